@@ -29,7 +29,10 @@ USES_libmicrohttpd := src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
 FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) && echo yes),$(l)))
 MISSING := $(filter-out $(FOUND),$(OPTIONAL))
-LIBS    := yaml-0.1 expat sqlite3 libmnl libkmod libpcre2-8 jansson $(FOUND)
+LIBS    := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson
+# These are not linked, but loaded when they are needed: src/util/library.h.
+LOADED  := libkmod $(FOUND)
+soname   = $(shell objdump -p $$(pkg-config --variable=libdir $(1))/$(1).so | awk '$$1 == "SONAME" { print $$2 }')
 
 empty :=
 comma := ,
@@ -37,7 +40,7 @@ B     := build/$(if $(filter gcc,$(CC)),,$(notdir $(CC))-)$(or $(subst $(comma),
 Q     := $(if $(V),,@)
 say    = $(if $(V),,@echo "  $(1)	$(2)")
 
-PKG_CFLAGS = $(shell pkg-config --cflags $(LIBS))
+PKG_CFLAGS = $(shell pkg-config --cflags $(LIBS) $(LOADED))
 PKG_LIBS   = $(shell pkg-config --libs $(LIBS))
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wwrite-strings -Wvla -Wundef $(if $(filter gcc,$(CC)),-Wcast-align=strict)
@@ -80,6 +83,12 @@ $(foreach l,$(LAYERS),$(eval $(call archive,$(l))))
 $(B)/found: $(if $(shell echo $(FOUND) | cmp -s - $(B)/found || echo changed),look-again)
 	$(Q)mkdir -p $(@D) && echo $(FOUND) >$@
 $(B)/liblive.a $(B)/libtopo.a: $(B)/found
+
+loads = -DGN_FILE_$(1)='"$(call soname,$(1))"'
+%/src/vm/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
+%/src/live/http.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
+%/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
+%/tests/tools/load_modules: LIBS += libkmod
 
 $(B)/%.o: %.c Makefile
 	$(call say,CC,$<)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/http.h"
 
-#include <microhttpd.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -16,6 +15,8 @@ enum {
 	MEMORY = 16 * 1024, /* of a connection: its head must fit */
 	BODY_MAX = 64 * 1024,
 };
+
+struct gn_mhd gn_mhd;
 
 struct gn_http {
 	struct gn_http_options o;
@@ -47,16 +48,16 @@ static const char *const headers[][2] = {
 static enum MHD_Result reply(struct MHD_Connection *c, unsigned status, const char *type, char *text,
 			     size_t n)
 {
-	struct MHD_Response *r = MHD_create_response_from_buffer(n, text, MHD_RESPMEM_MUST_FREE);
+	struct MHD_Response *r = gn_mhd.MHD_create_response_from_buffer(n, text, MHD_RESPMEM_MUST_FREE);
 
 	if (!r)
 		return MHD_NO;
 	for (size_t i = 0; i < GN_ARRAY_LEN(headers); i++)
-		MHD_add_response_header(r, headers[i][0], headers[i][1]);
-	MHD_add_response_header(r, status == MHD_HTTP_SEE_OTHER ? "Location" : "Content-Type", type);
-	const enum MHD_Result sent = MHD_queue_response(c, status, r);
+		gn_mhd.MHD_add_response_header(r, headers[i][0], headers[i][1]);
+	gn_mhd.MHD_add_response_header(r, status == MHD_HTTP_SEE_OTHER ? "Location" : "Content-Type", type);
+	const enum MHD_Result sent = gn_mhd.MHD_queue_response(c, status, r);
 
-	MHD_destroy_response(r);
+	gn_mhd.MHD_destroy_response(r);
 	return sent;
 }
 
@@ -90,7 +91,7 @@ static enum MHD_Result answer(struct gn_http *h, struct MHD_Connection *c, const
 static unsigned check(const struct gn_http *h, struct MHD_Connection *c, const char *method, const char *path,
 		      const char **ret)
 {
-	const char *length = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Content-Length");
+	const char *length = gn_mhd.MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Content-Length");
 
 	*ret = gn_visitor_refused(&h->visitors, c, method, path);
 	if (*ret)
@@ -146,7 +147,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *c, const
 	const struct gn_http_request r = {
 		.post = !strcmp(method, "POST"),
 		.path = gn_visitor_path(path),
-		.after = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "after"),
+		.after = gn_mhd.MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "after"),
 		.body = u->text,
 	};
 
@@ -175,6 +176,8 @@ static void allow_descriptors(void)
 
 int gn_http_open(const struct gn_http_options *o, struct gn_http **ret, struct gn_err *err)
 {
+	if (gn_library_load(GN_FILE_libmicrohttpd, GN_MHD(GN_FUNCTION_NAME), &gn_mhd, err))
+		return -ELIBACC;
 	struct gn_http *h = calloc(1, sizeof(*h));
 	int r = h ? gn_listen(o->listen, &h->at, err) : gn_fail(err, -ENOMEM, "out of memory");
 
@@ -189,7 +192,7 @@ int gn_http_open(const struct gn_http_options *o, struct gn_http **ret, struct g
 	h->address = gn_format("http://%s%s", h->at.name, h->home);
 	h->once = gn_format("http://%s/%s/", h->at.name, h->visitors.once);
 	if (r == 0 && h->address && h->once)
-		h->daemon = MHD_start_daemon(
+		h->daemon = gn_mhd.MHD_start_daemon(
 			MHD_USE_EPOLL, 0, NULL, NULL, on_request, h, MHD_OPTION_LISTEN_SOCKET, h->at.fd,
 			MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS, MHD_OPTION_CONNECTION_TIMEOUT,
 			(unsigned)IDLE_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY,
@@ -208,7 +211,7 @@ struct gn_http *gn_http_free(struct gn_http *h)
 	if (!h)
 		return NULL;
 	if (h->daemon)
-		MHD_stop_daemon(h->daemon); /* closes the socket, too */
+		gn_mhd.MHD_stop_daemon(h->daemon); /* closes the socket, too */
 	else
 		gn_close_p(&h->at.fd);
 	free(h->address);
@@ -234,12 +237,12 @@ bool gn_http_is_open_to_others(const struct gn_http *h)
 
 int gn_http_serve(struct gn_http *h, struct gn_err *err)
 {
-	const union MHD_DaemonInfo *info = MHD_get_daemon_info(h->daemon, MHD_DAEMON_INFO_EPOLL_FD);
+	const union MHD_DaemonInfo *info = gn_mhd.MHD_get_daemon_info(h->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	struct pollfd p = { .fd = info->epoll_fd, .events = POLLIN };
 	MHD_UNSIGNED_LONG_LONG ms;
 
-	while (MHD_run(h->daemon) == MHD_YES) {
-		const bool waits = MHD_get_timeout(h->daemon, &ms) == MHD_YES;
+	while (gn_mhd.MHD_run(h->daemon) == MHD_YES) {
+		const bool waits = gn_mhd.MHD_get_timeout(h->daemon, &ms) == MHD_YES;
 
 		poll(&p, 1, waits ? (int)GN_MIN(ms, 60000ULL) : -1);
 	}

@@ -41,7 +41,8 @@ static bool has(const char *path, const char *token)
 static bool is_persons(const struct gn_visitors *v, struct MHD_Connection *c)
 {
 	const struct sockaddr_in *from =
-		(const void *)MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+		(const void *)gn_mhd.MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+			->client_addr;
 	FILE *f = from->sin_family == AF_INET ? fopen("/proc/net/tcp", "re") : NULL;
 	char line[256], end[16], its[16];
 	bool found = false;
@@ -59,7 +60,7 @@ static bool is_persons(const struct gn_visitors *v, struct MHD_Connection *c)
 /* A name that leads here only because somebody else's name server says so is not ours. */
 static bool is_ours(const struct gn_visitors *v, struct MHD_Connection *c, const char *host)
 {
-	const int fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	const int fd = gn_mhd.MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	struct sockaddr_storage a;
 	socklen_t size = sizeof(a);
 	const char *port = strrchr(host, ':');
@@ -79,7 +80,7 @@ static bool is_ours(const struct gn_visitors *v, struct MHD_Connection *c, const
 
 static const char *head(struct MHD_Connection *c, const char *key)
 {
-	return MHD_lookup_connection_value(c, MHD_HEADER_KIND, key);
+	return gn_mhd.MHD_lookup_connection_value(c, MHD_HEADER_KIND, key);
 }
 
 /* A link to us, on another page, may be followed: that shows the page to the person alone. */

@@ -3,9 +3,8 @@
 #ifndef GN_LIVE_VISITOR_H
 #define GN_LIVE_VISITOR_H
 
-#include <microhttpd.h>
-
 #include "live/listen.h"
+#include "live/mhd.h"
 
 enum { GN_TOKEN = 32 }; /* hexadecimal digits */
 

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* What this kernel offers, found out by trying, in a child process with a namespace of its own. */
-#include <fcntl.h>
 #include <linux/netlink.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #include "net/internal.h"
 #include "net/request.h"
 #include "net/netlink.h"
 #include "net/nft.h"
 #include "net/qdisc.h"
+#include "util/apart.h"
 
 #define PROBE_INDEX 10 /* of the interface that a probe makes */
 
@@ -175,32 +174,13 @@ const struct gn_feature *gn_network_feature(size_t i)
 	return i < GN_ARRAY_LEN(features) ? &features[i] : NULL;
 }
 
-struct verdict {
-	int code;
-	struct gn_err err;
-};
-
-static void try_in_child(const struct gn_feature *f, int answer)
+static int try_feature(const void *feature, struct gn_err *err)
 {
-	struct verdict v = { 0 };
+	const struct gn_feature *f = feature;
 
-	if (unshare(CLONE_NEWNET)) {
-		v.code = gn_nl_fail(&v.err, -errno, NULL);
-		gn_wrap(&v.err, v.code, "making a network namespace");
-	} else {
-		v.code = f->probe(&v.err);
-	}
-	_exit(write(answer, &v, sizeof(v)) == sizeof(v) ? 0 : 1);
-}
-
-static int read_verdict(int fd, struct verdict *v)
-{
-	ssize_t len;
-
-	do
-		len = read(fd, v, sizeof(*v));
-	while (len < 0 && errno == EINTR);
-	return len == sizeof(*v) ? 0 : -EIO;
+	if (unshare(CLONE_NEWNET))
+		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "making a network namespace");
+	return f->probe(err);
 }
 
 /* What a kernel without the feature answers, depending on the kind of feature. */
@@ -219,44 +199,19 @@ static bool means_missing(int code)
 	}
 }
 
-static int classify(const struct gn_feature *f, const struct verdict *v, struct gn_err *err)
-{
-	if (!v->code)
-		return 0;
-	if (v->code == -EPERM || v->code == -EACCES)
-		return gn_fail(err, -EPERM, "%s", v->err.text);
-	if (means_missing(v->code))
-		return gn_fail(err, -EOPNOTSUPP, "this kernel has no %s (%s); %s", f->name, f->config,
-			       v->err.text);
-	return gn_fail(err, v->code, "%s: %s", f->name, v->err.text);
-}
-
 int gn_network_probe(const struct gn_feature *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int reader = -1;
-	GN_CLEANUP(gn_close_p) int writer = -1;
-	struct verdict v = { 0 };
-	int ends[2], r;
+	struct gn_err why;
+	const int r = gn_call_apart(try_feature, f, &why);
 
-	if (pipe2(ends, O_CLOEXEC))
-		return gn_fail(err, -errno, "%s: cannot make a pipe: %m", f->name);
-	reader = ends[0];
-	writer = ends[1];
-
-	pid_t child = fork();
-
-	if (child < 0)
-		return gn_fail(err, -errno, "%s: cannot fork: %m", f->name);
-	if (child == 0)
-		try_in_child(f, writer);
-	gn_close_p(&writer);
-	writer = -1;
-	r = read_verdict(reader, &v);
-	while (waitpid(child, NULL, 0) < 0 && errno == EINTR)
-		;
-	if (r)
-		return gn_fail(err, r, "%s: the process that tried it died", f->name);
-	return classify(f, &v, err);
+	if (!r)
+		return 0;
+	if (r == -EPERM || r == -EACCES)
+		return gn_fail(err, -EPERM, "%s", why.text);
+	if (means_missing(r))
+		return gn_fail(err, -EOPNOTSUPP, "this kernel has no %s (%s); %s", f->name, f->config,
+			       why.text);
+	return gn_fail(err, r, "%s: %s", f->name, why.text);
 }
 
 int gn_network_missing(const struct gn_topology *t, struct gn_err *err)

@@ -4,6 +4,19 @@
 #include <nss.h>
 #include <pcap/pcap.h>
 
+#include "util/library.h"
+
+#define PCAP(F)                \
+	F(pcap_close)          \
+	F(pcap_compile)        \
+	F(pcap_freecode)       \
+	F(pcap_geterr)         \
+	F(pcap_offline_filter) \
+	F(pcap_open_dead)
+static struct {
+	PCAP(GN_FUNCTION)
+} lib;
+
 enum { LONGEST_FRAME = 262144 };
 
 struct gn_packet_filter {
@@ -12,17 +25,19 @@ struct gn_packet_filter {
 
 static int compile(const char *text, struct bpf_program *ret, struct gn_err *err)
 {
-	pcap_t *ethernet = pcap_open_dead(DLT_EN10MB, LONGEST_FRAME);
+	if (gn_library_load(GN_FILE_libpcap, PCAP(GN_FUNCTION_NAME), &lib, err))
+		return -EINVAL;
+	pcap_t *ethernet = lib.pcap_open_dead(DLT_EN10MB, LONGEST_FRAME);
 
 	if (!ethernet)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	/* libpcap looks up what it takes for the name of a host: in /etc/hosts is allowed, in the DNS not. */
 	__nss_configure_lookup("hosts", "files");
-	int r = pcap_compile(ethernet, ret, text, 1, PCAP_NETMASK_UNKNOWN);
+	int r = lib.pcap_compile(ethernet, ret, text, 1, PCAP_NETMASK_UNKNOWN);
 
 	if (r)
-		r = gn_fail(err, -EINVAL, "%s", pcap_geterr(ethernet));
-	pcap_close(ethernet);
+		r = gn_fail(err, -EINVAL, "%s", lib.pcap_geterr(ethernet));
+	lib.pcap_close(ethernet);
 	return r;
 }
 
@@ -41,7 +56,7 @@ int gn_packet_filter_new(const char *text, struct gn_packet_filter **ret, struct
 struct gn_packet_filter *gn_packet_filter_free(struct gn_packet_filter *f)
 {
 	if (f)
-		pcap_freecode(&f->program);
+		lib.pcap_freecode(&f->program);
 	free(f);
 	return NULL;
 }
@@ -50,5 +65,5 @@ bool gn_packet_passes(const struct gn_packet_filter *f, const uint8_t *frame, ui
 {
 	const struct pcap_pkthdr head = { .caplen = kept, .len = size };
 
-	return pcap_offline_filter(&f->program, &head, frame) != 0;
+	return lib.pcap_offline_filter(&f->program, &head, frame) != 0;
 }

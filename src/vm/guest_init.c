@@ -2,7 +2,6 @@
 #include "vm/guest_init.h"
 
 #include <fcntl.h>
-#include <libkmod.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +13,8 @@
 #include <sys/wait.h>
 #include <termios.h>
 
-#define MODULES "/usr/lib/uml/modules"
+#include "vm/guest_modules.h"
+
 #define CHANNEL "/dev/ttyS0" /* ssl0 of the kernel's command line */
 
 enum { QUEUE_MAX = 16 * 1024 * 1024 };
@@ -91,39 +91,6 @@ static void raise_limits(void)
 	setrlimit(RLIMIT_NOFILE, &files);
 	setrlimit(RLIMIT_NPROC, &all);
 	setrlimit(RLIMIT_MEMLOCK, &all);
-}
-
-static int load_module(struct kmod_ctx *ctx, const char *name, struct gn_err *err)
-{
-	struct kmod_module *module = NULL;
-	int r = kmod_module_new_from_name(ctx, name, &module);
-
-	if (r == 0)
-		r = kmod_module_probe_insert_module(module, 0, NULL, NULL, NULL, NULL);
-	if (module)
-		kmod_module_unref(module);
-	return r < 0 ? gn_fail(err, r, "guest: module %s: %s", name, strerror(-r)) : 0;
-}
-
-static int load_modules(struct gn_err *err)
-{
-	static const char *const names[] = { "veth",	"bridge", "nf_tables",	  "sch_netem",	"sch_ingress",
-					     "cls_bpf", "ifb",	  "cls_matchall", "act_mirred", "overlay" };
-	/* Not the host's /etc/modprobe.d: it is about another kernel. */
-	const char *const no_configuration[] = { NULL };
-	struct utsname u;
-	int r = 0;
-
-	uname(&u);
-	GN_CLEANUP(gn_free_p) char *folder = gn_format(MODULES "/%s", u.release);
-	struct kmod_ctx *ctx = folder ? kmod_new(folder, no_configuration) : NULL;
-
-	if (!ctx)
-		return gn_fail(err, -ENOMEM, "guest: modules: out of memory");
-	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(names); i++)
-		r = load_module(ctx, names[i], err);
-	kmod_unref(ctx);
-	return r;
 }
 
 static int open_channel(struct gn_channel **ret, struct gn_err *err)
@@ -211,7 +178,7 @@ int gn_guest_start(struct gn_channel **ret, struct gn_err *err)
 	if (r < 0)
 		return r;
 	raise_limits();
-	r = load_modules(err);
+	r = gn_guest_load_modules(err);
 	if (r < 0)
 		return r;
 	pid_t program = fork();
