@@ -7,7 +7,9 @@
 
 static uint32_t leaves_of(const struct gn_node *n)
 {
-	return n->n_ports <= GN_BRIDGE_PORTS ? 0 : (n->n_ports + GN_BRIDGE_PORTS - 2) / (GN_BRIDGE_PORTS - 1);
+	if (n->n_ports <= GN_UNSPLIT_PORTS)
+		return 0;
+	return GN_MIN((n->n_ports + GN_LEAF_PORTS - 1) / GN_LEAF_PORTS, GN_BRIDGE_PORTS - 1u);
 }
 
 bool gn_plan_is_uplink(const struct gn_topology *t, uint32_t link, int end)
@@ -27,7 +29,7 @@ static int count_bridges(const struct gn_topology *t, uint32_t *ret, struct gn_e
 	for (uint32_t i = 0; i < t->n_nodes; i++) {
 		if (!gn_bridges(t->nodes[i].kind))
 			continue;
-		if (leaves_of(&t->nodes[i]) > GN_BRIDGE_PORTS - 1)
+		if (t->nodes[i].n_ports > (GN_BRIDGE_PORTS - 1) * (GN_BRIDGE_PORTS - 1))
 			return gn_fail(err, -EINVAL, "switch %s: %" PRIu32 " links are too many",
 				       t->nodes[i].name, t->nodes[i].n_ports);
 		n += 1 + leaves_of(&t->nodes[i]);
@@ -56,7 +58,8 @@ static void make_bridges(struct gn_plan *p, const struct gn_topology *t, uint32_
 	}
 }
 
-/* Deal the ports out to the leaves, in turn: equally many each. The uplink stays at the core. */
+/* Deal the ports out to the leaves, equally many each, and one leaf after the other: that keeps it in the
+ * caches. The uplink stays at the core. */
 static void assign_ports(struct gn_plan *p, const struct gn_topology *t, uint32_t node, uint32_t core)
 {
 	const struct gn_node *n = &t->nodes[node];
@@ -66,7 +69,8 @@ static void assign_ports(struct gn_plan *p, const struct gn_topology *t, uint32_
 		const struct gn_port *port = &t->ports[n->first_port + k];
 		const bool at_core = !n_leaves || port->link == n->uplink;
 
-		p->bridge_of[2 * port->link + port->end] = at_core ? core : core + 1 + k % n_leaves;
+		p->bridge_of[2 * port->link + port->end] =
+			at_core ? core : core + 1 + k * n_leaves / n->n_ports;
 	}
 }
 

@@ -3,7 +3,7 @@
  * How the switches of a topology become bridges: which port goes to which bridge, and what each
  * bridge has to know. Worked out before the kernel is asked for anything; no system calls.
  *
- * A switch with at most GN_BRIDGE_PORTS links is one bridge. A larger one is a core bridge, with the
+ * A switch with at most GN_UNSPLIT_PORTS links is one bridge. A larger one is a core bridge, with the
  * link towards the root of the LAN's spanning tree, and leaf bridges, joined to the core by unshaped
  * veth pairs ("trunks"), with all other links. A bridge with its parent (a leaf's core, or the bridge
  * at the upper end of the uplink) is a node of a tree: it has entries for the addresses below it and
@@ -18,6 +18,10 @@
 #include "topo/topology.h"
 
 #define GN_BRIDGE_PORTS 1023 /* Linux: BR_MAX_PORTS - 1 */
+/* Whatever is done to a port, the kernel goes through all ports of its bridge. But leaves cost each packet
+ * two more bridges on its way. */
+#define GN_UNSPLIT_PORTS 320
+#define GN_LEAF_PORTS	 64 /* more, where the core would have no room for so many leaves */
 
 struct gn_bridge {
 	uint32_t node;	 /* the switch */

@@ -2,13 +2,13 @@
 /*
  * Building a network. The order keeps it fast and the first datagram alive:
  *
- *  1. a namespace for all switches and one per host or router, each with a netlink socket;
- *  2. the bridges and the rule that makes them deliver;
- *  3. the links, each pair in its place at once, all ends down, with hooks for filters;
- *  4. the switches' ends: shaping (on an interface that is up it would cost a grace period), filters, up;
- *  5. the nodes: shaping, filters, up, address, neighbours, routes, in one message each. A node's end comes
- *     up last, so it works at once; the switch's end is waited for;
- *  6. the shaping is read back.
+ *  1. the switches, in one namespace, while a thread begins with those of hosts and routers;
+ *  2. one host or router after the other, wholly: its links, each pair in its place at once; their ends at
+ *     switches; its own ends, address, neighbours and routes. So it takes one socket at a time, and its
+ *     process can start while the next ones are wired;
+ *  3. the filters. The first at a hook waits until RCU has passed once since the hook was made: by now that
+ *     is one wait instead of one for each;
+ *  4. the links are waited for, and the shaping is read back.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,14 +21,14 @@
 #define SPARE_FILES    256 /* descriptors that the rest of the program may need */
 #define PROGRESS_EVERY (20 * GN_MSEC)
 
-int gn_build_report(struct builder *b, const char *phase, uint32_t done, uint32_t total, struct gn_err *err)
+int gn_build_report(struct builder *b, struct gn_err *err)
 {
 	const gn_time now = gn_now();
 
-	if (!b->progress || (now < b->reported + PROGRESS_EVERY && done != total))
+	if (!b->progress || now < b->reported + PROGRESS_EVERY)
 		return 0;
 	b->reported = now;
-	return b->progress(b->context, phase, done, total) ? gn_fail(err, -EINTR, "interrupted") : 0;
+	return b->progress(b->context, b->net, b->wired) ? gn_fail(err, -EINTR, "interrupted") : 0;
 }
 
 static const char *name_at(const struct builder *b, uint32_t link, int end)
@@ -48,15 +48,17 @@ void gn_build_link_name(const struct builder *b, uint32_t link, char name[GN_LIN
 
 static void builder_done(struct builder *b)
 {
+	gn_supply_free(b->supply);
+	gn_close_p(&b->switches);
 	gn_network_free(b->net);
 	gn_plan_done(&b->plan);
 	free(b->batch);
 }
 
-/* Descriptors: a namespace and, while building, a socket for each node. */
+/* Descriptors: a namespace for each node. */
 static int raise_file_limit(const struct gn_topology *t, struct gn_err *err)
 {
-	const rlim_t needed = 2 * (rlim_t)t->n_nodes + SPARE_FILES;
+	const rlim_t needed = (rlim_t)t->n_nodes + SPARE_FILES;
 	struct rlimit limit;
 
 	if (getrlimit(RLIMIT_NOFILE, &limit))
@@ -75,7 +77,7 @@ static int raise_file_limit(const struct gn_topology *t, struct gn_err *err)
 static int new_network(const struct gn_topology *t, struct gn_network **ret, struct gn_err *err)
 {
 	struct gn_network *net = calloc(1, sizeof(*net));
-	struct gn_netns *nodes = malloc((t->n_nodes + 1) * sizeof(*nodes));
+	int *nodes = malloc((t->n_nodes + 1) * sizeof(*nodes));
 
 	if (!net || !nodes) {
 		free(net);
@@ -83,30 +85,73 @@ static int new_network(const struct gn_topology *t, struct gn_network **ret, str
 		return gn_fail(err, -ENOMEM, "no memory for %" PRIu32 " nodes", t->n_nodes);
 	}
 	for (uint32_t i = 0; i < t->n_nodes; i++)
-		nodes[i] = (struct gn_netns){ .fd = -1, .socket = -1 };
-	*net = (struct gn_network){
-		.topology = t, .nodes = nodes, .switches = { .fd = -1, .socket = -1 }, .numbers = -1
-	};
+		nodes[i] = -1;
+	*net = (struct gn_network){ .topology = t, .nodes = nodes, .switches = -1, .numbers = -1 };
 	*ret = net;
 	return gn_shapes_init(&net->shapes, t, err);
 }
 
-static int make_namespaces(struct builder *b, struct gn_err *err)
+/* The time since the last call went into @phase. */
+static void count(struct builder *b, enum gn_build_phase phase)
 {
-	for (uint32_t i = 0; i < b->t->n_nodes; i++) {
-		const struct gn_node *n = &b->t->nodes[i];
-		const enum gn_netns_use use = gn_forwards(n->kind) ? GN_NETNS_ROUTER : GN_NETNS_HOST;
-		int r = 0;
+	const gn_time now = gn_now();
 
-		if (!gn_bridges(n->kind))
-			r = gn_netns_new(use, &b->settings, b->steps, &b->net->nodes[i], err);
-		if (r)
-			return gn_wrap(err, r, "node %s", n->name);
-		r = gn_build_report(b, "namespaces", i + 1, b->t->n_nodes, err);
-		if (r)
-			return r;
+	b->net->took[phase] += now - b->counted;
+	b->counted = now;
+}
+
+static int begin_namespaces(struct builder *b, struct gn_err *err)
+{
+	return gn_supply_new(b->t, b->net->nodes, &b->supply, err);
+}
+
+/* The node's own, and those that its links lead to. */
+static int await_namespaces(struct builder *b, uint32_t node, struct gn_err *err)
+{
+	const struct gn_node *n = &b->t->nodes[node];
+	uint32_t last = node;
+	int r = gn_step(b->steps, err);
+
+	for (uint32_t k = 0; k < n->n_ports; k++) {
+		const struct gn_port *port = &b->t->ports[n->first_port + k];
+
+		if (!gn_build_is_switch(b, port->link, !port->end))
+			last = GN_MAX(last, b->t->links[port->link].node[!port->end]);
 	}
-	return 0;
+	while (!r && (r = gn_supply_wait(b->supply, last, PROGRESS_EVERY, err)) > 0)
+		r = gn_build_report(b, err);
+	return r;
+}
+
+static int wire_node(struct builder *b, uint32_t node, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int socket = -1;
+	int r = await_namespaces(b, node, err);
+
+	if (r)
+		return r;
+	r = gn_netns_open(b->net->nodes[node], &socket, err);
+	if (r)
+		return gn_wrap(err, r, "node %s", b->t->nodes[node].name);
+	count(b, GN_BUILD_NAMESPACES);
+	r = gn_build_links(b, node, socket, err);
+	count(b, GN_BUILD_LINKS);
+	if (!r)
+		r = gn_build_ports(b, node, err);
+	if (!r)
+		r = gn_build_node(b, node, socket, err);
+	count(b, GN_BUILD_SETTINGS);
+	return r ? r : gn_build_report(b, err);
+}
+
+static int wire_nodes(struct builder *b, struct gn_err *err)
+{
+	int r = 0;
+
+	for (; !r && b->wired < b->t->n_nodes; b->wired++)
+		if (!gn_bridges(b->t->nodes[b->wired].kind))
+			r = wire_node(b, b->wired, err);
+	return r;
 }
 
 /* Where the kernel can, any link can be cut later, by hand too: to attach the programs to an interface that
@@ -139,22 +184,19 @@ static int check(struct builder *b, struct gn_err *err)
 	return r;
 }
 
-static void close_sockets(struct gn_network *net)
-{
-	gn_close_p(&net->switches.socket);
-	net->switches.socket = -1;
-	for (uint32_t i = 0; i < net->topology->n_nodes; i++) {
-		gn_close_p(&net->nodes[i].socket);
-		net->nodes[i].socket = -1;
-	}
-}
-
 static int build(struct builder *b, struct gn_err *err)
 {
-	static int (*const phases[])(struct builder *, struct gn_err *) = {
-		load_cut,	make_namespaces,	  gn_build_switches,
-		gn_build_links, gn_build_switch_settings, gn_build_node_settings,
-		check,
+	static const struct {
+		int (*take)(struct builder *, struct gn_err *);
+		enum gn_build_phase phase;
+	} stages[] = {
+		{ load_cut, GN_BUILD_FILTERS }, /* it forks: before there is a second thread */
+		{ begin_namespaces, GN_BUILD_NAMESPACES },
+		{ gn_build_switches, GN_BUILD_LINKS },
+		{ wire_nodes, GN_BUILD_SETTINGS },
+		{ gn_build_entries, GN_BUILD_SETTINGS },
+		{ gn_build_filters, GN_BUILD_FILTERS },
+		{ check, GN_BUILD_SETTINGS },
 	};
 	int r = gn_plan_init(&b->plan, b->t, err);
 
@@ -162,8 +204,10 @@ static int build(struct builder *b, struct gn_err *err)
 		r = raise_file_limit(b->t, err);
 	if (!r)
 		r = new_network(b->t, &b->net, err);
-	for (size_t i = 0; !r && i < GN_ARRAY_LEN(phases); i++)
-		r = phases[i](b, err);
+	for (size_t i = 0; !r && i < GN_ARRAY_LEN(stages); i++) {
+		r = stages[i].take(b, err);
+		count(b, stages[i].phase);
+	}
 	return r;
 }
 
@@ -172,7 +216,9 @@ int gn_network_build_steps(const struct gn_topology *t, gn_network_progress *pro
 {
 	GN_NETNS_HOME home = { .fd = -1 };
 	GN_CLEANUP(builder_done)
-	struct builder b = { .t = t, .steps = steps, .progress = progress, .context = context };
+	struct builder b = {
+		.t = t, .steps = steps, .switches = -1, .progress = progress, .context = context
+	};
 	int r = gn_netns_home_open(&home, err);
 
 	if (r)
@@ -181,10 +227,11 @@ int gn_network_build_steps(const struct gn_topology *t, gn_network_progress *pro
 	if (!b.batch)
 		return gn_fail(err, -ENOMEM, "no memory to build a network");
 	b.batch->steps = steps;
+	b.ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
+	b.counted = gn_now();
 	r = build(&b, err);
 	if (r)
 		return r;
-	close_sockets(b.net);
 	*ret = gn_steal_ptr(&b.net);
 	return 0;
 }

@@ -11,13 +11,12 @@ static int queue_interface(struct builder *b, const struct gn_node *n, uint32_t 
 	const struct gn_port *port = &b->t->ports[n->first_port + k];
 	const uint32_t index = gn_plan_index(port->link, port->end);
 	struct nlmsghdr *m;
-	int r = gn_build_queue_shape(b, port->link, port->end, err);
+	int r = gn_build_queue_end(b, port->link, port->end, err);
 
 	if (r)
 		return r;
-	gn_build_queue_filters(b, port->link, port->end);
 	m = gn_nl_request(b->batch, "node %s: cannot configure eth%" PRIu32, n->name, k);
-	gn_msg_settings(m, index, gn_forwards(n->kind), b->settings.ipv6);
+	gn_msg_settings(m, index, gn_forwards(n->kind), b->ipv6);
 	gn_nl_end(b->batch, m);
 	m = gn_nl_request(b->batch, "node %s: cannot raise eth%" PRIu32, n->name, k);
 	gn_msg_up(m, index);
@@ -111,36 +110,23 @@ static void queue_multicast(struct builder *b, const struct gn_node *n)
 	gn_nl_end(b->batch, m);
 }
 
-static int configure_node(struct builder *b, uint32_t node, struct gn_err *err)
+int gn_build_node(struct builder *b, uint32_t node, int socket, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
 	int r = 0;
 
-	gn_nl_use(b->batch, b->net->nodes[node].socket);
-	struct nlmsghdr *m = gn_nl_request(b->batch, "node %s: cannot raise lo", n->name);
-
-	gn_msg_up(m, GN_LOOPBACK);
-	gn_nl_end(b->batch, m);
+	gn_nl_use(b->batch, socket);
 	for (uint32_t k = 0; !r && k < n->n_ports; k++)
 		r = queue_interface(b, n, k, err);
 	if (!r)
 		r = queue_neighbours(b, n, err);
 	if (r)
 		return r;
+	struct nlmsghdr *m = gn_nl_request(b->batch, "node %s: cannot raise lo", n->name);
+
+	gn_msg_up(m, GN_LOOPBACK);
+	gn_nl_end(b->batch, m);
 	queue_routes(b, n);
 	queue_multicast(b, n);
 	return gn_nl_flush(b->batch, err);
-}
-
-int gn_build_node_settings(struct builder *b, struct gn_err *err)
-{
-	int r = 0;
-
-	for (uint32_t i = 0; !r && i < b->t->n_nodes; i++) {
-		if (!gn_bridges(b->t->nodes[i].kind))
-			r = configure_node(b, i, err);
-		if (!r)
-			r = gn_build_report(b, "nodes", i + 1, b->t->n_nodes, err);
-	}
-	return r;
 }

@@ -89,28 +89,6 @@ static int install_rule(struct builder *b, struct gn_err *err)
 	return gn_nl_flush(b->batch, err);
 }
 
-/* The calling thread stays in the switches' namespace; nothing after depends on it. */
-int gn_build_switches(struct builder *b, struct gn_err *err)
-{
-	int r;
-
-	if (!b->plan.n_bridges)
-		return 0;
-	r = gn_netns_new(GN_NETNS_SWITCHES, &b->settings, b->steps, &b->net->switches, err);
-	if (r)
-		return gn_wrap(err, r, "switches");
-	r = install_rule(b, err);
-	if (r)
-		return r;
-	gn_nl_use(b->batch, b->net->switches.socket);
-	for (uint32_t i = 0; i < b->plan.n_bridges; i++)
-		queue_bridge(b, &b->plan.bridges[i]);
-	for (uint32_t i = 0; i < b->plan.n_bridges; i++)
-		if (b->plan.bridges[i].leaf != GN_NONE)
-			queue_trunk(b, i);
-	return gn_nl_flush(b->batch, err);
-}
-
 /* Where the members of a shared switch queue, to it and from it. */
 static int queue_shared(struct builder *b, uint32_t node, struct gn_err *err)
 {
@@ -137,14 +115,67 @@ static int queue_shared(struct builder *b, uint32_t node, struct gn_err *err)
 static int queue_port(struct builder *b, uint32_t link, int end, struct gn_err *err)
 {
 	char element[GN_LINK_NAME_MAX];
-	int r = gn_build_queue_shape(b, link, end, err);
+	int r = gn_build_queue_end(b, link, end, err);
 
 	if (r || b->t->links[link].blocked)
 		return r;
-	gn_build_queue_filters(b, link, end);
 	gn_build_link_name(b, link, element);
 	queue_port_up(b, element, gn_plan_index(link, end), gn_plan_is_uplink(b->t, link, end));
 	return 0;
+}
+
+static int link_switches(struct builder *b, uint32_t link, struct gn_err *err)
+{
+	gn_build_queue_link(b, link, 0);
+	int r = gn_nl_flush(b->batch, err);
+
+	for (int end = 0; !r && end < 2; end++)
+		r = queue_port(b, link, end, err);
+	return r ? r : gn_build_report(b, err);
+}
+
+static int make_namespace(struct builder *b, struct gn_err *err)
+{
+	struct gn_netns_settings settings = { 0 };
+	int r = gn_netns_new(GN_NETNS_SWITCHES, &settings, &b->net->switches, err);
+
+	if (!r)
+		r = gn_nl_open(NETLINK_ROUTE, &b->switches, err);
+	return r ? gn_wrap(err, r, "switches") : install_rule(b, err);
+}
+
+int gn_build_switches(struct builder *b, struct gn_err *err)
+{
+	int r = b->plan.n_bridges ? make_namespace(b, err) : 0;
+
+	gn_nl_use(b->batch, b->switches);
+	for (uint32_t i = 0; !r && i < b->plan.n_bridges; i++) {
+		queue_bridge(b, &b->plan.bridges[i]);
+		if (b->plan.bridges[i].leaf != GN_NONE)
+			queue_trunk(b, i);
+	}
+	for (uint32_t i = 0; !r && i < b->t->n_nodes; i++)
+		if (b->t->nodes[i].shared)
+			r = queue_shared(b, i, err);
+	for (uint32_t i = 0; !r && i < b->t->n_links; i++)
+		if (gn_build_is_switch(b, i, 0) && gn_build_is_switch(b, i, 1))
+			r = link_switches(b, i, err);
+	return r ? r : gn_nl_flush(b->batch, err);
+}
+
+int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err)
+{
+	const struct gn_node *n = &b->t->nodes[node];
+	int r = 0;
+
+	gn_nl_use(b->batch, b->switches);
+	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
+		const struct gn_port *port = &b->t->ports[n->first_port + k];
+
+		if (gn_build_is_switch(b, port->link, !port->end))
+			r = queue_port(b, port->link, !port->end, err);
+	}
+	return r ? r : gn_nl_flush(b->batch, err);
 }
 
 static void queue_entry(struct builder *b, const struct gn_fdb_entry *entry)
@@ -159,22 +190,15 @@ static void queue_entry(struct builder *b, const struct gn_fdb_entry *entry)
 	gn_nl_end(b->batch, m);
 }
 
-int gn_build_switch_settings(struct builder *b, struct gn_err *err)
+int gn_build_entries(struct builder *b, struct gn_err *err)
 {
 	int r = 0;
 
-	if (!b->plan.n_bridges)
-		return 0;
-	gn_nl_use(b->batch, b->net->switches.socket);
-	for (uint32_t i = 0; !r && i < b->t->n_nodes; i++)
-		if (b->t->nodes[i].shared)
-			r = queue_shared(b, i, err);
-	for (uint32_t i = 0; !r && i < 2 * b->t->n_links; i++)
-		if (gn_build_is_switch(b, i / 2, (int)(i % 2)))
-			r = queue_port(b, i / 2, (int)(i % 2), err);
+	gn_nl_use(b->batch, b->switches);
 	for (size_t i = 0; !r && i < b->plan.n_entries; i++) {
 		queue_entry(b, &b->plan.entries[i]);
-		r = gn_build_report(b, "switches", (uint32_t)i + 1, (uint32_t)b->plan.n_entries, err);
+		if (i % GN_NL_BATCH == 0)
+			r = gn_build_report(b, err);
 	}
 	return r ? r : gn_nl_flush(b->batch, err);
 }

@@ -6,6 +6,7 @@
 #include "net/internal.h"
 #include "net/netlink.h"
 #include "net/offload.h"
+#include "net/supply.h"
 
 struct builder {
 	const struct gn_topology *t;
@@ -13,24 +14,38 @@ struct builder {
 	struct gn_plan plan;
 	struct gn_nl_batch *batch;
 	struct gn_steps *steps;
-	struct gn_netns_settings settings;
+	struct gn_supply *supply;
+	int switches; /* rtnetlink in their namespace, or -1 */
+	bool ipv6;    /* the kernel has it */
 	struct gn_offload offload;
+	uint32_t wired; /* nodes */
 	gn_network_progress *progress;
 	gn_time reported; /* to that, last */
+	gn_time counted;  /* up to here the time is in net->took */
 	void *context;
 };
 
-/* The phases, in their order. */
-int gn_build_switches(struct builder *b, struct gn_err *err); /* bridges and their rule */
-int gn_build_links(struct builder *b, struct gn_err *err);    /* veth pairs, down, offloads off, hooks */
-int gn_build_switch_settings(struct builder *b, struct gn_err *err); /* ports shaped and up, entries */
-int gn_build_node_settings(struct builder *b, struct gn_err *err);   /* interfaces, neighbours, routes */
+/* Before the nodes: bridges and their rule, shared queues, links between switches. */
+int gn_build_switches(struct builder *b, struct gn_err *err);
+
+/* For each host or router in turn; @socket: rtnetlink in its namespace. */
+int gn_build_links(struct builder *b, uint32_t node, int socket,
+		   struct gn_err *err);					  /* those it still lacks */
+int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err); /* their ends at switches */
+int gn_build_node(struct builder *b, uint32_t node, int socket, struct gn_err *err); /* interfaces, routes */
+
+/* After the nodes: which address is behind which port. */
+int gn_build_entries(struct builder *b, struct gn_err *err);
+
+/* At all hooks: what can cut a link, if this kernel can, and the way to where a switch's members share their
+ * rate. */
+int gn_build_filters(struct builder *b, struct gn_err *err);
 
 /* Wait until every end of every link that is to carry frames does. */
 int gn_build_wait_up(struct builder *b, struct gn_err *err);
 
-/* Tell the caller how far @phase is; -EINTR if he wants to stop. */
-int gn_build_report(struct builder *b, const char *phase, uint32_t done, uint32_t total, struct gn_err *err);
+/* Tell the caller how far the build is, if it is time to; -EINTR if he wants to stop. */
+int gn_build_report(struct builder *b, struct gn_err *err);
 
 /* Is the node at an end (0, 1) of a link a switch? */
 bool gn_build_is_switch(const struct builder *b, uint32_t link, int end);
@@ -45,11 +60,11 @@ void gn_build_switch_mac(uint32_t index, uint8_t mac[6]);
 /* Make a port, whose link is @element in error texts, part of a bridge of the plan. */
 void gn_build_queue_enslave(struct builder *b, const char *element, uint32_t index, uint32_t bridge);
 
-/* Put netem on @end of the link, which has to be down, if what leaves it is to be shaped. */
-int gn_build_queue_shape(struct builder *b, uint32_t link, int end, struct gn_err *err);
+/* A veth pair, both ends down, through a socket at its end @near. Where there is a switch, it is that end. */
+void gn_build_queue_link(struct builder *b, uint32_t link, int near);
 
-/* Attach the filters to the hooks at @end of the link: what can cut it, if this kernel can, and the way to
- * where a switch's members share their rate. */
-void gn_build_queue_filters(struct builder *b, uint32_t link, int end);
+/* What an end gets while it is down, as it would cost a grace period later: no offloads, netem, hooks. */
+int gn_build_queue_end(struct builder *b, uint32_t link, int end, struct gn_err *err);
+void gn_build_queue_hooks(struct builder *b, uint32_t link, int end);
 
 #endif

@@ -16,17 +16,17 @@ struct change {
 	struct target *targets; /* ascending sender: each namespace is visited once */
 	uint32_t n;
 	bool *shared; /* 2 * node + way: the rate shared there changes as well */
-	int *sockets; /* in the namespaces that were visited */
-	uint32_t n_sockets;
+	int *visited; /* namespaces, borrowed */
+	uint32_t n_visited;
+	int socket; /* in the last of them */
 	struct gn_nl_batch *batch;
 	struct gn_readback readback;
 };
 
 static void change_done(struct change *c)
 {
-	for (uint32_t i = 0; i < c->n_sockets; i++)
-		close(c->sockets[i]);
-	free(c->sockets);
+	gn_close_p(&c->socket);
+	free(c->visited);
 	free(c->targets);
 	free(c->shared);
 	free(c->batch);
@@ -52,10 +52,10 @@ static int change_init(struct change *c, const uint32_t *directions, struct gn_e
 	const struct gn_topology *t = c->net->topology;
 
 	c->targets = malloc((c->n + 1) * sizeof(*c->targets));
-	c->sockets = malloc((t->n_nodes + 1) * sizeof(*c->sockets));
+	c->visited = malloc((t->n_nodes + 1) * sizeof(*c->visited));
 	c->shared = calloc(2 * (size_t)t->n_nodes, sizeof(*c->shared));
 	c->batch = calloc(1, sizeof(*c->batch));
-	if (!c->targets || !c->sockets || !c->shared || !c->batch)
+	if (!c->targets || !c->visited || !c->shared || !c->batch)
 		return gn_fail(err, -ENOMEM, "no memory to change a network");
 	for (uint32_t i = 0; i < c->n; i++) {
 		enum gn_way way;
@@ -94,12 +94,14 @@ static int take_shapes(struct change *c, const uint32_t *directions, const struc
 	return 0;
 }
 
-static int enter(struct change *c, const struct gn_netns *ns, struct gn_err *err)
+static int enter(struct change *c, int netns, struct gn_err *err)
 {
-	int r = gn_netns_open(ns, &c->sockets[c->n_sockets], err);
+	gn_close_p(&c->socket);
+	c->socket = -1;
+	const int r = gn_netns_open(netns, &c->socket, err);
 
-	if (!r)
-		gn_nl_use(c->batch, c->sockets[c->n_sockets++]);
+	c->visited[c->n_visited++] = netns;
+	gn_nl_use(c->batch, c->socket);
 	return r;
 }
 
@@ -119,7 +121,7 @@ static int change_switches(struct change *c, struct gn_err *err)
 
 	if (!concerns_switches(c))
 		return 0;
-	r = enter(c, &c->net->switches, err);
+	r = enter(c, c->net->switches, err);
 	if (r)
 		return gn_wrap(err, r, "switches");
 	for (uint32_t i = 0; !r && i < c->n; i++)
@@ -135,7 +137,7 @@ static int change_switches(struct change *c, struct gn_err *err)
 static int change_node(struct change *c, uint32_t first, uint32_t *ret_next, struct gn_err *err)
 {
 	const uint32_t node = c->targets[first].sender;
-	int r = enter(c, &c->net->nodes[node], err);
+	int r = enter(c, c->net->nodes[node], err);
 	uint32_t i = first;
 
 	if (r)
@@ -160,8 +162,8 @@ static int read_back(struct change *c, struct gn_err *err)
 {
 	int r = 0;
 
-	for (uint32_t i = 0; !r && i < c->n_sockets; i++)
-		r = gn_readback_read(&c->readback, c->sockets[i], err);
+	for (uint32_t i = 0; !r && i < c->n_visited; i++)
+		r = gn_readback_read(&c->readback, c->visited[i], err);
 	return r;
 }
 
@@ -181,7 +183,7 @@ int gn_network_shape(struct gn_network *net, const uint32_t *directions, uint32_
 		     const struct gn_shape *shapes, struct gn_err *err)
 {
 	GN_NETNS_HOME home = { .fd = -1 };
-	GN_CLEANUP(change_done) struct change c = { .net = net, .n = n };
+	GN_CLEANUP(change_done) struct change c = { .net = net, .n = n, .socket = -1 };
 	int r = gn_netns_home_open(&home, err);
 
 	if (!r)

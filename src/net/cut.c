@@ -9,6 +9,7 @@
 
 #include "gossipnet/protocol.h"
 #include "net/bpf.h"
+#include "net/hooks.h"
 #include "net/request.h"
 #include "net/bridges.h"
 
@@ -279,10 +280,10 @@ void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index,
 	struct nlmsghdr *m = gn_nl_request(b, "%s", what);
 
 	gn_msg_program(m, index, true, c->ingress);
-	gn_nl_end(b, m);
+	gn_hooks_end(b, c->n_links, m);
 	m = gn_nl_request(b, "%s", what);
 	gn_msg_program(m, index, false, c->egress);
-	gn_nl_end(b, m);
+	gn_hooks_end(b, c->n_links, m);
 }
 
 int gn_cut_links(struct gn_cut *c, const uint32_t *links, uint32_t n, bool down, struct gn_err *err)

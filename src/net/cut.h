@@ -29,7 +29,7 @@ struct gn_cut;
 int gn_cut_new(const struct gn_topology *t, struct gn_cut **ret, struct gn_err *err);
 struct gn_cut *gn_cut_free(struct gn_cut *c);
 
-/* Queue "attach the programs to the interface @index", which has gn_msg_hooks() already. The index tells them
+/* Queue "attach the programs to the interface @index", which has its hooks already. The index tells them
  * the link: it has to be one of gn_plan_index(). */
 void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index, const char *what);
 

@@ -13,12 +13,13 @@
 
 struct gn_network {
 	const struct gn_topology *topology; /* borrowed for the network's life */
-	struct gn_netns *nodes;		    /* of hosts and routers, by node id */
-	struct gn_netns switches;	    /* of all switches */
+	int *nodes;			    /* namespaces of hosts and routers, by node id; else -1 */
+	int switches;			    /* that of all switches, or -1 */
 	struct gn_shapes shapes;
 	struct gn_cut *cut; /* NULL if this kernel has none of it */
 	int numbers;	    /* with it: the eBPF array that numbers captured packets; else -1 */
-	uint32_t taps;	    /* made so far */
+	gn_dur took[GN_BUILD_PHASES];
+	uint32_t taps; /* made so far */
 };
 
 /* gn_network_build(), with a count of its steps. @steps may be NULL. */

@@ -63,7 +63,6 @@ static int find_wrong(enum gn_netns_use use, struct gn_netns_settings *s, struct
 		if (r == 0)
 			s->wrong[use] |= 1U << i;
 	}
-	s->ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
 	s->known[use] = true;
 	return 0;
 }
@@ -91,14 +90,10 @@ static int open_self(int *ret, struct gn_err *err)
 	return 0;
 }
 
-int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, struct gn_steps *steps,
-		 struct gn_netns *ret, struct gn_err *err)
+int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_netns_done) struct gn_netns ns = { .fd = -1, .socket = -1 };
-	int r = gn_step(steps, err);
+	int r;
 
-	if (r)
-		return r;
 	if (unshare(CLONE_NEWNET)) {
 		r = -errno;
 		if (r == -ENOSPC)
@@ -108,26 +103,8 @@ int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, struct
 		gn_nl_fail(err, r, NULL);
 		return gn_wrap(err, r, "cannot make a network namespace");
 	}
-	r = open_self(&ns.fd, err);
-	if (!r)
-		r = gn_step(steps, err);
-	if (!r)
-		r = apply_settings(use, needed, err);
-	if (!r)
-		r = gn_nl_open(NETLINK_ROUTE, &ns.socket, err);
-	if (r)
-		return r;
-	ret->fd = gn_steal_fd(&ns.fd);
-	ret->socket = gn_steal_fd(&ns.socket);
-	return 0;
-}
-
-void gn_netns_done(struct gn_netns *ns)
-{
-	gn_close_p(&ns->socket);
-	gn_close_p(&ns->fd);
-	ns->socket = -1;
-	ns->fd = -1;
+	r = apply_settings(use, needed, err);
+	return r ? r : open_self(ret, err);
 }
 
 int gn_netns_home_open(struct gn_netns_home *ret, struct gn_err *err)
@@ -153,9 +130,9 @@ static int enter(int fd, struct gn_err *err)
 	return gn_wrap(err, r, "cannot enter a network namespace");
 }
 
-int gn_netns_open(const struct gn_netns *ns, int *ret, struct gn_err *err)
+int gn_netns_open(int netns, int *ret, struct gn_err *err)
 {
-	int r = enter(ns->fd, err);
+	int r = enter(netns, err);
 
 	return r ? r : gn_nl_open(NETLINK_ROUTE, ret, err);
 }

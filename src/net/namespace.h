@@ -5,13 +5,7 @@
 
 #include <stdbool.h>
 
-#include "net/steps.h"
 #include "util/err.h"
-
-struct gn_netns {
-	int fd;	    /* the namespace */
-	int socket; /* rtnetlink in it, or -1 */
-};
 
 enum gn_netns_use { GN_NETNS_HOST, GN_NETNS_ROUTER, GN_NETNS_SWITCHES };
 #define GN_NETNS_USES 3
@@ -23,7 +17,6 @@ enum gn_netns_use { GN_NETNS_HOST, GN_NETNS_ROUTER, GN_NETNS_SWITCHES };
  */
 struct gn_netns_settings {
 	bool known[GN_NETNS_USES];
-	bool ipv6;		       /* the kernel has it; from the first namespace on */
 	uint32_t wrong[GN_NETNS_USES]; /* a bit per setting */
 };
 
@@ -32,13 +25,11 @@ struct gn_netns_settings {
  * and no redirects in routers, no filtering by source address, no IPv6 among the switches. What a host or
  * router sets per interface is gn_msg_settings().
  * @needed: zeros at first; the same for all namespaces of a network.
- * @ret: on success owned by the caller, gn_netns_done().
+ * @ret: on success a descriptor, the caller's.
  *
  * The calling thread is in the new namespace afterwards, even on failure.
  */
-int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, struct gn_steps *steps,
-		 struct gn_netns *ret, struct gn_err *err);
-void gn_netns_done(struct gn_netns *ns);
+int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *ret, struct gn_err *err);
 
 /* The calling thread's own namespace, to be put on the stack by whoever enters others: it is entered
  * again at the end of the scope. If the way back is refused, the process aborts: whatever it did next would
@@ -51,6 +42,6 @@ void gn_netns_home_p(struct gn_netns_home *home);
 #define GN_NETNS_HOME GN_CLEANUP(gn_netns_home_p) struct gn_netns_home
 
 /* Enter it with the calling thread and open an rtnetlink socket there, the caller's. */
-int gn_netns_open(const struct gn_netns *ns, int *ret, struct gn_err *err);
+int gn_netns_open(int netns, int *ret, struct gn_err *err);
 
 #endif

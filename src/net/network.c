@@ -46,9 +46,9 @@ struct gn_network *gn_network_free(struct gn_network *net)
 {
 	if (!net)
 		return NULL;
+	gn_close_p(&net->switches); /* first: else the kernel searches it for each of the others */
 	for (uint32_t i = 0; net->nodes && i < net->topology->n_nodes; i++)
-		gn_netns_done(&net->nodes[i]);
-	gn_netns_done(&net->switches);
+		gn_close_p(&net->nodes[i]);
 	gn_cut_free(net->cut);
 	gn_close_p(&net->numbers);
 	gn_shapes_done(&net->shapes);
@@ -59,5 +59,10 @@ struct gn_network *gn_network_free(struct gn_network *net)
 
 int gn_network_netns(const struct gn_network *net, uint32_t node)
 {
-	return gn_bridges(net->topology->nodes[node].kind) ? net->switches.fd : net->nodes[node].fd;
+	return gn_bridges(net->topology->nodes[node].kind) ? net->switches : net->nodes[node];
+}
+
+gn_dur gn_network_took(const struct gn_network *net, enum gn_build_phase phase)
+{
+	return net->took[phase];
 }

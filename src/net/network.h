@@ -32,9 +32,9 @@ const struct gn_feature *gn_network_feature(size_t i); /* NULL past the last */
  * -EOPNOTSUPP: missing; else: what kept it from being tried (no memory, no descriptors). */
 int gn_network_probe(const struct gn_feature *f, struct gn_err *err);
 
-/* Called now and then while building; done of total elements. May be NULL. Non-zero
- * stops the build with -EINTR. */
-typedef int gn_network_progress(void *context, const char *phase, uint32_t done, uint32_t total);
+/* Called now and then while building. Nodes below @wired have their namespaces and addresses, but must not
+ * send yet. May be NULL. Non-zero stops the build with -EINTR. */
+typedef int gn_network_progress(void *context, const struct gn_network *net, uint32_t wired);
 
 /**
  * gn_network_build() - build everything: namespaces, links up, addresses, routes, shaping; read the
@@ -49,6 +49,16 @@ typedef int gn_network_progress(void *context, const char *phase, uint32_t done,
 int gn_network_build(const struct gn_topology *t, gn_network_progress *progress, void *context,
 		     struct gn_network **ret, struct gn_err *err);
 struct gn_network *gn_network_free(struct gn_network *net);
+
+/* What the time of the build went into. Namespaces are made beside all else: this is the wait for them. */
+enum gn_build_phase {
+	GN_BUILD_NAMESPACES,
+	GN_BUILD_LINKS,
+	GN_BUILD_SETTINGS,
+	GN_BUILD_FILTERS,
+	GN_BUILD_PHASES
+};
+gn_dur gn_network_took(const struct gn_network *net, enum gn_build_phase phase);
 
 /* The namespace of a host or router; of a switch: the namespace that all switches share. Borrowed. */
 int gn_network_netns(const struct gn_network *net, uint32_t node);

@@ -38,18 +38,20 @@ static int note_qdisc(const struct nlmsghdr *m, void *context)
 	return 0;
 }
 
-static int dump(int socket, gn_readback_qdisc *each, void *context, struct gn_err *err)
+static int dump_namespace(int netns, gn_readback_qdisc *each, void *context, struct gn_err *err)
 {
 	_Alignas(8) char buffer[64] = { 0 };
 	struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
+	GN_CLEANUP(gn_close_p) int socket = -1;
+	const int code = gn_netns_open(netns, &socket, err);
 
 	gn_netem_dump_request(request);
-	return gn_nl_dump(socket, request, each, context, err);
+	return code ? code : gn_nl_dump(socket, request, each, context, err);
 }
 
-int gn_readback_read(struct gn_readback *r, int socket, struct gn_err *err)
+int gn_readback_read(struct gn_readback *r, int netns, struct gn_err *err)
 {
-	return dump(socket, note_qdisc, r, err);
+	return dump_namespace(netns, note_qdisc, r, err);
 }
 
 static int compare(const struct gn_found *found, bool queued, const struct gn_netem *wanted,
@@ -88,33 +90,21 @@ int gn_readback_check_shared(const struct gn_readback *r, uint32_t node, enum gn
 		    : 0;
 }
 
-/* List the qdiscs of a namespace, through the builder's socket or a new one. */
-static int dump_namespace(const struct gn_netns *ns, gn_readback_qdisc *each, void *context,
-			  struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int opened = -1;
-	int code = 0;
-
-	if (ns->socket < 0)
-		code = gn_netns_open(ns, &opened, err);
-	return code ? code : dump(ns->socket < 0 ? opened : ns->socket, each, context, err);
-}
-
 int gn_readback_each(const struct gn_network *net, gn_readback_qdisc *each, void *context, struct gn_err *err)
 {
 	GN_NETNS_HOME home = { .fd = -1 };
 	const struct gn_topology *t = net->topology;
 	int code = gn_netns_home_open(&home, err);
 
-	if (!code && net->switches.fd >= 0) {
-		code = dump_namespace(&net->switches, each, context, err);
+	if (!code && net->switches >= 0) {
+		code = dump_namespace(net->switches, each, context, err);
 		if (code)
 			return gn_wrap(err, code, "switches: cannot read the shaping back");
 	}
 	for (uint32_t i = 0; !code && i < t->n_nodes; i++) {
 		if (gn_bridges(t->nodes[i].kind) || !t->nodes[i].n_ports)
 			continue;
-		code = dump_namespace(&net->nodes[i], each, context, err);
+		code = dump_namespace(net->nodes[i], each, context, err);
 		if (code)
 			return gn_wrap(err, code, "node %s: cannot read the shaping back", t->nodes[i].name);
 	}

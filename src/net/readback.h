@@ -29,8 +29,8 @@ typedef int gn_readback_qdisc(const struct nlmsghdr *m, void *context);
 int gn_readback_each(const struct gn_network *net, gn_readback_qdisc *each, void *context,
 		     struct gn_err *err);
 
-/* Read all qdiscs of the namespace of @socket. */
-int gn_readback_read(struct gn_readback *r, int socket, struct gn_err *err);
+/* Read all qdiscs of a namespace. The calling thread is in it afterwards. */
+int gn_readback_read(struct gn_readback *r, int netns, struct gn_err *err);
 
 /* Is what was read as it should be? Return: 0 or -EIO. */
 int gn_readback_check(const struct gn_readback *r, uint32_t direction, struct gn_err *err);

@@ -8,6 +8,7 @@
 #include <linux/ip.h>
 #include <linux/if_ether.h>
 #include <linux/neighbour.h>
+#include <linux/net_namespace.h>
 #include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
@@ -81,6 +82,14 @@ void gn_msg_veth(struct nlmsghdr *m, const struct gn_veth_end end[2], uint32_t m
 	mnl_attr_nest_end(m, peer);
 	mnl_attr_nest_end(m, data);
 	mnl_attr_nest_end(m, info);
+}
+
+void gn_msg_netns_id(struct nlmsghdr *m, int netns, uint32_t id)
+{
+	m->nlmsg_type = RTM_NEWNSID;
+	mnl_nlmsg_put_extra_header(m, sizeof(struct rtgenmsg));
+	mnl_attr_put_u32(m, NETNSA_FD, (uint32_t)netns);
+	mnl_attr_put_u32(m, NETNSA_NSID, id);
 }
 
 void gn_msg_get_link(struct nlmsghdr *m, uint32_t index)

@@ -9,6 +9,7 @@
 
 #include "net/bpf.h"
 #include "net/internal.h"
+#include "net/hooks.h"
 #include "net/request.h"
 
 /* The kernel commits no memory before it is used. Packets take half of it at most, so that there is always
@@ -135,7 +136,7 @@ static void queue_end(struct gn_tap *t, uint32_t link, int end, bool on)
 			gn_msg_tap(m, index, arrived, arrived ? t->arrived : t->sent, t->handle);
 		else
 			gn_msg_untap(m, index, arrived, t->handle);
-		gn_nl_end(t->batch, m);
+		gn_hooks_end(t->batch, topology->n_links, m);
 	}
 }
 
@@ -180,9 +181,9 @@ static int attach(struct gn_tap *t, bool on, struct gn_err *err)
 		if (!has_links(t, v))
 			continue;
 		if (!bridges)
-			r = gn_netns_open(&t->net->nodes[v], &own, err);
+			r = gn_netns_open(t->net->nodes[v], &own, err);
 		else if (switches < 0)
-			r = gn_netns_open(&t->net->switches, &switches, err);
+			r = gn_netns_open(t->net->switches, &switches, err);
 		if (!r)
 			r = attach_at(t, v, bridges ? switches : own, on, err);
 	}

@@ -128,7 +128,7 @@ static void wait_done(struct wait *w)
 static int wait_for_switches(struct wait *w, struct gn_err *err)
 {
 	const struct timespec pause = gn_timespec(PAUSE);
-	const int socket = w->b->net->switches.socket;
+	const int socket = w->b->switches;
 
 	gn_nl_use(w->b->batch, socket);
 	for (;;) {
@@ -144,7 +144,7 @@ static int wait_for_switches(struct wait *w, struct gn_err *err)
 			return -ETIMEDOUT;
 		r = gn_nl_flush(w->b->batch, err);
 		if (!r)
-			r = gn_build_report(w->b, "ports", 0, waiting, err);
+			r = gn_build_report(w->b, err);
 		if (r)
 			return r;
 		nanosleep(&pause, NULL);
@@ -170,18 +170,29 @@ static uint32_t nudge_node(struct wait *w, const struct gn_node *n, struct gn_er
 	return waiting;
 }
 
+static bool is_on_switches_alone(const struct builder *b, const struct gn_node *n)
+{
+	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++)
+		if (!gn_build_is_switch(b, b->t->ports[k].link, !b->t->ports[k].end))
+			return false;
+	return true;
+}
+
 static int wait_for_node(struct wait *w, uint32_t node, struct gn_err *err)
 {
 	const struct timespec pause = gn_timespec(PAUSE);
 	const struct gn_node *n = &w->b->net->topology->nodes[node];
-	const int socket = w->b->net->nodes[node].socket;
+	GN_CLEANUP(gn_close_p) int socket = -1;
+	int r = gn_netns_open(w->b->net->nodes[node], &socket, err);
 
+	if (r)
+		return gn_wrap(err, r, "node %s", n->name);
+	w->deadline = gn_now() + PATIENCE;
 	gn_nl_use(w->b->batch, socket);
 	for (uint32_t turn = 0; nudge_node(w, n, err); turn++) {
 		if (turn)
 			nanosleep(&pause, NULL);
-		int r = gn_now() > w->deadline ? -ETIMEDOUT : gn_nl_flush(w->b->batch, err);
-
+		r = gn_now() > w->deadline ? -ETIMEDOUT : gn_nl_flush(w->b->batch, err);
 		if (r)
 			return r;
 		r = read_links(socket, AF_UNSPEC, &w->working, err);
@@ -204,10 +215,11 @@ int gn_build_wait_up(struct builder *b, struct gn_err *err)
 	if (b->plan.n_bridges)
 		r = wait_for_switches(&w, err);
 	for (uint32_t i = 0; !r && i < t->n_nodes; i++) {
-		if (!gn_bridges(t->nodes[i].kind))
-			r = wait_for_node(&w, i, err);
+		if (gn_bridges(t->nodes[i].kind) || is_on_switches_alone(b, &t->nodes[i]))
+			continue;
+		r = wait_for_node(&w, i, err);
 		if (!r)
-			r = gn_build_report(b, "interfaces", i + 1, t->n_nodes, err);
+			r = gn_build_report(b, err);
 	}
 	return r;
 }

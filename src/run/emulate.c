@@ -152,11 +152,11 @@ static int open_loop(struct emulation *e, struct gn_err *err)
 
 /* ---- building ---- */
 
-static int on_building(void *context, const char *phase GN_UNUSED, uint32_t done, uint32_t total)
+static int on_building(void *context, const struct gn_network *net GN_UNUSED, uint32_t wired)
 {
 	struct emulation *e = context;
 
-	show(e, "wiring", done, total);
+	show(e, "wiring", wired, e->t->n_nodes);
 	gn_event_loop_turn(&e->loop, 0);
 	return e->interrupted;
 }
@@ -254,6 +254,27 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 
 /* ---- the result ---- */
 
+static int write_build_times(struct emulation *e, struct gn_err *err)
+{
+	const struct {
+		const char *key;
+		gn_dur took;
+	} rows[] = {
+		{ "wired_ns", e->wired - e->began },
+		{ "ready_ns", e->ready - e->began },
+		{ "build_namespaces_ns", gn_network_took(e->net, GN_BUILD_NAMESPACES) },
+		{ "build_links_ns", gn_network_took(e->net, GN_BUILD_LINKS) },
+		{ "build_settings_ns", gn_network_took(e->net, GN_BUILD_SETTINGS) },
+		{ "build_filters_ns", gn_network_took(e->net, GN_BUILD_FILTERS) },
+		{ "build_processes_ns", e->ready - e->wired },
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
+		r = gn_store_meta_int(e->store, rows[i].key, (int64_t)rows[i].took, err);
+	return r;
+}
+
 static int write_first_meta(struct emulation *e, struct gn_err *err)
 {
 	struct utsname u;
@@ -279,10 +300,8 @@ static int write_first_meta(struct emulation *e, struct gn_err *err)
 		if (r < 0)
 			return r;
 	}
-	int r = gn_store_meta_int(e->store, "wired_ns", (int64_t)(e->wired - e->began), err);
+	int r = write_build_times(e, err);
 
-	if (r == 0)
-		r = gn_store_meta_int(e->store, "ready_ns", (int64_t)(e->ready - e->began), err);
 	return r < 0 ? r : gn_store_commit(e->store, err);
 }
 

@@ -375,16 +375,16 @@ static void case_faults(void)
 	made_done(&m);
 }
 
-static int stop_at_nodes(void *context, const char *phase, uint32_t done, uint32_t total)
+static int stop_at_nodes(void *context, const struct gn_network *net, uint32_t wired)
 {
-	(void)context, (void)done, (void)total;
-	return strcmp(phase, "nodes") == 0;
+	(void)context, (void)net;
+	return wired > 1;
 }
 
 static void case_interrupt(void)
 {
 	struct made m = { 0 };
-	const struct gn_topology *t = made_lan(&m, 5);
+	const struct gn_topology *t = made_lan(&m, 500);
 	const uint32_t files = open_files();
 	struct gn_network *net = NULL;
 	struct gn_err err = { "" };

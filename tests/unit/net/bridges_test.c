@@ -90,13 +90,13 @@ static void large_switches_are_split(void **state)
 {
 	static const struct {
 		uint32_t hosts, bridges;
-	} cases[] = { { 1023, 1 }, { 1024, 1 + 2 }, { 2044, 1 + 2 }, { 2045, 1 + 3 }, { 5000, 1 + 5 } };
+	} cases[] = { { 320, 1 }, { 321, 1 + 6 }, { 1024, 1 + 16 }, { 1025, 1 + 17 }, { 5000, 1 + 79 } };
 
 	(void)state;
 	for (size_t c = 0; c < GN_ARRAY_LEN(cases); c++) {
 		struct made m = { 0 };
 		const struct gn_topology *t = made_lan(&m, cases[c].hosts);
-		uint32_t ports[8] = { 0 };
+		uint32_t ports[80] = { 0 };
 		struct gn_plan p;
 
 		assert_int_equal(gn_plan_init(&p, t, NULL), 0);
@@ -104,17 +104,17 @@ static void large_switches_are_split(void **state)
 		for (uint32_t i = 0; i < t->n_links; i++)
 			ports[p.bridge_of[2 * i + 1]]++;
 		for (uint32_t b = 1; b < p.n_bridges; b++) {
-			assert_in_range(ports[b], 1, GN_BRIDGE_PORTS - 1); /* and the trunk */
+			assert_in_range(ports[b], 1, GN_LEAF_PORTS);
 			assert_int_equal(p.bridges[b].parent, 0);
 			assert_int_equal(p.bridges[b].down, p.bridges[b].trunk[0]);
 		}
 		assert_int_equal(ports[0], p.n_bridges == 1 ? cases[c].hosts : 0);
 		assert_int_equal(p.n_entries, cases[c].hosts * (p.n_bridges == 1 ? 1 : 2));
 		if (p.n_bridges > 1) {
-			const uint32_t leaf = p.bridge_of[2 * 700 + 1];
+			const uint32_t leaf = p.bridge_of[2 * 300 + 1];
 
-			assert_int_equal(port_for(&p, t, leaf, made_ip(0, 700)), gn_plan_index(700, 1));
-			assert_int_equal(port_for(&p, t, 0, made_ip(0, 700)), p.bridges[leaf].trunk[0]);
+			assert_int_equal(port_for(&p, t, leaf, made_ip(0, 300)), gn_plan_index(300, 1));
+			assert_int_equal(port_for(&p, t, 0, made_ip(0, 300)), p.bridges[leaf].trunk[0]);
 		}
 		gn_plan_done(&p);
 		made_done(&m);
@@ -137,7 +137,7 @@ static void a_split_switch_keeps_its_uplink(void **state)
 	const struct gn_topology *t = made_finish(&m);
 
 	assert_int_equal(gn_plan_init(&p, t, NULL), 0);
-	assert_int_equal(p.n_bridges, 1 + 1 + 2);
+	assert_int_equal(p.n_bridges, 1 + 1 + 24);
 	assert_int_equal(p.bridge_of[2 * up], 1);
 	assert_int_equal(p.bridges[1].parent, 0);
 	assert_int_equal(p.bridges[1].down, gn_plan_index(up, 1));
