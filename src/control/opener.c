@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "util/pass.h"
 #include "util/privileges.h"
 
 enum { NAME_MAX_BYTES = 32 };
@@ -21,30 +22,6 @@ static int connect_here(const char *name)
 	return fd < 0 || connect(fd, (struct sockaddr *)&a, len) < 0 ? -errno : gn_steal_fd(&fd);
 }
 
-union passed {
-	char bytes[CMSG_SPACE(sizeof(int))];
-	struct cmsghdr align;
-};
-
-/* @fd: the connection, or -errno. */
-static void answer(int to, int fd)
-{
-	const int code = fd < 0 ? fd : 0;
-	union passed control = { { 0 } };
-	struct iovec iov = { .iov_base = (void *)(uintptr_t)&code, .iov_len = sizeof(code) };
-	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1 };
-
-	if (fd >= 0) {
-		m.msg_control = &control;
-		m.msg_controllen = sizeof(control);
-		*CMSG_FIRSTHDR(&m) = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(int)),
-						       .cmsg_level = SOL_SOCKET,
-						       .cmsg_type = SCM_RIGHTS };
-		memcpy(CMSG_DATA(CMSG_FIRSTHDR(&m)), &fd, sizeof(fd));
-	}
-	sendmsg(to, &m, MSG_NOSIGNAL);
-}
-
 /* Until the other side is gone. Nothing but a network's name is a request. */
 static void serve(int fd)
 {
@@ -55,7 +32,7 @@ static void serve(int fd)
 		name[n] = '\0';
 		int found = strncmp(name, "gossipnet-", 10) ? -EINVAL : connect_here(name);
 
-		answer(fd, found);
+		gn_pass_send(fd, &found, sizeof(found), found);
 		gn_close_p(&found);
 	}
 }
@@ -90,18 +67,11 @@ bool gn_opener_is_there(void)
 int gn_opener_connect(const char *name)
 {
 	int code = -EIO, fd = -1;
-	union passed control;
-	struct iovec iov = { .iov_base = &code, .iov_len = sizeof(code) };
-	struct msghdr m = {
-		.msg_iov = &iov, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control)
-	};
 
 	if (opener < 0)
 		return connect_here(name);
 	if (send(opener, name, strlen(name), MSG_NOSIGNAL) < 0 ||
-	    recvmsg(opener, &m, MSG_CMSG_CLOEXEC) != sizeof(code))
+	    !gn_pass_receive(opener, &code, sizeof(code), &fd))
 		return -EIO;
-	if (code == 0 && CMSG_FIRSTHDR(&m))
-		memcpy(&fd, CMSG_DATA(CMSG_FIRSTHDR(&m)), sizeof(fd));
 	return code < 0 ? code : fd;
 }

@@ -28,7 +28,7 @@ int gn_build_report(struct builder *b, struct gn_err *err)
 	if (!b->progress || now < b->reported + PROGRESS_EVERY)
 		return 0;
 	b->reported = now;
-	return b->progress(b->context, b->net, b->wired) ? gn_fail(err, -EINTR, "interrupted") : 0;
+	return b->progress(b->context, b->net, b->wired, err);
 }
 
 static const char *name_at(const struct builder *b, uint32_t link, int end)

@@ -44,7 +44,7 @@ int gn_build_filters(struct builder *b, struct gn_err *err);
 /* Wait until every end of every link that is to carry frames does. */
 int gn_build_wait_up(struct builder *b, struct gn_err *err);
 
-/* Tell the caller how far the build is, if it is time to; -EINTR if he wants to stop. */
+/* Tell the caller how far the build is, if it is time to. Return: his answer. */
 int gn_build_report(struct builder *b, struct gn_err *err);
 
 /* Is the node at an end (0, 1) of a link a switch? */

@@ -33,8 +33,9 @@ const struct gn_feature *gn_network_feature(size_t i); /* NULL past the last */
 int gn_network_probe(const struct gn_feature *f, struct gn_err *err);
 
 /* Called now and then while building. Nodes below @wired have their namespaces and addresses, but must not
- * send yet. May be NULL. Non-zero stops the build with -EINTR. */
-typedef int gn_network_progress(void *context, const struct gn_network *net, uint32_t wired);
+ * send yet. May be NULL. A failure ends the build. */
+typedef int gn_network_progress(void *context, const struct gn_network *net, uint32_t wired,
+				struct gn_err *err);
 
 /**
  * gn_network_build() - build everything: namespaces, links up, addresses, routes, shaping; read the

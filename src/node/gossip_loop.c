@@ -18,7 +18,6 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 
-#include "node/addresses.h"
 #include "node/socket.h"
 #include "plugin/check_output.h"
 #include "proto/carry.h"
@@ -61,7 +60,6 @@ struct gn_loop {
 	struct gn_loop_config config;
 	const struct gn_topology *topology;
 	struct gn_counters *counters;
-	struct gn_addresses addresses;
 	const struct gn_protocol *protocol;
 	struct gn_cluster cluster;
 	void *shared, *state; /* state: the head, then, aligned to 16, the body */
@@ -449,9 +447,10 @@ static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
 /* From the member with this address. */
 static void take_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, size_t size)
 {
-	struct gn_input in = {
-		.type = GN_DATAGRAM, .data = data, .size = size, .from = gn_addresses_find(&l->addresses, ip)
-	};
+	struct gn_input in = { .type = GN_DATAGRAM,
+			       .data = data,
+			       .size = size,
+			       .from = gn_addresses_find(l->config.addresses, ip) };
 
 	/* Nobody sends to itself: that a protocol may rely on. */
 	if (in.from == GN_NONE || in.from == l->config.member || is_forged(l, &in) || feed(l, &in))
@@ -530,7 +529,7 @@ static void send_data(struct gn_loop *l, const struct gn_door *d)
 /* What another member's program sends to this one's. */
 static void take_data(struct gn_loop *l, struct gn_door *d)
 {
-	const uint32_t from = gn_addresses_find(&l->addresses, d->from);
+	const uint32_t from = gn_addresses_find(l->config.addresses, d->from);
 
 	add(&l->counters->datagrams_received, 1);
 	add(&l->counters->bytes_received, GN_DOOR_FRAME + d->gossip_size + d->size);
@@ -683,7 +682,7 @@ static int make_protocol(struct gn_loop *l, struct gn_err *err)
 	l->state = calloc(1, l->state_size + 1);
 	l->shared = calloc(1, sizes.shared + 1);
 	l->known = calloc(l->cluster.max_events, 1);
-	l->held = calloc(l->cluster.members, 1);
+	l->held = calloc(l->keeps_members ? l->cluster.members : 1, 1);
 	if (!l->state || !l->shared || !l->known || !l->held)
 		return gn_fail(err, -ENOMEM, "no memory for the protocol's state");
 	l->body = (uint8_t *)l->state + sizes.head;
@@ -744,7 +743,8 @@ static void forget_all(struct gn_loop *l)
 				       gn_rand_life(l->config.member, l->config.life));
 	clear(l->state, l->state_size);
 	memset(l->known, 0, l->cluster.max_events);
-	memset(l->held, 0, l->cluster.members);
+	if (l->keeps_members)
+		memset(l->held, 0, l->cluster.members);
 	l->next_event = next_own(l, 0);
 	l->deadline = GN_NEVER;
 	l->breach = NULL;
@@ -813,10 +813,8 @@ int gn_loop_new(const struct gn_loop_config *config, struct gn_loop **ret, struc
 
 	if (r == 0)
 		r = prepare(&l->out, config->topology->gossip.port);
-	if (r == 0)
-		r = gn_addresses_init(&l->addresses, l->topology);
 	if (r)
-		return gn_fail(err, r, "no memory for datagrams and the members' addresses");
+		return gn_fail(err, r, "no memory for datagrams");
 	l->output = (struct gn_output){ .host = l,
 					.send = on_send,
 					.deliver = on_deliver,
@@ -841,7 +839,6 @@ struct gn_loop *gn_loop_free(struct gn_loop *l)
 		free(l->held);
 		free(l->in.data);
 		free(l->out.data);
-		gn_addresses_done(&l->addresses);
 		free(l);
 	}
 	return NULL;

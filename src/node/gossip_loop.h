@@ -3,6 +3,7 @@
 #ifndef GN_NODE_GOSSIP_LOOP_H
 #define GN_NODE_GOSSIP_LOOP_H
 
+#include "node/addresses.h"
 #include "node/door.h"
 #include "node/shared.h"
 #include "topo/topology.h"
@@ -12,6 +13,7 @@ struct gn_loop;
 struct gn_loop_config {
 	const struct gn_topology *topology; /* all borrowed */
 	uint32_t member, life;		    /* life: how many it had before */
+	const struct gn_addresses *addresses;
 	const struct gn_own *own;
 	int socket;
 	int stop_fd;	      /* the loop ends when this becomes readable */

@@ -129,9 +129,11 @@ static uint64_t quiet(void *common)
 }
 
 const struct gn_process_type gn_gossip_process = {
+	.waits_for_go = true,
 	.open = open_common,
 	.close = free,
 	.runs_in = runs_in,
+	.prepare = gn_gossip_prepare,
 	.live = gn_gossip_live,
 	.wake = wake,
 	.go = go,

@@ -22,6 +22,7 @@
 /* What a node owns while it lives. */
 struct node {
 	const struct gn_node_job *job;
+	struct gn_gossip_common *common;
 	const struct gn_shared *shared;
 	uint32_t member;
 	struct gn_own own;
@@ -43,34 +44,52 @@ struct node {
 #endif
 
 /* The caller's terminal is nothing for a process without privileges: whoever controls it could type there. */
-static int let_go_of_terminal(const struct node *n, struct gn_err *err)
+static int let_go_of_terminal(struct gn_err *err)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
 	if (null < 0)
 		return gn_fail(err, -errno, "/dev/null: %m");
 	for (int fd = 0; fd <= STDERR_FILENO - GN_KEEP_STDERR; fd++) {
-		/* A parent that was started with a closed standard input has
-		 * other things at these numbers. */
-		if (fd == n->job->netns || fd == n->shared->fd || fd == n->job->ready_fd)
-			continue;
 		if (dup2(null, fd) < 0)
 			return gn_fail(err, -errno, "dup2: %m");
 	}
 	return 0; /* @null is closed with all others */
 }
 
-/* Everything to its default, but: the interrupt key is for the parent, which then sends SIGTERM; and that is
- * read from a descriptor. */
-static int take_signals(int *ret_stop_fd, struct gn_err *err)
+/* All that is the same for every node. Signals do what they do by default, but: the interrupt key is for the
+ * parent, which then sends SIGTERM. */
+static int prepare(struct gn_gossip_common *c, struct gn_err *err)
+{
+	if (c->prepared)
+		return 0;
+	prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0); /* ns; the default would make every timer up to 50 us late */
+	for (int s = 1; s < NSIG; s++)
+		signal(s, s == SIGINT ? SIG_IGN : SIG_DFL);
+	if (chdir("/") < 0)
+		return gn_fail(err, -errno, "chdir to /: %m");
+	int r = let_go_of_terminal(err);
+
+	if (!r)
+		r = gn_privileges_bound(err);
+	if (!r && gn_addresses_init(&c->addresses, c->topology))
+		r = gn_fail(err, -ENOMEM, "no memory for the members' addresses");
+	c->prepared = !r;
+	return r;
+}
+
+void gn_gossip_prepare(void *common)
+{
+	prepare(common, NULL);
+}
+
+static int take_sigterm(int *ret_stop_fd, struct gn_err *err)
 {
 	sigset_t term;
 
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
 	sigprocmask(SIG_SETMASK, &term, NULL);
-	for (int s = 1; s < NSIG; s++)
-		signal(s, s == SIGINT ? SIG_IGN : SIG_DFL);
 	int fd = signalfd(-1, &term, SFD_CLOEXEC | SFD_NONBLOCK);
 
 	if (fd < 0)
@@ -130,6 +149,7 @@ static int make_loop(struct node *n, struct gn_err *err)
 		.topology = n->job->topology,
 		.member = n->member,
 		.life = n->job->life,
+		.addresses = &n->common->addresses,
 		.own = &n->own,
 		.socket = n->socket,
 		.stop_fd = n->stop_fd,
@@ -144,15 +164,12 @@ static int set_up(struct node *n, struct gn_err *err)
 	const struct gn_node_job *job = n->job;
 	int r = gn_die_with_parent(job->parent_pid, err);
 
-	prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0); /* ns; the default would make every timer up to 50 us late */
 	if (!r)
-		r = let_go_of_terminal(n, err);
+		r = prepare(n->common, err);
 	if (!r)
 		r = gn_close_all_but((int[]){ 0, 1, 2, job->netns, n->shared->fd, job->ready_fd }, 6, err);
 	if (!r)
-		r = take_signals(&n->stop_fd, err);
-	if (!r && chdir("/") < 0)
-		r = gn_fail(err, -errno, "chdir to /: %m");
+		r = take_sigterm(&n->stop_fd, err);
 	if (!r)
 		r = open_socket(job, &n->socket, err);
 	if (!r)
@@ -236,9 +253,10 @@ static void leave_failure(struct gn_counters *c, const struct gn_err *err)
 
 int gn_gossip_live(void *common, const struct gn_node_job *job)
 {
-	const struct gn_gossip_common *c = common;
+	struct gn_gossip_common *c = common;
 	struct node n = {
 		.job = job,
+		.common = c,
 		.shared = &c->shared,
 		.member = job->topology->nodes[job->node].member,
 		.socket = -1,
@@ -257,9 +275,5 @@ int gn_gossip_live(void *common, const struct gn_node_job *job)
 	if (r)
 		leave_failure(&n.own.slice->counters, &err);
 	gn_loop_free(n.loop);
-	gn_close_p(&n.socket);
-	gn_close_p(&n.stop_fd);
-	gn_close_p(&n.door.fd);
-	gn_own_done(&n.own);
 	return r ? EXIT_FAILURE : EXIT_SUCCESS;
 }

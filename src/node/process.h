@@ -38,10 +38,12 @@ struct gn_node_job {
 	gn_time born;  /* of a later life: when it began, CLOCK_MONOTONIC */
 };
 
-/* Functions get what open() gave as @common. But for live(), they are the parent's. */
+/* Functions get what open() gave as @common. But for prepare() and live(), they are the parent's. */
 struct gn_process_type {
 	/* It is the first process of a PID namespace of its own, and all others there end with it. */
 	bool own_pids;
+	/* It sends nothing before go(), so it may start before the network is whole. */
+	bool waits_for_go;
 
 	/* What a run's processes of this type have in common, before the first of
 	 * them; closed after the last. */
@@ -49,6 +51,10 @@ struct gn_process_type {
 	void (*close)(void *common); /* NULL is fine */
 
 	bool (*runs_in)(const struct gn_topology *t, uint32_t node);
+
+	/* In a process that is going to fork many: do once what they can inherit. Else live() does it, and
+	 * says what fails. May be NULL. */
+	void (*prepare)(void *common);
 
 	/* In the new process, right after the fork: all of its life. SIGTERM asks it to
 	 * end. Return: its exit status. */

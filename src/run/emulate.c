@@ -86,6 +86,15 @@ static void lose(struct emulation *e, uint32_t node)
 	e->lost_node = e->t->nodes[node].name;
 }
 
+/* Asking for children that have ended makes the kernel look at every one. Return: as gn_nodes_reap(). */
+static int next_death(struct emulation *e, uint32_t *ret_member, struct gn_err *why)
+{
+	const int node = e->signals.child ? gn_nodes_reap(&e->nodes, ret_member, why) : -1;
+
+	e->signals.child = node >= 0;
+	return node;
+}
+
 /* A node that dies by itself is reported and the run goes on without it; it ends as failed. */
 static int reap(struct emulation *e, struct gn_err *err)
 {
@@ -94,7 +103,7 @@ static int reap(struct emulation *e, struct gn_err *err)
 	uint32_t member;
 	int node, r = 0;
 
-	while (r == 0 && (node = gn_nodes_reap(&e->nodes, &member, &why)) >= 0) {
+	while (r == 0 && (node = next_death(e, &member, &why)) >= 0) {
 		lose(e, (uint32_t)node);
 		gn_collector_ended(&e->collector, member, now, true);
 		r = gn_opinions_gone(e->collector.opinions, (gn_time)GN_MAX(now, (int64_t)0), member, err);
@@ -152,13 +161,15 @@ static int open_loop(struct emulation *e, struct gn_err *err)
 
 /* ---- building ---- */
 
-static int on_building(void *context, const struct gn_network *net GN_UNUSED, uint32_t wired)
+static int on_building(void *context, const struct gn_network *net, uint32_t wired, struct gn_err *err)
 {
 	struct emulation *e = context;
 
 	show(e, "wiring", wired, e->t->n_nodes);
 	gn_event_loop_turn(&e->loop, 0);
-	return e->interrupted;
+	if (e->interrupted)
+		return gn_fail(err, -EINTR, "interrupted while building; nothing is left");
+	return gn_nodes_start(&e->nodes, net, wired, err);
 }
 
 static int build(struct emulation *e, struct gn_err *err)
@@ -169,8 +180,7 @@ static int build(struct emulation *e, struct gn_err *err)
 		return r;
 	r = gn_network_build(e->t, on_building, e, &e->net, err);
 	if (r < 0)
-		return e->interrupted ? gn_fail(err, -EINTR, "interrupted while building; nothing is left")
-				      : r;
+		return r;
 	e->wired = gn_now();
 	e->o->on_network(e->o->context, e->net, &e->nodes);
 	return 0;
@@ -185,7 +195,7 @@ static int look_at_starting(struct emulation *e, struct gn_err *err)
 	show(e, "starting", e->nodes.ready, e->nodes.total);
 	if (e->interrupted)
 		return gn_fail(err, -EINTR, "interrupted while starting; nothing is left");
-	return gn_nodes_reap(&e->nodes, &member, err) >= 0 ? -ECHILD : 0;
+	return next_death(e, &member, err) >= 0 ? -ECHILD : 0;
 }
 
 /* Programs have times of their own, and say themselves that they are over. */
@@ -215,34 +225,34 @@ static int wait_until_ready(struct emulation *e, struct gn_err *err)
 }
 
 /* Nobody waits for what cannot be done in time. */
-static int check_pace(const struct emulation *e, gn_time began, struct gn_err *err)
+static int check_pace(const struct emulation *e, struct gn_err *err)
 {
-	const gn_dur elapsed = gn_now() - began;
-	const uint64_t possible = elapsed ? e->nodes.next * FORKS_MAX_S * GN_SEC / elapsed : 0;
+	const gn_dur elapsed = gn_now() - e->wired;
+	const uint64_t possible = elapsed ? e->nodes.alive * (FORKS_MAX_S * GN_SEC) / elapsed : 0;
 
-	if (elapsed < PACE_KNOWN_S * GN_SEC || possible >= e->t->n_nodes)
+	if (elapsed < PACE_KNOWN_S * GN_SEC || possible >= e->nodes.first_lives)
 		return 0;
 	return gn_fail(err, -ETIMEDOUT,
 		       "%u nodes are too many for this machine: in %u s it has started %u, so it can start "
 		       "about %u in time",
-		       e->t->n_nodes, (unsigned)(elapsed / GN_SEC), e->nodes.next, (unsigned)possible);
+		       e->t->n_nodes, (unsigned)(elapsed / GN_SEC), e->nodes.alive, (unsigned)possible);
 }
 
-/* Start the nodes and wait until every one of them is ready. */
+/* Start the rest of the nodes and wait until every one of them is ready. */
 static int start_nodes(struct emulation *e, struct gn_err *err)
 {
-	const gn_time began = gn_now();
-	int r, left = 1;
+	int r = look_at_starting(e, err);
 
-	while (left > 0) {
-		r = look_at_starting(e, err);
-		left = r < 0 ? r : gn_nodes_start(&e->nodes, e->net, gn_now() + TICK, err);
-		gn_event_loop_turn(&e->loop, 0);
-		if (left > 0 && (r = check_pace(e, began, err)) < 0)
-			left = r;
+	while (r == 0 && e->nodes.alive < e->nodes.first_lives) {
+		gn_event_loop_turn(&e->loop, gn_now() + WAITING_TURN);
+		r = gn_nodes_start(&e->nodes, e->net, GN_NONE, err);
+		if (r == 0)
+			r = look_at_starting(e, err);
+		if (r == 0)
+			r = check_pace(e, err);
 	}
-	if (left < 0)
-		return left;
+	if (r < 0)
+		return r;
 	struct gn_descriptor ready = { .fd = e->nodes.ready_fd };
 
 	gn_descriptor_watch(&e->loop, &ready, EPOLLIN); /* else it is looked at each tick */
@@ -646,7 +656,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 			       .signals = GN_SIGNALS_NONE,
 			       .loop = GN_EVENT_LOOP_NONE,
 			       .patience = { on_waiting, &e },
-			       .nodes = { .shared.fd = -1, .ready_fd = -1, .ready_end = -1 } };
+			       .nodes = { .shared.fd = -1, .ready_fd = -1 } };
 
 	e.status = (struct gn_status){ .members = e.t->gossip.n_members,
 				       .n_events = e.t->n_events,

@@ -3,78 +3,69 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "run/processes.h"
 #include "util/priority.h"
 
-/* Their process group: the first one's own. That is gone once all have ended. Called on both sides of the
- * fork: the parent needs it at once, and may no longer move a process that has executed
- * something. Return: the group. */
-static pid_t join_group(pid_t group, pid_t pid)
+/* The group is the first one's own, and is gone once all have ended. */
+void gn_nodes_join_group(struct gn_nodes *n, pid_t pid)
 {
-	if (!group || setpgid(pid, group) < 0)
+	if (!n->group || setpgid(pid, n->group) < 0)
 		setpgid(pid, pid);
-	return getpgid(pid);
+	n->group = getpgid(pid);
 }
 
-/* As fork(), but the child is the first process of a new PID namespace. Such a one never gets signals that it
- * does not handle, unless it blocks them: so it does from the beginning. */
-static pid_t fork_first(void)
+/* The first process of a PID namespace never gets signals that it does not handle, unless it blocks them: so
+ * it does from the beginning. */
+pid_t gn_nodes_clone(const struct gn_process_type *type, int flags)
 {
 	sigset_t all, before;
 
 	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before);
-	const pid_t pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0);
+	if (type->own_pids)
+		sigprocmask(SIG_SETMASK, &all, &before);
+	const pid_t pid =
+		(pid_t)syscall(SYS_clone, flags | (type->own_pids ? CLONE_NEWPID : 0) | SIGCHLD, 0, 0, 0, 0);
 
-	if (pid)
+	if (pid && type->own_pids)
 		sigprocmask(SIG_SETMASK, &before, NULL);
-	return pid;
+	return pid < 0 ? -errno : pid;
 }
 
-/* Return: the process, or -Exxx. */
+int gn_nodes_cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err)
+{
+	return gn_fail(err, code, "node %s: cannot fork its process: %s%s", n->topology->nodes[node].name,
+		       strerror(-code),
+		       code == -EAGAIN ? "; raise the limit of processes (ulimit -u, kernel.pid_max)" : "");
+}
+
+/* For a later life. Return: the process, or -Exxx. */
 static pid_t fork_process(struct gn_nodes *n, uint32_t node, const struct gn_node_process *p, bool standby,
 			  const struct gn_network *net, struct gn_err *err)
 {
-	const char *name = n->topology->nodes[node].name;
 	const struct gn_node_job job = {
 		.topology = n->topology,
 		.node = node,
 		.netns = gn_network_netns(net, node),
-		.ready_fd = p->beside ? -1 : n->ready_end, /* a program waits until it can gossip */
+		.ready_fd = -1,
 		.parent_pid = getpid(),
 		.life = p->life + standby,
 		.standby = standby,
 		.born = p->born,
 	};
-	pid_t pid = p->type->own_pids ? fork_first() : fork();
+	const pid_t pid = gn_nodes_clone(p->type, 0);
 
 	if (pid < 0)
-		return gn_fail(err, -errno, "node %s: cannot fork its process: %m%s", name,
-			       errno == EAGAIN ? "; raise the limit of processes (ulimit -u, kernel.pid_max)"
-					       : "");
+		return gn_nodes_cannot_fork(n, node, pid, err);
 	if (pid == 0) {
-		if (!p->type->own_pids) /* else the parent alone can say which */
-			join_group(n->group, getpid());
-		gn_cgroups_join_early(n->cgroups, name);
+		gn_cgroups_join_early(n->cgroups, n->topology->nodes[node].name);
 		_exit(p->type->live(p->common, &job));
 	}
-	n->group = join_group(n->group, pid);
+	gn_nodes_join_group(n, pid);
 	return pid;
-}
-
-int gn_nodes_fork(struct gn_nodes *n, uint32_t node, struct gn_node_process *p, const struct gn_network *net,
-		  struct gn_err *err)
-{
-	pid_t pid = fork_process(n, node, p, false, net, err);
-
-	if (pid < 0)
-		return pid;
-	p->pid = pid;
-	n->alive++;
-	return 0;
 }
 
 bool gn_nodes_note_end(struct gn_nodes *n, struct gn_node_process *p)
@@ -211,25 +202,21 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 static int restart(struct gn_nodes *n, uint32_t node, struct gn_node_process *p, gn_time born,
 		   const struct gn_network *net, struct gn_err *err)
 {
-	int r = 0;
-
 	p->life++;
 	p->born = born;
 	if (p->type->begin)
 		p->type->begin(p->common, node, p->life, born);
-	if (p->standby) {
-		p->pid = p->standby;
-		p->standby = 0;
-		n->standbys--;
-		n->alive++;
-	} else {
-		r = gn_nodes_fork(n, node, p, net, err);
-	}
-	if (r == 0) {
-		n->absent -= p->absent;
-		p->absent = false;
-	}
-	return r;
+	const pid_t pid = p->standby ? p->standby : fork_process(n, node, p, false, net, err);
+
+	if (pid < 0)
+		return pid;
+	n->alive++;
+	n->standbys -= p->standby != 0;
+	n->absent -= p->absent;
+	p->pid = pid;
+	p->standby = 0;
+	p->absent = false;
+	return 0;
 }
 
 int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const struct gn_network *net,

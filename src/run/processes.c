@@ -58,6 +58,7 @@ static void add_process(struct gn_nodes *n, uint32_t node, const struct gn_proce
 		.absent = starts_later(n, node),
 	};
 	n->total += !p->absent && p == first;
+	n->first_lives += !p->absent;
 	n->absent += p->absent;
 }
 
@@ -83,9 +84,7 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 {
 	const uint32_t runners = t->gossip.n_runners;
 
-	*n = (struct gn_nodes){
-		.topology = t, .cgroups = cgroups, .shared.fd = -1, .ready_fd = -1, .ready_end = -1
-	};
+	*n = (struct gn_nodes){ .topology = t, .cgroups = cgroups, .shared.fd = -1, .ready_fd = -1 };
 	n->processes = calloc(t->n_nodes + runners, sizeof(*n->processes));
 	if (!n->processes)
 		return gn_fail(err, -ENOMEM, "out of memory");
@@ -93,36 +92,9 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 
 	if (r == 0 && t->gossip.spare_events)
 		r = gn_board_new(t, &n->shared.board, err);
-	return r < 0 ? r : assign(n, folder, guest, err);
-}
-
-static int open_ready(struct gn_nodes *n, struct gn_err *err)
-{
-	int ends[2];
-
-	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0)
-		return gn_fail(err, -errno, "cannot make a pipe: %m");
-	n->ready_fd = ends[0];
-	n->ready_end = ends[1];
-	return 0;
-}
-
-int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, gn_time until, struct gn_err *err)
-{
-	int r = n->ready_fd < 0 ? open_ready(n, err) : 0;
-
-	for (; r == 0 && n->next < n->topology->n_nodes && gn_now() < until; n->next++) {
-		struct gn_node_process *p = &n->processes[n->next];
-
-		for (; r == 0 && p && p->type && !p->absent; p = p->beside)
-			r = gn_nodes_fork(n, n->next, p, net, err);
-		gn_nodes_count_ready(n); /* the pipe must not fill up */
-	}
-	if (r == 0 && n->next < n->topology->n_nodes)
-		return 1;
-	gn_close_p(&n->ready_end);
-	n->ready_end = -1;
-	return r;
+	if (r == 0)
+		r = assign(n, folder, guest, err);
+	return r < 0 ? r : gn_starters_open(n, err);
 }
 
 void gn_nodes_count_ready(struct gn_nodes *n)
@@ -214,6 +186,8 @@ int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 		return -1;
 	while ((pid = waitpid(-n->group, &status, WNOHANG)) > 0) {
 		uint32_t node;
+
+		gn_starters_catch_up(n);
 		struct gn_node_process *p = process_of(n, pid, &node);
 
 		if (!p || is_standby(n, p, pid) || gn_nodes_note_end(n, p))
@@ -319,6 +293,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_patience *patience)
 
 	if (!n->group)
 		return GN_NONE;
+	gn_starters_close(n);
 	signal_all(n, SIGTERM);
 	resume_all(n); /* one that sleeps would not see it */
 	for (gn_time last_end = gn_now();;) {
@@ -347,5 +322,5 @@ void gn_nodes_done(struct gn_nodes *n)
 	gn_shared_done(&n->shared);
 	gn_close_p(&n->ready_fd);
 	free(n->processes);
-	*n = (struct gn_nodes){ .shared.fd = -1, .ready_fd = -1, .ready_end = -1 };
+	*n = (struct gn_nodes){ .shared.fd = -1, .ready_fd = -1 };
 }

@@ -27,6 +27,16 @@ struct gn_node_process {
 	pid_t standby; /* made ahead of time for its next life, and waits; 0: none */
 };
 
+/* What forks the first processes of one type: starter.c. */
+struct gn_starter {
+	pid_t pid; /* 0: there is none */
+	int socket;
+	uint32_t next;	/* node to ask it for */
+	uint32_t asked; /* and not answered */
+	int failure;
+	struct gn_err why;
+};
+
 struct gn_nodes {
 	const struct gn_topology *topology; /* borrowed, as the next one */
 	const struct gn_cgroups *cgroups;
@@ -35,24 +45,24 @@ struct gn_nodes {
 	struct gn_node_process *processes;  /* by node; behind them those that are beside one */
 	uint32_t pairs;			    /* .. of those */
 	uint32_t total;			    /* nodes in which something runs */
-	pid_t group;	/* their process group: no Ctrl-C reaches them, and only they are reaped here */
-	uint32_t alive; /* processes, as in the next two */
+	pid_t group;	      /* their process group: no Ctrl-C reaches them, and only they are reaped here */
+	uint32_t alive;	      /* processes, as in the next three */
+	uint32_t first_lives; /* that run from the start */
 	uint32_t standbys;
 	uint32_t absent; /* ended by the schedule and not started again */
-	int ready_fd;	 /* one process of each node writes a byte here; -1 before gn_nodes_start() */
-	int ready_end;	 /* the processes' end, closed in the parent once all are forked */
+	int ready_fd;	 /* one process of each node writes a byte here */
 	uint32_t ready;
-	uint32_t next; /* node to be looked at by gn_nodes_start() */
+	struct gn_starter starters[GN_PROCESS_TYPES_MAX];
 };
 
-/* Find out what runs where. @folder: of the result, absolute. @guest: we are inside the guest kernel. Also
- * after a failure, gn_nodes_done() gives back what @n has. */
+/* Find out what runs where; before the network is built. @folder: of the result, absolute. @guest: we are
+ * inside the guest kernel. Also after a failure, gn_nodes_done() gives back what @n has. */
 int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct gn_cgroups *cgroups,
 		  const char *folder, bool guest, struct gn_err *err);
 
-/* Fork processes into their nodes, as many as there is time for until @until. They wait for gn_nodes_go().
- * Return: 0: all are forked; 1: call it again; -Exxx. */
-int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, gn_time until, struct gn_err *err);
+/* Have some more processes forked; does not wait. To be called until .alive is .first_lives. @wired: as told
+ * while the network is built; GN_NONE once it is. */
+int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, uint32_t wired, struct gn_err *err);
 
 /* Count the nodes that have become ready; does not wait. */
 void gn_nodes_count_ready(struct gn_nodes *n);
@@ -113,11 +123,18 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_patience *patience);
 /* Stop them, if that has not been done, and give back what they had in common. */
 void gn_nodes_done(struct gn_nodes *n);
 
-/* ---- between node_process.c and processes.c ---- */
+/* ---- between node_process.c, processes.c and starter.c ---- */
 
-/* Fork a process of a node for its present life. */
-int gn_nodes_fork(struct gn_nodes *n, uint32_t node, struct gn_node_process *p, const struct gn_network *net,
-		  struct gn_err *err);
+int gn_starters_open(struct gn_nodes *n, struct gn_err *err);
+void gn_starters_catch_up(struct gn_nodes *n); /* wait until all that were asked for are known */
+void gn_starters_close(struct gn_nodes *n);
+
+/* As fork(), with more @flags of clone(). Return: as that; -errno for gn_nodes_cannot_fork() to explain. */
+pid_t gn_nodes_clone(const struct gn_process_type *type, int flags);
+int gn_nodes_cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err);
+
+/* Put a child into the process group of the nodes. */
+void gn_nodes_join_group(struct gn_nodes *n, pid_t pid);
 
 /* One has ended and is reaped. Return: was that the schedule's doing? */
 bool gn_nodes_note_end(struct gn_nodes *n, struct gn_node_process *p);

@@ -42,8 +42,7 @@ int gn_die_with_parent(int parent_pid, struct gn_err *err)
 	return 0;
 }
 
-/* Without this, a set-user-id program could hand capabilities back. Needs one of them, so it comes first. */
-static int empty_bounding_set(struct gn_err *err)
+int gn_privileges_bound(struct gn_err *err)
 {
 	for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++) {
 		if (prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0 && errno != EPERM)
@@ -138,8 +137,6 @@ int gn_privileges_drop(uint32_t member, int parent_pid, struct gn_err *err)
 {
 	int r = limit_resources(err);
 
-	if (!r)
-		r = empty_bounding_set(err);
 	if (!r)
 		r = become_nobody(member, err);
 	if (!r)

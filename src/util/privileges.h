@@ -16,10 +16,14 @@
  */
 #define GN_NODE_UID UINT32_C(0x70000000)
 
+/* Empty the bounding set, so that no set-user-id program can hand capabilities back. Those that the process
+ * has, it keeps. */
+int gn_privileges_bound(struct gn_err *err);
+
 /**
- * gn_privileges_drop() - give up all that can be given up, for good.
+ * gn_privileges_drop() - give up all that can be given up, for good; after gn_privileges_bound().
  *
- * All capabilities in all sets, the ways to regain them (no_new_privs), the right to start processes, open
+ * All capabilities, the ways to regain them (no_new_privs), the right to start processes, open
  * descriptors, dump core or be traced; and, where the process may change it, its user and group. A process
  * with few rights has less to give up; that is not an error. Afterwards it dies with its parent.
  */

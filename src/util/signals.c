@@ -35,8 +35,10 @@ enum gn_signals_answer gn_signals_read(struct gn_signals *s)
 	while (read(s->fd, &info, sizeof(info)) == sizeof(info)) {
 		gn_time now = gn_now();
 
-		if (info.ssi_signo == SIGCHLD)
+		if (info.ssi_signo == SIGCHLD) {
+			s->child = true;
 			continue;
+		}
 		if (s->first == GN_NEVER)
 			s->first = now;
 		answer = now - s->first > GN_SEC ? GN_SIGNALS_INSIST : GN_SIGNALS_INTERRUPT;

@@ -13,6 +13,7 @@ struct gn_signals {
 	int fd;
 	sigset_t old_mask;
 	gn_time first; /* when the first of them came; GN_NEVER: not yet */
+	bool child;    /* SIGCHLD was read; for the caller to clear */
 };
 
 /* Before gn_signals_open(): makes gn_signals_close() harmless. */

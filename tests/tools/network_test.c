@@ -375,10 +375,10 @@ static void case_faults(void)
 	made_done(&m);
 }
 
-static int stop_at_nodes(void *context, const struct gn_network *net, uint32_t wired)
+static int stop_at_nodes(void *context, const struct gn_network *net, uint32_t wired, struct gn_err *err)
 {
 	(void)context, (void)net;
-	return wired > 1;
+	return wired > 1 ? gn_fail(err, -EINTR, "interrupted") : 0;
 }
 
 static void case_interrupt(void)

@@ -24,6 +24,7 @@ enum { CAPACITY = 256 };
 struct place {
 	struct gn_shared shared;
 	struct gn_own own;
+	struct gn_addresses addresses;
 	struct gn_loop *loop;
 	int socket, stop;
 };
@@ -66,9 +67,13 @@ static void set_up_life(struct place *p, const struct gn_topology *t, gn_dur sto
 	assert_int_equal(timerfd_settime(p->stop, 0, &end, NULL), 0);
 	assert_int_equal(gn_shared_init(&p->shared, 2, CAPACITY, &err), 0);
 	assert_int_equal(gn_own_init(&p->own, &p->shared, 0, &err), 0);
-	const struct gn_loop_config config = {
-		.topology = t, .own = &p->own, .socket = p->socket, .stop_fd = p->stop, .life = life
-	};
+	assert_int_equal(gn_addresses_init(&p->addresses, t), 0);
+	const struct gn_loop_config config = { .topology = t,
+					       .addresses = &p->addresses,
+					       .own = &p->own,
+					       .socket = p->socket,
+					       .stop_fd = p->stop,
+					       .life = life };
 
 	if (gn_loop_new(&config, &p->loop, &err))
 		fail_msg("%s", err.text);
@@ -82,6 +87,7 @@ static void set_up(struct place *p, const struct gn_topology *t, gn_dur stop_aft
 static void tear_down(struct place *p)
 {
 	gn_loop_free(p->loop);
+	gn_addresses_done(&p->addresses);
 	gn_own_done(&p->own);
 	gn_shared_done(&p->shared);
 	close(p->socket);
