@@ -107,8 +107,10 @@ int gn_network_counters(const struct gn_network *net, struct gn_qdisc_counters *
 	const size_t n = 2 * ((size_t)t->n_links + t->n_nodes);
 	GN_CLEANUP(gn_free_p) struct gn_qdisc_counters *places = calloc(n, sizeof(*places));
 	struct reading r = { .t = t, .places = places };
-	int code = places ? gn_readback_each(net, note, &r, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int code = places ? 0 : gn_fail(err, -ENOMEM, "out of memory");
 
+	if (!code && gn_shapes_any(&net->shapes))
+		code = gn_readback_each(net, note, &r, err);
 	if (code)
 		return gn_wrap(err, code, "the links' counters");
 	*ret_all = (struct gn_qdisc_counters){ 0 };

@@ -80,6 +80,7 @@ struct gn_loop {
 	struct gn_belief changes[GN_DOOR_DATA_MAX / sizeof(struct gn_belief)];
 	unsigned n_changes;
 	gn_time start, now, deadline, drops_asked;
+	bool early;	       /* the start may lie ahead */
 	uint64_t drops_before; /* in former lives */
 	gn_time arrived; /* of the input at hand: at the node, which may be earlier than at this process */
 	gn_dur realtime_ahead; /* gn_realtime_ahead() */
@@ -102,6 +103,17 @@ static void add(_Atomic uint64_t *counter, uint64_t n)
 static void read_clock(struct gn_loop *l)
 {
 	l->now = gn_now();
+}
+
+/* A node takes its first step ahead of the run's start, and mostly sleeps through that: thousands that all
+ * woke then would make the first of their timers late. But it does nothing before that others could see. */
+static void await_start(struct gn_loop *l)
+{
+	const struct timespec when = gn_timespec(l->start);
+
+	while (l->early && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
+		;
+	l->early = false;
 }
 
 static void flush(struct gn_loop *l)
@@ -158,6 +170,7 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 	struct gn_loop *l = host;
 	unsigned i = l->n_queued;
 
+	await_start(l);
 	l->n_outputs++;
 	if (is_breach(l, gn_output_check_send(&l->cluster, l->input, to, data, size, l->n_sent++)))
 		return;
@@ -176,6 +189,7 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 {
 	struct gn_loop *l = host;
 
+	await_start(l);
 	l->n_outputs++;
 	/* Whether the event has been published yet is not known here. */
 	if (is_breach(l, gn_output_check_deliver(&l->cluster, l->input, d)) ||
@@ -222,6 +236,7 @@ static void on_call(void *host, uint32_t round, uint32_t partner)
 		.via = partner,
 	};
 
+	await_start(l);
 	add(&l->counters->calls, 1);
 	/* However many there are, they do not push out arrivals. */
 	if (l->topology->log == GN_RECORDS_CALLS)
@@ -249,6 +264,7 @@ static void on_believe(void *host, const struct gn_belief *b)
 {
 	struct gn_loop *l = host;
 
+	await_start(l);
 	l->n_outputs++;
 	if (is_breach(l, gn_output_check_believe(&l->cluster, l->input, l->keeps_members, b)) ||
 	    is_breach(l, gn_output_check_change(b, held_of(l, b->subject))))
@@ -584,6 +600,10 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 
 	if (ppoll(fds, GN_ARRAY_LEN(fds), wake == GN_NEVER ? NULL : &left, NULL) < 0)
 		return errno == EINTR ? 0 : gn_fail(err, -errno, "waiting: %m");
+	if (l->early) { /* what is due at the start comes first */
+		await_start(l);
+		return 0;
+	}
 	if (fds[STOP].revents)
 		return 1;
 	if (fds[DOOR].revents)
@@ -597,22 +617,13 @@ static void on_continue(int signal GN_UNUSED)
 {
 }
 
-/* All nodes were woken before the start, so that none of them begins late. */
-static void sleep_until(gn_time start)
-{
-	const struct timespec when = gn_timespec(start);
-
-	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
-		;
-}
-
 /* In a later life, what was to be published before is past: before the moment that the parent says, which
  * tells from the same one what is never published. */
 static void begin(struct gn_loop *l, gn_time start)
 {
 	const gn_time born = atomic_load_explicit(&l->config.own->slice->orders.born, memory_order_relaxed);
 
-	sleep_until(start);
+	l->early = true;
 	l->start = l->now = start;
 	l->realtime_ahead =
 		atomic_load_explicit(&l->config.own->control->realtime_ahead, memory_order_relaxed);
@@ -650,7 +661,7 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 	while (!r && !l->breach) {
 		if (!is_quiet(l) && !is_leaving(l))
 			do_due(l);
-		if (l->now - l->drops_asked >= DROPS_EVERY)
+		if (l->now >= l->drops_asked + DROPS_EVERY)
 			ask_for_drops(l);
 		r = wait_and_receive(l, err);
 	}

@@ -28,7 +28,6 @@ struct node {
 	struct gn_own own;
 	int socket, stop_fd;
 	struct gn_door door;
-	struct gn_loop *loop;
 };
 
 /* A sanitizer says what it finds on standard error. */
@@ -156,7 +155,7 @@ static int make_loop(struct node *n, struct gn_err *err)
 		.door = &n->door,
 	};
 
-	return gn_loop_new(&config, &n->loop, err);
+	return gn_loop_new(&config, &n->common->loop, err);
 }
 
 static int set_up(struct node *n, struct gn_err *err)
@@ -240,7 +239,7 @@ static int live(struct node *n, struct gn_err *err)
 	const gn_time start = wait_for_go(n);
 
 	r = n->job->standby ? bind_sockets(n, err) : 0;
-	return r ? r : gn_loop_run(n->loop, start, err);
+	return r ? r : gn_loop_run(n->common->loop, start, err);
 }
 
 static void leave_failure(struct gn_counters *c, const struct gn_err *err)
@@ -274,6 +273,5 @@ int gn_gossip_live(void *common, const struct gn_node_job *job)
 	r = live(&n, &err);
 	if (r)
 		leave_failure(&n.own.slice->counters, &err);
-	gn_loop_free(n.loop);
 	return r ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -16,6 +16,7 @@ struct gn_gossip_common {
 	gn_dur realtime_ahead;		    /* gn_realtime_ahead() */
 	bool prepared; /* this process, or the one that has forked it; then the next one is there */
 	struct gn_addresses addresses;
+	struct gn_loop *loop; /* in a node; it goes with the process, which is faster than to free it */
 };
 
 /* Of gn_process_type. */

@@ -40,11 +40,6 @@ static bool runs_in(const struct gn_topology *t, uint32_t node)
 	return t->nodes[node].program != NULL;
 }
 
-static bool any_program(const struct gn_topology *t)
-{
-	return t->gossip.by_programs || t->gossip.n_runners > t->gossip.n_members;
-}
-
 /* ---- in the guest ---- */
 
 /* The host's folders know no owners but the host's: while the run lasts, the nodes have theirs in memory. */
@@ -146,7 +141,7 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 	struct gn_program_common *c;
 	int r;
 
-	if (!any_program(s->topology))
+	if (!gn_has_programs(s->topology))
 		return 0;
 	c = malloc(sizeof(*c));
 	if (!c)

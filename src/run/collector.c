@@ -424,7 +424,7 @@ static int drain_ring(struct gn_collector *c, uint32_t member, struct gn_err *er
 
 int gn_collector_drain(struct gn_collector *c, gn_time until, struct gn_err *err)
 {
-	for (uint32_t m = 0, moved = 0; m < c->shared->n; m++) {
+	for (uint32_t m = 0, moved = 0, fullest = 0; m < c->shared->n; m++) {
 		if (gn_store_is_behind(c->store))
 			return 1;
 		int r = drain_ring(c, c->next_drain, err);
@@ -432,6 +432,9 @@ int gn_collector_drain(struct gn_collector *c, gn_time until, struct gn_err *err
 		if (r < 0)
 			return r;
 		c->next_drain = (c->next_drain + 1) % c->shared->n;
+		fullest = GN_MAX(fullest, (uint32_t)r);
+		if (fullest)
+			c->pressing = fullest >= c->shared->capacity / 4;
 		moved += (uint32_t)r;
 		if (moved < MOVED_PER_LOOK)
 			continue;

@@ -36,6 +36,7 @@ struct gn_collector {
 	uint8_t *published_events; /* per event: 1: its origin has written that it was published */
 	uint32_t living;
 	uint32_t next_drain; /* the member whose ring comes next */
+	bool pressing; /* the last gn_collector_drain() that found records found a ring a quarter full */
 	uint32_t published;
 	uint64_t first_arrivals;
 	struct gn_delays delays;

@@ -24,8 +24,9 @@ enum {
 	PACE_KNOWN_S = 10, /* .. after that is known how many there will be */
 };
 
-#define TICK	(50 * GN_MSEC) /* drain, look, report */
-#define DRAINED (2 * GN_MSEC)  /* .. and drain no longer: nodes wait for this CPU */
+#define WAKE_MARGIN (10 * GN_MSEC)
+#define TICK	    (50 * GN_MSEC) /* drain, look, report */
+#define DRAINED	    (2 * GN_MSEC)  /* .. and drain no longer: nodes wait for this CPU */
 
 /* After Ctrl-C, what is under way may go on until so long after it. */
 #define QUIET_BY     (100 * GN_MSEC) /* datagrams still arrive */
@@ -60,6 +61,8 @@ struct emulation {
 	bool settled;		     /* what was under way at the end has arrived */
 	gn_time began, wired, ready; /* of gn_emulate(), of the network, of all nodes */
 	gn_time start, ended;
+	gn_time committed;
+	bool behind; /* rings threaten to run over: the next turn comes before its tick */
 };
 
 static void show(struct emulation *e, const char *phase, uint32_t done, uint32_t total)
@@ -443,7 +446,7 @@ static void show_running(struct emulation *e)
 /* Carry out the schedule until the next tick. */
 static int faults(struct emulation *e, struct gn_err *err)
 {
-	const gn_time end = GN_MIN(gn_now() + TICK, e->start + e->t->duration);
+	const gn_time end = GN_MIN(gn_now() + (e->behind ? DRAINED : TICK), e->start + e->t->duration);
 	int r = 0;
 
 	while (r == 0 && !e->interrupted && gn_now() < end) {
@@ -461,8 +464,12 @@ static int collect(struct emulation *e, struct gn_err *err)
 	const gn_time until = GN_MIN(gn_now() + DRAINED, gn_live_faults_next(e->faults));
 	int r = gn_collector_drain(&e->collector, until, err);
 
+	e->behind = r > 0 && e->collector.pressing;
+	if (r < 0 || (e->behind && until < e->committed + TICK))
+		return GN_MIN(r, 0);
+	e->committed = until;
 	gn_publish_again(&e->nodes, e->net, &e->collector);
-	return r < 0 ? r : gn_store_commit(e->store, err);
+	return gn_store_commit(e->store, err);
 }
 
 /* Until the end of the run. */
@@ -570,7 +577,7 @@ static void end_limits(struct emulation *e, struct gn_measure *ret)
 	}
 }
 
-/* While the nodes' processes still live. */
+/* While the nodes' processes still live, and what they have sent last is under way. */
 static void end_watch(struct emulation *e)
 {
 	struct gn_machine_figures machine = { 0 }; /* nothing known */
@@ -578,17 +585,36 @@ static void end_watch(struct emulation *e)
 	gn_measures_init(&e->measures, e->t->gossip.period);
 	e->measures.of[GN_MEASURE_ACTION_LATENESS] = gn_live_faults_lateness(e->faults);
 	end_limits(e, &e->measures.of[GN_MEASURE_CPU_LIMIT]);
+	gn_nodes_hush(&e->nodes);
 	if (e->o->ask_machine)
 		e->o->ask_machine(e->o->context, &machine);
 	gn_watch_end(&e->watch, e->o->ask_machine ? &machine : NULL, &e->measures);
 }
 
+/* Nodes are woken twice, and the machine is looked at twice: how long the first time takes tells how far
+ * ahead the start has to be. That the nodes wait for each other before it, is not held against the run. */
+static void go(struct emulation *e)
+{
+	const gn_time began = gn_now();
+
+	gn_watch_begin(&e->watch, e->o->ask_machine != NULL, gn_has_programs(e->t));
+	const gn_time looked = gn_now();
+
+	gn_nodes_wake(&e->nodes, &e->patience);
+	const gn_time asleep = gn_now() + 3 * (gn_now() - looked);
+
+	e->start = asleep + (looked - began) + WAKE_MARGIN;
+	gn_nodes_go(&e->nodes, e->start);
+	gn_live_capture_begin(e->capture, e->start);
+	while (!e->interrupted && gn_now() < asleep)
+		gn_event_loop_turn(&e->loop, asleep);
+	gn_watch_begin(&e->watch, e->o->ask_machine != NULL, gn_has_programs(e->t));
+}
+
 static int begin(struct emulation *e, struct gn_err *err)
 {
-	gn_priority_set(0, GN_PRIORITY_FIRST);		      /* from now on things happen at their time */
-	gn_watch_begin(&e->watch, e->o->ask_machine != NULL); /* takes a moment */
-	gn_nodes_go(&e->nodes, &e->patience, &e->start);
-	gn_live_capture_begin(e->capture, e->start);
+	gn_priority_set(0, GN_PRIORITY_FIRST); /* from now on things happen at their time */
+	go(e);
 	const struct gn_live_faults_options co = {
 		.topology = e->t,
 		.network = e->net,
@@ -626,7 +652,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	show(e, "stopping", 0, 0);
 	end_watch(e);
 	e->go_on = QUIET_BY;
-	e->settled = gn_nodes_quiet(&e->nodes, longest_link(e), &e->patience);
+	e->settled = gn_nodes_await_quiet(&e->nodes, longest_link(e), &e->patience);
 	if (r == 0)
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);

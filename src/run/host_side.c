@@ -82,7 +82,7 @@ static void take_status(struct guest_run *g, const struct gn_vm_message *m)
 	s.phase[sizeof(s.phase) - 1] = '\0';
 	if (!g->watching && !strcmp(s.phase, "running")) {
 		g->watching = true;
-		gn_machine_begin(&g->machine);
+		gn_machine_begin(&g->machine, true);
 	}
 	if (!g->run->has_database && !strcmp(s.phase, "running"))
 		take_database(g);

@@ -59,7 +59,7 @@ static bool read_process(int pid, gn_dur *ret_cpu, gn_dur *ret_wait)
 	return known;
 }
 
-/* Add a process and its descendants; a kernel that lists no children
+/* Add a process and @depth generations of its descendants; a kernel that lists no children
  * (CONFIG_PROC_CHILDREN) shows the process alone. */
 static void add_tree(struct gn_machine_figures *f, int pid, int depth)
 {
@@ -67,17 +67,19 @@ static void add_tree(struct gn_machine_figures *f, int pid, int depth)
 	char path[64];
 	int child;
 
-	if (depth > DEPTH_MAX || !read_process(pid, &cpu, &wait))
+	if (!read_process(pid, &cpu, &wait))
 		return;
 	f->has_own = true;
 	f->own_cpu += cpu;
 	f->own_wait += wait;
 	f->processes++;
+	if (!depth)
+		return;
 	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", pid, pid);
 	FILE *file = fopen(path, "re");
 
 	while (file && fscanf(file, "%d", &child) == 1)
-		add_tree(f, child, depth + 1);
+		add_tree(f, child, depth - 1);
 	if (file)
 		fclose(file);
 }
@@ -98,11 +100,11 @@ static struct gn_machine_figures look(void)
 	return f;
 }
 
-void gn_machine_begin(struct gn_machine *m)
+void gn_machine_begin(struct gn_machine *m, bool grandchildren)
 {
-	*m = (struct gn_machine){ .first = look() };
+	*m = (struct gn_machine){ .first = look(), .depth = grandchildren ? DEPTH_MAX : 1 };
 	m->last = m->first;
-	add_tree(&m->first, getpid(), 0);
+	add_tree(&m->first, getpid(), m->depth);
 }
 
 static void end_window(struct gn_machine *m)
@@ -131,7 +133,7 @@ struct gn_machine_figures gn_machine_end(struct gn_machine *m)
 	m->last.elapsed = gn_now();
 	read_cpus(&m->last);
 	read_pressure(&m->last);
-	add_tree(&m->last, getpid(), 0);
+	add_tree(&m->last, getpid(), m->depth);
 	return (struct gn_machine_figures){
 		.elapsed = b->elapsed - a->elapsed,
 		.has_cpus = a->has_cpus && b->has_cpus,

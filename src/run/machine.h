@@ -35,12 +35,14 @@ struct gn_machine_figures {
 };
 
 struct gn_machine {
+	int depth;			       /* generations of processes that are looked at */
 	struct gn_machine_figures first, last; /* absolute; elapsed: a moment */
 	gn_dur saturated;
 };
 
-/* Begin to watch the machine. */
-void gn_machine_begin(struct gn_machine *m);
+/* Begin to watch the machine. @grandchildren: the children of this process may have some; to look for them
+ * takes most of the time. */
+void gn_machine_begin(struct gn_machine *m, bool grandchildren);
 /* Look at the CPUs, if the last look is a window ago. */
 void gn_machine_look(struct gn_machine *m);
 /* What there was since the beginning. */

@@ -12,7 +12,6 @@
 #include "util/printable.h"
 #include "util/priority.h"
 
-#define WAKE_MARGIN  (10 * GN_MSEC)
 #define END_PATIENCE GN_SEC /* when none has ended for so long, the rest will not */
 
 #define RING_MEMORY	 (UINT64_C(256) << 20) /* bytes for all rings together */
@@ -106,17 +105,16 @@ void gn_nodes_count_ready(struct gn_nodes *n)
 		n->ready += (uint32_t)got;
 }
 
-/* They are woken twice: how long the first time takes, while nothing depends on it, tells how far ahead the
- * start has to be for the second. */
-void gn_nodes_go(struct gn_nodes *n, const struct gn_patience *patience, gn_time *ret_start)
+void gn_nodes_wake(struct gn_nodes *n, const struct gn_patience *patience)
 {
-	const gn_time before = gn_now();
-
 	for (size_t i = 0; gn_process_types[i]; i++)
 		gn_process_types[i]->wake(n->common[i], patience);
-	*ret_start = gn_now() + WAKE_MARGIN + 2 * (gn_now() - before);
+}
+
+void gn_nodes_go(struct gn_nodes *n, gn_time start)
+{
 	for (size_t i = 0; gn_process_types[i]; i++)
-		gn_process_types[i]->go(n->common[i], *ret_start);
+		gn_process_types[i]->go(n->common[i], start);
 }
 
 int gn_nodes_program_files(const struct gn_nodes *n, const char *name)
@@ -135,14 +133,15 @@ int gn_nodes_program_files(const struct gn_nodes *n, const char *name)
 
 /* ---- deaths ---- */
 
-/* Return: NULL: it is not ours. */
-static struct gn_node_process *process_of(const struct gn_nodes *n, pid_t pid, uint32_t *ret_node)
+/* Many that end together come in the order of their nodes. Return: NULL: it is not ours. */
+static struct gn_node_process *process_of(struct gn_nodes *n, pid_t pid, uint32_t *ret_node)
 {
-	for (uint32_t node = 0; node < n->topology->n_nodes; node++) {
-		*ret_node = node;
-		for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside)
+	for (uint32_t i = 0; i < n->topology->n_nodes; i++) {
+		*ret_node = n->last_found;
+		for (struct gn_node_process *p = &n->processes[*ret_node]; p; p = p->beside)
 			if (p->pid == pid || p->standby == pid)
 				return p;
+		n->last_found = (n->last_found + 1) % n->topology->n_nodes;
 	}
 	return NULL;
 }
@@ -211,33 +210,33 @@ static void resume_all(struct gn_nodes *n)
 		gn_nodes_resume(n, node);
 }
 
-/* Return: what has come in, at all of them. */
-static uint64_t hush(const struct gn_nodes *n)
+/* Return: for how long nothing has come in, at any of them. */
+static gn_dur listen_to_all(struct gn_nodes *n)
 {
 	uint64_t received = 0;
 
 	for (size_t i = 0; gn_process_types[i]; i++)
 		received += gn_process_types[i]->quiet(n->common[i]);
-	return received;
+	if (received != n->received)
+		n->quiet_since = gn_now();
+	n->received = received;
+	return gn_now() - n->quiet_since;
 }
 
-bool gn_nodes_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience)
+void gn_nodes_hush(struct gn_nodes *n)
 {
-	gn_time now = gn_now(), last_change = now;
-	const gn_time end = now + 2 * GN_SEC;
-	uint64_t received = hush(n);
-
+	listen_to_all(n);
 	resume_all(n);
-	while (now - last_change < pause) {
-		if (now > end || !gn_go_on_waiting(patience))
-			return false;
-		uint64_t more = hush(n);
+	n->quiet_since = gn_now();
+}
 
-		now = gn_now();
-		if (more != received)
-			last_change = now;
-		received = more;
-	}
+bool gn_nodes_await_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience)
+{
+	const gn_time end = gn_now() + 2 * GN_SEC;
+
+	while (listen_to_all(n) < pause)
+		if (gn_now() > end || !gn_go_on_waiting(patience))
+			return false;
 	return true;
 }
 
@@ -301,6 +300,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_patience *patience)
 			last_end = gn_now();
 		if (!n->alive && !n->standbys)
 			break;
+		poll(NULL, 0, 2); /* each look goes through all that still live: not after each one's end */
 		if (!gn_go_on_waiting(patience)) {
 			signal_all(n, SIGKILL);
 			break;

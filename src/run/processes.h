@@ -52,6 +52,9 @@ struct gn_nodes {
 	uint32_t absent; /* ended by the schedule and not started again */
 	int ready_fd;	 /* one process of each node writes a byte here */
 	uint32_t ready;
+	uint32_t last_found; /* the node whose process was reaped last */
+	uint64_t received;   /* after the run: by all of them .. */
+	gn_time quiet_since; /* .. and since when */
 	struct gn_starter starters[GN_PROCESS_TYPES_MAX];
 };
 
@@ -67,8 +70,11 @@ int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, uint32_t wi
 /* Count the nodes that have become ready; does not wait. */
 void gn_nodes_count_ready(struct gn_nodes *n);
 
-/* Start the run: all nodes go, time zero is written to *ret_start (CLOCK_MONOTONIC). */
-void gn_nodes_go(struct gn_nodes *n, const struct gn_patience *patience, gn_time *ret_start);
+/* All are ready: wake them, and wait until they are awake. */
+void gn_nodes_wake(struct gn_nodes *n, const struct gn_patience *patience);
+
+/* Wake them again, to tell them the run's time zero (CLOCK_MONOTONIC). */
+void gn_nodes_go(struct gn_nodes *n, gn_time start);
 
 /* The process of a node's program; the node has one. */
 static inline const struct gn_node_process *gn_nodes_program(const struct gn_nodes *n, uint32_t node)
@@ -111,9 +117,12 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const struct gn_network *net,
 		     struct gn_err *err);
 
-/* The run is over: nodes send nothing more. Wait until what is under way has arrived: until nothing has for
- * @pause, two seconds at most. Return: whether it has. */
-bool gn_nodes_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience);
+/* The run is over: nodes send nothing more. */
+void gn_nodes_hush(struct gn_nodes *n);
+
+/* Then wait until what is under way has arrived: until nothing has for @pause, two seconds at most. Return:
+ * whether it has. */
+bool gn_nodes_await_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience);
 
 /* Ask all to end, and kill the rest when no more do; when @patience ends, at once and without waiting for
  * them. Harmless before gn_nodes_start() and a second time. Return: one of those that did not answer, or

@@ -4,11 +4,11 @@
 #include <math.h>
 #include <stdio.h>
 
-void gn_watch_begin(struct gn_watch *w, bool elsewhere)
+void gn_watch_begin(struct gn_watch *w, bool elsewhere, bool programs)
 {
 	w->elsewhere = elsewhere;
 	if (!elsewhere)
-		gn_machine_begin(&w->machine);
+		gn_machine_begin(&w->machine, programs);
 	w->drops = gn_machine_drops();
 }
 

@@ -19,7 +19,7 @@ struct gn_watch {
 };
 
 /* At the start of the run. */
-void gn_watch_begin(struct gn_watch *w, bool elsewhere);
+void gn_watch_begin(struct gn_watch *w, bool elsewhere, bool programs);
 /* About ten times a second. */
 void gn_watch_look(struct gn_watch *w);
 

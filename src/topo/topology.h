@@ -405,6 +405,11 @@ static inline bool gn_gossips(const struct gn_topology *t, uint32_t node)
 	return t->nodes[node].member != GN_NONE && !t->gossip.by_programs;
 }
 
+static inline bool gn_has_programs(const struct gn_topology *t)
+{
+	return t->gossip.by_programs || t->gossip.n_runners > t->gossip.n_members;
+}
+
 /* MAC addresses are locally administered: 02:00 and the IPv4 address, in network order. */
 static inline void gn_mac_of(uint32_t ip, uint8_t mac[6])
 {

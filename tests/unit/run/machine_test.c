@@ -46,7 +46,7 @@ static void work_of_children_is_ours(void **state GN_UNUSED)
 	int ready[2];
 
 	assert_int_equal(pipe(ready), 0);
-	gn_machine_begin(&m);
+	gn_machine_begin(&m, true);
 	pid_t child = start_workers(ready[1]);
 
 	for (int i = 0; i < 2; i++)
