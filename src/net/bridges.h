@@ -18,8 +18,8 @@
 #include "topo/topology.h"
 
 #define GN_BRIDGE_PORTS 1023 /* Linux: BR_MAX_PORTS - 1 */
-/* Whatever is done to a port, the kernel goes through all ports of its bridge. But leaves cost each packet
- * two more bridges on its way. */
+/* Whatever is done to a port, the kernel goes through all ports of its bridge. But leaves make the way longer
+ * for frames that cannot take the shortcut (shortcut.h). */
 #define GN_UNSPLIT_PORTS 320
 #define GN_LEAF_PORTS	 64 /* more, where the core would have no room for so many leaves */
 

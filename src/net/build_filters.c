@@ -4,6 +4,7 @@
 #include "net/builder.h"
 #include "net/hooks.h"
 #include "net/request.h"
+#include "net/shortcut.h"
 
 /* Does this end of the link lead to where a switch's members share their rate? */
 static bool shares(const struct builder *b, uint32_t link, int end)
@@ -35,7 +36,17 @@ static void queue_redirect(struct builder *b, const char *name, uint32_t index, 
 	gn_hooks_end(b->batch, b->t->n_links, m);
 }
 
-static void queue_filters(struct builder *b, uint32_t link, int end)
+static void queue_shortcut(struct builder *b, const char *name, uint32_t index, int program)
+{
+	struct nlmsghdr *m =
+		gn_nl_request(b->batch, "%s: cannot attach the shortcut through its switch", name);
+
+	gn_msg_shortcut(m, index, program);
+	gn_hooks_end(b->batch, b->t->n_links, m);
+}
+
+/* @shortcut: the program of the switch there, or -1. */
+static void queue_filters(struct builder *b, uint32_t link, int end, int shortcut)
 {
 	const uint32_t index = gn_plan_index(link, end), node = b->t->links[link].node[end];
 	char what[GN_NL_WHAT_MAX], name[GN_LINK_NAME_MAX];
@@ -46,6 +57,8 @@ static void queue_filters(struct builder *b, uint32_t link, int end)
 	snprintf(what, sizeof(what), "%s: cannot attach what can cut it", name);
 	if (b->net->cut)
 		gn_cut_queue(b->batch, b->net->cut, index, what);
+	if (shortcut >= 0)
+		queue_shortcut(b, name, index, shortcut);
 	if (!shares(b, link, end))
 		return;
 	queue_redirect(b, name, index, true, gn_plan_shared_index(node, GN_TO_SWITCH));
@@ -56,13 +69,16 @@ static int attach_at(struct builder *b, uint32_t node, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
 	GN_CLEANUP(gn_close_p) int socket = -1;
+	GN_CLEANUP(gn_close_p) int shortcut = -1;
 	int r = gn_netns_open(gn_network_netns(b->net, node), &socket, err);
 
+	if (!r && b->net->cut && gn_bridges(n->kind) && n->n_ports > GN_UNSPLIT_PORTS && !n->shared)
+		r = gn_shortcut_load(b->t, &b->plan, node, &shortcut, err);
 	if (r)
 		return gn_wrap(err, r, "node %s", n->name);
 	gn_nl_use(b->batch, socket);
 	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++)
-		queue_filters(b, b->t->ports[k].link, b->t->ports[k].end);
+		queue_filters(b, b->t->ports[k].link, b->t->ports[k].end, shortcut);
 	r = gn_nl_flush(b->batch, err);
 	return r ? r : gn_build_report(b, err);
 }

@@ -17,7 +17,7 @@
 #include <string.h>
 
 /* The order of the filters at a hook. */
-enum { PRIORITY_SENT = 1, PRIORITY_PROGRAM, PRIORITY_ARRIVED, PRIORITY_REDIRECT };
+enum { PRIORITY_SENT = 1, PRIORITY_PROGRAM, PRIORITY_ARRIVED, PRIORITY_REDIRECT, PRIORITY_SHORTCUT };
 
 static void put_link_header(struct nlmsghdr *m, uint32_t index, uint32_t flags)
 {
@@ -214,6 +214,12 @@ static void put_program(struct nlmsghdr *m, int program)
 void gn_msg_program(struct nlmsghdr *m, uint32_t index, bool ingress, int program)
 {
 	new_filter(m, index, ingress, PRIORITY_PROGRAM);
+	put_program(m, program);
+}
+
+void gn_msg_shortcut(struct nlmsghdr *m, uint32_t index, int program)
+{
+	new_filter(m, index, true, PRIORITY_SHORTCUT);
 	put_program(m, program);
 }
 

@@ -62,6 +62,9 @@ void gn_msg_hooks(struct nlmsghdr *m, uint32_t index);
  * decide goes to the next filter. */
 void gn_msg_program(struct nlmsghdr *m, uint32_t index, bool ingress, int program);
 
+/* Let a program forward what comes in, after all other filters. */
+void gn_msg_shortcut(struct nlmsghdr *m, uint32_t index, int program);
+
 /* Let a program look at packets: as they are sent, before anything may drop them, or (@ingress) once they
  * have come through. @handle: of the several that may look there; and that one looks no more. */
 void gn_msg_tap(struct nlmsghdr *m, uint32_t index, bool ingress, int program, uint32_t handle);

@@ -312,6 +312,19 @@ static void large_lan(uint32_t n)
 		lost += exchange(&l, 1 + i % n, 1 + (i % n + 1 + i * 7 % (n - 1)) % n) == GN_NEVER;
 	say(lost == 0, "large: a datagram of each node and to each node arrives (%u lost)", lost);
 	say_quiet("large", capture_stop(capture));
+	const uint32_t frames = frames_of(&l, 1, t->nodes[n].ip);
+
+	say(frames == 2, "large: a datagram passes two ports, as in a small switch (%u frames)", frames);
+	drain(l.udp[n]);
+	send_to(&l, 1, GN_ADDRESS_POOL | 0xffff, 100);
+	usleep(200000);
+	uint32_t copies = 0;
+
+	for (uint32_t i = 2; i <= n; i++)
+		copies += drain(l.udp[i]) == 1;
+	/* Beyond that the kernel's queue decides: net.core.netdev_max_backlog. */
+	say(copies >= GN_MIN(n - 1, 999u), "large: a broadcast comes once to %u of the %u others", copies,
+	    n - 1);
 	live_stop(&l);
 	made_done(&m);
 }
