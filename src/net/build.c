@@ -13,12 +13,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #include "net/bpf.h"
 #include "net/builder.h"
 
-#define SPARE_FILES    256 /* descriptors that the rest of the program may need */
 #define PROGRESS_EVERY (20 * GN_MSEC)
 
 int gn_build_report(struct builder *b, struct gn_err *err)
@@ -53,25 +51,6 @@ static void builder_done(struct builder *b)
 	gn_network_free(b->net);
 	gn_plan_done(&b->plan);
 	free(b->batch);
-}
-
-/* Descriptors: a namespace for each node. */
-static int raise_file_limit(const struct gn_topology *t, struct gn_err *err)
-{
-	const rlim_t needed = (rlim_t)t->n_nodes + SPARE_FILES;
-	struct rlimit limit;
-
-	if (getrlimit(RLIMIT_NOFILE, &limit))
-		return gn_fail(err, -errno, "cannot get the limit of open files: %m");
-	if (limit.rlim_cur >= needed)
-		return 0;
-	limit.rlim_cur = needed;
-	limit.rlim_max = GN_MAX(limit.rlim_max, needed);
-	if (setrlimit(RLIMIT_NOFILE, &limit))
-		return gn_fail(err, -EMFILE,
-			       "%" PRIu32 " nodes need %llu open files: raise the limit with `ulimit -n`",
-			       t->n_nodes, (unsigned long long)needed);
-	return 0;
 }
 
 static int new_network(const struct gn_topology *t, struct gn_network **ret, struct gn_err *err)
@@ -200,8 +179,6 @@ static int build(struct builder *b, struct gn_err *err)
 	};
 	int r = gn_plan_init(&b->plan, b->t, err);
 
-	if (!r)
-		r = raise_file_limit(b->t, err);
 	if (!r)
 		r = new_network(b->t, &b->net, err);
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(stages); i++) {

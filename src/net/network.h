@@ -41,8 +41,7 @@ typedef int gn_network_progress(void *context, const struct gn_network *net, uin
  * gn_network_build() - build everything: namespaces, links up, addresses, routes, shaping; read the
  * shaping back from the kernel and compare.
  * @t: borrowed until gn_network_free().
- * @ret: on success owned by the caller. On failure nothing is left, but the limit of open files may be
- *	higher.
+ * @ret: on success owned by the caller. On failure nothing is left. It takes a descriptor for each node.
  *
  * The caller's network namespace is the same after the call as before.
  * Return: 0 or -Exxx; @err has a sentence with the element's name and the kernel's own text.

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <mntent.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "util/setting.h"
 #include "util/time.h"
 #include "util/util.h"
 
@@ -50,27 +52,16 @@ struct gn_cgroups {
 static int write_file(const char *folder, const char *file, const char *text)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", folder, file);
-	GN_CLEANUP(gn_close_p) int fd = path ? open(path, O_WRONLY | O_CLOEXEC) : -1;
 
-	if (fd < 0)
-		return path ? -errno : -ENOMEM;
-	return write(fd, text, strlen(text)) < 0 ? -errno : 0;
+	return path ? gn_setting_write(path, text) : -ENOMEM;
 }
 
-/* The number behind @key and a space in a file of such lines, or 0. */
-static uint64_t read_number(const char *folder, const char *file, const char *key)
+/* As gn_setting_read(). */
+static uint64_t read_number(const char *folder, const char *file, const char *key, uint64_t otherwise)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", folder, file);
-	FILE *f = path ? fopen(path, "re") : NULL;
-	char name[64];
-	uint64_t value, found = 0;
 
-	while (f && fscanf(f, "%63s %" SCNu64, name, &value) == 2)
-		if (!strcmp(name, key))
-			found = value;
-	if (f)
-		fclose(f);
-	return found;
+	return path ? gn_setting_read(path, key, otherwise) : otherwise;
 }
 
 static char *node_folder(const struct hierarchy *h, const char *node)
@@ -116,6 +107,53 @@ static char *find_mount(const char *controller, int *ret_version)
 	if (mounts)
 		endmntent(mounts);
 	return found;
+}
+
+/* ---- what this process is allowed ---- */
+
+/* Its own group below @mount: lines are "NUMBER:CONTROLLERS:PATH", in version 2 without controllers. */
+static char *own_folder(const char *mount, const char *controllers)
+{
+	FILE *f = fopen("/proc/self/cgroup", "re");
+	char line[PATH_MAX], *found = NULL;
+
+	while (f && !found && fgets(line, sizeof(line), f)) {
+		char *rest = line;
+
+		if (strsep(&rest, ":") && rest && !strcmp(strsep(&rest, ":"), controllers) && rest)
+			found = gn_format("%s%s", mount, strsep(&rest, "\n"));
+	}
+	if (f)
+		fclose(f);
+	return found;
+}
+
+/* The least that any group from its own upwards has left. @limit: the file, by version. @used: NULL: nothing.
+ */
+static uint64_t least_left(const char *controller, const char *const limit[2], const char *used)
+{
+	int version = 0;
+	GN_CLEANUP(gn_free_p) char *mount = find_mount(controller, &version);
+	GN_CLEANUP(gn_free_p) char *folder = mount ? own_folder(mount, version == 1 ? controller : "") : NULL;
+	uint64_t least = UINT64_MAX;
+
+	for (; folder && strlen(folder) >= strlen(mount); *strrchr(folder, '/') = '\0') {
+		const uint64_t most = read_number(folder, limit[version - 1], "", UINT64_MAX);
+		const uint64_t taken = used ? read_number(folder, used, "", 0) : 0;
+
+		least = GN_MIN(least, most > taken ? most - taken : 0);
+	}
+	return least;
+}
+
+uint64_t gn_cgroups_own_processes(void)
+{
+	return least_left("pids", (const char *[]){ "pids.max", "pids.max" }, "pids.current");
+}
+
+uint64_t gn_cgroups_own_memory(void)
+{
+	return least_left("memory", (const char *[]){ "memory.limit_in_bytes", "memory.max" }, NULL);
 }
 
 /* ---- the keeper ---- */
@@ -431,8 +469,8 @@ gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node)
 	/* The kernel counts the time that a process was held back when it lets go of it. */
 	if (!folder || limit_cpu(h, folder, 0) < 0)
 		return 0;
-	return h->version == 1 ? read_number(folder, "cpu.stat", "throttled_time")
-			       : read_number(folder, "cpu.stat", "throttled_usec") * GN_USEC;
+	return h->version == 1 ? read_number(folder, "cpu.stat", "throttled_time ", 0)
+			       : read_number(folder, "cpu.stat", "throttled_usec ", 0) * GN_USEC;
 }
 
 bool gn_cgroups_ran_out(const struct gn_cgroups *c, const char *node)
@@ -440,6 +478,6 @@ bool gn_cgroups_ran_out(const struct gn_cgroups *c, const char *node)
 	const struct hierarchy *h = &c->of[GN_CGROUP_MEMORY];
 	GN_CLEANUP(gn_free_p) char *folder = h->ready ? node_folder(h, node) : NULL;
 
-	return folder &&
-	       read_number(folder, h->version == 1 ? "memory.oom_control" : "memory.events", "oom_kill") > 0;
+	return folder && read_number(folder, h->version == 1 ? "memory.oom_control" : "memory.events",
+				     "oom_kill ", 0) > 0;
 }

@@ -49,4 +49,8 @@ gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node);
 /* Did the kernel kill a process of the node because of its limit of memory? */
 bool gn_cgroups_ran_out(const struct gn_cgroups *c, const char *node);
 
+/* What the groups that this process is in allow it: so many more processes, so many bytes in all. */
+uint64_t gn_cgroups_own_processes(void);
+uint64_t gn_cgroups_own_memory(void);
+
 #endif

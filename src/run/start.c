@@ -9,6 +9,7 @@
 #include "run/counts.h"
 #include "run/faults.h"
 #include "run/processes.h"
+#include "run/room.h"
 #include "topo/load.h"
 #include "net/network.h"
 #include "node/enter.h"
@@ -314,6 +315,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		r = check_users(t, err);
 	if (r == 0)
 		r = choose_kernel(o->kernel, t, &guest, err);
+	if (r == 0 && !guest)
+		r = gn_room_make(t, err);
 	if (r == 0 && !guest)
 		r = check_limits(t, err);
 	if (r == 0)

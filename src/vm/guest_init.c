@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 
+#include "util/setting.h"
 #include "vm/guest_modules.h"
 
 #define CHANNEL "/dev/ttyS0" /* ssl0 of the kernel's command line */
@@ -52,11 +53,7 @@ static int write_setting(const char *name, const char *value)
 	char path[256];
 
 	snprintf(path, sizeof(path), "/proc/sys/%s", name);
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -errno;
-	return write(fd, value, strlen(value)) < 0 ? -errno : 0;
+	return gn_setting_write(path, value);
 }
 
 /* Thousands of nodes on one small machine. A setting that this kernel does not have is no harm. */

@@ -1,0 +1,75 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# Limits of the machine: a run raises those that it may, and names all others at once, before it builds
+# anything. A node takes one descriptor. A start that goes wrong leaves no process.
+. "$(dirname "$0")/../lib.sh"
+need_root
+cd "$work" || exit 1
+
+cat >lan.yaml <<'Y'
+duration: 20s
+until: informed
+nodes: [{name: n, count: 400}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {period: 100ms}
+events: [{at: 0s, from: n1}]
+Y
+sed s/switch/router/ lan.yaml >star.yaml # a user namespace may not have our switches
+# with_files SOFT:HARD COMMAND...
+with_files() { prlimit --nofile="$1" setpriv --bounding-set -sys_resource --inh-caps -sys_resource "${@:2}"; }
+# In a user namespace, whose limits are its own: with room for 30 networks, do $1 and then the rest.
+few_namespaces=(unshare --user --map-root-user --mount --net sh -c
+	"echo 30 >/proc/sys/user/max_net_namespaces && eval \"\$0\" && exec \"\$@\"")
+
+with_files 64:657 "$GN" run lan.yaml -q -o files
+carried_out "400 nodes with 657 files" $?
+same "400 nodes with 657 files: informed" "$(sql files/run.db 'SELECT informed FROM spread')" 400
+
+"${few_namespaces[@]}" : "$GN" run star.yaml --kernel host -o raised --set nodes.n.count=40 >/dev/null 2>said
+carried_out "a setting is raised" $?
+has "a setting is raised: said" "$(cat said)" 'raised user.max_net_namespaces from 30 to 98'
+
+with_files 500:500 prlimit --nproc=300 "${few_namespaces[@]}" 'mount --bind -o ro /proc/sys/user /proc/sys/user' \
+	"$GN" run star.yaml --kernel host -o refused 2>said
+same "three limits: exit status" $? 1
+has "three limits: all in one line" "$(cat said)" \
+	'401 nodes need more open files than 500 .*ulimit -n 657.*ulimit -u 408.*sysctl user.max_net_namespaces=818'
+check "three limits: nothing is made" [ ! -e refused ]
+
+# in_group CONTROLLER FILE-OF-VERSION-1 FILE-OF-VERSION-2 LIMIT: a run below a control group with that limit.
+in_group() {
+	local group=/sys/fs/cgroup/room-$$ file=$3
+	if [ -d "/sys/fs/cgroup/$1" ]; then
+		group=/sys/fs/cgroup/$1$(sed -n "s/^[0-9]*:$1://p" /proc/self/cgroup)/room-$$ file=$2
+	fi
+	mkdir -p "$group/below" && echo "$4" >"$group/$file"
+	(echo 0 >"$group/below/cgroup.procs" && exec "$GN" run lan.yaml -o refused 2>&1)
+	rmdir "$group/below" "$group"
+}
+has "processes of a control group" "$(in_group pids pids.max pids.max 100)" \
+	'need 408 processes, and this control group allows 99 more .*pids.max'
+has "memory of a control group" "$(in_group memory memory.limit_in_bytes memory.max 64M)" \
+	'need 139 MiB of memory at least, and this control group allows 64 '
+
+# disturbed DESCRIPTION SIGNAL PROCESS MESSAGE: while some nodes run and others are being wired.
+disturbed() {
+	"$GN" run lan.yaml -q -o "$work/disturbed" --set nodes.n.count=1000 2>said &
+	local run=$!
+	for _ in $(seq 1000); do
+		! pgrep -P $run -x n5 >/dev/null || break
+		sleep 0.01
+	done
+	if [ "$3" = run ]; then kill "-$2" $run; else pkill "-$2" -P $run -x "$3"; fi
+	wait $run
+	same "$1: exit status" $? 1
+	has "$1: said" "$(cat said)" "$4"
+	for _ in $(seq 50); do
+		pgrep -f "$work/disturbed" >/dev/null || break
+		sleep 0.1
+	done
+	same "$1: processes left" "$(pgrep -cf "$work/disturbed")" 0
+}
+disturbed "interrupted" TERM run 'interrupted while building; nothing is left'
+disturbed "the starter dies" KILL starter 'the process that starts the nodes'
+disturbed "a node dies" KILL n5 'node n5: its process was killed by signal 9'
+finish
