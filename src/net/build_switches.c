@@ -136,7 +136,7 @@ static int link_switches(struct builder *b, uint32_t link, struct gn_err *err)
 
 static int make_namespace(struct builder *b, struct gn_err *err)
 {
-	struct gn_netns_settings settings = { 0 };
+	GN_CLEANUP(gn_netns_settings_done) struct gn_netns_settings settings = { .proc = -1 };
 	int r = gn_netns_new(GN_NETNS_SWITCHES, &settings, &b->net->switches, err);
 
 	if (!r)

@@ -5,6 +5,7 @@
 #include <linux/netlink.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/mount.h>
 
 #include "net/netlink.h"
 
@@ -17,21 +18,21 @@ static const struct setting {
 	const char *path;
 	char value[GN_NETNS_USES]; /* by enum gn_netns_use; 0: as it is */
 } settings[] = {
-	{ "/proc/sys/net/ipv4/ip_forward", { 0, '1', '0' } },
-	{ "/proc/sys/net/ipv4/conf/all/rp_filter", { '0', '0', 0 } },
+	{ "sys/net/ipv4/ip_forward", { 0, '1', '0' } },
+	{ "sys/net/ipv4/conf/all/rp_filter", { '0', '0', 0 } },
 	/* Nobody sends redirects, so it does not matter who accepts them. */
-	{ "/proc/sys/net/ipv4/conf/all/send_redirects", { 0, '0', 0 } },
-	{ "/proc/sys/net/ipv4/icmp_ratelimit", { 0, '0', 0 } },
-	{ "/proc/sys/net/ipv6/conf/all/disable_ipv6", { 0, 0, '1' } }, /* sets "default" as well */
+	{ "sys/net/ipv4/conf/all/send_redirects", { 0, '0', 0 } },
+	{ "sys/net/ipv4/icmp_ratelimit", { 0, '0', 0 } },
+	{ "sys/net/ipv6/conf/all/disable_ipv6", { 0, 0, '1' } }, /* sets "default" as well */
 	/* Where br_netfilter is loaded, bridged packets would visit the firewall. */
-	{ "/proc/sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0' } },
-	{ "/proc/sys/net/bridge/bridge-nf-call-arptables", { 0, 0, '0' } },
+	{ "sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0' } },
+	{ "sys/net/bridge/bridge-nf-call-arptables", { 0, 0, '0' } },
 };
 
 /* Return: 1 if the setting has that value, or is not there; 0 if it has another; or -Exxx. */
-static int has_value(const char *path, char value, struct gn_err *err)
+static int has_value(int proc, const char *path, char value, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
 	char text[32];
 	ssize_t len;
 
@@ -39,16 +40,16 @@ static int has_value(const char *path, char value, struct gn_err *err)
 		return 1;
 	len = fd < 0 ? -1 : read(fd, text, sizeof(text));
 	if (len < 0)
-		return gn_fail(err, -errno, "%s: %m", path);
+		return gn_fail(err, -errno, "/proc/%s: %m", path);
 	return len == 2 && text[0] == value;
 }
 
-static int write_value(const char *path, char value, struct gn_err *err)
+static int write_value(int proc, const char *path, char value, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = openat(proc, path, O_WRONLY | O_CLOEXEC);
 
 	if (fd < 0 || write(fd, &value, 1) < 0)
-		return gn_fail(err, -errno, "%s: %m", path);
+		return gn_fail(err, -errno, "/proc/%s: %m", path);
 	return 0;
 }
 
@@ -56,7 +57,7 @@ static int find_wrong(enum gn_netns_use use, struct gn_netns_settings *s, struct
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(settings); i++) {
 		const char value = settings[i].value[use];
-		int r = value ? has_value(settings[i].path, value, err) : 1;
+		int r = value ? has_value(s->proc, settings[i].path, value, err) : 1;
 
 		if (r < 0)
 			return r;
@@ -67,13 +68,41 @@ static int find_wrong(enum gn_netns_use use, struct gn_netns_settings *s, struct
 	return 0;
 }
 
+/* A mount of /proc keeps the names below sys/net of every namespace that has used it, all in the same chains
+ * of its hash table. So after some we take a new one, which is mounted nowhere, if we may. */
+static void renew_proc(struct gn_netns_settings *s)
+{
+	GN_CLEANUP(gn_close_p) int fs = fsopen("proc", FSOPEN_CLOEXEC);
+	const int proc = fs < 0 || fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0)
+				 ? -1
+				 : fsmount(fs, FSMOUNT_CLOEXEC, 0);
+
+	if (proc < 0)
+		return;
+	close(s->proc);
+	s->proc = proc;
+}
+
+void gn_netns_settings_done(struct gn_netns_settings *s)
+{
+	gn_close_p(&s->proc);
+}
+
 static int apply_settings(enum gn_netns_use use, struct gn_netns_settings *s, struct gn_err *err)
 {
+	enum { USES_OF_PROC = 128 };
+
+	if (s->proc < 0)
+		s->proc = open("/proc", O_PATH | O_CLOEXEC);
+	if (s->proc < 0)
+		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "/proc");
+	if (s->wrong[use] && ++s->changed % USES_OF_PROC == 0)
+		renew_proc(s);
 	int r = s->known[use] ? 0 : find_wrong(use, s, err);
 
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(settings); i++)
 		if (s->wrong[use] & 1U << i)
-			r = write_value(settings[i].path, settings[i].value[use], err);
+			r = write_value(s->proc, settings[i].path, settings[i].value[use], err);
 	return r;
 }
 

@@ -12,19 +12,21 @@ enum gn_netns_use { GN_NETNS_HOST, GN_NETNS_ROUTER, GN_NETNS_SWITCHES };
 
 /*
  * Which system settings a new namespace needs changed. All begin alike, with the kernel's own values or
- * those of the initial namespace, so the first of a use shows it. It is worth knowing: a look-up below
- * /proc/sys/net gets slower with each namespace that has had one.
+ * those of the initial namespace, so the first of a use shows it.
  */
 struct gn_netns_settings {
 	bool known[GN_NETNS_USES];
 	uint32_t wrong[GN_NETNS_USES]; /* a bit per setting */
+	int proc;		       /* its folder */
+	uint32_t changed;	       /* namespaces */
 };
+void gn_netns_settings_done(struct gn_netns_settings *s);
 
 /**
  * gn_netns_new() - make a namespace, with its settings in place before any interface is there: forwarding
  * and no redirects in routers, no filtering by source address, no IPv6 among the switches. What a host or
  * router sets per interface is gn_msg_settings().
- * @needed: zeros at first; the same for all namespaces of a network.
+ * @needed: { .proc = -1 } at first; the same for many namespaces.
  * @ret: on success a descriptor, the caller's.
  *
  * The calling thread is in the new namespace afterwards, even on failure.

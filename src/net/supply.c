@@ -26,7 +26,7 @@ struct gn_supply {
 static void *make_all(void *supply)
 {
 	struct gn_supply *s = supply;
-	struct gn_netns_settings settings = { 0 };
+	GN_CLEANUP(gn_netns_settings_done) struct gn_netns_settings settings = { .proc = -1 };
 
 	setpriority(PRIO_PROCESS, 0, s->nice);
 	for (uint32_t i = 0; i < s->t->n_nodes && !s->enough && !s->failure; i++) {

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # One LAN of 1000 nodes on this kernel: ready in time, everybody informed, and no ARP, broadcast or
-# multicast frame on any switch port during gossip. They find each other. 2500 nodes on one LAN work too.
+# multicast frame on any switch port during gossip. They find each other. 2500 nodes on one LAN work too, with
+# faults and a capture.
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1
@@ -49,14 +50,36 @@ same "nothing that they tell is lost" "$(sql join/run.db "SELECT value FROM fide
 
 cat > big.yaml <<'Y'
 name: big
-duration: 15s
+duration: 20s
 until: informed
 nodes: [{name: n, count: 2500}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
 gossip: {period: 1s}
 events: [{at: 500ms, from: n1}]
+capture: {nodes: [n2000, n2400]}
+schedule:
+  - {at: 1s, down: [n2000, lan], for: 2s}
+  - {at: 1s, partition: [[n2400]], for: 2s}
+  - {at: 2s, kill: n2500, for: 1s}
 Y
 gn run big.yaml -q -o big
 carried_out "2500 nodes on one LAN" $?
 same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
+# lost FROM TO: between these seconds, the links with captured packets and the share that was lost.
+lost() {
+	sql big/run.db "SELECT count(DISTINCT (link - 1) / 2), avg(arrived_ns IS NULL) FROM packet WHERE t_ns BETWEEN $1e9 AND $2e9"
+}
+same "2500 nodes on one LAN: two that are cut off lose all" "$(lost 1.2 2.9)" '2|1.0'
+same "2500 nodes on one LAN: and nothing afterwards" "$(lost 3.2 6)" '2|0.0'
+
+# Each router needs settings of its own, the last as the first.
+cat >routers.yaml <<'Y'
+duration: 30s
+nodes: [{name: r, count: 300, kind: router}, {name: n, count: 2}, {name: lan, kind: switch}]
+links: [{between: [r, lan]}, {between: [n, lan]}]
+Y
+"$GN" run routers.yaml -q -o routers 2>/dev/null &
+wait_for_node routers r300
+same "the last of 300 routers forwards" "$(gn exec routers r300 -- cat /proc/sys/net/ipv4/ip_forward)" 1
+kill $! && wait $!
 finish
