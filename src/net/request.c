@@ -99,6 +99,12 @@ void gn_msg_get_link(struct nlmsghdr *m, uint32_t index)
 	mnl_attr_put_u32(m, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
 }
 
+void gn_msg_remove_link(struct nlmsghdr *m, uint32_t index)
+{
+	m->nlmsg_type = RTM_DELLINK;
+	put_link_header(m, index, 0);
+}
+
 void gn_msg_enslave(struct nlmsghdr *m, uint32_t index, uint32_t master)
 {
 	new_link(m, index, 0);

@@ -29,6 +29,9 @@ void gn_msg_bridge(struct nlmsghdr *m, const char *name, uint32_t index, const u
  * be in the socket's namespace. */
 void gn_msg_veth(struct nlmsghdr *m, const struct gn_veth_end end[2], uint32_t master);
 
+/* Remove the interface; of a veth pair, both. */
+void gn_msg_remove_link(struct nlmsghdr *m, uint32_t index);
+
 /* Give the namespace @netns the number by which that of the socket knows it. */
 void gn_msg_netns_id(struct nlmsghdr *m, int netns, uint32_t id);
 

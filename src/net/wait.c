@@ -14,7 +14,7 @@
 #include "net/request.h"
 #include "net/netlink.h"
 
-#define PATIENCE (10 * GN_SEC)
+#define PATIENCE (10 * GN_SEC) /* without any progress */
 #define PAUSE	 (1 * GN_MSEC)
 #define OPER_UP	 6 /* IF_OPER_UP of linux/if.h, which does not go together with net/if.h */
 
@@ -41,19 +41,20 @@ static int note_link(const struct nlmsghdr *m, void *context)
 	const struct ifinfomsg *i = mnl_nlmsg_get_payload(m);
 	struct working *w = context;
 	const struct nlattr *attr;
-	bool works = false;
+	bool up = false, forwards = true;
 
 	if (m->nlmsg_type != RTM_NEWLINK || m->nlmsg_len < mnl_nlmsg_size(sizeof(*i)))
 		return 0;
 	mnl_attr_for_each(attr, m, sizeof(*i))
 	{
 		if (i->ifi_family == AF_BRIDGE && mnl_attr_get_type(attr) == IFLA_PROTINFO)
-			works = port_forwards(attr);
-		if (i->ifi_family != AF_BRIDGE && mnl_attr_get_type(attr) == IFLA_OPERSTATE)
-			works = mnl_attr_get_u8(attr) == OPER_UP;
+			forwards = port_forwards(attr);
+		if (mnl_attr_get_type(attr) == IFLA_OPERSTATE)
+			up = mnl_attr_get_u8(attr) == OPER_UP;
 	}
 	if ((uint32_t)i->ifi_index < w->n)
-		w->is[i->ifi_index] = works;
+		w->is[i->ifi_index] =
+			up && forwards; /* a port that the worker has never seen forwards, too */
 	return 0;
 }
 
@@ -84,6 +85,33 @@ static void nudge(struct wait *w, uint32_t index)
 
 	gn_msg_get_link(m, index);
 	gn_nl_end(w->b->batch, m);
+}
+
+/* In older ones the worker goes on when one more link comes up: one that is there for just that. */
+static void rouse(struct wait *w)
+{
+	static const char what[] = "cannot make a spare link";
+	const struct gn_veth_end end[2] = {
+		{ .name = "spare0", .index = w->working.n, .mac = { 2, 2 }, .netns = -1, .mtu = ETH_MIN_MTU },
+		{ .name = "spare1",
+		  .index = w->working.n + 1,
+		  .mac = { 2, 3 },
+		  .netns = -1,
+		  .mtu = ETH_MIN_MTU },
+	};
+	struct gn_nl_batch *b = w->b->batch;
+	struct nlmsghdr *m = gn_nl_request(b, what);
+
+	gn_msg_veth(m, end, 0);
+	gn_nl_end(b, m);
+	for (int e = 0; e < 2; e++) {
+		m = gn_nl_request(b, what);
+		gn_msg_up(m, end[e].index);
+		gn_nl_end(b, m);
+	}
+	m = gn_nl_request(b, what);
+	gn_msg_remove_link(m, end[0].index);
+	gn_nl_end(b, m);
 }
 
 static bool has_to_work(const struct wait *w, uint32_t link_end)
@@ -131,8 +159,7 @@ static int wait_for_switches(struct wait *w, struct gn_err *err)
 	const int socket = w->b->switches;
 
 	gn_nl_use(w->b->batch, socket);
-	for (;;) {
-		uint32_t waiting;
+	for (uint32_t before = UINT32_MAX, waiting;; before = waiting) {
 		int r = read_links(socket, AF_BRIDGE, &w->working, err);
 
 		if (r)
@@ -140,6 +167,10 @@ static int wait_for_switches(struct wait *w, struct gn_err *err)
 		waiting = nudge_ports(w, err);
 		if (!waiting)
 			return 0;
+		if (waiting < before)
+			w->deadline = gn_now() + PATIENCE;
+		else
+			rouse(w);
 		if (gn_now() > w->deadline)
 			return -ETIMEDOUT;
 		r = gn_nl_flush(w->b->batch, err);
@@ -180,7 +211,6 @@ static bool is_on_switches_alone(const struct builder *b, const struct gn_node *
 
 static int wait_for_node(struct wait *w, uint32_t node, struct gn_err *err)
 {
-	const struct timespec pause = gn_timespec(PAUSE);
 	const struct gn_node *n = &w->b->net->topology->nodes[node];
 	GN_CLEANUP(gn_close_p) int socket = -1;
 	int r = gn_netns_open(w->b->net->nodes[node], &socket, err);
@@ -191,7 +221,7 @@ static int wait_for_node(struct wait *w, uint32_t node, struct gn_err *err)
 	gn_nl_use(w->b->batch, socket);
 	for (uint32_t turn = 0; nudge_node(w, n, err); turn++) {
 		if (turn)
-			nanosleep(&pause, NULL);
+			rouse(w);
 		r = gn_now() > w->deadline ? -ETIMEDOUT : gn_nl_flush(w->b->batch, err);
 		if (r)
 			return r;
@@ -205,7 +235,7 @@ static int wait_for_node(struct wait *w, uint32_t node, struct gn_err *err)
 int gn_build_wait_up(struct builder *b, struct gn_err *err)
 {
 	const struct gn_topology *t = b->t;
-	GN_CLEANUP(wait_done) struct wait w = { .b = b, .deadline = gn_now() + PATIENCE };
+	GN_CLEANUP(wait_done) struct wait w = { .b = b };
 	int r = 0;
 
 	w.working.n = gn_plan_index(t->n_links, 0) + 3 * b->plan.n_bridges;

@@ -23,4 +23,18 @@ timeout 300 linux.uml mem=512M root=/dev/root rootfstype=hostfs rootflags=/ rw i
 	con0=null,fd:2 ssl=null quiet uml_dir=/proc/ </dev/null >"$work/console" 2>&1
 cat "$work/out"
 check "the guest ran all cases" grep -qx 'exit status 0' "$work/out"
+
+# So many links that the kernel puts off bringing some of them up; and filters as large networks have them.
+cat >"$work/switches.yaml" <<'Y'
+duration: 1s
+nodes: [{name: n, count: 3}, {name: s, count: 500, kind: switch}, {name: lan, kind: switch},
+        {name: far, count: 3}, {name: cable, kind: switch, shared: true}]
+links: [{between: [n, lan], delay: 5ms}, {between: [s, lan]},
+        {between: [far, cable], rate: 1mbit}, {between: [cable, lan], delay: 2ms}]
+gossip: {period: 50ms}
+events: [{at: 0s, from: n1}]
+Y
+gn run "$work/switches.yaml" -q --kernel uml -o "$work/switches"
+same "500 switches: nothing is lost at the start" \
+	"$(sql "$work/switches/run.db" "SELECT value FROM fidelity WHERE what = 'lost_elsewhere'")" 0.0
 finish
