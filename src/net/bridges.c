@@ -7,7 +7,7 @@
 
 static uint32_t leaves_of(const struct gn_node *n)
 {
-	if (n->n_ports <= GN_UNSPLIT_PORTS)
+	if (!gn_plan_is_split(n))
 		return 0;
 	return GN_MIN((n->n_ports + GN_LEAF_PORTS - 1) / GN_LEAF_PORTS, GN_BRIDGE_PORTS - 1u);
 }

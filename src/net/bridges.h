@@ -13,6 +13,7 @@
 #ifndef GN_NET_BRIDGES_H
 #define GN_NET_BRIDGES_H
 
+#include <linux/if_ether.h>
 #include <net/if.h>
 
 #include "topo/topology.h"
@@ -50,6 +51,17 @@ struct gn_plan {
 /* Return: 0; -EINVAL: the spanning tree is none; -ENOMEM. On failure @p is empty. */
 int gn_plan_init(struct gn_plan *p, const struct gn_topology *t, struct gn_err *err);
 void gn_plan_done(struct gn_plan *p);
+
+/* Is it a switch of several bridges? */
+static inline bool gn_plan_is_split(const struct gn_node *n)
+{
+	return gn_bridges(n->kind) && n->n_ports > GN_UNSPLIT_PORTS;
+}
+
+static inline uint32_t gn_plan_mtu(const struct gn_topology *t, uint32_t link)
+{
+	return t->links[link].mtu ? t->links[link].mtu : ETH_DATA_LEN;
+}
 
 /* Is this end of the link the uplink of the switch there? */
 bool gn_plan_is_uplink(const struct gn_topology *t, uint32_t link, int end);

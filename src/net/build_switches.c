@@ -49,7 +49,7 @@ static uint32_t largest_mtu(const struct gn_topology *t, uint32_t node)
 	uint32_t mtu = 0;
 
 	for (uint32_t k = 0; k < t->nodes[node].n_ports; k++)
-		mtu = GN_MAX(mtu, t->links[ports[k].link].mtu);
+		mtu = GN_MAX(mtu, gn_plan_mtu(t, ports[k].link));
 	return mtu;
 }
 

@@ -6,9 +6,11 @@
 
 #include "net/request.h"
 
+enum { LINKS_OF_SMALL = 500 };
+
 static bool is_large(uint32_t links)
 {
-	return links > 500;
+	return links > LINKS_OF_SMALL;
 }
 
 static uint32_t block_of(uint32_t index, bool ingress)

@@ -9,16 +9,19 @@
 
 /* The frame's head on the stack. The last four bytes of its destination are an IPv4 address: gn_mac_of(). */
 enum { FRAME = -38, MAC_IP = FRAME + 2, IP_TO = FRAME + ETH_HLEN + 16, FRAME_END = IP_TO + 4 };
+struct port {
+	uint32_t index;
+	uint32_t longest; /* frame that its link carries */
+};
 enum label { PASS, ADDRESSED };
 
-/* R6: the frame. MAC_IP: whom it is for. Those that some link cannot carry are left to the bridges. */
-static void emit_destination(struct gn_bpf_program *p, uint32_t mtu)
+/* R6: the frame. MAC_IP: whom it is for. */
+static void emit_destination(struct gn_bpf_program *p)
 {
 	uint8_t mac[6];
 
 	gn_mac_of(0, mac);
-	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_6, BPF_REG_1), FIELD(BPF_REG_2, len),
-	     JUMP(BPF_JGT, BPF_REG_2, ETH_HLEN + mtu, PASS), FIELD(BPF_REG_2, protocol),
+	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_6, BPF_REG_1), FIELD(BPF_REG_2, protocol),
 	     JUMP(BPF_JNE, BPF_REG_2, htons(ETH_P_IP), PASS), ALU(BPF_MOV, BPF_REG_2, 0),
 	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, FRAME),
 	     ALU(BPF_MOV, BPF_REG_4, FRAME_END - FRAME), CALL(BPF_FUNC_skb_load_bytes),
@@ -32,13 +35,16 @@ static void emit_destination(struct gn_bpf_program *p, uint32_t mtu)
 	p->labels[ADDRESSED] = p->n;
 }
 
-/* As in a bridge, no frame leaves by the port at which it came. */
+/* As in a bridge, no frame leaves by the port at which it came, nor by one for which it is too long. */
 static void emit_hand_over(struct gn_bpf_program *p, int ports)
 {
 	EMIT(p, MAP(BPF_REG_1, ports), ALU_REG(BPF_MOV, BPF_REG_2, BPF_REG_10),
 	     ALU(BPF_ADD, BPF_REG_2, MAC_IP), CALL(BPF_FUNC_map_lookup_elem),
-	     JUMP(BPF_JEQ, BPF_REG_0, 0, PASS), LOAD(BPF_W, BPF_REG_7, BPF_REG_0, 0),
-	     FIELD(BPF_REG_1, ifindex), JUMP_REG(BPF_JEQ, BPF_REG_1, BPF_REG_7, PASS));
+	     JUMP(BPF_JEQ, BPF_REG_0, 0, PASS),
+	     LOAD(BPF_W, BPF_REG_1, BPF_REG_0, offsetof(struct port, longest)), FIELD(BPF_REG_2, len),
+	     JUMP_REG(BPF_JGT, BPF_REG_2, BPF_REG_1, PASS),
+	     LOAD(BPF_W, BPF_REG_7, BPF_REG_0, offsetof(struct port, index)), FIELD(BPF_REG_1, ifindex),
+	     JUMP_REG(BPF_JEQ, BPF_REG_1, BPF_REG_7, PASS));
 	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6), ALU(BPF_MOV, BPF_REG_2, MAC_IP - FRAME),
 	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, MAC_IP),
 	     ALU(BPF_MOV, BPF_REG_4, 4), ALU(BPF_MOV, BPF_REG_5, 0), CALL(BPF_FUNC_skb_store_bytes),
@@ -48,24 +54,12 @@ static void emit_hand_over(struct gn_bpf_program *p, int ports)
 	EMIT(p, ALU(BPF_MOV, BPF_REG_0, TC_ACT_UNSPEC), EXIT());
 }
 
-static uint32_t smallest_mtu(const struct gn_topology *t, const struct gn_node *n)
-{
-	uint32_t mtu = ETH_MAX_MTU;
-
-	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++) {
-		const uint32_t own = t->links[t->ports[k].link].mtu;
-
-		mtu = GN_MIN(mtu, own ? own : ETH_DATA_LEN);
-	}
-	return mtu;
-}
-
 /* From address to port: the entries of the switch's bridges, but for those that lead to one another. */
 static int make_ports(const struct gn_topology *t, const struct gn_plan *plan, uint32_t node, int *ret,
 		      struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) uint32_t *ips = calloc(t->n_nodes, sizeof(*ips));
-	GN_CLEANUP(gn_free_p) uint32_t *ports = calloc(t->n_nodes, sizeof(*ports));
+	GN_CLEANUP(gn_free_p) struct port *ports = calloc(t->n_nodes, sizeof(*ports));
 	uint32_t n = 0;
 
 	if (!ips || !ports)
@@ -76,7 +70,7 @@ static int make_ports(const struct gn_topology *t, const struct gn_plan *plan, u
 		if (end >= 2 * t->n_links || t->links[end / 2].node[end % 2] != node)
 			continue;
 		ips[n] = htonl(plan->entries[i].ip);
-		ports[n++] = plan->entries[i].index;
+		ports[n++] = (struct port){ plan->entries[i].index, ETH_HLEN + gn_plan_mtu(t, end / 2) };
 	}
 	const int r = gn_bpf_map(BPF_MAP_TYPE_HASH, sizeof(*ports), n + 1, ret, err);
 
@@ -92,7 +86,7 @@ int gn_shortcut_load(const struct gn_topology *t, const struct gn_plan *plan, ui
 
 	if (r)
 		return r;
-	emit_destination(&p, smallest_mtu(t, &t->nodes[node]));
+	emit_destination(&p);
 	emit_hand_over(&p, ports);
 	return gn_bpf_load(&p, "gossipnet_short", ret, err);
 }

@@ -7,5 +7,5 @@ need_root
 tool=${GN_TOOLS:-$top/build/plain/tests/tools}/network_test
 
 ulimit -n "$(ulimit -Hn)"
-timeout 300 "$tool" home lan tree routed thousand large faults interrupt missing || bad=1
+timeout 300 "$tool" home lan tree routed thousand large narrow faults interrupt missing || bad=1
 finish

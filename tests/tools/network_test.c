@@ -339,6 +339,33 @@ static void case_large(void)
 	large_lan(2500);
 }
 
+/* One link of a large switch carries less than the others, which say nothing. */
+static void case_narrow(void)
+{
+	enum { HOSTS = 330, NARROW = 100 };
+	struct made m = { 0 };
+	const struct gn_topology *t = made_lan(&m, HOSTS);
+	struct live l;
+
+	m.links[NARROW - 1].mtu = 600;
+	if (!live_start(&l, t))
+		return;
+	const int capture = capture_start(gn_network_netns(l.net, 0));
+
+	send_to(&l, 1, t->nodes[HOSTS].ip, 1000);
+	usleep(50000);
+	say(capture_stop(capture).frames == 2 && drain(l.udp[HOSTS]) == 1,
+	    "narrow: among the others a long frame takes the way of short ones");
+	send_to(&l, 1, t->nodes[NARROW].ip, 1000);
+	send_to(&l, 1, t->nodes[NARROW].ip, 500);
+	send_to(&l, 1, GN_ADDRESS_POOL | 0xffff, 1000);
+	usleep(50000);
+	say(drain(l.udp[NARROW]) == 1, "narrow: that link carries the short one alone");
+	say(drain(l.udp[HOSTS]) == 1, "narrow: a long broadcast reaches the others");
+	live_stop(&l);
+	made_done(&m);
+}
+
 static uint32_t open_files(void)
 {
 	DIR *d = opendir("/proc/self/fd");
@@ -775,6 +802,7 @@ static const struct live_case cases[] = {
 	{ "routed", case_routed },
 	{ "thousand", case_thousand },
 	{ "large", case_large },
+	{ "narrow", case_narrow },
 	{ "faults", case_faults },
 	{ "interrupt", case_interrupt },
 	{ "missing", case_missing },
