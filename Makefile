@@ -84,7 +84,7 @@ $(B)/found: $(if $(shell echo $(FOUND) | cmp -s - $(B)/found || echo changed),lo
 	$(Q)mkdir -p $(@D) && echo $(FOUND) >$@
 $(B)/liblive.a $(B)/libtopo.a: $(B)/found
 
-loads = -DGN_FILE_$(1)='"$(call soname,$(1))"'
+loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(1).so))"'
 %/src/vm/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
 %/src/live/http.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)

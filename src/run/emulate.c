@@ -167,12 +167,13 @@ static int open_loop(struct emulation *e, struct gn_err *err)
 static int on_building(void *context, const struct gn_network *net, uint32_t wired, struct gn_err *err)
 {
 	struct emulation *e = context;
+	uint32_t member;
 
 	show(e, "wiring", wired, e->t->n_nodes);
 	gn_event_loop_turn(&e->loop, 0);
 	if (e->interrupted)
 		return gn_fail(err, -EINTR, "interrupted while building; nothing is left");
-	return gn_nodes_start(&e->nodes, net, wired, err);
+	return next_death(e, &member, err) >= 0 ? -ECHILD : gn_nodes_start(&e->nodes, net, wired, err);
 }
 
 static int build(struct emulation *e, struct gn_err *err)
@@ -228,22 +229,29 @@ static int wait_until_ready(struct emulation *e, struct gn_err *err)
 }
 
 /* Nobody waits for what cannot be done in time. */
-static int check_pace(const struct emulation *e, struct gn_err *err)
+static int check_pace(const struct emulation *e, uint32_t while_wiring, struct gn_err *err)
 {
 	const gn_dur elapsed = gn_now() - e->wired;
-	const uint64_t possible = elapsed ? e->nodes.alive * (FORKS_MAX_S * GN_SEC) / elapsed : 0;
 
-	if (elapsed < PACE_KNOWN_S * GN_SEC || possible >= e->nodes.first_lives)
+	if (elapsed < PACE_KNOWN_S * GN_SEC)
 		return 0;
-	return gn_fail(err, -ETIMEDOUT,
-		       "%u nodes are too many for this machine: in %u s it has started %u, so it can start "
-		       "about %u in time",
-		       e->t->n_nodes, (unsigned)(elapsed / GN_SEC), e->nodes.alive, (unsigned)possible);
+	const uint64_t possible =
+		while_wiring + (e->nodes.alive - while_wiring) * (FORKS_MAX_S * GN_SEC) / elapsed;
+
+	if (possible >= e->nodes.first_lives)
+		return 0;
+	return gn_fail(
+		err, -ETIMEDOUT,
+		"%u nodes are too many for this machine: in %u s it has started %u processes, so it can start "
+		"about %u in time",
+		e->t->n_nodes, (unsigned)((gn_now() - e->began) / GN_SEC), e->nodes.alive,
+		(unsigned)possible);
 }
 
 /* Start the rest of the nodes and wait until every one of them is ready. */
 static int start_nodes(struct emulation *e, struct gn_err *err)
 {
+	const uint32_t while_wiring = e->nodes.alive;
 	int r = look_at_starting(e, err);
 
 	while (r == 0 && e->nodes.alive < e->nodes.first_lives) {
@@ -252,7 +260,7 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 		if (r == 0)
 			r = look_at_starting(e, err);
 		if (r == 0)
-			r = check_pace(e, err);
+			r = check_pace(e, while_wiring, err);
 	}
 	if (r < 0)
 		return r;
@@ -493,17 +501,19 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 	}
 }
 
-/* The longest that a link can hold back a datagram on its own, and some for the processes. */
+/* The longest that a link can hold back a datagram on its own, and some for the processes: less, if they have
+ * read all that was sent. */
 static gn_dur longest_link(const struct emulation *e)
 {
 	gn_dur longest = 0;
+	double sent;
 
 	for (uint32_t d = 0; d < 2 * e->t->n_links; d++) {
 		const struct gn_shape *s = gn_live_faults_shape(e->faults, d);
 
 		longest = GN_MAX(longest, s->delay + s->jitter);
 	}
-	return longest + 30 * GN_MSEC;
+	return longest + (longest || gn_collector_missing(&e->collector, &sent) != 0 ? 30 : 10) * GN_MSEC;
 }
 
 /* What programs did not do that was expected of them is known when they have ended. */
@@ -652,7 +662,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	show(e, "stopping", 0, 0);
 	end_watch(e);
 	e->go_on = QUIET_BY;
-	e->settled = gn_nodes_await_quiet(&e->nodes, longest_link(e), &e->patience);
+	e->settled = gn_nodes_quiet(&e->nodes, longest_link(e), &e->patience);
 	if (r == 0)
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);

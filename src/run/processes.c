@@ -210,33 +210,32 @@ static void resume_all(struct gn_nodes *n)
 		gn_nodes_resume(n, node);
 }
 
-/* Return: for how long nothing has come in, at any of them. */
-static gn_dur listen_to_all(struct gn_nodes *n)
+uint64_t gn_nodes_hush(const struct gn_nodes *n)
 {
 	uint64_t received = 0;
 
 	for (size_t i = 0; gn_process_types[i]; i++)
 		received += gn_process_types[i]->quiet(n->common[i]);
-	if (received != n->received)
-		n->quiet_since = gn_now();
-	n->received = received;
-	return gn_now() - n->quiet_since;
+	return received;
 }
 
-void gn_nodes_hush(struct gn_nodes *n)
+bool gn_nodes_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience)
 {
-	listen_to_all(n);
+	gn_time now = gn_now(), last_change = now;
+	const gn_time end = now + 2 * GN_SEC;
+	uint64_t received = gn_nodes_hush(n);
+
 	resume_all(n);
-	n->quiet_since = gn_now();
-}
-
-bool gn_nodes_await_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience)
-{
-	const gn_time end = gn_now() + 2 * GN_SEC;
-
-	while (listen_to_all(n) < pause)
-		if (gn_now() > end || !gn_go_on_waiting(patience))
+	while (now - last_change < pause) {
+		if (now > end || !gn_go_on_waiting(patience))
 			return false;
+		uint64_t more = gn_nodes_hush(n);
+
+		now = gn_now();
+		if (more != received)
+			last_change = now;
+		received = more;
+	}
 	return true;
 }
 

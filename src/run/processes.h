@@ -53,8 +53,6 @@ struct gn_nodes {
 	int ready_fd;	 /* one process of each node writes a byte here */
 	uint32_t ready;
 	uint32_t last_found; /* the node whose process was reaped last */
-	uint64_t received;   /* after the run: by all of them .. */
-	gn_time quiet_since; /* .. and since when */
 	struct gn_starter starters[GN_PROCESS_TYPES_MAX];
 };
 
@@ -117,12 +115,12 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const struct gn_network *net,
 		     struct gn_err *err);
 
-/* The run is over: nodes send nothing more. */
-void gn_nodes_hush(struct gn_nodes *n);
+/* The run is over: nodes send nothing more. Return: what has come in, at all of them. */
+uint64_t gn_nodes_hush(const struct gn_nodes *n);
 
 /* Then wait until what is under way has arrived: until nothing has for @pause, two seconds at most. Return:
  * whether it has. */
-bool gn_nodes_await_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience);
+bool gn_nodes_quiet(struct gn_nodes *n, gn_dur pause, const struct gn_patience *patience);
 
 /* Ask all to end, and kill the rest when no more do; when @patience ends, at once and without waiting for
  * them. Harmless before gn_nodes_start() and a second time. Return: one of those that did not answer, or

@@ -15,9 +15,9 @@ enum {
 	SPARE_FILES = 256,   /* for the rest of the program */
 	SPARE = 8,	     /* processes and namespaces, likewise */
 	RESERVED_PIDS = 300, /* the kernel gives out the lowest ones only once */
-	/* Memory that they take at least. */
-	NAMESPACE_KIB = 200,
-	PROCESS_KIB = 150,
+	/* Memory that they take, as measured. */
+	NAMESPACE_KIB = 250,
+	PROCESS_KIB = 200,
 };
 
 struct needs {
@@ -60,7 +60,7 @@ static void raise_ulimit(struct needs *n, int resource, uint64_t needed, const c
 		     option, needed);
 }
 
-/* To twice the need, as others want some, too. Not for a run that is refused anyway, nor what is switched
+/* To twice the need, as others want some, too. Not once the run is refused, nor what is switched
  * off. */
 static void raise_sysctl(struct needs *n, const char *name, uint64_t needed, const char *what)
 {
@@ -86,8 +86,7 @@ static void check_memory(struct needs *n)
 	const uint64_t there = GN_MIN(available, gn_cgroups_own_memory() / 1024);
 
 	if (there < needed)
-		lack(n,
-		     "%" PRIu64 " MiB of memory at least, and %s %" PRIu64 " (`gossipnet sim` needs little)",
+		lack(n, "about %" PRIu64 " MiB of memory, and %s %" PRIu64 " (`gossipnet sim` needs little)",
 		     needed / 1024, there < available ? "this control group allows" : "free are",
 		     there / 1024);
 }
@@ -109,7 +108,7 @@ static void make_room_for_processes(struct needs *n)
 		     " more (raise its pids.max, or TasksMax= of systemd)",
 		     n->processes, left);
 	if (!is_true_root())
-		raise_ulimit(n, RLIMIT_NPROC, n->processes, "processes", 'u');
+		raise_ulimit(n, RLIMIT_NPROC, all, "processes", 'u');
 	raise_sysctl(n, "kernel.pid_max", all + RESERVED_PIDS, "processes");
 	raise_sysctl(n, "kernel.threads-max", all, "processes");
 }

@@ -316,9 +316,9 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0)
 		r = choose_kernel(o->kernel, t, &guest, err);
 	if (r == 0 && !guest)
-		r = gn_room_make(t, err);
-	if (r == 0 && !guest)
 		r = check_limits(t, err);
+	if (r == 0 && !guest)
+		r = gn_room_make(t, err);
 	if (r == 0)
 		r = gn_folder_create(&run.folder, t, o->output, gn_topology_resolved(t), err);
 	if (r < 0)

@@ -184,7 +184,10 @@ void gn_starters_close(struct gn_nodes *n)
 		shutdown(s->socket, SHUT_RDWR);
 		take_answers(n, type, 0);
 		close(s->socket);
-		waitpid(s->pid, NULL, WUNTRACED);
+		if (!waitpid(s->pid, NULL, WNOHANG)) {
+			kill(s->pid, SIGCONT); /* somebody may have stopped it */
+			waitpid(s->pid, NULL, 0);
+		}
 		s->pid = 0;
 	}
 }

@@ -33,7 +33,7 @@ with_files 500:500 prlimit --nproc=300 "${few_namespaces[@]}" 'mount --bind -o r
 	"$GN" run star.yaml --kernel host -o refused 2>said
 same "three limits: exit status" $? 1
 has "three limits: all in one line" "$(cat said)" \
-	'401 nodes need more open files than 500 .*ulimit -n 657.*ulimit -u 408.*sysctl user.max_net_namespaces=818'
+	'401 nodes need more open files than 500 .*ulimit -n 657.*ulimit -u [0-9]+.*sysctl user.max_net_namespaces=818'
 check "three limits: nothing is made" [ ! -e refused ]
 
 # in_group CONTROLLER FILE-OF-VERSION-1 FILE-OF-VERSION-2 LIMIT: a run below a control group with that limit.
@@ -49,7 +49,7 @@ in_group() {
 has "processes of a control group" "$(in_group pids pids.max pids.max 100)" \
 	'need 408 processes, and this control group allows 99 more .*pids.max'
 has "memory of a control group" "$(in_group memory memory.limit_in_bytes memory.max 64M)" \
-	'need 139 MiB of memory at least, and this control group allows 64 '
+	'need about 179 MiB of memory, and this control group allows 64 '
 
 # disturbed DESCRIPTION SIGNAL PROCESS MESSAGE: while some nodes run and others are being wired.
 disturbed() {
