@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Writing rows: into any table, and what a run hands over. */
-#include <assert.h>
-
 #include "store/writer_process.h"
 #include "store/writer.h"
 
@@ -12,40 +10,14 @@ int gn_store_execute(struct gn_store *s, const char *text, struct gn_err *err)
 	return 0;
 }
 
-static void bind(sqlite3_stmt *insert, int column, const struct gn_value *value)
-{
-	switch (value->type) {
-	case GN_VALUE_NULL:
-		sqlite3_bind_null(insert, column);
-		break;
-	case GN_VALUE_INTEGER:
-		sqlite3_bind_int64(insert, column, value->integer);
-		break;
-	case GN_VALUE_REAL:
-		sqlite3_bind_double(insert, column, value->real);
-		break;
-	case GN_VALUE_TEXT:
-		sqlite3_bind_text(insert, column, value->text, -1, SQLITE_STATIC);
-		break;
-	}
-}
-
 int gn_store_row(struct gn_store *s, enum gn_table table, struct gn_row row, struct gn_err *err)
 {
-	sqlite3_stmt *insert = s->inserts[table];
-
 	if (s->process)
 		return gn_writer_process_give(s->process, table, row, err);
 	if (s->failed || (!s->in_transaction && gn_store_execute(s, "BEGIN IMMEDIATE", NULL)))
 		return gn_store_failed(s, err);
 	s->in_transaction = true;
-	assert((int)row.n == sqlite3_bind_parameter_count(insert));
-	for (size_t i = 0; i < row.n; i++)
-		bind(insert, (int)i + 1, &row.values[i]);
-	if (sqlite3_step(insert) != SQLITE_DONE)
-		gn_store_sql_failed(s, err);
-	sqlite3_reset(insert);
-	return s->failed;
+	return gn_batch_add(s, table, row, err);
 }
 
 int gn_store_commit(struct gn_store *s, struct gn_err *err)
@@ -56,7 +28,9 @@ int gn_store_commit(struct gn_store *s, struct gn_err *err)
 		return gn_writer_process_look(s->process, err);
 	if (s->failed)
 		return gn_store_failed(s, err);
-	if (s->in_transaction)
+	for (int i = 0; i < GN_N_TABLES && !r; i++)
+		r = gn_batch_flush(s, i, err);
+	if (!r && s->in_transaction)
 		r = gn_store_execute(s, "COMMIT", err);
 	if (r)
 		return r;

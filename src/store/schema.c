@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/schema.h"
 
+#include <assert.h>
+#include <string.h>
+
 #include "config/keys.h"
 
 #define STRING(x)  #x
@@ -103,31 +106,24 @@ int gn_schema_create(sqlite3 *db)
 	return code == SQLITE_OK ? sqlite3_exec(db, views, NULL, NULL, NULL) : code;
 }
 
-int gn_schema_insert(sqlite3 *db, enum gn_table table, sqlite3_stmt **ret)
+int gn_schema_insert(sqlite3 *db, enum gn_table table, size_t columns, size_t rows, sqlite3_stmt **ret)
 {
-	const char *name = tables[table].name;
 	char sql[SQL_MAX];
-	sqlite3_stmt *columns = NULL;
+	char *at =
+		sql + sprintf(sql, "INSERT OR %s INTO %s VALUES(?", tables[table].again, tables[table].name);
 
-	snprintf(
-		sql, sizeof(sql),
-		"SELECT 'INSERT OR %s INTO %s VALUES(' || group_concat('?') || ')' FROM pragma_table_info('%s')",
-		tables[table].again, name, name);
-	int code = sqlite3_prepare_v2(db, sql, -1, &columns, NULL);
-
-	if (code == SQLITE_OK)
-		code = sqlite3_step(columns);
-	if (code == SQLITE_ROW)
-		code = sqlite3_prepare_v3(db, (const char *)sqlite3_column_text(columns, 0), -1,
-					  SQLITE_PREPARE_PERSISTENT, ret, NULL);
-	sqlite3_finalize(columns);
-	return code;
+	assert(at + 2 * (columns + 1) * rows < sql + sizeof(sql));
+	for (size_t i = 1; i < columns * rows; i++)
+		at = stpcpy(at, i % columns ? ",?" : "),(?");
+	strcpy(at, ")");
+	return sqlite3_prepare_v3(db, sql, -1, SQLITE_PREPARE_PERSISTENT, ret, NULL);
 }
 
 int gn_schema_index(sqlite3 *db)
 {
-	return sqlite3_exec(db, "CREATE INDEX arrival_first ON arrival(event, t_ns, node) WHERE first = 1",
-			    NULL, NULL, NULL);
+	return sqlite3_exec(
+		db, "CREATE INDEX IF NOT EXISTS arrival_first ON arrival(event, t_ns, node) WHERE first = 1",
+		NULL, NULL, NULL);
 }
 
 int gn_schema_complete(sqlite3 *db)

@@ -13,11 +13,11 @@
 /* Create tables and views, in the transaction that is open. Return: SQLite's code. */
 int gn_schema_create(sqlite3 *db);
 
-/* Prepare the statement that inserts a row into a table: a parameter for each
- * column. Return: SQLite's code. */
-int gn_schema_insert(sqlite3 *db, enum gn_table table, sqlite3_stmt **ret);
+/* Prepare the statement that inserts @rows into a table: a parameter for each value. Return: SQLite's code.
+ */
+int gn_schema_insert(sqlite3 *db, enum gn_table table, size_t columns, size_t rows, sqlite3_stmt **ret);
 
-/* At the end of a run: indexes would slow down the inserts. Return: SQLite's code. */
+/* Make the indexes that are not there yet. They slow down later inserts. Return: SQLite's code. */
 int gn_schema_index(sqlite3 *db);
 
 /* A file that was written before a table was thought of has it empty, for this

@@ -41,7 +41,7 @@ static void remove_files(const char *path)
 static struct gn_store *release(struct gn_store *s)
 {
 	for (int i = 0; i < GN_N_TABLES; i++)
-		sqlite3_finalize(s->inserts[i]);
+		gn_batch_done(&s->batches[i]);
 	sqlite3_close(s->db);
 	free(s->path);
 	free(s);
@@ -83,11 +83,7 @@ static int make_tables(struct gn_store *s, const struct gn_topology *t, struct g
 	if (r)
 		return r;
 	s->in_transaction = true;
-	int code = gn_schema_create(s->db);
-
-	for (int i = 0; i < GN_N_TABLES && code == SQLITE_OK; i++)
-		code = gn_schema_insert(s->db, i, &s->inserts[i]);
-	r = code == SQLITE_OK ? gn_store_describe(s, t, err) : gn_store_sql_failed(s, err);
+	r = gn_schema_create(s->db) == SQLITE_OK ? gn_store_describe(s, t, err) : gn_store_sql_failed(s, err);
 	return r ? r : gn_store_commit(s, err);
 }
 

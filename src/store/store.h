@@ -35,7 +35,8 @@ int gn_store_close(struct gn_store *s, struct gn_err *err);
  * err)`.
  * @row: a value for each of the table's columns, in their order.
  *
- * Return: 0 or -Exxx. After a failure the store takes no more rows, and says why at each.
+ * Return: 0 or -Exxx. That a row could not be written may be said as late as at the next commit. After a
+ * failure the store takes no more rows, and says why at each.
  */
 int gn_store_row(struct gn_store *s, enum gn_table table, struct gn_row row, struct gn_err *err);
 

@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 #include <stdbool.h>
 
+#include "store/batch.h"
 #include "store/store.h"
 
 struct gn_writer_process;
@@ -14,7 +15,7 @@ struct gn_store {
 	struct gn_writer_process *process; /* NULL, or what writes the file; then nothing else is set */
 	char *path;			   /* absolute, or beginning with "./" */
 	sqlite3 *db;
-	sqlite3_stmt *inserts[GN_N_TABLES];
+	struct gn_batch batches[GN_N_TABLES];
 	bool created; /* the tables are there */
 	bool in_transaction;
 	bool barred; /* gn_store_bar_index() has been called */

@@ -16,6 +16,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "store/schema.h"
 #include "store/writer.h"
 #include "util/priority.h"
 #include "util/privileges.h"
@@ -126,8 +127,10 @@ static int take_rows(struct shared *s, struct gn_store *store, struct gn_err *er
 	bool hurries = false;
 	int r = 0;
 
+	enter(s, WRITING);
 	for (uint32_t over = 0; r == 0 && !over;) {
-		syscall(SYS_futex, &s->over, FUTEX_WAIT, 0, &pause, NULL, 0);
+		if (!hurries)
+			syscall(SYS_futex, &s->over, FUTEX_WAIT, 0, &pause, NULL, 0);
 		over = atomic_load_explicit(&s->over, memory_order_acquire);
 		const uint64_t given = atomic_load_explicit(&s->given, memory_order_acquire);
 
@@ -173,8 +176,9 @@ static int live(struct shared *s, const struct gn_store_options *o, const struct
 	if (r < 0)
 		return r;
 	sqlite3_busy_handler(store->db, on_locked, s);
-	enter(s, WRITING);
-	r = take_rows(s, store, err);
+	/* Now, so that the end of a long run is as quick as that of a short one. */
+	r = gn_schema_index(store->db) == SQLITE_OK ? take_rows(s, store, err)
+						    : gn_store_sql_failed(store, err);
 	if (r == 0)
 		enter(s, WHOLE);
 	int closed = gn_store_close(store, &closing);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * How many arrivals a second the store writes, committing as a run does, next to a loop that does
- * nothing but the same inserts.
+ * How many arrivals a second get into run.db the way of a live run: through the process that writes, until
+ * the file is closed with its index. Next to it a loop that does nothing but insert them one by one. And how
+ * long the end of a run takes: the counters of its nodes, and the close.
  *
  * Usage: store DIR [ARRIVALS]
  */
@@ -11,8 +12,9 @@
 
 #include "store/store.h"
 
-#define NODES  1000
-#define COMMIT (GN_SEC / 4)
+#define NODES	 1000
+#define COUNTERS 14 /* of each */
+#define AT_ONCE	 10 /* events that spread */
 
 static uint32_t node_of(uint32_t i)
 {
@@ -30,43 +32,82 @@ static double rate(uint32_t rows, gn_time start)
 	return rows / ((double)(gn_now() - start) / 1e9);
 }
 
-static double bench_store(const char *path, uint32_t rows, double *closed)
+static bool wait_a_moment(void *context GN_UNUSED)
+{
+	return gn_go_on_waiting(NULL);
+}
+
+static struct gn_store *create(const char *path)
 {
 	static const struct gn_protocol protocol = { .name = "push" };
-	struct gn_topology t = { .name = "bench", .gossip.protocol = &protocol };
-	struct gn_store_options o = { .path = path };
+	static const struct gn_patience patience = { .wait = wait_a_moment };
+	const struct gn_topology t = { .name = "bench", .gossip.protocol = &protocol };
+	const struct gn_store_options o = { .path = path, .patience = &patience };
 	struct gn_store *s = NULL;
 	struct gn_err err;
 
+	remove(path);
 	if (gn_store_create(&o, &t, &s, &err))
 		die(err.text);
-	gn_time start = gn_now(), committed = start;
+	return s;
+}
+
+/* @copies: of an event that come to each node. */
+static void give_arrivals(struct gn_store *s, uint32_t rows, uint32_t copies)
+{
+	struct gn_err err;
 
 	for (uint32_t i = 0; i < rows; i++) {
-		struct gn_arrival a = { .event = i / 100000,
-					.node = node_of(i),
-					.via = node_of(i + 1),
-					.hop = i % 12,
-					.t = (int64_t)i * 1000 + 20000000,
-					.sent = (int64_t)i * 1000,
-					.first = i % 4 == 0 };
+		const struct gn_arrival a = { .event = i / (NODES * copies) + i / copies % AT_ONCE,
+					      .node = node_of(i),
+					      .via = node_of(i + 1),
+					      .hop = i % 12,
+					      .t = (int64_t)i * 1000 + 20000000,
+					      .sent = (int64_t)i * 1000,
+					      .first = i % copies == 0 };
 
+		while (i % 1024 == 0 && gn_store_is_behind(s) && !gn_store_commit(s, NULL))
+			wait_a_moment(NULL);
 		if (gn_store_arrival(s, &a, &err))
 			die(err.text);
-		if (i % 1024 == 0 && gn_now() - committed >= COMMIT) {
-			if (gn_store_commit(s, &err))
-				die(err.text);
-			committed = gn_now();
-		}
 	}
-	if (gn_store_commit(s, &err))
-		die(err.text);
-	double result = rate(rows, start);
+}
 
+static void end_run(struct gn_store *s)
+{
+	struct gn_err err;
+	char key[32];
+
+	for (uint32_t i = 0; i < NODES * COUNTERS; i++) {
+		snprintf(key, sizeof(key), "counter_%u", i % COUNTERS);
+		if (gn_store_node_stat(s, i / COUNTERS, key, i, &err))
+			die(err.text);
+	}
 	if (gn_store_close(s, &err))
 		die(err.text);
-	*closed = rate(rows, start);
-	return result;
+}
+
+static double bench_store(const char *path, uint32_t rows, uint32_t copies)
+{
+	struct gn_store *s = create(path);
+	const gn_time start = gn_now();
+
+	give_arrivals(s, rows, copies);
+	end_run(s);
+	return rate(rows, start);
+}
+
+/* Return: ms, of a run whose writer has kept up. */
+static double bench_end(const char *path, uint32_t rows)
+{
+	struct gn_store *s = create(path);
+
+	give_arrivals(s, rows, 4);
+	sleep(1);
+	const gn_time start = gn_now();
+
+	end_run(s);
+	return (double)(gn_now() - start) / GN_MSEC;
 }
 
 static void bind_row(sqlite3_stmt *q, uint32_t i)
@@ -80,7 +121,7 @@ static void bind_row(sqlite3_stmt *q, uint32_t i)
 	sqlite3_bind_int64(q, 7, i % 4 == 0);
 }
 
-/* One transaction, no log: what this machine's SQLite can do at all. */
+/* One transaction, no log, no index. */
 static double bench_loop(const char *path, uint32_t rows)
 {
 	sqlite3 *db = NULL;
@@ -115,16 +156,14 @@ int main(int argc, char **argv)
 {
 	uint32_t rows = argc > 2 ? (uint32_t)atoi(argv[2]) : 2000000;
 	char path[2][512];
-	double closed;
 
 	if (argc < 2 || !rows || strlen(argv[1]) > 480)
 		die("usage: store DIR [ARRIVALS]");
 	snprintf(path[0], sizeof(path[0]), "%s/store.db", argv[1]);
 	snprintf(path[1], sizeof(path[1]), "%s/loop.db", argv[1]);
-	double loop = bench_loop(path[1], rows);
-	double store = bench_store(path[0], rows, &closed);
-
-	printf("store %.0f arrivals/s, with the index and the close %.0f; bare loop of inserts %.0f (store/loop %.2f)\n",
-	       store, closed, loop, store / loop);
+	printf("loop %.0f arrivals/s, bare inserts\n", bench_loop(path[1], rows));
+	printf("store %.0f arrivals/s, each fourth a first one\n", bench_store(path[0], rows, 4));
+	printf("first %.0f arrivals/s, all of them first ones\n", bench_store(path[0], rows, 1));
+	printf("end %.0f ms\n", bench_end(path[0], rows));
 	return 0;
 }

@@ -1,10 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Arrivals a second into SQLite: at least 500,000, or the collector falls behind busy runs.
+# Arrivals a second of wall time into SQLite: a million, or the collector falls behind busy runs. And of the
+# 0.2 s in which a run returns after its end, the store may take half.
 . "$(dirname "$0")/../lib.sh"
-line=$("$top/build/plain/tests/bench/store" "$work" "${1:-2000000}") || exit 1
-echo "# $line"
-rate=$(sed -n 's/^store \([0-9]*\) .*/\1/p' <<<"$line")
-echo "$rate arrivals/s, promised 500000"
-within "arrivals stored per second" "$rate" 500000 1e9
+"$top/build/plain/tests/bench/store" "$work" "${1:-2000000}" >"$work/figures" || exit 1
+sed 's/^/# /' "$work/figures"
+figure() { awk -v name="$1" '$1 == name { print $2 }' "$work/figures"; }
+within "arrivals stored per second" "$(figure store)" 1000000 1e9
+within "the same if each goes into the index, too" "$(figure first)" 500000 1e9
+within "ms for the counters of 1000 nodes and the close" "$(figure end)" 0 100
 finish

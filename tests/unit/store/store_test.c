@@ -442,6 +442,28 @@ static void readers_see_commits_during_the_run(void **state)
 	close_well(s);
 }
 
+/* Rows wait for others, long after the caller has used the memory of their texts again. */
+static void many_rows_keep_order_and_texts(void **state)
+{
+	const struct place *p = *state;
+	const struct gn_store_options o = { .path = p->db };
+	struct gn_store *s = NULL;
+	char text[16];
+
+	assert_int_equal(gn_store_create(&o, &small, &s, NULL), 0);
+	for (int i = 1; i <= 1000; i++) {
+		snprintf(text, sizeof(text), "n%d", i);
+		assert_int_equal(gn_store_action(s, i, "kill", text, NULL, NULL), 0);
+		assert_int_equal(gn_store_node_stat(s, 0, "last", i, NULL), 0);
+		if (i % 300 == 0)
+			assert_int_equal(gn_store_commit(s, NULL), 0);
+	}
+	close_well(s);
+	assert_string_equal(query(p->db, "SELECT sum(t_ns = rowid AND target = 'n' || rowid) FROM action"),
+			    "1000");
+	assert_string_equal(query(p->db, "SELECT value FROM node_stat"), "1000");
+}
+
 static void close_leaves_one_file(void **state)
 {
 	const struct place *p = *state;
@@ -670,6 +692,7 @@ int main(void)
 		TEST(spread_is_exact_for_every_size),
 		TEST(an_event_nobody_heard_of_has_a_row),
 		TEST(readers_see_commits_during_the_run),
+		TEST(many_rows_keep_order_and_texts),
 		TEST(close_leaves_one_file),
 		TEST(close_does_not_wait_for_readers),
 		TEST(committed_rows_survive_kill),
