@@ -387,7 +387,7 @@ int gn_exchange_step(const struct gn_cluster *c, const struct gn_exchange *x, vo
 	case GN_TIMER:
 		settle(t, in->now);
 		for (unsigned i = 0; i < GN_ROUNDS_AT_ONCE && *deadline <= in->now; i++) {
-			if (!act_as_many(c, x, head, body, in, out))
+			if (c->clock != GN_CLOCK_ROUNDS || !act_as_many(c, x, head, body, in, out))
 				act(t, x, body, own, in, out);
 			*deadline = c->clock == GN_CLOCK_ROUNDS ? in->now + c->period
 								: gn_next_round(c, in, *deadline);

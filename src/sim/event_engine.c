@@ -414,33 +414,44 @@ static void carry_out(struct gn_simulation *s, uint64_t what)
 	}
 }
 
-GN_SIM_FETCH void fetch_member(const struct gn_simulation *s, uint32_t member)
+/* Many reads wait for memory side by side; as many prefetches turn out slower. */
+static inline void touch(const void *at)
 {
-	__builtin_prefetch(gn_sim_head(s, member), 1);
-	if (s->body_size < GN_SIM_SPARSE)
+	(void)*(const volatile uint8_t *)at;
+}
+
+/* A slot may lie across two lines. */
+static inline void fetch_member(const struct gn_simulation *s, uint32_t member)
+{
+	const uint8_t *slot = gn_sim_head(s, member);
+
+	touch(slot);
+	touch(slot + s->slot_size - 1);
+	if (s->body_step == s->body_size && s->body_size < GN_SIM_SPARSE)
 		__builtin_prefetch(gn_sim_body(s, member), 1);
 }
 
-/* What it needs is somewhere in memory: have it brought here. */
-static void on_approach(void *host, uint64_t what, enum gn_wheel_approach how)
+/* Have what the next entries need brought from memory. They are parted by kind without a branch, which could
+ * not be predicted and would let each wait for the one before. */
+static void on_approach(void *host, const struct gn_wheel_entry *next, size_t n)
 {
 	const struct gn_simulation *s = host;
+	const struct gn_sim_datagram *datagrams[GN_WHEEL_APPROACH];
+	uint32_t members[GN_WHEEL_APPROACH];
+	size_t n_datagrams = 0, n_timers = 0;
 
-	switch ((enum kind)(what & KIND_MASK)) {
-	case DATAGRAM:
-		if (how == GN_WHEEL_FAR)
-			__builtin_prefetch((const void *)(uintptr_t)what);
-		else
-			fetch_member(s, ((const struct gn_sim_datagram *)(uintptr_t)what)->to);
-		return;
-	case TIMER:
-		fetch_member(s, (uint32_t)(what >> KIND_BITS));
-		__builtin_prefetch(&s->randoms[what >> KIND_BITS], 1);
-		return;
-	case PUBLICATION:
-	case ACTION:
-		return;
+	for (size_t i = 0; i < n; i++) {
+		datagrams[n_datagrams] = (const void *)(uintptr_t)next[i].what;
+		members[n_timers] = (uint32_t)(next[i].what >> KIND_BITS);
+		n_datagrams += (next[i].what & KIND_MASK) == DATAGRAM;
+		n_timers += (next[i].what & KIND_MASK) == TIMER;
 	}
+	for (size_t i = 0; i < n_datagrams; i++) {
+		touch(datagrams[i]);
+		members[n_timers + i] = datagrams[i]->to;
+	}
+	for (size_t i = 0; i < n_timers + n_datagrams; i++)
+		fetch_member(s, members[i]);
 }
 
 static void start(struct gn_simulation *s)
@@ -528,6 +539,7 @@ static int run(struct gn_simulation *s)
 
 const struct gn_sim_engine gn_sim_events = {
 	.tail = sizeof(struct tail),
+	.in_any_order = true,
 	.run = run,
 	.feed = feed,
 	.send = send,

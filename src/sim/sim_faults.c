@@ -217,7 +217,8 @@ static void restart(struct gn_simulation *s, uint32_t member)
 	m->life++;
 	memset(gn_sim_head(s, member), 0, s->tail_at);
 	memset(gn_sim_body(s, member), 0, s->body_size);
-	s->randoms[member].state = gn_rand_seed(s->t->seed, GN_RAND_PROTOCOL, gn_rand_life(member, m->life));
+	gn_sim_random(s, member)->state =
+		gn_rand_seed(s->t->seed, GN_RAND_PROTOCOL, gn_rand_life(member, m->life));
 	for (uint32_t e = 0; e < s->t->n_events; e++) {
 		const size_t bit = gn_sim_known_bit(s, e, member);
 

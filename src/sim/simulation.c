@@ -48,10 +48,13 @@ static int allocate(struct gn_simulation *s, const struct gn_sizes *sizes)
 {
 	const size_t members = s->cluster.members, events = s->cluster.max_events;
 	size_t end = GN_SIM_LINE, tail = s->engine->tail;
+	const bool with_random = s->engine->in_any_order;
 	bool overflow = false;
 
 	s->tail_at = round_up(sizes->head, 8);
-	s->slot_size = round_up(s->tail_at + tail, 8);
+	const size_t random_at = round_up(s->tail_at + tail, 8);
+
+	s->slot_size = random_at + (with_random ? sizeof(*s->randoms) : 0);
 	s->body_size = round_up(sizes->body, 8);
 	const bool together = s->slot_size + s->body_size <= GN_SIM_LINE;
 	const size_t body_at = s->slot_size;
@@ -61,7 +64,8 @@ static int allocate(struct gn_simulation *s, const struct gn_sizes *sizes)
 		s->slot_size = s->body_step = s->slot_size + s->body_size;
 	size_t slots = reserve(&end, members, s->slot_size, &overflow);
 	size_t bodies = together ? slots + body_at : reserve(&end, members, s->body_size, &overflow);
-	size_t randoms = reserve(&end, members, sizeof(*s->randoms), &overflow);
+	size_t randoms =
+		with_random ? slots + random_at : reserve(&end, members, sizeof(*s->randoms), &overflow);
 	size_t known = reserve(&end, members * events / 64 + 1, sizeof(*s->known), &overflow);
 	size_t counters = reserve(&end, s->logs_arrivals ? members : 0, sizeof(*s->counters), &overflow);
 	size_t shared = reserve(&end, 1, sizes->shared, &overflow);
@@ -75,6 +79,7 @@ static int allocate(struct gn_simulation *s, const struct gn_sizes *sizes)
 	s->slots = at + slots;
 	s->bodies = at + bodies;
 	s->randoms = (void *)(at + randoms);
+	s->random_step = with_random ? s->slot_size / sizeof(*s->randoms) : 1;
 	s->known = (void *)(at + known);
 	s->counters = s->logs_arrivals ? (void *)(at + counters) : NULL;
 	s->cluster.shared = sizes->shared ? at + shared : NULL;
@@ -97,7 +102,7 @@ static int prepare_protocol(struct gn_simulation *s)
 	if (wrong)
 		return gn_fail(s->err, -EINVAL, "protocol %s: %s", s->protocol->name, wrong);
 	for (uint32_t m = 0; m < s->cluster.members; m++)
-		s->randoms[m].state = gn_rand_seed(s->t->seed, GN_RAND_PROTOCOL, m);
+		gn_sim_random(s, m)->state = gn_rand_seed(s->t->seed, GN_RAND_PROTOCOL, m);
 	return 0;
 }
 

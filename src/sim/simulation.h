@@ -42,6 +42,7 @@ struct gn_simulation;
 struct gn_sim_engine {
 	/* Bytes that it keeps for each member in its slot, as its struct tail. */
 	size_t tail;
+	bool in_any_order; /* members act: so their sources of random numbers lie in their slots, too */
 	int (*run)(struct gn_simulation *s);
 	/* Feed s->in, which is not a timer that has come: the member's start, or
 	 * the publication of an event. */
@@ -75,6 +76,7 @@ struct gn_simulation {
 	size_t slot_size, tail_at, body_size;
 	size_t body_step; /* from one member's body to the next one's */
 	struct gn_random *randoms;
+	size_t random_step;		  /* from one member's to the next one's: 1 unless in_any_order */
 	uint64_t *known;		  /* a bit for each event and member: has been delivered there */
 	struct gn_sim_counters *counters; /* by member, or NULL: nobody will read them */
 	void *memory;			  /* all of these, and the cluster's shared part */
@@ -133,6 +135,11 @@ static inline void *gn_sim_body(const struct gn_simulation *s, uint32_t member)
 	return s->bodies + member * s->body_step;
 }
 
+static inline struct gn_random *gn_sim_random(const struct gn_simulation *s, uint32_t member)
+{
+	return s->randoms + member * s->random_step;
+}
+
 static inline bool gn_sim_counts(const struct gn_simulation *s, uint32_t member)
 {
 	return !s->t->gossip.counted || s->t->gossip.counted[member];
@@ -156,7 +163,7 @@ static inline int gn_sim_step(struct gn_simulation *s, void *head, void *body, u
 {
 	s->steps++;
 	s->sent_before = s->sent;
-	s->in.random = &s->randoms[s->in.self];
+	s->in.random = gn_sim_random(s, s->in.self);
 	return s->protocol->step(&s->cluster, head, body, &s->in, &s->output, deadline);
 }
 

@@ -2,17 +2,16 @@
 #include "sim/wheel.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "util/util.h"
 
-enum { LEVEL_BITS = 6, CHUNK = 62, CHUNKS_AT_ONCE = 64 };
-/* Entries of a list that moves down: how soon do they come? What more than FAR_MAX
- * need does not stay in cache. */
-enum { NEAR_MAX = 512, FAR_MAX = 32768 };
+enum { LEVEL_BITS = 6, CHUNK = 64, CHUNKS_AT_ONCE = 64 };
+/* Entries that are sorted at once, which stay in cache; and those of them that may have to be compared. */
+enum { SORTED_MAX = 65536, BUCKET_MAX = 32 };
 
 struct gn_wheel_chunk {
 	struct gn_wheel_chunk *next;
-	uint32_t from, to; /* entries that are there */
 	struct gn_wheel_entry entries[CHUNK];
 };
 
@@ -29,6 +28,7 @@ void gn_wheel_done(struct gn_wheel *w)
 		next = b->next;
 		free(b);
 	}
+	free(w->sorted);
 	*w = (struct gn_wheel){ 0 };
 }
 
@@ -54,8 +54,8 @@ static struct gn_wheel_chunk *take_chunk(struct gn_wheel *w)
 	struct gn_wheel_chunk *c = w->free;
 
 	w->free = c->next;
+	__builtin_prefetch(w->free, 1);
 	c->next = NULL;
-	c->from = c->to = 0;
 	return c;
 }
 
@@ -65,111 +65,213 @@ static void give_chunk(struct gn_wheel *w, struct gn_wheel_chunk *c)
 	w->free = c;
 }
 
-static bool append(struct gn_wheel *w, unsigned level, unsigned slot, const struct gn_wheel_entry *e)
+/* Not inlined, so that put() needs no stack. */
+static __attribute__((noinline)) bool put_into_new_chunk(struct gn_wheel *w, unsigned level, unsigned slot,
+							 struct gn_wheel_entry e)
 {
 	struct gn_wheel_list *l = &w->lists[level][slot];
+	struct gn_wheel_chunk *c = take_chunk(w);
 
-	if (!l->last || l->last->to == CHUNK) {
-		struct gn_wheel_chunk *c = take_chunk(w);
-
-		if (!c)
-			return false;
-		if (l->last)
-			l->last->next = c;
-		else
-			l->first = c;
-		l->last = c;
-		w->used[level] |= UINT64_C(1) << slot;
-	}
-	l->last->entries[l->last->to++] = *e;
+	if (!c)
+		return false;
+	if (l->last)
+		l->last->next = c;
+	else
+		l->first = c;
+	/* A list that has filled one chunk is likely to fill the next. */
+	for (unsigned i = 0; l->n && i < CHUNK; i += 4)
+		__builtin_prefetch(&c->entries[i], 1);
+	l->last = c;
+	l->n++;
+	c->entries[0] = e;
+	w->used[level] |= UINT64_C(1) << slot;
 	return true;
 }
 
-static bool put(struct gn_wheel *w, const struct gn_wheel_entry *e)
+static inline bool put(struct gn_wheel *w, struct gn_wheel_entry e)
 {
-	uint64_t differs = e->t ^ w->now;
-	unsigned level = differs ? (63 - (unsigned)__builtin_clzll(differs)) / LEVEL_BITS : 0;
+	const unsigned level = (63 - (unsigned)__builtin_clzll((e.t ^ w->now) | 1)) / LEVEL_BITS;
+	const unsigned slot = e.t >> level * LEVEL_BITS & (GN_WHEEL_SLOTS - 1);
+	struct gn_wheel_list *l = &w->lists[level][slot];
 
-	return append(w, level, e->t >> level * LEVEL_BITS & (GN_WHEEL_SLOTS - 1), e);
+	if (l->n % CHUNK == 0)
+		return put_into_new_chunk(w, level, slot, e);
+	l->last->entries[l->n++ % CHUNK] = e;
+	return true;
 }
 
 bool gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what)
 {
-	return put(w, &(struct gn_wheel_entry){ .t = t, .what = what });
+	w->soonest = GN_MIN(w->soonest, t);
+	return put(w, (struct gn_wheel_entry){ .t = t, .what = what });
 }
 
-static void tell_approach(const struct gn_wheel *w, const struct gn_wheel_chunk *first)
-{
-	size_t n = 0;
+/* ---- taking ---- */
 
-	for (const struct gn_wheel_chunk *c = first; c; c = c->next)
-		n += c->to - c->from;
-	if (!w->approach || n > FAR_MAX)
-		return;
-	for (const struct gn_wheel_chunk *c = first; c; c = c->next) {
-		for (uint32_t i = c->from; i < c->to; i++)
-			w->approach(w->host, c->entries[i].what, n > NEAR_MAX ? GN_WHEEL_FAR : GN_WHEEL_NEAR);
-	}
-}
+/* A list, and the time at which its slot begins. */
+struct place {
+	struct gn_wheel_list *list;
+	unsigned level, slot;
+	gn_time begins;
+};
 
-static bool put_all(struct gn_wheel *w, const struct gn_wheel_chunk *c)
+/* The first one of the lowest level that has any. If there is none, it begins never. */
+static struct place first_list(struct gn_wheel *w)
 {
-	for (uint32_t i = c->from; i < c->to; i++) {
-		if (!put(w, &c->entries[i]))
-			return false;
-	}
-	return true;
-}
-
-/* Move on to the first list of the lowest level that has any; its entries move down. */
-static int descend(struct gn_wheel *w)
-{
-	unsigned level = 1;
+	unsigned level = 0;
 
 	while (level < GN_WHEEL_LEVELS && !w->used[level])
 		level++;
 	if (level == GN_WHEEL_LEVELS)
-		return 0;
-	unsigned slot = (unsigned)__builtin_ctzll(w->used[level]), above = (level + 1) * LEVEL_BITS;
-	struct gn_wheel_chunk *c = w->lists[level][slot].first;
-	gn_time prefix = above < 64 ? w->now >> above << above : 0;
+		return (struct place){ .begins = GN_NEVER };
+	const unsigned slot = (unsigned)__builtin_ctzll(w->used[level]), above = (level + 1) * LEVEL_BITS;
+	const gn_time prefix = above < 64 ? w->now >> above << above : 0;
 
-	w->now = prefix | (gn_time)slot << level * LEVEL_BITS;
-	w->lists[level][slot] = (struct gn_wheel_list){ 0 };
-	w->used[level] &= ~(UINT64_C(1) << slot);
-	tell_approach(w, c);
-	while (c) {
-		struct gn_wheel_chunk *next = c->next;
+	return (struct place){ &w->lists[level][slot], level, slot,
+			       prefix | (gn_time)slot << level * LEVEL_BITS };
+}
 
-		if (!put_all(w, c))
-			return -ENOMEM;
-		give_chunk(w, c);
-		c = next;
+/* How many entries a chunk of the list has. They are about to be read: the next chunk is fetched meanwhile.
+ */
+static size_t enter_chunk(const struct gn_wheel_list *l, const struct gn_wheel_chunk *c)
+{
+	if (!c->next)
+		return (l->n - 1) % CHUNK + 1;
+	for (unsigned i = 0; i < CHUNK; i += 4)
+		__builtin_prefetch(&c->next->entries[i]);
+	return CHUNK;
+}
+
+static void drop_first_chunk(struct gn_wheel *w, const struct place *p)
+{
+	struct gn_wheel_chunk *c = p->list->first;
+
+	p->list->first = c->next;
+	if (!c->next) {
+		*p->list = (struct gn_wheel_list){ 0 };
+		w->used[p->level] &= ~(UINT64_C(1) << p->slot);
 	}
+	give_chunk(w, c);
+}
+
+static bool move_down(struct gn_wheel *w, const struct place *p)
+{
+	for (const struct gn_wheel_chunk *c; (c = p->list->first); drop_first_chunk(w, p))
+		for (size_t i = 0, end = enter_chunk(p->list, c); i < end; i++)
+			if (!put(w, c->entries[i]))
+				return false;
+	return true;
+}
+
+static void insertion_sort(struct gn_wheel_entry *entries, size_t n)
+{
+	for (size_t i = 1; i < n; i++) {
+		const struct gn_wheel_entry e = entries[i];
+		size_t at = i;
+
+		for (; at && entries[at - 1].t > e.t; at--)
+			entries[at] = entries[at - 1];
+		entries[at] = e;
+	}
+}
+
+/* Into buckets by the highest bits in which they differ, then within these; both keep the order of equals.
+ * Return: false: they are too many or too crowded for that, and stay where they are. */
+static bool sort(struct gn_wheel *w, const struct place *p)
+{
+	const size_t n = p->list->n;
+	const unsigned width = p->level * LEVEL_BITS;
+	const unsigned bits = GN_MIN(width, 64u - (unsigned)__builtin_clzll(n)), shift = width - bits;
+	uint16_t buckets[SORTED_MAX], before = 0;
+
+	if (n >= SORTED_MAX)
+		return false;
+	memset(buckets, 0, sizeof(*buckets) << bits);
+	for (const struct gn_wheel_chunk *c = p->list->first; c; c = c->next)
+		for (size_t i = 0, end = enter_chunk(p->list, c); i < end; i++)
+			if (++buckets[(c->entries[i].t - p->begins) >> shift] > BUCKET_MAX && shift)
+				return false;
+	for (unsigned i = 0; i < 1u << bits; i++) {
+		before += buckets[i];
+		buckets[i] = before - buckets[i];
+	}
+	for (const struct gn_wheel_chunk *c; (c = p->list->first); drop_first_chunk(w, p))
+		for (size_t i = 0, end = enter_chunk(p->list, c); i < end; i++)
+			w->sorted[buckets[(c->entries[i].t - p->begins) >> shift]++] = c->entries[i];
+	insertion_sort(w->sorted, n);
+	w->next = 0;
+	w->n_sorted = n;
+	return true;
+}
+
+static inline struct gn_wheel_entry take_first(struct gn_wheel *w, const struct place *p)
+{
+	struct gn_wheel_list *l = p->list;
+	const struct gn_wheel_entry e = l->first->entries[l->taken++ % CHUNK];
+
+	w->now = e.t;
+	if (l->taken == l->n || l->taken % CHUNK == 0)
+		drop_first_chunk(w, p);
+	return e;
+}
+
+/* Return: whether entries of the list have become the sorted ones. Those of one moment are in order. */
+static bool refill(struct gn_wheel *w, const struct place *p)
+{
+	size_t n = 0;
+
+	if (p->list->n == 1 || w->next < w->n_sorted)
+		return false;
+	if (p->level)
+		return sort(w, p);
+	while (p->list->n && n < GN_WHEEL_APPROACH)
+		w->sorted[n++] = take_first(w, p);
+	w->next = 0;
+	w->n_sorted = n;
+	return true;
+}
+
+/* Is a sorted entry to come before what the lists have for the time @t? */
+static bool sorted_precedes(const struct gn_wheel *w, gn_time t)
+{
+	return w->next < w->n_sorted && w->sorted[w->next].t <= t;
+}
+
+static inline int take_sorted(struct gn_wheel *w, struct gn_wheel_entry *ret)
+{
+	if (w->next % GN_WHEEL_APPROACH == 0 && w->approach)
+		w->approach(w->host, w->sorted + w->next,
+			    GN_MIN(w->n_sorted - w->next, (size_t)GN_WHEEL_APPROACH));
+	*ret = w->sorted[w->next++];
 	return 1;
+}
+
+static __attribute__((noinline)) int take_slowly(struct gn_wheel *w, struct gn_wheel_entry *ret)
+{
+	while (!sorted_precedes(w, w->soonest)) {
+		const struct place p = first_list(w);
+
+		w->soonest = p.begins;
+		if (sorted_precedes(w, p.begins))
+			break;
+		if (!p.list)
+			return 0;
+		if (!w->sorted && !(w->sorted = malloc(SORTED_MAX * sizeof(*w->sorted))))
+			return -ENOMEM;
+		w->now = p.begins;
+		if (refill(w, &p))
+			continue;
+		if (!p.level || (p.list->n == 1 && !sorted_precedes(w, p.list->first->entries[0].t))) {
+			*ret = take_first(w, &p);
+			return 1;
+		}
+		if (!move_down(w, &p))
+			return -ENOMEM;
+	}
+	return take_sorted(w, ret);
 }
 
 int gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret)
 {
-	while (!w->used[0]) {
-		int r = descend(w);
-
-		if (r <= 0)
-			return r;
-	}
-	unsigned slot = (unsigned)__builtin_ctzll(w->used[0]);
-	struct gn_wheel_list *l = &w->lists[0][slot];
-	struct gn_wheel_chunk *c = l->first;
-
-	*ret = c->entries[c->from++];
-	w->now = ret->t;
-	if (c->from < c->to)
-		return 1;
-	l->first = c->next;
-	if (!l->first) {
-		l->last = NULL;
-		w->used[0] &= ~(UINT64_C(1) << slot);
-	}
-	give_chunk(w, c);
-	return 1;
+	return sorted_precedes(w, w->soonest) ? take_sorted(w, ret) : take_slowly(w, ret);
 }

@@ -5,16 +5,21 @@
  * bit in which its time differs from the present, and moves down as that comes nearer: at most ten times, and
  * each time by a copy from one list to the end of another, so that entries of one time stay in the order in
  * which they came.
+ *
+ * Most are spared the last moves: a list that is short enough is sorted when its turn comes. That also tells
+ * what is about to happen, so that what it needs can be fetched from memory meanwhile.
  */
 #ifndef GN_SIM_WHEEL_H
 #define GN_SIM_WHEEL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "util/time.h"
 
-#define GN_WHEEL_LEVELS 11
-#define GN_WHEEL_SLOTS	64
+#define GN_WHEEL_LEVELS	  11
+#define GN_WHEEL_SLOTS	  64
+#define GN_WHEEL_APPROACH 64
 
 struct gn_wheel_entry {
 	gn_time t;
@@ -25,20 +30,18 @@ struct gn_wheel_chunk;
 
 struct gn_wheel_list {
 	struct gn_wheel_chunk *first, *last;
-};
-
-/* How soon an entry's time comes: after so many others that what it needs had
- * better be fetched from memory now. */
-enum gn_wheel_approach {
-	GN_WHEEL_FAR,  /* hundreds to thousands */
-	GN_WHEEL_NEAR, /* fewer */
+	size_t n, taken; /* entries that were put, and those of them that are gone */
 };
 
 struct gn_wheel {
-	/* Called, with @host, for entries that come nearer; for some of them more than once. May be NULL. */
-	void (*approach)(void *host, uint64_t what, enum gn_wheel_approach how);
+	/* Told of entries that are about to be taken, up to GN_WHEEL_APPROACH; not of all. May be NULL. */
+	void (*approach)(void *host, const struct gn_wheel_entry *next, size_t n);
 	void *host;
-	gn_time now;			/* of the entry that was taken last */
+	/* Those from next to n_sorted are to come, each before all of its time that are in the lists. */
+	struct gn_wheel_entry *sorted;
+	size_t next, n_sorted;
+	gn_time now;	 /* what the lists are laid out by; not after the entry that was taken last */
+	gn_time soonest; /* no entry of the lists is earlier */
 	uint64_t used[GN_WHEEL_LEVELS]; /* a bit for each list that is not empty */
 	struct gn_wheel_list lists[GN_WHEEL_LEVELS][GN_WHEEL_SLOTS];
 	struct gn_wheel_chunk *free;

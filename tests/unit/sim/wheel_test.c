@@ -73,6 +73,27 @@ static void entries_come_in_order_of_time_and_sequence(void **state GN_UNUSED)
 		play(bits, bits);
 }
 
+/* More than are sorted at once: all at one moment, crowded at a few, and spread. */
+static void crowds_keep_their_order(void **state GN_UNUSED)
+{
+	enum { N = 70000 };
+
+	for (uint64_t moments = 1; moments < GN_SEC; moments *= 200) {
+		GN_CLEANUP(gn_wheel_done) struct gn_wheel w = { 0 };
+		struct gn_wheel_entry e, last = { 0 };
+		uint64_t what = 0, taken = 0;
+
+		for (; what < N; what++)
+			assert_true(gn_wheel_put(&w, GN_SEC + what * 7919 % moments, what));
+		for (; gn_wheel_take(&w, &e) == 1; last = e) {
+			assert_true(e.t > last.t || (e.t == last.t && e.what > last.what));
+			if (++taken % 3 == 0)
+				assert_true(gn_wheel_put(&w, e.t + taken % 2, what++));
+		}
+		assert_int_equal(taken, what);
+	}
+}
+
 static void the_end_of_time(void **state GN_UNUSED)
 {
 	GN_CLEANUP(gn_wheel_done) struct gn_wheel w = { 0 };
@@ -93,6 +114,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(entries_come_in_order_of_time_and_sequence),
+		cmocka_unit_test(crowds_keep_their_order),
 		cmocka_unit_test(the_end_of_time),
 	};
 
