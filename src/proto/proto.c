@@ -28,3 +28,19 @@ const struct gn_protocol *gn_protocol_find(const char *name)
 	}
 	return NULL;
 }
+
+bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c, size_t payload,
+			struct gn_plain_calls *ret)
+{
+	const bool pushes = p == &gn_push || p == &gn_push_pull, pulls = p == &gn_pull || p == &gn_push_pull;
+	const size_t record = GN_WIRE_RECORD_HEADER + payload;
+
+	if ((!pushes && !pulls) || c->max_events != 1 || c->avoid_last || c->forget_after ||
+	    c->lost_interest_ppm)
+		return false;
+	ret->call[false] = pulls ? GN_WIRE_HEADER + GN_WIRE_DIGEST_HEADER : 0;
+	ret->call[true] = GN_WIRE_HEADER + (pulls ? GN_WIRE_DIGEST_HEADER + 1 : 0) + (pushes ? record : 0);
+	ret->reply = pulls ? GN_WIRE_HEADER + record : 0;
+	ret->pushes = pushes;
+	return true;
+}

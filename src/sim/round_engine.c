@@ -11,9 +11,7 @@
 
 #include "sim/simulation.h"
 
-/* Members of a block: few enough that the datagrams stay in cache. */
-#define BLOCK 1024
-/* Of these, so many are a batch: enough that a receiver's mark has come from memory when its batch is sifted,
+/* So many members are a batch: enough that a receiver's mark has come from memory when its batch is sifted,
  * and few enough that what it sends stays in the fastest cache. And so many batches
  * ahead their members are fetched. */
 #define BATCH	    64
@@ -82,7 +80,7 @@ static void out_of_memory(struct gn_simulation *s)
 /* So that there is room again. If there is no memory, what is queued is lost, as is the whole run. */
 static void grow(struct gn_simulation *s, struct queue *q)
 {
-	size_t limit = q->limit ? 2 * q->limit : (size_t)BLOCK * 2 * DATA_UNIT, size = limit + RESERVE;
+	size_t limit = q->limit ? 2 * q->limit : (size_t)GN_SIM_BLOCK * 2 * DATA_UNIT, size = limit + RESERVE;
 	uint8_t *data = realloc(q->data, size);
 	struct queued *datagrams = data ? realloc(q->datagrams, size / DATA_UNIT * sizeof(*datagrams)) : NULL;
 
@@ -510,8 +508,8 @@ static void run_round(struct gn_simulation *s)
 	r->had_timer = 0;
 	begin_moment(s);
 	/* A run that is to stop does so behind the round: half of one would be a false one. */
-	for (uint32_t first = 0; first < members && !s->failed && !s->breach; first += BLOCK) {
-		uint32_t end = GN_MIN(first + BLOCK, members);
+	for (uint32_t first = 0; first < members && !s->failed && !s->breach; first += GN_SIM_BLOCK) {
+		uint32_t end = GN_MIN(first + GN_SIM_BLOCK, members);
 
 		run_timers(s, first, end);
 		deliver(s);

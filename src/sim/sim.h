@@ -66,11 +66,15 @@ struct gn_sim_result {
 struct gn_sim_options {
 	const struct gn_topology *topology;
 	struct gn_store *store; /* where rows go, or NULL */
-	int captured; /* open for writing: where packets go if the topology has a capture; 0: nowhere */
+	int captured;	  /* open for writing: where packets go if the topology has a capture; 0: nowhere */
+	unsigned threads; /* that a large run may use, with the same result; 0: one */
 	void *context;
 	/* Called about five times a second. Nonzero: stop; GN_SIM_STOPPED. May be NULL. */
 	int (*on_progress)(void *context, const struct gn_sim_progress *p);
 };
+
+/* How many this process may use. */
+unsigned gn_sim_cores(void);
 
 /**
  * gn_sim_run() - simulate a topology.

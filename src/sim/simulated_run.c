@@ -111,6 +111,7 @@ static int simulate(struct simulation *s, struct gn_err *err)
 	const struct gn_sim_options o = { .topology = s->topology,
 					  .store = s->store,
 					  .captured = GN_MAX(captured, 0),
+					  .threads = gn_sim_cores(),
 					  .context = s,
 					  .on_progress = on_progress };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* A run from its memory to its result, with either engine. */
+/* A run from its memory to its result, with any engine. */
 #include "sim/simulation.h"
 
 #include <math.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
@@ -11,7 +12,7 @@
 
 #define TICK_EVERY (200 * GN_MSEC)
 /* Smaller arrays are not worth large pages. */
-#define LARGE (UINT64_C(8) << 20)
+#define LARGE (UINT64_C(4) << 20)
 
 /* ---- memory ---- */
 
@@ -90,8 +91,8 @@ static int prepare_protocol(struct gn_simulation *s)
 {
 	struct gn_sizes sizes = { 0 };
 
-	s->cluster = gn_cluster_of(s->t);
-	s->protocol->sizes(&s->cluster, &sizes);
+	if (s->engine != &gn_sim_bits)
+		s->protocol->sizes(&s->cluster, &sizes);
 	int r = allocate(s, &sizes);
 
 	if (r)
@@ -108,15 +109,15 @@ static int prepare_protocol(struct gn_simulation *s)
 
 /* The clock of rounds over a network in which everything arrives at once needs no
  * queue, if nothing else happens. */
-static const struct gn_sim_engine *choose_engine(const struct gn_topology *t)
+static const struct gn_sim_engine *choose_engine(const struct gn_simulation *s)
 {
-	const struct gn_cluster cluster = gn_cluster_of(t);
+	const struct gn_topology *t = s->t;
 	bool instant = t->ideal && !t->network.delay && !t->network.jitter;
 
-	return instant && t->gossip.clock == GN_CLOCK_ROUNDS && !t->n_actions &&
-			       !gn_keeps_members(t->gossip.protocol, &cluster)
-		       ? &gn_sim_rounds
-		       : &gn_sim_events;
+	if (!instant || t->gossip.clock != GN_CLOCK_ROUNDS || t->n_actions ||
+	    gn_keeps_members(s->protocol, &s->cluster))
+		return &gn_sim_events;
+	return gn_sim_bits_suffice(s) ? &gn_sim_bits : &gn_sim_rounds;
 }
 
 static bool has_slot(const struct gn_shape *s)
@@ -160,13 +161,14 @@ static int init(struct gn_simulation *s)
 {
 	const struct gn_topology *t = s->t;
 
-	s->engine = choose_engine(t);
+	s->cluster = gn_cluster_of(t);
 	s->protocol = t->gossip.protocol;
 	s->logs_coverage = s->o->store && t->log == GN_RECORDS_COVERAGE;
 	s->logs_arrivals = s->o->store && t->log != GN_RECORDS_COVERAGE;
 	s->network = t->network;
 	s->chance = t->ideal &&
 		    (t->network.loss_ppm || t->network.duplicate_ppm || t->call_loss_ppm || t->n_actions);
+	s->engine = choose_engine(s);
 	s->result->counted = t->gossip.n_counted;
 	int r = refuse_slots(t, s->err);
 
@@ -297,6 +299,13 @@ static int finish(struct gn_simulation *s)
 	if (!s->failed)
 		s->failed = gn_sim_write_totals(s);
 	return s->failed ? s->failed : gn_sim_beliefs_end(s);
+}
+
+unsigned gn_sim_cores(void)
+{
+	cpu_set_t cores;
+
+	return sched_getaffinity(0, sizeof(cores), &cores) ? 1 : (unsigned)CPU_COUNT(&cores);
 }
 
 int gn_sim_run(const struct gn_sim_options *o, struct gn_sim_result *ret, struct gn_err *err)

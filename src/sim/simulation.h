@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * What the two engines share: the members' memory, what becomes of deliveries, the result. Inside src/sim
- * only.
+ * What the engines share: the members' memory, what becomes of deliveries, the result. Inside src/sim only.
  *
  * round_engine.c: all members act at the same moments over a network without delay; nothing is ever queued
- * but the datagrams of one block of members. event_engine.c: everything else, and whatever has actions.
+ * but the datagrams of one block of members. bit_engine.c: the plainest of these runs, if they are large.
+ * event_engine.c: everything else, and whatever has actions.
  */
 #ifndef GN_SIM_SIMULATION_H
 #define GN_SIM_SIMULATION_H
@@ -25,6 +25,9 @@
 /* For functions that do nothing but fetch from memory: gcc takes a call of one for a call without effect and
  * leaves it out, unless it has been inlined by then. */
 #define GN_SIM_FETCH static inline __attribute__((always_inline))
+
+/* In rounds, members whose calls are delivered together: few enough that the datagrams stay in cache. */
+#define GN_SIM_BLOCK 1024
 
 /* Nobody answers answers that often in one moment: it would never end. */
 #define GN_SIM_ANSWERS_MAX 1000
@@ -52,7 +55,10 @@ struct gn_sim_engine {
 	void (*send_slowly)(void *host, uint32_t to, const uint8_t *data, size_t size);
 };
 
-extern const struct gn_sim_engine gn_sim_rounds, gn_sim_events;
+extern const struct gn_sim_engine gn_sim_rounds, gn_sim_bits, gn_sim_events;
+
+/* Of a run that is one for gn_sim_rounds: is it one for gn_sim_bits? */
+bool gn_sim_bits_suffice(const struct gn_simulation *s);
 
 struct gn_simulation {
 	const struct gn_sim_options *o;

@@ -2,7 +2,6 @@
 #include "study/runner.h"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -42,18 +41,10 @@ struct runner {
 
 /* ---- beginning ---- */
 
-static uint32_t count_cores(void)
-{
-	cpu_set_t cores;
-
-	if (sched_getaffinity(0, sizeof(cores), &cores))
-		return 1;
-	return GN_MIN((uint32_t)CPU_COUNT(&cores), (uint32_t)WORKERS_MAX);
-}
-
 static int start_workers(struct runner *r, struct gn_err *err)
 {
-	uint32_t n = GN_MIN(count_cores(), r->plan->n_runs);
+	const uint32_t cores = gn_sim_cores();
+	uint32_t n = GN_MIN(GN_MIN(cores, (uint32_t)WORKERS_MAX), r->plan->n_runs);
 
 	while (r->n_workers < n) {
 		int e = gn_study_worker_start(&r->workers[r->n_workers], r->plan, r->o->folder, err);

@@ -166,7 +166,7 @@ cat >long.yaml <<'Y'
 name: long
 topology: base.yaml
 seeds: 1000
-vary: {nodes.n.count: [50000]}
+vary: {nodes.n.count: [150000]}
 Y
 # start_long FOLDER: in the background as $pid, with some runs done.
 start_long() {
@@ -233,8 +233,8 @@ start_long worker
 kill -9 "$(pgrep -P $pid | head -1)"
 wait $pid
 same "a worker dies: exit status" $? 1
-has "a worker dies" "$(cat said)" '(run [0-9]+ \(push-pull, n = 50000, seed [0-9]+\)|a worker): its process was ended by signal 9'
-sed 's/50000/5000000/' long.yaml >longer.yaml
+has "a worker dies" "$(cat said)" '(run [0-9]+ \(push-pull, n = 150000, seed [0-9]+\)|a worker): its process was ended by signal 9'
+sed 's/150000/10000000/' long.yaml >longer.yaml
 "$GN" study longer.yaml -q -o orphans &
 pid=$!
 sleep 0.5

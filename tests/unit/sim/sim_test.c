@@ -227,6 +227,75 @@ static void many_at_once_are_as_one_by_one(void **state GN_UNUSED)
 	}
 }
 
+enum { MANY = 3 * 32768 + 37 }; /* enough for three threads */
+
+/* Most may call one of five hubs or their neighbour; each hundredth nobody, and does not count. */
+static void give_hubs(struct setting *s)
+{
+	static uint32_t first_peer[MANY + 1], peers[2 * MANY];
+	static uint8_t counted[MANY];
+
+	for (uint32_t m = 0, n = 0; m < MANY; first_peer[++m] = n) {
+		counted[m] = m % 100 != 99;
+		s->t.gossip.n_counted -= !counted[m];
+		if (counted[m] && m > 5)
+			peers[n++] = m % 5;
+		if (counted[m] && m + 1 < MANY)
+			peers[n++] = m + 1;
+	}
+	s->t.gossip.first_peer = first_peer;
+	s->t.gossip.peers = peers;
+	s->t.gossip.counted = counted;
+}
+
+/* A copy of a protocol is anybody's, and so is always run. */
+static void expect_as_protocol(struct setting *s)
+{
+	const struct gn_protocol *built_in = s->t.gossip.protocol, copy = *built_in;
+	struct gn_sim_result wanted, got = { 0 };
+
+	s->t.gossip.protocol = &copy;
+	simulate(s, &wanted);
+	s->t.gossip.protocol = built_in;
+	for (unsigned threads = 1; threads <= 3; threads += 2) {
+		const struct gn_sim_options o = { .topology = &s->t, .threads = threads };
+
+		assert_int_equal(gn_sim_run(&o, &got, NULL), 0);
+		expect_same_result(&got, &wanted);
+		assert_int_equal(got.ended, wanted.ended);
+		assert_int_equal(got.ending, wanted.ending);
+		gn_sim_result_done(&got);
+	}
+	gn_sim_result_done(&wanted);
+}
+
+static void bits_are_as_the_protocol_with_any_threads(void **state GN_UNUSED)
+{
+	static const char *const names[] = { "push-pull", "pull", "push" };
+	static const struct {
+		uint32_t fanout, size;
+		gn_time at, duration;
+		bool hubs;
+	} cases[] = {
+		{ .fanout = 1, .duration = 60 * GN_SEC },
+		{ .fanout = 3, .size = 20, .at = GN_SEC * 3 / 2, .duration = GN_SEC * 19 / 2 },
+		{ .fanout = 2, .at = 2 * GN_SEC, .duration = 6 * GN_SEC, .hubs = true },
+	};
+
+	for (size_t i = 0; i < 3 * GN_ARRAY_LEN(cases); i++) {
+		struct setting s;
+
+		make_setting(&s, gn_protocol_find(names[i % 3]), MANY, GN_CLOCK_ROUNDS);
+		s.t.gossip.fanout = cases[i / 3].fanout;
+		s.t.duration = cases[i / 3].duration;
+		s.events[0].at = cases[i / 3].at;
+		s.events[0].size = cases[i / 3].size;
+		if (cases[i / 3].hubs)
+			give_hubs(&s);
+		expect_as_protocol(&s);
+	}
+}
+
 /* Whoever answers last is named. */
 static void answers_come_to_an_end(void **state GN_UNUSED)
 {
@@ -774,6 +843,7 @@ int main(void)
 		cmocka_unit_test(misbehaviour_is_named),
 		cmocka_unit_test(misbehaviour_of_many_is_named),
 		cmocka_unit_test(many_at_once_are_as_one_by_one),
+		cmocka_unit_test(bits_are_as_the_protocol_with_any_threads),
 		cmocka_unit_test(answers_come_to_an_end),
 		cmocka_unit_test(both_engines_simulate_the_same_rounds),
 		cmocka_unit_test(events_between_rounds),
