@@ -501,19 +501,29 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 	}
 }
 
-/* The longest that a link can hold back a datagram on its own, and some for the processes: less, if they have
- * read all that was sent. */
+/* The longest that a link can hold back a datagram on its own. */
 static gn_dur longest_link(const struct emulation *e)
 {
 	gn_dur longest = 0;
-	double sent;
 
 	for (uint32_t d = 0; d < 2 * e->t->n_links; d++) {
 		const struct gn_shape *s = gn_live_faults_shape(e->faults, d);
 
 		longest = GN_MAX(longest, s->delay + s->jitter);
 	}
-	return longest + (longest || gn_collector_missing(&e->collector, &sent) != 0 ? 30 : 10) * GN_MSEC;
+	return longest;
+}
+
+/* For so long nothing must come in before the nodes end. Hardly at all if no link holds anything back, and
+ * all that was sent has been read. */
+static gn_dur silence_needed(const struct emulation *e)
+{
+	const gn_dur longest = longest_link(e);
+	double sent;
+
+	if (longest || gn_collector_missing(&e->collector, &sent) != 0)
+		return longest + 30 * GN_MSEC; /* for the processes */
+	return 10 * GN_MSEC - GN_MIN(10 * GN_MSEC, gn_now() - e->ended);
 }
 
 /* What programs did not do that was expected of them is known when they have ended. */
@@ -662,7 +672,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	show(e, "stopping", 0, 0);
 	end_watch(e);
 	e->go_on = QUIET_BY;
-	e->settled = gn_nodes_quiet(&e->nodes, longest_link(e), &e->patience);
+	e->settled = gn_nodes_quiet(&e->nodes, silence_needed(e), &e->patience);
 	if (r == 0)
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
