@@ -243,7 +243,7 @@ lint-cppcheck:
 lint-shell:
 	$(Q)shellcheck $(SHELL_FILES)
 lint-web:
-	$(Q)NODE_PATH=/usr/share/nodejs eslint src/web
+	$(Q)NODE_PATH=/usr/share/nodejs eslint --format unix src/web
 	$(Q)tsc -p src/web/tsconfig.json
 lint-man: all
 	$(Q)mandoc -T lint -W warning $(MAN)
