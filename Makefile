@@ -210,7 +210,7 @@ fuzz-%: $(FUZZ_B)/tests/fuzz/%.o $(FUZZ_OBJ)
 		$(FUZZ_B)/$*-corpus tests/fuzz/corpus/$*
 
 bench: all tools
-	$(Q)set -e; for b in $(sort $(wildcard tests/bench/*.sh)); do echo "# $$b"; $$b; done
+	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)); do echo "# $$b"; $$b || status=1; done; exit $$status
 
 # Does the network do what the file says? Some minutes; a machine with nothing else to do.
 # tests/bench/accuracy.py -o docs/accuracy.md renews the table there.
