@@ -48,6 +48,20 @@ enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
 enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0 };
 
+enum gn_routing { GN_ROUTING_STATIC, GN_ROUTING_MANUAL, GN_ROUTING_OSPF };
+
+enum gn_stp { GN_STP_OFF, GN_STP_CLASSIC, GN_STP_RAPID };
+
+/* The words of `tunnel:` first. */
+enum gn_interface_type {
+	GN_INTERFACE_VXLAN,
+	GN_INTERFACE_IPIP,
+	GN_INTERFACE_GRE,
+	GN_INTERFACE_VLAN,
+	GN_INTERFACE_BRIDGE,
+	GN_INTERFACE_PORT,
+};
+
 /* What an entry of `schedule:` says to do: its keys of these names come first in
  * gn_schema_action(), in this order. */
 enum gn_verb {

@@ -51,6 +51,7 @@ struct gn_planning {
 	const struct gn_load_options *options;
 	bool nodes_missing;	      /* entries of nodes or generate have mistakes */
 	bool members_doubtful;	      /* so has gossip.on */
+	bool own_addresses;	      /* the file has addresses; known from gn_planning_links() on */
 	struct gn_place *link_places; /* where each link is written */
 	size_t cap_link_places;
 	struct gn_shape **shapes;  /* of links, those seen last, by a hash of their values */

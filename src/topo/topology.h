@@ -61,7 +61,7 @@ struct gn_node {
 	const char *name;
 	const char *group; /* the name of its entry in the file */
 	enum gn_kind kind;
-	uint32_t ip;			  /* host byte order; 0 for a switch */
+	uint32_t ip;			  /* its first of IPv4, host byte order; 0: it has no fixed one */
 	uint32_t member;		  /* its number among the members, or GN_NONE */
 	const struct gn_program *program; /* that runs in it, or NULL */
 	/* Slices of the topology's arrays. A node's k-th port is eth<k>. */
@@ -258,6 +258,11 @@ struct gn_topology {
 	const struct gn_route *routes;
 	uint32_t n_routes;
 	uint32_t n_lans;
+	/* NULL: `lan: direct`. Else routes above are not used, and no link is blocked: see ethernet.h. */
+	const struct gn_ethernet *ethernet;
+	const char *lan_reason;	     /* why it is that kind */
+	const char *const *warnings; /* what is doubtful in the file, each "FILE:LINE:COL: sentence" */
+	uint32_t n_warnings;
 
 	struct gn_gossip gossip;
 	const struct gn_event_plan *events;
