@@ -16,51 +16,102 @@
 
 /* ---- what can be asked for ---- */
 
-enum { PORT = 1, INTERVAL = 2, TIMEOUT = 4, SIZE = 8, RATE = 16, BURST = 32, LOAD = 64, DURATION = 128 };
+#define FIELD(name) offsetof(struct gn_app_options, name)
 
-static const struct {
-	const char *name, *help;
-	gn_app *run;
-	bool calls; /* a server */
-	unsigned keys;
-} apps[] = {
-	{ "echo", "answer every datagram and every connection with what comes", gn_app_echo, false, PORT },
-	{ "reader", "read from an echo server, over a connection, at regular times", gn_app_reader, true,
-	  PORT | INTERVAL | TIMEOUT | SIZE },
-	{ "caller", "call echo servers, by datagrams, at random times", gn_app_caller, true,
-	  PORT | INTERVAL | TIMEOUT | SIZE },
-	{ "stream", "send datagrams at a constant rate, one by one or in bursts", gn_app_stream, true,
-	  PORT | SIZE | RATE | BURST },
-	{ "sink", "take the datagrams of streams, and count what is lost", gn_app_sink, false, PORT },
-	{ "cpu", "use a share of a CPU", gn_app_cpu, false, LOAD },
+enum {
+	PORT = 1 << 0,
+	INTERVAL = 1 << 1,
+	TIMEOUT = 1 << 2,
+	SIZE = 1 << 3,
+	RATE = 1 << 4,
+	BURST = 1 << 5,
+	LOAD = 1 << 6,
+	DURATION = 1 << 7,
+	ANY_SIZE = 1 << 8,
+	ADDRESS = 1 << 9,
+	SENDERS = 1 << 10,
+	/* Arguments: they stand before the keys, in this order. */
+	TRANSPORT = 1 << 20,
+	SERVER = 1 << 21,
 };
 
-#define FIELD(name) offsetof(struct gn_app_options, name)
+static const struct app {
+	const char *name, *help;
+	gn_app *run;
+	unsigned takes;
+	const char *defaults[3]; /* those that are its own */
+} apps[] = {
+	{ "echo", "answer every datagram and every connection with what comes", gn_app_echo,
+	  .takes = PORT | DURATION },
+	{ "reader", "read from an echo server, over a connection, at regular times", gn_app_reader,
+	  .takes = SERVER | PORT | INTERVAL | TIMEOUT | SIZE | DURATION },
+	{ "caller", "call echo servers, by datagrams, at random times", gn_app_caller,
+	  .takes = SERVER | PORT | INTERVAL | TIMEOUT | SIZE | DURATION },
+	{ "stream", "send datagrams at a constant rate, one by one or in bursts", gn_app_stream,
+	  .takes = SERVER | PORT | SIZE | RATE | BURST | DURATION },
+	{ "sink", "take the datagrams of streams, and count what is lost", gn_app_sink,
+	  .takes = PORT | DURATION },
+	{ "cpu", "use a share of a CPU", gn_app_cpu, .takes = LOAD | DURATION },
+	{ "send", "send so many bytes, once", gn_app_send,
+	  .takes = TRANSPORT | SERVER | PORT | TIMEOUT | ANY_SIZE, .defaults = { "timeout=5s" } },
+	{ "listen", "say who sends how many bytes", gn_app_listen,
+	  .takes = TRANSPORT | PORT | ADDRESS | SENDERS | DURATION, .defaults = { "senders=all" } },
+};
+
+static const struct argument {
+	const char *name, *what, *example;
+	unsigned bit;
+	size_t at;
+	const char *words; /* that it can be; NULL: any */
+} arguments[] = {
+	{ "udp|tcp", "udp or tcp", "udp", TRANSPORT, FIELD(transport), "udp tcp" },
+	{ "SERVER", "a server", "n1", SERVER, FIELD(server), NULL },
+};
+
+enum { WHOLE = -1, TEXT = -2 };
 
 static const struct {
 	const char *name;
 	unsigned key;
-	int quantity; /* enum gn_quantity; -1: a whole number */
+	int quantity; /* enum gn_quantity, WHOLE or TEXT */
 	size_t at;
 	uint64_t min, max;
 } keys[] = {
-	{ "port", PORT, -1, FIELD(port), 1, 65535 },
+	{ "port", PORT, WHOLE, FIELD(port), 1, 65535 },
+	{ "address", ADDRESS, TEXT, .at = FIELD(address) },
+	{ "senders", SENDERS, TEXT, .at = FIELD(senders) },
 	{ "interval", INTERVAL, GN_QUANTITY_DURATION, FIELD(interval), GN_USEC, 3600 * GN_SEC },
 	{ "timeout", TIMEOUT, GN_QUANTITY_DURATION, FIELD(timeout), GN_USEC, 3600 * GN_SEC },
 	{ "size", SIZE, GN_QUANTITY_SIZE, FIELD(size), sizeof(struct gn_app_header), 65000 },
+	{ "size", ANY_SIZE, GN_QUANTITY_SIZE, FIELD(size), 0, UINT64_C(1) << 40 },
 	{ "rate", RATE, GN_QUANTITY_RATE, FIELD(rate), 1, UINT64_C(100) * 1000 * 1000 * 1000 },
-	{ "burst", BURST, -1, FIELD(burst), 1, 10000 },
+	{ "burst", BURST, WHOLE, FIELD(burst), 1, 10000 },
 	{ "duration", DURATION, GN_QUANTITY_DURATION, FIELD(duration), GN_USEC, 24 * 3600 * GN_SEC },
 	{ "load", LOAD, GN_QUANTITY_LOSS, FIELD(load), 1, 1000000 },
 };
 
+enum { USAGE_TEXT = 64 };
+
+/* Its name and its arguments, or examples of them. */
+static const char *usage(const struct app *app, bool example, char buf[USAGE_TEXT])
+{
+	char *end = stpcpy(buf, app->name);
+
+	for (const struct argument *a = arguments; a < arguments + GN_ARRAY_LEN(arguments); a++)
+		if (app->takes & a->bit)
+			end = stpcpy(stpcpy(end, " "), example ? a->example : a->name);
+	return buf;
+}
+
 void gn_app_print_all(FILE *f)
 {
+	char text[USAGE_TEXT];
+
 	fputs("Apps:\n", f);
 	for (size_t i = 0; i < GN_ARRAY_LEN(apps); i++) {
-		fprintf(f, "  %-6s %s %s", apps[i].name, apps[i].calls ? "SERVER" : "      ", apps[i].help);
+		fprintf(f, "  %-19s %s", usage(&apps[i], false, text), apps[i].help);
 		for (size_t k = 0, n = 0; k < GN_ARRAY_LEN(keys); k++)
-			if ((apps[i].keys | DURATION) & keys[k].key)
+			if (apps[i].takes & keys[k].key)
 				fprintf(f, "%s%s=", n++ ? " " : ": ", keys[k].name);
 		fputc('\n', f);
 	}
@@ -82,28 +133,59 @@ static int refuse_value(const char *app, size_t key, const char *text, struct gn
 		       value_text(key, keys[key].min, min), value_text(key, keys[key].max, max), text);
 }
 
-static int read_key(const char *word, const char *app, unsigned allowed, struct gn_app_options *ret,
-		    struct gn_err *err)
+static int read_value(const char *app, size_t key, const char *text, struct gn_app_options *ret,
+		      struct gn_err *err)
 {
-	const size_t n = strcspn(word, "=");
-	const char *text = word + n + 1, *unit;
+	const int quantity = keys[key].quantity;
+	const char *unit;
 	uint64_t value = 0;
 
-	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++) {
-		if (strlen(keys[i].name) != n || strncmp(keys[i].name, word, n) ||
-		    !((allowed | DURATION) & keys[i].key))
-			continue;
-		const bool good =
-			word[n] && (keys[i].quantity < 0 ? gn_whole_parse(text, &value)
-							 : gn_unit_parse((enum gn_quantity)keys[i].quantity,
-									 text, &value, &unit) == GN_UNIT_OK);
-
-		if (!good || value < keys[i].min || value > keys[i].max)
-			return refuse_value(app, i, text, err);
-		memcpy((char *)ret + keys[i].at, &value, sizeof(value));
-		return 0;
+	if (quantity == TEXT) {
+		memcpy((char *)ret + keys[key].at, &text, sizeof(text));
+		return *text ? 0 : gn_fail(err, -EINVAL, "app %s: %s= needs a value", app, keys[key].name);
 	}
-	return gn_fail(err, -EINVAL, "app %s has no key %.*s; see gossipnet app --help", app, (int)n, word);
+	const bool good = quantity == WHOLE ? gn_whole_parse(text, &value)
+					    : gn_unit_parse((enum gn_quantity)quantity, text, &value,
+							    &unit) == GN_UNIT_OK;
+
+	if (!good || value < keys[key].min || value > keys[key].max)
+		return refuse_value(app, key, text, err);
+	memcpy((char *)ret + keys[key].at, &value, sizeof(value));
+	return 0;
+}
+
+static int read_key(const struct app *app, const char *word, struct gn_app_options *ret, struct gn_err *err)
+{
+	const size_t n = strcspn(word, "=");
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
+		if (app->takes & keys[i].key && strlen(keys[i].name) == n && !strncmp(keys[i].name, word, n))
+			return read_value(app->name, i, word[n] ? word + n + 1 : "", ret, err);
+	return gn_fail(err, -EINVAL, "app %s has no key %.*s; see gossipnet app --help", app->name, (int)n,
+		       word);
+}
+
+/* @words: those behind its name. */
+static int read_words(const struct app *app, char **words, int n, struct gn_app_options *ret,
+		      struct gn_err *err)
+{
+	char text[USAGE_TEXT];
+	int r = 0, next = 0;
+
+	for (const struct argument *a = arguments; a < arguments + GN_ARRAY_LEN(arguments); a++) {
+		if (!(app->takes & a->bit))
+			continue;
+		if (next == n || strchr(words[next], '=') ||
+		    (a->words && !gn_has_word(a->words, words[next])))
+			return gn_fail(err, -EINVAL, "app %s needs %s: gossipnet app %s", app->name, a->what,
+				       usage(app, true, text));
+		memcpy((char *)ret + a->at, &words[next++], sizeof(*words));
+	}
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(app->defaults) && app->defaults[i]; i++)
+		r = read_key(app, app->defaults[i], ret, err);
+	while (r == 0 && next < n)
+		r = read_key(app, words[next++], ret, err);
+	return r;
 }
 
 static void on_end(int signal GN_UNUSED)
@@ -141,19 +223,13 @@ int gn_app_run(char **words, int n, struct gn_err *err)
 				    .burst = 1,
 				    .load = 1000000 };
 	size_t i = 0;
-	int r = 0, next = 1;
 
 	while (i < GN_ARRAY_LEN(apps) && strcmp(apps[i].name, words[0]))
 		i++;
 	if (i == GN_ARRAY_LEN(apps))
 		return no_such_app(words[0], err);
-	if (apps[i].calls && (n < 2 || strchr(words[1], '=')))
-		return gn_fail(err, -EINVAL, "app %s needs a server: gossipnet app %s n1", words[0],
-			       words[0]);
-	if (apps[i].calls)
-		o.server = words[next++];
-	for (; r == 0 && next < n; next++)
-		r = read_key(words[next], words[0], apps[i].keys, &o, err);
+	const int r = read_words(&apps[i], words + 1, n - 1, &o, err);
+
 	if (r < 0)
 		return r;
 	end_after(o.duration);
@@ -224,22 +300,4 @@ int gn_app_servers(const struct gn_app_options *o, struct sockaddr_in ret[GN_APP
 	}
 	freeaddrinfo(found);
 	return n;
-}
-
-int gn_app_listen(const struct gn_app_options *o, int type, struct gn_err *err)
-{
-	const struct sockaddr_in here = { .sin_family = AF_INET, .sin_port = htons((uint16_t)o->port) };
-	const int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0), on = 1;
-
-	if (fd >= 0)
-		setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	if (fd < 0 || bind(fd, (const struct sockaddr *)&here, sizeof(here)) < 0 ||
-	    (type == SOCK_STREAM && listen(fd, 128) < 0)) {
-		const int r = gn_fail(err, -errno, "port %u: %m", (unsigned)o->port);
-
-		if (fd >= 0)
-			close(fd);
-		return r;
-	}
-	return fd;
 }

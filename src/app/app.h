@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Small programs for networks that need traffic: `gossipnet app`. Each records what it measures in the
- * results, over the socket of gossipnet-api(7); where there is none it prints it. They run until they are
+ * results, over the socket of gossipnet-api(7); where there is none it prints it. Most run until they are
  * killed. */
 #ifndef GN_APP_H
 #define GN_APP_H
@@ -13,15 +13,18 @@
 #include "util/time.h"
 
 struct gn_app_options {
-	const char *server; /* a host's or a group's name, or an address; NULL: it is one itself */
-	uint64_t port;	    /* UDP and TCP */
-	gn_dur interval;    /* between two requests; of caller the mean */
-	gn_dur timeout;	    /* for an answer */
-	uint64_t size;	    /* bytes of a request or a datagram */
-	uint64_t rate;	    /* bits per second */
-	uint64_t burst;	    /* datagrams at once */
-	gn_dur duration;    /* it ends after so long; 0: never */
-	uint64_t load;	    /* of a CPU, in millionths */
+	const char *server;    /* a host's or a group's name, or an address; NULL: it is one itself */
+	uint64_t port;	       /* UDP and TCP */
+	gn_dur interval;       /* between two requests; of caller the mean */
+	gn_dur timeout;	       /* for an answer */
+	uint64_t size;	       /* bytes of a request or a datagram */
+	uint64_t rate;	       /* bits per second */
+	uint64_t burst;	       /* datagrams at once */
+	gn_dur duration;       /* it ends after so long; 0: never */
+	uint64_t load;	       /* of a CPU, in millionths */
+	const char *transport; /* "udp" or "tcp" */
+	const char *address;   /* its own; NULL: all */
+	const char *senders;   /* "all" or "first" */
 };
 
 /* What datagrams of stream and caller begin with. */
@@ -33,8 +36,9 @@ struct gn_app_header {
 typedef int gn_app(const struct gn_app_options *o, struct gn_err *err);
 
 gn_app gn_app_echo, gn_app_reader, gn_app_caller, gn_app_stream, gn_app_sink, gn_app_cpu;
+gn_app gn_app_send, gn_app_listen;
 
-/* @words: the app's name, its server if it needs one, KEY=VALUE...; n >= 1. Return: -EINVAL: not so; -Exxx.
+/* @words: the app's name, its arguments, KEY=VALUE...; n >= 1. Return: -EINVAL: not so; -Exxx.
  */
 int gn_app_run(char **words, int n, struct gn_err *err);
 
@@ -51,9 +55,6 @@ enum { GN_APP_SERVERS_MAX = 256 };
 /* All addresses of the server, with the port. Return: how many, or -Exxx. */
 int gn_app_servers(const struct gn_app_options *o, struct sockaddr_in ret[GN_APP_SERVERS_MAX],
 		   struct gn_err *err);
-
-/* A socket of @type that listens on the port at all addresses; -Exxx. */
-int gn_app_listen(const struct gn_app_options *o, int type, struct gn_err *err);
 
 /* Until then, to the microsecond; @fd: or until something comes in, -1: nothing does. Return: whether it has.
  */

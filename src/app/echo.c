@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "app/app.h"
+#include "app/endpoint.h"
 #include "util/buffer.h"
 #include "util/loop.h"
 
@@ -76,9 +77,9 @@ int gn_app_echo(const struct gn_app_options *o, struct gn_err *err)
 	s.datagrams = (struct gn_descriptor){ .on_ready = on_datagram, .context = &s };
 	s.called = (struct gn_descriptor){ .on_ready = on_call, .context = &s };
 	if (r == 0)
-		r = s.datagrams.fd = gn_app_listen(o, SOCK_DGRAM, err);
+		r = s.datagrams.fd = gn_endpoint_listen("0.0.0.0", o->port, SOCK_DGRAM, err);
 	if (r >= 0)
-		r = s.called.fd = gn_app_listen(o, SOCK_STREAM, err);
+		r = s.called.fd = gn_endpoint_listen("0.0.0.0", o->port, SOCK_STREAM, err);
 	if (r < 0)
 		return r;
 	gn_descriptor_watch(&s.loop, &s.datagrams, EPOLLIN);

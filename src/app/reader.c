@@ -3,23 +3,8 @@
 #include <sys/socket.h>
 
 #include "app/app.h"
+#include "app/endpoint.h"
 #include "util/loop.h"
-
-/* Connect, or give up at @until. Return: the socket, or -1. */
-static int call(const struct sockaddr_in *server, gn_time until)
-{
-	const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	int error = 0;
-	socklen_t n = sizeof(error);
-
-	if (fd < 0 || connect(fd, (const struct sockaddr *)server, sizeof(*server)) == 0)
-		return fd;
-	if (errno == EINPROGRESS && gn_wait_for(fd, POLLOUT, until) &&
-	    getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &n) == 0 && !error)
-		return fd;
-	close(fd);
-	return -1;
-}
 
 /* Send @size bytes and read them back. Return: whether all came until @until. */
 static bool read_back(int fd, size_t size, gn_time until)
@@ -59,7 +44,8 @@ int gn_app_reader(const struct gn_app_options *o, struct gn_err *err)
 		const gn_time start = gn_now();
 
 		if (fd < 0) /* after an error the next one may do better */
-			fd = call(&servers[turn++ % n], start + o->timeout);
+			fd = gn_endpoint_connect(&(union gn_endpoint){ .v4 = servers[turn++ % n] },
+						 SOCK_STREAM, start + o->timeout);
 		if (fd >= 0 && read_back(fd, o->size, start + o->timeout)) {
 			gn_app_record("latency", gn_app_seconds(gn_now() - start));
 			continue;

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "app/app.h"
+#include "app/endpoint.h"
 
 enum { SENDERS = 1024 };
 
@@ -64,7 +65,7 @@ int gn_app_sink(const struct gn_app_options *o, struct gn_err *err)
 {
 	static char datagram[65536];
 	static struct sink s;
-	const int fd = gn_app_listen(o, SOCK_DGRAM, err), buffer = 4 << 20;
+	const int fd = gn_endpoint_listen("0.0.0.0", o->port, SOCK_DGRAM, err), buffer = 4 << 20;
 
 	if (fd < 0)
 		return fd;

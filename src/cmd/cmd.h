@@ -81,7 +81,7 @@ struct gn_command_row {
 	ROW(act, "fault", "RUN VERB ARGS...", "do something bad to a running network, or undo it", \
 	    "", 2, 1 << 20) \
 	ROW(act, "publish", "RUN NODE TEXT", "have a node of a running network publish an event", "", 3, 3) \
-	ROW(app, "app", "NAME [SERVER] [KEY=VALUE...]", "be a small server, client or other load in a node", "", 1, 64) \
+	ROW(app, "app", "NAME [ARGS] [KEY=VALUE...]", "be a small server, client or other load in a node", "", 1, 64) \
 	ROW(ls, "ls", "", "list the running networks", "", 0, 0) \
 	ROW(import, "import", "FILE", "make a topology of a table of round-trip times or another program's graph", \
 	    "output delay unit one-way encoding", 1, 1) \
