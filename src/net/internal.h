@@ -4,6 +4,7 @@
 #define GN_NET_INTERNAL_H
 
 #include "net/cut.h"
+#include "net/daemon.h"
 #include "net/namespace.h"
 #include "net/netlink.h"
 #include "net/network.h"
@@ -16,6 +17,7 @@ struct gn_network {
 	int *nodes;			    /* namespaces of hosts and routers, by node id; else -1 */
 	int switches;			    /* that of all switches, or -1 */
 	struct gn_shapes shapes;
+	struct gn_daemons daemons;
 	struct gn_cut *cut; /* NULL if this kernel has none of it */
 	int numbers;	    /* with it: the eBPF array that numbers captured packets; else -1 */
 	gn_dur took[GN_BUILD_PHASES];

@@ -46,6 +46,7 @@ struct gn_network *gn_network_free(struct gn_network *net)
 {
 	if (!net)
 		return NULL;
+	gn_daemons_done(&net->daemons);
 	gn_close_p(&net->switches); /* first: else the kernel searches it for each of the others */
 	for (uint32_t i = 0; net->nodes && i < net->topology->n_nodes; i++)
 		gn_close_p(&net->nodes[i]);
@@ -60,6 +61,11 @@ struct gn_network *gn_network_free(struct gn_network *net)
 int gn_network_netns(const struct gn_network *net, uint32_t node)
 {
 	return gn_bridges(net->topology->nodes[node].kind) ? net->switches : net->nodes[node];
+}
+
+struct gn_daemons *gn_network_daemons(struct gn_network *net)
+{
+	return &net->daemons;
 }
 
 gn_dur gn_network_took(const struct gn_network *net, enum gn_build_phase phase)

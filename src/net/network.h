@@ -63,6 +63,9 @@ gn_dur gn_network_took(const struct gn_network *net, enum gn_build_phase phase);
 /* The namespace of a host or router; of a switch: the namespace that all switches share. Borrowed. */
 int gn_network_netns(const struct gn_network *net, uint32_t node);
 
+/* The programs that serve it (net/daemon.h). They end with it. */
+struct gn_daemons *gn_network_daemons(struct gn_network *net);
+
 /**
  * gn_network_shape() - give directions of links other shapes; read them back and compare.
  * @directions: 2 * link + direction, each at most once.

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "net/daemon.h"
 #include "run/capture.h"
 #include "run/collector.h"
 #include "run/faults.h"
@@ -89,9 +90,21 @@ static void lose(struct emulation *e, uint32_t node)
 	e->lost_node = e->t->nodes[node].name;
 }
 
+/* The run goes on without a daemon, and ends as failed. */
+static void report_daemons(struct emulation *e)
+{
+	struct gn_err why;
+
+	while (e->net && e->signals.child && gn_daemons_check(gn_network_daemons(e->net), &why) < 0) {
+		e->disappointed = true;
+		e->o->on_error(e->o->context, why.text);
+	}
+}
+
 /* Asking for children that have ended makes the kernel look at every one. Return: as gn_nodes_reap(). */
 static int next_death(struct emulation *e, uint32_t *ret_member, struct gn_err *why)
 {
+	report_daemons(e);
 	const int node = e->signals.child ? gn_nodes_reap(&e->nodes, ret_member, why) : -1;
 
 	e->signals.child = node >= 0;
