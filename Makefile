@@ -12,7 +12,7 @@ CC      := $(if $(filter default,$(origin CC)),gcc,$(CC))
 # The one list of distribution packages: what a user needs to build and run, and what the tests add.
 PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev libexpat1-dev \
 	libkmod-dev libpcre2-dev libjansson-dev libmicrohttpd-dev libpcap-dev esbuild node-d3 gnuplot-nox \
-	user-mode-linux iproute2 fonts-wqy-microhei fonts-noto-color-emoji
+	user-mode-linux iproute2 iptables fonts-wqy-microhei fonts-noto-color-emoji
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
 	sqlite3 curl iputils-ping tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \

@@ -34,7 +34,7 @@ static void examine_kernel(unsigned *ret_missing, unsigned *ret_unknown)
 		int r = gn_network_probe(f, &err);
 
 		print_finding(f->name, r, f->use, r == -EPERM ? "only root can try it" : err.text);
-		*ret_missing += r < 0 && r != -EPERM;
+		*ret_missing += r < 0 && r != -EPERM && r != -ENOPKG;
 		*ret_unknown += r == -EPERM;
 	}
 }
@@ -62,6 +62,7 @@ static void examine_tools(int guest)
 	} tools[] = {
 		{ "gnuplot", "gnuplot-nox", "figures (gossipnet plot)" },
 		{ "ip", "iproute2", "a look at addresses and routes in a node (gossipnet exec)" },
+		{ "iptables-legacy", "iptables", "masquerade, forward and drop" },
 		{ "ping", "iputils-ping", "round trips between nodes (gossipnet exec)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
 	};

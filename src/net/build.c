@@ -16,6 +16,7 @@
 
 #include "net/bpf.h"
 #include "net/builder.h"
+#include "net/firewall.h"
 
 #define PROGRESS_EVERY (20 * GN_MSEC)
 
@@ -149,6 +150,18 @@ static int load_cut(struct builder *b, struct gn_err *err)
 	return r ? r : gn_bpf_array(sizeof(uint64_t), &b->net->numbers, err);
 }
 
+static int load_firewalls(struct builder *b, struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t node = 0; !r && b->t->ethernet && node < b->t->n_nodes; node++) {
+		r = gn_firewall_load(b->t, node, b->net->nodes[node], err);
+		if (!r)
+			r = gn_build_report(b, err);
+	}
+	return r;
+}
+
 /* What is left to see to once everything is configured. */
 static int check(struct builder *b, struct gn_err *err)
 {
@@ -175,6 +188,7 @@ static int build(struct builder *b, struct gn_err *err)
 		{ wire_nodes, GN_BUILD_SETTINGS },
 		{ gn_build_entries, GN_BUILD_SETTINGS },
 		{ gn_build_filters, GN_BUILD_FILTERS },
+		{ load_firewalls, GN_BUILD_FILTERS },
 		{ check, GN_BUILD_SETTINGS },
 	};
 	int r = gn_plan_init(&b->plan, b->t, err);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/firewall.h"
 #include "net/internal.h"
 #include "net/request.h"
 #include "net/netlink.h"
@@ -151,7 +152,7 @@ static int probe_cut(struct gn_err *err)
 	return r;
 }
 
-enum { NAMESPACES, VETH, BRIDGE, NF_TABLES, NETEM, CUT, SHARED };
+enum { NAMESPACES, VETH, BRIDGE, NF_TABLES, NETEM, CUT, SHARED, FIREWALL };
 
 static const struct gn_feature features[] = {
 	[NAMESPACES] = { "network namespaces", "anything: each node lives in one", "CONFIG_NET_NS",
@@ -167,6 +168,9 @@ static const struct gn_feature features[] = {
 	[SHARED] = { "ifb", "switches whose members share one rate",
 		     "CONFIG_IFB, CONFIG_NET_SCH_INGRESS, CONFIG_NET_CLS_MATCHALL, CONFIG_NET_ACT_MIRRED",
 		     probe_shared },
+	[FIREWALL] = { "legacy iptables", "masquerade, forward and drop",
+		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_FILTER, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW",
+		       gn_firewall_probe },
 };
 
 const struct gn_feature *gn_network_feature(size_t i)
@@ -224,6 +228,7 @@ int gn_network_missing(const struct gn_topology *t, struct gn_err *err)
 		[NETEM] = gn_network_is_shaped(t),
 		[CUT] = gn_network_is_cut(t),
 		[SHARED] = gn_network_is_shared(t),
+		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
 	};
 	struct gn_err missing = { "" };
 

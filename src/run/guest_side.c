@@ -13,6 +13,7 @@
 #include "util/loop.h"
 #include "node/enter.h"
 #include "vm/guest_init.h"
+#include "vm/guest_modules.h"
 #include "vm/guest_exec.h"
 
 #define JOB_PATIENCE   (30 * GN_SEC)
@@ -262,6 +263,8 @@ static int carry_out(struct guest *g, struct gn_outcome *ret, struct gn_err *err
 
 	if (r == 0)
 		r = load(g, err);
+	if (r == 0)
+		r = gn_guest_load_modules_for(g->topology, err);
 	if (r == 0)
 		r = gn_hosts_open(g->topology, &g->hosts, err);
 	if (r == 0)

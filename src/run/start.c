@@ -11,6 +11,7 @@
 #include "run/processes.h"
 #include "run/room.h"
 #include "topo/load.h"
+#include "net/firewall.h"
 #include "net/network.h"
 #include "node/enter.h"
 #include "util/printable.h"
@@ -195,6 +196,8 @@ static int choose_kernel(const char *asked, const struct gn_topology *t, bool *r
 {
 	struct gn_err lack = { "" }, no_guest = { "" };
 
+	if (gn_firewall_installed(t, err) < 0)
+		return -ENOENT;
 	if (asked && !strcmp(asked, "uml")) {
 		int r = gn_vm_available(err);
 

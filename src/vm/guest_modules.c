@@ -5,10 +5,12 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "net/firewall.h"
 #include "util/apart.h"
 #include "util/library.h"
 
 #define MODULES "/usr/lib/uml/modules"
+#define ALWAYS	"veth bridge nf_tables sch_netem sch_ingress cls_bpf ifb cls_matchall act_mirred overlay"
 
 #define KMOD(F)                            \
 	F(kmod_module_new_from_name)       \
@@ -32,10 +34,9 @@ static int load_module(struct kmod_ctx *ctx, const char *name, struct gn_err *er
 	return r < 0 ? gn_fail(err, r, "guest: module %s: %s", name, strerror(-r)) : 0;
 }
 
-static int load_modules(const void *context GN_UNUSED, struct gn_err *err)
+/* @names: with blanks between them. */
+static int load_modules(const void *names, struct gn_err *err)
 {
-	static const char *const names[] = { "veth",	"bridge", "nf_tables",	  "sch_netem",	"sch_ingress",
-					     "cls_bpf", "ifb",	  "cls_matchall", "act_mirred", "overlay" };
 	/* Not the host's /etc/modprobe.d: it is about another kernel. */
 	const char *const no_configuration[] = { NULL };
 	struct utsname u;
@@ -49,8 +50,8 @@ static int load_modules(const void *context GN_UNUSED, struct gn_err *err)
 
 	if (!ctx)
 		return gn_fail(err, -ENOMEM, "guest: modules: out of memory");
-	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(names); i++)
-		r = load_module(ctx, names[i], err);
+	for (char *rest = strdupa(names); r == 0 && rest;)
+		r = load_module(ctx, strsep(&rest, " "), err);
 	lib.kmod_unref(ctx);
 	return r;
 }
@@ -58,5 +59,23 @@ static int load_modules(const void *context GN_UNUSED, struct gn_err *err)
 /* What libkmod brings along cannot be unloaded, and would be in every node. */
 int gn_guest_load_modules(struct gn_err *err)
 {
-	return gn_call_apart(load_modules, NULL, err);
+	return gn_call_apart(load_modules, ALWAYS, err);
+}
+
+int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
+{
+	const struct {
+		bool needed;
+		const char *names;
+	} groups[] = {
+		{ gn_firewall_has_nat(t),
+		  "iptable_nat iptable_filter xt_nat xt_MASQUERADE xt_conntrack xt_tcpudp" },
+		{ gn_firewall_has_drops(t), "iptable_raw ip6table_raw xt_tcpudp" },
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(groups); i++)
+		if (groups[i].needed)
+			r = gn_call_apart(load_modules, groups[i].names, err);
+	return r;
 }

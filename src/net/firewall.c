@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MIT */
+#include "net/firewall.h"
+
+#include <sched.h>
+
+#include "net/daemon.h"
+#include "net/namespace.h"
+#include "util/setting.h"
+
+#define RESTORE	 "iptables-legacy-restore"
+#define RESTORE6 "ip6tables-legacy-restore"
+#define PACKAGE	 "iptables"
+
+static bool has_nat(const struct gn_setup *s)
+{
+	for (uint32_t i = 0; i < s->n_interfaces; i++)
+		if (s->interfaces[i].masquerade || s->interfaces[i].n_forwards)
+			return true;
+	return false;
+}
+
+bool gn_firewall_has_nat(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
+		if (has_nat(&t->ethernet->setups[v]))
+			return true;
+	return false;
+}
+
+bool gn_firewall_has_drops(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
+		if (t->ethernet->setups[v].n_drops)
+			return true;
+	return false;
+}
+
+int gn_firewall_installed(const struct gn_topology *t, struct gn_err *err)
+{
+	if (!gn_firewall_has_nat(t) && !gn_firewall_has_drops(t))
+		return 0;
+	const int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err);
+
+	return r ? gn_wrap(err, r, "for masquerade, forward and drop") : 0;
+}
+
+/* ---- the rules ---- */
+
+static void put_port(FILE *f, const char *from, struct gn_service_port port, const char *target)
+{
+	if (port.tcp)
+		fprintf(f, "-A PREROUTING %s -p tcp --dport %u -j %s\n", from, port.number, target);
+	if (port.udp)
+		fprintf(f, "-A PREROUTING %s -p udp --dport %u -j %s\n", from, port.number, target);
+}
+
+/* The table raw sees what is for the node and what passes it, before any port is translated. */
+static void put_drops(FILE *f, const struct gn_setup *s)
+{
+	fputs("*raw\n", f);
+	for (uint32_t i = 0; i < s->n_drops; i++)
+		put_port(f, "! -i lo", s->drops[i], "DROP");
+	fputs("COMMIT\n", f);
+}
+
+static void put_forward(FILE *f, const char *interface, const struct gn_forward *forward)
+{
+	char from[32], target[96], ip[GN_IP_TEXT];
+
+	snprintf(from, sizeof(from), "-i %s", interface);
+	snprintf(target, sizeof(target), "DNAT --to-destination %s:%u", gn_ip_text(&forward->to, ip),
+		 forward->to_port);
+	put_port(f, from, forward->port, target);
+}
+
+static void put_nat(FILE *f, const struct gn_setup *s)
+{
+	fputs("*nat\n", f);
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		for (uint32_t k = 0; k < i->n_forwards; k++)
+			put_forward(f, i->name, &i->forwards[k]);
+		if (i->masquerade)
+			fprintf(f, "-A POSTROUTING -o %s -j MASQUERADE\n", i->name);
+	}
+	fputs("COMMIT\n", f);
+}
+
+/* NAT by itself keeps nobody out who has a route to the inside, and routes that are worked out lead
+ * everywhere. What goes from one outside to another may pass. */
+static void put_filter(FILE *f, const struct gn_setup *s)
+{
+	fputs("*filter\n", f);
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		if (!i->masquerade)
+			continue;
+		fprintf(f, "-I FORWARD -o %s -j ACCEPT\n", i->name);
+		fprintf(f, "-A FORWARD -i %s -m conntrack ! --ctstate ESTABLISHED,RELATED,DNAT -j DROP\n",
+			i->name);
+	}
+	fputs("COMMIT\n", f);
+}
+
+/* Return: the caller's; NULL without memory. */
+static char *rules_of(const struct gn_setup *s, enum gn_routing routing, int family)
+{
+	const bool nat = family == AF_INET && has_nat(s);
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t size;
+	FILE *f = open_memstream(&text, &size);
+
+	if (!f)
+		return NULL;
+	if (s->n_drops)
+		put_drops(f, s);
+	if (nat)
+		put_nat(f, s);
+	if (nat && routing != GN_ROUTING_MANUAL)
+		put_filter(f, s);
+	return fclose(f) ? NULL : gn_steal_ptr(&text);
+}
+
+/* ---- into the kernel ---- */
+
+static int restore(const struct gn_setup *s, enum gn_routing routing, int family, int netns,
+		   struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *rules = rules_of(s, routing, family);
+	const struct gn_daemon_options o = {
+		.words = (const char *const[]){ family == AF_INET ? RESTORE : RESTORE6, "rules", NULL },
+		.netns = netns,
+		.capabilities = GN_CAP(NET_ADMIN) | GN_CAP(NET_RAW),
+		.files = (const struct gn_daemon_file[]){ { "rules", rules }, { NULL, NULL } },
+	};
+
+	return gn_daemon_run(&o, NULL, NULL, err);
+}
+
+/* Where br_netfilter is loaded, and only there, frames that cross a bridge of the node would meet the rules.
+ */
+static int exempt_bridges(int netns, struct gn_err *err)
+{
+	GN_NETNS_HOME home = { .fd = -1 };
+	const int r = gn_netns_home_open(&home, err);
+
+	if (r)
+		return r;
+	if (setns(netns, CLONE_NEWNET))
+		return gn_fail(err, -errno, "cannot enter its namespace: %m");
+	gn_setting_write("/proc/sys/net/bridge/bridge-nf-call-iptables", "0");
+	gn_setting_write("/proc/sys/net/bridge/bridge-nf-call-ip6tables", "0");
+	return 0;
+}
+
+static int load(const struct gn_ethernet *e, const struct gn_setup *s, int netns, struct gn_err *err)
+{
+	int r = exempt_bridges(netns, err);
+
+	if (!r)
+		r = restore(s, e->routing, AF_INET, netns, err);
+	if (!r && s->n_drops && e->ipv6)
+		r = restore(s, e->routing, AF_INET6, netns, err);
+	return r;
+}
+
+int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
+{
+	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
+	const int r = s && (s->n_drops || has_nat(s)) ? load(t->ethernet, s, netns, err) : 0;
+
+	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
+}
+
+int gn_firewall_probe(struct gn_err *err)
+{
+	const struct gn_forward forward = { { 1, true, true }, gn_ip_of(0x0a000001, 32), 1 };
+	struct gn_interface i = { .name = "p0", .masquerade = true, .forwards = &forward, .n_forwards = 1 };
+	const struct gn_setup s = {
+		.interfaces = &i, .n_interfaces = 1, .drops = &forward.port, .n_drops = 1
+	};
+	const struct gn_ethernet e = { .ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0 };
+	GN_NETNS_HOME here = { .fd = -1 };
+	int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err) ? -ENOPKG : gn_netns_home_open(&here, err);
+
+	if (!r)
+		r = load(&e, &s, here.fd, err);
+	return r == -ECHILD ? -EOPNOTSUPP : r;
+}
