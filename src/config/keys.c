@@ -12,7 +12,7 @@
 	 GRAPH(BARABASI_ALBERT) | GRAPH(WATTS_STROGATZ))
 
 static const char *const kinds[] = { GN_KINDS(GN_KIND_WORD) NULL };
-static const char *const untils[] = { "duration", "informed", NULL };
+static const char *const untils[] = { "duration", "informed", "done", NULL };
 static const char *const routings[] = { "hops", "delay", NULL };
 static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NULL };
 static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
@@ -491,8 +491,31 @@ static const struct gn_schema event_schema = {
 	"{at: 1s, from: h1}"
 };
 
+static const char *const wanted[] = { "ok", "fail", "any", NULL };
+static const struct gn_key expect_keys[] = {
+	{ "output", "it writes this text, whatever its status", GN_TYPE_TEXT, FIELD(gn_raw_expect, output), .max = 1000,
+	  .required = true },
+};
+static const struct gn_schema expect_schema = {
+	"expect", expect_keys, GN_ARRAY_LEN(expect_keys), sizeof(struct gn_raw_expect),
+	"{output: 1 received}"
+};
+
+static const struct gn_key command_ready_keys[] = {
+	{ "output", "it has written this text", GN_TYPE_TEXT, FIELD(gn_raw_ready, output), .max = 1000 },
+	{ "port", "something in the node listens on this port, TCP or UDP", GN_TYPE_WHOLE, FIELD(gn_raw_ready, port), .min = 1,
+	  .max = 65535 },
+	{ "timeout", "after so long the command has failed", GN_TYPE_DURATION, FIELD(gn_raw_ready, timeout), .min = GN_MSEC,
+	  .max = 3600 * GN_SEC, .value = "30s" },
+};
+static const struct gn_schema command_ready_schema = {
+	"ready", command_ready_keys, GN_ARRAY_LEN(command_ready_keys), sizeof(struct gn_raw_ready),
+	"{port: 8080}"
+};
+
 #define VERB(v) (1u << GN_VERB_##v)
 #define ON(v)	.offset = offsetof(struct gn_raw_action, verb[GN_VERB_##v])
+#define IN_NODES (VERB(RUN) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY))
 /* Verbs that can have an end of their own, and so can come again. */
 #define REPEATABLE \
 	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | VERB(MEMORY))
@@ -520,14 +543,28 @@ static const struct gn_key action_keys[] = {
 	{ "memory", "the process of node gets at most so much memory from now on, or is killed", GN_TYPE_SIZE, ON(MEMORY),
 	  .min = 64 * 1024, .max = UINT64_C(1) << 40 },
 	{ "churn", "one of these nodes dies, again and again, at random", GN_TYPE_REFERENCES, ON(CHURN) },
+	{ "run", "a command for node: a text for a shell, or a list of words", GN_TYPE_COMMAND, ON(RUN),
+	  .also = "command cmd exec" },
+	{ "sleep", "the next entry follows so much later", GN_TYPE_DURATION, ON(SLEEP), .max = TIME_MAX, .also = "wait" },
 	{ "at", "when, after the run's start", GN_TYPE_DURATION, FIELD(gn_raw_action, at), .max = TIME_MAX,
-	  .required = true,
+	  .default_note = "after the entry before it",
 	  .also = "time when" },
 	{ "for", "how long, then back to what the file says", GN_TYPE_DURATION, FIELD(gn_raw_action, lasting), .min = 1,
 	  .max = TIME_MAX, .default_note = "for the rest of the run",
 	  .verbs = REPEATABLE, .also = "duration" },
-	{ "node", "the nodes that drop-next, cpu and memory are about", GN_TYPE_REFERENCES, FIELD(gn_raw_action, node),
-	  .verbs = VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY), .needed = VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY) },
+	{ "node", "the nodes that run, drop-next, cpu and memory are about", GN_TYPE_REFERENCES, FIELD(gn_raw_action, node),
+	  .verbs = IN_NODES, .needed = IN_NODES },
+	{ "expect", "run: ok: status 0; fail: another one, or its timeout; any; or a map", GN_TYPE_CHOICE,
+	  FIELD(gn_raw_action, expect), .choices = wanted, .inner = &expect_schema, .value = "ok", .verbs = VERB(RUN) },
+	{ "timeout", "run: after so long it is killed", GN_TYPE_DURATION, FIELD(gn_raw_action, timeout), .min = GN_MSEC,
+	  .max = TIME_MAX, .default_note = "60s; in the background: never", .verbs = VERB(RUN) },
+	{ "within", "run: it is tried again until it is as expected, for so long", GN_TYPE_DURATION,
+	  FIELD(gn_raw_action, within), .min = GN_MSEC, .max = TIME_MAX, .default_note = "one try", .verbs = VERB(RUN),
+	  .also = "retry retries" },
+	{ "background", "run: it goes on, and the next entry follows when it is ready", GN_TYPE_SWITCH,
+	  FIELD(gn_raw_action, background), .max = 1, .value = "false", .verbs = VERB(RUN) },
+	{ "ready", "run: how it shows that in the background", GN_TYPE_MAP, FIELD(gn_raw_action, ready),
+	  .inner = &command_ready_schema, .default_note = "it has begun to wait for something", .verbs = VERB(RUN) },
 	{ "every", "again and again, from one time to the next; churn: mean time between two deaths", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, every), .min = 1, .max = TIME_MAX, .default_note = "once",
 	  .verbs = REPEATABLE | VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) | VERB(CHURN) },
@@ -577,7 +614,8 @@ static const struct gn_key topology_keys[] = {
 	{ "duration", "how long the run lasts at most", GN_TYPE_DURATION, FIELD(gn_raw_topology, duration),
 	  .min = GN_MSEC, .max = TIME_MAX, .value = "10s",
 	  .also = "time timeout" },
-	{ "until", "duration: run for all of it; informed: end as soon as every event has reached every live node",
+	{ "until", "duration: run for all of it; informed: end as soon as every event has reached every live node; "
+	  "done: when the schedule is through, the default with commands and neither gossip nor duration",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, until), .choices = untils, .value = "duration" },
 	{ "log", "arrivals: of events; calls: also each call of a partner; first: only the first arrival of an event at a node; "
 	  "coverage: each event's curve instead, in the simulator only", GN_TYPE_CHOICE,
@@ -605,6 +643,8 @@ static const struct gn_key topology_keys[] = {
 		  "suspicion_max_mult retransmit_mult push_pull_interval" },
 	{ "events", "what is published, when and where", GN_TYPE_MAPS, FIELD(gn_raw_topology, events),
 	  .inner = &event_schema, .default_note = "one event from the first gossiping node" },
+	{ "folder", "where the schedule's commands start", GN_TYPE_TEXT, FIELD(gn_raw_topology, folder), .max = 4095,
+	  .default_note = "that of the topology file" },
 	{ "schedule", "what is done to the network and its nodes while they run", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, schedule), .inner = &action_schema,
 	  .also = "faults actions failures" },

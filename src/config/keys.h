@@ -202,11 +202,17 @@ struct gn_raw_event {
 	struct gn_field at, from, label, size, repeat, every, command;
 };
 
+struct gn_raw_expect {
+	struct gn_raw raw;
+	struct gn_field output;
+};
+
 struct gn_raw_action {
 	struct gn_raw_shape shape; /* set: what is written of it */
 	struct gn_field a_to_b, b_to_a;
 	struct gn_field verb[GN_VERBS];
-	struct gn_field at, lasting, node, every, repeat, down_for, until, seed;
+	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier;
+	struct gn_field expect, timeout, within, background, ready; /* of run */
 	struct gn_field profile; /* worked in before the walk, but not by hand */
 };
 
@@ -217,6 +223,7 @@ struct gn_raw_capture {
 
 struct gn_raw_topology {
 	struct gn_raw raw;
+	struct gn_field folder; /* of commands */
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;
 };

@@ -44,6 +44,11 @@ enum gn_graph {
 /* Of a program that ends by itself: is it started again? */
 enum gn_restart { GN_RESTART_NEVER, GN_RESTART_ON_FAILURE, GN_RESTART_ALWAYS };
 
+enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE };
+
+/* What is expected of a command; the last is no word, but a map. */
+enum gn_wanted { GN_WANTED_OK, GN_WANTED_FAIL, GN_WANTED_ANY, GN_WANTED_OUTPUT };
+
 enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
 enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0 };
@@ -80,6 +85,8 @@ enum gn_verb {
 	GN_VERB_CPU,
 	GN_VERB_MEMORY,
 	GN_VERB_CHURN,
+	GN_VERB_RUN,
+	GN_VERB_SLEEP,
 	GN_VERBS,
 };
 

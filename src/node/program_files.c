@@ -145,13 +145,15 @@ static char *nearest_folder(const char *path)
 	return part && *part ? realpath(part, NULL) : NULL;
 }
 
+/* Without an index the node's program and its commands can each have the same cover. */
 static int cover(const char *folder, const char *own)
 {
 	GN_CLEANUP(gn_free_p) char *upper = gn_format("%s-above", own);
 	GN_CLEANUP(gn_free_p) char *work = gn_format("%s-work", own);
 	GN_CLEANUP(gn_free_p)
 	char *options =
-		upper && work ? gn_format("lowerdir=%s,upperdir=%s,workdir=%s", folder, upper, work) : NULL;
+		upper && work ? gn_format("lowerdir=%s,upperdir=%s,workdir=%s,index=off", folder, upper, work)
+			      : NULL;
 
 	if (!options)
 		return -ENOMEM;
@@ -191,7 +193,7 @@ static int make_room(const char *path, const char *own, const struct gn_program_
 static int take_file(const struct gn_topology *t, uint32_t node, const char *folder, uint32_t i,
 		     const struct gn_program_user *u, struct overlays *overlays, int *ret, struct gn_err *err)
 {
-	const struct gn_named_text *file = &t->nodes[node].program->files[i];
+	const struct gn_named_text *file = &gn_surroundings(t, node)->files[i];
 	const char *rest, *place = gn_program_place(file->name, &rest);
 	GN_CLEANUP(gn_free_p)
 	char *own = place ? gn_format("%s/%s", folder, place) : gn_format("%s/file-%u", folder, i + 1);
@@ -238,7 +240,7 @@ static int take_passwd(const char *folder, const struct gn_program_user *u, int 
 int gn_program_files_take(const struct gn_topology *t, uint32_t node, const char *folder,
 			  const struct gn_program_user *u, struct gn_program_files *ret, struct gn_err *err)
 {
-	const uint32_t n = t->nodes[node].program->n_files;
+	const uint32_t n = gn_surroundings(t, node)->n_files;
 	struct overlays overlays = { .folders = calloc(n + 1, sizeof(*overlays.folders)) };
 
 	*ret = (struct gn_program_files){ .trees = calloc(n + 1, sizeof(*ret->trees)), .passwd = -1 };

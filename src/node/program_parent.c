@@ -84,9 +84,9 @@ static void clean_up(const struct gn_program_common *c)
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		GN_CLEANUP(gn_free_p)
-		char *bin = t->nodes[v].program ? gn_format("%s/nodes/%s" GN_PROGRAM_OWN_BIN,
-							    c->setting.folder, t->nodes[v].name)
-						: NULL;
+		char *bin = gn_surroundings(t, v) ? gn_format("%s/nodes/%s" GN_PROGRAM_OWN_BIN,
+							      c->setting.folder, t->nodes[v].name)
+						  : NULL;
 		GN_CLEANUP(gn_free_p) char *file = bin ? gn_format("%s/gossipnet", bin) : NULL;
 
 		GN_CLEANUP(gn_free_p)
@@ -135,13 +135,13 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 	return c->parent < 0 ? gn_fail(err, -errno, "pidfd_open: %m") : 0;
 }
 
-/* Without programs there is nothing to have in common. */
+/* Without programs there is nothing to have in common, but the nodes' folders, which commands need too. */
 static int open_common(const struct gn_process_setting *s, void **ret, struct gn_err *err)
 {
 	struct gn_program_common *c;
 	int r;
 
-	if (!gn_has_programs(s->topology))
+	if (!gn_has_programs(s->topology) && !s->topology->n_commands)
 		return 0;
 	c = malloc(sizeof(*c));
 	if (!c)

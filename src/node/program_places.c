@@ -140,7 +140,7 @@ static int put_back(int tree, const char *path, const struct gn_program_user *u)
 	struct mount_attr read_only = { .attr_set = MOUNT_ATTR_RDONLY };
 	const char *rest;
 
-	if (!gn_program_place(path, &rest))
+	if (tree < 0 || !gn_program_place(path, &rest))
 		return 0;
 	if (mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &read_only, sizeof(read_only)) < 0)
 		return -errno;
@@ -233,7 +233,7 @@ static int take_self(void)
 static int take_all(const struct gn_topology *t, uint32_t node, const char *folder,
 		    const struct gn_program_user *u, struct taken *ret, struct gn_err *err)
 {
-	const struct gn_program *program = t->nodes[node].program;
+	const struct gn_program *program = gn_surroundings(t, node);
 	int r = mkdir(folder, 0755) < 0 && errno != EEXIST ? -errno : 0;
 
 	if (r < 0)
@@ -242,7 +242,7 @@ static int take_all(const struct gn_topology *t, uint32_t node, const char *fold
 	if (ret->folder < 0)
 		return gn_fail(err, ret->folder, "%s: %s", folder, strerror(-ret->folder));
 	ret->start = take_start(program->folder, u, err);
-	if (ret->start < 0)
+	if (ret->start < 0 && t->nodes[node].program) /* few commands need it */
 		return ret->start;
 	ret->self = take_self();
 	for (size_t i = 0; i < GN_ARRAY_LEN(places); i++) {
@@ -269,7 +269,7 @@ static int take_all(const struct gn_topology *t, uint32_t node, const char *fold
 int gn_places_make(const struct gn_topology *t, uint32_t node, const char *folder,
 		   const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err)
 {
-	const struct gn_program *program = t->nodes[node].program;
+	const struct gn_program *program = gn_surroundings(t, node);
 	struct taken taken = { .start = -1 };
 	int r = take_all(t, node, folder, u, &taken, err);
 

@@ -2,7 +2,6 @@
 #include "node/program_process.h"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,7 +15,7 @@
 #include "node/enter.h"
 #include "node/maelstrom.h"
 #include "node/program_api.h"
-#include "node/program_places.h"
+#include "node/surroundings.h"
 #include "util/privileges.h"
 
 #define LOOK_EVERY  (500 * GN_MSEC) /* how late this process is, as a measure of how late it sees lines */
@@ -261,14 +260,6 @@ static int open_loop(struct gn_program_keeper *k, struct gn_err *err)
 	return r;
 }
 
-/* The parent is in another namespace of processes, where its number cannot be asked for. */
-static int stay_with_parent(const struct gn_program_common *c, struct gn_err *err)
-{
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0)
-		return gn_fail(err, -errno, "PR_SET_PDEATHSIG: %m");
-	return gn_wait_for(c->parent, POLLIN, 0) ? gn_fail(err, -ESRCH, "the parent process is gone") : 0;
-}
-
 /* With buffers beyond what an ordinary user may have. */
 static int open_sockets(struct gn_program_keeper *k, struct gn_err *err)
 {
@@ -287,23 +278,16 @@ static int enter(struct gn_program_keeper *k, struct gn_err *err)
 	const struct gn_node *n = &k->t->nodes[k->job->node];
 	struct gn_program_user user = { 0 };
 	const struct gn_enter e = { .netns = k->job->netns, .node = n->name, .hosts = k->common->hosts };
-	GN_CLEANUP(gn_free_p) char *folder = gn_format("%s/nodes/%s", k->common->setting.folder, n->name);
 	GN_CLEANUP(gn_close_p) int own = -1;
-	int r = folder ? gn_enter(&e, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_surroundings_enter(k->t, k->job->node, &e, k->common->setting.folder, &user, &own, err);
 
-	if (r == 0)
-		r = gn_program_user(k->program, gn_runner_of(k->t, k->job->node), &user, err);
-	if (r == 0 && unshare(CLONE_NEWIPC) < 0)
-		r = gn_fail(err, -errno, "a namespace for what processes share: %m");
-	if (r == 0)
-		r = gn_places_make(k->t, k->job->node, folder, &user, k->common->hosts, &own, err);
 	if (r == 0)
 		r = gn_program_output_open(&k->output, &k->own, own, err);
 	if (r == 0)
 		r = open_sockets(k, err);
 	if (r == 0)
 		r = gn_program_become(&user, err);
-	return r < 0 ? r : stay_with_parent(k->common, err);
+	return r < 0 ? r : gn_stay_with_parent(k->common->parent, err);
 }
 
 static int set_up(struct gn_program_keeper *k, struct gn_err *err)
@@ -322,7 +306,7 @@ static int set_up(struct gn_program_keeper *k, struct gn_err *err)
 		return r;
 	all.board = NULL;
 	gn_shared_done(&all);
-	r = stay_with_parent(k->common, err);
+	r = gn_stay_with_parent(k->common->parent, err);
 	if (r == 0)
 		r = enter(k, err);
 	if (r == 0)

@@ -1,79 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /* Starting a program in a node, and finding out when it is ready. */
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
 
-#include "node/enter.h"
 #include "node/program_api.h"
-#include "node/program_places.h"
+#include "node/surroundings.h"
 
-#define OWN_FILE_MAX (UINT64_C(1) << 30) /* bytes of a file that a program writes */
-#define PROBE_EVERY  (20 * GN_MSEC)	 /* is it ready? */
-
-/* Of the caller's PATH what this user can look into: else a command that is nowhere is "not allowed". */
-static void set_path(const char *path)
-{
-	GN_CLEANUP(gn_free_p) char *all = gn_format("%s:" GN_PROGRAM_OWN_BIN, path);
-	GN_CLEANUP(gn_free_p) char *open = all ? calloc(1, strlen(all) + 2) : NULL;
-
-	for (char *rest = all, *folder; all && open && (folder = strsep(&rest, ":"));) {
-		if (access(folder, X_OK) < 0)
-			continue;
-		strcat(open, *open ? ":" : "");
-		strcat(open, folder);
-	}
-	if (open)
-		setenv("PATH", open, 1);
-}
-
-static void set_variables(const struct gn_program_keeper *k, const char *event)
-{
-	static const char *const kept[] = { "PATH", "LANG", "LC_ALL", "LC_CTYPE", "TZ" };
-	const char *values[GN_ARRAY_LEN(kept)];
-	struct gn_node_variables own;
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(kept); i++)
-		values[i] = getenv(kept[i]);
-	clearenv();
-	for (size_t i = 0; i < GN_ARRAY_LEN(kept); i++)
-		if (values[i])
-			setenv(kept[i], values[i], 1);
-	set_path(getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin");
-	setenv("HOME", "/run/home", 1);
-	gn_node_variables(k->t, k->job->node, &own);
-	for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
-		setenv(own.all[i].name, own.all[i].text, 1);
-	for (uint32_t i = 0; i < k->program->n_environment; i++)
-		setenv(k->program->environment[i].name, k->program->environment[i].text, 1);
-	setenv(GN_API_VARIABLE, GN_API_SOCKET, 1);
-	if (event)
-		setenv("EVENT", event, 1);
-}
+#define PROBE_EVERY (20 * GN_MSEC) /* is it ready? */
 
 /* In the new process: does not come back. */
 static _Noreturn void become(const struct gn_program_keeper *k, gn_words words, const char *event)
 {
-	const int null = open("/dev/null", O_RDWR);
 	const bool is_quiet = words == k->program->ready.command; /* it only answers */
-	struct gn_err err;
+	const int streams[] = { words == k->program->command && k->input ? k->input : -1,
+				is_quiet ? -1 : k->ends[0], is_quiet ? -1 : k->ends[1] };
 
-	setsid();
-	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OWN_FILE_MAX, OWN_FILE_MAX });
-	dup2(words == k->program->command && k->input ? k->input : null, STDIN_FILENO);
-	dup2(is_quiet ? null : k->ends[0], STDOUT_FILENO);
-	dup2(is_quiet ? null : k->ends[1], STDERR_FILENO);
-	close_range(STDERR_FILENO + 1, ~0U, 0);
-	set_variables(k, event);
-	mkdir("/run/home", 0755);
-	if (chdir(k->program->folder) < 0)
-		dprintf(STDERR_FILENO, "%s: %m\n", k->program->folder);
-	const int status = gn_enter_exec((char *const *)words, &err);
-
-	dprintf(STDERR_FILENO, "%s\n", err.text);
-	_exit(status);
+	gn_surroundings_exec(k->t, k->job->node, words, streams, event);
 }
 
 pid_t gn_program_keeper_start(struct gn_program_keeper *k, gn_words words, const char *event)

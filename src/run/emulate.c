@@ -9,6 +9,7 @@
 #include "net/daemon.h"
 #include "run/capture.h"
 #include "run/collector.h"
+#include "run/commands.h"
 #include "run/faults.h"
 #include "run/losses.h"
 #include "run/processes.h"
@@ -29,6 +30,8 @@ enum {
 #define TICK	    (50 * GN_MSEC) /* drain, look, report */
 #define DRAINED	    (2 * GN_MSEC)  /* .. and drain no longer: nodes wait for this CPU */
 
+#define ARRIVED_BY (2 * GN_SEC) /* after the schedule, on links without delay: what goes on has no end */
+
 /* After Ctrl-C, what is under way may go on until so long after it. */
 #define QUIET_BY     (100 * GN_MSEC) /* datagrams still arrive */
 #define ENDED_BY     (150 * GN_MSEC) /* the nodes end by themselves */
@@ -44,6 +47,8 @@ struct emulation {
 	struct gn_store *store;
 	struct gn_collector collector;
 	struct gn_live_faults *faults;
+	struct gn_command_keepers *keepers;
+	struct gn_live_commands *commands;
 	struct gn_cgroups *cgroups;
 	struct gn_live_capture *capture; /* NULL: no packets are captured */
 	struct gn_watch watch;
@@ -63,7 +68,9 @@ struct emulation {
 	gn_time began, wired, ready; /* of gn_emulate(), of the network, of all nodes */
 	gn_time start, ended;
 	gn_time committed;
-	bool behind; /* rings threaten to run over: the next turn comes before its tick */
+	gn_time through;  /* since then the schedule is; 0: it is not */
+	bool links_empty; /* at the last look after that */
+	bool behind;	  /* rings threaten to run over: the next turn comes before its tick */
 };
 
 static void show(struct emulation *e, const char *phase, uint32_t done, uint32_t total)
@@ -399,9 +406,8 @@ static int end_capture(struct emulation *e, struct gn_err *err)
 static int close_result(struct emulation *e, struct gn_outcome *outcome, struct gn_err *err)
 {
 	static const char *const names[] = {
-		[GN_ENDED_DURATION] = "duration",
-		[GN_ENDED_INFORMED] = "informed",
-		[GN_ENDED_INTERRUPT] = "interrupt",
+		[GN_ENDED_DURATION] = "duration", [GN_ENDED_INFORMED] = "informed",
+		[GN_ENDED_DONE] = "done",	  [GN_ENDED_INTERRUPT] = "interrupt",
 		[GN_ENDED_FAILURE] = "failure",
 	};
 	int r = drain(e, err);
@@ -442,12 +448,59 @@ static bool some_are_to_come(const struct emulation *e)
 	return false;
 }
 
-static bool is_over(const struct emulation *e, enum gn_ending *ret)
+/* Programs that are expected to end, and have not. */
+static bool some_are_at_work(const struct emulation *e)
+{
+	for (uint32_t node = 0; node < e->t->n_nodes; node++) {
+		const struct gn_program *program = e->t->nodes[node].program;
+
+		if (program && program->expect == GN_EXPECT_EXIT_0 &&
+		    !gn_nodes_lacks_process(&e->nodes, node))
+			return true;
+	}
+	return false;
+}
+
+/* The longest that a link can hold back a datagram on its own. */
+static gn_dur longest_link(const struct emulation *e)
+{
+	gn_dur longest = 0;
+
+	for (uint32_t d = 0; d < 2 * e->t->n_links; d++) {
+		const struct gn_shape *s = gn_live_faults_shape(e->faults, d);
+
+		longest = GN_MAX(longest, s->delay + s->jitter);
+	}
+	return longest;
+}
+
+/* The schedule is through, and what was under way has arrived: the links were empty at two ticks. Gossip goes
+ * on until it is hushed. */
+static bool is_done(struct emulation *e)
+{
+	GN_CLEANUP(gn_losses_done) struct gn_losses now = { 0 };
+	const bool were_empty = e->links_empty;
+	struct gn_err ignored;
+
+	if (!gn_live_commands_are_done(e->commands) || some_are_at_work(e))
+		return false;
+	if (!e->through)
+		e->through = gn_now();
+	if (e->t->gossip.n_members || gn_now() > e->through + ARRIVED_BY + 4 * longest_link(e))
+		return true;
+	e->links_empty = gn_losses_read(&now, e->t, e->net, &ignored) == 0 && !now.all.queued;
+	return were_empty && e->links_empty;
+}
+
+static bool is_over(struct emulation *e, enum gn_ending *ret)
 {
 	if (e->interrupted)
 		*ret = GN_ENDED_INTERRUPT;
-	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) && !some_are_to_come(e))
+	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) && !some_are_to_come(e) &&
+		 (!e->t->n_commands || gn_live_commands_are_done(e->commands)))
 		*ret = GN_ENDED_INFORMED;
+	else if (e->t->until_done && is_done(e))
+		*ret = GN_ENDED_DONE;
 	else if (gn_now() >= e->start && gn_now() - e->start >= e->t->duration)
 		*ret = GN_ENDED_DURATION;
 	else
@@ -468,14 +521,23 @@ static void show_running(struct emulation *e)
 static int faults(struct emulation *e, struct gn_err *err)
 {
 	const gn_time end = GN_MIN(gn_now() + (e->behind ? DRAINED : TICK), e->start + e->t->duration);
+	struct gn_descriptor reports = { .fd = gn_command_keepers_fd(e->keepers) };
 	int r = 0;
 
+	if (e->t->n_commands)
+		gn_descriptor_watch(&e->loop, &reports, EPOLLIN); /* else they are read each tick */
 	while (r == 0 && !e->interrupted && gn_now() < end) {
-		gn_event_loop_turn(&e->loop, GN_MIN(end, gn_live_faults_next(e->faults)));
+		const gn_time next =
+			GN_MIN(gn_live_faults_next(e->faults), gn_live_commands_next(e->commands));
+
+		gn_event_loop_turn(&e->loop, GN_MIN(end, next));
 		r = gn_live_faults_due(e->faults, err);
+		if (r == 0)
+			r = gn_live_commands_due(e->commands, err);
 		if (r == 0)
 			r = gn_live_faults_prepare(e->faults, err);
 	}
+	gn_descriptor_watch(&e->loop, &reports, 0);
 	return r;
 }
 
@@ -509,22 +571,9 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 		show_running(e);
 		if (is_over(e, ret))
 			return 0;
-		if (!e->nodes.alive && !e->nodes.absent)
+		if (e->t->gossip.n_runners && !e->nodes.alive && !e->nodes.absent)
 			return gn_fail(err, -ECHILD, "every node's process has died");
 	}
-}
-
-/* The longest that a link can hold back a datagram on its own. */
-static gn_dur longest_link(const struct emulation *e)
-{
-	gn_dur longest = 0;
-
-	for (uint32_t d = 0; d < 2 * e->t->n_links; d++) {
-		const struct gn_shape *s = gn_live_faults_shape(e->faults, d);
-
-		longest = GN_MAX(longest, s->delay + s->jitter);
-	}
-	return longest;
 }
 
 /* For so long nothing must come in before the nodes end. Hardly at all if no link holds anything back, and
@@ -666,6 +715,10 @@ static int begin(struct emulation *e, struct gn_err *err)
 
 	if (r == 0)
 		r = gn_live_faults_new(&co, &e->faults, err);
+	const struct gn_live_commands_options commands = { e->t, e->keepers, e->faults, e->store, e->start };
+
+	if (r == 0)
+		r = gn_live_commands_new(&commands, &e->commands, err);
 	if (r < 0)
 		return r;
 	e->o->on_faults(e->o->context, e->faults);
@@ -690,6 +743,9 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
 	e->go_on = ENDED_BY;
+	const int ended = gn_live_commands_end(e->commands, e->ended, &e->patience, r == 0 ? err : NULL);
+
+	r = r < 0 ? r : ended;
 	report_frozen(e, gn_nodes_stop(&e->nodes, &e->patience));
 	report_programs(e);
 	e->measures.of[GN_MEASURE_NODES_LOST] =
@@ -719,7 +775,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 
 	e.status = (struct gn_status){ .members = e.t->gossip.n_members,
 				       .n_events = e.t->n_events,
-				       .duration = e.t->duration };
+				       .duration = e.t->until_done ? 0 : e.t->duration };
 	gn_priority_set(0, GN_PRIORITY_HIGH);
 	int r = gn_signals_open(&e.signals, err);
 
@@ -733,6 +789,8 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 		r = build(&e, err);
 	if (r == 0)
 		r = start_nodes(&e, err);
+	if (r == 0)
+		r = gn_command_keepers_new(e.t, e.net, o->folder, &e.patience, &e.keepers, err);
 	if (r == 0 && e.t->capture)
 		r = gn_live_capture_new(e.net, e.t, o->folder, &e.capture, err);
 	if (r == 0)
@@ -745,6 +803,8 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 		gn_store_close(e.store, NULL);
 	gn_losses_done(&e.losses);
 	gn_collector_done(&e.collector);
+	gn_live_commands_free(e.commands);
+	gn_command_keepers_free(e.keepers);
 	gn_live_faults_free(e.faults);
 	gn_live_capture_free(e.capture);
 	gn_cgroups_free(e.cgroups);

@@ -11,7 +11,7 @@ struct gn_network;
 struct gn_nodes;
 
 /* How the run ended; the value of meta's ended_by. */
-enum gn_ending { GN_ENDED_DURATION, GN_ENDED_INFORMED, GN_ENDED_INTERRUPT, GN_ENDED_FAILURE };
+enum gn_ending { GN_ENDED_DURATION, GN_ENDED_INFORMED, GN_ENDED_DONE, GN_ENDED_INTERRUPT, GN_ENDED_FAILURE };
 
 struct gn_outcome {
 	enum gn_ending ending;

@@ -18,6 +18,7 @@
 
 struct queued {
 	const struct gn_action *action;
+	gn_time at; /* ns after the run's start */
 	bool by_hand;
 };
 
@@ -373,17 +374,19 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct done *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
+	struct gn_action timed = *q->action;
 
 	if (!rows)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	int r = carry_out(c, q->action, rows, err);
+	timed.at = q->at;
+	int r = carry_out(c, &timed, rows, err);
 
 	if (r < 0)
 		return r;
 	if (ret_t)
 		*ret_t = rows[0].t;
-	else
-		take_lateness(c, q->action, rows);
+	else if (!timed.after || q->action->at) /* else it has a turn, and no time */
+		take_lateness(c, &timed, rows);
 	return write_rows(c, q, rows, err);
 }
 
@@ -447,15 +450,26 @@ static int enqueue(struct gn_live_faults *c, struct queued q)
 		return -ENOMEM;
 	size_t i = c->n++;
 
-	for (; i > c->next && c->queue[i - 1].action->at > q.action->at; i--)
+	for (; i > c->next && c->queue[i - 1].at > q.at; i--)
 		c->queue[i] = c->queue[i - 1];
 	c->queue[i] = q;
 	return 0;
 }
 
+int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
+{
+	for (uint32_t i = 0; i < c->o.topology->n_actions; i++) {
+		const struct gn_action *a = &c->o.topology->actions[i];
+
+		if (a->after == command && enqueue(c, (struct queued){ a, t + a->at, false }))
+			return gn_fail(err, -ENOMEM, "out of memory for the schedule");
+	}
+	return 0;
+}
+
 gn_time gn_live_faults_next(const struct gn_live_faults *c)
 {
-	return c->next < c->n ? c->o.start + c->queue[c->next].action->at : GN_NEVER;
+	return c->next < c->n ? c->o.start + c->queue[c->next].at : GN_NEVER;
 }
 
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
@@ -478,7 +492,7 @@ static int prepare_one(struct gn_live_faults *c, gn_time until, struct gn_err *e
 {
 	int r = 0;
 
-	for (size_t i = c->next; r == 0 && i < c->n && c->o.start + c->queue[i].action->at < until; i++) {
+	for (size_t i = c->next; r == 0 && i < c->n && c->o.start + c->queue[i].at < until; i++) {
 		const struct gn_action *a = c->queue[i].action;
 
 		for (uint32_t k = 0; r == 0 && a->what == GN_ACTION_RESTART && k < a->n_targets; k++)
@@ -534,7 +548,7 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *made, gn_t
 	bool done = false;
 
 	for (uint32_t i = 0; i < made->n && (r == 0 || done); i++) {
-		const struct queued q = { &made->actions[i], true };
+		const struct queued q = { &made->actions[i], made->actions[i].at, true };
 
 		if (q.action->at > now) {
 			if (enqueue(c, q))
@@ -591,8 +605,8 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 	c->lateness.value = NAN;
 	c->next_fault = o->topology->n_actions;
 	r = gn_in_force_new(o->topology, &c->in_force);
-	for (uint32_t i = 0; r == 0 && i < o->topology->n_actions; i++)
-		r = enqueue(c, (struct queued){ &o->topology->actions[i], false });
+	if (r == 0)
+		r = gn_live_faults_follow(c, 0, 0, err);
 	if (r) {
 		gn_live_faults_free(c);
 		return gn_fail(err, r, "out of memory for the schedule");

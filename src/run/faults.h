@@ -38,6 +38,10 @@ gn_time gn_live_faults_next(const struct gn_live_faults *c);
  */
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err);
 
+/* The command of this number was over at @t, ns after the run's start: the actions that follow it have their
+ * times now. Return: 0; -ENOMEM. */
+int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err);
+
 /* Get ready what is to come and takes time, as long as there is room before the next action. */
 int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err);
 

@@ -15,6 +15,7 @@
 #include "net/network.h"
 #include "node/enter.h"
 #include "util/printable.h"
+#include "view/commands.h"
 #include "vm/vm.h"
 
 void gn_run_status(struct gn_run *r, const struct gn_status *s)
@@ -72,6 +73,7 @@ int gn_run_ending(const struct gn_outcome *outcome, void (*say)(void *context, c
 	switch (outcome->ending) {
 	case GN_ENDED_DURATION:
 	case GN_ENDED_INFORMED:
+	case GN_ENDED_DONE:
 		return invalid ? 3 : 0;
 	case GN_ENDED_INTERRUPT:
 		say(context, "interrupted; what happened until then is kept");
@@ -236,6 +238,23 @@ static int check_limits(const struct gn_topology *t, struct gn_err *err)
 
 /* ---- the command ---- */
 
+static void say_failure(void *context, const char *text)
+{
+	gn_run_say(context, GN_LOG_ERROR, text);
+}
+
+/* Here, and from the result: a guest has a copy of the file, with other places. Return: @status, or a worse
+ * one. */
+static int judge_commands(struct gn_run *r, int status, struct gn_err *err)
+{
+	if (status < 0 || !r->topology->n_commands)
+		return status;
+	fflush(stdout);
+	const int failed = gn_commands_blame(r->folder.path, r->topology, say_failure, r, err);
+
+	return failed ? GN_MIN(failed, 1) : status;
+}
+
 /* The folder exists; carry out the run in it. */
 static int run_in_folder(struct gn_run *r, bool guest, struct gn_err *err)
 {
@@ -261,6 +280,7 @@ static int run_in_folder(struct gn_run *r, bool guest, struct gn_err *err)
 
 		if (status == 0 && shown < 0)
 			status = shown;
+		status = judge_commands(r, status, err);
 	}
 	gn_log_set_file(-1);
 	return status;

@@ -58,7 +58,10 @@
 	      "(key TEXT PRIMARY KEY, value TEXT, written INTEGER) WITHOUT ROWID")                            \
 	TABLE(PACKET, "packet", "ABORT",                                                                      \
 	      "(link INTEGER, t_ns INTEGER, arrived_ns INTEGER, size INTEGER, src INTEGER, dst INTEGER,"      \
-	      "  what TEXT)")
+	      "  what TEXT)")                                                                                 \
+	TABLE(COMMAND, "command", "ABORT",                                                                    \
+	      "(id INTEGER, node INTEGER, t_ns INTEGER, ready_ns INTEGER, ended_ns INTEGER, text TEXT,"       \
+	      "  expect TEXT, status INTEGER, outcome TEXT, reason TEXT, tries INTEGER, output TEXT)")
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

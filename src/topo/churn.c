@@ -165,7 +165,12 @@ int gn_schedule_churn(struct gn_schedule *s)
 		return 0;
 	}
 	gn_schedule_sort(s);
-	c.n_others = c.next_own = s->n;
+	c.next_own = s->n;
+	/* When those are that follow another command is not known. */
+	for (size_t i = 0; i < s->n; i++) {
+		c.next_other += s->drafts[i].action.after < s->after;
+		c.n_others += s->drafts[i].action.after <= s->after;
+	}
 	c.up = calloc(c.n, sizeof(*c.up));
 	c.at = malloc(c.n * sizeof(*c.at));
 	r = c.up && c.at ? gn_in_force_new(&s->p->t, &c.faults) : -ENOMEM;

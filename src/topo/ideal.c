@@ -76,6 +76,15 @@ int gn_topology_for_sim(const struct gn_topology *t, struct gn_err *err)
 				err, -EINVAL,
 				"%s runs a program, and only gossip can be simulated: use gossipnet run",
 				t->nodes[v].name);
+	if (t->n_commands)
+		return gn_fail(err, -EINVAL,
+			       "%s: this runs a command, and only gossip can be simulated: use gossipnet run",
+			       t->commands->place);
+	if (!t->gossip.n_members)
+		return gn_fail(
+			err, -EINVAL,
+			"nobody gossips in %s, and only gossip can be simulated: add gossip, or use gossipnet run",
+			t->name);
 	return 0;
 }
 

@@ -84,8 +84,7 @@ static void plan_top(struct gn_planning *p)
 	const struct gn_raw_topology *raw = p->raw;
 
 	p->t.seed = raw->seed.number;
-	p->t.duration = raw->duration.number;
-	p->t.until_informed = raw->until.number == 1;
+	gn_planning_until(p);
 	p->t.log = (enum gn_record_what)raw->log.number;
 	p->t.name = raw->name.text ? gn_arena_copy(&p->arena, raw->name.text, strlen(raw->name.text)) : "";
 }
@@ -251,6 +250,8 @@ static void make_paths_absolute(struct gn_planning *p)
 	for (struct gn_yaml *y = nodes ? nodes->first : NULL; y; y = y->next)
 		if (gn_yaml_get(y, "command"))
 			put_program_paths(p, y);
+	if (p->t.no_program)
+		put_scalar(p->reader, p->tree, "folder", p->t.no_program->folder, p->tree->place);
 	struct gn_yaml *gossip = gn_yaml_get(p->tree, "gossip");
 	struct gn_yaml *protocol = gossip ? gn_yaml_get(gossip, "protocol") : NULL;
 	struct gn_yaml *file = gossip ? gn_yaml_get(gossip, "file") : NULL;

@@ -81,13 +81,19 @@ static struct counts count_nodes(const struct gn_planning *p)
 	return c;
 }
 
+/* A file that is about its network gossips only if it says so. */
+static bool is_without_gossip(const struct gn_planning *p)
+{
+	return (gn_planning_has_commands(p) || p->own_addresses) && !p->raw->gossip.at && !p->raw->events.at;
+}
+
 /* Programs that say what they know. If none does, hosts without a program; one alone beside programs has
  * nobody to talk to, and runs nothing. */
 static int select_members(struct gn_planning *p, const struct counts *c, struct spans *ret)
 {
 	int r = 0;
 
-	if (!c->informed && c->programs && c->hosts < 2)
+	if (!c->informed && (is_without_gossip(p) || (c->programs && c->hosts < 2)))
 		return 0;
 	for (uint32_t i = 0; !r && i < p->t.n_groups; i++) {
 		const struct gn_group *g = &p->groups[i];
@@ -247,7 +253,7 @@ static void check_gossip(struct gn_planning *p, const struct gn_raw_gossip *g, c
 	if (c->programs && p->t.log == GN_RECORDS_COVERAGE)
 		gn_mistake_at(p->report, p->raw->log.at->place,
 			      "log: coverage is for simulations, and programs cannot be simulated");
-	if (c->informed || (c->programs && !p->t.gossip.n_members))
+	if (c->informed || is_without_gossip(p) || (c->programs && !p->t.gossip.n_members))
 		return;
 	if (!p->members_doubtful)
 		check_members(p, g);

@@ -41,6 +41,7 @@ struct gn_planning {
 	struct gn_event_plan *events;
 	size_t n_events, cap_events;
 	struct gn_action *actions;
+	struct gn_command_plan *commands; /* in the arena */
 	struct gn_configured *configured;
 
 	/* While it is worked out. */
@@ -88,6 +89,15 @@ int gn_planning_origins(struct gn_planning *p);	   /* where events begin depends
  * after a mistake. */
 int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_program **ret);
 int gn_planning_command(struct gn_planning *p, const struct gn_field *written, gn_words *ret);
+/* For people: as it is written, words with blanks between them. NULL without memory. */
+const char *gn_planning_command_text(struct gn_planning *p, const struct gn_field *written);
+/* The @folder that is written, or that of the file with @beside; absolute. NULL after a mistake. */
+const char *gn_planning_folder(struct gn_planning *p, const struct gn_field *folder,
+			       const struct gn_yaml *beside);
+
+/* schedule_commands.c: does the file's schedule have any? And how the run ends, which depends on that. */
+bool gn_planning_has_commands(const struct gn_planning *p);
+void gn_planning_until(struct gn_planning *p);
 
 /* gossip.c: what stands under a key of `gossip:`, or NULL. */
 const struct gn_yaml *gn_planning_find_written(const struct gn_planning *p, const char *key);

@@ -7,6 +7,7 @@
 #include "topo/origin.h"
 #include "topo/planning.h"
 #include "config/shape.h"
+#include "util/printable.h"
 
 /* More members of an ideal network are not printed one by one. */
 enum { MEMBERS_PRINTED = 1000 };
@@ -114,7 +115,10 @@ static void print_header(const struct gn_topology *t, FILE *f)
 	fputc('\n', f);
 	fprintf(f, "links %u, lans %u, routes %u\n", t->n_links, t->n_lans, t->n_routes);
 	fprintf(f, "seed %" PRIu64 ", duration %s%s, log %s\n", t->seed, duration_text(t->duration, text),
-		t->until_informed ? ", until informed" : "", gn_log_name(t->log));
+		t->until_informed ? ", until informed"
+		: t->until_done	  ? ", until done"
+				  : "",
+		gn_log_name(t->log));
 	print_gossip(t, f);
 	gn_origin_text(t, origin);
 	fprintf(f, "events %u%s%s\n", t->n_events, *origin ? ", from " : "", origin);
@@ -335,11 +339,52 @@ static void print_event(const struct gn_topology *t, uint32_t number, FILE *f)
 	fprintf(f, "\n");
 }
 
-static void print_action(const struct gn_action *a, FILE *f)
+static void print_moment(uint32_t after, gn_time at, FILE *f)
 {
 	char text[GN_UNIT_TEXT];
 
-	fprintf(f, "action at %s %s", duration_text(a->at, text), gn_action_name(a->what));
+	if (at || !after)
+		fprintf(f, " at %s", duration_text(at, text));
+	if (after)
+		fprintf(f, " after command %u", after);
+}
+
+/* A script may have many lines. */
+static void print_on_one_line(const char *before, const char *text, FILE *f)
+{
+	fputs(before, f);
+	for (size_t n; *text; text += n ? n : 1) {
+		n = gn_printable_length(text);
+		fwrite(n ? text : " ", 1, n ? n : 1, f);
+	}
+}
+
+static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
+{
+	const struct gn_command_plan *c = &t->commands[i];
+	char text[GN_UNIT_TEXT];
+
+	fprintf(f, "command %u", i + 1);
+	print_moment(c->after, c->at, f);
+	fprintf(f, " in %s%s", c->target, c->background ? " background" : "");
+	if (c->ready.port)
+		fprintf(f, " ready port %u", c->ready.port);
+	if (c->ready.output)
+		print_on_one_line(" ready output ", c->ready.output, f);
+	if (c->timeout)
+		fprintf(f, " timeout %s", duration_text(c->timeout, text));
+	if (c->within)
+		fprintf(f, " within %s", duration_text(c->within, text));
+	print_on_one_line(" expect ", c->expectation, f);
+	print_on_one_line(": ", c->written, f);
+	fputc('\n', f);
+}
+
+static void print_action(const struct gn_action *a, FILE *f)
+{
+	fprintf(f, "action");
+	print_moment(a->after, a->at, f);
+	fprintf(f, " %s", gn_action_name(a->what));
 	if (*a->target)
 		fprintf(f, " %s", a->target);
 	if (a->n_targets > 1)
@@ -378,6 +423,8 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_member(t, m, f);
 	for (uint32_t e = 0; e < t->n_events; e++)
 		print_event(t, e, f);
+	for (uint32_t i = 0; i < t->n_commands; i++)
+		print_command(t, i, f);
 	for (uint32_t i = 0; i < t->n_actions; i++)
 		print_action(&t->actions[i], f);
 	print_capture(t, f);

@@ -47,8 +47,7 @@ int gn_planning_command(struct gn_planning *p, const struct gn_field *written, g
 	return 0;
 }
 
-/* For people: as it is written, words with blanks between them. NULL without memory. */
-static const char *text_of(struct gn_planning *p, const struct gn_field *written)
+const char *gn_planning_command_text(struct gn_planning *p, const struct gn_field *written)
 {
 	const struct gn_field *items = written->items;
 	const char *text = items[0].text;
@@ -203,18 +202,18 @@ static void plan_stop(const struct gn_raw_stop *s, struct gn_program *ret)
 	ret->stop_patience = s->patience.number;
 }
 
-/* Where the file is that has the command, or what is written. */
-static const char *folder_of(struct gn_planning *p, const struct gn_raw_node *n)
+const char *gn_planning_folder(struct gn_planning *p, const struct gn_field *folder,
+			       const struct gn_yaml *beside)
 {
-	struct gn_yaml here = *n->command.at;
+	struct gn_yaml here = *beside;
 
 	here.text = ".";
-	const char *path = gn_yaml_path(p->reader, n->folder.at ? n->folder.at : &here);
+	const char *path = gn_yaml_path(p->reader, folder->at ? folder->at : &here);
 	GN_CLEANUP(gn_free_p) char *absolute = path ? realpath(path, NULL) : NULL;
 
 	if (path && !absolute)
-		gn_mistake_at(p->report, gn_place_of(&n->folder, &n->raw), "folder %s: %s", path,
-			      strerror(errno));
+		gn_mistake_at(p->report, folder->at ? folder->at->place : beside->place, "folder %s: %s",
+			      path, strerror(errno));
 	return absolute ? gn_arena_copy(&p->arena, absolute, strlen(absolute)) : NULL;
 }
 
@@ -286,8 +285,8 @@ int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, cons
 
 	if (!program)
 		return -ENOMEM;
-	program->written = text_of(p, &n->command);
-	program->folder = folder_of(p, n);
+	program->written = gn_planning_command_text(p, &n->command);
+	program->folder = gn_planning_folder(p, &n->folder, n->command.at);
 	copy_texts(p, &n->environment, &program->environment, &program->n_environment);
 	plan_files(p, &n->files, program);
 	plan_informed(p, n->informed.items, program);

@@ -8,6 +8,12 @@
 #include "topo/in_force.h"
 #include "topo/load_text.h"
 
+/* It comes again for as long as the run lasts. */
+static bool is_endless(const struct gn_raw_action *raw)
+{
+	return raw->every.at && !raw->repeat.at && !raw->until.at;
+}
+
 int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 {
 	const struct gn_limits *limits = s->p->limits;
@@ -27,7 +33,9 @@ int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 		(struct gn_draft){ .action = *a, .place = s->raw->shape.raw.place, .number = (uint32_t)s->n };
 	if (!a->ends)
 		s->drafts[s->n].action.fault = (uint32_t)s->n;
-	s->n++;
+	s->drafts[s->n++].action.after = s->after;
+	if (!is_endless(s->raw))
+		gn_schedule_lasts(s, a->at);
 	return 0;
 }
 
@@ -55,6 +63,8 @@ static int compare_drafts(const void *pa, const void *pb)
 {
 	const struct gn_draft *a = pa, *b = pb;
 
+	if (a->action.after != b->action.after)
+		return a->action.after < b->action.after ? -1 : 1;
 	if (a->action.at != b->action.at)
 		return a->action.at < b->action.at ? -1 : 1;
 	if (a->action.ends != b->action.ends)
@@ -87,7 +97,7 @@ const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y)
 
 /* ---- nodes ---- */
 
-/* Those of one name, in which something runs. Return: how many; 0 after a mistake. */
+/* Those of one name, in which something runs, or is to be run. Return: how many; 0 after a mistake. */
 static uint32_t resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name *ret)
 {
 	struct gn_planning *p = s->p;
@@ -95,7 +105,7 @@ static uint32_t resolve_running(struct gn_schedule *s, const struct gn_field *wr
 
 	if (!gn_planning_resolve(p, written, ret))
 		return 0;
-	for (uint32_t i = 0; i < ret->count; i++) {
+	for (uint32_t i = 0; s->verb != GN_VERB_RUN && i < ret->count; i++) {
 		if (gn_member_of(&p->t, ret->first + i) != GN_NONE ||
 		    (p->nodes && p->nodes[ret->first + i].program))
 			continue;
@@ -285,19 +295,20 @@ gn_time gn_schedule_end(const struct gn_topology *t)
 static bool check_time(struct gn_schedule *s)
 {
 	const struct gn_field *at = &s->raw->at;
+	const struct gn_place place = gn_place_of(at, &s->raw->shape.raw);
 	const gn_time end = gn_schedule_end(&s->p->t);
 	char text[2][GN_UNIT_TEXT];
 
 	if (at->number < end)
 		return true;
 	if (at->number < s->p->t.duration) {
-		gn_mistake_at(s->p->report, at->at->place,
+		gn_mistake_at(s->p->report, place,
 			      "the action would be at %s, but with clock: rounds the last round is at %s",
 			      gn_unit_format(GN_QUANTITY_DURATION, at->number, text[0]),
 			      gn_unit_format(GN_QUANTITY_DURATION, end - 1, text[1]));
 		return false;
 	}
-	gn_mistake_at(s->p->report, at->at->place, "the action would be at %s, but the run ends after %s",
+	gn_mistake_at(s->p->report, place, "the action would be at %s, but the run ends after %s",
 		      gn_unit_format(GN_QUANTITY_DURATION, at->number, text[0]),
 		      gn_unit_format(GN_QUANTITY_DURATION, s->p->t.duration, text[1]));
 	return false;
@@ -341,6 +352,11 @@ static int plan_verb(struct gn_schedule *s)
 		return plan_amount(s);
 	case GN_VERB_CHURN:
 		return gn_schedule_churn(s);
+	case GN_VERB_RUN:
+		return gn_schedule_run(s);
+	case GN_VERB_SLEEP:
+		gn_schedule_lasts(s, s->raw->at.number + s->raw->verb[GN_VERB_SLEEP].number);
+		break;
 	case GN_VERBS:
 		break;
 	}
@@ -354,7 +370,8 @@ static int check_names(struct gn_schedule *s)
 	const uint32_t *nodes;
 	uint32_t n;
 
-	if (s->verb == GN_VERB_DROP_NEXT || s->verb == GN_VERB_CPU || s->verb == GN_VERB_MEMORY)
+	if (s->verb == GN_VERB_DROP_NEXT || s->verb == GN_VERB_CPU || s->verb == GN_VERB_MEMORY ||
+	    s->verb == GN_VERB_RUN)
 		f = &s->raw->node;
 	if (!f->at || f->bad || !f->items)
 		return 0;
@@ -375,7 +392,9 @@ static int check_names(struct gn_schedule *s)
 	case GN_VERB_CPU:
 	case GN_VERB_MEMORY:
 	case GN_VERB_CHURN:
+	case GN_VERB_RUN:
 		return gn_schedule_nodes(s, f, &nodes, &n);
+	case GN_VERB_SLEEP:
 	case GN_VERB_HEAL:
 	case GN_VERBS:
 		break;
@@ -420,8 +439,25 @@ static int plan_entry(struct gn_schedule *s, const struct gn_raw_action *raw, bo
 	bool good = check_keys(s);
 
 	/* Without the right end of the run, times cannot be judged. */
-	good &= raw->at.at && !raw->at.bad && !(s->p->raw && s->p->raw->duration.bad) && check_time(s);
+	good &= !raw->at.bad && !(s->p->raw && s->p->raw->duration.bad) && check_time(s);
 	return good && !raw->shape.raw.bad ? plan_times(s) : check_names(s);
+}
+
+/* @next: when an entry without `at` begins; moved on to when this one is over. A fault is over at once. */
+static int plan_in_turn(struct gn_schedule *s, const struct gn_raw_action *raw, bool churn,
+			struct gn_moment *next)
+{
+	struct gn_raw_action timed = *raw;
+
+	if (raw->at.at)
+		*next = (struct gn_moment){ .at = raw->at.number };
+	timed.at.number = next->at;
+	s->after = next->after;
+	next->at += raw->verb[GN_VERB_SLEEP].number;
+	const int r = plan_entry(s, &timed, churn);
+
+	s->raw = raw;
+	return r;
 }
 
 static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
@@ -430,9 +466,14 @@ static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, 
 	int r = 0;
 
 	for (int churn = 0; churn < 2; churn++) {
+		struct gn_moment next = { 0 };
+		uint32_t commands = 0;
+
 		for (uint32_t i = 0; !r && i < n; i++) {
 			s->index = first_index + i;
-			r = plan_entry(s, &raw[i], churn);
+			r = plan_in_turn(s, &raw[i], churn, &next);
+			if (raw[i].verb[GN_VERB_RUN].at)
+				next = (struct gn_moment){ .after = ++commands };
 		}
 	}
 	gn_schedule_sort(s);
@@ -534,10 +575,13 @@ int gn_planning_schedule(struct gn_planning *p)
 	if (!r && !p->nodes_missing && !p->members_doubtful)
 		r = plan_limits(&s);
 	if (!r)
+		r = gn_schedule_begin_commands(&s);
+	if (!r)
 		r = plan_entries(&s, p->raw->schedule.items, n, 0);
 	if (!r && p->report->n + p->report->dropped == before)
 		r = gn_schedule_check_values(&s);
 	if (!r) {
+		gn_schedule_settle_end(&s);
 		p->t.actions = p->actions = actions_of(&s);
 		p->t.n_actions = (uint32_t)s.n;
 		r = p->actions ? 0 : -ENOMEM;

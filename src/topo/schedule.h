@@ -11,6 +11,12 @@ struct gn_draft {
 	uint32_t number;       /* in order of writing */
 };
 
+/* As in struct gn_action. */
+struct gn_moment {
+	uint32_t after;
+	gn_time at;
+};
+
 struct gn_schedule {
 	struct gn_planning *p;
 	struct gn_draft *drafts; /* owned */
@@ -20,6 +26,7 @@ struct gn_schedule {
 	const struct gn_raw_action *raw;
 	enum gn_verb verb;
 	uint64_t index; /* its number: with the run's seed, what is random in it */
+	uint32_t after; /* the command that raw->at counts from */
 };
 
 /* Add an action of the entry at hand: what it says in full. Return: 0, -ENOMEM, -E2BIG (with a mistake). */
@@ -35,11 +42,12 @@ int gn_schedule_add_lasting(struct gn_schedule *s, struct gn_action a, struct gn
  * rounds, there is no round any more. */
 gn_time gn_schedule_end(const struct gn_topology *t);
 
-/* By time; at the same time what ends is first, then as they were added. */
+/* By the command that they follow, then by time; at the same time what ends is first, then as they were
+ * added. */
 void gn_schedule_sort(struct gn_schedule *s);
 
-/* The gossiping nodes that are written; GN_NONE in what is none of them never. *ret is in the plan's arena.
- * Return: 0, also after a mistake, then *ret_n is 0; -ENOMEM. */
+/* The nodes that are written, but for `run` gossiping ones; GN_NONE in what is none of them never. *ret is in
+ * the plan's arena. Return: 0, also after a mistake, then *ret_n is 0; -ENOMEM. */
 int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret,
 		      uint32_t *ret_n);
 
@@ -49,6 +57,16 @@ int gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
 int gn_schedule_partition(struct gn_schedule *s);
 int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f); /* are there such links? */
 int gn_schedule_churn(struct gn_schedule *s);				      /* after all that is no churn */
+
+/* schedule_commands.c: before the entries of a file, and the verb. Return: as above. */
+int gn_schedule_begin_commands(struct gn_schedule *s);
+int gn_schedule_run(struct gn_schedule *s);
+
+/* The schedule is not through before @at, counted as the time of the entry at hand. */
+void gn_schedule_lasts(struct gn_schedule *s, gn_time at);
+
+/* After the entries of a file: what `until: done` comes to. */
+void gn_schedule_settle_end(struct gn_schedule *s);
 
 /* Do values that are set go together with what is in force at that time? In the order of time. */
 int gn_schedule_check_values(struct gn_schedule *s);

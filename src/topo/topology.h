@@ -17,6 +17,7 @@
 #include "config/shape.h"
 #include "config/words.h"
 #include "gossipnet/protocol.h"
+#include "topo/command.h"
 #include "topo/program.h"
 #include "util/err.h"
 #include "util/time.h"
@@ -157,7 +158,8 @@ enum gn_action_what {
  * many as it takes; those of one moment and one entry are carried out as one: all of @targets at once.
  */
 struct gn_action {
-	gn_time at; /* ns after the run's start */
+	gn_time at;	/* ns after the run's start, or .. */
+	uint32_t after; /* .. if not 0, after this command is over */
 	enum gn_action_what what;
 	uint32_t fault; /* what it begins or, .ends, what is over by it, and nothing else: see in_force.h */
 	bool ends;
@@ -236,6 +238,7 @@ struct gn_topology {
 	uint64_t seed;
 	gn_dur duration;
 	bool until_informed; /* end when every event has reached every member */
+	bool until_done;     /* end when the schedule is through */
 	enum gn_record_what log;
 
 	/*
@@ -267,8 +270,12 @@ struct gn_topology {
 	struct gn_gossip gossip;
 	const struct gn_event_plan *events;
 	uint32_t n_events;
-	const struct gn_action *actions; /* ordered by time, at the same time as in the file */
+	const struct gn_action *actions; /* by .after and time, at the same time as in the file */
 	uint32_t n_actions;
+	const struct gn_command_plan *commands;
+	uint32_t n_commands;
+	gn_dur tail;			       /* as a command's, of the run's start */
+	const struct gn_program *no_program;   /* with commands: see gn_surroundings() */
 	const struct gn_capture_plan *capture; /* NULL: no packets are written down */
 };
 
@@ -413,6 +420,12 @@ static inline bool gn_gossips(const struct gn_topology *t, uint32_t node)
 static inline bool gn_has_programs(const struct gn_topology *t)
 {
 	return t->gossip.by_programs || t->gossip.n_runners > t->gossip.n_members;
+}
+
+/* Whose user, files, folder and variables the program and the commands of a node have. */
+static inline const struct gn_program *gn_surroundings(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes[node].program ? t->nodes[node].program : t->no_program;
 }
 
 /* MAC addresses are locally administered: 02:00 and the IPv4 address, in network order. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "store/reader.h"
+#include "view/commands.h"
 #include "view/numbers.h"
 #include "view/remarks.h"
 #include "view/view.h"
@@ -172,10 +173,19 @@ static void samples(sqlite3 *db, struct gn_json *j)
 		gn_json_text(j, NULL, line);
 }
 
+static void commands(sqlite3 *db, bool live, struct gn_json *j)
+{
+	GN_CLEANUP(gn_free_p) char *total = gn_commands_total(db);
+
+	if (total)
+		say(j, gn_format("%s%s.", total, live ? " so far" : ""));
+}
+
 int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
 {
 	gn_json_open(j, "headline", '[');
 	verdict(db, live, j);
+	commands(db, live, j);
 	int r = spread(db, live, j, err);
 
 	if (!r)

@@ -73,6 +73,8 @@ static void running_parts(struct line *l, const struct gn_status *s)
 		snprintf(elapsed, sizeof(elapsed), "%.1f", (double)s->elapsed / 1e9);
 		snprintf(duration, sizeof(duration), "%.3g", (double)s->duration / 1e9);
 		part(l, ", %s of %s s", elapsed, duration);
+	} else if (s->elapsed) {
+		part(l, ", %.1f s", (double)s->elapsed / 1e9);
 	}
 	if (s->steps_per_second > 0)
 		simulating_parts(l, s);

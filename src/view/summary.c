@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/reader.h"
+#include "view/commands.h"
 #include "view/numbers.h"
 #include "view/remarks.h"
 #include "view/view.h"
@@ -311,15 +312,16 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		r = read_events(db, &t, err);
 	if (r)
 		return r;
-	if (!t.n)
+	if (!t.n && gn_run_meta_int(db, "members", 1))
 		fputs("no event was published\n", f);
-	else if (print_events(f, &t))
+	else if (t.n && print_events(f, &t))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	print_messages(f, db, &t);
 	r = gn_absences_print(db, f, err);
 	if (r)
 		return r;
 	gn_samples_print(db, f);
+	gn_commands_print(db, f);
 	print_costs(f, db);
 	print_defaults(f, db);
 	print_losses(f, db);

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* What has come of a run's commands, in words. */
+#ifndef GN_VIEW_COMMANDS_H
+#define GN_VIEW_COMMANDS_H
+
+#include <sqlite3.h>
+
+#include "topo/topology.h"
+
+/* "3 of 4 commands passed", owned by the caller; NULL: there are none. */
+char *gn_commands_total(sqlite3 *db);
+
+/* A line for each, and the total. */
+void gn_commands_print(sqlite3 *db, FILE *f);
+
+/* Say place and reason of those that did not pass in the result in @folder. Return: their number, or -Exxx.
+ */
+int gn_commands_blame(const char *folder, const struct gn_topology *t,
+		      void (*say)(void *context, const char *text), void *context, struct gn_err *err);
+
+#endif
