@@ -26,7 +26,10 @@ int cmd_validate(const struct gn_options *o, int argc, char **argv, struct gn_er
 
 	if (r < 0)
 		return r;
-	if (o->verbosity >= 0)
+	if (o->verbosity >= 0 && t->n_commands && !t->gossip.n_members)
+		printf("%s: fine: %u nodes, %u links, %u command%s\n", argv[1], t->n_nodes, t->n_links,
+		       t->n_commands, t->n_commands == 1 ? "" : "s");
+	else if (o->verbosity >= 0)
 		printf("%s: fine: %u nodes, %u links, %u of them %s, %u event%s\n", argv[1], t->n_nodes,
 		       t->n_links, t->gossip.n_members,
 		       t->gossip.by_programs ? "with an informed program" : "gossip", t->n_events,

@@ -573,6 +573,8 @@ static const struct gn_key action_keys[] = {
 	{ "down_for", "flap: how long each time; churn: until a node that died starts again", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, down_for), .min = 1, .max = TIME_MAX, .default_note = "churn: it does not",
 	  .verbs = VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) },
+	{ "carrier", "down, flap: both ends lose their carrier, as when the cable is pulled", GN_TYPE_SWITCH,
+	  FIELD(gn_raw_action, carrier), .max = 1, .value = "false", .verbs = VERB(DOWN) | VERB(FLAP) },
 	{ "until", "churn: the end of it", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
 	  .default_note = "the run's", .verbs = VERB(CHURN) },
 	{ "seed", "churn: of who and when", GN_TYPE_WHOLE, FIELD(gn_raw_action, seed), .max = UINT64_MAX,

@@ -14,7 +14,7 @@ static const struct verb {
 	enum form form;
 	const char *example, *help;
 } verbs[] = {
-	{ "down", LINK, "n1-lan for=2s", "cut a link" },
+	{ "down", LINK, "n1-lan for=2s", "cut a link; carrier=true pulls it" },
 	{ "up", LINK, "n1-lan", "and let it work again" },
 	{ "flap", LINK, "n1-lan every=1s down_for=200ms", "cut it again and again" },
 	{ "partition", PARTS, "n1,n2 n3,n4 for=5s", "let nothing pass between groups of nodes" },

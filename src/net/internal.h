@@ -17,12 +17,15 @@ struct gn_network {
 	int *nodes;			    /* namespaces of hosts and routers, by node id; else -1 */
 	int switches;			    /* that of all switches, or -1 */
 	struct gn_shapes shapes;
+	struct gn_cable *cables; /* by link; NULL: none was ever pulled */
 	struct gn_daemons daemons;
 	struct gn_cut *cut; /* NULL if this kernel has none of it */
 	int numbers;	    /* with it: the eBPF array that numbers captured packets; else -1 */
 	gn_dur took[GN_BUILD_PHASES];
 	uint32_t taps; /* made so far */
 };
+
+void gn_network_forget_cables(struct gn_network *net);
 
 /* gn_network_build(), with a count of its steps. @steps may be NULL. */
 int gn_network_build_steps(const struct gn_topology *t, gn_network_progress *progress, void *context,

@@ -51,6 +51,7 @@ struct gn_network *gn_network_free(struct gn_network *net)
 	for (uint32_t i = 0; net->nodes && i < net->topology->n_nodes; i++)
 		gn_close_p(&net->nodes[i]);
 	gn_cut_free(net->cut);
+	gn_network_forget_cables(net);
 	gn_close_p(&net->numbers);
 	gn_shapes_done(&net->shapes);
 	free(net->nodes);

@@ -88,6 +88,10 @@ int gn_network_shape(struct gn_network *net, const uint32_t *directions, uint32_
  */
 int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, bool down, struct gn_err *err);
 
+/* Pull a link's cable, or plug it in again: when this returns both ends have seen their carrier go, or come
+ * and have their addresses, neighbours and routes. No effect on a link that is so already, or is blocked. */
+int gn_network_pull(struct gn_network *net, uint32_t link, bool pulled, struct gn_err *err);
+
 /**
  * gn_network_partition() - let no packet pass from one part to another, by its IPv4 source and destination.
  * @part: by node id: the part of a host or router. NULL: heal, everybody reaches everybody.

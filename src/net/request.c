@@ -148,6 +148,12 @@ void gn_msg_up(struct nlmsghdr *m, uint32_t index)
 	new_link(m, index, IFF_UP);
 }
 
+void gn_msg_down(struct nlmsghdr *m, uint32_t index)
+{
+	new_link(m, index, 0);
+	((struct ifinfomsg *)mnl_nlmsg_get_payload(m))->ifi_change = IFF_UP;
+}
+
 void gn_msg_port_up(struct nlmsghdr *m, uint32_t index, bool flood)
 {
 	new_link(m, index, IFF_UP);

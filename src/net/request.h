@@ -47,6 +47,7 @@ void gn_msg_settings(struct nlmsghdr *m, uint32_t index, bool forwarding, bool i
 
 /* Raise the interface. */
 void gn_msg_up(struct nlmsghdr *m, uint32_t index);
+void gn_msg_down(struct nlmsghdr *m, uint32_t index); /* and the opposite */
 
 /* TCP hands over many segments as one packet, also to an interface without such an offload. Not to this one,
  * where netem would delay and lose them together. */

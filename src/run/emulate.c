@@ -372,7 +372,7 @@ static int write_losses(struct emulation *e, struct gn_err *err)
 
 	if (!e->losses.directions) /* the run failed before they could be read */
 		return 0;
-	if (!e->settled)
+	if (!e->settled || e->collector.cable_pulled)
 		missing = NAN;
 	e->losses.fields_set = e->collector.fields_set;
 	gn_losses_compare(&e->losses, e->collector.delays.changed, &e->measures);

@@ -22,6 +22,7 @@ enum {
 
 struct needs {
 	uint64_t namespaces, programs, processes;
+	uint64_t keepers; /* of commands, at most */
 	struct gn_err lacks;
 };
 
@@ -33,6 +34,10 @@ static struct needs needs_of(const struct gn_topology *t)
 		n.namespaces += !gn_bridges(t->nodes[v].kind);
 		n.programs += t->nodes[v].program != NULL;
 	}
+	for (uint32_t i = 0; i < t->n_commands; i++)
+		n.keepers = GN_MIN(n.keepers + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
+	n.programs += n.keepers;
+	n.processes += n.keepers;
 	n.processes += n.programs; /* each beside the one that watches it */
 	return n;
 }
@@ -120,7 +125,7 @@ int gn_room_make(const struct gn_topology *t, struct gn_err *err)
 	struct needs n = needs_of(t);
 
 	check_memory(&n);
-	raise_ulimit(&n, RLIMIT_NOFILE, t->n_nodes + SPARE_FILES, "open files", 'n');
+	raise_ulimit(&n, RLIMIT_NOFILE, t->n_nodes + n.keepers + SPARE_FILES, "open files", 'n');
 	make_room_for_processes(&n);
 	raise_sysctl(&n, "user.max_net_namespaces", n.namespaces, "namespaces");
 	for (size_t i = 0; n.programs && i < GN_ARRAY_LEN(of_programs); i++)

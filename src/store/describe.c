@@ -92,7 +92,8 @@ static int describe_run(struct gn_store *s, const struct gn_topology *t, struct 
 	if (!r)
 		r = gn_store_meta(s, "name", t->name, err);
 	if (!r)
-		r = gn_store_meta(s, "protocol", g->protocol->name, err);
+		r = gn_store_meta(s, "protocol", g->n_members || g->n_runners ? g->protocol->name : "none",
+				  err);
 	if (!r)
 		r = gn_store_meta(s, "clock", clock_names[g->clock], err);
 	if (!r)

@@ -267,6 +267,15 @@ const struct gn_fault *gn_in_force_at(const struct gn_in_force *f, enum gn_fault
 	return k == NOBODY ? NULL : &f->all[k].fault;
 }
 
+bool gn_in_force_is_pulled(const struct gn_in_force *f, uint32_t link)
+{
+	uint32_t k = f->latest[GN_FAULT_DOWN] ? f->latest[GN_FAULT_DOWN][link] : NOBODY;
+
+	while (k != NOBODY && !f->all[k].fault.value)
+		k = f->all[k].before;
+	return k != NOBODY;
+}
+
 int gn_in_force_shape(const struct gn_in_force *f, uint32_t direction, uint32_t fields, struct gn_shape *ret,
 		      struct gn_err *err)
 {

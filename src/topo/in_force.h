@@ -80,6 +80,9 @@ void gn_in_force_withdraw(struct gn_in_force *f, const struct gn_action *a);
  * another fault: gn_in_force_shape(). */
 const struct gn_fault *gn_in_force_at(const struct gn_in_force *f, enum gn_fault_kind kind, uint32_t target);
 
+/* Does one of the faults that last at a link have `carrier: true`? */
+bool gn_in_force_is_pulled(const struct gn_in_force *f, uint32_t link);
+
 /**
  * gn_in_force_shape() - what a link does in one direction, or an ideal network.
  * @fields: enum gn_shape_field, those that have just changed, to be named if the values do not go together.

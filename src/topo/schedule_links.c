@@ -293,11 +293,13 @@ static int plan_flap(struct gn_schedule *s, struct gn_action a)
 
 int gn_schedule_links(struct gn_schedule *s)
 {
+	static const char *const details[2][2] = { { "", "carrier" }, { "flap", "flap, carrier" } };
 	const struct gn_field *f = &s->raw->verb[s->verb];
 	uint32_t *links = NULL;
 	struct gn_action a = { .what = s->verb == GN_VERB_UP ? GN_ACTION_UP : GN_ACTION_DOWN,
 			       .target = target_text(s, f),
-			       .detail = s->verb == GN_VERB_FLAP ? "flap" : "" };
+			       .value = s->raw->carrier.number,
+			       .detail = details[s->verb == GN_VERB_FLAP][s->raw->carrier.number] };
 	int r = find_links(s, f, &links, &a.n_targets);
 
 	if (r || !a.n_targets)

@@ -137,7 +137,8 @@ struct gn_event_plan {
 enum gn_action_what {
 	GN_ACTION_SET,	 /* link directions (ideal: the network) get other values */
 	GN_ACTION_RESET, /* and those of the file again */
-	GN_ACTION_DOWN,	 /* links carry nothing, in neither direction; what is under way on them is lost */
+	GN_ACTION_DOWN,	 /* links carry nothing, in neither direction; what is under way on them is lost. With
+			    @value 1 their ends have no carrier */
 	GN_ACTION_UP,	 /* and do again */
 	GN_ACTION_PARTITION, /* no packet passes from one part to another; replaces the partition that is in
 				force */

@@ -34,6 +34,7 @@ static int load_topology(const char *folder, struct gn_topology **ret, struct gn
 
 struct step {
 	const struct gn_action *action;
+	gn_time at; /* GN_NEVER: it follows a command that was never over */
 	uint32_t fault, place;
 };
 
@@ -53,11 +54,32 @@ static int add_steps(struct steps *s, const struct gn_action *actions, uint32_t 
 	for (uint32_t i = 0; i < n; i++) {
 		if (gn_grow(&s->of, s->n, &s->cap, sizeof(*s->of)))
 			return -ENOMEM;
-		s->of[s->n] = (struct step){ &actions[i], s->next_fault + actions[i].fault, (uint32_t)s->n };
+		s->of[s->n] = (struct step){ &actions[i], actions[i].after ? GN_NEVER : actions[i].at,
+					     s->next_fault + actions[i].fault, (uint32_t)s->n };
 		s->n++;
 	}
 	s->next_fault += n;
 	return 0;
+}
+
+/* The file's steps that follow commands get their times. */
+static int date_steps(struct steps *s, sqlite3 *db, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step,
+		r = gn_run_query(db,
+				 "SELECT id, max(coalesce(ready_ns, ended_ns)) AS t FROM command GROUP BY id"
+				 " HAVING t >= 0 ORDER BY id",
+				 &q, err);
+	size_t i = 0;
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+		for (; i < s->n && s->of[i].action->after <= sqlite3_column_int64(q, 0); i++)
+			if (s->of[i].action->after == sqlite3_column_int64(q, 0))
+				s->of[i].at = (gn_time)sqlite3_column_int64(q, 1) + s->of[i].action->at;
+	return gn_run_end(db, step, err);
 }
 
 /* "delay 20ms, loss 5%; by hand" as ", delay: 20ms, loss: 5%". */
@@ -143,8 +165,8 @@ static int by_time(const void *a, const void *b)
 {
 	const struct step *x = a, *y = b;
 
-	if (x->action->at != y->action->at)
-		return x->action->at < y->action->at ? -1 : 1;
+	if (x->at != y->at)
+		return x->at < y->at ? -1 : 1;
 	return (x->place > y->place) - (x->place < y->place);
 }
 
@@ -214,9 +236,10 @@ static int replay(struct gn_history *h, struct steps *s)
 
 	if (s->n)
 		qsort(s->of, s->n, sizeof(*s->of), by_time);
-	for (size_t i = 0; !r && i < s->n; i++) {
+	for (size_t i = 0; !r && i < s->n && s->of[i].at != GN_NEVER; i++) {
 		struct gn_action a = *s->of[i].action;
 
+		a.at = s->of[i].at;
 		a.fault = s->of[i].fault;
 		r = take_step(h, f, &a);
 	}
@@ -238,6 +261,8 @@ int gn_history_load(const char *folder, sqlite3 *db, struct gn_history *ret, str
 	r = ret->topology->ideal ? 0 : gn_ways_init(&ret->ways, ret->topology);
 	if (!r)
 		r = add_steps(&steps, ret->topology->actions, ret->topology->n_actions);
+	if (!r)
+		r = date_steps(&steps, db, err);
 	if (!r)
 		r = add_hands(ret, &steps, db, err);
 	return r ? r : replay(ret, &steps);

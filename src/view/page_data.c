@@ -16,8 +16,9 @@
 #define BELIEFS_MAX  "40000"
 #define NODES_MAX    "20000"
 #define CURVES_MAX   "200"
-#define POINTS_MAX   "300" /* of a curve */
-#define LINES_MAX    "20"  /* of a program */
+#define POINTS_MAX   "300"     /* of a curve */
+#define LINES_MAX    "20"      /* of a program */
+#define OUTPUTS_MAX  "1000000" /* characters, of all commands */
 enum { PATHS_MAX = 50, TOPOLOGY_MAX = 1 << 20 };
 
 /* Rows of a table in one answer about a run that goes on; the next one goes on with them. */
@@ -85,6 +86,11 @@ static const struct whole {
 	  " WHERE i % (n / " POINTS_MAX " + 1) = 0 OR i IN (1, n) ORDER BY event, i" },
 	{ COSTLY, "detection", "SELECT * FROM detection" },
 	{ COSTLY, "false_alarm", "SELECT * FROM false_alarm" },
+	{ COSTLY, "command",
+	  "SELECT id, node, t_ns, ended_ns, text, expect, status, outcome, reason, tries,"
+	  " iif(sum(length(output)) OVER (ORDER BY outcome = 'passed', id, node) <= " OUTPUTS_MAX
+	  ", output, NULL)"
+	  " AS output FROM command ORDER BY id, node" },
 	{ COSTLY, "fidelity", "SELECT * FROM fidelity" },
 };
 
@@ -104,6 +110,8 @@ static const char *const left_out[] = {
 	"SELECT 'What programs wrote, but for the last " LINES_MAX
 	" lines of each.' FROM output GROUP BY node"
 	" HAVING count(*) > " LINES_MAX " LIMIT 1",
+	"SELECT 'What some commands wrote. Those that did not pass come first.' WHERE"
+	" (SELECT sum(length(output)) FROM command) > " OUTPUTS_MAX,
 };
 
 struct data {

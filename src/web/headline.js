@@ -26,7 +26,7 @@ export const headline = run => {
 		document.title = `${shown(meta.name)} – gossipnet`;
 		put(element,
 			h("p", { class: "kind" }, live ? h("span", { class: "live" }, "live") : how,
-				meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
+				meta.protocol !== "none" && meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, typed(meta.name)),
 			...sentences.flatMap((s, i) => reasons(s, i ? "figure" : `verdict ${meta.verdict || ""}`)),

@@ -22,7 +22,7 @@
 /** Answers add to these; any other part takes the place of what was there. */
 const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief", "presence", "output", "packet"]);
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
-	"detection", "false_alarm", "fidelity", "node_stat", "link_stat"]);
+	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);

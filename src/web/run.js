@@ -3,6 +3,7 @@
 
 import { actions, nodeActions } from "./act.js";
 import { beliefs } from "./beliefs.js";
+import { commands } from "./commands.js";
 import { coverage } from "./coverage.js";
 import { details } from "./details.js";
 import { headline } from "./headline.js";
@@ -21,6 +22,6 @@ export const runPage = data => {
 
 	if (data.live)
 		follow(run);
-	return [headline(run), actions(run), paths(run), coverage(run), beliefs(run), map(run, node.open), packets(run),
-		nodes(run, node.open), links(run), topology(run), node.element];
+	return [headline(run), actions(run), commands(run), paths(run), coverage(run), beliefs(run), map(run, node.open),
+		packets(run), nodes(run, node.open), links(run), topology(run), node.element];
 };
