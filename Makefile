@@ -12,6 +12,7 @@ CC      := $(if $(filter default,$(origin CC)),gcc,$(CC))
 # The one list of distribution packages: what a user needs to build and run, and what the tests add.
 PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev libexpat1-dev \
 	libkmod-dev libpcre2-dev libjansson-dev libmicrohttpd-dev libpcap-dev esbuild node-d3 gnuplot-nox \
+	libcurl4-openssl-dev libssl-dev \
 	user-mode-linux iproute2 iptables fonts-wqy-microhei fonts-noto-color-emoji
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
@@ -24,8 +25,9 @@ VERSION := 0.4.0
 LAYERS  := util proto plugin config app topo import store view net node vm control live sim run study cmd
 reverse  = $(if $(1),$(call reverse,$(wordlist 2,99,$(1))) $(firstword $(1)))
 # Where an optional library is missing, src/*/without_LIBRARY.c takes the place of what uses it, and says so.
-OPTIONAL := libmicrohttpd libpcap
-USES_libmicrohttpd := src/live/http.c src/live/visitor.c
+OPTIONAL := libmicrohttpd libpcap libcurl libcrypto
+SHARING  := libmicrohttpd libcurl libcrypto
+USES_libmicrohttpd := src/util/mhd.c src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
 FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) && echo yes),$(l)))
 MISSING := $(filter-out $(FOUND),$(OPTIONAL))
@@ -51,7 +53,8 @@ FLAGS = -std=gnu11 -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 -DGN_VERSION='"$(VERSION
 # Every function is looked up once, when the program starts, and not by each node after its fork.
 LINK  = $(CC) -Wl,-z,relro,-z,now $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS) -o $@
 
-SRC := $(filter-out $(FOUND:%=src/\%/without_%.c) $(foreach l,$(MISSING),$(USES_$(l))), \
+SRC := $(filter-out $(FOUND:%=src/\%/without_%.c) $(foreach l,$(MISSING),$(USES_$(l))) \
+	$(if $(filter $(SHARING),$(MISSING)),src/app/share_%.c,src/app/without_sharing.c), \
 	$(sort $(wildcard $(LAYERS:%=src/%/*.c))))
 OBJ := $(SRC:%.c=$(B)/%.o)
 ARCHIVES := $(LAYERS:%=$(B)/lib%.a)
@@ -82,11 +85,13 @@ $(foreach l,$(LAYERS),$(eval $(call archive,$(l))))
 # Libraries come and go: what they are for is then made again.
 $(B)/found: $(if $(shell echo $(FOUND) | cmp -s - $(B)/found || echo changed),look-again)
 	$(Q)mkdir -p $(@D) && echo $(FOUND) >$@
-$(B)/liblive.a $(B)/libtopo.a: $(B)/found
+$(B)/libutil.a $(B)/libapp.a $(B)/liblive.a $(B)/libtopo.a: $(B)/found
 
 loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(1).so))"'
 %/src/vm/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
-%/src/live/http.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
+%/src/util/mhd.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
+%/src/app/share_client.o: PKG_CFLAGS += $(call loads,libcurl)
+%/src/app/share_hash.o: PKG_CFLAGS += $(call loads,libcrypto)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/tests/tools/load_modules: LIBS += libkmod
 
@@ -150,7 +155,7 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
 BESIDE_OTHERS := $(wildcard $(patsubst %,tests/net/%.sh,exec guest hostile memory overlay regions seeds study \
-	topologies zoo))
+	send sharing topologies zoo))
 
 check-unit: unit
 	$(Q)tests/run $(UNIT)

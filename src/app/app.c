@@ -5,6 +5,7 @@
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -13,6 +14,7 @@
 
 #include "config/mistakes.h"
 #include "config/units.h"
+#include "util/printable.h"
 
 /* ---- what can be asked for ---- */
 
@@ -30,9 +32,13 @@ enum {
 	ANY_SIZE = 1 << 8,
 	ADDRESS = 1 << 9,
 	SENDERS = 1 << 10,
+	NAME = 1 << 11,
+	FOLDER = 1 << 12,
+	TO = 1 << 13,
 	/* Arguments: they stand before the keys, in this order. */
 	TRANSPORT = 1 << 20,
 	SERVER = 1 << 21,
+	HASH = 1 << 22,
 };
 
 static const struct app {
@@ -56,6 +62,13 @@ static const struct app {
 	  .takes = TRANSPORT | SERVER | PORT | TIMEOUT | ANY_SIZE, .defaults = { "timeout=5s" } },
 	{ "listen", "say who sends how many bytes", gn_app_listen,
 	  .takes = TRANSPORT | PORT | ADDRESS | SENDERS | DURATION, .defaults = { "senders=all" } },
+	{ "supernode", "know which nodes have which files, and ask other supernodes", gn_app_supernode,
+	  .takes = PORT | ADDRESS | NAME | INTERVAL | TIMEOUT | DURATION,
+	  .defaults = { "interval=5s", "timeout=2s" } },
+	{ "node", "share the files of a folder, by a supernode", gn_app_node,
+	  .takes = SERVER | PORT | FOLDER | INTERVAL | TIMEOUT | DURATION, .defaults = { "timeout=10s" } },
+	{ "fetch", "find a shared file by its SHA-256, get it and verify it", gn_app_fetch,
+	  .takes = SERVER | HASH | TO | TIMEOUT | ANY_SIZE, .defaults = { "timeout=10s", "size=16384m" } },
 };
 
 static const struct argument {
@@ -66,6 +79,7 @@ static const struct argument {
 } arguments[] = {
 	{ "udp|tcp", "udp or tcp", "udp", TRANSPORT, FIELD(transport), "udp tcp" },
 	{ "SERVER", "a server", "n1", SERVER, FIELD(server), NULL },
+	{ "HASH", "a file's SHA-256", "HASH", HASH, FIELD(hash), NULL },
 };
 
 enum { WHOLE = -1, TEXT = -2 };
@@ -80,6 +94,9 @@ static const struct {
 	{ "port", PORT, WHOLE, FIELD(port), 1, 65535 },
 	{ "address", ADDRESS, TEXT, .at = FIELD(address) },
 	{ "senders", SENDERS, TEXT, .at = FIELD(senders) },
+	{ "name", NAME, TEXT, .at = FIELD(name) },
+	{ "folder", FOLDER, TEXT, .at = FIELD(folder) },
+	{ "to", TO, TEXT, .at = FIELD(to) },
 	{ "interval", INTERVAL, GN_QUANTITY_DURATION, FIELD(interval), GN_USEC, 3600 * GN_SEC },
 	{ "timeout", TIMEOUT, GN_QUANTITY_DURATION, FIELD(timeout), GN_USEC, 3600 * GN_SEC },
 	{ "size", SIZE, GN_QUANTITY_SIZE, FIELD(size), sizeof(struct gn_app_header), 65000 },
@@ -215,7 +232,7 @@ static int no_such_app(const char *name, struct gn_err *err)
 
 int gn_app_run(char **words, int n, struct gn_err *err)
 {
-	struct gn_app_options o = { .port = 7000,
+	struct gn_app_options o = { .port = GN_APP_PORT,
 				    .interval = GN_SEC,
 				    .timeout = GN_SEC,
 				    .size = 100,
@@ -237,6 +254,18 @@ int gn_app_run(char **words, int n, struct gn_err *err)
 }
 
 /* ---- results ---- */
+
+void gn_app_say(const char *fmt, ...)
+{
+	char line[2048];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(line, sizeof(line), fmt, args);
+	va_end(args);
+	gn_make_printable(line);
+	dprintf(STDOUT_FILENO, "%s\n", line);
+}
 
 static int open_node(void)
 {

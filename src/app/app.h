@@ -12,6 +12,8 @@
 #include "util/err.h"
 #include "util/time.h"
 
+enum { GN_APP_PORT = 7000 };
+
 struct gn_app_options {
 	const char *server;    /* a host's or a group's name, or an address; NULL: it is one itself */
 	uint64_t port;	       /* UDP and TCP */
@@ -25,6 +27,9 @@ struct gn_app_options {
 	const char *transport; /* "udp" or "tcp" */
 	const char *address;   /* its own; NULL: all */
 	const char *senders;   /* "all" or "first" */
+	const char *name;      /* of a supernode; NULL: its address and port */
+	const char *folder;    /* that is shared */
+	const char *hash, *to; /* which file is fetched, and where to */
 };
 
 /* What datagrams of stream and caller begin with. */
@@ -37,6 +42,7 @@ typedef int gn_app(const struct gn_app_options *o, struct gn_err *err);
 
 gn_app gn_app_echo, gn_app_reader, gn_app_caller, gn_app_stream, gn_app_sink, gn_app_cpu;
 gn_app gn_app_send, gn_app_listen;
+gn_app gn_app_node, gn_app_supernode, gn_app_fetch;
 
 /* @words: the app's name, its arguments, KEY=VALUE...; n >= 1. Return: -EINVAL: not so; -Exxx.
  */
@@ -46,6 +52,9 @@ int gn_app_run(char **words, int n, struct gn_err *err);
 void gn_app_print_all(FILE *f);
 
 /* ---- for them ---- */
+
+/* Print a line at once. What others have put into it does a terminal no harm. */
+void gn_app_say(const char *fmt, ...) GN_PRINTF(1, 2);
 
 /* Keep a number in the results. @name: up to 12 bytes. */
 void gn_app_record(const char *name, double value);

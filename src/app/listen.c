@@ -27,9 +27,8 @@ static void say(const union gn_endpoint *from, uint64_t bytes)
 	const struct gn_ip ip = gn_endpoint_ip(from);
 	char text[GN_IP_TEXT];
 
-	printf("%llu bytes from %s port %u\n", (unsigned long long)bytes, gn_ip_text(&ip, text),
-	       gn_endpoint_port(from));
-	fflush(stdout);
+	gn_app_say("%llu bytes from %s port %u", (unsigned long long)bytes, gn_ip_text(&ip, text),
+		   gn_endpoint_port(from));
 }
 
 static void on_datagram(struct gn_descriptor *d)

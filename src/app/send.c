@@ -86,6 +86,6 @@ int gn_app_send(const struct gn_app_options *o, struct gn_err *err)
 		r = hang_up(fd, o->timeout);
 	if (r < 0)
 		return gn_fail(err, r, "%s port %u: %s", o->server, (unsigned)o->port, strerror(-r));
-	printf("%llu bytes to %s port %u\n", (unsigned long long)o->size, o->server, (unsigned)o->port);
+	gn_app_say("%llu bytes to %s port %u", (unsigned long long)o->size, o->server, (unsigned)o->port);
 	return 0;
 }

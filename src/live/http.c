@@ -16,8 +16,6 @@ enum {
 	BODY_MAX = 64 * 1024,
 };
 
-struct gn_mhd gn_mhd;
-
 struct gn_http {
 	struct gn_http_options o;
 	struct gn_listening at;
@@ -176,7 +174,7 @@ static void allow_descriptors(void)
 
 int gn_http_open(const struct gn_http_options *o, struct gn_http **ret, struct gn_err *err)
 {
-	if (gn_library_load(GN_FILE_libmicrohttpd, GN_MHD(GN_FUNCTION_NAME), &gn_mhd, err))
+	if (gn_mhd_load(err))
 		return -ELIBACC;
 	struct gn_http *h = calloc(1, sizeof(*h));
 	int r = h ? gn_listen(o->listen, &h->at, err) : gn_fail(err, -ENOMEM, "out of memory");

@@ -4,7 +4,7 @@
 #define GN_LIVE_VISITOR_H
 
 #include "live/listen.h"
-#include "live/mhd.h"
+#include "util/mhd.h"
 
 enum { GN_TOKEN = 32 }; /* hexadecimal digits */
 

@@ -33,4 +33,5 @@ same "and its files" "$(cd run && echo *)" "log run.db topology.yaml"
 has "report" "$(gn report run 2>&1)" 'built without its page'
 has "view" "$(gn view run --no-open 2>&1)" 'built without libmicrohttpd'
 has "a filter of packets" "$(gn validate small.yaml --set capture.filter=udp 2>&1)" 'built without libpcap'
+has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohttpd'
 finish
