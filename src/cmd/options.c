@@ -254,6 +254,8 @@ int gn_options_load(const struct gn_options *o, const char *file, struct gn_topo
 	}
 	if (r < 0)
 		return gn_fail(err, r, "%s: %m", file);
+	for (uint32_t i = 0; i < (*ret)->n_warnings; i++)
+		gn_log(GN_LOG_WARNING, "%s", (*ret)->warnings[i]);
 	if (gn_blocked_text(*ret, blocked))
 		gn_log(GN_LOG_WARNING, "%s: %s", file, blocked);
 	if (gn_uncorrelated_text(*ret, uncorrelated))

@@ -29,6 +29,7 @@ static const char *const constants[] = {
 	[GN_TYPE_TREE] = "\"type\": [\"string\", \"number\", \"boolean\", \"array\", \"object\"]",
 	[GN_TYPE_FILES] = TEXT_OR_TEXTS,
 	[GN_TYPE_COMMAND] = TEXT_OR_TEXTS,
+	[GN_TYPE_VALUES] = "\"anyOf\": [{ " SCALAR " }, { \"type\": \"array\", \"items\": { " SCALAR " } }]",
 	[GN_TYPE_TEXTS] =
 		"\"anyOf\": [{ \"type\": \"object\", \"additionalProperties\": { " SCALAR
 		" } }, { \"type\": \"array\", \"items\": { \"type\": \"string\", \"pattern\": \"=\" } }]",
@@ -53,6 +54,15 @@ static void write_text(FILE *f, const char *text)
 	fputc('"', f);
 }
 
+/* Two words are no texts for YAML. */
+static void write_word(FILE *f, const char *word)
+{
+	if (gn_has_word("true false", word))
+		fputs(word, f);
+	else
+		write_text(f, word);
+}
+
 static void write_indent(FILE *f, int indent)
 {
 	fprintf(f, "\n%*s", indent * 2, "");
@@ -63,7 +73,7 @@ static void write_choices(FILE *f, const struct gn_key *k)
 	fprintf(f, "\"enum\": [");
 	for (size_t i = 0; k->choices[i]; i++) {
 		fprintf(f, i ? ", " : "");
-		write_text(f, k->choices[i]);
+		write_word(f, k->choices[i]);
 	}
 	fprintf(f, "]");
 }
@@ -172,6 +182,7 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 	case GN_TYPE_TREE:
 	case GN_TYPE_FILES:
 	case GN_TYPE_COMMAND:
+	case GN_TYPE_VALUES:
 	case GN_TYPE_TEXTS:
 		fputs(constants[k->type], f);
 		return;

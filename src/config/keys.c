@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "config/keys.h"
 
+#include "config/ethernet_keys.h"
 #include "util/time.h"
 
 #define FIELD(type, member) .offset = offsetof(struct type, member)
@@ -13,7 +14,10 @@
 
 static const char *const kinds[] = { GN_KINDS(GN_KIND_WORD) NULL };
 static const char *const untils[] = { "duration", "informed", "done", NULL };
-static const char *const routings[] = { "hops", "delay", NULL };
+static const char *const metrics[] = { "hops", "delay", NULL };
+static const char *const lans[] = { "direct", "ethernet", NULL };
+static const char *const routings[] = { "static", "manual", "ospf", NULL };
+static const char *const stps[] = { "false", "true", "rstp", NULL };
 static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NULL };
 static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
 static const char *const overlays[] = {
@@ -310,6 +314,26 @@ static const struct gn_key node_keys[] = {
 	  FIELD(gn_raw_node, memory), .min = 64 * 1024, .max = UINT64_C(1) << 40, .also = "mem_limit" },
 	{ "mtu", "bytes of the largest IP packet on its links that have no mtu themselves", GN_TYPE_WHOLE,
 	  FIELD(gn_raw_node, mtu), .min = 68, .max = 65535, .default_note = "1500" },
+	{ "gateway", "the address of its default router; a list for both families", GN_TYPE_VALUES, FIELD(gn_raw_node, gateway),
+	  .default_note = "as routing says", .kinds = GN_WITH_ADDRESS, .also = "gw default_gw defaultRoute" },
+	{ "routes", "ways to other networks", GN_TYPE_MAPS_OR_MAP, FIELD(gn_raw_node, routes), .inner = &gn_route_schema,
+	  .default_note = "as routing says", .kinds = GN_WITH_ADDRESS },
+	{ "forwards", "it passes IPv4 and IPv6 on", GN_TYPE_SWITCH, FIELD(gn_raw_node, forwards), .max = 1,
+	  .default_note = "a router does", .kinds = GN_WITH_ADDRESS, .also = "ip_forward forwarding" },
+	{ "interfaces", "VLANs, tunnels and bridges, beside the ends of its links", GN_TYPE_MAPS_OR_MAP,
+	  FIELD(gn_raw_node, interfaces), .inner = &gn_interface_schema, .kinds = GN_WITH_ADDRESS, .also = "tunnels vlans" },
+	{ "arp", "addresses, and the MAC addresses that it takes for them without asking", GN_TYPE_TEXTS,
+	  FIELD(gn_raw_node, arp), .kinds = GN_WITH_ADDRESS, .also = "neighbours neighbors" },
+	{ "drop", "ports to which it lets nothing through: 80/tcp, 53/udp, or a number for both", GN_TYPE_VALUES,
+	  FIELD(gn_raw_node, drop), .kinds = GN_WITH_ADDRESS, .also = "firewall block" },
+	{ "dns", "it answers for the names of the nodes", GN_TYPE_SWITCH, FIELD(gn_raw_node, dns), .max = 1, .value = "false",
+	  .kinds = GN_WITH_ADDRESS },
+	{ "nameserver", "the address that it asks for names", GN_TYPE_TEXT, FIELD(gn_raw_node, nameserver), .max = 255,
+	  .default_note = "what DHCP says", .kinds = GN_WITH_ADDRESS },
+	{ "stp", "of a switch: it takes part in a spanning tree; rstp: in a rapid one", GN_TYPE_CHOICE, FIELD(gn_raw_node, stp),
+	  .choices = stps, .default_note = "as others of its LAN; true if that has a loop", .kinds = 1u << GN_SWITCH },
+	{ "priority", "of a switch: the one with the lowest is the tree's root", GN_TYPE_WHOLE, FIELD(gn_raw_node, priority),
+	  .max = 65535, .value = "32768", .kinds = 1u << GN_SWITCH },
 };
 static const struct gn_schema node_schema = {
 	"a node", node_keys, GN_ARRAY_LEN(node_keys), sizeof(struct gn_raw_node),
@@ -333,6 +357,9 @@ static const struct gn_key link_keys[] = {
 	  FIELD(gn_raw_link, a_to_b), .inner = &shape_schema },
 	{ "b_to_a", "what differs from b to a", GN_TYPE_MAP,
 	  FIELD(gn_raw_link, b_to_a), .inner = &shape_schema },
+	{ "a", "the port at the first end: addresses, VLANs, services", GN_TYPE_MAP, FIELD(gn_raw_link, end[0]),
+	  .inner = &gn_port_schema },
+	{ "b", "the port at the second end", GN_TYPE_MAP, FIELD(gn_raw_link, end[1]), .inner = &gn_port_schema },
 };
 static const struct gn_schema link_schema = {
 	"a link", link_keys, GN_ARRAY_LEN(link_keys), sizeof(struct gn_raw_link),
@@ -636,7 +663,14 @@ static const struct gn_key topology_keys[] = {
 	{ "generate", "whole graphs: nodes and links from a model", GN_TYPE_MAPS_OR_MAP,
 	  FIELD(gn_raw_topology, generate), .inner = &generate_schema },
 	{ "routes", "along paths of fewest hops, or of least delay", GN_TYPE_CHOICE, FIELD(gn_raw_topology, routes),
-	  .choices = routings, .value = "hops" },
+	  .choices = metrics, .value = "hops" },
+	{ "lan", "direct: tables are filled, and the first datagram is as fast as the next; ethernet: switches learn, and "
+	  "hosts ask", GN_TYPE_CHOICE, FIELD(gn_raw_topology, lan), .choices = lans,
+	  .default_note = "direct, unless the file uses what only an ethernet has" },
+	{ "routing", "static: routes that are not written are worked out; manual: they are not; ospf: routers find them",
+	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, routing), .choices = routings, .value = "static" },
+	{ "strict", "false: a network that is set up wrongly is built all the same, with warnings", GN_TYPE_SWITCH,
+	  FIELD(gn_raw_topology, strict), .max = 1, .value = "true" },
 	{ "network", "without links: what every datagram between two hosts meets", GN_TYPE_MAP,
 	  FIELD(gn_raw_topology, network), .inner = &network_schema, .always = true },
 	{ "gossip", "the protocol and who takes part", GN_TYPE_MAP, FIELD(gn_raw_topology, gossip),
@@ -665,6 +699,11 @@ const struct gn_schema *gn_schema_topology(void)
 const struct gn_schema *gn_schema_shape(void)
 {
 	return &shape_schema;
+}
+
+const struct gn_schema *gn_schema_node(void)
+{
+	return &node_schema;
 }
 
 const struct gn_schema *gn_schema_link(void)

@@ -41,6 +41,7 @@ enum gn_type {
 	GN_TYPE_TREE,	 /* anything: who reads it checks it */
 	GN_TYPE_FILES,	 /* a file's name or a list of them; resolved before the walk */
 	GN_TYPE_COMMAND, /* a text for a shell, or a list of words; items: a struct gn_field for each */
+	GN_TYPE_VALUES,	 /* one or a list, items likewise: who reads them checks them */
 	GN_TYPE_TEXTS,	 /* texts with names: a map (name: text); .at->key of each item is its name */
 };
 
@@ -67,6 +68,8 @@ struct gn_key {
 	unsigned graphs, needed;  /* generators: bit per graph that takes it, that requires it */
 	unsigned verbs;		  /* actions: bit per verb that takes it; needed: that requires it */
 	unsigned overlays; /* gossip: bit per overlay that takes it; 0: has nothing to do with overlays */
+	unsigned kinds; /* `lan: ethernet`: bit per kind of node that takes it; 0: nothing to do with that */
+	unsigned types; /* interfaces: bit per type that takes it, 0: all; needed: that requires it */
 	bool required;
 	bool always; /* a map that is decoded, all defaults, even when it is absent */
 	bool yields; /* came after 0.4.0: a protocol's parameter of that name is meant instead, if there is
@@ -164,12 +167,14 @@ struct gn_raw_node {
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks;
 	struct gn_field cpu, memory, mtu; /* of any node in which something runs */
+	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };
 
 struct gn_raw_link {
 	struct gn_raw_shape shape;
 	struct gn_field between, spread, over, mtu, profile, a_to_b,
 		b_to_a; /* a profile is worked in before the walk */
+	struct gn_field end[2];
 };
 
 /* A file of its own, of what a link may be like. */
@@ -224,6 +229,7 @@ struct gn_raw_capture {
 struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field folder; /* of commands */
+	struct gn_field lan, routing, strict;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;
 };
@@ -231,6 +237,7 @@ struct gn_raw_topology {
 /* The keys of a mapping in a topology file; static. */
 const struct gn_schema *gn_schema_topology(void);
 const struct gn_schema *gn_schema_shape(void); /* what a link does to packets: each key has a .field */
+const struct gn_schema *gn_schema_node(void);
 const struct gn_schema *gn_schema_link(void);
 const struct gn_schema *gn_schema_generate(void); /* of an item of `generate:` */
 const struct gn_schema *gn_schema_profile(void);
@@ -298,6 +305,12 @@ void gn_schema_walk_as(const struct gn_schema *s, const struct gn_yaml *root, vo
 /* The JSON Schema (draft 2020-12) of topology files, generated from the table that the reader
  * walks. Return: text owned by the caller, released with free(); NULL without memory. */
 char *gn_topology_schema(const struct gn_protocol *(*protocol_at)(size_t i));
+
+/* The value of a key in a map that was decoded by the key's schema. */
+static inline const struct gn_field *gn_field_of(const void *decoded, const struct gn_key *k)
+{
+	return (const void *)((const char *)decoded + k->offset);
+}
 
 /* Where a field is written, or where the map is that lacks it. */
 static inline struct gn_place gn_place_of(const struct gn_field *f, const struct gn_raw *within)

@@ -27,6 +27,15 @@ uint32_t gn_report_source(struct gn_report *r, const char *name)
 	return (uint32_t)r->n_sources++;
 }
 
+const char *gn_place_text(const struct gn_report *r, struct gn_place at, char buf[GN_PLACE_TEXT])
+{
+	if (at.line)
+		snprintf(buf, GN_PLACE_TEXT, "%.200s:%u:%u", r->sources[at.source], at.line, at.col);
+	else
+		snprintf(buf, GN_PLACE_TEXT, "%.200s", r->sources[at.source]);
+	return buf;
+}
+
 void gn_mistake_at(struct gn_report *r, struct gn_place at, const char *fmt, ...)
 {
 	char text[1024];

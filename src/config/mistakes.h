@@ -38,6 +38,10 @@ struct gn_report {
 /* Register a file or option as a source of places. Return: its number. */
 uint32_t gn_report_source(struct gn_report *r, const char *name);
 
+/* "FILE:LINE:COL", within a sentence. */
+#define GN_PLACE_TEXT 256
+const char *gn_place_text(const struct gn_report *r, struct gn_place at, char buf[GN_PLACE_TEXT]);
+
 /* Note a mistake: a sentence without place and full stop. Beyond what is worth keeping it is counted. */
 void gn_mistake_at(struct gn_report *r, struct gn_place at, const char *fmt, ...) GN_PRINTF(3, 4);
 

@@ -11,7 +11,8 @@
 #define GN_KINDS(ROW)                                                         \
 	ROW(GN_HOST, "host", "hosts", "runs gossip", false, false)            \
 	ROW(GN_SWITCH, "switch", "switches", "a layer 2 bridge", true, false) \
-	ROW(GN_ROUTER, "router", "routers", "forwards IPv4", false, true)
+	ROW(GN_ROUTER, "router", "routers", "forwards IP", false, true)       \
+	ROW(GN_HUB, "hub", "hubs", "repeats each frame on all its links", true, false)
 
 #define GN_KIND_NUMBER(kind, word, words, about, bridges, forwards)   kind,
 #define GN_KIND_WORD(kind, word, words, about, bridges, forwards)     word,
@@ -21,6 +22,8 @@
 #define GN_KIND_FORWARDS(kind, word, words, about, bridges, forwards) forwards,
 
 enum gn_kind { GN_KINDS(GN_KIND_NUMBER) GN_N_KINDS };
+
+#define GN_WITH_ADDRESS (1u << GN_HOST | 1u << GN_ROUTER) /* a bit per kind */
 
 static inline const char *gn_kind_word(enum gn_kind kind)
 {

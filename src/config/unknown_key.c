@@ -2,7 +2,7 @@
 /* The keys of a map by their names, and what somebody means by one that it does not have. */
 #include <string.h>
 
-#include "config/keys.h"
+#include "config/ethernet_keys.h"
 
 const struct gn_key *gn_key_find(const struct gn_schema *s, const char *name)
 {
@@ -25,6 +25,12 @@ const struct gn_key *gn_key_also_called(const struct gn_schema *s, const char *w
 /* What a key of @s holds that does have the key @name, or a protocol's parameter: "gossip". NULL: nothing. */
 static const char *owner_of(const struct gn_schema *s, const char *name)
 {
+	if (s == gn_schema_node() && gn_key_find(&gn_port_schema, name))
+		return gn_port_schema.what;
+	if (s == gn_schema_node() && gn_has_word("lan routing", name))
+		return "the top of the file";
+	if (s == &gn_port_schema && gn_key_find(gn_schema_node(), name))
+		return gn_schema_node()->what;
 	for (size_t i = 0; i < s->n; i++) {
 		const struct gn_schema *inner = s->keys[i].inner;
 

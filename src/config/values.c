@@ -86,6 +86,8 @@ static const char *looks_like(enum gn_type t)
 		return "a file's name or a list of them";
 	case GN_TYPE_COMMAND:
 		return "a text for a shell or a list of words";
+	case GN_TYPE_VALUES:
+		return "one value or a list of them";
 	case GN_TYPE_TEXTS:
 		return "a map (name: text)";
 	}
@@ -570,6 +572,7 @@ static bool decode(struct walk *w, const struct gn_key *k, const struct gn_yaml 
 	case GN_TYPE_REFERENCES:
 	case GN_TYPE_PAIR:
 	case GN_TYPE_COMMAND:
+	case GN_TYPE_VALUES:
 		return decode_references(w, k, y, f);
 	case GN_TYPE_TEXTS:
 		return decode_texts(w, k, y, f);

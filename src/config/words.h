@@ -53,6 +53,8 @@ enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
 enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0 };
 
+enum gn_lan_kind { GN_LAN_DIRECT, GN_LAN_ETHERNET };
+
 enum gn_routing { GN_ROUTING_STATIC, GN_ROUTING_MANUAL, GN_ROUTING_OSPF };
 
 enum gn_stp { GN_STP_OFF, GN_STP_CLASSIC, GN_STP_RAPID };

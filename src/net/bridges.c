@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static uint32_t leaves_of(const struct gn_node *n)
+#include "topo/ethernet.h"
+
+static uint32_t leaves_of(const struct gn_topology *t, const struct gn_node *n)
 {
-	if (!gn_plan_is_split(n))
+	if (!gn_plan_is_split(t, n))
 		return 0;
 	return GN_MIN((n->n_ports + GN_LEAF_PORTS - 1) / GN_LEAF_PORTS, GN_BRIDGE_PORTS - 1u);
 }
@@ -32,7 +34,7 @@ static int count_bridges(const struct gn_topology *t, uint32_t *ret, struct gn_e
 		if (t->nodes[i].n_ports > (GN_BRIDGE_PORTS - 1) * (GN_BRIDGE_PORTS - 1))
 			return gn_fail(err, -EINVAL, "switch %s: %" PRIu32 " links are too many",
 				       t->nodes[i].name, t->nodes[i].n_ports);
-		n += 1 + leaves_of(&t->nodes[i]);
+		n += 1 + leaves_of(t, &t->nodes[i]);
 	}
 	*ret = n;
 	return 0;
@@ -41,7 +43,7 @@ static int count_bridges(const struct gn_topology *t, uint32_t *ret, struct gn_e
 /* The core comes first, its leaves after it. Indexes follow those of the links. */
 static void make_bridges(struct gn_plan *p, const struct gn_topology *t, uint32_t node)
 {
-	const uint32_t core = p->n_bridges, n_leaves = leaves_of(&t->nodes[node]);
+	const uint32_t core = p->n_bridges, n_leaves = leaves_of(t, &t->nodes[node]);
 	const uint32_t base = gn_plan_index(t->n_links, 0);
 
 	for (uint32_t i = 0; i <= n_leaves; i++) {
@@ -63,7 +65,7 @@ static void make_bridges(struct gn_plan *p, const struct gn_topology *t, uint32_
 static void assign_ports(struct gn_plan *p, const struct gn_topology *t, uint32_t node, uint32_t core)
 {
 	const struct gn_node *n = &t->nodes[node];
-	const uint32_t n_leaves = leaves_of(n);
+	const uint32_t n_leaves = leaves_of(t, n);
 
 	for (uint32_t k = 0; k < n->n_ports; k++) {
 		const struct gn_port *port = &t->ports[n->first_port + k];
@@ -178,7 +180,7 @@ static int fill(struct gn_plan *p, const struct gn_topology *t, struct gn_err *e
 		assign_ports(p, t, i, core);
 	}
 	r = join_tree(p, t, err);
-	for (uint32_t i = 0; !r && i < t->n_nodes; i++)
+	for (uint32_t i = 0; !r && !t->ethernet && i < t->n_nodes; i++)
 		if (!gn_bridges(t->nodes[i].kind))
 			r = add_entries_of(p, t, &t->nodes[i], err);
 	return r;
@@ -207,9 +209,10 @@ void gn_plan_end_name(const struct gn_topology *t, uint32_t link, int end, char 
 {
 	const struct gn_link *l = &t->links[link];
 	const bool between_switches = gn_bridges(t->nodes[l->node[!end]].kind);
+	char usual[IFNAMSIZ];
 
 	if (!gn_bridges(t->nodes[l->node[end]].kind))
-		snprintf(name, IFNAMSIZ, "eth%" PRIu32, l->port[end]);
+		snprintf(name, IFNAMSIZ, "%s", gn_port_name(t, link, end, usual));
 	else
 		snprintf(name, IFNAMSIZ, "p%" PRIu32 "%s", link, !between_switches ? "" : end ? "b" : "a");
 }

@@ -9,6 +9,8 @@
  * at the upper end of the uplink) is a node of a tree: it has entries for the addresses below it and
  * sends everything else up, where it ends at the root. Nothing is flooded, and a LAN's state is the
  * number of its hosts times the depth of their switches.
+ *
+ * On an ethernet each switch is one bridge, and learns by itself.
  */
 #ifndef GN_NET_BRIDGES_H
 #define GN_NET_BRIDGES_H
@@ -53,9 +55,9 @@ int gn_plan_init(struct gn_plan *p, const struct gn_topology *t, struct gn_err *
 void gn_plan_done(struct gn_plan *p);
 
 /* Is it a switch of several bridges? */
-static inline bool gn_plan_is_split(const struct gn_node *n)
+static inline bool gn_plan_is_split(const struct gn_topology *t, const struct gn_node *n)
 {
-	return gn_bridges(n->kind) && n->n_ports > GN_UNSPLIT_PORTS;
+	return !t->ethernet && gn_bridges(n->kind) && n->n_ports > GN_UNSPLIT_PORTS;
 }
 
 static inline uint32_t gn_plan_mtu(const struct gn_topology *t, uint32_t link)
@@ -65,16 +67,6 @@ static inline uint32_t gn_plan_mtu(const struct gn_topology *t, uint32_t link)
 
 /* Is this end of the link the uplink of the switch there? */
 bool gn_plan_is_uplink(const struct gn_topology *t, uint32_t link, int end);
-
-/*
- * Interface indexes are ours to choose, and unique over all namespaces of a network: so nothing has
- * to be looked up after creation, and the kernel, which compares the indexes of a veth and its peer
- * to tell virtual devices, does not put off raising the carrier by up to a second.
- */
-static inline uint32_t gn_plan_index(uint32_t link, int end)
-{
-	return 2 + 2 * link + (uint32_t)end;
-}
 
 /* Of the devices in which the members of a shared switch queue: beyond all others. */
 enum gn_way { GN_TO_SWITCH, GN_FROM_SWITCH };

@@ -8,7 +8,8 @@
  *     process can start while the next ones are wired;
  *  3. the filters. The first at a hook waits until RCU has passed once since the hook was made: by now that
  *     is one wait instead of one for each;
- *  4. the links are waited for, and the shaping is read back.
+ *  4. the links are waited for, and the shaping is read back;
+ *  5. on an ethernet, nodes get their addresses only now.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,7 +28,7 @@ int gn_build_report(struct builder *b, struct gn_err *err)
 	if (!b->progress || now < b->reported + PROGRESS_EVERY)
 		return 0;
 	b->reported = now;
-	return b->progress(b->context, b->net, b->wired, err);
+	return b->progress(b->context, b->net, b->t->ethernet ? 0 : b->wired, err);
 }
 
 static const char *name_at(const struct builder *b, uint32_t link, int end)
@@ -119,7 +120,7 @@ static int wire_node(struct builder *b, uint32_t node, struct gn_err *err)
 	if (!r)
 		r = gn_build_ports(b, node, err);
 	if (!r)
-		r = gn_build_node(b, node, socket, err);
+		r = (b->t->ethernet ? gn_build_ethernet_ports : gn_build_node)(b, node, socket, err);
 	count(b, GN_BUILD_SETTINGS);
 	return r ? r : gn_build_report(b, err);
 }
@@ -190,6 +191,7 @@ static int build(struct builder *b, struct gn_err *err)
 		{ gn_build_filters, GN_BUILD_FILTERS },
 		{ load_firewalls, GN_BUILD_FILTERS },
 		{ check, GN_BUILD_SETTINGS },
+		{ gn_build_ethernet_nodes, GN_BUILD_SETTINGS },
 	};
 	int r = gn_plan_init(&b->plan, b->t, err);
 

@@ -72,7 +72,7 @@ static int attach_at(struct builder *b, uint32_t node, struct gn_err *err)
 	GN_CLEANUP(gn_close_p) int shortcut = -1;
 	int r = gn_netns_open(gn_network_netns(b->net, node), &socket, err);
 
-	if (!r && b->net->cut && gn_plan_is_split(n) && !n->shared)
+	if (!r && b->net->cut && gn_plan_is_split(b->t, n) && !n->shared)
 		r = gn_shortcut_load(b->t, &b->plan, node, &shortcut, err);
 	if (r)
 		return gn_wrap(err, r, "node %s", n->name);

@@ -1,20 +1,26 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
+
 #include "net/builder.h"
 #include "net/request.h"
 
 static struct gn_veth_end end_of(const struct builder *b, uint32_t link, int end, bool here)
 {
 	const uint32_t node = b->t->links[link].node[end];
+	const struct gn_interface *i = b->t->ethernet ? gn_interface_at(b->t, link, end) : NULL;
 	struct gn_veth_end e = { .index = gn_plan_index(link, end),
 				 .netns = -1,
-				 .mtu = b->t->links[link].mtu };
+				 .mtu = i ? i->mtu : b->t->links[link].mtu };
 
 	gn_plan_end_name(b->t, link, end, e.name);
 	if (gn_build_is_switch(b, link, end)) {
 		gn_build_switch_mac(e.index, e.mac);
 		return e;
 	}
-	gn_mac_of(b->t->nodes[node].ip, e.mac);
+	if (i)
+		memcpy(e.mac, i->mac, sizeof(e.mac));
+	else
+		gn_mac_of(b->t->nodes[node].ip, e.mac);
 	if (!here)
 		e.netns = b->net->nodes[node];
 	return e;

@@ -4,8 +4,7 @@
 #include "net/builder.h"
 #include "net/request.h"
 
-#define IPV6_MTU_MIN 1280		  /* RFC 8200, 5: an interface with less has no IPv6 */
-#define MULTICAST    UINT32_C(0xe0000000) /* 224.0.0.0 */
+#define MULTICAST UINT32_C(0xe0000000) /* 224.0.0.0 */
 
 static int queue_interface(struct builder *b, const struct gn_node *n, uint32_t k, struct gn_err *err)
 {
@@ -18,7 +17,7 @@ static int queue_interface(struct builder *b, const struct gn_node *n, uint32_t 
 		return r;
 	m = gn_nl_request(b->batch, "node %s: cannot configure eth%" PRIu32, n->name, k);
 	gn_msg_settings(m, index, gn_forwards(n->kind),
-			b->ipv6 && gn_plan_mtu(b->t, port->link) >= IPV6_MTU_MIN);
+			b->ipv6 && gn_plan_mtu(b->t, port->link) >= GN_IPV6_MTU_MIN);
 	gn_nl_end(b->batch, m);
 	m = gn_nl_request(b->batch, "node %s: cannot raise eth%" PRIu32, n->name, k);
 	gn_msg_up(m, index);

@@ -24,6 +24,8 @@ static void queue_bridge(struct builder *b, const struct gn_bridge *bridge)
 	gn_build_switch_mac(bridge->index, mac);
 	gn_msg_bridge(m, interface, bridge->index, mac, name);
 	gn_nl_end(b->batch, m);
+	if (b->t->ethernet)
+		gn_build_queue_ethernet_switch(b, bridge);
 }
 
 void gn_build_queue_enslave(struct builder *b, const char *element, uint32_t index, uint32_t bridge)
@@ -120,7 +122,10 @@ static int queue_port(struct builder *b, uint32_t link, int end, struct gn_err *
 	if (r || b->t->links[link].blocked)
 		return r;
 	gn_build_link_name(b, link, element);
-	queue_port_up(b, element, gn_plan_index(link, end), gn_plan_is_uplink(b->t, link, end));
+	if (b->t->ethernet)
+		gn_build_queue_ethernet_port(b, element, gn_interface_at(b->t, link, end));
+	else
+		queue_port_up(b, element, gn_plan_index(link, end), gn_plan_is_uplink(b->t, link, end));
 	return 0;
 }
 
@@ -141,7 +146,9 @@ static int make_namespace(struct builder *b, struct gn_err *err)
 
 	if (!r)
 		r = gn_nl_open(NETLINK_ROUTE, &b->switches, err);
-	return r ? gn_wrap(err, r, "switches") : install_rule(b, err);
+	if (r)
+		return gn_wrap(err, r, "switches");
+	return b->t->ethernet ? 0 : install_rule(b, err);
 }
 
 int gn_build_switches(struct builder *b, struct gn_err *err)

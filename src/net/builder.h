@@ -7,6 +7,7 @@
 #include "net/netlink.h"
 #include "net/offload.h"
 #include "net/supply.h"
+#include "topo/ethernet.h"
 
 struct builder {
 	const struct gn_topology *t;
@@ -43,6 +44,19 @@ int gn_build_filters(struct builder *b, struct gn_err *err);
 
 /* Wait until every end of every link that is to carry frames does. */
 int gn_build_wait_up(struct builder *b, struct gn_err *err);
+
+/* On an ethernet, in place of gn_build_node(): the ports; and all else of all nodes once the links are up, as
+ * what stands on a port without a carrier would take a second to notice that it has come. */
+int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct gn_err *err);
+int gn_build_ethernet_nodes(struct builder *b, struct gn_err *err);
+
+/* The addresses, neighbours and routes of an interface that is up, whether or not it has them. */
+void gn_build_queue_addressing(struct gn_nl_batch *batch, const struct gn_topology *t,
+			       const struct gn_interface *i);
+
+/* What a bridge needs before it has ports; and a port, which is raised. */
+void gn_build_queue_ethernet_switch(struct builder *b, const struct gn_bridge *bridge);
+void gn_build_queue_ethernet_port(struct builder *b, const char *element, const struct gn_interface *i);
 
 /* Tell the caller how far the build is, if it is time to. Return: his answer. */
 int gn_build_report(struct builder *b, struct gn_err *err);

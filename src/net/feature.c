@@ -7,13 +7,14 @@
 
 #include "net/firewall.h"
 #include "net/internal.h"
-#include "net/request.h"
+#include "net/request_ethernet.h"
 #include "net/netlink.h"
 #include "net/nft.h"
 #include "net/qdisc.h"
 #include "util/apart.h"
 
-#define PROBE_INDEX 10 /* of the interface that a probe makes */
+#define PROBE_INDEX  100 /* of the interface that a probe makes */
+#define PROBE_BRIDGE 200
 
 struct probe {
 	int socket;
@@ -77,7 +78,7 @@ static int probe_bridge(struct gn_err *err)
 		return r;
 	struct nlmsghdr *m = gn_nl_request(p.batch, "making a bridge");
 
-	gn_msg_bridge(m, "br", PROBE_INDEX, mac, "probe");
+	gn_msg_bridge(m, "br", PROBE_BRIDGE, mac, "probe");
 	gn_nl_end(p.batch, m);
 	return gn_nl_flush(p.batch, err);
 }
@@ -152,7 +153,65 @@ static int probe_cut(struct gn_err *err)
 	return r;
 }
 
-enum { NAMESPACES, VETH, BRIDGE, NF_TABLES, NETEM, CUT, SHARED, FIREWALL };
+static int probe_device(enum gn_interface_type type, struct gn_err *err)
+{
+	const struct gn_ip remote = gn_ip_of(GN_ADDRESS_POOL + 1, 32);
+	const struct gn_interface parent = { .index = PROBE_INDEX };
+	const struct gn_interface i = {
+		.name = "p2", .type = type, .mac = { 2, 3 }, .parent = &parent, .remotes = &remote
+	};
+	GN_CLEANUP(probe_done) struct probe p;
+	int r = probe_init(&p, NETLINK_ROUTE, err);
+
+	if (r)
+		return r;
+	queue_veth(&p);
+	struct nlmsghdr *m = gn_nl_request(p.batch, "making such an interface");
+
+	gn_msg_device(m, &i);
+	gn_nl_end(p.batch, m);
+	return gn_nl_flush(p.batch, err);
+}
+
+static int probe_vlans(struct gn_err *err)
+{
+	GN_CLEANUP(probe_done) struct probe p;
+	int r = probe_init(&p, NETLINK_ROUTE, err);
+
+	if (!r)
+		r = probe_device(GN_INTERFACE_VLAN, err);
+	if (!r)
+		r = probe_bridge(err);
+	if (r)
+		return r;
+	struct nlmsghdr *m = gn_nl_request(p.batch, "letting a bridge keep VLANs apart");
+
+	gn_msg_switch(m, PROBE_BRIDGE, &(struct gn_setup){ .vlans = true });
+	gn_nl_end(p.batch, m);
+	return gn_nl_flush(p.batch, err);
+}
+
+static int probe_vxlan(struct gn_err *err)
+{
+	return probe_device(GN_INTERFACE_VXLAN, err);
+}
+
+static int probe_ipip(struct gn_err *err)
+{
+	return probe_device(GN_INTERFACE_IPIP, err);
+}
+
+static int probe_gre(struct gn_err *err)
+{
+	return probe_device(GN_INTERFACE_GRE, err);
+}
+
+static int probe_ipv6(struct gn_err *err)
+{
+	return access("/proc/sys/net/ipv6", F_OK) ? gn_fail(err, -errno, "/proc/sys/net/ipv6: %m") : 0;
+}
+
+enum { NAMESPACES, VETH, BRIDGE, NF_TABLES, NETEM, CUT, SHARED, VLANS, VXLAN, IPIP, GRE, IPV6, FIREWALL };
 
 static const struct gn_feature features[] = {
 	[NAMESPACES] = { "network namespaces", "anything: each node lives in one", "CONFIG_NET_NS",
@@ -168,6 +227,11 @@ static const struct gn_feature features[] = {
 	[SHARED] = { "ifb", "switches whose members share one rate",
 		     "CONFIG_IFB, CONFIG_NET_SCH_INGRESS, CONFIG_NET_CLS_MATCHALL, CONFIG_NET_ACT_MIRRED",
 		     probe_shared },
+	[VLANS] = { "802.1Q", "VLANs", "CONFIG_VLAN_8021Q, CONFIG_BRIDGE_VLAN_FILTERING", probe_vlans },
+	[VXLAN] = { "VXLAN", "tunnel: vxlan", "CONFIG_VXLAN", probe_vxlan },
+	[IPIP] = { "IPIP", "tunnel: ipip", "CONFIG_NET_IPIP", probe_ipip },
+	[GRE] = { "GRE", "tunnel: gre", "CONFIG_NET_IPGRE", probe_gre },
+	[IPV6] = { "IPv6", "such addresses", "CONFIG_IPV6", probe_ipv6 },
 	[FIREWALL] = { "legacy iptables", "masquerade, forward and drop",
 		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_FILTER, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW",
 		       gn_firewall_probe },
@@ -224,10 +288,15 @@ int gn_network_missing(const struct gn_topology *t, struct gn_err *err)
 		[NAMESPACES] = true,
 		[VETH] = t->n_links > 0,
 		[BRIDGE] = gn_network_has_switch(t),
-		[NF_TABLES] = gn_network_has_switch(t),
+		[NF_TABLES] = gn_network_has_switch(t) && !t->ethernet,
 		[NETEM] = gn_network_is_shaped(t),
 		[CUT] = gn_network_is_cut(t),
 		[SHARED] = gn_network_is_shared(t),
+		[VLANS] = gn_ethernet_has_vlans(t) || gn_ethernet_has(t, GN_INTERFACE_VLAN),
+		[VXLAN] = gn_ethernet_has(t, GN_INTERFACE_VXLAN),
+		[IPIP] = gn_ethernet_has(t, GN_INTERFACE_IPIP),
+		[GRE] = gn_ethernet_has(t, GN_INTERFACE_GRE),
+		[IPV6] = t->ethernet && t->ethernet->ipv6,
 		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
 	};
 	struct gn_err missing = { "" };

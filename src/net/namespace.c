@@ -18,14 +18,19 @@ static const struct setting {
 	const char *path;
 	char value[GN_NETNS_USES]; /* by enum gn_netns_use; 0: as it is */
 } settings[] = {
-	{ "sys/net/ipv4/ip_forward", { 0, '1', '0' } },
-	{ "sys/net/ipv4/conf/all/rp_filter", { '0', '0', 0 } },
-	/* Nobody sends redirects, so it does not matter who accepts them. */
-	{ "sys/net/ipv4/conf/all/send_redirects", { 0, '0', 0 } },
-	{ "sys/net/ipv4/icmp_ratelimit", { 0, '0', 0 } },
+	{ "sys/net/ipv4/ip_forward", { 0, '1', '0', '0', '1' } },
+	{ "sys/net/ipv4/conf/all/rp_filter", { '0', '0', 0, '0', '0' } },
+	/* On direct LANs nobody sends redirects, so it does not matter who accepts them. */
+	{ "sys/net/ipv4/conf/all/send_redirects", { 0, '0', 0, 0, '1' } },
+	{ "sys/net/ipv4/icmp_ratelimit", { 0, '0', 0, '0', '0' } },
+	{ "sys/net/ipv4/icmp_echo_ignore_broadcasts", { 0, 0, 0, '0', '0' } },
+	{ "sys/net/ipv6/conf/all/forwarding", { 0, 0, 0, '0', '1' } },
+	/* Addresses work at once. */
+	{ "sys/net/ipv6/conf/default/accept_dad", { 0, 0, 0, '0', '0' } },
+	{ "sys/net/ipv6/conf/default/router_solicitations", { 0, 0, 0, '1', 0 } },
 	{ "sys/net/ipv6/conf/all/disable_ipv6", { 0, 0, '1' } }, /* sets "default" as well */
 	/* Where br_netfilter is loaded, bridged packets would visit the firewall. */
-	{ "sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0' } },
+	{ "sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0', '0', '0' } },
 	{ "sys/net/bridge/bridge-nf-call-arptables", { 0, 0, '0' } },
 };
 

@@ -7,8 +7,14 @@
 
 #include "util/err.h"
 
-enum gn_netns_use { GN_NETNS_HOST, GN_NETNS_ROUTER, GN_NETNS_SWITCHES };
-#define GN_NETNS_USES 3
+enum gn_netns_use {
+	GN_NETNS_HOST,
+	GN_NETNS_ROUTER,
+	GN_NETNS_SWITCHES,
+	GN_NETNS_ETHERNET_HOST,
+	GN_NETNS_ETHERNET_ROUTER,
+	GN_NETNS_USES
+};
 
 /*
  * Which system settings a new namespace needs changed. All begin alike, with the kernel's own values or
@@ -24,8 +30,8 @@ void gn_netns_settings_done(struct gn_netns_settings *s);
 
 /**
  * gn_netns_new() - make a namespace, with its settings in place before any interface is there: forwarding
- * and no redirects in routers, no filtering by source address, no IPv6 among the switches. What a host or
- * router sets per interface is gn_msg_settings().
+ * and on direct LANs no redirects in routers, no filtering by source address, no IPv6 among the switches.
+ * What a host or router sets per interface is gn_msg_settings().
  * @needed: { .proc = -1 } at first; the same for many namespaces.
  * @ret: on success a descriptor, the caller's.
  *

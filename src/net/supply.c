@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 
 #include "net/namespace.h"
+#include "topo/ethernet.h"
 
 struct gn_supply {
 	const struct gn_topology *t;
@@ -23,6 +24,13 @@ struct gn_supply {
 	struct gn_err why;
 };
 
+static enum gn_netns_use use_of(const struct gn_topology *t, uint32_t node)
+{
+	if (t->ethernet)
+		return t->ethernet->setups[node].forwards ? GN_NETNS_ETHERNET_ROUTER : GN_NETNS_ETHERNET_HOST;
+	return gn_forwards(t->nodes[node].kind) ? GN_NETNS_ROUTER : GN_NETNS_HOST;
+}
+
 static void *make_all(void *supply)
 {
 	struct gn_supply *s = supply;
@@ -31,7 +39,7 @@ static void *make_all(void *supply)
 	setpriority(PRIO_PROCESS, 0, s->nice);
 	for (uint32_t i = 0; i < s->t->n_nodes && !s->enough && !s->failure; i++) {
 		const struct gn_node *n = &s->t->nodes[i];
-		const enum gn_netns_use use = gn_forwards(n->kind) ? GN_NETNS_ROUTER : GN_NETNS_HOST;
+		const enum gn_netns_use use = use_of(s->t, i);
 		const int r =
 			gn_bridges(n->kind) ? 0 : gn_netns_new(use, &settings, &s->namespaces[i], &s->why);
 

@@ -2,7 +2,8 @@
 /*
  * Waiting for the links. A veth has a carrier once both ends are up; the kernel then activates the
  * end that was up first, and makes a bridge port forward, in a worker of its own. Until that has
- * been seen, the first datagrams would be lost.
+ * been seen, the first datagrams would be lost. With STP a port listens and learns first, and may end up
+ * blocked.
  */
 #include <inttypes.h>
 #include <linux/if_bridge.h>
@@ -22,18 +23,19 @@
 struct working {
 	bool *is;
 	uint32_t n;
+	uint32_t undecided; /* ports that STP still tries */
 };
 
-static bool port_forwards(const struct nlattr *info)
+static uint8_t port_state(const struct nlattr *info)
 {
 	const struct nlattr *attr;
 
 	mnl_attr_for_each_nested(attr, info)
 	{
 		if (mnl_attr_get_type(attr) == IFLA_BRPORT_STATE && mnl_attr_get_payload_len(attr) >= 1)
-			return mnl_attr_get_u8(attr) == BR_STATE_FORWARDING;
+			return mnl_attr_get_u8(attr);
 	}
-	return false;
+	return BR_STATE_DISABLED;
 }
 
 static int note_link(const struct nlmsghdr *m, void *context)
@@ -41,20 +43,23 @@ static int note_link(const struct nlmsghdr *m, void *context)
 	const struct ifinfomsg *i = mnl_nlmsg_get_payload(m);
 	struct working *w = context;
 	const struct nlattr *attr;
-	bool up = false, forwards = true;
+	uint8_t state = BR_STATE_FORWARDING;
+	bool up = false;
 
 	if (m->nlmsg_type != RTM_NEWLINK || m->nlmsg_len < mnl_nlmsg_size(sizeof(*i)))
 		return 0;
 	mnl_attr_for_each(attr, m, sizeof(*i))
 	{
 		if (i->ifi_family == AF_BRIDGE && mnl_attr_get_type(attr) == IFLA_PROTINFO)
-			forwards = port_forwards(attr);
+			state = port_state(attr);
 		if (mnl_attr_get_type(attr) == IFLA_OPERSTATE)
 			up = mnl_attr_get_u8(attr) == OPER_UP;
 	}
+	w->undecided += state == BR_STATE_LISTENING || state == BR_STATE_LEARNING;
 	if ((uint32_t)i->ifi_index < w->n)
 		w->is[i->ifi_index] =
-			up && forwards; /* a port that the worker has never seen forwards, too */
+			up &&
+			state != BR_STATE_DISABLED; /* a port that the worker has never seen forwards, too */
 	return 0;
 }
 
@@ -66,6 +71,7 @@ static int read_links(int socket, uint8_t family, struct working *w, struct gn_e
 
 	request->nlmsg_type = RTM_GETLINK;
 	i->ifi_family = family;
+	w->undecided = 0;
 	return gn_nl_dump(socket, request, note_link, w, err);
 }
 
@@ -182,6 +188,25 @@ static int wait_for_switches(struct wait *w, struct gn_err *err)
 	}
 }
 
+static int wait_for_trees(struct wait *w, struct gn_err *err)
+{
+	const struct timespec pause = gn_timespec(50 * PAUSE);
+	const gn_time deadline = gn_now() + 6 * PATIENCE;
+	int r = 0;
+
+	while (!r && w->working.undecided) {
+		if (gn_now() > deadline)
+			return gn_fail(
+				err, -ETIMEDOUT,
+				"the switches agree on no spanning tree: take fewer in a row, or links that lose less");
+		nanosleep(&pause, NULL);
+		r = read_links(w->b->switches, AF_BRIDGE, &w->working, err);
+		if (!r)
+			r = gn_build_report(w->b, err);
+	}
+	return r;
+}
+
 /* Links without a switch, which would have told: nudge the node's ends that do not work yet. */
 static uint32_t nudge_node(struct wait *w, const struct gn_node *n, struct gn_err *err)
 {
@@ -244,6 +269,8 @@ int gn_build_wait_up(struct builder *b, struct gn_err *err)
 		return gn_fail(err, -ENOMEM, "no memory to wait for the links");
 	if (b->plan.n_bridges)
 		r = wait_for_switches(&w, err);
+	if (!r)
+		r = wait_for_trees(&w, err);
 	for (uint32_t i = 0; !r && i < t->n_nodes; i++) {
 		if (gn_bridges(t->nodes[i].kind) || is_on_switches_alone(b, &t->nodes[i]))
 			continue;

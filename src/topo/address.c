@@ -132,6 +132,8 @@ int gn_planning_addresses(struct gn_planning *p)
 	struct allocation a = { .p = p };
 	uint32_t size;
 
+	if (!gn_planning_numbers_nodes(p))
+		return 0;
 	p->by_address = malloc((p->t.n_nodes + 1u) * sizeof(*p->by_address));
 	if (!p->by_address)
 		return -ENOMEM;

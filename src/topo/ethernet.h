@@ -7,9 +7,8 @@
 #define GN_TOPO_ETHERNET_H
 
 #include "config/mistakes.h"
-#include "config/words.h"
+#include "topo/topology.h"
 #include "util/ip.h"
-#include "util/time.h"
 
 enum { GN_INTERFACE_NAME_MAX = 15, GN_VLAN_DEFAULT = 1, GN_VXLAN_PORT = 4789 };
 
@@ -39,7 +38,7 @@ struct gn_interface {
 	uint32_t index;	       /* the kernel's number for it */
 	struct gn_place place; /* for mistakes, while it is worked out */
 	uint8_t mac[6];	       /* IPIP and GRE have none */
-	uint32_t mtu;	       /* 0: the link's, or the kernel's */
+	uint32_t mtu;	       /* 0: the kernel's */
 
 	/* Of a host or router. */
 	struct gn_ip *ips;
@@ -97,12 +96,54 @@ struct gn_setup {
 };
 
 struct gn_ethernet {
-	struct gn_setup *setups; /* by node */
+	struct gn_setup *setups;	 /* by node */
+	struct gn_interface *interfaces; /* of all of them */
+	uint32_t n_interfaces;
 	uint32_t n_segments;
 	enum gn_routing routing;
 	bool own_addresses; /* the file has some; else each node has one on all its ports, as on direct LANs
 			     */
 	bool ipv6;	    /* some are of IPv6; else interfaces do not speak it */
 };
+
+/* The interface at an end (0, 1) of a link. */
+static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, uint32_t link, int end)
+{
+	return &t->ethernet->setups[t->links[link].node[end]].interfaces[t->links[link].port[end]];
+}
+
+static inline bool gn_is_tunnel(const struct gn_interface *i)
+{
+	return i->type <= GN_INTERFACE_GRE;
+}
+
+static inline const char *gn_interface_word(enum gn_interface_type type)
+{
+	static const char *const words[] = { "vxlan", "ipip", "gre", "vlan", "bridge", "port" };
+
+	return words[type];
+}
+
+/* IPIP and GRE carry bare packets. */
+static inline bool gn_carries_frames(const struct gn_interface *i)
+{
+	return i->type != GN_INTERFACE_IPIP && i->type != GN_INTERFACE_GRE;
+}
+
+/* Its first address of a family; and the one in whose network @other is. NULL: it has none such. */
+const struct gn_ip *gn_interface_ip(const struct gn_interface *i, int family);
+const struct gn_ip *gn_interface_ip_near(const struct gn_interface *i, const struct gn_ip *other);
+bool gn_interface_has(const struct gn_interface *i, const struct gn_ip *ip);
+
+/* What people call an end of a link, on either kind of LAN: eth0, port3, or as it is written. */
+const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
+			 char buf[GN_INTERFACE_NAME_MAX + 1]);
+
+/* Is there an interface of that type? A switch that keeps VLANs apart? */
+bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
+bool gn_ethernet_has_vlans(const struct gn_topology *t);
+
+/* Its lines of the plan. */
+void gn_ethernet_print(const struct gn_topology *t, FILE *f);
 
 #endif

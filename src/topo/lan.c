@@ -190,6 +190,7 @@ int gn_planning_lans(struct gn_planning *p)
 
 	if (!last_member)
 		return -ENOMEM;
-	check_one_port_each(p, last_member);
+	if (gn_planning_numbers_nodes(p))
+		check_one_port_each(p, last_member);
 	return list_members(p);
 }

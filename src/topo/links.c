@@ -125,12 +125,26 @@ static uint32_t mtu_of_ends(const struct gn_planning *p, const struct gn_link *l
 	return a && b ? GN_MIN(a, b) : GN_MAX(a, b);
 }
 
+/* Ports are read when they have their numbers. */
+static int note_ends(struct gn_planning *p, const struct gn_raw_link *l, uint32_t first_link)
+{
+	for (int end = 0; end < 2; end++) {
+		if (!l->end[end].at || l->end[end].bad)
+			continue;
+		if (gn_grow(&p->ends, p->n_ends, &p->cap_ends, sizeof(*p->ends)))
+			return -ENOMEM;
+		p->ends[p->n_ends++] =
+			(struct gn_written_end){ l->end[end].at, first_link, p->t.n_links - first_link, end };
+	}
+	return 0;
+}
+
 static int add_written_link(void *planning, const void *decoded)
 {
 	struct gn_planning *p = planning;
 	const struct gn_raw_link *l = decoded;
 	struct gn_shape shape[2] = { 0 };
-	uint32_t link = p->t.n_links;
+	const uint32_t first = p->t.n_links;
 
 	/* What is wrong with the shape is said besides what is wrong with the ends. */
 	if (!l->shape.raw.bad)
@@ -139,12 +153,12 @@ static int add_written_link(void *planning, const void *decoded)
 		return 0;
 	const int r = l->spread.at ? gn_planning_spread(p, l, shape) : link_ends(p, l, shape);
 
-	for (; link < p->t.n_links; link++) {
+	for (uint32_t link = first; link < p->t.n_links; link++) {
 		const uint32_t ends = l->mtu.at ? 0 : mtu_of_ends(p, &p->links[link]);
 
 		p->links[link].mtu = ends ? ends : (uint32_t)l->mtu.number;
 	}
-	return r;
+	return r ? r : note_ends(p, l, first);
 }
 
 int gn_planning_links(struct gn_planning *p)

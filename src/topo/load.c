@@ -93,13 +93,14 @@ static void plan_top(struct gn_planning *p)
 static int work_out(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,   gn_planning_links,	 gn_planning_access, gn_planning_network,
-		gn_planning_members, gn_planning_gossip, gn_planning_events, gn_planning_schedule,
+		gn_planning_nodes,  gn_planning_links,	 gn_planning_lan_kind,
+		gn_planning_access, gn_planning_network, gn_planning_members,
+		gn_planning_gossip, gn_planning_events,	 gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
-		gn_planning_ports,   gn_planning_lans,	     gn_planning_addresses,
-		gn_planning_overlay, gn_planning_origins,    gn_planning_prepare,
-		gn_planning_routes,  gn_planning_configured, gn_planning_capture,
+		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
+		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
+		gn_planning_configured, gn_planning_capture,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,
@@ -107,10 +108,8 @@ static int work_out(struct gn_planning *p)
 	};
 	/* For options->network_only; an ideal network needs no more than the checks. */
 	static int (*const network[])(struct gn_planning *) = {
-		gn_planning_ports,
-		gn_planning_lans,
-		gn_planning_addresses,
-		gn_planning_routes,
+		gn_planning_ports,  gn_planning_lans,	  gn_planning_addresses,
+		gn_planning_routes, gn_planning_ethernet,
 	};
 	int r = 0;
 
@@ -133,6 +132,7 @@ static int work_out(struct gn_planning *p)
 
 static void forget_building(struct gn_planning *p)
 {
+	free(gn_steal_ptr(&p->ends));
 	free(p->generated);
 	free(p->link_places);
 	free(p->shapes);

@@ -5,21 +5,12 @@
 
 #include "topo/planning.h"
 
-static const char *place_text(const struct gn_report *r, struct gn_place at, char *buf, size_t size)
-{
-	if (at.line)
-		snprintf(buf, size, "%.200s:%u:%u", r->sources[at.source], at.line, at.col);
-	else
-		snprintf(buf, size, "%.200s", r->sources[at.source]);
-	return buf;
-}
-
 static void taken_mistake(struct gn_planning *p, const char *name, struct gn_place at, struct gn_place by)
 {
-	char where[256];
+	char where[GN_PLACE_TEXT];
 
 	gn_mistake_at(p->report, at, "the name \"%s\" is already taken, by the entry at %s", name,
-		      place_text(p->report, by, where, sizeof(where)));
+		      gn_place_text(p->report, by, where));
 }
 
 static int add_name(struct gn_planning *p, const struct gn_name *name)
@@ -146,7 +137,8 @@ int gn_planning_nodes(struct gn_planning *p)
 	int r = 0;
 
 	/* An empty list of links is no link. */
-	p->t.ideal = !p->raw->links.n && !p->raw->links.bad && !p->raw->generate.n && !p->raw->generate.bad;
+	p->t.ideal = !p->raw->links.n && !p->raw->links.bad && !p->raw->generate.n && !p->raw->generate.bad &&
+		     p->raw->lan.number != GN_LAN_ETHERNET;
 	for (uint32_t i = 0; !r && i < p->raw->nodes.n; i++) {
 		const struct gn_raw_node *n = &nodes[i];
 		bool single = !n->count.at;

@@ -6,7 +6,7 @@
 #include "topo/load.h"
 #include "topo/names.h"
 #include "config/decode.h"
-#include "topo/topology.h"
+#include "topo/ethernet.h"
 #include "util/rand.h"
 
 struct gn_lan {
@@ -16,6 +16,13 @@ struct gn_lan {
 	uint32_t first_member, n_members; /* hosts and routers on it, in plan->lan_members */
 	uint32_t n_routers, router;	  /* one of them */
 	uint32_t first_switch;
+};
+
+/* An `a:` or `b:` of the file, and the links that its entry has made. */
+struct gn_written_end {
+	const struct gn_yaml *map;
+	uint32_t first_link, n_links;
+	int end;
 };
 
 struct gn_planning {
@@ -52,9 +59,13 @@ struct gn_planning {
 	const struct gn_load_options *options;
 	bool nodes_missing;	      /* entries of nodes or generate have mistakes */
 	bool members_doubtful;	      /* so has gossip.on */
-	bool own_addresses;	      /* the file has addresses; known from gn_planning_links() on */
+	bool own_addresses;	      /* the file has addresses; known from gn_planning_lan_kind() on */
 	struct gn_place *link_places; /* where each link is written */
 	size_t cap_link_places;
+	struct gn_written_end *ends;
+	size_t n_ends, cap_ends;
+	struct gn_ethernet
+		*ethernet;	   /* is t.ethernet once it has its interfaces; NULL: the LANs are direct */
 	struct gn_shape **shapes;  /* of links, those seen last, by a hash of their values */
 	struct gn_name *generated; /* the nodes of each item of `generate:`; count 0: it has a mistake */
 	struct gn_lan *lans;
@@ -68,7 +79,8 @@ struct gn_planning {
  * to the report. From gn_planning_lans() on, everything before must be free of mistakes.
  */
 int gn_planning_nodes(struct gn_planning *p);
-int gn_planning_links(struct gn_planning *p);  /* links: and, after nodes, those that generate: brings */
+int gn_planning_links(struct gn_planning *p);	 /* links: and, after nodes, those that generate: brings */
+int gn_planning_lan_kind(struct gn_planning *p); /* lan: */
 int gn_planning_access(struct gn_planning *p); /* shared: of switches; looks at links if all is fine so far */
 int gn_planning_network(struct gn_planning *p);	 /* network: */
 int gn_planning_members(struct gn_planning *p);	 /* gossip: who */
@@ -79,6 +91,7 @@ int gn_planning_ports(struct gn_planning *p);	 /* interfaces from links */
 int gn_planning_lans(struct gn_planning *p);	 /* LANs and their spanning trees */
 int gn_planning_addresses(struct gn_planning *p);
 int gn_planning_routes(struct gn_planning *p);
+int gn_planning_ethernet(struct gn_planning *p);
 int gn_planning_overlay(struct gn_planning *p);	   /* in an ideal network (t.ideal) nodes is NULL */
 int gn_planning_prepare(struct gn_planning *p);	   /* what the protocol itself refuses */
 int gn_planning_configured(struct gn_planning *p); /* what `gossip:` comes to */
@@ -129,6 +142,12 @@ int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const
 /* Add a link. Return: 0, -ENOMEM or -E2BIG (with a mistake at @at). */
 int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const struct gn_shape shape[2],
 			 struct gn_place at);
+
+/* Has each host and router one address on all its ports, as address.c and route.c work them out? */
+static inline bool gn_planning_numbers_nodes(const struct gn_planning *p)
+{
+	return !p->ethernet || !p->ethernet->own_addresses;
+}
 
 /* The node at the other end of a port. */
 static inline uint32_t gn_peer_of(const struct gn_topology *t, const struct gn_port *port)

@@ -103,17 +103,20 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 
 static void print_header(const struct gn_topology *t, FILE *f)
 {
-	uint32_t kinds[GN_N_KINDS] = { 0 };
+	uint32_t kinds[GN_N_KINDS] = { 0 }, routes = t->n_routes;
 	char text[GN_UNIT_TEXT], origin[GN_ORIGIN_TEXT];
 
 	for (uint32_t i = 0; i < t->n_groups; i++)
 		kinds[t->groups[i].kind] += t->groups[i].count;
+	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
+		routes += t->ethernet->setups[v].n_routes;
 	fprintf(f, "topology %s\n", t->name);
 	fprintf(f, "nodes %u", t->n_nodes);
 	for (enum gn_kind k = 0; k < GN_N_KINDS; k++)
-		fprintf(f, "%s %s %u", k ? "," : ":", gn_kind_plural(k), kinds[k]);
+		if (k != GN_HUB || kinds[k])
+			fprintf(f, "%s %s %u", k ? "," : ":", gn_kind_plural(k), kinds[k]);
 	fputc('\n', f);
-	fprintf(f, "links %u, lans %u, routes %u\n", t->n_links, t->n_lans, t->n_routes);
+	fprintf(f, "links %u, lans %u, routes %u\n", t->n_links, t->n_lans, routes);
 	fprintf(f, "seed %" PRIu64 ", duration %s%s, log %s\n", t->seed, duration_text(t->duration, text),
 		t->until_informed ? ", until informed"
 		: t->until_done	  ? ", until done"
@@ -130,15 +133,15 @@ static void print_node(const struct gn_topology *t, uint32_t v, FILE *f)
 	char ip[16];
 
 	fprintf(f, "node %s %s", n->name, gn_kind_word(n->kind));
-	if (!gn_bridges(n->kind))
+	if (n->ip)
 		fprintf(f, " %s", ip_text(n->ip, ip));
-	else
+	if (gn_bridges(n->kind))
 		fprintf(f, " lan %u", n->lan);
 	if (n->shared)
 		fprintf(f, " shared");
-	if (gn_bridges(n->kind) && n->uplink == GN_NONE)
+	if (gn_bridges(n->kind) && n->uplink == GN_NONE && !t->ethernet)
 		fprintf(f, " root");
-	else if (gn_bridges(n->kind))
+	else if (n->uplink != GN_NONE)
 		fprintf(f, " uplink %u", n->uplink);
 	fprintf(f, " ports %u", n->n_ports);
 	if (n->program)
@@ -146,11 +149,11 @@ static void print_node(const struct gn_topology *t, uint32_t v, FILE *f)
 	fputc('\n', f);
 }
 
-static void print_end(const struct gn_topology *t, const struct gn_link *l, int end, FILE *f)
+static void print_end(const struct gn_topology *t, uint32_t link, int end, FILE *f)
 {
-	const struct gn_node *n = &t->nodes[l->node[end]];
+	char name[GN_INTERFACE_NAME_MAX + 1];
 
-	fprintf(f, " %s:%s%u", n->name, gn_bridges(n->kind) ? "port" : "eth", l->port[end]);
+	fprintf(f, " %s:%s", t->nodes[t->links[link].node[end]].name, gn_port_name(t, link, end, name));
 }
 
 static const char *share_text(uint32_t ppm, char buf[GN_UNIT_TEXT])
@@ -262,9 +265,9 @@ static void print_link(const struct gn_topology *t, uint32_t number, FILE *f)
 
 	for (int d = 0; d < 2; d++) {
 		fprintf(f, "link %u", number);
-		print_end(t, l, d, f);
+		print_end(t, number, d, f);
 		fprintf(f, " ->");
-		print_end(t, l, !d, f);
+		print_end(t, number, !d, f);
 		if (l->blocked)
 			fprintf(f, " blocked");
 		print_shape(&l->shape[d], f);
@@ -409,12 +412,16 @@ static void print_capture(const struct gn_topology *t, FILE *f)
 void gn_topology_print(const struct gn_topology *t, FILE *f)
 {
 	print_header(t, f);
+	if (!t->ideal)
+		fprintf(f, "lan %s: %s\n", t->ethernet ? "ethernet" : "direct", t->lan_reason);
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_node(t, v, f);
 	for (uint32_t l = 0; l < t->n_links; l++)
 		print_link(t, l, f);
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_routes(t, v, f);
+	if (t->ethernet)
+		gn_ethernet_print(t, f);
 	if (t->ideal)
 		print_ideal(t, f);
 	for (uint32_t m = 0; !t->gossip.by_programs && m < t->gossip.n_members &&

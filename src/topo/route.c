@@ -675,6 +675,8 @@ static int list_ways(struct router_search *s, struct way *ways, uint32_t *to_hos
 
 int gn_planning_routes(struct gn_planning *p)
 {
+	if (!gn_planning_numbers_nodes(p))
+		return 0;
 	size_t n = p->t.n_nodes + 1u;
 	GN_CLEANUP(gn_free_p) struct way *ways = malloc((p->t.n_ports + 1u) * sizeof(*ways));
 	GN_CLEANUP(gn_free_p) uint32_t *to_hosts = malloc(n * sizeof(*to_hosts));

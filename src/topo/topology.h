@@ -36,6 +36,17 @@ struct gn_link {
 };
 
 /*
+ * Interface indexes are ours to choose, and unique over all namespaces of a network: so nothing has
+ * to be looked up after creation, and the kernel, which compares the indexes of a veth and its peer
+ * to tell virtual devices, does not put off raising the carrier by up to a second. The lowest are left to
+ * what each namespace begins with: lo, and tunl0, gre0, sit0 and the like where their modules are loaded.
+ */
+static inline uint32_t gn_plan_index(uint32_t link, int end)
+{
+	return 32 + 2 * link + (uint32_t)end;
+}
+
+/*
  * A route of a host or router. Every host and router has exactly one IPv4 address, on all of its
  * interfaces, and the MAC address gn_mac_of(address): the state of a node is its routes and one
  * permanent neighbour per next hop, and no address is ever resolved at run time.

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 enum { GN_IP_TEXT = 50, GN_MAC_TEXT = 18 };
+enum { GN_IPV6_MTU_MIN = 1280 }; /* RFC 8200, 5: an interface with less has no IPv6 */
 
 /* An address with the length of its network's prefix, or a network. */
 struct gn_ip {
@@ -36,6 +37,17 @@ int gn_ip_compare(const struct gn_ip *a, const struct gn_ip *b);
 
 /* Has @ip the first network->bits bits of @network? */
 bool gn_ip_within(const struct gn_ip *ip, const struct gn_ip *network);
+
+static inline bool gn_ip_same_network(const struct gn_ip *a, const struct gn_ip *b)
+{
+	return a->bits == b->bits && gn_ip_within(a, b);
+}
+
+/* fe80::/10: it means something on one link alone. */
+static inline bool gn_ip_is_link_local(const struct gn_ip *ip)
+{
+	return ip->family == AF_INET6 && ip->bytes[0] == 0xfe && (ip->bytes[1] & 0xc0) == 0x80;
+}
 
 /* The first and the last address of its network, and the @n-th behind itself. */
 struct gn_ip gn_ip_network(const struct gn_ip *ip);

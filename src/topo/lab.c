@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: MIT */
+#include "topo/lab.h"
+
+#include <stdarg.h>
+
+enum {
+	INTERFACES_MAX = 20000,
+	SWITCH_PORTS_MAX = 1023, /* of a bridge of Linux */
+	WARNINGS_MAX = 20,
+};
+
+void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size)
+{
+	void *memory = gn_arena_alloc(&l->p->arena, n * size + 1);
+
+	l->p->report->no_memory |= !memory;
+	return memory;
+}
+
+void gn_lab_warn(struct gn_lab *l, struct gn_place at, const char *fmt, ...)
+{
+	struct gn_planning *p = l->p;
+	char text[1024], place[GN_PLACE_TEXT];
+	va_list ap;
+
+	if (p->t.n_warnings == WARNINGS_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	const char *line = gn_arena_format(&p->arena, "%s: %s", gn_place_text(p->report, at, place), text);
+
+	l->warnings[p->t.n_warnings++] = line;
+	p->report->no_memory |= !line;
+}
+
+static void find_entries(struct gn_lab *l)
+{
+	struct gn_planning *p = l->p;
+	const struct gn_raw_node *entries = p->raw->nodes.items;
+	struct gn_raw_node *usual = gn_lab_alloc(l, 1, sizeof(*usual));
+
+	p->t.warnings = l->warnings = gn_lab_alloc(l, WARNINGS_MAX, sizeof(*l->warnings));
+	l->nodes = gn_lab_alloc(l, p->t.n_nodes, sizeof(*l->nodes));
+	l->e->setups = gn_lab_alloc(l, p->t.n_nodes, sizeof(*l->e->setups));
+	if (p->report->no_memory)
+		return;
+	gn_schema_walk_as(gn_schema_node(), NULL, usual, &p->arena, p->report);
+	usual->raw.place = gn_planning_start(p);
+	for (uint32_t g = 0; g < p->t.n_groups; g++) {
+		const struct gn_raw_node *raw = g < p->raw->nodes.n ? &entries[g] : usual;
+
+		gn_lab_check_kinds(l, gn_schema_node(), raw, p->groups[g].first);
+		for (uint32_t k = 0; k < p->groups[g].count; k++)
+			l->nodes[p->groups[g].first + k] = raw;
+	}
+}
+
+static void set_up_nodes(struct gn_lab *l)
+{
+	const uint32_t most = GN_MIN(INTERFACES_MAX, 2 * l->p->limits->links);
+	uint64_t interfaces = 0;
+
+	for (uint32_t v = 0; v < l->p->t.n_nodes; v++) {
+		const struct gn_node *n = &l->p->nodes[v];
+		const struct gn_raw_node *raw = l->nodes[v];
+
+		l->e->setups[v] = (struct gn_setup){
+			.n_interfaces = n->n_ports + raw->interfaces.n,
+			.forwards = raw->forwards.at ? raw->forwards.number : gn_forwards(n->kind),
+			.dns = raw->dns.number,
+			.stp = (enum gn_stp)raw->stp.number,
+			.priority = (uint16_t)raw->priority.number,
+		};
+		interfaces += l->e->setups[v].n_interfaces;
+		if (gn_bridges(n->kind) && n->n_ports > SWITCH_PORTS_MAX)
+			gn_lab_mistake(
+				l, raw->raw.place,
+				"%s has %u links, and on an ethernet %d are possible: take several switches, or lan: direct",
+				n->name, n->n_ports, SWITCH_PORTS_MAX);
+	}
+	if (interfaces > most)
+		gn_lab_mistake(
+			l, gn_planning_start(l->p),
+			"an ethernet has at most %u interfaces, two a link: take fewer, or lan: direct",
+			most);
+	l->e->n_interfaces = (uint32_t)interfaces;
+}
+
+/* The switches find their own tree, so nobody knows the ways beforehand. */
+static void forget_direct(struct gn_lab *l)
+{
+	struct gn_planning *p = l->p;
+
+	for (uint32_t i = 0; i < p->t.n_links; i++)
+		p->links[i].blocked = false;
+	for (uint32_t v = 0; v < p->t.n_nodes; v++) {
+		p->nodes[v].uplink = GN_NONE;
+		p->nodes[v].n_routes = 0;
+	}
+	p->t.n_routes = 0;
+}
+
+int gn_planning_ethernet(struct gn_planning *p)
+{
+	static void (*const steps[])(struct gn_lab *) = {
+		find_entries,		set_up_nodes,	       gn_lab_ports,
+		gn_lab_devices,		gn_lab_segments,       gn_lab_number,
+		gn_lab_check_addresses, gn_lab_written_routes, gn_lab_static_routes,
+		gn_lab_services,	gn_lab_dhcp,	       forget_direct,
+	};
+	struct gn_lab l = { .p = p, .e = p->ethernet };
+
+	for (size_t i = 0; l.e && i < GN_ARRAY_LEN(steps) && !gn_report_has_mistakes(p->report); i++)
+		steps[i](&l);
+	return p->report->no_memory ? -ENOMEM : 0;
+}

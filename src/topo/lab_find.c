@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT */
+/* Who has which address. */
+#include "topo/lab.h"
+
+const struct gn_interface *gn_lab_own(const struct gn_lab *l, uint32_t node, const struct gn_ip *ip)
+{
+	const struct gn_setup *s = &l->e->setups[node];
+
+	for (uint32_t k = 0; k < s->n_interfaces; k++)
+		if (gn_interface_has(&s->interfaces[k], ip))
+			return &s->interfaces[k];
+	return NULL;
+}
+
+const struct gn_interface *gn_lab_owner(const struct gn_lab *l, uint32_t segment, const struct gn_ip *ip)
+{
+	const struct gn_segment *g = &l->segments[segment];
+
+	for (uint32_t k = 0; k < g->n; k++)
+		if (gn_interface_has(g->members[k], ip))
+			return g->members[k];
+	return NULL;
+}
+
+/* The longest prefix wins. With one address a node, a neighbour need not be in any. */
+const struct gn_interface *gn_lab_towards(const struct gn_lab *l, uint32_t node, const struct gn_ip *ip)
+{
+	const struct gn_setup *s = &l->e->setups[node];
+	const struct gn_interface *best = NULL;
+
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		const struct gn_ip *near = gn_interface_ip_near(i, ip);
+
+		if (!l->e->own_addresses && gn_lab_owner(l, i->segment, ip))
+			return i;
+		if (near && (!best || near->bits > gn_interface_ip_near(best, ip)->bits))
+			best = i;
+	}
+	return best;
+}
+
+static int compare(const void *pa, const void *pb)
+{
+	const struct gn_lab_address *a = pa, *b = pb;
+	const int order = gn_ip_compare(&a->ip, &b->ip);
+
+	if (order || a->ip.bits != b->ip.bits)
+		return order ? order : a->ip.bits - b->ip.bits;
+	if (a->of->segment != b->of->segment)
+		return a->of->segment < b->of->segment ? -1 : 1;
+	return (a->of > b->of) - (a->of < b->of);
+}
+
+struct gn_lab_address *gn_lab_addresses(struct gn_lab *l, bool networks, size_t *ret_n)
+{
+	const struct gn_interface *end = l->e->interfaces + l->e->n_interfaces;
+	size_t n = 0, kept = 0;
+
+	*ret_n = 0;
+	for (const struct gn_interface *i = l->e->interfaces; i < end; i++)
+		n += i->n_ips;
+	struct gn_lab_address *all = gn_lab_alloc(l, n, sizeof(*all)), *next = all;
+
+	if (!all)
+		return NULL;
+	for (const struct gn_interface *i = l->e->interfaces; i < end; i++)
+		for (uint32_t k = 0; k < i->n_ips; k++)
+			*next++ = (struct gn_lab_address){ networks ? gn_ip_network(&i->ips[k]) : i->ips[k],
+							   i };
+	qsort(all, n, sizeof(*all), compare);
+	for (size_t k = 0; k < n; k++)
+		if (!networks || !kept || !gn_ip_same_network(&all[k].ip, &all[kept - 1].ip) ||
+		    all[k].of->segment != all[kept - 1].of->segment)
+			all[kept++] = all[k];
+	*ret_n = kept;
+	return all;
+}

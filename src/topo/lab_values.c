@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+/* Addresses, ports and names of interfaces as people write them. */
+#include <ctype.h>
+#include <string.h>
+
+#include "topo/lab.h"
+
+bool gn_lab_read_ip(struct gn_lab *l, const char *key, const struct gn_yaml *y, unsigned form,
+		    struct gn_ip *ret)
+{
+	if (!gn_ip_parse(y->text, ret))
+		gn_lab_mistake(l, y->place, "%s: \"%s\" is no address: write one such as %s", key, y->text,
+			       form & GN_LAB_IPV4     ? "10.0.1.2"
+			       : form & GN_LAB_PREFIX ? "10.0.1.2/24 or fd00::2/64"
+						      : "10.0.1.2 or fd00::2");
+	else if (form & GN_LAB_IPV4 && ret->family != AF_INET)
+		gn_lab_mistake(l, y->place, "%s cannot be of IPv6: write an address such as 10.0.1.2", key);
+	else if (!(form & GN_LAB_PREFIX) && strchr(y->text, '/'))
+		gn_lab_mistake(l, y->place, "%s is one address, no network: write %s", key, GN_IP(ret));
+	else
+		return true;
+	return false;
+}
+
+bool gn_lab_read_mac(struct gn_lab *l, const struct gn_yaml *y, uint8_t ret[6])
+{
+	if (gn_mac_parse(y->text, ret))
+		return true;
+	gn_lab_mistake(l, y->place, "\"%s\" is no MAC address: write one such as 02:00:00:00:00:01", y->text);
+	return false;
+}
+
+bool gn_lab_read_port(struct gn_lab *l, const struct gn_yaml *y, struct gn_service_port *ret)
+{
+	char *rest;
+	const unsigned long number = strtoul(y->text, &rest, 10);
+
+	*ret = (struct gn_service_port){ .number = (uint16_t)number,
+					 .tcp = !*rest || !strcasecmp(rest, "/tcp"),
+					 .udp = !*rest || !strcasecmp(rest, "/udp") };
+	if (isdigit((unsigned char)*y->text) && number && number <= UINT16_MAX && (ret->tcp || ret->udp))
+		return true;
+	gn_lab_mistake(l, y->place,
+		       "\"%s\" is no port: write a number from 1 to 65535, as in 80, 80/tcp or 53/udp",
+		       y->text);
+	return false;
+}
+
+struct gn_interface *gn_lab_read_interface(struct gn_lab *l, uint32_t node, const struct gn_yaml *y)
+{
+	const struct gn_setup *s = &l->e->setups[node];
+	struct gn_list names = { .n = 0 };
+
+	for (uint32_t k = 0; k < s->n_interfaces; k++)
+		if (!strcmp(s->interfaces[k].name, y->text))
+			return &s->interfaces[k];
+	for (uint32_t k = 0; k < s->n_interfaces; k++)
+		gn_list_add(&names, s->interfaces[k].name);
+	gn_lab_mistake(l, y->place, "%s has no interface \"%s\": %s%s", gn_lab_name(l, node), y->text,
+		       names.n ? "take one of " : "give it a link", names.text);
+	return NULL;
+}
+
+bool gn_lab_check_kinds(struct gn_lab *l, const struct gn_schema *s, const void *decoded, uint32_t node)
+{
+	const struct gn_node *n = &l->p->nodes[node];
+	bool good = true;
+
+	for (const struct gn_key *k = s->keys; k < s->keys + s->n; k++) {
+		const struct gn_yaml *y = gn_field_of(decoded, k)->at;
+
+		if (!y || !k->kinds || k->kinds & 1u << n->kind)
+			continue;
+		gn_lab_mistake(l, y->key_place, "%s is a %s, which has no %s: write that at %s", n->name,
+			       gn_kind_word(n->kind), k->name,
+			       k->kinds == GN_WITH_ADDRESS ? "a host or router" : "a switch");
+		good = false;
+	}
+	return good;
+}
