@@ -94,6 +94,11 @@ int gn_bpf_map(enum bpf_map_type type, size_t value_size, uint32_t entries, int 
 	return make_map(type, 0, sizeof(uint32_t), value_size, entries, ret, err);
 }
 
+int gn_bpf_hash(size_t key_size, uint32_t entries, int *ret, struct gn_err *err)
+{
+	return make_map(BPF_MAP_TYPE_HASH, 0, key_size, sizeof(uint32_t), entries, ret, err);
+}
+
 int gn_bpf_array(size_t size, int *ret, struct gn_err *err)
 {
 	return gn_bpf_map(BPF_MAP_TYPE_ARRAY, size, 1, ret, err);
@@ -134,7 +139,7 @@ int gn_bpf_write(int map, const void *value, struct gn_err *err)
 	return access_array(BPF_MAP_UPDATE_ELEM, map, value, err);
 }
 
-int gn_bpf_fill(int map, const uint32_t *keys, const void *values, uint32_t n, struct gn_err *err)
+int gn_bpf_fill(int map, const void *keys, const void *values, uint32_t n, struct gn_err *err)
 {
 	union bpf_attr attr;
 

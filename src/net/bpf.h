@@ -9,8 +9,8 @@
 
 #include "util/err.h"
 
-#define GN_BPF_INSTRUCTIONS 160 /* of a program */
-#define GN_BPF_LABELS	    8
+#define GN_BPF_INSTRUCTIONS 256 /* of a program */
+#define GN_BPF_LABELS	    16
 
 /* A jump's offset holds a label until gn_bpf_load(). */
 struct gn_bpf_program {
@@ -49,6 +49,8 @@ int gn_bpf_load(struct gn_bpf_program *p, const char *name, int *ret, struct gn_
 
 /* With keys of 4 bytes. */
 int gn_bpf_map(enum bpf_map_type type, size_t value_size, uint32_t entries, int *ret, struct gn_err *err);
+/* From keys of any size to 4 bytes. */
+int gn_bpf_hash(size_t key_size, uint32_t entries, int *ret, struct gn_err *err);
 /* An array of one element. */
 int gn_bpf_array(size_t size, int *ret, struct gn_err *err);
 /* The same, but of one page that a process can map into its memory. */
@@ -62,6 +64,6 @@ int gn_bpf_write(int map, const void *value, struct gn_err *err);
 int gn_bpf_number(int map, uint32_t *ret, struct gn_err *err);
 int gn_bpf_find(uint32_t number, int *ret, struct gn_err *err);
 /* Many at once. */
-int gn_bpf_fill(int map, const uint32_t *keys, const void *values, uint32_t n, struct gn_err *err);
+int gn_bpf_fill(int map, const void *keys, const void *values, uint32_t n, struct gn_err *err);
 
 #endif

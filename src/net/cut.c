@@ -11,7 +11,7 @@
 #include "net/bpf.h"
 #include "net/hooks.h"
 #include "net/request.h"
-#include "net/bridges.h"
+#include "topo/owners.h"
 
 /*
  * What the programs and this process share are array maps of one element each, written by system calls. A
@@ -43,11 +43,18 @@ struct gn_cut {
 	uint64_t present;			    /* the partition */
 };
 
+/* What tells a node: an address of IPv6; or zeros, but for one of IPv4, or for the interface of a host on an
+ * ethernet. Whatever passes that is from the host or for it: a broadcast, too, or an address that others have
+ * as well. */
+struct key {
+	uint32_t zeros[2], interface, ipv4;
+};
+
 /* On the programs' stack. */
-enum { NOW = -72, HEADERS = -64, TURNS = -16, ADDRESSES = -8 };
+enum { HERE = -120, SOURCE = -104, DESTINATION = -88, NOW = -72, HEADERS = -64, TURNS = -16 };
 enum { TURNS_MAX = 4 };
 
-enum label { PASS, DOWN, PARTED, AGAIN, AT_REST, STAMPED };
+enum label { PASS, DOWN, PARTED, AGAIN, AT_REST, STAMPED, IPV6, LOADED, KNOWN };
 
 /* R6: the packet. R7: how often its link, told by the interface, went down or up. */
 static void emit_link(struct gn_bpf_program *p, const struct gn_cut *c)
@@ -109,12 +116,23 @@ static void emit_stamp(struct gn_bpf_program *p, uint16_t port)
 	p->labels[STAMPED] = p->n;
 }
 
-/* R9: the part of the address at R10 + @offset, by the partition R7. */
-static void emit_part(struct gn_bpf_program *p, const struct gn_cut *c, int offset)
+static void emit_lookup(struct gn_bpf_program *p, const struct gn_cut *c, int key)
 {
 	EMIT(p, MAP(BPF_REG_1, c->addresses), ALU_REG(BPF_MOV, BPF_REG_2, BPF_REG_10),
-	     ALU(BPF_ADD, BPF_REG_2, offset), CALL(BPF_FUNC_map_lookup_elem),
-	     JUMP(BPF_JEQ, BPF_REG_0, 0, PASS), LOAD(BPF_W, BPF_REG_9, BPF_REG_0, 0),
+	     ALU(BPF_ADD, BPF_REG_2, key), CALL(BPF_FUNC_map_lookup_elem));
+}
+
+/* R9: the part of the address at R10 + @offset, by the partition R7. @near: a host here is meant instead. */
+static void emit_part(struct gn_bpf_program *p, const struct gn_cut *c, int offset, bool near)
+{
+	if (near) {
+		emit_lookup(p, c, HERE);
+		EMIT(p, JUMP(BPF_JNE, BPF_REG_0, 0, KNOWN));
+	}
+	emit_lookup(p, c, offset);
+	if (near)
+		p->labels[KNOWN] = p->n;
+	EMIT(p, JUMP(BPF_JEQ, BPF_REG_0, 0, PASS), LOAD(BPF_W, BPF_REG_9, BPF_REG_0, 0),
 	     JUMP(BPF_JGE, BPF_REG_9, c->n_nodes, PASS), ALU(BPF_LSH, BPF_REG_9, 1),
 	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, TABLE),
 	     ALU_REG(BPF_ADD, BPF_REG_9, BPF_REG_1),
@@ -122,23 +140,42 @@ static void emit_part(struct gn_bpf_program *p, const struct gn_cut *c, int offs
 	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_9), LOAD(BPF_B, BPF_REG_9, BPF_REG_1, 0));
 }
 
-/* Source and destination of IPv4, one behind the other, to the stack. */
+/* From the header of IP to the stack. */
+static void emit_load(struct gn_bpf_program *p, int from, int to, int n)
+{
+	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6), ALU(BPF_MOV, BPF_REG_2, ETH_HLEN + from),
+	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, to), ALU(BPF_MOV, BPF_REG_4, n),
+	     CALL(BPF_FUNC_skb_load_bytes), JUMP(BPF_JNE, BPF_REG_0, 0, PASS));
+}
+
+/* The keys HERE, SOURCE and DESTINATION. Neighbour discovery passes, as ARP does: routers serve all parts. */
 static void emit_addresses(struct gn_bpf_program *p)
 {
-	enum { SOURCE = ETH_HLEN + 12 };
+	enum { INTERFACE = offsetof(struct key, interface), IPV4 = offsetof(struct key, ipv4) };
+	enum { DISCOVERY = 58 << 8 | 255 }; /* next header and hop limit: RFC 4861, 4.3 */
 
-	EMIT(p, FIELD(BPF_REG_1, protocol), JUMP(BPF_JNE, BPF_REG_1, htons(ETH_P_IP), PASS),
-	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6), ALU(BPF_MOV, BPF_REG_2, SOURCE),
-	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, ADDRESSES),
-	     ALU(BPF_MOV, BPF_REG_4, 8), CALL(BPF_FUNC_skb_load_bytes), JUMP(BPF_JNE, BPF_REG_0, 0, PASS));
+	EMIT(p, ALU(BPF_MOV, BPF_REG_1, 0));
+	for (int at = HERE; at < NOW; at += 8)
+		EMIT(p, STORE(BPF_DW, BPF_REG_10, at, BPF_REG_1));
+	EMIT(p, FIELD(BPF_REG_1, ifindex), STORE(BPF_W, BPF_REG_10, HERE + INTERFACE, BPF_REG_1),
+	     FIELD(BPF_REG_1, protocol), JUMP(BPF_JEQ, BPF_REG_1, htons(ETH_P_IPV6), IPV6),
+	     JUMP(BPF_JNE, BPF_REG_1, htons(ETH_P_IP), PASS));
+	emit_load(p, 12, SOURCE + IPV4, 4);
+	emit_load(p, 16, DESTINATION + IPV4, 4);
+	EMIT(p, JUMP(BPF_JA, 0, 0, LOADED));
+	p->labels[IPV6] = p->n;
+	emit_load(p, 6, SOURCE, 2);
+	EMIT(p, LOAD(BPF_H, BPF_REG_1, BPF_REG_10, SOURCE), JUMP(BPF_JEQ, BPF_REG_1, htons(DISCOVERY), PASS));
+	emit_load(p, 8, SOURCE, 2 * sizeof(struct key));
+	p->labels[LOADED] = p->n;
 }
 
 /*
- * Where the network is parted, IPv4 from one part to another ends here. If another partition has come
+ * Where the network is parted, IP from one part to another ends here. If another partition has come
  * meanwhile, its successor may be filling the table just read: look again, and let nothing pass that never
  * finds it at rest.
  */
-static void emit_partition(struct gn_bpf_program *p, const struct gn_cut *c)
+static void emit_partition(struct gn_bpf_program *p, const struct gn_cut *c, bool ingress)
 {
 	EMIT(p, ALU(BPF_MOV, BPF_REG_1, 0), STORE(BPF_DW, BPF_REG_10, TURNS, BPF_REG_1));
 	p->labels[AGAIN] = p->n;
@@ -146,9 +183,9 @@ static void emit_partition(struct gn_bpf_program *p, const struct gn_cut *c)
 	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, IN_FORCE),
 	     JUMP(BPF_JEQ, BPF_REG_1, 0, PASS));
 	emit_addresses(p);
-	emit_part(p, c, ADDRESSES);
+	emit_part(p, c, SOURCE, !ingress);
 	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_8, BPF_REG_9));
-	emit_part(p, c, ADDRESSES + 4);
+	emit_part(p, c, DESTINATION, ingress);
 	EMIT(p, ADDRESS(BPF_REG_1, c->partition, 0), LOAD(BPF_DW, BPF_REG_1, BPF_REG_1, 0),
 	     JUMP_REG(BPF_JEQ, BPF_REG_1, BPF_REG_7, AT_REST), LOAD(BPF_DW, BPF_REG_1, BPF_REG_10, TURNS),
 	     ALU(BPF_ADD, BPF_REG_1, 1), STORE(BPF_DW, BPF_REG_10, TURNS, BPF_REG_1),
@@ -183,7 +220,7 @@ static int load_program(const struct gn_cut *c, bool ingress, int *ret, struct g
 		emit_mark(&p);
 		emit_stamp(&p, c->port);
 	}
-	emit_partition(&p, c);
+	emit_partition(&p, c, ingress);
 	emit_pass(&p);
 	emit_drop(&p, c, DOWN, offsetof(struct counters, down));
 	emit_drop(&p, c, PARTED, offsetof(struct counters, parted));
@@ -200,24 +237,59 @@ static int make_tables(struct gn_cut *c, struct gn_err *err)
 	return gn_bpf_array(c->tables_size, &c->tables, err);
 }
 
-/* Whose address is it? */
+static struct key key_of(const struct gn_ip *ip)
+{
+	struct key key = { .ipv4 = 0 };
+
+	memcpy((char *)&key + sizeof(key) - gn_ip_size(ip), ip->bytes, gn_ip_size(ip));
+	return key;
+}
+
+/* The one that an interface makes of its MAC address: RFC 4291, appendix A. */
+static struct key link_local_of(const uint8_t mac[6])
+{
+	return key_of(&(struct gn_ip){
+		AF_INET6,
+		{ 0xfe, 0x80, [8] = mac[0] ^ 2, mac[1], mac[2], 0xff, 0xfe, mac[3], mac[4], mac[5] },
+		64 });
+}
+
+/* Each interface has room for itself, its link-local address and a lease. */
 static int make_addresses(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) uint32_t *ips = calloc(t->n_nodes, sizeof(*ips));
-	GN_CLEANUP(gn_free_p) uint32_t *ids = calloc(t->n_nodes, sizeof(*ids));
+	const struct gn_ethernet *e = t->ethernet;
 	uint32_t n = 0;
-	int r;
+	GN_CLEANUP(gn_free_p) struct gn_owner *owners = gn_owners_list(t, &n);
+	const uint32_t room = n + 1 + (e ? 3 * e->n_interfaces : 0);
+	GN_CLEANUP(gn_free_p) struct key *keys = calloc(room, sizeof(*keys));
+	GN_CLEANUP(gn_free_p) uint32_t *ids = calloc(room, sizeof(*ids));
 
-	if (!ips || !ids)
+	if (!owners || !keys || !ids)
 		return gn_fail(err, -ENOMEM, "no memory for the addresses of %u nodes", t->n_nodes);
-	for (uint32_t i = 0; i < t->n_nodes; i++) {
-		if (gn_bridges(t->nodes[i].kind))
-			continue;
-		ips[n] = htonl(t->nodes[i].ip);
-		ids[n++] = i;
+	for (uint32_t k = 0; k < n; k++) {
+		keys[k] = key_of(&owners[k].ip);
+		ids[k] = owners[k].node;
 	}
-	r = gn_bpf_map(BPF_MAP_TYPE_HASH, sizeof(*ids), t->n_nodes, &c->addresses, err);
-	return r ? r : gn_bpf_fill(c->addresses, ips, ids, n, err);
+	for (uint32_t k = 0; e && k < e->n_interfaces; k++) {
+		const struct gn_interface *i = &e->interfaces[k];
+
+		if (gn_bridges(t->nodes[i->node].kind) || e->setups[i->node].forwards || i->bridge)
+			continue;
+		keys[n] = (struct key){ .interface = i->index };
+		ids[n++] = i->node;
+		keys[n] = link_local_of(i->mac);
+		ids[n++] = i->node;
+	}
+	const int r = gn_bpf_hash(sizeof(*keys), room, &c->addresses, err);
+
+	return r ? r : gn_bpf_fill(c->addresses, keys, ids, n, err);
+}
+
+int gn_cut_lease(struct gn_cut *c, uint32_t node, const struct gn_ip *ip, struct gn_err *err)
+{
+	const struct key key = key_of(ip);
+
+	return gn_bpf_fill(c->addresses, &key, &node, 1, err);
 }
 
 static int set_up(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)

@@ -93,7 +93,7 @@ int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, b
 int gn_network_pull(struct gn_network *net, uint32_t link, bool pulled, struct gn_err *err);
 
 /**
- * gn_network_partition() - let no packet pass from one part to another, by its IPv4 source and destination.
+ * gn_network_partition() - let no packet pass from one part to another, by its source and destination.
  * @part: by node id: the part of a host or router. NULL: heal, everybody reaches everybody.
  *
  * It is in force everywhere at once: for what is sent, and for what is under way. Replaces the partition
