@@ -29,7 +29,8 @@ struct gn_tap {
 
 /* ---- the programs ---- */
 
-enum label { PASS, MISSED, HAS_NUMBER, SHORT };
+enum label { PASS, MISSED, HAS_NUMBER, SHORT, WHOLE };
+enum { TAG_AT = 2 * ETH_ALEN, TAG = 4 };
 enum { KEY = -4, RECORD = -(int)sizeof(struct gn_tap_record) - 8 };
 #define AT(field) offsetof(struct gn_tap_record, field)
 
@@ -69,6 +70,22 @@ static void emit_copy(struct gn_bpf_program *p, const struct gn_tap *t)
 	     CALL(BPF_FUNC_skb_load_bytes), JUMP(BPF_JNE, BPF_REG_0, 0, MISSED));
 }
 
+/* The kernel keeps a VLAN's tag beside the frame. Copy that again, with a gap for the tag. */
+static void emit_tag(struct gn_bpf_program *p)
+{
+	EMIT(p, FIELD(BPF_REG_1, vlan_present), JUMP(BPF_JEQ, BPF_REG_1, 0, WHOLE),
+	     JUMP(BPF_JLE, BPF_REG_9, TAG_AT, WHOLE), ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6),
+	     ALU(BPF_MOV, BPF_REG_2, TAG_AT), ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_8),
+	     ALU(BPF_ADD, BPF_REG_3, AT(data) + TAG_AT + TAG), ALU_REG(BPF_MOV, BPF_REG_4, BPF_REG_9),
+	     ALU(BPF_SUB, BPF_REG_4, TAG_AT), CALL(BPF_FUNC_skb_load_bytes));
+	EMIT(p, FIELD(BPF_REG_1, vlan_proto), STORE(BPF_H, BPF_REG_8, AT(data) + TAG_AT, BPF_REG_1),
+	     FIELD(BPF_REG_1, vlan_tci), INSN(BPF_ALU | BPF_END | BPF_TO_BE, BPF_REG_1, 0, 0, 16),
+	     STORE(BPF_H, BPF_REG_8, AT(data) + TAG_AT + 2, BPF_REG_1), FIELD(BPF_REG_1, len),
+	     ALU(BPF_ADD, BPF_REG_1, TAG), STORE(BPF_W, BPF_REG_8, AT(size), BPF_REG_1),
+	     ALU(BPF_ADD, BPF_REG_9, TAG), STORE(BPF_W, BPF_REG_8, AT(kept), BPF_REG_9));
+	p->labels[WHOLE] = p->n;
+}
+
 /* Nobody is woken: who reads looks by himself. */
 static void emit_output(struct gn_bpf_program *p, const struct gn_tap *t)
 {
@@ -100,6 +117,7 @@ static int load_sent(struct gn_tap *t, struct gn_err *err)
 	     ALU_REG(BPF_MOV, BPF_REG_8, BPF_REG_0));
 	emit_head(&p, 0);
 	emit_copy(&p, t);
+	emit_tag(&p);
 	EMIT(&p, MAP(BPF_REG_1, t->ring), ALU(BPF_MOV, BPF_REG_2, BPF_RB_AVAIL_DATA),
 	     CALL(BPF_FUNC_ringbuf_query), JUMP(BPF_JGT, BPF_REG_0, RING_SIZE / 2, MISSED));
 	emit_output(&p, t);
@@ -203,7 +221,7 @@ static int make_maps(struct gn_tap *t, gn_time start, struct gn_err *err)
 		r = gn_bpf_write(t->control, &control, err);
 	/* For each processor: the kernel's own arrays of that kind have no room for large packets. */
 	return r ? r
-		 : gn_bpf_map(BPF_MAP_TYPE_ARRAY, ALIGN8(sizeof(struct gn_tap_record) + t->bytes),
+		 : gn_bpf_map(BPF_MAP_TYPE_ARRAY, ALIGN8(sizeof(struct gn_tap_record) + t->bytes + TAG),
 			      (uint32_t)get_nprocs_conf(), &t->room, err);
 }
 

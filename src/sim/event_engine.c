@@ -178,7 +178,7 @@ static void capture_parted(struct gn_simulation *s, uint32_t to, const uint8_t *
 	gn_sim_network_stop(e->network, &f, s->in.now);
 }
 
-static void send(void *host, uint32_t to, const uint8_t *data, size_t size)
+static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 {
 	struct gn_simulation *s = host;
 	struct events *e = s->state;
@@ -542,6 +542,6 @@ const struct gn_sim_engine gn_sim_events = {
 	.in_any_order = true,
 	.run = run,
 	.feed = feed,
-	.send = send,
-	.send_slowly = send,
+	.send = on_send,
+	.send_slowly = on_send,
 };

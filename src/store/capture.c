@@ -7,7 +7,6 @@
 #include <time.h>
 
 #include "store/pcapng.h"
-#include "topo/load.h"
 #include "topo/packet_filter.h"
 #include "util/time.h"
 
@@ -15,29 +14,11 @@ struct gn_capture {
 	struct gn_capture_options o;
 	struct gn_packet_filter *filter; /* NULL: all pass */
 	uint64_t wanted, written, beyond;
-	uint32_t *interfaces;		  /* by direction: its sender's end */
-	struct gn_pcapng_name *addresses; /* ascending */
+	uint32_t *interfaces; /* by direction: its sender's end */
+	struct gn_owner *addresses;
 	uint32_t n_addresses;
 	struct gn_pcapng file;
 };
-
-/* ---- whose address ---- */
-
-static int compare_addresses(const void *a, const void *b)
-{
-	const uint32_t x = ((const struct gn_pcapng_name *)a)->ip, y = ((const struct gn_pcapng_name *)b)->ip;
-
-	return (x > y) - (x < y);
-}
-
-static uint32_t node_of(const struct gn_capture *c, uint32_t ip)
-{
-	const struct gn_pcapng_name wanted = { .ip = ip };
-	const struct gn_pcapng_name *found =
-		ip ? bsearch(&wanted, c->addresses, c->n_addresses, sizeof(wanted), compare_addresses) : NULL;
-
-	return found ? gn_topology_find(c->o.topology, found->name) : GN_NONE;
-}
 
 /* ---- the beginning ---- */
 
@@ -64,11 +45,11 @@ static void describe_interface(struct gn_capture *c, uint32_t direction)
 	const struct gn_link *l = &t->links[direction / 2];
 	const uint32_t from = l->node[direction % 2], to = l->node[!(direction % 2)];
 	const struct gn_node *n = &t->nodes[from];
-	char name[GN_NODE_NAME_MAX + 16], about[2 * GN_NODE_NAME_MAX + 64];
+	char port[GN_INTERFACE_NAME_MAX + 1], name[GN_NODE_NAME_MAX + 1 + sizeof(port)],
+		about[2 * GN_NODE_NAME_MAX + 64];
 	int used;
 
-	snprintf(name, sizeof(name), "%s:%s%u", n->name, gn_bridges(n->kind) ? "port" : "eth",
-		 l->port[direction % 2]);
+	snprintf(name, sizeof(name), "%s:%s", n->name, gn_port_name(t, direction / 2, direction % 2, port));
 	used = snprintf(about, sizeof(about), "%s to %s", n->name, t->nodes[to].name);
 	if (gn_gossips(t, from))
 		snprintf(about + used, sizeof(about) - (size_t)used, ", member %u of %s", n->member,
@@ -82,7 +63,7 @@ static int describe(struct gn_capture *c)
 	uint32_t n = 0;
 
 	c->interfaces = calloc(2 * (size_t)t->n_links + 1, sizeof(*c->interfaces));
-	c->addresses = calloc((size_t)t->n_nodes + 1, sizeof(*c->addresses));
+	c->addresses = gn_owners_list(t, &c->n_addresses);
 	if (!c->interfaces || !c->addresses)
 		return -ENOMEM;
 	describe_run(c);
@@ -92,13 +73,7 @@ static int describe(struct gn_capture *c)
 		c->interfaces[d] = n++;
 		describe_interface(c, d);
 	}
-	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		if (t->nodes[v].ip)
-			c->addresses[c->n_addresses++] =
-				(struct gn_pcapng_name){ t->nodes[v].ip, t->nodes[v].name };
-	}
-	gn_pcapng_names(&c->file, c->addresses, c->n_addresses);
-	qsort(c->addresses, c->n_addresses, sizeof(*c->addresses), compare_addresses);
+	gn_pcapng_names(&c->file, t, c->addresses, c->n_addresses);
 	return gn_pcapng_flush(&c->file);
 }
 
@@ -191,8 +166,8 @@ void gn_capture_write(struct gn_capture *c, const struct gn_packet *p, struct gn
 				       .fate = p->fate,
 				       .direction = p->direction,
 				       .size = p->size,
-				       .src = node_of(c, text.src),
-				       .dst = node_of(c, text.dst) };
+				       .src = gn_owners_find(c->addresses, c->n_addresses, &text.src),
+				       .dst = gn_owners_find(c->addresses, c->n_addresses, &text.dst) };
 	memcpy(row->what, text.what, sizeof(row->what));
 }
 

@@ -6,6 +6,7 @@
 #include "store/writer.h"
 #include "topo/blocked.h"
 #include "topo/crowding.h"
+#include "topo/ethernet.h"
 
 static const char *const overlay_names[] = {
 	[GN_OVERLAY_FULL] = "full",
@@ -63,6 +64,22 @@ static int insert_nodes(struct gn_store *s, const struct gn_topology *t, struct 
 
 	for (uint32_t i = 0; !r && i < (origins ? t->n_events : t->n_nodes); i++)
 		r = insert_node(s, t, origins ? t->events[i].node : i, err);
+	return r;
+}
+
+/* On direct LANs the table node has them all. */
+static int insert_addresses(struct gn_store *s, const struct gn_ethernet *e, struct gn_err *err)
+{
+	char text[GN_IP_TEXT];
+	int r = gn_store_meta(s, "lan", "ethernet", err);
+
+	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
+		for (uint32_t k = 0; !r && k < i->n_ips; k++)
+			r = gn_store_row(s, GN_TABLE_ADDRESS,
+					 GN_ROW(gn_id(i->node), gn_text(i->name),
+						gn_text(gn_ip_text(&i->ips[k], text)),
+						gn_integer(i->ips[k].bits), gn_text("fixed")),
+					 err);
 	return r;
 }
 
@@ -166,6 +183,8 @@ int gn_store_describe(struct gn_store *s, const struct gn_topology *t, struct gn
 		r = gn_store_meta(s, "crowding", crowding, err);
 	if (!r)
 		r = insert_nodes(s, t, err);
+	if (!r && t->ethernet)
+		r = insert_addresses(s, t->ethernet, err);
 	for (uint32_t i = 0; !r && i < t->n_links; i++) {
 		r = gn_store_describe_link(s, &t->links[i], i, 0, err);
 		if (!r)

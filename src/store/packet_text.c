@@ -9,9 +9,9 @@
 #include "proto/membership.h"
 #include "util/printable.h"
 
-enum { ETHERNET = 14, VLAN = 4, IPV4 = 20, UDP = 8, TCP = 20, ICMP = 8 };
+enum { ETHERNET = 14, VLAN = 4, IPV4 = 20, UDP = 8, TCP = 20, ICMP = 8, ARP = 28, IPV6 = 40 };
 enum { OF_VLAN = 0x8100, OF_IPV4 = 0x0800, OF_ARP = 0x0806, OF_IPV6 = 0x86dd };
-enum { OF_ICMP = 1, OF_TCP = 6, OF_UDP = 17 };
+enum { OF_ICMP = 1, OF_TCP = 6, OF_UDP = 17, OF_ICMP6 = 58 };
 enum { EVENTS_SHOWN = 5, UPDATES_SHOWN = 3, LABEL_SHOWN = 24 };
 
 /* What is left of a packet. */
@@ -170,15 +170,87 @@ static void say_tcp(struct text *t, struct bytes b)
 			say(t, " %s", flags[i].name);
 }
 
-static void say_icmp(struct text *t, struct bytes b)
-{
-	const char *word = b.at[0] == 8	   ? " echo request"
-			   : b.at[0] == 0  ? " echo reply"
-			   : b.at[0] == 3  ? " unreachable"
-			   : b.at[0] == 11 ? " time exceeded"
-					   : "";
+struct word {
+	uint16_t number;
+	const char *text; /* NULL in the last */
+};
 
-	say(t, "ICMP%s", word);
+/* Return: there is one for it. */
+static bool say_word(struct text *t, const struct word *words, uint32_t number)
+{
+	while (words->text && words->number != number)
+		words++;
+	say(t, "%s", words->text ? words->text : "");
+	return words->text != NULL;
+}
+
+static void say_icmp(struct text *t, bool six, uint8_t type)
+{
+	static const struct word of_four[] = { { 0, " echo reply" },	 { 3, " unreachable" },
+					       { 5, " redirect" },	 { 8, " echo request" },
+					       { 11, " time exceeded" }, { 0, NULL } };
+	static const struct word of_six[] = { { 1, " unreachable" },
+					      { 2, " packet too big" },
+					      { 3, " time exceeded" },
+					      { 128, " echo request" },
+					      { 129, " echo reply" },
+					      { 133, " router solicitation" },
+					      { 134, " router advertisement" },
+					      { 135, " neighbour solicitation" },
+					      { 136, " neighbour advertisement" },
+					      { 143, " listener report" },
+					      { 0, NULL } };
+
+	say(t, six ? "ICMPv6" : "ICMP");
+	say_word(t, six ? of_six : of_four, type);
+}
+
+/* RFC 2132, 9.6: the type is one of the options. */
+static void say_dhcp(struct text *t, struct bytes b)
+{
+	enum { OPTIONS = 240, PAD = 0, TYPE = 53 };
+	static const struct word types[] = { { 1, " discover" }, { 2, " offer" }, { 3, " request" },
+					     { 5, " ack" },	 { 6, " nak" },	  { 7, " release" },
+					     { 0, NULL } };
+
+	for (size_t n = OPTIONS; skip(&b, n) && b.n >= 3; n = b.at[0] == PAD ? 1 : 2u + b.at[1])
+		if (b.at[0] == TYPE)
+			say_word(t, types, b.at[2]);
+}
+
+static void say_udp(struct text *t, const struct gn_topology *topology, struct bytes b,
+		    struct gn_packet_text *ret)
+{
+	enum { DHCP = 67 };
+	static const struct word services[] = {
+		{ 53, " DNS" }, { DHCP, " DHCP" }, { GN_VXLAN_PORT, " VXLAN" }, { 5353, " mDNS" }, { 0, NULL }
+	};
+	const uint32_t from = get16(b.at), to = get16(b.at + 2);
+
+	skip(&b, UDP);
+	ret->gossips = to == topology->gossip.port && say_gossip(t, topology, b);
+	if (ret->gossips)
+		return;
+	say(t, "UDP %u > %u", from, to);
+	say_word(t, services, GN_MIN(from, to));
+	if (GN_MIN(from, to) == DHCP)
+		say_dhcp(t, b);
+}
+
+static void say_payload(struct text *t, const struct gn_topology *topology, uint8_t protocol, struct bytes b,
+			struct gn_packet_text *ret)
+{
+	static const struct word others[] = { { 2, "IGMP" }, { 4, "IPIP" },  { 44, "fragment" },
+					      { 47, "GRE" }, { 89, "OSPF" }, { 0, NULL } };
+
+	if (protocol == OF_UDP && b.n >= UDP)
+		say_udp(t, topology, b, ret);
+	else if (protocol == OF_TCP && b.n >= 4)
+		say_tcp(t, b);
+	else if ((protocol == OF_ICMP || protocol == OF_ICMP6) && b.n >= ICMP)
+		say_icmp(t, protocol == OF_ICMP6, b.at[0]);
+	else if (!say_word(t, others, protocol))
+		say(t, "IPv%d protocol %u", ret->src.family == AF_INET ? 4 : 6, protocol);
 }
 
 static void say_ipv4(struct text *t, const struct gn_topology *topology, struct bytes b,
@@ -190,47 +262,89 @@ static void say_ipv4(struct text *t, const struct gn_topology *topology, struct 
 		say(t, "IPv4");
 		return;
 	}
-	ret->src = get32(head + 12);
-	ret->dst = get32(head + 16);
+	ret->src = gn_ip_of(get32(head + 12), 32);
+	ret->dst = gn_ip_of(get32(head + 16), 32);
 	if (get16(head + 6) & 0x1fff)
 		say(t, "fragment");
-	else if (head[9] == OF_UDP && b.n >= UDP) {
-		const uint32_t from = get16(b.at), to = get16(b.at + 2);
-
-		skip(&b, UDP);
-		ret->gossips = to == topology->gossip.port && say_gossip(t, topology, b);
-		if (!ret->gossips)
-			say(t, "UDP %u > %u", from, to);
-	} else if (head[9] == OF_TCP && b.n >= 4)
-		say_tcp(t, b);
-	else if (head[9] == OF_ICMP && b.n >= ICMP)
-		say_icmp(t, b);
 	else
-		say(t, "IPv4 protocol %u", head[9]);
+		say_payload(t, topology, head[9], b, ret);
+}
+
+static void say_ipv6(struct text *t, const struct gn_topology *topology, struct bytes b,
+		     struct gn_packet_text *ret)
+{
+	enum { HOP_BY_HOP = 0 };
+	const uint8_t *head = b.at;
+
+	if (!skip(&b, IPV6)) {
+		say(t, "IPv6");
+		return;
+	}
+	const bool has_options = head[6] == HOP_BY_HOP && b.n >= 2 && skip(&b, 8 + 8u * b.at[1]);
+
+	ret->src.family = ret->dst.family = AF_INET6;
+	memcpy(ret->src.bytes, head + 8, sizeof(ret->src.bytes));
+	memcpy(ret->dst.bytes, head + 24, sizeof(ret->dst.bytes));
+	say_payload(t, topology, head[has_options ? IPV6 : 6], b, ret);
+}
+
+static void say_arp(struct text *t, struct bytes b, struct gn_packet_text *ret)
+{
+	char ip[GN_IP_TEXT], mac[GN_MAC_TEXT];
+
+	say(t, "ARP");
+	if (b.n < ARP)
+		return;
+	ret->src = gn_ip_of(get32(b.at + 14), 32);
+	ret->dst = gn_ip_of(get32(b.at + 24), 32);
+	if (get16(b.at + 6) == 1)
+		say(t, " who has %s", gn_ip_text(&ret->dst, ip));
+	else
+		say(t, " %s is at %s", gn_ip_text(&ret->src, ip), gn_mac_text(b.at + 8, mac));
+}
+
+/* IEEE 802.1D-2004, 9.3, behind LLC's header. Return: it is one. */
+static bool say_bpdu(struct text *t, struct bytes b)
+{
+	enum { LLC = 3, VERSION = 2, TYPE = 3, ROOT = 5, COST = 13, NOTIFICATION = 0x80 };
+
+	if (b.n <= LLC + TYPE || memcmp(b.at, "\x42\x42\x03", LLC))
+		return false;
+	skip(&b, LLC);
+	say(t, b.at[VERSION] ? "RSTP" : "STP");
+	if (b.at[TYPE] == NOTIFICATION)
+		say(t, " topology change");
+	else if (b.n >= COST + 4)
+		say(t, " root of priority %u, cost %u", get16(b.at + ROOT), get32(b.at + COST));
+	return true;
 }
 
 void gn_packet_describe(const struct gn_topology *t, const uint8_t *frame, size_t n,
 			struct gn_packet_text *ret)
 {
+	enum { LENGTH_MAX = 1500 }; /* in the place of a type: IEEE 802.3 */
 	struct text text = { ret->what, sizeof(ret->what) };
 	struct bytes b = { frame, n };
 
-	*ret = (struct gn_packet_text){ .src = 0 };
+	*ret = (struct gn_packet_text){ .gossips = false };
 	if (n < ETHERNET)
 		return;
-	uint32_t type = get16(frame + 12);
+	uint32_t type = get16(frame + 12), vlan = 0;
 
 	skip(&b, ETHERNET);
 	while (type == OF_VLAN && b.n >= VLAN) {
+		vlan = get16(b.at) & 0xfff;
 		type = get16(b.at + 2);
 		skip(&b, VLAN);
 	}
 	if (type == OF_IPV4)
 		say_ipv4(&text, t, b, ret);
 	else if (type == OF_ARP)
-		say(&text, "ARP");
+		say_arp(&text, b, ret);
 	else if (type == OF_IPV6)
-		say(&text, "IPv6");
-	else
+		say_ipv6(&text, t, b, ret);
+	else if (type > LENGTH_MAX || !say_bpdu(&text, b))
 		say(&text, "Ethernet, type 0x%04x", type);
+	if (vlan)
+		say(&text, ", VLAN %u", vlan);
 }

@@ -3,13 +3,13 @@
 #ifndef GN_STORE_PACKET_TEXT_H
 #define GN_STORE_PACKET_TEXT_H
 
-#include "topo/topology.h"
+#include "topo/ethernet.h"
 
 #define GN_PACKET_TEXT 120
 
 struct gn_packet_text {
-	uint32_t src, dst; /* IPv4, host byte order; 0: it is none */
-	bool gossips;	   /* a datagram of gossip: what follows "gossip" is in the text */
+	struct gn_ip src, dst; /* family 0: it has none */
+	bool gossips;	       /* a datagram of gossip: what follows "gossip" is in the text */
 	char what[GN_PACKET_TEXT];
 };
 

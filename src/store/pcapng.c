@@ -117,27 +117,26 @@ void gn_pcapng_interface(struct gn_pcapng *p, const char *name, const char *desc
 	end(p, at);
 }
 
-static void put_name(struct gn_pcapng *p, const struct gn_pcapng_name *name)
+static void put_name(struct gn_pcapng *p, const struct gn_ip *ip, const char *name)
 {
-	const size_t n = strnlen(name->name, TEXT_MAX);
-	const uint8_t address[4] = { (uint8_t)(name->ip >> 24), (uint8_t)(name->ip >> 16),
-				     (uint8_t)(name->ip >> 8), (uint8_t)name->ip };
-	const uint16_t head[2] = { 1 /* of IPv4 */, (uint16_t)(sizeof(address) + n + 1) };
+	const size_t n = strnlen(name, TEXT_MAX);
+	const uint16_t head[2] = { ip->family == AF_INET ? 1 : 2, (uint16_t)(gn_ip_size(ip) + n + 1) };
 	char text[TEXT_MAX + 1] = "";
 
-	memcpy(text, name->name, n);
+	memcpy(text, name, n);
 	put(p, head, sizeof(head));
-	put(p, address, sizeof(address));
+	put(p, ip->bytes, gn_ip_size(ip));
 	put(p, text, n + 1);
 }
 
-void gn_pcapng_names(struct gn_pcapng *p, const struct gn_pcapng_name *names, uint32_t n)
+void gn_pcapng_names(struct gn_pcapng *p, const struct gn_topology *t, const struct gn_owner *owners,
+		     uint32_t n)
 {
 	for (uint32_t i = 0; i < n;) {
 		const size_t at = begin(p, NAMES);
 
-		for (uint32_t k = 0; k < NAMES_IN_BLOCK && i < n && p->n - at < BLOCK_MAX / 2; k++)
-			put_name(p, &names[i++]);
+		for (uint32_t k = 0; k < NAMES_IN_BLOCK && i < n && p->n - at < BLOCK_MAX / 2; k++, i++)
+			put_name(p, &owners[i].ip, t->nodes[owners[i].node].name);
 		put32(p, 0); /* the last record */
 		end(p, at);
 	}

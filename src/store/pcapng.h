@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "util/err.h"
+#include "topo/owners.h"
 
 enum { GN_PCAPNG_BUFFER = 1 << 18 };
 
@@ -28,12 +28,9 @@ void gn_pcapng_begin(struct gn_pcapng *p, const char *comment);
 void gn_pcapng_interface(struct gn_pcapng *p, const char *name, const char *description, const char *filter,
 			 uint32_t bytes);
 
-/* An address has a name. @ip: host byte order. */
-struct gn_pcapng_name {
-	uint32_t ip;
-	const char *name;
-};
-void gn_pcapng_names(struct gn_pcapng *p, const struct gn_pcapng_name *names, uint32_t n);
+/* Addresses are shown as the names of their nodes. */
+void gn_pcapng_names(struct gn_pcapng *p, const struct gn_topology *t, const struct gn_owner *owners,
+		     uint32_t n);
 
 struct gn_pcapng_packet {
 	uint64_t t; /* ns since 1970 */

@@ -59,6 +59,8 @@
 	TABLE(PACKET, "packet", "ABORT",                                                                      \
 	      "(link INTEGER, t_ns INTEGER, arrived_ns INTEGER, size INTEGER, src INTEGER, dst INTEGER,"      \
 	      "  what TEXT)")                                                                                 \
+	TABLE(ADDRESS, "address", "ABORT",                                                                    \
+	      "(node INTEGER, interface TEXT, ip TEXT, bits INTEGER, source TEXT)")                           \
 	TABLE(COMMAND, "command", "ABORT",                                                                    \
 	      "(id INTEGER, node INTEGER, t_ns INTEGER, ready_ns INTEGER, ended_ns INTEGER, text TEXT,"       \
 	      "  expect TEXT, status INTEGER, outcome TEXT, reason TEXT, tries INTEGER, output TEXT)")
