@@ -8,6 +8,8 @@
 #include "control/running.h"
 #include "live/terminal.h"
 #include "live/top_table.h"
+#include "view/commands.h"
+#include "view/numbers.h"
 
 enum { EVENTS = 3, PLAIN_EVENTS = 10, PLAIN_WIDTH = 100 };
 
@@ -102,12 +104,43 @@ static void draw_foot(const struct top *t)
 		fputs(*t->said.text ? t->said.text : HINT, stdout);
 }
 
+/* Where there are no nodes to show: the titles, and the last ones that have ended. */
+static void draw_commands(const struct top *t)
+{
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t size;
+	FILE *f = open_memstream(&text, &size);
+	int left = 0;
+
+	if (!f)
+		return;
+	gn_commands_print(t->data.look.db, f);
+	fclose(f);
+	for (const char *c = text; c && *c; c++)
+		left += *c == '\n';
+	for (char *rest = text; left > 0; left--) {
+		const bool fits = rest == text || left <= t->terminal.height - 3;
+		GN_CLEANUP(gn_free_p)
+		char *line = gn_printable(strsep(&rest, "\n"), (size_t)GN_MAX(t->terminal.width - 1, 1));
+
+		if (!fits || !line)
+			continue;
+		fputs(line, stdout);
+		end_line();
+	}
+	fputs("q quit\033[J", stdout);
+}
+
 static void draw(struct top *t)
 {
 	t->n_shown = gn_top_choose(&t->data, &t->order, t->shown);
 	fputs("\033[H", stdout);
 	gn_top_summary(stdout, &t->data);
 	end_line();
+	if (!t->data.any_runs) {
+		draw_commands(t);
+		return;
+	}
 	const int above = 2 + draw_events(t);
 
 	fputs("\033[1m", stdout);
@@ -252,6 +285,10 @@ static int print_once(struct top *t, struct gn_err *err)
 	t->n_shown = gn_top_choose(&t->data, &t->order, t->shown);
 	gn_top_summary(stdout, &t->data);
 	putchar('\n');
+	if (!t->data.any_runs) {
+		gn_commands_print(t->data.look.db, stdout);
+		return 0;
+	}
 	for (size_t i = 0; i < t->data.n_events; i++)
 		if (t->data.events[i].published && i + PLAIN_EVENTS >= t->data.n_events) {
 			gn_top_event(stdout, &t->data, i, PLAIN_WIDTH);

@@ -105,7 +105,7 @@ static int take_counts(struct gn_top_data *d, struct gn_err *err)
 
 		if (c->nodes[i] < 1 || c->nodes[i] > d->n_nodes)
 			continue;
-		n->runs = true;
+		n->runs = d->any_runs = true;
 		n->value[GN_TOP_STATE] = v[key[PAUSED]]	 ? GN_TOP_PAUSED
 					 : v[key[ALIVE]] ? GN_TOP_ALIVE
 							 : GN_TOP_GONE;

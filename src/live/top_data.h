@@ -40,6 +40,7 @@ struct gn_top_data {
 	int64_t counted;	   /* nodes that count for an event */
 	struct gn_top_node *nodes; /* by their ids, from 1 on */
 	size_t n_nodes;
+	bool any_runs;
 	struct gn_top_event *events; /* likewise */
 	size_t n_events, cap_events;
 

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "view/commands.h"
 #include "view/numbers.h"
 
 static const struct column {
@@ -69,8 +70,16 @@ void gn_top_summary(FILE *f, const struct gn_top_data *d)
 		published += d->events[i].published;
 		complete += d->events[i].published && d->events[i].informed >= d->counted;
 	}
-	fprintf(f, "%s, %.1f s: %zu alive, %zu paused, %zu gone", d->name, (double)d->t_ns / GN_SEC,
-		of[GN_TOP_ALIVE], of[GN_TOP_PAUSED], of[GN_TOP_GONE]);
+	fprintf(f, "%s, %.1f s: ", d->name, (double)d->t_ns / GN_SEC);
+	if (!d->any_runs) {
+		fprintf(f, "%zu nodes, without gossip or programs", d->n_nodes);
+		return;
+	}
+	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(d->look.db);
+
+	fprintf(f, "%zu alive, %zu paused, %zu gone", of[GN_TOP_ALIVE], of[GN_TOP_PAUSED], of[GN_TOP_GONE]);
+	if (commands)
+		fprintf(f, "; %s", commands);
 	if (published)
 		fprintf(f, "; %zu of %zu events known to all", complete, published);
 }

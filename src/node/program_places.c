@@ -104,6 +104,14 @@ const char *gn_program_place(const char *path, const char **ret_rest)
 
 /* ---- places ---- */
 
+/* Commands keep their own /tmp when the topology lies in the machine's. */
+const char *gn_start_folder(const struct gn_topology *t, uint32_t node)
+{
+	const char *folder = gn_surroundings(t, node)->folder, *rest;
+
+	return !t->nodes[node].program && gn_program_place(folder, &rest) && !*rest ? "/run/folder" : folder;
+}
+
 /* A folder as something that can be put elsewhere. Return: a descriptor or -errno. */
 int gn_mount_take(const char *path)
 {
@@ -278,7 +286,7 @@ int gn_places_make(const struct gn_topology *t, uint32_t node, const char *folde
 	if (r == 0 && program->n_files) /* one of them may have covered /etc */
 		r = gn_hosts_mount(hosts, err);
 	if (r == 0)
-		r = lock_and_put(&taken, program->folder, u, err);
+		r = lock_and_put(&taken, gn_start_folder(t, node), u, err);
 	for (size_t i = 0; r == 0 && program->writable[i]; i++) {
 		r = gn_mount_put(taken.writable[i], program->writable[i]);
 		if (r < 0)

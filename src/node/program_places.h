@@ -36,6 +36,9 @@ bool gn_is_below(const char *path, const char *folder);
  * path from there on. */
 const char *gn_program_place(const char *path, const char **ret_rest);
 
+/* Where the program and the commands of a node start, as they see it. */
+const char *gn_start_folder(const struct gn_topology *t, uint32_t node);
+
 /**
  * gn_places_make() - in the node, after gn_enter(), as root.
  * @folder: of the node in the result, absolute; made here.

@@ -81,7 +81,7 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 _Noreturn void gn_surroundings_exec(const struct gn_topology *t, uint32_t node, gn_words words,
 				    const int streams[3], const char *event)
 {
-	const char *folder = gn_surroundings(t, node)->folder;
+	const char *folder = gn_start_folder(t, node);
 	const int null = open("/dev/null", O_RDWR);
 	struct gn_err err;
 

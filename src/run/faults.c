@@ -374,6 +374,12 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)
 	return c->lateness;
 }
 
+/* What follows a command has its turn, and no time to miss; unless it is a while after it, for processes. */
+static bool has_time(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	return !a->after || (a->at && c->o.topology->gossip.n_runners);
+}
+
 /* @ret_t: not NULL for what is done by hand, which has no time of its own. */
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
@@ -389,7 +395,7 @@ static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t,
 		return r;
 	if (ret_t)
 		*ret_t = rows[0].t;
-	else if (!timed.after || q->action->at) /* else it has a turn, and no time */
+	else if (has_time(c, q->action))
 		take_lateness(c, &timed, rows);
 	return write_rows(c, q, rows, err);
 }

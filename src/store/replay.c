@@ -197,6 +197,8 @@ static int ask_for_beliefs(sqlite3 *db, struct gn_err *err)
 	if (gn_run_meta(db, "beliefs", kept, sizeof(kept)) && !strcmp(kept, "all"))
 		return 0;
 	gn_run_meta(db, "protocol", protocol, sizeof(protocol));
+	if (!strcmp(protocol, "none"))
+		return gn_fail(err, -ENODATA, "this run has no members: nobody gossiped");
 	return *kept ? gn_fail(err, -ENODATA,
 			       "the run kept no beliefs, as its topology says log: coverage; leave that out")
 		     : gn_fail(err, -ENODATA,

@@ -7,7 +7,6 @@
 #include "topo/origin.h"
 #include "topo/planning.h"
 #include "config/shape.h"
-#include "util/printable.h"
 
 /* More members of an ideal network are not printed one by one. */
 enum { MEMBERS_PRINTED = 1000 };
@@ -352,16 +351,6 @@ static void print_moment(uint32_t after, gn_time at, FILE *f)
 		fprintf(f, " after command %u", after);
 }
 
-/* A script may have many lines. */
-static void print_on_one_line(const char *before, const char *text, FILE *f)
-{
-	fputs(before, f);
-	for (size_t n; *text; text += n ? n : 1) {
-		n = gn_printable_length(text);
-		fwrite(n ? text : " ", 1, n ? n : 1, f);
-	}
-}
-
 static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 {
 	const struct gn_command_plan *c = &t->commands[i];
@@ -373,14 +362,12 @@ static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 	if (c->ready.port)
 		fprintf(f, " ready port %u", c->ready.port);
 	if (c->ready.output)
-		print_on_one_line(" ready output ", c->ready.output, f);
+		fprintf(f, " ready output %s", c->ready.output);
 	if (c->timeout)
 		fprintf(f, " timeout %s", duration_text(c->timeout, text));
 	if (c->within)
 		fprintf(f, " within %s", duration_text(c->within, text));
-	print_on_one_line(" expect ", c->expectation, f);
-	print_on_one_line(": ", c->written, f);
-	fputc('\n', f);
+	fprintf(f, " expect %s: %s\n", c->expectation, c->written);
 }
 
 static void print_action(const struct gn_action *a, FILE *f)

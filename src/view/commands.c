@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/reader.h"
+#include "topo/topology.h"
 #include "view/numbers.h"
 
 enum { TEXT_COLUMNS = 72, REASON_COLUMNS = 160, BLAMED_MAX = 10 };
@@ -15,7 +16,7 @@ static const char rows[] =
 	" named AS (SELECT a.*, name || iif(n > 1, ' and ' || (n - 1) || ' more', '') AS nodes"
 	"  FROM alike AS a JOIN node ON node.id = a.node)"
 	" SELECT id, outcome, nodes, max(length(nodes)) OVER (), began, took, most,"
-	"  replace(rtrim(text, char(10)), char(10), '; '), expect, reason, rtrim(output, char(10, 32))"
+	"  text, expect, reason, rtrim(output, char(10, 32))"
 	" FROM named JOIN command USING (id, node) ORDER BY id, node";
 
 enum column { ID, OUTCOME, NODES, WIDTH, BEGAN, TOOK, TRIES, TEXT, EXPECT, REASON, OUTPUT };

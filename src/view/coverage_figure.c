@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "store/curves.h"
+#include "view/commands.h"
 #include "view/fault_marks.h"
 #include "view/figure.h"
 #include "view/gnuplot.h"
@@ -437,6 +438,10 @@ int gn_plot(const char *path, const char *out, struct gn_err *err)
 	if (r == -ENODATA && gn_run_meta(db, "beliefs", kept, sizeof(kept)))
 		return gn_fail(err, r,
 			       "no event was published in this run; --members draws who was taken for dead");
+	GN_CLEANUP(gn_free_p) char *commands = r == -ENODATA ? gn_commands_total(db) : NULL;
+
+	if (commands)
+		return gn_commands_draw(&figure, db, err);
 	if (r)
 		return r;
 	struct figure g = {

@@ -17,7 +17,7 @@ static void say(struct gn_json *j, char *sentence)
 	free(sentence);
 }
 
-static void verdict(sqlite3 *db, bool live, struct gn_json *j)
+static void verdict(sqlite3 *db, bool live, bool has_commands, struct gn_json *j)
 {
 	char backend[16], ended_by[16], text[16], reason[1024];
 	const bool known = gn_run_meta(db, "verdict", text, sizeof(text));
@@ -36,7 +36,8 @@ static void verdict(sqlite3 *db, bool live, struct gn_json *j)
 	if (known && !strcmp(backend, "sim"))
 		say(j, gn_strdup("A simulation, exactly repeatable."));
 	else if (known && !strcmp(text, "valid"))
-		say(j, gn_strdup("Valid: the network did what the file asked for."));
+		say(j, gn_strdup(has_commands ? "Valid: links and faults were as the file asked for."
+					      : "Valid: the network did what the file asked for."));
 	else if (known)
 		say(j, gn_format("%s: %s", !strcmp(text, "invalid") ? "Do not trust this run" : "Suspect",
 				 reason));
@@ -173,19 +174,14 @@ static void samples(sqlite3 *db, struct gn_json *j)
 		gn_json_text(j, NULL, line);
 }
 
-static void commands(sqlite3 *db, bool live, struct gn_json *j)
-{
-	GN_CLEANUP(gn_free_p) char *total = gn_commands_total(db);
-
-	if (total)
-		say(j, gn_format("%s%s.", total, live ? " so far" : ""));
-}
-
 int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
 {
+	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
+
 	gn_json_open(j, "headline", '[');
-	verdict(db, live, j);
-	commands(db, live, j);
+	if (commands)
+		say(j, gn_format("%s%s.", commands, live ? " so far" : ""));
+	verdict(db, live, commands, j);
 	int r = spread(db, live, j, err);
 
 	if (!r)

@@ -118,11 +118,11 @@ static char *describe_run(sqlite3 *db, int64_t members)
 	fprintf(f, "%" PRId64 " %snode%s", members,
 		gn_run_meta(db, "backend", text, sizeof(text)) && !strcmp(text, "sim") ? "simulated " : "",
 		members == 1 ? "" : "s");
-	if (gn_run_meta(db, "protocol", text, sizeof(text)))
+	if (gn_run_meta(db, "protocol", text, sizeof(text)) && strcmp(text, "none") != 0)
 		fprintf(f, ", %s", text);
 	if (gn_run_meta(db, "fanout", text, sizeof(text)))
 		fprintf(f, ", fanout %s", text);
-	if (gn_run_meta(db, "period_ns", text, sizeof(text)))
+	if (gn_run_meta(db, "period_ns", text, sizeof(text)) && gn_run_meta_int(db, "members", 1))
 		fprintf(f, ", period %s", gn_duration_short(text, strtoll(text, NULL, 10)));
 	if (gn_run_meta(db, "clock", text, sizeof(text)) && strcmp(text, "periodic") != 0)
 		fprintf(f, ", clock %s", text);

@@ -77,9 +77,11 @@ const withNames = (text, run) => {
 export const actions = run => {
 	const { said, carryOut } = outcome();
 	const text = h("input", { type: "text", "aria-label": "Where, and how", autocomplete: "off", spellcheck: "false" });
+	const possible = ACTS.filter(([name, example]) =>
+		run.data.meta.protocol !== "none" || name === "fault partition" || !/NODE|GROUP/.test(example));
 	/** @type {HTMLSelectElement} */
 	const what = h("select", { "aria-label": "What to do", change: () => offer() },
-		...ACTS.map(([command, , help]) => h("option", { value: command }, help)));
+		...possible.map(([command, , help]) => h("option", { value: command }, help)));
 	const command = h("code");
 	const form = h("form", {
 		class: "controls", submit: event => {
@@ -120,7 +122,7 @@ export const nodeActions = (run, node) => {
 	const { said, carryOut } = outcome();
 	const buttons = [["Pause", "pause"], ["Resume", "resume"], ["Kill", "kill"], ["Restart", "restart"]];
 
-	return run.data.live && node.kind === "host" ? h("div", { class: "controls" },
+	return run.data.live && node.kind === "host" && run.data.meta.protocol !== "none" ? h("div", { class: "controls" },
 		...buttons.map(([text, verb]) =>
 			h("button", { type: "button", click: () => carryOut(["fault", verb, node.name]) }, text)),
 		said) : null;

@@ -9,7 +9,7 @@ import { table } from "./table.js";
 
 /** @type {import("./table.js").Column[]} */
 const COLUMNS = [
-	{ title: "Command", of: r => r.text.trim().replace(/\n/g, "; ") },
+	{ title: "Command", of: r => r.text },
 	{ title: "Node", of: r => r.name },
 	{ title: "Outcome", of: r => r.outcome },
 	{ title: "Expected", of: r => r.expect },
@@ -22,14 +22,14 @@ const COLUMNS = [
 /** @param {Row} row */
 const transcript = ({ name, text, outcome, reason, output }) => [
 	h("p", { class: outcome === "passed" ? "note" : "mistake" }, outcome, reason && ": ", typed(reason)),
-	h("pre", { tabindex: 0 }, `${name}$ ${text.trim()}\n${output === null ? "(left out here: see run.db)" : output}`),
+	h("pre", { tabindex: 0 }, `${name}$ ${text}\n${output === null ? "(left out here: see run.db)" : output}`),
 ];
 
 /** @param {import("./model.js").Run} run */
 export const commands = run => {
-	const one = h("div", { "aria-live": "polite" });
+	const one = h("div", { class: "transcript", "aria-live": "polite" });
 	let chosen = false;
-	const list = table("command", COLUMNS, row => {
+	const list = table("outcome", COLUMNS, row => {
 		chosen = true;
 		put(one, ...transcript(row));
 	});

@@ -22,6 +22,9 @@ export const headline = run => {
 	run.watch(() => {
 		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost } = run.data;
 		const how = meta.backend === "sim" ? "simulated" : "measured";
+		const { command } = run.data, failed = command.some(c => c.outcome !== "passed");
+		// With commands, the first sentence is about them.
+		const grade = failed ? "invalid" : command.length ? "valid" : meta.verdict;
 
 		document.title = `${shown(meta.name)} – gossipnet`;
 		put(element,
@@ -29,7 +32,7 @@ export const headline = run => {
 				meta.protocol !== "none" && meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, typed(meta.name)),
-			...sentences.flatMap((s, i) => reasons(s, i ? "figure" : `verdict ${meta.verdict || ""}`)),
+			...sentences.flatMap((s, i) => reasons(s, i ? "figure" : `verdict ${grade || ""}`)),
 			lost && h("p", { class: "mistake", role: "alert" }, `No news since then: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));
 	});

@@ -121,12 +121,14 @@ export const map = (run, open) => {
 
 		mode = mode || (offered[0] || modes[0])[0];
 		what.offer(offered.map(([value, text]) => [value, text]), mode);
+		what.element.hidden = !offered.length;
 		about.element.hidden = mode !== "subject" && mode !== "observer";
 		colours = mode === "time" ? byTime(run) : mode === "load" ? byLoad(run)
 			: byBelief(run, about.chosen(), mode === "observer");
 		moving = flights(run);
 		absences = presences(run);
-		put(legend, ...colours.legend, ...packet.length ? [sample("--c2", "packet"), sample("--c4", "lost")]
+		put(legend, ...offered.length ? colours.legend : [],
+			...packet.length ? [sample("--c2", "packet"), sample("--c4", "lost")]
 			: event.length ? [sample("--c2", "the news, on its way")] : []);
 		const moves = colours.changes.length + packet.length + event.length > 0 || absences.some(a => a.state !== "up");
 

@@ -27,6 +27,7 @@ def write(folder):
         for i, text in enumerate(TEXTS, 1):
             db.execute("UPDATE node SET name = ? WHERE id = ?", (text, i))
             db.execute("INSERT INTO output VALUES(?, 1, 'stdout', ?)", (i, text))
+            db.execute("INSERT INTO command VALUES(?1, ?1, 1, NULL, 2, ?2, ?2, 1, 'failed', ?2, 1, ?2)", (i, text))
             db.execute("INSERT INTO action VALUES(1500000000, 'pause', ?, '')", (text,))
         db.execute("UPDATE event SET label = ?", (TEXTS[0] + " goes on" * 50,))
         db.execute("UPDATE meta SET value = ? WHERE key = 'name'", (TEXTS[1],))

@@ -60,12 +60,12 @@ static const struct {
 	{ "times of actions", LAN "schedule: [{at: -1s, heal: true}, {at: 10s, heal: true}, {heal: true}]\n",
 	  "t.yaml:3:17: at must be a duration such as 10ms, not \"-1s\"\n"
 	  "t.yaml:3:40: the action would be at 10s, but the run ends after 10s\n"
-	  "t.yaml:3:58: an action needs at\n" },
+	  "t.yaml:3:58: the action would be at 10s, but the run ends after 10s\n" },
 	{ "verbs",
 	  LAN "schedule:\n  - {at: 1s}\n  - {at: 1s, kil: n1}\n  - {at: 1s, kill: n1, pause: n1}\n"
 	      "  - {at: 1s, kill: n1, loss: 5%, node: n2}\n  - {at: 1s, heal: false}\n",
 	  "t.yaml:4:5: an action needs one of set, down, up, flap, partition, heal, kill, leave, restart, pause, resume, "
-	  "drop-next, cpu, memory, churn\n"
+	  "drop-next, cpu, memory, churn, run, sleep\n"
 	  "t.yaml:5:14: unknown key \"kil\" (did you mean \"kill\"?)\n"
 	  "t.yaml:6:24: kill and pause are two actions: write two entries\n"
 	  "t.yaml:7:24: kill has no loss\n"
@@ -139,7 +139,6 @@ static const struct {
 	  LAN
 	  "schedule:\n  - {kill: a9}\n  - {at: 1s, down: [a9, s], for: x}\n  - {at: 70s, cpu: 5%, node: a9}\n"
 	  "  - {at: 70s, set: [n, s], loss: 101%}\n  - {partition: [[a9]]}\n",
-	  "t.yaml:4:5: an action needs at\n"
 	  "t.yaml:4:12: no node or group is called \"a9\"\n"
 	  "t.yaml:5:21: no node or group is called \"a9\"\n"
 	  "t.yaml:5:34: for must be a duration such as 10ms, not \"x\"\n"
@@ -147,7 +146,7 @@ static const struct {
 	  "t.yaml:6:30: no node or group is called \"a9\"\n"
 	  "t.yaml:7:10: the action would be at 70s, but the run ends after 10s\n"
 	  "t.yaml:7:34: loss must be from 0% to 100%, not 101%\n"
-	  "t.yaml:8:5: an action needs at\n"
+	  "t.yaml:8:5: the action would be at 70s, but the run ends after 10s\n"
 	  "t.yaml:8:19: no node or group is called \"a9\"\n" },
 	{ "actions on nobody",
 	  LAN
@@ -359,7 +358,7 @@ static const struct {
 	{ "log", "log: everything\n" LAN,
 	  "t.yaml:1:6: unknown log \"everything\": known are arrivals, calls, first, coverage\n" },
 	{ "until", "until: forever\n" LAN,
-	  "t.yaml:1:8: unknown until \"forever\": known are duration, informed\n" },
+	  "t.yaml:1:8: unknown until \"forever\": known are duration, informed, done\n" },
 	{ "protocol", LAN "gossip: {protocol: pushpull}\n",
 	  "t.yaml:3:20: unknown protocol \"pushpull\" (did you mean \"push-pull\"?)\n" },
 	{ "overlay", LAN "gossip: {overlay: neighbors}\n",
