@@ -173,4 +173,8 @@ done <<-EOF
 	fetch $s1|^2 .*needs a file's SHA-256
 	fetch $s1 abc|^2 .*64 hexadecimal digits
 EOF
+
+gn run -q --no-report sharing -o example
+carried_out "the example" $?
+same "proves itself" "$(sql example/run.db "SELECT count(*) FROM command WHERE outcome = 'passed'")" 3
 finish
