@@ -28,7 +28,8 @@ static int emit_scalar(yaml_emitter_t *out, const char *text, bool quoted)
 
 static int emit_map(yaml_emitter_t *out, const struct gn_yaml *y, int depth)
 {
-	yaml_mapping_style_t style = depth < 2 ? YAML_BLOCK_MAPPING_STYLE : YAML_FLOW_MAPPING_STYLE;
+	yaml_mapping_style_t style =
+		depth < 2 || y->block ? YAML_BLOCK_MAPPING_STYLE : YAML_FLOW_MAPPING_STYLE;
 	yaml_event_t e;
 	int ok = yaml_mapping_start_event_initialize(&e, NULL, NULL, 1, style) && yaml_emitter_emit(out, &e);
 
@@ -41,7 +42,7 @@ static int emit_list(yaml_emitter_t *out, const struct gn_yaml *y, int depth)
 {
 	bool of_maps = y->first && y->first->kind == GN_YAML_MAP;
 	yaml_sequence_style_t style =
-		depth < 2 && of_maps ? YAML_BLOCK_SEQUENCE_STYLE : YAML_FLOW_SEQUENCE_STYLE;
+		(depth < 2 && of_maps) || y->block ? YAML_BLOCK_SEQUENCE_STYLE : YAML_FLOW_SEQUENCE_STYLE;
 	yaml_event_t e;
 	int ok = yaml_sequence_start_event_initialize(&e, NULL, NULL, 1, style) && yaml_emitter_emit(out, &e);
 

@@ -189,9 +189,12 @@ static struct gn_yaml *take_within(struct gn_yaml_reader *r, struct gn_yaml *roo
 static struct gn_yaml *read_open_text(struct gn_yaml_reader *r, uint32_t source, const char *text, size_t n)
 {
 	size_t mistakes = r->report->n + r->report->dropped;
-	struct gn_yaml *root = gn_yaml_parse(r, text, n, source, false);
+	struct gn_yaml *root = NULL;
 	const struct gn_place start = { .source = source, .line = 1, .col = 1 };
 
+	if (r->translate && r->translate(r, text, n, source, &root))
+		return root;
+	root = gn_yaml_parse(r, text, n, source, false);
 	if (!root) {
 		if (r->report->n + r->report->dropped == mistakes)
 			gn_mistake_at(r->report, start, "%s", r->if_empty);

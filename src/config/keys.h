@@ -174,7 +174,7 @@ struct gn_raw_link {
 	struct gn_raw_shape shape;
 	struct gn_field between, spread, over, mtu, profile, a_to_b,
 		b_to_a; /* a profile is worked in before the walk */
-	struct gn_field end[2];
+	struct gn_field label, end[2];
 };
 
 /* A file of its own, of what a link may be like. */
@@ -216,7 +216,7 @@ struct gn_raw_action {
 	struct gn_raw_shape shape; /* set: what is written of it */
 	struct gn_field a_to_b, b_to_a;
 	struct gn_field verb[GN_VERBS];
-	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier;
+	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier, label;
 	struct gn_field expect, timeout, within, background, ready; /* of run */
 	struct gn_field profile; /* worked in before the walk, but not by hand */
 };
@@ -229,7 +229,7 @@ struct gn_raw_capture {
 struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field folder; /* of commands */
-	struct gn_field lan, routing, strict;
+	struct gn_field lan, routing, strict, tuned;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;
 };

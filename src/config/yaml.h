@@ -27,6 +27,7 @@ struct gn_yaml {
 	uint32_t n; /* children */
 	enum gn_yaml_kind kind;
 	bool quoted; /* a scalar in quotes: a text, never a number or null */
+	bool block;  /* gn_yaml_emit() gives each child a line, however deep it is */
 };
 
 enum { GN_FILES_MAX = 64 };
@@ -41,10 +42,19 @@ struct gn_limits {
 	bool include;
 };
 
+/* Make the tree of a file of another program; *@ret is NULL after a mistake. Return: false if it is no such
+ * file. */
+struct gn_yaml_reader;
+typedef bool gn_translator(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source,
+			   struct gn_yaml **ret);
+
 struct gn_yaml_reader {
 	struct gn_arena *arena; /* of the trees */
 	struct gn_report *report;
 	const struct gn_limits *limits;
+	gn_translator *translate; /* or NULL */
+	const char **warnings;	  /* in the arena, each "FILE:LINE:COL: sentence" */
+	uint32_t n_warnings;
 	const char *within;   /* a key of the main file at which the tree wanted stands, or NULL: all of it */
 	bool sets_once;	      /* gn_yaml_set(): one that undoes another is a mistake */
 	const char *if_empty; /* what to say of a file that is empty, or no map */
@@ -59,6 +69,9 @@ struct gn_yaml_reader {
 	uint32_t n_files, first_file; /* those of this tree begin there */
 	struct gn_open_file *open;    /* the chain of files being read, innermost first */
 };
+
+/* Note what is doubtful, but no mistake. Only the first few are kept. */
+void gn_yaml_warn(struct gn_yaml_reader *r, struct gn_place at, const char *fmt, ...) GN_PRINTF(3, 4);
 
 /* Read a file with everything it includes. Return: the merged tree, NULL after a mistake (reported). */
 struct gn_yaml *gn_yaml_read_file(struct gn_yaml_reader *r, const char *path);

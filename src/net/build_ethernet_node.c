@@ -106,7 +106,7 @@ void gn_build_queue_addressing(struct gn_nl_batch *batch, const struct gn_topolo
 		gn_msg_ip_neighbour(m, &s->neighbours[k]);
 		gn_nl_end(batch, m);
 	}
-	if (takes_multicast(s, i))
+	if (!t->ethernet->untuned && takes_multicast(s, i))
 		queue_route(batch, t, &(struct gn_ip_route){ .to = { AF_INET, { 224 }, 4 }, .interface = i });
 	for (uint32_t k = 0; k < s->n_routes; k++)
 		if (s->routes[k].interface == i)

@@ -5,6 +5,7 @@
 #include <linux/netlink.h>
 #include <sched.h>
 #include <string.h>
+#include <string.h>
 #include <sys/mount.h>
 
 #include "net/netlink.h"
@@ -61,7 +62,8 @@ static int write_value(int proc, const char *path, char value, struct gn_err *er
 static int find_wrong(enum gn_netns_use use, struct gn_netns_settings *s, struct gn_err *err)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(settings); i++) {
-		const char value = settings[i].value[use];
+		const char value =
+			s->untuned && strstr(settings[i].path, "/icmp_") ? 0 : settings[i].value[use];
 		int r = value ? has_value(s->proc, settings[i].path, value, err) : 1;
 
 		if (r < 0)

@@ -21,6 +21,7 @@ enum gn_netns_use {
  * those of the initial namespace, so the first of a use shows it.
  */
 struct gn_netns_settings {
+	bool untuned; /* ICMP stays as Linux has it */
 	bool known[GN_NETNS_USES];
 	uint32_t wrong[GN_NETNS_USES]; /* a bit per setting */
 	int proc;		       /* its folder */

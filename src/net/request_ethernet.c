@@ -69,7 +69,7 @@ static void put_device_data(struct nlmsghdr *m, const struct gn_interface *i)
 	case GN_INTERFACE_IPIP:
 	case GN_INTERFACE_GRE:
 		mnl_attr_put_u32(m, gre ? IFLA_GRE_LINK : IFLA_IPTUN_LINK, parent);
-		mnl_attr_put_u8(m, gre ? IFLA_GRE_TTL : IFLA_IPTUN_TTL, TUNNEL_TTL);
+		mnl_attr_put_u8(m, gre ? IFLA_GRE_TTL : IFLA_IPTUN_TTL, i->inherits_ttl ? 0 : TUNNEL_TTL);
 		put_ip(m, gre ? IFLA_GRE_LOCAL : IFLA_IPTUN_LOCAL, &i->local);
 		put_ip(m, gre ? IFLA_GRE_REMOTE : IFLA_IPTUN_REMOTE, i->remotes);
 		break;

@@ -34,7 +34,9 @@ static enum gn_netns_use use_of(const struct gn_topology *t, uint32_t node)
 static void *make_all(void *supply)
 {
 	struct gn_supply *s = supply;
-	GN_CLEANUP(gn_netns_settings_done) struct gn_netns_settings settings = { .proc = -1 };
+	GN_CLEANUP(gn_netns_settings_done)
+	struct gn_netns_settings settings = { .proc = -1,
+					      .untuned = s->t->ethernet && s->t->ethernet->untuned };
 
 	setpriority(PRIO_PROCESS, 0, s->nice);
 	for (uint32_t i = 0; i < s->t->n_nodes && !s->enough && !s->failure; i++) {

@@ -237,8 +237,9 @@ static int set_up(struct gn_tap *t, const bool *links, gn_time start, struct gn_
 		t->links[i] = links[i] && !topology->links[i].blocked;
 	int r = make_maps(t, start, err);
 
-	if (!r)
-		r = load_sent(t, err);
+	if (r || !topology->n_links)
+		return r;
+	r = load_sent(t, err);
 	if (!r)
 		r = load_arrived(t, err);
 	return r ? r : attach(t, true, err);
@@ -262,9 +263,10 @@ int gn_tap_new(struct gn_network *net, const bool *links, uint32_t bytes, gn_tim
 		.sent = -1,
 		.arrived = -1,
 	};
-	int r = net->cut ? set_up(t, links, start, err)
-			 : gn_fail(err, -EOPNOTSUPP,
-				   "this kernel cannot capture packets (see `gossipnet doctor`)");
+	int r = net->cut || !net->topology->n_links
+			? set_up(t, links, start, err)
+			: gn_fail(err, -EOPNOTSUPP,
+				  "this kernel cannot capture packets (see `gossipnet doctor`)");
 
 	if (r) {
 		gn_tap_free(t);

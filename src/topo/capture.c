@@ -163,6 +163,8 @@ static int plan(struct gn_planning *p, const struct gn_raw_capture *raw, struct 
 	*ret = (struct gn_capture_plan){ .links = links,
 					 .packets = raw->packets.number,
 					 .bytes = (uint32_t)raw->bytes.number };
+	if (p->options && p->options->network_only) /* which needs no libpcap */
+		return 0;
 	return plan_filter(p, &raw->filter, &ret->filter);
 }
 

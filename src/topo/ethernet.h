@@ -54,6 +54,7 @@ struct gn_interface {
 	struct gn_ip local;		   /* of a tunnel, IPv4; family 0: as the routes have it */
 	const struct gn_ip *remotes;	   /* only VXLAN has several */
 	uint32_t n_remotes, vni;
+	bool inherits_ttl; /* from the inner packet */
 
 	/* A VLAN's tag. Of a switch's port: the VLAN of frames without a tag; 0: it takes none. */
 	uint16_t vlan;
@@ -101,6 +102,7 @@ struct gn_ethernet {
 	uint32_t n_interfaces;
 	uint32_t n_segments;
 	enum gn_routing routing;
+	bool untuned;	    /* `tuned: false` */
 	bool own_addresses; /* the file has some; else each node has one on all its ports, as on direct LANs
 			     */
 	bool ipv6;	    /* some are of IPv6; else interfaces do not speak it */

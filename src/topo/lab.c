@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/lab.h"
 
-#include <stdarg.h>
-
 enum {
 	INTERFACES_MAX = 20000,
 	SWITCH_PORTS_MAX = 1023, /* of a bridge of Linux */
-	WARNINGS_MAX = 20,
 };
 
 void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size)
@@ -17,30 +14,12 @@ void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size)
 	return memory;
 }
 
-void gn_lab_warn(struct gn_lab *l, struct gn_place at, const char *fmt, ...)
-{
-	struct gn_planning *p = l->p;
-	char text[1024], place[GN_PLACE_TEXT];
-	va_list ap;
-
-	if (p->t.n_warnings == WARNINGS_MAX)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	const char *line = gn_arena_format(&p->arena, "%s: %s", gn_place_text(p->report, at, place), text);
-
-	l->warnings[p->t.n_warnings++] = line;
-	p->report->no_memory |= !line;
-}
-
 static void find_entries(struct gn_lab *l)
 {
 	struct gn_planning *p = l->p;
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 	struct gn_raw_node *usual = gn_lab_alloc(l, 1, sizeof(*usual));
 
-	p->t.warnings = l->warnings = gn_lab_alloc(l, WARNINGS_MAX, sizeof(*l->warnings));
 	l->nodes = gn_lab_alloc(l, p->t.n_nodes, sizeof(*l->nodes));
 	l->e->setups = gn_lab_alloc(l, p->t.n_nodes, sizeof(*l->e->setups));
 	if (p->report->no_memory)

@@ -24,7 +24,6 @@ struct gn_lab {
 	const struct gn_raw_node **nodes; /* by node; all defaults for those of `generate:` */
 	struct gn_lab_written *written;	  /* as e->interfaces */
 	struct gn_segment *segments;
-	const char **warnings;
 	uint64_t n_routes;
 };
 
@@ -44,7 +43,7 @@ void gn_lab_dhcp(struct gn_lab *l);
 void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size);
 
 #define gn_lab_mistake(l, ...) gn_mistake_at((l)->p->report, __VA_ARGS__)
-void gn_lab_warn(struct gn_lab *l, struct gn_place at, const char *fmt, ...) GN_PRINTF(3, 4);
+#define gn_lab_warn(l, ...)    gn_yaml_warn((l)->p->reader, __VA_ARGS__)
 /* What is wrong but can be built: a mistake, or with `strict: false` a warning. */
 #define gn_lab_doubt(l, ...) \
 	((l)->p->raw->strict.number ? gn_lab_mistake(l, __VA_ARGS__) : gn_lab_warn(l, __VA_ARGS__))

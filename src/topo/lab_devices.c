@@ -83,6 +83,7 @@ static void read_tunnel(struct gn_lab *l, struct gn_interface *i, const struct g
 
 	i->vni = (uint32_t)raw->vni.number;
 	i->remotes = remotes;
+	i->inherits_ttl = l->e->untuned && i->type == GN_INTERFACE_IPIP;
 	if (raw->local.at)
 		gn_lab_read_ip(l, "local", raw->local.at, GN_LAB_IPV4, &i->local);
 	if (i->type != GN_INTERFACE_VXLAN && raw->remote.n != 1)

@@ -35,6 +35,8 @@ static struct use find_need(const struct gn_planning *p)
 			note(&u, "a hub", gn_names_find(&p->names, p->groups[i].name)->place);
 	if (p->raw->routing.number != GN_ROUTING_STATIC)
 		note(&u, "routing", p->raw->routing.at->key_place);
+	if (p->raw->tuned.at && !p->raw->tuned.number)
+		note(&u, "tuned", p->raw->tuned.at->key_place);
 	return u;
 }
 
@@ -69,6 +71,7 @@ static int begin_ethernet(struct gn_planning *p)
 		e->own_addresses |=
 			nodes[i].forwards.at && nodes[i].forwards.number != gn_forwards(nodes[i].kind.number);
 	}
+	e->untuned = !p->raw->tuned.number;
 	e->routing = (enum gn_routing)p->raw->routing.number;
 	e->own_addresses |= p->own_addresses || e->routing != GN_ROUTING_STATIC;
 	return 0;

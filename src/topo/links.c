@@ -157,6 +157,7 @@ static int add_written_link(void *planning, const void *decoded)
 		const uint32_t ends = l->mtu.at ? 0 : mtu_of_ends(p, &p->links[link]);
 
 		p->links[link].mtu = ends ? ends : (uint32_t)l->mtu.number;
+		p->links[link].label = l->label.text;
 	}
 	return r ? r : note_ends(p, l, first);
 }

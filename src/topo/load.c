@@ -109,7 +109,7 @@ static int work_out(struct gn_planning *p)
 	/* For options->network_only; an ideal network needs no more than the checks. */
 	static int (*const network[])(struct gn_planning *) = {
 		gn_planning_ports,  gn_planning_lans,	  gn_planning_addresses,
-		gn_planning_routes, gn_planning_ethernet,
+		gn_planning_routes, gn_planning_ethernet, gn_planning_capture,
 	};
 	int r = 0;
 
@@ -350,6 +350,7 @@ static int load(const struct gn_load_options *given, const char *text, size_t n,
 		.report = report,
 		.limits = limits,
 		.within = o->within,
+		.translate = o->translate,
 		.sets_once = o->sets_once,
 		.if_empty = "the file is empty: a topology needs nodes or generate",
 		.profile_folder = o->profile_folder,
@@ -363,6 +364,8 @@ static int load(const struct gn_load_options *given, const char *text, size_t n,
 	p->tree = text ? gn_yaml_read_text(&reader, o->file, text, n) : gn_yaml_read_file(&reader, o->file);
 	if (p->tree)
 		r = plan_tree(p, &reader, o);
+	p->t.warnings = reader.warnings;
+	p->t.n_warnings = reader.n_warnings;
 	if (r || report->no_memory)
 		return r == -E2BIG ? 0 : -ENOMEM; /* -E2BIG: the mistake is in the report */
 	if (!gn_report_has_mistakes(report))

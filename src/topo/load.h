@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "config/mistakes.h"
+#include "config/yaml.h"
 #include "topo/topology.h"
 #include "util/arena.h"
 
@@ -28,6 +28,7 @@ struct gn_load_options {
 	/* Where profiles are looked for by name, after the folder netem beside the file: the i-th folder's
 	 * path, in @buf, or NULL past the last. NULL: gn_profile_folder(). */
 	const char *(*profile_folder)(size_t i, char *buf, size_t size);
+	gn_translator *translate; /* is asked first for each file; NULL: all are YAML */
 };
 
 /**

@@ -25,6 +25,11 @@ static bool is_between(const struct gn_link *l, const struct gn_name ends[2], ui
 	return false;
 }
 
+static bool has_label(const struct gn_schedule *s, const struct gn_link *l)
+{
+	return !s->raw->label.text || (l->label && !strcmp(l->label, s->raw->label.text));
+}
+
 static void no_link_mistake(struct gn_schedule *s, const struct gn_field *f)
 {
 	const struct gn_field *ends = f->items;
@@ -32,6 +37,10 @@ static void no_link_mistake(struct gn_schedule *s, const struct gn_field *f)
 	if (s->p->t.ideal)
 		gn_mistake_at(s->p->report, f->at->place,
 			      "a topology without links has none to act on: set: network changes all paths");
+	else if (s->raw->label.text)
+		gn_mistake_at(s->p->report, s->raw->label.at->place,
+			      "no link between %s and %s has the label %s: give it to one", ends[0].text,
+			      ends[1].text, s->raw->label.text);
 	else
 		gn_mistake_at(s->p->report, f->at->place, "there is no link between %s and %s", ends[0].text,
 			      ends[1].text);
@@ -53,7 +62,7 @@ static int find_links(struct gn_schedule *s, const struct gn_field *f, uint32_t 
 
 	found &= gn_planning_resolve(s->p, &names[1], &ends[1]);
 	for (uint32_t l = 0; found && l < t->n_links; l++)
-		n += is_between(&t->links[l], ends, &ab);
+		n += is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]);
 	if (found && !n)
 		no_link_mistake(s, f);
 	if (!n)
@@ -62,7 +71,7 @@ static int find_links(struct gn_schedule *s, const struct gn_field *f, uint32_t 
 	if (!*ret)
 		return -ENOMEM;
 	for (uint32_t l = 0; l < t->n_links; l++) {
-		if (is_between(&t->links[l], ends, &ab))
+		if (is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]))
 			(*ret)[k++] = 2 * l + ab;
 	}
 	*ret_n = n;

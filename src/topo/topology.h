@@ -31,6 +31,7 @@ struct gn_link {
 	uint32_t node[2];
 	uint32_t port[2];	/* number of the interface at each end: eth<port> at a host or router */
 	struct gn_shape *shape; /* both directions; links that are alike share them */
+	const char *label;	/* or NULL */
 	uint32_t mtu;		/* bytes of the largest IP packet; 0: the kernel's, 1500 */
 	bool blocked;		/* switch to switch, not in the spanning tree: built, but carries nothing */
 };
