@@ -154,7 +154,7 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
-BESIDE_OTHERS := $(wildcard $(patsubst %,tests/net/%.sh,exec guest hostile memory overlay regions seeds study \
+BESIDE_OTHERS := $(wildcard tests/net/miminet-*.py) $(wildcard $(patsubst %,tests/net/%.sh,exec guest hostile memory overlay regions seeds study \
 	send sharing topologies zoo))
 
 check-unit: unit
@@ -198,7 +198,7 @@ give_back = status=$$?; for made in $(1); do [ -z "$$SUDO_UID" ] || [ ! -e $$mad
 FUZZ_SECONDS ?= 60
 FUZZ := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_B := build/fuzz
-FUZZ_OBJ := $(patsubst %.c,$(FUZZ_B)/%.o,src/store/packet_text.c \
+FUZZ_OBJ := $(patsubst %.c,$(FUZZ_B)/%.o,src/store/packet_text.c src/store/pcapng.c src/view/miminet_label.c \
 	$(filter $(addsuffix /%,$(addprefix src/,$(call up_to,import,$(LAYERS)))),$(SRC)))
 FUZZ_CC = clang -std=gnu11 -D_GNU_SOURCE -DGN_VERSION='"$(VERSION)"' -Isrc -Iinclude $(PKG_CFLAGS) -g -O1 -MMD -MP \
 	-fno-sanitize-recover=all -fsanitize=address,undefined

@@ -22,6 +22,7 @@ struct gn_options {
 	bool schema;					       /* --schema */
 	const char *count, *duration, *interval, *rate, *size; /* of probe; NULL: not given */
 	bool flood, json, netviz;			       /* --flood, --json, --netviz */
+	bool miminet;					       /* --miminet */
 	const char *at, *of;				       /* of members; NULL: not given */
 	bool members;					       /* --members */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
@@ -62,7 +63,7 @@ struct gn_command_row {
 	ROW(plot, "plot", "RUN", "draw the nodes that know against time", "output members", 1, 1) \
 	ROW(report, "report", "RUN|STUDY", "make the page of a run, or of a study", "output", 1, 1) \
 	ROW(export, "export", "RUN|STUDY", "write the tables of a result as CSV files, or for other programs", \
-	    "output json netviz", 1, 1) \
+	    "output json netviz miminet", 1, 1) \
 	ROW(view, "view", "[RUN]", "show a run in the browser, also while it goes on, or the list of all", \
 	    "listen no-open", 0, 1) \
 	ROW(top, "top", "RUN", "show the nodes of a running network in the terminal", "", 1, 1) \

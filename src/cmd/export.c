@@ -35,16 +35,18 @@ static int export_tables(sqlite3 *db, const struct gn_options *o, char *folder, 
 }
 
 /* One file: the path itself, if it ends like one, else in that folder. */
-static int export_netviz(sqlite3 *db, const struct gn_options *o, char *path, struct gn_err *err)
+static int export_file(sqlite3 *db, const char *result, const struct gn_options *o, char *path,
+		       struct gn_err *err)
 {
-	const bool file = !strcmp(path, "-") || gn_ends_in(path, ".ndjson");
-	GN_CLEANUP(gn_free_p) char *out = gn_format(file ? "%s" : "%s/netviz.ndjson", path);
+	const char *name = o->miminet ? "miminet.json" : "netviz.ndjson";
+	const bool file = !strcmp(path, "-") || gn_ends_in(path, strchr(name, '.'));
+	GN_CLEANUP(gn_free_p) char *out = file ? gn_strdup(path) : gn_format("%s/%s", path, name);
 	int r = file ? 0 : gn_folder_make(path, err);
 
 	if (!out)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	if (!r)
-		r = gn_export_netviz(db, out, err);
+		r = o->miminet ? gn_export_miminet(result, out, err) : gn_export_netviz(db, out, err);
 	if (!r && strcmp(out, "-") && o->verbosity >= 0)
 		printf("export: %s\n", out);
 	return r;
@@ -57,6 +59,11 @@ int cmd_export(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 	bool study = false;
 	int r = gn_folder_find_any(argv[1], &folder, &study, err);
 
+	if (!r && o->miminet && o->netviz)
+		r = gn_fail(err, -EINVAL, "--miminet and --netviz are two formats: give one");
+	if (!r && study && o->miminet)
+		r = gn_fail(err, -EINVAL, "%s is a study, which keeps no packets: --miminet is for a run",
+			    argv[1]);
 	if (!r && study && o->netviz)
 		r = gn_fail(err, -EINVAL, "%s is a study, which keeps no arrivals: --netviz is for a run",
 			    argv[1]);
@@ -68,5 +75,6 @@ int cmd_export(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 
 	if (!out)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	return o->netviz ? export_netviz(db, o, out, err) : export_tables(db, o, out, err);
+	return o->netviz || o->miminet ? export_file(db, folder, o, out, err)
+				       : export_tables(db, o, out, err);
 }

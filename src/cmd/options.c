@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "import/miminet.h"
 #include "topo/blocked.h"
 #include "topo/crowding.h"
 #include "topo/examples.h"
@@ -99,6 +100,7 @@ static const struct option_row {
 	{ 0, "size", "N", "bytes of UDP payload, 24 to 1472 (default: 64)", TO(size) },
 	{ 0, "json", NULL, "as JSON instead", TO(json) },
 	{ 0, "netviz", NULL, "how events spread, as a trace that netviz plays", TO(netviz) },
+	{ 0, "miminet", NULL, "the captured packets, as Miminet plays them", TO(miminet) },
 	{ 0, "members", NULL, "draw how soon members that were gone were taken for dead", TO(members) },
 	{ 0, "worse-than", "PERCENT", "end with status 3 if RUN_B costs so much more, else with 0",
 	  .take = take_worse_than },
@@ -239,6 +241,7 @@ int gn_options_load(const struct gn_options *o, const char *file, struct gn_topo
 		.sets = o->sets,
 		.n_sets = o->n_sets,
 		.seed = o->has_seed ? &o->seed : NULL,
+		.translate = gn_miminet_translate,
 	};
 
 	r = gn_topology_load(&lo, ret, &mistakes);

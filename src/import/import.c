@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "import/map.h"
+#include "import/miminet.h"
 
 enum { FILE_BYTES_MAX = 64 << 20 };
 
@@ -175,7 +176,11 @@ int gn_import_text(const char *file, const struct gn_import_options *o, const ch
 	int r = 0;
 
 	gn_report_source(&report, file);
-	if (gn_map_decode(&m, text, n, &decoded, &length)) {
+	const bool is_text = gn_map_decode(&m, text, n, &decoded, &length);
+
+	if (is_text && gn_is_miminet(decoded, length)) {
+		r = gn_miminet_import(&m, decoded, length, ret, mistakes);
+	} else if (is_text) {
 		read_map(&m, decoded, length);
 		r = work_out(&m, ret);
 	}

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/util.h"
+
 enum block { SECTION = 0x0a0d0d0a, INTERFACE = 1, NAMES = 4, STATISTICS = 5, PACKET = 6 };
 enum option { END, COMMENT, NAME, DESCRIPTION, APPLICATION };
 enum { OF_INTERFACE_RESOLUTION = 9, OF_INTERFACE_FILTER = 11 };
@@ -189,4 +191,42 @@ int gn_pcapng_flush(struct gn_pcapng *p)
 	}
 	p->n = 0;
 	return p->failed;
+}
+
+/* ---- reading ---- */
+
+struct read_block {
+	uint32_t type, length;
+	uint32_t interface, high, low, kept, size; /* if it is a packet */
+	uint8_t data[BLOCK_MAX];
+};
+
+static bool read_block(FILE *f, struct read_block *b)
+{
+	const size_t head = offsetof(struct read_block, interface);
+
+	return fread(b, head, 1, f) == 1 && b->length > head && b->length <= sizeof(*b) &&
+	       fread((char *)b + head, b->length - head, 1, f) == 1 &&
+	       (b->type != PACKET || offsetof(struct read_block, data) + (uint64_t)b->kept < b->length);
+}
+
+int gn_pcapng_read(FILE *f, int (*take)(void *context, const struct gn_pcapng_packet *p), void *context)
+{
+	GN_CLEANUP(gn_free_p) struct read_block *b = calloc(1, sizeof(*b));
+
+	if (!b)
+		return -ENOMEM;
+	int r = read_block(f, b) && b->type == SECTION ? 0 : -EBADMSG;
+
+	while (!r && ungetc(getc(f), f) != EOF) {
+		if (!read_block(f, b))
+			r = -EBADMSG;
+		else if (b->type == PACKET)
+			r = take(context, &(struct gn_pcapng_packet){ .t = (uint64_t)b->high << 32 | b->low,
+								      .interface = b->interface,
+								      .size = b->size,
+								      .kept = b->kept,
+								      .data = b->data });
+	}
+	return r;
 }

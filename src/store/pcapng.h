@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include "topo/owners.h"
 
@@ -47,5 +48,9 @@ void gn_pcapng_end(struct gn_pcapng *p, uint64_t written, uint64_t left_out);
 
 /* Hand over what waits. Return: 0, or why the file is not complete. */
 int gn_pcapng_flush(struct gn_pcapng *p);
+
+/* Give the packets of a file that was written so to @take: time, interface, sizes and data, borrowed for the
+ * call. Return: 0; -EBADMSG: it is another file, or a part of one; -ENOMEM; what @take returned, if not 0. */
+int gn_pcapng_read(FILE *f, int (*take)(void *context, const struct gn_pcapng_packet *p), void *context);
 
 #endif

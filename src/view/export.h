@@ -23,4 +23,8 @@ int gn_export_tables(sqlite3 *db, const char *folder, bool json, size_t *ret_n, 
  * @path: "-": standard output. Return: 0; -ENODATA: no arrival was logged; or another -Exxx. */
 int gn_export_netviz(sqlite3 *db, const char *path, struct gn_err *err);
 
+/* Write the packets that the run in @folder captured as an answer of Miminet. @path: likewise. Return: 0;
+ * -ENODATA: it had no capture; or another -Exxx. */
+int gn_export_miminet(const char *folder, const char *path, struct gn_err *err);
+
 #endif

@@ -20,7 +20,7 @@ void gn_history_done(struct gn_history *h)
 	*h = (struct gn_history){ 0 };
 }
 
-static int load_topology(const char *folder, struct gn_topology **ret, struct gn_err *err)
+int gn_history_topology(const char *folder, struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", folder);
 	GN_CLEANUP(gn_mistakes_done) struct gn_mistakes mistakes = { 0 };
@@ -250,7 +250,7 @@ static int replay(struct gn_history *h, struct steps *s)
 int gn_history_load(const char *folder, sqlite3 *db, struct gn_history *ret, struct gn_err *err)
 {
 	GN_CLEANUP(steps_done) struct steps steps = { 0 };
-	int r = load_topology(folder, &ret->topology, err);
+	int r = gn_history_topology(folder, &ret->topology, err);
 
 	if (r)
 		return r;

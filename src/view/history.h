@@ -60,4 +60,7 @@ const struct gn_past_fault *gn_history_hindrance(const struct gn_history *h, uin
 						 const struct gn_past_way *way, gn_time begin, gn_time end,
 						 gn_dur *ret_for);
 
+/* The network of the run in @folder alone. @ret: the caller's, for gn_topology_free(). Return: 0 or -Exxx. */
+int gn_history_topology(const char *folder, struct gn_topology **ret, struct gn_err *err);
+
 #endif

@@ -23,8 +23,9 @@ static void put_character(FILE *f, const char *at, size_t n, uint32_t c)
 		fwrite(at, 1, n, f);
 }
 
-static void put_string(FILE *f, const char *text)
+static void put_string(const struct gn_json *j, const char *text)
 {
+	FILE *f = j->f;
 	const char *end = text + strlen(text);
 
 	putc('"', f);
@@ -32,7 +33,12 @@ static void put_string(FILE *f, const char *text)
 		uint32_t c = REPLACEMENT;
 		const size_t n = gn_utf8_read((const unsigned char *)text, (size_t)(end - text), &c);
 
-		put_character(f, text, n, c);
+		if (j->alone && strchr("<>&", *text))
+			putc(*text, f);
+		else if (j->alone && strchr("\n\\", *text))
+			fputs(*text == '\n' ? "\\n" : "\\\\", f);
+		else
+			put_character(f, text, n, c);
 		text += n ? n : 1;
 	}
 	putc('"', f);
@@ -45,7 +51,7 @@ static void begin(struct gn_json *j, const char *key)
 	j->more = true;
 	if (!key)
 		return;
-	put_string(j->f, key);
+	put_string(j, key);
 	putc(':', j->f);
 }
 
@@ -69,7 +75,7 @@ void gn_json_text(struct gn_json *j, const char *key, const char *text)
 		return;
 	}
 	begin(j, key);
-	put_string(j->f, text);
+	put_string(j, text);
 }
 
 void gn_json_integer(struct gn_json *j, const char *key, int64_t value)

@@ -9,8 +9,9 @@
 #include <stdio.h>
 
 struct gn_json {
-	FILE *f;   /* borrowed */
-	bool more; /* something stands before what comes next */
+	FILE *f;    /* borrowed */
+	bool more;  /* something stands before what comes next */
+	bool alone; /* it is a file of its own, in no page: < > & stay, and a line break is \n */
 };
 
 /* In an object each value has its key; in an array the key is NULL. */
