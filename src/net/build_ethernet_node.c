@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Hosts and routers of an ethernet. */
+#include <string.h>
+
 #include "net/builder.h"
 #include "net/request_ethernet.h"
+#include "util/setting.h"
 
 /* @deed: "raise" */
 static struct nlmsghdr *request(struct gn_nl_batch *batch, const struct gn_topology *t,
@@ -113,12 +116,22 @@ void gn_build_queue_addressing(struct gn_nl_batch *batch, const struct gn_topolo
 			queue_route(batch, t, &s->routes[k]);
 }
 
+/* Not without need: such a node announces itself on all its links. */
+static int forward_ipv6(struct gn_err *err)
+{
+	const int r = gn_setting_write("/proc/sys/net/ipv6/conf/all/forwarding", "1");
+
+	return r ? gn_fail(err, r, "cannot forward IPv6: %s", strerror(-r)) : 0;
+}
+
 static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
 {
 	const struct gn_setup *s = &b->t->ethernet->setups[node];
 	GN_CLEANUP(gn_close_p) int socket = -1;
 	int r = gn_netns_open(b->net->nodes[node], &socket, err);
 
+	if (!r && s->forwards && b->t->ethernet->ipv6)
+		r = forward_ipv6(err);
 	if (r)
 		return gn_wrap(err, r, "node %s", b->t->nodes[node].name);
 	gn_nl_use(b->batch, socket);

@@ -25,7 +25,7 @@ static const struct setting {
 	{ "sys/net/ipv4/conf/all/send_redirects", { 0, '0', 0, 0, '1' } },
 	{ "sys/net/ipv4/icmp_ratelimit", { 0, '0', 0, '0', '0' } },
 	{ "sys/net/ipv4/icmp_echo_ignore_broadcasts", { 0, 0, 0, '0', '0' } },
-	{ "sys/net/ipv6/conf/all/forwarding", { 0, 0, 0, '0', '1' } },
+	{ "sys/net/ipv6/conf/all/forwarding", { 0, 0, 0, '0', '0' } },
 	/* Addresses work at once. */
 	{ "sys/net/ipv6/conf/default/accept_dad", { 0, 0, 0, '0', '0' } },
 	{ "sys/net/ipv6/conf/default/router_solicitations", { 0, 0, 0, '1', 0 } },

@@ -7,6 +7,7 @@
 #include "run/counts.h"
 #include "run/faults.h"
 #include "run/processes.h"
+#include "run/room.h"
 #include "run/start.h"
 #include "topo/load.h"
 #include "util/log.h"
@@ -271,6 +272,7 @@ static int carry_out(struct guest *g, struct gn_outcome *ret, struct gn_err *err
 		r = gn_event_loop_open(&g->loop, err);
 	if (r < 0)
 		return r;
+	gn_room_make_for_neighbours(g->topology, true);
 	g->heard = (struct gn_descriptor){ .fd = gn_channel_fd(g->channel),
 					   .on_ready = on_channel,
 					   .context = g };

@@ -9,6 +9,7 @@
 #include "run/machine.h"
 #include "run/opinions.h"
 #include "store/store.h"
+#include "topo/ethernet.h"
 #include "topo/load.h"
 #include "util/loop.h"
 #include "util/signals.h"
@@ -225,12 +226,14 @@ static int loop(struct guest_run *g, struct gn_err *err)
  * packets on their way into a capture. */
 static uint64_t own_memory(const struct gn_topology *t)
 {
+	enum { NEIGHBOUR = 512 }; /* bytes in the kernel */
 	const struct gn_cluster cluster = gn_cluster_of(t);
 	const uint64_t members = cluster.members;
 	struct gn_sizes sizes = { 0 };
 
 	t->gossip.protocol->sizes(&cluster, &sizes);
 	return (t->capture ? GN_CAPTURE_MEMORY : 0) +
+	       (t->ethernet ? t->ethernet->neighbours * NEIGHBOUR : 0) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_keeps_members(t->gossip.protocol, &cluster) ? members * members * GN_OPINION_MEMORY : 0);
 }

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #include "run/cgroups.h"
+#include "topo/ethernet.h"
 #include "util/log.h"
 #include "util/setting.h"
 
@@ -24,6 +25,7 @@ struct needs {
 	uint64_t namespaces, programs, processes;
 	uint64_t keepers; /* of commands, at most */
 	struct gn_err lacks;
+	bool guest; /* nobody else lives with its settings */
 };
 
 static struct needs needs_of(const struct gn_topology *t)
@@ -72,7 +74,8 @@ static void raise_sysctl(struct needs *n, const char *name, uint64_t needed, con
 	char path[64], value[24];
 
 	snprintf(path, sizeof(path), "/proc/sys/%s", name);
-	*strchr(path, '.') = '/';
+	for (char *dot; (dot = strchr(path, '.'));)
+		*dot = '/';
 	snprintf(value, sizeof(value), "%" PRIu64, 2 * needed);
 	const uint64_t limit = gn_setting_read(path, "", UINT64_MAX);
 
@@ -80,7 +83,7 @@ static void raise_sysctl(struct needs *n, const char *name, uint64_t needed, con
 		return;
 	if (!limit || (*n->lacks.text ? access(path, W_OK) : gn_setting_write(path, value)))
 		lack(n, "more %s than %" PRIu64 " (`sysctl %s=%s`)", what, limit, name, value);
-	else if (!*n->lacks.text)
+	else if (!*n->lacks.text && !n->guest)
 		gn_log(GN_LOG_WARNING, "raised %s from %" PRIu64 " to %s", name, limit, value);
 }
 
@@ -118,6 +121,27 @@ static void make_room_for_processes(struct needs *n)
 	raise_sysctl(n, "kernel.threads-max", all, "processes");
 }
 
+/* The limits are of all namespaces together. Beyond gc_thresh2 neighbours are forgotten after 5 s. */
+void gn_room_make_for_neighbours(const struct gn_topology *t, bool guest)
+{
+	static const char *const tables[] = { "net.ipv4.neigh.default.gc_thresh3",
+					      "net.ipv4.neigh.default.gc_thresh2",
+					      "net.ipv6.neigh.default.gc_thresh3",
+					      "net.ipv6.neigh.default.gc_thresh2" };
+	enum { BROADCASTS = 16 }; /* whose copies wait at once */
+	const struct gn_ethernet *e = t->ethernet;
+	struct needs n = { .guest = guest };
+
+	if (!e)
+		return;
+	for (int i = 0; i < (e->ipv6 ? 4 : 2); i++)
+		raise_sysctl(&n, tables[i], e->neighbours, "neighbours");
+	raise_sysctl(&n, "net.core.netdev_max_backlog", (uint64_t)BROADCASTS * e->largest_segment,
+		     "frames at once");
+	if (*n.lacks.text)
+		gn_log(GN_LOG_WARNING, "if all hosts talk to all, this ethernet needs %s", n.lacks.text);
+}
+
 int gn_room_make(const struct gn_topology *t, struct gn_err *err)
 {
 	static const char *const of_programs[] = { "user.max_pid_namespaces", "user.max_mnt_namespaces",
@@ -130,6 +154,8 @@ int gn_room_make(const struct gn_topology *t, struct gn_err *err)
 	raise_sysctl(&n, "user.max_net_namespaces", n.namespaces, "namespaces");
 	for (size_t i = 0; n.programs && i < GN_ARRAY_LEN(of_programs); i++)
 		raise_sysctl(&n, of_programs[i], n.programs + SPARE, "namespaces");
+	if (!*n.lacks.text)
+		gn_room_make_for_neighbours(t, false);
 	return *n.lacks.text ? gn_fail(err, -ENOSPC, "%" PRIu32 " nodes need %s", t->n_nodes, n.lacks.text)
 			     : 0;
 }

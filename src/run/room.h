@@ -13,4 +13,7 @@
  */
 int gn_room_make(const struct gn_topology *t, struct gn_err *err);
 
+/* The part of that which an ethernet needs in the guest, too. Few runs need all: a lack is a warning. */
+void gn_room_make_for_neighbours(const struct gn_topology *t, bool guest);
+
 #endif

@@ -101,6 +101,8 @@ struct gn_ethernet {
 	struct gn_interface *interfaces; /* of all of them */
 	uint32_t n_interfaces;
 	uint32_t n_segments;
+	uint32_t largest_segment; /* its hosts and routers */
+	uint64_t neighbours;	  /* of all of them together, if each asks for everybody on its segments */
 	enum gn_routing routing;
 	bool untuned;	    /* `tuned: false` */
 	bool own_addresses; /* the file has some; else each node has one on all its ports, as on direct LANs

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/lab.h"
 
+#include <inttypes.h>
+
 enum {
 	INTERFACES_MAX = 20000,
 	SWITCH_PORTS_MAX = 1023, /* of a bridge of Linux */
+	CROWD = 200,		 /* hosts on a segment */
 };
 
 void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size)
@@ -66,6 +69,28 @@ static void set_up_nodes(struct gn_lab *l)
 	l->e->n_interfaces = (uint32_t)interfaces;
 }
 
+/* Each asks once for each other, and all get every question. */
+static void count_neighbours(struct gn_lab *l)
+{
+	const struct gn_segment *largest = l->segments;
+
+	for (const struct gn_segment *g = l->segments; g < l->segments + l->e->n_segments; g++) {
+		l->e->neighbours += (uint64_t)g->n * g->n - g->n;
+		l->e->largest_segment = GN_MAX(l->e->largest_segment, g->n);
+		largest = g->n > largest->n ? g : largest;
+	}
+	const uint64_t n = l->e->largest_segment, pairs = (n * n - n) / 2;
+
+	if (n > CROWD)
+		gn_lab_warn(
+			l, largest->members[n / 2]->place,
+			"%" PRIu64 " hosts hear each other's ARP: if all talk to all, %" PRIu64
+			" requests are copied %" PRIu64
+			" million times, at about a second of CPU a million, and the kernel keeps %" PRIu64
+			" neighbours; lan: direct has none of that",
+			n, pairs, pairs * n / 1000000, 2 * pairs);
+}
+
 /* The switches find their own tree, so nobody knows the ways beforehand. */
 static void forget_direct(struct gn_lab *l)
 {
@@ -86,7 +111,8 @@ int gn_planning_ethernet(struct gn_planning *p)
 		find_entries,		set_up_nodes,	       gn_lab_ports,
 		gn_lab_devices,		gn_lab_segments,       gn_lab_number,
 		gn_lab_check_addresses, gn_lab_written_routes, gn_lab_static_routes,
-		gn_lab_services,	gn_lab_dhcp,	       forget_direct,
+		gn_lab_services,	gn_lab_dhcp,	       count_neighbours,
+		forget_direct,
 	};
 	struct gn_lab l = { .p = p, .e = p->ethernet };
 
