@@ -154,8 +154,8 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
-BESIDE_OTHERS := $(wildcard tests/net/miminet-*.py) $(wildcard $(patsubst %,tests/net/%.sh,exec guest hostile memory overlay regions seeds study \
-	send sharing topologies zoo))
+BESIDE_OTHERS := $(wildcard tests/net/*.py) $(wildcard $(patsubst %,tests/net/%.sh,ethernet exec guest hostile lab \
+	memory overlay regions seeds study send sharing topologies zoo))
 
 check-unit: unit
 	$(Q)tests/run $(UNIT)

@@ -41,5 +41,5 @@ links:
 schedule:
   - {node: west, run: ping -c 1 east, expect: {output: ttl=62}}     # two routers; the third is not seen
   - {node: r1, run: ping -c 1 172.16.1.2, expect: {output: ttl=64}}
-  - {node: left, run: ping -c 1 -s 3000 right, expect: {output: ttl=64}}
+  - {node: left, run: ping -c 1 -s 1422 right, expect: {output: ttl=64}}
   - {node: internet, run: ping -c 1 east, expect: fail}

@@ -32,7 +32,7 @@ static const struct gn_key dhcp_keys[] = {
 	{ "dns", "the name server that they are told, or none", WORD(gn_raw_dhcp, dns),
 	  .default_note = "the server if it has dns, else its own nameserver", .also = "nameserver" },
 	{ "lease", "how long an address is theirs", GN_TYPE_DURATION, FIELD(gn_raw_dhcp, lease), .min = 120 * GN_SEC,
-	  .max = 7 * 24 * 3600 * GN_SEC, .value = "1h" },
+	  .max = 7 * 24 * 3600 * GN_SEC, .value = "60m" },
 };
 const struct gn_schema gn_dhcp_schema = {
 	"dhcp", dhcp_keys, GN_ARRAY_LEN(dhcp_keys), sizeof(struct gn_raw_dhcp),

@@ -90,6 +90,8 @@ static void read_tunnel(struct gn_lab *l, struct gn_interface *i, const struct g
 		gn_lab_mistake(l, raw->remote.at->place,
 			       "%s has one other end: write one address, or take vxlan",
 			       gn_interface_word(i->type));
+	if (i->type == GN_INTERFACE_IPIP && gn_interface_ip(i, AF_INET6))
+		gn_lab_mistake(l, raw->ip.at->place, "ipip carries no IPv6: take gre");
 	if (i->dhcp_client && !gn_carries_frames(i))
 		gn_lab_mistake(l, raw->ip.at->place, "%s carries no DHCP: write an address",
 			       gn_interface_word(i->type));

@@ -23,6 +23,11 @@ static bool wants_address(const struct gn_lab *l, const struct gn_interface *i)
 	return !gn_lab_raw(l, i)->ip.at;
 }
 
+static bool carries_ipv6(const struct gn_interface *i)
+{
+	return i->type != GN_INTERFACE_IPIP && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
+}
+
 static int compare(const void *ip, const void *address)
 {
 	return gn_ip_compare(ip, &((const struct gn_lab_address *)address)->ip);
@@ -37,7 +42,7 @@ static void number_from(struct numbering *n, const struct gn_segment *g, struct 
 	for (uint32_t k = 0; k < g->n; k++) {
 		struct gn_interface *i = g->members[k];
 
-		if (!wants_address(n->l, i))
+		if (!wants_address(n->l, i) || (top.family == AF_INET6 && !carries_ipv6(i)))
 			continue;
 		do
 			*last = gn_ip_plus(last, 1);

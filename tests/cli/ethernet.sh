@@ -1,0 +1,52 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# What the plan makes of an ethernet: when it is one, addresses and routes that are not written, where STP runs.
+. "$(dirname "$0")/../lib.sh"
+cd "$work" || exit 1
+
+# lines PATTERN: of the plan of t.yaml, in one line and without what tells interfaces apart.
+lines() { gn plan t.yaml 2>&1 | grep -E "^$1" | sed 's/ mac .*//' | paste -sd ';'; }
+
+has "gossip alone is direct" "$(gn plan quickstart)" '^lan direct: nothing in the file needs'
+has "the file can say otherwise" "$(gn plan quickstart --set lan=ethernet)" '^lan ethernet: the file says so'
+has "a hub decides" "$(gn plan quickstart --set nodes.lan.kind=hub)" '^lan ethernet: the file uses a hub'
+has "direct has no addresses of its own" "$(gn plan lab-ipv6 --set lan=direct 2>&1)" ':[0-9]+: ip needs lan: ethernet'
+has "no simulation" "$(gn sim quickstart --set lan=ethernet 2>&1)" 'only lan: direct can be simulated'
+for example in quickstart three-centres households grid; do
+	same "$example keeps its addresses" "$(gn plan $example --set lan=ethernet 2>&1 | grep '^node .* 10\.')" \
+		"$(gn plan $example | grep '^node .* 10\.')"
+done
+has "a crowd is warned of" "$(gn plan quickstart --set lan=ethernet --set nodes.n.count=500 2>&1)" \
+	'warning: .*500 hosts .* 124750 requests .* 62 million .* 249500 neighbours'
+has "a switch has its limit" "$(gn plan lan-10000 --set lan=ethernet 2>&1)" '1023 are possible'
+
+cat >t.yaml <<'END'
+nodes: [{name: h, count: 2}, {name: g, count: 2}, {name: far}, {name: r, count: 2, kind: router}, {name: s, kind: switch}]
+links:
+  - {between: [h, s]}
+  - {between: [g, s], a: {ip: 10.0.0.2/23}}
+  - {between: [r1, s]}
+  - {between: [r1, r2]}
+  - {between: [r2, far]}
+END
+same "groups count up, others fill the gaps" "$(lines 'interface [gh]' | grep -oE '[0-9]+/23' | paste -sd ' ')" \
+	"1/23 4/23 2/23 3/23"
+same "new networks avoid written ones" "$(lines 'interface far')" "interface far eth0 10.0.2.1/24"
+same "routes both ways" "$(lines 'route (h1|r)')" \
+	"route h1 0.0.0.0/0 eth0 via 10.0.0.5;route r1 10.0.2.0/24 eth1 via 10.0.3.2;route r2 10.0.0.0/23 eth0 via 10.0.3.1"
+sed -i 's/\[r1, r2\]/&, a: {masquerade: true}/' t.yaml
+same "but none into a NAT" "$(lines 'route r')" "route r1 10.0.2.0/24 eth1 via 10.0.3.2"
+echo 'routing: manual' >>t.yaml
+same "and none at all by hand" "$(lines 'rout')" "routing manual"
+
+cat >t.yaml <<'END'
+nodes: [{name: h, count: 2}, {name: s, count: 2, kind: switch}]
+links:
+  - {between: [h, s1]}
+  - {between: [s1, s2], a: {vlan: 10}, b: {vlan: 10}}
+  - {between: [s1, s2], a: {vlan: 20}, b: {vlan: 20}}
+END
+same "a link for each VLAN is no loop" "$(lines '(stp|lan)')" "lan ethernet: the file uses vlan"
+sed -i 's/vlan: 20/trunk: [10, 20]/g' t.yaml
+same "two for one are" "$(lines stp)" "stp s1 priority 32768;stp s2 priority 32768"
+finish

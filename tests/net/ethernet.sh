@@ -1,0 +1,76 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# lan: ethernet beyond the examples: keys of ports, hubs, ARP, partitions, gossip, discovery by mDNS.
+. "$(dirname "$0")/../lib.sh"
+need_root
+need_guest
+cd "$work" || exit 1
+chmod 755 .
+
+# proves NAME: the topology on standard input runs, and its commands are as expected.
+proves() {
+	cat >"$1.yaml"
+	if gn run "$1.yaml" -o "$1" >said 2>&1; then ok "$1"; else not_ok "$1: $(cat said)"; fi
+}
+
+proves ports <<'END'
+routing: manual
+nodes:
+  - {name: a, arp: {10.0.0.3: "02:00:00:00:00:99"}}
+  - {name: b, gateway: 10.0.1.1}
+  - {name: r, forwards: true}
+links:
+  - between: [a, r]
+    a: {ip: [10.0.0.1/16, 192.168.0.1/24], name: wan, mac: "02:00:00:00:00:42", mtu: 1300}
+    b: {ip: [10.0.0.2/24, 10.0.0.3/24, 192.168.0.2/24], proxy_arp: true}
+  - {between: [b, r], a: {ip: 10.0.1.2/24}, b: {ip: 10.0.1.1/24}}
+schedule:
+  - {node: a, run: ip -o link show wan, expect: {output: "mtu 1300"}}
+  - {node: r, run: ping -c 1 192.168.0.1 && ip neighbour, expect: {output: "02:00:00:00:00:42"}}
+  - {node: a, run: ping -c 1 b, expect: {output: ttl=63}}
+  - {node: a, run: ping -c 1 -W 0.2 10.0.0.3, expect: fail}
+END
+
+for kind in hub:2 switch:0; do
+	proves "${kind%:*}" <<-END
+		capture: {nodes: h3, filter: icmp}
+		nodes: [{name: h, count: 3}, {name: s, kind: ${kind%:*}}]
+		links: [{between: [h, s]}]
+		schedule: [{node: h1, run: ping -c 1 h2}]
+	END
+	same "what a third overhears at a ${kind%:*}" "$(sql "${kind%:*}/run.db" 'SELECT count(*) FROM packet')" "${kind#*:}"
+done
+
+proves partition <<'END'
+nodes: [{name: h, count: 2}, {name: far}, {name: r, kind: router}, {name: s, kind: switch}]
+links:
+  - {between: [h, s], a: {ip: [10.0.0.1/24, 10.0.5.1/24, "fd00::1/64"]}}
+  - {between: [r, s]}
+  - {between: [far, r], a: {ip: "fd01::1/64"}}
+schedule:
+  - {partition: [[h1, far], [h2]]}
+  - {node: h1, run: ping -c 1 -W 0.2 10.0.5.2, expect: fail}
+  - {node: h1, run: "ping -c 1 -W 0.2 fd00::2", expect: fail}
+  - {node: h1, run: "ping -c 1 fd01::1"}
+  - {node: h1, run: ping -c 1 -W 0.2 -L 224.0.0.1, expect: fail}
+  - {node: h2, run: nstat -asz IcmpInEchos, expect: {output: " 0 "}}
+  - {heal: true}
+  - {node: h1, run: "ping -c 1 fd00::2 && ping -c 1 -L 224.0.0.1"}
+END
+
+# The guest's kernel begins with room for 1024 neighbours.
+gn run quickstart -q --kernel uml -o gossip --set lan=ethernet --set duration=5s --set until=duration 2>/dev/null
+carried_out "gossip" $?
+same "all are informed, and all neighbours had room" "$(sql gossip/run.db "SELECT count(*), (SELECT value FROM fidelity
+	WHERE what = 'neighbour_overflows') FROM arrival WHERE first")" "50|0.0"
+
+proves mdns <<'END'
+lan: ethernet
+until: done
+nodes:
+  - {name: agent, count: 5, command: serf agent -node $NAME -bind $IP -discover lab, ready: {port: 7373}}
+  - {name: lan, kind: switch}
+links: [{between: [agent, lan]}]
+schedule: [{node: agent, run: serf members | grep -c alive, expect: {output: "5"}, within: 30s}]
+END
+finish
