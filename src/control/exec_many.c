@@ -67,7 +67,7 @@ static int add_word(sqlite3 *db, const char *word, struct gn_node_names *ret, st
 	static const char *const queries[] = {
 		"SELECT name FROM node WHERE name = ?",
 		"SELECT name FROM node WHERE grp = ? ORDER BY id",
-		"SELECT name FROM node WHERE ? = 'all' AND kind <> 'switch' ORDER BY id",
+		"SELECT name FROM node WHERE ? = 'all' AND kind IN ('host', 'router') ORDER BY id",
 	};
 	int r = 0;
 

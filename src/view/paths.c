@@ -104,6 +104,8 @@ static struct hop hop_to(struct paths *p, int64_t to)
 	h.sent = GN_MIN(GN_MAX(a->sent, sender->t), a->t);
 	gn_history_way(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, (gn_time)GN_MAX(h.sent, 0),
 		       &h.way);
+	if (p->history->topology && p->history->topology->ethernet) /* its ways are not known */
+		h.way.delay = h.way.slowest_delay = (gn_dur)(a->t - h.sent);
 	h.delay = GN_MIN((int64_t)h.way.delay, a->t - h.sent);
 	h.fault = gn_history_hindrance(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, &h.way,
 				       (gn_time)GN_MAX(h.learned, 0), (gn_time)GN_MAX(a->t, 0), &h.held_up);
