@@ -12,11 +12,11 @@ CC      := $(if $(filter default,$(origin CC)),gcc,$(CC))
 # The one list of distribution packages: what a user needs to build and run, and what the tests add.
 PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev libexpat1-dev \
 	libkmod-dev libpcre2-dev libjansson-dev libmicrohttpd-dev libpcap-dev esbuild node-d3 gnuplot-nox \
-	libcurl4-openssl-dev libssl-dev \
+	libcurl4-openssl-dev libssl-dev iputils-ping \
 	user-mode-linux iproute2 iptables fonts-wqy-microhei fonts-noto-color-emoji
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
-	sqlite3 curl iputils-ping tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
+	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
 	chromium chromium-driver python3-selenium node-typescript eslint tshark traceroute $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 
@@ -155,7 +155,7 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
 BESIDE_OTHERS := $(wildcard tests/net/*.py) $(wildcard $(patsubst %,tests/net/%.sh,ethernet exec guest hostile lab \
-	memory overlay regions seeds study send sharing topologies zoo))
+	memory overlay regions seeds study grade send sharing topologies zoo))
 
 check-unit: unit
 	$(Q)tests/run $(UNIT)

@@ -60,6 +60,8 @@ struct gn_command_row {
 	ROW(validate, "validate", "TOPO", "check a topology file and name every mistake", \
 	    "seed set schema", 0, 1) \
 	ROW(plan, "plan", "TOPO", "print everything that would be built", "seed set", 1, 1) \
+	ROW(grade, "grade", "TOPO TASKS", "try a student's network, and give it the points of an exercise", \
+	    "output set kernel no-report json", 2, 2) \
 	ROW(plot, "plot", "RUN", "draw the nodes that know against time", "output members", 1, 1) \
 	ROW(report, "report", "RUN|STUDY", "make the page of a run, or of a study", "output", 1, 1) \
 	ROW(export, "export", "RUN|STUDY", "write the tables of a result as CSV files, or for other programs", \

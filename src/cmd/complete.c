@@ -35,7 +35,7 @@ int cmd_complete(const struct gn_options *o GN_UNUSED, int argc, char **argv, st
 		print_commands();
 	else if (c && c->help && *argv[argc - 1] == '-')
 		gn_options_print_names(c);
-	else if (c && c->help && !strcmp(c->args, "TOPO"))
+	else if (c && c->help && gn_has_word(c->args, "TOPO"))
 		gn_examples_print_names(GN_TOPOLOGIES);
 	else if (c && c->help && !strcmp(c->args, "STUDY"))
 		gn_examples_print_names(GN_STUDIES);

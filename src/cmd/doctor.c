@@ -63,7 +63,7 @@ static void examine_tools(int guest)
 		{ "gnuplot", "gnuplot-nox", "figures (gossipnet plot)" },
 		{ "ip", "iproute2", "a look at addresses and routes in a node (gossipnet exec)" },
 		{ "iptables-legacy", "iptables", "masquerade, forward and drop" },
-		{ "ping", "iputils-ping", "round trips between nodes (gossipnet exec)" },
+		{ "ping", "iputils-ping", "checks, and round trips between nodes (gossipnet exec)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
 	};
 

@@ -26,7 +26,10 @@ int cmd_validate(const struct gn_options *o, int argc, char **argv, struct gn_er
 
 	if (r < 0)
 		return r;
-	if (o->verbosity >= 0 && t->n_commands && !t->gossip.n_members)
+	if (o->verbosity >= 0 && t->n_checks && !t->gossip.n_members)
+		printf("%s: fine: %u nodes, %u links, %u check%s\n", argv[1], t->n_nodes, t->n_links,
+		       t->n_checks, t->n_checks == 1 ? "" : "s");
+	else if (o->verbosity >= 0 && t->n_commands && !t->gossip.n_members)
 		printf("%s: fine: %u nodes, %u links, %u command%s\n", argv[1], t->n_nodes, t->n_links,
 		       t->n_commands, t->n_commands == 1 ? "" : "s");
 	else if (o->verbosity >= 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "config/keys.h"
 
+#include "config/check_keys.h"
 #include "config/ethernet_keys.h"
 #include "util/time.h"
 
@@ -689,6 +690,8 @@ static const struct gn_key topology_keys[] = {
 	{ "schedule", "what is done to the network and its nodes while they run", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, schedule), .inner = &action_schema,
 	  .also = "faults actions failures" },
+	{ "checks", "what must hold at the end of the run, with points and hints", GN_TYPE_MAPS,
+	  FIELD(gn_raw_topology, checks), .inner = &gn_check_schema, .also = "tasks tests requirements" },
 };
 static const struct gn_schema topology_schema = {
 	"a topology", topology_keys, GN_ARRAY_LEN(topology_keys), sizeof(struct gn_raw_topology),

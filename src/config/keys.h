@@ -229,7 +229,7 @@ struct gn_raw_capture {
 struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field folder; /* of commands */
-	struct gn_field lan, routing, strict, tuned;
+	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;
 };

@@ -355,5 +355,7 @@ struct gn_yaml *gn_yaml_parse(struct gn_yaml_reader *r, const char *text, size_t
 	yaml_parser_set_input_string(&y, (const unsigned char *)text, n);
 	parse_events(&p, &y);
 	yaml_parser_delete(&y);
+	if (r->editor && !p.stop && p.root)
+		r->editor->on_parsed(r->editor->context, p.root);
 	return p.stop ? NULL : p.root;
 }

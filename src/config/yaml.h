@@ -48,8 +48,16 @@ struct gn_yaml_reader;
 typedef bool gn_translator(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source,
 			   struct gn_yaml **ret);
 
+/* Who changes what is read, before it is checked: each document, and then the tree of all of them. */
+struct gn_yaml_editor {
+	void (*on_parsed)(void *context, struct gn_yaml *root);
+	void (*on_merged)(void *context, struct gn_yaml_reader *r, struct gn_yaml *tree);
+	void *context;
+};
+
 struct gn_yaml_reader {
-	struct gn_arena *arena; /* of the trees */
+	const struct gn_yaml_editor *editor; /* or NULL */
+	struct gn_arena *arena;		     /* of the trees */
 	struct gn_report *report;
 	const struct gn_limits *limits;
 	gn_translator *translate; /* or NULL */

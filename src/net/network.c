@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "net/internal.h"
+#include "topo/check.h"
 
 bool gn_network_is_shaped(const struct gn_topology *t)
 {
@@ -33,7 +34,7 @@ bool gn_network_is_cut(const struct gn_topology *t)
 	for (uint32_t i = 0; i < t->n_actions; i++)
 		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].what == GN_ACTION_PARTITION)
 			return true;
-	return t->capture != NULL;
+	return t->capture || gn_checks_that_ping(t);
 }
 
 int gn_network_build(const struct gn_topology *t, gn_network_progress *progress, void *context,

@@ -327,7 +327,7 @@ bool gn_tap_is_forsaken(const struct gn_tap *t)
 /* ---- reading ---- */
 
 /* Linux: include/uapi/linux/bpf.h, "BPF ring buffer". A page with the reader's position, one with the
- * writers', and the data, twice, so that no record is in two pieces. All stays until the process ends. */
+ * writers', and the data, twice, so that no record is in two pieces. */
 int gn_tap_open(struct gn_tap_reader *r, struct gn_tap_ends ends, struct gn_err *err)
 {
 	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
@@ -341,6 +341,15 @@ int gn_tap_open(struct gn_tap_reader *r, struct gn_tap_ends ends, struct gn_err 
 	*r = (struct gn_tap_reader){ .control = control, .consumed = own, .produced = theirs };
 	r->control->reader = getpid();
 	return 0;
+}
+
+void gn_tap_close(struct gn_tap_reader *r)
+{
+	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+
+	munmap(r->control, page);
+	munmap(r->consumed, page);
+	munmap((void *)r->produced, page + 2 * (size_t)RING_SIZE);
 }
 
 int gn_tap_read(struct gn_tap_reader *r, gn_tap_take *take, void *context)

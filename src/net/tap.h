@@ -62,6 +62,7 @@ struct gn_tap_reader {
 	const uint64_t *produced; /* a page, and behind it the data, twice */
 };
 int gn_tap_open(struct gn_tap_reader *r, struct gn_tap_ends ends, struct gn_err *err);
+void gn_tap_close(struct gn_tap_reader *r); /* for one that lives on */
 
 /* Give what there is to @take, in the order in which it came; a record is borrowed for the call. Return: how
  * many; or what @take returned, if that was negative. */

@@ -12,6 +12,7 @@
 #include "node/enter.h"
 #include "node/program_places.h"
 #include "node/program_process.h"
+#include "topo/check.h"
 #include "util/log.h"
 
 /* All of a node's processes are to sleep before it is noted that they do. */
@@ -141,7 +142,7 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 	struct gn_program_common *c;
 	int r;
 
-	if (!gn_has_programs(s->topology) && !s->topology->n_commands)
+	if (!gn_has_programs(s->topology) && !s->topology->n_commands && !gn_checks_that_ping(s->topology))
 		return 0;
 	c = malloc(sizeof(*c));
 	if (!c)

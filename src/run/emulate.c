@@ -8,6 +8,7 @@
 
 #include "net/daemon.h"
 #include "run/capture.h"
+#include "run/checks.h"
 #include "run/collector.h"
 #include "run/commands.h"
 #include "run/faults.h"
@@ -725,6 +726,20 @@ static int begin(struct emulation *e, struct gn_err *err)
 	return 0;
 }
 
+static int judge_checks(struct emulation *e, enum gn_ending *ending, struct gn_err *err)
+{
+	const struct gn_checks_options o = { e->t, e->net, e->o->folder, &e->patience };
+
+	show(e, "checking", 0, 0);
+	const int r = e->interrupted ? -EINTR : gn_checks_judge(&o, e->store, err);
+
+	if (r == -EINTR)
+		*ending = GN_ENDED_INTERRUPT;
+	else if (r < 0)
+		*ending = GN_ENDED_FAILURE;
+	return r == -EINTR ? 0 : r;
+}
+
 static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_err *err)
 {
 	struct gn_outcome outcome = { .ending = GN_ENDED_FAILURE };
@@ -741,6 +756,8 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	e->settled = gn_nodes_quiet(&e->nodes, silence_needed(e), &e->patience);
 	if (r == 0)
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
+	if (r == 0 && e->t->n_checks)
+		r = judge_checks(e, &outcome.ending, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
 	e->go_on = ENDED_BY;
 	const int ended = gn_live_commands_end(e->commands, e->ended, &e->patience, r == 0 ? err : NULL);

@@ -9,6 +9,7 @@
 #include "run/machine.h"
 #include "run/opinions.h"
 #include "store/store.h"
+#include "topo/check.h"
 #include "topo/ethernet.h"
 #include "topo/load.h"
 #include "util/loop.h"
@@ -232,7 +233,7 @@ static uint64_t own_memory(const struct gn_topology *t)
 	struct gn_sizes sizes = { 0 };
 
 	t->gossip.protocol->sizes(&cluster, &sizes);
-	return (t->capture ? GN_CAPTURE_MEMORY : 0) +
+	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_checks_that_ping(t) ? GN_CAPTURE_MEMORY : 0) +
 	       (t->ethernet ? t->ethernet->neighbours * NEIGHBOUR : 0) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_keeps_members(t->gossip.protocol, &cluster) ? members * members * GN_OPINION_MEMORY : 0);

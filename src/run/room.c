@@ -8,6 +8,8 @@
 #include <sys/resource.h>
 
 #include "run/cgroups.h"
+#include "run/checks.h"
+#include "topo/check.h"
 #include "topo/ethernet.h"
 #include "util/log.h"
 #include "util/setting.h"
@@ -38,6 +40,7 @@ static struct needs needs_of(const struct gn_topology *t)
 	}
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		n.keepers = GN_MIN(n.keepers + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
+	n.keepers += gn_checks_that_ping(t) ? GN_PINGS_AT_ONCE : 0;
 	n.programs += n.keepers;
 	n.processes += n.keepers;
 	n.processes += n.programs; /* each beside the one that watches it */

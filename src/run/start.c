@@ -255,6 +255,23 @@ static int judge_commands(struct gn_run *r, int status, struct gn_err *err)
 	return failed ? GN_MIN(failed, 1) : status;
 }
 
+/* Return: likewise. */
+static int judge_checks(struct gn_run *r, int status, struct gn_grades *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades own = { 0 };
+	char total[GN_GRADES_TEXT];
+
+	if (status < 0 || !r->has_database || !r->topology->n_checks)
+		return status;
+	const int read = gn_grades_read_folder(r->folder.path, ret ? ret : &own, err);
+
+	if (read < 0 || own.passed == own.n)
+		return read < 0 ? read : status;
+	fflush(stdout);
+	gn_run_say(r, GN_LOG_ERROR, gn_grades_total(&own, total));
+	return 1;
+}
+
 /* The folder exists; carry out the run in it. */
 static int run_in_folder(struct gn_run *r, bool guest, struct gn_err *err)
 {
@@ -347,6 +364,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r < 0)
 		return r;
 	r = run_in_folder(&run, guest, err);
+	r = judge_checks(&run, r, o->grades, err);
 	if (r != 0 && !run.has_database) {
 		show_output(&run, r < 0 ? err->text : run.said.text);
 		gn_folder_remove(&run.folder);

@@ -7,6 +7,7 @@
 #include "run/emulate.h"
 #include "store/folder.h"
 #include "util/log.h"
+#include "view/grades.h"
 
 struct gn_run {
 	const struct gn_topology *topology; /* borrowed */
@@ -27,6 +28,7 @@ struct gn_live_options {
 	struct gn_ending_wanted wanted;	    /* quiet: no progress either */
 	bool trust;			    /* programs run as whom the file names */
 	FILE *tell;			    /* from gn_beside_view(), taken over; or NULL */
+	struct gn_grades *grades;	    /* is filled; NULL: a check that fails makes the run fail */
 };
 
 /* Carry out a live run and leave its result. Return: the exit status; or -Exxx. With any but 0 @err has the

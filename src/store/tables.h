@@ -61,6 +61,9 @@
 	      "  what TEXT)")                                                                                 \
 	TABLE(ADDRESS, "address", "ABORT",                                                                    \
 	      "(node INTEGER, interface TEXT, ip TEXT, bits INTEGER, source TEXT)")                           \
+	TABLE(GRADE, "grade", "ABORT",                                                                        \
+	      "(id INTEGER PRIMARY KEY, title TEXT, passed INTEGER, points REAL, possible REAL,"              \
+	      "  reason TEXT, hint TEXT)")                                                                    \
 	TABLE(COMMAND, "command", "ABORT",                                                                    \
 	      "(id INTEGER, node INTEGER, t_ns INTEGER, ready_ns INTEGER, ended_ns INTEGER, text TEXT,"       \
 	      "  expect TEXT, status INTEGER, outcome TEXT, reason TEXT, tries INTEGER, output TEXT)")

@@ -76,6 +76,9 @@ int gn_topology_for_sim(const struct gn_topology *t, struct gn_err *err)
 				err, -EINVAL,
 				"%s runs a program, and only gossip can be simulated: use gossipnet run",
 				t->nodes[v].name);
+	if (t->n_checks)
+		return gn_fail(err, -EINVAL, "%s has checks, which need a live network: use gossipnet run",
+			       t->name);
 	if (t->n_commands)
 		return gn_fail(err, -EINVAL,
 			       "%s: this runs a command, and only gossip can be simulated: use gossipnet run",

@@ -100,11 +100,11 @@ static int work_out(struct gn_planning *p)
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
 		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
-		gn_planning_configured, gn_planning_capture,
+		gn_planning_configured, gn_planning_capture, gn_planning_checks,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,
-		gn_planning_configured, gn_planning_capture,
+		gn_planning_configured, gn_planning_capture, gn_planning_checks,
 	};
 	/* For options->network_only; an ideal network needs no more than the checks. */
 	static int (*const network[])(struct gn_planning *) = {
@@ -346,6 +346,7 @@ static int load(const struct gn_load_options *given, const char *text, size_t n,
 	if (!p)
 		return -ENOMEM;
 	struct gn_yaml_reader reader = {
+		.editor = o->editor,
 		.arena = &p->arena,
 		.report = report,
 		.limits = limits,
@@ -362,6 +363,8 @@ static int load(const struct gn_load_options *given, const char *text, size_t n,
 	p->limits = limits;
 	p->options = o;
 	p->tree = text ? gn_yaml_read_text(&reader, o->file, text, n) : gn_yaml_read_file(&reader, o->file);
+	if (p->tree && o->editor)
+		o->editor->on_merged(o->editor->context, &reader, p->tree);
 	if (p->tree)
 		r = plan_tree(p, &reader, o);
 	p->t.warnings = reader.warnings;

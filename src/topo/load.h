@@ -25,6 +25,7 @@ struct gn_load_options {
 	/* The network and its schedule alone are wanted: of gossip only who takes part is read. So nobody's
 	 * code is loaded. */
 	bool network_only;
+	const struct gn_yaml_editor *editor; /* or NULL */
 	/* Where profiles are looked for by name, after the folder netem beside the file: the i-th folder's
 	 * path, in @buf, or NULL past the last. NULL: gn_profile_folder(). */
 	const char *(*profile_folder)(size_t i, char *buf, size_t size);

@@ -84,7 +84,8 @@ static struct counts count_nodes(const struct gn_planning *p)
 /* A file that is about its network gossips only if it says so. */
 static bool is_without_gossip(const struct gn_planning *p)
 {
-	return (gn_planning_has_commands(p) || p->own_addresses) && !p->raw->gossip.at && !p->raw->events.at;
+	return (gn_planning_has_commands(p) || p->raw->checks.at || p->own_addresses) && !p->raw->gossip.at &&
+	       !p->raw->events.at;
 }
 
 /* Programs that say what they know. If none does, hosts without a program; one alone beside programs has

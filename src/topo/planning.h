@@ -96,6 +96,7 @@ int gn_planning_overlay(struct gn_planning *p);	   /* in an ideal network (t.ide
 int gn_planning_prepare(struct gn_planning *p);	   /* what the protocol itself refuses */
 int gn_planning_configured(struct gn_planning *p); /* what `gossip:` comes to */
 int gn_planning_capture(struct gn_planning *p);	   /* capture: */
+int gn_planning_checks(struct gn_planning *p);	   /* checks: */
 int gn_planning_origins(struct gn_planning *p);	   /* where events begin depends on the overlay's parts */
 
 /* programs.c: the program of an entry of `nodes:`; *ret stays if there is none. And a command's words; NULL

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "topo/origin.h"
+#include "topo/check.h"
 #include "topo/planning.h"
 #include "config/shape.h"
+#include "util/printable.h"
 
 /* More members of an ideal network are not printed one by one. */
 enum { MEMBERS_PRINTED = 1000 };
@@ -396,6 +398,15 @@ static void print_capture(const struct gn_topology *t, FILE *f)
 			c->bytes, c->filter ? ", filter " : "", c->filter ? c->filter : "");
 }
 
+static void print_check(const struct gn_topology *t, uint32_t i, FILE *f)
+{
+	char title[1024];
+
+	snprintf(title, sizeof(title), "%s", t->checks[i].title);
+	gn_make_printable(title);
+	fprintf(f, "check %u points %g: %s\n", i + 1, t->checks[i].points, title);
+}
+
 void gn_topology_print(const struct gn_topology *t, FILE *f)
 {
 	print_header(t, f);
@@ -421,5 +432,7 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_command(t, i, f);
 	for (uint32_t i = 0; i < t->n_actions; i++)
 		print_action(&t->actions[i], f);
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		print_check(t, i, f);
 	print_capture(t, f);
 }

@@ -20,8 +20,8 @@ bool gn_planning_has_commands(const struct gn_planning *p)
 void gn_planning_until(struct gn_planning *p)
 {
 	const struct gn_raw_topology *raw = p->raw;
-	const bool is_test =
-		gn_planning_has_commands(p) && !raw->gossip.at && !raw->events.at && !raw->duration.at;
+	const bool is_test = (gn_planning_has_commands(p) || raw->checks.at) && !raw->gossip.at &&
+			     !raw->events.at && !raw->duration.at;
 
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
@@ -41,7 +41,8 @@ void gn_schedule_settle_end(struct gn_schedule *s)
 
 	if (t->n_events)
 		t->tail = GN_MAX(t->tail, t->events[t->n_events - 1].at);
-	if (!t->until_done || t->n_commands || gn_has_programs(t) || s->p->options->network_only)
+	if (!t->until_done || t->n_commands || s->p->raw->checks.n || gn_has_programs(t) ||
+	    s->p->options->network_only)
 		return;
 	/* All times are known, and so is the end: the simulator needs no more. */
 	t->duration = GN_MIN(t->duration, t->tail + t->gossip.period);

@@ -287,6 +287,8 @@ struct gn_topology {
 	uint32_t n_actions;
 	const struct gn_command_plan *commands;
 	uint32_t n_commands;
+	const struct gn_check *checks; /* check.h */
+	uint32_t n_checks;
 	gn_dur tail;			       /* as a command's, of the run's start */
 	const struct gn_program *no_program;   /* with commands: see gn_surroundings() */
 	const struct gn_capture_plan *capture; /* NULL: no packets are written down */

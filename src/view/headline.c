@@ -7,6 +7,7 @@
 
 #include "store/reader.h"
 #include "view/commands.h"
+#include "view/grades.h"
 #include "view/numbers.h"
 #include "view/remarks.h"
 #include "view/view.h"
@@ -174,6 +175,15 @@ static void samples(sqlite3 *db, struct gn_json *j)
 		gn_json_text(j, NULL, line);
 }
 
+static void grades(sqlite3 *db, struct gn_json *j)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+	char total[GN_GRADES_TEXT];
+
+	if (gn_grades_read(db, &g, NULL) == 0 && g.n)
+		say(j, gn_format("%s.", gn_grades_total(&g, total)));
+}
+
 int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
@@ -182,6 +192,7 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 	if (commands)
 		say(j, gn_format("%s%s.", commands, live ? " so far" : ""));
 	verdict(db, live, commands, j);
+	grades(db, j);
 	int r = spread(db, live, j, err);
 
 	if (!r)

@@ -6,6 +6,7 @@
 
 #include "store/reader.h"
 #include "view/commands.h"
+#include "view/grades.h"
 #include "view/numbers.h"
 #include "view/remarks.h"
 #include "view/view.h"
@@ -302,6 +303,14 @@ static void print_uninformed(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 		fprintf(f, "not informed%s: %s\n", t->n == 1 ? "" : " of everything", names);
 }
 
+static void print_grades(FILE *f, sqlite3 *db)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+
+	if (gn_grades_read(db, &g, NULL) == 0)
+		gn_grades_print(&g, f);
+}
+
 int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
@@ -322,6 +331,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		return r;
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
+	print_grades(f, db);
 	print_costs(f, db);
 	print_defaults(f, db);
 	print_losses(f, db);

@@ -13,7 +13,8 @@
 
 /* The state of a run, taken about five times a second. */
 struct gn_status {
-	char phase[24]; /* "booting", "wiring", "starting", "running", "stopping"; "simulating"; "studying" */
+	/* "booting", "wiring", "starting", "running", "stopping", "checking"; "simulating"; "studying" */
+	char phase[24];
 	uint32_t done, total; /* wiring: elements; starting: nodes ready; studying: runs */
 	uint32_t members;
 	uint32_t n_events, published, complete; /* complete: known by all members */

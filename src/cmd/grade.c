@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cmd/cmd.h"
+#include "import/miminet.h"
+#include "run/start.h"
+#include "topo/examples.h"
+#include "topo/submission.h"
+#include "util/printable.h"
+#include "view/grades.h"
+
+enum { POINTS_LOST = 3 };
+
+/* That a file is not there is no student's mistake. */
+static int find(const char *name, char **ret, struct gn_err *err)
+{
+	const int r = gn_example_find(name, GN_TOPOLOGIES, ret, err);
+	struct stat st;
+
+	if (r < 0)
+		return r;
+	if (access(*ret, R_OK) || stat(*ret, &st))
+		return gn_fail(err, -EINVAL, "%s: %m", name);
+	return S_ISREG(st.st_mode) ? 0 : gn_fail(err, -EINVAL, "%s: a regular file is needed", name);
+}
+
+static int load(const struct gn_options *o, char **names, struct gn_submission *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *file = NULL;
+	GN_CLEANUP(gn_free_p) char *tasks = NULL;
+	int r = find(names[0], &file, err);
+
+	if (r == 0)
+		r = find(names[1], &tasks, err);
+	if (r < 0)
+		return r;
+	const struct gn_load_options lo = {
+		.file = file, .sets = o->sets, .n_sets = o->n_sets, .translate = gn_miminet_translate
+	};
+
+	r = gn_submission_load(&lo, tasks, ret);
+	for (size_t i = 0; r == -EINVAL && i < ret->mistakes.n; i++)
+		fprintf(stderr, "%s\n", ret->mistakes.lines[i]);
+	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
+}
+
+/* The i-th thing that is wrong in the student's file; NULL behind the last. */
+static const char *mistake(const struct gn_submission *s, size_t i)
+{
+	if (i < s->mistakes.n)
+		return s->mistakes.lines[i];
+	i -= s->mistakes.n;
+	return s->topology && i < s->topology->n_warnings ? s->topology->warnings[i] : NULL;
+}
+
+static void print_json(const struct gn_submission *s, const struct gn_grades *g)
+{
+	struct gn_json j = { .f = stdout };
+
+	gn_json_open(&j, NULL, '{');
+	gn_grades_write(g, &j);
+	gn_json_open(&j, "mistakes", '[');
+	for (size_t i = 0; mistake(s, i); i++)
+		gn_json_text(&j, NULL, mistake(s, i));
+	gn_json_close(&j, ']');
+	gn_json_close(&j, '}');
+	putchar('\n');
+}
+
+static void print_table(const struct gn_submission *s, const struct gn_grades *g)
+{
+	char line[2048];
+
+	for (size_t i = 0; mistake(s, i); i++) {
+		snprintf(line, sizeof(line), "%s", mistake(s, i));
+		gn_make_printable(line);
+		puts(line);
+	}
+	gn_grades_print(g, stdout);
+}
+
+int cmd_grade(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
+{
+	GN_CLEANUP(gn_submission_done) struct gn_submission s = { 0 };
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+	int r = load(o, argv + 1, &s, err);
+	const struct gn_live_options lo = { .topology = s.topology,
+					    .output = o->output,
+					    .kernel = o->kernel,
+					    .wanted = { .quiet = true, .no_report = o->no_report },
+					    .grades = &g };
+
+	if (r == 0)
+		r = s.topology ? gn_live_run(&lo, err)
+			       : gn_grades_fail_all(s.tasks, "no network can be made of the file", &g, err);
+	if (r < 0 || r == EXIT_FAILURE)
+		return r;
+	if (o->json)
+		print_json(&s, &g);
+	else if (o->verbosity >= 0)
+		print_table(&s, &g);
+	return g.passed == s.tasks->n_checks ? 0 : POINTS_LOST;
+}
