@@ -13,12 +13,13 @@
 
 enum { ANSWER_MAX = 8 << 20, SLOWEST = 50 /* bytes a second */ };
 
-#define CURL_FUNCTIONS(F)                                                                  \
-	F(curl_easy_cleanup)                                                               \
-	F(curl_easy_getinfo)                                                               \
-	F(curl_easy_init)                                                                  \
-	F(curl_easy_perform) F(curl_easy_setopt) F(curl_easy_strerror) F(curl_global_init) \
-		F(curl_slist_append) F(curl_slist_free_all)
+#define CURL_FUNCTIONS(F)    \
+	F(curl_easy_cleanup) \
+	F(curl_easy_getinfo) \
+	F(curl_easy_init)    \
+	F(curl_easy_perform) \
+	F(curl_easy_setopt)  \
+	F(curl_easy_strerror) F(curl_global_init) F(curl_slist_append) F(curl_slist_free_all)
 static struct {
 	CURL_FUNCTIONS(GN_FUNCTION)
 } curl;
