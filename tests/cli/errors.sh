@@ -179,7 +179,7 @@ printf '%s\n' "$fine" >in/fine.yaml
 refused 2 'clock: rounds is for gossipnet sim' gn run in/fine.yaml --set gossip.clock=rounds
 refused 2 'log: coverage is for gossipnet sim' gn run in/fine.yaml --set log=coverage
 bad 'reach' $'generate: {graph: line, nodes: 4}\ngossip: {overlay: full}'
-bad 'until|done' "$fine"$'\nuntil: done'
+bad 'until|never' "$fine"$'\nuntil: never'
 bad 'document' "$fine"$'\n---\nname: two'
 refused 2 '--set gossip\.fanuot=3.*did you mean' gn validate in/fine.yaml --set gossip.fanuot=3
 refused 2 '--set nonsense' gn validate in/fine.yaml --set nonsense

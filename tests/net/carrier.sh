@@ -58,6 +58,26 @@ echo '{ ip route; ip -6 route show default; ip neighbour show nud permanent; } |
 chmod 755 .
 passes "Ethernet, with IPv6 and a VLAN" ethernet.yaml --kernel uml -o ethernet
 
+# Neither host asks by ARP again, which would teach the switches.
+cat >ring.yaml <<'Y'
+nodes:
+  - {name: a, arp: {10.0.0.2: "02:00:00:00:00:02"}}
+  - {name: b, arp: {10.0.0.1: "02:00:00:00:00:01"}}
+  - {name: s, kind: switch, count: 4}
+links:
+  - {between: [a, s1], a: {ip: 10.0.0.1/24, mac: "02:00:00:00:00:01"}}
+  - {between: [b, s3], a: {ip: 10.0.0.2/24, mac: "02:00:00:00:00:02"}}
+  - {between: [s1, s2]}
+  - {between: [s2, s3]}
+  - {between: [s3, s4]}
+  - {between: [s4, s1]}
+schedule:
+  - {run: ping -c 1 b, node: a}
+  - {down: [s2, s3], carrier: true}
+  - {run: ping -c 1 -W 0.2 b, node: a, within: 30s}
+Y
+passes "a switch far from the cable forgets the old way" ring.yaml -o ring
+
 run=carrier-$$
 cat >hand.yaml <<Y
 name: $run
