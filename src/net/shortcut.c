@@ -72,7 +72,7 @@ static int make_ports(const struct gn_topology *t, const struct gn_plan *plan, u
 		ips[n] = htonl(plan->entries[i].ip);
 		ports[n++] = (struct port){ plan->entries[i].index, ETH_HLEN + gn_plan_mtu(t, end / 2) };
 	}
-	const int r = gn_bpf_hash(sizeof(*ips), n + 1, ret, err);
+	const int r = gn_bpf_map(BPF_MAP_TYPE_HASH, sizeof(*ports), n + 1, ret, err);
 
 	return r ? r : gn_bpf_fill(*ret, ips, ports, n, err);
 }
