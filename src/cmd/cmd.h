@@ -90,9 +90,10 @@ struct gn_command_row {
 	    "output delay unit one-way encoding", 1, 1) \
 	ROW(doctor, "doctor", "", "say what this machine offers, what is missing, and what follows", "", 0, 0) \
 	ROW(help, "help", "[COMMAND]", "print this, or what a command does", "", 0, 1) \
-	/* The guest kernel's init, which adds words; the shells' completions; one end of a probe, and who writes a capture, in a node. */ \
+	/* The guest kernel's init, which adds words; the shells' completions; udhcpc's hook, one end of a probe, and who writes a capture, in a node. */ \
 	ROW(guest, "guest", "", NULL, "", 0, 16) \
 	ROW(complete, "complete", "WORD...", NULL, "", 0, 1 << 20) \
+	ROW(dhcp_hook, "dhcp-hook", "SCRIPT EVENT", NULL, "", 2, 2) \
 	ROW(capture_node, "capture-node", "WORD...", NULL, "", 3, 3) \
 	ROW(probe_node, "probe-node", "WORD...", NULL, "", 2, 8)
 /* clang-format on */

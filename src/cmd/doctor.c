@@ -6,6 +6,7 @@
 #include <sys/utsname.h>
 
 #include "cmd/cmd.h"
+#include "net/daemon.h"
 #include "net/network.h"
 #include "vm/vm.h"
 
@@ -39,7 +40,7 @@ static void examine_kernel(unsigned *ret_missing, unsigned *ret_unknown)
 	}
 }
 
-/* As commands in a node find it (node/enter.c). */
+/* As commands in a node find it (node/enter.c), or as a daemon. */
 static bool in_path(const char *program)
 {
 	GN_CLEANUP(gn_free_p)
@@ -52,7 +53,7 @@ static bool in_path(const char *program)
 		if (file && access(file, X_OK) == 0)
 			return true;
 	}
-	return false;
+	return gn_daemon_find(program, "", NULL, NULL) == 0;
 }
 
 static void examine_tools(int guest)
@@ -60,9 +61,12 @@ static void examine_tools(int guest)
 	static const struct {
 		const char *program, *package, *use;
 	} tools[] = {
+		{ "busybox", "busybox", "DHCP clients (ip: dhcp)" },
+		{ "dnsmasq", "dnsmasq-base", "DHCP and DNS servers" },
 		{ "gnuplot", "gnuplot-nox", "figures (gossipnet plot)" },
 		{ "ip", "iproute2", "a look at addresses and routes in a node (gossipnet exec)" },
 		{ "iptables-legacy", "iptables", "masquerade, forward and drop" },
+		{ "ospfd", "frr", "routing: ospf" },
 		{ "ping", "iputils-ping", "checks, and round trips between nodes (gossipnet exec)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
 	};

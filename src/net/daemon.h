@@ -16,7 +16,7 @@
 
 #define GN_CAP(name) (UINT64_C(1) << CAP_##name)
 
-enum { GN_DAEMON_FDS = 2 };
+enum { GN_DAEMON_FDS = 2, GN_DAEMON_FIRST_FD = 5 }; /* udhcpc takes 3 and 4 for itself */
 
 struct gn_daemon;
 
@@ -41,7 +41,7 @@ struct gn_daemon_options {
 	const char *user;		    /* NULL: one that nobody else is, or that of @beside */
 	const struct gn_daemon *beside;	    /* whose /run it shares; NULL: it has its own */
 	const struct gn_daemon_file *files; /* one without a name ends them; may be NULL */
-	int fds[GN_DAEMON_FDS];		    /* become its descriptors 3 and 4; 0: none */
+	int fds[GN_DAEMON_FDS];		    /* become GN_DAEMON_FIRST_FD and the next; 0: none */
 };
 
 /* Look for a program in the system's folders; not in PATH, which the guest does not have. @ret: may be NULL.

@@ -37,11 +37,11 @@ static int limit_rights(const struct gn_daemon_job *job)
 
 static void take_descriptors(const struct gn_daemon_options *o, int output)
 {
-	enum { N = 3 + GN_DAEMON_FDS };
-	int from[N] = { open("/dev/null", O_RDONLY), output, output };
+	enum { N = GN_DAEMON_FIRST_FD + GN_DAEMON_FDS };
+	int from[N] = { open("/dev/null", O_RDONLY), output, output, -1, -1 };
 
 	for (int i = 0; i < GN_DAEMON_FDS; i++)
-		from[3 + i] = o->fds[i] ? o->fds[i] : -1;
+		from[GN_DAEMON_FIRST_FD + i] = o->fds[i] ? o->fds[i] : -1;
 	for (int i = 0; i < N; i++)
 		from[i] = fcntl(from[i], F_DUPFD, N);
 	for (int i = 0; i < N; i++)

@@ -8,42 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/mman.h>
 #include <sys/mount.h>
-#include <sys/stat.h>
-
-/* A group's name stands for all of its members. */
-static int write_hosts(FILE *f, const struct gn_topology *t)
-{
-	fputs("127.0.0.1\tlocalhost\n", f);
-	for (uint32_t i = 0; i < t->n_nodes; i++) {
-		const struct gn_node *n = &t->nodes[i];
-
-		if (n->ip)
-			fprintf(f, "%u.%u.%u.%u\t%s%s%s\n", n->ip >> 24, n->ip >> 16 & 255, n->ip >> 8 & 255,
-				n->ip & 255, n->name, strcmp(n->name, n->group) ? " " : "",
-				strcmp(n->name, n->group) ? n->group : "");
-	}
-	return fflush(f) == 0 && !ferror(f) ? 0 : -EIO;
-}
-
-int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int fd = memfd_create("gossipnet-hosts", MFD_CLOEXEC);
-	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
-	FILE *f = copy < 0 ? NULL : fdopen(copy, "w");
-
-	if (!f) {
-		gn_close_p(&copy);
-		return gn_fail(err, -errno, "hosts file: %m");
-	}
-	int r = write_hosts(f, t);
-
-	if (fclose(f) != 0 || r < 0)
-		return gn_fail(err, -EIO, "hosts file: cannot be written");
-	*ret = gn_steal_fd(&fd);
-	return 0;
-}
 
 static const char *node_name(const void *context, size_t i)
 {
@@ -64,41 +29,6 @@ int gn_node_find(const struct gn_topology *t, const char *name, uint32_t *ret, s
 
 	return gn_fail(err, -ENOENT, "%s has no node \"%s\"%s%s%s", t->name, name,
 		       near ? " (did you mean " : "", near ? near : "", near ? "?)" : "");
-}
-
-/* Copy @from, which others read as well, so by position. */
-static int copy_file(int from, int to)
-{
-	char block[16384];
-	off_t at = 0;
-	ssize_t n;
-
-	while ((n = pread(from, block, sizeof(block), at)) > 0) {
-		if (write(to, block, (size_t)n) != n)
-			return -EIO;
-		at += n;
-	}
-	return n < 0 ? -errno : 0;
-}
-
-/* A file in memory cannot be mounted by itself, so it is made in a tmpfs that stands on /sys for a moment.
- * Without an /etc/hosts to cover, names are not resolved; addresses work. */
-int gn_hosts_mount(int hosts, struct gn_err *err)
-{
-	if (hosts < 0 || access("/etc/hosts", F_OK) < 0)
-		return 0;
-	if (mount("tmpfs", "/sys", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=755") < 0)
-		return gn_fail(err, -errno, "a tmpfs for the hosts file: %m");
-	int fd = open("/sys/hosts", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	int r = fd < 0 ? -errno : copy_file(hosts, fd);
-
-	if (r == 0 && fchmod(fd, 0644) < 0)
-		r = -errno;
-	gn_close_p(&fd);
-	if (r == 0 && mount("/sys/hosts", "/etc/hosts", NULL, MS_BIND, NULL) < 0)
-		r = -errno;
-	umount2("/sys", MNT_DETACH);
-	return r < 0 ? gn_fail(err, r, "/etc/hosts: %s", strerror(-r)) : 0;
 }
 
 /* Join the program's mounts; the folder that the caller is in stays the same, if it is there. */

@@ -31,7 +31,8 @@ struct gn_enter {
  */
 int gn_enter(const struct gn_enter *e, struct gn_err *err);
 
-/* Put the generated /etc/hosts over the machine's, in this mount namespace. gn_enter() has done that; whoever
+/* Put the generated /etc/hosts over the machine's, in this mount namespace; on an ethernet also a resolv.conf
+ * with the node's name server. gn_enter() has done that; whoever
  * covers /etc afterwards does it again. */
 int gn_hosts_mount(int hosts, struct gn_err *err);
 

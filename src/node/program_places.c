@@ -281,10 +281,10 @@ int gn_places_make(const struct gn_topology *t, uint32_t node, const char *folde
 	struct taken taken = { .start = -1 };
 	int r = take_all(t, node, folder, u, &taken, err);
 
+	if (r == 0 && program->n_files) /* room for one of them may have covered /etc */
+		r = gn_hosts_mount(hosts, err);
 	if (r == 0)
 		r = gn_program_files_put(program, &taken.files, err);
-	if (r == 0 && program->n_files) /* one of them may have covered /etc */
-		r = gn_hosts_mount(hosts, err);
 	if (r == 0)
 		r = lock_and_put(&taken, gn_start_folder(t, node), u, err);
 	for (size_t i = 0; r == 0 && program->writable[i]; i++) {

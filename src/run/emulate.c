@@ -15,6 +15,7 @@
 #include "run/losses.h"
 #include "run/processes.h"
 #include "run/publish.h"
+#include "run/services.h"
 #include "run/watch.h"
 #include "util/loop.h"
 #include "util/printable.h"
@@ -50,6 +51,7 @@ struct emulation {
 	struct gn_live_faults *faults;
 	struct gn_command_keepers *keepers;
 	struct gn_live_commands *commands;
+	struct gn_services *services; /* NULL: it is no ethernet */
 	struct gn_cgroups *cgroups;
 	struct gn_live_capture *capture; /* NULL: no packets are captured */
 	struct gn_watch watch;
@@ -197,6 +199,22 @@ static int on_building(void *context, const struct gn_network *net, uint32_t wir
 	return next_death(e, &member, err) >= 0 ? -ECHILD : gn_nodes_start(&e->nodes, net, wired, err);
 }
 
+/* How nodes come by their addresses and routes is part of the capture. */
+static int start_services(struct emulation *e, struct gn_err *err)
+{
+	const struct gn_services_options o = { .topology = e->t,
+					       .network = e->net,
+					       .loop = &e->loop,
+					       .patience = &e->patience,
+					       .warn = e->o->on_warning,
+					       .context = e->o->context };
+	int r = 0;
+
+	if (e->t->capture && gn_services_daemons(e->t))
+		r = gn_live_capture_new(e->net, e->t, e->o->folder, &e->capture, err);
+	return r < 0 ? r : gn_services_start(&o, &e->services, err);
+}
+
 static int build(struct emulation *e, struct gn_err *err)
 {
 	int r = gn_nodes_init(&e->nodes, e->t, e->cgroups, e->o->folder, e->o->guest, err);
@@ -204,6 +222,8 @@ static int build(struct emulation *e, struct gn_err *err)
 	if (r < 0)
 		return r;
 	r = gn_network_build(e->t, on_building, e, &e->net, err);
+	if (r == 0 && e->t->ethernet)
+		r = start_services(e, err);
 	if (r < 0)
 		return r;
 	e->wired = gn_now();
@@ -564,6 +584,8 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 
 		if (r == 0)
 			r = reap(e, err);
+		if (r == 0)
+			r = gn_services_record(e->services, e->store, err);
 		gn_watch_look(&e->watch);
 		if (r == 0)
 			r = collect(e, err);
@@ -808,7 +830,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 		r = start_nodes(&e, err);
 	if (r == 0)
 		r = gn_command_keepers_new(e.t, e.net, o->folder, &e.patience, &e.keepers, err);
-	if (r == 0 && e.t->capture)
+	if (r == 0 && e.t->capture && !e.capture)
 		r = gn_live_capture_new(e.net, e.t, o->folder, &e.capture, err);
 	if (r == 0)
 		r = open_result(&e, err);
@@ -824,6 +846,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_command_keepers_free(e.keepers);
 	gn_live_faults_free(e.faults);
 	gn_live_capture_free(e.capture);
+	gn_services_free(e.services);
 	gn_cgroups_free(e.cgroups);
 	if (e.net)
 		o->on_network(o->context, NULL, NULL);

@@ -28,6 +28,7 @@ struct gn_emulation_options {
 	void (*on_status)(void *context,
 			  const struct gn_status *s); /* about ten times a second, and on each new phase */
 	void (*on_error)(void *context, const char *text);
+	void (*on_warning)(void *context, const char *text);
 	void (*on_database)(void *context); /* run.db exists now; may be NULL */
 	/* Actions by hand are possible from now on; NULL: no more. */
 	void (*on_faults)(void *context, struct gn_live_faults *faults);

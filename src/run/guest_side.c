@@ -56,6 +56,11 @@ static void on_error(void *context, const char *text)
 	say(context, GN_LOG_ERROR, text);
 }
 
+static void on_warning(void *context, const char *text)
+{
+	say(context, GN_LOG_WARNING, text);
+}
+
 static void on_status(void *context, const struct gn_status *s)
 {
 	struct guest *g = context;
@@ -286,6 +291,7 @@ static int carry_out(struct guest *g, struct gn_outcome *ret, struct gn_err *err
 		.context = g,
 		.on_status = on_status,
 		.on_error = on_error,
+		.on_warning = on_warning,
 		.on_network = on_network,
 		.on_faults = on_faults,
 		.ask_machine = ask_machine,

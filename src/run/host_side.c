@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "run/capture.h"
+#include "run/services.h"
 #include "run/machine.h"
 #include "run/opinions.h"
 #include "store/store.h"
@@ -234,7 +235,7 @@ static uint64_t own_memory(const struct gn_topology *t)
 
 	t->gossip.protocol->sizes(&cluster, &sizes);
 	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_checks_that_ping(t) ? GN_CAPTURE_MEMORY : 0) +
-	       (t->ethernet ? t->ethernet->neighbours * NEIGHBOUR : 0) +
+	       (t->ethernet ? t->ethernet->neighbours * NEIGHBOUR : 0) + gn_services_memory(t) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_keeps_members(t->gossip.protocol, &cluster) ? members * members * GN_OPINION_MEMORY : 0);
 }

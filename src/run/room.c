@@ -9,6 +9,7 @@
 
 #include "run/cgroups.h"
 #include "run/checks.h"
+#include "run/services.h"
 #include "topo/check.h"
 #include "topo/ethernet.h"
 #include "util/log.h"
@@ -24,7 +25,7 @@ enum {
 };
 
 struct needs {
-	uint64_t namespaces, programs, processes;
+	uint64_t namespaces, programs, processes, services_kib;
 	uint64_t keepers; /* of commands, at most */
 	struct gn_err lacks;
 	bool guest; /* nobody else lives with its settings */
@@ -41,8 +42,9 @@ static struct needs needs_of(const struct gn_topology *t)
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		n.keepers = GN_MIN(n.keepers + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
 	n.keepers += gn_checks_that_ping(t) ? GN_PINGS_AT_ONCE : 0;
-	n.programs += n.keepers;
-	n.processes += n.keepers;
+	n.programs += n.keepers + gn_services_daemons(t);
+	n.processes += n.keepers + gn_services_daemons(t);
+	n.services_kib = gn_services_memory(t) / 1024;
 	n.processes += n.programs; /* each beside the one that watches it */
 	return n;
 }
@@ -92,7 +94,7 @@ static void raise_sysctl(struct needs *n, const char *name, uint64_t needed, con
 
 static void check_memory(struct needs *n)
 {
-	const uint64_t needed = n->namespaces * NAMESPACE_KIB + n->processes * PROCESS_KIB;
+	const uint64_t needed = n->namespaces * NAMESPACE_KIB + n->processes * PROCESS_KIB + n->services_kib;
 	const uint64_t available = gn_setting_read("/proc/meminfo", "MemAvailable:", UINT64_MAX);
 	const uint64_t there = GN_MIN(available, gn_cgroups_own_memory() / 1024);
 

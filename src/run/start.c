@@ -10,6 +10,7 @@
 #include "run/faults.h"
 #include "run/processes.h"
 #include "run/room.h"
+#include "run/services.h"
 #include "topo/load.h"
 #include "net/firewall.h"
 #include "net/network.h"
@@ -107,6 +108,13 @@ static void on_error(void *context, const char *text)
 	gn_run_say(h->run, GN_LOG_ERROR, text);
 }
 
+static void on_warning(void *context, const char *text)
+{
+	struct here *h = context;
+
+	gn_run_say(h->run, GN_LOG_WARNING, text);
+}
+
 static void on_database(void *context)
 {
 	struct here *h = context;
@@ -176,6 +184,7 @@ int gn_run_here(struct gn_run *run, struct gn_err *err)
 		.context = &h,
 		.on_status = on_status,
 		.on_error = on_error,
+		.on_warning = on_warning,
 		.on_database = on_database,
 		.on_network = on_network,
 		.on_faults = on_faults,
@@ -353,6 +362,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 
 	if (r == 0 && !o->trust)
 		r = check_users(t, err);
+	if (r == 0)
+		r = gn_services_missing(t, err);
 	if (r == 0)
 		r = choose_kernel(o->kernel, t, &guest, err);
 	if (r == 0 && !guest)

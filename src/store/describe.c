@@ -67,19 +67,23 @@ static int insert_nodes(struct gn_store *s, const struct gn_topology *t, struct 
 	return r;
 }
 
+int gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
+		     const char *source, struct gn_err *err)
+{
+	return gn_store_row(s, GN_TABLE_ADDRESS,
+			    GN_ROW(gn_id(i->node), gn_text(i->name), gn_text(GN_IP(ip)), gn_integer(ip->bits),
+				   gn_text(source)),
+			    err);
+}
+
 /* On direct LANs the table node has them all. */
 static int insert_addresses(struct gn_store *s, const struct gn_ethernet *e, struct gn_err *err)
 {
-	char text[GN_IP_TEXT];
 	int r = gn_store_meta(s, "lan", "ethernet", err);
 
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
 		for (uint32_t k = 0; !r && k < i->n_ips; k++)
-			r = gn_store_row(s, GN_TABLE_ADDRESS,
-					 GN_ROW(gn_id(i->node), gn_text(i->name),
-						gn_text(gn_ip_text(&i->ips[k], text)),
-						gn_integer(i->ips[k].bits), gn_text("fixed")),
-					 err);
+			r = gn_store_address(s, i, &i->ips[k], "fixed", err);
 	return r;
 }
 

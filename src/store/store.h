@@ -108,4 +108,11 @@ int gn_store_guard(const char *path, int *ret_fd, struct gn_err *err);
  * empty stays; it is then like that of any killed program. */
 void gn_store_tidy(const char *path);
 
+struct gn_interface;
+struct gn_ip;
+
+/* @source: "fixed" or "dhcp". */
+int gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
+		     const char *source, struct gn_err *err);
+
 #endif

@@ -46,6 +46,7 @@ struct gn_interface {
 	/* Those of one segment hear each other's broadcasts: across switches, in one VLAN, through VXLAN. */
 	uint32_t segment;
 	bool dhcp_client, masquerade, proxy_arp;
+	struct gn_ip reserved;	     /* what a server keeps for this client; family 0: none does */
 	struct gn_dhcp_server *dhcp; /* NULL: it serves none */
 	const struct gn_forward *forwards;
 	uint32_t n_forwards;

@@ -48,10 +48,6 @@ void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size);
 #define gn_lab_doubt(l, ...) \
 	((l)->p->raw->strict.number ? gn_lab_mistake(l, __VA_ARGS__) : gn_lab_warn(l, __VA_ARGS__))
 
-/* For the sentence at hand. */
-#define GN_IP(ip)     gn_ip_text(ip, (char[GN_IP_TEXT]){ 0 })
-#define GN_PREFIX(ip) gn_ip_prefix_text(ip, (char[GN_IP_TEXT]){ 0 })
-
 /* lab_values.c: what stands at @y, of the key @key. Return: false or NULL after a mistake. */
 enum { GN_LAB_IPV4 = 1, GN_LAB_PREFIX = 2 }; /* it has to be of IPv4; it may have a slash */
 bool gn_lab_read_ip(struct gn_lab *l, const char *key, const struct gn_yaml *y, unsigned form,

@@ -107,6 +107,32 @@ static void read_options(struct gn_lab *l, const struct gn_interface *i, const s
 			     GN_IP(&d->gateway), GN_PREFIX(&network));
 }
 
+static bool is_free(const struct gn_segment *g, const struct gn_ip *ip)
+{
+	for (uint32_t m = 0; m < g->n; m++)
+		if (gn_interface_has(g->members[m], ip) || !gn_ip_compare(&g->members[m]->reserved, ip))
+			return false;
+	return true;
+}
+
+/* In the order of the nodes: so all runs give out the same addresses, and none is offered to two. */
+static void reserve(const struct gn_segment *g, const struct gn_interface *server)
+{
+	struct gn_ip next = server->dhcp->first;
+
+	for (uint32_t m = 0; gn_interface_ip_near(server, &next) && m < g->n; m++) {
+		struct gn_interface *i = g->members[m];
+
+		if (!i->dhcp_client || i->reserved.family || i == server)
+			continue;
+		while (!is_free(g, &next))
+			next = gn_ip_plus(&next, 1);
+		if (gn_ip_compare(&next, &server->dhcp->last) > 0)
+			return;
+		i->reserved = next;
+	}
+}
+
 static void read_server(struct gn_lab *l, struct gn_interface *i, const struct gn_field *f)
 {
 	struct gn_raw_dhcp usual = { 0 };
@@ -122,6 +148,7 @@ static void read_server(struct gn_lab *l, struct gn_interface *i, const struct g
 	} else if (d && read_range(l, i, raw, d) && check_range(l, i, d, f->at->place)) {
 		read_options(l, i, raw, d);
 		i->dhcp = d;
+		reserve(&l->segments[i->segment], i);
 	}
 }
 

@@ -50,6 +50,7 @@ static const struct gn_ip *next_hop(const struct gn_interface *from, const struc
 	return NULL;
 }
 
+/* Of a host; or of a router on a masquerading port, where it speaks no OSPF. */
 static void find_gateway(struct search *s, const struct gn_setup *host, int family)
 {
 	const struct gn_ip all = { .family = (uint8_t)family };
@@ -58,6 +59,8 @@ static void find_gateway(struct search *s, const struct gn_setup *host, int fami
 	     !is_covered(host, &all) && i < host->interfaces + host->n_interfaces; i++) {
 		const struct gn_segment *g = &s->l->segments[i->segment];
 
+		if (host->forwards && !(i->masquerade && family == AF_INET))
+			continue;
 		for (uint32_t m = 0; !gn_is_tunnel(i) && m < g->n; m++) {
 			const struct gn_ip *via = lets_in(s->l, g->members[m], family)
 							  ? next_hop(i, g->members[m], family)
@@ -143,7 +146,7 @@ static void route_node(struct search *s, uint32_t v)
 	for (int f = 0; f < 1 + s->l->e->ipv6; f++) {
 		if (node->forwards ? s->l->e->routing == GN_ROUTING_STATIC : node->n_interfaces > 1)
 			find_routes(s, node, families[f]);
-		if (!node->forwards)
+		if (!node->forwards || s->l->e->routing == GN_ROUTING_OSPF)
 			find_gateway(s, node, families[f]);
 	}
 	if (gn_lab_room_for_routes(s->l, v, s->n_found))

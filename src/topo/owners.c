@@ -29,7 +29,7 @@ struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 	uint32_t room = t->n_nodes + 1, n = 0;
 
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
-		room += e->interfaces[i].n_ips;
+		room += e->interfaces[i].n_ips + 1;
 	struct gn_owner *all = malloc(room * sizeof(*all));
 
 	if (!all)
@@ -40,6 +40,9 @@ struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
 		for (uint32_t k = 0; k < e->interfaces[i].n_ips; k++)
 			all[n++] = (struct gn_owner){ e->interfaces[i].ips[k], e->interfaces[i].node };
+	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
+		if (e->interfaces[i].reserved.family)
+			all[n++] = (struct gn_owner){ e->interfaces[i].reserved, e->interfaces[i].node };
 	*ret_n = keep_unique(all, n);
 	return all;
 }

@@ -10,7 +10,8 @@ struct gn_owner {
 	uint32_t node;
 };
 
-/* The fixed addresses that one node alone has, ascending. Released with free(); NULL without memory. */
+/* The addresses, fixed or reserved, that one node alone has, ascending. Released with free(); NULL without
+ * memory. */
 struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n);
 
 /* The node, or GN_NONE. */

@@ -28,6 +28,10 @@ bool gn_ip_parse(const char *text, struct gn_ip *ret);
 const char *gn_ip_text(const struct gn_ip *ip, char buf[GN_IP_TEXT]);	     /* 10.0.1.2 */
 const char *gn_ip_prefix_text(const struct gn_ip *ip, char buf[GN_IP_TEXT]); /* 10.0.1.2/24 */
 
+/* For the sentence at hand. */
+#define GN_IP(ip)     gn_ip_text(ip, (char[GN_IP_TEXT]){ 0 })
+#define GN_PREFIX(ip) gn_ip_prefix_text(ip, (char[GN_IP_TEXT]){ 0 })
+
 /* From and to IPv4 in host byte order. */
 struct gn_ip gn_ip_of(uint32_t ipv4, uint8_t bits);
 uint32_t gn_ip_number(const struct gn_ip *ip);

@@ -100,3 +100,17 @@ int gn_text_slurp(FILE *f, size_t max, char **ret, size_t *ret_n)
 	*ret_n = gn_text_simplify(*ret, *ret_n, blanks_follow);
 	return 0;
 }
+
+char *gn_text_written(void (*write)(const void *context, FILE *f), const void *context)
+{
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t n;
+	FILE *f = open_memstream(&text, &n);
+
+	if (!f)
+		return NULL;
+	write(context, f);
+	const bool failed = ferror(f);
+
+	return fclose(f) || failed ? NULL : gn_steal_ptr(&text);
+}

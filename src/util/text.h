@@ -18,4 +18,7 @@ size_t gn_text_simplify(char *text, size_t n, const char *before);
  * blanks and punctuation. What is no text comes as it is. */
 int gn_text_slurp(FILE *f, size_t max, char **ret, size_t *ret_n);
 
+/* What @write writes, the caller's; NULL without memory. */
+char *gn_text_written(void (*write)(const void *context, FILE *f), const void *context);
+
 #endif

@@ -1,0 +1,106 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# DHCP and DNS: leases before time zero and later, what is recorded of them, and who is asked for names.
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+need_root
+need_guest
+cd "$work" && chmod 777 . || exit 1
+
+echo "nameserver 10.0.2.99" >resolv.conf
+cat >names.yaml <<'EOF'
+name: names
+strict: false
+capture: {}
+nodes:
+  - {name: pc, count: 2}
+  - {name: late}
+  - {name: fixed}
+  - {name: lan, kind: switch}
+  - {name: r, kind: router}
+  - {name: ns, dns: true}
+  - {name: six, nameserver: "fd00:2::2"}
+  - {name: bare}
+  - {name: app, command: "ip -o address; getent hosts pc2; cat /etc/resolv.conf", expect: exit 0}
+  - {name: own, command: cat /etc/resolv.conf, expect: exit 0, files: {/etc/resolv.conf: resolv.conf}}
+links:
+  - between: [r, lan]
+    a: {ip: 10.0.1.1/24, dhcp: {first: 10.0.1.100, last: 10.0.1.102, dns: 10.0.2.2}}
+  - {between: [pc, lan], a: {ip: dhcp}}
+  - {between: [late, lan], a: {ip: dhcp}}
+  - {between: [fixed, lan], a: {ip: 10.0.1.101/24}}
+  - {between: [own, lan]}
+  - {between: [r, ns], a: {ip: [10.0.2.1/24, "fd00:2::1/64"]}, b: {ip: [10.0.2.2/24, "fd00:2::2/64"]}}
+  - {between: [r, six], a: {ip: "fd00:3::1/64"}, b: {ip: "fd00:3::2/64"}}
+  - {between: [r, bare], a: {ip: 10.0.4.1/28, dhcp: {gateway: none, dns: none}}, b: {ip: dhcp}}
+  - {between: [r, app], a: {ip: 10.0.5.1/24, dhcp: {dns: 10.0.2.2}}, b: {ip: dhcp}}
+schedule:
+  - {run: "! grep -w 'ns\\|pc2' /etc/hosts && ping -4 -c 1 ns", node: pc1}
+  - {run: getent hosts six, node: pc1, expect: {output: "fd00:3::2"}}
+  - {run: "getent hosts fd00:2::2", node: six, expect: {output: " ns"}}
+  - {run: getent hosts 10.0.1.102, node: six, expect: {output: pc2}}
+  - {run: "[ $(getent hosts pc | wc -l) = 2 ]", node: six}
+  - {run: busybox nslookup nobody.invalid, node: pc1, expect: any}
+  - {run: "grep fd00:3::2 /etc/hosts && ! grep pc1 /etc/hosts", node: fixed}
+  - {run: "! ip route | grep default && grep 127.0.0.1 /etc/resolv.conf", node: bare}
+EOF
+
+# names FOLDER GOSSIPNET...
+names() {
+	local out=$1 db=$1/run.db
+	shift
+	"$@" run names.yaml -o "$out" 2>said >/dev/null
+	carried_out "$out: names are resolved" $?
+	has "a client too many is a warning" "$(cat said)" 'node late: eth0 begins without an address: no DHCP'
+	same "leases are recorded, and spare a fixed address" \
+		"$(sql "$db" "SELECT ip || '/' || bits FROM address WHERE source = 'dhcp' ORDER BY node" | xargs)" \
+		"10.0.1.100/24 10.0.1.102/24 10.0.4.8/28 10.0.5.128/24"
+	has "a program starts with its lease" "$(tr '\n' ' ' <"$out/nodes/app/output")" \
+		'10.0.5.128/24.*10.0.1.102 +pc2.*nameserver 10.0.2.2'
+	has "a resolv.conf of its own wins" "$(cat "$out/nodes/own/output")" 10.0.2.99
+	has "an unknown name does not exist" "$(sql "$db" "SELECT output FROM command")" NXDOMAIN
+	same "the exchange is captured" \
+		"$(tcpdump -nvr - <"$out/packets.pcapng" 2>&1 | awk '/DHCP-Message/ { print $NF }' | sort -u | xargs)" \
+		"ACK Discover Offer Request"
+	within "and in the table, before time zero" \
+		"$(sql "$db" "SELECT count(*) FROM packet WHERE t_ns < 0 AND what LIKE '%DHCP%'")" 16 10000
+}
+names host "$GN"
+install -m 700 -o 65534 "$GN" private
+names guest setpriv --reuid 65534 --regid 65534 --clear-groups ./private
+
+# ---- while it runs ----
+
+cat >live.yaml <<EOF
+name: dhcp$$
+duration: 120s
+capture: {}
+nodes: [{name: pc}, {name: r, kind: router, dns: true}]
+links: [{between: [r, pc], a: {ip: 10.0.1.1/24, dhcp: true}, b: {ip: dhcp}}]
+EOF
+"$GN" run live.yaml -o live 2>said >/dev/null &
+run=$!
+# soon NODE COMMAND
+soon() {
+	for _ in $(seq 300); do
+		gn exec "dhcp$$" "$1" -- sh -c "$2" >/dev/null 2>&1 && return
+		sleep 0.1
+	done
+	return 1
+}
+daemon() { pgrep -x -P "$(pgrep -d, -P $run)" "$1"; }
+check "exec has the name server" soon pc "grep 10.0.1.1 /etc/resolv.conf && getent hosts r"
+gn exec "dhcp$$" pc -- ip route del default
+kill -USR1 "$(daemon busybox)"
+check "a renewal is applied" soon pc "ip route | grep 'default via 10.0.1.1'"
+kill -USR2 "$(daemon busybox)"
+check "a lease that ends takes all with it" soon pc "! ip route | cat - /etc/resolv.conf | grep 10.0.1"
+check "also the name" soon r "! getent hosts pc"
+kill -USR1 "$(daemon busybox)"
+check "and a new one brings it back" soon r "ping -c 1 pc"
+kill -9 "$(daemon dnsmasq)"
+check "a server that dies is reported" soon r "grep 'node r: dnsmasq was killed by signal 9' $work/said"
+kill $run
+wait $run
+same "and fails the run" "$(sql live/run.db "SELECT value FROM meta WHERE key = 'ended_by'")" failure
+finish
