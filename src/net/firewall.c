@@ -85,25 +85,9 @@ static void put_nat(FILE *f, const struct gn_setup *s)
 	fputs("COMMIT\n", f);
 }
 
-/* NAT by itself keeps nobody out who has a route to the inside, and routes that are worked out lead
- * everywhere. What goes from one outside to another may pass. */
-static void put_filter(FILE *f, const struct gn_setup *s)
-{
-	fputs("*filter\n", f);
-	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
-		if (!i->masquerade)
-			continue;
-		fprintf(f, "-I FORWARD -o %s -j ACCEPT\n", i->name);
-		fprintf(f, "-A FORWARD -i %s -m conntrack ! --ctstate ESTABLISHED,RELATED,DNAT -j DROP\n",
-			i->name);
-	}
-	fputs("COMMIT\n", f);
-}
-
 /* Return: the caller's; NULL without memory. */
-static char *rules_of(const struct gn_setup *s, enum gn_routing routing, int family)
+static char *rules_of(const struct gn_setup *s, int family)
 {
-	const bool nat = family == AF_INET && has_nat(s);
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	size_t size;
 	FILE *f = open_memstream(&text, &size);
@@ -112,19 +96,16 @@ static char *rules_of(const struct gn_setup *s, enum gn_routing routing, int fam
 		return NULL;
 	if (s->n_drops)
 		put_drops(f, s);
-	if (nat)
+	if (family == AF_INET && has_nat(s))
 		put_nat(f, s);
-	if (nat && routing != GN_ROUTING_MANUAL)
-		put_filter(f, s);
 	return fclose(f) ? NULL : gn_steal_ptr(&text);
 }
 
 /* ---- into the kernel ---- */
 
-static int restore(const struct gn_setup *s, enum gn_routing routing, int family, int netns,
-		   struct gn_err *err)
+static int restore(const struct gn_setup *s, int family, int netns, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *rules = rules_of(s, routing, family);
+	GN_CLEANUP(gn_free_p) char *rules = rules_of(s, family);
 	const struct gn_daemon_options o = {
 		.words = (const char *const[]){ family == AF_INET ? RESTORE : RESTORE6, "rules", NULL },
 		.netns = netns,
@@ -151,21 +132,21 @@ static int exempt_bridges(int netns, struct gn_err *err)
 	return 0;
 }
 
-static int load(const struct gn_ethernet *e, const struct gn_setup *s, int netns, struct gn_err *err)
+static int load(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *err)
 {
 	int r = exempt_bridges(netns, err);
 
 	if (!r)
-		r = restore(s, e->routing, AF_INET, netns, err);
-	if (!r && s->n_drops && e->ipv6)
-		r = restore(s, e->routing, AF_INET6, netns, err);
+		r = restore(s, AF_INET, netns, err);
+	if (!r && s->n_drops && ipv6)
+		r = restore(s, AF_INET6, netns, err);
 	return r;
 }
 
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
 	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
-	const int r = s && (s->n_drops || has_nat(s)) ? load(t->ethernet, s, netns, err) : 0;
+	const int r = s && (s->n_drops || has_nat(s)) ? load(s, t->ethernet->ipv6, netns, err) : 0;
 
 	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
@@ -177,11 +158,10 @@ int gn_firewall_probe(struct gn_err *err)
 	const struct gn_setup s = {
 		.interfaces = &i, .n_interfaces = 1, .drops = &forward.port, .n_drops = 1
 	};
-	const struct gn_ethernet e = { .ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0 };
 	GN_NETNS_HOME here = { .fd = -1 };
 	int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err) ? -ENOPKG : gn_netns_home_open(&here, err);
 
 	if (!r)
-		r = load(&e, &s, here.fd, err);
+		r = load(&s, access("/proc/sys/net/ipv6", F_OK) == 0, here.fd, err);
 	return r == -ECHILD ? -EOPNOTSUPP : r;
 }
