@@ -17,7 +17,8 @@ PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev 
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
-	chromium chromium-driver python3-selenium node-typescript eslint tshark frr traceroute $(DEB_PACKAGES)
+	chromium chromium-driver python3-selenium node-typescript eslint tshark frr traceroute \
+	openvswitch-switch $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 
 VERSION := 0.4.0
@@ -155,7 +156,7 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
 BESIDE_OTHERS := $(wildcard tests/net/*.py) $(wildcard $(patsubst %,tests/net/%.sh,ethernet exec guest hostile lab \
-	memory overlay regions seeds study grade send sharing topologies zoo))
+	memory overlay regions seeds study firewall grade rstp send sharing topologies zoo))
 
 check-unit: unit
 	$(Q)tests/run $(UNIT)

@@ -67,6 +67,7 @@ static void examine_tools(int guest)
 		{ "ip", "iproute2", "a look at addresses and routes in a node (gossipnet exec)" },
 		{ "iptables-legacy", "iptables", "masquerade, forward and drop" },
 		{ "ospfd", "frr", "routing: ospf" },
+		{ "ovs-vswitchd", "openvswitch-switch", "stp: rstp, which is STP without it" },
 		{ "ping", "iputils-ping", "checks, and round trips between nodes (gossipnet exec)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
 	};

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/rstp.h"
 #include "topo/ethernet.h"
 
 static uint32_t leaves_of(const struct gn_topology *t, const struct gn_node *n)
@@ -177,7 +178,8 @@ static int fill(struct gn_plan *p, const struct gn_topology *t, struct gn_err *e
 		if (!gn_bridges(t->nodes[i].kind))
 			continue;
 		make_bridges(p, t, i);
-		assign_ports(p, t, i, core);
+		if (!gn_rstp_serves(t, i))
+			assign_ports(p, t, i, core);
 	}
 	r = join_tree(p, t, err);
 	for (uint32_t i = 0; !r && !t->ethernet && i < t->n_nodes; i++)

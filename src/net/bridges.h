@@ -45,7 +45,7 @@ struct gn_fdb_entry {
 struct gn_plan {
 	struct gn_bridge *bridges;
 	uint32_t n_bridges;
-	uint32_t *bridge_of; /* [2 * link + end]: the bridge there, or GN_NONE for a host or router */
+	uint32_t *bridge_of; /* [2 * link + end]: the kernel's bridge there, or GN_NONE */
 	struct gn_fdb_entry *entries;
 	size_t n_entries, entries_cap;
 };

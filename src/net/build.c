@@ -189,6 +189,7 @@ static int build(struct builder *b, struct gn_err *err)
 		{ wire_nodes, GN_BUILD_SETTINGS },
 		{ gn_build_entries, GN_BUILD_SETTINGS },
 		{ gn_build_filters, GN_BUILD_FILTERS },
+		{ gn_build_rstp, GN_BUILD_SETTINGS },
 		{ load_firewalls, GN_BUILD_FILTERS },
 		{ check, GN_BUILD_SETTINGS },
 		{ gn_build_ethernet_nodes, GN_BUILD_SETTINGS },

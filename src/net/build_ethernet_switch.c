@@ -2,6 +2,7 @@
 /* Switches and hubs of an ethernet. A hub is a bridge that learns nothing. */
 #include "net/builder.h"
 #include "net/request_ethernet.h"
+#include "net/rstp.h"
 
 void gn_build_queue_ethernet_switch(struct builder *b, const struct gn_bridge *bridge)
 {
@@ -22,9 +23,11 @@ static void queue_vlan(struct builder *b, const char *element, uint32_t index, u
 
 void gn_build_queue_ethernet_port(struct builder *b, const char *element, const struct gn_interface *i)
 {
-	if (b->t->ethernet->setups[i->node].vlans && i->vlan)
+	const bool vlans = b->t->ethernet->setups[i->node].vlans && !gn_rstp_serves(b->t, i->node);
+
+	if (vlans && i->vlan)
 		queue_vlan(b, element, i->index, i->vlan, false);
-	for (uint32_t k = 0; k < i->n_trunk; k++)
+	for (uint32_t k = 0; vlans && k < i->n_trunk; k++)
 		queue_vlan(b, element, i->index, i->trunk[k], true);
 	struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot raise the port", element);
 

@@ -4,6 +4,7 @@
 #include "net/builder.h"
 #include "net/hooks.h"
 #include "net/request.h"
+#include "net/rstp.h"
 #include "net/shortcut.h"
 
 /* Does this end of the link lead to where a switch's members share their rate? */
@@ -56,7 +57,7 @@ static void queue_filters(struct builder *b, uint32_t link, int end, int shortcu
 	gn_build_link_name(b, link, name);
 	snprintf(what, sizeof(what), "%s: cannot attach what can cut it", name);
 	if (b->net->cut)
-		gn_cut_queue(b->batch, b->net->cut, index, what);
+		gn_cut_queue(b->batch, b->net->cut, index, gn_rstp_serves(b->t, node), what);
 	if (shortcut >= 0)
 		queue_shortcut(b, name, index, shortcut);
 	if (!shares(b, link, end))

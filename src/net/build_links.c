@@ -3,6 +3,7 @@
 
 #include "net/builder.h"
 #include "net/request.h"
+#include "net/rstp.h"
 
 static struct gn_veth_end end_of(const struct builder *b, uint32_t link, int end, bool here)
 {
@@ -30,6 +31,7 @@ void gn_build_queue_link(struct builder *b, uint32_t link, int near)
 {
 	const struct gn_veth_end end[2] = { end_of(b, link, near, true), end_of(b, link, !near, false) };
 	const uint32_t bridge = b->plan.bridge_of[2 * link + (uint32_t)near];
+	const uint32_t far_bridge = b->plan.bridge_of[2 * link + (uint32_t)!near];
 	char element[GN_LINK_NAME_MAX];
 
 	gn_build_link_name(b, link, element);
@@ -37,9 +39,8 @@ void gn_build_queue_link(struct builder *b, uint32_t link, int near)
 
 	gn_msg_veth(m, end, bridge == GN_NONE ? 0 : b->plan.bridges[bridge].index);
 	gn_nl_end(b->batch, m);
-	if (gn_build_is_switch(b, link, !near))
-		gn_build_queue_enslave(b, element, end[1].index,
-				       b->plan.bridge_of[2 * link + (uint32_t)!near]);
+	if (far_bridge != GN_NONE)
+		gn_build_queue_enslave(b, element, end[1].index, far_bridge);
 }
 
 /*
@@ -102,6 +103,8 @@ static int disable_offloads(struct builder *b, uint32_t link, int end, struct gn
 		r = gn_offload_init(&b->offload, b->batch->fd, interface, err);
 	if (!r)
 		r = gn_offload_disable(&b->offload, b->batch->fd, interface, err);
+	if (!r && gn_rstp_serves(b->t, b->t->links[link].node[!end]))
+		r = gn_offload_disable_checksums(b->batch->fd, interface, err);
 	if (!r)
 		return 0;
 	gn_build_link_name(b, link, name);

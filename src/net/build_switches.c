@@ -5,6 +5,7 @@
 #include "net/builder.h"
 #include "net/request.h"
 #include "net/nft.h"
+#include "net/rstp.h"
 
 /* Interfaces of switches have addresses that no node has; the first bytes tell them apart. */
 void gn_build_switch_mac(uint32_t index, uint8_t mac[6])
@@ -157,7 +158,8 @@ int gn_build_switches(struct builder *b, struct gn_err *err)
 
 	gn_nl_use(b->batch, b->switches);
 	for (uint32_t i = 0; !r && i < b->plan.n_bridges; i++) {
-		queue_bridge(b, &b->plan.bridges[i]);
+		if (!gn_rstp_serves(b->t, b->plan.bridges[i].node))
+			queue_bridge(b, &b->plan.bridges[i]);
 		if (b->plan.bridges[i].leaf != GN_NONE)
 			queue_trunk(b, i);
 	}

@@ -21,8 +21,9 @@ struct builder {
 	struct gn_offload offload;
 	uint32_t wired; /* nodes */
 	gn_network_progress *progress;
-	gn_time reported; /* to that, last */
-	gn_time counted;  /* up to here the time is in net->took */
+	gn_time reported;     /* to that, last */
+	gn_time counted;      /* up to here the time is in net->took */
+	gn_time rstp_changed; /* a port of Open vSwitch, last */
 	void *context;
 };
 
@@ -41,6 +42,11 @@ int gn_build_entries(struct builder *b, struct gn_err *err);
 /* At all hooks: what can cut a link, if this kernel can, and the way to where a switch's members share their
  * rate. */
 int gn_build_filters(struct builder *b, struct gn_err *err);
+
+/* Start the switches of Open vSwitch, if there are any. Are they still looking for their spanning trees?
+ * Return: positive if so, 0 or -Exxx. */
+int gn_build_rstp(struct builder *b, struct gn_err *err);
+int gn_build_rstp_unsettled(struct builder *b, struct gn_err *err);
 
 /* Wait until every end of every link that is to carry frames does. */
 int gn_build_wait_up(struct builder *b, struct gn_err *err);

@@ -11,6 +11,7 @@
 #include "net/bpf.h"
 #include "net/hooks.h"
 #include "net/request.h"
+#include "net/rstp.h"
 #include "topo/owners.h"
 
 /*
@@ -36,7 +37,7 @@ struct gn_cut {
 	uint32_t n_links, n_nodes;
 	uint16_t port;				    /* of gossip */
 	int tables, partition, counters, addresses; /* maps */
-	int ingress, egress;			    /* programs */
+	int ingress, egress, relay;		    /* programs */
 	uint32_t *changes;			    /* the tables */
 	uint8_t *part;				    /* in the same memory */
 	size_t tables_size;			    /* bytes */
@@ -209,22 +210,24 @@ static void emit_pass(struct gn_bpf_program *p)
 	EMIT(p, ALU(BPF_MOV, BPF_REG_0, TC_ACT_UNSPEC), EXIT());
 }
 
-static int load_program(const struct gn_cut *c, bool ingress, int *ret, struct gn_err *err)
+enum hook { INGRESS, EGRESS, RELAY };
+
+static int load_program(const struct gn_cut *c, enum hook hook, int *ret, struct gn_err *err)
 {
 	struct gn_bpf_program p = { .n = 0 };
 
 	emit_link(&p, c);
-	if (ingress) {
+	if (hook == INGRESS)
 		emit_check_mark(&p);
-	} else {
+	else
 		emit_mark(&p);
+	if (hook == EGRESS)
 		emit_stamp(&p, c->port);
-	}
-	emit_partition(&p, c, ingress);
+	emit_partition(&p, c, hook == INGRESS);
 	emit_pass(&p);
 	emit_drop(&p, c, DOWN, offsetof(struct counters, down));
 	emit_drop(&p, c, PARTED, offsetof(struct counters, parted));
-	return gn_bpf_load(&p, ingress ? "gossipnet_in" : "gossipnet_out", ret, err);
+	return gn_bpf_load(&p, hook == INGRESS ? "gossipnet_in" : "gossipnet_out", ret, err);
 }
 
 static int make_tables(struct gn_cut *c, struct gn_err *err)
@@ -303,8 +306,10 @@ static int set_up(struct gn_cut *c, const struct gn_topology *t, struct gn_err *
 	if (!r)
 		r = make_addresses(c, t, err);
 	if (!r)
-		r = load_program(c, true, &c->ingress, err);
-	return r ? r : load_program(c, false, &c->egress, err);
+		r = load_program(c, INGRESS, &c->ingress, err);
+	if (!r && gn_rstp_serves_any(t))
+		r = load_program(c, RELAY, &c->relay, err);
+	return r ? r : load_program(c, EGRESS, &c->egress, err);
 }
 
 int gn_cut_new(const struct gn_topology *t, struct gn_cut **ret, struct gn_err *err)
@@ -322,7 +327,8 @@ int gn_cut_new(const struct gn_topology *t, struct gn_cut **ret, struct gn_err *
 			      .counters = -1,
 			      .addresses = -1,
 			      .ingress = -1,
-			      .egress = -1 };
+			      .egress = -1,
+			      .relay = -1 };
 	r = set_up(c, t, err);
 	if (r) {
 		gn_cut_free(c);
@@ -342,19 +348,21 @@ struct gn_cut *gn_cut_free(struct gn_cut *c)
 	gn_close_p(&c->addresses);
 	gn_close_p(&c->ingress);
 	gn_close_p(&c->egress);
+	gn_close_p(&c->relay);
 	free(c->changes);
 	free(c);
 	return NULL;
 }
 
-void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index, const char *what)
+void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index, bool relays,
+		  const char *what)
 {
 	struct nlmsghdr *m = gn_nl_request(b, "%s", what);
 
 	gn_msg_program(m, index, true, c->ingress);
 	gn_hooks_end(b, c->n_links, m);
 	m = gn_nl_request(b, "%s", what);
-	gn_msg_program(m, index, false, c->egress);
+	gn_msg_program(m, index, false, relays ? c->relay : c->egress);
 	gn_hooks_end(b, c->n_links, m);
 }
 

@@ -30,8 +30,10 @@ int gn_cut_new(const struct gn_topology *t, struct gn_cut **ret, struct gn_err *
 struct gn_cut *gn_cut_free(struct gn_cut *c);
 
 /* Queue "attach the programs to the interface @index", which has its hooks already. The index tells them
- * the link: it has to be one of gn_plan_index(). */
-void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index, const char *what);
+ * the link: it has to be one of gn_plan_index(). @relays: it is a port of Open vSwitch, whose frames only
+ * seem to be made there. */
+void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index, bool relays,
+		  const char *what);
 
 /* Links that go down lose what is under way on them, even if they are up again before that arrives. All of
  * them at once. Return, like the next two: 0, or the kernel's refusal. */

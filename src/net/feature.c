@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* What this kernel offers, found out by trying, in a child process with a namespace of its own. */
+#include <fcntl.h>
 #include <linux/netlink.h>
 #include <sched.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include "net/netlink.h"
 #include "net/nft.h"
 #include "net/qdisc.h"
+#include "net/rstp.h"
 #include "util/apart.h"
 
 #define PROBE_INDEX  100 /* of the interface that a probe makes */
@@ -147,7 +149,7 @@ static int probe_cut(struct gn_err *err)
 
 	gn_msg_hooks(m, PROBE_INDEX);
 	gn_nl_end(p.batch, m);
-	gn_cut_queue(p.batch, cut, PROBE_INDEX, "attaching an eBPF program to an interface");
+	gn_cut_queue(p.batch, cut, PROBE_INDEX, false, "attaching an eBPF program to an interface");
 	r = gn_nl_flush(p.batch, err);
 	gn_cut_free(cut);
 	return r;
@@ -206,12 +208,46 @@ static int probe_gre(struct gn_err *err)
 	return probe_device(GN_INTERFACE_GRE, err);
 }
 
+static int probe_rstp(struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int tun = open("/dev/net/tun", O_RDWR | O_CLOEXEC);
+
+	if (tun < 0)
+		return gn_fail(err, -ENOENT, "/dev/net/tun: %m");
+	GN_CLEANUP(probe_done) struct probe p;
+	int r = probe_init(&p, NETLINK_ROUTE, err);
+
+	if (r)
+		return r;
+	queue_veth(&p);
+	struct nlmsghdr *m = gn_nl_request(p.batch, "making a macvlan");
+
+	gn_msg_passthru(m, "p2", PROBE_INDEX + 2, PROBE_INDEX);
+	gn_nl_end(p.batch, m);
+	return gn_nl_flush(p.batch, err);
+}
+
 static int probe_ipv6(struct gn_err *err)
 {
 	return access("/proc/sys/net/ipv6", F_OK) ? gn_fail(err, -errno, "/proc/sys/net/ipv6: %m") : 0;
 }
 
-enum { NAMESPACES, VETH, BRIDGE, NF_TABLES, NETEM, CUT, SHARED, VLANS, VXLAN, IPIP, GRE, IPV6, FIREWALL };
+enum {
+	NAMESPACES,
+	VETH,
+	BRIDGE,
+	NF_TABLES,
+	NETEM,
+	CUT,
+	SHARED,
+	VLANS,
+	VXLAN,
+	IPIP,
+	GRE,
+	IPV6,
+	FIREWALL,
+	RSTP
+};
 
 static const struct gn_feature features[] = {
 	[NAMESPACES] = { "network namespaces", "anything: each node lives in one", "CONFIG_NET_NS",
@@ -233,8 +269,8 @@ static const struct gn_feature features[] = {
 	[GRE] = { "GRE", "tunnel: gre", "CONFIG_NET_IPGRE", probe_gre },
 	[IPV6] = { "IPv6", "such addresses", "CONFIG_IPV6", probe_ipv6 },
 	[FIREWALL] = { "legacy iptables", "masquerade, forward and drop",
-		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_FILTER, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW",
-		       gn_firewall_probe },
+		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW", gn_firewall_probe },
+	[RSTP] = { "macvlan and tun", "stp: rstp", "CONFIG_MACVLAN, CONFIG_TUN", probe_rstp },
 };
 
 const struct gn_feature *gn_network_feature(size_t i)
@@ -282,6 +318,14 @@ int gn_network_probe(const struct gn_feature *f, struct gn_err *err)
 	return gn_fail(err, r, "%s: %s", f->name, why.text);
 }
 
+static bool has_bridge_with_vlans(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
+		if (t->ethernet->setups[v].vlans && !gn_rstp_serves(t, v))
+			return true;
+	return false;
+}
+
 int gn_network_missing(const struct gn_topology *t, struct gn_err *err)
 {
 	const bool needed[GN_ARRAY_LEN(features)] = {
@@ -292,12 +336,13 @@ int gn_network_missing(const struct gn_topology *t, struct gn_err *err)
 		[NETEM] = gn_network_is_shaped(t),
 		[CUT] = gn_network_is_cut(t),
 		[SHARED] = gn_network_is_shared(t),
-		[VLANS] = gn_ethernet_has_vlans(t) || gn_ethernet_has(t, GN_INTERFACE_VLAN),
+		[VLANS] = has_bridge_with_vlans(t) || gn_ethernet_has(t, GN_INTERFACE_VLAN),
 		[VXLAN] = gn_ethernet_has(t, GN_INTERFACE_VXLAN),
 		[IPIP] = gn_ethernet_has(t, GN_INTERFACE_IPIP),
 		[GRE] = gn_ethernet_has(t, GN_INTERFACE_GRE),
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
 		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
+		[RSTP] = gn_rstp_serves_any(t),
 	};
 	struct gn_err missing = { "" };
 

@@ -19,6 +19,7 @@ struct gn_network {
 	struct gn_shapes shapes;
 	struct gn_cable *cables; /* by link; NULL: none was ever pulled */
 	struct gn_daemons daemons;
+	struct gn_ovs *ovs; /* NULL: no switch is one of Open vSwitch */
 	struct gn_cut *cut; /* NULL if this kernel has none of it */
 	int numbers;	    /* with it: the eBPF array that numbers captured packets; else -1 */
 	gn_dur took[GN_BUILD_PHASES];

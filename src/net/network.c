@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "net/internal.h"
+#include "net/ovs.h"
 #include "topo/check.h"
 
 bool gn_network_is_shaped(const struct gn_topology *t)
@@ -51,6 +52,7 @@ struct gn_network *gn_network_free(struct gn_network *net)
 	gn_close_p(&net->switches); /* first: else the kernel searches it for each of the others */
 	for (uint32_t i = 0; net->nodes && i < net->topology->n_nodes; i++)
 		gn_close_p(&net->nodes[i]);
+	gn_ovs_free(net->ovs);
 	gn_cut_free(net->cut);
 	gn_network_forget_cables(net);
 	gn_close_p(&net->numbers);

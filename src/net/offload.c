@@ -89,3 +89,11 @@ int gn_offload_disable(const struct gn_offload *o, int socket, const char *inter
 	gn_nl_fail(err, r, NULL);
 	return gn_wrap(err, r, "%s: cannot switch off the offloads", interface);
 }
+
+int gn_offload_disable_checksums(int socket, const char *interface, struct gn_err *err)
+{
+	const int r = ethtool(socket, interface, &(struct ethtool_value){ .cmd = ETHTOOL_STXCSUM });
+
+	return r ? gn_wrap(err, gn_nl_fail(err, r, NULL), "%s: cannot have checksums computed", interface)
+		 : 0;
+}

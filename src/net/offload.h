@@ -26,6 +26,10 @@ int gn_offload_init(struct gn_offload *o, int socket, const char *interface, str
 /* Switch them off on @interface, in the namespace of @socket, which may be of any kind. */
 int gn_offload_disable(const struct gn_offload *o, int socket, const char *interface, struct gn_err *err);
 
+/* A veth leaves checksums to hardware that never comes. The kernel knows; who reads frames and sends them on
+ * does not. */
+int gn_offload_disable_checksums(int socket, const char *interface, struct gn_err *err);
+
 /* Does a feature with this name cut packets late or merge them? */
 bool gn_offload_merges(const char *feature);
 

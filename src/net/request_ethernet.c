@@ -46,6 +46,18 @@ void gn_msg_switch(struct nlmsghdr *m, uint32_t index, const struct gn_setup *s)
 	mnl_attr_nest_end(m, info);
 }
 
+void gn_msg_forget(struct nlmsghdr *m, const char *bridge)
+{
+	put_header(m, RTM_NEWLINK, AF_UNSPEC, 0);
+	mnl_attr_put_strz(m, IFLA_IFNAME, bridge);
+	struct nlattr *info = mnl_attr_nest_start(m, IFLA_LINKINFO);
+	mnl_attr_put_strz(m, IFLA_INFO_KIND, "bridge");
+	struct nlattr *data = mnl_attr_nest_start(m, IFLA_INFO_DATA);
+	mnl_attr_put(m, IFLA_BR_FDB_FLUSH, 0, "");
+	mnl_attr_nest_end(m, data);
+	mnl_attr_nest_end(m, info);
+}
+
 void gn_msg_port_vlan(struct nlmsghdr *m, uint32_t index, uint16_t vlan, bool tagged)
 {
 	const struct bridge_vlan_info info = {
@@ -115,6 +127,20 @@ static void put_neighbour(struct nlmsghdr *m, struct ndmsg n, const struct gn_ip
 	*(struct ndmsg *)mnl_nlmsg_put_extra_header(m, sizeof(n)) = n;
 	put_ip(m, NDA_DST, ip);
 	mnl_attr_put(m, NDA_LLADDR, 6, mac);
+}
+
+void gn_msg_passthru(struct nlmsghdr *m, const char *name, uint32_t index, uint32_t lower)
+{
+	gn_msg_up(m, index);
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
+	mnl_attr_put_strz(m, IFLA_IFNAME, name);
+	mnl_attr_put_u32(m, IFLA_LINK, lower);
+	struct nlattr *info = mnl_attr_nest_start(m, IFLA_LINKINFO);
+	mnl_attr_put_strz(m, IFLA_INFO_KIND, "macvlan");
+	struct nlattr *data = mnl_attr_nest_start(m, IFLA_INFO_DATA);
+	mnl_attr_put_u32(m, IFLA_MACVLAN_MODE, MACVLAN_MODE_PASSTHRU);
+	mnl_attr_nest_end(m, data);
+	mnl_attr_nest_end(m, info);
 }
 
 void gn_msg_vxlan_remote(struct nlmsghdr *m, uint32_t index, const struct gn_ip *remote)

@@ -194,7 +194,11 @@ static int wait_for_trees(struct wait *w, struct gn_err *err)
 	const gn_time deadline = gn_now() + 6 * PATIENCE;
 	int r = 0;
 
-	while (!r && w->working.undecided) {
+	while (!r) {
+		const int unsettled = w->working.undecided ? 1 : gn_build_rstp_unsettled(w->b, err);
+
+		if (unsettled <= 0)
+			return unsettled;
 		if (gn_now() > deadline)
 			return gn_fail(
 				err, -ETIMEDOUT,
@@ -229,7 +233,7 @@ static uint32_t nudge_node(struct wait *w, const struct gn_node *n, struct gn_er
 static bool is_on_switches_alone(const struct builder *b, const struct gn_node *n)
 {
 	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++)
-		if (!gn_build_is_switch(b, b->t->ports[k].link, !b->t->ports[k].end))
+		if (b->plan.bridge_of[2 * b->t->ports[k].link + !b->t->ports[k].end] == GN_NONE)
 			return false;
 	return true;
 }

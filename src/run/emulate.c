@@ -7,6 +7,7 @@
 #include <sys/utsname.h>
 
 #include "net/daemon.h"
+#include "net/tree_watch.h"
 #include "run/capture.h"
 #include "run/checks.h"
 #include "run/collector.h"
@@ -45,6 +46,7 @@ struct emulation {
 	const struct gn_topology *t;
 	struct gn_status status;
 	struct gn_network *net;
+	struct gn_tree_watch *trees;
 	struct gn_nodes nodes;
 	struct gn_store *store;
 	struct gn_collector collector;
@@ -224,6 +226,8 @@ static int build(struct emulation *e, struct gn_err *err)
 	r = gn_network_build(e->t, on_building, e, &e->net, err);
 	if (r == 0 && e->t->ethernet)
 		r = start_services(e, err);
+	if (r == 0)
+		r = gn_tree_watch_new(e->net, &e->loop, &e->trees, err);
 	if (r < 0)
 		return r;
 	e->wired = gn_now();
@@ -850,6 +854,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_cgroups_free(e.cgroups);
 	if (e.net)
 		o->on_network(o->context, NULL, NULL);
+	gn_tree_watch_free(e.trees);
 	gn_network_free(e.net);
 	gn_nodes_done(&e.nodes);
 	gn_event_loop_close(&e.loop);

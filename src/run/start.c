@@ -14,6 +14,7 @@
 #include "topo/load.h"
 #include "net/firewall.h"
 #include "net/network.h"
+#include "net/rstp.h"
 #include "node/enter.h"
 #include "util/printable.h"
 #include "view/commands.h"
@@ -209,6 +210,8 @@ static int choose_kernel(const char *asked, const struct gn_topology *t, bool *r
 
 	if (gn_firewall_installed(t, err) < 0)
 		return -ENOENT;
+	if (gn_rstp_installed(t, &lack) < 0)
+		gn_log(GN_LOG_WARNING, "%s", lack.text);
 	if (asked && !strcmp(asked, "uml")) {
 		int r = gn_vm_available(err);
 

@@ -44,11 +44,3 @@ bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type)
 			return true;
 	return false;
 }
-
-bool gn_ethernet_has_vlans(const struct gn_topology *t)
-{
-	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
-		if (t->ethernet->setups[v].vlans)
-			return true;
-	return false;
-}

@@ -144,9 +144,8 @@ bool gn_interface_has(const struct gn_interface *i, const struct gn_ip *ip);
 const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 			 char buf[GN_INTERFACE_NAME_MAX + 1]);
 
-/* Is there an interface of that type? A switch that keeps VLANs apart? */
+/* Is there an interface of that type? */
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
-bool gn_ethernet_has_vlans(const struct gn_topology *t);
 
 /* Its lines of the plan. */
 void gn_ethernet_print(const struct gn_topology *t, FILE *f);
