@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
@@ -7,7 +6,6 @@
 #include "run/start.h"
 #include "topo/examples.h"
 #include "topo/submission.h"
-#include "util/printable.h"
 #include "view/grades.h"
 
 enum { POINTS_LOST = 3 };
@@ -45,15 +43,6 @@ static int load(const struct gn_options *o, char **names, struct gn_submission *
 	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
 }
 
-/* The i-th thing that is wrong in the student's file; NULL behind the last. */
-static const char *mistake(const struct gn_submission *s, size_t i)
-{
-	if (i < s->mistakes.n)
-		return s->mistakes.lines[i];
-	i -= s->mistakes.n;
-	return s->topology && i < s->topology->n_warnings ? s->topology->warnings[i] : NULL;
-}
-
 static void print_json(const struct gn_submission *s, const struct gn_grades *g)
 {
 	struct gn_json j = { .f = stdout };
@@ -61,8 +50,8 @@ static void print_json(const struct gn_submission *s, const struct gn_grades *g)
 	gn_json_open(&j, NULL, '{');
 	gn_grades_write(g, &j);
 	gn_json_open(&j, "mistakes", '[');
-	for (size_t i = 0; mistake(s, i); i++)
-		gn_json_text(&j, NULL, mistake(s, i));
+	for (size_t i = 0; i < s->mistakes.n; i++)
+		gn_json_text(&j, NULL, s->mistakes.lines[i]);
 	gn_json_close(&j, ']');
 	gn_json_close(&j, '}');
 	putchar('\n');
@@ -70,13 +59,8 @@ static void print_json(const struct gn_submission *s, const struct gn_grades *g)
 
 static void print_table(const struct gn_submission *s, const struct gn_grades *g)
 {
-	char line[2048];
-
-	for (size_t i = 0; mistake(s, i); i++) {
-		snprintf(line, sizeof(line), "%s", mistake(s, i));
-		gn_make_printable(line);
-		puts(line);
-	}
+	for (size_t i = 0; i < s->mistakes.n; i++)
+		puts(s->mistakes.lines[i]);
 	gn_grades_print(g, stdout);
 }
 

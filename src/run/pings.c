@@ -8,6 +8,8 @@
 #define AGAIN (500 * GN_MSEC)
 #define STUCK (60 * GN_SEC) /* after its own time */
 
+enum { STORM = 100 }; /* broadcasts a second, on each link */
+
 struct ping_command {
 	char pattern[GN_TRAIL_PATTERN], seconds[24], ip[GN_IP_TEXT];
 	const char *words[16];
@@ -21,6 +23,7 @@ struct batch {
 	struct gn_ping *pings;
 	uint32_t first, n; /* among all */
 	uint32_t ended;	   /* of all */
+	uint64_t broadcasts;
 	struct ping_command commands[GN_PINGS_AT_ONCE];
 	struct gn_command_plan plans[GN_PINGS_AT_ONCE];
 	struct gn_trail trails[GN_PINGS_AT_ONCE];
@@ -67,6 +70,9 @@ static int on_packet(void *context, const struct gn_tap_record *r)
 {
 	struct batch *b = context;
 
+	/* IPv6 asks for its neighbours at 33:33:ff (RFC 2464, 7). */
+	b->broadcasts +=
+		r->size >= 3 && (!memcmp(r->data, "\xff\xff\xff", 3) || !memcmp(r->data, "\x33\x33\xff", 3));
 	gn_trails_take(b->o->topology, b->trails, b->first, b->n, r);
 	return 0;
 }
@@ -102,13 +108,18 @@ static int follow(struct batch *b, struct gn_command_keepers *keepers, struct gn
 		return r;
 	gn_tap_read(&reader, on_packet, b); /* what has piled up */
 	const uint64_t missed = reader.control->missed;
+	const gn_time began = gn_now();
 
+	b->broadcasts = 0;
 	r = watch(b, keepers, &reader, err);
+	const bool storm =
+		b->broadcasts / b->o->topology->n_links > STORM * (1 + (gn_now() - began) / GN_SEC);
+
 	for (uint32_t i = 0; i < b->n; i++) {
 		struct gn_ping *p = &b->pings[i];
 
 		p->answered = b->trails[i].answered;
-		p->obscure = b->trails[i].overrun || reader.control->missed != missed;
+		p->obscure = storm || b->trails[i].overrun || reader.control->missed != missed;
 		p->end = gn_trail_end(&b->trails[i]);
 		p->n_way = gn_trail_way(&b->trails[i], p->way);
 		free(b->trails[i].hops);

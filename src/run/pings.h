@@ -13,9 +13,9 @@ struct gn_ping {
 	struct gn_ip ip;
 	gn_dur timeout;
 
-	bool got_answer;			    /* from anybody */
-	bool answered;				    /* @to has sent one */
-	bool obscure;				    /* there were more packets than could be looked at */
+	bool got_answer; /* from anybody */
+	bool answered;	 /* @to has sent one */
+	bool obscure;	 /* there was a storm, or more packets than could be looked at */
 	uint32_t end, way[GN_TRAIL_WAY_MAX], n_way; /* see trail.h */
 };
 

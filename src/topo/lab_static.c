@@ -191,6 +191,8 @@ void gn_lab_static_routes(struct gn_lab *l)
 	s.queue = gn_lab_alloc(l, l->e->n_segments, sizeof(*s.queue));
 	s.found = gn_lab_alloc(l, s.n_networks + 2, sizeof(*s.found));
 	for (uint32_t v = 0; v < l->p->t.n_nodes && !gn_report_has_mistakes(l->p->report); v++) {
+		if (l->e->setups[v].n_routes < l->nodes[v]->gateway.n + l->nodes[v]->routes.n)
+			continue; /* a wrong one was left out, and must not be put right */
 		if (!l->e->own_addresses)
 			take_direct(l, v);
 		else if (!gn_bridges(l->p->nodes[v].kind))

@@ -5,6 +5,7 @@
 
 #include "config/keys.h"
 #include "topo/load_text.h"
+#include "util/printable.h"
 
 enum { MISTAKES_MAX = 200, NODES_MAX = 1000, LINKS_MAX = 2000, BYTES_MAX = 1 << 20 };
 
@@ -92,7 +93,22 @@ static bool is_at(struct gn_place a, struct gn_place b)
 	return a.line == b.line && a.col == b.col;
 }
 
-/* The smallest thing that begins there. An interface whose ip is left out would be given a right one. */
+/* These keys would be given a right value if they were left out: they get a useless one. Return: whether @y
+ * has. */
+static bool make_useless(struct gn_yaml *y)
+{
+	const char *useless = !strcmp(y->key, "ip") ? "none" : "0.0.0.0";
+
+	if (!gn_has_word("ip gateway via", y->key) || (y->text && !strcmp(y->text, useless)))
+		return false;
+	y->kind = GN_YAML_SCALAR;
+	y->text = useless;
+	y->first = y->last = NULL;
+	y->n = 0;
+	return true;
+}
+
+/* The smallest thing that begins there. */
 static bool leave_out(struct gn_yaml *parent, struct gn_place at)
 {
 	for (struct gn_yaml *y = parent->first; y; y = y->next) {
@@ -100,15 +116,10 @@ static bool leave_out(struct gn_yaml *parent, struct gn_place at)
 			return true;
 		if (!is_at(y->place, at) && !(y->key && is_at(y->key_place, at)))
 			continue;
-		if (y->key && !strcmp(y->key, "ip") && (!y->text || strcmp(y->text, "none")))
-			*y = (struct gn_yaml){ .next = y->next,
-					       .key = y->key,
-					       .text = "none",
-					       .place = y->place,
-					       .key_place = y->key_place,
-					       .kind = GN_YAML_SCALAR };
-		else
+		if (!y->key || !make_useless(y))
 			gn_yaml_remove(parent, y);
+		if (!parent->n && parent->key)
+			make_useless(parent);
 		return true;
 	}
 	return false;
@@ -122,26 +133,34 @@ static void on_parsed(void *context, struct gn_yaml *root)
 		g->n_left_out += leave_out(root, g->wrong[i]);
 }
 
-/* Take over the first of @found: the others may follow from it. Return: 0; -EINVAL: it is not in @file;
- * -ENOMEM. */
-static int note_first(struct grading *g, const char *file, struct gn_mistakes *found, struct gn_mistakes *ret)
+/* Of a @line "FILE:LINE:COL: sentence". Return: whether it is of @file. */
+static bool place_of(const char *line, const char *file, struct gn_place *ret)
 {
 	const size_t n = strlen(file);
-	struct gn_place *at = &g->wrong[g->n_wrong++];
-	const bool ours = !strncmp(found->lines[0], file, n) && found->lines[0][n] == ':';
-	bool again = false;
+	const bool ours = !strncmp(line, file, n) && line[n] == ':';
 
-	if (ours && sscanf(found->lines[0] + n, ":%u:%u:", &at->line, &at->col) != 2)
-		at->line = 0;
-	for (const struct gn_place *before = g->wrong; ours && before < at; before++)
-		again |= is_at(*before, *at);
-	if (gn_grow(&ret->lines, ret->n, &ret->cap, sizeof(*ret->lines)))
-		return -ENOMEM;
-	if (!again)
-		ret->lines[ret->n++] = gn_steal_ptr(&found->lines[0]);
-	return ours ? 0 : -EINVAL;
+	if (!ours || sscanf(line + n, ":%u:%u:", &ret->line, &ret->col) != 2)
+		*ret = (struct gn_place){ .line = 0 };
+	return ours;
 }
 
+/* Unless its place had a mistake before: then it comes of what was left out there. */
+static int tell(const struct grading *g, const char *file, const char *line, struct gn_mistakes *ret)
+{
+	struct gn_place at;
+
+	place_of(line, file, &at);
+	for (size_t i = 0; i < g->n_wrong; i++)
+		if (is_at(g->wrong[i], at))
+			return 0;
+	if (gn_grow(&ret->lines, ret->n, &ret->cap, sizeof(*ret->lines)) ||
+	    !(ret->lines[ret->n] = gn_strdup(line)))
+		return -ENOMEM;
+	gn_make_printable(ret->lines[ret->n++]);
+	return 0;
+}
+
+/* One mistake at a time: the others may follow from it. */
 static int load_network(struct grading *g, const struct gn_load_options *o, struct gn_submission *ret)
 {
 	struct gn_limits limits = *gn_limits_default();
@@ -160,7 +179,9 @@ static int load_network(struct grading *g, const struct gn_load_options *o, stru
 			return r;
 		if (g->n_left_out < g->n_wrong) /* the last one is of nothing that can be left out */
 			return 0;
-		r = note_first(g, o->file, &found, &ret->mistakes);
+		r = tell(g, o->file, found.lines[0], &ret->mistakes);
+		if (!place_of(found.lines[0], o->file, &g->wrong[g->n_wrong++]))
+			return -EINVAL;
 	}
 	return r;
 }
@@ -172,11 +193,15 @@ int gn_submission_load(const struct gn_load_options *o, const char *tasks, struc
 	const struct gn_yaml_editor editor = { on_parsed, on_merged, &g };
 	const struct gn_load_options alone = { .file = tasks, .editor = &editor };
 	struct gn_load_options edited = *o;
-	const int r = gn_topology_load_text(&alone, nothing, strlen(nothing), gn_limits_default(),
-					    &ret->tasks, &ret->mistakes);
+	int r = gn_topology_load_text(&alone, nothing, strlen(nothing), gn_limits_default(), &ret->tasks,
+				      &ret->mistakes);
 
 	edited.editor = &editor;
-	return r ? r : load_network(&g, &edited, ret);
+	if (r == 0)
+		r = load_network(&g, &edited, ret);
+	for (uint32_t i = 0; r == 0 && ret->topology && i < ret->topology->n_warnings; i++)
+		r = tell(&g, o->file, ret->topology->warnings[i], &ret->mistakes);
+	return r;
 }
 
 void gn_submission_done(struct gn_submission *s)

@@ -12,7 +12,7 @@
 struct gn_submission {
 	struct gn_topology *tasks;    /* the checks, in a network of nothing */
 	struct gn_topology *topology; /* the checks, in the student's network; NULL: none can be made of it */
-	struct gn_mistakes mistakes;
+	struct gn_mistakes mistakes;  /* with the warnings */
 };
 
 /**

@@ -177,9 +177,23 @@ print(json.dumps({
 EOF
 graded drawn.json tasks.yaml
 
+cat >wrong.yaml <<'Y'
+nodes: [{name: a, gateway: 10.9.9.9}, {name: b, gateway: 10.0.2}, {name: c}, {name: d}, {name: e}, {name: r, kind: router}]
+links: [{between: [a, r], a: {ip: 10.0.1.2/24}}, {between: [b, r], a: {ip: 10.0.2.2/24}},
+        {between: [c, r], a: {ip: [10.0.3.2]}}, {between: [d, r]}, {between: [e, r]}]
+checks:
+  - {node: a, reaches: e, timeout: 1s, hint: "gets nowhere"}
+  - {node: b, reaches: e, timeout: 1s, hint: "gets nowhere"}
+  - {node: c, reaches: e, hint: "no address"}
+  - {node: d, reaches: e}
+Y
+graded wrong.yaml
+same "each mistake is named once" "$(out 'len(d["mistakes"])')" 3
+
 cat >storm.yaml <<'Y'
-nodes: [{name: h, count: 2}, {name: s, count: 3, kind: hub}]
-links: [{between: [h1, s1]}, {between: [h2, s2]}, {between: [s1, s2]}, {between: [s2, s3]}, {between: [s3, s1]}]
+nodes: [{name: h, count: 2}]
+generate: {graph: full, nodes: 3, name: s, kind: hub}
+links: [{between: [h1, s1]}, {between: [h2, s2]}]
 checks:
   - {node: h1, does_not_reach: h2, timeout: 1s, hint: "flooded|is answered"}
   - {node: h1, same_network: h2}
