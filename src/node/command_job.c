@@ -60,11 +60,13 @@ static void drain(struct gn_command_job *j)
 
 static bool is_busy(const char *stat, pid_t session)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(stat, "re");
+	FILE *f = fopen(stat, "re");
 	char line[256], state;
 	const char *rest = f && fgets(line, sizeof(line), f) ? strrchr(line, ')') : NULL;
 	int its;
 
+	if (f)
+		fclose(f);
 	return rest && sscanf(rest, ") %c %*d %*d %d", &state, &its) == 2 && its == session &&
 	       (state == 'R' || state == 'D');
 }
