@@ -211,7 +211,7 @@ static const struct {
 	  "t.yaml:1:1: unknown key \"nods\" (did you mean \"nodes\"?)\n" },
 	{ "unknown key, no neighbour", LAN "colour: red\n",
 	  "t.yaml:3:1: unknown key \"colour\": a topology has name, seed, duration, until, log, capture, include, nodes, links, "
-	  "generate, routes, network, gossip, events, schedule\n" },
+	  "generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, schedule, checks\n" },
 	{ "what Mininet calls it", MESH("bw: 10"),
 	  "t.yaml:2:27: unknown key \"bw\": write rate (data rate of the link; whole bytes per second)\n" },
 	{ "what others call it, in gossip", LAN "gossip: {interval: 1s}\n",
