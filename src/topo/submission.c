@@ -149,6 +149,8 @@ static int tell(const struct grading *g, const char *file, const char *line, str
 {
 	struct gn_place at;
 
+	if (ret->n && !strcmp(line, ret->lines[ret->n - 1]))
+		return 0;
 	place_of(line, file, &at);
 	for (size_t i = 0; i < g->n_wrong; i++)
 		if (is_at(g->wrong[i], at))

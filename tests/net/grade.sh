@@ -190,6 +190,16 @@ Y
 graded wrong.yaml
 same "each mistake is named once" "$(out 'len(d["mistakes"])')" 3
 
+cat >leases.yaml <<'Y'
+nodes: [{name: h, count: 2}, {name: far}, {name: s, kind: switch}, {name: r, kind: router}]
+links: [{between: [h, s], a: {ip: dhcp}}, {between: [r, s], a: {ip: 172.16.0.1/24, dhcp: true}}, {between: [r, far]}]
+checks:
+  - {node: h1, has_address: 172.16.0.0/24}
+  - {node: h1, same_network: h2}
+  - {node: far, reaches: h2, path: [r, s]}
+Y
+graded leases.yaml
+
 cat >storm.yaml <<'Y'
 nodes: [{name: h, count: 2}]
 generate: {graph: full, nodes: 3, name: s, kind: hub}
@@ -214,7 +224,7 @@ has "its page" "$(page_data own/report.html 'd["headline"]')" '1 of 3 points'
 said=$(unshare --mount sh -c "mount --bind /bin/false $(command -v ping) && $GN grade own.yaml own.yaml" 2>&1)
 has "no grade without a ping that works" "$? $said" '^1 .*iputils-ping'
 chmod 755 .
-cp "$GN" "$top/topo/exercise.yaml" open
+cp "$GN" open/gossipnet && cp "$top/topo/exercise.yaml" open
 said=$(cd open && setpriv --reuid 65534 --regid 65534 --clear-groups ./gossipnet grade exercise.yaml exercise.yaml)
 same "the example, by an ordinary user" "$? ${said##*$'\n'}" "0 10 of 10 points, 7 of 7 checks passed"
 
