@@ -156,7 +156,7 @@ $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(LOOPS)
 # Of the tests with networks those that mind nobody beside them: they measure no time, or the fastest of
 # several.
 BESIDE_OTHERS := $(wildcard tests/net/*.py) $(wildcard $(patsubst %,tests/net/%.sh,ethernet exec guest hostile lab \
-	memory overlay regions seeds study firewall grade rstp send sharing topologies zoo))
+	daemon dhcp memory overlay regions seeds study firewall grade rstp send sharing topologies zoo))
 
 check-unit: unit
 	$(Q)tests/run $(UNIT)

@@ -155,13 +155,15 @@ void gn_daemons_done(struct gn_daemons *all)
 
 static struct gn_daemon *add_daemon(struct gn_daemons *all, const struct gn_daemon_options *o)
 {
-	GN_CLEANUP(gn_free_p) struct gn_daemon *d = calloc(1, sizeof(*d));
+	struct gn_daemon *d = calloc(1, sizeof(*d));
 
 	if (!d)
 		return NULL;
 	d->end = mmap(NULL, sizeof(*d->end), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (d->end == MAP_FAILED)
+	if (d->end == MAP_FAILED) {
+		free(d);
 		return NULL;
+	}
 	if (o->node)
 		snprintf(d->name, sizeof(d->name), "node %s: %s", o->node, o->words[0]);
 	else
@@ -169,7 +171,8 @@ static struct gn_daemon *add_daemon(struct gn_daemons *all, const struct gn_daem
 	d->uid = o->beside ? o->beside->uid : FIRST_UID + all->started++;
 	d->gid = o->beside ? o->beside->gid : d->uid;
 	d->next = all->first;
-	return all->first = gn_steal_ptr(&d);
+	all->first = d;
+	return d;
 }
 
 static int take_user(struct gn_daemon *d, const char *name, struct gn_err *err)

@@ -212,6 +212,7 @@ static int start_services(struct emulation *e, struct gn_err *err)
 					       .context = e->o->context };
 	int r = 0;
 
+	show(e, "wiring", e->t->n_nodes, e->t->n_nodes);
 	if (e->t->capture && gn_services_daemons(e->t))
 		r = gn_live_capture_new(e->net, e->t, e->o->folder, &e->capture, err);
 	return r < 0 ? r : gn_services_start(&o, &e->services, err);

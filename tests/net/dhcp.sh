@@ -90,6 +90,7 @@ soon() {
 }
 daemon() { pgrep -x -P "$(pgrep -d, -P $run)" "$1"; }
 check "exec has the name server" soon pc "grep 10.0.1.1 /etc/resolv.conf && getent hosts r"
+kill -0 $run || finish
 gn exec "dhcp$$" pc -- ip route del default
 kill -USR1 "$(daemon busybox)"
 check "a renewal is applied" soon pc "ip route | grep 'default via 10.0.1.1'"
