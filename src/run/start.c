@@ -208,10 +208,6 @@ static int choose_kernel(const char *asked, const struct gn_topology *t, bool *r
 {
 	struct gn_err lack = { "" }, no_guest = { "" };
 
-	if (gn_firewall_installed(t, err) < 0)
-		return -ENOENT;
-	if (gn_rstp_installed(t, &lack) < 0)
-		gn_log(GN_LOG_WARNING, "%s", lack.text);
 	if (asked && !strcmp(asked, "uml")) {
 		int r = gn_vm_available(err);
 
@@ -234,6 +230,16 @@ static int choose_kernel(const char *asked, const struct gn_topology *t, bool *r
 			       no_guest.text);
 	gn_log(GN_LOG_INFO, "running in a User-Mode Linux guest: %s", lack.text);
 	return 0;
+}
+
+static int check_packages(const struct gn_topology *t, struct gn_err *err)
+{
+	struct gn_err warning;
+	const int r = gn_services_missing(t, err);
+
+	if (gn_rstp_installed(t, &warning) < 0)
+		gn_log(GN_LOG_WARNING, "%s", warning.text);
+	return r < 0 ? r : gn_firewall_installed(t, err);
 }
 
 /* Before anything is made: limits that the schedule wants must be possible here. */
@@ -366,7 +372,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0 && !o->trust)
 		r = check_users(t, err);
 	if (r == 0)
-		r = gn_services_missing(t, err);
+		r = check_packages(t, err);
 	if (r == 0)
 		r = choose_kernel(o->kernel, t, &guest, err);
 	if (r == 0 && !guest)
