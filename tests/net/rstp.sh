@@ -78,6 +78,14 @@ schedule:
   - {sleep: 3.5s}
 Y
 
+cat >gossip.yaml <<'Y'
+until: informed
+nodes: [{name: h, count: 2}, {name: s, kind: switch, stp: rstp}]
+links: [{between: [h, s]}]
+capture: {nodes: h1}
+events: [{at: 0s, from: h1}]
+Y
+
 without_ovs() { unshare -m sh -c 'mount --bind /dev/null /usr/sbin/ovs-vswitchd && exec "$@"' - "$GN" "$@"; }
 
 gn run mixed.yaml -o mixed --set nodes.s3.stp=true --set nodes.s4.stp=true >mixed.said 2>&1 &
@@ -85,6 +93,7 @@ without_ovs run mixed.yaml -o without >without.said 2>&1 &
 gn run ring.yaml -o ring >ring.said 2>&1 &
 gn run shaped.yaml -o shaped --kernel uml >shaped.said 2>&1 &
 gn run vlans.yaml -o vlans >vlans.said 2>&1
+gn run gossip.yaml -q -o gossip
 wait
 for run in ring mixed without vlans shaped; do
 	has "$run" "$(cat $run.said)" '^([0-9]+) of \1 commands passed'
@@ -96,6 +105,8 @@ has "the kernel's switches have the same root" "$(bpdus mixed)" '^STP root of pr
 same "without Open vSwitch it is STP" "$(bpdus without | cut -d ' ' -f 1 | uniq)" STP
 has "and a warning" "$(cat without.said)" 'in place of RSTP.*install the package openvswitch-switch'
 same "gossip takes the delays of both links" "$(sql shaped/run.db "SELECT min(t_ns - sent_ns) >= 40e6 FROM arrival WHERE hop")" 1
+same "its time of sending is the host's, not the switch's" "$(sql gossip/run.db "SELECT count(*) > 0
+	FROM arrival, packet p WHERE hop AND first AND src = via AND sent_ns BETWEEN p.t_ns AND arrived_ns")" 1
 same "a link that goes down loses what is on its way to the switch" \
 	"$(sql shaped/run.db "SELECT count(*), count(arrived_ns) FROM packet")" "1|0"
 finish
