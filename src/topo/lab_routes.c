@@ -30,9 +30,13 @@ static void check_router(struct gn_lab *l, const struct gn_ip_route *r, struct g
 
 static bool is_broadcast(const struct gn_interface *i, const struct gn_ip *ip)
 {
-	const struct gn_ip *near = gn_interface_ip_near(i, ip), last = gn_ip_last(near ? near : ip);
+	for (uint32_t k = 0; ip->family == AF_INET && k < i->n_ips; k++) {
+		const struct gn_ip last = gn_ip_last(&i->ips[k]);
 
-	return ip->family == AF_INET && last.bits < 31 && !gn_ip_compare(&last, ip);
+		if (last.bits < 31 && !gn_ip_compare(&last, ip))
+			return true;
+	}
+	return false;
 }
 
 /* Find the interface for r->via. Return: can the route be made? */
@@ -45,7 +49,7 @@ static bool find_way(struct gn_lab *l, uint32_t v, struct gn_ip_route *r, struct
 			       GN_IP(&r->via), GN_PREFIX(&r->to));
 		return false;
 	}
-	if (gn_lab_own(l, v, &r->via)) {
+	if (gn_lab_own(l, v, &r->via) && !is_broadcast(r->interface, &r->via)) {
 		gn_lab_doubt(l, at, "%s is %s itself: write the address of the next router", GN_IP(&r->via),
 			     gn_lab_name(l, v));
 		return r->via.family == AF_INET; /* Linux then looks for the destination on the link */
