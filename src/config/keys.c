@@ -675,7 +675,7 @@ static const struct gn_key topology_keys[] = {
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, routing), .choices = routings, .value = "static" },
 	{ "strict", "false: a network that is set up wrongly is built all the same, with warnings", GN_TYPE_SWITCH,
 	  FIELD(gn_raw_topology, strict), .max = 1, .value = "true" },
-	{ "tuned", "false: the nodes of an ethernet treat ICMP, multicast and IPIP as Linux does by default", GN_TYPE_SWITCH,
+	{ "tuned", "false: the nodes of an ethernet treat ICMP, multicast, IPIP and DHCP as Linux does by default", GN_TYPE_SWITCH,
 	  FIELD(gn_raw_topology, tuned), .max = 1, .value = "true" },
 	{ "network", "without links: what every datagram between two hosts meets", GN_TYPE_MAP,
 	  FIELD(gn_raw_topology, network), .inner = &network_schema, .always = true },

@@ -33,16 +33,17 @@ static void write_range(FILE *f, const struct gn_interface *i)
 
 static void write_configuration(const void *context, FILE *f)
 {
-	const struct gn_setup *s = ((const struct server *)context)->setup;
+	const struct server *server = context;
+	const struct gn_setup *s = server->setup;
 
 	fputs("keep-in-foreground\nlog-facility=-\npid-file=/run/" GN_DNSMASQ_READY "\nno-resolv\nno-hosts\n",
 	      f);
 	/* All domains are its own: what it does not know does not exist. */
 	fputs(s->dns ? "local=/#/\nhostsdir=/run/hosts\nlocalise-queries\n" : "port=0\n", f);
 	/* It is told which addresses are in use; to ping for each would take 3 s. */
-	fputs("no-ping\ndhcp-hostsfile=/run/reserved\nleasefile-ro\ndhcp-lease-max=1000000\n"
-	      "dhcp-ignore-names\nquiet-dhcp\n",
-	      f);
+	if (!server->t->ethernet->untuned)
+		fputs("no-ping\ndhcp-hostsfile=/run/reserved\n", f);
+	fputs("leasefile-ro\ndhcp-lease-max=1000000\ndhcp-ignore-names\nquiet-dhcp\n", f);
 	for (uint32_t i = 0; i < s->n_interfaces; i++) {
 		if (s->interfaces[i].dhcp)
 			write_range(f, &s->interfaces[i]);
@@ -87,12 +88,14 @@ int gn_dnsmasq_start(struct gn_network *net, uint32_t node, struct gn_daemon **r
 						{ "reserved", reserved },
 						{ "hosts/fixed", hosts },
 						{ NULL, NULL } };
+	const uint64_t to_ping = s.t->ethernet->untuned ? GN_CAP(NET_RAW) : 0;
 	const struct gn_daemon_options o = {
 		.words = (const char *const[]){ "dnsmasq", "--conf-file=/run/dnsmasq.conf", NULL },
 		.node = s.t->nodes[node].name,
 		.netns = net->nodes[node],
 		/* To answer a client that has no address yet, it writes an ARP entry. */
-		.capabilities = GN_CAP(NET_BIND_SERVICE) | (gn_serves_dhcp(s.setup) ? GN_CAP(NET_ADMIN) : 0),
+		.capabilities = GN_CAP(NET_BIND_SERVICE) |
+				(gn_serves_dhcp(s.setup) ? GN_CAP(NET_ADMIN) | to_ping : 0),
 		.files = files,
 	};
 

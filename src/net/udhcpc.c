@@ -53,9 +53,10 @@ int gn_udhcpc_start(const struct gn_udhcpc *u, struct gn_network *net, const str
 		    uint32_t client, struct gn_err *err)
 {
 	char number[sizeof(CLIENT_VARIABLE) + 12];
-	/* It asks ten times, a second apart, and begins anew after 5 s. */
+	/* It asks ten times, a second apart, and begins anew after 5 s. A server that pings takes 3 s. */
+	const char *pause = net->topology->ethernet->untuned ? "-T6" : "-T1";
 	const char *const words[] = { "busybox",     "udhcpc", "-f",  "-i",  i->name,
-				      "-s/run/hook", "-t10",   "-T1", "-A5", NULL };
+				      "-s/run/hook", "-t10",   pause, "-A5", NULL };
 	const struct gn_daemon_options o = {
 		.words = words,
 		.environment = (const char *const[]){ number, NULL },

@@ -164,6 +164,23 @@ static int take_turn(const struct gn_services *s, struct gn_err *err)
 	return gn_daemons_check(gn_network_daemons(s->o.network), err);
 }
 
+/* Those for whom no server has an address are not waited for. */
+static int await_leases(const struct gn_services *s, uint32_t first, struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t i = first; i < s->n_clients; i++) {
+		const gn_time deadline = gn_now() + LEASE_PATIENCE_S * GN_SEC;
+
+		while (r == 0 && s->clients[i].interface->reserved.family && !s->clients[i].lease.ip) {
+			if (gn_now() > deadline)
+				return 0;
+			r = take_turn(s, err);
+		}
+	}
+	return r;
+}
+
 static int start_clients(struct gn_services *s, struct gn_err *err)
 {
 	int r = gn_udhcpc_open(&s->udhcpc, err);
@@ -178,23 +195,8 @@ static int start_clients(struct gn_services *s, struct gn_err *err)
 		r = gn_udhcpc_start(&s->udhcpc, s->o.network, i, s->n_clients++, err);
 		if (r == 0)
 			r = take_turn(s, err);
-	}
-	return r;
-}
-
-/* Those for whom no server has an address are not waited for. */
-static int await_leases(const struct gn_services *s, struct gn_err *err)
-{
-	int r = 0;
-
-	for (uint32_t i = 0; i < s->n_clients; i++) {
-		const gn_time deadline = gn_now() + LEASE_PATIENCE_S * GN_SEC;
-
-		while (r == 0 && s->clients[i].interface->reserved.family && !s->clients[i].lease.ip) {
-			if (gn_now() > deadline)
-				return 0;
-			r = take_turn(s, err);
-		}
+		if (r == 0 && s->t->ethernet->untuned) /* a server that pings serves one at a time */
+			r = await_leases(s, s->n_clients - 1, err);
 	}
 	return r;
 }
@@ -238,7 +240,7 @@ static int start_all(struct gn_services *s, struct gn_err *err)
 	if (r > 0)
 		s->o.warn(s->o.context, err->text);
 	if (r >= 0)
-		r = await_leases(s, err);
+		r = await_leases(s, 0, err);
 	if (r == 0)
 		warn_of_clients(s);
 	return r;

@@ -105,7 +105,7 @@ struct gn_ethernet {
 	uint32_t largest_segment; /* its hosts and routers */
 	uint64_t neighbours;	  /* of all of them together, if each asks for everybody on its segments */
 	enum gn_routing routing;
-	bool untuned;	    /* `tuned: false` */
+	bool untuned;	    /* `tuned: false`; a client may then get another address than is reserved */
 	bool own_addresses; /* the file has some; else each node has one on all its ports, as on direct LANs
 			     */
 	bool ipv6;	    /* some are of IPv6; else interfaces do not speak it */

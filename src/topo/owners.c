@@ -41,7 +41,7 @@ struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 		for (uint32_t k = 0; k < e->interfaces[i].n_ips; k++)
 			all[n++] = (struct gn_owner){ e->interfaces[i].ips[k], e->interfaces[i].node };
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
-		if (e->interfaces[i].reserved.family)
+		if (e->interfaces[i].reserved.family && !e->untuned)
 			all[n++] = (struct gn_owner){ e->interfaces[i].reserved, e->interfaces[i].node };
 	*ret_n = keep_unique(all, n);
 	return all;
