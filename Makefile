@@ -12,12 +12,12 @@ CC      := $(if $(filter default,$(origin CC)),gcc,$(CC))
 # The one list of distribution packages: what a user needs to build and run, and what the tests add.
 PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev libexpat1-dev \
 	libkmod-dev libpcre2-dev libjansson-dev libmicrohttpd-dev libpcap-dev esbuild node-d3 gnuplot-nox \
-	libcurl4-openssl-dev libssl-dev iputils-ping \
+	libcurl4-openssl-dev libssl-dev iputils-ping traceroute \
 	user-mode-linux iproute2 iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
-	chromium chromium-driver python3-selenium node-typescript eslint tshark frr traceroute \
+	chromium chromium-driver python3-selenium node-typescript eslint tshark frr \
 	openvswitch-switch $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 

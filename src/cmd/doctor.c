@@ -70,6 +70,7 @@ static void examine_tools(int guest)
 		{ "ovs-vswitchd", "openvswitch-switch", "stp: rstp, which is STP without it" },
 		{ "ping", "iputils-ping", "checks, and round trips between nodes (gossipnet exec)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
+		{ "traceroute", "traceroute", "job 5 of Miminet's networks" },
 	};
 
 	printf("\nTools\n");

@@ -99,11 +99,7 @@ static const char *refusal(const struct mimi_node *n, const struct gn_ip *to, co
 		if (p->ip.bits == to->bits && gn_ip_within(&p->ip, to))
 			return "it has a route there already";
 	}
-	for (const struct mimi_interface *i = n->interfaces; i; i = i->next) {
-		if (i->dhcp_client) /* its network is not known here */
-			return NULL;
-	}
-	return gn_mimi_towards(n, via) ? NULL : "give it an address in the gateway's network first";
+	return gn_mimi_towards(n, via) ? NULL : "give it a fixed address in the gateway's network first";
 }
 
 void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *to, const struct gn_ip *via)
@@ -144,5 +140,4 @@ void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface
 	if (gn_ip_parse(gn_mimi_written(n->out, "gateway"), &gateway) && !gn_mimi_towards(n, &gateway))
 		gn_yaml_remove(n->out, gn_yaml_get(n->out, "gateway"));
 	gn_mimi_put(m, i->out, "ip", "dhcp");
-	i->dhcp_client = true;
 }

@@ -15,7 +15,7 @@ static const struct option {
 	{ "ping", "-b", .takes = ALONE },
 	{ "ping", "-c", NUMBER, .min = 1, .max = 10 },
 	{ "ping", "-i", NUMBER, .min = 1, .max = 10 },
-	{ "ping", "-l", NUMBER, .min = 1, .max = 10 },
+	{ "ping", "-l", NUMBER, .min = 1, .max = 3 }, /* more is for root */
 	{ "ping", "-s", NUMBER, .max = 65507 },
 	{ "ping", "-t", NUMBER, .max = 255 },
 	{ "ping", "-n", ALONE, .ignored = true },

@@ -12,7 +12,6 @@ struct mimi_interface {
 	const char *name;
 	const struct gn_yaml *json; /* NULL: a job made it */
 	struct gn_yaml *out, *link; /* its map in the topology, and a port's link */
-	bool dhcp_client;
 };
 
 /* What a node knows at some point of its configuration: an address of its own, or a route. */

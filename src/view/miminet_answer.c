@@ -64,10 +64,7 @@ static int compare_packets(const void *pa, const void *pb)
 static int read_packets(struct answer *a, const char *path)
 {
 	const struct gn_topology *t = a->topology;
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
 
-	if (!f)
-		return -errno;
 	a->directions = gn_arena_alloc(&a->arena, (2 * (size_t)t->n_links + 1) * sizeof(*a->directions));
 	if (!a->directions)
 		return -ENOMEM;
@@ -75,7 +72,8 @@ static int read_packets(struct answer *a, const char *path)
 		if (t->capture->links[d / 2])
 			a->directions[a->n_directions++] = d;
 	}
-	const int r = gn_pcapng_read(f, take_packet, a);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	const int r = f ? gn_pcapng_read(f, take_packet, a) : -errno;
 
 	if (a->n)
 		qsort(a->packets, a->n, sizeof(*a->packets), compare_packets);

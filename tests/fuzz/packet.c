@@ -6,6 +6,7 @@
 #include "proto/proto.h"
 #include "store/packet_text.h"
 #include "util/printable.h"
+#include "view/miminet_label.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -39,5 +40,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (strcmp(printable, text.what) != 0)
 			abort();
 	}
+	char label[GN_MIMINET_LABEL];
+
+	gn_miminet_label(data, size, label);
+	for (const char *c = label; *c; c++)
+		if ((*c < ' ' && *c != '\n') || *c > '~')
+			abort();
 	return 0;
 }

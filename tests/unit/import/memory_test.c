@@ -11,7 +11,7 @@
 #include "../out_of_memory.h"
 #include "import/import.h"
 
-enum format { GML, GRAPHML, CSV, DOT, YAML };
+enum format { GML, GRAPHML, CSV, DOT, YAML, JSON };
 
 static const struct {
 	enum format format;
@@ -33,6 +33,9 @@ static const struct {
 	{ YAML, 0,
 	  "network: {graph: {type: gml, inline: 'graph [ node [ id 0 host_bandwidth_up \"1 Mbit\" ] node [ id 1 ] "
 	  "edge [ source 0 target 1 latency \"1 ms\" ] ]'}}" },
+	{ JSON, 0,
+	  "{\"nodes\": [{\"data\": {\"id\": \"h\"}, \"config\": {\"type\": \"host\"}}], \"jobs\": "
+	  "[{\"host_id\": \"h\", \"job_id\": 2, \"arg_1\": \"-R\", \"arg_2\": \"10.0.0.1\"}]}" },
 	{ GML, -EINVAL, "graph [ node [ label \"x\" ] node [ id 1 Latitude x ] edge [ source 7 ] ]" },
 	{ GRAPHML, -EINVAL, "<graphml><graph><node id='a'><data key='x'/></node><hyperedge/>" },
 	{ CSV, -EINVAL, "from,a,b\na,0,x\nb,1\n" },
@@ -42,7 +45,7 @@ static int import_once(size_t i)
 {
 	struct gn_mistakes mistakes = { 0 }, notes = { 0 };
 	char *topology = NULL;
-	static const char *const files[] = { "t.gml", "t.graphml", "t.csv", "t.dot", "t.yaml" };
+	static const char *const files[] = { "t.gml", "t.graphml", "t.csv", "t.dot", "t.yaml", "t.json" };
 	const struct gn_import_options o = { 0 };
 	int r = gn_import_text(files[cases[i].format], &o, cases[i].text, strlen(cases[i].text), &topology,
 			       &mistakes, &notes);
