@@ -7,26 +7,25 @@
 #include "util/setting.h"
 
 /* @deed: "raise" */
-static struct nlmsghdr *request(struct gn_nl_batch *batch, const struct gn_topology *t,
-				const struct gn_interface *i, const char *deed)
+static struct nlmsghdr *request(struct builder *b, const struct gn_interface *i, const char *deed)
 {
-	return gn_nl_request(batch, "node %s: cannot %s %s", t->nodes[i->node].name, deed, i->name);
+	return gn_nl_request(b->batch, "node %s: cannot %s %s", b->t->nodes[i->node].name, deed, i->name);
 }
 
 static void queue_up(struct builder *b, const struct gn_interface *i)
 {
 	const bool has_ipv6 = b->ipv6 && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
-	struct nlmsghdr *m = request(b->batch, b->t, i, "configure");
+	struct nlmsghdr *m = request(b, i, "configure");
 
 	gn_msg_settings(m, i->index, b->t->ethernet->setups[i->node].forwards,
 			has_ipv6 && !b->t->ethernet->ipv6);
 	gn_nl_end(b->batch, m);
 	if (i->proxy_arp) {
-		m = request(b->batch, b->t, i, "switch on proxy ARP at");
+		m = request(b, i, "switch on proxy ARP at");
 		gn_msg_proxy_arp(m, i->index);
 		gn_nl_end(b->batch, m);
 	}
-	m = request(b->batch, b->t, i, "raise");
+	m = request(b, i, "raise");
 	gn_msg_up(m, i->index);
 	gn_nl_end(b->batch, m);
 }
@@ -53,33 +52,34 @@ int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct
 
 static void queue_device(struct builder *b, const struct gn_interface *i)
 {
-	struct nlmsghdr *m = request(b->batch, b->t, i, "make");
+	struct nlmsghdr *m = request(b, i, "make");
 
 	gn_msg_device(m, i);
 	gn_nl_end(b->batch, m);
 	for (uint32_t k = 0; i->type == GN_INTERFACE_VXLAN && k < i->n_remotes; k++) {
-		m = request(b->batch, b->t, i, "name the other ends of");
+		m = request(b, i, "name the other ends of");
 		gn_msg_vxlan_remote(m, i->index, &i->remotes[k]);
 		gn_nl_end(b->batch, m);
 	}
 	for (const struct gn_interface *port = b->t->ethernet->setups[i->node].interfaces; port < i; port++) {
 		if (port->bridge != i)
 			continue;
-		m = request(b->batch, b->t, port, "bridge");
+		m = request(b, port, "bridge");
 		gn_msg_enslave(m, port->index, i->index);
 		gn_nl_end(b->batch, m);
 	}
 	queue_up(b, i);
 }
 
-static void queue_route(struct gn_nl_batch *batch, const struct gn_topology *t, const struct gn_ip_route *r)
+static void queue_route(struct builder *b, const struct gn_ip_route *r)
 {
 	char to[GN_IP_TEXT];
-	struct nlmsghdr *m = gn_nl_request(batch, "node %s: cannot add the route to %s",
-					   t->nodes[r->interface->node].name, gn_ip_prefix_text(&r->to, to));
+	struct nlmsghdr *m =
+		gn_nl_request(b->batch, "node %s: cannot add the route to %s",
+			      b->t->nodes[r->interface->node].name, gn_ip_prefix_text(&r->to, to));
 
 	gn_msg_ip_route(m, r);
-	gn_nl_end(batch, m);
+	gn_nl_end(b->batch, m);
 }
 
 /* Multicast leaves by the first interface that speaks IPv4, also on a LAN without a gateway. */
@@ -91,29 +91,28 @@ static bool takes_multicast(const struct gn_setup *s, const struct gn_interface 
 	return false;
 }
 
-void gn_build_queue_addressing(struct gn_nl_batch *batch, const struct gn_topology *t,
-			       const struct gn_interface *i)
+static void queue_addressing(struct builder *b, const struct gn_interface *i)
 {
-	const struct gn_setup *s = &t->ethernet->setups[i->node];
+	const struct gn_setup *s = &b->t->ethernet->setups[i->node];
 	struct nlmsghdr *m;
 
 	for (uint32_t k = 0; k < i->n_ips; k++) {
-		m = request(batch, t, i, "give an address to");
+		m = request(b, i, "give an address to");
 		gn_msg_ip_address(m, i->index, &i->ips[k]);
-		gn_nl_end(batch, m);
+		gn_nl_end(b->batch, m);
 	}
 	for (uint32_t k = 0; k < s->n_neighbours; k++) {
 		if (s->neighbours[k].interface != i)
 			continue;
-		m = request(batch, t, i, "add a neighbour to");
+		m = request(b, i, "add a neighbour to");
 		gn_msg_ip_neighbour(m, &s->neighbours[k]);
-		gn_nl_end(batch, m);
+		gn_nl_end(b->batch, m);
 	}
-	if (!t->ethernet->untuned && takes_multicast(s, i))
-		queue_route(batch, t, &(struct gn_ip_route){ .to = { AF_INET, { 224 }, 4 }, .interface = i });
+	if (!b->t->ethernet->untuned && takes_multicast(s, i))
+		queue_route(b, &(struct gn_ip_route){ .to = { AF_INET, { 224 }, 4 }, .interface = i });
 	for (uint32_t k = 0; k < s->n_routes; k++)
 		if (s->routes[k].interface == i)
-			queue_route(batch, t, &s->routes[k]);
+			queue_route(b, &s->routes[k]);
 }
 
 /* Not without need: such a node announces itself on all its links. */
@@ -138,7 +137,7 @@ static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
 	for (uint32_t k = b->t->nodes[node].n_ports; k < s->n_interfaces; k++)
 		queue_device(b, &s->interfaces[k]);
 	for (uint32_t k = 0; k < s->n_interfaces; k++)
-		gn_build_queue_addressing(b->batch, b->t, &s->interfaces[k]);
+		queue_addressing(b, &s->interfaces[k]);
 	r = gn_nl_flush(b->batch, err);
 	return r ? r : gn_build_report(b, err);
 }

@@ -56,10 +56,6 @@ int gn_build_wait_up(struct builder *b, struct gn_err *err);
 int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct gn_err *err);
 int gn_build_ethernet_nodes(struct builder *b, struct gn_err *err);
 
-/* The addresses, neighbours and routes of an interface that is up, whether or not it has them. */
-void gn_build_queue_addressing(struct gn_nl_batch *batch, const struct gn_topology *t,
-			       const struct gn_interface *i);
-
 /* What a bridge needs before it has ports; and a port, which is raised. */
 void gn_build_queue_ethernet_switch(struct builder *b, const struct gn_bridge *bridge);
 void gn_build_queue_ethernet_port(struct builder *b, const char *element, const struct gn_interface *i);

@@ -257,13 +257,13 @@ static struct key link_local_of(const uint8_t mac[6])
 		64 });
 }
 
-/* Each interface has room for itself, its link-local address and a lease. */
+/* Whose is it? */
 static int make_addresses(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)
 {
 	const struct gn_ethernet *e = t->ethernet;
 	uint32_t n = 0;
 	GN_CLEANUP(gn_free_p) struct gn_owner *owners = gn_owners_list(t, &n);
-	const uint32_t room = n + 1 + (e ? 3 * e->n_interfaces : 0);
+	const uint32_t room = n + 1 + (e ? 2 * e->n_interfaces : 0);
 	GN_CLEANUP(gn_free_p) struct key *keys = calloc(room, sizeof(*keys));
 	GN_CLEANUP(gn_free_p) uint32_t *ids = calloc(room, sizeof(*ids));
 
@@ -286,13 +286,6 @@ static int make_addresses(struct gn_cut *c, const struct gn_topology *t, struct 
 	const int r = gn_bpf_hash(sizeof(*keys), room, &c->addresses, err);
 
 	return r ? r : gn_bpf_fill(c->addresses, keys, ids, n, err);
-}
-
-int gn_cut_lease(struct gn_cut *c, uint32_t node, const struct gn_ip *ip, struct gn_err *err)
-{
-	const struct key key = key_of(ip);
-
-	return gn_bpf_fill(c->addresses, &key, &node, 1, err);
 }
 
 static int set_up(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)

@@ -15,7 +15,7 @@
 #define GN_NET_CUT_H
 
 #include "net/netlink.h"
-#include "topo/ethernet.h"
+#include "topo/topology.h"
 
 struct gn_cut;
 
@@ -42,9 +42,6 @@ int gn_cut_links(struct gn_cut *c, const uint32_t *links, uint32_t n, bool down,
 /* @part: by node id, which part a host or router belongs to; NULL: the network is whole. In force for all
  * packets at once, those under way included. */
 int gn_cut_partition(struct gn_cut *c, const uint8_t *part, struct gn_err *err);
-
-/* The node has got an address by DHCP. */
-int gn_cut_lease(struct gn_cut *c, uint32_t node, const struct gn_ip *ip, struct gn_err *err);
 
 /* Packets dropped so far. */
 int gn_cut_drops(const struct gn_cut *c, uint64_t *ret_partition, uint64_t *ret_down, struct gn_err *err);

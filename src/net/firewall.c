@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "net/firewall.h"
 
-#include <sched.h>
-
 #include "net/daemon.h"
 #include "net/namespace.h"
-#include "util/setting.h"
 
 #define RESTORE	 "iptables-legacy-restore"
 #define RESTORE6 "ip6tables-legacy-restore"
@@ -116,28 +113,10 @@ static int restore(const struct gn_setup *s, int family, int netns, struct gn_er
 	return gn_daemon_run(&o, NULL, NULL, err);
 }
 
-/* Where br_netfilter is loaded, and only there, frames that cross a bridge of the node would meet the rules.
- */
-static int exempt_bridges(int netns, struct gn_err *err)
-{
-	GN_NETNS_HOME home = { .fd = -1 };
-	const int r = gn_netns_home_open(&home, err);
-
-	if (r)
-		return r;
-	if (setns(netns, CLONE_NEWNET))
-		return gn_fail(err, -errno, "cannot enter its namespace: %m");
-	gn_setting_write("/proc/sys/net/bridge/bridge-nf-call-iptables", "0");
-	gn_setting_write("/proc/sys/net/bridge/bridge-nf-call-ip6tables", "0");
-	return 0;
-}
-
 static int load(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *err)
 {
-	int r = exempt_bridges(netns, err);
+	int r = restore(s, AF_INET, netns, err);
 
-	if (!r)
-		r = restore(s, AF_INET, netns, err);
 	if (!r && s->n_drops && ipv6)
 		r = restore(s, AF_INET6, netns, err);
 	return r;

@@ -32,6 +32,7 @@ static const struct setting {
 	{ "sys/net/ipv6/conf/all/disable_ipv6", { 0, 0, '1' } }, /* sets "default" as well */
 	/* Where br_netfilter is loaded, bridged packets would visit the firewall. */
 	{ "sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0', '0', '0' } },
+	{ "sys/net/bridge/bridge-nf-call-ip6tables", { 0, 0, '0', '0', '0' } },
 	{ "sys/net/bridge/bridge-nf-call-arptables", { 0, 0, '0' } },
 };
 

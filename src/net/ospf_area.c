@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "net/ospf_area.h"
 
+#include "topo/graph.h"
 #include "util/text.h"
 
 enum {
@@ -36,13 +37,6 @@ bool gn_ospf_runs_in(const struct gn_topology *t, uint32_t node, uint8_t family)
 	return false;
 }
 
-static uint32_t part_of(uint32_t *parts, uint32_t v)
-{
-	for (; parts[v] != v; v = parts[v])
-		parts[v] = parts[parts[v]];
-	return v;
-}
-
 int gn_ospf_area_init(struct gn_ospf_area *a, const struct gn_topology *t, uint8_t family)
 {
 	const uint32_t n = t->n_nodes + t->ethernet->n_segments;
@@ -56,10 +50,10 @@ int gn_ospf_area_init(struct gn_ospf_area *a, const struct gn_topology *t, uint8
 		if (!gn_ospf_announces(t, i, family))
 			continue;
 		a->routers[i->segment]++;
-		a->parts[part_of(a->parts, i->node)] = part_of(a->parts, t->n_nodes + i->segment);
+		a->parts[gn_find_root(a->parts, i->node)] = gn_find_root(a->parts, t->n_nodes + i->segment);
 	}
 	for (uint32_t v = 0; v < n; v++)
-		a->parts[v] = part_of(a->parts, v);
+		a->parts[v] = gn_find_root(a->parts, v);
 	return 0;
 }
 

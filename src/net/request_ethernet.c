@@ -32,10 +32,6 @@ void gn_msg_switch(struct nlmsghdr *m, uint32_t index, const struct gn_setup *s)
 	mnl_attr_put_u32(m, IFLA_BR_FORWARD_DELAY, 200); /* hundredths of a second */
 	mnl_attr_put_u32(m, IFLA_BR_HELLO_TIME, 100);
 	mnl_attr_put_u32(m, IFLA_BR_MAX_AGE, 600);
-	/* When the tree changes, addresses are to age within the forward delay (IEEE 802.1D-1998, 8.3.5).
-	 * Linux uses them until its next sweep, which comes by this time. */
-	if (s->stp == GN_STP_CLASSIC)
-		mnl_attr_put_u32(m, IFLA_BR_AGEING_TIME, 400);
 	mnl_attr_put_u16(m, IFLA_BR_PRIORITY, s->priority);
 	mnl_attr_put_u32(m, IFLA_BR_STP_STATE, s->stp != GN_STP_OFF);
 	if (s->vlans) {

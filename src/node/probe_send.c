@@ -29,7 +29,7 @@ int gn_probe_own_address(struct in_addr *ret, struct gn_err *err)
 
 	gethostname(name, sizeof(name) - 1);
 	return gn_fail(err, -EADDRNOTAVAIL,
-		       "%s has no address; only hosts and routers can be measured between", name);
+		       "%s has no address of IPv4; only nodes with one can be measured between", name);
 }
 
 struct sender {

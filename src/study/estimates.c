@@ -75,7 +75,7 @@ static int load(sqlite3 *db, const struct gn_grid *g, const struct gn_measure *w
 		struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, query_of(what), &q, err);
+	int step = SQLITE_DONE, r = gn_run_query(db, query_of(what), &q, err);
 
 	if (r)
 		return r;

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
+#include "topo/graph.h"
 #include "topo/lab.h"
-#include "topo/overlay.h"
 
 enum { LANES_MAX = 1 << 24 };
 
