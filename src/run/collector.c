@@ -699,7 +699,7 @@ int gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measure
 	measures->of[GN_MEASURE_RECORDS_LOST].value = total(c, "log_dropped") + (double)c->refused;
 	judge_socket_drops(c, &measures->of[GN_MEASURE_SOCKET_DROPS]);
 	measures->of[GN_MEASURE_SEND_ERRORS].value = total(c, "send_errors");
-	if (c->cable_pulled)
+	if (c->nodes_drop)
 		measures->of[GN_MEASURE_SEND_ERRORS].allowance = total(c, "send_errors");
 	const double max = measures->of[GN_MEASURE_TIMER_LATENESS_MAX].value;
 	int64_t p99 = gn_lateness_quantile(all, 99);

@@ -41,9 +41,10 @@ struct gn_collector {
 	uint64_t first_arrivals;
 	struct gn_delays delays;
 	uint32_t fields_set; /* enum gn_shape_field: what links were given while it ran, by hand too */
-	bool cable_pulled;   /* an interface was down: its node had no route, and its queue was emptied
-				uncounted */
-	uint64_t refused;    /* records that no honest node writes */
+	/* Nodes and switches may drop datagrams uncounted, and rightly: without a route or a neighbour, on an
+	 * ethernet or behind a pulled cable. */
+	bool nodes_drop;
+	uint64_t refused;	      /* records that no honest node writes */
 	struct gn_opinions *opinions; /* NULL: the members keep no table of one another */
 };
 

@@ -398,7 +398,7 @@ static int write_losses(struct emulation *e, struct gn_err *err)
 
 	if (!e->losses.directions) /* the run failed before they could be read */
 		return 0;
-	if (!e->settled || e->collector.cable_pulled)
+	if (!e->settled || e->collector.nodes_drop)
 		missing = NAN;
 	e->losses.fields_set = e->collector.fields_set;
 	gn_losses_compare(&e->losses, e->collector.delays.changed, &e->measures);
@@ -737,6 +737,7 @@ static int begin(struct emulation *e, struct gn_err *err)
 	int r = gn_collector_init(&e->collector, e->t, &e->nodes.shared, e->store, e->o->folder, e->start,
 				  err);
 
+	e->collector.nodes_drop = e->t->ethernet != NULL;
 	for (uint32_t node = 0; r == 0 && node < e->t->n_nodes; node++)
 		if (e->nodes.processes[node].absent) /* it starts later */
 			gn_collector_ended(&e->collector, e->t->nodes[node].member, 0, false);

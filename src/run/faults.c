@@ -132,7 +132,7 @@ static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		r = gn_network_pull(c->o.network, a->targets[i],
 				    gn_in_force_is_pulled(c->in_force, a->targets[i]), err);
-	c->o.collector->cable_pulled |= a->value != 0;
+	c->o.collector->nodes_drop |= a->value != 0;
 	return r;
 }
 

@@ -64,6 +64,18 @@ carried_out "gossip" $?
 same "all are informed, and all neighbours had room" "$(sql gossip/run.db "SELECT count(*), (SELECT value FROM fidelity
 	WHERE what = 'neighbour_overflows') FROM arrival WHERE first")" "50|0.0"
 
+cat >down.yaml <<'END'
+lan: ethernet
+duration: 1s
+nodes: [{name: n, count: 3}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {period: 50ms}
+schedule: [{down: [n3, lan]}]
+END
+gn run down.yaml -q -o down 2>/dev/null
+same "what ARP finds nobody for is not held against the machine" \
+	"$(sql down/run.db "SELECT verdict FROM fidelity WHERE what = 'lost_elsewhere'")" unknown
+
 proves mdns <<'END'
 lan: ethernet
 until: done
