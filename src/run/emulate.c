@@ -1,27 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "run/emulate.h"
-
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/utsname.h>
 
 #include "net/daemon.h"
-#include "net/tree_watch.h"
-#include "run/capture.h"
 #include "run/checks.h"
-#include "run/collector.h"
-#include "run/commands.h"
-#include "run/faults.h"
-#include "run/losses.h"
-#include "run/processes.h"
+#include "run/emulation.h"
 #include "run/publish.h"
-#include "run/services.h"
-#include "run/watch.h"
-#include "util/loop.h"
 #include "util/printable.h"
 #include "util/priority.h"
-#include "util/signals.h"
 
 enum {
 	READY_TIMEOUT_S = 60,
@@ -33,50 +19,11 @@ enum {
 #define TICK	    (50 * GN_MSEC) /* drain, look, report */
 #define DRAINED	    (2 * GN_MSEC)  /* .. and drain no longer: nodes wait for this CPU */
 
-#define ARRIVED_BY (2 * GN_SEC) /* after the schedule, on links without delay: what goes on has no end */
-
 /* After Ctrl-C, what is under way may go on until so long after it. */
 #define QUIET_BY     (100 * GN_MSEC) /* datagrams still arrive */
 #define ENDED_BY     (150 * GN_MSEC) /* the nodes end by themselves */
 #define WRITTEN_BY   (250 * GN_MSEC) /* the result is completed */
 #define WAITING_TURN (5 * GN_MSEC)
-
-struct emulation {
-	const struct gn_emulation_options *o;
-	const struct gn_topology *t;
-	struct gn_status status;
-	struct gn_network *net;
-	struct gn_tree_watch *trees;
-	struct gn_nodes nodes;
-	struct gn_store *store;
-	struct gn_collector collector;
-	struct gn_live_faults *faults;
-	struct gn_command_keepers *keepers;
-	struct gn_live_commands *commands;
-	struct gn_services *services; /* NULL: it is no ethernet */
-	struct gn_cgroups *cgroups;
-	struct gn_live_capture *capture; /* NULL: no packets are captured */
-	struct gn_watch watch;
-	struct gn_measures measures;
-	struct gn_losses losses;
-	struct gn_signals signals;
-	struct gn_event_loop loop;
-	struct gn_descriptor signalled, extra;
-	bool interrupted;
-	uint32_t lost; /* nodes whose processes ended, or had to be killed, for no reason of ours .. */
-	const char *lost_node; /* and one of them */
-	bool disappointed;     /* a program has not done what was expected */
-	gn_time interrupted_at;
-	gn_dur go_on; /* so long after an interrupt the present wait may last */
-	struct gn_patience patience;
-	bool settled;		     /* what was under way at the end has arrived */
-	gn_time began, wired, ready; /* of gn_emulate(), of the network, of all nodes */
-	gn_time start, ended;
-	gn_time committed;
-	gn_time through;  /* since then the schedule is; 0: it is not */
-	bool links_empty; /* at the last look after that */
-	bool behind;	  /* rings threaten to run over: the next turn comes before its tick */
-};
 
 static void show(struct emulation *e, const char *phase, uint32_t done, uint32_t total)
 {
@@ -319,220 +266,7 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
-/* ---- the result ---- */
-
-static int write_build_times(struct emulation *e, struct gn_err *err)
-{
-	const struct {
-		const char *key;
-		gn_dur took;
-	} rows[] = {
-		{ "wired_ns", e->wired - e->began },
-		{ "ready_ns", e->ready - e->began },
-		{ "build_namespaces_ns", gn_network_took(e->net, GN_BUILD_NAMESPACES) },
-		{ "build_links_ns", gn_network_took(e->net, GN_BUILD_LINKS) },
-		{ "build_settings_ns", gn_network_took(e->net, GN_BUILD_SETTINGS) },
-		{ "build_filters_ns", gn_network_took(e->net, GN_BUILD_FILTERS) },
-		{ "build_processes_ns", e->ready - e->wired },
-	};
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
-		r = gn_store_meta_int(e->store, rows[i].key, (int64_t)rows[i].took, err);
-	return r;
-}
-
-static int write_first_meta(struct emulation *e, struct gn_err *err)
-{
-	struct utsname u;
-	struct tm tm;
-	time_t now = time(NULL);
-	char when[32];
-
-	uname(&u);
-	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
-	const char *const rows[][2] = {
-		{ "backend", "live" },
-		{ "kernel", u.release },
-		{ "where", e->o->guest ? "guest" : "host" },
-		{ "version", GN_VERSION },
-		{ "started_utc", when },
-		/* Replaced at the end: what stays is a run whose main process was killed. */
-		{ "ended_by", "killed" },
-	};
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++) {
-		int r = gn_store_meta(e->store, rows[i][0], rows[i][1], err);
-
-		if (r < 0)
-			return r;
-	}
-	int r = write_build_times(e, err);
-
-	return r < 0 ? r : gn_store_commit(e->store, err);
-}
-
-static int open_result(struct emulation *e, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", e->o->folder);
-	const struct gn_store_options so = { .path = path,
-					     .own_page_cache = e->o->guest,
-					     .patience = &e->patience };
-
-	if (!path)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	int r = gn_store_create(&so, e->t, &e->store, err);
-
-	if (e->interrupted)
-		return gn_fail(err, -EINTR, "interrupted while starting; nothing is left");
-	if (r == 0)
-		r = write_first_meta(e, err);
-	if (r == 0 && e->o->on_database)
-		e->o->on_database(e->o->context);
-	return r;
-}
-
-static int write_losses(struct emulation *e, struct gn_err *err)
-{
-	double sent, missing = gn_collector_missing(&e->collector, &sent);
-
-	if (!e->losses.directions) /* the run failed before they could be read */
-		return 0;
-	if (!e->settled || e->collector.nodes_drop)
-		missing = NAN;
-	e->losses.fields_set = e->collector.fields_set;
-	gn_losses_compare(&e->losses, e->collector.delays.changed, &e->measures);
-	gn_losses_explain(&e->losses, sent, missing, &e->measures);
-	return gn_losses_write(&e->losses, e->store, err);
-}
-
-/* What the nodes have left in their rings. */
-static int drain(struct emulation *e, struct gn_err *err)
-{
-	int r;
-
-	while ((r = gn_collector_drain(&e->collector, GN_NEVER, err)) > 0) {
-		r = gn_store_catch_up(e->store, err);
-		if (r < 0)
-			break;
-	}
-	return r;
-}
-
-static int end_capture(struct emulation *e, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *lacks = NULL;
-	int r = gn_live_capture_end(e->capture, &e->patience, e->store, &lacks, err);
-
-	if (lacks)
-		e->o->on_error(e->o->context, lacks);
-	return r;
-}
-
-static int close_result(struct emulation *e, struct gn_outcome *outcome, struct gn_err *err)
-{
-	static const char *const names[] = {
-		[GN_ENDED_DURATION] = "duration", [GN_ENDED_INFORMED] = "informed",
-		[GN_ENDED_DONE] = "done",	  [GN_ENDED_INTERRUPT] = "interrupt",
-		[GN_ENDED_FAILURE] = "failure",
-	};
-	int r = drain(e, err);
-
-	if (r == 0)
-		r = end_capture(e, err);
-	if (r == 0)
-		r = gn_live_faults_end(e->faults, err);
-	if (r == 0 && e->collector.opinions)
-		r = gn_opinions_write(e->collector.opinions, err);
-	if (r == 0)
-		r = gn_collector_write_stats(&e->collector, &e->measures, err);
-	if (r == 0)
-		r = write_losses(e, err);
-	if (r == 0)
-		r = gn_watch_judge(&e->measures, e->store, &outcome->verdict, err);
-	if (r == 0)
-		r = gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start), err);
-	if (r == 0)
-		r = gn_store_meta(e->store, "ended_by", names[outcome->ending], err);
-	int closed = gn_store_close(e->store, r == 0 ? err : NULL);
-
-	e->store = NULL;
-	return r < 0 ? r : closed;
-}
-
 /* ---- running ---- */
-
-/* Programs that start later: nobody can be informed for good before. */
-static bool some_are_to_come(const struct emulation *e)
-{
-	for (uint32_t node = 0; node < e->t->n_nodes; node++) {
-		const struct gn_program *program = e->t->nodes[node].program;
-
-		if (program && program->starts_later && program->informed && !e->nodes.processes[node].life)
-			return true;
-	}
-	return false;
-}
-
-/* Programs that are expected to end, and have not. */
-static bool some_are_at_work(const struct emulation *e)
-{
-	for (uint32_t node = 0; node < e->t->n_nodes; node++) {
-		const struct gn_program *program = e->t->nodes[node].program;
-
-		if (program && program->expect == GN_EXPECT_EXIT_0 &&
-		    !gn_nodes_lacks_process(&e->nodes, node))
-			return true;
-	}
-	return false;
-}
-
-/* The longest that a link can hold back a datagram on its own. */
-static gn_dur longest_link(const struct emulation *e)
-{
-	gn_dur longest = 0;
-
-	for (uint32_t d = 0; d < 2 * e->t->n_links; d++) {
-		const struct gn_shape *s = gn_live_faults_shape(e->faults, d);
-
-		longest = GN_MAX(longest, s->delay + s->jitter);
-	}
-	return longest;
-}
-
-/* The schedule is through, and what was under way has arrived: the links were empty at two ticks. Gossip goes
- * on until it is hushed. */
-static bool is_done(struct emulation *e)
-{
-	GN_CLEANUP(gn_losses_done) struct gn_losses now = { 0 };
-	const bool were_empty = e->links_empty;
-	struct gn_err ignored;
-
-	if (!gn_live_commands_are_done(e->commands) || some_are_at_work(e))
-		return false;
-	if (!e->through)
-		e->through = gn_now();
-	if (e->t->gossip.n_members || gn_now() > e->through + ARRIVED_BY + 4 * longest_link(e))
-		return true;
-	e->links_empty = gn_losses_read(&now, e->t, e->net, &ignored) == 0 && !now.all.queued;
-	return were_empty && e->links_empty;
-}
-
-static bool is_over(struct emulation *e, enum gn_ending *ret)
-{
-	if (e->interrupted)
-		*ret = GN_ENDED_INTERRUPT;
-	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) && !some_are_to_come(e) &&
-		 (!e->t->n_commands || gn_live_commands_are_done(e->commands)))
-		*ret = GN_ENDED_INFORMED;
-	else if (e->t->until_done && is_done(e))
-		*ret = GN_ENDED_DONE;
-	else if (gn_now() >= e->start && gn_now() - e->start >= e->t->duration)
-		*ret = GN_ENDED_DURATION;
-	else
-		return false;
-	return true;
-}
 
 static void show_running(struct emulation *e)
 {
@@ -597,7 +331,7 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 		if (r < 0)
 			return r;
 		show_running(e);
-		if (is_over(e, ret))
+		if (gn_emulation_is_over(e, ret))
 			return 0;
 		if (e->t->gossip.n_runners && !e->nodes.alive && !e->nodes.absent)
 			return gn_fail(err, -ECHILD, "every node's process has died");
@@ -608,7 +342,7 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
  * all that was sent has been read. */
 static gn_dur silence_needed(const struct emulation *e)
 {
-	const gn_dur longest = longest_link(e);
+	const gn_dur longest = gn_emulation_longest_link(e);
 	double sent;
 
 	if (longest || gn_collector_missing(&e->collector, &sent) != 0)
@@ -799,7 +533,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 		outcome.ending = GN_ENDED_FAILURE;
 	e->go_on = WRITTEN_BY;
 	/* After an error the store may not work any more; what it said first is the reason. */
-	int closed = close_result(e, &outcome, r == 0 ? err : NULL);
+	int closed = gn_emulation_close_result(e, &outcome, r == 0 ? err : NULL);
 
 	if (r == 0)
 		r = closed;
@@ -839,7 +573,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0 && e.t->capture && !e.capture)
 		r = gn_live_capture_new(e.net, e.t, o->folder, &e.capture, err);
 	if (r == 0)
-		r = open_result(&e, err);
+		r = gn_emulation_open_result(&e, err);
 	if (r == 0)
 		r = run_and_close(&e, ret, err);
 	gn_nodes_stop(&e.nodes, &e.patience);
