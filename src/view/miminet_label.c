@@ -149,18 +149,21 @@ static bool is_chatter(struct bytes frame)
 
 /* ---- above Ethernet ---- */
 
+static void say_udp(char *label, struct bytes b)
+{
+	if (!say_dhcp(label, behind(b, UDP)))
+		say(label, "UDP %u > %u", field(b, 0, 2), field(b, 2, 2));
+}
+
 static void say_ipv4(char *label, struct bytes head)
 {
 	const struct bytes b = behind(head, (field(head, 0, 1) & 15) * 4);
 	const uint32_t protocol = field(head, 6, 2) & IP_OFFMASK ? IPPROTO_NONE : field(head, 9, 1);
-	const char *line_break = "\n";
 
 	if (protocol == IPPROTO_UDP && field(b, 2, 2) == GN_VXLAN_PORT && is_chatter(behind(b, UDP + VXLAN)))
 		return;
-	if (protocol == IPPROTO_UDP && say_dhcp(label, behind(b, UDP)))
-		line_break = "\\n"; /* so it stands in the answers that Miminet publishes */
-	else if (protocol == IPPROTO_UDP && b.n >= UDP)
-		say(label, "UDP %u > %u", field(b, 0, 2), field(b, 2, 2));
+	if (protocol == IPPROTO_UDP && b.n >= UDP)
+		say_udp(label, b);
 	else if (protocol == IPPROTO_TCP && b.n >= TCP)
 		say_tcp(label, b);
 	else if (protocol == IPPROTO_ICMP && b.n >= ICMP)
@@ -171,7 +174,7 @@ static void say_ipv4(char *label, struct bytes head)
 		say(label, "GRE tunnel");
 	else
 		say(label, "IP packet");
-	say_address(label, line_break, field(head, 12, 4));
+	say_address(label, "\n", field(head, 12, 4));
 	say_address(label, " > ", field(head, 16, 4));
 }
 

@@ -24,9 +24,7 @@ got = dict(zip((p.stem.removesuffix("_network") for p in paths), answers_of(path
 
 for path in sorted(DATA.glob("*_answer.json")):
     name, text = path.stem.removesuffix("_answer"), path.read_text()
-    # It has a backslash and an n in the very labels in which all others have a line break.
-    if name == "icmp_host_unreachable":
-        text = text.replace(r"\\n", r"\n")
+    text = text.replace(r"\\n", r"\n")  # some have escaped the line break of their labels twice
     same(name, packets(got[name]), packets(json.loads(text)))
 
 many, few = (sum(map(len, got[name])) for name in ("duplication", "single"))
