@@ -18,7 +18,7 @@ static void queue_up(struct builder *b, const struct gn_interface *i)
 	struct nlmsghdr *m = request(b, i, "configure");
 
 	gn_msg_settings(m, i->index, b->t->ethernet->setups[i->node].forwards,
-			has_ipv6 && !b->t->ethernet->ipv6);
+			has_ipv6 && !gn_speaks_ipv6(b->t->ethernet));
 	gn_nl_end(b->batch, m);
 	if (i->proxy_arp) {
 		m = request(b, i, "switch on proxy ARP at");

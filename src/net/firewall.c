@@ -117,7 +117,7 @@ static int load(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *e
 {
 	int r = restore(s, AF_INET, netns, err);
 
-	if (!r && s->n_drops && ipv6)
+	if (!r && s->n_drops && ipv6 && access("/proc/sys/net/ipv6", F_OK) == 0)
 		r = restore(s, AF_INET6, netns, err);
 	return r;
 }
@@ -125,7 +125,7 @@ static int load(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *e
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
 	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
-	const int r = s && (s->n_drops || has_nat(s)) ? load(s, t->ethernet->ipv6, netns, err) : 0;
+	const int r = s && (s->n_drops || has_nat(s)) ? load(s, gn_speaks_ipv6(t->ethernet), netns, err) : 0;
 
 	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
@@ -141,6 +141,6 @@ int gn_firewall_probe(struct gn_err *err)
 	int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err) ? -ENOPKG : gn_netns_home_open(&here, err);
 
 	if (!r)
-		r = load(&s, access("/proc/sys/net/ipv6", F_OK) == 0, here.fd, err);
+		r = load(&s, true, here.fd, err);
 	return r == -ECHILD ? -EOPNOTSUPP : r;
 }

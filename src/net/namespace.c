@@ -26,9 +26,10 @@ static const struct setting {
 	{ "sys/net/ipv4/icmp_ratelimit", { 0, '0', 0, '0', '0' } },
 	{ "sys/net/ipv4/icmp_echo_ignore_broadcasts", { 0, 0, 0, '0', '0' } },
 	{ "sys/net/ipv6/conf/all/forwarding", { 0, 0, 0, '0', '0' } },
-	/* Addresses work at once. */
+	/* Addresses work at once, and all is said about them before the run. */
 	{ "sys/net/ipv6/conf/default/accept_dad", { 0, 0, 0, '0', '0' } },
-	{ "sys/net/ipv6/conf/default/router_solicitations", { 0, 0, 0, '1', 0 } },
+	{ "sys/net/ipv6/conf/default/router_solicitations", { 0, 0, 0, '0', '0' } },
+	{ "sys/net/ipv6/conf/default/mldv2_unsolicited_report_interval", { 0, 0, 0, '1', '1' } },
 	{ "sys/net/ipv6/conf/all/disable_ipv6", { 0, 0, '1' } }, /* sets "default" as well */
 	/* Where br_netfilter is loaded, bridged packets would visit the firewall. */
 	{ "sys/net/bridge/bridge-nf-call-iptables", { 0, 0, '0', '0', '0' } },

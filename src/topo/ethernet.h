@@ -108,13 +108,19 @@ struct gn_ethernet {
 	bool untuned;	    /* `tuned: false`; a client may then get another address than is reserved */
 	bool own_addresses; /* the file has some; else each node has one on all its ports, as on direct LANs
 			     */
-	bool ipv6;	    /* some are of IPv6; else interfaces do not speak it */
+	bool ipv6;	    /* some are of IPv6 */
 };
 
 /* The interface at an end (0, 1) of a link. */
 static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, uint32_t link, int end)
 {
 	return &t->ethernet->setups[t->links[link].node[end]].interfaces[t->links[link].port[end]];
+}
+
+/* Have interfaces a link-local address at least? Without one, the mDNS of Serf gives up. */
+static inline bool gn_speaks_ipv6(const struct gn_ethernet *e)
+{
+	return e->ipv6 || !e->untuned;
 }
 
 static inline bool gn_is_tunnel(const struct gn_interface *i)

@@ -74,7 +74,7 @@ schedule: [{down: [n3, lan]}]
 END
 gn run down.yaml -q -o down 2>/dev/null
 same "what ARP finds nobody for is not held against the machine" \
-	"$(sql down/run.db "SELECT verdict FROM fidelity WHERE what = 'lost_elsewhere'")" unknown
+	"$(sql down/run.db "SELECT value IS NULL FROM fidelity WHERE what = 'lost_elsewhere'")" 1
 
 proves mdns <<'END'
 lan: ethernet

@@ -28,7 +28,6 @@ same "tags are on trunks alone" "$(seen vlan vlan frame.interface_name)" "r:eth0
 same "VLAN 10 does not hear VLAN 20" \
 	"$(seen vlan 'arp.src.proto_ipv4 == 10.0.10.9 && !vlan' frame.interface_description)" \
 	"s1 to blue1 s2 to blue2 stray to s2"
-same "no IPv6 where none is written" "$(seen vlan frame vlan.etype)" " 0x0800 0x0806"
 same "the lowest priority is the root" "$(seen stp 'stp.root.cost > 0' stp.root.prio)" 4096
 has "the detour is taken" "$(seen stp 'icmp.type == 0' frame.interface_description)" 's3 to s4 s4 to s1'
 same "only tunnels cross the internet" \
