@@ -97,7 +97,7 @@ static int take_per_node(sqlite3 *db, const char *counter, const char *name, dou
 	struct gn_run_counter sent;
 	int r = gn_run_counter(db, counter, &sent, err);
 
-	if (!r)
+	if (!r && members)
 		gn_study_add_metric(ret, name, sent.sum / members);
 	return r;
 }

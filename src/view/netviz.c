@@ -133,6 +133,6 @@ int gn_export_netviz(sqlite3 *db, const char *path, struct gn_err *err)
 	if (!r && sqlite3_step(any) != SQLITE_ROW)
 		r = gn_fail(
 			err, -ENODATA,
-			"nothing to play: no arrival of an event is in the result (log: coverage keeps none)");
+			"nothing to play: no arrival of an event is in the result (log: coverage keeps none, a run without gossip has none)");
 	return r ? r : gn_save(path, write_trace, db, err);
 }
