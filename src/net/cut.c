@@ -276,11 +276,13 @@ static int make_addresses(struct gn_cut *c, const struct gn_topology *t, struct 
 	for (uint32_t k = 0; e && k < e->n_interfaces; k++) {
 		const struct gn_interface *i = &e->interfaces[k];
 
-		if (gn_bridges(t->nodes[i->node].kind) || e->setups[i->node].forwards || i->bridge)
+		if (gn_bridges(t->nodes[i->node].kind) || i->bridge)
+			continue;
+		keys[n] = link_local_of(i->mac);
+		ids[n++] = i->node;
+		if (e->setups[i->node].forwards)
 			continue;
 		keys[n] = (struct key){ .interface = i->index };
-		ids[n++] = i->node;
-		keys[n] = link_local_of(i->mac);
 		ids[n++] = i->node;
 	}
 	const int r = gn_bpf_hash(sizeof(*keys), room, &c->addresses, err);

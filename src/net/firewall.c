@@ -62,9 +62,10 @@ static void put_drops(FILE *f, const struct gn_setup *s)
 
 static void put_forward(FILE *f, const char *interface, const struct gn_forward *forward)
 {
-	char from[32], target[96], ip[GN_IP_TEXT];
+	char from[64], target[96], ip[GN_IP_TEXT];
 
-	snprintf(from, sizeof(from), "-i %s", interface);
+	snprintf(from, sizeof(from), "-i %s%s", interface,
+		 forward->passing ? "" : " -m addrtype --dst-type LOCAL");
 	snprintf(target, sizeof(target), "DNAT --to-destination %s:%u", gn_ip_text(&forward->to, ip),
 		 forward->to_port);
 	put_port(f, from, forward->port, target);
@@ -132,7 +133,7 @@ int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, stru
 
 int gn_firewall_probe(struct gn_err *err)
 {
-	const struct gn_forward forward = { { 1, true, true }, gn_ip_of(0x0a000001, 32), 1 };
+	const struct gn_forward forward = { { 1, true, true }, gn_ip_of(0x0a000001, 32), 1, false };
 	struct gn_interface i = { .name = "p0", .masquerade = true, .forwards = &forward, .n_forwards = 1 };
 	const struct gn_setup s = {
 		.interfaces = &i, .n_interfaces = 1, .drops = &forward.port, .n_drops = 1

@@ -23,6 +23,7 @@ struct gn_forward {
 	struct gn_service_port port;
 	struct gn_ip to; /* IPv4 */
 	uint16_t to_port;
+	bool passing; /* also what is not for the node itself */
 };
 
 struct gn_dhcp_server {
@@ -139,6 +140,11 @@ static inline const char *gn_interface_word(enum gn_interface_type type)
 static inline bool gn_carries_frames(const struct gn_interface *i)
 {
 	return i->type != GN_INTERFACE_IPIP && i->type != GN_INTERFACE_GRE;
+}
+
+static inline bool gn_carries_ipv6(const struct gn_interface *i)
+{
+	return i->type != GN_INTERFACE_IPIP && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
 }
 
 /* Its first address of a family; and the one in whose network @other is. NULL: it has none such. */

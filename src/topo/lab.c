@@ -108,11 +108,10 @@ static void forget_direct(struct gn_lab *l)
 int gn_planning_ethernet(struct gn_planning *p)
 {
 	static void (*const steps[])(struct gn_lab *) = {
-		find_entries,		set_up_nodes,	       gn_lab_ports,
-		gn_lab_devices,		gn_lab_segments,       gn_lab_number,
-		gn_lab_check_addresses, gn_lab_written_routes, gn_lab_static_routes,
-		gn_lab_services,	gn_lab_dhcp,	       count_neighbours,
-		forget_direct,
+		find_entries,	     set_up_nodes,	    gn_lab_ports,	  gn_lab_devices,
+		gn_lab_segments,     gn_lab_dhcp_ranges,    gn_lab_number,	  gn_lab_check_addresses,
+		gn_lab_check_realms, gn_lab_written_routes, gn_lab_static_routes, gn_lab_services,
+		gn_lab_dhcp_options, count_neighbours,	    forget_direct,
 	};
 	struct gn_lab l = { .p = p, .e = p->ethernet };
 

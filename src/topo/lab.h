@@ -16,6 +16,7 @@ struct gn_segment {
 	struct gn_interface **members; /* of hosts and routers, without the ports of their bridges */
 	uint32_t n;
 	bool tunnelled;
+	const struct gn_dhcp_server *dhcp; /* one of its servers, or NULL */
 };
 
 struct gn_lab {
@@ -32,12 +33,14 @@ struct gn_lab {
 void gn_lab_ports(struct gn_lab *l);	/* the ends of links; what all interfaces have */
 void gn_lab_devices(struct gn_lab *l);	/* VLANs, tunnels, bridges */
 void gn_lab_segments(struct gn_lab *l); /* and where spanning trees are needed */
-void gn_lab_number(struct gn_lab *l);	/* addresses that are not written */
+void gn_lab_dhcp_ranges(struct gn_lab *l);
+void gn_lab_number(struct gn_lab *l); /* addresses that are not written */
 void gn_lab_check_addresses(struct gn_lab *l);
+void gn_lab_check_realms(struct gn_lab *l);
 void gn_lab_written_routes(struct gn_lab *l);
 void gn_lab_static_routes(struct gn_lab *l);
 void gn_lab_services(struct gn_lab *l);
-void gn_lab_dhcp(struct gn_lab *l);
+void gn_lab_dhcp_options(struct gn_lab *l);
 
 /* Zeros for as long as the topology lives; NULL without memory, which is noted. */
 void *gn_lab_alloc(struct gn_lab *l, size_t n, size_t size);
@@ -57,6 +60,9 @@ bool gn_lab_read_port(struct gn_lab *l, const struct gn_yaml *y, struct gn_servi
 struct gn_interface *gn_lab_read_interface(struct gn_lab *l, uint32_t node, const struct gn_yaml *y);
 /* Are all keys of a decoded map for the node's kind? */
 bool gn_lab_check_kinds(struct gn_lab *l, const struct gn_schema *s, const void *decoded, uint32_t node);
+
+/* As gn_interface_ip_near(), with the address that DHCP will bring. */
+const struct gn_ip *gn_lab_near(const struct gn_interface *i, const struct gn_ip *other);
 
 /* The interface of a node, or of a segment, that has @ip; that of a node in whose network it is. Or NULL. */
 const struct gn_interface *gn_lab_own(const struct gn_lab *l, uint32_t node, const struct gn_ip *ip);
@@ -82,6 +88,11 @@ static inline bool gn_lab_repeats(const struct gn_lab *l, uint32_t node)
 static inline const struct gn_raw_interface *gn_lab_raw(const struct gn_lab *l, const struct gn_interface *i)
 {
 	return l->written[i - l->e->interfaces].raw;
+}
+
+static inline struct gn_place gn_lab_place_of_ip(const struct gn_lab *l, const struct gn_interface *i)
+{
+	return gn_lab_raw(l, i)->ip.at ? gn_lab_raw(l, i)->ip.at->place : i->place;
 }
 
 static inline const char *gn_lab_name(const struct gn_lab *l, uint32_t node)

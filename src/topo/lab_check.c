@@ -1,52 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Do the addresses of an ethernet go together? */
+/* Do the addresses of an interface go together with those of its neighbours? */
 #include <string.h>
 
 #include "topo/lab.h"
 
-static struct gn_place place_of_ip(const struct gn_lab *l, const struct gn_interface *i)
-{
-	return gn_lab_raw(l, i)->ip.at ? gn_lab_raw(l, i)->ip.at->place : i->place;
-}
-
-static bool is_gossip_address(const struct gn_lab *l, const struct gn_lab_address *a)
-{
-	return gn_gossips(&l->p->t, a->of->node) && a->ip.family == AF_INET &&
-	       gn_ip_number(&a->ip) == l->p->nodes[a->of->node].ip;
-}
-
-/* Behind NAT, networks may be alike; but members know each other by their addresses. */
-static void check_twice(struct gn_lab *l)
-{
-	size_t n;
-	const struct gn_lab_address *all = gn_lab_addresses(l, false, &n);
-	bool nat = false;
-
-	for (uint32_t k = 0; k < l->e->n_interfaces; k++)
-		nat |= l->e->interfaces[k].masquerade;
-	for (size_t k = 1; k < n; k++) {
-		const struct gn_lab_address *a = &all[k - 1], *b = &all[k];
-		const bool apart = gn_ip_is_link_local(&a->ip) ||
-				   (nat && !(is_gossip_address(l, a) && is_gossip_address(l, b)));
-
-		if (!gn_ip_compare(&a->ip, &b->ip) && (!apart || a->of->segment == b->of->segment))
-			gn_lab_doubt(l, place_of_ip(l, b->of),
-				     "%s is the address of %s of %s already: give %s another", GN_IP(&a->ip),
-				     a->of->name, gn_lab_name(l, a->of->node), gn_lab_name(l, b->of->node));
-	}
-}
-
-/* If @i is in no network together with another member of its segment: one of those. A router may have
+/* If a member is in no network together with another of its segment: one of those. A router may have
  * networks in which nobody is yet. */
-static const struct gn_interface *stranger_of(const struct gn_segment *g, const struct gn_interface *i,
-					      int family)
+static const struct gn_interface *stranger_of(const struct gn_segment *g, uint32_t member, int family)
 {
-	const struct gn_interface *stranger = NULL;
+	const struct gn_interface *i = g->members[member], *stranger = NULL;
 
-	for (uint32_t m = 0; m < g->n; m++) {
-		const struct gn_interface *other = g->members[m];
+	for (uint32_t back = 1; back < g->n; back++) {
+		const struct gn_interface *other = g->members[(member + g->n - back) % g->n];
 
-		for (uint32_t k = 0; other != i && k < other->n_ips; k++) {
+		for (uint32_t k = 0; k < other->n_ips; k++) {
 			const struct gn_ip *ip = &other->ips[k];
 
 			if (ip->family != family || gn_ip_is_link_local(ip))
@@ -65,33 +32,15 @@ static void check_networks(struct gn_lab *l, const struct gn_segment *g, int fam
 		const struct gn_interface *i = g->members[m];
 		const struct gn_ip *ip = gn_interface_ip(i, family);
 		const bool alone = !ip || ip->bits == 8 * gn_ip_size(ip) || gn_ip_is_link_local(ip);
-		const struct gn_interface *other = alone ? NULL : stranger_of(g, i, family);
+		const struct gn_interface *other = alone ? NULL : stranger_of(g, m, family);
 
 		if (!other)
 			continue;
 		gn_lab_doubt(
-			l, place_of_ip(l, i),
+			l, gn_lab_place_of_ip(l, i),
 			"%s of %s is not in one network with %s of its neighbour %s: give both the same prefix",
 			GN_PREFIX(ip), gn_lab_name(l, i->node), GN_PREFIX(gn_interface_ip(other, family)),
 			gn_lab_name(l, other->node));
-		return;
-	}
-}
-
-/* The kernel would send all that is for the network by the first. */
-static void check_network_twice(struct gn_lab *l, const struct gn_interface *i, const struct gn_ip *ip)
-{
-	const struct gn_ip network = gn_ip_network(ip);
-
-	for (const struct gn_interface *other = l->e->setups[i->node].interfaces; other < i; other++) {
-		const struct gn_ip *near = gn_interface_ip_near(other, ip);
-
-		if (!near || near->bits != ip->bits || other->segment == i->segment ||
-		    gn_ip_is_link_local(ip))
-			continue;
-		gn_lab_doubt(l, place_of_ip(l, i),
-			     "%s has %s behind both %s and %s: give each a network of its own",
-			     gn_lab_name(l, i->node), GN_PREFIX(&network), other->name, i->name);
 		return;
 	}
 }
@@ -123,7 +72,10 @@ static void check_tunnel(struct gn_lab *l, const struct gn_interface *i, const s
 			     "%s has no address %s outside of the tunnel: take that of one of its links",
 			     name, GN_IP(&i->local));
 	for (const struct gn_ip *remote = i->remotes; remote < i->remotes + i->n_remotes; remote++) {
-		if (gn_lab_own(l, i->node, remote))
+		if (remote->bytes[0] >= 224)
+			gn_lab_mistake(l, raw->remote.at->place,
+				       "%s is a group: write the addresses of the other ends", GN_IP(remote));
+		else if (gn_lab_own(l, i->node, remote))
 			gn_lab_doubt(
 				l, raw->remote.at->place,
 				"the tunnel leads to %s itself, which has %s: write the address of the other end",
@@ -144,41 +96,18 @@ static void check_interface(struct gn_lab *l, const struct gn_interface *i)
 		check_mac(l, i, raw->mac.at);
 	if (gn_is_tunnel(i))
 		check_tunnel(l, i, raw);
-	for (uint32_t k = 0; raw->ip.at && k < i->n_ips; k++)
-		check_network_twice(l, i, &i->ips[k]);
 	if (gn_interface_ip(i, AF_INET6) && i->mtu && i->mtu < GN_IPV6_MTU_MIN)
-		gn_lab_mistake(l, place_of_ip(l, i),
+		gn_lab_mistake(l, gn_lab_place_of_ip(l, i),
 			       "IPv6 does not work with the mtu %u of %s: take at least %d", i->mtu,
 			       gn_lab_name(l, i->node), GN_IPV6_MTU_MIN);
-}
-
-static void check_members(struct gn_lab *l)
-{
-	const struct gn_gossip *g = &l->p->t.gossip;
-
-	for (uint32_t m = 0; (!g->by_programs || g->maelstrom) && m < g->n_members; m++) {
-		const uint32_t v = g->members[m];
-
-		if (l->p->nodes[v].ip)
-			continue;
-		gn_lab_mistake(
-			l, l->nodes[v]->raw.place,
-			"%s gossips, but has no fixed IPv4 address: give it one, or name the others in gossip.on",
-			gn_lab_name(l, v));
-		return;
-	}
 }
 
 void gn_lab_check_addresses(struct gn_lab *l)
 {
 	for (uint32_t k = 0; k < l->e->n_interfaces; k++)
 		check_interface(l, &l->e->interfaces[k]);
-	if (!l->e->own_addresses)
-		return;
-	check_twice(l);
-	for (uint32_t s = 0; s < l->e->n_segments; s++) {
+	for (uint32_t s = 0; l->e->own_addresses && s < l->e->n_segments; s++) {
 		check_networks(l, &l->segments[s], AF_INET);
 		check_networks(l, &l->segments[s], AF_INET6);
 	}
-	check_members(l);
 }

@@ -55,7 +55,12 @@ static struct gn_interface *read_lower(struct gn_lab *l, const struct gn_interfa
 	return NULL;
 }
 
-static void read_bridge(struct gn_lab *l, const struct gn_interface *i, const struct gn_field *f)
+static uint32_t mtu_of(const struct gn_interface *i)
+{
+	return i && i->mtu ? i->mtu : ETH_DATA_LEN;
+}
+
+static void read_bridge(struct gn_lab *l, struct gn_interface *i, const struct gn_field *f)
 {
 	const struct gn_field *items = f->items;
 
@@ -73,6 +78,8 @@ static void read_bridge(struct gn_lab *l, const struct gn_interface *i, const st
 				     "%s has an address, which is of no use in a bridge: give it to %s",
 				     port->name, i->name);
 		port->bridge = i;
+		if (!gn_lab_raw(l, i)->mtu.at && (!i->mtu || mtu_of(port) < i->mtu))
+			i->mtu = mtu_of(port);
 	}
 }
 
@@ -99,19 +106,19 @@ static void read_tunnel(struct gn_lab *l, struct gn_interface *i, const struct g
 		i->n_remotes += gn_lab_read_ip(l, "remote", items[k].at, GN_LAB_IPV4, &remotes[i->n_remotes]);
 }
 
-/* What is left of the parent's beside the headers, unless less is written. A bridge follows its ports. */
+/* What is left of the parent's beside the headers, unless less is written. */
 static void find_mtu(struct gn_lab *l, struct gn_interface *i, const struct gn_raw_interface *raw)
 {
 	static const uint32_t headers[GN_INTERFACE_PORT] = {
 		[GN_INTERFACE_VXLAN] = 50, [GN_INTERFACE_IPIP] = 20, [GN_INTERFACE_GRE] = 24
 	};
-	const uint32_t below = i->parent && i->parent->mtu ? i->parent->mtu : ETH_DATA_LEN;
+	const uint32_t below = mtu_of(i->parent);
 	const uint32_t room = GN_MAX(below, ETH_MIN_MTU + headers[i->type]) - headers[i->type];
 
 	if (i->parent && i->mtu > room)
 		gn_lab_mistake(l, raw->mtu.at->place, "an mtu of %u does not fit into %s: take at most %u",
 			       i->mtu, i->parent->name, room);
-	if (!i->mtu && i->type != GN_INTERFACE_BRIDGE)
+	if (!i->mtu)
 		i->mtu = room;
 }
 

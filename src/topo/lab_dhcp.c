@@ -105,6 +105,10 @@ static void read_options(struct gn_lab *l, const struct gn_interface *i, const s
 	if (raw->gateway.at && d->gateway.family == AF_INET && !gn_ip_within(&d->gateway, &network))
 		gn_lab_doubt(l, raw->gateway.at->place, "clients cannot reach %s: take an address of %s",
 			     GN_IP(&d->gateway), GN_PREFIX(&network));
+	else if (raw->gateway.at && d->gateway.family == AF_INET && !gn_lab_owner(l, i->segment, &d->gateway))
+		gn_lab_doubt(l, raw->gateway.at->place,
+			     "nobody beside the clients has %s: write the address of their router",
+			     GN_IP(&d->gateway));
 }
 
 static bool is_free(const struct gn_segment *g, const struct gn_ip *ip)
@@ -133,26 +137,31 @@ static void reserve(const struct gn_segment *g, const struct gn_interface *serve
 	}
 }
 
+/* @usual: room for what `dhcp: true` stands for. */
+static const struct gn_raw_dhcp *raw_of(struct gn_lab *l, const struct gn_interface *i,
+					struct gn_raw_dhcp *usual)
+{
+	gn_schema_walk_as(&gn_dhcp_schema, NULL, usual, &l->p->arena, l->p->report);
+	return gn_lab_raw(l, i)->dhcp.items ? gn_lab_raw(l, i)->dhcp.items : usual;
+}
+
 static void read_server(struct gn_lab *l, struct gn_interface *i, const struct gn_field *f)
 {
-	struct gn_raw_dhcp usual = { 0 };
-	const struct gn_raw_dhcp *raw = f->items ? f->items : &usual;
+	const struct gn_raw_dhcp *raw = raw_of(l, i, &(struct gn_raw_dhcp){ 0 });
 	struct gn_dhcp_server *d = gn_lab_alloc(l, 1, sizeof(*d));
 
-	gn_schema_walk_as(&gn_dhcp_schema, NULL, &usual, &l->p->arena, l->p->report);
-	if (!gn_lab_raw(l, i)->ip.at || !gn_interface_ip(i, AF_INET)) {
+	if (!gn_interface_ip(i, AF_INET)) {
 		gn_lab_doubt(
 			l, f->at->key_place,
 			"dhcp makes %s a server, which needs a fixed IPv4 address: write its ip; a client has ip: dhcp",
 			gn_lab_name(l, i->node));
 	} else if (d && read_range(l, i, raw, d) && check_range(l, i, d, f->at->place)) {
-		read_options(l, i, raw, d);
-		i->dhcp = d;
+		l->segments[i->segment].dhcp = i->dhcp = d;
 		reserve(&l->segments[i->segment], i);
 	}
 }
 
-void gn_lab_dhcp(struct gn_lab *l)
+void gn_lab_dhcp_ranges(struct gn_lab *l)
 {
 	for (uint32_t k = 0; k < l->e->n_interfaces; k++) {
 		const struct gn_field *f = &l->written[k].raw->dhcp;
@@ -160,4 +169,11 @@ void gn_lab_dhcp(struct gn_lab *l)
 		if (f->number || f->items)
 			read_server(l, &l->e->interfaces[k], f);
 	}
+}
+
+void gn_lab_dhcp_options(struct gn_lab *l)
+{
+	for (struct gn_interface *i = l->e->interfaces; i < l->e->interfaces + l->e->n_interfaces; i++)
+		if (i->dhcp)
+			read_options(l, i, raw_of(l, i, &(struct gn_raw_dhcp){ 0 }), i->dhcp);
 }

@@ -2,6 +2,12 @@
 /* Who has which address. */
 #include "topo/lab.h"
 
+const struct gn_ip *gn_lab_near(const struct gn_interface *i, const struct gn_ip *other)
+{
+	return i->reserved.family && gn_ip_within(other, &i->reserved) ? &i->reserved
+								       : gn_interface_ip_near(i, other);
+}
+
 const struct gn_interface *gn_lab_own(const struct gn_lab *l, uint32_t node, const struct gn_ip *ip)
 {
 	const struct gn_setup *s = &l->e->setups[node];
@@ -17,23 +23,23 @@ const struct gn_interface *gn_lab_owner(const struct gn_lab *l, uint32_t segment
 	const struct gn_segment *g = &l->segments[segment];
 
 	for (uint32_t k = 0; k < g->n; k++)
-		if (gn_interface_has(g->members[k], ip))
+		if (gn_interface_has(g->members[k], ip) || !gn_ip_compare(&g->members[k]->reserved, ip))
 			return g->members[k];
 	return NULL;
 }
 
-/* The longest prefix wins. With one address a node, a neighbour need not be in any. */
+/* The longest prefix wins. With one address a node, or a link-local one, a neighbour need not be in any. */
 const struct gn_interface *gn_lab_towards(const struct gn_lab *l, uint32_t node, const struct gn_ip *ip)
 {
 	const struct gn_setup *s = &l->e->setups[node];
 	const struct gn_interface *best = NULL;
 
 	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
-		const struct gn_ip *near = gn_interface_ip_near(i, ip);
+		const struct gn_ip *near = gn_lab_near(i, ip);
 
-		if (!l->e->own_addresses && gn_lab_owner(l, i->segment, ip))
+		if ((!l->e->own_addresses || gn_ip_is_link_local(ip)) && gn_lab_owner(l, i->segment, ip))
 			return i;
-		if (near && (!best || near->bits > gn_interface_ip_near(best, ip)->bits))
+		if (near && (!best || near->bits > gn_lab_near(best, ip)->bits))
 			best = i;
 	}
 	return best;

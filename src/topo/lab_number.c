@@ -23,38 +23,52 @@ static bool wants_address(const struct gn_lab *l, const struct gn_interface *i)
 	return !gn_lab_raw(l, i)->ip.at;
 }
 
-static bool carries_ipv6(const struct gn_interface *i)
-{
-	return i->type != GN_INTERFACE_IPIP && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
-}
-
 static int compare(const void *ip, const void *address)
 {
 	return gn_ip_compare(ip, &((const struct gn_lab_address *)address)->ip);
 }
 
-/* Segments may share a network, as VLANs do that are only to keep hosts apart: @last goes on for all. */
-static void number_from(struct numbering *n, const struct gn_segment *g, struct gn_ip *last)
+/* RFC 3021 and 6164: of a network of two, both are for hosts. */
+static bool is_taken(const struct numbering *n, const struct gn_ip *ip)
 {
-	const struct gn_ip network = gn_ip_network(last), top = gn_ip_last(last);
-	const bool has_broadcast = top.family == AF_INET && top.bits < 31;
+	const struct gn_ip network = gn_ip_network(ip), last = gn_ip_last(ip);
 
+	if (ip->bits < 8 * gn_ip_size(ip) - 1 &&
+	    (!gn_ip_compare(ip, &network) || (ip->family == AF_INET && !gn_ip_compare(ip, &last))))
+		return true;
+	return bsearch(ip, n->written, n->n_written, sizeof(*n->written), compare);
+}
+
+static void find_free(const struct numbering *n, const struct gn_segment *g, struct gn_ip *ip)
+{
+	for (;; *ip = gn_ip_plus(ip, 1)) {
+		if (g->dhcp && gn_ip_compare(&g->dhcp->first, ip) <= 0 &&
+		    gn_ip_compare(ip, &g->dhcp->last) <= 0)
+			*ip = gn_ip_of(gn_ip_number(&g->dhcp->last), ip->bits);
+		else if (!is_taken(n, ip))
+			return;
+	}
+}
+
+/* Segments may share a network, as VLANs do that are only to keep hosts apart: @next goes on for all. */
+static void number_from(struct numbering *n, const struct gn_segment *g, const struct gn_ip *network,
+			struct gn_ip *next)
+{
 	for (uint32_t k = 0; k < g->n; k++) {
 		struct gn_interface *i = g->members[k];
 
-		if (!wants_address(n->l, i) || (top.family == AF_INET6 && !carries_ipv6(i)))
+		if (!wants_address(n->l, i) || (network->family == AF_INET6 && !gn_carries_ipv6(i)))
 			continue;
-		do
-			*last = gn_ip_plus(last, 1);
-		while (bsearch(last, n->written, n->n_written, sizeof(*n->written), compare));
-		if (gn_ip_compare(last, &top) >= !has_broadcast) {
+		find_free(n, g, next);
+		if (!gn_ip_within(next, network)) {
 			gn_lab_mistake(
 				n->l, i->place,
 				"%s has no address left for %s: take a shorter prefix, or write its ip",
-				GN_PREFIX(&network), gn_lab_name(n->l, i->node));
+				GN_PREFIX(network), gn_lab_name(n->l, i->node));
 			return;
 		}
-		i->ips[i->n_ips++] = *last;
+		i->ips[i->n_ips++] = *next;
+		*next = gn_ip_plus(next, 1);
 	}
 }
 
@@ -107,8 +121,8 @@ static size_t network_of(const struct numbering *n, const struct gn_segment *g, 
 	return n->n_networks;
 }
 
-/* @last: the address given out last in each of n->networks. */
-static void number_segment(struct numbering *n, const struct gn_segment *g, struct gn_ip *last)
+/* @next: where to look for a free address in each of n->networks. */
+static void number_segment(struct numbering *n, const struct gn_segment *g, struct gn_ip *next)
 {
 	static const int families[] = { AF_INET, AF_INET6 };
 	const size_t own[] = { network_of(n, g, AF_INET), network_of(n, g, AF_INET6) };
@@ -117,10 +131,14 @@ static void number_segment(struct numbering *n, const struct gn_segment *g, stru
 	for (uint32_t k = 0; own[0] == own[1] && k < g->n; k++)
 		fresh |= wants_address(n->l, g->members[k]);
 	for (int f = 0; f < 1 + n->l->e->ipv6; f++) {
-		struct gn_ip network = fresh ? free_network(n, families[f], g->n) : (struct gn_ip){ 0 };
+		if (fresh) {
+			const struct gn_ip network = free_network(n, families[f], g->n);
+			struct gn_ip first = network;
 
-		if (fresh || own[f] < n->n_networks)
-			number_from(n, g, fresh ? &network : &last[own[f]]);
+			number_from(n, g, &network, &first);
+		} else if (own[f] < n->n_networks) {
+			number_from(n, g, &n->networks[own[f]].ip, &next[own[f]]);
+		}
 	}
 }
 
@@ -130,12 +148,12 @@ static void number_segments(struct gn_lab *l)
 
 	n.written = gn_lab_addresses(l, false, &n.n_written);
 	n.networks = gn_lab_addresses(l, true, &n.n_networks);
-	struct gn_ip *last = gn_lab_alloc(l, n.n_networks, sizeof(*last));
+	struct gn_ip *next = gn_lab_alloc(l, n.n_networks, sizeof(*next));
 
-	for (size_t k = 0; last && k < n.n_networks; k++)
-		last[k] = n.networks[k].ip;
+	for (size_t k = 0; next && k < n.n_networks; k++)
+		next[k] = n.networks[k].ip;
 	for (uint32_t s = 0; s < l->e->n_segments && !gn_report_has_mistakes(l->p->report); s++)
-		number_segment(&n, &l->segments[s], last);
+		number_segment(&n, &l->segments[s], next);
 }
 
 void gn_lab_number(struct gn_lab *l)

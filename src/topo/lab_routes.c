@@ -77,6 +77,9 @@ static void add(struct gn_lab *l, uint32_t v, const struct gn_ip_route *r, struc
 	if (again)
 		gn_lab_doubt(l, at, "%s has a way to %s already: leave this one out", gn_lab_name(l, v),
 			     GN_PREFIX(&r->to));
+	else if (r->to.family == AF_INET6 && !gn_carries_ipv6(r->interface))
+		gn_lab_doubt(l, at, "%s of %s carries no IPv6: take an mtu of at least %d, and no ipip",
+			     r->interface->name, gn_lab_name(l, v), GN_IPV6_MTU_MIN);
 	else
 		s->routes[s->n_routes++] = *r;
 }

@@ -4,6 +4,16 @@
 
 #include "topo/lab.h"
 
+/* Only a warning: a program may bring the address. */
+static void look_for(struct gn_lab *l, const struct gn_ip *ip, struct gn_place at)
+{
+	for (uint32_t s = 0; s < l->e->n_segments; s++)
+		if (gn_lab_owner(l, s, ip))
+			return;
+	if (ip->bytes[0] != 127)
+		gn_lab_warn(l, at, "no node has the address %s", GN_IP(ip));
+}
+
 /* "10.0.1.2" or "10.0.1.2:80" */
 static void read_target(struct gn_lab *l, const struct gn_yaml *y, struct gn_forward *f)
 {
@@ -17,6 +27,9 @@ static void read_target(struct gn_lab *l, const struct gn_yaml *y, struct gn_for
 		gn_lab_mistake(l, y->place,
 			       "\"%s\" is no IPv4 address with a port: write one such as 10.0.1.2:80",
 			       y->text);
+	else
+		look_for(l, &f->to, y->place);
+	f->passing = l->e->untuned;
 	f->to_port = (uint16_t)port;
 }
 
@@ -93,8 +106,9 @@ static void read_node(struct gn_lab *l, uint32_t v)
 	s->neighbours = gn_lab_alloc(l, raw->arp.n, sizeof(*s->neighbours));
 	for (uint32_t k = 0; s->neighbours && k < raw->arp.n; k++)
 		read_neighbour(l, v, neighbours[k].at);
-	if (raw->nameserver.at)
-		gn_lab_read_ip(l, "nameserver", raw->nameserver.at, 0, &s->nameserver);
+	if (raw->nameserver.at && gn_lab_read_ip(l, "nameserver", raw->nameserver.at, 0, &s->nameserver) &&
+	    v == gn_group_of(&l->p->t, v)->first)
+		look_for(l, &s->nameserver, raw->nameserver.at->place);
 	for (struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
 		const struct gn_raw_interface *port = gn_lab_raw(l, i);
 

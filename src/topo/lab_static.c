@@ -22,32 +22,44 @@ struct search {
 	size_t n_found;
 };
 
-/* What is written wins, and so does what DHCP says. */
-static bool is_covered(const struct gn_setup *s, const struct gn_ip *to)
+/* What is written wins, and so does what DHCP says. But a router's gateway is not for the networks behind its
+ * other neighbours. */
+static bool is_covered(const struct gn_setup *s, const struct gn_ip *to, const struct gn_ip *via)
 {
-	for (uint32_t k = 0; k < s->n_routes && s->routes[k].written; k++)
-		if (s->routes[k].to.bits <= to->bits && gn_ip_within(to, &s->routes[k].to))
+	for (uint32_t k = 0; k < s->n_routes && s->routes[k].written; k++) {
+		const struct gn_ip_route *r = &s->routes[k];
+		const bool elsewhere = s->forwards && !r->to.bits && to->bits && gn_ip_compare(via, &r->via);
+
+		if (r->to.bits <= to->bits && gn_ip_within(to, &r->to) && !elsewhere)
 			return true;
+	}
 	for (uint32_t k = 0; !to->bits && to->family == AF_INET && k < s->n_interfaces; k++)
 		if (s->interfaces[k].dhcp_client)
 			return true;
 	return false;
 }
 
+static bool speaks(const struct gn_interface *i, int family)
+{
+	return gn_interface_ip(i, family) || (i->dhcp_client && family == AF_INET);
+}
+
 static bool lets_in(const struct gn_lab *l, const struct gn_interface *i, int family)
 {
-	return l->e->setups[i->node].forwards && gn_interface_ip(i, family) &&
-	       !(family == AF_INET && i->masquerade);
+	return l->e->setups[i->node].forwards && speaks(i, family) && !(family == AF_INET && i->masquerade);
 }
 
 /* The address by which @from reaches @router, or NULL. */
 static const struct gn_ip *next_hop(const struct gn_interface *from, const struct gn_interface *router,
 				    int family)
 {
-	for (uint32_t k = 0; from->node != router->node && k < router->n_ips; k++)
-		if (router->ips[k].family == family && gn_interface_ip_near(from, &router->ips[k]))
+	if (from->node == router->node)
+		return NULL;
+	for (uint32_t k = 0; k < router->n_ips; k++)
+		if (router->ips[k].family == family && gn_lab_near(from, &router->ips[k]))
 			return &router->ips[k];
-	return NULL;
+	return router->reserved.family == family && gn_lab_near(from, &router->reserved) ? &router->reserved
+											 : NULL;
 }
 
 /* Of a host; or of a router on a masquerading port, where it speaks no OSPF. */
@@ -56,7 +68,7 @@ static void find_gateway(struct search *s, const struct gn_setup *host, int fami
 	const struct gn_ip all = { .family = (uint8_t)family };
 
 	for (const struct gn_interface *i = host->interfaces;
-	     !is_covered(host, &all) && i < host->interfaces + host->n_interfaces; i++) {
+	     !is_covered(host, &all, &all) && i < host->interfaces + host->n_interfaces; i++) {
 		const struct gn_segment *g = &s->l->segments[i->segment];
 
 		if (host->forwards && !(i->masquerade && family == AF_INET))
@@ -81,9 +93,7 @@ static void cross(struct search *s, const struct gn_setup *node, struct way way,
 	way.hops++;
 	for (const struct gn_interface *i = node->interfaces; i < node->interfaces + node->n_interfaces;
 	     i++) {
-		const bool speaks = gn_interface_ip(i, family) || (i->dhcp_client && family == AF_INET);
-
-		if (!speaks || s->ways[i->segment].hops)
+		if (!speaks(i, family) || s->ways[i->segment].hops)
 			continue;
 		if (way.hops == 1)
 			way.first.interface = i;
@@ -103,11 +113,14 @@ static void search_from(struct search *s, const struct gn_setup *source, int fam
 
 		for (uint32_t m = 0; !g->tunnelled && m < g->n; m++) {
 			const struct gn_interface *router = g->members[m];
+
+			if (s->l->e->setups[router->node].n_interfaces < 2 || !lets_in(s->l, router, family))
+				continue;
 			const struct gn_ip *via = way.hops == 1
 							  ? next_hop(way.first.interface, router, family)
 							  : &way.first.via;
 
-			if (!via || !lets_in(s->l, router, family))
+			if (!via)
 				continue;
 			way.first.via = *via;
 			cross(s, &s->l->e->setups[router->node], way, family);
@@ -130,7 +143,7 @@ static void find_routes(struct search *s, const struct gn_setup *source, int fam
 				best = way;
 		}
 		if (to->family != family || !best || best->hops == 1 || gn_ip_is_link_local(to) ||
-		    is_covered(source, to))
+		    is_covered(source, to, &best->first.via))
 			continue;
 		s->found[s->n_found] = best->first;
 		s->found[s->n_found++].to = *to;
@@ -171,7 +184,8 @@ static void take_direct(struct gn_lab *l, uint32_t v)
 			r.via = gn_ip_of(l->p->nodes[direct->via].ip, 32);
 		if (gn_ip_same_network(&r.to, &r.via))
 			r.via.family = 0;
-		if (r.via.family ? !is_covered(s, &r.to) : !gn_ip_same_network(&r.to, r.interface->ips))
+		if (r.via.family ? !is_covered(s, &r.to, &r.via)
+				 : !gn_ip_same_network(&r.to, r.interface->ips))
 			s->routes[s->n_routes++] = r;
 	}
 }

@@ -122,7 +122,9 @@ static void check_one_port_each(struct gn_planning *p, uint32_t *last_member)
 			uint32_t lan = lan_behind(p, port);
 			bool again = lan != GN_NONE && last_member[lan] == v + 1;
 
-			if (again && (!last || memcmp(last, at, sizeof(*at)))) {
+			if (again && p->ethernet) { /* one for each VLAN, perhaps */
+				p->ethernet->own_addresses = true;
+			} else if (again && (!last || memcmp(last, at, sizeof(*at)))) {
 				gn_mistake_at(
 					p->report, *at,
 					"%s has a link into the LAN of switch %s already: a second would "
@@ -190,7 +192,6 @@ int gn_planning_lans(struct gn_planning *p)
 
 	if (!last_member)
 		return -ENOMEM;
-	if (gn_planning_numbers_nodes(p))
-		check_one_port_each(p, last_member);
+	check_one_port_each(p, last_member);
 	return list_members(p);
 }

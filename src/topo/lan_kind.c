@@ -56,7 +56,7 @@ static const char *find_wish(const struct gn_planning *p)
 	return NULL;
 }
 
-/* One address a node does for no file that names addresses, or interfaces, or who forwards. */
+/* One address a node does for no file that names addresses, NAT, interfaces, or who forwards. */
 static int begin_ethernet(struct gn_planning *p)
 {
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
@@ -65,15 +65,16 @@ static int begin_ethernet(struct gn_planning *p)
 	if (!e || !p->t.lan_reason)
 		return -ENOMEM;
 	for (size_t i = 0; i < p->n_ends; i++)
-		p->own_addresses |= gn_yaml_get(p->ends[i].map, "ip") != NULL;
+		p->laboratory |=
+			gn_yaml_get(p->ends[i].map, "ip") || gn_yaml_get(p->ends[i].map, "masquerade");
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++) {
-		p->own_addresses |= nodes[i].interfaces.n > 0;
+		p->laboratory |= nodes[i].interfaces.n > 0;
 		e->own_addresses |=
 			nodes[i].forwards.at && nodes[i].forwards.number != gn_forwards(nodes[i].kind.number);
 	}
 	e->untuned = !p->raw->tuned.number;
 	e->routing = (enum gn_routing)p->raw->routing.number;
-	e->own_addresses |= p->own_addresses || e->routing != GN_ROUTING_STATIC;
+	e->own_addresses |= p->laboratory || e->routing != GN_ROUTING_STATIC;
 	return 0;
 }
 

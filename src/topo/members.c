@@ -84,7 +84,7 @@ static struct counts count_nodes(const struct gn_planning *p)
 /* A file that is about its network gossips only if it says so. */
 static bool is_without_gossip(const struct gn_planning *p)
 {
-	return (gn_planning_has_commands(p) || p->raw->checks.at || p->own_addresses) && !p->raw->gossip.at &&
+	return (gn_planning_has_commands(p) || p->raw->checks.at || p->laboratory) && !p->raw->gossip.at &&
 	       !p->raw->events.at;
 }
 

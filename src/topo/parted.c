@@ -33,8 +33,9 @@ bool gn_parted_text(const struct gn_topology *t, char ret[GN_PARTED_TEXT])
 		const struct gn_action *a = &t->actions[i];
 
 		if (a->what == GN_ACTION_PARTITION && gn_separates_nobody(t, a))
-			snprintf(ret, GN_PARTED_TEXT, "the partition at %s " GN_SEPARATES_NOBODY,
-				 gn_unit_format(GN_QUANTITY_DURATION, a->at, at));
+			snprintf(ret, GN_PARTED_TEXT, "the partition %s%s " GN_SEPARATES_NOBODY,
+				 a->after ? "after a command" : "at ",
+				 a->after ? "" : gn_unit_format(GN_QUANTITY_DURATION, a->at, at));
 	}
 	return *ret;
 }

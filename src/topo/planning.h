@@ -57,9 +57,9 @@ struct gn_planning {
 	struct gn_report *report;
 	const struct gn_limits *limits;
 	const struct gn_load_options *options;
-	bool nodes_missing;	      /* entries of nodes or generate have mistakes */
-	bool members_doubtful;	      /* so has gossip.on */
-	bool own_addresses;	      /* the file has addresses; known from gn_planning_lan_kind() on */
+	bool nodes_missing;    /* entries of nodes or generate have mistakes */
+	bool members_doubtful; /* so has gossip.on */
+	bool laboratory;       /* the file has addresses or NAT; known from gn_planning_lan_kind() on */
 	struct gn_place *link_places; /* where each link is written */
 	size_t cap_link_places;
 	struct gn_written_end *ends;

@@ -37,14 +37,32 @@ struct hosts {
 	bool all;
 };
 
-/* A link-local address means nothing without an interface. */
-static void write_node(FILE *f, const struct gn_node *n, const struct gn_setup *s, bool all)
+/* A NAT is known to both sides by its outer address. A name server learns of leases when they come. */
+static struct gn_ip first_of(const struct gn_node *n, const struct gn_setup *s, bool with_leases)
 {
-	const struct gn_ip first = gn_ip_of(n->ip, 32);
+	struct gn_ip first = gn_ip_of(n->ip, 32);
+
+	for (uint32_t k = 0; s && k < s->n_interfaces; k++) {
+		const struct gn_interface *i = &s->interfaces[k];
+		const struct gn_ip *ip =
+			with_leases && i->reserved.family ? &i->reserved : gn_interface_ip(i, AF_INET);
+
+		if (ip && (i->masquerade || !gn_ip_number(&first)))
+			first = *ip;
+	}
+	return first;
+}
+
+/* A link-local address means nothing without an interface. */
+static void write_node(FILE *f, const struct gn_topology *t, uint32_t v, bool all)
+{
+	const struct gn_node *n = &t->nodes[v];
+	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[v] : NULL;
+	const struct gn_ip first = first_of(n, s, s && !all && !t->ethernet->untuned);
 	char line[GN_HOSTS_LINE];
 	unsigned of_ipv6 = 0;
 
-	if (n->ip)
+	if (gn_ip_number(&first))
 		fputs(gn_hosts_line(n, &first, line), f);
 	for (uint32_t i = 0; s && i < s->n_interfaces; i++) {
 		for (uint32_t k = 0; k < s->interfaces[i].n_ips; k++) {
@@ -67,7 +85,7 @@ static void write_hosts(const void *context, FILE *f)
 	if (e && e->ipv6)
 		fputs("::1\tlocalhost\n", f);
 	for (uint32_t v = 0; v < h->t->n_nodes; v++)
-		write_node(f, &h->t->nodes[v], e ? &e->setups[v] : NULL, h->all);
+		write_node(f, h->t, v, h->all);
 }
 
 char *gn_hosts_text(const struct gn_topology *t, bool all)

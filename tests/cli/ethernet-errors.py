@@ -47,7 +47,7 @@ ip=^127.0.0.2/8 | not for an interface: take
 ip=^"ff02::1/64" | not for an interface: take
 ip=^"fd00::2/64"; port=mtu: 1000 | IPv6 .* mtu 1000 .*: take at least 1280
 ip=^10.0.1.250/24; h=count: 9 | none left for h6: take a shorter prefix
-outside=^10.0.1.7/24 | behind both eth0 and eth1: give each a network
+outside=^10.0.1.7/24 | behind both eth0 of r and eth1 of r: give each a network
 port=mac: ^"02:00:00:00:00" | no MAC address: write
 port=mac: ^"01:00:5e:00:00:01" | multicast address: take
 port=mac: ^"02:00:00:00:00:01"; inside=mac: "02:00:00:00:00:01" | of r already: give h another
@@ -106,6 +106,9 @@ inside=dhcp: ^{{first: 10.0.7.100, last: 10.0.7.150}} | not within the server's 
 inside=dhcp: ^{{first: 10.0.1.2, last: 10.0.1.50}} | but h has it: take
 inside=dhcp: ^{{first: 10.0.1.8, last: 10.0.1.9}}; h=count: 3; ip=dhcp | too few for 3 clients: take
 inside=dhcp: {{gateway: ^10.0.2.1}} | clients cannot reach .*: take
+inside=dhcp: {{gateway: ^10.0.1.9}} | nobody beside the clients .*: write
+r=interfaces: {{name: g, tunnel: vxlan, vni: 1, remote: ^239.1.1.1}} | is a group: write
+h=routes: {{to: ^"fd00::/64", interface: eth0}}; port=mtu: 1000 | carries no IPv6: take
 port=^dhcp: true; ip=none | a client has ip: dhcp
 inside=forward: {{port: ^70000, to: 10.0.2.2}} | no port: write
 inside=forward: {{port: 80, to: ^"10.0.2.2:http"}} | write one such as 10.0.1.2:80

@@ -49,4 +49,15 @@ END
 same "a link for each VLAN is no loop" "$(lines '(stp|lan)')" "lan ethernet: the file uses vlan"
 sed -i 's/vlan: 20/trunk: [10, 20]/g' t.yaml
 same "two for one are" "$(lines stp)" "stp s1 priority 32768;stp s2 priority 32768"
+
+cat >t.yaml <<'END'
+nodes: [{name: h, count: 3}, {name: r, kind: router}]
+links:
+  - {between: [h1, r], a: {ip: 10.0.1.2/24}}
+  - {between: [h2, r], a: {ip: 10.0.2.1/31}}
+  - {between: [h3, r], b: {masquerade: true}}
+END
+same "both addresses of a /31 serve" "$(lines 'interface r eth1')" "interface r eth1 10.0.2.0/31"
+has "NAT excuses no address twice on one side" "$(gn plan t.yaml --set links.1.a.ip=10.0.1.2/24 2>&1)" 'of h1 already'
+has "gossip does not cross it" "$(gn plan t.yaml --set gossip.fanout=1 2>&1)" 'h1 and h3 cannot gossip across NAT'
 finish

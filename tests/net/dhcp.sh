@@ -41,7 +41,7 @@ schedule:
   - {run: getent hosts 10.0.1.102, node: six, expect: {output: pc2}}
   - {run: "[ $(getent hosts pc | wc -l) = 2 ]", node: six}
   - {run: busybox nslookup nobody.invalid, node: pc1, expect: any}
-  - {run: "grep fd00:3::2 /etc/hosts && ! grep pc1 /etc/hosts", node: fixed}
+  - {run: "grep fd00:3::2 /etc/hosts && grep 100.pc1 /etc/hosts && ! grep late /etc/hosts", node: fixed}
   - {run: "! ip route | grep default && grep 127.0.0.1 /etc/resolv.conf", node: bare}
 EOF
 
@@ -96,9 +96,9 @@ kill -USR1 "$(daemon busybox)"
 check "a renewal is applied" soon pc "ip route | grep 'default via 10.0.1.1'"
 kill -USR2 "$(daemon busybox)"
 check "a lease that ends takes all with it" soon pc "! ip route | cat - /etc/resolv.conf | grep 10.0.1"
-check "also the name" soon r "! getent hosts pc"
+check "also the name" soon r "busybox nslookup pc | grep NXDOMAIN"
 kill -USR1 "$(daemon busybox)"
-check "and a new one brings it back" soon r "ping -c 1 pc"
+check "and a new one brings it back" soon r "busybox nslookup -type=a pc && ping -c 1 pc"
 kill -9 "$(daemon dnsmasq)"
 check "a server that dies is reported" soon r "grep 'node r: dnsmasq was killed by signal 9' $work/said"
 kill $run

@@ -31,6 +31,28 @@ schedule:
   - {node: a, run: ping -c 1 -W 0.2 10.0.0.3, expect: fail}
 END
 
+# The inner router has its address by DHCP; the outer one has a gateway, and still finds the way back.
+proves office <<'END'
+nodes:
+  - {name: pc}
+  - {name: printer}
+  - {name: inner, kind: router}
+  - {name: edge, kind: router, gateway: 203.0.113.1}
+  - {name: isp, kind: router, routes: {to: 10.0.1.0/24, via: 203.0.113.2}}
+  - {name: s, kind: switch}
+links:
+  - {between: [pc, inner]}
+  - {between: [inner, s], a: {ip: dhcp}}
+  - {between: [printer, s]}
+  - {between: [edge, s], a: {ip: 10.0.1.1/24, dhcp: {first: 10.0.1.2, last: 10.0.1.50}}}
+  - {between: [edge, isp], a: {ip: 203.0.113.2/24, masquerade: true, forward: {port: 80, to: 10.0.0.1}}}
+schedule:
+  - {node: pc, run: ping -c 1 isp}
+  - {node: isp, run: ping -nc 1 edge, expect: {output: from 203.0.113.2}}
+  - {node: printer, run: gossipnet app listen tcp port=80, background: true, ready: {port: 80}}
+  - {node: isp, run: gossipnet app send tcp 10.0.1.51 port=80 size=1}
+END
+
 for kind in hub:2 switch:0; do
 	proves "${kind%:*}" <<-END
 		capture: {nodes: h3, filter: icmp}

@@ -236,7 +236,7 @@ if not shutil.which("linux.uml"):
     skip("needs the package user-mode-linux")
 names = sys.argv[1:] or CASES
 for name, answer in zip(names, answers_of([CASES[name][0].save(name) for name in names])):
-    got = {(source, target, label.replace(r"\n", "\n")) for _, source, target, label, _ in packets(answer)}
+    got = {(source, target, label) for _, source, target, label, _ in packets(answer)}
     if name.startswith("dhcp"):  # the server's ping leaves only if its offer is 0.1 s ahead of ARP's timeout
         got -= along("r1 h1", RA, A, REQUEST)
     same(name.replace("_", " "), got, CASES[name][1])

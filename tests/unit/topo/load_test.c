@@ -816,13 +816,17 @@ static void check_manual(const char *manual, const struct gn_schema *s)
 
 static void manual_has_every_key(void **state)
 {
-	static char manual[131072];
-	FILE *f = fopen("man/gossipnet-topology.5", "r");
+	static const char *const pages[] = { "man/gossipnet-topology.5", "man/gossipnet-checks.5" };
+	static char manual[262144];
 
 	(void)state;
-	assert_non_null(f);
-	manual[fread(manual, 1, sizeof(manual) - 1, f)] = '\0';
-	fclose(f);
+	for (size_t i = 0, n = 0; i < GN_ARRAY_LEN(pages); i++) {
+		FILE *f = fopen(pages[i], "r");
+
+		assert_non_null(f);
+		n += fread(manual + n, 1, sizeof(manual) - 1 - n, f);
+		fclose(f);
+	}
 	check_manual(manual, gn_schema_topology());
 }
 
