@@ -73,7 +73,9 @@ static const struct whole {
 	const char *name, *query;
 } whole[] = {
 	{ ONCE, "node",
-	  "SELECT id, name, kind, grp, ip, member, counted FROM node WHERE id IN temp.page_node" },
+	  "SELECT id, name, kind, grp, coalesce(ip, other) AS ip, member, counted FROM node"
+	  " LEFT JOIN (SELECT node AS id, min(ip) AS other FROM address GROUP BY 1) USING (id)"
+	  " WHERE id IN temp.page_node" },
 	{ ONCE, "parameter", "SELECT key, value, written FROM parameter" },
 	{ ALWAYS, "event", "SELECT id, node, t_ns, label, size FROM event" },
 	{ COSTLY, "spread",
