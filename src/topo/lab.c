@@ -82,13 +82,12 @@ static void count_neighbours(struct gn_lab *l)
 	const uint64_t n = l->e->largest_segment, pairs = (n * n - n) / 2;
 
 	if (n > CROWD)
-		gn_lab_warn(
-			l, largest->members[n / 2]->place,
-			"%" PRIu64 " hosts hear each other's ARP: if all talk to all, %" PRIu64
-			" requests are copied %" PRIu64
-			" million times, at about a second of CPU a million, and the kernel keeps %" PRIu64
-			" neighbours; lan: direct has none of that",
-			n, pairs, pairs * n / 1000000, 2 * pairs);
+		gn_lab_warn(l, largest->members[n / 2]->place,
+			    "%" PRIu64 " hosts hear each other's ARP: if all talk to all, %" PRIu64
+			    " requests are copied %" PRIu64
+			    " million times, at about 2 s of CPU a million, and the kernel keeps %" PRIu64
+			    " neighbours; lan: direct has none of that",
+			    n, pairs, pairs * n / 1000000, 2 * pairs);
 }
 
 /* The switches find their own tree, so nobody knows the ways beforehand. */

@@ -32,6 +32,12 @@ static const char *const texts[] = {
 	/* All that netem does. */
 	("nodes: [{name: n, count: 3}, {name: s, kind: switch}]\nlinks:\n- {between: [n, s], delay: 9ms, jitter: 1ms, distribution: normal, "
 	 "loss: {gilbert-elliott: {p: 1%}}, slot: {delay: 2ms, jitter: 1ms, distribution: pareto}}\n"),
+	/* An ethernet, large enough for the arena to grow in many of its steps. */
+	("nodes: [{name: n, count: 900, drop: 80, gateway: 10.0.0.1}, {name: s, kind: switch}, {name: far},\n"
+	 "  {name: r, kind: router, interfaces: {name: v, parent: eth0, vlan: 5, ip: 'fd00::1/64'}}]\n"
+	 "links: [{between: [n, s], a: {ip: dhcp}}, {between: [r, s], a: {ip: 10.0.0.1/16, dhcp: true}},\n"
+	 "  {between: [r, far], a: {masquerade: true}}]\ngossip: {on: [r, far]}\nstrict: false\n"
+	 "schedule: [{run: ls, node: n}]\n"),
 	/* Mistakes of all kinds. */
 	("nodes: [{name: n, count: 3, kidn: x}, 5, {name: m}]\nlinks: [{between: [mn, no]}, {between: [m, m9], delay: 1}]\n"
 	 "gossip: {overlay: rign, on: [n], protocol: ./tree.so, cap: 3, forget: after 3}\nseed: &a x\n"),
@@ -77,7 +83,7 @@ static void every_allocation_may_fail(void **state)
 			assert_int_equal(counter.live, 0);
 		}
 		print_message("# %ld allocations, result %d\n", k, wanted);
-		assert_int_equal(wanted, i < 6 ? 0 : -EINVAL);
+		assert_int_equal(wanted, i < 7 ? 0 : -EINVAL);
 		assert_true(k > 20 || !CAN_FAIL);
 	}
 }
