@@ -7,6 +7,25 @@
 #include "topo/load.h"
 #include "util/log.h"
 
+static void end_with(uint32_t n, const char *noun)
+{
+	printf("%u %s%s\n", n, noun, n == 1 ? "" : "s");
+}
+
+static void say_fine(const char *file, const struct gn_topology *t)
+{
+	printf("%s: fine: %u nodes, %u links, ", file, t->n_nodes, t->n_links);
+	if (t->n_checks && !t->gossip.n_members) {
+		end_with(t->n_checks, "check");
+	} else if (t->n_commands && !t->gossip.n_members) {
+		end_with(t->n_commands, "command");
+	} else {
+		printf("%u of them %s, ", t->gossip.n_members,
+		       t->gossip.by_programs ? "with an informed program" : "gossip");
+		end_with(t->n_events, "event");
+	}
+}
+
 int cmd_validate(const struct gn_options *o, int argc, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
@@ -26,16 +45,7 @@ int cmd_validate(const struct gn_options *o, int argc, char **argv, struct gn_er
 
 	if (r < 0)
 		return r;
-	if (o->verbosity >= 0 && t->n_checks && !t->gossip.n_members)
-		printf("%s: fine: %u nodes, %u links, %u check%s\n", argv[1], t->n_nodes, t->n_links,
-		       t->n_checks, t->n_checks == 1 ? "" : "s");
-	else if (o->verbosity >= 0 && t->n_commands && !t->gossip.n_members)
-		printf("%s: fine: %u nodes, %u links, %u command%s\n", argv[1], t->n_nodes, t->n_links,
-		       t->n_commands, t->n_commands == 1 ? "" : "s");
-	else if (o->verbosity >= 0)
-		printf("%s: fine: %u nodes, %u links, %u of them %s, %u event%s\n", argv[1], t->n_nodes,
-		       t->n_links, t->gossip.n_members,
-		       t->gossip.by_programs ? "with an informed program" : "gossip", t->n_events,
-		       t->n_events == 1 ? "" : "s");
+	if (o->verbosity >= 0)
+		say_fine(argv[1], t);
 	return 0;
 }

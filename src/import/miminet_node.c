@@ -96,7 +96,7 @@ static const char *refusal(const struct mimi_node *n, const struct gn_ip *to, co
 	if (gn_ip_compare(&network, to))
 		return "write the network's first address";
 	for (const struct mimi_prefix *p = n->prefixes; p; p = p->next) {
-		if (p->ip.bits == to->bits && gn_ip_within(&p->ip, to))
+		if (gn_ip_same_network(&p->ip, to))
 			return "it has a route there already";
 	}
 	return gn_mimi_towards(n, via) ? NULL : "give it a fixed address in the gateway's network first";

@@ -3,6 +3,7 @@
 
 #include "net/daemon.h"
 #include "net/namespace.h"
+#include "util/text.h"
 
 #define RESTORE	 "iptables-legacy-restore"
 #define RESTORE6 "ip6tables-legacy-restore"
@@ -83,27 +84,26 @@ static void put_nat(FILE *f, const struct gn_setup *s)
 	fputs("COMMIT\n", f);
 }
 
-/* Return: the caller's; NULL without memory. */
-static char *rules_of(const struct gn_setup *s, int family)
+static void put_rules6(const void *setup, FILE *f)
 {
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	put_drops(f, setup);
+}
 
-	if (!f)
-		return NULL;
+static void put_rules4(const void *setup, FILE *f)
+{
+	const struct gn_setup *s = setup;
+
 	if (s->n_drops)
 		put_drops(f, s);
-	if (family == AF_INET && has_nat(s))
+	if (has_nat(s))
 		put_nat(f, s);
-	return fclose(f) ? NULL : gn_steal_ptr(&text);
 }
 
 /* ---- into the kernel ---- */
 
 static int restore(const struct gn_setup *s, int family, int netns, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *rules = rules_of(s, family);
+	GN_CLEANUP(gn_free_p) char *rules = gn_text_written(family == AF_INET ? put_rules4 : put_rules6, s);
 	const struct gn_daemon_options o = {
 		.words = (const char *const[]){ family == AF_INET ? RESTORE : RESTORE6, "rules", NULL },
 		.netns = netns,

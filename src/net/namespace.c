@@ -5,7 +5,6 @@
 #include <linux/netlink.h>
 #include <sched.h>
 #include <string.h>
-#include <string.h>
 #include <sys/mount.h>
 
 #include "net/netlink.h"

@@ -35,7 +35,7 @@ bool gn_network_is_cut(const struct gn_topology *t)
 	for (uint32_t i = 0; i < t->n_actions; i++)
 		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].what == GN_ACTION_PARTITION)
 			return true;
-	return t->capture || gn_checks_that_ping(t);
+	return t->capture || gn_any_check_pings(t);
 }
 
 int gn_network_build(const struct gn_topology *t, gn_network_progress *progress, void *context,

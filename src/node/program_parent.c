@@ -142,7 +142,7 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 	struct gn_program_common *c;
 	int r;
 
-	if (!gn_has_programs(s->topology) && !s->topology->n_commands && !gn_checks_that_ping(s->topology))
+	if (!gn_has_programs(s->topology) && !s->topology->n_commands && !gn_any_check_pings(s->topology))
 		return 0;
 	c = malloc(sizeof(*c));
 	if (!c)

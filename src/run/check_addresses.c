@@ -106,7 +106,7 @@ bool gn_check_address(const struct gn_topology *t, const struct gn_check *c,
 static bool go_together(const struct gn_topology *t, const struct gn_ip *a, const struct gn_ip *b)
 {
 	return !t->ethernet || !t->ethernet->own_addresses ||
-	       (gn_ip_compare(a, b) && a->bits == b->bits && gn_ip_within(a, b));
+	       (gn_ip_compare(a, b) && gn_ip_same_network(a, b));
 }
 
 static bool are_joined(const struct gn_attachment *a, const struct gn_attachment *b)

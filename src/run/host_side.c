@@ -234,7 +234,7 @@ static uint64_t own_memory(const struct gn_topology *t)
 	struct gn_sizes sizes = { 0 };
 
 	t->gossip.protocol->sizes(&cluster, &sizes);
-	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_checks_that_ping(t) ? GN_CAPTURE_MEMORY : 0) +
+	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_any_check_pings(t) ? GN_CAPTURE_MEMORY : 0) +
 	       (t->ethernet ? t->ethernet->neighbours * NEIGHBOUR : 0) + gn_services_memory(t) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_keeps_members(t->gossip.protocol, &cluster) ? members * members * GN_OPINION_MEMORY : 0);

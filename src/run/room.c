@@ -41,7 +41,7 @@ static struct needs needs_of(const struct gn_topology *t)
 	}
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		n.keepers = GN_MIN(n.keepers + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
-	n.keepers += gn_checks_that_ping(t) ? GN_PINGS_AT_ONCE : 0;
+	n.keepers += gn_any_check_pings(t) ? GN_PINGS_AT_ONCE : 0;
 	n.programs += n.keepers + gn_services_daemons(t);
 	n.processes += n.keepers + gn_services_daemons(t);
 	n.services_kib = gn_services_memory(t) / 1024;

@@ -23,14 +23,12 @@ static inline bool gn_check_pings(const struct gn_check *c)
 	return !c->hopeless && c->claim <= GN_CLAIM_DOES_NOT_REACH;
 }
 
-/* How many checks do. */
-static inline uint32_t gn_checks_that_ping(const struct gn_topology *t)
+static inline bool gn_any_check_pings(const struct gn_topology *t)
 {
-	uint32_t n = 0;
-
 	for (uint32_t i = 0; i < t->n_checks; i++)
-		n += gn_check_pings(&t->checks[i]);
-	return n;
+		if (gn_check_pings(&t->checks[i]))
+			return true;
+	return false;
 }
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Direct LANs or an ethernet: what the file says, or what follows from what it uses. */
-#include <string.h>
-
 #include "topo/planning.h"
 
 /* The first thing found that asks for an ethernet. */
@@ -43,14 +41,12 @@ static struct use find_need(const struct gn_planning *p)
 /* These work on direct LANs too, but who writes them expects ARP and detours. */
 static const char *find_wish(const struct gn_planning *p)
 {
-	const struct gn_yaml *schedule = p->raw->schedule.at;
+	const struct gn_raw_action *entries = p->raw->schedule.items;
 
-	for (const struct gn_yaml *y = schedule ? schedule->first : NULL; y; y = y->next) {
-		const struct gn_yaml *carrier = y->kind == GN_YAML_MAP ? gn_yaml_get(y, "carrier") : NULL;
-
-		if (y->kind == GN_YAML_MAP && gn_yaml_get(y, "run"))
+	for (uint32_t i = 0; i < p->raw->schedule.n; i++) {
+		if (entries[i].verb[GN_VERB_RUN].at)
 			return "commands";
-		if (carrier && carrier->text && !strcmp(carrier->text, "true"))
+		if (entries[i].carrier.number)
 			return "carrier";
 	}
 	return NULL;

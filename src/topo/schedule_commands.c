@@ -115,10 +115,9 @@ static void plan_background(struct gn_schedule *s, struct gn_command_plan *c)
 
 static const char *place_text(struct gn_planning *p, struct gn_place at)
 {
-	const char *source = at.source < p->report->n_sources ? p->report->sources[at.source] : "?";
+	char text[GN_PLACE_TEXT];
 
-	return at.line ? gn_arena_format(&p->arena, "%s:%u:%u", source, at.line, at.col)
-		       : gn_arena_format(&p->arena, "%s", source);
+	return gn_arena_format(&p->arena, "%s", gn_place_text(p->report, at, text));
 }
 
 /* Return: false after a mistake. */
