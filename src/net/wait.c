@@ -5,7 +5,6 @@
  * been seen, the first datagrams would be lost. With STP a port listens and learns first, and may end up
  * blocked.
  */
-#include <inttypes.h>
 #include <linux/if_bridge.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -56,10 +55,9 @@ static int note_link(const struct nlmsghdr *m, void *context)
 			up = mnl_attr_get_u8(attr) == OPER_UP;
 	}
 	w->undecided += state == BR_STATE_LISTENING || state == BR_STATE_LEARNING;
+	/* The state alone does not tell: a port that the worker has never seen forwards, too. */
 	if ((uint32_t)i->ifi_index < w->n)
-		w->is[i->ifi_index] =
-			up &&
-			state != BR_STATE_DISABLED; /* a port that the worker has never seen forwards, too */
+		w->is[i->ifi_index] = up && state != BR_STATE_DISABLED;
 	return 0;
 }
 
@@ -215,6 +213,7 @@ static int wait_for_trees(struct wait *w, struct gn_err *err)
 static uint32_t nudge_node(struct wait *w, const struct gn_node *n, struct gn_err *err)
 {
 	const struct gn_topology *t = w->b->net->topology;
+	char name[GN_INTERFACE_NAME_MAX + 1];
 	uint32_t waiting = 0;
 
 	for (uint32_t k = 0; k < n->n_ports; k++) {
@@ -225,7 +224,8 @@ static uint32_t nudge_node(struct wait *w, const struct gn_node *n, struct gn_er
 			continue;
 		nudge(w, index);
 		waiting++;
-		gn_fail(err, -ETIMEDOUT, "node %s: eth%" PRIu32 " does not come up", n->name, k);
+		gn_fail(err, -ETIMEDOUT, "node %s: %s does not come up", n->name,
+			gn_port_name(t, port->link, port->end, name));
 	}
 	return waiting;
 }

@@ -83,16 +83,16 @@ int gn_topology_for_sim(const struct gn_topology *t, struct gn_err *err)
 		return gn_fail(err, -EINVAL,
 			       "%s: this runs a command, and only gossip can be simulated: use gossipnet run",
 			       t->commands->place);
-	if (!t->gossip.n_members)
-		return gn_fail(
-			err, -EINVAL,
-			"nobody gossips in %s, and only gossip can be simulated: add gossip, or use gossipnet run",
-			t->name);
 	if (t->ethernet)
 		return gn_fail(
 			err, -EINVAL,
 			"only lan: direct can be simulated, and this is an ethernet, as %s: use gossipnet run",
 			t->lan_reason);
+	if (!t->gossip.n_members)
+		return gn_fail(
+			err, -EINVAL,
+			"nobody gossips in %s, and only gossip can be simulated: add gossip, or use gossipnet run",
+			t->name);
 	return 0;
 }
 

@@ -12,6 +12,7 @@ has "the file can say otherwise" "$(gn plan quickstart --set lan=ethernet)" '^la
 has "a hub decides" "$(gn plan quickstart --set nodes.lan.kind=hub)" '^lan ethernet: the file uses a hub'
 has "direct has no addresses of its own" "$(gn plan lab-ipv6 --set lan=direct 2>&1)" ':[0-9]+: ip needs lan: ethernet'
 has "no simulation" "$(gn sim quickstart --set lan=ethernet 2>&1)" 'only lan: direct can be simulated'
+has "where gossip would not help either" "$(gn sim lab-vlan --set 'schedule=[]' 2>&1)" 'only lan: direct'
 for example in quickstart three-centres households grid; do
 	same "$example keeps its addresses" "$(gn plan $example --set lan=ethernet 2>&1 | grep '^node .* 10\.')" \
 		"$(gn plan $example | grep '^node .* 10\.')"
