@@ -48,7 +48,7 @@ static inline uint32_t gn_plan_index(uint32_t link, int end)
 }
 
 /*
- * A route of a host or router. Every host and router has exactly one IPv4 address, on all of its
+ * A route, with `lan: direct`. There every host and router has exactly one IPv4 address, on all of its
  * interfaces, and the MAC address gn_mac_of(address): the state of a node is its routes and one
  * permanent neighbour per next hop, and no address is ever resolved at run time.
  *
