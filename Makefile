@@ -12,18 +12,20 @@ CC      := $(if $(filter default,$(origin CC)),gcc,$(CC))
 # The one list of distribution packages: what a user needs to build and run, and what the tests add.
 PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev libexpat1-dev \
 	libkmod-dev libpcre2-dev libjansson-dev libmicrohttpd-dev libpcap-dev esbuild node-d3 gnuplot-nox \
-	libcurl4-openssl-dev libssl-dev iputils-ping traceroute \
+	libcurl4-openssl-dev libssl-dev libmd-dev librabbitmq-dev iputils-ping traceroute \
 	user-mode-linux iproute2 iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
 	chromium chromium-driver python3-selenium node-typescript eslint tshark frr \
-	openvswitch-switch $(DEB_PACKAGES)
+	openvswitch-switch rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm \
+	slurm-wlm-torque $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 
 VERSION := 0.4.0
 # From the bottom up: a folder sees those before it, and no other.
-LAYERS  := util proto plugin config app topo import store view net node vm control live sim run study cmd
+LAYERS  := util proto plugin config app topo import store view net node vm control live sim run study job \
+	amqp queue machine batch proxy cmd
 reverse  = $(if $(1),$(call reverse,$(wordlist 2,99,$(1))) $(firstword $(1)))
 # Where an optional library is missing, src/*/without_LIBRARY.c takes the place of what uses it, and says so.
 OPTIONAL := libmicrohttpd libpcap libcurl libcrypto
@@ -32,7 +34,7 @@ USES_libmicrohttpd := src/util/mhd.c src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
 FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) && echo yes),$(l)))
 MISSING := $(filter-out $(FOUND),$(OPTIONAL))
-LIBS    := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson
+LIBS    := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson libmd
 # These are not linked, but loaded when they are needed: src/util/library.h.
 LOADED  := libkmod $(FOUND)
 soname   = $(shell objdump -p $$(pkg-config --variable=libdir $(1))/$(1).so | awk '$$1 == "SONAME" { print $$2 }')
@@ -164,7 +166,8 @@ check-unit: unit
 # Everything. Live tests need root and say so; under CI nothing may be skipped.
 check: deps-check
 	$(Q)trap : INT TERM; $(MAKE) --no-print-directory all unit tools $(PROPERTIES) $(MODELS) && \
-		tests/run $(PROPERTIES) $(MODELS) $(BESIDE_OTHERS) $(sort $(wildcard tests/cli/*.sh tests/cli/*.py tests/web/*.py)) $(UNIT) -- \
+		tests/run $(PROPERTIES) $(MODELS) $(BESIDE_OTHERS) $(sort $(wildcard tests/cli/*.sh tests/cli/*.py tests/web/*.py \
+			tests/machines/*.sh tests/machines/*.py)) $(UNIT) -- \
 			$(filter-out $(BESIDE_OTHERS),$(sort $(wildcard tests/net/*.sh))); $(call give_back,build gossipnet)
 
 # Status 3, a machine too busy for the timers, has been said and is worth a plot too.

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 
+#include "amqp/broker.h"
 #include "import/import.h"
 #include "study/costs.h"
 #include "util/err.h"
@@ -30,6 +31,7 @@ struct gn_options {
 	bool view;					       /* --view */
 	const char *listen;				       /* --listen; NULL: this machine alone */
 	bool no_open;					       /* --no-open */
+	struct gn_broker_options broker;		       /* --queue, --password-file, --ca-file */
 	int verbosity;					       /* -1 with -q, 0, 1 with -v */
 };
 
