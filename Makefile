@@ -17,7 +17,7 @@ PACKAGES := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmnl-dev 
 DEB_PACKAGES := build-essential debhelper
 CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck shellcheck mandoc valgrind \
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
-	chromium chromium-driver python3-selenium node-typescript eslint tshark frr \
+	chromium chromium-driver python3-selenium node-typescript eslint tshark frr strace \
 	openvswitch-switch rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm \
 	slurm-wlm-torque $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2

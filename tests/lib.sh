@@ -57,6 +57,17 @@ carried_out() {
 was_busy() {
 	[ "$(sql "$1" "SELECT total(value) > 0.1 FROM fidelity WHERE what IN ('cpu_others', 'cpu_steal')")" = 1 ]
 }
+# await COMMAND...: until it succeeds. After a minute that is a case that fails.
+await() {
+	local await_end=$((SECONDS + 60))
+	until "$@"; do
+		[ $SECONDS -lt $await_end ] || { not_ok "waited in vain for: $*" >&2 && return 1; }
+		sleep 0.05
+	done
+}
+# prints TEXT COMMAND..., shows PATTERN COMMAND...: conditions for await.
+prints() { [ "$("${@:2}" 2>/dev/null)" = "$1" ]; }
+shows() { grep -qaE -- "$1" <<<"$("${@:2}" 2>/dev/null)"; }
 # wait_for_node RUN NODE: until a command can run in that node of a run that has just been started.
 wait_for_node() {
 	for _ in $(seq 150); do

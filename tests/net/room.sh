@@ -4,6 +4,7 @@
 # anything. A node takes one descriptor. A start that goes wrong leaves no process.
 . "$(dirname "$0")/../lib.sh"
 need_root
+command -v strace >/dev/null || skip "needs the package strace"
 cd "$work" || exit 1
 
 cat >lan.yaml <<'Y'
@@ -51,23 +52,26 @@ has "processes of a control group" "$(in_group pids pids.max pids.max 100)" \
 has "memory of a control group" "$(in_group memory memory.limit_in_bytes memory.max 64M)" \
 	'need about 179 MiB of memory, and this control group allows 64 '
 
-# disturbed DESCRIPTION SIGNAL PROCESS MESSAGE: while some nodes run and others are being wired.
+# disturbed DESCRIPTION SIGNAL PROCESS MESSAGE: while five nodes run and others are being wired. The run asks
+# the starter for each node with one sendmsg(), and strace stops it at the fifth.
 disturbed() {
-	"$GN" run lan.yaml -q -o "$work/disturbed" --set nodes.n.count=1000 2>said &
+	local folder=$work/disturbed-$3
+	strace -D -o "$3.calls" -e trace=sendmsg -e inject=sendmsg:signal=STOP:when=5 \
+		"$GN" run lan.yaml -q -o "$folder" --set nodes.n.count=1000 2>said &
 	local run=$!
-	for _ in $(seq 1000); do
-		! pgrep -P $run -x n5 >/dev/null || break
-		sleep 0.01
-	done
-	if [ "$3" = run ]; then kill "-$2" $run; else pkill "-$2" -P $run -x "$3"; fi
+	await grep -qs 'stopped by SIGSTOP' "$3.calls"
+	await prints 5 pgrep -c -P $run -x 'n[0-9]+' # a new node has the starter's name
+	if [ "$3" = run ]; then
+		kill "-$2" $run
+	else
+		pkill "-$2" -P $run -x "$3"
+		await prints 1 pgrep -c -r Z -P $run -x "$3"
+	fi
+	kill -CONT $run
 	wait $run
 	same "$1: exit status" $? 1
 	has "$1: said" "$(cat said)" "$4"
-	for _ in $(seq 50); do
-		pgrep -f "$work/disturbed" >/dev/null || break
-		sleep 0.1
-	done
-	same "$1: processes left" "$(pgrep -cf "$work/disturbed")" 0
+	check "$1: no process is left" await prints 0 pgrep -cf "$folder"
 }
 disturbed "interrupted" TERM run 'interrupted while building; nothing is left'
 disturbed "the starter dies" KILL starter 'the process that starts the nodes'
