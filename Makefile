@@ -28,11 +28,13 @@ LAYERS  := util proto plugin config app topo import store view net node vm contr
 	amqp queue machine batch proxy cmd
 reverse  = $(if $(1),$(call reverse,$(wordlist 2,99,$(1))) $(firstword $(1)))
 # Where an optional library is missing, src/*/without_LIBRARY.c takes the place of what uses it, and says so.
-OPTIONAL := libmicrohttpd libpcap libcurl libcrypto
+OPTIONAL := libmicrohttpd libpcap libcurl libcrypto librabbitmq
 SHARING  := libmicrohttpd libcurl libcrypto
 USES_libmicrohttpd := src/util/mhd.c src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
-FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) && echo yes),$(l)))
+USES_librabbitmq   := $(filter-out src/amqp/without_%,$(wildcard src/amqp/*.c))
+NEEDS_librabbitmq  := libssl
+FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) $(NEEDS_$(l)) && echo yes),$(l)))
 MISSING := $(filter-out $(FOUND),$(OPTIONAL))
 LIBS    := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson libmd
 # These are not linked, but loaded when they are needed: src/util/library.h.
@@ -88,7 +90,7 @@ $(foreach l,$(LAYERS),$(eval $(call archive,$(l))))
 # Libraries come and go: what they are for is then made again.
 $(B)/found: $(if $(shell echo $(FOUND) | cmp -s - $(B)/found || echo changed),look-again)
 	$(Q)mkdir -p $(@D) && echo $(FOUND) >$@
-$(B)/libutil.a $(B)/libapp.a $(B)/liblive.a $(B)/libtopo.a: $(B)/found
+$(B)/libutil.a $(B)/libapp.a $(B)/liblive.a $(B)/libtopo.a $(B)/libamqp.a: $(B)/found
 
 loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(1).so))"'
 %/src/vm/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
@@ -96,6 +98,7 @@ loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(
 %/src/app/share_client.o: PKG_CFLAGS += $(call loads,libcurl)
 %/src/app/share_hash.o: PKG_CFLAGS += $(call loads,libcrypto)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
+%/src/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
 %/tests/tools/load_modules: LIBS += libkmod
 
 $(B)/%.o: %.c Makefile

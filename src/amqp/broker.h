@@ -83,11 +83,15 @@ struct gn_amqp_message {
 	size_t n;
 };
 
-/* Zeros before its first use. */
+/* Zeros before its first use; the next use releases what it has. A zero byte follows the body. */
 struct gn_amqp_delivery {
 	struct gn_amqp_message
 		message;  /* owned until gn_amqp_delivery_done(), whatever the connection does */
 	uint32_t earlier; /* deliveries of it before this one; but for quorum queues 0 or 1 */
+
+	/* The connection's own. */
+	uint64_t connection, tag;
+	uint16_t channel;
 };
 
 void gn_amqp_delivery_done(struct gn_amqp_delivery *d);
