@@ -19,7 +19,7 @@ CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck s
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
 	chromium chromium-driver python3-selenium node-typescript eslint tshark frr strace \
 	openvswitch-switch rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm \
-	slurm-wlm-torque $(DEB_PACKAGES)
+	slurm-wlm-torque tcsh fish $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 
 VERSION := 0.4.0

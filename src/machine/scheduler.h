@@ -11,14 +11,15 @@
 enum { GN_SCHEDULER_ID = 128 };
 
 struct gn_scheduler_request {
-	const char *directory;	/* in which it is submitted and runs, as gn_script_path() takes it; or NULL */
+	const char *directory;	/* in which it is submitted, as gn_script_path() takes it; or NULL */
 	const char *executable; /* a script there */
 	const char *name;	/* or NULL */
 	uint32_t tasks;		/* an array of so many; 0: none */
 	uint32_t nodes;		/* 0: the scheduler's default */
 	gn_dur walltime;	/* 0: the machine's */
 	bool exclusive;		/* no other job on its nodes */
-	const char *logs;	/* a folder in @directory for what it prints; or NULL */
+	const char *note; /* a file there that gets the id as a further line, in case the answer is lost; or
+			     NULL */
 };
 
 enum gn_scheduled_state {
@@ -53,6 +54,11 @@ int gn_scheduler_status(struct gn_machine *m, struct gn_scheduled *jobs, size_t 
 /* Return: also -EINVAL: that can be no id. */
 int gn_scheduler_cancel(struct gn_machine *m, const char *id, struct gn_err *err);
 int gn_scheduler_summary(struct gn_machine *m, struct gn_scheduler_summary *ret, struct gn_err *err);
+
+static inline bool gn_scheduled_is_alive(enum gn_scheduled_state state)
+{
+	return state >= GN_SCHEDULED_QUEUED && state <= GN_SCHEDULED_ENDING;
+}
 
 /* "QUEUED". */
 const char *gn_scheduled_name(enum gn_scheduled_state state);

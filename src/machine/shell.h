@@ -47,4 +47,7 @@ int gn_shell_must(struct gn_machine *m, struct gn_shell_call *c, const char *fai
 
 void gn_shell_call_done(struct gn_shell_call *c);
 
+/* The end of what was printed, fit for a sentence: within @text, which is spoilt. */
+const char *gn_shell_one_line(char *text);
+
 #endif
