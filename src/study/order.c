@@ -10,11 +10,6 @@ uint64_t gn_study_work_of(const struct gn_study_plan *p, uint32_t run)
 	return p->points[gn_study_point_of(p, run)].n + (uint64_t)WORK_OF_ANY_RUN;
 }
 
-static bool is_live(const struct gn_study_plan *p, uint32_t run)
-{
-	return p->series[p->points[gn_study_point_of(p, run)].series].live;
-}
-
 /* Fisher and Yates. */
 static void shuffle(uint32_t *runs, uint32_t n, uint64_t seed)
 {
@@ -33,7 +28,7 @@ static void append(const struct gn_study_plan *p, const uint32_t *runs, const ui
 		   struct gn_study_order *o)
 {
 	for (uint32_t i = 0; i < p->n_runs; i++) {
-		if (!has[runs[i]] && is_live(p, runs[i]) == live)
+		if (!has[runs[i]] && gn_study_is_live(p, runs[i]) == live)
 			o->runs[o->n++] = runs[i];
 	}
 }

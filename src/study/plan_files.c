@@ -56,7 +56,7 @@ int gn_study_planning_origin(struct gn_study_planning *p, uint32_t point, const 
 	return r;
 }
 
-static int has_changed(const char *what, struct gn_err *err)
+int gn_study_fail_changed(const char *what, struct gn_err *err)
 {
 	return gn_fail(
 		err, -EINVAL,
@@ -73,7 +73,7 @@ int gn_study_check_run(const struct gn_study_plan *p, uint32_t run, const struct
 	if (gn_topology_hash(t, &hash))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	if (hash != p->points[gn_study_point_of(p, run)].topology)
-		return has_changed("the topology", err);
+		return gn_study_fail_changed("the topology", err);
 	for (size_t i = 0; (path = gn_topology_file(t, i)); i++) {
 		const struct gn_study_file *f = find_file(p->files, p->n_files, path);
 		int r = f ? hash_file(path, &hash) : 0;
@@ -81,7 +81,18 @@ int gn_study_check_run(const struct gn_study_plan *p, uint32_t run, const struct
 		if (r)
 			return gn_fail(err, r, "cannot read \"%s\": %s", path, strerror(-r));
 		if (!f || hash != f->hash)
-			return has_changed(path, err);
+			return gn_study_fail_changed(path, err);
 	}
 	return 0;
+}
+
+int gn_study_load_checked(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,
+			  struct gn_err *err)
+{
+	GN_CLEANUP(gn_mistakes_done) struct gn_mistakes mistakes = { 0 };
+	const int r = gn_study_load_run(p, run, ret, &mistakes);
+
+	if (r)
+		return gn_fail(err, r, "%s", mistakes.n ? mistakes.lines[0] : strerror(-r));
+	return gn_study_check_run(p, run, *ret, err);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Making the runs of a study, on all cores, into its study.db. */
+/* Making the runs of a study, here or elsewhere, into its study.db. */
 #ifndef GN_STUDY_RUNNER_H
 #define GN_STUDY_RUNNER_H
 
-#include "study/study_plan.h"
+#include "study/work.h"
 
 /* The folder that -o names, or the default place, made if it is not there. @ret: its path, owned by the
  * caller. Return: 0 or -Exxx with a sentence. */
@@ -17,13 +17,13 @@ struct gn_study_progress {
 
 struct gn_study_options {
 	const struct gn_study_plan *plan;
-	const char *folder; /* exists; study.db is made there, or gone on with */
+	const char *folder;    /* exists; study.db is made there, or gone on with */
+	gn_study_maker *maker; /* NULL: the cores of this machine */
+	const void *maker_context;
 	void *context;
 	/* Called about five times a second. Nonzero: stop. */
 	int (*on_progress)(void *context, const struct gn_study_progress *p);
 };
-
-enum gn_study_ending { GN_STUDY_COMPLETE, GN_STUDY_STOPPED };
 
 /**
  * gn_study_run() - make the runs that study.db lacks, and when all are there analyse them.

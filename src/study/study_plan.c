@@ -127,3 +127,33 @@ const char *gn_study_point_text(const struct gn_study_plan *p, uint32_t point, c
 	snprintf(buf, GN_STUDY_POINT_TEXT, "%s%s, n = %" PRIu32, s->label, s->live ? " (live)" : "", at->n);
 	return buf;
 }
+
+/* The command that makes a run alone. A topology within a study has none. Return:
+ * owned by the caller, or NULL. */
+static char *command_of(const struct gn_study_plan *p, uint32_t run)
+{
+	const struct gn_study_point *at = &p->points[gn_study_point_of(p, run)];
+	char *text = NULL;
+	size_t size;
+	FILE *f = p->load.within ? NULL : open_memstream(&text, &size);
+
+	if (!f)
+		return NULL;
+	fprintf(f, "gossipnet %s %s", p->series[at->series].live ? "run" : "sim", p->load.file);
+	for (uint32_t i = 0; i < at->n_sets; i++)
+		fprintf(f, " --set '%s'", at->sets[i]);
+	fprintf(f, " --seed %" PRIu64, gn_study_seed_of(p, run));
+	fclose(f);
+	return text;
+}
+
+int gn_study_fail_run(const struct gn_study_plan *p, uint32_t run, int code, const char *why,
+		      struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *command = command_of(p, run);
+	char point[GN_STUDY_POINT_TEXT];
+
+	return gn_fail(err, code, "run %" PRIu32 " (%s, seed %" PRIu64 "): %s%s%s", run + 1,
+		       gn_study_point_text(p, gn_study_point_of(p, run), point), gn_study_seed_of(p, run),
+		       why, command ? "; it alone: " : "", command ? command : "");
+}

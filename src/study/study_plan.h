@@ -73,6 +73,11 @@ static inline void gn_study_plan_free_p(struct gn_study_plan **p)
 /* The point that a run belongs to. */
 uint32_t gn_study_point_of(const struct gn_study_plan *p, uint32_t run);
 
+static inline bool gn_study_is_live(const struct gn_study_plan *p, uint32_t run)
+{
+	return p->series[p->points[gn_study_point_of(p, run)].series].live;
+}
+
 /* A run's seed: they count up from the study's. */
 static inline uint64_t gn_study_seed_of(const struct gn_study_plan *p, uint32_t run)
 {
@@ -87,9 +92,18 @@ int gn_study_load_run(const struct gn_study_plan *p, uint32_t run, struct gn_top
  * -EINVAL (it has changed), -Exxx. */
 int gn_study_check_run(const struct gn_study_plan *p, uint32_t run, const struct gn_topology *t,
 		       struct gn_err *err);
+int gn_study_fail_changed(const char *what, struct gn_err *err);
+
+/* Both. @ret: the caller's also if it has changed. */
+int gn_study_load_checked(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,
+			  struct gn_err *err);
 
 /* "label, n = 1000", with the backend where it is live. Return: @buf. */
 #define GN_STUDY_POINT_TEXT 160
 const char *gn_study_point_text(const struct gn_study_plan *p, uint32_t point, char buf[GN_STUDY_POINT_TEXT]);
+
+/* Say of a run that has failed which it was, @why, and how to see it alone. Return: @code. */
+int gn_study_fail_run(const struct gn_study_plan *p, uint32_t run, int code, const char *why,
+		      struct gn_err *err);
 
 #endif

@@ -24,7 +24,9 @@ typedef int gn_study_maker(const void *context, struct gn_study_work *w, struct 
 int gn_study_work_add(struct gn_study_work *w, uint32_t run, const struct gn_study_outcome *o,
 		      struct gn_err *err);
 
-/* Show the progress; to be called several times a second. Return: false, from then on, when the user wants
+#define GN_STUDY_PROGRESS (200 * GN_MSEC)
+
+/* Show the progress; to be called that often. Return: false, from then on, when the user wants
  * the end. @work: a struct gn_study_work, as struct gn_patience has it. */
 bool gn_study_work_goes_on(void *work);
 

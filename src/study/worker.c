@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "study/worker.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "study/analysis.h"
+#include "util/apart.h"
 #include "util/save.h"
 
 /* What comes back, before the times. Both ends are one program, so it goes as it lies in memory. */
@@ -55,17 +55,12 @@ static int read_all(int fd, void *data, size_t n)
 static int make_run(const struct gn_study_plan *p, const char *folder, uint32_t run,
 		    struct gn_study_outcome *ret, struct gn_err *err)
 {
-	const struct gn_study_point *point = &p->points[gn_study_point_of(p, run)];
-	GN_CLEANUP(gn_mistakes_done) struct gn_mistakes mistakes = { 0 };
 	struct gn_topology *t = NULL;
-	int r = gn_study_load_run(p, run, &t, &mistakes);
+	int r = gn_study_load_checked(p, run, &t, err);
 
-	if (r)
-		return gn_fail(err, r, "%s", mistakes.n ? mistakes.lines[0] : strerror(-r));
-	r = gn_study_check_run(p, run, t, err);
 	if (!r)
-		r = p->series[point->series].live ? gn_study_emulate(t, folder, ret, err)
-						  : gn_study_simulate(t, ret, err);
+		r = gn_study_is_live(p, run) ? gn_study_emulate(t, folder, ret, err)
+					     : gn_study_simulate(t, ret, err);
 	gn_topology_free(t);
 	return r;
 }
@@ -148,41 +143,7 @@ static int died(struct gn_study_worker *w, struct gn_err *err)
 	w->fd = -1;
 	while (waitpid(w->pid, &status, 0) < 0 && errno == EINTR)
 		continue;
-	if (WIFSIGNALED(status))
-		return gn_fail(err, -EIO, "its process was ended by signal %d%s", WTERMSIG(status),
-			       WTERMSIG(status) == SIGKILL ? ", perhaps for want of memory" : "");
-	return gn_fail(err, -EIO, "its process ended with status %d", WEXITSTATUS(status));
-}
-
-/* The command that makes a run alone. A topology within a study has none. Return:
- * owned by the caller, or NULL. */
-static char *command_of(const struct gn_study_plan *p, uint32_t run)
-{
-	const struct gn_study_point *at = &p->points[gn_study_point_of(p, run)];
-	char *text = NULL;
-	size_t size;
-	FILE *f = p->load.within ? NULL : open_memstream(&text, &size);
-
-	if (!f)
-		return NULL;
-	fprintf(f, "gossipnet %s %s", p->series[at->series].live ? "run" : "sim", p->load.file);
-	for (uint32_t i = 0; i < at->n_sets; i++)
-		fprintf(f, " --set '%s'", at->sets[i]);
-	fprintf(f, " --seed %" PRIu64, gn_study_seed_of(p, run));
-	fclose(f);
-	return text;
-}
-
-/* Say which run it was, and how to see it alone. */
-static int name_run(const struct gn_study_plan *p, uint32_t run, int code, const struct gn_err *why,
-		    struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *command = command_of(p, run);
-	char point[GN_STUDY_POINT_TEXT];
-
-	return gn_fail(err, code, "run %" PRIu32 " (%s, seed %" PRIu64 "): %s%s%s", run + 1,
-		       gn_study_point_text(p, gn_study_point_of(p, run), point), gn_study_seed_of(p, run),
-		       why->text, command ? "; it alone: " : "", command ? command : "");
+	return gn_fail_ended(status, err);
 }
 
 int gn_study_worker_order(struct gn_study_worker *w, uint32_t run, struct gn_err *err)
@@ -210,9 +171,9 @@ int gn_study_worker_collect(struct gn_study_worker *w, const struct gn_study_pla
 	w->busy = false;
 	if (r) {
 		a.error = died(w, &a.err);
-		return name_run(plan, w->run, a.error, &a.err, err);
+		return gn_study_fail_run(plan, w->run, a.error, a.err.text, err);
 	}
-	return a.error ? name_run(plan, w->run, a.error, &a.err, err) : 0;
+	return a.error ? gn_study_fail_run(plan, w->run, a.error, a.err.text, err) : 0;
 }
 
 int gn_study_worker_collect_analysis(struct gn_study_worker *w, struct gn_err *err)

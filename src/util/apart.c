@@ -32,3 +32,11 @@ int gn_call_apart(int (*function)(const void *context, struct gn_err *err), cons
 		return gn_fail(err, -EIO, "the process that tried it died");
 	return answer.code ? gn_fail(err, answer.code, "%s", answer.err.text) : 0;
 }
+
+int gn_fail_ended(int status, struct gn_err *err)
+{
+	if (WIFSIGNALED(status))
+		return gn_fail(err, -EIO, "its process was ended by signal %d%s", WTERMSIG(status),
+			       WTERMSIG(status) == SIGKILL ? ", perhaps for want of memory" : "");
+	return gn_fail(err, -EIO, "its process ended with status %d", WEXITSTATUS(status));
+}

@@ -9,4 +9,7 @@
 int gn_call_apart(int (*function)(const void *context, struct gn_err *err), const void *context,
 		  struct gn_err *err);
 
+/* Say how a process has ended that should have answered; @status: of waitpid(). Return: -EIO. */
+int gn_fail_ended(int status, struct gn_err *err);
+
 #endif
