@@ -28,8 +28,8 @@ LAYERS  := util proto plugin config app topo import store view net node vm contr
 	amqp queue machine batch proxy cmd
 reverse  = $(if $(1),$(call reverse,$(wordlist 2,99,$(1))) $(firstword $(1)))
 # Where an optional library is missing, src/*/without_LIBRARY.c takes the place of what uses it, and says so.
-OPTIONAL := libmicrohttpd libpcap libcurl libcrypto librabbitmq
-SHARING  := libmicrohttpd libcurl libcrypto
+OPTIONAL := libmicrohttpd libpcap libcurl librabbitmq
+SHARING  := libmicrohttpd libcurl
 USES_libmicrohttpd := src/util/mhd.c src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
 USES_librabbitmq   := $(filter-out src/amqp/without_%,$(wildcard src/amqp/*.c))
@@ -96,10 +96,13 @@ loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(
 %/src/vm/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
 %/src/util/mhd.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
 %/src/app/share_client.o: PKG_CFLAGS += $(call loads,libcurl)
-%/src/app/share_hash.o: PKG_CFLAGS += $(call loads,libcrypto)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/src/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
 %/tests/tools/load_modules: LIBS += libkmod
+
+SOURCES := $(sort $(wildcard src/*/*.[ch] src/web/* include/gossipnet/*.h))
+$(B)/src/util/version.o: $(SOURCES)
+%/src/util/version.o: PKG_CFLAGS += -DGN_SOURCES='"$(shell cat $(SOURCES) | sha256sum | cut -c1-12)"'
 
 $(B)/%.o: %.c Makefile
 	$(call say,CC,$<)
@@ -251,7 +254,7 @@ lint-format:
 		$(SHELL_FILES) $(shell git ls-files '*.md') Makefile | grep . || { echo "wider than 110 columns"; exit 1; }
 lint-cppcheck:
 	$(Q)cppcheck --quiet --error-exitcode=1 --inline-suppr --std=c11 --enable=warning,performance,portability \
-		--suppress=missingIncludeSystem -D_GNU_SOURCE -DGN_VERSION=\"\" -Isrc -Iinclude src
+		--suppress=missingIncludeSystem -D_GNU_SOURCE -DGN_VERSION=\"\" -DGN_SOURCES=\"\" -Isrc -Iinclude src
 lint-shell:
 	$(Q)shellcheck $(SHELL_FILES)
 lint-web:

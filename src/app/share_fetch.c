@@ -124,7 +124,7 @@ int gn_app_fetch(const struct gn_app_options *o, struct gn_err *err)
 	f.n_servers = gn_authority_parse_list(o->server, f.servers, err);
 	if (f.n_servers < 0)
 		return f.n_servers;
-	if (gn_sha256_load(err) || gn_share_client_load(err))
+	if (gn_share_client_load(err))
 		return -ELIBACC;
 	int r = get_content(&f, err);
 

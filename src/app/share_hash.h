@@ -4,15 +4,12 @@
 #define GN_APP_SHARE_HASH_H
 
 #include "util/err.h"
+#include "util/sha256.h"
 
-enum { GN_SHA256_DIGITS = 64, GN_SEARCH_MAX = 100, GN_SHARED_MAX = 100000 /* files of one node */ };
+enum { GN_SEARCH_MAX = 100, GN_SHARED_MAX = 100000 /* files of one node */ };
 
 #define GN_SHA256_IS	"a hash is the 64 hexadecimal digits that sha256sum prints"
 #define GN_HASH_IDS_ARE "hash_ids needs 1 to 100 hashes with commas between them; " GN_SHA256_IS
-
-struct gn_sha256 {
-	char text[GN_SHA256_DIGITS + 1]; /* in lower case */
-};
 
 /* Of exactly @n bytes. */
 bool gn_sha256_parse(const char *text, size_t n, struct gn_sha256 *ret);
@@ -25,11 +22,5 @@ size_t gn_sha256_parse_list(const char *text, struct gn_sha256 ret[GN_SEARCH_MAX
 
 /* Of two struct gn_sha256, for qsort(). */
 int gn_sha256_compare(const void *a, const void *b);
-
-/* Before gn_sha256_of_file(). Return: 0 or -ELIBACC. */
-int gn_sha256_load(struct gn_err *err);
-
-/* Of its first @size bytes. Return: 0; -ENODATA: it has fewer; -errno. */
-int gn_sha256_of_file(int fd, off_t size, struct gn_sha256 *ret);
 
 #endif

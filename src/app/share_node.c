@@ -188,7 +188,7 @@ int gn_app_node(const struct gn_app_options *o, struct gn_err *err)
 	n.n_supernodes = gn_authority_parse_list(o->server, n.supernodes, err);
 	if (n.n_supernodes < 0)
 		return n.n_supernodes;
-	if (gn_sha256_load(err) || gn_share_client_load(err))
+	if (gn_share_client_load(err))
 		return -ELIBACC;
 	const int r = look_at_folder(&n, err) ? -EINVAL : gn_share_serve(&server, o, err);
 

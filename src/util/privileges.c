@@ -60,7 +60,7 @@ static bool nobody_to_become(int code)
 	return code == EINVAL || (code == EPERM && geteuid() != 0);
 }
 
-static int become_nobody(uint32_t member, struct gn_err *err)
+int gn_become_nobody(uint32_t member, struct gn_err *err)
 {
 	uid_t id = GN_NODE_UID + member;
 
@@ -138,7 +138,7 @@ int gn_privileges_drop(uint32_t member, int parent_pid, struct gn_err *err)
 	int r = limit_resources(err);
 
 	if (!r)
-		r = become_nobody(member, err);
+		r = gn_become_nobody(member, err);
 	if (!r)
 		r = gn_capabilities_drop(err);
 	if (r)

@@ -29,6 +29,9 @@ int gn_privileges_bound(struct gn_err *err);
  */
 int gn_privileges_drop(uint32_t member, int parent_pid, struct gn_err *err);
 
+/* Of that, only user and group: GN_NODE_UID + @member. */
+int gn_become_nobody(uint32_t member, struct gn_err *err);
+
 /* Give up all capabilities that the process has. */
 int gn_capabilities_drop(struct gn_err *err);
 

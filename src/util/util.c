@@ -89,6 +89,27 @@ const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, si
 	}
 }
 
+char *gn_path_below(const char *root, const char *path)
+{
+	char *all = malloc(strlen(root) + strlen(path) + 2);
+
+	if (!all)
+		return NULL;
+	char *const top = stpcpy(all, root), *end = top;
+
+	for (size_t n; *(path += strspn(path, "/")); path += n) {
+		n = strcspn(path, "/");
+		if (strncmp(path, "..", n)) {
+			*end++ = '/';
+			end = mempcpy(end, path, n);
+		} else if (n == 2 && end > top) {
+			end = memrchr(top, '/', (size_t)(end - top));
+		}
+	}
+	strcpy(end, end > top ? "" : "/");
+	return all;
+}
+
 bool gn_ends_in(const char *text, const char *end)
 {
 	const size_t n = strlen(text), m = strlen(end);

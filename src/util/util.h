@@ -91,6 +91,10 @@ static inline uint64_t gn_hash_bytes(uint64_t h, const void *bytes, size_t n)
 	return h;
 }
 
+/* @path as if @root were /: without . and .., and never outside of @root, which may be "". The caller's; NULL
+ * without memory. */
+char *gn_path_below(const char *root, const char *path);
+
 bool gn_ends_in(const char *text, const char *end);
 
 /* Is @word one of @words, a text with single blanks between them? NULL has none. */
