@@ -42,4 +42,11 @@ const struct gn_parameter *gn_parameter_find(const struct gn_protocol *q, const 
 #define GN_PARAMETER_TEXT (GN_UNIT_TEXT + 1)
 const char *gn_parameter_text(const struct gn_parameter *k, int64_t value, char buf[GN_PARAMETER_TEXT]);
 
+/* A table that was named. Its values are NULL if it has mistakes. */
+struct gn_delay_table {
+	struct gn_delay_table *next;
+	const char *path;
+	struct gn_distribution distribution;
+};
+
 #endif

@@ -13,13 +13,6 @@
  * more bytes than there is memory. */
 enum { BYTES_MAX = 1 << 20 };
 
-/* A table that was named. Its values are NULL if it has mistakes. */
-struct gn_delay_table {
-	struct gn_delay_table *next;
-	const char *path;
-	struct gn_distribution distribution;
-};
-
 struct table_reader {
 	struct gn_yaml_reader *reader;
 	struct gn_place at; /* the line */
@@ -67,6 +60,8 @@ static const char *standard_path(struct gn_yaml_reader *r, const char *name)
 	static const char *const folders[] = { "/usr/lib", "/usr/lib64", "/usr/share", "/usr/local/lib" };
 	const char *own = getenv("TC_LIB_DIR"), *path = NULL;
 
+	if (r->report->root)
+		return path_in(r, r->report->root, "usr/lib", name);
 	if (own) {
 		path = gn_arena_format(r->arena, "%s/%s.dist", own, name);
 		r->report->no_memory |= !path;

@@ -112,7 +112,7 @@ char *gn_yaml_beside(const struct gn_report *r, const struct gn_yaml *written)
 {
 	const char *file = written->place.line ? r->sources[written->place.source] : r->sets_from;
 
-	return beside(file ? file : "", written->text);
+	return r->root ? gn_path_below(r->root, written->text) : beside(file ? file : "", written->text);
 }
 
 const char *gn_yaml_path(struct gn_yaml_reader *r, const struct gn_yaml *written)

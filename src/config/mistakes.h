@@ -27,7 +27,7 @@ struct gn_report {
 	struct gn_arena texts;
 	const char **sources;
 	size_t n_sources, cap_sources;
-	const char *sets_from; /* as in struct gn_load_options */
+	const char *sets_from, *root; /* as in struct gn_load_options */
 	struct gn_mistake *mistakes;
 	size_t n, cap;
 	size_t dropped; /* mistakes beyond what is worth keeping */

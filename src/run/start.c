@@ -254,6 +254,17 @@ static int check_limits(const struct gn_topology *t, struct gn_err *err)
 	return r;
 }
 
+int gn_live_prepare(const struct gn_topology *t, const char *kernel, bool *ret_guest, struct gn_err *err)
+{
+	int r = check_packages(t, err);
+
+	if (r == 0)
+		r = choose_kernel(kernel, t, ret_guest, err);
+	if (r == 0 && !*ret_guest)
+		r = check_limits(t, err);
+	return r == 0 && !*ret_guest ? gn_room_make(t, err) : r;
+}
+
 /* ---- the command ---- */
 
 static void say_failure(void *context, const char *text)
@@ -372,13 +383,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0 && !o->trust)
 		r = check_users(t, err);
 	if (r == 0)
-		r = check_packages(t, err);
-	if (r == 0)
-		r = choose_kernel(o->kernel, t, &guest, err);
-	if (r == 0 && !guest)
-		r = check_limits(t, err);
-	if (r == 0 && !guest)
-		r = gn_room_make(t, err);
+		r = gn_live_prepare(t, o->kernel, &guest, err);
 	if (r == 0)
 		r = gn_folder_create(&run.folder, t, o->output, gn_topology_resolved(t), err);
 	if (r < 0)

@@ -35,6 +35,9 @@ struct gn_live_options {
  * cause; of a status the user has been told. */
 int gn_live_run(const struct gn_live_options *o, struct gn_err *err);
 
+/* Its first step. Return: 0, or what this machine lacks for the topology. */
+int gn_live_prepare(const struct gn_topology *t, const char *kernel, bool *ret_guest, struct gn_err *err);
+
 /* The guest's side: this process is the first of the guest kernel. Return: 0, or -Exxx with a sentence. */
 int gn_live_run_as_guest(struct gn_err *err);
 

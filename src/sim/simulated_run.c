@@ -177,7 +177,7 @@ int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
 	struct simulation s = { .topology = t, .signals = GN_SIGNALS_NONE, .wanted = o->wanted };
 	int status = 0, r = gn_topology_for_sim(t, err);
 
-	if (!r)
+	if (!r && !o->is_apart)
 		r = isolate(t->gossip.protocol, &status, err);
 	if (r)
 		return r < 0 ? r : status;

@@ -10,6 +10,7 @@ struct gn_simulated_options {
 	const struct gn_topology *topology; /* borrowed, as the next one */
 	const char *output;		    /* the result's folder; NULL: the default place */
 	struct gn_ending_wanted wanted;	    /* quiet: no progress either */
+	bool is_apart; /* somebody watches this process already, and says so if a protocol ends it */
 };
 
 /* Simulate and leave the result. SIGINT and SIGTERM end it early, what happened until then is kept.

@@ -367,6 +367,7 @@ static int load(const struct gn_load_options *given, const char *text, size_t n,
 		o->editor->on_merged(o->editor->context, &reader, p->tree);
 	if (p->tree)
 		r = plan_tree(p, &reader, o);
+	p->tables = reader.tables;
 	p->t.warnings = reader.warnings;
 	p->t.n_warnings = reader.n_warnings;
 	if (r || report->no_memory)
@@ -380,7 +381,7 @@ int gn_topology_load_text(const struct gn_load_options *o, const char *text, siz
 			  const struct gn_limits *limits, struct gn_topology **ret,
 			  struct gn_mistakes *mistakes)
 {
-	struct gn_report report = { .suggestions_left = 500000, .sets_from = o->sets_from };
+	struct gn_report report = { .suggestions_left = 500000, .sets_from = o->sets_from, .root = o->root };
 	int r = load(o, text, n, limits, &report, ret);
 
 	if (!r)

@@ -18,6 +18,7 @@ struct gn_load_options {
 	bool sets_once; /* one that undoes another is a mistake instead */
 	const char
 		*sets_from; /* the file that paths in them are relative to; NULL: to the working directory */
+	const char *root;   /* of a resolved topology from elsewhere: stands for / in its paths; or NULL */
 	const uint64_t *seed; /* --seed; NULL: the file's */
 	/* Other protocols than gn_plugin_find() and gn_protocol_at() give, which NULL stands for. */
 	int (*find_protocol)(const char *name, const struct gn_protocol **ret, struct gn_err *err);

@@ -32,6 +32,7 @@ struct gn_planning {
 	char *resolved;	    /* made when it is asked for */
 	const char **files; /* gn_topology_file() */
 	size_t n_files, cap_files;
+	const struct gn_delay_table *tables;
 	struct gn_names names;
 
 	/* What t points to. */
