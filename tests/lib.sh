@@ -8,6 +8,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 bad=0
 export GN="${GN:-$top/gossipnet}"
+export GOSSIPNET_CACHE_SIZE=0 # what is simulated twice is simulated twice
 
 gn() { "$GN" "$@"; }
 ok() { echo "ok - $*"; }

@@ -1,43 +1,16 @@
 # SPDX-License-Identifier: MIT
 """For the tests of Miminet's formats: write a network, run it, and compare answers."""
 import json
-import os
 import re
-import subprocess
-import sys
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-TOP = Path(__file__).resolve().parent.parent
-GN = os.environ.get("GN", str(TOP / "gossipnet"))
-folder = tempfile.TemporaryDirectory()
-WORK = Path(folder.name)
+from cases import WORK, case, gn
+
 TYPES = {"h": "host", "v": "server", "r": "router", "s": "l2_switch", "u": "l1_hub"}
-failed = []
-
-
-def case(name, holds, detail=""):
-    print(f"ok - {name}" if holds else f"not ok - {name}: {detail}", flush=True)
-    if not holds:
-        failed.append(name)
 
 
 def same(name, got, wanted):
     case(name, got == wanted, f"too many: {sorted(got - wanted)}, missing: {sorted(wanted - got)}")
-
-
-def skip(why):
-    print(f"skipped: {why}")
-    sys.exit(77)
-
-
-def finish():
-    sys.exit(bool(failed))
-
-
-def gn(*words):
-    return subprocess.run([GN, *map(str, words)], cwd=WORK, capture_output=True, text=True, timeout=300)
 
 
 class Network:

@@ -32,7 +32,10 @@ struct gn_options {
 	const char *listen;				       /* --listen; NULL: this machine alone */
 	bool no_open;					       /* --no-open */
 	struct gn_broker_options broker;		       /* --queue, --password-file, --ca-file */
-	int verbosity;					       /* -1 with -q, 0, 1 with -v */
+	const char **with;	   /* --with, NULL behind the last; there is room for all */
+	const char *cores;	   /* --cores; NULL: all */
+	bool live, no_live, fresh; /* --live, --no-live, --fresh */
+	int verbosity;		   /* -1 with -q, 0, 1 with -v */
 };
 
 /*
@@ -56,9 +59,9 @@ struct gn_command_row {
 	ROW(run, "run", "TOPO", "build the network, run the cluster, leave a result", \
 	    "output seed set kernel trust no-report view listen no-open", 1, 1) \
 	ROW(sim, "sim", "TOPO", "simulate the same cluster in virtual time, leave a result", \
-	    "output seed set no-report", 1, 1) \
+	    "output seed set no-report fresh", 1, 1) \
 	ROW(study, "study", "STUDY", "make the runs of a study, or those that are missing, and report", \
-	    "output", 1, 1) \
+	    "output queue password-file ca-file with", 1, 1) \
 	ROW(validate, "validate", "TOPO", "check a topology file and name every mistake", \
 	    "seed set schema", 0, 1) \
 	ROW(plan, "plan", "TOPO", "print everything that would be built", "seed set", 1, 1) \
@@ -90,6 +93,19 @@ struct gn_command_row {
 	ROW(ls, "ls", "", "list the running networks", "", 0, 0) \
 	ROW(import, "import", "FILE", "make a topology of a table of round-trip times or another program's graph", \
 	    "output delay unit one-way encoding", 1, 1) \
+	ROW(worker, "worker", "[BROKERS]", "take runs from a queue, and make them on this machine", \
+	    "cores no-live trust queue password-file ca-file", 0, 1) \
+	ROW(submit, "submit", "TOPO", "put a run into a queue, and print its id", \
+	    "seed set live fresh with queue password-file ca-file", 1, 1) \
+	ROW(status, "status", "ID...", "say how submitted runs are doing", "queue password-file ca-file", 1, 1 << 20) \
+	ROW(wait, "wait", "ID...", "wait until submitted runs have ended", "queue password-file ca-file", 1, 1 << 20) \
+	ROW(fetch, "fetch", "ID", "bring the result of a submitted run here", \
+	    "output no-report queue password-file ca-file", 1, 1) \
+	ROW(revoke, "revoke", "ID...", "take submitted runs back, also while they run", \
+	    "queue password-file ca-file", 1, 1 << 20) \
+	ROW(queue, "queue", "[BROKERS]", "say how many jobs wait in a queue, and for how long", \
+	    "queue password-file ca-file", 0, 1) \
+	ROW(cache, "cache", "[clear]", "list the simulations that are kept, or remove them", "", 0, 1) \
 	ROW(doctor, "doctor", "", "say what this machine offers, what is missing, and what follows", "", 0, 0) \
 	ROW(help, "help", "[COMMAND]", "print this, or what a command does", "", 0, 1) \
 	/* The guest kernel's init, which adds words; the shells' completions; udhcpc's hook, one end of a probe, and who writes a capture, in a node. */ \

@@ -19,10 +19,11 @@ const struct gn_command_row gn_commands[] = {
 static int run_command(const struct gn_command_row *c, int argc, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) const char **sets = calloc((size_t)argc + 1, sizeof(*sets));
-	struct gn_options o = { .sets = sets };
+	GN_CLEANUP(gn_free_p) const char **with = calloc((size_t)argc + 1, sizeof(*with));
+	struct gn_options o = { .sets = sets, .with = with };
 	int first = 0;
 
-	if (!sets)
+	if (!sets || !with)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	int r = gn_options_parse(c, argc, argv, &o, &first, err);
 

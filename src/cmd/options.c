@@ -44,6 +44,16 @@ static int take_set(struct gn_options *o, const char *value, struct gn_err *err 
 	return 0;
 }
 
+static int take_with(struct gn_options *o, const char *value, struct gn_err *err)
+{
+	const char **end = o->with;
+
+	while (*end)
+		end++;
+	*end = value;
+	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %m", value) : 0;
+}
+
 static int take_kernel(struct gn_options *o, const char *value, struct gn_err *err)
 {
 	o->kernel = value;
@@ -119,6 +129,11 @@ static const struct option_row {
 	{ 0, "password-file", "FILE", "has the password for the broker", TO(broker.password_file) },
 	{ 0, "ca-file", "FILE", "has the authority that signed the broker's certificate",
 	  TO(broker.ca_file) },
+	{ 0, "with", "PATH", "send this file or folder along, for programs; repeatable", .take = take_with },
+	{ 0, "cores", "N", "so many simulations at once (default: one on each core)", TO(cores) },
+	{ 0, "live", NULL, "run it live instead of simulating it", TO(live) },
+	{ 0, "no-live", NULL, "take no live runs", TO(no_live) },
+	{ 0, "fresh", NULL, "simulate it even if the result is in the cache", TO(fresh) },
 	{ 'q', "quiet", NULL, "errors only: no progress, no summary", .take = take_quiet },
 	{ 'v', "verbose", NULL, "say more", .take = take_verbose },
 	{ 'h', "help", NULL, "show this help", .take = take_help },

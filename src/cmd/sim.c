@@ -9,6 +9,7 @@ int cmd_sim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 	int r = gn_options_load(o, argv[1], &t, err);
 	const struct gn_simulated_options so = { .topology = t,
 						 .output = o->output,
+						 .cache = o->fresh ? GN_CACHE_RENEW : GN_CACHE_ASK,
 						 .wanted = { .quiet = o->verbosity < 0,
 							     .no_report = o->no_report } };
 

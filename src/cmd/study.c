@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "queue/queued_study.h"
 #include "store/folder.h"
 #include "util/signals.h"
 #include "topo/examples.h"
@@ -73,8 +74,11 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	GN_CLEANUP(gn_study_plan_free_p) struct gn_study_plan *plan = NULL;
 	struct study s = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	uint32_t done = 0;
-	int r = load_plan(argv[1], &plan, err);
+	GN_CLEANUP(gn_broker_free_p) struct gn_broker *broker = NULL;
+	int r = o->broker.addresses ? gn_broker_new(&o->broker, &broker, err) : 0;
 
+	if (r == 0)
+		r = load_plan(argv[1], &plan, err);
 	if (r < 0)
 		return r;
 	GN_CLEANUP(gn_free_p) char *folder = NULL;
@@ -84,9 +88,13 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 		r = gn_signals_open(&s.signals, err);
 	if (r < 0)
 		return r;
-	const struct gn_study_options so = {
-		.plan = plan, .folder = folder, .context = &s, .on_progress = on_progress
-	};
+	const struct gn_queue_study_options queue = { .broker = broker, .with = o->with };
+	const struct gn_study_options so = { .plan = plan,
+					     .folder = folder,
+					     .maker = broker ? gn_queue_study : NULL,
+					     .maker_context = &queue,
+					     .context = &s,
+					     .on_progress = on_progress };
 
 	gn_progress_init(&s.progress, stderr);
 	r = gn_study_run(&so, &done, err);

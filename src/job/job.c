@@ -61,11 +61,12 @@ int gn_job_pack(const json_t *description, struct gn_packing *ret, struct gn_err
 	return r == -EFBIG || r == -ENOENT ? -EINVAL : r;
 }
 
+/* Of a result. Who fetches it has the topology, and makes the page. */
+static const char *const parts[] = { "run.db", "run.db-wal", "log", GN_CAPTURE_FILE, "nodes" };
+
 int gn_job_pack_result(const char *folder, int status, const char *why, struct gn_buffer *ret,
 		       struct gn_err *err)
 {
-	/* Who fetches it has the topology, and makes the page. */
-	static const char *const parts[] = { "run.db", "run.db-wal", "log", GN_CAPTURE_FILE, "nodes" };
 	GN_CLEANUP(gn_packing_done)
 	struct gn_packing p = { .head = json_pack("{si so*}", "status", status, "why", json_string(why)),
 				.max = GN_ANSWER_MAX };
@@ -80,4 +81,24 @@ int gn_job_pack_result(const char *folder, int status, const char *why, struct g
 			r = gn_packing_add_tree(&p, parts[i], from, err);
 	}
 	return r ? r : gn_packing_close(&p, ret, err);
+}
+
+static bool is_part(const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *plain = gn_path_below("", path);
+
+	for (size_t i = 0; plain && i < GN_ARRAY_LEN(parts); i++)
+		if (!strcmp(plain + 1, parts[i]))
+			return true;
+	return plain && !strncmp(plain, "/nodes/", strlen("/nodes/"));
+}
+
+int gn_job_unpack_result(const struct gn_parcel *answer, const char *folder, struct gn_err *err)
+{
+	json_t *files = json_object_get(answer->head, "files");
+
+	for (void *i = json_object_iter(files); i; i = json_object_iter_next(files, i))
+		if (!is_part(json_object_iter_key(i)))
+			return gn_fail(err, -EBADMSG, "%s is no part of a result", json_object_iter_key(i));
+	return gn_parcel_unpack(answer, folder, err);
 }

@@ -19,4 +19,7 @@ int gn_job_pack(const json_t *description, struct gn_packing *ret, struct gn_err
 int gn_job_pack_result(const char *folder, int status, const char *why, struct gn_buffer *ret,
 		       struct gn_err *err);
 
+/* As gn_parcel_unpack(); -EBADMSG also if it has other files than those. */
+int gn_job_unpack_result(const struct gn_parcel *answer, const char *folder, struct gn_err *err);
+
 #endif

@@ -9,8 +9,10 @@
 #include "plugin/isolate.h"
 #include "proto/proto.h"
 #include "sim/sim.h"
+#include "store/cache.h"
 #include "store/capture.h"
 #include "store/folder.h"
+#include "topo/inputs.h"
 #include "topo/load.h"
 #include "util/log.h"
 #include "util/signals.h"
@@ -24,6 +26,7 @@ struct simulation {
 	struct gn_progress progress;
 	struct gn_ending_wanted wanted;
 	bool is_latest;
+	bool has_warned; /* which a copy of its result would not */
 };
 
 /* The configuration has been accepted: from now on there will be a result. */
@@ -147,6 +150,7 @@ static int run_in_folder(struct simulation *s, struct gn_err *err)
 	if (!r)
 		r = simulate(s, err);
 	gn_signals_close(&s->signals);
+	s->has_warned = lseek(s->folder.log_fd, 0, SEEK_END) > 0;
 	if (!s->wanted.quiet)
 		gn_progress_end(&s->progress);
 	if (s->store)
@@ -157,6 +161,28 @@ static int run_in_folder(struct simulation *s, struct gn_err *err)
 		r = shown < 0 ? shown : r;
 	}
 	gn_log_set_file(-1);
+	return r;
+}
+
+static int run_unless_cached(struct simulation *s, enum gn_cache_use use, struct gn_err *err)
+{
+	struct gn_sha256 digest;
+	uint64_t limit = 0;
+	int r = use == GN_CACHE_NONE ? 0 : gn_cache_limit(&limit, err);
+
+	if (r)
+		return r;
+	if (!limit || gn_topology_digest(s->topology, &digest))
+		return run_in_folder(s, err);
+	if (use == GN_CACHE_ASK && gn_cache_restore(&digest, s->folder.path, !s->wanted.no_report)) {
+		gn_log(GN_LOG_INFO, "this result comes from the cache; --fresh simulates it again");
+		gn_folder_give(&s->folder);
+		publish(s);
+		return gn_result_show(&s->folder, &s->wanted, err);
+	}
+	r = run_in_folder(s, err);
+	if (!r && !s->has_warned)
+		gn_cache_keep(&digest, s->folder.path);
 	return r;
 }
 
@@ -184,7 +210,7 @@ int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
 	r = gn_folder_create(&s.folder, t, o->output, gn_topology_resolved(t), err);
 	if (r < 0)
 		return r;
-	r = run_in_folder(&s, err);
+	r = run_unless_cached(&s, o->cache, err);
 	/* The protocol has refused the configuration: bad input, which leaves nothing. */
 	if (r == -EINVAL || (r < 0 && !s.store))
 		gn_folder_remove(&s.folder);

@@ -6,10 +6,13 @@
 #include "topo/topology.h"
 #include "view/view.h"
 
+enum gn_cache_use { GN_CACHE_NONE, GN_CACHE_RENEW, GN_CACHE_ASK };
+
 struct gn_simulated_options {
 	const struct gn_topology *topology; /* borrowed, as the next one */
 	const char *output;		    /* the result's folder; NULL: the default place */
 	struct gn_ending_wanted wanted;	    /* quiet: no progress either */
+	enum gn_cache_use cache;
 	bool is_apart; /* somebody watches this process already, and says so if a protocol ends it */
 };
 

@@ -42,6 +42,9 @@ static bool make_report(const struct gn_folder *f)
 {
 	GN_CLEANUP(gn_free_p) char *out = gn_format("%s/report.html", f->path);
 	struct gn_err why = { "out of memory" };
+
+	if (out && !access(out, F_OK)) /* from the cache */
+		return true;
 	const int r = out ? gn_report(f->path, out, &why) : -ENOMEM;
 
 	if (r)

@@ -7,7 +7,8 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from miminet import WORK, Network, case, finish, gn, packets
+from cases import WORK, case, finish, gn
+from miminet import Network, packets
 
 IP = "10.0.0.2"
 

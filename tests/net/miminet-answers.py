@@ -7,7 +7,8 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from miminet import TOP, WORK, answers_of, case, finish, packets, same, skip
+from cases import TOP, WORK, case, finish, skip
+from miminet import answers_of, packets, same
 
 DATA = TOP.parent / "shared/data/miminet"
 if not DATA.is_dir():

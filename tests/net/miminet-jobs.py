@@ -6,7 +6,8 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
-from miminet import Network, answers_of, finish, packets, same, skip
+from cases import finish, skip
+from miminet import Network, answers_of, packets, same
 
 A, B, RA, RB = "10.0.1.2", "10.0.2.2", "10.0.1.1", "10.0.2.1"
 REQUEST, REPLY, UDP = "ICMP echo-request", "ICMP echo-reply", "UDP PORT > PORT"

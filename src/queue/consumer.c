@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: MIT */
+/* A job is acknowledged when the broker has confirmed what takes its place: an answer, a copy, or why there
+ * is none. */
+#include "job/execute.h"
+#include "queue/ticket.h"
+#include "queue/worker.h"
+#include "util/log.h"
+
+#define MOMENT	  (100 * GN_MSEC)
+#define PAUSE_MAX (10 * GN_SEC)
+
+struct consumer {
+	struct gn_broker *broker;
+	struct gn_job_options o;
+	const struct gn_patience *patience;
+	bool live;
+	bool consuming;	    /* on this connection */
+	gn_dur pause;	    /* after the next refusal */
+	struct gn_err said; /* the last reason for one */
+};
+
+/* A job in hand. */
+struct job {
+	struct consumer *c;
+	const struct gn_amqp_delivery *delivery;
+	const struct gn_amqp_message *m;
+	struct gn_ticket ticket; /* of a single run, else zeros */
+	gn_time looked, noted;
+	bool unwanted;
+	int lost; /* the connection, meanwhile: -Exxx, */
+	struct gn_err why_lost;
+};
+
+static int note(const struct job *j, enum gn_job_state state, const char *why, struct gn_err *err)
+{
+	struct gn_note n = { .state = state };
+
+	snprintf(n.worker, sizeof(n.worker), "%s", j->c->o.worker);
+	snprintf(n.why.text, sizeof(n.why.text), "%s", why);
+	return gn_note_send(j->c->broker, j->ticket.broker ? j->ticket.state : j->m->reply_to,
+			    j->m->correlation_id, &n, err);
+}
+
+static void rest(const struct consumer *c, gn_dur pause)
+{
+	for (gn_dur d = 0; d < pause && gn_go_on_waiting(c->patience); d += MOMENT) {
+		usleep(MOMENT / GN_USEC);
+		gn_broker_keep_alive(c->broker, NULL);
+	}
+}
+
+/* ---- while it runs ---- */
+
+/* Without a connection it goes on: the answer will be welcome. */
+static bool is_wanted(void *context)
+{
+	struct job *j = context;
+	const gn_time now = gn_now();
+
+	if (!j->lost && !j->unwanted && now - j->looked >= GN_SEC) {
+		int r = gn_broker_look(j->c->broker, j->m->reply_to, NULL, &j->why_lost);
+
+		if (!r && now - j->noted >= GN_NOTE_EVERY) {
+			r = note(j, GN_STATE_RUNNING, "", &j->why_lost);
+			j->noted = now;
+		}
+		j->looked = now;
+		j->unwanted = r == -ENOENT;
+		j->lost = j->unwanted ? 0 : r;
+	}
+	return !j->unwanted && gn_go_on_waiting(j->c->patience);
+}
+
+/* ---- its end ---- */
+
+static int settle(const struct job *j, struct gn_err *err)
+{
+	const int r = gn_broker_confirm(j->c->broker, err);
+
+	return r ? r : gn_broker_acknowledge(j->c->broker, j->delivery, err);
+}
+
+static int send_answer(const struct job *j, const struct gn_buffer *answer, gn_dur took, struct gn_err *err)
+{
+	struct gn_broker *b = j->c->broker;
+	const struct gn_amqp_message m = { .routing_key = j->m->reply_to,
+					   .type = "answer",
+					   .correlation_id = j->m->correlation_id,
+					   .persistent = true,
+					   .body = answer->text,
+					   .n = answer->n };
+	int r = j->ticket.broker ? gn_ticket_answer(&j->ticket, j->c->o.worker, answer, err)
+				 : gn_broker_publish(b, &m, err);
+
+	r = r ? r : settle(j, err);
+	return r ? r
+		 : gn_json_send(b, gn_times_queue(j->c->live)->name, "time", NULL,
+				json_pack("{sI}", "took_ns", (json_int_t)took), err);
+}
+
+static int answer(struct job *j, const struct gn_buffer *bytes, gn_dur took, struct gn_err *err)
+{
+	int r = j->lost ? gn_fail(err, -ENOTCONN, "%s", j->why_lost.text) : send_answer(j, bytes, took, err);
+
+	gn_log(GN_LOG_DEBUG, "a job is done after %.3f s", (double)took / 1e9);
+	j->c->pause = MOMENT;
+	for (int i = 0; r == -ENOTCONN && i < GN_JOB_TRIES; i++) {
+		j->c->consuming = false;
+		r = gn_broker_reconnect(j->c->broker, j->c->patience, err);
+		r = r ? r : send_answer(j, bytes, took, err);
+	}
+	return r;
+}
+
+static int give_up(const struct job *j, const char *why, struct gn_err *err)
+{
+	const int r = note(j, GN_STATE_FAILED, why, err);
+
+	gn_log(GN_LOG_WARNING, "job %s of %s is given up after %d tries: %s", j->m->correlation_id,
+	       j->m->reply_to, GN_JOB_TRIES, why);
+	return r ? r : settle(j, err);
+}
+
+/* For a pause, in which others get the job. The broker counts a try, but not if it gets a copy instead. */
+static int hand_back(const struct job *j, bool was_a_try, const char *why, struct gn_err *err)
+{
+	struct consumer *c = j->c;
+	int r = gn_broker_cancel(c->broker, err);
+
+	c->consuming = false;
+	r = r ? r : note(j, GN_STATE_WAITING, why, err);
+	r = r ? r : gn_broker_confirm(c->broker, err); /* before the next worker's notes */
+	if (!r && was_a_try)
+		r = gn_broker_requeue(c->broker, j->delivery, err);
+	else if (!r && !(r = gn_job_send(c->broker, c->live, *j->m, err)))
+		r = settle(j, err);
+	rest(c, was_a_try ? MOMENT : c->pause);
+	return r;
+}
+
+static int refuse(const struct job *j, const struct gn_err *why, struct gn_err *err)
+{
+	struct consumer *c = j->c;
+
+	if (strcmp(c->said.text, why->text))
+		gn_log(GN_LOG_WARNING, "this worker refuses a job: %s", why->text);
+	c->said = *why;
+	c->pause = GN_MIN(2 * c->pause, PAUSE_MAX);
+	return hand_back(j, false, why->text, err);
+}
+
+static int carry_out(struct job *j, struct gn_err *err)
+{
+	GN_CLEANUP(gn_buffer_done) struct gn_buffer bytes = { 0 };
+	const struct gn_patience patience = { is_wanted, j };
+	struct gn_job_options o = j->c->o;
+	const gn_time start = gn_now();
+	struct gn_err why;
+
+	o.patience = &patience;
+	const enum gn_job_ending ending =
+		is_wanted(j) ? gn_job_run(&o, j->m->body, j->m->n, &bytes, &why) : GN_JOB_STOPPED;
+
+	if (ending == GN_JOB_DONE)
+		return answer(j, &bytes, gn_now() - start, err);
+	if (j->lost)
+		return gn_fail(err, j->lost, "%s", j->why_lost.text);
+	if (j->unwanted)
+		return settle(j, err);
+	if (!gn_go_on_waiting(j->c->patience))
+		return hand_back(j, false, "", err);
+	if (ending == GN_JOB_REFUSED)
+		return refuse(j, &why, err);
+	return j->delivery->earlier + 1 < GN_JOB_TRIES ? hand_back(j, true, "", err)
+						       : give_up(j, why.text, err);
+}
+
+/* ---- taking them ---- */
+
+static bool is_name(const char *text, const char *start)
+{
+	return text && !strncmp(text, start, strlen(start)) &&
+	       !text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789.")];
+}
+
+static bool is_job(struct job *j)
+{
+	if (!is_name(j->m->correlation_id, ""))
+		return false;
+	if (gn_has_type(j->m, GN_JOB_SINGLE))
+		return is_name(j->m->reply_to, "gossipnet.run.") &&
+		       !gn_ticket_init(&j->ticket, j->c->broker, j->m->correlation_id, NULL);
+	return is_name(j->m->reply_to, "gossipnet.study.");
+}
+
+static int take(struct consumer *c, const struct gn_amqp_delivery *d, struct gn_err *err)
+{
+	struct job j = { .c = c, .delivery = d, .m = &d->message };
+	struct gn_note last = { .state = GN_STATE_WAITING };
+
+	if (!is_job(&j)) {
+		gn_log(GN_LOG_WARNING, "a message in %s is no job, and is dropped",
+		       gn_jobs_queue(c->live)->name);
+		return settle(&j, err);
+	}
+	const int r = j.ticket.broker ? gn_ticket_read(&j.ticket, &last, err) : 0;
+
+	if (r && r != -ENOENT)
+		return r;
+	if (!r && last.state == GN_STATE_DONE) /* by a worker that could not acknowledge it */
+		return settle(&j, err);
+	if (d->earlier >= GN_JOB_TRIES)
+		return give_up(
+			&j,
+			"its workers died, or lost the broker; perhaps it takes all memory, or more time than the broker's consumer_timeout",
+			err);
+	return carry_out(&j, err);
+}
+
+static int turn(struct consumer *c, struct gn_err *err)
+{
+	GN_CLEANUP(gn_amqp_delivery_done) struct gn_amqp_delivery d = { 0 };
+	int r = 0;
+
+	if (!c->consuming) {
+		r = gn_jobs_declare(c->broker, c->live, err);
+		r = r ? r : gn_broker_consume(c->broker, gn_jobs_queue(c->live)->name, 1, err);
+		c->consuming = true;
+	}
+	r = r ? r : gn_broker_receive(c->broker, gn_now() + 2 * MOMENT, &d, err);
+	if (r)
+		return r == -EAGAIN ? 0 : r;
+	return take(c, &d, err);
+}
+
+int gn_worker_consume(const struct gn_worker_options *o, const char *name, bool live,
+		      const struct gn_patience *patience, struct gn_err *err)
+{
+	struct consumer c = { .broker = o->broker,
+			      .o = { .worker = name, .trust = o->trust },
+			      .patience = patience,
+			      .live = live,
+			      .pause = MOMENT };
+	int r = gn_broker_connect(c.broker, err);
+
+	while (r != -EACCES && gn_go_on_waiting(patience)) {
+		if (!r) {
+			r = turn(&c, err);
+			continue;
+		}
+		gn_broker_disconnect(c.broker);
+		c.consuming = false;
+		rest(&c, r == -ENOTCONN ? MOMENT : PAUSE_MAX);
+		r = gn_broker_reconnect(c.broker, patience, err);
+	}
+	gn_broker_disconnect(c.broker);
+	return r == -EACCES ? r : 0;
+}
