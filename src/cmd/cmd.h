@@ -28,6 +28,8 @@ struct gn_options {
 	bool members;					       /* --members */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
 	struct gn_import_options import;		       /* --delay, --unit, --one-way, --encoding */
+	const char *config;				       /* --config */
+	gn_dur timeout;					       /* --timeout; 0: not given */
 	bool view;					       /* --view */
 	const char *listen;				       /* --listen; NULL: this machine alone */
 	bool no_open;					       /* --no-open */
@@ -90,6 +92,10 @@ struct gn_command_row {
 	    "", 2, 1 << 20) \
 	ROW(act, "publish", "RUN NODE TEXT", "have a node of a running network publish an event", "", 3, 3) \
 	ROW(app, "app", "NAME [ARGS] [KEY=VALUE...]", "be a small server, client or other load in a node", "", 1, 64) \
+	ROW(proxy, "proxy", "-c FILE [MACHINE...]", "let programs use other machines through a broker", \
+	    "config queue password-file ca-file", 0, 1 << 10) \
+	ROW(rpc, "rpc", "MACHINE METHOD [ARGS...]", "have a proxy do something on a machine", \
+	    "output config timeout queue password-file ca-file", 2, 1 << 10) \
 	ROW(ls, "ls", "", "list the running networks", "", 0, 0) \
 	ROW(import, "import", "FILE", "make a topology of a table of round-trip times or another program's graph", \
 	    "output delay unit one-way encoding", 1, 1) \
@@ -141,6 +147,11 @@ int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, stru
 /* Print the options that a command takes, a line each. */
 void gn_options_print(const struct gn_command_row *c);
 void gn_options_print_names(const struct gn_command_row *c);
+
+struct gn_proxy_config;
+
+/* Load --config, if it is given, under the options for a broker. Return: as gn_options_load(). */
+int gn_options_load_proxy(const struct gn_options *o, struct gn_proxy_config *c, struct gn_err *err);
 
 struct gn_topology;
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/units.h"
 #include "import/miminet.h"
 #include "topo/blocked.h"
 #include "topo/crowding.h"
@@ -59,6 +60,16 @@ static int take_kernel(struct gn_options *o, const char *value, struct gn_err *e
 	o->kernel = value;
 	if (strcmp(value, "auto") && strcmp(value, "host") && strcmp(value, "uml"))
 		return gn_fail(err, -EINVAL, "--kernel %s: one of auto, host and uml is needed", value);
+	return 0;
+}
+
+static int take_timeout(struct gn_options *o, const char *value, struct gn_err *err)
+{
+	const char *unit;
+
+	if (gn_unit_parse(GN_QUANTITY_DURATION, value, &o->timeout, &unit) != GN_UNIT_OK || !o->timeout ||
+	    o->timeout > INT64_MAX)
+		return gn_fail(err, -EINVAL, "--timeout %s: a time such as 30s or 10m is needed", value);
 	return 0;
 }
 
@@ -120,6 +131,8 @@ static const struct option_row {
 	{ 0, "unit", "UNIT", "of times without one: s, ms (default), us or ns", TO(import.unit) },
 	{ 0, "one-way", NULL, "the times of a table are one way, not round trips", TO(import.one_way) },
 	{ 0, "encoding", "NAME", "of the file's text, as iconv -l lists them", TO(import.encoding) },
+	{ 'c', "config", "FILE", "names the broker and the machines: gossipnet-proxy(7)", TO(config) },
+	{ 0, "timeout", "TIME", "wait so long at most", .take = take_timeout },
 	{ 0, "view", NULL, "show the run in the browser, as gossipnet view does", TO(view) },
 	{ 0, "listen", "ADDRESS[:PORT]", "serve other machines as well, at this address of ours",
 	  TO(listen) },
