@@ -8,6 +8,7 @@
 #include "cmd/cmd.h"
 #include "net/daemon.h"
 #include "net/network.h"
+#include "util/version.h"
 #include "vm/vm.h"
 
 /* One line: is it there, and what for; a second one, where it is not there: why, or what to do. */
@@ -69,9 +70,13 @@ static void examine_tools(int guest)
 		{ "ospfd", "frr", "routing: ospf" },
 		{ "ovs-vswitchd", "openvswitch-switch", "stp: rstp, which is STP without it" },
 		{ "ping", "iputils-ping", "checks, and round trips between nodes (gossipnet exec)" },
+		{ "rabbitmq-server", "rabbitmq-server", "a broker on this machine (one elsewhere will do)" },
+		{ "sbatch", "slurm-client", "Slurm on this machine (study --machine)" },
+		{ "ssh", "openssh-client", "other machines (study --machine, proxy)" },
 		{ "tc", "iproute2", "a look at the shaping in a node (gossipnet exec)" },
 		{ "traceroute", "traceroute", "job 5 of Miminet's networks" },
 	};
+	struct gn_err why = { "" };
 
 	printf("\nTools\n");
 	print_finding("User-Mode Linux", guest, "ordinary users, and what this kernel lacks",
@@ -82,6 +87,9 @@ static void examine_tools(int guest)
 		print_finding(tools[i].program, in_path(tools[i].program) ? 0 : -ENOENT, tools[i].use,
 			      install ? install : "");
 	}
+	print_finding("librabbitmq", gn_broker_available(&why),
+		      "queues (worker, submit, study --queue, proxy)", why.text);
+	printf("  %-22s %s\n", "gossipnet", gn_exact_version);
 	printf("  %-22s %s\n", "SQLite", sqlite3_libversion());
 }
 
