@@ -4,7 +4,6 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "proto/proto.h"
 #include "store/capture.h"
 #include "topo/inputs.h"
 #include "topo/load.h"
@@ -30,7 +29,7 @@ static int note_further(json_t *inputs, const char *given)
 int gn_job_describe(const struct gn_topology *t, bool live, const char *const *with, json_t **ret,
 		    struct gn_err *err)
 {
-	const bool plugin = gn_protocol_find(t->gossip.protocol->name) != t->gossip.protocol;
+	const bool plugin = gn_topology_has_plugin(t);
 	json_auto_t *inputs = json_object();
 	int r = gn_topology_inputs(t, &(struct gn_input_taker){ note_input, inputs });
 	struct utsname machine;

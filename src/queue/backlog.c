@@ -28,7 +28,7 @@ static int read_mean(struct gn_broker *b, const struct gn_queue *times, gn_dur *
 int gn_backlog_read(struct gn_broker *b, bool live, struct gn_backlog *ret, struct gn_err *err)
 {
 	const struct gn_queue_counts *counts = &ret->counts;
-	int r = gn_jobs_declare(b, live, err);
+	int r = gn_jobs_declare(b, err);
 
 	r = r ? r : gn_broker_look(b, gn_jobs_queue(live)->name, &ret->counts, err);
 	r = r ? r : read_mean(b, gn_times_queue(live), &ret->job, err);

@@ -7,7 +7,7 @@
 #include "util/log.h"
 
 #define MOMENT	  (100 * GN_MSEC)
-#define PAUSE_MAX (10 * GN_SEC)
+#define PAUSE_MAX (5 * GN_SEC)
 
 struct consumer {
 	struct gn_broker *broker;
@@ -44,7 +44,7 @@ static int note(const struct job *j, enum gn_job_state state, const char *why, s
 static void rest(const struct consumer *c, gn_dur pause)
 {
 	for (gn_dur d = 0; d < pause && gn_go_on_waiting(c->patience); d += MOMENT) {
-		usleep(MOMENT / GN_USEC);
+		usleep((useconds_t)(GN_MIN(MOMENT, pause - d) / GN_USEC));
 		gn_broker_keep_alive(c->broker, NULL);
 	}
 }
@@ -125,6 +125,7 @@ static int give_up(const struct job *j, const char *why, struct gn_err *err)
 static int hand_back(const struct job *j, bool was_a_try, const char *why, struct gn_err *err)
 {
 	struct consumer *c = j->c;
+	struct gn_queue_counts counts = { 0 };
 	int r = gn_broker_cancel(c->broker, err);
 
 	c->consuming = false;
@@ -134,7 +135,10 @@ static int hand_back(const struct job *j, bool was_a_try, const char *why, struc
 		r = gn_broker_requeue(c->broker, j->delivery, err);
 	else if (!r && !(r = gn_job_send(c->broker, c->live, *j->m, err)))
 		r = settle(j, err);
-	rest(c, was_a_try ? MOMENT : c->pause);
+	r = r ? r : gn_broker_look(c->broker, gn_jobs_queue(c->live)->name, &counts, err);
+	/* The jobs that wait share the pause: behind a hundred that it refuses may come one for this worker.
+	 */
+	rest(c, (was_a_try ? MOMENT : c->pause) / GN_MAX(counts.ready, 1u));
 	return r;
 }
 
@@ -223,7 +227,7 @@ static int turn(struct consumer *c, struct gn_err *err)
 	int r = 0;
 
 	if (!c->consuming) {
-		r = gn_jobs_declare(c->broker, c->live, err);
+		r = gn_jobs_declare(c->broker, err);
 		r = r ? r : gn_broker_consume(c->broker, gn_jobs_queue(c->live)->name, 1, err);
 		c->consuming = true;
 	}

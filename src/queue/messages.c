@@ -6,7 +6,7 @@
 
 #include "util/printable.h"
 
-enum { TIMES_KEPT = 50 };
+enum { TIMES_KEPT = 50, SAVED_AFTER_US = 900000 };
 
 static const char *const states[] = {
 	[GN_STATE_WAITING] = "waiting", [GN_STATE_RUNNING] = "running", [GN_STATE_DONE] = "done",
@@ -44,11 +44,22 @@ const struct gn_queue *gn_times_queue(bool live)
 	return &queues[live];
 }
 
-int gn_jobs_declare(struct gn_broker *b, bool live, struct gn_err *err)
+/*
+ * RabbitMQ confirms a new quorum queue half a second before it has saved the queue's name. A crash in between
+ * loses what is in it, so nothing goes there yet.
+ */
+int gn_jobs_declare(struct gn_broker *b, struct gn_err *err)
 {
-	const int r = gn_broker_declare(b, gn_jobs_queue(live), err);
+	const int found = gn_broker_look(b, gn_times_queue(true)->name, NULL, err);
+	int r = found == -ENOENT ? 0 : found;
 
-	return r ? r : gn_broker_declare(b, gn_times_queue(live), err);
+	for (int live = 0; !r && live < 2; live++)
+		r = gn_broker_declare(b, gn_jobs_queue(live), err);
+	if (!r && found == -ENOENT)
+		usleep(SAVED_AFTER_US);
+	for (int live = 0; !r && live < 2; live++)
+		r = gn_broker_declare(b, gn_times_queue(live), err);
+	return r;
 }
 
 int gn_job_send(struct gn_broker *b, bool live, struct gn_amqp_message m, struct gn_err *err)

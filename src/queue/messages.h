@@ -27,7 +27,7 @@ struct gn_id gn_random_id(void);
 /* Where jobs wait, and how long the last ones took. */
 const struct gn_queue *gn_jobs_queue(bool live);
 const struct gn_queue *gn_times_queue(bool live);
-int gn_jobs_declare(struct gn_broker *b, bool live, struct gn_err *err);
+int gn_jobs_declare(struct gn_broker *b, struct gn_err *err);
 
 /* @m: its type, reply_to, correlation_id and body. Not confirmed yet, as all that is sent here. */
 int gn_job_send(struct gn_broker *b, bool live, struct gn_amqp_message m, struct gn_err *err);

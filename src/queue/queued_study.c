@@ -217,8 +217,7 @@ static int attach(struct study *s, struct gn_err *err)
 	}
 	for (size_t i = 0; i < s->n_out; i++)
 		s->out[i].lost_at = gn_now() + GN_SILENT_AFTER;
-	r = r ? r : gn_jobs_declare(s->broker, false, err);
-	r = r ? r : gn_jobs_declare(s->broker, true, err);
+	r = r ? r : gn_jobs_declare(s->broker, err);
 	r = r ? r : gn_broker_consume(s->broker, s->answers, PREFETCH, err);
 	return r ? r : look(s, false, err);
 }

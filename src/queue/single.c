@@ -79,7 +79,7 @@ static int submit(const struct gn_ticket *t, const struct gn_submission *s, cons
 					   .body = job->text,
 					   .n = job->n };
 	struct gn_queue_counts jobs = { 0 };
-	int r = gn_jobs_declare(t->broker, s->live, err);
+	int r = gn_jobs_declare(t->broker, err);
 
 	r = r ? r : gn_broker_look(t->broker, gn_jobs_queue(s->live)->name, &jobs, err);
 	if (!r && digest)

@@ -9,6 +9,8 @@
 #include "util/signals.h"
 #include "util/version.h"
 
+#define GOODBYE (20 * GN_SEC)
+
 struct worker {
 	const struct gn_worker_options *o;
 	char name[80];
@@ -73,13 +75,14 @@ static int supervise(struct worker *w, struct gn_err *err)
 	for (unsigned i = 0; i < n; i++)
 		if (w->consumers[i])
 			kill(w->consumers[i], SIGTERM);
-	/* They hand their jobs back. Who insists leaves that to the broker. */
-	while (gn_signals_read(&w->signals) != GN_SIGNALS_INSIST) {
+	/* They hand their jobs back. If they cannot, they die with us, and the broker takes them. */
+	for (const gn_time end = gn_now() + GOODBYE;
+	     gn_now() < end && gn_signals_read(&w->signals) != GN_SIGNALS_INSIST;) {
 		const pid_t ended = waitpid(-1, NULL, WNOHANG);
 
 		if (ended < 0)
 			break;
-		gn_wait_for(w->signals.fd, POLLIN, ended ? 0 : GN_NEVER);
+		gn_wait_for(w->signals.fd, POLLIN, ended ? 0 : end);
 	}
 	return r;
 }

@@ -89,6 +89,14 @@ int gn_topology_inputs(const struct gn_topology *t, const struct gn_input_taker 
 	return r;
 }
 
+bool gn_topology_has_plugin(const struct gn_topology *t)
+{
+	const struct gn_yaml *gossip = gn_yaml_get(((const struct gn_planning *)t)->tree, "gossip");
+	const struct gn_yaml *protocol = gossip ? gn_yaml_get(gossip, "protocol") : NULL;
+
+	return protocol && strchr(protocol->text, '/');
+}
+
 static void chain(struct gn_sha256 *digest, struct gn_sha256 more)
 {
 	const struct gn_sha256 both[] = { *digest, more };

@@ -17,6 +17,9 @@ struct gn_input_taker {
  * name from there. Some may come twice. Return: 0, -ENOMEM, or what the taker does. */
 int gn_topology_inputs(const struct gn_topology *t, const struct gn_input_taker *taker);
 
+/* Is its protocol one of those files? */
+bool gn_topology_has_plugin(const struct gn_topology *t);
+
 /* Of all that a simulation's result depends on: topology, seed, inputs and version. Return: 0 or -errno. */
 int gn_topology_digest(const struct gn_topology *t, struct gn_sha256 *ret);
 
