@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 need_guest
 unset MAKEFLAGS MFLAGS MAKELEVEL DESTDIR PREFIX CC SAN V SUDO_UID SUDO_GID
+export CFLAGS='-O0 -g0' # compiles much faster; package.sh builds as people do
 copy=$work/copy
 mkdir "$copy"
 tar -C "$top" -c --exclude=./build --exclude=./gossipnet --exclude=./results/* --exclude=./.git . | tar -C "$copy" -x
@@ -70,7 +71,7 @@ same "demo: the plot is a PNG" \
 		results/quickstart/latest/coverage.png)" True
 
 # Tests that fail: the real ones would test themselves here.
-rm -r tests/cli tests/net tests/unit tests/sim tests/web
+rm -r tests/*/
 mkdir tests/cli
 printf '#!/bin/sh\necho "not ok - always"\nexit 1\n' >tests/cli/bad.sh
 chmod +x tests/cli/bad.sh
