@@ -171,7 +171,7 @@ check-unit: unit
 
 # Everything. Live tests need root and say so; under CI nothing may be skipped.
 check: deps-check
-	$(Q)trap : INT TERM; $(MAKE) --no-print-directory all unit tools $(PROPERTIES) $(MODELS) && \
+	$(Q)trap : INT TERM; $(MAKE) --no-print-directory -j$$(nproc) all unit tools $(PROPERTIES) $(MODELS) && \
 		tests/run $(PROPERTIES) $(MODELS) $(BESIDE_OTHERS) $(sort $(wildcard tests/cli/*.sh tests/cli/*.py tests/web/*.py \
 			tests/machines/*.sh tests/machines/*.py)) $(UNIT) -- \
 			$(filter-out $(BESIDE_OTHERS),$(sort $(wildcard tests/net/*.sh))); $(call give_back,build gossipnet)

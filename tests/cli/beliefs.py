@@ -220,4 +220,4 @@ if __name__ == "__main__":
     sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
     import random_schedules
 
-    sys.exit(random_schedules.run(__doc__, try_one, "what is said of beliefs is what members believe"))
+    sys.exit(random_schedules.run(__doc__, try_one, "what is said of beliefs is what members believe", at_once=3))

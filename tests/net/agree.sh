@@ -56,7 +56,7 @@ export -f live beside
 
 # simulate FILE RUN SEED LIKE: for as long as the live run LIKE took, which ends some 40 ms late.
 simulate() {
-	gn sim "$1" -q -o "$2" --seed "$3" \
+	gn sim "$1" -q --no-report -o "$2" --seed "$3" \
 		--set duration="$(sql "$4/run.db" "SELECT value FROM meta WHERE key = 'ended_ns'")ns"
 }
 
@@ -199,15 +199,17 @@ for what in live[0]:
           f"{middle[1] / scale:.1f}{unit} simulated, distance {d:.3f}, p {p:.3f}")
 PY
 
-for file in wild-*.yaml; do
-	name=${file%.yaml}
+distributions() {
+	local file=$1 name=${1%.yaml}
 	for ((seed = 1; seed <= simulated; seed++)); do
 		simulate "$file" "$name-sim$seed" $((1000 + seed)) "$name-live1"
 	done
 	mapfile -t live < <(seq -f "$name-live%.0f" "$runs")
 	mapfile -t simulated_runs < <(seq -f "$name-sim%.0f" "$simulated")
 	python3 distributions.py "$name" "${live[@]}" -- "${simulated_runs[@]}"
-done >distributions
-cat distributions
+}
+for file in wild-*.yaml; do distributions "$file" >"$file.tested" & done
+wait
+cat ./*.tested | tee distributions
 check "every distribution is the same live and simulated" [ "$(grep -c '^ok' distributions)" = 16 ]
 finish
