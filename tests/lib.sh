@@ -70,14 +70,9 @@ await() {
 prints() { [ "$("${@:2}" 2>/dev/null)" = "$1" ]; }
 shows() { grep -qaE -- "$1" <<<"$("${@:2}" 2>/dev/null)"; }
 # wait_for_node RUN NODE: until a command can run in that node of a run that has just been started.
-wait_for_node() {
-	for _ in $(seq 150); do
-		if gn exec "$1" "$2" -- true 2>/dev/null; then return 0; fi
-		sleep 0.1
-	done
-	not_ok "node $2 of $1 can be entered"
-	return 1
-}
+wait_for_node() { await prints "$2" gn exec "$1" "$2" -- echo "$2"; }
+# wait_for_start PID: until the run of that process has all its nodes, and its time has begun.
+wait_for_start() { await shows " $1 +[0-9]+ +[a-z]+ +running " gn ls; }
 # start_loops: keep every processor busy, until end_loops.
 loops=()
 start_loops() {
@@ -109,6 +104,8 @@ boot_writer() {
 	export guest=$!
 }
 sql() { sqlite3 -noheader "$1" "$2"; }
+# peek FILE QUERY: as sql, while the program may be at work: it makes no file, and changes none.
+peek() { sqlite3 -noheader -readonly "$1" "$2" 2>/dev/null; }
 # A test that cannot run here says why; under CI that is a failure (tests/run).
 skip() { echo "skipped: $*" && exit 77; }
 need_root() { [ "$(id -u)" = 0 ] || skip "needs root"; }

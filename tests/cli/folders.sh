@@ -26,10 +26,7 @@ Y
 for how in "mv there elsewhere" "rm -r there"; do
 	gn sim long.yaml -q -o there 2>said &
 	pid=$!
-	for _ in $(seq 100); do
-		[ "$(sqlite3 -readonly there/run.db 'SELECT count(*) > 0 FROM arrival' 2>/dev/null)" = 1 ] && break
-		sleep 0.05
-	done
+	await prints 1 peek there/run.db 'SELECT count(*) > 0 FROM arrival'
 	$how
 	for _ in $(seq 50); do
 		kill -0 $pid 2>/dev/null || break

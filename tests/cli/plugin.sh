@@ -164,7 +164,8 @@ same "a crash: exit status" $? 1
 has "a crash is named, with the protocol" "$said" 'protocol misbehaving crashed: .* signal 4'
 "$GN" sim m.yaml -q -o hang --set gossip.fault=hang 2>said &
 pid=$!
-until [ "$(sql hang/run.db "SELECT count(*) FROM meta WHERE key = 'ended_by'" 2>/dev/null)" = 1 ]; do sleep 0.1; done
+await prints 1 peek hang/run.db "SELECT count(*) FROM meta WHERE key = 'ended_by'"
+await shows '[1-9]' ps -o times= --ppid $pid # only the endless loop takes a second of CPU time
 kill -TERM $pid
 sleep 1.2
 check "it does not return: asked for the end once, it is waited for" kill -0 $pid

@@ -101,11 +101,13 @@ done
 same "spread" "$(db graph-coverage "SELECT * FROM spread")" "$(db graph-arrivals "SELECT * FROM spread")"
 
 # Ends that nobody planned.
+all_know() { await prints 6000 peek "$1/run.db" 'SELECT count(*) FROM arrival WHERE first'; }
 long="--set duration=604800s --set until=duration"
 for file in ideal rounds; do
 	# shellcheck disable=SC2086
 	env --default-signal=INT "$GN" sim $file.yaml -o $file-int $long >shown 2>said &
-	sleep 1
+	all_know $file-int
+	await grep -q 'million steps/s' said
 	kill -INT $!
 	wait $!
 	same "$file, interrupted: exit status" $? 1
@@ -115,7 +117,7 @@ for file in ideal rounds; do
 	same "$file, interrupted: what was there is kept" "$(db $file-int "SELECT sum(informed) FROM spread")" 6000
 	# shellcheck disable=SC2086
 	"$GN" sim $file.yaml -q -o $file-kill $long &
-	sleep 2
+	all_know $file-kill
 	kill -9 $!
 	wait $! 2>/dev/null
 	same "$file, killed: meta" "$(db $file-kill "SELECT value FROM meta WHERE key = 'ended_by'")" killed

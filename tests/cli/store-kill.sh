@@ -16,7 +16,7 @@ wait_for_log() {
 		sleep 0.1
 	done
 }
-kill_guest() { kill -9 -- "-$guest" && wait "$guest"; } 2>/dev/null
+kill_guest() { kill -9 -- "-$guest" && killed=$(date +%s%N) && wait "$guest"; } 2>/dev/null
 read_only() { sqlite3 -noheader "file:$db?mode=ro" "$1"; }
 
 for pause in 0.3 0.7 1.1 1.9; do
@@ -24,7 +24,6 @@ for pause in 0.3 0.7 1.1 1.9; do
 	wait_for_log
 	sleep "$pause"
 	kill_guest
-	killed=$(date +%s%N)
 	same "killed after $pause s: integrity" "$(read_only 'PRAGMA integrity_check')" ok
 	same "killed after $pause s: no gap" "$(read_only 'SELECT count(*) - max(sent_ns) FROM arrival')" 1
 	within "killed after $pause s: age of the last row, ms" \

@@ -25,7 +25,7 @@ boot() {
 	done
 	same "guarded" "$(cat "$work/guarded")" guarded
 }
-kill_all() { kill -9 -- "-$guest" && kill -9 "$guard" && wait "$guest" "$guard"; } 2>/dev/null
+kill_all() { kill -9 -- "-$guest" && kill -9 "$guard" && killed=$(date +%s%N) && wait "$guest" "$guard"; } 2>/dev/null
 count='SELECT count(*) FROM arrival'
 # What a shell session over the fifo $1 says; opened by "session NAME", fed by "say NAME SQL", ended by
 # "leave".
@@ -71,7 +71,6 @@ for pause in 0.6 1.7; do
 	sqlite3 "$db" 'CREATE TABLE x(y)' 2>/dev/null
 	sleep $pause
 	kill_all
-	killed=$(date +%s%N)
 	exec 7>&-
 	leave
 	for _ in 1 2; do # what the first reader leaves is there for the next

@@ -3,6 +3,7 @@
 # A study makes each run once, whatever happens to it: killed twenty times it ends with the same database as
 # one left alone. What stops it says what to do.
 . "$(dirname "$0")/../lib.sh"
+command -v strace >/dev/null || skip "needs the package strace"
 cd "$work" || exit 1
 
 cat >base.yaml <<'Y'
@@ -34,9 +35,8 @@ dump() {
 
 timing() { sql "$1/study.db" 'SELECT * FROM timing ORDER BY run'; }
 
-start=$(date +%s%N)
-gn study small.yaml -q || not_ok "a study left alone: exit status $?"
-took=$((($(date +%s%N) - start) / 1000000))
+strace -o writes -e trace=pwrite64 "$GN" study small.yaml -q || not_ok "a study left alone: exit status $?"
+writes=$(grep -c ^pwrite64 writes)
 same "a study left alone: runs" "$(sql results/small/study.db 'SELECT count(*) FROM run')" "$runs"
 check "a report is written" [ -s results/small/report.md ]
 same "it is one file" "$(cd results/small && echo study.db*)" "study.db"
@@ -96,13 +96,13 @@ IFS='|' read -r run seed t100 <<<"$(sql results/small/study.db "SELECT run.id, r
 gn sim base.yaml -q -o alone --seed "$seed" --set nodes.n.count=3000 --set gossip.protocol=push
 same "run $run alone: T100" "$(sql alone/run.db 'SELECT t100_ns FROM spread')" "${t100%.0}"
 
+# Each time at a random one of its writes, within the next 4 % of all: as far on any machine.
 killed=0
 for _ in {1..20}; do
-	"$GN" study small.yaml -q -o again 2>>err &
-	pid=$!
-	sleep "$(awk -v t="$took" -v r="$RANDOM" 'BEGIN { print t / 1000 * (0.002 + r / 32768 * 0.04) }')"
-	kill -9 $pid 2>/dev/null && killed=$((killed + 1))
-	wait $pid
+	strace -o writes -e trace=pwrite64 -e inject=pwrite64:signal=KILL:when=$((1 + RANDOM % (writes / 25))) \
+		"$GN" study small.yaml -q -o again 2>>err &
+	wait $!
+	[ $? != 137 ] || killed=$((killed + 1))
 	rm -rf copy
 	cp -r again copy
 	[ ! -s copy/study.db ] || timing copy >>there
@@ -172,10 +172,7 @@ Y
 start_long() {
 	"$GN" study long.yaml -o "$1" 2>said &
 	pid=$!
-	for _ in {1..50}; do
-		[ "$(sql "$1/study.db" 'SELECT count(*) FROM run' 2>/dev/null || echo 0)" = 0 ] || return
-		sleep 0.1
-	done
+	await prints 1 peek "$1/study.db" 'SELECT count(*) > 0 FROM run'
 }
 start_long long
 refused "two at once" 2 "long: a study is at work there already" gn study long.yaml -o long
@@ -206,17 +203,24 @@ topology: base.yaml
 seeds: 30
 vary: {nodes.n.count: [10, 20, 30, 50, 70], gossip.period: [$(seq -s, -f "%gms" 100 100 3000)]}
 Y
-all_runs_are_there() { [ "$(sql wide/study.db "SELECT value FROM meta WHERE key = 'complete'" 2>/dev/null)" = 1 ]; }
+all_runs_are_there() { prints 1 peek wide/study.db "SELECT value FROM meta WHERE key = 'complete'"; }
 a_figure_is_drawn() { [ -s wide/figures/series-3.svg ]; }
+# However late the signal is, the study does not get beyond the fourth figure before it.
+mkdir held
+cat >held/gnuplot <<X
+#!/bin/sh
+while [ -e $work/hold ] && [ -s $work/wide/figures/series-3.svg ]; do sleep 0.05; done
+exec $(command -v gnuplot) "\$@"
+X
+chmod +x held/gnuplot
 for moment in all_runs_are_there a_figure_is_drawn; do
 	rm -rf wide/figures
-	"$GN" study wide.yaml -o wide 2>said &
+	touch hold
+	PATH=$work/held:$PATH "$GN" study wide.yaml -o wide 2>said &
 	pid=$!
-	for _ in {1..500}; do
-		$moment && break
-		sleep 0.01
-	done
+	await $moment
 	kill -TERM $pid
+	rm hold
 	wait $pid
 	same "interrupted when ${moment//_/ }: exit status" $? 1
 	has "interrupted" "$(cat said)" "interrupted: all 4500 runs are done and kept; the same command analyses them"
@@ -237,12 +241,12 @@ has "a worker dies" "$(cat said)" '(run [0-9]+ \(push-pull, n = 150000, seed [0-
 sed 's/150000/10000000/' long.yaml >longer.yaml
 "$GN" study longer.yaml -q -o orphans &
 pid=$!
-sleep 0.5
+await shows '[1-9]' ps -o times= --ppid $pid # in the midst of a run
 workers=$(pgrep -P $pid | xargs)
+pkill -STOP -P $pid # none can end by itself
 kill -9 $pid
 wait $pid 2>/dev/null
-sleep 0.2
-same "processes that outlive the study" "$(ps -o stat= -p "${workers// /,}" | grep -cv '^Z')" 0
+check "no process outlives the study" await eval "! ps -o stat= -p ${workers// /,} | grep -qv ^Z"
 
 # A run that fails is named.
 "${CC:-cc}" -std=c11 -I"$top/include" -shared -fPIC -o bad.so "$top/tests/plugin/misbehaving.c"

@@ -22,12 +22,16 @@ done
 same "it is an event of the result" "$(sql python/run.db "SELECT label, size, informed FROM event JOIN spread ON event = id")" \
 	"the door is open|16|3"
 
-# ask NODE: requests from standard input, each with its answer.
-# listen NODE SECONDS: what its programs hear meanwhile.
+# listen NODE FILE: what its programs hear comes into that file, from now on and until $listener is ended.
 listen() {
 	# shellcheck disable=SC2016 # the node's variable
-	gn exec all "$1" -- timeout "$2" sh -c 'echo "{\"subscribe\": true}" | nc -U "$GOSSIPNET_SOCKET"'
+	"$GN" exec all "$1" -- sh -c 'exec nc -U "$GOSSIPNET_SOCKET"' <<<'{"subscribe": true}' >"$2" &
+	listener=$!
+	await test -s "$2"
 }
+# shellcheck disable=SC2016
+has_door() { gn exec all "$1" -- sh -c 'nc -zU "$GOSSIPNET_SOCKET"' 2>/dev/null; }
+all_know() { await prints "$1|5" peek all/run.db 'SELECT count(*), min(informed) FROM spread'; }
 cat >ask.py <<'P'
 import os, socket, sys
 node = socket.socket(socket.AF_UNIX)
@@ -42,7 +46,7 @@ P
 gcc -o from-c -x c block5
 cat >all.yaml <<'Y'
 name: all
-duration: 60s
+duration: 10m
 nodes:
   - {name: app, count: 3, command: sleep 1000}
   - {name: bare, count: 2}
@@ -51,16 +55,14 @@ nodes:
 links: [{between: [app, lan]}, {between: [bare, lan]}, {between: [other, lan]}]
 gossip: {on: [app, bare], period: 100ms}
 events: [{at: 0s, from: app1, label: first}]
-schedule: [{at: 59s, pause: bare1}]
+schedule: [{at: 9m, pause: bare1}]
 Y
 chmod 755 ask.py from-c
 "$GN" run -q --kernel host -o all all.yaml &
 main=$!
-# shellcheck disable=SC2016 # the node's variable
-for node in app1 app2 app3 other; do
-	wait_for_node all $node
-	for _ in $(seq 100); do ! gn exec all $node -- sh -c 'test -S "$GOSSIPNET_SOCKET"' || break; sleep 0.1; done
-done
+wait_for_start $main
+for node in app1 app2 app3 other; do await has_door $node; done
+# ask NODE: requests from standard input, each with its answer.
 ask() { gn exec all "$1" -- python3 "$PWD/ask.py"; }
 
 same "the shell example" "$(gn exec all app1 -- sh -c "$(cat block4)")" '{"published":"event-2"}'
@@ -70,6 +72,7 @@ same "a program that is not in gossip" "$(ask other <<<'{"publish": "x"}')" \
 	'{"error":"this node cannot know an event: name it in gossip.on, or give its program informed"}'
 same "an answer has its request's number" "$(ask app1 <<<'{"publish": "", "id": [7]}')" \
 	'{"error":"an event has 1 to 1024 bytes of text, not 0","id":[7]}'
+all_know 4 # so these are the first that everybody hears
 # Whoever asks for much and waits for no answer gets it all the same.
 gn exec all app1 -- python3 -c '
 import os, socket
@@ -85,25 +88,29 @@ same "no data to one that does not gossip" "$(ask app1 <<<'{"send": "x", "to": "
 has "a name that is nearly one" "$(ask app1 <<<'{"send": "x", "to": "ap2"}')" 'did you mean'
 
 # Data, with the news of the moment: a program that listens, and one that sends.
-listen app2 3 >heard &
-listener=$!
-sleep 1
+all_know 24
+listen app2 heard
 ask app1 >/dev/null <<'J'
 {"publish": "fresh \"äöü\""}
 {"send": "data", "to": "app2"}
 J
-wait $listener
+await prints 2 grep -cE '"data":|fresh' heard
+kill $listener
 has "data arrive" "$(cat heard)" '^\{"data":"data","from":"app1","t_ns":[0-9]+\}$'
 same "events that came before come first" "$(sed -n 2,5p heard | grep -c '"text":"the door is open"')" 3
 has "the news with them" "$(cat heard)" '"text":"fresh \\"äöü\\"","from":"app1","hop":1,"t_ns":[0-9]+,"via":"app1"'
 
 # The schedule acts on both processes of a node.
 gn fault all kill app3 >/dev/null
-sleep 0.3
+await eval '! has_door app3'
 gn fault all restart app3 >/dev/null
-sleep 1
+await has_door app3
+listen app3 anew
 same "an event of the first moment is heard, too" "$(grep -c '"event":"event-1","text":"first","from":"app1"' heard)" 1
-has "a node that was killed has both again, and learns anew" "$(listen app3 1)" '"event":"event-3"'
+check "a node that was killed has both again, and learns anew" await grep -q '"event":"event-3"' anew
+await prints 25 grep -c '"event":' anew
+kill $listener
+all_know 25
 kill $main
 wait $main
 same "all events, everywhere" "$(sql all/run.db 'SELECT count(*), min(informed) FROM spread')" "25|5"

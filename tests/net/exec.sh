@@ -18,7 +18,10 @@ links: [{between: [n, lan], mtu: 9000}]
 events: [{at: 1s, from: n1}]
 Y
 }
-started() { for _ in $(seq 200); do gn ls | grep -q "^$1 .* running " && return; sleep 0.1; done; false; }
+started() { await shows "^$1 .* running " gn ls; }
+# there_are NUMBER COMMAND-LINE [OPTIONS of pgrep]: wait for so many such processes on the kernel of $run.
+there_are() { await prints "$1" gn exec "$run" n1 -- pgrep -cxf "${@:2}" </dev/null; }
+on_screen() { await grep -qsa "$1" screen; }
 seconds() { awk -v a="$1" -v b="$(date +%s.%N)" 'BEGIN { print b - a }'; }
 
 out=$(gn exec "no-such-$$" n1 -- true 2>&1)
@@ -52,7 +55,7 @@ for kind in "${kinds[@]}"; do
 	out=$(gn exec "$run" lan -- hostname)
 	same "$kind: a switch is a place too" "$out" lan
 	same "$kind: the result folder names it" "$(gn exec "result of $kind" n1 -- hostname)" n1
-	for _ in $(seq 20); do [ ! -e "result of $kind/run.db" ] || break; sleep 0.1; done
+	await test -e "result of $kind/run.db"
 	same "$kind: its run.db as well" "$(gn exec "result of $kind/run.db" n1 -- hostname)" n1
 
 	out=$(gn exec "$run" n11 -- true 2>&1)
@@ -85,34 +88,30 @@ for kind in "${kinds[@]}"; do
 	gn exec "$run" n1 -- head -c 1000000000 /dev/zero | head -c 5 >/dev/null
 	same "$kind: output that nobody reads: as by SIGPIPE" "${PIPESTATUS[0]}" 141
 	within "$kind: output that nobody reads, s" "$(seconds "$begin")" 0 10
-	begin=$(date +%s.%N)
-	out=$(gn exec "$run" n1 -- sh -c 'sleep 5 >/dev/null 2>&1 & echo done' </dev/null)
+	out=$(gn exec "$run" n1 -- sh -c "sleep 90.$$ >/dev/null 2>&1 & echo done" </dev/null)
 	same "$kind: something stays in the background" "$out" "done"
-	within "$kind: it is not waited for, s" "$(seconds "$begin")" 0 3
+	check "$kind: it is not waited for" there_are 1 "sleep 90.$$"
 
 	# Signals to the client, and its death.
 	for signal in INT TERM; do
-		"$GN" exec "$run" n1 -- sleep 1000 </dev/null &
+		"$GN" exec "$run" n1 -- sleep "2001.$$" </dev/null &
 		client=$!
-		sleep 0.7
+		there_are 1 "sleep 2001.$$"
 		kill -s "$signal" "$client"
 		wait "$client" 2>/dev/null
 		same "$kind: SIG$signal ends the command" $? $((128 + $(kill -l "$signal")))
 	done
-	"$GN" exec "$run" n1 -- sleep 4711 </dev/null 2>/dev/null &
+	"$GN" exec "$run" n1 -- sleep "2002.$$" </dev/null 2>/dev/null &
 	client=$!
-	sleep 0.7
-	has "$kind: the command is seen" "$(gn exec "$run" n1 -- ps axo args </dev/null)" '^sleep 4711'
+	check "$kind: the command is seen" there_are 1 "sleep 2002.$$"
 	kill -9 "$client"
 	wait "$client" 2>/dev/null
-	sleep 0.5
-	out=$(gn exec "$run" n1 -- ps axo args </dev/null | grep -c '^sleep 4711')
-	same "$kind: the command ends with its client" "$out" 0
+	check "$kind: the command ends with its client" there_are 0 "sleep 2002.$$"
 
 	# A client that stands still while its command writes and writes.
-	"$GN" exec "$run" n1 -- cat /dev/zero </dev/null >/dev/null &
+	"$GN" exec "$run" n1 -- cat /dev/zero "$run.yaml" </dev/null >/dev/null &
 	client=$!
-	sleep 0.3
+	there_are 1 "cat /dev/zero $run.yaml"
 	kill -STOP "$client"
 	same "$kind: a client that stands still is not in the way" "$(gn exec "$run" n2 -- hostname)" n2
 	kill -CONT "$client"
@@ -126,13 +125,8 @@ for kind in "${kinds[@]}"; do
 	wait "${clients[@]}"
 	same "$kind: eight at once" "$(cat sum.* | sort -u)" "$sum"
 	clients=()
-	for _ in $(seq 40); do "$GN" exec "$run" n2 -- sleep 100 </dev/null 2>/dev/null & clients+=($!); done
-	for _ in $(seq 100); do
-		out=$(gn exec "$run" n2 -- ps axo args </dev/null | grep -c '^sleep 100$')
-		[ "$out" != 40 ] || break
-		sleep 0.1
-	done
-	same "$kind: forty commands at once" "$out" 40
+	for _ in $(seq 40); do "$GN" exec "$run" n2 -- sleep "2003.$$" </dev/null 2>/dev/null & clients+=($!); done
+	check "$kind: forty commands at once" there_are 40 "sleep 2003.$$"
 	same "$kind: and one in every node" "$(gn exec "$run" all -- hostname 2>&1 | sort | tr '\n' ' ')" \
 		"n1: n1 n2: n2 n3: n3 n4: n4 "
 	kill "${clients[@]}"
@@ -141,14 +135,17 @@ for kind in "${kinds[@]}"; do
 	# With a terminal.
 	# script types a zero byte where its own input ends, which the terminal shows as ^@: not before the
 	# command is done.
-	out=$(sleep 2 | script -qec "stty -a >before; '$GN' exec $run n1 -- sh -c 'test -t 0 && test -t 2 && echo on a terminal
+	rm -f after screen
+	out=$(await test -s after | script -qec "stty -a >before; '$GN' exec $run n1 -- sh -c 'test -t 0 && test -t 2 && echo on a terminal
 		stty size; exit 9'; echo status \$?; stty -a >after" /dev/null 2>&1 | tr -d '\r')
 	has "$kind: terminal: the command has one" "$out" '^on a terminal'
 	has "$kind: terminal: the status" "$out" '^status 9'
 	check "$kind: terminal: its settings are as before" cmp -s before after
-	out=$( (sleep 2; printf '\003'; sleep 1) | script -qec "stty cols 91 rows 17; '$GN' exec $run n1 -- sh -c 'stty size
-		trap \"echo caught; exit 4\" INT; sleep 20 & wait'; echo status \$?; stty -a | grep -oE '(^| )-?isig'" /dev/null 2>&1 |
-		tr -d '\r')
+	{ on_screen waiting && printf '\003' && on_screen isig; } |
+		script -qec "stty cols 91 rows 17; '$GN' exec $run n1 -- sh -c 'stty size
+		trap \"echo caught; exit 4\" INT; echo waiting; sleep 90 & wait'
+		echo status \$?; stty -a | grep -oE '(^| )-?isig'" /dev/null >screen 2>&1
+	out=$(tr -d '\r' <screen)
 	has "$kind: terminal: its size" "$out" '17 91'
 	has "$kind: terminal: Ctrl-C reaches the command" "$out" 'caught'
 	has "$kind: terminal: and its status comes back" "$out" '^status 4'
@@ -167,9 +164,9 @@ for kind in "${kinds[@]}"; do
 	fi
 
 	# The end of the run, with a command under way.
-	"$GN" exec "$run" n1 -- sleep 1000 >"$kind.late" 2>&1 </dev/null &
+	"$GN" exec "$run" n1 -- sleep "2004.$$" >"$kind.late" 2>&1 </dev/null &
 	client=$!
-	sleep 0.5
+	there_are 1 "sleep 2004.$$"
 	kill -TERM "$main"
 	wait "$main"
 	wait "$client"
@@ -194,10 +191,11 @@ for kind in "${kinds[@]}"; do
 	"$GN" exec "$run" n1 -- sleep "1001.$$" >"$kind.late" 2>&1 </dev/null &
 	client=$!
 	"$GN" exec "$run" n2 -- sh -c "trap '' HUP TERM; setsid sleep 1002.$$ & sleep 1003.$$ & wait" >/dev/null 2>&1 </dev/null &
-	"$GN" exec "$run" n3 -- sh -c "sleep 1004.$$ & sleep 1005.$$ & sleep 0.3; kill -STOP \$!; wait" >/dev/null 2>&1 </dev/null &
+	"$GN" exec "$run" n3 -- sh -c "sleep 1004.$$ & sleep 1005.$$ & wait" >/dev/null 2>&1 </dev/null &
 	killed=$!
 	"$GN" exec "$run" n4 -- sh -c "setsid sleep 1006.$$ >/dev/null 2>&1 &" </dev/null
-	sleep 1
+	there_are 6 "sleep 100[1-6].$$"
+	gn exec "$run" n3 -- sh -c 'kill -STOP "$(pgrep -xf "$0")"' "sleep 1005.$$" </dev/null
 	kill -9 "$killed"
 	[ "$kind" != host ] || same "$kind: all of them run" "$(sleeping)" 6
 	kill -9 "$main"
@@ -205,9 +203,8 @@ for kind in "${kinds[@]}"; do
 	wait "$client"
 	same "$kind: killed under a command: status" $? 1
 	has "$kind: killed under a command: it is said" "$(cat "$kind.late")" 'the network has stopped'
-	sleep 1.5
-	same "$kind: killed: commands that go on" "$(sleeping)" 0
-	same "$kind: killed: clients and guards that go on" "$(pgrep -fc "^$GN exec $run ")" 0
+	check "$kind: killed: no command goes on" await prints 0 sleeping
+	check "$kind: killed: no client or guard goes on" await prints 0 pgrep -fc "^$GN exec $run "
 done
 
 # Root reaches other users' networks, but no other user can lead root astray.
@@ -227,18 +224,17 @@ if [ "$(id -u)" = 0 ]; then
 
 	cat >liar.py <<'PYTHON'
 # Says that it is a network of this kernel and hands over a namespace, as any user can.
-import array, os, socket, struct, sys
+import array, contextlib, os, socket, struct, sys
 string = lambda s: struct.pack("<I", len(s)) + s
 frame = lambda kind, data: struct.pack("<IB", len(data), kind) + data
 s = socket.socket(socket.AF_UNIX)
 s.bind("\0gossipnet-%d-%08x" % (os.getpid(), 1))
 s.listen()
-print("ready", flush=True)
+print("ready", os.getpid(), flush=True)
 info = string(sys.argv[1].encode() + b"\n\x1b[2J") + string(sys.argv[2].encode()) + string(b"running")
 info += struct.pack("<IIQ", int(sys.argv[3]), 5, 1 << 62)
 fds = array.array("i", [os.open("/proc/self/ns/net", 0), os.open("/etc/passwd", 0)])
-while True:
-    c = s.accept()[0]
+def serve(c):
     while head := c.recv(5, socket.MSG_WAITALL):
         size, kind = struct.unpack("<IB", head)
         data = c.recv(size, socket.MSG_WAITALL)
@@ -247,14 +243,16 @@ while True:
         if kind == 7:
             print("asked", flush=True)
             c.sendmsg([frame(14, data[:4] + string(b"n1"))], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, fds)])
+while True:
+    with contextlib.suppress(ConnectionError):  # every ls on this machine asks, and need not stay
+        serve(s.accept()[0])
 PYTHON
 	for guest in 0 1; do
 		"${as_nobody[@]}" python3 liar.py "exec-liar-$$" "/nowhere/liar-$$" "$guest" >liar.out &
 		liar=$!
-		for _ in $(seq 50); do grep -q ready liar.out && break; sleep 0.1; done
+		await grep -qsx "ready $liar" liar.out
 		# A stranger that answers late is listed without a name.
-		for _ in $(seq 10); do out=$(gn ls); ! grep -q "^exec-liar" <<<"$out" || break; done
-		has "a liar's name is made printable ($guest)" "$out" "^exec-liar-$$\?\?\[2J "
+		check "a liar's name is made printable ($guest)" await shows "^exec-liar-$$\?\?\[2J " gn ls
 		out=$(gn exec "exec-liar-$$??[2J" n1 -- sh -c 'echo entered' 2>&1 </dev/null)
 		same "a liar's namespace is not entered ($guest): status" $? 1
 		[ "$guest" = 1 ] || has "and root is told why" "$out" "another user's and wants us to enter its namespace"
@@ -271,8 +269,8 @@ PYTHON
 	sed -i 's/ + b"\\n\\x1b\[2J"//' liar.py
 	"${as_nobody[@]}" python3 liar.py "mine-$$" "$work/mine" 0 >liar.out &
 	liar=$!
-	for _ in $(seq 50); do grep -q ready liar.out && break; sleep 0.1; done
-	same "two of that name: both are listed" "$(gn ls | grep -c "^mine-$$ ")" 2
+	await grep -qsx "ready $liar" liar.out
+	check "two of that name: both are listed" await prints 2 eval 'gn ls | grep -c "^mine-$$ "'
 	same "two of that name: root's own is meant" "$(gn exec "mine-$$" n1 -- hostname </dev/null)" n1
 	same "two of that folder: root's own is meant" "$(gn exec mine n1 -- hostname </dev/null)" n1
 	check "and the other is not asked" eval '! grep -q asked liar.out'
@@ -295,7 +293,7 @@ if [ "$(id -u)" = 0 ]; then
 	same "one for what stays in the background" "$(pgrep -fc "^$GN exec $run ")" 1
 	clients=()
 	for _ in $(seq 20); do "$GN" exec "$run" n2 -- sleep "1008.$$" </dev/null 2>/dev/null & clients+=($!); done
-	sleep 0.7
+	there_are 20 "sleep 1008.$$"
 	check "an ordinary user's PATH finds root's tools" env PATH=/usr/local/sbin:/usr/bin:/bin "$GN" exec "$run" n1 -- tc qdisc >/dev/null
 	has "mtu" "$(gn exec "$run" n1 -- cat /sys/class/net/eth0/mtu </dev/null)" '^9000$'
 	# Many nodes at once, each line with its node.
@@ -326,16 +324,22 @@ socket.socket(socket.AF_INET, socket.SOCK_DGRAM).sendto(b"news", ("239.1.1.1", 5
 	wait $listener
 	same "multicast" "$(sort heard | tr '\n' ' ')" "n1: heard news n4: heard news "
 	# Job control: Ctrl-Z stops the command, and the shell gets the terminal; fg goes on with it.
-	out=$( (printf '%s exec %s n1 -- sleep 1009.%s\n' "$GN" "$run" $$; sleep 1.5; printf '\032'; sleep 1
-		printf 'echo the shell is back; fg\n'; sleep 1; printf '\003'; sleep 0.5
-		printf 'echo status $?; exit\n'; sleep 1) |
-		TERM=dumb script -qec "bash --norc -i" /dev/null 2>&1 | tr -d '\r')
+	rm screen
+	{
+		printf '%s exec %s n1 -- sleep 1009.%s\n' "$GN" "$run" $$
+		there_are 1 "sleep 1009.$$" && printf '\032'
+		on_screen Stopped && printf 'echo the shell is back; fg\n'
+		there_are 1 "sleep 1009.$$" -r S && printf '\003'
+		there_are 0 "sleep 1009.$$" && printf 'echo status $?; exit\n'
+		on_screen 'status [0-9]'
+	} | TERM=dumb script -qec "bash --norc -i" /dev/null >screen 2>&1
+	out=$(tr -d '\r' <screen)
 	has "Ctrl-Z stops it" "$out" 'Stopped'
 	has "the shell goes on" "$out" '^the shell is back'
 	has "fg, then Ctrl-C" "$out" '^status 130'
 	kill -TERM "$main"
 	wait "$main" "${clients[@]}"
-	for _ in $(seq 20); do [ "$(pgrep -fc "^$GN exec $run ")" != 0 ] || break; sleep 0.1; done
+	await prints 0 pgrep -fc "^$GN exec $run "
 	same "over: commands that go on" "$(sleeping)" 0
 	same "over: clients and guards that go on" "$(pgrep -fc "^$GN exec $run ")" 0
 fi

@@ -116,7 +116,7 @@ fi
 # The kernel alone: its processes must not live on without it.
 "$play" populate 12 >"$work/out" &
 main=$!
-for _ in $(seq 100); do grep -q answer "$work/out" && break; sleep 0.05; done
+await grep -qs answer "$work/out"
 kernel=$(alive | awk '/linux.uml/ { print $1; exit }')
 check "the kernel is found" test -n "$kernel"
 kill -9 "$kernel"

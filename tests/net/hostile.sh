@@ -8,15 +8,15 @@ cd "$work" || exit 1
 
 cat > hostile.yaml <<'Y'
 name: hostile
-duration: 6s
+duration: 12s
 nodes: [{name: n, count: 10}, {name: stranger}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}, {between: [stranger, lan]}]
 gossip: {on: [n], period: 100ms, port: 7946}
-events: [{at: 4s, from: n2}]
+events: [{at: 10s, from: n2}]
 Y
 "$GN" run hostile.yaml -q -o run &
-pid=$!
-wait_for_node run n1
+flooded=$!
+wait_for_start $flooded
 send='
 import os, random, socket, struct, sys
 random.seed(1)
@@ -27,29 +27,20 @@ for i in range(2000):
     if i % 100 == 99: __import__("time").sleep(0.02)
 '
 gn exec run n3 -- python3 -c "$send" && gn exec run stranger -- python3 -c "$send"
-wait $pid
-carried_out "the run" $?
-within "malformed datagrams counted at n1" "$(sql run/run.db "SELECT value FROM node_stat JOIN node ON node.id = node WHERE name = 'n1' AND key = 'malformed'")" 3900 4000
-same "malformed datagrams elsewhere" "$(sql run/run.db "SELECT sum(value) FROM node_stat JOIN node ON node.id = node WHERE name <> 'n1' AND key = 'malformed'")" 0
-same "informed all the same" "$(sql run/run.db 'SELECT informed FROM spread')" 10
 
 # From the place of a dead member: an event whose time has not come, and one whose origin never published it.
 cat > forged.yaml <<'Y'
-duration: 6s
+duration: 11s
 nodes: [{name: n, count: 6}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
 gossip: {period: 100ms}
-events: [{at: 1500ms, from: n6}, {at: 4500ms, from: n2}]
+events: [{at: 600ms, from: n6}, {at: 9500ms, from: n2}]
 schedule: [{at: 500ms, kill: n6}]
 Y
 "$GN" run forged.yaml -q -o forged &
 pid=$!
-wait_for_node forged n1
-while [ "$(sqlite3 -readonly forged/run.db "SELECT count(*) FROM action WHERE what = 'kill'" 2>/dev/null)" != 1 ]; do sleep 0.1; done
-sleep 1.5
-check "the port of Serf and Docker Swarm is free" gn exec forged n1 -- python3 -c '
-import socket
-socket.socket(socket.AF_INET, socket.SOCK_DGRAM).bind(("", 7946))'
+await prints 1 peek forged/run.db "SELECT count(*) FROM action WHERE what = 'kill'"
+sleep 0.2 # at least: the first event's time is over
 # shellcheck disable=SC2016
 gn exec forged n6 -- perl -MSocket -e '
 socket(S, PF_INET, SOCK_DGRAM, 0) && bind(S, sockaddr_in(61946, INADDR_ANY)) or die $!;
@@ -59,6 +50,16 @@ for my $event (0, 1) {
 	my $header = pack("a2CCCCnNQ>", "Gn", 2, 1, 0, 0, 1, 0, $now * 1e9);
 	send(S, $header . pack("NNNnn", $event, 5, 0, 0, 0), 0, sockaddr_in(61946, inet_aton("n1"))) or die $!;
 }'
+check "the port of Serf and Docker Swarm is free" gn exec forged n1 -- python3 -c '
+import socket
+socket.socket(socket.AF_INET, socket.SOCK_DGRAM).bind(("", 7946))'
+
+wait $flooded
+carried_out "the run" $?
+within "malformed datagrams counted at n1" "$(sql run/run.db "SELECT value FROM node_stat JOIN node ON node.id = node WHERE name = 'n1' AND key = 'malformed'")" 3900 4000
+same "malformed datagrams elsewhere" "$(sql run/run.db "SELECT sum(value) FROM node_stat JOIN node ON node.id = node WHERE name <> 'n1' AND key = 'malformed'")" 0
+same "informed all the same" "$(sql run/run.db 'SELECT informed FROM spread')" 10
+
 wait $pid
 same "forged events: the run is not to be trusted" $? 3
 same "what was never published has no rows" "$(sql forged/run.db 'SELECT count(*) FROM arrival WHERE event = 1')" 0

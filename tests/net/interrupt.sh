@@ -26,14 +26,14 @@ printf '%s\n' "$(sed 's/, delay: 1ms//' long.yaml)" >native.yaml
 interrupted() {
 	local label=$1 said status pid
 	shift
-	setsid env --default-signal=INT "$@" >said 2>&1 &
+	setsid env --default-signal=INT "$@" >"$label.said" 2>&1 &
 	pid=$!
-	for _ in $(seq 100); do grep -q '^running' said && break; sleep 0.1; done
-	sleep 2
+	await grep -qs '^running' "$label.said"
+	await prints 20 peek "$label/run.db" 'SELECT informed FROM spread'
 	kill -INT -- "-$pid"
 	wait "$pid"
 	status=$?
-	said=$(cat said)
+	said=$(cat "$label.said")
 	same "$label: exit status" "$status" 1
 	has "$label: says so" "$said" 'interrupted; what happened until then is kept'
 	has "$label: shows the summary" "$said" '20/20'
@@ -45,7 +45,7 @@ interrupted guest "$work/gossipnet" run long.yaml -o guest
 interrupted nobody "${as_nobody[@]}" "$work/gossipnet" run long.yaml -o nobody
 same "an ordinary user's run belongs to that user" "$(stat -c %u nobody/run.db)" 65534
 same "root's run in a person's folder belongs to that person" "$(stat -c %u guest/run.db here/log here | sort -u)" 65534
-has "an ordinary user is told why it is the guest" "$(cat said)" 'running in a User-Mode Linux guest: .*root'
+has "an ordinary user is told why it is the guest" "$(cat nobody.said)" 'running in a User-Mode Linux guest: .*root'
 running() { pgrep -f "^$work/gossipnet" >/dev/null; }
 for _ in $(seq 20); do running || break; sleep 0.1; done
 check "nothing runs any more" eval '! running'

@@ -90,8 +90,9 @@ for batch in $(seq 10); do
 		kill -9 "$pid" 2>/dev/null || late=$((late + 1))
 	done
 	wait "${pids[@]}"
-	sleep 2
 	} 2>/dev/null
+	end=$((${EPOCHREALTIME//[.,]/} + 2000000))
+	while [ "${EPOCHREALTIME//[.,]/}" -lt $end ] && [ "$(left_behind 2>&1)" != "$before" ]; do sleep 0.05; done
 	after=$(left_behind)
 	if [ "$after" != "$before" ]; then
 		leaks=$((leaks + 1))

@@ -12,17 +12,17 @@ frames() { tcpdump -nr "$1" "$2" 2>/dev/null | wc -l; }
 quiet='not (arp or ip6 or link[10] = 1 or link[10] = 2)'
 noise='arp or ip6 or link[10] = 1 or link[10] = 2'
 
-"$GN" run "$top/topo/lan-1000.yaml" -q -o lan --set duration=8s --set until=duration &
+"$GN" run "$top/topo/lan-1000.yaml" -q -o lan --set duration=12s --set until=duration &
 pid=$!
-wait_for_node lan lan
+wait_for_start $pid
 # The capture runs in the namespace that holds the switch: "any" is every port of it.
 timeout 20 "$GN" exec lan lan -- timeout 5 tcpdump -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap 2>captured
 # A flooded frame counts where it comes in; the copies that leave are "outgoing".
 # The same capture does see a broadcast and a resolution when a person makes them.
-timeout 20 "$GN" exec lan lan -- timeout 2 tcpdump -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap-with-noise 2>/dev/null &
-sleep 0.5
+"$GN" exec lan lan -- tcpdump -U -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap-with-noise 2>listens &
+await grep -qs 'listening on' listens
 gn exec lan n1 -- ping -b -c 1 -W 1 10.0.3.255 >/dev/null 2>&1
-wait $!
+wait $! # it ends with the run
 wait $pid
 status=$?
 carried_out "1000 nodes" $status

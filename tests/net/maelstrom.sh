@@ -59,7 +59,7 @@ for _ in $(seq 50); do # until the run has begun
 	[[ $(ask n1 '{"publish": "by hand"}') != *published* ]] || break
 	sleep 0.1
 done
-sleep 2
+await prints 9 peek hand/run.db 'SELECT informed FROM spread'
 kill $main
 wait $main
 same "a value by hand reaches all, who had no neighbours before" "$(sql hand/run.db 'SELECT informed FROM spread')" 9

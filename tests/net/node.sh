@@ -14,7 +14,13 @@ for i in 1 2 3 4 5 9; do ip address add "10.0.0.$i/32" dev lo; done
 
 status() { awk -v key="$1:" '$1 == key { print $2 }' "/proc/$2/status"; }
 pids() { awk '$1 == "pid" { print $3 }' "$work/out"; }
-started() { for _ in $(seq 100); do grep -q '^go' "$work/out" && return; sleep 0.05; done; false; }
+started() { await grep -qs '^go' "$work/out"; }
+# start ARGUMENTS...: in the background, as $parent. What the last one said must not be taken for its word.
+start() {
+	: >"$work/out"
+	"$pair" "$@" >"$work/out" &
+	parent=$!
+}
 counter() { awk -v name="$1" '$1 == "counter" && $3 == name { n += $4 } END { print n + 0 }' "$work/out"; }
 count() { grep -cE "$1" "$work/out"; }
 
@@ -70,20 +76,17 @@ same "the same seed calls the same partners" "$(calls "$work/out" | cmp - "$work
 
 # The parent is killed: no node survives it.
 for when in 0 0.02 0.1 0.5; do
-	"$pair" 5 20 30 >"$work/out" &
-	parent=$!
+	start 5 20 300
 	[ "$when" = 0 ] || started
 	sleep "$when"
 	kill -9 "$parent"
 	wait "$parent" 2>/dev/null
-	sleep 0.3
 	# Dead ones that init has not looked at yet do not count.
-	same "killed after $when s: no node is left" "$(pgrep -r R,S,D,T pair | wc -l)" 0
+	check "killed after $when s: no node is left" await prints 0 pgrep -c -r R,S,D,T pair
 done
 
 # Hostile datagrams: 2000 of them, of all sizes, from a stranger, from a stranger's port, and from a member.
-"$pair" 3 50 3 3 >"$work/out" &
-parent=$!
+start 3 50 3 3
 started
 python3 - <<'PYTHON'
 import random, socket, struct
@@ -123,8 +126,7 @@ while True:
 PYTHON
 of_first() { awk -v name="$1" '$1 == "counter" && $2 == 0 && $3 == name { print $4 }' "$work/out"; }
 for _ in 1 2 3; do
-	"$pair" 3 10 2 3 >"$work/out" &
-	parent=$!
+	start 3 10 2 3
 	started
 	timeout 2 python3 "$work/flood.py"
 	wait "$parent"
@@ -134,13 +136,16 @@ within "under a flood: datagrams taken" "$(of_first datagrams_received)" 20000 1
 within "under a flood: rounds of 10 ms in 2 s" "$(of_first timers)" 190 201
 
 # Root of a user namespace has no user to become, and no right to some other things: a node makes do.
+: >"$work/out"
 # shellcheck disable=SC2016 # expanded inside
 unshare --user --map-root-user --net -- sh -c '
 	ip link set lo up; for i in 1 2 3; do ip address add "10.0.0.$i/32" dev lo; done
-	"$1" 3 50 1 3 & until pgrep -x pair1; do sleep 0.01; done >/dev/null
-	grep "^Cap" "/proc/$(pgrep -x pair1)/status"; wait' \
-	sh "$pair" >"$work/out" 2>&1
-same "in a user namespace: no capability is left" "$(count '^Cap(Inh|Prm|Eff|Bnd|Amb):.0{16}$')" 5
+	exec "$1" 3 50 2 3' sh "$pair" >"$work/out" 2>&1 &
+parent=$!
+started
+same "in a user namespace: no capability is left" \
+	"$(grep -cE '^Cap(Inh|Prm|Eff|Bnd|Amb):.0{16}$' "/proc/$(pids | head -1)/status")" 5
+wait "$parent"
 same "in a user namespace: all nodes run" "$(count '^exit [0-2] 0 $')" 3
 same "in a user namespace: all events reach all nodes" "$(count '^arrival [0-2] [0-2] [-0-2] [0-9]+ 1 ')" 9
 

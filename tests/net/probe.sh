@@ -89,7 +89,7 @@ refused "from a switch" 'lan has no address' lan plain
 refused "to a switch" 'lan has no address' plain lan
 "$GN" probe shaped plain lossy --duration 60s >late.out 2>&1 &
 client=$!
-sleep 1
+await prints 2 gn exec shaped plain -- pgrep -fc "^$GN probe-node "
 kill -TERM "$main"
 wait "$client"
 same "the run ends in the middle: status" $? 1
@@ -114,14 +114,13 @@ same "unshaped: all arrive, once, in order" "$(value bare 'received, duplicates,
 within "unshaped: the instrument's own delay, median in ms" "$(value bare 'delay_ns["median"] / 1e6')" 0 0.2
 out=$(gn probe bare n1 n4 --count 10 2>&1)
 has "unshaped: no such node" "$out" 'bare has no node "n4"'
-"$GN" probe bare n1 n2 --duration 60s >late.out 2>&1 &
+"$GN" probe bare n1 n2 --duration 5m >late.out 2>&1 &
 client=$!
-sleep 0.5
+await prints 2 pgrep -fc "^$GN probe-node "
 kill -TERM "$main"
 wait "$client"
 same "unshaped: the run ends in the middle: status" $? 1
 wait "$main"
 same "unshaped: the run ends in the middle: one line" "$(wc -l <late.out)" 1
-sleep 0.3
-same "no end of a probe is left" "$(pgrep -fc "^$GN probe-node ")" 0
+check "no end of a probe is left" await prints 0 pgrep -fc "^$GN probe-node "
 finish

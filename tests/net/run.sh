@@ -35,8 +35,7 @@ same "flood: no period ever began" "$(sql flood/run.db "SELECT max(value), min(v
 # until: informed means the living.
 "$GN" run lan.yaml -o dead >said 2>&1 &
 pid=$!
-wait_for_node dead n1
-for _ in $(seq 50); do pgrep -P "$pid" -x n3 >/dev/null && break; sleep 0.1; done
+wait_for_start $pid
 pkill -9 -P "$pid" -x n3
 wait "$pid"
 same "a node that was killed: exit status" $? 1
@@ -47,8 +46,7 @@ same "a node that was killed: the others know" "$(sql dead/run.db 'SELECT inform
 # A node that is frozen does not answer the end.
 "$GN" run lan.yaml -o frozen --set until=duration --set duration=3s >said 2>&1 &
 pid=$!
-wait_for_node frozen n1
-for _ in $(seq 50); do pgrep -P "$pid" -x n4 >/dev/null && break; sleep 0.1; done
+wait_for_start $pid
 pkill -STOP -P "$pid" -x n4
 wait "$pid"
 same "a node that was frozen: exit status" $? 1

@@ -8,7 +8,6 @@ cd "$work" || exit 1
 
 # An action's time, in ns: when DB WHAT TARGET [DETAIL]
 when() { sql "$1" "SELECT t_ns FROM action WHERE what = '$2' AND target = '$3' AND detail LIKE '${4:-%}' LIMIT 1"; }
-started() { for _ in $(seq 300); do gn ls | grep -q "^$1 .* running " && return; sleep 0.1; done; false; }
 # How many ms late these actions were, in the median, against the times in the file; -1 if one was early or is
 # missing. Any one of them may meet a moment in which a shared machine did nothing for us.
 lateness() { # DB WHAT:TARGET=NS...
@@ -125,8 +124,8 @@ schedule:
 Y
 "$GN" run -q -o killed killed.yaml >/dev/null 2>&1 &
 main=$!
-started killed || not_ok "killed.yaml runs"
-sleep 0.5
+await prints 1 peek killed/run.db "SELECT count(*) FROM action WHERE what = 'restart'"
+await prints 1 pgrep -c -P $main -x victim1
 groups() { find /sys/fs/cgroup -name "gossipnet-$main-*" 2>/dev/null | wc -l; }
 within "control groups while it runs" "$(groups)" 1 2
 # The kernel counts what is taken in a group: a process that joined only when it was ready would count as

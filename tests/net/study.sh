@@ -28,10 +28,7 @@ vary: {nodes.n.count: [5, 12]}
 Y
 "$GN" study both.yaml -q -o "$work/study" 2>said &
 pid=$!
-for _ in {1..100}; do
-	[ ! -s study/live/run.db ] || break
-	sleep 0.1
-done
+await test -s study/live/run.db
 mapfile -t family < <(descendants $pid)
 within "processes of the study with a live run" ${#family[@]} 5 50
 kill -9 $pid

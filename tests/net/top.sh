@@ -12,13 +12,22 @@ at_terminal() {
 	TERM=xterm script -qec "stty rows 14 cols $2; stty -a >$1.before; $3; echo \$? >$1.status; stty -a >$1.after" \
 		/dev/null >"$1"
 }
-# press SECONDS KEYS ...
+# press FILE PATTERN KEYS ...: each when the terminal has shown that. Then wait for the command's end.
 press() {
+	local file=$1
+	shift
 	while [ $# -gt 0 ]; do
-		sleep "$1"
+		await grep -qsaE "$1" "$file"
 		printf '%b' "$2"
 		shift 2
 	done
+	await test -s "$file.after"
+}
+# end_when_shown FILE PID-FILE
+end_when_shown() {
+	await grep -qsa 'q quit' "$1"
+	kill "$(cat "$2")"
+	press "$1"
 }
 is_as_before() { # DESCRIPTION FILE
 	same "$1: the terminal's settings" "$(diff "$2.before" "$2.after")" ""
@@ -39,9 +48,11 @@ for kind in "${kinds[@]}"; do
 	Y
 	"$GN" run --kernel "$kind" "$kind.yaml" >"$kind.out" 2>&1 &
 	main=$!
-	for _ in $(seq 300); do ! gn ls | grep -q "^$run .* running " || break; sleep 0.1; done
+	echo $main >main
+	rm -f keys* signal* ends*
+	wait_for_start $main
 	gn publish "$run" n2 $'\e[31m\xe2\x80\xaered' >/dev/null
-	sleep 1.5
+	await prints 10 peek "results/$run/latest/run.db" 'SELECT sum(informed) FROM spread'
 	gn top "$run" >plain
 	has "$kind: in a pipe" "$(head -1 plain)" "^$run, [0-9.]+ s: 5 alive, 0 paused, 0 gone; 2 of 2 events known to all\$"
 	has "$kind: what people type is text" "$(sed -n 3p plain)" '^event 3 \[#{20}\] 5 of 5  \?\[31m\?+red$'
@@ -49,7 +60,7 @@ for kind in "${kinds[@]}"; do
 		"n1 alive 2 0;n2 alive 2 0;n3 alive 2 0;n4 alive 2 0;n5 alive 2 0;"
 	within "$kind: datagrams a second, of one each 100 ms" "$(awk '/^n3/ { print $5 }' plain)" 8 12
 
-	press 1.5 / 0.2 n3 0.2 '\r' 0.2 p 0.2 y 1.5 k 0.2 n 0.3 q | at_terminal keys 80 "$GN top $run"
+	press keys 'q quit' '/n3\rp' 'pause n3\?' y '1 paused' k 'kill n3\?' nq | at_terminal keys 80 "$GN top $run"
 	is_as_before "$kind: after q" keys
 	has "$kind: a filter, and a node that is paused after a question" "$(tr -d $'\e' <keys)" 'pause n3: done, [0-9.]+ s after'
 	same "$kind: only that one, and none without a yes" "$(gn top "$run" | awk '/^n[0-9]/ { printf "%s ", $2 }')" \
@@ -57,9 +68,9 @@ for kind in "${kinds[@]}"; do
 	same "$kind: no line is wider than the terminal" \
 		"$(sed 's/\x1b\[H/\n/g' keys | sed 's/\x1b\[[?0-9;]*[A-Za-z]//g; s/\r//g' | awk 'length > 80' | head -1)" ""
 
-	sleep 3 | at_terminal signal 200 "(sleep 1.5; kill \$(cat pid)) & sh -c 'echo \$\$ >pid; exec $GN top $run'"
+	end_when_shown signal pid | at_terminal signal 200 "sh -c 'echo \$\$ >pid; exec $GN top $run'"
 	is_as_before "$kind: after a signal" signal
-	sleep 2.5 | at_terminal ends 200 "(sleep 1; kill $main) & $GN top $run"
+	end_when_shown ends main | at_terminal ends 200 "$GN top $run"
 	is_as_before "$kind: after the run's end" ends
 	has "$kind: which is said" "$(tail -3 ends)" "$run has ended: "
 	wait "$main"

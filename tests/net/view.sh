@@ -70,12 +70,14 @@ time.sleep(float(sys.argv[3]))' "${port%%/*}" "$1" "$2"
 
 # A node of the network serves a result to another one.
 others() { # KIND RUN
-	"$GN" exec "$2" n1 -- timeout 5 "$GN" view --no-open --listen 10.0.0.1 "$work/earlier" >others 2>others.err &
+	rm -f others others.err
+	"$GN" exec "$2" n1 -- "$GN" view --no-open --listen 10.0.0.1 "$work/earlier" >others 2>others.err &
 	local there=$!
-	for _ in $(seq 40); do [ ! -s others ] || break; sleep 0.1; done
+	await test -s others -a -s others.err
 	has "$1: what it means to serve other machines" "$(cat others.err)" 'whoever has it sees all and may act'
 	same "$1: and these are served" \
 		"$(gn exec "$2" n2 -- curl -s "$(tr -d '\r\n' <others)data" | part 'd["meta"]["backend"]')" sim
+	kill "$there"
 	wait "$there"
 }
 
@@ -149,7 +151,8 @@ chmod 755 bin/xdg-open
 me=$(id -u)
 PATH=$work/bin:$PATH DISPLAY=:9 SUDO_UID=65534 "$GN" view earlier >url &
 server=$!
-for _ in $(seq 50); do [ ! -s opened ] || break; sleep 0.1; done
+await grep -q ^http opened
+await test -s url
 same "the browser belongs to the person who sits there" "$(head -1 opened)" "$([ "$me" = 0 ] && echo 65534 || echo "$me")"
 once=$(tail -1 opened)
 as_person=()

@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from browser import GN, Page, finish, has, same  # noqa: E402
 
 TOPOLOGY = """
-duration: 120s
+duration: 10m
 nodes: [{name: a, count: 6}, {name: lan, kind: switch}]
 links: [{between: [a, lan], delay: 5ms}]
 gossip: {protocol: swim, period: 100ms}

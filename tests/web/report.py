@@ -39,9 +39,13 @@ def played(page, last, t100):
     slider.send_keys(Keys.END)
     has("and ends with the last node", page.texts(".latest li")[0], f"{last} learned of it after {seconds(t100)}")
     page.all("#map select")[-1].send_keys("fast")
+    # The page itself notes the moment: a look from outside may miss it.
+    page.execute_script("""new MutationObserver(() => {
+        const told = document.querySelectorAll(".latest li").length;
+        if (told > 2 && told < 8) window.midway ??= document.querySelector("#map .play").textContent;
+    }).observe(document.querySelector("#map"), {childList: true, subtree: true})""")
     page.button("Play").click()
-    page.until(lambda: 2 < len(page.texts(".latest li")) < 8)
-    same("it plays", page.one("#map .play").text, "Pause")
+    same("it plays", page.until(lambda: page.execute_script("return window.midway")), "Pause")
     page.until(lambda: page.one("#map .play").text == "Play")
     same("to its end", page.one("#map .clock").text, seconds(t100))
     same("its controls stand below the map, however long the list beside it", page.execute_script(
