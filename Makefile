@@ -98,6 +98,8 @@ loads = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error objdump cannot read $(
 %/src/app/share_client.o: PKG_CFLAGS += $(call loads,libcurl)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/src/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
+%/src/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
+$(B)/src/batch/self.o: $(B)/found
 %/tests/tools/load_modules: LIBS += libkmod
 
 SOURCES := $(sort $(wildcard src/*/*.[ch] src/web/* include/gossipnet/*.h))

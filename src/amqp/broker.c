@@ -66,6 +66,16 @@ const char *gn_broker_name(const struct gn_broker *b)
 	return b->address->name;
 }
 
+int gn_broker_get_login(struct gn_broker *b, struct gn_broker_login *ret, struct gn_err *err)
+{
+	const char *all = b->addresses->name;
+
+	for (const struct gn_amqp_address *a = b->addresses->next; a && all; a = a->next)
+		all = gn_arena_format(&b->arena, "%s,%s", all, a->name);
+	*ret = (struct gn_broker_login){ all, b->address->password ?: b->password, b->ca_file };
+	return all ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+}
+
 /* A refusal says more than an absence. */
 static int try_each(struct gn_broker *b, const struct gn_patience *p, struct gn_err *err)
 {

@@ -41,6 +41,14 @@ void gn_broker_disconnect(struct gn_broker *b);
 /* The address in use, or used last. */
 const char *gn_broker_name(const struct gn_broker *b);
 
+/* What another process needs to connect as well. Borrowed from the broker. */
+struct gn_broker_login {
+	const char *addresses;		/* without passwords */
+	const char *password, *ca_file; /* of the address in use; or NULL */
+};
+
+int gn_broker_get_login(struct gn_broker *b, struct gn_broker_login *ret, struct gn_err *err);
+
 /* ---- queues ---- */
 
 enum gn_queue_kind {

@@ -39,6 +39,12 @@ const char *gn_broker_name(const struct gn_broker *b GN_UNUSED)
 	return "";
 }
 
+int gn_broker_get_login(struct gn_broker *b GN_UNUSED, struct gn_broker_login *ret GN_UNUSED,
+			struct gn_err *err)
+{
+	return gn_broker_available(err);
+}
+
 int gn_broker_declare(struct gn_broker *b GN_UNUSED, const struct gn_queue *q GN_UNUSED, struct gn_err *err)
 {
 	return gn_broker_available(err);

@@ -34,10 +34,11 @@ struct gn_options {
 	const char *listen;				       /* --listen; NULL: this machine alone */
 	bool no_open;					       /* --no-open */
 	struct gn_broker_options broker;		       /* --queue, --password-file, --ca-file */
-	const char **with;	   /* --with, NULL behind the last; there is room for all */
-	const char *cores;	   /* --cores; NULL: all */
-	bool live, no_live, fresh; /* --live, --no-live, --fresh */
-	int verbosity;		   /* -1 with -q, 0, 1 with -v */
+	const char **with;		/* --with, NULL behind the last; there is room for all */
+	const char *cores;		/* --cores; NULL: all */
+	bool live, no_live, fresh;	/* --live, --no-live, --fresh */
+	const char *machine, *machines; /* --machine, --machines */
+	int verbosity;			/* -1 with -q, 0, 1 with -v */
 };
 
 /*
@@ -63,7 +64,7 @@ struct gn_command_row {
 	ROW(sim, "sim", "TOPO", "simulate the same cluster in virtual time, leave a result", \
 	    "output seed set no-report fresh", 1, 1) \
 	ROW(study, "study", "STUDY", "make the runs of a study, or those that are missing, and report", \
-	    "output queue password-file ca-file with", 1, 1) \
+	    "output machine machines queue password-file ca-file with", 1, 1) \
 	ROW(validate, "validate", "TOPO", "check a topology file and name every mistake", \
 	    "seed set schema", 0, 1) \
 	ROW(plan, "plan", "TOPO", "print everything that would be built", "seed set", 1, 1) \
@@ -114,8 +115,9 @@ struct gn_command_row {
 	ROW(cache, "cache", "[clear]", "list the simulations that are kept, or remove them", "", 0, 1) \
 	ROW(doctor, "doctor", "", "say what this machine offers, what is missing, and what follows", "", 0, 0) \
 	ROW(help, "help", "[COMMAND]", "print this, or what a command does", "", 0, 1) \
-	/* The guest kernel's init, which adds words; the shells' completions; udhcpc's hook, one end of a probe, and who writes a capture, in a node. */ \
+	/* The guest kernel's init, which adds words; a batch computer's side of a study; the shells' completions; udhcpc's hook, one end of a probe, and who writes a capture, in a node. */ \
 	ROW(guest, "guest", "", NULL, "", 0, 16) \
+	ROW(batch, "batch", "WORD", NULL, "trust", 1, 1) \
 	ROW(complete, "complete", "WORD...", NULL, "", 0, 1 << 20) \
 	ROW(dhcp_hook, "dhcp-hook", "SCRIPT EVENT", NULL, "", 2, 2) \
 	ROW(capture_node, "capture-node", "WORD...", NULL, "", 3, 3) \

@@ -137,6 +137,8 @@ static const struct option_row {
 	{ 0, "listen", "ADDRESS[:PORT]", "serve other machines as well, at this address of ours",
 	  TO(listen) },
 	{ 0, "no-open", NULL, "print the address, but open no browser", TO(no_open) },
+	{ 0, "machine", "NAME", "make the runs on this server or batch computer", TO(machine) },
+	{ 0, "machines", "FILE", "describes it, instead of machines.yaml", TO(machines) },
 	{ 0, "queue", "BROKERS", "amqp://USER@HOST/ or amqps://...; several with commas between",
 	  TO(broker.addresses) },
 	{ 0, "password-file", "FILE", "has the password for the broker", TO(broker.password_file) },

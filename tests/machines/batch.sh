@@ -1,0 +1,295 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# study --machine, with real sshd and real Slurm: the rows are those of the local study, whatever goes wrong.
+# shellcheck source=tests/lib.sh disable=SC2016,SC2317
+. "$(dirname "$0")/../lib.sh"
+need_root
+need_guest
+# Jobs that are held here must not keep those of other tests from the machine, nor the other way round.
+[ $# = 1 ] || { rmdir "$work" && exec unshare -m "$0" apart; }
+mount -t tmpfs none /run/lock || exit 1
+cd "$work" || exit 1
+chmod 755 .
+export SLURM_CONF=$work/cluster/slurm.conf HOME=$work/home XDG_CONFIG_HOME='' TMPDIR=$work/tmp
+mkdir home && mkdir -m 1777 tmp gate
+pid=
+clean_up() {
+	[ -z "$pid" ] || kill -KILL "$pid"
+	touch gate/open
+	"$top/tests/cluster" stop cluster
+	"$top/tests/broker" stop broker
+	rm -rf "$work"
+}
+trap clean_up EXIT
+"$top/tests/cluster" start cluster || exit
+cp cluster/login usual-login
+there="cluster/home/it's (50%) here"
+mkdir "$there" && touch "$there/mine"
+
+# A protocol whose loading waits at $GATE, or fails with $POISON. Only tasks have these.
+cat >gate.c <<'EOF'
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+__attribute__((constructor)) static void gate(void)
+{
+	char *at = getenv("GATE"), path[4096];
+
+	if (getenv("POISON"))
+		abort();
+	if (!at)
+		return;
+	sprintf(path, "%s/%d", at, getpid());
+	fclose(fopen(path, "w"));
+	for (sprintf(path, "%s/open", at); access(path, F_OK) && !access(at, F_OK);)
+		usleep(50000);
+}
+EOF
+cc -shared -fPIC -I"$top/include" -o own.so gate.c "$top/tests/plugin/mongering.c" || exit 1
+topology='topology: {duration: 20s, nodes: [{name: n, count: 20}], gossip: {clock: rounds, period: 1s}}'
+printf '%s\n' "$topology" 'seeds: 250' \
+	'vary: {nodes.n.count: [10, 20, 40, 80], gossip.protocol: [push, pull]}' >big.study.yaml
+printf '%s\n' "$topology" 'series: [{label: push}, {label: own, seeds: 1, set: {gossip.protocol: ./own.so}}]' \
+	>small.study.yaml
+cat >live.study.yaml <<'EOF'
+backend: both
+seeds: 2
+topology:
+  until: informed
+  duration: 20s
+  nodes: [{name: n, count: 3}, {name: s, kind: switch}]
+  links: [{between: [n, s], delay: 20ms}]
+  gossip: {period: 200ms}
+EOF
+for name in big small; do gn study -q $name.study.yaml -o $name || exit 1; done
+
+# machine KEY=VALUE...: m, as far as it differs from the usual one; and a new start.
+machine() {
+	local -A keys=([host]=127.0.0.1 [port]=$(cat cluster/port) [key]=cluster/key [ssh_config]=/dev/null
+		[known_hosts]=cluster/known_hosts [folder]=\~/${there##*/} [scheduler]=slurm [tasks]=2 [poll]=300ms
+		[setup]="export TMPDIR=$TMPDIR")
+	for pair; do keys[${pair%%=*}]=${pair#*=}; done
+	{ echo m: && for key in "${!keys[@]}"; do echo "  $key: ${keys[$key]}"; done; } >machines.yaml
+	rm -rf out gate/*
+}
+gated="setup=export TMPDIR=$TMPDIR GATE=$work/gate"
+# begin STUDY OPTION... and end: what it has said, and its status, is in $said.
+begin() {
+	: >log
+	env --default-signal=INT "$GN" study "$1.study.yaml" -o out --machine m "${@:2}" >/dev/null 2>>log &
+	pid=$!
+}
+end() {
+	soon test ! -e "/proc/$pid"
+	wait "$pid"
+	local status=$?
+	said="$(grep -v '^studying\|^analysing' log | tr '\n' '|')$status" pid=
+}
+study() { begin "$@" && end; }
+soon() {
+	local until=$((SECONDS + 200))
+	until "$@" >/dev/null; do
+		[ $SECONDS -lt $until ] || { not_ok "waited in vain for $*: $(grep -v ^studying log)"; finish; }
+		[ -e "/proc/$pid" ] || until=0
+		sleep 0.1
+	done
+}
+# Until a job's process waits there: $held.
+at_gate() { soon compgen -G 'gate/[0-9]*' && held=$(ls gate) && rm "gate/$held"; }
+runs() { sqlite3 -cmd '.timeout 10000' out/study.db 'SELECT count(*) FROM run'; }
+has_runs() { [ "$(runs)" = "$1" ]; }
+rows() { sqlite3 "$1/study.db" .dump | grep '^INSERT' | grep -v '^INSERT INTO timing' | sort; }
+left() { squeue -h && ls -A "$there" && compgen -G 'out/machine-*'; }
+# completes DESCRIPTION STUDY
+completes() {
+	same "$1: the same rows, and nothing is left" \
+		"$([[ $said = *'|0' ]] || echo "$said")$(diff <(rows "$2") <(rows out) | head -5)$(left)" mine
+}
+# refused DESCRIPTION PATTERN: one line.
+refused() {
+	study small -q "${@:3}"
+	has "$1" "$said $(left | xargs)" "^gossipnet: m: [^|]*$2[^|]*\|1 mine$"
+}
+
+# ---- the same rows
+
+machine tasks=4 walltime=2h account=a partition=main 'options=[--comment, a b]' poll=60s
+study big
+completes "Slurm over ssh" big
+same "... of 2000 runs" "$(runs)" 2000
+same "... by one array, as asked" "$(squeue -hr -t all -o '%l %a %k %h' | uniq -c | xargs)" "4 2:00:00 a a b OK"
+machine scheduler=pbs walltime=00:10:00
+study small
+completes "qsub, and a protocol of one's own" small
+rm -r out machines.yaml
+mkdir -p home/.config/gossipnet
+echo "machines: {m: {type: local, poll: 100ms, installed: '$GN'}}" >home/.config/gossipnet/machines.yaml
+study small
+completes "local, without a scheduler, installed" small
+rm -r home/.config
+same "... nor in the home" "$(compgen -G 'home/*gossipnet*' || compgen -G 'home/.gossipnet*')" ""
+
+mkdir -p deb/{DEBIAN,usr/bin} && cp "$GN" deb/usr/bin/gossipnet
+printf '%s\n' 'Package: g' 'Version: 1' 'Architecture: all' 'Maintainer: m' 'Description: d' >deb/DEBIAN/control
+dpkg-deb -Znone -b deb g.deb >/dev/null
+machine scheduler=none send=g.deb
+study small
+completes "a package" small
+
+machine
+study live
+has "live runs" "$said $(runs) $(left)" '\|0 4 mine$'
+same "... alone on their nodes" "$(squeue -hr -t all -S i -o %h | tail -4 | xargs)" "OK OK NO NO"
+
+# ---- a machine that has busybox, the guest kernel, and none of our libraries
+
+mkdir -p root/{bin,proc,sys,dev,run,etc,tmp,usr/lib/uml}
+for program in busybox linux.uml; do
+	cp "$(command -v $program)" root/bin
+	ldd root/bin/$program 2>/dev/null | grep -o '/[^ ]*' | xargs -r cp --parents -t root
+done
+chroot root /bin/busybox --install -s /bin
+cat >cluster/login <<EOF
+exec unshare -m sh -c 'for d in proc sys dev usr/lib/uml; do mount --rbind /\$d $work/root/\$d; done
+	mkdir -p $work/root$work/gate && mount --bind $work/gate $work/root$work/gate
+	HOME=/ exec chroot $work/root sh -c "\$SSH_ORIGINAL_COMMAND"'
+EOF
+machine scheduler=none "setup=export GATE=$work/gate"
+begin small && at_gate
+same "no library of the machine is used" "$(grep '\.so\.' "/proc/$held/maps" | grep -v /gossipnet-small)" ""
+touch gate/open && end
+completes "a bare machine" small
+machine scheduler=none setup=true
+study live
+has "... makes live runs" "$said $(runs)" '\|0 4$'
+machine scheduler=none setup=true "send=$GN"
+refused "... and cannot start the plain program" 'does not start there: .*shared libraries'
+machine
+refused "no sbatch" 'there is no sbatch'
+cp usual-login cluster/login
+
+# ---- disturbances
+
+machine "$gated"
+begin small && at_gate
+soon has_runs 30
+ok "results come while a task is at work"
+scancel -n gossipnet && at_gate
+kill -KILL "$(awk '/^PPid/ { print $2 }' "/proc/$held/status")" && at_gate
+"$top/tests/cluster" ssh-down cluster
+soon grep -q 'trying again' log
+touch gate/open
+"$top/tests/cluster" ssh-up cluster
+end
+completes "scancel, a killed task, an outage" small
+
+machine "$gated" options=--no-requeue
+begin small && at_gate
+scontrol update nodename=n state=down reason=test
+soon test ! -e "/proc/$held"
+scontrol update nodename=n state=resume 2>/dev/null # unless it is back by itself
+touch gate/open && end
+completes "a node that is down" small
+
+machine "$gated"
+begin small && at_gate && soon has_runs 30
+kill -INT $pid && end
+has "Ctrl-C cancels and cleans up" "$said $(left | xargs)" 'interrupted: 30 of 31 runs[^|]*\|1 mine$'
+begin small && at_gate
+{ kill -KILL $pid && end; } 2>/dev/null
+begin small && soon grep -q found log
+touch gate/open && end
+has "after kill -9 the array is found again" "$said" '^gossipnet: m: found job [0-9]+ again\|0$'
+completes "... and finishes" small
+
+machine "$gated"
+begin small && at_gate
+{ kill -KILL $pid && end; } 2>/dev/null
+gn study -q small.study.yaml -o out && study small
+same "... or is cancelled, if the study was finished at home" "$said $(left)" "0 mine"
+
+machine "setup=export TMPDIR=$TMPDIR POISON=1" scheduler=none
+refused "a run that always fails is named" 'given up after 3 tries: .*own.*seed 31'
+same "... and the others are kept" "$(runs)" 30
+mv out partial && machine "$gated" scheduler=none walltime=2s && mv partial out
+refused "a run that outlasts the walltime" 'given up after 3 tries: .*walltime is too short'
+
+# ---- refusals
+
+machine known_hosts=/dev/null
+refused "an unknown host key" 'has an unknown host key'
+echo "[127.0.0.1]:$(cat cluster/port) $(cat cluster/key.pub)" >'other %h hosts'
+machine 'known_hosts=other %h hosts'
+refused "a changed host key" 'has another host key'
+machine key=cluster/host_key
+refused "a wrong key" 'refuses the login'
+machine partition=absent
+refused "an unknown partition" 'not accepted: .*[Ii]nvalid partition'
+machine partition=closed account=a
+refused "a refused account" 'not accepted: .*account'
+machine 'setup=uname() { echo vax; }'
+refused "another processor" 'its processor is vax'
+printf '#!/bin/sh\necho 0.3.0\n' >old
+machine send=old
+refused "another version" 'the version there is 0.3.0'
+machine 'setup=export TMPDIR=/absent' scheduler=none
+refused "nodes that cannot work" '3 jobs in a row have done nothing.*/absent'
+machine setup=absent
+refused "a setup that fails" 'setup.*absent'
+machine
+has "no ssh" "$(PATH=/absent gn study -q small.study.yaml -o out --machine m 2>&1)" '^gossipnet: m: there is no ssh'
+"$top/tests/cluster" ssh-down cluster
+refused "no sshd" 'Connection refused'
+"$top/tests/cluster" ssh-up cluster
+
+# full_disk WHAT KEYS
+full_disk() {
+	echo "m: {type: local, folder: $work/disk, poll: 100ms, $2}" >machines.yaml && mkdir -p disk
+	has "no room for $1" "$(unshare -m sh -c 'mount -t tmpfs -o size=16k none disk &&
+		"$GN" study -q small.study.yaml -o out --machine m; echo $?; ls -A disk' 2>&1 | tr '\n' '|')" \
+		'^gossipnet: m: [^|]*No space left on device\|1\|$'
+}
+full_disk "the program" "tasks: 1"
+full_disk "the jobs" "installed: '$GN'"
+
+while IFS='|' read -r text sentence; do
+	echo "$text" >bad.yaml
+	study small --machines bad.yaml
+	has "refused: $text" "$said" "^bad.yaml:[^|]*${sentence}[^|]*\|2$"
+done <<'EOF'
+|the file is empty
+host: 127.0.0.1|a machine is a name and a map
+n: {type: local}|no machine "m", only n
+m: {scheduler: slurm}|1:1: m needs host
+m: {hostname: 127.0.0.1}|1:5: .*write host
+m: {host: -V}|1:11: host must not begin with -
+m: {host: -V, type: local}|host needs type: ssh
+m: {type: local, scheduler: lsf}|none, slurm, pbs
+m: {type: local, account: a}|needs scheduler
+m: {type: local, walltime: "12:00"}|walltime must be
+m: {type: local, tasks: 0}|tasks
+m: {type: local, folder: $SCRATCH}|no variables
+m: {type: local, folder: }|folder
+m: {type: local, send: absent}|absent: No such file
+m: {type: local, send: old, installed: g}|exclude each other
+EOF
+machine user=-V && study small
+has "a user is no option" "$said" 'user must not begin with -\|2$'
+rm machines.yaml && study small
+has "no file" "$said" 'there is no machines.yaml[^|]*\|2$'
+
+# ---- tasks that are workers
+
+"$top/tests/broker" start broker || exit
+queue=(--queue "$(cat broker/tls-url)" --ca-file broker/ca.pem --password-file broker/password)
+machine "$gated"
+begin small "${queue[@]}" && at_gate
+same "the password is in one private file" "$(grep -rlZFf broker/password "$there" | xargs -0 stat -c %a)" 600
+same "... and in no command line" "$(cat "/proc/$held"/{cmdline,environ} | grep -cFf broker/password)" 0
+scancel -n gossipnet
+soon test ! -e "/proc/$held"
+touch gate/open && end
+completes "workers, cancelled once" small
+machine 'setup=test -z "$SLURM_JOB_ID" || { echo broken node; exit 1; }'
+refused "workers that never start" 'have done nothing.*broken node' "${queue[@]}"
+finish
