@@ -29,13 +29,15 @@ static int find_authority(struct gn_broker *b, const char *file, struct gn_err *
 int gn_broker_new(const struct gn_broker_options *o, struct gn_broker **ret, struct gn_err *err)
 {
 	const char *addresses = o->addresses ?: getenv("GOSSIPNET_QUEUE");
+
+	if (!addresses || !*addresses)
+		return gn_fail(err, -EINVAL,
+			       "no broker is named: give --queue amqp://HOST/, or set GOSSIPNET_QUEUE");
+
 	GN_CLEANUP(gn_broker_free_p) struct gn_broker *b = calloc(1, sizeof(*b));
 
 	if (!b || (o->user && !(b->user = strdup(o->user))))
 		return gn_fail(err, -ENOMEM, "out of memory");
-	if (!addresses || !*addresses)
-		return gn_fail(err, -EINVAL,
-			       "no broker is named: give --queue amqp://HOST/, or set GOSSIPNET_QUEUE");
 
 	int r = gn_amqp_addresses_read(&b->arena, addresses, &b->addresses, err);
 

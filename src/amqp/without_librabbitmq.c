@@ -6,7 +6,7 @@ int gn_broker_available(struct gn_err *err)
 {
 	return gn_fail(err, -ELIBACC,
 		       "this gossipnet was built without librabbitmq, which talks to brokers: "
-		       "install librabbitmq-dev and libssl-dev, and build it again");
+		       "install librabbitmq-dev (0.11 or later) and libssl-dev, and build it again");
 }
 
 int gn_broker_new(const struct gn_broker_options *o GN_UNUSED, struct gn_broker **ret GN_UNUSED,

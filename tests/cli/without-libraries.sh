@@ -13,12 +13,12 @@ ln -s /usr/bin/* bin
 rm bin/esbuild bin/pkg-config
 cat >bin/pkg-config <<-'EOF'
 	#!/bin/sh
-	case "$*" in *libmicrohttpd* | *libpcap*) exit 1 ;; esac
+	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq*) exit 1 ;; esac
 	exec /usr/bin/pkg-config "$@"
 EOF
 chmod +x bin/pkg-config
 has "make says what is missing" "$(PATH=$work/bin make -C copy 2>&1 | grep -o 'without .*' | tr '\n' ';')" \
-	'without a page.*without libmicrohttpd libpcap'
+	'without a page.*without libmicrohttpd libpcap librabbitmq'
 
 GN=$work/copy/gossipnet
 cat >small.yaml <<-EOF
@@ -34,4 +34,5 @@ has "report" "$(gn report run 2>&1)" 'built without its page'
 has "view" "$(gn view run --no-open 2>&1)" 'built without libmicrohttpd'
 has "a filter of packets" "$(gn validate small.yaml --set capture.filter=udp 2>&1)" 'built without libpcap'
 has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohttpd'
+has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
 finish
