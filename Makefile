@@ -19,7 +19,7 @@ CHECK_PACKAGES := libcmocka-dev clang libclang-rt-14-dev clang-format cppcheck s
 	sqlite3 curl tcpdump ethtool python3 procps util-linux git lintian serf netcat-openbsd \
 	chromium chromium-driver python3-selenium node-typescript eslint tshark frr strace \
 	openvswitch-switch rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm \
-	slurm-wlm-torque tcsh fish $(DEB_PACKAGES)
+	slurm-wlm-torque systemd tcsh fish $(DEB_PACKAGES)
 ACCURACY_PACKAGES := iperf3 iputils-ping python3 iproute2
 
 VERSION := 0.4.0
@@ -33,7 +33,7 @@ SHARING  := libmicrohttpd libcurl
 USES_libmicrohttpd := src/util/mhd.c src/live/http.c src/live/visitor.c
 USES_libpcap       := src/topo/packet_filter.c
 USES_librabbitmq   := $(filter-out src/amqp/without_%,$(wildcard src/amqp/*.c))
-NEEDS_librabbitmq  := libssl
+NEEDS_librabbitmq  := '>= 0.11' libssl
 FOUND   := $(foreach l,$(OPTIONAL),$(if $(shell pkg-config --exists $(l) $(NEEDS_$(l)) && echo yes),$(l)))
 MISSING := $(filter-out $(FOUND),$(OPTIONAL))
 LIBS    := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson libmd
@@ -241,7 +241,7 @@ accuracy: deps
 PROTO_MAY := gn_(random_exponential|log2_q32|ln_q32|exp2_minus_q63)|mem(cpy|set|cmp|move)|strcmp|__u?divti3|__(assert|stack_chk)_fail|_GLOBAL_OFFSET_TABLE_
 MAN := $(sort $(wildcard man/*.[1-8]))
 C_FILES = $(shell git ls-files '*.c' '*.h')
-SHELL_FILES = $(shell git grep -lE '^\#!.*(sh|bash)$$' -- tests .ci src/web)
+SHELL_FILES = $(shell git grep -lE '^\#!.*(sh|bash)$$' -- tests deploy .ci src/web)
 
 lint: lint-layers lint-format lint-cppcheck lint-shell lint-web lint-man
 lint-layers: $(ARCHIVES) unit
@@ -273,10 +273,12 @@ BASH  = $(SHARE)/bash-completion/completions
 FISH  = $(SHARE)/fish/vendor_completions.d
 # Wireshark looks for dissectors beside its own; elsewhere it has to be told: -X lua_script:FILE.
 LUA   = $(if $(filter /usr,$(PREFIX)),$(DESTDIR)/usr/lib/$(shell $(CC) -print-multiarch)/wireshark/plugins,$(SHARE)/gossipnet)
+# The worker's unit, which nothing enables.
+UNITS = $(DESTDIR)$(PREFIX)/lib/systemd/system
 install:
 	$(Q)trap : INT TERM; $(MAKE) --no-print-directory all; $(call give_back,build gossipnet)
 	install -d $(DESTDIR)$(PREFIX)/bin $(SHARE)/gossipnet/topo $(SHARE)/gossipnet/netem $(foreach s,1 3 5 7,$(SHARE)/man/man$(s)) \
-		$(DESTDIR)$(PREFIX)/include/gossipnet $(BASH) $(ZSH) $(FISH) $(LUA)
+		$(DESTDIR)$(PREFIX)/include/gossipnet $(BASH) $(ZSH) $(FISH) $(LUA) $(UNITS)
 	install -m 755 gossipnet $(DESTDIR)$(PREFIX)/bin/
 	install -m 644 include/gossipnet/protocol.h $(DESTDIR)$(PREFIX)/include/gossipnet/
 	install -m 644 topo/*.yaml topo/*.py $(SHARE)/gossipnet/topo/
@@ -285,11 +287,14 @@ install:
 	install -m 644 completions/_gossipnet $(ZSH)/
 	install -m 644 completions/gossipnet.fish $(FISH)/
 	install -m 644 wireshark/gossipnet.lua $(LUA)/
+	install -m 644 deploy/gossipnet-worker.service $(UNITS)/
+	sed -i 's|=/usr/bin/|=$(PREFIX)/bin/|' $(UNITS)/gossipnet-worker.service
 	./gossipnet validate --schema > $(SHARE)/gossipnet/topology.schema.json
 	$(foreach m,$(MAN),install -m 644 $(m) $(SHARE)/man/man$(subst .,,$(suffix $(m)))/ && ) true
 
 uninstall:
 	rm -f $(DESTDIR)$(PREFIX)/bin/gossipnet $(BASH)/gossipnet $(ZSH)/_gossipnet $(FISH)/gossipnet.fish $(LUA)/gossipnet.lua
+	rm -f $(UNITS)/gossipnet-worker.service
 	rm -rf $(SHARE)/gossipnet $(DESTDIR)$(PREFIX)/include/gossipnet
 	rm -f $(foreach m,$(MAN),$(SHARE)/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
