@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
@@ -19,7 +20,7 @@ static int find(const char *name, char **ret, struct gn_err *err)
 	if (r < 0)
 		return r;
 	if (access(*ret, R_OK) || stat(*ret, &st))
-		return gn_fail(err, -EINVAL, "%s: %m", name);
+		return gn_fail(err, -EINVAL, "%s: %s", name, strerror(errno));
 	return S_ISREG(st.st_mode) ? 0 : gn_fail(err, -EINVAL, "%s: a regular file is needed", name);
 }
 
