@@ -211,7 +211,7 @@ FUZZ_SECONDS ?= 60
 FUZZ := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_B := build/fuzz
 FUZZ_OBJ := $(patsubst %.c,$(FUZZ_B)/%.o,src/store/packet_text.c src/store/pcapng.c src/view/miminet_label.c \
-	src/job/outcome_json.c src/study/outcome.c src/study/study_tables.c src/sim/curve.c \
+	src/job/outcome_json.c \
 	$(filter $(addsuffix /%,$(addprefix src/,$(call up_to,import,$(LAYERS)))),$(SRC)))
 FUZZ_CC = clang -std=gnu11 -D_GNU_SOURCE -DGN_VERSION='"$(VERSION)"' -Isrc -Iinclude $(PKG_CFLAGS) -g -O1 -MMD -MP \
 	-fno-sanitize-recover=all -fsanitize=address,undefined

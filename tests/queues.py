@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """For the tests of queues: a broker, workers, and somebody who only acts as one."""
 import atexit
+import ctypes
 import itertools
 import json
 import os
@@ -19,6 +20,7 @@ try:
 except ImportError:
     skip("needs the package python3-pika")
 
+OWN_MACHINE = "mount -t tmpfs none /run/lock"  # workers take turns with those that share it
 numbers = itertools.count()
 
 
@@ -49,6 +51,9 @@ def begin():
     if os.geteuid():
         skip("needs root")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    if ctypes.CDLL(None).unshare(0x20000):  # CLONE_NEWNS
+        skip("needs a mount namespace")
+    subprocess.run(f"mount --make-rprivate / && {OWN_MACHINE}", shell=True, check=True)
     WORK.chmod(0o755)
     os.chdir(WORK)
     for name in "home", "tmp":

@@ -52,7 +52,7 @@ static int take_with(struct gn_options *o, const char *value, struct gn_err *err
 	while (*end)
 		end++;
 	*end = value;
-	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %m", value) : 0;
+	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %s", value, strerror(errno)) : 0;
 }
 
 static int take_kernel(struct gn_options *o, const char *value, struct gn_err *err)

@@ -10,6 +10,7 @@
 
 #include "job/place.h"
 #include "job/runs.h"
+#include "job/turn.h"
 #include "util/apart.h"
 #include "util/printable.h"
 #include "util/privileges.h"
@@ -125,7 +126,8 @@ static enum gn_job_ending run(const struct gn_job_options *o, const char *bytes,
 			      struct gn_buffer *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_parcel_done) struct gn_parcel job = { 0 };
-	GN_CLEANUP(gn_job_place_leave) struct gn_job_place place = GN_JOB_PLACE_NONE;
+	GN_CLEANUP(gn_close_p) int turn = -1;
+	GN_CLEANUP(gn_job_place_leave) struct gn_job_place place = { .lock = -1 };
 	int r = n > GN_JOB_MAX ? gn_fail(err, -EFBIG, "the job has %zu MiB, and the limit is %d MiB", n >> 20,
 					 GN_JOB_MAX >> 20)
 			       : gn_parcel_open(bytes, n, &job, err);
@@ -133,8 +135,10 @@ static enum gn_job_ending run(const struct gn_job_options *o, const char *bytes,
 	if (r)
 		return GN_JOB_FAILED;
 	r = check_fit(o, job.head, err);
-	if (!r)
-		r = gn_job_place_take(&place, gn_true_at(job.head, "live"), o->patience, err);
+	if (!r && !o->at_once)
+		r = turn = gn_job_turn(gn_true_at(job.head, "live"), o->patience, err);
+	if (r >= 0)
+		r = gn_job_place_make(&place, err);
 	if (r)
 		return r == -ECANCELED ? GN_JOB_STOPPED : GN_JOB_REFUSED;
 	return run_apart(o, &job, place.folder, ret, err);

@@ -11,6 +11,7 @@ enum { GN_JOB_TRIES = 3 };
 struct gn_job_options {
 	const char *worker; /* its name in answers */
 	bool trust;	    /* a live run may load a protocol as root, and name the users of programs */
+	bool at_once;	    /* it does not wait for gn_job_turn() */
 	const struct gn_patience *patience; /* is asked five times a second, and need not sleep; or NULL */
 };
 
@@ -24,8 +25,6 @@ enum gn_job_ending {
 /**
  * gn_job_run() - carry out a job in a process of its own, in a folder below $TMPDIR.
  * @ret: with GN_JOB_DONE the answer, the caller's.
- *
- * A live run waits until no other job is at work on this machine, and others wait for it.
  */
 enum gn_job_ending gn_job_run(const struct gn_job_options *o, const char *job, size_t n,
 			      struct gn_buffer *ret, struct gn_err *err);

@@ -34,12 +34,12 @@ static int leave_root(struct runs *j, struct gn_err *err)
 	int r = 0;
 
 	if (chown(j->result, GN_NODE_UID + number, GN_NODE_UID + number) && errno != EINVAL)
-		r = gn_fail(err, -errno, "cannot give %s away: %m; start it as an ordinary user", j->result);
+		r = gn_fail(err, -errno, "it cannot give a folder away: %m; start it as an ordinary user");
 	r = r ? r : gn_become_nobody(number, err);
 	r = r ? r : gn_die_with_parent(parent, err);
 	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 	if (!r && access(j->result, W_OK))
-		r = gn_fail(err, -errno, "only root can reach %s; name another place in TMPDIR", j->result);
+		r = gn_fail(err, -errno, "only root can reach its TMPDIR; name another place there");
 	j->unfit = r;
 	return r;
 }
@@ -51,17 +51,29 @@ static int find_built_in(const char *name, const struct gn_protocol **ret, struc
 				 : gn_plugin_find(name, ret, err);
 }
 
-static int load(const struct runs *j, const uint64_t *seed, struct gn_topology **ret, struct gn_err *err)
+/* It was loaded at home: this machine lacks a library, or forbids programs in the folder. */
+static bool plugin_is_unloadable;
+
+static int find_plugin(const char *name, const struct gn_protocol **ret, struct gn_err *err)
+{
+	const int r = gn_plugin_find(name, ret, err);
+
+	plugin_is_unloadable = r && !access(name, F_OK);
+	return r;
+}
+
+static int load(struct runs *j, const uint64_t *seed, struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_mistakes_done) struct gn_mistakes mistakes = { 0 };
 	const struct gn_load_options o = { .file = "topology.yaml",
 					   .root = j->root,
 					   .seed = seed,
-					   .find_protocol =
-						   *gn_text_at(j->head, "plugin") ? NULL : find_built_in };
+					   .find_protocol = *gn_text_at(j->head, "plugin") ? find_plugin
+											   : find_built_in };
 	const char *text = gn_text_at(j->head, "topology");
 	const int r = gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), ret, &mistakes);
 
+	j->unfit = plugin_is_unloadable;
 	return r ? gn_fail(err, r, "%s", mistakes.n ? mistakes.lines[0] : strerror(-r)) : 0;
 }
 
@@ -119,6 +131,21 @@ static bool is_full(const char *folder)
 	return !statvfs(folder, &fs) && fs.f_blocks && fs.f_bavail * fs.f_frsize < NEXT_TO_NOTHING;
 }
 
+static int run_live(struct runs *j, struct gn_live_options o, struct gn_err *err)
+{
+	struct gn_err last_line = { "" };
+
+	j->unfit = !o.trust && gn_live_check_users(o.topology, NULL);
+	if (j->unfit)
+		return gn_fail(err, -EPERM,
+			       "the job names the user of a program; start the worker with --trust");
+	o.last_line = &last_line;
+	const int r = gn_live_run(&o, err);
+	const struct gn_err why = *err;
+
+	return *last_line.text ? gn_fail(err, -EIO, "%s; it wrote: %s", why.text, last_line.text) : r;
+}
+
 /* A live run whose commands fail, or that is not to be trusted, has a result all the same. */
 static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err *err)
 {
@@ -130,8 +157,9 @@ static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err 
 	if (r)
 		return r;
 	if (j->live)
-		r = gn_live_run(
-			&(struct gn_live_options){
+		r = run_live(
+			j,
+			(struct gn_live_options){
 				.topology = t, .output = j->result, .wanted = wanted, .trust = j->o->trust },
 			err);
 	else
@@ -142,6 +170,13 @@ static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err 
 	if (r < 0 || (r > 0 && (!j->live || access(database, F_OK) || is_full(j->result))))
 		return r;
 	return gn_job_pack_result(j->result, r, r ? err->text : "", ret, err);
+}
+
+/* A sentence names files as they are called at home. */
+static void leave_out(const char *root, char *text)
+{
+	while (root && (text = strstr(text, root)))
+		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
 }
 
 enum gn_job_ending gn_job_make_runs(const struct gn_job_options *o, const struct gn_parcel *job,
@@ -165,6 +200,7 @@ enum gn_job_ending gn_job_make_runs(const struct gn_job_options *o, const struct
 		r = asked ? make_study_runs(&j, asked, ret, err) : make_single_run(&j, ret, err);
 	if (!r)
 		return GN_JOB_DONE;
+	leave_out(root, err->text);
 	if (r != -ENOSPC && r != -EDQUOT && !is_full(folder))
 		return j.unfit ? GN_JOB_REFUSED : GN_JOB_FAILED;
 	gn_fail(err, r, "its disk is full; make room in %.*s, or name another place in TMPDIR",

@@ -150,6 +150,7 @@ static json_t *first_rows(const json_t *head)
 static int repeat(struct gn_study_jobs *j, const json_t *head, uint32_t run, struct gn_err *err)
 {
 	const struct gn_job_options o = { .worker = "",
+					  .at_once = true,
 					  .patience =
 						  &(struct gn_patience){ gn_study_work_goes_on, j->work } };
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer job = { 0 }, answer = { 0 };

@@ -2,18 +2,23 @@
 /* A job is acknowledged when the broker has confirmed what takes its place: an answer, a copy, or why there
  * is none. */
 #include "job/execute.h"
+#include "job/turn.h"
 #include "queue/ticket.h"
 #include "queue/worker.h"
 #include "util/log.h"
 
 #define MOMENT	  (100 * GN_MSEC)
+#define HELD_MAX  (2 * GN_SEC) /* a job, while the machine is taken */
 #define PAUSE_MAX (5 * GN_SEC)
+
+enum { KEEP_TURN = 1 }; /* for the next job, if that comes at once */
 
 struct consumer {
 	struct gn_broker *broker;
 	struct gn_job_options o;
 	const struct gn_patience *patience;
 	bool live;
+	int turn;	    /* gn_job_turn(), or -1 */
 	bool consuming;	    /* on this connection */
 	gn_dur pause;	    /* after the next refusal */
 	struct gn_err said; /* the last reason for one */
@@ -25,8 +30,8 @@ struct job {
 	const struct gn_amqp_delivery *delivery;
 	const struct gn_amqp_message *m;
 	struct gn_ticket ticket; /* of a single run, else zeros */
-	gn_time looked, noted;
-	bool unwanted;
+	gn_time came, looked, noted;
+	bool unwanted, handed_back;
 	int lost; /* the connection, meanwhile: -Exxx, */
 	struct gn_err why_lost;
 };
@@ -41,6 +46,12 @@ static int note(const struct job *j, enum gn_job_state state, const char *why, s
 			    j->m->correlation_id, &n, err);
 }
 
+static void end_turn(struct consumer *c)
+{
+	gn_close_p(&c->turn);
+	c->turn = -1;
+}
+
 static void rest(const struct consumer *c, gn_dur pause)
 {
 	for (gn_dur d = 0; d < pause && gn_go_on_waiting(c->patience); d += MOMENT) {
@@ -51,6 +62,19 @@ static void rest(const struct consumer *c, gn_dur pause)
 
 /* ---- while it runs ---- */
 
+/* Return: also -ENOENT: nobody waits for it. Another worker may have finished what the broker took from it.
+ */
+static int look(const struct job *j, struct gn_err *err)
+{
+	struct gn_note last;
+
+	if (!j->ticket.broker)
+		return gn_broker_look(j->c->broker, j->m->reply_to, NULL, err);
+	const int r = gn_ticket_read(&j->ticket, &last, err);
+
+	return !r && (last.state == GN_STATE_DONE || last.state == GN_STATE_REVOKED) ? -ENOENT : r;
+}
+
 /* Without a connection it goes on: the answer will be welcome. */
 static bool is_wanted(void *context)
 {
@@ -58,7 +82,7 @@ static bool is_wanted(void *context)
 	const gn_time now = gn_now();
 
 	if (!j->lost && !j->unwanted && now - j->looked >= GN_SEC) {
-		int r = gn_broker_look(j->c->broker, j->m->reply_to, NULL, &j->why_lost);
+		int r = look(j, &j->why_lost);
 
 		if (!r && now - j->noted >= GN_NOTE_EVERY) {
 			r = note(j, GN_STATE_RUNNING, "", &j->why_lost);
@@ -89,9 +113,12 @@ static int send_answer(const struct job *j, const struct gn_buffer *answer, gn_d
 					   .persistent = true,
 					   .body = answer->text,
 					   .n = answer->n };
-	int r = j->ticket.broker ? gn_ticket_answer(&j->ticket, j->c->o.worker, answer, err)
-				 : gn_broker_publish(b, &m, err);
+	int r = j->ticket.broker ? look(j, err) : gn_broker_publish(b, &m, err);
 
+	if (r == -ENOENT)
+		return settle(j, err);
+	if (!r && j->ticket.broker)
+		r = gn_ticket_answer(&j->ticket, j->c->o.worker, answer, err);
 	r = r ? r : settle(j, err);
 	return r ? r
 		 : gn_json_send(b, gn_times_queue(j->c->live)->name, "time", NULL,
@@ -153,22 +180,58 @@ static int refuse(const struct job *j, const struct gn_err *why, struct gn_err *
 	return hand_back(j, false, why->text, err);
 }
 
+/* Another machine may be free. This one keeps its place in the line, or live runs would never get theirs. */
+static bool waits_for_turn(void *context)
+{
+	struct job *j = context;
+
+	if (j->handed_back) {
+		gn_broker_keep_alive(j->c->broker, NULL);
+		return gn_go_on_waiting(j->c->patience);
+	}
+	if (!is_wanted(j) || j->lost)
+		return false;
+	j->handed_back = gn_now() - j->came > HELD_MAX;
+	if (j->handed_back)
+		j->lost = hand_back(j, false, "", &j->why_lost);
+	return !j->lost;
+}
+
+static enum gn_job_ending run(struct job *j, struct gn_buffer *ret, gn_dur *ret_took, struct gn_err *why)
+{
+	struct consumer *c = j->c;
+	struct gn_job_options o = c->o;
+
+	o.patience = &(struct gn_patience){ is_wanted, j };
+	if (c->turn < 0)
+		c->turn = gn_job_turn(c->live, &(struct gn_patience){ waits_for_turn, j }, why);
+	if (c->turn < 0 || j->handed_back)
+		return c->turn == -ECANCELED || j->handed_back ? GN_JOB_STOPPED : GN_JOB_REFUSED;
+	const gn_time start = gn_now();
+	const enum gn_job_ending ending = gn_job_run(&o, j->m->body, j->m->n, ret, why);
+
+	*ret_took = gn_now() - start;
+	end_turn(c);
+	return ending;
+}
+
+/* Return: also KEEP_TURN. */
 static int carry_out(struct job *j, struct gn_err *err)
 {
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer bytes = { 0 };
-	const struct gn_patience patience = { is_wanted, j };
-	struct gn_job_options o = j->c->o;
-	const gn_time start = gn_now();
-	struct gn_err why;
-
-	o.patience = &patience;
-	const enum gn_job_ending ending =
-		is_wanted(j) ? gn_job_run(&o, j->m->body, j->m->n, &bytes, &why) : GN_JOB_STOPPED;
+	struct gn_err why = {
+		"its workers died, or lost the broker; perhaps it takes all memory, or more time than the broker's consumer_timeout"
+	};
+	gn_dur took = 0;
+	const bool runs = is_wanted(j) && j->delivery->earlier < GN_JOB_TRIES;
+	const enum gn_job_ending ending = runs ? run(j, &bytes, &took, &why) : GN_JOB_FAILED;
 
 	if (ending == GN_JOB_DONE)
-		return answer(j, &bytes, gn_now() - start, err);
+		return answer(j, &bytes, took, err);
 	if (j->lost)
 		return gn_fail(err, j->lost, "%s", j->why_lost.text);
+	if (j->handed_back)
+		return KEEP_TURN;
 	if (j->unwanted)
 		return settle(j, err);
 	if (!gn_go_on_waiting(j->c->patience))
@@ -199,29 +262,17 @@ static bool is_job(struct job *j)
 
 static int take(struct consumer *c, const struct gn_amqp_delivery *d, struct gn_err *err)
 {
-	struct job j = { .c = c, .delivery = d, .m = &d->message };
-	struct gn_note last = { .state = GN_STATE_WAITING };
+	struct job j = { .c = c, .delivery = d, .m = &d->message, .came = gn_now() };
 
 	if (!is_job(&j)) {
 		gn_log(GN_LOG_WARNING, "a message in %s is no job, and is dropped",
 		       gn_jobs_queue(c->live)->name);
 		return settle(&j, err);
 	}
-	const int r = j.ticket.broker ? gn_ticket_read(&j.ticket, &last, err) : 0;
-
-	if (r && r != -ENOENT)
-		return r;
-	if (!r && last.state == GN_STATE_DONE) /* by a worker that could not acknowledge it */
-		return settle(&j, err);
-	if (d->earlier >= GN_JOB_TRIES)
-		return give_up(
-			&j,
-			"its workers died, or lost the broker; perhaps it takes all memory, or more time than the broker's consumer_timeout",
-			err);
 	return carry_out(&j, err);
 }
 
-static int turn(struct consumer *c, struct gn_err *err)
+static int take_next(struct consumer *c, struct gn_err *err)
 {
 	GN_CLEANUP(gn_amqp_delivery_done) struct gn_amqp_delivery d = { 0 };
 	int r = 0;
@@ -232,16 +283,19 @@ static int turn(struct consumer *c, struct gn_err *err)
 		c->consuming = true;
 	}
 	r = r ? r : gn_broker_receive(c->broker, gn_now() + 2 * MOMENT, &d, err);
-	if (r)
-		return r == -EAGAIN ? 0 : r;
-	return take(c, &d, err);
+	if (!r)
+		r = take(c, &d, err);
+	if (r != KEEP_TURN)
+		end_turn(c);
+	return r == -EAGAIN || r == KEEP_TURN ? 0 : r;
 }
 
 int gn_worker_consume(const struct gn_worker_options *o, const char *name, bool live,
 		      const struct gn_patience *patience, struct gn_err *err)
 {
 	struct consumer c = { .broker = o->broker,
-			      .o = { .worker = name, .trust = o->trust },
+			      .o = { .worker = name, .trust = o->trust, .at_once = true },
+			      .turn = -1,
 			      .patience = patience,
 			      .live = live,
 			      .pause = MOMENT };
@@ -249,7 +303,7 @@ int gn_worker_consume(const struct gn_worker_options *o, const char *name, bool 
 
 	while (r != -EACCES && gn_go_on_waiting(patience)) {
 		if (!r) {
-			r = turn(&c, err);
+			r = take_next(&c, err);
 			continue;
 		}
 		gn_broker_disconnect(c.broker);

@@ -15,7 +15,7 @@
 
 #define ORPHANED_AFTER (3600 * GN_SEC) /* the answers to a study that was killed */
 
-enum { PREFETCH = 32, NAMED_MAX = 20, LONELY_LOOKS = 3 };
+enum { PREFETCH = 32, NAMED_MAX = 20, LONELY_LOOKS = 3, DECEIVED_LOOKS = 30 };
 
 struct job {
 	char id[24];
@@ -37,7 +37,9 @@ struct study {
 	uint32_t n_given_up;
 	struct gn_queue_counts counts[2]; /* by: live? */
 	gn_time looked;
-	unsigned lonely; /* looks in a row at which jobs waited for nobody */
+	unsigned lonely;	 /* looks in a row at which jobs waited for nobody */
+	unsigned deceived;	 /* looks with an answer that is not believed, since the last one that was */
+	struct gn_err disbelief; /* the last reason */
 	json_t *said;
 };
 
@@ -138,10 +140,12 @@ static int take_answer(struct study *s, struct job *j, const struct gn_amqp_mess
 	const int r = gn_study_jobs_take(s->jobs, m->body, m->n, err);
 
 	if (r != -EBADMSG) {
+		s->deceived = 0;
 		if (j)
 			take_back(s, j, false); /* what it has left out */
 		return r;
 	}
+	s->disbelief = *err;
 	say_once(s, err->text);
 	if (j) /* not at once: the same worker may be the only one */
 		j->disbelieved = true;
@@ -189,10 +193,13 @@ static int look(struct study *s, bool all_read, struct gn_err *err)
 	r = r ? r : gn_broker_look(s->broker, gn_jobs_queue(true)->name, &s->counts[true], err);
 	if (r)
 		return r == -ENOENT ? -ENOTCONN : r;
+	bool deceived = false;
+
 	s->looked = gn_now();
 	for (size_t i = s->n_out; i--;) {
 		struct job *j = &s->out[i];
 
+		deceived |= j->disbelieved;
 		if (s->counts[j->live].ready)
 			j->lost_at = s->looked + GN_SILENT_AFTER;
 		if (j->disbelieved || (all_read && j->lost_at < s->looked))
@@ -200,6 +207,8 @@ static int look(struct study *s, bool all_read, struct gn_err *err)
 	}
 	if (s->n_out)
 		miss_workers(s, s->out[0].live);
+	if (deceived && ++s->deceived == DECEIVED_LOOKS)
+		return gn_fail(err, -EBADMSG, "no other worker answers, and %s", s->disbelief.text);
 	return 0;
 }
 

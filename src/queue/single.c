@@ -18,7 +18,13 @@ static int pack(const struct gn_submission *s, struct gn_buffer *ret, struct gn_
 	int r = s->live ? gn_topology_for_live(s->topology, err) : gn_topology_for_sim(s->topology, err);
 
 	if (r)
-		return gn_wrap(err, r, s->live ? "submit it without --live" : "submit it with --live");
+		return gn_fail(err, r,
+			       s->live ? "%s can only be simulated; submit it without --live"
+				       : "%s cannot be simulated; submit it with --live",
+			       s->topology->name);
+	if (!s->live && *s->with)
+		return gn_fail(err, -EINVAL,
+			       "--with is for the programs of live runs; add --live, or leave it out");
 	r = gn_job_describe(s->topology, s->live, s->with, &description, err);
 	r = r ? r : gn_job_pack(description, &job, err);
 	return r ? r : gn_packing_close(&job, ret, err);
@@ -39,8 +45,12 @@ static int ask(const struct gn_ticket *t, const struct gn_topology *topology, st
 	return r ? r : gn_broker_confirm(t->broker, err);
 }
 
-/* Return: 1: the same simulation is done, or under way; 0; -Exxx. One that waits where nothing waits is lost.
- */
+static bool is_old(const struct gn_note *n)
+{
+	return time(NULL) - n->at > (int64_t)(GN_SILENT_AFTER / GN_SEC);
+}
+
+/* Return: 1: the same simulation is done, or under way; 0: also if its job may be lost; -Exxx. */
 static int is_known(const struct gn_ticket *t, const struct gn_queue_counts *jobs, struct gn_err *err)
 {
 	struct gn_note n;
@@ -49,7 +59,8 @@ static int is_known(const struct gn_ticket *t, const struct gn_queue_counts *job
 
 	if (r)
 		return r == -ENOENT ? 0 : r;
-	if (n.state > GN_STATE_DONE || (n.state == GN_STATE_WAITING && !jobs->ready))
+	if (n.state > GN_STATE_DONE || (n.state < GN_STATE_DONE && is_old(&n)) ||
+	    (n.state == GN_STATE_WAITING && !jobs->ready))
 		return 0;
 	gn_log(GN_LOG_INFO, "the same simulation is %s; --fresh asks again", gn_single_state_text(&n, &text));
 	return 1;
@@ -122,7 +133,7 @@ const char *gn_single_state_text(const struct gn_note *n, struct gn_err *buf)
 		gn_fail(buf, 0, "%s, as worker %s refuses: %s", state, n->worker, n->why.text);
 	else if (n->state == GN_STATE_WAITING || !*n->worker)
 		gn_fail(buf, 0, "%s", state);
-	else if (n->state == GN_STATE_RUNNING && silent > (int64_t)(GN_SILENT_AFTER / GN_SEC))
+	else if (n->state == GN_STATE_RUNNING && is_old(n))
 		gn_fail(buf, 0, "%s on worker %s, which has been silent for %" PRId64 " s", state, n->worker,
 			silent);
 	else

@@ -5,7 +5,7 @@
 
 #define KEPT (7 * 24 * 3600 * GN_SEC)
 
-enum { PIECE = 4 << 20, PIECE_ID = 40, READ_TRIES = 12 };
+enum { PIECE = 1 << 20, PIECE_ID = 40, READ_TRIES = 12 };
 
 int gn_ticket_init(struct gn_ticket *t, struct gn_broker *b, const char *id, struct gn_err *err)
 {

@@ -334,7 +334,7 @@ static int run_in_folder(struct gn_run *r, bool guest, struct gn_err *err)
 
 /* A program that spoils the start takes its output with it: the end of that is shown. @why: "node NAME: ...".
  */
-static void show_output(const struct gn_run *r, const char *why)
+static void show_output(const struct gn_run *r, const char *why, struct gn_err *last_line)
 {
 	enum { SHOWN = 2000 };
 	const size_t n = strncmp(why, "node ", 5) ? 0 : strcspn(why + 5, ":");
@@ -353,13 +353,15 @@ static void show_output(const struct gn_run *r, const char *why)
 	fprintf(stderr, "the end of what %.*s wrote:\n", (int)n, why + 5);
 	for (char *rest = line, *next; (next = strsep(&rest, "\n"));) {
 		gn_make_printable(next);
-		if (*next)
-			fprintf(stderr, "  %s\n", next);
+		if (!*next)
+			continue;
+		fprintf(stderr, "  %s\n", next);
+		gn_fail(last_line, 0, "%s", next);
 	}
 }
 
 /* A topology may be somebody else's. */
-static int check_users(const struct gn_topology *t, struct gn_err *err)
+int gn_live_check_users(const struct gn_topology *t, struct gn_err *err)
 {
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		const struct gn_program *program = t->nodes[v].program;
@@ -381,7 +383,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	int r = gn_topology_for_live(t, err);
 
 	if (r == 0 && !o->trust)
-		r = check_users(t, err);
+		r = gn_live_check_users(t, err);
 	if (r == 0)
 		r = gn_live_prepare(t, o->kernel, &guest, err);
 	if (r == 0)
@@ -391,7 +393,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	r = run_in_folder(&run, guest, err);
 	r = judge_checks(&run, r, o->grades, err);
 	if (r != 0 && !run.has_database) {
-		show_output(&run, r < 0 ? err->text : run.said.text);
+		show_output(&run, r < 0 ? err->text : run.said.text, o->last_line);
 		gn_folder_remove(&run.folder);
 	}
 	if (r > 0)

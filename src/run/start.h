@@ -28,6 +28,7 @@ struct gn_live_options {
 	struct gn_ending_wanted wanted;	    /* quiet: no progress either */
 	bool trust;			    /* programs run as whom the file names */
 	FILE *tell;			    /* from gn_beside_view(), taken over; or NULL */
+	struct gn_err *last_line;	    /* gets that of a program which spoils the start; or NULL */
 	struct gn_grades *grades;	    /* is filled; NULL: a check that fails makes the run fail */
 };
 
@@ -35,7 +36,10 @@ struct gn_live_options {
  * cause; of a status the user has been told. */
 int gn_live_run(const struct gn_live_options *o, struct gn_err *err);
 
-/* Its first step. Return: 0, or what this machine lacks for the topology. */
+/* Its first step without --trust. Return: 0, or -EINVAL: the file names a user. */
+int gn_live_check_users(const struct gn_topology *t, struct gn_err *err);
+
+/* The next one. Return: 0, or what this machine lacks for the topology. */
 int gn_live_prepare(const struct gn_topology *t, const char *kernel, bool *ret_guest, struct gn_err *err);
 
 /* The guest's side: this process is the first of the guest kernel. Return: 0, or -Exxx with a sentence. */

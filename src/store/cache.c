@@ -36,12 +36,17 @@ static char *cache_folder(void)
 	const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
 	const char *base = xdg && *xdg == '/' ? xdg : home;
 	GN_CLEANUP(gn_free_p)
-	char *folder = base && *base ? gn_format("%s%s/gossipnet", base, base == xdg ? "" : "/.cache") : NULL;
+	char *folder =
+		base && *base == '/' ? gn_format("%s%s/gossipnet", base, base == xdg ? "" : "/.cache") : NULL;
+	GN_CLEANUP(gn_free_p) char *above = gn_strdup(folder);
 	struct stat st;
 
-	if (folder && (!stat(folder, &st) || !stat(base, &st)) && st.st_uid != geteuid())
-		return NULL;
-	return gn_steal_ptr(&folder);
+	while (above && stat(above, &st) && strrchr(above, '/') > above)
+		*strrchr(above, '/') = '\0';
+	return above && !stat(above, &st) &&
+			       (st.st_uid == geteuid() || (st.st_uid == 0 && st.st_mode & S_ISVTX))
+		       ? gn_steal_ptr(&folder)
+		       : NULL;
 }
 
 static int open_folder(const char *path)

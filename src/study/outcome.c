@@ -10,12 +10,6 @@ void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology
 	o->period = t->gossip.period;
 }
 
-void gn_study_add_metric(struct gn_study_outcome *o, const char *key, double value)
-{
-	snprintf(o->metrics[o->n_metrics].key, sizeof(o->metrics[0].key), "%s", key);
-	o->metrics[o->n_metrics++].value = value;
-}
-
 /* Points evenly spread over the counts, the first and the last among them. */
 static void thin_curve(struct gn_study_outcome *o, const struct gn_sim_curve *c)
 {

@@ -44,8 +44,13 @@ int gn_study_emulate(const struct gn_topology *t, const char *folder, struct gn_
 
 /* The parts that both share. */
 void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology *t);
-void gn_study_add_metric(struct gn_study_outcome *o, const char *key, double value);
 int gn_study_take_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n,
 			 struct gn_err *err);
+
+static inline void gn_study_add_metric(struct gn_study_outcome *o, const char *key, double value)
+{
+	snprintf(o->metrics[o->n_metrics].key, sizeof(o->metrics[0].key), "%s", key);
+	o->metrics[o->n_metrics++].value = value;
+}
 
 #endif

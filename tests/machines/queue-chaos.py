@@ -35,7 +35,8 @@ def done():
 same("at home: exit status", gn("study", study, "-o", "here").returncode, 0)
 workers = [worker() for _ in range(4)]
 away = Process(GN, "study", study, "-o", "away", "--queue", url)
-for kill, moment in enumerate(sorted(dice.sample(range(1, 1200), 30))):
+for kill, moment in enumerate(sorted(dice.sample(range(1, 1000), 30))):
+    moment = max(moment, done() + 1)  # three kills at one blow may look like a poison job
     until(f"{moment} runs", lambda: done() >= moment or away.poll() is not None)
     victim = dice.randrange(4)
     workers[victim].kill()

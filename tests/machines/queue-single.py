@@ -3,13 +3,14 @@
 """Single runs over a queue: submit, status, wait, fetch, revoke and queue."""
 import glob
 import os
+import signal
 import sys
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from cases import GN, WORK, case, finish, gn
-from queues import Process, Stranger, begin, broker, has, join, same, same_rows, split, sql, until, worker, write
+from queues import OWN_MACHINE, Process, Stranger, begin, broker, has, join, same, same_rows, split, sql, until, worker, write
 
 begin()
 
@@ -163,8 +164,10 @@ fails("programs cannot be simulated", ["submit", programs], 2, "--live")
 runs = [submit(programs, "--live", "--with", "home/lib") for _ in range(2)]
 case("a live run always runs", runs[0] != runs[1])
 plugin = submit(net, "--live")
+absent = submit(programs, "--live", "--set", "nodes.a.command=nosuchprogram")
 with worker(before="export GOSSIPNET_PASSWORD=$(cat broker/password)"):
     gn("wait", *runs)
+    fails("a program that the worker lacks", ["wait", absent], 1, "nosuchprogram.*not found")
     has("a plugin as root", until("a refusal", lambda: "refuses" in (s := status(plugin)) and s), "--trust")
 fails("fetch ends as the run did", ["fetch", runs[0], "-o", "live"], 1, "check.sh.*7")
 same("a program has its files, and no password", Path("live/nodes/a/output").read_text(), "hello from a\n")
@@ -172,4 +175,15 @@ with worker("--trust"):
     gn("wait", plugin)
 gn("fetch", plugin, "-o", "trusted")
 same("with --trust", sql("trusted/run.db", "SELECT value FROM meta WHERE key = 'protocol'"), [("mongering",)])
+
+run = submit(net, "--live")
+job = stranger.take("gossipnet.live")
+stranger.send(*job, "gossipnet.live")
+with worker("--trust", before=OWN_MACHINE) as slow:
+    os.kill(int(until("its start", lambda: job_of(slow))), signal.SIGSTOP)
+    stranger.send(*job, "gossipnet.live")
+    with worker("--trust") as quick:
+        gn("wait", run)
+    until("the other to give way", lambda: not job_of(slow))
+has("a job that is delivered twice has one result", status(run), rf"^done on worker \S+:{quick.pid}$")
 finish()

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 """Studies over a queue: what jobs carry, and workers that cannot, crash or lie."""
+import fcntl
 import glob
 import os
 import re
@@ -10,7 +11,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from cases import GN, case, finish, gn
-from queues import Process, Stranger, begin, has, join, same, same_rows, split, sql, until, worker, write
+from queues import OWN_MACHINE, Process, Stranger, begin, has, join, same, same_rows, split, sql, until, worker, write
 
 url = begin()
 gn("queue")  # makes the queues
@@ -70,6 +71,8 @@ for name, how, sentence in [
     with worker("--no-live", **how) as w:
         refused.says(name, rf"worker \S+:{w.pid} refuses, so the runs wait for another: {sentence}")
         w.says(f"{name}: the worker's log", sentence)
+with worker("--no-live", before="mount -t tmpfs -o noexec none tmp"):
+    refused.says("a plugin that cannot be loaded there", "refuses.*cannot load")
 completes("after refusals", refused, "refused")
 
 stranger.channel.queue_declare("gossipnet.study.aside")
@@ -102,12 +105,22 @@ with worker("--no-live"):
     process.ends("after lies")
 same_rows("after lies", "lied/study.db", "one/study.db")
 
+asker = None
+stranger.channel.queue_purge("gossipnet.sim")
 for sig, status in (15, 1), (9, -9):
     process = study(small, "stopped")
-    stranger.send(*stranger.take())
+    job = until("a job of this study", lambda: (job := stranger.take())[0].reply_to != asker and job)
+    asker = job[0].reply_to
+    stranger.send(*job)
     process.send_signal(sig)
     process.ends(f"signal {sig}", status)
 completes("going on", study(small, "stopped"), "stopped")
+
+taken = os.open("/run/lock/gossipnet-machine", os.O_RDONLY)
+fcntl.flock(taken, fcntl.LOCK_EX)
+with worker("--no-live"), worker("--no-live", before=OWN_MACHINE):
+    study(small, "elsewhere").ends("while a live run has this machine, jobs go on to another")
+os.close(taken)
 
 poison = write("poison.yaml", """
 topology: {nodes: [{name: n, count: 10}], gossip: {protocol: ./misbehaving.so}}
