@@ -22,11 +22,12 @@ void gn_site_init(struct gn_site *s, const struct gn_computer *c, const char *st
 	s->machine.patience = patience;
 	s->machine.folder = s->folder;
 	snprintf(s->note, sizeof(s->note), "%s/machine-%s", study_folder, c->machine.name);
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(s->note, "re");
+	FILE *f = fopen(s->note, "re");
 
 	if (!f || fscanf(f, "%" SCNx64 " %4095[^\n]", &s->purpose, s->folder) != 2 || *s->folder != '/' ||
 	    fnmatch("gossipnet-*.????????????????", basename(s->folder), 0))
 		*s->folder = '\0';
+	gn_fclose_p(&f);
 }
 
 static int write_note(const void *site, FILE *f, struct gn_err *err GN_UNUSED)

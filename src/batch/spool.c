@@ -64,7 +64,7 @@ int gn_spool_record_add(struct gn_buffer *to, const struct gn_spool_record *reco
 {
 	char path[GN_SPOOL_PATH], line[2 * GN_SPOOL_PATH];
 
-	snprintf(line, sizeof(line), "%u %s %zu\n", record->file.stage,
+	snprintf(line, sizeof(line), "%u %s %zu\n", (unsigned)record->file.stage,
 		 basename(gn_spool_path(&record->file, path)), record->n);
 	if (!gn_buffer_add(to, line, strlen(line), SIZE_MAX) ||
 	    !gn_buffer_add(to, record->bytes, record->n, SIZE_MAX))
