@@ -35,7 +35,7 @@ dump() {
 
 timing() { sql "$1/study.db" 'SELECT * FROM timing ORDER BY run'; }
 
-strace -o writes -e trace=pwrite64 "$GN" study small.yaml -q || not_ok "a study left alone: exit status $?"
+strace -E ASAN_OPTIONS=detect_leaks=0 -o writes -e trace=pwrite64 "$GN" study small.yaml -q || not_ok "a study left alone: exit status $?"
 writes=$(grep -c ^pwrite64 writes)
 same "a study left alone: runs" "$(sql results/small/study.db 'SELECT count(*) FROM run')" "$runs"
 check "a report is written" [ -s results/small/report.md ]
