@@ -11,7 +11,6 @@
 #include "queue/messages.h"
 #include "queue/portions.h"
 #include "util/log.h"
-#include "view/view.h"
 
 #define ORPHANED_AFTER (3600 * GN_SEC) /* the answers to a study that was killed */
 
@@ -48,7 +47,6 @@ static void say_once(struct study *s, const char *text)
 	if (json_object_get(s->said, text))
 		return;
 	json_object_set_new_nocheck(s->said, text, json_true());
-	gn_progress_clear(stderr);
 	gn_log(GN_LOG_WARNING, "%s", text);
 }
 
@@ -118,7 +116,6 @@ static void give_up(struct study *s, struct job *j, const struct gn_note *n)
 	}
 	gn_wrap(&why, 0, "given up after %d tries, by worker %s", GN_JOB_TRIES, n->worker);
 	gn_study_fail_run(s->work->plan, j->portion.runs[0], -EIO, why.text, &named);
-	gn_progress_clear(stderr);
 	gn_log(s->n_given_up++ < NAMED_MAX ? GN_LOG_ERROR : GN_LOG_DEBUG, "%s", named.text);
 	forget(s, j);
 }
@@ -264,7 +261,6 @@ static int carry_out(struct study *s, struct gn_err *err)
 			r = turn(s, err);
 			continue;
 		}
-		gn_progress_clear(stderr);
 		gn_broker_disconnect(s->broker);
 		r = gn_broker_reconnect(s->broker, &patience, err);
 		r = r ? r : attach(s, err);

@@ -6,6 +6,7 @@
 
 static enum gn_log_level log_level = GN_LOG_INFO;
 static int log_file = -1;
+static bool over_progress;
 
 void gn_log_set_level(enum gn_log_level level)
 {
@@ -15,6 +16,11 @@ void gn_log_set_level(enum gn_log_level level)
 void gn_log_set_file(int fd)
 {
 	log_file = fd;
+}
+
+void gn_log_set_over_progress(bool shown)
+{
+	over_progress = shown;
 }
 
 void gn_log(enum gn_log_level level, const char *fmt, ...)
@@ -28,7 +34,7 @@ void gn_log(enum gn_log_level level, const char *fmt, ...)
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	if (level <= log_level)
-		fprintf(stderr, "%s%s\n", prefix[level], line);
+		fprintf(stderr, "%s%s%s\n", over_progress ? "\r\033[K" : "", prefix[level], line);
 	if (log_file >= 0)
 		dprintf(log_file, "%s%s\n", prefix[level], line);
 }

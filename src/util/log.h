@@ -13,6 +13,9 @@ void gn_log_set_level(enum gn_log_level level);
 /* Also append every message, whatever its level, to this descriptor (borrowed; -1: to none). */
 void gn_log_set_file(int fd);
 
+/* A terminal shows progress in its last line, or does no more: messages take that line. */
+void gn_log_set_over_progress(bool shown);
+
 /* A line without newline at its end. */
 void gn_log(enum gn_log_level level, const char *fmt, ...) GN_PRINTF(2, 3);
 

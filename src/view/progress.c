@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "util/log.h"
 #include "view/numbers.h"
 #include "view/view.h"
 
@@ -136,6 +137,7 @@ void gn_progress_show(struct gn_progress *p, const struct gn_status *s, gn_time 
 	fflush(p->f);
 	snprintf(p->last_phase, sizeof(p->last_phase), "%s", s->phase);
 	p->last_shown = now;
+	gn_log_set_over_progress(p->terminal);
 }
 
 void gn_progress_clear(FILE *f)
@@ -151,4 +153,5 @@ void gn_progress_end(struct gn_progress *p)
 	if (p->last_phase[0])
 		gn_progress_clear(p->f);
 	p->last_phase[0] = '\0';
+	gn_log_set_over_progress(false);
 }
