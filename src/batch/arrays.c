@@ -46,6 +46,12 @@ int gn_site_ask(struct gn_site *s, struct gn_err *err)
 	if (r == 0 && s->state != before)
 		gn_log(s->state == GN_SCHEDULED_HELD ? GN_LOG_WARNING : GN_LOG_DEBUG, "%s: job %s is %s",
 		       s->machine.name, s->ids[0], gn_scheduled_name(s->state));
+	if (r == 0 && *arrays->reason && strcmp(arrays->reason, "None") &&
+	    strcmp(arrays->reason, s->said.reason)) {
+		gn_log(GN_LOG_INFO, "%s: job %s waits; the scheduler's reason: %s", s->machine.name,
+		       s->ids[0], arrays->reason);
+		s->said = *arrays;
+	}
 	return r;
 }
 
@@ -110,6 +116,9 @@ int gn_site_submit(struct gn_site *s, uint32_t jobs, bool live, struct gn_err *e
 	int r = gn_scheduler_submit(&s->machine, &q, id, err);
 
 	s->machine.patience = usual;
+	if (r == -EREMOTEIO && *s->ids[0] &&
+	    gn_scheduler_status(&s->machine, &(struct gn_scheduled){ .id = s->ids[0] }, 1, NULL))
+		r = -ENOTCONN; /* no refusal: it answers nothing */
 	if (gn_site_again(s, &r, err) || r == -ECANCELED)
 		return gn_site_recall(s, err);
 	if (r < 0)

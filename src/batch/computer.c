@@ -52,10 +52,7 @@ static const char *mistake_of(const struct raw_machine *m, const struct gn_key *
 {
 	if (k->type == GN_TYPE_TEXT && !*f->text)
 		return "must not be empty";
-	if (m->type.number == GN_MACHINE_LOCAL &&
-	    gn_has_word("host port user key known_hosts ssh_config", k->name))
-		return "needs type: ssh";
-	if (m->scheduler.number == GN_SCHEDULER_NONE && !m->scheduler.bad &&
+	if (!m->scheduler.at && /* its tasks would run on the login node */
 	    gn_has_word("account partition options", k->name))
 		return "needs scheduler: slurm or pbs";
 	if (f == &m->send && m->installed.at)
@@ -78,21 +75,32 @@ static void check(struct gn_report *report, const struct gn_yaml *y, const struc
 		gn_mistake_at(report, y->key_place, "%s needs host, or type: local", y->key);
 }
 
-/* Not 12:00, which people and schedulers read differently. */
-static gn_dur walltime_of(struct gn_report *report, const struct gn_field *f)
+/* 90min, 1h30m. Return: 0 if it is no such text. */
+static int64_t seconds_of(const char *text)
 {
 	static const char units[] = "smhd";
 	static const int64_t sizes[] = { 1, 60, 3600, 86400 };
-	char *end;
+	int64_t seconds = 0;
 
+	for (char *end; *text; text = end + (strncmp(end, "min", 3) ? 1 : 3)) {
+		const long n = strtol(text, &end, 10);
+		const char *unit = end > text && *end ? strchr(units, *end) : NULL;
+
+		if (!unit || n < 0 || n >= 100000 || seconds > INT32_MAX)
+			return 0;
+		seconds += n * sizes[unit - units];
+	}
+	return seconds;
+}
+
+/* Not 12:00 or 12, which people and schedulers read differently. */
+static gn_dur walltime_of(struct gn_report *report, const struct gn_field *f)
+{
 	if (!f->text)
 		return 0;
-	const long n = strtol(f->text, &end, 10);
-	const char *unit = *end && !end[1] ? strchr(units, *end) : NULL;
-	int64_t seconds = unit && n > 0 && n < 100000 ? n * sizes[unit - units] : 0;
+	const int64_t seconds = strchr(f->text, ':') != strrchr(f->text, ':') ? gn_walltime_parse(f->text)
+									      : seconds_of(f->text);
 
-	if (strchr(f->text, ':') != strrchr(f->text, ':'))
-		seconds = gn_walltime_parse(f->text);
 	if (seconds <= 0)
 		gn_mistake_at(report, f->at->place,
 			      "walltime must be such as 30m, 12h, 01:30:00 or 2-00:00:00");
@@ -101,15 +109,8 @@ static gn_dur walltime_of(struct gn_report *report, const struct gn_field *f)
 
 static const char *file_of(struct gn_yaml_reader *r, const struct gn_field *f)
 {
-	const char *home = getenv("HOME");
+	const char *path = gn_machine_file(r, f);
 
-	if (!f->text)
-		return NULL;
-	const char *path = home && !strncmp(f->text, "~/", 2)
-				   ? gn_arena_format(r->arena, "%s%s", home, f->text + 1)
-				   : gn_yaml_path(r, f->at);
-
-	r->report->no_memory |= !path;
 	if (path && access(path, R_OK) < 0)
 		gn_mistake_at(r->report, f->at->place, "%s: %s: %s", f->at->key, path, strerror(errno));
 	return path;
@@ -125,10 +126,31 @@ static const char *const *words_of(struct gn_yaml_reader *r, const struct gn_fie
 	return words;
 }
 
-static void take(struct gn_computer *c, struct gn_yaml_reader *r, const struct gn_yaml *y)
+static bool says(const struct gn_yaml *machine, const char *key, const char *text)
+{
+	const struct gn_yaml *y = gn_yaml_get(machine, key);
+
+	return y && y->kind == GN_YAML_SCALAR && !strcmp(y->text, text);
+}
+
+/* People fill in a form, and change a word of it for a try. */
+static void drop_idle_keys(struct gn_yaml *machine)
+{
+	for (const struct gn_yaml *y = machine->first, *next; y; y = next) {
+		next = y->next;
+		if (gn_yaml_is_null(y) ||
+		    (says(machine, "type", "local") &&
+		     gn_has_word("host port user key known_hosts ssh_config", y->key)) ||
+		    (says(machine, "scheduler", "none") && gn_has_word("account partition options", y->key)))
+			gn_yaml_remove(machine, y);
+	}
+}
+
+static void take(struct gn_computer *c, struct gn_yaml_reader *r, struct gn_yaml *y)
 {
 	struct raw_machine m = { 0 };
 
+	drop_idle_keys(y);
 	gn_schema_walk_as(&schema, y, &m, r->arena, r->report);
 	check(r->report, y, &m);
 	c->machine = (struct gn_machine){
@@ -161,7 +183,7 @@ static void choose(struct gn_computer *c, struct gn_yaml_reader *r, const struct
 {
 	const struct gn_yaml *inner = gn_yaml_get(root, "machines");
 	const struct gn_yaml *all = inner && inner->kind == GN_YAML_MAP ? inner : root;
-	const struct gn_yaml *y = gn_yaml_get(all, name);
+	struct gn_yaml *y = gn_yaml_get(all, name);
 	struct gn_list names = { 0 };
 
 	for (const struct gn_yaml *other = all->first; other; other = other->next) {

@@ -62,5 +62,5 @@ bool gn_site_bears(void *since)
 	sigset_t pending;
 
 	sigpending(&pending);
-	return passed < (sigismember(&pending, SIGINT) ? 10 : 120) * GN_SEC;
+	return passed < (sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) ? 10 : 120) * GN_SEC;
 }

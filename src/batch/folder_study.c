@@ -18,13 +18,25 @@ static int visit(struct gn_site *s, struct gn_ledger *l, struct gn_err *err)
 	gn_script_add(&c.script, "%s batch visit", gn_site_enter(s, &c.script));
 	int r = gn_site_call(s, &c, "its folder cannot be used", err);
 
+	s->keep = *s->ids[0];
 	if (r < 0)
 		return r;
 	r = gn_ledger_read(l, &c.output, !gn_scheduled_is_alive(s->state), err);
-	s->keep = (r < 0 && (r != -ECANCELED || s->keep)) || l->n_unread;
+	s->keep = r < 0 || l->n_unread;
 	if (l->n_ended)
 		s->in_vain = 0;
 	return r;
+}
+
+/* The user wants the end: what is done comes home first. */
+static void visit_once_more(struct gn_site *s, struct gn_ledger *l)
+{
+	gn_time since = gn_now();
+	struct gn_err unheard;
+
+	s->machine.patience = &(struct gn_patience){ gn_site_bears, &since };
+	visit(s, l, &unheard);
+	s->machine.patience = NULL;
 }
 
 /* Return: how many, or -Exxx. */
@@ -84,6 +96,8 @@ int gn_batch_study(const void *context, struct gn_study_work *w, struct gn_err *
 		gn_ledger_divide(&ledger, site.tasks);
 	while (r == 0)
 		r = take_turn(&site, &ledger, err);
+	if (r == -ECANCELED && *site.ids[0] && !site.down_since)
+		visit_once_more(&site, &ledger);
 	site.keep |= site.down_since != 0;
 	gn_site_close(&site);
 	if (r < 0)

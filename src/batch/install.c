@@ -44,13 +44,18 @@ static int add_task(const struct gn_site *s, bool live, const struct gn_broker_l
 	GN_CLEANUP(gn_script_done) struct gn_script task = { 0 };
 
 	gn_script_add(&task, "#!/bin/sh\ncd\n%s\n", s->machine.setup ? s->machine.setup : "");
-	gn_script_add(&task, "exec %s", gn_site_enter(s, &task));
-	if (login)
-		gn_script_add(&task, " worker %s --cores 1%s%s%s", gn_script_word(&task, login->addresses),
-			      live ? "" : " --no-live", login->password ? " --password-file password" : "",
+	const char *program = gn_site_enter(s, &task);
+
+	if (login) {
+		gn_script_add(&task, "set -- %s%s%s\n", gn_script_word(&task, login->addresses),
+			      login->password ? " --password-file password" : "",
 			      login->ca_file ? " --ca-file authority" : "");
-	else
-		gn_script_add(&task, " batch task");
+		/* A worker would wait for ever on a node that does not reach the broker. */
+		gn_script_add(&task, "%s queue \"$@\" >/dev/null || exit\n", program);
+		gn_script_add(&task, "exec %s worker \"$@\" --cores 1%s", program, live ? "" : " --no-live");
+	} else {
+		gn_script_add(&task, "exec %s batch task", program);
+	}
 	gn_script_add(&task, "%s\n", s->computer->trust ? " --trust" : "");
 	if (task.no_memory)
 		return gn_fail(err, -ENOMEM, "out of memory");

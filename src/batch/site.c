@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "util/log.h"
 #include "util/save.h"
@@ -23,10 +24,19 @@ void gn_site_init(struct gn_site *s, const struct gn_computer *c, const char *st
 	s->machine.folder = s->folder;
 	snprintf(s->note, sizeof(s->note), "%s/machine-%s", study_folder, c->machine.name);
 	FILE *f = fopen(s->note, "re");
+	unsigned scheduler;
+	uint64_t home;
+	struct stat st;
 
-	if (!f || fscanf(f, "%" SCNx64 " %4095[^\n]", &s->purpose, s->folder) != 2 || *s->folder != '/' ||
+	s->home = stat(study_folder, &st) ? 0 : st.st_ino;
+	if (!f ||
+	    fscanf(f, "%" SCNx64 " %" SCNu64 " %u %4095[^\n]", &s->purpose, &home, &scheduler, s->folder) !=
+		    4 ||
+	    home != s->home || scheduler > GN_SCHEDULER_PBS || *s->folder != '/' ||
 	    fnmatch("gossipnet-*.????????????????", basename(s->folder), 0))
 		*s->folder = '\0';
+	else
+		s->machine.scheduler = (enum gn_scheduler_kind)scheduler;
 	gn_fclose_p(&f);
 }
 
@@ -34,7 +44,8 @@ static int write_note(const void *site, FILE *f, struct gn_err *err GN_UNUSED)
 {
 	const struct gn_site *s = site;
 
-	fprintf(f, "%016" PRIx64 " %s\n", s->purpose, s->folder);
+	fprintf(f, "%016" PRIx64 " %" PRIu64 " %u %s\n", s->purpose, s->home, s->machine.scheduler,
+		s->folder);
 	return 0;
 }
 
@@ -116,8 +127,14 @@ int gn_site_open(struct gn_site *s, const struct gn_study_work *w, const struct 
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
 	const uint64_t purpose = purpose_of(w->plan, login);
 	char *facts[FACTS];
-	int r = survey(s, &c, facts, err);
+	int r = 0;
 
+	if (s->machine.scheduler != s->computer->machine.scheduler)
+		r = gn_fail(
+			err, -EINVAL,
+			"%s: this study has left a job with scheduler: %s; name that again, or cancel it and remove %s",
+			s->machine.name, gn_scheduler_names[s->machine.scheduler], s->note);
+	r = r < 0 ? r : survey(s, &c, facts, err);
 	if (r < 0) {
 		*s->folder = '\0'; /* what is there goes on */
 		return r;

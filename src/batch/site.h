@@ -19,6 +19,7 @@ struct gn_site {
 	char note[PATH_MAX];
 	char folder[PATH_MAX]; /* absolute; empty: there is none */
 	uint64_t purpose;      /* a hash of the study and the version that it is for */
+	uint64_t home;	       /* the inode of the study's folder: a copy of that has no claim */
 	uint32_t tasks;
 	bool reached;	    /* from then on an outage is waited out */
 	bool keep;	    /* the folder may have answers that are not at home */
@@ -26,6 +27,7 @@ struct gn_site {
 
 	char ids[GN_SITE_ARRAYS][GN_SCHEDULER_ID]; /* the newest first; then empty ones */
 	enum gn_scheduled_state state;		   /* of the newest that is alive, else of the newest */
+	struct gn_scheduled said;		   /* the last reason why it waits */
 	gn_time submitted;
 	unsigned in_vain; /* arrays since the caller has cleared it */
 };

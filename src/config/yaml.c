@@ -205,8 +205,9 @@ static const char *scalar_text(struct parse *p, const yaml_event_t *e)
 static void refuse_properties(struct parse *p, const yaml_mark_t *at, const void *anchor, const void *tag)
 {
 	if (anchor)
-		gn_mistake_at(p->r->report, place_of(p, at),
-			      "anchors are not supported: give nodes a common group, or use include");
+		gn_mistake_at(
+			p->r->report, place_of(p, at),
+			"anchors are not supported: give nodes a common group, use include, or put a text in quotes");
 	if (tag)
 		gn_mistake_at(p->r->report, place_of(p, at), "tags are not supported");
 }
@@ -257,8 +258,9 @@ static void on_start(struct parse *p, enum gn_yaml_kind kind, const yaml_mark_t 
 
 static void on_alias(struct parse *p, const yaml_event_t *e)
 {
-	gn_mistake_at(p->r->report, place_of(p, &e->start_mark),
-		      "aliases are not supported: give nodes a common group, or use include");
+	gn_mistake_at(
+		p->r->report, place_of(p, &e->start_mark),
+		"aliases are not supported: give nodes a common group, use include, or put a text in quotes");
 	if (wants_key(p)) {
 		p->stop = true;
 		return;

@@ -145,27 +145,31 @@ static json_t *first_rows(const json_t *head)
 	return rows;
 }
 
-/* Make an answer's first run here as well, and note whether it is the same. If this machine cannot, nothing
- * is known. */
+static bool is_before(void *end)
+{
+	return gn_now() < *(const gn_time *)end;
+}
+
+/* Make an answer's first run here as well, and note whether it is the same. If this machine cannot, the
+ * worker is believed. */
 static int repeat(struct gn_study_jobs *j, const json_t *head, uint32_t run, struct gn_err *err)
 {
+	gn_time end = gn_now() + 10 * REPEATED_UP_TO;
 	const struct gn_job_options o = { .worker = "",
 					  .at_once = true,
-					  .patience =
-						  &(struct gn_patience){ gn_study_work_goes_on, j->work } };
+					  .patience = &(struct gn_patience){ is_before, &end } };
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer job = { 0 }, answer = { 0 };
 	GN_CLEANUP(gn_parcel_done) struct gn_parcel own = { 0 };
 	const int r = gn_study_jobs_make(j, &run, 1, &job, err);
 
 	if (r)
 		return r;
-	if (gn_job_run(&o, job.text, job.n, &answer, NULL) == GN_JOB_STOPPED)
-		return -ECANCELED;
-	if (gn_parcel_open(answer.text, answer.n, &own, NULL))
-		return 0;
+	if (gn_job_run(&o, job.text, job.n, &answer, NULL) == GN_JOB_DONE)
+		gn_parcel_open(answer.text, answer.n, &own, NULL);
 	json_auto_t *ours = first_rows(own.head), *theirs = first_rows(head);
 
-	json_object_set_new(j->believed, gn_text_at(head, "worker"), json_boolean(json_equal(ours, theirs)));
+	json_object_set_new(j->believed, gn_text_at(head, "worker"),
+			    json_boolean(!ours || json_equal(ours, theirs)));
 	return 0;
 }
 

@@ -21,7 +21,7 @@ int gn_study_jobs_make(struct gn_study_jobs *j, const uint32_t *runs, uint32_t n
 		       struct gn_err *err);
 
 /* Add the runs of an answer of gn_job_run() that are missing. Return: 0; -EBADMSG: it is not believed, and
- * nothing was added; -ECANCELED: the user wants the end; -Exxx. */
+ * nothing was added; -Exxx. */
 int gn_study_jobs_take(struct gn_study_jobs *j, const char *answer, size_t n, struct gn_err *err);
 
 /* What a run takes by the answers so far; GN_NEVER: there are none to go by. */

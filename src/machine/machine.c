@@ -17,3 +17,17 @@ const char *gn_machine_word_mistake(const char *word)
 		return "must not begin with -";
 	return word[strspn(word, allowed)] ? "may have only letters, digits and . _ - : @ % +" : NULL;
 }
+
+const char *gn_machine_file(struct gn_yaml_reader *r, const struct gn_field *f)
+{
+	const char *home = getenv("HOME");
+
+	if (!f->text)
+		return NULL;
+	const char *path = home && !strncmp(f->text, "~/", 2)
+				   ? gn_arena_format(r->arena, "%s%s", home, f->text + 1)
+				   : gn_yaml_path(r, f->at);
+
+	r->report->no_memory |= !path;
+	return path;
+}

@@ -3,6 +3,7 @@
 #ifndef GN_MACHINE_MACHINE_H
 #define GN_MACHINE_MACHINE_H
 
+#include "config/keys.h"
 #include "machine/throttle.h"
 #include "util/loop.h"
 
@@ -34,5 +35,8 @@ struct gn_machine {
 
 /* NULL if @word can be a host or a user; else what is wrong with it: "must not begin with -". */
 const char *gn_machine_word_mistake(const char *word);
+
+/* The local file that a key of a machine names, from ~/ or from where it is written; NULL: none. */
+const char *gn_machine_file(struct gn_yaml_reader *r, const struct gn_field *f);
 
 #endif

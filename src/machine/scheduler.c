@@ -113,6 +113,7 @@ static struct gn_scheduled read_line(char *line, int64_t now)
 	};
 	const bool waits = j.state == GN_SCHEDULED_QUEUED || (j.state == GN_SCHEDULED_HELD && j.run_s <= 0);
 
+	snprintf(j.reason, sizeof(j.reason), "%s", waits ? gn_shell_one_line(f[REASON]) : "");
 	j.queued_s = between(moment_of(f[SUBMITTED]), waits ? now : moment_of(f[STARTED]));
 	if (waits)
 		j.run_s = -1;
@@ -168,7 +169,7 @@ int gn_scheduler_status(struct gn_machine *m, struct gn_scheduled *jobs, size_t 
 	const struct gn_dialect *d = begin(m, &c.script);
 
 	for (size_t i = 0; i < n; i++) {
-		jobs[i] = (struct gn_scheduled){ jobs[i].id, GN_SCHEDULED_UNKNOWN, -1, -1, -1 };
+		jobs[i] = (struct gn_scheduled){ jobs[i].id, GN_SCHEDULED_UNKNOWN, -1, -1, -1, "" };
 		gn_dialect_option(&c.script, "", is_id(d, jobs[i].id) ? jobs[i].id : NULL);
 	}
 	gn_script_add(&c.script, "\n[ $# != 0 ] || exit 0\n%s", d->status);

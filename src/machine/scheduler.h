@@ -40,6 +40,7 @@ struct gn_scheduled {
 	enum gn_scheduled_state state;
 	int64_t walltime_s;	 /* its limit; -1: none, or not known */
 	int64_t queued_s, run_s; /* so far; -1: not known, or not begun */
+	char reason[64];	 /* why it waits, in the scheduler's word */
 };
 
 /* Jobs of all users; each task of an array counts. */

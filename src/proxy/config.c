@@ -111,17 +111,6 @@ static const char *kept(struct gn_yaml_reader *r, const char *text)
 	return text;
 }
 
-static const char *file_of(struct gn_yaml_reader *r, const struct gn_field *f)
-{
-	const char *home = getenv("HOME");
-
-	if (!f->text)
-		return NULL;
-	if (home && !strncmp(f->text, "~/", 2))
-		return kept(r, gn_arena_format(r->arena, "%s%s", home, f->text + 1));
-	return gn_yaml_path(r, f->at);
-}
-
 /* ---- the broker ---- */
 
 static const char *address_of(struct gn_yaml_reader *r, const struct raw_amqp *a)
@@ -153,10 +142,10 @@ static void take_broker(struct gn_yaml_reader *r, const struct raw_amqp *a, stru
 	if (!o->addresses)
 		o->addresses = address_of(r, a);
 	if (!o->ca_file)
-		o->ca_file = file_of(r, &a->ca_file);
+		o->ca_file = gn_machine_file(r, &a->ca_file);
 	if (!o->password_file) {
 		o->password = a->password.text;
-		o->password_file = file_of(r, &a->password_file);
+		o->password_file = gn_machine_file(r, &a->password_file);
 	}
 }
 
@@ -174,7 +163,7 @@ static const char *word_of(struct gn_yaml_reader *r, const struct gn_field *f)
 /* Some files name the public half, which ssh can use only with an agent. */
 static const char *key_of(struct gn_yaml_reader *r, const struct gn_field *f)
 {
-	const char *named = file_of(r, f);
+	const char *named = gn_machine_file(r, f);
 
 	if (!named || !gn_ends_in(named, ".pub"))
 		return named;
@@ -203,8 +192,8 @@ static void take_machine(struct gn_yaml_reader *r, struct gn_yaml *y, struct gn_
 		.user = word_of(r, &m.username),
 		.port = (uint16_t)m.port.number,
 		.key = key_of(r, &m.key),
-		.known_hosts = file_of(r, &m.known_hosts),
-		.ssh_config = file_of(r, &m.ssh_config),
+		.known_hosts = gn_machine_file(r, &m.known_hosts),
+		.ssh_config = gn_machine_file(r, &m.ssh_config),
 		.folder = m.folder.text && *m.folder.text ? m.folder.text : "~",
 		.setup = m.setup.text,
 		.scheduler = (enum gn_scheduler_kind)m.scheduler.number,

@@ -86,7 +86,8 @@ static int run(struct call *c)
 
 /* ---- files ---- */
 
-/* A connection that breaks leaves the file as it was. One that exists keeps its mode and its links. */
+/* A broken connection or a full disk leaves the file as it was, unless it has to be written in place to keep
+ * its links or its owner. */
 static int put(struct call *c)
 {
 	GN_CLEANUP(gn_free_p) char *bytes = malloc(strlen(text(c, "src_bytes")) + 1);
@@ -95,13 +96,16 @@ static int put(struct call *c)
 		return no_memory(c);
 	c->shell->input = bytes;
 	c->shell->n_input = (size_t)gn_bytes_of_base64(text(c, "src_bytes"), bytes);
-	gn_script_add(c->script,
-		      "dest=%s part=.gossipnet-put.$$\n"
-		      "case $dest in */*) part=${dest%%/*}/$part ;; esac\n"
-		      "trap 'rm -f \"$part\"' EXIT\n"
-		      "(set -C && cat >\"$part\") && [ $(wc -c <\"$part\") -eq %zu ] || exit\n"
-		      "if [ -e \"$dest\" ]; then cat \"$part\" >\"$dest\"; else mv \"$part\" \"$dest\"; fi",
-		      path(c, "dest"), c->shell->n_input);
+	gn_script_add(
+		c->script,
+		"dest=%s part=.gossipnet-put.$$\n"
+		"case $dest in */*) part=${dest%%/*}/$part ;; esac\n"
+		"trap 'rm -f \"$part\"' EXIT\n"
+		"(set -C && cat >\"$part\") && [ $(wc -c <\"$part\") -eq %zu ] || exit\n"
+		"plain=$(find \"$dest\" -prune -type f -links 1 -user \"$(id -u)\" -perm -200 2>/dev/null)\n"
+		"if [ ! -e \"$dest\" ] || { [ -n \"$plain\" ] && chmod --reference=\"$dest\" \"$part\"; }\n"
+		"then mv \"$part\" \"$dest\"; else cat \"$part\" >\"$dest\"; fi",
+		path(c, "dest"), c->shell->n_input);
 	return carry_out(c, "cannot write the file");
 }
 

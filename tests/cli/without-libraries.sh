@@ -35,4 +35,10 @@ has "view" "$(gn view run --no-open 2>&1)" 'built without libmicrohttpd'
 has "a filter of packets" "$(gn validate small.yaml --set capture.filter=udp 2>&1)" 'built without libpcap'
 has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohttpd'
 has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
+has "doctor" "$(gn doctor)" '^  librabbitmq +NO '
+# shellcheck disable=SC2016
+hidden='for p in ssh sbatch rabbitmq-server; do
+	for f in /usr/bin/$p /usr/sbin/$p; do [ ! -e $f ] || mount --bind /dev/null $f; done
+done; PATH=/usr/bin "$GN" doctor'
+same "doctor without broker, Slurm and ssh" "$(unshare -rm sh -c "$hidden" | grep -cE '^  (ssh|sbatch|rabbitmq-server) +NO ')" 3
 finish

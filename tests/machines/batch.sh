@@ -76,7 +76,7 @@ gated="setup=export TMPDIR=$TMPDIR GATE=$work/gate"
 # begin STUDY OPTION... and end: what it has said, and its status, is in $said.
 begin() {
 	: >log
-	env --default-signal=INT "$GN" study "$1.study.yaml" -o out --machine m "${@:2}" >/dev/null 2>>log &
+	env --default-signal=INT,HUP "$GN" study "$1.study.yaml" -o out --machine m "${@:2}" >/dev/null 2>>log &
 	pid=$!
 }
 end() {
@@ -113,7 +113,7 @@ refused() {
 
 # ---- the same rows
 
-machine tasks=4 walltime=2h account=a partition=main 'options=[--comment, a b]' poll=60s
+machine tasks=4 walltime=1h60min account=a partition=main 'options=[--comment, a b]' poll=60s
 study big
 completes "Slurm over ssh" big
 same "... of 2000 runs" "$(runs)" 2000
@@ -123,7 +123,8 @@ study small
 completes "qsub, and a protocol of one's own" small
 rm -r out machines.yaml
 mkdir -p home/.config/gossipnet
-echo "machines: {m: {type: local, poll: 100ms, installed: '$GN'}}" >home/.config/gossipnet/machines.yaml
+echo "machines: {m: {type: local, host: h, scheduler: none, account: a, folder: , poll: 100ms,
+  installed: '$GN'}}" >home/.config/gossipnet/machines.yaml
 study small
 completes "local, without a scheduler, installed" small
 rm -r home/.config
@@ -205,13 +206,38 @@ completes "... and finishes" small
 machine "$gated"
 begin small && at_gate
 { kill -KILL $pid && end; } 2>/dev/null
+cp -r out copy && gn study -q small.study.yaml -o copy && gn study -q small.study.yaml -o copy --machine m
+check "a copy of the study's folder leaves the array alone" test -e "/proc/$held"
+sed s/slurm/none/ machines.yaml >other.yaml && study small --machines other.yaml
+has "another scheduler does not orphan it" "$said" 'has left a job with scheduler: slurm[^|]*\|2$'
 gn study -q small.study.yaml -o out && study small
 same "... or is cancelled, if the study was finished at home" "$said $(left)" "0 mine"
+
+machine options=--begin=now+1hour
+begin small && soon grep -q "the scheduler's reason: BeginTime" log
+ok "a job that waits says why"
+kill -STOP $pid
+scontrol update job "$(squeue -h -o %F)" starttime=now
+soon eval '[ -z "$(squeue -h)" ]'
+kill -HUP $pid && kill -CONT $pid && end
+same "what is done at a signal comes home" "$(runs) $(left)" "31 mine"
+
+cat >failing <<EOF
+#!/bin/sh
+[ "\$2" != visit ] || [ ! -e ids ] || [ -e $work/gate/open ] || { echo Stale file handle >&2; exit 1; }
+exec "$GN" "\$@"
+EOF
+chmod +x failing
+machine "installed=$work/failing"
+study small
+has "a folder that cannot be read is kept" "$said" 'is left; the same command fetches.*Stale file handle\|1$'
+touch gate/open && study small
+completes "... and taken up again" small
 
 machine "setup=export TMPDIR=$TMPDIR POISON=1" scheduler=none
 refused "a run that always fails is named" 'given up after 3 tries: .*own.*seed 31'
 same "... and the others are kept" "$(runs)" 30
-mv out partial && machine "$gated" scheduler=none walltime=2s && mv partial out
+mv out partial && machine "$gated" scheduler=none walltime=5s && mv partial out
 refused "a run that outlasts the walltime" 'given up after 3 tries: .*walltime is too short'
 
 # ---- refusals
@@ -263,13 +289,12 @@ n: {type: local}|no machine "m", only n
 m: {scheduler: slurm}|1:1: m needs host
 m: {hostname: 127.0.0.1}|1:5: .*write host
 m: {host: -V}|1:11: host must not begin with -
-m: {host: -V, type: local}|host needs type: ssh
 m: {type: local, scheduler: lsf}|none, slurm, pbs
 m: {type: local, account: a}|needs scheduler
 m: {type: local, walltime: "12:00"}|walltime must be
 m: {type: local, tasks: 0}|tasks
 m: {type: local, folder: $SCRATCH}|no variables
-m: {type: local, folder: }|folder
+m: {type: local, folder: ""}|folder
 m: {type: local, send: absent}|absent: No such file
 m: {type: local, send: old, installed: g}|exclude each other
 EOF
@@ -292,4 +317,7 @@ touch gate/open && end
 completes "workers, cancelled once" small
 machine 'setup=test -z "$SLURM_JOB_ID" || { echo broken node; exit 1; }'
 refused "workers that never start" 'have done nothing.*broken node' "${queue[@]}"
+printf '#!/bin/sh\nexec unshare -n "%s" "$@"\n' "$GN" >failing
+machine "installed=$work/failing" scheduler=none
+refused "nodes that do not reach the broker" 'have done nothing.*amqps://' "${queue[@]}"
 finish

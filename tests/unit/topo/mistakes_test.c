@@ -45,8 +45,8 @@ static const struct {
 	  "t.yaml:1:7: a text may not hold line breaks, tabs or control characters\n"
 	  "t.yaml:1:7: name \"?\" may only have letters, digits, - _ and .\n" },
 	{ "anchor and alias", "nodes: &a [{name: n, count: 3}]\nlinks: *a\n",
-	  "t.yaml:1:8: anchors are not supported: give nodes a common group, or use include\n"
-	  "t.yaml:2:8: aliases are not supported: give nodes a common group, or use include\n" },
+	  "t.yaml:1:8: anchors are not supported: give nodes a common group, use include, or put a text in quotes\n"
+	  "t.yaml:2:8: aliases are not supported: give nodes a common group, use include, or put a text in quotes\n" },
 	{ "tag", "nodes: [{name: !!str n, count: 2}]\n", "t.yaml:1:16: tags are not supported\n" },
 	{ "map as key", "? [a, b]\n: c\n",
 	  "t.yaml:1:3: a key must be a single word: is a } or ] missing before it?\n" },
