@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # The images of compose.yaml. The context is the top of the sources: workers have the version of this checkout.
-FROM docker.io/library/debian:12-slim AS base
+FROM debian:12-slim AS base
 ARG DEBIAN_FRONTEND=noninteractive
 
 FROM base AS broker
