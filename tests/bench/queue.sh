@@ -45,7 +45,7 @@ export XDG_CACHE_HOME=$work/cache
 echo '{nodes: [{name: n, count: 1000000}], until: informed, network: {delay: 5ms}}' >net.yaml
 for sets in 'log=coverage' 'nodes.n.count=100000'; do
 	echo "# $sets: $(seconds sim net.yaml --set $sets) s without the cache," \
-		"$(GOSSIPNET_CACHE_SIZE=1g seconds sim net.yaml --set $sets) s the first time," \
-		"$(GOSSIPNET_CACHE_SIZE=1g seconds sim net.yaml --set $sets) s the second"
+		"$(GOSSIPNET_CACHE_SIZE=1024m seconds sim net.yaml --set $sets) s the first time," \
+		"$(GOSSIPNET_CACHE_SIZE=1024m seconds sim net.yaml --set $sets) s the second"
 done
 finish
