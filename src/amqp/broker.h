@@ -69,7 +69,8 @@ struct gn_queue_counts {
 };
 
 int gn_broker_declare(struct gn_broker *b, const struct gn_queue *q, struct gn_err *err);
-/* Return: also -ENOENT, which disturbs neither connection nor deliveries. @ret: or NULL. */
+/* Return: also -ENOENT, or -EHOSTDOWN: its node of the cluster is down. These disturb neither connection nor
+ * deliveries. @ret: or NULL. */
 int gn_broker_look(struct gn_broker *b, const char *queue, struct gn_queue_counts *ret, struct gn_err *err);
 /* If it is there. */
 int gn_broker_delete(struct gn_broker *b, const char *queue, struct gn_err *err);
@@ -116,7 +117,7 @@ int gn_broker_consume(struct gn_broker *b, const char *queue, uint16_t prefetch,
 int gn_broker_cancel(struct gn_broker *b, struct gn_err *err);
 /* The next of them. Return: also -EAGAIN: none by @until. */
 int gn_broker_receive(struct gn_broker *b, gn_time until, struct gn_amqp_delivery *ret, struct gn_err *err);
-/* The first message of a queue. Return: also -EAGAIN: it is empty; -ENOENT, harmless as above. */
+/* The first message of a queue. Return: also -EAGAIN: it is empty; -ENOENT, -EHOSTDOWN, as above. */
 int gn_broker_get(struct gn_broker *b, const char *queue, struct gn_amqp_delivery *ret, struct gn_err *err);
 
 /* Both do nothing with a delivery of an earlier connection. */

@@ -39,6 +39,11 @@ static void blocked(struct gn_broker *b, const amqp_connection_blocked_t *why)
 	       gn_broker_name(b), b->c.blocked);
 }
 
+static bool is_down(const amqp_channel_close_t *why)
+{
+	return gn_amqp_says(why->reply_text, "home node");
+}
+
 /* RabbitMQ also answers "not found" for a queue that it has but cannot reach: that one is not missing. */
 static int channel_closed(struct gn_broker *b, const amqp_frame_t *frame, struct gn_err *err)
 {
@@ -47,7 +52,7 @@ static int channel_closed(struct gn_broker *b, const amqp_frame_t *frame, struct
 	const bool missing =
 		gn_amqp_says(why->reply_text, "no queue") || gn_amqp_says(why->reply_text, "no exchange");
 
-	if (!idle || why->reply_code != AMQP_NOT_FOUND || !missing)
+	if (!idle || why->reply_code != AMQP_NOT_FOUND || !(missing || is_down(why)))
 		return gn_amqp_refused(b, why->reply_code, why->reply_text, err);
 	b->c.open[frame->channel] = false;
 	b->c.answer = frame->payload.method;
@@ -190,8 +195,14 @@ static int ask(struct gn_broker *b, enum gn_amqp_channel channel, amqp_method_nu
 
 	const amqp_method_number_t answer = b->c.answer.id;
 
-	if (answer == AMQP_CHANNEL_CLOSE_METHOD)
-		return gn_amqp_send(b, channel, AMQP_CHANNEL_CLOSE_OK_METHOD, &closed, err) ?: -ENOENT;
+	if (answer == AMQP_CHANNEL_CLOSE_METHOD) {
+		r = is_down(b->c.answer.decoded)
+			    ? gn_fail(err, -EHOSTDOWN,
+				      "%s: the queue is on a node of the cluster that is down; start that node",
+				      gn_broker_name(b))
+			    : -ENOENT;
+		return gn_amqp_send(b, channel, AMQP_CHANNEL_CLOSE_OK_METHOD, &closed, err) ?: r;
+	}
 	/* An answer has the number after that of its question. */
 	if (answer == method + 1 ||
 	    (method == AMQP_BASIC_GET_METHOD && answer == AMQP_BASIC_GET_EMPTY_METHOD))

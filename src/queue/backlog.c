@@ -16,7 +16,7 @@ static int read_mean(struct gn_broker *b, const struct gn_queue *times, gn_dur *
 		const int r = gn_broker_get(b, times->name, &d, err);
 
 		if (r)
-			return r == -EAGAIN ? 0 : r;
+			return r == -EAGAIN || r == -ENOENT || r == -EHOSTDOWN ? 0 : r;
 		json_auto_t *json = json_loadb(d.message.body, d.message.n, 0, NULL);
 
 		sum += (double)GN_MAX(gn_integer_at(json, "took_ns"), 0);

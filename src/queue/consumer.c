@@ -67,11 +67,11 @@ static void rest(const struct consumer *c, gn_dur pause)
 static int look(const struct job *j, struct gn_err *err)
 {
 	struct gn_note last;
+	const int r = j->ticket.broker ? gn_ticket_read(&j->ticket, &last, err)
+				       : gn_broker_look(j->c->broker, j->m->reply_to, NULL, err);
 
-	if (!j->ticket.broker)
-		return gn_broker_look(j->c->broker, j->m->reply_to, NULL, err);
-	const int r = gn_ticket_read(&j->ticket, &last, err);
-
+	if (!j->ticket.broker) /* a study makes another queue, and asks again */
+		return r == -EHOSTDOWN ? -ENOENT : r;
 	return !r && (last.state == GN_STATE_DONE || last.state == GN_STATE_REVOKED) ? -ENOENT : r;
 }
 
@@ -104,6 +104,17 @@ static int settle(const struct job *j, struct gn_err *err)
 	return r ? r : gn_broker_acknowledge(j->c->broker, j->delivery, err);
 }
 
+static int send_time(const struct consumer *c, gn_dur took, struct gn_err *err)
+{
+	const char *queue = gn_times_queue(c->live)->name;
+	const int r = gn_broker_look(c->broker, queue, NULL, err);
+
+	if (r)
+		return r == -ENOENT || r == -EHOSTDOWN ? 0 : r;
+	return gn_json_send(c->broker, queue, "time", NULL, json_pack("{sI}", "took_ns", (json_int_t)took),
+			    err);
+}
+
 static int send_answer(const struct job *j, const struct gn_buffer *answer, gn_dur took, struct gn_err *err)
 {
 	struct gn_broker *b = j->c->broker;
@@ -113,16 +124,15 @@ static int send_answer(const struct job *j, const struct gn_buffer *answer, gn_d
 					   .persistent = true,
 					   .body = answer->text,
 					   .n = answer->n };
-	int r = j->ticket.broker ? look(j, err) : gn_broker_publish(b, &m, err);
+	int r = look(j, err);
 
 	if (r == -ENOENT)
 		return settle(j, err);
-	if (!r && j->ticket.broker)
-		r = gn_ticket_answer(&j->ticket, j->c->o.worker, answer, err);
+	if (!r)
+		r = j->ticket.broker ? gn_ticket_answer(&j->ticket, j->c->o.worker, answer, err)
+				     : gn_broker_publish(b, &m, err);
 	r = r ? r : settle(j, err);
-	return r ? r
-		 : gn_json_send(b, gn_times_queue(j->c->live)->name, "time", NULL,
-				json_pack("{sI}", "took_ns", (json_int_t)took), err);
+	return r ? r : send_time(j->c, took, err);
 }
 
 static int answer(struct job *j, const struct gn_buffer *bytes, gn_dur took, struct gn_err *err)
@@ -148,7 +158,8 @@ static int give_up(const struct job *j, const char *why, struct gn_err *err)
 	return r ? r : settle(j, err);
 }
 
-/* For a pause, in which others get the job. The broker counts a try, but not if it gets a copy instead. */
+/* For a pause, in which others get the job. The broker counts a try, but not if it gets a copy instead. @why:
+ * NULL if no note would arrive. */
 static int hand_back(const struct job *j, bool was_a_try, const char *why, struct gn_err *err)
 {
 	struct consumer *c = j->c;
@@ -156,7 +167,8 @@ static int hand_back(const struct job *j, bool was_a_try, const char *why, struc
 	int r = gn_broker_cancel(c->broker, err);
 
 	c->consuming = false;
-	r = r ? r : note(j, GN_STATE_WAITING, why, err);
+	if (!r && why)
+		r = note(j, GN_STATE_WAITING, why, err);
 	r = r ? r : gn_broker_confirm(c->broker, err); /* before the next worker's notes */
 	if (!r && was_a_try)
 		r = gn_broker_requeue(c->broker, j->delivery, err);
@@ -223,11 +235,15 @@ static int carry_out(struct job *j, struct gn_err *err)
 		"its workers died, or lost the broker; perhaps it takes all memory, or more time than the broker's consumer_timeout"
 	};
 	gn_dur took = 0;
-	const bool runs = is_wanted(j) && j->delivery->earlier < GN_JOB_TRIES;
+	const bool runs = is_wanted(j) && !j->lost && j->delivery->earlier < GN_JOB_TRIES;
 	const enum gn_job_ending ending = runs ? run(j, &bytes, &took, &why) : GN_JOB_FAILED;
 
 	if (ending == GN_JOB_DONE)
 		return answer(j, &bytes, took, err);
+	if (j->lost == -EHOSTDOWN) {
+		j->c->pause = PAUSE_MAX;
+		return hand_back(j, false, NULL, err);
+	}
 	if (j->lost)
 		return gn_fail(err, j->lost, "%s", j->why_lost.text);
 	if (j->handed_back)

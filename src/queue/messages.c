@@ -51,12 +51,13 @@ const struct gn_queue *gn_times_queue(bool live)
 int gn_jobs_declare(struct gn_broker *b, struct gn_err *err)
 {
 	const int found = gn_broker_look(b, gn_times_queue(true)->name, NULL, err);
-	int r = found == -ENOENT ? 0 : found;
+	int r = found == -ENOENT || found == -EHOSTDOWN ? 0 : found;
 
 	for (int live = 0; !r && live < 2; live++)
 		r = gn_broker_declare(b, gn_jobs_queue(live), err);
-	if (!r && found == -ENOENT)
-		usleep(SAVED_AFTER_US);
+	if (r || found != -ENOENT)
+		return r;
+	usleep(SAVED_AFTER_US);
 	for (int live = 0; !r && live < 2; live++)
 		r = gn_broker_declare(b, gn_times_queue(live), err);
 	return r;

@@ -215,9 +215,9 @@ static int attach(struct study *s, struct gn_err *err)
 	const struct gn_queue answers = { .name = s->answers, .expires = ORPHANED_AFTER };
 	int r = *s->answers ? gn_broker_look(s->broker, s->answers, NULL, err) : -ENOENT;
 
-	while (r == -ENOENT && s->n_out)
-		take_back(s, s->out, false);
-	if (r == -ENOENT) {
+	if (r == -ENOENT || r == -EHOSTDOWN) {
+		while (s->n_out)
+			take_back(s, s->out, false);
 		snprintf(s->answers, sizeof(s->answers), "gossipnet.study.%s", gn_random_id().text);
 		r = gn_broker_declare(s->broker, &answers, err);
 	}

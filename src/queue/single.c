@@ -149,7 +149,7 @@ int gn_single_wait(const struct gn_ticket *t, struct gn_note *ret, struct gn_err
 	for (gn_dur pause = 20 * GN_MSEC;; pause = GN_MIN(pause + pause / 4, ASK_AT_LEAST)) {
 		int r;
 
-		while ((r = gn_ticket_read(t, ret, err)) == -ENOTCONN &&
+		while (((r = gn_ticket_read(t, ret, err)) == -ENOTCONN || r == -EHOSTDOWN) &&
 		       !(r = gn_broker_reconnect(t->broker, NULL, err)))
 			continue;
 		if (r || ret->state >= GN_STATE_DONE)
