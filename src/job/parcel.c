@@ -22,20 +22,21 @@ static int too_large(const struct gn_packing *p, const char *what, size_t bytes,
 
 static int add_content(struct gn_packing *p, const char *from, json_t **ret_entry, struct gn_err *err)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = NULL;
 	GN_CLEANUP(gn_free_p) char *bytes = NULL;
 	const size_t room = p->max - p->contents.n;
 	struct stat st;
-	size_t n;
+	size_t n = 0;
 
-	if (stat(from, &st) || (S_ISREG(st.st_mode) && !(f = fopen(from, "re"))))
+	if (stat(from, &st))
 		return gn_fail(err, -errno, "cannot read %s: %m", from);
-	if (!f)
+	if (!S_ISREG(st.st_mode))
 		return gn_fail(err, -EINVAL, "%s cannot be sent: it is not a file", from);
 	if ((uint64_t)st.st_size > room)
 		return too_large(p, from, (size_t)st.st_size, err);
-	int r = gn_slurp(f, room, &bytes, &n);
+	FILE *f = fopen(from, "re");
+	int r = f ? gn_slurp(f, room, &bytes, &n) : -errno;
 
+	gn_fclose_p(&f);
 	if (!r && !gn_buffer_add(&p->contents, bytes, n, p->max))
 		r = -ENOMEM;
 	if (r)

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 broker() { "$top/tests/broker" "$@"; }
-trap 'jobs -p | xargs -r kill -KILL; for n in c b a; do broker stop $n; done; rm -rf "$work"' EXIT
+trap 'jobs -p | xargs -r kill -KILL; broker stop c; broker stop b; broker stop a; rm -rf "$work"' EXIT
 broker start a && broker join b a && broker join c a || exit
 GOSSIPNET_QUEUE=$(cat {a,b,c}/url | paste -sd,)
 export GOSSIPNET_QUEUE GOSSIPNET_PASSWORD_FILE=a/password
