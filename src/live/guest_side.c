@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "live/counts.h"
-#include "live/faults.h"
+#include "live/faults/faults.h"
 #include "live/process/processes.h"
 #include "live/capacity.h"
 #include "live/start.h"

@@ -7,7 +7,7 @@
 
 #include "live/process/cgroups.h"
 #include "live/counts.h"
-#include "live/faults.h"
+#include "live/faults/faults.h"
 #include "live/process/processes.h"
 #include "live/capacity.h"
 #include "live/services.h"

@@ -8,7 +8,7 @@
 #define GN_LIVE_PROCESS_COMMANDS_H
 
 #include "live/process/command_supervisors.h"
-#include "live/faults.h"
+#include "live/faults/faults.h"
 
 struct gn_live_commands;
 

@@ -10,7 +10,9 @@
 #include <cmocka.h>
 
 /* The command layer is not linked, because it contains main(). */
-#include "live/faults.c"
+#include "live/faults/faults.c"
+#include "live/faults/network.c"
+#include "live/faults/nodes.c"
 #include "live/fidelity/delays.c"
 #include "live/fidelity/verdict.c"
 #include "plugin/plugin.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Fault injection in a live run: executes the scheduled and manual actions on links and nodes, and records
  * them in table `action`. */
-#ifndef GN_LIVE_FAULTS_H
-#define GN_LIVE_FAULTS_H
+#ifndef GN_LIVE_FAULTS_FAULTS_H
+#define GN_LIVE_FAULTS_FAULTS_H
 
 #include "live/process/cgroups.h"
 #include "live/collector.h"

@@ -1,313 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/faults.h"
-
+/* The queue of scheduled and manual actions, and the rows that record their execution. */
 #include <math.h>
 #include <string.h>
 
 #include "live/control/entry.h"
-#include "live/capture/manual_taps.h"
+#include "live/faults/injector.h"
 #include "live/publish.h"
-#include "live/shaping.h"
-#include "topo/schedule/active_faults.h"
-#include "topo/warnings/replaced_partitions.h"
-#include "util/log.h"
 
 /* Processes for scheduled restarts are forked up to PREPARE_AHEAD in advance, in batches of PREPARE_BATCH,
  * and never within PREPARE_MARGIN of the next action. */
 #define PREPARE_AHEAD  (3 * GN_SEC)
 #define PREPARE_BATCH  (15 * GN_MSEC)
 #define PREPARE_MARGIN (30 * GN_MSEC)
-
-struct queued {
-	const struct gn_action *action;
-	gn_time at; /* ns after the start of the run */
-	bool manual;
-};
-
-struct gn_live_faults {
-	struct gn_live_faults_options o;
-	/* Sorted by time; actions with equal times stay in insertion order. */
-	struct queued *queue;
-	size_t n, cap, next;
-	struct gn_actions *manual_actions; /* owners of the manual actions */
-	size_t n_manual, cap_manual;
-	uint32_t next_fault; /* next fault number for a manual action */
-	struct gn_active_faults *in_force;
-	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
-	gn_dur longest_path;
-	bool set_manually;	 /* scheduled values may now conflict with the current settings */
-	struct gn_err no_effect; /* why the last action had no effect */
-	bool has_cut;		 /* a link was down or the network was partitioned */
-	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
-	gn_time instant_planned, instant_recorded;
-	struct gn_measure lateness;
-	struct gn_manual_taps taps;
-};
-
-static int64_t elapsed(const struct gn_live_faults *c)
-{
-	return (int64_t)(gn_now() - c->o.start);
-}
-
-/* ---- links ---- */
-
-static uint32_t directions(const struct gn_topology *t)
-{
-	return 2 * t->n_links;
-}
-
-static int copy_shapes(struct gn_live_faults *c, struct gn_err *err)
-{
-	const struct gn_topology *t = c->o.topology;
-
-	c->shapes = malloc((directions(t) + 1) * sizeof(*c->shapes));
-	if (!c->shapes)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t d = 0; d < directions(t); d++)
-		c->shapes[d] = t->links[d / 2].shape[d % 2];
-	return 0;
-}
-
-const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction)
-{
-	return c->shapes ? &c->shapes[direction] : &c->o.topology->links[direction / 2].shape[direction % 2];
-}
-
-gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c)
-{
-	return c->longest_path;
-}
-
-static bool changes_shaping(const struct gn_action *a)
-{
-	return a->what == GN_ACTION_SET || a->what == GN_ACTION_RESET;
-}
-
-/* Compute the settings that a set or reset gives its directions. Return: 0, or -EINVAL if the values
- * conflict. */
-static int find_shapes(const struct gn_live_faults *c, const struct gn_action *a, struct gn_shape *ret,
-		       struct gn_err *err)
-{
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < gn_action_places(a); i++)
-		r = gn_active_faults_shape(c->in_force, gn_action_place(a, i), a->fields, &ret[i], err);
-	return r;
-}
-
-static int shape_paths(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
-		       struct gn_err *err)
-{
-	const gn_time now = (gn_time)elapsed(c);
-
-	for (uint32_t i = 0; i < a->n_pairs; i++) {
-		gn_delays_change(&c->o.collector->delays, gn_shaping_of_pair(c->o.topology, a->pairs[i]),
-				 now);
-		c->longest_path = GN_MAX(c->longest_path, shapes[i].delay + shapes[i].jitter);
-	}
-	return gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err);
-}
-
-/* Apply the new settings to all targets or to none. @ret_note: set to the reason if the action had no
- * effect. */
-static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
-		      struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) struct gn_shape *shapes = malloc(gn_action_places(a) * sizeof(*shapes));
-	struct gn_err why = { "" };
-	int r = shapes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
-
-	if (r == 0 && !c->shapes)
-		r = copy_shapes(c, err);
-	if (r == 0 && find_shapes(c, a, shapes, &why) < 0) {
-		if (!c->set_manually)
-			return gn_fail(err, -EINVAL, "%s", why.text);
-		/* A conflict caused by a manual change does not end the run. */
-		gn_fail(&c->no_effect, -EINVAL, "no effect: %s", why.text);
-		*ret_note = c->no_effect.text;
-		gn_active_faults_revert(c->in_force, a);
-		return 0;
-	}
-	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
-		gn_delays_change(&c->o.collector->delays, a->targets[i], (gn_time)elapsed(c));
-	if (r == 0)
-		r = a->n_pairs ? shape_paths(c, a, shapes, err)
-			       : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
-	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
-		c->shapes[a->targets[i]] = shapes[i];
-	if (r == 0)
-		c->o.collector->fields_set |= a->fields;
-	return r;
-}
-
-/* Execute a down or up action: set each target link to the state that its active faults require. */
-static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) uint32_t *links = malloc((a->n_targets + 1) * sizeof(*links));
-	int r = links ? 0 : gn_fail(err, -ENOMEM, "out of memory");
-
-	for (int down = 0; r == 0 && down < 2; down++) {
-		uint32_t n = 0;
-
-		for (uint32_t i = 0; i < a->n_targets; i++)
-			if (down == (gn_active_fault_at(c->in_force, GN_FAULT_DOWN, a->targets[i]) != NULL))
-				links[n++] = a->targets[i];
-		if (n)
-			r = gn_network_down(c->o.network, links, n, down, err);
-	}
-	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
-		r = gn_network_unplug(c->o.network, a->targets[i],
-				      gn_active_faults_no_carrier(c->in_force, a->targets[i]), err);
-	c->o.collector->nodes_drop |= a->value != 0;
-	return r;
-}
-
-/* Warn if the partition @a replaces another one. The schedule's own partitions were checked when the topology
- * was loaded. */
-static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_action *a)
-{
-	const struct gn_topology *t = c->o.topology;
-	const struct gn_fault *current = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
-	uint32_t nodes[2];
-
-	if (current && GN_MAX(current->number, a->fault) >= t->n_actions &&
-	    gn_find_reconnected(t, current->part, a->part, nodes))
-		gn_log(GN_LOG_WARNING,
-		       "the partition at %.3f s replaces one that still lasts, and so reconnects %s and %s; "
-		       "list the parts of both partitions in one fault",
-		       (double)a->at / GN_SEC, t->nodes[nodes[0]].name, t->nodes[nodes[1]].name);
-}
-
-static int act_on_network(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
-			  struct gn_err *err)
-{
-	if (a->what == GN_ACTION_PARTITION)
-		warn_if_replacing(c, a);
-	if (gn_active_faults_apply(c->in_force, a, ret_note) < 0)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	if (changes_shaping(a))
-		return set_shapes(c, a, ret_note, err);
-	c->has_cut = true;
-	if (gn_fault_kind_of(a) == GN_FAULT_DOWN)
-		return cut_links(c, a, err);
-	const struct gn_fault *partition = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
-
-	return gn_network_partition(c->o.network, partition ? partition->part : NULL, err);
-}
-
-/* ---- nodes ---- */
-
-/* The result of an action on one node, or on the network. */
-struct action_result {
-	int64_t t;
-	const char *note; /* why the action had no effect, or "" */
-	enum gn_node_change change;
-};
-
-static const char *name_of(const struct gn_live_faults *c, uint32_t node)
-{
-	return c->o.topology->nodes[node].name;
-}
-
-static uint32_t member_of(const struct gn_live_faults *c, uint32_t node)
-{
-	return c->o.topology->nodes[node].member;
-}
-
-/* Apply a node's resource limits to its new processes. */
-static int join_limits(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
-{
-	int r = 0;
-
-	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
-		r = gn_cgroups_join(c->o.cgroups, name_of(c, node), p->pid, err);
-	return r;
-}
-
-/* Restart a node as of the planned time of the action. Events planned before that time are skipped; later
- * events are published even if the new process starts late. */
-static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err)
-{
-	const gn_time born = c->o.start + a->at;
-
-	gn_nodes_finish(c->o.nodes, node);
-	int r = gn_collector_restarted(c->o.collector, member_of(c, node), born, err);
-
-	if (r == 0)
-		r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
-	if (r == 0)
-		r = join_limits(c, node, err);
-	if (r == 0 && gn_active_fault_at(c->in_force, GN_FAULT_PAUSE, node))
-		gn_nodes_pause(c->o.nodes, node);
-	return r;
-}
-
-static int limit(struct gn_live_faults *c, enum gn_fault_kind kind, uint32_t node, struct gn_err *err)
-{
-	const struct gn_fault *f = gn_active_fault_at(c->in_force, kind, node);
-	const enum gn_cgroup_kind of = kind == GN_FAULT_CPU ? GN_CGROUP_CPU : GN_CGROUP_MEMORY;
-	int r = 0;
-
-	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
-		r = gn_cgroups_limit(c->o.cgroups, of, name_of(c, node), p->pid, f ? f->value : 0, err);
-	return r;
-}
-
-/* Execute an action that does not start, stop, pause or resume the node according to the active faults. */
-static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
-			    struct action_result *row, struct gn_err *err)
-{
-	const enum gn_fault_kind kind = gn_fault_kind_of(a);
-
-	if (kind == GN_FAULT_CPU || kind == GN_FAULT_MEMORY)
-		return limit(c, kind, node, err);
-	if (a->what == GN_ACTION_DROP_NEXT && !gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value))
-		row->note = "no effect: it does not run";
-	/* Restart a process that crashed or exited normally. */
-	if (a->what == GN_ACTION_RESTART && !gn_active_fault_at(c->in_force, kind, node) &&
-	    gn_nodes_lacks_process(c->o.nodes, node)) {
-		row->note = "";
-		row->change = GN_NODE_STARTS;
-		gn_nodes_kill(c->o.nodes, node);
-		gn_collector_ended(c->o.collector, member_of(c, node), elapsed(c), false);
-		const int r = gn_belief_log_exited(c->o.collector->beliefs, a->at, member_of(c, node), err);
-
-		return r < 0 ? r : restart(c, a, node, err);
-	}
-	return 0;
-}
-
-/* Execute an action on its target node @i. */
-static int act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
-		       struct action_result *row, struct gn_err *err)
-{
-	struct gn_nodes *n = c->o.nodes;
-	const uint32_t node = a->targets[i];
-	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
-	bool done = true;
-
-	if (change < 0)
-		return gn_fail(err, change, "out of memory");
-	row->change = (enum gn_node_change)change;
-	switch (row->change) {
-	case GN_NODE_UNCHANGED:
-		return act_on_unchanged(c, a, node, row, err);
-	case GN_NODE_STOPS:
-		done = a->what == GN_ACTION_LEAVE ? gn_nodes_leave(n, node) : gn_nodes_kill(n, node);
-		break;
-	case GN_NODE_STARTS:
-		return restart(c, a, node, err);
-	case GN_NODE_PAUSES:
-		done = gn_nodes_pause(n, node);
-		break;
-	case GN_NODE_RESUMES:
-		done = gn_nodes_resume(n, node);
-		break;
-	}
-	if (!done) /* the process has already died */
-		*row = (struct action_result){ row->t, "no effect: it does not run", GN_NODE_UNCHANGED };
-	return 0;
-}
 
 static bool targets_nodes(const struct gn_action *a)
 {
@@ -356,8 +60,8 @@ static int execute_one(struct gn_live_faults *c, const struct gn_action *a, uint
 		       struct action_result *row, struct gn_err *err)
 {
 	if (!targets_nodes(a))
-		return act_on_network(c, a, &row->note, err);
-	return act_on_node(c, a, i, row, err);
+		return gn_faults_act_on_network(c, a, &row->note, err);
+	return gn_faults_act_on_node(c, a, i, row, err);
 }
 
 /* Record the true state, with which membership beliefs are compared. A restart counts from its planned
@@ -387,7 +91,7 @@ static void stop_counting(struct gn_live_faults *c, const struct gn_action *a, u
 			  const struct action_result *row)
 {
 	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE) && !*row->note)
-		gn_collector_ended(c->o.collector, member_of(c, a->targets[i]), row->t, false);
+		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, a->targets[i]), row->t, false);
 }
 
 /* A fault is timestamped after it is injected and before it is cleared, so it is certainly active between
@@ -596,7 +300,7 @@ static int check_shapes(struct gn_live_faults *c, const struct gn_actions *parse
 		if (!shapes || gn_active_faults_apply(c->in_force, a, &note) < 0)
 			r = gn_fail(err, -ENOMEM, "out of memory");
 		else
-			r = find_shapes(c, a, shapes, err);
+			r = gn_faults_find_shapes(c, a, shapes, err);
 	}
 	for (uint32_t i = 0; i < n; i++)
 		if (changes_shaping(&parsed->actions[i]))

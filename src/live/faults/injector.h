@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+/* The state of the fault injector, shared by the source files of this directory. */
+#ifndef GN_LIVE_FAULTS_INJECTOR_H
+#define GN_LIVE_FAULTS_INJECTOR_H
+
+#include "live/capture/manual_taps.h"
+#include "live/faults/faults.h"
+#include "topo/schedule/active_faults.h"
+
+struct queued {
+	const struct gn_action *action;
+	gn_time at; /* ns after the start of the run */
+	bool manual;
+};
+
+struct gn_live_faults {
+	struct gn_live_faults_options o;
+	/* Sorted by time; actions with equal times stay in insertion order. */
+	struct queued *queue;
+	size_t n, cap, next;
+	struct gn_actions *manual_actions; /* owners of the manual actions */
+	size_t n_manual, cap_manual;
+	uint32_t next_fault; /* next fault number for a manual action */
+	struct gn_active_faults *in_force;
+	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
+	gn_dur longest_path;
+	bool set_manually;	 /* scheduled values may now conflict with the current settings */
+	struct gn_err no_effect; /* why the last action had no effect */
+	bool has_cut;		 /* a link was down or the network was partitioned */
+	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
+	gn_time instant_planned, instant_recorded;
+	struct gn_measure lateness;
+	struct gn_manual_taps taps;
+};
+
+/* The result of an action on one node, or on the network. */
+struct action_result {
+	int64_t t;
+	const char *note; /* why the action had no effect, or "" */
+	enum gn_node_change change;
+};
+
+/* Return the time since the start of the run, in ns. */
+static inline int64_t elapsed(const struct gn_live_faults *c)
+{
+	return (int64_t)(gn_now() - c->o.start);
+}
+
+static inline bool changes_shaping(const struct gn_action *a)
+{
+	return a->what == GN_ACTION_SET || a->what == GN_ACTION_RESET;
+}
+
+/* Compute the settings that a set or reset gives its directions. Return: 0, or -EINVAL if the values
+ * conflict. */
+int gn_faults_find_shapes(const struct gn_live_faults *c, const struct gn_action *a, struct gn_shape *ret,
+			  struct gn_err *err);
+
+/* Execute an action on links or paths. @ret_note: set to the reason if the action had no effect. */
+int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+			     struct gn_err *err);
+
+/* Execute an action on its target node @i. */
+int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+			  struct action_result *row, struct gn_err *err);
+
+#endif

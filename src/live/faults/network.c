@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: MIT */
+/* Executes the actions that change the shaping of links and paths, or cut them. */
+#include "live/faults/injector.h"
+#include "live/shaping.h"
+#include "topo/warnings/replaced_partitions.h"
+#include "util/log.h"
+
+static uint32_t directions(const struct gn_topology *t)
+{
+	return 2 * t->n_links;
+}
+
+static int copy_shapes(struct gn_live_faults *c, struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	c->shapes = malloc((directions(t) + 1) * sizeof(*c->shapes));
+	if (!c->shapes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t d = 0; d < directions(t); d++)
+		c->shapes[d] = t->links[d / 2].shape[d % 2];
+	return 0;
+}
+
+const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction)
+{
+	return c->shapes ? &c->shapes[direction] : &c->o.topology->links[direction / 2].shape[direction % 2];
+}
+
+gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c)
+{
+	return c->longest_path;
+}
+
+int gn_faults_find_shapes(const struct gn_live_faults *c, const struct gn_action *a, struct gn_shape *ret,
+			  struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < gn_action_places(a); i++)
+		r = gn_active_faults_shape(c->in_force, gn_action_place(a, i), a->fields, &ret[i], err);
+	return r;
+}
+
+static int shape_paths(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
+		       struct gn_err *err)
+{
+	const gn_time now = (gn_time)elapsed(c);
+
+	for (uint32_t i = 0; i < a->n_pairs; i++) {
+		gn_delays_change(&c->o.collector->delays, gn_shaping_of_pair(c->o.topology, a->pairs[i]),
+				 now);
+		c->longest_path = GN_MAX(c->longest_path, shapes[i].delay + shapes[i].jitter);
+	}
+	return gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err);
+}
+
+/* Apply the new settings to all targets or to none. @ret_note: set to the reason if the action had no
+ * effect. */
+static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+		      struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_shape *shapes = malloc(gn_action_places(a) * sizeof(*shapes));
+	struct gn_err why = { "" };
+	int r = shapes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+
+	if (r == 0 && !c->shapes)
+		r = copy_shapes(c, err);
+	if (r == 0 && gn_faults_find_shapes(c, a, shapes, &why) < 0) {
+		if (!c->set_manually)
+			return gn_fail(err, -EINVAL, "%s", why.text);
+		/* A conflict caused by a manual change does not end the run. */
+		gn_fail(&c->no_effect, -EINVAL, "no effect: %s", why.text);
+		*ret_note = c->no_effect.text;
+		gn_active_faults_revert(c->in_force, a);
+		return 0;
+	}
+	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
+		gn_delays_change(&c->o.collector->delays, a->targets[i], (gn_time)elapsed(c));
+	if (r == 0)
+		r = a->n_pairs ? shape_paths(c, a, shapes, err)
+			       : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
+	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
+		c->shapes[a->targets[i]] = shapes[i];
+	if (r == 0)
+		c->o.collector->fields_set |= a->fields;
+	return r;
+}
+
+/* Execute a down or up action: set each target link to the state that its active faults require. */
+static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) uint32_t *links = malloc((a->n_targets + 1) * sizeof(*links));
+	int r = links ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+
+	for (int down = 0; r == 0 && down < 2; down++) {
+		uint32_t n = 0;
+
+		for (uint32_t i = 0; i < a->n_targets; i++)
+			if (down == (gn_active_fault_at(c->in_force, GN_FAULT_DOWN, a->targets[i]) != NULL))
+				links[n++] = a->targets[i];
+		if (n)
+			r = gn_network_down(c->o.network, links, n, down, err);
+	}
+	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
+		r = gn_network_unplug(c->o.network, a->targets[i],
+				      gn_active_faults_no_carrier(c->in_force, a->targets[i]), err);
+	c->o.collector->nodes_drop |= a->value != 0;
+	return r;
+}
+
+/* Warn if the partition @a replaces another one. The schedule's own partitions were checked when the topology
+ * was loaded. */
+static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	const struct gn_topology *t = c->o.topology;
+	const struct gn_fault *current = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
+	uint32_t nodes[2];
+
+	if (current && GN_MAX(current->number, a->fault) >= t->n_actions &&
+	    gn_find_reconnected(t, current->part, a->part, nodes))
+		gn_log(GN_LOG_WARNING,
+		       "the partition at %.3f s replaces one that still lasts, and so reconnects %s and %s; "
+		       "list the parts of both partitions in one fault",
+		       (double)a->at / GN_SEC, t->nodes[nodes[0]].name, t->nodes[nodes[1]].name);
+}
+
+int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+			     struct gn_err *err)
+{
+	if (a->what == GN_ACTION_PARTITION)
+		warn_if_replacing(c, a);
+	if (gn_active_faults_apply(c->in_force, a, ret_note) < 0)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	if (changes_shaping(a))
+		return set_shapes(c, a, ret_note, err);
+	c->has_cut = true;
+	if (gn_fault_kind_of(a) == GN_FAULT_DOWN)
+		return cut_links(c, a, err);
+	const struct gn_fault *partition = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
+
+	return gn_network_partition(c->o.network, partition ? partition->part : NULL, err);
+}
