@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "live/process/cgroups.h"
+#include "live/conclude.h"
 #include "live/counts.h"
 #include "live/faults/faults.h"
 #include "live/process/processes.h"
@@ -288,6 +289,10 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 		gn_progress_end(&r->progress);
 	r->control = gn_control_free(r->control);
 	if (r->has_database) {
+		const int concluded = gn_run_conclude(r->topology, r->dir.path, status ? &quiet : err);
+
+		if (status == 0)
+			status = concluded;
 		gn_result_dir_chown(&r->dir);
 		/* After a failure, report that failure rather than an error in the summary. */
 		int shown = gn_result_show(&r->dir, &r->wanted, status ? &quiet : err);

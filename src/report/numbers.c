@@ -121,3 +121,12 @@ int64_t gn_median_time(int64_t *values, size_t n)
 
 	return values[n / 2] == INT64_MAX ? INT64_MAX : (int64_t)(m + 0.5);
 }
+
+int gn_text_columns(const char *text)
+{
+	int n = 0;
+
+	for (; *text; text++)
+		n += (*text & 0xc0) != 0x80;
+	return n;
+}

@@ -40,4 +40,7 @@ int64_t gn_median_time(int64_t *values, size_t n);
  */
 char *gn_printable(const char *text, size_t columns);
 
+/* Return the number of characters in the UTF-8 @text. */
+int gn_text_columns(const char *text);
+
 #endif

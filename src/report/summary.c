@@ -11,6 +11,7 @@
 #include "report/programs.h"
 #include "report/remarks.h"
 #include "report/report.h"
+#include "report/service.h"
 
 enum { EVENTS_SHOWN = 20, LABEL_COLUMNS = 24 };
 
@@ -38,16 +39,6 @@ static void print_row(FILE *f, const char *name, int pad, const char *informed,
 	for (int i = 0; i < GN_SPREAD_TIMES; i++)
 		fprintf(f, "  %9s", gn_duration(text, t[i]));
 	fputc('\n', f);
-}
-
-/* Count characters instead of bytes, because labels are UTF-8. */
-static int columns_of(const char *text)
-{
-	int n = 0;
-
-	for (; *text; text++)
-		n += (*text & 0xc0) != 0x80;
-	return n;
 }
 
 static int print_median(FILE *f, const struct gn_spreads *t, int width)
@@ -98,7 +89,7 @@ static int print_events(FILE *f, const struct gn_spreads *t)
 	char number[GN_NUMBER_MAX], informed[48];
 
 	for (size_t i = 0; i < shown; i++)
-		width = GN_MAX(width, columns_of(name_of(&t->events[i], number)));
+		width = GN_MAX(width, gn_text_columns(name_of(&t->events[i], number)));
 	fprintf(f, "%-*s  %13s  %9s  %9s  %9s  %9s\n", width, "event", "informed", "t50", "t90", "t99",
 		"t100");
 	for (size_t i = 0; i < shown; i++) {
@@ -106,7 +97,7 @@ static int print_events(FILE *f, const struct gn_spreads *t)
 		const char *name = name_of(row, number);
 
 		snprintf(informed, sizeof(informed), "%" PRId64 "/%" PRId64, row->informed, row->nodes);
-		print_row(f, name, width - columns_of(name), informed, row->t);
+		print_row(f, name, width - gn_text_columns(name), informed, row->t);
 	}
 	if (t->n > shown)
 		fprintf(f, "and %zu more\n", t->n - shown);
@@ -334,6 +325,8 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	print_messages(f, db, &t);
 	gn_program_remarks_print(db, f);
 	r = gn_outages_print(db, f, err);
+	if (!r)
+		r = gn_service_print(db, f, err);
 	if (r)
 		return r;
 	gn_samples_print(db, f);

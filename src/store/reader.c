@@ -167,6 +167,14 @@ int gn_db_select_one(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_s
 	return r || sqlite3_step(*ret) == SQLITE_ROW ? r : gn_run_end(db, SQLITE_ERROR, err);
 }
 
+int gn_db_execute(sqlite3 *db, const char *sql, struct gn_row args, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	const int r = gn_db_select(db, sql, args, &q, err);
+
+	return r ? r : gn_run_end(db, sqlite3_step(q), err);
+}
+
 int gn_run_end(sqlite3 *db, int step, struct gn_err *err)
 {
 	if (step == SQLITE_DONE)
@@ -201,6 +209,8 @@ int gn_run_observed(sqlite3 *db, int64_t *ret, struct gn_err *err)
 		db,
 		"SELECT coalesce((SELECT value FROM meta WHERE key = 'ended_ns'),"
 		" (SELECT max(t_ns) FROM (SELECT t_ns FROM event UNION ALL SELECT t_ns FROM arrival"
+		" UNION ALL SELECT t_ns + coalesce(latency_ns, 0) FROM request UNION ALL SELECT t_ns FROM state"
+		" UNION ALL SELECT t_ns FROM fault UNION ALL SELECT t_ns FROM resource"
 		" UNION ALL SELECT e.t_ns + p.t_ns FROM coverage_point AS p JOIN event AS e"
 		" ON e.id = p.event)))",
 		GN_NO_ARGS, &q, err);

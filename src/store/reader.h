@@ -38,6 +38,9 @@ int gn_db_select(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_stmt 
 int gn_db_select_one(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_stmt **ret,
 		     struct gn_err *err);
 
+/* Execute the statement @sql, which returns no rows, with the parameters @args. Return: 0 or -EIO. */
+int gn_db_execute(sqlite3 *db, const char *sql, struct gn_row args, struct gn_err *err);
+
 /* Check that a query ran to completion; @step is the last result of sqlite3_step(). Return: 0 for
  * SQLITE_DONE, otherwise -EIO with an error message. */
 int gn_run_end(sqlite3 *db, int step, struct gn_err *err);
@@ -50,7 +53,7 @@ bool gn_run_meta(sqlite3 *db, const char *key, char *out, size_t size);
 int64_t gn_run_meta_int(sqlite3 *db, const char *key, int64_t otherwise);
 
 /* Store in @ret how long the run was observed, in ns from its start to its end. For a run that was killed
- * or is still in progress, the last recorded publication or arrival of an event counts as the end. */
+ * or is still in progress, the last recorded measurement counts as the end. */
 int gn_run_observed(sqlite3 *db, int64_t *ret, struct gn_err *err);
 
 /* One counter of the table `node_stat`, aggregated over all nodes. */

@@ -85,6 +85,8 @@
 	      "  reason TEXT)")                                                                                \
 	TABLE(LOST_WRITE, "lost_write", "ABORT",                                                               \
 	      "(client INTEGER, t_ns INTEGER, acknowledged_ns INTEGER, target INTEGER, value TEXT)")           \
+	TABLE(CLIENT_TOTAL, "client_total", "ABORT",                                                           \
+	      "(client INTEGER, requests INTEGER, errors INTEGER, p50_ns INTEGER, p99_ns INTEGER)")            \
 	TABLE(OUTAGE, "outage", "ABORT",                                                                       \
 	      "(client INTEGER, t_ns INTEGER, until_ns INTEGER, recovered INTEGER, errors INTEGER,"            \
 	      "  fault INTEGER)")                                                                              \

@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: MIT */
+#include "report/service.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "report/numbers.h"
+#include "store/service/derive.h"
+
+enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TEXT_COLUMNS = 160 };
+
+/* The clients with their labels. A client that runs in a few nodes is listed for each of them; with more
+ * nodes, they share one label, and the tables show the worst. */
+#define LABELED                                                                                       \
+	"WITH labeled(id, label) AS (SELECT c.id, c.name || CASE WHEN count(*) OVER same = 1 THEN ''" \
+	" WHEN count(*) OVER same <= 5 THEN ' in ' || n.name"                                         \
+	" ELSE ' (worst of ' || count(*) OVER same || ')' END"                                        \
+	" FROM client AS c LEFT JOIN node AS n ON n.id = c.node WINDOW same AS (PARTITION BY c.name)) "
+
+static bool is_null(sqlite3_stmt *q, int column)
+{
+	return sqlite3_column_type(q, column) == SQLITE_NULL;
+}
+
+static double seconds(sqlite3_stmt *q, int column)
+{
+	return sqlite3_column_double(q, column) / GN_SEC;
+}
+
+static const char *duration(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
+{
+	const int64_t ns = is_null(q, column) ? INT64_MAX : sqlite3_column_int64(q, column);
+
+	return ns ? gn_duration(out, ns) : "0";
+}
+
+/* Print the untrusted text of a column in at most @columns characters. Return: their number. */
+static int print_text(FILE *f, sqlite3_stmt *q, int column, size_t columns)
+{
+	const char *text = (const char *)sqlite3_column_text(q, column);
+	GN_CLEANUP(gn_free_p) char *printable = gn_printable(text ? text : "", columns);
+
+	fputs(printable ? printable : "", f);
+	return printable ? gn_text_columns(printable) : 0;
+}
+
+/* Call @print for the first @limit rows of a query, and count the others. */
+static int print_rows(sqlite3 *db, FILE *f, const char *sql, size_t limit, const char *table,
+		      void (*print)(FILE *f, sqlite3_stmt *q), struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	size_t n = 0;
+	int step, r = gn_run_query(db, sql, &q, err);
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+		if (n++ < limit)
+			print(f, q);
+	if (n > limit)
+		fprintf(f, "  and %zu more; see the table %s\n", n - limit, table);
+	return gn_run_end(db, step, err);
+}
+
+/* ---- faults ---- */
+
+/* The columns of the query `faults`. */
+enum {
+	AT,
+	TITLE,
+	CLIENT,
+	OUTAGE,
+	OPEN,
+	REQUESTS,
+	ERRORS,
+	BEFORE,
+	AFTER,
+	AGREED,
+	NEVER,
+	ROW,
+	TITLES,
+	CLIENTS,
+	STATES
+};
+
+static const char faults[] = LABELED
+	", titled AS (SELECT id, t_ns, title || CASE WHEN until_ns > t_ns"
+	"   THEN printf(', %.3g s', (until_ns - t_ns) / 1e9) ELSE '' END AS title FROM fault),"
+	" unrecovered AS (SELECT fault, client FROM outage WHERE NOT recovered),"
+	" agreed AS (SELECT fault, max(after_ns) FILTER (WHERE outcome = 'agreed') AS after_ns,"
+	"   max(outcome = 'never') AS never FROM agreement GROUP BY fault)"
+	" SELECT f.t_ns, title, label, max(outage_ns), count(u.client), sum(requests), sum(errors),"
+	"  max(p99_before_ns), max(p99_after_ns), a.after_ns, a.never,"
+	"  row_number() OVER (ORDER BY f.t_ns, f.id, min(l.id)) AS row, max(length(title)) OVER (),"
+	"  max(length(label)) OVER (), EXISTS (SELECT 1 FROM state)"
+	" FROM titled AS f LEFT JOIN impact AS i ON i.fault = f.id LEFT JOIN labeled AS l ON l.id = i.client"
+	" LEFT JOIN unrecovered AS u ON u.fault = f.id AND u.client = i.client"
+	" LEFT JOIN agreed AS a ON a.fault = f.id GROUP BY f.id, label ORDER BY row";
+
+static void print_impact(FILE *f, sqlite3_stmt *q, int width)
+{
+	char text[GN_NUMBER_MAX], outage[GN_NUMBER_MAX + 1], after[GN_NUMBER_MAX];
+
+	if (is_null(q, OUTAGE) && sqlite3_column_int64(q, REQUESTS))
+		strcpy(outage, "ongoing");
+	else
+		snprintf(outage, sizeof(outage), "%s%s", sqlite3_column_int(q, OPEN) ? ">" : "",
+			 duration(text, q, OUTAGE));
+	fputs("  ", f);
+	const int used = print_text(f, q, CLIENT, NAME_COLUMNS);
+
+	fprintf(f, "%*s  %9s  %6" PRId64 "  %10s  %9s", width - used, "", outage,
+		(int64_t)sqlite3_column_int64(q, ERRORS), duration(text, q, BEFORE),
+		duration(after, q, AFTER));
+}
+
+static void print_fault(FILE *f, sqlite3_stmt *q)
+{
+	const int titles = GN_MIN(sqlite3_column_int(q, TITLES), TITLE_COLUMNS);
+	const int clients = GN_MIN(GN_MAX(sqlite3_column_int(q, CLIENTS), 6), NAME_COLUMNS);
+	const bool has_clients = !is_null(q, CLIENTS), has_states = sqlite3_column_int(q, STATES);
+	char text[GN_NUMBER_MAX];
+
+	if (sqlite3_column_int(q, ROW) == 1) {
+		fprintf(f, "%-*s", titles + 9, "fault");
+		if (has_clients)
+			fprintf(f, "  %-*s     outage  errors  p99 before  p99 after", clients, "client");
+		fputs(has_states ? "  all agree after\n" : "\n", f);
+	}
+	fprintf(f, "%5.1f s  ", seconds(q, AT));
+	fprintf(f, "%*s", titles - print_text(f, q, TITLE, TITLE_COLUMNS), "");
+	if (has_clients)
+		print_impact(f, q, clients);
+	if (has_states)
+		fprintf(f, "  %15s", sqlite3_column_int(q, NEVER) ? "never" : duration(text, q, AGREED));
+	fputc('\n', f);
+}
+
+/* ---- other outages, lost writes and leaders ---- */
+
+static const char other_outages[] = LABELED
+	"SELECT label, t_ns, until_ns - t_ns, recovered, errors FROM outage JOIN labeled ON id = client"
+	" WHERE fault IS NULL ORDER BY until_ns - t_ns DESC, t_ns";
+
+static void print_outage(FILE *f, sqlite3_stmt *q)
+{
+	char text[GN_NUMBER_MAX];
+	const int64_t errors = sqlite3_column_int64(q, 4);
+
+	fputs("outage without a fault: ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fprintf(f, " at %.2f s for %s%s, %" PRId64 " error%s\n", seconds(q, 1),
+		sqlite3_column_int(q, 3) ? "" : "more than ", duration(text, q, 2), errors,
+		errors == 1 ? "" : "s");
+}
+
+static const char durability[] =
+	"SELECT CASE WHEN count(*) OVER () > 1 THEN name END, sum(lost), sum(acknowledged), sum(unverified),"
+	" max(reason) FROM durability JOIN client ON id = client GROUP BY name ORDER BY min(id)";
+
+static void print_durability(FILE *f, sqlite3_stmt *q)
+{
+	const int64_t unverified = sqlite3_column_int64(q, 3);
+
+	fputs(is_null(q, 0) ? "acknowledged writes" : "acknowledged writes of ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fprintf(f, " lost: %s of %" PRId64,
+		is_null(q, 1) ? "unknown" : (const char *)sqlite3_column_text(q, 1),
+		(int64_t)sqlite3_column_int64(q, 2));
+	if (unverified && !is_null(q, 1))
+		fprintf(f, "; %" PRId64 " could not be read back", unverified);
+	fputs(is_null(q, 4) ? "" : ": ", f);
+	print_text(f, q, 4, TEXT_COLUMNS);
+	fputc('\n', f);
+}
+
+/* A series of lost writes ends after a second without one. */
+static const char lost_series[] = LABELED
+	", marked AS (SELECT *, acknowledged_ns - lag(acknowledged_ns) OVER own > 1e9 AS gap FROM lost_write"
+	"   WINDOW own AS (PARTITION BY client, target ORDER BY acknowledged_ns)),"
+	" numbered AS (SELECT *, total(gap) OVER (PARTITION BY client, target ORDER BY acknowledged_ns)"
+	"   AS series FROM marked)"
+	" SELECT label, count(*), min(acknowledged_ns), max(acknowledged_ns), n.name FROM numbered"
+	" JOIN labeled AS l ON l.id = client LEFT JOIN node AS n ON n.id = target"
+	" GROUP BY client, target, series ORDER BY 3";
+
+static void print_lost_series(FILE *f, sqlite3_stmt *q)
+{
+	const int64_t n = sqlite3_column_int64(q, 1);
+
+	fprintf(f, "  %" PRId64 " of ", n);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fputs(is_null(q, 4) ? ", acknowledged" : ", acknowledged by ", f);
+	print_text(f, q, 4, NAME_COLUMNS);
+	if (n == 1)
+		fprintf(f, " at %.2f s\n", seconds(q, 2));
+	else
+		fprintf(f, " from %.2f s to %.2f s\n", seconds(q, 2), seconds(q, 3));
+}
+
+static const char leadership[] = "SELECT t_ns, until_ns - t_ns, leaders, nodes, certain FROM leadership"
+				 " ORDER BY leaders < 2, NOT certain, t_ns";
+
+static void print_leaders(FILE *f, sqlite3_stmt *q)
+{
+	const int64_t leaders = sqlite3_column_int64(q, 2);
+	char text[GN_NUMBER_MAX];
+
+	if (leaders)
+		fprintf(f, "%" PRId64 " leaders", leaders);
+	else
+		fputs("no leader", f);
+	fprintf(f, " at %.2f s for %s%s", seconds(q, 0), duration(text, q, 1), leaders ? ": " : "");
+	if (leaders)
+		print_text(f, q, 3, TEXT_COLUMNS);
+	fputs(sqlite3_column_int(q, 4) ? "\n" : " (within the polling resolution)\n", f);
+}
+
+/* ---- clients ---- */
+
+static const char clients[] =
+	LABELED "SELECT label, sum(requests), sum(errors), max(p50_ns), max(p99_ns) FROM client_total"
+		" JOIN labeled ON id = client GROUP BY label ORDER BY min(id)";
+
+static void print_client(FILE *f, sqlite3_stmt *q)
+{
+	char p50[GN_NUMBER_MAX], p99[GN_NUMBER_MAX];
+
+	fputs("client ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fprintf(f, ": %.0f requests, %.0f failed", sqlite3_column_double(q, 1), sqlite3_column_double(q, 2));
+	if (!is_null(q, 3))
+		fprintf(f, "; latency p50 %s, p99 %s", duration(p50, q, 3), duration(p99, q, 4));
+	fputc('\n', f);
+}
+
+/* A client that mostly fails is probably misconfigured, so its most frequent error is shown. */
+static const char failing[] =
+	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, min(detail) AS detail, count(*) AS n"
+	"  FROM request JOIN client ON id = client WHERE outcome NOT IN ('ok', 'unfinished')"
+	"  AND id IN (SELECT client FROM client_total WHERE 2 * errors > requests) GROUP BY name, outcome)"
+	" GROUP BY name";
+
+static void print_failing(FILE *f, sqlite3_stmt *q)
+{
+	fputs("most requests of ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fputs(" failed: ", f);
+	print_text(f, q, 1, NAME_COLUMNS);
+	fputs(is_null(q, 2) ? "" : ": ", f);
+	print_text(f, q, 2, TEXT_COLUMNS);
+	fputc('\n', f);
+}
+
+int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	static const struct {
+		const char *sql, *table;
+		size_t limit;
+		void (*print)(FILE *f, sqlite3_stmt *q);
+	} parts[] = {
+		{ faults, "impact", FAULT_ROWS, print_fault },
+		{ other_outages, "outage", LIST_ROWS, print_outage },
+		{ durability, "durability", FAULT_ROWS, print_durability },
+		{ lost_series, "lost_write", LIST_ROWS, print_lost_series },
+		{ leadership, "leadership", LIST_ROWS, print_leaders },
+		{ clients, "client_total", FAULT_ROWS, print_client },
+		{ failing, "request", LIST_ROWS, print_failing },
+	};
+
+	if (!gn_run_has_service(db))
+		return 0;
+	int r = gn_run_derive_missing(db, err);
+
+	for (size_t i = 0; !r && i < GN_ARRAY_LEN(parts); i++)
+		r = print_rows(db, f, parts[i].sql, parts[i].limit, parts[i].table, parts[i].print, err);
+	return r;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* The tables of run.db that are computed from its other tables: client_total, outage, impact, agreement and
+ * leadership. gossipnet-service(7) defines their contents. */
+#ifndef GN_STORE_SERVICE_DERIVE_H
+#define GN_STORE_SERVICE_DERIVE_H
+
+#include "store/reader.h"
+
+/* Fill the derived tables in the file of a finished run. @db is writable and in a transaction. */
+int gn_run_derive(sqlite3 *db, struct gn_err *err);
+
+/* Make the derived tables readable through the read-only connection @db. If the run is in progress or was
+ * killed, each call computes them anew as temporary tables, from all rows. */
+int gn_run_derive_missing(sqlite3 *db, struct gn_err *err);
+
+/* Return whether the run has clients or states, and therefore anything to derive. */
+bool gn_run_has_service(sqlite3 *db);
+
+/* Insert the rows of the tables client_total, outage and impact. */
+int gn_derive_outages(sqlite3 *db, struct gn_err *err);
+
+#endif

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/service/requests.h"
+
+#include <string.h>
+
+/* The file is untrusted, so times are limited to a range in which sums cannot overflow. */
+static int64_t time_column(sqlite3_stmt *q, int column)
+{
+	const int64_t limit = INT64_C(1) << 58, t = sqlite3_column_int64(q, column);
+
+	return GN_MAX(GN_MIN(t, limit), -limit);
+}
+
+static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = gn_db_select(db,
+				   "SELECT id, interval_ns, stall_ns FROM client"
+				   " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
+				   GN_ROW(gn_text(name)), &q, err);
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		ret->all[ret->n++] = (struct gn_past_client){ .id = sqlite3_column_int64(q, 0),
+							      .interval = time_column(q, 1),
+							      .stall = time_column(q, 2) };
+	}
+	return gn_run_end(db, step, err);
+}
+
+/* Compare two int64_t values, or two structs by their first member, which has that type. */
+static int compare_first(const void *a, const void *b)
+{
+	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
+{
+	const char *outcome = (const char *)sqlite3_column_text(q, 3);
+
+	if (gn_grow(&c->requests, c->n, &c->cap, sizeof(*c->requests)))
+		return -ENOMEM;
+	struct gn_past_request *r = &c->requests[c->n++];
+
+	r->sent = time_column(q, 1);
+	r->ended = r->sent + GN_MAX(time_column(q, 2), (int64_t)0);
+	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
+		     : !strcmp(outcome, "ok")			? GN_PAST_OK
+								: GN_PAST_FAILED;
+	return 0;
+}
+
+int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = read_clients(db, name, ret, err);
+
+	if (!r && ret->n)
+		r = gn_run_query(db, "SELECT client, t_ns, latency_ns, outcome FROM request", &q, err);
+	if (r || !ret->n)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+		const int64_t id = sqlite3_column_int64(q, 0);
+		struct gn_past_client *c = bsearch(&id, ret->all, ret->n, sizeof(*ret->all), compare_first);
+
+		if (c && add_request(c, q))
+			return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++)
+		if (c->n)
+			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
+	return gn_run_end(db, step, err);
+}
+
+void gn_past_clients_done(struct gn_past_clients *c)
+{
+	for (size_t i = 0; i < c->n; i++)
+		free(c->all[i].requests);
+	free(c->all);
+}
+
+size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int64_t *ret)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (requests[i].outcome == GN_PAST_OK)
+			ret[found++] = requests[i].ended - requests[i].sent;
+	qsort(ret, found, sizeof(*ret), compare_first);
+	return found;
+}

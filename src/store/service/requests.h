@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT */
+/* The requests of one client of a run, read into memory for analysis. */
+#ifndef GN_STORE_SERVICE_REQUESTS_H
+#define GN_STORE_SERVICE_REQUESTS_H
+
+#include "store/reader.h"
+
+struct gn_past_request {
+	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
+	enum { GN_PAST_OK, GN_PAST_FAILED, GN_PAST_UNFINISHED } outcome;
+};
+
+struct gn_past_client {
+	int64_t id;
+	int64_t interval, stall;	  /* ns; 0 if unknown or not set */
+	struct gn_past_request *requests; /* sorted by .sent */
+	size_t n, cap;
+};
+
+struct gn_past_clients {
+	struct gn_past_client *all; /* sorted by ID */
+	size_t n, cap;
+};
+
+/* Read the clients that are called @name, or all clients if @name is NULL. The caller zeroes @ret and
+ * releases it with gn_past_clients_done(), even after a failure. */
+int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err);
+void gn_past_clients_done(struct gn_past_clients *c);
+
+/* Store the latencies of the successful requests in @ret, which has room for @n values, in ascending order.
+ * Return: their number. */
+size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int64_t *ret);
+
+/* Return the nearest-rank percentile of @n > 0 ascending values. @ppm is the fraction in millionths. */
+static inline int64_t gn_percentile(const int64_t *sorted, size_t n, uint64_t ppm)
+{
+	return sorted[GN_MAX((n * ppm + 999999) / 1000000, (uint64_t)1) - 1];
+}
+
+enum { GN_P50 = 500000, GN_P99 = 990000 };
+
+#endif
