@@ -75,6 +75,8 @@
 	TABLE(FAULT, "fault", "REPLACE",                                                                       \
 	      "(id INTEGER PRIMARY KEY, t_ns INTEGER, until_ns INTEGER, what TEXT, title TEXT)")               \
 	TABLE(FAULT_NODE, "fault_node", "ABORT", "(fault INTEGER, node INTEGER, side INTEGER, chosen TEXT)")   \
+	TABLE(CHOICE, "choice", "ABORT",                                                                       \
+	      "(t_ns INTEGER, entry INTEGER, text TEXT, nodes TEXT, failure TEXT)")                            \
 	TABLE(CLIENT, "client", "ABORT",                                                                       \
 	      "(id INTEGER PRIMARY KEY, name TEXT, node INTEGER, kind TEXT, interval_ns INTEGER,"              \
 	      "  timeout_ns INTEGER, stall_ns INTEGER)")                                                       \

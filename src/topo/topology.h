@@ -199,6 +199,18 @@ struct gn_action {
 	enum gn_action_what what;
 	uint32_t fault; /* ID of the fault that the action starts or, with .ends, ends; see active_faults.h */
 	bool ends;
+	/* The position of the action's entry in the schedule, from 1; 1 for a manual action; 0 for the limits
+	 * and delayed starts under `nodes:`. */
+	uint32_t entry;
+	/*
+	 * If the entry has selectors (see schedule/selectors.h), the topology's actions are stand-ins that
+	 * point to @selection. They tell the code that prepares a run what may happen, and are never
+	 * executed. When the stand-in with @chooses is due, the nodes are chosen and the real actions are
+	 * planned, which point to @choice.
+	 */
+	bool chooses;
+	const struct gn_selection *selection;
+	const struct gn_choice *choice;
 	/*
 	 * The targets depend on the action. SET and RESET have link directions (2 * link + direction), or
 	 * no targets in an ideal network. DOWN and UP have links. PARTITION and HEAL have no targets. All

@@ -25,6 +25,7 @@ enum gn_rand_stream {
 	GN_RAND_SCHEDULE = 5,
 	GN_RAND_RESAMPLE = 6, /* bootstrap resampling in a study */
 	GN_RAND_ORIGIN = 7,   /* choice of the nodes that publish events */
+	GN_RAND_SELECTOR = 8, /* choice of the nodes that a selector in the schedule stands for */
 };
 
 /* Initialize the generator for (@seed, @stream, @index). Different triples give unrelated sequences. */

@@ -47,6 +47,24 @@ static int write_rows(struct gn_live_faults *c, const struct queued *q, const st
 	return r;
 }
 
+/* Record an action in the tables `fault` and `fault_node`. @was_stopped: by target, whether a fault had
+ * stopped the node. */
+static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows,
+		     const bool *was_stopped, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc((a->n_targets + 1u) * sizeof(*nodes));
+	struct gn_executed_action e = {
+		.action = a, .t = rows[0].t, .nodes = nodes, .disrupts = a->what == GN_ACTION_RESTART
+	};
+
+	if (!nodes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
+		if (!*rows[i].note && !(e.disrupts && was_stopped[i]))
+			nodes[e.n_nodes++] = a->targets[i];
+	return gn_fault_log_add(c->log, &e, err);
+}
+
 /* Return whether an action is timestamped before its execution: it clears a fault, or other nodes notice
  * it immediately. */
 static bool is_stamped_before(const struct gn_action *a)
@@ -141,10 +159,13 @@ static bool has_deadline(const struct gn_live_faults *c, const struct gn_action 
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
+	GN_CLEANUP(gn_free_p) bool *was_stopped = calloc(q->action->n_targets + 1u, sizeof(*was_stopped));
 	struct gn_action timed = *q->action;
 
-	if (!rows)
+	if (!rows || !was_stopped)
 		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; targets_nodes(&timed) && i < timed.n_targets; i++)
+		was_stopped[i] = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, timed.targets[i]);
 	timed.at = q->at;
 	int r = execute(c, &timed, rows, err);
 
@@ -154,7 +175,8 @@ static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t,
 		*ret_t = rows[0].t;
 	else if (has_deadline(c, q->action))
 		record_lateness(c, &timed, rows);
-	return write_rows(c, q, rows, err);
+	r = write_rows(c, q, rows, err);
+	return r < 0 ? r : log_fault(c, q->action, rows, was_stopped, err);
 }
 
 /* ---- unpublished events ---- */
@@ -388,6 +410,8 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 	}
 	r = gn_active_faults_new(o->topology, &c->in_force);
 	if (r == 0)
+		r = gn_fault_log_new(o->topology, c->in_force, o->store, &c->log);
+	if (r == 0)
 		r = gn_live_faults_follow(c, 0, 0, err);
 	if (r) {
 		gn_live_faults_free(c);
@@ -407,6 +431,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->manual_actions);
 	free(c->queue);
 	free(c->shapes);
+	gn_fault_log_free(c->log);
 	gn_active_faults_free(c->in_force);
 	free(c);
 	return NULL;

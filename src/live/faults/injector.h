@@ -5,6 +5,7 @@
 
 #include "live/capture/manual_taps.h"
 #include "live/faults/faults.h"
+#include "store/fault_log.h"
 #include "topo/schedule/active_faults.h"
 
 struct queued {
@@ -22,6 +23,7 @@ struct gn_live_faults {
 	size_t n_manual, cap_manual;
 	uint32_t next_fault; /* next fault number for a manual action */
 	struct gn_active_faults *in_force;
+	struct gn_fault_log *log;
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
 	gn_dur longest_path;
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */

@@ -382,6 +382,26 @@ const struct gn_fault *gn_active_fault_at(const struct gn_active_faults *f, enum
 	return k == NO_FAULT ? NULL : &f->all[k].fault;
 }
 
+const struct gn_fault *gn_active_fault_nth(const struct gn_active_faults *f, enum gn_fault_kind kind,
+					   uint32_t target, uint32_t i)
+{
+	uint32_t k = kind == GN_FAULT_KINDS ? NO_FAULT : latest_at(f, kind, target);
+
+	for (; i && k != NO_FAULT; i--)
+		k = f->all[k].before;
+	return k == NO_FAULT ? NULL : &f->all[k].fault;
+}
+
+bool gn_active_fault_is_overridden(const struct gn_active_faults *f, enum gn_fault_kind kind, uint32_t target,
+				   uint32_t number)
+{
+	if (!f->latest[kind])
+		return false;
+	const struct hidden_fault key = { .fault.number = number, .list = &f->latest[kind][target] };
+
+	return tfind(&key, &f->hidden, compare_hidden);
+}
+
 bool gn_active_faults_no_carrier(const struct gn_active_faults *f, uint32_t link)
 {
 	uint32_t k = latest_at(f, GN_FAULT_DOWN, link);

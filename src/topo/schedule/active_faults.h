@@ -94,6 +94,15 @@ void gn_active_faults_revert(struct gn_active_faults *f, const struct gn_action 
 const struct gn_fault *gn_active_fault_at(const struct gn_active_faults *f, enum gn_fault_kind kind,
 					  uint32_t target);
 
+/* Like gn_active_fault_at(), for the @i-th most recent of the faults that no later fault overrides
+ * completely. @kind may be GN_FAULT_KINDS, which has no active faults. */
+const struct gn_fault *gn_active_fault_nth(const struct gn_active_faults *f, enum gn_fault_kind kind,
+					   uint32_t target, uint32_t i);
+
+/* Return whether the fault @number is still active at @target, but completely overridden by a later one. */
+bool gn_active_fault_is_overridden(const struct gn_active_faults *f, enum gn_fault_kind kind, uint32_t target,
+				   uint32_t number);
+
 /* Return whether @link is down because of an injected fault that also removes the carrier at both ends
  * (`carrier: true`), as if the cable were unplugged. */
 bool gn_active_faults_no_carrier(const struct gn_active_faults *f, uint32_t link);

@@ -18,6 +18,10 @@ struct gn_command_plan {
 	gn_dur tail;
 	const uint32_t *nodes; /* in ascending order */
 	uint32_t n_nodes;
+	uint32_t entry; /* position of the command's entry in the schedule, from 1 */
+	/* If not NULL, @nodes lists the candidates, among which the entry's selectors choose during the run.
+	 */
+	const struct gn_selection *selection;
 	gn_strv argv;
 	const char *command_text, *target, *expectation, *place; /* display text; place is "FILE:LINE:COL" */
 	enum gn_expected_result expected;

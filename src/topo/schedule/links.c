@@ -495,6 +495,7 @@ int gn_schedule_partition(struct gn_schedule *s)
 		return 0;
 	}
 	a.detail = gn_schedule_text(s, f->at);
+	a.value = f->n; /* the number of listed parts */
 	return gn_schedule_add_fault(
 		s, a, (struct gn_action){ .what = GN_ACTION_HEAL, .target = "", .detail = "" });
 }

@@ -34,6 +34,7 @@ int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 						    .number = (uint32_t)s->n };
 	if (!a->ends)
 		s->drafts[s->n].action.fault = (uint32_t)s->n;
+	s->drafts[s->n].action.entry = s->entry;
 	s->drafts[s->n++].action.after = s->after;
 	if (!is_endless(s->raw))
 		gn_schedule_extend(s, a->at);
@@ -436,6 +437,7 @@ static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, 
 
 		for (uint32_t i = 0; !r && i < n; i++) {
 			s->index = first_index + i;
+			s->entry = i + 1;
 			r = plan_in_sequence(s, &raw[i], churn, &next);
 			if (raw[i].verb[GN_VERB_RUN].at)
 				next = (struct gn_schedule_time){ .after = ++commands };

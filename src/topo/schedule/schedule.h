@@ -28,6 +28,7 @@ struct gn_schedule {
 	const struct gn_raw_action *raw;
 	enum gn_verb verb;
 	uint64_t index; /* entry number; combined with the run's seed for random choices */
+	uint32_t entry; /* see struct gn_action */
 	uint32_t after; /* number of the command that raw->at is relative to */
 };
 

@@ -71,6 +71,12 @@ int gn_store_action(struct gn_store *s GN_UNUSED, int64_t t GN_UNUSED, const cha
 	return 0;
 }
 
+int gn_store_row(struct gn_store *s GN_UNUSED, enum gn_db_table table GN_UNUSED, struct gn_row row GN_UNUSED,
+		 struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
 int gn_store_meta_int(struct gn_store *s GN_UNUSED, const char *key GN_UNUSED, int64_t value GN_UNUSED,
 		      struct gn_err *err GN_UNUSED)
 {

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Fills the tables `fault` and `fault_node` from the actions that a live run or a simulation executes.
+ *
+ * The log knows few verbs. An action that leaves an active fault behind (see active_faults.h) opens a row,
+ * and the row ends when that fault is no longer in effect at any of its targets. An action without a kind of
+ * fault is an instantaneous fault.
+ */
+#ifndef GN_STORE_FAULT_LOG_H
+#define GN_STORE_FAULT_LOG_H
+
+#include "store/store.h"
+#include "topo/schedule/active_faults.h"
+
+struct gn_fault_log;
+
+/* An action that has been executed and applied to the active faults. */
+struct gn_executed_action {
+	const struct gn_action *action; /* must outlive the log */
+	int64_t t;			/* ns after the start of the run */
+	const uint32_t *nodes;		/* for an action on nodes, the targets on which it had an effect */
+	uint32_t n_nodes;
+	bool disrupts; /* a restart that does more than end a fault, such as one of a crashed node */
+};
+
+/* Create a log. All arguments are borrowed. Return: 0 or -ENOMEM. */
+int gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,
+		     struct gn_store *store, struct gn_fault_log **ret);
+struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
+
+/* Write the rows of the faults that an action starts, ends or brings back into effect. Return: 0 or -Exxx. */
+int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e, struct gn_err *err);
+
+#endif
