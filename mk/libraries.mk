@@ -10,6 +10,7 @@ OPTIONAL := libmicrohttpd libpcap libcurl librabbitmq
 # If an optional library is missing, without_LIBRARY.c replaces the files in USES_LIBRARY and reports it.
 USES_libmicrohttpd := src/util/http_server.c src/ui/web_server/http.c src/ui/web_server/access_control.c src/ui/web_server/server.c
 USES_libpcap       := src/topo/packet_filter.c
+USES_libcurl       := src/live/node/exchange/http.c
 USES_librabbitmq   := $(filter-out %/without_librabbitmq.c,$(wildcard src/remote/amqp/*.c))
 NEEDS_librabbitmq  := '>= 0.11' libssl
 # File sharing needs two of the optional libraries.
@@ -34,6 +35,7 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 %/src/live/uml/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
 %/src/util/http_server.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
 %/src/workload/sharing/client.o: PKG_CFLAGS += $(call loads,libcurl)
+%/src/live/node/exchange/http.o: PKG_CFLAGS += $(call loads,libcurl)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/src/remote/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
 %/src/remote/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'

@@ -169,6 +169,17 @@ static bool matches(struct gn_pattern *p, const struct gn_subject *s, size_t sta
 			   p->limits) >= 0;
 }
 
+bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_subject *s)
+{
+	uint32_t options = 0;
+
+	pcre2_pattern_info(p->code, PCRE2_INFO_ALLOPTIONS, &options);
+	pcre2_set_match_limit(p->limits, (uint32_t)(STEPS_MAX + STEPS_PER_BYTE * s->n));
+	return !s->n || !(options & PCRE2_ANCHORED) ||
+	       pcre2_match(p->code, (PCRE2_SPTR)s->text, s->n, 0, PCRE2_PARTIAL_SOFT, p->match_data,
+			   p->limits) != PCRE2_ERROR_NOMATCH;
+}
+
 /* Match without the carriage returns and NUL bytes that surround the name. */
 static bool reports_in_segment(struct gn_pattern *p, const struct gn_subject *s,
 			       const struct gn_event_name *name)

@@ -39,6 +39,10 @@ bool gn_event_name_next(const struct gn_subject *s, struct gn_event_name *name);
 /* Return whether the pattern matches in @s, or in the part of @s before a final carriage return. */
 bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s);
 
+/* Return false if the pattern is anchored at the start, as with "^", and can match neither @s nor any longer
+ * text that begins with @s. */
+bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_subject *s);
+
 /* Return whether the pattern has a match in @s in which a $EVENT stands for @name. The match may treat the
  * carriage returns and NUL bytes around the name as the ends of the line. */
 bool gn_pattern_reports(struct gn_pattern *p, const struct gn_subject *s, const struct gn_event_name *name);

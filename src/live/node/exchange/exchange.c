@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdarg.h>
+#include <string.h>
+
+#include "live/node/exchange/transport.h"
+#include "live/node/program/mounts.h"
+#include "util/printable.h"
+
+enum { VARIABLES_MAX = 4 };
+
+const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
+{
+	static const char *const names[GN_REPLY_OUTCOMES] = { "ok",    "timeout",     "refused",
+							      "reset", "unreachable", "unexpected",
+							      "error", "unfinished" };
+
+	return names[outcome];
+}
+
+/* ---- results ---- */
+
+void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n)
+{
+	const size_t kept = GN_MIN(n, e->x->o.reply_max - e->reply.n);
+
+	e->result.truncated |= kept < n;
+	if (!kept)
+		return;
+	if (gn_buffer_add(&e->reply, bytes, kept, SIZE_MAX) && gn_buffer_add(&e->reply, "", 1, SIZE_MAX))
+		e->reply.n--;
+	else
+		gn_exchange_fail_errno(e, ENOMEM);
+}
+
+struct gn_subject gn_exchange_subject(const struct gn_transfer *e)
+{
+	return (struct gn_subject){ .text = e->reply.n ? e->reply.text : "", .n = e->reply.n };
+}
+
+void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)
+{
+	char *detail = e->result.detail;
+	va_list args;
+
+	if (e->result.outcome)
+		return;
+	e->result.outcome = outcome;
+	va_start(args, fmt);
+	vsnprintf(detail, sizeof(e->result.detail), fmt, args);
+	va_end(args);
+	for (char *c = detail; (c = strpbrk(c, "\r\n\t"));)
+		*c = ' ';
+	for (size_t n = strlen(detail); n && detail[n - 1] == ' ';)
+		detail[--n] = '\0';
+	gn_make_printable(detail);
+}
+
+void gn_exchange_fail_errno(struct gn_transfer *e, int error)
+{
+	enum gn_exchange_outcome outcome = GN_REPLY_ERROR;
+
+	if (error == ECONNREFUSED)
+		outcome = GN_REPLY_REFUSED;
+	else if (error == ECONNRESET || error == EPIPE || error == ECONNABORTED)
+		outcome = GN_REPLY_RESET;
+	else if (error == EHOSTUNREACH || error == ENETUNREACH || error == EHOSTDOWN || error == ENETDOWN)
+		outcome = GN_REPLY_UNREACHABLE;
+	else if (error == ETIMEDOUT)
+		outcome = GN_REPLY_TIMEOUT;
+	e->result.local |= error == EMFILE || error == ENFILE || error == ENOMEM || error == EADDRNOTAVAIL ||
+			   error == EAGAIN || error == ENOSPC;
+	gn_exchange_fail(e, outcome, "%s", strerror(error));
+}
+
+/* ---- the list of exchanges in flight ---- */
+
+/* The loop's own list of timers would be too slow for thousands of deadlines. Deadlines mostly increase, so
+ * the search begins at the end. */
+static void insert(struct gn_exchanger *x, struct gn_transfer *e)
+{
+	e->previous = e->deadline ? x->last : NULL;
+	while (e->previous && e->previous->deadline > e->deadline)
+		e->previous = e->previous->previous;
+	e->next = e->previous ? e->previous->next : x->first;
+	*(e->previous ? &e->previous->next : &x->first) = e;
+	*(e->next ? &e->next->previous : &x->last) = e;
+	x->in_flight++;
+	if (!x->timer.serial || e->deadline < x->timer.at)
+		gn_timer_set(x->o.loop, &x->timer, x->first->deadline);
+}
+
+static void release(struct gn_transfer *e)
+{
+	struct gn_exchanger *x = e->x;
+
+	*(e->previous ? &e->previous->next : &x->first) = e->next;
+	*(e->next ? &e->next->previous : &x->last) = e->previous;
+	x->in_flight--;
+	x->transport->stop(e);
+}
+
+static void free_exchange(struct gn_transfer *e)
+{
+	if (e->expect != e->x->expect)
+		gn_pattern_free(e->expect);
+	if (e->end != e->x->end)
+		gn_pattern_free(e->end);
+	gn_buffer_done(&e->reply);
+	free(e);
+}
+
+void gn_exchange_finish(struct gn_transfer *e)
+{
+	const struct gn_subject reply = gn_exchange_subject(e);
+
+	if (!e->result.outcome && e->expect && !gn_pattern_find(e->expect, &reply))
+		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%.*s", GN_DETAIL_TEXT,
+				 reply.n ? reply.text : "an empty reply");
+	release(e);
+	e->result.reply = reply.text;
+	e->result.n = reply.n;
+	e->x->o.on_done(e->x->o.context, e->tag, &e->result);
+	free_exchange(e);
+}
+
+static void on_deadline(struct gn_timer *timer)
+{
+	struct gn_exchanger *x = timer->context;
+	const gn_time now = gn_now();
+
+	/* on_done() may start exchanges that fail at once, so the number of rounds is limited. */
+	for (uint32_t left = x->in_flight; left && x->first && x->first->deadline <= now; left--) {
+		struct gn_transfer *e = x->first;
+
+		gn_exchange_fail(e, GN_REPLY_TIMEOUT, "%s%.*s",
+				 e->reply.n ? "incomplete reply: " : "no reply", GN_DETAIL_TEXT,
+				 gn_exchange_subject(e).text);
+		gn_exchange_finish(e);
+	}
+	gn_timer_set(x->o.loop, timer, x->first ? x->first->deadline : GN_NEVER);
+}
+
+/* ---- starting ---- */
+
+/* Compile @text for the exchange, or share the exchanger's pattern if the variables do not change it. */
+static struct gn_pattern *pattern_for(struct gn_transfer *e, const char *text,
+				      const struct gn_named_text *variables, struct gn_pattern **shared)
+{
+	struct gn_pattern *pattern = *shared;
+	struct gn_err err = { "out of memory" };
+
+	if (!text || pattern)
+		return pattern;
+	GN_CLEANUP(gn_free_p) char *expanded = gn_template_expand(text, variables);
+
+	if (!expanded || gn_pattern_new(expanded, &pattern, &err) < 0)
+		gn_exchange_fail(e, GN_REPLY_ERROR, "cannot compile the pattern: %s", err.text);
+	else if (!strcmp(expanded, text))
+		*shared = pattern;
+	return pattern;
+}
+
+int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variables, gn_time deadline,
+		      uint64_t tag)
+{
+	struct gn_named_text all[GN_ARRAY_LEN(x->own) + VARIABLES_MAX + 1] = { { NULL, NULL } };
+	struct gn_named_text *given = mempcpy(all, x->own, sizeof(x->own));
+	struct gn_transfer *e = calloc(1, x->transport->size);
+
+	if (!e)
+		return -ENOMEM;
+	for (size_t i = 0; variables && i < VARIABLES_MAX && variables[i].name; i++)
+		given[i] = variables[i];
+	e->x = x;
+	e->tag = tag;
+	e->expect = pattern_for(e, x->o.plan->expect, all, &x->expect);
+	e->end = pattern_for(e, x->o.plan->end, all, &x->end);
+	x->transport->start(e, x->o.plan->kind == GN_EXCHANGE_COMMAND ? given : all);
+	e->deadline = e->result.outcome ? 0 : deadline;
+	insert(x, e);
+	return 0;
+}
+
+uint32_t gn_exchanger_in_flight(const struct gn_exchanger *x)
+{
+	return x->in_flight;
+}
+
+void gn_exchanger_cancel(struct gn_exchanger *x)
+{
+	while (x->first) {
+		gn_exchange_fail(x->first, GN_REPLY_UNFINISHED, "the run ended first");
+		gn_exchange_finish(x->first);
+	}
+}
+
+/* ---- creation and destruction ---- */
+
+int gn_exchange_load(enum gn_transport_kind kind, struct gn_err *err)
+{
+	return kind == GN_EXCHANGE_HTTP ? gn_http_transport_load(err) : 0;
+}
+
+static int copy_variables(struct gn_exchanger *x, struct gn_err *err)
+{
+	struct gn_node_variables v;
+
+	gn_node_variables(x->o.topology, x->o.node, &v);
+	for (size_t i = 0; i < GN_ARRAY_LEN(x->own); i++) {
+		x->own[i] = (struct gn_named_text){ v.all[i].name, gn_strdup(v.all[i].text) };
+		if (!x->own[i].text)
+			return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	return 0;
+}
+
+int gn_exchanger_new(const struct gn_exchanger_options *o, struct gn_exchanger **ret, struct gn_err *err)
+{
+	static const struct gn_transport *const transports[] = {
+		[GN_EXCHANGE_HTTP] = &gn_http_transport,
+		[GN_EXCHANGE_TCP] = &gn_socket_transport,
+		[GN_EXCHANGE_UDP] = &gn_socket_transport,
+		[GN_EXCHANGE_COMMAND] = &gn_command_transport,
+	};
+	struct gn_exchanger *x = malloc(sizeof(*x));
+
+	if (!x)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	*x = (struct gn_exchanger){ .o = *o,
+				    .transport = transports[o->plan->kind],
+				    .timer = { .on_expire = on_deadline, .context = x } };
+	int r = copy_variables(x, err);
+
+	if (r == 0 && x->transport->open)
+		r = x->transport->open(x, err);
+	if (r < 0)
+		gn_exchanger_free(x);
+	else
+		*ret = x;
+	return r;
+}
+
+struct gn_exchanger *gn_exchanger_free(struct gn_exchanger *x)
+{
+	if (!x)
+		return NULL;
+	for (struct gn_transfer *e = x->first, *next; e; e = next) {
+		next = e->next;
+		e->result.outcome = GN_REPLY_UNFINISHED;
+		release(e);
+		free_exchange(e);
+	}
+	if (x->state)
+		x->transport->close(x);
+	gn_timer_set(x->o.loop, &x->timer, GN_NEVER);
+	gn_pattern_free(x->expect);
+	gn_pattern_free(x->end);
+	for (size_t i = 0; i < GN_ARRAY_LEN(x->own); i++)
+		free((char *)x->own[i].text);
+	free(x);
+	return NULL;
+}

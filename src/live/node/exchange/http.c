@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: MIT */
+/* Exchanges over HTTP/1.1, with libcurl's multi interface. Redirections are not followed. */
+#define CURL_DISABLE_TYPECHECK /* libcurl's type-checking macros do not work with function pointers */
+#include <curl/curl.h>
+#include <string.h>
+
+#include "live/node/exchange/transport.h"
+#include "util/library.h"
+
+enum { CONNECTIONS_KEPT = 1024, HANDLES_KEPT = 256 };
+
+/* clang-format off */
+#define CURL_FUNCTIONS(F) \
+	F(curl_easy_cleanup) F(curl_easy_getinfo) F(curl_easy_init) F(curl_easy_setopt) F(curl_easy_strerror) \
+	F(curl_global_init) F(curl_multi_add_handle) F(curl_multi_assign) F(curl_multi_cleanup) \
+	F(curl_multi_info_read) F(curl_multi_init) F(curl_multi_remove_handle) F(curl_multi_setopt) \
+	F(curl_multi_socket_action) F(curl_slist_append) F(curl_slist_free_all)
+/* clang-format on */
+static struct {
+	CURL_FUNCTIONS(GN_FUNCTION)
+} curl;
+
+struct http {
+	struct gn_event_loop *loop;
+	CURLM *multi;
+	struct gn_timer timer;
+	CURL *spare[HANDLES_KEPT]; /* configured handles of finished exchanges */
+	uint32_t n_spare;
+};
+
+struct http_exchange {
+	struct gn_transfer e;
+	CURL *easy;
+	struct curl_slist *headers;
+	char *body;
+	unsigned sends; /* number of times that libcurl was about to send the request */
+	int socket_error;
+};
+
+int gn_http_transport_load(struct gn_err *err)
+{
+	if (curl.curl_slist_free_all)
+		return 0;
+	const int r = gn_library_load(GN_FILE_libcurl, CURL_FUNCTIONS(GN_FUNCTION_NAME), &curl, err);
+
+	if (r == 0 && curl.curl_global_init(CURL_GLOBAL_DEFAULT))
+		return gn_fail(err, -ELIBACC, "cannot initialize libcurl");
+	return r;
+}
+
+/* ---- results ---- */
+
+static bool is_expected(const uint16_t *statuses, long status)
+{
+	if (!statuses)
+		return status / 100 == 2;
+	while (*statuses && *statuses != status)
+		statuses++;
+	return *statuses;
+}
+
+static void record_failure(struct http_exchange *h, CURLcode code)
+{
+	struct gn_transfer *e = &h->e;
+	const bool resent = code == CURLE_ABORTED_BY_CALLBACK || (h->sends && code == CURLE_COULDNT_CONNECT);
+	long error = h->socket_error;
+
+	if (!error && code == CURLE_COULDNT_CONNECT)
+		curl.curl_easy_getinfo(h->easy, CURLINFO_OS_ERRNO, &error);
+	if (resent || code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE || code == CURLE_SEND_ERROR ||
+	    code == CURLE_RECV_ERROR)
+		gn_exchange_fail(e, GN_REPLY_RESET, "the connection broke before the reply was complete");
+	else if (error || code == CURLE_OUT_OF_MEMORY)
+		gn_exchange_fail_errno(e, error ? (int)error : ENOMEM);
+	else
+		gn_exchange_fail(e,
+				 code == CURLE_COULDNT_RESOLVE_HOST ? GN_REPLY_UNREACHABLE : GN_REPLY_ERROR,
+				 "%s", curl.curl_easy_strerror(code));
+}
+
+static void finish(CURL *easy, CURLcode code)
+{
+	struct http_exchange *h;
+	long status = 0;
+
+	curl.curl_easy_getinfo(easy, CURLINFO_PRIVATE, &h);
+	curl.curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+	h->e.result.status = (int)status;
+	if (code)
+		record_failure(h, code);
+	else if (!is_expected(h->e.x->o.plan->statuses, status))
+		gn_exchange_fail(&h->e, GN_REPLY_UNEXPECTED, "HTTP %ld%s%.*s", status,
+				 h->e.reply.n ? ": " : "", GN_DETAIL_TEXT, gn_exchange_subject(&h->e).text);
+	gn_exchange_finish(&h->e);
+}
+
+/* ---- the event loop ---- */
+
+static void act(struct http *http, curl_socket_t fd, int events)
+{
+	int n;
+
+	curl.curl_multi_socket_action(http->multi, fd, events, &n);
+	for (const CURLMsg *m; (m = curl.curl_multi_info_read(http->multi, &n));)
+		finish(m->easy_handle, m->data.result);
+}
+
+static void on_ready(struct gn_descriptor *d)
+{
+	act(d->context, d->fd,
+	    (d->ready & (EPOLLIN | EPOLLHUP) ? CURL_CSELECT_IN : 0) |
+		    (d->ready & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
+		    (d->ready & EPOLLERR ? CURL_CSELECT_ERR : 0));
+}
+
+static void on_timer(struct gn_timer *timer)
+{
+	act(timer->context, CURL_SOCKET_TIMEOUT, 0);
+}
+
+/* If a socket cannot be watched, its exchange times out. Returning an error would abort all exchanges. */
+static int on_socket(CURL *easy GN_UNUSED, curl_socket_t fd, int what, void *context, void *assigned)
+{
+	struct http *http = context;
+	struct gn_descriptor *d = assigned;
+
+	if (!d && what != CURL_POLL_REMOVE && (d = malloc(sizeof(*d)))) {
+		*d = (struct gn_descriptor){ .fd = fd, .on_ready = on_ready, .context = http };
+		curl.curl_multi_assign(http->multi, fd, d);
+	}
+	if (d)
+		gn_descriptor_watch(http->loop, d,
+				    (what & CURL_POLL_IN ? EPOLLIN : 0) |
+					    (what & CURL_POLL_OUT ? EPOLLOUT : 0));
+	if (what == CURL_POLL_REMOVE)
+		free(d);
+	return 0;
+}
+
+static int on_timeout_change(CURLM *multi GN_UNUSED, long ms, void *context)
+{
+	struct http *http = context;
+
+	gn_timer_set(http->loop, &http->timer, ms < 0 ? GN_NEVER : gn_now() + (gn_dur)ms * GN_MSEC);
+	return 0;
+}
+
+/* ---- requests ---- */
+
+static size_t on_bytes(char *bytes, size_t one GN_UNUSED, size_t n, void *context)
+{
+	gn_exchange_receive(context, bytes, n);
+	return n;
+}
+
+/* libcurl does not say why it could not create a socket. */
+static curl_socket_t on_open(void *context, curlsocktype purpose GN_UNUSED, struct curl_sockaddr *a)
+{
+	struct http_exchange *h = context;
+	const int fd = socket(a->family, a->socktype | SOCK_CLOEXEC, a->protocol);
+
+	h->socket_error = fd < 0 && errno != EAFNOSUPPORT ? errno : 0;
+	return fd < 0 ? CURL_SOCKET_BAD : fd;
+}
+
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
+/* libcurl would send a request again if a reused connection breaks, which would hide the failure. */
+static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int peer_port GN_UNUSED,
+		   int own_port GN_UNUSED)
+{
+	struct http_exchange *h = context;
+
+	return h->sends++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+#endif
+
+static CURL *new_handle(const struct gn_exchange_plan *plan)
+{
+	CURL *c = curl.curl_easy_init();
+
+	if (!c)
+		return NULL;
+	curl.curl_easy_setopt(c, CURLOPT_PROXY, "");
+	curl.curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
+	curl.curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl.curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_bytes);
+	curl.curl_easy_setopt(c, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	/* The servers are the experiment's own, and no authority signs certificates for their names. */
+	curl.curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, 0L);
+	curl.curl_easy_setopt(c, CURLOPT_SSL_VERIFYHOST, 0L);
+	curl.curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, plan->method);
+	if (plan->method && !strcmp(plan->method, "HEAD"))
+		curl.curl_easy_setopt(c, CURLOPT_NOBODY, 1L);
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
+	curl.curl_easy_setopt(c, CURLOPT_PREREQFUNCTION, on_send);
+#endif
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+	curl.curl_easy_setopt(c, CURLOPT_QUICK_EXIT, 1L); /* a timeout does not wait for a DNS query */
+#endif
+	return c;
+}
+
+static bool add_header(struct http_exchange *h, const char *text, const struct gn_named_text *variables)
+{
+	GN_CLEANUP(gn_free_p) char *line = gn_template_expand(text, variables);
+	struct curl_slist *longer = line ? curl.curl_slist_append(h->headers, line) : NULL;
+
+	if (longer)
+		h->headers = longer;
+	return longer;
+}
+
+/* Return: false if out of memory. */
+static bool set_request(struct http_exchange *h, const struct gn_named_text *variables)
+{
+	const struct gn_exchange_plan *plan = h->e.x->o.plan;
+	GN_CLEANUP(gn_free_p) char *url = gn_template_expand(plan->url, variables);
+
+	for (gn_strv header = plan->headers; *header; header++)
+		if (!add_header(h, *header, variables))
+			return false;
+	if (plan->send) {
+		h->body = gn_template_expand(plan->send, variables);
+		if (!h->body || !add_header(h, "Expect:", variables)) /* 100-continue costs a round trip */
+			return false;
+		curl.curl_easy_setopt(h->easy, CURLOPT_POSTFIELDS, h->body);
+	}
+	curl.curl_easy_setopt(h->easy, CURLOPT_HTTPHEADER, h->headers);
+	curl.curl_easy_setopt(h->easy, CURLOPT_PRIVATE, h);
+	curl.curl_easy_setopt(h->easy, CURLOPT_WRITEDATA, h);
+	curl.curl_easy_setopt(h->easy, CURLOPT_OPENSOCKETDATA, h);
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
+	curl.curl_easy_setopt(h->easy, CURLOPT_PREREQDATA, h);
+#endif
+	return url && !curl.curl_easy_setopt(h->easy, CURLOPT_URL, url);
+}
+
+static void start(struct gn_transfer *e, const struct gn_named_text *variables)
+{
+	struct http_exchange *h = (struct http_exchange *)e;
+	struct http *http = e->x->state;
+
+	h->easy = http->n_spare ? http->spare[--http->n_spare] : new_handle(e->x->o.plan);
+	if (!h->easy || !set_request(h, variables) || curl.curl_multi_add_handle(http->multi, h->easy))
+		gn_exchange_fail_errno(e, ENOMEM);
+}
+
+static void stop(struct gn_transfer *e)
+{
+	struct http_exchange *h = (struct http_exchange *)e;
+	struct http *http = e->x->state;
+
+	if (h->easy)
+		curl.curl_multi_remove_handle(http->multi, h->easy);
+	if (h->easy && !e->result.outcome && http->n_spare < HANDLES_KEPT)
+		http->spare[http->n_spare++] = h->easy;
+	else
+		curl.curl_easy_cleanup(h->easy);
+	curl.curl_slist_free_all(h->headers);
+	free(h->body);
+}
+
+static int open_http(struct gn_exchanger *x, struct gn_err *err)
+{
+	const int r = gn_http_transport_load(err);
+
+	if (r < 0)
+		return r;
+	struct http *http = calloc(1, sizeof(*http));
+
+	if (!http || !(http->multi = curl.curl_multi_init())) {
+		free(http);
+		return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	http->loop = x->o.loop;
+	http->timer = (struct gn_timer){ .on_expire = on_timer, .context = http };
+	curl.curl_multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
+	curl.curl_multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
+	curl.curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, on_timeout_change);
+	curl.curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
+	curl.curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT);
+	curl.curl_multi_setopt(http->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+	x->state = http;
+	return 0;
+}
+
+static void close_http(struct gn_exchanger *x)
+{
+	struct http *http = x->state;
+
+	while (http->n_spare)
+		curl.curl_easy_cleanup(http->spare[--http->n_spare]);
+	curl.curl_multi_cleanup(http->multi);
+	gn_timer_set(http->loop, &http->timer, GN_NEVER);
+	free(http);
+}
+
+const struct gn_transport gn_http_transport = {
+	.size = sizeof(struct http_exchange),
+	.open = open_http,
+	.close = close_http,
+	.start = start,
+	.stop = stop,
+};
