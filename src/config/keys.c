@@ -50,6 +50,8 @@ static const struct gn_key_support no_resources =
 	NOT_SIMULATED("where nodes use no CPU time or memory; use gossipnet run, "
 		      "or model slow nodes with \"pause\", \"for\" and \"every\"");
 static const struct gn_key_support no_kernel = NOT_SIMULATED("where nodes have no kernel; use gossipnet run");
+static const struct gn_key_support no_usage =
+	NOT_SIMULATED("which records no resources and no traffic by port; use gossipnet run");
 static const struct gn_key_support no_ecn =
 	NOT_SIMULATED("where no packet is ECN-capable; use gossipnet run with a program that enables ECN");
 static const struct gn_key_support no_carrier =
@@ -670,6 +672,10 @@ static const struct gn_key topology_keys[] = {
 	{ "capture", "capture packets, including those that links drop, to packets.pcapng in the result directory",
 	  GN_TYPE_BOOL, FIELD(gn_raw_topology, capture), .max = 1, .inner = &capture_schema, .value = "false",
 	  .synonyms = "pcap sniff tcpdump" },
+	{ "resource_interval", "time between the samples of the nodes' CPU time, memory and traffic; 0s records none",
+	  GN_TYPE_DURATION, FIELD(gn_raw_topology, resource_interval), .max = TIME_MAX, .value = "1s", .support = &no_usage },
+	{ "port_names", "names for the ports in the recorded traffic, such as {2380: raft} or {53/udp: names}",
+	  GN_TYPE_STRING_MAP, FIELD(gn_raw_topology, port_names), .support = &no_usage },
 	{ "include", "files to merge into this one, relative to it; values in this file take precedence", GN_TYPE_FILES,
 	  FIELD(gn_raw_topology, include) },
 	{ "nodes", "the hosts, switches, routers and hubs of the network", GN_TYPE_MAPS, FIELD(gn_raw_topology, nodes),

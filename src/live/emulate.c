@@ -185,6 +185,8 @@ static int build(struct emulation *e, struct gn_err *err)
 		r = start_services(e, err);
 	if (r == 0)
 		r = gn_tree_watch_new(e->net, &e->loop, &e->trees, err);
+	if (r == 0)
+		r = gn_usage_new(&e->nodes, e->net, &e->o->environment, &e->cancel, &e->usage, err);
 	if (r < 0)
 		return r;
 	e->wired = gn_now();
@@ -337,6 +339,8 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 			r = gn_services_record(e->services, e->store, err);
 		gn_fidelity_poll(&e->monitor);
 		if (r == 0)
+			r = gn_usage_poll(e->usage, gn_live_faults_next(e->faults), e->store, err);
+		if (r == 0)
 			r = collect(e, err);
 		if (r < 0)
 			return r;
@@ -479,6 +483,7 @@ static void release_nodes(struct emulation *e)
 	e->start = asleep + (sampled - began) + WAKE_MARGIN;
 	gn_nodes_go(&e->nodes, e->start);
 	gn_live_capture_begin(e->capture, e->start);
+	gn_usage_begin(e->usage, e->start);
 	while (!e->interrupted && gn_now() < asleep)
 		gn_event_loop_run_once(&e->loop, asleep);
 	gn_fidelity_begin(&e->monitor, &e->nodes, e->o->get_host_load != NULL);
@@ -545,6 +550,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	e->o->on_faults(e->o->context, NULL);
 	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	show(e, "stopping", 0, 0);
+	gn_usage_end(e->usage, e->ended);
 	end_monitoring(e);
 	e->grace_period = QUIET_BY;
 	e->settled = gn_nodes_wait_idle(&e->nodes, silence_needed(e), &e->cancel);
@@ -553,6 +559,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	if (r == 0 && e->t->n_checks)
 		r = evaluate_checks(e, &outcome.ending, err);
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
+	gn_usage_await_last_sample(e->usage);
 	e->grace_period = ENDED_BY;
 	const int ended = gn_live_commands_end(e->commands, e->ended, &e->cancel, r == 0 ? err : NULL);
 
@@ -617,6 +624,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_priority_set(0, GN_PRIORITY_NORMAL);
 	if (e.store)
 		gn_store_close(e.store, NULL);
+	gn_usage_free(e.usage);
 	gn_fidelity_done(&e.monitor);
 	gn_losses_done(&e.losses);
 	gn_collector_done(&e.collector);

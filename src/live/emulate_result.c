@@ -137,6 +137,8 @@ int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, s
 	if (r == 0)
 		r = write_losses(e, err);
 	if (r == 0)
+		r = gn_usage_write(e->usage, e->store, err);
+	if (r == 0)
 		r = gn_fidelity_write(&e->measures, e->store, &outcome->verdict, err);
 	if (r == 0)
 		r = gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start), err);

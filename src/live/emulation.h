@@ -11,6 +11,7 @@
 #include "live/services.h"
 #include "live/fidelity/monitor.h"
 #include "live/fidelity/shaper_load.h"
+#include "live/usage/usage.h"
 #include "util/signals.h"
 
 struct emulation {
@@ -28,6 +29,7 @@ struct emulation {
 	struct gn_services *services; /* NULL unless this is an Ethernet topology */
 	struct gn_cgroups *cgroups;
 	struct gn_live_capture *capture; /* NULL without packet capture */
+	struct gn_usage *usage;		 /* NULL if resources are not recorded */
 	struct gn_fidelity_monitor monitor;
 	struct gn_measures measures;
 	struct gn_losses losses;

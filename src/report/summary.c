@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "report/usage.h"
 #include "store/reader.h"
 #include "report/commands.h"
 #include "report/grades.h"
@@ -332,6 +333,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
 	print_grades(f, db);
+	gn_usage_print(db, f);
 	print_costs(f, db);
 	print_defaults(f, db);
 	print_shaper(f, db);

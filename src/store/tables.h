@@ -106,7 +106,7 @@
 	      "  received_bytes INTEGER)")                                                                     \
 	TABLE(TRAFFIC, "traffic", "ABORT",                                                                     \
 	      "(t_ns INTEGER, src INTEGER, dst INTEGER, protocol TEXT, port INTEGER, service TEXT,"            \
-	      "  packets INTEGER, bytes INTEGER)")
+	      "  packets INTEGER, bytes INTEGER, interval_ns INTEGER)")
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_db_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

@@ -7,6 +7,7 @@
 #include "proto/proto.h"
 #include "topo/planning.h"
 #include "topo/load_text.h"
+#include "topo/usage.h"
 #include "topo/warnings/unsupported_keys.h"
 
 const struct gn_limits *gn_limits_default(void)
@@ -117,6 +118,7 @@ static int run_steps(struct gn_planning *p)
 	plan_top(p);
 	if (!p->t.name)
 		return -ENOMEM;
+	r = gn_planning_usage(p);
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(checks); i++)
 		r = checks[i](p);
 	int (*const *steps)(struct gn_planning *) = p->t.ideal ? ideal : real;

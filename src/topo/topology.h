@@ -312,6 +312,7 @@ struct gn_topology {
 	bool until_informed; /* end when every event has reached every member */
 	bool until_done;     /* end when the schedule is complete */
 	enum gn_record_level log;
+	const struct gn_usage_plan *usage; /* see usage.h */
 
 	/*
 	 * A topology file without links describes an ideal network: every host reaches every other host,
@@ -553,6 +554,12 @@ static inline bool gn_is_cut_off(const struct gn_topology *t, uint32_t node)
 	return member != GN_NONE && t->gossip.counted && !t->gossip.counted[member];
 }
 #define GN_CUT_OFF "is outside the overlay's largest connected component, where events must start"
+
+/* Return the port of the second UDP socket of a gossip process; see live/node/ipc_socket.h. */
+static inline uint16_t gn_ipc_port(const struct gn_topology *t)
+{
+	return (uint16_t)(t->gossip.port < 65535 ? t->gossip.port + 1 : t->gossip.port - 1);
+}
 
 /* Return whether a gossip process runs in the node. */
 static inline bool gn_gossips(const struct gn_topology *t, uint32_t node)

@@ -375,6 +375,10 @@ add("alone", "", CALLS + "gossip: {period: 50ms}\nseed: @", seed=2)
 add("alone", "", CALLS + "gossip: {period: 50ms}\ninclude: @", include="more.yaml")
 add("alone", "", PLAIN + "log: @\nsql: SELECT count(*) > 0 FROM call", log="calls")
 add("alone", "", PLAIN + "name: @\nsql: SELECT value FROM meta WHERE key = 'name'", name=("t", "u"))
+add("alone", "", PLAIN + "resource_interval: @\nsql: SELECT count(*) > 0 FROM resource",
+    resource_interval="0s")
+add("alone", "", PLAIN + "port_names: @\nsql: SELECT DISTINCT service FROM traffic",
+    port_names="{61946: chat}")
 ENDED = "\nsql: SELECT value > 2e9 FROM meta WHERE key = 'ended_ns'"
 add("alone", "", PLAIN + "duration: @" + ENDED, duration=("100ms", "3s"))
 add("alone", "", PLAIN + "duration: 3s\nuntil: @" + ENDED, until="informed")

@@ -2,6 +2,7 @@
 #include "live/fidelity/threads.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,43 +10,54 @@
 #include "util/util.h"
 
 /* Fields of /proc/PID/stat, numbered as in proc(5). */
-enum { STAT_NAME = 2, STAT_CUTIME = 16, STAT_CSTIME = 17, STAT_STARTTIME = 22 };
+enum {
+	STAT_NAME = 2,
+	STAT_CUTIME = 16,
+	STAT_CSTIME = 17,
+	STAT_THREADS = 20,
+	STAT_STARTTIME = 22,
+	STAT_RSS = 24,
+	STAT_FIELDS
+};
 
-struct visitor {
+/* A walk over a tree of processes. */
+struct walk {
 	void (*visit)(void *context, const struct gn_thread *t);
 	void *context;
 };
 
-static void visit_process(const struct visitor *v, pid_t pid, int depth);
+typedef void process_visitor(const struct walk *w, pid_t pid, int depth);
+typedef void thread_visitor(const struct walk *w, pid_t pid, pid_t tid, int depth);
 
-static void visit_thread(const struct visitor *v, pid_t pid, pid_t tid, int depth)
+static int open_of_thread(pid_t pid, pid_t tid, const char *file)
 {
 	char path[64];
-	int child;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/schedstat", pid, tid);
-	const struct gn_thread t = { pid, tid, gn_sysctl_read(path, " ", UINT64_MAX) }; /* second field */
-
-	if (t.wait == UINT64_MAX)
-		return;
-	v->visit(v->context, &t);
-	if (!depth)
-		return;
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", pid, tid);
-	GN_CLEANUP(gn_fclose_p) FILE *file = fopen(path, "re");
-
-	while (file && fscanf(file, "%d", &child) == 1)
-		visit_process(v, child, depth - 1);
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", pid, tid, file);
+	return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-static void visit_process(const struct visitor *v, pid_t pid, int depth)
+/* Each ID in the file is followed by a space. A read fills the buffer unless the list ends. */
+static void each_child(const struct walk *w, pid_t pid, pid_t tid, int depth, process_visitor *visit)
+{
+	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, tid, "children");
+	char text[1024];
+	pid_t child = 0;
+
+	for (ssize_t n = sizeof(text); fd >= 0 && n == sizeof(text);) {
+		n = read(fd, text, sizeof(text));
+		for (ssize_t i = 0; i < n; i++) {
+			if (text[i] == ' ')
+				visit(w, child, depth - 1);
+			child = text[i] == ' ' ? 0 : 10 * child + (text[i] - '0');
+		}
+	}
+}
+
+static void each_thread(const struct walk *w, pid_t pid, int depth, thread_visitor *visit)
 {
 	char path[32];
 
-	if (!depth) {
-		visit_thread(v, pid, pid, 0);
-		return;
-	}
 	snprintf(path, sizeof(path), "/proc/%d/task", pid);
 	DIR *tasks = opendir(path);
 
@@ -53,30 +65,57 @@ static void visit_process(const struct visitor *v, pid_t pid, int depth)
 		return;
 	for (const struct dirent *e; (e = readdir(tasks));)
 		if (*e->d_name != '.')
-			visit_thread(v, pid, atoi(e->d_name), depth);
+			visit(w, pid, atoi(e->d_name), depth);
 	closedir(tasks);
+}
+
+static process_visitor visit_process;
+
+static void visit_thread(const struct walk *w, pid_t pid, pid_t tid, int depth)
+{
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/schedstat", pid, tid);
+	const struct gn_thread t = { pid, tid, gn_sysctl_read(path, " ", UINT64_MAX) }; /* second field */
+
+	if (t.wait == UINT64_MAX)
+		return;
+	w->visit(w->context, &t);
+	if (depth)
+		each_child(w, pid, tid, depth, visit_process);
+}
+
+static void visit_process(const struct walk *w, pid_t pid, int depth)
+{
+	if (depth)
+		each_thread(w, pid, depth, visit_thread);
+	else
+		visit_thread(w, pid, pid, 0);
 }
 
 void gn_threads_visit(pid_t pid, int depth, void (*visit)(void *context, const struct gn_thread *t),
 		      void *context)
 {
-	visit_process(&(struct visitor){ visit, context }, pid, depth);
+	visit_process(&(struct walk){ visit, context }, pid, depth);
 }
 
-/* Return the sum of the fields @first to @last of a thread's file stat, which count clock ticks; or 0. */
-static gn_dur read_ticks(pid_t pid, pid_t tid, int first, int last)
+/* Read the numeric fields of a thread's file stat. Return: false, with all fields 0, if it has exited. */
+static bool read_stat(pid_t pid, pid_t tid, uint64_t fields[STAT_FIELDS])
 {
-	char path[64], text[512] = "";
-	uint64_t ticks = 0;
-
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/stat", pid, tid);
-	GN_CLEANUP(gn_fclose_p) FILE *file = fopen(path, "re");
+	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, tid, "stat");
+	char text[512] = "";
 	/* The name is in parentheses, and may contain any character. */
-	const char *at = file && fread(text, 1, sizeof(text) - 1, file) ? strrchr(text, ')') : NULL;
+	const char *at = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
 
-	for (int field = STAT_NAME + 1; at && field <= last && (at = strchr(at + 1, ' ')); field++)
-		if (field >= first)
-			ticks += strtoull(at, NULL, 10);
+	memset(fields, 0, STAT_FIELDS * sizeof(*fields));
+	for (int field = STAT_NAME + 1; at && field < STAT_FIELDS && (at = strchr(at + 1, ' ')); field++)
+		if (field >= STAT_CUTIME)
+			fields[field] = strtoull(at, NULL, 10);
+	return at;
+}
+
+static gn_dur from_ticks(uint64_t ticks)
+{
 	return ticks * (GN_SEC / (gn_dur)sysconf(_SC_CLK_TCK));
 }
 
@@ -89,7 +128,10 @@ static gn_dur read_clock(clockid_t clock)
 
 gn_dur gn_thread_age(const struct gn_thread *t)
 {
-	const gn_dur born = read_ticks(t->pid, t->tid, STAT_STARTTIME, STAT_STARTTIME);
+	uint64_t stat[STAT_FIELDS];
+
+	read_stat(t->pid, t->tid, stat);
+	const gn_dur born = from_ticks(stat[STAT_STARTTIME]);
 	const gn_dur now = read_clock(CLOCK_BOOTTIME);
 
 	return born && now > born ? now - born : 0;
@@ -109,5 +151,55 @@ gn_dur gn_process_cpu(pid_t pid)
 
 gn_dur gn_process_reaped_cpu(pid_t pid)
 {
-	return read_ticks(pid, pid, STAT_CUTIME, STAT_CSTIME);
+	uint64_t stat[STAT_FIELDS];
+
+	read_stat(pid, pid, stat);
+	return from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+}
+
+static process_visitor add_process;
+
+static void add_children(const struct walk *w, pid_t pid, pid_t tid, int depth)
+{
+	each_child(w, pid, tid, depth, add_process);
+}
+
+/* A parent is read before its children, so that a child that is reaped meanwhile does not count twice. */
+static void add_process(const struct walk *w, pid_t pid, int depth)
+{
+	struct gn_process_usage *sum = w->context;
+	uint64_t stat[STAT_FIELDS];
+
+	if (!read_stat(pid, pid, stat))
+		return;
+	sum->cpu += gn_process_cpu(pid) + from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+	sum->resident += stat[STAT_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
+	if (depth && stat[STAT_THREADS] > 1)
+		each_thread(w, pid, depth, add_children);
+	else if (depth)
+		add_children(w, pid, pid, depth);
+}
+
+bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_process_usage *ret)
+{
+	const struct walk w = { .context = ret };
+	uint64_t stat[STAT_FIELDS];
+
+	*ret = (struct gn_process_usage){ 0 };
+	if (!of_descendants) {
+		add_process(&w, pid, 0);
+		return ret->cpu || ret->resident;
+	}
+	if (!read_stat(pid, pid, stat) || !stat[STAT_RSS])
+		return false;
+	ret->cpu = from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+	add_children(&w, pid, pid, GN_ALL_GENERATIONS);
+	return true;
+}
+
+bool gn_process_usage_works(pid_t pid)
+{
+	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, pid, "children");
+
+	return fd >= 0;
 }

@@ -3,6 +3,7 @@
 #ifndef GN_LIVE_FIDELITY_THREADS_H
 #define GN_LIVE_FIDELITY_THREADS_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include "util/time.h"
@@ -34,5 +35,17 @@ gn_dur gn_process_cpu(pid_t pid);
 
 /* Return the CPU time of the descendants that process @pid has reaped, or 0 if it has exited. */
 gn_dur gn_process_reaped_cpu(pid_t pid);
+
+struct gn_process_usage {
+	gn_dur cpu;	   /* user and system time, including that of reaped children */
+	uint64_t resident; /* the sum of the resident set sizes, in bytes */
+};
+
+/* Read the usage of process @pid or, with @of_descendants, that of all its descendants instead. Return: false
+ * if the process has exited or is exiting. */
+bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_process_usage *ret);
+
+/* Return whether /proc shows what gn_process_usage() needs, judging by the live process @pid. */
+bool gn_process_usage_works(pid_t pid);
 
 #endif

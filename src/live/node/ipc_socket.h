@@ -44,11 +44,6 @@ enum {
 	GN_IPC_BUFFER_SIZE = sizeof(struct gn_ipc_message) + GN_IPC_DATA_MAX + GN_IPC_HEADER_SIZE + 1,
 };
 
-static inline uint16_t gn_ipc_port(const struct gn_topology *t)
-{
-	return (uint16_t)(t->gossip.port < 65535 ? t->gossip.port + 1 : t->gossip.port - 1);
-}
-
 /* Connect to the gossip process of @node. Call this in the node's network namespace. Return: the socket,
  * or -errno. */
 int gn_ipc_connect(const struct gn_topology *t, uint32_t node);

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/net/far_ends.h"
+
+#include "live/net/state.h"
+#include "live/shaper/user/user_shaper.h"
+
+/* A node whose namespace has far ends. The ID after the last node stands for the shared namespace. */
+struct place {
+	uint32_t node, far_ends;
+};
+
+static int by_far_ends(const void *a, const void *b)
+{
+	const struct place *x = a, *y = b;
+
+	if (x->far_ends != y->far_ends)
+		return x->far_ends > y->far_ends ? -1 : 1;
+	return (x->node > y->node) - (x->node < y->node);
+}
+
+static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool has_wire)
+{
+	const struct gn_link *l = &t->links[direction / 2];
+	const uint32_t sender = l->node[direction % 2], receiver = l->node[!(direction % 2)];
+
+	if (gn_bridges(t->nodes[sender].kind))
+		return GN_NONE;
+	return has_wire || gn_bridges(t->nodes[receiver].kind) ? t->n_nodes : receiver;
+}
+
+int gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum gn_shaper_kind shaper)
+{
+	const struct gn_topology *t = net->topology;
+	const bool has_wire = shaper == GN_SHAPER_USER;
+	const int shared =
+		has_wire ? ((const struct gn_user_shaper *)net->shaper)->wire.netns : net->netns.switches;
+	GN_CLEANUP(gn_free_p) struct place *places = calloc(t->n_nodes + 1, sizeof(*places));
+	GN_CLEANUP(gn_free_p) uint32_t *rank = calloc(t->n_nodes + 1, sizeof(*rank));
+
+	*f = (struct gn_far_ends){ .netns = calloc(t->n_nodes + 1, sizeof(*f->netns)),
+				   .netns_of = calloc(2 * (size_t)t->n_links + 1, sizeof(*f->netns_of)),
+				   .n_directions = 2 * t->n_links,
+				   .first_ifindex = has_wire ? gn_wire_ifindex(0) : gn_link_ifindex(0, 0),
+				   .flip = !has_wire };
+	if (!places || !rank || !f->netns || !f->netns_of)
+		return -ENOMEM;
+	for (uint32_t d = 0; d < f->n_directions; d++) {
+		const uint32_t node = f->netns_of[d] = place_of(t, d, has_wire);
+
+		if (node != GN_NONE)
+			places[node] = (struct place){ node, places[node].far_ends + 1 };
+	}
+	qsort(places, t->n_nodes + 1, sizeof(*places), by_far_ends);
+	for (const struct place *p = places; p <= places + t->n_nodes && p->far_ends; p++) {
+		rank[p->node] = f->n_netns;
+		f->netns[f->n_netns++] = p->node == t->n_nodes ? shared : net->netns.nodes[p->node];
+	}
+	for (uint32_t d = 0; d < f->n_directions; d++)
+		if (f->netns_of[d] != GN_NONE)
+			f->netns_of[d] = rank[f->netns_of[d]];
+	return 0;
+}
+
+void gn_far_ends_done(struct gn_far_ends *f)
+{
+	free(gn_steal_ptr(&f->netns));
+	free(gn_steal_ptr(&f->netns_of));
+}

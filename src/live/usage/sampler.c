@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/usage/sampler.h"
+
+#include <poll.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+#include "live/fidelity/threads.h"
+#include "live/netlink/netlink.h"
+#include "live/shaper/user/frame.h"
+#include "live/usage/header_ring.h"
+#include "live/usage/meters.h"
+#include "topo/usage.h"
+#include "util/priority.h"
+#include "util/privileges.h"
+
+#define SAMPLER_USER UINT32_C(0x0ffdfffd) /* added to GN_NODE_UID */
+/* The sampler outranks the nodes, so it works in short slices that do not delay their timers. */
+#define SLICE	     (300 * GN_USEC)
+#define SLICE_PAUSE  (100 * GN_USEC)
+#define FAULT_MARGIN (10 * GN_MSEC)  /* between the end of a reading and the fault that it anticipates */
+#define MARK_TIMEOUT (500 * GN_MSEC) /* for the packets before a mark to become readable */
+
+enum {
+	/* Before Linux 6.15, each ring slows down every packet of the machine a little. */
+	RINGS_MAX = 32,
+	RING_MEMORY = 8 << 20,
+	TRAFFIC_ROWS_PER_SECOND = 1000,
+	/* An interval is at least this many times as long as the CPU time of a sample. */
+	COST_FACTOR = 60,
+	COST_FACTOR_WRITTEN = 4, /* if the file sets the interval */
+};
+
+struct node {
+	struct gn_process_meter gossip, program;
+	gn_dur cpu_before; /* totals at time zero */
+	struct gn_byte_counts bytes_before;
+};
+
+struct sampler {
+	const struct gn_sampler_options *o;
+	const struct gn_topology *t;
+	struct gn_sampler_memory *m;
+	struct node *nodes;
+	struct gn_byte_counts *bytes; /* by link direction */
+	int *sockets;		      /* rtnetlink, by namespace of far ends */
+	struct gn_header_ring rings[RINGS_MAX];
+	uint32_t n_rings;
+	struct gn_flows *flows;
+	gn_time start;
+	gn_dur sampled, flushed; /* times of the last sample, and of the last rows of traffic */
+	bool at_mark;		 /* the rings are read only up to their marks, to end an interval there */
+	bool is_last;
+	gn_time slice_began;
+	gn_dur paused;	 /* total time between slices */
+	gn_dur costs[2]; /* of the last two samples */
+	gn_time anticipated;
+};
+
+static void reach_stage(const struct sampler *s)
+{
+	send(s->o->socket, "", 1, MSG_NOSIGNAL);
+}
+
+static void queue_row(struct sampler *s, const struct gn_usage_row *row)
+{
+	const uint64_t head = atomic_load_explicit(&s->m->head, memory_order_relaxed);
+
+	s->m->rows[head % gn_sampler_capacity(s->t)] = *row;
+	atomic_store_explicit(&s->m->head, head + 1, memory_order_release);
+}
+
+/* ---- traffic ---- */
+
+static void queue_flow(void *context, const struct gn_flow *flow)
+{
+	struct sampler *s = context;
+
+	queue_row(s, &(struct gn_usage_row){
+			     .t = s->sampled, .interval = s->sampled - s->flushed, .flow = *flow });
+}
+
+static bool is_before_mark(const struct gn_header_ring *r)
+{
+	return r->read < r->marked;
+}
+
+/* The packets before time zero only tell which ports are the servers'. */
+static void end_interval(struct sampler *s)
+{
+	const gn_dur allowed = GN_MAX(s->sampled - s->flushed, GN_SEC) / (GN_SEC / TRAFFIC_ROWS_PER_SECOND);
+
+	s->at_mark = false;
+	if (!s->sampled) {
+		gn_flows_flush(s->flows, NULL, NULL);
+		s->m->missed = 0;
+	} else if (gn_flows_count(s->flows) <= allowed || s->is_last) {
+		s->m->merged += gn_flows_flush(s->flows, queue_flow, s);
+		s->flushed = s->sampled;
+	}
+}
+
+/* Wait until a block of packets is ready, the main process calls, or the time @until; and read the packets.
+ */
+static void read_packets(struct sampler *s, gn_time until)
+{
+	struct pollfd fds[RINGS_MAX + 1] = { { .fd = s->o->socket, .events = POLLIN } };
+	const gn_time now = gn_now();
+	const gn_dur wait = until > now ? GN_MIN(until - now, GN_SEC) : 0;
+	bool reached = true;
+	char call;
+
+	for (uint32_t i = 0; i < s->n_rings; i++)
+		fds[i + 1] = (struct pollfd){
+			.fd = !s->at_mark || is_before_mark(&s->rings[i]) ? s->rings[i].fd : -1,
+			.events = POLLIN,
+		};
+	ppoll(fds, s->n_rings + 1, &(struct timespec){ (time_t)(wait / GN_SEC), (long)(wait % GN_SEC) },
+	      NULL);
+	if (fds[0].revents && read(fds[0].fd, &call, 1) <= 0)
+		_exit(EXIT_FAILURE);
+	for (struct gn_header_ring *r = s->rings; r < s->rings + s->n_rings; r++) {
+		gn_header_ring_read(r, s->at_mark ? r->marked : UINT64_MAX, s->t, s->flows);
+		reached &= !is_before_mark(r);
+	}
+	if (s->at_mark && reached)
+		end_interval(s);
+}
+
+static void mark_rings(struct sampler *s)
+{
+	for (uint32_t i = 0; i < s->n_rings; i++)
+		s->m->missed += gn_header_ring_mark(&s->rings[i]);
+	s->at_mark = s->n_rings;
+}
+
+static void read_to_marks(struct sampler *s)
+{
+	const gn_time deadline = gn_now() + MARK_TIMEOUT;
+
+	if (s->at_mark)
+		read_packets(s, 0);
+	while (s->at_mark && gn_now() < deadline)
+		read_packets(s, deadline);
+	if (s->at_mark)
+		end_interval(s);
+}
+
+/* ---- resources ---- */
+
+static void pause_if_due(struct sampler *s)
+{
+	const gn_time now = gn_now();
+
+	if (now - s->slice_began < SLICE || s->m->end)
+		return;
+	read_packets(s, now + SLICE_PAUSE);
+	s->slice_began = gn_now();
+	s->paused += s->slice_began - now;
+}
+
+/* The guest counts CPU time only in coarse ticks. */
+static gn_dur cost_clock(const struct sampler *s)
+{
+	return s->o->in_guest ? gn_now() - s->paused : gn_own_thread_cpu();
+}
+
+static gn_dur sample_cost(const struct sampler *s)
+{
+	return GN_MIN(s->costs[0], s->costs[1]);
+}
+
+static void read_processes(struct sampler *s)
+{
+	s->slice_began = gn_now();
+	for (uint32_t node = 0; node < s->t->n_nodes; node++) {
+		gn_process_meter_read(&s->nodes[node].gossip, s->o->pids[node].gossip, false);
+		gn_process_meter_read(&s->nodes[node].program, s->o->pids[node].supervisor, true);
+		pause_if_due(s);
+	}
+}
+
+static bool read_interfaces(struct sampler *s)
+{
+	struct gn_err why;
+
+	s->slice_began = gn_now();
+	for (uint32_t i = 0; i < s->o->ends->n_netns; i++) {
+		if (gn_byte_counts_read(s->bytes, s->o->ends, i, s->sockets[i], &why) < 0) {
+			gn_fail(&s->m->resource_warning, 0, "some samples lack the network bytes: %s",
+				why.text);
+			return false;
+		}
+		pause_if_due(s);
+	}
+	return true;
+}
+
+static void queue_node(struct sampler *s, uint32_t node, bool has_bytes, bool sees_processes)
+{
+	const struct gn_node *planned = &s->t->nodes[node];
+	struct node *n = &s->nodes[node];
+	const gn_dur cpu = n->gossip.cpu + n->program.cpu;
+	struct gn_byte_counts bytes = { 0 };
+
+	for (uint32_t k = 0; k < planned->n_ports; k++) {
+		const struct gn_port *port = &s->t->ports[planned->first_port + k];
+
+		bytes.sent += s->bytes[2 * port->link + port->end].sent;
+		bytes.received += s->bytes[2 * port->link + port->end].received;
+	}
+	if (!s->sampled) {
+		n->cpu_before = cpu;
+		n->bytes_before = bytes;
+	}
+	queue_row(s,
+		  &(struct gn_usage_row){ .t = s->sampled,
+					  .resource = {
+						  .node = node,
+						  .has_process = sees_processes &&
+								 (planned->program || gn_gossips(s->t, node)),
+						  .has_bytes = has_bytes,
+						  .cpu = cpu - n->cpu_before,
+						  .memory = n->gossip.memory + n->program.memory,
+						  .sent = bytes.sent - n->bytes_before.sent,
+						  .received = bytes.received - n->bytes_before.received,
+					  } });
+}
+
+static void sample(struct sampler *s, gn_dur t)
+{
+	const gn_dur before = cost_clock(s);
+	const bool sees_processes = gn_process_usage_works(s->o->parent);
+
+	if (!sees_processes)
+		gn_fail(&s->m->resource_warning, 0,
+			"CPU time and memory were not recorded, because /proc hides other processes (hidepid) "
+			"or does not list children (CONFIG_PROC_CHILDREN)");
+	s->sampled = t;
+	mark_rings(s);
+	const bool has_bytes = read_interfaces(s);
+
+	read_processes(s);
+	for (uint32_t node = 0; node < s->t->n_nodes; node++)
+		if (!gn_bridges(s->t->nodes[node].kind))
+			queue_node(s, node, has_bytes, sees_processes);
+	s->costs[1] = s->costs[0];
+	s->costs[0] = cost_clock(s) - before;
+	if (!t)
+		s->costs[1] = s->costs[0] / 2; /* the first sample finds all caches cold */
+}
+
+/* ---- the schedule of samples ---- */
+
+/* Return the multiple of the planned interval at which sampling stays cheap. */
+static gn_dur choose_interval(const struct sampler *s)
+{
+	const struct gn_usage_plan *plan = s->t->usage;
+	const gn_dur least = sample_cost(s) * (plan->interval_written ? COST_FACTOR_WRITTEN : COST_FACTOR);
+
+	return (least / plan->interval + 1) * plan->interval;
+}
+
+/*
+ * The kernel discards the CPU time of a killed node. Return when to read the processes so as to lose little
+ * to the next scheduled fault; GN_NEVER if there is none, or if faults are too frequent for that.
+ */
+static gn_time anticipation(const struct sampler *s)
+{
+	const gn_time fault = s->m->next_fault;
+	const gn_dur lead = FAULT_MARGIN + 2 * sample_cost(s);
+
+	if (fault == GN_NEVER || fault < s->anticipated + 2 * lead + 4 * COST_FACTOR * sample_cost(s))
+		return GN_NEVER;
+	return fault - lead;
+}
+
+/* Return: false if the run has ended before the time @until. */
+static bool wait_until(struct sampler *s, gn_time until)
+{
+	for (gn_time now = gn_now(); !s->m->end && now < until; now = gn_now()) {
+		const gn_time early = anticipation(s);
+
+		if (early <= now) {
+			s->anticipated = now;
+			read_processes(s);
+		} else {
+			read_packets(s, GN_MIN(until, early));
+		}
+	}
+	return !s->m->end;
+}
+
+static bool has_room(const struct sampler *s)
+{
+	return s->m->head - s->m->tail <= gn_sample_rows(s->t);
+}
+
+static void sample_run(struct sampler *s)
+{
+	const gn_dur planned = s->t->usage->interval;
+
+	while (!(s->start = s->m->start))
+		read_packets(s, GN_NEVER);
+	wait_until(s, s->start);
+	sample(s, 0);
+	read_to_marks(s);
+	for (gn_dur due = 0;;) {
+		const gn_dur interval = choose_interval(s);
+
+		due = GN_MAX(due + interval, ((gn_now() - s->start) / planned + 1) * planned);
+		/* A sample just before the last one would give rates that are mostly noise. */
+		if (!wait_until(s, due + planned / 4 > s->t->duration ? GN_NEVER : s->start + due))
+			return;
+		s->m->longest_interval = GN_MAX(s->m->longest_interval, interval);
+		const gn_time now = gn_now();
+
+		if (has_room(s) && !s->m->end) {
+			sample(s, now - s->start);
+			read_to_marks(s);
+		}
+	}
+}
+
+/* ---- setup ---- */
+
+static void report_unwatched(struct sampler *s)
+{
+	const struct gn_far_ends *ends = s->o->ends;
+	uint32_t unwatched = 0, example = 0;
+
+	for (uint32_t d = 0; d < ends->n_directions; d++)
+		if (ends->netns_of[d] != GN_NONE && ends->netns_of[d] >= s->n_rings && !unwatched++)
+			example = gn_sender_of(s->t, d);
+	if (unwatched)
+		gn_fail(&s->m->traffic_warning, 0,
+			"the traffic that %u interfaces sent was not recorded, for example of %s: with netem, "
+			"it is seen only at switches and at %d other nodes; use --shaper user",
+			unwatched, s->t->nodes[example].name, RINGS_MAX - 1);
+}
+
+static int open_sockets(struct sampler *s, struct gn_err *err)
+{
+	const struct gn_far_ends *ends = s->o->ends;
+	const uint32_t rings = GN_MIN(ends->n_netns, (uint32_t)RINGS_MAX);
+	int ring_error = 0;
+
+	for (uint32_t i = 0; i < ends->n_netns; i++) {
+		if (setns(ends->netns[i], CLONE_NEWNET))
+			return gn_fail(err, -errno, "cannot enter a network namespace: %m");
+		close(ends->netns[i]);
+		const int r = gn_nl_open(NETLINK_ROUTE, &s->sockets[i], err);
+
+		if (r < 0)
+			return r;
+		if (i < rings && !ring_error)
+			ring_error =
+				gn_header_ring_open(&s->rings[i], ends, i, RING_MEMORY / (i ? 2 * rings : 2));
+	}
+	s->n_rings = ring_error ? 0 : rings;
+	if (ring_error)
+		gn_fail(&s->m->traffic_warning, 0,
+			"traffic was not recorded: cannot set up a packet ring (CONFIG_PACKET): %s",
+			strerror(-ring_error));
+	else
+		report_unwatched(s);
+	return 0;
+}
+
+static int set_up(struct sampler *s, struct gn_err *err)
+{
+	const struct gn_far_ends *ends = s->o->ends;
+
+	s->nodes = calloc(s->t->n_nodes, sizeof(*s->nodes));
+	s->bytes = calloc(ends->n_directions + 1, sizeof(*s->bytes));
+	s->sockets = calloc(ends->n_netns + 1, sizeof(*s->sockets));
+	s->flows = gn_flows_new(s->t);
+	if (!s->nodes || !s->bytes || !s->sockets || !s->flows)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	int r = open_sockets(s, err);
+
+	gn_priority_set(0, GN_PRIORITY_HIGH);
+	if (r == 0)
+		r = gn_clear_bounding_set(err);
+	/* The sampler parses whatever the nodes send. Each level of a process tree takes two descriptors. */
+	return r < 0 ? r
+		     : gn_privileges_drop(SAMPLER_USER,
+					  ends->n_netns + 2 * RINGS_MAX + 2 * GN_ALL_GENERATIONS,
+					  s->o->parent, err);
+}
+
+void gn_sampler_run(const struct gn_sampler_options *o)
+{
+	static struct sampler s;
+	struct gn_err why;
+
+	s = (struct sampler){ .o = o, .t = o->t, .m = o->memory };
+	prctl(PR_SET_NAME, "usage-sampler", 0, 0, 0);
+	if (set_up(&s, &why) < 0) {
+		gn_fail(&s.m->resource_warning, 0, "resources and traffic were not recorded: %s", why.text);
+		_exit(EXIT_FAILURE);
+	}
+	reach_stage(&s);
+	sample_run(&s);
+	s.is_last = true;
+	if (s.m->end > s.start) /* a sample may have begun just as the run ended */
+		sample(&s, GN_MAX(s.m->end - s.start, s.sampled + 1));
+	reach_stage(&s);
+	read_to_marks(&s);
+	reach_stage(&s);
+	_exit(EXIT_SUCCESS);
+}

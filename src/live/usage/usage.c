@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/usage/usage.h"
+
+#include <sys/mman.h>
+#include <sys/socket.h>
+
+#include "live/usage/sampler.h"
+#include "topo/usage.h"
+#include "util/spawn.h"
+
+#define STORE_BUDGET  GN_MSEC
+#define STAGE_TIMEOUT (20 * GN_SEC)
+
+struct gn_usage {
+	const struct gn_topology *t;
+	const struct gn_nodes *nodes;
+	const struct gn_cancel_check *cancel;
+	struct gn_sampler_memory *memory;
+	struct gn_node_pids *pids; /* follows @memory in the same mapping */
+	size_t size;
+	pid_t pid;
+	int socket; /* -1 once the sampler has been given up */
+	enum gn_sampler_stage stage;
+};
+
+static void call_sampler(const struct gn_usage *u)
+{
+	send(u->socket, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+/* Return: false if the sampler has died or hangs, or if the wait was canceled. */
+static bool await_stage(struct gn_usage *u, enum gn_sampler_stage stage)
+{
+	const gn_time deadline = gn_now() + STAGE_TIMEOUT;
+	char byte;
+
+	while (u->socket >= 0 && u->stage < stage) {
+		const bool has_answered = gn_wait_for(u->socket, POLLIN, gn_now() + 60 * GN_MSEC);
+
+		if (has_answered && read(u->socket, &byte, 1) == 1)
+			u->stage++;
+		else if (has_answered || gn_now() > deadline)
+			close(gn_steal_fd(&u->socket));
+		else if (!gn_keep_waiting(u->cancel))
+			break;
+	}
+	return u->stage >= stage;
+}
+
+static int map_memory(struct gn_usage *u, struct gn_err *err)
+{
+	const size_t rows = sizeof(*u->memory) + gn_sampler_capacity(u->t) * sizeof(struct gn_usage_row);
+
+	u->size = rows + u->t->n_nodes * sizeof(*u->pids);
+	char *memory = mmap(NULL, u->size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (memory == MAP_FAILED)
+		return gn_fail(err, -errno, "cannot map memory for the samples of resources: %m");
+	u->memory = (void *)memory;
+	u->pids = (void *)(memory + rows);
+	return 0;
+}
+
+static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, bool in_guest,
+			 struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) int *keep = calloc(ends->n_netns + 2, sizeof(*keep));
+	const pid_t parent = getpid();
+	int pair[2];
+
+	if (!keep || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return gn_fail(err, -errno, "cannot create a socket for the sampler of resources: %m");
+	for (uint32_t i = 0; i < ends->n_netns; i++)
+		keep[i] = ends->netns[i];
+	keep[ends->n_netns] = pair[1];
+	keep[ends->n_netns + 1] = STDERR_FILENO;
+	u->socket = pair[0];
+	u->pid = gn_spawn(&(struct gn_spawn_options){ .name = "the sampler of resources",
+						      .death_signal = SIGKILL,
+						      .new_group = true,
+						      .keep = { keep, ends->n_netns + 2 } },
+			  err);
+	if (u->pid == 0)
+		gn_sampler_run(&(struct gn_sampler_options){ u->t, ends, u->memory, u->pids, pair[1], parent,
+							     in_guest });
+	close(pair[1]);
+	madvise(u->memory, u->size, MADV_DONTFORK); /* a restarted node must not inherit it */
+	return GN_MIN(u->pid, 0);
+}
+
+int gn_usage_new(const struct gn_nodes *nodes, const struct gn_network *net,
+		 const struct gn_environment *environment, const struct gn_cancel_check *cancel,
+		 struct gn_usage **ret, struct gn_err *err)
+{
+	const struct gn_topology *t = nodes->topology;
+	GN_CLEANUP(gn_far_ends_done) struct gn_far_ends ends = { 0 };
+
+	if (!t->usage || !t->usage->interval)
+		return 0;
+	struct gn_usage *u = gn_far_ends_init(&ends, net, environment->shaper) ? NULL : malloc(sizeof(*u));
+
+	if (!u)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	*u = (struct gn_usage){ .t = t, .nodes = nodes, .cancel = cancel, .socket = -1 };
+	*ret = u;
+	int r = map_memory(u, err);
+
+	if (r == 0)
+		r = spawn_sampler(u, &ends, environment->is_guest, err);
+	if (r == 0)
+		await_stage(u, GN_SAMPLER_READY);
+	return r;
+}
+
+void gn_usage_free(struct gn_usage *u)
+{
+	if (!u)
+		return;
+	gn_kill_and_reap(u->pid);
+	gn_close_p(&u->socket);
+	if (u->memory)
+		munmap(u->memory, u->size);
+	free(u);
+}
+
+static void publish_pids(struct gn_usage *u)
+{
+	for (uint32_t node = 0; node < u->t->n_nodes; node++)
+		for (const struct gn_node_process *p = &u->nodes->processes[node]; p && p->type;
+		     p = p->beside)
+			atomic_store_explicit(p->type->own_pids ? &u->pids[node].supervisor
+								: &u->pids[node].gossip,
+					      p->pid, memory_order_relaxed);
+}
+
+void gn_usage_begin(struct gn_usage *u, gn_time start)
+{
+	if (!u)
+		return;
+	publish_pids(u);
+	u->memory->start = start;
+	call_sampler(u);
+}
+
+static struct gn_value known(bool is_known, uint64_t value)
+{
+	return is_known ? gn_integer((int64_t)value) : GN_NULL;
+}
+
+static int store_row(const struct gn_usage *u, const struct gn_usage_row *row, struct gn_store *store,
+		     struct gn_err *err)
+{
+	const struct gn_flow *f = &row->flow;
+	char protocol[8];
+
+	if (!row->interval)
+		return gn_store_row(store, GN_TABLE_RESOURCE,
+				    GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
+					   known(row->resource.has_process, row->resource.cpu),
+					   known(row->resource.has_process, row->resource.memory),
+					   known(row->resource.has_bytes, row->resource.sent),
+					   known(row->resource.has_bytes, row->resource.received)),
+				    err);
+	return gn_store_row(store, GN_TABLE_TRAFFIC,
+			    GN_ROW(gn_integer((int64_t)row->t), gn_id(f->src), gn_id(f->dst),
+				   gn_text(gn_flow_protocol_name(f->protocol, protocol)),
+				   known(f->port, f->port),
+				   gn_text(f->port ? gn_port_service(u->t, f->protocol, f->port) : NULL),
+				   gn_integer((int64_t)f->packets), gn_integer((int64_t)f->bytes),
+				   gn_integer((int64_t)row->interval)),
+			    err);
+}
+
+/* With @until set to GN_NEVER, store all queued rows. */
+static int store_rows(struct gn_usage *u, gn_time until, struct gn_store *store, struct gn_err *err)
+{
+	const uint32_t capacity = gn_sampler_capacity(u->t);
+	const uint64_t head = u->memory->head;
+	uint64_t tail = u->memory->tail;
+	int r = 0;
+
+	for (; r == 0 && tail != head && head - tail <= capacity; tail++) {
+		if (until != GN_NEVER && tail % 16 == 0 && (gn_now() >= until || gn_store_has_backlog(store)))
+			break;
+		r = store_row(u, &u->memory->rows[tail % capacity], store, err);
+	}
+	u->memory->tail = tail;
+	return r;
+}
+
+int gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store, struct gn_err *err)
+{
+	if (!u)
+		return 0;
+	publish_pids(u);
+	if (atomic_exchange(&u->memory->next_fault, next_fault) != next_fault)
+		call_sampler(u);
+	return store_rows(u, GN_MIN(gn_now() + STORE_BUDGET, next_fault), store, err);
+}
+
+void gn_usage_end(struct gn_usage *u, gn_time end)
+{
+	if (!u)
+		return;
+	publish_pids(u);
+	u->memory->end = end;
+	call_sampler(u);
+}
+
+void gn_usage_await_last_sample(struct gn_usage *u)
+{
+	if (u)
+		await_stage(u, GN_SAMPLER_SAMPLED);
+}
+
+static int store_warning(struct gn_store *store, const char *key, struct gn_err warning, struct gn_err *err)
+{
+	warning.text[sizeof(warning.text) - 1] = '\0';
+	return *warning.text ? gn_store_meta(store, key, warning.text, err) : 0;
+}
+
+int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *err)
+{
+	if (!u)
+		return 0;
+	struct gn_sampler_memory *m = u->memory;
+	int r = store_rows(u, GN_NEVER, store, err);
+
+	if (!await_stage(u, GN_SAMPLER_FINISHED) && !*m->resource_warning.text)
+		gn_fail(&m->resource_warning, 0,
+			"resources and traffic are incomplete, because the process that samples them %s",
+			u->socket < 0 ? "died or did not respond" : "was interrupted");
+	const struct {
+		const char *key;
+		uint64_t value;
+	} rows[] = {
+		{ "resource_interval_ns", u->t->usage->interval },
+		{ "resource_interval_max_ns", GN_MAX(m->longest_interval, u->t->usage->interval) },
+		{ "traffic_missed_packets", m->missed },
+		{ "traffic_merged_packets", m->merged },
+	};
+
+	if (r == 0)
+		r = store_rows(u, GN_NEVER, store, err);
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
+		r = gn_store_meta_int(store, rows[i].key, (int64_t)rows[i].value, err);
+	if (r == 0)
+		r = store_warning(store, "resource_warning", m->resource_warning, err);
+	return r < 0 ? r : store_warning(store, "traffic_warning", m->traffic_warning, err);
+}
