@@ -33,9 +33,6 @@ static const char *const constants[] = {
 	[GN_TYPE_FILES] = TEXT_OR_TEXTS,
 	[GN_TYPE_COMMAND] = TEXT_OR_TEXTS,
 	[GN_TYPE_VALUES] = "\"anyOf\": [{ " SCALAR " }, { \"type\": \"array\", \"items\": { " SCALAR " } }]",
-	[GN_TYPE_STRING_MAP] =
-		"\"anyOf\": [{ \"type\": \"object\", \"additionalProperties\": { " SCALAR
-		" } }, { \"type\": \"array\", \"items\": { \"type\": \"string\", \"pattern\": \"=\" } }]",
 };
 
 struct json {
@@ -126,6 +123,20 @@ static void write_items_or_map(const struct json *j, const struct gn_key *k, int
 	fprintf(f, " }]");
 }
 
+static void write_string_map(const struct json *j, const struct gn_key *k, int indent)
+{
+	fputs("\"anyOf\": [{ \"type\": \"object\", \"additionalProperties\": { ", j->f);
+	if (k->inner) {
+		fputs("\"anyOf\": [{ " SCALAR " }, {", j->f);
+		write_map(j, k->inner, indent);
+		fputs(" }]", j->f);
+	} else {
+		fputs(SCALAR, j->f);
+	}
+	fputs(" } }, { \"type\": \"array\", \"items\": { \"type\": \"string\", \"pattern\": \"=\" } }]",
+	      j->f);
+}
+
 /* A decimal number with the bounds of key @k. */
 static void write_range(FILE *f, const struct gn_key *k)
 {
@@ -186,8 +197,10 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 	case GN_TYPE_FILES:
 	case GN_TYPE_COMMAND:
 	case GN_TYPE_VALUES:
-	case GN_TYPE_STRING_MAP:
 		fputs(constants[k->type], f);
+		return;
+	case GN_TYPE_STRING_MAP:
+		write_string_map(j, k, indent);
 		return;
 	case GN_TYPE_STRING:
 	case GN_TYPE_TRACE:
@@ -238,7 +251,7 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 static void write_type(const struct json *j, const struct gn_key *k, int indent)
 {
 	const bool or_map = k->inner && k->type != GN_TYPE_MAP && k->type != GN_TYPE_MAPS &&
-			    k->type != GN_TYPE_MAPS_OR_MAP;
+			    k->type != GN_TYPE_MAPS_OR_MAP && k->type != GN_TYPE_STRING_MAP;
 
 	if (or_map)
 		fprintf(j->f, "\"anyOf\": [{ ");

@@ -4,6 +4,7 @@
 #include "config/check_keys.h"
 #include "config/ethernet_keys.h"
 #include "config/key_support.h"
+#include "config/program_keys.h"
 #include "util/time.h"
 
 #define FIELD(type, member) .offset = offsetof(struct type, member)
@@ -311,7 +312,7 @@ static const struct gn_key node_keys[] = {
 	{ "command", "program to run in the node: a shell command or an argument list", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, command), .synonyms = "program exec entrypoint", .support = &live_program },
 	{ "environment", "environment variables of the program", GN_TYPE_STRING_MAP, FIELD(gn_raw_node, environment),
-	  .synonyms = "env", .support = &live_only },
+	  .inner = &gn_group_variable_schema, .synonyms = "env", .support = &live_only },
 	{ "files",
 	  "per-node files, as a map from the path in the node to a template in which $NAME, $IP and $INDEX are substituted",
 	  GN_TYPE_STRING_MAP, FIELD(gn_raw_node, files), .synonyms = "volumes configs", .support = &live_only },
@@ -329,6 +330,9 @@ static const struct gn_key node_keys[] = {
 	{ "ready", "readiness check of the program, which must pass before the run starts", GN_TYPE_MAP,
 	  FIELD(gn_raw_node, ready), .inner = &ready_schema, .default_note = "ready as soon as it is started",
 	  .synonyms = "healthcheck", .support = &live_only },
+	{ "state", "how to observe the program's state or role: from its output, or by polling a command or a URL",
+	  GN_TYPE_MAPS_OR_MAP, FIELD(gn_raw_node, state), .inner = &gn_node_state_schema, .synonyms = "states",
+	  .support = &live_only },
 	{ "start", "start time of the program, relative to the start of the run", GN_TYPE_DURATION,
 	  FIELD(gn_raw_node, start), .max = TIME_MAX, .inner = &start_schema, .default_note = "before the run",
 	  .support = &live_only },

@@ -38,11 +38,12 @@ enum gn_type {
 	/* Weighted names: a {name: weight} map, or a list of names and such maps. The .number of each item
 	 * is its weight in millionths. */
 	GN_TYPE_WEIGHTS,
-	GN_TYPE_TREE,	    /* any YAML value; the consumer validates it */
-	GN_TYPE_FILES,	    /* a file name or a list of them; resolved before validation */
-	GN_TYPE_COMMAND,    /* a shell command or an argument list; one struct gn_field per item */
-	GN_TYPE_VALUES,	    /* one scalar or a list of scalars; the consumer validates the items */
-	GN_TYPE_STRING_MAP, /* a map of names to strings; the name of each item is its .at->key */
+	GN_TYPE_TREE,	 /* any YAML value; the consumer validates it */
+	GN_TYPE_FILES,	 /* a file name or a list of them; resolved before validation */
+	GN_TYPE_COMMAND, /* a shell command or an argument list; one struct gn_field per item */
+	GN_TYPE_VALUES,	 /* one scalar or a list of scalars; the consumer validates the items */
+	/* A map of names to strings, or to maps with schema .inner. The name of each item is its .at->key. */
+	GN_TYPE_STRING_MAP,
 };
 
 /* The decoded value of one key of a topology file. */
@@ -197,7 +198,7 @@ struct gn_raw_node {
 	struct gn_field name, count, kind, shared;
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
-		stop, expect, speaks;
+		stop, expect, speaks, state;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };

@@ -387,6 +387,8 @@ static bool decode_references(struct walk *w, const struct gn_key *k, const stru
 	return good;
 }
 
+static bool decode_map(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f);
+
 /* Decode a map from names to strings, or a Compose-style list of NAME=value strings. */
 static bool decode_string_map(struct walk *w, const struct gn_key *k, const struct gn_yaml *y,
 			      struct gn_field *f)
@@ -401,7 +403,10 @@ static bool decode_string_map(struct walk *w, const struct gn_key *k, const stru
 	f->items = items;
 	for (const struct gn_yaml *item = y->first; item; item = item->next, f->n++) {
 		items[f->n] = (struct gn_field){ .at = item, .text = item->text };
-		if (item->kind != GN_YAML_SCALAR || (!item->key && !strchr(item->text, '='))) {
+		if (k->inner && item->key && item->kind == GN_YAML_MAP) {
+			good &= decode_map(w, k, item, &items[f->n]) &&
+				!((const struct gn_raw *)items[f->n].items)->bad;
+		} else if (item->kind != GN_YAML_SCALAR || (!item->key && !strchr(item->text, '='))) {
 			good = wrong_type(w, k, item);
 		} else if (*item->text && gn_yaml_is_null(item)) {
 			gn_diag_error(
@@ -583,7 +588,8 @@ static void decode_default(struct walk *w, const struct gn_schema *s, const stru
 
 static bool inner_is_bad(const struct gn_key *k, const struct gn_field *f)
 {
-	bool is_list = k->type == GN_TYPE_MAPS || k->type == GN_TYPE_MAPS_OR_MAP;
+	bool is_list =
+		k->type == GN_TYPE_MAPS || k->type == GN_TYPE_MAPS_OR_MAP || k->type == GN_TYPE_STRING_MAP;
 
 	return k->inner && !is_list && f->items && ((const struct gn_raw *)f->items)->bad;
 }

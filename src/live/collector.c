@@ -8,6 +8,7 @@
 
 #include "gossipnet/protocol.h"
 #include "live/node/program/output.h"
+#include "live/states.h"
 #include "util/printable.h"
 
 /* Records to drain between two clock readings: about 1 ms of work. */
@@ -393,6 +394,9 @@ static int handle_record(struct gn_collector *c, uint32_t member, const struct g
 		return handle_output(c, members[member], r, err);
 	case GN_RECORD_SAMPLE:
 		return handle_sample(c, members[member], r, err);
+	case GN_RECORD_STATE_TEXT:
+	case GN_RECORD_STATE:
+		return gn_live_states_record(c->states, members[member], r, &c->refused, err);
 	case GN_RECORD_RESTART:
 		return handle_restart(c, member, r, err);
 	case GN_RECORD_ARRIVAL:
@@ -430,6 +434,13 @@ static int drain_ring(struct gn_collector *c, uint32_t member, struct gn_err *er
 	}
 	gn_ring_release(slice, n);
 	return (int)n;
+}
+
+int gn_collector_drain_one(struct gn_collector *c, uint32_t ring, struct gn_err *err)
+{
+	const int r = drain_ring(c, ring, err);
+
+	return GN_MIN(r, 0);
 }
 
 int gn_collector_drain(struct gn_collector *c, gn_time until, struct gn_err *err)

@@ -12,6 +12,8 @@
 #include "store/store.h"
 #include "report/report.h"
 
+struct gn_live_states;
+
 struct gn_member_lifetime {
 	gn_time began;	/* last restart, ns after the start of the run; 0: never restarted */
 	int64_t ended;	/* exit time, ns after the start of the run; valid if @gone */
@@ -58,6 +60,7 @@ struct gn_collector {
 	bool nodes_drop;
 	uint64_t refused;	       /* number of invalid records */
 	struct gn_belief_log *beliefs; /* NULL if the protocol does not track membership */
+	struct gn_live_states *states; /* NULL if no node has a `state:`; borrowed */
 };
 
 /*
@@ -75,6 +78,9 @@ void gn_collector_done(struct gn_collector *c);
  * after an early stop; or a negative errno from the database.
  */
 int gn_collector_drain(struct gn_collector *c, gn_time until, struct gn_err *err);
+
+/* Move all log records of one ring buffer to the result database. Return: 0 or a negative errno. */
+int gn_collector_drain_one(struct gn_collector *c, uint32_t ring, struct gn_err *err);
 
 /*
  * Record that the process of the gossip member @member exited @t ns after the start of the run, so that

@@ -8,6 +8,7 @@
 #include "live/emulation.h"
 #include "live/node/program/process.h"
 #include "live/publish.h"
+#include "live/states.h"
 #include "util/printable.h"
 #include "util/priority.h"
 
@@ -303,6 +304,8 @@ static int faults(struct emulation *e, struct gn_err *err)
 		gn_event_loop_run_once(&e->loop, GN_MIN(end, next));
 		r = gn_live_faults_due(e->faults, err);
 		if (r == 0)
+			r = gn_live_states_follow_processes(e->collector.states, err);
+		if (r == 0)
 			r = gn_live_commands_due(e->commands, err);
 		if (r == 0)
 			r = gn_live_faults_prepare(e->faults, err);
@@ -335,6 +338,8 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 			r = gn_network_check(e->net, err);
 		if (r == 0)
 			r = reap(e, err);
+		if (r == 0)
+			r = gn_live_states_follow_processes(e->collector.states, err);
 		if (r == 0)
 			r = gn_services_record(e->services, e->store, err);
 		gn_fidelity_poll(&e->monitor);
@@ -513,6 +518,8 @@ static int begin(struct emulation *e, struct gn_err *err)
 			gn_collector_ended(&e->collector, e->t->nodes[node].member, 0, false);
 
 	if (r == 0)
+		r = gn_live_states_new(&e->collector, &e->nodes, &e->collector.states, err);
+	if (r == 0)
 		r = gn_live_faults_new(&co, &e->faults, err);
 	const struct gn_live_commands_options commands = { e->t, e->supervisors, e->faults, e->store,
 							   e->start };
@@ -575,6 +582,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	/* After an error the store may be unusable, so keep the first error message. */
 	int closed = gn_emulation_close_result(e, &outcome, r == 0 ? err : NULL);
 
+	gn_live_states_warn(e->collector.states, e->o->on_warning, e->o->context);
 	if (r == 0)
 		r = closed;
 	if (r == 0)
@@ -627,6 +635,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_usage_free(e.usage);
 	gn_fidelity_done(&e.monitor);
 	gn_losses_done(&e.losses);
+	gn_live_states_free(e.collector.states);
 	gn_collector_done(&e.collector);
 	gn_live_commands_free(e.commands);
 	gn_supervisors_free(e.supervisors);

@@ -89,6 +89,7 @@ static void on_network(void *context, const struct gn_network *net, const struct
 						 .netns = netns_of,
 						 .program = program_of,
 						 .context = g,
+						 .topology = g->topology,
 						 .hosts = g->hosts };
 	struct gn_err err;
 

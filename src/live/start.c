@@ -152,7 +152,12 @@ static void on_network(void *context, const struct gn_network *net, const struct
 {
 	struct host_run *h = context;
 	const struct gn_control_network network = {
-		.netns = netns_of, .program = program_of, .count = count, .context = h, .hosts = h->hosts
+		.netns = netns_of,
+		.program = program_of,
+		.count = count,
+		.context = h,
+		.topology = h->run->topology,
+		.hosts = h->hosts,
 	};
 
 	h->net = net;

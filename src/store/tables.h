@@ -96,11 +96,14 @@
 	      "(fault INTEGER, client INTEGER, outage_ns INTEGER, requests INTEGER, errors INTEGER,"           \
 	      "  p99_before_ns INTEGER, p99_after_ns INTEGER)")                                                \
 	TABLE(STATE, "state", "ABORT",                                                                         \
-	      "(node INTEGER, t_ns INTEGER, name TEXT, value TEXT, earliest_ns INTEGER)")                      \
+	      "(node INTEGER, t_ns INTEGER, name TEXT, value TEXT, earliest_ns INTEGER, reason TEXT)")         \
+	TABLE(STATE_SOURCE, "state_source", "ABORT",                                                           \
+	      "(node INTEGER, name TEXT, kind TEXT, interval_ns INTEGER, leader TEXT, leaders INTEGER)")       \
 	TABLE(AGREEMENT, "agreement", "ABORT",                                                                 \
 	      "(fault INTEGER, name TEXT, outcome TEXT, after_ns INTEGER, value TEXT)")                        \
 	TABLE(LEADERSHIP, "leadership", "ABORT",                                                               \
-	      "(name TEXT, t_ns INTEGER, until_ns INTEGER, leaders INTEGER, nodes TEXT, certain INTEGER)")     \
+	      "(name TEXT, t_ns INTEGER, until_ns INTEGER, leaders INTEGER, nodes TEXT, certain INTEGER,"      \
+	      "  expected INTEGER)")                                                                           \
 	TABLE(RESOURCE, "resource", "ABORT",                                                                   \
 	      "(node INTEGER, t_ns INTEGER, cpu_ns INTEGER, memory_bytes INTEGER, sent_bytes INTEGER,"         \
 	      "  received_bytes INTEGER)")                                                                     \

@@ -6,6 +6,8 @@
 #include "plugin/plugin.h"
 #include "proto/proto.h"
 #include "topo/planning.h"
+#include "topo/states.h"
+#include "topo/variables.h"
 #include "topo/load_text.h"
 #include "topo/usage.h"
 #include "topo/warnings/unsupported_keys.h"
@@ -95,14 +97,14 @@ static void plan_top(struct gn_planning *p)
 static int run_steps(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,  gn_planning_links,	 gn_planning_lan_kind,
-		gn_planning_access, gn_planning_network, gn_planning_members,
-		gn_planning_gossip, gn_planning_events,	 gn_planning_schedule,
+		gn_planning_nodes,  gn_planning_links,	  gn_planning_lan_kind, gn_planning_states,
+		gn_planning_access, gn_planning_network,  gn_planning_members,	gn_planning_gossip,
+		gn_planning_events, gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
 		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
-		gn_planning_configured, gn_planning_capture, gn_planning_checks,
+		gn_planning_configured, gn_planning_capture, gn_planning_checks,    gn_planning_variables,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,

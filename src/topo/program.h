@@ -17,6 +17,8 @@ struct gn_named_text {
 	const char *name, *text;
 };
 
+struct gn_state_plan;
+
 struct gn_program {
 	gn_strv command;
 	const char *command_text; /* the command as display text */
@@ -28,6 +30,9 @@ struct gn_program {
 		 * (text). */
 		*files;
 	uint32_t n_environment, n_files;
+	const bool *is_from_group;	    /* by variable of environment: it was written with `each` */
+	const struct gn_state_plan *states; /* from `state:`; see topo/states.h */
+	uint32_t n_states;
 	/*
 	 * Pattern (util/pattern.h) of the line by which the program reports that it has received an event.
 	 * The line appears in informed_file, or in the program's output if informed_file is NULL. With an

@@ -84,14 +84,20 @@ void gn_planning_texts(struct gn_planning *p, const struct gn_field *written,
 static void plan_environment(struct gn_planning *p, const struct gn_field *written, struct gn_program *ret)
 {
 	const struct gn_field *items = written->items;
+	bool *is_from_group = gn_arena_alloc(&p->arena, written->n + 1);
 
+	if (gn_diag_oom(p->diag, is_from_group))
+		return;
+	ret->is_from_group = is_from_group;
 	gn_planning_texts(p, written, &ret->environment, &ret->n_environment);
-	for (uint32_t i = 0; i < ret->n_environment; i++)
+	for (uint32_t i = 0; i < ret->n_environment; i++) {
+		is_from_group[i] = items[i].items != NULL; /* gn_planning_variables() computes the value */
 		if (gn_yaml_is_null(items[i].at))
 			gn_yaml_warn(p->reader, items[i].at->key_loc,
 				     "the variable %s has no value, so it is empty and not taken from your "
 				     "shell as in Docker Compose; write a value, or \"\"",
 				     items[i].at->key);
+	}
 }
 
 /* Return whether an absolute path has an empty, "." or ".." component. */
@@ -262,7 +268,8 @@ static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
 	const struct gn_yaml *keys[] = { n->environment.at, n->files.at,    n->folder.at, n->writable.at,
 					 n->user.at,	    n->informed.at, n->ready.at,  n->start.at,
-					 n->restart.at,	    n->stop.at,	    n->expect.at, n->speaks.at };
+					 n->restart.at,	    n->stop.at,	    n->expect.at, n->speaks.at,
+					 n->state.at };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])

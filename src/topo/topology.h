@@ -277,6 +277,7 @@ struct gn_group {
 	enum gn_kind kind;
 	uint32_t first, count;
 	bool single;
+	const char *names, *ips; /* space-separated, or NULL; see gn_group_variables() */
 };
 
 /* The settings of a packet capture, from `capture:` or from a request during the run. */

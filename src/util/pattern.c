@@ -212,3 +212,23 @@ bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s)
 			return true;
 	return !p->has_placeholder && matches_line(p, s);
 }
+
+uint32_t gn_pattern_groups(const struct gn_pattern *p)
+{
+	return pcre2_get_ovector_count(p->match_data) - 1;
+}
+
+bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_subject *s, uint32_t group,
+			struct gn_subject *ret)
+{
+	const PCRE2_SIZE *offsets = pcre2_get_ovector_pointer(p->match_data);
+
+	if (group > gn_pattern_groups(p))
+		return false;
+	const PCRE2_SIZE start = offsets[2 * group], end = offsets[2 * group + 1];
+
+	if (start > end || end > s->n) /* includes PCRE2_UNSET */
+		return false;
+	*ret = (struct gn_subject){ .text = s->text + start, .n = end - start };
+	return true;
+}

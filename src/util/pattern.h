@@ -43,6 +43,14 @@ bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s);
  * text that begins with @s. */
 bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_subject *s);
 
+/* Return the number of capture groups of a pattern without $EVENT. */
+uint32_t gn_pattern_groups(const struct gn_pattern *p);
+
+/* After gn_pattern_find() has succeeded in @s, get the text of a capture @group, or of the whole match for 0.
+ * Return: false if the group did not take part in the match. */
+bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_subject *s, uint32_t group,
+			struct gn_subject *ret);
+
 /* Return whether the pattern has a match in @s in which a $EVENT stands for @name. The match may treat the
  * carriage returns and NUL bytes around the name as the ends of the line. */
 bool gn_pattern_reports(struct gn_pattern *p, const struct gn_subject *s, const struct gn_event_name *name);

@@ -19,6 +19,7 @@
 #include "util/environment.h"
 
 struct gn_control_server;
+struct gn_topology;
 
 struct gn_control_options {
 	const char *name; /* name of the run */
@@ -62,7 +63,8 @@ struct gn_control_network {
 	/* Append the nodes' counters to the reply @p (GN_MESSAGE_COUNTED), starting at process @process. */
 	void (*count)(void *context, uint32_t process, struct gn_pack *p);
 	void *context;
-	int hosts; /* descriptor of the generated /etc/hosts, from gn_hosts_open() */
+	const struct gn_topology *topology; /* or NULL if commands get no group variables */
+	int hosts;			    /* descriptor of the generated /etc/hosts, from gn_hosts_open() */
 };
 
 /* Give the control server access to the network once it is built. Pass NULL before the network is

@@ -73,6 +73,23 @@ static int watch_run(const struct gn_channel *c, pid_t pid)
 	return fcntl(gn_channel_fd(c), F_DUPFD_CLOEXEC, 3);
 }
 
+/* Set the group variables that follow the node's name in the server's @reply. The caller's own variables
+ * take precedence. */
+static void set_group_variables(struct gn_unpack *reply)
+{
+	free(gn_unpack_string(reply));
+	while (reply->left && !reply->bad) {
+		GN_CLEANUP(gn_free_p) char *name = gn_unpack_string(reply);
+		GN_CLEANUP(gn_free_p) char *value = gn_unpack_u32(reply) ? gn_unpack_string(reply) : NULL;
+
+		if (value)
+			setenv(name, value, 0);
+		else if (!reply->bad && !getenv(name))
+			gn_log(GN_LOG_WARNING,
+			       "the variable %s is too long for gossipnet exec, so it is not set", name);
+	}
+}
+
 /* Receive the node's namespaces from the server, and run the command as a child process. This frees @c. */
 static int run_locally(struct gn_channel *c, pid_t server, const char *node, char *const *command,
 		       struct gn_err *err)
@@ -81,10 +98,11 @@ static int run_locally(struct gn_channel *c, pid_t server, const char *node, cha
 	GN_CLEANUP(gn_close_p) int hosts = -1;
 	GN_CLEANUP(gn_close_p) int run = -1;
 	int fds[GN_CHANNEL_FDS] = { -1, -1 };
-	struct gn_unpack nothing;
-	int r = gn_control_wait_reply(c, GN_MESSAGE_EXEC_ENTER, &nothing, err);
+	struct gn_unpack reply;
+	int r = gn_control_wait_reply(c, GN_MESSAGE_EXEC_ENTER, &reply, err);
 
 	if (r == 0) {
+		set_group_variables(&reply);
 		run = watch_run(c, server);
 		if (run < 0)
 			r = gn_fail(err, -errno, "cannot monitor the running network: %m");

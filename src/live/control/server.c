@@ -9,6 +9,7 @@
 
 #include "live/control/acceptor.h"
 #include "live/node/enter.h"
+#include "topo/variables.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
 #include "util/spawn.h"
@@ -134,6 +135,20 @@ static void send_info(const struct gn_control_server *s, struct client *c)
 	gn_channel_send_pack(c->channel, GN_MESSAGE_INFO, &p, NULL);
 }
 
+/* Append a variable as a name, a flag, and the value if the flag is set. A value that would leave too
+ * little room for the other names is omitted. */
+static void pack_variable(void *context, const char *name, const char *value)
+{
+	enum { RESERVE = 4096 };
+	struct gn_pack *p = context;
+	const bool fits = p->len + strlen(name) + strlen(value) + RESERVE < GN_MESSAGE_MAX;
+
+	gn_pack_string(p, name);
+	gn_pack_u32(p, fits);
+	if (fits)
+		gn_pack_string(p, value);
+}
+
 /* On the host kernel, pass the node's namespaces to the client, which enters them and runs the command. */
 static void send_namespaces(struct gn_control_server *s, struct client *c, uint32_t name, const char *node)
 {
@@ -142,6 +157,7 @@ static void send_namespaces(struct gn_control_server *s, struct client *c, uint3
 	GN_CLEANUP(gn_close_p)
 	int program = s->network.program ? s->network.program(s->network.context, node) : -1;
 	struct gn_pack p;
+	uint32_t id;
 
 	if (netns < 0) {
 		gn_channel_send_failure(c->channel, name, netns, err.text);
@@ -150,6 +166,8 @@ static void send_namespaces(struct gn_control_server *s, struct client *c, uint3
 	gn_pack_init(&p);
 	gn_pack_u32(&p, name);
 	gn_pack_string(&p, node);
+	if (s->network.topology && gn_node_find(s->network.topology, node, &id, &err) == 0)
+		gn_group_variables(s->network.topology, id, pack_variable, &p);
 	int r = gn_channel_send_fds(
 		c->channel, GN_MESSAGE_EXEC_ENTER, &p,
 		(const int[GN_CHANNEL_FDS]){ netns, program < 0 ? s->network.hosts : program }, &err);

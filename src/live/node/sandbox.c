@@ -65,6 +65,11 @@ static void set_path(const char *path)
 		setenv("PATH", usable, 1);
 }
 
+static void set_variable(void *context GN_UNUSED, const char *name, const char *value)
+{
+	setenv(name, value, 1);
+}
+
 static void set_variables(const struct gn_topology *t, uint32_t node, const char *event)
 {
 	static const char *const kept[] = { "PATH", "LANG", "LC_ALL", "LC_CTYPE", "TZ" };
@@ -83,6 +88,7 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 	gn_node_variables(t, node, &own);
 	for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
 		setenv(own.all[i].name, own.all[i].text, 1);
+	gn_group_variables(t, node, set_variable, NULL);
 	for (uint32_t i = 0; i < program->n_environment; i++)
 		setenv(program->environment[i].name, program->environment[i].text, 1);
 	if (t->nodes[node].program)

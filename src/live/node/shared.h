@@ -20,13 +20,15 @@
 #include "util/time.h"
 
 enum gn_record_type {
-	GN_RECORD_ARRIVAL, /* an event reached this member */
-	GN_RECORD_CALL,	   /* the member chose a peer for an exchange */
-	GN_RECORD_BELIEF,  /* the member changed its belief about another member */
-	GN_RECORD_OUTPUT,  /* a program wrote a line */
-	GN_RECORD_RESTART, /* a program exited by itself and is restarted; no payload */
-	GN_RECORD_SAMPLE,  /* a program reported a measurement */
-	GN_RECORD_NOTICE,  /* a program's supervisor noticed something about an event */
+	GN_RECORD_ARRIVAL,    /* an event reached this member */
+	GN_RECORD_CALL,	      /* the member chose a peer for an exchange */
+	GN_RECORD_BELIEF,     /* the member changed its belief about another member */
+	GN_RECORD_OUTPUT,     /* a program wrote a line */
+	GN_RECORD_RESTART,    /* a program exited by itself and is restarted; no payload */
+	GN_RECORD_SAMPLE,     /* a program reported a measurement */
+	GN_RECORD_NOTICE,     /* a program's supervisor noticed something about an event */
+	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
+	GN_RECORD_STATE,      /* a state of a program has changed */
 };
 
 /* The first four values are reasons why naming an event did not inform a node, the most telling first. */
@@ -76,6 +78,17 @@ struct gn_record {
 			double value;
 			char name[GN_SAMPLE_NAME_MAX]; /* NUL-terminated only if shorter than the array */
 		} sample;
+		struct {
+			uint8_t offset;
+			char bytes[22];
+		} state_text;
+		struct __attribute__((packed)) {
+			gn_time earliest;    /* the change happened between this time and .t */
+			uint32_t generation; /* as in struct gn_node_job */
+			uint8_t index;	     /* position among the program's states */
+			uint8_t status;	     /* enum gn_state_status */
+			uint8_t length;	     /* bytes of the value, or of the cause of a failed poll */
+		} state;
 	};
 	uint8_t type; /* enum gn_record_type: selects the member of the union */
 };

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "live/node/enter.h"
+#include "topo/variables.h"
 #include "util/loop.h"
 #include "util/spawn.h"
 
@@ -127,11 +128,18 @@ static struct session *find_session(struct gn_guest_exec *x, uint32_t id)
 	return NULL;
 }
 
-static _Noreturn void run_command(const struct start *start, int netns, int hosts)
+static void set_default_variable(void *context GN_UNUSED, const char *name, const char *value)
+{
+	setenv(name, value, 0);
+}
+
+static _Noreturn void run_command(const struct gn_topology *t, const struct start *start, int netns,
+				  int hosts)
 {
 	const struct gn_enter e = { .netns = netns, .node = start->node, .hosts = hosts };
 	struct gn_err err = { "" };
 	int status = 126;
+	uint32_t node;
 
 	if (start->terminal)
 		ioctl(STDIN_FILENO, TIOCSCTTY, 0);
@@ -140,6 +148,8 @@ static _Noreturn void run_command(const struct start *start, int netns, int host
 		if (chdir(start->dir) < 0)
 			status = chdir("/");
 		environ = start->environment;
+		if (t && gn_node_find(t, start->node, &node, &err) == 0)
+			gn_group_variables(t, node, set_default_variable, NULL);
 		gn_close_all_but(GN_FDS(0, 1, 2));
 		status = gn_enter_exec(start->command, &err);
 	}
@@ -178,7 +188,7 @@ static pid_t spawn(const struct gn_guest_exec *x, const struct start *start, int
 	const pid_t pid = start->terminal && stream < 0 ? stream : gn_spawn(&o, NULL);
 
 	if (pid == 0)
-		run_command(start, netns, program < 0 ? x->o.hosts : program);
+		run_command(x->o.topology, start, netns, program < 0 ? x->o.hosts : program);
 	for (int i = INPUT; i <= ERROR_OUTPUT; i++)
 		if (ours[i] >= 0)
 			fcntl(ours[i], F_SETFL, O_NONBLOCK);

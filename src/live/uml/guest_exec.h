@@ -7,6 +7,7 @@
 #include "live/uml/channel.h"
 
 struct gn_guest_exec;
+struct gn_topology;
 
 struct gn_guest_exec_options {
 	struct gn_channel *channel; /* borrowed */
@@ -15,7 +16,8 @@ struct gn_guest_exec_options {
 	/* Open the mount namespace of the program in @node, or return -1 if no program runs there. */
 	int (*program)(void *context, const char *node);
 	void *context;
-	int hosts; /* descriptor of the generated /etc/hosts; borrowed */
+	const struct gn_topology *topology; /* borrowed; NULL if commands get no group variables */
+	int hosts;			    /* descriptor of the generated /etc/hosts; borrowed */
 };
 
 /* Create the server that runs `gossipnet exec` commands in the guest kernel. The caller owns *@ret.

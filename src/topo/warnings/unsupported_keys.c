@@ -80,7 +80,7 @@ static int search(struct gn_planning *p, const struct gn_schema *schema, const s
 			r = search(p, schema, y);
 		if (k && k->support && is_affected(p, k, y))
 			r = record(p, k, parent, y);
-		if (!r && k && k->inner)
+		if (!r && k && k->inner && k->type != GN_TYPE_STRING_MAP)
 			r = search(p, k->inner, y);
 	}
 	return r;

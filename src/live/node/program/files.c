@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/program/files.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -17,40 +16,6 @@
 enum { FILE_MAX = 64 << 20 };
 
 /* ---- variable expansion ---- */
-
-/* Return the value of the node variable whose name starts at @text, or NULL. @ret receives the name's
- * length. */
-static const char *value_at(const char *text, size_t n, const struct gn_node_variables *v, size_t *ret)
-{
-	for (size_t i = 0; i < GN_ARRAY_LEN(v->all); i++) {
-		*ret = strlen(v->all[i].name);
-		if (n >= *ret && !memcmp(text, v->all[i].name, *ret) &&
-		    (n == *ret || (!isalnum((unsigned char)text[*ret]) && text[*ret] != '_')))
-			return v->all[i].text;
-	}
-	return NULL;
-}
-
-/* Write @text to @to with $NAME, $IP and $INDEX expanded. */
-static void expand(const struct gn_topology *t, uint32_t node, const char *text, size_t n, FILE *to)
-{
-	const char *const end = text + n;
-	struct gn_node_variables v;
-	size_t length;
-
-	gn_node_variables(t, node, &v);
-	while (text < end) {
-		const char c = *text++;
-		const char *value = c == '$' ? value_at(text, (size_t)(end - text), &v, &length) : NULL;
-
-		if (value) {
-			fputs(value, to);
-			text += length;
-		} else {
-			fputc(c, to);
-		}
-	}
-}
 
 /* Read @path as user @u and expand its variables. The caller frees @ret. Return: 0 or -errno. */
 static int read_expanded(const struct gn_topology *t, uint32_t node, const char *path,
@@ -70,7 +35,7 @@ static int read_expanded(const struct gn_topology *t, uint32_t node, const char 
 
 	if (!f)
 		return r < 0 ? r : -ENOMEM;
-	expand(t, node, text, n, f);
+	gn_node_variables_expand(t, node, text, n, f);
 	return fclose(f) ? -ENOMEM : 0;
 }
 

@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 
 #include "live/node/program/maelstrom.h"
+#include "live/node/program/state_watcher.h"
 
 enum {
 	FILE_LINES = 2,	       /* index of the line buffer for "informed.file" */
@@ -185,6 +186,8 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 		find_events(k, line, &s, k->informed && from_file == (k->program->informed_file != NULL));
 	if (from_file)
 		return;
+	if (line->state != GN_LINE_UNFINISHED)
+		gn_state_watchers_match_line(k, &s, line->t);
 	if (is_new && k->ready_fd >= 0 && k->ready && gn_pattern_find(k->ready, &s))
 		gn_supervisor_notify_ready(k);
 	if (line->state == GN_LINE_UNFINISHED)

@@ -12,7 +12,6 @@
 
 #include "live/node/enter.h"
 #include "live/node/program/files.h"
-#include "topo/ethernet/ethernet.h"
 #include "util/compat.h"
 #include "util/privileges.h"
 
@@ -94,36 +93,6 @@ int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_e
 {
 	prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0);
 	return switch_user(u, true, err);
-}
-
-/* Return the node's IPv4 address or, if it has only IPv6, its first address that is not link-local. The
- * address of a DHCP client is not known in advance, and is 0.0.0.0. */
-static struct gn_ip own_address(const struct gn_topology *t, uint32_t node)
-{
-	const struct gn_setup *s = t->ethernet && !t->nodes[node].ip ? &t->ethernet->setups[node] : NULL;
-	const struct gn_ip ipv4 = gn_ip_from_u32(t->nodes[node].ip, 32), *ipv6 = NULL;
-
-	for (uint32_t i = 0; s && i < s->n_interfaces; i++) {
-		const struct gn_interface *interface = &s->interfaces[i];
-
-		if (interface->dhcp_client)
-			return ipv4;
-		for (uint32_t k = 0; !ipv6 && k < interface->n_ips; k++)
-			if (interface->ips[k].family == AF_INET6 && !gn_ip_is_link_local(&interface->ips[k]))
-				ipv6 = &interface->ips[k];
-	}
-	return ipv6 ? *ipv6 : ipv4;
-}
-
-void gn_node_variables(const struct gn_topology *t, uint32_t node, struct gn_node_variables *ret)
-{
-	const struct gn_ip address = own_address(t, node);
-
-	*ret = (struct gn_node_variables){
-		.all = { { "NAME", t->nodes[node].name }, { "IP", ret->ip }, { "INDEX", ret->index } }
-	};
-	gn_ip_text(&address, ret->ip);
-	snprintf(ret->index, sizeof(ret->index), "%u", node - gn_group_of(t, node)->first + 1);
 }
 
 bool gn_is_below(const char *path, const char *dir)

@@ -6,7 +6,7 @@
 
 #include <sys/types.h>
 
-#include "topo/topology.h"
+#include "topo/variables.h"
 #include "util/ip.h"
 
 /* The user and group that a program runs as. */
@@ -69,14 +69,5 @@ const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
  */
 int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char *dir,
 			 const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err);
-
-/* The variables that identify a node: its name, IP address and index. They are set in the environment of
- * the node's program, and substituted in the files that the topology copies into the node. */
-struct gn_node_variables {
-	struct gn_named_text all[3]; /* NAME, IP and INDEX */
-	char ip[GN_IP_TEXT], index[16];
-};
-
-void gn_node_variables(const struct gn_topology *t, uint32_t node, struct gn_node_variables *ret);
 
 #endif

@@ -14,6 +14,7 @@
 #include "live/node/enter.h"
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/api.h"
+#include "live/node/program/state_watcher.h"
 #include "live/node/sandbox.h"
 #include "util/spawn.h"
 
@@ -74,6 +75,7 @@ static void start_program(struct gn_supervisor *k)
 		fcntl(ends[1], F_SETFL, O_NONBLOCK);
 		k->input = ends[0];
 	}
+	gn_state_watchers_start(k);
 	k->pid = gn_supervisor_spawn(k, k->program->command, NULL);
 	if (k->input)
 		gn_close_p(&k->input);
@@ -128,6 +130,8 @@ static void on_child(struct gn_supervisor *k)
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (gn_state_watchers_reaped(k, pid, status))
+			continue;
 		if (pid == k->prober) {
 			k->prober = 0;
 			if (!status && k->ready_fd >= 0)
@@ -140,6 +144,8 @@ static void on_child(struct gn_supervisor *k)
 		/* The last output may explain the exit. */
 		gn_supervisor_flush_output(k);
 		on_end(k, status);
+		if (!k->done)
+			gn_state_watchers_stop(k);
 	}
 	if (pid < 0 && errno == ECHILD && k->stopping)
 		k->over = true;
@@ -299,6 +305,8 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 	gn_shared_done(&all);
 	r = gn_die_with_parent_fd(k->common->parent, err);
 	if (r == 0)
+		r = gn_state_watchers_load(k->program, err);
+	if (r == 0)
 		r = enter(k, err);
 	if (r == 0)
 		r = open_loop(k, err);
@@ -320,6 +328,8 @@ static int supervise(struct gn_supervisor *k, struct gn_err *err)
 	gn_timer_set(&k->loop, &k->sample, k->sample_at);
 	int r = k->program->speaks == GN_SPEAKS_MAELSTROM ? gn_maelstrom_open(k, &k->maelstrom, err) : 0;
 
+	if (r == 0)
+		r = gn_state_watchers_open(k, err);
 	if (r == 0)
 		r = gn_program_api_open(k, begin, &k->api, err);
 

@@ -15,6 +15,7 @@
 
 struct gn_maelstrom;
 struct gn_program_api;
+struct gn_state_watcher;
 
 struct gn_supervisor {
 	const struct gn_program_common *common;
@@ -33,12 +34,13 @@ struct gn_supervisor {
 	struct gn_program_output output;
 	struct gn_pattern *informed, *ready;
 	struct gn_program_api *api;
-	struct gn_maelstrom *maelstrom; /* NULL unless the program uses the Maelstrom protocol */
-	int ipc, messages;		/* sockets to the gossip process and for Maelstrom messages, or -1 */
-	int input;			/* read end of the program's stdin pipe, or 0 for none */
-	uint64_t *known;		/* bitmap of the events that have arrived */
-	uint8_t *noticed;		/* per event: a mask of the enum gn_notice that were logged */
-	uint32_t max_events;		/* includes events that may be published during the run */
+	struct gn_state_watcher *states; /* one for each state of the program */
+	struct gn_maelstrom *maelstrom;	 /* NULL unless the program uses the Maelstrom protocol */
+	int ipc, messages;		 /* sockets to the gossip process and for Maelstrom messages, or -1 */
+	int input;			 /* read end of the program's stdin pipe, or 0 for none */
+	uint64_t *known;		 /* bitmap of the events that have arrived */
+	uint8_t *noticed;		 /* per event: a mask of the enum gn_notice that were logged */
+	uint32_t max_events;		 /* includes events that may be published during the run */
 	gn_time sample_at;
 	gn_time stopped_at; /* when the stop signal was sent; valid if .stopping */
 	gn_time resumed_at; /* when the last pause ended, or 0 */

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/node/program/state_watcher.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "live/node/exchange/exchange.h"
+#include "live/node/program/supervisor.h"
+#include "topo/states.h"
+
+#define FIRST_POLL     (100 * GN_MSEC) /* after the program's start, if the interval is longer */
+#define RETRY_INTERVAL (10 * GN_MSEC)  /* for a change that found the ring buffer full */
+
+enum { REPLY_MAX = 1 << 20 }; /* bytes of a reply that are searched */
+
+struct gn_state_watcher {
+	struct gn_supervisor *k;
+	const struct gn_state_plan *plan;
+	struct gn_pattern *pattern;
+	bool had_value;
+	/* The last change. */
+	enum gn_state_status status;
+	char text[GN_STATE_VALUE_MAX + 1]; /* the value, or the cause of a failed poll */
+	gn_time earliest, t;
+	struct gn_timer retry; /* armed while the last change is not in the ring buffer */
+	/* Polling. At most one poll is in flight, and its tag is the time at which it was sent. */
+	struct gn_exchanger *exchanger;
+	struct gn_timer next_poll;
+	gn_time polled; /* the status still held at this time or later */
+};
+
+/* ---- logging changes ---- */
+
+/* Log the last change completely or not at all. The last quarter of the ring is left to arrivals. */
+static void log_change(struct gn_timer *retry)
+{
+	struct gn_state_watcher *w = retry->context;
+	struct gn_supervisor *k = w->k;
+	struct gn_record piece = { .type = GN_RECORD_STATE_TEXT };
+	const size_t n = strlen(w->text), step = sizeof(piece.state_text.bytes);
+	const struct gn_record r = { .type = GN_RECORD_STATE,
+				     .t = w->t,
+				     .state = { .earliest = w->earliest,
+						.generation = k->job->generation,
+						.index = (uint8_t)(w - k->states),
+						.status = (uint8_t)w->status,
+						.length = (uint8_t)n } };
+	const bool fits = gn_ring_unread(k->own.slice) + n / step + 2 <= k->own.capacity / 4 * 3;
+
+	gn_timer_set(&k->loop, retry, fits ? GN_NEVER : gn_now() + RETRY_INTERVAL);
+	if (!fits)
+		return;
+	for (size_t at = 0; at < n; at += step) {
+		piece.state_text.offset = (uint8_t)at;
+		memcpy(piece.state_text.bytes, w->text + at, GN_MIN(step, n - at));
+		gn_ring_write(k->own.slice, k->own.capacity, &piece);
+	}
+	gn_ring_write(k->own.slice, k->own.capacity, &r);
+}
+
+/* Report an observation. If it is a change, that change happened between @earliest and @t. */
+static void observe(struct gn_state_watcher *w, enum gn_state_status status, const char *text,
+		    gn_time earliest, gn_time t)
+{
+	/* Until there is a value, a new cause of failure is reported too, for the warning at the end. */
+	const bool text_matters = status == GN_STATE_KNOWN || !w->had_value;
+
+	if (status == w->status && (!text_matters || !strcmp(text, w->text)))
+		return;
+	w->had_value |= status == GN_STATE_KNOWN;
+	/* Nothing reads the ring before the run starts, and only the last value from that time matters. */
+	if (w->retry.serial && gn_supervisor_run_started(w->k) && w->t >= gn_supervisor_start_time(w->k))
+		atomic_fetch_add_explicit(&w->k->own.slice->counters.log_dropped, 1, memory_order_relaxed);
+	w->status = status;
+	w->earliest = earliest;
+	w->t = t;
+	snprintf(w->text, sizeof(w->text), "%s", text);
+	log_change(&w->retry);
+}
+
+/* ---- extracting values ---- */
+
+struct value {
+	char text[GN_STATE_VALUE_MAX + 1];
+	size_t n;
+};
+
+/* Append text without leading white space. A value is one line. */
+static void append(struct value *v, const char *text, size_t n)
+{
+	for (size_t i = 0; i < n && v->n < GN_STATE_VALUE_MAX; i++) {
+		const bool is_space = !text[i] || isspace((unsigned char)text[i]);
+
+		if (v->n || !is_space)
+			v->text[v->n++] = is_space ? ' ' : text[i];
+	}
+}
+
+static bool append_group(struct value *v, const struct gn_pattern *p, const struct gn_subject *s,
+			 uint32_t group)
+{
+	struct gn_subject part;
+	const bool matched = gn_pattern_capture(p, s, group, &part);
+
+	if (matched)
+		append(v, part.text, part.n);
+	return matched;
+}
+
+static void append_first_group(struct value *v, const struct gn_pattern *p, const struct gn_subject *s)
+{
+	for (uint32_t group = 1; group <= gn_pattern_groups(p); group++)
+		if (append_group(v, p, s, group))
+			return;
+	append_group(v, p, s, 0);
+}
+
+/* Search @s for a value, using @v as a buffer. Return: the value, or NULL if there is none. */
+static const char *extract(struct gn_state_watcher *w, const struct gn_subject *s, struct value *v)
+{
+	v->n = 0;
+	if (!gn_pattern_find(w->pattern, s))
+		return NULL;
+	if (!w->plan->as)
+		append_first_group(v, w->pattern, s);
+	for (const char *c = w->plan->as; c && *c; c++) {
+		if (*c == '$' && isdigit((unsigned char)c[1]))
+			append_group(v, w->pattern, s, (uint32_t)(*++c - '0'));
+		else
+			append(v, c, 1);
+	}
+	while (v->n && v->text[v->n - 1] == ' ')
+		v->n--;
+	v->text[v->n] = '\0';
+	for (uint32_t i = 0; i < w->plan->n_renames; i++)
+		if (!strcmp(v->text, w->plan->renames[i].name))
+			return w->plan->renames[i].text;
+	return v->n ? v->text : NULL;
+}
+
+void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subject *line, gn_time t)
+{
+	struct value buffer;
+
+	for (uint32_t i = 0; k->states && i < k->program->n_states; i++) {
+		struct gn_state_watcher *w = &k->states[i];
+
+		if (!w->pattern || gn_state_is_polled(w->plan) || w->status == GN_STATE_STOPPED)
+			continue;
+		const char *value = extract(w, line, &buffer);
+
+		if (value)
+			observe(w, GN_STATE_KNOWN, value, t, t);
+	}
+}
+
+/* ---- polling ---- */
+
+static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time now)
+{
+	const struct gn_subject reply = { .text = result->reply, .n = result->n };
+	struct value buffer;
+	const char *value = extract(w, &reply, &buffer);
+
+	if (value || w->plan->otherwise) {
+		observe(w, GN_STATE_KNOWN, value ? value : w->plan->otherwise, w->polled, now);
+		return;
+	}
+	buffer = (struct value){ .n = 0 };
+	append(&buffer, reply.text, GN_MIN(reply.n, (size_t)GN_DETAIL_TEXT));
+	observe(w, GN_STATE_NO_MATCH, buffer.n ? buffer.text : "it is empty", w->polled, now);
+}
+
+static void on_reply(void *context, uint64_t sent, const struct gn_exchange_result *result)
+{
+	struct gn_state_watcher *w = context;
+	const gn_time now = gn_now();
+
+	if (w->status == GN_STATE_STOPPED || w->k->stopping)
+		return;
+	if (!result->outcome)
+		observe_reply(w, result, now);
+	else if (!w->k->paused)
+		observe(w, GN_STATE_NO_REPLY, result->detail, w->polled, now);
+	w->polled = sent;
+	gn_timer_set(&w->k->loop, &w->next_poll, sent + w->plan->every);
+}
+
+static void on_poll(struct gn_timer *timer)
+{
+	struct gn_state_watcher *w = timer->context;
+	const gn_time now = gn_now();
+
+	if (w->k->stopping)
+		return;
+	if (gn_supervisor_defer_if_paused(w->k, timer)) {
+		/* The old value must not return after the pause, because a new poll follows at once. */
+		observe(w, GN_STATE_PAUSED, "", now, now);
+		w->polled = now;
+	} else if (gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now) < 0) {
+		on_reply(
+			w, now,
+			&(struct gn_exchange_result){ .outcome = GN_REPLY_ERROR, .detail = "out of memory" });
+	}
+}
+
+bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status)
+{
+	for (uint32_t i = 0; i < k->program->n_states; i++)
+		if (k->states[i].exchanger && gn_exchanger_reaped(k->states[i].exchanger, pid, status))
+			return true;
+	return false;
+}
+
+/* ---- the program's life cycle ---- */
+
+void gn_state_watchers_start(struct gn_supervisor *k)
+{
+	const gn_time now = gn_now();
+
+	for (uint32_t i = 0; i < k->program->n_states; i++) {
+		struct gn_state_watcher *w = &k->states[i];
+
+		observe(w, GN_STATE_STARTING, "", now, now);
+		w->polled = now;
+		if (w->exchanger)
+			gn_timer_set(&k->loop, &w->next_poll, now + GN_MIN(w->plan->every, FIRST_POLL));
+	}
+}
+
+void gn_state_watchers_stop(struct gn_supervisor *k)
+{
+	const gn_time now = gn_now();
+
+	for (uint32_t i = 0; i < k->program->n_states; i++) {
+		struct gn_state_watcher *w = &k->states[i];
+
+		observe(w, GN_STATE_STOPPED, "", now, now);
+		gn_timer_set(&k->loop, &w->next_poll, GN_NEVER);
+		if (w->exchanger)
+			gn_exchanger_cancel(w->exchanger);
+	}
+}
+
+/* ---- setup ---- */
+
+int gn_state_watchers_load(const struct gn_program *program, struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < program->n_states; i++)
+		r = gn_exchange_load(program->states[i].poll.kind, err);
+	return r;
+}
+
+static int open_watcher(struct gn_supervisor *k, const struct gn_state_plan *plan, struct gn_state_watcher *w,
+			struct gn_err *err)
+{
+	const struct gn_exchanger_options o = { .loop = &k->loop,
+						.topology = k->t,
+						.node = k->job->node,
+						.plan = &plan->poll,
+						.reply_max = REPLY_MAX,
+						.on_done = on_reply,
+						.context = w };
+
+	*w = (struct gn_state_watcher){ .k = k,
+					.plan = plan,
+					.status = GN_STATE_STOPPED,
+					.retry = { .on_expire = log_change, .context = w },
+					.next_poll = { .on_expire = on_poll, .context = w } };
+	const int r = gn_pattern_new(plan->pattern, &w->pattern, err);
+
+	return r == 0 && gn_state_is_polled(plan) ? gn_exchanger_new(&o, &w->exchanger, err) : r;
+}
+
+int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err)
+{
+	int r = 0;
+
+	k->states = calloc(k->program->n_states + 1, sizeof(*k->states));
+	if (!k->states)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; r == 0 && i < k->program->n_states; i++)
+		r = open_watcher(k, &k->program->states[i], &k->states[i], err);
+	return r;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The part of the program supervisor that observes the program's states (`state:`), in its output or by
+ * polling, and logs each change in the node's ring buffer. live/states.h reads those records.
+ */
+#ifndef GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
+#define GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
+
+#include <sys/types.h>
+
+#include "util/pattern.h"
+#include "util/time.h"
+
+/* Whether a state has a value, or why it has none. */
+enum gn_state_status {
+	GN_STATE_KNOWN,
+	GN_STATE_STARTING, /* the program has started, and has not shown a value yet */
+	GN_STATE_STOPPED,
+	GN_STATE_PAUSED,
+	GN_STATE_NO_REPLY, /* the poll failed */
+	GN_STATE_NO_MATCH,
+	GN_STATE_STATUSES
+};
+
+struct gn_program;
+struct gn_supervisor;
+
+/* Load the libraries that polling needs. Call this before entering the sandbox. */
+int gn_state_watchers_load(const struct gn_program *program, struct gn_err *err);
+
+int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err);
+
+/* Begin to observe the states of a program that is about to start. */
+void gn_state_watchers_start(struct gn_supervisor *k);
+
+/* Make the states of a program that has exited unknown, and stop polling. */
+void gn_state_watchers_stop(struct gn_supervisor *k);
+
+/* Search an output @line, which was read at time @t, for new values. */
+void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subject *line, gn_time t);
+
+/* Handle the exit of the child @pid, with wait() status @status. Return: false if it was not a poll. */
+bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status);
+
+#endif

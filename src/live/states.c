@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/states.h"
+
+#include <string.h>
+
+#include "live/collector.h"
+#include "live/node/program/process.h"
+#include "live/node/program/state_watcher.h"
+#include "live/process/processes.h"
+#include "topo/states.h"
+#include "util/printable.h"
+
+/* The column `reason` of the table `state`. */
+static const char *const reasons[GN_STATE_STATUSES] = {
+	[GN_STATE_STARTING] = "starting", [GN_STATE_STOPPED] = "stopped",   [GN_STATE_PAUSED] = "paused",
+	[GN_STATE_NO_REPLY] = "no reply", [GN_STATE_NO_MATCH] = "no match",
+};
+
+struct observation {
+	enum gn_state_status status;
+	char text[GN_STATE_VALUE_MAX + 1];
+};
+
+struct slot {
+	struct observation reported; /* by the supervisor */
+	struct observation stored;   /* in the last row; it differs from @reported during a pause */
+	struct observation failure;  /* the last poll without a value; GN_STATE_KNOWN if there was none */
+	gn_time t;		     /* of the last row, or 0 */
+	bool had_value;
+};
+
+enum phase { RUNNING, PAUSED, STOPPED };
+
+struct tracked_node {
+	uint32_t id, generation;
+	enum phase phase;
+	const struct gn_program *program;
+	char pieces[GN_STATE_VALUE_MAX + 1]; /* the text of the next record */
+	struct slot *slots;		     /* one per state */
+};
+
+struct gn_live_states {
+	struct gn_collector *collector;
+	const struct gn_nodes *processes;
+	uint32_t n;
+	struct tracked_node nodes[]; /* the nodes that have states, by ascending ID */
+};
+
+static int compare_with_id(const void *id, const void *node)
+{
+	const uint32_t a = *(const uint32_t *)id, b = ((const struct tracked_node *)node)->id;
+
+	return (a > b) - (a < b);
+}
+
+static struct tracked_node *find(const struct gn_live_states *s, uint32_t id)
+{
+	return s ? bsearch(&id, s->nodes, s->n, sizeof(*s->nodes), compare_with_id) : NULL;
+}
+
+static enum phase phase_of(const struct gn_node_process *p)
+{
+	return !p->pid || p->ending ? STOPPED : p->paused ? PAUSED : RUNNING;
+}
+
+/* ---- rows ---- */
+
+/* Write a row if state @i of @node has changed since its last row. */
+static int store(struct gn_live_states *s, struct tracked_node *node, uint32_t i, gn_time earliest, gn_time t,
+		 struct gn_err *err)
+{
+	static const struct observation paused = { .status = GN_STATE_PAUSED },
+					stopped = { .status = GN_STATE_STOPPED };
+	struct slot *slot = &node->slots[i];
+	const struct observation *now = node->phase == RUNNING	? &slot->reported
+					: node->phase == PAUSED ? &paused
+								: &stopped;
+	const bool is_known = now->status == GN_STATE_KNOWN;
+	const gn_time start = s->collector->start;
+
+	if (slot->t && now->status == slot->stored.status &&
+	    (!is_known || !strcmp(now->text, slot->stored.text)))
+		return 0;
+	slot->stored = *now;
+	slot->t = GN_MAX(slot->t, t);
+	return gn_store_row(s->collector->store, GN_TABLE_STATE,
+			    GN_ROW(gn_id(node->id), gn_integer((int64_t)(slot->t - start)),
+				   gn_text(node->program->states[i].name),
+				   gn_text(is_known ? now->text : NULL),
+				   gn_integer((int64_t)(earliest - start)), gn_text(reasons[now->status])),
+			    err);
+}
+
+static int enter_phase(struct gn_live_states *s, struct tracked_node *node, enum phase phase, gn_time t,
+		       struct gn_err *err)
+{
+	int r = 0;
+
+	node->phase = phase;
+	for (uint32_t i = 0; r == 0 && i < node->program->n_states; i++)
+		r = store(s, node, i, t, t, err);
+	return r;
+}
+
+/* Forget the values of a node whose supervisor has been replaced. */
+static int enter_generation(struct gn_live_states *s, struct tracked_node *node, uint32_t generation,
+			    gn_time t, struct gn_err *err)
+{
+	node->generation = generation;
+	for (uint32_t i = 0; i < node->program->n_states; i++)
+		node->slots[i].reported.status = GN_STATE_STOPPED;
+	return enter_phase(s, node, RUNNING, t, err);
+}
+
+/* ---- records ---- */
+
+static bool is_valid_change(const struct gn_live_states *s, const struct tracked_node *node,
+			    const struct gn_record *r)
+{
+	return r->state.index < node->program->n_states && r->state.status < GN_STATE_STATUSES &&
+	       r->state.generation <= gn_nodes_program(s->processes, node->id)->generation &&
+	       r->state.earliest <= r->t && r->t <= gn_now();
+}
+
+static int record_change(struct gn_live_states *s, struct tracked_node *node, const struct gn_record *r,
+			 struct gn_err *err)
+{
+	const gn_time ended =
+		atomic_load_explicit(&gn_shared_control(s->collector->shared)->ended, memory_order_relaxed);
+	struct slot *slot = &node->slots[r->state.index];
+
+	if (r->state.generation < node->generation || (ended && r->t > ended))
+		return 0;
+	const int e = r->state.generation > node->generation
+			      ? enter_generation(s, node, r->state.generation, r->t, err)
+			      : 0;
+
+	slot->reported.status = r->state.status;
+	snprintf(slot->reported.text, sizeof(slot->reported.text), "%.*s", r->state.length, node->pieces);
+	gn_make_printable(slot->reported.text);
+	slot->had_value |= r->state.status == GN_STATE_KNOWN;
+	if (r->state.status == GN_STATE_NO_REPLY || r->state.status == GN_STATE_NO_MATCH)
+		slot->failure = slot->reported;
+	return e < 0 ? e : store(s, node, r->state.index, r->state.earliest, r->t, err);
+}
+
+int gn_live_states_record(struct gn_live_states *s, uint32_t id, const struct gn_record *r, uint64_t *refused,
+			  struct gn_err *err)
+{
+	struct tracked_node *node = find(s, id);
+
+	if (node && r->type == GN_RECORD_STATE_TEXT) {
+		const size_t at = r->state_text.offset;
+
+		memcpy(node->pieces + at, r->state_text.bytes,
+		       GN_MIN(sizeof(r->state_text.bytes), sizeof(node->pieces) - at));
+		return 0;
+	}
+	if (node && is_valid_change(s, node, r))
+		return record_change(s, node, r, err);
+	++*refused;
+	return 0;
+}
+
+/* ---- processes ---- */
+
+static int drain(struct gn_live_states *s, const struct tracked_node *node, struct gn_err *err)
+{
+	return gn_collector_drain_one(s->collector, gn_runner_of(s->collector->topology, node->id), err);
+}
+
+static int follow_process(struct gn_live_states *s, struct tracked_node *node, gn_time now,
+			  struct gn_err *err)
+{
+	const struct gn_node_process *p = gn_nodes_program(s->processes, node->id);
+
+	if (phase_of(p) == node->phase && p->generation == node->generation)
+		return 0;
+	int r = drain(s, node, err); /* the changes before this one */
+
+	if (r == 0 && p->generation != node->generation)
+		r = enter_generation(s, node, p->generation, now, err);
+	return r < 0 ? r : enter_phase(s, node, phase_of(p), now, err);
+}
+
+int gn_live_states_follow_processes(struct gn_live_states *s, struct gn_err *err)
+{
+	const gn_time now = s ? gn_now() : 0;
+	int r = 0;
+
+	for (uint32_t i = 0; s && r == 0 && i < s->n; i++)
+		r = follow_process(s, &s->nodes[i], now, err);
+	return r;
+}
+
+int gn_live_states_refresh(struct gn_live_states *s, struct gn_err *err)
+{
+	int r = gn_live_states_follow_processes(s, err);
+
+	for (uint32_t i = 0; s && r == 0 && i < s->n; i++)
+		r = drain(s, &s->nodes[i], err);
+	return r;
+}
+
+bool gn_live_states_has(const struct gn_live_states *s, uint32_t id, const char *value)
+{
+	const struct tracked_node *node = find(s, id);
+	/* Consult the process, which an action may have stopped a moment ago. */
+	const struct gn_node_process *p = node ? gn_nodes_program(s->processes, id) : NULL;
+
+	if (!p || phase_of(p) != RUNNING || p->generation != node->generation)
+		return false;
+	for (uint32_t i = 0; i < node->program->n_states; i++) {
+		const struct observation *o = &node->slots[i].reported;
+
+		if (o->status == GN_STATE_KNOWN && !strcmp(o->text, value))
+			return true;
+	}
+	return false;
+}
+
+/* ---- warnings ---- */
+
+/* Describe in @ret why state @i never had a value in the @n nodes of a group. Return: false if it had one. */
+static bool explain_no_value(const struct gn_live_states *s, const struct tracked_node *group, uint32_t n,
+			     uint32_t i, struct gn_err *ret)
+{
+	const struct gn_state_plan *plan = &group->program->states[i];
+	const struct observation *failure = NULL;
+
+	for (uint32_t k = 0; k < n; k++) {
+		if (group[k].slots[i].had_value)
+			return false;
+		if (group[k].slots[i].failure.status != GN_STATE_KNOWN)
+			failure = &group[k].slots[i].failure;
+	}
+	const char *why = !gn_state_is_polled(plan)		 ? "no line of the output matches \"output\""
+			  : !failure				 ? "no poll has completed"
+			  : failure->status == GN_STATE_NO_MATCH ? "the reply does not match: "
+								 : "the poll failed: ";
+
+	gn_fail(ret, 0, "the state \"%s\" of %s never had a value; %s%s", plan->name,
+		s->collector->topology->nodes[group->id].group, why, failure ? failure->text : "");
+	return true;
+}
+
+void gn_live_states_warn(const struct gn_live_states *s, void (*warn)(void *context, const char *text),
+			 void *context)
+{
+	struct gn_err why;
+
+	for (uint32_t first = 0, n; s && first < s->n; first += n) {
+		const struct tracked_node *group = &s->nodes[first];
+
+		n = gn_group_of(s->collector->topology, group->id)->count;
+		for (uint32_t i = 0; i < group->program->n_states; i++)
+			if (explain_no_value(s, group, n, i, &why))
+				warn(context, why.text);
+	}
+}
+
+/* ---- creation and destruction ---- */
+
+static int add_node(struct gn_live_states *s, uint32_t id, const struct gn_program *program,
+		    struct gn_err *err)
+{
+	struct slot *slots = calloc(program->n_states, sizeof(*slots));
+	int r = 0;
+
+	if (!slots)
+		return gn_fail(err, -ENOMEM, "out of memory for the nodes' states");
+	s->nodes[s->n++] = (struct tracked_node){ .id = id, .program = program, .slots = slots };
+	for (uint32_t i = 0; r == 0 && i < program->n_states; i++) {
+		const struct gn_state_plan *plan = &program->states[i];
+		const char *kind =
+			gn_state_is_polled(plan) ? gn_exchange_kind_name(plan->poll.kind) : "output";
+
+		slots[i].reported.status = GN_STATE_STOPPED;
+		r = gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
+				 GN_ROW(gn_id(id), gn_text(plan->name), gn_text(kind),
+					gn_state_is_polled(plan) ? gn_integer((int64_t)plan->every) : GN_NULL,
+					gn_text(plan->leader),
+					plan->leaders ? gn_integer(plan->leaders) : GN_NULL),
+				 err);
+	}
+	return r;
+}
+
+static bool has_states(const struct gn_node *n)
+{
+	return n->program && n->program->n_states;
+}
+
+int gn_live_states_new(struct gn_collector *c, const struct gn_nodes *nodes, struct gn_live_states **ret,
+		       struct gn_err *err)
+{
+	const struct gn_topology *t = c->topology;
+	uint32_t n = 0;
+	int r = 0;
+
+	for (uint32_t id = 0; id < t->n_nodes; id++)
+		n += has_states(&t->nodes[id]);
+	if (!n)
+		return 0;
+	struct gn_live_states *s = *ret = calloc(1, sizeof(*s) + n * sizeof(*s->nodes));
+
+	if (!s)
+		return gn_fail(err, -ENOMEM, "out of memory for the nodes' states");
+	s->collector = c;
+	s->processes = nodes;
+	for (uint32_t id = 0; r == 0 && id < t->n_nodes; id++)
+		if (has_states(&t->nodes[id]))
+			r = add_node(s, id, t->nodes[id].program, err);
+	return r;
+}
+
+struct gn_live_states *gn_live_states_free(struct gn_live_states *s)
+{
+	for (uint32_t i = 0; s && i < s->n; i++)
+		free(s->nodes[i].slots);
+	free(s);
+	return NULL;
+}
