@@ -13,7 +13,9 @@ bool gn_run_has_service(sqlite3 *db)
 
 static int derive(sqlite3 *db, struct gn_err *err)
 {
-	return gn_derive_outages(db, err);
+	const int r = gn_derive_outages(db, err);
+
+	return r ? r : gn_derive_states(db, err);
 }
 
 int gn_run_derive(sqlite3 *db, struct gn_err *err)

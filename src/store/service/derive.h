@@ -19,4 +19,7 @@ bool gn_run_has_service(sqlite3 *db);
 /* Insert the rows of the tables client_total, outage and impact. */
 int gn_derive_outages(sqlite3 *db, struct gn_err *err);
 
+/* Insert the rows of the tables agreement and leadership. */
+int gn_derive_states(sqlite3 *db, struct gn_err *err);
+
 #endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* Determines which nodes can be expected to agree at a given time: those that are running and that the
+ * partitions, cuts and downed links of that time leave in the largest part. */
+#ifndef GN_STORE_SERVICE_LARGEST_PART_H
+#define GN_STORE_SERVICE_LARGEST_PART_H
+
+#include "store/service/state_history.h"
+
+struct gn_largest_part;
+
+/* Read the network faults and links of a run. @h is borrowed. The caller frees *@ret even after a failure. */
+int gn_largest_part_new(sqlite3 *db, const struct gn_state_history *h, struct gn_largest_part **ret,
+			struct gn_err *err);
+struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p);
+
+/* Set @ret[i] to whether node i of the history is in the largest part just before the time @t. Parts are
+ * measured by their running nodes; of two equal parts, the one with the earlier node is chosen. */
+void gn_largest_part_before(struct gn_largest_part *p, int64_t t, bool *ret);
+
+#endif

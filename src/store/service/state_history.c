@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/service/state_history.h"
+
+#include <string.h>
+
+#include "store/service/derive.h"
+#include "util/arena.h"
+
+const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t)
+{
+	static const struct gn_state_change none = { .earliest = INT64_MIN, .t = INT64_MIN };
+	size_t low = 0, high = node->n;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (node->changes[middle].t < t)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low ? &node->changes[low - 1] : &none;
+}
+
+char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int64_t t)
+{
+	const char *separator = "";
+	char *text = NULL;
+	size_t size;
+	FILE *f = open_memstream(&text, &size);
+
+	for (size_t i = 0; f && i < h->n; i++) {
+		if ((among && !among[i]) || !gn_state_before(&h->nodes[i], t)->is_leader)
+			continue;
+		fprintf(f, "%s%s", separator, h->nodes[i].name);
+		separator = ", ";
+	}
+	if (f && fclose(f))
+		free(gn_steal_ptr(&text));
+	return text;
+}
+
+/* ---- reading ---- */
+
+/* Copy the text of a column, which may be NULL. Return: false if out of memory. */
+static bool copy_column(struct gn_arena *arena, sqlite3_stmt *q, int column, const char **ret)
+{
+	const char *text = (const char *)sqlite3_column_text(q, column);
+
+	*ret = text ? gn_arena_copy(arena, text, strlen(text)) : NULL;
+	return !text || *ret;
+}
+
+static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = gn_db_select(db,
+				   "SELECT id, ifnull(name, ''), ip FROM node"
+				   " WHERE id IN (SELECT node FROM state_source WHERE name = ?) ORDER BY id",
+				   GN_ROW(gn_text(h->name)), &q, err);
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+		struct gn_state_holder node = { .id = sqlite3_column_int64(q, 0) };
+
+		if (!copy_column(arena, q, 1, &node.name) || !copy_column(arena, q, 2, &node.ip) ||
+		    gn_grow(&h->nodes, h->n, &h->cap, sizeof(*h->nodes)))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		h->nodes[h->n++] = node;
+	}
+	return gn_run_end(db, step, err);
+}
+
+/* A program that has printed no role yet is not a leader, but one that has not been polled yet may be. */
+static const char changes_sql[] =
+	"SELECT node, min(ifnull(earliest_ns, t_ns), t_ns), t_ns, value,"
+	" ifnull(reason, '') NOT IN ('stopped', 'paused'), value = leader,"
+	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output')"
+	" FROM state JOIN state_source USING (node, name) WHERE name = ? ORDER BY node, t_ns, state.rowid";
+
+static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = gn_db_select(db, changes_sql, GN_ROW(gn_text(h->name)), &q, err);
+	size_t i = 0;
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+		struct gn_state_change c = { .earliest = sqlite3_column_int64(q, 1),
+					     .t = sqlite3_column_int64(q, 2),
+					     .is_running = sqlite3_column_int(q, 4),
+					     .is_leader = sqlite3_column_int(q, 5) };
+
+		while (i < h->n && h->nodes[i].id < sqlite3_column_int64(q, 0))
+			i++;
+		if (i == h->n || h->nodes[i].id != sqlite3_column_int64(q, 0))
+			continue;
+		struct gn_state_holder *node = &h->nodes[i];
+
+		c.may_be_leader = c.is_leader || sqlite3_column_int(q, 6);
+		if (!copy_column(arena, q, 3, &c.value) ||
+		    gn_grow(&node->changes, node->n, &node->cap, sizeof(*node->changes)))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		node->changes[node->n++] = c;
+		if (c.is_leader && !h->leaders)
+			h->leaders = 1;
+	}
+	return gn_run_end(db, step, err);
+}
+
+static int analyze(sqlite3 *db, struct gn_state_history *h, struct gn_err *err)
+{
+	struct gn_arena arena = { 0 };
+	int r = read_nodes(db, &arena, h, err);
+
+	if (!r)
+		r = read_changes(db, &arena, h, err);
+	if (!r && h->n)
+		r = gn_derive_agreement(db, h, err);
+	if (!r && h->n && h->leaders)
+		r = gn_derive_leadership(db, h, err);
+	for (size_t i = 0; i < h->n; i++)
+		free(h->nodes[i].changes);
+	free(h->nodes);
+	gn_arena_done(&arena);
+	return r;
+}
+
+int gn_derive_states(sqlite3 *db, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int64_t end;
+	int step = SQLITE_DONE, r = gn_run_observed(db, &end, err);
+
+	if (!r)
+		r = gn_run_query(
+			db, "SELECT name, max(leaders) FROM state_source GROUP BY name ORDER BY min(rowid)",
+			&q, err);
+	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+		struct gn_state_history h = { .name = (const char *)sqlite3_column_text(q, 0),
+					      .leaders = sqlite3_column_int64(q, 1),
+					      .end = end };
+
+		r = analyze(db, &h, err);
+	}
+	return r ? r : gn_run_end(db, step, err);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT */
+/* The history of one named state in all nodes that have it, as read from run.db, and its two analyses.
+ * Times are in ns since the start of the run. */
+#ifndef GN_STORE_SERVICE_STATE_HISTORY_H
+#define GN_STORE_SERVICE_STATE_HISTORY_H
+
+#include "store/reader.h"
+
+struct gn_state_change {
+	int64_t earliest, t; /* the change happened between these times */
+	const char *value;   /* NULL if unknown */
+	bool is_running;     /* the node is neither stopped nor paused */
+	bool is_leader;
+	bool may_be_leader; /* also true if a running node did not answer */
+};
+
+struct gn_state_holder {
+	int64_t id;
+	const char *name, *ip;		 /* ip may be NULL */
+	struct gn_state_change *changes; /* in order of time; the node is stopped before the first */
+	size_t n, cap;
+};
+
+struct gn_state_history {
+	const char *name;
+	int64_t leaders; /* expected number of leaders; 0 if the state is not a role */
+	int64_t end;	 /* of the observation */
+	struct gn_state_holder *nodes;
+	size_t n, cap;
+};
+
+/* Return the last change of @node before the time @t. */
+const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t);
+
+/* Return the names of the nodes that are leaders just before @t, separated by ", ", as a string to free(); or
+ * NULL if out of memory. @among selects nodes by their position in @h, and may be NULL for all. */
+char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int64_t t);
+
+/* Insert the rows of the table `agreement` for the state @h. */
+int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
+
+/* Insert the rows of the table `leadership` for the role @h. */
+int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
+
+#endif
