@@ -567,17 +567,19 @@ static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_
 #define IN_NODES (VERB(RUN) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY))
 /* Actions that can have a duration (`for`) and can therefore repeat. */
 #define REPEATABLE \
-	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | VERB(MEMORY))
+	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(CUT) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | VERB(MEMORY))
 
 static const struct gn_key action_keys[] = {
-	{ "set", "change the shaping of the links between two nodes; without links, of the paths between them or in the whole network",
+	{ "set", "change the shaping of the links between two nodes, of the paths between hosts that have no link, or of the whole network",
 	  GN_TYPE_PAIR_OR_NETWORK, ON(SET) },
-	{ "down", "take the links between two nodes down", GN_TYPE_PAIR, ON(DOWN), .synonyms = "link links cut" },
+	{ "down", "take the links between two nodes down", GN_TYPE_PAIR, ON(DOWN), .synonyms = "link links" },
 	{ "up", "bring the links between two nodes back up", GN_TYPE_PAIR, ON(UP) },
 	{ "flap", "take the links between two nodes down and up repeatedly", GN_TYPE_PAIR, ON(FLAP) },
-	{ "partition", "partition the network into these sets of nodes; unlisted nodes form one more set", GN_TYPE_NAME_LISTS,
+	{ "partition", "partition the network into these sets of nodes, which may overlap; unlisted nodes form one more set", GN_TYPE_NAME_LISTS,
 	  ON(PARTITION), .synonyms = "split netsplit isolate" },
-	{ "heal", "true removes the partition", GN_TYPE_BOOL, ON(HEAL) },
+	{ "cut", "drop the packets between two sets of nodes, in addition to other cuts and to the partition",
+	  GN_TYPE_NAME_LISTS, ON(CUT), .synonyms = "block blackhole" },
+	{ "heal", "true removes the partition and all cuts", GN_TYPE_BOOL, ON(HEAL) },
 	{ "kill", "kill the processes of these nodes immediately", GN_TYPE_REFERENCES, ON(KILL), .synonyms = "crash stop" },
 	{ "leave", "stop these nodes gracefully, after a last exchange with their peers", GN_TYPE_REFERENCES, ON(LEAVE) },
 	{ "restart", "restart these nodes with empty state, if they are not running", GN_TYPE_REFERENCES, ON(RESTART) },
@@ -630,6 +632,9 @@ static const struct gn_key action_keys[] = {
 	{ "carrier", "with down or flap, both ports also lose carrier, as if the cable were unplugged", GN_TYPE_BOOL,
 	  FIELD(gn_raw_action, carrier), .max = 1, .value = "false", .verbs = VERB(DOWN) | VERB(FLAP),
 	  .support = &no_carrier },
+	{ "one_way", "with cut, drop only the packets from the first set to the second", GN_TYPE_BOOL,
+	  FIELD(gn_raw_action, one_way), .max = 1, .value = "false", .verbs = VERB(CUT),
+	  .synonyms = "oneway asymmetric directed" },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
 	  .default_note = "the end of the run", .verbs = VERB(CHURN) },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),

@@ -250,6 +250,7 @@ struct gn_raw_action {
 	struct gn_field a_to_b, b_to_a;
 	struct gn_field verb[GN_VERBS];
 	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier, label;
+	struct gn_field one_way;
 	struct gn_field expect, timeout, within, background, ready; /* options of a `run` action */
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };

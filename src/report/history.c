@@ -105,6 +105,9 @@ static char *entry_of(const char *what, const char *target, const char *detail, 
 		return NULL;
 	if (!strcmp(what, "partition"))
 		fprintf(f, "%s: %.*s", what, (int)strcspn(detail, ";"), detail);
+	else if (!strcmp(what, "cut") && strrchr(detail, ']'))
+		fprintf(f, "cut: %.*s], one_way: %s", (int)(strrchr(detail, ']') - detail), detail,
+			strstr(detail, GN_ONE_WAY_TEXT) ? "true" : "false");
 	else if (middle)
 		fprintf(f, "%s: [%.*s, %s]", what, (int)(middle - target), target, middle + 3);
 	else
@@ -208,7 +211,32 @@ static int note_fault(struct gn_history *h, const struct gn_active_faults *f, co
 							   .kind = kind,
 							   .target = target,
 							   .number = now->number,
-							   .part = now->part };
+							   .sides = now->sides };
+	return 0;
+}
+
+/* Record the start of a cut or pair rule, and the end of those that the action @a has ended. */
+static int note_additive(struct gn_history *h, const struct gn_active_faults *f, const struct gn_action *a)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	for (size_t i = 0; (a->ends || a->what == GN_ACTION_HEAL) && i < h->n_faults; i++) {
+		struct gn_past_fault *past = &h->faults[i];
+
+		if ((past->kind == GN_FAULT_CUT || past->kind == GN_FAULT_PAIR) && past->end == GN_NEVER &&
+		    !gn_active_faults_has_additive(f, past->number))
+			past->end = a->at;
+	}
+	if (a->ends || kind == GN_FAULT_PARTITION)
+		return 0;
+	if (gn_grow(&h->faults, h->n_faults, &h->cap_faults, sizeof(*h->faults)))
+		return -ENOMEM;
+	h->faults[h->n_faults++] = (struct gn_past_fault){ .begin = a->at,
+							   .end = GN_NEVER,
+							   .kind = kind,
+							   .number = a->fault,
+							   .sides = a->sides,
+							   .rule = a->rule };
 	return 0;
 }
 
@@ -219,6 +247,14 @@ static int apply_step(struct gn_history *h, struct gn_active_faults *f, const st
 	const char *note;
 	int r = of_nodes || kind == GN_FAULT_KINDS ? 0 : gn_active_faults_apply(f, a, &note);
 
+	if (r == -E2BIG) { /* the action had no effect in the run either */
+		gn_active_faults_revert(f, a);
+		return 0;
+	}
+	if (!r && (kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR))
+		return note_additive(h, f, a);
+	if (!r && a->what == GN_ACTION_HEAL)
+		r = note_additive(h, f, a);
 	for (uint32_t i = 0; r >= 0 && kind != GN_FAULT_KINDS && i < gn_action_places(a); i++) {
 		const uint32_t target = gn_action_place(a, i);
 
@@ -282,6 +318,18 @@ static gn_dur delay_at(const struct gn_history *h, uint32_t direction, gn_time t
 					: topology->links[direction / 2].shape[direction % 2].delay;
 }
 
+/* Return the delay that replaced those of the links from @from to @to at the time @t, or NULL. */
+static const struct gn_pair_shape *pair_delay_at(const struct gn_history *h, uint32_t from, uint32_t to,
+						 gn_time t)
+{
+	const struct gn_pair_shape *latest = NULL;
+
+	for (const struct gn_past_fault *f = h->faults; f < h->faults + h->n_faults && f->begin <= t; f++)
+		if (f->rule && f->rule->sets_delay && t < f->end && gn_pair_rule_applies(f->rule, from, to))
+			latest = &f->rule->shape;
+	return latest;
+}
+
 void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time sent, struct gn_past_path *ret)
 {
 	ret->n = 0;
@@ -293,7 +341,11 @@ void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time s
 		ret->delay = ret->slowest_delay = delay_at(h, gn_pair_index(h->topology, from, to), sent);
 	else if (gn_paths_trace(&h->ways, from, to, ret->directions, GN_ARRAY_LEN(ret->directions), &ret->n))
 		ret->n = 0;
-	for (uint32_t i = 0; i < ret->n; i++) {
+	const struct gn_pair_shape *pair = pair_delay_at(h, from, to, sent);
+
+	if (pair)
+		ret->delay = ret->slowest_delay = pair->delay;
+	for (uint32_t i = 0; !pair && i < ret->n; i++) {
 		const gn_dur delay = delay_at(h, ret->directions[i], sent);
 
 		ret->delay += delay;
@@ -309,7 +361,8 @@ static bool obstructs(const struct gn_past_fault *f, uint32_t from, uint32_t to,
 {
 	switch (f->kind) {
 	case GN_FAULT_PARTITION:
-		return f->part && f->part[from] != f->part[to];
+	case GN_FAULT_CUT:
+		return gn_is_blocked(&f->sides->reach, from, to);
 	case GN_FAULT_DOWN:
 		for (uint32_t i = 0; i < path->n; i++)
 			if (path->directions[i] / 2 == f->target)
@@ -319,6 +372,7 @@ static bool obstructs(const struct gn_past_fault *f, uint32_t from, uint32_t to,
 	case GN_FAULT_PAUSE:
 		return f->target == from || f->target == to;
 	case GN_FAULT_SET:
+	case GN_FAULT_PAIR:
 	case GN_FAULT_CPU:
 	case GN_FAULT_MEMORY:
 	case GN_FAULT_KINDS:

@@ -14,7 +14,8 @@ struct gn_past_fault {
 	gn_time begin, end; /* @end is GN_NEVER if the fault never ended */
 	enum gn_fault_kind kind;
 	uint32_t target, number;
-	const uint8_t *part; /* for a partition: the side of each node, indexed by node ID */
+	const struct gn_sides *sides;	 /* for a partition or cut */
+	const struct gn_pair_rule *rule; /* for settings between hosts that have no link */
 };
 
 struct gn_history {
@@ -26,7 +27,7 @@ struct gn_history {
 		uint32_t direction;
 	} * changes;
 	size_t n_changes, cap_changes;
-	struct gn_past_fault *faults; /* sorted by start time; excludes changes of link parameters */
+	struct gn_past_fault *faults; /* sorted by start time; excludes changes of links' settings */
 	size_t n_faults, cap_faults;
 	struct gn_actions *interactive; /* actions given interactively; @faults points into them */
 	size_t n_interactive, cap_interactive;

@@ -152,9 +152,11 @@ static char *fault_text(const struct paths *p, const struct gn_past_fault *f, in
 	if (!f)
 		return NULL;
 	gn_duration(duration, lasted);
-	if (f->kind == GN_FAULT_PARTITION) {
+	if (f->sides) {
 		a = copy_name(p, from);
-		return a ? gn_format("a partition separated %s and %s for %s", a, name_of(p, to), duration)
+		return a ? gn_format("a %s separated %s and %s for %s",
+				     f->kind == GN_FAULT_CUT ? "cut" : "partition", a, name_of(p, to),
+				     duration)
 			 : NULL;
 	}
 	a = f->kind == GN_FAULT_DOWN ? link_name(p, f->target) : copy_name(p, (int64_t)f->target + 1);

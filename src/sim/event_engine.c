@@ -48,6 +48,7 @@ struct events {
 	gn_time window_end;		 /* when the members' call counters are reset */
 	bool window_used;
 	bool filters_tcp;		/* the protocol uses TCP, and the network has firewalls */
+	bool has_pair_rules;		/* the schedule sets delay or loss between hosts without a link */
 	struct gn_sim_capture *capture; /* NULL without packet capture */
 	struct gn_sim_ip *ip;		/* see gn_sim_network_ip(); NULL if nothing is fragmented */
 	/* Each datagram's data is followed by its frame number if @capture is set, and then by its IP header
@@ -170,6 +171,9 @@ static void move(struct gn_simulation *s, struct gn_sim_datagram *d)
 	if (e->capture)
 		gn_sim_capture_datagram(e->capture, gn_node_of(s->t, d->from), gn_node_of(s->t, d->to),
 					d->data);
+	if (e->has_pair_rules)
+		gn_sim_network_pair(e->network, gn_sim_faults_pair(s, gn_node_of(s->t, d->from),
+								   gn_node_of(s->t, d->to)));
 	int r = gn_sim_network_move(e->network, &from, s->in.now, land, s, s->failed ? NULL : s->err);
 
 	if (!s->failed)
@@ -550,6 +554,8 @@ static int run(struct gn_simulation *s)
 	e.filters_tcp = s->t->ethernet && gn_uses_tcp(s->protocol);
 	if (e.filters_tcp)
 		gn_set_tcp_mode(&s->cluster, (void *)s->cluster.shared, GN_TCP_FILTERED);
+	for (uint32_t i = 0; i < s->t->n_actions; i++)
+		e.has_pair_rules |= s->t->actions[i].rule != NULL;
 	if (!s->t->ideal)
 		r = gn_sim_network_new(s->t, &e.network, s->err);
 	if (!r && e.network && s->t->capture && s->o->capture_fd)

@@ -267,12 +267,15 @@ static void resume(struct gn_simulation *s, uint32_t member)
 
 bool gn_sim_faults_partitioned(struct gn_simulation *s, uint32_t from, uint32_t to)
 {
-	const struct gn_fault *f = gn_active_fault_at(s->faults->in_force, GN_FAULT_PARTITION, 0);
-
-	if (!f || f->part[from] == f->part[to])
+	if (!gn_is_blocked(gn_active_faults_reach(s->faults->in_force), from, to))
 		return false;
 	s->result->partition_drops++;
 	return true;
+}
+
+struct gn_pair_effect gn_sim_faults_pair(const struct gn_simulation *s, uint32_t from, uint32_t to)
+{
+	return gn_pair_rules_find(gn_active_faults_pair_rules(s->faults->in_force), from, to);
 }
 
 /* Apply the current link parameters to a link direction or to a path of the ideal network. */
@@ -295,6 +298,8 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	int r = gn_active_faults_apply(s->faults->in_force, a, &note);
 
+	if (r)
+		return gn_fail(s->err, r, "%s", r == -E2BIG ? note : "out of memory for the schedule");
 	gn_sim_write_action(s, a, GN_NONE, note);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++)
 		r = shape(s, gn_action_place(a, i), a->fields);

@@ -19,8 +19,12 @@ void gn_sim_faults_done(struct gn_simulation *s);
 /* Execute entry number @action of the topology's fault schedule at the current simulated time. */
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action);
 
-/* Return true, and count a dropped datagram, if a partition separates the nodes @from and @to. */
+/* Return true, and count a dropped datagram, if a partition or a cut blocks the packets from the node @from
+ * to the node @to. */
 bool gn_sim_faults_partitioned(struct gn_simulation *s, uint32_t from, uint32_t to);
+
+/* Return the delay and loss that apply from the node @from to the node @to in a topology with links. */
+struct gn_pair_effect gn_sim_faults_pair(const struct gn_simulation *s, uint32_t from, uint32_t to);
 
 /* What happens to a datagram that reaches a member while faults are being injected. */
 enum gn_sim_admission {

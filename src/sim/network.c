@@ -50,6 +50,7 @@ struct gn_sim_network {
 	bool has_small_mtu;		/* the largest datagram does not fit every link */
 	struct gn_sim_ip ip;		/* see gn_sim_network_ip() */
 	struct gn_sim_fragments fragments;
+	struct gn_pair_effect pair; /* see gn_sim_network_pair() */
 };
 
 /* State of one gn_sim_network_move() call. */
@@ -80,9 +81,22 @@ static bool is_shared(const struct gn_sim_network *n, uint32_t at, uint32_t othe
 	return n->n_accesses && n->t->nodes[at].shared && !gn_bridges(n->t->nodes[other].kind);
 }
 
-/* Like netem's tabledist(), including the kernel's modulo bias. */
-static gn_dur draw_delay(struct gn_sim_network *n, const struct direction *d)
+void gn_sim_network_pair(struct gn_sim_network *n, struct gn_pair_effect effect)
 {
+	n->pair = effect;
+}
+
+/* An ICMP error about a datagram does not belong to the datagram's pair of hosts. */
+static bool is_icmp(const struct gn_sim_network *n)
+{
+	return n->has_small_mtu && n->ip.mtu;
+}
+
+/* Like netem's tabledist(), including the kernel's modulo bias. */
+static gn_dur draw_delay(struct gn_sim_network *n, const struct direction *d, const struct gn_sim_flight *f)
+{
+	if (n->pair.delay && !is_icmp(n))
+		return d->to == f->to ? gn_pair_delay(n->pair.delay, &n->random) : 0;
 	if (!d->jitter)
 		return d->delay;
 	return d->delay - d->jitter + (gn_rand_next(&n->random) >> 32) % (2 * (uint64_t)d->jitter);
@@ -100,7 +114,7 @@ static int send_copy(struct move *m, const struct gn_sim_flight *f, const struct
 		n->counts.lost++;
 		return 0;
 	}
-	return travel(m, *f, t + draw_delay(n, d));
+	return travel(m, *f, t + draw_delay(n, d, f));
 }
 
 static int cross_plain(struct move *m, const struct direction *d, struct gn_sim_flight *f, gn_time *t)
@@ -117,7 +131,7 @@ static int cross_plain(struct move *m, const struct direction *d, struct gn_sim_
 	f->at = d->to;
 	if (twice && !lost)
 		r = send_copy(m, f, d, *t);
-	*t += draw_delay(n, d);
+	*t += draw_delay(n, d, f);
 	return r;
 }
 
@@ -143,7 +157,10 @@ static int enqueue(struct move *m, struct gn_link_model *e, struct gn_sim_flight
 {
 	struct gn_sim_network *n = m->network;
 	const int r = gn_link_model_corrupts(e, &n->random) ? corrupt(n, f) : 0;
-	const int verdict = gn_link_model_enqueue(e, &n->random, f->size, *t, t);
+	const int verdict =
+		n->pair.delay && !is_icmp(n)
+			? gn_pair_enqueue(e, &n->random, f->size, *t, n->pair.delay, f->at == f->to, t)
+			: gn_link_model_enqueue(e, &n->random, f->size, *t, t);
 
 	if (verdict < 0)
 		return no_memory(m->err);
@@ -205,6 +222,11 @@ static int cross_uncaptured(struct move *m, uint32_t link, struct gn_sim_flight 
 		}
 		f->link = link;
 		f->changes = n->changes[link];
+		if (n->pair.loss_ppm && d->to == f->to && !is_icmp(n) &&
+		    gn_rand_chance(&n->random, n->pair.loss_ppm)) {
+			n->counts.lost++;
+			return LOST;
+		}
 	}
 	f->access = is_shared(n, d->to, f->at) ? GN_SIM_BEFORE_ACCESS : GN_SIM_NO_ACCESS;
 	return d->netem ? cross_netem(m, d, f, t) : cross_plain(m, d, f, t);

@@ -28,6 +28,7 @@
 #ifndef GN_SIM_NETWORK_H
 #define GN_SIM_NETWORK_H
 
+#include "link/pair_rules.h"
 #include "sim/fragments.h"
 #include "topo/routing/paths.h"
 
@@ -120,6 +121,9 @@ typedef void gn_sim_hop_callback(void *host, const struct gn_sim_flight *f, gn_t
  */
 int gn_sim_network_move(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now,
 			gn_sim_hop_callback *land, void *host, struct gn_err *err);
+
+/* Give the datagram of the next gn_sim_network_move() the delay and loss of its pair of hosts. */
+void gn_sim_network_pair(struct gn_sim_network *n, struct gn_pair_effect effect);
 
 /*
  * Return where the network keeps the IP header of the packet that it is moving, or NULL if every datagram

@@ -116,13 +116,23 @@ static int write_node(struct gn_fault_log *log, const struct row *row, uint32_t 
 
 static int write_sides(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
 {
-	const struct gn_action *a = row->action;
+	const struct gn_sides *sides = row->action->sides;
 	int r = 0;
 
-	for (uint32_t v = 0; r == 0 && v < log->t->n_nodes; v++)
-		if (!gn_bridges(gn_group_of(log->t, v)->kind))
-			r = write_node(log, row, v, gn_integer(a->part[v] < a->value ? a->part[v] + 1 : 0),
-				       err);
+	for (uint32_t v = 0; r == 0 && v < log->t->n_nodes; v++) {
+		bool is_rest = row->action->what == GN_ACTION_PARTITION;
+
+		if (gn_bridges(gn_group_of(log->t, v)->kind))
+			continue;
+		for (uint32_t k = 0; r == 0 && k < sides->n; k++) {
+			if (!gn_side_lists(sides, k, v))
+				continue;
+			is_rest = false;
+			r = write_node(log, row, v, gn_integer(k + 1), err);
+		}
+		if (is_rest)
+			r = write_node(log, row, v, gn_integer(0), err);
+	}
 	return r;
 }
 
@@ -150,8 +160,10 @@ static int write_ends(struct gn_fault_log *log, const struct row *row, struct gn
 		mark_class(t->matrix, a->pairs[i] / t->matrix->n_classes, hit);
 		mark_class(t->matrix, a->pairs[i] % t->matrix->n_classes, hit);
 	}
+	for (int end = 0; a->rule && end < 2; end++)
+		memset(hit + a->rule->first[end], true, a->rule->count[end]);
 	for (uint32_t v = 0; r == 0 && v < t->n_nodes; v++)
-		if (hit[v] || (!a->n_targets && !a->n_pairs))
+		if (hit[v] || (!a->n_targets && !a->n_pairs && !a->rule))
 			r = write_node(log, row, v, GN_NULL, err);
 	return r;
 }
@@ -163,7 +175,7 @@ static int write_nodes(struct gn_fault_log *log, const struct row *row, struct g
 	if (!is_on_nodes(row->action) && log->t->n_nodes > NETWORK_NODES_MAX)
 		return 0;
 	if (!is_on_nodes(row->action))
-		return row->action->part ? write_sides(log, row, err) : write_ends(log, row, err);
+		return row->action->sides ? write_sides(log, row, err) : write_ends(log, row, err);
 	for (uint32_t i = 0; r == 0 && i < row->n_places; i++)
 		r = write_node(log, row, row->places[i], GN_NULL, err);
 	return r;
@@ -236,6 +248,8 @@ static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action 
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const struct gn_fault *f;
 
+	if (kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
+		return gn_active_faults_has_additive(log->active, a->fault);
 	for (uint32_t i = 0; (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
 		if (f->number == a->fault)
 			return true;

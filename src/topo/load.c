@@ -104,7 +104,8 @@ static int run_steps(struct gn_planning *p)
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
 		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
-		gn_planning_configured, gn_planning_capture, gn_planning_checks,    gn_planning_variables,
+		gn_planning_configured, gn_planning_capture, gn_planning_checks,    gn_planning_pairs,
+		gn_planning_variables,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,

@@ -177,7 +177,9 @@ enum gn_action_what {
 	GN_ACTION_DOWN,
 	GN_ACTION_UP,	     /* undo GN_ACTION_DOWN */
 	GN_ACTION_PARTITION, /* block packets between the parts; overrides the current partition */
-	GN_ACTION_HEAL,	     /* end the partition */
+	GN_ACTION_CUT,	     /* block packets between two sets, in addition to other cuts and the partition */
+	GN_ACTION_UNCUT,     /* end one cut */
+	GN_ACTION_HEAL,	     /* end one partition with @ends; otherwise all partitions and cuts */
 	GN_ACTION_KILL,	     /* kill a node's process, which loses its state */
 	GN_ACTION_LEAVE,     /* the process contacts its peers one last time, then exits */
 	GN_ACTION_RESTART,   /* start the process with empty state; no effect if it is running */
@@ -213,8 +215,8 @@ struct gn_action {
 	const struct gn_choice *choice;
 	/*
 	 * The targets depend on the action. SET and RESET have link directions (2 * link + direction), or
-	 * no targets in an ideal network. DOWN and UP have links. PARTITION and HEAL have no targets. All
-	 * other actions have node IDs.
+	 * no targets in an ideal network. DOWN and UP have links. PARTITION, CUT, UNCUT, HEAL and an action
+	 * with a @rule have no targets. All other actions have node IDs.
 	 */
 	const uint32_t *targets;
 	uint32_t n_targets;
@@ -225,14 +227,17 @@ struct gn_action {
 	 * RESET affect only the settings selected by @fields. */
 	const struct gn_shape *values;
 	uint32_t fields; /* enum gn_shape_field bits */
-	/* For PARTITION, the part number (0 .. n_parts - 1) of each host and router, indexed by node ID. */
-	const uint8_t *part;
-	uint32_t n_parts;
+	/* For SET and RESET between hosts that have no link in a topology with links; see pair_rules.h. */
+	const struct gn_pair_rule *rule;
+	const struct gn_sides *sides; /* for PARTITION and CUT; see schedule/reachability.h */
 	uint64_t value;
 	/* Text for the `action` table of run.db, such as "n1 - lan" and "loss 5%". An action on nodes gets
 	 * one row per node, with the node's name as the target. */
 	const char *target, *detail;
 };
+
+/* Ends the detail text of a one-way cut. */
+#define GN_ONE_WAY_TEXT ", one way"
 
 /* Return the number of places at which an action takes effect: its targets, its paths, or else the whole
  * network. */
@@ -256,6 +261,8 @@ static inline const char *gn_action_name(enum gn_action_what what)
 		[GN_ACTION_DOWN] = "down",
 		[GN_ACTION_UP] = "up",
 		[GN_ACTION_PARTITION] = "partition",
+		[GN_ACTION_CUT] = "cut",
+		[GN_ACTION_UNCUT] = "uncut",
 		[GN_ACTION_HEAL] = "heal",
 		[GN_ACTION_KILL] = "kill",
 		[GN_ACTION_LEAVE] = "leave",

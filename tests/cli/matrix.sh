@@ -94,8 +94,8 @@ refused 'with "clock: rounds"' 'network: {matrix: {eu: {us: 2ms}}}' 'gossip: {cl
 refused 'the path from x to itself' 'schedule: [{at: 1s, set: [x, x], delay: 1ms}]'
 refused 'at 1s, set jitter 5ms: jitter 5ms exceeds the delay of 2ms' \
 	'schedule: [{at: 1s, set: network, jitter: 5ms}]' 'network: {delay: 9ms, matrix: {eu: {us: 2ms}}}'
-refused 'there is no link between eu1 and x; .* "network" section' \
-	'schedule: [{at: 1s, set: [eu1, x], delay: 1ms}]' 'links: [{between: [eu, us]}, {between: [us, x]}]'
+refused 'there is no link between eu1 and x, and only delay, .* name the two ends of a link' \
+	'schedule: [{at: 1s, set: [eu1, x], rate: 1mbit}]' 'links: [{between: [eu, us]}, {between: [us, x]}]'
 topology 'network: {}' 'capture: true'
 has "the simulator cannot capture" "$(gn sim t.yaml 2>&1)" 'cannot capture .* use gossipnet run'
 finish

@@ -118,6 +118,8 @@ ARRIVES = ("look: bash -c 'echo >/dev/udp/~b/9'\nlinks: {between: [~a, ~b], labe
 add("host", "schedule.", ARRIVES + "{@}", down=("[~a, ~b]", "[~a, ~c]"))
 add("host", "schedule.", ARRIVES + "{down: [~a, ~b]}, {@}", up=("[~a, ~b]", "[~a, ~c]"))
 add("alone", "schedule.", ARRIVES + "{@}", partition=("[[~b]]", "[[~c]]"))
+add("alone", "schedule.", ARRIVES + "{@}", cut=("[~a, ~b]", "[~a, ~c]"))
+add("alone", "schedule.", ARRIVES + "{@ cut: [~b, ~a]}", one_way="true")
 add("alone", "schedule.", ARRIVES + "{partition: [[~b]]}, {@}", heal=("sleep: 1ms", "true"))
 CARRIER = ("look: ip -o link | grep -o 'eth.@\\|LOWER_UP'\n"
            "links: {%s between: [~a, ~b]}, {%s between: [~a, ~b]}\n")

@@ -115,6 +115,8 @@ CASES += [
     ("schedule.down", ENTRY % "for: 1s", "[n1, s]", "[n2, s]"),
     ("schedule.up", AFTER % "down: [n, s]", "[n1, s]", "[n, s]"),
     ("schedule.partition", ENTRY % "for: 1s", "[[n1]]", "[[n2]]"),
+    ("schedule.cut", ENTRY % "for: 1s", "[n1, n]", "[n2, n]"),
+    ("schedule.one_way", ENTRY % "cut: [n2, n]", None, "true"),
     ("schedule.heal", "schedule: [{at: 0s, partition: [[n1]]}, {@ at: 500ms}]", "sleep: 1ms", "true"),
     ("schedule.restart", AFTER % "kill: [n2, n3]", "n2", "n3"),
     ("schedule.resume", AFTER % "pause: [n2, n3]", "n2", "n3"),

@@ -175,7 +175,7 @@ link_faults() { # SHAPER
 	out=$(gn fault links partition a1,stranger a2 2>&1)
 	timing same "an unknown node: status" $? 2
 	timing has "an unknown node" "$out" 'unknown node or group "stranger"'
-	out=$(gn set links a5-b5 loss=1% 2>&1)
+	out=$(gn set links a5-b5 rate=1mbit 2>&1)
 	timing same "no such link: status" $? 2
 	timing has "no such link" "$out" 'there is no link between a5 and b5'
 	gn fault links kill b7 for=500ms >/dev/null

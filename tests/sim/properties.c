@@ -19,6 +19,7 @@
 
 #include "plugin/plugin.h"
 #include "proto/proto.h"
+#include "topo/schedule/reachability.h"
 #include "scenario.h"
 #include "sim/sim.h"
 #include "topo/load.h"
@@ -204,7 +205,8 @@ static void begin_or_end(struct gn_store *s, const struct gn_action *a, enum las
 	else if (gn_grow(&s->lasting, s->n_lasting, &s->lasting_cap, sizeof(*s->lasting)))
 		fail(s, SAME, "out of memory");
 	else
-		s->lasting[s->n_lasting++] = (struct lasting){ kind, node, a->fault, a->part };
+		s->lasting[s->n_lasting++] =
+			(struct lasting){ kind, node, a->fault, a->sides ? a->sides->reach.class_of : NULL };
 }
 
 static void act_on_node(struct gn_store *s, const struct gn_action *a, uint32_t node, gn_time t)

@@ -34,9 +34,11 @@ static void set_down(const struct live *l, uint32_t link, bool down)
 
 static void partition(const struct live *l, const uint8_t *part)
 {
+	static const uint8_t apart[3 * 3] = { 0, 1, 1, 1, 0, 1, 1, 1, 0 };
+	const struct gn_reachability reach = { 3, part, apart };
 	struct gn_err err = { "" };
 
-	if (gn_network_partition(l->net, part, &err))
+	if (gn_network_partition(l->net, part ? &reach : NULL, &err))
 		check(false, "partition: %s", err.text);
 }
 

@@ -37,7 +37,7 @@ int gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *pla
 	for (uint32_t i = 0; i < t->n_actions; i++) {
 		const struct gn_action *a = &t->actions[i];
 
-		if (a->what == GN_ACTION_SET && a->n_pairs)
+		if (a->what == GN_ACTION_SET && (a->n_pairs || a->rule))
 			allow_for(f, a->values);
 		for (uint32_t k = 0; a->what == GN_ACTION_SET && k < a->n_targets; k++)
 			if (plan->links[a->targets[k] / 2])

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* The arguments that a verb takes. */
-enum form { LINK, PARTS, NOTHING, NODES, AMOUNT };
+enum form { LINK, PARTS, SETS, NOTHING, NODES, AMOUNT };
 
 static const struct verb {
 	const char *name;
@@ -17,8 +17,9 @@ static const struct verb {
 	{ "down", LINK, "n1-lan for=2s", "take a link down; carrier=true unplugs it" },
 	{ "up", LINK, "n1-lan", "bring a link back up" },
 	{ "flap", LINK, "n1-lan every=1s down_for=200ms", "take a link down repeatedly" },
-	{ "partition", PARTS, "n1,n2 n3,n4 for=5s", "block traffic between groups of nodes" },
-	{ "heal", NOTHING, "", "remove all partitions" },
+	{ "partition", PARTS, "n1,n2 n3,n4 for=5s", "block traffic between groups, which may overlap" },
+	{ "cut", SETS, "n1 n2,n3 one_way=true", "also block traffic between two sets of nodes" },
+	{ "heal", NOTHING, "", "remove all partitions and cuts" },
 	{ "kill", NODES, "n1 n2 for=3s", "kill the processes of nodes" },
 	{ "leave", NODES, "n1", "make nodes leave gracefully" },
 	{ "restart", NODES, "n1", "restart nodes with empty state" },
@@ -78,12 +79,13 @@ static void write_lists(FILE *f, char **arguments, int n, bool brackets)
 
 static int write_arguments(FILE *f, const struct verb *v, char **arguments, int n, struct gn_err *err)
 {
-	const int needed = v->form == NOTHING ? 0 : v->form == AMOUNT ? 2 : 1;
+	const int needed = v->form == NOTHING ? 0 : v->form == AMOUNT || v->form == SETS ? 2 : 1;
 
-	if (n < needed || (n > needed && (v->form == NOTHING || v->form == LINK)))
+	if (n < needed || (n > needed && (v->form == NOTHING || v->form == LINK || v->form == SETS)))
 		return gn_fail(err, -EINVAL, "fault: %s takes %s; see gossipnet fault --help", v->name,
 			       v->form == NOTHING  ? "no arguments"
 			       : v->form == LINK   ? "one link"
+			       : v->form == SETS   ? "two comma-separated sets of nodes"
 			       : v->form == AMOUNT ? "an amount and at least one node"
 						   : "at least one node");
 	fprintf(f, "%s: ", v->name);
@@ -99,11 +101,12 @@ static int write_arguments(FILE *f, const struct verb *v, char **arguments, int 
 		n--;
 		break;
 	case PARTS:
+	case SETS:
 	case NODES:
 		break;
 	}
 	fprintf(f, "[");
-	write_lists(f, arguments, n, v->form == PARTS);
+	write_lists(f, arguments, n, v->form == PARTS || v->form == SETS);
 	fprintf(f, "]");
 	return 0;
 }

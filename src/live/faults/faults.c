@@ -69,8 +69,8 @@ static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const 
  * it immediately. */
 static bool is_stamped_before(const struct gn_action *a)
 {
-	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_RESTART ||
-	       a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE;
+	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_UNCUT ||
+	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE;
 }
 
 /* Execute an action on the network, or on its target node @i. */

@@ -65,8 +65,8 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
  * is 2 * the link's index + the sending end (0 or 1). */
 const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction);
 
-/* Return the largest delay plus jitter that a path between two hosts has had so far, or 0 if the topology has
- * no hidden switch. */
+/* Return the largest delay plus jitter that a path between two hosts has had so far, or 0 if only links have
+ * delays. */
 gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
 
 /**

@@ -50,7 +50,7 @@ static inline int64_t elapsed(const struct gn_live_faults *c)
 
 static inline bool changes_shaping(const struct gn_action *a)
 {
-	return a->what == GN_ACTION_SET || a->what == GN_ACTION_RESET;
+	return gn_fault_kind_of(a) == GN_FAULT_SET;
 }
 
 /* Compute the settings that a set or reset gives its directions. Return: 0, or -EINVAL if the values

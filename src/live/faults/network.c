@@ -87,6 +87,30 @@ static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const
 	return r;
 }
 
+static int set_pair_rules(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
+{
+	if (a->what == GN_ACTION_SET && a->rule->sets_delay) {
+		gn_delays_change_pair(&c->o.collector->delays, a->rule, (gn_time)elapsed(c));
+		c->longest_path = GN_MAX(c->longest_path, a->rule->shape.delay + a->rule->shape.jitter);
+	}
+	return gn_network_pair_rules(c->o.network, gn_active_faults_pair_rules(c->in_force), err);
+}
+
+/* Undo an action that exceeds @limit. The schedule alone was checked when the topology was loaded, so manual
+ * faults are the cause. They do not end the run, unless a fault cannot end. */
+static int exceed_limit(struct gn_live_faults *c, const struct gn_action *a, const char *limit,
+			const char **ret_note, struct gn_err *err)
+{
+	if (a->ends)
+		return gn_fail(err, -E2BIG, "%s", limit);
+	gn_active_faults_revert(c->in_force, a);
+	gn_log(GN_LOG_WARNING, "the action \"%s\" at %.3f s has no effect: %s", gn_action_name(a->what),
+	       (double)a->at / GN_SEC, limit);
+	gn_fail(&c->no_effect, -EINVAL, "no effect: %s", limit);
+	*ret_note = c->no_effect.text;
+	return 0;
+}
+
 /* Execute a down or up action: set each target link to the state that its active faults require. */
 static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
 {
@@ -118,10 +142,10 @@ static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_ac
 	uint32_t nodes[2];
 
 	if (current && GN_MAX(current->number, a->fault) >= t->n_actions &&
-	    gn_find_reconnected(t, current->part, a->part, nodes))
+	    gn_find_reconnected(t, &current->sides->reach, &a->sides->reach, nodes))
 		gn_log(GN_LOG_WARNING,
 		       "the partition at %.3f s replaces one that still lasts, and so reconnects %s and %s; "
-		       "list the parts of both partitions in one fault",
+		       "use \"cut\", which adds to a partition",
 		       (double)a->at / GN_SEC, t->nodes[nodes[0]].name, t->nodes[nodes[1]].name);
 }
 
@@ -130,14 +154,17 @@ int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a
 {
 	if (a->what == GN_ACTION_PARTITION)
 		warn_if_replacing(c, a);
-	if (gn_active_faults_apply(c->in_force, a, ret_note) < 0)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	const int r = gn_active_faults_apply(c->in_force, a, ret_note);
+
+	if (r)
+		return r == -E2BIG ? exceed_limit(c, a, *ret_note, ret_note, err)
+				   : gn_fail(err, r, "out of memory");
+	if (a->rule)
+		return set_pair_rules(c, a, err);
 	if (changes_shaping(a))
 		return set_shapes(c, a, ret_note, err);
 	c->has_cut = true;
 	if (gn_fault_kind_of(a) == GN_FAULT_DOWN)
 		return cut_links(c, a, err);
-	const struct gn_fault *partition = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
-
-	return gn_network_partition(c->o.network, partition ? partition->part : NULL, err);
+	return gn_network_partition(c->o.network, gn_active_faults_reach(c->in_force), err);
 }

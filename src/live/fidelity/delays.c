@@ -31,6 +31,7 @@ void gn_delays_done(struct gn_delays *d)
 {
 	free(d->samples);
 	free(d->changed);
+	free(gn_steal_ptr(&d->pairs));
 	d->samples = NULL;
 	d->changed = NULL;
 }
@@ -68,6 +69,14 @@ void gn_delays_change(struct gn_delays *d, uint32_t direction, gn_time when)
 		d->changed[direction] = GN_MIN(d->changed[direction], when);
 	else
 		d->n = 0; /* out of memory: the affected samples are unknown, so drop all */
+}
+
+void gn_delays_change_pair(struct gn_delays *d, const struct gn_pair_rule *rule, gn_time when)
+{
+	if (gn_grow(&d->pairs, d->n_pairs, &d->cap_pairs, sizeof(*d->pairs)))
+		d->n = 0; /* as above */
+	else
+		d->pairs[d->n_pairs++] = (struct gn_pair_change){ *rule, when };
 }
 
 /* ---- expected delay of a path ---- */
@@ -110,6 +119,9 @@ static bool is_changed(const struct gn_delays *d, const struct path *p, const st
 {
 	for (uint32_t i = 0; d->changed && i < p->n; i++)
 		if (d->changed[p->directions[i]] <= s->sent + s->delay)
+			return true;
+	for (size_t i = 0; i < d->n_pairs && d->pairs[i].when <= s->sent + s->delay; i++)
+		if (gn_pair_rule_applies(&d->pairs[i].rule, s->from, s->to))
 			return true;
 	return false;
 }

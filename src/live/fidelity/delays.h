@@ -8,6 +8,7 @@
 #ifndef GN_LIVE_FIDELITY_DELAYS_H
 #define GN_LIVE_FIDELITY_DELAYS_H
 
+#include "link/pair_rules.h"
 #include "live/fidelity/verdict.h"
 #include "topo/topology.h"
 #include "util/err.h"
@@ -30,6 +31,11 @@ struct gn_delays {
 	uint64_t seen;		     /* number of datagrams from which the samples are drawn uniformly */
 	struct gn_delay_sample last; /* last datagram seen */
 	gn_time *changed; /* by number in live/shaping.h: when its settings first changed; NULL if none has */
+	struct gn_pair_change { /* since when hosts without a link have a delay of their own */
+		struct gn_pair_rule rule;
+		gn_time when;
+	} * pairs;
+	size_t n_pairs, cap_pairs;
 	struct gn_rand random;
 };
 
@@ -47,6 +53,9 @@ void gn_delays_add(struct gn_delays *d, const struct gn_delay_sample *s);
  * configured delays.
  */
 void gn_delays_change(struct gn_delays *d, uint32_t direction, gn_time when);
+
+/* Like gn_delays_change(), for the hosts to which @rule gives a delay. */
+void gn_delays_change_pair(struct gn_delays *d, const struct gn_pair_rule *rule, gn_time when);
 
 /* Compare the sampled datagram delays with the configured link delays, and store the errors in @measures.
  * Return: 0 or -ENOMEM. */

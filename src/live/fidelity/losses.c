@@ -195,7 +195,7 @@ static const char *name_mtu(struct gn_losses *l)
 void gn_losses_explain(struct gn_losses *l, double sent, double missing, struct gn_measures *measures)
 {
 	struct gn_measure *f = &measures->of[GN_MEASURE_LOST_ELSEWHERE];
-	const double explained = (double)(l->all.dropped + l->all.queued + l->cut);
+	const double explained = (double)(l->all.dropped + l->all.pair_dropped + l->all.queued + l->cut);
 
 	measures->of[GN_MEASURE_QDISC_BACKLOG].value = (double)l->all.queued;
 	measures->of[GN_MEASURE_QDISC_OVERLIMITS].value = (double)l->all.overlimits;

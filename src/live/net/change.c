@@ -49,14 +49,19 @@ int gn_network_shape_paths(struct gn_network *net, const uint32_t *pairs, uint32
 	return net->shaper->ops->change_paths(net->shaper, pairs, n, shapes, err);
 }
 
+int gn_network_pair_rules(struct gn_network *net, const struct gn_pair_rules *rules, struct gn_err *err)
+{
+	return net->shaper->ops->pair_rules(net->shaper, rules, err);
+}
+
 int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, bool down, struct gn_err *err)
 {
 	return net->shaper->ops->down(net->shaper, links, n, down, err);
 }
 
-int gn_network_partition(struct gn_network *net, const uint8_t *part, struct gn_err *err)
+int gn_network_partition(struct gn_network *net, const struct gn_reachability *reach, struct gn_err *err)
 {
-	return net->shaper->ops->partition(net->shaper, part, err);
+	return net->shaper->ops->partition(net->shaper, reach, err);
 }
 
 int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, uint64_t *ret_down,
@@ -75,6 +80,7 @@ static void add(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c
 	sum->present |= c->present;
 	sum->sent += c->sent;
 	sum->dropped += c->dropped;
+	sum->pair_dropped += c->pair_dropped;
 	sum->queued += c->queued;
 	sum->overlimits += c->overlimits;
 	sum->requeues += c->requeues;

@@ -314,7 +314,7 @@ static bool is_shared(const struct gn_topology *t)
 bool gn_network_needs_ebpf(const struct gn_topology *t)
 {
 	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].what == GN_ACTION_PARTITION)
+		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].sides)
 			return true;
 	return t->capture || gn_any_check_pings(t);
 }

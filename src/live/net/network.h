@@ -14,6 +14,8 @@
 
 struct gn_event_loop;
 struct gn_network;
+struct gn_pair_rules;
+struct gn_reachability;
 struct gn_nl_batch;
 struct gn_path_counters;
 struct gn_qdisc_counters;
@@ -110,6 +112,9 @@ int gn_network_shape(struct gn_network *net, const uint32_t *directions, uint32_
 int gn_network_shape_paths(struct gn_network *net, const uint32_t *pairs, uint32_t n,
 			   const struct gn_shape *shapes, struct gn_err *err);
 
+/* Replace the delays and losses between hosts that have no link. Only the userspace shaper supports this. */
+int gn_network_pair_rules(struct gn_network *net, const struct gn_pair_rules *rules, struct gn_err *err);
+
 /**
  * gn_network_down() - take links down, or bring them up again.
  *
@@ -129,14 +134,14 @@ int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, b
 int gn_network_unplug(struct gn_network *net, uint32_t link, bool pulled, struct gn_err *err);
 
 /**
- * gn_network_partition() - partition the network, dropping all packets between different sides.
- * @part: the side of each host and router, indexed by node; NULL heals the partition.
+ * gn_network_partition() - drop the packets that partitions and cuts block.
+ * @reach: what is blocked, or NULL for nothing; read only during the call.
  *
- * The partition replaces the previous one and takes effect everywhere at once, also for packets in flight.
+ * The change replaces the previous one and takes effect everywhere at once, also for packets in flight.
  *
  * Return: 0, or -EOPNOTSUPP if the kernel lacks support.
  */
-int gn_network_partition(struct gn_network *net, const uint8_t *part, struct gn_err *err);
+int gn_network_partition(struct gn_network *net, const struct gn_reachability *reach, struct gn_err *err);
 
 /* Read how many packets have been dropped so far by network partitions (@ret_partition) and by links that
  * were down (@ret_down). Return: 0, or -EOPNOTSUPP if the kernel lacks support. */

@@ -9,12 +9,13 @@
 /* Packet counts of one netem qdisc, or of one queue of the userspace shaper, since its creation; or a sum of
  * such counts. */
 struct gn_qdisc_counters {
-	bool present;	     /* whether the queue exists */
-	uint64_t sent;	     /* packets that left the qdisc */
-	uint64_t dropped;    /* packets dropped by random loss or at a full queue */
-	uint64_t queued;     /* packets in the queue now */
-	uint64_t overlimits; /* the kernel's generic counter; netem never increments it */
-	uint64_t requeues;   /* packets that the interface did not accept */
+	bool present;	       /* whether the queue exists */
+	uint64_t sent;	       /* packets that left the qdisc */
+	uint64_t dropped;      /* packets dropped by random loss or at a full queue */
+	uint64_t queued;       /* packets in the queue now */
+	uint64_t overlimits;   /* the kernel's generic counter; netem never increments it */
+	uint64_t requeues;     /* packets that the interface did not accept */
+	uint64_t pair_dropped; /* packets dropped before the queue by the loss of their pair of hosts */
 };
 
 /* Packet counts of a path between two hosts (see gn_pair_index()). A duplicated packet counts once. */

@@ -16,12 +16,14 @@
 /*
  * The eBPF programs and this process share one-element array maps, which this process writes with bpf(2).
  * That call copies the element in no defined order, so each decision of a program depends on a single
- * byte: whether a link is down, which part a node is in, which table is active. The maps are not mmap()ed
- * because User-Mode Linux leaves such a mapping in forked children, where it hides their own mappings.
+ * byte: whether a link is down, which class a node is in, whether one class reaches another, which table
+ * is active. The maps are not mmap()ed because User-Mode Linux leaves such a mapping in forked children,
+ *where it hides their own mappings.
  *
  * The tables, of which this process keeps a copy:
  *	uint32_t changes[n_links]	number of times the link went down or up; odd while it is down
- *	uint8_t part[n_nodes][2]	the node's part, in each of two alternating tables
+ *	uint8_t class_of[n_nodes][2]	the node's class, in each of two alternating tables
+ *	uint8_t blocked[2][256][256]	by table, sender's class and receiver's class; in a map of its own
  */
 struct counters {
 	uint64_t partitioned, down; /* packets dropped */
@@ -33,13 +35,14 @@ struct counters {
 
 struct gn_cut {
 	uint32_t n_links, n_nodes;
-	uint16_t port;				    /* UDP port of the gossip protocol */
-	int tables, partition, counters, addresses; /* maps */
-	int ingress, egress, relay;		    /* programs */
-	uint32_t *changes;			    /* local copy of the tables */
-	uint8_t *part;				    /* in the same allocation as @changes */
-	size_t tables_size;			    /* bytes */
-	uint64_t partition_word;		    /* current partition word */
+	uint16_t port;					    /* UDP port of the gossip protocol */
+	int tables, matrix, partition, counters, addresses; /* maps */
+	int ingress, egress, relay;			    /* programs */
+	uint32_t *changes;				    /* local copy of the tables */
+	uint8_t *class_of;				    /* in the same allocation as @changes */
+	uint8_t blocked[2][GN_REACH_CLASSES][GN_REACH_CLASSES];
+	size_t tables_size;	 /* bytes */
+	uint64_t partition_word; /* current partition word */
 };
 
 /* Offsets on the stack of the eBPF programs. */
@@ -114,9 +117,9 @@ static void emit_lookup(struct gn_bpf_program *p, const struct gn_cut *c, int ke
 	     ALU(BPF_ADD, BPF_REG_2, key), CALL(BPF_FUNC_map_lookup_elem));
 }
 
-/* Set R9 to the part of the address at R10 + @offset, given the partition word in R7. With @near, a host
+/* Set R9 to the class of the address at R10 + @offset, given the partition word in R7. With @near, a host
  * that owns this interface takes precedence over the address. */
-static void emit_part(struct gn_bpf_program *p, const struct gn_cut *c, int offset, bool near)
+static void emit_class(struct gn_bpf_program *p, const struct gn_cut *c, int offset, bool near)
 {
 	if (near) {
 		emit_lookup(p, c, HERE);
@@ -131,6 +134,15 @@ static void emit_part(struct gn_bpf_program *p, const struct gn_cut *c, int offs
 	     ALU_REG(BPF_ADD, BPF_REG_9, BPF_REG_1),
 	     ADDRESS(BPF_REG_1, c->tables, c->n_links * sizeof(*c->changes)),
 	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_9), LOAD(BPF_B, BPF_REG_9, BPF_REG_1, 0));
+}
+
+/* Set R8 to whether the class in R8 is blocked from the class in R9, given the partition word in R7. */
+static void emit_blocked(struct gn_bpf_program *p, const struct gn_cut *c)
+{
+	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_2, BPF_REG_7), ALU(BPF_AND, BPF_REG_2, TABLE),
+	     ALU(BPF_LSH, BPF_REG_2, 8), ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_8), ALU(BPF_LSH, BPF_REG_2, 8),
+	     ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_9), ADDRESS(BPF_REG_1, c->matrix, 0),
+	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_2), LOAD(BPF_B, BPF_REG_8, BPF_REG_1, 0));
 }
 
 /* Copy @n bytes from the IP header to the stack. */
@@ -168,7 +180,7 @@ static void emit_addresses(struct gn_bpf_program *p)
 }
 
 /*
- * Drop IP packets between different parts of a partition. If the partition word changed during the lookup,
+ * Drop IP packets that a partition or a cut blocks. If the partition word changed during the lookup,
  * the next update may be overwriting the table just read, so retry. Drop a packet that never sees a stable
  * word.
  */
@@ -180,15 +192,16 @@ static void emit_partition(struct gn_bpf_program *p, const struct gn_cut *c, boo
 	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, ACTIVE),
 	     JUMP(BPF_JEQ, BPF_REG_1, 0, PASS));
 	emit_addresses(p);
-	emit_part(p, c, SOURCE, !ingress);
+	emit_class(p, c, SOURCE, !ingress);
 	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_8, BPF_REG_9));
-	emit_part(p, c, DESTINATION, ingress);
+	emit_class(p, c, DESTINATION, ingress);
+	emit_blocked(p, c);
 	EMIT(p, ADDRESS(BPF_REG_1, c->partition, 0), LOAD(BPF_DW, BPF_REG_1, BPF_REG_1, 0),
 	     JUMP_REG(BPF_JEQ, BPF_REG_1, BPF_REG_7, STABLE), LOAD(BPF_DW, BPF_REG_1, BPF_REG_10, ATTEMPTS),
 	     ALU(BPF_ADD, BPF_REG_1, 1), STORE(BPF_DW, BPF_REG_10, ATTEMPTS, BPF_REG_1),
 	     JUMP(BPF_JLT, BPF_REG_1, ATTEMPTS_MAX, AGAIN), JUMP(BPF_JA, 0, 0, PARTITIONED));
 	p->labels[STABLE] = p->n;
-	EMIT(p, JUMP_REG(BPF_JNE, BPF_REG_8, BPF_REG_9, PARTITIONED));
+	EMIT(p, JUMP(BPF_JNE, BPF_REG_8, 0, PARTITIONED));
 }
 
 /* TC_ACT_STOLEN, unlike TC_ACT_SHOT, reports no error to the sender, just as with netem's loss. */
@@ -232,7 +245,7 @@ static int create_tables(struct gn_cut *c, struct gn_err *err)
 	c->changes = calloc(1, c->tables_size);
 	if (!c->changes)
 		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", c->n_links);
-	c->part = (uint8_t *)(c->changes + c->n_links);
+	c->class_of = (uint8_t *)(c->changes + c->n_links);
 	return gn_bpf_array(c->tables_size, &c->tables, err);
 }
 
@@ -251,6 +264,8 @@ static int set_up(struct gn_cut *c, const struct gn_topology *t, bool relays, st
 {
 	int r = create_tables(c, err);
 
+	if (!r)
+		r = gn_bpf_array(sizeof(c->blocked), &c->matrix, err);
 	if (!r)
 		r = gn_bpf_array(sizeof(c->partition_word), &c->partition, err);
 	if (!r)
@@ -275,6 +290,7 @@ int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, st
 			      .n_nodes = t->n_nodes,
 			      .port = t->gossip.port,
 			      .tables = -1,
+			      .matrix = -1,
 			      .partition = -1,
 			      .counters = -1,
 			      .addresses = -1,
@@ -295,6 +311,7 @@ struct gn_cut *gn_cut_free(struct gn_cut *c)
 	if (!c)
 		return NULL;
 	gn_close_p(&c->tables);
+	gn_close_p(&c->matrix);
 	gn_close_p(&c->partition);
 	gn_close_p(&c->counters);
 	gn_close_p(&c->addresses);
@@ -326,16 +343,21 @@ int gn_cut_links(struct gn_cut *c, const uint32_t *links, uint32_t n, bool down,
 }
 
 /* Fill the inactive table, then activate it with a single store. */
-int gn_cut_partition(struct gn_cut *c, const uint8_t *part, struct gn_err *err)
+int gn_cut_partition(struct gn_cut *c, const struct gn_reachability *reach, struct gn_err *err)
 {
 	uint64_t next = (c->partition_word | TABLE | ACTIVE) + 1;
 	int r = 0;
 
-	if (part) {
+	if (reach) {
 		next |= ACTIVE | (~c->partition_word & TABLE);
 		for (uint32_t i = 0; i < c->n_nodes; i++)
-			c->part[2 * i + (next & TABLE)] = part[i];
+			c->class_of[2 * i + (next & TABLE)] = reach->class_of[i];
+		for (uint32_t i = 0; i < reach->n_classes; i++)
+			memcpy(c->blocked[next & TABLE][i], &reach->blocked[i * reach->n_classes],
+			       reach->n_classes);
 		r = gn_bpf_write(c->tables, c->changes, err);
+		if (!r)
+			r = gn_bpf_write(c->matrix, c->blocked, err);
 	}
 	if (!r)
 		r = gn_bpf_write(c->partition, &next, err);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Fault injection in a running network: links that go down, and partitions.
+ * Fault injection in a running network: links that go down, partitions and cuts.
  *
  * Every interface has two small eBPF programs, one at egress (before the netem queue) and one at ingress.
  * All programs read the same maps, so one write takes effect at every interface at once. Packets are
@@ -13,6 +13,7 @@
 #define GN_LIVE_SHAPER_CUT_H
 
 #include "live/netlink/netlink.h"
+#include "topo/schedule/reachability.h"
 #include "topo/topology.h"
 
 struct gn_cut;
@@ -42,12 +43,9 @@ void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index,
  * even if it is up again before they would arrive. Return: 0 or -Exxx. */
 int gn_cut_links(struct gn_cut *c, const uint32_t *links, uint32_t n, bool down, struct gn_err *err);
 
-/*
- * Partition the network, dropping all packets between different sides. @part gives the side of each host
- * and router, indexed by node; NULL heals the partition. The change applies to all packets at once,
- * including those in flight. Return: 0 or a negative errno.
- */
-int gn_cut_partition(struct gn_cut *c, const uint8_t *part, struct gn_err *err);
+/* Drop the packets that @reach blocks, or none if it is NULL. The change applies to all packets at once,
+ * including those in flight. Return: 0 or a negative errno. */
+int gn_cut_partition(struct gn_cut *c, const struct gn_reachability *reach, struct gn_err *err);
 
 /* Read how many packets partitions and down links have dropped so far. Return: 0 or -Exxx. */
 int gn_cut_drops(const struct gn_cut *c, uint64_t *ret_partition, uint64_t *ret_down, struct gn_err *err);

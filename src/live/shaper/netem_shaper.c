@@ -173,11 +173,11 @@ static int take_down(struct gn_shaper *s, const uint32_t *links, uint32_t n, boo
 	return cut ? gn_cut_links(cut, links, n, down, err) : cannot_cut(err);
 }
 
-static int partition(struct gn_shaper *s, const uint8_t *part, struct gn_err *err)
+static int partition(struct gn_shaper *s, const struct gn_reachability *reach, struct gn_err *err)
 {
 	struct gn_cut *cut = netem_shaper(s)->cut;
 
-	return cut ? gn_cut_partition(cut, part, err) : cannot_cut(err);
+	return cut ? gn_cut_partition(cut, reach, err) : cannot_cut(err);
 }
 
 static int read_cut_drops(struct gn_shaper *s, uint64_t *ret_partition, uint64_t *ret_down,

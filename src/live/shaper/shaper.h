@@ -7,10 +7,12 @@
 #ifndef GN_LIVE_SHAPER_SHAPER_H
 #define GN_LIVE_SHAPER_SHAPER_H
 
+#include "link/pair_rules.h"
 #include "live/netlink/namespace.h"
 #include "live/shaper/counters.h"
 #include "live/shaper/shapes.h"
 #include "live/shaper/tap.h"
+#include "topo/schedule/reachability.h"
 #include "util/loop.h"
 
 /* How well the userspace shaper has kept up with the traffic since the start of the run. */
@@ -35,7 +37,7 @@ struct gn_shaper_ops {
 	/* Apply the entries of s->shapes for @n link directions, and the shared rates that they affect. */
 	int (*change)(struct gn_shaper *s, const uint32_t *directions, uint32_t n, struct gn_err *err);
 	int (*down)(struct gn_shaper *s, const uint32_t *links, uint32_t n, bool down, struct gn_err *err);
-	int (*partition)(struct gn_shaper *s, const uint8_t *part, struct gn_err *err);
+	int (*partition)(struct gn_shaper *s, const struct gn_reachability *reach, struct gn_err *err);
 	int (*capture)(struct gn_shaper *s, const struct gn_tap_options *o, struct gn_tap **ret,
 		       struct gn_err *err);
 	int (*verify)(struct gn_shaper *s, struct gn_err *err);
@@ -53,6 +55,7 @@ struct gn_shaper_ops {
 	void (*expose_switches)(struct gn_shaper *s);
 	int (*change_paths)(struct gn_shaper *s, const uint32_t *pairs, uint32_t n,
 			    const struct gn_shape *shapes, struct gn_err *err);
+	int (*pair_rules)(struct gn_shaper *s, const struct gn_pair_rules *rules, struct gn_err *err);
 	/* Pass a change of the carrier at one end of @link on to the other end. */
 	void (*pass_carrier)(struct gn_shaper *s, uint32_t link);
 };

@@ -10,7 +10,8 @@ const COMMANDS = [
 	["publish", "NODE news", "Publish an event"],
 	["set", "LINK delay=50ms loss=5%", "Change link parameters"],
 	["fault partition", "NODE,NODE for=5s", "Partition the network"],
-	["fault heal", "", "Heal all partitions"],
+	["fault cut", "NODE NODE one_way=true for=5s", "Cut two sets of nodes from each other"],
+	["fault heal", "", "Heal all partitions and cuts"],
 	["fault pause", "NODE for=2s", "Pause nodes"],
 	["fault resume", "NODE", "Resume paused nodes"],
 	["fault kill", "NODE NODE for=3s", "Kill nodes"],
@@ -78,7 +79,7 @@ export const actions = run => {
 	const { status, execute } = outcome();
 	const text = h("input", { type: "text", "aria-label": "Arguments", autocomplete: "off", spellcheck: "false" });
 	const possible = COMMANDS.filter(([name, example]) =>
-		run.data.meta.protocol !== "none" || name === "fault partition" || !/NODE|GROUP/.test(example));
+		run.data.meta.protocol !== "none" || /^fault (partition|cut)$/.test(name) || !/NODE|GROUP/.test(example));
 	/** @type {HTMLSelectElement} */
 	const what = h("select", { "aria-label": "Action", change: () => offer() },
 		...possible.map(([command, , help]) => h("option", { value: command }, help)));

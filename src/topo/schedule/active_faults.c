@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "config/shape.h"
+#include "topo/schedule/additive_faults.h"
 
 #define NO_FAULT UINT32_MAX
 
@@ -35,6 +36,8 @@ struct gn_active_faults {
 	uint32_t free; /* head of the free list, or NO_FAULT */
 	uint64_t n_begun;
 	void *hidden; /* tsearch(3) tree of all hidden faults */
+	struct gn_additive_faults additive;
+	const struct gn_reachability *reach; /* see gn_active_faults_reach() */
 };
 
 struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f)
@@ -44,6 +47,7 @@ struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f)
 	if (f) {
 		tdestroy(f->hidden, free);
 		free(f->all);
+		gn_additive_faults_done(&f->additive);
 	}
 	free(f);
 	return NULL;
@@ -54,13 +58,16 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
 	switch (a->what) {
 	case GN_ACTION_SET:
 	case GN_ACTION_RESET:
-		return GN_FAULT_SET;
+		return a->rule ? GN_FAULT_PAIR : GN_FAULT_SET;
 	case GN_ACTION_DOWN:
 	case GN_ACTION_UP:
 		return GN_FAULT_DOWN;
 	case GN_ACTION_PARTITION:
 	case GN_ACTION_HEAL:
 		return GN_FAULT_PARTITION;
+	case GN_ACTION_CUT:
+	case GN_ACTION_UNCUT:
+		return GN_FAULT_CUT;
 	case GN_ACTION_KILL:
 	case GN_ACTION_LEAVE:
 	case GN_ACTION_RESTART:
@@ -183,7 +190,7 @@ static int begin(struct gn_active_faults *f, uint32_t *latest, const struct gn_a
 	const struct gn_fault fault = { .number = a->fault,
 					.what = a->what,
 					.value = a->value,
-					.part = a->part,
+					.sides = a->sides,
 					.shape = a->values ? &a->values[a->n_targets ? i : 0] : NULL,
 					.fields = a->fields };
 	uint32_t *similar = find_similar(f, latest, &fault), k = *similar;
@@ -246,7 +253,7 @@ static int apply(struct gn_active_faults *f, const struct gn_action *a, uint32_t
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 
-	if (kind == GN_FAULT_KINDS)
+	if (kind == GN_FAULT_KINDS || kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
 		return 0;
 	uint32_t *latest = find_latest(f, kind, gn_action_place(a, i));
 
@@ -297,6 +304,44 @@ static bool is_held(const struct gn_active_faults *f, const struct gn_action *a,
 	return kind != GN_FAULT_SET || !fields;
 }
 
+/* Update the cuts and pair rules with an action that apply() has already seen. */
+static int apply_additive(struct gn_active_faults *f, const struct gn_action *a, const char **ret_note)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	if (kind == GN_FAULT_PAIR)
+		return gn_additive_faults_set(&f->additive, a, ret_note);
+	if (kind != GN_FAULT_PARTITION && kind != GN_FAULT_CUT)
+		return 0;
+	const struct gn_fault *partition = gn_active_fault_at(f, GN_FAULT_PARTITION, 0);
+	const struct gn_reachability *alone = partition ? &partition->sides->reach : NULL;
+	const int r = gn_additive_faults_cut(&f->additive, a, f->t->n_nodes, alone, ret_note);
+
+	f->reach = f->additive.n_cuts && f->additive.combined.class_of ? &f->additive.combined.reach : alone;
+	return r;
+}
+
+const struct gn_reachability *gn_active_faults_reach(const struct gn_active_faults *f)
+{
+	return f->reach;
+}
+
+const struct gn_pair_rules *gn_active_faults_pair_rules(const struct gn_active_faults *f)
+{
+	return &f->additive.rules;
+}
+
+bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t number)
+{
+	for (size_t i = 0; i < f->additive.n_cuts; i++)
+		if (f->additive.cuts[i].number == number)
+			return true;
+	for (size_t i = 0; i < f->additive.rules.n; i++)
+		if (f->additive.rule_numbers[i] == number)
+			return true;
+	return false;
+}
+
 int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a, const char **ret_note)
 {
 	bool held = a->ends;
@@ -307,7 +352,7 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
 		held &= r == 0 && is_held(f, a, gn_action_place(a, i));
 	}
 	*ret_note = held ? "no effect: another fault lasts" : "";
-	return r;
+	return r ? r : apply_additive(f, a, ret_note);
 }
 
 /* Return the note that explains why an action did not change a node. The notes are stored in the `action`
@@ -368,10 +413,12 @@ int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_acti
 void gn_active_faults_revert(struct gn_active_faults *f, const struct gn_action *a)
 {
 	struct gn_action end = *a;
+	const char *note;
 
 	end.ends = true;
 	for (uint32_t i = 0; i < gn_action_places(a); i++)
 		apply(f, &end, i);
+	apply_additive(f, &end, &note);
 }
 
 const struct gn_fault *gn_active_fault_at(const struct gn_active_faults *f, enum gn_fault_kind kind,

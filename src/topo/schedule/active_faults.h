@@ -7,7 +7,8 @@
  * A fault ends when its `for:` duration expires. An up, heal, restart or resume action ends all faults of
  * the matching kind at its link or node. If several faults of one kind overlap, the most recent one is in
  * effect; changes of link shaping are tracked separately for each setting. Without an active fault, the
- * value from the topology file applies.
+ * value from the topology file applies. Cuts are the exception: all of them apply together with the
+ * partition, and a heal action ends them too.
  *
  * Faults of different kinds are independent. For example, if a node is paused, killed and then restarted
  * while the pause is still active, its new process starts paused.
@@ -15,12 +16,16 @@
 #ifndef GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 #define GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 
+#include "link/pair_rules.h"
+#include "topo/schedule/reachability.h"
 #include "topo/topology.h"
 
 enum gn_fault_kind {
 	GN_FAULT_SET,	    /* target: link direction, 2 * link + direction, or gn_pair_index() */
 	GN_FAULT_DOWN,	    /* target: link */
 	GN_FAULT_PARTITION, /* target: always 0 */
+	GN_FAULT_CUT,	    /* no target; see gn_active_faults_reach() */
+	GN_FAULT_PAIR,	    /* no target; see gn_active_faults_pair_rules() */
 	GN_FAULT_STOPPED,   /* killed or left; this kind and the following ones target a node */
 	GN_FAULT_PAUSE,
 	GN_FAULT_CPU,
@@ -38,7 +43,7 @@ struct gn_fault {
 	uint32_t number; /* gn_action.fault */
 	enum gn_action_what what;
 	uint64_t value; /* this and the next three fields are copied from struct gn_action */
-	const uint8_t *part;
+	const struct gn_sides *sides;
 	const struct gn_shape *shape;
 	uint32_t fields;
 	bool paused; /* for leave: the node was paused, and leaves when it is resumed */
@@ -69,7 +74,8 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a);
  * fault on links or on the whole network.
  * @ret_note: receives a static string that explains why the action had no effect, or "" if it had one.
  *
- * Return: 0 or -ENOMEM.
+ * Return: 0; -ENOMEM; or -E2BIG if too many cuts or pair rules would be active. @ret_note then states the
+ * limit, and gn_active_faults_revert() undoes an action that starts a fault.
  */
 int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a, const char **ret_note);
 
@@ -102,6 +108,16 @@ const struct gn_fault *gn_active_fault_nth(const struct gn_active_faults *f, enu
 /* Return whether the fault @number is still active at @target, but completely overridden by a later one. */
 bool gn_active_fault_is_overridden(const struct gn_active_faults *f, enum gn_fault_kind kind, uint32_t target,
 				   uint32_t number);
+
+/* Return what the partition and the cuts block together, or NULL if none is active. This result and the next
+ * are valid until the next action is applied to @f. */
+const struct gn_reachability *gn_active_faults_reach(const struct gn_active_faults *f);
+
+/* Return the active settings between hosts that have no link. */
+const struct gn_pair_rules *gn_active_faults_pair_rules(const struct gn_active_faults *f);
+
+/* Return whether the cut or pair rule with the fault number @number is active. */
+bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t number);
 
 /* Return whether @link is down because of an injected fault that also removes the carrier at both ends
  * (`carrier: true`), as if the cable were unplugged. */

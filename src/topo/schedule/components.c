@@ -6,6 +6,7 @@
 #include "topo/generate/graph.h"
 #include "topo/routing/owners.h"
 #include "topo/routing/paths.h"
+#include "topo/schedule/additive_faults.h"
 
 enum { ALL_PPM = 1000000 };
 
@@ -17,7 +18,9 @@ struct gn_components {
 	uint32_t n_owners;
 	bool *failed; /* by link direction, or by path in an ideal network: no packet passes */
 	bool any_failed;
-	uint8_t *side; /* by member: its side of the partition */
+	struct gn_reach_copy cuts;  /* the partition and the cuts */
+	struct gn_pair_rules rules; /* empty unless one of them loses every packet */
+	bool is_division;	    /* without failed links, the classes of @cuts are the components */
 	/* By node: a union-find forest of the nodes that working links connect (an island), and at each
 	 * root the first member of the island that has no component yet. */
 	uint32_t *island, *first;
@@ -61,17 +64,30 @@ static uint32_t count_directions(const struct gn_topology *t)
 	return gn_is_pairwise(t) ? gn_pair_count(t) : 2 * t->n_links;
 }
 
+static uint8_t side_of(const struct gn_components *c, uint32_t member)
+{
+	return c->cuts.class_of[gn_node_of(c->t, member)];
+}
+
+static void copy_rules(struct gn_components *c, const struct gn_pair_rules *rules)
+{
+	bool any = false;
+
+	for (size_t i = 0; rules && i < rules->n; i++)
+		any |= rules->all[i].shape.loss_ppm == ALL_PPM;
+	c->whole_known &= !any && !c->rules.n;
+	c->rules.n = any ? rules->n : 0;
+	if (any)
+		memcpy(c->rules.all, rules->all, rules->n * sizeof(*rules->all));
+}
+
 void gn_components_update(struct gn_components *c, const struct gn_active_faults *f)
 {
 	const struct gn_topology *t = c->t;
-	const struct gn_fault *partition = f ? gn_active_fault_at(f, GN_FAULT_PARTITION, 0) : NULL;
 
-	for (uint32_t m = 0; m < t->gossip.n_members; m++) {
-		const uint8_t side = partition ? partition->part[gn_node_of(t, m)] : 0;
-
-		c->whole_known &= c->side[m] == side;
-		c->side[m] = side;
-	}
+	c->whole_known &= !gn_reach_copy_set(&c->cuts, f ? gn_active_faults_reach(f) : NULL);
+	copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
+	c->is_division = !c->rules.n && gn_is_division(&c->cuts.reach);
 	c->any_failed = false;
 	for (uint32_t d = 0; d < count_directions(t); d++) {
 		const bool failed = has_failed(t, f, d);
@@ -84,7 +100,7 @@ void gn_components_update(struct gn_components *c, const struct gn_active_faults
 
 bool gn_components_need_relays(const struct gn_components *c)
 {
-	return c->any_failed && c->static_routes;
+	return (c->any_failed && c->static_routes) || !c->is_division;
 }
 
 static bool fails_from(const struct gn_components *c, uint32_t link, uint32_t from)
@@ -171,10 +187,13 @@ static int arrives(struct gn_components *c, uint32_t from, uint32_t to)
 	uint32_t next = from, link;
 	uint8_t ttl = GN_TTL;
 
-	if (t->matrix)
+	if (gn_is_blocked(&c->cuts.reach, from, to) ||
+	    gn_pair_rules_find(&c->rules, from, to).loss_ppm == ALL_PPM)
+		return 0;
+	if (t->matrix || !t->n_links)
 		return !c->failed[gn_pair_index(t, from, to)];
 	if (t->ethernet)
-		return !gn_components_need_relays(c) || !meets_failure(c, from, to);
+		return !c->any_failed || !c->static_routes || !meets_failure(c, from, to);
 	for (uint32_t at = from; at != to; at = gn_other_end(t, link, at)) {
 		if (gn_paths_next_link(&c->paths, at, to, &next, &ttl, &link))
 			return -ENOMEM;
@@ -187,8 +206,6 @@ static int arrives(struct gn_components *c, uint32_t from, uint32_t to)
 /* Return: 1 if two members of one island are adjacent, 0 if not, or -ENOMEM. */
 static int are_adjacent(struct gn_components *c, uint32_t a, uint32_t b)
 {
-	if (c->side[a] != c->side[b])
-		return 0;
 	const int r = arrives(c, gn_node_of(c->t, a), gn_node_of(c->t, b));
 
 	return r ? r : arrives(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
@@ -209,7 +226,7 @@ static void list_islands(struct gn_components *c)
 	const struct gn_topology *t = c->t;
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		c->island[v] = c->lan[v] = t->matrix ? 0 : v;
+		c->island[v] = c->lan[v] = t->matrix || !t->n_links ? 0 : v;
 		c->first[v] = GN_NONE;
 	}
 	for (uint32_t l = 0; !t->matrix && l < t->n_links; l++) {
@@ -287,11 +304,11 @@ static void number_components(struct gn_components *c, uint32_t *label)
 		if (c->number[label[m]] == GN_NONE)
 			c->number[label[m]] = n++;
 		label[m] = c->number[label[m]];
-		sides += !has_side[c->side[m]];
-		has_side[c->side[m]] = true;
+		sides += !has_side[side_of(c, m)];
+		has_side[side_of(c, m)] = true;
 	}
-	for (uint32_t m = 0; n == sides && m < members; m++)
-		label[m] = c->side[m];
+	for (uint32_t m = 0; c->is_division && n == sides && m < members; m++)
+		label[m] = side_of(c, m);
 }
 
 int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret)
@@ -299,9 +316,10 @@ int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t 
 	const uint32_t members = c->t->gossip.n_members;
 	int r = 0;
 
-	if (c->t->matrix ? !c->any_failed : !c->t->n_links) {
+	if (c->t->matrix ? c->is_division && !c->any_failed
+			 : !c->t->n_links && (c->is_division || c->any_failed)) {
 		for (uint32_t m = 0; m < members; m++)
-			ret[m] = c->any_failed ? m : c->side[m];
+			ret[m] = c->any_failed ? m : side_of(c, m);
 		return 0;
 	}
 	if (!c->whole_known)
@@ -320,7 +338,7 @@ int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t 
 
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 {
-	const size_t members = t->gossip.n_members + 1u, nodes = t->n_links || t->matrix ? t->n_nodes : 1;
+	const size_t members = t->gossip.n_members + 1u, nodes = t->n_nodes + 1u;
 	struct gn_components *c = malloc(sizeof(*c));
 
 	if (!c)
@@ -330,7 +348,7 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 		.static_routes = (t->n_links || t->matrix) &&
 				 !(t->ethernet && t->ethernet->routing == GN_ROUTING_OSPF),
 		.failed = calloc(count_directions(t) + 1u, sizeof(*c->failed)),
-		.side = calloc(members, sizeof(*c->side)),
+		.rules.all = malloc(GN_ADDITIVE_FAULTS_MAX * sizeof(*c->rules.all)),
 		.island = calloc(nodes, sizeof(*c->island)),
 		.first = calloc(nodes, sizeof(*c->first)),
 		.lan = calloc(nodes, sizeof(*c->lan)),
@@ -341,8 +359,8 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 	};
 	if (t->ethernet)
 		c->owners = gn_owners_list(t, &c->n_owners);
-	if (!c->failed || !c->side || !c->island || !c->first || !c->lan || !c->next || !c->queue ||
-	    !c->number || !c->whole ||
+	if (gn_reach_copy_init(&c->cuts, t->n_nodes) || !c->failed || !c->rules.all || !c->island ||
+	    !c->first || !c->lan || !c->next || !c->queue || !c->number || !c->whole ||
 	    (t->ethernet ? !c->owners : t->n_links && gn_paths_init(&c->paths, t))) {
 		gn_components_free(c);
 		return -ENOMEM;
@@ -360,7 +378,8 @@ struct gn_components *gn_components_free(struct gn_components *c)
 	free(c->owners);
 	free(c->lan);
 	free(c->failed);
-	free(c->side);
+	free(c->rules.all);
+	gn_reach_copy_done(&c->cuts);
 	free(c->island);
 	free(c->first);
 	free(c->next);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the schedule's actions on links: set, down, up, flap and partition. */
+/* Plans the schedule's actions on links: set, down, up and flap. */
 #include <string.h>
 
 #include "topo/schedule/active_faults.h"
-#include "topo/warnings/partitions.h"
 #include "topo/schedule/schedule.h"
 #include "config/shape.h"
 
@@ -26,13 +25,19 @@ static bool has_label(const struct gn_schedule *s, const struct gn_link *l)
 	return !s->raw->label.text || (l->label && !strcmp(l->label, s->raw->label.text));
 }
 
-static bool are_hosts(const struct gn_topology *t, const struct gn_name ends[2])
+/* Return whether the entry is a `set` that names at least two hosts and no label. If they have no link, the
+ * entry applies to the paths between them. */
+static bool may_set_paths(const struct gn_schedule *s, const struct gn_name ends[2])
 {
-	return ends[0].first != ends[1].first && gn_is_end_host(gn_group_of(t, ends[0].first)->kind) &&
+	const struct gn_topology *t = &s->p->t;
+
+	return s->verb == GN_VERB_SET && !s->raw->label.at && ends[0].count && ends[1].count &&
+	       (ends[0].first != ends[1].first || ends[0].count > 1 || ends[1].count > 1) &&
+	       gn_is_end_host(gn_group_of(t, ends[0].first)->kind) &&
 	       gn_is_end_host(gn_group_of(t, ends[1].first)->kind);
 }
 
-static void report_no_link(struct gn_schedule *s, const struct gn_field *f, const struct gn_name names[2])
+static void report_no_link(struct gn_schedule *s, const struct gn_field *f)
 {
 	const struct gn_field *ends = f->items;
 
@@ -43,44 +48,43 @@ static void report_no_link(struct gn_schedule *s, const struct gn_field *f, cons
 	else if (s->raw->label.text)
 		gn_diag_error(s->p->diag, s->raw->label.at->loc, "no link between %s and %s has the label %s",
 			      ends[0].text, ends[1].text, s->raw->label.text);
-	else if (s->verb == GN_VERB_SET && are_hosts(&s->p->t, names))
-		gn_diag_error(
-			s->p->diag, f->at->loc,
-			"there is no link between %s and %s; name the two ends of a link, or replace the "
-			"links with a \"network\" section, in which \"set\" accepts any two hosts",
-			ends[0].text, ends[1].text);
 	else
 		gn_diag_error(s->p->diag, f->at->loc, "there is no link between %s and %s", ends[0].text,
 			      ends[1].text);
 }
 
-/* Find the links between the two ends that @f names, each as 2 * link + its direction from the first end
- * to the second. Return 0 or -ENOMEM. After reporting an error, return 0 and set *ret_n to 0. */
-static int find_links(struct gn_schedule *s, const struct gn_field *f, uint32_t **ret, uint32_t *ret_n)
+/* What an entry selects: links, or else the paths between two sets of hosts. */
+struct selection {
+	uint32_t *links, n_links; /* each as 2 * link + its direction from the first end to the second */
+	struct gn_name hosts[2];
+	bool has_paths;
+};
+
+/* Find what @f names in a topology with links. Return 0 or -ENOMEM. After reporting an error, return 0 and
+ * leave the zeroed @ret without links or paths. */
+static int find_links(struct gn_schedule *s, const struct gn_field *f, struct selection *ret)
 {
 	const struct gn_topology *t = &s->p->t;
 	const struct gn_field *names = f->items;
-	struct gn_name ends[2];
-	uint32_t n = 0, k = 0, ab;
-
-	*ret_n = 0;
+	struct gn_name *ends = ret->hosts;
+	uint32_t n = 0, ab;
 	bool found = gn_planning_resolve(s->p, &names[0], &ends[0]);
 
 	found &= gn_planning_resolve(s->p, &names[1], &ends[1]);
 	for (uint32_t l = 0; found && l < t->n_links; l++)
 		n += is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]);
-	if (found && !n)
-		report_no_link(s, f, ends);
+	ret->has_paths = found && !n && may_set_paths(s, ends);
+	if (found && !n && !ret->has_paths)
+		report_no_link(s, f);
 	if (!n)
 		return 0;
-	*ret = gn_arena_alloc(&s->p->arena, n * sizeof(**ret));
-	if (!*ret)
+	ret->links = gn_arena_alloc(&s->p->arena, n * sizeof(*ret->links));
+	if (!ret->links)
 		return -ENOMEM;
 	for (uint32_t l = 0; l < t->n_links; l++) {
 		if (is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]))
-			(*ret)[k++] = 2 * l + ab;
+			ret->links[ret->n_links++] = 2 * l + ab;
 	}
-	*ret_n = n;
 	return 0;
 }
 
@@ -127,14 +131,13 @@ static bool find_hosts(struct gn_schedule *s, const struct gn_field *f, struct g
 
 int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f)
 {
-	struct gn_name ends[2];
-	uint32_t n, *links;
+	struct selection of = { 0 };
 
 	if (s->verb == GN_VERB_SET && gn_is_pairwise(&s->p->t)) {
-		find_hosts(s, f, ends);
+		find_hosts(s, f, of.hosts);
 		return 0;
 	}
-	return find_links(s, f, &links, &n);
+	return find_links(s, f, &of);
 }
 
 static const char *target_text(struct gn_schedule *s, const struct gn_field *f)
@@ -219,11 +222,24 @@ static int set_pairs(struct gn_schedule *s, struct gn_action *a, const struct gn
 	return 0;
 }
 
-/* What a `set` entry selects: links, or in an ideal network the paths between two sets of hosts. */
-struct selection {
-	uint32_t *links, n_links;
-	struct gn_name hosts[2];
-};
+/* Like set_pairs(), in a topology with links. */
+static int set_rule(struct gn_schedule *s, struct gn_action *a, const struct gn_name ends[2], int d)
+{
+	const struct gn_name *from = &ends[d == 1], *to = &ends[d != 1];
+	struct gn_pair_rule *rule = gn_arena_alloc(&s->p->arena, sizeof(*rule));
+
+	if (!rule)
+		return -ENOMEM;
+	*rule = (struct gn_pair_rule){ .first = { from->first, to->first },
+				       .count = { from->count, to->count },
+				       .both_ways = d == 2,
+				       .sets_delay = a->fields & GN_SHAPE_DELAY,
+				       .sets_loss = a->fields & GN_SHAPE_LOSS,
+				       .shape = gn_pair_shape_of(a->values) };
+	a->rule = rule;
+	gn_schedule_check_pair(s->p, rule, &s->raw->verb[GN_VERB_SET]);
+	return 0;
+}
 
 /* Give each target the values for its direction. */
 static int set_values(struct gn_schedule *s, struct gn_action *a, const struct gn_shape shape[2], int d)
@@ -255,6 +271,8 @@ static int set_direction(struct gn_schedule *s, const struct selection *of, cons
 
 	if (!r)
 		r = set_values(s, &a, shape, d);
+	if (!r && of->has_paths && !gn_is_pairwise(&s->p->t))
+		r = set_rule(s, &a, of->hosts, d);
 	if (r)
 		return r;
 	struct gn_action end = a;
@@ -302,6 +320,29 @@ static bool is_supported(struct gn_schedule *s, const struct gn_shape *shape, ui
 	return !error;
 }
 
+/* Check one direction of a `set` between hosts that have no link. Return false after reporting an error. */
+static bool check_rule(struct gn_schedule *s, struct gn_shape *shape, uint32_t fields)
+{
+	const struct gn_field *f = &s->raw->verb[GN_VERB_SET], *ends = f->items;
+	const char *problem = NULL;
+	struct gn_err err;
+
+	if (fields & ~GN_PAIR_RULE_FIELDS || shape->loss_model != GN_LOSS_RANDOM ||
+	    shape->loss_correlation_ppm)
+		problem = "only delay, jitter, distribution and random loss can be set without one; "
+			  "name the two ends of a link";
+	else if (fields & (GN_SHAPE_JITTER | GN_SHAPE_DISTRIBUTION) && !(fields & GN_SHAPE_DELAY))
+		problem = "jitter needs a delay of their own to vary; add the key \"delay\"";
+	if (problem)
+		gn_diag_error(s->p->diag, f->at->loc, "there is no link between %s and %s, and %s",
+			      ends[0].text, ends[1].text, problem);
+	else if (gn_pair_revalidate(shape, fields, &err))
+		gn_diag_error(s->p->diag, s->raw->shape.raw.loc, "%s", err.text);
+	else
+		return true;
+	return false;
+}
+
 int gn_schedule_set(struct gn_schedule *s)
 {
 	const struct gn_field *f = &s->raw->verb[GN_VERB_SET];
@@ -322,9 +363,13 @@ int gn_schedule_set(struct gn_schedule *s)
 			      "the action \"set\" needs link settings to change, such as \"loss: 5%%\"");
 		return 0;
 	}
-	if (!gn_is_pairwise(&s->p->t) && are_links(s, f))
-		r = find_links(s, f, &of.links, &of.n_links);
-	if (r || !(gn_is_pairwise(&s->p->t) ? find_hosts(s, f, of.hosts) : of.n_links))
+	if (gn_is_pairwise(&s->p->t))
+		of.has_paths = find_hosts(s, f, of.hosts);
+	else if (are_links(s, f))
+		r = find_links(s, f, &of);
+	for (int d = 0; d < 2 && of.has_paths && !gn_is_pairwise(&s->p->t); d++)
+		of.has_paths = check_rule(s, &shape[d], fields[d]);
+	if (r || !(of.has_paths || of.n_links))
 		return r;
 	if (fields[0] == fields[1] && !own[0]->at && !own[1]->at)
 		return set_direction(s, &of, shape, fields, 2);
@@ -389,115 +434,25 @@ int gn_schedule_links(struct gn_schedule *s)
 {
 	static const char *const details[2][2] = { { "", "carrier" }, { "flap", "flap, carrier" } };
 	const struct gn_field *f = &s->raw->verb[s->verb];
-	uint32_t *links = NULL;
+	struct selection of = { 0 };
 	struct gn_action a = { .what = s->verb == GN_VERB_UP ? GN_ACTION_UP : GN_ACTION_DOWN,
 			       .target = target_text(s, f),
 			       .value = s->raw->carrier.number,
 			       .detail = details[s->verb == GN_VERB_FLAP][s->raw->carrier.number] };
-	int r = find_links(s, f, &links, &a.n_targets);
+	int r = find_links(s, f, &of);
 
-	if (r || !a.n_targets)
+	if (r || !of.n_links)
 		return r;
-	for (uint32_t i = 0; i < a.n_targets; i++)
-		links[i] /= 2;
-	a.targets = links;
+	for (uint32_t i = 0; i < of.n_links; i++)
+		of.links[i] /= 2;
+	a.targets = of.links;
+	a.n_targets = of.n_links;
 	if (s->verb == GN_VERB_FLAP)
 		return plan_flap(s, a);
 	struct gn_action end = a;
 
 	end.what = GN_ACTION_UP;
 	return gn_schedule_add_fault(s, a, end);
-}
-
-/* ---- partition ---- */
-
-enum { PARTS_MAX = UINT8_MAX, UNNAMED = UINT8_MAX };
-
-/* Put the nodes of one name into part @k. Return false after reporting an error. */
-static bool put_into_part(struct gn_schedule *s, const struct gn_field *written, uint8_t k, uint8_t *part)
-{
-	struct gn_planning *p = s->p;
-	char text[GN_NODE_NAME_MAX + 1];
-	struct gn_name name;
-
-	if (!gn_planning_resolve(p, written, &name))
-		return false;
-	if (name.count && gn_bridges(gn_group_of(&p->t, name.first)->kind)) {
-		gn_diag_error(p->diag, written->at->loc,
-			      "%s is a switch or hub; a partition can list only hosts and routers",
-			      gn_node_name(&p->t, name.first, text));
-		return false;
-	}
-	for (uint32_t v = name.first; v < name.first + name.count; v++) {
-		if (part[v] != UNNAMED) {
-			gn_diag_error(p->diag, written->at->loc, "%s is listed twice in the partition",
-				      gn_node_name(&p->t, v, text));
-			return false;
-		}
-		part[v] = k;
-	}
-	return true;
-}
-
-/* Put all unlisted hosts and routers into part @k, and return whether there are any. */
-static bool put_rest(const struct gn_topology *t, uint8_t k, uint8_t *part)
-{
-	bool any = false;
-
-	for (uint32_t i = 0; i < t->n_groups; i++) {
-		const struct gn_group *g = &t->groups[i];
-
-		for (uint32_t v = g->first; v < g->first + g->count; v++) {
-			if (part[v] != UNNAMED)
-				continue;
-			part[v] = gn_bridges(g->kind) ? 0 : k;
-			any |= !gn_bridges(g->kind);
-		}
-	}
-	return any;
-}
-
-int gn_schedule_partition(struct gn_schedule *s)
-{
-	const struct gn_field *f = &s->raw->verb[GN_VERB_PARTITION], *parts = f->items;
-	uint8_t *part = gn_arena_alloc(&s->p->arena, s->p->t.n_nodes + 1u);
-	struct gn_action a = { .what = GN_ACTION_PARTITION, .target = "", .part = part, .n_parts = f->n };
-	bool good = true;
-
-	if (!part)
-		return -ENOMEM;
-	if (!f->n || f->n >= PARTS_MAX) {
-		gn_diag_error(s->p->diag, f->at->loc, "\"partition\" needs 1 to %d lists of nodes",
-			      PARTS_MAX - 1);
-		return 0;
-	}
-	memset(part, UNNAMED, s->p->t.n_nodes);
-	for (uint32_t k = 0; k < f->n; k++) {
-		const struct gn_field *names = parts[k].items;
-
-		if (!parts[k].n)
-			gn_diag_error(s->p->diag, parts[k].at->loc,
-				      "this part of the partition has no nodes");
-		good &= parts[k].n > 0;
-		for (uint32_t i = 0; i < parts[k].n; i++)
-			good &= put_into_part(s, &names[i], (uint8_t)k, part);
-	}
-	if (!good)
-		return 0;
-	a.n_parts += put_rest(&s->p->t, (uint8_t)f->n, part);
-	if (a.n_parts < 2) {
-		gn_diag_error(s->p->diag, f->at->loc,
-			      "the partition separates nothing: all nodes are in one part");
-		return 0;
-	}
-	if (!s->p->raw && gn_separates_no_hosts(&s->p->t, &a)) { /* in a file, this is only a warning */
-		gn_diag_error(s->p->diag, f->at->loc, "this partition " GN_SEPARATES_NO_HOSTS);
-		return 0;
-	}
-	a.detail = gn_schedule_text(s, f->at);
-	a.value = f->n; /* the number of listed parts */
-	return gn_schedule_add_fault(
-		s, a, (struct gn_action){ .what = GN_ACTION_HEAL, .target = "", .detail = "" });
 }
 
 /* ---- validation of successive `set` actions ---- */

@@ -19,8 +19,11 @@ int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 	const struct gn_limits *limits = s->p->limits;
 
 	s->n_targets += a->n_targets + a->n_pairs;
-	if (a->part)
-		s->n_targets += s->p->t.n_nodes / sizeof(*a->targets); /* count its memory in targets */
+	if (a->sides) { /* count its memory in targets */
+		const uint32_t classes = a->sides->reach.n_classes;
+
+		s->n_targets += (s->p->t.n_nodes + classes * (classes + a->sides->n)) / sizeof(*a->targets);
+	}
 	if (s->n >= limits->events || s->n_targets > limits->peers) {
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc,
 			      "the schedule has more than %u actions or %" PRIu64 " targets", limits->events,
@@ -322,7 +325,8 @@ static int plan_verb(struct gn_schedule *s)
 	case GN_VERB_FLAP:
 		return gn_schedule_links(s);
 	case GN_VERB_PARTITION:
-		return gn_schedule_partition(s);
+	case GN_VERB_CUT:
+		return gn_schedule_sides(s);
 	case GN_VERB_HEAL:
 		return plan_heal(s);
 	case GN_VERB_KILL:
@@ -362,7 +366,9 @@ static int check_names(struct gn_schedule *s)
 		return 0;
 	if (verb == GN_VERB_SET || verb == GN_VERB_DOWN || verb == GN_VERB_UP || verb == GN_VERB_FLAP)
 		return gn_schedule_check_links(s, f);
-	return verb == GN_VERB_PARTITION ? gn_schedule_partition(s) : gn_schedule_nodes(s, f, &nodes, &n);
+	if (verb == GN_VERB_PARTITION || verb == GN_VERB_CUT)
+		return gn_schedule_sides(s);
+	return gn_schedule_nodes(s, f, &nodes, &n);
 }
 
 /* Plan an entry once, or repeatedly with `every`. flap and churn handle their own repetition. */
@@ -550,6 +556,8 @@ int gn_planning_schedule(struct gn_planning *p)
 	if (!r && gn_planning_errors(p) == before)
 		r = gn_schedule_check_values(&s);
 	if (!r && !gn_planning_errors(p))
+		r = gn_schedule_check_overlaps(&s);
+	if (!r && !gn_planning_errors(p))
 		r = gn_warn_replaced_partitions(&s);
 	if (!r) {
 		gn_schedule_settle_end(&s);
@@ -618,9 +626,12 @@ const char *gn_actions_beyond_netem(const struct gn_action *actions, uint32_t n)
 {
 	const char *key = NULL;
 
-	for (const struct gn_action *a = actions; !key && n--; a++)
+	for (const struct gn_action *a = actions; !key && n--; a++) {
+		if (a->rule)
+			return "\"set\" between hosts that have no link";
 		for (uint32_t i = 0; !key && a->what == GN_ACTION_SET && i < a->n_targets; i++)
 			key = gn_shape_beyond_netem(&a->values[i]);
+	}
 	return key;
 }
 

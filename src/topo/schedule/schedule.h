@@ -74,7 +74,7 @@ int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, con
  */
 int gn_schedule_set(struct gn_schedule *s);
 int gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
-int gn_schedule_partition(struct gn_schedule *s);
+int gn_schedule_sides(struct gn_schedule *s); /* partition, cut */
 /* Check that the links that the value @f of a schedule entry names exist in the topology, and report an
  * error otherwise. No action is added. */
 int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f);
@@ -106,6 +106,14 @@ void gn_schedule_settle_end(struct gn_schedule *s);
  * the topology file.
  */
 int gn_schedule_check_values(struct gn_schedule *s);
+
+/* Report an error at @set, and return false, if the addresses of an Ethernet do not identify the hosts of
+ * @rule. A file's Ethernet is planned after its schedule, so gn_planning_pairs() repeats the check. */
+bool gn_schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
+			    const struct gn_field *set);
+
+/* Report an error if the schedule exceeds a limit on the cuts and pair rules that are active together. */
+int gn_schedule_check_overlaps(struct gn_schedule *s);
 
 /* Format a YAML value as one line of text in the topology's arena. Return NULL if out of memory. */
 const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y);

@@ -1,27 +1,44 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/warnings/replaced_partitions.h"
 
-#include <string.h>
-
 #include "topo/schedule/active_faults.h"
 
-/* A pair of end hosts is preferred, because routers keep forwarding across a partition. */
-bool gn_find_reconnected(const struct gn_topology *t, const uint8_t *before, const uint8_t *after,
-			 uint32_t ret[2])
-{
-	uint32_t first[UINT8_MAX + 1]; /* the first node in each part of @after */
+/* The first node of each combination of a class before and a class after. */
+struct examples {
+	uint8_t seen[GN_REACH_CLASSES][GN_REACH_CLASSES / 8];
+	uint32_t nodes[GN_REACH_CLASSES * GN_REACH_CLASSES], n;
+};
 
-	memset(first, 0xff, sizeof(first));
-	for (int routers = 0; routers < 2; routers++) {
+/* Return an earlier node that is reconnected with @node, or GN_NONE. */
+static uint32_t find_partner(struct examples *e, const struct gn_reachability *before,
+			     const struct gn_reachability *after, uint32_t node)
+{
+	uint8_t *seen = &e->seen[before->class_of[node]][after->class_of[node] / 8];
+	const uint8_t bit = (uint8_t)(1 << after->class_of[node] % 8);
+
+	if (*seen & bit)
+		return GN_NONE;
+	*seen |= bit;
+	for (uint32_t i = 0; i < e->n; i++)
+		if (gn_is_blocked(before, e->nodes[i], node) && !gn_is_blocked(after, e->nodes[i], node))
+			return e->nodes[i];
+	e->nodes[e->n++] = node;
+	return GN_NONE;
+}
+
+/* A pair of end hosts is preferred, because routers keep forwarding across a partition. */
+bool gn_find_reconnected(const struct gn_topology *t, const struct gn_reachability *before,
+			 const struct gn_reachability *after, uint32_t ret[2])
+{
+	GN_CLEANUP(gn_free_p) struct examples *e = calloc(1, sizeof(*e));
+
+	for (int routers = 0; e && routers < 2; routers++) {
 		for (const struct gn_group *g = t->groups; g < t->groups + t->n_groups; g++) {
 			if (gn_bridges(g->kind) || gn_is_end_host(g->kind) == routers)
 				continue;
-			for (uint32_t v = g->first; v < g->first + g->count; v++) {
-				if (first[after[v]] == GN_NONE)
-					first[after[v]] = v;
-				ret[0] = first[after[v]];
-				ret[1] = v;
-				if (before[ret[0]] != before[v])
+			for (ret[1] = g->first; ret[1] < g->first + g->count; ret[1]++) {
+				ret[0] = find_partner(e, before, after, ret[1]);
+				if (ret[0] != GN_NONE)
 					return true;
 			}
 		}
@@ -39,7 +56,7 @@ static void warn(const struct gn_schedule *s, const struct gn_draft_action *late
 		earlier++;
 	gn_yaml_warn(s->p->reader, later->place,
 		     "this partition replaces the one at %s, which still lasts, and so reconnects %s and %s; "
-		     "list the parts of both partitions here, or end the earlier one first",
+		     "use \"cut\", which adds to a partition, or end the earlier one first",
 		     gn_location_text(s->p->diag, earlier->place, place),
 		     gn_node_name(&s->p->t, nodes[0], names[0]), gn_node_name(&s->p->t, nodes[1], names[1]));
 }
@@ -58,7 +75,8 @@ int gn_warn_replaced_partitions(const struct gn_schedule *s)
 			continue;
 		const struct gn_fault *current = gn_active_fault_at(faults, GN_FAULT_PARTITION, 0);
 
-		if (current && a->part && gn_find_reconnected(&s->p->t, current->part, a->part, nodes)) {
+		if (current && a->sides &&
+		    gn_find_reconnected(&s->p->t, &current->sides->reach, &a->sides->reach, nodes)) {
 			warn(s, &s->drafts[i], current->number, nodes);
 			break;
 		}

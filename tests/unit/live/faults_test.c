@@ -43,7 +43,13 @@ int gn_network_down(struct gn_network *n GN_UNUSED, const uint32_t *links GN_UNU
 	return 0;
 }
 
-int gn_network_partition(struct gn_network *n GN_UNUSED, const uint8_t *part GN_UNUSED,
+int gn_network_pair_rules(struct gn_network *n GN_UNUSED, const struct gn_pair_rules *rules GN_UNUSED,
+			  struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+int gn_network_partition(struct gn_network *n GN_UNUSED, const struct gn_reachability *reach GN_UNUSED,
 			 struct gn_err *err GN_UNUSED)
 {
 	return 0;

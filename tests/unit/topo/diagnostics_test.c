@@ -69,7 +69,7 @@ static const struct {
 	  LAN "schedule:\n  - {at: 1s}\n  - {at: 1s, kil: n1}\n  - {at: 1s, kill: n1, pause: n1}\n"
 	      "  - {at: 1s, kill: n1, loss: 5%, node: n2}\n  - {at: 1s, heal: false}\n",
 	  "t.yaml:4:5: a schedule entry needs one of these actions: set, down, up, flap, partition, "
-	  "heal, kill, leave, restart, pause, resume, drop-next, cpu, memory, churn, run, sleep\n"
+	  "cut, heal, kill, leave, restart, pause, resume, drop-next, cpu, memory, churn, run, sleep\n"
 	  "t.yaml:5:14: unknown key \"kil\" (did you mean \"kill\"?)\n"
 	  "t.yaml:6:24: kill and pause are separate actions; put each in its own schedule entry\n"
 	  "t.yaml:7:24: the action \"kill\" does not accept the key \"loss\"\n"
@@ -126,7 +126,8 @@ static const struct {
 	  "  - {at: 1s, partition: [[n1], [n]]}\n  - {at: 1s, partition: [n]}\n  - {at: 1s, partition: n}\n",
 	  "t.yaml:4:31: unknown node or group \"stranger\"\n"
 	  "t.yaml:5:33: s is a switch or hub; a partition can list only hosts and routers\n"
-	  "t.yaml:6:33: n1 is listed twice in the partition\n"
+	  "t.yaml:6:26: this part has no effect, because part 2 also lists all its nodes; to isolate them, "
+	  "list them in no other part\n"
 	  "t.yaml:7:25: the partition separates nothing: all nodes are in one part\n"
 	  "t.yaml:8:25: partition must be a list of lists of names such as [[a, b], [c]]\n" },
 	{ "nodes without a process",

@@ -22,6 +22,43 @@ static struct gn_link_queue *queue_of(const struct gn_links *l, const struct gn_
 	return f->stage == BEFORE_LINK ? link->before : f->stage == AFTER_LINK ? link->after : link;
 }
 
+/* ---- the nodes that a frame is from and for; the rules are those of live/shaper/cut.c ---- */
+
+/* Find the sender and the receiver of a frame; either may be GN_NONE. A host that owns the interface at the
+ * sending or receiving end of the link takes precedence over the frame's source or destination address. */
+static void find_ends(const struct gn_links *l, const struct gn_frame *f, bool arriving, uint32_t ret[2])
+{
+	const uint32_t end = f->direction ^ arriving;
+	const struct gn_address_key here = { .interface = gn_link_ifindex(end / 2, (int)(end % 2)) };
+	struct gn_address_key addresses[2];
+
+	ret[0] = ret[1] = GN_NONE;
+	if (!gn_frame_addresses(f, &addresses[0], &addresses[1]))
+		return;
+	ret[arriving] = gn_address_map_get(&l->nodes, here);
+	if (ret[arriving] == GN_NONE)
+		ret[arriving] = gn_address_map_get(&l->nodes, addresses[arriving]);
+	ret[!arriving] = gn_address_map_get(&l->nodes, addresses[!arriving]);
+}
+
+/* Return the delay and loss of a frame's pair of hosts. @ret_is_last: whether the frame's link ends at the
+ * receiver. A broadcast has a receiver only on such a link. */
+static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn_frame *f, bool *ret_is_last)
+{
+	uint32_t ends[2];
+
+	*ret_is_last = false;
+	if (!l->rules.n || f->stage != ON_LINK)
+		return (struct gn_pair_effect){ .delay = NULL };
+	const uint32_t next = gn_sender_of(l->t, f->direction ^ 1);
+
+	find_ends(l, f, true, ends);
+	if (ends[1] == GN_NONE && gn_is_end_host(l->t->nodes[next].kind))
+		ends[1] = next;
+	*ret_is_last = ends[1] == next;
+	return gn_pair_rules_find(&l->rules, ends[0], ends[1]);
+}
+
 /* ---- queues ---- */
 
 /* Decide whether the loss model drops a frame. Like netem, count a frame that ECN saves as a drop. */
@@ -54,6 +91,8 @@ static struct gn_departures *departures_for(struct gn_forwarder *fw, const struc
 /* Schedule the departure of a frame that was not lost, unless the queue is full or congested. */
 static void admit(struct gn_forwarder *fw, struct gn_link_queue *q, struct gn_frame *f)
 {
+	bool is_last;
+	const struct gn_pair_effect pair = find_pair(fw->links, f, &is_last);
 	gn_time due;
 
 	if (gn_link_model_corrupts(&q->model, &q->random))
@@ -63,7 +102,9 @@ static void admit(struct gn_forwarder *fw, struct gn_link_queue *q, struct gn_fr
 		return;
 	}
 	q->model.ecn_capable = q->model.shape.ecn && gn_frame_is_ecn_capable(f);
-	const int r = gn_link_model_enqueue(&q->model, &q->random, f->size, q->latest, &due);
+	const int r = pair.delay ? gn_pair_enqueue(&q->model, &q->random, f->size, q->latest, pair.delay,
+						   is_last, &due)
+				 : gn_link_model_enqueue(&q->model, &q->random, f->size, q->latest, &due);
 
 	if (r == GN_LINK_MARKED)
 		gn_frame_mark_congestion(f);
@@ -89,6 +130,14 @@ static void admit_copy(struct gn_forwarder *fw, struct gn_link_queue *q, const s
 		admit(fw, q, copy);
 }
 
+static bool is_lost_by_pair(const struct gn_links *l, struct gn_link_queue *q, const struct gn_frame *f)
+{
+	bool is_last;
+	const struct gn_pair_effect pair = find_pair(l, f, &is_last);
+
+	return is_last && gn_rand_chance(&q->random, pair.loss_ppm);
+}
+
 /* The kernel's netem_enqueue(). A frame that is both duplicated and lost is sent once. */
 static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum stage stage, gn_time t)
 {
@@ -96,6 +145,12 @@ static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum stage stag
 	struct gn_link_queue *q = queue_of(fw->links, f);
 
 	pthread_mutex_lock(&q->lock);
+	if (is_lost_by_pair(fw->links, q, f)) {
+		q->counters.pair_dropped++;
+		pthread_mutex_unlock(&q->lock);
+		free(f);
+		return;
+	}
 	q->latest = GN_MAX(q->latest, t);
 	const bool twice = gn_link_model_duplicates(&q->model, &q->random), lost = is_lost(q, f);
 
@@ -133,27 +188,19 @@ static void enqueue_on_path(struct gn_forwarder *fw, struct gn_frame *f, gn_time
 	pthread_mutex_unlock(&q->lock);
 }
 
-/* ---- cuts; the rules are those of live/shaper/cut.c ---- */
+/* ---- cuts ---- */
 
-/* Return whether the partition separates the two ends of a frame. A host that owns the interface at the
- * sending or receiving end of the link takes precedence over the frame's source or destination address. */
 static bool crosses_partition(const struct gn_links *l, const struct gn_frame *f, bool arriving)
 {
-	const uint32_t end = f->direction ^ arriving;
-	const struct gn_address_key here = { .interface = gn_link_ifindex(end / 2, (int)(end % 2)) };
-	struct gn_address_key addresses[2];
-	uint32_t nodes[2];
+	uint32_t ends[2];
 
-	if (!l->partitioned || !gn_frame_addresses(f, &addresses[0], &addresses[1]))
+	if (!l->partitioned)
 		return false;
-	nodes[arriving] = gn_address_map_get(&l->nodes, here);
-	if (nodes[arriving] == GN_NONE)
-		nodes[arriving] = gn_address_map_get(&l->nodes, addresses[arriving]);
-	nodes[!arriving] = gn_address_map_get(&l->nodes, addresses[!arriving]);
-	return nodes[0] != GN_NONE && nodes[1] != GN_NONE && l->part[nodes[0]] != l->part[nodes[1]];
+	find_ends(l, f, arriving, ends);
+	return ends[0] != GN_NONE && ends[1] != GN_NONE && gn_is_blocked(&l->cuts.reach, ends[0], ends[1]);
 }
 
-/* Drop a frame if its link is down or went down under it, or if it crosses the partition. */
+/* Drop a frame if its link is down or went down under it, or if a partition or cut blocks it. */
 static bool is_cut(struct gn_links *l, struct gn_frame *f, bool arriving)
 {
 	if (f->changes % 2 || f->changes != l->changes[f->direction / 2])
@@ -272,6 +319,17 @@ void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *s
 	q->counters.present = true;
 }
 
+/* A frame waits for its pair's delay in the queue of its last link, so that link needs a queue. */
+void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules)
+{
+	free(l->rules.all);
+	l->rules = rules;
+	for (uint32_t d = 0; d < 2 * l->t->n_links; d++)
+		if (!l->queues[d].counters.present &&
+		    gn_is_end_host(l->t->nodes[gn_sender_of(l->t, d ^ 1)].kind))
+			gn_links_shape(l, d, &(struct gn_shape){ .delay = 0 }, 0);
+}
+
 void gn_links_set_origin(struct gn_links *l, gn_time origin)
 {
 	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
@@ -289,6 +347,9 @@ gn_dur gn_links_min_delay(const struct gn_links *l)
 
 	if (l->paths.shapes)
 		return l->paths.min_delay;
+	for (size_t i = 0; i < l->rules.n; i++)
+		if (l->rules.all[i].sets_delay)
+			return 0;
 	for (uint32_t d = 0; d < 2 * l->t->n_links; d++) {
 		const struct gn_shape *s = &l->queues[d].model.shape;
 		const bool unbounded = s->reorder_ppm || s->distribution || s->jitter > s->delay;
@@ -348,9 +409,9 @@ int gn_links_init(struct gn_links *l, const struct gn_shapes *shapes, const stru
 				.diversions = diversions,
 				.queues = calloc(gn_shapes_queues(t), sizeof(*l->queues)),
 				.changes = calloc(t->n_links + 1, sizeof(*l->changes)),
-				.part = calloc(t->n_nodes, sizeof(*l->part)),
 				.taps.lock = PTHREAD_MUTEX_INITIALIZER };
-	if (!l->queues || !l->changes || !l->part || gn_user_switches_init(&l->switches, t, diversions))
+	if (!l->queues || !l->changes || gn_reach_copy_init(&l->cuts, t->n_nodes) ||
+	    gn_user_switches_init(&l->switches, t, diversions))
 		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", t->n_links);
 	const int r = map_nodes(l, err);
 
@@ -363,7 +424,8 @@ void gn_links_done(struct gn_links *l)
 		gn_link_model_done(&l->queues[i].model);
 	free(l->queues);
 	free(l->changes);
-	free(l->part);
+	free(l->rules.all);
+	gn_reach_copy_done(&l->cuts);
 	gn_address_map_done(&l->nodes);
 	gn_user_switches_done(&l->switches);
 	gn_user_paths_done(&l->paths);

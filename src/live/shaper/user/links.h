@@ -9,21 +9,23 @@
 #ifndef GN_LIVE_SHAPER_USER_LINKS_H
 #define GN_LIVE_SHAPER_USER_LINKS_H
 
-#include "link/netem.h"
+#include "link/pair_rules.h"
 #include "live/shaper/counters.h"
 #include "live/shaper/user/address_map.h"
 #include "live/shaper/user/departures.h"
 #include "live/shaper/user/paths.h"
 #include "live/shaper/user/switches.h"
 #include "live/shaper/user/taps.h"
+#include "topo/schedule/reachability.h"
 
 struct gn_links {
 	const struct gn_topology *t; /* borrowed, like @diversions */
 	const struct gn_diversions *diversions;
 	struct gn_link_queue *queues; /* see gn_shapes_queues() */
 	uint32_t *changes;	      /* by link: how often it went down or up; odd while it is down */
-	uint8_t *part;		      /* by node: its side of the partition */
+	struct gn_reach_copy cuts;    /* what the partition and the cuts block, if @partitioned */
 	bool partitioned;
+	struct gn_pair_rules rules;
 	struct gn_address_map nodes; /* from an address to its node */
 	struct gn_user_switches switches;
 	struct gn_user_paths paths; /* with a hidden switch, the caller initializes them */
@@ -50,6 +52,9 @@ void gn_links_done(struct gn_links *l);
 
 /* Give a queue new settings, which are its @changes-th change. Waiting frames keep their departure times. */
 void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *shape, uint32_t changes);
+
+/* Replace the delays and losses between hosts that have no link. The links take over the array of @rules. */
+void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules);
 
 /* Set the time from which packet-delivery traces count. */
 void gn_links_set_origin(struct gn_links *l, gn_time origin);

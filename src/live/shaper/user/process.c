@@ -87,6 +87,22 @@ static void shape_paths(struct shaper *s, struct gn_path_change *changes, size_t
 	gn_user_paths_change(&s->workers.links.paths, changes, n);
 }
 
+static void set_pair_rules(struct shaper *s, struct gn_pair_rules rules)
+{
+	for (struct gn_pair_rule *r = rules.all; r < rules.all + rules.n; r++)
+		if (r->shape.distribution)
+			r->shape.distribution = &copy_of(s, r->shape.distribution)->distribution;
+	gn_links_set_pair_rules(&s->workers.links, rules);
+}
+
+static void partition(struct gn_links *l, uint32_t n_classes, const uint8_t *data)
+{
+	l->partitioned = n_classes > 0;
+	if (l->partitioned)
+		gn_reach_copy_set(&l->cuts,
+				  &(struct gn_reachability){ n_classes, data, data + l->t->n_nodes });
+}
+
 static void report(struct shaper *s)
 {
 	const struct gn_links *l = &s->workers.links;
@@ -121,8 +137,11 @@ static int handle(struct shaper *s, struct request *r)
 			l->changes[links[i]] += l->changes[links[i]] % 2 != value;
 		break;
 	case GN_SHAPER_PARTITION:
-		l->partitioned = size > 0;
-		memcpy(l->part, r->data, size);
+		partition(l, (uint32_t)value, r->data);
+		break;
+	case GN_SHAPER_PAIR_RULES:
+		set_pair_rules(s, (struct gn_pair_rules){ gn_steal_ptr(&r->data),
+							  size / sizeof(struct gn_pair_rule) });
 		break;
 	case GN_SHAPER_TAP:
 		return gn_user_taps_add(&l->taps, (uint32_t)(value >> 32), r->fd, gn_steal_ptr(&r->data),

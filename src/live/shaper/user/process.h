@@ -12,13 +12,15 @@
 #include "live/shaper/user/links.h"
 
 enum gn_shaper_verb {
-	GN_SHAPER_SELECT,    /* read the diversions again */
-	GN_SHAPER_TABLE,     /* @value: the address of a distribution or trace in the main process; data: its
-				values */
-	GN_SHAPER_SHAPE,     /* data: struct gn_queue_change[], whose tables have been sent before */
-	GN_SHAPER_PATHS,     /* data: struct gn_path_change[], likewise */
-	GN_SHAPER_DOWN,	     /* @value: 1 for down, 0 for up; data: the links, as uint32_t[] */
-	GN_SHAPER_PARTITION, /* data: the part of each node, or nothing to heal the partition */
+	GN_SHAPER_SELECT,     /* read the diversions again */
+	GN_SHAPER_TABLE,      /* @value: the address of a distribution or trace in the main process; data: its
+				 values */
+	GN_SHAPER_SHAPE,      /* data: struct gn_queue_change[], whose tables have been sent before */
+	GN_SHAPER_PATHS,      /* data: struct gn_path_change[], likewise */
+	GN_SHAPER_DOWN,	      /* @value: 1 for down, 0 for up; data: the links, as uint32_t[] */
+	GN_SHAPER_PARTITION,  /* @value: the number of classes, or 0 to block nothing; data: the arrays of a
+				 struct gn_reachability */
+	GN_SHAPER_PAIR_RULES, /* data: struct gn_pair_rule[], whose tables have been sent before */
 	GN_SHAPER_TAP,	  /* @value: ID << 32 | snapshot length; data: bool[] by link; with the ring's fd */
 	GN_SHAPER_UNTAP,  /* @value: ID */
 	GN_SHAPER_BEGIN,  /* @value: the start of the run */

@@ -127,7 +127,7 @@ static void mark_planned(struct gn_user_shaper *s)
 	enum gn_shared_dir way;
 
 	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++) {
-		all |= a->what == GN_ACTION_PARTITION;
+		all |= a->sides || a->rule;
 		for (uint32_t i = 0; a->what == GN_ACTION_DOWN && i < a->n_targets; i++)
 			mark_link(s, a->targets[i]);
 	}
@@ -225,15 +225,42 @@ static int take_down(struct gn_shaper *base, const uint32_t *links, uint32_t n, 
 	return r ? r : ask(s, GN_SHAPER_DOWN, down, links, n * sizeof(*links), err);
 }
 
-static int partition(struct gn_shaper *base, const uint8_t *part, struct gn_err *err)
+static int divert_all(struct gn_user_shaper *s, struct gn_err *err)
+{
+	for (uint32_t link = 0; link < s->base.t->n_links; link++)
+		mark_link(s, link);
+	return divert(s, err);
+}
+
+static int partition(struct gn_shaper *base, const struct gn_reachability *reach, struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
 
-	for (uint32_t link = 0; part && link < base->t->n_links; link++)
-		mark_link(s, link);
-	const int r = divert(s, err);
+	if (!reach)
+		return ask(s, GN_SHAPER_PARTITION, 0, NULL, 0, err);
+	const size_t nodes = base->t->n_nodes, matrix = (size_t)reach->n_classes * reach->n_classes;
+	GN_CLEANUP(gn_free_p) uint8_t *data = malloc(nodes + matrix);
 
-	return r ? r : ask(s, GN_SHAPER_PARTITION, 0, part, part ? base->t->n_nodes : 0, err);
+	if (!data)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	memcpy(data, reach->class_of, nodes);
+	memcpy(data + nodes, reach->blocked, matrix);
+	const int r = divert_all(s, err);
+
+	return r ? r : ask(s, GN_SHAPER_PARTITION, reach->n_classes, data, nodes + matrix, err);
+}
+
+static int set_pair_rules(struct gn_shaper *base, const struct gn_pair_rules *rules, struct gn_err *err)
+{
+	struct gn_user_shaper *s = user_shaper(base);
+	int r = divert_all(s, err);
+
+	for (size_t i = 0; !r && i < rules->n; i++) {
+		const struct gn_shape shape = gn_shape_of_pair(&rules->all[i].shape);
+
+		r = send_tables(s, &shape, err);
+	}
+	return r ? r : ask(s, GN_SHAPER_PAIR_RULES, 0, rules->all, rules->n * sizeof(*rules->all), err);
 }
 
 struct user_tap {
@@ -390,6 +417,7 @@ static const struct gn_shaper_ops operations = {
 	.load = read_load,
 	.expose_switches = expose_switches,
 	.change_paths = change_paths,
+	.pair_rules = set_pair_rules,
 	.pass_carrier = pass_carrier,
 };
 

@@ -2,6 +2,8 @@
 /* Tests how schedule entries expand into actions, with their times, targets and values. */
 #include "unit/topo/topo.h"
 
+#include "topo/schedule/reachability.h"
+
 #define LAN                                                                                               \
 	"duration: 20s\nnodes: [{name: n, count: 3}, {name: r, kind: router}, {name: s, kind: switch}]\n" \
 	"links: [{between: [n, s], delay: 10ms}, {between: [s, r], delay: 5ms}]\n"
@@ -111,11 +113,11 @@ static void parts_are_of_hosts_and_routers(void **state)
 	const struct gn_action *a = t->actions;
 
 	(void)state;
-	assert_int_equal(a->n_parts, 3); /* and n1, which is not named */
-	assert_int_equal(a->part[1], 0);
-	assert_int_equal(a->part[2], 1);
-	assert_int_equal(a->part[3], 1);
-	assert_int_equal(a->part[0], 2);
+	assert_int_equal(a->sides->reach.n_classes, 3); /* and n1, which is not named */
+	assert_int_equal(a->sides->reach.class_of[1], 0);
+	assert_int_equal(a->sides->reach.class_of[2], 1);
+	assert_int_equal(a->sides->reach.class_of[3], 1);
+	assert_int_equal(a->sides->reach.class_of[0], 2);
 	gn_topology_free(t);
 }
 

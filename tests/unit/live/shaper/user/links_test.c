@@ -156,7 +156,8 @@ static void cuts_drop_exactly_the_frames_that_they_meet(void **state GN_UNUSED)
 	const struct gn_shape shape = { .delay = 10 * GN_MSEC };
 	struct bench *b = start(shape, shape, false);
 
-	b->links.part[2] = 1;
+	gn_reach_copy_set(&b->links.cuts, &(struct gn_reachability){ 2, (const uint8_t[HOSTS + 1]){ [2] = 1 },
+								     (const uint8_t[]){ 0, 1, 1, 0 } });
 	for (uint32_t ms = 0; ms < 400; ms++) {
 		b->links.changes[1] += ms == 100 || ms == 102; /* the second link is down for 2 ms */
 		b->links.partitioned = ms >= 200 && ms < 300;

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT */
+#include "link/pair_rules.h"
+
+static bool includes(const struct gn_pair_rule *r, int end, uint32_t node)
+{
+	return node - r->first[end] < r->count[end];
+}
+
+bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t to)
+{
+	return (includes(r, 0, from) && includes(r, 1, to)) ||
+	       (r->both_ways && includes(r, 1, from) && includes(r, 0, to));
+}
+
+struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to)
+{
+	struct gn_pair_effect effect = { .delay = NULL };
+
+	for (size_t i = 0; i < rules->n; i++) {
+		const struct gn_pair_rule *r = &rules->all[i];
+
+		if (!gn_pair_rule_applies(r, from, to))
+			continue;
+		if (r->sets_delay)
+			effect.delay = &r->shape;
+		if (r->sets_loss)
+			effect.loss_ppm = r->shape.loss_ppm;
+	}
+	return effect;
+}
+
+/* The model puts a link's queue after its delay. The packet therefore passes the queue with the link's mean
+ * delay, which is subtracted afterwards; with no delay, it would wait for all packets that are in flight. */
+int gn_pair_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
+		    const struct gn_pair_shape *pair, bool is_last, gn_time *ret)
+{
+	const gn_dur jitter = e->shape.jitter;
+	gn_time t = now;
+
+	e->shape.jitter = 0;
+	const int verdict = gn_link_model_enqueue(e, r, size, now, &t);
+
+	e->shape.jitter = jitter;
+	*ret = t - GN_MIN(t - now, e->shape.delay) + (is_last ? gn_pair_delay(pair, r) : 0);
+	return verdict;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Delay and loss between hosts that have no link in common, in a topology with links. The simulator and the
+ * userspace shaper both use this model.
+ *
+ * A pair's delay replaces the delays of the links on its path: the packet crosses each link without that
+ * link's delay and jitter, and spends the pair's delay on the last link. Rates and queues still apply. A
+ * pair's loss occurs on the last link, in addition to the loss of the links.
+ */
+#ifndef GN_LINK_PAIR_RULES_H
+#define GN_LINK_PAIR_RULES_H
+
+#include "link/pair.h"
+
+#define GN_PAIR_RULE_FIELDS (GN_SHAPE_DELAY | GN_SHAPE_JITTER | GN_SHAPE_DISTRIBUTION | GN_SHAPE_LOSS)
+
+/* The settings that one `set` action gives to the packets between two ranges of node IDs. */
+struct gn_pair_rule {
+	uint32_t first[2], count[2]; /* the senders and the receivers */
+	bool both_ways;
+	bool sets_delay; /* together with the jitter and the distribution */
+	bool sets_loss;
+	struct gn_pair_shape shape;
+};
+
+/* The rules that are in effect, oldest first. */
+struct gn_pair_rules {
+	struct gn_pair_rule *all;
+	size_t n;
+};
+
+/* What the rules do to the packets from one node to another. */
+struct gn_pair_effect {
+	const struct gn_pair_shape *delay; /* points into the rules; NULL if the links' delays apply */
+	uint32_t loss_ppm;
+};
+
+bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t to);
+
+/* The most recent rule that sets a value determines it. */
+struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to);
+
+/* Like gn_link_model_enqueue(), for a packet whose pair has the delay @pair. @is_last tells whether the link
+ * ends at the packet's destination. */
+int gn_pair_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
+		    const struct gn_pair_shape *pair, bool is_last, gn_time *ret);
+
+#endif
