@@ -15,7 +15,9 @@ static void print_last_count(uint32_t n, const char *noun)
 static void print_summary(const char *file, const struct gn_topology *t)
 {
 	printf("%s: fine: %u nodes, %u links, ", file, t->n_nodes, t->n_links);
-	if (t->n_checks && !t->gossip.n_members) {
+	if (t->n_clients && !t->gossip.n_members) {
+		print_last_count(t->n_clients, "client");
+	} else if (t->n_checks && !t->gossip.n_members) {
 		print_last_count(t->n_checks, "check");
 	} else if (t->n_commands && !t->gossip.n_members) {
 		print_last_count(t->n_commands, "command");

@@ -30,7 +30,7 @@ static const struct gn_key tcp_keys[] = {
 	ADDRESS_KEYS,
 	{ "send", "text to send", GN_TYPE_STRING, SOCKET(send), .max = TEXT_MAX, .multiline = true,
 	  .default_note = "nothing; each request opens a connection", .synonyms = "body data" },
-	{ "end", "regular expression that matches once a reply is complete, whether or not it is the expected one",
+	{ "end", "regular expression that matches once any reply is complete; or resp, for the protocol of Redis",
 	  GN_TYPE_STRING, SOCKET(end), .max = 4095, .multiline = true,
 	  .default_note = "the reply is complete when expect matches, or else at a line break" },
 };

@@ -2,6 +2,7 @@
 #include "config/keys.h"
 
 #include "config/check_keys.h"
+#include "config/client_keys.h"
 #include "config/ethernet_keys.h"
 #include "config/key_support.h"
 #include "config/program_keys.h"
@@ -76,6 +77,8 @@ static const struct gn_key_support live_program =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate the program that a node runs; use gossipnet run" };
 static const struct gn_key_support live_command =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate a scheduled command; use gossipnet run" };
+static const struct gn_key_support live_clients =
+	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate clients; use gossipnet run" };
 static const struct gn_key_support live_checks =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "the topology has checks, which need a live network; use gossipnet run" };
 
@@ -717,6 +720,9 @@ static const struct gn_key topology_keys[] = {
 	  .max = 4095, .default_note = "the directory of the topology file", .support = &needs_commands },
 	{ "schedule", "faults and commands to apply to the network and its nodes during the run", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, schedule), .inner = &action_schema, .synonyms = "faults actions failures" },
+	{ "clients", "clients that send requests to the nodes' programs at a fixed rate, and record each result",
+	  GN_TYPE_MAPS, FIELD(gn_raw_topology, clients), .inner = &gn_client_schema, .synonyms = "probes load workload",
+	  .support = &live_clients },
 	{ "checks", "assertions to test at the end of the run, with points and hints", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, checks), .inner = &gn_check_schema, .synonyms = "tasks tests requirements",
 	  .support = &live_checks },

@@ -264,6 +264,7 @@ struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field resource_interval, port_names;
 	struct gn_field folder; /* working directory of scheduled commands */
+	struct gn_field clients;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;

@@ -11,6 +11,7 @@
 #include "live/checks/checks.h"
 #include "live/services.h"
 #include "topo/check.h"
+#include "topo/clients/client.h"
 #include "topo/ethernet/ethernet.h"
 #include "util/log.h"
 #include "util/sysctl.h"
@@ -26,7 +27,7 @@ enum {
 
 struct needs {
 	uint64_t namespaces, programs, processes, services_kib;
-	uint64_t supervisors; /* maximum number of command supervisors */
+	uint64_t supervisors; /* maximum number of command supervisors and client processes */
 	struct gn_err shortages;
 	bool dry_run; /* change no sysctl */
 	const struct gn_environment *environment;
@@ -43,6 +44,7 @@ static struct needs needs_of(const struct gn_topology *t)
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		n.supervisors = GN_MIN(n.supervisors + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
 	n.supervisors += gn_any_check_pings(t) ? GN_CONCURRENT_PINGS : 0;
+	n.supervisors += gn_client_instances(t);
 	n.programs += n.supervisors + gn_services_daemons(t);
 	n.processes += n.supervisors + gn_services_daemons(t);
 	n.services_kib = gn_services_memory(t) / 1024;

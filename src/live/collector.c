@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossipnet/protocol.h"
+#include "live/clients/reported.h"
 #include "live/node/program/output.h"
 #include "live/states.h"
 #include "util/printable.h"
@@ -397,6 +398,8 @@ static int handle_record(struct gn_collector *c, uint32_t member, const struct g
 	case GN_RECORD_STATE_TEXT:
 	case GN_RECORD_STATE:
 		return gn_live_states_record(c->states, members[member], r, &c->refused, err);
+	case GN_RECORD_REQUEST:
+		return gn_collector_request(c, members[member], r, err);
 	case GN_RECORD_RESTART:
 		return handle_restart(c, member, r, err);
 	case GN_RECORD_ARRIVAL:

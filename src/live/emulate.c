@@ -277,6 +277,14 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
+static int start_clients(struct emulation *e, struct gn_err *err)
+{
+	const struct gn_clients_options o = { e->t,	  e->net,	  e->o->dir,
+					      &e->cancel, e->o->on_error, e->o->context };
+
+	return gn_clients_new(&o, &e->clients, err);
+}
+
 /* ---- running ---- */
 
 static void show_running(struct emulation *e)
@@ -345,6 +353,10 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 		gn_fidelity_poll(&e->monitor);
 		if (r == 0)
 			r = gn_usage_poll(e->usage, gn_live_faults_next(e->faults), e->store, err);
+		if (r == 0)
+			r = gn_clients_collect(
+				e->clients, GN_MIN(gn_now() + DRAIN_BUDGET, gn_live_faults_next(e->faults)),
+				err);
 		if (r == 0)
 			r = collect(e, err);
 		if (r < 0)
@@ -511,6 +523,8 @@ static int begin(struct emulation *e, struct gn_err *err)
 	int r = gn_collector_init(&e->collector, e->t, &e->nodes.shared, e->store, e->o->dir, e->start, err);
 
 	if (r == 0)
+		r = gn_clients_begin(e->clients, e->store, e->start, err);
+	if (r == 0)
 		r = gn_network_begin(e->net, e->start, err);
 	e->collector.nodes_drop = e->t->ethernet != NULL;
 	for (uint32_t node = 0; r == 0 && node < e->t->n_nodes; node++)
@@ -530,6 +544,25 @@ static int begin(struct emulation *e, struct gn_err *err)
 		return r;
 	e->o->on_faults(e->o->context, e->faults);
 	return 0;
+}
+
+/* Wait for the clients' requests in flight and for their read-back, while the programs still run. @r is the
+ * result of the run so far. */
+static int end_clients(struct emulation *e, int r, enum gn_ending *ending, struct gn_err *err)
+{
+	while (r == 0 && !e->interrupted && !gn_clients_are_done(e->clients)) {
+		gn_event_loop_run_once(&e->loop, gn_now() + WAIT_INTERVAL);
+		r = gn_clients_collect(e->clients, gn_now() + TICK, err);
+		if (r == 0)
+			r = gn_collector_drain(&e->collector, gn_now() + DRAIN_BUDGET, err);
+		r = GN_MIN(r, 0);
+		if (e->interrupted)
+			*ending = GN_ENDED_INTERRUPT;
+	}
+	const int ended = gn_clients_end(e->clients, &e->measures, r == 0 ? err : NULL);
+
+	e->failed |= gn_clients_failed(e->clients);
+	return r < 0 ? r : ended;
 }
 
 static int evaluate_checks(struct emulation *e, enum gn_ending *ending, struct gn_err *err)
@@ -558,7 +591,10 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	show(e, "stopping", 0, 0);
 	gn_usage_end(e->usage, e->ended);
+	if (r == 0 && !e->interrupted)
+		gn_clients_finish(e->clients, e->ended, gn_live_faults_split(e->faults));
 	end_monitoring(e);
+	r = end_clients(e, r, &outcome.ending, err);
 	e->grace_period = QUIET_BY;
 	e->settled = gn_nodes_wait_idle(&e->nodes, silence_needed(e), &e->cancel);
 	if (r == 0)
@@ -621,6 +657,8 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = gn_supervisors_new(e.t, e.net, o->dir, o->environment.lowers_nodes, &e.cancel,
 				       &e.supervisors, err);
+	if (r == 0)
+		r = start_clients(&e, err);
 	if (r == 0 && e.t->capture && !e.capture)
 		r = gn_live_capture_new(e.net, e.t, o->dir, &e.capture, err);
 	if (r == 0)
@@ -639,6 +677,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_collector_done(&e.collector);
 	gn_live_commands_free(e.commands);
 	gn_supervisors_free(e.supervisors);
+	gn_clients_free(e.clients);
 	gn_live_faults_free(e.faults);
 	gn_live_capture_free(e.capture);
 	gn_services_free(e.services);

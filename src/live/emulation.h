@@ -5,6 +5,7 @@
 
 #include "live/net/tree_watch.h"
 #include "live/capture/capture.h"
+#include "live/clients/clients.h"
 #include "live/process/commands.h"
 #include "live/emulate.h"
 #include "live/fidelity/losses.h"
@@ -26,6 +27,7 @@ struct emulation {
 	struct gn_live_faults *faults;
 	struct gn_supervisors *supervisors;
 	struct gn_live_commands *commands;
+	struct gn_clients *clients;
 	struct gn_services *services; /* NULL unless this is an Ethernet topology */
 	struct gn_cgroups *cgroups;
 	struct gn_live_capture *capture; /* NULL without packet capture */

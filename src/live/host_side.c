@@ -15,6 +15,7 @@
 #include "live/node/program/process.h"
 #include "store/store.h"
 #include "topo/check.h"
+#include "topo/clients/client.h"
 #include "topo/ethernet/ethernet.h"
 #include "topo/load.h"
 #include "util/loop.h"
@@ -258,7 +259,7 @@ static uint32_t programs_of(const struct gn_topology *t)
 	enum { FOR_COMMANDS = 8 };
 
 	return t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
-	       (t->n_commands ? FOR_COMMANDS : 0);
+	       (t->n_commands ? FOR_COMMANDS : 0) + gn_client_instances(t);
 }
 
 /* The guest creates all host files as one user. Under root, choose the user of the programs with `writable:`.

@@ -106,7 +106,7 @@ static bool has_sandbox(const struct gn_topology *t)
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		if (t->nodes[v].program)
 			return true;
-	return t->n_commands || gn_any_check_pings(t);
+	return t->n_commands || t->n_clients || gn_any_check_pings(t);
 }
 
 /* The kernel refuses a new /proc in a user namespace if parts of the existing one are hidden. */

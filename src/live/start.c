@@ -11,6 +11,7 @@
 #include "live/faults/faults.h"
 #include "live/process/processes.h"
 #include "live/capacity.h"
+#include "live/clients/clients.h"
 #include "live/services.h"
 #include "topo/load.h"
 #include "live/net/firewall.h"
@@ -231,6 +232,8 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 {
 	int r = check_packages(t, err);
 
+	if (r == 0)
+		r = gn_clients_check(t, err);
 	if (r == 0)
 		r = gn_environment_choose(t, kernel, shaper, ret, err);
 	if (r < 0 || ret->is_guest) /* the guest sets its own limits */

@@ -343,6 +343,15 @@ int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *
 	return r;
 }
 
+const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *verbs)
+{
+	const struct row *row = log->on_network;
+
+	while (row && !gn_has_word(verbs, gn_action_name(row->action->what)))
+		row = row->next;
+	return row ? row->title : NULL;
+}
+
 /* ---- creation and destruction ---- */
 
 int gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,

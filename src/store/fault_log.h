@@ -31,4 +31,7 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 /* Write the rows of the faults that an action starts, ends or brings back into effect. Return: 0 or -Exxx. */
 int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e, struct gn_err *err);
 
+/* Return the title of a network fault that still lasts and has one of the space-separated @verbs, or NULL. */
+const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *verbs);
+
 #endif

@@ -14,7 +14,8 @@ static bool needs_hosts(const struct gn_planning *p)
 	for (uint32_t i = 0; i < raw->nodes.n; i++)
 		if (nodes[i].command.at)
 			return true;
-	return gn_planning_has_commands(p) || raw->checks.n || raw->capture.items || raw->capture.number;
+	return gn_planning_has_commands(p) || raw->checks.n || raw->clients.n || raw->capture.items ||
+	       raw->capture.number;
 }
 
 /* A live run requires the key `network`, because a file that has neither links nor that key has more likely

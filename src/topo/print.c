@@ -6,6 +6,7 @@
 
 #include "topo/warnings/event_origin.h"
 #include "topo/check.h"
+#include "topo/clients/client.h"
 #include "topo/planning.h"
 #include "config/shape.h"
 #include "util/printable.h"
@@ -479,6 +480,7 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_member(t, m, f);
 	for (uint32_t e = 0; e < t->n_events; e++)
 		print_event(t, e, f);
+	gn_clients_print(t, f);
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		print_command(t, i, f);
 	for (uint32_t i = 0; i < t->n_actions; i++)

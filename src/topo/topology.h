@@ -366,6 +366,8 @@ struct gn_topology {
 	uint32_t n_commands;
 	const struct gn_check *checks; /* see check.h */
 	uint32_t n_checks;
+	const struct gn_client_plan *clients; /* see clients/client.h */
+	uint32_t n_clients;
 	/* time from the start of the run to the end of the entries before any command */
 	gn_dur tail;
 	const struct gn_program *default_program; /* settings for commands in nodes without a program */

@@ -143,6 +143,11 @@ static void record_lateness(struct gn_live_faults *c, const struct gn_action *a,
 		c->lateness = (struct gn_measure){ .value = late, .detail = gn_action_name(a->what) };
 }
 
+const char *gn_live_faults_split(const struct gn_live_faults *c)
+{
+	return gn_fault_log_lasting(c->log, "partition cut down");
+}
+
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)
 {
 	return c->lateness;

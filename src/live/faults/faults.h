@@ -61,6 +61,9 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err);
  * value is NAN if no action ran. */
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
 
+/* Return the title of a fault that may be dividing the network now, or NULL. */
+const char *gn_live_faults_split(const struct gn_live_faults *c);
+
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */
 const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction);

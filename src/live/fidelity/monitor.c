@@ -20,7 +20,7 @@ void gn_fidelity_begin(struct gn_fidelity_monitor *w, const struct gn_nodes *nod
 {
 	const struct gn_topology *t = nodes->topology;
 	const enum gn_cpu_scope on_host =
-		gn_has_programs(t) || t->n_commands ? GN_CPU_DESCENDANTS : GN_CPU_CHILDREN;
+		gn_has_programs(t) || t->n_commands || t->n_clients ? GN_CPU_DESCENDANTS : GN_CPU_CHILDREN;
 
 	w->in_guest = in_guest;
 	gn_program_waits_begin(&w->programs, nodes);

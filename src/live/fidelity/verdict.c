@@ -75,6 +75,15 @@ static const struct check {
 	/* A program that waits for half of the time measures the CPU rather than the network. */
 	[GN_MEASURE_PROGRAM_WAIT] = { "program_wait", "share", ABSOLUTE, 0.1, 0.5,
 				      "a node's program waited for a CPU for %s of the run" },
+	[GN_MEASURE_CLIENT_UNSENT] = { "client_unsent", "", ABSOLUTE, NEVER, 0,
+				       "the clients were unable to send %s requests" },
+	/* A client's lateness adds to the latency that it records. */
+	[GN_MEASURE_CLIENT_LATENESS_P99] = { "client_lateness_p99", "ns", ABSOLUTE, 5.0 * GN_MSEC,
+					     50.0 * GN_MSEC,
+					     "a client sent its requests late by %s (99th percentile)" },
+	/* A stall of the client looks like an outage. The allowance covers those too short to be one. */
+	[GN_MEASURE_CLIENT_LATENESS_MAX] = { "client_lateness_max", "ns", ABSOLUTE, 25.0 * GN_MSEC,
+					     1.0 * GN_SEC, "a client itself stalled for %s" },
 	/* Idle 0.003 to 0.02 periods, busy 0.1 and more. Beyond half a period, gossip rounds lose their
 	 * meaning. */
 	[GN_MEASURE_TIMER_LATENESS_P99] = { "timer_lateness_p99", "ns", PERIODS, 0.05, 0.5,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "live/net/builder.h"
+#include "topo/clients/client.h"
 #include "util/sysctl.h"
 #include "util/user_namespace.h"
 
@@ -108,7 +109,8 @@ void gn_sysctls_allow_unprivileged(const struct gn_node *n)
 		write_whole(&ports);
 }
 
-/* Return, by node, whether it has a program, a command or sysctls; or NULL. The caller frees the array. */
+/* Return, by node, whether it has a program, a command, a client or sysctls; or NULL. The caller frees the
+ * array. */
 static bool *customized_nodes(const struct gn_topology *t)
 {
 	bool *customized = calloc(t->n_nodes, sizeof(*customized));
@@ -118,6 +120,9 @@ static bool *customized_nodes(const struct gn_topology *t)
 	for (uint32_t c = 0; customized && c < t->n_commands; c++)
 		for (uint32_t i = 0; i < t->commands[c].n_nodes; i++)
 			customized[t->commands[c].nodes[i]] = true;
+	for (uint32_t c = 0; customized && c < t->n_clients; c++)
+		for (uint32_t i = 0; i < t->clients[c].n_nodes; i++)
+			customized[t->clients[c].nodes[i]] = true;
 	return customized;
 }
 

@@ -26,6 +26,7 @@ enum gn_record_type {
 	GN_RECORD_OUTPUT,     /* a program wrote a line */
 	GN_RECORD_RESTART,    /* a program exited by itself and is restarted; no payload */
 	GN_RECORD_SAMPLE,     /* a program reported a measurement */
+	GN_RECORD_REQUEST,    /* a program reported a request that it made to a service */
 	GN_RECORD_NOTICE,     /* a program's supervisor noticed something about an event */
 	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
 	GN_RECORD_STATE,      /* a state of a program has changed */
@@ -78,6 +79,11 @@ struct gn_record {
 			double value;
 			char name[GN_SAMPLE_NAME_MAX]; /* NUL-terminated only if shorter than the array */
 		} sample;
+		struct __attribute__((packed)) {
+			gn_dur latency;		 /* ends at .t */
+			uint32_t client, target; /* index into the topology's clients; a node or GN_NONE */
+			uint8_t outcome;	 /* enum gn_exchange_outcome */
+		} request;
 		struct {
 			uint8_t offset;
 			char bytes[22];

@@ -103,9 +103,10 @@ static bool check_variables(struct gn_planning *p, const struct gn_field *f, con
 }
 
 /* Only an Ethernet topology can have name servers, which may know other names than those of the nodes. */
-static void check_host(struct gn_planning *p, const struct gn_field *f, const char *host)
+static void check_host(struct gn_planning *p, const struct gn_field *f, const char *host,
+		       struct gn_exchange_plan *ret)
 {
-	const uint32_t node = gn_topology_find(&p->t, host);
+	const uint32_t node = ret->server = gn_topology_find(&p->t, host);
 	struct gn_ip ip;
 
 	if (node != GN_NONE && gn_bridges(p->nodes[node].kind))
@@ -190,7 +191,7 @@ static void plan_url(struct gn_planning *p, const struct gn_field *url, const ch
 	if (why)
 		gn_diag_error(p->diag, url->at->loc, "invalid URL \"%.200s\": %s", url->text, why);
 	else if (check_variables(p, url, variables))
-		check_host(p, url, host);
+		check_host(p, url, host, ret);
 }
 
 static bool is_token(const char *text)
@@ -270,11 +271,12 @@ static int plan_socket(struct gn_planning *p, const struct gn_raw_socket *s, con
 	ret->host = s->host.at ? s->host.text : gn_has_word(variables, "TARGET") ? "$TARGET" : "localhost";
 	ret->port = (uint16_t)s->port.number;
 	ret->send = s->send.at && (*s->send.text || ret->kind == GN_EXCHANGE_UDP) ? s->send.text : NULL;
-	ret->end = gn_planning_reply_pattern(p, &s->end);
+	ret->resp = s->end.at && !strcmp(s->end.text, GN_END_RESP);
+	ret->end = ret->resp ? NULL : gn_planning_reply_pattern(p, &s->end);
 	if (s->host.at && !*ret->host)
 		gn_diag_error(p->diag, s->host.at->loc, "host is empty; name a node");
 	else if (s->host.at && check_variables(p, &s->host, variables))
-		check_host(p, &s->host, ret->host);
+		check_host(p, &s->host, ret->host, ret);
 	ret->text = gn_arena_format(&p->arena, "%s:%u", ret->host, ret->port);
 	return ret->text ? 0 : -ENOMEM;
 }
@@ -286,7 +288,8 @@ int gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *ra
 	const struct gn_field *const kinds[] = { NULL, &raw->http, &raw->tcp, &raw->udp, &raw->command };
 
 	*ret = (struct gn_exchange_plan){ .expect = gn_planning_reply_pattern(p, &raw->expect),
-					  .headers = no_headers };
+					  .headers = no_headers,
+					  .server = GN_NONE };
 	for (enum gn_transport_kind kind = GN_EXCHANGE_HTTP; kind <= GN_EXCHANGE_COMMAND; kind++) {
 		if (kinds[kind]->at && ret->kind)
 			gn_diag_error(p->diag, kinds[kind]->at->key_loc,

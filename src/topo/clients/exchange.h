@@ -14,6 +14,9 @@ enum gn_transport_kind {
 	GN_EXCHANGE_COMMAND
 };
 
+/* The value of `tcp.end` that stands for the Redis serialization protocol. */
+#define GN_END_RESP "resp"
+
 struct gn_exchange_plan {
 	enum gn_transport_kind kind;
 	const char *text;   /* for display: the URL, HOST:PORT or the command line */
@@ -27,6 +30,8 @@ struct gn_exchange_plan {
 	const char *host;
 	uint16_t port;
 	const char *end; /* pattern that ends a TCP reply, or NULL */
+	bool resp;	 /* instead, a TCP reply is one value of the Redis protocol */
+	uint32_t server; /* the node that the URL or the host names without a variable, or GN_NONE */
 	gn_strv command;
 };
 

@@ -80,11 +80,12 @@ static struct counts count_nodes(const struct gn_planning *p)
 	return c;
 }
 
-/* Return whether gossip is off: a file with commands, checks or explicit addresses must request gossip or
- * events. */
+/* Return whether gossip is off: a file with commands, checks, clients or explicit addresses must request
+ * gossip or events. */
 static bool is_without_gossip(const struct gn_planning *p)
 {
-	return (gn_planning_has_commands(p) || p->raw->checks.at || p->explicit_addressing) &&
+	return (gn_planning_has_commands(p) || p->raw->checks.at || p->raw->clients.at ||
+		p->explicit_addressing) &&
 	       !p->raw->gossip.at && !p->raw->events.at;
 }
 

@@ -2,6 +2,8 @@
 /* Plans the schedule's `run:` commands, and the end of a run that waits for them. */
 #include "topo/schedule/schedule.h"
 
+#include "topo/clients/client.h"
+
 #define TIMEOUT	      (60 * GN_SEC)   /* default of the key timeout */
 #define DONE_DURATION (3600 * GN_SEC) /* default duration with `until: done` */
 
@@ -21,7 +23,7 @@ void gn_planning_until(struct gn_planning *p)
 {
 	const struct gn_raw_topology *raw = p->raw;
 	const bool is_test = (gn_planning_has_commands(p) || raw->checks.at) && !raw->gossip.at &&
-			     !raw->events.at && !raw->duration.at;
+			     !raw->events.at && !raw->duration.at && !raw->clients.n;
 
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
@@ -41,7 +43,7 @@ void gn_schedule_settle_end(struct gn_schedule *s)
 
 	if (t->n_events)
 		t->tail = GN_MAX(t->tail, t->events[t->n_events - 1].at);
-	if (!t->until_done || t->n_commands || s->p->raw->checks.n || gn_has_programs(t) ||
+	if (!t->until_done || t->n_commands || t->n_clients || s->p->raw->checks.n || gn_has_programs(t) ||
 	    s->p->options->network_only)
 		return;
 	/* Without commands, checks or programs, the end time is known in advance, as the simulator
@@ -58,18 +60,21 @@ int gn_schedule_begin_commands(struct gn_schedule *s)
 	static const char *const nothing[] = { NULL };
 	struct gn_planning *p = s->p;
 
-	if (!gn_planning_has_commands(p))
+	if (!gn_planning_has_commands(p) && !gn_clients_use(&p->t, GN_EXCHANGE_COMMAND))
 		return 0;
 	struct gn_program *none = gn_arena_alloc(&p->arena, sizeof(*none));
 
-	p->t.commands = p->commands = gn_arena_alloc(&p->arena, p->raw->schedule.n * sizeof(*p->commands));
+	p->t.commands = p->commands =
+		gn_arena_alloc(&p->arena, (p->raw->schedule.n + 1) * sizeof(*p->commands));
 	if (!none || !p->commands)
 		return -ENOMEM;
 	none->writable = nothing;
 	/* A stored result may be opened on another machine, where the directory does not exist. */
 	none->directory = p->options->network_only || p->raw->folder.bad
 				  ? "/"
-				  : gn_planning_directory(p, &p->raw->folder, p->raw->schedule.at);
+				  : gn_planning_directory(p, &p->raw->folder,
+							  gn_planning_has_commands(p) ? p->raw->schedule.at
+										      : p->raw->clients.at);
 	p->t.default_program = none;
 	return none->directory || gn_diag_has_errors(p->diag) ? 0 : -ENOMEM;
 }

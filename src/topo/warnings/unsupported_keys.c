@@ -16,7 +16,7 @@ struct gn_unsupported_key {
 static unsigned features_of(const struct gn_topology *t)
 {
 	return (gn_is_pairwise(t) ? 0 : GN_NEEDS_LINKS) | (t->capture ? GN_NEEDS_CAPTURE : 0) |
-	       (t->n_commands ? GN_NEEDS_COMMANDS : 0) | (t->ethernet ? GN_NEEDS_ETHERNET : 0) |
+	       (t->default_program ? GN_NEEDS_COMMANDS : 0) | (t->ethernet ? GN_NEEDS_ETHERNET : 0) |
 	       (t->n_checks ? GN_NEEDS_CHECKS : 0);
 }
 

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
+#include "live/node/exchange/resp.h"
 #include "live/node/exchange/transport.h"
 
 enum { IDLE_MAX = 1024 }; /* idle connections per server */
@@ -32,6 +33,7 @@ struct socket_exchange {
 	struct connection *c;
 	char *request;
 	size_t length, sent;
+	struct gn_resp_scan resp;
 	bool closed; /* by the server */
 };
 
@@ -123,10 +125,19 @@ static int send_request(struct socket_exchange *s)
 }
 
 /* Return whether the TCP reply so far is complete, or can no longer become the expected one. */
-static bool is_complete(struct gn_transfer *e)
+static bool is_complete(struct socket_exchange *s)
 {
+	struct gn_transfer *e = &s->e;
 	const struct gn_subject reply = gn_exchange_subject(e);
 
+	if (e->x->o.plan->resp) {
+		const enum gn_resp_state state = gn_resp_scan(&s->resp, reply.text, reply.n);
+
+		if (state == GN_RESP_ERROR)
+			gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%.*s", GN_DETAIL_TEXT,
+					 reply.text + s->resp.at);
+		return state != GN_RESP_INCOMPLETE;
+	}
 	if (e->end)
 		return gn_pattern_find(e->end, &reply);
 	if (e->expect)
@@ -150,17 +161,17 @@ static bool receive(struct socket_exchange *s)
 	if (e->result.outcome || !is_tcp(e->x))
 		return true;
 	s->closed = n == 0;
-	if (s->closed && (!e->reply.n || e->end))
+	if (s->closed && (!e->reply.n || e->end || e->x->o.plan->resp))
 		gn_exchange_fail(e, GN_REPLY_RESET, "the server closed the connection");
 	else if (e->result.truncated)
 		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "the reply is longer than %zu bytes", e->reply.n);
-	return s->closed || e->result.outcome || is_complete(e);
+	return s->closed || e->result.outcome || is_complete(s);
 }
 
 /* A plan that neither sends nor expects anything tests only whether the server accepts connections. */
 static bool only_connects(const struct gn_exchange_plan *plan)
 {
-	return !plan->send && !plan->expect && !plan->end;
+	return !plan->send && !plan->expect && !plan->end && !plan->resp;
 }
 
 static void on_ready(struct gn_descriptor *d)

@@ -13,6 +13,7 @@
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/members.h"
 #include "live/node/program/mounts.h"
+#include "live/node/program/reported_request.h"
 #include "live/node/socket.h"
 
 #define NO_GOSSIP "no gossip process runs in this node; add the node to gossip.on"
@@ -196,6 +197,13 @@ static json_t *record(struct gn_program_api *a, const json_t *name, const json_t
 				     "full, or the run has not started");
 }
 
+static json_t *report_request(struct gn_program_api *a, const json_t *name GN_UNUSED, const json_t *request)
+{
+	struct gn_err err;
+
+	return gn_supervisor_record_request(a->k, request, &err) < 0 ? error_reply(err.text) : ok_reply();
+}
+
 /* An `ask` request that waits for the reply of a Maelstrom program. */
 struct pending_request {
 	struct gn_api_client *client;
@@ -293,7 +301,7 @@ static json_t *answer(struct gn_program_api *a, const json_t *request)
 	} all[] = {
 		{ "publish", publish },	     { "subscribe", subscribe }, { "send", send_data },
 		{ "nodes", list_nodes },     { "arrived", arrived },	 { "record", record },
-		{ "members", list_members }, { "ask", refuse_ask },
+		{ "members", list_members }, { "ask", refuse_ask },	 { "request", report_request },
 	};
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(all); i++) {
@@ -303,7 +311,7 @@ static json_t *answer(struct gn_program_api *a, const json_t *request)
 			return all[i].answer(a, value, request);
 	}
 	return error_reply("unknown request; expected publish, subscribe, send, nodes, members, "
-			   "arrived, record or ask (see gossipnet-api(7))");
+			   "arrived, record, request or ask (see gossipnet-api(7))");
 }
 
 static void on_line(void *context, struct gn_api_client *c, const char *line, size_t n)

@@ -41,7 +41,7 @@ static bool runs_in(const struct gn_topology *t, uint32_t node)
 
 bool gn_needs_node_dirs(const struct gn_topology *t)
 {
-	return gn_has_programs(t) || t->n_commands || gn_any_check_pings(t);
+	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
 }
 
 int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_err *err)
@@ -72,9 +72,10 @@ static void clean_up(const struct gn_program_common *c)
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		GN_CLEANUP(gn_free_p)
-		char *bin = gn_exec_settings(t, v) ? gn_format("%s/nodes/%s" GN_PROGRAM_OWN_BIN,
-							       c->setting.result_dir, t->nodes[v].name)
-						   : NULL;
+		char *bin = gn_exec_settings(t, v) || t->n_clients
+				    ? gn_format("%s/nodes/%s" GN_PROGRAM_OWN_BIN, c->setting.result_dir,
+						t->nodes[v].name)
+				    : NULL;
 		GN_CLEANUP(gn_free_p) char *file = bin ? gn_format("%s/gossipnet", bin) : NULL;
 
 		GN_CLEANUP(gn_free_p)
