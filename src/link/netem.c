@@ -306,7 +306,7 @@ bool gn_link_model_is_full(struct gn_link_model *e, gn_time now)
 {
 	while (e->n && e->departures[0] <= now)
 		pop(e);
-	return e->n >= e->shape.limit;
+	return e->shape.limit && e->n >= e->shape.limit; /* an unshaped direction has no limit */
 }
 
 int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,

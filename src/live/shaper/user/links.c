@@ -310,12 +310,9 @@ void gn_forwarder_depart(struct gn_forwarder *fw)
 void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *shape, uint32_t changes)
 {
 	struct gn_link_queue *q = &l->queues[queue];
-	struct gn_shape limited = *shape;
 
-	if (!limited.limit) /* the direction is no longer, or not yet, shaped */
-		limited.limit = UINT32_MAX;
 	gn_rand_init(&q->random, l->t->seed, GN_RAND_NETEM, gn_rand_generation_index(queue, changes));
-	gn_link_model_set(&q->model, &limited, &q->random);
+	gn_link_model_set(&q->model, shape, &q->random);
 	q->counters.present = true;
 }
 
