@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: MIT
+"""Random combinations of partitions, cuts, pair settings and other faults, and a naive model of their effect.
+
+In each phase of a schedule, faults start or end, and then every node floods three events. The datagrams that
+come straight from an event's origin give the one-way reachability and delay of all pairs.
+
+As a command: reachability.py topology|check NETWORK[-netem] SEED PHASES [RUN.DB]. `check` prints what differs
+from the model, or the number of compared pairs.
+"""
+import itertools
+import random
+import sqlite3
+import sys
+
+MS = 1000000
+PHASE, SENDING = 300, 100  # ms; events are published from SENDING after the start of a phase
+NODES = [f"n{i}" for i in range(1, 6)]
+PAIRS = list(itertools.permutations(NODES, 2))
+LAN = "nodes: [{name: n, count: 5}, {name: s1, kind: switch}]\nlinks: [{between: [n, s1], delay: 4ms}]\n"
+NETWORKS = {
+    "lan": LAN,
+    "ethernet": "lan: ethernet\n" + LAN,
+    "unshaped": LAN.replace(", delay: 4ms", ""),
+    "routed": "nodes: [{name: n, count: 5}, {name: s, count: 2, kind: switch}, {name: r, kind: router}]\n"
+              "links:\n"
+              + "".join(f"  - {{between: [{n}, s{1 + (n > 'n2')}], delay: 4ms}}\n" for n in NODES)
+              + "  - {between: [s, r], delay: 9ms, rate: 1gbit}\n",
+    "network": "nodes: [{name: n, count: 5}]\nnetwork: {delay: 8ms}\n",
+}
+
+
+def text(nodes):
+    return "[" + ", ".join(nodes) + "]"
+
+
+class Schedule:
+    """A fault is a dictionary that is active from the phase "first" until before the phase "end"."""
+
+    def __init__(self, network, seed, phases):
+        self.network, _, flavor = network.partition("-")
+        self.phases, self.random, self.faults, self.entries = phases, random.Random(seed), [], []
+        kinds = [self.partition, self.cut, self.cut, self.heal]
+        # netem has no pair settings, and a restart in the guest kernel can take longer than a phase.
+        kinds += [] if flavor == "netem" else [self.kill] + [self.pair] * 3
+        kinds += [] if self.network == "network" else [self.link]
+        for self.phase in range(1, phases):
+            for _ in range(self.random.randint(1, 2)):
+                self.random.choice(kinds)()
+
+    def add(self, entry, longest=4, lasts=True, **fault):
+        length = None if lasts and self.random.random() < 0.2 else self.random.randint(1, longest)
+        self.faults.append(dict(fault, first=self.phase, end=self.phase + (length or self.phases)))
+        self.entries.append(f"{{at: {self.phase * PHASE}ms, {entry}"
+                            + (f", for: {length * PHASE}ms}}" if length else "}"))
+
+    def some(self, low, high):
+        return self.random.sample(NODES, self.random.randint(low, high))
+
+    def partition(self):
+        parts = [self.some(1, 3) for _ in range(self.random.randint(1, 5))]
+        parts = [p for i, p in enumerate(parts)
+                 if not any(set(p) <= set(q) for q in parts[:i] + parts[i + 1:])]
+        every = parts + [[n for n in NODES if not any(n in p for p in parts)]]
+        blocked = {(a, b) for a, b in PAIRS if not any(a in p and b in p for p in every)}
+        if blocked:
+            self.add(f"partition: {text(map(text, parts))}", kind="partition", blocked=blocked)
+
+    def cut(self):
+        one, other, one_way = self.some(1, 2), self.some(1, 3), self.random.random() < 0.5
+        blocked = {(a, b) for a, b in PAIRS
+                   if a in one and b in other or not one_way and b in one and a in other}
+        if blocked:
+            self.add(f"cut: [{text(one)}, {text(other)}], one_way: {str(one_way).lower()}", kind="cut",
+                     blocked=blocked)
+
+    def heal(self):
+        self.entries.append(f"{{at: {self.phase * PHASE}ms, heal: true}}")
+        for fault in self.faults:
+            if fault["kind"] in ("cut", "partition"):
+                fault["end"] = min(fault["end"], self.phase)
+
+    def pair(self):
+        a, b = self.random.sample(NODES + ["n"], 2)
+        key, value = self.random.choice([("delay", v) for v in (0, 3, 30, 70)] + [("loss", 0), ("loss", 100)])
+        setting = f"{key}: {value}{'ms' if key == 'delay' else '%'}"
+        way = self.random.choice(["a_to_b", "b_to_a", ""])
+        forth = {(x, y) for x, y in PAIRS if a in (x, "n") and b in (y, "n")}
+        back = {(y, x) for x, y in forth}
+        self.add(f"set: [{a}, {b}], " + (f"{way}: {{{setting}}}" if way else setting), kind=key, value=value,
+                 pairs={"a_to_b": forth, "b_to_a": back, "": forth | back}[way])
+
+    def link(self):
+        node = self.random.choice(NODES)
+        ends = f"[{node}, s{1 + (self.network == 'routed' and node > 'n2')}]"
+        if self.random.random() < 0.3:
+            self.add(f"down: {ends}", longest=1, lasts=False, kind="down", node=node)
+        else:
+            self.add(f"set: {ends}, delay: 15ms", kind="link", node=node)
+
+    def kill(self):
+        node = self.random.choice(NODES)
+        self.add(f"kill: {node}", longest=1, lasts=False, kind="kill", node=node)
+
+    def active(self, phase, *kinds):
+        return [f for f in self.faults if f["kind"] in kinds and f["first"] <= phase < f["end"]]
+
+    def nodes(self, phase, *kinds):
+        return {f["node"] for f in self.active(phase, *kinds)}
+
+    def delay(self, phase, pair):
+        """Return the one-way delay of a pair in ms, or None if its packets are dropped."""
+        loss, delay = ([f["value"] for f in self.active(phase, k) if pair in f["pairs"]]
+                       for k in ("loss", "delay"))
+        walls = self.active(phase, "partition")[-1:] + self.active(phase, "cut")
+        gone = self.nodes(phase, "kill", "down")
+        if any(pair in f["blocked"] for f in walls) or loss[-1:] == [100] or gone & {*pair}:
+            return None
+        if delay:
+            return delay[-1]
+        usual = 0 if self.network == "unshaped" else 4
+        links = sum(15 if n in self.nodes(phase, "link") else usual for n in pair)
+        return links + 18 * (self.network == "routed" and (pair[0] > "n2") != (pair[1] > "n2"))
+
+    def components(self, phase):
+        """Return the sets of running nodes that paths connect in at least one direction."""
+        sets = [{n} for n in NODES if n not in self.nodes(phase, "kill")]
+        for pair in PAIRS:
+            if self.delay(phase, pair) is not None:
+                sets = [s for s in sets if not s & {*pair}] + [set().union(*(s for s in sets if s & {*pair}))]
+        return sorted(map(sorted, sets))
+
+    def topology(self, protocol="flood"):
+        events = (f"{{at: {SENDING + 6 * i}ms, from: {n}, every: {PHASE}ms, repeat: {self.phases}}}"
+                  for i, n in enumerate(NODES * 3))
+        return (f"{NETWORKS[self.network]}duration: {self.phases * PHASE}ms\n"
+                f"gossip: {{protocol: {protocol}}}\nevents: {text(events)}\nschedule:\n"
+                + "".join(f"  - {entry}\n" for entry in self.entries))
+
+    def differences(self, path, tolerance):
+        """Compare a run with the model. A pair's shortest delay may be `tolerance` ms longer."""
+        rows = sqlite3.connect(path).execute(
+            "SELECT a.sent_ns, v.name, n.name, a.t_ns - a.sent_ns FROM arrival AS a"
+            " JOIN node AS v ON v.id = a.via JOIN node AS n ON n.id = a.node WHERE hop = 1 ORDER BY 4 DESC")
+        seen = {(sent // (PHASE * MS), (a, b)): delay / MS for sent, a, b, delay in rows}
+        for phase, pair in itertools.product(range(self.phases), PAIRS):
+            got, want = seen.get((phase, pair)), self.delay(phase, pair)
+            if got != want and (None in (got, want) or not want - 0.1 <= got <= want + tolerance):
+                yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
+
+
+if __name__ == "__main__":
+    schedule = Schedule(sys.argv[2], int(sys.argv[3]), int(sys.argv[4]))
+    if sys.argv[1] == "topology":
+        print(schedule.topology())
+    else:
+        wrong = list(schedule.differences(sys.argv[5], 2.5))
+        print("; ".join(wrong[:5]) or f"{schedule.phases * len(PAIRS)} as in the model")
