@@ -58,6 +58,8 @@ enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
 enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0 };
 
+enum gn_disk_mode { GN_DISK_NORMAL, GN_DISK_FULL, GN_DISK_SLOW };
+
 /* The kinds of assertion that an entry of `checks:` in a topology file can make about a node, for example
  * that the node can ping another node. */
 enum gn_claim {
@@ -107,6 +109,8 @@ enum gn_verb {
 	GN_VERB_DROP_NEXT,
 	GN_VERB_CPU,
 	GN_VERB_MEMORY,
+	GN_VERB_CLOCK,
+	GN_VERB_DISK,
 	GN_VERB_CHURN,
 	GN_VERB_RUN,
 	GN_VERB_SLEEP,

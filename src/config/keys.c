@@ -350,6 +350,10 @@ static const struct gn_key node_keys[] = {
 	{ "memory", "memory limit of the node's processes, applied when the run starts; exceeding it kills them",
 	  GN_TYPE_SIZE, FIELD(gn_raw_node, memory), .min = 64 * 1024, .max = UINT64_C(1) << 40, .synonyms = "mem_limit",
 	  .support = &no_resources },
+	{ "faults", "faults that will be injected by hand and need preparation when the program starts: clock, disk or both",
+	  GN_TYPE_VALUES, FIELD(gn_raw_node, faults), .default_note = "those that the schedule injects", .support = &live_only },
+	{ "monotonic_offset", "advance the node's monotonic and boot clocks by this time from the start, such as 49d",
+	  GN_TYPE_STRING, FIELD(gn_raw_node, monotonic_offset), .max = 31, .synonyms = "uptime", .support = &live_only },
 	{ "mtu", "MTU in bytes of the node's links that do not set their own mtu", GN_TYPE_UINT, FIELD(gn_raw_node, mtu),
 	  .min = 68, .max = 65535, .default_note = "1500", .support = &needs_links },
 	{ "sysctl", "namespaced kernel settings of the node, such as net.ipv4.tcp_congestion_control", GN_TYPE_STRING_MAP,
@@ -567,10 +571,13 @@ static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_
 
 #define VERB(v) (1u << GN_VERB_##v)
 #define ON(v)	.offset = offsetof(struct gn_raw_action, verb[GN_VERB_##v])
-#define IN_NODES (VERB(RUN) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY))
+#define IN_NODES (VERB(RUN) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
 /* Actions that can have a duration (`for`) and can therefore repeat. */
 #define REPEATABLE \
-	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(CUT) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | VERB(MEMORY))
+	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(CUT) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | \
+	 VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
+
+static const char *const disk_modes[] = { "normal", "full", "slow", NULL };
 
 static const struct gn_key action_keys[] = {
 	{ "set", "change the shaping of the links between two nodes, of the paths between hosts that have no link, or of the whole network",
@@ -594,6 +601,10 @@ static const struct gn_key action_keys[] = {
 	  .max = 1000000, .support = &no_resources },
 	{ "memory", "limit the memory of the node's process; exceeding the limit kills the process", GN_TYPE_SIZE,
 	  ON(MEMORY), .min = 64 * 1024, .max = UINT64_C(1) << 40, .support = &no_resources },
+	{ "clock", "step the wall clock of the node's program by this time, such as +5s or -2h; normal ends all clock faults",
+	  GN_TYPE_STRING, ON(CLOCK), .max = 31, .synonyms = "skew", .support = &live_only },
+	{ "disk", "full: the node's writes fail with ENOSPC; slow: apply sync_delay and write_rate; normal ends all disk faults",
+	  GN_TYPE_CHOICE, ON(DISK), .choices = disk_modes, .support = &live_only },
 	{ "churn", "repeatedly kill a random one of these nodes at random times", GN_TYPE_REFERENCES, ON(CHURN) },
 	{ "run", "run a command in the node: a shell command or an argument list", GN_TYPE_COMMAND, ON(RUN),
 	  .synonyms = "command cmd exec", .support = &live_command },
@@ -604,7 +615,7 @@ static const struct gn_key action_keys[] = {
 	{ "for", "duration of the fault, after which the state defined in the file is restored", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, lasting), .min = 1, .max = TIME_MAX, .default_note = "for the rest of the run",
 	  .verbs = REPEATABLE, .synonyms = "duration" },
-	{ "node", "the nodes that a run, drop-next, cpu or memory action applies to", GN_TYPE_REFERENCES,
+	{ "node", "the nodes that an action such as run, cpu, clock or disk applies to", GN_TYPE_REFERENCES,
 	  FIELD(gn_raw_action, node), .verbs = IN_NODES, .needed = IN_NODES },
 	{ "expect", "expected result of the command; ok: exit status 0; fail: another status or a timeout; any; or a map",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_action, expect), .choices = command_results, .inner = &expect_schema, .value = "ok",
@@ -638,6 +649,15 @@ static const struct gn_key action_keys[] = {
 	{ "one_way", "with cut, drop only the packets from the first set to the second", GN_TYPE_BOOL,
 	  FIELD(gn_raw_action, one_way), .max = 1, .value = "false", .verbs = VERB(CUT),
 	  .synonyms = "oneway asymmetric directed" },
+	{ "drift", "with clock, how much faster the node's clocks run, such as 10% or -0.5%", GN_TYPE_STRING,
+	  FIELD(gn_raw_action, drift), .max = 31, .default_note = "the rate does not change", .verbs = VERB(CLOCK),
+	  .support = &live_only },
+	{ "sync_delay", "with a slow disk, the time that is added to each fsync and each synchronous write", GN_TYPE_DURATION,
+	  FIELD(gn_raw_action, sync_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none", .verbs = VERB(DISK),
+	  .support = &live_only },
+	{ "write_rate", "with a slow disk, the rate at which the node can write to files", GN_TYPE_RATE,
+	  FIELD(gn_raw_action, write_rate), .min = 8, .max = RATE_MAX, .default_note = "unlimited", .verbs = VERB(DISK),
+	  .support = &live_only },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
 	  .default_note = "the end of the run", .verbs = VERB(CHURN) },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),

@@ -200,6 +200,7 @@ struct gn_raw_node {
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks, state;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
+	struct gn_field faults, monotonic_offset;
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };
 
@@ -252,6 +253,7 @@ struct gn_raw_action {
 	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier, label;
 	struct gn_field one_way;
 	struct gn_field expect, timeout, within, background, ready; /* options of a `run` action */
+	struct gn_field drift, sync_delay, write_rate; /* options of the actions `clock` and `disk` */
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };
 

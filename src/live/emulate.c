@@ -6,6 +6,7 @@
 #include "live/net/sysctls.h"
 #include "live/checks/checks.h"
 #include "live/emulation.h"
+#include "live/faults/clock_disk.h"
 #include "live/node/program/process.h"
 #include "live/publish.h"
 #include "live/states.h"
@@ -349,6 +350,8 @@ static int run(struct emulation *e, enum gn_ending *ret, struct gn_err *err)
 		if (r == 0)
 			r = gn_live_states_follow_processes(e->collector.states, err);
 		if (r == 0)
+			r = gn_clock_disk_poll(e->clock_disk, err);
+		if (r == 0)
 			r = gn_services_record(e->services, e->store, err);
 		gn_fidelity_poll(&e->monitor);
 		if (r == 0)
@@ -515,6 +518,7 @@ static int begin(struct emulation *e, struct gn_err *err)
 		.network = e->net,
 		.nodes = &e->nodes,
 		.cgroups = e->cgroups,
+		.clock_disk = e->clock_disk,
 		.collector = &e->collector,
 		.store = e->store,
 		.start = e->start,
@@ -651,9 +655,13 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = gn_cgroups_prepare_for(e.cgroups, e.t, err);
 	if (r == 0)
+		r = gn_clock_disk_new(e.t, o->dir, &e.nodes, &e.clock_disk, err);
+	if (r == 0)
 		r = build(&e, err);
 	if (r == 0)
 		r = start_nodes(&e, err);
+	if (r == 0)
+		r = gn_clock_disk_check_programs(e.clock_disk, err);
 	if (r == 0)
 		r = gn_supervisors_new(e.t, e.net, o->dir, o->environment.lowers_nodes, &e.cancel,
 				       &e.supervisors, err);
@@ -687,6 +695,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_tree_watch_free(e.trees);
 	gn_network_free(e.net);
 	gn_nodes_done(&e.nodes);
+	gn_clock_disk_free(e.clock_disk);
 	gn_event_loop_close(&e.loop);
 	gn_signals_close(&e.signals);
 	return r;

@@ -8,6 +8,7 @@
 #include "live/process/cgroups.h"
 #include "live/conclude.h"
 #include "live/counts.h"
+#include "live/faults/clock_disk.h"
 #include "live/faults/faults.h"
 #include "live/process/processes.h"
 #include "live/capacity.h"
@@ -236,6 +237,8 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 		r = gn_clients_check(t, err);
 	if (r == 0)
 		r = gn_environment_choose(t, kernel, shaper, ret, err);
+	if (r == 0)
+		r = gn_clock_disk_check(t, ret, err);
 	if (r < 0 || ret->is_guest) /* the guest sets its own limits */
 		return r;
 	r = gn_cgroups_check(t, err);

@@ -375,6 +375,8 @@ static bool obstructs(const struct gn_past_fault *f, uint32_t from, uint32_t to,
 	case GN_FAULT_PAIR:
 	case GN_FAULT_CPU:
 	case GN_FAULT_MEMORY:
+	case GN_FAULT_CLOCK:
+	case GN_FAULT_DISK:
 	case GN_FAULT_KINDS:
 		break;
 	}

@@ -175,6 +175,7 @@ int gn_planning_nodes(struct gn_planning *p)
 		for (uint32_t v = first; p->nodes && v < p->t.n_nodes; v++) {
 			p->nodes[v].shared = n->shared.number;
 			p->nodes[v].program = program;
+			p->nodes[v].prepared = program ? program->prepared : 0;
 			p->nodes[v].sysctls = sysctls;
 			p->nodes[v].mtu = (uint32_t)n->mtu.number;
 		}

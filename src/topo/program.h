@@ -56,6 +56,8 @@ struct gn_program {
 	enum gn_expect expect;
 	int stop_signal;
 	gn_dur stop_timeout;
+	gn_dur monotonic_offset; /* of the node's time namespace; 0 for none */
+	uint8_t prepared;	 /* from the key `faults:`; see gn_node.prepared */
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "config/scalar.h"
+#include "topo/clock_disk.h"
 #include "topo/planning.h"
 #include "util/pattern.h"
 
@@ -266,10 +267,11 @@ static int plan_writable(struct gn_planning *p, const struct gn_field *written, 
 /* Report program settings in an entry that has no command. */
 static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
-	const struct gn_yaml *keys[] = { n->environment.at, n->files.at,    n->folder.at, n->writable.at,
-					 n->user.at,	    n->informed.at, n->ready.at,  n->start.at,
-					 n->restart.at,	    n->stop.at,	    n->expect.at, n->speaks.at,
-					 n->state.at };
+	const struct gn_yaml *keys[] = { n->environment.at, n->files.at,  n->folder.at,
+					 n->writable.at,    n->user.at,	  n->informed.at,
+					 n->ready.at,	    n->start.at,  n->restart.at,
+					 n->stop.at,	    n->expect.at, n->speaks.at,
+					 n->state.at,	    n->faults.at, n->monotonic_offset.at };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])
@@ -309,6 +311,7 @@ int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, cons
 	plan_informed(p, n->informed.items, program);
 	plan_start(p, n, program);
 	plan_stop(n->stop.items, program);
+	gn_planning_clock_disk(p, n, program);
 	program->speaks = (enum gn_speaks)n->speaks.number;
 	if (program->speaks && n->informed.at)
 		gn_diag_error(p->diag, n->informed.at->key_loc,

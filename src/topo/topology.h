@@ -99,7 +99,8 @@ struct gn_node {
 	/* The switch has `shared: true` and models a shared access network: all links between the switch
 	 * and its hosts and routers have the same rate, and share that bandwidth in each direction. */
 	bool shared;
-	uint32_t mtu; /* default MTU of the node's links; 0 for the kernel's default */
+	uint8_t prepared; /* mask of enum gn_preparation (topo/clock_disk.h) */
+	uint32_t mtu;	  /* default MTU of the node's links; 0 for the kernel's default */
 };
 
 /* One gossip setting of a run (a key under `gossip:` in the topology file) with the value in effect,
@@ -188,6 +189,8 @@ enum gn_action_what {
 	GN_ACTION_DROP_NEXT, /* the process ignores the next @value incoming datagrams */
 	GN_ACTION_CPU,	     /* limit the process to @value millionths of a CPU; 0 removes the limit */
 	GN_ACTION_MEMORY,    /* limit the process to @value bytes of memory; 0 removes the limit */
+	GN_ACTION_CLOCK,     /* step the clocks of a program or change their rate; see @clock_disk */
+	GN_ACTION_DISK,	     /* make the disk of a program full or slow; see @clock_disk */
 };
 
 /*
@@ -231,6 +234,9 @@ struct gn_action {
 	const struct gn_pair_rule *rule;
 	const struct gn_sides *sides; /* for PARTITION and CUT; see schedule/reachability.h */
 	uint64_t value;
+	/* For CLOCK and DISK, the fault (topo/clock_disk.h); NULL if the action ends all faults of its kind.
+	 */
+	const struct gn_clock_disk_fault *clock_disk;
 	/* Text for the `action` table of run.db, such as "n1 - lan" and "loss 5%". An action on nodes gets
 	 * one row per node, with the node's name as the target. */
 	const char *target, *detail;
@@ -272,6 +278,8 @@ static inline const char *gn_action_name(enum gn_action_what what)
 		[GN_ACTION_DROP_NEXT] = "drop-next",
 		[GN_ACTION_CPU] = "cpu",
 		[GN_ACTION_MEMORY] = "memory",
+		[GN_ACTION_CLOCK] = "clock",
+		[GN_ACTION_DISK] = "disk",
 	};
 
 	return (size_t)what < sizeof(names) / sizeof(*names) ? names[what] : "";

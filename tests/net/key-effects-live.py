@@ -134,6 +134,17 @@ add("host", "schedule.", IDLE + "schedule: {kill: [~a, ~b]}, {@}", restart=("~a"
 add("host", "schedule.", IDLE + "schedule: {pause: [~a, ~b]}, {@}", resume=("~a", "~b"))
 add("host", "schedule.", IN_CGROUP.replace("@", "") + "\nschedule: {@ node: ~a}", cpu=("run: exit", "90%"),
     memory=("run: exit", "500m"))
+add("host", "nodes.", PROGRAM % "echo $LD_PRELOAD", faults="clock")
+add("host", "nodes.", PROGRAM % "cut -d . -f 1 /proc/uptime | grep -c .........", monotonic_offset="2000d")
+FAULTY = IDLE + "schedule: {@ node: ~a%s}\nlook: "
+add("host", "schedule.", FAULTY % "" + "touch /tmp/a; "
+    "echo $((($(date +%s) - $(stat -c %Y /tmp/a) + 1800) / 3600))", clock=("+1h", "+2h"))
+add("host", "schedule.", FAULTY % "" + "/bin/echo a 2>&1 >/tmp/a; true", disk=("normal", "full"))
+# The command outlasts its timeout only with the second value.
+SLOWED = IDLE + "schedule: {@ node: ~a, %s}, {node: ~a, run: '%s', timeout: 3s}"
+add("host", "schedule.", SLOWED % ("clock: +1s", "sleep 0.4"), drift="-90%")
+add("host", "schedule.", SLOWED % ("disk: slow", "sync /tmp"), sync_delay=("1ms", "9s"))
+add("host", "schedule.", SLOWED % ("disk: slow", "echo 12345678 >/tmp/a"), write_rate=("1mbps", "1bps"))
 # Actions are executed in the order of their times, however late they are.
 ORDER = IDLE + "schedule: {at: 50ms, pause: ~b, for: 1ms}, "
 add("host", "schedule.", ORDER + "{@ kill: ~a}", at=("10ms", "90ms"))

@@ -139,6 +139,12 @@ CASES += [
     ("schedule.carrier", "lan: direct\n" + ENTRY % "down: [n2, s]", None, "true"),
     ("schedule.profile", ENTRY % "set: [n, s], loss: 1%", None, "./slow.yaml"),
 ]
+IN_PROGRAM = PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY
+CASES += [("schedule." + key, IN_PROGRAM % ("node: n1" + rest), a, b) for key, rest, a, b in (
+    ("clock", "", "+1s", "+2s"), ("drift", ", clock: +1s", None, "1%"), ("disk", "", "normal", "full"),
+    ("sync_delay", ", disk: slow", "1ms", "2ms"), ("write_rate", ", disk: slow", "1mbps", "2mbps"))]
+CASES += [("nodes." + key, PROGRAM + "\ngossip: {}\nevents: []", None, value)
+          for key, value in (("faults", "clock"), ("monotonic_offset", "1h"))]
 CASES += [("schedule." + key, ENTRY % "for: 1s", "n2", "n3") for key in ("kill", "leave", "pause")]
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]

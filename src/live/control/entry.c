@@ -29,6 +29,8 @@ static const struct verb {
 	{ "drop-next", AMOUNT, "3 n1", "make nodes drop their next datagrams" },
 	{ "cpu", AMOUNT, "10% n1", "limit the CPU time of nodes" },
 	{ "memory", AMOUNT, "64m n1", "limit the memory of nodes" },
+	{ "clock", AMOUNT, "+5s n1 drift=10% for=5s", "step the clock of nodes, or let it drift" },
+	{ "disk", AMOUNT, "full n1 for=5s", "make the disk of nodes full, slow or normal" },
 };
 
 void gn_entry_print_verbs(FILE *f)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "live/control/entry.h"
+#include "live/faults/clock_disk.h"
 #include "live/faults/injector.h"
 #include "live/publish.h"
 
@@ -79,6 +80,12 @@ static int execute_one(struct gn_live_faults *c, const struct gn_action *a, uint
 {
 	if (!targets_nodes(a))
 		return gn_faults_act_on_network(c, a, &row->note, err);
+	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) {
+		const int r = gn_clock_disk_act(c->o.clock_disk, a, i, err);
+
+		if (r < 0)
+			return r;
+	}
 	return gn_faults_act_on_node(c, a, i, row, err);
 }
 

@@ -18,6 +18,7 @@ struct gn_live_faults_options {
 	struct gn_network *network;
 	struct gn_nodes *nodes;
 	struct gn_cgroups *cgroups;
+	struct gn_clock_disk *clock_disk;
 	struct gn_collector *collector;
 	struct gn_store *store;
 	gn_time start; /* start of the run, CLOCK_MONOTONIC */

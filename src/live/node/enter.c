@@ -7,6 +7,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 
+#include "live/node/clock_disk/setup.h"
 #include "live/node/program/mounts.h"
 #include "util/spawn.h"
 
@@ -64,6 +65,8 @@ int gn_enter(const struct gn_enter *e, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot enter the network namespace of %s: %m", e->node);
 	int r = has_program ? join_program(e, &proc, err) : 0;
 
+	if (r == 0 && has_program)
+		r = gn_clock_join(err);
 	if (r < 0)
 		return r;
 	if (unshare(CLONE_NEWNS | CLONE_NEWUTS) < 0)
@@ -83,7 +86,7 @@ int gn_enter(const struct gn_enter *e, struct gn_err *err)
 		return r;
 	/* A container may forbid this mount. /sys/class/net then shows another namespace's interfaces. */
 	mount("sysfs", "/sys", "sysfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
-	return 0;
+	return has_program ? gn_disk_join(err) : 0;
 }
 
 /* Network tools such as tc and tcpdump are in directories that an ordinary user's PATH lacks. */

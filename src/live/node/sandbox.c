@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "live/net/sysctls.h"
+#include "live/node/clock_disk/setup.h"
 #include "live/node/program/process.h"
 #include "util/priority.h"
 #include "util/user_namespace.h"
@@ -24,8 +25,14 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 
 	if (r == 0)
 		r = gn_program_user(gn_exec_settings(t, node), runner, ret_user, err);
+	GN_CLEANUP(gn_close_p) int settings = -1;
+
+	if (r == 0)
+		r = gn_clock_disk_open(&t->nodes[node], result, &settings, err);
 	if (r == 0)
 		r = gn_node_mounts_setup(t, node, dir, ret_user, e->hosts, ret_dir, err);
+	if (r == 0)
+		r = gn_clock_disk_mount(&t->nodes[node], settings, ret_user, err);
 	if (r < 0)
 		return r;
 	const bool has_one_user = geteuid() != 0;
@@ -104,9 +111,10 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 					    .new_session = !gn_priority_is_idle(),
 					    .new_group = true,
 					    .stdio = stdio,
-					    .keep = GN_FDS(0, 1, 2) };
+					    .keep = GN_FDS(0, 1, 2, gn_clock_disk_socket()) };
 	const char *dir = gn_node_work_dir(t, node);
-	const pid_t pid = gn_spawn(&o, NULL);
+	const int monitor = gn_clock_disk_start_monitor();
+	const pid_t pid = monitor < 0 ? monitor : gn_spawn(&o, NULL);
 	struct gn_err err;
 
 	if (pid)
@@ -116,7 +124,7 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 	mkdir(HOME, 0755);
 	if (chdir(dir) < 0 && (t->nodes[node].program || chdir(HOME) < 0))
 		dprintf(STDERR_FILENO, "cannot change to the directory %s: %m\n", dir);
-	const int status = gn_enter_exec((char *const *)words, &err);
+	const int status = gn_clock_disk_apply(&err) < 0 ? 126 : gn_enter_exec((char *const *)words, &err);
 
 	dprintf(STDERR_FILENO, "%s\n", err.text);
 	_exit(status);

@@ -24,6 +24,8 @@ const COMMANDS = [
 	["fault drop-next", "3 NODE", "Drop the next datagrams at nodes"],
 	["fault cpu", "10% NODE", "Limit the CPU of nodes"],
 	["fault memory", "64m NODE", "Limit the memory of nodes"],
+	["fault clock", "+5s NODE drift=10% for=5s", "Step the clock of nodes, or let it drift"],
+	["fault disk", "full NODE for=5s", "Make the disk of nodes full or slow"],
 ];
 
 /** Return a function that executes a command, and the element that displays its result. */

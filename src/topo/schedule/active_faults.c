@@ -79,6 +79,10 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
 		return GN_FAULT_CPU;
 	case GN_ACTION_MEMORY:
 		return GN_FAULT_MEMORY;
+	case GN_ACTION_CLOCK:
+		return GN_FAULT_CLOCK;
+	case GN_ACTION_DISK:
+		return GN_FAULT_DISK;
 	case GN_ACTION_DROP_NEXT:
 		break;
 	}
@@ -87,6 +91,8 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
 
 static bool ends_all(const struct gn_action *a)
 {
+	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK)
+		return !a->clock_disk;
 	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_RESTART ||
 	       a->what == GN_ACTION_RESUME;
 }

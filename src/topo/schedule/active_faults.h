@@ -30,6 +30,8 @@ enum gn_fault_kind {
 	GN_FAULT_PAUSE,
 	GN_FAULT_CPU,
 	GN_FAULT_MEMORY,
+	GN_FAULT_CLOCK,
+	GN_FAULT_DISK,
 	GN_FAULT_KINDS, /* also the kind of drop-next, which has no duration */
 };
 

@@ -339,6 +339,9 @@ static int plan_verb(struct gn_schedule *s)
 	case GN_VERB_CPU:
 	case GN_VERB_MEMORY:
 		return plan_amount(s);
+	case GN_VERB_CLOCK:
+	case GN_VERB_DISK:
+		return gn_schedule_clock_disk(s);
 	case GN_VERB_CHURN:
 		return gn_schedule_churn(s);
 	case GN_VERB_RUN:
@@ -360,7 +363,8 @@ static int check_names(struct gn_schedule *s)
 	const uint32_t *nodes;
 	uint32_t n;
 
-	if (verb == GN_VERB_DROP_NEXT || verb == GN_VERB_CPU || verb == GN_VERB_MEMORY || verb == GN_VERB_RUN)
+	if (verb == GN_VERB_DROP_NEXT || verb == GN_VERB_CPU || verb == GN_VERB_MEMORY ||
+	    verb == GN_VERB_RUN || verb == GN_VERB_CLOCK || verb == GN_VERB_DISK)
 		f = &s->raw->node;
 	if (!f->at || f->bad || !f->items || verb == GN_VERB_SLEEP || verb == GN_VERB_HEAL)
 		return 0;

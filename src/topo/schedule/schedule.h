@@ -75,6 +75,7 @@ int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, con
 int gn_schedule_set(struct gn_schedule *s);
 int gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
 int gn_schedule_sides(struct gn_schedule *s); /* partition, cut */
+int gn_schedule_clock_disk(struct gn_schedule *s);
 /* Check that the links that the value @f of a schedule entry names exist in the topology, and report an
  * error otherwise. No action is added. */
 int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f);

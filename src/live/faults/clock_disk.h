@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* The main process's side of clock and disk faults: it checks that they can work, and publishes each node's
+ * current faults to the code in live/node/clock_disk. */
+#ifndef GN_LIVE_FAULTS_CLOCK_DISK_H
+#define GN_LIVE_FAULTS_CLOCK_DISK_H
+
+#include "live/process/processes.h"
+
+struct gn_clock_disk;
+
+/* Check what can be known before anything is built: the programs' executables and the kernel's features.
+ * Return: 0, or a negative errno with the reason. */
+int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment *environment,
+			struct gn_err *err);
+
+/* Create the nodes' settings in the result directory @dir, before their programs start. The arguments are
+ * borrowed. *@ret stays NULL if no node needs them; all functions but gn_clock_disk_act() accept that. */
+int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct gn_nodes *nodes,
+		      struct gn_clock_disk **ret, struct gn_err *err);
+/* Remove the settings, after the nodes' processes have exited. */
+struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c);
+
+/* Check that clock faults will reach the running programs. Call this once they are ready. */
+int gn_clock_disk_check_programs(const struct gn_clock_disk *c, struct gn_err *err);
+
+/* Execute a clock or disk action on its target @i. Return: 0; -ENOMEM; or, for the first target, -EINVAL if
+ * the fault would not reach a process of one of the targets. */
+int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, struct gn_err *err);
+
+/* Return: 0, or -ENOTSUP with the reason if a supervisor has found that an active fault misses a process. */
+int gn_clock_disk_poll(const struct gn_clock_disk *c, struct gn_err *err);
+
+#endif

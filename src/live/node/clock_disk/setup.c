@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/node/clock_disk/setup.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include "live/node/clock_disk/disk.h"
+#include "live/node/clock_disk/reach.h"
+#include "topo/clock_disk.h"
+#include "util/compat.h"
+#include "util/fd_passing.h"
+#include "util/privileges.h"
+#include "util/save.h"
+#include "util/spawn.h"
+#include "util/sysctl.h"
+
+#ifndef CLONE_NEWTIME
+#define CLONE_NEWTIME 0x80
+#endif
+
+#define SCAN_INTERVAL (100 * GN_MSEC) /* between checks of the processes during a clock fault */
+#define TIME_OFFSETS  "/proc/self/timens_offsets"
+
+/* These files exist in a node that has a time namespace or a disk filter, to tell `gossipnet exec`. */
+#define SHIFTED	 GN_CLOCK_DISK_DIR "/time-namespace"
+#define FILTERED GN_CLOCK_DISK_DIR "/disk-filter"
+
+extern const char gn_clock_library[], gn_clock_library_end[];
+
+static struct {
+	unsigned prepared; /* enum gn_preparation */
+	struct gn_clock_disk_settings *settings;
+	int socket; /* on which children send their listeners to the monitor */
+	bool is_monitored;
+	/* The remaining fields belong to the monitor. */
+	struct gn_event_loop loop;
+	struct gn_descriptor listeners;
+	struct gn_timer scan;
+} sandbox = { .socket = -1 };
+
+/* ---- files and namespaces ---- */
+
+static int clone_file(const char *path)
+{
+	return open_tree(AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
+}
+
+/* Open @path through a private mount, because the node's mounts are or become read-only. */
+static int open_writable(const char *path)
+{
+	struct mount_attr writable = { .attr_clr = MOUNT_ATTR_RDONLY };
+	GN_CLEANUP(gn_close_p) int tree = clone_file(path);
+	char link[32];
+
+	if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH, &writable, sizeof(writable)) < 0)
+		return -1;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", tree);
+	return open(link, O_RDWR | O_CLOEXEC);
+}
+
+/* Map the settings in the file @path, and create the socket for listeners. Return: false with errno set. */
+static bool open_settings(const char *path)
+{
+	GN_CLEANUP(gn_close_p) int fd = open_writable(path);
+	void *page =
+		fd < 0 ? MAP_FAILED
+		       : mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	int ends[2];
+
+	if (page == MAP_FAILED || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+		return false;
+	sandbox.settings = page;
+	sandbox.listeners.fd = ends[0];
+	sandbox.socket = ends[1];
+	return true;
+}
+
+int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, struct gn_err *err)
+{
+	sandbox.prepared = n->prepared;
+	if (!n->prepared)
+		return 0;
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_SETTINGS_IN_RESULT "/%s", result, n->name);
+
+	if (!path || !open_settings(path) || (*ret = clone_file(path)) < 0)
+		return gn_fail(err, -errno, "cannot open the settings of the node's clock and disk: %m");
+	return 0;
+}
+
+static int create_file(const char *path, const char *content, size_t size)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0444);
+
+	return fd < 0 || fchmod(fd, 0444) < 0 ? -errno : gn_write_all(fd, content, size);
+}
+
+/* The files are in a tmpfs, because the result's file system may forbid executing a library. */
+static int mount_files(const struct gn_node *n, int settings, const struct gn_program_user *u)
+{
+	struct mount_attr read_only = { .attr_set = MOUNT_ATTR_RDONLY };
+	int r = 0;
+
+	gn_set_effective_user(u->uid, u->gid);
+	mkdir(GN_CLOCK_DISK_DIR, 0755);
+	gn_restore_root();
+	if (mount("tmpfs", GN_CLOCK_DISK_DIR, "tmpfs", MS_NODEV | MS_NOSUID, "mode=755") < 0)
+		return -errno;
+	if (n->program->monotonic_offset)
+		r = create_file(SHIFTED, "", 0);
+	if (r == 0 && n->prepared & GN_PREPARED_DISK)
+		r = create_file(FILTERED, "", 0);
+	if (r == 0 && n->prepared & GN_PREPARED_CLOCK)
+		r = create_file(GN_CLOCK_LIBRARY, gn_clock_library,
+				(uintptr_t)gn_clock_library_end - (uintptr_t)gn_clock_library);
+	if (r == 0 && n->prepared)
+		r = create_file(GN_CLOCK_DISK_SETTINGS, "", 0);
+	if (r == 0 && n->prepared)
+		r = gn_mount_attach(settings, GN_CLOCK_DISK_SETTINGS);
+	if (r == 0 &&
+	    mount_setattr(AT_FDCWD, GN_CLOCK_DISK_DIR, AT_RECURSIVE, &read_only, sizeof(read_only)) < 0)
+		r = -errno;
+	return r;
+}
+
+/* The caller stays in its namespace, so its timestamps remain true. The new namespace starts with the
+ * offsets of that one. */
+static int shift_clocks(gn_dur offset)
+{
+	const struct timespec add = gn_timespec(offset);
+	char text[128] = "", name[16];
+	long long seconds;
+	long ns;
+
+	if (unshare(CLONE_NEWTIME) < 0)
+		return -errno;
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(TIME_OFFSETS, "re");
+
+	while (f && fscanf(f, "%15s %lld %ld", name, &seconds, &ns) == 3)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %lld %ld\n", name,
+			 seconds + add.tv_sec + (ns + add.tv_nsec) / (long)GN_SEC,
+			 (ns + add.tv_nsec) % (long)GN_SEC);
+	return f ? gn_sysctl_write(TIME_OFFSETS, text) : -errno;
+}
+
+int gn_clock_disk_mount(const struct gn_node *n, int settings, const struct gn_program_user *u,
+			struct gn_err *err)
+{
+	const gn_dur offset = n->program ? n->program->monotonic_offset : 0;
+	int r = offset || n->prepared ? mount_files(n, settings, u) : 0;
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot mount %s in the node: %s", GN_CLOCK_DISK_DIR, strerror(-r));
+	r = offset ? shift_clocks(offset) : 0;
+	return r < 0 ? gn_fail(err, r,
+			       "cannot create a time namespace for \"monotonic_offset\": %s; as root, it needs "
+			       "CAP_SYS_TIME",
+			       strerror(-r))
+		     : 0;
+}
+
+/* ---- the monitor ---- */
+
+static void on_listener(struct gn_descriptor *d)
+{
+	char byte;
+	int listener;
+
+	if (gn_receive_with_fd(d->fd, &byte, 1, &listener) && listener >= 0)
+		gn_disk_serve(&sandbox.loop, listener, sandbox.settings);
+}
+
+static void on_scan(struct gn_timer *timer)
+{
+	struct gn_err why;
+
+	if (sandbox.settings->has_clock_fault && gn_clock_reaches_processes("/proc", &why) < 0)
+		gn_clock_disk_report(sandbox.settings, &why);
+	gn_timer_set(&sandbox.loop, timer, gn_now() + SCAN_INTERVAL);
+}
+
+static void *monitor(void *argument GN_UNUSED)
+{
+	for (;;)
+		gn_event_loop_run_once(&sandbox.loop, GN_NEVER);
+	return NULL;
+}
+
+/* A thread of its own keeps the programs' writes from waiting for the supervisor's other work. */
+int gn_clock_disk_start_monitor(void)
+{
+	sigset_t all, before;
+	pthread_t thread;
+
+	if (!sandbox.prepared || sandbox.is_monitored)
+		return 0;
+	int r = gn_event_loop_open(&sandbox.loop, NULL);
+
+	if (r < 0)
+		return r;
+	sandbox.listeners = (struct gn_descriptor){ .fd = sandbox.listeners.fd, .on_ready = on_listener };
+	sandbox.scan = (struct gn_timer){ .on_expire = on_scan };
+	if (sandbox.prepared & GN_PREPARED_CLOCK)
+		gn_timer_set(&sandbox.loop, &sandbox.scan, gn_now() + SCAN_INTERVAL);
+	r = gn_descriptor_watch(&sandbox.loop, &sandbox.listeners, EPOLLIN);
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	if (r == 0)
+		r = -pthread_create(&thread, NULL, monitor, NULL);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	sandbox.is_monitored = r == 0;
+	if (r < 0)
+		gn_event_loop_close(&sandbox.loop);
+	return r;
+}
+
+/* ---- programs ---- */
+
+int gn_clock_disk_socket(void)
+{
+	return sandbox.socket;
+}
+
+/* The user's own libraries come first, so that they call ours as if it were the C library. */
+static int preload(struct gn_err *err)
+{
+	const char *own = getenv("LD_PRELOAD");
+	GN_CLEANUP(gn_free_p) char *all = gn_format("%s%s" GN_CLOCK_LIBRARY, own ? own : "", own ? " " : "");
+
+	if (access(GN_CLOCK_LIBRARY, R_OK) < 0 || !all || setenv("LD_PRELOAD", all, 1) < 0)
+		return gn_fail(err, -errno, "cannot preload %s: %m", GN_CLOCK_LIBRARY);
+	return 0;
+}
+
+static int filter_disk(struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int listener = gn_disk_filter_install(err);
+
+	if (listener >= 0 && !gn_send_with_fd(sandbox.socket, "", 1, listener))
+		return gn_fail(err, -errno, "cannot pass the disk filter to the supervisor: %m");
+	return GN_MIN(listener, 0);
+}
+
+int gn_clock_disk_apply(struct gn_err *err)
+{
+	const int r = sandbox.prepared & GN_PREPARED_CLOCK ? preload(err) : 0;
+
+	return r == 0 && sandbox.prepared & GN_PREPARED_DISK ? filter_disk(err) : r;
+}
+
+/* ---- gossipnet exec ---- */
+
+/* In the program's /proc, process 1 is its supervisor. */
+int gn_clock_join(struct gn_err *err)
+{
+	if (access(SHIFTED, F_OK) == 0) {
+		GN_CLEANUP(gn_close_p) int ns = open("/proc/1/ns/time_for_children", O_RDONLY | O_CLOEXEC);
+
+		if (ns < 0 || setns(ns, CLONE_NEWTIME) < 0)
+			return gn_fail(err, -errno, "cannot enter the node's time namespace: %m");
+	}
+	return access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
+}
+
+/* Serve one filter until its last process has exited. */
+static _Noreturn void serve_command(void)
+{
+	int listener = -1;
+
+	if (gn_event_loop_open(&sandbox.loop, NULL) < 0 ||
+	    !gn_receive_with_fd(sandbox.listeners.fd, &(char){ 0 }, 1, &listener) || listener < 0)
+		_exit(EXIT_FAILURE);
+	const int watched = dup(listener);
+
+	gn_disk_serve(&sandbox.loop, listener, sandbox.settings);
+	while (!gn_wait_for(watched, 0, 0)) /* until POLLHUP */
+		gn_event_loop_run_once(&sandbox.loop, GN_NEVER);
+	_exit(EXIT_SUCCESS);
+}
+
+/* The server is a grandchild, so that the command does not find a child that it did not start. */
+int gn_disk_join(struct gn_err *err)
+{
+	if (access(FILTERED, F_OK) < 0)
+		return 0;
+	if (!open_settings(GN_CLOCK_DISK_SETTINGS))
+		return gn_fail(err, -errno, "cannot open the settings of the node's disk: %m");
+	const struct gn_spawn_options o = { .name = "the process for the command's disk faults",
+					    .new_session = true,
+					    .stdio = GN_STDIO_ALL_NULL,
+					    .keep = GN_FDS(0, 1, 2, sandbox.listeners.fd) };
+	const pid_t pid = gn_spawn(&o, err);
+
+	if (pid == 0 && gn_spawn(&o, NULL) == 0)
+		serve_command();
+	if (pid == 0)
+		_exit(EXIT_SUCCESS);
+	close(sandbox.listeners.fd);
+	if (pid < 0)
+		return pid;
+	gn_reap(pid);
+	return filter_disk(err);
+}
