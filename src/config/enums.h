@@ -50,13 +50,19 @@ enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE };
 /*
  * The result that a scheduled shell command must have to pass: success, failure, either, or a given
  * output. A topology file selects the first three with a keyword, and GN_EXPECTED_OUTPUT with {output:
- * ...}.
+ * ...}. GN_EXPECTED_CRASH is for faults instead of commands.
  */
-enum gn_expected_result { GN_EXPECTED_OK, GN_EXPECTED_FAIL, GN_EXPECTED_ANY, GN_EXPECTED_OUTPUT };
+enum gn_expected_result {
+	GN_EXPECTED_OK,
+	GN_EXPECTED_FAIL,
+	GN_EXPECTED_ANY,
+	GN_EXPECTED_CRASH,
+	GN_EXPECTED_OUTPUT
+};
 
 enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
-enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0 };
+enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0, GN_EXPECT_ANY };
 
 enum gn_disk_mode { GN_DISK_NORMAL, GN_DISK_FULL, GN_DISK_SLOW };
 
@@ -106,6 +112,10 @@ enum gn_verb {
 	GN_VERB_RESTART,
 	GN_VERB_PAUSE,
 	GN_VERB_RESUME,
+	GN_VERB_POWER_OFF,
+	GN_VERB_POWER_ON,
+	GN_VERB_RESET_CONNECTIONS,
+	GN_VERB_SIGNAL,
 	GN_VERB_DROP_NEXT,
 	GN_VERB_CPU,
 	GN_VERB_MEMORY,

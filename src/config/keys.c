@@ -58,6 +58,8 @@ static const struct gn_key_support no_ecn =
 	NOT_SIMULATED("where no packet is ECN-capable; use gossipnet run with a program that enables ECN");
 static const struct gn_key_support no_carrier =
 	NOT_SIMULATED("where a link that is down only drops packets; use gossipnet run");
+static const struct gn_key_support no_connections =
+	NOT_SIMULATED("where nodes keep no TCP connections; use gossipnet run");
 static const struct gn_key_support no_spare_events =
 	NOT_SIMULATED("where only the events in the file are published; use gossipnet run");
 static const struct gn_key_support no_sockets = { .ignored_by = GN_BACKEND_SIM, .unless = GN_NEEDS_CAPTURE | GN_NEEDS_ETHERNET,
@@ -301,7 +303,7 @@ static const struct gn_schema stop_schema = GN_SCHEMA("stop", stop_keys, gn_raw_
 
 static const char *const restarts[] = { "never", "on-failure", "always", NULL };
 static const char *const languages[] = { "nothing", "maelstrom", NULL };
-static const char *const expectations[] = { "running", "exit 0", NULL };
+static const char *const expectations[] = { "running", "exit 0", "any", NULL };
 
 static const struct gn_key node_keys[] = {
 	{ "name", "name of the node, or of the group if count is given", GN_TYPE_NAME, FIELD(gn_raw_node, name),
@@ -343,7 +345,7 @@ static const struct gn_key node_keys[] = {
 	  .choices = restarts, .value = "never", .support = &live_only },
 	{ "stop", "how to stop the program", GN_TYPE_MAP, FIELD(gn_raw_node, stop), .inner = &stop_schema, .always_decoded = true,
 	  .support = &live_only },
-	{ "expect", "required state of the program at the end of the run; otherwise the run fails", GN_TYPE_CHOICE,
+	{ "expect", "required state of the program at the end of the run; any: it may exit or crash", GN_TYPE_CHOICE,
 	  FIELD(gn_raw_node, expect), .choices = expectations, .value = "running", .support = &live_only },
 	{ "cpu", "CPU limit of the node's processes as a percentage of one CPU, applied when the run starts", GN_TYPE_PERCENT,
 	  FIELD(gn_raw_node, cpu), .min = 10000, .max = 1000000, .synonyms = "cpus", .support = &no_resources },
@@ -552,7 +554,7 @@ static const struct gn_key event_keys[] = {
 };
 static const struct gn_schema event_schema = GN_SCHEMA("an event", event_keys, gn_raw_event, "{at: 1s, from: h1}");
 
-static const char *const command_results[] = { "ok", "fail", "any", NULL };
+static const char *const command_results[] = { "ok", "fail", "any", "crash", NULL };
 static const struct gn_key expect_keys[] = {
 	{ "output", "text that the command must print, regardless of its exit status", GN_TYPE_STRING,
 	  FIELD(gn_raw_expect, output), .max = 1000, .multiline = true, .required = true },
@@ -571,11 +573,17 @@ static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_
 
 #define VERB(v) (1u << GN_VERB_##v)
 #define ON(v)	.offset = offsetof(struct gn_raw_action, verb[GN_VERB_##v])
-#define IN_NODES (VERB(RUN) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
+#define IN_NODES (VERB(RUN) | VERB(SIGNAL) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
 /* Actions that can have a duration (`for`) and can therefore repeat. */
 #define REPEATABLE \
 	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(CUT) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | \
-	 VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
+	 VERB(MEMORY) | VERB(CLOCK) | VERB(DISK) | VERB(POWER_OFF))
+/* Actions without a duration that can repeat. */
+#define MOMENTARY (VERB(RESET_CONNECTIONS) | VERB(SIGNAL))
+/* Actions that start a program, at once or after `for`. */
+#define STARTING (VERB(RESTART) | VERB(POWER_ON) | VERB(KILL) | VERB(LEAVE) | VERB(POWER_OFF))
+/* Actions that accept `expect: crash`. */
+#define CRASHING (STARTING | VERB(SIGNAL) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
 
 static const char *const disk_modes[] = { "normal", "full", "slow", NULL };
 
@@ -595,6 +603,14 @@ static const struct gn_key action_keys[] = {
 	{ "restart", "restart these nodes with empty state, if they are not running", GN_TYPE_REFERENCES, ON(RESTART) },
 	{ "pause", "suspend the processes of these nodes", GN_TYPE_REFERENCES, ON(PAUSE), .synonyms = "freeze hang slow" },
 	{ "resume", "resume the processes of these paused nodes", GN_TYPE_REFERENCES, ON(RESUME) },
+	{ "power-off", "cut the power of these nodes: they go silent, and lose their processes and connections",
+	  GN_TYPE_REFERENCES, ON(POWER_OFF), .synonyms = "poweroff power-loss shutdown" },
+	{ "power-on", "restore the power of these nodes, and start their processes", GN_TYPE_REFERENCES, ON(POWER_ON),
+	  .synonyms = "poweron boot" },
+	{ "reset-connections", "reset the established TCP connections of these nodes", GN_TYPE_REFERENCES,
+	  ON(RESET_CONNECTIONS), .synonyms = "reset rst disconnect", .support = &no_connections },
+	{ "signal", "send this signal, such as HUP, to the node's program", GN_TYPE_STRING, ON(SIGNAL), .max = 31,
+	  .support = &live_only },
 	{ "drop-next", "drop this many of the next datagrams that arrive at the node", GN_TYPE_UINT, ON(DROP_NEXT),
 	  .min = 1, .max = UINT32_MAX },
 	{ "cpu", "limit the node's process to this percentage of one CPU", GN_TYPE_PERCENT, ON(CPU), .min = 10000,
@@ -615,11 +631,18 @@ static const struct gn_key action_keys[] = {
 	{ "for", "duration of the fault, after which the state defined in the file is restored", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, lasting), .min = 1, .max = TIME_MAX, .default_note = "for the rest of the run",
 	  .verbs = REPEATABLE, .synonyms = "duration" },
-	{ "node", "the nodes that an action such as run, cpu, clock or disk applies to", GN_TYPE_REFERENCES,
+	{ "node", "the nodes that an action such as run, signal, cpu, clock or disk applies to", GN_TYPE_REFERENCES,
 	  FIELD(gn_raw_action, node), .verbs = IN_NODES, .needed = IN_NODES },
-	{ "expect", "expected result of the command; ok: exit status 0; fail: another status or a timeout; any; or a map",
+	{ "wipe", "empty the node's private directories before its program starts again", GN_TYPE_BOOL,
+	  FIELD(gn_raw_action, wipe), .max = 1, .value = "false", .verbs = STARTING, .support = &live_only },
+	{ "peer", "reset only the connections with these nodes", GN_TYPE_REFERENCES, FIELD(gn_raw_action, peer),
+	  .default_note = "all other nodes", .verbs = VERB(RESET_CONNECTIONS), .support = &no_connections },
+	{ "port", "reset only the connections that have this port at either end", GN_TYPE_UINT, FIELD(gn_raw_action, port),
+	  .min = 1, .max = 65535, .default_note = "all ports", .verbs = VERB(RESET_CONNECTIONS), .support = &no_connections },
+	{ "expect", "expected result of the command; ok: exit status 0; fail: another status or a timeout; any; or a map. "
+	  "With a fault, crash: the program must then exit abnormally",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_action, expect), .choices = command_results, .inner = &expect_schema, .value = "ok",
-	  .verbs = VERB(RUN), .support = &live_only },
+	  .verbs = VERB(RUN) | CRASHING, .support = &live_only },
 	{ "timeout", "kill the command after this time", GN_TYPE_DURATION, FIELD(gn_raw_action, timeout), .min = GN_MSEC,
 	  .max = TIME_MAX, .default_note = "60s, or no timeout for a background command", .verbs = VERB(RUN),
 	  .support = &live_only },
@@ -634,9 +657,9 @@ static const struct gn_key action_keys[] = {
 	  .support = &live_only },
 	{ "every", "interval between repetitions of the action; for churn, the mean time between kills", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, every), .min = 1, .max = TIME_MAX, .default_note = "no repetition",
-	  .verbs = REPEATABLE | VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) | VERB(CHURN) },
+	  .verbs = REPEATABLE | MOMENTARY | VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) | VERB(CHURN) },
 	{ "repeat", "number of times that the action is performed", GN_TYPE_UINT, FIELD(gn_raw_action, repeat), .min = 1,
-	  .max = GN_EVENTS_MAX, .default_note = "until the end of the run", .verbs = REPEATABLE | VERB(FLAP),
+	  .max = GN_EVENTS_MAX, .default_note = "until the end of the run", .verbs = REPEATABLE | MOMENTARY | VERB(FLAP),
 	  .needed = VERB(FLAP) },
 	{ "down_for", "flap: duration of each link outage; churn: time until a killed node restarts", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, down_for), .min = 1, .max = TIME_MAX, .default_note = "churn does not restart nodes",

@@ -254,6 +254,7 @@ struct gn_raw_action {
 	struct gn_field one_way;
 	struct gn_field expect, timeout, within, background, ready; /* options of a `run` action */
 	struct gn_field drift, sync_delay, write_rate; /* options of the actions `clock` and `disk` */
+	struct gn_field wipe, peer, port;
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };
 

@@ -10,6 +10,7 @@
 #include "live/clients/reported.h"
 #include "live/node/program/output.h"
 #include "live/states.h"
+#include "live/node/program/supervisor.h"
 #include "util/printable.h"
 
 /* Records to drain between two clock readings: about 1 ms of work. */
@@ -372,6 +373,24 @@ static int handle_restart(struct gn_collector *c, uint32_t member, const struct 
 	return e < 0 ? e : begin_generation(c, member, born, err);
 }
 
+/* Handle the abnormal exit of a program that the topology expects or tolerates. */
+static int handle_crash(struct gn_collector *c, uint32_t member, const struct gn_record *r,
+			struct gn_err *err)
+{
+	const int64_t t = (int64_t)(GN_MAX(r->t, c->start) - c->start);
+	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
+	char status[GN_STATUS_TEXT], detail[2 * GN_STATUS_TEXT];
+
+	snprintf(detail, sizeof(detail), "terminated %s; %s", gn_status_text(r->crash.status, status),
+		 r->crash.expected ? "expected" : "tolerated");
+	const int e = gn_store_action(c->store, t, "crash", name, detail, err);
+
+	if (e < 0 || r->crash.restarts || member >= c->topology->gossip.n_members)
+		return e;
+	gn_collector_ended(c, member, t, false);
+	return gn_collector_forget(c, t, err);
+}
+
 /* Store a metric sample that a program reported. */
 static int handle_sample(struct gn_collector *c, uint32_t node, const struct gn_record *r, struct gn_err *err)
 {
@@ -402,6 +421,8 @@ static int handle_record(struct gn_collector *c, uint32_t member, const struct g
 		return gn_collector_request(c, members[member], r, err);
 	case GN_RECORD_RESTART:
 		return handle_restart(c, member, r, err);
+	case GN_RECORD_CRASH:
+		return handle_crash(c, member, r, err);
 	case GN_RECORD_ARRIVAL:
 		return handle_arrival(c, member, r, err);
 	case GN_RECORD_BELIEF:

@@ -7,6 +7,7 @@
 #include "live/checks/checks.h"
 #include "live/emulation.h"
 #include "live/faults/clock_disk.h"
+#include "live/faults/programs.h"
 #include "live/node/program/process.h"
 #include "live/publish.h"
 #include "live/states.h"
@@ -405,6 +406,19 @@ static void report_programs(struct emulation *e)
 	}
 }
 
+/* Report programs that survived a fault with `expect: crash`, unless the run was cut short. */
+static void report_survivors(struct emulation *e)
+{
+	struct gn_err why;
+
+	for (uint32_t node = 0; !e->interrupted && node < e->t->n_nodes; node++) {
+		if (gn_faults_check_crashed(e->faults, node, &why) == 0)
+			continue;
+		e->failed = true;
+		e->o->on_error(e->o->context, why.text);
+	}
+}
+
 /* Report what the nodes lacked on this machine. */
 static void report_environment(struct emulation *e)
 {
@@ -523,6 +537,7 @@ static int begin(struct emulation *e, struct gn_err *err)
 		.store = e->store,
 		.start = e->start,
 		.shaper = e->o->environment.shaper,
+		.supervisors = e->supervisors,
 	};
 	int r = gn_collector_init(&e->collector, e->t, &e->nodes.shared, e->store, e->o->dir, e->start, err);
 
@@ -613,6 +628,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	r = r < 0 ? r : ended;
 	report_frozen(e, gn_nodes_stop(&e->nodes, &e->cancel));
 	report_programs(e);
+	report_survivors(e);
 	report_environment(e);
 	e->measures.of[GN_MEASURE_NODES_LOST] =
 		(struct gn_measure){ .value = e->lost, .detail = e->lost_node };

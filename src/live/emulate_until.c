@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides when a live run ends, according to the keys `duration` and `until`. */
 #include "live/emulation.h"
+#include "live/faults/programs.h"
 
 #define SETTLE_TIMEOUT (2 * GN_SEC) /* wait for the links to empty after the schedule, plus their delay */
 
@@ -50,7 +51,8 @@ static bool is_done(struct emulation *e)
 	const bool were_empty = e->links_empty;
 	struct gn_err ignored;
 
-	if (!gn_live_commands_are_done(e->commands) || has_running_programs(e))
+	if (!gn_live_commands_are_done(e->commands) || has_running_programs(e) ||
+	    gn_faults_await_crash(e->faults))
 		return false;
 	if (!e->schedule_done)
 		e->schedule_done = gn_now();

@@ -305,7 +305,7 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 		r = shape(s, gn_action_place(a, i), a->fields);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_DOWN && i < a->n_targets; i++)
 		gn_sim_network_down(gn_sim_events_network(s), a->targets[i],
-				    gn_active_fault_at(f, kind, a->targets[i]) != NULL);
+				    gn_active_faults_link_down(f, a->targets[i]));
 	gn_sim_beliefs_network(s, a);
 	return r;
 }
@@ -341,10 +341,28 @@ static void act_on_member(struct gn_simulation *s, const struct gn_action *a, ui
 		return;
 	}
 }
-/* Simulated nodes use no CPU or memory, so limits on these have no effect. */
+
+/* Simulated nodes use no CPU or memory and keep no connections, so faults of these have no effect. */
 static const char *note_of(const struct gn_action *a, const char *note)
 {
-	return a->what == GN_ACTION_CPU || a->what == GN_ACTION_MEMORY ? "no effect in virtual time" : note;
+	return a->what == GN_ACTION_CPU || a->what == GN_ACTION_MEMORY ||
+			       a->what == GN_ACTION_RESET_CONNECTIONS
+		       ? "no effect in virtual time"
+		       : note;
+}
+
+/* The links of a router are down while it has no power. For a host, a power loss is only a kill. */
+static void switch_router(struct gn_simulation *s, const struct gn_action *a, uint32_t node)
+{
+	const struct gn_node *n = &s->t->nodes[node];
+
+	for (uint32_t i = 0; i < n->n_ports; i++) {
+		const uint32_t link = s->t->ports[n->first_port + i].link;
+
+		gn_sim_network_down(gn_sim_events_network(s), link,
+				    gn_active_faults_link_down(s->faults->in_force, link));
+	}
+	gn_sim_beliefs_network(s, a);
 }
 
 static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a)
@@ -357,7 +375,10 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a)
 			return gn_fail(s->err, change, "out of memory for the schedule");
 		gn_sim_write_action(s, a, a->targets[i], note_of(a, note));
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], (enum gn_node_change)change);
-		act_on_member(s, a, gn_member_of(s->t, a->targets[i]), (enum gn_node_change)change);
+		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)
+			act_on_member(s, a, gn_member_of(s->t, a->targets[i]), (enum gn_node_change)change);
+		if (gn_switches_power(a) && s->t->nodes && gn_forwards(s->t->nodes[a->targets[i]].kind))
+			switch_router(s, a, a->targets[i]);
 	}
 	return 0;
 }

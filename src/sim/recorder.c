@@ -79,10 +79,20 @@ static int write_totals(struct gn_simulation *s, const struct total *rows, size_
 	return r;
 }
 
+static bool targets_router(const struct gn_topology *t, const struct gn_action *a)
+{
+	for (uint32_t i = 0; t->nodes && i < a->n_targets; i++)
+		if (gn_forwards(t->nodes[a->targets[i]].kind))
+			return true;
+	return false;
+}
+
 static bool was_cut(const struct gn_simulation *s)
 {
 	for (uint32_t i = 0; i < s->t->n_actions && s->t->actions[i].at <= s->in.now; i++) {
 		if (s->t->actions[i].what >= GN_ACTION_DOWN && s->t->actions[i].what <= GN_ACTION_HEAL)
+			return true;
+		if (s->t->actions[i].what == GN_ACTION_POWER_OFF && targets_router(s->t, &s->t->actions[i]))
 			return true;
 	}
 	return false;

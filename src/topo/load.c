@@ -7,6 +7,7 @@
 #include "proto/proto.h"
 #include "topo/clients/client.h"
 #include "topo/planning.h"
+#include "topo/schedule/crashes.h"
 #include "topo/states.h"
 #include "topo/variables.h"
 #include "topo/load_text.h"
@@ -106,7 +107,7 @@ static int run_steps(struct gn_planning *p)
 		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
 		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
 		gn_planning_configured, gn_planning_capture, gn_planning_checks,    gn_planning_pairs,
-		gn_planning_variables,
+		gn_planning_variables,	gn_planning_power,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,

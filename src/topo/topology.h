@@ -186,6 +186,12 @@ enum gn_action_what {
 	GN_ACTION_RESTART,   /* start the process with empty state; no effect if it is running */
 	GN_ACTION_PAUSE,     /* suspend the process; incoming datagrams queue in its socket buffer */
 	GN_ACTION_RESUME,    /* undo GN_ACTION_PAUSE */
+	GN_ACTION_POWER_OFF, /* like GN_ACTION_KILL, but the node also goes silent and loses its connections
+			      */
+	GN_ACTION_POWER_ON,  /* undo GN_ACTION_POWER_OFF */
+	/* Reset the TCP connections with @peers on the port @value; without these, all connections. */
+	GN_ACTION_RESET_CONNECTIONS,
+	GN_ACTION_SIGNAL,    /* send the signal @value to the program */
 	GN_ACTION_DROP_NEXT, /* the process ignores the next @value incoming datagrams */
 	GN_ACTION_CPU,	     /* limit the process to @value millionths of a CPU; 0 removes the limit */
 	GN_ACTION_MEMORY,    /* limit the process to @value bytes of memory; 0 removes the limit */
@@ -216,6 +222,8 @@ struct gn_action {
 	bool chooses;
 	const struct gn_selection *selection;
 	const struct gn_choice *choice;
+	bool wipes;	    /* the program's next start begins with empty private directories */
+	bool expects_crash; /* the program must exit abnormally after this action */
 	/*
 	 * The targets depend on the action. SET and RESET have link directions (2 * link + direction), or
 	 * no targets in an ideal network. DOWN and UP have links. PARTITION, CUT, UNCUT, HEAL and an action
@@ -233,6 +241,8 @@ struct gn_action {
 	/* For SET and RESET between hosts that have no link in a topology with links; see pair_rules.h. */
 	const struct gn_pair_rule *rule;
 	const struct gn_sides *sides; /* for PARTITION and CUT; see schedule/reachability.h */
+	const uint32_t *peers;	      /* node IDs, for RESET_CONNECTIONS */
+	uint32_t n_peers;
 	uint64_t value;
 	/* For CLOCK and DISK, the fault (topo/clock_disk.h); NULL if the action ends all faults of its kind.
 	 */
@@ -275,6 +285,10 @@ static inline const char *gn_action_name(enum gn_action_what what)
 		[GN_ACTION_RESTART] = "restart",
 		[GN_ACTION_PAUSE] = "pause",
 		[GN_ACTION_RESUME] = "resume",
+		[GN_ACTION_POWER_OFF] = "power-off",
+		[GN_ACTION_POWER_ON] = "power-on",
+		[GN_ACTION_RESET_CONNECTIONS] = "reset-connections",
+		[GN_ACTION_SIGNAL] = "signal",
 		[GN_ACTION_DROP_NEXT] = "drop-next",
 		[GN_ACTION_CPU] = "cpu",
 		[GN_ACTION_MEMORY] = "memory",

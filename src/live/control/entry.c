@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* The arguments that a verb takes. */
-enum form { LINK, PARTS, SETS, NOTHING, NODES, AMOUNT };
+enum form { LINK, PARTS, SETS, NOTHING, NODES, AMOUNT, SIGNAL };
 
 static const struct verb {
 	const char *name;
@@ -22,9 +22,13 @@ static const struct verb {
 	{ "heal", NOTHING, "", "remove all partitions and cuts" },
 	{ "kill", NODES, "n1 n2 for=3s", "kill the processes of nodes" },
 	{ "leave", NODES, "n1", "make nodes leave gracefully" },
-	{ "restart", NODES, "n1", "restart nodes with empty state" },
+	{ "restart", NODES, "n1 wipe=true", "restart nodes; wipe deletes their files" },
 	{ "pause", NODES, "n1 for=500ms", "suspend the processes of nodes" },
 	{ "resume", NODES, "n1", "resume paused nodes" },
+	{ "power-off", NODES, "n1 for=3s", "cut the power of nodes: no FIN, no RST" },
+	{ "power-on", NODES, "n1", "restore the power of nodes" },
+	{ "reset-connections", NODES, "n1 peer=n2 port=80", "reset the TCP connections of nodes" },
+	{ "signal", SIGNAL, "HUP n1", "send a signal to the programs of nodes" },
 	{ "churn", NODES, "n every=1s down_for=5s", "kill and restart nodes one at a time" },
 	{ "drop-next", AMOUNT, "3 n1", "make nodes drop their next datagrams" },
 	{ "cpu", AMOUNT, "10% n1", "limit the CPU time of nodes" },
@@ -36,7 +40,8 @@ static const struct verb {
 void gn_entry_print_verbs(FILE *f)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(verbs); i++)
-		fprintf(f, "  %-9s %-31s %s\n", verbs[i].name, verbs[i].example, verbs[i].help);
+		fprintf(f, "  %-9s %-*s %s\n", verbs[i].name, 40 - GN_MAX((int)strlen(verbs[i].name), 9),
+			verbs[i].example, verbs[i].help);
 }
 
 static const char *verb_name(const void *context, size_t i)
@@ -81,13 +86,16 @@ static void write_lists(FILE *f, char **arguments, int n, bool brackets)
 
 static int write_arguments(FILE *f, const struct verb *v, char **arguments, int n, struct gn_err *err)
 {
-	const int needed = v->form == NOTHING ? 0 : v->form == AMOUNT || v->form == SETS ? 2 : 1;
+	const int needed = v->form == NOTHING					       ? 0
+			   : v->form == AMOUNT || v->form == SIGNAL || v->form == SETS ? 2
+										       : 1;
 
 	if (n < needed || (n > needed && (v->form == NOTHING || v->form == LINK || v->form == SETS)))
 		return gn_fail(err, -EINVAL, "fault: %s takes %s; see gossipnet fault --help", v->name,
 			       v->form == NOTHING  ? "no arguments"
 			       : v->form == LINK   ? "one link"
 			       : v->form == SETS   ? "two comma-separated sets of nodes"
+			       : v->form == SIGNAL ? "a signal and at least one node"
 			       : v->form == AMOUNT ? "an amount and at least one node"
 						   : "at least one node");
 	fprintf(f, "%s: ", v->name);
@@ -98,6 +106,7 @@ static int write_arguments(FILE *f, const struct verb *v, char **arguments, int 
 		fprintf(f, "true");
 		return 0;
 	case AMOUNT:
+	case SIGNAL:
 		fprintf(f, "%s, node: ", arguments[0]);
 		arguments++;
 		n--;

@@ -31,7 +31,8 @@ static int write_rows(struct gn_live_faults *c, const struct queued *q, const st
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < n; i++) {
-		const char *parts[] = { a->detail, rows[i].note, q->manual ? "by hand" : "" };
+		const char *parts[] = { a->detail, rows[i].outcome, rows[i].note,
+					q->manual ? "by hand" : "" };
 		GN_CLEANUP(gn_free_p) char *detail = gn_strdup("");
 
 		for (size_t k = 0; k < GN_ARRAY_LEN(parts) && detail; k++) {
@@ -71,7 +72,9 @@ static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const 
 static bool is_stamped_before(const struct gn_action *a)
 {
 	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_UNCUT ||
-	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE;
+	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE ||
+	       a->what == GN_ACTION_POWER_ON || a->what == GN_ACTION_RESET_CONNECTIONS ||
+	       a->what == GN_ACTION_SIGNAL;
 }
 
 /* Execute an action on the network, or on its target node @i. */
@@ -101,13 +104,18 @@ static int record_true_state(struct gn_live_faults *c, const struct gn_action *a
 		return 0;
 	if (c->instant_planned != a->at) {
 		c->instant_planned = a->at;
-		c->instant_recorded = a->what == GN_ACTION_RESTART ? a->at : (gn_time)rows[0].t;
+		c->instant_recorded = a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON
+					      ? a->at
+					      : (gn_time)rows[0].t;
 	}
 	const gn_time t = c->instant_recorded;
 
 	for (uint32_t i = 0; r == 0 && targets_nodes(a) && i < a->n_targets; i++)
 		r = gn_presence_act(&o->presence, c->in_force, a, a->targets[i], rows[i].change, t, err);
-	return r ? r : gn_presence_repartition(&o->presence, targets_nodes(a) ? NULL : c->in_force, t, err);
+	return r ? r
+		 : gn_presence_repartition(&o->presence,
+					   targets_nodes(a) && !gn_switches_power(a) ? NULL : c->in_force, t,
+					   err);
 }
 
 /* Stop counting a stopped member, even if its process has not exited yet. This is slow, so all signals are
@@ -115,7 +123,8 @@ static int record_true_state(struct gn_live_faults *c, const struct gn_action *a
 static void stop_counting(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			  const struct action_result *row)
 {
-	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE) && !*row->note)
+	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE || a->what == GN_ACTION_POWER_OFF) &&
+	    !*row->note)
 		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, a->targets[i]), row->t, false);
 }
 
@@ -297,7 +306,10 @@ static int prepare_one(struct gn_live_faults *c, gn_time until, struct gn_err *e
 	for (size_t i = c->next; r == 0 && i < c->n && c->o.start + c->queue[i].at < until; i++) {
 		const struct gn_action *a = c->queue[i].action;
 
-		for (uint32_t k = 0; r == 0 && a->what == GN_ACTION_RESTART && k < a->n_targets; k++)
+		for (uint32_t k = 0;
+		     r == 0 && (a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON) &&
+		     k < a->n_targets;
+		     k++)
 			r = gn_nodes_prepare(c->o.nodes, a->targets[k], c->o.network, err);
 	}
 	return r;
@@ -444,6 +456,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->queue);
 	free(c->shapes);
 	gn_fault_log_free(c->log);
+	free(c->crashes);
 	gn_active_faults_free(c->in_force);
 	free(c);
 	return NULL;

@@ -5,6 +5,7 @@
 #define GN_LIVE_FAULTS_FAULTS_H
 
 #include "live/process/cgroups.h"
+#include "live/process/command_supervisors.h"
 #include "live/collector.h"
 #include "live/fidelity/verdict.h"
 #include "live/process/processes.h"
@@ -23,6 +24,7 @@ struct gn_live_faults_options {
 	struct gn_store *store;
 	gn_time start; /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
+	struct gn_supervisors *supervisors; /* of the scheduled commands */
 };
 
 /* Create the fault injector. The caller releases it with gn_live_faults_free(), which accepts NULL and

@@ -33,6 +33,7 @@ struct gn_live_faults {
 	gn_time instant_planned, instant_recorded;
 	struct gn_measure lateness;
 	struct gn_manual_taps taps;
+	struct gn_expected_crash *crashes; /* by node; NULL until an action expects a crash */
 };
 
 /* The result of an action on one node, or on the network. */
@@ -40,6 +41,7 @@ struct action_result {
 	int64_t t;
 	const char *note; /* why the action had no effect, or "" */
 	enum gn_node_change change;
+	char outcome[64]; /* what the action did, such as "3 connections", or "" */
 };
 
 /* Return the time since the start of the run, in ns. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions that change the shaping of links and paths, or cut them. */
 #include "live/faults/injector.h"
+#include "live/faults/power.h"
 #include "live/shaping.h"
 #include "topo/warnings/replaced_partitions.h"
 #include "util/log.h"
@@ -121,7 +122,7 @@ static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct
 		uint32_t n = 0;
 
 		for (uint32_t i = 0; i < a->n_targets; i++)
-			if (down == (gn_active_fault_at(c->in_force, GN_FAULT_DOWN, a->targets[i]) != NULL))
+			if (down == gn_faults_link_is_down(c, a->targets[i]))
 				links[n++] = a->targets[i];
 		if (n)
 			r = gn_network_down(c->o.network, links, n, down, err);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on the processes of a node. */
 #include "live/faults/injector.h"
+#include "live/faults/power.h"
+#include "live/faults/programs.h"
+#include "live/net/connections.h"
 
 static const char *name_of(const struct gn_live_faults *c, uint32_t node)
 {
@@ -23,9 +26,13 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 {
 	const gn_time born = c->o.start + a->at;
 
+	if (!c->o.nodes->processes[node].type) /* power-on also applies to a node without a process */
+		return 0;
 	gn_nodes_finish(c->o.nodes, node);
-	int r = gn_collector_restarted(c->o.collector, gn_member_of(c->o.topology, node), born, err);
+	int r = gn_faults_order(c, a, node, err);
 
+	if (r == 0)
+		r = gn_collector_restarted(c->o.collector, gn_member_of(c->o.topology, node), born, err);
 	if (r == 0)
 		r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
 	if (r == 0)
@@ -46,28 +53,63 @@ static int limit(struct gn_live_faults *c, enum gn_fault_kind kind, uint32_t nod
 	return r;
 }
 
+/* Start a node again whose processes no fault has stopped. */
+static int replace_processes(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			     struct action_result *row, struct gn_err *err)
+{
+	const uint32_t member = gn_member_of(c->o.topology, node);
+
+	row->note = "";
+	row->change = GN_NODE_STARTS;
+	gn_faults_end_expectation(c, node);
+	gn_nodes_kill(c->o.nodes, node);
+	gn_collector_ended(c->o.collector, member, elapsed(c), false);
+	const int r = gn_belief_log_exited(c->o.collector->beliefs, a->at, member, err);
+
+	return r < 0 ? r : restart(c, a, node, err);
+}
+
+static int reset_connections(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			     struct action_result *row, struct gn_err *err)
+{
+	const struct gn_connection_filter filter = { a->peers, a->n_peers, (uint16_t)a->value };
+	struct gn_reset_counts n;
+	const int r = gn_connections_reset(c->o.network, node, &filter, &n, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "node %s", name_of(c, node));
+	if (n.out_of_reach)
+		snprintf(row->outcome, sizeof(row->outcome), "%u reset, %u out of reach", n.reset,
+			 n.out_of_reach);
+	else if (n.reset)
+		snprintf(row->outcome, sizeof(row->outcome), "%u reset", n.reset);
+	else
+		row->note = "no effect: it has no such connection";
+	return 0;
+}
+
 /* Execute an action that does not start, stop, pause or resume the node according to the active faults. */
 static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			    struct action_result *row, struct gn_err *err)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 
+	/* Restart a process that crashed or exited normally, or whose data is to be wiped. */
+	if (a->what == GN_ACTION_RESTART && !gn_active_fault_at(c->in_force, kind, node) &&
+	    (a->wipes || gn_nodes_lacks_process(c->o.nodes, node)))
+		return replace_processes(c, a, node, row, err);
+	/* A node that another fault keeps stopped is wiped when it starts. */
+	const int r = gn_faults_order(c, a, node, err);
+
+	if (r < 0)
+		return r;
 	if (kind == GN_FAULT_CPU || kind == GN_FAULT_MEMORY)
 		return limit(c, kind, node, err);
-	if (a->what == GN_ACTION_DROP_NEXT && !gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value))
+	if (a->what == GN_ACTION_RESET_CONNECTIONS)
+		return reset_connections(c, a, node, row, err);
+	if ((a->what == GN_ACTION_DROP_NEXT && !gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value)) ||
+	    (a->what == GN_ACTION_SIGNAL && !gn_faults_signal(c, node, (int)a->value)))
 		row->note = "no effect: it does not run";
-	/* Restart a process that crashed or exited normally. */
-	if (a->what == GN_ACTION_RESTART && !gn_active_fault_at(c->in_force, kind, node) &&
-	    gn_nodes_lacks_process(c->o.nodes, node)) {
-		row->note = "";
-		row->change = GN_NODE_STARTS;
-		gn_nodes_kill(c->o.nodes, node);
-		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, node), elapsed(c), false);
-		const int r = gn_belief_log_exited(c->o.collector->beliefs, a->at,
-						   gn_member_of(c->o.topology, node), err);
-
-		return r < 0 ? r : restart(c, a, node, err);
-	}
 	return 0;
 }
 
@@ -76,12 +118,21 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 {
 	struct gn_nodes *n = c->o.nodes;
 	const uint32_t node = a->targets[i];
+	const bool was_off = gn_active_faults_powered_off(c->in_force, node);
 	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
 	bool done = true;
 
 	if (change < 0)
 		return gn_fail(err, change, "out of memory");
 	row->change = (enum gn_node_change)change;
+	if (row->change == GN_NODE_STOPS)
+		gn_faults_end_expectation(c, node);
+	if (was_off != gn_active_faults_powered_off(c->in_force, node)) {
+		const int r = (was_off ? gn_faults_power_on : gn_faults_power_off)(c, node, err);
+
+		if (r < 0 || !was_off)
+			return r < 0 ? gn_wrap(err, r, "node %s", name_of(c, node)) : 0;
+	}
 	switch (row->change) {
 	case GN_NODE_UNCHANGED:
 		return act_on_unchanged(c, a, node, row, err);
@@ -98,6 +149,6 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 		break;
 	}
 	if (!done) /* the process has already died */
-		*row = (struct action_result){ row->t, "no effect: it does not run", GN_NODE_UNCHANGED };
+		*row = (struct action_result){ .t = row->t, .note = "no effect: it does not run" };
 	return 0;
 }

@@ -14,6 +14,7 @@
 #include "live/netlink/netlink.h"
 #include "live/netlink/nft.h"
 #include "live/netlink/request_ethernet.h"
+#include "live/netlink/tcp_sockets.h"
 #include "live/shaper/cut.h"
 #include "live/shaper/qdisc.h"
 #include "topo/check.h"
@@ -185,6 +186,13 @@ static int probe_ipv6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 		       : 0;
 }
 
+static int probe_socket_diag(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
+{
+	GN_CLEANUP(gn_tcp_sockets_done) struct gn_tcp_sockets sockets = GN_TCP_SOCKETS_NONE;
+
+	return gn_tcp_sockets_read(&sockets, GN_TCP_CONNECTED, err);
+}
+
 static int probe_packet(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
@@ -207,6 +215,7 @@ enum {
 	IPV6,
 	FIREWALL,
 	RSTP,
+	SOCKET_DIAG,
 	PACKET
 };
 
@@ -231,6 +240,8 @@ static const struct gn_feature features[] = {
 	[FIREWALL] = { "legacy iptables", "masquerade, forward and drop",
 		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW", probe_firewall },
 	[RSTP] = { "macvlan and tun", "stp: rstp", "CONFIG_MACVLAN, CONFIG_TUN", probe_rstp },
+	[SOCKET_DIAG] = { "TCP socket monitoring", "power-off and reset-connections", "CONFIG_INET_DIAG",
+			  probe_socket_diag },
 	[PACKET] = { "packet sockets", "the userspace shaper", "CONFIG_PACKET", probe_packet },
 };
 
@@ -314,9 +325,19 @@ static bool is_shared(const struct gn_topology *t)
 bool gn_network_needs_ebpf(const struct gn_topology *t)
 {
 	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].sides)
+		if (t->actions[i].what == GN_ACTION_DOWN || t->actions[i].sides ||
+		    t->actions[i].what == GN_ACTION_POWER_OFF)
 			return true;
 	return t->capture || gn_any_check_pings(t);
+}
+
+static bool ends_connections(const struct gn_topology *t)
+{
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].what == GN_ACTION_POWER_OFF ||
+		    t->actions[i].what == GN_ACTION_RESET_CONNECTIONS)
+			return true;
+	return false;
 }
 
 static bool has_bridge_with_vlans(const struct gn_topology *t)
@@ -345,6 +366,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
 		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
 		[RSTP] = gn_rstp_any_uses_ovs(t),
+		[SOCKET_DIAG] = ends_connections(t),
 		[PACKET] = !in_kernel,
 	};
 	struct gn_err missing = { "" };

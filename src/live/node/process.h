@@ -91,6 +91,10 @@ struct gn_process_type {
 	 * finishes. */
 	bool (*is_done)(void *common, uint32_t node);
 
+	/* Return whether the topology expects or tolerates that the process exited with the wait() @status,
+	 * and if so, log it. NULL if no exit is accepted. */
+	bool (*accepts_exit)(void *common, uint32_t node, int status);
+
 	/* Copy the error message of the node's process to @ret. The text is untrusted and may be empty. */
 	void (*get_error)(void *common, uint32_t node, char *ret, size_t size);
 

@@ -30,6 +30,7 @@ enum gn_record_type {
 	GN_RECORD_NOTICE,     /* a program's supervisor noticed something about an event */
 	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
 	GN_RECORD_STATE,      /* a state of a program has changed */
+	GN_RECORD_CRASH,      /* a program exited abnormally, and the topology expects or tolerates that */
 };
 
 /* The first four values are reasons why naming an event did not inform a node, the most telling first. */
@@ -69,6 +70,11 @@ struct gn_record {
 			uint32_t event;
 			uint32_t what; /* enum gn_notice */
 		} notice;
+		struct {
+			int32_t status;	  /* from wait() */
+			uint8_t expected; /* 0: only tolerated */
+			uint8_t restarts; /* 1: the supervisor starts the program again */
+		} crash;
 		struct gn_belief belief;
 		struct __attribute__((packed)) {
 			uint64_t offset; /* position of the line in the node's output file */
@@ -151,7 +157,7 @@ struct gn_counters {
 };
 
 /* Fault injection settings that the main process passes to one node through shared memory. The node only
- * reads them, except that it decrements .drop_next. */
+ * reads them, except that it decrements .drop_next and clears .wipe and .expect_crash. */
 struct gn_orders {
 	/* End of the node's last pause (CLOCK_MONOTONIC). A timer that expired during the pause counts as
 	 * late only from this time. */
@@ -159,6 +165,8 @@ struct gn_orders {
 	_Atomic uint64_t restarted_at; /* time of the last restart, CLOCK_MONOTONIC; 0 if there was none */
 	_Atomic uint32_t drop_next;    /* number of received datagrams still to drop */
 	_Atomic uint32_t leave;	       /* 1 if SIGTERM means a graceful leave from the cluster */
+	_Atomic uint32_t wipe;	       /* 1 until a supervisor has emptied the private directories */
+	_Atomic uint32_t expect_crash; /* 1 until the program has exited abnormally */
 	/* Number of restarts so far, and a futex: a process forked in advance for a restart waits until
 	 * this reaches its own number. */
 	_Atomic uint32_t generation;

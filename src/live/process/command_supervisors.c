@@ -8,6 +8,8 @@
 #include "util/priority.h"
 #include "util/spawn.h"
 
+#define POWER_TIMEOUT GN_SEC /* limit for a supervisor to make room in its socket */
+
 enum { STARTING_MAX = 16 }; /* supervisors that start concurrently; signals are handled between batches */
 
 struct supervisor {
@@ -36,6 +38,18 @@ uint32_t gn_supervisors_left(const struct gn_supervisors *k)
 bool gn_supervisors_run(struct gn_supervisors *k, uint32_t node, uint32_t command)
 {
 	return send(k->of[node].socket, &command, sizeof(command), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+}
+
+int gn_supervisors_switch_power(struct gn_supervisors *k, uint32_t node, bool on, struct gn_err *err)
+{
+	const int socket = k->of[node].socket;
+
+	if (!k->of[node].pid)
+		return 0;
+	gn_wait_for(socket, POLLOUT, gn_now() + POWER_TIMEOUT);
+	return gn_supervisors_run(k, node, on ? GN_REQUEST_POWER_ON : GN_REQUEST_POWER_OFF)
+		       ? 0
+		       : gn_fail(err, -ETIMEDOUT, "its command supervisor process does not respond");
 }
 
 /* Receive and validate a report. A supervisor has the privileges of its commands, and is equally

@@ -32,6 +32,10 @@ int gn_supervisors_fd(const struct gn_supervisors *k);
  * false if the request cannot be sent now. */
 bool gn_supervisors_run(struct gn_supervisors *k, uint32_t node, uint32_t command);
 
+/* Tell the supervisor of @node, if there is one, that the node has lost or regained its power. A node without
+ * power loses its commands and starts none. */
+int gn_supervisors_switch_power(struct gn_supervisors *k, uint32_t node, bool on, struct gn_err *err);
+
 /* Read one status report about a shell command from any node's supervisor, without blocking. @ret_node
  * receives the node. Return: 1 if a report was read; 0 if there is none; -ECHILD if a supervisor died. */
 int gn_supervisors_read(struct gn_supervisors *k, uint32_t *ret_node, struct gn_command_report *ret,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/process/commands.h"
 
+#include "live/faults/programs.h"
+
 #define STOP_TIMEOUT  (10 * GN_SEC) /* supervisors kill commands that need more than a second to stop */
 #define ABORT_TIMEOUT GN_SEC	    /* limit for the reports of commands that were killed */
-#define RETRY_DELAY   (5 * GN_MSEC) /* retry delay when a supervisor's socket is full */
+#define RETRY_DELAY   (5 * GN_MSEC) /* while a supervisor's socket is full, or its node is being wiped */
 #define READ_BUDGET   (2 * GN_MSEC)
 
 enum stage { STAGE_AWAITED, STAGE_READY, STAGE_WRITTEN };
@@ -122,6 +124,7 @@ static void start_command(struct gn_live_commands *c, uint32_t i)
 	struct command *command = &c->of[i];
 
 	while (command->started < plan->n_nodes &&
+	       !gn_faults_is_wiping(c->o.faults, plan->nodes[command->started]) &&
 	       gn_supervisors_run(c->o.supervisors, plan->nodes[command->started], i))
 		command->started++;
 	command->due = command->started < plan->n_nodes ? gn_now() + RETRY_DELAY : GN_NEVER;

@@ -109,6 +109,16 @@ bool gn_nodes_kill(struct gn_nodes *n, uint32_t node)
 	return end(n, node, SIGKILL);
 }
 
+void gn_nodes_kill_leaving(struct gn_nodes *n, uint32_t node)
+{
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
+		if (!p->pid || !p->ending)
+			continue;
+		send_signal(p, node, SIGKILL);
+		p->paused = false;
+	}
+}
+
 bool gn_nodes_leave(struct gn_nodes *n, uint32_t node)
 {
 	return end(n, node, SIGTERM);
@@ -185,7 +195,7 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 {
 	struct gn_node_process *p = &n->processes[node]; /* programs have no standby process */
 
-	if (p->pid || p->standby || !p->type->begin)
+	if (!p->type || p->pid || p->standby || !p->type->begin)
 		return 0;
 	pid_t pid = fork_process(n, node, p, true, net, err);
 

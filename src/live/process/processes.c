@@ -183,6 +183,14 @@ static bool is_standby(struct gn_nodes *n, struct gn_node_process *p, pid_t pid)
 	return true;
 }
 
+/* Return: whether the exit is no error, because a fault caused it or the topology accepts it. */
+static bool record_exit(struct gn_nodes *n, uint32_t node, struct gn_node_process *p, int status)
+{
+	if (!p->ending && p->type->accepts_exit)
+		p->ending = p->type->accepts_exit(p->common, node, status);
+	return gn_nodes_record_exit(n, p);
+}
+
 int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 {
 	int status;
@@ -196,7 +204,7 @@ int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 		gn_fork_servers_sync(n);
 		struct gn_node_process *p = process_of(n, pid, &node);
 
-		if (!p || is_standby(n, p, pid) || gn_nodes_record_exit(n, p))
+		if (!p || is_standby(n, p, pid) || record_exit(n, node, p, status))
 			continue;
 		if (err)
 			describe_death(n, node, p, status, err);

@@ -112,6 +112,9 @@ int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err);
 /* Kill the processes of @node, as an injected fault. Return: false if none is running. */
 bool gn_nodes_kill(struct gn_nodes *n, uint32_t node);
 
+/* Kill the processes of @node that gn_nodes_leave() has asked to exit. */
+void gn_nodes_kill_leaving(struct gn_nodes *n, uint32_t node);
+
 /* Make the processes of @node leave the cluster gracefully and exit. Return: false if none is running. */
 bool gn_nodes_leave(struct gn_nodes *n, uint32_t node);
 

@@ -43,7 +43,8 @@ int gn_presence_act(struct gn_presence *p, const struct gn_active_faults *f, con
 	switch (change) {
 	case GN_NODE_UNCHANGED:
 		/* a kill ends a paused member that was waiting to leave */
-		if (a->what == GN_ACTION_KILL && p->absence[member] == GN_PAUSED)
+		if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_POWER_OFF) &&
+		    p->absence[member] == GN_PAUSED)
 			return gn_presence_set(p, t, member, GN_KILLED, err);
 		break;
 	case GN_NODE_STOPS:

@@ -71,6 +71,8 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
 	case GN_ACTION_KILL:
 	case GN_ACTION_LEAVE:
 	case GN_ACTION_RESTART:
+	case GN_ACTION_POWER_OFF:
+	case GN_ACTION_POWER_ON:
 		return GN_FAULT_STOPPED;
 	case GN_ACTION_PAUSE:
 	case GN_ACTION_RESUME:
@@ -84,6 +86,8 @@ enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
 	case GN_ACTION_DISK:
 		return GN_FAULT_DISK;
 	case GN_ACTION_DROP_NEXT:
+	case GN_ACTION_RESET_CONNECTIONS:
+	case GN_ACTION_SIGNAL:
 		break;
 	}
 	return GN_FAULT_KINDS;
@@ -94,7 +98,13 @@ static bool ends_all(const struct gn_action *a)
 	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK)
 		return !a->clock_disk;
 	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_RESTART ||
-	       a->what == GN_ACTION_RESUME;
+	       a->what == GN_ACTION_RESUME || a->what == GN_ACTION_POWER_ON;
+}
+
+/* A power loss stops a node as a kill does, but neither overrides or ends the other. */
+static bool is_power_loss(const struct gn_fault *fault)
+{
+	return fault->what == GN_ACTION_POWER_OFF;
 }
 
 /* Return the index of the most recent fault of @kind at a target, or NO_FAULT. */
@@ -146,7 +156,8 @@ static uint32_t *find_similar(struct gn_active_faults *f, uint32_t *link, const 
 	for (; *link != NO_FAULT; link = &f->all[*link].before) {
 		const struct gn_fault *listed = &f->all[*link].fault;
 
-		if (listed->fields == fault->fields && !listed->value == !fault->value)
+		if (listed->fields == fault->fields && !listed->value == !fault->value &&
+		    is_power_loss(listed) == is_power_loss(fault))
 			break;
 	}
 	return link;
@@ -254,6 +265,17 @@ static void end_one(struct gn_active_faults *f, uint32_t *latest, uint32_t numbe
 		free_hidden(f, &f->all[*find_similar(f, latest, &(*found)->fault)], *found);
 }
 
+/* End all faults of a list that are power losses, or all that are not. */
+static void end_all(struct gn_active_faults *f, uint32_t *link, bool power_losses)
+{
+	while (*link != NO_FAULT) {
+		if (is_power_loss(&f->all[*link].fault) == power_losses)
+			drop(f, link);
+		else
+			link = &f->all[*link].before;
+	}
+}
+
 /* Apply an action to its @i-th target, or to the whole network if the action has no targets. */
 static int apply(struct gn_active_faults *f, const struct gn_action *a, uint32_t i)
 {
@@ -270,8 +292,7 @@ static int apply(struct gn_active_faults *f, const struct gn_action *a, uint32_t
 	else if (!ends_all(a))
 		return begin(f, latest, a, i);
 	else
-		while (*latest != NO_FAULT)
-			drop(f, latest);
+		end_all(f, latest, a->what == GN_ACTION_POWER_ON);
 	return 0;
 }
 
@@ -361,6 +382,36 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
 	return r ? r : apply_additive(f, a, ret_note);
 }
 
+bool gn_active_faults_powered_off(const struct gn_active_faults *f, uint32_t node)
+{
+	uint32_t k = latest_at(f, GN_FAULT_STOPPED, node);
+
+	while (k != NO_FAULT && !is_power_loss(&f->all[k].fault))
+		k = f->all[k].before;
+	return k != NO_FAULT;
+}
+
+bool gn_active_faults_link_down(const struct gn_active_faults *f, uint32_t link)
+{
+	for (int end = 0; end < 2; end++) {
+		const uint32_t node = f->t->links[link].node[end];
+
+		if (gn_active_faults_powered_off(f, node) && gn_forwards(f->t->nodes[node].kind))
+			return true;
+	}
+	return latest_at(f, GN_FAULT_DOWN, link) != NO_FAULT;
+}
+
+/* A change of the power has an effect even if the node's processes are stopped before and after it. */
+static const char *power_note(const struct gn_action *a, bool was_off, bool is_off)
+{
+	if (was_off != is_off)
+		return "";
+	if (a->what == GN_ACTION_POWER_OFF)
+		return "no effect: it has no power";
+	return is_off ? "no effect: another fault lasts" : "no effect: it has power";
+}
+
 /* Return the note that explains why an action did not change a node. The notes are stored in the `action`
  * table. */
 static const char *no_effect_note(const struct gn_action *a, bool gone, bool sleeps)
@@ -370,6 +421,7 @@ static const char *no_effect_note(const struct gn_action *a, bool gone, bool sle
 	case GN_ACTION_LEAVE:
 		return "no effect: it does not run";
 	case GN_ACTION_DROP_NEXT:
+	case GN_ACTION_SIGNAL:
 		return gone ? "no effect: it does not run" : "";
 	case GN_ACTION_RESTART:
 		return gone ? "no effect: another fault lasts" : "no effect: it runs";
@@ -389,6 +441,7 @@ int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_acti
 	const struct gn_fault *before = gn_active_fault_at(f, GN_FAULT_STOPPED, node);
 	const bool was_gone = before, leaves = before && before->paused;
 	const bool was_paused = gn_active_fault_at(f, GN_FAULT_PAUSE, node);
+	const bool was_off = gn_active_faults_powered_off(f, node);
 	int r = apply(f, a, i);
 
 	if (r < 0)
@@ -402,7 +455,7 @@ int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_acti
 		return GN_NODE_STOPS;
 	}
 	if (gone) /* the process state is unchanged, except that a kill cancels a pending leave */
-		gone->paused = leaves && a->what != GN_ACTION_KILL;
+		gone->paused = leaves && a->what != GN_ACTION_KILL && a->what != GN_ACTION_POWER_OFF;
 	if (was_gone && !gone)
 		return GN_NODE_STARTS;
 	if (was_paused && !sleeps && (!gone || gone->paused)) {
@@ -412,7 +465,8 @@ int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_acti
 	}
 	if (!was_paused && sleeps && !gone)
 		return GN_NODE_PAUSES;
-	*ret_note = no_effect_note(a, gone, sleeps);
+	*ret_note = gn_switches_power(a) ? power_note(a, was_off, gn_active_faults_powered_off(f, node))
+					 : no_effect_note(a, gone, sleeps);
 	return GN_NODE_UNCHANGED;
 }
 

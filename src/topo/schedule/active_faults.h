@@ -12,6 +12,7 @@
  *
  * Faults of different kinds are independent. For example, if a node is paused, killed and then restarted
  * while the pause is still active, its new process starts paused.
+ * A power loss and a kill are independent too: a restart ends only kills, and power-on only power losses.
  */
 #ifndef GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 #define GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
@@ -26,7 +27,7 @@ enum gn_fault_kind {
 	GN_FAULT_PARTITION, /* target: always 0 */
 	GN_FAULT_CUT,	    /* no target; see gn_active_faults_reach() */
 	GN_FAULT_PAIR,	    /* no target; see gn_active_faults_pair_rules() */
-	GN_FAULT_STOPPED,   /* killed or left; this kind and the following ones target a node */
+	GN_FAULT_STOPPED,   /* killed, left or powered off; this kind and the following ones target a node */
 	GN_FAULT_PAUSE,
 	GN_FAULT_CPU,
 	GN_FAULT_MEMORY,
@@ -67,6 +68,11 @@ struct gn_active_faults;
 /* Create a fault tracker for the topology @t, which must outlive the tracker. Return 0 or -ENOMEM. */
 int gn_active_faults_new(const struct gn_topology *t, struct gn_active_faults **ret);
 struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f);
+
+static inline bool gn_switches_power(const struct gn_action *a)
+{
+	return a->what == GN_ACTION_POWER_OFF || a->what == GN_ACTION_POWER_ON;
+}
 
 /* Return the kind of fault that an action starts or ends. */
 enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a);
@@ -120,6 +126,11 @@ const struct gn_pair_rules *gn_active_faults_pair_rules(const struct gn_active_f
 
 /* Return whether the cut or pair rule with the fault number @number is active. */
 bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t number);
+
+bool gn_active_faults_powered_off(const struct gn_active_faults *f, uint32_t node);
+
+/* Return whether @link is down, or leads to a router without power. */
+bool gn_active_faults_link_down(const struct gn_active_faults *f, uint32_t link);
 
 /* Return whether @link is down because of an injected fault that also removes the carrier at both ends
  * (`carrier: true`), as if the cable were unplugged. */

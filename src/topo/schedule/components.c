@@ -49,7 +49,7 @@ static bool has_failed(const struct gn_topology *t, const struct gn_active_fault
 	if (t->matrix && !gn_pair_is_used(t->matrix, direction))
 		return false;
 	if (gn_is_pairwise(t) ? t->call_loss_ppm == ALL_PPM
-			      : f && gn_active_fault_at(f, GN_FAULT_DOWN, direction / 2))
+			      : f && gn_active_faults_link_down(f, direction / 2))
 		return true;
 	if (f && gn_active_fault_at(f, GN_FAULT_SET, direction) &&
 	    !gn_active_faults_shape(f, direction, 0, &now, NULL))

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "topo/schedule/active_faults.h"
+#include "topo/schedule/crashes.h"
 #include "topo/load_text.h"
 #include "topo/warnings/replaced_partitions.h"
 
@@ -38,6 +39,7 @@ int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 	if (!a->ends)
 		s->drafts[s->n].action.fault = (uint32_t)s->n;
 	s->drafts[s->n].action.entry = s->entry;
+	gn_schedule_set_crash_options(s, &s->drafts[s->n].action);
 	s->drafts[s->n++].action.after = s->after;
 	if (!is_endless(s->raw))
 		gn_schedule_extend(s, a->at);
@@ -102,7 +104,13 @@ const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y)
 
 /* ---- nodes ---- */
 
-/* Resolve a name to nodes, each of which must have a process unless the action is `run`. Return their
+static bool needs_process(enum gn_verb verb)
+{
+	return verb != GN_VERB_RUN && verb != GN_VERB_POWER_OFF && verb != GN_VERB_POWER_ON &&
+	       verb != GN_VERB_RESET_CONNECTIONS;
+}
+
+/* Resolve a name to nodes, each of which must have a process if the action needs one. Return their
  * number, or 0 after an error. */
 static uint32_t resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name *ret)
 {
@@ -111,7 +119,7 @@ static uint32_t resolve_running(struct gn_schedule *s, const struct gn_field *wr
 
 	if (!gn_planning_resolve(p, written, ret))
 		return 0;
-	for (uint32_t i = 0; s->verb != GN_VERB_RUN && i < ret->count; i++) {
+	for (uint32_t i = 0; needs_process(s->verb) && i < ret->count; i++) {
 		if (gn_member_of(&p->t, ret->first + i) != GN_NONE ||
 		    (p->t.nodes && p->t.nodes[ret->first + i].program))
 			continue;
@@ -335,6 +343,13 @@ static int plan_verb(struct gn_schedule *s)
 	case GN_VERB_PAUSE:
 	case GN_VERB_RESUME:
 		return plan_process(s);
+	case GN_VERB_POWER_OFF:
+	case GN_VERB_POWER_ON:
+		return gn_schedule_power(s);
+	case GN_VERB_RESET_CONNECTIONS:
+		return gn_schedule_reset_connections(s);
+	case GN_VERB_SIGNAL:
+		return gn_schedule_signal(s);
 	case GN_VERB_DROP_NEXT:
 	case GN_VERB_CPU:
 	case GN_VERB_MEMORY:
@@ -364,7 +379,7 @@ static int check_names(struct gn_schedule *s)
 	uint32_t n;
 
 	if (verb == GN_VERB_DROP_NEXT || verb == GN_VERB_CPU || verb == GN_VERB_MEMORY ||
-	    verb == GN_VERB_RUN || verb == GN_VERB_CLOCK || verb == GN_VERB_DISK)
+	    verb == GN_VERB_RUN || verb == GN_VERB_CLOCK || verb == GN_VERB_DISK || verb == GN_VERB_SIGNAL)
 		f = &s->raw->node;
 	if (!f->at || f->bad || !f->items || verb == GN_VERB_SLEEP || verb == GN_VERB_HEAL)
 		return 0;
@@ -415,7 +430,14 @@ static int plan_entry(struct gn_schedule *s, const struct gn_raw_action *raw, bo
 
 	/* Times cannot be validated if the run's duration is invalid. */
 	good &= !raw->at.bad && !(s->p->raw && s->p->raw->duration.bad) && check_time(s);
-	return good && !raw->shape.raw.bad ? plan_times(s) : check_names(s);
+	if (!good || raw->shape.raw.bad)
+		return check_names(s);
+	const size_t first = s->n;
+	const int r = plan_times(s);
+
+	if (r == 0)
+		gn_schedule_check_crash_options(s, first);
+	return r;
 }
 
 /* Plan an entry in sequence. @next is the start time of an entry without `at`, and is advanced past this

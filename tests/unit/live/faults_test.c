@@ -13,6 +13,8 @@
 #include "live/faults/faults.c"
 #include "live/faults/network.c"
 #include "live/faults/nodes.c"
+#include "live/faults/power.c"
+#include "live/faults/programs.c"
 #include "live/fidelity/delays.c"
 #include "live/fidelity/verdict.c"
 #include "plugin/plugin.h"
@@ -66,6 +68,35 @@ int gn_network_capture(struct gn_network *net GN_UNUSED, const bool *links GN_UN
 		       struct gn_err *err GN_UNUSED)
 {
 	return -ENOSYS;
+}
+
+int gn_connections_reset(const struct gn_network *net GN_UNUSED, uint32_t node GN_UNUSED,
+			 const struct gn_connection_filter *filter GN_UNUSED, struct gn_reset_counts *ret,
+			 struct gn_err *err GN_UNUSED)
+{
+	*ret = (struct gn_reset_counts){ 0 };
+	return 0;
+}
+
+int gn_connections_forget(const struct gn_network *net GN_UNUSED, uint32_t node GN_UNUSED,
+			  bool time_wait GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+int gn_supervisors_switch_power(struct gn_supervisors *k GN_UNUSED, uint32_t node GN_UNUSED,
+				bool on GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+void gn_nodes_kill_leaving(struct gn_nodes *n GN_UNUSED, uint32_t node GN_UNUSED)
+{
+}
+
+uint32_t gn_runner_of(const struct gn_topology *t GN_UNUSED, uint32_t node)
+{
+	return node;
 }
 
 int gn_store_action(struct gn_store *s GN_UNUSED, int64_t t GN_UNUSED, const char *what, const char *target,

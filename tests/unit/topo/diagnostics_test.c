@@ -69,7 +69,8 @@ static const struct {
 	  LAN "schedule:\n  - {at: 1s}\n  - {at: 1s, kil: n1}\n  - {at: 1s, kill: n1, pause: n1}\n"
 	      "  - {at: 1s, kill: n1, loss: 5%, node: n2}\n  - {at: 1s, heal: false}\n",
 	  "t.yaml:4:5: a schedule entry needs one of these actions: set, down, up, flap, partition, "
-	  "cut, heal, kill, leave, restart, pause, resume, drop-next, cpu, memory, clock, disk, churn, run, sleep\n"
+	  "cut, heal, kill, leave, restart, pause, resume, power-off, power-on, reset-connections, signal, "
+	  "drop-next, cpu, memory, clock, disk, churn, run, sleep\n"
 	  "t.yaml:5:14: unknown key \"kil\" (did you mean \"kill\"?)\n"
 	  "t.yaml:6:24: kill and pause are separate actions; put each in its own schedule entry\n"
 	  "t.yaml:7:24: the action \"kill\" does not accept the key \"loss\"\n"

@@ -173,6 +173,8 @@ static void evaluate(struct gn_command_job *j)
 		finish(j, GN_COMMAND_ERROR, "the command could not be started");
 	else if (j->killed == GN_KILL_RUN_ENDED && !j->plan->background)
 		finish(j, GN_COMMAND_ERROR, GN_COMMAND_UNFINISHED);
+	else if (j->killed == GN_KILL_POWER_OFF && !j->plan->background)
+		finish(j, GN_COMMAND_ERROR, "the node lost power before the command finished");
 	else if (*why.text && gn_now() + 2 * RETRY_DELAY < j->report.began + j->plan->within)
 		gn_timer_set(j->loop, &j->retry, gn_now() + RETRY_DELAY);
 	else
@@ -245,7 +247,12 @@ void gn_command_job_start(struct gn_command_job *j, uint32_t command)
 	j->pipe = (struct gn_descriptor){ .fd = -1, .on_ready = on_output, .context = j };
 	j->report.command = command;
 	j->report.began = gn_now();
-	on_retry(&j->retry);
+	j->report.status = -1;
+	if (j->killed)
+		finish(j, GN_COMMAND_ERROR,
+		       "the command could not be started, because the node has no power");
+	else
+		on_retry(&j->retry);
 }
 
 void gn_command_job_reaped(struct gn_command_job *j, int status)
@@ -254,16 +261,17 @@ void gn_command_job_reaped(struct gn_command_job *j, int status)
 	gn_timer_set(j->loop, &j->deadline, GN_NEVER);
 	gn_timer_set(j->loop, &j->probe, GN_NEVER);
 	drain(j);
-	if (WIFEXITED(status) && j->killed != GN_KILL_RUN_ENDED) /* exited before SIGKILL arrived */
+	if (WIFEXITED(status) && j->killed != GN_KILL_RUN_ENDED &&
+	    j->killed != GN_KILL_POWER_OFF) /* exited before SIGKILL arrived */
 		j->killed = GN_KILL_NONE;
 	if (!j->killed)
 		j->report.status = gn_exit_status(status);
 	evaluate(j);
 }
 
-void gn_command_job_stop(struct gn_command_job *j)
+void gn_command_job_stop(struct gn_command_job *j, enum gn_job_kill_reason why)
 {
-	j->killed = GN_KILL_RUN_ENDED;
+	j->killed = why;
 	gn_timer_set(j->loop, &j->retry, GN_NEVER);
 	if (!j->pid && !j->report.ended) /* between two attempts */
 		evaluate(j);

@@ -12,14 +12,15 @@
 
 /*
  * Why an attempt to run a command was killed: it exceeded the time limit in the command's `timeout` or
- * `within` key, it did not become ready in time, or the run ended. GN_KILL_NONE means that it was not
- * killed.
+ * `within` key, it did not become ready in time, the node lost power, or the run ended. GN_KILL_NONE means
+ * that it was not killed.
  */
 enum gn_job_kill_reason {
 	GN_KILL_NONE,
 	GN_KILL_TIMEOUT,
 	GN_KILL_WITHIN,
 	GN_KILL_NOT_READY,
+	GN_KILL_POWER_OFF,
 	GN_KILL_RUN_ENDED
 };
 
@@ -39,15 +40,15 @@ struct gn_command_job {
 };
 
 /* Start the job @j, which runs the shell command with index @command in the topology. The caller sets the
- * fields of @j up to .next and zeroes the rest. */
+ * fields of @j up to .next and zeroes the rest; if it sets .killed to GN_KILL_POWER_OFF, the job fails. */
 void gn_command_job_start(struct gn_command_job *j, uint32_t command);
 
 /* Handle the exit of the job's process. @status is the wait() status. */
 void gn_command_job_reaped(struct gn_command_job *j, int status);
 
-/* Record that the command of job @j is being stopped because the run has ended. This function sends no
- * signal; the caller signals all processes afterwards. */
-void gn_command_job_stop(struct gn_command_job *j);
+/* Record that the command of job @j is being stopped because of a power loss or the end of the run. This
+ * function sends no signal; the caller signals all processes. */
+void gn_command_job_stop(struct gn_command_job *j, enum gn_job_kill_reason why);
 
 /* Return whether a command's job can be freed: its final report has been sent to the main process, and its
  * output pipe is closed. */

@@ -18,7 +18,7 @@ struct supervisor {
 	struct gn_descriptor requests, signals;
 	struct gn_timer kill_timer;
 	struct gn_command_job *jobs;
-	bool stopping;
+	bool stopping, powered_off;
 };
 
 /* Reap all exited children. Return: whether any children remain. */
@@ -46,7 +46,7 @@ static void stop(struct supervisor *sup)
 	gn_descriptor_watch(&sup->loop, &sup->requests, 0);
 	reap(sup);
 	for (struct gn_command_job *j = sup->jobs; j; j = j->next)
-		gn_command_job_stop(j);
+		gn_command_job_stop(j, GN_KILL_RUN_ENDED);
 	kill(-1, SIGTERM);
 	gn_timer_set(&sup->loop, &sup->kill_timer, gn_now() + STOP_TIMEOUT);
 }
@@ -78,11 +78,9 @@ static void free_finished_jobs(struct supervisor *sup)
 	}
 }
 
-static void on_request(struct gn_descriptor *d)
+static void start_job(struct supervisor *sup, uint32_t command)
 {
-	struct supervisor *sup = d->context;
-	uint32_t command;
-	struct gn_command_job *j = read(d->fd, &command, sizeof(command)) > 0 ? calloc(1, sizeof(*j)) : NULL;
+	struct gn_command_job *j = calloc(1, sizeof(*j));
 
 	if (!j) {
 		stop(sup);
@@ -93,7 +91,31 @@ static void on_request(struct gn_descriptor *d)
 	j->loop = &sup->loop;
 	j->next = sup->jobs;
 	sup->jobs = j;
+	j->killed = sup->powered_off ? GN_KILL_POWER_OFF : GN_KILL_NONE;
 	gn_command_job_start(j, command);
+}
+
+static void power_off(struct supervisor *sup)
+{
+	sup->powered_off = true;
+	kill(-1, SIGKILL);
+	for (struct gn_command_job *j = sup->jobs; j; j = j->next)
+		gn_command_job_stop(j, GN_KILL_POWER_OFF);
+}
+
+static void on_request(struct gn_descriptor *d)
+{
+	struct supervisor *sup = d->context;
+	uint32_t request;
+
+	if (read(d->fd, &request, sizeof(request)) <= 0)
+		stop(sup);
+	else if (request == GN_REQUEST_POWER_OFF)
+		power_off(sup);
+	else if (request == GN_REQUEST_POWER_ON)
+		sup->powered_off = false;
+	else
+		start_job(sup, request);
 }
 
 /* Do the setup that needs privileges, then drop them. */

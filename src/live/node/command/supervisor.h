@@ -19,6 +19,10 @@ enum gn_command_outcome {
 	GN_COMMAND_ERROR,  /* no result: the command could not start, or the run ended first */
 };
 
+/* Requests that take the place of a command's index. */
+#define GN_REQUEST_POWER_OFF UINT32_MAX
+#define GN_REQUEST_POWER_ON  (UINT32_MAX - 1)
+
 #define GN_COMMAND_UNFINISHED "the run ended before the command finished"
 
 /* A status message from a node's command supervisor to the main process. Only the bytes up to the NUL that

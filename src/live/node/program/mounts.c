@@ -115,6 +115,14 @@ const char *gn_private_dir_of(const char *path, const char **ret_rest)
 	return NULL;
 }
 
+const char *gn_private_dir(size_t i, const char **ret_at)
+{
+	if (i >= GN_ARRAY_LEN(private_dirs))
+		return NULL;
+	*ret_at = private_dirs[i].at;
+	return private_dirs[i].name;
+}
+
 /* ---- mounts ---- */
 
 /* If the topology file is directly in a directory like /tmp, commands keep their private /tmp and see the

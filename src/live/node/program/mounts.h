@@ -54,6 +54,10 @@ bool gn_is_below(const char *path, const char *dir);
  */
 const char *gn_private_dir_of(const char *path, const char **ret_rest);
 
+/* Return the name of the subdirectory that stores a node's @i-th private directory, or NULL after the last.
+ * @ret_at receives its path in the node. */
+const char *gn_private_dir(size_t i, const char **ret_at);
+
 /* Return the working directory of a node's program and commands, as a path inside the node. */
 const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
 

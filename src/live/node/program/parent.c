@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/wait.h>
 
 #include "live/node/enter.h"
 #include "live/node/program/mounts.h"
@@ -187,6 +188,33 @@ static bool is_done(void *common, uint32_t node)
 	return atomic_load_explicit(&slice_of(common, node)->counters.done, memory_order_acquire);
 }
 
+bool gn_program_accept_crash(const struct gn_program *program, struct gn_slice *slice, uint64_t capacity,
+			     int status, bool restarts)
+{
+	const bool expected = atomic_exchange(&slice->orders.expect_crash, 0);
+	const struct gn_record crash = { .type = GN_RECORD_CRASH,
+					 .t = gn_now(),
+					 .crash = { status, expected, restarts } };
+
+	if (!expected && program->expect != GN_EXPECT_ANY)
+		return false;
+	gn_ring_write(slice, capacity, &crash);
+	return true;
+}
+
+/* The supervisor shares the program's memory limit, so the kernel may kill it instead of the program. */
+static bool accepts_exit(void *common, uint32_t node, int status)
+{
+	const struct gn_program_common *c = common;
+	const struct gn_control *control = gn_shared_control(c->setting.shared);
+
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status) == GN_EXIT_CRASH_ACCEPTED;
+	return WTERMSIG(status) == SIGKILL && atomic_load(&control->start) && !atomic_load(&control->quiet) &&
+	       gn_program_accept_crash(c->setting.topology->nodes[node].program, slice_of(c, node),
+				       c->setting.shared->capacity, status, false);
+}
+
 /* Clear the message, so that it is reported only once. */
 static void last_words(void *common, uint32_t node, char *ret, size_t size)
 {
@@ -216,6 +244,7 @@ const struct gn_process_type gn_program_process = {
 	.go = go,
 	.signal = send_signal,
 	.is_done = is_done,
+	.accepts_exit = accepts_exit,
 	.get_error = last_words,
 	.quiet = quiet,
 };

@@ -15,6 +15,7 @@
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/api.h"
 #include "live/node/program/state_watcher.h"
+#include "live/node/program/wipe.h"
 #include "live/node/sandbox.h"
 #include "util/spawn.h"
 
@@ -106,15 +107,24 @@ static void on_end(struct gn_supervisor *k, int status)
 	k->pid = 0;
 	if (k->maelstrom)
 		gn_maelstrom_end(k->maelstrom);
-	if (k->stopping) {
+	if (k->stopping)
 		return; /* the program's children may need time to exit too */
-	} else if (p->restart == GN_RESTART_ALWAYS || (p->restart == GN_RESTART_ON_FAILURE && !succeeded)) {
+	const bool restarts =
+		p->restart == GN_RESTART_ALWAYS || (p->restart == GN_RESTART_ON_FAILURE && !succeeded);
+	const bool accepted = !succeeded && gn_supervisor_run_started(k) &&
+			      gn_program_accept_crash(p, k->own.slice, k->own.capacity, status, restarts);
+
+	if (restarts) {
 		gn_supervisor_log(k, "the program terminated %s and is being restarted",
 				  gn_status_text(status, text));
 		gn_ring_write(k->own.slice, k->own.capacity, &restarted);
 		gn_supervisor_reset_arrivals(k);
 		gn_timer_set(&k->loop, &k->restart, gn_now() + RESTART_DELAY);
-	} else if (p->expect == GN_EXPECT_EXIT_0 && succeeded) {
+	} else if (accepted) {
+		gn_supervisor_log(k, "the program terminated %s", gn_status_text(status, text));
+		k->result = GN_EXIT_CRASH_ACCEPTED;
+		k->over = true;
+	} else if (p->expect != GN_EXPECT_RUNNING && succeeded) {
 		k->done = true;
 		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 	} else {
@@ -215,6 +225,8 @@ static void on_signal(struct gn_descriptor *d)
 			continue;
 		else if (s.ssi_signo == SIGTERM)
 			stop(k);
+		else if (s.ssi_signo == (uint32_t)GN_SIGNAL_FORWARD)
+			gn_supervisor_signal_program(k, s.ssi_int);
 		else
 			pause_all(k, s.ssi_signo == SIGUSR1);
 	}
@@ -245,8 +257,8 @@ static void on_sample(struct gn_timer *timer)
 /* All signals have been blocked since the process was created. */
 static int open_loop(struct gn_supervisor *k, struct gn_err *err)
 {
-	const int signals =
-		signalfd(-1, GN_SIGSET(SIGCHLD, SIGTERM, SIGUSR1, SIGUSR2), SFD_CLOEXEC | SFD_NONBLOCK);
+	const int signals = signalfd(-1, GN_SIGSET(SIGCHLD, SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD),
+				     SFD_CLOEXEC | SFD_NONBLOCK);
 	const int r = gn_event_loop_open(&k->loop, err);
 
 	k->sample = (struct gn_timer){ .on_expire = on_sample, .context = k };
@@ -277,8 +289,14 @@ static int enter(struct gn_supervisor *k, struct gn_err *err)
 	struct gn_program_user user = { 0 };
 	const struct gn_enter e = { .netns = k->job->netns, .node = n->name, .hosts = k->common->hosts };
 	GN_CLEANUP(gn_close_p) int own = -1;
-	int r = gn_sandbox_enter(k->t, k->job->node, &e, k->common->setting.result_dir, &user, &own, err);
+	_Atomic uint32_t *wipe = &k->own.slice->orders.wipe;
+	const bool wipes = atomic_load(wipe);
+	int r = wipes ? gn_wipe_node(k->t, k->job->node, k->common->setting.result_dir, err) : 0;
 
+	if (r == 0)
+		r = gn_sandbox_enter(k->t, k->job->node, &e, k->common->setting.result_dir, &user, &own, err);
+	if (r == 0 && wipes) /* the copies of `files:` exist again */
+		atomic_store(wipe, 0);
 	if (r == 0)
 		r = gn_program_output_open(&k->output, &k->own, own, err);
 	if (r == 0)

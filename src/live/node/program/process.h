@@ -9,6 +9,12 @@
 
 extern const struct gn_process_type gn_program_process;
 
+/* The exit status of a supervisor whose program crashed as the topology expects or tolerates. */
+enum { GN_EXIT_CRASH_ACCEPTED = 3 };
+
+/* The queued signal whose value is a signal for the supervisor to pass on to its program. */
+#define GN_SIGNAL_FORWARD SIGRTMIN
+
 /* State that all program supervisors inherit from the main process. */
 struct gn_program_common {
 	struct gn_process_setting setting;
@@ -28,9 +34,16 @@ uint32_t gn_runner_of(const struct gn_topology *t, uint32_t node);
  * privileges and starts the program. It then reads the program's output, records which events reach the
  * program, publishes the node's events, and finally stops the program.
  *
- * Return: EXIT_SUCCESS, or EXIT_FAILURE with the reason in shared memory (gn_counters.failure).
+ * Return: EXIT_SUCCESS, GN_EXIT_CRASH_ACCEPTED, or EXIT_FAILURE with the reason in shared memory
+ * (gn_counters.failure).
  */
 int gn_supervisor_main(void *common, const struct gn_node_job *job);
+
+/* If the topology expects or tolerates the abnormal exit of @program with the wait() @status, log the crash
+ * in
+ * @slice and return true. Only the current writer of the slice's ring may call this. */
+bool gn_program_accept_crash(const struct gn_program *program, struct gn_slice *slice, uint64_t capacity,
+			     int status, bool restarts);
 
 /* Return whether a run of @t gives nodes directories of their own, below `nodes` in the result directory. */
 bool gn_needs_node_dirs(const struct gn_topology *t);

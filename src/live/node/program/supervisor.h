@@ -95,6 +95,11 @@ void gn_supervisor_await_ready(struct gn_supervisor *k);
 /* Notify the main process that the user's program is ready, and stop the readiness checks. */
 void gn_supervisor_notify_ready(struct gn_supervisor *k);
 
+/* ---- signal.c ---- */
+
+/* Send @signal to the program, rather than to a shell that only waits for the program. */
+void gn_supervisor_signal_program(struct gn_supervisor *k, int signal);
+
 /* ---- informed.c ---- */
 
 /* Create the pipes for the program's output, and compile the patterns that detect in that output when the

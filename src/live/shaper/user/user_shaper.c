@@ -119,6 +119,12 @@ static int divert(struct gn_user_shaper *s, struct gn_err *err)
 	return r;
 }
 
+static void mark_node(struct gn_user_shaper *s, const struct gn_node *n)
+{
+	for (uint32_t i = 0; i < n->n_ports; i++)
+		mark_link(s, s->base.t->ports[n->first_port + i].link);
+}
+
 /* Mark the directions that the topology is known to shape, cut or capture. */
 static void mark_planned(struct gn_user_shaper *s)
 {
@@ -130,6 +136,8 @@ static void mark_planned(struct gn_user_shaper *s)
 		all |= a->sides || a->rule;
 		for (uint32_t i = 0; a->what == GN_ACTION_DOWN && i < a->n_targets; i++)
 			mark_link(s, a->targets[i]);
+		for (uint32_t i = 0; a->what == GN_ACTION_POWER_OFF && i < a->n_targets; i++)
+			mark_node(s, &t->nodes[a->targets[i]]);
 	}
 	for (uint32_t d = 0; d < 2 * t->n_links; d++)
 		if (all || s->base.shapes.has_netem[d] || gn_shapes_shared_at(t, d, &way) != GN_NONE ||

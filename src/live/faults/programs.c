@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/faults/programs.h"
+
+#include <signal.h>
+
+#include "live/faults/injector.h"
+#include "live/node/program/process.h"
+
+#define CRASH_TIMEOUT (10 * GN_SEC) /* how long `until: done` waits for an expected crash */
+
+/* The latest action that expected a node to crash, or the first whose expectation was not met. */
+struct gn_expected_crash {
+	enum gn_action_what what;
+	gn_time at;
+	bool missed;
+};
+
+/* Return the orders for the supervisor of @node, or NULL if the node has no program. */
+static struct gn_orders *orders_of(const struct gn_live_faults *c, uint32_t node)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	return t->nodes[node].program ? &gn_shared_slice(&c->o.nodes->shared, gn_runner_of(t, node))->orders
+				      : NULL;
+}
+
+static bool has_supervisor(const struct gn_live_faults *c, uint32_t node)
+{
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+
+	return p->pid && !p->ending;
+}
+
+bool gn_faults_signal(struct gn_live_faults *c, uint32_t node, int signal)
+{
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+
+	return has_supervisor(c, node) && !p->type->is_done(p->common, node) &&
+	       sigqueue(p->pid, GN_SIGNAL_FORWARD, (union sigval){ .sival_int = signal }) == 0;
+}
+
+int gn_faults_order(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err)
+{
+	struct gn_orders *orders = orders_of(c, node);
+
+	/* A power-on that finds the program running must not leave a wipe behind for some later start. */
+	if (a->wipes && !has_supervisor(c, node))
+		atomic_store(&orders->wipe, 1);
+	if (!a->expects_crash)
+		return 0;
+	if (!c->crashes)
+		c->crashes = calloc(c->o.topology->n_nodes, sizeof(*c->crashes));
+	if (!c->crashes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	if (!c->crashes[node].missed)
+		c->crashes[node] = (struct gn_expected_crash){ .what = a->what, .at = a->at };
+	atomic_store(&orders->expect_crash, 1);
+	return 0;
+}
+
+void gn_faults_end_expectation(struct gn_live_faults *c, uint32_t node)
+{
+	struct gn_orders *orders = orders_of(c, node);
+
+	if (c->crashes && orders && atomic_exchange(&orders->expect_crash, 0))
+		c->crashes[node].missed = true;
+}
+
+bool gn_faults_is_wiping(const struct gn_live_faults *c, uint32_t node)
+{
+	struct gn_orders *orders = orders_of(c, node);
+
+	return orders && atomic_load(&orders->wipe) && has_supervisor(c, node);
+}
+
+bool gn_faults_await_crash(const struct gn_live_faults *c)
+{
+	for (uint32_t node = 0; c->crashes && node < c->o.topology->n_nodes; node++) {
+		struct gn_orders *orders = orders_of(c, node);
+
+		if (orders && atomic_load(&orders->expect_crash) && has_supervisor(c, node) &&
+		    elapsed(c) < (int64_t)(c->crashes[node].at + CRASH_TIMEOUT))
+			return true;
+	}
+	return false;
+}
+
+int gn_faults_check_crashed(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
+{
+	gn_faults_end_expectation(c, node);
+	if (!c->crashes || !c->crashes[node].missed)
+		return 0;
+	return gn_fail(
+		err, -ECHILD,
+		"node %s: the program was expected to crash after the action \"%s\" at %.3f s, but did not",
+		c->o.topology->nodes[node].name, gn_action_name(c->crashes[node].what),
+		(double)c->crashes[node].at / GN_SEC);
+}

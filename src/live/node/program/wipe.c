@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/node/program/wipe.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "live/node/program/mounts.h"
+#include "util/compat.h"
+
+/* A directory at this depth is moved to the top and deleted later, which bounds the stack and the
+ * descriptors. */
+enum { DEPTH_MAX = 64 };
+
+struct wipe {
+	const struct gn_program *program;
+	int top;      /* the private directory */
+	dev_t device; /* its file system */
+	bool moved;   /* a directory was moved to the top */
+};
+
+/* The node's commands keep running, and deleting one of their mount points would detach the mount. */
+static bool leads_to_mount(const struct wipe *w, const char *path)
+{
+	for (gn_strv writable = w->program->writable; *writable; writable++)
+		if (gn_is_below(*writable, path))
+			return true;
+	return gn_is_below(w->program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path);
+}
+
+static int move_to_top(struct wipe *w, int dir, const char *name)
+{
+	char unique[32];
+
+	snprintf(unique, sizeof(unique), ".wiped-%08x%08x", arc4random(), arc4random());
+	w->moved = true;
+	return renameat(dir, name, w->top, unique) < 0 ? -errno : 0;
+}
+
+static int empty_dir(struct wipe *w, int parent, const char *name, const char *path, unsigned depth);
+
+/* Delete the entry @name of @dir, whose path in the node is @dir_path. Return: 0 or -errno. */
+static int delete_entry(struct wipe *w, int dir, const char *dir_path, const char *name, unsigned depth)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir_path, name);
+	struct stat st;
+
+	if (!path || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return path ? -errno : -ENOMEM;
+	const bool stays = !S_ISLNK(st.st_mode) && leads_to_mount(w, path);
+
+	if (!S_ISDIR(st.st_mode))
+		return stays || unlinkat(dir, name, 0) == 0 ? 0 : -errno;
+	if (depth >= DEPTH_MAX && !stays)
+		return move_to_top(w, dir, name);
+	const int r = empty_dir(w, dir, name, path, depth + 1);
+
+	return r < 0 || stays || unlinkat(dir, name, AT_REMOVEDIR) == 0 ? r : -errno;
+}
+
+/* These errors mean that a command of the node has changed an entry since the wipe began. */
+static bool is_concurrent_change(int code)
+{
+	return code == -ENOENT || code == -ENOTEMPTY || code == -ENOTDIR || code == -EISDIR || code == -ELOOP;
+}
+
+static int empty_dir(struct wipe *w, int parent, const char *name, const char *path, unsigned depth)
+{
+	GN_CLEANUP(gn_close_p) int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+	int r = 0;
+
+	if (fd < 0 || fstat(fd, &st) < 0)
+		return -errno;
+	if (st.st_dev != w->device)
+		return -EXDEV;
+	DIR *dir = fdopendir(fd);
+
+	if (!dir)
+		return -errno;
+	gn_steal_fd(&fd);
+	for (const struct dirent *e; (r == 0 || is_concurrent_change(r)) && (e = readdir(dir));)
+		if (strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
+			r = delete_entry(w, dirfd(dir), path, e->d_name, depth);
+	closedir(dir);
+	return is_concurrent_change(r) ? 0 : r;
+}
+
+/* Empty the private directory that is stored at @stored and mounted at @at. Return: 0 or -errno. */
+static int empty_private_dir(const struct gn_program *program, const char *stored, const char *at)
+{
+	GN_CLEANUP(gn_close_p) int top = open(stored, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+	int r = 0;
+
+	if (top < 0 || fstat(top, &st) < 0)
+		return errno == ENOENT ? 0 : -errno; /* the program has never been started */
+	for (struct wipe w = { program, top, st.st_dev, true }; r == 0 && w.moved;) {
+		w.moved = false;
+		r = empty_dir(&w, top, ".", at, 0);
+	}
+	return r;
+}
+
+int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err)
+{
+	const char *name, *at;
+
+	for (size_t i = 0; (name = gn_private_dir(i, &at)); i++) {
+		GN_CLEANUP(gn_free_p)
+		char *stored = gn_format("%s/nodes/%s/%s", result, t->nodes[node].name, name);
+		const int r = stored ? empty_private_dir(t->nodes[node].program, stored, at) : -ENOMEM;
+
+		if (r < 0)
+			return gn_fail(err, r, "cannot wipe the node's %s: %s", at, strerror(-r));
+	}
+	return 0;
+}
