@@ -3,6 +3,10 @@
 
 #include <string.h>
 
+/* The compiler does not list the file of an .incbin directive as a dependency, so a compiler cache could
+ * reuse an object with an old template. This generated header changes whenever the template does. */
+#include <../build/page/digest.h>
+
 /* The HTML template that the build bundles from src/report/web, with placeholders for the title and the
  * data. It is empty if the bundling tools were missing. */
 __asm__(".section .rodata\n"
