@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "store/reader.h"
+#include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
+#include "report/headline_service.h"
 #include "report/numbers.h"
 #include "report/programs.h"
 #include "report/remarks.h"
@@ -31,13 +33,12 @@ static void doubt(sqlite3 *db, struct gn_json *j)
 				  *reason ? reason : "no reason given"));
 }
 
-/* Write how the run ended if it is incomplete, and the verdict if it is valid. */
-static void verdict(sqlite3 *db, bool live, bool has_commands, struct gn_json *j)
+/* Write how the run ended if it is incomplete. */
+static void ending(sqlite3 *db, bool live, struct gn_json *j)
 {
-	char backend[16], ended_by[16], text[16];
+	char ended_by[16], text[16];
 	const bool known = gn_run_meta(db, "verdict", text, sizeof(text));
 
-	gn_run_meta(db, "backend", backend, sizeof(backend));
 	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
 	if (!strcmp(ended_by, "failure"))
 		add_sentence(j, gn_strdup("The run failed; these results are partial."));
@@ -48,6 +49,15 @@ static void verdict(sqlite3 *db, bool live, bool has_commands, struct gn_json *j
 	else if (!known)
 		add_sentence(j,
 			     gn_strdup("The run was killed or is still running; these results are partial."));
+}
+
+/* Write the verdict if it is valid. */
+static void verdict(sqlite3 *db, bool has_commands, struct gn_json *j)
+{
+	char backend[16], text[16];
+	const bool known = gn_run_meta(db, "verdict", text, sizeof(text));
+
+	gn_run_meta(db, "backend", backend, sizeof(backend));
 	if (known && !strcmp(backend, "sim"))
 		add_sentence(j, gn_strdup("This run is a simulation and is exactly reproducible."));
 	else if (known && !strcmp(text, "valid"))
@@ -208,15 +218,23 @@ static void grades(sqlite3 *db, struct gn_json *j)
 int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
+	const bool is_service = gn_run_has_service(db);
+	int r = 0;
 
 	gn_json_open(j, "headline", '[');
 	doubt(db, j);
+	if (is_service) {
+		ending(db, live, j);
+		r = gn_headline_of_service(db, live, j, err);
+	}
 	if (commands)
 		add_sentence(j, gn_format("%s%s.", commands, live ? " so far" : ""));
-	verdict(db, live, commands, j);
+	if (!is_service)
+		ending(db, live, j);
+	verdict(db, commands, j);
 	grades(db, j);
-	int r = spread(db, live, j, err);
-
+	if (!r)
+		r = spread(db, live, j, err);
 	if (!r)
 		r = outages(db, j, err);
 	add_lines(db, gn_program_remarks_print, j);

@@ -6,8 +6,11 @@
 #include <string.h>
 
 #include "store/reader.h"
+#include "store/service/derive.h"
 #include "util/text.h"
 #include "report/headline.h"
+#include "report/html_requests.h"
+#include "report/html_timeline.h"
 #include "report/json_rows.h"
 #include "report/paths.h"
 
@@ -17,7 +20,6 @@
 #define NODES_MAX    "20000"
 #define CURVES_MAX   "200"
 #define POINTS_MAX   "300"     /* per curve */
-#define LINES_MAX    "20"      /* per program */
 #define OUTPUTS_MAX  "1000000" /* characters, for all commands together */
 enum { PATHS_MAX = 50, TOPOLOGY_MAX = 1 << 20 };
 
@@ -55,13 +57,24 @@ static const struct growing {
 	{ "action", "t_ns, what, target, detail", "1" },
 	{ "belief", "observer, subject, t_ns, state", "subject IN " SUBJECTS },
 	{ "presence", "node, t_ns, state, part", "1" },
-	{ "output", "node, t_ns, stream, line",
-	  "rowid IN (SELECT id FROM (SELECT rowid AS id, row_number() OVER (PARTITION BY node ORDER BY rowid DESC)"
-	  " AS i FROM output) WHERE i <= " LINES_MAX ")" },
+	{ "output", "node, t_ns, stream, line", "rowid IN temp.page_output" },
 	{ "packet", "link, t_ns, arrived_ns, size, src, dst, what", "1" },
+	{ "fault_node", "*", "node IN temp.page_node" },
 };
 
-enum { N_GROWING = GN_ARRAY_LEN(growing) };
+/* Growing tables that can be too large to copy. A function condenses their new rows. */
+static const struct condensed {
+	const char *table;
+	int (*write)(const struct gn_html_rows *rows, struct gn_json *j, struct gn_err *err);
+	bool costly; /* its new rows wait for a response that is not brief */
+} condensed[] = {
+	{ "request", gn_html_write_requests, false },
+	{ "state", gn_html_write_states, false },
+	{ "resource", gn_html_write_resources, false },
+	{ "traffic", gn_html_write_traffic, true },
+};
+
+enum { N_GROWING = GN_ARRAY_LEN(growing), N_CURSORS = N_GROWING + GN_ARRAY_LEN(condensed) };
 
 /* Tables that are always sent in full. */
 static const struct whole {
@@ -78,6 +91,8 @@ static const struct whole {
 	  " WHERE id IN temp.page_node" },
 	{ ONCE, "parameter", "SELECT key, value, written FROM parameter" },
 	{ ALWAYS, "event", "SELECT id, node, t_ns, label, size FROM event" },
+	{ ALWAYS, "fault", "SELECT * FROM fault ORDER BY t_ns, id" },
+	{ COSTLY, "client", "SELECT * FROM client JOIN temp.page_client USING (id)" },
 	{ COSTLY, "spread",
 	  "SELECT id AS event, nodes, informed, t50_ns, t90_ns, t99_ns, t100_ns FROM temp.page_event ORDER BY id" },
 	{ COSTLY, "coverage",
@@ -111,9 +126,6 @@ static const char *const left_out[] = {
 	"SELECT 'Beliefs about ' || count(*) || ' members are omitted. Members that failed or were "
 	"declared dead take precedence.' FROM (SELECT DISTINCT subject FROM belief WHERE subject NOT IN " SUBJECTS
 	") HAVING count(*) > 0",
-	"SELECT 'Only the last " LINES_MAX
-	" lines of output of each program are included.' FROM output GROUP BY node HAVING count(*) > " LINES_MAX
-	" LIMIT 1",
 	"SELECT 'The output of some commands is omitted. Commands that did not pass take "
 	"precedence.' WHERE (SELECT sum(length(output)) FROM command) > " OUTPUTS_MAX,
 };
@@ -123,7 +135,7 @@ struct data {
 	const struct gn_html_options *o;
 	struct gn_json j;
 	bool brief;
-	int64_t after[N_GROWING], until[N_GROWING]; /* row IDs */
+	int64_t after[N_CURSORS], until[N_CURSORS]; /* row IDs in the growing, then the condensed tables */
 };
 
 /* The table "link" has a column for every link parameter. Write only the columns that are nonzero for some
@@ -173,9 +185,9 @@ static int read_after(struct data *d, struct gn_err *err)
 	const char *at = d->o->after;
 	char *end = NULL;
 
-	for (size_t i = 0; at && i < N_GROWING; i++, at = end + 1) {
+	for (size_t i = 0; at && i < N_CURSORS; i++, at = end + 1) {
 		d->after[i] = strtoll(at, &end, 10);
-		if (end == at || d->after[i] < 0 || *end != (i + 1 < N_GROWING ? '.' : '\0'))
+		if (end == at || d->after[i] < 0 || *end != (i + 1 < N_CURSORS ? '.' : '\0'))
 			return gn_fail(err, -EINVAL,
 				       "invalid cursor after=%s: expected the field "
 				       "\"next\" of an earlier response",
@@ -205,12 +217,27 @@ static int growing_table(struct data *d, size_t i, struct gn_err *err)
 	return gn_json_rows(&d->j, g->table, d->db, q, err);
 }
 
+static int condensed_table(struct data *d, size_t i, struct gn_err *err)
+{
+	const struct condensed *c = &condensed[i - N_GROWING];
+
+	d->until[i] = d->after[i];
+	if (c->costly && d->brief)
+		return 0;
+	const int r = last_row(d->db, c->table, &d->until[i], err);
+
+	d->until[i] = GN_MAX(d->until[i], d->after[i]);
+	const struct gn_html_rows rows = { d->db, d->after[i], d->until[i], d->o->live };
+
+	return r ? r : c->write(&rows, &d->j, err);
+}
+
 static void next(struct data *d)
 {
-	char text[N_GROWING * 21 + 1];
+	char text[N_CURSORS * 21 + 1];
 	size_t n = 0;
 
-	for (size_t i = 0; i < N_GROWING; i++)
+	for (size_t i = 0; i < N_CURSORS; i++)
 		n += (size_t)sprintf(text + n, "%s%" PRId64, i ? "." : "", d->until[i]);
 	gn_json_text(&d->j, "next", text);
 }
@@ -359,11 +386,13 @@ static int omissions(struct data *d, const char *first, struct gn_err *err)
 		if (!r && sqlite3_step(q) == SQLITE_ROW)
 			gn_json_text(&d->j, NULL, (const char *)sqlite3_column_text(q, 0));
 	}
+	if (!r && !d->o->live)
+		r = gn_html_timeline_omissions(d->db, &d->j, err);
 	gn_json_close(&d->j, ']');
 	return r;
 }
 
-/* Write the headline, the paths of the events and the notes on omitted data. */
+/* Write the headline, the results of the service, the paths of the events and the notes on omitted data. */
 static int analysis(struct data *d, struct gn_err *err)
 {
 	GN_CLEANUP(gn_history_done) struct gn_history history = { 0 };
@@ -375,7 +404,10 @@ static int analysis(struct data *d, struct gn_err *err)
 		return gn_fail(err, r, "out of memory");
 	if (r)
 		unknown = gn_format("The configured link delays are unknown: %s.", history_err.text);
+	gn_html_write_link_history(&history, &d->j);
 	r = gn_headline_write(d->db, d->o->live, &d->j, err);
+	if (!r)
+		r = gn_html_write_service(d->db, d->o->live, &d->j, err);
 	if (!r)
 		r = gn_paths_write(d->db, &history, PATHS_MAX, &d->j, err);
 	return r ? r : omissions(d, unknown, err);
@@ -395,8 +427,8 @@ static int parts(struct data *d, struct gn_err *err)
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(whole); i++)
 		if (whole[i].when == ALWAYS || (whole[i].when == ONCE ? first : !d->brief))
 			r = gn_json_query(&d->j, whole[i].name, d->db, whole[i].query, err);
-	for (size_t i = 0; !r && i < N_GROWING; i++)
-		r = growing_table(d, i, err);
+	for (size_t i = 0; !r && i < N_CURSORS; i++)
+		r = i < N_GROWING ? growing_table(d, i, err) : condensed_table(d, i, err);
 	if (!r && d->o->counters)
 		polled_counters(&d->j, d->o->counters);
 	else if (!r && !d->brief)
@@ -419,6 +451,10 @@ int gn_html_write_data(sqlite3 *db, const struct gn_html_options *o, FILE *f, st
 	if (!r && (sqlite3_exec(db, "BEGIN", NULL, NULL, NULL) ||
 		   (!d.brief && sqlite3_exec(db, make_events, NULL, NULL, NULL))))
 		r = gn_fail(err, -EIO, "cannot read the results in %s: %s", o->directory, sqlite3_errmsg(db));
+	if (!r && !d.brief)
+		r = gn_run_derive_missing(db, err);
+	if (!r && !d.brief)
+		r = gn_html_timeline_prepare(db, o->live, err);
 	if (r) {
 		sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL);
 		return r;

@@ -47,7 +47,7 @@ export const beliefs = run => {
 				to: curves.reduce((m, c) => c.points.reduce((n, [, y]) => Math.max(n, y), m), 1),
 			},
 			curves,
-			marks: faults(run.data.action, run.data.t_ns),
+			marks: faults(run),
 		});
 	}, "belief", "action", "t_ns");
 	return element;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Draws the network map on a canvas: nodes, links and packets in flight, with zooming and panning.
 
+import { drawRings, drawTies, writeTies } from "./canvas-marks.js";
 import { sanitize } from "./dom.js";
 import { label } from "./labels.js";
 
@@ -187,13 +188,19 @@ export const picture = (canvas, places) => {
 		 * @param {Moving[]} what.moving
 		 * @param {Place[][]} what.paths
 		 * @param {Place | null} what.pointed
+		 * @param {import("./map-network.js").Marks} what.marks
 		 */
-		draw: ({ colors, states, moving, paths, pointed }) => {
+		draw: ({ colors, states, moving, paths, pointed, marks }) => {
+			const tools = { context, toScreen, radius, color };
+
 			context.clearRect(0, 0, width, height);
 			links();
+			drawTies(tools, marks.ties);
 			labels = labels || label(places, toScreen, radius, width, height);
 			write(labels);
+			writeTies(tools, marks.ties);
 			paths.forEach(line);
+			drawRings(tools, marks.rings);
 			dots(colors);
 			crosses(states);
 			movers(moving);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Color schemes for the nodes of the network map: by arrival time, by belief and by traffic.
+// Color schemes for the nodes of the network map: by arrival time, by belief, by state and by traffic.
 
 import { h, userText } from "./dom.js";
-import { count, duration } from "./format.js";
+import { count, duration, moment } from "./format.js";
+import { stateAt, valueText } from "./roles.js";
 
 /**
  * @typedef {import("./model.js").Run} Run
@@ -125,6 +126,24 @@ export const byBelief = (run, id, ofOthers) => {
 			...Object.entries(STATES).map(([state, color]) => sample(color, state))],
 	};
 };
+
+/**
+ * Color nodes by one of the states that they report.
+ * @param {Run} run @param {import("./roles.js").History} history @returns {Colors}
+ */
+export const byState = (run, history) => ({
+	from: 0, to: run.data.t_ns,
+	changes: [...history.changes.values()].flat().map(c => ({ t: c.t_ns, id: c.node })).sort((a, b) => a.t - b.t),
+	at: t => id => history.colors.get((stateAt(history, id, t) || {}).value) || "--paper",
+	describe: (id, t) => {
+		const change = stateAt(history, id, t);
+
+		return change ? `${valueText(change).slice(0, 80)} since ${change.t_ns > 0 ? moment(change.t_ns) : "the start"}`
+			: "";
+	},
+	legend: [...[...history.colors].slice(0, 8).map(([value, color]) => sample(color, value.slice(0, 30))),
+		sample("--paper", "none or unknown")],
+});
 
 /**
  * Color nodes by the traffic that they sent and received.

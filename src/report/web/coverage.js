@@ -85,8 +85,8 @@ export const coverage = run => {
 	const element = section("coverage", "Coverage", time.element, picture.element);
 
 	const draw = () => {
-		const { event: events, action, t_ns: end, meta } = run.data;
-		const marks = faults(action, end);
+		const { event: events, t_ns: end, meta } = run.data;
+		const marks = faults(run);
 
 		element.hidden = !events.length;
 		if (!events.length)

@@ -1,17 +1,26 @@
 // SPDX-License-Identifier: MIT
-// Converts the scheduled and interactive actions of a run into fault intervals for the charts.
+// The faults of a run as intervals, from the table `fault` or, in results without it, from the actions.
+
+import { memoized } from "./model.js";
 
 /**
  * @typedef {object} Fault
  * @property {number} from
  * @property {number} [to] omitted for an instantaneous fault
  * @property {string} text
+ * @property {string} what the action that started it
+ * @property {number} [id] its row in the table `fault`
+ * @property {string} [detail] of its action, if it has no such row
  *
- * @typedef {{from: number, to: number | undefined, what: string, targets: string[], open: Set<string>}} Found
+ * @typedef {Omit<Fault, "text"> & {targets: string[], open: Set<string>}} Found
  */
 
 /** @type {Record<string, string[]>} the faults that each action ends */
-const ENDS = { heal: ["partition"], restart: ["kill", "leave"], resume: ["pause"], up: ["down"], reset: ["set"] };
+const ENDS = {
+	heal: ["partition", "cut"], restart: ["kill", "leave"], resume: ["pause"], up: ["down"], reset: ["set"],
+	"power-on": ["power-off"],
+};
+const INSTANT = ["drop-next", "reset-connections", "signal"];
 const EVENTS = ["publish", "unpublished"];
 
 /** @param {import("./model.js").Row} action for example, pausing a stopped node has no effect */
@@ -32,12 +41,8 @@ const end = (found, { t_ns: at, what, target }) => {
 	}
 };
 
-/**
- * @param {import("./model.js").Row[]} actions sorted by time
- * @param {number} until the end time of faults that were never cleared
- * @returns {Fault[]}
- */
-export const faults = (actions, until) => {
+/** @type {(actions: import("./model.js").Row[]) => Fault[]} a fault that was never cleared lasts until Infinity */
+const fromActions = memoized(actions => {
 	/** @type {Found[]} */
 	const found = [];
 
@@ -51,10 +56,27 @@ export const faults = (actions, until) => {
 			last.open.add(target);
 		} else {
 			found.push({
-				from: at, to: what === "drop-next" ? undefined : until, what, open: new Set([target || ""]),
+				from: at, to: INSTANT.includes(what) ? undefined : Infinity, what, detail: detail || "",
+				open: new Set([target || ""]),
 				targets: [target || String(detail || "").replace(/[[\]]+/g, " ").trim()],
 			});
 		}
 	}
-	return found.map(({ from, to, what, targets }) => ({ from, to, text: `${what} ${abbreviate(targets)}` }));
-};
+	return found.map(fault => ({ ...fault, text: `${fault.what} ${abbreviate(fault.targets)}` }));
+});
+
+/** @type {typeof fromActions} */
+const fromRows = memoized(rows => rows.map(({ id, t_ns: from, until_ns: until, what, title }) =>
+	({ id, from, to: until === from ? undefined : until ?? Infinity, what, text: title })));
+
+/** @param {import("./model.js").Run} run @returns {Fault[]} sorted by their start */
+export const faults = ({ data: { fault, action, t_ns: now } }) => (fault.length ? fromRows(fault) : fromActions(action))
+	.map(f => f.to === Infinity ? { ...f, to: Math.max(now, f.from) } : f);
+
+/**
+ * Return the faults that are in effect at time t.
+ * @param {import("./model.js").Run} run @param {number} t
+ * @param {number} [slack] include the faults, also instantaneous ones, that are this close to t
+ */
+export const activeFaults = (run, t, slack = 0) => faults(run).filter(({ from, to = from }) =>
+	from - slack <= t && (t < to + slack || to > from && to >= run.data.t_ns));

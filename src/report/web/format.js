@@ -17,6 +17,22 @@ export const duration = ns => {
 			: `${four(ns / 1e9)} s`;
 };
 
+/**
+ * Format a duration with at most three digits, such as "10 ms" or "1.5 s".
+ * @param {number} ns
+ */
+export const shortDuration = ns => {
+	const [size, unit] = ns < 999.5e3 ? [1e3, "µs"] : ns < 999.5e6 ? [1e6, "ms"] : [1e9, "s"];
+
+	return ns ? `${Number((ns / Number(size)).toPrecision(3))} ${unit}` : "0";
+};
+
+/**
+ * Format a time of the run, to the millisecond.
+ * @param {number} ns
+ */
+export const moment = ns => `${(ns / 1e9).toFixed(3)} s`;
+
 /** @param {number} value @param {string} unit */
 const scaled = (value, unit) => {
 	const prefixes = ["", "k", "M", "G", "T"];

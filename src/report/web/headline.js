@@ -20,9 +20,12 @@ export const doubt = (text, invalid) => {
  * Return the classes of the first sentence below the title. It is green only if nothing is wrong with the run.
  * @param {import("./model.js").Run["data"]} data @param {boolean} doubted
  */
-const leadClasses = ({ meta, command, live }, doubted) => {
+const leadClasses = ({ meta, command, live, client, state }, doubted) => {
 	const partial = !live && ["failure", "interrupt", "killed"].includes(meta.ended_by);
 
+	// For a service, the sentence states its outages, which are a result and not a defect of the run.
+	if (client.length + state.length)
+		return partial ? "verdict invalid" : "verdict";
 	// If the run has commands, the sentence is about them.
 	if (command.some(c => c.outcome !== "passed") || partial && !command.length)
 		return "verdict invalid";

@@ -50,7 +50,7 @@ export const label = (places, toScreen, radius, width, height) => {
 	return named.flatMap(place => {
 		const w = sanitize(place.node.name).length * CHAR_WIDTH;
 
-		for (const [x, y, align] of around(place, ...toScreen(place), radius(place) + 4)) {
+		for (const [x, y, align] of around(place, ...toScreen(place), radius(place) * 1.4 + 4)) {
 			const left = align === "left" ? x : align === "right" ? x - w : x - w / 2;
 			/** @type {Box} */
 			const box = [left, y - 8, left + w, y + 8];

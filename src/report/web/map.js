@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: MIT
-// The interactive network map. A time slider replays event arrivals, membership beliefs and packets in flight.
+// The interactive network map. A time slider replays event arrivals, beliefs, states, faults and packets in flight.
 
 import { picture } from "./canvas.js";
-import { byBelief, byLoad, byTime, sample } from "./colors.js";
+import { byBelief, byLoad, byState, byTime, sample } from "./colors.js";
 import { choice, h, put, section, userText } from "./dom.js";
 import { eventChoice } from "./event-choice.js";
 import { flights } from "./in-flight.js";
 import { plural } from "./format.js";
 import { layout } from "./layout.js";
+import { networkMarks, networkText } from "./map-network.js";
+import { networkAt, networkChanges } from "./network.js";
 import { nodeChoice } from "./node-choice.js";
 import { player } from "./player.js";
+import { histories } from "./roles.js";
 import { presence, presences } from "./states.js";
 import { bisect } from "./bisect.js";
 import { along, routes } from "./routes.js";
@@ -53,11 +56,32 @@ const neighbor = (places, at, x, y) => {
 	return far(next) === Infinity ? at : next;
 };
 
+/**
+ * Return the color schemes for which the run has data, the most informative first.
+ * @param {Run} run @returns {[mode: string, text: string][]}
+ */
+const modesOf = ({ data: { belief, event, node_stat: stats, state } }) => /** @type {[string, string, boolean][]} */ ([
+	["time", "arrival time of the event", event.length > 0],
+	["subject", "beliefs about a node", belief.length > 0],
+	["observer", "beliefs of a node", belief.length > 0],
+	...[...histories(state).keys()].map(name => [`state ${name}`, name === "state" ? name : `state: ${name}`, true]),
+	["load", "traffic", stats.length > 0],
+]).filter(([, , available]) => available).map(([mode, text]) => [mode, text]);
+
+/** @param {Run} run @param {string} mode @param {number} node the subject or observer of beliefs */
+const colorsOf = (run, mode, node) => {
+	const history = mode.startsWith("state ") && histories(run.data.state).get(mode.slice("state ".length));
+
+	return history ? byState(run, history) : mode === "time" ? byTime(run) : mode === "load" ? byLoad(run)
+		: byBelief(run, node, mode === "observer");
+};
+
 /** @param {Run} run @param {(node: number) => void} open */
 export const map = (run, open) => {
 	const canvas = h("canvas", { tabindex: 0, role: "img" });
 	const reading = h("p", { class: "reading", "aria-live": "polite" });
 	const legend = h("p", { class: "key" }), latest = h("ol", { class: "latest" });
+	const active = h("ul", { class: "active", "aria-label": "Faults in effect" });
 	/** @type {Place[]} */
 	let places = [];
 	/** @type {Map<number, Place>} */
@@ -67,6 +91,11 @@ export const map = (run, open) => {
 	/** @type {Place | null} */
 	let pointed = null;
 	let mode = "", chosenMode = "", dragged = 0;
+	/** @type {Run["selection"]} the selection that the map last moved to */
+	let followed;
+	let faulted = networkChanges(run), marks = networkMarks(networkAt(run, 0), of);
+	/** The number of changes of the network that `marks` reflects. */
+	let marked = -1;
 	const time = player(() => draw());
 	const what = choice("Colors", value => {
 		chosenMode = value;
@@ -89,8 +118,14 @@ export const map = (run, open) => {
 		const t = time.now(), states = presence(outages, t);
 		const senders = pointed && mode === "time" ? chain(run, pointed.node.id) : [];
 
+		if (marked !== bisect(faulted, t, Number)) {
+			const network = networkAt(run, t);
+
+			[marked, marks] = [bisect(faulted, t, Number), networkMarks(network, of)];
+			put(active, ...networkText(run, network));
+		}
 		view.draw({
-			colors: colors.at(t), states, pointed,
+			colors: colors.at(t), states, pointed, marks: marks(pointed),
 			moving: moving(t).flatMap(({ from, to, fraction, lost }) =>
 				between(from, to).map(w => ({ ...along(w, fraction), lost }))),
 			paths: senders.slice(1).flatMap((id, i) => between(senders[i], id)),
@@ -109,32 +144,39 @@ export const map = (run, open) => {
 
 	/** Update the map after the color scheme or the data have changed. */
 	const change = () => {
-		const { belief, event, node_stat: stats, packet } = run.data;
-		/** @type {[string, string, boolean][]} */
-		const modes = [
-			["time", "arrival time of the event", event.length > 0],
-			["subject", "beliefs about a node", belief.length > 0],
-			["observer", "beliefs of a node", belief.length > 0],
-			["load", "traffic", stats.length > 0],
-		];
-		const offered = modes.filter(([, , available]) => available);
+		const { event, packet } = run.data, offered = modesOf(run);
 
 		// A run in progress gains color schemes, so the default follows the data until the user chooses one.
-		mode = chosenMode || (offered[0] || modes[0])[0];
-		what.offer(offered.map(([value, text]) => [value, text]), mode);
+		mode = chosenMode || (offered[0] || ["load"])[0];
+		what.offer(offered, mode);
 		what.element.hidden = !offered.length;
 		about.element.hidden = mode !== "subject" && mode !== "observer";
-		colors = mode === "time" ? byTime(run) : mode === "load" ? byLoad(run)
-			: byBelief(run, about.chosen(), mode === "observer");
+		colors = colorsOf(run, mode, about.chosen());
+		[faulted, marked] = [networkChanges(run), -1];
 		moving = flights(run);
 		outages = presences(run);
 		put(legend, ...offered.length ? colors.legend : [],
 			...packet.length ? [sample("--c2", "packet"), sample("--c4", "lost")]
 			: event.length ? [sample("--c2", "event in flight")] : []);
-		const moves = colors.changes.length + packet.length + event.length > 0 || outages.some(a => a.state !== "up");
+		const moves = colors.changes.length + packet.length + event.length + faulted.length > 0 ||
+			outages.some(a => a.state !== "up");
 
 		time.element.classList.toggle("still", !moves);
-		time.range(colors.from, colors.to, colors.changes.map(c => c.t));
+		time.range(colors.from, colors.to, [...colors.changes.map(c => c.t), ...faulted].sort((a, b) => a - b));
+	};
+
+	/** Show the time that was selected on the timeline. An event's colors cover only the time of its spread. */
+	const follow = () => {
+		const { selection } = run;
+
+		if (selection && selection !== followed) {
+			if (mode === "time" && (selection.at < colors.from || selection.at > colors.to)) {
+				chosenMode = (modesOf(run)[1] || ["load"])[0];
+				change();
+			}
+			time.seek(selection.at);
+		}
+		followed = selection;
 	};
 
 	/** @param {number} x @param {number} y */
@@ -202,7 +244,8 @@ export const map = (run, open) => {
 
 	time.element.append(button("−", "Zoom out", "-"), button("+", "Zoom in", "+"), button("⤢", "Fit all", "0"));
 	const element = section("map", "Network map", h("div", { class: "stage" }, canvas,
-		h("div", { class: "aside" }, events, what.element, about.element, legend, reading, latest), time.element));
+		h("div", { class: "aside" }, events, what.element, about.element, legend, active, reading, latest),
+		time.element));
 
 	run.watch(() => {
 		const { node: nodes, link: links } = run.data;
@@ -218,6 +261,7 @@ export const map = (run, open) => {
 				`Map of ${plural(nodes.length, "node")} and ${plural(links.length / 2, "link")}`);
 		}
 		change();
+		follow();
 	});
 	return element;
 };

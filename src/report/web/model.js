@@ -14,15 +14,19 @@
  * @property {Row[]} [paths]
  * @property {string} [topology]
  * @property {number} [wait_ms]
+ * @property {number} [latency_bucket_ns] the widest bucket of all responses
+ * @property {number} [failure_bucket_ns]
  * @property {string} [lost] the error of the last failed request
  *
  * @typedef {Record<typeof TABLES[number], Row[]> & Rest} Data
  */
 
 /** A response appends rows to these tables, and replaces all other fields. */
-const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief", "presence", "output", "packet"]);
+const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief", "presence", "output", "packet",
+	"fault_node", "latency", "failure", "state", "resource", "traffic"]);
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
-	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command"]);
+	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
+	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);
@@ -55,7 +59,18 @@ export const groups = (rows, key) => {
 	return map;
 };
 
-/** The data of a run and the selected event. Sections of the report subscribe to changes with watch(). */
+/**
+ * Cache a function of a table. An update replaces the array of a table that has changed.
+ * @template T
+ * @param {(rows: Row[]) => T} compute @returns {(rows: Row[]) => T}
+ */
+export const memoized = compute => {
+	const known = new WeakMap();
+
+	return rows => known.get(rows) || known.set(rows, compute(rows)).get(rows);
+};
+
+/** The data of a run and what the user has selected. Sections of the report subscribe to changes with watch(). */
 export class Run {
 	/** @param {Row} data */
 	constructor(data) {
@@ -66,6 +81,10 @@ export class Run {
 		/** @type {number | undefined} */
 		this.event = undefined;
 		this.userSelected = false;
+		/** @type {{from: number, to: number, at: number} | undefined} a period, and the time that the map shows */
+		this.selection = undefined;
+		/** @type {Set<number> | undefined} the nodes that the timeline shows, unless it shows all */
+		this.shown = undefined;
 		/** @type {Map<number, Row>} */
 		this.nodes = new Map();
 		/** @type {Map<number, Row[]>} */
@@ -81,7 +100,7 @@ export class Run {
 
 		for (const [name, part] of Object.entries(response))
 			if (!isTable(part))
-				data[name] = part;
+				data[name] = name.endsWith("_bucket_ns") ? Math.max(data[name] || 0, part) : part;
 			else if (!growing.includes(name))
 				data[name] = records(part);
 			else if (part.rows.length)
@@ -126,9 +145,37 @@ export class Run {
 		this.changed();
 	}
 
+	/** @param {Run["selection"]} period */
+	select(period) {
+		this.selection = period;
+		this.changed();
+	}
+
+	/**
+	 * Limit the timeline to some nodes. A word selects the node with that name, or else all whose names contain it.
+	 * @param {string} text
+	 */
+	filter(text) {
+		const { node } = this.data, words = text.split(/[\s,]+/).filter(Boolean);
+
+		this.shown = !words.length ? undefined : new Set(words.flatMap(word =>
+			node.find(n => n.name === word) || node.filter(n => n.name.includes(word))).map(n => n.id));
+		this.changed();
+	}
+
+	/** @param {number} node */
+	isShown(node) {
+		return !this.shown || this.shown.has(node);
+	}
+
+	/** Test whether the run observed a service through clients or states. */
+	isService() {
+		return this.data.client.length + this.data.state.length > 0;
+	}
+
 	/**
 	 * @param {() => void} draw called immediately and after each change
-	 * @param {(keyof Data)[]} parts the fields to watch; default: all fields and the selected event
+	 * @param {(keyof Data)[]} parts the fields to watch; default: all fields and the selections
 	 */
 	watch(draw, ...parts) {
 		this.watchers.push({ draw, parts, seen: parts.map(name => this.data[name]) });

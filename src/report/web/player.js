@@ -79,6 +79,11 @@ export const player = moved => {
 	return {
 		element,
 		now: () => now,
+		/** @param {number} t */
+		seek: t => {
+			stop();
+			set(t);
+		},
 		/**
 		 * Set the time range. If the slider is at the end, it stays at the end.
 		 * @param {number} begin @param {number} end @param {number[]} at the times of changes, ascending

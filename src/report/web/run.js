@@ -14,7 +14,10 @@ import { Run } from "./model.js";
 import { nodes } from "./nodes.js";
 import { packets } from "./packets.js";
 import { paths } from "./paths.js";
+import { service } from "./service.js";
+import { timeline } from "./timeline.js";
 import { topology } from "./topology.js";
+import { traffic } from "./traffic.js";
 
 /** @param {import("./model.js").Row} data */
 export const runPage = data => {
@@ -22,6 +25,11 @@ export const runPage = data => {
 
 	if (data.live)
 		follow(run);
-	return [headline(run), actions(run), commands(run), paths(run), coverage(run), beliefs(run), map(run, node.open),
+	const gossip = [commands(run), paths(run), coverage(run), beliefs(run)];
+	// The timeline comes first unless the run is about gossip or commands. A run in progress may have no rows yet.
+	const timelineFirst = run.isService() || data.live && run.data.meta.protocol === "none";
+
+	return [headline(run), actions(run), service(run),
+		...timelineFirst ? [timeline(run), ...gossip] : [...gossip, timeline(run)], map(run, node.open), traffic(run),
 		packets(run), nodes(run, node.open), links(run), topology(run), node.element];
 };

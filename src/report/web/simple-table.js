@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A small static table without sorting or virtual scrolling.
 
-import { h } from "./dom.js";
+import { h, put } from "./dom.js";
+import { count } from "./format.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -13,3 +14,32 @@ export const simpleTable = (heads, rows) => h("div", { class: "plain", tabindex:
 	h("thead", {}, h("tr", {}, ...heads.map(head => h("th", { scope: "col" }, head)))),
 	h("tbody", {}, ...rows.map(([first, ...rest]) => h("tr", {},
 		h("th", { scope: "row" }, first), ...rest.map(cell => h("td", {}, cell)))))));
+
+/**
+ * A simple table that shows only its first rows until the user asks for all. It is hidden while it has none.
+ * @param {Child[]} firstHeads @param {number} limit @param {string} [title]
+ */
+export const shortTable = (firstHeads, limit, title) => {
+	const content = h("div");
+	let heads = firstHeads, expanded = false;
+	/** @type {Child[][]} */
+	let rows = [];
+	const more = h("button", {
+		type: "button", class: "open", click: () => {
+			expanded = !expanded;
+			draw(rows);
+		},
+	});
+	const element = h("div", { class: "short", hidden: true }, title && h("h3", {}, title), content, more);
+
+	/** @param {Child[][]} next @param {Child[]} nextHeads */
+	const draw = (next, nextHeads = heads) => {
+		[rows, heads] = [next, nextHeads];
+		element.hidden = !rows.length;
+		more.hidden = rows.length <= limit;
+		put(more, expanded ? "Show fewer rows" : `Show all ${count(rows.length)} rows`);
+		put(content, simpleTable(heads, expanded ? rows : rows.slice(0, limit)));
+	};
+
+	return { element, draw };
+};

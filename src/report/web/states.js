@@ -10,7 +10,10 @@ import { by } from "./model.js";
  */
 
 /** @type {Record<string, string>} the state of a node after each action */
-const AFTER = { kill: "killed", leave: "left", restart: "up", pause: "paused", resume: "up" };
+const AFTER = {
+	kill: "killed", leave: "left", restart: "up", pause: "paused", resume: "up", "power-off": "powered off",
+	"power-on": "up",
+};
 
 /**
  * Return the state changes of all nodes: from the table `presence`, or from the actions for nodes that are not members.
@@ -26,7 +29,8 @@ export const presences = ({ data }) => {
 };
 
 /**
- * Return the state of each node at time t: up, paused, killed or left. Nodes that were always up are omitted.
+ * Return the state of each node at time t: up, paused, killed, left or powered off.
+ * Nodes that were always up are omitted.
  * @param {Row[]} changes @param {number} [t] default: the end of the run
  * @returns {Map<number, string>}
  */

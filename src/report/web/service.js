@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: MIT
+// The main result of a run with clients or states: what each fault did to the service, and which writes were lost.
+
+import { clientNames, lanes, sum } from "./clients.js";
+import { h, put, section, userText } from "./dom.js";
+import { count, duration, moment, shortDuration } from "./format.js";
+import { groups } from "./model.js";
+import { shortTable } from "./simple-table.js";
+import { outageLength } from "./timeline-clients.js";
+import { leaders } from "./timeline-states.js";
+
+/**
+ * @typedef {import("./model.js").Run} Run
+ * @typedef {import("./model.js").Row} Row
+ * @typedef {import("./dom.js").Child} Child
+ */
+
+/** The time that is selected before and after an event, so that its cause and its end are included. */
+const CONTEXT = 5e8;
+
+/**
+ * Return a button that selects a period on the timeline.
+ * @param {Run} run @param {number} from @param {number} to @param {Child[]} text
+ */
+const jump = (run, from, to, ...text) => h("button", {
+	type: "button", class: "open", title: "Show this time on the timeline",
+	click: () => {
+		run.select({ from: Math.max(from - CONTEXT, 0), to: Math.min(to + CONTEXT, run.data.t_ns), at: from + 1e6 });
+		/** @type {Element} */ (document.querySelector("#timeline .controls")).scrollIntoView();
+	},
+}, ...text);
+
+/** @param {string} text @param {unknown} isBad */
+const marked = (text, isBad) => isBad ? h("strong", { class: "error" }, text) : text;
+
+/**
+ * Return the time until the nodes agreed on all states after a fault.
+ * @param {Row[]} rows @param {boolean} live
+ */
+const agreedAfter = (rows, live) => {
+	const agreed = rows.filter(a => a.outcome === "agreed");
+
+	return rows.some(a => a.outcome === "never") ? marked(live ? "not yet" : "never", true)
+		: agreed.length ? duration(Math.max(...agreed.map(a => a.after_ns))) : "–";
+};
+
+/** @param {Row | undefined} impact @param {Row[]} outages of the same fault and lane */
+const impactCells = (impact, outages) => !impact ? ["–", "–", "–", "–"] : [
+	impact.outage_ns === null && impact.requests ? marked("ongoing", true)
+		: marked(`${outages.some(o => !o.recovered) ? "≥ " : ""}${duration(impact.outage_ns)}`, impact.outage_ns),
+	count(impact.errors), duration(impact.p99_before_ns), duration(impact.p99_after_ns)];
+
+/** @param {Run} run @returns {Child[][]} one row for each fault and client */
+const faultRows = run => {
+	const { fault: faults, state, live } = run.data, all = lanes(run);
+	const [impacts, agreements, outages] = [run.data.impact, run.data.agreement, run.data.outage]
+		.map(rows => groups(rows, "fault"));
+
+	return faults.flatMap(({ id, t_ns: from, until_ns: to, title }) => {
+		const caused = outages.get(id) || [], agreed = agreements.get(id) || [];
+		const end = [...caused.map(o => o.until_ns), ...agreed.map(a => from + a.after_ns)]
+			.reduce((a, b) => Math.max(a, b), from + CONTEXT);
+		const head = [moment(from), jump(run, from, end, userText(title),
+			to > from && `, ${shortDuration(to - from)}`)];
+		const agreement = state.length ? [agreedAfter(agreed, live)] : [];
+
+		return !all.length ? [[...head, ...agreement]]
+			: all.map((lane, i) => [...i ? ["", ""] : head, userText(lane.name),
+				...impactCells((impacts.get(id) || []).find(row => row.client === lane.id),
+					caused.filter(o => lane.clients.has(o.client))), ...i ? agreement.map(() => "") : agreement]);
+	});
+};
+
+/** @param {Run} run */
+const faultHeads = ({ data }) => ["At", "Fault",
+	...data.client.length ? ["Client", "Outage", "Errors", "p99 before", "p99 after"] : [],
+	...data.state.length ? ["All agree after"] : []];
+
+/** @param {Run} run @returns {Child[]} */
+const durability = run => {
+	const { durability: checks, lost_write: lost } = run.data, name = clientNames(run);
+	const judged = checks.filter(c => c.lost !== null), total = sum(judged, "lost");
+	const first = lost[0], last = lost[lost.length - 1];
+
+	return [
+		judged.length > 0 && h("p", {}, "Acknowledged writes lost: ",
+			marked(`${count(total)} of ${count(sum(judged, "acknowledged"))}`, total),
+			first && ", sent from ",
+			first && jump(run, first.t_ns, last.t_ns, `${moment(first.t_ns)} to ${moment(last.t_ns)}`)),
+		...checks.filter(c => c.lost === null).slice(0, 5).map(c => h("p", { class: "error" },
+			"The writes of ", userText(name(c.client)), " could not be verified: ", userText(c.reason))),
+	];
+};
+
+/** @param {Run} run */
+export const service = run => {
+	const impact = shortTable([], 24), writes = h("div", { id: "durability" });
+	const unexplained = shortTable(["At", "Client", "Outage", "Errors"], 5, "Outages without a fault");
+	const split = shortTable(["At", "State", "Finding", "For", "Nodes"], 5, "Too many leaders");
+	const lost = shortTable(["Sent", "Acknowledged", "Client", "By", "Value"], 5);
+	const element = section("service", "Effect on the service", impact.element, unexplained.element, split.element,
+		writes, lost.element);
+
+	[impact.element.id, unexplained.element.id, split.element.id, lost.element.id] =
+		["impact", "unexplained", "leaders", "lost-writes"];
+	run.watch(() => {
+		const { outage, leadership, lost_write: lostWrites } = run.data, name = clientNames(run);
+
+		if (run.isService())
+			impact.draw(faultRows(run), faultHeads(run));
+		unexplained.draw(outage.filter(o => o.fault === null).map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
+			userText(name(o.client)), marked(outageLength(o), true), count(o.errors)]));
+		split.draw(leadership.filter(p => p.leaders > p.expected)
+			.map(p => [jump(run, p.t_ns, p.until_ns, moment(p.t_ns)),
+				userText(p.name), marked(leaders(p), p.certain), duration(p.until_ns - p.t_ns), userText(p.nodes)]));
+		put(writes, ...durability(run));
+		lost.draw(lostWrites.map(w => [moment(w.t_ns), moment(w.acknowledged_ns), userText(name(w.client)),
+			userText(w.target ? run.name(w.target) : "–"), userText(w.value)]));
+		element.hidden = !writes.children.length && [impact, unexplained, split].every(table => table.element.hidden);
+	}, "impact");
+	return element;
+};
