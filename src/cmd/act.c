@@ -9,13 +9,14 @@
 int cmd_act(const struct gn_options *o, int argc, char **argv, struct gn_err *err)
 {
 	const char *run = argv[1], *command = argv[0];
-	int64_t t = 0;
+	struct gn_acted acted;
 
 	argv[1] = argv[0];
-	int r = gn_act(run, argv + 1, argc - 1, &t, err);
+	int r = gn_act(run, argv + 1, argc - 1, &acted, err);
 
 	if (r == 0 && o->verbosity >= 0)
-		printf("%s, %.3f s after the run's start\n",
-		       strcmp(command, "publish") ? "done" : "published", (double)t / GN_SEC);
+		printf("%s, %.3f s after the run's start%s%s\n",
+		       strcmp(command, "publish") ? "done" : "published", (double)acted.t / GN_SEC,
+		       *acted.chosen ? "; chosen: " : "", acted.chosen);
 	return r;
 }

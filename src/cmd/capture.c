@@ -123,7 +123,7 @@ int cmd_capture(const struct gn_options *o, int argc, char **argv, struct gn_err
 	GN_CLEANUP(gn_free_p) char *plan = NULL;
 	GN_CLEANUP(gn_free_p) char *default_output = gn_format("%s.pcapng", argv[2]);
 	const char *output = o->output ? o->output : default_output;
-	int64_t tap_id = 0;
+	struct gn_acted tap = { .t = 0 }; /* .t is the ID of the tap */
 	GN_CLEANUP(gn_node_names_done) struct gn_node_names nodes = { 0 };
 	int r = wait_for_nodes(argv[1], &nodes, err);
 
@@ -136,7 +136,7 @@ int cmd_capture(const struct gn_options *o, int argc, char **argv, struct gn_err
 	if (r == 0)
 		r = open_output(output, err);
 	if (r == 0)
-		r = gn_act_entry(argv[1], entry, &tap_id, err);
+		r = gn_act_entry(argv[1], entry, &tap, err);
 	if (r < 0)
 		return r;
 	/* Truncate an existing file only now that the capture has started. A pipe cannot be truncated
@@ -145,7 +145,7 @@ int cmd_capture(const struct gn_options *o, int argc, char **argv, struct gn_err
 		return gn_fail(err, -errno, "cannot truncate %s: %m", output);
 	if (strcmp(output, "-"))
 		gn_log(GN_LOG_INFO, "writing packets to %s; press Ctrl-C to stop", output);
-	r = read_in_node(argv[1], nodes.names[0], (uint64_t)tap_id, plan, o->verbosity < 0, err);
+	r = read_in_node(argv[1], nodes.names[0], (uint64_t)tap.t, plan, o->verbosity < 0, err);
 	if (r != -EPIPE)
 		return r;
 	gn_log(GN_LOG_INFO, "the network has stopped; all packets captured until then were written");

@@ -6,6 +6,7 @@
 
 #include "config/key_support.h"
 #include "config/decode.h"
+#include "config/selector_keys.h"
 #include "util/text.h"
 
 /* YAML reads an unquoted 12 as a number, but it is also a valid name. */
@@ -35,8 +36,22 @@ static const char *const constants[] = {
 	[GN_TYPE_VALUES] = "\"anyOf\": [{ " SCALAR " }, { \"type\": \"array\", \"items\": { " SCALAR " } }]",
 };
 
+/* The same for the keys of a schedule entry, in which a selector may stand for a name. */
+#define SELECTOR "{ \"$ref\": \"#/$defs/selector\" }"
+#define TARGET	 "{ \"anyOf\": [{ " NAME " }, " SELECTOR "] }"
+#define TARGETS	 "\"anyOf\": [" TARGET ", { \"type\": \"array\", \"items\": " TARGET " }]"
+#define ENDS	 "\"type\": \"array\", \"items\": " TARGET ", \"minItems\": 2, \"maxItems\": 2"
+static const char *const with_selectors[] = {
+	[GN_TYPE_REFERENCES] = TARGETS,
+	[GN_TYPE_PAIR] = ENDS,
+	[GN_TYPE_PAIR_OR_NETWORK] = "\"anyOf\": [{ \"const\": \"network\" }, { " ENDS " }]",
+	[GN_TYPE_NAME_LISTS] = "\"anyOf\": [" SELECTOR
+			       ", { \"type\": \"array\", \"minItems\": 1, \"items\": { " TARGETS " } }]",
+};
+
 struct json {
 	FILE *f;
+	bool in_action;
 	const struct gn_protocol *(*protocol_at)(size_t i);
 };
 
@@ -197,7 +212,7 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 	case GN_TYPE_FILES:
 	case GN_TYPE_COMMAND:
 	case GN_TYPE_VALUES:
-		fputs(constants[k->type], f);
+		fputs((j->in_action && gn_key_names_nodes(k) ? with_selectors : constants)[k->type], f);
 		return;
 	case GN_TYPE_STRING_MAP:
 		write_string_map(j, k, indent);
@@ -469,6 +484,7 @@ static void write_actions(FILE *f, const struct gn_schema *s, int indent)
 /* Write the members of the JSON Schema object for a YAML map. */
 static void write_map(const struct json *j, const struct gn_schema *s, int indent)
 {
+	const struct json inner = { j->f, s == gn_schema_action(), j->protocol_at };
 	FILE *f = j->f;
 
 	write_indent(f, indent);
@@ -479,7 +495,7 @@ static void write_map(const struct json *j, const struct gn_schema *s, int inden
 	for (size_t i = 0; i < s->n; i++) {
 		fprintf(f, i ? "," : "");
 		write_indent(f, indent + 1);
-		write_key(j, &s->keys[i], indent + 1);
+		write_key(&inner, &s->keys[i], indent + 1);
 	}
 	if (s == gn_schema_gossip())
 		write_parameters(j, indent + 1);
@@ -503,6 +519,9 @@ static void write_schema(const void *context, FILE *f)
 		"  \"title\": \"gossipnet topology\",\n"
 		"  \"description\": \"A network and a gossip experiment on it; see gossipnet-topology(5).\",");
 	write_map(&j, gn_schema_topology(), 1);
+	fprintf(f, ",\n  \"$defs\": { \"selector\": {");
+	write_map(&j, gn_schema_selector(), 2);
+	fprintf(f, "\n  } }");
 	fprintf(f, ",\n  \"anyOf\": [{ \"required\": [\"nodes\"] }, { \"required\": [\"generate\"] }, "
 		   "{ \"required\": [\"include\"] }]\n}\n");
 }

@@ -6,12 +6,14 @@
 
 #include "config/keys.h"
 #include "config/scalar.h"
+#include "config/selector_keys.h"
 
 struct walk {
 	struct gn_arena *arena;
 	struct gn_diagnostics *diag;
 	const struct gn_schema *list_schema; /* schema of the long list being decoded, or NULL */
 	const char *defaults;		     /* a struct of that schema with every key at its default */
+	bool selectors;			     /* a selector may stand for a name */
 };
 
 static void walk_map(struct walk *w, const struct gn_schema *s, const struct gn_yaml *y, void *ret);
@@ -353,12 +355,28 @@ static bool decode_scalar(struct walk *w, const struct gn_key *k, const struct g
 	return decode_text(w, k, y, f);
 }
 
+static bool is_selector(const struct walk *w, const struct gn_key *k, const struct gn_yaml *y)
+{
+	return w->selectors && gn_key_names_nodes(k) && y->kind == GN_YAML_MAP;
+}
+
+static bool decode_selector(struct walk *w, const struct gn_yaml *y, struct gn_field *f)
+{
+	struct gn_raw_selector *raw = f->items = gn_arena_alloc(w->arena, sizeof(*raw));
+
+	f->text = "";
+	if (gn_diag_oom(w->diag, raw))
+		return false;
+	walk_map(w, gn_schema_selector(), y, raw);
+	return !raw->raw.bad;
+}
+
 /* Decode a list of names or a single name. */
 static bool decode_references(struct walk *w, const struct gn_key *k, const struct gn_yaml *y,
 			      struct gn_field *f)
 {
 	bool pair = k->type == GN_TYPE_PAIR || k->type == GN_TYPE_PAIR_OR_NETWORK, good = true;
-	bool single = y->kind == GN_YAML_SCALAR && !pair;
+	bool single = (y->kind == GN_YAML_SCALAR || is_selector(w, k, y)) && !pair;
 	uint32_t n = single ? 1 : y->n;
 
 	if (!single && y->kind != GN_YAML_LIST)
@@ -377,7 +395,9 @@ static bool decode_references(struct walk *w, const struct gn_key *k, const stru
 	for (const struct gn_yaml *item = single ? y : y->first; item && i < n; item = item->next, i++) {
 		items[i].at = item;
 		items[i].text = item->text;
-		if (item->kind != GN_YAML_SCALAR || gn_yaml_is_null(item))
+		if (is_selector(w, k, item))
+			good &= decode_selector(w, item, &items[i]);
+		else if (item->kind != GN_YAML_SCALAR || gn_yaml_is_null(item))
 			good = wrong_type(w, k, item);
 		else if (k->type != GN_TYPE_COMMAND)
 			good &= gn_scalar_line(item, k->name, w->diag);
@@ -421,16 +441,19 @@ static bool decode_string_map(struct walk *w, const struct gn_key *k, const stru
 
 static bool decode_parts(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)
 {
+	const bool single = is_selector(w, k, y);
+	const uint32_t n = single ? 1 : y->n;
 	bool good = true;
 
-	if (y->kind != GN_YAML_LIST)
+	if (!single && y->kind != GN_YAML_LIST)
 		return wrong_type(w, k, y);
-	struct gn_field *items = gn_arena_alloc(w->arena, y->n * sizeof(*items));
+	struct gn_field *items = gn_arena_alloc(w->arena, n * sizeof(*items));
 
 	if (gn_diag_oom(w->diag, items))
 		return false;
 	f->items = items;
-	for (const struct gn_yaml *item = y->first; item; item = item->next, f->n++) {
+	for (const struct gn_yaml *item = single ? y : y->first; item && f->n < n;
+	     item = item->next, f->n++) {
 		items[f->n].at = item;
 		good &= decode_references(w, k, item, &items[f->n]);
 	}
@@ -597,8 +620,10 @@ static bool inner_is_bad(const struct gn_key *k, const struct gn_field *f)
 /* If @y is NULL, every key gets its default. The field of an invalid or missing required key stays zero. */
 static void walk_map(struct walk *w, const struct gn_schema *s, const struct gn_yaml *y, void *ret)
 {
+	const bool outer_selectors = w->selectors;
 	struct gn_raw *raw = ret;
 
+	w->selectors = s == gn_schema_action();
 	if (y)
 		raw->loc = y->loc;
 	for (const struct gn_yaml *child = y ? y->first : NULL; child; child = child->next) {
@@ -623,6 +648,7 @@ static void walk_map(struct walk *w, const struct gn_schema *s, const struct gn_
 			decode_default(w, s, k, f);
 		raw->bad |= f->bad || inner_is_bad(k, f);
 	}
+	w->selectors = outer_selectors;
 }
 
 int gn_schema_each(const struct gn_schema *s, const struct gn_yaml *list, struct gn_diagnostics *diag,

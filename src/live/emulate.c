@@ -523,6 +523,15 @@ static void release_nodes(struct emulation *e)
 	gn_fidelity_begin(&e->monitor, &e->nodes, e->o->get_host_load != NULL);
 }
 
+/* The run continues without the entry, and ends as failed. */
+static void on_missed_entry(void *context, const char *message)
+{
+	struct emulation *e = context;
+
+	e->failed = true;
+	e->o->on_error(e->o->context, message);
+}
+
 static int begin(struct emulation *e, struct gn_err *err)
 {
 	gn_priority_set(0, GN_PRIORITY_REALTIME_HIGH); /* from now on, timing matters */
@@ -538,6 +547,8 @@ static int begin(struct emulation *e, struct gn_err *err)
 		.start = e->start,
 		.shaper = e->o->environment.shaper,
 		.supervisors = e->supervisors,
+		.on_missed = on_missed_entry,
+		.context = e,
 	};
 	int r = gn_collector_init(&e->collector, e->t, &e->nodes.shared, e->store, e->o->dir, e->start, err);
 

@@ -121,12 +121,12 @@ static void handle_act(struct guest *g, const struct gn_vm_message *m)
 {
 	struct gn_err err = { "the run is about to end and accepts no more requests" };
 	struct gn_unpack u = gn_message_payload(m);
-	int64_t t = 0;
+	struct gn_acted acted;
 	uint32_t session = gn_unpack_u32(&u);
 	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
-	int r = text && g->faults ? gn_live_faults_manual(g->faults, text, &t, &err) : -EAGAIN;
+	int r = text && g->faults ? gn_live_faults_manual(g->faults, text, &acted, &err) : -EAGAIN;
 
-	gn_channel_send_acted(g->channel, session, r, t, err.text);
+	gn_channel_send_acted(g->channel, session, r, &acted, err.text);
 }
 
 /* Send the nodes' counters to a control client on the host. */

@@ -167,9 +167,9 @@ static void on_network(void *context, const struct gn_network *net, const struct
 	gn_control_set_network(h->run->control, net ? &network : NULL);
 }
 
-static int act(void *context, const char *text, int64_t *ret_t, struct gn_err *err)
+static int act(void *context, const char *text, struct gn_acted *ret, struct gn_err *err)
 {
-	return gn_live_faults_manual(context, text, ret_t, err);
+	return gn_live_faults_manual(context, text, ret, err);
 }
 
 static void on_faults(void *context, struct gn_live_faults *faults)

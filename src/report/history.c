@@ -6,13 +6,14 @@
 #include <string.h>
 
 #include "store/reader.h"
-#include "topo/load.h"
+#include "topo/schedule/selectors.h"
 
 void gn_history_done(struct gn_history *h)
 {
 	for (size_t i = 0; i < h->n_interactive; i++)
 		gn_actions_done(&h->interactive[i]);
 	free(h->interactive);
+	gn_arena_done(&h->choices);
 	free(h->faults);
 	free(h->changes);
 	gn_paths_done(&h->ways);
@@ -52,6 +53,8 @@ static void steps_done(struct steps *s)
 static int add_steps(struct steps *s, const struct gn_action *actions, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++) {
+		if (actions[i].selection) /* the table `choice` has what really happened */
+			continue;
 		if (gn_grow(&s->of, s->n, &s->cap, sizeof(*s->of)))
 			return -ENOMEM;
 		s->of[s->n] = (struct step){ &actions[i], actions[i].after ? GN_NEVER : actions[i].at,
@@ -146,19 +149,73 @@ static int add_interactive_actions(struct gn_history *h, struct steps *s, sqlite
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	/* The end of a "set" is a separate "reset" row; other faults are ended by their inverse action. */
 	int step,
-		r = gn_run_query(
-			db,
-			"SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN"
-			"  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
-			"   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand') END"
-			" FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'publish')"
-			" AND detail LIKE '%by hand' AND detail NOT LIKE '%no effect%' ORDER BY t_ns, rowid",
-			&q, err);
+		r = gn_run_query(db,
+				 "SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN"
+				 "  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
+				 "   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand'"
+				 "   AND b.detail NOT LIKE '%by selector%') END"
+				 " FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'publish')"
+				 " AND detail LIKE '%by hand' AND detail NOT LIKE '%no effect%'"
+				 " AND detail NOT LIKE '%by selector%' ORDER BY t_ns, rowid",
+				 &q, err);
 
 	if (r)
 		return r;
 	while ((step = sqlite3_step(q)) == SQLITE_ROW)
 		if (add_interactive_action(h, s, q))
+			return gn_fail(err, -ENOMEM, "out of memory");
+	return gn_run_end(db, step, err);
+}
+
+/* ---- entries with selectors ---- */
+
+/* Return the selection of the scheduled entry at the position @entry, or NULL. */
+static const struct gn_selection *find_selection(const struct gn_action *actions, uint32_t n, int64_t entry)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (actions[i].entry == entry)
+			return actions[i].selection;
+	return NULL;
+}
+
+/* Plan a row of the table `choice` again. A row that does not fit the topology is ignored. */
+static int add_choice(struct gn_history *h, struct steps *s, sqlite3_stmt *q)
+{
+	const struct gn_topology *t = h->topology;
+	const gn_time at = (gn_time)sqlite3_column_int64(q, 0);
+	const int64_t entry = sqlite3_column_int64(q, 1);
+	GN_CLEANUP(gn_actions_done) struct gn_actions manual = { .n = 0 };
+	const struct gn_choice *choice;
+	struct gn_actions made;
+
+	if (!entry && gn_topology_plan_action(t, (const char *)sqlite3_column_text(q, 2), at, &manual, NULL))
+		return 0;
+	const struct gn_selection *selection = entry ? find_selection(t->actions, t->n_actions, entry)
+						     : find_selection(manual.actions, manual.n, 1);
+
+	if (gn_grow(&h->interactive, h->n_interactive, &h->cap_interactive, sizeof(*h->interactive)))
+		return -ENOMEM;
+	if (!selection ||
+	    gn_selection_recall(t, selection, (const char *)sqlite3_column_text(q, 3), &h->choices,
+				&choice) ||
+	    gn_selection_plan(t, selection, choice, at, &made, NULL))
+		return 0;
+	h->interactive[h->n_interactive++] = made;
+	return add_steps(s, made.actions, made.n);
+}
+
+static int add_choices(struct gn_history *h, struct steps *s, sqlite3 *db, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = gn_run_query(db,
+				   "SELECT t_ns, entry, coalesce(text, ''), nodes FROM choice"
+				   " WHERE t_ns >= 0 AND nodes IS NOT NULL ORDER BY rowid",
+				   &q, err);
+
+	if (r)
+		return r;
+	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+		if (add_choice(h, s, q))
 			return gn_fail(err, -ENOMEM, "out of memory");
 	return gn_run_end(db, step, err);
 }
@@ -302,6 +359,8 @@ int gn_history_load(const char *directory, sqlite3 *db, struct gn_history *ret, 
 		r = resolve_step_times(&steps, db, err);
 	if (!r)
 		r = add_interactive_actions(ret, &steps, db, err);
+	if (!r)
+		r = add_choices(ret, &steps, db, err);
 	return r ? r : replay(ret, &steps);
 }
 

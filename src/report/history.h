@@ -8,6 +8,7 @@
 
 #include "topo/schedule/active_faults.h"
 #include "topo/routing/paths.h"
+#include "util/arena.h"
 
 /* A fault that was in effect from @begin to @end, in ns since the start of the run. */
 struct gn_past_fault {
@@ -29,8 +30,10 @@ struct gn_history {
 	size_t n_changes, cap_changes;
 	struct gn_past_fault *faults; /* sorted by start time; excludes changes of links' settings */
 	size_t n_faults, cap_faults;
-	struct gn_actions *interactive; /* actions given interactively; @faults points into them */
+	struct gn_actions *interactive; /* actions given interactively or planned for chosen nodes; @faults
+					   points into them */
 	size_t n_interactive, cap_interactive;
+	struct gn_arena choices; /* the nodes that selectors chose */
 };
 
 /**

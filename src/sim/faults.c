@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/choices.h"
 #include "sim/recorder.h"
+#include "store/fault_log.h"
 #include "topo/schedule/active_faults.h"
 
 /* LEAVING: told to leave while paused; the member leaves when it resumes. */
@@ -31,6 +33,8 @@ struct gn_sim_faults {
 	uint64_t *ever;	 /* like gn_simulation.known, but not cleared by a restart */
 	uint32_t living; /* counted members that are not gone */
 	struct gn_active_faults *in_force;
+	struct gn_sim_schedule schedule;
+	struct gn_fault_log *log; /* NULL without a store */
 };
 
 /* ---- informed members ---- */
@@ -365,7 +369,8 @@ static void switch_router(struct gn_simulation *s, const struct gn_action *a, ui
 	gn_sim_beliefs_network(s, a);
 }
 
-static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a)
+/* @hit receives the targets on which the action had an effect. */
+static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint32_t *hit, uint32_t *n_hit)
 {
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const char *note;
@@ -374,6 +379,8 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a)
 		if (change < 0)
 			return gn_fail(s->err, change, "out of memory for the schedule");
 		gn_sim_write_action(s, a, a->targets[i], note_of(a, note));
+		if (!*note_of(a, note))
+			hit[(*n_hit)++] = a->targets[i];
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], (enum gn_node_change)change);
 		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)
 			act_on_member(s, a, gn_member_of(s->t, a->targets[i]), (enum gn_node_change)change);
@@ -385,21 +392,36 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a)
 
 static gn_time time_of(const struct gn_simulation *s, uint32_t action)
 {
-	const gn_time at = s->t->actions[action].at;
+	const gn_time at = s->faults->schedule.actions[action].at;
 	const gn_dur period = s->cluster.period;
 
 	return s->cluster.clock == GN_CLOCK_ROUNDS ? (at + period - 1) / period * period : at;
 }
 
+static int execute(struct gn_simulation *s, const struct gn_action *a)
+{
+	GN_CLEANUP(gn_free_p) uint32_t *hit = malloc((a->n_targets + 1u) * sizeof(*hit));
+	struct gn_executed_action e = { .action = a, .t = (int64_t)s->in.now, .nodes = hit };
+
+	if (!hit)
+		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
+	if (a->chooses)
+		return s->o->store ? gn_store_choice(s->o->store, e.t, a->selection, NULL, a->choice, NULL,
+						     s->err)
+				   : 0;
+	const int r = a->what <= GN_ACTION_HEAL ? act_on_network(s, a) : act_on_nodes(s, a, hit, &e.n_nodes);
+
+	return r || s->failed || !s->faults->log ? r : gn_fault_log_add(s->faults->log, &e, s->err);
+}
+
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
 {
-	const struct gn_action *a = &s->t->actions[action];
-	const int r = a->what <= GN_ACTION_HEAL ? act_on_network(s, a) : act_on_nodes(s, a);
+	const int r = execute(s, &s->faults->schedule.actions[action]);
 
 	write_forgotten(s);
 	if (r && !s->failed)
 		s->failed = r;
-	if (action + 1 == s->t->n_actions || time_of(s, action + 1) != time_of(s, action))
+	if (action + 1 == s->faults->schedule.n || time_of(s, action + 1) != time_of(s, action))
 		gn_sim_beliefs_settle(s, s->faults->in_force);
 }
 
@@ -419,9 +441,13 @@ int gn_sim_faults_init(struct gn_simulation *s)
 	if (!f || !f->members || !f->events || !f->ever || gn_active_faults_new(s->t, &f->in_force))
 		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	f->living = s->result->counted;
-	for (uint32_t i = 0; i < s->t->n_actions; i++)
+	if (s->o->store && gn_fault_log_new(s->t, f->in_force, s->o->store, &f->log))
+		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
+	const int r = gn_sim_schedule_init(&f->schedule, s->t, s->err);
+
+	for (uint32_t i = 0; r == 0 && i < f->schedule.n; i++)
 		gn_sim_events_schedule_action(s, time_of(s, i), i);
-	return 0;
+	return r;
 }
 
 void gn_sim_faults_done(struct gn_simulation *s)
@@ -435,6 +461,8 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	free(f->members);
 	free(f->events);
 	free(f->ever);
+	gn_fault_log_free(f->log);
+	gn_sim_schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);
 	free(f);
 	s->faults = NULL;

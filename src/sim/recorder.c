@@ -35,7 +35,8 @@ void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uin
 
 	if (!s->o->store || s->failed)
 		return;
-	detail = gn_format("%s%s%s", a->detail, *a->detail && *note ? "; " : "", note);
+	detail = gn_format("%s%s%s%s%s", a->detail, *a->detail && *note ? "; " : "", note,
+			   a->choice && (*a->detail || *note) ? "; " : "", a->choice ? "by selector" : "");
 	s->failed = gn_store_action(s->o->store, (int64_t)s->in.now, gn_action_name(a->what),
 				    node == GN_NONE ? a->target : gn_node_name(s->t, node, name),
 				    detail ? detail : "", s->err);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "topo/schedule/choice.h"
+#include "topo/schedule/selectors.h"
 
 enum {
 	WATCH_LISTS = 4096,
@@ -350,6 +350,18 @@ const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *ver
 	while (row && !gn_has_word(verbs, gn_action_name(row->action->what)))
 		row = row->next;
 	return row ? row->title : NULL;
+}
+
+/* ---- the table choice ---- */
+
+int gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
+		    const struct gn_choice *choice, const char *failure, struct gn_err *err)
+{
+	return gn_store_row(store, GN_TABLE_CHOICE,
+			    GN_ROW(gn_integer(t), manual ? GN_NULL : gn_integer(s->entry),
+				   gn_text(manual ? manual : s->text), gn_text(choice ? choice->names : NULL),
+				   gn_text(failure)),
+			    err);
 }
 
 /* ---- creation and destruction ---- */

@@ -34,4 +34,9 @@ int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *
 /* Return the title of a network fault that still lasts and has one of the space-separated @verbs, or NULL. */
 const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *verbs);
 
+/* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
+ * one. Either @choice or @failure is NULL. Return: as gn_store_row(). */
+int gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
+		    const struct gn_choice *choice, const char *failure, struct gn_err *err);
+
 #endif

@@ -3,6 +3,7 @@
  * simulator or the live backend supports a topology. */
 #include "topo/load.h"
 #include "topo/planning.h"
+#include "topo/schedule/selectors.h"
 #include "topo/warnings/unsupported_keys.h"
 
 /* Return whether the file uses a feature that needs real hosts. */
@@ -105,10 +106,25 @@ int gn_planning_network(struct gn_planning *p)
 	return r;
 }
 
+static int check_selectors_for_sim(const struct gn_topology *t, struct gn_err *err)
+{
+	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++)
+		for (uint32_t i = 0; a->chooses && i < a->selection->n; i++)
+			if (a->selection->selectors[i].state)
+				return gn_fail(
+					err, -EINVAL,
+					"%s: cannot simulate a selector with \"state\", because states come "
+					"from running programs; use gossipnet run",
+					a->selection->place);
+	return 0;
+}
+
 int gn_topology_check_sim(const struct gn_topology *t, struct gn_err *err)
 {
-	const int r = gn_check_rejected_keys(t, GN_BACKEND_SIM, err);
+	int r = check_selectors_for_sim(t, err);
 
+	if (!r)
+		r = gn_check_rejected_keys(t, GN_BACKEND_SIM, err);
 	if (r)
 		return r;
 	if (t->hidden_switch)

@@ -3,6 +3,7 @@
  * shaping of the path from each class to each class. */
 #include <string.h>
 
+#include "config/selector_keys.h"
 #include "topo/planning.h"
 
 /* Up to this number, each host of a live run has its own class, so that `gossipnet set` can name any pair. */
@@ -141,6 +142,29 @@ static int read_matrix(struct draft *d, const struct gn_yaml *matrix)
 	return r;
 }
 
+/* Give each host that a selector can choose its own class. */
+static int split_candidates(struct draft *d, const struct gn_raw_selector *s)
+{
+	const struct gn_topology *t = &d->p->t;
+	const struct gn_field *group = s->random.at	? &s->random
+				       : s->minority.at ? &s->minority
+							: &s->majority;
+	const struct gn_field *names = group->items;
+	struct gn_name name = { .count = t->n_nodes - t->hidden_switch };
+	int r = 0;
+
+	if (t->hidden_switch && name.count <= OWN_CLASSES_MAX)
+		return 0;
+	for (uint32_t i = 0; !r && i < (names ? group->n : 1); i++) {
+		if (names && !gn_names_resolve(&d->p->names, names[i].text, &name))
+			continue;
+		/* More classes than this exceed the limit on pairs anyway. */
+		for (uint32_t k = 0; !r && k < GN_MIN(name.count, (uint32_t)UINT16_MAX); k++)
+			r = add_bounds(d, name.first + k, 1);
+	}
+	return r;
+}
+
 /* The hosts and groups that a `set` action names need their own classes. Unknown names are reported later. */
 static int read_schedule(struct draft *d)
 {
@@ -153,7 +177,9 @@ static int read_schedule(struct draft *d)
 		const struct gn_field *set = &actions[i].verb[GN_VERB_SET], *ends = set->items;
 
 		for (int k = 0; !r && ends && !set->bad && k < 2; k++)
-			if (gn_names_resolve(&d->p->names, ends[k].text, &name))
+			if (ends[k].items)
+				r = split_candidates(d, ends[k].items);
+			else if (gn_names_resolve(&d->p->names, ends[k].text, &name))
 				r = add_bounds(d, name.first, name.count);
 	}
 	return r;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "topo/schedule/selectors.h"
 #include "topo/warnings/event_origin.h"
 #include "topo/check.h"
 #include "topo/clients/client.h"
@@ -407,7 +408,10 @@ static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 
 	fprintf(f, "command %u", i + 1);
 	print_moment(c->after, c->at, f);
-	fprintf(f, " in %s%s", c->target, c->background ? " background" : "");
+	fprintf(f, " in %s", c->selection ? "" : c->target);
+	for (uint32_t k = 0; c->selection && k < c->selection->n; k++)
+		print_escaped(f, k ? ", " : "", c->selection->selectors[k].text);
+	fputs(c->background ? " background" : "", f);
 	if (c->ready.port)
 		fprintf(f, " ready port %u", c->ready.port);
 	if (c->ready.output)
@@ -423,8 +427,15 @@ static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 
 static void print_action(const struct gn_action *a, FILE *f)
 {
+	if (a->selection && !a->chooses)
+		return;
 	fprintf(f, "action");
 	print_moment(a->after, a->at, f);
+	if (a->selection) {
+		print_escaped(f, " chosen at run time: ", a->selection->text);
+		fputc('\n', f);
+		return;
+	}
 	fprintf(f, " %s", gn_action_name(a->what));
 	if (*a->target)
 		fprintf(f, " %s", a->target);

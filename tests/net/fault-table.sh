@@ -27,7 +27,7 @@ Y
 # An end is given as the action at that time, because a live run is never exactly on time.
 faults="WITH a AS (SELECT t_ns, what, target FROM action WHERE what <> 'publish')
 	SELECT title || ' / ' || CASE WHEN until_ns IS NULL THEN 'lasts' WHEN until_ns = t_ns THEN 'instant'
-		ELSE (SELECT trim(what || ' ' || target) FROM a WHERE a.t_ns = until_ns) END || ' / ' ||
+		ELSE (SELECT trim(what || ' ' || target) FROM a WHERE a.t_ns = until_ns LIMIT 1) END || ' / ' ||
 		(SELECT group_concat(name || coalesce('=' || side, ''), ' ') FROM fault_node JOIN node ON node.id = node
 		 WHERE fault = fault.id)
 	FROM fault ORDER BY id"
@@ -45,4 +45,6 @@ pause n / resume n1 / n1 n2 n3 n4'
 gn run "$work/t.yaml" -q -o "$work/live" 2>"$work/err"
 completed "the live run" $?
 same "the faults of a live run" "$(sql "$work/live/run.db" "$faults")" "$expected"
+gn sim "$work/t.yaml" -q -o "$work/sim"
+same "the faults of a simulation" "$(sql "$work/sim/run.db" "$faults")" "$expected"
 finish

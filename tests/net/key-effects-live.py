@@ -157,6 +157,16 @@ add("host", "schedule.", CHURN % "seed: 1, until: 200ms", churn=("~a", "~b"))
 add("host", "schedule.", CHURN % "churn: ~a, seed: 1, until: 200ms", down_for="50ms")
 add("host", "schedule.", CHURN % "churn: ~a, seed: 1, down_for: 50ms", until=("100ms", "300ms"))
 add("host", "schedule.", CHURN % "churn: [~a, ~b], down_for: 50ms, until: 200ms", seed=(1, 2))
+# The state of ~a is y only after a later command.
+SELECTOR = ("nodes: {name: ~a, state: {output: (x|y)}, "
+            "command: 'echo x; until [ -e /tmp/go ]; do sleep 0.1; done; echo y; sleep 999'}, {name: ~b}\n"
+            "schedule: {at: 0s, node: {@ %s}, run: hostname}, "
+            "{at: 500ms, node: ~a, run: touch /tmp/go}")
+CHOSEN = "nodes: {name: ~a, count: 3}, {name: ~b, count: 3}\nschedule: {node: {@ %s}, run: hostname}"
+add("host", "selector.", CHOSEN % "", **dict.fromkeys(("random", "minority", "majority"), ("~a", "~b")))
+add("host", "selector.", CHOSEN % "random: ~a", count=2)
+add("host", "selector.", SELECTOR % "random: ~a", state="z")
+add("host", "selector.", SELECTOR % "random: ~a, state: y", within="60s")
 add("host", "schedule.", "schedule: {@ node: ~a}", run=("echo a", "echo b"))
 add("host", "schedule.", "schedule: {@ run: hostname}", node=("~a", "~b"))
 RUN = "schedule: {%s at: 0s, node: ~a, run: '%s'}"
@@ -526,6 +536,8 @@ def keys_of(schema, path=""):
     items = [schema["items"]] if isinstance(schema.get("items"), dict) else []
     for alternative in schema.get("anyOf", []) + items:
         yield from keys_of(alternative, path)
+    for name, inner in schema.get("$defs", {}).items():
+        yield from keys_of(inner, name + ".")
     for name, inner in schema.get("properties", {}).items():
         if "description" in inner and not inner["description"].endswith("Only for the simulator"):
             yield path + name

@@ -146,6 +146,13 @@ CASES += [("schedule." + key, IN_PROGRAM % ("node: n1" + rest), a, b) for key, r
 CASES += [("nodes." + key, PROGRAM + "\ngossip: {}\nevents: []", None, value)
           for key, value in (("faults", "clock"), ("monotonic_offset", "1h"))]
 CASES += [("schedule." + key, ENTRY % "for: 1s", "n2", "n3") for key in ("kill", "leave", "pause")]
+SELECTOR = "schedule: [{at: 100ms, kill: {@ %s}}]"
+STATEFUL = NODE.replace("@", "command: date, state: {output: (a|b)},") + "\n"
+CASES += [("selector." + key, SELECTOR % "", "[n1, n2, n3]", "[n4, n5, n6]")
+          for key in ("random", "minority", "majority")]
+CASES += [("selector.count", SELECTOR % "random: n", None, 3),
+          ("selector.state", STATEFUL + SELECTOR % "random: n", None, "a"),
+          ("selector.within", STATEFUL + SELECTOR % "state: a", None, "1s")]
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]
 for prefix, template, values in (
@@ -227,6 +234,8 @@ def keys_of(schema, path=""):
     items = [schema["items"]] if isinstance(schema.get("items"), dict) else []
     for alternative in schema.get("anyOf", []) + items:
         yield from keys_of(alternative, path)
+    for name, inner in schema.get("$defs", {}).items():
+        yield from keys_of(inner, name + ".")
     for name, inner in schema.get("properties", {}).items():
         description = inner.get("description")
         if description is None:  # a protocol's parameter, which the same code reads in both kinds of run

@@ -72,8 +72,8 @@ struct gn_control_network {
 void gn_control_set_network(struct gn_control_server *s, const struct gn_control_network *network);
 
 /* A callback that executes a client's request @text, such as a fault to inject, in a network on the host
- * kernel. It stores the time at which the request took effect in @ret_t; see gn_live_faults_manual(). */
-typedef int gn_control_act(void *context, const char *text, int64_t *ret_t, struct gn_err *err);
+ * kernel. It stores the outcome in @ret; see gn_live_faults_manual(). */
+typedef int gn_control_act(void *context, const char *text, struct gn_acted *ret, struct gn_err *err);
 
 /* Set the callback that executes clients' fault, link change and publish requests, or NULL while the run
  * cannot execute any. @context is borrowed. */

@@ -42,6 +42,9 @@ void gn_entry_print_verbs(FILE *f)
 	for (size_t i = 0; i < GN_ARRAY_LEN(verbs); i++)
 		fprintf(f, "  %-9s %-*s %s\n", verbs[i].name, 40 - GN_MAX((int)strlen(verbs[i].name), 9),
 			verbs[i].example, verbs[i].help);
+	fputs("\nA selector can stand for a node: state:leader, random:n, random:n+count:2, majority:n or\n"
+	      "minority:n+state:follower.\n",
+	      f);
 }
 
 static const char *verb_name(const void *context, size_t i)
@@ -62,26 +65,75 @@ static const struct verb *find_verb(const char *name, struct gn_err *err)
 	return NULL;
 }
 
+/* Return the first @separator in @text that is outside braces, or NULL. */
+static const char *find_separator(const char *text, char separator)
+{
+	for (int depth = 0; *text; text++) {
+		depth += (*text == '{') - (*text == '}');
+		if (*text == separator && !depth)
+			return text;
+	}
+	return NULL;
+}
+
+/* Write the @n bytes of a name or a selector. The short form "minority:etcd+state:follower" becomes
+ * "{minority: 'etcd', state: 'follower'}". */
+static void write_name(FILE *f, const char *text, size_t n)
+{
+	bool in_value = false;
+
+	if (!memchr(text, ':', n) || memchr(text, '{', n)) {
+		fwrite(text, 1, n, f);
+		return;
+	}
+	fputc('{', f);
+	for (const char *c = text; c < text + n; c++) {
+		if (*c == (in_value ? '+' : ':')) {
+			fputs(in_value ? "', " : ": '", f);
+			in_value = !in_value;
+		} else {
+			fprintf(f, "%s%c", *c == '\'' ? "'" : "", *c);
+		}
+	}
+	fputs(in_value ? "'}" : "}", f);
+}
+
 int gn_entry_write_link(FILE *f, const char *link, struct gn_err *err)
 {
-	const char *at = strchr(link, ',');
+	const char *at = find_separator(link, ',');
 
 	if (!at)
-		at = strchr(link, '-');
-	if (!at || at == link || !at[1] || (*at == '-' && strchr(at + 1, '-')))
+		at = find_separator(link, '-');
+	if (!at || at == link || !at[1] || (*at == '-' && find_separator(at + 1, '-')))
 		return gn_fail(err, -EINVAL,
 			       "invalid link \"%s\": write its two ends as A-B, or as "
 			       "A,B if a node name contains a hyphen",
 			       link);
-	fprintf(f, "[%.*s, %s]", (int)(at - link), link, at + 1);
+	fputc('[', f);
+	write_name(f, link, (size_t)(at - link));
+	fputs(", ", f);
+	write_name(f, at + 1, strlen(at + 1));
+	fputc(']', f);
 	return 0;
+}
+
+static void write_names(FILE *f, const char *names)
+{
+	for (const char *comma; (comma = find_separator(names, ',')); names = comma + 1) {
+		write_name(f, names, (size_t)(comma - names));
+		fputc(',', f);
+	}
+	write_name(f, names, strlen(names));
 }
 
 /* Write the positional arguments as "[a], [b,c]", or without the brackets. */
 static void write_lists(FILE *f, char **arguments, int n, bool brackets)
 {
-	for (int i = 0; i < n; i++)
-		fprintf(f, "%s%s%s%s", i ? ", " : "", brackets ? "[" : "", arguments[i], brackets ? "]" : "");
+	for (int i = 0; i < n; i++) {
+		fprintf(f, "%s%s", i ? ", " : "", brackets ? "[" : "");
+		write_names(f, arguments[i]);
+		fputs(brackets ? "]" : "", f);
+	}
 }
 
 static int write_arguments(FILE *f, const struct verb *v, char **arguments, int n, struct gn_err *err)

@@ -54,16 +54,16 @@ int gn_exec_many(const char *run, const struct gn_node_names *nodes, char *const
 /*
  * Make the running network @run inject a fault, change a link or publish an event, now or as soon as the
  * run has started. @words holds the @n command-line arguments, starting with "fault", "set" or "publish".
- * @ret_t receives the time at which the action took effect, in ns after the start of the run. Return: 0;
+ * @ret receives the time at which the action took effect, and the nodes that were chosen. Return: 0;
  * -EINVAL if the action is invalid; or another negative errno if it cannot be executed.
  */
-int gn_act(const char *run, char **words, int n, int64_t *ret_t, struct gn_err *err);
+int gn_act(const char *run, char **words, int n, struct gn_acted *ret, struct gn_err *err);
 /* Make the running network @run execute an action, such as a fault. Unlike gn_act(), take the action as
- * the YAML text of a schedule entry. @ret_t and the return value are the same as for gn_act(). */
-int gn_act_entry(const char *run, const char *entry, int64_t *ret_t, struct gn_err *err);
+ * the YAML text of a schedule entry. @ret and the return value are the same as for gn_act(). */
+int gn_act_entry(const char *run, const char *entry, struct gn_acted *ret, struct gn_err *err);
 
 /* Make a running network execute the schedule entry @entry (YAML text), using the existing connection @c
  * from gn_running_connect(). Return: the same as gn_act(), or -EINPROGRESS if the run has not started. */
-int gn_act_over(struct gn_channel *c, const char *entry, int64_t *ret_t, struct gn_err *err);
+int gn_act_over(struct gn_channel *c, const char *entry, struct gn_acted *ret, struct gn_err *err);
 
 #endif

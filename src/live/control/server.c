@@ -220,10 +220,10 @@ static int handle_start(struct gn_control_server *s, struct client *c, const str
 static void act_locally(struct gn_control_server *s, struct client *c, uint32_t name, const char *text)
 {
 	struct gn_err err;
-	int64_t t = 0;
-	const int r = s->act(s->act_context, text, &t, &err);
+	struct gn_acted acted;
+	const int r = s->act(s->act_context, text, &acted, &err);
 
-	gn_channel_send_acted(c->channel, name, r, t, err.text);
+	gn_channel_send_acted(c->channel, name, r, &acted, err.text);
 }
 
 static bool is_before_start(const struct gn_control_server *s)

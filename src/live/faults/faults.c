@@ -32,7 +32,7 @@ static int write_rows(struct gn_live_faults *c, const struct queued *q, const st
 
 	for (uint32_t i = 0; r == 0 && i < n; i++) {
 		const char *parts[] = { a->detail, rows[i].outcome, rows[i].note,
-					q->manual ? "by hand" : "" };
+					a->choice ? "by selector" : "", q->manual ? "by hand" : "" };
 		GN_CLEANUP(gn_free_p) char *detail = gn_strdup("");
 
 		for (size_t k = 0; k < GN_ARRAY_LEN(parts) && detail; k++) {
@@ -62,7 +62,7 @@ static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const 
 	if (!nodes)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
-		if (!*rows[i].note && !(e.disrupts && was_stopped[i]))
+		if (!*rows[i].note && !(e.disrupts && was_stopped[i] && !a->wipes))
 			nodes[e.n_nodes++] = a->targets[i];
 	return gn_fault_log_add(c->log, &e, err);
 }
@@ -254,17 +254,25 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 
 /* ---- the queue ---- */
 
-/* Insert an action by time, after pending actions with the same time. */
+/* Insert an action by time, after pending actions with the same time. The end of a fault on chosen nodes goes
+ * before the faults that start at its time, as it would in a sorted schedule. */
 static int enqueue(struct gn_live_faults *c, struct queued q)
 {
+	const bool overtakes = q.action->choice && q.action->ends;
+
 	if (gn_grow(&c->queue, c->n, &c->cap, sizeof(*c->queue)))
 		return -ENOMEM;
 	size_t i = c->n++;
 
-	for (; i > c->next && c->queue[i - 1].at > q.at; i--)
+	for (; i > c->next && c->queue[i - 1].at + (overtakes && !c->queue[i - 1].action->ends) > q.at; i--)
 		c->queue[i] = c->queue[i - 1];
 	c->queue[i] = q;
 	return 0;
+}
+
+static bool is_executed(const struct gn_action *a)
+{
+	return !a->selection || a->chooses;
 }
 
 int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
@@ -272,7 +280,8 @@ int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t,
 	for (uint32_t i = 0; i < c->o.topology->n_actions; i++) {
 		const struct gn_action *a = &c->o.topology->actions[i];
 
-		if (a->after == command && enqueue(c, (struct queued){ a, t + a->at, false }))
+		if (a->after == command && is_executed(a) &&
+		    enqueue(c, (struct queued){ .action = a, .at = t + a->at }))
 			return gn_fail(err, -ENOMEM, "out of memory for the schedule");
 	}
 	return 0;
@@ -283,16 +292,18 @@ gn_time gn_live_faults_next(const struct gn_live_faults *c)
 	return c->next < c->n ? c->o.start + c->queue[c->next].at : GN_NEVER;
 }
 
+static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err);
+
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 {
 	int r = 0;
 
 	while (r == 0 && gn_live_faults_next(c) <= gn_now()) {
-		const struct queued *q = &c->queue[c->next++];
+		const struct queued q = c->queue[c->next++];
 
-		r = act(c, q, NULL, err);
+		r = q.action->chooses ? choose_or_wait(c, &q, err) : act(c, &q, NULL, err);
 		if (r < 0)
-			return gn_wrap(err, r, "%s", gn_action_name(q->action->what));
+			return gn_wrap(err, r, "%s", gn_action_name(q.action->what));
 	}
 	return r;
 }
@@ -326,7 +337,7 @@ int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err)
 	return r < 0 ? r : 0;
 }
 
-/* ---- manual actions ---- */
+/* ---- actions that are planned during the run ---- */
 
 /* Check that the values of all actions due at @now, applied in order, are compatible with the current
  * settings. */
@@ -354,10 +365,27 @@ static int check_shapes(struct gn_live_faults *c, const struct gn_actions *parse
 	return r;
 }
 
-/* Execute the actions due at @now and queue the others (for churn, all of them). -EINVAL means that
- * nothing was done. If an action was executed, the action that undoes it is queued even after an error. */
-static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time now, int64_t *ret_t,
-		   struct gn_err *err)
+/* Take over @parsed, and give its faults numbers of their own. */
+static int adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err)
+{
+	if (gn_grow(&c->manual_actions, c->n_manual, &c->cap_manual, sizeof(*c->manual_actions))) {
+		gn_actions_done(parsed);
+		return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	for (uint32_t i = 0; i < parsed->n; i++)
+		parsed->actions[i].fault += c->next_fault;
+	c->next_fault += parsed->n;
+	c->manual_actions[c->n_manual++] = *parsed; /* the queue points into these actions */
+	return 0;
+}
+
+/*
+ * Execute the actions that were planned for the time @planned and queue the others (for churn, all of them).
+ * @when has the time that corresponds to @planned. -EINVAL means that nothing was done. If an action was
+ * executed, the action that undoes it is queued even after an error.
+ */
+static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time planned,
+		   const struct queued *when, int64_t *ret_t, struct gn_err *err)
 {
 	const char *key = gn_actions_beyond_netem(parsed->actions, parsed->n);
 
@@ -366,51 +394,154 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 			err, -EINVAL,
 			"this run uses netem, which does not support %s; start the run with --shaper user",
 			key);
-	int r = check_shapes(c, parsed, now, err);
+	int r = check_shapes(c, parsed, planned, err);
 	bool done = false;
 
 	for (uint32_t i = 0; i < parsed->n && (r == 0 || done); i++) {
-		const struct queued q = { &parsed->actions[i], parsed->actions[i].at, true };
+		const struct gn_action *a = &parsed->actions[i];
+		const struct queued q = { .action = a,
+					  .at = a->at - planned + when->at,
+					  .manual = when->manual };
 
-		if (q.action->at > now) {
+		if (a->at > planned) {
 			if (enqueue(c, q))
 				r = gn_fail(err, -ENOMEM, "out of memory");
 		} else if (r == 0) {
 			r = act(c, &q, ret_t, err);
 			done |= r == 0;
-			c->set_manually |= r == 0 && changes_shaping(q.action);
+			c->set_manually |= r == 0 && q.manual && changes_shaping(a);
 		}
 	}
 	return r == -EINVAL && done ? -EIO : r;
 }
 
-int gn_live_faults_manual(struct gn_live_faults *c, const char *text, int64_t *ret_t, struct gn_err *err)
+/* ---- selectors ---- */
+
+/* Choose the nodes for the stand-in @q and execute its entry. @reply is NULL unless a user waits for it.
+ * -ENOENT and -EINVAL mean that nothing was done. */
+static int act_on_chosen(struct gn_live_faults *c, const struct queued *q, struct gn_acted *reply,
+			 struct gn_err *err)
+{
+	const struct gn_action *trigger = q->action;
+	const struct gn_choice *choice;
+	struct gn_actions parsed;
+	int r = gn_faults_choose(c, trigger->selection, trigger, trigger->at, &choice, err);
+
+	if (r == 0)
+		r = gn_selection_plan(c->o.topology, trigger->selection, choice, trigger->at, &parsed, err);
+	if (r == 0)
+		r = adopt(c, &parsed, err);
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < parsed.n; i++)
+		parsed.actions[i].after = trigger->after;
+	r = act_now(c, &parsed, trigger->at, q, reply ? &reply->t : NULL, err);
+	if (r < 0)
+		return r == -ENOENT ? -EIO : r;
+	if (reply)
+		snprintf(reply->chosen, sizeof(reply->chosen), "%s (%s)", choice->names, choice->label);
+	return gn_store_choice(c->o.store, (int64_t)q->at, trigger->selection, q->manual, choice, NULL, err);
+}
+
+static bool follows(const struct gn_selection *s, uint32_t entry)
+{
+	return entry > s->entry && entry <= s->last_follower;
+}
+
+/* Queue the stand-in @q again @step later, and with it the entries that follow it in sequence. */
+static int postpone(struct gn_live_faults *c, const struct queued *q, gn_dur step, struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+	const struct gn_selection *s = q->action->selection;
+	const bool is_first = q->action->at == s->first_at;
+	GN_CLEANUP(gn_free_p) struct queued *moved = malloc((c->n - c->next + 1) * sizeof(*moved));
+	size_t n = 0, kept = --c->next; /* the slot of @q is free */
+
+	if (!moved)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	moved[n] = *q;
+	moved[n++].waited += step;
+	for (size_t i = c->next + 1; i < c->n; i++) {
+		if (is_first && !c->queue[i].manual && follows(s, c->queue[i].action->entry))
+			moved[n++] = c->queue[i];
+		else
+			c->queue[kept++] = c->queue[i];
+	}
+	c->n = kept;
+	for (size_t i = 0; i < n; i++) {
+		moved[i].at += step;
+		enqueue(c, moved[i]); /* cannot fail, because the queue had this length before */
+	}
+	for (uint32_t i = 0; is_first && i < t->n_commands; i++)
+		c->command_delays[i] += follows(s, t->commands[i].entry) ? step : 0;
+	c->delay += step;
+	return 0;
+}
+
+static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err)
+{
+	const struct gn_selection *s = q->action->selection;
+	struct gn_err why;
+	const int r = act_on_chosen(c, q, NULL, &why);
+
+	if (r != -ENOENT && r != -EINVAL)
+		return r < 0 ? gn_fail(err, r, "%s", why.text) : 0;
+	const gn_time retry = r == -ENOENT ? gn_faults_retry_time(c, s, q->at - q->waited) : GN_NEVER;
+
+	return retry != GN_NEVER ? postpone(c, q, retry - q->at, err)
+				 : gn_faults_record_miss(c, s, q->manual, q->at, why.text, err);
+}
+
+gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command)
+{
+	return command == GN_NONE ? c->delay : c->command_delays[command];
+}
+
+/* ---- manual actions ---- */
+
+/* Execute the first repetition of a manual entry with selectors, and queue the others. */
+static int choose_now(struct gn_live_faults *c, const struct gn_actions *stand_ins, struct queued q,
+		      struct gn_acted *ret, struct gn_err *err)
+{
+	const gn_time now = q.at;
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < stand_ins->n; i++) {
+		q.action = &stand_ins->actions[i];
+		q.at = q.action->at;
+		if (q.action->chooses && q.at == now)
+			r = act_on_chosen(c, &q, ret, err);
+		else if (q.action->chooses && enqueue(c, q))
+			r = gn_fail(err, -ENOMEM, "out of memory");
+	}
+	return r;
+}
+
+int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+			  struct gn_err *err)
 {
 	const int64_t now = elapsed(c);
 	const size_t verb = strlen(GN_PUBLISH_VERB), captures = strlen(GN_CAPTURE_VERB);
 	struct gn_actions parsed;
 
-	*ret_t = now;
+	*ret = (struct gn_acted){ .t = now };
 	if (now < 0)
 		return gn_fail(err, -EINPROGRESS, "the run has not started yet");
 	if (!strncmp(text, GN_PUBLISH_VERB, verb))
 		return gn_publish_manual(c->o.nodes, c->o.network, text + verb, err);
 	if (!strncmp(text, GN_CAPTURE_VERB, captures))
 		return gn_manual_taps_add(&c->taps, c->o.network, c->o.topology, text + captures, c->o.start,
-					  (uint64_t *)ret_t, err);
-	int r = gn_topology_plan_action(c->o.topology, text, (gn_time)now, &parsed, err);
+					  (uint64_t *)&ret->t, err);
+	const struct queued when = { .at = (gn_time)now, .manual = gn_arena_format(&c->choices, "%s", text) };
+	int r = when.manual ? gn_topology_plan_action(c->o.topology, text, when.at, &parsed, err)
+			    : gn_fail(err, -ENOMEM, "out of memory");
 
+	if (r == 0)
+		r = adopt(c, &parsed, err);
 	if (r < 0)
 		return r;
-	if (gn_grow(&c->manual_actions, c->n_manual, &c->cap_manual, sizeof(*c->manual_actions))) {
-		gn_actions_done(&parsed);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
-	for (uint32_t i = 0; i < parsed.n; i++)
-		parsed.actions[i].fault += c->next_fault;
-	c->next_fault += parsed.n;
-	c->manual_actions[c->n_manual++] = parsed; /* the queue points into these actions */
-	return act_now(c, &parsed, (gn_time)now, ret_t, err);
+	return parsed.n && parsed.actions->selection ? choose_now(c, &parsed, when, ret, err)
+						     : act_now(c, &parsed, when.at, &when, &ret->t, err);
 }
 
 /* ---- creation and destruction ---- */
@@ -432,7 +563,8 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 
 		c->longest_path = GN_MAX(c->longest_path, path->delay + path->jitter);
 	}
-	r = gn_active_faults_new(o->topology, &c->in_force);
+	c->command_delays = calloc(o->topology->n_commands + 1u, sizeof(*c->command_delays));
+	r = c->command_delays ? gn_active_faults_new(o->topology, &c->in_force) : -ENOMEM;
 	if (r == 0)
 		r = gn_fault_log_new(o->topology, c->in_force, o->store, &c->log);
 	if (r == 0)
@@ -454,6 +586,8 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 		gn_actions_done(&c->manual_actions[i]);
 	free(c->manual_actions);
 	free(c->queue);
+	free(c->command_delays);
+	gn_arena_done(&c->choices);
 	free(c->shapes);
 	gn_fault_log_free(c->log);
 	free(c->crashes);

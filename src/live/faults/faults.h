@@ -9,10 +9,14 @@
 #include "live/collector.h"
 #include "live/fidelity/verdict.h"
 #include "live/process/processes.h"
+#include "live/uml/channel_message.h"
 #include "topo/load.h"
 #include "util/environment.h"
 
 struct gn_live_faults;
+
+/* The interval at which selectors with `within` try again. */
+#define GN_CHOICE_RETRY (10 * GN_MSEC)
 
 struct gn_live_faults_options {
 	const struct gn_topology *topology; /* all borrowed */
@@ -25,6 +29,9 @@ struct gn_live_faults_options {
 	gn_time start; /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
 	struct gn_supervisors *supervisors; /* of the scheduled commands */
+	/* Called if a scheduled entry is not executed because its selectors find no suitable nodes. */
+	void (*on_missed)(void *context, const char *message);
+	void *context;
 };
 
 /* Create the fault injector. The caller releases it with gn_live_faults_free(), which accepts NULL and
@@ -51,6 +58,20 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err);
 /* Schedule the actions that were waiting for a shell command of the schedule to finish. @command is the
  * index of that command, which finished @t ns after the start of the run. Return: 0 or -ENOMEM. */
 int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err);
+
+/**
+ * gn_live_faults_choose() - choose the nodes for a command with selectors, and record the choice.
+ * @due: when the command was first due, on CLOCK_MONOTONIC.
+ * @ret: receives the choice, or NULL if no nodes match, which has then been reported.
+ *
+ * Return: 0, -EAGAIN if the caller should try again after GN_CHOICE_RETRY, or another negative errno.
+ */
+int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
+			  const struct gn_choice **ret, struct gn_err *err);
+
+/* Return how long selectors that waited for a state have held back the command with the index @command. For
+ * GN_NONE, return how long they have waited in all. */
+gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command);
 
 /* Fork processes in advance for the nodes that the schedule will restart, so that the restarts are on
  * time. Fork only as many as there is time for before the next scheduled action. */
@@ -79,7 +100,7 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
  * gn_live_faults_manual() - execute a request that a user sends to a running network.
  * @text: a schedule entry in YAML, such as a fault; GN_PUBLISH_VERB followed by a node and a payload; or
  * GN_CAPTURE_VERB followed by packet capture settings.
- * @ret_t: when the request took effect, in ns after the start of the run; for a capture, the capture's ID.
+ * @ret: when the request took effect (for a capture, the capture's ID), and which nodes its selectors chose.
  *
  * If the entry has a duration (`for:`), the action that undoes it is scheduled too.
  *
@@ -87,6 +108,7 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
  * done; -EINPROGRESS if the run has not started; or another negative errno if the execution failed. The
  * run continues in every case.
  */
-int gn_live_faults_manual(struct gn_live_faults *c, const char *text, int64_t *ret_t, struct gn_err *err);
+int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+			  struct gn_err *err);
 
 #endif

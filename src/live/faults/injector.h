@@ -6,12 +6,13 @@
 #include "live/capture/manual_taps.h"
 #include "live/faults/faults.h"
 #include "store/fault_log.h"
-#include "topo/schedule/active_faults.h"
+#include "topo/schedule/selectors.h"
 
 struct queued {
 	const struct gn_action *action;
-	gn_time at; /* ns after the start of the run */
-	bool manual;
+	gn_time at;	    /* ns after the start of the run */
+	const char *manual; /* the text of a manual entry, or NULL */
+	gn_dur waited;	    /* how long the action's selectors have waited for a state */
 };
 
 struct gn_live_faults {
@@ -19,11 +20,14 @@ struct gn_live_faults {
 	/* Sorted by time; actions with equal times stay in insertion order. */
 	struct queued *queue;
 	size_t n, cap, next;
-	struct gn_actions *manual_actions; /* owners of the manual actions */
+	struct gn_actions *manual_actions; /* owners of the manual actions and of those for chosen nodes */
 	size_t n_manual, cap_manual;
 	uint32_t next_fault; /* next fault number for a manual action */
 	struct gn_active_faults *in_force;
 	struct gn_fault_log *log;
+	struct gn_arena choices; /* the choices of selectors, and the texts of manual entries */
+	gn_dur *command_delays;	 /* by command: how long it was held back by waiting selectors */
+	gn_dur delay;		 /* the time that all selectors have waited */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
 	gn_dur longest_path;
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */
@@ -67,5 +71,16 @@ int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a
 /* Execute an action on its target node @i. */
 int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			  struct action_result *row, struct gn_err *err);
+
+/* Choose the nodes of an entry; see gn_selection_choose(). The choice lives as long as @c. */
+int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
+		     gn_time planned, const struct gn_choice **ret, struct gn_err *err);
+
+/* Return when to try again to choose for an entry that was first due at @due, or GN_NEVER to give up. */
+gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due);
+
+/* Record and report that an entry with selectors was not executed at @t. */
+int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *manual,
+			  gn_time t, const char *why, struct gn_err *err);
 
 #endif

@@ -2,19 +2,22 @@
 #include "live/process/commands.h"
 
 #include "live/faults/programs.h"
+#include "topo/schedule/selectors.h"
 
 #define STOP_TIMEOUT  (10 * GN_SEC) /* supervisors kill commands that need more than a second to stop */
 #define ABORT_TIMEOUT GN_SEC	    /* limit for the reports of commands that were killed */
 #define RETRY_DELAY   (5 * GN_MSEC) /* while a supervisor's socket is full, or its node is being wiped */
 #define READ_BUDGET   (2 * GN_MSEC)
 
-enum stage { STAGE_AWAITED, STAGE_READY, STAGE_WRITTEN };
+enum stage { STAGE_AWAITED, STAGE_READY, STAGE_WRITTEN, STAGE_NOT_CHOSEN };
 
 struct command {
-	gn_time due;	  /* GN_NEVER: not known yet, or started in all of its nodes */
-	uint32_t started; /* number of nodes in which it was started */
-	uint32_t awaited; /* number of nodes in which it has not finished */
-	uint8_t *stages;  /* enum stage, indexed like the nodes of its plan */
+	gn_time due;	   /* GN_NEVER: not known yet, or started in all of its nodes */
+	uint32_t started;  /* number of nodes in which it was started */
+	uint32_t awaited;  /* number of nodes in which it has not finished */
+	uint8_t *stages;   /* enum stage, indexed like the nodes of its plan */
+	gn_time first_due; /* when its selectors first tried to choose; 0 before */
+	bool has_chosen;
 };
 
 struct gn_live_commands {
@@ -59,8 +62,12 @@ static int write_missing(struct gn_live_commands *c, uint32_t command, struct gn
 	struct gn_command_report none = { .command = command, .status = -1, .outcome = GN_COMMAND_ERROR };
 	int r = 0;
 
+	if (plan->selection && !c->of[command].has_chosen) {
+		gn_fail(&none.reason, 0, "no node was chosen for this command");
+		return write_row(c, GN_NONE, &none, err);
+	}
 	for (uint32_t i = 0; r == 0 && i < plan->n_nodes; i++) {
-		if (c->of[command].stages[i] == STAGE_WRITTEN)
+		if (c->of[command].stages[i] >= STAGE_WRITTEN)
 			continue;
 		none.tries = i < c->of[command].started;
 		gn_fail(&none.reason, 0,
@@ -95,7 +102,7 @@ static int handle_report(struct gn_live_commands *c, uint32_t node, const struct
 
 	while (i < command->started && plan->nodes[i] != node)
 		i++;
-	if (i == command->started || command->stages[i] == STAGE_WRITTEN)
+	if (i == command->started || command->stages[i] >= STAGE_WRITTEN)
 		return 0;
 	const bool is_over = command->stages[i] == STAGE_AWAITED && !--command->awaited;
 	const int r = report->type == GN_REPORT_ENDED ? write_row(c, node, report, err) : 0;
@@ -118,16 +125,56 @@ static int read_reports(struct gn_live_commands *c, gn_time until, struct gn_err
 	return r;
 }
 
+/* Return when a command is due. It waits as long as the selectors of an entry before it do. */
+static gn_time due_time(const struct gn_live_commands *c, uint32_t i)
+{
+	return c->of[i].due == GN_NEVER ? GN_NEVER : c->of[i].due + gn_live_faults_delay(c->o.faults, i);
+}
+
+static void set_due(struct gn_live_commands *c, uint32_t i, gn_time due)
+{
+	c->of[i].due = due == GN_NEVER ? GN_NEVER : due - gn_live_faults_delay(c->o.faults, i);
+}
+
 static void start_command(struct gn_live_commands *c, uint32_t i)
 {
 	const struct gn_command_plan *plan = &c->o.topology->commands[i];
 	struct command *command = &c->of[i];
 
 	while (command->started < plan->n_nodes &&
-	       !gn_faults_is_wiping(c->o.faults, plan->nodes[command->started]) &&
-	       gn_supervisors_run(c->o.supervisors, plan->nodes[command->started], i))
+	       (command->stages[command->started] == STAGE_NOT_CHOSEN ||
+		(!gn_faults_is_wiping(c->o.faults, plan->nodes[command->started]) &&
+		 gn_supervisors_run(c->o.supervisors, plan->nodes[command->started], i))))
 		command->started++;
-	command->due = command->started < plan->n_nodes ? gn_now() + RETRY_DELAY : GN_NEVER;
+	set_due(c, i, command->started < plan->n_nodes ? gn_now() + RETRY_DELAY : GN_NEVER);
+}
+
+/* Start a command with selectors in the nodes that they choose and in those that its entry names. */
+static int choose_and_start(struct gn_live_commands *c, uint32_t i, struct gn_err *err)
+{
+	const struct gn_command_plan *plan = &c->o.topology->commands[i];
+	struct command *command = &c->of[i];
+	const struct gn_choice *choice;
+
+	if (!command->first_due)
+		command->first_due = due_time(c, i);
+	const int r = gn_live_faults_choose(c->o.faults, plan, command->first_due, &choice, err);
+
+	set_due(c, i, r == -EAGAIN ? gn_now() + GN_CHOICE_RETRY : GN_NEVER);
+	if (r < 0)
+		return r == -EAGAIN ? 0 : r;
+	if (!choice)
+		return schedule_successors(c, i, err);
+	for (uint32_t k = 0; k < plan->n_nodes; k++) {
+		if (gn_chosen_as(choice, plan->nodes[k]) ||
+		    gn_selection_names(plan->selection, plan->nodes[k]))
+			continue;
+		command->stages[k] = STAGE_NOT_CHOSEN;
+		command->awaited--;
+	}
+	command->has_chosen = true;
+	start_command(c, i);
+	return 0;
 }
 
 gn_time gn_live_commands_next(const struct gn_live_commands *c)
@@ -135,24 +182,34 @@ gn_time gn_live_commands_next(const struct gn_live_commands *c)
 	gn_time next = GN_NEVER;
 
 	for (uint32_t i = 0; i < c->o.topology->n_commands; i++)
-		next = GN_MIN(next, c->of[i].due);
+		next = GN_MIN(next, due_time(c, i));
 	return next;
 }
 
 int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 {
-	const int r = read_reports(c, gn_now() + READ_BUDGET, err);
-	const gn_time now = gn_now(), fault = gn_live_faults_next(c->o.faults);
+	int r = read_reports(c, gn_now() + READ_BUDGET, err);
+	const gn_time now = gn_now();
+	gn_time fault = gn_live_faults_next(c->o.faults);
 
-	for (uint32_t i = 0; r == 0 && i < c->o.topology->n_commands; i++)
-		if (c->of[i].due <= now && c->of[i].due < fault)
+	for (uint32_t i = 0; r == 0 && i < c->o.topology->n_commands; i++) {
+		if (due_time(c, i) > now || due_time(c, i) >= fault)
+			continue;
+		if (!c->o.topology->commands[i].selection || c->of[i].has_chosen) {
 			start_command(c, i);
+			continue;
+		}
+		r = choose_and_start(c, i, err);
+		fault = gn_live_faults_next(c->o.faults);
+	}
 	return r;
 }
 
 bool gn_live_commands_are_done(const struct gn_live_commands *c)
 {
-	return !c->awaited && gn_now() >= c->tail_end && gn_live_faults_next(c->o.faults) > c->tail_end;
+	const gn_time end = c->tail_end + gn_live_faults_delay(c->o.faults, GN_NONE);
+
+	return !c->awaited && gn_now() >= end && gn_live_faults_next(c->o.faults) > end;
 }
 
 /* Kill the commands that are still running after an interrupt, and record their output. */

@@ -216,13 +216,20 @@ void gn_channel_send_failure(struct gn_channel *c, uint32_t session, int code, c
 	gn_channel_send_pack(c, GN_MESSAGE_EXEC_FAILED, &p, NULL);
 }
 
-void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, int64_t t, const char *text)
+void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, const struct gn_acted *acted,
+			   const char *text)
 {
-	if (code < 0)
+	struct gn_pack p;
+
+	if (code < 0) {
 		gn_channel_send_failure(c, session, code, text);
-	else /* a u64 is encoded as its low half followed by its high half */
-		gn_channel_send_u32s(c, GN_MESSAGE_ACTED,
-				     GN_U32S(session, (uint32_t)t, (uint32_t)((uint64_t)t >> 32)), NULL);
+		return;
+	}
+	gn_pack_init(&p);
+	gn_pack_u32(&p, session);
+	gn_pack_u64(&p, (uint64_t)acted->t);
+	gn_pack_string(&p, acted->chosen);
+	gn_channel_send_pack(c, GN_MESSAGE_ACTED, &p, NULL);
 }
 
 static ssize_t put(const struct gn_channel *c, const void *data, size_t len)

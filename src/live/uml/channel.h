@@ -85,9 +85,10 @@ int gn_channel_send_text(struct gn_channel *c, enum gn_message_type type, uint32
  * @text. */
 void gn_channel_send_failure(struct gn_channel *c, uint32_t session, int code, const char *text);
 
-/* Reply to a client's request for an action such as a fault (GN_MESSAGE_ACT). If @code is 0, send the time
- * @t at which the action took effect. Otherwise send the negative errno @code and the message @text. */
-void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, int64_t t, const char *text);
+/* Reply to a client's request for an action such as a fault (GN_MESSAGE_ACT). If @code is 0, send
+ * @acted. Otherwise send the negative errno @code and the message @text. */
+void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, const struct gn_acted *acted,
+			   const char *text);
 
 /* Write as much of the channel's send queue as possible without blocking. Return: 0, or -EPIPE if the peer
  * has closed the channel. */

@@ -10,6 +10,8 @@
 #ifndef GN_LIVE_UML_CHANNEL_MESSAGE_H
 #define GN_LIVE_UML_CHANNEL_MESSAGE_H
 
+#include <stdint.h>
+
 /*
  * The types of control channel messages, each with its payload. Different versions of gossipnet may
  * exchange these values, so only append to the list. In the payload descriptions, "strings" means a u32
@@ -100,5 +102,11 @@ enum { GN_EXEC_WINDOW = 128 * 1024 };
 /* Maximum number of `gossipnet exec` commands that can run in the guest kernel at once. The channel's
  * queues have room for GN_EXEC_WINDOW bytes per command. */
 enum { GN_EXEC_SESSIONS = 64 };
+
+/* The payload of GN_MESSAGE_ACTED. */
+struct gn_acted {
+	int64_t t;	  /* when the request took effect, in ns after the start of the run */
+	char chosen[512]; /* the nodes that its selectors chose, such as "etcd3 (leader)", or "" */
+};
 
 #endif

@@ -37,9 +37,10 @@ const outcome = () => {
 		put(status, "…");
 		status.classList.remove("error");
 		try {
-			const { t_ns: t } = await act(words);
+			const { t_ns: t, chosen } = await act(words);
 
-			put(status, userText(words.join(" ")), `: done at ${duration(t)} of the run`);
+			put(status, userText(words.join(" ")), `: done at ${duration(t)} of the run`,
+				chosen ? userText(`; chosen: ${chosen}`) : "");
 		} catch (error) {
 			status.classList.add("error");
 			put(status, error instanceof Error ? error.message : String(error));

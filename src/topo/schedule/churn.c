@@ -44,6 +44,8 @@ static int replay(struct churn *c, const struct gn_action *a)
 	const char *note;
 	int r = 0;
 
+	if (a->selection) /* its nodes are not known yet */
+		return 0;
 	for (uint32_t i = 0; r >= 0 && gn_fault_kind_of(a) == GN_FAULT_STOPPED && i < a->n_targets; i++) {
 		const uint32_t *node =
 			bsearch(&a->targets[i], c->nodes, c->n, sizeof(*c->nodes), gn_compare_ids);

@@ -158,6 +158,7 @@ int gn_schedule_run(struct gn_schedule *s)
 
 	*c = (struct gn_command_plan){
 		.after = s->after,
+		.entry = s->entry,
 		.at = raw->at.number,
 		.target = gn_schedule_text(s, raw->node.at),
 		.place = place_text(p, raw->shape.raw.loc),

@@ -6,6 +6,7 @@
 
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/crashes.h"
+#include "topo/schedule/selectors.h"
 #include "topo/load_text.h"
 #include "topo/warnings/replaced_partitions.h"
 
@@ -85,21 +86,35 @@ void gn_schedule_sort(struct gn_schedule *s)
 		qsort(s->drafts, s->n, sizeof(*s->drafts), compare_drafts);
 }
 
+static void put_yaml(FILE *f, const struct gn_yaml *y)
+{
+	const bool map = y->kind == GN_YAML_MAP;
+
+	if (y->kind == GN_YAML_SCALAR) {
+		fputs(y->text, f);
+		return;
+	}
+	fputc(map ? '{' : '[', f);
+	for (const struct gn_yaml *item = y->first; item; item = item->next) {
+		fprintf(f, "%s%s%s", item == y->first ? "" : ", ", map ? item->key : "", map ? ": " : "");
+		put_yaml(f, item);
+	}
+	fputc(map ? '}' : ']', f);
+}
+
 const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y)
 {
-	bool map = y->kind == GN_YAML_MAP;
-	const char *text = map ? "{" : "[";
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t size;
 
 	if (y->kind == GN_YAML_SCALAR)
 		return y->text;
-	for (const struct gn_yaml *item = y->first; text && item; item = item->next) {
-		const char *value = gn_schedule_text(s, item);
+	FILE *f = open_memstream(&text, &size);
 
-		text = value ? gn_arena_format(&s->p->arena, "%s%s%s%s%s", text, item == y->first ? "" : ", ",
-					       map ? item->key : "", map ? ": " : "", value)
-			     : NULL;
-	}
-	return text ? gn_arena_format(&s->p->arena, "%s%s", text, map ? "}" : "]") : NULL;
+	if (!f)
+		return NULL;
+	put_yaml(f, y);
+	return fclose(f) ? NULL : gn_arena_copy(&s->p->arena, text, size);
 }
 
 /* ---- nodes ---- */
@@ -323,7 +338,7 @@ static int plan_heal(struct gn_schedule *s)
 	return 0;
 }
 
-static int plan_verb(struct gn_schedule *s)
+int gn_schedule_verb(struct gn_schedule *s)
 {
 	switch (s->verb) {
 	case GN_VERB_SET:
@@ -370,6 +385,11 @@ static int plan_verb(struct gn_schedule *s)
 	return 0;
 }
 
+static int plan_verb(struct gn_schedule *s)
+{
+	return s->selection ? gn_schedule_stand_ins(s) : gn_schedule_verb(s);
+}
+
 /* Validate the node names of an entry that cannot be planned because of other errors. */
 static int check_names(struct gn_schedule *s)
 {
@@ -381,6 +401,8 @@ static int check_names(struct gn_schedule *s)
 	if (verb == GN_VERB_DROP_NEXT || verb == GN_VERB_CPU || verb == GN_VERB_MEMORY ||
 	    verb == GN_VERB_RUN || verb == GN_VERB_CLOCK || verb == GN_VERB_DISK || verb == GN_VERB_SIGNAL)
 		f = &s->raw->node;
+	if (gn_has_selectors(s->raw))
+		return 0;
 	if (!f->at || f->bad || !f->items || verb == GN_VERB_SLEEP || verb == GN_VERB_HEAL)
 		return 0;
 	if (verb == GN_VERB_SET || verb == GN_VERB_DOWN || verb == GN_VERB_UP || verb == GN_VERB_FLAP)
@@ -399,6 +421,9 @@ static int plan_times(struct gn_schedule *s)
 	struct gn_raw_action again = *raw;
 	int r = 0;
 
+	s->selection = NULL;
+	if (gn_has_selectors(raw) && ((r = gn_schedule_read_selectors(s)) || !s->selection))
+		return r;
 	if (s->verb == GN_VERB_FLAP || s->verb == GN_VERB_CHURN)
 		return plan_verb(s);
 	if (raw->repeat.at && !raw->every.at) {
@@ -458,6 +483,14 @@ static int plan_in_sequence(struct gn_schedule *s, const struct gn_raw_action *r
 	return r;
 }
 
+/* Return the position, from 1, of the last entry whose time is counted from that of @raw[@i]. */
+static uint32_t last_follower(const struct gn_raw_action *raw, uint32_t n, uint32_t i)
+{
+	while (i + 1 < n && !raw[i].verb[GN_VERB_RUN].at && !raw[i + 1].at.at)
+		i++;
+	return i + 1;
+}
+
 static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
 			uint64_t first_index)
 {
@@ -470,6 +503,8 @@ static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, 
 		for (uint32_t i = 0; !r && i < n; i++) {
 			s->index = first_index + i;
 			s->entry = i + 1;
+			if (!i || s->last_follower <= i)
+				s->last_follower = last_follower(raw, n, i);
 			r = plan_in_sequence(s, &raw[i], churn, &next);
 			if (raw[i].verb[GN_VERB_RUN].at)
 				next = (struct gn_schedule_time){ .after = ++commands };
@@ -597,30 +632,37 @@ int gn_planning_schedule(struct gn_planning *p)
 
 /* ---- manual fault injection ---- */
 
-static int plan_manual(struct gn_planning *p, const char *text, gn_time now, struct gn_actions *ret)
+struct manual_entry {
+	const char *text;
+	gn_time now;
+};
+
+static int plan_manual(struct gn_schedule *s, const void *context)
 {
-	const char *entry = gn_arena_format(&p->arena, "{at: %" PRIu64 "ns, %s}", now, text);
+	const struct manual_entry *m = context;
+	struct gn_planning *p = s->p;
+	const char *entry = gn_arena_format(&p->arena, "{at: %" PRIu64 "ns, %s}", m->now, m->text);
 	struct gn_raw_action *raw = gn_arena_alloc(&p->arena, sizeof(*raw));
-	struct gn_schedule s = { .p = p };
 
 	if (!entry || !raw)
 		return -ENOMEM;
-	uint32_t source = gn_diag_add_source(p->diag, "action");
-	const struct gn_yaml *y = gn_yaml_parse(p->reader, entry, strlen(entry), source, true);
+	const struct gn_yaml *y = gn_yaml_parse(p->reader, entry, strlen(entry), 0, true);
 
 	if (!y || y->kind != GN_YAML_MAP)
 		return 0;
 	gn_schema_walk_as(gn_schema_action(), y, raw, &p->arena, p->diag);
-	int r = plan_entries(&s, raw, 1, now);
-
-	ret->actions = r ? NULL : actions_of(&s);
-	ret->n = (uint32_t)s.n;
-	free(s.drafts);
-	return r || ret->actions ? r : -ENOMEM;
+	return plan_entries(s, raw, 1, m->now);
 }
 
 int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_time now,
 			    struct gn_actions *ret, struct gn_err *err)
+{
+	return gn_schedule_plan_late(t, plan_manual, &(struct manual_entry){ text, now }, ret, err);
+}
+
+int gn_schedule_plan_late(const struct gn_topology *t,
+			  int (*plan)(struct gn_schedule *s, const void *context), const void *context,
+			  struct gn_actions *ret, struct gn_err *err)
 {
 	const struct gn_planning *loaded = (const struct gn_planning *)t;
 	struct gn_diagnostics diag = { .suggestions_left = 100000 };
@@ -628,11 +670,16 @@ int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_ti
 		.t = *t, .names = loaded->names, .diag = &diag, .limits = gn_limits_default()
 	};
 	struct gn_yaml_reader reader = { .arena = &p.arena, .diag = &diag, .limits = p.limits };
-	struct gn_actions result = { 0 };
+	struct gn_schedule s = { .p = &p };
 
 	p.reader = &reader;
-	int r = plan_manual(&p, text, now, &result);
+	gn_diag_add_source(&diag, "action");
+	int r = plan(&s, context);
+	struct gn_actions result = { .actions = r ? NULL : actions_of(&s), .n = (uint32_t)s.n };
 
+	free(s.drafts);
+	if (!r && !result.actions)
+		r = -ENOMEM;
 	if (!r)
 		r = gn_diag_first_error(&diag, err);
 	if (r == -ENOMEM || r == -E2BIG)

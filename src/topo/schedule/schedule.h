@@ -30,6 +30,10 @@ struct gn_schedule {
 	uint64_t index; /* entry number; combined with the run's seed for random choices */
 	uint32_t entry; /* see struct gn_action */
 	uint32_t after; /* number of the command that raw->at is relative to */
+	/* If the entry has selectors: see struct gn_selection, and the drafts of its first repetition. */
+	const struct gn_selection *selection;
+	uint32_t last_follower;
+	size_t first_stand_in, end_of_stand_ins;
 };
 
 /* Append the timed action @a, such as taking a link down, to the schedule that is being built. Return 0,
@@ -115,6 +119,14 @@ bool gn_schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule *ru
 
 /* Report an error if the schedule exceeds a limit on the cuts and pair rules that are active together. */
 int gn_schedule_check_overlaps(struct gn_schedule *s);
+/* Plan the entry @s->raw, which has no selectors, once. Return like gn_schedule_set(). */
+int gn_schedule_verb(struct gn_schedule *s);
+
+/* Call @plan with an empty schedule for the loaded topology @t, and return the actions that it adds.
+ * Otherwise like gn_topology_plan_action(). */
+int gn_schedule_plan_late(const struct gn_topology *t,
+			  int (*plan)(struct gn_schedule *s, const void *context), const void *context,
+			  struct gn_actions *ret, struct gn_err *err);
 
 /* Format a YAML value as one line of text in the topology's arena. Return NULL if out of memory. */
 const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y);

@@ -71,7 +71,7 @@ int gn_warn_replaced_partitions(const struct gn_schedule *s)
 		const char *note;
 		uint32_t nodes[2];
 
-		if (gn_fault_kind_of(a) != GN_FAULT_PARTITION)
+		if (gn_fault_kind_of(a) != GN_FAULT_PARTITION || a->selection)
 			continue;
 		const struct gn_fault *current = gn_active_fault_at(faults, GN_FAULT_PARTITION, 0);
 

@@ -176,14 +176,14 @@ static void inject_fault(struct top *t)
 	char *words[] = { (char *)(uintptr_t) "fault", (char *)(uintptr_t)t->pending_fault,
 			  t->selected->name };
 	GN_CLEANUP(gn_free_p) char *entry = NULL;
-	int64_t when;
+	struct gn_acted acted;
 	int r = gn_entry_from_args(words, GN_ARRAY_LEN(words), &entry, &t->message);
 
 	if (r == 0)
-		r = gn_act_over(t->data.observed.run, entry, &when, &t->message);
+		r = gn_act_over(t->data.observed.run, entry, &acted, &t->message);
 	if (r == 0)
 		gn_fail(&t->message, 0, "%s %s: done, %.3f s after the run's start", words[1], words[2],
-			(double)when / GN_SEC);
+			(double)acted.t / GN_SEC);
 }
 
 /* Ask for confirmation of @verb, or of its inverse @undo if the selected node is already in @state. */

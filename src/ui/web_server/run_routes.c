@@ -126,17 +126,19 @@ void gn_serve_command(struct gn_served_run *s, const char *body, struct gn_web_r
 	GN_CLEANUP(gn_free_p) char *entry = NULL;
 	struct gn_json j = { .f = a->f };
 	struct gn_err err;
-	int64_t t;
+	struct gn_acted acted;
 	int r = read_entry(body, &entry, &err);
 
 	if (r == 0)
-		r = s->observed.run ? gn_act_over(s->observed.run, entry, &t, &err)
+		r = s->observed.run ? gn_act_over(s->observed.run, entry, &acted, &err)
 				    : gn_fail(&err, -ESRCH, "the run has ended and accepts no more commands");
 	if (r < 0) {
 		gn_serve_error(a, r == -EINVAL ? 400 : 409, &err);
 		return;
 	}
 	gn_json_open(&j, NULL, '{');
-	gn_json_integer(&j, "t_ns", t);
+	gn_json_integer(&j, "t_ns", acted.t);
+	if (*acted.chosen)
+		gn_json_text(&j, "chosen", acted.chosen);
 	gn_json_close(&j, '}');
 }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 /* The command layer is not linked, because it contains main(). */
+#include "live/faults/choices.c"
 #include "live/faults/faults.c"
 #include "live/faults/network.c"
 #include "live/faults/nodes.c"
@@ -226,6 +227,17 @@ bool gn_collector_is_lost(const struct gn_collector *c GN_UNUSED, uint32_t event
 	return false;
 }
 
+int gn_live_states_refresh(struct gn_live_states *s GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+bool gn_live_states_has(const struct gn_live_states *s GN_UNUSED, uint32_t node GN_UNUSED,
+			const char *value GN_UNUSED)
+{
+	return false;
+}
+
 /* ---- fixture ---- */
 
 struct run {
@@ -285,7 +297,7 @@ static void conflict_with_manual_change_is_not_fatal(void **state GN_UNUSED)
 {
 	struct run r;
 	struct gn_err err;
-	int64_t t;
+	struct gn_acted t;
 
 	begin(&r, "delay: 10ms", "  - {at: 2s, set: [n1, s], jitter: 5ms}\n  - {at: 3s, kill: n2}\n");
 	assert_int_equal(gn_live_faults_manual(r.faults, "set: [n1, s], delay: 1ms", &t, &err), 0);
@@ -302,7 +314,7 @@ static void netem_refuses_codel_by_hand(void **state GN_UNUSED)
 {
 	struct run r;
 	struct gn_err err;
-	int64_t t;
+	struct gn_acted t;
 
 	begin(&r, "rate: 1mbit", "  - {at: 5s, kill: n2}\n");
 	r.faults->o.shaper = GN_SHAPER_NETEM;
@@ -322,7 +334,7 @@ static void manual_set_is_atomic(void **state GN_UNUSED)
 {
 	struct run r;
 	struct gn_err err;
-	int64_t t;
+	struct gn_acted t;
 
 	begin(&r, "delay: 10ms", "  - {at: 5s, kill: n2}\n");
 	assert_int_equal(
@@ -339,7 +351,7 @@ static void future_actions_are_queued(void **state GN_UNUSED)
 {
 	struct run r;
 	struct gn_err err;
-	int64_t t;
+	struct gn_acted t;
 
 	begin(&r, "delay: 10ms", "  - {at: 19s, kill: n2}\n");
 	/* The first kills are some seconds away. */

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+/* Chooses the nodes for the selectors of an entry that is due, and records the choice. */
+#include <string.h>
+
+#include "live/faults/injector.h"
+#include "live/states.h"
+#include "util/log.h"
+#include "util/printable.h"
+
+static bool has_state(const void *context, uint32_t node, const char *state)
+{
+	const struct gn_live_faults *c = context;
+
+	return gn_live_states_has(c->o.collector->states, node, state);
+}
+
+static bool has_exited(const void *context, uint32_t node)
+{
+	const struct gn_live_faults *c = context;
+	const struct gn_node *n = &c->o.topology->nodes[node];
+
+	return (n->program || n->member != GN_NONE) && gn_nodes_lacks_process(c->o.nodes, node);
+}
+
+int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
+		     gn_time planned, const struct gn_choice **ret, struct gn_err *err)
+{
+	const struct gn_node_view view = { c->in_force, has_state, has_exited, c };
+	const int r = gn_live_states_refresh(c->o.collector->states, err);
+
+	return r < 0 ? r
+		     : gn_selection_choose(c->o.topology, s, trigger, planned, &view, &c->choices, ret, err);
+}
+
+gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due)
+{
+	const gn_time now = (gn_time)elapsed(c), next = now + GN_CHOICE_RETRY;
+
+	return now < due + s->within && next < c->o.topology->duration ? next : GN_NEVER;
+}
+
+int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *manual,
+			  gn_time t, const char *why, struct gn_err *err)
+{
+	struct gn_err message;
+
+	gn_fail(&message, 0, "%s%sthe entry at %.3f s was not executed: %s%s", manual ? "" : s->place,
+		manual ? "" : ": ", (double)t / GN_SEC, why,
+		manual || s->within || !strstr(why, " match")
+			? ""
+			: "; to wait for the state, add \"within\" to the selector");
+	gn_make_printable(message.text);
+	if (manual)
+		gn_log(GN_LOG_WARNING, "%s", message.text);
+	else
+		c->o.on_missed(c->o.context, message.text);
+	return gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why, err);
+}
+
+int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
+			  const struct gn_choice **ret, struct gn_err *err)
+{
+	const struct gn_selection *s = command->selection;
+	const gn_time now = (gn_time)elapsed(c);
+	struct gn_err why;
+	const int r = gn_faults_choose(c, s, NULL, command->at, ret, &why);
+
+	if (r == 0)
+		return gn_store_choice(c->o.store, (int64_t)now, s, NULL, *ret, NULL, err);
+	if (r != -ENOENT)
+		return gn_fail(err, r, "%s", why.text);
+	*ret = NULL;
+	if (gn_faults_retry_time(c, s, due - c->o.start) != GN_NEVER)
+		return -EAGAIN;
+	return gn_faults_record_miss(c, s, NULL, now, why.text, err);
+}
