@@ -24,28 +24,77 @@ enum {
 struct walk {
 	void (*visit)(void *context, const struct gn_thread *t);
 	void *context;
+	struct gn_proc_files *files; /* may be NULL */
+};
+
+enum proc_file { FILE_STAT, FILE_CHILDREN };
+enum { FILES_KEPT = 128 }; /* for one tree */
+
+struct gn_proc_file {
+	pid_t tid;
+	enum proc_file which;
+	int fd;
+	bool was_read; /* in the current walk */
 };
 
 typedef void process_visitor(const struct walk *w, pid_t pid, int depth);
 typedef void thread_visitor(const struct walk *w, pid_t pid, pid_t tid, int depth);
 
-static int open_of_thread(pid_t pid, pid_t tid, const char *file)
+/* Like pread(), for a file of a thread. The file stays open in @files if that is not NULL and has room. */
+static ssize_t read_file(struct gn_proc_files *files, pid_t pid, pid_t tid, enum proc_file which, char *text,
+			 size_t size, off_t offset)
 {
 	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", pid, tid, file);
-	return open(path, O_RDONLY | O_CLOEXEC);
+	for (size_t i = 0; files && i < files->n; i++) {
+		struct gn_proc_file *f = &files->open[i];
+
+		if (f->tid == tid && f->which == which) {
+			const ssize_t n = pread(f->fd, text, size, offset);
+
+			f->was_read = n >= 0;
+			return n;
+		}
+	}
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", pid, tid,
+		 which == FILE_STAT ? "stat" : "children");
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const ssize_t n = fd < 0 ? -1 : pread(fd, text, size, offset);
+
+	if (n >= 0 && files && fd < files->fd_limit && files->n < FILES_KEPT &&
+	    gn_grow(&files->open, files->n, &files->cap, sizeof(*files->open)) == 0)
+		files->open[files->n++] = (struct gn_proc_file){ tid, which, gn_steal_fd(&fd), true };
+	return n;
+}
+
+/* Close the files of threads that the walk did not find. */
+static void end_walk(struct gn_proc_files *files)
+{
+	for (size_t i = files->n; i--;) {
+		if (files->open[i].was_read) {
+			files->open[i].was_read = false;
+		} else {
+			close(files->open[i].fd);
+			files->open[i] = files->open[--files->n];
+		}
+	}
+}
+
+void gn_proc_files_close(struct gn_proc_files *files)
+{
+	end_walk(files);
+	free(files->open);
+	*files = (struct gn_proc_files){ .fd_limit = files->fd_limit };
 }
 
 /* Each ID in the file is followed by a space. A read fills the buffer unless the list ends. */
 static void each_child(const struct walk *w, pid_t pid, pid_t tid, int depth, process_visitor *visit)
 {
-	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, tid, "children");
 	char text[1024];
 	pid_t child = 0;
 
-	for (ssize_t n = sizeof(text); fd >= 0 && n == sizeof(text);) {
-		n = read(fd, text, sizeof(text));
+	for (ssize_t n = sizeof(text), offset = 0; n == sizeof(text); offset += n) {
+		n = read_file(w->files, pid, tid, FILE_CHILDREN, text, sizeof(text), offset);
 		for (ssize_t i = 0; i < n; i++) {
 			if (text[i] == ' ')
 				visit(w, child, depth - 1);
@@ -96,16 +145,17 @@ static void visit_process(const struct walk *w, pid_t pid, int depth)
 void gn_threads_visit(pid_t pid, int depth, void (*visit)(void *context, const struct gn_thread *t),
 		      void *context)
 {
-	visit_process(&(struct walk){ visit, context }, pid, depth);
+	visit_process(&(struct walk){ .visit = visit, .context = context }, pid, depth);
 }
 
 /* Read the numeric fields of a thread's file stat. Return: false, with all fields 0, if it has exited. */
-static bool read_stat(pid_t pid, pid_t tid, uint64_t fields[STAT_FIELDS])
+static bool read_stat(struct gn_proc_files *files, pid_t pid, pid_t tid, uint64_t fields[STAT_FIELDS])
 {
-	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, tid, "stat");
 	char text[512] = "";
 	/* The name is in parentheses, and may contain any character. */
-	const char *at = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
+	const char *at = read_file(files, pid, tid, FILE_STAT, text, sizeof(text) - 1, 0) > 0
+				 ? strrchr(text, ')')
+				 : NULL;
 
 	memset(fields, 0, STAT_FIELDS * sizeof(*fields));
 	for (int field = STAT_NAME + 1; at && field < STAT_FIELDS && (at = strchr(at + 1, ' ')); field++)
@@ -130,7 +180,7 @@ gn_dur gn_thread_age(const struct gn_thread *t)
 {
 	uint64_t stat[STAT_FIELDS];
 
-	read_stat(t->pid, t->tid, stat);
+	read_stat(NULL, t->pid, t->tid, stat);
 	const gn_dur born = from_ticks(stat[STAT_STARTTIME]);
 	const gn_dur now = read_clock(CLOCK_BOOTTIME);
 
@@ -153,7 +203,7 @@ gn_dur gn_process_reaped_cpu(pid_t pid)
 {
 	uint64_t stat[STAT_FIELDS];
 
-	read_stat(pid, pid, stat);
+	read_stat(NULL, pid, pid, stat);
 	return from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
 }
 
@@ -170,7 +220,7 @@ static void add_process(const struct walk *w, pid_t pid, int depth)
 	struct gn_process_usage *sum = w->context;
 	uint64_t stat[STAT_FIELDS];
 
-	if (!read_stat(pid, pid, stat))
+	if (!read_stat(w->files, pid, pid, stat))
 		return;
 	sum->cpu += gn_process_cpu(pid) + from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
 	sum->resident += stat[STAT_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
@@ -180,26 +230,28 @@ static void add_process(const struct walk *w, pid_t pid, int depth)
 		add_children(w, pid, pid, depth);
 }
 
-bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_process_usage *ret)
+bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_proc_files *files,
+		      struct gn_process_usage *ret)
 {
-	const struct walk w = { .context = ret };
+	const struct walk w = { .context = ret, .files = files };
 	uint64_t stat[STAT_FIELDS];
+	bool is_alive;
 
 	*ret = (struct gn_process_usage){ 0 };
 	if (!of_descendants) {
 		add_process(&w, pid, 0);
-		return ret->cpu || ret->resident;
+		is_alive = ret->cpu || ret->resident;
+	} else if ((is_alive = read_stat(files, pid, pid, stat) && stat[STAT_RSS])) {
+		ret->cpu = from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+		add_children(&w, pid, pid, GN_ALL_GENERATIONS);
 	}
-	if (!read_stat(pid, pid, stat) || !stat[STAT_RSS])
-		return false;
-	ret->cpu = from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
-	add_children(&w, pid, pid, GN_ALL_GENERATIONS);
-	return true;
+	end_walk(files);
+	return is_alive;
 }
 
 bool gn_process_usage_works(pid_t pid)
 {
-	GN_CLEANUP(gn_close_p) int fd = open_of_thread(pid, pid, "children");
+	char byte;
 
-	return fd >= 0;
+	return read_file(NULL, pid, pid, FILE_CHILDREN, &byte, 1, 0) >= 0;
 }

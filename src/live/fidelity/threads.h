@@ -41,9 +41,21 @@ struct gn_process_usage {
 	uint64_t resident; /* the sum of the resident set sizes, in bytes */
 };
 
+/* The files in /proc that stay open between the readings of one tree of processes, because opening a file
+ * costs more than reading it. Zero everything but @fd_limit before the first use. */
+struct gn_proc_files {
+	int fd_limit; /* descriptors from this number on are not kept */
+	struct gn_proc_file *open;
+	size_t n, cap;
+};
+
+/* Close all files. @files can be used again. */
+void gn_proc_files_close(struct gn_proc_files *files);
+
 /* Read the usage of process @pid or, with @of_descendants, that of all its descendants instead. Return: false
  * if the process has exited or is exiting. */
-bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_process_usage *ret);
+bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_proc_files *files,
+		      struct gn_process_usage *ret);
 
 /* Return whether /proc shows what gn_process_usage() needs, judging by the live process @pid. */
 bool gn_process_usage_works(pid_t pid);

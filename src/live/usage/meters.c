@@ -5,7 +5,6 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 
-#include "live/fidelity/threads.h"
 #include "live/netlink/netlink.h"
 
 /* The time of reaped children is reported in clock ticks, so the sum for a tree may fall by this much. */
@@ -15,15 +14,17 @@ void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, bool is_superv
 {
 	struct gn_process_usage now = { 0 };
 
-	if (pid != m->pid)
+	if (pid != m->pid) {
 		m->current = 0;
+		gn_proc_files_close(&m->files);
+	}
 	m->pid = pid;
 	m->memory = 0;
-	if (!pid || !gn_process_usage(pid, is_supervisor, &now))
+	if (!pid || !gn_process_usage(pid, is_supervisor, &m->files, &now))
 		return;
 	/* A child that is reaped during the walk is missed once. If the time stays away, then its parent
 	 * ignores SIGCHLD and the kernel has discarded it. */
-	if (now.cpu + ROUNDING < m->current && gn_process_usage(pid, is_supervisor, &now) &&
+	if (now.cpu + ROUNDING < m->current && gn_process_usage(pid, is_supervisor, &m->files, &now) &&
 	    now.cpu + ROUNDING < m->current)
 		m->current = now.cpu;
 	if (now.cpu > m->current) {

@@ -3,13 +3,13 @@
 #ifndef GN_LIVE_USAGE_METERS_H
 #define GN_LIVE_USAGE_METERS_H
 
-#include <sys/types.h>
-
+#include "live/fidelity/threads.h"
 #include "live/net/far_ends.h"
 
-/* The resources of a gossip process, or of the successive runs of a program. Zero it before the first use. */
+/* The resources of a gossip process, or of the successive runs of a program. */
 struct gn_process_meter {
 	pid_t pid;
+	struct gn_proc_files files;
 	gn_dur cpu;	 /* total so far */
 	gn_dur current;	 /* the part of @cpu that the kernel still attributes to @pid */
 	uint64_t memory; /* resident bytes */

@@ -5,6 +5,7 @@
 #include <sched.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include "live/fidelity/threads.h"
@@ -18,7 +19,7 @@
 
 #define SAMPLER_USER UINT32_C(0x0ffdfffd) /* added to GN_NODE_UID */
 /* The sampler outranks the nodes, so it works in short slices that do not delay their timers. */
-#define SLICE	     (300 * GN_USEC)
+#define SLICE	     (500 * GN_USEC)
 #define SLICE_PAUSE  (100 * GN_USEC)
 #define FAULT_MARGIN (10 * GN_MSEC)  /* between the end of a reading and the fault that it anticipates */
 #define MARK_TIMEOUT (500 * GN_MSEC) /* for the packets before a mark to become readable */
@@ -26,6 +27,7 @@
 enum {
 	/* Before Linux 6.15, each ring slows down every packet of the machine a little. */
 	RINGS_MAX = 32,
+	FILES_MAX = 8192, /* in /proc; each takes a page of kernel memory */
 	RING_MEMORY = 8 << 20,
 	TRAFFIC_ROWS_PER_SECOND = 1000,
 	/* An interval is at least this many times as long as the CPU time of a sample. */
@@ -369,6 +371,20 @@ static int open_sockets(struct sampler *s, struct gn_err *err)
 	return 0;
 }
 
+/* Let the meters keep as many files open as the hard limit allows. Return: the new limit. */
+static unsigned share_descriptors(struct sampler *s)
+{
+	enum { SPARE = GN_ALL_GENERATIONS + 8 }; /* each level of a process tree may take one */
+	struct rlimit l = { 0 };
+
+	getrlimit(RLIMIT_NOFILE, &l);
+	const unsigned limit = (unsigned)GN_MIN(l.rlim_max, (rlim_t)s->o->ends->n_netns + FILES_MAX);
+
+	for (struct node *n = s->nodes; n < s->nodes + s->t->n_nodes; n++)
+		n->gossip.files.fd_limit = n->program.files.fd_limit = (int)limit - SPARE;
+	return limit;
+}
+
 static int set_up(struct sampler *s, struct gn_err *err)
 {
 	const struct gn_far_ends *ends = s->o->ends;
@@ -384,11 +400,8 @@ static int set_up(struct sampler *s, struct gn_err *err)
 	gn_priority_set(0, GN_PRIORITY_HIGH);
 	if (r == 0)
 		r = gn_clear_bounding_set(err);
-	/* The sampler parses whatever the nodes send. Each level of a process tree takes two descriptors. */
-	return r < 0 ? r
-		     : gn_privileges_drop(SAMPLER_USER,
-					  ends->n_netns + 2 * RINGS_MAX + 2 * GN_ALL_GENERATIONS,
-					  s->o->parent, err);
+	/* The sampler parses whatever the nodes send. */
+	return r < 0 ? r : gn_privileges_drop(SAMPLER_USER, share_descriptors(s), s->o->parent, err);
 }
 
 void gn_sampler_run(const struct gn_sampler_options *o)

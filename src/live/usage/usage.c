@@ -47,6 +47,8 @@ static bool await_stage(struct gn_usage *u, enum gn_sampler_stage stage)
 	return u->stage >= stage;
 }
 
+/* Restarted nodes inherit the mapping. With MADV_DONTFORK, the guest kernel would leave its pages in place,
+ * where they hide whatever the child maps next. */
 static int map_memory(struct gn_usage *u, struct gn_err *err)
 {
 	const size_t rows = sizeof(*u->memory) + gn_sampler_capacity(u->t) * sizeof(struct gn_usage_row);
@@ -84,7 +86,6 @@ static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, boo
 		gn_sampler_run(&(struct gn_sampler_options){ u->t, ends, u->memory, u->pids, pair[1], parent,
 							     in_guest });
 	close(pair[1]);
-	madvise(u->memory, u->size, MADV_DONTFORK); /* a restarted node must not inherit it */
 	return GN_MIN(u->pid, 0);
 }
 
