@@ -34,6 +34,8 @@ schedule:
   - {pause: n1, for: 100ms}
   - {node: n1, run: '$hours; ./probe writes; cat /var/lib/file'}
   - {node: n2, run: '$hours; echo other >/var/lib/file; echo "[\$LD_PRELOAD]"; grep Seccomp_f /proc/self/status'}
+  - {disk: normal, node: n1}
+  - {disk: slow, sync_delay: 150ms, node: n1}
   - {node: n1, run: ./probe waits}
   - {clock: normal, node: n1}
   - {disk: normal, node: n1}
@@ -55,8 +57,9 @@ for way in "root gn run" "user user run" "guest gn run --kernel uml"; do
 	same "$name: another node is not affected" "$(output "$name" 3)" "0 [] $expected"
 	within "$name: no wait of 0.2 s at twice the rate ends early" "$(field "$name" 4 1)" 0.099 9
 	timing within "$name: or late" "$(field "$name" 4 2)" 0.099 0.19
-	within "$name: a sync is delayed" "$(field "$name" 2 8)" 0.15 60
-	timing within "$name: by sync_delay" "$(field "$name" 2 8)" 0.15 0.28
+	within "$name: a sync is delayed on a full disk" "$(field "$name" 2 8)" 0.15 60
+	within "$name: so are fdatasync and a synchronous write" "$(field "$name" 4 3)" 0.15 60
+	timing within "$name: by sync_delay" "$(field "$name" 4 3)" 0.15 0.28
 	took=$(sql "$name/run.db" "SELECT (ended_ns - t_ns) / 1e9 FROM command WHERE id = 5")
 	within "$name: three processes share write_rate" "$took" 0.3 60
 	[ "$name" = guest ] || timing within "$name: and get all of it" "$took" 0.3 0.5
@@ -134,7 +137,7 @@ has "by hand: and the full disk" "$(inside '/bin/echo x >/tmp/x')" "No space lef
 user fault clock-disk-by-hand disk normal a >/dev/null
 same "by hand: normal ends a fault" "$(inside 'echo x >/tmp/x; cat /tmp/x')" x
 has "by hand: an unprepared node is refused" "$(user fault clock-disk-by-hand disk full b 2>&1)" 'add "faults: \[disk\]"'
-kill -INT $run
+kill $run
 wait $run
 
 # ---- refusals ----

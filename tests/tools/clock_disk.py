@@ -3,8 +3,8 @@
 """The program of tests/net/clock-disk.sh, and the model that its output is compared with.
 
 clock_disk.py sample           print the errors of the clocks every 20 ms
-clock_disk.py waits            print the true length of a wait of 0.2 s by each function
-clock_disk.py writes           print the result of each way to write, and the time of each way to sync
+clock_disk.py waits            print the extremes of various waits of 0.2 s, and the time of a sync
+clock_disk.py writes           print the result of each way to write, and the time of an fsync
 clock_disk.py schedule SEED    print random overlapping clock faults for the node n1
 clock_disk.py compare RUN.DB   compare n1's samples with the recorded faults
 """
@@ -53,7 +53,9 @@ def waits():
                  lambda: select.select([], [], [], 0.2), lambda: select.poll().poll(200),
                  lambda: select.epoll().poll(0.2), lambda: own.usleep(200000))
     lengths = [length(f) for f in functions]
-    print(min(lengths), max(lengths))
+    file = os.open("/var/lib/synchronous", os.O_WRONLY | os.O_CREAT | os.O_DSYNC)
+    sync = min(length(lambda: os.fdatasync(file)), length(lambda: os.write(file, b"x")))
+    print(min(lengths), max(lengths), sync)
 
 
 def writes():
@@ -66,12 +68,10 @@ def writes():
 
     source = os.open(__file__, os.O_RDONLY)
     file, memory = (os.open(path, os.O_RDWR | os.O_CREAT) for path in ("/var/lib/file", "/dev/shm/file"))
-    synchronous = os.open("/var/lib/file", os.O_WRONLY | os.O_DSYNC)
     print(*map(result, (lambda: os.write(file, b"x"), lambda: os.pwritev(file, [b"x"], 0),
                         lambda: os.sendfile(file, source, 0, 1), lambda: os.posix_fallocate(file, 0, 9),
                         lambda: os.write(memory, b"x"), lambda: os.read(file, 1))))
-    print(min(length(lambda: result(f)) for f in (lambda: os.fsync(file), lambda: os.fdatasync(file),
-                                                  lambda: os.write(synchronous, b"x"))))
+    print(length(lambda: os.fsync(file)))
 
 
 def schedule(seed):

@@ -107,13 +107,13 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words, const int stdio[3],
 		       const char *event)
 {
+	const int monitor = gn_clock_disk_start_monitor();
 	const struct gn_spawn_options o = { .name = words[0],
 					    .new_session = !gn_priority_is_idle(),
 					    .new_group = true,
 					    .stdio = stdio,
 					    .keep = GN_FDS(0, 1, 2, gn_clock_disk_socket()) };
 	const char *dir = gn_node_work_dir(t, node);
-	const int monitor = gn_clock_disk_start_monitor();
 	const pid_t pid = monitor < 0 ? monitor : gn_spawn(&o, NULL);
 	struct gn_err err;
 

@@ -63,18 +63,24 @@ static int open_writable(const char *path)
 	return open(link, O_RDWR | O_CLOEXEC);
 }
 
-/* Map the settings in the file @path, and create the socket for listeners. Return: false with errno set. */
-static bool open_settings(const char *path)
+/* These two functions return false with errno set. */
+static bool map_settings(const char *path)
 {
 	GN_CLEANUP(gn_close_p) int fd = open_writable(path);
-	void *page =
-		fd < 0 ? MAP_FAILED
-		       : mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+
+	if (fd >= 0)
+		sandbox.settings = mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	return fd >= 0 && sandbox.settings != MAP_FAILED;
+}
+
+static bool open_socket(void)
+{
 	int ends[2];
 
-	if (page == MAP_FAILED || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+	if (sandbox.socket >= 0)
+		return true;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return false;
-	sandbox.settings = page;
 	sandbox.listeners.fd = ends[0];
 	sandbox.socket = ends[1];
 	return true;
@@ -87,7 +93,7 @@ int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, st
 		return 0;
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_SETTINGS_IN_RESULT "/%s", result, n->name);
 
-	if (!path || !open_settings(path) || (*ret = clone_file(path)) < 0)
+	if (!path || !map_settings(path) || (*ret = clone_file(path)) < 0)
 		return gn_fail(err, -errno, "cannot open the settings of the node's clock and disk: %m");
 	return 0;
 }
@@ -198,7 +204,7 @@ int gn_clock_disk_start_monitor(void)
 
 	if (!sandbox.prepared || sandbox.is_monitored)
 		return 0;
-	int r = gn_event_loop_open(&sandbox.loop, NULL);
+	int r = open_socket() ? gn_event_loop_open(&sandbox.loop, NULL) : -errno;
 
 	if (r < 0)
 		return r;
@@ -287,7 +293,7 @@ int gn_disk_join(struct gn_err *err)
 {
 	if (access(FILTERED, F_OK) < 0)
 		return 0;
-	if (!open_settings(GN_CLOCK_DISK_SETTINGS))
+	if (!map_settings(GN_CLOCK_DISK_SETTINGS) || !open_socket())
 		return gn_fail(err, -errno, "cannot open the settings of the node's disk: %m");
 	const struct gn_spawn_options o = { .name = "the process for the command's disk faults",
 					    .new_session = true,
