@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "live/control/entry.h"
 #include "live/control/running.h"
 #include "topo/examples.h"
 
@@ -43,5 +44,7 @@ int cmd_complete(const struct gn_options *o GN_UNUSED, int argc, char **argv, st
 		gn_examples_print_names(GN_STUDIES);
 	else if (c && c->help && argc == 3 && !strncmp(c->args + (*c->args == '['), "RUN", 3))
 		print_running();
+	else if (c && (argc == 4 || argc == 5) && !strcmp(c->name, "fault"))
+		gn_entry_print_words(stdout, argc == 5 ? argv[3] : NULL);
 	return 0;
 }

@@ -242,7 +242,7 @@ static int begin_row(struct gn_fault_log *log, const struct gn_executed_action *
 /* ---- following the active faults ---- */
 
 /* Return whether the fault that @a started is in effect at @place. A later fault replaces a setting, but a
- * node or link that is down stays down. */
+ * node or link that is down stays down, and clock and disk faults add up. */
 static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action *a, uint32_t place)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
@@ -253,7 +253,8 @@ static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action 
 	for (uint32_t i = 0; (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
 		if (f->number == a->fault)
 			return true;
-	return (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || kind == GN_FAULT_DOWN) &&
+	return (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || kind == GN_FAULT_DOWN ||
+		kind == GN_FAULT_CLOCK || kind == GN_FAULT_DISK) &&
 	       gn_active_fault_is_overridden(log->active, kind, place, a->fault);
 }
 

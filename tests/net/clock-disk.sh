@@ -66,6 +66,11 @@ for way in "root gn run" "user user run" "guest gn run --kernel uml"; do
 	same "$name: the faults end, and the data is in the result" \
 		"$(output "$name" 6) $(xargs <"$name/nodes/n1/var-lib/file")" "0 kept more"
 	same "$name: nothing else remains" "$(find "$name" -name '*faults*')" ""
+	same "$name: overlapping faults have one row each, which ends" \
+		"$(sql "$name/run.db" "SELECT what, count(until_ns) FROM fault WHERE what IN ('clock', 'disk') GROUP BY 1" | xargs)" \
+		"clock|1 disk|4"
+	same "$name: the full disk lasts as long as the slow one" \
+		"$(sql "$name/run.db" "SELECT count(DISTINCT until_ns) FROM fault WHERE id IN (2, 3)")" 1
 done
 
 # ---- random overlapping clock faults against a model ----
@@ -137,6 +142,8 @@ has "by hand: and the full disk" "$(inside '/bin/echo x >/tmp/x')" "No space lef
 user fault clock-disk-by-hand disk normal a >/dev/null
 same "by hand: normal ends a fault" "$(inside 'echo x >/tmp/x; cat /tmp/x')" x
 has "by hand: an unprepared node is refused" "$(user fault clock-disk-by-hand disk full b 2>&1)" 'add "faults: \[disk\]"'
+has "the verbs are completed" "$(gn complete -- fault run '')" '^clock$'
+same "and their keywords" "$(gn complete -- fault run disk '' | xargs)" "normal full slow"
 kill $run
 wait $run
 

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/keys.h"
+
 /* The arguments that a verb takes. */
 enum form { LINK, PARTS, SETS, NOTHING, NODES, AMOUNT, SIGNAL };
 
@@ -45,6 +47,16 @@ void gn_entry_print_verbs(FILE *f)
 	fputs("\nA selector can stand for a node: state:leader, random:n, random:n+count:2, majority:n or\n"
 	      "minority:n+state:follower.\n",
 	      f);
+}
+
+void gn_entry_print_words(FILE *f, const char *verb)
+{
+	for (size_t i = 0; !verb && i < GN_ARRAY_LEN(verbs); i++)
+		fprintf(f, "%s\n", verbs[i].name);
+	const struct gn_key *k = verb ? gn_key_find(gn_schema_action(), verb) : NULL;
+
+	for (size_t i = 0; k && k->choices && k->choices[i]; i++)
+		fprintf(f, "%s\n", k->choices[i]);
 }
 
 static const char *verb_name(const void *context, size_t i)

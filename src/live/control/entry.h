@@ -29,4 +29,8 @@ int gn_entry_write_link(FILE *f, const char *link, struct gn_err *err);
 /* Print the verbs of `gossipnet fault`, one per line with an example. */
 void gn_entry_print_verbs(FILE *f);
 
+/* Print the candidates for shell completion: the verbs if @verb is NULL, and otherwise the keywords that can
+ * follow @verb. */
+void gn_entry_print_words(FILE *f, const char *verb);
+
 #endif

@@ -69,7 +69,8 @@ static bool map_settings(const char *path)
 	GN_CLEANUP(gn_close_p) int fd = open_writable(path);
 
 	if (fd >= 0)
-		sandbox.settings = mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+		sandbox.settings =
+			mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	return fd >= 0 && sandbox.settings != MAP_FAILED;
 }
 
