@@ -121,6 +121,36 @@ within "monotonic_offset shifts the boot clock" "$(($(output services 6) - $(cut
 within "gossipnet's timestamps stay true" \
 	"$(sql services/run.db "SELECT max(t) / 1e9 FROM (SELECT abs(t_ns) AS t FROM output UNION SELECT ended_ns FROM command)")" 0 600
 
+# ---- with chosen targets, a client, a power loss and a wipe ----
+
+cat >chosen.yaml <<Y
+until: done
+network: {delay: 1ms}
+nodes:
+  - name: n
+    count: 2
+    command: echo I am \$NAME; exec sleep 999
+    ready: {output: am}
+    state: {output: I am (n.)}
+clients: [{name: log, node: n2, target: n1, every: 100ms, timeout: 20s, command: /bin/echo x >>/var/log/client}]
+schedule:
+  - {node: n2, run: echo old >/var/lib/file; test -s /var/log/client, within: 30s}
+  - {clock: +1h, node: {random: n}}
+  - {disk: full, node: {state: n2}}
+  - {power-off: n2, for: 50ms, wipe: true}
+  - {sleep: 100ms}
+  - {node: n2, run: test -e /var/log/client -a ! -e /var/lib/file, within: 30s}
+  - {node: n, run: '$hours'}
+  - {node: n2, run: echo new >/var/lib/file, expect: fail}
+  - {sleep: 300ms}
+Y
+printed=$(user run chosen.yaml --no-report -o chosen 2>&1)
+has "a full disk outlasts a power loss and a wipe" "$printed" '^4 of 4 commands passed'
+same "so does the clock of the chosen node, and only that one" \
+	"$(sql chosen/run.db "SELECT node, output + 0 FROM command WHERE id = 3 AND output != '0' || char(10)")" \
+	"$(sql chosen/run.db "SELECT node, 1 FROM fault_node WHERE fault = 1")"
+has "a client's command finds the disk full" "$(sql chosen/run.db "SELECT DISTINCT detail FROM request")" "No space left"
+
 # ---- by hand ----
 
 cat >manual.yaml <<'Y'

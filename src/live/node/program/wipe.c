@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "live/node/clock_disk/settings.h"
 #include "live/node/program/mounts.h"
 #include "util/compat.h"
 
@@ -26,7 +27,8 @@ static bool leads_to_mount(const struct wipe *w, const char *path)
 	for (gn_strv writable = w->program->writable; *writable; writable++)
 		if (gn_is_below(*writable, path))
 			return true;
-	return gn_is_below(w->program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path);
+	return gn_is_below(w->program->directory, path) ||
+	       gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) || gn_is_below(GN_CLOCK_DISK_DIR, path);
 }
 
 static int move_to_top(struct wipe *w, int dir, const char *name)
