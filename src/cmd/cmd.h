@@ -27,7 +27,7 @@ struct gn_options {
 	bool flood, json, netviz;			       /* --flood, --json, --netviz */
 	bool miminet;					       /* --miminet */
 	const char *at, *of;				       /* --at, --of; NULL if absent */
-	bool members;					       /* --members */
+	bool members, timeline;				       /* --members, --timeline */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
 	struct gn_import_options import;		       /* --delay, --unit, --one-way, --encoding */
 	const char *config;				       /* --config */
@@ -91,7 +91,7 @@ struct gn_command_row {
 	    "seed set kernel shaper", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
 	    "output delay unit one-way encoding", 1, 1) \
-	ROW(plot, RESULT, "plot", "RUN", "plot the number of informed nodes over time", "output members", 1, 1) \
+	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
 	ROW(view, RESULT, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \
 	    "listen no-open", 0, 1) \

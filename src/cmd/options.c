@@ -121,6 +121,7 @@ static const struct option_row {
 	{ 0, "netviz", NULL, "export the spread of events as a trace for the netviz viewer", TO(netviz) },
 	{ 0, "miminet", NULL, "export the captured packets for Miminet's packet animation", TO(miminet) },
 	{ 0, "members", NULL, "plot how quickly failed members were detected as dead", TO(members) },
+	{ 0, "timeline", NULL, "plot faults, requests, states and resources on one time axis", TO(timeline) },
 	{ 0, "worse-than", "PERCENT", "exit with 3 if latency, traffic or coverage is over PERCENT worse",
 	  .parse = parse_worse_than },
 	{ 0, "at", "TIME", "show the state at TIME into the run (default: the end, or now)", TO(at) },

@@ -106,4 +106,12 @@ int gn_plot_coverage(const char *db, const char *out, struct gn_err *err);
  * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
 int gn_plot_members(const char *db, const char *out, struct gn_err *err);
 
+/* Plot the faults, requests, states and resources of a run on one time axis. @db and @out are as for
+ * gn_plot_coverage(). */
+int gn_plot_timeline(const char *db, const char *out, struct gn_err *err);
+
+/* Return whether the timeline is the default plot of a run: it has no events, and either has clients or
+ * states, or has only programs. */
+bool gn_plot_prefers_timeline(const char *db);
+
 #endif
