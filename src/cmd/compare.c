@@ -28,9 +28,10 @@ static int draw(const struct gn_comparison *c, const struct gn_options *o, struc
 	gn_comparison_curves(c, compared);
 	int r = gn_plot_comparison(compared, output, err);
 
-	/* A membership run with `log: coverage` stores only the times, so there is nothing to plot.
-	 * The regression check must also give its verdict on a result without events. */
-	if (r == -ENODATA && ((compared->members && !o->output) || gn_cost_limits_given(&o->worse_than)))
+	/* A membership run with `log: coverage` stores only the times, and a service has no events, so there
+	 * is nothing to plot. The regression check must also give its verdict on a result without events. */
+	if (r == -ENODATA && (((compared->members || c->sides[0].has_service) && !o->output) ||
+			      gn_cost_limits_given(&o->worse_than)))
 		return o->verbosity < 0 ? 0 : printf("no figure: %s\n", err->text) < 0;
 	if (!r && strcmp(output, "-") && o->verbosity >= 0)
 		printf("figure: %s\n", output);

@@ -8,7 +8,8 @@
 
 #include "live/start.h"
 #include "store/curves.h"
-#include "store/reader.h"
+#include "store/service/derive.h"
+#include "store/service/metrics.h"
 #include "store/tree.h"
 #include "study/outcome.h"
 #include "util/spawn.h"
@@ -126,6 +127,27 @@ static int add_metrics_of_row(sqlite3 *db, const char *sql, struct gn_study_outc
 	return step == SQLITE_ROW ? 0 : gn_run_end(db, step, err);
 }
 
+/* A value that is only a lower bound is left out, which marks it as censored. */
+static int add_service_metrics(sqlite3 *db, struct gn_study_outcome *ret, struct gn_err *err)
+{
+	const char *recorded = "";
+	int r = gn_run_derive_missing(db, err);
+
+	for (int i = 0; !r && i < GN_SERVICE_METRICS; i++) {
+		const struct gn_service_metric_kind *kind = &gn_service_metric_kinds[i];
+		struct gn_service_value v;
+
+		r = gn_service_measure(db, i, NULL, &v, err);
+		if (r || isnan(v.value))
+			continue;
+		if (strcmp(recorded, kind->applies))
+			gn_study_add_metric(ret, recorded = kind->applies, 1);
+		if (!*v.unknown)
+			gn_study_add_metric(ret, kind->key, v.value);
+	}
+	return r;
+}
+
 static int copy_curve(const struct gn_curve *from, struct gn_sim_curve *ret)
 {
 	ret->points = calloc(from->n + 1, sizeof(*ret->points));
@@ -176,6 +198,8 @@ static int read_result(const struct gn_topology *t, const char *dir, struct gn_s
 		r = add_metrics_of_row(db, beliefs, ret, err);
 	if (!r) /* only membership protocols record partitions */
 		r = add_metrics_of_row(db, partitions, ret, err);
+	if (!r)
+		r = add_service_metrics(db, ret, err);
 	if (r)
 		return r;
 	gn_run_meta(db, "ended_by", ret->ended_by, sizeof(ret->ended_by));

@@ -7,7 +7,7 @@
 #include "study/plan.h"
 #include "study/tables.h"
 
-enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 20 };
+enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 32 };
 
 struct gn_study_outcome {
 	char ended_by[16];

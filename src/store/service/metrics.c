@@ -2,6 +2,7 @@
 #include "store/service/metrics.h"
 
 #include "store/service/requests.h"
+#include "util/printable.h"
 
 const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_METRICS] = {
 	[GN_SERVICE_OUTAGE] = { "longest outage", "outage_ns", "has_clients", true },
@@ -53,6 +54,7 @@ int gn_service_measure(sqlite3 *db, enum gn_service_metric metric, const char *n
 		if (sqlite3_column_text(q, 1))
 			snprintf(ret->unknown, sizeof(ret->unknown), "%s", sqlite3_column_text(q, 1));
 	}
+	gn_make_printable(ret->unknown);
 	return gn_run_end(db, step, err);
 }
 

@@ -29,7 +29,7 @@ extern const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_ME
 
 struct gn_service_value {
 	double value;	   /* NAN if the metric does not apply to the run */
-	char unknown[200]; /* "", or untrusted text that says why @value is only a lower bound */
+	char unknown[200]; /* "", or why @value is only a lower bound */
 };
 
 /* Measure the clients or states that are called @name, or all of them if @name is NULL. The result is the sum

@@ -27,12 +27,19 @@ static const struct known {
 	{ "false_alarms", "false alarms", 3, 0, NULL },
 	{ "false_deaths", "false deaths", 3, 0, NULL },
 	{ "false_deaths_healthy", "false deaths of healthy ones", 3, 0, NULL },
-	{ "datagrams_per_node", "datagrams per node", 4, 0, NULL },
-	{ "bytes_per_node", "bytes per node", 4, 0, NULL },
-	{ "largest_fan_out", "fan-out", 4, 0, NULL },
-	{ "largest_in_degree", "in-degree", 4, 0, NULL },
-	{ "ended_ns", "end of the run", 4, 0, NULL },
-	{ "suspect", "suspect runs", 4, 0, NULL },
+	{ "outage_ns", "longest outage", 4, 0, "has_clients" },
+	{ "downtime_ns", "downtime", 4, 0, "has_clients" },
+	{ "agreement_ns", "all agree after", 4, 0, "has_agreement" },
+	{ "lost_writes", "lost writes", 4, 0, "has_verify" },
+	{ "error_rate", "error rate", 5, 0, "has_clients" },
+	{ "latency_p50_ns", "latency p50", 5, 0, "has_clients" },
+	{ "latency_p99_ns", "latency p99", 5, 0, "has_clients" },
+	{ "datagrams_per_node", "datagrams per node", 6, 0, NULL },
+	{ "bytes_per_node", "bytes per node", 6, 0, NULL },
+	{ "largest_fan_out", "fan-out", 6, 0, NULL },
+	{ "largest_in_degree", "in-degree", 6, 0, NULL },
+	{ "ended_ns", "end of the run", 6, 0, NULL },
+	{ "suspect", "suspect runs", 6, 0, NULL },
 };
 
 const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
@@ -43,6 +50,9 @@ const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 	"partition ended; and time from then until all members considered each other alive:",
 	"How often a running member was suspected, and how often one member declared a running "
 	"member dead; a healthy member is one that had no outage during the run:",
+	"The longest outage and the sum of the outages of the worst client; the longest time until the states "
+	"of the nodes agreed after a fault; and the number of acknowledged writes that were lost:",
+	"Fraction of the requests that failed, and latency of the others, for the worst client:",
 	"Traffic that a node sends during the run; the most datagrams that one node sends unprompted "
 	"in a round (fan-out), and the most that one node receives (in-degree):",
 	"Other metrics:",
@@ -89,7 +99,8 @@ static int compare_display_rank(const void *a, const void *b)
  * select ?1 if no run has it although the metric ?2 is positive, which means that all runs are censored. */
 static const char keys[] =
 	"SELECT 'T' || quantile, 0, 0 FROM (SELECT DISTINCT quantile FROM result) WHERE ?1 IS NULL"
-	" UNION ALL SELECT key, min(value) = max(value), min(value) FROM metric WHERE ?1 IS NULL GROUP BY key"
+	" UNION ALL SELECT key, min(value) = max(value), min(value) FROM metric WHERE ?1 IS NULL"
+	" AND key NOT GLOB 'has_*' GROUP BY key"
 	" UNION ALL SELECT ?1, 0, 0 WHERE EXISTS (SELECT 1 FROM metric WHERE key = ?2 AND value > 0)"
 	" AND NOT EXISTS (SELECT 1 FROM metric WHERE key = ?1)";
 

@@ -12,7 +12,7 @@
 
 #include "util/err.h"
 
-enum { GN_METRIC_KEY = 32, GN_METRIC_GROUPS = 6 };
+enum { GN_METRIC_KEY = 32, GN_METRIC_GROUPS = 8 };
 
 struct gn_metric {
 	char key[GN_METRIC_KEY];

@@ -13,8 +13,18 @@
 #define LONG_ENOUGH 3	  /* times T50; gossip that has not finished by then has stalled */
 
 static const char *const titles[GN_COSTS] = {
-	"T50",	    "T99",	 "T100",     "datagrams per node", "bytes per node", "mean T50",
-	"mean T99", "mean T100", "detected", "detected by all",	   "coverage",	     "events published",
+	"T50",
+	"T99",
+	"T100",
+	"datagrams per node",
+	"bytes per node",
+	"mean T50",
+	"mean T99",
+	"mean T100",
+	"detected",
+	"detected by all",
+	[GN_COST_COVERAGE] = "coverage",
+	"events published",
 };
 static const enum gn_spread_time times[] = { GN_T50, GN_T99, GN_T100 };
 
@@ -36,8 +46,9 @@ struct runs {
 	/* For the i-th event of every run, the time after its publication for which all runs observed it.
 	 * Cutting both results off at the same time keeps equal results equal. */
 	int64_t *horizons;
-	int64_t common_end; /* the time until which all runs were observed */
-	bool unsettled;	    /* the coverage of some run changed after the horizons */
+	int64_t common_end;			 /* the time until which all runs were observed */
+	bool unsettled;				 /* the coverage of some run changed after the horizons */
+	const char *unknown[GN_SERVICE_METRICS]; /* as in struct gn_cost_change */
 	double *scratch[2]; /* each has room for all runs, and for the events or departures of any run */
 };
 
@@ -191,6 +202,19 @@ static void measure_detection(const struct runs *s, struct run *run)
 	}
 }
 
+static void measure_service(struct runs *s, struct run *run)
+{
+	for (size_t i = 0; i < GN_SERVICE_METRICS; i++) {
+		const struct gn_service_value *v = &s->sides[run->side].service[run->index][i];
+
+		set_exact(run, GN_COST_SERVICE + i, v->value);
+		if (*v->unknown) {
+			run->high[GN_COST_SERVICE + i] = INFINITY;
+			s->unknown[i] = v->unknown;
+		}
+	}
+}
+
 /* Check whether the number of nodes that knew an event at its horizon is the number at the end. */
 static bool is_final(const struct runs *s, const struct run *run, size_t event)
 {
@@ -324,12 +348,17 @@ static int find_change(const struct runs *s, size_t cost, struct gn_cost_change 
 				      .falls = cost >= GN_COST_COVERAGE,
 				      .n_a = collect(s, 0, cost, LOW),
 				      .n_b = collect(s, 1, cost, LOW) };
+	if (cost >= GN_COST_SERVICE && cost < GN_COST_COVERAGE) {
+		c->title = gn_service_metric_kinds[cost - GN_COST_SERVICE].title;
+		c->is_time = gn_service_metric_kinds[cost - GN_COST_SERVICE].is_time;
+		c->unknown = s->unknown[cost - GN_COST_SERVICE];
+	}
 	if (!c->n_a || !c->n_b)
 		return 0;
 	c->a = c->falls ? gn_mean(s->scratch[0], c->n_a).mean : median(s->scratch[0], c->n_a);
 	c->b = c->falls ? gn_mean(s->scratch[1], c->n_b).mean : median(s->scratch[1], c->n_b);
-	c->a_censored = c->is_time && median_of(s, 0, cost, HIGH) > c->a;
-	c->b_censored = c->is_time && median_of(s, 1, cost, HIGH) > c->b;
+	c->a_censored = !c->falls && median_of(s, 0, cost, HIGH) > c->a;
+	c->b_censored = !c->falls && median_of(s, 1, cost, HIGH) > c->b;
 	if (ratio_of(s, cost, HIGH, LOW, &c->ratio) || ratio_of(s, cost, LOW, HIGH, &c->most) ||
 	    (traffic && bound_traffic(s, cost, c)))
 		return -ENOMEM;
@@ -351,6 +380,7 @@ int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_chang
 	for (size_t i = 0; i < s.n && !r; i++) {
 		measure_spreading(&s, &s.all[i]);
 		measure_detection(&s, &s.all[i]);
+		measure_service(&s, &s.all[i]);
 		r = measure_coverage(&s, &s.all[i], err);
 	}
 	for (size_t i = 0; i < GN_COSTS && !r; i++)

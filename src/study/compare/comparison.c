@@ -8,7 +8,7 @@
 
 #include "store/curves.h"
 #include "store/directory.h"
-#include "store/reader.h"
+#include "store/service/derive.h"
 
 static void side_done(struct gn_compared_side *s)
 {
@@ -16,6 +16,7 @@ static void side_done(struct gn_compared_side *s)
 		free(s->databases[i]);
 	free(s->databases);
 	free(s->flaws);
+	free(s->service);
 	for (int i = 0; i < GN_COMPARE_ORIGINS; i++)
 		free(s->events[i].all);
 	gn_settings_done(&s->settings);
@@ -202,6 +203,23 @@ static int add_datagrams(struct gn_compared_side *s, sqlite3 *db, struct gn_err 
 	return r || isnan(sent) ? r : add_value(&s->values[GN_COMPARE_DATAGRAMS], sent, err);
 }
 
+/* A value that is only a lower bound ranks after all others. */
+static int add_service(struct gn_compared_side *s, size_t run, sqlite3 *db, struct gn_err *err)
+{
+	int r = gn_run_derive_missing(db, err);
+
+	s->has_service |= gn_run_has_service(db);
+	for (int i = 0; !r && i < GN_SERVICE_METRICS; i++) {
+		struct gn_service_value *v = &s->service[run][i];
+
+		r = gn_service_measure(db, i, NULL, v, err);
+		if (!r && !isnan(v->value))
+			r = add_value(&s->values[GN_COMPARE_SERVICE + i], *v->unknown ? INFINITY : v->value,
+				      err);
+	}
+	return r;
+}
+
 static const char *find_flaw(sqlite3 *db, const char *verdict)
 {
 	char ended_by[16];
@@ -224,7 +242,8 @@ static int load_run(struct gn_compared_side *s, size_t run, struct gn_err *err)
 
 	if (r)
 		return r;
-	const int64_t members = gn_run_meta_int(db, "members", 0);
+	const int64_t gossiping = gn_run_meta_int(db, "members", 0);
+	const int64_t members = gossiping ? gossiping : gn_run_meta_int(db, "nodes", 0);
 
 	gn_run_meta(db, "verdict", verdict, sizeof(verdict));
 	s->suspect += !strcmp(verdict, "suspect");
@@ -242,6 +261,8 @@ static int load_run(struct gn_compared_side *s, size_t run, struct gn_err *err)
 		r = add_departures(s, run, db, err);
 	if (!r && has_beliefs)
 		r = add_membership_metrics(s, db, err);
+	if (!r)
+		r = add_service(s, run, db, err);
 	return r ? r : add_datagrams(s, db, err);
 }
 
@@ -260,7 +281,8 @@ static int find_half_observed(struct gn_compared_events *events, struct gn_err *
 static int load_side(struct gn_compared_side *s, struct gn_err *err)
 {
 	s->flaws = calloc(s->n, sizeof(*s->flaws));
-	int r = s->flaws ? 0 : out_of_memory(err);
+	s->service = calloc(s->n, sizeof(*s->service));
+	int r = s->flaws && s->service ? 0 : out_of_memory(err);
 
 	for (size_t i = 0; i < s->n && !r; i++)
 		r = load_run(s, i, err);

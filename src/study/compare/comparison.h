@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "store/service/metrics.h"
 #include "study/statistics.h"
 #include "report/numbers.h"
 #include "report/plot/comparison_curves.h"
@@ -29,7 +30,8 @@ enum {
 	GN_COMPARE_HEALED,	  /* time from the end of a partition until all members recover, ns */
 	GN_COMPARE_FALSE_ALARMS,
 	GN_COMPARE_DATAGRAMS,
-	GN_COMPARE_QUANTITIES
+	GN_COMPARE_SERVICE, /* the first of enum gn_service_metric */
+	GN_COMPARE_QUANTITIES = GN_COMPARE_SERVICE + GN_SERVICE_METRICS
 };
 
 /* The two starting points from which compared times are measured: the publication of an event, and the
@@ -62,6 +64,8 @@ struct gn_compared_side {
 	/* For each run, NULL or why the regression check excludes it, such as "was interrupted". */
 	const char **flaws;
 	size_t flawed;
+	struct gn_service_value (*service)[GN_SERVICE_METRICS]; /* for each run */
+	bool has_service;					/* some run has clients or states */
 	struct gn_settings settings;
 	int64_t fewest_members, most_members;
 	struct gn_compared_events events[GN_COMPARE_ORIGINS];

@@ -7,8 +7,10 @@
 #include "report/numbers.h"
 
 /* The names in --worse-than. A name applies to all metrics that have it. */
-static const char *const names[GN_COSTS] = { "t50", "t99",  "t100",	"datagrams", "bytes",	 "t50",
-					     "t99", "t100", "detected", "detected",  "coverage", "coverage" };
+static const char *const names[GN_COSTS] = { "t50",	  "t99",      "t100",	  "datagrams", "bytes",
+					     "t50",	  "t99",      "t100",	  "detected",  "detected",
+					     "outage",	  "downtime", "errors",	  "p50",       "p99",
+					     "agreement", "lost",     "coverage", "coverage" };
 
 /* ---- limits ---- */
 
@@ -41,11 +43,13 @@ int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err
 		const double limit = percent < end ? read_limit(percent, (size_t)(end - percent)) : 0;
 
 		if (!place || !limit)
-			return gn_fail(err, -EINVAL,
-				       "--worse-than %s: expected a percentage such as 10%%, or a list "
-				       "such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
-				       "coverage=10%%,detected=10%%",
-				       text);
+			return gn_fail(
+				err, -EINVAL,
+				"--worse-than %s: expected a percentage such as 10%%, or a list "
+				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
+				"coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
+				"errors, p50, p99, agreement and lost",
+				text);
 		*place = limit;
 	}
 	return 0;
@@ -221,6 +225,8 @@ static int cannot_judge(const struct gn_cost_change *c, struct gn_err *err)
 					: "neither result has a value for it");
 	if (c->falls)
 		why = "its mean fell by more than the limit, but the runs vary too much; compare more runs";
+	else if (c->unknown)
+		why = c->unknown;
 	else if (c->is_time)
 		why = "too many runs ended before reaching it; use a longer duration, or name other metrics";
 	return gn_fail(err, -ENODATA, "--worse-than cannot judge %s: %s", c->title, why);

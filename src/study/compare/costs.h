@@ -34,8 +34,9 @@ enum gn_cost {
 	/* medians over the members that died or left */
 	GN_COST_DETECTED,
 	GN_COST_ALL_DETECTED,
+	GN_COST_SERVICE, /* the first of enum gn_service_metric */
 	/* metrics for which less is worse */
-	GN_COST_COVERAGE,
+	GN_COST_COVERAGE = GN_COST_SERVICE + GN_SERVICE_METRICS,
 	GN_COST_PUBLISHED,
 	GN_COSTS
 };
@@ -53,6 +54,7 @@ struct gn_cost_change {
 	 * known to lie between @ratio and @most. */
 	struct gn_interval ratio, most;
 	bool bounded;
+	const char *unknown; /* NULL, or why a value of the service is only a lower bound */
 };
 
 /* Measure every metric in the runs of both results, except for the runs that have a flaw. Return: 0;
@@ -97,7 +99,7 @@ struct gn_cost_texts {
 
 struct gn_cost_texts gn_cost_texts(const struct gn_cost_change *c, enum gn_cost_verdict verdict);
 
-enum { GN_COSTS_WORSE = 384 };
+enum { GN_COSTS_WORSE = 640 };
 
 /**
  * gn_costs_judge() - decide whether result B is worse than result A by more than the limits allow.

@@ -10,7 +10,7 @@
 
 #define MAY_DIFFER 0.05 /* p-value below which the verdict is "may differ" */
 
-static const char *const names[GN_COMPARE_QUANTITIES] = {
+static const char *const names[GN_COMPARE_SERVICE] = {
 	"T50",		 "T90",	   "T100",	   "suspected",		 "detected", "detected by all",
 	"believed gone", "healed", "false alarms", "datagrams per node",
 };
@@ -60,7 +60,7 @@ bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_co
 	const struct gn_compared_values *a = &c->sides[0].values[quantity],
 					*b = &c->sides[1].values[quantity];
 
-	*ret = (struct gn_comparison_row){ .title = names[quantity],
+	*ret = (struct gn_comparison_row){ .title = quantity < GN_COMPARE_SERVICE ? names[quantity] : NULL,
 					   .verdict = "nothing to compare",
 					   .is_time = quantity < GN_COMPARE_TIMES ||
 						      quantity == GN_COMPARE_HEALED,
@@ -70,6 +70,10 @@ bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_co
 					   .b = NAN,
 					   .d = NAN,
 					   .p = NAN };
+	if (quantity >= GN_COMPARE_SERVICE) {
+		ret->title = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].title;
+		ret->is_time = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].is_time;
+	}
 	if (a->n && b->n) {
 		ret->verdict = verdict(ks->p, a->n, b->n);
 		ret->a = gn_sorted_median(a->v, a->n);
@@ -138,6 +142,10 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 	print_flaws(f, &c->sides[1]);
 	for (int i = 0; i < GN_COMPARE_TIMES; i++)
 		print_horizon(f, c, i);
+	if (c->sides[0].has_service || c->sides[1].has_service)
+		fputs("Outages, errors, latency, agreement and lost writes have one value for each run: that of its\n"
+		      "worst client or state. A test of these metrics needs several runs on each side.\n",
+		      f);
 	fprintf(f,
 		"%s\nD is the largest distance between the two distribution functions, and p is the "
 		"p-value of the\nKolmogorov-Smirnov test. A and B differ if p is below %g. They may differ "
