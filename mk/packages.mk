@@ -7,11 +7,12 @@ REQUIRED_build := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmn
 OPTIONAL_build := libmicrohttpd-dev libpcap-dev libcurl4-openssl-dev libssl-dev librabbitmq-dev esbuild \
 	node-d3 iputils-ping traceroute iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji
 GUEST_PACKAGES := user-mode-linux e2fsprogs
+RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin
 
 REQUIRED_check    := libcmocka-dev sqlite3 python3 procps util-linux strace tcpdump ethtool
 OPTIONAL_check    := $(GUEST_PACKAGES)
 REQUIRED_net      := curl netcat-openbsd tshark valgrind
-OPTIONAL_net      := serf frr openvswitch-switch etcd-server etcd-client redis-server
+OPTIONAL_net      := serf frr openvswitch-switch etcd-client $(RECIPE_PACKAGES)
 REQUIRED_web      := python3-selenium
 OPTIONAL_web      := chromium chromium-driver
 REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm systemd \
@@ -26,7 +27,7 @@ REQUIRED_html     := mandoc
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
-OPTIONAL_bench    := $(GUEST_PACKAGES) serf etcd-server redis-server
+OPTIONAL_bench    := $(GUEST_PACKAGES) serf $(RECIPE_PACKAGES)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench
 # Install the packages of the jobs $(1) in one apt transaction.

@@ -1,0 +1,9 @@
+# Which election timeout gives etcd the shortest outage when its leader dies?
+#   gossipnet study topo/etcd-election.study.yaml        (takes about five minutes)
+topology:
+  include: etcd.yaml
+  duration: 12s
+backend: live
+seeds: 5
+vary:
+  nodes.etcd.environment.ELECTION_MS: [500, 1000, 2000, 4000]
