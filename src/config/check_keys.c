@@ -6,6 +6,9 @@
 #define FIELD(member) .offset = offsetof(struct gn_raw_check, member)
 #define CLAIM(c)      FIELD(claim[GN_CLAIM_##c])
 #define OF(c)	      (1u << GN_CLAIM_##c)
+#define OF_NODE	      (OF(MAX_OUTAGE) - 1)
+#define OF_CLIENT     (OF(AGREE_WITHIN) - OF(MAX_OUTAGE))
+#define DAY	      (86400 * GN_SEC)
 
 /* clang-format off */
 static const struct gn_key keys[] = {
@@ -21,7 +24,25 @@ static const struct gn_key keys[] = {
 	  .synonyms = "vlan equal_vlan" },
 	{ "different_vlan", "node that must be in a different VLAN from the checked node", GN_TYPE_NAME,
 	  CLAIM(DIFFERENT_VLAN), .synonyms = "other_vlan" },
-	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node), .required = true, .synonyms = "from host" },
+	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, CLAIM(MAX_OUTAGE), .max = DAY,
+	  .synonyms = "outage" },
+	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, CLAIM(MAX_DOWNTIME),
+	  .max = DAY, .synonyms = "downtime" },
+	{ "max_error_rate", "upper bound on the percentage of a client's requests that fail", GN_TYPE_PERCENT,
+	  CLAIM(MAX_ERROR_RATE), .max = 1000000, .synonyms = "error_rate errors max_errors" },
+	{ "max_latency", "upper bound on a percentile of the latency of a client's successful requests", GN_TYPE_DURATION,
+	  CLAIM(MAX_LATENCY), .max = DAY, .synonyms = "latency p99 max_p99" },
+	{ "max_lost_writes", "upper bound on the number of acknowledged writes that are lost", GN_TYPE_UINT,
+	  CLAIM(MAX_LOST_WRITES), .max = UINT32_MAX, .synonyms = "lost lost_writes" },
+	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
+	  CLAIM(AGREE_WITHIN), .max = DAY, .synonyms = "agree agreement max_agreement" },
+	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node), .verbs = OF_NODE, .needed = OF_NODE,
+	  .synonyms = "from host" },
+	{ "client", "the client to check", GN_TYPE_NAME, FIELD(client), .verbs = OF_CLIENT, .default_note = "all clients" },
+	{ "state", "name of the state on which the nodes must agree", GN_TYPE_NAME, FIELD(state), .verbs = OF(AGREE_WITHIN),
+	  .default_note = "all states" },
+	{ "percentile", "the percentile that max_latency bounds", GN_TYPE_DECIMAL, FIELD(percentile), .min = 100,
+	  .max = 100 * GN_DECIMAL_ONE, .value = "99", .verbs = OF(MAX_LATENCY) },
 	{ "path", "all nodes, including switches, that the ping must traverse to reach the target", GN_TYPE_REFERENCES,
 	  FIELD(path), .verbs = OF(REACHES), .default_note = "any path", .synonyms = "via by through route" },
 	{ "address", "ping only the target's addresses that are in this network", GN_TYPE_STRING, FIELD(address), .max = 255,

@@ -9,7 +9,7 @@
 struct gn_raw_check {
 	struct gn_raw raw;
 	struct gn_field claim[GN_CLAIMS];
-	struct gn_field node, path, address, timeout, points, hint, title;
+	struct gn_field node, client, state, percentile, path, address, timeout, points, hint, title;
 };
 
 /* The YAML keys that an entry of `checks:` in a topology file accepts. The table begins with one key for

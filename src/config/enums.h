@@ -75,6 +75,13 @@ enum gn_claim {
 	GN_CLAIM_SAME_NETWORK,
 	GN_CLAIM_SAME_VLAN,
 	GN_CLAIM_DIFFERENT_VLAN,
+	/* The remaining assertions bound a figure of the service, and concern no single node. */
+	GN_CLAIM_MAX_OUTAGE,
+	GN_CLAIM_MAX_DOWNTIME,
+	GN_CLAIM_MAX_ERROR_RATE,
+	GN_CLAIM_MAX_LATENCY,
+	GN_CLAIM_MAX_LOST_WRITES,
+	GN_CLAIM_AGREE_WITHIN,
 	GN_CLAIMS
 };
 

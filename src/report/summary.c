@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "report/usage.h"
-#include "store/reader.h"
+#include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
 #include "report/numbers.h"
@@ -334,7 +334,8 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_commands_print(db, f);
 	print_grades(f, db);
 	gn_usage_print(db, f);
-	print_costs(f, db);
+	if (gn_run_meta_int(db, "members", 1) || !gn_run_has_service(db))
+		print_costs(f, db);
 	print_defaults(f, db);
 	print_shaper(f, db);
 	print_losses(f, db);

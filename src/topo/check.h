@@ -21,7 +21,17 @@ struct gn_check {
 	const uint32_t *path; /* expected intermediate nodes; NULL accepts any path */
 	uint32_t n_path;
 	gn_dur timeout;
+	/* A check that bounds a figure of the service uses only these fields. */
+	const char *subject; /* name of the client or state; NULL for all */
+	double bound;	     /* ns, a fraction or a count */
+	uint32_t percentile; /* in millionths */
 };
+
+/* Return whether the check is evaluated from the recorded requests and states, after the run. */
+static inline bool gn_check_is_bound(const struct gn_check *c)
+{
+	return !c->failure_reason && c->claim >= GN_CLAIM_MAX_OUTAGE;
+}
 
 static inline bool gn_check_pings(const struct gn_check *c)
 {

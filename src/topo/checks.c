@@ -5,7 +5,9 @@
 
 #include "config/check_keys.h"
 #include "topo/check.h"
+#include "topo/clients/client.h"
 #include "topo/planning.h"
+#include "topo/states.h"
 
 enum { CHECKS_MAX = 1000 };
 
@@ -16,6 +18,12 @@ static const char *const phrases[GN_CLAIMS] = {
 	[GN_CLAIM_SAME_NETWORK] = "is in one network with",
 	[GN_CLAIM_SAME_VLAN] = "is in one VLAN with",
 	[GN_CLAIM_DIFFERENT_VLAN] = "is in another VLAN than",
+	[GN_CLAIM_MAX_OUTAGE] = "longest outage",
+	[GN_CLAIM_MAX_DOWNTIME] = "downtime",
+	[GN_CLAIM_MAX_ERROR_RATE] = "error rate",
+	[GN_CLAIM_MAX_LATENCY] = "latency p",
+	[GN_CLAIM_MAX_LOST_WRITES] = "lost writes",
+	[GN_CLAIM_AGREE_WITHIN] = "time to agree",
 };
 
 struct draft {
@@ -80,6 +88,11 @@ static bool read_claim(struct draft *d)
 		if (y && k->verbs && !(k->verbs & 1u << d->check->claim))
 			gn_diag_error(d->p->diag, y->key_loc, "a %s check does not accept the key %s",
 				      s->keys[d->check->claim].name, k->name);
+		if (!y && k->needed & 1u << d->check->claim) {
+			gn_diag_error(d->p->diag, d->raw->raw.loc, "a %s check needs the key %s",
+				      s->keys[d->check->claim].name, k->name);
+			return false;
+		}
 	}
 	return n == 1;
 }
@@ -124,6 +137,73 @@ static const char *make_title(struct draft *d, const char *object)
 			       *address ? " at " : "", address, c->path ? by : "", d->path.text);
 }
 
+/* ---- bounds on the figures of a service ---- */
+
+static bool has_client(const struct gn_topology *t, const char *name, bool verifying)
+{
+	for (const struct gn_client_plan *c = t->clients; c && c < t->clients + t->n_clients; c++)
+		if ((!name || !strcmp(c->name, name)) && (!verifying || c->verify.exchange.kind))
+			return true;
+	return false;
+}
+
+static bool has_state(const struct gn_planning *p, const char *name)
+{
+	for (uint32_t v = 0; v < p->t.n_nodes; v++) {
+		const struct gn_program *program = p->nodes[v].program;
+
+		for (uint32_t i = 0; program && i < program->n_states; i++)
+			if (!name || !strcmp(program->states[i].name, name))
+				return true;
+	}
+	return false;
+}
+
+/* Refuse a check that would have nothing to measure. */
+static void check_subject(struct draft *d, const struct gn_field *subject, const struct gn_field *bound)
+{
+	const struct gn_check *c = d->check;
+	const struct gn_field key = { .at = bound->at, .text = gn_check_schema.keys[c->claim].name };
+
+	if (c->claim == GN_CLAIM_AGREE_WITHIN && !has_state(d->p, NULL))
+		fail_check(d, &key, "needs nodes with a state", "add the key state to the nodes");
+	else if (c->claim == GN_CLAIM_AGREE_WITHIN && !has_state(d->p, c->subject))
+		fail_check(d, subject, "is not the name of a state",
+			   "use the name of an entry of a node's key state");
+	else if (c->claim == GN_CLAIM_AGREE_WITHIN)
+		return;
+	else if (!has_client(&d->p->t, NULL, false))
+		fail_check(d, &key, "needs a client", "add one to clients");
+	else if (!has_client(&d->p->t, c->subject, false))
+		fail_check(d, subject, "is not a client", "use the name of an entry of clients");
+	else if (c->claim == GN_CLAIM_MAX_LOST_WRITES && !has_client(&d->p->t, c->subject, true))
+		fail_check(d, &key, "needs a client that reads its writes back",
+			   "add the key verify to the client");
+}
+
+static int plan_bound(struct draft *d)
+{
+	const struct gn_raw_check *raw = d->raw;
+	struct gn_check *c = d->check;
+	const struct gn_field *bound = &raw->claim[c->claim];
+	const struct gn_field *subject = c->claim == GN_CLAIM_AGREE_WITHIN ? &raw->state : &raw->client;
+	char percentile[24] = "";
+
+	c->subject = subject->at ? subject->text : NULL;
+	c->bound = (double)bound->number / (c->claim == GN_CLAIM_MAX_ERROR_RATE ? 1e6 : 1);
+	c->percentile = (uint32_t)(raw->percentile.number / 100);
+	check_subject(d, subject, bound);
+	if (c->claim == GN_CLAIM_MAX_LATENCY)
+		snprintf(percentile, sizeof(percentile), "%g", c->percentile / 1e4);
+	c->title = raw->title.at ? raw->title.text
+				 : gn_arena_format(&d->p->arena, "%s%s%s%s at most %s",
+						   c->subject ? c->subject : "", c->subject ? ": " : "",
+						   phrases[c->claim], percentile, bound->at->text);
+	return c->title ? 0 : -ENOMEM;
+}
+
+/* ---- all checks ---- */
+
 static int plan_check(struct draft *d)
 {
 	const struct gn_raw_check *raw = d->raw;
@@ -135,6 +215,8 @@ static int plan_check(struct draft *d)
 
 	c->points = (double)raw->points.number / GN_DECIMAL_ONE;
 	c->hint = raw->hint.at ? raw->hint.text : NULL;
+	if (c->claim >= GN_CLAIM_MAX_OUTAGE)
+		return plan_bound(d);
 	c->timeout = raw->timeout.number;
 	c->node = find_endpoint(d, &raw->node);
 	if (c->claim != GN_CLAIM_HAS_ADDRESS && !strcmp(object->text, raw->node.text))

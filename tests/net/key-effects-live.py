@@ -199,6 +199,23 @@ add("alone", "checks.", CHECK % "node: ~a, reaches: ~b", path=("[~s]", "[~c]"), 
 add("alone", "checks.", CHECK % "node: ~a, same_network: ~c", hint="x")
 add("alone", "checks.", "nodes: {name: ~a}, {name: ~b}\nlinks: {between: [~a, ~b], delay: 1s}\nlook: exit\n"
     "sql: SELECT passed FROM grade\nchecks: {@ node: ~a, reaches: ~b}", timeout=("1s", "30s"))
+# The state "one" always agrees, and "two" never does. One request of "flaky" is slow, and another fails.
+BOUND = ("nodes: {name: ~a}, {name: ~b, count: 2, command: sleep 999}, {name: ~c, count: 2, "
+         "command: echo $NAME; sleep 999, ready: {output: .}, "
+         "state: [{name: one, output: ., as: up}, {name: two, output: .+}]}\n"
+         "links: {between: [~a, ~b]}, {between: [~a, ~c]}\nduration: 1500ms\nschedule: {at: 1s, pause: ~b1}\n"
+         "sql: SELECT passed FROM grade\nclients: {name: good, node: ~a, command: sleep 0.01, timeout: 9s}, "
+         "{name: flaky, node: ~a, command: 'mkdir /tmp/1 && exec sleep 1.5; ! mkdir /tmp/2 # $VALUE', "
+         "timeout: 9s, stall: 1ms, verify: {command: echo nothing}}\nchecks: {@ %s}")
+add("alone", "checks.", BOUND % "", max_outage=("0s", "10m"), max_downtime=("0s", "10m"),
+    max_error_rate=("0%", "100%"), max_latency=("0s", "10m"), max_lost_writes=(0, 99))
+add("alone", "checks.", BOUND % "max_error_rate: 0%", client="good")
+add("alone", "checks.", BOUND % "max_latency: 1s", percentile=50)
+add("alone", "checks.", BOUND % "agree_within: 10m", state=("two", "one"))
+add("alone", "checks.", "nodes: {name: ~a}, {name: ~b, count: 2, command: 'trap \"echo new\" HUP; echo old; "
+    "while :; do sleep 0.01; done', ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\n"
+    "duration: 2s\nschedule: {at: 100ms, signal: HUP, node: ~b}\nsql: SELECT passed FROM grade\n"
+    "checks: {@ points: 1}", agree_within=("0s", "10m"))
 
 # ---- shaping ----
 # The kernel does not report its delay table. With ./early, a packet leaves at once instead of after 6 s.

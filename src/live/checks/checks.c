@@ -144,24 +144,30 @@ static bool holds(const struct evaluation *e, const struct gn_check *c, struct g
 	case GN_CLAIM_SAME_VLAN:
 	case GN_CLAIM_DIFFERENT_VLAN:
 		return gn_check_vlan(e->t, c, why);
-	case GN_CLAIMS:
-		break;
+	default:
+		return false;
 	}
-	return false;
+}
+
+struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
+			   struct gn_value values[GN_CHECK_COLUMNS])
+{
+	const struct gn_check *c = &t->checks[check];
+	const struct gn_row row =
+		GN_ROW(gn_id(check), gn_text(c->title), gn_integer(!reason), gn_real(reason ? 0 : c->points),
+		       gn_real(c->points), gn_text(reason), gn_text(reason ? c->hint : NULL));
+
+	return (struct gn_row){ memcpy(values, row.values, row.n * sizeof(*values)), row.n };
 }
 
 static int write_row(const struct evaluation *e, uint32_t check, struct gn_store *store, struct gn_err *err)
 {
 	const struct gn_check *c = &e->t->checks[check];
+	struct gn_value values[GN_CHECK_COLUMNS];
 	struct gn_err why = { "" };
-	const bool passed = !c->failure_reason && holds(e, c, &why);
-	const char *reason = c->failure_reason ? c->failure_reason : why.text;
+	const char *reason = c->failure_reason ? c->failure_reason : holds(e, c, &why) ? NULL : why.text;
 
-	return gn_store_row(store, GN_TABLE_GRADE,
-			    GN_ROW(gn_id(check), gn_text(c->title), gn_integer(passed),
-				   gn_real(passed ? c->points : 0), gn_real(c->points),
-				   gn_text(passed ? NULL : reason), gn_text(passed ? NULL : c->hint)),
-			    err);
+	return gn_store_row(store, GN_TABLE_GRADE, gn_check_row(e->t, check, reason, values), err);
 }
 
 int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store, struct gn_err *err)
@@ -173,11 +179,13 @@ int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store
 	if (!e.held)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
-		r = t->checks[i].failure_reason ? 0 : prepare(&e, o->network, i, err);
+		r = t->checks[i].failure_reason || gn_check_is_bound(&t->checks[i])
+			    ? 0
+			    : prepare(&e, o->network, i, err);
 	if (r == 0 && e.n_pings)
 		r = gn_pings_run(o, e.pings, (uint32_t)e.n_pings, err);
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
-		r = write_row(&e, i, store, err);
+		r = gn_check_is_bound(&t->checks[i]) ? 0 : write_row(&e, i, store, err);
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		free(e.held[v].all);
 	free(e.held);

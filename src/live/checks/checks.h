@@ -19,10 +19,16 @@ struct gn_checks_options {
 };
 
 /*
- * Evaluate the topology's assertions (`checks:`) on the running network, and write the results to the
+ * Evaluate the topology's assertions (`checks:`) about the running network, and write the results to the
  * database table `grade`. Either all results are written or none. Return: 0; -EINTR if o->cancel canceled
  * the evaluation; or another negative errno.
  */
 int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store, struct gn_err *err);
+
+enum { GN_CHECK_COLUMNS = 7 };
+
+/* Build in @values the row of the table `grade` for a check. @reason is NULL if the check passed. */
+struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
+			   struct gn_value values[GN_CHECK_COLUMNS]);
 
 #endif
