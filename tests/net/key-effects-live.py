@@ -145,6 +145,18 @@ SLOWED = IDLE + "schedule: {@ node: ~a, %s}, {node: ~a, run: '%s', timeout: 3s}"
 add("host", "schedule.", SLOWED % ("clock: +1s", "sleep 0.4"), drift="-90%")
 add("host", "schedule.", SLOWED % ("disk: slow", "sync /tmp"), sync_delay=("1ms", "9s"))
 add("host", "schedule.", SLOWED % ("disk: slow", "echo 12345678 >/tmp/a"), write_rate=("1mbps", "1bps"))
+add("host", "schedule.", IDLE + "schedule: {@}", **{"power-off": ("~a", "~b")})
+add("host", "schedule.", IDLE + "schedule: {power-off: [~a, ~b]}, {@}", **{"power-on": ("~a", "~b")})
+add("host", "schedule.", IDLE + "look: ls /tmp/x\nschedule: {node: ~a, run: touch /tmp/x}, {@ restart: ~a}",
+    wipe="true")
+TRAPS = 'for s in HUP INT; do trap "echo $s >/tmp/x; sleep 999" $s; done'
+add("host", "schedule.", PROGRAM.replace("@", "") % TRAPS
+    + "\nschedule: {@ node: ~a}, {node: ~a, run: grep . /tmp/x, within: 60s}", signal=("HUP", "INT"))
+CONNECTED = ("nodes: {name: ~a}, {name: ~b}, {name: ~c}\nlook: ss -Htn state established | wc -l\nschedule: "
+             "{node: ~a, run: ./tcp-peer.py serve, background: true, ready: {output: listening}}, "
+             "{node: ~b, run: './tcp-peer.py hold ~a:7000', background: true, ready: {output: connected}}, ")
+add("host", "schedule.", CONNECTED + "{@}", **{"reset-connections": ("~c", "~a")})
+add("host", "schedule.", CONNECTED + "{@ reset-connections: ~a}", peer=("~c", "~b"), port=(9, 7000))
 # Actions are executed in the order of their times, however late they are.
 ORDER = IDLE + "schedule: {at: 50ms, pause: ~b, for: 1ms}, "
 add("host", "schedule.", ORDER + "{@ kill: ~a}", at=("10ms", "90ms"))
@@ -457,6 +469,7 @@ for line in sys.stdin:
     print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
 signal.pause()
 """,
+    "tcp-peer.py": open(os.path.dirname(os.path.abspath(__file__)) + "/tcp-peer.py").read(),
     "tell": """#!/usr/bin/python3
 import json, os, socket, sys
 api = socket.socket(socket.AF_UNIX)

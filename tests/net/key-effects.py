@@ -153,6 +153,17 @@ CASES += [("selector." + key, SELECTOR % "", "[n1, n2, n3]", "[n4, n5, n6]")
 CASES += [("selector.count", SELECTOR % "random: n", None, 3),
           ("selector.state", STATEFUL + SELECTOR % "random: n", None, "a"),
           ("selector.within", STATEFUL + SELECTOR % "state: a", None, "1s")]
+CASES += [
+    ("schedule.power-off", ENTRY % "for: 1s", "n2", "n3"),
+    ("schedule.power-on", AFTER % "power-off: [n2, n3]", "n2", "n3"),
+    ("schedule.reset-connections", "schedule: [{@ at: 100ms}]", "n2", "n3"),
+    ("schedule.peer", ENTRY % "reset-connections: n2", None, "n3"),
+    ("schedule.port", ENTRY % "reset-connections: n2", None, 80),
+    ("schedule.signal", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "node: n2",
+     "HUP", "INT"),
+    ("schedule.wipe", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
+     None, "true"),
+]
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]
 for prefix, template, values in (

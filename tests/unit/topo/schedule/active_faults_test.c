@@ -111,10 +111,72 @@ static void the_latest_active_fault_decides_each_setting(void **state)
 	}
 }
 
+/* Begin a kill or a power loss of node 0, end one, or end all of one kind. */
+static struct gn_action node_step(struct model *m, struct gn_rand *r)
+{
+	const uint64_t choice = gn_rand_below(r, 100);
+
+	if (!m->n || choice < 25) {
+		m->actions[m->n] =
+			(struct gn_action){ .what = choice % 2 ? GN_ACTION_KILL : GN_ACTION_POWER_OFF,
+					    .fault = m->n,
+					    .targets = targets,
+					    .n_targets = 1 };
+		m->active[m->n] = true;
+		return m->actions[m->n++];
+	}
+	struct gn_action a = m->actions[m->n - 1 - gn_rand_below(r, GN_MIN(m->n, 5u))];
+
+	a.ends = choice < 85;
+	m->active[a.fault] = false;
+	for (uint32_t i = 0; !a.ends && i < m->n; i++)
+		m->active[i] &= m->actions[i].what != a.what;
+	a.what = a.what == GN_ACTION_KILL ? GN_ACTION_RESTART : GN_ACTION_POWER_ON;
+	return a;
+}
+
+static bool any_active(const struct model *m, enum gn_action_what what)
+{
+	for (uint32_t i = 0; i < m->n; i++)
+		if (m->active[i] && m->actions[i].what == what)
+			return true;
+	return false;
+}
+
+static void a_node_runs_when_it_is_neither_killed_nor_powered_off(void **state)
+{
+	const struct gn_topology t = { .n_nodes = 1 };
+	static struct model m;
+
+	(void)state;
+	for (uint64_t seed = 1; seed <= 10; seed++) {
+		struct gn_active_faults *f;
+		struct gn_rand r;
+		const char *note;
+
+		gn_rand_init(&r, seed, 0, 0);
+		assert_int_equal(gn_active_faults_new(&t, &f), 0);
+		m.n = 0;
+		for (bool ran = true, runs; m.n < FAULTS; ran = runs) {
+			const struct gn_action a = node_step(&m, &r);
+
+			runs = !any_active(&m, GN_ACTION_KILL) && !any_active(&m, GN_ACTION_POWER_OFF);
+			assert_int_equal(gn_active_faults_apply_node(f, &a, 0, &note),
+					 runs == ran ? GN_NODE_UNCHANGED
+					 : runs	     ? GN_NODE_STARTS
+						     : GN_NODE_STOPS);
+			assert_int_equal(gn_active_faults_powered_off(f, 0),
+					 any_active(&m, GN_ACTION_POWER_OFF));
+		}
+		gn_active_faults_free(f);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_latest_active_fault_decides_each_setting),
+		cmocka_unit_test(a_node_runs_when_it_is_neither_killed_nor_powered_off),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
