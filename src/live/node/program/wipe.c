@@ -2,13 +2,13 @@
 #include "live/node/program/wipe.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "live/node/clock_disk/settings.h"
 #include "live/node/program/mounts.h"
-#include "util/compat.h"
 
 /* A directory at this depth is moved to the top and deleted later, which bounds the stack and the
  * descriptors. */
@@ -31,11 +31,12 @@ static bool leads_to_mount(const struct wipe *w, const char *path)
 	       gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) || gn_is_below(GN_CLOCK_DISK_DIR, path);
 }
 
-static int move_to_top(struct wipe *w, int dir, const char *name)
+static int move_to_top(struct wipe *w, int dir, const char *name, ino_t inode)
 {
-	char unique[32];
+	char unique[64];
 
-	snprintf(unique, sizeof(unique), ".wiped-%08x%08x", arc4random(), arc4random());
+	snprintf(unique, sizeof(unique), ".wiped-%llu-%llu", (unsigned long long)inode,
+		 (unsigned long long)gn_now());
 	w->moved = true;
 	return renameat(dir, name, w->top, unique) < 0 ? -errno : 0;
 }
@@ -55,7 +56,7 @@ static int delete_entry(struct wipe *w, int dir, const char *dir_path, const cha
 	if (!S_ISDIR(st.st_mode))
 		return stays || unlinkat(dir, name, 0) == 0 ? 0 : -errno;
 	if (depth >= DEPTH_MAX && !stays)
-		return move_to_top(w, dir, name);
+		return move_to_top(w, dir, name, st.st_ino);
 	const int r = empty_dir(w, dir, name, path, depth + 1);
 
 	return r < 0 || stays || unlinkat(dir, name, AT_REMOVEDIR) == 0 ? r : -errno;
