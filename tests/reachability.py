@@ -137,12 +137,13 @@ class Schedule:
                 + "".join(f"  - {entry}\n" for entry in self.entries))
 
     def differences(self, path, tolerance):
-        """Compare a run with the model. A pair's shortest delay may be `tolerance` ms longer."""
+        """Compare a run with the model. A pair's shortest delay may be `tolerance` ms longer. Phase 0
+        has no faults, and lets a live run warm up."""
         rows = sqlite3.connect(path).execute(
             "SELECT a.sent_ns, v.name, n.name, a.t_ns - a.sent_ns FROM arrival AS a"
             " JOIN node AS v ON v.id = a.via JOIN node AS n ON n.id = a.node WHERE hop = 1 ORDER BY 4 DESC")
         seen = {(sent // (PHASE * MS), (a, b)): delay / MS for sent, a, b, delay in rows}
-        for phase, pair in itertools.product(range(self.phases), PAIRS):
+        for phase, pair in itertools.product(range(1, self.phases), PAIRS):
             got, want = seen.get((phase, pair)), self.delay(phase, pair)
             if got != want and (None in (got, want) or not want - 0.1 <= got <= want + tolerance):
                 yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
@@ -154,4 +155,4 @@ if __name__ == "__main__":
         print(schedule.topology())
     else:
         wrong = list(schedule.differences(sys.argv[5], 2.5))
-        print("; ".join(wrong[:5]) or f"{schedule.phases * len(PAIRS)} as in the model")
+        print("; ".join(wrong[:5]) or f"{(schedule.phases - 1) * len(PAIRS)} as in the model")

@@ -111,6 +111,8 @@ static char *entry_of(const char *what, const char *target, const char *detail, 
 	else if (!strcmp(what, "cut") && strrchr(detail, ']'))
 		fprintf(f, "cut: %.*s], one_way: %s", (int)(strrchr(detail, ']') - detail), detail,
 			strstr(detail, GN_ONE_WAY_TEXT) ? "true" : "false");
+	else if (!strcmp(what, "heal"))
+		fputs("heal: true", f);
 	else if (middle)
 		fprintf(f, "%s: [%.*s, %s]", what, (int)(middle - target), target, middle + 3);
 	else
@@ -147,17 +149,23 @@ static int add_interactive_action(struct gn_history *h, struct steps *s, sqlite3
 static int add_interactive_actions(struct gn_history *h, struct steps *s, sqlite3 *db, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	/* The end of a "set" is a separate "reset" row; other faults are ended by their inverse action. */
+	/* The end of a "set" is a separate "reset" row, and the table `fault` has that of a cut or partition.
+	 * Other faults are ended by their inverse action. A "heal" row that some cut or partition outlasts
+	 * only marks the end of one partition. */
 	int step,
-		r = gn_run_query(db,
-				 "SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN"
-				 "  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
-				 "   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand'"
-				 "   AND b.detail NOT LIKE '%by selector%') END"
-				 " FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'publish')"
-				 " AND detail LIKE '%by hand' AND detail NOT LIKE '%no effect%'"
-				 " AND detail NOT LIKE '%by selector%' ORDER BY t_ns, rowid",
-				 &q, err);
+		r = gn_run_query(
+			db,
+			"SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN"
+			"  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
+			"   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand'"
+			"   AND b.detail NOT LIKE '%by selector%') ELSE (SELECT until_ns - f.t_ns FROM fault AS f"
+			"   WHERE f.what = a.what AND f.t_ns = a.t_ns AND f.what IN ('cut', 'partition')) END"
+			" FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'uncut', 'publish')"
+			" AND NOT (what = 'heal' AND EXISTS (SELECT 1 FROM fault AS f WHERE f.t_ns <= a.t_ns"
+			"   AND f.what IN ('cut', 'partition') AND coalesce(until_ns > a.t_ns, 1)))"
+			" AND detail LIKE '%by hand' AND detail NOT LIKE '%no effect%'"
+			" AND detail NOT LIKE '%by selector%' ORDER BY t_ns, rowid",
+			&q, err);
 
 	if (r)
 		return r;

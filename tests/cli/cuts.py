@@ -58,6 +58,21 @@ low, _, high = statistics.quantiles(pair)
 case("a pair's jitter replaces that of the links",
      min(pair) >= 8 and abs(low - 9) < 0.3 and abs(high - 11) < 0.3, (min(pair), low, high))
 
+db = sqlite3.connect(simulate(LAN + """duration: 9s
+schedule:
+  - {at: 1s, partition: [[n1, n2], [n2, n3]], for: 2s}
+  - {at: 2s, cut: [n1, [n1, n4]], one_way: true}
+  - {at: 2s, cut: [n2, n5], for: 2s}
+  - {at: 4s, set: [n1, n3], loss: 1%, for: 2s}
+  - {at: 5s, heal: true}"""))
+rows = db.execute(
+    "SELECT title, until_ns / 1e9, (SELECT group_concat(name || coalesce('=' || side, ''), ' ')"
+    " FROM fault_node JOIN node ON node.id = node WHERE fault = fault.id) FROM fault").fetchall()
+case("the tables fault and fault_node", rows == [
+    ("partition n1, n2 | n2, n3", 3, "n1=1 n2=1 n2=2 n3=2 n4=0 n5=0"),
+    ("cut n1 | n1, n4, one way", 5, "n1=1 n1=2 n4=2"), ("cut n2, n5", 4, "n2=1 n5=2"),
+    ("set n1 - n3: loss 1%", 6, "n1 n3")], rows)
+
 
 def says(name, pattern, entries, network=LAN, status=2):
     (WORK / "t.yaml").write_text(f"{network}duration: 9s\nschedule: [{entries}]\n")

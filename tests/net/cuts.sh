@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Overlapping partitions, cuts, and delay and loss between two hosts in live runs: random schedules against the
 # model that tests/cli/cuts.py holds the simulator to, the verdict, IPv6, and faults by hand.
+# tests/run: alone
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1
@@ -17,7 +18,7 @@ compare() {
 	model topology "$1" "$2" 12 >"$1.yaml"
 	"${@:3}" "$1.yaml" -q -o "$1" 2>"$1.log"
 	completed "$1" $?
-	timing same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "240 as in the model"
+	timing same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "220 as in the model"
 	timing same "$1: no datagram counts as early or late" \
 		"$(sql "$1/run.db" "SELECT what FROM fidelity WHERE what IN ('delay_early', 'delay_error_median')
 			AND verdict <> 'valid'")" ""
@@ -94,6 +95,31 @@ wait $main
 same "the sides of the faults" "$(sql hand-user/run.db "SELECT what, until_ns IS NULL, (SELECT group_concat(name ||
 	coalesce(side, ''), ' ') FROM fault_node JOIN node ON node.id = node WHERE fault = fault.id) FROM fault")" \
 	$'cut|0|a1 b2\npartition|0|a1 b2 c1 c2\nset|1|a b'
+
+# The report blames a manual cut for an event that it held up, and not for one after its end.
+cat >blame.yaml <<Y
+name: $run
+duration: 600s
+nodes: [{name: n, count: 2}, {name: lan, kind: switch}]
+links: [{between: [n, lan], delay: 1ms}]
+gossip: {period: 20ms}
+events: []
+Y
+arrived() { await prints "$1" peek blame/run.db "SELECT count(*) FROM arrival WHERE first AND hop"; }
+"$GN" run blame.yaml -q -o blame 2>blame.log &
+main=$!
+wait_for_start $main
+gn fault -q "$run" cut n1 n2
+gn publish -q "$run" n1 held
+sleep 0.5
+gn fault -q "$run" heal
+arrived 1
+gn publish -q "$run" n1 free
+arrived 2
+kill $main
+wait $main
+timing same "the report blames the cut for the first event only" \
+	"$(page_data blame/report.html '{p["event"] for p in d["paths"] if "a cut separated" in str(p)}')" "{1}"
 
 need_netem
 compare lan-netem $((seed + 3)) gn run --shaper netem
