@@ -3,7 +3,8 @@
  * Measures how long the nodes took to agree after each fault; gossipnet-results(5) has the definition.
  *
  * Any change of one node breaks an agreement or makes one. If the nodes agree at a checkpoint, the agreement
- * therefore began with their last change, and only the checkpoints need to be examined.
+ * therefore began with their last change or with the end of a fault, which can bring a leader back. Only the
+ * checkpoints need to be examined.
  */
 #include <ctype.h>
 #include <string.h>
@@ -98,18 +99,22 @@ static struct finding follow(struct judge *j, size_t i, size_t first_end, int64_
 {
 	const struct fault_period *f = &j->faults[i];
 	const int64_t horizon = horizon_of(j, i);
+	int64_t disagreed = INT64_MIN; /* the last checkpoint without agreement */
 
 	gn_largest_part_before(j->part, f->t, j->before);
-	for (size_t k = first_end; k < j->n_ends && j->ends[k] < horizon; k++) {
-		const struct finding found = examine(j, f, j->ends[k]);
+	for (size_t k = first_end;; k++) {
+		const int64_t t = k < j->n_ends ? GN_MIN(j->ends[k], horizon) : horizon;
+		struct finding found = examine(j, f, t);
 
-		*ret_checkpoint = j->ends[k];
+		*ret_checkpoint = t;
+		found.changed = GN_MAX(found.changed, disagreed);
 		/* Before the fault's own end, it is too early to say that it changed nothing. */
-		if (found.agree && (found.changed >= f->t || (f->until > f->t && j->ends[k] >= f->until)))
+		if (t == horizon ||
+		    (found.agree && (found.changed >= f->t || (f->until > f->t && t >= f->until))))
 			return found;
+		if (!found.agree)
+			disagreed = t;
 	}
-	*ret_checkpoint = horizon;
-	return examine(j, f, horizon);
 }
 
 static int judge_fault(sqlite3 *db, struct judge *j, size_t i, size_t first_end, struct gn_err *err)
