@@ -47,9 +47,12 @@ static void log_change(struct gn_timer *retry)
 						.length = (uint8_t)n } };
 	const bool fits = gn_ring_unread(k->own.slice) + n / step + 2 <= k->own.capacity / 4 * 3;
 
-	gn_timer_set(&k->loop, retry, fits ? GN_NEVER : gn_now() + RETRY_INTERVAL);
+	if (!fits && !retry->serial)
+		gn_timer_set(&k->loop, retry, gn_now() + RETRY_INTERVAL);
 	if (!fits)
 		return;
+	if (retry->serial)
+		gn_timer_set(&k->loop, retry, GN_NEVER);
 	for (size_t at = 0; at < n; at += step) {
 		piece.state_text.offset = (uint8_t)at;
 		memcpy(piece.state_text.bytes, w->text + at, GN_MIN(step, n - at));
