@@ -75,6 +75,24 @@ add("host", "nodes.", "nodes: {name: ~b}, {@ name: ~a, ready: {output: .}}",
 add("host", "nodes.", PROGRAM % "echo $A; cat /etc/a; pwd; id -u | grep -x 1", environment="{A: b}",
     files="{/etc/a: more.yaml}", folder="/", user="daemon")
 add("host", "nodes.", PROGRAM % f"touch {WORK}/open/$NAME && echo written", writable=f"[{WORK}/open]")
+# The state ~p counts polls, so that the run lasts until the other state has been polled too.
+STATE = ("nodes: {name: ~b}, {name: ~a, ready: {output: ^up}, command: 'echo a b; echo up; exec sleep 999', "
+         "state: [{name: ~p, command: echo >>/tmp/polls, otherwise: x}, {%s}]}\n"
+         "look: until test $(cat /tmp/polls | wc -l) -ge 5; do sleep 0.1; done\n"
+         "sql: SELECT DISTINCT name, interval_ns, leader, leaders, value FROM state_source JOIN state "
+         "USING (node, name) WHERE name GLOB :names AND value NOT NULL ORDER BY name, value")
+add("host", "nodes.state.", STATE % "@ output: a", name=("~x", "~y"))
+add("host", "nodes.state.", STATE % "@ name: ~s", output=("a", "b"), command=("echo a", "echo b"))
+add("host", "nodes.state.", STATE % "@ name: ~s, output: a", rename="{a: c}", leader="a", leaders=2,
+    **{"as": "c"})
+add("host", "nodes.state.", STATE % "@ name: ~s, command: sleep 0.1; echo a b", every="500ms",
+    timeout=("60s", "1ms"), match="b")
+add("host", "nodes.state.", STATE % "@ name: ~s, command: date, match: ^never", otherwise="c")
+ECHOES = STATE.replace("echo up; exec sleep 999", "exec /usr/bin/python3 echo_server.py")
+add("host", "nodes.state.http.", ECHOES % "name: ~s, http: {@}",
+    url=("'http://localhost/a'", "'http://localhost/b'"))
+add("host", "nodes.state.http.", ECHOES % "name: ~s, http: {@ url: 'http://localhost/'}", method="PUT",
+    headers="{A: b}", body="c", status=404)
 add("host", "nodes.", IN_CGROUP, cpu="90%", memory="500m")
 add("host", "nodes.stop.", PROGRAM.replace("@", "stop: {@ patience: 60s},") % 'trap "echo HUP; exit" HUP',
     signal="HUP")
@@ -440,6 +458,17 @@ add("alone", "capture.", PINGS, nodes="n1", links="[[n1, s]]", filter="src n1", 
 add("alone", "capture.", PINGS.replace("-c 1", "-c 1 -s 9000") + "\nsql: SELECT captured > 20000", bytes=20)
 
 FILES = {
+    "echo_server.py": """from http.server import BaseHTTPRequestHandler, HTTPServer
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = f"{self.command} {self.path} {self.headers['A']}"
+        self.wfile.write(b"HTTP/1.0 200 OK\\r\\n\\r\\n" + body.encode())
+    do_PUT = do_POST = do_GET
+server = HTTPServer(("127.0.0.1", 80), Handler)
+print("up", flush=True)
+server.serve_forever()
+""",
     "more.yaml": "seed: 7\n", "slow.yaml": "delay: 30ms\n", "early": "-32768\n" * 8,
     "slow.trace": "60000\n",
     "line": "".join(f"n{i} n{i + 1}\n" for i in range(1, 8)),
