@@ -19,6 +19,7 @@ import shutil
 import sqlite3
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)) + "/..")
@@ -26,12 +27,13 @@ from cases import WORK, case, finish, gn, skip  # noqa: E402
 
 simulated = importlib.import_module("key-effects")
 ALL = "--all" in sys.argv
+TOOLS = Path(os.environ.get("GN_TOOLS") or Path(__file__).resolve().parents[2] / "build/plain/tests/tools")
 
 # A template has a line "SECTION: TEXT" for each section that differs from the batch's defaults, and lists are
 # written without brackets. @ stands for "KEY: VALUE,". ~ and # stand for a name prefix and a number that are
 # unique in the run. "look" is a command that ends the schedule in the node ~a, and "then" has
 # entries that follow it. "sql" replaces the usual observations, and "+SECTION" extends a list.
-LISTS = ("nodes", "links", "generate", "schedule", "events", "checks")
+LISTS = ("nodes", "links", "generate", "schedule", "events", "checks", "clients")
 PAIR = "nodes: {name: ~a}, {name: ~b}\nlinks: {between: [~a, ~b]}"
 ADDRESSED = "links: {between: [~a, ~b], a: {ip: 10.#.0.1/24}, b: {ip: 10.#.0.2/24}}"
 ROUTERS = "nodes: {name: ~a, forwards: true}, {name: ~b, forwards: true}\n" + ADDRESSED
@@ -40,12 +42,14 @@ DEFAULTS = {
     "netem": PAIR + "\nlook: tc qdisc show dev eth0",
     "shaping": "nodes: {name: ~a, kind: switch}, {name: ~b, kind: switch}\nlinks: {between: [~a, ~b]}",
     "user": PAIR,
+    "clients": "duration: 1s\nlinks: {between: [~a, ~b]}\n"
+               "nodes: {name: ~a}, {name: ~b, command: exec ./stalling_server 80, ready: {port: 80}}",
     "ethernet": ROUTERS,
     "services": ROUTERS,
     "vlan": ROUTERS,
     "alone": "nodes: {name: n, count: 8}, {name: s, kind: switch}\nlinks: {between: [n, s]}",
 }
-QUICK = ("host", "shaping", "user", "ethernet")
+QUICK = ("host", "shaping", "user", "ethernet", "clients")
 # Processes are slow in the guest kernel. All switches share a namespace, so one command lists their qdiscs.
 QDISCS = (("nodes", "{name: h}, {name: s, kind: switch}"), ("links", "{between: [h, s]}"),
           ("schedule", "{node: s, run: tc qdisc show >/tmp/qdiscs}"))
@@ -246,6 +250,44 @@ add("alone", "checks.", "nodes: {name: ~a}, {name: ~b, count: 2, command: 'trap 
     "while :; do sleep 0.01; done', ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\n"
     "duration: 2s\nschedule: {at: 100ms, signal: HUP, node: ~b}\nsql: SELECT passed FROM grade\n"
     "checks: {@ points: 1}", agree_within=("0s", "10m"))
+
+# ---- clients ----
+REQUESTS = ("sql: SELECT name, node % 2, kind, stall_ns, t_ns, target % 2, outcome, lost FROM client "
+            "LEFT JOIN request ON id = request.client LEFT JOIN durability ON id = durability.client "
+            "WHERE name GLOB :names ORDER BY t_ns\nclients: ")
+CLIENT = REQUESTS + "{%s name: ~k, node: ~a, target: ~b, every: 1s, timeout: 60s}"
+GET = "http: 'http://~b/all'"
+add("clients", "clients.", REQUESTS + "{@ node: ~a, every: 1s, timeout: 60s, %s}" % GET, name=("~k", "~l"))
+add("clients", "clients.", REQUESTS + "{@ name: ~k, every: 1s, timeout: 60s, %s}" % GET, node=("~a", "~b"))
+add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, timeout: 60s, tcp: {port: 80}}",
+    target=("~a", "~b"))
+add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, timeout: 60s, %s}" % GET, rate=(1, 2),
+    every=("1s", "500ms"), start="800ms", until="200ms", stall="1s", expect="other")
+add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, command: sleep 1}",
+    timeout=("60s", "1ms"))
+add("clients", "clients.", CLIENT % "@", command=("exit 0", "exit 1"))
+add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~b, every: 1s}", api=("command: exit", "true"))
+# The read-back finds the value if the exchange succeeds, because the server's reply repeats the request.
+VERIFY = CLIENT % "http: 'http://~b/put/$VALUE', verify: {%s},"
+for prefix, template, end in (("clients.", CLIENT % "%s,", ""),
+                              ("clients.verify.", VERIFY % "timeout: 2s, %s", "end: '\\n',")):
+    HTTP = template % "http: {@ %s}, expect: '%s'"
+    add("clients", prefix + "http.", HTTP % ("", "."), url=("'http://~b/all'", "'http://~b/other'"))
+    add("clients", prefix + "http.", HTTP % ("url: 'http://~b/request'", "^GET"), method="PUT", body="x",
+        status=201)
+    add("clients", prefix + "http.", HTTP % ("url: 'http://~b/request'", "A: b"), headers="{A: b}")
+    for kind, more in ("tcp", end), ("udp", ""):
+        SOCKET = template % (kind + ": {@ " + more + " %s}, expect: ^a")
+        add("clients", f"{prefix}{kind}.", SOCKET % 'port: 80, send: "echo a\\n"',
+            host=("$TARGET", "'127.0.0.$INDEX'"))
+        add("clients", f"{prefix}{kind}.", SOCKET % 'send: "echo a\\n"', port=(80, 81))
+        add("clients", f"{prefix}{kind}.", SOCKET % "port: 80", send=('"echo a\\n"', '"echo b\\n"'))
+    add("clients", prefix + "tcp.", template % 'tcp: {@ port: 80, send: "echo a\\n"}, expect: ^a',
+        end=("a", "resp"))
+add("clients", "clients.verify.", VERIFY % "@", command=("echo $VALUE", "echo"))
+add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, http: 'http://~b/get/$VALUE'", expect="other",
+    found="other")
+add("clients", "clients.verify.", VERIFY % "@ command: sleep 0.5; echo $VALUE", timeout=("60s", "1ms"))
 
 # ---- shaping ----
 # The kernel does not report its delay table. With ./early, a packet leaves at once instead of after 6 s.
@@ -519,7 +561,7 @@ OBSERVED = ("SELECT name, ifnull(status, 1), outcome, output FROM command JOIN n
 def network(batch, key, template, value):
     """Return the sections of one case's network, as a tuple of pairs."""
     sections = {}
-    entry = value if re.match(r"(sleep|run|output): ", str(value)) else f"{key.split('.')[-1]}: {value}"
+    entry = value if re.match(r"(sleep|run|output|command): ", str(value)) else f"{key.split('.')[-1]}: {value}"
     for section, text in (line.split(": ", 1) for line in (DEFAULTS[batch] + "\n" + template).split("\n")):
         if section.startswith("+"):
             section, text = section[1:], sections[section[1:]] + ", " + text
@@ -609,6 +651,7 @@ def main():
     for name, text in FILES.items():
         (WORK / name).write_text(text)
     (WORK / "open").mkdir()
+    shutil.copy(TOOLS / "stalling_server", WORK)
     for path in WORK, *WORK.iterdir():
         path.chmod(0o777)
     only = tuple(word for word in sys.argv[1:] if word != "--all")

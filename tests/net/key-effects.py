@@ -45,6 +45,7 @@ TOP = [("name", "t", "u"), ("seed", 1, 2), ("duration", "1s", "2s"), ("until", N
        ("lan", None, "ethernet"), ("routing", None, "manual"), ("strict", None, "false"),
        ("tuned", None, "false"), ("folder", None, "/"), ("checks", None, "[{node: n1, reaches: n2}]")]
 TOP += [("resource_interval", None, "2s"), ("port_names", None, "{80: web}")]
+TOP += [("clients", None, "[{name: c, node: n1, http: 'http://n2'}]")]
 CASES = [(key, key + ": @", a, b) for key, a, b in TOP]
 CASES += [
     ("routes", "routes: @\nnodes: [{name: n, count: 2}, {name: r, kind: router}]\n"

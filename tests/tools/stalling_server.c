@@ -19,6 +19,7 @@
  *	echo TEXT	the text
  *	connections	the number of connections accepted so far
  *	drop		no reply; the connection closes, and the server prints "dropped"
+ *	request		only over HTTP: the request itself
  *	anything else	"error", with the status 500
  */
 #include <netinet/in.h>
@@ -119,7 +120,9 @@ static size_t parse(const char *in, bool http, char ret[REQUEST_MAX])
 		return 0;
 	snprintf(ret, REQUEST_MAX, "%.*s%s%.*s", (int)strcspn(path, " "), path, length ? " " : "",
 		 (int)length, end + 4);
-	if (strchr(ret, '/'))
+	if (!strcmp(ret, "request"))
+		snprintf(ret, REQUEST_MAX, "echo %.1000s", in);
+	else if (strchr(ret, '/'))
 		*strchr(ret, '/') = ' ';
 	return (size_t)(end + 4 - in) + length;
 }

@@ -1,0 +1,68 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# The key `clients`: its plan, overrides, and the refusal of bad clients with their place.
+# shellcheck disable=SC2016
+. "$(dirname "$0")/../lib.sh"
+cd "$work" || exit 1
+
+topology() {
+	printf '%s\n' 'nodes: [{name: s, count: 2, command: sleep 9}, {name: c}, {name: idle, count: 2}, {name: lan, kind: switch}]' \
+		'links: [{between: [s, lan]}, {between: [c, lan]}, {between: [idle, lan]}]' 'clients:' "  - {$1}" >t.yaml
+}
+# refused CLIENT MESSAGE: exactly one error, in the client's line.
+refused() {
+	topology "$1"
+	said=$(gn run t.yaml -o out 2>&1)
+	has "refused: $2" "$? $(wc -l <<<"$said") $said" "^2 1 .*t.yaml:4:[0-9]+: .*$2"
+}
+k='name: k, node: c'
+refused "$k" 'needs one of the keys http, tcp, udp, command and api'
+refused "$k, http: 'http://s1', command: date" '"http" and "command" exclude each other'
+refused "$k, http: 'file:///a'" 'must begin with http:// or https://'
+refused "$k, http: 'http://s1/a b'" 'contains white space'
+refused "$k, http: 'http:///a'" 'no valid host'
+refused "$k, http: 'http://s1:65536/'" 'port must be a number'
+refused "$k, http: 'http://s3/'" 'unknown host "s3"'
+refused "$k, http: 'http://s/'" 's is a group'
+refused "$k, http: 'http://lan/'" 'lan has no address'
+refused "$k, "'http: "http://$SERVER/"' 'unknown variable "\$SERVER"'
+refused "$k, "'http: "http://$TARGET/"' 'add the key "target"'
+refused "$k, tcp: {port: 1}" 'add the key "target"'
+refused "$k, "'target: s, command: "echo ${TARGET}"' 'without braces'
+refused "$k, target: s, http: 'http://s1/'" 'does not use the target'
+refused "$k, target: s2, http: 'http://s1/'" 'does not use the target'
+refused "$k, target: s9, tcp: {port: 1}" 'unknown node "s9"'
+refused "$k, target: lan, tcp: {port: 1}" 'lan is a switch'
+refused "$k, target: [], command: date" 'target is empty'
+refused "$k, http: {url: 'http://s1', status: 2xx}" 'status must be a code'
+refused "$k, http: {url: 'http://s1', method: 'GET /'}" 'method must be a word'
+refused "$k, "'http: {url: "http://s1", headers: {A: "b\nC: d"}}' 'invalid header field'
+refused "$k, command: date, expect: '('" 'expect is not a valid regular expression'
+refused "$k, tcp: {host: s1, port: 1, end: '['}" 'end is not a valid regular expression'
+refused "$k, command: date, rate: 1, every: 1s" '"rate" and "every" exclude each other'
+refused "$k, command: date, rate: 0" 'rate must be from 0.001 to 20000'
+refused "$k, command: date, start: 10s" 'would start at 10s, but the run ends at 10s'
+refused "$k, command: date, start: 2s, until: 1s" 'but it ends at 1s'
+refused "$k, api: true" 'c has no program'
+refused "name: k, node: s, api: true, timeout: 1s" 'remove the key "timeout"'
+topology "$k, command: date}"$'\n'"  - {$k, command: date"
+has "refused: two clients of one name" "$(gn validate t.yaml 2>&1)" 't.yaml:5:[0-9]+: there is already a client "k"'
+refused "$k, command: date, verify: {command: date}" 'put \$VALUE into the client'
+refused "$k, "'udp: {host: s1, port: 1, send: $VALUE}, verify: {command: date}' 'would count as an acknowledged write'
+w="$k, "'command: echo $VALUE'
+refused "$w, verify: {}" 'verify needs one of the keys'
+refused "$w, verify: {tcp: {host: s1, port: 1, send: a}, expect: b}" 'add "end: resp"'
+refused "$w, verify: {udp: {host: s1, port: 1, send: a}}" 'give verify the key "expect"'
+refused "$w, "'verify: {command: date, expect: $VALUE}' 'use "found"'
+refused "$w, verify: {http: 'http://s1', found: a}" 'applies only if each value'
+check "nothing was built" [ ! -e out ]
+
+topology "$k, "'target: [s2, s1], tcp: {port: 7, send: "SADD k $VALUE\r\n", end: resp}, verify: {command: [get, $TARGET]}'
+same "the plan, with overrides" "$(gn plan t.yaml --set clients.k.rate=4 --set clients.verify.timeout=3s 2>&1 | grep -E '^(client|verify|member)')" \
+	'client k in c to s2,s1 every 250ms timeout 1s: tcp "$TARGET:7" send "SADD k $VALUE\r\n" end "resp"
+verify k all values timeout 3s: command "get $TARGET"'
+has "validate counts the clients" "$(gn validate t.yaml)" ' 1 client$'
+has "too many requests" "$(gn validate t.yaml --set duration=100m --set clients.rate=20000 2>&1)" 'the limit is 100000000'
+printf '%s\n' 'nodes: [{name: n, count: 3}]' 'network: {}' 'clients: [{name: k, node: n1, command: date}]' >n.yaml
+has "the simulator refuses clients" "$(gn sim n.yaml 2>&1)" 'n.yaml:3:1: cannot simulate clients'
+finish
