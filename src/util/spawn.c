@@ -6,12 +6,39 @@
 #include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include "util/compat.h"
 
 enum { EXIT_SETUP_FAILED = 127 };
+
+/* The address ranges that children do not inherit. */
+static struct hidden_range {
+	char *address;
+	size_t size;
+} * hidden;
+static size_t n_hidden, cap_hidden;
+
+int gn_hide_from_children(void *address, size_t size)
+{
+	if (madvise(address, size, MADV_DONTFORK) < 0)
+		return -errno;
+	if (gn_grow(&hidden, n_hidden, &cap_hidden, sizeof(*hidden)))
+		return -ENOMEM;
+	hidden[n_hidden++] = (struct hidden_range){ address, size };
+	return 0;
+}
+
+/* User-Mode Linux leaves the parent's pages at the hidden addresses. A library or heap that the child mapped
+ * there would read and write those pages, so the child reserves the addresses. */
+static void reserve_hidden_ranges(void)
+{
+	for (; n_hidden; n_hidden--)
+		(void)mmap(hidden[n_hidden - 1].address, hidden[n_hidden - 1].size, PROT_NONE,
+			   MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE, -1, 0);
+}
 
 static void close_fd_range(unsigned first, unsigned last)
 {
@@ -81,6 +108,7 @@ static void start_detached_group(void)
 
 static void prepare_child(const struct gn_spawn_options *o, pid_t parent, int parent_pidfd)
 {
+	reserve_hidden_ranges();
 	if (o->new_session)
 		setsid();
 	else if (o->new_group)

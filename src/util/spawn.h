@@ -77,6 +77,10 @@ int gn_fail_wait_status(int status, struct gn_err *err);
 int gn_run_in_child(int (*function)(const void *context, struct gn_err *err), const void *context,
 		    struct gn_err *err);
 
+/* Keep the mapping of @size bytes at @address from all later children (MADV_DONTFORK). Only the thread that
+ * creates children may call this. Return: 0 or -Exxx. */
+int gn_hide_from_children(void *address, size_t size);
+
 /* Close every file descriptor that is not in @keep. A forked child that never calls exec needs this,
  * because O_CLOEXEC takes effect only on exec. */
 void gn_close_all_but(struct gn_fd_list keep);

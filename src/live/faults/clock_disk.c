@@ -303,7 +303,7 @@ static int create_settings(struct gn_clock_disk *c, uint32_t node)
 		return -errno;
 	c->of[node].settings = page;
 	/* The processes that are forked from this one must not inherit the settings of other nodes. */
-	return madvise(page, sizeof(none), MADV_DONTFORK) < 0 ? -errno : 0;
+	return gn_hide_from_children(page, sizeof(none));
 }
 
 static int create_all(struct gn_clock_disk *c)

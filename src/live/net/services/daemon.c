@@ -218,7 +218,7 @@ static int spawn_supervisor(struct gn_daemon *d, const struct gn_daemon_options 
 	if (pid < 0)
 		return pid;
 	d->supervisor = pid;
-	madvise(d->result, sizeof(*d->result), MADV_DONTFORK); /* node processes must not inherit it */
+	gn_hide_from_children(d->result, sizeof(*d->result)); /* node processes must not inherit it */
 	return gn_steal_fd(&ours);
 }
 

@@ -432,10 +432,10 @@ static const struct gn_shaper_ops operations = {
 /* The processes of the nodes are forked later, and must not be able to write the shared memory. */
 static void hide_from_nodes(const struct gn_user_shaper *s)
 {
-	madvise(s->diversions, diversions_size(s->base.t), MADV_DONTFORK);
-	madvise(s->report, report_size(s->base.t), MADV_DONTFORK);
+	gn_hide_from_children(s->diversions, diversions_size(s->base.t));
+	gn_hide_from_children(s->report, report_size(s->base.t));
 	if (s->base.paths)
-		madvise(s->base.paths, paths_size(s->base.t), MADV_DONTFORK);
+		gn_hide_from_children(s->base.paths, paths_size(s->base.t));
 }
 
 static int start_process(struct gn_user_shaper *s, struct gn_err *err)
