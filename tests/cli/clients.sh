@@ -59,7 +59,7 @@ check "nothing was built" [ ! -e out ]
 
 topology "$k, "'target: [s2, s1], tcp: {port: 7, send: "SADD k $VALUE\r\n", end: resp}, verify: {command: [get, $TARGET]}'
 same "the plan, with overrides" "$(gn plan t.yaml --set clients.k.rate=4 --set clients.verify.timeout=3s 2>&1 | grep -E '^(client|verify|member)')" \
-	'client k in c to s2,s1 every 250ms timeout 1s: tcp "$TARGET:7" send "SADD k $VALUE\r\n" end "resp"
+	'client k in c to s2,s1 every 250ms timeout 1s: tcp "$TARGET:7" send "SADD k $VALUE\x0d\n" end "resp"
 verify k all values timeout 3s: command "get $TARGET"'
 has "validate counts the clients" "$(gn validate t.yaml)" ' 1 client$'
 has "too many requests" "$(gn validate t.yaml --set duration=100m --set clients.rate=20000 2>&1)" 'the limit is 100000000'

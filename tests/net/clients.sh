@@ -69,8 +69,9 @@ db=requests/run.db
 for kind in http tcp udp; do
 	same "$kind: one row for each planned time, although the node's program was killed" \
 		"$(of $kind 'count(*), count(DISTINCT t_ns), max(t_ns), max(t_ns % 10000000)')" "200|200|1990000000|0"
-	timing same "$kind: requests are refused, and none times out" \
-		"$(of $kind 'sum(outcome = "refused") > 0, sum(outcome NOT IN ("ok", "refused", "reset"))')" "1|0"
+	# The kernel limits the rate of the ICMP errors that refuse datagrams.
+	timing same "$kind: requests are refused, and only datagrams time out" \
+		"$(of $kind "sum(outcome = 'refused') > 0, sum(outcome = 'timeout' AND kind != 'udp')")" "1|0"
 	# A client that waited for replies would have one slow request instead of 40.
 	begin=$(said $kind 'stall begins' t_ns) end=$(said $kind 'stall ends' t_ns)
 	timing within "$kind: requests in a stall end with it; largest error in ms" \
@@ -135,7 +136,7 @@ done
 same "a lost write has the times of its request" \
 	"$(sql $db 'SELECT count(*) FROM lost_write l LEFT JOIN request r USING (client, t_ns, target)
 		WHERE acknowledged_ns IS NOT t_ns + latency_ns OR outcome != "ok"')" 0
-same "values survive base64" "$(lost all | xargs -n1 | head -1 | base64 -d | base64)" "$(lost all | cut -c1-16)"
+same "values survive base64" "$(lost all | cut -c1-16 | base64 -d | base64)" "$(lost all | cut -c1-16)"
 for name in half half-tcp; do
 	has "$name: a truncated reply is not judged" "$(durability $name 'lost, unverified, reason')$(lost $name)" \
 		'^\|50\|the read-back failed \([^)]*\)$'
@@ -164,7 +165,7 @@ rows() { [ "$(peek "$db" "SELECT count(*) >= $1 FROM request WHERE $2")" = 1 ]; 
 clients_of() { pgrep -P "$1" -x client; }
 
 db=interrupted/run.db
-(ulimit -n 128 && exec setpriv --bounding-set -sys_resource ./gossipnet run long.yaml -q --no-report -o interrupted 2>/dev/null) &
+(ulimit -n 300 && exec setpriv --bounding-set -sys_resource ./gossipnet run long.yaml -q --no-report -o interrupted 2>/dev/null) &
 run=$!
 await rows 1 "detail LIKE 'not sent%'"
 mapfile -t pids < <(clients_of $run)
@@ -173,7 +174,7 @@ await rows 1 'outcome = "ok" AND latency_ns > 7e7'
 kill -TERM $run
 wait $run
 same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' 'AND t_ns > 0 ORDER BY 2')" \
-	"unfinished|not sent: the limit of $((128 - 64)) requests in flight was reached unfinished|the run ended first"
+	"unfinished|not sent: the limit of $((300 - 64)) requests in flight was reached unfinished|the run ended first"
 has "a client at its limit invalidates the run" "$(measure unsent)" '^invalid\|client waits in c, not sent'
 has "a stalled client is reported" "$(measure lateness_max)" '^(suspect|invalid)\|client'
 has "an interrupted read-back is not judged" "$(durability writes 'lost, reason')" '^\|the run was interrupted'

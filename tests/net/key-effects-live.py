@@ -561,7 +561,8 @@ OBSERVED = ("SELECT name, ifnull(status, 1), outcome, output FROM command JOIN n
 def network(batch, key, template, value):
     """Return the sections of one case's network, as a tuple of pairs."""
     sections = {}
-    entry = value if re.match(r"(sleep|run|output|command): ", str(value)) else f"{key.split('.')[-1]}: {value}"
+    is_entry = re.match(r"(sleep|run|output|command): ", str(value))
+    entry = value if is_entry else f"{key.split('.')[-1]}: {value}"
     for section, text in (line.split(": ", 1) for line in (DEFAULTS[batch] + "\n" + template).split("\n")):
         if section.startswith("+"):
             section, text = section[1:], sections[section[1:]] + ", " + text
