@@ -252,7 +252,7 @@ add("alone", "checks.", "nodes: {name: ~a}, {name: ~b, count: 2, command: 'trap 
     "checks: {@ points: 1}", agree_within=("0s", "10m"))
 
 # ---- clients ----
-REQUESTS = ("sql: SELECT name, node % 2, kind, stall_ns, t_ns, target % 2, outcome, lost FROM client "
+REQUESTS = ("sql: SELECT name, node & 1, kind, stall_ns, t_ns, target & 1, outcome, lost FROM client "
             "LEFT JOIN request ON id = request.client LEFT JOIN durability ON id = durability.client "
             "WHERE name GLOB :names ORDER BY t_ns\nclients: ")
 CLIENT = REQUESTS + "{%s name: ~k, node: ~a, target: ~b, every: 1s, timeout: 60s}"
