@@ -250,8 +250,8 @@ static int bad_option(const struct gn_command_row *c, int argc, char **argv, int
 		       word, c->name);
 }
 
-int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
-		     int *ret_first, struct gn_err *err)
+static int parse_options(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
+			 int *ret_first, struct gn_err *err)
 {
 	struct option longs[GN_ARRAY_LEN(options) + 1] = { 0 };
 	/* `exec` passes its trailing arguments to a command, so its options end at the first argument. */
@@ -284,6 +284,23 @@ int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, stru
 	}
 	*ret_first = optind;
 	return 0;
+}
+
+/* The step in `fault RUN clock -5s` is not an option, so its sign is hidden from getopt_long(). */
+int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
+		     int *ret_first, struct gn_err *err)
+{
+	char *step = NULL;
+
+	for (int i = 2; !step && i < argc && !strcmp(c->name, "fault"); i++)
+		if (!strcmp(argv[i - 1], "clock") && argv[i][0] == '-' && argv[i][1] >= '0' &&
+		    argv[i][1] <= '9')
+			step = ++argv[i];
+	const int r = parse_options(c, argc, argv, o, ret_first, err);
+
+	for (int i = 0; step && i < argc; i++)
+		argv[i] -= argv[i] == step;
+	return r;
 }
 
 int gn_options_load(const struct gn_options *o, const char *file, bool live, struct gn_topology **ret,

@@ -163,10 +163,10 @@ links: [{between: [a, b]}]
 Y
 setsid setpriv --reuid 65534 --regid 65534 --clear-groups ./gossipnet run manual.yaml --no-report -o manual >manual.log 2>&1 &
 run=$!
-await user fault clock-disk-by-hand clock +2h a drift=-50% >/dev/null 2>&1
+await user fault clock-disk-by-hand clock -2h a drift=-50% >/dev/null 2>&1
 user fault clock-disk-by-hand disk full a >/dev/null
 inside() { user exec clock-disk-by-hand a -- sh -c "$1" 2>&1; }
-same "by hand: exec sees the step" "$(inside "$hours")" 2
+same "by hand: exec sees the step" "$(inside "$hours")" -2
 within "by hand: and the time namespace" "$(inside 'cut -d . -f 1 /proc/uptime')" 86400000 1e10
 has "by hand: and the full disk" "$(inside '/bin/echo x >/tmp/x')" "No space left on device"
 user fault clock-disk-by-hand disk normal a >/dev/null

@@ -159,10 +159,12 @@ static struct open_file read_fdinfo(const struct seccomp_notif *n, int argument)
 	char path[64];
 
 	descriptor_path(n, "fdinfo", argument, path);
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	FILE *f = fopen(path, "re");
 
 	if (!f || fscanf(f, "pos: %lld flags: %o", &file.position, &file.flags) != 2)
-		return (struct open_file){ 0 };
+		file = (struct open_file){ 0 };
+	if (f)
+		fclose(f);
 	return file;
 }
 

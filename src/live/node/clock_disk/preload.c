@@ -63,7 +63,8 @@ static const struct gn_clock_disk_settings *settings(void)
 		_exit(126);
 	}
 	close(fd);
-	return mapped = page;
+	mapped = page;
+	return page;
 }
 
 /* Before glibc 2.36, dlsym() finds the oldest version of a symbol. */
