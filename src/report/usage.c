@@ -99,6 +99,9 @@ static void print_gaps(sqlite3 *db, FILE *f)
 		fprintf(f,
 			"to save CPU time, samples of resources are up to %s apart; see resource_interval\n",
 			gn_duration_short(text, longest));
+	if (gn_run_meta_int(db, "traffic_estimated_packets", 0))
+		fputs("the traffic of bulk transfers is estimated from a random sample of their packets\n",
+		      f);
 	if (merged)
 		fprintf(f,
 			"to limit the rows of traffic, %" PRId64 " packets lack their port or destination\n",

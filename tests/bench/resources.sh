@@ -94,8 +94,10 @@ part_gossip() {
 
 part_throughput() {
 	lan stream 60s "count: 2, command: iperf3 -s, ready: {port: 5201}" "delay: 100us"
-	printf 'until: done\nschedule: [{node: n1, run: iperf3 -f m -t 3 -c n2 | grep -m 1 -o "[0-9.]* Mbits/sec.*receiver"}]\n' \
-		>>stream.yaml
+	cat >>stream.yaml <<-'Y'
+		until: done
+		schedule: [{node: n1, run: "iperf3 -f m -t 3 -c n2 | grep -o '[0-9.]* Mbits/sec.*receiver'"}]
+	Y
 	for _ in 1 2 3; do
 		compare "one TCP stream through the shaper" stream "SELECT substr(output, 1, instr(output, '/') + 3) ||
 			ifnull(', missed ' || (SELECT value FROM meta WHERE key = 'traffic_missed_packets'), '') FROM command"

@@ -182,6 +182,21 @@ same "a scan takes few rows and loses no packet" "$(q "SELECT count(*), sum(pack
 	WHERE src = $(id_of scanner) AND protocol = 'tcp'")" "33|1"
 has "the summary says what was merged" "$(cat $out.out)" '19[0-9][0-9] packets lack their port'
 
+# ---- a bulk transfer, of which only a sample is counted ----
+
+cat >bulk.yaml <<'Y'
+until: done
+duration: 150s
+nodes: [{name: server, command: iperf3 -s, ready: {port: 5201}}, {name: client}]
+links: [{between: [client, server]}]
+schedule: [{node: client, run: iperf3 -n 300M -c server, timeout: 100s}]
+Y
+out=bulk
+run bulk $out
+completed $out $?
+timing agree "the estimate, against the interface" "$(counted client)" "$(last client sent_bytes)"
+timing has "the summary says that it is an estimate" "$(cat $out.out)" 'estimated from a random sample'
+
 # ---- faults, gossip processes, and the sampler's death ----
 
 cat >faults.yaml <<'Y'

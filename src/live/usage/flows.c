@@ -276,9 +276,11 @@ void gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p)
 	};
 	struct gn_flow *flow = admit(f, key);
 
-	f->merged += flow->dst != key.dst || flow->port != key.port || flow->protocol != key.protocol;
-	f->n_used += !flow->packets++;
-	flow->bytes += p->size;
+	if (flow->dst != key.dst || flow->port != key.port || flow->protocol != key.protocol)
+		f->merged += p->count;
+	f->n_used += !flow->packets;
+	flow->packets += p->count;
+	flow->bytes += (uint64_t)p->count * p->size;
 }
 
 uint32_t gn_flows_count(const struct gn_flows *f)

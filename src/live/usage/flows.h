@@ -31,6 +31,7 @@ struct gn_sent_packet {
 	uint32_t size;	       /* of the whole frame */
 	const uint8_t *header; /* what follows the Ethernet header */
 	uint32_t header_size;
+	uint32_t count; /* the number of packets that this one stands for; at least 1 */
 };
 
 struct gn_flows;

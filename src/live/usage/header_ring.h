@@ -7,12 +7,17 @@
  * network: the guest kernel has no nf_tables hooks for IP, conntrack forgets short flows and reassembles
  * fragments, and the userspace shaper does not see the links that it bypasses. It also needs no setup for
  * each node.
+ *
+ * Copying every header would cost a bulk transfer a sixth of its throughput. Of the large frames of a sender
+ * that is that busy, the ring therefore takes a random sample, as sFlow does (RFC 3176).
  */
 #ifndef GN_LIVE_USAGE_HEADER_RING_H
 #define GN_LIVE_USAGE_HEADER_RING_H
 
 #include "live/net/far_ends.h"
 #include "live/usage/flows.h"
+
+enum { GN_BULK_SENDERS_MAX = 32 };
 
 struct gn_header_ring {
 	const struct gn_far_ends *ends; /* borrowed */
@@ -22,6 +27,10 @@ struct gn_header_ring {
 	uint32_t n_blocks, block; /* @block is read next */
 	uint32_t index, offset;	  /* of the next packet in that block */
 	uint64_t read, marked;	  /* numbers of packets since the ring was opened */
+	uint64_t estimated;	  /* packets that were counted from a sample */
+	uint32_t *large;	  /* by link direction: the number of large frames since @window_began */
+	gn_time window_began;
+	uint32_t bulk[GN_BULK_SENDERS_MAX], n_bulk; /* the link directions that are sampled */
 };
 
 /* Open a ring of @bytes in the caller's namespace, which is ends->netns[@netns]. The ring lasts until the

@@ -95,6 +95,10 @@ static void end_interval(struct sampler *s)
 	const gn_dur allowed = GN_MAX(s->sampled - s->flushed, GN_SEC) / (GN_SEC / TRAFFIC_ROWS_PER_SECOND);
 
 	s->at_mark = false;
+	for (struct gn_header_ring *r = s->rings; r < s->rings + s->n_rings; r++) {
+		s->m->estimated += s->sampled ? r->estimated : 0;
+		r->estimated = 0;
+	}
 	if (!s->sampled) {
 		gn_flows_flush(s->flows, NULL, NULL);
 		s->m->missed = 0;

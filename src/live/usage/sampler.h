@@ -44,9 +44,9 @@ struct gn_sampler_memory {
 	_Atomic uint64_t tail; /* rows taken */
 
 	/* Written by the sampler. */
-	_Atomic uint64_t head;	 /* rows queued */
-	gn_dur longest_interval; /* that it chose for resources */
-	uint64_t missed, merged; /* packets */
+	_Atomic uint64_t head;		    /* rows queued */
+	gn_dur longest_interval;	    /* that it chose for resources */
+	uint64_t missed, merged, estimated; /* packets */
 	struct gn_err resource_warning, traffic_warning;
 	struct gn_usage_row rows[]; /* a ring buffer */
 };

@@ -238,6 +238,7 @@ int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *er
 		{ "resource_interval_ns", u->t->usage->interval },
 		{ "resource_interval_max_ns", GN_MAX(m->longest_interval, u->t->usage->interval) },
 		{ "traffic_missed_packets", m->missed },
+		{ "traffic_estimated_packets", m->estimated },
 		{ "traffic_merged_packets", m->merged },
 	};
 

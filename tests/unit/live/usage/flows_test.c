@@ -65,7 +65,7 @@ static void send_from(uint32_t node, struct packet p)
 	memcpy(ip + 6, &fragment, sizeof(fragment));
 	memcpy(ip + 12, addresses, sizeof(addresses));
 	memcpy(ip + 20, ports, sizeof(ports));
-	gn_flows_add(table, &(struct gn_sent_packet){ node, ETH_P_IP, SIZE, ip, sizeof(ip) });
+	gn_flows_add(table, &(struct gn_sent_packet){ node, ETH_P_IP, SIZE, ip, sizeof(ip), 1 });
 }
 
 static void send_packet(uint32_t src, uint32_t dst, uint8_t protocol, uint32_t from, uint32_t to,
@@ -214,8 +214,8 @@ static void forged_headers_are_counted(void **state GN_UNUSED)
 
 		for (uint32_t k = 0; k < size; k++)
 			header[k] = likely[below(sizeof(likely))];
-		gn_flows_add(table,
-			     &(struct gn_sent_packet){ below(HOSTS), types[below(4)], SIZE, header, size });
+		gn_flows_add(table, &(struct gn_sent_packet){ below(HOSTS), types[below(4)], SIZE, header,
+							      size, 1 });
 	}
 	flush();
 	for (uint32_t i = 0; i < n_rows; i++)
