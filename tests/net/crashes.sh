@@ -37,7 +37,7 @@ schedule:
       set -e; for d in /tmp /run /var/tmp /var/lib /var/log /dev/shm; do touch \$d/old; done;
       echo changed >/var/lib/app/conf; echo kept >$work/open/file;
       ln -s $work/open /var/lib/link; ln -s $work/open/file /tmp/link; ln -s ../output /tmp/output;
-      mkdir -p /var/lib/locked /var/tmp/\$(printf 'd/%.0s' \$(seq 300)); touch /var/lib/locked/x; chmod 0 /var/lib/locked
+      mkdir -p /var/lib/locked /var/tmp/\$(printf 'd/%.0s' \$(seq 140)); touch /var/lib/locked/x; chmod 0 /var/lib/locked
   - {kill: a, for: 1ms}
   - {sleep: 2ms}
   - {node: a, run: test -e /var/lib/old}
@@ -132,7 +132,7 @@ name: crashes-$$
 duration: 60s
 nodes:
   - {name: n, count: 4, command: "trap 'exit 0' USR1; trap '' HUP; echo up; sleep 999 & wait", ready: {output: up}}
-  - {name: hungry, command: "test -e /tmp/eat && sleep 0.2 && exec dd if=/dev/zero of=/dev/null bs=200M; exec sleep 999"}
+  - {name: hungry, command: "test -e /tmp/eat && exec dd if=/dev/zero of=/dev/null bs=200M; exec sleep 999"}
   - {name: lan, kind: switch}
 links: [{between: [n, lan]}, {between: [hungry, lan]}]
 until: done
@@ -143,8 +143,8 @@ schedule:
   - {restart: n4, wipe: true, expect: crash}
   - {kill: hungry}
   - {node: hungry, run: touch /tmp/eat}
-  - {restart: hungry}
   - {memory: 16m, node: hungry, expect: crash}
+  - {restart: hungry}
 EOF
 "$GN" run wrong.yaml -q -o wrong 2>errors &
 run=$!

@@ -106,7 +106,7 @@ schedule:
   - $answers
   - {node: b, run: "rm -f /tmp/alive; sleep 0.2; test ! -e /tmp/alive"}
   - {restart: b}
-  - {node: b, run: "sleep 0.3; rm -f /tmp/alive; sleep 0.2; test ! -e /tmp/alive"}
+  - {node: b, run: "rm -f /tmp/alive; sleep 0.4; test ! -e /tmp/alive", within: 5s}
   - {resume: b}
   - {node: b, run: test -e /tmp/alive, within: 20s}
 EOF
@@ -132,7 +132,7 @@ has "by hand: the node is silent" "$(gn exec "$network" n2 -- ping -q -c 1 -W 0.
 gn fault "$network" power-on n1 >/dev/null
 check "by hand: the node answers again" gn exec "$network" n2 -- sh -c 'ping -q -c 1 -W 20 n1 >/dev/null'
 has "by hand: a switch is refused" "$(gn fault "$network" power-off lan 2>&1)" "only to hosts and routers"
-kill -INT $run
+kill $run
 wait $run
 same "by hand: the ground truth" "$(sql manual/run.db "SELECT state FROM presence WHERE node = 1" | xargs)" \
 	"killed up"

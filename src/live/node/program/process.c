@@ -122,6 +122,8 @@ static void on_end(struct gn_supervisor *k, int status)
 		gn_timer_set(&k->loop, &k->restart, gn_now() + RESTART_DELAY);
 	} else if (accepted) {
 		gn_supervisor_log(k, "the program terminated %s", gn_status_text(status, text));
+		/* A restart may be due before the main process has noticed the supervisor's exit. */
+		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 		k->result = GN_EXIT_CRASH_ACCEPTED;
 		k->over = true;
 	} else if (p->expect != GN_EXPECT_RUNNING && succeeded) {
