@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Selectors in the schedule: what is refused, what `plan` prints, and what the simulator does with them."""
 import collections
+import json
 import os
 import random
 import re
@@ -26,10 +27,10 @@ def write(network, entries):
     return "t.yaml"
 
 
-def simulate(network, entries, seed=1):
+def simulate(network, entries, seed=1, options=("--no-report",)):
     global runs
     runs += 1
-    run = gn("sim", write(network + GOSSIP, entries), "--seed", str(seed), "--no-report", "-o", f"out{runs}")
+    run = gn("sim", write(network + GOSSIP, entries), "--seed", str(seed), *options, "-o", f"out{runs}")
     if run.returncode:
         sys.exit(f"not ok - {entries}: {run.stderr}")
     return sqlite3.connect(WORK / f"out{runs}" / "run.db")
@@ -96,7 +97,8 @@ def same_as_written(network, seed):
              "drop-next: 2, node: [@]", "cut: [[@], n], one_way: true", "power-off: [@]",
              "partition: [[@]]", "partition: [[{minority: n}], [m1, {minority: n}]]"]
     verbs += ["set: [@, s], delay: 30ms", "set: [s, @], a_to_b: {loss: 50%}, b_to_a: {delay: 9ms}",
-              "down: [@, s]", "flap: [s, @], every: 90ms, down_for: 50ms, repeat: 3"] if network == LAN else []
+              "down: [@, s]", "set: [@, m1], delay: 7ms",
+              "flap: [s, @], every: 90ms, down_for: 50ms, repeat: 3"] if network == LAN else []
     entries = []
     for _ in range(10):
         entry = draw.choice(verbs).replace("@", draw.choice(
@@ -110,6 +112,21 @@ def same_as_written(network, seed):
                for e in spell_out(f"{text}, at: {t}ns", nodes)]
     arrivals = "SELECT * FROM arrival ORDER BY 1, 2, 3, 4"
     return len(written) >= 10 and rows(chosen, arrivals) == rows(simulate(network, written, seed), arrivals)
+
+
+def report():
+    """The report explains slow paths by the faults and delays on the nodes that were really chosen."""
+    def paths():
+        page = (WORK / f"out{runs}" / "report.html").read_text()
+        return json.loads(re.search(r'id="data">(.*?)</script>', page, re.S).group(1))["paths"]
+
+    db = simulate(LAN, ["at: 0s, set: [{majority: n}, s], delay: 20ms, for: 2s",
+                        "at: 0s, partition: [[{minority: n}]], for: 400ms, every: 1s",
+                        "at: 500ms, pause: [{random: n}], for: 400ms, every: 1s"], options=())
+    chosen = paths()
+    simulate(LAN, [e for t, text, nodes in rows(db, "SELECT t_ns, text, nodes FROM choice")
+                   for e in spell_out(f"{text}, at: {t}ns", nodes)], options=())
+    case("the report replays the real choices", chosen == paths() and "partition" in str(chosen), "")
 
 
 def preferences():
@@ -161,6 +178,7 @@ plan()
 for name, network in ("a LAN", LAN), ("an ideal network", IDEAL):
     differing = [seed for seed in range(1, 13) if not same_as_written(network, seed)]
     case(f"in {name}, selectors do what the chosen names do", not differing, differing)
+report()
 preferences()
 distribution()
 records()

@@ -47,4 +47,17 @@ completed "the live run" $?
 same "the faults of a live run" "$(sql "$work/live/run.db" "$faults")" "$expected"
 gn sim "$work/t.yaml" -q -o "$work/sim"
 same "the faults of a simulation" "$(sql "$work/sim/run.db" "$faults")" "$expected"
+
+chmod 755 "$work"
+cat >"$work/exits.yaml" <<'Y'
+nodes: [{name: a, command: "true", expect: exit 0}, {name: b, command: exec sleep 999}]
+links: [{between: [a, b]}]
+schedule: [{restart: [a, b], every: 100ms}]
+duration: 100s
+Y
+"$GN" run "$work/exits.yaml" -q -o "$work/exits" 2>"$work/err" &
+check "the restart of a program that has exited is an instantaneous fault" await prints "restart a|1" \
+	peek "$work/exits/run.db" "SELECT DISTINCT title, until_ns = t_ns FROM fault"
+kill $!
+wait
 finish

@@ -55,6 +55,49 @@ same "a minority of followers has two of five nodes, and not the leader" \
 	"$(sql $db "SELECT count(*), sum(node = 4), chosen FROM fault_node WHERE side = 1
 		AND fault = (SELECT max(id) FROM fault WHERE what = 'partition')")" "2|0|minority, follower"
 
+cat >verbs.yaml <<'Y'
+include: cluster.yaml
+schedule:
+  - {node: db3, run: touch /tmp/lead}
+  - {node: {state: leader, within: 60s}, run: hostname}
+  - {node: {state: follower, count: 4, within: 60s}, run: hostname}
+  - {cut: [{state: leader}, db], one_way: true, for: 10ms}
+  - {set: [{state: leader}, db1], delay: 5ms, for: 10ms}
+  - {reset-connections: {state: leader}, peer: {random: [db1]}}
+  - {signal: WINCH, node: {state: leader}}
+  - {clock: +5s, node: {state: leader}, for: 10ms}
+  - {disk: slow, sync_delay: 1ms, node: {state: leader}, for: 10ms}
+  - {sleep: 20ms}
+  - {cut: [db1, {state: leader}]}
+  - {clock: +1s, node: {state: leader}}
+  - {clock: +2s, node: {state: leader}, for: 5ms}
+  - {sleep: 10ms}
+  - {heal: true}
+  - {power-off: {state: leader}}
+  - {kill: db1}
+  - {power-on: {random: db}}
+  - {restart: {random: db}, wipe: true}
+  - {leave: {random: [db5]}}
+Y
+timeout 100 "$GN" run verbs.yaml -q -o verbs
+completed "a run with the other verbs" $?
+same "each verb takes selectors and has its rows" "$(sql verbs/run.db "SELECT title, CASE WHEN until_ns IS NULL
+	THEN 'lasts' WHEN until_ns = t_ns THEN 'instant' ELSE 'ended' END FROM fault ORDER BY id")" \
+	"cut db3 | db, one way (leader)|ended
+set db3 - db1 (leader): delay 5ms|ended
+signal db3 (leader): WINCH|instant
+clock db3 (leader): +5s|ended
+disk db3 (leader): slow, sync_delay 1ms|ended
+cut db1 | db3 (leader)|ended
+clock db3 (leader): +1s|lasts
+clock db3 (leader): +2s|ended
+power-off db3 (leader)|ended
+kill db1|ended
+restart db1 (random): wipe|instant
+leave db5 (random)|lasts"
+same "a reset without connections is no fault" \
+	"$(sql verbs/run.db "SELECT nodes FROM choice WHERE text LIKE 'reset-connections%'")" "db3; db1"
+
 cat >missed.yaml <<'Y'
 include: cluster.yaml
 schedule:
