@@ -134,7 +134,7 @@ static const char *join(struct gn_planning *p, const struct gn_name *ranges, uin
 			before = separator;
 		}
 	}
-	return fclose(f) ? NULL : gn_arena_copy(&p->arena, text, size);
+	return fclose(f) || !text ? NULL : gn_arena_copy(&p->arena, text, size);
 }
 
 static void warn_of_missing_address(struct gn_planning *p, const struct gn_field *each,

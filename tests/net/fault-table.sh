@@ -50,14 +50,18 @@ same "the faults of a simulation" "$(sql "$work/sim/run.db" "$faults")" "$expect
 
 chmod 755 "$work"
 cat >"$work/exits.yaml" <<'Y'
+duration: 100s
 nodes: [{name: a, command: "true", expect: exit 0}, {name: b, command: exec sleep 999}]
 links: [{between: [a, b]}]
-schedule: [{restart: [a, b], every: 100ms}]
-duration: 100s
 Y
-"$GN" run "$work/exits.yaml" -q -o "$work/exits" 2>"$work/err" &
-check "the restart of a program that has exited is an instantaneous fault" await prints "restart a|1" \
+"$GN" run "$work/exits.yaml" --set name=exits$$ -q -o "$work/exits" 2>"$work/err" &
+wait_for_start $!
+# shellcheck disable=SC2317
+restarts() {
+	gn fault exits$$ restart a b >/dev/null
 	peek "$work/exits/run.db" "SELECT DISTINCT title, until_ns = t_ns FROM fault"
+}
+check "the restart of a program that has exited is an instantaneous fault" await prints "restart a|1" restarts
 kill $!
 wait
 finish

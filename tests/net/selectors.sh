@@ -27,6 +27,7 @@ schedule:
   - {sleep: 5ms}
   - {pause: {state: leader, within: 60s}, for: 100ms}
   - {sleep: 200ms}
+  - {node: db1, run: "true"}
   - {node: {state: leader, within: 60s}, run: hostname}
   - {node: [db1, {state: follower, count: 4, within: 60s}], run: hostname}
   - {down: [{state: follower, count: all}, lan], for: 10ms}
@@ -47,8 +48,8 @@ same "within waits for the state, and the following command waits with it" \
 	"$(sql $db "SELECT (SELECT t_ns FROM fault WHERE what = 'pause') > 1e9,
 		(SELECT t_ns FROM command WHERE id = 1) > (SELECT until_ns FROM fault WHERE what = 'pause')")" "1|1"
 same "commands run in the chosen nodes only" \
-	"$(sql $db "SELECT id || ':' || rtrim(output, char(10)) FROM command WHERE id < 3 ORDER BY 1" | xargs)" \
-	"1:db4 2:db1 2:db2 2:db3 2:db5"
+	"$(sql $db "SELECT id || ':' || rtrim(output, char(10)) FROM command WHERE id IN (2, 3) ORDER BY 1" | xargs)" \
+	"2:db4 3:db1 3:db2 3:db3 3:db5"
 same "all followers" "$(sql $db "SELECT title FROM fault WHERE what = 'down'")" \
 	"down db1, db2, db3, db5 - lan (follower)"
 same "a minority of followers has two of five nodes, and not the leader" \

@@ -4,6 +4,7 @@
 
 #include "topo/schedule/selectors.h"
 #include "util/rand.h"
+#include "util/text.h"
 
 /* Reasons to prefer other nodes; the gravest has the highest bit. */
 enum { PAUSED = 1, USED = 2, UNAFFECTED = 4 };
@@ -142,15 +143,24 @@ static int choose_for(struct chooser *c, uint32_t selector, struct gn_err *err)
 
 /* ---- text ---- */
 
-static void put_labels(const struct gn_topology *t GN_UNUSED, const struct gn_choice *c, FILE *f)
+struct named_choice {
+	const struct gn_topology *t;
+	const struct gn_choice *choice;
+};
+
+static void put_labels(const void *context, FILE *f)
 {
+	const struct gn_choice *c = ((const struct named_choice *)context)->choice;
+
 	for (uint32_t i = 0; i < c->n; i++)
 		if (!i || strcmp(c->of[i].label, c->of[i - 1].label))
 			fprintf(f, "%s%s", i ? "; " : "", c->of[i].label);
 }
 
-static void put_names(const struct gn_topology *t, const struct gn_choice *c, FILE *f)
+static void put_names(const void *context, FILE *f)
 {
+	const struct gn_topology *t = ((const struct named_choice *)context)->t;
+	const struct gn_choice *c = ((const struct named_choice *)context)->choice;
 	char name[GN_NODE_NAME_MAX + 1];
 
 	for (uint32_t i = 0; i < c->n; i++)
@@ -163,16 +173,11 @@ static void put_names(const struct gn_topology *t, const struct gn_choice *c, FI
 }
 
 static const char *text_of(const struct gn_topology *t, const struct gn_choice *c, struct gn_arena *arena,
-			   void (*put)(const struct gn_topology *, const struct gn_choice *, FILE *))
+			   void (*put)(const void *context, FILE *f))
 {
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	GN_CLEANUP(gn_free_p) char *text = gn_write_to_string(put, &(struct named_choice){ t, c });
 
-	if (!f)
-		return NULL;
-	put(t, c, f);
-	return fclose(f) ? NULL : gn_arena_copy(arena, text, size);
+	return text ? gn_arena_copy(arena, text, strlen(text)) : NULL;
 }
 
 static int make_choice(const struct gn_topology *t, const struct gn_chosen *of, uint32_t n,

@@ -9,6 +9,7 @@
 #include "topo/schedule/selectors.h"
 #include "topo/load_text.h"
 #include "topo/warnings/replaced_partitions.h"
+#include "util/text.h"
 
 /* Return whether an entry repeats until the end of the run. */
 static bool is_endless(const struct gn_raw_action *raw)
@@ -86,8 +87,9 @@ void gn_schedule_sort(struct gn_schedule *s)
 		qsort(s->drafts, s->n, sizeof(*s->drafts), compare_drafts);
 }
 
-static void put_yaml(FILE *f, const struct gn_yaml *y)
+static void put_yaml(const void *yaml, FILE *f)
 {
+	const struct gn_yaml *y = yaml;
 	const bool map = y->kind == GN_YAML_MAP;
 
 	if (y->kind == GN_YAML_SCALAR) {
@@ -97,24 +99,18 @@ static void put_yaml(FILE *f, const struct gn_yaml *y)
 	fputc(map ? '{' : '[', f);
 	for (const struct gn_yaml *item = y->first; item; item = item->next) {
 		fprintf(f, "%s%s%s", item == y->first ? "" : ", ", map ? item->key : "", map ? ": " : "");
-		put_yaml(f, item);
+		put_yaml(item, f);
 	}
 	fputc(map ? '}' : ']', f);
 }
 
 const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y)
 {
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size;
-
 	if (y->kind == GN_YAML_SCALAR)
 		return y->text;
-	FILE *f = open_memstream(&text, &size);
+	GN_CLEANUP(gn_free_p) char *text = gn_write_to_string(put_yaml, y);
 
-	if (!f)
-		return NULL;
-	put_yaml(f, y);
-	return fclose(f) ? NULL : gn_arena_copy(&s->p->arena, text, size);
+	return text ? gn_arena_copy(&s->p->arena, text, strlen(text)) : NULL;
 }
 
 /* ---- nodes ---- */

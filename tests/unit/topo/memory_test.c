@@ -29,6 +29,10 @@ static const char *const texts[] = {
 	 "gossip: {on: [x, n3, n2], protocol: ./mine.so, cap: 2, overlay: erdos-renyi, probability: 0.5}\n"),
 	"nodes: [{name: n, count: 30}, {name: s, kind: switch}]\nlinks: [{between: [n, s]}]\n"
 	"gossip: {overlay: chung-lu, degree: 1}\n",
+	/* Selectors. */
+	("nodes: [{name: n, count: 30}, {name: s, kind: switch}]\nlinks: [{between: [n, s]}]\n"
+	 "schedule: [{kill: [n1, {random: n}], for: 1s, every: 2s}, {partition: {minority: n}},\n"
+	 "  {set: [{majority: n}, s], delay: 1ms}]\n"),
 	/* All netem features. */
 	("nodes: [{name: n, count: 3}, {name: s, kind: switch}]\nlinks:\n- {between: [n, s], delay: 9ms, jitter: 1ms, distribution: normal, "
 	 "loss: {gilbert-elliott: {p: 1%}}, slot: {delay: 2ms, jitter: 1ms, distribution: pareto}}\n"),
@@ -83,7 +87,7 @@ static void every_allocation_may_fail(void **state)
 			assert_int_equal(counter.live, 0);
 		}
 		print_message("# %ld allocations, result %d\n", k, wanted);
-		assert_int_equal(wanted, i < 8 ? 0 : -EINVAL);
+		assert_int_equal(wanted, i < 9 ? 0 : -EINVAL);
 		assert_true(k > 20 || !CAN_FAIL);
 	}
 }
