@@ -148,7 +148,7 @@ CASES += [("nodes." + key, PROGRAM + "\ngossip: {}\nevents: []", None, value)
           for key, value in (("faults", "clock"), ("monotonic_offset", "1h"))]
 CASES += [("schedule." + key, ENTRY % "for: 1s", "n2", "n3") for key in ("kill", "leave", "pause")]
 SELECTOR = "schedule: [{at: 100ms, kill: {@ %s}}]"
-STATEFUL = NODE.replace("@", "command: date, state: {output: (a|b)},") + "\n"
+STATEFUL = NODE.replace("@", "command: date, state: {output: (a|b)},") + "\ngossip: {on: n}\n"
 CASES += [("selector." + key, SELECTOR % "", "[n1, n2, n3]", "[n4, n5, n6]")
           for key in ("random", "minority", "majority")]
 CASES += [("selector.count", SELECTOR % "random: n", None, 3),
