@@ -33,7 +33,8 @@ static const char *const sentences[] = {
 	"SELECT 'Whether client ' || name || ' lost writes is unknown: ' || coalesce(reason, 'no reason given')"
 	" || '.' FROM durability JOIN client ON id = client WHERE lost IS NULL LIMIT 1",
 
-	"SELECT 'The nodes did not agree again after ' || title || ?1 || '.' FROM agreement"
+	"SELECT 'After \"' || title || '\", the nodes did not agree before the next fault or '"
+	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
 	" JOIN fault ON id = fault WHERE outcome = 'never' ORDER BY t_ns LIMIT 1",
 
 	"SELECT 'The nodes agreed again at most ' || duration(max(after_ns)) || ' after a fault.' FROM agreement"

@@ -56,6 +56,14 @@ const delayTies = ({ delays, configured }, places) => {
 	return ties;
 };
 
+/**
+ * Return one tie for all hosts that have the same delay to the same hub.
+ * @param {Tie[]} spokes @returns {Tie[]}
+ */
+const representatives = spokes =>
+	[...groups(spokes.map(tie => ({ tie, key: `${(tie.a.hub || tie.a).node.id} ${tie.text}` })), "key").values()]
+		.map(same => ({ ...same[0].tie, text: `${same.length} × ${same[0].tie.text}` }));
+
 /** @param {Network} network @param {Map<number, Place>} places @param {Place | null} pointed @returns {Tie[]} */
 const cutTies = ({ divisions }, places, pointed) => {
 	const hosts = [...new Set(divisions.flatMap(d => [...d.sides.keys()]))].flatMap(id => places.get(id) || []);
@@ -87,9 +95,10 @@ export const networkMarks = (network, places) => {
 	const delays = delayTies(network, places).filter(({ a, b }) => !isDown.has(pairKey(a.node.id, b.node.id)));
 	/** @param {Tie["kind"]} kind */
 	const of = kind => delays.filter(t => t.kind === kind);
+	const spokes = of("delay").filter(t => t.a.hub || t.b.hub);
 	/** @type {[ties: Tie[], limit: number][]} */
 	const limited = [[of("path"), PATHS_MAX], [of("shaped"), PATHS_MAX], [of("changed"), DELAYS_MAX],
-		[of("delay").filter(t => t.a.hub || t.b.hub), PATHS_MAX],
+		[spokes, PATHS_MAX], [spokes.length > PATHS_MAX ? representatives(spokes) : [], PATHS_MAX],
 		[of("delay").filter(t => !t.a.hub && !t.b.hub), DELAYS_MAX]];
 	const faulty = [...network.down.flatMap(d => tie(d.src, d.dst, "down", isDown.size > 2 * PATHS_MAX ? "" : "down")),
 		...network.shaped.filter(({ nodes: [a, b] }) => !network.delays.has(pairKey(a, b)))

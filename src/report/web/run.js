@@ -26,10 +26,9 @@ export const runPage = data => {
 	if (data.live)
 		follow(run);
 	const gossip = [commands(run), paths(run), coverage(run), beliefs(run)];
-	// The timeline comes first unless the run is about gossip or commands. A run in progress may have no rows yet.
-	const timelineFirst = run.isService() || data.live && run.data.meta.protocol === "none";
 
 	return [headline(run), actions(run), service(run),
-		...timelineFirst ? [timeline(run), ...gossip] : [...gossip, timeline(run)], map(run, node.open), traffic(run),
-		packets(run), nodes(run, node.open), links(run), topology(run), node.element];
+		...run.isService() ? [timeline(run), ...gossip] : [...gossip, timeline(run)],
+		map(run, node.open), traffic(run), packets(run), nodes(run, node.open), links(run), topology(run),
+		node.element];
 };

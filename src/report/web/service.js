@@ -50,6 +50,9 @@ const impactCells = (impact, outages) => !impact ? ["–", "–", "–", "–"] 
 		: marked(`${outages.some(o => !o.recovered) ? "≥ " : ""}${duration(impact.outage_ns)}`, impact.outage_ns),
 	count(impact.errors), duration(impact.p99_before_ns), duration(impact.p99_after_ns)];
 
+/** @param {import("./clients.js").Lane} lane */
+const laneName = ({ name, clients }) => userText(clients.size > 1 ? `${name} (worst times)` : name);
+
 /** @param {Run} run @returns {Child[][]} one row for each fault and client */
 const faultRows = run => {
 	const { fault: faults, state, live } = run.data, all = lanes(run);
@@ -65,7 +68,7 @@ const faultRows = run => {
 		const agreement = state.length ? [agreedAfter(agreed, live)] : [];
 
 		return !all.length ? [[...head, ...agreement]]
-			: all.map((lane, i) => [...i ? ["", ""] : head, userText(lane.name),
+			: all.map((lane, i) => [...i ? ["", ""] : head, laneName(lane),
 				...impactCells((impacts.get(id) || []).find(row => row.client === lane.id),
 					caused.filter(o => lane.clients.has(o.client))), ...i ? agreement.map(() => "") : agreement]);
 	});

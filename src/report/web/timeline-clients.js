@@ -17,8 +17,10 @@ import { bar, entry, isVisible, margin, path, periodRow, through, valueAxis } fr
  */
 
 const PLOT = 104, ROW = 19;
-/** The least width of a bucket in pixels, and the spread of latencies above which the axis is logarithmic. */
-const BUCKET = 2.5, LOGARITHMIC = 15;
+/** A bucket is at least BUCKET pixels wide. It grows up to SPARSE pixels so as to hold a request. */
+const BUCKET = 2.5, SPARSE = 20;
+/** The ratio of the highest to the lowest latency above which the axis is logarithmic. */
+const LOGARITHMIC = 15;
 
 /**
  * Group the visible rows by the number of their bucket.
@@ -71,16 +73,19 @@ export const outageLength = ({ t_ns: from, until_ns: to, recovered }) =>
  * @param {Row[]} outages sorted by time
  */
 const outagePeriods = outages => {
-	/** @type {{from: number, to: number, text: string, kind: string, n: number}[]} */
+	/** @type {{from: number, to: number, text: string, kind: string, worst: Row}[]} */
 	const periods = [];
 
 	for (const outage of outages) {
-		const last = periods[periods.length - 1];
+		const last = periods[periods.length - 1], { t_ns: from, until_ns: to } = outage;
 
-		if (last && outage.t_ns < last.to)
-			Object.assign(last, { to: Math.max(last.to, outage.until_ns), text: `${++last.n} outages` });
-		else
-			periods.push({ from: outage.t_ns, to: outage.until_ns, text: outageLength(outage), kind: "outage", n: 1 });
+		if (!last || from >= last.to) {
+			periods.push({ from, to, text: outageLength(outage), kind: "outage", worst: outage });
+			continue;
+		}
+		if (to - from > last.worst.until_ns - last.worst.t_ns)
+			last.worst = outage;
+		Object.assign(last, { to: Math.max(last.to, to), text: `${outageLength(last.worst)} at worst` });
 	}
 	return periods;
 };
@@ -107,7 +112,7 @@ const clientPanel = ({ data }, scale, lane, latencies) => {
 	const pixel = (scale.to - scale.from) / (scale.right - scale.left);
 	let width = Math.max(data.latency_bucket_ns || 1e8, data.failure_bucket_ns || 0);
 
-	while (width < BUCKET * pixel || width * lane.clients.size < Math.min(lane.interval, 20 * pixel))
+	while (width < BUCKET * pixel || width < Math.min(lane.interval / lane.clients.size, SPARSE * pixel))
 		width *= 2;
 	const buckets = new Map([...inBuckets(latencies, scale, width)].sort((a, b) => a[0] - b[0])
 		.map(([i, rows]) => [i, /** @type {Bucket} */ ({ i, ...percentiles(rows) })]));
@@ -135,8 +140,9 @@ const clientPanel = ({ data }, scale, lane, latencies) => {
 	return {
 		kind: "client", title: `Client ${lane.name}: latency`, height, shapes,
 		legend: [entry("--c1", "median", "stroke"), entry("--c6", "p99", "stroke"),
-			h("span", {}, `per ${shortDuration(width)}${plot.logarithmic ? ", logarithmic scale" : ""}`),
-			failures.length > 0 && entry("--error", "share of requests that failed"),
+			h("span", {}, `of the requests sent in each ${shortDuration(width)}`,
+				plot.logarithmic && " (log scale)"),
+			failures.length > 0 && entry("--error", "share that failed"),
 			lost.length > 0 && entry("--lost", "acknowledged write that was lost")],
 		read: t => {
 			const i = Math.floor(t / width), gone = lost.filter(w => Math.floor(w.t_ns / width) === i).length;

@@ -34,6 +34,7 @@ const METRICS = [
 
 /** With more than LINES nodes, a panel shows their range, their median and the NAMED highest. */
 const HEIGHT = 78, LINES = 8, NAMED = 3;
+const PALETTE = [1, 2, 3, 4, 5, 6, 8, 7].map(i => `--c${i}`);
 const VALUES_MAX = 100000;
 
 /** Return the samples of each node that has a metric, for each metric. */
@@ -82,19 +83,18 @@ const envelope = all => {
 };
 
 /**
- * @param {Scale} scale @param {Metric} metric @param {Series[]} all
+ * @param {Scale} scale @param {Metric} metric @param {Series[]} all @param {Series[]} named those that get a line
  * @returns {import("./timeline-frame.js").Panel}
  */
-const resourcePanel = (scale, metric, all) => {
+const resourcePanel = (scale, metric, all, named) => {
 	const columns = all[0].values.length, many = all.length > LINES;
 	const { y, shapes } = valueAxis(scale, HEIGHT, metric.format, peak(all.map(s => peak(s.values))));
 	/** @param {number[]} values */
 	const points = values => values.map((v, i) => [scale.left + (i + 0.5) / columns * (scale.right - scale.left), v])
 		.filter(([, v]) => !Number.isNaN(v)).map(([x, v]) => [x, y(v)]);
 	const [low, median, high] = many ? envelope(all) : [[], [], []];
-	const named = many ? all.map(s => ({ s, top: peak(s.values) })).sort((a, b) => b.top - a.top).slice(0, NAMED)
-		.map(({ s }, i) => ({ ...s, color: `--c${i + 2}` })) : all;
-	const lines = [...named, ...many ? [{ name: `median of ${all.length} nodes`, color: "--c1", values: median }] : []];
+	const lines = [...named, ...many ? [{ name: `median of ${all.length} nodes`, color: "--ink", values: median }]
+		: []];
 
 	return {
 		kind: "resources", title: metric.title, height: HEIGHT,
@@ -113,29 +113,43 @@ const resourcePanel = (scale, metric, all) => {
 	};
 };
 
+/**
+ * Give colors to the lines of a panel. A node keeps the color that it has in earlier panels, unless it is taken.
+ * @param {Series[]} lines @param {Map<string, string>} known @returns {Series[]}
+ */
+const colored = (lines, known) => {
+	/** @type {Set<string | undefined>} */
+	const taken = new Set();
+
+	return lines.map(line => {
+		const used = new Set(known.values());
+		const [color] = [known.get(line.name), ...PALETTE.filter(c => !used.has(c)), ...PALETTE]
+			.filter(c => c && !taken.has(c));
+
+		taken.add(color);
+		known.set(line.name, color || "");
+		return { ...line, color };
+	});
+};
+
 /** @param {Run} run @param {Scale} scale */
 export const resourcePanels = (run, scale) => {
-	const measured = samples(run.data.resource);
-	// Routers and switches would count the traffic of their hosts again.
-	const nodes = [...new Set(measured.flatMap(of => [...of.keys()]))].sort((a, b) => a - b)
-		.filter(node => run.isShown(node) && (run.nodes.get(node) || {}).kind === "host");
-	const columns = Math.max(Math.floor(Math.min((scale.right - scale.left) / 3, VALUES_MAX / nodes.length)), 2);
-	const step = (scale.to - scale.from) / columns;
+	const known = new Map();
 
-	return METRICS.flatMap((metric, m) => {
-		const all = nodes.flatMap((node, i) => {
-			const own = measured[m].get(node);
+	return samples(run.data.resource).flatMap((measured, m) => {
+		// Routers and switches would count the traffic of their hosts again.
+		const hosts = [...measured].filter(([id]) => run.isShown(id) && (run.nodes.get(id) || {}).kind === "host");
+		const columns = Math.max(Math.floor(Math.min((scale.right - scale.left) / 3, VALUES_MAX / hosts.length)), 2);
+		const step = (scale.to - scale.from) / columns;
+		const all = hosts.map(([id, own]) => ({
+			name: run.name(id),
+			values: Array.from({ length: columns }, (_, c) =>
+				measure(own, METRICS[m], scale.from + c * step, scale.from + (c + 1) * step)),
+		}));
+		const named = all.length <= LINES ? all
+			: all.map(s => ({ s, top: peak(s.values) })).sort((a, b) => b.top - a.top).slice(0, NAMED)
+				.map(({ s }) => s);
 
-			return !own ? [] : [{
-				name: run.name(node), color: `--c${i % LINES + 1}`,
-				values: Array.from({ length: columns }, (_, c) =>
-					measure(own, metric, scale.from + c * step, scale.from + (c + 1) * step)),
-			}];
-		});
-
-		// A node keeps its color in all panels, unless there are too few colors for that.
-		if (nodes.length > LINES)
-			all.forEach((series, i) => { series.color = `--c${i % LINES + 1}`; });
-		return all.length ? [resourcePanel(scale, metric, all)] : [];
+		return all.length ? [resourcePanel(scale, METRICS[m], all, colored(named, known))] : [];
 	});
 };

@@ -14,8 +14,8 @@ import { CHAR_WIDTH, clipped } from "./timeline-frame.js";
  * @typedef {{names: string[], senders: number, cells: Map<number, Row[]>}} Matrix a cell's key is row * n + column
  */
 
-/** The matrix starts with groups if there are more nodes than this. */
-const NODES_MAX = 40;
+/** The matrix starts with groups if there are more nodes than this, in several groups. */
+const NODES_MAX = 16;
 const SHADES = 8, OTHER = "other";
 
 /** @param {Row} row */
@@ -179,7 +179,7 @@ export const traffic = run => {
 		const total = sum(rows, "bytes");
 		const senders = [...new Set(run.data.traffic.map(row => row.src))];
 		const grouped = new Set(senders.map(id => (run.nodes.get(id) || {}).grp)).size;
-		const by = chosen.unit || (senders.length > NODES_MAX && grouped > 1 ? "groups" : "nodes");
+		const by = chosen.unit || (senders.length > NODES_MAX && grouped > 2 ? "groups" : "nodes");
 		const wanted = one ? one.rows : rows;
 		const merged = by === "nodes" ? sum(wanted.filter(row => row.of_groups), "bytes") : 0;
 
