@@ -416,8 +416,8 @@ static int analysis(struct data *d, struct gn_err *err)
 static int parts(struct data *d, struct gn_err *err)
 {
 	const bool first = !d->o->after;
-	int64_t observed = d->o->counters ? d->o->counters->t_ns : 0;
-	int r = d->o->counters ? 0 : gn_run_observed(d->db, &observed, err);
+	int64_t observed = d->o->t_ns;
+	int r = d->o->counters || observed ? 0 : gn_run_observed(d->db, &observed, err);
 
 	gn_json_integer(&d->j, "t_ns", observed);
 	if (!r)
@@ -453,7 +453,7 @@ int gn_html_write_data(sqlite3 *db, const struct gn_html_options *o, FILE *f, st
 		r = gn_fail(err, -EIO, "cannot read the results in %s: %s", o->directory, sqlite3_errmsg(db));
 	if (!r && !d.brief)
 		r = gn_run_derive_missing(db, err);
-	if (!r && !d.brief)
+	if (!r)
 		r = gn_html_timeline_prepare(db, o->live, err);
 	if (r) {
 		sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL);

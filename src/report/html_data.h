@@ -12,7 +12,6 @@
 /* Per-node counters polled from a network that is still running. The HTML report uses them in place of the
  * database table node_stat, which is written only when the run ends. */
 struct gn_html_counters {
-	int64_t t_ns;		 /* time of the poll, since the start of the run */
 	const char *const *keys; /* counter names, as in the table node_stat */
 	size_t n_keys;
 	const uint32_t *nodes; /* IDs in the table "node" */
@@ -25,6 +24,7 @@ struct gn_html_options {
 	const char *after;     /* the `next` cursor of an earlier response, to get only newer rows; or NULL */
 	bool live;	       /* the run is in progress */
 	unsigned wait_ms;      /* polling interval that the browser should use during the run */
+	int64_t t_ns;	       /* during the run, the time since its start; 0 if unknown */
 	/* With @after, write only the new rows and the counters, which is cheap. Omit the headline, the
 	 * paths, the spread of the events and the tables that are written at the end of the run. */
 	bool brief;

@@ -187,7 +187,7 @@ int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *er
 	int step,
 		r = gn_run_query(
 			db,
-			"SELECT count(*) || ' of ' || (SELECT count(*) FROM output) || ' lines of output are "
+			"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
 			"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
 			" lines of each program are included.' FROM output"
 			" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"

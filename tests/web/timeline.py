@@ -136,7 +136,7 @@ def mapped(page):
     same("the map shows the delays", {t for t in drawn["texts"] if "ms" in t}, {"20 ms", "40 ms", "80 ms"})
     same("and a cut between each two hosts of different parts", drawn["dashed"], 2 * 4)
     same("which it lists", page.texts("#map .active bdi")[:3],
-         ["partition db2, db3", "db2, db3", "db1, db4, db5, client"])
+         ["partition db2, db3", "db2, db3", "the rest: db1, db4, db5, client"])
     same("a changed delay replaces the configured one",
          {"150 ms", "40 ms"} & set(map_at(page, 2)["texts"]), {"150 ms"})
     drawn = map_at(page, 3)
@@ -222,7 +222,7 @@ def condensed(page, run):
     same("all tables are bounded", [name for name in limits if len(data[name]["rows"]) > limits[name]], [])
     same("a state that seldom changes is complete",
          sum(row["name"] == "state" for row in table_of(data, "state")), 307)
-    has("the report says that it omits output", page.one("#headline").text, "of 75000 lines of output")
+    has("the report says that it omits output", page.one("#headline").text, "of 75,000 lines of output")
     page.one(".plot").send_keys(Keys.HOME, Keys.PAGE_DOWN * 4, Keys.SHIFT, Keys.PAGE_DOWN)
     latencies = query(run, "SELECT latency_ns FROM request WHERE t_ns BETWEEN 20e9 AND 25e9 ORDER BY 1")
     shown = map(float, re.findall(r"([\d.]+) ms", page.one("#selection .requests").text))
@@ -232,7 +232,8 @@ def condensed(page, run):
     has("a period says that some output is missing", page.one("#selection .note").text, "The report omits")
     seconds = [row["t_ns"] // S for row in table_of(data, "output")]
     same("the output around a fault takes precedence", seconds.count(15) > 3 * seconds.count(3), True)
-    same("300 lanes fit on a screen", page.one(".panel.states svg").size["height"] < 400, True)
+    same("nodes with the same history share a lane", page.texts(".states .margin")[:5],
+         ["leaders", "db1", "db2", "297 nodes", "db4"])
     same("and the leader can be found", tooltip(page, "states", 20)["leader"], "db2")
 
 

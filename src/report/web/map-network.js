@@ -26,8 +26,8 @@ import { clipped, entry } from "./timeline-frame.js";
 const DELAYS_MAX = 40, PATHS_MAX = 15, CUTS_MAX = 12, CUT_HOSTS_MAX = 40, POINTED_CUTS_MAX = 300;
 const FAULTS_LISTED = 6, NAMES_LISTED = 6;
 
-/** @param {number} side */
-const sideColor = side => side ? `--c${[2, 3, 4, 5, 6, 8, 1][(side - 1) % 7]}` : "--c7";
+/** @param {number} side the rest of a partition, side 0, has no ring */
+const sideColor = side => side ? `--c${[2, 3, 4, 5, 6, 8, 1][(side - 1) % 7]}` : "--raised";
 
 /** @param {Tie[]} ties @param {number} limit @param {Place | null} pointed */
 const few = (ties, limit, pointed) =>
@@ -106,7 +106,7 @@ export const networkMarks = (network, places) => {
 	const rings = network.divisions.slice(-2).flatMap(({ sides }, level) => [...sides].flatMap(([id, own]) => {
 		const place = places.get(id);
 
-		return place ? [{ place, level, colors: own.map(sideColor) }] : [];
+		return place && own[0] ? [{ place, level, colors: own.map(sideColor) }] : [];
 	}));
 
 	return pointed => ({
@@ -121,9 +121,12 @@ const sideEntries = (run, { sides }) => {
 	const rows = [...sides].flatMap(([node, own]) => own.map(side => ({ node, side })));
 
 	return [...groups(rows, "side")].sort((a, b) => (a[0] || Infinity) - (b[0] || Infinity)).slice(0, 8)
-		.map(([side, own]) => entry(sideColor(side),
-			own.length > NAMES_LISTED ? plural(own.length, "host") : own.map(r => run.name(r.node)).join(", "),
-			"ring"));
+		.map(([side, own]) => {
+			const names = own.length > NAMES_LISTED ? plural(own.length, "host")
+				: own.map(r => run.name(r.node)).join(", ");
+
+			return entry(sideColor(side), side ? names : `the rest: ${names}`, "ring");
+		});
 };
 
 /**

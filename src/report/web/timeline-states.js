@@ -32,12 +32,29 @@ const periodsOf = (changes, scale, end) => changes
 	.filter(p => p.to > scale.from && isVisible(scale, p.from, p.to));
 
 /**
- * @param {Run} run @param {Scale} scale @param {History} history @param {number[]} nodes
+ * Return the nodes of each lane. If there are too many nodes to label, those whose lanes would look the same share one.
+ * @param {Scale} scale @param {History} history @param {number[]} nodes @param {number} end @returns {number[][]}
+ */
+const lanesOf = (scale, history, nodes, end) => {
+	/** @param {number} node */
+	const look = node => JSON.stringify(periodsOf(history.changes.get(node) || [], scale, end)
+		.map(p => [p.value, Math.round(scale.x(p.from) / 2)]));
+
+	return nodes.length * LABELED <= HEIGHT ? nodes.map(node => [node])
+		: [...groups(nodes.map(node => ({ node, look: look(node) })), "look").values()].map(same =>
+			same.map(n => n.node));
+};
+
+/** @param {Run} run @param {number[]} nodes */
+const laneName = (run, nodes) => nodes.length > 1 ? `${count(nodes.length)} nodes` : run.name(nodes[0]);
+
+/**
+ * @param {Run} run @param {Scale} scale @param {History} history @param {number[][]} lanes
  * @param {number} top @param {number} lane the height of a lane
  */
-const laneShapes = (run, scale, history, nodes, top, lane) => {
+const laneShapes = (run, scale, history, lanes, top, lane) => {
 	/** @type {Row[]} */
-	const periods = nodes.flatMap((node, i) => periodsOf(history.changes.get(node) || [], scale, run.data.t_ns)
+	const periods = lanes.flatMap(([node], i) => periodsOf(history.changes.get(node) || [], scale, run.data.t_ns)
 		.map(p => ({ ...p, y: top + i * lane, color: history.colors.get(p.value) })));
 	const colors = [...groups(periods.filter(p => p.color), "color")].sort((a, b) => b[1].length - a[1].length);
 	const size = lane >= 5 ? lane - (lane >= LABELED ? 2 : 1) : lane, every = Math.ceil(LABELED / lane);
@@ -45,8 +62,8 @@ const laneShapes = (run, scale, history, nodes, top, lane) => {
 	return [
 		// A value that few nodes have is drawn last, and thick enough to be seen.
 		...colors.map(([color, own]) => path("fill", own.map(p =>
-			bar(scale, p.from, p.to, p.y, own.length < nodes.length / 10 ? Math.max(size, 3) : size)), color)),
-		...nodes.map((node, i) => i % every === 0 && margin(scale, top + i * lane + size / 2, run.name(node))),
+			bar(scale, p.from, p.to, p.y, own.length < lanes.length / 10 ? Math.max(size, 3) : size)), color)),
+		...lanes.map((nodes, i) => i % every === 0 && margin(scale, top + i * lane + size / 2, laneName(run, nodes))),
 		...lane < LABELED ? [] : periods.filter(p => scale.x(p.to) - scale.x(p.from) > 6 * CHAR_WIDTH).map(p =>
 			svg("text", { x: scale.x(p.from) + 4, y: p.y + size / 2 + 4, class: p.color && "ink" },
 				clipped(p.value ?? p.reason ?? "", scale.x(p.to) - scale.x(p.from) - 4))),
@@ -78,25 +95,27 @@ const statePanel = (run, scale, name, history, nodes) => {
 		kind: `${p.leaders > p.expected ? "outage" : "leaderless"}${p.certain ? "" : " uncertain"}`,
 	}));
 	const top = abnormal.length ? LANE + 2 : 2, values = [...history.colors];
-	const lane = nodes.length * LABELED <= HEIGHT ? Math.min(LANE, Math.floor(HEIGHT / nodes.length))
-		: HEIGHT_OF_THIN / nodes.length;
+	const lanes = lanesOf(scale, history, nodes, run.data.t_ns);
+	const lane = lanes.length * LABELED <= HEIGHT ? Math.min(LANE, Math.floor(HEIGHT / lanes.length))
+		: HEIGHT_OF_THIN / lanes.length;
 	const slack = 2 * (scale.to - scale.from) / (scale.right - scale.left);
 
 	return {
-		kind: "states", title: name === "state" ? "State" : `State: ${name}`, height: top + nodes.length * lane + 4,
+		kind: "states", title: name === "state" ? "State" : `State: ${name}`, height: top + lanes.length * lane + 4,
 		legend: [...values.slice(0, LEGEND_MAX).map(([value, color]) => entry(color, value)),
 			values.length > LEGEND_MAX && h("span", {}, `${count(values.length - LEGEND_MAX)} more values`),
 			entry("--paper", "unknown")],
 		shapes: [abnormal.length > 0 && margin(scale, 9, "leaders"), ...periodRow(scale, 2, abnormal),
-			...laneShapes(run, scale, history, nodes, top, lane)],
+			...laneShapes(run, scale, history, lanes, top, lane)],
 		read: (t, y = -1) => {
-			const node = nodes[Math.floor((y - top) / lane)], change = node && stateAt(history, node, t);
+			const own = lanes[Math.floor((y - top) / lane)], change = own && stateAt(history, own[0], t);
+			const names = own && own.slice(0, 2).map(node => run.name(node)).join(", ") + (own.length > 2 ? ", …" : "");
 
 			return [
 				...abnormal.filter(p => p.from - slack <= t && t <= p.to + slack)
 					.map(p => /** @type {Reading} */ ([p.text, p.nodes || "", "--error"])),
 				...census(run, history, nodes, t),
-				...change ? [/** @type {Reading} */ ([`${run.name(node)} since ${moment(change.t_ns)}`,
+				...change ? [/** @type {Reading} */ ([`${names} since ${moment(change.t_ns)}`,
 					valueText(change)])] : [],
 			];
 		},

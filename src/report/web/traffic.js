@@ -80,7 +80,7 @@ const matrixShapes = ({ names, senders, cells }, { label, left, top, width, heig
 
 	return [
 		svg("text", { x: left, y: 12 }, "to →"),
-		svg("text", { x: left - 6, y: top - 6, "text-anchor": "end" }, "from ↓"),
+		svg("text", { x: left - 6, y: top - 10, "text-anchor": "end" }, "from ↓"),
 		svg("rect", { class: "empty", x: left, y: top, width: n * width - gap, height: senders * height - gap }),
 		...[...shades].map(([shade, own]) => svg("path", {
 			"fill-opacity": 0.08 + (height > 16 ? 0.5 : 0.9) * shade / SHADES,

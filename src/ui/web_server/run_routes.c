@@ -73,8 +73,7 @@ void gn_serve_data(struct gn_served_run *s, const char *after, struct gn_web_res
 	struct gn_observed_run *l = &s->observed;
 
 	gn_observed_run_refresh(l);
-	const struct gn_html_counters counters = { .t_ns = l->counts.t_ns,
-						   .keys = (const char *const *)l->counts.keys,
+	const struct gn_html_counters counters = { .keys = (const char *const *)l->counts.keys,
 						   .n_keys = l->counts.n_keys,
 						   .nodes = l->counts.nodes,
 						   .values = l->counts.values,
@@ -83,6 +82,7 @@ void gn_serve_data(struct gn_served_run *s, const char *after, struct gn_web_res
 					   .after = after,
 					   .live = l->run != NULL,
 					   .wait_ms = wait_ms(s),
+					   .t_ns = l->run ? l->counts.t_ns : 0,
 					   .brief = after && l->run && gn_now() < s->full_due,
 					   /* If the run is just ending, these counters are from the
 					    * previous poll. */
