@@ -37,7 +37,7 @@ def watch(page, directory):
     gossipnet("fault", "watched", "kill", "web", cwd=directory)
     page.until(lambda: page.texts(".faults .title") and counted(page)[0] > 5, 60)
     same("a fault appears while it lasts", page.texts(".faults .title"), ["kill web"])
-    has("with the cause of the errors", page.one("#selection tbody").text, "refused")
+    has("with the cause of the errors", "".join(page.texts("#selection tbody")), "refused")
     page.until(lambda: counted(page) and "state → unknown (stopped)" in page.texts(".log .state bdi"), 60)
     has("and the program's output", page.texts(".log .output bdi"), "now serving")
     page.until(lambda: "Memory" in page.texts(".panel h3"), 60)
