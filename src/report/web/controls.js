@@ -81,12 +81,23 @@ const withNames = (text, run) => {
 		.replace("GROUP", hosts.length ? hosts[0].grp : "");
 };
 
+/**
+ * Test whether a command applies to a run. Most faults on nodes need a process, and some need a program.
+ * @param {import("./model.js").Run} run @param {string} name @param {string} example
+ */
+const isPossible = (run, name, example) => {
+	const { protocol } = run.data.meta;
+
+	if (/^fault (signal|clock|disk)$/.test(name))
+		return protocol === "programs" || protocol !== "none" && run.isService();
+	return protocol !== "none" || /^fault (partition|cut)$/.test(name) || !/NODE|GROUP/.test(example);
+};
+
 /** @param {import("./model.js").Run} run */
 export const actions = run => {
 	const { status, execute } = outcome();
 	const text = h("input", { type: "text", "aria-label": "Arguments", autocomplete: "off", spellcheck: "false" });
-	const possible = COMMANDS.filter(([name, example]) =>
-		run.data.meta.protocol !== "none" || /^fault (partition|cut)$/.test(name) || !/NODE|GROUP/.test(example));
+	const possible = COMMANDS.filter(([name, example]) => isPossible(run, name, example));
 	/** @type {HTMLSelectElement} */
 	const what = h("select", { "aria-label": "Action", change: () => offer() },
 		...possible.map(([command, , help]) => h("option", { value: command }, help)));
