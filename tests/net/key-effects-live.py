@@ -281,7 +281,7 @@ for prefix, template, end in (("clients.", CLIENT % "%s,", ""),
         add("clients", f"{prefix}{kind}.", SOCKET % 'port: 80, send: "echo a\\n"',
             host=("$TARGET", "'127.0.0.$INDEX'"))
         add("clients", f"{prefix}{kind}.", SOCKET % 'send: "echo a\\n"', port=(80, 81))
-        add("clients", f"{prefix}{kind}.", SOCKET % "port: 80", send=('"echo a\\n"', '"echo b\\n"'))
+        add("clients", f"{prefix}{kind}.", SOCKET % "port: 80", send=(r'"echo a\\n"', r'"echo b\\n"'))
     add("clients", prefix + "tcp.", template % 'tcp: {@ port: 80, send: "echo a\\n"}, expect: ^a',
         end=("a", "resp"))
 add("clients", "clients.verify.", VERIFY % "@", command=("echo $VALUE", "echo"))
