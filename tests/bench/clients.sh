@@ -39,6 +39,6 @@ measure() {
 }
 
 measure 5000 10
-measure 5000 5 stall:1000:50 stall:3000:200
+measure 5000 5 stall:1000:50 stall:3000:500
 measure 100 16 stall:1000:50 stall:2000:1000 stall:4000:10000
 finish

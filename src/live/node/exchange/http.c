@@ -7,29 +7,40 @@
 #include "live/node/exchange/transport.h"
 #include "util/library.h"
 
-enum { CONNECTIONS_KEPT = 1024, HANDLES_KEPT = 256 };
+enum { POOL_SIZE = 64, HANDLES_KEPT = 256 };
 
 /* clang-format off */
 #define CURL_FUNCTIONS(F) \
 	F(curl_easy_cleanup) F(curl_easy_getinfo) F(curl_easy_init) F(curl_easy_setopt) F(curl_easy_strerror) \
 	F(curl_global_init) F(curl_multi_add_handle) F(curl_multi_assign) F(curl_multi_cleanup) \
 	F(curl_multi_info_read) F(curl_multi_init) F(curl_multi_remove_handle) F(curl_multi_setopt) \
-	F(curl_multi_socket_action) F(curl_slist_append) F(curl_slist_free_all)
+	F(curl_multi_socket_action) F(curl_share_cleanup) F(curl_share_init) F(curl_share_setopt) \
+	F(curl_slist_append) F(curl_slist_free_all)
 /* clang-format on */
 static struct {
 	CURL_FUNCTIONS(GN_FUNCTION)
 } curl;
 
-struct http {
+/* libcurl searches all connections of a multi handle for each request, which is too slow for the thousands
+ * that a stalled server accumulates. The exchanges are therefore divided among pools of POOL_SIZE. */
+struct pool {
+	struct pool *next;
 	struct gn_event_loop *loop;
 	CURLM *multi;
 	struct gn_timer timer;
+	uint32_t in_flight;
+};
+
+struct http {
+	struct pool *pools;
+	CURLSH *names;		   /* the pools' common cache of resolved names */
 	CURL *spare[HANDLES_KEPT]; /* configured handles of finished exchanges */
 	uint32_t n_spare;
 };
 
 struct http_exchange {
 	struct gn_transfer e;
+	struct pool *pool;
 	CURL *easy;
 	struct curl_slist *headers;
 	char *body;
@@ -96,12 +107,12 @@ static void finish(CURL *easy, CURLcode code)
 
 /* ---- the event loop ---- */
 
-static void act(struct http *http, curl_socket_t fd, int events)
+static void act(struct pool *pool, curl_socket_t fd, int events)
 {
 	int n;
 
-	curl.curl_multi_socket_action(http->multi, fd, events, &n);
-	for (const CURLMsg *m; (m = curl.curl_multi_info_read(http->multi, &n));)
+	curl.curl_multi_socket_action(pool->multi, fd, events, &n);
+	for (const CURLMsg *m; (m = curl.curl_multi_info_read(pool->multi, &n));)
 		finish(m->easy_handle, m->data.result);
 }
 
@@ -121,15 +132,15 @@ static void on_timer(struct gn_timer *timer)
 /* If a socket cannot be watched, its exchange times out. Returning an error would abort all exchanges. */
 static int on_socket(CURL *easy GN_UNUSED, curl_socket_t fd, int what, void *context, void *assigned)
 {
-	struct http *http = context;
+	struct pool *pool = context;
 	struct gn_descriptor *d = assigned;
 
 	if (!d && what != CURL_POLL_REMOVE && (d = malloc(sizeof(*d)))) {
-		*d = (struct gn_descriptor){ .fd = fd, .on_ready = on_ready, .context = http };
-		curl.curl_multi_assign(http->multi, fd, d);
+		*d = (struct gn_descriptor){ .fd = fd, .on_ready = on_ready, .context = pool };
+		curl.curl_multi_assign(pool->multi, fd, d);
 	}
 	if (d)
-		gn_descriptor_watch(http->loop, d,
+		gn_descriptor_watch(pool->loop, d,
 				    (what & CURL_POLL_IN ? EPOLLIN : 0) |
 					    (what & CURL_POLL_OUT ? EPOLLOUT : 0));
 	if (what == CURL_POLL_REMOVE)
@@ -139,10 +150,39 @@ static int on_socket(CURL *easy GN_UNUSED, curl_socket_t fd, int what, void *con
 
 static int on_timeout_change(CURLM *multi GN_UNUSED, long ms, void *context)
 {
-	struct http *http = context;
+	struct pool *pool = context;
 
-	gn_timer_set(http->loop, &http->timer, ms < 0 ? GN_NEVER : gn_now() + (gn_dur)ms * GN_MSEC);
+	gn_timer_set(pool->loop, &pool->timer, ms < 0 ? GN_NEVER : gn_now() + (gn_dur)ms * GN_MSEC);
 	return 0;
+}
+
+static struct pool *new_pool(struct gn_event_loop *loop)
+{
+	struct pool *pool = calloc(1, sizeof(*pool));
+
+	if (!pool || !(pool->multi = curl.curl_multi_init())) {
+		free(pool);
+		return NULL;
+	}
+	pool->loop = loop;
+	pool->timer = (struct gn_timer){ .on_expire = on_timer, .context = pool };
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_SOCKETDATA, pool);
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_TIMERFUNCTION, on_timeout_change);
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_TIMERDATA, pool);
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_MAXCONNECTS, (long)POOL_SIZE);
+	curl.curl_multi_setopt(pool->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+	return pool;
+}
+
+/* Return the first pool with room, whose connections were used most recently; or NULL if out of memory. */
+static struct pool *choose_pool(struct gn_exchanger *x)
+{
+	struct pool **pool = &((struct http *)x->state)->pools;
+
+	while (*pool && (*pool)->in_flight == POOL_SIZE)
+		pool = &(*pool)->next;
+	return *pool ? *pool : (*pool = new_pool(x->o.loop));
 }
 
 /* ---- requests ---- */
@@ -174,12 +214,13 @@ static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int
 }
 #endif
 
-static CURL *new_handle(const struct gn_exchange_plan *plan)
+static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *plan)
 {
 	CURL *c = curl.curl_easy_init();
 
 	if (!c)
 		return NULL;
+	curl.curl_easy_setopt(c, CURLOPT_SHARE, http->names);
 	curl.curl_easy_setopt(c, CURLOPT_PROXY, "");
 	curl.curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl.curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -240,8 +281,14 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	struct http_exchange *h = (struct http_exchange *)e;
 	struct http *http = e->x->state;
 
-	h->easy = http->n_spare ? http->spare[--http->n_spare] : new_handle(e->x->o.plan);
-	if (!h->easy || !set_request(h, variables) || curl.curl_multi_add_handle(http->multi, h->easy))
+	h->pool = choose_pool(e->x);
+	if (!h->pool) {
+		gn_exchange_fail_errno(e, ENOMEM);
+		return;
+	}
+	h->pool->in_flight++;
+	h->easy = http->n_spare ? http->spare[--http->n_spare] : new_handle(http, e->x->o.plan);
+	if (!h->easy || !set_request(h, variables) || curl.curl_multi_add_handle(h->pool->multi, h->easy))
 		gn_exchange_fail_errno(e, ENOMEM);
 }
 
@@ -250,8 +297,10 @@ static void stop(struct gn_transfer *e)
 	struct http_exchange *h = (struct http_exchange *)e;
 	struct http *http = e->x->state;
 
+	if (h->pool)
+		h->pool->in_flight--;
 	if (h->easy)
-		curl.curl_multi_remove_handle(http->multi, h->easy);
+		curl.curl_multi_remove_handle(h->pool->multi, h->easy);
 	if (h->easy && !e->result.outcome && http->n_spare < HANDLES_KEPT)
 		http->spare[http->n_spare++] = h->easy;
 	else
@@ -268,18 +317,11 @@ static int open_http(struct gn_exchanger *x, struct gn_err *err)
 		return r;
 	struct http *http = calloc(1, sizeof(*http));
 
-	if (!http || !(http->multi = curl.curl_multi_init())) {
+	if (!http || !(http->names = curl.curl_share_init())) {
 		free(http);
 		return gn_fail(err, -ENOMEM, "out of memory");
 	}
-	http->loop = x->o.loop;
-	http->timer = (struct gn_timer){ .on_expire = on_timer, .context = http };
-	curl.curl_multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-	curl.curl_multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-	curl.curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, on_timeout_change);
-	curl.curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
-	curl.curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT);
-	curl.curl_multi_setopt(http->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+	curl.curl_share_setopt(http->names, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
 	x->state = http;
 	return 0;
 }
@@ -290,8 +332,13 @@ static void close_http(struct gn_exchanger *x)
 
 	while (http->n_spare)
 		curl.curl_easy_cleanup(http->spare[--http->n_spare]);
-	curl.curl_multi_cleanup(http->multi);
-	gn_timer_set(http->loop, &http->timer, GN_NEVER);
+	for (struct pool *pool = http->pools, *next; pool; pool = next) {
+		next = pool->next;
+		curl.curl_multi_cleanup(pool->multi);
+		gn_timer_set(pool->loop, &pool->timer, GN_NEVER);
+		free(pool);
+	}
+	curl.curl_share_cleanup(http->names);
 	free(http);
 }
 
