@@ -22,8 +22,8 @@ bool gn_planning_has_commands(const struct gn_planning *p)
 void gn_planning_until(struct gn_planning *p)
 {
 	const struct gn_raw_topology *raw = p->raw;
-	const bool is_test = (gn_planning_has_commands(p) || raw->checks.at) && !raw->gossip.at &&
-			     !raw->events.at && !raw->duration.at && !raw->clients.n;
+	const bool is_test = (gn_planning_has_commands(p) || (raw->checks.at && !raw->clients.n)) &&
+			     !raw->gossip.at && !raw->events.at && !raw->duration.at;
 
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
