@@ -82,7 +82,8 @@ same "commands have the node's variables and no root; the nodes take turns" \
 timing same "HTTP keeps its connection" "$(outcomes reused)" ok
 same "a wrong TCP reply fails without a timeout" "$(of wrong 'outcome, detail')" "unexpected|error"
 same "a wrong status fails" "$(of status 'outcome, detail')" "unexpected|HTTP 500: error"
-same "a broken connection is a reset" "$(outcomes drop) $(said plain dropped 'count(*)')" "reset 4"
+same "a request on a broken connection is not sent again" "$(of drop 'sum(outcome = "reset")')" "$(said plain dropped 'count(*)')"
+timing same "connections broke" "$(outcomes drop)" "ok reset"
 same "a command's error is printable" "$(of fails 'outcome, detail')" "error|exit status 3: no?[31m"
 timing same "a command times out" "$(of hangs 'outcome, latency_ns >= 2e9')" "timeout|1"
 same "failover happens once" "$(of failover '(SELECT name FROM node WHERE id = target)' 'ORDER BY t_ns' | xargs -n1 | uniq | xargs)" \
@@ -173,7 +174,7 @@ kill -STOP "${pids[@]}" && sleep 0.1 && kill -CONT "${pids[@]}"
 await rows 1 'outcome = "ok" AND latency_ns > 7e7'
 kill -TERM $run
 wait $run
-same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' 'AND t_ns > 0 ORDER BY 2')" \
+same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' 'AND outcome != "ok" ORDER BY 2')" \
 	"unfinished|not sent: the limit of $((300 - 64)) requests in flight was reached unfinished|the run ended first"
 has "a client at its limit invalidates the run" "$(measure unsent)" '^invalid\|client waits in c, not sent'
 has "a stalled client is reported" "$(measure lateness_max)" '^(suspect|invalid)\|client'

@@ -18,7 +18,7 @@
  *	half		like `all`, but the connection closes after half of the reply
  *	echo TEXT	the text
  *	connections	the number of connections accepted so far
- *	drop		no reply; the connection closes, and the server prints "dropped"
+ *	drop		ok on a new connection; a reused one is closed, and the server prints "dropped"
  *	request		only over HTTP: the request itself
  *	anything else	"error", with the status 500
  */
@@ -36,7 +36,7 @@ enum { CONNECTIONS_MAX = 65536, REQUEST_MAX = 2048 };
 
 struct connection {
 	struct gn_descriptor d;
-	size_t n;
+	size_t n, served;
 	char in[REQUEST_MAX];
 };
 
@@ -55,7 +55,7 @@ struct reply {
 	bool half;
 };
 
-static struct reply answer(const char *request)
+static struct reply answer(const char *request, bool reused)
 {
 	static char line[REQUEST_MAX + 1];
 	const char *argument = request + strcspn(request, " ");
@@ -74,6 +74,8 @@ static struct reply answer(const char *request)
 		return (struct reply){ 404, "", "none\n", 0, false };
 	if (!strcmp(request, "all") || !strcmp(request, "half"))
 		return (struct reply){ 200, values.text, "end\n", values.n, *request == 'h' };
+	if (!strcmp(request, "drop") && !reused)
+		return (struct reply){ 200, "", "ok\n", 0, false };
 	if (!strcmp(request, "drop")) {
 		puts("dropped");
 		return (struct reply){ .status = 0 };
@@ -146,7 +148,7 @@ static void on_request(struct gn_descriptor *d)
 	const bool http = strstr(c->in, " /") && *c->in >= 'A' && *c->in <= 'Z';
 
 	for (size_t n; open && (n = parse(c->in, http, request));) {
-		open = send_reply(d->fd, answer(request), http);
+		open = send_reply(d->fd, answer(request, c->served++), http);
 		c->n -= n;
 		memmove(c->in, c->in + n, c->n + 1);
 	}
@@ -174,10 +176,8 @@ static void on_datagram(struct gn_descriptor *d)
 	if (recvfrom(d->fd, request, sizeof(request) - 1, 0, (struct sockaddr *)&from, &size) < 0)
 		return;
 	request[strcspn(request, "\r\n")] = '\0';
-	const struct reply r = answer(request);
+	const struct reply r = answer(request, false);
 
-	if (!r.status)
-		return;
 	snprintf(text, sizeof(text), "%.*s%s", (int)r.n, r.n ? r.text : "", r.end);
 	sendto(d->fd, text, strlen(text), 0, (struct sockaddr *)&from, size);
 }
