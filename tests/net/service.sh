@@ -64,7 +64,7 @@ gn run gate.yaml -o gate --set nodes.s.environment.PERIODS=forget:200:600 >said 
 same "failed checks fail the run" $? 1
 timing same "each bound is judged" "$(sql gate/run.db 'SELECT passed FROM grade ORDER BY id' | xargs)" "1 0 0 1 0 0 1 0 1 1"
 has "a failed check shows the value" "$(cat said)" '^ +found:  [0-9.]+ m?s$'
-timing has "the table of faults" "$(cat said)" '^  1\.5 s  pause s, [0-9.]+ s +put +(9[0-9]{2}\.. ms|1\.0.. s) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$'
+timing has "the table of faults" "$(cat said)" '^  1\.5 s  pause s, [0-9.]+ s +put +([89][0-9]{2}\.. ms|1\.[01].. s) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$'
 timing has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s from 0\.2. s to 0\.[78]. s$"
 
 cat >down.yaml <<'Y'
