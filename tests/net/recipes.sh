@@ -44,7 +44,7 @@ timing within "redis: writes are lost" "$(sql redis/run.db 'SELECT lost FROM dur
 timing same "redis: the lost writes are those of a count by hand" \
 	"$(sql redis/run.db 'SELECT value FROM lost_write' | sort | md5sum)" \
 	"$(comm -23 <(sort redis/nodes/r1/tmp/set) <(sort redis/nodes/r2/tmp/set) | md5sum)"
-timing has "redis: one master too many" "$(cat redis.said)" '^4 leaders at [0-9.]+ s for '
+timing has "redis: one master too many" "$(cat redis.said)" '^4 leaders instead of 3 at [0-9.]+ s for '
 timing within "nats: the outage is an election" "$(outage nats)" 1 18
 timing same "iot: traffic by protocol" \
 	"$(sql iot/run.db "SELECT DISTINCT service FROM traffic WHERE service IN ('MQTT', 'CoAP', 'HTTP') ORDER BY 1" | xargs)" \

@@ -510,7 +510,7 @@ int gn_study_write_report(sqlite3 *db, FILE *f, struct gn_err *err)
 	if (!e)
 		e = each(
 			r,
-			"SELECT count(*), count(DISTINCT point), count(DISTINCT period_ns), max(period_ns) FROM run",
+			"SELECT count(*), count(DISTINCT point), count(DISTINCT period_ns) * (max(counted) > 0), max(period_ns) FROM run",
 			0, runs, err);
 	origin(r);
 	if (!e)
