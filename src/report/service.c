@@ -198,8 +198,9 @@ static void print_lost_series(FILE *f, sqlite3_stmt *q)
 		fprintf(f, " from %.2f s to %.2f s\n", seconds(q, 2), seconds(q, 3));
 }
 
-static const char leadership[] = "SELECT t_ns, until_ns - t_ns, leaders, nodes, certain, expected FROM leadership"
-				 " ORDER BY leaders < expected, NOT certain, t_ns";
+static const char leadership[] =
+	"SELECT t_ns, until_ns - t_ns, leaders, nodes, certain, expected FROM leadership"
+	" ORDER BY leaders < expected, NOT certain, t_ns";
 
 static void print_leaders(FILE *f, sqlite3_stmt *q)
 {
@@ -207,7 +208,8 @@ static void print_leaders(FILE *f, sqlite3_stmt *q)
 	char text[GN_NUMBER_MAX];
 
 	if (leaders)
-		fprintf(f, "%" PRId64 " leader%s instead of %d", leaders, leaders == 1 ? "" : "s", sqlite3_column_int(q, 5));
+		fprintf(f, "%" PRId64 " leader%s instead of %d", leaders, leaders == 1 ? "" : "s",
+			sqlite3_column_int(q, 5));
 	else
 		fputs("no leader", f);
 	fprintf(f, " at %.2f s for %s%s", seconds(q, 0), duration(text, q, 1), leaders ? ": " : "");

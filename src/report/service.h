@@ -8,7 +8,8 @@
 
 #include "util/err.h"
 
-/* Print what each fault did to the service, the other outages, the lost writes, and the periods with too many or too few leaders. Print nothing if the run has neither clients nor states. */
+/* Print what each fault did to the service, the other outages, the lost writes, and the periods with too many
+ * or too few leaders. Print nothing if the run has neither clients nor states. */
 int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err);
 
 #endif
