@@ -1,8 +1,8 @@
 # Which election timeout gives etcd the shortest outage when its leader dies?
-#   gossipnet study topo/etcd-election.study.yaml        (takes about five minutes)
+#   gossipnet study topo/etcd-election.study.yaml        (takes about seven minutes)
 topology:
   include: etcd.yaml
-  duration: 12s
+  duration: 17s
 backend: live
 seeds: 5
 vary:

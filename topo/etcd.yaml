@@ -33,6 +33,4 @@ clients:
 schedule:
   - {at: 5s, kill: {state: leader}, for: 6s}
   - {at: 18s, partition: [{random: [etcd3, etcd4, etcd5], state: follower, count: 2}], for: 6s}
-checks:
-  - {max_outage: 5s}
-  - {max_lost_writes: 0}
+checks: [{max_lost_writes: 0}]

@@ -86,7 +86,7 @@ def etcd(report, arguments):
     runs = []
     for first in range(0, arguments.runs, arguments.together):
         with contextlib.ExitStack() as stack:
-            started = [stack.enter_context(recipe("etcd", f"seed={seed + 1}", "checks=[]"))
+            started = [stack.enter_context(recipe("etcd", f"seed={seed + 1}"))
                        for seed in range(first, min(first + arguments.together, arguments.runs))]
             runs += map(measure_etcd, started)
     verdicts, disk = collections.Counter(run["verdict"] for run in runs), sync_ms()

@@ -23,7 +23,7 @@ recipe redis \
 	--set 'schedule.1={at: 1s, node: r1, run: redis-cli config set cluster-allow-reads-when-down yes}' \
 	--set 'schedule.2={at: 13s, node: r1, run: redis-cli smembers 06S >/tmp/set}' \
 	--set 'schedule.3={at: 22s, node: r2, run: redis-cli -c smembers 06S >/tmp/set}' &
-recipe etcd --set 'checks=[]' &
+recipe etcd &
 wait
 recipe nats &
 recipe iot &

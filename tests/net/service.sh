@@ -113,17 +113,20 @@ copies() { # DIRECTORY RUN SQL
 		sql "$1/$i/run.db" "UPDATE meta SET value = 'valid' WHERE key = 'verdict'; ${3:-}"
 	done
 }
-copies a gate
-copies longer gate 'UPDATE outage SET until_ns = 2 * until_ns - t_ns'
-copies lossless gate 'UPDATE durability SET lost = 0'
-copies unread gate 'UPDATE durability SET lost = NULL'
+copies a gate 'UPDATE outage SET recovered = 1; UPDATE durability SET lost = 5, unverified = 0'
+copies longer a/1 'UPDATE outage SET until_ns = 2 * until_ns - t_ns'
+for side in lossless once unread; do
+	copies $side a/1 'UPDATE durability SET lost = 0'
+done
+sql once/2/run.db 'UPDATE durability SET lost = 1'
+sql unread/2/run.db 'UPDATE durability SET lost = NULL'
 has "compare lists the metrics" "$(gn compare a longer)" '^longest outage +4, 4 '
 judge() { gn compare "$1" "$2" --worse-than "$3" -q 2>&1; echo "status $?"; }
 same "equal results pass" "$(judge a a 10%)" "status 0"
 has "longer outages are worse" "$(judge a longer 10% | xargs)" 'longest outage \+100 %, downtime \+100 % status 3$'
 same "unless other metrics are named" "$(judge a longer p99=10%,errors=0%)" "status 0"
-has "lost writes are worse than none" "$(judge lossless a lost=10% | xargs)" 'lost writes infinite status 3$'
-has "unread writes cannot be judged" "$(judge a unread 10% | xargs)" 'cannot judge lost writes: .* status 1$'
+has "one lost write is worse than none" "$(judge lossless once lost=10% | xargs)" 'lost writes infinite status 3$'
+has "one run with unread writes cannot be judged" "$(judge lossless unread 10% | xargs)" 'cannot judge lost writes: .* status 1$'
 
 # ---- a study ----
 cat >stall.study.yaml <<'Y'

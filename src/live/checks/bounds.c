@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/checks/bounds.h"
 
+#include <string.h>
+
 #include "live/checks/checks.h"
 #include "report/numbers.h"
 #include "store/service/metrics.h"
@@ -43,6 +45,8 @@ static int judge(const struct gn_check *c, sqlite3 *db, struct gn_err *why, stru
 			*v.unknown ? "; " : "", v.unknown);
 	else if (*v.unknown)
 		gn_fail(why, 0, "%s", v.unknown);
+	else if (gn_run_meta(db, "ended_by", text, sizeof(text)) && !strcmp(text, "failure"))
+		gn_fail(why, 0, "cannot be judged: the run failed");
 	return 0;
 }
 

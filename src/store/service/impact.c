@@ -42,7 +42,8 @@ static int read_faults(sqlite3 *db, struct faults *ret, struct gn_err *err)
 	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
 		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
 			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->all[ret->n++] = (struct fault){ sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1),
+		ret->all[ret->n++] = (struct fault){ sqlite3_column_int64(q, 0),
+						     GN_MIN(sqlite3_column_int64(q, 1), INT64_MAX / 2),
 						     sqlite3_column_int64(q, 2) };
 	}
 	return gn_run_end(db, step, err);
@@ -176,6 +177,17 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 			     err);
 }
 
+static struct impact add_up(const struct impact *impacts, size_t n)
+{
+	struct impact sum = { 0 };
+
+	for (size_t i = 0; i < n; i++)
+		sum = (struct impact){ sum.outage + impacts[i].outage, sum.errors + impacts[i].errors,
+				       sum.masked || impacts[i].masked };
+	return sum;
+}
+
+/* The effects of faults that begin together cannot be told apart, so each of them gets the sum. */
 static int write_impacts(sqlite3 *db, const struct gn_past_client *c, const struct faults *f,
 			 struct gn_err *err)
 {
@@ -187,16 +199,19 @@ static int write_impacts(sqlite3 *db, const struct gn_past_client *c, const stru
 	struct gn_value before = periods[0].p99;
 	int r = write_outages(db, c, f, impacts, err);
 
-	for (size_t i = 0; !r && i < f->n; i++) {
-		const struct period *after = &periods[i + 1];
-		const bool known = impacts[i].outage || (after->n && !impacts[i].masked);
+	for (size_t first = 0, end; !r && first < f->n; first = end) {
+		end = begun(f, f->all[first].begin + RECORDING_DELAY);
+		const struct impact sum = add_up(impacts + first, end - first);
+		const struct period *after = &periods[end];
+		const struct gn_value outage =
+			sum.outage || (after->n && !sum.masked) ? gn_integer(sum.outage) : GN_NULL;
 
-		r = gn_db_execute(db, "INSERT INTO impact VALUES(?, ?, ?, ?, ?, ?, ?)",
-				  GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id),
-					 known ? gn_integer(impacts[i].outage) : GN_NULL,
-					 gn_integer((int64_t)after->n), gn_integer(impacts[i].errors), before,
-					 after->p99),
-				  err);
+		for (size_t i = first; !r && i < end; i++)
+			r = gn_db_execute(db, "INSERT INTO impact VALUES(?, ?, ?, ?, ?, ?, ?)",
+					  GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id), outage,
+						 gn_integer((int64_t)after->n), gn_integer(sum.errors),
+						 before, after->p99),
+					  err);
 		if (after->n)
 			before = after->p99;
 	}

@@ -17,7 +17,9 @@ const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_METRICS] 
 #define OF_CLIENT   " JOIN client AS c ON c.id = client WHERE ?1 IS NULL OR c.name = ?1"
 #define UNRECOVERED "'an outage had not ended when its client stopped'"
 #define IDLE	    "CASE WHEN requests = 0 THEN 'a client finished no request' END"
-#define UNANSWERED  "CASE WHEN requests = errors THEN 'a client had no successful request' END"
+#define UNANSWERED                                                              \
+	"CASE WHEN requests = errors THEN 'a client had no successful request'" \
+	" WHEN client IN (SELECT client FROM outage WHERE NOT recovered) THEN " UNRECOVERED " END"
 
 /* Each query takes a name. It returns rows of a value and, if that value is a lower bound, the reason. */
 static const char *const queries[GN_SERVICE_METRICS] = {

@@ -9,6 +9,9 @@
 /* By default, a shorter pause without errors is latency. A busy machine causes such pauses by itself. */
 #define SHORTEST_STALL ((int64_t)(25 * GN_MSEC))
 
+/* The first request also waits for ARP and for the handshakes of TCP and TLS. */
+enum { SETUP_ROUND_TRIPS = 4 };
+
 struct reply {
 	int64_t t;
 	size_t request;
@@ -17,9 +20,9 @@ struct reply {
 struct search {
 	const struct gn_past_client *c;
 	struct gn_client_outages *found;
-	int64_t stall;
-	size_t next;	    /* the request after the newest one that has been answered */
-	int64_t last_reply; /* valid if next > 0 */
+	int64_t stall, fastest; /* the shortest outage without errors; the lowest latency, or 0 */
+	size_t next;		/* the request after the newest one that has been answered */
+	int64_t last_reply;	/* valid if next > 0 */
 };
 
 static int compare_replies(const void *a, const void *b)
@@ -36,7 +39,7 @@ static int64_t due(const struct search *s)
 {
 	const struct gn_past_request *next = &s->c->requests[s->next];
 
-	return s->next ? s->last_reply + next->sent - next[-1].sent : next->sent;
+	return s->next ? s->last_reply + next->sent - next[-1].sent : next->sent + s->fastest;
 }
 
 /* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
@@ -46,8 +49,7 @@ static int add_if_outage(struct search *s, int64_t end, size_t after, bool recov
 
 	for (size_t i = o.first; i < o.after; i++)
 		o.errors += s->c->requests[i].outcome == GN_PAST_FAILED;
-	/* The first reply also waits for a connection, so no time is known at which it was due. */
-	const bool stalled = s->next && o.end - o.begin >= s->stall;
+	const bool stalled = o.end - o.begin >= s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
 
 	if (o.end <= o.begin || !(o.errors || stalled))
 		return 0;
@@ -66,33 +68,24 @@ static int64_t end_of_observation(const struct search *s)
 	       (s->c->interval ? s->c->interval : last->ended - last->sent);
 }
 
-/* Return the length from which a pause without errors is an outage, or -ENOMEM. */
-static int64_t shortest_stall(const struct gn_past_client *c)
-{
-	if (c->stall > 0)
-		return c->stall;
-	GN_CLEANUP(gn_free_p) int64_t *latencies = malloc((c->n + 1) * sizeof(*latencies));
-
-	if (!latencies)
-		return -ENOMEM;
-	const size_t n = gn_sorted_latencies(c->requests, c->n, latencies);
-	const int64_t median = n ? gn_percentile(latencies, n, GN_P50) : 0;
-
-	return GN_MAX(GN_MAX(c->interval, median), SHORTEST_STALL);
-}
-
 int gn_client_outages_find(const struct gn_past_client *c, struct gn_client_outages *ret)
 {
 	GN_CLEANUP(gn_free_p) struct reply *replies = malloc((c->n + 1) * sizeof(*replies));
-	struct search s = { .c = c, .found = ret, .stall = shortest_stall(c) };
+	struct search s = { .c = c, .found = ret };
 	size_t n = 0;
 	int r = 0;
 
-	if (!replies || s.stall < 0)
+	if (!replies)
 		return -ENOMEM;
-	for (size_t i = 0; i < c->n; i++)
-		if (c->requests[i].outcome == GN_PAST_OK)
-			replies[n++] = (struct reply){ c->requests[i].ended, i };
+	for (size_t i = 0; i < c->n; i++) {
+		const int64_t latency = c->requests[i].ended - c->requests[i].sent;
+
+		if (c->requests[i].outcome != GN_PAST_OK)
+			continue;
+		s.fastest = n ? GN_MIN(s.fastest, latency) : latency;
+		replies[n++] = (struct reply){ c->requests[i].ended, i };
+	}
+	s.stall = c->stall > 0 ? c->stall : GN_MAX(GN_MAX(c->interval, s.fastest), SHORTEST_STALL);
 	qsort(replies, n, sizeof(*replies), compare_replies);
 	for (size_t i = 0; !r && i < n && s.next < c->n; i++) {
 		r = add_if_outage(&s, replies[i].t, replies[i].request, true);

@@ -46,9 +46,9 @@ struct runs {
 	/* For the i-th event of every run, the time after its publication for which all runs observed it.
 	 * Cutting both results off at the same time keeps equal results equal. */
 	int64_t *horizons;
-	int64_t common_end;			 /* the time until which all runs were observed */
-	bool unsettled;				 /* the coverage of some run changed after the horizons */
-	const char *unknown[GN_SERVICE_METRICS]; /* as in struct gn_cost_change */
+	int64_t common_end;			    /* the time until which all runs were observed */
+	bool unsettled;				    /* the coverage of some run changed after the horizons */
+	const char *unknown[2][GN_SERVICE_METRICS]; /* as in struct gn_cost_change */
 	double *scratch[2]; /* each has room for all runs, and for the events or departures of any run */
 };
 
@@ -210,7 +210,7 @@ static void measure_service(struct runs *s, struct run *run)
 		set_exact(run, GN_COST_SERVICE + i, v->value);
 		if (*v->unknown) {
 			run->high[GN_COST_SERVICE + i] = INFINITY;
-			s->unknown[i] = v->unknown;
+			s->unknown[run->side][i] = v->unknown;
 		}
 	}
 }
@@ -339,6 +339,18 @@ static bool is_unreached(const struct runs *s, size_t cost)
 	return detection ? !compare_lengths(s, cost) : !s->unsettled;
 }
 
+/* If A never lost a write, a loss in a single run of B is a regression, although it moves no median. */
+static void find_first_loss(const struct runs *s, size_t cost, struct gn_cost_change *c)
+{
+	const double a = gn_mean(s->scratch[0], collect(s, 0, cost, LOW)).mean;
+	const double b = gn_mean(s->scratch[1], collect(s, 1, cost, LOW)).mean;
+
+	if (a > 0 || b == 0 || c->unknown[0])
+		return;
+	c->b = b;
+	c->ratio = c->most = (struct gn_interval){ INFINITY, INFINITY, INFINITY };
+}
+
 static int find_change(const struct runs *s, size_t cost, struct gn_cost_change *c)
 {
 	const bool traffic = cost == GN_COST_DATAGRAMS || cost == GN_COST_BYTES;
@@ -351,7 +363,8 @@ static int find_change(const struct runs *s, size_t cost, struct gn_cost_change 
 	if (cost >= GN_COST_SERVICE && cost < GN_COST_COVERAGE) {
 		c->title = gn_service_metric_kinds[cost - GN_COST_SERVICE].title;
 		c->is_time = gn_service_metric_kinds[cost - GN_COST_SERVICE].is_time;
-		c->unknown = s->unknown[cost - GN_COST_SERVICE];
+		for (int k = 0; k < 2; k++)
+			c->unknown[k] = s->unknown[k][cost - GN_COST_SERVICE];
 	}
 	if (!c->n_a || !c->n_b)
 		return 0;
@@ -362,6 +375,8 @@ static int find_change(const struct runs *s, size_t cost, struct gn_cost_change 
 	if (ratio_of(s, cost, HIGH, LOW, &c->ratio) || ratio_of(s, cost, LOW, HIGH, &c->most) ||
 	    (traffic && bound_traffic(s, cost, c)))
 		return -ENOMEM;
+	if (cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES)
+		find_first_loss(s, cost, c);
 	c->bounded = c->ratio.value != c->most.value || c->ratio.low != c->most.low ||
 		     c->ratio.high != c->most.high;
 	c->unreached = is_unreached(s, cost);

@@ -121,6 +121,8 @@ enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change changes[GN_COST
 		return judge_fall(c, limit);
 	if (exceeds(&c->ratio, limit))
 		return GN_COST_WORSE;
+	if (c->unknown[1])
+		return GN_COST_UNJUDGED;
 	if (c->unreached && !l->of[cost])
 		return GN_COST_UNREACHED;
 	return c->bounded && (isinf(c->most.value) || exceeds(&c->most, limit)) ? GN_COST_UNJUDGED
@@ -225,8 +227,8 @@ static int cannot_judge(const struct gn_cost_change *c, struct gn_err *err)
 					: "neither result has a value for it");
 	if (c->falls)
 		why = "its mean fell by more than the limit, but the runs vary too much; compare more runs";
-	else if (c->unknown)
-		why = c->unknown;
+	else if (c->unknown[0] || c->unknown[1])
+		why = c->unknown[c->unknown[1] != NULL];
 	else if (c->is_time)
 		why = "too many runs ended before reaching it; use a longer duration, or name other metrics";
 	return gn_fail(err, -ENODATA, "--worse-than cannot judge %s: %s", c->title, why);

@@ -54,7 +54,8 @@ struct gn_cost_change {
 	 * known to lie between @ratio and @most. */
 	struct gn_interval ratio, most;
 	bool bounded;
-	const char *unknown; /* NULL, or why a value of the service is only a lower bound */
+	/* For A and B: NULL, or why some run has only a lower bound for a metric of the service. */
+	const char *unknown[2];
 };
 
 /* Measure every metric in the runs of both results, except for the runs that have a flaw. Return: 0;

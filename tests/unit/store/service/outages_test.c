@@ -55,13 +55,14 @@ static void length_is_right_within_one_interval(void **state GN_UNUSED)
 
 		m.latency = between(&r, MS / 10, 200 * MS);
 		m.timeout = between(&r, 300 * MS, 3000 * MS);
-		m.from = between(&r, 1000 * MS, 2000 * MS);
+		m.from = i % 10 ? between(&r, 1000 * MS, 2000 * MS) : m.latency / 2;
 		/* Errors reveal any outage that a request meets; a stall must exceed the default threshold.
 		 */
 		const int64_t shortest =
 			m.interval + (m.behavior == STALLS ? GN_MAX(m.interval, m.latency) + 25 * MS : 0);
 
-		m.until = m.from + shortest + between(&r, 0, i % 2 ? 100 * MS : 10000 * MS);
+		m.until = m.from + shortest + (i % 10 ? 0 : 4 * m.latency) +
+			  between(&r, 0, i % 2 ? 100 * MS : 10000 * MS);
 		for (; (int64_t)c.n * m.interval < m.until + 15000 * MS; c.n++)
 			requests[c.n] = request_at(&m, (int64_t)c.n * m.interval);
 		assert_int_equal(gn_client_outages_find(&c, &found), 0);
@@ -118,7 +119,7 @@ static void outages_belong_to_the_latest_change(void **state GN_UNUSED)
 		"(10000, 20000), (30000, 35000)");
 
 	assert_rows(db, OUTAGE, "outage",
-		    "0-301 r1 e3 f; 10102-11102 r1 e10 f1; 21003-21103 r1 e1 f1; 31004-31104 r1 e1 f2; "
+		    "1-301 r1 e3 f; 10102-11102 r1 e10 f1; 21003-21103 r1 e1 f1; 31004-31104 r1 e1 f2; "
 		    "46005-46105 r1 e1 f; 59006-60006 r0 e10 f");
 	assert_rows(db, IMPACT, "impact", "1100 e11 1>3; 100 e1 3>6");
 	assert_rows(db, "'%d %d', requests, errors", "client_total", "600 26");
@@ -130,6 +131,14 @@ static void a_fault_during_an_outage_has_no_known_outage(void **state GN_UNUSED)
 	sqlite3 *db = make_run("t BETWEEN 10000 AND 14900", "(9990, NULL), (12000, 13000), (40000, 40000)");
 
 	assert_rows(db, IMPACT, "impact", "5001 e50 1>0;  e0 0>4; 0 e0 4>6");
+	sqlite3_close(db);
+}
+
+static void simultaneous_faults_share_their_effect(void **state GN_UNUSED)
+{
+	sqlite3 *db = make_run("t BETWEEN 10000 AND 11900", "(9990, 12000), (9991, 10100)");
+
+	assert_rows(db, IMPACT, "impact", "2001 e20 1>6; 2001 e20 1>6");
 	sqlite3_close(db);
 }
 
@@ -153,7 +162,7 @@ static void metrics_say_when_they_are_lower_bounds(void **state GN_UNUSED)
 	assert_int_equal(gn_service_measure(db, GN_SERVICE_ERROR_RATE, NULL, &v, NULL), 0);
 	assert_true(v.value == 25.0 / 600 && !*v.unknown);
 	assert_int_equal(gn_service_latency(db, NULL, 250000, &v, NULL), 0);
-	assert_true(v.value == 2 * MS && !*v.unknown);
+	assert_true(v.value == 2 * MS && *v.unknown);
 	assert_int_equal(gn_service_measure(db, GN_SERVICE_P99, "other", &v, NULL), 0);
 	assert_true(isnan(v.value));
 	assert_int_equal(gn_service_measure(db, GN_SERVICE_LOST_WRITES, NULL, &v, NULL), 0);
@@ -173,6 +182,7 @@ int main(void)
 		cmocka_unit_test(length_is_right_within_one_interval),
 		cmocka_unit_test(outages_belong_to_the_latest_change),
 		cmocka_unit_test(a_fault_during_an_outage_has_no_known_outage),
+		cmocka_unit_test(simultaneous_faults_share_their_effect),
 		cmocka_unit_test(a_new_fault_wins_over_one_that_ends),
 		cmocka_unit_test(metrics_say_when_they_are_lower_bounds),
 	};
