@@ -2,7 +2,7 @@
 #   gossipnet study topo/etcd-election.study.yaml        (takes about seven minutes)
 topology:
   include: etcd.yaml
-  duration: 17s
+  duration: 19s
 backend: live
 seeds: 5
 vary:
