@@ -37,7 +37,7 @@ own_share() {
 	before=$(own_cpu $!)
 	sleep 10
 	echo "$before $(own_cpu $!)" | awk '{ printf "%.2f\n", 100 * ($3 - $1) / ($4 - $2) }'
-	kill -INT $! && wait $!
+	kill -TERM $! && wait $!
 }
 # send_cost [OPTION...]: print the CPU time in ns that a datagram costs its sender, in whose system call the
 # kernel also fills the packet ring.
@@ -86,7 +86,7 @@ compare() {
 
 part_gossip() {
 	lan large 15s "count: 1000" "delay: 10ms"
-	echo "gossip: {period: 200ms}" >>large.yaml
+	echo "gossip: {period: 1s}" >>large.yaml
 	compare "1000 gossiping nodes" large "SELECT group_concat(key || ' ' || value, ', ') || ', rows of traffic ' ||
 		(SELECT count(*) FROM traffic) FROM meta
 		WHERE key IN ('verdict', 'timer_lateness_p99_ns', 'resource_interval_max_ns') OR key LIKE 'traffic%'"

@@ -225,7 +225,7 @@ echo "{duration: 100s, nodes: [{name: n, count: 2, command: sleep 999}], links: 
 ./gossipnet run long.yaml --no-report -o long >long.out 2>&1 &
 wait_for_start $!
 kill -KILL "$(pgrep -P $! sampler)"
-kill -INT $!
+kill -TERM $!
 wait $!
 has "a run outlives its sampler and says so" "$(cat long.out)" 'warning: resources and traffic are incomplete'
 
