@@ -59,7 +59,7 @@ const totalOf = (cell, column) => sum(cell.map(c => c.row), column);
 /** @param {Matrix} matrix @param {number} room the available width */
 const geometry = ({ names, senders }, room) => {
 	const label = Math.min(Math.max(...names.map(name => name.length)) * CHAR_WIDTH, 100, room / 4);
-	const left = label + 10, width = Math.min((room - left) / names.length, 100);
+	const left = Math.max(label + 10, 52), width = Math.min((room - left) / names.length, 100);
 	const height = Math.min(width, 30, 640 / senders);
 	const upright = label + 4 <= width;
 
