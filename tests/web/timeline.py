@@ -83,7 +83,7 @@ def panels(page):
     has("and names the fault", page.one(".tooltip").text, "kill db1 (leader)")
     states = tooltip(page, "states", 20)
     same("it lists the states", [states[f"db{n}"] for n in (1, 2, 3)], ["unknown", "leader", "follower"])
-    same("two leaders are marked", tooltip(page, "states", 31.5).get("2 leaders, 1.000 s"), "db2, db4")
+    same("two leaders are marked", tooltip(page, "states", 31.5).get("2 leaders for 1.000 s"), "db2, db4")
     same("CPU time becomes a rate", tooltip(page, "resources", 20.5)["db2"], "12 %")
     page.one("#timeline > .controls input").send_keys("db2 db4")
     same("the filter leaves the named nodes", page.texts(".states .margin"), ["leaders", "db2", "db4"])

@@ -21,7 +21,7 @@ const LEGEND_MAX = 8, LISTED_MAX = 8;
 
 /** @param {Row} period a row of the table `leadership` */
 export const leaders = ({ leaders: n, expected, certain }) =>
-	`${certain ? "" : "possibly "}${n ? plural(n, "leader") : "no leader"}${expected > 1 ? `, not ${expected}` : ""}`;
+	`${certain ? "" : "possibly "}${n ? plural(n, "leader") : "no leader"}${expected > 1 ? ` instead of ${expected}` : ""}`;
 
 /**
  * Return the visible periods between the changes of a node.
@@ -91,7 +91,7 @@ const census = (run, history, nodes, t) => {
  */
 const statePanel = (run, scale, name, history, nodes) => {
 	const abnormal = run.data.leadership.filter(p => p.name === name).map(p => ({
-		from: p.t_ns, to: p.until_ns, text: `${leaders(p)}, ${duration(p.until_ns - p.t_ns)}`, nodes: p.nodes,
+		from: p.t_ns, to: p.until_ns, text: `${leaders(p)} for ${duration(p.until_ns - p.t_ns)}`, nodes: p.nodes,
 		kind: `${p.leaders > p.expected ? "outage" : "leaderless"}${p.certain ? "" : " uncertain"}`,
 	}));
 	const top = abnormal.length ? LANE + 2 : 2, values = [...history.colors];
