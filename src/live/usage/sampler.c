@@ -18,9 +18,9 @@
 #include "util/privileges.h"
 
 #define SAMPLER_USER UINT32_C(0x0ffdfffd) /* added to GN_NODE_UID */
-/* The sampler outranks the nodes, so it works in short slices that do not delay their timers. */
+/* The sampler outranks the nodes, so it works in short slices and leaves them most of its CPU meanwhile. */
 #define SLICE	     (500 * GN_USEC)
-#define SLICE_PAUSE  (100 * GN_USEC)
+#define SLICE_PAUSE  (2 * SLICE)
 #define FAULT_MARGIN (10 * GN_MSEC)  /* between the end of a reading and the fault that it anticipates */
 #define MARK_TIMEOUT (500 * GN_MSEC) /* for the packets before a mark to become readable */
 
@@ -276,7 +276,7 @@ static gn_dur choose_interval(const struct sampler *s)
 static gn_time anticipation(const struct sampler *s)
 {
 	const gn_time fault = s->m->next_fault;
-	const gn_dur lead = FAULT_MARGIN + 2 * sample_cost(s);
+	const gn_dur lead = FAULT_MARGIN + 4 * sample_cost(s);
 
 	if (fault == GN_NEVER || fault < s->anticipated + 2 * lead + 4 * COST_FACTOR * sample_cost(s))
 		return GN_NEVER;
