@@ -41,7 +41,8 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 %/src/remote/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
 
 # The library that clock faults preload into programs. It is embedded in the executable, and built without
-# sanitizers because it runs in other programs.
+# sanitizers or the user's flags because it runs in other programs. The digest keeps a compiler cache from
+# reusing an old image, and link-time optimization would hide the symbols that embedded.c defines.
 CLOCK_DISK := src/live/node/clock_disk
 EXCLUDED += $(CLOCK_DISK)/preload.c
 PRELOAD := build/preload/$(notdir $(lastword $(CC))).so
@@ -49,11 +50,12 @@ $(PRELOAD): $(CLOCK_DISK)/preload.c $(CLOCK_DISK)/settings.h src/util/time.h
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) -std=gnu11 -D_GNU_SOURCE -Isrc -O2 $(WARN) $(if $(WERROR),-Werror) -shared -fPIC -s \
-		-o $@.$$$$ $< -ldl && mv $@.$$$$ $@
+		-fstack-protector-strong -Wl,-z,relro,-z,now -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
 build/%/$(CLOCK_DISK)/embedded.o: $(CLOCK_DISK)/embedded.c $(PRELOAD)
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(CC) $(FLAGS) -DGN_PRELOAD='"$(PRELOAD)"' -c -o $@ $<
+	$(Q)$(CC) $(FLAGS) -fno-lto -DGN_PRELOAD='"$(PRELOAD)"' \
+		-DGN_PRELOAD_DIGEST=$$(sha256sum <$(PRELOAD) | cut -c1-12) -c -o $@ $<
 
 required-libraries:
 	$(if $(MISSING_REQUIRED),$(error development files are missing for these libraries: $(MISSING_REQUIRED); \
