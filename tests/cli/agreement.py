@@ -85,6 +85,9 @@ expect("the minority's leader is a second leader, but does not prevent agreement
        ([("agreed", 10, "n3")], [(20, 55, 2, "n1, n3", 1)]))
 expect("a majority without a leader agrees when the partition heals", derive(ROLES, SPLIT)[0],
        [("agreed", 40, "n1")])
+expect("a power loss on the path divides the cluster",
+       derive(ROLES + at(20, "candidate", 4, 5), [(10, None, "power-off", [(7, None)])])[0],
+       [("unchanged", None, "n1")])
 expect("polling can explain a short overlap",
        derive(ROLES + at(20, "leader", 3, within=4) + at(22, "follower", 1, within=4), [], kind="http")[1],
        [(20, 22, 2, "n1, n3", 0)])

@@ -11,9 +11,11 @@ struct pair_list {
 	size_t n, cap;
 };
 
+enum network_fault_kind { HAS_SIDES, LINK_DOWN, POWER_OFF };
+
 struct network_fault {
 	int64_t t, until;
-	bool is_down;		/* otherwise a partition or a cut */
+	enum network_fault_kind kind;
 	struct pair_list nodes; /* side and node, in that order */
 };
 
@@ -74,8 +76,11 @@ static void mark_links(struct gn_largest_part *p, const struct network_fault *f)
 	memset(p->marked, 0, p->n_ids);
 	for (size_t i = 0; i < f->nodes.n; i++)
 		p->marked[f->nodes.items[i].b] = true;
-	for (size_t i = 0; i < p->links.n; i++)
-		p->link_is_down[i] |= p->marked[p->links.items[i].a] && p->marked[p->links.items[i].b];
+	for (size_t i = 0; i < p->links.n; i++) {
+		const bool a = p->marked[p->links.items[i].a], b = p->marked[p->links.items[i].b];
+
+		p->link_is_down[i] |= f->kind == POWER_OFF ? a || b : a && b;
+	}
 }
 
 static int64_t root_of(struct gn_largest_part *p, int64_t id)
@@ -122,11 +127,11 @@ void gn_largest_part_before(struct gn_largest_part *p, int64_t t, bool *ret)
 
 		if (f->until < t)
 			continue;
-		any_down |= f->is_down;
-		if (f->is_down)
-			mark_links(p, f);
-		else
+		any_down |= f->kind != HAS_SIDES;
+		if (f->kind == HAS_SIDES)
 			apply_sides(p, f);
+		else
+			mark_links(p, f);
 	}
 	if (any_down)
 		keep_largest_component(p);
@@ -144,17 +149,21 @@ static int add_pair(struct pair_list *l, int64_t a, int64_t b, struct gn_err *er
 	return 0;
 }
 
+/* The fourth column is an enum network_fault_kind. A power loss divides the network only if the node has
+ * several links. */
+static const char faults_sql[] =
+	"SELECT id, t_ns, ifnull(until_ns, ?2), CASE what WHEN 'down' THEN 1 WHEN 'power-off' THEN 2 ELSE 0 END,"
+	" side, CAST(node AS INTEGER) AS v FROM fault_node JOIN fault ON id = fault"
+	" WHERE (what = 'down' OR (what IN ('partition', 'cut') AND side IS NOT NULL)"
+	" OR (what = 'power-off' AND v IN (SELECT src FROM link GROUP BY src HAVING count(*) > 1)))"
+	" AND v BETWEEN 1 AND ?1 ORDER BY t_ns, id, side, v";
+
 static int read_faults(sqlite3 *db, struct gn_largest_part *p, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int step = SQLITE_DONE;
-	int r = gn_db_select(
-		db,
-		"SELECT id, t_ns, ifnull(until_ns, ?2), what = 'down', side, CAST(node AS INTEGER) AS v"
-		" FROM fault_node JOIN fault ON id = fault"
-		" WHERE (what = 'down' OR (what IN ('partition', 'cut') AND side IS NOT NULL))"
-		" AND v BETWEEN 1 AND ?1 ORDER BY t_ns, id, side, v",
-		GN_ROW(gn_integer((int64_t)p->n_ids - 1), gn_integer(INT64_MAX)), &q, err);
+	int r = gn_db_select(db, faults_sql, GN_ROW(gn_integer((int64_t)p->n_ids - 1), gn_integer(INT64_MAX)),
+			     &q, err);
 
 	for (int64_t id = 0; !r && (step = sqlite3_step(q)) == SQLITE_ROW; id = sqlite3_column_int64(q, 0)) {
 		if (gn_grow(&p->faults, p->n, &p->cap, sizeof(*p->faults)))
@@ -162,7 +171,7 @@ static int read_faults(sqlite3 *db, struct gn_largest_part *p, struct gn_err *er
 		if (!p->n || id != sqlite3_column_int64(q, 0))
 			p->faults[p->n++] = (struct network_fault){ .t = sqlite3_column_int64(q, 1),
 								    .until = sqlite3_column_int64(q, 2),
-								    .is_down = sqlite3_column_int(q, 3) };
+								    .kind = sqlite3_column_int(q, 3) };
 		r = add_pair(&p->faults[p->n - 1].nodes, sqlite3_column_int64(q, 4),
 			     sqlite3_column_int64(q, 5), err);
 	}
@@ -176,7 +185,7 @@ static int read_links(sqlite3 *db, struct gn_largest_part *p, struct gn_err *err
 	int r = gn_db_select(
 		db,
 		"SELECT src, dst FROM link WHERE 1 <= src AND src < dst AND dst <= ? AND blocked IS NOT 1"
-		" AND EXISTS (SELECT 1 FROM fault WHERE what = 'down')",
+		" AND EXISTS (SELECT 1 FROM fault WHERE what IN ('down', 'power-off'))",
 		GN_ROW(gn_integer((int64_t)p->n_ids - 1)), &q, err);
 
 	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Determines which nodes can be expected to agree at a given time: those that are running and that the
- * partitions, cuts and downed links of that time leave in the largest part. */
+ * partitions, cuts, downed links and power losses of that time leave in the largest part. */
 #ifndef GN_STORE_SERVICE_LARGEST_PART_H
 #define GN_STORE_SERVICE_LARGEST_PART_H
 
