@@ -81,20 +81,25 @@ static void plan_values(struct gn_planning *p, const struct gn_raw_node_state *s
 	ret->leaders = is_role ? (uint32_t)s->leaders.number : 0;
 }
 
+static const struct gn_raw_node_state *find_state(const struct gn_raw_node *n, const char *name)
+{
+	const struct gn_raw_node_state *states = n->state.items;
+
+	for (uint32_t i = 0; states && i < n->state.n; i++)
+		if (!states[i].raw.bad && !strcmp(states[i].name.text, name))
+			return &states[i];
+	return NULL;
+}
+
 /* Compare the state @s of the entry @n with the first state of the same name in the file. */
-static void check_namesake(struct gn_planning *p, const struct gn_raw_node *n,
-			   const struct gn_raw_node_state *s)
+static void check_same_name(struct gn_planning *p, const struct gn_raw_node *n,
+			    const struct gn_raw_node_state *s)
 {
 	const struct gn_raw_node *other = p->raw->nodes.items;
-	const struct gn_raw_node_state *first = NULL;
+	const struct gn_raw_node_state *first;
 
-	for (; !first; other += !first) {
-		const struct gn_raw_node_state *states = other->state.items;
-
-		for (uint32_t i = 0; !first && states && i < other->state.n; i++)
-			if (!states[i].raw.bad && !strcmp(states[i].name.text, s->name.text))
-				first = &states[i];
-	}
+	while (!(first = find_state(other, s->name.text))) /* ends at @n at the latest */
+		other++;
 	if (first == s || other->raw.bad)
 		return;
 	if (other == n)
@@ -149,7 +154,7 @@ static int plan_entry(struct gn_planning *p, const struct gn_raw_node *n, struct
 	for (uint32_t i = 0; !r && i < n->state.n; i++) {
 		if (written[i].raw.bad)
 			continue;
-		check_namesake(p, n, &written[i]);
+		check_same_name(p, n, &written[i]);
 		r = plan_state(p, &written[i], &states[ret->n_states++]);
 	}
 	return r;

@@ -247,9 +247,9 @@ int gn_planning_variables(struct gn_planning *p)
 	for (uint32_t i = 0; i < p->t.n_commands; i++) {
 		const struct gn_command_plan *c = &p->t.commands[i];
 
-		for (uint32_t k = 0;
-		     k < c->n_nodes && !warn_of_missing_list(p, c->nodes[k], c->command_text);)
-			k++;
+		for (uint32_t k = 0; k < c->n_nodes; k++)
+			if (warn_of_missing_list(p, c->nodes[k], c->command_text))
+				break;
 	}
 	return r;
 }
