@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Tests `state:` and the group variables with scripted programs. The steps of the schedule wait for files
+# Tests `state:` and the group variables with scripted programs. The steps of the schedule wait for states
 # or polls. Arguments are passed to `gossipnet run`.
 . "$(dirname "$0")/../lib.sh"
 need_live
@@ -15,11 +15,13 @@ lines() { sql "$1/run.db" "SELECT line FROM output JOIN node ON id = node WHERE 
 
 # ---- states ----
 
-# The program prints what is written to a FIFO, and exits on "crash". The poll counts its own runs.
+# The program prints what is written to a FIFO, and exits on "crash". The poll counts its own runs, and
+# reads the file "reply" until the node has its own.
 cat >await-polls <<'Y'
 : >/tmp/polls
 until test "$(wc -l </tmp/polls)" -ge 3; do sleep 0.02; done
 Y
+printf 'x\r\nview:1 a\r\n' >reply
 cat >states.yaml <<'Y'
 until: done
 nodes:
@@ -28,54 +30,49 @@ nodes:
     command: |
       rm -f /tmp/say; mkfifo /tmp/say; exec 3<>/tmp/say
       test -e /tmp/ran || { test $INDEX = 1 && echo role master || echo role replica; }
-      echo up; sleep 0.1; touch /tmp/ran
-      while read -r line <&3; do test "$line" != crash || exit 1; echo "$line"; sleep 0.1; touch /tmp/said; done
+      touch /tmp/ran; echo up
+      while read -r line <&3; do test "$line" != crash || exit 1; echo "$line"; done
     restart: on-failure
-    ready: {output: ^up}
+    ready: {output: ^up, timeout: 60s}
     state: {name: role, output: 'role (\w+)', rename: {master: leader}}
   - name: polled
-    command: printf 'x\r\nview:1 a\r\n' >/tmp/reply; echo up; exec sleep 999
-    ready: {output: ^up}
+    command: exec sleep 999
     state:
-      - {name: view, command: echo >>/tmp/polls; cat /tmp/reply, match: '^view:(\d) (\w)$', as: $2$1,
+      - {name: view, command: echo >>/tmp/polls; cat $(ls /tmp/reply || echo reply), match: '^view:(\d) (\w)$', as: $2$1,
          every: 20ms, timeout: 60s}
       - {name: hangs, command: sleep 999, timeout: 20ms}
-      - {name: other, command: [echo, no], match: yes, otherwise: neither}
+      - {name: other, command: [echo, no], match: yes, otherwise: neither, timeout: 60s}
   - name: flood
     command: seq -f v%0250g 6000; printf 'v\033[2J\377<b>%0300d\n' 0; echo up; exec sleep 999
     ready: {output: ^up, timeout: 60s}
     state: [{name: last, output: '^v(.*)'}, {name: silent, output: ^never}]
-  - {name: late, command: echo hi; sleep 0.1; touch /tmp/said; exec sleep 999, start: 10ms, state: {name: late, output: hi}}
+  - {name: late, command: echo hi; exec sleep 999, start: 10ms, state: {name: late, output: hi}}
   - {name: lan, kind: switch}
 links: [{between: [n, lan]}, {between: [polled, lan]}, {between: [flood, lan]}, {between: [late, lan]}]
 schedule:
-  - {node: late, run: rm /tmp/said, within: 60s}
-  - {node: n, run: test -e /tmp/ran, within: 60s}
+  - {node: {state: hi, within: 60s}, run: "true"}
   - {pause: n1}
-  - {node: n2, run: echo role master >/tmp/say}
-  - {node: n2, run: rm /tmp/said, within: 60s}
-  - {node: n2, run: echo role master >/tmp/say}
-  - {node: n2, run: rm /tmp/said, within: 60s}
+  - {node: n2, run: echo role master >/tmp/say; echo role master >/tmp/say}
+  - {node: {state: leader, within: 60s}, run: "true"}
+  - {sleep: 100ms} # the end of a fault within 50 ms of its start is no checkpoint for agreement
   - {resume: n1}
-  - {node: n1, run: sleep 0.1}
+  - {node: {random: n1, state: leader, within: 60s}, run: "true"}
   - {node: n1, run: echo role replica >/tmp/say}
-  - {node: n1, run: rm /tmp/said, within: 60s}
   - {node: n1, run: rm /tmp/ran; echo crash >/tmp/say}
   - {node: n1, run: test -e /tmp/ran, within: 60s}
-  - {sleep: 100ms}
+  - {node: {random: n1, state: leader, within: 60s}, run: "true"}
   - {kill: n2}
   - {node: polled, run: sh await-polls}
   - {node: polled, run: echo nonsense >/tmp/new; mv /tmp/new /tmp/reply}
   - {node: polled, run: sh await-polls}
-  - {node: polled, run: rm /tmp/reply}
+  - {node: polled, run: ln -s / /tmp/new; mv -T /tmp/new /tmp/reply}
   - {node: polled, run: sh await-polls}
-  - {node: polled, run: echo view:2 b >/tmp/new; mv /tmp/new /tmp/reply}
+  - {node: polled, run: echo view:2 b >/tmp/new; mv -T /tmp/new /tmp/reply}
   - {node: polled, run: sh await-polls}
   - {node: n2, run: rm /tmp/ran}
   - {restart: n2}
-  - {node: n2, run: test -e /tmp/ran, within: 60s}
-  - {node: n2, run: echo >/tmp/say}
-  - {node: n2, run: rm /tmp/said, within: 60s}
+  - {node: {random: n2, state: replica, within: 60s}, run: "true"}
+  - {node: {state: neither, within: 60s}, run: "true"}
 Y
 printed=$(gn run states.yaml --no-report -o s "$@" 2>&1)
 completed states $?
@@ -115,11 +112,11 @@ nodes:
       OTHERS: {each: $NAME, of: [b, a2]}
     files: {/tmp/file: template}
     command: echo "$GROUP_SIZE|$GROUP_NAMES|$GROUP_IPS|$PEERS|$OTHERS"; cat /tmp/file; exec sleep 999
-    ready: {output: GROUP}
+    ready: {output: GROUP, timeout: 60s}
   - name: own
     environment: {GROUP_SIZE: mine}
     command: [sh, -c, 'echo "$GROUP_SIZE $GROUP_NAMES $0"; exec sleep 999', $GROUP_NAMES]
-    ready: {output: GROUP}
+    ready: {output: GROUP, timeout: 60s}
   - {name: b, count: 2}
   - {name: lan, kind: switch}
 links: [{between: [a, lan]}, {between: [b, lan]}, {between: [own, lan]}]
