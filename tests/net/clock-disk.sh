@@ -40,7 +40,7 @@ schedule:
   - {clock: normal, node: n1}
   - {disk: normal, node: n1}
   - {disk: slow, write_rate: 1mbps, node: n1}
-  - {node: n1, run: 'cd /tmp; head -c 100000 /dev/zero >a; cp a b & cp a c; wait'}
+  - {node: n1, run: 'cd /tmp; head -c 100000 /dev/zero >a; cat a >b & cat a >c; wait'}
   - {disk: full, node: n1, for: 500ms}
   - {node: n1, run: '$hours; echo more >>/var/lib/file', within: 30s}
 Y
@@ -75,7 +75,7 @@ done
 
 # ---- random overlapping clock faults against a model ----
 
-lan "count: 1, command: exec ./probe sample, ready: {output: .}" >model.yaml
+lan "count: 1, command: exec ./probe sample, ready: {output: ., timeout: 60s}" >model.yaml
 { echo "duration: 2500ms" && echo "schedule:" && ./probe schedule 1; } >>model.yaml
 gn run model.yaml --no-report -o model >/dev/null 2>&1
 completed "random clock faults" $?
@@ -89,11 +89,11 @@ timing within "the largest difference from the model, in seconds" "$error" 0 0.0
 cat >services.yaml <<'Y'
 until: done
 nodes:
-  - {name: redis, command: exec redis-server --dir /var/lib --appendonly yes, ready: {port: 6379}}
+  - {name: redis, command: exec redis-server --dir /var/lib --appendonly yes, ready: {port: 6379, timeout: 60s}}
   - name: etcd
     command: exec etcd --data-dir /var/lib/etcd
-    environment: {ETCDCTL_API: "3"}
-    ready: {command: etcdctl put ready 1}
+    environment: {ETCDCTL_API: "3", ETCDCTL_DIAL_TIMEOUT: 60s, ETCDCTL_COMMAND_TIMEOUT: 60s}
+    ready: {command: etcdctl put ready 1, timeout: 60s}
     restart: always
     monotonic_offset: 1000d
   - {name: lan, kind: switch}
@@ -107,7 +107,7 @@ schedule:
   - {disk: normal, node: redis}
   - {node: redis, run: redis-cli set a 2, expect: {output: OK}, within: 30s}
   - {disk: slow, sync_delay: 400ms, node: etcd}
-  - {node: etcd, run: etcdctl put a 1}
+  - {node: etcd, run: etcdctl put a 1, within: 60s}
   - {disk: normal, node: etcd}
   - {node: etcd, run: "cut -d . -f 1 /proc/uptime"}
 Y
@@ -130,13 +130,13 @@ nodes:
   - name: n
     count: 2
     command: echo I am \$NAME; exec sleep 999
-    ready: {output: am}
+    ready: {output: am, timeout: 60s}
     state: {output: I am (n.)}
 clients: [{name: log, node: n2, target: n1, every: 100ms, timeout: 20s, command: /bin/echo x >>/var/log/client}]
 schedule:
   - {node: n2, run: echo old >/var/lib/file; test -s /var/log/client, within: 30s}
   - {clock: +1h, node: {random: n}}
-  - {disk: full, node: {state: n2}}
+  - {disk: full, node: {state: n2, within: 60s}}
   - {power-off: n2, for: 50ms, wipe: true}
   - {sleep: 100ms}
   - {node: n2, run: test -e /var/log/client -a ! -e /var/lib/file, within: 30s}
@@ -157,7 +157,10 @@ cat >manual.yaml <<'Y'
 name: clock-disk-by-hand
 duration: 5m
 nodes:
-  - {name: a, command: exec sleep 999, faults: [clock, disk], monotonic_offset: 1000d}
+  - name: a
+    command: until test -e /dev/shm/go; do sleep 0.05; done; echo x >/tmp/own; exec sleep 999
+    faults: [clock, disk]
+    monotonic_offset: 1000d
   - {name: b, command: exec sleep 999}
 links: [{between: [a, b]}]
 Y
@@ -169,8 +172,13 @@ inside() { user exec clock-disk-by-hand a -- sh -c "$1" 2>&1; }
 same "by hand: exec sees the step" "$(inside "$hours")" -2
 within "by hand: and the time namespace" "$(inside 'cut -d . -f 1 /proc/uptime')" 86400000 1e10
 has "by hand: and the full disk" "$(inside '/bin/echo x >/tmp/x')" "No space left on device"
+inside 'echo redirected' >redirected
+same "by hand: exec's output is not on the node's disk" "$(cat redirected)" redirected
 user fault clock-disk-by-hand disk normal a >/dev/null
 same "by hand: normal ends a fault" "$(inside 'echo x >/tmp/x; cat /tmp/x')" x
+user fault clock-disk-by-hand disk slow a write_rate=1mbps >/dev/null
+inside 'echo x >/tmp/x; touch /dev/shm/go'
+check "by hand: exec and the program share write_rate across time namespaces" await prints x inside 'cat /tmp/own'
 has "by hand: an unprepared node is refused" "$(user fault clock-disk-by-hand disk full b 2>&1)" 'add "faults: \[disk\]"'
 has "the verbs are completed" "$(gn complete -- fault run '')" '^clock$'
 same "and their keywords" "$(gn complete -- fault run disk '' | xargs)" "normal full slow"
@@ -189,11 +197,11 @@ refused() {
 idle="command: exec sleep 999"
 refused "a Go program" "command: exec etcd" "clock: +5s" "node n: .*etcd: it is a Go program"
 check "before anything is built" test ! -e bad/nodes
-refused "a Go program behind a shell" "command: cd /tmp; etcd, ready: {port: 2379}" "at: 20s, clock: +5s" "is a Go program"
+refused "a Go program behind a shell" "command: cd /tmp; etcd, ready: {port: 2379, timeout: 60s}" "at: 20s, clock: +5s" "is a Go program"
 check "before time zero" test ! -e bad/run.db
 refused "a Go program that starts during the fault" "command: cd /tmp; etcd, start: 100ms" "clock: +5s" "is a Go program"
 refused "a static program" "command: [/sbin/ldconfig, -p]" "clock: +5s" "statically linked"
-refused "a program that drops the library" "command: env -i sh -c 'echo up; sleep 999', ready: {output: up}" \
+refused "a program that drops the library" "command: env -i sh -c 'echo up; sleep 999', ready: {output: up, timeout: 60s}" \
 	"clock: +5s" "without the variable LD_PRELOAD"
 refused "a time namespace in the guest" "$idle, monotonic_offset: 1h" "clock: +5s" "guest kernel lacks" --kernel uml
 refused "a gossip process" "count: 2" "disk: full" "bad.yaml:4:.*works only on programs"

@@ -11,6 +11,7 @@ clock_disk.py compare RUN.DB   compare n1's samples with the recorded faults
 import ctypes
 import errno
 import os
+import platform
 import random
 import select
 import sqlite3
@@ -45,12 +46,19 @@ def sample():
 def waits():
     own = ctypes.CDLL(None)
     semaphore = ctypes.create_string_buffer(64)
+    word = ctypes.byref(ctypes.c_int(0))
+    futex = 202 if platform.machine() == "x86_64" else 98
+    wait_bitset, on_wall_clock = 9, 256
 
-    def wall_deadline():
-        own.sem_timedwait(semaphore, (ctypes.c_long * 2)(*divmod(time.time_ns() + 200000000, 10**9)))
+    def deadline(clock=time.CLOCK_REALTIME):
+        return (ctypes.c_long * 2)(*divmod(time.clock_gettime_ns(clock) + 200000000, 10**9))
 
-    functions = (lambda: time.sleep(0.2), lambda: threading.Event().wait(0.2), wall_deadline,
+    functions = (lambda: time.sleep(0.2), lambda: threading.Event().wait(0.2),
+                 lambda: own.sem_timedwait(semaphore, deadline()),
+                 lambda: own.syscall(futex, word, wait_bitset | on_wall_clock, 0, deadline(), None, -1),
+                 lambda: own.syscall(futex, word, wait_bitset, 0, deadline(time.CLOCK_MONOTONIC), None, -1),
                  lambda: select.select([], [], [], 0.2), lambda: select.poll().poll(200),
+                 lambda: own["__poll_chk"](None, 0, 200, 0),
                  lambda: select.epoll().poll(0.2), lambda: own.usleep(200000))
     lengths = [length(f) for f in functions]
     file = os.open("/var/lib/synchronous", os.O_WRONLY | os.O_CREAT | os.O_DSYNC)

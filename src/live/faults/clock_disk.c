@@ -9,6 +9,7 @@
 
 #include "live/node/clock_disk/disk.h"
 #include "live/node/clock_disk/reach.h"
+#include "live/node/clock_disk/setup.h"
 #include "topo/clock_disk.h"
 #include "util/printable.h"
 #include "util/save.h"
@@ -79,6 +80,7 @@ static int check_node(const struct gn_node *n, const struct gn_environment *envi
 int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment *environment,
 			struct gn_err *err)
 {
+	const struct gn_node *shifted = NULL; /* a prepared node with a time namespace */
 	unsigned prepared = 0;
 
 	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++) {
@@ -87,7 +89,15 @@ int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment
 		if (r < 0)
 			return gn_wrap(err, r, "node %s", n->name);
 		prepared |= n->prepared;
+		if (n->program && n->prepared && n->program->monotonic_offset)
+			shifted = n;
 	}
+	if (shifted && !gn_clock_disk_can_monitor_shifted())
+		return gn_fail(
+			err, -ENOTSUP,
+			"node %s: \"monotonic_offset\" together with clock or disk faults needs Linux 6.2 "
+			"or later; remove one of them",
+			shifted->name);
 	return prepared & GN_PREPARED_DISK && !environment->is_guest ? probe_filter(err) : 0;
 }
 

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -121,7 +120,23 @@ int gn_disk_filter_install(struct gn_err *err)
 
 /* ---- inspecting a stopped call ---- */
 
-/* These functions return a negative errno if the calling process cannot be inspected. */
+static struct stat exempt[2];
+
+void gn_disk_exempt_output(void)
+{
+	fstat(STDOUT_FILENO, &exempt[0]);
+	fstat(STDERR_FILENO, &exempt[1]);
+}
+
+static bool is_exempt(const struct stat *file)
+{
+	for (size_t i = 0; i < GN_ARRAY_LEN(exempt); i++)
+		if (file->st_dev == exempt[i].st_dev && file->st_ino == exempt[i].st_ino)
+			return true;
+	return false;
+}
+
+/* The following functions return a negative errno if the calling process cannot be inspected. */
 
 static void descriptor_path(const struct seccomp_notif *n, const char *dir, int argument, char ret[64])
 {
@@ -145,7 +160,7 @@ static int is_on_disk(const struct seccomp_notif *n, const struct call *call)
 	if (*path != '/' || gn_is_below(path, "/dev") || gn_is_below(path, "/proc") ||
 	    gn_is_below(path, "/sys") || !strncmp(path, "/memfd:", strlen("/memfd:")))
 		return 0;
-	return !stat(link, &st) && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode));
+	return !stat(link, &st) && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)) && !is_exempt(&st);
 }
 
 struct open_file {
@@ -282,16 +297,20 @@ static void report_process(const struct request *q, const char *reason)
 	gn_clock_disk_report(q->listener->settings, &why);
 }
 
-/* Queue @bytes behind the node's other writes. Return: the time at which they are written. */
+/* Queue @bytes behind the node's other writes. The queue uses the wall clock, which is the same in all time
+ * namespaces. Return: the monotonic time at which the bytes are written. */
 static gn_time queue_write(struct gn_clock_disk_settings *s, uint64_t bytes, uint64_t rate_bps)
 {
-	const gn_time now = gn_now();
+	struct timespec wall;
+
+	clock_gettime(CLOCK_REALTIME, &wall);
+	const uint64_t now = (uint64_t)wall.tv_sec * GN_SEC + (uint64_t)wall.tv_nsec;
 	uint64_t before = s->busy_until, after;
 
 	do
 		after = GN_MAX(before, now) + bytes * 8 * GN_SEC / rate_bps;
 	while (!atomic_compare_exchange_weak(&s->busy_until, &before, after));
-	return after;
+	return gn_now() + (after - now);
 }
 
 /* Set the result and the time of the answer. Return: 0, or a negative errno if the call is unknown. */

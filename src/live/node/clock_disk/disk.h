@@ -14,6 +14,9 @@
  * listener. Return: the listener's descriptor, or a negative errno. */
 int gn_disk_filter_install(struct gn_err *err);
 
+/* Exempt the files that are now the caller's standard output and error from the faults that it serves. */
+void gn_disk_exempt_output(void);
+
 /* Answer the calls that arrive on @listener from @loop, until the filter's last process has exited. The
  * function takes over @listener. */
 void gn_disk_serve(struct gn_event_loop *loop, int listener, struct gn_clock_disk_settings *settings);

@@ -16,9 +16,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/futex.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -26,6 +28,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <threads.h>
 #include <unistd.h>
 
 #include "live/node/clock_disk/settings.h"
@@ -35,18 +38,26 @@
 #define SECONDS_MAX (INT64_MAX / SECOND / 2) /* later deadlines mean "never" */
 #define TIMEOUT_MAX (INT64_MAX / 16)	     /* ns; can be scaled without overflow */
 
+/* Before glibc 2.36, dlsym() finds the oldest version of a symbol, so a later @version must be named. */
+static void *find_next(const char *name, const char *version)
+{
+	void *function = version ? dlvsym(RTLD_NEXT, name, version) : NULL;
+
+	return function ? function : dlsym(RTLD_NEXT, name);
+}
+
 /* The definition of the function @name that this library hides. */
-#define NEXT(name)                                      \
-	({                                              \
-		static void *_Atomic next;              \
-		if (!next)                              \
-			next = dlsym(RTLD_NEXT, #name); \
-		(__typeof__(&name))(void *)next;        \
+#define NEXT(name) NEXT_VERSION(name, NULL)
+#define NEXT_VERSION(name, version)                       \
+	({                                                \
+		static void *_Atomic next;                \
+		if (!next)                                \
+			next = find_next(#name, version); \
+		(__typeof__(&name))(void *)next;          \
 	})
 
 static const struct gn_clock_disk_settings *_Atomic mapped;
 static int (*_Atomic next_clock_gettime)(clockid_t, struct timespec *);
-static int (*next_cond_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 
 /* A program must not run with the true clock unnoticed, so it ends if the settings are missing. */
 static const struct gn_clock_disk_settings *settings(void)
@@ -67,19 +78,10 @@ static const struct gn_clock_disk_settings *settings(void)
 	return page;
 }
 
-/* Before glibc 2.36, dlsym() finds the oldest version of a symbol. */
-static void find_cond_timedwait(void)
-{
-	void *current = dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
-
-	next_cond_timedwait = current ? current : dlsym(RTLD_NEXT, "pthread_cond_timedwait");
-}
-
 __attribute__((constructor)) static void initialize(void)
 {
 	settings();
 	next_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
-	find_cond_timedwait();
 }
 
 /* ---- reading clocks ---- */
@@ -297,6 +299,20 @@ int ppoll(struct pollfd *fds, nfds_t n, const struct timespec *t, const sigset_t
 	return NEXT(ppoll)(fds, n, TIMEOUT(t), mask);
 }
 
+/* Programs that are built with _FORTIFY_SOURCE call these two functions instead. */
+int __poll_chk(struct pollfd *fds, nfds_t n, int ms, size_t size);
+int __ppoll_chk(struct pollfd *fds, nfds_t n, const struct timespec *t, const sigset_t *mask, size_t size);
+
+int __poll_chk(struct pollfd *fds, nfds_t n, int ms, size_t size)
+{
+	return NEXT(__poll_chk)(fds, n, true_ms(ms), size);
+}
+
+int __ppoll_chk(struct pollfd *fds, nfds_t n, const struct timespec *t, const sigset_t *mask, size_t size)
+{
+	return NEXT(__ppoll_chk)(fds, n, TIMEOUT(t), mask, size);
+}
+
 int epoll_wait(int fd, struct epoll_event *events, int n, int ms)
 {
 	return NEXT(epoll_wait)(fd, events, n, true_ms(ms));
@@ -342,9 +358,7 @@ int select(int n, fd_set *restrict in, fd_set *restrict out, fd_set *restrict ot
 int pthread_cond_timedwait(pthread_cond_t *restrict c, pthread_mutex_t *restrict m,
 			   const struct timespec *restrict t)
 {
-	if (!next_cond_timedwait)
-		find_cond_timedwait();
-	return next_cond_timedwait(c, m, DEADLINE(clock_of(t), t));
+	return NEXT_VERSION(pthread_cond_timedwait, "GLIBC_2.3.2")(c, m, DEADLINE(clock_of(t), t));
 }
 
 int pthread_cond_clockwait(pthread_cond_t *restrict c, pthread_mutex_t *restrict m, clockid_t id,
@@ -369,6 +383,45 @@ WAITS(pthread_mutex_t, pthread_mutex_timedlock, pthread_mutex_clocklock)
 WAITS(pthread_rwlock_t, pthread_rwlock_timedrdlock, pthread_rwlock_clockrdlock)
 WAITS(pthread_rwlock_t, pthread_rwlock_timedwrlock, pthread_rwlock_clockwrlock)
 
+int cnd_timedwait(cnd_t *restrict c, mtx_t *restrict m, const struct timespec *restrict t)
+{
+	return NEXT(cnd_timedwait)(c, m, DEADLINE(CLOCK_REALTIME, t));
+}
+
+int mtx_timedlock(mtx_t *restrict m, const struct timespec *restrict t)
+{
+	return NEXT(mtx_timedlock)(m, DEADLINE(CLOCK_REALTIME, t));
+}
+
+int pthread_timedjoin_np(pthread_t thread, void **ret, const struct timespec *t)
+{
+	return NEXT(pthread_timedjoin_np)(thread, ret, DEADLINE(CLOCK_REALTIME, t));
+}
+
+/* The standard libraries of Rust and C++ wait for a futex through this function. jemalloc calls it while it
+ * initializes, and dlsym() allocates memory before glibc 2.34. */
+#if __GLIBC_PREREQ(2, 34)
+long syscall(long number, ...)
+{
+	struct timespec buffer;
+	va_list list;
+	long a[6];
+
+	va_start(list, number);
+	for (int i = 0; i < 6; i++)
+		a[i] = va_arg(list, long);
+	va_end(list);
+	const int operation = number == SYS_futex ? (int)a[1] & FUTEX_CMD_MASK : -1;
+	const clockid_t id = a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+
+	if (operation == FUTEX_WAIT)
+		a[3] = (long)true_timeout((const struct timespec *)a[3], &buffer);
+	else if (operation == FUTEX_WAIT_BITSET)
+		a[3] = (long)true_deadline(id, (const struct timespec *)a[3], &buffer);
+	return NEXT(syscall)(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+#endif
+
 /* ---- timers ---- */
 
 static const struct itimerspec *true_timer(const struct itimerspec *t, bool absolute,
@@ -391,13 +444,8 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *t, struct itimer
 
 int timer_settime(timer_t id, int flags, const struct itimerspec *restrict t, struct itimerspec *restrict old)
 {
-	static void *_Atomic current;
 	struct itimerspec buffer;
 
-	if (!current)
-		current = dlvsym(RTLD_NEXT, "timer_settime", "GLIBC_2.3.3");
-	__typeof__(&timer_settime) set =
-		current ? (__typeof__(&timer_settime))(void *)current : NEXT(timer_settime);
-
-	return set(id, flags, true_timer(t, flags & TIMER_ABSTIME, &buffer), old);
+	t = true_timer(t, flags & TIMER_ABSTIME, &buffer);
+	return NEXT_VERSION(timer_settime, "GLIBC_2.3.3")(id, flags, t, old);
 }

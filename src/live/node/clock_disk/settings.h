@@ -36,7 +36,7 @@ struct gn_clock_disk_settings {
 	_Atomic uint32_t disk_changes; /* incremented after each change of the next three fields */
 	_Atomic uint32_t is_full;
 	_Atomic uint64_t sync_delay, write_rate_bps;
-	_Atomic uint64_t busy_until; /* when the disk has completed the writes so far, CLOCK_MONOTONIC */
+	_Atomic uint64_t busy_until; /* when the disk has completed the writes so far, CLOCK_REALTIME */
 
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;

@@ -225,6 +225,22 @@ int gn_clock_disk_start_monitor(void)
 	return r;
 }
 
+static void *idle(void *argument)
+{
+	return argument;
+}
+
+bool gn_clock_disk_can_monitor_shifted(void)
+{
+	const pid_t pid = gn_spawn(&(struct gn_spawn_options){ .name = "a child process" }, NULL);
+	pthread_t thread;
+
+	if (pid == 0)
+		_exit((unshare(CLONE_NEWTIME) == 0 || unshare(CLONE_NEWUSER | CLONE_NEWTIME) == 0) &&
+		      pthread_create(&thread, NULL, idle, NULL) == EINVAL);
+	return pid < 0 || gn_exit_status(gn_reap(pid)) != 1;
+}
+
 /* ---- programs ---- */
 
 int gn_clock_disk_socket(void)
@@ -296,6 +312,7 @@ int gn_disk_join(struct gn_err *err)
 		return 0;
 	if (!map_settings(GN_CLOCK_DISK_SETTINGS) || !open_socket())
 		return gn_fail(err, -errno, "cannot open the settings of the node's disk: %m");
+	gn_disk_exempt_output(); /* the user may have redirected it to a file outside the node */
 	const struct gn_spawn_options o = { .name = "the process for the command's disk faults",
 					    .new_session = true,
 					    .stdio = GN_STDIO_ALL_NULL,

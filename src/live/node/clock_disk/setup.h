@@ -24,6 +24,10 @@ int gn_clock_disk_mount(const struct gn_node *n, int settings, const struct gn_p
  */
 int gn_clock_disk_start_monitor(void);
 
+/* Return whether the monitor can start in a node with a time namespace. Before Linux 6.2, a process that has
+ * created one for its children cannot create threads. */
+bool gn_clock_disk_can_monitor_shifted(void);
+
 /* Return the descriptor that a child needs for gn_clock_disk_apply(), or -1. */
 int gn_clock_disk_socket(void);
 
