@@ -21,7 +21,8 @@ const LEGEND_MAX = 8, LISTED_MAX = 8;
 
 /** @param {Row} period a row of the table `leadership` */
 export const leaders = ({ leaders: n, expected, certain }) =>
-	`${certain ? "" : "possibly "}${n ? plural(n, "leader") : "no leader"}${expected > 1 ? ` instead of ${expected}` : ""}`;
+	`${certain ? "" : "possibly "}${n ? plural(n, "leader") : "no leader"}` +
+	(expected > 1 ? ` instead of ${expected}` : "");
 
 /**
  * Return the visible periods between the changes of a node.
