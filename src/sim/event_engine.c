@@ -48,7 +48,7 @@ struct events {
 	gn_time window_end;		 /* when the members' call counters are reset */
 	bool window_used;
 	bool filters_tcp;		/* the protocol uses TCP, and the network has firewalls */
-	bool has_pair_rules;		/* the schedule sets delay or loss between hosts without a link */
+	bool has_pair_rules;		/* the schedule may set delay or loss between hosts without a link */
 	struct gn_sim_capture *capture; /* NULL without packet capture */
 	struct gn_sim_ip *ip;		/* see gn_sim_network_ip(); NULL if nothing is fragmented */
 	/* Each datagram's data is followed by its frame number if @capture is set, and then by its IP header
@@ -554,8 +554,10 @@ static int run(struct gn_simulation *s)
 	e.filters_tcp = s->t->ethernet && gn_uses_tcp(s->protocol);
 	if (e.filters_tcp)
 		gn_set_tcp_mode(&s->cluster, (void *)s->cluster.shared, GN_TCP_FILTERED);
-	for (uint32_t i = 0; i < s->t->n_actions; i++)
-		e.has_pair_rules |= s->t->actions[i].rule != NULL;
+	/* A selector may choose a host that lacks the link which others of its group have. */
+	for (const struct gn_action *a = s->t->actions; !s->t->ideal && a < s->t->actions + s->t->n_actions;
+	     a++)
+		e.has_pair_rules |= a->rule || (a->selection && a->what == GN_ACTION_SET);
 	if (!s->t->ideal)
 		r = gn_sim_network_new(s->t, &e.network, s->err);
 	if (!r && e.network && s->t->capture && s->o->capture_fd)

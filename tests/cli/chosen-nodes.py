@@ -154,6 +154,18 @@ def distribution():
     case("the seed determines the choices", first == again != other, "")
 
 
+def narrow_and_wide():
+    db = simulate(LAN, ["at: 0s, partition: [{majority: n}, {random: [n1, n2]}], for: 10ms, every: 20ms"])
+    sizes = {len(set(re.findall(r"n\d", names))) for names, in rows(db, "SELECT nodes FROM choice")}
+    case("a selector leaves a node for one that has fewer candidates", sizes == {5}, sizes)
+    db = simulate(LAN.replace("1ms}]", "1ms}, {between: [n1, m1]}]"),
+                  ["at: 0s, kill: n1", "at: 0s, set: [{random: n}, m1], delay: 70ms"])
+    slow = rows(db, "SELECT DISTINCT name FROM arrival JOIN node ON node.id = node "
+                    "WHERE t_ns - sent_ns = 70000000 AND grp = 'n'")
+    case("set reaches a chosen host that lacks the link of its group",
+         slow == rows(db, "SELECT nodes FROM choice"), slow)
+
+
 def records():
     db = simulate(LAN, ["at: 1s, down: [{minority: n}, s], for: 1s", "at: 2s, partition: {majority: n}",
                         "at: 3s, churn: {minority: n}, every: 50ms, down_for: 10ms"])
@@ -181,5 +193,6 @@ for name, network in ("a LAN", LAN), ("an ideal network", IDEAL):
 report()
 preferences()
 distribution()
+narrow_and_wide()
 records()
 finish()

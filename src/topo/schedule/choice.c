@@ -205,11 +205,8 @@ int gn_selection_choose(const struct gn_topology *t, const struct gn_selection *
 	};
 	int r = c.chosen ? 0 : -ENOMEM;
 
-	/* A selector with a state has fewer nodes to choose from, so it goes first. */
-	for (int stateless = 0; stateless < 2; stateless++)
-		for (uint32_t i = 0; !r && i < s->n; i++)
-			if (stateless == !s->selectors[i].state)
-				r = choose_for(&c, i, err);
+	for (uint32_t i = 0; !r && i < s->n; i++)
+		r = choose_for(&c, s->order[i], err);
 	if (!r)
 		r = make_choice(t, c.chosen, s->n, arena, ret);
 	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;

@@ -293,6 +293,22 @@ static void check_pairs(struct gn_schedule *s, const struct gn_selection *select
 			      GN_CHOSEN_PAIRS_MAX);
 }
 
+static bool chooses_before(const struct gn_selector *a, const struct gn_selector *b)
+{
+	return !a->state != !b->state ? !b->state : a->n_candidates < b->n_candidates;
+}
+
+static void find_order(struct gn_selection *s)
+{
+	for (uint32_t i = 0; i < s->n; i++) {
+		uint32_t k = i;
+
+		for (; k && chooses_before(&s->selectors[i], &s->selectors[s->order[k - 1]]); k--)
+			s->order[k] = s->order[k - 1];
+		s->order[k] = (uint8_t)i;
+	}
+}
+
 int gn_schedule_read_selectors(struct gn_schedule *s)
 {
 	struct gn_planning *p = s->p;
@@ -324,6 +340,7 @@ int gn_schedule_read_selectors(struct gn_schedule *s)
 	selection->entry = s->entry;
 	selection->last_follower = s->last_follower;
 	selection->first_at = s->raw->at.number;
+	find_order(selection);
 	check_pairs(s, selection);
 	if (gn_planning_errors(p) == errors)
 		s->selection = selection;

@@ -45,6 +45,9 @@ struct gn_selection {
 	uint32_t n_values;
 	struct gn_selector *selectors;
 	uint32_t n;
+	/* The indexes of the selectors in the order in which they choose. Those with a state or with fewer
+	 * candidates go first, so that the others do not take their only nodes. */
+	uint8_t order[GN_SELECTORS_MAX];
 	const uint32_t *named; /* the nodes that the entry names itself, in ascending order */
 	uint32_t n_named;
 	const char *text, *place; /* the entry without its timing; "FILE:LINE:COL" */

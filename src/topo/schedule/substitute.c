@@ -80,7 +80,7 @@ static int compare_first(const void *node, const void *name)
 /* @names must be single nodes in ascending order. */
 static bool has_node(const struct names *names, uint32_t node)
 {
-	return bsearch(&node, names->of, names->n, sizeof(*names->of), compare_first);
+	return names->n && bsearch(&node, names->of, names->n, sizeof(*names->of), compare_first);
 }
 
 /* Return whether the @list has @node already: by name, or through a selector before @selector. */
@@ -284,9 +284,9 @@ static int plan_all(struct substitution *b)
 
 /* ---- when the topology is loaded ---- */
 
-static bool is_taken(const struct substitution *b, uint32_t selector, uint32_t node)
+static bool is_taken(const struct substitution *b, uint32_t node)
 {
-	for (uint32_t i = 0; i < selector; i++)
+	for (uint32_t i = 0; i < b->selection->n; i++)
 		if (has_node(&b->names[i], node))
 			return true;
 	return gn_selection_names(b->selection, node);
@@ -304,7 +304,7 @@ static int name_sample(struct substitution *b, uint32_t selector)
 		return -ENOMEM;
 	for (int taken = 0; taken < 2; taken++)
 		for (uint32_t i = 0; i < s->n_candidates && n < count; i++)
-			if (is_taken(b, selector, s->candidates[i]) == taken)
+			if (is_taken(b, s->candidates[i]) == taken)
 				nodes[n++] = s->candidates[i];
 	return name_nodes(b, selector, nodes, gn_sort_unique_ids(nodes, n));
 }
@@ -315,7 +315,8 @@ static int name_stand_ins(struct substitution *b)
 {
 	int r = 0;
 
-	for (uint32_t i = 0; !r && i < b->selection->n; i++) {
+	for (uint32_t k = 0; !r && k < b->selection->n; k++) {
+		const uint32_t i = b->selection->order[k];
 		const struct gn_selector *s = &b->selection->selectors[i];
 
 		if (s->role == GN_SELECTS_PART)
