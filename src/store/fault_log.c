@@ -331,26 +331,45 @@ int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *
 	const bool starts = !a->ends && a->entry; /* the limits under `nodes:` are not faults */
 	const bool lasts = starts && is_in_effect(log, a, gn_action_place(a, 0));
 	const bool instant = starts && (e->disrupts || gn_fault_kind_of(a) == GN_FAULT_KINDS);
+	const bool uncovers = a->ends || a->what == GN_ACTION_POWER_ON; /* a kill outlasts a power loss */
 	int r = lasts ? remember(log, a, err) : 0;
 
 	for (uint32_t i = 0; r == 0 && i < (is_on_nodes(a) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1);
 	     i++)
 		r = end_rows(log, list_of(log, a, a->n_targets > WATCH_LISTS ? i : gn_action_place(a, i)),
 			     e->t, err);
-	for (uint32_t i = 0; r == 0 && a->ends && i < gn_action_places(a); i++)
+	for (uint32_t i = 0; r == 0 && uncovers && i < gn_action_places(a); i++)
 		r = find_uncovered(log, e, gn_action_place(a, i), err);
 	if (r == 0 && (lasts || instant) && (e->n_nodes || !is_on_nodes(a)))
 		r = begin_row(log, e, lasts, err);
 	return r;
 }
 
-const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *verbs)
+static bool divides_network(const struct gn_fault_log *log, const struct row *row)
 {
-	const struct row *row = log->on_network;
+	const enum gn_action_what what = row->action->what;
 
-	while (row && !gn_has_word(verbs, gn_action_name(row->action->what)))
+	for (uint32_t i = 0; what == GN_ACTION_POWER_OFF && i < row->n_places; i++)
+		if (gn_forwards(gn_group_of(log->t, row->places[i])->kind) &&
+		    is_in_effect(log, row->action, row->places[i]))
+			return true;
+	return what == GN_ACTION_PARTITION || what == GN_ACTION_CUT || what == GN_ACTION_DOWN;
+}
+
+static const char *find_dividing(const struct gn_fault_log *log, const struct row *row)
+{
+	while (row && !divides_network(log, row))
 		row = row->next;
 	return row ? row->title : NULL;
+}
+
+const char *gn_fault_log_dividing(const struct gn_fault_log *log)
+{
+	const char *title = find_dividing(log, log->on_network);
+
+	for (size_t i = 0; !title && i < WATCH_LISTS; i++)
+		title = find_dividing(log, log->on_nodes[i]);
+	return title;
 }
 
 /* ---- the table choice ---- */

@@ -31,8 +31,8 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 /* Write the rows of the faults that an action starts, ends or brings back into effect. Return: 0 or -Exxx. */
 int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e, struct gn_err *err);
 
-/* Return the title of a network fault that still lasts and has one of the space-separated @verbs, or NULL. */
-const char *gn_fault_log_lasting(const struct gn_fault_log *log, const char *verbs);
+/* Return the title of a lasting partition, cut, link failure or power loss of a router, or NULL. */
+const char *gn_fault_log_dividing(const struct gn_fault_log *log);
 
 /* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
  * one. Either @choice or @failure is NULL. Return: as gn_store_row(). */

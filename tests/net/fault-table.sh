@@ -48,7 +48,27 @@ same "the faults of a live run" "$(sql "$work/live/run.db" "$faults")" "$expecte
 gn sim "$work/t.yaml" -q -o "$work/sim"
 same "the faults of a simulation" "$(sql "$work/sim/run.db" "$faults")" "$expected"
 
+cat >"$work/power.yaml" <<'Y'
+duration: 1s
+nodes: [{name: n, count: 2}]
+schedule: [{at: 100ms, power-off: n1}, {at: 200ms, kill: n1}, {at: 300ms, power-on: n1}]
+Y
+gn sim "$work/power.yaml" -q -o "$work/power"
+same "a kill that outlasts a power loss has a row" "$(sql "$work/power/run.db" "$faults")" \
+	$'power-off n1 / power-on n1 / n1\nkill n1 / lasts / n1'
+
 chmod 755 "$work"
+cat >"$work/divided.yaml" <<'Y'
+duration: 500ms
+nodes: [{name: a}, {name: b}, {name: r, kind: router}]
+links: [{between: [a, r]}, {between: [b, r]}]
+clients: [{name: put, node: a, target: b, rate: 20, command: echo $VALUE, verify: {command: "true"}}]
+schedule: [{at: 0s, power-off: r}]
+Y
+gn run "$work/divided.yaml" -q -o "$work/divided" 2>"$work/err"
+timing has "no write counts as lost behind a router without power" \
+	"$(sql "$work/divided/run.db" "SELECT lost IS NULL, reason FROM durability")" '^1\|.*"power-off r" still divided'
+
 cat >"$work/exits.yaml" <<'Y'
 duration: 100s
 nodes: [{name: a, command: "true", expect: exit 0}, {name: b, command: exec sleep 999}]

@@ -161,10 +161,7 @@ static void record_lateness(struct gn_live_faults *c, const struct gn_action *a,
 
 const char *gn_live_faults_split(const struct gn_live_faults *c)
 {
-	for (uint32_t link = 0; c->has_cut && link < c->o.topology->n_links; link++)
-		if (gn_active_faults_link_down(c->in_force, link)) /* perhaps at a router without power */
-			return gn_fault_log_lasting(c->log, "partition cut down power-off");
-	return gn_fault_log_lasting(c->log, "partition cut down");
+	return gn_fault_log_dividing(c->log);
 }
 
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)

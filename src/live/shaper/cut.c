@@ -18,7 +18,7 @@
  * That call copies the element in no defined order, so each decision of a program depends on a single
  * byte: whether a link is down, which class a node is in, whether one class reaches another, which table
  * is active. The maps are not mmap()ed because User-Mode Linux leaves such a mapping in forked children,
- *where it hides their own mappings.
+ * where it hides their own mappings.
  *
  * The tables, of which this process keeps a copy:
  *	uint32_t changes[n_links]	number of times the link went down or up; odd while it is down
