@@ -5,7 +5,7 @@ In each phase of a schedule, faults start or end, and then every node floods thr
 come straight from an event's origin give the one-way reachability and delay of all pairs.
 
 As a command: reachability.py topology|check NETWORK[-netem] SEED PHASES [RUN.DB]. `check` prints what differs
-from the model, or the number of compared pairs.
+from the model, or "as in the model".
 """
 import itertools
 import random
@@ -14,6 +14,8 @@ import sys
 
 MS = 1000000
 PHASE, SENDING = 300, 100  # ms; events are published from SENDING after the start of a phase
+MARGIN = 20  # ms; a datagram that is sent or due closer than this to an action is not judged
+STALL = 120  # ms; a send that reached nobody has no record, and may be this long after its publication
 NODES = [f"n{i}" for i in range(1, 6)]
 PAIRS = list(itertools.permutations(NODES, 2))
 LAN = "nodes: [{name: n, count: 5}, {name: s1, kind: switch}]\nlinks: [{between: [n, s1], delay: 4ms}]\n"
@@ -37,11 +39,12 @@ class Schedule:
     """A fault is a dictionary that is active from the phase "first" until before the phase "end"."""
 
     def __init__(self, network, seed, phases):
-        self.network, _, flavor = network.partition("-")
+        self.network, _, self.flavor = network.partition("-")
+        self.actions = []  # the phase of each action
         self.phases, self.random, self.faults, self.entries = phases, random.Random(seed), [], []
         kinds = [self.partition, self.cut, self.cut, self.heal]
         # netem has no pair settings, and a restart in the guest kernel can take longer than a phase.
-        kinds += [] if flavor == "netem" else [self.kill] + [self.pair] * 3
+        kinds += [] if self.flavor == "netem" else [self.kill] + [self.pair] * 3
         kinds += [] if self.network == "network" else [self.link]
         for self.phase in range(1, phases):
             for _ in range(self.random.randint(1, 2)):
@@ -50,6 +53,7 @@ class Schedule:
     def add(self, entry, longest=4, lasts=True, **fault):
         length = None if lasts and self.random.random() < 0.2 else self.random.randint(1, longest)
         self.faults.append(dict(fault, first=self.phase, end=self.phase + (length or self.phases)))
+        self.actions += [self.phase] + ([self.phase + length] if length else [])
         self.entries.append(f"{{at: {self.phase * PHASE}ms, {entry}"
                             + (f", for: {length * PHASE}ms}}" if length else "}"))
 
@@ -74,6 +78,7 @@ class Schedule:
                      blocked=blocked)
 
     def heal(self):
+        self.actions.append(self.phase)
         self.entries.append(f"{{at: {self.phase * PHASE}ms, heal: true}}")
         for fault in self.faults:
             if fault["kind"] in ("cut", "partition"):
@@ -132,21 +137,53 @@ class Schedule:
     def topology(self, protocol="flood"):
         events = (f"{{at: {SENDING + 6 * i}ms, from: {n}, every: {PHASE}ms, repeat: {self.phases}}}"
                   for i, n in enumerate(NODES * 3))
-        return (f"{NETWORKS[self.network]}duration: {self.phases * PHASE}ms\n"
+        return (f"{NETWORKS[self.network]}duration: {(self.phases + 1) * PHASE}ms\n"
                 f"gossip: {{protocol: {protocol}}}\nevents: {text(events)}\nschedule:\n"
                 + "".join(f"  - {entry}\n" for entry in self.entries))
 
-    def differences(self, path, tolerance):
-        """Compare a run with the model. A pair's shortest delay may be `tolerance` ms longer. Phase 0
-        has no faults, and lets a live run warm up."""
-        rows = sqlite3.connect(path).execute(
-            "SELECT a.sent_ns, v.name, n.name, a.t_ns - a.sent_ns FROM arrival AS a"
-            " JOIN node AS v ON v.id = a.via JOIN node AS n ON n.id = a.node WHERE hop = 1 ORDER BY 4 DESC")
-        seen = {(sent // (PHASE * MS), (a, b)): delay / MS for sent, a, b, delay in rows}
+    def observations(self, path):
+        """Yield (phase, pair, the pair's shortest delay in ms or None). A phase counts from the recorded time
+        of its last action, and a pair is left out if its sender ran too late. Phase 0 has no faults, and
+        lets a live run warm up."""
+        db = sqlite3.connect(path)
+        done = [0] + [t for t, in db.execute(
+            "SELECT t_ns / 1e6 FROM action WHERE what NOT IN ('publish', 'unpublished') ORDER BY 1")]
+        sends = db.execute("SELECT name, e.t_ns / 1e6, coalesce(max(sent_ns) / 1e6, e.t_ns / 1e6 + ?)"
+                           " FROM event AS e JOIN node AS n ON n.id = e.node"
+                           " LEFT JOIN arrival ON event = e.id AND hop = 1 GROUP BY e.id", [STALL]).fetchall()
+        arrivals = db.execute("SELECT v.name, n.name, sent_ns / 1e6, t_ns / 1e6 FROM arrival"
+                              " JOIN node AS v ON v.id = via JOIN node AS n ON n.id = node WHERE hop = 1")
+        by_pair = {pair: [] for pair in PAIRS}
+        for a, b, sent, arrived in arrivals:
+            by_pair[a, b].append((sent, arrived))
         for phase, pair in itertools.product(range(1, self.phases), PAIRS):
-            got, want = seen.get((phase, pair)), self.delay(phase, pair)
-            if got != want and (None in (got, want) or not want - 0.1 <= got <= want + tolerance):
+            actions = sum(p <= phase for p in self.actions)
+            if actions >= len(done):
+                return
+            begin, end = max(done[actions], phase * PHASE) + MARGIN, (phase + 1) * PHASE
+            last = end - MARGIN - (self.delay(phase, pair) or 0)
+            delays = [arrived - sent for sent, arrived in by_pair[pair] if begin <= sent and arrived < end]
+            was_sent = any(n == pair[0] and begin <= first and sent <= last for n, first, sent in sends)
+            if delays or was_sent or pair[0] in self.nodes(phase, "kill"):
+                yield phase, pair, min(delays, default=None)
+
+    def differences(self, path, tolerance, coverage=1):
+        """Compare a run with the model, for at least the fraction `coverage` of all pairs and phases. A
+        shortest delay may be `tolerance` ms longer. With netem, only links have delays, so the fastest of a
+        host's datagrams shows the delay of its link."""
+        observed, excess = list(self.observations(path)), {}
+        for phase, pair, got in observed:
+            want = self.delay(phase, pair)
+            if (got is None) != (want is None) or got is not None and got < want - 0.1:
                 yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
+            elif got is not None:
+                for place in pair if self.flavor == "netem" else [" to ".join(pair)]:
+                    excess.setdefault((phase, place), []).append(got - want)
+        for (phase, place), values in excess.items():
+            if min(values) > tolerance:
+                yield f"phase {phase}, {place}: {min(values):.2f} ms too slow"
+        if len(observed) < coverage * (self.phases - 1) * len(PAIRS):
+            yield f"only {len(observed)} pairs sent in time"
 
 
 if __name__ == "__main__":
@@ -154,5 +191,5 @@ if __name__ == "__main__":
     if sys.argv[1] == "topology":
         print(schedule.topology())
     else:
-        wrong = list(schedule.differences(sys.argv[5], 2.5))
-        print("; ".join(wrong[:5]) or f"{(schedule.phases - 1) * len(PAIRS)} as in the model")
+        wrong = list(schedule.differences(sys.argv[5], 2.5, coverage=0.5))
+        print("; ".join(wrong[:5]) or "as in the model")

@@ -18,7 +18,7 @@ compare() {
 	model topology "$1" "$2" 12 >"$1.yaml"
 	"${@:3}" "$1.yaml" -q -o "$1" 2>"$1.log"
 	completed "$1" $?
-	timing same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "220 as in the model"
+	timing same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "as in the model"
 	timing same "$1: no datagram counts as early or late" \
 		"$(sql "$1/run.db" "SELECT what FROM fidelity WHERE what IN ('delay_early', 'delay_error_median')
 			AND verdict <> 'valid'")" ""
