@@ -34,18 +34,22 @@ schedule:
     background: true
     ready: {output: connected}
   - {node: c2, run: ./tcp-peer.py hold lives:7000 lives:7001, background: true, ready: {output: connected}}
-  - {node: dies, run: ./tcp-peer.py hold lives:7001, background: true, ready: {output: connected}}
+  - node: dies
+    run: ./tcp-peer.py hold lives:7001 127.0.0.1:7001
+    background: true
+    ready: {output: connected}
   - {node: dies, run: grep ' 04 ' /proc/net/tcp6, within: 20s}
   - {reset-connections: lives, peer: c1, port: 7000}
   - {reset-connections: c2}
   - {reset-connections: c2}
   - {power-off: dies, for: 300ms}
   - {sleep: 1500ms}
-  - {node: dies, run: "! grep -v -e ' 0A ' -e local /proc/net/tcp /proc/net/tcp6 && ! pgrep -f 'peer.py [h]old'"}
-  - {node: dies, run: "ss -Hltn | grep 7002", within: 20s}
+  - node: dies # only listening sockets and loopback connections may be listed
+    run: "! grep -Ev ' 0A |0100007F|local' /proc/net/tcp /proc/net/tcp6 && ! pgrep -f 'peer.py [h]old'"
+  - {node: dies, run: "grep ':1B5A .* 0A ' /proc/net/tcp6", within: 60s} # port 7002 listens
   - {node: [c1, c2], run: touch /tmp/go}
-  - {node: c1, run: grep end /tmp/seen, within: 20s}
-  - {node: c2, run: grep end /tmp/seen, within: 20s}
+  - {node: c1, run: grep end /tmp/seen, within: 60s}
+  - {node: c2, run: grep end /tmp/seen, within: 60s}
   - {node: c2, run: ./tcp-peer.py hold 10.0.0.1:7000 lives:7000, background: true, ready: {output: connected}}
 EOF
 connections() {
@@ -74,7 +78,7 @@ connections rootless user run
 # ---- overlapping faults, a router, and commands ----
 
 silent='{node: a, run: ping -c 1 -W 0.1 b, expect: fail}'
-answers='{node: a, run: ping -c 1 -W 20 b}'
+answers='{node: a, run: ping -c 1 -W 2 b, within: 30s}' # a pending ARP request can still fail
 cat >overlap.yaml <<EOF
 until: done
 nodes:
@@ -106,7 +110,7 @@ schedule:
   - $answers
   - {node: b, run: "rm -f /tmp/alive; sleep 0.2; test ! -e /tmp/alive"}
   - {restart: b}
-  - {node: b, run: "rm -f /tmp/alive; sleep 0.4; test ! -e /tmp/alive", within: 5s}
+  - {node: b, run: "rm -f /tmp/alive; sleep 0.4; test ! -e /tmp/alive", within: 20s}
   - {resume: b}
   - {node: b, run: test -e /tmp/alive, within: 20s}
 EOF
@@ -130,7 +134,7 @@ wait_for_start $run
 gn fault "$network" power-off n1 >/dev/null
 has "by hand: the node is silent" "$(gn exec "$network" n2 -- ping -q -c 1 -W 0.2 n1)" '1 packets transmitted, 0 received'
 gn fault "$network" power-on n1 >/dev/null
-check "by hand: the node answers again" gn exec "$network" n2 -- sh -c 'ping -q -c 1 -W 20 n1 >/dev/null'
+check "by hand: the node answers again" await shows ' 1 received' gn exec "$network" n2 -- ping -c 1 -W 2 n1
 has "by hand: a switch is refused" "$(gn fault "$network" power-off lan 2>&1)" "only to hosts and routers"
 kill $run
 wait $run

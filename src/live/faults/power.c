@@ -29,8 +29,7 @@ static int switch_links(struct gn_live_faults *c, uint32_t node, bool down, stru
 	return n ? gn_network_down(c->o.network, links, n, down, err) : 0;
 }
 
-/* The processes are paused while their connections are removed, so that they neither notice nor send a FIN.
- */
+/* The processes are paused first, so that they cannot react to the removal of their connections. */
 int gn_faults_power_off(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
 	struct gn_nodes *nodes = c->o.nodes;

@@ -25,9 +25,9 @@ int gn_connections_reset(const struct gn_network *net, uint32_t node,
 
 /*
  * Remove all connections of @node, including those that no process owns any more, without sending a packet to
- * another node. Sockets in TIME-WAIT can be many and send nothing by themselves, so they are removed only
- * with
- * @time_wait. The node's links must be down, and its processes should not run.
+ * another node. Connections within the node remain while both ends are open. Sockets in TIME-WAIT can be many
+ * and send nothing by themselves, so they are removed only if @time_wait is set. The node's links must be
+ * down, and its processes should not run.
  */
 int gn_connections_forget(const struct gn_network *net, uint32_t node, bool time_wait, struct gn_err *err);
 

@@ -142,8 +142,7 @@ static void provoke_ipv6(const struct sweep *w, const struct gn_tcp_socket *s)
 	sendto(w->raw[1], &p, sizeof(p), MSG_DONTWAIT, (struct sockaddr *)&to, sizeof(to));
 }
 
-/* Try to remove all listed sockets. SOCK_DESTROY helps with those that a firewall shields from the segments.
- */
+/* Try to remove all listed sockets. SOCK_DESTROY helps if a firewall drops the segments. */
 static void remove_listed(struct sweep *w)
 {
 	const struct timespec pause = gn_timespec(RETRY_DELAY << w->attempt);
@@ -160,12 +159,27 @@ static void remove_listed(struct sweep *w)
 	route_peers(w, RTM_DELROUTE);
 }
 
+/* List the sockets that remain to be removed. A connection within the node gets only the first attempt: no
+ * segment can reset it while both ends exist, and it ends with its processes. */
+static int list_remaining(struct sweep *w, uint32_t states, struct gn_err *err)
+{
+	struct gn_tcp_sockets *s = &w->sockets;
+	const int r = gn_tcp_sockets_read(s, states, err);
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		if (!w->attempt || !gn_tcp_socket_is_internal(&s->all[i]))
+			s->all[kept++] = s->all[i];
+	s->n = kept;
+	return r;
+}
+
 static int remove_all(struct sweep *w, uint32_t states, struct gn_err *err)
 {
 	int r;
 
 	gn_nl_use(w->batch, w->route);
-	for (; (r = gn_tcp_sockets_read(&w->sockets, states, err)) == 0 && w->sockets.n; w->attempt++) {
+	for (; (r = list_remaining(w, states, err)) == 0 && w->sockets.n; w->attempt++) {
 		const struct gn_tcp_socket *s = w->sockets.all;
 
 		if (w->attempt == ATTEMPTS)

@@ -66,11 +66,6 @@ static bool has_port(const struct gn_tcp_socket *s, uint16_t port)
 	return !port || s->diag.id.idiag_sport == htons(port) || s->diag.id.idiag_dport == htons(port);
 }
 
-static bool is_loopback(const struct gn_ip *ip)
-{
-	return ip->family == AF_INET && ip->bytes[0] == IN_LOOPBACKNET;
-}
-
 /* Keep only the sockets that pass the filter. */
 static int choose(const struct gn_network *net, uint32_t node, const struct gn_connection_filter *filter,
 		  struct gn_tcp_sockets *s, struct gn_err *err)
@@ -82,7 +77,7 @@ static int choose(const struct gn_network *net, uint32_t node, const struct gn_c
 	for (uint32_t i = 0; r == 0 && i < filter->n_peers && end < s->n; i++)
 		r = gather(net, filter->peers[i], s, &end, err);
 	for (size_t i = internal; i < end; i++)
-		if (has_port(&s->all[i], filter->port) && !is_loopback(&s->all[i].remote))
+		if (has_port(&s->all[i], filter->port) && !gn_tcp_socket_is_internal(&s->all[i]))
 			s->all[kept++] = s->all[i];
 	s->n = kept;
 	return r;

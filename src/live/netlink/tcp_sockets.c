@@ -61,6 +61,12 @@ void gn_tcp_sockets_done(struct gn_tcp_sockets *s)
 	free(s->all);
 }
 
+bool gn_tcp_socket_is_internal(const struct gn_tcp_socket *socket)
+{
+	return !gn_ip_compare(&socket->local, &socket->remote) ||
+	       (socket->remote.family == AF_INET && socket->remote.bytes[0] == IN_LOOPBACKNET);
+}
+
 int gn_tcp_sockets_abort(const struct gn_tcp_sockets *s, const struct gn_tcp_socket *socket)
 {
 	const struct request q = { .header = { .nlmsg_len = sizeof(q),

@@ -34,6 +34,9 @@ struct gn_tcp_sockets {
 int gn_tcp_sockets_read(struct gn_tcp_sockets *s, uint32_t states, struct gn_err *err);
 void gn_tcp_sockets_done(struct gn_tcp_sockets *s);
 
+/* Return whether the addresses of @socket show that both of its ends are in this namespace. */
+bool gn_tcp_socket_is_internal(const struct gn_tcp_socket *socket);
+
 /* Abort a listed socket: its owner gets ECONNABORTED, and its peer a reset. Return: 0; -EOPNOTSUPP if the
  * kernel lacks CONFIG_INET_DIAG_DESTROY; -ENOENT or -ESTALE if the socket is gone; or another negative errno.
  */
