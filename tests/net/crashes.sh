@@ -26,6 +26,7 @@ until: done
 nodes:
   - name: a
     command: echo started; echo start >>/var/log/starts; exec sleep 999
+    ready: {output: started}
     writable: $work/open
     files: {/var/lib/app/conf: source}
   - {name: b}
@@ -58,6 +59,12 @@ schedule:
   - {restart: a}
   - $empty
   - $started
+  # The end of a fault leaves a program alone that is already running again.
+  - {node: a, run: touch /var/lib/old}
+  - {kill: a, for: 1ms, wipe: true}
+  - {restart: a}
+  - {sleep: 2ms}
+  - {node: a, run: test -e /var/lib/old}
 EOF
 wipe() {
 	rm -rf open && mkdir -m 777 open
@@ -69,6 +76,21 @@ wipe() {
 }
 wipe wipe-root gn run
 wipe wipe-rootless user run
+
+# A command redirects its node's directory in the result to "precious".
+mkdir -p precious/tmp && touch precious/tmp/file
+cat >redirect.yaml <<EOF
+until: done
+nodes: [{name: a, command: exec sleep 999, user: root, writable: $work}, {name: b}]
+links: [{between: [a, b]}]
+schedule:
+  - {node: a, run: "cd $work/redirect/nodes && mv a moved && ln -s $work/precious a"}
+  - {restart: a, wipe: true}
+  - {node: a, run: "true"}
+EOF
+has "a symbolic link in the result is refused" "$(gn run redirect.yaml --trust -q -o redirect 2>&1)" \
+	"cannot wipe .*/nodes/a"
+check "the target of that link is kept" test -e precious/tmp/file
 
 # ---- signals and crashes ----
 
@@ -86,7 +108,7 @@ cat >signals.yaml <<'EOF'
 until: done
 nodes:
   - {name: s1, command: [./handler], ready: {output: up}}
-  - {name: s2, command: "cd . && (./handler; false); false", ready: {output: up}}
+  - {name: s2, command: "cd . && (./handler --bootstrap x; false); false", ready: {output: up}}
   - {name: s3, command: "trap 'echo HUP >/tmp/got' HUP; echo up; sleep 999 & wait; wait", ready: {output: up}}
   - {name: fragile, command: exec sleep 999}
   - {name: flaky, command: exec ./handler, ready: {output: up}, expect: any}

@@ -29,7 +29,8 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 	if (!c->o.nodes->processes[node].type) /* power-on also applies to a node without a process */
 		return 0;
 	gn_nodes_finish(c->o.nodes, node);
-	int r = gn_faults_order(c, a, node, err);
+	gn_faults_prepare_start(c, a, node);
+	int r = gn_faults_expect_crash(c, a, node, err);
 
 	if (r == 0)
 		r = gn_collector_restarted(c->o.collector, gn_member_of(c->o.topology, node), born, err);
@@ -93,13 +94,16 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 			    struct action_result *row, struct gn_err *err)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+	const bool is_stopped = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, node);
 
-	/* Restart a process that crashed or exited normally, or whose data is to be wiped. */
-	if (a->what == GN_ACTION_RESTART && !gn_active_fault_at(c->in_force, kind, node) &&
-	    (a->wipes || gn_nodes_lacks_process(c->o.nodes, node)))
+	/* Restart a process that crashed or exited normally, or whose data is to be wiped. The end of a fault
+	 * does not kill a program that another action has already started. */
+	if (a->what == GN_ACTION_RESTART && !is_stopped &&
+	    ((a->wipes && !a->ends) || gn_nodes_lacks_process(c->o.nodes, node)))
 		return replace_processes(c, a, node, row, err);
-	/* A node that another fault keeps stopped is wiped when it starts. */
-	const int r = gn_faults_order(c, a, node, err);
+	if (a->wipes && is_stopped) /* the wipe happens when the other fault ends */
+		gn_faults_prepare_start(c, a, node);
+	const int r = gn_faults_expect_crash(c, a, node, err);
 
 	if (r < 0)
 		return r;

@@ -15,13 +15,19 @@ struct gn_expected_crash {
 	bool missed;
 };
 
-/* Return the orders for the supervisor of @node, or NULL if the node has no program. */
-static struct gn_orders *orders_of(const struct gn_live_faults *c, uint32_t node)
+/* Return the memory shared with the supervisor of @node, or NULL if the node has no program. */
+static struct gn_slice *slice_of(const struct gn_live_faults *c, uint32_t node)
 {
 	const struct gn_topology *t = c->o.topology;
 
-	return t->nodes[node].program ? &gn_shared_slice(&c->o.nodes->shared, gn_runner_of(t, node))->orders
-				      : NULL;
+	return t->nodes[node].program ? gn_shared_slice(&c->o.nodes->shared, gn_runner_of(t, node)) : NULL;
+}
+
+static struct gn_orders *orders_of(const struct gn_live_faults *c, uint32_t node)
+{
+	struct gn_slice *slice = slice_of(c, node);
+
+	return slice ? &slice->orders : NULL;
 }
 
 static bool has_supervisor(const struct gn_live_faults *c, uint32_t node)
@@ -39,14 +45,24 @@ bool gn_faults_signal(struct gn_live_faults *c, uint32_t node, int signal)
 	       sigqueue(p->pid, GN_SIGNAL_FORWARD, (union sigval){ .sival_int = signal }) == 0;
 }
 
-int gn_faults_order(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err)
+void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+{
+	struct gn_slice *slice = slice_of(c, node);
+
+	if (!slice)
+		return;
+	if (a->wipes)
+		atomic_store(&slice->orders.wipe, 1);
+	/* The new supervisor needs time to start, and the program must not count as finished meanwhile. */
+	atomic_store(&slice->counters.done, 0);
+}
+
+int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			   struct gn_err *err)
 {
 	struct gn_orders *orders = orders_of(c, node);
 
-	/* A power-on that finds the program running must not leave a wipe behind for some later start. */
-	if (a->wipes && !has_supervisor(c, node))
-		atomic_store(&orders->wipe, 1);
-	if (!a->expects_crash)
+	if (!a->expects_crash || !orders)
 		return 0;
 	if (!c->crashes)
 		c->crashes = calloc(c->o.topology->n_nodes, sizeof(*c->crashes));

@@ -8,8 +8,12 @@
 /* Have the supervisor of @node send @signal to its program. Return: false if the program does not run. */
 bool gn_faults_signal(struct gn_live_faults *c, uint32_t node, int signal);
 
-/* Pass the options `wipe` and `expect: crash` of @a to the current or next supervisor of @node. */
-int gn_faults_order(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err);
+/* Prepare the next start of the stopped program of @node, if it has one, including the `wipe` of @a. */
+void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a, uint32_t node);
+
+/* If @a has `expect: crash`, pass that to the current or next supervisor of @node. */
+int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			   struct gn_err *err);
 
 /* Call this function before a fault stops @node: a crash that is still expected will then not happen. */
 void gn_faults_end_expectation(struct gn_live_faults *c, uint32_t node);

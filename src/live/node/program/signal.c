@@ -4,6 +4,7 @@
  * the signal, because a server's workers may react differently. If that process is a shell without a trap for
  * the signal, it would die in place of the program, so the processes that it started get the signal instead.
  */
+#include <ctype.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <signal.h>
@@ -49,10 +50,20 @@ static bool is_shell(pid_t pid, gn_strv command)
 	return !strcmp(words, command[0]) && !strcmp(words + n + 1, "-c");
 }
 
+/* Return whether @script contains "trap" as a word, unlike in --bootstrap. */
+static bool mentions_trap(const char *script)
+{
+	for (const char *p = script; (p = strstr(p, "trap")); p++)
+		if ((p == script || strchr(" \t\n;&|({\"'", p[-1])) &&
+		    isblank((unsigned char)p[strlen("trap")]))
+			return true;
+	return false;
+}
+
 /* A shell catches some signals, such as SIGINT, even without a trap. */
 static bool has_trap(pid_t pid, gn_strv command, int signal)
 {
-	return strstr(command[2], "trap") && read_status(pid, "\nSigCgt:", 16) >> (signal - 1) & 1;
+	return mentions_trap(command[2]) && read_status(pid, "\nSigCgt:", 16) >> (signal - 1) & 1;
 }
 
 static void deliver(pid_t pid, gn_strv command, int signal, unsigned depth)

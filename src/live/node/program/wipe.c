@@ -15,20 +15,26 @@
 enum { DEPTH_MAX = 64 };
 
 struct wipe {
-	const struct gn_program *program;
-	int top;      /* the private directory */
-	dev_t device; /* its file system */
-	bool moved;   /* a directory was moved to the top */
+	const char *work_dir;
+	char **writable; /* the real paths of `writable:`, followed by NULL */
+	int top;	 /* the private directory */
+	dev_t device;	 /* its file system */
+	bool moved;	 /* a directory was moved to the top */
 };
+
+static int open_dir(int parent, const char *name)
+{
+	return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
 
 /* The node's commands keep running, and deleting one of their mount points would detach the mount. */
 static bool leads_to_mount(const struct wipe *w, const char *path)
 {
-	for (gn_strv writable = w->program->writable; *writable; writable++)
+	for (char **writable = w->writable; *writable; writable++)
 		if (gn_is_below(*writable, path))
 			return true;
-	return gn_is_below(w->program->directory, path) ||
-	       gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) || gn_is_below(GN_CLOCK_DISK_DIR, path);
+	return gn_is_below(w->work_dir, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
+	       gn_is_below(GN_CLOCK_DISK_DIR, path);
 }
 
 static int move_to_top(struct wipe *w, int dir, const char *name, ino_t inode)
@@ -70,7 +76,7 @@ static bool is_concurrent_change(int code)
 
 static int empty_dir(struct wipe *w, int parent, const char *name, const char *path, unsigned depth)
 {
-	GN_CLEANUP(gn_close_p) int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = open_dir(parent, name);
 	struct stat st;
 	int r = 0;
 
@@ -90,33 +96,75 @@ static int empty_dir(struct wipe *w, int parent, const char *name, const char *p
 	return is_concurrent_change(r) ? 0 : r;
 }
 
-/* Empty the private directory that is stored at @stored and mounted at @at. Return: 0 or -errno. */
-static int empty_private_dir(const struct gn_program *program, const char *stored, const char *at)
+/* Empty the private directory that is stored as @name in @node_dir and mounted at @at. Return: 0 or -errno.
+ */
+static int empty_private_dir(struct wipe *w, int node_dir, const char *name, const char *at)
 {
-	GN_CLEANUP(gn_close_p) int top = open(stored, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int top = open_dir(node_dir, name);
 	struct stat st;
 	int r = 0;
 
 	if (top < 0 || fstat(top, &st) < 0)
 		return errno == ENOENT ? 0 : -errno; /* the program has never been started */
-	for (struct wipe w = { program, top, st.st_dev, true }; r == 0 && w.moved;) {
-		w.moved = false;
-		r = empty_dir(&w, top, ".", at, 0);
-	}
+	w->top = top;
+	w->device = st.st_dev;
+	do {
+		w->moved = false;
+		r = empty_dir(w, top, ".", at, 0);
+	} while (r == 0 && w->moved);
 	return r;
+}
+
+/* A program may have write access to the result, so a symbolic link in it must not redirect the deletion.
+ * Return: a descriptor, or -errno. */
+static int open_node_dir(const char *result, const char *node)
+{
+	GN_CLEANUP(gn_close_p) int top = open(result, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int nodes = top < 0 ? -1 : open_dir(top, "nodes");
+	const int fd = nodes < 0 ? -1 : open_dir(nodes, node);
+
+	return fd < 0 ? -errno : fd;
+}
+
+/* A mount point is at the real path, such as /run/x for /var/run/x. Return: 0 or -errno. */
+static int resolve_writable(struct wipe *w, gn_strv paths)
+{
+	size_t n = 0;
+
+	while (paths[n])
+		n++;
+	w->writable = calloc(n + 1, sizeof(*w->writable));
+	for (size_t i = 0; w->writable && i < n; i++) {
+		w->writable[i] = realpath(paths[i], NULL);
+		if (!w->writable[i])
+			return -errno;
+	}
+	return w->writable ? 0 : -ENOMEM;
+}
+
+static void wipe_done(struct wipe *w)
+{
+	for (size_t i = 0; w->writable && w->writable[i]; i++)
+		free(w->writable[i]);
+	free(w->writable);
 }
 
 int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err)
 {
+	const struct gn_node *v = &t->nodes[node];
+	GN_CLEANUP(wipe_done) struct wipe w = { .work_dir = v->program->directory };
+	GN_CLEANUP(gn_close_p) int dir = open_node_dir(result, v->name);
 	const char *name, *at;
 
-	for (size_t i = 0; (name = gn_private_dir(i, &at)); i++) {
-		GN_CLEANUP(gn_free_p)
-		char *stored = gn_format("%s/nodes/%s/%s", result, t->nodes[node].name, name);
-		const int r = stored ? empty_private_dir(t->nodes[node].program, stored, at) : -ENOMEM;
+	if (dir == -ENOENT) /* the program has never been started */
+		return 0;
+	if (dir < 0)
+		return gn_fail(err, dir, "cannot wipe %s/nodes/%s: %s", result, v->name, strerror(-dir));
+	int r = resolve_writable(&w, v->program->writable);
 
-		if (r < 0)
-			return gn_fail(err, r, "cannot wipe the node's %s: %s", at, strerror(-r));
-	}
-	return 0;
+	if (r < 0)
+		return gn_fail(err, r, "cannot resolve the node's writable paths: %s", strerror(-r));
+	for (size_t i = 0; r == 0 && (name = gn_private_dir(i, &at)); i++)
+		r = empty_private_dir(&w, dir, name, at);
+	return r < 0 ? gn_fail(err, r, "cannot wipe the node's %s: %s", at, strerror(-r)) : 0;
 }
