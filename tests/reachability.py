@@ -15,7 +15,6 @@ import sys
 MS = 1000000
 PHASE, SENDING = 300, 100  # ms; events are published from SENDING after the start of a phase
 MARGIN = 20  # ms; a datagram that is sent or due closer than this to an action is not judged
-STALL = 120  # ms; a send that reached nobody has no record, and may be this long after its publication
 NODES = [f"n{i}" for i in range(1, 6)]
 PAIRS = list(itertools.permutations(NODES, 2))
 LAN = "nodes: [{name: n, count: 5}, {name: s1, kind: switch}]\nlinks: [{between: [n, s1], delay: 4ms}]\n"
@@ -137,7 +136,8 @@ class Schedule:
     def topology(self, protocol="flood"):
         events = (f"{{at: {SENDING + 6 * i}ms, from: {n}, every: {PHASE}ms, repeat: {self.phases}}}"
                   for i, n in enumerate(NODES * 3))
-        return (f"{NETWORKS[self.network]}duration: {(self.phases + 1) * PHASE}ms\n"
+        tail = 6 if self.flavor == "netem" else 1  # idle phases, in which a stalled node reads its datagrams
+        return (f"{NETWORKS[self.network]}duration: {(self.phases + tail) * PHASE}ms\n"
                 f"gossip: {{protocol: {protocol}}}\nevents: {text(events)}\nschedule:\n"
                 + "".join(f"  - {entry}\n" for entry in self.entries))
 
@@ -148,9 +148,12 @@ class Schedule:
         db = sqlite3.connect(path)
         done = [0] + [t for t, in db.execute(
             "SELECT t_ns / 1e6 FROM action WHERE what NOT IN ('publish', 'unpublished') ORDER BY 1")]
-        sends = db.execute("SELECT name, e.t_ns / 1e6, coalesce(max(sent_ns) / 1e6, e.t_ns / 1e6 + ?)"
-                           " FROM event AS e JOIN node AS n ON n.id = e.node"
-                           " LEFT JOIN arrival ON event = e.id AND hop = 1 GROUP BY e.id", [STALL]).fetchall()
+        # A send that reached nobody has no record. It precedes the node's next separate publication.
+        sends = db.execute(
+            "SELECT name, e.t_ns / 1e6, coalesce(max(sent_ns), (SELECT min(t_ns) FROM event"
+            "  WHERE node = e.node AND t_ns > e.t_ns + 1e7), 1e18) / 1e6 FROM event AS e"
+            " JOIN node AS n ON n.id = e.node LEFT JOIN arrival ON event = e.id AND hop = 1 GROUP BY e.id"
+        ).fetchall()
         arrivals = db.execute("SELECT v.name, n.name, sent_ns / 1e6, t_ns / 1e6 FROM arrival"
                               " JOIN node AS v ON v.id = via JOIN node AS n ON n.id = node WHERE hop = 1")
         by_pair = {pair: [] for pair in PAIRS}
@@ -167,21 +170,29 @@ class Schedule:
             if delays or was_sent or pair[0] in self.nodes(phase, "kill"):
                 yield phase, pair, min(delays, default=None)
 
+    def bounds(self, phase, pair, tolerance):
+        """Return the sets of datagrams to which a pair belongs, each with the time in ms by which its fastest
+        datagram may be late. A guest kernel can be late for a whole phase. With netem, each phase therefore
+        shows only which delay a host's link has (4 or 15 ms), and the whole run shows its accuracy."""
+        if self.flavor != "netem":
+            return [(f"phase {phase}, {pair[0]} to {pair[1]}", tolerance)]
+        return [(f"phase {phase}, {node}", 10) for node in pair] + [
+            (f"paths of {self.delay(phase, pair)} ms", tolerance)]
+
     def differences(self, path, tolerance, coverage=1):
         """Compare a run with the model, for at least the fraction `coverage` of all pairs and phases. A
-        shortest delay may be `tolerance` ms longer. With netem, only links have delays, so the fastest of a
-        host's datagrams shows the delay of its link."""
+        shortest delay may be `tolerance` ms longer."""
         observed, excess = list(self.observations(path)), {}
         for phase, pair, got in observed:
             want = self.delay(phase, pair)
             if (got is None) != (want is None) or got is not None and got < want - 0.1:
                 yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
             elif got is not None:
-                for place in pair if self.flavor == "netem" else [" to ".join(pair)]:
-                    excess.setdefault((phase, place), []).append(got - want)
-        for (phase, place), values in excess.items():
-            if min(values) > tolerance:
-                yield f"phase {phase}, {place}: {min(values):.2f} ms too slow"
+                for bound in self.bounds(phase, pair, tolerance):
+                    excess.setdefault(bound, []).append(got - want)
+        for (place, limit), values in excess.items():
+            if min(values) > limit:
+                yield f"{place}: {min(values):.2f} ms too slow"
         if len(observed) < coverage * (self.phases - 1) * len(PAIRS):
             yield f"only {len(observed)} pairs sent in time"
 
