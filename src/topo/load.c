@@ -104,10 +104,11 @@ static int run_steps(struct gn_planning *p)
 		gn_planning_events, gn_planning_clients, gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
-		gn_planning_ports,	gn_planning_lans,    gn_planning_addresses, gn_planning_overlay,
-		gn_planning_origins,	gn_planning_prepare, gn_planning_routes,    gn_planning_ethernet,
-		gn_planning_configured, gn_planning_capture, gn_planning_checks,    gn_planning_pairs,
-		gn_planning_variables,	gn_planning_power,
+		gn_planning_ports,     gn_planning_lans,     gn_planning_addresses,
+		gn_planning_overlay,   gn_planning_origins,  gn_planning_prepare,
+		gn_planning_routes,    gn_planning_ethernet, gn_planning_configured,
+		gn_planning_capture,   gn_planning_checks,   gn_planning_pairs,
+		gn_planning_variables, gn_planning_power,    gn_planning_client_addresses,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
 		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,

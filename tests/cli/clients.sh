@@ -39,6 +39,8 @@ refused "$k, http: {url: 'http://s1', method: 'GET /'}" 'method must be a word'
 refused "$k, "'http: {url: "http://s1", headers: {A: "b\nC: d"}}' 'invalid header field'
 refused "$k, command: date, expect: '('" 'expect is not a valid regular expression'
 refused "$k, tcp: {host: s1, port: 1, end: '['}" 'end is not a valid regular expression'
+refused "$k, "'tcp: {host: s1, port: 1, send: "SET a 1\r\nWAIT 1 0\r\n", end: resp}' 'send has several commands'
+refused "$k, tcp: {host: s1, port: 1, send: 'PING\\r\\n', end: resp}" 'ends with a line break'
 refused "$k, command: date, rate: 1, every: 1s" '"rate" and "every" exclude each other'
 refused "$k, command: date, rate: 0" 'rate must be from 0.001 to 20000'
 refused "$k, command: date, start: 10s" 'would start at 10s, but the run ends at 10s'
@@ -55,6 +57,9 @@ refused "$w, verify: {tcp: {host: s1, port: 1, send: a}, expect: b}" 'add "end: 
 refused "$w, verify: {udp: {host: s1, port: 1, send: a}}" 'give verify the key "expect"'
 refused "$w, "'verify: {command: date, expect: $VALUE}' 'use "found"'
 refused "$w, verify: {http: 'http://s1', found: a}" 'applies only if each value'
+has "refused: the address of a DHCP client" \
+	"$(gn validate "$top/topo/lab-dhcp.yaml" --set 'clients=[{name: k, node: pc1, target: pc2, command: ping $TARGET_IP}]' 2>&1)" \
+	'pc2 has no static address'
 check "nothing was built" [ ! -e out ]
 
 topology "$k, "'target: [s2, s1], tcp: {port: 7, send: "SADD k $VALUE\r\n", end: resp}, verify: {command: [get, $TARGET]}'

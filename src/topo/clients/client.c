@@ -6,6 +6,7 @@
 
 #include "config/client_keys.h"
 #include "topo/planning.h"
+#include "topo/variables.h"
 
 enum { TARGETS_MAX = 4096, REQUESTS_MAX = 100000000 };
 
@@ -296,4 +297,29 @@ int gn_planning_clients(struct gn_planning *p)
 		if (!entries[i].raw.bad)
 			r = plan_client(p, &entries[i], &all[p->t.n_clients]);
 	return r;
+}
+
+/* A request to 0.0.0.0 would reach the client's own node. */
+int gn_planning_client_addresses(struct gn_planning *p)
+{
+	const struct gn_raw_client *entries = p->raw->clients.items;
+
+	for (uint32_t i = 0; i < p->t.n_clients; i++) {
+		const struct gn_client_plan *c = &p->t.clients[i];
+		const bool uses_ip = gn_exchange_uses(&c->exchange, "TARGET_IP") ||
+				     gn_exchange_uses(&c->verify.exchange, "TARGET_IP");
+
+		for (uint32_t k = 0; uses_ip && k < c->n_targets; k++) {
+			struct gn_node_variables v;
+
+			gn_node_variables(&p->t, c->targets[k], &v);
+			if (strcmp(v.ip, "0.0.0.0"))
+				continue;
+			gn_diag_error(p->diag, entries[i].target.at->loc,
+				      "%s has no static address for $TARGET_IP; give it one, or use $TARGET",
+				      p->nodes[c->targets[k]].name);
+			break;
+		}
+	}
+	return 0;
 }

@@ -51,4 +51,7 @@ void gn_clients_print(const struct gn_topology *t, FILE *f);
 /* Plan `clients:`, before the schedule. Return: 0 or -ENOMEM. */
 int gn_planning_clients(struct gn_planning *p);
 
+/* Check that each $TARGET_IP is known, once the nodes have addresses. Return: 0. */
+int gn_planning_client_addresses(struct gn_planning *p);
+
 #endif

@@ -263,6 +263,21 @@ static int plan_http(struct gn_planning *p, const struct gn_field *written, cons
 	return r ? r : plan_headers(p, &h->headers, ret);
 }
 
+/* The reply to a second command would be taken for that of the connection's next request. */
+static void check_resp_request(struct gn_planning *p, const struct gn_field *send)
+{
+	const char *rest = strchr(send->text, '\n');
+
+	if (!gn_ends_with(send->text, "\n"))
+		gn_diag_error(
+			p->diag, send->at->loc,
+			"a Redis command ends with a line break; write \\r\\n at its end, within double quotes");
+	else if (*send->text != '*' && rest[strspn(rest, "\r\n")])
+		gn_diag_error(p->diag, send->at->loc,
+			      "\"end: " GN_END_RESP "\" reads one reply, but send has several commands; "
+			      "set \"end\" to a regular expression that covers all replies");
+}
+
 static int plan_socket(struct gn_planning *p, const struct gn_raw_socket *s, const char *variables,
 		       struct gn_exchange_plan *ret)
 {
@@ -273,6 +288,8 @@ static int plan_socket(struct gn_planning *p, const struct gn_raw_socket *s, con
 	ret->send = s->send.at && (*s->send.text || ret->kind == GN_EXCHANGE_UDP) ? s->send.text : NULL;
 	ret->resp = s->end.at && !strcmp(s->end.text, GN_END_RESP);
 	ret->end = ret->resp ? NULL : gn_planning_reply_pattern(p, &s->end);
+	if (ret->resp && ret->send)
+		check_resp_request(p, &s->send);
 	if (s->host.at && !*ret->host)
 		gn_diag_error(p->diag, s->host.at->loc, "host is empty; name a node");
 	else if (s->host.at && check_variables(p, &s->host, variables))
