@@ -10,7 +10,7 @@
 #include "util/spawn.h"
 
 #define SILENCE_MAX   (30 * GN_SEC) /* a running client sends a record every second */
-#define ABORT_TIMEOUT (2 * GN_SEC)
+#define ABORT_SILENCE (5 * GN_SEC)
 
 /* A client that is late by less than this, or than its interval, cannot cause an outage by itself. */
 #define HARMLESS_LATENESS (25 * GN_MSEC)
@@ -201,7 +201,7 @@ int gn_clients_begin(struct gn_clients *c, struct gn_store *store, gn_time start
 	return r;
 }
 
-/* Stop listening to a client. @how describes its end, in case that it was not orderly. */
+/* Stop listening to a client. @how describes its end, if that was not orderly. */
 static void drop(struct gn_clients *c, struct gn_client_instance *i, const char *how)
 {
 	struct gn_err why;
@@ -223,8 +223,7 @@ static int read_batch(struct gn_clients *c, struct gn_client_instance *i, struct
 	const ssize_t n = recv(i->socket, batch, sizeof(batch), MSG_DONTWAIT);
 	int r = 0;
 
-	/* The kernel reports an unread order of a client that has exited before it delivers the last records.
-	 */
+	/* If a client exits with an unread order, ECONNRESET precedes its last records. */
 	if (n < 0 && (errno == EAGAIN || errno == ECONNRESET))
 		return 0;
 	i->heard = gn_now();
@@ -275,14 +274,16 @@ bool gn_clients_failed(const struct gn_clients *c)
 	return c->failed;
 }
 
+/* A client may have many records queued, so keep reading while they arrive. */
 static int abort_all(struct gn_clients *c, struct gn_err *err)
 {
-	const gn_time deadline = gn_now() + ABORT_TIMEOUT;
+	const gn_time deadline = gn_now() + SILENCE_MAX;
 	int r = 0;
 
 	c->aborted = true;
 	order_all(c, (struct gn_client_order){ GN_CLIENT_ABORT, 0 });
-	while (r == 0 && c->running && gn_now() < deadline && gn_wait_for(c->epoll, POLLIN, deadline))
+	while (r == 0 && c->running && gn_now() < deadline &&
+	       gn_wait_for(c->epoll, POLLIN, gn_now() + ABORT_SILENCE))
 		r = gn_clients_collect(c, deadline, err);
 	for (uint32_t k = 0; r == 0 && k < c->n; k++)
 		if (c->of[k].socket >= 0)

@@ -81,6 +81,8 @@ static void record_failure(struct http_exchange *h, CURLcode code)
 	if (resent || code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE || code == CURLE_SEND_ERROR ||
 	    code == CURLE_RECV_ERROR)
 		gn_exchange_fail(e, GN_REPLY_RESET, "the connection broke before the reply was complete");
+	else if (code == CURLE_OPERATION_TIMEDOUT) /* the kernel or libcurl gave up connecting */
+		gn_exchange_fail_errno(e, ETIMEDOUT);
 	else if (error || code == CURLE_OUT_OF_MEMORY)
 		gn_exchange_fail_errno(e, error ? (int)error : ENOMEM);
 	else
