@@ -82,13 +82,14 @@ same "commands have the node's variables and no root; the nodes take turns" \
 timing same "HTTP keeps its connection" "$(outcomes reused)" ok
 same "a wrong TCP reply fails without a timeout" "$(of wrong 'outcome, detail')" "unexpected|error"
 same "a wrong status fails" "$(of status 'outcome, detail')" "unexpected|HTTP 500: error"
-same "a request on a broken connection is not sent again" "$(of drop 'sum(outcome = "reset")')" "$(said plain dropped 'count(*)')"
+same "a request on a broken connection is not sent again" "$(of drop "sum(outcome = 'reset')")" "$(said plain dropped 'count(*)')"
 timing same "connections broke" "$(outcomes drop)" "ok reset"
 same "a command's error is printable" "$(of fails 'outcome, detail')" "error|exit status 3: no?[31m"
 timing same "a command times out" "$(of hangs 'outcome, latency_ns >= 2e9')" "timeout|1"
-same "failover happens once" "$(of failover '(SELECT name FROM node WHERE id = target)' 'ORDER BY t_ns' | xargs -n1 | uniq | xargs)" \
+timing same "failover happens once" "$(of failover '(SELECT name FROM node WHERE id = target)' 'ORDER BY t_ns' | xargs -n1 | uniq | xargs)" \
 	"first second"
-same "and no request is repeated" "$(of failover 'count(*), sum(outcome != "ok") > 0')" "40|1"
+same "and no request is repeated" "$(of failover 'count(*)')" 40
+timing within "the request that caused the failover failed" "$(of failover "sum(outcome != 'ok')")" 1 39
 same "a program's reports" "$(of own 'kind, latency_ns, target, outcome' 'ORDER BY t_ns')" "api|5000000|4|ok api|5000000||timeout"
 same "bad reports are refused" "$(said app refused 'count(*)')" 5
 same "nothing gossips" "$(sql $db 'SELECT count(member) FROM node')" 0
@@ -111,6 +112,7 @@ clients:
   - {name: half, target: plain, $write, verify: {http: "http://plain/half", timeout: 1s}}
   - {name: half-tcp, target: plain, $write, verify: {tcp: {port: 80, send: "half\n", end: 'end\n'}, expect: gn, timeout: 1s}}
   - {name: moved, target: [dead, plain], $write, verify: {http: "http://\$TARGET/all", timeout: 60s}}
+  - {name: once, target: plain, $write, verify: {command: mkdir ~/read, timeout: 2s}}
   - {name: none, target: c, $write, verify: {http: "http://plain/all"}}
   - name: resp
     tcp: {port: 6379, send: "SADD a \$VALUE\r\n", end: resp}
@@ -135,13 +137,15 @@ for name in all each lines; do
 	timing within "$name: some were lost" "$(durability $name lost)" 1 49
 done
 same "a lost write has the times of its request" \
-	"$(sql $db 'SELECT count(*) FROM lost_write l LEFT JOIN request r USING (client, t_ns, target)
-		WHERE acknowledged_ns IS NOT t_ns + latency_ns OR outcome != "ok"')" 0
+	"$(sql $db "SELECT count(*) FROM lost_write l LEFT JOIN request r USING (client, t_ns, target)
+		WHERE acknowledged_ns IS NOT t_ns + latency_ns OR outcome != 'ok'")" 0
 same "values survive base64" "$(lost all | cut -c1-16 | base64 -d | base64)" "$(lost all | cut -c1-16)"
 for name in half half-tcp; do
 	has "$name: a truncated reply is not judged" "$(durability $name 'lost, unverified, reason')$(lost $name)" \
 		'^\|50\|the read-back failed \([^)]*\)$'
 done
+same "missing values are not lost if the second read fails" "$(durability once 'lost, unverified')$(lost once)" "|50"
+timing has "once: the second read failed" "$(durability once reason)" 'exit status 1: mkdir.*exists'
 timing same "the read-back fails over" "$(durability moved 'acknowledged, lost')" "50|50"
 same "no acknowledged write, no verdict" "$(durability none 'lost, reason')" "|no write was acknowledged"
 same "Redis: the values that were removed" "$(lost resp)" "$(sql $db 'SELECT output FROM command' | sort | xargs)"
@@ -171,10 +175,10 @@ run=$!
 await rows 1 "detail LIKE 'not sent%'"
 mapfile -t pids < <(clients_of $run)
 kill -STOP "${pids[@]}" && sleep 0.1 && kill -CONT "${pids[@]}"
-await rows 1 'outcome = "ok" AND latency_ns > 7e7'
+await rows 1 "outcome = 'ok' AND latency_ns > 7e7"
 kill -TERM $run
 wait $run
-same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' 'AND outcome != "ok" ORDER BY 2')" \
+same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' "AND outcome != 'ok' ORDER BY 2")" \
 	"unfinished|not sent: the limit of $((300 - 64)) requests in flight was reached unfinished|the run ended first"
 has "a client at its limit invalidates the run" "$(measure unsent)" '^invalid\|client waits in c, not sent'
 has "a stalled client is reported" "$(measure lateness_max)" '^(suspect|invalid)\|client'
@@ -183,7 +187,7 @@ has "an interrupted read-back is not judged" "$(durability writes 'lost, reason'
 db=killed/run.db
 ./gossipnet run long.yaml -q --no-report -o killed 2>/dev/null &
 run=$!
-await rows 5 'outcome = "ok"'
+await rows 5 "outcome = 'ok'"
 mapfile -t pids < <(clients_of $run)
 { kill -KILL $run && wait $run; } 2>/dev/null
 running() { ps -o stat= -p "$1,$2" | grep -cv Z; }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The read-back of a client's acknowledged writes. Only a valid and complete reply can show that a value is
- * missing. Any other reply moves the client to the next target, and the read is repeated. If values are
- * missing, a second pass follows after a pause, because a replica may still be catching up.
+ * missing. Any other reply moves the client to the next target, and the read is repeated. A value is lost
+ * only if it is still missing in a second pass after a pause, because a replica may be catching up.
  */
 #include <string.h>
 
@@ -25,7 +25,7 @@ struct gn_read_back {
 	const struct gn_verify_plan *plan;
 	struct gn_exchanger *x;
 	struct gn_timer pause, give_up;
-	gn_dur patience;	   /* for one read; doubles after a timeout */
+	gn_dur read_timeout;	   /* for one read; doubles after a timeout */
 	size_t next, end;	   /* the reads of this pass: one, or one for each write */
 	uint32_t again[READS_MAX]; /* failed reads */
 	uint32_t n_again, timeouts;
@@ -118,11 +118,11 @@ static bool judge(struct gn_read_back *b, uint32_t index, const struct gn_exchan
 			 found ? "" : reply->reply);
 		return false;
 	}
-	if (b->plan->per_value)
-		c->writes[index].state = found ? GN_WRITE_FOUND : GN_WRITE_MISSING;
-	for (size_t i = 0; !b->plan->per_value && i < c->n_writes; i++)
-		if (c->writes[i].state == GN_WRITE_UNREAD)
-			c->writes[i].state = GN_WRITE_MISSING;
+	if (b->plan->per_value && (found || b->confirming))
+		c->writes[index].state = found ? GN_WRITE_FOUND : GN_WRITE_LOST;
+	for (size_t i = 0; !b->plan->per_value && b->confirming && i < c->n_writes; i++)
+		if (c->writes[i].state == GN_WRITE_UNVERIFIED)
+			c->writes[i].state = GN_WRITE_LOST;
 	return true;
 }
 
@@ -140,8 +140,8 @@ static void conclude(struct gn_read_back *b)
 	for (size_t i = 0; i < c->n_writes; i++) {
 		const struct gn_acknowledgment *w = &c->writes[i];
 
-		verdict.number += w->state == GN_WRITE_UNREAD;
-		if (w->state == GN_WRITE_MISSING)
+		verdict.number += w->state == GN_WRITE_UNVERIFIED;
+		if (w->state == GN_WRITE_LOST)
 			gn_client_report(c, &(struct gn_client_record){ .type = GN_CLIENT_LOST,
 									.number = w->number,
 									.target = w->target,
@@ -190,7 +190,8 @@ static void read_more(struct gn_read_back *b)
 
 		if (b->plan->per_value && c->writes[index].state == GN_WRITE_FOUND)
 			continue;
-		if (gn_client_start(c, b->x, c->writes[index].number, index, gn_now() + b->patience) < 0) {
+		if (gn_client_start(c, b->x, c->writes[index].number, index, gn_now() + b->read_timeout) <
+		    0) {
 			snprintf(b->failure, sizeof(b->failure), "out of memory");
 			conclude(b);
 			return;
@@ -218,11 +219,10 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 			read_more(b);
 		return;
 	}
-	/* Wait longer only when every target has had its turn, so that silent targets do not use up the time.
-	 */
+	/* Wait longer only after trying every target, so that silent targets do not use up the time. */
 	if (reply->outcome == GN_REPLY_TIMEOUT && gn_failovers_of(tag) == c->failovers &&
 	    (reply->n || ++b->timeouts % GN_MAX(c->plan->n_targets, 1u) == 0))
-		b->patience = GN_MIN(2 * b->patience, b->plan->timeout);
+		b->read_timeout = GN_MIN(2 * b->read_timeout, b->plan->timeout);
 	gn_client_fail_over(c, tag);
 	b->again[b->n_again++] = (uint32_t)tag;
 	if (!b->pause.serial)
@@ -267,7 +267,7 @@ int gn_read_back_open(struct gn_client *c, struct gn_err *err)
 				    .plan = &c->plan->verify,
 				    .pause = { .on_expire = on_pause_over, .context = b },
 				    .give_up = { .on_expire = on_give_up, .context = b },
-				    .patience =
+				    .read_timeout =
 					    GN_MIN(GN_MAX(c->plan->timeout, GN_SEC), c->plan->verify.timeout),
 				    .failure = "timeout: no reply" };
 	return gn_exchanger_new(&o, &b->x, err);
