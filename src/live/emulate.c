@@ -650,6 +650,8 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	int closed = gn_emulation_close_result(e, &outcome, r == 0 ? err : NULL);
 
 	gn_live_states_warn(e->collector.states, e->o->on_warning, e->o->context);
+	if (gn_usage_failure(e->usage))
+		e->o->on_warning(e->o->context, gn_usage_failure(e->usage));
 	if (r == 0)
 		r = closed;
 	if (r == 0)

@@ -167,7 +167,7 @@ links:
   - {between: [client, lan], a: {ip: "fd00::2/64"}}
   - {between: [scanner, lan], a: {ip: 10.0.0.3/24}}
 schedule:
-  - {node: client, run: /usr/bin/python3 -S client.py fd00::1, timeout: 100s}
+  - {at: 1s, node: client, run: /usr/bin/python3 -S client.py fd00::1, timeout: 100s}
   - {node: scanner, run: /usr/bin/python3 -S scan.py, timeout: 100s}
 Y
 out=ethernet
@@ -197,7 +197,7 @@ completed $out $?
 timing agree "the estimate, against the interface" "$(counted client)" "$(last client sent_bytes)"
 timing has "the summary says that it is an estimate" "$(cat $out.out)" 'estimated from a random sample'
 
-# ---- faults, gossip processes, and the sampler's death ----
+# ---- faults and gossip processes ----
 
 cat >faults.yaml <<'Y'
 duration: 2500ms
@@ -221,13 +221,43 @@ timing same "killed nodes have no memory, and use CPU time before and after" "$(
 	WHERE later.node = id AND later.cpu_ns > resource.cpu_ns AND later.memory_bytes) GROUP BY 1" | xargs)" "busy g1"
 same "gossip is named" "$(q "SELECT DISTINCT protocol, service FROM traffic WHERE port")" "udp|gossip"
 
-echo "{duration: 100s, nodes: [{name: n, count: 2, command: sleep 999}], links: [{between: [n1, n2]}]}" >long.yaml
-./gossipnet run long.yaml --no-report -o long >long.out 2>&1 &
-wait_for_start $!
-kill -KILL "$(pgrep -P $! sampler)"
-kill -TERM $!
-wait $!
-has "a run outlives its sampler and says so" "$(cat long.out)" 'warning: resources and traffic are incomplete'
+# ---- the sampler's privileges and its failure ----
+
+echo "{duration: 200s, nodes: [{name: n, count: 2}], links: [{between: [n1, n2]}], gossip: {period: 1s}}" >long.yaml
+start() {
+	out=$1
+	./gossipnet run long.yaml --no-report -o "$out" >"$out.out" 2>&1 &
+	main=$!
+	wait_for_start $main
+	sampler=$(pgrep -P $main -x usage-sampler)
+}
+stop() { kill -TERM $main && wait $main; }
+meta() { q "SELECT value FROM meta WHERE key = '$1'"; }
+status() { awk -v key="$1:" '$1 == key { print $2 }' "/proc/$sampler/status"; }
+anonymous_shared() { awk '$2 == "rw-s" && $6 == "/dev/zero" { print $5 }' "/proc/$1/maps"; }
+
+start killed
+same "the sampler has its own user and no privileges" "$(status Uid) $(status CapPrm) $(status NoNewPrivs)" \
+	"$((0x7ffdfffd)) 0000000000000000 1"
+same "it holds no namespace or file of the run" \
+	"$(find "/proc/$sampler/fd" -type l ! -name 2 ! -lname 'socket:*' ! -lname '/proc/*' -printf '%l\n' 2>/dev/null)" ""
+shared_with() { anonymous_shared "$1" | grep -cxFf <(anonymous_shared "$sampler"); }
+writer=$(pgrep -P $main -x 'run.db writer')
+same "a later child of the main process does not inherit its rows" $(($(shared_with $main) - $(shared_with "$writer"))) 1
+kill -KILL "$sampler"
+await shows ^Z ps -o stat= "$sampler"
+stop
+has "a run without programs reports the sampler's death" "$(cat "$out.out")" 'warning: resources and traffic are incomplete.* died'
+has "and so does its result" "$(meta resource_warning)" 'incomplete.* died'
+
+start stopped
+kill -STOP "$sampler"
+await shows ^T ps -o stat= "$sampler"
+began=$SECONDS
+stop
+timing within "an interrupt does not wait for a stopped sampler, s" $((SECONDS - began)) 0 3
+timing same "and the result is completed" "$(meta ended_by) $(meta resource_warning | grep -c incomplete)" "interrupt 1"
+check "the stopped sampler is gone" [ ! -e "/proc/$sampler" ]
 
 # ---- netem ----
 

@@ -93,6 +93,8 @@ same "exec may configure the node" "$(user exec "$run" p -- sh -c 'ip link set l
 has "exec may use iptables" "$(user exec "$run" n1 -- iptables-legacy -t raw -S)" '^-P PREROUTING'
 shaper=$(pgrep -P $main -x "link shaper")
 same "the shaper does not share the nodes' autogroup" "$(ps -o sid= -p "$shaper" | xargs)" "$shaper"
+same "the sampler has no capability" "$(awk '/^CapPrm/ { print $2 }' "/proc/$(pgrep -P $main -x usage-sampler)/status")" \
+	0000000000000000
 round_trip() { user exec "$run" n1 -- ping -qc 5 -i 0.02 -W 0.2 n2 | sed -n 's|^rtt.* = \([0-9.]*\)/.*|\1|p'; }
 timing within "the round trip, ms" "$(round_trip)" 40 45
 timing has probe "$(user probe "$run" n1 n2 --count 10)" '^lost +0 of 10'
@@ -189,7 +191,7 @@ kill_one() {
 	check "nothing is left after SIGKILL to $2" await prints "" left_by "$uid"
 }
 uid=$((1000000 + $$ * 10))
-for name in gossipnet "link shaper" "control socket" "run.db writer" "packet capture" n1 p tail; do
+for name in gossipnet "link shaper" "control socket" "run.db writer" "packet capture" usage-sampler n1 p tail; do
 	uid=$((uid + 1))
 	kill_one $uid "$name" >>killed.out 2>&1 &
 done

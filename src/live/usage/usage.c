@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/usage/usage.h"
 
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 
@@ -10,6 +11,7 @@
 
 #define STORE_BUDGET  GN_MSEC
 #define STAGE_TIMEOUT (20 * GN_SEC)
+#define LAST_PACKETS  (60 * GN_MSEC) /* for the kernel to hand over the last block of a packet ring */
 
 struct gn_usage {
 	const struct gn_topology *t;
@@ -21,6 +23,7 @@ struct gn_usage {
 	pid_t pid;
 	int socket; /* -1 once the sampler has been given up */
 	enum gn_sampler_stage stage;
+	struct gn_err warning; /* the final "resource_warning" */
 };
 
 static void call_sampler(const struct gn_usage *u)
@@ -28,14 +31,15 @@ static void call_sampler(const struct gn_usage *u)
 	send(u->socket, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-/* Return: false if the sampler has died or hangs, or if the wait was canceled. */
-static bool await_stage(struct gn_usage *u, enum gn_sampler_stage stage)
+/* Block for @step between the checks for cancellation. Return: false if the sampler has died or hangs, or if
+ * the wait was canceled. */
+static bool await_stage(struct gn_usage *u, enum gn_sampler_stage stage, gn_dur step)
 {
 	const gn_time deadline = gn_now() + STAGE_TIMEOUT;
 	char byte;
 
 	while (u->socket >= 0 && u->stage < stage) {
-		const bool has_answered = gn_wait_for(u->socket, POLLIN, gn_now() + 60 * GN_MSEC);
+		const bool has_answered = gn_wait_for(u->socket, POLLIN, gn_now() + step);
 
 		if (has_answered && read(u->socket, &byte, 1) == 1)
 			u->stage++;
@@ -47,8 +51,6 @@ static bool await_stage(struct gn_usage *u, enum gn_sampler_stage stage)
 	return u->stage >= stage;
 }
 
-/* Restarted nodes inherit the mapping. With MADV_DONTFORK, the guest kernel would leave its pages in place,
- * where they hide whatever the child maps next. */
 static int map_memory(struct gn_usage *u, struct gn_err *err)
 {
 	const size_t rows = sizeof(*u->memory) + gn_sampler_capacity(u->t) * sizeof(struct gn_usage_row);
@@ -108,9 +110,14 @@ int gn_usage_new(const struct gn_nodes *nodes, const struct gn_network *net,
 
 	if (r == 0)
 		r = spawn_sampler(u, &ends, environment->is_guest, err);
-	if (r == 0)
-		await_stage(u, GN_SAMPLER_READY);
-	return r;
+	if (r < 0)
+		return r;
+	r = gn_hide_from_children(u->memory, u->size);
+	if (r < 0)
+		return gn_fail(err, r, "cannot hide the samples of resources from the nodes: %s",
+			       strerror(-r));
+	await_stage(u, GN_SAMPLER_READY, 0);
+	return 0;
 }
 
 void gn_usage_free(struct gn_usage *u)
@@ -208,16 +215,38 @@ void gn_usage_end(struct gn_usage *u, gn_time end)
 	call_sampler(u);
 }
 
+/* After an interrupt, any time spent blocking here would be taken from the nodes' time to exit. */
 void gn_usage_await_last_sample(struct gn_usage *u)
 {
 	if (u)
-		await_stage(u, GN_SAMPLER_SAMPLED);
+		await_stage(u, GN_SAMPLER_SAMPLED, 0);
+}
+
+/* The sampler may have written any bytes, and may still be writing. */
+static struct gn_err copy_warning(const struct gn_err *shared)
+{
+	struct gn_err copy = *shared;
+
+	copy.text[sizeof(copy.text) - 1] = '\0';
+	return copy;
 }
 
 static int store_warning(struct gn_store *store, const char *key, struct gn_err warning, struct gn_err *err)
 {
-	warning.text[sizeof(warning.text) - 1] = '\0';
 	return *warning.text ? gn_store_meta(store, key, warning.text, err) : 0;
+}
+
+/* Wait for the sampler's last row, and set u->warning. A sampler that could not start has given its reason.
+ */
+static void await_last_row(struct gn_usage *u)
+{
+	const bool has_finished = await_stage(u, GN_SAMPLER_FINISHED, LAST_PACKETS);
+
+	u->warning = copy_warning(&u->memory->resource_warning);
+	if (!has_finished && (u->stage >= GN_SAMPLER_READY || !*u->warning.text))
+		gn_fail(&u->warning, 0,
+			"resources and traffic are incomplete, because the process that samples them %s",
+			u->socket < 0 ? "died or did not respond" : "was interrupted");
 }
 
 int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *err)
@@ -227,10 +256,7 @@ int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *er
 	struct gn_sampler_memory *m = u->memory;
 	int r = store_rows(u, GN_NEVER, store, err);
 
-	if (!await_stage(u, GN_SAMPLER_FINISHED) && !*m->resource_warning.text)
-		gn_fail(&m->resource_warning, 0,
-			"resources and traffic are incomplete, because the process that samples them %s",
-			u->socket < 0 ? "died or did not respond" : "was interrupted");
+	await_last_row(u);
 	const struct {
 		const char *key;
 		uint64_t value;
@@ -247,6 +273,11 @@ int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *er
 	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
 		r = gn_store_meta_int(store, rows[i].key, (int64_t)rows[i].value, err);
 	if (r == 0)
-		r = store_warning(store, "resource_warning", m->resource_warning, err);
-	return r < 0 ? r : store_warning(store, "traffic_warning", m->traffic_warning, err);
+		r = store_warning(store, "resource_warning", u->warning, err);
+	return r < 0 ? r : store_warning(store, "traffic_warning", copy_warning(&m->traffic_warning), err);
+}
+
+const char *gn_usage_failure(const struct gn_usage *u)
+{
+	return u && u->socket < 0 && *u->warning.text ? u->warning.text : NULL;
 }

@@ -37,4 +37,7 @@ void gn_usage_await_last_sample(struct gn_usage *u);
 /* Store the remaining rows, and in the table `meta` what was merged or missed. */
 int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *err);
 
+/* After gn_usage_write(), return a warning if the sampler failed to start, died or hung; otherwise NULL. */
+const char *gn_usage_failure(const struct gn_usage *u);
+
 #endif
