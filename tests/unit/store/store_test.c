@@ -644,7 +644,7 @@ static void a_failed_write_keeps_what_was_committed(void **state)
 
 	arrive(s, 0, 0, 1, true);
 	assert_int_equal(gn_store_commit(s, NULL), 0);
-	limit_file_size(200000);
+	limit_file_size(400000);
 	for (int i = 0; i < 200000 && !r; i++) {
 		struct gn_arrival a = { .t = i };
 
