@@ -7,6 +7,7 @@
 #include "live/faults/clock_disk.h"
 #include "live/faults/injector.h"
 #include "live/publish.h"
+#include "util/log.h"
 
 /* Processes for scheduled restarts are forked up to PREPARE_AHEAD in advance, in batches of PREPARE_BATCH,
  * and never within PREPARE_MARGIN of the next action. */
@@ -245,10 +246,24 @@ static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 	return r;
 }
 
+/* A slow command or a selector that waits can move later faults past the end of the run. */
+static void warn_of_late_faults(const struct gn_live_faults *c)
+{
+	for (const struct queued *q = c->queue + c->next; c->queue && q < c->queue + c->n; q++)
+		if (q->at >= c->o.topology->duration && !q->manual && !q->action->ends) {
+			gn_log(GN_LOG_WARNING,
+			       "the schedule was not completed: earlier entries delayed a fault until %.3f s, "
+			       "after the end of the run; increase the duration",
+			       (double)q->at / GN_SEC);
+			return;
+		}
+}
+
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 {
 	int r = record_unpublished(c, err);
 
+	warn_of_late_faults(c);
 	return r == 0 ? write_drops(c, err) : r;
 }
 
