@@ -150,9 +150,12 @@ static int make_dir(const char *path, mode_t mode, const struct gn_program_user 
 {
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return -errno;
-	if (chown(path, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL)
+	/* A program whose `writable` paths include the result can have replaced the directory with a link. */
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 || (fchown(fd, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL))
 		return -errno;
-	return chmod(path, mode) < 0 ? -errno : 0;
+	return fchmod(fd, mode) < 0 ? -errno : 0;
 }
 
 /* Detached mounts, cloned while the whole host file system is still visible. */
