@@ -142,7 +142,7 @@ const clientPanel = ({ data }, scale, lane, latencies) => {
 		legend: [entry("--c1", "median", "stroke"), entry("--c6", "p99", "stroke"),
 			h("span", {}, `of the requests sent in each ${shortDuration(width)}`,
 				plot.logarithmic && " (log scale)"),
-			failures.length > 0 && entry("--error", "share that failed"),
+			failures.length > 0 && entry("--error", "fraction that failed"),
 			lost.length > 0 && entry("--lost", "acknowledged write that was lost")],
 		read: t => {
 			const i = Math.floor(t / width), gone = lost.filter(w => Math.floor(w.t_ns / width) === i).length;
