@@ -167,7 +167,7 @@ int gettimeofday(struct timeval *restrict ret, void *restrict zone)
 
 	if (optional)
 		*optional = (struct timeval){ t.tv_sec, t.tv_nsec / 1000 };
-	return zone ? (int)syscall(SYS_gettimeofday, NULL, zone) : 0;
+	return zone ? (int)syscall(SYS_gettimeofday, 0L, zone) : 0;
 }
 
 time_t time(time_t *ret)

@@ -174,7 +174,7 @@ int gn_clock_disk_mount(const struct gn_node *n, int settings, const struct gn_p
 
 static void on_listener(struct gn_descriptor *d)
 {
-	char byte;
+	char byte = 0;
 	int listener;
 
 	if (gn_receive_with_fd(d->fd, &byte, 1, &listener) && listener >= 0)
