@@ -30,7 +30,7 @@ def recipe(name, *settings):
 
 
 def stalls(report, _):
-    interval, lengths, periods, at = 10, (50, 200, 1000, 3000, 10000), [], 500
+    interval, lengths, periods, at = 20, (50, 200, 1000, 3000, 10000), [], 500
     for length in lengths:
         periods.append(f"{at}:{length}")
         at += length + 1500
@@ -39,7 +39,7 @@ def stalls(report, _):
                   "ready": {"port": 80}}
         client = {"name": "get", "node": "c", "every": f"{interval}ms", "http": "http://s/echo/x"}
         run = Run({"duration": f"{at}ms", "nodes": [server, {"name": "c"}], "clients": [client],
-                   "links": [{"between": ["s", "c"], "delay": "5ms"}]}, ordinary=True)
+                   "links": [{"between": ["s", "c"], "delay": "1ms"}]}, ordinary=True)
         shutil.copy(TOOLS / "stalling_server", run.directory)
         with run:
             run.wait()
@@ -78,6 +78,8 @@ def measure_etcd(run):
         "SELECT latency_ns / 1e6 FROM request WHERE t_ns < 4.5e9 AND outcome = 'ok'"))
     killed, cut = (ns / 1e9 for ns, in run.query("SELECT outage_ns FROM impact ORDER BY fault"))
     (acknowledged, lost), = run.query("SELECT acknowledged, lost FROM durability")
+    if run.meta()["verdict"] != "valid":
+        print("#", run.meta()["verdict_reason"])
     return {"verdict": run.meta()["verdict"], "network": network_latency(leader), "latency": latency,
             "killed": killed, "cut": cut, "acknowledged": acknowledged, "lost": lost}
 

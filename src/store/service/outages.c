@@ -42,6 +42,21 @@ static int64_t due(const struct search *s)
 	return s->next ? s->last_reply + next->sent - next[-1].sent : next->sent + s->fastest;
 }
 
+/* Return whether the pause @o is only the transition to a higher latency, such as that of a more distant
+ * quorum. After a stall, the latency falls again. */
+static bool is_latency_rise(const struct search *s, const struct gn_client_outage *o)
+{
+	const struct gn_past_request *const requests = s->c->requests;
+	const int64_t horizon = o->end + GN_MAX(o->end - o->begin, s->c->interval);
+	int64_t settled = INT64_MAX;
+
+	for (const struct gn_past_request *r = requests + o->after;
+	     r < requests + s->c->n && r->sent <= horizon; r++)
+		if (r->sent >= o->end && r->outcome == GN_PAST_OK)
+			settled = GN_MIN(settled, r->ended - r->sent);
+	return settled < INT64_MAX && o->end - requests[o->first].sent - settled < s->stall;
+}
+
 /* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
 static int add_if_outage(struct search *s, int64_t end, size_t after, bool recovered)
 {
@@ -51,7 +66,7 @@ static int add_if_outage(struct search *s, int64_t end, size_t after, bool recov
 		o.errors += s->c->requests[i].outcome == GN_PAST_FAILED;
 	const bool stalled = o.end - o.begin >= s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
 
-	if (o.end <= o.begin || !(o.errors || stalled))
+	if (o.end <= o.begin || !(o.errors || (stalled && !is_latency_rise(s, &o))))
 		return 0;
 	if (gn_grow(&s->found->all, s->found->n, &s->found->cap, sizeof(o)))
 		return -ENOMEM;

@@ -75,6 +75,35 @@ static void length_is_right_within_one_interval(void **state GN_UNUSED)
 	}
 }
 
+/* Count the outages of a client whose latency rises from 40 to 240 ms at 1 s and falls again at @until. */
+static size_t outages_of_rise(int64_t until, bool stalls)
+{
+	struct gn_past_request requests[100];
+	const struct gn_past_client c = { .interval = 50 * MS,
+					  .requests = requests,
+					  .n = GN_ARRAY_LEN(requests) };
+	struct gn_client_outages found = { 0 };
+
+	for (size_t i = 0; i < c.n; i++) {
+		const int64_t sent = (int64_t)i * c.interval;
+		const int64_t extra = stalls ? 200 * MS - sent % (200 * MS) : 200 * MS;
+
+		requests[i] = (struct gn_past_request){
+			sent, sent + 40 * MS + (sent >= 1000 * MS && sent < until ? extra : 0), GN_PAST_OK
+		};
+	}
+	assert_int_equal(gn_client_outages_find(&c, &found), 0);
+	free(found.all);
+	return found.n;
+}
+
+static void a_lasting_rise_of_the_latency_is_no_outage(void **state GN_UNUSED)
+{
+	assert_int_equal(outages_of_rise(3000 * MS, false), 0);
+	assert_int_equal(outages_of_rise(1200 * MS, true), 1);
+	assert_int_equal(outages_of_rise(3000 * MS, true), 10); /* one stall after another */
+}
+
 /* ---- from rows to rows ---- */
 
 /* Create a run of 60 s in which a client sends every 100 ms, with a latency of 1 ms plus 1 ms for every 10 s.
@@ -180,6 +209,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(length_is_right_within_one_interval),
+		cmocka_unit_test(a_lasting_rise_of_the_latency_is_no_outage),
 		cmocka_unit_test(outages_belong_to_the_latest_change),
 		cmocka_unit_test(a_fault_during_an_outage_has_no_known_outage),
 		cmocka_unit_test(simultaneous_faults_share_their_effect),
