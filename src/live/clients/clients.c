@@ -304,7 +304,8 @@ static void measure(const struct gn_client_instance *i, struct gn_measures *m)
 	const gn_dur allowed = GN_MAX(GN_MIN(harmless, i->plan->timeout / 2), HARMLESS_LATENESS);
 	struct gn_measure *unsent = &m->of[GN_MEASURE_CLIENT_UNSENT];
 
-	keep_worst(&m->of[GN_MEASURE_CLIENT_LATENESS_P99], (double)i->lateness_p99, 0, i->label);
+	keep_worst(&m->of[GN_MEASURE_CLIENT_LATENESS_P99], (double)i->lateness_p99, (double)allowed / 100,
+		   i->label);
 	keep_worst(&m->of[GN_MEASURE_CLIENT_LATENESS_MAX], (double)i->lateness_max,
 		   (double)(allowed - HARMLESS_LATENESS), i->label);
 	unsent->value = (isnan(unsent->value) ? 0 : unsent->value) + i->unsent;
