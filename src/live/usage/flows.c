@@ -130,19 +130,24 @@ static bool is_ephemeral(uint16_t port)
 	return port >= EPHEMERAL_FIRST && port <= EPHEMERAL_LAST;
 }
 
+/* The kinds of evidence for a server's port, from the weakest to the strongest. */
+enum { FIXED = 1, NAMED = 2, SERVES = 4 };
+
 /* Return how strongly the evidence says that a port of @node is a server's; 0 if nothing does. */
 static int evidence(const struct gn_flows *f, uint32_t node, uint16_t protocol, uint16_t port)
 {
-	const bool named = has_port(&f->named, protocol, port), fixed = !is_ephemeral(port);
-	const bool serves = node != GN_NONE && has_port(f->senders[node].serves, protocol, port);
+	int score = (has_port(&f->named, protocol, port) ? NAMED : 0) | (is_ephemeral(port) ? 0 : FIXED);
 
-	return 4 * (serves || (named && fixed)) + 2 * named + fixed;
+	if (score == (NAMED | FIXED) ||
+	    (node != GN_NONE && has_port(f->senders[node].serves, protocol, port)))
+		score |= SERVES;
+	return score;
 }
 
 /* Remember that @node serves @port. Without memory for that, the other evidence has to do. */
 static uint16_t learn(struct gn_flows *f, uint32_t node, uint16_t protocol, uint16_t port)
 {
-	if (node == GN_NONE || evidence(f, node, protocol, port) >= 4)
+	if (node == GN_NONE || evidence(f, node, protocol, port) >= SERVES)
 		return port;
 	struct sender *s = &f->senders[node];
 
@@ -162,12 +167,12 @@ static uint16_t server_port(struct gn_flows *f, const struct headers *h, const u
 	const int of_source = evidence(f, h->src, h->protocol, from);
 	const int of_destination = evidence(f, h->dst, h->protocol, to);
 
-	if (of_source == of_destination && of_source >= 4)
+	if (of_source == of_destination && of_source >= SERVES)
 		return GN_MIN(from, to);
 	if (!is_tcp)
 		return of_source > of_destination ? learn(f, h->src, h->protocol, from)
 						  : learn(f, h->dst, h->protocol, to);
-	if (transport[13] & TH_RST && GN_MAX(of_source, of_destination) < 4) /* a refused connection */
+	if (transport[13] & TH_RST && GN_MAX(of_source, of_destination) < SERVES) /* a refused connection */
 		return from;
 	return of_source > of_destination ? from : of_source < of_destination ? to : GN_MIN(from, to);
 }
@@ -327,8 +332,10 @@ static int index_topology(struct gn_flows *f)
 	for (uint32_t node = 0; node < f->t->n_nodes; node++)
 		f->senders[node].forwards = forwards(f->t, node);
 	for (size_t i = 0; (n = gn_port_name_at(f->t, i, &buf)); i++) {
-		add_port(&f->named, n->protocol ? n->protocol : IPPROTO_TCP, n->port);
-		add_port(&f->named, n->protocol ? n->protocol : IPPROTO_UDP, n->port);
+		if (n->protocol != IPPROTO_UDP)
+			add_port(&f->named, IPPROTO_TCP, n->port);
+		if (n->protocol != IPPROTO_TCP)
+			add_port(&f->named, IPPROTO_UDP, n->port);
 	}
 	return 0;
 }
