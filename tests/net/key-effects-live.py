@@ -89,8 +89,12 @@ add("host", "nodes.state.", STATE % "@ output: a", name=("~x", "~y"))
 add("host", "nodes.state.", STATE % "@ name: ~s", output=("a", "b"), command=("echo a", "echo b"))
 add("host", "nodes.state.", STATE % "@ name: ~s, output: a", rename="{a: c}", leader="a", leaders=2,
     **{"as": "c"})
-add("host", "nodes.state.", STATE % "@ name: ~s, command: sleep 0.1; echo a b", every="500ms",
-    timeout=("60s", "1ms"), match="b")
+add("host", "nodes.state.", STATE % "@ name: ~s, command: echo a b, timeout: 60s", every="500ms", match="b")
+# The command never ends, so it is started a second time only if it has timed out.
+add("host", "nodes.state.", "nodes: {name: ~b}, {name: ~a, command: sleep 999, "
+    "state: {@ name: ~s, command: echo >>/tmp/polls; exec sleep 999}}\n"
+    "look: for i in $(seq 30); do test $(cat /tmp/polls | wc -l) -ge 2 && exit; sleep 0.1; done 2>&-; exit 1",
+    timeout=("60s", "300ms"))
 add("host", "nodes.state.", STATE % "@ name: ~s, command: date, match: ^never", otherwise="c")
 ECHOES = STATE.replace("echo up; exec sleep 999", "exec /usr/bin/python3 echo_server.py")
 add("host", "nodes.state.http.", ECHOES % "name: ~s, http: {@}",
@@ -287,7 +291,7 @@ for prefix, template, end in (("clients.", CLIENT % "%s,", ""),
 add("clients", "clients.verify.", VERIFY % "@", command=("echo $VALUE", "echo"))
 add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, http: 'http://~b/get/$VALUE'", expect="other",
     found="other")
-add("clients", "clients.verify.", VERIFY % "@ command: sleep 0.5; echo $VALUE", timeout=("60s", "1ms"))
+add("clients", "clients.verify.", VERIFY % "@ command: sleep 1.5; echo $VALUE", timeout=("60s", "1ms"))
 
 # ---- shaping ----
 # The kernel does not report its delay table. With ./early, a packet leaves at once instead of after 6 s.
