@@ -544,7 +544,7 @@ for line in sys.stdin:
     print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
 signal.pause()
 """,
-    "tcp-peer.py": open(os.path.dirname(os.path.abspath(__file__)) + "/tcp-peer.py").read(),
+    "tcp-peer.py": open(os.path.dirname(os.path.abspath(__file__)) + "/../tools/tcp-peer.py").read(),
     "tell": """#!/usr/bin/python3
 import json, os, socket, sys
 api = socket.socket(socket.AF_UNIX)
