@@ -102,7 +102,7 @@ for batch in $(seq 10); do
 done
 same "batches of five that left something" "$leaks" 0
 within "runs out of 50 that had already exited" "$late" 0 25
-for _ in $(seq 50); do [ "$(namespaces)" -gt "$spaces" ] || break; sleep 0.1; done
+for _ in $(seq 600); do [ "$(namespaces)" -gt "$spaces" ] || break; sleep 0.1; done
 within "network namespaces more than before" "$(($(namespaces) - spaces))" -1000 0
 # A run that was killed during schema creation leaves a database without tables.
 dbs=0 broken=0 rows=0

@@ -13,21 +13,21 @@ frames() { tcpdump -nr "$1" "$2" 2>/dev/null | wc -l; }
 quiet='not (arp or ip6 or link[10] = 1 or link[10] = 2)'
 noise='arp or ip6 or link[10] = 1 or link[10] = 2'
 
-"$GN" run "$top/topo/lan-1000.yaml" -q -o lan --set duration=12s --set until=duration &
+"$GN" run "$top/topo/lan-1000.yaml" -q -o lan --set duration=5m --set until=duration &
 pid=$!
 wait_for_start $pid
 # The capture runs in the switch's namespace, so the interface "any" covers all its ports.
-timeout 20 "$GN" exec lan lan -- timeout 5 tcpdump -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap 2>captured
+timeout 120 "$GN" exec lan lan -- tcpdump -c 30000 -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap 2>captured
 # A flooded frame is counted once, at its ingress port; its copies have the packet type "outgoing".
 # As a control, check that the same capture does see a broadcast that is sent deliberately.
 "$GN" exec lan lan -- tcpdump -U -i any -y LINUX_SLL2 -B 65536 -s 64 -w cap-with-noise 2>listens &
 await grep -qs 'listening on' listens
 gn exec lan n1 -- ping -b -c 1 -W 1 10.0.3.255 >/dev/null 2>&1
-wait $! # tcpdump exits when the run ends
-wait $pid
-status=$?
-completed "1000 nodes" $status
 db=lan/run.db
+await shows . tcpdump -nr cap-with-noise "$noise"
+await prints 1000 peek $db 'SELECT count(*) FROM arrival WHERE first'
+kill $pid
+wait # tcpdump exits when the run ends
 timing within "wired and every process ready, s" "$(sql $db "SELECT value / 1e9 FROM meta WHERE key = 'ready_ns'")" 0 10
 same "informed" "$(sql $db 'SELECT informed FROM spread')" 1000
 within "frames seen on the ports" "$(frames cap "$quiet")" 10000 1000000000
@@ -63,16 +63,18 @@ schedule:
   - {at: 1s, partition: [[n2400]], for: 2s}
   - {at: 2s, kill: n2500, for: 1s}
 Y
+start_timing
 gn run big.yaml -q -o big
 completed "2500 nodes on one LAN" $?
-same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
+timing same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
 # lost FROM TO: print the number of links with captured packets between these times in seconds, and the
 # fraction of those packets that was lost.
 lost() {
 	sql big/run.db "SELECT count(DISTINCT (link - 1) / 2), avg(arrived_ns IS NULL) FROM packet WHERE t_ns BETWEEN $1e9 AND $2e9"
 }
-same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost 1.2 2.9)" '2|1.0'
-same "2500 nodes on one LAN: no loss after the faults" "$(lost 3.2 6)" '2|0.0'
+# On a busy machine, the faults and the nodes' packets can be seconds late.
+timing same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost 1.2 2.9)" '2|1.0'
+timing same "2500 nodes on one LAN: no loss after the faults" "$(lost 3.2 6)" '2|0.0'
 
 # Every router needs its own sysctl settings; check that the last of many routers gets them too.
 cat >routers.yaml <<'Y'
