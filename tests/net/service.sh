@@ -78,6 +78,13 @@ same "what cannot be judged does not pass" "$? $(sql down/run.db 'SELECT passed 
 has "an outage that never ends is a lower bound" "$(cat said)" 'kill s +put +>[0-9.]+ m?s '
 has "a failed read-back is unknown" "$(cat said)" '^acknowledged writes lost: unknown of [0-9]+: .'
 
+cat >late.yaml <<'Y'
+include: base.yaml
+schedule: [{node: c, run: sleep 0.5}, {sleep: 1800ms}, {kill: s}]
+Y
+timing has "a fault that comes too late draws a warning" "$(gn run late.yaml -o late 2>&1)" \
+	'warning: the schedule was not completed'
+
 refused() { # CHECK PATTERN
 	printf 'include: base.yaml\nchecks: [%s]\n' "$1" >bad.yaml
 	has "refused: $1" "$(gn validate bad.yaml "${@:3}" 2>&1)" "^bad.yaml:2:[0-9]+: $2"
