@@ -28,6 +28,7 @@ await shows . tcpdump -nr cap-with-noise "$noise"
 await prints 1000 peek $db 'SELECT count(*) FROM arrival WHERE first'
 kill $pid
 wait # tcpdump exits when the run ends
+same "1000 nodes run until they are stopped" "$(sql $db "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
 timing within "wired and every process ready, s" "$(sql $db "SELECT value / 1e9 FROM meta WHERE key = 'ready_ns'")" 0 10
 same "informed" "$(sql $db 'SELECT informed FROM spread')" 1000
 within "frames seen on the ports" "$(frames cap "$quiet")" 10000 1000000000
@@ -66,7 +67,7 @@ Y
 start_timing
 gn run big.yaml -q -o big
 completed "2500 nodes on one LAN" $?
-timing same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
+same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
 # lost FROM TO: print the number of links with captured packets between these times in seconds, and the
 # fraction of those packets that was lost.
 lost() {
@@ -74,7 +75,7 @@ lost() {
 }
 # On a busy machine, the faults and the nodes' packets can be seconds late.
 timing same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost 1.2 2.9)" '2|1.0'
-timing same "2500 nodes on one LAN: no loss after the faults" "$(lost 3.2 6)" '2|0.0'
+same "2500 nodes on one LAN: no loss after the faults" "$(lost 3.2 6)" '2|0.0'
 
 # Every router needs its own sysctl settings; check that the last of many routers gets them too.
 cat >routers.yaml <<'Y'
