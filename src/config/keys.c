@@ -3,6 +3,7 @@
 
 #include "config/check_keys.h"
 #include "config/client_keys.h"
+#include "config/container_keys.h"
 #include "config/ethernet_keys.h"
 #include "config/key_support.h"
 #include "config/program_keys.h"
@@ -315,14 +316,26 @@ static const struct gn_key node_keys[] = {
 	{ "shared", "switches only: the attached nodes share one link rate instead of each having its own", GN_TYPE_BOOL,
 	  FIELD(gn_raw_node, shared), .max = 1, .value = "false" },
 	{ "command", "program to run in the node: a shell command or an argument list", GN_TYPE_COMMAND,
-	  FIELD(gn_raw_node, command), .synonyms = "program exec entrypoint", .support = &live_program },
+	  FIELD(gn_raw_node, command), .synonyms = "program exec", .support = &live_program },
+	{ "image", "container image to run in the node: a name, or docker-archive:FILE, oci-archive:FILE or oci:DIRECTORY",
+	  GN_TYPE_STRING, FIELD(gn_raw_node, image), .max = 4095, .support = &live_program },
+	{ "build", "directory from which Docker or Podman builds the node's image", GN_TYPE_STRING, FIELD(gn_raw_node, build),
+	  .max = 4095, .inner = &gn_build_schema, .support = &live_program },
+	{ "entrypoint", "replacement for the image's entrypoint; an empty list removes it", GN_TYPE_TREE,
+	  FIELD(gn_raw_node, entrypoint), .default_note = "that of the image", .support = &live_only },
+	{ "working_dir", "working directory in the container", GN_TYPE_STRING, FIELD(gn_raw_node, working_dir), .max = 4095,
+	  .default_note = "that of the image", .support = &live_only },
+	{ "volumes", "mounts of the container, each SOURCE:TARGET[:ro] or a map", GN_TYPE_TREE, FIELD(gn_raw_node, volumes),
+	  .support = &live_only },
+	{ "container", "further settings of the container", GN_TYPE_MAP, FIELD(gn_raw_node, container),
+	  .inner = &gn_container_schema, .support = &live_only },
 	{ "environment", "environment variables of the program", GN_TYPE_STRING_MAP, FIELD(gn_raw_node, environment),
 	  .inner = &gn_group_variable_schema, .synonyms = "env", .support = &live_only },
 	{ "files",
 	  "per-node files, as a map from the path in the node to a template in which $NAME, $IP and $INDEX are substituted",
-	  GN_TYPE_STRING_MAP, FIELD(gn_raw_node, files), .synonyms = "volumes configs", .support = &live_only },
+	  GN_TYPE_STRING_MAP, FIELD(gn_raw_node, files), .synonyms = "configs", .support = &live_only },
 	{ "folder", "working directory of the program", GN_TYPE_STRING, FIELD(gn_raw_node, folder), .max = 4095,
-	  .default_note = "the directory of the topology file", .synonyms = "cwd working_dir directory",
+	  .default_note = "the directory of the topology file", .synonyms = "cwd directory",
 	  .support = &live_only },
 	{ "writable", "host files and directories that the program may modify", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, writable), .support = &live_only },

@@ -199,6 +199,7 @@ struct gn_raw_node {
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks, state;
+	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field faults, monotonic_offset;
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;

@@ -17,14 +17,16 @@ struct gn_named_text {
 	const char *name, *text;
 };
 
+struct gn_container;
 struct gn_state_plan;
 
 struct gn_program {
-	gn_strv command;
-	const char *command_text; /* the command as display text */
-	const char *directory;	  /* absolute path of the working directory */
-	const char *user;	  /* user to run as; for NULL, see gn_program_user() */
-	gn_strv writable;	  /* absolute host paths that the program may write to */
+	const struct gn_container *container; /* NULL for a program of this machine */
+	gn_strv command;		      /* NULL for a container; see topo/container.h */
+	const char *command_text;	      /* the command as display text */
+	const char *directory;		      /* absolute path of the working directory */
+	const char *user;		      /* user to run as; for NULL, see gn_program_user() */
+	gn_strv writable;		      /* absolute host paths that the program may write to */
 	const struct gn_named_text *environment,
 		/* Each entry of files maps a path in the node (name) to the host file to copy there
 		 * (text). */
@@ -54,7 +56,7 @@ struct gn_program {
 	enum gn_speaks speaks;
 	enum gn_restart restart;
 	enum gn_expect expect;
-	int stop_signal;
+	int stop_signal; /* 0 for that of the container's image */
 	gn_dur stop_timeout;
 	gn_dur monotonic_offset; /* of the node's time namespace; 0 for none */
 	uint8_t prepared;	 /* from the key `faults:`; see gn_node.prepared */

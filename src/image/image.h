@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+/* Container images, unpacked in the user's cache and ready to serve as the lower layers of an overlay. */
+#ifndef GN_IMAGE_IMAGE_H
+#define GN_IMAGE_IMAGE_H
+
+#include "topo/container.h"
+#include "util/container_ids.h"
+#include "util/err.h"
+
+/* The defaults from an image's configuration. Lists and strings are empty, not NULL, where it has none. */
+struct gn_image_config {
+	gn_strv entrypoint, command;
+	gn_strv environment; /* NAME=VALUE */
+	gn_strv volumes;     /* paths in the container */
+	const char *user, *working_dir;
+	int stop_signal; /* 0 if it has none */
+	struct {
+		gn_strv command; /* ready for exec(); empty if the image has no health check */
+		gn_dur interval, timeout, start_period, start_interval; /* 0 for Docker's default */
+		uint32_t retries;
+	} health;
+};
+
+struct gn_image {
+	const char *id;	    /* "sha256:..." of the configuration, which Docker shows as the image ID */
+	const char *digest; /* of the manifest in the registry or layout; NULL if the source has none */
+	const char *origin; /* "cache", "docker", "podman", "registry", "archive", "layout" or "build" */
+	struct gn_image_config config;
+	/*
+	 * The layers, lowest first; there is at least one. Each is a directory in the format of an overlay
+	 * that is mounted with the option userxattr. Its files belong to the IDs that gn_container_ids maps
+	 * them to.
+	 */
+	struct gn_image_layer {
+		const char *diff_id, *path;
+	} * layers;
+	uint32_t n_layers;
+};
+
+/*
+ * Find, fetch or build the image @source, and unpack the layers that the cache lacks. Call this function
+ * before the run enters a user namespace. The layers are protected from eviction until gn_image_free() or the
+ * caller's exit. Return: 0 or -Exxx.
+ */
+int gn_image_get(const struct gn_image_source *source, const struct gn_container_ids *ids,
+		 struct gn_image **ret, struct gn_err *err);
+struct gn_image *gn_image_free(struct gn_image *image);
+
+#endif
