@@ -136,6 +136,26 @@ boot_writer() {
 		con0=null,fd:2 ssl=null quiet uml_dir=/proc/ </dev/null >/dev/null 2>&1 &
 	export guest=$!
 }
+# as_user IDS COMMAND...: as root, run a command as the ordinary user 65534, who has IDS subordinate IDs from
+# 200000 on (usually 65536 or 0). The user's HOME, which holds the cache, is $work/home-IDS. The user may not
+# be able to reach the build directory, so $GN and `gossipnet` in PATH are a copy.
+# exec_as_user replaces the shell instead, so that `exec_as_user ... &` leaves the command's PID in $!.
+as_user() { (exec_as_user "$@"); }
+exec_as_user() {
+	local home=$work/home-$1 etc=$work/etc-$1 program=$work/bin/gossipnet
+	if [ ! -d "$home" ]; then
+		chmod go+rx "$work"
+		[ -e "$program" ] || install -D "$GN" "$program"
+		install -d "$etc"
+		if [ "$1" != 0 ]; then echo "nobody:200000:$1"; fi | tee "$etc/subuid" >"$etc/subgid"
+		install -d -o 65534 -g 65534 "$home"
+	fi
+	# shellcheck disable=SC2016
+	exec unshare --mount sh -ec 'for f in subuid subgid; do mount --bind "$0/$f" "/etc/$f"; done; exec "$@"' \
+		"$etc" setpriv --reuid 65534 --regid 65534 --clear-groups \
+		env -u SUDO_UID -u SUDO_GID -u XDG_CACHE_HOME -u XDG_RUNTIME_DIR HOME="$home" \
+		GN="$program" PATH="$work/bin:$PATH" "${@:2}"
+}
 sql() { sqlite3 -noheader "$1" "$2"; }
 # peek FILE QUERY: like sql, but read-only, for a database that the program is still writing.
 peek() { sqlite3 -noheader -readonly "$1" "$2" 2>/dev/null; }

@@ -11,6 +11,8 @@
 
 #include "util/err.h"
 
+#define GN_CONTAINER_IDS UINT32_C(65535) /* the largest number of IDs besides root */
+
 /* The ID 0 in a container is @root on the machine, and each ID i from 1 to @count is @first + i - 1. */
 struct gn_id_range {
 	uint32_t root, first, count;
@@ -27,8 +29,13 @@ struct gn_container_ids {
 	struct gn_id_range users, groups;
 };
 
-/* Determine the caller's mapping. Call this function before entering a user namespace. */
+/* Determine the caller's mapping, which is the same inside the user namespace of a run with containers. For
+ * an ordinary user, the function tries the mapping out, which takes a few milliseconds. */
 void gn_container_ids_find(struct gn_container_ids *ret);
+
+/* Like gn_container_ids_find(). Return: 0; or, if @ret has only one ID, -Exxx with the cause and the remedy.
+ */
+int gn_container_ids_explain(struct gn_container_ids *ret, struct gn_err *err);
 
 /*
  * Create a user namespace with the mapping @ids, as a child of the caller's. An ordinary user needs newuidmap

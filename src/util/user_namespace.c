@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -44,6 +45,74 @@ int gn_user_namespace_rename(uid_t uid, gid_t gid, struct gn_err *err)
 		 : 0;
 }
 
+/* ---- the users of containers ---- */
+
+/* Run newuidmap or newgidmap, which take the fields of the map as arguments. */
+static int map_with_program(const char *program, pid_t pid, const char *map, struct gn_err *err)
+{
+	char words[96], message[160] = "", *rest = words;
+	const char *argv[9] = { program };
+	int pipes[3];
+	const struct gn_spawn_options o = { .name = program,
+					    .stdio = (const int[]){ GN_STDIO_NULL, GN_STDIO_NULL,
+								    GN_STDIO_PIPE },
+					    .ret_pipes = pipes };
+
+	snprintf(words, sizeof(words), "%d %s", (int)pid, map);
+	for (size_t i = 1; rest && i < GN_ARRAY_LEN(argv) - 1; i++)
+		argv[i] = strsep(&rest, " \n");
+	const pid_t child = gn_spawn_program(&o, argv, NULL);
+
+	if (child < 0)
+		return gn_fail(err, child, "cannot start %s (%s); install the package uidmap", program,
+			       strerror(-child));
+	GN_CLEANUP(gn_close_p) int errors = pipes[STDERR_FILENO];
+
+	if (!gn_reap(child))
+		return 0;
+	if (prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) > 0)
+		return gn_fail(err, -EPERM,
+			       "%s cannot work under no_new_privs; start gossipnet without that restriction",
+			       program);
+	const bool explained = read(errors, message, sizeof(message) - 1) > 0;
+
+	return gn_fail(err, -EPERM, "%s failed (%.*s); see subuid(5)", program, (int)strcspn(message, "\n"),
+		       explained ? message : "no message");
+}
+
+/* @kind is "uid" or "gid". */
+static int map_range(pid_t pid, const char *kind, struct gn_id_range ids, bool keep_numbers,
+		     struct gn_err *err)
+{
+	char path[48], program[16], map[80];
+	const int n = snprintf(map, sizeof(map), "%u %u 1", keep_numbers ? ids.root : 0, ids.root);
+
+	if (ids.count)
+		snprintf(map + n, sizeof(map) - (size_t)n, "\n%u %u %u", keep_numbers ? ids.first : 1,
+			 ids.first, ids.count);
+	snprintf(path, sizeof(path), "/proc/%d/%s_map", (int)pid, kind);
+	snprintf(program, sizeof(program), "new%smap", kind);
+	const int r = gn_sysctl_write(path, map);
+
+	if (r == -EPERM && ids.count && geteuid())
+		return map_with_program(program, pid, map, err);
+	return r ? gn_fail(err, r, "cannot map the IDs of containers (%s_map): %s", kind, strerror(-r)) : 0;
+}
+
+int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool keep_numbers,
+			  struct gn_err *err)
+{
+	char path[48];
+
+	/* Without this, the kernel does not let an ordinary user map even the user's own group. */
+	snprintf(path, sizeof(path), "/proc/%d/setgroups", (int)pid);
+	if (!ids->groups.count)
+		gn_sysctl_write(path, "deny");
+	const int r = map_range(pid, "uid", ids->users, keep_numbers, err);
+
+	return r ? r : map_range(pid, "gid", ids->groups, keep_numbers, err);
+}
+
 /* ---- all users ---- */
 
 /* Map each of the caller's IDs onto itself in the namespace of @pid. Return: 0 or -errno. */
@@ -61,8 +130,9 @@ static int map_all_ids(pid_t pid, const char *file)
 	return gn_sysctl_write(path, map);
 }
 
-/* Only a process that stays outside may map several IDs. Return: 0 or -errno. */
-static int unshare_with_all_ids(void)
+/* Map @ids, or all IDs if @ids is NULL. Only a process that stays outside may do that. Return: 0 or -errno.
+ */
+static int unshare_with_ids(const struct gn_container_ids *ids)
 {
 	int pipes[3];
 	const struct gn_spawn_options o = { .name = "a child process",
@@ -74,8 +144,9 @@ static int unshare_with_all_ids(void)
 	if (mapper < 0)
 		return mapper;
 	if (mapper == 0)
-		_exit(read(STDIN_FILENO, &(char){ 0 }, 1) != 0 || map_all_ids(parent, "uid_map") ||
-		      map_all_ids(parent, "gid_map"));
+		_exit(read(STDIN_FILENO, &(char){ 0 }, 1) != 0 ||
+		      (ids ? gn_user_namespace_map(parent, ids, true, NULL)
+			   : map_all_ids(parent, "uid_map") || map_all_ids(parent, "gid_map")));
 	const int r = unshare(CLONE_NEWUSER) ? -errno : 0;
 
 	close(pipes[STDIN_FILENO]);
@@ -100,15 +171,22 @@ static const char *remedy_for(int code)
 	return "allow them in the container or security policy that confines this process, or run as root";
 }
 
-int gn_user_namespace_enter(struct gn_err *err)
+int gn_user_namespace_enter_with(const struct gn_container_ids *ids, struct gn_err *err)
 {
-	int r = geteuid() ? unshare_as(geteuid(), getegid()) : unshare_with_all_ids();
+	int r = !geteuid()		  ? unshare_with_ids(NULL)
+		: ids && ids->users.count ? unshare_with_ids(ids)
+					  : unshare_as(geteuid(), getegid());
 
 	/* After visiting a node, the process would not be allowed back into the host's network namespace. */
 	if (!r && unshare(CLONE_NEWNET))
 		r = -errno;
 	return r ? gn_fail(err, -EPERM, "cannot use user namespaces (%s): %s", strerror(-r), remedy_for(r))
 		 : 0;
+}
+
+int gn_user_namespace_enter(struct gn_err *err)
+{
+	return gn_user_namespace_enter_with(NULL, err);
 }
 
 static int try_to_enter(const void *context GN_UNUSED, struct gn_err *err)

@@ -3,14 +3,15 @@
  * The user namespace in which a user without privileges builds a network on the host kernel.
  *
  * IDs keep their numbers in this namespace, so that files and programs show the real user. An ordinary user
- * may map only one user and one group ID. Root without CAP_SYS_ADMIN, as in a container, maps all of its IDs.
+ * maps one user and one group ID, and the subordinate IDs if the run has containers. Root without
+ * CAP_SYS_ADMIN, as in a container, maps all of its IDs.
  */
 #ifndef GN_UTIL_USER_NAMESPACE_H
 #define GN_UTIL_USER_NAMESPACE_H
 
 #include <sys/types.h>
 
-#include "util/err.h"
+#include "util/container_ids.h"
 
 /*
  * Move the calling process, which must have a single thread, into a new user namespace and into a network
@@ -18,6 +19,14 @@
  * return. Return: 0, or -EPERM with the cause and the remedy in @err.
  */
 int gn_user_namespace_enter(struct gn_err *err);
+
+/* Like gn_user_namespace_enter(), but the namespace also has the IDs @ids, unless @ids is NULL. */
+int gn_user_namespace_enter_with(const struct gn_container_ids *ids, struct gn_err *err);
+
+/* Give the new user namespace of the process @pid the IDs @ids, numbered from 0 as in a container, or with
+ * their present numbers if @keep_numbers is set. A caller without the privilege uses newuidmap(1). */
+int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool keep_numbers,
+			  struct gn_err *err);
 
 /* Try gn_user_namespace_enter() in a child process. */
 int gn_user_namespace_probe(struct gn_err *err);
