@@ -62,7 +62,7 @@ enum gn_expected_result {
 
 enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
-enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0, GN_EXPECT_ANY };
+enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0, GN_EXPECT_ANY, GN_EXPECT_NO_FAILURE };
 
 enum gn_disk_mode { GN_DISK_NORMAL, GN_DISK_FULL, GN_DISK_SLOW };
 

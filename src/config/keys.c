@@ -293,18 +293,17 @@ static const struct gn_key start_keys[] = {
 };
 static const struct gn_schema start_schema = GN_SCHEMA("start", start_keys, gn_raw_start, "{at: 1s, every: 100ms}");
 
-static const char *const signals[] = { "TERM", "INT", "HUP", "QUIT", "USR1", "USR2", "KILL", NULL };
 static const struct gn_key stop_keys[] = {
-	{ "signal", "signal that asks the program to exit", GN_TYPE_CHOICE, FIELD(gn_raw_stop, signal), .choices = signals,
-	  .value = "TERM" },
+	{ "signal", "name or number of the signal that asks the program to exit", GN_TYPE_STRING,
+	  FIELD(gn_raw_stop, signal), .max = 31, .default_note = "that of the image, or else TERM" },
 	{ "patience", "grace period between the stop signal and SIGKILL", GN_TYPE_DURATION, FIELD(gn_raw_stop, patience),
-	  .min = GN_MSEC, .max = 60 * GN_SEC, .value = "1s" },
+	  .min = GN_MSEC, .max = 3600 * GN_SEC, .value = "1s" },
 };
 static const struct gn_schema stop_schema = GN_SCHEMA("stop", stop_keys, gn_raw_stop, "{signal: INT, patience: 5s}");
 
 static const char *const restarts[] = { "never", "on-failure", "always", NULL };
 static const char *const languages[] = { "nothing", "maelstrom", NULL };
-static const char *const expectations[] = { "running", "exit 0", "any", NULL };
+static const char *const expectations[] = { "running", "exit 0", "any", "no failure", NULL };
 
 static const struct gn_key node_keys[] = {
 	{ "name", "name of the node, or of the group if count is given", GN_TYPE_NAME, FIELD(gn_raw_node, name),
@@ -347,7 +346,12 @@ static const struct gn_key node_keys[] = {
 	  FIELD(gn_raw_node, speaks), .choices = languages, .value = "nothing", .support = &live_only },
 	{ "ready", "readiness check of the program, which must pass before the run starts", GN_TYPE_MAP,
 	  FIELD(gn_raw_node, ready), .inner = &ready_schema, .default_note = "ready as soon as it is started",
-	  .synonyms = "healthcheck", .support = &live_only },
+	  .support = &live_only },
+	{ "healthcheck", "command that tells whether the program is healthy, as in Docker; false disables that of the image",
+	  GN_TYPE_BOOL, FIELD(gn_raw_node, healthcheck), .max = 1, .inner = &gn_healthcheck_schema,
+	  .default_note = "that of the image", .support = &live_only },
+	{ "depends_on", "nodes or groups for which the program waits: a list, or a map to started, healthy or completed",
+	  GN_TYPE_TREE, FIELD(gn_raw_node, depends_on), .synonyms = "after requires needs", .support = &live_only },
 	{ "state", "how to observe the program's state or role: from its output, or by polling a command or a URL",
 	  GN_TYPE_MAPS_OR_MAP, FIELD(gn_raw_node, state), .inner = &gn_node_state_schema, .synonyms = "states",
 	  .support = &live_only },
@@ -356,10 +360,12 @@ static const struct gn_key node_keys[] = {
 	  .support = &live_only },
 	{ "restart", "restart policy for a program that exits on its own", GN_TYPE_CHOICE, FIELD(gn_raw_node, restart),
 	  .choices = restarts, .value = "never", .support = &live_only },
+	{ "max_restarts", "number of times that the restart policy starts the program again", GN_TYPE_UINT,
+	  FIELD(gn_raw_node, max_restarts), .min = 1, .max = UINT32_MAX, .default_note = "unlimited", .support = &live_only },
 	{ "stop", "how to stop the program", GN_TYPE_MAP, FIELD(gn_raw_node, stop), .inner = &stop_schema, .always_decoded = true,
 	  .support = &live_only },
-	{ "expect", "required state of the program at the end of the run; any: it may exit or crash", GN_TYPE_CHOICE,
-	  FIELD(gn_raw_node, expect), .choices = expectations, .value = "running", .support = &live_only },
+	{ "expect", "required state of the program at the end of the run; any: it may exit or crash; no failure: it may "
+	  "run on or exit with status 0", GN_TYPE_CHOICE, FIELD(gn_raw_node, expect), .choices = expectations, .value = "running", .support = &live_only },
 	{ "cpu", "CPU limit of the node's processes as a percentage of one CPU, applied when the run starts", GN_TYPE_PERCENT,
 	  FIELD(gn_raw_node, cpu), .min = 10000, .max = 1000000, .synonyms = "cpus", .support = &no_resources },
 	{ "memory", "memory limit of the node's processes, applied when the run starts; exceeding it kills them",

@@ -198,7 +198,7 @@ struct gn_raw_node {
 	struct gn_field name, count, kind, shared;
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
-		stop, expect, speaks, state;
+		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;
 	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field faults, monotonic_offset;

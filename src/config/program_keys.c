@@ -3,8 +3,11 @@
 
 #include "util/time.h"
 
-#define STATE(member)	 .offset = offsetof(struct gn_raw_node_state, member)
-#define VARIABLE(member) .offset = offsetof(struct gn_raw_group_variable, member)
+#define STATE(member)	   .offset = offsetof(struct gn_raw_node_state, member)
+#define VARIABLE(member)   .offset = offsetof(struct gn_raw_group_variable, member)
+#define HEALTH(member)	   .offset = offsetof(struct gn_raw_healthcheck, member)
+#define DEPENDENCY(member) .offset = offsetof(struct gn_raw_dependency, member)
+#define DAY		   (86400 * GN_SEC)
 
 /* clang-format off */
 static const struct gn_key state_keys[] = {
@@ -43,4 +46,32 @@ static const struct gn_key variable_keys[] = {
 };
 const struct gn_schema gn_group_variable_schema =
 	GN_SCHEMA("a variable with a map as its value", variable_keys, gn_raw_group_variable, "{each: $IP:80, join: \",\"}");
+
+static const struct gn_key healthcheck_keys[] = {
+	{ "command", "command that exits with status 0 if the program is healthy: a shell command or an argument list",
+	  GN_TYPE_COMMAND, HEALTH(command), .default_note = "that of the image", .synonyms = "test" },
+	{ "interval", "time between the end of a probe and the start of the next", GN_TYPE_DURATION, HEALTH(interval),
+	  .min = GN_MSEC, .max = DAY, .default_note = "that of the image, or else 30s", .synonyms = "every period" },
+	{ "timeout", "time after which a probe is killed and fails", GN_TYPE_DURATION, HEALTH(timeout), .min = GN_MSEC,
+	  .max = DAY, .default_note = "that of the image, or else 30s" },
+	{ "retries", "number of consecutive failures that make the program unhealthy", GN_TYPE_UINT, HEALTH(retries),
+	  .min = 1, .max = 1000000, .default_note = "that of the image, or else 3" },
+	{ "start_period", "time after the start in which failures do not count until a probe has succeeded",
+	  GN_TYPE_DURATION, HEALTH(start_period), .max = DAY, .default_note = "that of the image, or else 0s" },
+	{ "start_interval", "the interval during the start period", GN_TYPE_DURATION, HEALTH(start_interval),
+	  .min = GN_MSEC, .max = DAY, .default_note = "that of the image, or else 5s" },
+};
+const struct gn_schema gn_healthcheck_schema =
+	GN_SCHEMA("healthcheck", healthcheck_keys, gn_raw_healthcheck, "{command: redis-cli ping, interval: 1s}");
+
+/* In the order of enum gn_condition. */
+static const char *const conditions[] = { "started", "healthy", "completed", NULL };
+static const struct gn_key dependency_keys[] = {
+	{ "condition", "what the other program must reach", GN_TYPE_CHOICE, DEPENDENCY(condition), .choices = conditions,
+	  .value = "started" },
+	{ "required", "false starts the program with a warning if the condition cannot be met", GN_TYPE_BOOL,
+	  DEPENDENCY(required), .max = 1, .value = "true" },
+};
+const struct gn_schema gn_dependency_schema =
+	GN_SCHEMA("a dependency", dependency_keys, gn_raw_dependency, "{condition: healthy, required: false}");
 /* clang-format on */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The schemas and decoded forms of two maps in a node entry: an entry of `state:`, and a variable of
- * `environment:` whose value is built from the nodes of a group. */
+/* The schemas and decoded forms of maps in a node entry: an entry of `state:`, a variable of `environment:`
+ * whose value is built from the nodes of a group, `healthcheck:`, and an entry of `depends_on:`. */
 #ifndef GN_CONFIG_PROGRAM_KEYS_H
 #define GN_CONFIG_PROGRAM_KEYS_H
 
@@ -17,6 +17,17 @@ struct gn_raw_group_variable {
 	struct gn_field each, join, of;
 };
 
-extern const struct gn_schema gn_node_state_schema, gn_group_variable_schema;
+struct gn_raw_healthcheck {
+	struct gn_raw raw;
+	struct gn_field command, interval, timeout, retries, start_period, start_interval;
+};
+
+struct gn_raw_dependency {
+	struct gn_raw raw;
+	struct gn_field condition, required;
+};
+
+extern const struct gn_schema gn_node_state_schema, gn_group_variable_schema, gn_healthcheck_schema,
+	gn_dependency_schema;
 
 #endif

@@ -56,7 +56,7 @@ struct gn_program {
 	enum gn_speaks speaks;
 	enum gn_restart restart;
 	enum gn_expect expect;
-	int stop_signal; /* 0 for that of the container's image */
+	int stop_signal; /* 0 for that of the container's image, or else SIGTERM */
 	gn_dur stop_timeout;
 	gn_dur monotonic_offset; /* of the node's time namespace; 0 for none */
 	uint8_t prepared;	 /* from the key `faults:`; see gn_node.prepared */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the user programs that the topology file runs in nodes. */
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,6 +7,7 @@
 #include "topo/clock_disk.h"
 #include "topo/planning.h"
 #include "util/pattern.h"
+#include "util/signals.h"
 
 #define READY_TIMEOUT (30 * GN_SEC) /* default of ready.timeout */
 
@@ -220,11 +220,13 @@ static void plan_start(struct gn_planning *p, const struct gn_raw_node *n, struc
 			      gn_unit_format(GN_QUANTITY_DURATION, p->t.duration, text[1]));
 }
 
-static void plan_stop(const struct gn_raw_stop *s, struct gn_program *ret)
+static void plan_stop(struct gn_planning *p, const struct gn_raw_stop *s, struct gn_program *ret)
 {
-	static const int signals[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGKILL };
-
-	ret->stop_signal = signals[s->signal.number];
+	ret->stop_signal = s->signal.at ? gn_signal_number(s->signal.text) : 0;
+	if (s->signal.at && !ret->stop_signal)
+		gn_diag_error(p->diag, s->signal.at->loc,
+			      "unknown signal \"%s\"; use a name such as TERM or SIGQUIT, or a number",
+			      s->signal.text);
 	ret->stop_timeout = s->patience.number;
 }
 
@@ -310,7 +312,7 @@ int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, cons
 	plan_files(p, &n->files, program);
 	plan_informed(p, n->informed.items, program);
 	plan_start(p, n, program);
-	plan_stop(n->stop.items, program);
+	plan_stop(p, n->stop.items, program);
 	gn_planning_clock_disk(p, n, program);
 	program->speaks = (enum gn_speaks)n->speaks.number;
 	if (program->speaks && n->informed.at)

@@ -47,4 +47,8 @@ enum gn_signals_request gn_signals_requested(void *signals);
 /* Discard pending signals, which would otherwise kill the process, and restore the signal mask. */
 void gn_signals_close(struct gn_signals *s);
 
+/* Return the signal that @text names, such as "QUIT", "sigquit", "SIGRTMIN+3" or "3"; or 0 if there is none.
+ */
+int gn_signal_number(const char *text);
+
 #endif

@@ -70,17 +70,13 @@ bool gn_supervisor_defer_if_paused(struct gn_supervisor *k, struct gn_timer *tim
 
 static void start_program(struct gn_supervisor *k)
 {
-	int ends[2] = { 0, -1 };
+	int ends[2] = { -1, -1 };
 
-	if (k->maelstrom && pipe2(ends, O_CLOEXEC) == 0) {
+	if (k->maelstrom && pipe2(ends, O_CLOEXEC) == 0)
 		fcntl(ends[1], F_SETFL, O_NONBLOCK);
-		k->input = ends[0];
-	}
 	gn_state_watchers_start(k);
-	k->pid = gn_supervisor_spawn(k, k->program->command, NULL);
-	if (k->input)
-		gn_close_p(&k->input);
-	k->input = 0;
+	k->pid = gn_supervisor_spawn_program(k, ends[0] < 0 ? GN_STDIO_NULL : ends[0]);
+	gn_close_p(&ends[0]);
 	if (k->pid && k->maelstrom)
 		gn_maelstrom_begin(k->maelstrom, ends[1]);
 	if (k->pid)
@@ -195,7 +191,7 @@ static void stop(struct gn_supervisor *k)
 	gn_timer_set(&k->loop, &k->restart, GN_NEVER);
 	gn_timer_set(&k->loop, &k->event, GN_NEVER);
 	/* Signal all processes, because the program may be the child of a shell. */
-	if (kill(-1, k->program->stop_signal) < 0) {
+	if (kill(-1, k->program->stop_signal ? k->program->stop_signal : SIGTERM) < 0) {
 		k->over = true;
 		return;
 	}

@@ -8,16 +8,23 @@
 
 #define PROBE_INTERVAL (20 * GN_MSEC) /* interval of readiness probes */
 
-pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv argv, const char *event)
+static pid_t spawn(struct gn_supervisor *k, gn_strv argv, const int stdio[3], const char *event)
 {
-	const int input = argv == k->program->command && k->input ? k->input : GN_STDIO_NULL;
-	const int *stdio = argv == k->program->ready.command ? GN_STDIO_ALL_NULL
-							     : (const int[]){ input, k->ends[0], k->ends[1] };
 	const pid_t pid = gn_sandbox_spawn(k->t, k->job->node, argv, stdio, event);
 
 	if (pid < 0)
 		gn_supervisor_log(k, "cannot start a process: %s", strerror(-pid));
 	return GN_MAX(pid, 0);
+}
+
+pid_t gn_supervisor_spawn_program(struct gn_supervisor *k, int input)
+{
+	return spawn(k, k->program->command, (const int[]){ input, k->ends[0], k->ends[1] }, NULL);
+}
+
+pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *event)
+{
+	return spawn(k, words, (const int[]){ GN_STDIO_NULL, k->ends[0], k->ends[1] }, event);
 }
 
 /* ---- readiness ---- */
@@ -64,7 +71,7 @@ static void on_probe(struct gn_timer *timer)
 		return;
 	}
 	if (k->program->ready.command && !k->prober)
-		k->prober = gn_supervisor_spawn(k, k->program->ready.command, NULL);
+		k->prober = spawn(k, k->program->ready.command, GN_STDIO_ALL_NULL, NULL);
 	gn_timer_set(&k->loop, timer, gn_now() + PROBE_INTERVAL);
 }
 

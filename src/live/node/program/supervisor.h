@@ -37,7 +37,6 @@ struct gn_supervisor {
 	struct gn_state_watcher *states; /* one for each state of the program */
 	struct gn_maelstrom *maelstrom;	 /* NULL unless the program uses the Maelstrom protocol */
 	int ipc, messages;		 /* sockets to the gossip process and for Maelstrom messages, or -1 */
-	int input;			 /* read end of the program's stdin pipe, or 0 for none */
 	uint64_t *known;		 /* bitmap of the events that have arrived */
 	uint8_t *noticed;		 /* per event: a mask of the enum gn_notice that were logged */
 	uint32_t max_events;		 /* includes events that may be published during the run */
@@ -77,6 +76,9 @@ const char *gn_status_text(int status, char buf[GN_STATUS_TEXT]);
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *k, struct gn_timer *timer);
 
 /* ---- start.c ---- */
+
+/* Start the node's program with the standard input @input. Return: the PID, or 0 on failure. */
+pid_t gn_supervisor_spawn_program(struct gn_supervisor *k, int input);
 
 /*
  * Start the command line @words in the node, with the node's environment variables. If the command's
