@@ -7,6 +7,7 @@
 #include "config/ethernet_keys.h"
 #include "config/key_support.h"
 #include "config/program_keys.h"
+#include "config/region_keys.h"
 #include "util/time.h"
 
 #define FIELD(type, member) .offset = offsetof(struct type, member)
@@ -314,6 +315,8 @@ static const struct gn_key node_keys[] = {
 	  .value = "host", .synonyms = "type role", .support = &live_hub },
 	{ "shared", "switches only: the attached nodes share one link rate instead of each having its own", GN_TYPE_BOOL,
 	  FIELD(gn_raw_node, shared), .max = 1, .value = "false" },
+	{ "region", "region of the node; a list of regions, or a map of their weights, distributes a group", GN_TYPE_TREE,
+	  FIELD(gn_raw_node, region), .default_note = "hosts without links are spread evenly", .synonyms = "zone site" },
 	{ "command", "program to run in the node: a shell command or an argument list", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, command), .synonyms = "program exec", .support = &live_program },
 	{ "image", "container image to run in the node: a name, or docker-archive:FILE, oci-archive:FILE or oci:DIRECTORY",
@@ -493,6 +496,26 @@ static const struct gn_key network_keys[] = {
 	  .synonyms = "delays latencies pairs regions table" },
 };
 static const struct gn_schema network_schema = GN_SCHEMA("network", network_keys, gn_raw_network, "{delay: 10ms}");
+
+static const struct gn_key region_keys[] = {
+	{ "name", "name of the region", GN_TYPE_NAME, FIELD(gn_raw_region, name), .required = true },
+	{ "city", "city or cloud region at which the region lies", GN_TYPE_STRING, FIELD(gn_raw_region, city), .max = 63 },
+	{ "latitude", "degrees north", GN_TYPE_STRING, FIELD(gn_raw_region, latitude), .max = 31, .synonyms = "lat" },
+	{ "longitude", "degrees east", GN_TYPE_STRING, FIELD(gn_raw_region, longitude), .max = 31, .synonyms = "lon lng" },
+};
+const struct gn_schema gn_region_schema = GN_SCHEMA("a region", region_keys, gn_raw_region, "{name: lab, city: zurich}");
+
+static const struct gn_key regions_keys[] = {
+	{ "names", "the list of regions", GN_TYPE_TREE, FIELD(gn_raw_regions, names), .required = true },
+	{ "matrix", "one-way delays between the regions, as in {eu: {us: 40ms}}, or the path of a latency table",
+	  GN_TYPE_TREE, FIELD(gn_raw_regions, matrix), .synonyms = "delays latencies table" },
+	{ "within", "one-way delay between two nodes of one region", GN_TYPE_DURATION, FIELD(gn_raw_regions, within),
+	  .max = DELAY_MAX, .value = "0ms", .synonyms = "local" },
+	{ "links", "shaping of all links between regions", GN_TYPE_MAP, FIELD(gn_raw_regions, links),
+	  .inner = &shape_schema, .always_decoded = true },
+};
+const struct gn_schema gn_regions_schema =
+	GN_SCHEMA("regions", regions_keys, gn_raw_regions, "{names: [frankfurt, tokyo], within: 1ms}");
 
 static const struct gn_key forget_keys[] = {
 	{ "after", "number of rounds in which a node forwards an event", GN_TYPE_UINT, FIELD(gn_raw_forget, after),
@@ -753,7 +776,9 @@ static const struct gn_key topology_keys[] = {
 	{ "include", "files to merge into this one, relative to it; values in this file take precedence", GN_TYPE_FILES,
 	  FIELD(gn_raw_topology, include) },
 	{ "nodes", "the hosts, switches, routers and hubs of the network", GN_TYPE_MAPS, FIELD(gn_raw_topology, nodes),
-	  .inner = &node_schema, .synonyms = "hosts switches routers servers groups datacenters datacentres regions" },
+	  .inner = &node_schema, .synonyms = "hosts switches routers servers groups datacenters datacentres" },
+	{ "regions", "cities or cloud regions that hold the nodes, as a list of names or a map with names, matrix, within "
+	  "and links", GN_TYPE_TREE, FIELD(gn_raw_topology, regions), .synonyms = "cities sites zones" },
 	{ "links", "the bidirectional links between nodes", GN_TYPE_MAPS, FIELD(gn_raw_topology, links),
 	  .inner = &link_schema, .streamed = true, .synonyms = "edges connections" },
 	{ "generate", "graphs of nodes and links to generate from a model", GN_TYPE_MAPS_OR_MAP,

@@ -195,7 +195,7 @@ struct gn_raw_stop {
 
 struct gn_raw_node {
 	struct gn_raw raw;
-	struct gn_field name, count, kind, shared;
+	struct gn_field name, count, kind, shared, region;
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;
@@ -268,7 +268,7 @@ struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field resource_interval, port_names;
 	struct gn_field folder; /* working directory of scheduled commands */
-	struct gn_field clients;
+	struct gn_field clients, regions;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;

@@ -89,6 +89,7 @@ struct gn_node {
 	uint32_t member;		  /* gossip member number, or GN_NONE */
 	const struct gn_program *program; /* user program that runs in the node, or NULL */
 	const struct gn_sysctl *sysctls;  /* from the key `sysctl:`, or NULL */
+	const struct gn_region *region;	  /* see regions/regions.h; may be NULL */
 	/* Slices of the topology's ports and routes arrays. A node's k-th port is eth<k>. */
 	uint32_t first_port, n_ports;
 	uint32_t first_route, n_routes;
@@ -372,6 +373,7 @@ struct gn_topology {
 	const struct gn_route *routes;
 	uint32_t n_routes;
 	uint32_t n_lans;
+	const struct gn_regions *regions; /* see regions/regions.h; NULL without `regions:` */
 	/* NULL with `lan: direct`. Otherwise the routes above are unused and no link is blocked; see
 	 * ethernet.h. */
 	const struct gn_ethernet *ethernet;
