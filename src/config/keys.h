@@ -202,6 +202,7 @@ struct gn_raw_node {
 	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field faults, monotonic_offset;
+	struct gn_field networks, hostname, aliases, hosts;
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };
 
@@ -269,6 +270,7 @@ struct gn_raw_topology {
 	struct gn_field resource_interval, port_names;
 	struct gn_field folder; /* working directory of scheduled commands */
 	struct gn_field clients, regions;
+	struct gn_field networks;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,
 		network, gossip, events, schedule;

@@ -107,7 +107,7 @@ static int apply_lease(struct gn_services *s, struct client *c, const struct gn_
 	if (r == 0)
 		r = set_name_server(s, i->node, err);
 	for (uint32_t k = 0; k < s->n_name_servers; k++) /* a dead server is reported elsewhere */
-		gn_dnsmasq_update_host(s->name_servers[k], &s->t->nodes[i->node], i, &ip, NULL);
+		gn_dnsmasq_update_host(s->name_servers[k], s->t, i, &ip, NULL);
 	return r < 0 ? gn_wrap(err, r, "node %s: cannot apply the DHCP lease of %s",
 			       s->t->nodes[i->node].name, i->name)
 		     : 0;

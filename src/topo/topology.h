@@ -307,7 +307,8 @@ struct gn_group {
 	enum gn_kind kind;
 	uint32_t first, count;
 	bool single;
-	const char *names, *ips; /* space-separated, or NULL; see gn_group_variables() */
+	const char *names, *ips;	/* space-separated, or NULL; see gn_group_variables() */
+	const struct gn_naming *naming; /* further names, or NULL; see networks/hosts.h */
 };
 
 /* The settings of a packet capture, from `capture:` or from a request during the run. */
@@ -377,6 +378,7 @@ struct gn_topology {
 	/* NULL with `lan: direct`. Otherwise the routes above are unused and no link is blocked; see
 	 * ethernet.h. */
 	const struct gn_ethernet *ethernet;
+	const struct gn_nets *nets;  /* from `networks:`, or NULL; see networks/networks.h */
 	const char *lan_reason;	     /* why `lan: direct` or `lan: ethernet` was chosen */
 	const char *const *warnings; /* each formatted as "FILE:LINE:COL: message" */
 	uint32_t n_warnings;

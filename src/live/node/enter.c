@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/enter.h"
 
+#include <fcntl.h>
 #include <linux/nsfs.h>
 #include <sched.h>
 #include <string.h>
@@ -56,6 +57,18 @@ static bool restore_proc(int clone)
 	       (clone >= 0 && gn_mount_attach(clone, "/proc") == 0);
 }
 
+/* Take the host name from the /etc/hostname of the node's program. */
+static int adopt_host_name(const char *node, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open("/etc/hostname", O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+	char text[HOST_NAME_MAX + 1] = "";
+	const char *name = fd >= 0 && read(fd, text, HOST_NAME_MAX) > 0 ? text : node;
+
+	return sethostname(name, strcspn(name, "\n")) < 0
+		       ? gn_fail(err, -errno, "cannot set the host name of node %s: %m", node)
+		       : 0;
+}
+
 int gn_enter(const struct gn_enter *e, struct gn_err *err)
 {
 	const bool has_program = e->hosts >= 0 && ioctl(e->hosts, NS_GET_NSTYPE) == CLONE_NEWNS;
@@ -74,10 +87,10 @@ int gn_enter(const struct gn_enter *e, struct gn_err *err)
 	if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		return gn_fail(err, -errno, "cannot make the mounts private for a command in node %s: %m",
 			       e->node);
-	if (sethostname(e->node, strlen(e->node)) < 0)
-		return gn_fail(err, -errno, "cannot set the host name to %s: %m", e->node);
+	if (has_program && (r = adopt_host_name(e->node, err)) < 0)
+		return r;
 	if (!has_program)
-		r = gn_hosts_mount(e->hosts, err);
+		r = gn_hosts_mount(e->hosts, e->node, err);
 	else if (!restore_proc(proc))
 		r = gn_fail(err, -errno, "cannot mount /proc for a command in node %s: %m", e->node);
 	else

@@ -4,6 +4,8 @@
 #ifndef GN_LIVE_NODE_ENTER_H
 #define GN_LIVE_NODE_ENTER_H
 
+#include <limits.h>
+
 #include "topo/topology.h"
 
 /* Path of the Unix socket through which a user's program reaches the node API, gossipnet-api(7). */
@@ -12,15 +14,28 @@
 /* The environment variable that gives a user's program the path of the node API socket. */
 #define GN_API_VARIABLE "GOSSIPNET_SOCKET"
 
-/* Create a memfd with the contents of an /etc/hosts that lists every host and router. */
+/* Create a memfd with the names and addresses of all hosts and routers, for gn_name_files_read(). */
 int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err);
+
+/* The host name of a node, and the texts of its files in /etc that concern names. */
+struct gn_name_files {
+	char host_name[HOST_NAME_MAX + 1];
+	char *hostname, *hosts, *resolv_conf, *host_conf;
+	/* The node is in an Ethernet topology. Otherwise a host program keeps the machine's resolv.conf. */
+	bool has_resolver;
+};
+
+/* Generate the files of the node named @node from @hosts, a descriptor from gn_hosts_open(). The caller must
+ * be in the node's network namespace, and calls gn_name_files_done() even after a failure. */
+int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, struct gn_err *err);
+void gn_name_files_done(struct gn_name_files *f);
 
 /* Look up the node @name. Return: 0, or -ENOENT with a message that suggests the closest name. */
 int gn_node_find(const struct gn_topology *t, const char *name, uint32_t *ret, struct gn_err *err);
 
 struct gn_enter {
 	int netns;	  /* borrowed */
-	const char *node; /* becomes the host name */
+	const char *node; /* the name of the node */
 	/* Borrowed descriptor: the memfd from gn_hosts_open(), or the mount namespace of the node's
 	 * program, in which name resolution is already set up. -1 for no name resolution. */
 	int hosts;
@@ -35,11 +50,10 @@ struct gn_enter {
 int gn_enter(const struct gn_enter *e, struct gn_err *err);
 
 /*
- * Mount the generated hosts file over /etc/hosts, and the current host name over /etc/hostname, in this mount
- * namespace. In an Ethernet topology, also mount a resolv.conf with the node's name server. gn_enter() calls
- * this; call it again after mounting over /etc.
+ * Set the host name of the node named @node, and mount its files from gn_name_files_read() in this mount
+ * namespace. gn_enter() calls this; call it again after mounting over /etc.
  */
-int gn_hosts_mount(int hosts, struct gn_err *err);
+int gn_hosts_mount(int hosts, const char *node, struct gn_err *err);
 
 /* Execute @command with PATH lookup and default signal handling. Return (only on failure, with a message
  * in @err): the shell's exit status, 127 if the command was not found and 126 otherwise. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Name resolution inside a node: generated versions of /etc/hosts, hostname, resolv.conf and
- * nsswitch.conf. */
+/* Name resolution inside a node: generated versions of /etc/hosts, hostname, resolv.conf, host.conf
+ * and nsswitch.conf. */
 #include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -10,46 +10,111 @@
 #include "live/net/services/nameserver.h"
 #include "live/node/enter.h"
 #include "live/node/program/mounts.h"
-#include "topo/ethernet/services.h"
+#include "topo/networks/hosts.h"
 #include "util/save.h"
 #include "util/text.h"
 
+/*
+ * The memfd holds NUL-terminated strings. The first is the hosts file that lists all nodes. A record with the
+ * following fields follows for each node that may need other files.
+ */
+enum { NODE, HOST_NAME, OWN_HOSTS, EXTRA_HOSTS, FIELDS };
+
+static void write_records(const struct gn_topology *t, FILE *f)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		if (gn_bridges(t->nodes[v].kind) || (!t->ethernet && !gn_group_of(t, v)->naming))
+			continue;
+		fprintf(f, "%s%c%s%c", t->nodes[v].name, '\0', gn_host_name(t, v), '\0');
+		gn_hosts_write_own(t, v, f);
+		fputc('\0', f);
+		gn_hosts_write_extra(t, v, f);
+		fputc('\0', f);
+	}
+}
+
 int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *text = gn_hosts_text(t, false);
-	GN_CLEANUP(gn_close_p) int fd = text ? memfd_create("gossipnet-hosts", MFD_CLOEXEC) : -1;
-	const int r = fd < 0 ? -errno : gn_write_all(fd, text, strlen(text));
+	GN_CLEANUP(gn_free_p) char *all = gn_hosts_text(t, false);
+	GN_CLEANUP(gn_close_p) int fd = all ? memfd_create("gossipnet-hosts", MFD_CLOEXEC) : -1;
+	GN_CLEANUP(gn_fclose_p) FILE *f = fd < 0 ? NULL : fdopen(fcntl(fd, F_DUPFD_CLOEXEC, 0), "w");
 
-	if (r < 0)
-		return gn_fail(err, r, "cannot create the hosts file for the nodes: %m");
+	if (f) {
+		fprintf(f, "%s%c", all, '\0');
+		write_records(t, f);
+	}
+	if (!f || fflush(f) || ferror(f))
+		return gn_fail(err, -errno, "cannot create the hosts file for the nodes: %m");
 	*ret = gn_steal_fd(&fd);
 	return 0;
 }
 
 /* Use pread(), because other processes share the descriptor's file offset. */
-static char *read_hosts(int hosts)
+static char *read_hosts(int hosts, size_t *ret_size)
 {
 	struct stat st;
 	GN_CLEANUP(gn_free_p) char *text = fstat(hosts, &st) < 0 ? NULL : calloc(1, (size_t)st.st_size + 1);
 
-	return text && pread(hosts, text, (size_t)st.st_size, 0) == st.st_size ? gn_steal_ptr(&text) : NULL;
+	if (!text || pread(hosts, text, (size_t)st.st_size, 0) != st.st_size)
+		return NULL;
+	*ret_size = (size_t)st.st_size;
+	return gn_steal_ptr(&text);
 }
 
-/* A node with a name server lists only itself and localhost, and resolves all other names through DNS. */
-static void write_own_hosts(const void *all, FILE *f)
+/* Replace @record by the one in the @size bytes of @all that is for the same node, if there is one. */
+static void find_record(const char *all, size_t size, const char *record[FIELDS])
 {
-	char own[GN_NODE_NAME_MAX + 1] = "";
+	const char *fields[FIELDS];
+	int n = 0;
 
-	gethostname(own, sizeof(own) - 1);
-	for (const char *line = all, *end; (end = strchr(line, '\n')); line = end + 1) {
-		char entry[GN_HOSTS_LINE];
-
-		snprintf(entry, sizeof(entry), "%.*s", (int)strcspn(line, " \n"), line);
-		const char *tab = strchr(entry, '\t');
-
-		if (tab && (!strcmp(tab + 1, own) || !strcmp(tab + 1, "localhost")))
-			fprintf(f, "%s\n", entry);
+	for (size_t at = strlen(all) + 1; at < size; at += strlen(all + at) + 1) {
+		fields[n] = all + at;
+		n = (n + 1) % FIELDS;
+		if (!n && !strcmp(fields[NODE], record[NODE]))
+			memcpy(record, fields, sizeof(fields));
 	}
+}
+
+/* The @extra lines take precedence over all lines of @hosts but the first, which is for localhost. */
+static char *insert_extra(const char *hosts, const char *extra)
+{
+	const char *rest = strchr(hosts, '\n') ? strchr(hosts, '\n') + 1 : hosts;
+
+	return gn_format("%.*s%s%s", (int)(rest - hosts), hosts, extra, rest);
+}
+
+/* A node with a name server lists only itself and localhost, and resolves all other names through DNS. A node
+ * without one queries 127.0.0.1, which fails at once unless the node runs a server. */
+int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, struct gn_err *err)
+{
+	const struct gn_ip embedded = gn_ip_from_u32(GN_EMBEDDED_DNS, 32);
+	size_t size = 0;
+	GN_CLEANUP(gn_free_p) char *all = hosts < 0 ? gn_strdup("") : read_hosts(hosts, &size);
+	const char *record[FIELDS] = { node, node, all, "" };
+	struct gn_ip server = { .family = 0 };
+
+	*ret = (struct gn_name_files){ .has_resolver = gn_nameserver_read(&server) };
+	if (!all)
+		return gn_fail(err, -errno, "cannot read the names of the nodes: %m");
+	find_record(all, size, record);
+	snprintf(ret->host_name, sizeof(ret->host_name), "%s", record[HOST_NAME]);
+	ret->hostname = gn_format("%s\n", ret->host_name);
+	ret->hosts = insert_extra(server.family ? record[OWN_HOSTS] : all, record[EXTRA_HOSTS]);
+	ret->resolv_conf = gn_format("nameserver %s\n%s", server.family ? GN_IP(&server) : "127.0.0.1",
+				     gn_ip_compare(&server, &embedded) ? "" : "options ndots:0\n");
+	/* Without this setting, glibc returns only the first member of a group. */
+	ret->host_conf = gn_strdup("multi on\n");
+	return ret->hostname && ret->hosts && ret->resolv_conf && ret->host_conf
+		       ? 0
+		       : gn_fail(err, -ENOMEM, "out of memory");
+}
+
+void gn_name_files_done(struct gn_name_files *f)
+{
+	free(gn_steal_ptr(&f->hostname));
+	free(gn_steal_ptr(&f->hosts));
+	free(gn_steal_ptr(&f->resolv_conf));
+	free(gn_steal_ptr(&f->host_conf));
 }
 
 /* Force "files dns": the host may use a resolver such as systemd's, which is outside the emulated network. */
@@ -93,48 +158,42 @@ static int mount_over(const char *path, const char *text, struct gn_err *err)
 	return r < 0 ? gn_fail(err, r, "cannot mount the node's %s: %m", path) : 0;
 }
 
-/* Without a name server, the node queries 127.0.0.1, which fails at once unless the node runs one. */
-static int use_server(const struct gn_ip *server, struct gn_err *err)
+static int use_resolver(const char *resolv_conf, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *nsswitch = gn_write_to_string(write_nsswitch, "/etc/nsswitch.conf");
-	char line[GN_IP_TEXT + 16];
 
-	snprintf(line, sizeof(line), "nameserver %s\n", server->family ? GN_IP(server) : "127.0.0.1");
 	/* hide the host's name service cache, if any */
 	mount("tmpfs", "/run/nscd", "tmpfs", MS_RDONLY, NULL);
-	const int r = mount_over("/etc/resolv.conf", line, err);
+	const int r = mount_over("/etc/resolv.conf", resolv_conf, err);
 
 	return r < 0 ? r : mount_over("/etc/nsswitch.conf", nsswitch, err);
 }
 
-static int mount_hostname(struct gn_err *err)
+/* Most machines have the setting already, and then the node saves a mount. */
+static bool machine_has_multi(void)
 {
-	char name[GN_NODE_NAME_MAX + 2] = "";
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/etc/host.conf", "re");
+	char line[256];
 
-	gethostname(name, sizeof(name) - 1);
-	name[strlen(name)] = '\n';
-	return mount_over("/etc/hostname", name, err);
+	while (f && fgets(line, sizeof(line), f))
+		if (!strcmp(line, "multi on\n"))
+			return true;
+	return false;
 }
 
-static int mount_hosts(int hosts, struct gn_err *err)
+int gn_hosts_mount(int hosts, const char *node, struct gn_err *err)
 {
-	struct gn_ip server;
+	GN_CLEANUP(gn_name_files_done) struct gn_name_files f;
+	int r = gn_name_files_read(hosts, node, &f, err);
 
-	if (hosts < 0)
-		return 0;
-	GN_CLEANUP(gn_free_p) char *all = read_hosts(hosts);
-
-	if (!all || !gn_nameserver_read(&server) || !can_mount_over("/etc/resolv.conf"))
-		return mount_over("/etc/hosts", all, err);
-	GN_CLEANUP(gn_free_p) char *own = server.family ? gn_write_to_string(write_own_hosts, all) : NULL;
-	const int r = mount_over("/etc/hosts", server.family ? own : all, err);
-
-	return r < 0 ? r : use_server(&server, err);
-}
-
-int gn_hosts_mount(int hosts, struct gn_err *err)
-{
-	const int r = mount_hostname(err);
-
-	return r < 0 ? r : mount_hosts(hosts, err);
+	if (r == 0 && sethostname(f.host_name, strlen(f.host_name)) < 0)
+		r = gn_fail(err, -errno, "cannot set the host name to %s: %m", f.host_name);
+	if (r == 0)
+		r = mount_over("/etc/hostname", f.hostname, err);
+	if (r < 0 || hosts < 0)
+		return r;
+	r = mount_over("/etc/hosts", f.hosts, err);
+	if (r == 0 && !machine_has_multi())
+		r = mount_over("/etc/host.conf", f.host_conf, err);
+	return r == 0 && f.has_resolver ? use_resolver(f.resolv_conf, err) : r;
 }

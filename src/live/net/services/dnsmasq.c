@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "live/net/state.h"
+#include "topo/networks/hosts.h"
 #include "util/text.h"
 
 struct server {
@@ -103,13 +104,28 @@ int gn_dnsmasq_start(struct gn_network *net, uint32_t node, struct gn_daemon **r
 	return gn_daemon_start(&net->daemons, &o, ret, err);
 }
 
+struct lease {
+	const struct gn_topology *t;
+	uint32_t node;
+	const struct gn_ip *ip;
+};
+
+static void write_lease(const void *context, FILE *f)
+{
+	const struct lease *l = context;
+
+	if (l->ip->family)
+		gn_hosts_write_line(l->t, l->node, l->ip, f);
+}
+
 /* dnsmasq watches the hosts directory for changes. */
-int gn_dnsmasq_update_host(const struct gn_daemon *d, const struct gn_node *n,
+int gn_dnsmasq_update_host(const struct gn_daemon *d, const struct gn_topology *t,
 			   const struct gn_interface *client, const struct gn_ip *ip, struct gn_err *err)
 {
-	char name[32], line[GN_HOSTS_LINE];
+	GN_CLEANUP(gn_free_p)
+	char *line = gn_write_to_string(write_lease, &(struct lease){ t, client->node, ip });
+	char name[32];
 
 	snprintf(name, sizeof(name), "hosts/%u-%u", client->node, client->index);
-	return gn_daemon_write(
-		d, &(struct gn_daemon_file){ name, ip->family ? gn_hosts_line(n, ip, line) : "" }, err);
+	return gn_daemon_write(d, &(struct gn_daemon_file){ name, line }, err);
 }

@@ -303,7 +303,7 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 	int r = clone_all(t, node, dir, u, &mounts, err);
 
 	if (r == 0 && program->n_files) /* an overlay for one of the files may have covered /etc */
-		r = gn_hosts_mount(hosts, err);
+		r = gn_hosts_mount(hosts, t->nodes[node].name, err);
 	if (r == 0)
 		r = gn_program_files_mount(program, &mounts.files, err);
 	if (r == 0)

@@ -15,7 +15,12 @@ static const struct gn_node nodes[] = {
 	{ .name = "lan", .kind = GN_SWITCH },
 	{ .name = "router-berlin", .group = "router-berlin", .kind = GN_ROUTER, .ip = 0x0aff7f03 },
 };
+static const struct gn_group groups[] = { { .name = "n", .count = 1 },
+					  { .name = "lan", .first = 1, .count = 1 },
+					  { .name = "router-berlin", .first = 2, .count = 1 } };
 static const struct gn_topology topology = { .name = "small",
+					     .groups = groups,
+					     .n_groups = GN_ARRAY_LEN(groups),
 					     .nodes = nodes,
 					     .n_nodes = GN_ARRAY_LEN(nodes) };
 
