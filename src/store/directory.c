@@ -12,6 +12,7 @@
 
 #include "store/tree.h"
 #include "util/save.h"
+#include "util/spawn.h"
 
 /* SQLite limits paths to 512 bytes, including the names of its log and journal files. */
 #define DIR_PATH_MAX 490
@@ -19,6 +20,9 @@
 static const char *const files[] = { "run.db",	       "run.db-wal",	 "run.db-shm",
 				     "run.db-journal", "topology.yaml",	 "log",
 				     "report.html",    "packets.pcapng", GN_START_FAILED };
+
+/* The directories in which programs and containers write. */
+static const char *const trees[] = { "nodes", "volumes" };
 
 /* Check whether root is working in another user's directory, as under sudo. New files then go to that
  * user. */
@@ -134,10 +138,12 @@ static void remove_files(const char *dir, const char *prefix)
 
 static void remove_run(const char *dir)
 {
-	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", dir);
+	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
+		GN_CLEANUP(gn_free_p) char *tree = gn_format("%s/%s", dir, trees[i]);
 
-	if (nodes)
-		gn_tree_remove(nodes);
+		if (tree)
+			gn_tree_remove(tree);
+	}
 	remove_files(dir, "");
 }
 
@@ -150,7 +156,7 @@ static bool holds_failed_start(const char *dir)
 	for (const struct dirent *e; d && known && (e = readdir(d));) {
 		marked |= !strcmp(e->d_name, GN_START_FAILED);
 		known = !strchr(e->d_name, ' ') &&
-			gn_has_word(". .. topology.yaml log packets.pcapng nodes " GN_START_FAILED,
+			gn_has_word(". .. topology.yaml log packets.pcapng nodes volumes " GN_START_FAILED,
 				    e->d_name);
 	}
 	if (d)
@@ -307,14 +313,43 @@ int gn_result_dir_set_latest(const struct gn_result_dir *f, struct gn_err *err)
 	return gn_fail(err, -errno, "cannot point the symbolic link %s to the new run: %m", f->latest);
 }
 
-void gn_result_dir_chown(const struct gn_result_dir *f)
+int gn_result_dir_reclaim(const char *path, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *above = gn_format("%s/..", f->path);
-	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", f->path);
+	sigset_t before;
+	int first = 0;
+
+	sigprocmask(SIG_BLOCK, GN_SIGSET(SIGINT, SIGTERM, SIGHUP), &before);
+	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
+		GN_CLEANUP(gn_free_p) char *tree = gn_format("%s/%s", path, trees[i]);
+		const int r = tree ? gn_tree_reclaim(tree, first ? NULL : err)
+				   : gn_fail(err, -ENOMEM, "out of memory");
+
+		first = first ? first : r;
+	}
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return first;
+}
+
+/* The new owner can replace the directory with a link, so its parent and its trees are found from one
+ * descriptor. */
+static void chown_trees(const char *dir)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	char path[48];
 	struct stat st;
 
-	if (above && nodes && needs_chown(above, &st))
-		gn_tree_chown(nodes, 0, st.st_uid, st.st_gid);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d/..", fd);
+	if (!needs_chown(path, &st))
+		return;
+	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", fd, trees[i]);
+		gn_tree_chown(path, 0, st.st_uid, st.st_gid);
+	}
+}
+
+void gn_result_dir_chown(const struct gn_result_dir *f)
+{
+	chown_trees(f->path);
 	chown_like_parent(f->path, f->path);
 	for (size_t i = 0; i < GN_ARRAY_LEN(files); i++) {
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s", f->path, files[i]);

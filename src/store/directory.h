@@ -52,6 +52,11 @@ void gn_result_dir_chown_tree(const char *path);
 /* Point the `latest` link at this result directory. Call this once run.db exists. */
 int gn_result_dir_set_latest(const struct gn_result_dir *f, struct gn_err *err);
 
+/* Take over the files that containers have left in the result directory @path; see gn_tree_reclaim(). Signals
+ * wait until that is done. Call this function after the containers have ended, and then
+ * gn_result_dir_chown(). */
+int gn_result_dir_reclaim(const char *path, struct gn_err *err);
+
 /* Under sudo, change the owner of the result files to the owner of the parent directory. Call this after
  * run.db is complete. */
 void gn_result_dir_chown(const struct gn_result_dir *f);
