@@ -102,6 +102,8 @@ struct gn_command_row {
 	ROW(fidelity, RESULT, "fidelity", "RUN", "show how accurately a run emulated its topology", "", 1, 1) \
 	ROW(export, RESULT, "export", "RUN|STUDY", "export a result as CSV files or in another tool's format", \
 	    "output json netviz miminet", 1, 1) \
+	ROW(reclaim, RESULT, "reclaim", "DIRECTORY", "take over the files that the containers of killed runs have left", \
+	    "", 1, 1) \
 	ROW(ls, LIVE, "ls", "", "list the running networks", "", 0, 0) \
 	ROW(top, LIVE, "top", "RUN", "monitor the nodes of a running network in the terminal", "", 1, 1) \
 	ROW(exec, LIVE, "exec", "RUN NODES -- CMD...", "run a command inside nodes of a running network", \

@@ -2,9 +2,11 @@
 /* `gossipnet ls`: list the running networks. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "cmd/cmd.h"
 #include "live/control/running.h"
+#include "util/printable.h"
 
 static void print_run(const struct gn_running *r)
 {
@@ -14,6 +16,10 @@ static void print_run(const struct gn_running *r)
 	else
 		printf("%-20s %8d %7" PRIu32 "  %-7s %-10s %7" PRIu64 "s  %s\n", r->name, r->pid, r->nodes,
 		       r->guest ? "uml" : "host", r->phase, (uint64_t)(r->elapsed / GN_SEC), r->dir);
+	for (char *rest = r->ports, *line; (line = strsep(&rest, "\n")) && *line;) {
+		gn_make_printable(line);
+		printf("  %s\n", line);
+	}
 }
 
 int cmd_ls(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **argv GN_UNUSED,

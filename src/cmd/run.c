@@ -15,6 +15,7 @@ int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 				      .kernel = o->kernel,
 				      .shaper = o->shaper,
 				      .wanted = { .quiet = o->verbosity < 0, .no_report = o->no_report },
+				      .publishes_ports = true,
 				      .trust = o->trust };
 
 	if (r == 0 && (o->view || o->listen))

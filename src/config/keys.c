@@ -389,6 +389,8 @@ static const struct gn_key node_keys[] = {
 	  GN_TYPE_TREE, FIELD(gn_raw_node, hosts), .synonyms = "extra_hosts", .support = &no_kernel },
 	{ "mtu", "MTU in bytes of the node's links that do not set their own mtu", GN_TYPE_UINT, FIELD(gn_raw_node, mtu),
 	  .min = 68, .max = 65535, .default_note = "1500", .support = &needs_links },
+	{ "ports", "ports to publish on this machine's loopback interface, such as 8080:80 or 53/udp", GN_TYPE_VALUES,
+	  FIELD(gn_raw_node, ports), .support = &no_kernel },
 	{ "sysctl", "namespaced kernel settings of the node, such as net.ipv4.tcp_congestion_control", GN_TYPE_STRING_MAP,
 	  FIELD(gn_raw_node, sysctl), .synonyms = "sysctls", .support = &no_kernel },
 	{ "gateway", "address of the default gateway; use a list for both IPv4 and IPv6", GN_TYPE_VALUES,

@@ -13,6 +13,7 @@
 #include "topo/check.h"
 #include "topo/clients/client.h"
 #include "topo/ethernet/ethernet.h"
+#include "topo/published_ports.h"
 #include "util/log.h"
 #include "util/sysctl.h"
 
@@ -157,8 +158,10 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 {
 	static const char *const program_limits[] = { "user.max_pid_namespaces", "user.max_mnt_namespaces",
 						      "user.max_uts_namespaces", "user.max_ipc_namespaces" };
+	const uint32_t listeners = t->published ? 2 * t->published->n : 0;
 
-	raise_ulimit(n, RLIMIT_NOFILE, t->n_nodes + n->supervisors + SPARE_FILES, "open files", 'n');
+	raise_ulimit(n, RLIMIT_NOFILE, t->n_nodes + n->supervisors + listeners + SPARE_FILES, "open files",
+		     'n');
 	raise_process_limits(n);
 	raise_sysctl(n, "user.max_net_namespaces", n->namespaces, "namespaces");
 	for (size_t i = 0; n->programs && i < GN_ARRAY_LEN(program_limits); i++)

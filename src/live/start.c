@@ -13,6 +13,7 @@
 #include "live/process/processes.h"
 #include "live/capacity.h"
 #include "live/clients/clients.h"
+#include "live/ports/ports.h"
 #include "live/services.h"
 #include "topo/load.h"
 #include "live/net/firewall.h"
@@ -161,10 +162,15 @@ static void on_network(void *context, const struct gn_network *net, const struct
 		.topology = h->run->topology,
 		.hosts = h->hosts,
 	};
+	struct gn_err err;
 
 	h->net = net;
 	h->nodes = nodes;
 	gn_control_set_network(h->run->control, net ? &network : NULL);
+	if (!net)
+		gn_ports_stop(h->run->ports);
+	else if (gn_ports_start(h->run->ports, net, &err) < 0)
+		gn_run_log(h->run, GN_LOG_ERROR, err.text);
 }
 
 static int act(void *context, const char *text, struct gn_acted *ret, struct gn_err *err)
@@ -281,12 +287,37 @@ static int report_checks(struct gn_run *r, int status, struct gn_grades *ret, st
 	return 1;
 }
 
+static int open_ports(struct gn_run *r, bool wanted, struct gn_err *err)
+{
+	if (!r->topology->published)
+		return 0;
+	if (wanted && !r->environment.is_guest)
+		return gn_ports_open(r->topology, &r->ports, err);
+	gn_log(GN_LOG_WARNING, "the key \"ports\" has no effect %s",
+	       wanted ? "in the guest kernel; use --kernel host, or run the client with gossipnet exec"
+		      : "here, because only gossipnet run publishes ports");
+	return 0;
+}
+
+static void reclaim_files(const struct gn_run *r)
+{
+	const struct gn_topology *t = r->topology;
+	bool has_containers = false;
+	struct gn_err err;
+
+	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++)
+		has_containers |= n->program && n->program->container;
+	if (has_containers && gn_result_dir_reclaim(r->dir.path, &err) < 0)
+		gn_log(GN_LOG_WARNING, "%s", err.text);
+}
+
 /* Execute the run in its result directory, which already exists. */
 static int run_in_directory(struct gn_run *r, struct gn_err *err)
 {
 	const struct gn_control_options co = { .name = r->topology->name,
 					       .dir = r->dir.path,
 					       .nodes = r->topology->n_nodes,
+					       .ports = gn_ports_text(r->ports),
 					       .environment = r->environment };
 	struct gn_err quiet;
 
@@ -299,6 +330,7 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 	if (!r->wanted.quiet)
 		gn_progress_end(&r->progress);
 	r->control = gn_control_free(r->control);
+	reclaim_files(r);
 	if (r->has_database) {
 		const int concluded = gn_run_conclude(r->topology, r->dir.path, status ? &quiet : err);
 
@@ -390,10 +422,15 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0)
 		r = gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
 	if (r == 0)
+		r = open_ports(&run, o->publishes_ports, err);
+	if (r == 0)
 		r = gn_result_dir_create(&run.dir, t, o->output, gn_topology_resolved(t), err);
-	if (r < 0)
+	if (r < 0) {
+		gn_ports_free(run.ports);
 		return r;
+	}
 	r = run_in_directory(&run, err);
+	gn_ports_free(run.ports);
 	r = report_checks(&run, r, o->grades, err);
 	if (r != 0 && !run.has_database)
 		end_failed_start(&run, o, r, err);

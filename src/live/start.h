@@ -15,6 +15,7 @@ struct gn_run {
 	struct gn_environment environment;
 	struct gn_result_dir dir;
 	struct gn_control_server *control;
+	struct gn_ports *ports; /* or NULL */
 	struct gn_progress progress;
 	struct gn_result_options wanted;
 	FILE *notify;		  /* stream that is notified when run.db exists, or NULL */
@@ -30,8 +31,9 @@ struct gn_live_options {
 	const char *kernel;		    /* "host", "uml" or "auto"; NULL means "auto" */
 	const char *shaper;		    /* "netem", "user" or "auto"; NULL means "auto" */
 	struct gn_result_options wanted;    /* final output; .quiet also suppresses the progress line */
-	bool trust;   /* allow programs to run as the system users that the topology names */
-	FILE *notify; /* from gn_fork_run_and_view(), or NULL; the run takes ownership */
+	bool trust;	      /* allow programs to run as the system users that the topology names */
+	bool publishes_ports; /* act on the key `ports:`, with which concurrent runs would collide */
+	FILE *notify;	      /* from gn_fork_run_and_view(), or NULL; the run takes ownership */
 	/* receives the last output line of a program that fails at startup; or NULL */
 	struct gn_err *last_line;
 	/* Receives the results of the topology's assertions (`checks:`). If NULL, a failed assertion fails

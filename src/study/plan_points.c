@@ -177,6 +177,10 @@ static void log_warnings(struct gn_study_planning *p, const struct gn_topology *
 		warn_once(p, t->warnings[i]);
 	for (size_t i = 0; (line = gn_ignored_key_warning(t, backends[p->backend], i)); i++)
 		warn_once(p, line);
+	if (t->published && p->backend != GN_STUDY_SIM)
+		warn_once(
+			p,
+			"a study publishes no ports, so that its runs cannot collide; use gossipnet run for that");
 }
 
 static int record_topology(struct gn_study_planning *p, struct gn_study_entry *e, uint32_t number,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "topo/planning.h"
+#include "topo/published_ports.h"
 
 static void report_duplicate(struct gn_planning *p, const char *name, struct gn_location at,
 			     struct gn_location by)
@@ -172,6 +173,8 @@ int gn_planning_nodes(struct gn_planning *p)
 			r = gn_planning_program(p, n, &program);
 		if (!r)
 			r = gn_planning_sysctls(p, n, &sysctls);
+		if (!r)
+			r = gn_planning_published_ports(p, n, first);
 		for (uint32_t v = first; p->nodes && v < p->t.n_nodes; v++) {
 			p->nodes[v].shared = n->shared.number;
 			p->nodes[v].program = program;

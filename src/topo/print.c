@@ -9,6 +9,7 @@
 #include "topo/check.h"
 #include "topo/clients/client.h"
 #include "topo/planning.h"
+#include "topo/published_ports.h"
 #include "config/shape.h"
 #include "util/printable.h"
 #include "util/ip.h"
@@ -498,5 +499,6 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_action(&t->actions[i], f);
 	for (uint32_t i = 0; i < t->n_checks; i++)
 		print_check(t, i, f);
+	gn_published_ports_print(t, t->published, "published ", f);
 	print_capture(t, f);
 }

@@ -397,6 +397,7 @@ struct gn_topology {
 	/* time from the start of the run to the end of the entries before any command */
 	gn_dur tail;
 	const struct gn_program *default_program; /* settings for commands in nodes without a program */
+	struct gn_published_ports *published;	  /* see published_ports.h; NULL if there are none */
 	const struct gn_capture_plan *capture;	  /* NULL if no packets are captured */
 };
 

@@ -48,6 +48,7 @@ static int parse_info(const struct gn_vm_message *m, struct gn_running *r)
 	r->guest = gn_unpack_u32(&u);
 	r->nodes = gn_unpack_u32(&u);
 	r->elapsed = gn_unpack_u64(&u);
+	r->ports = u.left ? gn_unpack_string(&u) : NULL; /* older versions do not send it */
 	return u.bad || m->type != GN_MESSAGE_INFO ? -EBADMSG : 0;
 }
 
@@ -56,7 +57,8 @@ static void free_strings(struct gn_running *r)
 	free(r->name);
 	free(r->dir);
 	free(r->phase);
-	r->name = r->dir = r->phase = NULL;
+	free(r->ports);
+	r->name = r->dir = r->phase = r->ports = NULL;
 }
 
 /* Fill in placeholders for a network that gives no information. */

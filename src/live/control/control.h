@@ -22,8 +22,9 @@ struct gn_control_server;
 struct gn_topology;
 
 struct gn_control_options {
-	const char *name; /* name of the run */
-	const char *dir;  /* result directory, an absolute path */
+	const char *name;  /* name of the run */
+	const char *dir;   /* result directory, an absolute path */
+	const char *ports; /* lines that describe the published ports, or NULL; borrowed by the server */
 	uint32_t nodes;
 	/* Where the network runs. If it runs in the guest kernel, client requests are relayed to the
 	 * guest. */

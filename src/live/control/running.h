@@ -11,6 +11,7 @@ struct gn_running {
 	int pid;	 /* from the socket name; may belong to another PID namespace */
 	bool untrusted;	 /* the caller is root and another user owns the network; its strings are sanitized */
 	char *name, *dir, *phase;
+	char *ports; /* lines that describe the published ports, not sanitized; or NULL */
 	bool guest;
 	uint32_t nodes;
 	gn_dur elapsed; /* time since the main process started */

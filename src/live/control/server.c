@@ -123,6 +123,12 @@ void gn_control_set_channel(struct gn_control_server *s, struct gn_channel *chan
 
 static void send_info(const struct gn_control_server *s, struct client *c)
 {
+	enum { PORTS_TEXT_MAX = GN_MESSAGE_MAX - 4096 };
+	const char *all = s->o.ports ? s->o.ports : "";
+	GN_CLEANUP(gn_free_p)
+	char *ports = gn_format("%.*s%s", PORTS_TEXT_MAX, all,
+				strlen(all) > PORTS_TEXT_MAX ? "...\nthe result's log lists the other ports\n"
+							     : "");
 	struct gn_pack p;
 
 	gn_pack_init(&p);
@@ -132,6 +138,7 @@ static void send_info(const struct gn_control_server *s, struct client *c)
 	gn_pack_u32(&p, s->o.environment.is_guest);
 	gn_pack_u32(&p, s->o.nodes);
 	gn_pack_u64(&p, gn_now() - s->start);
+	gn_pack_string(&p, ports);
 	gn_channel_send_pack(c->channel, GN_MESSAGE_INFO, &p, NULL);
 }
 
