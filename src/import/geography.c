@@ -7,10 +7,9 @@
 
 #include "config/units.h"
 #include "import/map.h"
+#include "topo/regions/cities.h"
 
-/* Light in fiber travels at two thirds of its speed in vacuum. The Earth is modeled as a sphere of its
- * mean radius. */
-static const double km_per_ms = 200, earth_km = 6371.0088, degree = M_PI / 180;
+static const double degree = M_PI / 180;
 
 /* Limits on the relaxation passes that position the sites without coordinates. */
 enum { SWEEPS = 1000, STEPS_MAX = 10000000 };
@@ -140,14 +139,10 @@ static int locate(struct gn_map *m)
 	return 0;
 }
 
-/* Return the great-circle distance. The haversine formula is accurate for short distances too. */
 static double distance_km(const struct gn_map_site *a, const struct gn_map_site *b)
 {
-	double up = sin((b->latitude - a->latitude) * degree / 2);
-	double along = sin((b->longitude - a->longitude) * degree / 2);
-	double h = up * up + cos(a->latitude * degree) * cos(b->latitude * degree) * along * along;
-
-	return 2 * earth_km * asin(sqrt(fmin(h, 1)));
+	return gn_distance_km((struct gn_position){ a->latitude, a->longitude },
+			      (struct gn_position){ b->latitude, b->longitude });
 }
 
 static bool has_delays(const struct gn_map_link *link)
@@ -167,7 +162,7 @@ static bool estimate_delay(struct gn_map *m, struct gn_map_link *link, const gn_
 	if (!located && !given)
 		return false;
 	const gn_dur delay =
-		located ? (gn_dur)llround(distance_km(a, b) / km_per_ms * 1e3) * GN_USEC : *given;
+		located ? (gn_dur)llround(distance_km(a, b) / GN_FIBER_KM_PER_MS * 1e3) * GN_USEC : *given;
 
 	for (int d = 0; d < 2; d++) {
 		if (!link->dir[d].has_delay)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 
 enum { MAELSTROM_EVENTS = 5000 };
 
@@ -64,8 +65,13 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 	*ret = (struct gn_name){ .first = GN_NONE, .count = 1 };
 	if (!e->from.at || is_random(p, e))
 		return p->t.gossip.n_members;
-	if (!gn_planning_resolve(p, &e->from, ret))
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
+	const int r = gn_planning_expand(p, &e->from, GN_REGION_MEMBERS, &list);
+
+	p->diag->no_memory |= r == -ENOMEM;
+	if (r)
 		return false;
+	*ret = list.of[0]; /* a region publishes the event at its first member */
 	/* Skip this check for a group that exceeds the event limit anyway. */
 	for (uint32_t i = 0; i < ret->count && ret->count <= p->limits->events; i++) {
 		if (gn_member_of(&p->t, ret->first + i) != GN_NONE)

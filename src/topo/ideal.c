@@ -26,7 +26,7 @@ void gn_planning_form(struct gn_planning *p)
 	const struct gn_raw_topology *raw = p->raw;
 
 	/* An empty list of links also makes the network ideal. */
-	if (raw->links.n || raw->links.bad || raw->generate.n || raw->generate.bad ||
+	if (raw->links.n || raw->links.bad || raw->generate.n || raw->generate.bad || raw->regions.at ||
 	    raw->lan.number == GN_LAN_ETHERNET)
 		return;
 	p->t.hidden_switch = raw->network.at && (p->options->live || needs_hosts(p));
@@ -95,6 +95,10 @@ int gn_planning_network(struct gn_planning *p)
 
 	if (gn_is_pairwise(&p->t))
 		r = plan_ideal(p, network->items);
+	else if (network->at && p->raw->regions.at)
+		gn_diag_error(p->diag, network->at->key_loc,
+			      "the keys \"network\" and \"regions\" exclude each other; set delay and loss "
+			      "under \"regions.links\" and \"regions.matrix\"");
 	else if (network->at && !p->raw->links.bad && !p->raw->generate.bad)
 		gn_diag_error(p->diag, network->at->key_loc,
 			      "the key \"network\" applies only to a topology "

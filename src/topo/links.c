@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 
 static uint64_t hash_shapes(const struct gn_shape shape[2])
 {
@@ -147,7 +148,7 @@ static int add_written_link(void *planning, const void *decoded)
 	const uint32_t first = p->t.n_links;
 
 	/* Decode the shaping first, so that its errors are reported even if the endpoints are invalid. */
-	if (!l->shape.raw.bad)
+	if (!l->shape.raw.bad && !gn_planning_adjust_mesh(p, l, shape))
 		gn_shape_decode(p->reader, &l->shape, l->a_to_b.items, l->b_to_a.items, shape);
 	if (!check_ends(p, l))
 		return 0;

@@ -7,6 +7,7 @@
 #include "proto/proto.h"
 #include "topo/clients/client.h"
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 #include "topo/schedule/crashes.h"
 #include "topo/states.h"
 #include "topo/variables.h"
@@ -99,9 +100,10 @@ static void plan_top(struct gn_planning *p)
 static int run_steps(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,  gn_planning_links,	 gn_planning_lan_kind, gn_planning_states,
-		gn_planning_access, gn_planning_network, gn_planning_members,  gn_planning_gossip,
-		gn_planning_events, gn_planning_clients, gn_planning_schedule,
+		gn_planning_nodes,    gn_planning_links,  gn_planning_regions, gn_planning_region_links,
+		gn_planning_lan_kind, gn_planning_states, gn_planning_access,  gn_planning_network,
+		gn_planning_members,  gn_planning_gossip, gn_planning_events,  gn_planning_clients,
+		gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,     gn_planning_lans,     gn_planning_addresses,
@@ -267,7 +269,7 @@ static void make_paths_absolute(struct gn_planning *p)
 		put_absolute(p, file, gn_yaml_path(p->reader, file));
 	for (struct gn_yaml *y = p->tree->first; y; y = y->next) {
 		if (y != gossip) /* a protocol may define its own "distribution" key */
-			put_tables(p, y, gn_has_word("links generate schedule", y->key));
+			put_tables(p, y, gn_has_word("links generate schedule regions", y->key));
 	}
 }
 

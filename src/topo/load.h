@@ -13,10 +13,10 @@
 struct gn_names;
 
 /* Callback that converts the latency table file that the scalar @named names into the inline form of
- * `network.matrix`, allocated in the arena of @r. @names are the topology's hosts and groups. Return: NULL
- * after reporting an error. */
+ * `network.matrix`, allocated in the arena of @r. @names are the topology's hosts and groups, or with
+ * @of_regions its regions. Return: NULL after reporting an error. */
 typedef struct gn_yaml *gn_table_reader(struct gn_yaml_reader *r, const struct gn_yaml *named,
-					const struct gn_names *names);
+					const struct gn_names *names, bool of_regions);
 
 struct gn_load_options {
 	const char *file;	 /* path of the topology file; "-" does not mean standard input */

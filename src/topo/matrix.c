@@ -52,8 +52,8 @@ static bool resolve_key(struct gn_planning *p, const struct gn_yaml *y, struct g
 	return gn_planning_resolve(p, &(struct gn_field){ .at = &key, .text = y->key }, ret);
 }
 
-/* Decode a delay, or a map of shaping keys. Return false after reporting an error. */
-static bool decode_value(struct gn_planning *p, const struct gn_yaml *y, struct entry *e)
+bool gn_planning_matrix_value(struct gn_planning *p, const struct gn_yaml *y, struct gn_pair_shape *ret,
+			      uint32_t *ret_fields)
 {
 	struct gn_raw_shape raw = { 0 };
 	struct gn_shape shape;
@@ -63,8 +63,8 @@ static bool decode_value(struct gn_planning *p, const struct gn_yaml *y, struct 
 		const bool good =
 			gn_schema_decode(gn_key_find(gn_schema_pair(), "delay"), y, &delay, p->diag);
 
-		e->shape.delay = delay.number;
-		e->fields = GN_SHAPE_DELAY;
+		ret->delay = delay.number;
+		*ret_fields = GN_SHAPE_DELAY;
 		return good;
 	}
 	if (y->kind == GN_YAML_LIST)
@@ -74,9 +74,9 @@ static bool decode_value(struct gn_planning *p, const struct gn_yaml *y, struct 
 	if (y->kind != GN_YAML_MAP)
 		return false;
 	gn_schema_walk_as(gn_schema_pair(), y, &raw, &p->arena, p->diag);
-	if (raw.raw.bad || !gn_shape_decode_change(p->reader, &raw, NULL, &shape, &e->fields))
+	if (raw.raw.bad || !gn_shape_decode_change(p->reader, &raw, NULL, &shape, ret_fields))
 		return false;
-	e->shape = gn_pair_shape_of(&shape);
+	*ret = gn_pair_shape_of(&shape);
 	return true;
 }
 
@@ -94,7 +94,7 @@ static int read_row(struct draft *d, const struct gn_yaml *row)
 		bool good = resolve_key(p, y, &e.to) && known;
 
 		e.place = y->loc;
-		good &= decode_value(p, y, &e);
+		good &= gn_planning_matrix_value(p, y, &e.shape, &e.fields);
 		if (good && !e.from.group && !e.to.group && e.from.first == e.to.first)
 			gn_diag_error(p->diag, y->key_loc,
 				      "the path from %s to itself cannot be shaped; remove the entry",
@@ -111,33 +111,39 @@ static int read_row(struct draft *d, const struct gn_yaml *row)
 
 /* Replace the name of a latency table with its values, so that the resolved topology needs no file. Return
  * NULL after reporting an error. */
-static const struct gn_yaml *inline_table(struct gn_planning *p, const struct gn_yaml *named)
+static const struct gn_yaml *inline_table(struct gn_planning *p, const char *section,
+					  const struct gn_yaml *named, const struct gn_names *names)
 {
 	gn_table_reader *read = p->options->read_table;
-	struct gn_yaml *matrix = read && !p->nodes_missing ? read(p->reader, named, &p->names) : NULL;
+	const bool of_regions = names != &p->names;
+	struct gn_yaml *matrix = read && !p->nodes_missing ? read(p->reader, named, names, of_regions) : NULL;
 
 	if (!read)
 		gn_diag_error(p->diag, named->loc,
 			      "a latency table cannot be read here; write the delays as in {eu: {us: 40ms}}");
 	if (matrix)
-		gn_yaml_put(gn_yaml_get(p->tree, "network"), matrix);
+		gn_yaml_put(gn_yaml_get(p->tree, section), matrix);
 	return matrix;
 }
 
-static int read_matrix(struct draft *d, const struct gn_yaml *matrix)
+const struct gn_yaml *gn_planning_matrix_map(struct gn_planning *p, const char *section,
+					     const struct gn_yaml *matrix, const struct gn_names *names)
 {
-	int r = 0;
-
 	if (matrix->kind == GN_YAML_SCALAR && !gn_yaml_is_null(matrix))
-		matrix = inline_table(d->p, matrix);
-	if (!matrix)
-		return 0;
+		return inline_table(p, section, matrix, names);
 	if (matrix->kind != GN_YAML_MAP && matrix->kind != GN_YAML_BAD)
-		gn_diag_error(d->p->diag, matrix->loc,
+		gn_diag_error(p->diag, matrix->loc,
 			      "\"matrix\" must be a map of one-way delays such as {eu: {us: 40ms}}, "
 			      "or the path of a latency table");
-	for (const struct gn_yaml *y = matrix->kind == GN_YAML_MAP ? matrix->first : NULL; y && !r;
-	     y = y->next)
+	return matrix->kind == GN_YAML_MAP ? matrix : NULL;
+}
+
+static int read_matrix(struct draft *d, const struct gn_yaml *written)
+{
+	const struct gn_yaml *matrix = gn_planning_matrix_map(d->p, "network", written, &d->p->names);
+	int r = 0;
+
+	for (const struct gn_yaml *y = matrix ? matrix->first : NULL; y && !r; y = y->next)
 		r = read_row(d, y);
 	return r;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 #include "topo/published_ports.h"
 
 static void report_duplicate(struct gn_planning *p, const char *name, struct gn_location at,
@@ -101,7 +102,8 @@ int gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const
 	if (!group.name || (raw->bad && !name->at)) /* the error has been reported */
 		return 0;
 	if (count > max - p->t.n_nodes) {
-		gn_diag_error(p->diag, entry.place, "the topology has more than %u nodes", max);
+		gn_diag_error(p->diag, entry.place, "the topology has more than %u nodes%s", max,
+			      p->raw->regions.at ? GN_USE_MATRIX : "");
 		entry.broken = true;
 		count = 0;
 	}
@@ -188,6 +190,9 @@ int gn_planning_nodes(struct gn_planning *p)
 	if (r)
 		return r;
 	check_any_nodes(p);
+	r = gn_planning_region_routers(p);
+	if (r)
+		return r;
 	check_names(p);
 	return p->t.hidden_switch ? add_hidden_switch(p) : 0;
 }

@@ -114,6 +114,13 @@ void gn_planning_form(struct gn_planning *p);
 /* Build t.matrix from @written, the value of `network.matrix`, and from the pairs that the schedule names.
  * Return 0, -ENOMEM or -E2BIG. */
 int gn_planning_matrix(struct gn_planning *p, const struct gn_field *written);
+/* Return @matrix, the value of the key `matrix` in the top-level map @section, as a map. A latency table is
+ * reduced to the sites in @names. Return NULL after reporting an error. */
+const struct gn_yaml *gn_planning_matrix_map(struct gn_planning *p, const char *section,
+					     const struct gn_yaml *matrix, const struct gn_names *names);
+/* Decode a value of a matrix: a delay, or a map of shaping keys. Return false after reporting an error. */
+bool gn_planning_matrix_value(struct gn_planning *p, const struct gn_yaml *y, struct gn_pair_shape *ret,
+			      uint32_t *ret_fields);
 /* List the indexes of the paths from the hosts @from to the hosts @to in @ret, which may be NULL, and return
  * their number. Both sets of hosts must consist of whole classes. */
 uint32_t gn_matrix_select(const struct gn_matrix *m, const struct gn_name *from, const struct gn_name *to,
@@ -180,6 +187,9 @@ bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, 
  * and return 0, -ENOMEM or -E2BIG.
  */
 int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const struct gn_shape shape[2]);
+/* Divide @members like `spread:` among the weighted names @over, each of which must be a single node. Store
+ * each name's number of members in @ret. Return 0 or -ENOMEM. */
+int gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret);
 
 /*
  * Add a link between the nodes @a and @b to the topology, with one entry of @shape (delay, loss and so on)

@@ -9,6 +9,7 @@
 #include "topo/check.h"
 #include "topo/clients/client.h"
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 #include "topo/published_ports.h"
 #include "config/shape.h"
 #include "util/printable.h"
@@ -144,6 +145,8 @@ static void print_node(const struct gn_topology *t, uint32_t v, FILE *f)
 		fprintf(f, " %s", GN_IP(&ip));
 	if (gn_bridges(n->kind))
 		fprintf(f, " lan %u", n->lan);
+	if (n->region && n->region->router != v)
+		fprintf(f, " region %s", n->region->name);
 	if (n->shared)
 		fprintf(f, " shared");
 	if (gn_bridges(n->kind) && n->uplink == GN_NONE && !t->ethernet)
@@ -476,6 +479,8 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 	print_header(t, f);
 	if (!t->ideal)
 		fprintf(f, "lan %s: %s\n", t->ethernet ? "ethernet" : "direct", t->lan_reason);
+	gn_regions_print_placement(t, f);
+	gn_regions_print_delays(t, f);
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_node(t, v, f);
 	for (uint32_t l = 0; l < t->n_links; l++)

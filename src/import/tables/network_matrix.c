@@ -14,6 +14,7 @@ struct conversion {
 	struct gn_yaml_reader *reader;
 	struct gn_location at; /* where the topology names the table */
 	const struct gn_names *names;
+	bool of_regions;
 	struct gn_map map;
 	struct gn_yaml *matrix;
 	struct gn_yaml **rows; /* by site; NULL for a site that is left out */
@@ -74,19 +75,19 @@ static size_t add_delays(const struct conversion *c)
 static void warn_gaps(const struct conversion *c, size_t pairs)
 {
 	const size_t missing = (size_t)c->matrix->n * (c->matrix->n - 1) / 2 - pairs;
+	const char *fallback = c->of_regions ? "the default delay" : "\"network.delay\"";
 	struct gn_word_list absent = { .n = 0 };
 
 	for (size_t i = 0; i < c->names->n; i++)
 		if (!c->named[i])
 			gn_word_list_add(&absent, c->names->names[i].text);
 	if (absent.n)
-		gn_yaml_warn(c->reader, c->at,
-			     "\"network.delay\" applies to the hosts that the table lacks: %s", absent.text);
+		gn_yaml_warn(c->reader, c->at, "%s applies to the %s that the table lacks: %s", fallback,
+			     c->of_regions ? "regions" : "hosts", absent.text);
 	if (missing)
-		gn_yaml_warn(
-			c->reader, c->at,
-			"\"network.delay\" applies to the pairs of sites that have no time in the table (%zu)",
-			missing);
+		gn_yaml_warn(c->reader, c->at,
+			     "%s applies to the pairs of sites that have no time in the table (%zu)",
+			     fallback, missing);
 }
 
 static struct gn_yaml *convert(struct conversion *c)
@@ -108,14 +109,14 @@ static struct gn_yaml *convert(struct conversion *c)
 		warn_gaps(c, pairs);
 	else
 		gn_diag_error(c->reader->diag, c->at,
-			      "the table has no time between two of the topology's hosts or groups; "
+			      "the table has no time between two of the topology's %s; "
 			      "name them after its sites: %s",
-			      sites.text);
+			      c->of_regions ? "regions" : "hosts or groups", sites.text);
 	return pairs ? c->matrix : NULL;
 }
 
 struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn_yaml *named,
-				       const struct gn_names *names)
+				       const struct gn_names *names, bool of_regions)
 {
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines warnings = { 0 };
@@ -130,6 +131,7 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 		.reader = r,
 		.at = named->loc,
 		.names = names,
+		.of_regions = of_regions,
 		.map = { .diag = &diag,
 			 .options = &options,
 			 .file = path,

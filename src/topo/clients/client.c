@@ -6,6 +6,7 @@
 
 #include "config/client_keys.h"
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 #include "topo/variables.h"
 
 enum { TARGETS_MAX = 4096, REQUESTS_MAX = 100000000 };
@@ -34,30 +35,33 @@ bool gn_clients_use(const struct gn_topology *t, enum gn_transport_kind kind)
 /* ---- nodes ---- */
 
 /* Resolve a list of hosts, routers and groups of them, in the order of the file. */
-static int resolve(struct gn_planning *p, const struct gn_field *written, uint32_t max, uint32_t **ret,
-		   uint32_t *ret_n)
+static int resolve(struct gn_planning *p, const struct gn_field *written, enum gn_region_part part,
+		   uint32_t max, uint32_t **ret, uint32_t *ret_n)
 {
 	const struct gn_field *items = written->items;
 	GN_CLEANUP(gn_free_p) uint32_t *all = malloc(max * sizeof(*all));
-	struct gn_name name;
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
 	uint32_t n = 0;
 
 	if (written->at && !written->n)
 		gn_diag_error(p->diag, written->at->loc, "%s is empty; name a node or group",
 			      written->at->key);
-	for (uint32_t i = 0; all && i < written->n; i++) {
-		if (!gn_planning_resolve(p, &items[i], &name) || !name.count)
+	for (uint32_t i = 0; all && i < written->n; i++, list.n = 0) {
+		if (gn_planning_expand(p, &items[i], part, &list) == -ENOMEM)
+			return -ENOMEM;
+		if (!list.n || !list.of->count)
 			continue;
-		if (gn_bridges(p->nodes[name.first].kind))
+		if (gn_bridges(p->nodes[list.of->first].kind))
 			gn_diag_error(p->diag, items[i].at->loc,
 				      "%s is a switch or hub, which has no address; name a host or router",
 				      items[i].text);
-		else if (name.count > max - n)
+		else if (list.n * list.of->count > max - n) /* one group, or several single nodes */
 			gn_diag_error(p->diag, items[i].at->loc, "%s names too many nodes; the limit is %u",
 				      written->at->key, max);
 		else
-			for (uint32_t k = 0; k < name.count; k++)
-				all[n++] = name.first + k;
+			for (const struct gn_name *name = list.of; name < list.of + list.n; name++)
+				for (uint32_t k = 0; k < name->count; k++)
+					all[n++] = name->first + k;
 	}
 	*ret = all ? gn_arena_alloc(&p->arena, (n + 1) * sizeof(*all)) : NULL;
 	if (!*ret)
@@ -72,8 +76,8 @@ static int plan_nodes(struct draft *d)
 	struct gn_client_plan *c = d->c;
 	uint32_t *nodes, *targets;
 
-	if (resolve(d->p, &d->raw->node, GN_CLIENT_INSTANCES_MAX, &nodes, &c->n_nodes) ||
-	    resolve(d->p, &d->raw->target, TARGETS_MAX, &targets, &c->n_targets))
+	if (resolve(d->p, &d->raw->node, GN_REGION_ROUTER, GN_CLIENT_INSTANCES_MAX, &nodes, &c->n_nodes) ||
+	    resolve(d->p, &d->raw->target, GN_REGION_PROCESSES, TARGETS_MAX, &targets, &c->n_targets))
 		return -ENOMEM;
 	c->n_nodes = gn_sort_unique_ids(nodes, c->n_nodes);
 	c->nodes = nodes;

@@ -120,3 +120,16 @@ int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const
 	free(targets.p);
 	return r == -EINVAL ? 0 : r;
 }
+
+int gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret)
+{
+	struct targets targets = { .n = 0 };
+	int r = list_targets(p, over, &targets);
+
+	if (!r)
+		r = apportion(&targets, members);
+	for (uint32_t i = 0; i < over->n; i++)
+		ret[i] = r ? 0 : (uint32_t)targets.p[i].members;
+	free(targets.p);
+	return r == -EINVAL ? 0 : r;
+}

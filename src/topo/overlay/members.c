@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 
 /* Nodes first .. end - 1. */
 struct span {
@@ -28,13 +29,13 @@ static int add_span(struct spans *t, uint32_t first, uint32_t count)
 	return 0;
 }
 
-static int select_written(struct gn_planning *p, const struct gn_field *written, struct spans *ret)
+static int select_name(struct gn_planning *p, const struct gn_field *written, struct gn_name name,
+		       struct spans *ret)
 {
 	const struct gn_program *program;
 	char text[GN_NODE_NAME_MAX + 1];
-	struct gn_name name;
 
-	if (!gn_planning_resolve(p, written, &name) || !name.count)
+	if (!name.count)
 		return 0;
 	program = p->nodes ? p->nodes[name.first].program : NULL;
 	if (program && program->delayed_start) {
@@ -49,6 +50,16 @@ static int select_written(struct gn_planning *p, const struct gn_field *written,
 	gn_diag_error(p->diag, written->at->loc, "%s is a switch or hub; only hosts and routers can gossip",
 		      gn_node_name(&p->t, name.first, text));
 	return 0;
+}
+
+static int select_written(struct gn_planning *p, const struct gn_field *written, struct spans *ret)
+{
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
+	int r = gn_planning_expand(p, written, GN_REGION_HOSTS, &list);
+
+	for (size_t i = 0; !r && i < list.n; i++)
+		r = select_name(p, written, list.of[i], ret);
+	return r == -EINVAL ? 0 : r;
 }
 
 /* Return the program of a group, or NULL. An ideal network has no per-node data. */

@@ -4,12 +4,17 @@
 #ifndef GN_TOPO_REGIONS_REGIONS_H
 #define GN_TOPO_REGIONS_REGIONS_H
 
+#include <stdlib.h>
+
 #include "topo/names.h"
 #include "topo/topology.h"
 
 struct gn_planning;
 
-enum { GN_REGIONS_MAX = 128 };
+/* A router has at most 65535 ports. */
+enum { GN_REGIONS_MAX = 128, GN_REGION_NODES_MAX = 65000 };
+/* The remedy for a topology that is too large for regions. */
+#define GN_USE_MATRIX "; for more, replace \"regions\" with one group per region and \"network.matrix\""
 
 struct gn_region {
 	const char *name;
@@ -43,8 +48,8 @@ int gn_planning_region_routers(struct gn_planning *p);
 int gn_planning_regions(struct gn_planning *p);
 int gn_planning_region_links(struct gn_planning *p);
 
-/* If the entry @l of `links:` is between two regions, return true and store the shaping of their link in @ret:
- * that of the mesh, changed by the entry. The caller must add that link next. */
+/* If the entry @l of `links:` is between two regions, return true and store the shaping of their link in
+ * @ret: that of the mesh, changed by the entry. The caller must add that link next. */
 struct gn_raw_link;
 bool gn_planning_adjust_mesh(struct gn_planning *p, const struct gn_raw_link *l, struct gn_shape ret[2]);
 
@@ -55,6 +60,32 @@ static inline const struct gn_region *gn_region_named(const struct gn_topology *
 
 	return r && r->router == name->first ? r : NULL;
 }
+
+/* A growing list of nodes and groups. The owner frees @of. */
+struct gn_name_list {
+	struct gn_name *of;
+	size_t n, cap;
+};
+
+static inline void gn_name_list_done(struct gn_name_list *l)
+{
+	free(l->of);
+}
+
+/* Which nodes of a region its name stands for. */
+enum gn_region_part {
+	GN_REGION_ROUTER,
+	GN_REGION_HOSTS,
+	GN_REGION_PROCESSES,
+	GN_REGION_MEMBERS,
+	GN_REGION_STATEFUL
+};
+
+/* Resolve @written like gn_planning_resolve(), and append the result to @list. For a region, append each node
+ * of its @part instead. Return 0, -ENOMEM, or -EINVAL after reporting an error, such as an empty part. */
+struct gn_field;
+int gn_planning_expand(struct gn_planning *p, const struct gn_field *written, enum gn_region_part part,
+		       struct gn_name_list *list);
 
 /* Print one line per region with its hosts, such as "region tokyo: etcd3 client"; long lists are shortened.
  * Print nothing for a topology without regions. */

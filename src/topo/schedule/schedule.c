@@ -121,33 +121,40 @@ static bool needs_process(enum gn_verb verb)
 	       verb != GN_VERB_RESET_CONNECTIONS;
 }
 
-/* Resolve a name to nodes, each of which must have a process if the action needs one. Return their
- * number, or 0 after an error. */
-static uint32_t resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name *ret)
+enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s)
+{
+	return needs_process(s->verb) ? GN_REGION_PROCESSES : GN_REGION_HOSTS;
+}
+
+/* Append the nodes that @written names to @list. Each must have a process if the action needs one. Return 0,
+ * -ENOMEM, or -EINVAL after reporting an error. */
+static int resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name_list *list)
 {
 	struct gn_planning *p = s->p;
 	char text[GN_NODE_NAME_MAX + 1];
+	const int r = gn_planning_expand(p, written, gn_schedule_region_part(s), list);
 
-	if (!gn_planning_resolve(p, written, ret))
-		return 0;
-	for (uint32_t i = 0; needs_process(s->verb) && i < ret->count; i++) {
-		if (gn_member_of(&p->t, ret->first + i) != GN_NONE ||
-		    (p->t.nodes && p->t.nodes[ret->first + i].program))
+	if (r)
+		return r;
+	const struct gn_name *name = &list->of[list->n - 1];
+
+	for (uint32_t v = name->first; needs_process(s->verb) && gn_name_includes(name, v); v++) {
+		if (gn_member_of(&p->t, v) != GN_NONE || (p->t.nodes && p->t.nodes[v].program))
 			continue;
 		if (!p->members_invalid)
 			gn_diag_error(p->diag, written->at->loc,
 				      "%s has no gossip process or program to act on",
-				      gn_node_name(&p->t, ret->first + i, text));
-		return 0;
+				      gn_node_name(&p->t, v, text));
+		return -EINVAL;
 	}
-	return ret->count;
+	return name->count ? 0 : -EINVAL;
 }
 
 int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret,
 		      uint32_t *ret_n)
 {
 	const struct gn_field *names = written->items;
-	struct gn_name name;
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
 	uint64_t n = 0;
 	bool good = true;
 
@@ -156,22 +163,23 @@ int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, con
 		gn_diag_error(s->p->diag, written->at->loc,
 			      "the list of nodes is empty; name at least one node for this action");
 	for (uint32_t i = 0; i < written->n; i++) {
-		uint32_t count = resolve_running(s, &names[i], &name);
+		const int r = resolve_running(s, &names[i], &list);
 
-		n += count;
-		good &= count > 0;
+		if (r == -ENOMEM)
+			return r;
+		good &= !r;
 	}
+	for (size_t i = 0; i < list.n; i++)
+		n += list.of[i].count;
 	if (!n || !good || n > UINT32_MAX)
 		return 0;
 	uint32_t *ids = gn_arena_alloc(&s->p->arena, (n + 1) * sizeof(*ids)), k = 0;
 
 	if (!ids)
 		return -ENOMEM;
-	for (uint32_t i = 0; i < written->n; i++) {
-		gn_planning_resolve(s->p, &names[i], &name);
-		for (uint32_t j = 0; j < name.count; j++)
-			ids[k++] = name.first + j;
-	}
+	for (size_t i = 0; i < list.n; i++)
+		for (uint32_t j = 0; j < list.of[i].count; j++)
+			ids[k++] = list.of[i].first + j;
 	*ret = ids;
 	*ret_n = gn_sort_unique_ids(ids, k);
 	return 0;

@@ -5,6 +5,7 @@
 #define GN_TOPO_SCHEDULE_SCHEDULE_H
 
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 
 struct gn_draft_action {
 	struct gn_action action;
@@ -70,6 +71,8 @@ void gn_schedule_sort(struct gn_schedule *s);
  */
 int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret,
 		      uint32_t *ret_n);
+/* Return the nodes of a region that the entry's action on nodes affects. */
+enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s);
 
 /*
  * Expand the schedule entry @s->raw, a `set` entry that changes link shaping, into timed actions. The

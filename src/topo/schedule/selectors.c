@@ -81,57 +81,75 @@ static bool reports_states(const struct gn_topology *t, uint32_t node)
 	return t->nodes && t->nodes[node].program && t->nodes[node].program->n_states;
 }
 
-/* Find the groups that have the key `state`. Return false after reporting that there are none. */
-static bool find_stateful(struct gn_planning *p, const struct gn_raw_selector *raw, struct gn_name *groups,
-			  uint32_t *n)
+/* Find the groups that have the key `state`. Return 0, -ENOMEM, or -EINVAL after reporting that there are
+ * none. */
+static int find_stateful(struct gn_planning *p, const struct gn_raw_selector *raw, struct gn_name_list *list)
 {
-	for (const struct gn_group *g = p->t.groups; g < p->t.groups + p->t.n_groups; g++)
-		if (reports_states(&p->t, g->first))
-			groups[(*n)++] =
-				(struct gn_name){ .text = g->name, .first = g->first, .count = g->count };
-	if (!*n)
+	for (const struct gn_group *g = p->t.groups; g < p->t.groups + p->t.n_groups; g++) {
+		if (!reports_states(&p->t, g->first))
+			continue;
+		if (gn_grow(&list->of, list->n, &list->cap, sizeof(*list->of)))
+			return -ENOMEM;
+		list->of[list->n++] =
+			(struct gn_name){ .text = g->name, .first = g->first, .count = g->count };
+	}
+	if (!list->n)
 		gn_diag_error(p->diag, raw->state.at->key_loc,
 			      "no node has a state; add the key \"state\" to the nodes, or choose with "
 			      "\"random\", \"minority\" or \"majority\"");
-	return *n;
+	return list->n ? 0 : -EINVAL;
 }
 
-/* Resolve the names in @written. Return false after reporting an error. */
-static bool find_named(struct gn_planning *p, const struct gn_raw_selector *raw,
-		       const struct gn_field *written, struct gn_name *groups, uint32_t *n)
+static enum gn_region_part region_part(const struct gn_schedule *s, enum gn_selector_role role)
+{
+	return role == GN_SELECTS_END	 ? GN_REGION_ROUTER
+	       : role == GN_SELECTS_PART ? GN_REGION_HOSTS
+					 : gn_schedule_region_part(s);
+}
+
+/* Resolve the names in @written. Return 0, -ENOMEM, or -EINVAL after reporting an error. */
+static int find_named(struct gn_planning *p, const struct gn_raw_selector *raw,
+		      const struct gn_field *written, enum gn_region_part part, struct gn_name_list *list)
 {
 	const struct gn_field *names = written->items;
 
 	if (!written->n)
 		gn_diag_error(p->diag, written->at->loc, "the list of candidates is empty; name a group");
-	for (; *n < written->n; ++*n) {
-		if (!gn_planning_resolve(p, &names[*n], &groups[*n]))
-			return false;
-		if (!raw->state.at || reports_states(&p->t, groups[*n].first))
+	for (uint32_t i = 0; i < written->n; i++) {
+		const int r =
+			gn_planning_expand(p, &names[i], raw->state.at ? GN_REGION_STATEFUL : part, list);
+
+		if (r)
+			return r;
+		if (!raw->state.at || reports_states(&p->t, list->of[list->n - 1].first))
 			continue;
 		gn_diag_error(
 			p->diag, raw->state.at->key_loc,
 			"%s has no state to choose by; add the key \"state\" to its entry under \"nodes\"",
-			names[*n].text);
-		return false;
+			names[i].text);
+		return -EINVAL;
 	}
-	return *n;
+	return list->n ? 0 : -EINVAL;
 }
 
 /* Fill in the candidates. @written is NULL if the selector has only a state. After reporting an error,
  * n_candidates is 0. */
-static int find_candidates(struct gn_planning *p, const struct gn_raw_selector *raw,
+static int find_candidates(struct gn_schedule *s, const struct gn_raw_selector *raw,
 			   const struct gn_field *written, struct gn_selector *ret)
 {
-	struct gn_name *groups =
-		gn_arena_alloc(&p->arena, ((written ? written->n : p->t.n_groups) + 1u) * sizeof(*groups));
+	struct gn_planning *p = s->p;
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
+	int r = written ? find_named(p, raw, written, region_part(s, ret->role), &list)
+			: find_stateful(p, raw, &list);
+
+	if (r)
+		return r == -EINVAL ? 0 : r;
+	struct gn_name *groups = gn_arena_alloc(&p->arena, list.n * sizeof(*groups));
 
 	if (!groups)
 		return -ENOMEM;
-	ret->groups = groups;
-	if (written ? !find_named(p, raw, written, groups, &ret->n_groups)
-		    : !find_stateful(p, raw, groups, &ret->n_groups))
-		return 0;
+	ret->groups = memcpy(groups, list.of, list.n * sizeof(*groups));
+	ret->n_groups = (uint32_t)list.n;
 	for (uint32_t i = 0; ret->role == GN_SELECTS_PART && i < ret->n_groups; i++) {
 		if (!gn_bridges(gn_group_of(&p->t, groups[i].first)->kind))
 			continue;
@@ -139,8 +157,7 @@ static int find_candidates(struct gn_planning *p, const struct gn_raw_selector *
 			      groups[i].text);
 		return 0;
 	}
-	const int r = list_nodes(p, groups, ret->n_groups, &ret->candidates, &ret->n_candidates);
-
+	r = list_nodes(p, groups, ret->n_groups, &ret->candidates, &ret->n_candidates);
 	if (!r && !ret->n_candidates)
 		gn_diag_error(p->diag, raw->raw.loc, "a selector can choose among at most %d nodes",
 			      GN_CANDIDATES_MAX);
@@ -210,7 +227,7 @@ static int read_selector(struct gn_schedule *s, const struct gn_raw_selector *ra
 		gn_diag_error(p->diag, raw->raw.loc, "%s", conflict);
 		return 0;
 	}
-	const int r = find_candidates(p, raw, group, ret);
+	const int r = find_candidates(s, raw, group, ret);
 
 	if (r || !ret->n_candidates || !find_count(p, raw, ret))
 		return r;
@@ -230,8 +247,7 @@ struct reading {
 	struct gn_schedule *s;
 	struct gn_selection *selection;
 	struct gn_selector selectors[GN_SELECTORS_MAX];
-	struct gn_name *named;
-	size_t n_named, cap_named;
+	struct gn_name_list named;
 };
 
 static int read_item(void *context, const struct gn_field *item, enum gn_selector_role role)
@@ -239,12 +255,10 @@ static int read_item(void *context, const struct gn_field *item, enum gn_selecto
 	struct reading *r = context;
 	const struct gn_raw_selector *raw = item->items;
 
-	if (!raw) {
-		if (gn_grow(&r->named, r->n_named, &r->cap_named, sizeof(*r->named)))
-			return -ENOMEM;
-		r->n_named += gn_planning_resolve(r->s->p, item, &r->named[r->n_named]);
-		return 0;
-	}
+	if (!raw)
+		return gn_planning_expand(r->s->p, item, region_part(r->s, role), &r->named) == -ENOMEM
+			       ? -ENOMEM
+			       : 0;
 	if (r->selection->n == GN_SELECTORS_MAX) {
 		gn_diag_error(r->s->p->diag, raw->raw.loc, "a schedule entry can have at most %d selectors",
 			      GN_SELECTORS_MAX);
@@ -319,9 +333,9 @@ int gn_schedule_read_selectors(struct gn_schedule *s)
 	int r = !selection || visit_entry(s->raw, read_item, &reading) < 0 ? -ENOMEM : 0;
 
 	if (!r)
-		r = list_nodes(p, reading.named, (uint32_t)reading.n_named, &selection->named,
+		r = list_nodes(p, reading.named.of, (uint32_t)reading.named.n, &selection->named,
 			       &selection->n_named);
-	free(reading.named);
+	gn_name_list_done(&reading.named);
 	if (!r)
 		r = keep_values(s, selection);
 	if (r)

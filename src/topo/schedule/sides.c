@@ -64,6 +64,15 @@ static int add_set(struct draft *d, struct set set, uint32_t side)
 	return 0;
 }
 
+static bool is_listed_by_region(const struct draft *d, uint32_t node, uint32_t side)
+{
+	const struct gn_topology *t = &d->s->p->t;
+	const struct gn_region *region = t->regions ? t->nodes[node].region : NULL;
+
+	return region && region->router != node && d->set_of[region->router] != UNLISTED &&
+	       has(&d->sets[d->set_of[region->router]], side);
+}
+
 static int put_node(struct draft *d, const struct gn_field *written, uint32_t node, uint32_t side)
 {
 	const uint16_t before = d->set_of[node];
@@ -74,6 +83,8 @@ static int put_node(struct draft *d, const struct gn_field *written, uint32_t no
 		return 0;
 	}
 	if (has(&d->sets[before], side)) {
+		if (is_listed_by_region(d, node, side))
+			return 0;
 		gn_diag_error(d->s->p->diag, written->at->loc, "%s is listed twice in one %s",
 			      gn_node_name(&d->s->p->t, node, text),
 			      is_cut(d) ? "set of the cut" : "part of the partition");
@@ -108,6 +119,11 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 	}
 	for (uint32_t v = name.first; !r && v < name.first + name.count; v++)
 		r = put_node(d, written, v, side);
+	const struct gn_region *region = gn_region_named(&p->t, &name);
+
+	for (uint32_t i = 0; !r && region && i < region->n_nodes; i++)
+		if (!gn_bridges(p->t.nodes[region->nodes[i]].kind))
+			r = put_node(d, written, region->nodes[i], side);
 	return r;
 }
 

@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: MIT */
+/* Assigns nodes to regions, and attaches them to the regions' routers. Nothing here depends on the seed. */
+#include <ctype.h>
+#include <string.h>
+
+#include "topo/regions/draft.h"
+
+/* An entry of `nodes:`. */
+struct entry {
+	struct gn_name nodes;
+	const struct gn_yaml *choices; /* the list under `region` of a single node; otherwise NULL */
+	uint32_t rank;		       /* position of the first entry whose name has the same first word */
+	char family[GN_NODE_NAME_MAX + 1]; /* the name without its numbering */
+};
+
+struct placement {
+	struct gn_planning *p;
+	const struct gn_regions *regions;
+	const bool *linked; /* by node: it has links of its own */
+	struct entry *entries;
+	uint32_t n_entries;
+	uint32_t hosts[GN_REGIONS_MAX], relatives[GN_REGIONS_MAX]; /* by region: all hosts; the family's */
+	uint32_t next;						   /* the region that wins a tie */
+};
+
+static void put(struct placement *s, uint32_t node, uint32_t region)
+{
+	s->p->nodes[node].region = &s->regions->all[region];
+	s->hosts[region] += gn_is_end_host(s->p->nodes[node].kind);
+}
+
+/* ---- the key `region` ---- */
+
+/* Decode @y like the link key `over`, and store the index of each region in @ret_regions. Return false after
+ * reporting an error. */
+static bool read_regions(struct gn_planning *p, const struct gn_yaml *y, struct gn_field *ret,
+			 uint32_t ret_regions[GN_REGIONS_MAX])
+{
+	struct gn_key key = *gn_key_find(gn_schema_link(), "over");
+	struct gn_yaml only = *y;
+	struct gn_raw_link link = { .over.at = NULL };
+	bool seen[GN_REGIONS_MAX] = { false };
+
+	key.name = y->key;
+	only.next = NULL;
+	gn_schema_walk_as(&(struct gn_schema){ .keys = &key, .n = 1 },
+			  &(struct gn_yaml){ .kind = GN_YAML_MAP, .first = &only }, &link, &p->arena,
+			  p->diag);
+	*ret = link.over;
+	if (!ret->bad && !ret->n)
+		gn_diag_error(p->diag, y->loc, "region is empty; name a region, or remove the key");
+	for (uint32_t i = 0; !ret->bad && i < ret->n; i++) {
+		const struct gn_field *name = (const struct gn_field *)ret->items + i;
+		const uint32_t region = gn_planning_find_region(p, name->text, name->at->loc);
+
+		if (region != GN_NONE && seen[region])
+			gn_diag_error(p->diag, name->at->loc,
+				      "%s is listed twice; use a weight, as in {%s: 2}", name->text,
+				      name->text);
+		if (region == GN_NONE || seen[region])
+			return false;
+		seen[region] = true;
+		ret_regions[i] = region;
+	}
+	return !ret->bad && ret->n;
+}
+
+static bool has_weights(const struct gn_yaml *y)
+{
+	for (const struct gn_yaml *item = y->first; item; item = item->next)
+		if (item->key || item->kind == GN_YAML_MAP)
+			return true;
+	return false;
+}
+
+/* Place the nodes of an entry that has the key `region`, except a single node that has a choice. */
+static int place_as_written(struct placement *s, const struct gn_yaml *y, struct entry *e)
+{
+	uint32_t regions[GN_REGIONS_MAX], shares[GN_REGIONS_MAX], v = e->nodes.first;
+	struct gn_field names;
+
+	if (y->kind == GN_YAML_SCALAR) {
+		const uint32_t region = gn_planning_find_region(s->p, y->text, y->loc);
+
+		while (region != GN_NONE && gn_name_includes(&e->nodes, v))
+			put(s, v++, region);
+		return 0;
+	}
+	if (!read_regions(s->p, y, &names, regions))
+		return 0;
+	if (has_weights(y)) {
+		const int r = gn_planning_shares(s->p, &names, e->nodes.count, shares);
+
+		for (uint32_t i = 0; !r && i < names.n; i++)
+			while (shares[i]--)
+				put(s, v++, regions[i]);
+		return r;
+	}
+	if (e->nodes.count == 1 && names.n > 1) {
+		e->choices = y;
+		return 0;
+	}
+	for (uint32_t i = 0; i < e->nodes.count; i++)
+		put(s, v + i, regions[i % names.n]);
+	return 0;
+}
+
+/* ---- even spreading ---- */
+
+/* Remove the digits and the words of one letter, so that kafka-1, kafka-2 and kafka-a are one family. */
+static void family_of(const char *name, char *ret)
+{
+	for (const char *c = name; *c; c++) {
+		const bool alone =
+			(c == name || !isalpha((unsigned char)c[-1])) && !isalpha((unsigned char)c[1]);
+
+		if (isalpha((unsigned char)*c) && (!alone || c == name))
+			*ret++ = *c;
+	}
+	*ret = '\0';
+}
+
+/* Give entries whose names start with the same word, such as db-primary and db-replica, the same rank. */
+static int rank_entries(struct placement *s)
+{
+	GN_CLEANUP(gn_names_done) struct gn_names words = { 0 };
+	struct gn_arena scratch = { 0 };
+	int r = 0;
+
+	for (uint32_t i = 0; r != -ENOMEM && i < s->n_entries; i++) {
+		struct entry *e = &s->entries[i];
+		const char *name = e->nodes.text;
+		const struct gn_name word = {
+			.text = gn_arena_copy(&scratch, name, strcspn(name, "-_.0123456789")), .first = i
+		};
+		const struct gn_name *earlier = &word;
+
+		r = word.text ? gn_names_add(&words, &word, &earlier) : -ENOMEM;
+		e->rank = earlier->first;
+		family_of(name, e->family);
+	}
+	gn_arena_done(&scratch);
+	return r == -ENOMEM ? r : 0;
+}
+
+static int compare_entries(const void *pa, const void *pb)
+{
+	const struct entry *a = pa, *b = pb;
+	const int order =
+		a->rank != b->rank ? gn_compare_ids(&a->rank, &b->rank) : strcmp(a->family, b->family);
+
+	return order ? order : strverscmp(a->nodes.text, b->nodes.text);
+}
+
+static bool may_choose(const struct entry *e, const struct gn_region *region)
+{
+	for (const struct gn_yaml *y = e->choices ? e->choices->first : NULL; y; y = y->next)
+		if (!strcmp(y->text, region->name))
+			return true;
+	return !e->choices;
+}
+
+/* Choose the region with the fewest hosts of the family, then with the fewest hosts. Unless the file places
+ * some hosts itself, this deals the hosts to the regions in turn. */
+static void choose(struct placement *s, const struct entry *e, uint32_t node)
+{
+	uint32_t best = GN_NONE;
+
+	for (uint32_t i = 0; i < s->regions->n; i++) {
+		const uint32_t r = (s->next + i) % s->regions->n;
+
+		if (!may_choose(e, &s->regions->all[r]))
+			continue;
+		if (best == GN_NONE || s->relatives[r] < s->relatives[best] ||
+		    (s->relatives[r] == s->relatives[best] && s->hosts[r] < s->hosts[best]))
+			best = r;
+	}
+	put(s, node, best);
+	s->relatives[best]++;
+	s->next = best + 1;
+}
+
+/* Place the remaining hosts of the entries from @first up to @end, which are one family. */
+static void spread_family(struct placement *s, const struct entry *first, const struct entry *end)
+{
+	const struct gn_node *nodes = s->p->nodes;
+
+	memset(s->relatives, 0, s->regions->n * sizeof(*s->relatives));
+	for (const struct entry *e = first; e < end; e++)
+		for (uint32_t v = e->nodes.first; gn_name_includes(&e->nodes, v); v++)
+			if (nodes[v].region)
+				s->relatives[nodes[v].region - s->regions->all]++;
+	for (const struct entry *e = first; e < end; e++)
+		for (uint32_t v = e->nodes.first; gn_name_includes(&e->nodes, v); v++)
+			if (!nodes[v].region &&
+			    (e->choices || (!s->linked[v] && gn_is_end_host(nodes[v].kind))))
+				choose(s, e, v);
+}
+
+static int place_nodes(struct placement *s)
+{
+	struct gn_planning *p = s->p;
+	const struct gn_raw_node *raw = p->raw->nodes.items;
+	int r = 0;
+
+	for (uint32_t i = 0; !r && i < p->raw->nodes.n; i++) {
+		struct entry *e = &s->entries[s->n_entries];
+
+		if (raw[i].raw.bad || !gn_names_resolve(&p->names, raw[i].name.text, &e->nodes))
+			continue;
+		s->n_entries++;
+		r = raw[i].region.at ? place_as_written(s, raw[i].region.at, e) : 0;
+	}
+	if (r || (r = rank_entries(s)))
+		return r;
+	qsort(s->entries, s->n_entries, sizeof(*s->entries), compare_entries);
+	for (const struct entry *first = s->entries, *end; first < s->entries + s->n_entries; first = end) {
+		for (end = first; end < s->entries + s->n_entries && !strcmp(end->family, first->family);)
+			end++;
+		spread_family(s, first, end);
+	}
+	return 0;
+}
+
+static void report_lone_keys(struct gn_planning *p)
+{
+	const struct gn_raw_node *raw = p->raw->nodes.items;
+
+	for (uint32_t i = 0; !p->raw->regions.at && i < p->raw->nodes.n; i++)
+		if (raw[i].region.at) {
+			gn_diag_error(p->diag, raw[i].region.at->key_loc,
+				      "the key \"region\" requires a list of regions, such as \"regions: "
+				      "[frankfurt, tokyo]\" or the option --regions");
+			return;
+		}
+}
+
+int gn_planning_regions(struct gn_planning *p)
+{
+	report_lone_keys(p);
+	if (!p->t.regions)
+		return 0;
+	GN_CLEANUP(gn_free_p) bool *linked = calloc(p->t.n_nodes, sizeof(*linked));
+	GN_CLEANUP(gn_free_p) struct entry *entries = calloc(p->raw->nodes.n + 1u, sizeof(*entries));
+	struct placement s = { .p = p, .regions = p->t.regions, .linked = linked, .entries = entries };
+	int r = linked && entries ? gn_planning_mesh(p) : -ENOMEM;
+
+	for (uint32_t l = 0; !r && l < p->t.n_links; l++)
+		linked[p->links[l].node[0]] = linked[p->links[l].node[1]] = true;
+	gn_regions_draft(p)->n_links = p->t.n_links;
+	return r ? r : place_nodes(&s);
+}
+
+/* ---- attachment ---- */
+
+/* Link each placed node to its router, unless the file or another planning step has attached the node. */
+static int attach(struct gn_planning *p, const struct gn_regions_draft *d)
+{
+	GN_CLEANUP(gn_free_p) bool *attached = calloc(p->t.n_nodes, sizeof(*attached));
+	int r = attached ? 0 : -ENOMEM;
+
+	for (uint32_t l = 0; !r && l < p->t.n_links; l++)
+		for (int end = 0; end < 2; end++) {
+			const uint32_t v = p->links[l].node[end];
+			const struct gn_region *region = p->nodes[v].region;
+
+			attached[v] |=
+				l >= d->n_links || (region && region->router == p->links[l].node[!end]);
+		}
+	for (uint32_t v = 0; !r && v < p->t.n_nodes; v++) {
+		const struct gn_region *region = p->nodes[v].region;
+
+		if (!region || attached[v] || v == region->router)
+			continue;
+		const struct gn_shape shape[2] = { region->access, region->access };
+
+		r = gn_planning_add_link(p, v, region->router, shape, d->place);
+		if (!r)
+			p->links[p->t.n_links - 1].mtu = p->nodes[v].mtu;
+	}
+	return r;
+}
+
+static uint32_t find_root(uint32_t *parent, uint32_t v)
+{
+	while (parent[v] != v)
+		v = parent[v] = parent[parent[v]];
+	return v;
+}
+
+/* Add each connected set of nodes without a region to the region that it borders, if there is only one. */
+static int adopt_neighbors(struct gn_planning *p)
+{
+	static const struct gn_region several;
+	GN_CLEANUP(gn_free_p) uint32_t *parent = malloc(p->t.n_nodes * sizeof(*parent));
+	GN_CLEANUP(gn_free_p) const struct gn_region **borders = calloc(p->t.n_nodes, sizeof(*borders));
+	struct gn_node *nodes = p->nodes;
+
+	if (!parent || !borders)
+		return -ENOMEM;
+	for (uint32_t v = 0; v < p->t.n_nodes; v++)
+		parent[v] = v;
+	for (const struct gn_link *l = p->links; l < p->links + p->t.n_links; l++)
+		if (!nodes[l->node[0]].region && !nodes[l->node[1]].region) {
+			const uint32_t root = find_root(parent, l->node[1]);
+
+			parent[find_root(parent, l->node[0])] = root;
+		}
+	for (uint32_t i = 0; i < 2 * p->t.n_links; i++) {
+		const struct gn_region *other = nodes[p->links[i / 2].node[!(i % 2)]].region;
+		const struct gn_region **own = &borders[find_root(parent, p->links[i / 2].node[i % 2])];
+
+		if (other)
+			*own = !*own || *own == other ? other : &several;
+	}
+	for (uint32_t v = 0; v < p->t.n_nodes; v++)
+		if (!nodes[v].region && borders[find_root(parent, v)] != &several)
+			nodes[v].region = borders[find_root(parent, v)];
+	return 0;
+}
+
+static int list_nodes(struct gn_planning *p, struct gn_regions_draft *d)
+{
+	uint32_t *all = gn_arena_alloc(&p->arena, p->t.n_nodes * sizeof(*all)), *next[GN_REGIONS_MAX];
+
+	if (!all)
+		return -ENOMEM;
+	for (uint32_t v = 0; v < p->t.n_nodes; v++)
+		if (p->nodes[v].region && p->nodes[v].region->router != v)
+			d->all[p->nodes[v].region - d->all].n_nodes++;
+	for (uint32_t i = 0; i < d->plan.n; all += d->all[i++].n_nodes)
+		d->all[i].nodes = next[i] = all;
+	for (uint32_t v = 0; v < p->t.n_nodes; v++)
+		if (p->nodes[v].region && p->nodes[v].region->router != v)
+			*next[p->nodes[v].region - d->all]++ = v;
+	return 0;
+}
+
+static int check_sizes(struct gn_planning *p, const struct gn_regions_draft *d)
+{
+	for (const struct gn_region *r = d->all; r < d->all + d->plan.n; r++)
+		if (r->n_nodes > GN_REGION_NODES_MAX) {
+			gn_diag_error(p->diag, d->place,
+				      "the region %s has %u nodes, but the limit is %d" GN_USE_MATRIX,
+				      r->name, r->n_nodes, GN_REGION_NODES_MAX);
+			return -E2BIG;
+		}
+	return 0;
+}
+
+int gn_planning_region_links(struct gn_planning *p)
+{
+	struct gn_regions_draft *d = gn_regions_draft(p);
+
+	if (!d)
+		return 0;
+	int r = attach(p, d);
+
+	if (!r)
+		r = adopt_neighbors(p);
+	if (!r)
+		r = list_nodes(p, d);
+	return r ? r : check_sizes(p, d);
+}
