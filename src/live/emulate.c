@@ -91,7 +91,9 @@ static int reap(struct emulation *e, struct gn_err *err)
 		gn_collector_ended(&e->collector, member, now, true);
 		r = gn_belief_log_exited(e->collector.beliefs, (gn_time)GN_MAX(now, (int64_t)0), member, err);
 		explain_death(e, (uint32_t)node, &why);
+		gn_dependencies_lose(e->dependencies, (uint32_t)node, &why);
 		e->o->on_error(e->o->context, why.text);
+		gn_dependencies_update(e->dependencies);
 	}
 	return r < 0 ? r : gn_collector_forget(&e->collector, now, err);
 }
@@ -175,10 +177,35 @@ static int start_services(struct emulation *e, struct gn_err *err)
 	return r < 0 ? r : gn_services_start(&o, &e->services, err);
 }
 
+static void on_dependency_warning(void *context, const char *text)
+{
+	const struct emulation *e = context;
+
+	e->o->on_warning(e->o->context, text);
+}
+
+/* A failed dependency ends the startup. Later, the run continues without the program, and ends as failed. */
+static void on_dependency_failure(void *context, uint32_t cause, const char *text)
+{
+	struct emulation *e = context;
+
+	if (e->start) {
+		e->failed = true;
+		e->o->on_error(e->o->context, text);
+	} else if (!*e->cannot_start.text) {
+		gn_fail(&e->cannot_start, 0, "%s", text);
+		e->failed_node = cause;
+	}
+}
+
 static int build(struct emulation *e, struct gn_err *err)
 {
+	const struct gn_dependencies_options o = { &e->nodes, &e->loop, e, on_dependency_failure,
+						   on_dependency_warning };
 	int r = gn_nodes_init(&e->nodes, e->t, e->cgroups, e->o->dir, &e->o->environment, err);
 
+	if (r == 0)
+		r = gn_dependencies_new(&o, &e->dependencies, err);
 	if (r < 0)
 		return r;
 	r = gn_network_build(e->t, e->o->environment.shaper, on_building, e, &e->net, err);
@@ -206,7 +233,12 @@ static int poll_starting(struct emulation *e, struct gn_err *err)
 	show(e, "starting", e->nodes.ready, e->nodes.total);
 	if (e->interrupted)
 		return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
-	return next_death(e, &member, err) >= 0 ? -ECHILD : gn_network_check(e->net, err);
+	if (*e->cannot_start.text)
+		return gn_fail(err, -ECHILD, "%s", e->cannot_start.text);
+	if (next_death(e, &member, err) < 0)
+		return gn_network_check(e->net, err);
+	gn_dependencies_lose(e->dependencies, e->failed_node, err);
+	return -ECHILD;
 }
 
 /* Return the longest readiness timeout of any program. Programs report their own timeouts. */
@@ -214,21 +246,25 @@ static gn_dur longest_ready(const struct gn_topology *t)
 {
 	gn_dur longest = 0;
 
-	for (uint32_t node = 0; node < t->n_nodes; node++)
-		if (t->nodes[node].program)
-			longest = GN_MAX(longest, t->nodes[node].program->ready.timeout);
+	for (uint32_t node = 0; node < t->n_nodes; node++) {
+		const struct gn_program *program = t->nodes[node].program;
+
+		if (program)
+			longest = GN_MAX(longest, gn_program_start_limit(program, program->is_awaited));
+	}
 	return longest;
 }
 
 static int wait_until_ready(struct emulation *e, struct gn_err *err)
 {
-	const gn_time deadline = gn_now() + READY_TIMEOUT_S * GN_SEC + longest_ready(e->t);
+	const gn_time began = gn_now();
+	const gn_dur limit = READY_TIMEOUT_S * GN_SEC + longest_ready(e->t);
 	int r = 0;
 
 	while (r == 0 && e->nodes.ready < e->nodes.total) {
 		gn_event_loop_run_once(&e->loop, gn_now() + TICK);
 		r = poll_starting(e, err);
-		if (r == 0 && gn_now() > deadline)
+		if (r == 0 && gn_now() > GN_MAX(began, gn_dependencies_last_release(e->dependencies)) + limit)
 			return gn_fail(err, -ETIMEDOUT, "only %u of %u nodes became ready within %d s",
 				       e->nodes.ready, e->nodes.total, READY_TIMEOUT_S);
 	}
@@ -276,6 +312,8 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 	r = wait_until_ready(e, err);
 	gn_descriptor_watch(&e->loop, &ready, 0);
 	e->ready = gn_now();
+	if (r == 0)
+		gn_dependencies_begin(e->dependencies);
 	return r;
 }
 
@@ -618,6 +656,7 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 		return r;
 	r = run(e, &outcome.ending, err);
 	e->o->on_faults(e->o->context, NULL);
+	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);
 	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	show(e, "stopping", 0, 0);
 	gn_usage_end(e->usage, e->ended);
@@ -703,6 +742,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = run_and_close(&e, ret, err);
 	ret->failed_node = e.failed_node;
+	gn_dependencies_free(e.dependencies);
 	gn_nodes_stop(&e.nodes, &e.cancel);
 	gn_priority_set(0, GN_PRIORITY_NORMAL);
 	if (e.store)

@@ -135,6 +135,8 @@ int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, s
 	if (r == 0)
 		r = gn_collector_write_stats(&e->collector, &e->measures, err);
 	if (r == 0)
+		r = gn_dependencies_write(e->dependencies, e->store, e->start, err);
+	if (r == 0)
 		r = write_losses(e, err);
 	if (r == 0)
 		r = gn_usage_write(e->usage, e->store, err);

@@ -7,6 +7,7 @@
 #include "live/capture/capture.h"
 #include "live/clients/clients.h"
 #include "live/process/commands.h"
+#include "live/process/dependencies.h"
 #include "live/emulate.h"
 #include "live/fidelity/losses.h"
 #include "live/services.h"
@@ -22,6 +23,8 @@ struct emulation {
 	struct gn_network *net;
 	struct gn_tree_watch *trees;
 	struct gn_nodes nodes;
+	struct gn_dependencies *dependencies;
+	struct gn_err cannot_start; /* the first dependency that failed before time zero, or "" */
 	struct gn_store *store;
 	struct gn_collector collector;
 	struct gn_live_faults *faults;

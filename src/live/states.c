@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "live/collector.h"
+#include "live/node/program/health.h"
 #include "live/node/program/process.h"
 #include "live/node/program/state_watcher.h"
 #include "live/process/processes.h"
@@ -36,7 +37,8 @@ struct tracked_node {
 	enum phase phase;
 	const struct gn_program *program;
 	char pieces[GN_STATE_VALUE_MAX + 1]; /* the text of the next record */
-	struct slot *slots;		     /* one per state */
+	struct slot *slots;		     /* one per state, and a last one for a health check */
+	uint32_t n_slots;
 };
 
 struct gn_live_states {
@@ -83,12 +85,13 @@ static int store(struct gn_live_states *s, struct tracked_node *node, uint32_t i
 		return 0;
 	slot->stored = *now;
 	slot->t = GN_MAX(slot->t, t);
-	return gn_store_row(s->collector->store, GN_TABLE_STATE,
-			    GN_ROW(gn_id(node->id), gn_integer((int64_t)(slot->t - start)),
-				   gn_text(node->program->states[i].name),
-				   gn_text(is_known ? now->text : NULL),
-				   gn_integer((int64_t)(earliest - start)), gn_text(reasons[now->status])),
-			    err);
+	return gn_store_row(
+		s->collector->store, GN_TABLE_STATE,
+		GN_ROW(gn_id(node->id), gn_integer((int64_t)(slot->t - start)),
+		       gn_text(i < node->program->n_states ? node->program->states[i].name : GN_HEALTH_STATE),
+		       gn_text(is_known ? now->text : NULL), gn_integer((int64_t)(earliest - start)),
+		       gn_text(reasons[now->status])),
+		err);
 }
 
 static int enter_phase(struct gn_live_states *s, struct tracked_node *node, enum phase phase, gn_time t,
@@ -97,7 +100,7 @@ static int enter_phase(struct gn_live_states *s, struct tracked_node *node, enum
 	int r = 0;
 
 	node->phase = phase;
-	for (uint32_t i = 0; r == 0 && i < node->program->n_states; i++)
+	for (uint32_t i = 0; r == 0 && i < node->n_slots; i++)
 		r = store(s, node, i, t, t, err);
 	return r;
 }
@@ -107,7 +110,7 @@ static int enter_generation(struct gn_live_states *s, struct tracked_node *node,
 			    gn_time t, struct gn_err *err)
 {
 	node->generation = generation;
-	for (uint32_t i = 0; i < node->program->n_states; i++)
+	for (uint32_t i = 0; i < node->n_slots; i++)
 		node->slots[i].reported.status = GN_STATE_STOPPED;
 	return enter_phase(s, node, RUNNING, t, err);
 }
@@ -117,7 +120,7 @@ static int enter_generation(struct gn_live_states *s, struct tracked_node *node,
 static bool is_valid_change(const struct gn_live_states *s, const struct tracked_node *node,
 			    const struct gn_record *r)
 {
-	return r->state.index < node->program->n_states && r->state.status < GN_STATE_STATUSES &&
+	return r->state.index < node->n_slots && r->state.status < GN_STATE_STATUSES &&
 	       r->state.generation <= gn_nodes_program(s->processes, node->id)->generation &&
 	       r->state.earliest <= r->t && r->t <= gn_now();
 }
@@ -210,7 +213,7 @@ bool gn_live_states_has(const struct gn_live_states *s, uint32_t id, const char 
 
 	if (!p || phase_of(p) != RUNNING || p->generation != node->generation)
 		return false;
-	for (uint32_t i = 0; i < node->program->n_states; i++) {
+	for (uint32_t i = 0; i < node->n_slots; i++) {
 		const struct observation *o = &node->slots[i].reported;
 
 		if (o->status == GN_STATE_KNOWN && !strcmp(o->text, value))
@@ -261,21 +264,29 @@ void gn_live_states_warn(const struct gn_live_states *s, void (*warn)(void *cont
 
 /* ---- creation and destruction ---- */
 
+static uint32_t count_slots(const struct gn_program *program)
+{
+	return program ? program->n_states + (gn_healthcheck_of(program).command != NULL) : 0;
+}
+
 static int add_node(struct gn_live_states *s, uint32_t id, const struct gn_program *program,
 		    struct gn_err *err)
 {
-	struct slot *slots = calloc(program->n_states, sizeof(*slots));
+	const uint32_t n = count_slots(program);
+	struct slot *slots = calloc(n, sizeof(*slots));
 	int r = 0;
 
 	if (!slots)
 		return gn_fail(err, -ENOMEM, "out of memory for the nodes' states");
-	s->nodes[s->n++] = (struct tracked_node){ .id = id, .program = program, .slots = slots };
+	s->nodes[s->n++] =
+		(struct tracked_node){ .id = id, .program = program, .slots = slots, .n_slots = n };
+	for (uint32_t i = 0; i < n; i++)
+		slots[i].reported.status = GN_STATE_STOPPED;
 	for (uint32_t i = 0; r == 0 && i < program->n_states; i++) {
 		const struct gn_state_plan *plan = &program->states[i];
 		const char *kind =
 			gn_state_is_polled(plan) ? gn_exchange_kind_name(plan->poll.kind) : "output";
 
-		slots[i].reported.status = GN_STATE_STOPPED;
 		r = gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
 				 GN_ROW(gn_id(id), gn_text(plan->name), gn_text(kind),
 					gn_state_is_polled(plan) ? gn_integer((int64_t)plan->every) : GN_NULL,
@@ -283,12 +294,18 @@ static int add_node(struct gn_live_states *s, uint32_t id, const struct gn_progr
 					plan->leaders ? gn_integer(plan->leaders) : GN_NULL),
 				 err);
 	}
-	return r;
+	if (r < 0 || n == program->n_states)
+		return r;
+	return gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
+			    GN_ROW(gn_id(id), gn_text(GN_HEALTH_STATE), gn_text("healthcheck"),
+				   gn_integer((int64_t)gn_healthcheck_of(program).interval), GN_NULL,
+				   GN_NULL),
+			    err);
 }
 
 static bool has_states(const struct gn_node *n)
 {
-	return n->program && n->program->n_states;
+	return count_slots(n->program);
 }
 
 int gn_live_states_new(struct gn_collector *c, const struct gn_nodes *nodes, struct gn_live_states **ret,

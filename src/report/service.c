@@ -93,6 +93,7 @@ static const char faults[] = LABELED
 	"  max(p99_before_ns), max(p99_after_ns), a.after_ns, a.never,"
 	"  row_number() OVER (ORDER BY f.t_ns, f.id, min(l.id)) AS row, max(length(title)) OVER (),"
 	"  max(length(label)) OVER (), EXISTS (SELECT 1 FROM state)"
+	"   AND EXISTS (SELECT 1 FROM state_source WHERE kind IS NOT 'healthcheck')"
 	" FROM titled AS f LEFT JOIN impact AS i ON i.fault = f.id LEFT JOIN labeled AS l ON l.id = i.client"
 	" LEFT JOIN unrecovered AS u ON u.fault = f.id AND u.client = i.client"
 	" LEFT JOIN agreed AS a ON a.fault = f.id GROUP BY f.id, label ORDER BY row";

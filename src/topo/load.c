@@ -9,6 +9,7 @@
 #include "topo/planning.h"
 #include "topo/regions/regions.h"
 #include "topo/schedule/crashes.h"
+#include "topo/lifecycle.h"
 #include "topo/states.h"
 #include "topo/variables.h"
 #include "topo/load_text.h"
@@ -100,10 +101,10 @@ static void plan_top(struct gn_planning *p)
 static int run_steps(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,    gn_planning_links,  gn_planning_regions, gn_planning_region_links,
-		gn_planning_lan_kind, gn_planning_states, gn_planning_access,  gn_planning_network,
-		gn_planning_members,  gn_planning_gossip, gn_planning_events,  gn_planning_clients,
-		gn_planning_schedule,
+		gn_planning_nodes,    gn_planning_links,    gn_planning_regions,   gn_planning_region_links,
+		gn_planning_lan_kind, gn_planning_states,   gn_planning_lifecycle, gn_planning_access,
+		gn_planning_network,  gn_planning_members,  gn_planning_gossip,	   gn_planning_events,
+		gn_planning_clients,  gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,     gn_planning_lans,     gn_planning_addresses,

@@ -11,6 +11,7 @@
 #include "topo/planning.h"
 #include "topo/regions/regions.h"
 #include "topo/published_ports.h"
+#include "topo/lifecycle.h"
 #include "config/shape.h"
 #include "util/printable.h"
 #include "util/ip.h"
@@ -497,6 +498,7 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_member(t, m, f);
 	for (uint32_t e = 0; e < t->n_events; e++)
 		print_event(t, e, f);
+	gn_lifecycle_print(t, f);
 	gn_clients_print(t, f);
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		print_command(t, i, f);

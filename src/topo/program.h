@@ -18,6 +18,8 @@ struct gn_named_text {
 };
 
 struct gn_container;
+struct gn_dependency;
+struct gn_healthcheck;
 struct gn_state_plan;
 
 struct gn_program {
@@ -49,12 +51,19 @@ struct gn_program {
 		uint16_t port;
 		gn_strv command;
 		gn_dur timeout;
+		bool has_timeout; /* the timeout is not the default */
 	} ready;
+	/* NULL if there is certainly none; see topo/lifecycle.h */
+	const struct gn_healthcheck *healthcheck;
+	const struct gn_dependency *dependencies;
+	uint32_t n_dependencies;
+	bool is_awaited;    /* another program depends on a node of this program */
 	bool delayed_start; /* the program starts at .start, not with the run */
 	gn_time start;
 	gn_dur start_every; /* interval between the starts of consecutive group members */
 	enum gn_speaks speaks;
 	enum gn_restart restart;
+	uint32_t max_restarts; /* 0: unlimited */
 	enum gn_expect expect;
 	int stop_signal; /* 0 for that of the container's image, or else SIGTERM */
 	gn_dur stop_timeout;

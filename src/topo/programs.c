@@ -6,6 +6,7 @@
 #include "config/scalar.h"
 #include "topo/clock_disk.h"
 #include "topo/planning.h"
+#include "topo/lifecycle.h"
 #include "util/pattern.h"
 #include "util/signals.h"
 
@@ -183,6 +184,7 @@ static int plan_ready(struct gn_planning *p, const struct gn_raw_ready *r, struc
 		return 0;
 	const int probes = (r->output.at != NULL) + (r->port.at != NULL) + (r->command.at != NULL);
 
+	ret->ready.has_timeout = r->timeout.at != NULL;
 	if (ret->speaks && probes)
 		gn_diag_error(p->diag, r->raw.loc,
 			      "a Maelstrom program is ready once it replies, "
@@ -191,10 +193,8 @@ static int plan_ready(struct gn_planning *p, const struct gn_raw_ready *r, struc
 		ret->ready.timeout = r->timeout.number;
 		return 0;
 	}
-	if (probes != 1)
-		gn_diag_error(p->diag, r->raw.loc,
-			      "\"ready\" needs exactly one of the keys "
-			      "\"output\", \"port\" and \"command\"");
+	if (probes > 1) /* gn_planning_lifecycle() knows whether there may be none */
+		gn_diag_error(p->diag, r->raw.loc, GN_READY_KEYS_MESSAGE);
 	check_pattern(p, &r->output, "output", false);
 	ret->ready.output = r->output.text;
 	ret->ready.port = (uint16_t)r->port.number;
@@ -269,11 +269,12 @@ static int plan_writable(struct gn_planning *p, const struct gn_field *written, 
 /* Report program settings in an entry that has no command. */
 static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
-	const struct gn_yaml *keys[] = { n->environment.at, n->files.at,  n->folder.at,
-					 n->writable.at,    n->user.at,	  n->informed.at,
-					 n->ready.at,	    n->start.at,  n->restart.at,
-					 n->stop.at,	    n->expect.at, n->speaks.at,
-					 n->state.at,	    n->faults.at, n->monotonic_offset.at };
+	const struct gn_yaml *keys[] = { n->environment.at, n->files.at,      n->folder.at,
+					 n->writable.at,    n->user.at,	      n->informed.at,
+					 n->ready.at,	    n->start.at,      n->restart.at,
+					 n->stop.at,	    n->expect.at,     n->speaks.at,
+					 n->state.at,	    n->faults.at,     n->monotonic_offset.at,
+					 n->healthcheck.at, n->depends_on.at, n->max_restarts.at };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])

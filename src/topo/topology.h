@@ -343,6 +343,7 @@ struct gn_topology {
 	gn_dur duration;
 	bool until_informed; /* end when every event has reached every member */
 	bool until_done;     /* end when the schedule is complete */
+	bool until_exited;   /* end when the schedule is complete and all programs have exited */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */
 

@@ -153,7 +153,11 @@ struct gn_counters {
 	_Atomic uint32_t awake;
 	_Atomic uint32_t lateness[GN_LATENESS_BUCKETS];
 	_Atomic uint32_t done; /* 1 if the program has exited as expected */
-	char failure[512];     /* the node's error message, or "" */
+	/* The supervisor's generation in the upper half, and bits of program/process.h in the lower. */
+	_Atomic uint64_t progress;
+	_Atomic uint64_t started_at, ready_at; /* when the program first did so, CLOCK_MONOTONIC; or 0 */
+	char setback[456];		       /* why the program has missed a condition */
+	char failure[512];		       /* the node's error message, or "" */
 };
 
 /* Fault injection settings that the main process passes to one node through shared memory. The node only
@@ -167,6 +171,7 @@ struct gn_orders {
 	_Atomic uint32_t leave;	       /* 1 if SIGTERM means a graceful leave from the cluster */
 	_Atomic uint32_t wipe;	       /* 1 until a supervisor has emptied the private directories */
 	_Atomic uint32_t expect_crash; /* 1 until the program has exited abnormally */
+	_Atomic uint32_t released;     /* 1 once the program's dependencies are met */
 	/* Number of restarts so far, and a futex: a process forked in advance for a restart waits until
 	 * this reaches its own number. */
 	_Atomic uint32_t generation;

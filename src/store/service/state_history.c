@@ -6,6 +6,9 @@
 #include "store/service/derive.h"
 #include "util/arena.h"
 
+/* Nodes need not agree on their health, and it has no leaders. */
+#define IS_COMPARED "kind IS NOT 'healthcheck'"
+
 const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t)
 {
 	static const struct gn_state_change none = { .earliest = INT64_MIN, .t = INT64_MIN };
@@ -54,10 +57,12 @@ static bool copy_column(struct gn_arena *arena, sqlite3_stmt *q, int column, con
 static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_db_select(db,
-				   "SELECT id, ifnull(name, ''), ip FROM node"
-				   " WHERE id IN (SELECT node FROM state_source WHERE name = ?) ORDER BY id",
-				   GN_ROW(gn_text(h->name)), &q, err);
+	int step,
+		r = gn_db_select(db,
+				 "SELECT id, ifnull(name, ''), ip FROM node"
+				 " WHERE id IN (SELECT node FROM state_source WHERE name = ? AND " IS_COMPARED
+				 ") ORDER BY id",
+				 GN_ROW(gn_text(h->name)), &q, err);
 
 	if (r)
 		return r;

@@ -6,6 +6,7 @@
 
 #include "config/selector_keys.h"
 #include "topo/schedule/schedule.h"
+#include "topo/lifecycle.h"
 
 /* Call @visit for each name and selector of a decoded entry, until it returns a value other than 0. */
 typedef int visitor(void *context, const struct gn_field *item, enum gn_selector_role role);
@@ -76,9 +77,12 @@ static int list_nodes(struct gn_planning *p, const struct gn_name *groups, uint3
 	return 0;
 }
 
-static bool reports_states(const struct gn_topology *t, uint32_t node)
+/* Return whether @node has a state that may take the @value. */
+static bool reports_states(const struct gn_topology *t, uint32_t node, const char *value)
 {
-	return t->nodes && t->nodes[node].program && t->nodes[node].program->n_states;
+	const struct gn_program *program = t->nodes ? t->nodes[node].program : NULL;
+
+	return program && (program->n_states || (program->healthcheck && value && gn_is_health_name(value)));
 }
 
 /* Find the groups that have the key `state`. Return 0, -ENOMEM, or -EINVAL after reporting that there are
@@ -86,7 +90,7 @@ static bool reports_states(const struct gn_topology *t, uint32_t node)
 static int find_stateful(struct gn_planning *p, const struct gn_raw_selector *raw, struct gn_name_list *list)
 {
 	for (const struct gn_group *g = p->t.groups; g < p->t.groups + p->t.n_groups; g++) {
-		if (!reports_states(&p->t, g->first))
+		if (!reports_states(&p->t, g->first, raw->state.text))
 			continue;
 		if (gn_grow(&list->of, list->n, &list->cap, sizeof(*list->of)))
 			return -ENOMEM;
@@ -121,7 +125,7 @@ static int find_named(struct gn_planning *p, const struct gn_raw_selector *raw,
 
 		if (r)
 			return r;
-		if (!raw->state.at || reports_states(&p->t, list->of[list->n - 1].first))
+		if (!raw->state.at || reports_states(&p->t, list->of[list->n - 1].first, raw->state.text))
 			continue;
 		gn_diag_error(
 			p->diag, raw->state.at->key_loc,

@@ -188,7 +188,7 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 		return;
 	if (line->state != GN_LINE_UNFINISHED)
 		gn_state_watchers_match_line(k, &s, line->t);
-	if (is_new && k->ready_fd >= 0 && k->ready && gn_pattern_find(k->ready, &s))
+	if (is_new && k->probing && k->ready && gn_pattern_find(k->ready, &s))
 		gn_supervisor_notify_ready(k);
 	if (line->state == GN_LINE_UNFINISHED)
 		return;

@@ -270,8 +270,7 @@ static void on_topology(void *context, struct gn_json_span body)
 
 	if (!body.text)
 		return;
-	if (m->k->ready_fd >= 0)
-		gn_supervisor_notify_ready(m->k);
+	gn_supervisor_notify_ready(m->k);
 	gn_timer_set(&m->k->loop, &m->read, gn_now() + READ_INTERVAL);
 }
 

@@ -12,6 +12,7 @@
 
 #include "live/node/ipc_socket.h"
 #include "live/node/enter.h"
+#include "live/node/container/container.h"
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/api.h"
 #include "live/node/program/state_watcher.h"
@@ -21,6 +22,8 @@
 
 #define SAMPLE_INTERVAL	    (500 * GN_MSEC) /* interval for sampling the supervisor's own timer lateness */
 #define RESTART_DELAY	    (100 * GN_MSEC) /* delay before restarting a program that has exited */
+#define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
+#define STABLE_TIME	    (10 * GN_SEC)   /* unless its program has run for this long */
 #define PAUSE_POLL_INTERVAL (5 * GN_MSEC)   /* interval for checking whether the node is still paused */
 
 /* ---- messages ---- */
@@ -74,6 +77,9 @@ static void start_program(struct gn_supervisor *k)
 
 	if (k->maelstrom && pipe2(ends, O_CLOEXEC) == 0)
 		fcntl(ends[1], F_SETFL, O_NONBLOCK);
+	k->started_at = gn_now();
+	if (!k->own.slice->counters.started_at)
+		k->own.slice->counters.started_at = k->started_at;
 	gn_state_watchers_start(k);
 	k->pid = gn_supervisor_spawn_program(k, ends[0] < 0 ? GN_STDIO_NULL : ends[0]);
 	gn_close_p(&ends[0]);
@@ -85,51 +91,89 @@ static void start_program(struct gn_supervisor *k)
 	k->over = true;
 }
 
-static void on_restart(struct gn_timer *timer)
+static void on_start(struct gn_timer *timer)
 {
 	struct gn_supervisor *k = timer->context;
+	const bool is_first = !k->started_at;
 
-	if (!gn_supervisor_defer_if_paused(k, timer))
-		start_program(k);
+	if (gn_supervisor_defer_if_paused(k, timer))
+		return;
+	start_program(k);
+	if (is_first && k->pid)
+		gn_supervisor_report_start(k);
+}
+
+/* Start the program for the first time, unless it must wait for its dependencies. */
+static void begin(struct gn_supervisor *k)
+{
+	k->waiting = k->program->n_dependencies && !atomic_load(&k->own.slice->orders.released);
+	if (k->waiting)
+		gn_supervisor_publish(k);
+	else if (!k->stopping)
+		on_start(&k->restart);
+}
+
+static bool should_restart(const struct gn_supervisor *k, bool succeeded)
+{
+	const struct gn_program *p = k->program;
+
+	return (p->restart == GN_RESTART_ALWAYS || (p->restart == GN_RESTART_ON_FAILURE && !succeeded)) &&
+	       (!p->max_restarts || k->restarts < p->max_restarts);
+}
+
+static void restart_later(struct gn_supervisor *k)
+{
+	const struct gn_record restarted = { .type = GN_RECORD_RESTART, .t = gn_now() };
+	const bool backs_off =
+		k->program->container && k->restarts && restarted.t - k->started_at < STABLE_TIME;
+
+	k->restarts++;
+	k->restart_delay = backs_off ? GN_MIN(2 * k->restart_delay, RESTART_DELAY_MAX) : RESTART_DELAY;
+	gn_ring_write(k->own.slice, k->own.capacity, &restarted);
+	gn_supervisor_reset_arrivals(k);
+	gn_timer_set(&k->loop, &k->restart, restarted.t + k->restart_delay);
 }
 
 static void on_end(struct gn_supervisor *k, int status)
 {
 	const struct gn_program *p = k->program;
-	const bool succeeded = WIFEXITED(status) && !WEXITSTATUS(status);
-	const struct gn_record restarted = { .type = GN_RECORD_RESTART, .t = gn_now() };
+	const bool succeeded = !status, restarts = should_restart(k, succeeded);
 	char text[GN_STATUS_TEXT];
 
 	k->pid = 0;
 	if (k->maelstrom)
 		gn_maelstrom_end(k->maelstrom);
+	if (k->stopping && p->container) /* a container ends with its main process */
+		kill(-1, SIGKILL);
 	if (k->stopping)
 		return; /* the program's children may need time to exit too */
-	const bool restarts =
-		p->restart == GN_RESTART_ALWAYS || (p->restart == GN_RESTART_ON_FAILURE && !succeeded);
 	const bool accepted = !succeeded && gn_supervisor_run_started(k) &&
 			      gn_program_accept_crash(p, k->own.slice, k->own.capacity, status, restarts);
+	const bool is_dispensable = !succeeded && k->starting && k->awaited.is_optional;
 
+	gn_status_text(status, text);
 	if (restarts) {
-		gn_supervisor_log(k, "the program terminated %s and is being restarted",
-				  gn_status_text(status, text));
-		gn_ring_write(k->own.slice, k->own.capacity, &restarted);
-		gn_supervisor_reset_arrivals(k);
-		gn_timer_set(&k->loop, &k->restart, gn_now() + RESTART_DELAY);
+		gn_supervisor_log(k, "the program terminated %s and is being restarted", text);
+		restart_later(k);
 	} else if (accepted) {
-		gn_supervisor_log(k, "the program terminated %s", gn_status_text(status, text));
+		gn_supervisor_log(k, "the program terminated %s", text);
 		/* A restart may be due before the main process has noticed the supervisor's exit. */
 		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 		k->result = GN_EXIT_CRASH_ACCEPTED;
 		k->over = true;
-	} else if (p->expect != GN_EXPECT_RUNNING && succeeded) {
+	} else if ((p->expect != GN_EXPECT_RUNNING && succeeded) || is_dispensable) {
 		k->done = true;
 		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 	} else {
-		gn_supervisor_fail(k, "the program terminated %s%s%s", gn_status_text(status, text),
+		gn_supervisor_fail(k, "the program terminated %s%s%s%s", text,
+				   k->restarts && k->restarts == p->max_restarts
+					   ? " after its last restart (\"max_restarts\")"
+					   : "",
 				   *k->output.last ? "; last output: " : "", k->output.last);
 		k->over = true;
+		return;
 	}
+	gn_supervisor_report_exit(k, status, restarts);
 }
 
 static void on_child(struct gn_supervisor *k)
@@ -142,7 +186,7 @@ static void on_child(struct gn_supervisor *k)
 			continue;
 		if (pid == k->prober) {
 			k->prober = 0;
-			if (!status && k->ready_fd >= 0)
+			if (!status)
 				gn_supervisor_notify_ready(k);
 		}
 		if (pid != k->pid) {
@@ -152,8 +196,7 @@ static void on_child(struct gn_supervisor *k)
 		/* The last output may explain the exit. */
 		gn_supervisor_flush_output(k);
 		on_end(k, status);
-		if (!k->done)
-			gn_state_watchers_stop(k);
+		gn_state_watchers_stop(k, k->done && !status && !k->program->container);
 	}
 	if (pid < 0 && errno == ECHILD && k->stopping)
 		k->over = true;
@@ -175,6 +218,19 @@ static bool is_complete(const struct gn_supervisor *k)
 		       atomic_load_explicit(&k->own.control->start, memory_order_relaxed) + k->t->duration;
 }
 
+/* Send the stop signal. Return: false if no process is left. */
+static bool ask_to_exit(const struct gn_supervisor *k)
+{
+	const struct gn_image *image = gn_container_image(k->program);
+	const int usual = image && image->config.stop_signal ? image->config.stop_signal : SIGTERM;
+	const int signal = k->program->stop_signal ? k->program->stop_signal : usual;
+
+	/* A program of this machine may be the child of a shell, so all processes get the signal. */
+	if (!k->program->container)
+		return kill(-1, signal) == 0;
+	return k->pid && kill(k->pid, signal) == 0;
+}
+
 /* Stop the node, on behalf of the schedule or at the end of the run. A paused node stops when it is
  * resumed. */
 static void stop(struct gn_supervisor *k)
@@ -185,13 +241,12 @@ static void stop(struct gn_supervisor *k)
 	gn_supervisor_count_packets(k);
 	k->stopping = true;
 	k->stopped_at = gn_now();
-	if (is_complete(k) && k->program->expect == GN_EXPECT_EXIT_0 && !k->done)
+	if (is_complete(k) && k->program->expect == GN_EXPECT_EXIT_0 && !k->done && !k->waiting)
 		gn_supervisor_fail(k, "the program was still running at the end of the run, but "
 				      "was expected to exit with status 0");
 	gn_timer_set(&k->loop, &k->restart, GN_NEVER);
 	gn_timer_set(&k->loop, &k->event, GN_NEVER);
-	/* Signal all processes, because the program may be the child of a shell. */
-	if (kill(-1, k->program->stop_signal ? k->program->stop_signal : SIGTERM) < 0) {
+	if (!ask_to_exit(k)) {
 		k->over = true;
 		return;
 	}
@@ -207,6 +262,8 @@ static void pause_all(struct gn_supervisor *k, bool pause)
 	k->paused = pause;
 	kill(-1, pause ? SIGSTOP : SIGCONT);
 	atomic_store_explicit(&k->own.slice->counters.awake, !pause, memory_order_release);
+	if (!pause)
+		gn_supervisor_publish(k);
 	if (!pause && k->to_stop)
 		stop(k);
 }
@@ -225,8 +282,10 @@ static void on_signal(struct gn_descriptor *d)
 			stop(k);
 		else if (s.ssi_signo == (uint32_t)GN_SIGNAL_FORWARD)
 			gn_supervisor_signal_program(k, s.ssi_int);
-		else
+		else if (s.ssi_signo == SIGUSR1 || s.ssi_signo == SIGUSR2)
 			pause_all(k, s.ssi_signo == SIGUSR1);
+		else if (k->waiting)
+			begin(k);
 	}
 }
 
@@ -255,12 +314,13 @@ static void on_sample(struct gn_timer *timer)
 /* All signals have been blocked since the process was created. */
 static int open_loop(struct gn_supervisor *k, struct gn_err *err)
 {
-	const int signals = signalfd(-1, GN_SIGSET(SIGCHLD, SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD),
-				     SFD_CLOEXEC | SFD_NONBLOCK);
+	const int signals = signalfd(
+		-1, GN_SIGSET(SIGCHLD, SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE),
+		SFD_CLOEXEC | SFD_NONBLOCK);
 	const int r = gn_event_loop_open(&k->loop, err);
 
 	k->sample = (struct gn_timer){ .on_expire = on_sample, .context = k };
-	k->restart = (struct gn_timer){ .on_expire = on_restart, .context = k };
+	k->restart = (struct gn_timer){ .on_expire = on_start, .context = k };
 	k->kill_timer = (struct gn_timer){ .on_expire = on_stop_timeout, .context = k };
 	if (r == 0 && gn_supervisor_watch(k, &k->signalled, signals, on_signal) < 0)
 		return gn_fail(err, -ENOMEM, "cannot add the supervisor's signalfd to the event loop");
@@ -316,7 +376,7 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 	for (int fd = 0; fd <= STDERR_FILENO; fd++)
 		dup2(null, fd);
 	gn_close_all_but(GN_FDS(0, 1, 2, k->job->netns, k->job->ready_fd, k->common->hosts,
-				k->common->begun[0], k->common->parent, all.fd));
+				k->common->begun[0], k->common->progress[1], k->common->parent, all.fd));
 	all.event_table = NULL;
 	gn_shared_done(&all);
 	r = gn_die_with_parent_fd(k->common->parent, err);
@@ -327,12 +387,6 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 	if (r == 0)
 		r = open_loop(k, err);
 	return r < 0 ? r : gn_supervisor_open_output(k, err);
-}
-
-static void begin(struct gn_supervisor *k)
-{
-	start_program(k);
-	gn_supervisor_await_ready(k);
 }
 
 static int supervise(struct gn_supervisor *k, struct gn_err *err)
@@ -366,6 +420,7 @@ int gn_supervisor_main(void *common, const struct gn_node_job *job)
 		.t = job->topology,
 		.program = job->topology->nodes[job->node].program,
 		.ready_fd = job->ready_fd,
+		.awaited = gn_awaited_in(job->topology, job->node),
 		.ipc = -1,
 		.messages = -1,
 		.loop = GN_EVENT_LOOP_NONE,

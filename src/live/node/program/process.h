@@ -6,6 +6,7 @@
 
 #include "live/node/process.h"
 #include "live/node/shared.h"
+#include "topo/lifecycle.h"
 
 extern const struct gn_process_type gn_program_process;
 
@@ -15,12 +16,25 @@ enum { GN_EXIT_CRASH_ACCEPTED = 3 };
 /* The queued signal whose value is a signal for the supervisor to pass on to its program. */
 #define GN_SIGNAL_FORWARD SIGRTMIN
 
+/* The signal that tells a waiting supervisor to start its program. */
+#define GN_SIGNAL_RELEASE (SIGRTMIN + 1)
+
+/* The bits of gn_counters.progress. A program has missed a condition if waiting for it is futile. */
+#define GN_REACHED(condition) (1u << (condition))
+#define GN_MISSED(condition)  (GN_REACHED(condition) << GN_CONDITIONS)
+#define GN_MISSED_ALL	      (GN_MISSED(GN_STARTED) | GN_MISSED(GN_HEALTHY) | GN_MISSED(GN_COMPLETED))
+#define GN_PROGRAM_ENDED      (1u << 2 * GN_CONDITIONS) /* it has exited by itself, and is not restarted */
+
+/* Return how long @program may take from its start until it is ready, and until it exits if it @completes. */
+gn_dur gn_program_start_limit(const struct gn_program *program, bool completes);
+
 /* State that all program supervisors inherit from the main process. */
 struct gn_program_common {
 	struct gn_process_setting setting;
-	int hosts;    /* from gn_hosts_open() */
-	int begun[2]; /* pipe whose write end is closed when the run starts */
-	int parent;   /* pidfd of the main process */
+	int hosts;	 /* from gn_hosts_open() */
+	int begun[2];	 /* pipe whose write end is closed when the run starts */
+	int progress[2]; /* pipe through which supervisors wake the main process */
+	int parent;	 /* pidfd of the main process */
 };
 
 /* Return the index of the shared memory region (struct gn_slice) that holds the counters and log records

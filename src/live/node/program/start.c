@@ -29,16 +29,6 @@ pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *ev
 
 /* ---- readiness ---- */
 
-void gn_supervisor_notify_ready(struct gn_supervisor *k)
-{
-	if (k->ready_fd >= 0 && write(k->ready_fd, "", 1) != 1)
-		gn_supervisor_log(k, "cannot report to the main process that the program is ready");
-	gn_close_p(&k->ready_fd);
-	k->ready_fd = -1;
-	gn_timer_set(&k->loop, &k->probe, GN_NEVER);
-	gn_timer_set(&k->loop, &k->timeout, GN_NEVER);
-}
-
 /* Check whether the /proc/net file @table lists a socket with the local @port in @state. */
 static bool has_port(const char *table, unsigned port, const char *state)
 {
@@ -64,7 +54,7 @@ static void on_probe(struct gn_timer *timer)
 	struct gn_supervisor *k = timer->context;
 	const unsigned port = k->program->ready.port;
 
-	if (gn_supervisor_defer_if_paused(k, timer))
+	if (!k->probing || k->stopping || gn_supervisor_defer_if_paused(k, timer))
 		return;
 	if (port && gn_program_port_is_open(port)) {
 		gn_supervisor_notify_ready(k);
@@ -75,30 +65,9 @@ static void on_probe(struct gn_timer *timer)
 	gn_timer_set(&k->loop, timer, gn_now() + PROBE_INTERVAL);
 }
 
-static void on_timeout(struct gn_timer *timer)
+void gn_supervisor_probe(struct gn_supervisor *k)
 {
-	struct gn_supervisor *k = timer->context;
-
-	gn_supervisor_fail(k, "the program did not become ready within the time limit \"ready.timeout\"%s%s",
-			   *k->output.last ? "; last output: " : "", k->output.last);
-	k->over = true;
-}
-
-void gn_supervisor_await_ready(struct gn_supervisor *k)
-{
-	const struct gn_program *p = k->program;
-
-	if (k->job->ready_fd < 0)
-		return;
-	const bool by_output = p->ready.output || p->speaks; /* readiness is detected from the output */
-
-	if (!by_output && !p->ready.port && !p->ready.command) {
-		gn_supervisor_notify_ready(k);
-		return;
-	}
 	k->probe = (struct gn_timer){ .on_expire = on_probe, .context = k };
-	k->timeout = (struct gn_timer){ .on_expire = on_timeout, .context = k };
-	gn_timer_set(&k->loop, &k->timeout, gn_now() + p->ready.timeout);
-	if (!by_output)
+	if (k->program->ready.port || k->program->ready.command)
 		gn_timer_set(&k->loop, &k->probe, gn_now());
 }

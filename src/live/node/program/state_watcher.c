@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "live/node/exchange/exchange.h"
+#include "live/node/program/health.h"
 #include "live/node/program/supervisor.h"
 #include "topo/states.h"
 
@@ -26,8 +27,20 @@ struct gn_state_watcher {
 	/* Polling. At most one poll is in flight, and its tag is the time at which it was sent. */
 	struct gn_exchanger *exchanger;
 	struct gn_timer next_poll;
-	gn_time polled; /* the status still held at this time or later */
+	gn_time polled;		  /* the status still held at this time or later */
+	struct gn_health *health; /* NULL unless the state is the health check */
 };
+
+/* What the watcher of a health check needs in place of a part of the topology. */
+struct health_state {
+	struct gn_health health;
+	struct gn_state_plan plan;
+};
+
+static uint32_t count_watchers(const struct gn_supervisor *k)
+{
+	return k->program->n_states + k->has_health;
+}
 
 /* ---- logging changes ---- */
 
@@ -174,6 +187,30 @@ static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_r
 	observe(w, GN_STATE_NO_MATCH, buffer.n ? buffer.text : "it is empty", w->polled, now);
 }
 
+static void observe_health(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time sent,
+			   gn_time now)
+{
+	struct gn_supervisor *k = w->k;
+	const enum gn_health_status before = w->health->status;
+
+	if (result->outcome && (k->paused || k->resumed_at > sent)) { /* the pause may be the cause */
+		gn_timer_set(&k->loop, &w->next_poll, now);
+		return;
+	}
+	gn_timer_set(&k->loop, &w->next_poll, gn_health_update(w->health, !result->outcome, sent, now));
+	observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), sent, now);
+	if (w->health->status == before)
+		return;
+	if (w->health->status == GN_HEALTH_HEALTHY) {
+		gn_supervisor_reach(k, GN_HEALTHY);
+		return;
+	}
+	const char *cause = result->outcome == GN_REPLY_TIMEOUT ? "it timed out" : result->detail;
+
+	gn_supervisor_log(k, "the health check failed: %s", cause);
+	gn_supervisor_miss(k, GN_REACHED(GN_HEALTHY), "the program is unhealthy (%s)", cause);
+}
+
 static void on_reply(void *context, uint64_t sent, const struct gn_exchange_result *result)
 {
 	struct gn_state_watcher *w = context;
@@ -181,6 +218,10 @@ static void on_reply(void *context, uint64_t sent, const struct gn_exchange_resu
 
 	if (w->status == GN_STATE_STOPPED || w->k->stopping)
 		return;
+	if (w->health) {
+		observe_health(w, result, sent, now);
+		return;
+	}
 	if (!result->outcome)
 		observe_reply(w, result, now);
 	else if (!w->k->paused)
@@ -198,7 +239,8 @@ static void on_poll(struct gn_timer *timer)
 		return;
 	if (gn_supervisor_defer_if_paused(w->k, timer)) {
 		/* The old value must not return after the pause, because a new poll follows at once. */
-		observe(w, GN_STATE_PAUSED, "", now, now);
+		if (!w->health)
+			observe(w, GN_STATE_PAUSED, "", now, now);
 		w->polled = now;
 	} else if (gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now) < 0) {
 		on_reply(
@@ -209,7 +251,7 @@ static void on_poll(struct gn_timer *timer)
 
 bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status)
 {
-	for (uint32_t i = 0; i < k->program->n_states; i++)
+	for (uint32_t i = 0; i < count_watchers(k); i++)
 		if (k->states[i].exchanger && gn_exchanger_reaped(k->states[i].exchanger, pid, status))
 			return true;
 	return false;
@@ -229,13 +271,19 @@ void gn_state_watchers_start(struct gn_supervisor *k)
 		if (w->exchanger)
 			gn_timer_set(&k->loop, &w->next_poll, now + GN_MIN(w->plan->every, FIRST_POLL));
 	}
+	if (k->has_health) {
+		struct gn_state_watcher *w = &k->states[k->program->n_states];
+
+		gn_timer_set(&k->loop, &w->next_poll, gn_health_start(w->health, now));
+		observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), now, now);
+	}
 }
 
-void gn_state_watchers_stop(struct gn_supervisor *k)
+void gn_state_watchers_stop(struct gn_supervisor *k, bool only_health)
 {
 	const gn_time now = gn_now();
 
-	for (uint32_t i = 0; i < k->program->n_states; i++) {
+	for (uint32_t i = only_health ? k->program->n_states : 0; i < count_watchers(k); i++) {
 		struct gn_state_watcher *w = &k->states[i];
 
 		observe(w, GN_STATE_STOPPED, "", now, now);
@@ -272,9 +320,30 @@ static int open_watcher(struct gn_supervisor *k, const struct gn_state_plan *pla
 					.status = GN_STATE_STOPPED,
 					.retry = { .on_expire = log_change, .context = w },
 					.next_poll = { .on_expire = on_poll, .context = w } };
-	const int r = gn_pattern_new(plan->pattern, &w->pattern, err);
+	const int r = plan->pattern ? gn_pattern_new(plan->pattern, &w->pattern, err) : 0;
 
 	return r == 0 && gn_state_is_polled(plan) ? gn_exchanger_new(&o, &w->exchanger, err) : r;
+}
+
+static int open_health(struct gn_supervisor *k, struct gn_state_watcher *w, struct gn_err *err)
+{
+	const struct gn_healthcheck check = gn_healthcheck_of(k->program);
+
+	if (!check.command)
+		return 0;
+	struct health_state *s = malloc(sizeof(*s));
+
+	if (!s)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	*s = (struct health_state){ .health.check = check,
+				    .plan = {
+					    .poll = { .kind = GN_EXCHANGE_COMMAND, .command = check.command },
+					    .timeout = check.timeout } };
+	const int r = open_watcher(k, &s->plan, w, err);
+
+	w->health = &s->health;
+	k->has_health = true;
+	return r;
 }
 
 int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err)
@@ -286,5 +355,5 @@ int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; r == 0 && i < k->program->n_states; i++)
 		r = open_watcher(k, &k->program->states[i], &k->states[i], err);
-	return r;
+	return r < 0 ? r : open_health(k, &k->states[k->program->n_states], err);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The part of the program supervisor that observes the program's states (`state:`), in its output or by
- * polling, and logs each change in the node's ring buffer. live/states.h reads those records.
+ * polling, and logs each change in the node's ring buffer. live/states.h reads those records. A health check
+ * is one more polled state, which follows the others.
  */
 #ifndef GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
 #define GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
@@ -33,8 +34,9 @@ int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err);
 /* Begin to observe the states of a program that is about to start. */
 void gn_state_watchers_start(struct gn_supervisor *k);
 
-/* Make the states of a program that has exited unknown, and stop polling. */
-void gn_state_watchers_stop(struct gn_supervisor *k);
+/* Make the states of a program that has exited unknown, and stop polling. If the program may have left a
+ * daemon behind, @only_health keeps the other states. */
+void gn_state_watchers_stop(struct gn_supervisor *k, bool only_health);
 
 /* Search an output @line, which was read at time @t, for new values. */
 void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subject *line, gn_time t);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Internal state of the program supervisor, the init process of a node that runs a user's program. The
- * supervisor starts the program (start.c), searches its output for the events that it has received
- * (informed.c), and stops it (process.c).
+ * supervisor starts the program (start.c), reports its progress (progress.c), searches its output for the
+ * events that it has received (informed.c), and stops it (process.c).
  */
 #ifndef GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
 #define GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
@@ -49,6 +49,15 @@ struct gn_supervisor {
 	pid_t *publishers;			    /* per event: PID of the command that publishes it */
 	pid_t prober;				    /* PID of the readiness command */
 	bool paused, to_stop, stopping, done, over; /* to_stop: stop as soon as the node is resumed */
+	struct gn_awaited awaited;
+	unsigned progress; /* see gn_counters.progress */
+	bool waiting;	   /* for the program's dependencies */
+	bool starting;	   /* the program has yet to become ready, healthy or complete */
+	bool probing;	   /* its `ready` condition is being checked */
+	bool has_health;
+	uint32_t restarts;    /* by the restart policy */
+	gn_time started_at;   /* of the program's last start, or 0 */
+	gn_dur restart_delay; /* before that start, or 0 */
 	int result;
 };
 
@@ -90,12 +99,27 @@ pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *ev
 /* Return whether a TCP or UDP socket in this network namespace listens on @port. */
 bool gn_program_port_is_open(unsigned port);
 
-/* Start checking whether the user's program, which has just started, is ready. The call does not block;
- * the main process is notified once the program is ready. */
-void gn_supervisor_await_ready(struct gn_supervisor *k);
+/* Check the port or run the command of the `ready` condition repeatedly, as long as k->probing is set. */
+void gn_supervisor_probe(struct gn_supervisor *k);
 
-/* Notify the main process that the user's program is ready, and stop the readiness checks. */
+/* ---- progress.c ---- */
+
+/* Show k->progress to the main process, and make that process look at the dependencies again. */
+void gn_supervisor_publish(struct gn_supervisor *k);
+
+/* Report the supervisor's first start of the program, and begin to wait until the program is ready. */
+void gn_supervisor_report_start(struct gn_supervisor *k);
+
+/* Report an exit with the wait() @status that does not fail the node. */
+void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restarts);
+
+/* Report that the program's `ready` condition holds. */
 void gn_supervisor_notify_ready(struct gn_supervisor *k);
+
+void gn_supervisor_reach(struct gn_supervisor *k, enum gn_condition condition);
+
+/* Report why the program does not meet the @conditions, a mask of GN_REACHED() bits. */
+void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char *fmt, ...) GN_PRINTF(3, 4);
 
 /* ---- signal.c ---- */
 

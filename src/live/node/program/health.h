@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The rules of a health check: when to probe, and what the results mean. They are Docker's, except that extra
+ * probes run until the first success, so that a long interval does not delay the start. The failure of an
+ * extra probe does not count. state_watcher.c runs the probes.
+ */
+#ifndef GN_LIVE_NODE_PROGRAM_HEALTH_H
+#define GN_LIVE_NODE_PROGRAM_HEALTH_H
+
+#include "topo/lifecycle.h"
+
+struct gn_health {
+	struct gn_healthcheck
+		check; /* complete, except that a start_interval of 0 enables the extra probes */
+	enum gn_health_status status;
+	uint32_t failures; /* consecutive failures that count */
+	gn_time started;
+	gn_time due; /* a probe that begins before this time is an extra one */
+};
+
+/* Return the health check of @program, completed from its image and the defaults. The command is NULL if
+ * there is none. */
+struct gn_healthcheck gn_healthcheck_of(const struct gn_program *program);
+
+/* Return an upper bound on the time from the start of a program until it is healthy or unhealthy. */
+gn_dur gn_healthcheck_limit(const struct gn_healthcheck *check);
+
+/* Begin to check a program that starts at @now. Return: the time of the first probe. */
+gn_time gn_health_start(struct gn_health *h, gn_time now);
+
+/* Take the result of a probe that ran from @began to @now. Return: the time of the next probe. */
+gn_time gn_health_update(struct gn_health *h, bool passed, gn_time began, gn_time now);
+
+#endif

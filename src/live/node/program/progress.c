@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+/* The part of the program supervisor that tells the main process how far the program has come: for the
+ * programs that depend on it, and for time zero, which waits until it is ready. */
+#include <stdarg.h>
+#include <string.h>
+
+#include "config/units.h"
+#include "live/node/program/health.h"
+#include "live/node/program/supervisor.h"
+
+#define COMPLETION_TIMEOUT (300 * GN_SEC) /* default of ready.timeout for a program that must complete */
+
+gn_dur gn_program_start_limit(const struct gn_program *program, bool completes)
+{
+	const struct gn_healthcheck check = gn_healthcheck_of(program);
+	const gn_dur own =
+		completes && !program->ready.has_timeout ? COMPLETION_TIMEOUT : program->ready.timeout;
+
+	return check.command ? GN_MAX(own, gn_healthcheck_limit(&check)) : own;
+}
+
+static bool must_complete(const struct gn_supervisor *k)
+{
+	return k->awaited.conditions & GN_REACHED(GN_COMPLETED);
+}
+
+void gn_supervisor_publish(struct gn_supervisor *k)
+{
+	atomic_store(&k->own.slice->counters.progress, (uint64_t)k->job->generation << 32 | k->progress);
+	/* If the pipe is full, the main process wakes up anyway. */
+	if ((k->awaited.conditions || k->program->n_dependencies) && write(k->common->progress[1], "", 1) < 0)
+		return;
+}
+
+/* Publish the progress, and end the startup if each of its goals has been reached or missed. */
+static void update(struct gn_supervisor *k)
+{
+	const unsigned goals = must_complete(k) ? GN_REACHED(GN_COMPLETED)
+			       : k->has_health	? GN_REACHED(GN_HEALTHY)
+						: 0;
+	struct gn_counters *c = &k->own.slice->counters;
+
+	gn_supervisor_publish(k);
+	if (!k->starting || k->probing || goals & ~(k->progress | k->progress >> GN_CONDITIONS))
+		return;
+	k->starting = false;
+	if (!c->ready_at && (goals ? k->progress & goals : !(k->progress & GN_MISSED_ALL)))
+		c->ready_at = gn_now();
+	gn_timer_set(&k->loop, &k->timeout, GN_NEVER);
+	if (k->ready_fd >= 0 && write(k->ready_fd, "", 1) != 1)
+		gn_supervisor_log(k, "cannot report to the main process that the program is ready");
+	gn_close_p(&k->ready_fd);
+	k->ready_fd = -1;
+}
+
+void gn_supervisor_reach(struct gn_supervisor *k, enum gn_condition condition)
+{
+	k->progress = (k->progress | GN_REACHED(condition)) & ~GN_MISSED(condition);
+	update(k);
+}
+
+void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char *fmt, ...)
+{
+	struct gn_counters *c = &k->own.slice->counters;
+	char text[200];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	snprintf(c->setback, sizeof(c->setback), "%s%s%s", text, *k->output.last ? "; last output: " : "",
+		 k->output.last);
+	k->progress = (k->progress & ~conditions) | conditions << GN_CONDITIONS;
+	update(k);
+}
+
+void gn_supervisor_notify_ready(struct gn_supervisor *k)
+{
+	if (!k->probing)
+		return;
+	k->probing = false;
+	if (!k->has_health)
+		k->progress |= GN_REACHED(GN_HEALTHY);
+	update(k);
+}
+
+void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restarts)
+{
+	const unsigned healthy = GN_REACHED(GN_HEALTHY), completed = GN_REACHED(GN_COMPLETED);
+	char text[GN_STATUS_TEXT];
+
+	if (restarts && k->has_health)
+		k->progress &= ~(healthy | GN_MISSED(GN_HEALTHY));
+	k->progress |= (restarts ? 0 : GN_PROGRAM_ENDED) | (status ? 0 : completed);
+	/* A program that exits with status 0 may have left a daemon behind, which can still become ready. */
+	if (status ? !restarts : must_complete(k))
+		k->probing = false;
+	if (status && !restarts)
+		gn_supervisor_miss(k, healthy | completed, "the program terminated %s",
+				   gn_status_text(status, text));
+	else if (!restarts && !(k->progress & healthy) && (k->has_health || !k->probing))
+		gn_supervisor_miss(k, healthy, "the program exited before it became healthy");
+	else
+		update(k);
+}
+
+static void on_timeout(struct gn_timer *timer)
+{
+	struct gn_supervisor *k = timer->context;
+	const gn_dur limit = gn_program_start_limit(k->program, must_complete(k));
+	const bool is_fatal = k->probing && k->ready_fd >= 0 && !k->awaited.is_optional;
+	const char *goal = k->probing ? "become ready" : must_complete(k) ? "complete" : "become healthy";
+	char text[GN_UNIT_TEXT];
+
+	if (gn_supervisor_defer_if_paused(k, timer))
+		return;
+	if (k->resumed_at && k->resumed_at + limit > gn_now()) { /* the limit begins anew after a pause */
+		gn_timer_set(&k->loop, timer, k->resumed_at + limit);
+	} else if (is_fatal) {
+		gn_supervisor_fail(
+			k, "the program did not become ready within the time limit \"ready.timeout\"%s%s",
+			*k->output.last ? "; last output: " : "", k->output.last);
+		k->over = true;
+	} else {
+		k->probing = false;
+		gn_supervisor_miss(
+			k,
+			(GN_REACHED(GN_HEALTHY) | (must_complete(k) ? GN_REACHED(GN_COMPLETED) : 0)) &
+				~k->progress,
+			"the program did not %s within %s (\"ready.timeout\")", goal,
+			gn_unit_format(GN_QUANTITY_DURATION, limit, text));
+	}
+}
+
+void gn_supervisor_report_start(struct gn_supervisor *k)
+{
+	const bool means_healthy = k->awaited.conditions & GN_REACHED(GN_HEALTHY) && !k->has_health;
+
+	k->probing = gn_program_has_ready_condition(k->program) && (k->ready_fd >= 0 || means_healthy);
+	k->starting = k->probing || k->ready_fd >= 0 || k->has_health || must_complete(k);
+	k->timeout = (struct gn_timer){ .on_expire = on_timeout, .context = k };
+	if (k->starting)
+		gn_timer_set(&k->loop, &k->timeout,
+			     gn_now() + gn_program_start_limit(k->program, must_complete(k)));
+	if (k->probing)
+		gn_supervisor_probe(k);
+	gn_supervisor_reach(k, GN_STARTED);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Starts programs in the order of their dependencies. All supervisors set up their nodes at the same time,
+ * but one whose program has dependencies then waits. Each supervisor publishes its program's progress in
+ * shared memory and wakes the main process, which releases the programs whose conditions are met.
+ */
+#ifndef GN_LIVE_PROCESS_DEPENDENCIES_H
+#define GN_LIVE_PROCESS_DEPENDENCIES_H
+
+#include "live/process/processes.h"
+#include "store/store.h"
+
+struct gn_dependencies_options {
+	struct gn_nodes *nodes; /* borrowed, like the loop */
+	struct gn_event_loop *loop;
+	void *context;
+	/* A program will never start because of the node @cause. */
+	void (*on_failure)(void *context, uint32_t cause, const char *text);
+	void (*on_warning)(void *context, const char *text);
+};
+
+struct gn_dependencies;
+
+/* Call this before the first program starts. *@ret stays NULL if there are no programs; all functions accept
+ * that. Return: 0, -ENOMEM, or -EINVAL if an image lacks a health check that the topology needs. */
+int gn_dependencies_new(const struct gn_dependencies_options *o, struct gn_dependencies **ret,
+			struct gn_err *err);
+void gn_dependencies_free(struct gn_dependencies *d);
+
+/* Take note that a process of @node has died unexpectedly, as @why describes. If that keeps a program from
+ * starting, the program's name is added to @why. */
+void gn_dependencies_lose(struct gn_dependencies *d, uint32_t node, struct gn_err *why);
+
+/* Release the programs whose conditions are met, and report those that can no longer start. This happens by
+ * itself, except after gn_dependencies_lose(). */
+void gn_dependencies_update(struct gn_dependencies *d);
+
+/* Return when a program was last released, or 0. */
+gn_time gn_dependencies_last_release(const struct gn_dependencies *d);
+
+/* Warn about the programs without which the run begins, because they did not become ready. */
+void gn_dependencies_begin(struct gn_dependencies *d);
+
+/* Return whether a program is still going to start unless another fault is injected. */
+bool gn_dependencies_are_pending(const struct gn_dependencies *d);
+
+/* Release no more programs. If the run @is_complete, those that still wait are failures. */
+void gn_dependencies_end(struct gn_dependencies *d, bool is_complete);
+
+/* Write the times at which the programs started and became ready, relative to @start. */
+int gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start,
+			  struct gn_err *err);
+
+#endif
