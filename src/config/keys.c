@@ -323,7 +323,7 @@ static const struct gn_key node_keys[] = {
 	  GN_TYPE_STRING, FIELD(gn_raw_node, image), .max = 4095, .support = &live_program },
 	{ "build", "directory from which Docker or Podman builds the node's image", GN_TYPE_STRING, FIELD(gn_raw_node, build),
 	  .max = 4095, .inner = &gn_build_schema, .support = &live_program },
-	{ "entrypoint", "replacement for the image's entrypoint; an empty list removes it", GN_TYPE_TREE,
+	{ "entrypoint", "replacement for the image's entrypoint; an empty list removes it", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, entrypoint), .default_note = "that of the image", .support = &live_only },
 	{ "working_dir", "working directory in the container", GN_TYPE_STRING, FIELD(gn_raw_node, working_dir), .max = 4095,
 	  .default_note = "that of the image", .support = &live_only },

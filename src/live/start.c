@@ -15,6 +15,7 @@
 #include "live/clients/clients.h"
 #include "live/ports/ports.h"
 #include "live/services.h"
+#include "topo/container.h"
 #include "topo/load.h"
 #include "live/net/firewall.h"
 #include "live/net/network.h"
@@ -393,11 +394,14 @@ static void end_failed_start(const struct gn_run *r, const struct gn_live_option
 }
 
 /* The topology file may come from an untrusted source. */
-int gn_live_check_users(const struct gn_topology *t, struct gn_err *err)
+int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err)
 {
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		const struct gn_program *program = t->nodes[v].program;
 
+		if (program && program->container && program->container->distrust)
+			return gn_fail(err, -EINVAL, "%s; add --trust if you trust this file",
+				       program->container->distrust);
 		if (program && program->user)
 			return gn_fail(err, -EINVAL,
 				       "the program of node %s would run as user %s; add "
@@ -418,7 +422,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	for (size_t i = 0; !r && gn_ignored_key_warning(t, GN_BACKEND_LIVE, i); i++)
 		gn_log(GN_LOG_WARNING, "%s", gn_ignored_key_warning(t, GN_BACKEND_LIVE, i));
 	if (r == 0 && !o->trust)
-		r = gn_live_check_users(t, err);
+		r = gn_live_check_trust(t, err);
 	if (r == 0)
 		r = gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
 	if (r == 0)

@@ -51,9 +51,9 @@ struct gn_live_options {
  */
 int gn_live_run(const struct gn_live_options *o, struct gn_err *err);
 
-/* Reject a topology that asks to run a program as a specific system user, which is allowed only with
- * --trust. Return: 0 if no program does so, otherwise -EINVAL. */
-int gn_live_check_users(const struct gn_topology *t, struct gn_err *err);
+/* Reject a topology that requires --trust, because it names a user of this machine or gives a container
+ * access to the machine. Return: 0 or -EINVAL. */
+int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err);
 
 /*
  * Prepare this machine for a live run of @t: check that the required packages are installed, choose

@@ -42,6 +42,7 @@ struct gn_volume {
 	const char *source;
 	const char *target;  /* absolute, without empty, "." or ".." components */
 	const char *subpath; /* relative to a managed volume, with the same restrictions; or NULL */
+	bool in_project;     /* the source of a bind mount is in the directory of the topology file */
 	bool read_only;
 	bool copy;     /* an empty managed volume receives the image's files at the target */
 	bool create;   /* a missing source of a bind mount is created as a directory */
@@ -71,6 +72,8 @@ struct gn_container {
 	gn_strv groups;	       /* supplementary groups; never NULL */
 	uint64_t capabilities; /* bit n: the capability with the number n is in the bounding set */
 	uint64_t shm_size;
+	const char
+		*distrust; /* the place of the first setting that requires --trust, and the reason; or NULL */
 	bool has_variables; /* the program's environment contains NAME, IP and the like */
 	bool init, read_only, tty, stdin_open, no_new_privileges, seccomp, privileged;
 };

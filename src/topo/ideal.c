@@ -13,7 +13,7 @@ static bool needs_hosts(const struct gn_planning *p)
 	const struct gn_raw_node *nodes = raw->nodes.items;
 
 	for (uint32_t i = 0; i < raw->nodes.n; i++)
-		if (nodes[i].command.at)
+		if (nodes[i].command.at || nodes[i].image.at || nodes[i].build.at)
 			return true;
 	return gn_planning_has_commands(p) || raw->checks.n || raw->clients.n || raw->capture.items ||
 	       raw->capture.number;

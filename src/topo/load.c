@@ -238,7 +238,7 @@ static void put_program_paths(struct gn_planning *p, struct gn_yaml *node)
 
 	for (struct gn_yaml *y = files ? files->first : NULL; y; y = y->next)
 		put_absolute(p, y, gn_yaml_path(p->reader, y));
-	if (command && !folder) {
+	if (command && !folder && !gn_yaml_get(node, "image") && !gn_yaml_get(node, "build")) {
 		folder = gn_yaml_scalar(p->reader, "folder", ".", command->loc);
 		if (folder)
 			gn_yaml_put(node, folder);
@@ -256,8 +256,7 @@ static void make_paths_absolute(struct gn_planning *p)
 	struct gn_yaml *nodes = gn_yaml_get(p->tree, "nodes");
 
 	for (struct gn_yaml *y = nodes ? nodes->first : NULL; y; y = y->next)
-		if (gn_yaml_get(y, "command"))
-			put_program_paths(p, y);
+		put_program_paths(p, y);
 	if (p->t.default_program)
 		put_scalar(p->reader, p->tree, "folder", p->t.default_program->directory, p->tree->loc);
 	struct gn_yaml *gossip = gn_yaml_get(p->tree, "gossip");

@@ -5,7 +5,7 @@
 
 #include "config/scalar.h"
 #include "topo/clock_disk.h"
-#include "topo/planning.h"
+#include "topo/containers/planning.h"
 #include "topo/lifecycle.h"
 #include "util/pattern.h"
 #include "util/signals.h"
@@ -280,23 +280,35 @@ static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 		if (keys[i])
 			gn_diag_error(p->diag, keys[i]->key_loc,
 				      "the key \"%s\" applies only to a node that "
-				      "runs a program; add the key \"command\"",
+				      "runs a program; add the key \"command\" or \"image\"",
 				      keys[i]->key);
 }
 
 /* Return whether the entry has a valid program. */
 static bool has_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
-	if (!n->command.at)
+	const struct gn_yaml *key = gn_container_key(n) ? gn_container_key(n) : n->command.at;
+
+	if (!gn_container_key(n))
+		gn_planning_no_container(p, n);
+	if (!key)
 		check_no_program(p, n);
 	else if (p->t.ideal && !n->raw.bad)
-		gn_diag_error(p->diag, n->command.at->key_loc,
+		gn_diag_error(p->diag, key->key_loc,
 			      "running a program requires a topology with links or a \"network\" section");
 	else if (gn_bridges(n->kind.number))
-		gn_diag_error(p->diag, n->command.at->key_loc, "a %s cannot run a program", n->kind.text);
+		gn_diag_error(p->diag, key->key_loc, "a %s cannot run a program", n->kind.text);
 	else
 		return !n->raw.bad;
 	return false;
+}
+
+/* Plan the keys that describe a program of this machine. */
+static int plan_host_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret)
+{
+	ret->command_text = gn_planning_command_text(p, &n->command);
+	ret->user = n->user.text;
+	return gn_planning_command(p, &n->command, &ret->command);
 }
 
 int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_program **ret)
@@ -307,8 +319,9 @@ int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, cons
 
 	if (!program)
 		return -ENOMEM;
-	program->command_text = gn_planning_command_text(p, &n->command);
-	program->directory = gn_planning_directory(p, &n->folder, n->command.at);
+	const struct gn_yaml *container = gn_container_key(n);
+
+	program->directory = gn_planning_directory(p, &n->folder, container ? container : n->command.at);
 	plan_environment(p, &n->environment, program);
 	plan_files(p, &n->files, program);
 	plan_informed(p, n->informed.items, program);
@@ -325,8 +338,7 @@ int gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, cons
 		program->informed = "";
 	program->restart = (enum gn_restart)n->restart.number;
 	program->expect = (enum gn_expect)n->expect.number;
-	program->user = n->user.text;
-	int r = gn_planning_command(p, &n->command, &program->command);
+	int r = container ? gn_planning_container(p, n, program) : plan_host_program(p, n, program);
 
 	*ret = program;
 	if (!r)

@@ -152,3 +152,10 @@ int gn_slurp(FILE *f, size_t max, char **ret, size_t *ret_n)
 	*ret_n = n;
 	return 0;
 }
+
+bool gn_is_below(const char *path, const char *dir)
+{
+	const size_t n = strlen(dir);
+
+	return !strncmp(path, dir, n) && (path[n] == '/' || !path[n]);
+}

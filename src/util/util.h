@@ -114,4 +114,7 @@ bool gn_has_word(const char *words, const char *word);
  */
 const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, size_t i), const void *ctx);
 
+/* Return whether @path is the directory @dir or lies below it. */
+bool gn_is_below(const char *path, const char *dir);
+
 #endif

@@ -145,11 +145,12 @@ static int run_live(struct runs *j, struct gn_live_options o, struct gn_err *err
 {
 	struct gn_err last_line = { "" };
 
-	j->machine_unsuitable = !o.trust && gn_live_check_users(o.topology, NULL);
+	j->machine_unsuitable = !o.trust && gn_live_check_trust(o.topology, NULL);
 	if (j->machine_unsuitable)
-		return gn_fail(err, -EPERM,
-			       "the job's topology sets the user of a program; "
-			       "start the worker with --trust to allow this");
+		return gn_fail(
+			err, -EPERM,
+			"the job's topology sets the user of a program or gives a container access to the machine; "
+			"start the worker with --trust to allow this");
 	o.last_line = &last_line;
 	const int r = gn_live_run(&o, err);
 	const struct gn_err why = *err;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tests loading whole files: includes, --set, seeds, the resolved text, the schema, the examples and large
  * inputs. */
+#include "config/container_keys.h"
 #include "unit/topo/topo.h"
 
 #include <dirent.h>
@@ -819,8 +820,9 @@ static void check_manual(const char *manual, const struct gn_schema *s)
 
 static void manual_has_every_key(void **state)
 {
-	static const char *const pages[] = { "man/gossipnet-topology.5", "man/gossipnet-checks.5" };
-	static char manual[262144];
+	static const char *const pages[] = { "man/gossipnet-topology.5", "man/gossipnet-checks.5",
+					     "man/gossipnet-containers.7", "man/gossipnet-compose.7" };
+	static char manual[1 << 19];
 
 	(void)state;
 	for (size_t i = 0, n = 0; i < GN_ARRAY_LEN(pages); i++) {
@@ -831,6 +833,7 @@ static void manual_has_every_key(void **state)
 		fclose(f);
 	}
 	check_manual(manual, gn_schema_topology());
+	check_manual(manual, &gn_volume_schema);
 }
 
 #ifndef __has_feature

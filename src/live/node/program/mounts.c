@@ -95,13 +95,6 @@ int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_e
 	return switch_user(u, true, err);
 }
 
-bool gn_is_below(const char *path, const char *dir)
-{
-	const size_t n = strlen(dir);
-
-	return !strncmp(path, dir, n) && (path[n] == '/' || !path[n]);
-}
-
 const char *gn_private_dir_of(const char *path, const char **ret_rest)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {

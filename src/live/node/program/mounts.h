@@ -44,9 +44,6 @@ int gn_mount_clone(const char *path);
  * errno on failure. */
 int gn_mount_attach(int taken, const char *at);
 
-/* Return whether @path is the directory @dir or lies below it. */
-bool gn_is_below(const char *path, const char *dir);
-
 /*
  * Each node has private copies of directories such as /tmp and /run. Find the one that contains @path.
  * Return: the name of the subdirectory of the node's directory that stores it, or NULL if there is none.
