@@ -91,6 +91,7 @@ struct gn_command_row {
 	    "seed set kernel shaper", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
 	    "output delay unit one-way encoding", 1, 1) \
+	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
 	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
 	ROW(view, RESULT, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \

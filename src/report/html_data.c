@@ -86,7 +86,10 @@ static const struct whole {
 	const char *name, *query;
 } whole[] = {
 	{ ONCE, "node",
-	  "SELECT id, name, kind, grp, coalesce(ip, other) AS ip, member, counted FROM node"
+	  "SELECT id, name, kind, grp, coalesce(ip, other) AS ip, member, counted,"
+	  /* In an older result without the column, the name refers to the NULL. */
+	  " (SELECT (SELECT region FROM node AS own WHERE own.id = node.id) FROM (SELECT NULL AS region))"
+	  " AS region FROM node"
 	  " LEFT JOIN (SELECT node AS id, min(ip) AS other FROM address GROUP BY 1) USING (id)"
 	  " WHERE id IN temp.page_node" },
 	{ ONCE, "parameter", "SELECT key, value, written FROM parameter" },

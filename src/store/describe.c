@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "store/writer.h"
+#include "topo/regions/regions.h"
 #include "topo/warnings/blocked_links.h"
 #include "topo/warnings/event_backlog.h"
 #include "topo/ethernet/ethernet.h"
@@ -45,7 +46,8 @@ static int insert_node(struct gn_store *s, const struct gn_topology *t, uint32_t
 				   gn_text(gn_kind_name(n ? n->kind : g->kind)),
 				   gn_text(n ? n->group : g->name), gn_text(ip ? address : NULL),
 				   gossips ? gn_integer(member) : GN_NULL,
-				   gossips ? gn_integer(!counted || counted[member]) : GN_NULL),
+				   gossips ? gn_integer(!counted || counted[member]) : GN_NULL,
+				   gn_text(n && n->region ? n->region->name : NULL)),
 			    err);
 }
 

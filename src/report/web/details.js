@@ -39,7 +39,7 @@ const beliefsAbout = (run, id) =>
 const STATES = ["node", "alive", "paused"];
 
 /** @param {Run} run @param {Row} node @returns {Child[]} */
-const facts = (run, { id, kind, ip, member }) => {
+const facts = (run, { id, kind, region, ip, member }) => {
 	const { node_stat: stats, output } = run.data;
 	const counters = Object.entries(stats.find(s => s.node === id) || {})
 		.filter(([key, value]) => !STATES.includes(key) && value !== null);
@@ -47,7 +47,7 @@ const facts = (run, { id, kind, ip, member }) => {
 	const state = presence(presences(run)).get(id);
 
 	return [
-		h("p", { class: "kind" }, [kind, ip, state].filter(Boolean).join(" · ")),
+		h("p", { class: "kind" }, [kind, region, ip, state].filter(Boolean).join(" · ")),
 		...part("Events", member !== null && list(learned(run, id))),
 		...part("Members that do not consider it alive", list(beliefsAbout(run, id))),
 		...part("Latest program output", lines && h("pre", {}, lines)),

@@ -16,6 +16,7 @@ import { table } from "./table.js";
 /** @type {import("./table.js").Column[]} */
 const COLUMNS = [
 	{ title: "Node", of: r => r.name },
+	{ title: "Region", of: r => r.region },
 	{ title: "State", of: r => r.state },
 	{ title: "Received after", of: r => r.learned, show: duration },
 	{ title: "From", of: r => r.via },

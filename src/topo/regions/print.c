@@ -2,7 +2,6 @@
 /* Prints where the hosts were placed, and the delays between the regions. */
 #include <string.h>
 
-#include "config/units.h"
 #include "topo/regions/regions.h"
 
 enum { HOSTS_PRINTED = 20, CELL_WIDTH = 9 };
@@ -33,12 +32,11 @@ static void print_cell(const struct gn_topology *t, uint32_t a, uint32_t b, FILE
 	const struct gn_region *from = &t->regions->all[a], *to = &t->regions->all[b];
 	const struct gn_region_path *path = &t->regions->paths[a * t->regions->n + b];
 	gn_dur delay = from->access.delay + to->access.delay;
-	char text[GN_UNIT_TEXT], cell[GN_UNIT_TEXT + 1];
+	char cell[32];
 
 	if (a != b)
 		delay += t->links[path->link].shape[t->links[path->link].node[0] != from->router].delay;
-	snprintf(cell, sizeof(cell), "%s%s", path->estimated ? "~" : "",
-		 gn_unit_format(GN_QUANTITY_DURATION, delay, text));
+	snprintf(cell, sizeof(cell), "%s%.10gms", path->estimated ? "~" : "", (double)delay / GN_MSEC);
 	fprintf(f, " %*s", column_width(to), cell);
 }
 
@@ -63,7 +61,8 @@ void gn_regions_print_delays(const struct gn_topology *t, FILE *f)
 			estimates |= t->regions->paths[a * n + b].estimated;
 		}
 	}
-	fputs(estimates ? "\ndelays marked ~ are estimates from the distance; \"regions.matrix\" sets measured ones\n"
-			: "\n",
+	fputs(estimates
+		      ? "\ndelays marked ~ are estimates from the distance; \"regions.matrix\" sets measured ones\n"
+		      : "\n",
 	      f);
 }
