@@ -13,6 +13,14 @@
 /* A topology nests about five levels deep, with about twenty keys per map. These limits bound the cost of
  * malicious input. */
 enum { DEPTH_MAX = 32, KEYS_MAX = 64 };
+/* The maps of a stream may be large, so the comparisons of keys and of anchors are counted instead. */
+enum { COMPARISONS_MAX = 100000000 };
+
+struct anchor {
+	const struct anchor *previous;
+	const char *name;
+	const struct gn_yaml *node;
+};
 
 struct frame {
 	struct gn_yaml *node;
@@ -30,6 +38,9 @@ struct parse {
 	struct frame stack[DEPTH_MAX];
 	unsigned depth;
 	bool stop;
+	struct gn_yaml *documents; /* NULL unless a stream is parsed */
+	const struct anchor *anchors;
+	size_t comparisons;
 };
 
 static struct gn_location location_at(const struct parse *p, size_t line, size_t col)
@@ -143,6 +154,10 @@ static void add_value(struct parse *p, struct gn_yaml *y)
 {
 	struct frame *f = p->depth ? &p->stack[p->depth - 1] : NULL;
 
+	if (!f && p->documents) {
+		gn_yaml_append(p->documents, y);
+		return;
+	}
 	if (!f) {
 		p->root = y;
 		return;
@@ -157,7 +172,8 @@ static void add_value(struct parse *p, struct gn_yaml *y)
 			gn_diag_error(p->r->diag, y->key_loc, "duplicate key \"%s\"", y->key);
 			return;
 		}
-		if (f->node->n >= KEYS_MAX) {
+		p->comparisons += f->node->n;
+		if (!p->documents && f->node->n >= KEYS_MAX) {
 			gn_diag_error(p->r->diag, y->key_loc, "the map has more than %d keys", KEYS_MAX);
 			p->stop = true;
 			return;
@@ -192,12 +208,60 @@ static const char *scalar_text(struct parse *p, const yaml_event_t *e)
 
 static void reject_properties(struct parse *p, const yaml_mark_t *at, const void *anchor, const void *tag)
 {
+	if (p->documents)
+		return;
 	if (anchor)
 		gn_diag_error(p->r->diag, location_of(p, at),
 			      "YAML anchors (&) are not supported; use a node "
 			      "group or the key \"include\", or quote the string");
 	if (tag)
 		gn_diag_error(p->r->diag, location_of(p, at), "YAML tags (!) are not supported");
+}
+
+static void apply_tag(struct parse *p, struct gn_yaml *y, const char *tag)
+{
+	static const char core[] = "tag:yaml.org,2002:";
+	const char *type = strncmp(tag, core, strlen(core)) ? "" : tag + strlen(core);
+
+	if (!strcmp(tag, "!reset"))
+		y->tag = GN_YAML_RESET;
+	else if (!strcmp(tag, "!override"))
+		y->tag = GN_YAML_OVERRIDE;
+	else if (gn_has_word("str int float bool null map seq merge", type))
+		y->quoted = !strcmp(type, "str");
+	else if (strcmp(tag, "!"))
+		gn_diag_error(
+			p->r->diag, y->loc,
+			"the YAML tag \"%.60s\" is not supported; use !reset or !override, or quote the string",
+			tag);
+}
+
+static void apply_properties(struct parse *p, struct gn_yaml *y, const void *anchor, const void *tag)
+{
+	if (tag)
+		apply_tag(p, y, tag);
+	if (!anchor)
+		return;
+	struct anchor *a = gn_arena_alloc(p->r->arena, sizeof(*a));
+	const char *name = gn_arena_copy(p->r->arena, anchor, strlen(anchor));
+
+	if (gn_diag_oom(p->r->diag, a && name)) {
+		p->stop = true;
+		return;
+	}
+	*a = (struct anchor){ p->anchors, name, y };
+	p->anchors = a;
+}
+
+/* Add @y as a value, or make it the key of the next value. */
+static void add_node(struct parse *p, struct gn_yaml *y)
+{
+	if (!expects_key(p)) {
+		add_value(p, y);
+		return;
+	}
+	p->stack[p->depth - 1].key = y->text;
+	p->stack[p->depth - 1].key_place = y->loc;
 }
 
 static void on_scalar(struct parse *p, const yaml_event_t *e)
@@ -207,7 +271,7 @@ static void on_scalar(struct parse *p, const yaml_event_t *e)
 	reject_properties(p, &e->start_mark, e->data.scalar.anchor, e->data.scalar.tag);
 	if (!text)
 		return;
-	if (expects_key(p)) {
+	if (expects_key(p) && !p->documents) {
 		p->stack[p->depth - 1].key = text;
 		p->stack[p->depth - 1].key_place = location_of(p, &e->start_mark);
 		return;
@@ -222,13 +286,17 @@ static void on_scalar(struct parse *p, const yaml_event_t *e)
 	y->quoted = e->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 	y->block = e->data.scalar.style == YAML_LITERAL_SCALAR_STYLE ||
 		   e->data.scalar.style == YAML_FOLDED_SCALAR_STYLE;
-	add_value(p, y);
+	if (p->documents)
+		apply_properties(p, y, e->data.scalar.anchor, e->data.scalar.tag);
+	add_node(p, y);
 }
 
-static void on_start(struct parse *p, enum gn_yaml_kind kind, const yaml_mark_t *at)
+static void on_start(struct parse *p, enum gn_yaml_kind kind, const yaml_mark_t *at, const void *anchor,
+		     const void *tag)
 {
 	bool as_key = expects_key(p);
 
+	reject_properties(p, at, anchor, tag);
 	if (as_key || p->depth == DEPTH_MAX) {
 		gn_diag_error(p->r->diag, location_of(p, at),
 			      as_key ? "a list or map cannot be a key; is a } or "
@@ -243,8 +311,44 @@ static void on_start(struct parse *p, enum gn_yaml_kind kind, const yaml_mark_t 
 		p->stop = true;
 		return;
 	}
+	if (p->documents)
+		apply_properties(p, y, anchor, tag);
 	add_value(p, y);
 	p->stack[p->depth++] = (struct frame){ .node = y };
+}
+
+/* Return why the alias of @a cannot stand at the current position, or NULL if it can. */
+static const char *alias_error(const struct parse *p, const struct anchor *a)
+{
+	if (!a)
+		return "has no anchor (&) before it; define one, or quote the string";
+	for (unsigned i = 0; i < p->depth; i++) {
+		if (p->stack[i].node == a->node)
+			return "is inside of its own anchor";
+	}
+	return expects_key(p) && (!a->node->text || gn_has_control(a->node->text)) ? "cannot be a key" : NULL;
+}
+
+static void resolve_alias(struct parse *p, const yaml_event_t *e)
+{
+	const char *name = (const char *)e->data.alias.anchor;
+	const struct gn_location at = location_of(p, &e->start_mark);
+	const struct anchor *a = p->anchors;
+
+	for (; a && strcmp(a->name, name); a = a->previous)
+		p->comparisons++;
+	const char *error = alias_error(p, a);
+	struct gn_yaml *y = error ? NULL : new_node(p->r, GN_YAML_BAD, at);
+
+	if (error)
+		gn_diag_error(p->r->diag, at, "the alias *%.60s %s", name, error);
+	if (!y) {
+		p->stop = true;
+		return;
+	}
+	*y = *a->node;
+	y->key = NULL;
+	add_node(p, y);
 }
 
 static void on_alias(struct parse *p, const yaml_event_t *e)
@@ -269,16 +373,18 @@ static void on_event(struct parse *p, const yaml_event_t *e)
 		on_scalar(p, e);
 		break;
 	case YAML_ALIAS_EVENT:
-		on_alias(p, e);
+		if (p->documents)
+			resolve_alias(p, e);
+		else
+			on_alias(p, e);
 		break;
 	case YAML_SEQUENCE_START_EVENT:
-		reject_properties(p, &e->start_mark, e->data.sequence_start.anchor,
-				  e->data.sequence_start.tag);
-		on_start(p, GN_YAML_LIST, &e->start_mark);
+		on_start(p, GN_YAML_LIST, &e->start_mark, e->data.sequence_start.anchor,
+			 e->data.sequence_start.tag);
 		break;
 	case YAML_MAPPING_START_EVENT:
-		reject_properties(p, &e->start_mark, e->data.mapping_start.anchor, e->data.mapping_start.tag);
-		on_start(p, GN_YAML_MAP, &e->start_mark);
+		on_start(p, GN_YAML_MAP, &e->start_mark, e->data.mapping_start.anchor,
+			 e->data.mapping_start.tag);
 		break;
 	case YAML_SEQUENCE_END_EVENT:
 	case YAML_MAPPING_END_EVENT:
@@ -323,32 +429,52 @@ static void parse_events(struct parse *p, yaml_parser_t *y)
 			return;
 		}
 		on_event(p, &e);
+		if (p->documents && p->comparisons > COMPARISONS_MAX) {
+			gn_diag_error(p->r->diag, location_of(p, &e.start_mark),
+				      "the file has too many keys or anchors");
+			p->stop = true;
+		}
 		ended = e.type == YAML_STREAM_END_EVENT;
 		yaml_event_delete(&e);
 	}
+}
+
+/* Return false if parsing stopped before the end of the text. */
+static bool parse_text(struct parse *p, const char *text, size_t n)
+{
+	/* Skip the UTF-8 byte order mark that Windows editors add. */
+	const size_t mark = n >= 3 && !memcmp(text, "\xef\xbb\xbf", 3) ? 3 : 0;
+	yaml_parser_t y;
+
+	p->text = text += mark;
+	p->n = n -= mark;
+	if (!check_characters(p, text, n) || gn_diag_oom(p->r->diag, yaml_parser_initialize(&y)))
+		return false;
+	yaml_parser_set_encoding(&y, YAML_UTF8_ENCODING);
+	yaml_parser_set_input_string(&y, (const unsigned char *)text, n);
+	parse_events(p, &y);
+	yaml_parser_delete(&y);
+	return !p->stop;
 }
 
 struct gn_yaml *gn_yaml_parse(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source,
 			      bool flat)
 {
 	struct parse p = { .r = r, .source = source, .flat = flat };
-	/* Skip the UTF-8 byte order mark that Windows editors add. */
-	const size_t mark = n >= 3 && !memcmp(text, "\xef\xbb\xbf", 3) ? 3 : 0;
-	yaml_parser_t y;
 
-	p.text = text += mark;
-	p.n = n -= mark;
-	if (!check_characters(&p, text, n))
+	if (!parse_text(&p, text, n))
 		return NULL;
-	if (!yaml_parser_initialize(&y)) {
-		r->diag->no_memory = true;
-		return NULL;
-	}
-	yaml_parser_set_encoding(&y, YAML_UTF8_ENCODING);
-	yaml_parser_set_input_string(&y, (const unsigned char *)text, n);
-	parse_events(&p, &y);
-	yaml_parser_delete(&y);
-	if (r->editor && !p.stop && p.root)
+	if (r->editor && p.root)
 		r->editor->on_parsed(r->editor->context, p.root);
-	return p.stop ? NULL : p.root;
+	return p.root;
+}
+
+struct gn_yaml *gn_yaml_parse_stream(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source)
+{
+	struct parse p = { .r = r, .source = source };
+	const size_t errors = gn_diag_count(r->diag);
+
+	p.documents = new_node(r, GN_YAML_LIST, location_at(&p, 0, 0));
+	return p.documents && parse_text(&p, text, n) && gn_diag_count(r->diag) == errors ? p.documents
+											  : NULL;
 }

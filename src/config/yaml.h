@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads YAML files into a tree whose nodes record their source location. Only the subset that topologies
- * need is supported: keys are strings, and anchors, aliases and tags are rejected. */
+ * need is supported: keys are strings, and only gn_yaml_parse_stream() accepts anchors, aliases and tags. */
 #ifndef GN_CONFIG_YAML_H
 #define GN_CONFIG_YAML_H
 
@@ -16,6 +16,9 @@ enum gn_yaml_kind {
 	GN_YAML_BAD /* placeholder for a value whose error is already reported */
 };
 
+/* The tags with which a Compose file removes or replaces a value of an earlier file. */
+enum gn_yaml_tag { GN_YAML_UNTAGGED, GN_YAML_RESET, GN_YAML_OVERRIDE };
+
 struct gn_yaml {
 	struct gn_yaml *next; /* next sibling in the parent list or map */
 	struct gn_yaml *first, *last;
@@ -28,6 +31,7 @@ struct gn_yaml {
 	/* A scalar was written as a block (| or >). For a list or map, gn_yaml_emit() uses block style (one
 	 * child per line) at any depth. */
 	bool block;
+	uint8_t tag; /* enum gn_yaml_tag */
 };
 
 enum { GN_FILES_MAX = 64 };
@@ -106,6 +110,13 @@ void gn_yaml_set(struct gn_yaml_reader *r, struct gn_yaml *root, const char *ass
  */
 struct gn_yaml *gn_yaml_parse(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source,
 			      bool flat);
+
+/*
+ * Parse the @n bytes of @text as a stream of YAML documents with anchors, aliases and tags. An alias shares
+ * the children of its anchor, so the caller must copy a tree before changing it, and must limit the size and
+ * depth of the copy. Return: the list of the documents, or NULL after reporting an error.
+ */
+struct gn_yaml *gn_yaml_parse_stream(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source);
 
 /*
  * Resolve the file path that the YAML scalar @written contains. A relative path is interpreted relative to
