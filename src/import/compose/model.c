@@ -1,23 +1,231 @@
 /* SPDX-License-Identifier: MIT */
+/* Determines the files, variables, name and profiles of a project as the Compose command line does. */
 #include "import/compose/model.h"
 
+#include <ctype.h>
+#include <jansson.h>
+#include <limits.h>
+#include <pwd.h>
 #include <string.h>
 
-bool gn_is_compose(const char *text, size_t n)
+#include "import/compose/loader.h"
+#include "util/privileges.h"
+
+/* Return the option @given as a list of strings. If @s is not NULL, they are paths, and are made absolute. */
+static struct gn_yaml *option_list(struct gn_model_loader *l, const struct gn_model_scope *s,
+				   const struct gn_yaml *given)
 {
-	return (n >= 9 && !memcmp(text, "services:", 9)) || memmem(text, n, "\nservices:", 10);
+	struct gn_yaml *list = gn_model_node(l, GN_YAML_LIST, given ? given->loc : GN_FILE_START);
+
+	for (const struct gn_yaml *y = given && given->kind == GN_YAML_LIST ? given->first : given; y;
+	     y = y == given ? NULL : y->next) {
+		if (y->kind != GN_YAML_SCALAR || gn_yaml_is_null(y))
+			gn_model_fail(l, y->loc, "expected a name or a list of names");
+		const char *text = s ? gn_yaml_path(l->reader, y) : y->text;
+
+		if (!text)
+			longjmp(l->abort, 1);
+		gn_model_set(l, list, NULL, s ? gn_model_path(s, y->loc, text) : text)->loc = y->loc;
+	}
+	return list;
+}
+
+static struct gn_yaml *process_variables(struct gn_model_loader *l, struct gn_location at, const char *cwd)
+{
+	struct gn_yaml *map = gn_model_node(l, GN_YAML_MAP, at);
+
+	gn_model_set(l, map, "PWD", cwd); /* sudo removes it */
+	for (char **e = environ; l->reads_files && *e; e++) {
+		const char *equals = strchr(*e, '=');
+
+		if (equals)
+			gn_model_set(l, map, gn_model_slice(l, at, *e, (size_t)(equals - *e)), equals + 1);
+	}
+	return map;
+}
+
+/* Add the override file of the main file @path, if `docker compose` would find both without options. */
+static void add_override_file(const struct gn_model_scope *s, struct gn_yaml *files, const char *path)
+{
+	static const char *const names[] = { "compose.override.yml", "compose.override.yaml",
+					     "docker-compose.override.yml", "docker-compose.override.yaml" };
+	struct gn_model_loader *l = s->loader;
+
+	if (!gn_has_word("compose.yaml compose.yml docker-compose.yaml docker-compose.yml",
+			 strrchr(path, '/') + 1))
+		return;
+	if (*gn_model_text(l, s->variables->map, "COMPOSE_FILE", ""))
+		gn_yaml_warn(
+			l->reader, files->loc,
+			"the variable COMPOSE_FILE is ignored; list several files under the key \"compose\" of a topology");
+	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++) {
+		const char *override = gn_model_path(s, files->loc, names[i]);
+
+		if (gn_model_exists(l, override)) {
+			gn_yaml_append(files, gn_model_parse_file(l, files->loc, override));
+			return;
+		}
+	}
+}
+
+static const char *normalize_name(struct gn_model_loader *l, struct gn_location at, const char *text)
+{
+	char *name = gn_model_alloc(l, at, strlen(text) + 1), *end = name;
+
+	for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
+		if ((*c < 0x80 && isalnum(*c)) || (end > name && strchr("_-", *c)))
+			*end++ = (char)tolower(*c);
+	}
+	return name;
+}
+
+static const char *project_name(const struct gn_model_scope *s, const struct gn_yaml *files)
+{
+	struct gn_model_loader *l = s->loader;
+	const struct gn_yaml *variable = gn_model_get(l, s->variables->map, "COMPOSE_PROJECT_NAME"),
+			     *written = NULL;
+
+	if (variable && strcmp(variable->text, normalize_name(l, variable->loc, variable->text)))
+		gn_model_fail(
+			l, variable->loc,
+			"COMPOSE_PROJECT_NAME must consist of lowercase letters, digits, - and _, and start with a letter or digit");
+	if (variable && *variable->text)
+		return variable->text;
+	GN_MODEL_EACH (file, files) {
+		GN_MODEL_EACH (document, file) {
+			if (*gn_model_text(l, document, "name", ""))
+				written = gn_model_get(l, document, "name");
+		}
+	}
+	const char *name =
+		written ? normalize_name(l, written->loc,
+					 gn_model_interpolate(s, written->loc, written->text, false))
+			: "";
+
+	if (!*name)
+		name = normalize_name(l, files->loc, strrchr(s->directory, '/'));
+	return *name ? name : "default";
+}
+
+static const struct gn_yaml *active_profiles(const struct gn_model_scope *s, const struct gn_yaml *given)
+{
+	struct gn_model_loader *l = s->loader;
+	struct gn_yaml *profiles = option_list(l, NULL, given);
+	char *rest = given ? NULL
+			   : gn_model_format(l, profiles->loc, "%s",
+					     gn_model_text(l, s->variables->map, "COMPOSE_PROFILES", ""));
+
+	while (rest) {
+		const char *name = strsep(&rest, ", \t");
+
+		if (*name)
+			gn_model_set(l, profiles, NULL, name);
+	}
+	return profiles;
+}
+
+static void read_project(struct gn_model_loader *l, const struct gn_compose_options *o,
+			 struct gn_compose_model *ret)
+{
+	const struct gn_location at = o->files ? o->files->loc : (struct gn_location){ o->source, 1, 1 };
+	char *buffer = gn_model_alloc(l, at, PATH_MAX);
+	const char *cwd = getcwd(buffer, PATH_MAX) ? buffer : "/";
+	struct gn_model_variables variables = { .map = process_variables(l, at, cwd) };
+	struct gn_model_scope s = { l, cwd, &variables };
+	const struct gn_yaml *paths = option_list(l, &s, o->files),
+			     *env_files = option_list(l, &s, o->env_files);
+	struct gn_yaml *files = gn_model_node(l, GN_YAML_LIST, at);
+
+	if (o->files && !paths->first)
+		gn_model_fail(l, at, "the list of Compose files is empty");
+	const char *main_file = gn_model_clean(
+		l, at,
+		o->files ? paths->first->text : gn_model_path(&s, at, l->reader->diag->sources[o->source]));
+
+	l->warned = gn_model_node(l, GN_YAML_MAP, at);
+	l->secret_variables = gn_model_node(l, GN_YAML_MAP, at);
+	s.directory = gn_model_directory(l, at, main_file);
+	struct gn_yaml *environment = gn_model_read_environment(&s, env_files, at);
+
+	variables.map = environment;
+	GN_MODEL_EACH (path, paths)
+		gn_yaml_append(files, gn_model_parse_file(l, path->loc, path->text));
+	if (!o->files) {
+		gn_yaml_append(files, gn_model_parse(l, o->text, o->n, o->source));
+		add_override_file(&s, files, main_file);
+	}
+	const char *name =
+		gn_model_set(l, environment, "COMPOSE_PROJECT_NAME", project_name(&s, files))->text;
+	struct gn_yaml *root = gn_model_load(&s, files, 0);
+
+	gn_model_set(l, root, "name", name);
+	gn_model_resolve(&s, root, active_profiles(&s, o->profiles));
+	*ret = (struct gn_compose_model){ root, s.directory, l->secret_variables };
+}
+
+static bool try_project(struct gn_model_loader *l, const struct gn_compose_options *o,
+			struct gn_compose_model *ret)
+{
+	if (setjmp(l->abort))
+		return false;
+	read_project(l, o, ret);
+	return true;
 }
 
 bool gn_compose_read(struct gn_yaml_reader *r, const struct gn_compose_options *o,
 		     struct gn_compose_model *ret)
 {
-	struct gn_yaml *root = o->files ? NULL : gn_yaml_parse(r, o->text, o->n, o->source, false);
+	const size_t errors = gn_diag_count(r->diag),
+		     max = GN_MIN(r->limits->file_bytes, GN_MODEL_FILE_BYTES);
+	const char *sudo_uid = geteuid() ? NULL : getenv("SUDO_UID"), *sudo_gid = getenv("SUDO_GID");
+	const uid_t uid = sudo_uid ? (uid_t)strtoul(sudo_uid, NULL, 10) : 0;
+	const struct passwd *user = uid ? getpwuid(uid) : NULL;
+	struct gn_model_loader l = {
+		.reader = r,
+		.file_bytes = max,
+		.bytes_left = 32 * max,
+		.steps_left = 32 * max,
+		/* A topology from another machine must not see this machine's files and variables. */
+		.reads_files = r->limits->include && !r->diag->root,
+		.under_sudo = uid && !o->trust,
+		.home = user ? gn_arena_format(r->arena, "%s", user->pw_dir) : getenv("HOME"),
+	};
 
-	*ret = (struct gn_compose_model){ .root = root, .directory = "/" };
-	return root;
+	if (l.under_sudo)
+		gn_set_effective_user(uid, sudo_gid ? (gid_t)strtoul(sudo_gid, NULL, 10) : uid);
+	const bool complete = try_project(&l, o, ret);
+
+	if (l.under_sudo)
+		gn_restore_root();
+	return complete && !r->diag->no_memory && gn_diag_count(r->diag) == errors;
+}
+
+static json_t *to_json(const struct gn_yaml *y)
+{
+	if (y->text) {
+		json_t *value = gn_yaml_is_null(y) ? json_null()
+				: y->quoted	   ? NULL
+						   : json_loads(y->text, JSON_DECODE_ANY, NULL);
+
+		return value ? value : json_string(y->text);
+	}
+	json_t *json = y->kind == GN_YAML_MAP ? json_object() : json_array();
+
+	GN_MODEL_EACH (child, y) {
+		if (y->kind == GN_YAML_MAP ? json_object_set_new(json, child->key, to_json(child))
+					   : json_array_append_new(json, to_json(child))) {
+			json_decref(json);
+			return NULL;
+		}
+	}
+	return json;
 }
 
 char *gn_compose_json(const struct gn_yaml *root)
 {
-	return gn_yaml_emit(root);
+	json_t *json = to_json(root);
+	char *text = json ? json_dumps(json, JSON_INDENT(2) | JSON_REAL_PRECISION(15)) : NULL;
+
+	json_decref(json);
+	return text;
 }

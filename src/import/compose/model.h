@@ -16,8 +16,8 @@
  *
  * In a service (`extends`, `env_file` and `label_file` are resolved and removed):
  *   command, entrypoint           lists of strings, which may be empty
- *   environment, build.args       maps of strings; null for a variable that has no value anywhere
- *   labels, annotations, sysctls  maps of strings
+ *   environment                   map of strings; null for a variable that has no value anywhere
+ *   build.args, labels, sysctls   maps of strings
  *   build                         {context: absolute path or URL, dockerfile: as written or "Dockerfile",
  * ...} depends_on                    {SERVICE: {condition, required, restart?}}, including implied
  * dependencies. With `required: false`, SERVICE may be missing from `services`. networks {NETWORK: map,
@@ -60,13 +60,13 @@ struct gn_compose_options {
 struct gn_compose_model {
 	struct gn_yaml *root;
 	const char *directory; /* absolute path of the project's directory, which contains the first file */
-	/* All variables of the process and of .env, as a map of strings. A secret or config with the key
-	 * `environment` takes its contents from here. */
+	/* A map with the values of the variables that secrets and configs name with `environment`. */
 	const struct gn_yaml *variables;
 };
 
 /* Return true if the @n bytes of @text are a Compose file and not a topology, a study or another format. */
 bool gn_is_compose(const char *text, size_t n);
+bool gn_is_compose_file(const char *text, size_t n, const char *path);
 
 /* Read a Compose project into the arena of @r. No other file and no variable of the process is read unless
  * r->limits->include is set. Return: false after reporting errors to r->diag. */
