@@ -37,10 +37,12 @@ struct gn_options {
 	bool no_open;					       /* --no-open */
 	struct gn_broker_options broker;		       /* --queue, --password-file, --ca-file */
 	const char **with;				       /* --with paths, NULL-terminated */
-	const char *cores;				       /* --cores; NULL for all CPUs */
-	bool live, no_live, fresh;			       /* --live, --no-live, --fresh */
-	const char *machine, *machines;			       /* --machine, --machines */
-	int verbosity;					       /* -1 with -q, 1 with -v, otherwise 0 */
+	const char **files, **profiles, **env_files; /* --file, --profile, --env-file; NULL-terminated */
+	const char *regions;			     /* --regions */
+	const char *cores;			     /* --cores; NULL for all CPUs */
+	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
+	const char *machine, *machines;		     /* --machine, --machines */
+	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
 };
 
 /*
@@ -72,25 +74,27 @@ struct gn_command_row {
 	gn_command *run;
 };
 
+#define GN_COMPOSE_OPTIONS "regions file profile env-file trust"
+
 /* The table of subcommands. Each row has the suffix of a cmd_*() function, which several commands may
  * share, followed by the fields of struct gn_command_row. The rows of a group must be adjacent. */
 /* clang-format off */
 #define GN_COMMANDS(ROW) \
 	ROW(run, RUN, "run", "TOPO", "build the network, run it in real time, and store the result", \
-	    "output seed set kernel shaper trust no-report view listen no-open", 1, 1) \
+	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper no-report view listen no-open", 1, 1) \
 	ROW(sim, RUN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
-	    "output seed set no-report fresh", 1, 1) \
+	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
 	    "output shaper machine machines queue password-file ca-file with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear]", "list or remove cached simulation results", "", 0, 1) \
 	ROW(validate, TOPOLOGY, "validate", "TOPO", "check a topology file and report all errors", \
-	    "seed set schema", 0, 1) \
+	    "seed set " GN_COMPOSE_OPTIONS " schema", 0, 1) \
 	ROW(plan, TOPOLOGY, "plan", "TOPO", "print the network and schedule that a topology describes", \
-	    "seed set kernel shaper", 1, 1) \
+	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
-	    "output delay unit one-way encoding", 1, 1) \
+	    "output delay unit one-way encoding set " GN_COMPOSE_OPTIONS, 1, 1) \
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
 	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
@@ -121,7 +125,7 @@ struct gn_command_row {
 	ROW(app, LIVE, "app", "NAME [ARGS] [KEY=VALUE...]", \
 	    "run a built-in server, client or load generator in a node", "", 1, 64) \
 	ROW(submit, REMOTE, "submit", "TOPO", "submit a run to a job queue and print its ID", \
-	    "seed set live shaper fresh with queue password-file ca-file", 1, 1) \
+	    "seed set regions live shaper fresh with queue password-file ca-file", 1, 1) \
 	ROW(status, REMOTE, "status", "ID...", "show the state of submitted runs", \
 	    "queue password-file ca-file", 1, 1 << 20) \
 	ROW(wait, REMOTE, "wait", "ID...", "wait until submitted runs have finished", \
@@ -204,10 +208,17 @@ int gn_options_load_proxy(const struct gn_options *o, struct gn_proxy_config *c,
 
 struct gn_topology;
 
-/* Load the topology @file and apply --set and --seed; for @live, see struct gn_load_options. Free the
+enum gn_purpose {
+	GN_LOAD_TO_CHECK,    /* for either kind of run */
+	GN_LOAD_TO_SIMULATE, /* Compose projects are refused */
+	GN_LOAD_TO_RUN,	     /* see gn_load_options.live */
+	GN_LOAD_TO_SUBMIT,   /* for a live run that nobody can interrupt */
+};
+
+/* Load the topology or Compose file @file, and apply the options that change it. Free the
  * result with gn_topology_free(). Return: 0; -ENOMEM; -EINVAL, with an empty message if the errors in the
  * file have been printed. */
-int gn_options_load(const struct gn_options *o, const char *file, bool live, struct gn_topology **ret,
-		    struct gn_err *err);
+int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
+		    struct gn_topology **ret, struct gn_err *err);
 
 #endif

@@ -2,9 +2,11 @@
 /* `gossipnet import`: convert a latency table or another tool's file to a topology file. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cmd/cmd.h"
 #include "import/import.h"
+#include "topo/load.h"
 #include "util/log.h"
 #include "util/save.h"
 
@@ -18,8 +20,47 @@ static int write_file(const char *path, const char *text, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
 
+static int write_topology(const struct gn_options *o, const char *text, struct gn_err *err)
+{
+	if (o->output && strcmp(o->output, "-") != 0)
+		return write_file(o->output, text, err);
+	fputs(text, stdout);
+	return 0;
+}
+
+static int import_compose(const struct gn_options *o, const char *file, struct gn_err *err)
+{
+	static const char head[] =
+		"# Imported from a Compose file, with the values of its variables and secrets.";
+	const struct gn_import_options *others = &o->import;
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+
+	if (others->delay || others->unit || others->one_way || others->encoding)
+		return gn_fail(err, -EINVAL,
+			       "--delay, --unit, --one-way and --encoding do not apply to a Compose file");
+	const int r = gn_options_load(o, file, GN_LOAD_TO_CHECK, &t, err);
+
+	if (r < 0)
+		return r;
+	const char *yaml = gn_topology_resolved(t);
+	GN_CLEANUP(gn_free_p) char *text = yaml ? gn_format("%s\n%s", head, yaml) : NULL;
+
+	return text ? write_topology(o, text, err) : gn_fail(err, -ENOMEM, "out of memory");
+}
+
 int cmd_import(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
+	const char *format;
+	struct stat st;
+
+	/* A pipe can be read only once. */
+	if (!stat(argv[1], &st) && S_ISREG(st.st_mode) &&
+	    gn_import_detect(argv[1], &format) == GN_FILE_COMPOSE)
+		return import_compose(o, argv[1], err);
+	if (o->n_sets || o->regions || *o->files || *o->profiles || *o->env_files)
+		return gn_fail(
+			err, -EINVAL,
+			"--set, --regions, --file, --profile and --env-file apply only to the import of a Compose file");
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 }, notes = { 0 };
 	GN_CLEANUP(gn_free_p) char *topology = NULL;
 	int r = gn_import_file(argv[1], &o->import, &topology, &errors, &notes);
@@ -30,8 +71,5 @@ int cmd_import(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 		return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
 	for (size_t i = 0; i < notes.n; i++)
 		gn_log(GN_LOG_WARNING, "%s: %s", argv[1], notes.lines[i]);
-	if (o->output && strcmp(o->output, "-") != 0)
-		return write_file(o->output, topology, err);
-	fputs(topology, stdout);
-	return 0;
+	return write_topology(o, topology, err);
 }

@@ -35,13 +35,17 @@ static int run_with_output(const struct gn_command_row *c, const struct gn_optio
 
 static int run_command(const struct gn_command_row *c, int argc, char **argv, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) const char **sets = calloc((size_t)argc + 1, sizeof(*sets));
-	GN_CLEANUP(gn_free_p) const char **with = calloc((size_t)argc + 1, sizeof(*with));
-	struct gn_options o = { .sets = sets, .with = with };
+	const size_t room = (size_t)argc + 1; /* for the values of one repeatable option */
+	GN_CLEANUP(gn_free_p) const char **lists = calloc(5 * room, sizeof(*lists));
 	int first = 0;
 
-	if (!sets || !with)
+	if (!lists)
 		return gn_fail(err, -ENOMEM, "out of memory");
+	struct gn_options o = { .sets = lists,
+				.with = lists + room,
+				.files = lists + 2 * room,
+				.profiles = lists + 3 * room,
+				.env_files = lists + 4 * room };
 	int r = gn_options_parse(c, argc, argv, &o, &first, err);
 
 	if (r > 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/units.h"
+#include "import/compose/translate/translate.h"
 #include "import/miminet/miminet.h"
 #include "import/tables/network_matrix.h"
 #include "topo/warnings/blocked_links.h"
@@ -46,13 +47,32 @@ static int parse_set(struct gn_options *o, const char *value, struct gn_err *err
 	return 0;
 }
 
+static int append(const char **list, const char *value)
+{
+	while (*list)
+		list++;
+	*list = value;
+	return 0;
+}
+
+static int parse_file(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
+{
+	return append(o->files, value);
+}
+
+static int parse_profile(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
+{
+	return append(o->profiles, value);
+}
+
+static int parse_env_file(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
+{
+	return append(o->env_files, value);
+}
+
 static int parse_with(struct gn_options *o, const char *value, struct gn_err *err)
 {
-	const char **end = o->with;
-
-	while (*end)
-		end++;
-	*end = value;
+	append(o->with, value);
 	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %s", value, strerror(errno)) : 0;
 }
 
@@ -104,6 +124,12 @@ static const struct option_row {
 	{ 0, "seed", "N", "use random seed N instead of the seed in the topology file", .parse = parse_seed },
 	{ 0, "set", "PATH=VALUE", "override a topology key, such as gossip.fanout=3; repeatable",
 	  .parse = parse_set },
+	{ 0, "regions", "A,B,...", "spread the nodes over these cities or cloud regions", TO(regions) },
+	{ 'f', "file", "FILE", "merge FILE into the Compose project; repeatable", .parse = parse_file },
+	{ 0, "profile", "NAME", "enable the Compose services of this profile; repeatable",
+	  .parse = parse_profile },
+	{ 0, "env-file", "FILE", "read the Compose variables from FILE instead of .env; repeatable",
+	  .parse = parse_env_file },
 	{ 0, "kernel", "WHICH", "kernel to run the network on: auto (default), host or uml", TO(kernel),
 	  .choices = { "auto", "host", "uml" } },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
@@ -303,8 +329,14 @@ int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, stru
 	return r;
 }
 
-int gn_options_load(const struct gn_options *o, const char *file, bool live, struct gn_topology **ret,
-		    struct gn_err *err)
+static bool translate(struct gn_yaml_reader *r, const char *text, size_t n, uint32_t source,
+		      struct gn_yaml **ret)
+{
+	return gn_miminet_translate(r, text, n, source, ret) || gn_compose_translate(r, text, n, source, ret);
+}
+
+int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
+		    struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	GN_CLEANUP(gn_free_p) char *path = NULL;
@@ -320,8 +352,11 @@ int gn_options_load(const struct gn_options *o, const char *file, bool live, str
 		.sets = o->sets,
 		.n_sets = o->n_sets,
 		.seed = o->has_seed ? &o->seed : NULL,
-		.translate = gn_miminet_translate,
-		.live = live,
+		.translate = translate,
+		.expand_compose = purpose == GN_LOAD_TO_SIMULATE ? NULL : gn_compose_expand,
+		.compose = { o->files, o->profiles, o->env_files, o->trust, purpose != GN_LOAD_TO_SUBMIT },
+		.regions = o->regions,
+		.live = purpose == GN_LOAD_TO_RUN || purpose == GN_LOAD_TO_SUBMIT,
 		.read_table = gn_network_matrix_read,
 	};
 

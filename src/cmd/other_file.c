@@ -38,6 +38,9 @@ int gn_fail_other_file(const char *path, enum gn_file_kind expected, struct gn_e
 	if (kind == GN_FILE_STUDY && !study)
 		return gn_fail(err, -EINVAL, "%s is a study, not %s; run it with gossipnet study %s", path,
 			       wanted, path);
+	if (kind == GN_FILE_COMPOSE && study)
+		return gn_fail(err, -EINVAL, "%s is a Compose file, not %s; run it with gossipnet run %s",
+			       path, wanted, path);
 	if (kind == GN_FILE_TOPOLOGY && study)
 		return gn_fail(err, -EINVAL, "%s is a topology, not %s; run it with gossipnet run %s", path,
 			       wanted, path);

@@ -52,7 +52,8 @@ static struct gn_topology *plan_live(const struct gn_topology *t, const char *fi
 int cmd_plan(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	int r = gn_options_load(o, argv[1], o->kernel || o->shaper, &t, err);
+	int r = gn_options_load(o, argv[1], o->kernel || o->shaper ? GN_LOAD_TO_RUN : GN_LOAD_TO_CHECK, &t,
+				err);
 
 	if (r < 0)
 		return r;

@@ -9,7 +9,7 @@ int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	const struct gn_view_options vo = { .listen = o->listen, .no_open = o->no_open };
-	int status = -1, r = gn_options_load(o, argv[1], true, &t, err);
+	int status = -1, r = gn_options_load(o, argv[1], GN_LOAD_TO_RUN, &t, err);
 	struct gn_live_options lo = { .topology = t,
 				      .output = o->output,
 				      .kernel = o->kernel,

@@ -11,7 +11,7 @@ int cmd_submit(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 	struct gn_id id;
 	int r = gn_broker_new(&o->broker, &broker, err);
 
-	r = r ? r : gn_options_load(o, argv[1], o->live, &t, err);
+	r = r ? r : gn_options_load(o, argv[1], o->live ? GN_LOAD_TO_SUBMIT : GN_LOAD_TO_SIMULATE, &t, err);
 	const struct gn_queued_run s = {
 		.topology = t, .with = o->with, .live = o->live, .shaper = o->shaper, .fresh = o->fresh
 	};

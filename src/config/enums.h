@@ -45,7 +45,7 @@ enum gn_graph {
 /* The restart policy for a node's program that exits on its own. */
 enum gn_restart { GN_RESTART_NEVER, GN_RESTART_ON_FAILURE, GN_RESTART_ALWAYS };
 
-enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE };
+enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE, GN_UNTIL_EXITED };
 
 /*
  * The result that a scheduled shell command must have to pass: success, failure, either, or a given

@@ -19,7 +19,7 @@
 	 GRAPH(BARABASI_ALBERT) | GRAPH(WATTS_STROGATZ))
 
 static const char *const kinds[] = { GN_KINDS(GN_KIND_WORD) NULL };
-static const char *const untils[] = { "duration", "informed", "done", NULL };
+static const char *const untils[] = { "duration", "informed", "done", "exited", NULL };
 static const char *const metrics[] = { "hops", "delay", NULL };
 static const char *const lans[] = { "direct", "ethernet", NULL };
 static const char *const routings[] = { "static", "manual", "ospf", NULL };
@@ -370,7 +370,7 @@ static const struct gn_key node_keys[] = {
 	{ "expect", "required state of the program at the end of the run; any: it may exit or crash; no failure: it may "
 	  "run on or exit with status 0", GN_TYPE_CHOICE, FIELD(gn_raw_node, expect), .choices = expectations, .value = "running", .support = &live_only },
 	{ "cpu", "CPU limit of the node's processes as a percentage of one CPU, applied when the run starts", GN_TYPE_PERCENT,
-	  FIELD(gn_raw_node, cpu), .min = 10000, .max = 1000000, .synonyms = "cpus", .support = &no_resources },
+	  FIELD(gn_raw_node, cpu), .min = 10000, .max = 1024 * 1000000, .synonyms = "cpus", .support = &no_resources },
 	{ "memory", "memory limit of the node's processes, applied when the run starts; exceeding it kills them",
 	  GN_TYPE_SIZE, FIELD(gn_raw_node, memory), .min = 64 * 1024, .max = UINT64_C(1) << 40, .synonyms = "mem_limit",
 	  .support = &no_resources },
@@ -772,7 +772,8 @@ static const struct gn_key topology_keys[] = {
 	{ "duration", "maximum duration of the run", GN_TYPE_DURATION, FIELD(gn_raw_topology, duration), .min = GN_MSEC,
 	  .max = TIME_MAX, .value = "10s", .synonyms = "time timeout" },
 	{ "until", "when the run ends; duration: after the full duration; informed: when every event has reached every "
-	  "running node; done: when the schedule is complete (the default with commands and neither gossip nor duration)",
+	  "running node; done: when the schedule is complete (the default with commands and neither gossip nor duration); "
+	  "exited: when also all programs have exited, or at Ctrl-C",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, until), .choices = untils, .value = "duration" },
 	{ "log", "what to record; arrivals: every arrival of an event; calls: also every gossip exchange; first: only "
 	  "first arrivals; coverage: only the coverage curve of each event (simulator only)", GN_TYPE_CHOICE,
@@ -786,6 +787,8 @@ static const struct gn_key topology_keys[] = {
 	  GN_TYPE_STRING_MAP, FIELD(gn_raw_topology, port_names), .support = &no_usage },
 	{ "include", "files to merge into this one, relative to it; values in this file take precedence", GN_TYPE_FILES,
 	  FIELD(gn_raw_topology, include) },
+	{ "compose", "Compose project whose services become nodes: a file, a list of files, or a map with files, profiles "
+	  "and env_file", GN_TYPE_TREE, FIELD(gn_raw_topology, compose), .synonyms = "services", .support = &live_program },
 	{ "nodes", "the hosts, switches, routers and hubs of the network", GN_TYPE_MAPS, FIELD(gn_raw_topology, nodes),
 	  .inner = &node_schema, .synonyms = "hosts switches routers servers groups datacenters datacentres" },
 	{ "regions", "cities or cloud regions that hold the nodes, as a list of names or a map with names, matrix, within "

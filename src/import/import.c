@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "import/compose/model.h"
 #include "import/map.h"
 #include "import/miminet/miminet.h"
 #include "import/tables/table.h"
@@ -288,6 +289,10 @@ enum gn_file_kind gn_import_detect(const char *file, const char **ret_name)
 	if (!read_file(file, &text, &n) && gn_map_decode(&m, text, n, &decoded, &length)) {
 		format = by_content(decoded);
 		kind = is_study(decoded) ? GN_FILE_STUDY : is_topology(decoded) ? GN_FILE_TOPOLOGY : kind;
+		if (gn_is_compose(decoded, length)) {
+			kind = GN_FILE_COMPOSE;
+			format = NULL;
+		}
 		if (extension == &table && !format && !kind)
 			format = &table;
 	}

@@ -36,7 +36,7 @@ int gn_import_file(const char *file, const struct gn_import_options *o, char **r
 		   struct gn_diag_lines *errors, struct gn_diag_lines *warnings);
 
 /* The detected type of an input file. GN_FILE_FOREIGN is another tool's format that can be imported. */
-enum gn_file_kind { GN_FILE_UNKNOWN, GN_FILE_TOPOLOGY, GN_FILE_STUDY, GN_FILE_FOREIGN };
+enum gn_file_kind { GN_FILE_UNKNOWN, GN_FILE_TOPOLOGY, GN_FILE_STUDY, GN_FILE_COMPOSE, GN_FILE_FOREIGN };
 
 /* Detect the type of @file; an unreadable file is GN_FILE_UNKNOWN. *@ret_name receives the name of an
  * importable format, such as "GML", or NULL. */

@@ -98,19 +98,12 @@ static int reap(struct emulation *e, struct gn_err *err)
 	return r < 0 ? r : gn_collector_forget(&e->collector, now, err);
 }
 
-static void interrupt(struct emulation *e)
-{
-	if (!e->interrupted)
-		e->interrupted_at = gn_now();
-	e->interrupted = true;
-}
-
 static void on_signal(struct gn_descriptor *d)
 {
 	struct emulation *e = d->context;
 
 	if (gn_signals_read(&e->signals) != GN_SIGNALS_NO_REQUEST)
-		interrupt(e);
+		gn_emulation_interrupt(e);
 }
 
 /* Run the event loop during long waits, so that the user can interrupt them. */
@@ -127,7 +120,7 @@ static void on_extra(struct gn_descriptor *d)
 	struct emulation *e = d->context;
 
 	if (e->o->on_extra(e->o->context))
-		interrupt(e);
+		gn_emulation_interrupt(e);
 }
 
 static int open_loop(struct emulation *e, struct gn_err *err)

@@ -3,7 +3,8 @@
 #include "live/emulation.h"
 #include "live/faults/programs.h"
 
-#define SETTLE_TIMEOUT (2 * GN_SEC) /* wait for the links to empty after the schedule, plus their delay */
+#define SETTLE_TIMEOUT	(2 * GN_SEC) /* wait for the links to empty after the schedule, plus their delay */
+#define REPEAT_INTERVAL GN_SEC
 
 /* Return whether a program that must be informed has not started yet. */
 static bool has_pending_programs(const struct emulation *e)
@@ -24,7 +25,7 @@ static bool has_running_programs(const struct emulation *e)
 	for (uint32_t node = 0; node < e->t->n_nodes; node++) {
 		const struct gn_program *program = e->t->nodes[node].program;
 
-		if (program && program->expect == GN_EXPECT_EXIT_0 &&
+		if (program && (e->t->stays_up || program->expect == GN_EXPECT_EXIT_0) &&
 		    !gn_nodes_lacks_process(&e->nodes, node))
 			return true;
 	}
@@ -72,10 +73,24 @@ static bool is_done(struct emulation *e)
 	return were_empty && e->links_empty;
 }
 
+/* With `until: exited`, an interrupt of the running network is its regular end. A further one counts only
+ * after a while, because timeout(1) and sudo(8) can deliver one signal twice. */
+void gn_emulation_interrupt(struct emulation *e)
+{
+	if (e->t->stays_up && e->start && !e->asked_to_end)
+		e->asked_to_end = gn_now();
+	if (e->interrupted || (e->asked_to_end && gn_now() < e->asked_to_end + REPEAT_INTERVAL))
+		return;
+	e->interrupted_at = gn_now();
+	e->interrupted = true;
+}
+
 bool gn_emulation_is_over(struct emulation *e, enum gn_ending *ret)
 {
 	if (e->interrupted)
 		*ret = GN_ENDED_INTERRUPT;
+	else if (e->asked_to_end)
+		*ret = GN_ENDED_DONE;
 	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) &&
 		 !has_pending_programs(e) && (!e->t->n_commands || gn_live_commands_are_done(e->commands)))
 		*ret = GN_ENDED_INFORMED;

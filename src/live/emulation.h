@@ -49,7 +49,8 @@ struct emulation {
 	const char *lost_node; /* name of one of the lost nodes */
 	bool failed;	       /* a daemon died, or a program did not end as its `expect` key requires */
 	gn_time interrupted_at;
-	gn_dur grace_period; /* how long after an interrupt the current wait may last */
+	gn_time asked_to_end; /* when the user ended a run with `until: exited`; 0 until then */
+	gn_dur grace_period;  /* how long after an interrupt the current wait may last */
 	struct gn_cancel_check cancel;
 	bool settled; /* all datagrams in flight at the end have arrived */
 	/* when gn_emulate() began, the network was built, and all nodes were ready */
@@ -67,6 +68,9 @@ int gn_emulation_open_result(struct emulation *e, struct gn_err *err);
 
 /* Complete the result database run.db with the final rows and the fidelity verdict of the run. */
 int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, struct gn_err *err);
+
+/* Handle a signal by which the user asks to end the run. */
+void gn_emulation_interrupt(struct emulation *e);
 
 /* Return whether the live run should end now, and if so store the reason in @ret. Call this function once
  * per timer tick of the main loop. */

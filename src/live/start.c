@@ -51,6 +51,16 @@ void gn_run_database(struct gn_run *r)
 	struct gn_err err;
 
 	r->has_database = true;
+	if (r->topology->stays_up) {
+		GN_CLEANUP(gn_free_p)
+		char *text =
+			gn_format("running until all programs exit or you press Ctrl-C; their output is in "
+				  "%s/nodes/*/output",
+				  r->dir.shown);
+
+		if (text)
+			gn_run_log(r, GN_LOG_INFO, text);
+	}
 	if (gn_result_dir_set_latest(&r->dir, &err) < 0)
 		gn_log(GN_LOG_WARNING, "%s", err.text);
 	if (r->notify) {

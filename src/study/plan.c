@@ -5,6 +5,7 @@
 #include <string.h>
 #include <stdio.h>
 
+#include "import/compose/translate/translate.h"
 #include "import/tables/network_matrix.h"
 #include "study/planning.h"
 
@@ -75,6 +76,8 @@ int gn_study_plan_load(const struct gn_load_options *o, struct gn_study_plan **r
 		return -ENOMEM;
 	p->p.load.sets_once = true;
 	p->p.load.read_table = gn_network_matrix_read;
+	p->p.load.translate = gn_compose_translate;
+	p->p.load.expand_compose = gn_compose_expand;
 	p->p.topologies = GN_HASH_START;
 	p->diag = &diag;
 	int r = build_plan(p, o->file, diags);

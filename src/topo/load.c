@@ -43,9 +43,21 @@ static void put_scalar(struct gn_yaml_reader *r, struct gn_yaml *root, const cha
 		gn_yaml_put(root, y);
 }
 
-static void apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o)
+bool gn_override_has_key(const char *assignment, const char *keys)
+{
+	char key[32];
+
+	snprintf(key, sizeof(key), "%.*s", (int)strcspn(assignment, ".="), assignment);
+	return *key && gn_has_word(keys, key);
+}
+
+/* Apply the overrides of the keys on which the translation of a Compose project depends, or the others. */
+static void apply_sets(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o,
+		       bool early)
 {
 	for (size_t i = 0; i < o->n_sets; i++) {
+		if (early != gn_override_has_key(o->sets[i], "compose regions"))
+			continue;
 		GN_CLEANUP(gn_free_p) char *what = gn_format("--set %s", o->sets[i]);
 
 		if (what)
@@ -53,6 +65,48 @@ static void apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const 
 		else
 			r->diag->no_memory = true;
 	}
+}
+
+/* Replace the names of the topology's regions, and keep its other settings for them. */
+static void apply_regions(struct gn_yaml_reader *r, struct gn_yaml *root, const char *names)
+{
+	const struct gn_yaml *old = gn_yaml_get(root, "regions");
+	GN_CLEANUP(gn_free_p)
+	char *set = gn_format("regions%s=[%s]", old && old->kind == GN_YAML_MAP ? ".names" : "", names);
+
+	if (!gn_diag_oom(r->diag, set))
+		gn_yaml_set(r, root, set, gn_diag_add_source(r->diag, "--regions"));
+}
+
+static void expand_compose(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o)
+{
+	const struct gn_compose_choice *c = &o->compose;
+	const struct gn_yaml *key = gn_yaml_get(root, "compose");
+
+	if (key && o->expand_compose)
+		o->expand_compose(r, root, o);
+	else if (key)
+		gn_diag_error(
+			r->diag, key->key_loc,
+			"the services of a Compose file can be neither simulated nor graded; use gossipnet run");
+	else if ((c->files && *c->files) || (c->profiles && *c->profiles) || (c->env_files && *c->env_files))
+		gn_diag_error(
+			r->diag, root->loc,
+			"--file, --profile and --env-file need a Compose file or a topology with the key \"compose\"");
+}
+
+/* Return: false if the tree is incomplete because of an error in a Compose project. */
+static bool apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o)
+{
+	apply_sets(r, root, o, true);
+	if (o->regions)
+		apply_regions(r, root, o->regions);
+	const size_t errors = gn_diag_count(r->diag);
+
+	expand_compose(r, root, o);
+	if (r->diag->no_memory || gn_diag_count(r->diag) > errors)
+		return false;
+	apply_sets(r, root, o, false);
 	if (o->seed) {
 		char text[24];
 
@@ -60,6 +114,7 @@ static void apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const 
 		put_scalar(r, root, "seed", text,
 			   (struct gn_location){ .source = gn_diag_add_source(r->diag, "--seed") });
 	}
+	return true;
 }
 
 void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1])
@@ -307,7 +362,10 @@ static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const stru
 
 	if (!raw)
 		return -ENOMEM;
-	apply_options(r, p->tree, o);
+	if (!apply_options(r, p->tree, o)) {
+		gn_arena_done(&scratch);
+		return 0;
+	}
 	gn_name_of_file(o->file, name);
 	if (!gn_yaml_get(p->tree, "name"))
 		put_scalar(r, p->tree, "name", o->name ? o->name : name, p->tree->loc);

@@ -18,6 +18,18 @@ struct gn_names;
 typedef struct gn_yaml *gn_table_reader(struct gn_yaml_reader *r, const struct gn_yaml *named,
 					const struct gn_names *names, bool of_regions);
 
+struct gn_load_options;
+/* Callback that replaces the key `compose` of the topology @tree by the services of that project. */
+typedef void gn_compose_expander(struct gn_yaml_reader *r, struct gn_yaml *tree,
+				 const struct gn_load_options *o);
+
+/* What the command line adds to the key `compose`. The lists may be NULL. */
+struct gn_compose_choice {
+	gn_strv files, profiles, env_files;
+	bool trust;    /* see struct gn_compose_options */
+	bool stays_up; /* a project without an experiment runs until its services exit */
+};
+
 struct gn_load_options {
 	const char *file;	 /* path of the topology file; "-" does not mean standard input */
 	const char *within;	 /* key of the map that holds the topology; NULL for the whole file */
@@ -50,6 +62,10 @@ struct gn_load_options {
 	 */
 	const char *(*profile_dir)(size_t i, char *buf, size_t size);
 	gn_translator *translate; /* converter for other formats, tried first on each file; may be NULL */
+
+	gn_compose_expander *expand_compose; /* NULL refuses the key `compose` */
+	struct gn_compose_choice compose;
+	const char *regions; /* value of --regions: names separated by commas, or NULL */
 };
 
 /**

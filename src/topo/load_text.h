@@ -15,6 +15,9 @@ int gn_topology_load_text(const struct gn_load_options *o, const char *text, siz
 			  const struct gn_limits *limits, struct gn_topology **ret,
 			  struct gn_diag_lines *errors);
 
+/* Return whether the path of the override @assignment starts with one of the space-separated @keys. */
+bool gn_override_has_key(const char *assignment, const char *keys);
+
 /* Derive a topology name from a path: strip the directory and the .yaml suffix, and replace the characters
  * that are not allowed in a name. */
 void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1]);

@@ -128,6 +128,7 @@ static void print_header(const struct gn_topology *t, FILE *f)
 	fprintf(f, "links %u, lans %u, routes %u\n", t->n_links, t->n_lans, routes);
 	fprintf(f, "seed %" PRIu64 ", duration %s%s, log %s\n", t->seed, duration_text(t->duration, text),
 		t->until_informed ? ", until informed"
+		: t->stays_up	  ? ", until exited"
 		: t->until_done	  ? ", until done"
 				  : "",
 		gn_log_name(t->log));

@@ -211,6 +211,8 @@ struct gn_action {
 	enum gn_action_what what;
 	uint32_t fault; /* ID of the fault that the action starts or, with .ends, ends; see active_faults.h */
 	bool ends;
+	bool optional; /* the limit of a container, which runs without it if there are no cgroups, as in
+			  Docker */
 	/* The position of the action's entry in the schedule, from 1; 1 for a manual action; 0 for the limits
 	 * and delayed starts under `nodes:`. */
 	uint32_t entry;
@@ -343,6 +345,7 @@ struct gn_topology {
 	gn_dur duration;
 	bool until_informed; /* end when every event has reached every member */
 	bool until_done;     /* end when the schedule is complete */
+	bool stays_up;	     /* with until_done: also wait for all programs, unless the user ends the run */
 	bool until_exited;   /* end when the schedule is complete and all programs have exited */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */

@@ -107,7 +107,9 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 
 	if (r < 0)
 		return r;
-	if (kind == GN_FAULT_CPU || kind == GN_FAULT_MEMORY)
+	if (gn_cgroups_skips(c->o.cgroups, a))
+		row->note = "no effect: this user cannot create cgroups";
+	else if (kind == GN_FAULT_CPU || kind == GN_FAULT_MEMORY)
 		return limit(c, kind, node, err);
 	if (a->what == GN_ACTION_RESET_CONNECTIONS)
 		return reset_connections(c, a, node, row, err);

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "util/log.h"
 #include "util/sysctl.h"
 #include "util/time.h"
 #include "util/util.h"
@@ -36,7 +37,8 @@ static const struct kind {
 };
 
 struct hierarchy {
-	char *base; /* the run's directory in this hierarchy; NULL if it is not mounted */
+	struct gn_err failure; /* why optional limits are skipped, or empty */
+	char *base;	       /* the run's directory in this hierarchy; NULL if it is not mounted */
 	int version;
 	bool ready;
 };
@@ -329,17 +331,27 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 	return 0;
 }
 
+static enum gn_cgroup_kind kind_of(const struct gn_action *a)
+{
+	return a->what == GN_ACTION_CPU ? GN_CGROUP_CPU : GN_CGROUP_MEMORY;
+}
+
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err)
 {
-	int r = 0;
+	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++) {
+		if ((a->what != GN_ACTION_CPU && a->what != GN_ACTION_MEMORY) || gn_cgroups_skips(c, a))
+			continue;
+		const int r = prepare(c, kind_of(a), a->optional ? &c->of[kind_of(a)].failure : err);
 
-	for (uint32_t i = 0; r == 0 && i < t->n_actions; i++) {
-		if (t->actions[i].what == GN_ACTION_CPU)
-			r = prepare(c, GN_CGROUP_CPU, err);
-		else if (t->actions[i].what == GN_ACTION_MEMORY)
-			r = prepare(c, GN_CGROUP_MEMORY, err);
+		if (r < 0 && !a->optional)
+			return r;
 	}
-	return r;
+	return 0;
+}
+
+bool gn_cgroups_skips(const struct gn_cgroups *c, const struct gn_action *a)
+{
+	return a->optional && *c->of[kind_of(a)].failure.text;
 }
 
 /* Wait for the cleanup process, which may have been killed or stopped from outside. */
@@ -372,6 +384,10 @@ int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err)
 
 	if (r == 0)
 		r = gn_cgroups_prepare_for(probe, t, err);
+	for (int k = 0; r == 0 && k < GN_CGROUP_KINDS; k++)
+		if (*probe->of[k].failure.text)
+			gn_log(GN_LOG_WARNING, "the containers run without their %s limits: %s",
+			       kinds[k].controller, probe->of[k].failure.text);
 	gn_cgroups_free(probe);
 	return r;
 }

@@ -23,7 +23,10 @@ struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c);
  * 0, or a negative errno with the reason in @err if the system does not allow it. */
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err);
 
-/* Like gn_cgroups_prepare_for(), but remove the cgroups again. */
+/* Return whether @a is an optional limit that the system does not allow. */
+bool gn_cgroups_skips(const struct gn_cgroups *c, const struct gn_action *a);
+
+/* Like gn_cgroups_prepare_for(), but warn about skipped limits and remove the cgroups again. */
 int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err);
 
 /**

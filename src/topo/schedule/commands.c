@@ -4,8 +4,9 @@
 
 #include "topo/clients/client.h"
 
-#define TIMEOUT	      (60 * GN_SEC)   /* default of the key timeout */
-#define DONE_DURATION (3600 * GN_SEC) /* default duration with `until: done` */
+#define TIMEOUT		(60 * GN_SEC)		 /* default of the key timeout */
+#define DONE_DURATION	(3600 * GN_SEC)		 /* default duration with `until: done` */
+#define EXITED_DURATION (7 * 24 * 3600 * GN_SEC) /* default duration with `until: exited` */
 
 /* ---- end of the run ---- */
 
@@ -28,6 +29,10 @@ void gn_planning_until(struct gn_planning *p)
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
 	p->t.duration = p->t.until_done && !raw->duration.at ? DONE_DURATION : raw->duration.number;
+	p->t.stays_up = raw->until.number == GN_UNTIL_EXITED;
+	p->t.until_done |= p->t.stays_up;
+	if (p->t.stays_up && !raw->duration.at)
+		p->t.duration = EXITED_DURATION;
 }
 
 void gn_schedule_extend(struct gn_schedule *s, gn_time at)

@@ -570,6 +570,7 @@ static int plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const 
 		return 0;
 	uint32_t *targets = gn_arena_alloc(&s->p->arena, (count + 1) * sizeof(*targets));
 	const struct gn_action a = { .what = what,
+				     .optional = n->image.at || n->build.at,
 				     .targets = targets,
 				     .n_targets = count,
 				     .value = f->number,

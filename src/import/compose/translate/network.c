@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: MIT */
+/* Translates networks, the names that services have on them, and published ports. */
+#include <string.h>
+
+#include "import/compose/translate/internal.h"
+
+#define MTU_OPTION     "com.docker.network.driver.mtu"
+#define DEFAULT_BRIDGE "docker0" /* the network of the services with `network_mode: bridge` */
+
+static void add_copy(struct gn_translation *t, struct gn_yaml *map, const char *key, const struct gn_yaml *y)
+{
+	if (y && y->kind == GN_YAML_SCALAR && *y->text)
+		gn_tree_add(t, map, key, y->text, y);
+}
+
+static void put_network(struct gn_translation *t, const struct gn_yaml *in, struct gn_yaml *out)
+{
+	GN_EACH (pool, gn_tree_get(in, "ipam.config")) {
+		add_copy(t, out, "subnet", gn_tree_get(pool, "subnet"));
+		add_copy(t, out, "gateway", gn_tree_get(pool, "gateway"));
+		add_copy(t, out, "ip_range", gn_tree_get(pool, "ip_range"));
+		GN_EACH (y, gn_tree_get(pool, "aux_addresses"))
+			add_copy(t, out, "reserved", y);
+	}
+	gn_tree_put(t, out, "ipv6", gn_tree_copy(t, gn_tree_get(in, "enable_ipv6")));
+	gn_tree_put(t, out, "internal", gn_tree_copy(t, gn_tree_get(in, "internal")));
+	GN_EACH (y, gn_tree_get(in, "driver_opts")) {
+		if (y->key && !strcmp(y->key, MTU_OPTION))
+			gn_tree_put(t, out, "mtu", gn_tree_copy(t, y));
+		else
+			gn_compose_warn(
+				t, y->key_loc,
+				"the key \"driver_opts\" of a network is ignored, except for " MTU_OPTION);
+	}
+}
+
+void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology)
+{
+	GN_EACH (y, gn_tree_get(t->model.root, "networks"))
+		put_network(t, y,
+			    gn_tree_attach(gn_tree_open(t, topology, "networks", GN_YAML_MAP, y), y->key,
+					   gn_tree_new(t, GN_YAML_MAP, y)));
+	for (const struct gn_compose_service *s = t->services; s < t->services + t->n_services; s++) {
+		const struct gn_yaml *mode = gn_tree_get(s->in, "network_mode");
+
+		if (mode)
+			gn_tree_open(t, topology,
+				     strcmp(mode->text, "none") ? "networks." DEFAULT_BRIDGE : "networks",
+				     GN_YAML_MAP, mode);
+	}
+}
+
+static void put_mode(struct gn_translation *t, struct gn_compose_service *s, const struct gn_yaml *mode)
+{
+	if (gn_has_word("bridge default", mode->text))
+		gn_tree_add(t, s->out, "networks", DEFAULT_BRIDGE, mode);
+	else if (!strcmp(mode->text, "none"))
+		gn_tree_open(t, s->out, "networks", GN_YAML_LIST, mode);
+	else if (!strcmp(mode->text, "host"))
+		gn_diag_error(t->reader->diag, mode->loc,
+			      "\"network_mode: host\" is not supported, because the service would bypass the "
+			      "emulated network; remove the key, and publish its ports with \"ports\"");
+	else
+		gn_diag_error(t->reader->diag, mode->loc,
+			      "\"network_mode: %s\" is not supported, because every service has its own "
+			      "network stack; remove the key, and address other services by name",
+			      mode->text);
+}
+
+static void put_attachments(struct gn_translation *t, struct gn_compose_service *s)
+{
+	const struct gn_yaml *all = gn_tree_get(s->in, "networks"), *mac = gn_tree_get(s->in, "mac_address");
+
+	if (all && all->n == 1 && !strcmp(all->first->key, "default") && !all->first->first && !mac)
+		return;
+	GN_EACH (y, all) {
+		struct gn_yaml *out = gn_tree_attach(gn_tree_open(t, s->out, "networks", GN_YAML_MAP, all),
+						     y->key, gn_tree_new(t, GN_YAML_MAP, y));
+		const struct gn_yaml *own_mac = gn_tree_get(y, "mac_address");
+
+		add_copy(t, out, "address", gn_tree_get(y, "ipv4_address"));
+		add_copy(t, out, "address", gn_tree_get(y, "ipv6_address"));
+		GN_EACH (alias, gn_tree_get(y, "aliases"))
+			add_copy(t, out, "aliases", alias);
+		gn_tree_put(t, out, "priority", gn_tree_copy(t, gn_tree_get(y, "priority")));
+		gn_tree_put(t, out, "mac", gn_tree_copy(t, own_mac ? own_mac : y == all->first ? mac : NULL));
+	}
+}
+
+static void add_alias(struct gn_translation *t, struct gn_compose_service *s, const char *name,
+		      const struct gn_yaml *from)
+{
+	if (s->replicas && strcmp(name, s->node) != 0)
+		gn_tree_add(t, s->out, "aliases", name, from);
+}
+
+static void put_names(struct gn_translation *t, struct gn_compose_service *s)
+{
+	const struct gn_yaml *container = gn_tree_get(s->in, "container_name");
+	const struct gn_yaml *host = gn_tree_get(s->in, "hostname"),
+			     *domain = gn_tree_get(s->in, "domainname");
+
+	add_alias(t, s, s->in->key, s->out);
+	if (container)
+		add_alias(t, s, container->text, container);
+	else
+		add_alias(t, s,
+			  gn_tree_format(t, "%s-%s-%s", t->project, s->in->key, s->is_group ? "$INDEX" : "1"),
+			  s->out);
+	if (host && *host->text)
+		gn_tree_put(t, s->out, "hostname", gn_tree_copy(t, host));
+	if (domain && *domain->text)
+		gn_tree_put(t, s->out, "domainname", gn_tree_copy(t, domain));
+	GN_EACH (y, gn_tree_get(s->in, "links")) {
+		const size_t n = strcspn(y->text, ":");
+		struct gn_compose_service *other = gn_compose_find(t, y->text, n);
+
+		if (other && y->text[n])
+			add_alias(t, other, y->text + n + 1, y);
+	}
+}
+
+static void put_hosts(struct gn_translation *t, struct gn_compose_service *s)
+{
+	GN_EACH (y, gn_tree_get(s->in, "extra_hosts")) {
+		const size_t n = strcspn(y->text, "=");
+		const char *name = gn_tree_format(t, "%.*s", (int)n, y->text),
+			   *address = y->text + n + !!y->text[n];
+
+		if (!strcmp(address, "host-gateway")) {
+			gn_compose_warn(
+				t, y->loc,
+				"the address \"host-gateway\" is ignored: services cannot reach this machine");
+			continue;
+		}
+		struct gn_yaml *hosts = gn_tree_open(t, s->out, "hosts", GN_YAML_MAP, y);
+		struct gn_yaml *list = gn_tree_child(hosts, name);
+
+		gn_tree_attach(list ? list : gn_tree_attach(hosts, name, gn_tree_new(t, GN_YAML_LIST, y)),
+			       NULL, gn_tree_scalar(t, address, y));
+	}
+}
+
+static void put_ports(struct gn_translation *t, struct gn_compose_service *s)
+{
+	GN_EACH (y, gn_tree_get(s->in, "ports")) {
+		const char *published = gn_tree_text(y, "published"), *protocol = gn_tree_text(y, "protocol");
+		const bool is_fixed = *published && strcmp(published, "0") != 0;
+		const bool is_tcp = !*protocol || !strcasecmp(protocol, "tcp");
+
+		if (!is_tcp && strcasecmp(protocol, "udp") != 0)
+			gn_compose_warn(t, y->loc,
+					"the port is not published: the protocol must be TCP or UDP");
+		else
+			gn_tree_add(t, s->out, "ports",
+				    gn_tree_format(t, "%s%s%s%s", is_fixed ? published : "",
+						   is_fixed ? ":" : "", gn_tree_text(y, "target"),
+						   is_tcp ? "" : "/udp"),
+				    y);
+	}
+}
+
+void gn_compose_put_network(struct gn_translation *t, struct gn_compose_service *s)
+{
+	const struct gn_yaml *mode = gn_tree_get(s->in, "network_mode");
+
+	if (mode)
+		put_mode(t, s, mode);
+	else
+		put_attachments(t, s);
+	put_names(t, s);
+	put_hosts(t, s);
+	put_ports(t, s);
+}

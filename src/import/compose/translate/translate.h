@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Translates Compose projects into the YAML tree of a topology. The nodes of that tree keep the locations of
+ * the Compose file, so the errors of planning point there. A Compose file is first read as a topology that
+ * has only the key `compose`, so that both ways to name a project share all further steps.
+ */
+#ifndef GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
+#define GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
+
+#include "topo/load.h"
+
+/* Recognize a Compose file; a callback for gn_load_options.translate. */
+gn_translator gn_compose_translate;
+
+/* Replace the key `compose` by the project's services; a callback for gn_load_options.expand_compose. */
+gn_compose_expander gn_compose_expand;
+
+#endif
