@@ -18,22 +18,26 @@ enum { ENTRIES_MAX = 1000, ENTRY_LIMIT_DIVISOR = 4 };
 /* The files of a cache entry. run.db is required, and report.html can be regenerated from it. */
 static const char *const files[] = { "run.db", GN_CAPTURE_FILE, "report.html" };
 
-int gn_cache_limit(uint64_t *ret, struct gn_err *err)
+int gn_cache_parse_limit(const char *variable, uint64_t fallback, uint64_t *ret, struct gn_err *err)
 {
-	const char *given = getenv("GOSSIPNET_CACHE_SIZE"), *unit;
+	const char *given = getenv(variable), *unit;
 
-	*ret = UINT64_C(1) << 30;
+	*ret = fallback;
 	if (!given || !*given || gn_parse_u64(given, ret) ||
 	    gn_unit_parse(GN_QUANTITY_SIZE, given, ret, &unit) == GN_UNIT_OK)
 		return 0;
-	return gn_fail(err, -EINVAL,
-		       "GOSSIPNET_CACHE_SIZE=%s: expected a size such as 500m, or 0 to disable the cache",
-		       given);
+	return gn_fail(err, -EINVAL, "%s=%s: expected a size such as 500m", variable, given);
 }
 
-/* Return the cache directory, which the caller frees. Return NULL if there is none or if it belongs to
- * another user, since sudo may leave $HOME unchanged. */
-static char *cache_dir(void)
+int gn_cache_limit(uint64_t *ret, struct gn_err *err)
+{
+	struct gn_err why;
+	const int r = gn_cache_parse_limit("GOSSIPNET_CACHE_SIZE", UINT64_C(1) << 30, ret, &why);
+
+	return r ? gn_fail(err, r, "%s, or 0 to disable the cache", why.text) : 0;
+}
+
+char *gn_cache_dir(void)
 {
 	const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
 	const char *base = xdg && *xdg == '/' ? xdg : home;
@@ -77,7 +81,7 @@ static int compare_use(const void *pa, const void *pb)
 }
 
 /* Incomplete entries are listed too, because the process that created them may have been killed. */
-static int add_entry(struct gn_cache *c, const char *name)
+static int add_entry(struct gn_cache *c, const char *name, uint64_t (*size_of)(const char *path))
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", c->dir, name);
 	struct stat st;
@@ -89,7 +93,7 @@ static int add_entry(struct gn_cache *c, const char *name)
 	struct gn_cache_entry *e = &c->entries[c->n++];
 
 	e->used = (gn_time)st.st_mtim.tv_sec * GN_SEC + (gn_time)st.st_mtim.tv_nsec;
-	c->bytes += e->bytes = bytes_in(path);
+	c->bytes += e->bytes = size_of(path);
 	e->path = gn_steal_ptr(&path);
 	return 0;
 }
@@ -100,16 +104,22 @@ int gn_cache_list(struct gn_cache *ret, struct gn_err *err)
 
 	if (r)
 		return r;
-	ret->dir = cache_dir();
+	ret->dir = gn_cache_dir();
 	if (!ret->dir)
 		return gn_fail(err, -ENOENT,
 			       "no usable cache directory; set XDG_CACHE_HOME to a directory that you own");
+	return gn_cache_scan(ret, bytes_in, err);
+}
+
+int gn_cache_scan(struct gn_cache *ret, uint64_t (*size_of)(const char *path), struct gn_err *err)
+{
 	DIR *d = opendir(ret->dir);
+	int r = 0;
 
 	if (!d)
 		return errno == ENOENT ? 0 : gn_fail(err, -errno, "cannot open %s: %m", ret->dir);
 	for (const struct dirent *e; !r && (e = readdir(d));)
-		r = add_entry(ret, e->d_name);
+		r = add_entry(ret, e->d_name, size_of);
 	closedir(d);
 	if (ret->n)
 		qsort(ret->entries, ret->n, sizeof(*ret->entries), compare_use);
@@ -136,7 +146,7 @@ void gn_cache_remove(const char *entry)
 /* Opening the database detects a file that was truncated by a crash. */
 char *gn_cache_find(const struct gn_sha256 *digest)
 {
-	GN_CLEANUP(gn_free_p) char *dir = cache_dir();
+	GN_CLEANUP(gn_free_p) char *dir = gn_cache_dir();
 	GN_CLEANUP(gn_free_p)
 	char *path = dir ? gn_format("%s/%s/%s", dir, digest->text, files[0]) : NULL;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;

@@ -24,6 +24,16 @@ struct gn_cache {
 	size_t n, cap;
 };
 
+/* Return the cache directory, which the caller frees. Return NULL if there is none or if it belongs to
+ * another user, since sudo may leave $HOME unchanged. */
+char *gn_cache_dir(void);
+
+/* Read a size in bytes from the environment @variable. Return: 0 or -EINVAL. */
+int gn_cache_parse_limit(const char *variable, uint64_t fallback, uint64_t *ret, struct gn_err *err);
+
+/* List the entries of any directory ret->dir whose names are SHA-256 hashes. */
+int gn_cache_scan(struct gn_cache *ret, uint64_t (*size_of)(const char *path), struct gn_err *err);
+
 /* Read the cache size limit in bytes from $GOSSIPNET_CACHE_SIZE; the default is 1 GiB. Return: 0 or
  * -EINVAL. */
 int gn_cache_limit(uint64_t *ret, struct gn_err *err);

@@ -17,6 +17,9 @@ enum gn_image_transport {
 	GN_IMAGE_BUILD,
 };
 
+/* Return the transport that the prefix of @text selects. Such a prefix ends at the first colon. */
+enum gn_image_transport gn_image_transport_of(const char *text);
+
 enum gn_image_pull { GN_PULL_MISSING, GN_PULL_ALWAYS, GN_PULL_NEVER };
 
 struct gn_image_source {

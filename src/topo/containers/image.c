@@ -14,6 +14,14 @@ static const struct {
 	{ "oci:", GN_IMAGE_OCI_LAYOUT },
 };
 
+enum gn_image_transport gn_image_transport_of(const char *text)
+{
+	for (size_t i = 0; i < GN_ARRAY_LEN(transports); i++)
+		if (!strncmp(text, transports[i].prefix, strlen(transports[i].prefix)))
+			return transports[i].transport;
+	return GN_IMAGE_NAME;
+}
+
 /* A name becomes an argument of docker and skopeo, so it must not look like an option. */
 static void check_name(struct gn_planning *p, const struct gn_yaml *at, const char *name)
 {

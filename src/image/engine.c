@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: MIT */
+#include "image/engine.h"
+
+#include <fcntl.h>
+#include <fts.h>
+#include <sha2.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "image/manifest.h"
+#include "image/tool.h"
+#include "util/log.h"
+
+#define QUERY_TIMEOUT (10 * GN_SEC)
+
+static struct engine {
+	const char *name;
+	bool hangs; /* it is not asked again */
+} engines[] = { { "docker", false }, { "podman", false } };
+
+/* Return the output of a query, which the caller frees, or NULL. */
+static char *ask(struct engine *e, const char *const argv[])
+{
+	struct gn_tool tool = { .timeout = QUERY_TIMEOUT };
+	struct gn_err why;
+	const int r = e->hangs ? 0 : gn_tool_run(&tool, argv, &why);
+
+	e->hangs |= r == -ETIMEDOUT;
+	if (r && r != -ENOENT)
+		gn_log(e->hangs ? GN_LOG_WARNING : GN_LOG_DEBUG, "%s", why.text);
+	return tool.output;
+}
+
+/* Podman prints IDs without the prefix. */
+static bool set_id(struct gn_engine_image *image, const char *text)
+{
+	snprintf(image->id, sizeof(image->id), GN_DIGEST_PREFIX "%.64s",
+		 text + (strncmp(text, GN_DIGEST_PREFIX, GN_DIGEST_PREFIX_LENGTH) ? 0
+										  : GN_DIGEST_PREFIX_LENGTH));
+	return gn_is_digest(image->id);
+}
+
+bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret)
+{
+	static const char format[] = "{{.Id}} {{.Architecture}}{{range .RepoDigests}} {{.}}{{end}}";
+
+	for (struct engine *e = engines; e < engines + GN_ARRAY_LEN(engines); e++) {
+		GN_CLEANUP(gn_free_p)
+		char *answer = ask(e, (const char *[]){ e->name, "image", "inspect", "--format", format, "--",
+							source->name, NULL });
+		struct gn_engine_image image = { .engine = e->name };
+		char architecture[32];
+
+		if (!answer || sscanf(answer, "%*s %31s %*[^@]@%71s", architecture, image.digest) < 1 ||
+		    !set_id(&image, answer) ||
+		    (source->platform && !gn_platform_has_architecture(source->platform, architecture)))
+			continue;
+		if (strchr(source->name, '@'))
+			snprintf(image.digest, sizeof(image.digest), "%s", strchr(source->name, '@') + 1);
+		*ret = image;
+		return true;
+	}
+	return false;
+}
+
+int gn_engine_save(const struct gn_engine_image *image, const char *path, uint64_t limit, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	struct gn_tool tool = { .output_fd = fd, .file_limit = limit + 1 };
+
+	if (fd < 0)
+		return gn_fail(err, -errno, "cannot create %s: %m", path);
+	const int r = gn_tool_run(&tool, (const char *[]){ image->engine, "save", image->id, NULL }, err);
+
+	return r && (uint64_t)lseek(fd, 0, SEEK_END) > limit ? -EDQUOT : r;
+}
+
+/* ---- building ---- */
+
+static const char **add_option(const char **end, const char *option, const char *value)
+{
+	if (value) {
+		*end++ = option;
+		*end++ = value;
+	}
+	return end;
+}
+
+static const char **build_command(const char *engine, const struct gn_image_source *s, const char *id_file,
+				  struct gn_arena *arena)
+{
+	const char **argv = gn_arena_alloc(arena, (16 + 2 * (size_t)s->n_args) * sizeof(*argv)), **end = argv;
+
+	if (!argv)
+		return NULL;
+	end = add_option(end, engine, "build");
+	end = add_option(end, "--iidfile", id_file);
+	end = add_option(end, "--file", s->dockerfile);
+	end = add_option(end, "--target", s->target);
+	end = add_option(end, "--platform", s->platform);
+	end = add_option(end, "--tag", s->name);
+	for (const struct gn_named_text *a = s->args; a && a < s->args + s->n_args; a++) {
+		const char *argument = a->text ? gn_arena_format(arena, "%s=%s", a->name, a->text) : a->name;
+
+		if (!argument)
+			return NULL;
+		end = add_option(end, "--build-arg", argument);
+	}
+	*end = s->path;
+	return argv;
+}
+
+static const char *reachable_engine(void)
+{
+	for (struct engine *e = engines; e < engines + GN_ARRAY_LEN(engines); e++) {
+		GN_CLEANUP(gn_free_p) char *answer = ask(e, (const char *[]){ e->name, "version", NULL });
+
+		if (answer)
+			return e->name;
+	}
+	return NULL;
+}
+
+int gn_engine_build(const struct gn_image_source *source, const char *directory, struct gn_engine_image *ret,
+		    struct gn_err *err)
+{
+	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
+	struct gn_engine_image image = { .engine = reachable_engine() };
+	struct gn_tool tool = { 0 };
+	char id[80] = "";
+
+	if (!image.engine)
+		return gn_fail(
+			err, -ENOTCONN,
+			"building needs Docker or Podman, and neither is reachable; start one of them, or "
+			"build the image elsewhere and use the archive of `docker save`");
+	const char *id_file = gn_arena_format(&arena, "%s/id", directory);
+	const char **argv = id_file ? build_command(image.engine, source, id_file, &arena) : NULL;
+
+	gn_log(GN_LOG_INFO, "building %s with %s", source->text, image.engine);
+	const int r = argv ? gn_tool_run(&tool, argv, err) : gn_fail(err, -ENOMEM, "out of memory");
+
+	free(tool.output);
+	if (r)
+		return gn_wrap(err, r, "the build failed (`%s build` shows all its output)", image.engine);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(id_file, "re");
+
+	if (!f || !fgets(id, sizeof(id), f) || !set_id(&image, id))
+		return gn_fail(err, -EIO, "%s build reported no image ID", image.engine);
+	*ret = image;
+	return 0;
+}
+
+static int compare_names(const FTSENT **a, const FTSENT **b)
+{
+	return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+/* A run that writes its result into the context must not cause the next build. */
+int gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret, struct gn_err *err)
+{
+	char *const roots[] = { (char *)source->path, (char *)source->dockerfile, NULL };
+	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, compare_names);
+	SHA2_CTX hash;
+
+	if (!tree)
+		return gn_fail(err, -errno, "cannot read %s: %m", source->path);
+	SHA256Init(&hash);
+	for (FTSENT *e; (e = fts_read(tree));) {
+		const struct stat *st = e->fts_statp;
+
+		if (e->fts_level == 1 && gn_has_word("results .git", e->fts_name)) {
+			fts_set(tree, e, FTS_SKIP);
+			continue;
+		}
+		SHA256Update(&hash, (const uint8_t *)e->fts_path, e->fts_pathlen + 1u);
+		if (e->fts_info != FTS_F && e->fts_info != FTS_SL)
+			continue;
+		const int64_t facts[] = { st->st_size, st->st_ctim.tv_sec, st->st_ctim.tv_nsec };
+
+		SHA256Update(&hash, (const uint8_t *)facts, sizeof(facts));
+	}
+	fts_close(tree);
+	SHA256End(&hash, ret->text);
+	return 0;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MIT */
+/* Decides whether the cache has the current image of a source, and loads that image. */
+#include "image/image.h"
+
+#include <string.h>
+
+#include "image/config.h"
+#include "image/fetch.h"
+#include "image/layers.h"
+#include "util/json_fields.h"
+#include "util/log.h"
+#include "util/printable.h"
+#include "util/text.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:/[]"
+
+enum { ATTEMPTS = 4 };
+
+struct cached_image {
+	struct gn_image image; /* points into @record and @arena */
+	json_t *record;
+	struct gn_arena arena;
+	struct gn_image_layer layers[GN_IMAGE_LAYERS_MAX];
+	int holds[GN_IMAGE_LAYERS_MAX];
+};
+
+struct gn_image *gn_image_free(struct gn_image *image)
+{
+	struct cached_image *c = (struct cached_image *)image;
+
+	if (!c)
+		return NULL;
+	for (uint32_t i = 0; i < image->n_layers; i++)
+		gn_close_p(&c->holds[i]);
+	json_decref(c->record);
+	gn_arena_done(&c->arena);
+	free(c);
+	return NULL;
+}
+
+static void cached_image_free_p(struct cached_image **c)
+{
+	gn_image_free((struct gn_image *)*c);
+}
+
+static bool hold_layers(const struct gn_image_cache *cache, struct cached_image *c)
+{
+	const json_t *list = json_object_get(c->record, "layers");
+
+	for (size_t i = 0; i < json_array_size(list) && i < GN_IMAGE_LAYERS_MAX; i++) {
+		const json_t *layer = json_array_get(list, i);
+		const char *key = gn_json_get_str(layer, "key");
+
+		c->layers[i].diff_id = gn_json_get_str(layer, "diff_id");
+		c->layers[i].path = gn_arena_format(&c->arena, "%s/layers/%s/root", cache->path, key);
+		if (!c->layers[i].path || (c->holds[i] = gn_image_cache_hold(cache, key)) < 0)
+			return false;
+		c->image.n_layers++;
+	}
+	return c->image.n_layers > 0;
+}
+
+/* Replace *@image by what the cache has now, which is NULL if the record or one of its layers is missing. */
+static void load(struct gn_fetch *f, struct cached_image **image)
+{
+	GN_CLEANUP(cached_image_free_p) struct cached_image *old GN_UNUSED = gn_steal_ptr(image);
+	GN_CLEANUP(cached_image_free_p) struct cached_image *c = calloc(1, sizeof(*c));
+
+	f->cached = NULL;
+	if (!c || !(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f->cache, c) ||
+	    gn_image_config_parse(json_object_get(c->record, "settings"), &c->arena, &c->image.config, NULL))
+		return;
+	c->image.id = gn_json_get_str(c->record, "id");
+	c->image.digest = json_string_value(json_object_get(c->record, "digest"));
+	c->image.origin = "cache";
+	c->image.layers = c->layers;
+	f->cached = c->record;
+	*image = gn_steal_ptr(&c);
+}
+
+/* ---- identifying the source and its current state ---- */
+
+static int check_name(const char *name, struct gn_err *err)
+{
+	const size_t n = strspn(name, NAME_CHARACTERS);
+
+	if (n && *name != '-' && (!name[n] || (name[n] == '@' && gn_is_digest(name + n + 1))))
+		return 0;
+	return gn_fail(err, -EINVAL, "invalid name; expected [REGISTRY/]NAME[:TAG][@sha256:DIGEST]");
+}
+
+static void describe_source(const void *context, FILE *f)
+{
+	const struct gn_image_source *s = context;
+	const char *const fields[] = { s->path, s->name, s->platform, s->dockerfile, s->target };
+
+	fprintf(f, "%d", s->transport);
+	for (size_t i = 0; i < GN_ARRAY_LEN(fields); i++) {
+		const bool lacks_tag =
+			i == 1 && s->transport == GN_IMAGE_NAME && !s->name[gn_repository_length(s->name)];
+
+		fprintf(f, "\n%s%s", fields[i] ? fields[i] : "", lacks_tag ? ":latest" : "");
+	}
+	for (uint32_t i = 0; i < s->n_args; i++) {
+		const char *value = s->args[i].text ? s->args[i].text : getenv(s->args[i].name);
+
+		fprintf(f, "\n%s=%zu:%s", s->args[i].name, value ? strlen(value) + 1 : 0, value ? value : "");
+	}
+}
+
+/* The index of a layout refers to all other files by their digests. */
+static int hash_file_state(const char *path, struct gn_sha256 *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *index = gn_format("%s/index.json", path);
+	struct stat st;
+
+	if ((!index || stat(index, &st)) && stat(path, &st))
+		return gn_fail(err, -errno, "cannot open %s: %m", path);
+	const int64_t facts[] = { (int64_t)st.st_ino, st.st_size,	 st.st_mtim.tv_sec,
+				  st.st_mtim.tv_nsec, st.st_ctim.tv_sec, st.st_ctim.tv_nsec };
+
+	*ret = gn_sha256_of(facts, sizeof(facts));
+	return 0;
+}
+
+static int examine_source(struct gn_fetch *f, struct gn_err *err)
+{
+	const struct gn_image_source *s = f->source;
+
+	if (s->transport != GN_IMAGE_NAME && s->transport != GN_IMAGE_BUILD)
+		return hash_file_state(s->path, &f->inputs, err);
+	/* A name with a digest never refers to another image. */
+	if (s->name && s->pull != GN_PULL_ALWAYS && !(f->cached && strchr(s->name, '@')))
+		gn_engine_find(s, &f->local);
+	return s->transport == GN_IMAGE_BUILD ? gn_engine_hash_inputs(s, &f->inputs, err) : 0;
+}
+
+static bool is_current(const struct gn_fetch *f)
+{
+	const struct gn_image_source *s = f->source;
+
+	if (s->pull == GN_PULL_ALWAYS && (s->transport == GN_IMAGE_NAME || s->transport == GN_IMAGE_BUILD))
+		return false;
+	return f->cached && !strcmp(gn_json_get_str(f->cached, "inputs"), f->inputs.text) &&
+	       (!f->local.engine || !strcmp(gn_json_get_str(f->cached, "version"), f->local.id) ||
+		!strcmp(gn_json_get_str(f->cached, "id"), f->local.id));
+}
+
+/* ---- updating the cache ---- */
+
+/* `gossipnet cache clear` can remove the new layers before this process holds them. */
+static int fetch_and_load(struct gn_fetch *f, struct cached_image **image, struct gn_err *err)
+{
+	for (int i = 0; i < ATTEMPTS; i++) {
+		const int r = gn_fetch(f, err);
+
+		if (r == -ENOTCONN && *image) {
+			gn_log(GN_LOG_WARNING,
+			       "%s may be out of date, but neither Docker nor Podman is reachable to "
+			       "build it; using the image in the cache",
+			       f->source->text);
+			return 0;
+		}
+		if (r)
+			return r;
+		load(f, image);
+		if (*image) {
+			(*image)->image.origin = gn_json_get_str(f->cached, "origin");
+			return 0;
+		}
+	}
+	return gn_fail(err, -EAGAIN,
+		       "other processes keep evicting it from the cache; raise " GN_IMAGE_CACHE_VARIABLE);
+}
+
+static int update(struct gn_fetch *f, struct cached_image **image, struct gn_err *err)
+{
+	const struct gn_image_source *s = f->source;
+
+	if (s->transport == GN_IMAGE_NAME && s->pull == GN_PULL_NEVER && !f->local.engine)
+		return gn_fail(
+			err, -ENOENT,
+			"it is neither in the cache nor in a reachable Docker or Podman, and the pull policy is "
+			"\"never\"; build, load or pull the image first");
+	GN_CLEANUP(gn_close_p) int lock = gn_image_cache_lock(f->cache, f->key.text, s->text, err);
+
+	if (lock < 0)
+		return lock;
+	load(f, image);
+	if (is_current(f))
+		return 0;
+	gn_image_cache_trim(f->cache, UINT64_MAX);
+	const int r = fetch_and_load(f, image, err);
+
+	gn_image_cache_trim(f->cache, f->cache->limit);
+	return r;
+}
+
+static int get(struct gn_fetch *f, struct cached_image **image, struct gn_err *err)
+{
+	int r = f->source->transport == GN_IMAGE_NAME ? check_name(f->source->name, err) : 0;
+	GN_CLEANUP(gn_free_p) char *description = r ? NULL : gn_write_to_string(describe_source, f->source);
+
+	if (!description)
+		return r ? r : gn_fail(err, -ENOMEM, "out of memory");
+	f->key = gn_layers_key(f->ids, description);
+	load(f, image);
+	r = examine_source(f, err);
+	return r || is_current(f) ? r : update(f, image, err);
+}
+
+int gn_image_get(const struct gn_image_source *source, const struct gn_container_ids *ids,
+		 struct gn_image **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
+	GN_CLEANUP(cached_image_free_p) struct cached_image *image = NULL;
+	struct gn_fetch f = { .source = source, .ids = ids, .cache = &cache };
+	struct gn_err why = { "" };
+	int r = gn_image_cache_open(&cache, true, &why);
+
+	if (!r && !(r = get(&f, &image, &why))) {
+		*ret = gn_steal_ptr(&image);
+		return 0;
+	}
+	gn_wrap(&why, r, "image %s", source->text);
+	gn_make_printable(why.text);
+	return gn_fail(err, r, "%s", why.text);
+}

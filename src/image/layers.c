@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The key of most layers is their diff ID, so that images share them. A layer that deletes files, lacks
+ * entries for its directories or links to a lower file is unpacked according to the layers below it, and its
+ * key includes their diff IDs.
+ */
+#include "image/layers.h"
+
+#include <fcntl.h>
+#include <sha2.h>
+#include <string.h>
+
+#include "image/unpack.h"
+#include "util/json_fields.h"
+#include "util/log.h"
+
+#define CACHE_FORMAT 1
+
+/* An overlay needs a lower layer, so an image without any gets an empty one. */
+static const struct gn_image_file empty_layer = {
+	.diff_id = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+};
+
+struct progress {
+	const struct gn_image_cache *cache;
+	const struct gn_layer_source *source;
+	struct gn_stack stack;
+	struct gn_sha256 own_key, chain_key; /* of the current layer */
+	uint64_t bytes;
+};
+
+struct gn_sha256 gn_layers_key(const struct gn_container_ids *ids, const char *text)
+{
+	struct gn_sha256 key;
+	SHA2_CTX hash;
+
+	SHA256Init(&hash);
+	SHA256Update(&hash, &(uint8_t){ CACHE_FORMAT }, 1);
+	SHA256Update(&hash, (const uint8_t *)ids, sizeof(*ids));
+	SHA256Update(&hash, (const uint8_t *)text, strlen(text));
+	SHA256End(&hash, key.text);
+	return key;
+}
+
+/* A plain archive needs no check here, because unpacking compares it with the diff ID. */
+static int check_compressed(const struct gn_image_file *file, struct gn_blob blob, struct gn_err *err)
+{
+	struct gn_sha256 hash;
+
+	if (!file->digest || !strcmp(file->digest, file->diff_id))
+		return 0;
+	if (gn_sha256_of_part(blob.fd, (off_t)blob.offset, (off_t)blob.size, &hash))
+		return gn_fail(err, -EIO, "cannot read %.200s", file->path);
+	return gn_digest_check("the file", file->digest, &hash, err);
+}
+
+static int make_root(int entry, const struct gn_container_ids *ids, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p)
+	int fd =
+		mkdirat(entry, "root", 0700) ? -1 : openat(entry, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || fchown(fd, ids->users.root, ids->groups.root) || fchmod(fd, 0755) ||
+	    fchmod(entry, 0755))
+		return gn_fail(err, -errno, "cannot create a directory in the cache: %m");
+	return gn_steal_fd(&fd);
+}
+
+/* Return: a descriptor that holds the new layer, whose key is *@ret_key; or -Exxx. */
+static int unpack(struct progress *s, const struct gn_image_file *file, const char **ret_key,
+		  struct gn_err *err)
+{
+	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
+	struct gn_unpack u = { .archive.fd = -1,
+			       .ids = s->source->ids,
+			       .stack = s->stack,
+			       .limit = s->cache->limit - s->bytes };
+	int r = gn_work_dir_create(s->cache, &work, err);
+	GN_CLEANUP(gn_close_p) int root = r ? r : make_root(work.fd, u.ids, err);
+
+	if (root < 0 || (file->path && (r = gn_bundle_find(s->source->bundle, file->path, &u.archive, err))))
+		return root < 0 ? root : r;
+	GN_CLEANUP(gn_close_p) int archive GN_UNUSED = u.archive.fd;
+
+	u.stack.layers[u.stack.n_layers++] = root;
+	if (file->path) {
+		gn_log(GN_LOG_INFO, "unpacking layer %u of %u of %s (%.1f MB)", u.stack.n_layers,
+		       s->source->manifest->n_layers, s->source->name, (double)u.archive.size / 1e6);
+		if ((r = check_compressed(file, u.archive, err)) || (r = gn_unpack(&u, err)) ||
+		    (r = gn_digest_check("the content", file->diff_id, &u.diff_id, err)))
+			return r;
+	}
+	*ret_key = u.stack.used_lower ? s->chain_key.text : s->own_key.text;
+	return gn_image_cache_add_layer(s->cache, &work, *ret_key, u.bytes, err);
+}
+
+/* The kernel refuses a directory that occurs twice, and the upper occurrence hides the lower one anyway. It
+ * also ignores that the root of a layer is opaque. */
+static int append(json_t *list, const char *key, const char *diff_id, bool opaque)
+{
+	for (size_t i = json_array_size(list); i--;)
+		if (opaque || !strcmp(gn_json_get_str(json_array_get(list, i), "key"), key))
+			json_array_remove(list, i);
+	return json_array_append_new(list, json_pack("{ss ss}", "key", key, "diff_id", diff_id));
+}
+
+static int add_layer(struct progress *s, const struct gn_image_file *file, json_t *list, struct gn_err *err)
+{
+	char chain[2 * sizeof(struct gn_sha256) + GN_DIGEST_PREFIX_LENGTH];
+	const char *key = s->own_key.text;
+
+	snprintf(chain, sizeof(chain), "%s %s", s->chain_key.text, file->diff_id);
+	s->chain_key = gn_layers_key(s->source->ids, chain);
+	s->own_key = gn_layers_key(s->source->ids, file->diff_id);
+	int held = gn_image_cache_hold(s->cache, key);
+
+	if (held < 0)
+		held = gn_image_cache_hold(s->cache, key = s->chain_key.text);
+	if (held < 0 && (held = unpack(s, file, &key, err)) < 0)
+		return held;
+	const int root = openat(held, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (root < 0)
+		return gn_fail(err, -errno, "the cache is damaged (%m); run `gossipnet cache clear`");
+	s->stack.layers[s->stack.n_layers++] = root;
+	s->bytes += gn_image_cache_layer_size(s->cache, key);
+	if (s->bytes > s->cache->limit)
+		return -EDQUOT;
+	return append(list, key, file->diff_id, gn_stack_is_opaque(root))
+		       ? gn_fail(err, -ENOMEM, "out of memory")
+		       : 0;
+}
+
+int gn_layers_add(const struct gn_image_cache *c, const struct gn_layer_source *source, json_t *list,
+		  struct gn_err *err)
+{
+	const struct gn_manifest *m = source->manifest;
+	struct progress s = { .cache = c, .source = source };
+
+	for (uint32_t i = 0; i < m->n_layers; i++) {
+		const int r = add_layer(&s, &m->layers[i], list, err);
+
+		if (r)
+			return gn_wrap(err, r, "layer %u", i + 1);
+	}
+	return m->n_layers ? 0 : add_layer(&s, &empty_layer, list, err);
+}

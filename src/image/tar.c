@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MIT */
+/* One reader decompresses and a second one parses, so that the bytes in between can be counted and hashed. */
+#include "image/tar.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <locale.h>
+#include <sha2.h>
+
+#include "util/library.h"
+#include "util/save.h"
+
+/* clang-format off */
+#define ARCHIVE_FUNCTIONS(F) \
+	F(archive_entry_gid) F(archive_entry_hardlink) F(archive_entry_mode) F(archive_entry_mtime) \
+	F(archive_entry_mtime_nsec) F(archive_entry_pathname) F(archive_entry_rdev) F(archive_entry_size) \
+	F(archive_entry_sparse_count) F(archive_entry_symlink) F(archive_entry_uid) \
+	F(archive_entry_xattr_next) F(archive_entry_xattr_reset) F(archive_error_string) \
+	F(archive_filter_bytes) F(archive_filter_count) F(archive_read_data_block) F(archive_read_free) \
+	F(archive_read_new) F(archive_read_next_header) F(archive_read_open) \
+	F(archive_read_support_filter_bzip2) F(archive_read_support_filter_gzip) \
+	F(archive_read_support_filter_xz) F(archive_read_support_filter_zstd) \
+	F(archive_read_support_format_empty) F(archive_read_support_format_raw) \
+	F(archive_read_support_format_tar)
+/* clang-format on */
+
+static struct {
+	ARCHIVE_FUNCTIONS(GN_FUNCTION)
+} lib;
+
+struct gn_tar {
+	struct archive *decompressor, *parser;
+	struct archive_entry *entry;
+	struct gn_blob unread;
+	struct gn_tar_options options;
+	SHA2_CTX *hash; /* or NULL */
+	bool at_end;
+	int failure; /* of a callback, with the message in @why */
+	struct gn_err why;
+	char block[1 << 16];
+};
+
+int gn_tar_load(struct gn_err *err)
+{
+	setlocale(LC_CTYPE, "C"); /* in other locales, libarchive converts and normalizes file names */
+	return gn_library_load(GN_FILE_libarchive, ARCHIVE_FUNCTIONS(GN_FUNCTION_NAME), &lib, err);
+}
+
+static int fail(const struct gn_tar *t, struct archive *a, struct gn_err *err)
+{
+	const char *reason = lib.archive_error_string(a);
+
+	if (t->failure)
+		return gn_fail(err, t->failure, "%s", t->why.text);
+	return gn_fail(err, -EBADMSG, "not a valid tar archive (%s)", reason ? reason : "truncated");
+}
+
+static la_ssize_t read_blob(struct archive *a GN_UNUSED, void *context, const void **ret)
+{
+	struct gn_tar *t = context;
+	const ssize_t n = pread(t->unread.fd, t->block, (size_t)GN_MIN(t->unread.size, sizeof(t->block)),
+				(off_t)t->unread.offset);
+
+	if (n < 0) {
+		t->failure = gn_fail(&t->why, -errno, "cannot read the archive: %m");
+		return -1;
+	}
+	t->unread.offset += (size_t)n;
+	t->unread.size -= (size_t)n;
+	*ret = t->block;
+	return n;
+}
+
+static la_ssize_t read_uncompressed(struct archive *a GN_UNUSED, void *context, const void **ret)
+{
+	struct gn_tar *t = context;
+	size_t n = 0;
+	la_int64_t offset;
+	int r = t->at_end ? ARCHIVE_EOF : lib.archive_read_data_block(t->decompressor, ret, &n, &offset);
+
+	t->at_end = r == ARCHIVE_EOF;
+	if (t->at_end)
+		return 0;
+	if (r != ARCHIVE_OK && !t->failure)
+		t->failure = fail(t, t->decompressor, &t->why);
+	else if (n > t->options.limit)
+		t->failure = gn_fail(&t->why, -EDQUOT, "the archive is too large");
+	else if (t->options.copy >= 0 && (r = gn_write_all(t->options.copy, *ret, n)))
+		t->failure = gn_fail(&t->why, r, "cannot decompress the archive into the cache: %m");
+	if (t->failure)
+		return -1;
+	t->options.limit -= n;
+	if (t->hash)
+		SHA256Update(t->hash, *ret, n);
+	return (la_ssize_t)n;
+}
+
+static int open_readers(struct gn_tar *t, struct gn_err *err)
+{
+	struct archive *d = t->decompressor = lib.archive_read_new(), *p = t->parser = lib.archive_read_new();
+
+	if (!d || !p)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	lib.archive_read_support_filter_gzip(d);
+	lib.archive_read_support_filter_zstd(d);
+	lib.archive_read_support_filter_xz(d);
+	lib.archive_read_support_filter_bzip2(d);
+	lib.archive_read_support_format_raw(d);
+	lib.archive_read_support_format_empty(d);
+	lib.archive_read_support_format_tar(p);
+	lib.archive_read_support_format_empty(p);
+	if (lib.archive_read_open(d, t, NULL, read_blob, NULL) != ARCHIVE_OK)
+		return fail(t, d, err);
+	const int r = lib.archive_read_next_header(d, &t->entry);
+
+	t->at_end = r == ARCHIVE_EOF;
+	if (r != ARCHIVE_OK && !t->at_end)
+		return fail(t, d, err);
+	if (lib.archive_filter_count(d) == 1)
+		t->options.copy = -1;
+	return lib.archive_read_open(p, t, NULL, read_uncompressed, NULL) == ARCHIVE_OK ? 0 : fail(t, p, err);
+}
+
+/* Return: 1, 0 at the end of the archive, or -Exxx. */
+static int next_entry(struct gn_tar *t, struct gn_tar_entry *ret, struct gn_err *err)
+{
+	const int r = lib.archive_read_next_header(t->parser, &t->entry);
+	struct archive_entry *e = t->entry;
+
+	if (r == ARCHIVE_EOF)
+		return 0;
+	/* A name that is not ASCII causes a warning, and keeps its bytes. */
+	if ((r != ARCHIVE_OK && r != ARCHIVE_WARN) || !lib.archive_entry_pathname(e))
+		return fail(t, t->parser, err);
+	lib.archive_entry_xattr_reset(e);
+	*ret = (struct gn_tar_entry){
+		.path = lib.archive_entry_pathname(e),
+		.hard_link = lib.archive_entry_hardlink(e),
+		.symlink = lib.archive_entry_symlink(e),
+		.mode = lib.archive_entry_mode(e),
+		.uid = lib.archive_entry_uid(e),
+		.gid = lib.archive_entry_gid(e),
+		.device = lib.archive_entry_rdev(e),
+		.mtime = { lib.archive_entry_mtime(e), lib.archive_entry_mtime_nsec(e) },
+		.size = (uint64_t)lib.archive_entry_size(e),
+		.offset = (uint64_t)lib.archive_filter_bytes(t->parser, 0),
+		.sparse = lib.archive_entry_sparse_count(e) > 0,
+	};
+	return 1;
+}
+
+int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
+		int (*visit)(void *context, struct gn_tar *tar, const struct gn_tar_entry *e,
+			     struct gn_err *err),
+		void *context, struct gn_sha256 *ret_hash, struct gn_err *err)
+{
+	SHA2_CTX hash;
+	struct gn_tar t = { .unread = blob, .options = options, .hash = ret_hash ? &hash : NULL };
+	struct gn_tar_entry e;
+	const void *padding;
+
+	SHA256Init(&hash);
+	int r = open_readers(&t, err);
+
+	while (!r && (r = next_entry(&t, &e, err)) > 0)
+		r = visit(context, &t, &e, err);
+	while (!r && !t.at_end)
+		if (read_uncompressed(NULL, &t, &padding) < 0)
+			r = fail(&t, t.decompressor, err);
+	if (!r && ret_hash)
+		SHA256End(&hash, ret_hash->text);
+	lib.archive_read_free(t.parser);
+	lib.archive_read_free(t.decompressor);
+	return r;
+}
+
+int gn_tar_extract(struct gn_tar *t, int fd, struct gn_err *err)
+{
+	const la_int64_t size = lib.archive_entry_size(t->entry);
+	la_int64_t offset, end = 0;
+	const void *block;
+	size_t n;
+	int r;
+
+	while ((r = lib.archive_read_data_block(t->parser, &block, &n, &offset)) == ARCHIVE_OK) {
+		if ((offset != end && lseek(fd, offset, SEEK_SET) < 0) || gn_write_all(fd, block, n))
+			return gn_fail(err, -errno, "cannot write to the cache: %m");
+		end = offset + (la_int64_t)n;
+	}
+	if (r != ARCHIVE_EOF)
+		return fail(t, t->parser, err);
+	return end == size || !ftruncate(fd, size) ? 0
+						   : gn_fail(err, -errno, "cannot write to the cache: %m");
+}
+
+bool gn_tar_next_xattr(struct gn_tar *t, const char **ret_name, const void **ret_value, size_t *ret_size)
+{
+	return lib.archive_entry_xattr_next(t->entry, ret_name, ret_value, ret_size) == ARCHIVE_OK;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+#include "image/tool.h"
+
+#include <poll.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+
+#include "util/spawn.h"
+
+enum { MESSAGE_MAX = 800 };
+
+static int fail_with_last_line(const char *program, int messages, int status, struct gn_err *err)
+{
+	char text[MESSAGE_MAX + 1];
+	const off_t size = lseek(messages, 0, SEEK_END);
+	ssize_t n = pread(messages, text, MESSAGE_MAX, GN_MAX(size - MESSAGE_MAX, 0));
+
+	while (n > 0 && text[n - 1] == '\n')
+		n--;
+	if (n <= 0)
+		return gn_wrap(err, gn_fail_wait_status(status, err), "%s", program);
+	text[n] = '\0';
+	char *line = strrchr(text, '\n') ? strrchr(text, '\n') + 1 : text;
+	char *quoted = strstr(line, " msg=\""); /* skopeo writes: time="..." level=fatal msg="..." */
+
+	if (quoted && text[n - 1] == '"') {
+		line = quoted + strlen(" msg=\"");
+		text[n - 1] = '\0';
+	}
+	return gn_fail(err, -EIO, "%s: %s", program, line);
+}
+
+static int collect(struct gn_tool *t, int fd, struct gn_err *err)
+{
+	const off_t size = lseek(fd, 0, SEEK_END);
+	GN_CLEANUP(gn_free_p) char *text = size < 0 ? NULL : calloc(1, (size_t)size + 1);
+
+	if (!text || pread(fd, text, (size_t)size, 0) != size)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	t->output = gn_steal_ptr(&text);
+	t->n_output = (size_t)size;
+	return 0;
+}
+
+int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int output = memfd_create("output", MFD_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int messages = memfd_create("messages", MFD_CLOEXEC), pidfd = -1;
+	const struct gn_spawn_options options = {
+		.name = argv[0],
+		.death_signal = SIGKILL,
+		.stdio = (const int[]){ GN_STDIO_NULL, t->output_fd ? t->output_fd : output, messages },
+		.ret_pidfd = &pidfd,
+	};
+
+	if (output < 0 || messages < 0)
+		return gn_fail(err, -errno, "cannot start %s: %m", argv[0]);
+	const pid_t pid = gn_spawn_program(&options, argv, err);
+
+	if (pid < 0)
+		return pid;
+	if (t->file_limit)
+		prlimit(pid, RLIMIT_FSIZE, &(struct rlimit){ t->file_limit, t->file_limit }, NULL);
+	if (t->timeout &&
+	    !TEMP_FAILURE_RETRY(poll(&(struct pollfd){ pidfd, POLLIN, 0 }, 1, (int)(t->timeout / GN_MSEC)))) {
+		gn_kill_and_reap(pid);
+		return gn_fail(err, -ETIMEDOUT, "%s did not answer within %u s", argv[0],
+			       (unsigned)(t->timeout / GN_SEC));
+	}
+	const int status = gn_reap(pid);
+
+	if (status)
+		return fail_with_last_line(argv[0], messages, status, err);
+	return t->output_fd ? 0 : collect(t, output, err);
+}
