@@ -102,7 +102,7 @@ static int walk_at(struct walk w, int parent, const char *name)
 		if (entered == w.pending[top].entered) {
 			if (w.removes && unlinkat(w.dir, w.pending[top].name, entered ? AT_REMOVEDIR : 0) &&
 			    (errno != EISDIR || unlinkat(w.dir, w.pending[top].name, AT_REMOVEDIR)))
-				r = errno == ENOENT ? r : -errno;
+				r = r || errno == ENOENT ? r : -errno;
 			free(w.pending[--w.n].name);
 		}
 		first = first ? first : r;
