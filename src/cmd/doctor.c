@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet doctor`: report which system calls, kernel features, tools and resources this machine has. */
 #include <gnu/libc-version.h>
+#include <sched.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 
 #include "cmd/cmd.h"
 #include "live/environment.h"
 #include "live/net/services/daemon.h"
 #include "live/net/network.h"
+#include "live/node/exchange/exchange.h"
 #include "util/version.h"
 #include "live/uml/vm.h"
 #include "topo/load.h"
@@ -147,8 +150,44 @@ static void examine_tools(int guest)
 	}
 	print_finding("librabbitmq", gn_broker_available(&why),
 		      "job queues (worker, submit, study --queue, proxy)", why.text);
+	print_finding("libcurl", gn_exchange_load(GN_EXCHANGE_HTTP, &why),
+		      "HTTP clients, states polled over HTTP, and file sharing", why.text);
 	printf("  %-22s %s\n", "gossipnet", gn_exact_version);
 	printf("  %-22s %s\n", "SQLite", sqlite3_libversion());
+}
+
+static int try_overlay(const void *context GN_UNUSED, struct gn_err *err)
+{
+	if (unshare(CLONE_NEWNS) || mount("tmpfs", "/tmp", "tmpfs", 0, NULL) || chdir("/tmp") ||
+	    mkdir("lower", 0700) || mkdir("upper", 0700) || mkdir("work", 0700))
+		return gn_fail(
+			err, -errno,
+			"cannot mount in a user namespace (%m); allow that in the container or security "
+			"policy that confines this process");
+	if (mount("overlay", "lower", "overlay", 0, "lowerdir=lower,upperdir=upper,workdir=work,userxattr"))
+		return gn_fail(err, -errno,
+			       "cannot mount an overlay (%m); use a kernel with CONFIG_OVERLAY_FS");
+	return 0;
+}
+
+static void examine_containers(void)
+{
+	struct gn_container_ids ids;
+	struct gn_err why = { "" };
+
+	printf("\nContainers\n");
+	print_finding("subordinate IDs", gn_container_ids_explain(&ids, &why) ? -ENOENT : 0,
+		      "images that change users or the owners of files", why.text);
+	if (ids.users.count && GN_MIN(ids.users.count, ids.groups.count) < GN_CONTAINER_IDS)
+		printf("  %-22s      containers have only the IDs from 0 to %u\n", "",
+		       GN_MIN(ids.users.count, ids.groups.count));
+	print_finding("unprivileged overlay",
+		      gn_run_as_container_root(&ids, try_overlay, NULL, &why) ? -ENODEV : 0,
+		      "the root file system of every container", why.text);
+	print_finding("skopeo", in_path("skopeo") ? 0 : -ENOENT, "fetching images from registries",
+		      "install the package skopeo");
+	print_finding("docker or podman", in_path("docker") || in_path("podman") ? 0 : -ENOENT,
+		      "their local images, and the key build", "install the package podman or docker.io");
 }
 
 static void examine_limits(void)
@@ -192,6 +231,7 @@ int cmd_doctor(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **
 	const bool has_features = examine_kernel();
 
 	examine_tools(guest);
+	examine_containers();
 	examine_limits();
 	printf("\nConclusion\n");
 	if (!has_system_calls) {
