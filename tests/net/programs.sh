@@ -240,6 +240,7 @@ done
 same "members that Serf reports as alive" "$alive" 50
 wait $main
 completed "fifty agents of Serf" $?
+timing same "agents that did not stop in time" "$(grep -l 'did not exit in time' serf/nodes/*/output | wc -l)" 0
 sed 's/^/# /' stderr
 # Serf delivers an event only with high probability, even on a machine that is not overloaded.
 within "three events reach fifty agents each" "$(sql serf/run.db 'SELECT count(*) FROM arrival')" 147 150

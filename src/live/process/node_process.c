@@ -75,6 +75,13 @@ bool gn_nodes_record_exit(struct gn_nodes *n, struct gn_node_process *p)
 	return p->absent;
 }
 
+/* A supervisor must not become a real-time process. While it reaps a program, the kernel spins until the
+ * program's exiting threads have released their entries in /proc, and those threads would get no CPU time. */
+void gn_nodes_hasten_exit(const struct gn_node_process *p)
+{
+	gn_priority_set(p->pid, p->type->own_pids ? GN_PRIORITY_HIGH : GN_PRIORITY_REALTIME);
+}
+
 /* ---- fault injection ---- */
 
 static bool runs(const struct gn_node_process *p)
@@ -85,8 +92,8 @@ static bool runs(const struct gn_node_process *p)
 static void send_signal(const struct gn_node_process *p, uint32_t node, int signal)
 {
 	p->type->signal(p->common, node, p->pid, signal);
-	if (signal == SIGKILL) /* let the kernel finish the exit quickly, because others wait for it */
-		gn_priority_set(p->pid, GN_PRIORITY_REALTIME);
+	if (signal == SIGKILL)
+		gn_nodes_hasten_exit(p);
 }
 
 /* Send a terminating signal to a node's processes. Return: whether any was running. */

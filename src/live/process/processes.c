@@ -10,7 +10,6 @@
 
 #include "live/node/enter.h"
 #include "util/printable.h"
-#include "util/priority.h"
 
 #define STOP_TIMEOUT GN_SEC /* kill the remaining processes if none exits for this long */
 
@@ -260,7 +259,7 @@ static void signal_all(const struct gn_nodes *n, int signal)
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 			if (p->pid) {
 				p->type->signal(p->common, node, p->pid, signal);
-				gn_priority_set(p->pid, GN_PRIORITY_REALTIME);
+				gn_nodes_hasten_exit(p);
 			}
 			if (p->standby)
 				kill(p->standby, signal);

@@ -190,6 +190,9 @@ int gn_nodes_cannot_fork(const struct gn_nodes *n, uint32_t node, int code, stru
 /* Move the child process @pid into the process group that all node processes share. */
 void gn_nodes_join_group(struct gn_nodes *n, pid_t pid);
 
+/* Raise the priority of a process that is about to exit, because others wait for it. */
+void gn_nodes_hasten_exit(const struct gn_node_process *p);
+
 /* Update the process counts in @n after the node process @p has been reaped. Return: whether the exit was
  * expected, because a scheduled fault had stopped the process. */
 bool gn_nodes_record_exit(struct gn_nodes *n, struct gn_node_process *p);
