@@ -57,7 +57,7 @@ static const struct gn_key container_keys[] = {
 	{ "stdin_open", "keep the program's standard input open", GN_TYPE_BOOL, CONTAINER(stdin_open), .max = 1,
 	  .value = "false" },
 	{ "shm_size", "capacity of /dev/shm", GN_TYPE_SIZE, CONTAINER(shm_size), .min = 1, .max = BYTES_MAX,
-	  .value = "64MiB" },
+	  .value = "64m" },
 	{ "ulimits", "resource limits as LIMIT or SOFT:HARD, such as {nofile: 65536, memlock: -1}", GN_TYPE_STRING_MAP,
 	  CONTAINER(ulimits) },
 	{ "group_add", "supplementary groups of the program, by name or number", GN_TYPE_VALUES, CONTAINER(group_add) },
