@@ -16,9 +16,11 @@
 #include "util/arena.h"
 #include "util/util.h"
 
-/* The ratio of a cable's length to that of its route, and the delay of the metropolitan networks at both
- * ends. tests/bench/regions.py fits both to measurements. */
-static const double stretch = 1.35, base_ms = 1.0;
+/* The ratio of a cable's length to that of its route, and the delay that does not depend on the distance.
+ * Both are fitted to measurements by tests/bench/regions.py. */
+static const double stretch = 1.43, base_ms = 2.4;
+/* Traffic within a metropolitan area enters no long-haul network. These values are assumptions. */
+static const double metro_km = 100, metro_base_ms = 1;
 
 enum {
 	ATLANTIC = 1, /* North America, Europe and the Mediterranean */
@@ -58,7 +60,7 @@ static const struct gn_city cities[] = {
 	{ "phoenix", { 33.45, -112.07 }, NORTH_AMERICA, "westus3" },
 	{ "portland", { 45.52, -122.68 }, NORTH_AMERICA, "oregon us-west-2 us-west1" },
 	{ "queretaro", { 20.59, -100.39 }, AMERICAS, "mx-central-1 northamerica-south1 mexicocentral" },
-	{ "salt-lake-city", { 40.76, -111.89 }, NORTH_AMERICA, "us-west3" },
+	{ "salt-lake-city", { 40.76, -111.89 }, NORTH_AMERICA, "us-west3 westcentralus" },
 	{ "san-antonio", { 29.42, -98.49 }, NORTH_AMERICA, "southcentralus" },
 	{ "san-francisco", { 37.77, -122.42 }, NORTH_AMERICA, "california san-jose us-west-1 westus" },
 	{ "seattle", { 47.61, -122.33 }, NORTH_AMERICA, "westus2" },
@@ -72,7 +74,7 @@ static const struct gn_city cities[] = {
 
 	{ "amsterdam", { 52.37, 4.90 }, ATLANTIC, "europe-west4 westeurope" },
 	{ "berlin", { 52.52, 13.40 }, ATLANTIC, "europe-west10 germanynorth" },
-	{ "brussels", { 50.85, 4.35 }, ATLANTIC, "europe-west1" },
+	{ "brussels", { 50.85, 4.35 }, ATLANTIC, "europe-west1 belgiumcentral" },
 	{ "dublin", { 53.35, -6.26 }, ATLANTIC, "ireland eu-west-1 northeurope" },
 	{ "frankfurt", { 50.11, 8.68 }, ATLANTIC, "eu-central-1 europe-west3 germanywestcentral eu-de" },
 	{ "helsinki", { 60.17, 24.94 }, ATLANTIC, "europe-north1" },
@@ -83,17 +85,17 @@ static const struct gn_city cities[] = {
 	{ "marseille", { 43.30, 5.37 }, ATLANTIC, "francesouth" },
 	{ "milan", { 45.46, 9.19 }, ATLANTIC, "eu-south-1 europe-west8 europe-west12 italynorth" },
 	{ "moscow", { 55.76, 37.62 }, ATLANTIC, "" },
-	{ "oslo", { 59.91, 10.75 }, ATLANTIC, "norwayeast" },
+	{ "oslo", { 59.91, 10.75 }, ATLANTIC, "norwayeast norwaywest" },
 	{ "paris", { 48.86, 2.35 }, ATLANTIC, "eu-west-3 europe-west9 francecentral" },
 	{ "stockholm", { 59.33, 18.07 }, ATLANTIC, "eu-north-1 europe-north2 swedencentral" },
 	{ "vienna", { 48.21, 16.37 }, ATLANTIC, "austriaeast" },
 	{ "warsaw", { 52.23, 21.01 }, ATLANTIC, "europe-central2 polandcentral" },
-	{ "zurich", { 47.38, 8.54 }, ATLANTIC, "eu-central-2 europe-west6 switzerlandnorth" },
+	{ "zurich", { 47.38, 8.54 }, ATLANTIC, "eu-central-2 europe-west6 switzerlandnorth switzerlandwest" },
 
 	{ "bahrain", { 26.23, 50.59 }, INDIAN, "me-south-1 me-central2" },
 	{ "cape-town", { -33.92, 18.42 }, WEST_AFRICA | INDIAN, "af-south-1 southafricawest" },
 	{ "doha", { 25.29, 51.53 }, INDIAN, "me-central1 qatarcentral" },
-	{ "dubai", { 25.20, 55.27 }, INDIAN, "me-central-1 uaenorth" },
+	{ "dubai", { 25.20, 55.27 }, INDIAN, "me-central-1 uaenorth uaecentral" },
 	{ "johannesburg", { -26.20, 28.05 }, WEST_AFRICA | INDIAN, "africa-south1 southafricanorth" },
 	{ "lagos", { 6.52, 3.38 }, WEST_AFRICA, "" },
 	{ "nairobi", { -1.29, 36.82 }, INDIAN, "" },
@@ -109,14 +111,14 @@ static const struct gn_city cities[] = {
 	{ "kuala-lumpur", { 3.14, 101.69 }, INDIAN | PACIFIC, "ap-southeast-5 malaysiawest" },
 	{ "mumbai", { 19.08, 72.88 }, INDIAN, "ap-south-1 asia-south1 centralindia westindia" },
 	{ "osaka", { 34.69, 135.50 }, PACIFIC, "ap-northeast-3 asia-northeast2 japanwest jp-osa" },
-	{ "seoul", { 37.57, 126.98 }, PACIFIC, "ap-northeast-2 asia-northeast3 koreacentral" },
+	{ "seoul", { 37.57, 126.98 }, PACIFIC, "ap-northeast-2 asia-northeast3 koreacentral koreasouth" },
 	{ "singapore", { 1.35, 103.82 }, INDIAN | PACIFIC, "ap-southeast-1 asia-southeast1 southeastasia" },
 	{ "taipei", { 25.03, 121.57 }, PACIFIC, "ap-east-2 asia-east1" },
 	{ "tokyo", { 35.68, 139.69 }, PACIFIC, "ap-northeast-1 asia-northeast1 japaneast jp-tok" },
 
 	{ "auckland", { -36.85, 174.76 }, PACIFIC, "ap-southeast-6 newzealandnorth" },
 	{ "melbourne", { -37.81, 144.96 }, PACIFIC, "ap-southeast-4 australia-southeast2 australiasoutheast" },
-	{ "sydney", { -33.87, 151.21 }, PACIFIC, "ap-southeast-2 australia-southeast1 australiaeast au-syd" },
+	{ "sydney", { -33.87, 151.21 }, PACIFIC, "ap-southeast-2 australia-southeast1 australiaeast australiacentral au-syd" },
 };
 /* clang-format on */
 
@@ -192,7 +194,7 @@ double gn_distance_km(struct gn_position a, struct gn_position b)
 
 static double leg_km(const struct gn_city *a, const struct gn_city *b)
 {
-	return a->basins & b->basins ? gn_distance_km(a->position, b->position) : HUGE_VAL;
+	return (a->basins & b->basins) ? gn_distance_km(a->position, b->position) : HUGE_VAL;
 }
 
 /* Return the length of the shortest route (Bellman-Ford over the hubs). */
@@ -214,6 +216,8 @@ static double route_km(const struct gn_city *a, const struct gn_city *b)
 
 gn_dur gn_estimate_delay(const struct gn_city *a, const struct gn_city *b)
 {
-	return (gn_dur)llround(10 * (base_ms + stretch * route_km(a, b) / GN_FIBER_KM_PER_MS)) * 100 *
-	       GN_USEC;
+	const double km = route_km(a, b);
+	const double ms = (km < metro_km ? metro_base_ms : base_ms) + stretch * km / GN_FIBER_KM_PER_MS;
+
+	return (gn_dur)llround(10 * ms) * 100 * GN_USEC;
 }
