@@ -1,35 +1,46 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
-# Run topo/cloud-regions.yaml and ping between all 90 ordered pairs of regions. Each round-trip time must be
-# within 1.5 ms of the sum of both delays in the file. A unit test compares the file with the published
-# matrix.
+# Real pings between regions take the delays of the matrix, and faults that name a region reach its nodes.
 . "$(dirname "$0")/../lib.sh"
-need_root
-file=$top/topo/cloud-regions.yaml
+need_live
+command -v ping >/dev/null || skip "needs ping"
 cd "$work" || exit 1
+chmod 755 .
 
-"$GN" run "$file" -q -o run --set duration=10m --set until=duration 2>err &
-pid=$!
-regions=$(sed -n 's/^  - {name: \([a-z]*\), count: 5}$/\1/p' "$file")
-wait_for_node run dallas1
-for from in $regions; do
-	targets=''
-	for to in $regions; do [ "$to" = "$from" ] || targets="$targets ${to}1"; done
-	# shellcheck disable=SC2016,SC2086
-	gn exec run "${from}1" -- sh -c 'for to; do ping -nq -c 9 -i 0.1 $to >$to.ping & done; wait' sh $targets
-	for to in $targets; do
-		# Use the fastest of nine pings: the links have no jitter, and other load can only add delay.
-		echo "$from ${to%1} $(sed -n 's|^rtt .* = \([0-9.]*\)/.*|\1|p' "$to.ping")" >>rtt
-	done
+# The path from a to c is slower than the detour through b.
+cat >t.yaml <<'EOF'
+regions: {names: [a, b, c], within: 2ms, matrix: {a: {b: 10ms, c: 50ms}, b: {c: 20ms}}}
+duration: 10m
+until: done
+nodes: [{name: n, count: 4, command: exec sleep 9999}]
+schedule:
+  - {node: n1, run: 'for n in 2 3 4; do ping -qc 6 -i 0.2 -W 30 n$n >/tmp/n$n & done; wait'}
+  - {partition: [a]}
+  - {node: n1, run: ping -c 1 -W 0.3 n2, expect: fail, within: 1m}
+  - {node: n1, run: ping -c 1 -W 30 n4}
+  - {node: b, run: ping -c 1 -W 30 n3}
+  - {heal: true}
+  - {down: [a, c]}
+  - {node: n1, run: ping -c 1 -W 0.3 n3, expect: fail, within: 1m}
+  - {node: n1, run: ping -c 1 -W 30 n2}
+  - {power-off: a}
+  - {node: n2, run: ping -c 1 -W 0.3 n4, expect: fail, within: 1m}
+  - {node: n2, run: touch /tmp/waiting; until test -e /tmp/end; do sleep 0.05; done, timeout: 5m}
+EOF
+gn run t.yaml -q --no-report -o out &
+run=$!
+await test -e out/nodes/n2/tmp/waiting
+check "gossipnet fault accepts a region" gn fault t kill c
+check "gossipnet set accepts two regions" gn set t b-c delay=1ms
+touch out/nodes/n2/tmp/end
+wait $run
+completed "all pings have the expected outcome" $?
+
+for pair in n2:20 n3:100 n4:4; do
+	ms=$(sed -n 's|^rtt .* = \([0-9.]*\)/.*|\1|p' "out/nodes/n1/tmp/${pair%:*}")
+	within "the round trip to ${pair%:*} is not shorter than ${pair#*:} ms" "$ms" "${pair#*:}" 60000
+	timing within "nor much longer" "$ms" 0 $((${pair#*:} + 3))
 done
-kill -TERM $pid
-wait $pid
-same "pairs with a measured round-trip time" "$(sort -u rtt | awk 'NF == 3' | wc -l)" 90
-# Each line has two regions, followed by the forward and reverse delays in ms.
-sed -nE 's/^  - \{between: \[([a-z]+)-router, ([a-z]+)-router\], a_to_b: \{delay: ([0-9.]+)ms\}, b_to_a: \{delay: ([0-9.]+)ms\}\}$/\1 \2 \3 \4/p' \
-	"$file" >links
-worst=$(awk 'NR == FNR { want[$1 " " $2] = want[$2 " " $1] = $3 + $4; next }
-	{ d = $3 - want[$1 " " $2]; if (d < 0) d = -d; if (d > w) w = d } END { print w }' links rtt)
-timing within "largest deviation of a pair's round trip from the file, ms" "$worst" 0 1.5
+same "the nodes that the faults hit" "$(sql out/run.db "SELECT what, target FROM action
+	WHERE what IN ('power-off', 'kill') ORDER BY 1, 2" | xargs)" "kill|n3 power-off|n1 power-off|n4"
 finish
