@@ -3,11 +3,12 @@
 #   gossipnet run topo/nats.yaml
 name: nats
 duration: 25s
+regions: [frankfurt, london, madrid]
 nodes:
   - name: nats
     count: 3
     command: >-
-      exec /usr/sbin/nats-server -n $NAME -js -sd /var/lib/nats
+      exec /usr/sbin/nats-server -n $NAME -m 8222 -js -sd /var/lib/nats
       --cluster_name demo --cluster nats://$IP:6222 --routes $ROUTES
     environment:
       ROUTES: {each: "nats://$IP:6222", join: ","}
@@ -17,10 +18,10 @@ nodes:
       command: >-
         printf 'SUB %s 1\r\nPUB $JS.API.STREAM.CREATE.log %s %d\r\n%s\r\n' $NAME $NAME ${#STREAM} "$STREAM" |
         nc -w 1 localhost 4222 | grep -q '"leader"'
-    state: {output: 'new stream (leader)|Server is (ready)', rename: {ready: follower}}
-  - {name: client}
-  - {name: lan, kind: switch}
-links: [{between: [nats, lan], delay: 10ms}, {between: [client, lan]}]
+    # The stream's leader is the server that does not list the leader among the other replicas.
+    state: {http: "http://localhost:8222/jsz?streams=1", as: leader, otherwise: follower,
+            match: '"stream_detail"[^]]*?"leader": "(\w+)"(?![^]]*"\1")'}
+  - {name: client, region: frankfurt}
 clients:
   - name: publish
     node: client
@@ -34,6 +35,5 @@ clients:
         send: "SUB r 1\r\nPUB $JS.API.STREAM.INFO.log r 23\r\n{\"subjects_filter\":\">\"}\r\n"
         end: 'stream_info_response.*\n'
       expect: '"subjects":\{'
-schedule:
-  - {at: 5s, kill: {state: leader}, for: 12s}
+schedule: [{at: 5s, kill: {state: leader}, for: 12s}]
 checks: [{max_lost_writes: 0}]

@@ -20,9 +20,6 @@ import time
 sys.dont_write_bytecode = True
 from networks import TOOLS, TOP, Report, Run, argument_parser, run_parts  # noqa: E402
 
-REGION = {"etcd1": "eu", "etcd2": "eu", "etcd3": "us", "etcd4": "us", "etcd5": "ap"}
-DELAY_MS = {("eu", "us"): 20, ("ap", "us"): 40, ("ap", "eu"): 80}
-
 
 def recipe(name, *settings):
     return Run((TOP / f"topo/{name}.yaml").read_text(), [word for s in settings for word in ("--set", s)],
@@ -51,13 +48,14 @@ def stalls(report, _):
                    f"within {interval} ms", len(found) == len(lengths) and max(map(abs, errors)) <= interval)
 
 
-def round_trip(a, b):
-    return 2 * DELAY_MS.get(tuple(sorted((REGION[a], REGION[b]))), 0)
-
-
-def network_latency(leader):
+def network_latency(run, leader):
     """Return the time for a write to etcd1: to the leader and back, and to the leader's second follower."""
-    return round_trip("etcd1", leader) + sorted(round_trip(leader, n) for n in REGION if n != leader)[1]
+    region = dict(run.query("SELECT name, region FROM node WHERE grp = 'etcd'"))
+    delay = {(a, b): ms for a, b, ms in run.query(
+        "SELECT a.name, b.name, delay_ns / 1e6 FROM link"
+        " JOIN node AS a ON a.id = src JOIN node AS b ON b.id = dst")}
+    to = {name: 2 * delay.get((region[leader], region[name]), 0) for name in region}
+    return round(to["etcd1"] + sorted(ms for name, ms in to.items() if name != leader)[1], 1)
 
 
 def sync_ms():
@@ -80,8 +78,8 @@ def measure_etcd(run):
     (acknowledged, lost), = run.query("SELECT acknowledged, lost FROM durability")
     if run.meta()["verdict"] != "valid":
         print("#", run.meta()["verdict_reason"])
-    return {"verdict": run.meta()["verdict"], "network": network_latency(leader), "latency": latency,
-            "killed": killed, "cut": cut, "acknowledged": acknowledged, "lost": lost}
+    return {"verdict": run.meta()["verdict"], "network": network_latency(run, leader),
+            "latency": latency, "killed": killed, "cut": cut, "acknowledged": acknowledged, "lost": lost}
 
 
 def etcd(report, arguments):

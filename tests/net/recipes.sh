@@ -18,15 +18,38 @@ recipe() {
 	"${ordinary[@]}" "./${GN##*/}" run "$1.yaml" -o "$1" "${@:2}" >"$1.said" 2>&1
 	echo $? >"$1.status"
 }
-# A second count of Redis's lost writes: the set in the cut-off master, minus the set at the end.
-recipe redis \
-	--set 'schedule.1={at: 1s, node: r1, run: redis-cli config set cluster-allow-reads-when-down yes}' \
-	--set 'schedule.2={at: 13s, node: r1, run: redis-cli smembers 06S >/tmp/set}' \
-	--set 'schedule.3={at: 22s, node: r2, run: redis-cli -c smembers 06S >/tmp/set}' &
-recipe etcd &
-wait
-recipe nats &
-recipe iot &
+# The recipes' schedules allow fixed times for recovery. These ones wait for it instead, and then end the run.
+until_done=(--set until=done --set duration=10m --set clients.0.verify.timeout=1m)
+# failover NAME WRITE: kill the leader, and wait until the shell command WRITE succeeds again.
+failover() {
+	echo "$2" >"write-$1"
+	recipe "$1" "${until_done[@]}" --set "schedule=[{at: 1s, kill: {state: leader, within: 1m}},
+		{node: client, run: sh write-$1, within: 2m, timeout: 2m}, {restart: $1}, {sleep: 1s}]"
+}
+{
+	# A second count of Redis's lost writes: the set in the cut-off master, minus the set at the end.
+	recipe redis "${until_done[@]}" --set "schedule=[
+		{node: r1, run: redis-cli config set cluster-allow-reads-when-down yes},
+		{node: r1, run: redis-cli scard 06S | grep -qx '...*', within: 1m},
+		{partition: [[r1, client]]},
+		{node: r2, run: redis-cli cluster nodes | grep -v fail | grep -q ' 0-', within: 1m},
+		{node: r1, run: redis-cli cluster info | grep -q state:fail, within: 1m},
+		{node: r1, run: redis-cli smembers 06S >/tmp/set},
+		{heal: true},
+		{node: r1, run: redis-cli role | grep -qx connected, within: 1m},
+		{node: r2, run: redis-cli -c smembers 06S >/tmp/set}]"
+	recipe iot --set duration=8s \
+		--set 'schedule=[{at: 1s, down: [paris, frankfurt], for: 1s}, {at: 5s, kill: broker, for: 2s}]'
+} &
+# shellcheck disable=SC2016
+{
+	failover etcd 'for n in 1 2; do
+		timeout 2 busybox wget -qO- --post-data "{\"key\": \"YQ==\"}" http://etcd$n:2379/v3/kv/put && exit
+	done'
+	failover nats 'for n in 1 2 3; do
+		printf "SUB a 1\r\nPUB log.a a 0\r\n\r\n" | nc -w 1 nats$n 4222 &
+	done | grep -qE "\"seq\": ?[1-9]"'
+}
 wait
 
 for name in etcd redis nats iot; do
@@ -37,15 +60,16 @@ done
 # The outage in seconds that the first fault caused.
 outage() { sql "$1/run.db" 'SELECT outage_ns / 1e9 FROM impact ORDER BY fault LIMIT 1'; }
 
-timing has "etcd: the leader is killed" "$(cat etcd.said)" '^  5\.0 s  kill etcd[1-5] \(leader\), [0-9.]+ s +write '
-timing within "etcd: the outage is an election" "$(outage etcd)" 0.5 10
-timing has "etcd: no write is lost" "$(cat etcd.said)" '^acknowledged writes lost: 0 of [0-9]{3}$'
-timing within "redis: writes are lost" "$(sql redis/run.db 'SELECT lost FROM durability')" 50 500
+timing has "etcd: the leader is killed" "$(cat etcd.said)" '^ +[0-9.]+ s  kill etcd[1-5] \(leader\).* write '
+timing within "etcd: the outage is an election" "$(outage etcd)" 0.5 120
+timing has "etcd: no write is lost" "$(cat etcd.said)" '^acknowledged writes lost: 0 of [1-9][0-9]+$'
+timing within "redis: writes are lost" "$(sql redis/run.db 'SELECT lost FROM durability')" 1 5000
 timing same "redis: the lost writes are those of a count by hand" \
 	"$(sql redis/run.db 'SELECT value FROM lost_write' | sort | md5sum)" \
 	"$(comm -23 <(sort redis/nodes/r1/tmp/set) <(sort redis/nodes/r2/tmp/set) | md5sum)"
 timing has "redis: one master too many" "$(cat redis.said)" '^4 leaders instead of 3 at [0-9.]+ s for '
-timing within "nats: the outage is an election" "$(outage nats)" 1 18
+timing within "nats: the outage is an election" "$(outage nats)" 1 120
+timing has "nats: no write is lost" "$(cat nats.said)" '^acknowledged writes lost: 0 of [1-9]'
 timing same "iot: traffic by protocol" \
 	"$(sql iot/run.db "SELECT DISTINCT service FROM traffic WHERE service IN ('MQTT', 'CoAP', 'HTTP') ORDER BY 1" | xargs)" \
 	"CoAP HTTP MQTT"
