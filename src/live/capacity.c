@@ -9,6 +9,7 @@
 
 #include "live/process/cgroups.h"
 #include "live/checks/checks.h"
+#include "live/net/services/dns_server.h"
 #include "live/services.h"
 #include "topo/check.h"
 #include "topo/clients/client.h"
@@ -160,8 +161,10 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 						      "user.max_uts_namespaces", "user.max_ipc_namespaces" };
 	const uint32_t listeners = t->published ? 2 * t->published->n : 0;
 
-	raise_ulimit(n, RLIMIT_NOFILE, t->n_nodes + n->supervisors + listeners + SPARE_FILES, "open files",
-		     'n');
+	raise_ulimit(n, RLIMIT_NOFILE,
+		     (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)t->n_nodes + n->supervisors +
+			     listeners + SPARE_FILES,
+		     "open files", 'n');
 	raise_process_limits(n);
 	raise_sysctl(n, "user.max_net_namespaces", n->namespaces, "namespaces");
 	for (size_t i = 0; n->programs && i < GN_ARRAY_LEN(program_limits); i++)

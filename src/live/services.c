@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/services.h"
 
+#include "live/net/services/dns_server.h"
 #include "live/net/services/dnsmasq.h"
 #include "live/net/services/lease.h"
 #include "live/net/services/ospf.h"
+#include "util/spawn.h"
 
 enum {
 	LEASE_TIMEOUT_S = 20, /* counted from the previous lease */
@@ -26,6 +28,8 @@ struct gn_services {
 	uint32_t n_name_servers, n_clients;
 	struct gn_udhcpc udhcpc;
 	struct gn_descriptor leases;
+	pid_t dns_server; /* for `networks:` */
+	struct gn_descriptor dns_exit;
 };
 
 /* ---- requirements ---- */
@@ -224,9 +228,28 @@ static void warn_of_clients(const struct gn_services *s)
 	s->o.warn(s->o.context, text.text);
 }
 
+static void on_dns_exit(struct gn_descriptor *d)
+{
+	struct gn_services *s = d->context;
+
+	gn_descriptor_watch(s->o.loop, d, 0);
+	s->o.warn(s->o.context,
+		  "the name server of the networks has exited, so nodes can no longer resolve names");
+}
+
+static int start_dns_server(struct gn_services *s, struct gn_err *err)
+{
+	s->dns_server = gn_dns_server_start(s->o.network, &s->dns_exit.fd, err);
+	if (s->dns_server < 0)
+		return s->dns_server;
+	const int r = gn_descriptor_watch(s->o.loop, &s->dns_exit, EPOLLIN);
+
+	return r < 0 ? gn_fail(err, r, "cannot watch the name server: %m") : 0;
+}
+
 static int start_all(struct gn_services *s, struct gn_err *err)
 {
-	int r = 0;
+	int r = s->t->nets ? start_dns_server(s, err) : 0;
 
 	for (uint32_t v = 0; r == 0 && v < s->t->n_nodes; v++) {
 		if (!gn_bridges(s->t->nodes[v].kind))
@@ -256,6 +279,7 @@ int gn_services_start(const struct gn_services_options *o, struct gn_services **
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	*s = (struct gn_services){ .o = *o, .t = o->topology, .udhcpc = GN_UDHCPC_NONE };
+	s->dns_exit = (struct gn_descriptor){ .fd = -1, .on_ready = on_dns_exit, .context = s };
 	s->name_servers = calloc(count_servers(s->t) + 1, sizeof(*s->name_servers));
 	s->clients = calloc(count_clients(s->t) + 1, sizeof(*s->clients));
 	const int r =
@@ -273,6 +297,9 @@ struct gn_services *gn_services_free(struct gn_services *s)
 	if (!s)
 		return NULL;
 	gn_descriptor_watch(s->o.loop, &s->leases, 0);
+	gn_descriptor_watch(s->o.loop, &s->dns_exit, 0);
+	gn_close_p(&s->dns_exit.fd);
+	gn_kill_and_reap(s->dns_server);
 	gn_udhcpc_close(&s->udhcpc);
 	free(s->name_servers);
 	free(s->clients);

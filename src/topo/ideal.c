@@ -2,7 +2,7 @@
 /* Plans ideal networks (topologies without links), validates `clock: rounds`, and checks whether the
  * simulator or the live backend supports a topology. */
 #include "topo/load.h"
-#include "topo/planning.h"
+#include "topo/networks/planning.h"
 #include "topo/schedule/selectors.h"
 #include "topo/warnings/unsupported_keys.h"
 
@@ -27,7 +27,7 @@ void gn_planning_form(struct gn_planning *p)
 
 	/* An empty list of links also makes the network ideal. */
 	if (raw->links.n || raw->links.bad || raw->generate.n || raw->generate.bad || raw->regions.at ||
-	    raw->lan.number == GN_LAN_ETHERNET)
+	    raw->lan.number == GN_LAN_ETHERNET || gn_planning_find_networks(p))
 		return;
 	p->t.hidden_switch = raw->network.at && (p->options->live || needs_hosts(p));
 	p->t.ideal = !p->t.hidden_switch;
@@ -99,6 +99,11 @@ int gn_planning_network(struct gn_planning *p)
 		gn_diag_error(p->diag, network->at->key_loc,
 			      "the keys \"network\" and \"regions\" exclude each other; set delay and loss "
 			      "under \"regions.links\" and \"regions.matrix\"");
+	else if (network->at && p->nets)
+		gn_diag_error(
+			p->diag, network->at->key_loc,
+			"the keys \"network\" and \"networks\" exclude each other; shape the links to a "
+			"network with an entry of \"links\", such as {between: [db, default], delay: 5ms}");
 	else if (network->at && !p->raw->links.bad && !p->raw->generate.bad)
 		gn_diag_error(p->diag, network->at->key_loc,
 			      "the key \"network\" applies only to a topology "

@@ -3,7 +3,7 @@
  * ports. */
 #include <string.h>
 
-#include "topo/planning.h"
+#include "topo/networks/planning.h"
 #include "topo/regions/regions.h"
 
 static uint64_t hash_shapes(const struct gn_shape shape[2])
@@ -150,7 +150,7 @@ static int add_written_link(void *planning, const void *decoded)
 	/* Decode the shaping first, so that its errors are reported even if the endpoints are invalid. */
 	if (!l->shape.raw.bad && !gn_planning_adjust_mesh(p, l, shape))
 		gn_shape_decode(p->reader, &l->shape, l->a_to_b.items, l->b_to_a.items, shape);
-	if (!check_ends(p, l))
+	if (!check_ends(p, l) || gn_planning_defer_access(p, l, shape))
 		return 0;
 	const int r = l->spread.at ? gn_planning_spread(p, l, shape) : link_ends(p, l, shape);
 
@@ -196,7 +196,10 @@ int gn_planning_ports(struct gn_planning *p)
 	if (!p->ports)
 		return -ENOMEM;
 	p->t.ports = p->ports;
-	for (uint32_t l = 0; l < p->t.n_links; l++) {
+	for (uint32_t i = 0; i < p->t.n_links; i++) {
+		/* The links to networks come first, from eth0 on. */
+		const uint32_t l = (i + (p->nets ? p->nets->first_link : 0)) % p->t.n_links;
+
 		for (int end = 0; end < 2; end++)
 			p->links[l].port[end] = p->nodes[p->links[l].node[end]].n_ports++;
 	}

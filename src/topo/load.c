@@ -6,6 +6,7 @@
 #include "plugin/plugin.h"
 #include "proto/proto.h"
 #include "topo/clients/client.h"
+#include "topo/networks/planning.h"
 #include "topo/planning.h"
 #include "topo/regions/regions.h"
 #include "topo/schedule/crashes.h"
@@ -156,26 +157,30 @@ static void plan_top(struct gn_planning *p)
 static int run_steps(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,    gn_planning_links,    gn_planning_regions,   gn_planning_region_links,
-		gn_planning_lan_kind, gn_planning_states,   gn_planning_lifecycle, gn_planning_access,
-		gn_planning_network,  gn_planning_members,  gn_planning_gossip,	   gn_planning_events,
-		gn_planning_clients,  gn_planning_schedule,
+		gn_planning_nodes,    gn_planning_nets,	     gn_planning_net_addresses, gn_planning_links,
+		gn_planning_regions,  gn_planning_net_links, gn_planning_region_links,	gn_planning_lan_kind,
+		gn_planning_states,   gn_planning_lifecycle, gn_planning_access,	gn_planning_network,
+		gn_planning_members,  gn_planning_gossip,    gn_planning_events,	gn_planning_clients,
+		gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
-		gn_planning_ports,     gn_planning_lans,     gn_planning_addresses,
-		gn_planning_overlay,   gn_planning_origins,  gn_planning_prepare,
-		gn_planning_routes,    gn_planning_ethernet, gn_planning_configured,
-		gn_planning_capture,   gn_planning_checks,   gn_planning_pairs,
-		gn_planning_variables, gn_planning_power,    gn_planning_client_addresses,
+		gn_planning_ports,     gn_planning_lans,
+		gn_planning_addresses, gn_planning_overlay,
+		gn_planning_origins,   gn_planning_prepare,
+		gn_planning_routes,    gn_planning_ethernet,
+		gn_planning_naming,    gn_planning_configured,
+		gn_planning_capture,   gn_planning_checks,
+		gn_planning_pairs,     gn_planning_variables,
+		gn_planning_power,     gn_planning_client_addresses,
 	};
 	static int (*const ideal[])(struct gn_planning *) = {
-		gn_planning_overlay,	gn_planning_origins, gn_planning_prepare,
+		gn_planning_naming,	gn_planning_overlay, gn_planning_origins, gn_planning_prepare,
 		gn_planning_configured, gn_planning_capture, gn_planning_checks,
 	};
 	/* Steps for options->network_only. An ideal network needs none of them. */
 	static int (*const network[])(struct gn_planning *) = {
-		gn_planning_ports,  gn_planning_lans,	  gn_planning_addresses,
-		gn_planning_routes, gn_planning_ethernet, gn_planning_capture,
+		gn_planning_ports,    gn_planning_lans,	  gn_planning_addresses, gn_planning_routes,
+		gn_planning_ethernet, gn_planning_naming, gn_planning_capture,
 	};
 	int r = 0;
 

@@ -54,6 +54,7 @@ struct gn_planning {
 	struct gn_action *actions;
 	struct gn_command_plan *commands; /* allocated in the arena */
 	struct gn_gossip_setting *configured;
+	struct gn_nets *nets;
 
 	/* The remaining fields are valid only during planning. */
 	const struct gn_raw_topology *raw;
@@ -69,6 +70,7 @@ struct gn_planning {
 	size_t cap_link_places;
 	struct gn_written_end *ends;
 	size_t n_ends, cap_ends;
+	struct gn_access_entry *access_entries; /* see networks/links.c */
 	struct gn_ethernet
 		*ethernet;	   /* NULL with `lan: direct`; becomes t.ethernet once the interfaces exist */
 	struct gn_shape **shapes;  /* hash-indexed cache of recently used link shaping settings */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "topo/networks/networks.h"
 #include "topo/schedule/selectors.h"
 #include "topo/warnings/event_origin.h"
 #include "topo/check.h"
@@ -489,6 +490,8 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 		print_link(t, l, f);
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_routes(t, v, f);
+	if (t->nets)
+		gn_nets_print(t, f);
 	if (t->ethernet)
 		gn_ethernet_print(t, f);
 	if (gn_is_pairwise(t))

@@ -176,7 +176,7 @@ static void queue_addressing(struct builder *b, const struct gn_interface *i)
 		gn_msg_ip_address(m, i->index, &i->ips[k]);
 		gn_nl_end(b->batch, m);
 	}
-	if (b->pins_neighbors && i->n_ips && gn_carries_frames(i))
+	if (b->pins_neighbors && i->n_ips && !i->on_network && gn_carries_frames(i))
 		queue_permanent_neighbors(b, i);
 	for (uint32_t k = 0; k < s->n_neighbors; k++) {
 		if (s->neighbors[k].interface != i)

@@ -354,7 +354,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 	const bool needed[GN_ARRAY_LEN(features)] = {
 		[NAMESPACES] = true,
 		[VETH] = t->n_links > 0,
-		[BRIDGE] = has_switch(t),
+		[BRIDGE] = has_switch(t) || t->nets,
 		[NF_TABLES] = in_kernel && has_switch(t) && !t->ethernet,
 		[NETEM] = in_kernel && is_shaped(t),
 		[CUT] = in_kernel && gn_network_needs_ebpf(t),

@@ -7,13 +7,29 @@
 #include <linux/netfilter_bridge.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <netinet/ip.h>
+#include <netinet/tcp.h>
+#include <netinet/udp.h>
 
 #include "topo/topology.h"
 
 #define TABLE	 "gossipnet"
-#define CHAIN	 "switch"
 #define PRIORITY (-300)
-#define WHAT	 "switches: cannot install the nf_tables rule that delivers by IP address"
+
+/* A base chain, which has a table of its own. */
+struct chain {
+	const char *name, *error;
+	uint8_t family;
+	uint32_t hook;
+};
+
+static const struct chain switch_chain = {
+	"switch", "switches: cannot install the nf_tables rule that delivers by IP address", NFPROTO_BRIDGE,
+	NF_BR_PRE_ROUTING
+};
+static const struct chain redirect_chain = { "redirect",
+					     "cannot install the nf_tables rules that redirect a port",
+					     NFPROTO_IPV4, NF_INET_LOCAL_OUT };
 
 static void put_header(struct nlmsghdr *m, uint16_t type, uint8_t family, uint16_t resource)
 {
@@ -24,11 +40,11 @@ static void put_header(struct nlmsghdr *m, uint16_t type, uint8_t family, uint16
 	g->res_id = htons(resource);
 }
 
-static struct nlmsghdr *begin(struct gn_nl_batch *b, uint16_t message)
+static struct nlmsghdr *begin(struct gn_nl_batch *b, const struct chain *c, uint16_t message)
 {
-	struct nlmsghdr *m = gn_nl_request(b, WHAT);
+	struct nlmsghdr *m = gn_nl_request(b, "%s", c->error);
 
-	put_header(m, (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | message), NFPROTO_BRIDGE, 0);
+	put_header(m, (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | message), c->family, 0);
 	m->nlmsg_flags = NLM_F_CREATE;
 	return m;
 }
@@ -71,39 +87,52 @@ static void put_equals(struct nlmsghdr *m, const void *bytes, size_t len)
 	gn_msg_end_nests(m, x);
 }
 
-static void queue_table(struct gn_nl_batch *b)
+static void queue_marker(struct gn_nl_batch *b, const struct chain *c, uint16_t type)
 {
-	struct nlmsghdr *m = begin(b, NFT_MSG_NEWTABLE);
+	struct nlmsghdr *m = gn_nl_request(b, "%s", c->error);
+
+	put_header(m, type, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
+	gn_nl_end_no_ack(b, m);
+}
+
+/* Begin a transaction that creates the chain and its table. */
+static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
+{
+	queue_marker(b, c, NFNL_MSG_BATCH_BEGIN);
+	struct nlmsghdr *m = begin(b, c, NFT_MSG_NEWTABLE);
 
 	mnl_attr_put_strz(m, NFTA_TABLE_NAME, TABLE);
 	gn_nl_end(b, m);
-}
-
-static void queue_chain(struct gn_nl_batch *b)
-{
-	struct nlmsghdr *m = begin(b, NFT_MSG_NEWCHAIN);
-
+	m = begin(b, c, NFT_MSG_NEWCHAIN);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TABLE, TABLE);
-	mnl_attr_put_strz(m, NFTA_CHAIN_NAME, CHAIN);
+	mnl_attr_put_strz(m, NFTA_CHAIN_NAME, c->name);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TYPE, "filter");
 	put_be32(m, NFTA_CHAIN_POLICY, NF_ACCEPT);
 	struct nlattr *hook = mnl_attr_nest_start(m, NFTA_CHAIN_HOOK);
-	put_be32(m, NFTA_HOOK_HOOKNUM, NF_BR_PRE_ROUTING);
+	put_be32(m, NFTA_HOOK_HOOKNUM, c->hook);
 	put_be32(m, NFTA_HOOK_PRIORITY, (uint32_t)PRIORITY);
 	mnl_attr_nest_end(m, hook);
 	gn_nl_end(b, m);
 }
 
-static void queue_rule(struct gn_nl_batch *b)
+static struct nlmsghdr *begin_rule(struct gn_nl_batch *b, const struct chain *c)
 {
-	struct nlmsghdr *m = begin(b, NFT_MSG_NEWRULE);
+	struct nlmsghdr *m = begin(b, c, NFT_MSG_NEWRULE);
+
+	m->nlmsg_flags |= NLM_F_APPEND;
+	mnl_attr_put_strz(m, NFTA_RULE_TABLE, TABLE);
+	mnl_attr_put_strz(m, NFTA_RULE_CHAIN, c->name);
+	return m;
+}
+
+void gn_nft_queue(struct gn_nl_batch *b)
+{
 	const uint16_t ipv4 = htons(ETH_P_IP);
 	uint8_t mac[6];
 
 	gn_mac_of(GN_LAN_MAC_IP, mac);
-	m->nlmsg_flags |= NLM_F_APPEND;
-	mnl_attr_put_strz(m, NFTA_RULE_TABLE, TABLE);
-	mnl_attr_put_strz(m, NFTA_RULE_CHAIN, CHAIN);
+	queue_chain(b, &switch_chain);
+	struct nlmsghdr *m = begin_rule(b, &switch_chain);
 	struct nlattr *list = mnl_attr_nest_start(m, NFTA_RULE_EXPRESSIONS);
 	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_LL_HEADER, 0, sizeof(mac));
 	put_equals(m, mac, sizeof(mac));
@@ -113,18 +142,59 @@ static void queue_rule(struct gn_nl_batch *b)
 	put_payload(m, NFTA_PAYLOAD_SREG, NFT_PAYLOAD_LL_HEADER, 2, 4);
 	mnl_attr_nest_end(m, list);
 	gn_nl_end(b, m);
+	queue_marker(b, &switch_chain, NFNL_MSG_BATCH_END);
 }
 
-void gn_nft_queue(struct gn_nl_batch *b)
+/* Write @port at @offset of the transport header, and update the checksum. */
+static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset, uint16_t port)
 {
-	struct nlmsghdr *m = gn_nl_request(b, WHAT);
+	struct gn_msg_nests x = begin_expression(m, "immediate");
 
-	put_header(m, NFNL_MSG_BATCH_BEGIN, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-	gn_nl_end_no_ack(b, m);
-	queue_table(b);
-	queue_chain(b);
-	queue_rule(b);
-	m = gn_nl_request(b, WHAT);
-	put_header(m, NFNL_MSG_BATCH_END, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-	gn_nl_end_no_ack(b, m);
+	put_be32(m, NFTA_IMMEDIATE_DREG, NFT_REG_1);
+	struct nlattr *data = mnl_attr_nest_start(m, NFTA_IMMEDIATE_DATA);
+	mnl_attr_put_u16(m, NFTA_DATA_VALUE, htons(port));
+	mnl_attr_nest_end(m, data);
+	gn_msg_end_nests(m, x);
+	x = begin_expression(m, "payload");
+	put_be32(m, NFTA_PAYLOAD_SREG, NFT_REG_1);
+	put_be32(m, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
+	put_be32(m, NFTA_PAYLOAD_OFFSET, offset);
+	put_be32(m, NFTA_PAYLOAD_LEN, sizeof(port));
+	put_be32(m, NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
+	put_be32(m, NFTA_PAYLOAD_CSUM_OFFSET,
+		 protocol == IPPROTO_TCP ? offsetof(struct tcphdr, check) : offsetof(struct udphdr, check));
+	gn_msg_end_nests(m, x);
+}
+
+/* Replace the port @from by @to in packets whose destination, or else source, is @ip. */
+static void queue_rewrite(struct gn_nl_batch *b, uint8_t protocol, bool destination, uint32_t ip,
+			  uint16_t from, uint16_t to)
+{
+	struct nlmsghdr *m = begin_rule(b, &redirect_chain);
+	struct nlattr *list = mnl_attr_nest_start(m, NFTA_RULE_EXPRESSIONS);
+	const uint32_t port_offset = destination ? 2 : 0;
+
+	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_NETWORK_HEADER,
+		    destination ? offsetof(struct iphdr, daddr) : offsetof(struct iphdr, saddr), sizeof(ip));
+	put_equals(m, &(uint32_t){ htonl(ip) }, sizeof(ip));
+	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_NETWORK_HEADER, offsetof(struct iphdr, protocol),
+		    sizeof(protocol));
+	put_equals(m, &protocol, sizeof(protocol));
+	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_TRANSPORT_HEADER, port_offset, sizeof(from));
+	put_equals(m, &(uint16_t){ htons(from) }, sizeof(from));
+	put_set_port(m, protocol, port_offset, to);
+	mnl_attr_nest_end(m, list);
+	gn_nl_end(b, m);
+}
+
+void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to)
+{
+	static const uint8_t protocols[] = { IPPROTO_UDP, IPPROTO_TCP };
+
+	queue_chain(b, &redirect_chain);
+	for (size_t i = 0; i < GN_ARRAY_LEN(protocols); i++) {
+		queue_rewrite(b, protocols[i], true, ip, from, to);
+		queue_rewrite(b, protocols[i], false, ip, to, from);
+	}
+	queue_marker(b, &redirect_chain, NFNL_MSG_BATCH_END);
 }

@@ -23,4 +23,11 @@
  */
 void gn_nft_queue(struct gn_nl_batch *b);
 
+/*
+ * Queue the transaction that lets a server at the local IPv4 address @ip listen on the UDP and TCP port @to,
+ * while its clients in the same namespace use the port @from. The rules rewrite the ports without connection
+ * tracking.
+ */
+void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to);
+
 #endif

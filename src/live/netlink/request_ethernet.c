@@ -187,10 +187,11 @@ void gn_msg_ip_route(struct nlmsghdr *m, const struct gn_ip_route *r)
 			     .rtm_table = RT_TABLE_MAIN,
 			     .rtm_protocol = RTPROT_STATIC,
 			     .rtm_scope = r->via.family ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK,
-			     .rtm_type = RTN_UNICAST };
+			     .rtm_type = r->unreachable ? RTN_UNREACHABLE : RTN_UNICAST };
 	if (r->via.family && !gn_interface_ip_near(r->interface, &r->via))
 		t->rtm_flags = RTNH_F_ONLINK;
 	put_ip(m, RTA_DST, &r->to);
 	put_ip(m, RTA_GATEWAY, &r->via);
-	mnl_attr_put_u32(m, RTA_OIF, r->interface->index);
+	if (!r->unreachable)
+		mnl_attr_put_u32(m, RTA_OIF, r->interface->index);
 }

@@ -163,6 +163,6 @@ static void read_device(struct gn_eth_planner *ep, struct gn_interface *i)
 void gn_eth_devices(struct gn_eth_planner *ep)
 {
 	for (uint32_t k = 0; k < ep->e->n_interfaces && !gn_diag_has_errors(ep->p->diag); k++)
-		if (ep->e->interfaces[k].type != GN_INTERFACE_PORT)
+		if (ep->e->interfaces[k].type != GN_INTERFACE_PORT && !ep->e->interfaces[k].on_network)
 			read_device(ep, &ep->e->interfaces[k]);
 }

@@ -48,6 +48,7 @@ struct gn_interface {
 	/* Number of the broadcast domain, which extends across switches and VXLAN tunnels within one VLAN. */
 	uint32_t segment;
 	bool dhcp_client, masquerade, proxy_arp;
+	bool on_network; /* created for `networks:`, which plans its addresses and neighbor entries */
 	/* address that a DHCP server reserves for this client; family 0 if none */
 	struct gn_ip reserved;
 	struct gn_dhcp_server *dhcp; /* DHCP server on this interface, or NULL */
@@ -71,7 +72,8 @@ struct gn_interface {
 struct gn_ip_route {
 	struct gn_ip to, via; /* via has family 0 if the destination is on-link */
 	const struct gn_interface *interface;
-	bool written;
+	bool written, for_network;
+	bool unreachable; /* sending fails at once */
 };
 
 struct gn_neighbor {
@@ -115,8 +117,9 @@ struct gn_ethernet {
 	/* Addresses are assigned per interface. If false, each node has one address on all its ports, as
 	 * with `lan: direct`. */
 	bool own_addresses;
-	bool ipv6;	 /* at least one address is IPv6 */
-	bool only_drops; /* chosen only because of the key `drop`, which the simulator models too */
+	bool ipv6;	   /* at least one address is IPv6 */
+	bool has_networks; /* the topology has `networks:` */
+	bool only_drops;   /* chosen only because of the key `drop`, which the simulator models too */
 	/* The nodes with the routes and uplinks of `lan: direct`, along which the simulator forwards packets.
 	 * NULL if the topology cannot be simulated. */
 	const struct gn_node *direct_nodes;
@@ -130,12 +133,12 @@ static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, 
 
 /*
  * Return whether IPv6 is enabled on the network's interfaces, so that each has at least a link-local
- * address. This is the case unless the topology sets `tuned: false` and has no IPv6 address. Some
- * programs, such as Serf with mDNS discovery, fail without a link-local address.
+ * address. This is the case unless the topology sets `tuned: false` or `networks`, and has no IPv6 address.
+ * Some programs, such as Serf with mDNS discovery, fail without a link-local address.
  */
 static inline bool gn_ipv6_enabled(const struct gn_ethernet *e)
 {
-	return e->ipv6 || !e->untuned;
+	return e->ipv6 || !(e->untuned || e->has_networks);
 }
 
 static inline bool gn_is_tunnel(const struct gn_interface *i)

@@ -21,7 +21,7 @@ static bool needs_address(const struct gn_eth_planner *ep, const struct gn_inter
 	for (uint32_t k = ep->p->nodes[i->node].n_ports; k < s->n_interfaces; k++)
 		if (s->interfaces[k].type == GN_INTERFACE_VLAN && s->interfaces[k].parent == i)
 			return false;
-	return !gn_eth_raw(ep, i)->ip.at;
+	return !gn_eth_raw(ep, i)->ip.at && !i->on_network;
 }
 
 static int compare(const void *ip, const void *address)

@@ -75,6 +75,8 @@ static void count_neighbors(struct gn_eth_planner *ep)
 	const struct gn_segment *largest = ep->segments;
 
 	for (const struct gn_segment *g = ep->segments; g < ep->segments + ep->e->n_segments; g++) {
+		if (g->n && g->members[0]->on_network)
+			continue;
 		ep->e->neighbors += (uint64_t)g->n * g->n - g->n;
 		ep->e->largest_segment = GN_MAX(ep->e->largest_segment, g->n);
 		largest = g->n > largest->n ? g : largest;
@@ -123,21 +125,12 @@ static void discard_direct_plan(struct gn_eth_planner *ep)
 int gn_planning_ethernet(struct gn_planning *p)
 {
 	static void (*const steps[])(struct gn_eth_planner *) = {
-		find_entries,
-		set_up_nodes,
-		gn_eth_ports,
-		gn_eth_devices,
-		gn_eth_segments,
-		gn_eth_dhcp_ranges,
-		gn_eth_assign_addresses,
-		gn_eth_check_addresses,
-		gn_eth_check_realms,
-		gn_eth_explicit_routes,
-		gn_eth_static_routes,
-		gn_eth_services,
-		gn_eth_dhcp_options,
-		count_neighbors,
-		keep_paths_for_simulator,
+		find_entries,		gn_eth_net_sites,      set_up_nodes,
+		gn_eth_ports,		gn_eth_net_interfaces, gn_eth_devices,
+		gn_eth_segments,	gn_eth_dhcp_ranges,    gn_eth_assign_addresses,
+		gn_eth_check_addresses, gn_eth_check_realms,   gn_eth_explicit_routes,
+		gn_eth_static_routes,	gn_eth_services,       gn_eth_dhcp_options,
+		gn_eth_net_routes,	count_neighbors,       keep_paths_for_simulator,
 		discard_direct_plan,
 	};
 	struct gn_eth_planner ep = { .p = p, .e = p->ethernet };

@@ -27,6 +27,7 @@ struct gn_eth_planner {
 	const struct gn_raw_node **nodes; /* by node; nodes from `generate:` have all defaults */
 	struct gn_eth_settings *written;  /* parallel to e->interfaces */
 	struct gn_segment *segments;
+	struct gn_net_site *sites; /* by network and region; NULL without `networks:` */
 	uint64_t n_routes;
 };
 
@@ -47,6 +48,11 @@ void gn_eth_explicit_routes(struct gn_eth_planner *ep);
 void gn_eth_static_routes(struct gn_eth_planner *ep);
 void gn_eth_services(struct gn_eth_planner *ep);
 void gn_eth_dhcp_options(struct gn_eth_planner *ep);
+
+/* The steps for `networks:`. The gateways get their addresses last, because several routers share them. */
+void gn_eth_net_sites(struct gn_eth_planner *ep);      /* before the interfaces are counted */
+void gn_eth_net_interfaces(struct gn_eth_planner *ep); /* before gn_eth_devices() */
+void gn_eth_net_routes(struct gn_eth_planner *ep);     /* after all other routes */
 
 /* Allocate zeroed memory that lives as long as the topology. On failure, record the error and return NULL. */
 void *gn_eth_alloc(struct gn_eth_planner *ep, size_t n, size_t size);

@@ -64,7 +64,8 @@ static void print_host(const char *node, const struct gn_setup *s, FILE *f)
 	for (uint32_t k = 0; k < s->n_interfaces; k++)
 		print_interface(node, &s->interfaces[k], f);
 	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++) {
-		fprintf(f, "route %s %s %s", node, GN_PREFIX(&r->to), r->interface->name);
+		fprintf(f, "route %s %s %s", node, GN_PREFIX(&r->to),
+			r->unreachable ? "unreachable" : r->interface->name);
 		print_ip("via", &r->via, f);
 		fputs(r->written ? " as written\n" : "\n", f);
 	}

@@ -270,7 +270,9 @@ static int attach(struct gn_planning *p, const struct gn_regions_draft *d)
 	for (uint32_t v = 0; !r && v < p->t.n_nodes; v++) {
 		const struct gn_region *region = p->nodes[v].region;
 
-		if (!region || attached[v] || v == region->router)
+		/* With networks, a host without a link is meant to have none. */
+		if (!region || attached[v] || v == region->router ||
+		    (p->nets && gn_is_end_host(p->nodes[v].kind)))
 			continue;
 		const struct gn_shape shape[2] = { region->access, region->access };
 

@@ -3,7 +3,7 @@
  * uses. */
 #include <string.h>
 
-#include "topo/planning.h"
+#include "topo/networks/planning.h"
 
 /* The first feature found in the file that requires `lan: ethernet`. */
 struct use {
@@ -26,6 +26,8 @@ static struct use find_requirement(const struct gn_planning *p)
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
 	struct use u = { 0 };
 
+	if (p->nets)
+		note(&u, "networks", gn_planning_find_networks(p)->key_loc);
 	for (size_t i = 0; i < p->n_ends; i++)
 		if (p->ends[i].map->first)
 			note(&u, p->ends[i].map->first->key, p->ends[i].map->first->key_loc);
@@ -76,6 +78,7 @@ static int begin_ethernet(struct gn_planning *p)
 		e->own_addresses |=
 			nodes[i].forwards.at && nodes[i].forwards.number != gn_forwards(nodes[i].kind.number);
 	}
+	p->explicit_addressing |= e->has_networks = p->nets != NULL;
 	e->untuned = !p->raw->tuned.number;
 	e->routing = (enum gn_routing)p->raw->routing.number;
 	e->own_addresses |= p->explicit_addressing || e->routing != GN_ROUTING_STATIC;

@@ -172,6 +172,9 @@ static bool meets_failure(struct gn_components *c, uint32_t from, uint32_t to)
 		const struct gn_ip_route route = find_route(&c->t->ethernet->setups[at], &ip);
 
 		at = route.via.family ? gn_owners_find(c->owners, c->n_owners, &route.via) : to;
+		if (route.via.family &&
+		    route.interface->on_network) /* the regions share the gateway's address */
+			at = gn_other_end(c->t, link_of(c->t, route.interface), route.interface->node);
 		if (!route.interface || at == GN_NONE)
 			return false;
 		if (hop_fails(c, route.interface, at))

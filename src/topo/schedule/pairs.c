@@ -8,7 +8,7 @@
 static bool rewrites_addresses(const struct gn_ethernet *e)
 {
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
-		if (i->masquerade || i->n_forwards || i->n_remotes)
+		if (i->masquerade || i->n_forwards || (i->n_remotes && !i->on_network))
 			return true;
 	return false;
 }
