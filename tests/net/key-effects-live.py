@@ -110,6 +110,24 @@ EXITS_ONCE = ("test -e /tmp/1 && touch /tmp/2 || "
               "{ touch /tmp/1; echo up; until test -e /tmp/0; do sleep 0.1; done; exit; }")
 add("host", "nodes.", PROGRAM % EXITS_ONCE + "\n"
     "schedule: {at: 0s, node: ~a, run: touch /tmp/0; test -e /tmp/2, within: 3s}", restart="always")
+add("host", "nodes.", "nodes: {@ name: ~a, restart: on-failure, command: exit 1}, "
+    "{name: ~b, command: sleep 999, depends_on: {~a: {condition: completed, required: false}}}\n"
+    "sql: SELECT count(*) FROM action WHERE target GLOB :names", max_restarts=(1, 2))
+add("host", "nodes.", "nodes: {name: ~b, command: sleep 0.3; echo up; sleep 999, ready: {output: up}}, "
+    "{@ name: ~a, command: sleep 999}\n"
+    "sql: WITH t AS (SELECT key, name, value FROM node_stat JOIN node ON id = node WHERE name GLOB :names) "
+    "SELECT a.value > b.value FROM t AS a, t AS b WHERE a.name < b.name AND a.key = 'started_ns' "
+    "AND b.key = 'ready_ns'", depends_on="{~b: healthy}")
+HEALTH = ("nodes: {name: ~b}, {name: ~a, command: sleep 999, healthcheck: {@ %s}}\n"
+          "sql: SELECT interval_ns, max(value = 'unhealthy') FROM state JOIN state_source USING (node, name) "
+          "JOIN node ON id = node WHERE node.name GLOB :names")
+THIRD = "command: echo >>/tmp/n; test $(wc -l </tmp/n) -gt 2, "
+add("host", "nodes.healthcheck.", HEALTH % "interval: 10ms", command=("'true'", "'false'"))
+add("host", "nodes.healthcheck.", HEALTH % "command: 'true'", interval="10s")
+add("host", "nodes.healthcheck.", HEALTH % "command: sleep 0.2, interval: 10ms", timeout="10ms")
+add("host", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 10ms"), retries=(1, 3))
+add("host", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 10ms, retries: 1"), start_period="60s")
+add("host", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"), start_interval="10ms")
 STARTS = ("nodes: {name: ~b, start: 20ms, command: sleep 999}, {name: ~a, count: 2, start: {%s}, "
           "command: sleep 999}")
 add("host", "nodes.start.", STARTS % "@", at=("10ms", "30ms"))

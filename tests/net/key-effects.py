@@ -177,6 +177,8 @@ for prefix, template, values in (
      dict(environment="{A: b}", files="{/etc/a: more.yaml}", folder="/", writable="[/tmp]", user="nobody",
           informed="{socket: true}", speaks="maelstrom", ready="{port: 80}", start="10ms", restart="always",
           stop="{signal: INT}", expect="exit 0", state="{output: a}")),
+    ("nodes", PROGRAM + "\ngossip: {}\nevents: []", dict(healthcheck="{command: date}", depends_on="[]")),
+    ("nodes", PROGRAM.replace("@", "@ restart: always,") + "\ngossip: {}\nevents: []", dict(max_restarts=1)),
     ("schedule", RUN, dict(expect="fail", timeout="10ms", within="10ms", background="true")),
     ("schedule", RUN.replace("@", "@ background: true,"), dict(ready="{port: 80}")),
     ("gossip", GOSSIP, dict(on="[n1, n2]", protocol="flood", fanout=2, clock="poisson", port=5000,

@@ -66,7 +66,9 @@ static gn_time next_probe(const struct gn_health *h, gn_dur cost, gn_time now)
 
 	if (h->status != GN_HEALTH_STARTING || h->check.start_interval)
 		return h->due;
-	return GN_MIN(h->due, now + GN_MAX(wait, EXTRA_INTERVAL));
+	const gn_time extra = now + GN_MAX(wait, EXTRA_INTERVAL), regular = GN_MAX(h->due, now);
+
+	return GN_MIN(extra, regular);
 }
 
 gn_time gn_health_start(struct gn_health *h, gn_time now)
