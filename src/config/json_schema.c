@@ -3,6 +3,7 @@
  * files. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "config/key_support.h"
 #include "config/decode.h"
@@ -301,8 +302,9 @@ static void write_description(FILE *f, const struct gn_key *k)
 static void write_key(const struct json *j, const struct gn_key *k, int indent)
 {
 	FILE *f = j->f;
-	bool bare = k->type == GN_TYPE_UINT || k->type == GN_TYPE_INT || k->type == GN_TYPE_SIZE ||
-		    k->type == GN_TYPE_DECIMAL || k->type == GN_TYPE_BOOL;
+	bool bare = k->type == GN_TYPE_UINT || k->type == GN_TYPE_INT || k->type == GN_TYPE_DECIMAL ||
+		    k->type == GN_TYPE_BOOL ||
+		    (k->type == GN_TYPE_SIZE && k->value && !k->value[strspn(k->value, "0123456789")]);
 
 	write_text(f, k->name);
 	fprintf(f, ": {");
