@@ -29,6 +29,7 @@ enum {
 
 struct needs {
 	uint64_t namespaces, programs, processes, services_kib;
+	uint64_t containers;  /* each has a second PID namespace, and two more mount namespaces */
 	uint64_t supervisors; /* maximum number of command supervisors and client processes */
 	struct gn_err shortages;
 	bool dry_run; /* change no sysctl */
@@ -47,7 +48,9 @@ static struct needs needs_of(const struct gn_topology *t)
 		n.supervisors = GN_MIN(n.supervisors + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
 	n.supervisors += gn_any_check_pings(t) ? GN_CONCURRENT_PINGS : 0;
 	n.supervisors += gn_client_instances(t);
-	n.programs += n.supervisors + gn_services_daemons(t);
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		n.containers += t->nodes[v].program && t->nodes[v].program->container;
+	n.programs += 2 * n.containers + n.supervisors + gn_services_daemons(t);
 	n.processes += n.supervisors + gn_services_daemons(t);
 	n.services_kib = gn_services_memory(t) / 1024;
 	n.processes += n.programs; /* every program has a supervisor process */
@@ -163,7 +166,7 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 
 	raise_ulimit(n, RLIMIT_NOFILE,
 		     (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)t->n_nodes + n->supervisors +
-			     listeners + SPARE_FILES,
+			     2 * n->containers + listeners + SPARE_FILES,
 		     "open files", 'n');
 	raise_process_limits(n);
 	raise_sysctl(n, "user.max_net_namespaces", n->namespaces, "namespaces");

@@ -8,6 +8,7 @@
 #include "live/emulation.h"
 #include "live/faults/clock_disk.h"
 #include "live/faults/programs.h"
+#include "live/node/container/container.h"
 #include "live/node/program/process.h"
 #include "live/publish.h"
 #include "live/states.h"
@@ -201,7 +202,8 @@ static int build(struct emulation *e, struct gn_err *err)
 		r = gn_dependencies_new(&o, &e->dependencies, err);
 	if (r < 0)
 		return r;
-	r = gn_network_build(e->t, e->o->environment.shaper, on_building, e, &e->net, err);
+	r = gn_network_build(e->t, gn_containers_network_namespaces(), e->o->environment.shaper, on_building,
+			     e, &e->net, err);
 	if (r == 0)
 		r = gn_network_watch(e->net, &e->loop, err);
 	if (r == 0 && e->t->ethernet)
@@ -718,6 +720,8 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = gn_clock_disk_new(e.t, o->dir, &e.nodes, &e.clock_disk, err);
 	if (r == 0)
+		r = gn_containers_create(e.t, o->dir, &e.cancel, err);
+	if (r == 0)
 		r = build(&e, err);
 	if (r == 0)
 		r = start_nodes(&e, err);
@@ -757,6 +761,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_tree_watch_free(e.trees);
 	gn_network_free(e.net);
 	gn_nodes_done(&e.nodes);
+	gn_containers_destroy();
 	gn_clock_disk_free(e.clock_disk);
 	gn_event_loop_close(&e.loop);
 	gn_signals_close(&e.signals);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "live/net/network.h"
+#include "live/node/container/container.h"
 #include "live/rootless.h"
 #include "live/uml/vm.h"
 #include "topo/load.h"
@@ -88,9 +89,15 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
 {
 	const char *key = beyond_netem(t);
+	const struct gn_node *container = gn_first_container(t);
 	struct gn_err missing = { "" }, no_guest = { "" };
 
 	*ret_reason = missing;
+	if (container && is(kernel, "uml"))
+		return gn_fail(
+			err, -EINVAL,
+			"--kernel uml: node %s runs a container, which the guest kernel does not support; use --kernel host",
+			container->name);
 	if (key && is(shaper, "netem"))
 		return gn_fail(err, -EINVAL,
 			       "--shaper netem: netem does not support %s; use --shaper auto or user", key);
@@ -104,6 +111,11 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		if (r == 0)
 			return 0;
 		/* Callers treat -EINVAL as invalid user input. */
+		if (container)
+			return gn_fail(
+				err, r == -EINVAL ? -EIO : r,
+				"%s; the guest kernel is no alternative, because node %s runs a container",
+				missing.text, container->name);
 		if (is(kernel, "host"))
 			return gn_fail(err, r == -EINVAL ? -EIO : r,
 				       "--kernel host: %s; use --kernel auto or uml to run in a guest kernel",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "live/node/container/container.h"
 #include "live/process/cgroups.h"
 #include "live/conclude.h"
 #include "live/counts.h"
@@ -151,7 +152,10 @@ static int netns_of(void *context, const char *node, struct gn_err *err)
 static int program_of(void *context, const char *node)
 {
 	const struct host_run *h = context;
+	uint32_t id;
 
+	if (gn_node_find(h->run->topology, node, &id, NULL) == 0 && gn_container_of(h->run->topology, id))
+		return gn_container_open_stage(id, NULL);
 	return gn_nodes_program_mntns(h->nodes, node);
 }
 
@@ -222,7 +226,7 @@ int gn_run_on_host(struct gn_run *run, struct gn_err *err)
 		.on_extra = on_control,
 	};
 	struct gn_outcome outcome = { .ending = GN_ENDED_FAILURE, .failed_node = GN_NONE };
-	int r = run->environment.is_rootless ? gn_user_namespace_enter(err) : 0;
+	int r = run->environment.is_rootless ? gn_user_namespace_enter_with(gn_containers_ids(), err) : 0;
 
 	if (r == 0)
 		r = gn_hosts_open(run->topology, &h.hosts, err);
@@ -437,6 +441,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		r = gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
 	if (r == 0)
 		r = open_ports(&run, o->publishes_ports, err);
+	if (r == 0)
+		r = gn_containers_load(t, err);
 	if (r == 0)
 		r = gn_result_dir_create(&run.dir, t, o->output, gn_topology_resolved(t), err);
 	if (r < 0) {

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <time.h>
 
+#include "live/node/container/container.h"
 #include "live/start.h"
 #include "store/curves.h"
 #include "store/service/derive.h"
@@ -227,8 +228,11 @@ int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char
 	gn_time start = gn_now();
 
 	gn_study_outcome_begin(ret, t);
-	int r = files ? run_until_valid(&o, ret, err) : gn_fail(err, -ENOMEM, "out of memory");
+	/* All runs of the study inherit the images, even if a name refers to another image later. */
+	int r = files ? gn_containers_load(t, err) : gn_fail(err, -ENOMEM, "out of memory");
 
+	if (!r)
+		r = run_until_valid(&o, ret, err);
 	if (!r)
 		r = read_result(t, files, ret, err);
 	if (!r) /* a failed run keeps its logs until the study is resumed */

@@ -24,6 +24,7 @@ struct batch {
 	uint32_t first, n; /* range within all pings */
 	uint32_t ended;	   /* number of finished pings, including earlier batches */
 	uint64_t broadcasts;
+	struct gn_node *nodes; /* without containers, because an image need not have the program ping */
 	struct ping_command commands[GN_CONCURRENT_PINGS];
 	struct gn_command_plan plans[GN_CONCURRENT_PINGS];
 	struct gn_trail trails[GN_CONCURRENT_PINGS];
@@ -143,6 +144,7 @@ static int run_batch(struct batch *b, struct gn_err *err)
 		b->plans[i] = plan(&b->pings[i], b->first + i, &b->commands[i]);
 		b->trails[i] = (struct gn_trail){ .from = b->pings[i].from, .to = b->pings[i].to };
 	}
+	t.nodes = b->nodes;
 	t.commands = b->plans;
 	t.n_commands = b->n;
 	t.default_program = &none;
@@ -157,10 +159,18 @@ static int run_batch(struct batch *b, struct gn_err *err)
 int gn_pings_run(const struct gn_checks_options *o, struct gn_ping *pings, uint32_t n, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) bool *all = malloc(o->topology->n_links);
-	struct batch b = { .o = o };
+	GN_CLEANUP(gn_free_p) struct gn_node *nodes = calloc(o->topology->n_nodes, sizeof(*nodes));
+	struct batch b = { .o = o, .nodes = nodes };
 
-	if (!all)
+	if (!all || !nodes)
 		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t v = 0; v < o->topology->n_nodes; v++) {
+		nodes[v] = o->topology->nodes[v];
+		if (nodes[v].program && nodes[v].program->container) {
+			nodes[v].program = NULL;
+			nodes[v].prepared = 0;
+		}
+	}
 	memset(all, true, o->topology->n_links);
 	int r = gn_network_capture(o->network, all, GN_TRAIL_BYTES, 0, &b.tap, err);
 

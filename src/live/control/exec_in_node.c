@@ -73,11 +73,10 @@ static int watch_run(const struct gn_channel *c, pid_t pid)
 	return fcntl(gn_channel_fd(c), F_DUPFD_CLOEXEC, 3);
 }
 
-/* Set the group variables that follow the node's name in the server's @reply. The caller's own variables
+/* Set the group variables at the end of the server's @reply. The caller's own variables
  * take precedence. */
 static void set_group_variables(struct gn_unpack *reply)
 {
-	free(gn_unpack_string(reply));
 	while (reply->left && !reply->bad) {
 		GN_CLEANUP(gn_free_p) char *name = gn_unpack_string(reply);
 		GN_CLEANUP(gn_free_p) char *value = gn_unpack_u32(reply) ? gn_unpack_string(reply) : NULL;
@@ -99,10 +98,14 @@ static int run_locally(struct gn_channel *c, pid_t server, const char *node, cha
 	GN_CLEANUP(gn_close_p) int run = -1;
 	int fds[GN_CHANNEL_FDS] = { -1, -1 };
 	struct gn_unpack reply;
+	bool is_container = false;
 	int r = gn_control_wait_reply(c, GN_MESSAGE_EXEC_ENTER, &reply, err);
 
 	if (r == 0) {
-		set_group_variables(&reply);
+		free(gn_unpack_string(&reply)); /* the node's name */
+		is_container = gn_unpack_u32(&reply);
+		if (!is_container) /* a container has its own environment */
+			set_group_variables(&reply);
 		run = watch_run(c, server);
 		if (run < 0)
 			r = gn_fail(err, -errno, "cannot monitor the running network: %m");
@@ -114,6 +117,7 @@ static int run_locally(struct gn_channel *c, pid_t server, const char *node, cha
 	if (r == 0 && (netns < 0 || hosts < 0))
 		r = gn_fail(err, -EBADMSG, "the running network did not send the namespaces of the node");
 	const struct gn_exec_local here = { .node = { .netns = netns, .node = node, .hosts = hosts },
+					    .is_container = is_container,
 					    .command = command,
 					    .run = run };
 

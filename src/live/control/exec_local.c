@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 
+#include "live/node/container/container.h"
 #include "util/log.h"
 #include "util/loop.h"
 #include "util/spawn.h"
@@ -108,6 +109,7 @@ static _Noreturn void run_command(const struct gn_exec_local *x)
 struct client {
 	const struct gn_exec_local *x;
 	pid_t guard, command;
+	pid_t relay; /* see gn_container_exec() */
 	int signals;
 	sigset_t old_mask;
 	bool has_terminal;
@@ -134,6 +136,8 @@ static void reap(struct client *c)
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
+		if (pid == c->relay && !WIFSTOPPED(status))
+			c->relay = 0;
 		if (pid != c->command)
 			continue;
 		if (WIFSTOPPED(status)) {
@@ -146,13 +150,14 @@ static void reap(struct client *c)
 }
 
 /* Forward signals to the command. Signals from the terminal reach it directly, because it is in the same
- * process group. */
+ * process group, unless it runs in a container. */
 static void forward_signals(struct client *c)
 {
 	struct signalfd_siginfo info;
 
 	while (read(c->signals, &info, sizeof(info)) == sizeof(info))
-		if (info.ssi_signo != SIGCHLD && info.ssi_code != SI_KERNEL && !c->command_is_over)
+		if (info.ssi_signo != SIGCHLD && (info.ssi_code != SI_KERNEL || c->x->is_container) &&
+		    !c->command_is_over)
 			kill(c->command, (int)info.ssi_signo);
 	reap(c);
 }
@@ -215,8 +220,11 @@ static int run_to_end(struct client *c, struct gn_err *err)
 	c->guard = start_guard(c->x, err);
 	if (c->guard < 0)
 		return c->guard;
-	c->command =
-		gn_spawn(&(struct gn_spawn_options){ .name = "the command", .death_signal = SIGKILL }, err);
+	c->command = c->x->is_container
+			     ? gn_container_exec(&c->x->node, (gn_strv)c->x->command, &c->relay, err)
+			     : gn_spawn(&(struct gn_spawn_options){ .name = "the command",
+								    .death_signal = SIGKILL },
+					err);
 	if (c->command == 0)
 		run_command(c->x);
 	return c->command < 0 ? c->command : wait_for_command(c, err);
@@ -240,6 +248,8 @@ int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err)
 
 	if (r == 0)
 		r = run_to_end(&c, err);
+	if (c.relay && kill(c.relay, SIGTERM) == 0)
+		gn_reap(c.relay);
 	dismiss_guard(&c);
 	gn_close_p(&c.signals);
 	sigprocmask(SIG_SETMASK, &c.old_mask, NULL);

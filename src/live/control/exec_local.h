@@ -14,6 +14,7 @@
 
 struct gn_exec_local {
 	struct gn_enter node; /* its file descriptors are borrowed */
+	bool is_container;    /* .node.hosts is the stage of a container */
 	char *const *command;
 	int run; /* file descriptor that becomes readable when the run ends; borrowed */
 };

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "live/control/acceptor.h"
+#include "live/node/container/container.h"
 #include "live/node/enter.h"
 #include "topo/variables.h"
 #include "util/fd_passing.h"
@@ -173,7 +174,10 @@ static void send_namespaces(struct gn_control_server *s, struct client *c, uint3
 	gn_pack_init(&p);
 	gn_pack_u32(&p, name);
 	gn_pack_string(&p, node);
-	if (s->network.topology && gn_node_find(s->network.topology, node, &id, &err) == 0)
+	const bool is_known = s->network.topology && gn_node_find(s->network.topology, node, &id, &err) == 0;
+
+	gn_pack_u32(&p, is_known && gn_container_of(s->network.topology, id));
+	if (is_known)
 		gn_group_variables(s->network.topology, id, pack_variable, &p);
 	int r = gn_channel_send_fds(
 		c->channel, GN_MESSAGE_EXEC_ENTER, &p,

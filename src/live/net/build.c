@@ -38,7 +38,7 @@ static void account_time(struct builder *b, enum gn_build_phase phase)
 
 static int begin_namespaces(struct builder *b, struct gn_err *err)
 {
-	return gn_netns_pool_new(b->t, b->net->netns.nodes, &b->pool, err);
+	return gn_netns_pool_new(b->t, b->given, b->net->netns.nodes, &b->pool, err);
 }
 
 /* Wait for the namespaces of @node and of its direct peers. */
@@ -175,13 +175,14 @@ static int build(struct builder *b, struct gn_err *err)
 	return r;
 }
 
-int gn_network_build_steps(const struct gn_topology *t, enum gn_shaper_kind shaper,
+int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
 			   gn_network_progress *progress, void *context, struct gn_steps *steps,
 			   struct gn_network **ret, struct gn_err *err)
 {
 	GN_NETNS_GUARD home = { .fd = -1 };
 	GN_CLEANUP(builder_done)
 	struct builder b = { .t = t,
+			     .given = given,
 			     .shaper = shaper,
 			     .pins_neighbors = gn_build_needs_permanent_neighbors(t),
 			     .steps = steps,
@@ -205,8 +206,9 @@ int gn_network_build_steps(const struct gn_topology *t, enum gn_shaper_kind shap
 	return 0;
 }
 
-int gn_network_build(const struct gn_topology *t, enum gn_shaper_kind shaper, gn_network_progress *progress,
-		     void *context, struct gn_network **ret, struct gn_err *err)
+int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
+		     gn_network_progress *progress, void *context, struct gn_network **ret,
+		     struct gn_err *err)
 {
-	return gn_network_build_steps(t, shaper, progress, context, NULL, ret, err);
+	return gn_network_build_steps(t, given, shaper, progress, context, NULL, ret, err);
 }

@@ -17,6 +17,7 @@
 struct builder {
 	const struct gn_topology *t;
 	struct gn_network *net;
+	const int *given; /* see gn_network_build() */
 	enum gn_shaper_kind shaper;
 	bool shaper_addresses_frames;  /* see gn_network_needs_shaper_for_switches() */
 	bool pins_neighbors;	       /* see gn_build_needs_permanent_neighbors() */
@@ -42,7 +43,7 @@ bool gn_build_needs_permanent_neighbors(const struct gn_topology *t);
 
 /* Build a network like gn_network_build(), with failure injection for tests: @steps counts the requests to
  * the kernel and selects one that fails. @steps may be NULL. */
-int gn_network_build_steps(const struct gn_topology *t, enum gn_shaper_kind shaper,
+int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
 			   gn_network_progress *progress, void *context, struct gn_steps *steps,
 			   struct gn_network **ret, struct gn_err *err);
 

@@ -14,6 +14,7 @@
 
 struct gn_netns_pool {
 	const struct gn_topology *t;
+	const int *given;
 	int *namespaces;
 	pthread_t thread;
 	int nice; /* nice value of the builder, which waits for the thread */
@@ -37,13 +38,18 @@ static void *create_all(void *pool)
 	GN_CLEANUP(gn_netns_settings_done)
 	struct gn_netns_settings settings = { .proc = -1,
 					      .untuned = s->t->ethernet && s->t->ethernet->untuned };
+	/* A namespace with another owner has other sysctls. */
+	GN_CLEANUP(gn_netns_settings_done) struct gn_netns_settings of_given = settings;
 
 	setpriority(PRIO_PROCESS, 0, s->nice);
 	for (uint32_t i = 0; i < s->t->n_nodes && !s->stop && !s->failure; i++) {
 		const struct gn_node *n = &s->t->nodes[i];
 		const enum gn_netns_use use = use_of(s->t, i);
 		const int r =
-			gn_bridges(n->kind) ? 0 : gn_netns_new(use, &settings, &s->namespaces[i], &s->error);
+			gn_bridges(n->kind) ? 0
+			: s->given && s->given[i] >= 0
+				? gn_netns_adopt(s->given[i], use, &of_given, &s->namespaces[i], &s->error)
+				: gn_netns_new(use, &settings, &s->namespaces[i], &s->error);
 
 		if (r)
 			s->failure = gn_wrap(&s->error, r, "node %s", n->name);
@@ -62,14 +68,16 @@ static void reserve_fds(uint32_t descriptors)
 	gn_close_p(&last);
 }
 
-int gn_netns_pool_new(const struct gn_topology *t, int *namespaces, struct gn_netns_pool **ret,
-		      struct gn_err *err)
+int gn_netns_pool_new(const struct gn_topology *t, const int *given, int *namespaces,
+		      struct gn_netns_pool **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct gn_netns_pool *s = malloc(sizeof(*s));
 
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	*s = (struct gn_netns_pool){ .t = t, .namespaces = namespaces, .nice = getpriority(PRIO_PROCESS, 0) };
+	*s = (struct gn_netns_pool){
+		.t = t, .given = given, .namespaces = namespaces, .nice = getpriority(PRIO_PROCESS, 0)
+	};
 	sem_init(&s->created, 0, 0);
 	reserve_fds(t->n_nodes + 16);
 	const int code = pthread_create(&s->thread, NULL, create_all, s);

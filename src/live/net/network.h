@@ -61,6 +61,7 @@ typedef int gn_network_progress(void *context, const struct gn_network *net, uin
 
 /**
  * gn_network_build() - create the namespaces, links, addresses, routes and shaping of a topology.
+ * @given: by node, an unused network namespace to set up instead of a new one, or -1; or NULL. Borrowed.
  * @t: borrowed until gn_network_free().
  * @ret: on success, owned by the caller; it holds one file descriptor per node. A failure leaves nothing
  * behind.
@@ -70,8 +71,9 @@ typedef int gn_network_progress(void *context, const struct gn_network *net, uin
  *
  * Return: 0, or -Exxx with the name of the failed node or link and the kernel's message in @err.
  */
-int gn_network_build(const struct gn_topology *t, enum gn_shaper_kind shaper, gn_network_progress *progress,
-		     void *context, struct gn_network **ret, struct gn_err *err);
+int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
+		     gn_network_progress *progress, void *context, struct gn_network **ret,
+		     struct gn_err *err);
 struct gn_network *gn_network_free(struct gn_network *net);
 
 /* The phases for which a network build measures its time. Namespaces are created in parallel with the

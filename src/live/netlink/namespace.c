@@ -182,6 +182,16 @@ int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *r
 	return r ? r : open_self(ret, err);
 }
 
+int gn_netns_adopt(int netns, enum gn_netns_use use, struct gn_netns_settings *needed, int *ret,
+		   struct gn_err *err)
+{
+	if (setns(netns, CLONE_NEWNET))
+		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "cannot enter a network namespace");
+	const int r = apply_settings(use, needed, err);
+
+	return r ? r : open_self(ret, err);
+}
+
 int gn_netns_guard_open(struct gn_netns_guard *ret, struct gn_err *err)
 {
 	return open_self(&ret->fd, err);

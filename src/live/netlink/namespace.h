@@ -58,6 +58,10 @@ void gn_netns_settings_done(struct gn_netns_settings *s);
  */
 int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *ret, struct gn_err *err);
 
+/* Like gn_netns_new(), but set up the unused namespace @netns, which the caller keeps. */
+int gn_netns_adopt(int netns, enum gn_netns_use use, struct gn_netns_settings *needed, int *ret,
+		   struct gn_err *err);
+
 /*
  * A scope guard that returns the calling thread to its original network namespace. Declare it with
  * GN_NETNS_GUARD before entering other namespaces. If the return fails, the process aborts, because it

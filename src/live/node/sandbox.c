@@ -9,6 +9,7 @@
 
 #include "live/net/sysctls.h"
 #include "live/node/clock_disk/setup.h"
+#include "live/node/container/container.h"
 #include "live/node/program/process.h"
 #include "util/priority.h"
 #include "util/user_namespace.h"
@@ -19,6 +20,10 @@
 int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e, const char *result,
 		     struct gn_program_user *ret_user, int *ret_dir, struct gn_err *err)
 {
+	if (gn_container_of(t, node)) {
+		*ret_user = (struct gn_program_user){ 0, 0 };
+		return gn_container_enter(t, node, e, result, ret_dir, err);
+	}
 	const uint32_t runner = t->nodes[node].program ? gn_runner_of(t, node) : t->gossip.n_runners + node;
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/nodes/%s", result, e->node);
 	int r = dir ? gn_enter(e, err) : gn_fail(err, -ENOMEM, "out of memory");
@@ -108,6 +113,9 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 		       const char *event)
 {
 	const int monitor = gn_clock_disk_start_monitor();
+
+	if (gn_container_of(t, node))
+		return monitor < 0 ? monitor : gn_container_spawn(t, node, words, stdio, event);
 	const struct gn_spawn_options o = { .name = words[0],
 					    .new_session = !gn_priority_is_idle(),
 					    .new_group = true,

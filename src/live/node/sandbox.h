@@ -29,7 +29,8 @@ int gn_die_with_parent_fd(int parent, struct gn_err *err);
  * Start the command line @words inside the sandbox of @node, detached from the terminal and in a new process
  * group. @stdio selects its standard input, output and error, as in struct gn_spawn_options. If the command's
  * purpose is to publish an event,
- * @event is the event's name; otherwise it is NULL. Return: the child's PID or a negative errno.
+ * @event is the event's name; otherwise it is NULL. In a container, @words is NULL for the program. Return:
+ * the child's PID or a negative errno.
  */
 pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words, const int stdio[3],
 		       const char *event);

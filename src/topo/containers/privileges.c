@@ -183,6 +183,10 @@ void gn_planning_privileges(struct gn_planning *p, const struct gn_raw_container
 	else if (!ret->seccomp)
 		gn_planning_distrust(p, c->seccomp.at->key_loc, ret,
 				     "the container would have no system call filter");
+	else if (ret->capabilities & capability_named("SYS_ADMIN"))
+		gn_planning_distrust(
+			p, c->cap_add.at->key_loc, ret,
+			"with SYS_ADMIN, the container could make its read-only mounts writable");
 	plan_ulimits(p, &c->ulimits, ret);
 	plan_devices(p, &c->devices, ret);
 }

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "live/node/client/client.h"
+#include "live/node/container/container.h"
 #include "live/node/sandbox.h"
 
 #define FLUSH_INTERVAL (20 * GN_MSEC)
@@ -121,7 +122,7 @@ static int enter(const struct gn_client_process_options *o, struct gn_err *err)
 		r = gn_sandbox_enter(o->topology, o->node, &o->enter, o->result_dir, &user, &dir, err);
 	if (r == 0)
 		r = gn_program_switch_user(&user, err);
-	gn_close_all_but(GN_FDS(0, 1, 2, o->socket, o->parent, dir));
+	gn_close_all_but(GN_FDS(0, 1, 2, o->socket, o->parent, dir, gn_container_fd()));
 	return r < 0 ? r : gn_die_with_parent_fd(o->parent, err);
 }
 

@@ -3,9 +3,6 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/audit.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -14,6 +11,7 @@
 #include <sys/uio.h>
 
 #include "live/node/program/mounts.h"
+#include "live/node/seccomp.h"
 
 #ifndef SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV /* Linux 5.19 */
 #define SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV (1UL << 5)
@@ -21,16 +19,6 @@
 #ifndef SECCOMP_IOCTL_NOTIF_SET_FLAGS /* Linux 6.6 */
 #define SECCOMP_IOCTL_NOTIF_SET_FLAGS	   SECCOMP_IOW(4, __u64)
 #define SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP 1UL
-#endif
-
-#if defined(__x86_64__) && !defined(__ILP32__)
-#define NATIVE_ARCH AUDIT_ARCH_X86_64
-#elif defined(__aarch64__)
-#define NATIVE_ARCH AUDIT_ARCH_AARCH64
-#elif defined(__riscv) && __riscv_xlen == 64
-#define NATIVE_ARCH AUDIT_ARCH_RISCV64
-#else
-#define NATIVE_ARCH 0
 #endif
 
 #define RECHECK_INTERVAL (10 * GN_MSEC) /* a delayed call notices this soon that the fault has changed */
@@ -71,11 +59,6 @@ static const struct call {
 };
 
 /* ---- the filter ---- */
-
-#define LOAD(field) \
-	(struct sock_filter) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define RETURN(action)		  (struct sock_filter) BPF_STMT(BPF_RET | BPF_K, action)
-#define IF_EQUAL(k, then, orelse) (struct sock_filter) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, k, then, orelse)
 
 /* Asynchronous I/O would bypass the filter, so it appears to be missing; programs then use plain calls. */
 static unsigned short build_filter(struct sock_filter *code)

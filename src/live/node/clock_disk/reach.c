@@ -122,7 +122,7 @@ static int open_executable(const struct gn_program *program, const char *name)
 
 int gn_clock_reaches_command(const struct gn_program *program, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *name = executable_of(program->command);
+	GN_CLEANUP(gn_free_p) char *name = program->command ? executable_of(program->command) : NULL;
 	GN_CLEANUP(gn_close_p) int fd = name ? open_executable(program, name) : -1;
 	const char *reason = fd < 0 ? NULL : obstacle_in(fd);
 

@@ -277,6 +277,11 @@ int gn_clock_disk_apply(struct gn_err *err)
 
 /* ---- gossipnet exec ---- */
 
+int gn_clock_preload(struct gn_err *err)
+{
+	return access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
+}
+
 /* In the program's /proc, process 1 is its supervisor. */
 int gn_clock_join(struct gn_err *err)
 {
@@ -286,7 +291,7 @@ int gn_clock_join(struct gn_err *err)
 		if (ns < 0 || setns(ns, CLONE_NEWTIME) < 0)
 			return gn_fail(err, -errno, "cannot enter the node's time namespace: %m");
 	}
-	return access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
+	return gn_clock_preload(err);
 }
 
 /* Serve one filter until its last process has exited. */

@@ -34,6 +34,9 @@ int gn_clock_disk_socket(void);
 /* In a child that is about to execute a program: preload the clock library and install the disk filter. */
 int gn_clock_disk_apply(struct gn_err *err);
 
+/* Add the clock library to LD_PRELOAD if the caller's mount namespace has it. */
+int gn_clock_preload(struct gn_err *err);
+
 /* Give the clocks of a node's program to a process that has joined the program's mount namespace. */
 int gn_clock_join(struct gn_err *err);
 

@@ -1,12 +1,85 @@
 /* SPDX-License-Identifier: MIT */
-/* Running the program of a node, and the commands in that node, in a container. */
+/*
+ * Running the program of a node, and the commands in that node, in a container. The main process creates the
+ * containers before it builds the network. The node's supervisors stay outside a container's root and PID
+ * namespace, and start processes in it. stage.h describes how they share it.
+ */
 #ifndef GN_LIVE_NODE_CONTAINER_CONTAINER_H
 #define GN_LIVE_NODE_CONTAINER_CONTAINER_H
 
 #include "image/image.h"
+#include "live/node/enter.h"
+#include "util/loop.h"
+
+static inline const struct gn_container *gn_container_of(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes && t->nodes[node].program ? t->nodes[node].program->container : NULL;
+}
+
+/* ---- images ---- */
+
+/* Return the first node of @t that runs a container, or NULL. */
+const struct gn_node *gn_first_container(const struct gn_topology *t);
+
+/* Load the images of @t that this process has not loaded yet. They stay loaded until it exits. Call this
+ * function before entering a user namespace. */
+int gn_containers_load(const struct gn_topology *t, struct gn_err *err);
+
+/* Return the IDs of containers, or NULL if no image is loaded. */
+const struct gn_container_ids *gn_containers_ids(void);
 
 /* Return the image of @program, or NULL if @program is NULL or no container. The images are loaded before a
  * run creates its first process, so every process of the run can call this function. */
 const struct gn_image *gn_container_image(const struct gn_program *program);
+
+/* Write the command line of the container in @node to @f, with @separator after each word. */
+void gn_container_write_command(const struct gn_topology *t, uint32_t node, char separator, FILE *f);
+
+/* ---- the main process ---- */
+
+/* Create the containers of @t, with their files below the result directory @result. A process has one set of
+ * containers at a time. Call gn_containers_destroy() even after a failure. */
+int gn_containers_create(const struct gn_topology *t, const char *result,
+			 const struct gn_cancel_check *cancel, struct gn_err *err);
+void gn_containers_destroy(void);
+
+/* Return the containers' network namespaces by node, with -1 for other nodes; or NULL without containers. */
+const int *gn_containers_network_namespaces(void);
+
+/* Open the stage of the container in @node. The processes that the main process has forked can call this
+ * function too, while they have its privileges. Return: a descriptor, or -Exxx. */
+int gn_container_open_stage(uint32_t node, struct gn_err *err);
+
+/* ---- supervisors ---- */
+
+/* Reset the root of the container in @node, and empty the volumes that no other node has. Call this function
+ * before gn_container_enter(). */
+int gn_container_wipe(const struct gn_topology *t, uint32_t node, struct gn_err *err);
+
+/* Implement gn_sandbox_enter(). Afterwards, the caller is in the containers' user namespace and must switch
+ * to its user 0. */
+int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e,
+		       const char *result, int *ret_dir, struct gn_err *err);
+
+/* Implement gn_sandbox_spawn(). */
+pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv words, const int stdio[3],
+			 const char *event);
+
+/* Return the descriptor that gn_container_spawn() needs, or -1 if the caller has entered no container. */
+int gn_container_fd(void);
+
+/* Like open(), but in the container that the caller has entered, if any. */
+int gn_container_open(const char *path, int flags);
+
+/* ---- gossipnet exec ---- */
+
+/**
+ * gn_container_exec() - start @command as a child in the container whose stage is @e->hosts.
+ * @ret_relay: receives the PID of the child that connects the command to the caller's terminal, or 0. After
+ * the command has exited, send SIGTERM to that child and reap it.
+ *
+ * Return: the command's PID, or -Exxx.
+ */
+pid_t gn_container_exec(const struct gn_enter *e, gn_strv command, pid_t *ret_relay, struct gn_err *err);
 
 #endif

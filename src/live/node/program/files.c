@@ -17,8 +17,7 @@ enum { FILE_MAX = 64 << 20 };
 
 /* ---- variable expansion ---- */
 
-/* Read @path as user @u and expand its variables. The caller frees @ret. Return: 0 or -errno. */
-static int read_expanded(const struct gn_topology *t, uint32_t node, const char *path,
+int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
 			 const struct gn_program_user *u, char **ret, size_t *ret_n)
 {
 	GN_CLEANUP(gn_free_p) char *text = NULL;
@@ -225,7 +224,7 @@ static int prepare_file(const struct gn_topology *t, uint32_t node, const char *
 	char *own = private_dir ? gn_format("%s/%s", dir, private_dir) : gn_format("%s/file-%u", dir, i + 1);
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	size_t n;
-	int r = own ? read_expanded(t, node, file->text, u, &text, &n) : -ENOMEM;
+	int r = own ? gn_program_file_read(t, node, file->text, u, &text, &n) : -ENOMEM;
 
 	if (r < 0)
 		return gn_fail(err, r, "cannot read %s: %s (the program runs as user %u)", file->text,

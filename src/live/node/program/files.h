@@ -13,6 +13,10 @@ struct gn_program_files {
 	int passwd; /* detached mount of the extended /etc/passwd; -1 if the user already has an entry */
 };
 
+/* Read @path as user @u and expand the variables of @node. The caller frees @ret. Return: 0 or -errno. */
+int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
+			 const struct gn_program_user *u, char **ret, size_t *ret_n);
+
 /* Create the parent directories of @path, owned by @u. */
 void gn_make_parent_dirs(const char *path, const struct gn_program_user *u);
 

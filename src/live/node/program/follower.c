@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/inotify.h>
 
+#include "live/node/container/container.h"
 #include "util/util.h"
 
 /* inotify misses changes through a symbolic link, a memory mapping or a recreated directory. The slow poll
@@ -61,7 +62,7 @@ static void advance(struct gn_follower *f, off_t end, bool skip)
 static bool get_status(struct gn_follower *f, struct stat *ret)
 {
 	if (f->fd < 0)
-		f->fd = open(f->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+		f->fd = gn_container_open(f->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	return f->fd >= 0 && fstat(f->fd, ret) == 0 && S_ISREG(ret->st_mode);
 }
 
@@ -95,8 +96,9 @@ static bool read_changes(struct gn_follower *f, bool thorough)
 static bool check(struct gn_follower *f, bool thorough)
 {
 	struct stat named, opened;
-	const bool replaced = f->fd >= 0 && stat(f->path, &named) == 0 && fstat(f->fd, &opened) == 0 &&
-			      named.st_ino != opened.st_ino;
+	GN_CLEANUP(gn_close_p) int now = f->fd < 0 ? -1 : gn_container_open(f->path, O_PATH | O_CLOEXEC);
+	const bool replaced = now >= 0 && fstat(now, &named) == 0 && fstat(f->fd, &opened) == 0 &&
+			      (named.st_ino != opened.st_ino || named.st_dev != opened.st_dev);
 	const bool changed = read_changes(f, thorough);
 
 	if (!replaced)
@@ -153,12 +155,19 @@ static int watch_directory(struct gn_follower *f, struct gn_err *err)
 	if (!dir)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	*strrchr(dir, '/') = '\0';
-	mkdir(dir, 0755);
-	if (fd < 0) /* a user has only 128 inotify instances by default */
+	const bool in_container = gn_container_fd() >= 0; /* its program creates the directory */
+	char link[32];
+
+	if (!in_container)
+		mkdir(dir, 0755);
+	GN_CLEANUP(gn_close_p) int opened = gn_container_open(*dir ? dir : "/", O_PATH | O_CLOEXEC);
+
+	if (fd < 0 || (opened < 0 && in_container)) /* a user has only 128 inotify instances by default */
 		return 0;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", opened);
 	f->poll_interval = SLOW_POLL;
-	if (inotify_add_watch(fd, *dir ? dir : "/", IN_CREATE | IN_MODIFY | IN_CLOSE_WRITE | IN_MOVED_TO) <
-		    0 ||
+	if (opened < 0 ||
+	    inotify_add_watch(fd, link, IN_CREATE | IN_MODIFY | IN_CLOSE_WRITE | IN_MOVED_TO) < 0 ||
 	    gn_descriptor_watch(f->loop, &f->inotify, EPOLLIN) < 0)
 		return gn_fail(err, -errno, "cannot watch %s: %m", dir);
 	return 0;

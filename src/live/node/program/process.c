@@ -228,7 +228,7 @@ static bool ask_to_exit(const struct gn_supervisor *k)
 	/* A program of this machine may be the child of a shell, so all processes get the signal. */
 	if (!k->program->container)
 		return kill(-1, signal) == 0;
-	return k->pid && kill(k->pid, signal) == 0;
+	return k->pid && kill(k->pid, gn_supervisor_program_ignores(k, signal) ? SIGKILL : signal) == 0;
 }
 
 /* Stop the node, on behalf of the schedule or at the end of the run. A paused node stops when it is

@@ -10,8 +10,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 
 #include "live/node/program/supervisor.h"
+#include "topo/container.h"
 
 enum { SUBSHELLS_MAX = 16 }; /* depth of nested subshells that are searched for the program */
 
@@ -87,11 +89,41 @@ static void deliver(pid_t pid, gn_strv command, int signal, unsigned depth)
 		kill(pid, signal);
 }
 
+/* A process that waits in sigwait() shows its signals as unblocked. */
+static bool awaits_signals(pid_t pid)
+{
+	char call[32];
+
+	read_proc(pid, "syscall", call, sizeof(call));
+	return !*call || atol(call) == SYS_rt_sigtimedwait;
+}
+
+static bool handles(pid_t pid, int signal)
+{
+	return (read_status(pid, "\nSigCgt:", 16) | read_status(pid, "\nSigBlk:", 16)) >> (signal - 1) & 1;
+}
+
+/* The kernel discards the signals for which the init process of a PID namespace is not prepared. The masks
+ * are read twice, because the process may enter or leave sigwait() meanwhile. */
+bool gn_supervisor_program_ignores(const struct gn_supervisor *k, int signal)
+{
+	return k->program->container && !k->program->container->init && signal != SIGKILL &&
+	       signal != SIGSTOP && signal != SIGCONT && !handles(k->pid, signal) &&
+	       !awaits_signals(k->pid) && !handles(k->pid, signal);
+}
+
 void gn_supervisor_signal_program(struct gn_supervisor *k, int signal)
 {
 	if (signal <= 0 || signal >= SIGRTMIN)
 		return;
-	if (k->pid)
+	if (k->pid && gn_supervisor_program_ignores(k, signal))
+		gn_supervisor_log(
+			k,
+			"the signal %d (%s) has no effect on a process 1 without a handler; set \"container.init\"",
+			signal, strsignal(signal));
+	else if (k->pid && k->program->container)
+		kill(k->pid, signal);
+	else if (k->pid)
 		deliver(k->pid, k->program->command, signal, 0);
 	else
 		gn_supervisor_log(k, "the signal %d (%s) was not sent, because the program is not running",

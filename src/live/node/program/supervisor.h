@@ -123,6 +123,9 @@ void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char
 
 /* ---- signal.c ---- */
 
+/* Return whether the running program is process 1 of a container, and @signal would have no effect on it. */
+bool gn_supervisor_program_ignores(const struct gn_supervisor *k, int signal);
+
 /* Send @signal to the program, rather than to a shell that only waits for the program. */
 void gn_supervisor_signal_program(struct gn_supervisor *k, int signal);
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "live/node/clock_disk/settings.h"
+#include "live/node/container/container.h"
 #include "live/node/program/mounts.h"
 
 /* A directory at this depth is moved to the top and deleted later, which bounds the stack and the
@@ -15,11 +16,11 @@
 enum { DEPTH_MAX = 64 };
 
 struct wipe {
-	const char *work_dir;
-	char **writable; /* the real paths of `writable:`, followed by NULL */
-	int top;	 /* the private directory */
-	dev_t device;	 /* its file system */
-	bool moved;	 /* a directory was moved to the top */
+	const char *work_dir; /* NULL if nothing is mounted in the directory */
+	char **writable;      /* the real paths of `writable:`, followed by NULL */
+	int top;	      /* the private directory */
+	dev_t device;	      /* its file system */
+	bool moved;	      /* a directory was moved to the top */
 };
 
 static int open_dir(int parent, const char *name)
@@ -30,6 +31,8 @@ static int open_dir(int parent, const char *name)
 /* The node's commands keep running, and deleting one of their mount points would detach the mount. */
 static bool leads_to_mount(const struct wipe *w, const char *path)
 {
+	if (!w->work_dir)
+		return false;
 	for (char **writable = w->writable; *writable; writable++)
 		if (gn_is_below(*writable, path))
 			return true;
@@ -115,6 +118,11 @@ static int empty_private_dir(struct wipe *w, int node_dir, const char *name, con
 	return r;
 }
 
+int gn_wipe_directory(const char *path)
+{
+	return empty_private_dir(&(struct wipe){ .work_dir = NULL }, AT_FDCWD, path, "");
+}
+
 /* A program may have write access to the result, so a symbolic link in it must not redirect the deletion.
  * Return: a descriptor, or -errno. */
 static int open_node_dir(const char *result, const char *node)
@@ -151,6 +159,8 @@ static void wipe_done(struct wipe *w)
 
 int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err)
 {
+	if (gn_container_of(t, node))
+		return gn_container_wipe(t, node, err);
 	const struct gn_node *v = &t->nodes[node];
 	GN_CLEANUP(wipe_done) struct wipe w = { .work_dir = v->program->directory };
 	GN_CLEANUP(gn_close_p) int dir = open_node_dir(result, v->name);

@@ -14,4 +14,7 @@
  */
 int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err);
 
+/* Delete the contents of the directory @path with the same care. Return: 0 or -errno. */
+int gn_wipe_directory(const char *path);
+
 #endif

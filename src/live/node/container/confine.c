@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: MIT */
+/* The last step before a container's process executes its program: limits, system calls, IDs, capabilities.
+ */
+#include <grp.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include "live/node/container/launch.h"
+#include "live/node/seccomp.h"
+#include "util/fd_passing.h"
+
+#define CALL_FCHMODAT2 452	  /* Linux 6.6 */
+#define X32_CALLS      0x40000000 /* the first number of the x32 ABI */
+#define SET_ID_BITS    (S_ISUID | S_ISGID)
+
+/* The call @number returns @error. With a @test, it does so only if its @argument matches @value. */
+struct rule {
+	int number, error;
+	uint16_t test;
+	uint32_t argument, value;
+	bool only_creating; /* the argument before @argument has flags of open(), which must create a file */
+};
+
+/* The user namespace takes most dangerous calls away. These remain, and reach beyond the container. Programs
+ * fall back to older calls after ENOSYS. */
+static const struct rule denied[] = {
+	{ .number = SYS_add_key, .error = EPERM },
+	{ .number = SYS_keyctl, .error = EPERM },
+	{ .number = SYS_request_key, .error = EPERM },
+	{ .number = SYS_bpf, .error = EPERM },
+	{ .number = SYS_perf_event_open, .error = EPERM },
+	{ .number = SYS_userfaultfd, .error = EPERM },
+	{ .number = SYS_open_by_handle_at, .error = EPERM },
+	{ .number = SYS_syslog, .error = EPERM },
+	{ .number = SYS_io_uring_setup, .error = ENOSYS },
+	{ SYS_socket, EPERM, BPF_JEQ, 0, AF_VSOCK, false },
+};
+
+/* A nested user namespace would bring back all capabilities. The flags of clone3() are not visible. */
+static const struct rule without_admin[] = {
+	{ SYS_unshare, EPERM, BPF_JSET, 0, CLONE_NEWUSER, false },
+	{ SYS_clone, EPERM, BPF_JSET, 0, CLONE_NEWUSER, false },
+	{ .number = SYS_clone3, .error = ENOSYS },
+};
+
+/* A set-user-ID file in a bind mount would give the identity of its owner to other users of the machine. */
+static const struct rule with_bind_mount[] = {
+	{ SYS_fchmod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
+	{ SYS_fchmodat, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
+	{ CALL_FCHMODAT2, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
+	{ SYS_openat, EPERM, BPF_JSET, 3, SET_ID_BITS, true },
+	{ SYS_mknodat, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
+	{ .number = SYS_openat2, .error = ENOSYS },
+#ifdef SYS_chmod
+	{ SYS_chmod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
+	{ SYS_open, EPERM, BPF_JSET, 2, SET_ID_BITS, true },
+	{ SYS_creat, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
+	{ SYS_mknod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
+#endif
+};
+
+/* These calls succeed without an effect. */
+static const struct rule with_one_id[] = {
+	{ .number = SYS_fchown }, { .number = SYS_fchownat }, { .number = SYS_setgroups },
+#ifdef SYS_chown
+	{ .number = SYS_chown },  { .number = SYS_lchown },
+#endif
+};
+
+struct filter {
+	struct sock_filter code[256];
+	unsigned short n;
+};
+
+static void add_rules(struct filter *f, const struct rule *rules, size_t n)
+{
+	for (const struct rule *r = rules; r < rules + n; r++) {
+		const uint32_t argument = (uint32_t)(offsetof(struct seccomp_data, args) + 8 * r->argument);
+
+		f->code[f->n++] = IF_EQUAL((uint32_t)r->number, 0, r->only_creating ? 6 : r->test ? 4 : 1);
+		if (r->only_creating) {
+			f->code[f->n++] = LOAD_AT(argument - 8);
+			f->code[f->n++] = IF(BPF_JSET, O_CREAT | (O_TMPFILE & ~O_DIRECTORY), 0, 3);
+		}
+		if (r->test) {
+			f->code[f->n++] = LOAD_AT(argument);
+			f->code[f->n++] = IF(r->test, r->value, 0, 1);
+		}
+		f->code[f->n++] = RETURN(SECCOMP_RET_ERRNO | (uint32_t)r->error);
+		if (r->test)
+			f->code[f->n++] = RETURN(SECCOMP_RET_ALLOW);
+	}
+}
+
+static void build_filter(const struct gn_container_process *p, struct filter *f)
+{
+	f->code[f->n++] = LOAD(arch);
+	f->code[f->n++] = IF_EQUAL(NATIVE_ARCH, 1, 0);
+	f->code[f->n++] = RETURN(p->seccomp ? SECCOMP_RET_KILL_PROCESS : SECCOMP_RET_ALLOW);
+	f->code[f->n++] = LOAD(nr);
+	f->code[f->n++] = IF(BPF_JGE, X32_CALLS, 0, 1);
+	f->code[f->n++] = RETURN(SECCOMP_RET_ERRNO | ENOSYS);
+	if (p->seccomp)
+		add_rules(f, denied, GN_ARRAY_LEN(denied));
+	if (p->seccomp && !(p->capabilities >> CAP_SYS_ADMIN & 1))
+		add_rules(f, without_admin, GN_ARRAY_LEN(without_admin));
+	if (p->seccomp && p->writes_machine)
+		add_rules(f, with_bind_mount, GN_ARRAY_LEN(with_bind_mount));
+	if (p->has_one_id)
+		add_rules(f, with_one_id, GN_ARRAY_LEN(with_one_id));
+	for (size_t i = 0; p->has_one_id && gn_identity_call(i) >= 0; i++) {
+		f->code[f->n++] = IF_EQUAL((uint32_t)gn_identity_call(i), 0, 1);
+		f->code[f->n++] = RETURN(SECCOMP_RET_USER_NOTIF);
+	}
+	f->code[f->n++] = RETURN(SECCOMP_RET_ALLOW);
+}
+
+static int install_filter(const struct gn_container_process *p, int identity, struct gn_err *err)
+{
+	const unsigned long flags =
+		SECCOMP_FILTER_FLAG_SPEC_ALLOW | (p->has_one_id ? SECCOMP_FILTER_FLAG_NEW_LISTENER : 0);
+	struct filter f = { .n = 0 };
+
+	if (!p->seccomp && !p->has_one_id)
+		return 0;
+	if (!NATIVE_ARCH)
+		return gn_fail(
+			err, -ENOTSUP,
+			"the system call filter of containers exists only for x86-64, ARM64 and RISC-V; "
+			"set \"container.seccomp\" to false");
+	build_filter(p, &f);
+	const long listener =
+		syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &(struct sock_fprog){ f.n, f.code });
+
+	return listener < 0 || (p->has_one_id && !gn_send_with_fd(identity, "", 1, (int)listener))
+		       ? gn_fail(err, -errno, "cannot install the container's system call filter: %m")
+		       : 0;
+}
+
+/* The run has warned about a limit that it could not raise. */
+static void set_limits(const struct gn_container_process *p)
+{
+	struct rlimit now;
+
+	for (int i = 0; i < RLIM_NLIMITS; i++)
+		if (p->limited >> i & 1 && getrlimit(i, &now) == 0)
+			setrlimit(i, &(struct rlimit){ GN_MIN(p->limits[i].rlim_cur, now.rlim_max),
+						       GN_MIN(p->limits[i].rlim_max, now.rlim_max) });
+}
+
+static int set_ids(const struct gn_container_process *p)
+{
+	if (p->has_one_id)
+		return gn_identity_set(0, p->uid, p->gid);
+	return setgroups(p->n_groups, p->groups) < 0 || setresgid(p->gid, p->gid, p->gid) < 0 ||
+			       setresuid(p->uid, p->uid, p->uid) < 0
+		       ? -errno
+		       : 0;
+}
+
+int gn_confine(const struct gn_container_process *p, int identity, struct gn_err *err)
+{
+	/* File capabilities in a bind mount would be valid on the machine. */
+	uint64_t kept = p->capabilities & ~(p->seccomp && p->writes_machine ? UINT64_C(1) << CAP_SETFCAP : 0);
+	unsigned long cap = 0;
+
+	set_limits(p);
+	for (; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
+		if (!(kept >> cap & 1) && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
+			return gn_fail(err, -errno, "cannot drop the container's capabilities: %m");
+	const int r = install_filter(p, identity, err);
+
+	if (r < 0)
+		return r;
+	kept &= p->uid && !p->has_one_id ? 0 : (UINT64_C(1) << cap) - 1;
+	const struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {
+		{ .effective = (uint32_t)kept, .permitted = (uint32_t)kept },
+		{ .effective = (uint32_t)(kept >> 32), .permitted = (uint32_t)(kept >> 32) },
+	};
+
+	if (set_ids(p) < 0 ||
+	    syscall(SYS_capset, &(struct __user_cap_header_struct){ .version = _LINUX_CAPABILITY_VERSION_3 },
+		    sets) < 0 ||
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0 ||
+	    (p->no_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0))
+		return gn_fail(err, -errno, "cannot switch to the container's user %u: %m", p->uid);
+	return 0;
+}

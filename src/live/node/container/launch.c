@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * A process cannot leave a PID namespace that it has chosen for its children, so each start goes through a
+ * short-lived launcher. The launcher enters the stage, and creates the container's process and its helpers as
+ * children of its own parent.
+ */
+#include "live/node/container/launch.h"
+
+#include <sched.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "util/printable.h"
+#include "util/priority.h"
+#include "util/spawn.h"
+
+enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127 }; /* POSIX, Shell Command Language, 2.8.2 */
+
+struct launcher {
+	const struct gn_launch *l;
+	struct gn_container_process p;
+	char **words, **environment;
+	int proc;		/* a detached mount of the caller's /proc, or -1 */
+	int terminal, identity; /* the slave of the pseudoterminal and the socket for gn_confine(), or -1 */
+	bool has_init;
+	struct {
+		pid_t pid, relay; /* .pid may be -Exxx */
+		struct gn_err err;
+	} reply;
+};
+
+/* ---- the container's process ---- */
+
+/* Hide or protect the parts of /proc, the working directory, that concern the whole machine. */
+static int mask_proc(void)
+{
+	static const char *const hidden[] = { "acpi", "asound",	       "kcore",
+					      "keys", "latency_stats", "sched_debug",
+					      "scsi", "timer_list",    "timer_stats" };
+	static const char *const read_only[] = { "bus", "fs", "irq", "sys", "sysrq-trigger" };
+	struct stat st;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(hidden); i++)
+		if (stat(hidden[i], &st) == 0 &&
+		    (S_ISDIR(st.st_mode) ? mount("tmpfs", hidden[i], "tmpfs", MS_RDONLY, NULL)
+					 : mount("/dev/null", hidden[i], NULL, MS_BIND, NULL)) < 0)
+			r = -errno;
+	for (size_t i = 0; (r == 0 || r == -ENOENT) && i < GN_ARRAY_LEN(read_only); i++) {
+		GN_CLEANUP(gn_close_p)
+		int tree = gn_mount_restrict(gn_mount_clone(read_only[i]), MOUNT_ATTR_RDONLY);
+
+		r = tree < 0 ? tree : gn_mount_attach(tree, read_only[i]);
+	}
+	return r == -ENOENT ? 0 : r;
+}
+
+static int enter_root(const struct launcher *x, struct gn_err *err)
+{
+	const unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC;
+	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int proc = x->proc >= 0 ? x->proc : gn_mount_new("proc", attributes, NULL);
+	int r = proc < 0 ? proc : gn_root_attach(dup(proc), root, "/proc");
+
+	if (r == 0 && !x->p.privileged)
+		r = fchdir(proc) < 0 ? -errno : mask_proc();
+	if (r < 0)
+		return gn_fail(err, r, "cannot mount /proc in the container: %s", strerror(-r));
+	r = fchdir(root) < 0 ? -errno : gn_pivot_root();
+	if (r < 0)
+		return gn_fail(err, r, "cannot enter the container's root: %s", strerror(-r));
+	return chdir(x->p.working_dir) < 0
+		       ? gn_fail(err, -errno, "cannot change to the directory %s: %m", x->p.working_dir)
+		       : 0;
+}
+
+static int take_terminal(const struct launcher *x, struct gn_err *err)
+{
+	if (x->terminal < 0)
+		return 0;
+	if (ioctl(x->terminal, TIOCSCTTY, 0) < 0 ||
+	    (!x->p.has_one_id && fchown(x->terminal, x->p.uid, x->p.gid) < 0))
+		return gn_fail(err, -errno, "cannot set up the container's terminal: %m");
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		dup2(x->terminal, fd);
+	return 0;
+}
+
+static void set_environment(const struct launcher *x)
+{
+	clearenv();
+	for (char **variable = x->environment; *variable; variable++)
+		if (strchr(*variable, '='))
+			putenv(*variable);
+	if (x->l->variable.name && x->l->variable.text)
+		setenv(x->l->variable.name, x->l->variable.text, 1);
+}
+
+/* Pass signals on to @child and reap orphans. Exit when @child does. All signals are blocked. */
+static _Noreturn void run_init(pid_t child)
+{
+	sigset_t all;
+	int status;
+
+	sigfillset(&all);
+	for (;;) {
+		const int signal = sigwaitinfo(&all, NULL);
+
+		if (signal > 0 && signal != SIGCHLD)
+			kill(child, signal);
+		for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+			if (pid == child)
+				_exit(gn_exit_status(status));
+	}
+}
+
+static int execute(char **words, struct gn_err *err)
+{
+	gn_reset_signals();
+	umask(022);
+	execvp(words[0], words);
+	if (errno != ENOENT) {
+		gn_fail(err, -errno, "%s: %m", words[0]);
+		return NOT_EXECUTABLE;
+	}
+	const bool is_shell = !strcmp(words[0], "/bin/sh") || !strcmp(words[0], "sh");
+
+	gn_fail(err, -ENOENT, "%s: command not found in the container%s", words[0],
+		is_shell
+			? "; the image has no shell, so name one of its programs, in a topology as a list of words"
+			: "");
+	return NOT_FOUND;
+}
+
+/* The process has the memory of its supervisor until it executes a program. It is not dumpable, so the other
+ * processes of the container cannot inspect it. */
+static _Noreturn void run(const struct launcher *x)
+{
+	struct gn_err err;
+	int r = take_terminal(x, &err);
+
+	if (r == 0)
+		r = enter_root(x, &err);
+	set_environment(x);
+	if (r == 0 && x->l->before_exec)
+		r = x->l->before_exec(&err);
+	if (r == 0)
+		r = gn_confine(&x->p, x->identity, &err);
+	gn_close_all_but(GN_FDS(0, 1, 2));
+	if (x->l->dies_with_caller)
+		prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+	if (r == 0 && x->has_init)
+		r = gn_spawn(&(struct gn_spawn_options){ .name = "the container's program" }, &err);
+	if (r > 0)
+		run_init(r);
+	const int status = r < 0 ? NOT_EXECUTABLE : execute(x->words, &err);
+
+	gn_make_printable(err.text);
+	dprintf(STDERR_FILENO, "%s\n", err.text);
+	_exit(status);
+}
+
+/* ---- the launcher ---- */
+
+/* Return: 1 if the stage has no such namespace, 0 or -errno. */
+static int join(const char *path)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 && errno == ENOENT ? 1 : fd < 0 || setns(fd, 0) < 0 ? -errno : 0;
+}
+
+static int read_settings(struct launcher *x, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open("/process", O_RDONLY | O_CLOEXEC);
+
+	x->words = x->l->words ? (char **)x->l->words : gn_settings_read_list("/command");
+	x->environment = gn_settings_read_list(x->l->words ? "/variables" : "/environment");
+	if (fd < 0 || read(fd, &x->p, sizeof(x->p)) != sizeof(x->p) || !x->words || !x->environment)
+		return gn_fail(err, -EIO, "cannot read the settings of the container");
+	if (join("/ns/uts") < 0 || join("/ns/ipc") < 0 || join("/ns/time") < 0)
+		return gn_fail(err, -errno, "cannot enter the namespaces of the container: %m");
+	return 0;
+}
+
+/* The helpers stay outside the container. */
+static int start_helpers(struct launcher *x, struct gn_err *err)
+{
+	struct gn_spawn_options o = { .name = "a helper of the container", .clone_flags = CLONE_PARENT };
+	int ends[2];
+
+	if (x->l->terminal) {
+		GN_CLEANUP(gn_close_p) int master = gn_terminal_open(&x->terminal, err);
+
+		o.keep = GN_FDS(0, 1, 2, master);
+		x->reply.relay = master < 0 ? master : gn_spawn(&o, err);
+		if (x->reply.relay == 0)
+			gn_terminal_relay(master, x->l->terminal == GN_TERMINAL_INTERACTIVE);
+		if (x->reply.relay < 0)
+			return x->reply.relay;
+	}
+	if (!x->p.has_one_id)
+		return 0;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+		return gn_fail(err, -errno, "cannot create a socket for the container: %m");
+	o.keep = GN_FDS(ends[0]);
+	const pid_t server = gn_spawn(&o, err);
+
+	if (server == 0)
+		gn_identity_serve(ends[0]);
+	close(ends[0]);
+	x->identity = ends[1];
+	return GN_MIN(server, 0);
+}
+
+static pid_t clone_process(struct launcher *x, struct gn_err *err)
+{
+	const struct gn_spawn_options o = { .name = "a process in the container",
+					    .clone_flags = CLONE_PARENT | CLONE_NEWNS,
+					    .new_session = x->terminal >= 0 || !gn_priority_is_idle(),
+					    .new_group = true };
+	const pid_t pid = gn_spawn(&o, err);
+
+	if (pid == 0)
+		run(x);
+	return pid;
+}
+
+static pid_t start_process(struct launcher *x, struct gn_err *err)
+{
+	if (x->l->keeps_pid_namespace)
+		return clone_process(x, err);
+	if (x->l->words && !x->has_init && join("/ns/pid") == 0)
+		return clone_process(x, err);
+	x->has_init |= x->l->words != NULL;
+	if (unshare(CLONE_NEWPID) < 0)
+		return gn_fail(err, -errno, "cannot create a PID namespace for the container: %m");
+	const pid_t pid = clone_process(x, err);
+
+	if (pid > 0 && !x->l->words)
+		gn_stage_keep_namespace("pid_for_children", "pid");
+	return pid;
+}
+
+static pid_t launch(struct launcher *x, struct gn_err *err)
+{
+	const struct gn_launch *l = x->l;
+	int r = l->before_stage ? l->before_stage(l->context, err) : 0;
+
+	if (r == 0 && l->keeps_pid_namespace && (x->proc = gn_mount_clone("/proc")) < 0)
+		r = gn_fail(err, x->proc, "cannot mount /proc in the container: %s", strerror(-x->proc));
+	if (r == 0 && setns(l->stage, CLONE_NEWNS) < 0)
+		r = gn_fail(err, -errno, "cannot enter the container: %m");
+	if (r < 0)
+		return r;
+	umask(0);
+	const int lock = gn_stage_lock(l->words ? LOCK_SH : LOCK_EX);
+
+	r = l->in_stage ? l->in_stage(l->context, err) : 0;
+	prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+	if (r == 0)
+		r = read_settings(x, err);
+	if (r == 0)
+		r = start_helpers(x, err);
+	if (r == 0)
+		r = start_process(x, err);
+	flock(lock, LOCK_UN); /* the children have inherited the descriptor */
+	return r;
+}
+
+/* Run a launcher, and wait for its reply. */
+static void run_launcher(struct launcher *x)
+{
+	struct gn_err *err = &x->reply.err;
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) {
+		x->reply.pid = gn_fail(err, -errno, "cannot create a socket for the container: %m");
+		return;
+	}
+	GN_CLEANUP(gn_close_p) int reader = ends[0];
+	const struct gn_spawn_options o = { .name = "a process for the container",
+					    .new_group = x->l->terminal != GN_TERMINAL_INTERACTIVE,
+					    .block_signals = true,
+					    .stdio = x->l->stdio,
+					    .keep = GN_FDS(0, 1, 2, ends[1], x->l->stage, x->l->keep) };
+	const pid_t launcher = gn_spawn(&o, err);
+
+	if (launcher == 0) {
+		x->reply.pid = launch(x, err);
+		_exit(send(ends[1], &x->reply, sizeof(x->reply), MSG_NOSIGNAL) < 0);
+	}
+	close(ends[1]);
+	const int status = launcher < 0 ? launcher : gn_reap(launcher);
+
+	if (status < 0)
+		x->reply.pid = status;
+	else if (recv(reader, &x->reply, sizeof(x->reply), MSG_DONTWAIT) != sizeof(x->reply))
+		x->reply.pid = gn_fail_wait_status(status, err);
+}
+
+pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
+{
+	struct launcher x = { .l = l, .proc = -1, .terminal = -1, .identity = -1, .has_init = l->has_init };
+
+	run_launcher(&x);
+	/* A PID namespace whose init has exited accepts no more processes. */
+	if (x.reply.pid == -ENOMEM && l->words && !l->keeps_pid_namespace) {
+		gn_kill_and_reap(x.reply.relay);
+		x.has_init = true;
+		run_launcher(&x);
+	}
+	if (ret_relay)
+		*ret_relay = GN_MAX(x.reply.relay, 0);
+	return x.reply.pid < 0 ? gn_fail(err, x.reply.pid, "%s", x.reply.err.text) : x.reply.pid;
+}

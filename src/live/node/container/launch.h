@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: MIT */
+/* Starting a process in a container. */
+#ifndef GN_LIVE_NODE_CONTAINER_LAUNCH_H
+#define GN_LIVE_NODE_CONTAINER_LAUNCH_H
+
+#include "live/node/container/stage.h"
+
+struct gn_launch {
+	int stage;
+	int keep;	  /* another descriptor that the steps below need, or -1 */
+	gn_strv words;	  /* NULL for the container's program */
+	const int *stdio; /* as in struct gn_spawn_options */
+	/* The process stays in the caller's PID namespace. Otherwise the program gets a new one, and a
+	 * command joins that of the program; if the program is not running, the command gets a new one with
+	 * an init. */
+	bool keeps_pid_namespace;
+	bool has_init; /* for the program */
+	bool dies_with_caller;
+	enum { GN_NO_TERMINAL, GN_TERMINAL_OUTPUT, GN_TERMINAL_INTERACTIVE } terminal;
+	struct gn_named_text variable; /* a further variable, unless its name or text is NULL */
+	/* Each step may be NULL. The first must leave its process in the containers' user namespace. */
+	int (*before_stage)(const void *context, struct gn_err *err);
+	int (*in_stage)(const void *context, struct gn_err *err);
+	int (*before_exec)(struct gn_err *err);
+	const void *context;
+};
+
+/* Start a child as @l describes. @ret_relay, if not NULL, receives the PID of the child that serves the
+ * terminal, or 0. Return: the PID, or -Exxx. */
+pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err);
+
+/* ---- confine.c ---- */
+
+/* Give the caller the limits, IDs, capabilities and system call filter of @p. If @p->has_one_id, the caller
+ * sends the filter's listener to @identity, for gn_identity_serve(). */
+int gn_confine(const struct gn_container_process *p, int identity, struct gn_err *err);
+
+/* ---- identity.c ---- */
+
+/* Return the number of the @i-th system call that gn_identity_serve() answers, or -1 after the last. */
+int gn_identity_call(size_t i);
+
+/* Make the process @pid, or the caller if @pid is 0, appear to have these IDs. Return: 0 or -errno. */
+int gn_identity_set(pid_t pid, uid_t uid, gid_t gid);
+
+/* Receive a listener on @socket, and answer its calls until the filter's last process has exited. */
+_Noreturn void gn_identity_serve(int socket);
+
+/* ---- terminal.c ---- */
+
+/* Create a pseudoterminal in the container of the current stage. Return: its master, or -Exxx. */
+int gn_terminal_open(int *ret_slave, struct gn_err *err);
+
+/* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
+ * terminal is closed or SIGTERM arrives. All signals must be blocked. */
+_Noreturn void gn_terminal_relay(int master, bool is_interactive);
+
+#endif

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: MIT */
+/* Combines the settings of a container with the defaults of its image, by the rules of Docker. */
+#include <grp.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "live/node/container/stage.h"
+#include "topo/variables.h"
+#include "util/printable.h"
+
+#define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+enum { LIST_MAX = 64 << 20, ACCOUNTS_MAX = 16 << 20 }; /* bytes */
+
+/* ---- the command line ---- */
+
+static void write_words(const struct gn_topology *t, uint32_t node, gn_strv words, bool expands,
+			char separator, FILE *f)
+{
+	for (; *words; words++) {
+		if (expands)
+			gn_node_variables_expand(t, node, *words, strlen(*words), f);
+		else
+			fputs(*words, f);
+		fputc(separator, f);
+	}
+}
+
+void gn_container_write_command(const struct gn_topology *t, uint32_t node, char separator, FILE *f)
+{
+	const struct gn_container *c = gn_container_of(t, node);
+	const struct gn_image_config *image = &gn_container_image(t->nodes[node].program)->config;
+
+	if (c->entrypoint)
+		write_words(t, node, c->entrypoint, c->expands_entrypoint, separator, f);
+	else
+		write_words(t, node, image->entrypoint, false, separator, f);
+	if (c->arguments && *c->arguments)
+		write_words(t, node, c->arguments, c->expands_arguments, separator, f);
+	else if (!c->entrypoint)
+		write_words(t, node, image->command, false, separator, f);
+}
+
+static int write_command(const struct gn_stage *s, struct gn_err *err)
+{
+	FILE *f = fopen("/command", "we");
+
+	if (f)
+		gn_container_write_command(s->t, s->node, '\0', f);
+	const bool is_empty = f && ftell(f) == 0;
+
+	if (!f || fclose(f))
+		return gn_fail(err, -errno, "cannot store the container's command: %m");
+	return is_empty ? gn_fail(err, -EINVAL, "the image %s has no command; add the key \"command\"",
+				  s->container->image.text)
+			: 0;
+}
+
+const char *gn_stage_working_dir(const struct gn_stage *s)
+{
+	const char *dir =
+		s->container->working_dir ? s->container->working_dir : s->image->config.working_dir;
+
+	return *dir ? dir : "/";
+}
+
+/* ---- the user ---- */
+
+/* Open the container's file @path, which a volume may replace; or return NULL. */
+static FILE *open_accounts(const char *top, const char *path)
+{
+	GN_CLEANUP(gn_close_p) int root = open(top, O_PATH | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = gn_root_open(root, path, O_RDONLY | O_NONBLOCK);
+	struct stat st;
+
+	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size < ACCOUNTS_MAX
+		       ? fdopen(gn_steal_fd(&fd), "r")
+		       : NULL;
+}
+
+static bool parse_id(const char *text, uint32_t *ret)
+{
+	const size_t digits = strspn(text, "0123456789");
+	const bool is_number = digits && digits < 10 && !text[digits];
+
+	if (is_number)
+		*ret = (uint32_t)strtoul(text, NULL, 10);
+	return is_number;
+}
+
+/* Return the entry of @user, which stays valid until the next call; or NULL. */
+static const struct passwd *find_user(const char *top, const char *user)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/passwd");
+	const struct passwd *entry;
+	uint32_t id;
+	const bool is_number = parse_id(user, &id);
+
+	while (f && (entry = fgetpwent(f)))
+		if (is_number ? entry->pw_uid == id : !strcmp(entry->pw_name, user))
+			return entry;
+	return NULL;
+}
+
+static int find_group(const char *top, const char *group, gid_t *ret, struct gn_err *err)
+{
+	if (parse_id(group, ret))
+		return 0;
+	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/group");
+
+	for (const struct group *entry; f && (entry = fgetgrent(f));) {
+		*ret = entry->gr_gid;
+		if (!strcmp(entry->gr_name, group))
+			return 0;
+	}
+	return gn_fail(err, -EINVAL, "the image has no group \"%s\"; use a number instead", group);
+}
+
+static void add_group(struct gn_container_process *p, gid_t gid)
+{
+	for (uint32_t i = 0; i < p->n_groups; i++)
+		if (p->groups[i] == gid)
+			return;
+	if (p->n_groups < GN_CONTAINER_GROUPS_MAX)
+		p->groups[p->n_groups++] = gid;
+}
+
+static void add_memberships(const char *top, const char *user, struct gn_container_process *p)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/group");
+
+	for (const struct group *entry; f && (entry = fgetgrent(f));)
+		for (char **member = entry->gr_mem; *member; member++)
+			if (!strcmp(*member, user))
+				add_group(p, entry->gr_gid);
+}
+
+static int check_ids(const struct gn_container_process *p, struct gn_err *err)
+{
+	const struct gn_container_ids *ids = gn_containers_ids();
+	uint32_t gid = 0;
+
+	for (uint32_t i = 0; i < p->n_groups; i++)
+		gid = GN_MAX(gid, p->groups[i]);
+	if (p->n_groups == GN_CONTAINER_GROUPS_MAX)
+		return gn_fail(err, -EINVAL, "the container's user must have fewer than %d groups",
+			       GN_CONTAINER_GROUPS_MAX);
+	if (p->has_one_id || (p->uid <= ids->users.count && gid <= ids->groups.count))
+		return 0;
+	return gn_fail(
+		err, -EINVAL,
+		"the container needs the user ID %u and the group ID %u, but its IDs end at %u; choose "
+		"lower ones with the key \"user\"",
+		p->uid, gid, GN_MIN(ids->users.count, ids->groups.count));
+}
+
+/* Resolve the container's user in the tree at @top. @ret_home receives its home directory. */
+static int resolve_user(struct gn_stage *s, const char *top, struct gn_container_process *p,
+			const char **ret_home, struct gn_err *err)
+{
+	char *rest = gn_arena_format(&s->arena, "%s",
+				     s->container->user ? s->container->user : s->image->config.user);
+	const char *written = strsep(&rest, ":"), *user = written && *written ? written : "0";
+	const struct passwd *entry = find_user(top, user);
+	const bool has_group = rest && *rest;
+
+	if (!written)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	p->uid = entry ? entry->pw_uid : 0;
+	p->gid = entry ? entry->pw_gid : 0;
+	*ret_home = entry && *entry->pw_dir ? entry->pw_dir : "/";
+	if (!entry && !parse_id(user, &p->uid))
+		return gn_fail(err, -EINVAL, "the image has no user \"%s\"; use a number instead", user);
+	int r = has_group ? find_group(top, rest, &p->gid, err) : 0;
+
+	add_group(p, p->gid);
+	if (entry && !has_group)
+		add_memberships(top, entry->pw_name, p);
+	for (gn_strv group = s->container->groups; r == 0 && *group; group++) {
+		gid_t gid = 0;
+
+		r = find_group(top, *group, &gid, err);
+		add_group(p, gid);
+	}
+	return r < 0 ? r : check_ids(p, err);
+}
+
+uid_t gn_settings_guess_user(struct gn_stage *s)
+{
+	struct gn_container_process p = { .uid = 0 };
+	const char *home;
+
+	resolve_user(s, "/overlay", &p, &home, NULL);
+	return p.uid;
+}
+
+/* ---- the environment ---- */
+
+static void write_variable(void *f, const char *name, const char *value)
+{
+	fprintf(f, "%s=%s%c", name, value, '\0');
+}
+
+/* A later value of a variable replaces an earlier one. */
+static int write_environment(const struct gn_stage *s, const char *path, bool has_variables,
+			     bool has_terminal, const char *host_name, const char *home)
+{
+	const struct gn_program *program = s->t->nodes[s->node].program;
+	struct gn_node_variables own;
+	FILE *f = fopen(path, "we");
+
+	if (!f)
+		return -errno;
+	write_variable(f, "PATH", DEFAULT_PATH);
+	write_variable(f, "HOSTNAME", host_name);
+	write_variable(f, "HOME", home);
+	if (has_terminal)
+		write_variable(f, "TERM", "xterm");
+	write_words(s->t, s->node, s->image->config.environment, false, '\0', f);
+	if (has_variables) {
+		gn_node_variables(s->t, s->node, &own);
+		for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
+			write_variable(f, own.all[i].name, own.all[i].text);
+		write_variable(f, GN_API_VARIABLE, GN_CONTAINER_API_SOCKET);
+		gn_group_variables(s->t, s->node, write_variable, f);
+	}
+	for (uint32_t i = 0; i < program->n_environment; i++)
+		write_variable(f, program->environment[i].name, program->environment[i].text);
+	return fclose(f) ? -errno : 0;
+}
+
+char **gn_settings_read_list(const char *path)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t size, n = 0;
+
+	if (!f || gn_slurp(f, LIST_MAX, &text, &size) < 0)
+		return NULL;
+	for (size_t i = 0; i < size; i++)
+		n += !text[i];
+	char **list = calloc(1, (n + 2) * sizeof(*list) + size + 1);
+	char *strings = list ? memcpy(list + n + 2, text, size) : NULL;
+
+	for (size_t i = 0, at = 0; list && at < size; at += strlen(strings + at) + 1)
+		list[i++] = strings + at;
+	return list;
+}
+
+/* ---- all settings ---- */
+
+const struct gn_ulimit *gn_settings_raise_limits(const struct gn_container *c)
+{
+	const struct gn_ulimit *failed = NULL;
+
+	for (uint32_t i = 0; i < c->n_ulimits; i++) {
+		const struct gn_ulimit *u = &c->ulimits[i];
+		struct rlimit now;
+
+		if (getrlimit(u->resource, &now) == 0 && now.rlim_max < u->limit.rlim_max &&
+		    setrlimit(u->resource, &(struct rlimit){ now.rlim_cur, u->limit.rlim_max }) < 0)
+			failed = u;
+	}
+	return failed;
+}
+
+static void describe_process(const struct gn_stage *s, struct gn_container_process *ret)
+{
+	const struct gn_container *c = s->container;
+
+	*ret = (struct gn_container_process){
+		.capabilities = c->capabilities,
+		.limited = 1u << RLIMIT_NOFILE,
+		.limits[RLIMIT_NOFILE] = { 1 << 20, 1 << 20 }, /* the usual limit under Docker */
+		.no_new_privileges = c->no_new_privileges,
+		.seccomp = c->seccomp && !c->privileged,
+		.privileged = c->privileged,
+		.has_one_id = !gn_containers_ids()->users.count,
+	};
+	snprintf(ret->working_dir, sizeof(ret->working_dir), "%s", gn_stage_working_dir(s));
+	for (uint32_t i = 0; i < c->n_ulimits; i++) {
+		ret->limited |= 1u << c->ulimits[i].resource;
+		ret->limits[c->ulimits[i].resource] = c->ulimits[i].limit;
+	}
+	for (uint32_t i = 0; i < c->n_volumes; i++)
+		ret->writes_machine |= c->volumes[i].type == GN_VOLUME_BIND && !c->volumes[i].read_only;
+}
+
+int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err)
+{
+	const struct gn_container *c = s->container;
+	struct gn_container_process p;
+	const char *home = "/";
+
+	describe_process(s, &p);
+	int r = resolve_user(s, "/root", &p, &home, err);
+
+	if (r < 0) {
+		gn_make_printable(err->text);
+		return r;
+	}
+	r = gn_stage_write("/process", &p, sizeof(p), 0644);
+	if (r == 0)
+		r = write_environment(s, "/environment", c->has_variables, c->tty, host_name, home);
+	if (r == 0)
+		r = write_environment(s, "/variables", true, false, host_name, home);
+	return r < 0 ? gn_fail(err, r, "cannot store the container's settings: %s", strerror(-r))
+		     : write_command(s, err);
+}
