@@ -88,7 +88,8 @@ struct gn_command_row {
 	    "output shaper machine machines queue password-file ca-file with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
-	ROW(cache, RUN, "cache", "[clear]", "list or remove cached simulation results", "", 0, 1) \
+	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \
+	    "", 0, 2) \
 	ROW(validate, TOPOLOGY, "validate", "TOPO", "check a topology file and report all errors", \
 	    "seed set " GN_COMPOSE_OPTIONS " schema", 0, 1) \
 	ROW(plan, TOPOLOGY, "plan", "TOPO", "print the network and schedule that a topology describes", \
