@@ -57,6 +57,11 @@ distrusted 'volumes: ["../new:/x:ro"]' "/new, outside the project's directory"
 distrusted 'volumes: ["/:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["/var/run:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["./pipe:/x:ro"]' 'access to this machine'
+write "$image, volumes: [\".:/x\"]"
+mv t.yaml ../outside/included.yaml && echo 'include: ../outside/included.yaml' >t.yaml
+has "an included file does not extend the project" "$(gn run t.yaml 2>&1)" 'included.yaml:2:.*add --trust'
+write "$image, volumes: [\"/dev:/x\"]"
+has "standard input has no project" "$(gn run /dev/stdin <t.yaml 2>&1)" 'add --trust'
 harmless 'volumes: [".:/x", "./data:/y", "../outside:/z:ro", "shared:/s", /own], user: root'
 
 write "image: x, entrypoint: [], command: \"a 'b  c' d\\\\ e \\\"\\\"\""
