@@ -51,6 +51,8 @@ CASES += [
     ("routes", "routes: @\nnodes: [{name: n, count: 2}, {name: r, kind: router}]\n"
      "links: [{between: [n1, n2], delay: 9ms}, {between: [n, r]}]", None, "delay"),
     ("routes", IDEAL + "routes: @", None, "delay"),
+    ("regions", IDEAL + "regions: @", "[paris, oslo]", "[paris, tokyo]"),
+    ("nodes.region", IDEAL + "regions: [paris, oslo]\nnodes: [{@ name: n, count: 8}]", None, "oslo"),
     ("capture.nodes", "capture: {@}", None, "n1"),
     ("capture.links", "capture: {@}", None, "[[n1, s]]"),
     ("capture.filter", "capture: {@}", None, "host n1"),

@@ -231,8 +231,9 @@ static const struct {
 	  "t.yaml:1:1: unknown key \"nods\" (did you mean \"nodes\"?)\n" },
 	{ "unknown key, no neighbour", LAN "colour: red\n",
 	  "t.yaml:3:1: unknown key \"colour\"; the valid keys of a topology are name, seed, duration, "
-	  "until, log, capture, resource_interval, port_names, include, nodes, links, networks, generate, routes, "
-	  "lan, routing, strict, tuned, network, gossip, events, folder, schedule, clients, checks\n" },
+	  "until, log, capture, resource_interval, port_names, include, compose, nodes, regions, links, "
+	  "networks, generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, "
+	  "schedule, clients, checks\n" },
 	{ "what Mininet calls it", MESH("bw: 10"),
 	  "t.yaml:2:27: unknown key \"bw\"; use rate (bit rate of the link; must be a whole number of "
 	  "bytes per second)\n" },
