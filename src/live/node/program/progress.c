@@ -39,13 +39,16 @@ static void update(struct gn_supervisor *k)
 			       : k->has_health	? GN_REACHED(GN_HEALTHY)
 						: 0;
 	struct gn_counters *c = &k->own.slice->counters;
+	const bool ends =
+		k->starting && !k->probing && !(goals & ~(k->progress | k->progress >> GN_CONDITIONS));
 
+	/* Take the time first, because a dependent may start at once. */
+	if (ends && !c->ready_at && (goals ? k->progress & goals : !(k->progress & GN_MISSED_ALL)))
+		c->ready_at = gn_now();
 	gn_supervisor_publish(k);
-	if (!k->starting || k->probing || goals & ~(k->progress | k->progress >> GN_CONDITIONS))
+	if (!ends)
 		return;
 	k->starting = false;
-	if (!c->ready_at && (goals ? k->progress & goals : !(k->progress & GN_MISSED_ALL)))
-		c->ready_at = gn_now();
 	gn_timer_set(&k->loop, &k->timeout, GN_NEVER);
 	if (k->ready_fd >= 0 && write(k->ready_fd, "", 1) != 1)
 		gn_supervisor_log(k, "cannot report to the main process that the program is ready");
