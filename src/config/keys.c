@@ -383,6 +383,8 @@ static const struct gn_key node_keys[] = {
 	  .support = &live_only },
 	{ "hostname", "host name of the node, which other nodes can also resolve", GN_TYPE_STRING, FIELD(gn_raw_node, hostname),
 	  .max = 64, .default_note = "the node's name", .support = &no_kernel },
+	{ "domainname", "domain that follows the host name in the node's /etc/hosts", GN_TYPE_STRING,
+	  FIELD(gn_raw_node, domainname), .max = 64, .support = &no_kernel },
 	{ "aliases", "further names of the node; a name that several nodes share resolves to all of them", GN_TYPE_VALUES,
 	  FIELD(gn_raw_node, aliases), .support = &no_kernel },
 	{ "hosts", "further entries of the node's /etc/hosts, as a map from a name to an address or a list of addresses",

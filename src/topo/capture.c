@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "topo/networks/networks.h"
 #include "topo/packet_filter.h"
 #include "topo/planning.h"
 #include "topo/load_text.h"
@@ -79,22 +80,36 @@ static bool expects_host(const char *word, size_t n)
 	return found;
 }
 
-/* Return the IPv4 address of the node named @word, or 0. */
-static uint32_t address_of(const struct gn_planning *p, const char *word, size_t n)
+/* Return the node named @word if it has an IPv4 address, or else GN_NONE. */
+static uint32_t node_of(const struct gn_planning *p, const char *word, size_t n)
 {
 	char name[GN_NODE_NAME_MAX + 1] = "";
 	uint32_t number = 0;
 
 	if (n > GN_NODE_NAME_MAX)
-		return 0;
+		return GN_NONE;
 	memcpy(name, word, n);
 	const struct gn_name *found = gn_names_find(&p->names, name);
 
 	if (!found)
 		found = gn_names_group_of(&p->names, name, &number);
 	if (!found || (found->group && !number))
-		return 0;
-	return p->t.nodes[found->first + (number ? number - 1 : 0)].ip;
+		return GN_NONE;
+	const uint32_t node = found->first + (number ? number - 1 : 0);
+
+	return p->t.nodes[node].ip ? node : GN_NONE;
+}
+
+/* A node on several networks stands for its IPv4 addresses on all of them. */
+static void write_addresses(const struct gn_topology *t, uint32_t node, FILE *f)
+{
+	const uint32_t first = t->nets ? t->nets->first_port[node] : 0,
+		       end = t->nets ? t->nets->first_port[node + 1] : 0;
+	const struct gn_ip ip = gn_ip_from_u32(t->nodes[node].ip, 32);
+
+	fprintf(f, end - first > 1 ? "(%s" : "%s", GN_IP(&ip));
+	for (uint32_t k = first + 1; k < end; k++)
+		fprintf(f, " or %s%s", GN_IP(t->nets->ports[k].ip), k + 1 == end ? ")" : "");
 }
 
 /* Return a copy of the filter with node names replaced by addresses, or NULL if out of memory. */
@@ -113,10 +128,10 @@ static const char *with_addresses(struct gn_planning *p, const char *text)
 		while (*text && is_name_char(*text))
 			text++;
 		const size_t n = (size_t)(text - word);
-		const uint32_t ip = host ? address_of(p, word, n) : 0;
+		const uint32_t node = host ? node_of(p, word, n) : GN_NONE;
 
-		if (ip)
-			fprintf(f, "%u.%u.%u.%u", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255);
+		if (node != GN_NONE)
+			write_addresses(&p->t, node, f);
 		else
 			fwrite(word, 1, n, f);
 		host = n ? expects_host(word, n) : host && isspace((unsigned char)*text);

@@ -74,6 +74,12 @@ add("host", "nodes.", "nodes: {name: ~a}, {@ name: ~b}\nlook: " + LINKS, count=3
 add("host", "nodes.", NODE + "cat /proc/sys/net/ipv4/ip_forward", kind="router")
 add("host", "nodes.", NODE + "ip link show eth0 | grep -o 'mtu [0-9]*'", mtu=1280)
 add("host", "nodes.", NODE + "cat /proc/sys/net/ipv4/ip_default_ttl", sysctl="{net.ipv4.ip_default_ttl: 9}")
+add("host", "nodes.", NODE + "hostname -f; getent hosts ~x | wc -l", hostname="~h", aliases="[~x]",
+    domainname="example", hosts="{~x: 192.0.2.1}")
+ON_NETWORKS = "nodes: {@ name: ~a}, {name: ~b}\nlook: " + LINKS
+add("alone", "nodes.", ON_NETWORKS + "\nlinks: {between: [~a, ~b]}", networks="[default]")
+add("alone", "", ON_NETWORKS.replace("@ ", "") + "\nlinks: {between: [~a, ~b]}\nnetworks: @",
+    networks="[default]")
 add("host", "nodes.", "nodes: {name: ~b}, {@ name: ~a, ready: {output: .}}",
     command=("echo a; sleep 999", "echo b; sleep 999"))
 add("host", "nodes.", PROGRAM % "echo $A; cat /etc/a; pwd; id -u | grep -x 1", environment="{A: b}",

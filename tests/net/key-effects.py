@@ -167,6 +167,10 @@ CASES += [
     ("schedule.wipe", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
      None, "true"),
 ]
+CASES += [("nodes." + key, NODE, None, value)
+          for key, value in dict(hostname="h", domainname="d", aliases="[a]", hosts="{a: 10.0.0.9}").items()]
+CASES += [("networks", IDEAL + "networks: @", None, "[default]"),
+          ("nodes.networks", IDEAL + "nodes: [{@ name: n, count: 8}]", None, "[default]")]
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]
 for prefix, template, values in (

@@ -20,10 +20,11 @@ static struct nlmsghdr *request(struct builder *b, const struct gn_interface *i,
 static void queue_up(struct builder *b, const struct gn_interface *i)
 {
 	const bool has_ipv6 = b->ipv6 && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
+	const bool link_local =
+		i->on_network ? gn_interface_ip(i, AF_INET6) != NULL : gn_ipv6_enabled(b->t->ethernet);
 	struct nlmsghdr *m = request(b, i, "configure");
 
-	gn_msg_settings(m, i->index, b->t->ethernet->setups[i->node].forwards,
-			has_ipv6 && !gn_ipv6_enabled(b->t->ethernet));
+	gn_msg_settings(m, i->index, b->t->ethernet->setups[i->node].forwards, has_ipv6 && !link_local);
 	gn_nl_end(b->batch, m);
 	if (i->proxy_arp) {
 		m = request(b, i, "enable proxy ARP on");

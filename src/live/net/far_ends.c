@@ -3,6 +3,7 @@
 
 #include "live/net/state.h"
 #include "live/shaper/user/user_shaper.h"
+#include "topo/networks/networks.h"
 
 /* A node whose namespace has far ends. The ID after the last node stands for the shared namespace. */
 struct place {
@@ -23,7 +24,9 @@ static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool h
 	const struct gn_link *l = &t->links[direction / 2];
 	const uint32_t sender = l->node[direction % 2], receiver = l->node[!(direction % 2)];
 
-	if (gn_bridges(t->nodes[sender].kind))
+	/* On the links of `networks:`, a router takes the place of a switch. */
+	if (gn_bridges(t->nodes[sender].kind) ||
+	    (t->nets && direction % 2 && direction / 2 - t->nets->first_link < t->nets->n_ports))
 		return GN_NONE;
 	return has_wire || gn_bridges(t->nodes[receiver].kind) ? t->n_nodes : receiver;
 }

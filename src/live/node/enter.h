@@ -19,7 +19,7 @@ int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err);
 
 /* The host name of a node, and the texts of its files in /etc that concern names. */
 struct gn_name_files {
-	char host_name[HOST_NAME_MAX + 1];
+	char host_name[HOST_NAME_MAX + 1], domain_name[HOST_NAME_MAX + 1]; /* the domain may be empty */
 	char *hostname, *hosts, *resolv_conf, *host_conf;
 	/* The node is in an Ethernet topology. Otherwise a host program keeps the machine's resolv.conf. */
 	bool has_resolver;
@@ -29,6 +29,8 @@ struct gn_name_files {
  * be in the node's network namespace, and calls gn_name_files_done() even after a failure. */
 int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, struct gn_err *err);
 void gn_name_files_done(struct gn_name_files *f);
+/* Set the host and domain names in the caller's UTS namespace. Return: 0 or -errno. */
+int gn_name_files_set_host(const struct gn_name_files *f);
 
 /* Look up the node @name. Return: 0, or -ENOENT with a message that suggests the closest name. */
 int gn_node_find(const struct gn_topology *t, const char *name, uint32_t *ret, struct gn_err *err);

@@ -18,14 +18,15 @@
  * The memfd holds NUL-terminated strings. The first is the hosts file that lists all nodes. A record with the
  * following fields follows for each node that may need other files.
  */
-enum { NODE, HOST_NAME, OWN_HOSTS, EXTRA_HOSTS, FIELDS };
+enum { NODE, HOST_NAME, DOMAIN_NAME, OWN_HOSTS, EXTRA_HOSTS, FIELDS };
 
 static void write_records(const struct gn_topology *t, FILE *f)
 {
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		if (gn_bridges(t->nodes[v].kind) || (!t->ethernet && !gn_group_of(t, v)->naming))
 			continue;
-		fprintf(f, "%s%c%s%c", t->nodes[v].name, '\0', gn_host_name(t, v), '\0');
+		fprintf(f, "%s%c%s%c%s%c", t->nodes[v].name, '\0', gn_host_name(t, v), '\0',
+			gn_domain_name(t, v), '\0');
 		gn_hosts_write_own(t, v, f);
 		fputc('\0', f);
 		gn_hosts_write_extra(t, v, f);
@@ -90,7 +91,7 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	const struct gn_ip embedded = gn_ip_from_u32(GN_EMBEDDED_DNS, 32);
 	size_t size = 0;
 	GN_CLEANUP(gn_free_p) char *all = hosts < 0 ? gn_strdup("") : read_hosts(hosts, &size);
-	const char *record[FIELDS] = { node, node, all, "" };
+	const char *record[FIELDS] = { node, node, "", all, "" };
 	struct gn_ip server = { .family = 0 };
 
 	*ret = (struct gn_name_files){ .has_resolver = gn_nameserver_read(&server) };
@@ -98,6 +99,7 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 		return gn_fail(err, -errno, "cannot read the names of the nodes: %m");
 	find_record(all, size, record);
 	snprintf(ret->host_name, sizeof(ret->host_name), "%s", record[HOST_NAME]);
+	snprintf(ret->domain_name, sizeof(ret->domain_name), "%s", record[DOMAIN_NAME]);
 	ret->hostname = gn_format("%s\n", ret->host_name);
 	ret->hosts = insert_extra(server.family ? record[OWN_HOSTS] : all, record[EXTRA_HOSTS]);
 	ret->resolv_conf = gn_format("nameserver %s\n%s", server.family ? GN_IP(&server) : "127.0.0.1",
@@ -107,6 +109,13 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	return ret->hostname && ret->hosts && ret->resolv_conf && ret->host_conf
 		       ? 0
 		       : gn_fail(err, -ENOMEM, "out of memory");
+}
+
+int gn_name_files_set_host(const struct gn_name_files *f)
+{
+	if (*f->domain_name && setdomainname(f->domain_name, strlen(f->domain_name)) < 0)
+		return -errno;
+	return sethostname(f->host_name, strlen(f->host_name)) < 0 ? -errno : 0;
 }
 
 void gn_name_files_done(struct gn_name_files *f)
@@ -186,7 +195,7 @@ int gn_hosts_mount(int hosts, const char *node, struct gn_err *err)
 	GN_CLEANUP(gn_name_files_done) struct gn_name_files f;
 	int r = gn_name_files_read(hosts, node, &f, err);
 
-	if (r == 0 && sethostname(f.host_name, strlen(f.host_name)) < 0)
+	if (r == 0 && gn_name_files_set_host(&f) < 0)
 		r = gn_fail(err, -errno, "cannot set the host name to %s: %m", f.host_name);
 	if (r == 0)
 		r = mount_over("/etc/hostname", f.hostname, err);

@@ -117,9 +117,8 @@ struct gn_ethernet {
 	/* Addresses are assigned per interface. If false, each node has one address on all its ports, as
 	 * with `lan: direct`. */
 	bool own_addresses;
-	bool ipv6;	   /* at least one address is IPv6 */
-	bool has_networks; /* the topology has `networks:` */
-	bool only_drops;   /* chosen only because of the key `drop`, which the simulator models too */
+	bool ipv6;	 /* at least one address is IPv6 */
+	bool only_drops; /* chosen only because of the key `drop`, which the simulator models too */
 	/* The nodes with the routes and uplinks of `lan: direct`, along which the simulator forwards packets.
 	 * NULL if the topology cannot be simulated. */
 	const struct gn_node *direct_nodes;
@@ -133,12 +132,13 @@ static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, 
 
 /*
  * Return whether IPv6 is enabled on the network's interfaces, so that each has at least a link-local
- * address. This is the case unless the topology sets `tuned: false` or `networks`, and has no IPv6 address.
- * Some programs, such as Serf with mDNS discovery, fail without a link-local address.
+ * address. This is the case unless the topology sets `tuned: false` and has no IPv6 address. Some
+ * programs, such as Serf with mDNS discovery, fail without a link-local address. As in Docker, an interface
+ * of `networks:` has one only if its network has IPv6.
  */
 static inline bool gn_ipv6_enabled(const struct gn_ethernet *e)
 {
-	return e->ipv6 || !(e->untuned || e->has_networks);
+	return e->ipv6 || !e->untuned;
 }
 
 static inline bool gn_is_tunnel(const struct gn_interface *i)

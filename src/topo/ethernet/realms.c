@@ -123,6 +123,12 @@ static void check_members(struct realms *r)
 					    "%s and %s cannot gossip across NAT; list "
 					    "only the nodes of one side in \"gossip.on\"",
 					    gn_eth_name(ep, first->node), gn_eth_name(ep, v));
+		else if (i->on_network && first->on_network && i->segment != first->segment)
+			gn_eth_warn(
+				ep, ep->nodes[v]->raw.loc,
+				"%s and %s gossip at the addresses of their eth0, which are on different networks; "
+				"give a shared network a higher \"priority\", or set \"gossip.on\"",
+				gn_eth_name(ep, first->node), gn_eth_name(ep, v));
 		else
 			continue;
 		return;

@@ -74,12 +74,13 @@ int gn_dns_zone_init(struct gn_dns_zone *z, const struct gn_topology *t)
 	for (const struct gn_net_port *port = t->nets->ports; port < t->nets->ports + t->nets->n_ports;
 	     port++) {
 		const struct gn_node *node = &t->nodes[port->node];
-		const struct gn_naming *naming = gn_group_of(t, port->node)->naming;
+		const char *const *aliases;
+		const uint32_t n_aliases = gn_aliases(t, port->node, &aliases);
 		const char *const own[] = { node->name, node->group, gn_host_name(t, port->node) };
 
 		if (add_names(z, &cap, port, own, GN_ARRAY_LEN(own)) ||
 		    add_names(z, &cap, port, port->aliases, port->n_aliases) ||
-		    (naming && add_names(z, &cap, port, naming->aliases, naming->n_aliases)))
+		    add_names(z, &cap, port, aliases, n_aliases))
 			return -ENOMEM;
 	}
 	if (z->n_names)

@@ -19,22 +19,39 @@ const char *gn_host_name(const struct gn_topology *t, uint32_t node)
 					    : t->nodes[node].name;
 }
 
+const char *gn_domain_name(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_naming *naming = gn_group_of(t, node)->naming;
+
+	return naming && naming->domain ? naming->domain : "";
+}
+
+uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *const **ret)
+{
+	const struct gn_group *g = gn_group_of(t, node);
+
+	*ret = g->naming ? g->naming->aliases + (size_t)(node - g->first) * g->naming->n_aliases : NULL;
+	return g->naming ? g->naming->n_aliases : 0;
+}
+
 /* The first name of a line is the result of a reverse lookup. */
 static void write_line(const struct hosts *h, uint32_t v, const struct gn_ip *ip, FILE *f)
 {
 	const struct gn_node *n = &h->t->nodes[v];
-	const struct gn_naming *naming = gn_group_of(h->t, v)->naming;
-	const char *host = gn_host_name(h->t, v), *dot = strchr(host, '.');
+	const char *host = gn_host_name(h->t, v), *domain = gn_domain_name(h->t, v), *const * aliases;
+	const uint32_t n_aliases = gn_aliases(h->t, v, &aliases);
 
 	fprintf(f, "%s\t%s", GN_IP(ip), host);
-	if (h->own && dot && host != n->name)
-		fprintf(f, " %.*s", (int)(dot - host), host);
+	if (*domain)
+		fprintf(f, ".%s %s", domain, host);
+	else if (h->own && host != n->name && strchr(host, '.'))
+		fprintf(f, " %.*s", (int)strcspn(host, "."), host);
 	if (!h->own && strcmp(host, n->name))
 		fprintf(f, " %s", n->name);
 	if (!h->own && strcmp(n->name, n->group))
 		fprintf(f, " %s", n->group);
-	for (uint32_t k = 0; !h->own && naming && k < naming->n_aliases; k++)
-		fprintf(f, " %s", naming->aliases[k]);
+	for (uint32_t k = 0; !h->own && k < n_aliases; k++)
+		fprintf(f, " %s", aliases[k]);
 	fputc('\n', f);
 }
 

@@ -13,15 +13,19 @@ struct gn_extra_host {
 	struct gn_ip ip;
 };
 
-/* The keys `hostname`, `aliases` and `hosts` of an entry of `nodes:`. */
+/* The keys `hostname`, `domainname`, `aliases` and `hosts` of an entry of `nodes:`. */
 struct gn_naming {
 	const char *const *host_names; /* by member of the group, or NULL */
-	const char *const *aliases;
+	const char *domain;	       /* or NULL */
+	const char *const *aliases;    /* @n_aliases for each member in turn */
 	const struct gn_extra_host *hosts;
 	uint32_t n_aliases, n_hosts;
 };
 
 const char *gn_host_name(const struct gn_topology *t, uint32_t node);
+const char *gn_domain_name(const struct gn_topology *t, uint32_t node); /* "" without one */
+/* Return the number of names in the node's key `aliases`, and the names in *@ret. */
+uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *const **ret);
 
 /* Write the line that maps @ip to all names of @node. These include the name of its group, which therefore
  * resolves to every member. */

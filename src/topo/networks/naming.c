@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `hostname`, `aliases` and `hosts` of nodes. */
+/* Plans the keys `hostname`, `domainname`, `aliases` and `hosts` of nodes. */
 #include <limits.h>
 #include <string.h>
 
@@ -8,7 +8,8 @@
 #include "topo/variables.h"
 #include "util/text.h"
 
-enum { DOMAIN_NAME_MAX = 253, ALIASES_MAX = 64 }; /* RFC 1035, section 2.3.4 */
+enum { DOMAIN_NAME_MAX = 253 }; /* RFC 1035, section 2.3.4 */
+enum { ALIASES_MAX = 64, NAMES_MAX = 100000 };
 
 static bool check_name(struct gn_planning *p, const char *name, size_t max, struct gn_location at)
 {
@@ -22,13 +23,19 @@ static bool check_name(struct gn_planning *p, const char *name, size_t max, stru
 	return false;
 }
 
+static void check_count(struct gn_planning *p, const struct gn_field *aliases)
+{
+	if (aliases->n > ALIASES_MAX)
+		gn_diag_error(p->diag, aliases->at->loc, "there are more than %d aliases; use fewer",
+			      ALIASES_MAX);
+}
+
 const char *const *gn_planning_aliases(struct gn_planning *p, const struct gn_field *f)
 {
 	const struct gn_field *items = f->items;
 	const char **names = gn_planning_array(p, f->n, sizeof(*names));
 
-	if (f->n > ALIASES_MAX)
-		gn_diag_error(p->diag, f->at->loc, "there are more than %d aliases; use fewer", ALIASES_MAX);
+	check_count(p, f);
 	for (uint32_t k = 0; names && k < f->n; k++)
 		check_name(p, names[k] = items[k].text, DOMAIN_NAME_MAX, items[k].at->loc);
 	return names;
@@ -41,25 +48,34 @@ struct template
 	const char *text;
 };
 
-static void write_host_name(const void *context, FILE *f)
+static void write_name(const void *context, FILE *f)
 {
 	const struct template *h = context;
 
 	gn_node_variables_expand(h->t, h->node, h->text, strlen(h->text), f);
 }
 
-static const char *const *read_host_names(struct gn_planning *p, const struct gn_group *g,
-					  const struct gn_field *f)
+/* Expand the @n names of @items, which have at most @max characters, for each member of @g in turn. */
+static const char *const *expand_names(struct gn_planning *p, const struct gn_group *g,
+				       const struct gn_field *items, uint32_t n, size_t max)
 {
-	const char **names = gn_planning_array(p, g->count, sizeof(*names));
+	/* An ideal network has no data by node, and no use for names. */
+	const size_t total = p->t.ideal || n > ALIASES_MAX ? 0 : (size_t)g->count * n;
 
-	for (uint32_t k = 0; names && k < g->count; k++) {
-		GN_CLEANUP(gn_free_p)
-		char *name = gn_write_to_string(write_host_name,
-						&(struct template){ &p->t, g->first + k, f->text });
+	if (total > NAMES_MAX) {
+		gn_diag_error(p->diag, items->at->loc,
+			      "the group %s would have more than %d such names; use fewer", g->name,
+			      NAMES_MAX);
+		return NULL;
+	}
+	const char **names = gn_planning_array(p, total, sizeof(*names));
+
+	for (size_t k = 0; names && k < total; k++) {
+		const struct template from = { &p->t, g->first + (uint32_t)(k / n), items[k % n].text };
+		GN_CLEANUP(gn_free_p) char *name = gn_write_to_string(write_name, &from);
 
 		names[k] = name ? gn_arena_copy(&p->arena, name, strlen(name)) : NULL;
-		if (gn_diag_oom(p->diag, names[k]) || !check_name(p, name, HOST_NAME_MAX, f->at->loc))
+		if (gn_diag_oom(p->diag, names[k]) || !check_name(p, name, max, items[k % n].at->loc))
 			break;
 	}
 	return names;
@@ -96,30 +112,33 @@ static void read_hosts(struct gn_planning *p, const struct gn_yaml *map, struct 
 	}
 }
 
+static void read_naming(struct gn_planning *p, const struct gn_raw_node *n, struct gn_group *g)
+{
+	struct gn_naming *naming = gn_planning_array(p, 1, sizeof(*naming));
+
+	if (!naming)
+		return;
+	if (gn_bridges(g->kind))
+		gn_diag_error(p->diag, n->raw.loc, "a %s has no address; remove the keys that give it names",
+			      n->kind.text);
+	check_count(p, &n->aliases);
+	naming->aliases = expand_names(p, g, n->aliases.items, n->aliases.n, DOMAIN_NAME_MAX);
+	naming->n_aliases = n->aliases.n;
+	if (n->hostname.at)
+		naming->host_names = expand_names(p, g, &n->hostname, 1, HOST_NAME_MAX);
+	if (n->domainname.at && check_name(p, n->domainname.text, HOST_NAME_MAX, n->domainname.at->loc))
+		naming->domain = n->domainname.text;
+	if (n->hosts.at)
+		read_hosts(p, n->hosts.at, naming);
+	g->naming = p->t.ideal ? NULL : naming;
+}
+
 int gn_planning_naming(struct gn_planning *p)
 {
-	const struct gn_raw_node *entries = p->raw->nodes.items;
+	const struct gn_raw_node *n = p->raw->nodes.items;
 
-	for (uint32_t i = 0; i < p->raw->nodes.n; i++) {
-		const struct gn_raw_node *n = &entries[i];
-		const struct gn_yaml *any = n->hostname.at  ? n->hostname.at
-					    : n->aliases.at ? n->aliases.at
-							    : n->hosts.at;
-		struct gn_naming *naming = any ? gn_planning_array(p, 1, sizeof(*naming)) : NULL;
-
-		if (!naming)
-			continue;
-		if (gn_bridges(p->groups[i].kind))
-			gn_diag_error(p->diag, any->key_loc,
-				      "a %s has no address, so it needs no names; remove the key \"%s\"",
-				      n->kind.text, any->key);
-		p->groups[i].naming = naming;
-		naming->aliases = gn_planning_aliases(p, &n->aliases);
-		naming->n_aliases = n->aliases.n;
-		if (n->hostname.at && !p->t.ideal)
-			naming->host_names = read_host_names(p, &p->groups[i], &n->hostname);
-		if (n->hosts.at)
-			read_hosts(p, n->hosts.at, naming);
-	}
+	for (uint32_t i = 0; i < p->raw->nodes.n; i++, n++)
+		if (n->hostname.at || n->domainname.at || n->aliases.at || n->hosts.at)
+			read_naming(p, n, &p->groups[i]);
 	return p->diag->no_memory ? -ENOMEM : 0;
 }

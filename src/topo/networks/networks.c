@@ -223,6 +223,17 @@ int gn_planning_nets(struct gn_planning *p)
 	return r ? r : index_ports(p);
 }
 
+const struct gn_net_port *gn_nets_shared_port(const struct gn_nets *nets, uint32_t from, uint32_t to)
+{
+	if (!nets)
+		return NULL;
+	for (uint32_t own = nets->first_port[from]; own < nets->first_port[from + 1]; own++)
+		for (uint32_t k = nets->first_port[to]; k < nets->first_port[to + 1]; k++)
+			if (nets->ports[k].net == nets->ports[own].net)
+				return &nets->ports[k];
+	return NULL;
+}
+
 static void print_ips(const char *before, const struct gn_ip ips[2], bool prefixes, FILE *f)
 {
 	fputs(before, f);

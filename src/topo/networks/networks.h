@@ -42,6 +42,10 @@ struct gn_nets {
 	uint32_t first_link; /* port k is end 0 of the link first_link + k */
 };
 
+/* Return the port of the node @to on the first network that the node @from shares with it, or NULL. @nets may
+ * be NULL. */
+const struct gn_net_port *gn_nets_shared_port(const struct gn_nets *nets, uint32_t from, uint32_t to);
+
 /* Print the networks and their addresses for `gossipnet plan`. */
 void gn_nets_print(const struct gn_topology *t, FILE *f);
 

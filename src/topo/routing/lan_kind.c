@@ -78,7 +78,7 @@ static int begin_ethernet(struct gn_planning *p)
 		e->own_addresses |=
 			nodes[i].forwards.at && nodes[i].forwards.number != gn_forwards(nodes[i].kind.number);
 	}
-	p->explicit_addressing |= e->has_networks = p->nets != NULL;
+	p->explicit_addressing |= p->nets != NULL;
 	e->untuned = !p->raw->tuned.number;
 	e->routing = (enum gn_routing)p->raw->routing.number;
 	e->own_addresses |= p->explicit_addressing || e->routing != GN_ROUTING_STATIC;

@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "live/node/client/client.h"
+#include "topo/networks/networks.h"
 
 enum {
 	SOCKETS_MAX = 16384, /* requests in flight */
@@ -32,8 +33,11 @@ void gn_client_variables(const struct gn_client *c, uint32_t number, struct gn_r
 	if (!c->plan->n_targets)
 		return;
 	const uint32_t target = gn_client_target(c, c->failovers);
+	const struct gn_net_port *shared = gn_nets_shared_port(c->o->topology->nets, c->o->node, target);
 
 	gn_node_variables(c->o->topology, target, &ret->target);
+	if (shared)
+		gn_ip_text(shared->ip, ret->target.ip);
 	ret->all[1] = (struct gn_named_text){ "TARGET", c->o->topology->nodes[target].name };
 	ret->all[2] = (struct gn_named_text){ "TARGET_IP", ret->target.ip };
 }

@@ -198,8 +198,7 @@ static int furnish(struct gn_stage *s, const struct task *task, int faults, stru
 	GN_CLEANUP(gn_name_files_done) struct gn_name_files names;
 	int r = gn_name_files_read(task->hosts, n->name, &names, err);
 
-	if (r == 0 && (sethostname(names.host_name, strlen(names.host_name)) < 0 ||
-		       gn_stage_keep_namespace("uts", "uts") < 0))
+	if (r == 0 && (gn_name_files_set_host(&names) < 0 || gn_stage_keep_namespace("uts", "uts") < 0))
 		r = gn_fail(err, -errno, "cannot set the container's host name: %m");
 	if (r == 0)
 		r = gn_stage_write_names(&names, err);
