@@ -6,13 +6,13 @@ REQUIRED_build := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmn
 	libkmod-dev libpcre2-dev libjansson-dev libmd-dev gnuplot-nox iproute2
 OPTIONAL_build := libmicrohttpd-dev libpcap-dev libcurl4-openssl-dev libssl-dev librabbitmq-dev esbuild \
 	node-d3 iputils-ping traceroute iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji \
-	uidmap
+	libarchive-dev skopeo uidmap
 GUEST_PACKAGES := user-mode-linux e2fsprogs
 RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin
 
 REQUIRED_check    := libcmocka-dev sqlite3 python3 procps util-linux strace tcpdump ethtool
 OPTIONAL_check    := $(GUEST_PACKAGES)
-REQUIRED_net      := curl netcat-openbsd tshark valgrind libcap2-bin
+REQUIRED_net      := curl netcat-openbsd tshark valgrind libcap2-bin docker-registry zstd
 OPTIONAL_net      := serf frr openvswitch-switch etcd-client $(RECIPE_PACKAGES)
 REQUIRED_web      := python3-selenium
 OPTIONAL_web      := chromium chromium-driver

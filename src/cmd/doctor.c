@@ -10,6 +10,7 @@
 #include <sys/utsname.h>
 
 #include "cmd/cmd.h"
+#include "image/tar.h"
 #include "live/environment.h"
 #include "live/net/services/daemon.h"
 #include "live/net/network.h"
@@ -184,6 +185,7 @@ static void examine_containers(void)
 	print_finding("unprivileged overlay",
 		      gn_run_as_container_root(&ids, try_overlay, NULL, &why) ? -ENODEV : 0,
 		      "the root file system of every container", why.text);
+	print_finding("libarchive", gn_tar_load(&why), "unpacking images", why.text);
 	print_finding("skopeo", in_path("skopeo") ? 0 : -ENOENT, "fetching images from registries",
 		      "install the package skopeo");
 	print_finding("docker or podman", in_path("docker") || in_path("podman") ? 0 : -ENOENT,

@@ -162,10 +162,12 @@ int gn_stack_unlink(int dir, const char *name)
 /* The kernel would list a whiteout in a directory that it does not merge with another. This closes @fd. */
 static void remove_whiteouts(int fd)
 {
-	DIR *d = fd < 0 ? NULL : fdopendir(fd);
-	struct stat st;
+	struct stat before, st;
+	DIR *d = fstat(fd, &before) ? NULL : fdopendir(fd);
 
-	for (const struct dirent *e; d && (e = readdir(d));) {
+	if (!d)
+		return;
+	for (const struct dirent *e; (e = readdir(d));) {
 		if (!strcmp(e->d_name, ".") || !strcmp(e->d_name, "..") ||
 		    fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW))
 			continue;
@@ -174,8 +176,8 @@ static void remove_whiteouts(int fd)
 		else if (S_ISDIR(st.st_mode))
 			remove_whiteouts(open_directory(fd, e->d_name));
 	}
-	if (d)
-		closedir(d);
+	futimens(fd, (struct timespec[]){ before.st_mtim, before.st_mtim });
+	closedir(d);
 }
 
 int gn_stack_make_opaque(int dir, const char *name)

@@ -12,12 +12,12 @@ ln -s /usr/bin/* bin
 rm bin/esbuild bin/pkg-config bin/apt-get
 cat >bin/pkg-config <<-'EOF'
 	#!/bin/sh
-	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq*) exit 1 ;; esac
+	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq* | *libarchive*) exit 1 ;; esac
 	exec /usr/bin/pkg-config "$@"
 EOF
 chmod +x bin/pkg-config
 has "make says what is missing" "$(PATH=$work/bin make -C copy 2>&1 | grep -o 'without .*' | tr '\n' ';')" \
-	'without the HTML report.*without libmicrohttpd libpcap librabbitmq'
+	'without the HTML report.*without libmicrohttpd libpcap librabbitmq libarchive'
 
 # On a system without apt, make names a required library that is missing.
 sed 's/\*libpcap\*/*libmnl*/' bin/pkg-config >bin/pkg-config-without-mnl
@@ -40,6 +40,7 @@ has "view" "$(gn view run --no-open 2>&1)" 'built without libmicrohttpd'
 has "a filter of packets" "$(gn validate small.yaml --set capture.filter=udp 2>&1)" 'built without libpcap'
 has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohttpd'
 has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
+has "an image" "$(XDG_CACHE_HOME=$work gn cache add docker-archive:small.yaml 2>&1)" 'built without libarchive'
 has "doctor" "$(gn doctor)" '^  librabbitmq +NO '
 # shellcheck disable=SC2016
 hidden='for p in ssh sbatch rabbitmq-server; do
