@@ -3,6 +3,7 @@
 #include <math.h>
 #include <sys/utsname.h>
 
+#include "live/containers.h"
 #include "live/emulation.h"
 #include "util/version.h"
 
@@ -73,6 +74,8 @@ int gn_emulation_open_result(struct emulation *e, struct gn_err *err)
 
 	if (e->interrupted)
 		return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
+	if (r == 0)
+		r = gn_containers_record(e->t, e->store, err);
 	if (r == 0)
 		r = write_first_meta(e, err);
 	if (r == 0 && e->o->on_database)

@@ -92,6 +92,7 @@ static const struct whole {
 	  " AS region FROM node"
 	  " LEFT JOIN (SELECT node AS id, min(ip) AS other FROM address GROUP BY 1) USING (id)"
 	  " WHERE id IN temp.page_node" },
+	{ ONCE, "container", "SELECT * FROM container WHERE node IN temp.page_node" },
 	{ ONCE, "parameter", "SELECT key, value, written FROM parameter" },
 	{ ALWAYS, "event", "SELECT id, node, t_ns, label, size FROM event" },
 	{ ALWAYS, "fault", "SELECT * FROM fault ORDER BY t_ns, id" },

@@ -5,6 +5,7 @@
 
 #include "report/numbers.h"
 #include "store/reader.h"
+#include "util/printable.h"
 #include "util/util.h"
 
 /* Return the median of the times that @query selects, in which NULL means never; -1 if there are none. */
@@ -103,6 +104,26 @@ static void print_undelivered(sqlite3 *db, FILE *f)
 		if (i == 0 && *example)
 			fprintf(f, ", for example %s", example);
 		fputc('\n', f);
+	}
+}
+
+void gn_images_print(sqlite3 *db, FILE *f)
+{
+	enum { LINE_COLUMNS = 160 };
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+
+	if (gn_run_query(db,
+			 "SELECT printf('image %s (%.12s) in %s%s: %s', image, substr(image_id, 8), name,"
+			 " iif(count(*) > 1, ' and ' || (count(*) - 1) || ' more', ''), command), min(id)"
+			 " FROM container JOIN node ON id = node GROUP BY image, image_id ORDER BY 2",
+			 &q, NULL))
+		return;
+	while (sqlite3_step(q) == SQLITE_ROW) {
+		GN_CLEANUP(gn_free_p) char *line = gn_escape((const char *)sqlite3_column_text(q, 0), "");
+		GN_CLEANUP(gn_free_p) char *shown = line ? gn_printable(line, LINE_COLUMNS) : NULL;
+
+		if (shown)
+			fprintf(f, "%s\n", shown);
 	}
 }
 

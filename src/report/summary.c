@@ -334,6 +334,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_commands_print(db, f);
 	print_grades(f, db);
 	gn_usage_print(db, f);
+	gn_images_print(db, f);
 	if (gn_run_meta_int(db, "members", 1) || !gn_run_has_service(db))
 		print_costs(f, db);
 	print_defaults(f, db);

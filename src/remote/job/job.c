@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "live/node/container/container.h"
 #include "store/capture/capture.h"
 #include "topo/inputs.h"
 #include "topo/load.h"
@@ -32,6 +33,14 @@ static int record_extra_input(json_t *inputs, const char *given)
 int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
 		    json_t **ret, struct gn_err *err)
 {
+	const struct gn_node *container = live ? gn_first_container(t) : NULL;
+
+	*ret = NULL;
+	if (container)
+		return gn_fail(
+			err, -EINVAL,
+			"node %s runs a container, and a job cannot carry images and volumes to another machine; start gossipnet on that machine instead",
+			container->name);
 	const bool plugin = gn_topology_has_plugin(t);
 	json_auto_t *inputs = json_object();
 	int r = gn_topology_inputs(t, &(struct gn_input_visitor){ record_input, inputs });

@@ -44,10 +44,13 @@ const facts = (run, { id, kind, region, ip, member }) => {
 	const counters = Object.entries(stats.find(s => s.node === id) || {})
 		.filter(([key, value]) => !STATES.includes(key) && value !== null);
 	const lines = output.filter(o => o.node === id).slice(-20).map(o => o.line).join("\n");
+	const container = run.data.container.find(c => c.node === id);
 	const state = presence(presences(run)).get(id);
 
 	return [
 		h("p", { class: "kind" }, [kind, region, ip, state].filter(Boolean).join(" · ")),
+		...part("Container", container && list([["image", userText(container.image)],
+			["image ID", userText(container.image_id.slice(7, 19))], ["command", userText(container.command)]])),
 		...part("Events", member !== null && list(learned(run, id))),
 		...part("Members that do not consider it alive", list(beliefsAbout(run, id))),
 		...part("Latest program output", lines && h("pre", {}, lines)),

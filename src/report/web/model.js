@@ -26,7 +26,7 @@ const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief
 	"fault_node", "latency", "failure", "state", "resource", "traffic"]);
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
-	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down"]);
+	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down", "container"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);

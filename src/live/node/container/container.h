@@ -32,8 +32,9 @@ const struct gn_container_ids *gn_containers_ids(void);
  * run creates its first process, so every process of the run can call this function. */
 const struct gn_image *gn_container_image(const struct gn_program *program);
 
-/* Write the command line of the container in @node to @f, with @separator after each word. */
-void gn_container_write_command(const struct gn_topology *t, uint32_t node, char separator, FILE *f);
+/* Call @write with each word of the command line of the container in @node. Return: 0 or -ENOMEM. */
+int gn_container_write_command(const struct gn_topology *t, uint32_t node,
+			       void (*write)(const char *word, FILE *f), FILE *f);
 
 /* ---- the main process ---- */
 

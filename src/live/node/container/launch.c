@@ -268,6 +268,8 @@ static pid_t launch(struct launcher *x, struct gn_err *err)
 	if (r == 0)
 		r = start_helpers(x, err);
 	if (r == 0)
+		r = gn_executable_hide(err);
+	if (r == 0)
 		r = start_process(x, err);
 	flock(lock, LOCK_UN); /* the children have inherited the descriptor */
 	return r;

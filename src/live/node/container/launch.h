@@ -35,6 +35,11 @@ pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
  * sends the filter's listener to @identity, for gn_identity_serve(). */
 int gn_confine(const struct gn_container_process *p, int identity, struct gn_err *err);
 
+/* ---- executable.c ---- */
+
+/* If the caller's executable belongs to the caller, make it unreachable through /proc/self/exe. */
+int gn_executable_hide(struct gn_err *err);
+
 /* ---- identity.c ---- */
 
 /* Return the number of the @i-th system call that gn_identity_serve() answers, or -1 after the last. */

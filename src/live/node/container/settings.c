@@ -15,42 +15,49 @@ enum { LIST_MAX = 64 << 20, ACCOUNTS_MAX = 16 << 20 }; /* bytes */
 
 /* ---- the command line ---- */
 
-static void write_words(const struct gn_topology *t, uint32_t node, gn_strv words, bool expands,
-			char separator, FILE *f)
+static void write_string(const char *text, FILE *f)
 {
-	for (; *words; words++) {
-		if (expands)
-			gn_node_variables_expand(t, node, *words, strlen(*words), f);
-		else
-			fputs(*words, f);
-		fputc(separator, f);
-	}
+	fwrite(text, 1, strlen(text) + 1, f);
 }
 
-void gn_container_write_command(const struct gn_topology *t, uint32_t node, char separator, FILE *f)
+int gn_container_write_command(const struct gn_topology *t, uint32_t node,
+			       void (*write)(const char *word, FILE *f), FILE *f)
 {
 	const struct gn_container *c = gn_container_of(t, node);
 	const struct gn_image_config *image = &gn_container_image(t->nodes[node].program)->config;
+	const bool has_arguments = c->arguments && *c->arguments;
+	const struct {
+		gn_strv words;
+		bool expands;
+	} parts[] = {
+		{ c->entrypoint ? c->entrypoint : image->entrypoint, c->entrypoint && c->expands_entrypoint },
+		{ has_arguments || c->entrypoint ? c->arguments : image->command,
+		  has_arguments && c->expands_arguments },
+	};
 
-	if (c->entrypoint)
-		write_words(t, node, c->entrypoint, c->expands_entrypoint, separator, f);
-	else
-		write_words(t, node, image->entrypoint, false, separator, f);
-	if (c->arguments && *c->arguments)
-		write_words(t, node, c->arguments, c->expands_arguments, separator, f);
-	else if (!c->entrypoint)
-		write_words(t, node, image->command, false, separator, f);
+	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++) {
+		for (gn_strv word = parts[i].words; word && *word; word++) {
+			GN_CLEANUP(gn_free_p) char *expanded = NULL;
+			size_t size;
+			FILE *text = open_memstream(&expanded, &size);
+
+			if (text)
+				gn_node_variables_expand(t, node, *word, strlen(*word), text);
+			if (!text || fclose(text))
+				return -ENOMEM;
+			write(parts[i].expands ? expanded : *word, f);
+		}
+	}
+	return 0;
 }
 
 static int write_command(const struct gn_stage *s, struct gn_err *err)
 {
 	FILE *f = fopen("/command", "we");
-
-	if (f)
-		gn_container_write_command(s->t, s->node, '\0', f);
+	const int r = f ? gn_container_write_command(s->t, s->node, write_string, f) : 0;
 	const bool is_empty = f && ftell(f) == 0;
 
-	if (!f || fclose(f))
+	if (!f || fclose(f) || r < 0)
 		return gn_fail(err, -errno, "cannot store the container's command: %m");
 	return is_empty ? gn_fail(err, -EINVAL, "the image %s has no command; add the key \"command\"",
 				  s->container->image.text)
@@ -217,7 +224,8 @@ static int write_environment(const struct gn_stage *s, const char *path, bool ha
 	write_variable(f, "HOME", home);
 	if (has_terminal)
 		write_variable(f, "TERM", "xterm");
-	write_words(s->t, s->node, s->image->config.environment, false, '\0', f);
+	for (gn_strv variable = s->image->config.environment; *variable; variable++)
+		write_string(*variable, f);
 	if (has_variables) {
 		gn_node_variables(s->t, s->node, &own);
 		for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
