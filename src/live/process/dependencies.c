@@ -227,7 +227,7 @@ bool gn_dependencies_are_pending(const struct gn_dependencies *d)
 		for (uint32_t i = 0; d->of[v].phase == WAITING && i < program->n_dependencies; i++) {
 			const uint32_t other = awaited_by(d, v, i);
 
-			if (other != GN_NONE && d->of[other].phase == RELEASED &&
+			if (other != GN_NONE && d->of[other].phase != WAITING &&
 			    (!is_suspended(d, other) || read_progress(d, other)))
 				return true;
 		}
