@@ -18,6 +18,8 @@ static const struct gn_key net_keys[] = {
 	  .value = "false", .synonyms = "enable_ipv6" },
 	{ "internal", "give the nodes no default route through this network", GN_TYPE_BOOL, NET(internal), .max = 1,
 	  .value = "false" },
+	{ "domain", "suffix with which a name resolves on this network only, as in db.DOMAIN", GN_TYPE_STRING,
+	  NET(domain), .max = 253, .default_note = "the network's name" },
 	{ "mtu", "MTU in bytes of the nodes' interfaces on this network", GN_TYPE_UINT, NET(mtu), .min = 68, .max = 65535,
 	  .default_note = "that of the node" },
 };

@@ -7,7 +7,7 @@
 
 struct gn_raw_net {
 	struct gn_raw raw;
-	struct gn_field subnet, gateway, ip_range, reserved, ipv6, internal, mtu;
+	struct gn_field subnet, gateway, ip_range, reserved, ipv6, internal, mtu, domain;
 };
 
 struct gn_raw_net_port {

@@ -18,6 +18,7 @@
 #include "live/services.h"
 #include "topo/container.h"
 #include "topo/load.h"
+#include "topo/regions/regions.h"
 #include "live/net/firewall.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
@@ -449,6 +450,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_ports_free(run.ports);
 		return r;
 	}
+	if (!o->wanted.quiet)
+		gn_regions_print_placement(t, stderr);
 	r = run_in_directory(&run, err);
 	gn_ports_free(run.ports);
 	r = report_checks(&run, r, o->grades, err);

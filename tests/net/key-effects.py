@@ -42,6 +42,7 @@ PROGRAM = NODE.replace("@", "@ command: date,")
 # Each case is (key, template, value before, value after); None leaves the key out.
 TOP = [("name", "t", "u"), ("seed", 1, 2), ("duration", "1s", "2s"), ("until", None, "informed"),
        ("log", None, "calls"), ("capture", None, "true"), ("include", None, "more.yaml"),
+       ("compose", None, "compose.yaml"),
        ("lan", None, "ethernet"), ("routing", None, "manual"), ("strict", None, "false"),
        ("tuned", None, "false"), ("folder", None, "/"), ("checks", None, "[{node: n1, reaches: n2}]")]
 TOP += [("resource_interval", None, "2s"), ("port_names", None, "{80: web}")]

@@ -122,7 +122,7 @@ static size_t find_name(const struct gn_dns_zone *z, uint32_t net, const char *t
 /* Like find_name(), but also accept NAME.NETWORK. */
 static size_t find_on_net(const struct gn_dns_zone *z, uint32_t net, const char *text, size_t *ret)
 {
-	const char *suffix = z->t->nets->all[net].name;
+	const char *suffix = z->t->nets->all[net].domain;
 	const size_t found = find_name(z, net, text, ret), n = strlen(text), n_suffix = strlen(suffix);
 	char bare[NS_MAXCDNAME + 1];
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "topo/networks/networks.h"
 #include "util/text.h"
 
 struct hosts {
@@ -135,6 +136,17 @@ void gn_hosts_write_extra(const struct gn_topology *t, uint32_t node, FILE *f)
 {
 	const struct gn_naming *naming = gn_group_of(t, node)->naming;
 
-	for (uint32_t k = 0; naming && k < naming->n_hosts; k++)
-		fprintf(f, "%s\t%s\n", GN_IP(&naming->hosts[k].ip), naming->hosts[k].name);
+	for (uint32_t k = 0; naming && k < naming->n_hosts; k++) {
+		const struct gn_extra_host *h = &naming->hosts[k];
+
+		if (!h->count)
+			fprintf(f, "%s\t%s\n", GN_IP(&h->ip), h->name);
+		for (uint32_t v = h->first; v < h->first + h->count; v++) {
+			const struct gn_net_port *port = gn_nets_shared_port(t->nets, node, v);
+			const struct gn_ip ip = port ? port->ip[0] : gn_ip_from_u32(t->nodes[v].ip, 32);
+
+			if (gn_ip_to_u32(&ip))
+				fprintf(f, "%s\t%s\n", GN_IP(&ip), h->name);
+		}
+	}
 }

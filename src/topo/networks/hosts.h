@@ -11,6 +11,7 @@
 struct gn_extra_host {
 	const char *name;
 	struct gn_ip ip;
+	uint32_t first, count; /* the nodes whose addresses the name has instead of .ip */
 };
 
 /* The keys `hostname`, `domainname`, `aliases` and `hosts` of an entry of `nodes:`. */

@@ -81,6 +81,22 @@ static const char *const *expand_names(struct gn_planning *p, const struct gn_gr
 	return names;
 }
 
+static void read_address(struct gn_planning *p, const struct gn_yaml *y, struct gn_extra_host *ret)
+{
+	const char *text = y->kind == GN_YAML_SCALAR ? y->text : "";
+	struct gn_name nodes;
+
+	if (!strchr(text, '/') && gn_ip_parse(text, &ret->ip))
+		return;
+	if (gn_names_resolve(&p->names, text, &nodes) && nodes.count) {
+		ret->first = nodes.first;
+		ret->count = nodes.count;
+		return;
+	}
+	gn_diag_error(p->diag, y->loc,
+		      "hosts: the value of %s must be an address such as 10.0.0.5, or a node", ret->name);
+}
+
 static void read_hosts(struct gn_planning *p, const struct gn_yaml *map, struct gn_naming *ret)
 {
 	size_t n = map->n;
@@ -103,11 +119,7 @@ static void read_hosts(struct gn_planning *p, const struct gn_yaml *map, struct 
 			struct gn_extra_host *h = &hosts[ret->n_hosts++];
 
 			h->name = y->key;
-			if (a->kind != GN_YAML_SCALAR || strchr(a->text, '/') ||
-			    !gn_ip_parse(a->text, &h->ip))
-				gn_diag_error(p->diag, a->loc,
-					      "hosts: the value of %s must be an address such as 10.0.0.5",
-					      y->key);
+			read_address(p, a, h);
 		}
 	}
 }

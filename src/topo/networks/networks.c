@@ -87,9 +87,12 @@ static void define(struct gn_planning *p, const struct gn_yaml *y)
 	if (name && find_net(p->nets, name) != GN_NONE)
 		gn_diag_error(p->diag, raw->raw.loc, "the network %s is listed twice; remove one", name);
 	else if (name)
-		p->nets->all[p->nets->n++] = (struct gn_net){
-			.name = name, .router = GN_NONE, .internal = raw->internal.number, .raw = raw
-		};
+		p->nets->all[p->nets->n++] =
+			(struct gn_net){ .name = name,
+					 .domain = raw->domain.at ? raw->domain.text : name,
+					 .router = GN_NONE,
+					 .internal = raw->internal.number,
+					 .raw = raw };
 }
 
 /* Read an item of a node's networks. Return false after reporting an error. */

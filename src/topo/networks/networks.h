@@ -16,7 +16,7 @@
 
 /* Arrays of two addresses have IPv4 first. The family of the second is 0 on a network without IPv6. */
 struct gn_net {
-	const char *name;
+	const char *name, *domain;
 	struct gn_ip subnet[2], gateway[2];
 	uint32_t router; /* node ID; GN_NONE with regions */
 	bool internal;

@@ -22,6 +22,8 @@ static void put_network(struct gn_translation *t, const struct gn_yaml *in, stru
 		GN_EACH (y, gn_tree_get(pool, "aux_addresses"))
 			add_copy(t, out, "reserved", y);
 	}
+	if (!gn_tree_is(in, "name", in->key))
+		gn_tree_put(t, out, "domain", gn_tree_copy(t, gn_tree_get(in, "name")));
 	gn_tree_put(t, out, "ipv6", gn_tree_copy(t, gn_tree_get(in, "enable_ipv6")));
 	gn_tree_put(t, out, "internal", gn_tree_copy(t, gn_tree_get(in, "internal")));
 	GN_EACH (y, gn_tree_get(in, "driver_opts")) {
@@ -34,6 +36,17 @@ static void put_network(struct gn_translation *t, const struct gn_yaml *in, stru
 	}
 }
 
+/* Return the network that the value @mode of `network_mode` names, or NULL. */
+static const char *network_of(const struct gn_translation *t, const struct gn_yaml *mode)
+{
+	if (gn_has_word("none host", mode->text) || strchr(mode->text, ':'))
+		return NULL;
+	GN_EACH (y, gn_tree_get(t->model.root, "networks"))
+		if (gn_tree_is(y, "name", mode->text))
+			return y->key;
+	return gn_has_word("bridge default", mode->text) ? DEFAULT_BRIDGE : mode->text;
+}
+
 void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology)
 {
 	GN_EACH (y, gn_tree_get(t->model.root, "networks"))
@@ -42,18 +55,18 @@ void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology)
 					   gn_tree_new(t, GN_YAML_MAP, y)));
 	for (const struct gn_compose_service *s = t->services; s < t->services + t->n_services; s++) {
 		const struct gn_yaml *mode = gn_tree_get(s->in, "network_mode");
+		struct gn_yaml *all = mode ? gn_tree_open(t, topology, "networks", GN_YAML_MAP, mode) : NULL;
+		const char *name = mode ? network_of(t, mode) : NULL;
 
-		if (mode)
-			gn_tree_open(t, topology,
-				     strcmp(mode->text, "none") ? "networks." DEFAULT_BRIDGE : "networks",
-				     GN_YAML_MAP, mode);
+		if (name && !gn_tree_child(all, name))
+			gn_tree_attach(all, name, gn_tree_new(t, GN_YAML_MAP, mode));
 	}
 }
 
 static void put_mode(struct gn_translation *t, struct gn_compose_service *s, const struct gn_yaml *mode)
 {
-	if (gn_has_word("bridge default", mode->text))
-		gn_tree_add(t, s->out, "networks", DEFAULT_BRIDGE, mode);
+	if (network_of(t, mode))
+		gn_tree_add(t, s->out, "networks", network_of(t, mode), mode);
 	else if (!strcmp(mode->text, "none"))
 		gn_tree_open(t, s->out, "networks", GN_YAML_LIST, mode);
 	else if (!strcmp(mode->text, "host"))
@@ -90,8 +103,19 @@ static void put_attachments(struct gn_translation *t, struct gn_compose_service 
 static void add_alias(struct gn_translation *t, struct gn_compose_service *s, const char *name,
 		      const struct gn_yaml *from)
 {
-	if (s->replicas && strcmp(name, s->node) != 0)
+	if (strcmp(name, s->node) != 0)
 		gn_tree_add(t, s->out, "aliases", name, from);
+}
+
+static void add_host(struct gn_translation *t, struct gn_compose_service *s, const char *name,
+		     const char *address, const struct gn_yaml *from)
+{
+	struct gn_yaml *hosts = gn_tree_open(t, s->out, "hosts", GN_YAML_MAP, from);
+	struct gn_yaml *list = gn_tree_child(hosts, name);
+
+	if (!list)
+		list = gn_tree_attach(hosts, name, gn_tree_new(t, GN_YAML_LIST, from));
+	gn_tree_attach(list, NULL, gn_tree_scalar(t, address, from));
 }
 
 static void put_names(struct gn_translation *t, struct gn_compose_service *s)
@@ -113,10 +137,10 @@ static void put_names(struct gn_translation *t, struct gn_compose_service *s)
 		gn_tree_put(t, s->out, "domainname", gn_tree_copy(t, domain));
 	GN_EACH (y, gn_tree_get(s->in, "links")) {
 		const size_t n = strcspn(y->text, ":");
-		struct gn_compose_service *other = gn_compose_find(t, y->text, n);
+		const struct gn_compose_service *other = gn_compose_find(t, y->text, n);
 
-		if (other && y->text[n])
-			add_alias(t, other, y->text + n + 1, y);
+		if (other && other->replicas && y->text[n] && strcmp(y->text + n + 1, other->in->key) != 0)
+			add_host(t, s, y->text + n + 1, other->node, y);
 	}
 }
 
@@ -127,17 +151,12 @@ static void put_hosts(struct gn_translation *t, struct gn_compose_service *s)
 		const char *name = gn_tree_format(t, "%.*s", (int)n, y->text),
 			   *address = y->text + n + !!y->text[n];
 
-		if (!strcmp(address, "host-gateway")) {
+		if (strcmp(address, "host-gateway") != 0)
+			add_host(t, s, name, address, y);
+		else
 			gn_compose_warn(
 				t, y->loc,
 				"the address \"host-gateway\" is ignored: services cannot reach this machine");
-			continue;
-		}
-		struct gn_yaml *hosts = gn_tree_open(t, s->out, "hosts", GN_YAML_MAP, y);
-		struct gn_yaml *list = gn_tree_child(hosts, name);
-
-		gn_tree_attach(list ? list : gn_tree_attach(hosts, name, gn_tree_new(t, GN_YAML_LIST, y)),
-			       NULL, gn_tree_scalar(t, address, y));
 	}
 }
 

@@ -18,7 +18,7 @@ bool gn_compose_translate(struct gn_yaml_reader *r, const char *text, size_t n, 
 	const struct gn_yaml start = { .loc = { .source = source, .line = 1, .col = 1 } };
 	struct gn_translation t = { .reader = r };
 
-	if (memchr(text, '\0', n) || !gn_is_compose(text, n))
+	if (memchr(text, '\0', n) || !gn_is_compose_file(text, n, r->diag->sources[source]))
 		return false;
 	*ret = gn_tree_new(&t, GN_YAML_MAP, &start);
 	struct gn_yaml *key = gn_tree_open(&t, *ret, "compose", GN_YAML_MAP, &start);
@@ -193,7 +193,7 @@ static void merge_networks(struct gn_translation *t, const struct gn_load_option
 	const bool has_own =
 		has_any(t, o, "network generate") || (has_any(t, o, "links") && !has_any(t, o, "regions"));
 
-	if (base && !(has_own && only && all->n == 1 && !only->first))
+	if (base && !(has_own && only && all->n == 1 && only->n == !!gn_tree_get(only, "domain")))
 		put_below(t, base);
 }
 
