@@ -32,15 +32,6 @@ static bool has_running_programs(const struct emulation *e)
 	return false;
 }
 
-/* Return whether every program has exited. */
-static bool have_programs_exited(const struct emulation *e)
-{
-	for (uint32_t node = 0; node < e->t->n_nodes; node++)
-		if (e->t->nodes[node].program && !gn_nodes_lacks_process(&e->nodes, node))
-			return false;
-	return true;
-}
-
 gn_dur gn_emulation_longest_link(const struct emulation *e)
 {
 	gn_dur longest = gn_live_faults_longest_path(e->faults);
@@ -94,9 +85,7 @@ bool gn_emulation_is_over(struct emulation *e, enum gn_ending *ret)
 	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) &&
 		 !has_pending_programs(e) && (!e->t->n_commands || gn_live_commands_are_done(e->commands)))
 		*ret = GN_ENDED_INFORMED;
-	else if ((e->t->until_done ||
-		  (e->t->until_exited && !e->t->gossip.n_members && have_programs_exited(e))) &&
-		 is_done(e))
+	else if (e->t->until_done && is_done(e))
 		*ret = GN_ENDED_DONE;
 	else if (gn_now() >= e->start && gn_now() - e->start >= e->t->duration)
 		*ret = GN_ENDED_DURATION;

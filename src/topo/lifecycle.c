@@ -244,20 +244,6 @@ static void check_ready(struct gn_planning *p, const struct entry *e)
 		gn_diag_error(p->diag, ready->raw.loc, GN_READY_KEYS_MESSAGE);
 }
 
-/* Without `until`, a run ends with its last program if all programs may exit and nothing else goes on. */
-static bool ends_with_programs(const struct gn_planning *p, const struct entry *all)
-{
-	bool any = false;
-
-	for (const struct entry *e = all; e < all + p->t.n_groups; e++) {
-		if (e->program && e->program->expect == GN_EXPECT_NO_FAILURE)
-			any = true;
-		else if (e->program && e->program->expect != GN_EXPECT_EXIT_0)
-			return false;
-	}
-	return any && !p->raw->until.at && !p->raw->clients.n;
-}
-
 static int plan_entries(struct gn_planning *p, struct entry *all)
 {
 	const struct gn_raw_node *written = p->raw->nodes.items;
@@ -298,7 +284,6 @@ int gn_planning_lifecycle(struct gn_planning *p)
 		if (all[g].program)
 			check_ready(p, &all[g]);
 	}
-	p->t.until_exited = !r && ends_with_programs(p, all);
 	return r;
 }
 

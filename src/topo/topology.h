@@ -346,7 +346,6 @@ struct gn_topology {
 	bool until_informed; /* end when every event has reached every member */
 	bool until_done;     /* end when the schedule is complete */
 	bool stays_up;	     /* with until_done: also wait for all programs, unless the user ends the run */
-	bool until_exited;   /* end when the schedule is complete and all programs have exited */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */
 

@@ -136,6 +136,7 @@ has "a program that never starts fails the run" "$status $(grep 'node api' <<<"$
 	'^1 gossipnet: node api never started: the run ended while it waited for node db to start$'
 
 run batch <<'E'
+until: exited
 duration: 200s
 nodes:
   - {name: a, command: exit 0, expect: no failure, start: 10ms}
