@@ -160,6 +160,14 @@ static bool has_used_tcp(void)
 	return false;
 }
 
+static bool has_containers(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (t->nodes[v].program && t->nodes[v].program->container)
+			return true;
+	return false;
+}
+
 bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_warning)
 {
 	const struct gn_topology *t = net->topology;
@@ -179,7 +187,8 @@ bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_wa
 		gn_fail(ret_warning, 0,
 			"TCP in the nodes used the congestion control " GN_CONGESTION_CONTROL_FALLBACK
 			", because this machine does not allow " GN_CONGESTION_CONTROL
-			"; add it to the sysctl " ALLOWED ", or use --kernel uml");
+			"; add it to the sysctl " ALLOWED "%s",
+			has_containers(t) ? "" : ", or use --kernel uml");
 		return true;
 	}
 	return false;
