@@ -7,28 +7,105 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "image/image.h"
 #include "image/manifest.h"
 #include "image/tool.h"
 #include "util/log.h"
 
 #define QUERY_TIMEOUT (10 * GN_SEC)
 
+enum { BATCH_MAX = 64 };
+
 static struct engine {
 	const char *name;
 	bool hangs; /* it is not asked again */
 } engines[] = { { "docker", false }, { "podman", false } };
 
-/* Return the output of a query, which the caller frees, or NULL. */
-static char *ask(struct engine *e, const char *const argv[])
+/* Docker's answers to gn_image_expect(), each of which is used once. */
+static struct {
+	struct answer {
+		const char *name, *line; /* the line is empty if Docker lacks the image */
+	} all[BATCH_MAX];
+	size_t n;
+	struct gn_arena arena;
+} batch;
+
+/* Return the output of a query, which the caller frees, or NULL. The query may have failed unless *@ret_ok.
+ */
+static char *ask(struct engine *e, const char *const argv[], bool *ret_ok)
 {
 	struct gn_tool tool = { .timeout = QUERY_TIMEOUT };
 	struct gn_err why;
-	const int r = e->hangs ? 0 : gn_tool_run(&tool, argv, &why);
+	const int r = e->hangs ? -ENOENT : gn_tool_run(&tool, argv, &why);
 
 	e->hangs |= r == -ETIMEDOUT;
 	if (r && r != -ENOENT)
 		gn_log(e->hangs ? GN_LOG_WARNING : GN_LOG_DEBUG, "%s", why.text);
+	*ret_ok = !r;
 	return tool.output;
+}
+
+/* Return a line for each of the @n @names that the engine has. */
+static char *inspect(struct engine *e, const char *const *names, size_t n, bool *ret_all)
+{
+	const char *argv[BATCH_MAX + 7] = { e->name,
+					    "image",
+					    "inspect",
+					    "--format",
+					    "{{.Id}} {{.Architecture}}{{range .RepoDigests}} {{.}}{{end}}",
+					    "--" };
+
+	memcpy(argv + 6, names, n * sizeof(*names));
+	return ask(e, argv, ret_all);
+}
+
+void gn_engine_forget(void)
+{
+	batch.n = 0;
+	gn_arena_done(&batch.arena);
+}
+
+/* If Docker has only some of the images, its output does not say which. */
+void gn_image_expect(const struct gn_image_source *(*next)(const void *context, size_t *position),
+		     const void *context)
+{
+	const struct gn_image_source *s;
+	const char *names[BATCH_MAX];
+	size_t n = 0;
+	bool all;
+
+	gn_engine_forget();
+	for (size_t position = 0; n < BATCH_MAX && (s = next(context, &position));) {
+		bool wanted = gn_engine_may_have(s) && !strchr(s->name, '@');
+
+		for (size_t i = 0; wanted && i < n; i++)
+			wanted = strcmp(names[i], s->name) != 0;
+		if (wanted)
+			names[n++] = s->name;
+	}
+	GN_CLEANUP(gn_free_p) char *output = n > 1 ? inspect(engines, names, n, &all) : NULL;
+
+	if (!output || (!all && output[strspn(output, "\n")]))
+		return;
+	for (char *rest = output, *line; batch.n < n; batch.n++) {
+		line = rest ? strsep(&rest, "\n") : NULL;
+		batch.all[batch.n] = (struct answer){ gn_arena_format(&batch.arena, "%s", names[batch.n]),
+						      gn_arena_format(&batch.arena, "%s", line ? line : "") };
+	}
+}
+
+static char *describe(struct engine *e, const char *name)
+{
+	for (struct answer *a = batch.all; e == engines && a < batch.all + batch.n; a++)
+		if (a->name && a->line && !strcmp(a->name, name))
+			return gn_strdup(gn_steal_ptr(&a->line));
+	return inspect(e, &name, 1, &(bool){ false });
+}
+
+bool gn_engine_may_have(const struct gn_image_source *s)
+{
+	return s->name && s->pull != GN_PULL_ALWAYS &&
+	       (s->transport == GN_IMAGE_NAME || s->transport == GN_IMAGE_BUILD);
 }
 
 /* Podman prints IDs without the prefix. */
@@ -42,12 +119,8 @@ static bool set_id(struct gn_engine_image *image, const char *text)
 
 bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret)
 {
-	static const char format[] = "{{.Id}} {{.Architecture}}{{range .RepoDigests}} {{.}}{{end}}";
-
 	for (struct engine *e = engines; e < engines + GN_ARRAY_LEN(engines); e++) {
-		GN_CLEANUP(gn_free_p)
-		char *answer = ask(e, (const char *[]){ e->name, "image", "inspect", "--format", format, "--",
-							source->name, NULL });
+		GN_CLEANUP(gn_free_p) char *answer = describe(e, source->name);
 		struct gn_engine_image image = { .engine = e->name };
 		char architecture[32];
 
@@ -113,9 +186,10 @@ static const char **build_command(const char *engine, const struct gn_image_sour
 static const char *reachable_engine(void)
 {
 	for (struct engine *e = engines; e < engines + GN_ARRAY_LEN(engines); e++) {
-		GN_CLEANUP(gn_free_p) char *answer = ask(e, (const char *[]){ e->name, "version", NULL });
+		bool ok;
 
-		if (answer)
+		free(ask(e, (const char *[]){ e->name, "version", NULL }, &ok));
+		if (ok)
 			return e->name;
 	}
 	return NULL;

@@ -13,6 +13,12 @@ struct gn_engine_image {
 	char digest[72];    /* in the registry that the image came from, or empty */
 };
 
+/* Return whether the engines are asked for @source at all. */
+bool gn_engine_may_have(const struct gn_image_source *source);
+
+/* Discard the answers to gn_image_expect(), because a build may have changed what a name refers to. */
+void gn_engine_forget(void);
+
 /* Ask each engine for the image that @source names. Return: false if no reachable engine has it. */
 bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret);
 

@@ -130,7 +130,7 @@ static int examine_source(struct gn_fetch *f, struct gn_err *err)
 	if (s->transport != GN_IMAGE_NAME && s->transport != GN_IMAGE_BUILD)
 		return hash_file_state(s->path, &f->inputs, err);
 	/* A name with a digest never refers to another image. */
-	if (s->name && s->pull != GN_PULL_ALWAYS && !(f->cached && strchr(s->name, '@')))
+	if (gn_engine_may_have(s) && !(f->cached && strchr(s->name, '@')))
 		gn_engine_find(s, &f->local);
 	return s->transport == GN_IMAGE_BUILD ? gn_engine_hash_inputs(s, &f->inputs, err) : 0;
 }
@@ -189,6 +189,8 @@ static int update(struct gn_fetch *f, struct cached_image **image, struct gn_err
 	load(f, image);
 	if (is_current(f))
 		return 0;
+	if (s->transport == GN_IMAGE_BUILD)
+		gn_engine_forget();
 	gn_image_cache_trim(f->cache, UINT64_MAX);
 	const int r = fetch_and_load(f, image, err);
 

@@ -37,6 +37,11 @@ struct gn_image {
 	uint32_t n_layers;
 };
 
+/* Announce the images that gn_image_get() will be asked for next, so that Docker's slow command starts once
+ * instead of once for each. @next advances *@position, which starts at 0, and returns NULL at the end. */
+void gn_image_expect(const struct gn_image_source *(*next)(const void *context, size_t *position),
+		     const void *context);
+
 /*
  * Find, fetch or build the image @source, and unpack the layers that the cache lacks. Call this function
  * before the run enters a user namespace. The layers are protected from eviction until gn_image_free() or the

@@ -58,6 +58,7 @@ static int inspect(struct gn_registry *g, const char *digest, struct gn_err *err
 	struct gn_tool tool = { .timeout = INSPECT_TIMEOUT, .file_limit = GN_IMAGE_JSON_MAX };
 	const int r = skopeo(g, digest, NULL, &tool, err);
 
+	free(g->document);
 	g->document = tool.output;
 	g->n_document = tool.n_output;
 	return r;
@@ -97,9 +98,11 @@ static int read_manifest(void *context, const char *path, char **ret, size_t *re
 	snprintf(digest, sizeof(digest), GN_DIGEST_PREFIX "%s", path + sizeof(GN_BLOBS));
 	const int r = g->document ? 0 : inspect(g, digest, err);
 
+	if (r)
+		return r;
 	*ret = gn_steal_ptr(&g->document);
 	*ret_n = g->n_document;
-	return r;
+	return 0;
 }
 
 int gn_registry_find(struct gn_registry *g, struct gn_manifest *m, struct gn_err *err)

@@ -16,8 +16,8 @@
 	F(archive_entry_mtime_nsec) F(archive_entry_pathname) F(archive_entry_rdev) F(archive_entry_size) \
 	F(archive_entry_sparse_count) F(archive_entry_symlink) F(archive_entry_uid) \
 	F(archive_entry_xattr_next) F(archive_entry_xattr_reset) F(archive_error_string) \
-	F(archive_filter_bytes) F(archive_filter_count) F(archive_read_data_block) F(archive_read_free) \
-	F(archive_read_new) F(archive_read_next_header) F(archive_read_open) \
+	F(archive_filter_bytes) F(archive_filter_count) F(archive_read_data_block) F(archive_read_data_skip) \
+	F(archive_read_free) F(archive_read_new) F(archive_read_next_header) F(archive_read_open) \
 	F(archive_read_support_filter_bzip2) F(archive_read_support_filter_gzip) \
 	F(archive_read_support_filter_xz) F(archive_read_support_filter_zstd) \
 	F(archive_read_support_format_empty) F(archive_read_support_format_raw) \
@@ -28,12 +28,16 @@ static struct {
 	ARCHIVE_FUNCTIONS(GN_FUNCTION)
 } lib;
 
+/* libarchive keeps the headers of an entry in memory, and the map of a sparse file has no limit there. */
+enum { HEADER_MAX = 16 << 20 };
+
 struct gn_tar {
 	struct archive *decompressor, *parser;
 	struct archive_entry *entry;
 	struct gn_blob unread;
 	struct gn_tar_options options;
-	SHA2_CTX *hash; /* or NULL */
+	SHA2_CTX *hash;	      /* or NULL */
+	uint64_t header_left; /* the bytes that the current entry may still use for its headers */
 	bool at_end;
 	int failure; /* of a callback, with the message in @why */
 	struct gn_err why;
@@ -85,11 +89,15 @@ static la_ssize_t read_uncompressed(struct archive *a GN_UNUSED, void *context, 
 		t->failure = fail(t, t->decompressor, &t->why);
 	else if (n > t->options.limit)
 		t->failure = gn_fail(&t->why, -EDQUOT, "the archive is too large");
+	else if (n > t->header_left)
+		t->failure =
+			gn_fail(&t->why, -EBADMSG, "refused, because the header of an entry is too large");
 	else if (t->options.copy >= 0 && (r = gn_write_all(t->options.copy, *ret, n)))
 		t->failure = gn_fail(&t->why, r, "cannot decompress the archive into the cache: %m");
 	if (t->failure)
 		return -1;
 	t->options.limit -= n;
+	t->header_left -= n;
 	if (t->hash)
 		SHA256Update(t->hash, *ret, n);
 	return (la_ssize_t)n;
@@ -124,9 +132,11 @@ static int open_readers(struct gn_tar *t, struct gn_err *err)
 /* Return: 1, 0 at the end of the archive, or -Exxx. */
 static int next_entry(struct gn_tar *t, struct gn_tar_entry *ret, struct gn_err *err)
 {
+	t->header_left = HEADER_MAX;
 	const int r = lib.archive_read_next_header(t->parser, &t->entry);
 	struct archive_entry *e = t->entry;
 
+	t->header_left = UINT64_MAX;
 	if (r == ARCHIVE_EOF)
 		return 0;
 	/* A name that is not ASCII causes a warning, and keeps its bytes. */
@@ -155,7 +165,9 @@ int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
 		void *context, struct gn_sha256 *ret_hash, struct gn_err *err)
 {
 	SHA2_CTX hash;
-	struct gn_tar t = { .unread = blob, .options = options, .hash = ret_hash ? &hash : NULL };
+	struct gn_tar t = {
+		.unread = blob, .options = options, .hash = ret_hash ? &hash : NULL, .header_left = UINT64_MAX
+	};
 	struct gn_tar_entry e;
 	const void *padding;
 
@@ -163,7 +175,8 @@ int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
 	int r = open_readers(&t, err);
 
 	while (!r && (r = next_entry(&t, &e, err)) > 0)
-		r = visit(context, &t, &e, err);
+		if (!(r = visit(context, &t, &e, err)) && lib.archive_read_data_skip(t.parser) < ARCHIVE_WARN)
+			r = fail(&t, t.parser, err);
 	while (!r && !t.at_end)
 		if (read_uncompressed(NULL, &t, &padding) < 0)
 			r = fail(&t, t.decompressor, err);

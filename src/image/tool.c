@@ -69,8 +69,7 @@ int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
 			       (unsigned)(t->timeout / GN_SEC));
 	}
 	const int status = gn_reap(pid);
+	const int r = t->output_fd ? 0 : collect(t, output, err);
 
-	if (status)
-		return fail_with_last_line(argv[0], messages, status, err);
-	return t->output_fd ? 0 : collect(t, output, err);
+	return status ? fail_with_last_line(argv[0], messages, status, err) : r;
 }

@@ -10,7 +10,7 @@ struct gn_tool {
 	gn_dur timeout;	     /* 0 for none */
 	uint64_t file_limit; /* the largest file that the program may write, in bytes; 0 for no limit */
 	int output_fd;	     /* receives the standard output; 0 to collect it in @output instead */
-	char *output;	     /* NUL-terminated; the caller frees it */
+	char *output;	     /* NUL-terminated; the caller frees it, also after a failure */
 	size_t n_output;
 };
 
