@@ -109,7 +109,8 @@ same("the configuration", get(archive(config={
         "Test": ["CMD-SHELL", "a | b"], "Interval": 1, "Timeout": 2, "StartPeriod": 3, "StartInterval": 4,
         "Retries": 5}})).get("config"), {
     "entrypoint": ["/e"], "command": ["a b", ""], "environment": ["A=b=c"], "volumes": ["/v"],
-    "user": "app:5", "working_dir": "/w", "stop_signal": 3, "health": [["/bash", "-ec", "a | b"], 1, 2, 3, 4, 5]})
+    "user": "app:5", "working_dir": "/w", "stop_signal": 3,
+    "health": [["/bash", "-ec", "a | b"], 1, 2, 3, 4, 5]})
 for field, value in (("Cmd", [1]), ("Env", ["A"]), ("Volumes", {"..": {}}), ("StopSignal", "X"), ("User", 0)):
     refused(f"an invalid {field}", get(archive(config={field: value})), f"field {field}")
 
@@ -177,6 +178,34 @@ image = get(*BUILD)
 case("so does a build, with a warning", text_of(image) == "first" and "out of date" in image["log"], image)
 clear()
 refused("a build needs an engine", get(*BUILD), "needs Docker or Podman")
+
+# Here, the stand-in has the images for which there is a file NAME.id.
+base = make.base_layer()
+for name in "xy":
+    image_id = make.write_image(f"{name}.tar", [base, layer(name)])
+    Path(f"{name}.id").write_text(f"{image_id} {make.ARCHITECTURE}\n")
+    os.symlink(f"{name}.tar", image_id)
+install("docker", f"""cd {WORK}; echo "$*" >>calls
+if [ $1 = save ]; then cat $2; else shift 5; cat $(printf '%s.id ' "$@"); fi""")
+
+
+def run(*images):
+    """Each node checks that it has the right image. Return the errors."""
+    Path("run.yaml").write_text(json.dumps({"until": "done", "duration": "1s", "nodes": [
+        {"name": f"n{i}", "image": image, "container": {"pull": "never"}, "expect": "exit 0",
+         "command": ["grep", image, "/text"]} for i, image in enumerate(images)]}))
+    shutil.rmtree("out", ignore_errors=True)
+    done = gn("run", "-q", "--no-report", "-o", "out", "run.yaml")
+    return None if done.returncode in (0, 3) else done.stderr
+
+
+calls()
+same("a run asks once for all its images", (run("y", "x", "y"), calls()), (None, ["image", "save", "save"]))
+Path("y.id").unlink()
+same("and tells them apart if Docker has only some", run("y", "x"), None)
+error = run(archive([make.file("../x")]))
+case("a run refuses a hostile image in one line", error.count("\n") == 1 and 'contains ".."' in error, error)
+stop_engines()
 
 # ---- registries ----
 

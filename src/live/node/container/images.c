@@ -83,8 +83,22 @@ static int load(const struct gn_image_source *source, struct gn_err *err)
 	return r;
 }
 
+static const struct gn_image_source *next_missing(const void *topology, size_t *node)
+{
+	const struct gn_topology *t = topology;
+
+	while (*node < t->n_nodes) {
+		const uint32_t v = (uint32_t)(*node)++;
+
+		if (gn_container_of(t, v) && !gn_container_image(t->nodes[v].program))
+			return &gn_container_of(t, v)->image;
+	}
+	return NULL;
+}
+
 int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
 {
+	gn_image_expect(next_missing, t);
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		const struct gn_container *c = gn_container_of(t, v);
 
