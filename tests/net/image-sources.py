@@ -191,9 +191,10 @@ if [ $1 = save ]; then cat $2; else shift 5; cat $(printf '%s.id ' "$@"); fi""")
 
 def run(*images):
     """Each node checks that it has the right image. Return the errors."""
-    Path("run.yaml").write_text(json.dumps({"until": "done", "duration": "1s", "nodes": [
-        {"name": f"n{i}", "image": image, "container": {"pull": "never"}, "expect": "exit 0",
-         "command": ["grep", image, "/text"]} for i, image in enumerate(images)]}))
+    nodes = [{"name": f"n{i}", "image": image, "container": {"pull": "never"}, "expect": "exit 0",
+              "command": ["grep", image, "/text"]} for i, image in enumerate(images)]
+    links = [{"between": ["n0", node["name"]]} for node in nodes[1:]]
+    Path("run.yaml").write_text(json.dumps(dict(until="done", duration="1s", nodes=nodes, links=links)))
     shutil.rmtree("out", ignore_errors=True)
     done = gn("run", "-q", "--no-report", "-o", "out", "run.yaml")
     return None if done.returncode in (0, 3) else done.stderr
@@ -203,7 +204,7 @@ calls()
 same("a run asks once for all its images", (run("y", "x", "y"), calls()), (None, ["image", "save", "save"]))
 Path("y.id").unlink()
 same("and tells them apart if Docker has only some", run("y", "x"), None)
-error = run(archive([make.file("../x")]))
+error = run("x", archive([make.file("../x")]))
 case("a run refuses a hostile image in one line", error.count("\n") == 1 and 'contains ".."' in error, error)
 stop_engines()
 
