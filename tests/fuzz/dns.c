@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "topo/load.h"
 #include "topo/load_text.h"
 #include "topo/networks/dns.h"
 
