@@ -6,7 +6,8 @@
 
 compose  5 and 50 containers, side by side with Docker Compose. The variable COMPOSE has its command.
 memory   500 containers, and the memory that each needs on top of its program.
-crun     the cost of one container under crun, and under gossipnet's own code.
+crun     the cost of one container under crun, and under gossipnet's own code. crun refuses to run on
+         a machine with hybrid cgroups. The variable OCI_RUNTIME selects another runtime, such as runc.
 """
 import json
 import os
@@ -21,6 +22,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 GN = os.environ.get("GN", str(TOP / "gossipnet"))
 COMPOSE = shlex.split(os.environ.get("COMPOSE", "docker compose"))
+RUNTIME = os.environ.get("OCI_RUNTIME", "crun")
 REPEATS = int(os.environ.get("REPEATS", 3))
 NAME = f"gossipnet-bench-{os.getpid()}"
 PROGRAM = ["sh", "-c", "trap exit TERM; echo up; sleep 9999 & wait"]
@@ -107,25 +109,26 @@ def memory():
 
 def crun():
     """crun gets an unpacked root and no overlay, volumes, network or seccomp filter, which favors it."""
-    n, runtime = 50, ["crun", "--root", os.path.abspath("crun"), "--cgroup-manager=disabled"]
+    n, runtime = 50, [RUNTIME, "--root", os.path.abspath("state")]
     ours, plain = (medians(lambda: gossipnet(n, image, "1s")) for image in ("docker-archive:image.tar", None))
     print(f"gossipnet: a container adds {(ours[0] - plain[0]) / n * 1000:.1f} ms and "
           f"{ours[2] - plain[2]:.0f} kB to a node with a program")
     os.mkdir("rootfs")
     layer = json.loads(subprocess.check_output(["tar", "-xOf", "image.tar", "manifest.json"]))[0]["Layers"][0]
     timed("sh", "-c", f"tar -xOf image.tar {layer} | tar -xC rootfs")
-    timed("crun", "spec")
+    timed(RUNTIME, "spec")
     config = json.loads(Path("config.json").read_text())
     config["process"].update(terminal=False, args=PROGRAM)
     Path("config.json").write_text(json.dumps(config))
     before = kilobytes("/proc/meminfo", *KERNEL_AND_PRIVATE)
     try:
-        took = sum(timed(*runtime, "run", "-d", f"c{i}") for i in range(n))
+        took = sum(timed(*runtime, "run", "-d", f"{NAME}-{i}") for i in range(n))
         used = kilobytes("/proc/meminfo", *KERNEL_AND_PRIVATE) - before
-        print(f"crun: a container takes {took / n * 1000:.1f} ms, and {used / n:.0f} kB with its program")
+        print(f"{RUNTIME}: a container takes {took / n * 1000:.1f} ms, "
+              f"and {used / n:.0f} kB with its program")
     finally:
         for i in range(n):
-            subprocess.run([*runtime, "delete", "-f", f"c{i}"], capture_output=True)
+            subprocess.run([*runtime, "delete", "-f", f"{NAME}-{i}"], capture_output=True)
 
 
 def main():
@@ -141,6 +144,8 @@ def main():
         for name in sys.argv[1:] or parts:
             try:
                 parts[name]()
+            except FileNotFoundError as error:
+                print(f"{name}: skipped, because {error.filename} is missing")
             except OSError as error:
                 print(f"{name}: {error}", file=sys.stderr)
                 status = 1

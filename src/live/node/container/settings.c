@@ -101,7 +101,7 @@ static const struct passwd *find_user(const char *top, const char *user)
 {
 	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/passwd");
 	const struct passwd *entry;
-	uint32_t id;
+	uint32_t id = 0;
 	const bool is_number = parse_id(user, &id);
 
 	while (f && (entry = fgetpwent(f)))

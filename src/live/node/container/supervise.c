@@ -48,7 +48,7 @@ static int wipe_stage(struct gn_stage *s, struct gn_err *err)
 	char path[32];
 
 	umount2("/overlay", MNT_DETACH);
-	int r = gn_wipe_directory("/state");
+	int r = lock < 0 ? lock : gn_wipe_directory("/state");
 
 	for (uint32_t i = 0; r == 0 && i < s->n_mounts; i++) {
 		snprintf(path, sizeof(path), "/sources/%u", i);
