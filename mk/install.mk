@@ -42,6 +42,8 @@ install:
 	$(INSTALL) -D -m 755 $(BIN) $(DESTDIR)$(BINDIR)/gossipnet
 	$(call install_data,include/gossipnet/protocol.h,$(INCLUDEDIR)/gossipnet)
 	$(call install_data,topo/*.yaml topo/*.py topo/*.trace,$(PKGDATA)/topo)
+	$(call install_data,topo/compose/etcd/*.yaml,$(PKGDATA)/topo/compose/etcd)
+	$(call install_data,topo/compose/redis/*.yaml,$(PKGDATA)/topo/compose/redis)
 	$(call install_data,netem/*.yaml,$(PKGDATA)/netem)
 	$(call install_data,completions/topology.schema.json,$(PKGDATA))
 	$(call install_data,completions/gossipnet.bash,$(BASHDIR),gossipnet)

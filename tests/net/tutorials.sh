@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # tests/run: alone
-# Execute the tutorials in docs/tutorials. The info string of a Markdown code block selects its role:
+# Execute the given tutorials, or those in docs/tutorials that need no server.
+# The info string of a Markdown code block selects its role:
 #   LANGUAGE file=NAME   a file that the reader saves
 #   sh                   commands that must succeed; the blocks of one tutorial share a shell
 #   sh status=N          commands whose last one must exit with status N
@@ -16,6 +17,9 @@ need_root
 umask 022
 chmod 755 "$work"
 ln -s "$(realpath "$GN")" "$work/gossipnet"
+ln -s "$top/topo" "$top/tests" "$work"
+export XDG_CACHE_HOME=$work/cache
+[ $# != 0 ] || set -- "$top"/docs/tutorials/{first-run,own-program,faults-and-ci}.md
 
 # run_commands PLACE ATTRIBUTE: run $work/block in this shell, and leave its output in $work/output.
 run_commands() {
@@ -75,7 +79,7 @@ follow() {
 }
 
 # Bash disables the ERR trap within && and || lists, so this loop uses neither.
-for tutorial in "$top"/docs/tutorials/*.md; do
+for tutorial; do
 	(follow "$tutorial"; finish)
 	bad=$((bad | $?))
 done
