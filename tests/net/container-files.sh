@@ -1,6 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# The files that containers leave in a result must be ordinary files of the user, however the run ends.
+# The files that containers leave in a result must be ordinary files of the user, however the run ends. The
+# test has a network namespace of its own, in which `reclaim` does not see the runs of other tests.
+[ "$(id -u)" != 0 ] || [ "${1:-}" = inside ] || exec unshare --net "$0" inside
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1
@@ -48,7 +50,10 @@ start() {
 	run=$!
 	wait_for_start $run || finish
 }
-kill_run() { { kill -KILL $run && wait $run; } 2>/dev/null; }
+kill_run() {
+	{ kill -KILL $run && wait $run; } 2>/dev/null
+	await prints "no network is running" gn ls
+}
 
 for ids in 0 65536; do
 	user gossipnet run good.yaml -q --no-report -o ended
