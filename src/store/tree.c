@@ -198,7 +198,8 @@ int gn_tree_reclaim(const char *path, struct gn_err *err)
 		return 0;
 	gn_container_ids_find(&ids);
 	/* Root must spare the files of other users. For an ordinary user, the kernel sees to that. */
-	const struct reclaim c = { &p, geteuid() ? (struct gn_id_range){ .count = UINT32_MAX } : ids.users };
+	const struct gn_id_range everybody = { .count = UINT32_MAX };
+	const struct reclaim c = { &p, geteuid() ? everybody : ids.users };
 	const int r = geteuid() && ids.users.count ? gn_run_as_container_root(&ids, reclaim, &c, err)
 						   : reclaim(&c, err);
 

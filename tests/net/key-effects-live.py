@@ -80,6 +80,7 @@ ON_NETWORKS = "nodes: {@ name: ~a}, {name: ~b}\nlook: " + LINKS
 add("alone", "nodes.", ON_NETWORKS + "\nlinks: {between: [~a, ~b]}", networks="[default]")
 add("alone", "", ON_NETWORKS.replace("@ ", "") + "\nlinks: {between: [~a, ~b]}\nnetworks: @",
     networks="[default]")
+add("alone", "nodes.", NODE + "date\nlinks: {between: [~a, ~b]}\nsql: SELECT port_mappings", ports=80)
 add("host", "nodes.", "nodes: {name: ~b}, {@ name: ~a, ready: {output: .}}",
     command=("echo a; sleep 999", "echo b; sleep 999"))
 add("host", "nodes.", PROGRAM % "echo $A; cat /etc/a; pwd; id -u | grep -x 1", environment="{A: b}",
@@ -639,6 +640,7 @@ def observe(networks, out):
     for i, sections in enumerate(networks, 1):
         sql = dict(sections).get("sql", "").replace("captured",
                                                     str(capture.exists() and capture.stat().st_size))
+        sql = sql.replace("port_mappings", str(run.stderr.count(" -> ")))
         names = {"names": f"c{i}x*" if len(networks) > 1 else "*"}
         queries = [sql] if sql else OBSERVED
         rows = qdiscs(db, out, names) if shaping else [db.execute(q, names).fetchall() for q in queries]

@@ -175,7 +175,7 @@ CASES += [("networks", IDEAL + "networks: @", None, "[default]"),
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]
 for prefix, template, values in (
-    ("nodes", NODE, dict(cpu="10%", memory="1m", sysctl="{net.ipv4.ip_default_ttl: 9}")),
+    ("nodes", NODE, dict(cpu="10%", memory="1m", ports=80, sysctl="{net.ipv4.ip_default_ttl: 9}")),
     ("nodes", NODE + "\ngossip: {}\nevents: []\nstrict: false",
      dict(command="date", gateway="10.0.0.2", forwards="true", dns="true", nameserver="10.0.0.2",
           routes="{to: 10.9.0.0/24, via: 10.0.0.9}", interfaces="{name: v, parent: eth0, vlan: 2}",
