@@ -217,9 +217,9 @@ int gn_engine_build(const struct gn_image_source *source, const char *directory,
 	free(tool.output);
 	if (r)
 		return gn_wrap(err, r, "the build failed (`%s build` shows all its output)", image.engine);
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(id_file, "re");
+	GN_CLEANUP(gn_close_p) int fd = open(id_file, O_RDONLY | O_CLOEXEC);
 
-	if (!f || !fgets(id, sizeof(id), f) || !set_id(&image, id))
+	if (fd < 0 || read(fd, id, sizeof(id) - 1) < 0 || !set_id(&image, id))
 		return gn_fail(err, -EIO, "%s build reported no image ID", image.engine);
 	*ret = image;
 	return 0;

@@ -164,7 +164,7 @@ int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
 			     struct gn_err *err),
 		void *context, struct gn_sha256 *ret_hash, struct gn_err *err)
 {
-	SHA2_CTX hash;
+	SHA2_CTX hash = { 0 };
 	struct gn_tar t = {
 		.unread = blob, .options = options, .hash = ret_hash ? &hash : NULL, .header_left = UINT64_MAX
 	};

@@ -27,6 +27,8 @@ static int fail_with_last_line(const char *program, int messages, int status, st
 	if (quoted && text[n - 1] == '"') {
 		line = quoted + strlen(" msg=\"");
 		text[n - 1] = '\0';
+		for (char *escape = line; (escape = strstr(escape, "\\\""));)
+			memmove(escape, escape + 1, strlen(escape));
 	}
 	return gn_fail(err, -EIO, "%s: %s", program, line);
 }

@@ -55,7 +55,8 @@ static bool starts_with(const char *text, const char *start)
 
 static int find_place(const char *path, struct place *ret, struct gn_err *err)
 {
-	*ret->parent = *ret->name = '\0';
+	ret->parent[0] = '\0';
+	ret->name[0] = '\0';
 	for (size_t n; *path; path += n + (path[n] == '/')) {
 		n = strcspn(path, "/");
 		if (n == 2 && starts_with(path, ".."))
