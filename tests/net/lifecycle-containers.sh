@@ -16,8 +16,9 @@ cat >t.yaml <<'E'
 network: {}
 until: done
 nodes:
-  - name: db # it has the image's health check and stop signal
+  - name: db # it has the image's probe and stop signal
     image: docker-archive:checked.tar
+    healthcheck: {interval: 200ms, retries: 1000}
     command:
       - sh
       - -c
@@ -45,6 +46,8 @@ cases() {
 	same "$1: order" "$(sql "$1/run.db" "SELECT name || ':' || key FROM node_stat JOIN node ON id = node
 		WHERE name IN ('db', 'job', 'api') AND key IN ('started_ns', 'ready_ns') ORDER BY value" | xargs)" \
 		"db:started_ns db:ready_ns job:started_ns job:ready_ns api:started_ns api:ready_ns"
+	same "$1: a container that another node waits for gets no early probe" "$(sql "$1/run.db" "SELECT
+		max(earliest_ns) - min(t_ns) >= 200e6 FROM state JOIN node ON id = node WHERE node.name = 'db'")" 1
 	same "$1: only the main process gets the stop signal" "$(cat "$1/nodes/db/output")" main
 	same "$1: restarts keep the files, and back off" "$(sql "$1/run.db" "SELECT count(*),
 		max(t_ns) - min(t_ns) >= 700e6 FROM output WHERE line = 'attempt'")" "4|1"

@@ -31,8 +31,8 @@ void gn_dependencies_free(struct gn_dependencies *d);
  * starting, the program's name is added to @why. */
 void gn_dependencies_lose(struct gn_dependencies *d, uint32_t node, struct gn_err *why);
 
-/* Release the programs whose conditions are met, and report those that can no longer start. This happens by
- * itself, except after gn_dependencies_lose(). */
+/* Release the programs whose conditions are met, and report those that can no longer start. The event loop
+ * does this whenever a program makes progress, so call it only after gn_dependencies_lose(). */
 void gn_dependencies_update(struct gn_dependencies *d);
 
 /* Return when a program was last released, or 0. */

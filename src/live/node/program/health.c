@@ -37,6 +37,16 @@ struct gn_healthcheck gn_healthcheck_of(const struct gn_program *program)
 	return h;
 }
 
+/* An extra probe could reach the temporary server with which a database image initializes its files. That
+ * would start the dependents of the container earlier than Docker does. */
+struct gn_health gn_health_of(const struct gn_program *program, struct gn_awaited awaited)
+{
+	const struct gn_healthcheck check = gn_healthcheck_of(program);
+	const bool is_exact = program->container && awaited.conditions & 1u << GN_HEALTHY;
+
+	return (struct gn_health){ .check = check, .has_extra_probes = !is_exact && !check.start_interval };
+}
+
 gn_dur gn_healthcheck_limit(const struct gn_healthcheck *check)
 {
 	/* An extra probe may hang until its timeout just before a regular one is due. */
@@ -64,7 +74,7 @@ static gn_time next_probe(const struct gn_health *h, gn_dur cost, gn_time now)
 {
 	const gn_dur wait = GN_MAX((now - h->started) / 8, 2 * cost);
 
-	if (h->status != GN_HEALTH_STARTING || h->check.start_interval)
+	if (h->status != GN_HEALTH_STARTING || !h->has_extra_probes)
 		return h->due;
 	const gn_time extra = now + GN_MAX(wait, EXTRA_INTERVAL), regular = GN_MAX(h->due, now);
 
@@ -73,7 +83,9 @@ static gn_time next_probe(const struct gn_health *h, gn_dur cost, gn_time now)
 
 gn_time gn_health_start(struct gn_health *h, gn_time now)
 {
-	*h = (struct gn_health){ .check = h->check, .status = GN_HEALTH_STARTING, .started = now };
+	h->status = GN_HEALTH_STARTING;
+	h->failures = 0;
+	h->started = now;
 	schedule_regular_probe(h, now);
 	return next_probe(h, 0, now);
 }

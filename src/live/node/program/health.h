@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The rules of a health check: when to probe, and what the results mean. They are Docker's, except that extra
- * probes run until the first success, so that a long interval does not delay the start. The failure of an
- * extra probe does not count. state_watcher.c runs the probes.
+ * The rules of a health check: when to probe, and what the results mean. They are Docker's, except that some
+ * programs get extra probes until the first success, so that a long interval does not delay time zero. The
+ * failure of an extra probe does not count. state_watcher.c runs the probes.
  */
 #ifndef GN_LIVE_NODE_PROGRAM_HEALTH_H
 #define GN_LIVE_NODE_PROGRAM_HEALTH_H
@@ -10,8 +10,8 @@
 #include "topo/lifecycle.h"
 
 struct gn_health {
-	struct gn_healthcheck
-		check; /* complete, except that a start_interval of 0 enables the extra probes */
+	struct gn_healthcheck check; /* from gn_healthcheck_of() */
+	bool has_extra_probes;
 	enum gn_health_status status;
 	uint32_t failures; /* consecutive failures that count */
 	gn_time started;
@@ -19,8 +19,11 @@ struct gn_health {
 };
 
 /* Return the health check of @program, completed from its image and the defaults. The command is NULL if
- * there is none. */
+ * there is none, and the start interval remains 0 if it is not set. */
 struct gn_healthcheck gn_healthcheck_of(const struct gn_program *program);
+
+/* Return the initial state of the health check of @program, in a node that others wait for as in @awaited. */
+struct gn_health gn_health_of(const struct gn_program *program, struct gn_awaited awaited);
 
 /* Return an upper bound on the time from the start of a program until it is healthy or unhealthy. */
 gn_dur gn_healthcheck_limit(const struct gn_healthcheck *check);

@@ -327,18 +327,19 @@ static int open_watcher(struct gn_supervisor *k, const struct gn_state_plan *pla
 
 static int open_health(struct gn_supervisor *k, struct gn_state_watcher *w, struct gn_err *err)
 {
-	const struct gn_healthcheck check = gn_healthcheck_of(k->program);
+	const struct gn_health health = gn_health_of(k->program, k->awaited);
 
-	if (!check.command)
+	if (!health.check.command)
 		return 0;
 	struct health_state *s = malloc(sizeof(*s));
 
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	*s = (struct health_state){ .health.check = check,
-				    .plan = {
-					    .poll = { .kind = GN_EXCHANGE_COMMAND, .command = check.command },
-					    .timeout = check.timeout } };
+	s->health = health;
+	s->plan = (struct gn_state_plan){
+		.poll = { .kind = GN_EXCHANGE_COMMAND, .command = health.check.command },
+		.timeout = health.check.timeout,
+	};
 	const int r = open_watcher(k, &s->plan, w, err);
 
 	w->health = &s->health;

@@ -7,13 +7,24 @@
 #include <cmocka.h>
 
 #include "live/node/program/health.h"
+#include "topo/container.h"
+
+static const struct gn_container container = { .image.text = "db" };
+static const struct gn_awaited awaited = { .conditions = 1u << GN_HEALTHY };
+
+/* Return the health of a program for which another waits. It has extra probes unless @is_container. */
+static struct gn_health health_of(const struct gn_healthcheck *check, bool is_container)
+{
+	return gn_health_of(
+		&(struct gn_program){ .healthcheck = check, .container = is_container ? &container : NULL },
+		awaited);
+}
 
 /* Probe a program that passes from @up until @down, with probes that take @cost, until its status is @wanted.
  * Return: that time. @ret_probes receives the number of probes. */
-static gn_time time_of(enum gn_health_status wanted, struct gn_healthcheck check, gn_time up, gn_time down,
+static gn_time time_of(enum gn_health_status wanted, struct gn_health h, gn_time up, gn_time down,
 		       gn_dur cost, unsigned *ret_probes)
 {
-	struct gn_health h = { .check = check };
 	gn_time next = gn_health_start(&h, 0), now = 0;
 
 	for (*ret_probes = 0; h.status != wanted && *ret_probes < 100000; ++*ret_probes) {
@@ -57,8 +68,12 @@ static void a_program_is_never_unhealthy_sooner_than_in_docker(void **unused GN_
 		c.start_period = i % 2 ? random_below(&seed, 60000) : 0;
 		c.start_interval = i % 3 ? 0 : GN_MSEC + random_below(&seed, 5000);
 		const gn_dur cost = i % 7 ? random_below(&seed, c.timeout / GN_MSEC + 1) : 0;
-		const gn_time t = time_of(GN_HEALTH_UNHEALTHY, c, GN_NEVER, GN_NEVER, cost, &probes);
+		const gn_time t =
+			time_of(GN_HEALTH_UNHEALTHY, health_of(&c, false), GN_NEVER, GN_NEVER, cost, &probes);
 
+		assert_int_equal(
+			time_of(GN_HEALTH_UNHEALTHY, health_of(&c, true), GN_NEVER, GN_NEVER, cost, &probes),
+			docker_gives_up(&c, cost));
 		assert_true(t <= gn_healthcheck_limit(&c));
 		if (c.start_interval || !cost)
 			assert_int_equal(t, docker_gives_up(&c, cost));
@@ -74,13 +89,31 @@ static void extra_probes_are_prompt_but_cheap(void **unused GN_UNUSED)
 	const struct gn_healthcheck c = { .interval = 30 * GN_SEC, .timeout = 30 * GN_SEC, .retries = 3 };
 	unsigned probes;
 
-	assert_in_range(time_of(GN_HEALTH_HEALTHY, c, 0, GN_NEVER, GN_MSEC, &probes), 0, 25 * GN_MSEC);
-	assert_in_range(time_of(GN_HEALTH_HEALTHY, c, 8 * GN_SEC, GN_NEVER, GN_MSEC, &probes), 0,
-			9100 * GN_MSEC);
+	assert_in_range(time_of(GN_HEALTH_HEALTHY, health_of(&c, false), 0, GN_NEVER, GN_MSEC, &probes), 0,
+			25 * GN_MSEC);
+	assert_in_range(
+		time_of(GN_HEALTH_HEALTHY, health_of(&c, false), 8 * GN_SEC, GN_NEVER, GN_MSEC, &probes), 0,
+		9100 * GN_MSEC);
 	assert_in_range(probes, 1, 50);
 	/* A probe that takes 2 s runs for about a third of the time. */
-	time_of(GN_HEALTH_HEALTHY, c, 24 * GN_SEC, GN_NEVER, 2 * GN_SEC, &probes);
+	time_of(GN_HEALTH_HEALTHY, health_of(&c, false), 24 * GN_SEC, GN_NEVER, 2 * GN_SEC, &probes);
 	assert_in_range(probes, 1, 5);
+}
+
+static void only_a_container_whose_health_is_awaited_has_no_extra_probes(void **unused GN_UNUSED)
+{
+	struct gn_healthcheck c = { .retries = 3 };
+	const struct gn_program program = { .healthcheck = &c, .container = &container };
+	const struct gn_awaited started = { .conditions = 1u << GN_STARTED };
+	unsigned probes;
+
+	assert_int_equal(time_of(GN_HEALTH_HEALTHY, gn_health_of(&program, started), 0, GN_NEVER, 0, &probes),
+			 20 * GN_MSEC);
+	assert_int_equal(time_of(GN_HEALTH_HEALTHY, health_of(&c, true), 0, GN_NEVER, 0, &probes),
+			 30 * GN_SEC);
+	c.start_period = 60 * GN_SEC;
+	assert_int_equal(time_of(GN_HEALTH_HEALTHY, health_of(&c, true), 0, GN_NEVER, 0, &probes),
+			 5 * GN_SEC);
 }
 
 static void the_first_success_ends_the_start_period_and_the_extra_probes(void **unused GN_UNUSED)
@@ -90,7 +123,8 @@ static void the_first_success_ends_the_start_period_and_the_extra_probes(void **
 					  .retries = 3 };
 	unsigned probes;
 
-	assert_int_equal(time_of(GN_HEALTH_UNHEALTHY, c, 0, GN_SEC, 0, &probes), 6020 * GN_MSEC);
+	assert_int_equal(time_of(GN_HEALTH_UNHEALTHY, health_of(&c, false), 0, GN_SEC, 0, &probes),
+			 6020 * GN_MSEC);
 	assert_int_equal(probes, 4);
 }
 
@@ -99,6 +133,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_program_is_never_unhealthy_sooner_than_in_docker),
 		cmocka_unit_test(extra_probes_are_prompt_but_cheap),
+		cmocka_unit_test(only_a_container_whose_health_is_awaited_has_no_extra_probes),
 		cmocka_unit_test(the_first_success_ends_the_start_period_and_the_extra_probes),
 	};
 
