@@ -562,7 +562,7 @@ static bool decode_map(struct walk *w, const struct gn_key *k, const struct gn_y
 static bool decode(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)
 {
 	if (gn_yaml_is_null(y)) {
-		gn_diag_error(w->diag, y->key_loc, "%s has no value", k->name);
+		gn_diag_error(w->diag, y->key ? y->key_loc : y->loc, "%s has no value", k->name);
 		return false;
 	}
 	switch (k->type) {

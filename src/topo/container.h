@@ -75,8 +75,8 @@ struct gn_container {
 	gn_strv groups;	       /* supplementary groups; never NULL */
 	uint64_t capabilities; /* bit n: the capability with the number n is in the bounding set */
 	uint64_t shm_size;
-	const char
-		*distrust; /* the place of the first setting that requires --trust, and the reason; or NULL */
+	/* The place of the first setting that requires --trust, and the reason; or NULL. */
+	const char *distrust;
 	bool has_variables; /* the program's environment contains NAME, IP and the like */
 	bool init, read_only, tty, stdin_open, no_new_privileges, seccomp, privileged;
 };

@@ -5,6 +5,7 @@
 
 #include "config/program_keys.h"
 #include "topo/planning.h"
+#include "topo/regions/regions.h"
 #include "topo/states.h"
 
 /* The planning state of the program of one group. */
@@ -106,8 +107,7 @@ static void plan_restarts(struct gn_planning *p, const struct gn_raw_node *n, st
 
 /* ---- dependencies ---- */
 
-/* Decode an item of `depends_on`: a name, or a name with a condition or a map. Return: whether it is valid.
- */
+/* Decode an item of `depends_on`, which @has_key in the map form. Return: whether it is valid. */
 static bool decode_dependency(struct gn_planning *p, const struct gn_yaml *y, bool has_key,
 			      struct gn_dependency *ret)
 {
@@ -139,7 +139,10 @@ static bool await(struct gn_planning *p, const struct entry *waiting, const stru
 	struct gn_program *program = target->program;
 
 	if (!program) {
-		if (!target->raw || !target->raw->raw.bad)
+		if (gn_region_named(&p->t, &(struct gn_name){ .first = d->first, .count = d->count }))
+			gn_diag_error(p->diag, at, "%s is a region; \"depends_on\" takes nodes and groups",
+				      d->name);
+		else if (!target->raw || !target->raw->raw.bad)
 			gn_diag_error(p->diag, at,
 				      "%s runs no program to wait for; give it a \"command\" or "
 				      "an \"image\", or remove it from \"depends_on\"",

@@ -25,6 +25,8 @@ harmless() {
 refused 'image: --privileged' 'not the name of an image'
 refused 'image: "a b"' 'not the name of an image'
 refused 'image: "oci:"' 'a path must follow'
+refused 'image: "oci:x", build: .' 'cannot be a file'
+refused "image: x, volumes: [\"./data/\$NAME:/x\"]" 'variables are not substituted'
 refused 'command: date, volumes: [/data]' 'applies only to a container'
 refused 'image: x, folder: /' 'use "working_dir"'
 refused 'image: x, working_dir: data' 'must be an absolute path'
@@ -57,6 +59,8 @@ distrusted 'volumes: ["../new:/x:ro"]' "/new, outside the project's directory"
 distrusted 'volumes: ["/:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["/var/run:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["./pipe:/x:ro"]' 'access to this machine'
+write 'build: link'
+has "needs --trust: a build outside the project" "$(gn run t.yaml 2>&1)" 't.yaml:2:.*/outside, .*; add --trust'
 write "$image, volumes: [\".:/x\"]"
 mv t.yaml ../outside/included.yaml && echo 'include: ../outside/included.yaml' >t.yaml
 has "an included file does not extend the project" "$(gn run t.yaml 2>&1)" 'included.yaml:2:.*add --trust'

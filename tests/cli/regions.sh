@@ -111,6 +111,8 @@ refused "a pair without a delay" 'delay to oslo is unknown' 'regions: {names: [a
 refused "a region twice" 'already used' 'regions: [tokyo, tokyo]' "$six"
 refused "a node with a region's name" 'already used' "$three" 'nodes: [{name: tokyo}, {name: n, count: 2}]'
 refused "no regions" 'list of 1 to 128' 'regions: []' "$six"
+refused "an empty item" 'name has no value' 'regions: [tokyo, ~]' "$six"
+refused "a dependency on a region" 'tokyo is a region' "$three" 'nodes: [{name: n, command: x, depends_on: tokyo}]'
 refused "half a position" 'both "latitude" and' 'regions: [tokyo, {name: a, latitude: 3}]' "$six"
 refused "a position off the Earth" 'from -90 to 90' 'regions: [{name: a, latitude: nan, longitude: 0}]' "$six"
 refused "an unlisted region" 'unknown region "paris"' "$three" 'nodes: [{name: n, count: 2, region: [paris]}]'

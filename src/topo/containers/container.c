@@ -101,7 +101,7 @@ int gn_planning_container(struct gn_planning *p, const struct gn_raw_node *n, st
 		return -ENOMEM;
 	reject_host_key(p, &n->folder, "working_dir");
 	reject_host_key(p, &n->writable, "volumes");
-	gn_planning_image(p, n, &c->image);
+	gn_planning_image(p, n, c);
 	c->entrypoint = plan_words(p, &n->entrypoint, &c->expands_entrypoint);
 	c->arguments = plan_words(p, &n->command, &c->expands_arguments);
 	c->user = n->user.text;

@@ -5,20 +5,17 @@
 
 #include "topo/containers/planning.h"
 
-static const struct {
-	const char *prefix;
-	enum gn_image_transport transport;
-} transports[] = {
-	{ "docker-archive:", GN_IMAGE_DOCKER_ARCHIVE },
-	{ "oci-archive:", GN_IMAGE_OCI_ARCHIVE },
-	{ "oci:", GN_IMAGE_OCI_LAYOUT },
-};
-
 enum gn_image_transport gn_image_transport_of(const char *text)
 {
-	for (size_t i = 0; i < GN_ARRAY_LEN(transports); i++)
-		if (!strncmp(text, transports[i].prefix, strlen(transports[i].prefix)))
-			return transports[i].transport;
+	static const char *const prefixes[] = {
+		[GN_IMAGE_DOCKER_ARCHIVE] = "docker-archive:",
+		[GN_IMAGE_OCI_ARCHIVE] = "oci-archive:",
+		[GN_IMAGE_OCI_LAYOUT] = "oci:",
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(prefixes); i++)
+		if (prefixes[i] && !strncmp(text, prefixes[i], strlen(prefixes[i])))
+			return (enum gn_image_transport)i;
 	return GN_IMAGE_NAME;
 }
 
@@ -36,11 +33,11 @@ static void check_name(struct gn_planning *p, const struct gn_yaml *at, const ch
 			name);
 }
 
-/* Plan @written, whose text is @prefix, a path, and optionally a colon and a name. */
-static void plan_file(struct gn_planning *p, const struct gn_yaml *written, const char *prefix,
-		      struct gn_image_source *ret)
+/* Plan @written, whose text is the prefix of a transport, a path, and optionally a colon and a name. */
+static void plan_file(struct gn_planning *p, const struct gn_yaml *written, struct gn_image_source *ret)
 {
-	const char *rest = written->text + strlen(prefix), *colon = strchrnul(rest, ':');
+	const char *rest = strchr(written->text, ':') + 1, *colon = strchrnul(rest, ':');
+	const int prefix = (int)(rest - written->text);
 	const char *path = gn_arena_copy(&p->arena, rest, (size_t)(colon - rest));
 
 	ret->name = *colon ? colon + 1 : NULL;
@@ -48,15 +45,17 @@ static void plan_file(struct gn_planning *p, const struct gn_yaml *written, cons
 	if (!ret->path)
 		return;
 	if (!*path)
-		gn_diag_error(p->diag, written->loc, "a path must follow \"%s\"", prefix);
+		gn_diag_error(p->diag, written->loc, "a path must follow \"%.*s\"", prefix, written->text);
 	else if (strchr(ret->path, ':'))
 		gn_diag_error(p->diag, written->loc, "the path %s contains a colon; move the image",
 			      ret->path);
-	gn_planning_rewrite(p, written, gn_arena_format(&p->arena, "%s%s%s", prefix, ret->path, colon));
+	gn_planning_rewrite(p, written,
+			    gn_arena_format(&p->arena, "%.*s%s%s", prefix, written->text, ret->path, colon));
 }
 
-static void plan_build(struct gn_planning *p, const struct gn_field *written, struct gn_image_source *ret)
+static void plan_build(struct gn_planning *p, const struct gn_field *written, struct gn_container *c)
 {
+	struct gn_image_source *ret = &c->image;
 	const struct gn_raw_build *map = written->items;
 	const struct gn_yaml *context = map ? map->context.at : written->at;
 	const char *file = map && map->dockerfile.at ? map->dockerfile.text : "Dockerfile";
@@ -65,6 +64,10 @@ static void plan_build(struct gn_planning *p, const struct gn_field *written, st
 	ret->path = gn_planning_real_path(p, context, context->text);
 	if (!ret->path)
 		return;
+	/* Unlike a container, a build can send the files that it reads to the Internet. */
+	if (!gn_planning_is_in_project(p, ret->path))
+		gn_planning_distrust(p, context->loc, c,
+				     "the build would read %s, outside the project's directory", ret->path);
 	if (!ret->text)
 		ret->text = gn_arena_format(&p->arena, "build:%s", context->text);
 	ret->dockerfile = *file == '/' ? file : gn_arena_format(&p->arena, "%s/%s", ret->path, file);
@@ -76,17 +79,20 @@ static void plan_build(struct gn_planning *p, const struct gn_field *written, st
 	}
 }
 
-void gn_planning_image(struct gn_planning *p, const struct gn_raw_node *n, struct gn_image_source *ret)
+void gn_planning_image(struct gn_planning *p, const struct gn_raw_node *n, struct gn_container *c)
 {
-	ret->text = ret->name = n->image.text;
-	for (size_t i = 0; ret->text && !n->build.at && i < GN_ARRAY_LEN(transports); i++) {
-		if (strncmp(ret->text, transports[i].prefix, strlen(transports[i].prefix)))
-			continue;
-		ret->transport = transports[i].transport;
-		plan_file(p, n->image.at, transports[i].prefix, ret);
-	}
-	if (n->build.at)
-		plan_build(p, &n->build, ret);
-	if (ret->name)
-		check_name(p, n->image.at, ret->name);
+	struct gn_image_source *image = &c->image;
+
+	image->text = image->name = n->image.text;
+	image->transport = image->text ? gn_image_transport_of(image->text) : GN_IMAGE_NAME;
+	if (n->build.at && image->transport != GN_IMAGE_NAME)
+		gn_diag_error(
+			p->diag, n->image.at->loc,
+			"with \"build\", the key \"image\" names the new image, so it cannot be a file");
+	else if (n->build.at)
+		plan_build(p, &n->build, c);
+	else if (image->transport != GN_IMAGE_NAME)
+		plan_file(p, n->image.at, image);
+	if (image->name)
+		check_name(p, n->image.at, image->name);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Resolves the paths of this machine that the keys of a container name. */
+#include <libgen.h>
 #include <string.h>
 
 #include "topo/containers/planning.h"
@@ -53,6 +54,16 @@ const char *gn_planning_real_path(struct gn_planning *p, const struct gn_yaml *b
 
 	gn_diag_oom(p->diag, copy);
 	return copy;
+}
+
+/* A file such as /dev/stdin has no project. */
+bool gn_planning_is_in_project(const struct gn_planning *p, const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *file = gn_strdup(p->options->file);
+	GN_CLEANUP(gn_free_p) char *project = file ? realpath(dirname(file), NULL) : NULL;
+
+	return project && !gn_has_word("/ /dev /run", project) && !gn_is_below(project, "/proc") &&
+	       gn_is_below(path, project);
 }
 
 void gn_planning_rewrite(struct gn_planning *p, const struct gn_yaml *y, const char *text)

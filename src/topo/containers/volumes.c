@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the volumes of a container, and decides which bind mounts require --trust. */
 #include <ctype.h>
-#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -40,26 +39,20 @@ static bool exposes_machine(const struct gn_volume *v)
 	return !v->source[1] || (!stat(v->source, &st) && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode));
 }
 
-/* The project is the directory of the file that the user named, so no file can extend it. A file such as
- * /dev/stdin has no project. */
-static bool is_in_project(const struct gn_planning *p, const char *path)
-{
-	GN_CLEANUP(gn_free_p) char *file = gn_strdup(p->options->file);
-	GN_CLEANUP(gn_free_p) char *project = file ? realpath(dirname(file), NULL) : NULL;
-
-	return project && !gn_has_word("/ /dev /run", project) && !gn_is_below(project, "/proc") &&
-	       gn_is_below(path, project);
-}
-
 static void plan_bind(struct gn_planning *p, const struct gn_yaml *at, struct gn_volume *v,
 		      struct gn_container *c)
 {
 	v->source = gn_planning_real_path(p, at, v->source);
 	if (!v->source)
 		return;
-	v->in_project = is_in_project(p, v->source);
-	const bool writes = !v->read_only || (v->create && access(v->source, F_OK));
+	v->in_project = gn_planning_is_in_project(p, v->source);
+	const bool is_missing = access(v->source, F_OK), writes = !v->read_only || (v->create && is_missing);
 
+	/* Otherwise, all members of a group would share a new directory that is literally called $NAME. */
+	if (is_missing && (strstr(at->text, "$NAME") || strstr(at->text, "$INDEX") || strstr(at->text, "${")))
+		gn_diag_error(
+			p->diag, at->loc,
+			"variables are not substituted in the path of a bind mount; for a directory per node, omit the source");
 	if (exposes_machine(v))
 		gn_planning_distrust(p, at->loc, c, "the bind mount of %s gives access to this machine",
 				     v->source);
