@@ -400,7 +400,7 @@ static const struct {
 	{ "log", "log: everything\n" LAN,
 	  "t.yaml:1:6: unknown log \"everything\"; expected one of arrivals, calls, first, coverage\n" },
 	{ "until", "until: forever\n" LAN,
-	  "t.yaml:1:8: unknown until \"forever\"; expected one of duration, informed, done\n" },
+	  "t.yaml:1:8: unknown until \"forever\"; expected one of duration, informed, done, exited\n" },
 	{ "protocol", LAN "gossip: {protocol: pushpull}\n",
 	  "t.yaml:3:20: unknown protocol \"pushpull\" (did you mean \"push-pull\"?)\n" },
 	{ "overlay", LAN "gossip: {overlay: neighbors}\n",
