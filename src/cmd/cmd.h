@@ -38,6 +38,7 @@ struct gn_options {
 	struct gn_broker_options broker;		       /* --queue, --password-file, --ca-file */
 	const char **with;				       /* --with paths, NULL-terminated */
 	const char **files, **profiles, **env_files; /* --file, --profile, --env-file; NULL-terminated */
+	bool model;				     /* --model */
 	const char *regions;			     /* --regions */
 	const char *cores;			     /* --cores; NULL for all CPUs */
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
@@ -95,7 +96,7 @@ struct gn_command_row {
 	ROW(plan, TOPOLOGY, "plan", "TOPO", "print the network and schedule that a topology describes", \
 	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
-	    "output delay unit one-way encoding set " GN_COMPOSE_OPTIONS, 1, 1) \
+	    "output delay unit one-way encoding model set " GN_COMPOSE_OPTIONS, 1, 1) \
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
 	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \

@@ -5,8 +5,10 @@
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
+#include "import/compose/translate/translate.h"
 #include "import/import.h"
 #include "topo/load.h"
+#include "topo/load_text.h"
 #include "util/log.h"
 #include "util/save.h"
 
@@ -48,11 +50,45 @@ static int import_compose(const struct gn_options *o, const char *file, struct g
 	return text ? write_topology(o, text, err) : gn_fail(err, -ENOMEM, "out of memory");
 }
 
+static int print_model(const struct gn_options *o, const char *file, struct gn_err *err)
+{
+	static const char other[] = "--model needs a Compose file or a topology with the key \"compose\"";
+	const struct gn_compose_choice choice = {
+		.files = o->files, .profiles = o->profiles, .env_files = o->env_files, .trust = o->trust
+	};
+	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
+	GN_CLEANUP(gn_diag_done) struct gn_diagnostics diag = { 0 };
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	struct gn_yaml_reader reader = { .arena = &arena,
+					 .diag = &diag,
+					 .limits = gn_limits_default(),
+					 .translate = gn_compose_translate,
+					 .empty_error = other,
+					 .not_map_error = other };
+
+	if (o->n_sets || o->regions)
+		return gn_fail(err, -EINVAL, "--set and --regions do not apply to --model");
+	const struct gn_yaml *tree = gn_yaml_read_file(&reader, file);
+	GN_CLEANUP(gn_free_p) char *json = tree ? gn_compose_model_text(&reader, tree, &choice) : NULL;
+	GN_CLEANUP(gn_free_p) char *text = json ? gn_format("%s\n", json) : NULL;
+	const int r = gn_diag_format(&diag, &errors);
+
+	for (size_t i = 0; i < errors.n; i++)
+		fprintf(stderr, "%s\n", errors.lines[i]);
+	if (r || !text)
+		return r == -EINVAL ? r : gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; i < reader.n_warnings; i++)
+		gn_log(GN_LOG_WARNING, "%s", reader.warnings[i]);
+	return write_topology(o, text, err);
+}
+
 int cmd_import(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	const char *format;
 	struct stat st;
 
+	if (o->model)
+		return print_model(o, argv[1], err);
 	/* A pipe can be read only once. */
 	if (!stat(argv[1], &st) && S_ISREG(st.st_mode) &&
 	    gn_import_detect(argv[1], &format) == GN_FILE_COMPOSE)

@@ -124,6 +124,7 @@ static const struct option_row {
 	{ 0, "seed", "N", "use random seed N instead of the seed in the topology file", .parse = parse_seed },
 	{ 0, "set", "PATH=VALUE", "override a topology key, such as gossip.fanout=3; repeatable",
 	  .parse = parse_set },
+	{ 0, "model", NULL, "print how a Compose project is read, as JSON", TO(model) },
 	{ 0, "regions", "A,B,...", "spread the nodes over these cities or cloud regions", TO(regions) },
 	{ 'f', "file", "FILE", "merge FILE into the Compose project; repeatable", .parse = parse_file },
 	{ 0, "profile", "NAME", "enable the Compose services of this profile; repeatable",

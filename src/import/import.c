@@ -289,7 +289,7 @@ enum gn_file_kind gn_import_detect(const char *file, const char **ret_name)
 	if (!read_file(file, &text, &n) && gn_map_decode(&m, text, n, &decoded, &length)) {
 		format = by_content(decoded);
 		kind = is_study(decoded) ? GN_FILE_STUDY : is_topology(decoded) ? GN_FILE_TOPOLOGY : kind;
-		if (gn_is_compose_file(decoded, length, file)) {
+		if (gn_is_compose(decoded, length, file)) {
 			kind = GN_FILE_COMPOSE;
 			format = NULL;
 		}

@@ -9,7 +9,7 @@
 static const char BLANKS[] = " \t\v\f\r";
 
 struct dotenv {
-	struct gn_model_scope scope; /* also has the variables read so far */
+	struct gn_model_scope scope;
 	const char *s;
 	struct gn_location at;
 	struct gn_yaml *into;
@@ -125,23 +125,13 @@ static void read_raw_assignment(struct dotenv *d)
 	define(d, name, line ? line : gn_model_lookup(&d->scope, name));
 }
 
-void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at, const char *path, bool raw,
-			  struct gn_yaml *into)
+void gn_model_parse_dotenv(const struct gn_model_scope *s, const char *text, uint32_t source, bool raw,
+			   struct gn_yaml *into)
 {
-	struct gn_model_variables last = { .map = into };
-	const struct gn_model_variables **tail;
-	struct dotenv d = { .scope = *s, .at = { .line = 1, .col = 1 }, .into = into };
+	struct dotenv d = { .scope = *s, .s = text, .at = { source, 1, 1 }, .into = into };
 
-	tail = &d.scope.variables;
-	for (const struct gn_model_variables *v = s->variables; v; v = v->next) {
-		struct gn_model_variables *copy = gn_model_alloc(s->loader, at, sizeof(*copy));
-
-		copy->map = v->map;
-		*tail = copy;
-		tail = &copy->next;
-	}
-	*tail = &last;
-	for (d.s = gn_model_read(s->loader, at, path, &d.at.source); *d.s;) {
+	d.scope.file_variables = into;
+	while (*d.s) {
 		const char *start = d.s;
 
 		if (isspace((unsigned char)*d.s))
@@ -155,4 +145,13 @@ void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at,
 		for (; start < d.s; start++)
 			d.at.line += *start == '\n';
 	}
+}
+
+void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at, const char *path, bool raw,
+			  struct gn_yaml *into)
+{
+	uint32_t source;
+	const char *text = gn_model_read(s->loader, at, path, &source);
+
+	gn_model_parse_dotenv(s, text, source, raw, into);
 }

@@ -61,6 +61,10 @@ static void resolve_type(struct gn_model_loader *l, struct gn_yaml *y)
 		y->text = "null";
 	else if (!strchr(y->text, ' ') && gn_has_word("true True TRUE false False FALSE", y->text))
 		y->text = tolower((unsigned char)*y->text) == 't' ? "true" : "false";
+	else if (!strcasecmp(y->text + (*y->text == '-' || *y->text == '+'), ".inf"))
+		y->text = *y->text == '-' ? "-Inf" : "+Inf";
+	else if (!strcasecmp(y->text, ".nan"))
+		y->text = "NaN";
 	else if (numeric && (format_integer(digits, number) || format_fraction(digits, number)))
 		y->text = gn_model_slice(l, y->loc, number, strlen(number));
 	else

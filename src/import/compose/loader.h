@@ -30,17 +30,14 @@ struct gn_model_loader {
 	struct gn_yaml *secret_variables;
 };
 
-/* Maps of variables in the order of their precedence. A variable with the value null is not set. */
-struct gn_model_variables {
-	const struct gn_yaml *map;
-	const struct gn_model_variables *next;
-};
-
 /* What the values of one file refer to. */
 struct gn_model_scope {
 	struct gn_model_loader *loader;
 	const char *directory; /* absolute base of relative paths */
-	const struct gn_model_variables *variables;
+	/* Maps of variables, in the order of their precedence. Each may be NULL. */
+	const struct gn_yaml *variables;	 /* of the process and of .env */
+	const struct gn_yaml *service_variables; /* `environment`, while `env_file` is read */
+	const struct gn_yaml *file_variables;	 /* the earlier lines, while a file of variables is read */
 };
 
 /* ---- tree.c ---- */
@@ -107,7 +104,9 @@ const char *gn_model_lookup(const struct gn_model_scope *s, const char *name);
 /* Substitute the variables in @text. @native keeps the references that gossipnet itself substitutes. */
 const char *gn_model_interpolate(const struct gn_model_scope *s, struct gn_location at, const char *text,
 				 bool native);
-/* Add the variables of the file @path to the map @into. They can refer to those of @s and then of @into. */
+/* Add the variables of @text, the contents of a file, to the map @into. @raw selects `format: raw`. */
+void gn_model_parse_dotenv(const struct gn_model_scope *s, const char *text, uint32_t source, bool raw,
+			   struct gn_yaml *into);
 void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at, const char *path, bool raw,
 			  struct gn_yaml *into);
 /* Return a copy of the parsed @document with aliases, merge keys, variables and the types of scalars

@@ -54,7 +54,7 @@ static void add_override_file(const struct gn_model_scope *s, struct gn_yaml *fi
 	if (!gn_has_word("compose.yaml compose.yml docker-compose.yaml docker-compose.yml",
 			 strrchr(path, '/') + 1))
 		return;
-	if (*gn_model_text(l, s->variables->map, "COMPOSE_FILE", ""))
+	if (*gn_model_text(l, s->variables, "COMPOSE_FILE", ""))
 		gn_yaml_warn(
 			l->reader, files->loc,
 			"the variable COMPOSE_FILE is ignored; list several files under the key \"compose\" of a topology");
@@ -82,7 +82,7 @@ static const char *normalize_name(struct gn_model_loader *l, struct gn_location 
 static const char *project_name(const struct gn_model_scope *s, const struct gn_yaml *files)
 {
 	struct gn_model_loader *l = s->loader;
-	const struct gn_yaml *variable = gn_model_get(l, s->variables->map, "COMPOSE_PROJECT_NAME"),
+	const struct gn_yaml *variable = gn_model_get(l, s->variables, "COMPOSE_PROJECT_NAME"),
 			     *written = NULL;
 
 	if (variable && strcmp(variable->text, normalize_name(l, variable->loc, variable->text)))
@@ -113,7 +113,7 @@ static const struct gn_yaml *active_profiles(const struct gn_model_scope *s, con
 	struct gn_yaml *profiles = option_list(l, NULL, given);
 	char *rest = given ? NULL
 			   : gn_model_format(l, profiles->loc, "%s",
-					     gn_model_text(l, s->variables->map, "COMPOSE_PROFILES", ""));
+					     gn_model_text(l, s->variables, "COMPOSE_PROFILES", ""));
 
 	while (rest) {
 		const char *name = strsep(&rest, ", \t");
@@ -130,8 +130,9 @@ static void read_project(struct gn_model_loader *l, const struct gn_compose_opti
 	const struct gn_location at = o->files ? o->files->loc : (struct gn_location){ o->source, 1, 1 };
 	char *buffer = gn_model_alloc(l, at, PATH_MAX);
 	const char *cwd = getcwd(buffer, PATH_MAX) ? buffer : "/";
-	struct gn_model_variables variables = { .map = process_variables(l, at, cwd) };
-	struct gn_model_scope s = { l, cwd, &variables };
+	struct gn_model_scope s = { .loader = l,
+				    .directory = cwd,
+				    .variables = process_variables(l, at, cwd) };
 	const struct gn_yaml *paths = option_list(l, &s, o->files),
 			     *env_files = option_list(l, &s, o->env_files);
 	struct gn_yaml *files = gn_model_node(l, GN_YAML_LIST, at);
@@ -147,7 +148,7 @@ static void read_project(struct gn_model_loader *l, const struct gn_compose_opti
 	s.directory = gn_model_directory(l, at, main_file);
 	struct gn_yaml *environment = gn_model_read_environment(&s, env_files, at);
 
-	variables.map = environment;
+	s.variables = environment;
 	GN_MODEL_EACH (path, paths)
 		gn_yaml_append(files, gn_model_parse_file(l, path->loc, path->text));
 	if (!o->files) {

@@ -64,9 +64,9 @@ struct gn_compose_model {
 	const struct gn_yaml *variables;
 };
 
-/* Return true if the @n bytes of @text are a Compose file and not a topology, a study or another format. */
-bool gn_is_compose(const char *text, size_t n);
-bool gn_is_compose_file(const char *text, size_t n, const char *path);
+/* Return true if the @n bytes of @text are a Compose file and not a topology, a study or another format. If
+ * the text only includes other files, the first of them is read, relative to @path, unless @path is NULL. */
+bool gn_is_compose(const char *text, size_t n, const char *path);
 
 /* Read a Compose project into the arena of @r. No other file and no variable of the process is read unless
  * r->limits->include is set. Return: false after reporting errors to r->diag. */

@@ -149,11 +149,7 @@ static void apply_include(const struct gn_model_scope *outer, struct gn_yaml *ro
 
 	s.directory =
 		gn_model_text(l, entry, "project_directory", gn_model_directory(l, first->loc, first->text));
-	const struct gn_model_variables variables = {
-		.map = gn_model_read_environment(&s, gn_model_get(l, entry, "env_file"), entry->loc)
-	};
-
-	s.variables = &variables;
+	s.variables = gn_model_read_environment(&s, gn_model_get(l, entry, "env_file"), entry->loc);
 	GN_MODEL_EACH (path, paths)
 		gn_yaml_append(files, gn_model_parse_file(l, path->loc, path->text));
 	import_project(l, root, gn_model_load(&s, files, depth + 1));
@@ -170,7 +166,7 @@ struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const 
 		gn_model_read_dotenv(s, file->loc, file->text, false, all);
 	if (!gn_model_first(files) && gn_model_exists(l, standard))
 		gn_model_read_dotenv(s, at, standard, false, all);
-	GN_MODEL_EACH (y, s->variables->map)
+	GN_MODEL_EACH (y, s->variables)
 		gn_model_set(l, all, y->key, y->text);
 	return all;
 }

@@ -88,12 +88,7 @@ static bool recognize(const char *text, size_t n, const char *path, unsigned dep
 	return recognize(contents, n, included, depth + 1);
 }
 
-bool gn_is_compose_file(const char *text, size_t n, const char *path)
+bool gn_is_compose(const char *text, size_t n, const char *path)
 {
 	return recognize(text, n, path, 0);
-}
-
-bool gn_is_compose(const char *text, size_t n)
-{
-	return recognize(text, n, NULL, 0);
 }

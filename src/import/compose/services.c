@@ -34,10 +34,10 @@ static void read_variable_files(struct resolver *r, struct gn_yaml *service, con
 				const char *key, bool sees_project)
 {
 	const struct gn_yaml *files = gn_model_take(r->l, service, files_key);
-	struct gn_yaml *own = gn_model_get(r->l, service, key);
-	const struct gn_model_variables of_service = { .map = own },
-					of_project = { .map = r->scope->variables->map, .next = &of_service };
-	const struct gn_model_scope scope = { r->l, r->scope->directory, sees_project ? &of_project : NULL };
+	const struct gn_yaml *own = gn_model_get(r->l, service, key);
+	const struct gn_model_scope scope = { .loader = r->l,
+					      .variables = sees_project ? r->scope->variables : NULL,
+					      .service_variables = sees_project ? own : NULL };
 
 	if (!files)
 		return;
@@ -222,12 +222,16 @@ static void resolve_service(struct resolver *r, struct gn_yaml *service)
 	struct gn_yaml *build = gn_model_get(r->l, service, "build"),
 		       *policy = gn_model_get(r->l, service, "pull_policy");
 	const struct gn_yaml *inlined = gn_model_get(r->l, build, "dockerfile_inline");
+	const struct gn_yaml *scale = gn_model_get(r->l, service, "scale");
+	struct gn_yaml *deploy = gn_model_get(r->l, service, "deploy");
 
 	if (inlined && gn_model_get(r->l, build, "dockerfile"))
 		gn_diag_error(r->diag, inlined->key_loc,
 			      "\"dockerfile_inline\" cannot be combined with \"dockerfile\"");
 	else if (build && !inlined && !gn_model_get(r->l, build, "dockerfile"))
 		gn_model_set(r->l, build, "dockerfile", "Dockerfile");
+	if (scale && deploy && !gn_model_get(r->l, deploy, "replicas"))
+		gn_model_put(r->l, deploy, "replicas", gn_model_copy(r->l, scale));
 	if (policy && !strcmp(policy->text, "if_not_present"))
 		policy->text = "missing";
 	read_variable_files(r, service, "env_file", "environment", true);

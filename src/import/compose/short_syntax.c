@@ -361,7 +361,8 @@ void gn_rewrite_device(const struct gn_model_scope *s, struct gn_yaml *y)
 	gn_model_set(s->loader, y, "permissions", fields[2] ? fields[2] : "rwm");
 }
 
-/* `external: {name: NAME}` is the old form of `external: true` with `name: NAME`. */
+/* `external: {name: NAME}` is the old form of `external: true` with `name: NAME`. The device of a local
+ * volume that binds a directory is a path. */
 void gn_rewrite_resource(const struct gn_model_scope *s, struct gn_yaml *y)
 {
 	struct gn_model_loader *l = s->loader;
@@ -374,4 +375,10 @@ void gn_rewrite_resource(const struct gn_model_scope *s, struct gn_yaml *y)
 		set_from(l, y, "name", name, external);
 	if (external && external->kind == GN_YAML_MAP)
 		set_from(l, y, "external", "true", external);
+	const struct gn_yaml *options = gn_model_get(l, y, "driver_opts");
+	struct gn_yaml *device = gn_model_get(l, options, "device");
+
+	if (!strcmp(gn_model_text(l, y, "driver", ""), "local") &&
+	    !strcmp(gn_model_text(l, options, "o", ""), "bind") && gn_model_text(l, options, "device", NULL))
+		device->text = gn_model_path(s, device->loc, device->text);
 }

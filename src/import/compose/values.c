@@ -136,7 +136,8 @@ static const struct type {
 
 static bool is_url(const char *path)
 {
-	return strstr(path, "://") || !strncmp(path, "git@", 4) || !strncmp(path, "github.com/", 11);
+	return strstr(path, "://") || !strncmp(path, "service:", 8) || !strncmp(path, "git@", 4) ||
+	       !strncmp(path, "github.com/", 11);
 }
 
 static void convert_scalar(const struct gn_model_scope *s, const struct gn_model_rule *rule,

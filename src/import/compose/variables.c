@@ -15,11 +15,10 @@ struct substitution {
 
 const char *gn_model_lookup(const struct gn_model_scope *s, const char *name)
 {
-	const char *value = NULL;
+	const char *value = gn_model_text(s->loader, s->file_variables, name, NULL);
 
-	for (const struct gn_model_variables *v = s->variables; v && !value; v = v->next)
-		value = gn_model_text(s->loader, v->map, name, NULL);
-	return value;
+	value = gn_model_text(s->loader, s->service_variables, name, value);
+	return gn_model_text(s->loader, s->variables, name, value);
 }
 
 static void add(struct substitution *u, const char *text, size_t n)

@@ -18,7 +18,8 @@ bool gn_compose_translate(struct gn_yaml_reader *r, const char *text, size_t n, 
 	const struct gn_yaml start = { .loc = { .source = source, .line = 1, .col = 1 } };
 	struct gn_translation t = { .reader = r };
 
-	if (memchr(text, '\0', n) || !gn_is_compose_file(text, n, r->diag->sources[source]))
+	if (memchr(text, '\0', n) ||
+	    !gn_is_compose(text, n, r->limits->include && !r->diag->root ? r->diag->sources[source] : NULL))
 		return false;
 	*ret = gn_tree_new(&t, GN_YAML_MAP, &start);
 	struct gn_yaml *key = gn_tree_open(&t, *ret, "compose", GN_YAML_MAP, &start);
@@ -103,6 +104,23 @@ static bool read_project(struct gn_translation *t, const struct gn_yaml *key,
 	};
 
 	return !t->reader->diag->no_memory && gn_compose_read(t->reader, &o, &t->model);
+}
+
+char *gn_compose_model_text(struct gn_yaml_reader *r, const struct gn_yaml *tree,
+			    const struct gn_compose_choice *c)
+{
+	const struct gn_yaml *key = gn_yaml_get(tree, "compose");
+	struct gn_translation t = { .reader = r };
+
+	if (!key)
+		gn_diag_error(r->diag, tree->loc,
+			      "--model needs a Compose file or a topology with the key \"compose\"");
+	if (!key || !read_project(&t, key, c))
+		return NULL;
+	char *text = gn_compose_json(t.model.root);
+
+	gn_diag_oom(r->diag, text);
+	return text;
 }
 
 /* ---- the user's own keys ---- */

@@ -15,4 +15,9 @@ gn_translator gn_compose_translate;
 /* Replace the key `compose` by the project's services; a callback for gn_load_options.expand_compose. */
 gn_compose_expander gn_compose_expand;
 
+/* Return the model of the project that the topology @tree names, as JSON text that the caller frees, or NULL
+ * after reporting an error. */
+char *gn_compose_model_text(struct gn_yaml_reader *r, const struct gn_yaml *tree,
+			    const struct gn_compose_choice *c);
+
 #endif
