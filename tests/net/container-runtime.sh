@@ -151,6 +151,8 @@ fault signal HUP a
 await grep -qs 'got HUP' faults/nodes/a/output
 fault clock +3650d a
 check "a clock fault reaches the container" test "$(inside a date +%Y)" -gt "$(($(date +%Y) + 8))"
+inside a env -u LD_PRELOAD sh -c 'sleep 0.3; :'
+check "a command of exec that evades the clock fault does not end the run" fault clock +1s a
 fault disk full a
 has "a disk fault reaches the container" "$(inside a sh -c 'echo >/full' 2>&1)" "No space left"
 fault disk normal a
@@ -174,7 +176,7 @@ same "a scheduled command runs in the container" "$(peek faults/run.db 'SELECT o
 	"a 0 /new/dir count ready"
 same "only the run's user can reach the containers' files" \
 	"$(stat -c %u:%a faults/volumes faults/nodes/a/container | xargs)" "0:700 0:700"
-holders() { grep -ls "$work/faults/" /proc/[0-9]*/mountinfo; }
+holders() { grep -ls "${work##*/}/faults/" /proc/[0-9]*/mountinfo; }
 check "the run has mounts" shows . holders
 { kill -KILL $run && wait $run; } 2>/dev/null
 await prints "" holders

@@ -198,6 +198,29 @@ static int check_process(int process, const char *supervisor, struct gn_err *err
 	return refuse(name, reason ? reason : "was started without the variable LD_PRELOAD", err);
 }
 
+/* Read the parent and the session of the process @pid. Return: false if it has exited. */
+static bool read_family(int proc, int pid, int *ret_parent, int *ret_session)
+{
+	char path[32], text[256] = "";
+
+	snprintf(path, sizeof(path), "%d/stat", pid);
+	GN_CLEANUP(gn_close_p) int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
+	const char *rest = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
+
+	return rest && sscanf(rest, ") %*c %d %*d %d", ret_parent, ret_session) == 2;
+}
+
+/* A command of `gossipnet exec` in a container leads a session, and its parent is outside the PID namespace.
+ * Such a command must not fail the run. */
+static bool belongs_to_node(int proc, int pid)
+{
+	int parent, session;
+
+	if (!read_family(proc, pid, &parent, &session) || !parent)
+		return false;
+	return session <= 1 || !read_family(proc, session, &parent, &session) || parent;
+}
+
 int gn_clock_reaches_processes(const char *proc, struct gn_err *err)
 {
 	DIR *all = opendir(proc);
@@ -211,7 +234,7 @@ int gn_clock_reaches_processes(const char *proc, struct gn_err *err)
 		GN_CLEANUP(gn_close_p)
 		int process = atoi(e->d_name) > 1 ? openat(dirfd(all), e->d_name, O_PATH | O_CLOEXEC) : -1;
 
-		if (process >= 0)
+		if (process >= 0 && belongs_to_node(dirfd(all), atoi(e->d_name)))
 			r = check_process(process, supervisor, err);
 	}
 	closedir(all);

@@ -84,8 +84,9 @@ static void answer(int listener)
 _Noreturn void gn_identity_serve(int socket)
 {
 	struct pollfd listener = { .events = POLLIN };
+	char byte;
 
-	if (gn_receive_with_fd(socket, &(char){ 0 }, 1, &listener.fd) && listener.fd >= 0)
+	if (gn_receive_with_fd(socket, &byte, 1, &listener.fd) && listener.fd >= 0)
 		while (TEMP_FAILURE_RETRY(poll(&listener, 1, -1)) > 0 && !(listener.revents & POLLHUP))
 			answer(listener.fd);
 	_exit(EXIT_SUCCESS);
