@@ -17,6 +17,7 @@ import os
 import re
 import shutil
 import sqlite3
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -42,6 +43,7 @@ DEFAULTS = {
     "netem": PAIR + "\nlook: tc qdisc show dev eth0",
     "shaping": "nodes: {name: ~a, kind: switch}, {name: ~b, kind: switch}\nlinks: {between: [~a, ~b]}",
     "user": PAIR,
+    "containers": PAIR + "\nuntil: exited\nduration: 5m",
     "clients": "duration: 1s\nlinks: {between: [~a, ~b]}\n"
                "nodes: {name: ~a}, {name: ~b, command: exec ./stalling_server 80, ready: {port: 80}}",
     "ethernet": ROUTERS,
@@ -49,7 +51,7 @@ DEFAULTS = {
     "vlan": ROUTERS,
     "alone": "nodes: {name: n, count: 8}, {name: s, kind: switch}\nlinks: {between: [n, s]}",
 }
-QUICK = ("host", "shaping", "user", "ethernet", "clients")
+QUICK = ("host", "shaping", "user", "ethernet", "clients", "containers")
 # Processes are slow in the guest kernel. All switches share a namespace, so one command lists their qdiscs.
 QDISCS = (("nodes", "{name: h}, {name: s, kind: switch}"), ("links", "{between: [h, s]}"),
           ("schedule", "{node: s, run: tc qdisc show >/tmp/qdiscs}"))
@@ -139,6 +141,17 @@ STARTS = ("nodes: {name: ~b, start: 20ms, command: sleep 999}, {name: ~a, count:
           "command: sleep 999}")
 add("host", "nodes.start.", STARTS % "@", at=("10ms", "30ms"))
 add("host", "nodes.start.", STARTS % "@ at: 10ms", every="30ms")
+CONTAINER = "nodes: {name: ~b, expect: any, command: exit}, {name: ~a, expect: any, %s}"
+add("containers", "nodes.", CONTAINER % "@", image=("'docker-archive:a.tar'", "'docker-archive:b.tar'"))
+CONTAINER %= "image: 'docker-archive:a.tar', %s command: [sh, -c, '%s']"
+add("containers", "nodes.", CONTAINER % ("@", "pwd; ls -d /v*"), entrypoint="echo", working_dir="/tmp",
+    volumes="[/v]")
+add("containers", "nodes.container.", CONTAINER % (
+    "container: {@},", "echo $$ ${INDEX-none}; id -G; ulimit -n; ls /dev/z; df /dev/shm; touch /x; tty; "
+    "grep -e CapBnd -e NoNewPrivs -e Seccomp: /proc/self/status; readlink /proc/$$/fd/0 | cut -c1-5"),
+    variables="false", init="true", read_only="true", tty="true", stdin_open="true", shm_size="1m",
+    ulimits="{nofile: 99}", group_add="[daemon]", cap_add="[NET_ADMIN]", cap_drop="[KILL]",
+    no_new_privileges="true", seccomp="false", privileged="true", devices="['/dev/zero:/dev/z']")
 THREE = "nodes: {name: ~a}, {name: ~b}, {name: ~c}, {name: ~g, count: 2}\nlook: " + LINKS + "\nlinks: "
 add("host", "links.", THREE + "{between: [~a, ~b]}, {@}", between=("[~a, ~c]", "[~b, ~c]"))
 add("host", "links.", THREE + "{between: [~a, ~b]}, {@ over: [~a]}", spread=("~c", "~g"))
@@ -331,7 +344,10 @@ for name, template in list(SHAPED.items()):
     if name != "generate":
         SHAPED[name + ".a_to_b"] = template % "a_to_b: {%s}"
         SHAPED[name + ".b_to_a"] = template.replace("~a, ~b", "~b, ~a") % "b_to_a: {%s}"
-UNTRIED = set()
+# These keys need a registry or Docker; image-sources.py tests them.
+UNTRIED = {"nodes.container.pull", "nodes.container.platform"}
+UNTRIED |= {"nodes.build." + key for key in ("context", "dockerfile", "args", "target")}
+UNTRIED.add("compose")  # compose-clusters.sh runs a topology with this key
 for name, template in SHAPED.items():
     for key, text, before, after in SHAPING:
         values = {key: (before, after)}
@@ -686,6 +702,11 @@ def main():
         (WORK / name).write_text(text)
     (WORK / "open").mkdir()
     shutil.copy(TOOLS / "stalling_server", WORK)
+    os.environ["XDG_CACHE_HOME"] = str(WORK / "open")
+    for name in "ab":
+        make_image = Path(__file__).resolve().parents[1] / "tools/make-image.py"
+        subprocess.run([make_image, "--cmd", f"echo {name}", WORK / f"{name}.tar"], check=True,
+                       stdout=subprocess.DEVNULL)
     for path in WORK, *WORK.iterdir():
         path.chmod(0o777)
     only = tuple(word for word in sys.argv[1:] if word != "--all")

@@ -170,6 +170,10 @@ CASES += [
 ]
 CASES += [("nodes." + key, NODE, None, value)
           for key, value in dict(hostname="h", domainname="d", aliases="[a]", hosts="{a: 10.0.0.9}").items()]
+CASES += [("nodes." + key, NODE + "\ngossip: {}\nevents: []", None, "a") for key in ("image", "build")]
+CASES += [("nodes." + key, NODE.replace("@", "@ image: a,") + "\ngossip: {}\nevents: []", None, value)
+          for key, value in (("entrypoint", "a"), ("working_dir", "/"), ("volumes", "[/a]"),
+                             ("container", "{init: true}"))]
 CASES += [("networks", IDEAL + "networks: @", None, "[default]"),
           ("nodes.networks", IDEAL + "nodes: [{@ name: n, count: 8}]", None, "[default]")]
 CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
