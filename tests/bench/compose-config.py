@@ -180,7 +180,8 @@ class Generator:
             "sub/base.yaml": f"services:\n  base:{self.service()}",
             "sub/more.yaml": f"services:\n  more:{self.service('image: more')}",
             ".env": self.dotenv() + self.pick("", "COMPOSE_PROFILES=a,extra\n", "COMPOSE_PROJECT_NAME=p\n"),
-            **{name: self.dotenv() for name in "one.env two.env sub/one.env sub/two.env sub/.env".split()},
+            **{name: self.dotenv() for name in "one.env two.env sub/one.env  sub/two.env".split()},
+            "sub/.env": "SET=hidden\nN=3\n",
         }
         (directory / "sub").mkdir(parents=True)
         for name, text in files.items():

@@ -49,8 +49,8 @@ static inline struct gn_yaml *gn_model_first(const struct gn_yaml *parent)
 	return parent ? parent->first : NULL;
 }
 
-_Noreturn void gn_model_fail(struct gn_model_loader *l, struct gn_location at, const char *fmt, ...)
-	GN_PRINTF(3, 4);
+__attribute__((noreturn)) void gn_model_fail(struct gn_model_loader *l, struct gn_location at,
+					     const char *fmt, ...) GN_PRINTF(3, 4);
 /* Charge the work for the value at @at to the budgets. */
 void gn_model_spend(struct gn_model_loader *l, struct gn_location at, size_t bytes, size_t steps);
 void *gn_model_alloc(struct gn_model_loader *l, struct gn_location at, size_t size);
