@@ -10,6 +10,7 @@ TOP = Path(__file__).resolve().parent.parent
 GN = os.environ.get("GN", str(TOP / "gossipnet"))
 folder = tempfile.TemporaryDirectory()
 WORK = Path(folder.name)
+os.environ["XDG_CACHE_HOME"] = str(WORK / "cache")
 failed = []
 
 

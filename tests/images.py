@@ -23,7 +23,7 @@ TOOL = shutil.copy(Path(os.environ.get("GN_TOOLS", TOP / "build/plain/tests/tool
 CACHE = WORK / "cache/gossipnet/images"
 for name in ("SUDO_UID", "GOSSIPNET_IMAGE_CACHE_SIZE", "DOCKER_CONFIG", "REGISTRY_AUTH_FILE"):
     os.environ.pop(name, None)
-os.environ.update(XDG_CACHE_HOME=str(WORK / "cache"), PATH=f"{BIN}:{os.environ['PATH']}")
+os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"
 
 
 def install(name, script):

@@ -9,6 +9,7 @@ trap 'rm -rf "$work"' EXIT
 bad=0
 export GN="${GN:-$top/gossipnet}"
 export GOSSIPNET_CACHE_SIZE=0 # a repeated simulation must not come from the cache
+export XDG_CACHE_HOME=$work/cache
 export tools="${GN_TOOLS:-$top/build/plain/tests/tools}"
 
 gn() { "$GN" "$@"; }

@@ -4,7 +4,6 @@
 # and a cache error never fails a run.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
-export XDG_CACHE_HOME=$work/cache
 unset GOSSIPNET_CACHE_SIZE
 
 cc -O2 -shared -fPIC -I"$top/include" -o own.so "$top/tests/plugin/mongering.c"

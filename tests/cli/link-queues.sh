@@ -111,7 +111,7 @@ same "the resolved topology runs elsewhere" "$(sql sub/again/run.db "SELECT max(
 
 cached() {
 	rm -rf out
-	XDG_CACHE_HOME=$work/cache GOSSIPNET_CACHE_SIZE=100m gn sim -q --no-report -o out t.yaml
+	GOSSIPNET_CACHE_SIZE=100m gn sim -q --no-report -o out t.yaml
 	sql out/run.db "SELECT max(t_ns) / 1000000 FROM arrival"
 }
 same "a result is stored in the cache" "$(cached) $(find cache -name run.db | wc -l)" "230 1"

@@ -69,7 +69,7 @@ same "with the parts of both" "$(schedule "$first, {at: 3s, partition: [[n1], [n
 same "live runs limit the CPU" "$(schedule '{at: 1s, cpu: 5%, node: n1}, {at: 2s, cpu: 9%, node: n2}')" ""
 ignored='lan.yaml:3:21: the key "cpu" has no effect in a simulation'
 for result in fresh cached; do
-	said=$(GOSSIPNET_CACHE_SIZE=100m XDG_CACHE_HOME=$work/cache gn sim lan.yaml --no-report -o $result 2>&1)
+	said=$(GOSSIPNET_CACHE_SIZE=100m gn sim lan.yaml --no-report -o $result 2>&1)
 	same "one warning for a $result result" "$(grep -c 'has no effect' <<<"$said") $(grep -c "$ignored" <<<"$said")" "1 1"
 done
 has "the second result is from the cache" "$said" 'comes from the cache'

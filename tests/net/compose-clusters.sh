@@ -11,7 +11,7 @@ done
 cd "$work" || exit 1
 chmod 777 .
 cp -r "$top"/topo/compose/* . && mkdir nats && cp "$top/tests/data/nats-compose.yaml" nats/compose.yaml
-export DOCKER_HOST=unix://$work/none XDG_CACHE_HOME=$work/cache ETCD_PORT=0
+export DOCKER_HOST=unix://$work/none ETCD_PORT=0
 image() { "$top/tests/tools/make-image.py" "${@:2}" "$1.tar" >/dev/null; }
 image etcd --program etcd --program etcdctl
 image redis --program redis-server --program redis-cli --user app --dir /data=1000:1000 --workdir /data --volume /data

@@ -7,7 +7,6 @@
 need_root
 cd "$work" || exit 1
 chmod 755 .
-export XDG_CACHE_HOME=$work/cache
 
 "$top/tests/tools/make-image.py" --cmd 'sleep 999' plain.tar >/dev/null
 "$top/tests/tools/make-image.py" --cmd 'sleep 999' --stop-signal SIGUSR1 --health-cmd 'test -e /up' \

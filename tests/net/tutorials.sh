@@ -18,7 +18,6 @@ umask 022
 chmod 755 "$work"
 ln -s "$(realpath "$GN")" "$work/gossipnet"
 ln -s "$top/topo" "$top/tests" "$work"
-export XDG_CACHE_HOME=$work/cache
 [ $# != 0 ] || set -- "$top"/docs/tutorials/{first-run,own-program,faults-and-ci}.md
 
 # run_commands PLACE ATTRIBUTE: run $work/block in this shell, and leave its output in $work/output.

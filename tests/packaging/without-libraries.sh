@@ -40,7 +40,7 @@ has "view" "$(gn view run --no-open 2>&1)" 'built without libmicrohttpd'
 has "a filter of packets" "$(gn validate small.yaml --set capture.filter=udp 2>&1)" 'built without libpcap'
 has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohttpd'
 has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
-has "an image" "$(XDG_CACHE_HOME=$work gn cache add docker-archive:small.yaml 2>&1)" 'built without libarchive'
+has "an image" "$(gn cache add docker-archive:small.yaml 2>&1)" 'built without libarchive'
 has "doctor" "$(gn doctor)" '^  librabbitmq +NO '
 # shellcheck disable=SC2016
 hidden='for p in ssh sbatch rabbitmq-server; do

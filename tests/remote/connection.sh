@@ -7,7 +7,7 @@
 cd "$work" || exit 1
 chmod 755 . # root's jobs run as another user
 unset "${!GOSSIPNET_@}"
-export XDG_CACHE_HOME=$work/cache TMPDIR=$work
+export TMPDIR=$work
 broker() { "$top/tests/broker" "$1" "$work/broker" "${@:2}"; }
 trap 'jobs -p | xargs -r kill -9 2>/dev/null; broker stop; rm -rf "$work"' EXIT
 mkdir broker

@@ -16,7 +16,7 @@ mkdir broker wrong
 cp "$top/deploy/rabbitmq.conf" broker/more.conf
 "$top/tests/broker" start broker || exit
 GOSSIPNET_QUEUE=$(cat broker/url)
-export GOSSIPNET_QUEUE XDG_CACHE_HOME=$work/cache TMPDIR=$work OPTIONS='--cores 1 --no-live'
+export GOSSIPNET_QUEUE TMPDIR=$work OPTIONS='--cores 1 --no-live'
 command="exec $(sed -n 's/^ExecStart=//p' worker.service)"
 
 echo wrong >wrong/password
