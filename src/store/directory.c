@@ -330,31 +330,26 @@ int gn_result_dir_reclaim(const char *path, struct gn_err *err)
 	return first;
 }
 
-/* The new owner can replace the directory with a link, so its parent and its trees are found from one
+/* The new owner can replace the directory with a link, so its parent and its contents are found from one
  * descriptor. */
-static void chown_trees(const char *dir)
+void gn_result_dir_chown(const struct gn_result_dir *f)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	char path[48];
+	GN_CLEANUP(gn_close_p) int fd = open(f->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	char dir[32], path[64];
 	struct stat st;
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d/..", fd);
+	snprintf(dir, sizeof(dir), "/proc/self/fd/%d/.", fd);
+	snprintf(path, sizeof(path), "%s/..", dir);
 	if (!needs_chown(path, &st))
 		return;
 	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
-		snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", fd, trees[i]);
+		snprintf(path, sizeof(path), "%s/%s", dir, trees[i]);
 		gn_tree_chown(path, 0, st.st_uid, st.st_gid);
 	}
-}
-
-void gn_result_dir_chown(const struct gn_result_dir *f)
-{
-	chown_trees(f->path);
-	chown_like_parent(f->path, f->path);
+	chown_like_parent(dir, dir);
 	for (size_t i = 0; i < GN_ARRAY_LEN(files); i++) {
-		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s", f->path, files[i]);
-
-		chown_like_parent(f->path, file);
+		snprintf(path, sizeof(path), "%s/%s", dir, files[i]);
+		chown_like_parent(dir, path);
 	}
 }
 
