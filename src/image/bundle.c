@@ -100,7 +100,7 @@ int gn_bundle_find(const struct gn_bundle *b, const char *path, struct gn_blob *
 	const int r = b->members ? find_member(b, path, ret) : find_file(b, path, ret);
 
 	if (r == -ENOENT)
-		return gn_fail(err, r, "it lacks the file %.200s, so it is incomplete or no image", path);
+		return gn_fail(err, r, "it lacks the file %.200s, so it is incomplete or not an image", path);
 	return r ? gn_fail(err, r, "cannot open %.200s: %s", path, strerror(-r)) : 0;
 }
 

@@ -19,8 +19,7 @@
 
 enum { RECORDS_MAX = 1000, ATTEMPTS = 8 };
 
-/* If sudo has kept the user's $HOME, root uses its own home directory, because its layers have other owners.
- */
+/* If sudo has kept the user's $HOME, root uses its own home, because its layers have other owners. */
 static char *find_path(void)
 {
 	GN_CLEANUP(gn_free_p) char *base = gn_cache_dir();
@@ -81,7 +80,7 @@ int gn_work_dir_create(const struct gn_image_cache *c, struct gn_work_dir *ret, 
 {
 	int r = -ENOENT;
 
-	for (int i = 0; r == -ENOENT && i < ATTEMPTS; i++) { /* another process may take it for abandoned */
+	for (int i = 0; r == -ENOENT && i < ATTEMPTS; i++) { /* until it is locked, others may remove it */
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/tmp/XXXXXX", c->path);
 
 		r = path && mkdtemp(path) ? lock_directory(AT_FDCWD, path, LOCK_SH) : -errno;
@@ -159,8 +158,7 @@ int gn_image_cache_add_layer(const struct gn_image_cache *c, struct gn_work_dir 
 	return r < 0 ? gn_fail(err, r, "cannot add a layer to %s: %s", c->path, strerror(-r)) : r;
 }
 
-/* Return the size of the layer in the directory @path, which is at least 1, or 0 if there is no such layer.
- */
+/* Return 0 if @path is not a layer, and otherwise the layer's size, which is at least 1. */
 static uint64_t read_size(const char *path)
 {
 	GN_CLEANUP(gn_free_p) char *name = path ? gn_format("%s/size", path) : NULL;

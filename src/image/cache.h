@@ -52,8 +52,8 @@ json_t *gn_image_cache_read(const struct gn_image_cache *c, const char *key);
 int gn_image_cache_write(const struct gn_image_cache *c, const char *key, const json_t *record,
 			 struct gn_err *err);
 
-/* Wait until no other process fetches the record @key, the image @name. Return: a descriptor that holds the
- * lock, or -Exxx. */
+/* Wait until no other process fetches the record @key; @name is the image's name for messages. Return: a
+ * descriptor that holds the lock, or -Exxx. */
 int gn_image_cache_lock(const struct gn_image_cache *c, const char *key, const char *name,
 			struct gn_err *err);
 

@@ -21,16 +21,11 @@ static struct engine {
 	bool hangs; /* it is not asked again */
 } engines[] = { { "docker", false }, { "podman", false } };
 
-/* Docker's answers to gn_image_expect(), each of which is used once. */
-static struct {
-	struct answer {
-		const char *name, *line; /* the line is empty if Docker lacks the image */
-	} all[BATCH_MAX];
-	size_t n;
-	struct gn_arena arena;
-} batch;
+/* The names from gn_image_expect(). Each is null until Docker is asked, and then has Docker's answer, which
+ * is empty if Docker lacks the image. */
+static json_t *expected;
 
-/* Return the output of a query, which the caller frees, or NULL. The query may have failed unless *@ret_ok.
+/* Return the output of a query, which the caller frees, or NULL. *@ret_ok says whether the query succeeded.
  */
 static char *ask(struct engine *e, const char *const argv[], bool *ret_ok)
 {
@@ -59,65 +54,54 @@ static char *inspect(struct engine *e, const char *const *names, size_t n, bool 
 	return ask(e, argv, ret_all);
 }
 
-void gn_engine_forget(void)
+void gn_image_expect(const struct gn_image_source *s)
 {
-	batch.n = 0;
-	gn_arena_done(&batch.arena);
+	if (!expected)
+		expected = json_object();
+	if (s->transport == GN_IMAGE_NAME && s->pull != GN_PULL_ALWAYS && !strchr(s->name, '@') &&
+	    json_object_size(expected) < BATCH_MAX)
+		json_object_set_new(expected, s->name, json_null());
 }
 
-/* If Docker has only some of the images, its output does not say which. */
-void gn_image_expect(const struct gn_image_source *(*next)(const void *context, size_t *position),
-		     const void *context)
+static void inspect_expected(void)
 {
-	const struct gn_image_source *s;
-	const char *names[BATCH_MAX];
+	const char *names[BATCH_MAX], *name;
+	json_t *unused;
 	size_t n = 0;
 	bool all;
 
-	gn_engine_forget();
-	for (size_t position = 0; n < BATCH_MAX && (s = next(context, &position));) {
-		bool wanted = gn_engine_may_have(s) && !strchr(s->name, '@');
+	json_object_foreach (expected, name, unused)
+		names[n++] = name;
+	GN_CLEANUP(gn_free_p) char *output = inspect(engines, names, n, &all);
+	char *rest = output;
 
-		for (size_t i = 0; wanted && i < n; i++)
-			wanted = strcmp(names[i], s->name) != 0;
-		if (wanted)
-			names[n++] = s->name;
-	}
-	GN_CLEANUP(gn_free_p) char *output = n > 1 ? inspect(engines, names, n, &all) : NULL;
-
+	/* If Docker has only some of the images, its output does not say which. */
 	if (!output || (!all && output[strspn(output, "\n")]))
-		return;
-	for (char *rest = output, *line; batch.n < n; batch.n++) {
-		line = rest ? strsep(&rest, "\n") : NULL;
-		batch.all[batch.n] = (struct answer){ gn_arena_format(&batch.arena, "%s", names[batch.n]),
-						      gn_arena_format(&batch.arena, "%s", line ? line : "") };
-	}
+		json_object_clear(expected);
+	for (void *i = json_object_iter(expected); i; i = json_object_iter_next(expected, i))
+		json_object_iter_set_new(expected, i, json_string_nocheck(rest ? strsep(&rest, "\n") : ""));
 }
 
 static char *describe(struct engine *e, const char *name)
 {
-	for (struct answer *a = batch.all; e == engines && a < batch.all + batch.n; a++)
-		if (a->name && a->line && !strcmp(a->name, name))
-			return gn_strdup(gn_steal_ptr(&a->line));
-	return inspect(e, &name, 1, &(bool){ false });
-}
+	if (e == engines && json_is_null(json_object_get(expected, name)))
+		inspect_expected();
+	char *answer = gn_strdup(json_string_value(json_object_get(expected, name)));
 
-bool gn_engine_may_have(const struct gn_image_source *s)
-{
-	return s->name && s->pull != GN_PULL_ALWAYS &&
-	       (s->transport == GN_IMAGE_NAME || s->transport == GN_IMAGE_BUILD);
+	json_object_del(expected, name);
+	return answer ? answer : inspect(e, &name, 1, &(bool){ false });
 }
 
 /* Podman prints IDs without the prefix. */
 static bool set_id(struct gn_engine_image *image, const char *text)
 {
-	snprintf(image->id, sizeof(image->id), GN_DIGEST_PREFIX "%.64s",
-		 text + (strncmp(text, GN_DIGEST_PREFIX, GN_DIGEST_PREFIX_LENGTH) ? 0
-										  : GN_DIGEST_PREFIX_LENGTH));
+	const char *colon = memchr(text, ':', strnlen(text, GN_DIGEST_PREFIX_LENGTH));
+
+	snprintf(image->id, sizeof(image->id), GN_DIGEST_PREFIX "%.64s", colon ? colon + 1 : text);
 	return gn_is_digest(image->id);
 }
 
-bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret)
+void gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret)
 {
 	for (struct engine *e = engines; e < engines + GN_ARRAY_LEN(engines); e++) {
 		GN_CLEANUP(gn_free_p) char *answer = describe(e, source->name);
@@ -131,9 +115,8 @@ bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image
 		if (strchr(source->name, '@'))
 			snprintf(image.digest, sizeof(image.digest), "%s", strchr(source->name, '@') + 1);
 		*ret = image;
-		return true;
+		return;
 	}
-	return false;
 }
 
 int gn_engine_save(const struct gn_engine_image *image, const char *path, uint64_t limit, struct gn_err *err)
@@ -168,12 +151,14 @@ static const char **build_command(const char *engine, const struct gn_image_sour
 		return NULL;
 	end = add_option(end, engine, "build");
 	end = add_option(end, "--iidfile", id_file);
+	/* Podman's default format drops the instructions HEALTHCHECK and SHELL. */
+	end = add_option(end, "--format", strcmp(engine, "podman") ? NULL : "docker");
 	end = add_option(end, "--file", s->dockerfile);
 	end = add_option(end, "--target", s->target);
 	end = add_option(end, "--platform", s->platform);
 	end = add_option(end, "--tag", s->name);
 	for (const struct gn_named_text *a = s->args; a && a < s->args + s->n_args; a++) {
-		const char *argument = a->text ? gn_arena_format(arena, "%s=%s", a->name, a->text) : a->name;
+		const char *argument = gn_arena_format(arena, "%s=%s", a->name, a->text);
 
 		if (!argument)
 			return NULL;
@@ -230,7 +215,7 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-/* A run that writes its result into the context must not cause the next build. */
+/* "results" is skipped so that a run that writes its result into the context does not cause a new build. */
 int gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret, struct gn_err *err)
 {
 	char *const roots[] = { (char *)source->path, (char *)source->dockerfile, NULL };

@@ -13,14 +13,8 @@ struct gn_engine_image {
 	char digest[72];    /* in the registry that the image came from, or empty */
 };
 
-/* Return whether the engines are asked for @source at all. */
-bool gn_engine_may_have(const struct gn_image_source *source);
-
-/* Discard the answers to gn_image_expect(), because a build may have changed what a name refers to. */
-void gn_engine_forget(void);
-
-/* Ask each engine for the image that @source names. Return: false if no reachable engine has it. */
-bool gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret);
+/* Ask each engine for the image that @source names. *@ret is unchanged if no reachable engine has it. */
+void gn_engine_find(const struct gn_image_source *source, struct gn_engine_image *ret);
 
 /* Write @image as an archive of at most @limit bytes to the new file @path. */
 int gn_engine_save(const struct gn_engine_image *image, const char *path, uint64_t limit, struct gn_err *err);

@@ -89,9 +89,9 @@ static int check_name(const char *name, struct gn_err *err)
 	return gn_fail(err, -EINVAL, "invalid name; expected [REGISTRY/]NAME[:TAG][@sha256:DIGEST]");
 }
 
-static void describe_source(const void *context, FILE *f)
+void gn_image_describe(const void *source, FILE *f)
 {
-	const struct gn_image_source *s = context;
+	const struct gn_image_source *s = source;
 	const char *const fields[] = { s->path, s->name, s->platform, s->dockerfile, s->target };
 
 	fprintf(f, "%d", s->transport);
@@ -101,14 +101,11 @@ static void describe_source(const void *context, FILE *f)
 
 		fprintf(f, "\n%s%s", fields[i] ? fields[i] : "", lacks_tag ? ":latest" : "");
 	}
-	for (uint32_t i = 0; i < s->n_args; i++) {
-		const char *value = s->args[i].text ? s->args[i].text : getenv(s->args[i].name);
-
-		fprintf(f, "\n%s=%zu:%s", s->args[i].name, value ? strlen(value) + 1 : 0, value ? value : "");
-	}
+	for (uint32_t i = 0; i < s->n_args; i++)
+		fprintf(f, "\n%s=%zu:%s", s->args[i].name, strlen(s->args[i].text), s->args[i].text);
 }
 
-/* The index of a layout refers to all other files by their digests. */
+/* For a layout, the state of index.json suffices, because it refers to all other files by their digests. */
 static int hash_file_state(const char *path, struct gn_sha256 *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *index = gn_format("%s/index.json", path);
@@ -130,7 +127,7 @@ static int examine_source(struct gn_fetch *f, struct gn_err *err)
 	if (s->transport != GN_IMAGE_NAME && s->transport != GN_IMAGE_BUILD)
 		return hash_file_state(s->path, &f->inputs, err);
 	/* A name with a digest never refers to another image. */
-	if (gn_engine_may_have(s) && !(f->cached && strchr(s->name, '@')))
+	if (s->name && s->pull != GN_PULL_ALWAYS && !(f->cached && strchr(s->name, '@')))
 		gn_engine_find(s, &f->local);
 	return s->transport == GN_IMAGE_BUILD ? gn_engine_hash_inputs(s, &f->inputs, err) : 0;
 }
@@ -189,9 +186,7 @@ static int update(struct gn_fetch *f, struct cached_image **image, struct gn_err
 	load(f, image);
 	if (is_current(f))
 		return 0;
-	if (s->transport == GN_IMAGE_BUILD)
-		gn_engine_forget();
-	gn_image_cache_trim(f->cache, UINT64_MAX);
+	gn_image_cache_trim(f->cache, UINT64_MAX); /* only removes what killed processes left */
 	const int r = fetch_and_load(f, image, err);
 
 	gn_image_cache_trim(f->cache, f->cache->limit);
@@ -201,7 +196,7 @@ static int update(struct gn_fetch *f, struct cached_image **image, struct gn_err
 static int get(struct gn_fetch *f, struct cached_image **image, struct gn_err *err)
 {
 	int r = f->source->transport == GN_IMAGE_NAME ? check_name(f->source->name, err) : 0;
-	GN_CLEANUP(gn_free_p) char *description = r ? NULL : gn_write_to_string(describe_source, f->source);
+	GN_CLEANUP(gn_free_p) char *description = r ? NULL : gn_write_to_string(gn_image_describe, f->source);
 
 	if (!description)
 		return r ? r : gn_fail(err, -ENOMEM, "out of memory");

@@ -3,6 +3,8 @@
 #ifndef GN_IMAGE_IMAGE_H
 #define GN_IMAGE_IMAGE_H
 
+#include <stdio.h>
+
 #include "topo/container.h"
 #include "util/container_ids.h"
 #include "util/err.h"
@@ -37,10 +39,12 @@ struct gn_image {
 	uint32_t n_layers;
 };
 
-/* Announce the images that gn_image_get() will be asked for next, so that Docker's slow command starts once
- * instead of once for each. @next advances *@position, which starts at 0, and returns NULL at the end. */
-void gn_image_expect(const struct gn_image_source *(*next)(const void *context, size_t *position),
-		     const void *context);
+/* Write a text that identifies the struct gn_image_source @source, apart from its pull policy. */
+void gn_image_describe(const void *source, FILE *f);
+
+/* Announce that gn_image_get() will be called for @source before any further build, so that one call of
+ * Docker's slow command can look up several images. */
+void gn_image_expect(const struct gn_image_source *source);
 
 /*
  * Find, fetch or build the image @source, and unpack the layers that the cache lacks. Call this function

@@ -94,8 +94,8 @@ static int unpack(struct progress *s, const struct gn_image_file *file, const ch
 	return gn_image_cache_add_layer(s->cache, &work, *ret_key, u.bytes, err);
 }
 
-/* The kernel refuses a directory that occurs twice, and the upper occurrence hides the lower one anyway. It
- * also ignores that the root of a layer is opaque. */
+/* An overlay refuses a layer that occurs twice, so only the upper occurrence stays. An overlay also ignores
+ * that the root of a layer is opaque, so the layers below such a layer are dropped. */
 static int append(json_t *list, const char *key, const char *diff_id, bool opaque)
 {
 	for (size_t i = json_array_size(list); i--;)

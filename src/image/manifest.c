@@ -257,8 +257,7 @@ int gn_manifest_from_layout(struct gn_manifest *m, struct gn_err *err)
 
 /* ---- archives of `docker save` ---- */
 
-/* The configuration is HASH.json or blobs/sha256/HASH. The directories of old layers are not named by hash.
- */
+/* Only names of the forms HASH.json and blobs/sha256/HASH give the digest of a member. */
 static int describe_member(struct gn_manifest *m, const json_t *name, struct gn_image_file *ret,
 			   struct gn_err *err)
 {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Follows the untrusted JSON documents of an image from its index to its layers, and verifies their digests.
- */
+/* Follows the untrusted JSON documents from an image's index to its layers, and verifies their digests. */
 #ifndef GN_IMAGE_MANIFEST_H
 #define GN_IMAGE_MANIFEST_H
 

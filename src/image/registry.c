@@ -23,8 +23,7 @@ static bool is_on_loopback(const char *name)
 		(inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
 }
 
-/* Run `skopeo inspect` or, with a @destination, `skopeo copy`. Without a @digest, the name is used as it is.
- */
+/* Run `skopeo inspect` or, with a @destination, `skopeo copy`. A @digest replaces the tag of the name. */
 static int skopeo(const struct gn_registry *g, const char *digest, const char *destination,
 		  struct gn_tool *tool, struct gn_err *err)
 {

@@ -29,7 +29,7 @@ struct gn_stack {
 int gn_stack_find(struct gn_stack *s, const char *path, struct stat *ret);
 
 /* Replace the symbolic links in the path of a directory, which need not exist. Return: -EXDEV if a link leads
- * above the root or to no directory of the image. */
+ * above the root or to anything but a directory. */
 int gn_stack_resolve(struct gn_stack *s, const char *path, char ret[PATH_MAX]);
 
 /* Open the directory @path in the top layer, and store its resolved path. Missing directories are created
@@ -44,7 +44,7 @@ int gn_stack_append(char path[PATH_MAX], const char *name);
 /* Make @name a directory. The contents of an existing directory stay. */
 int gn_stack_mkdir(int dir, const char *name);
 
-/* Copy @name, which is no directory and has the status @st, from the directory @from of a lower layer. */
+/* Copy @name, which is not a directory and has the status @st, from the directory @from of a lower layer. */
 int gn_stack_copy_up(int from, int dir, const char *name, const struct stat *st);
 
 /* Remove @name from the top layer, if it is there. This changes the working directory. */

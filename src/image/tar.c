@@ -6,6 +6,7 @@
 #include <archive_entry.h>
 #include <locale.h>
 #include <sha2.h>
+#include <string.h>
 
 #include "util/library.h"
 #include "util/save.h"
@@ -16,11 +17,9 @@
 	F(archive_entry_mtime_nsec) F(archive_entry_pathname) F(archive_entry_rdev) F(archive_entry_size) \
 	F(archive_entry_sparse_count) F(archive_entry_symlink) F(archive_entry_uid) \
 	F(archive_entry_xattr_next) F(archive_entry_xattr_reset) F(archive_error_string) \
-	F(archive_filter_bytes) F(archive_filter_count) F(archive_read_data_block) F(archive_read_data_skip) \
-	F(archive_read_free) F(archive_read_new) F(archive_read_next_header) F(archive_read_open) \
-	F(archive_read_support_filter_bzip2) F(archive_read_support_filter_gzip) \
-	F(archive_read_support_filter_xz) F(archive_read_support_filter_zstd) \
-	F(archive_read_support_format_empty) F(archive_read_support_format_raw) \
+	F(archive_filter_bytes) F(archive_read_append_filter) F(archive_read_data_block) \
+	F(archive_read_data_skip) F(archive_read_free) F(archive_read_new) F(archive_read_next_header) \
+	F(archive_read_open) F(archive_read_support_format_empty) F(archive_read_support_format_raw) \
 	F(archive_read_support_format_tar)
 /* clang-format on */
 
@@ -103,29 +102,43 @@ static la_ssize_t read_uncompressed(struct archive *a GN_UNUSED, void *context, 
 	return (la_ssize_t)n;
 }
 
+/* libarchive's own detection also undoes nested compression, which can take forever and yield nothing. */
+static int find_compression(struct gn_blob blob)
+{
+	char start[10] = "";
+
+	if (pread(blob.fd, start, GN_MIN(blob.size, sizeof(start)), (off_t)blob.offset) < 0)
+		return ARCHIVE_FILTER_NONE;
+	if (!memcmp(start, "\x1f\x8b\x08", 3))
+		return ARCHIVE_FILTER_GZIP;
+	if (!memcmp(start, "\x28\xb5\x2f\xfd", 4) || !memcmp(start + 1, "\x2a\x4d\x18", 3))
+		return ARCHIVE_FILTER_ZSTD; /* a frame with data, or a skippable frame */
+	if (!memcmp(start, "\3757zXZ", 5))
+		return ARCHIVE_FILTER_XZ;
+	return !memcmp(start + 4, "1AY&SY", 6) ? ARCHIVE_FILTER_BZIP2 : ARCHIVE_FILTER_NONE;
+}
+
 static int open_readers(struct gn_tar *t, struct gn_err *err)
 {
 	struct archive *d = t->decompressor = lib.archive_read_new(), *p = t->parser = lib.archive_read_new();
+	const int compression = find_compression(t->unread);
 
 	if (!d || !p)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	lib.archive_read_support_filter_gzip(d);
-	lib.archive_read_support_filter_zstd(d);
-	lib.archive_read_support_filter_xz(d);
-	lib.archive_read_support_filter_bzip2(d);
+	if (compression == ARCHIVE_FILTER_NONE)
+		t->options.copy = -1;
 	lib.archive_read_support_format_raw(d);
 	lib.archive_read_support_format_empty(d);
 	lib.archive_read_support_format_tar(p);
 	lib.archive_read_support_format_empty(p);
-	if (lib.archive_read_open(d, t, NULL, read_blob, NULL) != ARCHIVE_OK)
+	if (lib.archive_read_append_filter(d, compression) < ARCHIVE_WARN ||
+	    lib.archive_read_open(d, t, NULL, read_blob, NULL) != ARCHIVE_OK)
 		return fail(t, d, err);
 	const int r = lib.archive_read_next_header(d, &t->entry);
 
 	t->at_end = r == ARCHIVE_EOF;
 	if (r != ARCHIVE_OK && !t->at_end)
 		return fail(t, d, err);
-	if (lib.archive_filter_count(d) == 1)
-		t->options.copy = -1;
 	return lib.archive_read_open(p, t, NULL, read_uncompressed, NULL) == ARCHIVE_OK ? 0 : fail(t, p, err);
 }
 

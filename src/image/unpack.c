@@ -157,9 +157,10 @@ static int add_hard_link(struct unpacker *u, int dir, const char *name, struct g
 	if (!r && from == -ENOENT && is_in_dev(&target))
 		return 0; /* a device that was left out */
 	if (from == -ENOENT || from == -EXDEV)
-		return gn_fail(err, -EPERM,
-			       "refused, because it is a hard link to %.200s, which is no file of the image",
-			       u->entry->hard_link);
+		return gn_fail(
+			err, -EPERM,
+			"refused, because it is a hard link to %.200s, which is not a file of the image",
+			u->entry->hard_link);
 	if (from < 0)
 		return fail(from, err);
 	if (!fstatat(dir, name, &old, AT_SYMLINK_NOFOLLOW) && old.st_ino == st.st_ino)
@@ -267,14 +268,12 @@ static void warn(uint64_t count, const char *text)
 static int unpack_as_root(const void *context, struct gn_err *err)
 {
 	struct unpacker u = { .job = *(struct gn_unpack *const *)context };
-	const struct gn_id_range *users = &u.job->ids->users;
-
 	const int r = gn_tar_read(u.job->archive, (struct gn_tar_options){ u.job->limit, -1 }, visit, &u,
 				  &u.job->diff_id, err);
 
 	if (r)
 		return r;
-	warn(users->count ? u.unmapped_owners : 0,
+	warn(u.job->ids->users.count ? u.unmapped_owners : 0,
 	     "files whose owner has no ID in containers got another owner");
 	warn(u.lost_xattrs, "extended attributes that the cache's file system rejects were left out");
 	warn(u.lost_devices, "devices outside /dev were left out");

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 """Unpacked layers, as the kernel's overlay shows them, equal a naive model; hostile layers are refused."""
+import bz2
 import copy
 import gzip
+import lzma
 import os
 import random
 import struct
@@ -161,6 +163,11 @@ both = [directory("d"), file("d/x", b"1")]
 same("a layer that occurs twice", in_overlay(archive(both, [file("d/.wh.x")], both), "cat d/x"), "1")
 same("an image without layers has an empty one", in_overlay(archive(), "ls -A"), "")
 same("empty layers", in_overlay(archive(b"", bytes(1024), both, compression="zstd"), "ls -A"), "d\n")
+for name, compress in (("xz", lzma.compress), ("bzip2", bz2.compress), ("pzstd", lambda data: subprocess.run(
+        ["pzstd"], input=data, capture_output=True, check=True).stdout)):
+    source = archive([file("BZh9", name.encode())])
+    Path("image.tar").write_bytes(compress(Path("image.tar").read_bytes()))
+    same(f"an archive from {name}", in_overlay(source, "cat BZh9"), name)
 names = ["caf\u00e9", "cafe\u0301", "\udcff", "n" * 255]
 same("names keep their bytes", in_overlay(archive(map(file, names)), "ls", LC_ALL="C.UTF-8").split(),
      sorted(names, key=os.fsencode))
@@ -236,9 +243,9 @@ for name, reason, *layers in (
         ("a whiteout behind a link", "out of the image", [symlink("l", UP), file("l/.wh.victim")]),
         ("a whiteout of the parent", "names no file", [file(".wh...")]),
         ("a loop of links", "Too many levels", [symlink("l", "l"), file("l/x")]),
-        ("a hard link with ..", "no file of the image", [hard_link("h", UP + "/victim")]),
-        ("an absolute hard link", "no file of the image", [hard_link("h", f"{outside}/victim")]),
-        ("a hard link behind a link", "no file of the image", [symlink("l", UP), hard_link("h", "l/victim")]),
+        ("a hard link with ..", "not a file of", [hard_link("h", UP + "/victim")]),
+        ("an absolute hard link", "not a file of", [hard_link("h", f"{outside}/victim")]),
+        ("a hard link behind a link", "not a file of", [symlink("l", UP), hard_link("h", "l/victim")]),
         ("a disk", "device (8:0)", [device("disk", 8, 0, tarfile.BLKTYPE)]),
         ("a forged whiteout", "device (0:0)", [device("x", 0, 0)]),
         ("endless nesting", "too long", [file("d/" * 1000 + "x")]),
@@ -254,6 +261,11 @@ for name, reason, *layers in (
 Path("bomb.tar").write_bytes(gzip.compress(bytes(1 << 20)) * 9999)
 refused("an archive of 10 GB of zeros", get("docker-archive:bomb.tar", GOSSIPNET_IMAGE_CACHE_SIZE="2m"),
         "expands to more")
+nested = gzip.compress(b"")
+for copies in (50000, 1000, 200):
+    nested = gzip.compress(nested * copies, 6)
+Path("bomb.tar").write_bytes(nested * 50)
+refused("nested compression of 10 TB without content", get("docker-archive:bomb.tar"), "not a valid tar")
 endless_map = file("x", b"99999999\n" + b"0" * 50 + b"\n" + (b"0" * 90 + b"\n") * 200000, pax_headers={
     "GNU.sparse.major": "1", "GNU.sparse.minor": "0", "GNU.sparse.realsize": "1"})
 refused("an endless map of holes", get(archive([endless_map])), "header of an entry is too large")

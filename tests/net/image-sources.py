@@ -172,6 +172,12 @@ get(*BUILD)
 same("unless its files change; the same image is not copied again", calls(), ["image", "version", "build"])
 Path("context/broken").touch()
 refused("a build that fails", get(*BUILD), "docker: no such stage")
+os.rename("context/broken", "context/repaired")
+stop_engines()
+start_engine("podman", "first")
+get(*BUILD)
+case("a build with Podman keeps health checks", "--format docker" in Path("calls").read_text())
+Path("context/source").unlink()
 stop_engines()
 found("without a daemon, a name works", get(*NEVER, "app"), "docker", "cache")
 image = get(*BUILD)
@@ -186,13 +192,18 @@ for name in "xy":
     Path(f"{name}.id").write_text(f"{image_id} {make.ARCHITECTURE}\n")
     os.symlink(f"{name}.tar", image_id)
 install("docker", f"""cd {WORK}; echo "$*" >>calls
-if [ $1 = save ]; then cat $2; else shift 5; cat $(printf '%s.id ' "$@"); fi""")
+case $1 in
+image) shift 5; cat $(printf '%s.id ' "$@") ;;
+save) cat $2 ;;
+build) cut -d' ' -f1 unbuilt >"$3" ;;
+esac""")
 
 
-def run(*images):
-    """Each node checks that it has the right image. Return the errors."""
+def run(*images, **last):
+    """Each node checks that it has the right image. The last one has further keys. Return the errors."""
     nodes = [{"name": f"n{i}", "image": image, "container": {"pull": "never"}, "expect": "exit 0",
               "command": ["grep", image, "/text"]} for i, image in enumerate(images)]
+    nodes[-1].update(last)
     links = [{"between": ["n0", node["name"]]} for node in nodes[1:]]
     Path("run.yaml").write_text(json.dumps(dict(until="done", duration="1s", nodes=nodes, links=links)))
     shutil.rmtree("out", ignore_errors=True)
@@ -202,10 +213,21 @@ def run(*images):
 
 calls()
 same("a run asks once for all its images", (run("y", "x", "y"), calls()), (None, ["image", "save", "save"]))
-Path("y.id").unlink()
+os.rename("y.id", "unbuilt")
 same("and tells them apart if Docker has only some", run("y", "x"), None)
+clear()
+same("a node can use the name that a later node's build assigns", run("y", "y", build="context"), None)
 error = run("x", archive([make.file("../x")]))
 case("a run refuses a hostile image in one line", error.count("\n") == 1 and 'contains ".."' in error, error)
+os.chmod("x.tar", 0o600)
+os.mkdir("project")
+Path("project/run.yaml").write_text(
+    "network: {delay: 1ms}\nnodes: [{name: n, count: 2, image: docker-archive:../x.tar}]")
+os.environ["SUDO_UID"] = "4321"
+error = gn("run", "project/run.yaml").stderr
+del os.environ["SUDO_UID"]
+case("under sudo, an archive that only root can read requires --trust",
+     re.search("may not read the image .*x.tar; add --trust", error), error)
 stop_engines()
 
 # ---- registries ----

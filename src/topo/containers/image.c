@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans where the image of a container comes from. The image itself is opened only by a live run. */
 #include <ctype.h>
+#include <fcntl.h>
 #include <string.h>
 
 #include "topo/containers/planning.h"
+#include "util/privileges.h"
 
 enum gn_image_transport gn_image_transport_of(const char *text)
 {
@@ -33,9 +35,26 @@ static void check_name(struct gn_planning *p, const struct gn_yaml *at, const ch
 			name);
 }
 
-/* Plan @written, whose text is the prefix of a transport, a path, and optionally a colon and a name. */
-static void plan_file(struct gn_planning *p, const struct gn_yaml *written, struct gn_image_source *ret)
+/* Return whether gossipnet runs under sudo, and the user who invoked sudo may not read the image at @path. */
+static bool only_root_can_read(const char *path)
 {
+	const char *uid = geteuid() ? NULL : getenv("SUDO_UID"), *gid = getenv("SUDO_GID");
+	GN_CLEANUP(gn_free_p) char *index = uid ? gn_format("%s/index.json", path) : NULL;
+
+	if (!uid)
+		return false;
+	gn_set_effective_user((uid_t)strtoul(uid, NULL, 10), (gid_t)strtoul(gid ? gid : uid, NULL, 10));
+	const bool denied = !index || (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) && errno == EACCES) ||
+			    (faccessat(AT_FDCWD, index, R_OK, AT_EACCESS) && errno == EACCES);
+
+	gn_restore_root();
+	return denied;
+}
+
+/* Plan @written, whose text is the prefix of a transport, a path, and optionally a colon and a name. */
+static void plan_file(struct gn_planning *p, const struct gn_yaml *written, struct gn_container *c)
+{
+	struct gn_image_source *ret = &c->image;
 	const char *rest = strchr(written->text, ':') + 1, *colon = strchrnul(rest, ':');
 	const int prefix = (int)(rest - written->text);
 	const char *path = gn_arena_copy(&p->arena, rest, (size_t)(colon - rest));
@@ -49,6 +68,9 @@ static void plan_file(struct gn_planning *p, const struct gn_yaml *written, stru
 	else if (strchr(ret->path, ':'))
 		gn_diag_error(p->diag, written->loc, "the path %s contains a colon; move the image",
 			      ret->path);
+	else if (!gn_planning_is_in_project(p, ret->path) && only_root_can_read(ret->path))
+		gn_planning_distrust(p, written->loc, c,
+				     "the user who invoked sudo may not read the image %s", ret->path);
 	gn_planning_rewrite(p, written,
 			    gn_arena_format(&p->arena, "%.*s%s%s", prefix, written->text, ret->path, colon));
 }
@@ -92,7 +114,7 @@ void gn_planning_image(struct gn_planning *p, const struct gn_raw_node *n, struc
 	else if (n->build.at)
 		plan_build(p, &n->build, c);
 	else if (image->transport != GN_IMAGE_NAME)
-		plan_file(p, n->image.at, image);
+		plan_file(p, n->image.at, c);
 	if (image->name)
 		check_name(p, n->image.at, image->name);
 }

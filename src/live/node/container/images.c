@@ -4,40 +4,29 @@
 
 #include "live/node/container/container.h"
 #include "util/log.h"
+#include "util/text.h"
 
 static struct {
 	struct loaded {
 		char *key;
-		struct gn_image *image;
+		const struct gn_image *image;
 	} * all;
 	size_t n, cap;
 	struct gn_container_ids ids;
 	bool has_ids;
 } images;
 
-/* Return a text that identifies @s, which outlives the topology; or NULL. The caller frees it. */
-static char *key_of(const struct gn_image_source *s)
+static void write_key(const void *source, FILE *f)
 {
-	const char *const texts[] = { s->path, s->name, s->platform, s->dockerfile, s->target };
-	char *key = NULL;
-	size_t size;
-	FILE *f = open_memstream(&key, &size);
-
-	if (!f)
-		return NULL;
-	fprintf(f, "%d %d", s->transport, s->pull);
-	for (size_t i = 0; i < GN_ARRAY_LEN(texts); i++)
-		fprintf(f, " %zu:%s", texts[i] ? strlen(texts[i]) : 0, texts[i] ? texts[i] : "");
-	for (const struct gn_named_text *a = s->args; a && a < s->args + s->n_args; a++)
-		fprintf(f, " %s=%zu:%s", a->name, strlen(a->text), a->text);
-	fclose(f);
-	return key;
+	fprintf(f, "%d ", ((const struct gn_image_source *)source)->pull);
+	gn_image_describe(source, f);
 }
 
 const struct gn_image *gn_container_image(const struct gn_program *program)
 {
 	GN_CLEANUP(gn_free_p)
-	char *key = program && program->container ? key_of(&program->container->image) : NULL;
+	char *key = program && program->container ? gn_write_to_string(write_key, &program->container->image)
+						  : NULL;
 
 	for (size_t i = 0; key && i < images.n; i++)
 		if (!strcmp(images.all[i].key, key))
@@ -69,46 +58,69 @@ static void find_ids(void)
 	images.has_ids = true;
 }
 
-static int load(const struct gn_image_source *source, struct gn_err *err)
+/* Return the loaded image of a build in @t that assigns the name that @s asks for, or NULL. The engine may no
+ * longer have that image, and a registry may have another one with the same name. */
+static const struct gn_image *find_built(const struct gn_topology *t, const struct gn_image_source *s)
 {
-	GN_CLEANUP(gn_free_p) char *key = key_of(source);
-	struct gn_image *image;
+	for (uint32_t v = 0; s->transport == GN_IMAGE_NAME && s->pull != GN_PULL_ALWAYS && v < t->n_nodes;
+	     v++) {
+		const struct gn_container *c = gn_container_of(t, v);
 
-	if (!key || gn_grow(&images.all, images.n, &images.cap, sizeof(*images.all)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	const int r = gn_image_get(source, &images.ids, &image, err);
-
-	if (r == 0)
-		images.all[images.n++] = (struct loaded){ gn_steal_ptr(&key), image };
-	return r;
-}
-
-static const struct gn_image_source *next_missing(const void *topology, size_t *node)
-{
-	const struct gn_topology *t = topology;
-
-	while (*node < t->n_nodes) {
-		const uint32_t v = (uint32_t)(*node)++;
-
-		if (gn_container_of(t, v) && !gn_container_image(t->nodes[v].program))
-			return &gn_container_of(t, v)->image;
+		if (c && c->image.transport == GN_IMAGE_BUILD && c->image.name &&
+		    !strcmp(c->image.name, s->name))
+			return gn_container_image(t->nodes[v].program);
 	}
 	return NULL;
 }
 
-int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
+static int load(const struct gn_topology *t, const struct gn_image_source *source, struct gn_err *err)
 {
-	gn_image_expect(next_missing, t);
-	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		const struct gn_container *c = gn_container_of(t, v);
+	GN_CLEANUP(gn_free_p) char *key = gn_write_to_string(write_key, source);
+	const struct gn_image *built = find_built(t, source);
+	struct gn_image *image = NULL;
 
-		if (!c)
-			continue;
-		find_ids();
-		const int r = gn_container_image(t->nodes[v].program) ? 0 : load(&c->image, err);
+	if (!key || gn_grow(&images.all, images.n, &images.cap, sizeof(*images.all)))
+		return gn_fail(err, -ENOMEM, "out of memory");
+	find_ids();
+	const int r = built ? 0 : gn_image_get(source, &images.ids, &image, err);
+
+	if (r == 0)
+		images.all[images.n++] = (struct loaded){ gn_steal_ptr(&key), built ? built : image };
+	return r;
+}
+
+/* Return the source of the image of the node @v, or NULL if the node needs no further image. */
+static const struct gn_image_source *missing_image(const struct gn_topology *t, uint32_t v)
+{
+	const struct gn_container *c = gn_container_of(t, v);
+
+	return c && !gn_container_image(t->nodes[v].program) ? &c->image : NULL;
+}
+
+static int load_missing(const struct gn_topology *t, bool only_builds, struct gn_err *err)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_image_source *s = missing_image(t, v);
+		const int r = s && (!only_builds || s->transport == GN_IMAGE_BUILD) ? load(t, s, err) : 0;
 
 		if (r < 0)
 			return gn_wrap(err, r, "node %s", t->nodes[v].name);
 	}
 	return 0;
+}
+
+/* Builds come first, because other nodes may use the names that the builds assign. */
+int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
+{
+	const int r = load_missing(t, true, err);
+
+	if (r < 0)
+		return r;
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_image_source *s = missing_image(t, v);
+
+		if (s && !find_built(t, s))
+			gn_image_expect(s);
+	}
+	return load_missing(t, false, err);
 }
