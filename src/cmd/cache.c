@@ -133,7 +133,7 @@ static int add_image(const struct gn_options *o, const char *text, struct gn_err
 		if (!relative || !(source.path = path = realpath(relative, NULL)))
 			return gn_fail(err, -errno, "image %s: %m", text);
 	}
-	gn_container_ids_find(&ids);
+	gn_container_ids_find(&ids, NULL);
 	const int r = gn_image_get(&source, &ids, &image, err);
 
 	if (r)

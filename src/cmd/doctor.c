@@ -177,7 +177,7 @@ static void examine_containers(void)
 	struct gn_err why = { "" };
 
 	printf("\nContainers\n");
-	print_finding("subordinate IDs", gn_container_ids_explain(&ids, &why) ? -ENOENT : 0,
+	print_finding("subordinate IDs", gn_container_ids_find(&ids, &why) ? -ENOENT : 0,
 		      "images that change users or the owners of files", why.text);
 	if (ids.users.count && GN_MIN(ids.users.count, ids.groups.count) < GN_CONTAINER_IDS)
 		printf("  %-22s      containers have only the IDs from 0 to %u\n", "",

@@ -128,6 +128,7 @@ int gn_engine_save(const struct gn_engine_image *image, const char *path, uint64
 		return gn_fail(err, -errno, "cannot create %s: %m", path);
 	const int r = gn_tool_run(&tool, (const char *[]){ image->engine, "save", image->id, NULL }, err);
 
+	free(tool.output);
 	return r && (uint64_t)lseek(fd, 0, SEEK_END) > limit ? -EDQUOT : r;
 }
 

@@ -56,13 +56,12 @@ static int open_bundle(struct fetcher *f, const char *path, struct gn_err *err)
 static int add_image(struct fetcher *f, struct gn_err *err)
 {
 	struct gn_manifest *m = &f->manifest;
-	const struct gn_layer_source source = { f->request->source->text, m, &f->bundle, f->request->ids };
 	json_auto_t *layers = json_array();
 	struct gn_image_config config;
 	int r = gn_manifest_read_config(m, err);
 
 	if (r || (r = gn_image_config_parse(m->settings, &m->arena, &config, err)) ||
-	    (r = gn_layers_add(f->request->cache, &source, layers, err)))
+	    (r = gn_layers_add(f->request, m, &f->bundle, layers, err)))
 		return r;
 	return write_record(f, m->config.digest, m->settings, layers, err);
 }
@@ -70,15 +69,13 @@ static int add_image(struct fetcher *f, struct gn_err *err)
 /* `docker save` and `podman save` write either format, or both at once. */
 static int from_files(struct fetcher *f, const char *path, bool prefer_docker, struct gn_err *err)
 {
-	struct gn_blob other = { .fd = -1 };
 	int r = open_bundle(f, path, err);
 
 	if (r)
 		return r;
 	const bool has_preferred =
-		!gn_bundle_find(&f->bundle, prefer_docker ? "manifest.json" : "index.json", &other, NULL);
+		json_object_get(f->bundle.members, prefer_docker ? "/manifest.json" : "/index.json");
 
-	gn_close_p(&other.fd);
 	r = f->bundle.members && prefer_docker == has_preferred
 		    ? gn_manifest_from_docker_archive(&f->manifest, err)
 		    : gn_manifest_from_layout(&f->manifest, err);

@@ -22,8 +22,9 @@ static const struct gn_image_file empty_layer = {
 };
 
 struct progress {
-	const struct gn_image_cache *cache;
-	const struct gn_layer_source *source;
+	const struct gn_fetch *request;
+	const struct gn_bundle *bundle;
+	uint32_t n_layers;
 	struct gn_stack stack;
 	struct gn_sha256 own_key, chain_key; /* of the current layer */
 	uint64_t bytes;
@@ -72,26 +73,26 @@ static int unpack(struct progress *s, const struct gn_image_file *file, const ch
 {
 	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
 	struct gn_unpack u = { .archive.fd = -1,
-			       .ids = s->source->ids,
+			       .ids = s->request->ids,
 			       .stack = s->stack,
-			       .limit = s->cache->limit - s->bytes };
-	int r = gn_work_dir_create(s->cache, &work, err);
+			       .limit = s->request->cache->limit - s->bytes };
+	int r = gn_work_dir_create(s->request->cache, &work, err);
 	GN_CLEANUP(gn_close_p) int root = r ? r : make_root(work.fd, u.ids, err);
 
-	if (root < 0 || (file->path && (r = gn_bundle_find(s->source->bundle, file->path, &u.archive, err))))
+	if (root < 0 || (file->path && (r = gn_bundle_find(s->bundle, file->path, &u.archive, err))))
 		return root < 0 ? root : r;
 	GN_CLEANUP(gn_close_p) int archive GN_UNUSED = u.archive.fd;
 
 	u.stack.layers[u.stack.n_layers++] = root;
 	if (file->path) {
-		gn_log(GN_LOG_INFO, "unpacking layer %u of %u of %s (%.1f MB)", u.stack.n_layers,
-		       s->source->manifest->n_layers, s->source->name, (double)u.archive.size / 1e6);
+		gn_log(GN_LOG_INFO, "unpacking layer %u of %u of %s (%.1f MB)", u.stack.n_layers, s->n_layers,
+		       s->request->source->text, (double)u.archive.size / 1e6);
 		if ((r = check_compressed(file, u.archive, err)) || (r = gn_unpack(&u, err)) ||
 		    (r = gn_digest_check("the content", file->diff_id, &u.diff_id, err)))
 			return r;
 	}
 	*ret_key = u.stack.used_lower ? s->chain_key.text : s->own_key.text;
-	return gn_image_cache_add_layer(s->cache, &work, *ret_key, u.bytes, err);
+	return gn_image_cache_add_layer(s->request->cache, &work, *ret_key, u.bytes, err);
 }
 
 /* An overlay refuses a layer that occurs twice, so only the upper occurrence stays. An overlay also ignores
@@ -110,12 +111,12 @@ static int add_layer(struct progress *s, const struct gn_image_file *file, json_
 	const char *key = s->own_key.text;
 
 	snprintf(chain, sizeof(chain), "%s %s", s->chain_key.text, file->diff_id);
-	s->chain_key = gn_layers_key(s->source->ids, chain);
-	s->own_key = gn_layers_key(s->source->ids, file->diff_id);
-	int held = gn_image_cache_hold(s->cache, key);
+	s->chain_key = gn_layers_key(s->request->ids, chain);
+	s->own_key = gn_layers_key(s->request->ids, file->diff_id);
+	int held = gn_image_cache_hold(s->request->cache, key);
 
 	if (held < 0)
-		held = gn_image_cache_hold(s->cache, key = s->chain_key.text);
+		held = gn_image_cache_hold(s->request->cache, key = s->chain_key.text);
 	if (held < 0 && (held = unpack(s, file, &key, err)) < 0)
 		return held;
 	const int root = openat(held, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -123,19 +124,18 @@ static int add_layer(struct progress *s, const struct gn_image_file *file, json_
 	if (root < 0)
 		return gn_fail(err, -errno, "the cache is damaged (%m); run `gossipnet cache clear`");
 	s->stack.layers[s->stack.n_layers++] = root;
-	s->bytes += gn_image_cache_layer_size(s->cache, key);
-	if (s->bytes > s->cache->limit)
+	s->bytes += gn_image_cache_layer_size(s->request->cache, key);
+	if (s->bytes > s->request->cache->limit)
 		return -EDQUOT;
 	return append(list, key, file->diff_id, gn_stack_is_opaque(root))
 		       ? gn_fail(err, -ENOMEM, "out of memory")
 		       : 0;
 }
 
-int gn_layers_add(const struct gn_image_cache *c, const struct gn_layer_source *source, json_t *list,
-		  struct gn_err *err)
+int gn_layers_add(const struct gn_fetch *request, const struct gn_manifest *m, const struct gn_bundle *bundle,
+		  json_t *list, struct gn_err *err)
 {
-	const struct gn_manifest *m = source->manifest;
-	struct progress s = { .cache = c, .source = source };
+	struct progress s = { .request = request, .bundle = bundle, .n_layers = m->n_layers };
 
 	for (uint32_t i = 0; i < m->n_layers; i++) {
 		const int r = add_layer(&s, &m->layers[i], list, err);

@@ -33,18 +33,6 @@ static int fail_with_last_line(const char *program, int messages, int status, st
 	return gn_fail(err, -EIO, "%s: %s", program, line);
 }
 
-static int collect(struct gn_tool *t, int fd, struct gn_err *err)
-{
-	const off_t size = lseek(fd, 0, SEEK_END);
-	GN_CLEANUP(gn_free_p) char *text = size < 0 ? NULL : calloc(1, (size_t)size + 1);
-
-	if (!text || pread(fd, text, (size_t)size, 0) != size)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	t->output = gn_steal_ptr(&text);
-	t->n_output = (size_t)size;
-	return 0;
-}
-
 int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int output = memfd_create("output", MFD_CLOEXEC);
@@ -71,7 +59,10 @@ int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
 			       (unsigned)(t->timeout / GN_SEC));
 	}
 	const int status = gn_reap(pid);
-	const int r = t->output_fd ? 0 : collect(t, output, err);
+	const off_t size = lseek(output, 0, SEEK_END);
 
-	return status ? fail_with_last_line(argv[0], messages, status, err) : r;
+	t->n_output = (size_t)GN_MAX(size, 0);
+	if (!(t->output = calloc(1, t->n_output + 1)) || pread(output, t->output, t->n_output, 0) != size)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	return status ? fail_with_last_line(argv[0], messages, status, err) : 0;
 }

@@ -196,7 +196,7 @@ int gn_tree_reclaim(const char *path, struct gn_err *err)
 
 	if (p.parent < 0)
 		return 0;
-	gn_container_ids_find(&ids);
+	gn_container_ids_find(&ids, NULL);
 	/* Root must spare the files of other users. For an ordinary user, the kernel sees to that. */
 	const struct gn_id_range everybody = { .count = UINT32_MAX };
 	const struct reclaim c = { &p, geteuid() ? everybody : ids.users };

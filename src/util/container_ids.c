@@ -77,7 +77,7 @@ static int find_subordinate(struct gn_container_ids *ret, struct gn_err *err)
 	return GN_MIN(trial, 0);
 }
 
-int gn_container_ids_explain(struct gn_container_ids *ret, struct gn_err *err)
+int gn_container_ids_find(struct gn_container_ids *ret, struct gn_err *err)
 {
 	if (!geteuid()) {
 		ret->users = range_of_root("/proc/self/uid_map");
@@ -92,11 +92,6 @@ int gn_container_ids_explain(struct gn_container_ids *ret, struct gn_err *err)
 	if (r)
 		*ret = (struct gn_container_ids){ .users.root = geteuid(), .groups.root = getegid() };
 	return r;
-}
-
-void gn_container_ids_find(struct gn_container_ids *ret)
-{
-	gn_container_ids_explain(ret, NULL);
 }
 
 /* ---- namespaces ---- */

@@ -29,13 +29,12 @@ struct gn_container_ids {
 	struct gn_id_range users, groups;
 };
 
-/* Determine the caller's mapping, which is the same inside the user namespace of a run with containers. For
- * an ordinary user, the function tries the mapping out, which takes a few milliseconds. */
-void gn_container_ids_find(struct gn_container_ids *ret);
-
-/* Like gn_container_ids_find(). Return: 0; or, if @ret has only one ID, -Exxx with the cause and the remedy.
+/*
+ * Determine the caller's mapping, which is the same inside the user namespace of a run with containers. For
+ * an ordinary user, the function tries the mapping out, which takes a few milliseconds. @ret is always set.
+ * Return: 0; or, if @ret has only one ID, -Exxx with the cause and the remedy.
  */
-int gn_container_ids_explain(struct gn_container_ids *ret, struct gn_err *err);
+int gn_container_ids_find(struct gn_container_ids *ret, struct gn_err *err);
 
 /*
  * Create a user namespace with the mapping @ids, as a child of the caller's. An ordinary user needs newuidmap

@@ -114,7 +114,7 @@ int main(int argc, char **argv)
 	struct gn_image *image = NULL;
 	struct gn_err err;
 
-	gn_container_ids_find(&ids);
+	gn_container_ids_find(&ids, NULL);
 	int r = gn_image_get(&source, &ids, &image, &err);
 
 	if (!r && overlay) {

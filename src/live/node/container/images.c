@@ -51,7 +51,7 @@ static void find_ids(void)
 {
 	struct gn_err why;
 
-	if (!images.has_ids && gn_container_ids_explain(&images.ids, &why) < 0)
+	if (!images.has_ids && gn_container_ids_find(&images.ids, &why) < 0)
 		gn_log(GN_LOG_WARNING,
 		       "containers have only one user ID, so changes of users and file owners are only emulated: %s",
 		       why.text);
