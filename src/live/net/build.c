@@ -41,22 +41,28 @@ static int begin_namespaces(struct builder *b, struct gn_err *err)
 	return gn_netns_pool_new(b->t, b->given, b->net->netns.nodes, &b->pool, err);
 }
 
+static int await_namespace(struct builder *b, uint32_t node, struct gn_err *err)
+{
+	int r = 0;
+
+	while (!r && (r = gn_netns_pool_wait(b->pool, node, GN_PROGRESS_INTERVAL, err)) > 0)
+		r = gn_build_report(b, err);
+	return r;
+}
+
 /* Wait for the namespaces of @node and of its direct peers. */
 static int await_namespaces(struct builder *b, uint32_t node, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
-	uint32_t last = node;
 	int r = gn_step(b->steps, err);
 
-	for (uint32_t k = 0; k < n->n_ports; k++) {
+	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
 		const struct gn_port *port = &b->t->ports[n->first_port + k];
 
 		if (!gn_build_is_switch(b, port->link, !port->end))
-			last = GN_MAX(last, b->t->links[port->link].node[!port->end]);
+			r = await_namespace(b, b->t->links[port->link].node[!port->end], err);
 	}
-	while (!r && (r = gn_netns_pool_wait(b->pool, last, GN_PROGRESS_INTERVAL, err)) > 0)
-		r = gn_build_report(b, err);
-	return r;
+	return r ? r : await_namespace(b, node, err);
 }
 
 static int wire_node(struct builder *b, uint32_t node, struct gn_err *err)

@@ -16,6 +16,7 @@ struct gn_netns_pool {
 	const struct gn_topology *t;
 	const int *given;
 	int *namespaces;
+	uint32_t first; /* the node whose namespace is created first; the others follow cyclically */
 	pthread_t thread;
 	int nice; /* nice value of the builder, which waits for the thread */
 	atomic_bool stop;
@@ -42,7 +43,8 @@ static void *create_all(void *pool)
 	GN_CLEANUP(gn_netns_settings_done) struct gn_netns_settings of_given = settings;
 
 	setpriority(PRIO_PROCESS, 0, s->nice);
-	for (uint32_t i = 0; i < s->t->n_nodes && !s->stop && !s->failure; i++) {
+	for (uint32_t k = 0; k < s->t->n_nodes && !s->stop && !s->failure; k++) {
+		const uint32_t i = (s->first + k) % s->t->n_nodes;
 		const struct gn_node *n = &s->t->nodes[i];
 		const enum gn_netns_use use = use_of(s->t, i);
 		const int r =
@@ -68,6 +70,16 @@ static void reserve_fds(uint32_t descriptors)
 	gn_close_p(&last);
 }
 
+/* Generated routers are the last nodes, but the builder needs them for the link of the first host. */
+static uint32_t first_node(const struct gn_topology *t)
+{
+	uint32_t v = t->n_nodes;
+
+	while (v && t->nodes[v - 1].kind == GN_ROUTER)
+		v--;
+	return v;
+}
+
 int gn_netns_pool_new(const struct gn_topology *t, const int *given, int *namespaces,
 		      struct gn_netns_pool **ret, struct gn_err *err)
 {
@@ -75,9 +87,11 @@ int gn_netns_pool_new(const struct gn_topology *t, const int *given, int *namesp
 
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	*s = (struct gn_netns_pool){
-		.t = t, .given = given, .namespaces = namespaces, .nice = getpriority(PRIO_PROCESS, 0)
-	};
+	*s = (struct gn_netns_pool){ .t = t,
+				     .given = given,
+				     .namespaces = namespaces,
+				     .first = first_node(t),
+				     .nice = getpriority(PRIO_PROCESS, 0) };
 	sem_init(&s->created, 0, 0);
 	reserve_fds(t->n_nodes + 16);
 	const int code = pthread_create(&s->thread, NULL, create_all, s);
@@ -92,8 +106,9 @@ int gn_netns_pool_new(const struct gn_topology *t, const int *given, int *namesp
 int gn_netns_pool_wait(struct gn_netns_pool *s, uint32_t node, gn_dur timeout, struct gn_err *err)
 {
 	const struct timespec until = gn_timespec(gn_now() + timeout);
+	const uint32_t position = (node + s->t->n_nodes - s->first) % s->t->n_nodes;
 
-	for (; s->consumed <= node && !s->failure; s->consumed++)
+	for (; s->consumed <= position && !s->failure; s->consumed++)
 		if (sem_clockwait(&s->created, CLOCK_MONOTONIC, &until))
 			return 1;
 	return s->failure ? gn_fail(err, s->failure, "%s", s->error.text) : 0;
