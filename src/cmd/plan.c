@@ -57,7 +57,7 @@ int cmd_plan(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 
 	if (r < 0)
 		return r;
-	gn_topology_print(t, stdout);
+	gn_topology_print(t, o->verbosity > 0, stdout);
 	if (o->kernel || o->shaper)
 		return explain_live_run(o, t, err);
 	if (o->verbosity < 0)

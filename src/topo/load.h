@@ -155,7 +155,8 @@ int gn_topology_check_live(const struct gn_topology *t, struct gn_err *err);
 uint32_t gn_topology_find(const struct gn_topology *t, const char *name);
 
 /* Print the output of `gossipnet plan` to @f, one line per node, link direction, route, gossip member and
- * scheduled action. The same file and seed give the same output on every machine. */
-void gn_topology_print(const struct gn_topology *t, FILE *f);
+ * scheduled action. Only if @verbose, include the elements that implement `networks:`. The same file and seed
+ * give the same output on every machine. */
+void gn_topology_print(const struct gn_topology *t, bool verbose, FILE *f);
 
 #endif

@@ -477,7 +477,15 @@ static void print_check(const struct gn_topology *t, uint32_t i, FILE *f)
 	fprintf(f, "check %u points %g: %s\n", i + 1, t->checks[i].points, title);
 }
 
-void gn_topology_print(const struct gn_topology *t, FILE *f)
+/* The line "attach" says everything about such a link. */
+static bool is_plain_attachment(const struct gn_topology *t, uint32_t link)
+{
+	const struct gn_shape *shape = t->links[link].shape;
+
+	return gn_nets_has_link(t->nets, link) && !gn_shape_is_set(&shape[0]) && !gn_shape_is_set(&shape[1]);
+}
+
+void gn_topology_print(const struct gn_topology *t, bool verbose, FILE *f)
 {
 	print_header(t, f);
 	if (!t->ideal)
@@ -487,13 +495,14 @@ void gn_topology_print(const struct gn_topology *t, FILE *f)
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_node(t, v, f);
 	for (uint32_t l = 0; l < t->n_links; l++)
-		print_link(t, l, f);
+		if (verbose || !is_plain_attachment(t, l))
+			print_link(t, l, f);
 	for (uint32_t v = 0; !t->ideal && v < t->n_nodes; v++)
 		print_routes(t, v, f);
 	if (t->nets)
 		gn_nets_print(t, f);
 	if (t->ethernet)
-		gn_ethernet_print(t, f);
+		gn_ethernet_print(t, verbose, f);
 	if (gn_is_pairwise(t))
 		print_ideal(t, f);
 	for (uint32_t m = 0; !t->gossip.by_programs && m < t->gossip.n_members &&

@@ -20,7 +20,7 @@ links:
   - {between: [plain, lone]}
 schedule: [{node: db, run: date}]
 Y
-gn plan t.yaml >printed
+gn plan -v t.yaml >printed 2>/dev/null
 same 'subnets, addresses and the order of interfaces' "$(grep -E '^(network|attach) ' printed)" \
 	'network auto 172.19.0.0/16 gateway 172.19.0.1
 network db 172.18.0.0/17 fd67:6e00::/64 gateway 172.18.5.0 fd67:6e00::1 internal
@@ -41,6 +41,9 @@ same 'an entry of links shapes the existing links, in the right direction' \
 	"$(grep 'delay 7ms' printed | cut -d ' ' -f 3-5 | xargs)" 'small:eth0 -> web1:eth2 small:eth1 -> web2:eth2'
 has 'another link follows the networks, in a free subnet' "$(cat printed)" '^interface plain eth1 10.0.1.1/24'
 has 'mtu' "$(cat printed)" '^interface db eth1 .* mtu 1400'
+same 'without -v, only the shaped and other links appear in detail' \
+	"$(gn plan -q t.yaml | grep -E '^(link|interface|arp|nameserver) ' | cut -d ' ' -f 1,2 | uniq | xargs)" \
+	'link 0 link 3 link 6 interface plain interface lone'
 
 # refused MESSAGE NETWORKS NODE [MORE]
 refused() {

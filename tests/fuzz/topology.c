@@ -54,7 +54,7 @@ static char *print(const struct gn_topology *t)
 	size_t size;
 	FILE *f = open_memstream(&text, &size);
 
-	gn_topology_print(t, f);
+	gn_topology_print(t, true, f);
 	fclose(f);
 	return text;
 }

@@ -25,8 +25,7 @@ static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool h
 	const uint32_t sender = l->node[direction % 2], receiver = l->node[!(direction % 2)];
 
 	/* On the links of `networks:`, a router takes the place of a switch. */
-	if (gn_bridges(t->nodes[sender].kind) ||
-	    (t->nets && direction % 2 && direction / 2 - t->nets->first_link < t->nets->n_ports))
+	if (gn_bridges(t->nodes[sender].kind) || (direction % 2 && gn_nets_has_link(t->nets, direction / 2)))
 		return GN_NONE;
 	return has_wire || gn_bridges(t->nodes[receiver].kind) ? t->n_nodes : receiver;
 }

@@ -179,6 +179,6 @@ const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
 
 /* Print the Ethernet-specific lines of the output of `gossipnet plan`. */
-void gn_ethernet_print(const struct gn_topology *t, FILE *f);
+void gn_ethernet_print(const struct gn_topology *t, bool verbose, FILE *f);
 
 #endif

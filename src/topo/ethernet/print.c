@@ -2,6 +2,8 @@
 /* Prints the Ethernet-specific output of `gossipnet plan`: one element per line, with the element's type
  * as the first word. */
 #include "topo/ethernet/planning.h"
+#include "topo/networks/hosts.h"
+#include "topo/regions/regions.h"
 
 static void print_port(const struct gn_service_port *p, FILE *f)
 {
@@ -57,20 +59,25 @@ static void print_interface(const char *node, const struct gn_interface *i, FILE
 	fputc('\n', f);
 }
 
-static void print_host(const char *node, const struct gn_setup *s, FILE *f)
+static void print_host(const char *node, const struct gn_setup *s, bool verbose, FILE *f)
 {
+	const struct gn_ip embedded = gn_ip_from_u32(GN_EMBEDDED_DNS, 32);
 	char mac[GN_MAC_TEXT];
 
 	for (uint32_t k = 0; k < s->n_interfaces; k++)
-		print_interface(node, &s->interfaces[k], f);
+		if (verbose || !s->interfaces[k].on_network)
+			print_interface(node, &s->interfaces[k], f);
 	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++) {
+		if (!verbose && r->for_network)
+			continue;
 		fprintf(f, "route %s %s %s", node, GN_PREFIX(&r->to),
 			r->unreachable ? "unreachable" : r->interface->name);
 		print_ip("via", &r->via, f);
 		fputs(r->written ? " as written\n" : "\n", f);
 	}
 	for (const struct gn_neighbor *n = s->neighbors; n < s->neighbors + s->n_neighbors; n++)
-		fprintf(f, "arp %s %s %s\n", node, GN_IP(&n->ip), gn_mac_text(n->mac, mac));
+		if (verbose || !n->interface->on_network)
+			fprintf(f, "arp %s %s %s\n", node, GN_IP(&n->ip), gn_mac_text(n->mac, mac));
 	for (uint32_t k = 0; k < s->n_drops; k++) {
 		fprintf(f, "drop %s", node);
 		print_port(&s->drops[k], f);
@@ -78,7 +85,7 @@ static void print_host(const char *node, const struct gn_setup *s, FILE *f)
 	}
 	if (s->dns)
 		fprintf(f, "dns %s\n", node);
-	if (s->nameserver.family)
+	if (s->nameserver.family && (verbose || gn_ip_compare(&s->nameserver, &embedded)))
 		fprintf(f, "nameserver %s %s\n", node, GN_IP(&s->nameserver));
 }
 
@@ -97,11 +104,17 @@ static void print_switch(const char *node, const struct gn_setup *s, FILE *f)
 	}
 }
 
-void gn_ethernet_print(const struct gn_topology *t, FILE *f)
+void gn_ethernet_print(const struct gn_topology *t, bool verbose, FILE *f)
 {
+	verbose |= !t->nets;
 	fprintf(f, "routing %s\n",
 		gn_key_find(gn_schema_topology(), "routing")->choices[t->ethernet->routing]);
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		(gn_bridges(t->nodes[v].kind) ? print_switch : print_host)(t->nodes[v].name,
-									   &t->ethernet->setups[v], f);
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_node *n = &t->nodes[v];
+
+		if (gn_bridges(n->kind))
+			print_switch(n->name, &t->ethernet->setups[v], f);
+		else if (verbose || !n->region || n->region->router != v)
+			print_host(n->name, &t->ethernet->setups[v], verbose, f);
+	}
 }

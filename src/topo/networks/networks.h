@@ -42,6 +42,12 @@ struct gn_nets {
 	uint32_t first_link; /* port k is end 0 of the link first_link + k */
 };
 
+/* Return whether @link attaches a node to a network. @nets may be NULL. */
+static inline bool gn_nets_has_link(const struct gn_nets *nets, uint32_t link)
+{
+	return nets && link - nets->first_link < nets->n_ports;
+}
+
 /* Return the port of the node @to on the first network that the node @from shares with it, or NULL. @nets may
  * be NULL. */
 const struct gn_net_port *gn_nets_shared_port(const struct gn_nets *nets, uint32_t from, uint32_t to);

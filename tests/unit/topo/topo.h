@@ -149,7 +149,7 @@ GN_UNUSED static char *plan_of(const struct gn_topology *t)
 	size_t size;
 	FILE *f = open_memstream(&text, &size);
 
-	gn_topology_print(t, f);
+	gn_topology_print(t, true, f);
 	fclose(f);
 	return text;
 }

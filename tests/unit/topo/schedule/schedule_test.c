@@ -15,7 +15,7 @@ static char *actions_of(const struct gn_topology *t)
 	size_t size;
 	FILE *f = open_memstream(&plan, &size);
 
-	gn_topology_print(t, f);
+	gn_topology_print(t, true, f);
 	fclose(f);
 	for (char *line = strtok(plan, "\n"); line; line = strtok(NULL, "\n")) {
 		if (strncmp(line, "action at ", 10))
