@@ -56,25 +56,87 @@ int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct
 	return gn_nl_flush(b->batch, err);
 }
 
-static void queue_device(struct builder *b, const struct gn_interface *i)
+/* Connect the new device @i to its remote endpoints or ports, and bring it up. */
+static void queue_connections(struct builder *b, const struct gn_interface *i)
 {
-	struct nlmsghdr *m = request(b, i, "create");
+	struct nlmsghdr *m;
 
-	gn_msg_device(m, i);
-	gn_nl_end(b->batch, m);
 	for (uint32_t k = 0; i->type == GN_INTERFACE_VXLAN && k < i->n_remotes; k++) {
 		m = request(b, i, "add a remote endpoint to");
 		gn_msg_vxlan_remote(m, i->index, &i->remotes[k]);
 		gn_nl_end(b->batch, m);
 	}
 	for (const struct gn_interface *port = b->t->ethernet->setups[i->node].interfaces; port < i; port++) {
-		if (port->bridge != i)
+		if (port->bridge != i || (b->lacks_vxlan && port->type == GN_INTERFACE_VXLAN))
 			continue;
 		m = request(b, port, "attach to its bridge the interface");
 		gn_msg_enslave(m, port->index, i->index);
 		gn_nl_end(b->batch, m);
 	}
 	queue_up(b, i);
+}
+
+/* Unicast on a network needs only that its ports accept frames for the @bridge, and that some device has the
+ * gateway's addresses. */
+static void queue_bridge_substitute(struct builder *b, const struct gn_interface *bridge)
+{
+	struct gn_veth_end end[2] = {
+		{ .index = bridge->index, .netns = -1 },
+		{ .name = "unused%d", .index = INT32_MAX - bridge->index, .mac = { 2, 2 }, .netns = -1 },
+	};
+	const struct gn_interface *ports = b->t->ethernet->setups[bridge->node].interfaces;
+	struct nlmsghdr *m = request(b, bridge, "create");
+
+	memcpy(end[0].name, bridge->name, sizeof(bridge->name));
+	memcpy(end[0].mac, bridge->mac, sizeof(bridge->mac));
+	gn_msg_veth(m, end, 0);
+	gn_nl_end(b->batch, m);
+	for (const struct gn_interface *i = ports; i < ports + b->t->nodes[bridge->node].n_ports; i++) {
+		if (i->bridge != bridge)
+			continue;
+		m = request(b, i, "set the MAC address of");
+		gn_msg_up(m, i->index);
+		mnl_attr_put(m, IFLA_ADDRESS, sizeof(bridge->mac), bridge->mac);
+		gn_nl_end(b->batch, m);
+	}
+	queue_up(b, bridge);
+}
+
+/* Continue without a tunnel or bridge of `networks:`, which only broadcast and multicast need. */
+static void do_without(struct builder *b, const struct gn_interface *i)
+{
+	const bool bridge = i->type == GN_INTERFACE_BRIDGE;
+	bool *lacks = bridge ? &b->lacks_bridge : &b->lacks_vxlan;
+
+	if (!*lacks)
+		gn_log(GN_LOG_WARNING,
+		       "broadcast and multicast do not reach other %s, because this kernel has no %s; "
+		       "if your programs need them, run `modprobe %s`",
+		       bridge ? "nodes" : "regions", bridge ? "bridges" : "VXLAN",
+		       gn_interface_type_name(i->type));
+	*lacks = true;
+	if (bridge)
+		queue_bridge_substitute(b, i);
+}
+
+static int create_device(struct builder *b, const struct gn_interface *i, struct gn_err *err)
+{
+	int r = gn_nl_flush(b->batch, err);
+
+	if (r)
+		return r;
+	struct nlmsghdr *m = request(b, i, "create");
+
+	gn_msg_device(m, i);
+	gn_nl_end(b->batch, m);
+	r = gn_nl_flush(b->batch, err);
+	if (r == -EOPNOTSUPP && i->on_network) {
+		do_without(b, i);
+		return 0;
+	}
+	if (!r)
+		queue_connections(b, i);
+	return r;
 }
 
 static void queue_route(struct builder *b, const struct gn_ip_route *r)
@@ -213,7 +275,8 @@ static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
 		return gn_wrap(err, r, "node %s", b->t->nodes[node].name);
 	gn_nl_use(b->batch, socket);
 	for (uint32_t k = b->t->nodes[node].n_ports; k < s->n_interfaces; k++)
-		queue_device(b, &s->interfaces[k]);
+		if ((r = create_device(b, &s->interfaces[k], err)))
+			return r;
 	for (uint32_t k = 0; k < s->n_interfaces; k++)
 		queue_addressing(b, &s->interfaces[k]);
 	r = gn_nl_flush(b->batch, err);

@@ -27,8 +27,9 @@ struct builder {
 	struct gn_nl_batch *batch;
 	struct gn_steps *steps;
 	struct gn_netns_pool *pool;
-	int switches; /* rtnetlink socket in the namespace of the switches, or -1 */
-	bool ipv6;    /* whether the kernel supports IPv6 */
+	int switches;			/* rtnetlink socket in the namespace of the switches, or -1 */
+	bool ipv6;			/* whether the kernel supports IPv6 */
+	bool lacks_vxlan, lacks_bridge; /* found out while creating the devices of `networks:` */
 	struct gn_offload offload;
 	uint32_t wired; /* number of nodes configured so far */
 	gn_network_progress *progress;

@@ -348,19 +348,30 @@ static bool has_bridge_with_vlans(const struct gn_topology *t)
 	return false;
 }
 
+/* `networks:` can do without its tunnels and bridges; see build_ethernet_node.c. */
+static bool has_vxlan_tunnel(const struct gn_topology *t)
+{
+	const struct gn_ethernet *e = t->ethernet;
+
+	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
+		if (e->interfaces[i].type == GN_INTERFACE_VXLAN && !e->interfaces[i].on_network)
+			return true;
+	return false;
+}
+
 int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind shaper, struct gn_err *err)
 {
 	const bool in_kernel = shaper == GN_SHAPER_NETEM;
 	const bool needed[GN_ARRAY_LEN(features)] = {
 		[NAMESPACES] = true,
 		[VETH] = t->n_links > 0,
-		[BRIDGE] = has_switch(t) || t->nets,
+		[BRIDGE] = has_switch(t),
 		[NF_TABLES] = in_kernel && has_switch(t) && !t->ethernet,
 		[NETEM] = in_kernel && is_shaped(t),
 		[CUT] = in_kernel && gn_network_needs_ebpf(t),
 		[SHARED] = in_kernel && is_shared(t),
 		[VLANS] = has_bridge_with_vlans(t) || gn_ethernet_has(t, GN_INTERFACE_VLAN),
-		[VXLAN] = gn_ethernet_has(t, GN_INTERFACE_VXLAN),
+		[VXLAN] = has_vxlan_tunnel(t),
 		[IPIP] = gn_ethernet_has(t, GN_INTERFACE_IPIP),
 		[GRE] = gn_ethernet_has(t, GN_INTERFACE_GRE),
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
