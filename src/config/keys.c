@@ -389,6 +389,8 @@ static const struct gn_key node_keys[] = {
 	  FIELD(gn_raw_node, aliases), .support = &no_kernel },
 	{ "hosts", "further entries of the node's /etc/hosts, as a map from a name to an address or a list of addresses",
 	  GN_TYPE_TREE, FIELD(gn_raw_node, hosts), .synonyms = "extra_hosts", .support = &no_kernel },
+	{ "resolv_conf", "further lines of the node's /etc/resolv.conf, such as \"search example.test\"", GN_TYPE_VALUES,
+	  FIELD(gn_raw_node, resolv_conf), .synonyms = "dns_search dns_opt", .support = &no_kernel },
 	{ "mtu", "MTU in bytes of the node's links that do not set their own mtu", GN_TYPE_UINT, FIELD(gn_raw_node, mtu),
 	  .min = 68, .max = 65535, .default_note = "1500", .support = &needs_links },
 	{ "ports", "ports to publish on this machine's loopback interface, such as 8080:80 or 53/udp", GN_TYPE_VALUES,

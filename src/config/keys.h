@@ -203,7 +203,7 @@ struct gn_raw_node {
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field faults, monotonic_offset;
 	struct gn_field ports;
-	struct gn_field networks, hostname, domainname, aliases, hosts;
+	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf;
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };
 

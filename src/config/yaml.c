@@ -12,7 +12,7 @@
 
 /* A topology nests about five levels deep, with about twenty keys per map. These limits bound the cost of
  * malicious input. */
-enum { DEPTH_MAX = 32, KEYS_MAX = 64 };
+enum { DEPTH_MAX = 32, KEYS_MAX = 64, NAMES_MAX = 4096 };
 /* The maps of a stream may be large, so the comparisons of keys and of anchors are counted instead. */
 enum { COMPARISONS_MAX = 100000000 };
 
@@ -149,6 +149,14 @@ struct gn_yaml *gn_yaml_scalar(struct gn_yaml_reader *r, const char *key, const 
 	return y;
 }
 
+/* The keys of some maps are names that the user chooses, of which a Compose service can have many. */
+static uint32_t keys_max(const struct gn_yaml *map)
+{
+	return map->n >= KEYS_MAX && map->key && gn_has_word("environment depends_on hosts args", map->key)
+		       ? NAMES_MAX
+		       : KEYS_MAX;
+}
+
 /* Add @y to the innermost open list or map, or make it the root. */
 static void add_value(struct parse *p, struct gn_yaml *y)
 {
@@ -172,9 +180,10 @@ static void add_value(struct parse *p, struct gn_yaml *y)
 			gn_diag_error(p->r->diag, y->key_loc, "duplicate key \"%s\"", y->key);
 			return;
 		}
-		p->comparisons += f->node->n;
-		if (!p->documents && f->node->n >= KEYS_MAX) {
-			gn_diag_error(p->r->diag, y->key_loc, "the map has more than %d keys", KEYS_MAX);
+		p->comparisons += p->documents || f->node->n >= KEYS_MAX ? f->node->n : 0;
+		if (!p->documents && f->node->n >= keys_max(f->node)) {
+			gn_diag_error(p->r->diag, y->key_loc, "the map has more than %u keys",
+				      keys_max(f->node));
 			p->stop = true;
 			return;
 		}
@@ -429,7 +438,7 @@ static void parse_events(struct parse *p, yaml_parser_t *y)
 			return;
 		}
 		on_event(p, &e);
-		if (p->documents && p->comparisons > COMPARISONS_MAX) {
+		if (p->comparisons > COMPARISONS_MAX) {
 			gn_diag_error(p->r->diag, location_of(p, &e.start_mark),
 				      "the file has too many keys or anchors");
 			p->stop = true;

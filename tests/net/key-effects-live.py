@@ -83,6 +83,8 @@ add("alone", "nodes.", ON_NETWORKS + "\nlinks: {between: [~a, ~b]}", networks="[
 add("alone", "", ON_NETWORKS.replace("@ ", "") + "\nlinks: {between: [~a, ~b]}\nnetworks: @",
     networks="[default]")
 add("alone", "nodes.", NODE + "date\nlinks: {between: [~a, ~b]}\nsql: SELECT port_mappings", ports=80)
+add("alone", "nodes.", NODE + "grep -c ^search.a /etc/resolv.conf || :\nlinks: {between: [~a, ~b]}\n"
+    "networks: [default]", resolv_conf="[search a]")
 add("host", "nodes.", "nodes: {name: ~b}, {@ name: ~a, ready: {output: .}}",
     command=("echo a; sleep 999", "echo b; sleep 999"))
 add("host", "nodes.", PROGRAM % "echo $A; cat /etc/a; pwd; id -u | grep -x 1", environment="{A: b}",

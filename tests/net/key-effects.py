@@ -169,7 +169,8 @@ CASES += [
      None, "true"),
 ]
 CASES += [("nodes." + key, NODE, None, value)
-          for key, value in dict(hostname="h", domainname="d", aliases="[a]", hosts="{a: 10.0.0.9}").items()]
+          for key, value in dict(hostname="h", domainname="d", aliases="[a]", hosts="{a: 10.0.0.9}",
+                                 resolv_conf="[search a]").items()]
 CASES += [("nodes." + key, NODE + "\ngossip: {}\nevents: []", None, "a") for key in ("image", "build")]
 CASES += [("nodes." + key, NODE.replace("@", "@ image: a,") + "\ngossip: {}\nevents: []", None, value)
           for key, value in (("entrypoint", "a"), ("working_dir", "/"), ("volumes", "[/a]"),

@@ -18,7 +18,7 @@
  * The memfd holds NUL-terminated strings. The first is the hosts file that lists all nodes. A record with the
  * following fields follows for each node that may need other files.
  */
-enum { NODE, HOST_NAME, DOMAIN_NAME, OWN_HOSTS, EXTRA_HOSTS, FIELDS };
+enum { NODE, HOST_NAME, DOMAIN_NAME, OWN_HOSTS, EXTRA_HOSTS, RESOLV_CONF, FIELDS };
 
 static void write_records(const struct gn_topology *t, FILE *f)
 {
@@ -30,7 +30,7 @@ static void write_records(const struct gn_topology *t, FILE *f)
 		gn_hosts_write_own(t, v, f);
 		fputc('\0', f);
 		gn_hosts_write_extra(t, v, f);
-		fputc('\0', f);
+		fprintf(f, "%c%s%c", '\0', gn_resolv_conf_lines(t, v), '\0');
 	}
 }
 
@@ -91,7 +91,7 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	const struct gn_ip embedded = gn_ip_from_u32(GN_EMBEDDED_DNS, 32);
 	size_t size = 0;
 	GN_CLEANUP(gn_free_p) char *all = hosts < 0 ? gn_strdup("") : read_hosts(hosts, &size);
-	const char *record[FIELDS] = { node, node, "", all, "" };
+	const char *record[FIELDS] = { node, node, "", all, "", "" };
 	struct gn_ip server = { .family = 0 };
 
 	*ret = (struct gn_name_files){ .has_resolver = gn_nameserver_read(&server) };
@@ -102,8 +102,9 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	snprintf(ret->domain_name, sizeof(ret->domain_name), "%s", record[DOMAIN_NAME]);
 	ret->hostname = gn_format("%s\n", ret->host_name);
 	ret->hosts = insert_extra(server.family ? record[OWN_HOSTS] : all, record[EXTRA_HOSTS]);
-	ret->resolv_conf = gn_format("nameserver %s\n%s", server.family ? GN_IP(&server) : "127.0.0.1",
-				     gn_ip_compare(&server, &embedded) ? "" : "options ndots:0\n");
+	ret->resolv_conf =
+		gn_format("nameserver %s\n%s%s", server.family ? GN_IP(&server) : "127.0.0.1",
+			  gn_ip_compare(&server, &embedded) ? "" : "options ndots:0\n", record[RESOLV_CONF]);
 	/* Without this setting, glibc returns only the first member of a group. */
 	ret->host_conf = gn_strdup("multi on\n");
 	return ret->hostname && ret->hosts && ret->resolv_conf && ret->host_conf

@@ -267,7 +267,10 @@ static int resolve(struct gn_dns_zone *z, uint32_t node, const struct question *
 	     q->class == ns_c_in && !a->n_records && k < nets->first_port[node + 1]; k++)
 		exists |= answer_forward(z, nets->ports[k].net, q, a) ||
 			  answer_reverse(z->t, nets->ports[k].net, q, a);
-	return exists ? ns_r_noerror : ns_r_nxdomain;
+	if (exists)
+		return ns_r_noerror;
+	/* After a refusal, a resolver asks its next server. */
+	return strstr(gn_resolv_conf_lines(z->t, node), "nameserver") ? ns_r_refused : ns_r_nxdomain;
 }
 
 size_t gn_dns_answer(struct gn_dns_zone *z, uint32_t node, const uint8_t *query, size_t n, bool stream,

@@ -27,6 +27,13 @@ const char *gn_domain_name(const struct gn_topology *t, uint32_t node)
 	return naming && naming->domain ? naming->domain : "";
 }
 
+const char *gn_resolv_conf_lines(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_naming *naming = gn_group_of(t, node)->naming;
+
+	return naming && naming->resolv_conf ? naming->resolv_conf : "";
+}
+
 uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *const **ret)
 {
 	const struct gn_group *g = gn_group_of(t, node);

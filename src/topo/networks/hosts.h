@@ -14,17 +14,19 @@ struct gn_extra_host {
 	uint32_t first, count; /* the nodes whose addresses the name has instead of .ip */
 };
 
-/* The keys `hostname`, `domainname`, `aliases` and `hosts` of an entry of `nodes:`. */
+/* The keys `hostname`, `domainname`, `aliases`, `hosts` and `resolv_conf` of an entry of `nodes:`. */
 struct gn_naming {
 	const char *const *host_names; /* by member of the group, or NULL */
 	const char *domain;	       /* or NULL */
 	const char *const *aliases;    /* @n_aliases for each member in turn */
+	const char *resolv_conf;       /* further lines, or NULL */
 	const struct gn_extra_host *hosts;
 	uint32_t n_aliases, n_hosts;
 };
 
 const char *gn_host_name(const struct gn_topology *t, uint32_t node);
 const char *gn_domain_name(const struct gn_topology *t, uint32_t node); /* "" without one */
+const char *gn_resolv_conf_lines(const struct gn_topology *t, uint32_t node);
 /* Return the number of names in the node's key `aliases`, and the names in *@ret. */
 uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *const **ret);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `hostname`, `domainname`, `aliases` and `hosts` of nodes. */
+/* Plans the keys `hostname`, `domainname`, `aliases`, `hosts` and `resolv_conf` of nodes. */
 #include <limits.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "util/text.h"
 
 enum { DOMAIN_NAME_MAX = 253 }; /* RFC 1035, section 2.3.4 */
-enum { ALIASES_MAX = 64, NAMES_MAX = 100000 };
+enum { ALIASES_MAX = 64, NAMES_MAX = 100000, LINES_MAX = 16 };
 
 static bool check_name(struct gn_planning *p, const char *name, size_t max, struct gn_location at)
 {
@@ -124,6 +124,20 @@ static void read_hosts(struct gn_planning *p, const struct gn_yaml *map, struct 
 	}
 }
 
+static const char *read_resolv_conf(struct gn_planning *p, const struct gn_field *f)
+{
+	const struct gn_field *items = f->items;
+	const char *text = "";
+
+	if (f->n > LINES_MAX)
+		gn_diag_error(p->diag, f->at->loc, "resolv_conf has more than %d lines; use fewer",
+			      LINES_MAX);
+	for (uint32_t k = 0; text && k < GN_MIN(f->n, (uint32_t)LINES_MAX); k++)
+		text = gn_arena_format(&p->arena, "%s%s\n", text, items[k].text);
+	gn_diag_oom(p->diag, text);
+	return text;
+}
+
 static void read_naming(struct gn_planning *p, const struct gn_raw_node *n, struct gn_group *g)
 {
 	struct gn_naming *naming = gn_planning_array(p, 1, sizeof(*naming));
@@ -142,6 +156,7 @@ static void read_naming(struct gn_planning *p, const struct gn_raw_node *n, stru
 		naming->domain = n->domainname.text;
 	if (n->hosts.at)
 		read_hosts(p, n->hosts.at, naming);
+	naming->resolv_conf = read_resolv_conf(p, &n->resolv_conf);
 	g->naming = p->t.ideal ? NULL : naming;
 }
 
@@ -150,7 +165,7 @@ int gn_planning_naming(struct gn_planning *p)
 	const struct gn_raw_node *n = p->raw->nodes.items;
 
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++, n++)
-		if (n->hostname.at || n->domainname.at || n->aliases.at || n->hosts.at)
+		if (n->hostname.at || n->domainname.at || n->aliases.at || n->hosts.at || n->resolv_conf.at)
 			read_naming(p, n, &p->groups[i]);
 	return p->diag->no_memory ? -ENOMEM : 0;
 }

@@ -7,6 +7,8 @@
 #define MTU_OPTION     "com.docker.network.driver.mtu"
 #define DEFAULT_BRIDGE "docker0" /* the network of the services with `network_mode: bridge` */
 
+enum { SEARCH_MAX = 2048 }; /* resolvers ignore the rest of a longer search list */
+
 static void add_copy(struct gn_translation *t, struct gn_yaml *map, const char *key, const struct gn_yaml *y)
 {
 	if (y && y->kind == GN_YAML_SCALAR && *y->text)
@@ -160,6 +162,37 @@ static void put_hosts(struct gn_translation *t, struct gn_compose_service *s)
 	}
 }
 
+static bool is_fixed_address(const struct gn_translation *t, const char *address)
+{
+	for (const struct gn_compose_service *s = t->services; s < t->services + t->n_services; s++)
+		GN_EACH (y, gn_tree_get(s->in, "networks"))
+			if (gn_tree_is(y, "ipv4_address", address) || gn_tree_is(y, "ipv6_address", address))
+				return true;
+	return false;
+}
+
+static void put_resolver(struct gn_translation *t, struct gn_compose_service *s)
+{
+	const struct gn_yaml *domains = gn_tree_get(s->in, "dns_search");
+	const char *search = "search";
+
+	GN_EACH (y, gn_tree_get(s->in, "dns")) {
+		if (!strncmp(y->text, "127.", 4) || (*y->text && is_fixed_address(t, y->text)))
+			gn_tree_add(t, s->out, "resolv_conf", gn_tree_format(t, "nameserver %s", y->text), y);
+		else
+			gn_compose_warn(
+				t, y->loc,
+				"a server in \"dns\" is ignored unless it is the fixed address of a service");
+	}
+	GN_EACH (y, domains)
+		if (*y->text && strcmp(y->text, ".") != 0 && strlen(search) < SEARCH_MAX)
+			search = gn_tree_format(t, "%s %s", search, y->text);
+	if (strchr(search, ' '))
+		gn_tree_add(t, s->out, "resolv_conf", search, domains);
+	GN_EACH (y, gn_tree_get(s->in, "dns_opt"))
+		gn_tree_add(t, s->out, "resolv_conf", gn_tree_format(t, "options %s", y->text), y);
+}
+
 static void put_ports(struct gn_translation *t, struct gn_compose_service *s)
 {
 	GN_EACH (y, gn_tree_get(s->in, "ports")) {
@@ -189,5 +222,6 @@ void gn_compose_put_network(struct gn_translation *t, struct gn_compose_service 
 		put_attachments(t, s);
 	put_names(t, s);
 	put_hosts(t, s);
+	put_resolver(t, s);
 	put_ports(t, s);
 }

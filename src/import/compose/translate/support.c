@@ -36,17 +36,16 @@ static const struct rule rules[] = {
 	  .text = "container." },
 	{ SERVICE, "sysctls", RENAME, .text = "sysctl" },
 	{ SERVICE, "stop_signal", RENAME, .text = "stop.signal" },
-	{ SERVICE, "build configs container_name cpu_period cpu_quota cpus depends_on deploy devices mac_address "
-	  "domainname env_file expose extends extra_hosts healthcheck hostname label_file links mem_limit network_mode "
-	  "networks ports profiles pull_policy restart scale secrets security_opt shm_size stop_grace_period tmpfs ulimits "
-	  "volumes volumes_from", .support = READ },
+	{ SERVICE, "build configs container_name cpu_period cpu_quota cpus depends_on deploy devices dns dns_opt dns_search "
+	  "domainname env_file expose extends extra_hosts healthcheck hostname label_file links mac_address mem_limit "
+	  "network_mode networks ports profiles pull_policy restart scale secrets security_opt shm_size stop_grace_period "
+	  "tmpfs ulimits volumes volumes_from", .support = READ },
 	{ SERVICE, "labels annotations develop", WARN, .text = NO_LABELS },
 	{ SERVICE, "logging attach", WARN, .text = "the output of every service is stored in the result" },
 	{ SERVICE, "blkio_config cgroup_parent cpu_count cpu_percent cpu_rt_period cpu_rt_runtime cpu_shares cpuset "
 	  "device_cgroup_rules mem_reservation mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit "
 	  "storage_opt", WARN, .text = NO_CGROUP },
 	{ SERVICE, "cgroup isolation userns_mode", WARN, "every container has its own namespaces", "private default" },
-	{ SERVICE, "dns dns_opt dns_search", WARN, .text = "only the names of the emulated network can be resolved" },
 	{ SERVICE, "pull_refresh_after", WARN, .text = "an image is fetched only if it is missing" },
 	{ SERVICE, "ipc pid uts", REFUSE, NO_MACHINE, "private shareable" },
 	{ SERVICE, "runtime", REFUSE, "gossipnet starts the containers itself", "runc crun" },

@@ -80,7 +80,8 @@ int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 			"cannot mount the image as an overlay: %s; containers need Linux 5.12 or later "
 			"with overlayfs, and an image cache on a local file system",
 			strerror(-r));
-	add_host_conf();
+	if (!s->t->nets) /* on networks, the name server resolves groups */
+		add_host_conf();
 	return 0;
 }
 

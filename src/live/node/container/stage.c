@@ -125,7 +125,7 @@ int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err)
 	const struct gn_named_text files[] = { { "/etc/hosts", f->hosts },
 					       { "/etc/hostname", f->hostname },
 					       { "/etc/resolv.conf", f->resolv_conf },
-					       { "/etc/host.conf", f->has_resolver ? "" : f->host_conf } };
+					       { "/etc/host.conf", f->host_conf } };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(files); i++) {
 		const int r = gn_stage_write(files[i].name, files[i].text, strlen(files[i].text), 0644);

@@ -1,0 +1,81 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# Runs of Compose files: how they end, what needs trust, studies and an ordinary user.
+# compose-as-docker.py tests what the services see.
+# shellcheck disable=SC2016
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+need_root
+chmod 755 "$work" && mkdir -m 777 "$work/shop" && cd "$work/shop" || exit 1
+export XDG_CACHE_HOME=$work/cache
+/usr/bin/python3 "$top/tests/tools/make-image.py" --program getent image.tar >/dev/null
+echo "IMAGE=docker-archive:$PWD/image.tar" >.env
+ended_by() { sql "$1/run.db" "SELECT value FROM meta WHERE key = 'ended_by'"; }
+
+cat >compose.yaml <<'EOF'
+services:
+  server:
+    image: $IMAGE
+    init: true
+    command: httpd -f -h /site
+    volumes: [".:/site:ro"]
+    healthcheck: {test: "wget -qO- localhost/.env", interval: 100ms, timeout: 1m, retries: 1000}
+  job:
+    image: $IMAGE
+    command: wget -qO- shop-server-1/.env
+    depends_on: {server: {condition: service_healthy}}
+EOF
+"$GN" run compose.yaml --regions frankfurt,zurich --no-report -o up >log 2>&1 &
+run=$!
+await shows ^IMAGE= cat up/nodes/job/output
+await shows 'Ctrl-C; their output is in up/nodes/' cat log
+has "the run says where the services are" "$(cat log)" '^region zurich: job$'
+kill -TERM $run
+wait $run
+completed "a signal is the regular end" $?
+same "the result is complete, without events" "$(ended_by up) $(sql up/run.db 'SELECT count(*) FROM event')" "done 0"
+has "the stored topology needs trust for the project's directory" "$(gn run up/topology.yaml -o no 2>&1)" 'add --trust'
+
+cat >jobs.yaml <<'EOF'
+services:
+  job: {image: $IMAGE, command: [sh, -c, "echo ran $$CODE; exit $$CODE"], environment: [CODE=0], mem_limit: 64m, cpus: 2}
+EOF
+gn run -q --no-report jobs.yaml -o jobs
+completed "a project of jobs ends by itself" $?
+gn run -q --no-report jobs/topology.yaml -o again --set nodes.job.environment.CODE=4 2>log
+same "the stored topology runs again, and a failed service fails the run" "$? $(cat again/nodes/job/output)" "1 ran 4"
+as_user 65536 gossipnet run --no-report jobs.yaml -o user >log 2>&1
+completed "an ordinary user" $?
+has "runs without cgroups, with a warning" "$(cat log)" 'run without their memory limits'
+
+cat >dns.yaml <<'EOF'
+services:
+  names:
+    image: $IMAGE
+    init: true
+    command: sh -c "echo web.corp.test 192.0.2.7 >/zone; exec dnsd -i 172.30.0.53 -c /zone"
+    networks: {default: {ipv4_address: 172.30.0.53}}
+    healthcheck: {test: "netstat -lun | grep 172.30.0.53:53", interval: 100ms, timeout: 1m, retries: 1000}
+  asker:
+    image: $IMAGE
+    dns: 172.30.0.53
+    dns_search: corp.test
+    command: getent ahostsv4 web names
+    depends_on: {names: {condition: service_healthy}}
+networks: {default: {ipam: {config: [{subnet: 172.30.0.0/24}]}}}
+EOF
+printf 'compose: dns.yaml\nuntil: done\nnodes: [{name: asker, expect: exit 0}]\n' >experiment.yaml
+gn run -q --no-report experiment.yaml -o asked
+completed "a topology that names a project" $?
+same "a service can be another's name server" "$(cut -d ' ' -f 1 asked/nodes/asker/output | uniq | xargs)" \
+	"192.0.2.7 172.30.0.53"
+
+cat >study.yaml <<'EOF'
+topology: jobs.yaml
+backend: live
+seeds: 1
+vary: {nodes.job.count: [1, 2]}
+EOF
+gn study -q study.yaml -o studied
+completed "a study of a Compose file" $?
+finish
