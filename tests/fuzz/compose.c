@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Fuzz the reader of Compose files, and of files of variables. Any input must yield either diagnostics or a
- * model that can be printed. Several documents in one input are merged like several files. */
+ * model that can be printed and translated. Several documents in one input are merged like several files. */
 #include <assert.h>
 #include <string.h>
 
 #include "import/compose/loader.h"
+#include "import/compose/translate/translate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -23,6 +24,12 @@ static void read_project(struct gn_yaml_reader *r, const char *text, size_t n)
 
 	assert(json);
 	free(json);
+	struct gn_yaml *tree = NULL;
+
+	if (gn_compose_translate(r, text, n, 0, &tree) && tree) {
+		gn_compose_expand(r, tree, &(struct gn_load_options){ 0 });
+		free(gn_yaml_emit(tree));
+	}
 }
 
 static void read_variables(struct gn_model_loader *l, const char *text, size_t n)

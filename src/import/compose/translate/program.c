@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Translates the keys of a service that describe its container and how that is supervised. */
-#include <inttypes.h>
+#include <math.h>
 #include <string.h>
 
 #include "config/units.h"
@@ -36,7 +36,8 @@ static void put_limits(struct gn_translation *t, struct gn_compose_service *s)
 		: quota ? strtod(quota->text, NULL) / (period ? strtod(period->text, NULL) : 100000)
 			: 0;
 
-	gn_tree_set(t, s->out, "cpu", gn_tree_format(t, "%g%%", GN_MAX(share * 100, 1)), cpus ? cpus : quota);
+	gn_tree_set(t, s->out, "cpu", gn_tree_format(t, "%g%%", GN_MAX(round(share * 10000) / 100, 1)),
+		    cpus ? cpus : quota);
 	put_quantity(t, s, "memory", GN_QUANTITY_SIZE,
 		     limit_of(s, "deploy.resources.limits.memory", "mem_limit"));
 	put_quantity(t, s, "container.shm_size", GN_QUANTITY_SIZE, limit_of(s, "shm_size", NULL));

@@ -30,6 +30,12 @@ bool gn_compose_translate(struct gn_yaml_reader *r, const char *text, size_t n, 
 	return true;
 }
 
+/* Return whether the value @key of `compose` comes from gn_compose_translate(). */
+static bool has_text(const struct gn_yaml *key)
+{
+	return key->kind == GN_YAML_MAP && key->text && *key->text;
+}
+
 /* ---- reading the project ---- */
 
 /* Return a list of the entries of @written, if any, followed by the values of the option @option. */
@@ -66,7 +72,7 @@ static bool check_key(struct gn_translation *t, const struct gn_yaml *key)
 
 	if (key->kind != GN_YAML_MAP)
 		check_names(t, key);
-	else if (!key->text && !gn_tree_get(key, "files"))
+	else if (!has_text(key) && !gn_tree_get(key, "files"))
 		gn_diag_error(t->reader->diag, key->loc, "\"compose\" needs the key \"files\"");
 	GN_EACH (y, key->kind == GN_YAML_MAP ? key : NULL) {
 		if (gn_has_word("files profiles env_file", y->key))
@@ -83,8 +89,7 @@ static bool check_key(struct gn_translation *t, const struct gn_yaml *key)
 static bool read_project(struct gn_translation *t, const struct gn_yaml *key,
 			 const struct gn_compose_choice *c)
 {
-	const bool is_map = key->kind == GN_YAML_MAP;
-	const struct gn_yaml *files = is_map ? gn_tree_get(key, "files") : key;
+	const struct gn_yaml *files = key->kind == GN_YAML_MAP ? gn_tree_get(key, "files") : key;
 
 	if (!check_key(t, key))
 		return false;
@@ -95,8 +100,8 @@ static bool read_project(struct gn_translation *t, const struct gn_yaml *key,
 	}
 	const struct gn_compose_options o = {
 		.files = with_option(t, files, "--file", c->files),
-		.text = is_map ? key->text : NULL,
-		.n = is_map && key->text ? strlen(key->text) : 0,
+		.text = has_text(key) ? key->text : NULL,
+		.n = has_text(key) ? strlen(key->text) : 0,
 		.source = key->loc.source,
 		.profiles = with_option(t, gn_tree_get(key, "profiles"), "--profile", c->profiles),
 		.env_files = with_option(t, gn_tree_get(key, "env_file"), "--env-file", c->env_files),
@@ -335,7 +340,7 @@ static void put_defaults(struct gn_translation *t, const struct gn_yaml *key, co
 	char name[GN_NODE_NAME_MAX + 1];
 
 	gn_name_of_file(t->project, name);
-	if (key->kind == GN_YAML_MAP && key->text && !has_any(t, o, "name"))
+	if (has_text(key) && !has_any(t, o, "name"))
 		gn_tree_set(t, t->out, "name", gn_tree_format(t, "%s", name), key);
 	if (o->compose.stays_up && !has_any(t, o, "until schedule clients checks gossip events"))
 		gn_tree_set(t, t->out, "until", "exited", key);
