@@ -107,8 +107,8 @@ class Generator:
     def scalar(self):
         return self.pick(json.dumps(self.template()), self.pick(
             "true", "False", "yes", "off", "~", "1.10", "1.0", "010", "0x1F", "0o17", "1_000", "1e3", "-0.5",
-            "09",
-            "1234567.5", "0.00001", "1.2.3", "22:22", "+1", ".5", "''", "!!str 010", "99999999999999999999"))
+            "09", "1234567.5", "0.00001", "1.2.3", "22:22", "+1", ".5", "''", "!!str 010",
+            "99999999999999999999", "!override null", "!override 1.10"))
 
     def variables(self):
         names = self.some(["A", "B", "C", "SET", "UNSET"])
@@ -134,8 +134,7 @@ class Generator:
             "hostname": json.dumps(self.template()), "env_file": self.pick("one.env", "[two.env, one.env]"),
             "command": self.pick("[]", "''", json.dumps(f"a 'b c' \\d \"{self.template()}\""), "a; b"),
             "ports": entries("80", "'81:80'", "'81:80/udp'", "'127.0.0.1::53'", "'[::1]:90-91:80-81'",
-                             "'7-9:5'",
-                             "{target: 80, published: '81', name: web}"),
+                             "'7-9:5'", "{target: 80, published: '81', name: web}"),
             "volumes": entries("/a", "data:/a/", "'./x:/b:ro,z'", "'~/y:/b'", "'../z:/c:rshared'",
                                "data:/d:nocopy",
                                "{type: tmpfs, target: /c, tmpfs: {size: 1.5m, mode: 01777}}"),
@@ -150,18 +149,17 @@ class Generator:
             "ulimits": self.pick("{nofile: 5}", "{nofile: {soft: 1, hard: '2'}, memlock: -1}"),
             "extra_hosts": self.pick(entries("'h:10.0.0.1'", "'g=[::1]'"), "{h: 10.0.0.2}"),
             "logging": self.pick("{driver: local, options: {a: 1}}", "{driver: none}", "{options: {b: c}}"),
-            "tmpfs": self.pick("/t", entries("/t", "/u")), "dns": self.pick("10.0.0.1",
-                                                                            "['${UNSET}', 10.0.0.2]"),
+            "tmpfs": self.pick("/t", entries("/t", "/u")),
+            "dns": self.pick("10.0.0.1", "['${UNSET}', 10.0.0.2]"),
             "devices": entries("/dev/a", "'/dev/b:/dev/a:r'"), "expose": entries("80", "81/udp"),
             "secrets": entries("key", "{source: key, target: k, mode: 0440}"), "configs": entries("conf"),
-            "shm_size": self.pick("1g", "2 MiB", "100", "3kb"), "tty": self.pick("true", "'no'",
-                                                                                 "'${UNSET:-on}'"),
+            "shm_size": self.pick("1g", "2 MiB", "100", "3kb"),
+            "tty": self.pick("true", "'no'", "'${UNSET:-on}'"),
         }
 
     def service(self, *fixed, tags=("",)):
         chosen = self.some(list(self.settings().items()), 9)
-        lines = [line for line in fixed if line] + [f"{key}: {self.pick(*tags)} {text}" for key,
-                                                    text in chosen]
+        lines = [line for line in fixed if line] + [f"{key}: {self.pick(*tags)} {y}" for key, y in chosen]
         return "".join(f"\n    {line}" for line in lines) + "\n"
 
     def write(self, directory):
@@ -180,7 +178,7 @@ class Generator:
             "sub/base.yaml": f"services:\n  base:{self.service()}",
             "sub/more.yaml": f"services:\n  more:{self.service('image: more')}",
             ".env": self.dotenv() + self.pick("", "COMPOSE_PROFILES=a,extra\n", "COMPOSE_PROJECT_NAME=p\n"),
-            **{name: self.dotenv() for name in "one.env two.env sub/one.env  sub/two.env".split()},
+            **{name: self.dotenv() for name in "one.env two.env sub/one.env sub/two.env".split()},
             "sub/.env": "SET=hidden\nN=3\n",
         }
         (directory / "sub").mkdir(parents=True)

@@ -4,7 +4,7 @@
 # refused. To confirm the expected values, set COMPOSE to the command of Compose; see the end of this file.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-unset A B C D E F UNSET COMPOSE_FILE COMPOSE_PROFILES COMPOSE_PROJECT_NAME SUDO_UID SUDO_GID
+unset A B C D E F UNSET "${!COMPOSE_@}" SUDO_UID SUDO_GID
 export SET=set EMPTY=
 
 # project NAME: enter a new project, whose compose.yaml is the standard input.
@@ -35,7 +35,7 @@ services:
 EOF
 printf '\xef\xbb\xbfexport A = from env # note\r\nSET=hidden\r\n' >.env
 printf '%s\n' 'B="$A\t\$A ${SET}"' "C=one" "D='\$A" "x'" 'E=one' 'SET' >one.env
-echo 'E: $E+$C' >two.env
+printf 'E: $E+$C\xc2\xa0\n' >two.env
 same "interpolation" "$(model services.a.command)" '[setx, |d, p|, $SET set, ]'
 has "an unset variable is reported" "$(cat "$work/warnings")" 'compose.yaml:5:[0-9]+: .*UNSET is not set'
 same "variables, their files and their types" "$(model services.a.environment)" \
@@ -44,6 +44,9 @@ same "variables, their files and their types" "$(model services.a.environment)" 
 same "x-gossipnet keeps gossipnet's variables" "$(model services.a.x-gossipnet.informed)" \
 	'echo $SET $IP $UNSET set ${UNSET}'
 same "the project's name" "$(COMPOSE_PROJECT_NAME=p model networks)" '{default: {name: p_default}}'
+echo A=other >other.env
+same "COMPOSE_ENV_FILES" "$(COMPOSE_ENV_FILES=.env,other.env model services.a.environment.A)" other
+same "COMPOSE_DISABLE_ENV_FILE" "$(COMPOSE_DISABLE_ENV_FILE=1 model services.a.environment.A)" null
 
 project short <<'EOF'
 services:
@@ -97,7 +100,7 @@ cat >compose.override.yaml <<'EOF'
 services:
   a:
     command: [y]
-    environment: {B: 2}
+    environment: {B: !override 2.10}
     volumes: [{type: tmpfs, target: /v}]
     cap_add: [KILL]
     expose: !override [2]
@@ -107,8 +110,8 @@ echo 'services: {parent: {build: ., labels: [a=b]}, child: {extends: parent, use
 echo 'services: {c: {build: here, user: $A}}' >sub/included.yaml
 echo A=included >sub/.env
 same "anchors, documents and the override file" "$(model services.a)" \
-	'{cap_add: [CHOWN, KILL], command: [y], environment: {A: 1, B: 2}, expose: [2], hostname: two, image: one,'\
-' networks: {default: {}}, user: own, volumes: [{target: /v, type: tmpfs}, {target: /w, type: volume}]}'
+	'{cap_add: [CHOWN, KILL], command: [y], environment: {A: 1, B: 2.10}, expose: [2], hostname: two,'\
+' image: one, networks: {default: {}}, user: own, volumes: [{target: /v, type: tmpfs}, {target: /w, type: volume}]}'
 same "extends and include" "$(model "$(echo services.{b,c}.{build.context,user} services.b.labels)" | xargs)" \
 	'DIR/sub u DIR/sub/here included {}'
 echo 'services: {a: {user: listed}}' >other.yaml

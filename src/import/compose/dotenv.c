@@ -15,10 +15,11 @@ struct dotenv {
 	struct gn_yaml *into;
 };
 
+/* Copy the @n bytes of @text without the white space and no-break spaces at their end. */
 static char *trimmed(struct dotenv *d, const char *text, size_t n)
 {
-	while (n && isspace((unsigned char)text[n - 1]))
-		n--;
+	while (n && (isspace((unsigned char)text[n - 1]) || (n > 1 && !memcmp(text + n - 2, "\xc2\xa0", 2))))
+		n -= text[n - 1] == '\xa0' ? 2 : 1;
 	return gn_model_slice(d->scope.loader, d->at, text, n);
 }
 

@@ -122,6 +122,8 @@ static struct gn_yaml *expand(const struct gn_model_scope *s, const struct gn_ya
 				gn_yaml_append(copy, expand(s, item, native, depth + 1));
 		}
 	} else {
+		/* Compose derives no type from the text of a scalar with a tag, even if it is "null". */
+		copy->quoted |= !native && y->tag == GN_YAML_OVERRIDE;
 		if (!native && !copy->quoted)
 			resolve_type(l, copy);
 		copy->text = gn_model_interpolate(s, y->loc, copy->text, native);

@@ -82,6 +82,8 @@ const char *gn_model_read(struct gn_model_loader *l, struct gn_location at, cons
 		gn_model_fail(l, at, "the project reads more than %d files", GN_MODEL_FILES);
 	const int error = gn_model_read_regular(path, l->file_bytes, &contents, &n);
 
+	if (error)
+		free(contents); /* it remains if the conversion from UTF-16 fails */
 	if (error == EFBIG)
 		gn_model_fail(l, at, "file \"%s\" is larger than the limit of %zu bytes", path,
 			      l->file_bytes);

@@ -92,8 +92,7 @@ bool gn_model_exists(const struct gn_model_loader *l, const char *path);
 /* Read a file like gn_text_slurp(). Return: 0 or a positive error number, which is EINVAL for a pipe or a
  * device, whose reader could block forever. */
 int gn_model_read_regular(const char *path, size_t max, char **ret, size_t *ret_n);
-/* Return the contents of the text file @path, which is named at @at. *@ret_source identifies it in locations.
- */
+/* Return the contents of the text file @path, which is named at @at, and its source number for locations. */
 const char *gn_model_read(struct gn_model_loader *l, struct gn_location at, const char *path,
 			  uint32_t *ret_source);
 
@@ -145,8 +144,9 @@ typedef void gn_model_rewrite(const struct gn_model_scope *s, struct gn_yaml *y)
 struct gn_model_rule {
 	const char *keys; /* separated by spaces; "*" stands for names that the user chooses */
 	enum gn_model_type type;
-	const struct gn_model_rule
-		*children; /* the rule for a list's items, or the rules of a map up to NULL keys */
+	/* The rule for a list's items, or the rules for a map's keys, which end with one without keys. */
+	const struct gn_model_rule *children;
+	const char *short_key; /* a scalar stands for a map with only this key */
 	gn_model_rewrite *rewrite;
 	enum gn_model_merge merge;
 	const char *identity[4]; /* the keys that identify an item that is a map */
@@ -169,15 +169,14 @@ void gn_model_complete(const struct gn_model_scope *s, const struct gn_model_rul
 
 gn_model_rewrite gn_rewrite_list, gn_rewrite_assignments, gn_rewrite_labels, gn_rewrite_names,
 	gn_rewrite_dependencies, gn_rewrite_command, gn_rewrite_test, gn_rewrite_hosts, gn_rewrite_ports,
-	gn_rewrite_mount, gn_rewrite_device, gn_rewrite_secret, gn_rewrite_source, gn_rewrite_path,
-	gn_rewrite_build, gn_rewrite_extends, gn_rewrite_resource, gn_rewrite_servers;
+	gn_rewrite_mount, gn_rewrite_device, gn_rewrite_secret, gn_rewrite_resource, gn_rewrite_servers;
 
 /* ---- project.c, services.c ---- */
 
 /* Return the list of the documents of a Compose file. */
 struct gn_yaml *gn_model_parse(struct gn_model_loader *l, const char *text, size_t n, uint32_t source);
 struct gn_yaml *gn_model_parse_file(struct gn_model_loader *l, struct gn_location at, const char *path);
-/* Return the variables of the list of paths @files, or else of .env, overridden by those of @s. */
+/* Return the variables of the paths @files, or of .env if that is NULL, overridden by those of @s. */
 struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const struct gn_yaml *files,
 					  struct gn_location at);
 /* Merge the list of parsed @files into a complete project. @depth counts the projects that include it. */

@@ -107,21 +107,39 @@ static const char *project_name(const struct gn_model_scope *s, const struct gn_
 	return *name ? name : "default";
 }
 
-static const struct gn_yaml *active_profiles(const struct gn_model_scope *s, const struct gn_yaml *given)
+/* Return the list of the parts of the variable @name between the @separators. */
+static struct gn_yaml *variable_list(const struct gn_model_scope *s, const char *name, const char *separators)
 {
 	struct gn_model_loader *l = s->loader;
-	struct gn_yaml *profiles = option_list(l, NULL, given);
-	char *rest = given ? NULL
-			   : gn_model_format(l, profiles->loc, "%s",
-					     gn_model_text(l, s->variables, "COMPOSE_PROFILES", ""));
+	struct gn_yaml *list = gn_model_node(l, GN_YAML_LIST, s->variables->loc);
+	char *rest = gn_model_format(l, list->loc, "%s", gn_model_text(l, s->variables, name, ""));
 
 	while (rest) {
-		const char *name = strsep(&rest, ", \t");
+		const char *part = strsep(&rest, separators);
 
-		if (*name)
-			gn_model_set(l, profiles, NULL, name);
+		if (*part)
+			gn_model_set(l, list, NULL, part);
 	}
-	return profiles;
+	return list;
+}
+
+/* Return the paths of the files that replace .env, which may be none, or NULL if .env applies. */
+static const struct gn_yaml *choose_env_files(const struct gn_model_scope *s, const struct gn_yaml *given)
+{
+	struct gn_model_loader *l = s->loader;
+	const struct gn_yaml *files = option_list(l, s, given);
+	const char *disable = gn_model_text(l, s->variables, "COMPOSE_DISABLE_ENV_FILE", "0");
+
+	if (files->first)
+		return files;
+	files = variable_list(s, "COMPOSE_ENV_FILES", ",");
+	GN_MODEL_EACH (y, files)
+		y->text = gn_model_path(s, y->loc, y->text);
+	if (files->first || gn_has_word("1 t T true True TRUE", disable))
+		return files;
+	if (*disable && !gn_has_word("0 f F false False FALSE", disable))
+		gn_model_fail(l, files->loc, "COMPOSE_DISABLE_ENV_FILE must be true or false");
+	return NULL;
 }
 
 static void read_project(struct gn_model_loader *l, const struct gn_compose_options *o,
@@ -134,7 +152,7 @@ static void read_project(struct gn_model_loader *l, const struct gn_compose_opti
 				    .directory = cwd,
 				    .variables = process_variables(l, at, cwd) };
 	const struct gn_yaml *paths = option_list(l, &s, o->files),
-			     *env_files = option_list(l, &s, o->env_files);
+			     *env_files = choose_env_files(&s, o->env_files);
 	struct gn_yaml *files = gn_model_node(l, GN_YAML_LIST, at);
 
 	if (o->files && !paths->first)
@@ -160,7 +178,9 @@ static void read_project(struct gn_model_loader *l, const struct gn_compose_opti
 	struct gn_yaml *root = gn_model_load(&s, files, 0);
 
 	gn_model_set(l, root, "name", name);
-	gn_model_resolve(&s, root, active_profiles(&s, o->profiles));
+	gn_model_resolve(&s, root,
+			 o->profiles ? option_list(l, NULL, o->profiles)
+				     : variable_list(&s, "COMPOSE_PROFILES", ", \t"));
 	*ret = (struct gn_compose_model){ root, s.directory, l->secret_variables };
 }
 

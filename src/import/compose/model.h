@@ -11,20 +11,22 @@
  *   services                      always present; only those that the profiles enable
  *   networks, volumes, secrets, configs
  *                                 only those that a service uses; each is a map with `name`, and `external`
- *                                 is a boolean. `default` is defined if a service uses it. `file` is
- * absolute.
+ *                                 is a boolean. `default` is defined if a service uses it.
+ *                                 `file` is absolute.
  *
  * In a service (`extends`, `env_file` and `label_file` are resolved and removed):
  *   command, entrypoint           lists of strings, which may be empty
  *   environment                   map of strings; null for a variable that has no value anywhere
  *   build.args, labels, sysctls   maps of strings
- *   build                         {context: absolute path or URL, dockerfile: as written or "Dockerfile",
- * ...} depends_on                    {SERVICE: {condition, required, restart?}}, including implied
- * dependencies. With `required: false`, SERVICE may be missing from `services`. networks {NETWORK: map,
- * possibly empty}; absent only with network_mode ports                         [{mode, host_ip?, target:
- * number, published?: "N" or "N-M", protocol}] volumes                       [{type, source?: absolute for a
- * bind, target, read_only?, bind?: {create_host_path, ...}, volume?: {nocopy, subpath}, tmpfs?: {size,
- * mode}}] secrets, configs              [{source, target?, uid?, gid?, mode?: string of octal digits}]
+ *   build                         {context: absolute path or URL, dockerfile: as written or "Dockerfile"}
+ *   depends_on                    {SERVICE: {condition, required, restart?}}, including the implied ones.
+ *                                 With `required: false`, SERVICE may be missing from `services`.
+ *   networks                      {NETWORK: map, possibly empty}; absent only with network_mode
+ *   ports                         [{mode, host_ip?, target: number, published?: "N" or "N-M", protocol}]
+ *   volumes                       [{type, source?: absolute for a bind, target, read_only?,
+ *                                 bind?: {create_host_path, ...}, volume?: {nocopy, subpath},
+ *                                 tmpfs?: {size, mode}}]
+ *   secrets, configs              [{source, target?, uid?, gid?, mode?: string of octal digits}]
  *   devices                       [{source, target, permissions}]
  *   ulimits                       {NAME: number or {soft, hard}}
  *   extra_hosts                   ["NAME=ADDRESS"]
@@ -53,7 +55,7 @@ struct gn_compose_options {
 	size_t n;
 	uint32_t source;
 	const struct gn_yaml *profiles;	 /* NULL: those of COMPOSE_PROFILES */
-	const struct gn_yaml *env_files; /* NULL: the file .env in the project's directory, if it exists */
+	const struct gn_yaml *env_files; /* NULL: those of COMPOSE_ENV_FILES, or else the project's .env */
 	bool trust;			 /* under sudo, read files as root instead of the invoking user */
 };
 

@@ -67,7 +67,7 @@ static struct service_file extended_file(const struct service_file *from, const 
 	return f;
 }
 
-/* Put the service that @service extends under it. */
+/* Merge @service into a copy of the service that it extends, and replace it with the result. */
 static void apply_extends(const struct service_file *f, struct gn_yaml *service, unsigned depth)
 {
 	struct gn_model_loader *l = f->scope.loader;
@@ -137,6 +137,7 @@ static void apply_include(const struct gn_model_scope *outer, struct gn_yaml *ro
 {
 	struct gn_model_loader *l = outer->loader;
 	const struct gn_yaml *paths = gn_model_get(l, entry, "path"), *first = gn_model_first(paths);
+	const struct gn_yaml *env_files = gn_model_get(l, entry, "env_file");
 
 	if (!first)
 		gn_model_fail(l, entry->loc, "an entry of \"include\" needs the key \"path\"");
@@ -149,7 +150,7 @@ static void apply_include(const struct gn_model_scope *outer, struct gn_yaml *ro
 
 	s.directory =
 		gn_model_text(l, entry, "project_directory", gn_model_directory(l, first->loc, first->text));
-	s.variables = gn_model_read_environment(&s, gn_model_get(l, entry, "env_file"), entry->loc);
+	s.variables = gn_model_read_environment(&s, gn_model_first(env_files) ? env_files : NULL, entry->loc);
 	GN_MODEL_EACH (path, paths)
 		gn_yaml_append(files, gn_model_parse_file(l, path->loc, path->text));
 	import_project(l, root, gn_model_load(&s, files, depth + 1));
@@ -164,7 +165,7 @@ struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const 
 
 	GN_MODEL_EACH (file, files)
 		gn_model_read_dotenv(s, file->loc, file->text, false, all);
-	if (!gn_model_first(files) && gn_model_exists(l, standard))
+	if (!files && gn_model_exists(l, standard))
 		gn_model_read_dotenv(s, at, standard, false, all);
 	GN_MODEL_EACH (y, s->variables)
 		gn_model_set(l, all, y->key, y->text);

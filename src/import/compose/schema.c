@@ -29,8 +29,8 @@ RULES(limit, SCALAR("soft hard", INTEGER));
 RULES(ulimits, KEY("*", LIMIT, .children = limit, .merge = GN_MERGE_REPLACE));
 
 RULES(grant, SCALAR("source target uid gid", STRING), SCALAR("mode", MODE));
-RULES(secrets, KEY("*", MAP, .children = grant, .rewrite = gn_rewrite_secret));
-RULES(grants, KEY("*", MAP, .children = grant, .rewrite = gn_rewrite_source));
+RULES(secrets, KEY("*", MAP, .children = grant, .short_key = "source", .rewrite = gn_rewrite_secret));
+RULES(grants, KEY("*", MAP, .children = grant, .short_key = "source"));
 
 RULES(build,
 	KEY("context", PATH, .fallback = "."),
@@ -74,7 +74,7 @@ RULES(env_file,
 	SCALAR("path", PATH),
 	KEY("format", STRING, .choices = "raw"),
 	KEY("required", BOOLEAN, .fallback = "true"));
-RULES(env_files, KEY("*", MAP, .children = env_file, .rewrite = gn_rewrite_path));
+RULES(env_files, KEY("*", MAP, .children = env_file, .short_key = "path"));
 RULES(extends, SCALAR("file", PATH), SCALAR("service", STRING));
 
 RULES(healthcheck,
@@ -137,14 +137,14 @@ RULES(service,
 		"profiles security_opt volumes_from", .merge = GN_MERGE_UNIQUE),
 	STRINGS("dns_search tmpfs", .rewrite = gn_rewrite_list, .merge = GN_MERGE_UNIQUE),
 	STRINGS("dns", .rewrite = gn_rewrite_servers, .merge = GN_MERGE_UNIQUE),
-	KEY("build", MAP, .children = build, .rewrite = gn_rewrite_build),
+	KEY("build", MAP, .children = build, .short_key = "context"),
 	KEY("configs", LIST, .children = grants, .merge = GN_MERGE_UNIQUE, .identity = { "target" }),
 	KEY("depends_on", MAP, .children = dependencies, .rewrite = gn_rewrite_dependencies),
 	KEY("deploy", MAP, .children = deploy),
 	KEY("devices", LIST, .children = devices, .merge = GN_MERGE_UNIQUE, .identity = { "target" }),
 	KEY("env_file", LIST, .children = env_files, .rewrite = gn_rewrite_list, .merge = GN_MERGE_UNIQUE,
 	    .identity = { "path" }),
-	KEY("extends", MAP, .children = extends, .rewrite = gn_rewrite_extends),
+	KEY("extends", MAP, .children = extends, .short_key = "service"),
 	KEY("healthcheck", MAP, .children = healthcheck),
 	KEY("label_file", LIST, .children = paths, .rewrite = gn_rewrite_list),
 	KEY("logging", MAP, .children = logging, .merge = GN_MERGE_LOGGING),
@@ -177,7 +177,7 @@ RULES(definitions, KEY("*", MAP, .children = resource, .rewrite = gn_rewrite_res
 RULES(include,
 	KEY("path env_file", LIST, .children = paths, .rewrite = gn_rewrite_list),
 	SCALAR("project_directory", PATH));
-RULES(includes, KEY("*", MAP, .children = include, .rewrite = gn_rewrite_path));
+RULES(includes, KEY("*", MAP, .children = include, .short_key = "path"));
 
 RULES(project,
 	SCALAR("name version", STRING),

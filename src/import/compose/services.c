@@ -29,7 +29,7 @@ static bool is_enabled(struct resolver *r, const struct gn_yaml *service, const 
 	return !gn_model_first(profiles);
 }
 
-/* Put the variables of the files at @files_key under those that @service has at @key. */
+/* Add the variables of the files at @files_key to the map at @key, whose own entries take precedence. */
 static void read_variable_files(struct resolver *r, struct gn_yaml *service, const char *files_key,
 				const char *key, bool sees_project)
 {

@@ -27,43 +27,16 @@ static struct gn_yaml *set_from(struct gn_model_loader *l, struct gn_yaml *paren
 	return y;
 }
 
-/* Turn a scalar into a map with that scalar at @key, or into a list of that scalar if @key is NULL. */
-static void wrap(const struct gn_model_scope *s, struct gn_yaml *y, const char *key)
-{
-	if (y->text)
-		gn_model_put(s->loader, y, key,
-			     gn_model_become(s->loader, y, key ? GN_YAML_MAP : GN_YAML_LIST));
-}
-
 void gn_rewrite_list(const struct gn_model_scope *s, struct gn_yaml *y)
 {
-	wrap(s, y, NULL);
-}
-
-void gn_rewrite_source(const struct gn_model_scope *s, struct gn_yaml *y)
-{
-	wrap(s, y, "source");
-}
-
-void gn_rewrite_path(const struct gn_model_scope *s, struct gn_yaml *y)
-{
-	wrap(s, y, "path");
-}
-
-void gn_rewrite_build(const struct gn_model_scope *s, struct gn_yaml *y)
-{
-	wrap(s, y, "context");
-}
-
-void gn_rewrite_extends(const struct gn_model_scope *s, struct gn_yaml *y)
-{
-	wrap(s, y, "service");
+	if (y->text)
+		gn_model_put(s->loader, y, NULL, gn_model_become(s->loader, y, GN_YAML_LIST));
 }
 
 /* An empty name server, as from an unset variable, is dropped. */
 void gn_rewrite_servers(const struct gn_model_scope *s, struct gn_yaml *y)
 {
-	wrap(s, y, NULL);
+	gn_rewrite_list(s, y);
 	GN_MODEL_EACH (server, y) {
 		if (server->quoted && server->text && !*server->text)
 			server->tag = GN_YAML_RESET;
@@ -72,7 +45,6 @@ void gn_rewrite_servers(const struct gn_model_scope *s, struct gn_yaml *y)
 
 void gn_rewrite_secret(const struct gn_model_scope *s, struct gn_yaml *y)
 {
-	wrap(s, y, "source");
 	const char *source = gn_model_text(s->loader, y, "source", NULL);
 
 	if (source && !gn_model_text(s->loader, y, "target", NULL))

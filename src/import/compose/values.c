@@ -169,6 +169,8 @@ void gn_model_convert(const struct gn_model_scope *s, const struct gn_model_rule
 		gn_model_fail(s->loader, y->loc, "an entry of \"%s\" is empty", name);
 	if (gn_yaml_is_null(y)) /* a name without settings, such as that of a volume */
 		gn_model_become(s->loader, y, GN_YAML_MAP);
+	if (rule->short_key && y->text)
+		gn_model_put(s->loader, y, rule->short_key, gn_model_become(s->loader, y, GN_YAML_MAP));
 	if (rule->rewrite)
 		rule->rewrite(s, y);
 	if (y->kind != types[rule->type].kind && (rule->type != GN_MODEL_LIMIT || y->kind != GN_YAML_MAP))
