@@ -35,7 +35,7 @@ Y
 
 # ---- as root ----
 
-"$GN" run ports.yaml --no-report -o root 2>messages &
+"$GN" run ports.yaml --no-report -o root >/dev/null 2>messages &
 run=$!
 wait_for_start $run || finish
 has "the run prints the mapping, in which a range skips a port that is in use" "$(xargs <messages)" \
@@ -128,6 +128,8 @@ same "a node that has only IPv6" "$(size 127.0.0.1 8001)" 3
 stop $run
 
 need_guest
-has "the guest kernel" "$(gn run short.yaml --kernel uml --no-report -o guest 2>&1)" \
-	'the key "ports" has no effect in the guest kernel'
+# The warning precedes the boot, which the test need not wait for.
+"$GN" run ipv6.yaml --kernel uml --no-report -o guest >warned 2>&1 &
+check "the guest kernel" await grep -qs 'the key "ports" has no effect in the guest kernel' warned
+stop $!
 finish
