@@ -126,6 +126,8 @@ run=$!
 wait_for_start $run || finish
 same "a node that has only IPv6" "$(size 127.0.0.1 8001)" 3
 stop $run
+echo "{duration: 1ms, nodes: [{name: a, networks: [], ports: 80}, {name: b}]}" >isolated.yaml
+has "a node without an address" "$(gn run isolated.yaml --no-report -o isolated 2>&1)" 'node a is on no network'
 
 need_guest
 # The warning precedes the boot, which the test need not wait for.

@@ -132,6 +132,20 @@ static void print_mapping(const void *context, FILE *f)
 	gn_published_ports_print(p->t, &p->bound, "", f);
 }
 
+static void warn_of_isolated_node(const struct gn_topology *t)
+{
+	for (uint32_t i = 0; t->nets && i < t->published->n; i++) {
+		const struct gn_node *n = &t->nodes[t->published->all[i].node];
+
+		if (!n->n_ports) {
+			gn_log(GN_LOG_WARNING,
+			       "node %s is on no network, so its published ports lead nowhere; attach it to one",
+			       n->name);
+			return;
+		}
+	}
+}
+
 int gn_ports_open(const struct gn_topology *t, struct gn_ports **ret, struct gn_err *err)
 {
 	struct gn_ports *p = calloc(1, sizeof(*p));
@@ -139,6 +153,7 @@ int gn_ports_open(const struct gn_topology *t, struct gn_ports **ret, struct gn_
 
 	if (!p)
 		return gn_fail(err, -ENOMEM, "out of memory");
+	warn_of_isolated_node(t);
 	p->t = t;
 	p->bound = *t->published;
 	for (int freedom = 0; freedom <= 2; freedom++)
