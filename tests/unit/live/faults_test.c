@@ -181,6 +181,11 @@ int gn_nodes_restart(struct gn_nodes *n GN_UNUSED, uint32_t member GN_UNUSED, gn
 	return 0;
 }
 
+bool gn_cgroups_skips(const struct gn_cgroups *c GN_UNUSED, const struct gn_action *a GN_UNUSED)
+{
+	return false;
+}
+
 int gn_cgroups_join(struct gn_cgroups *c GN_UNUSED, const char *node GN_UNUSED, pid_t pid GN_UNUSED,
 		    struct gn_err *err GN_UNUSED)
 {
