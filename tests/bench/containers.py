@@ -8,10 +8,13 @@ compose  5 and 50 containers, side by side with Docker Compose. The variable COM
 memory   500 containers, and the memory that each needs on top of its program.
 crun     the cost of one container under crun, and under gossipnet's own code. crun refuses to run on
          a machine with hybrid cgroups. The variable OCI_RUNTIME selects another runtime, such as runc.
+
+A comparison is skipped if the other tool is missing or cannot start a container.
 """
 import json
 import os
 import shlex
+import shutil
 import statistics
 import subprocess
 import sys
@@ -21,7 +24,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 GN = os.environ.get("GN", str(TOP / "gossipnet"))
-COMPOSE = shlex.split(os.environ.get("COMPOSE", "docker compose"))
+COMPOSE = shlex.split(os.environ.get("COMPOSE", shutil.which("docker-compose") or "docker compose"))
 RUNTIME = os.environ.get("OCI_RUNTIME", "crun")
 REPEATS = int(os.environ.get("REPEATS", 3))
 NAME = f"gossipnet-bench-{os.getpid()}"
@@ -29,14 +32,20 @@ PROGRAM = ["sh", "-c", "trap exit TERM; echo up; sleep 9999 & wait"]
 KERNEL_AND_PRIVATE = ("AnonPages", "Shmem", "Slab", "KernelStack", "PageTables", "Percpu")
 
 
+class Unavailable(Exception):
+    """A tool other than gossipnet is missing or has failed."""
+
+
 def timed(*command):
-    """Run a command. Return the seconds that it took."""
+    """Run another tool. Return the seconds that it took."""
+    if not shutil.which(command[0]):
+        raise Unavailable(f"{command[0]} is not installed")
     began = time.monotonic()
     with tempfile.TemporaryFile("w+") as errors:  # a detached container would keep a pipe open
         if subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                           stderr=errors).returncode:
             errors.seek(0)
-            raise OSError(f"{shlex.join(command)}: {errors.read().strip()}")
+            raise Unavailable(f"{shlex.join(command)}: {' '.join(errors.read().split())[:300]}")
     return time.monotonic() - began
 
 
@@ -86,6 +95,7 @@ def medians(measure):
 
 def compose():
     command = [*COMPOSE, "-p", NAME, "-f", "compose.yaml"]
+    timed(*COMPOSE, "version")
     timed("docker", "load", "-i", "image.tar")
     try:
         gossipnet(1, NAME)
@@ -110,13 +120,13 @@ def memory():
 def crun():
     """crun gets an unpacked root and no overlay, volumes, network or seccomp filter, which favors it."""
     n, runtime = 50, [RUNTIME, "--root", os.path.abspath("state")]
+    timed(RUNTIME, "spec")
     ours, plain = (medians(lambda: gossipnet(n, image, "1s")) for image in ("docker-archive:image.tar", None))
     print(f"gossipnet: a container adds {(ours[0] - plain[0]) / n * 1000:.1f} ms and "
           f"{ours[2] - plain[2]:.0f} kB to a node with a program")
     os.mkdir("rootfs")
     layer = json.loads(subprocess.check_output(["tar", "-xOf", "image.tar", "manifest.json"]))[0]["Layers"][0]
     timed("sh", "-c", f"tar -xOf image.tar {layer} | tar -xC rootfs")
-    timed(RUNTIME, "spec")
     config = json.loads(Path("config.json").read_text())
     config["process"].update(terminal=False, args=PROGRAM)
     Path("config.json").write_text(json.dumps(config))
@@ -144,8 +154,8 @@ def main():
         for name in sys.argv[1:] or parts:
             try:
                 parts[name]()
-            except FileNotFoundError as error:
-                print(f"{name}: skipped, because {error.filename} is missing")
+            except Unavailable as error:
+                print(f"{name}: skipped: {error}")
             except OSError as error:
                 print(f"{name}: {error}", file=sys.stderr)
                 status = 1
