@@ -345,6 +345,11 @@ int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, st
 
 		if (r < 0 && !a->optional)
 			return r;
+		/* A JVM chooses the size of its heap when it starts. The action reports a failure later. */
+		for (uint32_t i = 0; r == 0 && a->optional && a->what == GN_ACTION_MEMORY && i < a->n_targets;
+		     i++)
+			gn_cgroups_limit(c, GN_CGROUP_MEMORY, t->nodes[a->targets[i]].name, 0, a->value,
+					 NULL);
 	}
 	return 0;
 }

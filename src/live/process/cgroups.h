@@ -19,8 +19,9 @@ int gn_cgroups_new(struct gn_cgroups **ret, struct gn_err *err);
 /* Remove all cgroups of the run. Their processes must have exited. */
 struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c);
 
-/* Create the cgroups for the CPU and memory limits that the topology's schedule will set on nodes. Return:
- * 0, or a negative errno with the reason in @err if the system does not allow it. */
+/* Create the cgroups for the CPU and memory limits that the topology's schedule will set on nodes, and set
+ * the memory limits of containers at once. Return: 0, or a negative errno with the reason in @err if the
+ * system does not allow it. */
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err);
 
 /* Return whether @a is an optional limit that the system does not allow. */
