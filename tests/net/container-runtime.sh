@@ -38,7 +38,7 @@ $(nodes)
     $app
     expect: exit 0
     user: app
-    entrypoint: [sh, -c, 'echo \$# \$PPID \$(id -u) \$(id -G) \$HOME \$(ulimit -n) \$TERM \$(tty) >/dev/stdout']
+    entrypoint: [sh, -c, 'echo \$# \$PPID \$(id -u) \$(id -G) \$HOME \$(ulimit -n) \$TERM \$(tty) >/proc/1/fd/1']
     container: {init: true, tty: true, group_add: [other], ulimits: {nofile: 77}}
   - name: mounts
     $app
@@ -61,7 +61,8 @@ $(nodes)
         for f in /rw/made /sub/made /tmp/made /made /secret /proc/sys/net/ipv4/ip_forward /project/out/made; do
           (echo 1 >\$f) && echo yes || echo no
         done
-        chmod u+s /rw/made || echo no
+        mkdir /rw/dir; ln -s /rw/made /tmp/link; cd /rw
+        chmod 2775 dir && chmod 6750 /tmp/link && stat -c %a dir made
         mv /project/out /project/moved || echo no
   - name: confined
     $app
@@ -82,7 +83,19 @@ $(nodes)
     expect: exit 0
     container: {cap_add: [NET_ADMIN], cap_drop: [ALL]}
     command: [sh, -c, 'ip address add 192.0.2.1/32 dev lo && grep CapEff /proc/self/status']
-  - {name: entry, $app, expect: exit 0, command: [drop, sh, -c, 'id -u; stat -c %u /data/seed']}
+  - name: entry
+    $app
+    expect: exit 0
+    memory: 256m
+    volumes: ['shared:/shared']
+    entrypoint: [sh, -c, 'touch /own /shared/f; chmod 4755 /own /shared/f; exec /entry "\$@"', sh]
+    command:
+      - drop
+      - sh
+      - -c
+      - |
+        id -u >/dev/stdout; stat -c %u /data/seed; chmod 2777 /own 2>/dev/null; stat -c %a /own /shared/f
+        grep -o -m 1 node.entry /proc/self/cgroup >/data/cgroup; :
   - {name: default, $app, expect: exit 0, entrypoint: 'echo \$NAME "a b"'}
 Y
 printed=$(gn run project/settings.yaml -o project/out 2>&1)
@@ -93,13 +106,15 @@ same "the image's defaults, overridden by the topology" "$(output $out plain)" \
 same "an entrypoint discards the image's command; user, groups, init, ulimit and terminal" \
 	"$(output $out user | tr -d '\r')" "0 1 1000 1000 50 1001 /home/app 77 xterm /dev/pts/0"
 same "mounts are readable and writable as declared, and the result is out of reach" "$(output $out mounts)" \
-	"private file of mounts text yes yes yes no no no no no no"
-same "a file in the project belongs to the project's owner" "$(stat -c %u:%g:%a project/rw/made)" 4242:4243:644
+	"private file of mounts text yes yes yes no no no no 2775 750 no"
+same "a file in the project belongs to the project's owner" "$(stat -c %u:%g:%a project/rw/made)" 4242:4243:750
 check "a subpath is in the result's volume" test -f $out/volumes/shared/a/b/made
 same "root is confined as in Docker" "$(output $out confined)" \
 	"mapped 00000000a80425fb 00000000a80425fb 0 1 2 4 yes no no no"
 same "NET_ADMIN applies to the node's network" "$(output $out admin)" "CapEff: 0000000000001000"
-same "an entry script changes owners and users" "$(output $out entry)" "1000 1000"
+same "an entry script changes owners, users and modes" "$(output $out entry)" "1000 1000 4755 755"
+[[ $printed == *"without their memory limits"* ]] ||
+	same "the memory limit applies from the start" "$(cat $out/nodes/entry/container/volumes/*/cgroup)" node.entry
 same "the result records image, layers and command" \
 	"$(sql $out/run.db "SELECT image_id, origin, command, count(*) FROM container JOIN layer USING (image_id)
 		WHERE node = (SELECT id FROM node WHERE name = 'default')")" "$id|archive|echo default 'a b'|3"
@@ -139,7 +154,7 @@ await shows "^running|^faults.yaml|^gossipnet: node" cat faults.log
 kill -0 $run || { not_ok "the run starts: $(cat faults.log)" && finish; }
 wait_for_start $run
 await prints passed peek faults/run.db "SELECT outcome FROM command"
-same "exec joins the container" "$(inside b sh -c 'echo $A $NAME $(hostname) $(cat /proc/1/comm); exit 7'; echo $?)" \
+same "exec joins the container" "$(inside b sh -c 'echo $A $NAME $(hostname) $(cat /proc/1/comm) >/dev/stdout; exit 7'; echo $?)" \
 	$'from image b b sleep\n7'
 has "exec names a missing program" "$(inside b nothing 2>&1; echo $?)" "nothing: command not found in the container"
 has "exec gives the command a terminal of the container" \
@@ -247,5 +262,10 @@ refuses() {
 refuses "an unknown user" "$app, user: nemo" 'node n: the image has no user "nemo"'
 refuses "a file on a directory" "$app, volumes: ['./template:/etc']" 'cannot mount /etc in the container: Is a dir'
 refuses "SYS_ADMIN" "$app, container: {cap_add: [SYS_ADMIN]}" 'SYS_ADMIN.*--trust'
+image --no-base --text /lib/ld-musl-any.so.1= --cmd /program musl.tar >/dev/null
+refuses "a clock fault with musl" "image: 'docker-archive:musl.tar', faults: [clock]" 'node n: .* musl instead of glibc'
+{ nodes && echo "  - {name: n, $app, faults: [disk]}"; } >disk.yaml
+has "a disk fault with one ID" "$(as_user 0 gossipnet run disk.yaml -o "$work/home-0/disk" 2>&1)" \
+	'node n: disk faults do not work in a container with only one user ID'
 refuses "the guest kernel" "$app" 'node n runs a container, which the guest kernel does not' --kernel uml
 finish

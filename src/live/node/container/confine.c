@@ -4,17 +4,17 @@
 #include <grp.h>
 #include <linux/capability.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
 #include "live/node/container/launch.h"
-#include "live/node/seccomp.h"
 #include "util/fd_passing.h"
 
-#define CALL_FCHMODAT2 452	  /* Linux 6.6 */
-#define X32_CALLS      0x40000000 /* the first number of the x32 ABI */
-#define SET_ID_BITS    (S_ISUID | S_ISGID)
+#define X32_CALLS   0x40000000 /* the first number of the x32 ABI */
+#define SET_ID_BITS (S_ISUID | S_ISGID)
+#define EMULATED    (-1) /* in place of an error: the emulator answers, or else the call fails with EPERM */
 
 /* The call @number returns @error. With a @test, it does so only if its @argument matches @value. */
 struct rule {
@@ -37,6 +37,7 @@ static const struct rule denied[] = {
 	{ .number = SYS_syslog, .error = EPERM },
 	{ .number = SYS_io_uring_setup, .error = ENOSYS },
 	{ SYS_socket, EPERM, BPF_JEQ, 0, AF_VSOCK, false },
+	{ SYS_ioctl, EPERM, BPF_JEQ, 1, TIOCSTI, false },
 };
 
 /* A nested user namespace would bring back all capabilities. The flags of clone3() are not visible. */
@@ -48,14 +49,14 @@ static const struct rule without_admin[] = {
 
 /* A set-user-ID file in a bind mount would give the identity of its owner to other users of the machine. */
 static const struct rule with_bind_mount[] = {
-	{ SYS_fchmod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
-	{ SYS_fchmodat, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
-	{ CALL_FCHMODAT2, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
+	{ SYS_fchmod, EMULATED, BPF_JSET, 1, SET_ID_BITS, false },
+	{ SYS_fchmodat, EMULATED, BPF_JSET, 2, SET_ID_BITS, false },
+	{ GN_CALL_FCHMODAT2, EMULATED, BPF_JSET, 2, SET_ID_BITS, false },
 	{ SYS_openat, EPERM, BPF_JSET, 3, SET_ID_BITS, true },
 	{ SYS_mknodat, EPERM, BPF_JSET, 2, SET_ID_BITS, false },
 	{ .number = SYS_openat2, .error = ENOSYS },
 #ifdef SYS_chmod
-	{ SYS_chmod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
+	{ SYS_chmod, EMULATED, BPF_JSET, 1, SET_ID_BITS, false },
 	{ SYS_open, EPERM, BPF_JSET, 2, SET_ID_BITS, true },
 	{ SYS_creat, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
 	{ SYS_mknod, EPERM, BPF_JSET, 1, SET_ID_BITS, false },
@@ -73,6 +74,7 @@ static const struct rule with_one_id[] = {
 struct filter {
 	struct sock_filter code[256];
 	unsigned short n;
+	bool has_listener;
 };
 
 static void add_rules(struct filter *f, const struct rule *rules, size_t n)
@@ -89,7 +91,11 @@ static void add_rules(struct filter *f, const struct rule *rules, size_t n)
 			f->code[f->n++] = LOAD_AT(argument);
 			f->code[f->n++] = IF(r->test, r->value, 0, 1);
 		}
-		f->code[f->n++] = RETURN(SECCOMP_RET_ERRNO | (uint32_t)r->error);
+		if (r->error == EMULATED)
+			f->code[f->n++] =
+				RETURN(f->has_listener ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ERRNO | EPERM);
+		else
+			f->code[f->n++] = RETURN(SECCOMP_RET_ERRNO | (uint32_t)r->error);
 		if (r->test)
 			f->code[f->n++] = RETURN(SECCOMP_RET_ALLOW);
 	}
@@ -107,7 +113,7 @@ static void build_filter(const struct gn_container_process *p, struct filter *f)
 		add_rules(f, denied, GN_ARRAY_LEN(denied));
 	if (p->seccomp && !(p->capabilities >> CAP_SYS_ADMIN & 1))
 		add_rules(f, without_admin, GN_ARRAY_LEN(without_admin));
-	if (p->seccomp && p->writes_machine)
+	if (p->guards_machine)
 		add_rules(f, with_bind_mount, GN_ARRAY_LEN(with_bind_mount));
 	if (p->has_one_id)
 		add_rules(f, with_one_id, GN_ARRAY_LEN(with_one_id));
@@ -118,11 +124,12 @@ static void build_filter(const struct gn_container_process *p, struct filter *f)
 	f->code[f->n++] = RETURN(SECCOMP_RET_ALLOW);
 }
 
-static int install_filter(const struct gn_container_process *p, int identity, struct gn_err *err)
+static int install_filter(const struct gn_container_process *p, int emulator, struct gn_err *err)
 {
+	struct filter f = { .has_listener = emulator >= 0 };
 	const unsigned long flags =
-		SECCOMP_FILTER_FLAG_SPEC_ALLOW | (p->has_one_id ? SECCOMP_FILTER_FLAG_NEW_LISTENER : 0);
-	struct filter f = { .n = 0 };
+		SECCOMP_FILTER_FLAG_SPEC_ALLOW | (f.has_listener ? SECCOMP_FILTER_FLAG_NEW_LISTENER : 0);
+	const uint64_t root_mount = gn_mount_id(AT_FDCWD, "/");
 
 	if (!p->seccomp && !p->has_one_id)
 		return 0;
@@ -135,9 +142,39 @@ static int install_filter(const struct gn_container_process *p, int identity, st
 	const long listener =
 		syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &(struct sock_fprog){ f.n, f.code });
 
-	return listener < 0 || (p->has_one_id && !gn_send_with_fd(identity, "", 1, (int)listener))
+	/* A process can have only one listener, and disk faults need one too. */
+	if (listener < 0 && errno == EBUSY && f.has_listener && !p->has_one_id)
+		return install_filter(p, -1, err);
+	return listener < 0 || (f.has_listener &&
+				!gn_send_with_fd(emulator, &root_mount, sizeof(root_mount), (int)listener))
 		       ? gn_fail(err, -errno, "cannot install the container's system call filter: %m")
 		       : 0;
+}
+
+static void answer(int listener, int proc, uint64_t root_mount)
+{
+	struct seccomp_notif n = { .id = 0 };
+
+	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &n) < 0)
+		return; /* the caller was interrupted */
+	int64_t result = gn_identity_emulate(&n);
+
+	if (result == -ENOSYS)
+		result = gn_chmod_emulate(&n, proc, root_mount);
+	ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND,
+	      &(struct seccomp_notif_resp){
+		      .id = n.id, .val = GN_MAX(result, 0), .error = (int)GN_MIN(result, 0) });
+}
+
+_Noreturn void gn_emulator_serve(int socket, int proc)
+{
+	struct pollfd listener = { .events = POLLIN };
+	uint64_t root_mount;
+
+	if (gn_receive_with_fd(socket, &root_mount, sizeof(root_mount), &listener.fd) && listener.fd >= 0)
+		while (TEMP_FAILURE_RETRY(poll(&listener, 1, -1)) > 0 && !(listener.revents & POLLHUP))
+			answer(listener.fd, proc, root_mount);
+	_exit(EXIT_SUCCESS);
 }
 
 /* The run has warned about a limit that it could not raise. */
@@ -161,17 +198,17 @@ static int set_ids(const struct gn_container_process *p)
 		       : 0;
 }
 
-int gn_confine(const struct gn_container_process *p, int identity, struct gn_err *err)
+int gn_confine(const struct gn_container_process *p, int emulator, struct gn_err *err)
 {
 	/* File capabilities in a bind mount would be valid on the machine. */
-	uint64_t kept = p->capabilities & ~(p->seccomp && p->writes_machine ? UINT64_C(1) << CAP_SETFCAP : 0);
+	uint64_t kept = p->capabilities & ~(p->guards_machine ? UINT64_C(1) << CAP_SETFCAP : 0);
 	unsigned long cap = 0;
 
 	set_limits(p);
 	for (; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
 		if (!(kept >> cap & 1) && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
 			return gn_fail(err, -errno, "cannot drop the container's capabilities: %m");
-	const int r = install_filter(p, identity, err);
+	const int r = install_filter(p, emulator, err);
 
 	if (r < 0)
 		return r;

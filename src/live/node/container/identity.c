@@ -7,12 +7,9 @@
  * The emulated IDs of a process are stored in its RLIMIT_LOCKS, which children inherit and the kernel
  * ignores.
  */
-#include <sys/ioctl.h>
 #include <sys/uio.h>
 
 #include "live/node/container/launch.h"
-#include "live/node/seccomp.h"
-#include "util/fd_passing.h"
 
 static const struct call {
 	int number;
@@ -41,7 +38,6 @@ int gn_identity_set(pid_t pid, uid_t uid, gid_t gid)
 		       : 0;
 }
 
-/* Return: the result of the call @n, or -errno. */
 static int64_t emulate(const struct seccomp_notif *n, const struct call *call)
 {
 	const uint32_t wanted = (uint32_t)n->data.args[call->argument];
@@ -66,28 +62,10 @@ static int64_t emulate(const struct seccomp_notif *n, const struct call *call)
 	return 0;
 }
 
-static void answer(int listener)
+int64_t gn_identity_emulate(const struct seccomp_notif *n)
 {
-	struct seccomp_notif n = { .id = 0 };
-	int64_t result = -ENOSYS;
-
-	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &n) < 0)
-		return; /* the caller was interrupted */
 	for (size_t i = 0; i < GN_ARRAY_LEN(calls); i++)
-		if (calls[i].number == n.data.nr)
-			result = emulate(&n, &calls[i]);
-	ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND,
-	      &(struct seccomp_notif_resp){
-		      .id = n.id, .val = GN_MAX(result, 0), .error = (int)GN_MIN(result, 0) });
-}
-
-_Noreturn void gn_identity_serve(int socket)
-{
-	struct pollfd listener = { .events = POLLIN };
-	char byte;
-
-	if (gn_receive_with_fd(socket, &byte, 1, &listener.fd) && listener.fd >= 0)
-		while (TEMP_FAILURE_RETRY(poll(&listener, 1, -1)) > 0 && !(listener.revents & POLLHUP))
-			answer(listener.fd);
-	_exit(EXIT_SUCCESS);
+		if (calls[i].number == n->data.nr)
+			return emulate(n, &calls[i]);
+	return -ENOSYS;
 }

@@ -6,6 +6,7 @@
  */
 #include "live/node/container/launch.h"
 
+#include <linux/magic.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/file.h>
@@ -13,6 +14,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/wait.h>
 
 #include "util/printable.h"
@@ -25,8 +27,8 @@ struct launcher {
 	const struct gn_launch *l;
 	struct gn_container_process p;
 	char **words, **environment;
-	int proc;		/* a detached mount of the caller's /proc, or -1 */
-	int terminal, identity; /* the slave of the pseudoterminal and the socket for gn_confine(), or -1 */
+	int proc; /* the caller's /proc; a detached mount if the process keeps the PID namespace */
+	int terminal, emulator; /* the slave of the pseudoterminal and the socket for gn_confine(), or -1 */
 	bool has_init;
 	struct {
 		pid_t pid, relay; /* .pid may be -Exxx */
@@ -60,15 +62,27 @@ static int mask_proc(void)
 	return r == -ENOENT ? 0 : r;
 }
 
+/* Programs log to /proc/1/fd/1, but no process may inspect the init. So that directory leads to the init's
+ * child. */
+static void redirect_init_fds(void)
+{
+	if (mount("tmpfs", "1/fd", "tmpfs", 0, "mode=555,size=4k") == 0 &&
+	    (symlink("/proc/2/fd/1", "1/fd/1") < 0 || symlink("/proc/2/fd/2", "1/fd/2") < 0))
+		umount("1/fd");
+}
+
 static int enter_root(const struct launcher *x, struct gn_err *err)
 {
 	const unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC;
 	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
-	GN_CLEANUP(gn_close_p) int proc = x->proc >= 0 ? x->proc : gn_mount_new("proc", attributes, NULL);
+	GN_CLEANUP(gn_close_p)
+	int proc = x->l->keeps_pid_namespace ? x->proc : gn_mount_new("proc", attributes, NULL);
 	int r = proc < 0 ? proc : gn_root_attach(dup(proc), root, "/proc");
 
-	if (r == 0 && !x->p.privileged)
-		r = fchdir(proc) < 0 ? -errno : mask_proc();
+	if (r == 0)
+		r = fchdir(proc) < 0 ? -errno : x->p.privileged ? 0 : mask_proc();
+	if (r == 0 && !x->l->keeps_pid_namespace && (x->has_init || x->p.has_init))
+		redirect_init_fds();
 	if (r < 0)
 		return gn_fail(err, r, "cannot mount /proc in the container: %s", strerror(-r));
 	r = fchdir(root) < 0 ? -errno : gn_pivot_root();
@@ -150,7 +164,7 @@ static _Noreturn void run(const struct launcher *x)
 	if (r == 0 && x->l->before_exec)
 		r = x->l->before_exec(&err);
 	if (r == 0)
-		r = gn_confine(&x->p, x->identity, &err);
+		r = gn_confine(&x->p, x->emulator, &err);
 	gn_close_all_but(GN_FDS(0, 1, 2));
 	if (x->l->dies_with_caller)
 		prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
@@ -204,17 +218,17 @@ static int start_helpers(struct launcher *x, struct gn_err *err)
 		if (x->reply.relay < 0)
 			return x->reply.relay;
 	}
-	if (!x->p.has_one_id)
+	if (!x->p.has_one_id && !x->p.guards_machine)
 		return 0;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return gn_fail(err, -errno, "cannot create a socket for the container: %m");
-	o.keep = GN_FDS(ends[0]);
+	o.keep = GN_FDS(ends[0], x->proc);
 	const pid_t server = gn_spawn(&o, err);
 
 	if (server == 0)
-		gn_identity_serve(ends[0]);
+		gn_emulator_serve(ends[0], x->proc);
 	close(ends[0]);
-	x->identity = ends[1];
+	x->emulator = ends[1];
 	return GN_MIN(server, 0);
 }
 
@@ -237,7 +251,7 @@ static pid_t start_process(struct launcher *x, struct gn_err *err)
 		return clone_process(x, err);
 	if (x->l->words && !x->has_init && join("/ns/pid") == 0)
 		return clone_process(x, err);
-	x->has_init |= x->l->words != NULL;
+	x->has_init = x->l->words || x->p.has_init;
 	if (unshare(CLONE_NEWPID) < 0)
 		return gn_fail(err, -errno, "cannot create a PID namespace for the container: %m");
 	const pid_t pid = clone_process(x, err);
@@ -247,12 +261,23 @@ static pid_t start_process(struct launcher *x, struct gn_err *err)
 	return pid;
 }
 
+/* Let every user of the container open /dev/stdout and the like, if they are anonymous pipes. */
+static void share_pipes(void)
+{
+	struct statfs fs;
+
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		if (fstatfs(fd, &fs) == 0 && fs.f_type == PIPEFS_MAGIC)
+			fchmod(fd, 0666);
+}
+
 static pid_t launch(struct launcher *x, struct gn_err *err)
 {
 	const struct gn_launch *l = x->l;
 	int r = l->before_stage ? l->before_stage(l->context, err) : 0;
 
-	if (r == 0 && l->keeps_pid_namespace && (x->proc = gn_mount_clone("/proc")) < 0)
+	x->proc = l->keeps_pid_namespace ? gn_mount_clone("/proc") : open("/proc", O_PATH | O_CLOEXEC);
+	if (r == 0 && l->keeps_pid_namespace && x->proc < 0)
 		r = gn_fail(err, x->proc, "cannot mount /proc in the container: %s", strerror(-x->proc));
 	if (r == 0 && setns(l->stage, CLONE_NEWNS) < 0)
 		r = gn_fail(err, -errno, "cannot enter the container: %m");
@@ -294,6 +319,7 @@ static void run_launcher(struct launcher *x)
 	const pid_t launcher = gn_spawn(&o, err);
 
 	if (launcher == 0) {
+		share_pipes();
 		x->reply.pid = launch(x, err);
 		_exit(send(ends[1], &x->reply, sizeof(x->reply), MSG_NOSIGNAL) < 0);
 	}
@@ -308,7 +334,7 @@ static void run_launcher(struct launcher *x)
 
 pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
 {
-	struct launcher x = { .l = l, .proc = -1, .terminal = -1, .identity = -1, .has_init = l->has_init };
+	struct launcher x = { .l = l, .terminal = -1, .emulator = -1 };
 
 	run_launcher(&x);
 	/* A PID namespace whose init has exited accepts no more processes. */

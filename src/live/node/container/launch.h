@@ -4,6 +4,9 @@
 #define GN_LIVE_NODE_CONTAINER_LAUNCH_H
 
 #include "live/node/container/stage.h"
+#include "live/node/seccomp.h"
+
+#define GN_CALL_FCHMODAT2 452 /* Linux 6.6 */
 
 struct gn_launch {
 	int stage;
@@ -14,7 +17,6 @@ struct gn_launch {
 	 * command joins that of the program; if the program is not running, the command gets a new one with
 	 * an init. */
 	bool keeps_pid_namespace;
-	bool has_init; /* for the program */
 	bool dies_with_caller;
 	enum { GN_NO_TERMINAL, GN_TERMINAL_OUTPUT, GN_TERMINAL_INTERACTIVE } terminal;
 	struct gn_named_text variable; /* a further variable, unless its name or text is NULL */
@@ -31,9 +33,21 @@ pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
 
 /* ---- confine.c ---- */
 
-/* Give the caller the limits, IDs, capabilities and system call filter of @p. If @p->has_one_id, the caller
- * sends the filter's listener to @identity, for gn_identity_serve(). */
-int gn_confine(const struct gn_container_process *p, int identity, struct gn_err *err);
+/* Give the caller the limits, IDs, capabilities and system call filter of @p. Unless @emulator is -1, the
+ * caller sends the filter's listener to that socket, for gn_emulator_serve(). */
+int gn_confine(const struct gn_container_process *p, int emulator, struct gn_err *err);
+
+/* Receive a listener on @socket, and answer its calls until the filter's last process has exited. @proc is
+ * the /proc of the caller's PID namespace. */
+_Noreturn void gn_emulator_serve(int socket, int proc);
+
+/* ---- chmod.c ---- */
+
+/* Return the ID of the mount that contains @path, or 0. */
+uint64_t gn_mount_id(int dir, const char *path);
+
+/* Perform the call @n, a variant of chmod(). This changes the caller's root. Return: 0 or -errno. */
+int gn_chmod_emulate(const struct seccomp_notif *n, int proc, uint64_t root_mount);
 
 /* ---- executable.c ---- */
 
@@ -42,14 +56,14 @@ int gn_executable_hide(struct gn_err *err);
 
 /* ---- identity.c ---- */
 
-/* Return the number of the @i-th system call that gn_identity_serve() answers, or -1 after the last. */
+/* Return the number of the @i-th system call that concerns IDs, or -1 after the last. */
 int gn_identity_call(size_t i);
 
 /* Make the process @pid, or the caller if @pid is 0, appear to have these IDs. Return: 0 or -errno. */
 int gn_identity_set(pid_t pid, uid_t uid, gid_t gid);
 
-/* Receive a listener on @socket, and answer its calls until the filter's last process has exited. */
-_Noreturn void gn_identity_serve(int socket);
+/* Return the result of the call @n or -errno, which is -ENOSYS if the call does not concern IDs. */
+int64_t gn_identity_emulate(const struct seccomp_notif *n);
 
 /* ---- terminal.c ---- */
 

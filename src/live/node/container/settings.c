@@ -273,6 +273,26 @@ const struct gn_ulimit *gn_settings_raise_limits(const struct gn_container *c)
 	return failed;
 }
 
+/* Through a socket in a shared mount, a container can receive the open files of another container. */
+static bool reaches_machine(const struct gn_stage *s)
+{
+	bool shares = false;
+
+	for (uint32_t i = 0; i < s->container->n_volumes; i++) {
+		const struct gn_volume *v = &s->container->volumes[i];
+
+		shares |= v->type == GN_VOLUME_BIND || (v->type == GN_VOLUME_MANAGED && v->source);
+	}
+	for (uint32_t v = 0; shares && v < s->t->n_nodes; v++) {
+		const struct gn_container *c = gn_container_of(s->t, v);
+
+		for (uint32_t i = 0; c && i < c->n_volumes; i++)
+			if (c->volumes[i].type == GN_VOLUME_BIND && !c->volumes[i].read_only)
+				return true;
+	}
+	return false;
+}
+
 static void describe_process(const struct gn_stage *s, struct gn_container_process *ret)
 {
 	const struct gn_container *c = s->container;
@@ -284,6 +304,7 @@ static void describe_process(const struct gn_stage *s, struct gn_container_proce
 		.no_new_privileges = c->no_new_privileges,
 		.seccomp = c->seccomp && !c->privileged,
 		.privileged = c->privileged,
+		.has_init = c->init,
 		.has_one_id = !gn_containers_ids()->users.count,
 	};
 	snprintf(ret->working_dir, sizeof(ret->working_dir), "%s", gn_stage_working_dir(s));
@@ -291,8 +312,7 @@ static void describe_process(const struct gn_stage *s, struct gn_container_proce
 		ret->limited |= 1u << c->ulimits[i].resource;
 		ret->limits[c->ulimits[i].resource] = c->ulimits[i].limit;
 	}
-	for (uint32_t i = 0; i < c->n_volumes; i++)
-		ret->writes_machine |= c->volumes[i].type == GN_VOLUME_BIND && !c->volumes[i].read_only;
+	ret->guards_machine = ret->seccomp && reaches_machine(s);
 }
 
 int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err)

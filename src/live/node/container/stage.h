@@ -36,9 +36,9 @@ struct gn_container_process {
 	uint64_t capabilities;
 	uint32_t limited; /* bit n: limits[n] is valid */
 	struct rlimit limits[RLIM_NLIMITS];
-	bool no_new_privileges, seccomp, privileged;
+	bool no_new_privileges, seccomp, privileged, has_init;
 	bool has_one_id;     /* the user namespace maps only root, so other IDs are emulated */
-	bool writes_machine; /* the container has a writable bind mount */
+	bool guards_machine; /* the container can reach a writable bind mount, and has a filter */
 	char working_dir[PATH_MAX];
 };
 

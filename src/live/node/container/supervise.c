@@ -172,17 +172,6 @@ static int prepare_program(const void *context, struct gn_err *err)
 	return r < 0 ? r : gn_root_assemble(&s, err);
 }
 
-/* Every user of the container may open /dev/stdout. */
-static int share_pipes(const void *context GN_UNUSED, struct gn_err *err GN_UNUSED)
-{
-	struct stat st;
-
-	for (int fd = 0; fd <= STDERR_FILENO; fd++)
-		if (fstat(fd, &st) == 0 && S_ISFIFO(st.st_mode))
-			fchmod(fd, 0666);
-	return 0;
-}
-
 static int endless_input(void)
 {
 	int ends[2];
@@ -205,10 +194,8 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 		/* The PID namespace of the program is below that of its supervisor, where others cannot join.
 		 */
 		.keeps_pid_namespace = words && !own.runs_program,
-		.has_init = !words && c->init,
 		.terminal = !words && c->tty ? GN_TERMINAL_OUTPUT : GN_NO_TERMINAL,
 		.variable = { "EVENT", event },
-		.before_stage = share_pipes,
 		.in_stage = words ? NULL : prepare_program,
 		.before_exec = gn_clock_disk_apply,
 		.context = &(struct place){ t, node },
