@@ -46,7 +46,7 @@ static int read_request(const struct seccomp_notif *n, struct request *q)
 /* Open the file of @q with O_PATH, in the root of the process whose directory in /proc is @process. */
 static int open_file(int process, const struct request *q)
 {
-	const struct open_how how = { .flags = O_PATH | (q->flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0),
+	const struct open_how how = { .flags = O_PATH | ((q->flags & AT_SYMLINK_NOFOLLOW) ? O_NOFOLLOW : 0),
 				      .resolve = RESOLVE_NO_MAGICLINKS };
 	char name[24] = "cwd";
 

@@ -153,8 +153,9 @@ int gn_container_open(const char *path, int flags)
 	if (own.top < 0)
 		return open(path, flags);
 	GN_CLEANUP(gn_close_p) int root = openat(own.top, "root", O_PATH | O_CLOEXEC);
+	const int fd = gn_root_open(root, path, flags);
 
-	return GN_MAX(gn_root_open(root, path, flags), -1);
+	return GN_MAX(fd, -1);
 }
 
 /* ---- starting processes ---- */
