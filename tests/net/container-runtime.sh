@@ -261,6 +261,8 @@ refuses() {
 }
 refuses "an unknown user" "$app, user: nemo" 'node n: the image has no user "nemo"'
 refuses "a file on a directory" "$app, volumes: ['./template:/etc']" 'cannot mount /etc in the container: Is a dir'
+refuses "a working directory behind a descriptor" "$app, working_dir: /proc/self/fd/0, expect: exit 0" \
+	'directory /proc/self/fd/0: Too many levels'
 refuses "SYS_ADMIN" "$app, container: {cap_add: [SYS_ADMIN]}" 'SYS_ADMIN.*--trust'
 image --no-base --text /lib/ld-musl-any.so.1= --cmd /program musl.tar >/dev/null
 refuses "a clock fault with musl" "image: 'docker-archive:musl.tar', faults: [clock]" 'node n: .* musl instead of glibc'

@@ -88,7 +88,10 @@ static int enter_root(const struct launcher *x, struct gn_err *err)
 	r = fchdir(root) < 0 ? -errno : gn_pivot_root();
 	if (r < 0)
 		return gn_fail(err, r, "cannot enter the container's root: %s", strerror(-r));
-	return chdir(x->p.working_dir) < 0
+	/* chdir() would follow /proc/self/fd/N to a directory outside the container (CVE-2024-21626). */
+	GN_CLEANUP(gn_close_p) int dir = gn_root_open(root, x->p.working_dir, O_PATH);
+
+	return dir < 0 || fchdir(dir) < 0
 		       ? gn_fail(err, -errno, "cannot change to the directory %s: %m", x->p.working_dir)
 		       : 0;
 }
