@@ -18,7 +18,7 @@ services:
     image: $IMAGE
     init: true
     command: httpd -f -h /site
-    volumes: [".:/site:ro"]
+    volumes: [".:/site"]
     healthcheck: {test: "wget -qO- localhost/.env", interval: 100ms, timeout: 1m, retries: 1000}
   job:
     image: $IMAGE
@@ -34,7 +34,8 @@ kill -TERM $run
 wait $run
 completed "a signal is the regular end" $?
 same "the result is complete, without events" "$(ended_by up) $(sql up/run.db 'SELECT count(*) FROM event')" "done 0"
-has "the stored topology needs trust for the project's directory" "$(gn run up/topology.yaml -o no 2>&1)" 'add --trust'
+has "the stored topology needs trust for the project's directory" \
+	"$(gn run up/topology.yaml --set duration=1s -o no 2>&1)" 'add --trust'
 
 cat >jobs.yaml <<'EOF'
 services:
