@@ -8,7 +8,7 @@
 need_root
 chmod 755 "$work" && mkdir -m 777 "$work/shop" && cd "$work/shop" || exit 1
 export XDG_CACHE_HOME=$work/cache
-/usr/bin/python3 "$top/tests/tools/make-image.py" --program getent image.tar >/dev/null
+/usr/bin/python3 "$top/tests/tools/make-image.py" --program getent --program dnsmasq image.tar >/dev/null
 echo "IMAGE=docker-archive:$PWD/image.tar" >.env
 ended_by() { sql "$1/run.db" "SELECT value FROM meta WHERE key = 'ended_by'"; }
 
@@ -54,7 +54,7 @@ services:
   names:
     image: $IMAGE
     init: true
-    command: sh -c "echo web.corp.test 192.0.2.7 >/zone; exec dnsd -i 172.30.0.53 -c /zone"
+    command: dnsmasq -d -R -h -z -a 172.30.0.53 --host-record=web.corp.test,192.0.2.7
     networks: {default: {ipv4_address: 172.30.0.53}}
     healthcheck: {test: "netstat -lun | grep 172.30.0.53:53", interval: 100ms, timeout: 1m, retries: 1000}
   asker:
