@@ -9,7 +9,7 @@
 #include "live/node/program/health.h"
 #include "topo/container.h"
 
-static const struct gn_container container = { .image.text = "db" };
+static const struct gn_container container = { .image = { .text = "db", .name = "db" } };
 static const struct gn_awaited awaited = { .conditions = 1u << GN_HEALTHY };
 
 /* Return the health of a program for which another waits. It has extra probes unless @is_container. */
