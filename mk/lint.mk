@@ -27,7 +27,7 @@ lint-layers: $(LIB)
 		{ echo "src/proto uses the symbols above, which a sans-IO protocol may not"; exit 1; }
 	@! git grep -hoE '^(struct|union|enum) gn_\w+ \{' src include | sort | uniq -d | grep . || \
 		{ echo "the tags above have two meanings"; exit 1; }
-	@! git grep -nE '\b(v?fork|posix_spawnp?|popen)\([^)]|\bv?fork\(\)[;,) ] *($$|[^ a-z])|SYS_clone' -- \
+	@! git grep -nE '\b(v?fork|posix_spawnp?|popen)\([^)]|\bv?fork\(\)[;,) ] *($$|[^ a-z])|syscall\(SYS_clone' -- \
 		'src/*.c' ':!src/util/spawn.c' | grep -vE ':\s*/?\*' || \
 		{ echo "create child processes with util/spawn.h"; exit 1; }
 	@tests/layers.py $(B) $(LAYERS)

@@ -109,16 +109,17 @@ static int from_build(struct fetcher *f, struct gn_err *err)
 
 static int from_registry(struct fetcher *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_registry_done) struct gn_registry registry = { .name = f->request->source->name };
-	int r = gn_registry_find(&registry, &f->manifest, err);
+	GN_CLEANUP(gn_image_registry_done)
+	struct gn_image_registry registry = { .name = f->request->source->name };
+	int r = gn_image_registry_find(&registry, &f->manifest, err);
 
 	f->origin = "registry";
 	f->version = f->digest = f->manifest.digest;
 	if (!r && is_unchanged(f))
 		return renew_record(f, err);
 	if (r ||
-	    (r = gn_registry_download(&registry, &f->manifest, f->work.path, f->request->cache->limit,
-				      err)) ||
+	    (r = gn_image_registry_download(&registry, &f->manifest, f->work.path, f->request->cache->limit,
+					    err)) ||
 	    (r = open_bundle(f, f->work.path, err)))
 		return r;
 	return add_image(f, err);

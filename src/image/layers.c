@@ -72,10 +72,10 @@ static int unpack(struct progress *s, const struct gn_image_file *file, const ch
 		  struct gn_err *err)
 {
 	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
-	struct gn_unpack u = { .archive.fd = -1,
-			       .ids = s->request->ids,
-			       .stack = s->stack,
-			       .limit = s->request->cache->limit - s->bytes };
+	struct gn_layer_job u = { .archive.fd = -1,
+				  .ids = s->request->ids,
+				  .stack = s->stack,
+				  .limit = s->request->cache->limit - s->bytes };
 	int r = gn_work_dir_create(s->request->cache, &work, err);
 	GN_CLEANUP(gn_close_p) int root = r ? r : make_root(work.fd, u.ids, err);
 
@@ -87,7 +87,7 @@ static int unpack(struct progress *s, const struct gn_image_file *file, const ch
 	if (file->path) {
 		gn_log(GN_LOG_INFO, "unpacking layer %u of %u of %s (%.1f MB)", u.stack.n_layers, s->n_layers,
 		       s->request->source->text, (double)u.archive.size / 1e6);
-		if ((r = check_compressed(file, u.archive, err)) || (r = gn_unpack(&u, err)) ||
+		if ((r = check_compressed(file, u.archive, err)) || (r = gn_layer_unpack(&u, err)) ||
 		    (r = gn_digest_check("the content", file->diff_id, &u.diff_id, err)))
 			return r;
 	}

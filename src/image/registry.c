@@ -24,7 +24,7 @@ static bool is_on_loopback(const char *name)
 }
 
 /* Run `skopeo inspect` or, with a @destination, `skopeo copy`. A @digest replaces the tag of the name. */
-static int skopeo(const struct gn_registry *g, const char *digest, const char *destination,
+static int skopeo(const struct gn_image_registry *g, const char *digest, const char *destination,
 		  struct gn_tool *tool, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
@@ -52,7 +52,7 @@ static int skopeo(const struct gn_registry *g, const char *digest, const char *d
 	return r;
 }
 
-static int inspect(struct gn_registry *g, const char *digest, struct gn_err *err)
+static int inspect(struct gn_image_registry *g, const char *digest, struct gn_err *err)
 {
 	struct gn_tool tool = { .timeout = INSPECT_TIMEOUT, .file_limit = GN_IMAGE_JSON_MAX };
 	const int r = skopeo(g, digest, NULL, &tool, err);
@@ -70,7 +70,7 @@ static bool is_refusal(int r, const struct gn_err *err)
 }
 
 /* Under sudo, skopeo finds only root's credentials. The paths are those of containers-auth.json(5). */
-static int inspect_with_credentials(struct gn_registry *g, const char *digest, struct gn_err *err)
+static int inspect_with_credentials(struct gn_image_registry *g, const char *digest, struct gn_err *err)
 {
 	const char *uid = geteuid() ? NULL : getenv("SUDO_UID");
 	const struct passwd *user = uid ? getpwuid((uid_t)strtoul(uid, NULL, 10)) : NULL;
@@ -91,7 +91,7 @@ static int inspect_with_credentials(struct gn_registry *g, const char *digest, s
 
 static int read_manifest(void *context, const char *path, char **ret, size_t *ret_n, struct gn_err *err)
 {
-	struct gn_registry *g = context;
+	struct gn_image_registry *g = context;
 	char digest[80];
 
 	snprintf(digest, sizeof(digest), GN_DIGEST_PREFIX "%s", path + sizeof(GN_BLOBS));
@@ -104,7 +104,7 @@ static int read_manifest(void *context, const char *path, char **ret, size_t *re
 	return 0;
 }
 
-int gn_registry_find(struct gn_registry *g, struct gn_manifest *m, struct gn_err *err)
+int gn_image_registry_find(struct gn_image_registry *g, struct gn_manifest *m, struct gn_err *err)
 {
 	const char *pinned = strchr(g->name, '@') ? strchr(g->name, '@') + 1 : NULL;
 	char digest[80];
@@ -122,8 +122,8 @@ int gn_registry_find(struct gn_registry *g, struct gn_manifest *m, struct gn_err
 	return gn_manifest_from_digest(m, pinned ? pinned : digest, err);
 }
 
-int gn_registry_download(struct gn_registry *g, const struct gn_manifest *m, const char *directory,
-			 uint64_t limit, struct gn_err *err)
+int gn_image_registry_download(struct gn_image_registry *g, const struct gn_manifest *m,
+			       const char *directory, uint64_t limit, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *destination = gn_format("dir:%s/" GN_BLOBS, directory);
 	struct gn_tool tool = { .file_limit = GN_IMAGE_JSON_MAX };
@@ -148,7 +148,7 @@ int gn_registry_download(struct gn_registry *g, const struct gn_manifest *m, con
 	return r;
 }
 
-void gn_registry_done(struct gn_registry *g)
+void gn_image_registry_done(struct gn_image_registry *g)
 {
 	free(g->auth_file);
 	free(g->document);

@@ -17,7 +17,7 @@
 enum { ENTRY_BYTES = 4096, NOBODY = 65534 };
 
 struct unpacker {
-	struct gn_unpack *job;
+	struct gn_layer_job *job;
 	struct gn_tar *tar;
 	const struct gn_tar_entry *entry;
 	uint64_t unmapped_owners, lost_xattrs, lost_devices;
@@ -108,7 +108,7 @@ static int set_attributes(struct unpacker *u, int dir, const char *name)
 
 static int add_file(struct unpacker *u, int dir, const char *name, struct gn_err *err)
 {
-	struct gn_unpack *job = u->job;
+	struct gn_layer_job *job = u->job;
 	struct stat st;
 
 	if (!u->entry->sparse && u->entry->size > job->limit - job->bytes)
@@ -124,7 +124,7 @@ static int add_file(struct unpacker *u, int dir, const char *name, struct gn_err
 
 /* Open the directory of the top layer that has the @target of a hard link. The target is copied if it is in a
  * lower layer, because other images share that layer. */
-static int open_target(struct gn_unpack *job, const struct place *target, struct stat *ret)
+static int open_target(struct gn_layer_job *job, const struct place *target, struct stat *ret)
 {
 	char path[PATH_MAX];
 	struct stat in_top;
@@ -223,7 +223,7 @@ static int add(struct unpacker *u, int dir, const char *name, char *path, struct
 
 static int unpack_entry(struct unpacker *u, struct gn_err *err)
 {
-	struct gn_unpack *job = u->job;
+	struct gn_layer_job *job = u->job;
 	char path[PATH_MAX];
 	struct place p;
 	struct stat before;
@@ -267,7 +267,7 @@ static void warn(uint64_t count, const char *text)
 
 static int unpack_as_root(const void *context, struct gn_err *err)
 {
-	struct unpacker u = { .job = *(struct gn_unpack *const *)context };
+	struct unpacker u = { .job = *(struct gn_layer_job *const *)context };
 	const int r = gn_tar_read(u.job->archive, (struct gn_tar_options){ u.job->limit, -1 }, visit, &u,
 				  &u.job->diff_id, err);
 
@@ -280,9 +280,9 @@ static int unpack_as_root(const void *context, struct gn_err *err)
 	return 0;
 }
 
-int gn_unpack(struct gn_unpack *u, struct gn_err *err)
+int gn_layer_unpack(struct gn_layer_job *u, struct gn_err *err)
 {
-	struct gn_unpack *shared =
+	struct gn_layer_job *shared =
 		mmap(NULL, sizeof(*u), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	if (shared == MAP_FAILED)

@@ -7,7 +7,7 @@
 #include "image/tar.h"
 #include "util/container_ids.h"
 
-struct gn_unpack {
+struct gn_layer_job {
 	struct gn_blob archive;
 	const struct gn_container_ids *ids;
 	struct gn_stack stack; /* its top layer is empty and belongs to root of the container */
@@ -19,6 +19,6 @@ struct gn_unpack {
 
 /* Unpack u->archive in a child process that is root of a container. Return: 0, -EDQUOT if the layer exceeds
  * the limit, or another -Exxx. After a failure, the caller removes the top layer. */
-int gn_unpack(struct gn_unpack *u, struct gn_err *err);
+int gn_layer_unpack(struct gn_layer_job *u, struct gn_err *err);
 
 #endif

@@ -52,7 +52,7 @@ static int map_with_program(const char *program, pid_t pid, const char *map, str
 {
 	char words[96], message[160] = "", *rest = words;
 	const char *argv[9] = { program };
-	int pipes[3];
+	int pipes[3] = { -1, -1, -1 };
 	const struct gn_spawn_options o = { .name = program,
 					    .stdio = (const int[]){ GN_STDIO_NULL, GN_STDIO_NULL,
 								    GN_STDIO_PIPE },

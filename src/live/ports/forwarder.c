@@ -19,7 +19,7 @@ enum { BATCH = 16 }; /* operations on one socket before the others get their tur
 enum flow { FLOWING, BLOCKED, ENDED };
 
 struct connection {
-	struct gn_forwarder *forwarder;
+	struct gn_port_forwarder *forwarder;
 	struct gn_descriptor ends[2]; /* the client and the target */
 	enum flow from[2];	      /* the state of the data from each end to the other */
 };
@@ -113,7 +113,7 @@ static void on_connection(struct gn_descriptor *d)
 		abort_connection(c);
 }
 
-static bool has_room(struct gn_forwarder *f)
+static bool has_room(struct gn_port_forwarder *f)
 {
 	if (f->n_connections < f->max_connections)
 		return true;
@@ -126,7 +126,7 @@ static bool has_room(struct gn_forwarder *f)
 	return false;
 }
 
-static void start_connection(struct gn_forwarder *f, int client, uint32_t target)
+static void start_connection(struct gn_port_forwarder *f, int client, uint32_t target)
 {
 	struct connection *c = has_room(f) ? malloc(sizeof(*c)) : NULL;
 	const int fds[2] = { client, c ? f->connect(f->context, target) : -1 };
@@ -150,7 +150,7 @@ static void start_connection(struct gn_forwarder *f, int client, uint32_t target
 static void on_tcp_listener(struct gn_descriptor *d)
 {
 	for (int k = 0, client; k < BATCH && (client = accept4(d->fd, NULL, NULL, SOCK_NONBLOCK)) >= 0; k++)
-		start_connection(d->context, client, ((struct gn_listener *)d)->target);
+		start_connection(d->context, client, ((struct gn_port_listener *)d)->target);
 }
 
 /* ---- UDP ---- */
@@ -158,13 +158,13 @@ static void on_tcp_listener(struct gn_descriptor *d)
 /* Each client has its own socket to the target, so that replies find their way back. */
 struct gn_udp_session {
 	struct gn_descriptor target; /* must be the first member */
-	const struct gn_listener *listener;
+	const struct gn_port_listener *listener;
 	struct sockaddr_in6 client; /* or a struct sockaddr_in */
 	socklen_t client_size;
 	gn_time used;
 };
 
-static void end_session(struct gn_forwarder *f, unsigned i)
+static void end_session(struct gn_port_forwarder *f, unsigned i)
 {
 	struct gn_udp_session *s = f->sessions[i];
 
@@ -174,7 +174,7 @@ static void end_session(struct gn_forwarder *f, unsigned i)
 	f->sessions[i] = f->sessions[--f->n_sessions];
 }
 
-static unsigned idlest_session(const struct gn_forwarder *f)
+static unsigned idlest_session(const struct gn_port_forwarder *f)
 {
 	unsigned idlest = 0;
 
@@ -186,7 +186,7 @@ static unsigned idlest_session(const struct gn_forwarder *f)
 
 static void on_expiry(struct gn_timer *t)
 {
-	struct gn_forwarder *f = t->context;
+	struct gn_port_forwarder *f = t->context;
 	const gn_time now = gn_now();
 
 	for (unsigned i = f->n_sessions; i-- > 0;)
@@ -200,7 +200,7 @@ static void on_expiry(struct gn_timer *t)
 static void on_reply(struct gn_descriptor *d)
 {
 	struct gn_udp_session *s = (struct gn_udp_session *)d;
-	struct gn_forwarder *f = d->context;
+	struct gn_port_forwarder *f = d->context;
 	ssize_t got;
 
 	for (int k = 0; k < BATCH && (got = recv(d->fd, f->buffer, sizeof(f->buffer), 0)) >= 0; k++) {
@@ -211,7 +211,7 @@ static void on_reply(struct gn_descriptor *d)
 }
 
 /* Find or create the session with the listener and the client of @key. Return NULL on failure. */
-static struct gn_udp_session *session_for(struct gn_forwarder *f, const struct gn_udp_session *key)
+static struct gn_udp_session *session_for(struct gn_port_forwarder *f, const struct gn_udp_session *key)
 {
 	for (unsigned i = 0; i < f->n_sessions; i++)
 		if (f->sessions[i]->listener == key->listener &&
@@ -236,10 +236,10 @@ static struct gn_udp_session *session_for(struct gn_forwarder *f, const struct g
 
 static void on_udp_listener(struct gn_descriptor *d)
 {
-	struct gn_forwarder *f = d->context;
+	struct gn_port_forwarder *f = d->context;
 
 	for (int k = 0; k < BATCH; k++) {
-		struct gn_udp_session key = { .listener = (struct gn_listener *)d,
+		struct gn_udp_session key = { .listener = (struct gn_port_listener *)d,
 					      .client_size = sizeof(key.client) };
 		const ssize_t got = recvfrom(d->fd, f->buffer, sizeof(f->buffer), 0,
 					     (struct sockaddr *)&key.client, &key.client_size);
@@ -256,13 +256,14 @@ static void on_udp_listener(struct gn_descriptor *d)
 
 /* ---- both protocols ---- */
 
-int gn_forwarder_run(struct gn_forwarder *f, struct gn_listener *listeners, size_t n, struct gn_err *err)
+int gn_port_forwarder_run(struct gn_port_forwarder *f, struct gn_port_listener *listeners, size_t n,
+			  struct gn_err *err)
 {
 	f->expiry = (struct gn_timer){ .on_expire = on_expiry, .context = f };
 	f->sessions = calloc(f->max_sessions, sizeof(*f->sessions));
 	int r = f->sessions ? gn_event_loop_open(&f->loop, err) : gn_fail(err, -ENOMEM, "out of memory");
 
-	for (struct gn_listener *l = listeners; !r && l < listeners + n; l++) {
+	for (struct gn_port_listener *l = listeners; !r && l < listeners + n; l++) {
 		l->socket.on_ready = l->udp ? on_udp_listener : on_tcp_listener;
 		l->socket.context = f;
 		if ((r = gn_descriptor_watch(&f->loop, &l->socket, EPOLLIN)))

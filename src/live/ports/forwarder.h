@@ -5,13 +5,13 @@
 
 #include "util/loop.h"
 
-struct gn_listener {
+struct gn_port_listener {
 	struct gn_descriptor socket; /* must be first; the caller sets only .fd, bound and non-blocking */
 	uint32_t target;
 	bool udp;
 };
 
-struct gn_forwarder {
+struct gn_port_forwarder {
 	/* Return a new non-blocking socket that is connected or connecting to @target, or a negative number.
 	 */
 	int (*connect)(void *context, uint32_t target);
@@ -30,6 +30,7 @@ struct gn_forwarder {
 };
 
 /* Serve the @n @listeners for the rest of the life of the process. Return: -Exxx if that is impossible. */
-int gn_forwarder_run(struct gn_forwarder *f, struct gn_listener *listeners, size_t n, struct gn_err *err);
+int gn_port_forwarder_run(struct gn_port_forwarder *f, struct gn_port_listener *listeners, size_t n,
+			  struct gn_err *err);
 
 #endif

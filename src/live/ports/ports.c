@@ -26,7 +26,7 @@ enum { CONNECTIONS_MAX = 4096, SESSIONS_MAX = 1024, FREE_PORT_ATTEMPTS = 20, LIN
 struct gn_ports {
 	const struct gn_topology *t;
 	struct gn_published_ports bound; /* the plan, with the ports that were chosen */
-	struct gn_listener listeners[2 * GN_PUBLISHED_PORTS_MAX];
+	struct gn_port_listener listeners[2 * GN_PUBLISHED_PORTS_MAX];
 	size_t n_listeners;
 	char *text;
 	pid_t connector, forwarder;
@@ -72,7 +72,8 @@ static int add_listener(struct gn_ports *p, uint32_t index, const struct gn_ip *
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ !udp }, sizeof(int)) ||
 	    bind(fd, &a.any, sizeof(a)) || (!udp && listen(fd, SOMAXCONN)))
 		return -errno;
-	p->listeners[p->n_listeners++] = (struct gn_listener){ .socket.fd = fd, .target = index, .udp = udp };
+	p->listeners[p->n_listeners++] =
+		(struct gn_port_listener){ .socket.fd = fd, .target = index, .udp = udp };
 	return local_port(gn_steal_fd(&fd));
 }
 
@@ -247,17 +248,17 @@ static void run_forwarder(struct gn_ports *p, int channel, pid_t parent)
 
 	getrlimit(RLIMIT_NOFILE, &files);
 	const rlim_t granted = GN_MIN(wanted, files.rlim_max - fixed);
-	struct gn_forwarder f = { .connect = ask_connector,
-				  .context = &channel,
-				  .max_connections = (unsigned)(CONNECTIONS_MAX * granted / wanted),
-				  .max_sessions = (unsigned)(SESSIONS_MAX * granted / wanted),
-				  .session_timeout = SESSION_TIMEOUT };
+	struct gn_port_forwarder f = { .connect = ask_connector,
+				       .context = &channel,
+				       .max_connections = (unsigned)(CONNECTIONS_MAX * granted / wanted),
+				       .max_sessions = (unsigned)(SESSIONS_MAX * granted / wanted),
+				       .session_timeout = SESSION_TIMEOUT };
 
 	prctl(PR_SET_NAME, "port-forwarder", 0, 0, 0);
 	gn_log_set_file(-1);
 	if (!gn_clear_bounding_set(&err) &&
 	    !gn_privileges_drop(FORWARDER_USER, (unsigned)(fixed + granted), parent, &err))
-		gn_forwarder_run(&f, p->listeners, p->n_listeners, &err);
+		gn_port_forwarder_run(&f, p->listeners, p->n_listeners, &err);
 	gn_log(GN_LOG_ERROR, "cannot forward the published ports: %s", err.text);
 }
 

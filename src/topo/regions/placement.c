@@ -175,6 +175,8 @@ static void choose(struct placement *s, const struct entry *e, uint32_t node)
 		    (s->relatives[r] == s->relatives[best] && s->hosts[r] < s->hosts[best]))
 			best = r;
 	}
+	if (best == GN_NONE)
+		return;
 	put(s, node, best);
 	s->relatives[best]++;
 	s->next = best + 1;

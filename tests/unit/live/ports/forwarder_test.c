@@ -59,17 +59,17 @@ static void start(struct fixture *x, int type, gn_dur session_timeout)
 {
 	*x = (struct fixture){ .type = type };
 	x->server = bound(type, &x->target);
-	struct gn_listener listener = { .socket.fd = bound(type | SOCK_NONBLOCK, &x->published),
-					.udp = type == SOCK_DGRAM };
-	struct gn_forwarder f = { .connect = connect_to_target,
-				  .context = x,
-				  .max_connections = 2,
-				  .max_sessions = 2,
-				  .session_timeout = session_timeout };
+	struct gn_port_listener listener = { .socket.fd = bound(type | SOCK_NONBLOCK, &x->published),
+					     .udp = type == SOCK_DGRAM };
+	struct gn_port_forwarder f = { .connect = connect_to_target,
+				       .context = x,
+				       .max_connections = 2,
+				       .max_sessions = 2,
+				       .session_timeout = session_timeout };
 
 	x->forwarder = gn_spawn(&(struct gn_spawn_options){ .name = "it", .death_signal = SIGKILL }, NULL);
 	if (!x->forwarder)
-		_exit(gn_forwarder_run(&f, &listener, 1, NULL));
+		_exit(gn_port_forwarder_run(&f, &listener, 1, NULL));
 	close(listener.socket.fd);
 }
 
