@@ -28,7 +28,7 @@ REQUIRED_html     := mandoc
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
-OPTIONAL_bench    := $(GUEST_PACKAGES) docker.io docker-compose crun serf $(RECIPE_PACKAGES)
+OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf $(RECIPE_PACKAGES)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench
 # Install the packages of the jobs $(1) in one apt transaction.

@@ -4,7 +4,7 @@
 
     containers.py [compose] [memory] [crun]
 
-compose  5 and 50 containers, side by side with Docker Compose. The variable COMPOSE has its command.
+compose  5 and 50 containers, from the same file as Docker Compose. The variable COMPOSE has its command.
 memory   500 containers, and the memory that each needs on top of its program.
 crun     the cost of one container under crun, and under gossipnet's own code. crun refuses to run on
          a machine with hybrid cgroups. The variable OCI_RUNTIME selects another runtime, such as runc.
@@ -24,7 +24,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 GN = os.environ.get("GN", str(TOP / "gossipnet"))
-COMPOSE = shlex.split(os.environ.get("COMPOSE", shutil.which("docker-compose") or "docker compose"))
+COMPOSE = shlex.split(os.environ.get("COMPOSE", "docker compose"))
 RUNTIME = os.environ.get("OCI_RUNTIME", "crun")
 REPEATS = int(os.environ.get("REPEATS", 3))
 NAME = f"gossipnet-bench-{os.getpid()}"
@@ -69,28 +69,33 @@ def memory_without_programs(pid):
 
 
 def gossipnet(n, image="docker-archive:image.tar", duration="100ms"):
-    """Return the seconds until all programs have printed, the seconds of the shutdown, and kB per node."""
+    """Measure a topology with `n` containers, or with `n` programs if `image` is None."""
     node = {"name": "n", "count": n, "command": PROGRAM, "ready": {"output": "up"}}
     if image:
         node.update(image=image, container={"pull": "never"})
     Path("bench.yaml").write_text(json.dumps({"duration": duration, "links": [{"between": ["n", "lan"]}],
                                               "nodes": [node, {"name": "lan", "kind": "switch"}]}))
+    return measure(n, "bench.yaml", with_memory=duration != "100ms")
+
+
+def measure(n, file, with_memory=False):
+    """Return the seconds until all programs have printed, the seconds of the shutdown, and kB per node."""
     before, seen, memory, lines = kilobytes("/proc/meminfo", *KERNEL_AND_PRIVATE), {}, 0, []
     began = time.monotonic()
-    with subprocess.Popen([GN, "run", "bench.yaml"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+    with subprocess.Popen([GN, "run", file], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                           text=True) as run:
         for line in run.stderr:
             lines.append(line)
             seen.setdefault(line.split(",")[0].strip(), time.monotonic())
-            if "running" in seen and duration != "100ms" and not memory:
+            if "running" in seen and with_memory and not memory:
                 memory = memory_without_programs(run.pid) - before
     if run.returncode not in (0, 3):
         raise OSError("".join(lines))
     return seen["running"] - began, time.monotonic() - seen["stopping"], memory / n
 
 
-def medians(measure):
-    return [statistics.median(column) for column in zip(*(measure() for _ in range(REPEATS)))]
+def medians(sample):
+    return [statistics.median(column) for column in zip(*(sample() for _ in range(REPEATS)))]
 
 
 def compose():
@@ -100,10 +105,12 @@ def compose():
     try:
         gossipnet(1, NAME)
         for n in 5, 50:
-            service = {"image": NAME, "pull_policy": "never", "command": PROGRAM}
-            Path("compose.yaml").write_text(json.dumps({"services": {f"s{i}": service for i in range(n)}}))
+            service = {"image": NAME, "pull_policy": "never", "command": PROGRAM,
+                       "x-gossipnet": {"ready": {"output": "up"}}}
+            Path("compose.yaml").write_text(json.dumps({"services": {f"s{i}": service for i in range(n)},
+                                                        "x-gossipnet": {"duration": "100ms"}}))
             up, down = medians(lambda: (timed(*command, "up", "-d"), timed(*command, "down")))
-            ready, gone, _ = medians(lambda: gossipnet(n, NAME))
+            ready, gone, _ = medians(lambda: measure(n, "compose.yaml"))
             print(f"{n} containers: ready in {ready:.3f} s (Compose {up:.2f} s, ratio {ready / up:.3f}), "
                   f"gone in {gone:.3f} s (Compose {down:.2f} s, ratio {gone / down:.3f})")
     finally:
