@@ -135,7 +135,7 @@ static const struct option_row {
 	  .choices = { "auto", "host", "uml" } },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
 	  .choices = { "auto", "netem", "user" } },
-	{ 0, "trust", NULL, "allow the users, privileges and mounts that the file asks for", TO(trust) },
+	{ 0, "trust", NULL, "allow the users, privileges and host files that the file asks for", TO(trust) },
 	{ 0, "no-report", NULL, "do not write the HTML report (report.html)", TO(no_report) },
 	{ 0, "schema", NULL, "print the JSON Schema of topology files, for editors", TO(schema) },
 	{ 0, "count", "N", "stop after N packets", TO(count) },

@@ -341,7 +341,7 @@ static const struct gn_key node_keys[] = {
 	  .support = &live_only },
 	{ "writable", "host files and directories that the program may modify", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, writable), .support = &live_only },
-	{ "user", "user to run the program as; requires the option --trust", GN_TYPE_STRING, FIELD(gn_raw_node, user),
+	{ "user", "user to run the program as; outside a container, requires the option --trust", GN_TYPE_STRING, FIELD(gn_raw_node, user),
 	  .max = 255, .default_note = "the user who ran gossipnet, but never root", .support = &live_only },
 	{ "informed", "how to detect that the program has received an event; without it, the node is not counted",
 	  GN_TYPE_MAP, FIELD(gn_raw_node, informed), .inner = &informed_schema, .support = &live_only },

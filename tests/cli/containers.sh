@@ -59,6 +59,8 @@ distrusted 'volumes: ["../new:/x:ro"]' "/new, outside the project's directory"
 distrusted 'volumes: ["/:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["/var/run:/x:ro"]' 'access to this machine'
 distrusted 'volumes: ["./pipe:/x:ro"]' 'access to this machine'
+write 'build: {context: ., dockerfile: link/Dockerfile}'
+has "needs --trust: a Dockerfile outside the project" "$(gn run t.yaml 2>&1)" '/outside/Dockerfile, .*; add --trust'
 write 'build: link'
 has "needs --trust: a build outside the project" "$(gn run t.yaml 2>&1)" 't.yaml:2:.*/outside, .*; add --trust'
 write "$image, volumes: [\".:/x\"]"

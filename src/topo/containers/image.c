@@ -75,6 +75,17 @@ static void plan_file(struct gn_planning *p, const struct gn_yaml *written, stru
 			    gn_arena_format(&p->arena, "%.*s%s%s", prefix, written->text, ret->path, colon));
 }
 
+/* Unlike a container, a build can send the files that it reads to the Internet. */
+static void check_build_input(struct gn_planning *p, const struct gn_yaml *at, const char *path,
+			      struct gn_container *c)
+{
+	const char *real = gn_planning_real_path(p, at, path);
+
+	if (real && !gn_planning_is_in_project(p, real))
+		gn_planning_distrust(p, at->loc, c,
+				     "the build would read %s, outside the project's directory", real);
+}
+
 static void plan_build(struct gn_planning *p, const struct gn_field *written, struct gn_container *c)
 {
 	struct gn_image_source *ret = &c->image;
@@ -86,14 +97,12 @@ static void plan_build(struct gn_planning *p, const struct gn_field *written, st
 	ret->path = gn_planning_real_path(p, context, context->text);
 	if (!ret->path)
 		return;
-	/* Unlike a container, a build can send the files that it reads to the Internet. */
-	if (!gn_planning_is_in_project(p, ret->path))
-		gn_planning_distrust(p, context->loc, c,
-				     "the build would read %s, outside the project's directory", ret->path);
+	check_build_input(p, context, ret->path, c);
 	if (!ret->text)
 		ret->text = gn_arena_format(&p->arena, "build:%s", context->text);
 	ret->dockerfile = *file == '/' ? file : gn_arena_format(&p->arena, "%s/%s", ret->path, file);
-	gn_diag_oom(p->diag, ret->dockerfile);
+	if (!gn_diag_oom(p->diag, ret->dockerfile))
+		check_build_input(p, context, ret->dockerfile, c);
 	gn_planning_rewrite(p, context, ret->path);
 	if (map) {
 		ret->target = map->target.text;
