@@ -58,6 +58,13 @@ for want in 'duration 10s, log' 'kill.* web3' 'node debug' 'node client'; do
 	has "a topology adds to the project: $want" "$plan" "$want"
 done
 
+cat >ignored.yaml <<'Y'
+services: {a: {build: ., pull_policy: build, devices: ["/dev/null:/dev/x:r", /dev/zero]}}
+networks: {default: {enable_ipv4: false, enable_ipv6: true}}
+Y
+same "values that have no effect draw a warning" \
+	"$(gn validate ignored.yaml 2>&1 | grep -oE '(pull_policy|permissions|enable_ipv4)[^ ]* (build. )?is ignored' | wc -l)" 3
+
 # refused DESCRIPTION SERVICES PATTERN: validation fails with one line.
 refused() {
 	printf 'services:\n  %b\n' "$2" >bad.yaml

@@ -26,6 +26,9 @@ static void put_network(struct gn_translation *t, const struct gn_yaml *in, stru
 	}
 	if (!gn_tree_is(in, "name", in->key))
 		gn_tree_put(t, out, "domain", gn_tree_copy(t, gn_tree_get(in, "name")));
+	if (gn_tree_is(in, "enable_ipv4", "false"))
+		gn_compose_warn(t, gn_tree_get(in, "enable_ipv4")->key_loc,
+				"the key \"enable_ipv4\" is ignored: every network has IPv4 addresses");
 	gn_tree_put(t, out, "ipv6", gn_tree_copy(t, gn_tree_get(in, "enable_ipv6")));
 	gn_tree_put(t, out, "internal", gn_tree_copy(t, gn_tree_get(in, "internal")));
 	GN_EACH (y, gn_tree_get(in, "driver_opts")) {

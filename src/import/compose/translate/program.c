@@ -56,9 +56,13 @@ static void put_pull_policy(struct gn_translation *t, struct gn_compose_service 
 {
 	const struct gn_yaml *y = gn_tree_get(s->in, "pull_policy");
 
-	if (!y || gn_has_word("missing if_not_present build", y->text))
+	if (!y || gn_has_word("missing if_not_present", y->text))
 		return;
-	if (gn_has_word("daily weekly refresh", y->text) || !strncmp(y->text, "every_", 6))
+	if (!strcmp(y->text, "build"))
+		gn_compose_warn(
+			t, y->loc,
+			"\"pull_policy: build\" is ignored: an image is built again only if its files have changed");
+	else if (gn_has_word("daily weekly refresh", y->text) || !strncmp(y->text, "every_", 6))
 		gn_compose_warn(
 			t, y->loc,
 			"a periodic \"pull_policy\" is ignored: an image is fetched only if it is missing");

@@ -63,7 +63,8 @@ static const struct rule rules[] = {
 	{ SERVICE ".depends_on.*", "condition required restart", .support = READ },
 	{ SERVICE ".healthcheck", "test disable interval timeout retries start_period start_interval", .support = READ },
 	{ SERVICE ".ulimits.*", "soft hard", .support = READ },
-	{ SERVICE ".devices", "source target permissions", .support = READ },
+	{ SERVICE ".devices", "source target", .support = READ },
+	{ SERVICE ".devices", "permissions", WARN, "the device keeps the permissions that it has on the machine", "rwm rw" },
 
 	{ SERVICE ".deploy", "replicas resources restart_policy", .support = READ },
 	{ SERVICE ".deploy", "mode endpoint_mode placement rollback_config update_config", WARN, NO_SWARM, "replicated" },
