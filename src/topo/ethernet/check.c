@@ -74,7 +74,9 @@ static void check_tunnel(struct gn_eth_planner *ep, const struct gn_interface *i
 				    "%s has no address %s outside the tunnel; use the "
 				    "address of one of its links",
 				    name, GN_IP(&i->local));
-	for (const struct gn_ip *remote = i->remotes; remote < i->remotes + i->n_remotes; remote++) {
+	for (uint32_t k = 0; k < i->n_remotes; k++) {
+		const struct gn_ip *remote = &i->remotes[k];
+
 		if (remote->bytes[0] >= 224)
 			gn_eth_error(ep, raw->remote.at->loc,
 				     "tunnel remote %s is a multicast address; list "
