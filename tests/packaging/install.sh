@@ -45,7 +45,8 @@ for example in "$share"/gossipnet/topo/*.yaml; do
 done
 printf 'nodes:\n  - {name: n, count: 2}\n  - {name: lan, kind: switch}\nlinks:\n  - {between: [n, lan], profile: dsl}\n' >"$work/dsl.yaml"
 has "the profiles are found" "$(cd / && "$there/bin/gossipnet" plan "$work/dsl.yaml" 2>&1)" '^link .* rate 16mbit'
-same "examples" "$examples" "$(find topo-moved -name '*.yaml' ! -name '*.study.yaml' | wc -l)"
+same "examples" "$examples" "$(find topo-moved -maxdepth 1 -name '*.yaml' ! -name '*.study.yaml' | wc -l)"
+check "the Compose examples" diff -r topo-moved/compose "$share/gossipnet/topo/compose"
 has "the schema is JSON" "$(python3 -m json.tool "$share/gossipnet/topology.schema.json" 2>&1)" 'json-schema.org/draft/2020-12/schema'
 for page in man/*.[1-8]; do
 	check "page $page" cmp -s "$page" "$share/man/man${page##*.}/${page##*/}"
