@@ -18,7 +18,10 @@ umask 022
 chmod 755 "$work"
 ln -s "$(realpath "$GN")" "$work/gossipnet"
 ln -s "$top/topo" "$top/tests" "$work"
-[ $# != 0 ] || set -- "$top"/docs/tutorials/{first-run,own-program,faults-and-ci}.md
+# compose.md needs etcd, so compose-clusters.sh runs it.
+[ $# != 0 ] || for file in "$top"/docs/tutorials/*.md; do
+	[ "${file##*/}" = compose.md ] || set -- "$@" "$file"
+done
 
 # run_commands PLACE ATTRIBUTE: run $work/block in this shell, and leave its output in $work/output.
 run_commands() {
