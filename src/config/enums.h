@@ -21,6 +21,9 @@ enum gn_overlay {
 	GN_OVERLAY_FILE,
 };
 
+/* The congestion control algorithm of the streams between gossip members. */
+enum gn_congestion_control { GN_CUBIC, GN_RENO };
+
 enum gn_record_level {
 	GN_RECORDS_ARRIVALS,
 	GN_RECORDS_CALLS,    /* arrivals, plus every gossip exchange with a peer */

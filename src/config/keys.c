@@ -601,7 +601,7 @@ static const struct gn_key event_keys[] = {
 	  .synonyms = "node host origin source" },
 	{ "label", "name of the event in the results", GN_TYPE_STRING, FIELD(gn_raw_event, label), .max = 255, .value = "",
 	  .synonyms = "name" },
-	{ "size", "payload size in bytes", GN_TYPE_SIZE, FIELD(gn_raw_event, size), .max = 1024, .value = "0" },
+	{ "size", "payload size in bytes", GN_TYPE_SIZE, FIELD(gn_raw_event, size), .max = GN_LARGE_PAYLOAD_MAX, .value = "0" },
 	{ "repeat", "total number of times that the event is published", GN_TYPE_UINT, FIELD(gn_raw_event, repeat),
 	  .min = 1, .max = GN_EVENTS_MAX, .value = "1" },
 	{ "every", "interval between repetitions of the event", GN_TYPE_DURATION, FIELD(gn_raw_event, every),

@@ -34,6 +34,41 @@ static inline const char *gn_output_check_send(const struct gn_cluster *c, const
 	return NULL;
 }
 
+/* Check that a protocol may use the stream to the member @to. Return: NULL, or a description of the
+ * violation. */
+static inline const char *gn_output_check_stream(const struct gn_cluster *c, const struct gn_input *in,
+						 uint32_t to)
+{
+	if (!c->streams)
+		return "used a stream although gn_cluster.streams is not set";
+	if (to == in->self)
+		return "used a stream to itself";
+	return to < c->members ? NULL : "used a stream to a member that does not exist";
+}
+
+/*
+ * Check a message that the protocol @p appends to a stream. @known says whether the sender knows the
+ * message's event, and @n_sent is the number of messages already sent for this input. Return: NULL, or a
+ * description of the violation.
+ */
+static inline const char *gn_output_check_message(const struct gn_protocol *p, const struct gn_cluster *c,
+						  const struct gn_input *in,
+						  const struct gn_stream_message *m, bool known,
+						  uint32_t n_sent)
+{
+	const char *violation = gn_output_check_stream(c, in, m->to);
+
+	if (violation)
+		return violation;
+	if (m->event != GN_NO_EVENT && !known)
+		return "sent a copy of an event that it has not delivered";
+	for (unsigned kind = 0; kind <= m->kind; kind++) {
+		if (!p->message_kinds[kind])
+			return "sent a message of a kind that gn_protocol.message_kinds does not name";
+	}
+	return gn_output_check_send(c, in, m->to, m->data, m->size, n_sent);
+}
+
 /* Check that the gossip @peer that a protocol reports through gn_output.call() is an existing member other
  * than the reporting one. Return: NULL, or a description of the violation. */
 static inline const char *gn_output_check_call(const struct gn_cluster *c, const struct gn_input *in,

@@ -150,7 +150,7 @@ static int check_membership(const struct gn_protocol *p, const char *where, stru
 int gn_plugin_check(const struct gn_protocol *p, const char *where, struct gn_err *err)
 {
 	/* The layout of the other fields depends on .abi, so check it first. */
-	if (p->abi != GN_PROTOCOL_ABI && p->abi != GN_PROTOCOL_ABI_BEFORE)
+	if (p->abi > GN_PROTOCOL_ABI || p->abi < GN_PROTOCOL_ABI_BEFORE)
 		return gn_fail(err, -EINVAL,
 			       "%s was compiled for version %u of the protocol interface, but this gossipnet "
 			       "has version %d; recompile it against the installed gossipnet/protocol.h",

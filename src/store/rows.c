@@ -70,6 +70,30 @@ int gn_store_arrival(struct gn_store *s, const struct gn_arrival *a, struct gn_e
 			    err);
 }
 
+int gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait, struct gn_err *err)
+{
+	return gn_store_row(s, GN_TABLE_TRANSFER,
+			    GN_ROW(gn_id(a->event), gn_id(a->node), gn_integer(a->t), gn_id(a->via),
+				   gn_integer((int64_t)wait), gn_integer(a->first)),
+			    err);
+}
+
+int gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
+			    const struct gn_message_counts *counts, struct gn_err *err)
+{
+	int r = 0;
+
+	for (const struct gn_message_counts *c = counts; !r && *kinds; c++, kinds++)
+		r = gn_store_row(
+			s, GN_TABLE_MESSAGE_STAT,
+			GN_ROW(gn_id(node), gn_text(*kinds), gn_integer((int64_t)c->sent),
+			       gn_integer((int64_t)c->sent_bytes), gn_integer((int64_t)c->received),
+			       gn_integer((int64_t)c->received_bytes), gn_integer((int64_t)c->duplicates),
+			       gn_integer((int64_t)c->duplicate_bytes), gn_integer((int64_t)c->canceled)),
+			err);
+	return r;
+}
+
 int gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t,
 		   struct gn_err *err)
 {

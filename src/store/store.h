@@ -4,6 +4,7 @@
 #ifndef GN_STORE_STORE_H
 #define GN_STORE_STORE_H
 
+#include "link/stream_queue.h"
 #include "store/row.h"
 #include "store/tables.h"
 #include "topo/topology.h"
@@ -65,6 +66,11 @@ struct gn_arrival {
 	bool first;
 };
 int gn_store_arrival(struct gn_store *s, const struct gn_arrival *a, struct gn_err *err);
+/* Record that the arrival @a came over a stream, after @wait ns in the sender's queue. */
+int gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait, struct gn_err *err);
+/* Record the stream messages of @node. @counts has an entry for each of the NULL-terminated @kinds. */
+int gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
+			    const struct gn_message_counts *counts, struct gn_err *err);
 int gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t,
 		   struct gn_err *err);
 int gn_store_action(struct gn_store *s, int64_t t, const char *what, const char *target, const char *detail,

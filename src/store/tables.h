@@ -113,7 +113,13 @@
 	      "(image_id TEXT, position INTEGER, digest TEXT, PRIMARY KEY (image_id, position)) WITHOUT ROWID") \
 	TABLE(TRAFFIC, "traffic", "ABORT",                                                                      \
 	      "(t_ns INTEGER, src INTEGER, dst INTEGER, protocol TEXT, port INTEGER, service TEXT,"             \
-	      "  packets INTEGER, bytes INTEGER, interval_ns INTEGER)")
+	      "  packets INTEGER, bytes INTEGER, interval_ns INTEGER)")                                         \
+	TABLE(TRANSFER, "transfer", "ABORT",                                                                    \
+	      "(event INTEGER, node INTEGER, t_ns INTEGER, via INTEGER, wait_ns INTEGER, first INTEGER)")       \
+	TABLE(MESSAGE_STAT, "message_stat", "REPLACE",                                                          \
+	      "(node INTEGER, kind TEXT, sent INTEGER, sent_bytes INTEGER, received INTEGER,"                   \
+	      "  received_bytes INTEGER, duplicates INTEGER, duplicate_bytes INTEGER, canceled INTEGER,"        \
+	      "  PRIMARY KEY (node, kind)) WITHOUT ROWID")
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_db_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

@@ -121,6 +121,7 @@ struct gn_gossip {
 	uint16_t port;				  /* UDP */
 	bool avoid_last;			  /* `memory:`; see struct gn_cluster */
 	enum gn_overlay overlay;
+	enum gn_congestion_control congestion_control;
 	/* The members are user programs that report the events they receive, and no gossip process runs. */
 	bool by_programs;
 	bool maelstrom;	       /* all member programs use the Maelstrom protocol */
@@ -164,7 +165,7 @@ struct gn_gossip {
 struct gn_event_plan {
 	gn_time at;	    /* ns after the start of the run */
 	uint32_t node;	    /* node ID of the publishing member */
-	uint32_t size;	    /* payload size in bytes, 0 .. 1024 */
+	uint32_t size;	    /* payload size in bytes, 0 .. GN_LARGE_PAYLOAD_MAX */
 	bool random_origin; /* the origin was chosen by `from: random` */
 	const char *label;  /* "" if the file sets no label */
 	gn_strv command;    /* command that publishes the event; NULL if a gossip process does */
@@ -512,6 +513,18 @@ static inline const char *gn_node_name(const struct gn_topology *t, uint32_t nod
 	return buf;
 }
 
+/* Return when the protocol @p, which may be NULL, uses streams. Streams exist since ABI version 6. */
+static inline enum gn_stream_use gn_stream_use_of(const struct gn_protocol *p)
+{
+	return p && p->abi >= 6 ? p->streams : GN_STREAMS_NEVER;
+}
+
+/* Return the length of the large payload of @event, or 0 if @event has none. @event may be GN_NO_EVENT. */
+static inline uint32_t gn_large_payload_of(const struct gn_topology *t, uint32_t event)
+{
+	return event < t->n_events && t->events[event].size > GN_PAYLOAD_MAX ? t->events[event].size : 0;
+}
+
 /*
  * Return the configuration that the gossip protocol receives (number of nodes, fanout, period, peer lists
  * and so on) for the topology @t. The pointer to the protocol's shared memory is left for the caller to
@@ -541,8 +554,11 @@ static inline struct gn_cluster gn_cluster_of(const struct gn_topology *t)
 		if (g->protocol->parameters[i].type == GN_PARAMETER_MESSAGE)
 			c.message_datagrams = (uint32_t)g->parameters[i];
 	}
+	c.streams = gn_stream_use_of(g->protocol) == GN_STREAMS_ALWAYS;
 	for (uint32_t i = 0; i < t->n_events; i++) {
-		if (t->events[i].size > c.max_payload)
+		if (t->events[i].size > GN_PAYLOAD_MAX)
+			c.streams = true;
+		else if (t->events[i].size > c.max_payload)
 			c.max_payload = t->events[i].size;
 	}
 	return c;
