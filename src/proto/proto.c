@@ -5,14 +5,14 @@
 
 /* Each protocol is defined in a file of its own. */
 extern const struct gn_protocol gn_push, gn_pull, gn_push_pull, gn_power_law, gn_median_counter,
-	gn_memberlist, gn_swim, gn_plumtree, gn_tree, gn_haeupler_malkhi, gn_flood;
+	gn_memberlist, gn_swim, gn_plumtree, gn_tree, gn_haeupler_malkhi, gn_flood, gn_gossipsub;
 
 const struct gn_protocol *gn_protocol_at(size_t i)
 {
 	static const struct gn_protocol *const all[] = {
-		&gn_push,	&gn_pull, &gn_push_pull, &gn_power_law, &gn_median_counter,
-		&gn_memberlist, &gn_swim, &gn_plumtree,	 &gn_tree,	&gn_haeupler_malkhi,
-		&gn_flood,
+		&gn_push,	&gn_pull,      &gn_push_pull, &gn_power_law, &gn_median_counter,
+		&gn_memberlist, &gn_swim,      &gn_plumtree,  &gn_tree,	     &gn_haeupler_malkhi,
+		&gn_flood,	&gn_gossipsub,
 	};
 
 	return i < sizeof(all) / sizeof(all[0]) ? all[i] : NULL;
