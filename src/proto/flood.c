@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* flood: a member that learns an event forwards it once to all its peers except the sender. A peer that
- * the overlay lists several times receives as many copies. Losses are not repaired. */
+ * the overlay lists several times receives as many copies. Losses are not repaired: a copy that is lost
+ * with a failed stream is not sent again. */
 #include "gossipnet/protocol.h"
 
 enum { EVENT = 1 }; /* datagram kind */
@@ -114,6 +115,8 @@ static int receive(struct gn_rumors t, struct head *h, const struct gn_input *in
 		return -1;
 	if (d.kind != EVENT || d.note || d.has_digest || d.n_records != 1)
 		return -1;
+	if (c->streams && !gn_wire_matches_stream(&d, in))
+		return -1;
 	gn_wire_next(d.records, &copy);
 	gn_rumors_settle(t, in->now);
 	if (gn_take_record(t, in, out, &d, &copy))
@@ -153,8 +156,10 @@ static int step(const struct gn_cluster *c, void *head, void *body, const struct
 	case GN_PUBLISH:
 		return publish(t, h, in, out, deadline);
 	}
-	return -1;
+	return in->type == GN_DISCONNECTED ? 0 : -1;
 }
+
+static const char *const message_kinds[] = { "message", NULL };
 
 const struct gn_protocol gn_flood = {
 	.abi = GN_PROTOCOL_ABI,
@@ -163,4 +168,6 @@ const struct gn_protocol gn_flood = {
 	.sizes = sizes,
 	.prepare = prepare,
 	.step = step,
+	.streams = GN_STREAMS_IF_NEEDED,
+	.message_kinds = message_kinds,
 };

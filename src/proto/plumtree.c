@@ -22,6 +22,15 @@
  * A link changes state as soon as a datagram arrives, and the first announcement decides which peer is
  * asked. The order of simultaneous inputs therefore affects the redundant traffic and, under loss, which
  * peer makes a repair.
+ *
+ * In a run with large payloads, all messages travel over streams, and the control messages are urgent. A
+ * transfer can then take many rounds, so four more rules keep a slow copy from being taken for a lost one:
+ *
+ * - A member waits graft_timeout transfer times longer before each GRAFT. The transfer time is that of its
+ *   latest large copy, or a longer one that the announcer of a missing event reports.
+ * - A member sends a peer at most one copy of an event, unless the stream fails.
+ * - An IHAVE is repeated only to a peer whose queue is empty, so it never overtakes the copy.
+ * - A queued copy is canceled when the peer turns out to have the event, or prunes the link.
  */
 #include "gossipnet/protocol.h"
 
@@ -38,8 +47,10 @@ static const struct gn_parameter parameters[] = {
 };
 
 /* Datagram kinds. IHAVE and GRAFT list events in a digest, whose set bits are the events that the sender
- * has (IHAVE) or does not want (GRAFT). The number of a PRUNE is the duplicated event. */
+ * has (IHAVE) or does not want (GRAFT). The number of a PRUNE is the duplicated event, and
+ * that of an IHAVE on a stream is the sender's transfer time. */
 enum { PUSH = 1, IHAVE, GRAFT, PRUNE };
+static const char *const message_kinds[] = { "message", "ihave", "graft", "prune", NULL }; /* from PUSH on */
 enum { WANTS_ANSWER = 1 }; /* note of an IHAVE that requests an answer */
 
 /* A slot is a peer's index in the view. */
@@ -56,8 +67,9 @@ struct head {
 
 /* The shared memory. */
 struct layout {
-	uint32_t slots; /* size of the largest view */
-	uint32_t words; /* words in a bitmap of slots */
+	uint32_t slots;			/* size of the largest view */
+	uint32_t words;			/* words in a bitmap of slots */
+	uint32_t view_size, event_size; /* bytes before the rumor table, and bytes of a struct event */
 };
 
 /* The phase of an event at a member. Events in all phases except UNHEARD and OVER are in the work list. */
@@ -71,12 +83,16 @@ enum phase {
 };
 
 struct event {
-	uint32_t next;	    /* next event in the work list + 1, or 0 */
-	uint32_t next_push; /* next event to push + 1, or 0 */
-	uint16_t slot;	    /* if MISSING, the peer to ask; otherwise the sender, or NO_SLOT */
+	uint32_t next; /* next event in the work list + 1, or 0 */
+	union {
+		uint32_t next_push; /* if LEARNED: next event to push + 1, or 0 */
+		uint32_t waited;    /* if MISSING: rounds allowed so far for a transfer over a stream */
+	};
+	uint16_t slot; /* if MISSING, the peer to ask; otherwise the sender, or NO_SLOT */
 	uint8_t phase;
 	uint8_t wait; /* rounds until the next action */
-	/* two bitmaps of slots: peers notified by this member, and peers known to have the event */
+	/* Bitmaps of slots: peers notified by this member, peers known to have the event and, only with
+	 * streams, peers to which a copy is queued or has been sent. */
 	uint32_t map[];
 };
 
@@ -108,31 +124,34 @@ static uint32_t largest_view(const struct gn_cluster *c)
 	return most;
 }
 
-/* Return the size of the eager bitmap plus, without an overlay, the view. */
-static size_t view_size(const struct gn_cluster *c, uint32_t slots, uint32_t words)
+/* A member's body holds the eager bitmap, the view unless there is an overlay, the transfer time if there
+ * are streams, and the rumor table. */
+static struct layout layout_of(const struct gn_cluster *c)
 {
-	return (4 * ((size_t)words + (c->peers ? 0 : slots)) + 7) / 8 * 8;
-}
+	const uint32_t slots = largest_view(c), words = (slots + 31) / 32;
 
-static uint32_t event_size(uint32_t words)
-{
-	return (uint32_t)sizeof(struct event) + 8 * words;
+	return (struct layout){
+		.slots = slots,
+		.words = words,
+		.view_size = (4 * (words + (c->peers ? 0 : slots) + c->streams) + 7) / 8 * 8,
+		.event_size = (uint32_t)sizeof(struct event) + (c->streams ? 12 : 8) * words,
+	};
 }
 
 static void sizes(const struct gn_cluster *c, struct gn_sizes *ret)
 {
-	const uint32_t slots = largest_view(c), words = (slots + 31) / 32;
+	const struct layout s = layout_of(c);
 
 	*ret = (struct gn_sizes){
 		.head = sizeof(struct head),
-		.body = view_size(c, slots, words) + gn_rumors_size(c, event_size(words)),
+		.body = s.view_size + gn_rumors_size(c, s.event_size),
 		.shared = sizeof(struct layout),
 	};
 }
 
 static const char *prepare(const struct gn_cluster *c, void *shared)
 {
-	const uint32_t slots = largest_view(c);
+	const struct layout s = layout_of(c);
 
 	if (c->avoid_last)
 		return "the key `memory` does not apply, because plumtree sends "
@@ -140,9 +159,9 @@ static const char *prepare(const struct gn_cluster *c, void *shared)
 	if (c->parameters[VIEW] % 2)
 		return "`view` must be even, because the view consists of "
 		       "rings that give each member two peers";
-	if (slots > SLOTS_MAX)
+	if (s.slots > SLOTS_MAX)
 		return "a member has more than 65535 peers; choose another overlay";
-	*(struct layout *)shared = (struct layout){ .slots = slots, .words = (slots + 31) / 32 };
+	*(struct layout *)shared = s;
 	return NULL;
 }
 
@@ -154,8 +173,8 @@ static struct member member(const struct gn_cluster *c, void *head, void *body, 
 	struct member m = {
 		.t = { .cluster = c,
 		       .head = &((struct head *)head)->rumors,
-		       .body = (uint8_t *)body + view_size(c, s->slots, s->words),
-		       .extra = event_size(s->words) },
+		       .body = (uint8_t *)body + s->view_size,
+		       .extra = s->event_size },
 		.head = head,
 		.in = in,
 		.out = out,
@@ -176,6 +195,12 @@ static struct member member(const struct gn_cluster *c, void *head, void *body, 
 static struct event *event_at(const struct member *m, uint32_t event)
 {
 	return gn_rumors_extra(m->t, event);
+}
+
+/* Return the address of the member's transfer time, in whole periods. It exists only with streams. */
+static uint32_t *transfer_time(const struct member *m)
+{
+	return (uint32_t *)(void *)m->t.body - 1;
 }
 
 /* ---- bit maps and slots ---- */
@@ -203,6 +228,11 @@ static uint32_t *notified(struct event *e)
 static uint32_t *has(const struct member *m, struct event *e)
 {
 	return e->map + m->words;
+}
+
+static uint32_t *copied(const struct member *m, struct event *e)
+{
+	return e->map + 2 * (size_t)m->words;
 }
 
 /* Return true if the slot duplicates the previous peer; only the first of such slots is used. */
@@ -295,6 +325,80 @@ static void learned(struct member *m, uint32_t event, uint32_t slot)
 		m->head->push = gn_soon(m->t.cluster, m->in->now);
 }
 
+/* ---- sending ---- */
+
+static void send_control(const struct member *m, uint32_t slot, uint8_t kind, const struct gn_wire_writer *w)
+{
+	if (m->t.cluster->streams)
+		m->out->stream(m->out->host, &(struct gn_stream_message){
+						     .to = m->view[slot],
+						     .event = GN_NO_EVENT,
+						     .data = w->data,
+						     .size = w->size,
+						     .kind = (uint8_t)(kind - PUSH),
+						     .urgent = true,
+					     });
+	else
+		m->out->send(m->out->host, m->view[slot], w->data, w->size);
+}
+
+static void send_copy(const struct member *m, uint32_t slot, uint32_t event)
+{
+	if (m->t.cluster->streams) {
+		uint32_t *map = copied(m, event_at(m, event));
+
+		if (is_set(map, slot))
+			return;
+		set(map, slot);
+	}
+	gn_send_event(m->t, m->in, m->out, m->view[slot], PUSH, 0, event);
+}
+
+/* ---- streams ---- */
+
+static bool has_backlog(const struct member *m, uint32_t slot)
+{
+	return m->t.cluster->streams && m->out->backlog(m->out->host, m->view[slot]).messages;
+}
+
+static void cancel_copy(const struct member *m, uint32_t slot, uint32_t event)
+{
+	uint32_t *map = copied(m, event_at(m, event));
+
+	if (is_set(map, slot) && m->out->cancel(m->out->host, m->view[slot], event))
+		clear(map, slot);
+}
+
+/* Measure the transfer of the large copy @d, including its wait in the sender's queue. */
+static void time_transfer(const struct member *m, const struct gn_wire_datagram *d)
+{
+	const uint64_t periods = m->in->now > d->sent ? (m->in->now - d->sent) / m->t.cluster->period : 0;
+
+	*transfer_time(m) = periods < UINT32_MAX ? (uint32_t)periods : UINT32_MAX;
+}
+
+/* Return true if the event is missing, but a copy may still be on its way over a stream. */
+static bool may_be_in_transfer(const struct member *m, const struct event *e)
+{
+	const struct gn_cluster *c = m->t.cluster;
+
+	return c->streams && e->phase == MISSING &&
+	       e->waited / c->parameters[GRAFT_TIMEOUT] < *transfer_time(m);
+}
+
+/* The link of a failed stream becomes lazy. The events that the peer has not acknowledged are announced
+ * again in any case, and the peer may then fetch them. */
+static void disconnected(const struct member *m)
+{
+	const uint32_t slot = slot_of(m, m->in->from);
+
+	if (slot == NO_SLOT)
+		return;
+	clear(m->eager, slot);
+	for (uint32_t next = m->head->work; next; next = event_at(m, next - 1)->next)
+		clear(copied(m, event_at(m, next - 1)), slot);
+}
+
 /* ---- eager ---- */
 
 static void send_prune(struct member *m, uint32_t slot, uint32_t event)
@@ -304,7 +408,7 @@ static void send_prune(struct member *m, uint32_t slot, uint32_t event)
 	clear(m->eager, slot);
 	set(notified(event_at(m, event)), slot);
 	gn_wire_begin(&w, PRUNE, 0, event, m->in->now);
-	m->out->send(m->out->host, m->view[slot], w.data, w.size);
+	send_control(m, slot, PRUNE, &w);
 }
 
 /* The link that delivered the event becomes eager, in case it was grafted. Of several simultaneous copies,
@@ -322,7 +426,7 @@ static void push(struct member *m, uint32_t event)
 			send_prune(m, s, event);
 			continue;
 		}
-		gn_send_event(m->t, m->in, m->out, m->view[s], PUSH, 0, event);
+		send_copy(m, s, event);
 		set(notified(e), s);
 	}
 	e->phase = PUSHED;
@@ -359,6 +463,11 @@ static void receive_push(struct member *m, struct gn_wire_datagram *d, uint32_t 
 		struct event *e = event_at(m, copy.event);
 
 		set(has(m, e), slot);
+		if (m->t.cluster->streams) {
+			cancel_copy(m, slot, copy.event);
+			if (m->in->length)
+				time_transfer(m, d);
+		}
 		if (is_new)
 			learned(m, copy.event, slot);
 		else if (!gn_rumors_is_settled(m->t, copy.event))
@@ -372,6 +481,11 @@ static void receive_prune(struct member *m, const struct gn_wire_datagram *d, ui
 {
 	clear(m->eager, slot);
 	set(has(m, event_at(m, d->number)), slot);
+	if (!has_backlog(m, slot))
+		return;
+	/* The link is now lazy, so the peer gets announcements instead of the queued copies. */
+	for (uint32_t next = m->head->work; next; next = event_at(m, next - 1)->next)
+		cancel_copy(m, slot, next - 1);
 }
 
 /* ---- lazy ---- */
@@ -415,17 +529,19 @@ static void send_list(struct member *m, uint32_t slot, uint8_t kind, uint8_t not
 {
 	struct gn_wire_writer w;
 
-	gn_wire_begin(&w, kind, note, 0, m->in->now);
+	gn_wire_begin(&w, kind, note, m->t.cluster->streams && kind == IHAVE ? *transfer_time(m) : 0,
+		      m->in->now);
 	gn_wire_put_digest(&w, d);
-	m->out->send(m->out->host, m->view[slot], w.data, w.size);
+	send_control(m, slot, kind, &w);
 }
 
 static bool is_to_be_announced(const struct member *m, struct event *e, uint32_t slot)
 {
 	if (e->wait)
 		return false;
-	return e->phase == PUSHED ? !is_set(notified(e), slot)
-				  : e->phase == ANNOUNCED && !is_set(has(m, e), slot);
+	return e->phase == PUSHED
+		       ? !is_set(notified(e), slot)
+		       : e->phase == ANNOUNCED && !is_set(has(m, e), slot) && !has_backlog(m, slot);
 }
 
 static void announce(struct member *m, uint32_t slot)
@@ -473,6 +589,11 @@ static void receive_ihave(struct member *m, const struct gn_wire_datagram *d, ui
 		if (!is_listed(&d->digest, bit))
 			continue;
 		note_announcement(m, event, slot);
+		if (m->t.cluster->streams) {
+			cancel_copy(m, slot, event);
+			if (event_at(m, event)->phase == MISSING && d->number > *transfer_time(m))
+				*transfer_time(m) = d->number;
+		}
 		if (d->note != WANTS_ANSWER || !gn_rumors_is_settled(m->t, event))
 			continue;
 		map[bit / 8] |= (uint8_t)(1u << bit % 8);
@@ -513,7 +634,14 @@ static void receive_graft(struct member *m, const struct gn_wire_datagram *d, ui
 	};
 
 	set(m->eager, slot);
-	gn_send_message(m->t, m->in, m->out, &wanted);
+	if (!m->t.cluster->streams) {
+		gn_send_message(m->t, m->in, m->out, &wanted);
+		return;
+	}
+	for (uint32_t bit = 0; bit < d->digest.bits; bit++) {
+		if (!is_listed(&d->digest, bit) && gn_rumors_is_settled(m->t, d->digest.base + bit))
+			send_copy(m, slot, d->digest.base + bit);
+	}
 }
 
 /* Return the next peer, in round-robin order, that is known to have the event. */
@@ -548,6 +676,7 @@ static void proceed(const struct member *m, struct event *e)
 		if (!e->wait) {
 			e->slot = next_to_ask(m, e);
 			e->wait = (uint8_t)((timeout + 1) / 2);
+			e->waited = 0;
 		}
 		break;
 	case PUSHED:
@@ -572,7 +701,9 @@ static void act(struct member *m)
 	for (uint32_t next = *at; next; next = event_at(m, next - 1)->next) {
 		struct event *e = event_at(m, next - 1);
 
-		if (e->wait)
+		if (may_be_in_transfer(m, e))
+			e->waited++;
+		else if (e->wait)
 			e->wait--;
 	}
 	for (uint32_t s = 0; s < m->slots; s++) {
@@ -619,6 +750,8 @@ static int receive(struct member *m)
 	struct gn_wire_datagram d;
 
 	if (slot == NO_SLOT || gn_wire_read(c, m->in->data, m->in->size, &d) || !is_valid(c, &d))
+		return -1;
+	if (c->streams && !gn_wire_matches_stream(&d, m->in))
 		return -1;
 	gn_rumors_settle(m->t, m->in->now);
 	switch (d.kind) {
@@ -675,6 +808,9 @@ static int step(const struct gn_cluster *c, void *head, void *body, const struct
 	case GN_PUBLISH:
 		r = publish(&m);
 		break;
+	default:
+		if (in->type == GN_DISCONNECTED)
+			disconnected(&m);
 	}
 	*deadline = h->work && h->round < h->push ? h->round : h->push;
 	return r;
@@ -690,4 +826,6 @@ const struct gn_protocol gn_plumtree = {
 	.sizes = sizes,
 	.prepare = prepare,
 	.step = step,
+	.streams = GN_STREAMS_IF_NEEDED,
+	.message_kinds = message_kinds,
 };

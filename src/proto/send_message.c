@@ -118,5 +118,9 @@ void gn_send_event(struct gn_rumors t, const struct gn_input *in, const struct g
 
 	size = write_record(out->room, size, 1, &r);
 	count_transmission(rumor_of(t, event));
-	out->send(out->host, to, out->room, size);
+	if (t.cluster->streams)
+		out->stream(out->host, &(struct gn_stream_message){
+					       .to = to, .event = event, .data = out->room, .size = size });
+	else
+		out->send(out->host, to, out->room, size);
 }

@@ -72,3 +72,13 @@ uint8_t gn_wire_lacks(const struct gn_wire_digest *d, uint32_t byte)
 {
 	return lacks(d, byte);
 }
+
+bool gn_wire_matches_stream(const struct gn_wire_datagram *d, const struct gn_input *in)
+{
+	struct gn_wire_record copy;
+
+	if (d->n_records != 1)
+		return !d->n_records && in->event == GN_NO_EVENT;
+	read_record(d->records, &copy);
+	return copy.event == in->event && !(in->length && copy.size);
+}
