@@ -1,5 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
+# Hundreds of programs start at once, which would starve the guest kernels of other tests.
+# tests/run: alone
 """A live run ignores no key silently (key-effects.py tests the simulator).
 
 For each key of the key table, two networks that differ only in that key are run. They must differ in what
@@ -43,6 +45,7 @@ DEFAULTS = {
     "netem": PAIR + "\nlook: tc qdisc show dev eth0",
     "shaping": "nodes: {name: ~a, kind: switch}, {name: ~b, kind: switch}\nlinks: {between: [~a, ~b]}",
     "user": PAIR,
+    "polled": PAIR,  # polling costs CPU time until the run ends, so these cases get short runs
     "containers": PAIR + "\nuntil: exited\nduration: 5m",
     "clients": "duration: 1s\nlinks: {between: [~a, ~b]}\n"
                "nodes: {name: ~a}, {name: ~b, command: exec ./stalling_server 80, ready: {port: 80}}",
@@ -51,7 +54,7 @@ DEFAULTS = {
     "vlan": ROUTERS,
     "alone": "nodes: {name: n, count: 8}, {name: s, kind: switch}\nlinks: {between: [n, s]}",
 }
-QUICK = ("host", "shaping", "user", "ethernet", "clients", "containers")
+QUICK = ("host", "shaping", "user", "polled", "ethernet", "clients", "containers")
 # Processes are slow in the guest kernel. All switches share a namespace, so one command lists their qdiscs.
 QDISCS = (("nodes", "{name: h}, {name: s, kind: switch}"), ("links", "{between: [h, s]}"),
           ("schedule", "{node: s, run: tc qdisc show >/tmp/qdiscs}"))
@@ -96,21 +99,21 @@ STATE = ("nodes: {name: ~b}, {name: ~a, ready: {output: ^up}, command: 'echo a b
          "look: until test $(cat /tmp/polls | wc -l) -ge 5; do sleep 0.1; done\n"
          "sql: SELECT DISTINCT name, interval_ns, leader, leaders, value FROM state_source JOIN state "
          "USING (node, name) WHERE name GLOB :names AND value NOT NULL ORDER BY name, value")
-add("host", "nodes.state.", STATE % "@ output: a", name=("~x", "~y"))
-add("host", "nodes.state.", STATE % "@ name: ~s", output=("a", "b"), command=("echo a", "echo b"))
-add("host", "nodes.state.", STATE % "@ name: ~s, output: a", rename="{a: c}", leader="a", leaders=2,
+add("polled", "nodes.state.", STATE % "@ output: a", name=("~x", "~y"))
+add("polled", "nodes.state.", STATE % "@ name: ~s", output=("a", "b"), command=("echo a", "echo b"))
+add("polled", "nodes.state.", STATE % "@ name: ~s, output: a", rename="{a: c}", leader="a", leaders=2,
     **{"as": "c"})
-add("host", "nodes.state.", STATE % "@ name: ~s, command: echo a b, timeout: 60s", every="500ms", match="b")
+add("polled", "nodes.state.", STATE % "@ name: ~s, command: echo a b, timeout: 60s", every="500ms", match="b")
 # The command never ends, so it is started a second time only if it has timed out.
-add("host", "nodes.state.", "nodes: {name: ~b}, {name: ~a, command: sleep 999, "
+add("polled", "nodes.state.", "nodes: {name: ~b}, {name: ~a, command: sleep 999, "
     "state: {@ name: ~s, command: echo >>/tmp/polls; exec sleep 999}}\n"
     "look: for i in $(seq 30); do test $(cat /tmp/polls | wc -l) -ge 2 && exit; sleep 0.1; done 2>&-; exit 1",
     timeout=("60s", "300ms"))
-add("host", "nodes.state.", STATE % "@ name: ~s, command: date, match: ^never", otherwise="c")
+add("polled", "nodes.state.", STATE % "@ name: ~s, command: date, match: ^never", otherwise="c")
 ECHOES = STATE.replace("echo up; exec sleep 999", "exec /usr/bin/python3 echo_server.py")
-add("host", "nodes.state.http.", ECHOES % "name: ~s, http: {@}",
+add("polled", "nodes.state.http.", ECHOES % "name: ~s, http: {@}",
     url=("'http://localhost/a'", "'http://localhost/b'"))
-add("host", "nodes.state.http.", ECHOES % "name: ~s, http: {@ url: 'http://localhost/'}", method="PUT",
+add("polled", "nodes.state.http.", ECHOES % "name: ~s, http: {@ url: 'http://localhost/'}", method="PUT",
     headers="{A: b}", body="c", status=404)
 add("host", "nodes.", IN_CGROUP, cpu="90%", memory="500m")
 add("host", "nodes.stop.", PROGRAM.replace("@", "stop: {@ patience: 60s},") % 'trap "echo HUP; exit" HUP',
@@ -124,21 +127,22 @@ add("host", "nodes.", PROGRAM % EXITS_ONCE + "\n"
 add("host", "nodes.", "nodes: {@ name: ~a, restart: on-failure, command: exit 1}, "
     "{name: ~b, command: sleep 999, depends_on: {~a: {condition: completed, required: false}}}\n"
     "sql: SELECT count(*) FROM action WHERE target GLOB :names", max_restarts=(1, 2))
-add("host", "nodes.", "nodes: {name: ~b, command: sleep 0.3; echo up; sleep 999, ready: {output: up}}, "
-    "{@ name: ~a, command: sleep 999}\n"
+add("containers", "nodes.", "nodes: {@ name: ~a, expect: any, command: exit}, "
+    "{name: ~b, expect: any, command: sleep 2; echo up; sleep 0.5, ready: {output: up}}\n"
     "sql: WITH t AS (SELECT key, name, value FROM node_stat JOIN node ON id = node WHERE name GLOB :names) "
     "SELECT a.value > b.value FROM t AS a, t AS b WHERE a.name < b.name AND a.key = 'started_ns' "
     "AND b.key = 'ready_ns'", depends_on="{~b: healthy}")
 HEALTH = ("nodes: {name: ~b}, {name: ~a, command: sleep 999, healthcheck: {@ %s}}\n"
+          "schedule: {at: 2s, node: ~a, run: exit}\n"
           "sql: SELECT interval_ns, max(value = 'unhealthy') FROM state JOIN state_source USING (node, name) "
           "JOIN node ON id = node WHERE node.name GLOB :names")
 THIRD = "command: echo >>/tmp/n; test $(wc -l </tmp/n) -gt 2, "
-add("host", "nodes.healthcheck.", HEALTH % "interval: 10ms", command=("'true'", "'false'"))
-add("host", "nodes.healthcheck.", HEALTH % "command: 'true'", interval="10s")
-add("host", "nodes.healthcheck.", HEALTH % "command: sleep 0.2, interval: 10ms", timeout="10ms")
-add("host", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 10ms"), retries=(1, 3))
-add("host", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 10ms, retries: 1"), start_period="60s")
-add("host", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"), start_interval="10ms")
+add("polled", "nodes.healthcheck.", HEALTH % "interval: 100ms", command=("'true'", "'false'"))
+add("polled", "nodes.healthcheck.", HEALTH % "command: 'true'", interval="10s")
+add("polled", "nodes.healthcheck.", HEALTH % "command: sleep 0.2, interval: 100ms", timeout="10ms")
+add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms"), retries=(1, 3))
+add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms, retries: 1"), start_period="60s")
+add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"), start_interval="10ms")
 STARTS = ("nodes: {name: ~b, start: 20ms, command: sleep 999}, {name: ~a, count: 2, start: {%s}, "
           "command: sleep 999}")
 add("host", "nodes.start.", STARTS % "@", at=("10ms", "30ms"))
@@ -677,11 +681,18 @@ def observe_all(cases):
                     for b, key, template, before, after in cases if b == batch
                     for value, again in [(before, 0), (after, 0)] + [(before, 1)] * ALL]
         wanted = list(dict.fromkeys(variants))
-        size = {"alone": 1, "shaping": 1000}.get(batch, 200)
+        size = {"alone": 1, "polled": 20, "shaping": 1000}.get(batch, 200)
         runs.update({f"{batch}{i}": wanted[i:i + size] for i in range(0, len(wanted), size)})
+
+    def observe_run(out):
+        return zip(runs[out], observe([sections for sections, _ in runs[out]], out))
+
+    # Each program has a session and thus a CPU share of its own, so a large run would starve the others.
+    large = [out for out in runs if len(runs[out]) > 100]
+    seen = [observe_run(out) for out in large]
     with ThreadPoolExecutor(3) as pool:
-        seen = pool.map(lambda out: observe([sections for sections, _ in runs[out]], out), runs)
-        return {key: value for part, values in zip(runs.values(), seen) for key, value in zip(part, values)}
+        seen += pool.map(observe_run, [out for out in runs if out not in large])
+    return {key: value for part in seen for key, value in part}
 
 
 def keys_of(schema, path=""):

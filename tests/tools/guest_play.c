@@ -411,7 +411,7 @@ int main(int argc, char **argv)
 
 	if (gn_vm_available(&err) < 0 || gn_vm_start(&o, &vm, &err) < 0)
 		return fail("start", &err);
-	if (gn_channel_wait(gn_vm_channel(vm), 30 * GN_SEC, &m, &err) < 0) {
+	if (gn_channel_wait(gn_vm_channel(vm), 60 * GN_SEC, &m, &err) < 0) {
 		gn_vm_fail(vm, &err);
 		return fail("boot", &err);
 	}
