@@ -142,7 +142,8 @@ add("polled", "nodes.healthcheck.", HEALTH % "command: 'true'", interval="10s")
 add("polled", "nodes.healthcheck.", HEALTH % "command: sleep 0.2, interval: 100ms", timeout="10ms")
 add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms"), retries=(1, 3))
 add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms, retries: 1"), start_period="60s")
-add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"), start_interval="10ms")
+add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"),
+    start_interval="10ms")
 STARTS = ("nodes: {name: ~b, start: 20ms, command: sleep 999}, {name: ~a, count: 2, start: {%s}, "
           "command: sleep 999}")
 add("host", "nodes.start.", STARTS % "@", at=("10ms", "30ms"))
