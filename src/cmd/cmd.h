@@ -27,6 +27,7 @@ struct gn_options {
 	bool flood, json, netviz;			       /* --flood, --json, --netviz */
 	bool miminet;					       /* --miminet */
 	const char *at, *of;				       /* --at, --of; NULL if absent */
+	bool cdf, coverage;				       /* --cdf, --coverage */
 	bool members, timeline;				       /* --members, --timeline */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
 	struct gn_import_options import;		       /* --delay, --unit, --one-way, --encoding */
@@ -98,7 +99,7 @@ struct gn_command_row {
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
 	    "output delay unit one-way encoding model set " GN_COMPOSE_OPTIONS, 1, 1) \
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
-	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output members timeline", 1, 1) \
+	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output cdf coverage members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
 	ROW(view, RESULT, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \
 	    "listen no-open", 0, 1) \

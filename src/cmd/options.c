@@ -148,6 +148,8 @@ static const struct option_row {
 	{ 0, "netviz", NULL, "export the spread of events as a trace for the netviz viewer", TO(netviz) },
 	{ 0, "miminet", NULL, "export the captured packets for Miminet's packet animation", TO(miminet) },
 	{ 0, "members", NULL, "plot how quickly failed members were detected as dead", TO(members) },
+	{ 0, "cdf", NULL, "plot the distribution of the arrival latency over all events", TO(cdf) },
+	{ 0, "coverage", NULL, "plot the number of informed nodes for each event", TO(coverage) },
 	{ 0, "timeline", NULL, "plot faults, requests, states and resources on one time axis", TO(timeline) },
 	{ 0, "worse-than", "PERCENT", "exit with 3 if latency, traffic or coverage is over PERCENT worse",
 	  .parse = parse_worse_than },

@@ -12,22 +12,27 @@ static const struct kind {
 	const char *name;
 	int (*plot)(const char *db, const char *out, struct gn_err *err);
 } coverage = { "coverage", gn_plot_coverage }, members = { "members", gn_plot_members },
-  timeline = { "timeline", gn_plot_timeline };
+  timeline = { "timeline", gn_plot_timeline }, cdf = { "cdf", gn_plot_cdf };
 
 static const struct kind *choose(const struct gn_options *o, const char *db)
 {
 	if (o->members)
 		return &members;
-	return o->timeline || (db && gn_plot_prefers_timeline(db)) ? &timeline : &coverage;
+	if (o->cdf || o->coverage)
+		return o->cdf ? &cdf : &coverage;
+	if (o->timeline || (db && gn_plot_prefers_timeline(db)))
+		return &timeline;
+	return db && gn_plot_prefers_cdf(db) ? &cdf : &coverage;
 }
 
 int cmd_plot(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *dir = NULL;
 
-	if (o->members && o->timeline)
-		return gn_fail(err, -EINVAL,
-			       "plot: --members and --timeline are different plots; choose one");
+	if (o->cdf + o->coverage + o->members + o->timeline > 1)
+		return gn_fail(
+			err, -EINVAL,
+			"plot: --cdf, --coverage, --members and --timeline are different plots; choose one");
 	int r = gn_result_dir_find(argv[1], &dir, err);
 
 	if (r < 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/messages.h"
 #include "store/reader.h"
 #include "store/service/derive.h"
 #include "report/commands.h"
@@ -150,10 +151,23 @@ static void sent(sqlite3 *db, struct gn_json *j)
 
 	gn_run_counter(db, "datagrams_sent", &datagrams, NULL);
 	gn_run_counter(db, "bytes_sent", &bytes, NULL);
-	if (datagrams.nodes)
+	if (datagrams.nodes && gn_run_has_datagrams(db))
 		add_sentence(j, gn_format("Each node sent %.1f datagrams, %s, on average.",
 					  datagrams.sum / (double)datagrams.nodes,
 					  gn_bytes(text, bytes.sum / (double)datagrams.nodes)));
+}
+
+static void duplicates(sqlite3 *db, struct gn_json *j)
+{
+	struct gn_message_totals t;
+	char text[GN_NUMBER_MAX];
+
+	if (gn_run_messages(db, &t, NULL) || !t.n_kinds || !t.events || !t.members)
+		return;
+	add_sentence(
+		j, gn_format("On average, a node received %.2f duplicates per event and sent %s in all.",
+			     gn_messages_metric(&t, GN_MESSAGE_DUPLICATES),
+			     gn_bytes(text, (double)gn_messages_sum(&t, 0).sent_bytes / (double)t.members)));
 }
 
 /* Summarize the failure detection times and the false alarms. */
@@ -239,6 +253,7 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 		r = outages(db, j, err);
 	add_lines(db, gn_program_remarks_print, j);
 	add_lines(db, gn_samples_print, j);
+	duplicates(db, j);
 	sent(db, j);
 	gn_json_close(j, ']');
 	return r;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/messages.h"
 #include "store/reader.h"
 #include "store/service/derive.h"
 #include "util/text.h"
@@ -13,6 +14,7 @@
 #include "report/html_timeline.h"
 #include "report/json_rows.h"
 #include "report/paths.h"
+#include "report/streams.h"
 
 /* Size limits for the data of a finished run. The JSON field `left_out` reports what exceeded them. */
 #define ARRIVALS_MAX "40000"
@@ -414,6 +416,8 @@ static int analysis(struct data *d, struct gn_err *err)
 		r = gn_html_write_service(d->db, d->o->live, &d->j, err);
 	if (!r)
 		r = gn_paths_write(d->db, &history, PATHS_MAX, &d->j, err);
+	if (!r && gn_run_has_streams(d->db))
+		r = gn_streams_write(d->db, &d->j, err);
 	return r ? r : omissions(d, unknown, err);
 }
 

@@ -23,7 +23,7 @@ struct paths {
 	sqlite3 *db;
 	struct gn_history *history;
 	struct gn_json *j;
-	sqlite3_stmt *name, *arrivals, *include_node;
+	sqlite3_stmt *name, *arrivals, *queued, *include_node;
 	struct arrival *of; /* indexed by node ID */
 	int64_t n_nodes;
 	int64_t event, published;
@@ -34,6 +34,8 @@ struct hop {
 	int64_t from, to;
 	int64_t learned, sent, arrived; /* ns since the run's start */
 	int64_t delay;			/* configured delay of the links on the path */
+	int64_t queued; /* time in the sender's queue after @sent; negative if the hop was not over a stream
+			 */
 	struct gn_past_path path;
 	const struct gn_past_fault *fault; /* the fault that delayed the hop, or NULL */
 	gn_dur held_up;
@@ -88,11 +90,19 @@ static int read_arrivals(struct paths *p, int64_t counted, struct gn_err *err)
 	return gn_run_end(p->db, step, err);
 }
 
+/* Return how long the first copy for @node waited in the queue of a stream, or -1 if it used none. */
+static int64_t time_queued(const struct paths *p, int64_t node)
+{
+	sqlite3_reset(p->queued);
+	gn_db_bind(p->queued, GN_ROW(gn_integer(p->event), gn_integer(node)));
+	return sqlite3_step(p->queued) == SQLITE_ROW ? sqlite3_column_int64(p->queued, 0) : -1;
+}
+
 /* Return the hop that delivered the event to node @to. */
 static struct hop hop_to(struct paths *p, int64_t to)
 {
 	const struct arrival *a = &p->of[to], *sender = &p->of[a->via];
-	struct hop h = { .from = a->via, .to = to, .arrived = a->t };
+	struct hop h = { .from = a->via, .to = to, .arrived = a->t, .queued = -1 };
 
 	if (!a->via || !sender->informed) { /* a program reported the arrival, without a sender */
 		h.from = 0;
@@ -102,6 +112,8 @@ static struct hop hop_to(struct paths *p, int64_t to)
 	}
 	h.learned = sender->t;
 	h.sent = GN_MIN(GN_MAX(a->sent, sender->t), a->t);
+	h.queued = time_queued(p, to);
+	h.queued = GN_MIN(h.queued, a->t - h.sent);
 	gn_history_path(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, (gn_time)GN_MAX(h.sent, 0),
 			&h.path);
 	/* paths through a real Ethernet are unknown */
@@ -168,9 +180,10 @@ static char *fault_text(const struct paths *p, const struct gn_past_fault *f, in
 		 : NULL;
 }
 
-/* The largest contribution to the latency: a fault, a link's delay, waiting at the sender, or queuing. */
+/* The largest contribution to the latency: a fault, a link's delay, waiting at the sender, or queuing.
+ * On a stream, queuing consists of the time in the sender's queue and the transfer. */
 struct cause {
-	enum { ORIGIN, FAULT, LINK, WAIT, QUEUE } what;
+	enum { ORIGIN, FAULT, LINK, WAIT, QUEUE, STREAM_QUEUE, TRANSFER } what;
 	int64_t lasted;
 	const struct gn_past_fault *fault;
 	const struct hop *hop;
@@ -211,9 +224,22 @@ static struct cause find_cause(struct paths *p, const struct hop *hops, size_t n
 		consider(&c, FAULT, held, h->fault, h);
 		consider(&c, LINK, (int64_t)h->path.slowest_delay, NULL, h);
 		consider(&c, WAIT, h->sent - h->learned - held, NULL, h);
-		consider(&c, QUEUE, h->arrived - h->sent - h->delay - held, NULL, h);
+		consider(&c, STREAM_QUEUE, h->queued - held, NULL, h);
+		consider(&c, h->queued < 0 ? QUEUE : TRANSFER,
+			 h->arrived - h->sent - GN_MAX(h->queued, 0) - h->delay - held, NULL, h);
 	}
 	return c;
+}
+
+static char *stream_text(const struct paths *p, const struct hop *h, bool transfer)
+{
+	GN_CLEANUP(gn_free_p) char *from = copy_name(p, h->from);
+	char duration[GN_NUMBER_MAX];
+
+	gn_duration(duration, transfer ? h->arrived - h->sent - h->queued : h->queued);
+	return from ? gn_format("the event spent %s in %s from %s to %s", duration,
+				transfer ? "transfer" : "the queue", from, name_of(p, h->to))
+		    : NULL;
 }
 
 static char *cause_text(struct paths *p, const struct hop *hops, size_t n)
@@ -244,6 +270,9 @@ static char *cause_text(struct paths *p, const struct hop *hops, size_t n)
 	case QUEUE:
 		return gn_format("queuing and transmission took %s on the path to %s", duration,
 				 name_of(p, c.hop->to));
+	case STREAM_QUEUE:
+	case TRANSFER:
+		return stream_text(p, c.hop, c.what == TRANSFER);
 	}
 	return gn_strdup("the event originated there");
 }
@@ -274,6 +303,10 @@ static void write_hop(const struct paths *p, const struct hop *h)
 	gn_json_integer(j, "wait_ns", h->sent - h->learned);
 	gn_json_integer(j, "queue_ns", h->arrived - h->sent - h->delay);
 	gn_json_integer(j, "delay_ns", h->delay);
+	if (h->queued >= 0) {
+		gn_json_integer(j, "sender_queue_ns", h->queued);
+		gn_json_integer(j, "transfer_ns", h->arrived - h->sent - h->queued);
+	}
 	if (h->path.slowest == GN_NONE || !h->from)
 		gn_json_null(j, "link");
 	else
@@ -350,6 +383,10 @@ static int prepare(struct paths *p, sqlite3_stmt **events, struct gn_err *err)
 	if (!r)
 		r = gn_run_query(p->db, "SELECT name FROM node WHERE id = ?", &p->name, err);
 	if (!r)
+		r = gn_run_query(p->db,
+				 "SELECT wait_ns FROM transfer WHERE event = ? AND node = ? AND first = 1",
+				 &p->queued, err);
+	if (!r)
 		r = gn_run_query(
 			p->db,
 			"SELECT a.node, a.t_ns, a.via, a.sent_ns, n.counted IS NOT 0 FROM arrival AS a"
@@ -380,6 +417,7 @@ int gn_paths_write(sqlite3 *db, struct gn_history *h, int events, struct gn_json
 	sqlite3_finalize(p.name);
 	sqlite3_finalize(p.include_node);
 	sqlite3_finalize(p.arrivals);
+	sqlite3_finalize(p.queued);
 	free(p.of);
 	return r ? r : gn_run_end(db, step, err);
 }

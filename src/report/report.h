@@ -102,6 +102,13 @@ int gn_fidelity_print(const char *db, FILE *f, char ret_verdict[16], struct gn_e
  */
 int gn_plot_coverage(const char *db, const char *out, struct gn_err *err);
 
+/* Plot the cumulative distribution of the arrival latency over all events, for all nodes and for each class
+ * of nodes. @db and @out are as for gn_plot_coverage(). */
+int gn_plot_cdf(const char *db, const char *out, struct gn_err *err);
+
+/* Return whether that distribution is the default plot of a run, which it is if the run used streams. */
+bool gn_plot_prefers_cdf(const char *db);
+
 /* Plot how quickly the cluster members detected each outage (such as a killed node) in the run whose
  * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
 int gn_plot_members(const char *db, const char *out, struct gn_err *err);

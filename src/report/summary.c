@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "report/usage.h"
+#include "store/messages.h"
 #include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
@@ -13,6 +14,7 @@
 #include "report/remarks.h"
 #include "report/report.h"
 #include "report/service.h"
+#include "report/streams.h"
 
 enum { EVENTS_SHOWN = 20, LABEL_COLUMNS = 24 };
 
@@ -147,10 +149,12 @@ static void print_costs(FILE *f, sqlite3 *db)
 	struct gn_run_counter late = counter(db, "timer_lateness_p99_ns");
 	int64_t all = gn_run_meta_int(db, "timer_lateness_p99_ns", INT64_MAX);
 	int64_t fan_out = gn_run_meta_int(db, "largest_fan_out", -1);
+	const bool has_datagrams = gn_run_has_datagrams(db);
 	char a[GN_NUMBER_MAX];
 
-	print_sent(f, db);
-	if (fan_out >= 0)
+	if (has_datagrams)
+		print_sent(f, db);
+	if (has_datagrams && fan_out >= 0)
 		fprintf(f, "maximum per node and round: %" PRId64 " sent unsolicited, %" PRId64 " received\n",
 			fan_out, gn_run_meta_int(db, "largest_in_degree", 0));
 	if (all != INT64_MAX)
@@ -328,6 +332,8 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	r = gn_outages_print(db, f, err);
 	if (!r)
 		r = gn_service_print(db, f, err);
+	if (!r && gn_run_has_streams(db))
+		r = gn_streams_print(db, f, err);
 	if (r)
 		return r;
 	gn_samples_print(db, f);

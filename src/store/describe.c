@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "store/messages.h"
 #include "store/writer.h"
 #include "topo/regions/regions.h"
 #include "topo/warnings/blocked_links.h"
@@ -139,6 +140,18 @@ static int describe_beliefs(struct gn_store *s, const struct gn_topology *t, str
 	return r || !t->gossip.n_seeds ? r : gn_store_meta_int(s, "join", t->gossip.n_seeds, err);
 }
 
+static int describe_streams(struct gn_store *s, const struct gn_topology *t, struct gn_err *err)
+{
+	char text[GN_MESSAGE_KINDS_MAX * GN_KIND_NAME_MAX] = "", *end = text;
+
+	if (t->gossip.by_programs || !t->gossip.n_members || !gn_stream_use_of(t->gossip.protocol) ||
+	    !gn_cluster_of(t).streams)
+		return 0;
+	for (const char *const *kind = t->gossip.protocol->message_kinds; *kind; kind++)
+		end += sprintf(end, "%s%.*s", *text ? " " : "", GN_KIND_NAME_MAX - 1, *kind);
+	return gn_store_meta(s, "message_kinds", text, err);
+}
+
 static int describe_gossip(struct gn_store *s, const struct gn_gossip *g, struct gn_err *err)
 {
 	int r = 0;
@@ -211,6 +224,8 @@ int gn_store_describe(struct gn_store *s, const struct gn_topology *t, struct gn
 		r = describe_gossip(s, &t->gossip, err);
 	if (!r)
 		r = describe_beliefs(s, t, err);
+	if (!r)
+		r = describe_streams(s, t, err);
 	if (!r)
 		r = describe_ideal(s, t, err);
 	if (!r && gn_blocked_links_warning(t, blocked))

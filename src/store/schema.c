@@ -122,7 +122,9 @@ int gn_schema_insert(sqlite3 *db, enum gn_db_table table, size_t columns, size_t
 int gn_schema_index(sqlite3 *db)
 {
 	return sqlite3_exec(
-		db, "CREATE INDEX IF NOT EXISTS arrival_first ON arrival(event, t_ns, node) WHERE first = 1",
+		db,
+		"CREATE INDEX IF NOT EXISTS arrival_first ON arrival(event, t_ns, node) WHERE first = 1;"
+		"CREATE INDEX IF NOT EXISTS transfer_first ON transfer(event, node, wait_ns) WHERE first = 1",
 		NULL, NULL, NULL);
 }
 

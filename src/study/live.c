@@ -187,10 +187,11 @@ static int read_result(const struct gn_topology *t, const char *dir, struct gn_s
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	const struct gn_cluster cluster = gn_cluster_of(t);
 	struct gn_curves curves = { 0 };
+	struct gn_message_totals messages;
 	char verdict[16];
 	int r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
 
-	if (!r && !t->gossip.by_programs)
+	if (!r && !t->gossip.by_programs && gn_run_has_datagrams(db))
 		r = add_per_node_metric(db, "datagrams_sent", "datagrams_per_node", t->gossip.n_members, ret,
 					err);
 	if (!r && !t->gossip.by_programs)
@@ -201,8 +202,11 @@ static int read_result(const struct gn_topology *t, const char *dir, struct gn_s
 		r = add_metrics_of_row(db, partitions, ret, err);
 	if (!r)
 		r = add_service_metrics(db, ret, err);
+	if (!r)
+		r = gn_run_messages(db, &messages, err);
 	if (r)
 		return r;
+	gn_study_add_message_metrics(ret, &messages);
 	gn_run_meta(db, "ended_by", ret->ended_by, sizeof(ret->ended_by));
 	gn_study_add_metric(ret, "ended_ns", (double)gn_run_meta_int(db, "ended_ns", 0));
 	gn_run_meta(db, "verdict", verdict, sizeof(verdict));

@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+#include "study/analysis/metrics.h"
+
 void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology *t)
 {
 	o->counted = t->gossip.n_counted;
@@ -45,4 +47,17 @@ int gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_
 			downsample_curve(o, c);
 	}
 	return 0;
+}
+
+void gn_study_add_message_metrics(struct gn_study_outcome *o, const struct gn_message_totals *t)
+{
+	char key[sizeof(o->metrics[0].key)];
+
+	for (int i = 0; i < GN_MESSAGE_METRICS; i++)
+		if (!isnan(gn_messages_metric(t, i)))
+			gn_study_add_metric(o, gn_message_metric_names[i].key, gn_messages_metric(t, i));
+	for (uint32_t i = 0; i < t->n_kinds && t->events; i++) {
+		snprintf(key, sizeof(key), GN_METRIC_OF_KIND "%s", t->names[i]);
+		gn_study_add_metric(o, key, gn_messages_per_delivery(t, t->kinds[i].sent));
+	}
 }

@@ -4,10 +4,11 @@
 #define GN_STUDY_OUTCOME_H
 
 #include "sim/sim.h"
+#include "store/messages.h"
 #include "study/plan.h"
 #include "study/tables.h"
 
-enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 32 };
+enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 56 };
 
 struct gn_study_outcome {
 	char ended_by[16];
@@ -17,7 +18,7 @@ struct gn_study_outcome {
 	int64_t started; /* Unix time, seconds */
 	gn_dur wall;	 /* wall-clock duration, ns */
 	struct {
-		char key[24];
+		char key[48];
 		double value;
 	} metrics[GN_STUDY_METRICS_MAX];
 	uint32_t n_metrics;
@@ -59,6 +60,9 @@ void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology
  * members over time for each of @n events. Return: 0 or -ENOMEM. */
 int gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n,
 				struct gn_err *err);
+
+/* Add the metrics of the stream messages @t, if there are any, to the outcome @o. */
+void gn_study_add_message_metrics(struct gn_study_outcome *o, const struct gn_message_totals *t);
 
 static inline void gn_study_add_metric(struct gn_study_outcome *o, const char *key, double value)
 {

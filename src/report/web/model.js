@@ -12,6 +12,7 @@
  * @property {string[]} [headline]
  * @property {string[]} [left_out]
  * @property {Row[]} [paths]
+ * @property {Row[]} [cdf]
  * @property {string} [topology]
  * @property {number} [wait_ms]
  * @property {number} [latency_bucket_ns] the widest bucket of all responses
@@ -26,7 +27,8 @@ const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief
 	"fault_node", "latency", "failure", "state", "resource", "traffic"]);
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
-	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down", "container"]);
+	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down", "container",
+	"message_kind", "message_node"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);
@@ -171,6 +173,11 @@ export class Run {
 	/** Test whether the run observed a service through clients or states. */
 	isService() {
 		return this.data.client.length + this.data.state.length > 0;
+	}
+
+	/** Test whether the members communicated over streams and sent no datagram. */
+	usesOnlyStreams() {
+		return Boolean(this.data.meta.message_kinds) && !this.data.node_stat.some(s => s.datagrams_sent > 0);
 	}
 
 	/**

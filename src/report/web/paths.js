@@ -16,6 +16,11 @@ const PARTS = /** @type {const} */ ([
 	["queue_ns", "queue", "queuing and transmission"],
 	["delay_ns", "delay", "link delay"],
 ]);
+const STREAM_PARTS = /** @type {const} */ ([
+	["wait_ns", "wait", "validation or waiting for a request"],
+	["sender_queue_ns", "queue", "in the sender's queue"],
+	["transfer_ns", "transfer", "in transfer, including the link delay"],
+]);
 /** A path with more hops than this gets a scroll bar. */
 const HOPS = 11;
 const NAMES_MAX = 10;
@@ -28,9 +33,10 @@ const percent = fraction => `${(fraction * 100).toFixed(3)}%`;
 const bar = (run, hop, start, total) => {
 	const link = hop.link && run.data.link.find(l => l.id === hop.link);
 	const track = h("div", { class: "track" });
+	const kinds = "transfer_ns" in hop ? STREAM_PARTS : PARTS;
 	let at = start;
 
-	for (const [key, name, title] of PARTS) {
+	for (const [key, name, title] of kinds) {
 		const part = h("i", { class: name, title: `${title}: ${duration(hop[key])}` });
 
 		part.style.left = percent(at / total);
@@ -38,7 +44,8 @@ const bar = (run, hop, start, total) => {
 		at += hop[key];
 		track.append(part);
 	}
-	const parts = PARTS.filter(([key]) => hop[key] > 0).map(([key, name]) => `${duration(hop[key])} ${name}`);
+	const parts = [...kinds].filter(([key]) => hop[key] > 0 || key === "sender_queue_ns")
+		.map(([key, name]) => `${duration(hop[key])} ${name}`);
 
 	return h("li", {},
 		h("div", { class: "hop" },
@@ -99,7 +106,8 @@ const uninformed = run => {
 export const paths = run => {
 	const content = h("div");
 	const legend = h("p", { class: "key" },
-		...PARTS.map(([, name, title]) => h("span", {}, h("i", { class: `dot ${name}` }), title)));
+		...[...run.data.meta.message_kinds ? STREAM_PARTS : PARTS].map(([, name, title]) =>
+			h("span", {}, h("i", { class: `dot ${name}` }), title)));
 	const element = section("paths", "Latency breakdown",
 		h("div", { class: "controls" }, eventChoice(run), legend), content);
 

@@ -15,6 +15,7 @@ import { nodes } from "./nodes.js";
 import { packets } from "./packets.js";
 import { paths } from "./paths.js";
 import { service } from "./service.js";
+import { arrivals, bandwidth } from "./streams.js";
 import { timeline } from "./timeline.js";
 import { topology } from "./topology.js";
 import { traffic } from "./traffic.js";
@@ -25,7 +26,8 @@ export const runPage = data => {
 
 	if (data.live)
 		follow(run);
-	const gossip = [commands(run), paths(run), coverage(run), beliefs(run)];
+	const streams = data.meta.message_kinds ? [arrivals(run), bandwidth(run)] : [];
+	const gossip = [commands(run), ...streams, paths(run), coverage(run), beliefs(run)];
 
 	return [headline(run), actions(run), service(run),
 		...run.isService() ? [timeline(run), ...gossip] : [...gossip, timeline(run)],

@@ -18,32 +18,39 @@ static const struct known {
 	{ "T90", "T90", 0, 90, NULL },
 	{ "T99", "T99", 0, 99, NULL },
 	{ "T100", "T100", 0, 100, NULL },
-	{ "suspected_ns", "suspected", 1, 0, "departures" },
-	{ "detected_ns", "detected", 1, 0, "departures" },
-	{ "all_detected_ns", "detected by all", 1, 0, "departures" },
-	{ "back_ns", "back", 1, 0, "returns" },
-	{ "gone_across", "believed gone", 2, 0, NULL },
-	{ "healed_ns", "healed", 2, 0, "partitions" },
-	{ "false_alarms", "false alarms", 3, 0, NULL },
-	{ "false_deaths", "false deaths", 3, 0, NULL },
-	{ "false_deaths_healthy", "false deaths of healthy ones", 3, 0, NULL },
-	{ "outage_ns", "longest outage", 4, 0, "has_clients" },
-	{ "downtime_ns", "downtime", 4, 0, "has_clients" },
-	{ "agreement_ns", "all agree after", 4, 0, "has_agreement" },
-	{ "lost_writes", "lost writes", 4, 0, "has_verify" },
-	{ "error_rate", "error rate", 5, 0, "has_clients" },
-	{ "latency_p50_ns", "latency p50", 5, 0, "has_clients" },
-	{ "latency_p99_ns", "latency p99", 5, 0, "has_clients" },
-	{ "datagrams_per_node", "datagrams per node", 6, 0, NULL },
-	{ "bytes_per_node", "bytes per node", 6, 0, NULL },
-	{ "largest_fan_out", "fan-out", 6, 0, NULL },
-	{ "largest_in_degree", "in-degree", 6, 0, NULL },
-	{ "ended_ns", "end of the run", 6, 0, NULL },
-	{ "suspect", "suspect runs", 6, 0, NULL },
+	{ "duplicates", "duplicates", 1, 0, NULL },
+	{ "canceled", "canceled copies", 1, 0, NULL },
+	{ "queue_wait_ns", "queue wait", 1, 0, NULL },
+	{ "control_per_node", "control messages", 1, 0, NULL },
+	{ "control_bytes_per_node", "control bytes", 1, 0, NULL },
+	{ "suspected_ns", "suspected", 2, 0, "departures" },
+	{ "detected_ns", "detected", 2, 0, "departures" },
+	{ "all_detected_ns", "detected by all", 2, 0, "departures" },
+	{ "back_ns", "back", 2, 0, "returns" },
+	{ "gone_across", "believed gone", 3, 0, NULL },
+	{ "healed_ns", "healed", 3, 0, "partitions" },
+	{ "false_alarms", "false alarms", 4, 0, NULL },
+	{ "false_deaths", "false deaths", 4, 0, NULL },
+	{ "false_deaths_healthy", "false deaths of healthy ones", 4, 0, NULL },
+	{ "outage_ns", "longest outage", 5, 0, "has_clients" },
+	{ "downtime_ns", "downtime", 5, 0, "has_clients" },
+	{ "agreement_ns", "all agree after", 5, 0, "has_agreement" },
+	{ "lost_writes", "lost writes", 5, 0, "has_verify" },
+	{ "error_rate", "error rate", 6, 0, "has_clients" },
+	{ "latency_p50_ns", "latency p50", 6, 0, "has_clients" },
+	{ "latency_p99_ns", "latency p99", 6, 0, "has_clients" },
+	{ "datagrams_per_node", "datagrams per node", 7, 0, NULL },
+	{ "bytes_per_node", "bytes per node", 7, 0, NULL },
+	{ "largest_fan_out", "fan-out", 7, 0, NULL },
+	{ "largest_in_degree", "in-degree", 7, 0, NULL },
+	{ "ended_ns", "end of the run", 7, 0, NULL },
+	{ "suspect", "suspect runs", 7, 0, NULL },
 };
 
 const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 	"Time until 50, 90, 99 and 100 % of the nodes are informed of an event:",
+	"Duplicates received and queued copies canceled, per node and event; mean time that a first copy waited "
+	"in its sender's queue; and the control traffic that a node sends during the run:",
 	"Time from the death or departure of a member until one other member suspects it, until one "
 	"declares it dead, and until all do; and time from its return until all members consider it alive:",
 	"Fraction of the members on the other side of a partition that a member considered dead when the "
@@ -55,6 +62,7 @@ const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 	"Fraction of the requests that failed, and latency of the others, for the worst client:",
 	"Traffic that a node sends during the run; the most datagrams that one node sends unprompted "
 	"in a round (fan-out), and the most that one node receives (in-degree):",
+	"Messages of each kind that were sent, per node and event:",
 	"Other metrics:",
 };
 
@@ -72,6 +80,10 @@ static void describe(const struct known *k, struct gn_metric *ret)
 static void describe_other(const char *key, struct gn_metric *ret)
 {
 	describe(&(struct known){ .key = key, .title = key, .group = GN_METRIC_GROUPS - 1 }, ret);
+	if (!strncmp(key, GN_METRIC_OF_KIND, strlen(GN_METRIC_OF_KIND))) {
+		ret->group = GN_METRIC_GROUPS - 2;
+		ret->is_time = false;
+	}
 	if (ret->is_time && strlen(key) < sizeof(ret->title))
 		ret->title[strlen(ret->title) - 3] = '\0';
 	for (char *c = ret->title; *c; c++)
@@ -92,6 +104,8 @@ static int compare_display_rank(const void *a, const void *b)
 	const struct gn_metric *x = a, *y = b;
 	const size_t p = display_rank(x->key), q = display_rank(y->key);
 
+	if (x->group != y->group)
+		return x->group < y->group ? -1 : 1;
 	return p == q ? strcmp(x->key, y->key) : (p > q) - (p < q);
 }
 

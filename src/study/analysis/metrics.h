@@ -12,7 +12,10 @@
 
 #include "util/err.h"
 
-enum { GN_METRIC_KEY = 32, GN_METRIC_GROUPS = 8 };
+enum { GN_METRIC_KEY = 48, GN_METRIC_GROUPS = 10 };
+
+/* The start of the keys that count one kind of stream message, such as "sent_iwant". */
+#define GN_METRIC_OF_KIND "sent_"
 
 struct gn_metric {
 	char key[GN_METRIC_KEY];

@@ -18,6 +18,7 @@ static const char *const titles[GN_COSTS] = {
 	"T100",
 	"datagrams per node",
 	"bytes per node",
+	"duplicates",
 	"mean T50",
 	"mean T99",
 	"mean T100",
@@ -88,6 +89,7 @@ static void set_exact(struct run *run, size_t cost, double value)
 static int load_run(const char *path, struct run *run, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	struct gn_message_totals messages;
 	char ended_by[16];
 	int r = gn_run_open(path, &db, err);
 
@@ -102,6 +104,10 @@ static int load_run(const char *path, struct run *run, struct gn_err *err)
 	if (!r)
 		r = gn_run_spreads(db, &run->spreads, err);
 	if (!r)
+		r = gn_run_messages(db, &messages, err);
+	if (!r)
+		set_exact(run, GN_COST_DUPLICATES, gn_messages_metric(&messages, GN_MESSAGE_DUPLICATES));
+	if (!r && gn_run_has_datagrams(db))
 		r = gn_run_per_member(db, "datagrams_sent", "datagrams", &run->low[GN_COST_DATAGRAMS], err);
 	if (!r)
 		r = gn_run_per_member(db, "bytes_sent", "bytes", &run->low[GN_COST_BYTES], err);
@@ -356,7 +362,8 @@ static int find_change(const struct runs *s, size_t cost, struct gn_cost_change 
 	const bool traffic = cost == GN_COST_DATAGRAMS || cost == GN_COST_BYTES;
 
 	*c = (struct gn_cost_change){ .title = titles[cost],
-				      .is_time = !traffic && cost < GN_COST_COVERAGE,
+				      .is_time = !traffic && cost != GN_COST_DUPLICATES &&
+						 cost < GN_COST_COVERAGE,
 				      .falls = cost >= GN_COST_COVERAGE,
 				      .n_a = collect(s, 0, cost, LOW),
 				      .n_b = collect(s, 1, cost, LOW) };

@@ -200,7 +200,24 @@ static int add_datagrams(struct gn_compared_side *s, sqlite3 *db, struct gn_err 
 	double sent;
 	int r = gn_run_per_member(db, "datagrams_sent", "datagrams", &sent, err);
 
-	return r || isnan(sent) ? r : add_value(&s->values[GN_COMPARE_DATAGRAMS], sent, err);
+	return r || isnan(sent) || !gn_run_has_datagrams(db)
+		       ? r
+		       : add_value(&s->values[GN_COMPARE_DATAGRAMS], sent, err);
+}
+
+static int add_messages(struct gn_compared_side *s, sqlite3 *db, struct gn_err *err)
+{
+	struct gn_message_totals t;
+	int r = gn_run_messages(db, &t, err);
+
+	if (r || !t.n_kinds || !t.members)
+		return r;
+	for (int i = 0; !r && i < GN_MESSAGE_METRICS; i++)
+		if (!isnan(gn_messages_metric(&t, i)))
+			r = add_value(&s->values[GN_COMPARE_MESSAGES + i], gn_messages_metric(&t, i), err);
+	return r ? r
+		 : add_value(&s->values[GN_COMPARE_BYTES],
+			     (double)gn_messages_sum(&t, 0).sent_bytes / (double)t.members, err);
 }
 
 /* A value that is only a lower bound ranks after all others. */
@@ -263,6 +280,8 @@ static int load_run(struct gn_compared_side *s, size_t run, struct gn_err *err)
 		r = add_membership_metrics(s, db, err);
 	if (!r)
 		r = add_service(s, run, db, err);
+	if (!r)
+		r = add_messages(s, db, err);
 	return r ? r : add_datagrams(s, db, err);
 }
 

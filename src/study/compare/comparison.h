@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "store/messages.h"
 #include "store/service/metrics.h"
 #include "study/statistics.h"
 #include "report/numbers.h"
@@ -30,7 +31,10 @@ enum {
 	GN_COMPARE_HEALED,	  /* time from the end of a partition until all members recover, ns */
 	GN_COMPARE_FALSE_ALARMS,
 	GN_COMPARE_DATAGRAMS,
-	GN_COMPARE_SERVICE, /* the first of enum gn_service_metric */
+	GN_COMPARE_BYTES,    /* only for runs with streams */
+	GN_COMPARE_MESSAGES, /* the first of enum gn_message_metric */
+	GN_COMPARE_SERVICE =
+		GN_COMPARE_MESSAGES + GN_MESSAGE_METRICS, /* the first of enum gn_service_metric */
 	GN_COMPARE_QUANTITIES = GN_COMPARE_SERVICE + GN_SERVICE_METRICS
 };
 

@@ -7,10 +7,10 @@
 #include "report/numbers.h"
 
 /* The names in --worse-than. A name applies to all metrics that have it. */
-static const char *const names[GN_COSTS] = { "t50",	  "t99",      "t100",	  "datagrams", "bytes",
-					     "t50",	  "t99",      "t100",	  "detected",  "detected",
-					     "outage",	  "downtime", "errors",	  "p50",       "p99",
-					     "agreement", "lost",     "coverage", "coverage" };
+static const char *const names[GN_COSTS] = { "t50",	   "t99",	"t100",	    "datagrams", "bytes",
+					     "duplicates", "t50",	"t99",	    "t100",	 "detected",
+					     "detected",   "outage",	"downtime", "errors",	 "p50",
+					     "p99",	   "agreement", "lost",	    "coverage",	 "coverage" };
 
 /* ---- limits ---- */
 
@@ -47,7 +47,7 @@ int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err
 				err, -EINVAL,
 				"--worse-than %s: expected a percentage such as 10%%, or a list "
 				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
-				"coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
+				"duplicates=10%%,coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
 				"errors, p50, p99, agreement and lost",
 				text);
 		*place = limit;

@@ -27,6 +27,7 @@ enum gn_cost {
 	GN_COST_T100,
 	GN_COST_DATAGRAMS,
 	GN_COST_BYTES,
+	GN_COST_DUPLICATES,
 	/* means over the events of a run, which reveal a minority of slow events */
 	GN_COST_MEAN_T50,
 	GN_COST_MEAN_T99,

@@ -10,9 +10,9 @@
 
 #define MAY_DIFFER 0.05 /* p-value below which the verdict is "may differ" */
 
-static const char *const names[GN_COMPARE_SERVICE] = {
-	"T50",		 "T90",	   "T100",	   "suspected",		 "detected", "detected by all",
-	"believed gone", "healed", "false alarms", "datagrams per node",
+static const char *const names[GN_COMPARE_MESSAGES] = {
+	"T50",		 "T90",	   "T100",	   "suspected",		 "detected",	   "detected by all",
+	"believed gone", "healed", "false alarms", "datagrams per node", "bytes per node",
 };
 
 static void print_side(FILE *f, const struct gn_compared_side *s, char letter)
@@ -60,7 +60,7 @@ bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_co
 	const struct gn_compared_values *a = &c->sides[0].values[quantity],
 					*b = &c->sides[1].values[quantity];
 
-	*ret = (struct gn_comparison_row){ .title = quantity < GN_COMPARE_SERVICE ? names[quantity] : NULL,
+	*ret = (struct gn_comparison_row){ .title = quantity < GN_COMPARE_MESSAGES ? names[quantity] : NULL,
 					   .verdict = "nothing to compare",
 					   .is_time = quantity < GN_COMPARE_TIMES ||
 						      quantity == GN_COMPARE_HEALED,
@@ -73,6 +73,9 @@ bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_co
 	if (quantity >= GN_COMPARE_SERVICE) {
 		ret->title = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].title;
 		ret->is_time = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].is_time;
+	} else if (quantity >= GN_COMPARE_MESSAGES) {
+		ret->title = gn_message_metric_names[quantity - GN_COMPARE_MESSAGES].title;
+		ret->is_time = quantity == GN_COMPARE_MESSAGES + GN_MESSAGE_QUEUE_WAIT;
 	}
 	if (a->n && b->n) {
 		ret->verdict = verdict(ks->p, a->n, b->n);
@@ -142,6 +145,10 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 	print_flaws(f, &c->sides[1]);
 	for (int i = 0; i < GN_COMPARE_TIMES; i++)
 		print_horizon(f, c, i);
+	if (c->sides[0].values[GN_COMPARE_BYTES].n || c->sides[1].values[GN_COMPARE_BYTES].n)
+		fputs("Bytes, duplicates, canceled copies, queue wait and control traffic have one value for each run.\n"
+		      "Duplicates and canceled copies are per node and event, and control traffic is per node.\n",
+		      f);
 	if (c->sides[0].has_service || c->sides[1].has_service)
 		fputs("Outages, errors, latency, agreement and lost writes have one value for each run: that of its\n"
 		      "worst client or state. A test of these metrics needs several runs on each side.\n",

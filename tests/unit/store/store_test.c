@@ -483,7 +483,7 @@ static void close_leaves_one_file(void **state)
 		assert_string_equal(query(p->db, "SELECT count(*) FROM arrival"), "1");
 		assert_string_equal(
 			query(p->db, "SELECT name FROM sqlite_schema WHERE sql LIKE 'CREATE INDEX%'"),
-			"arrival_first");
+			"arrival_first\ntransfer_first");
 		unlink(p->db);
 	}
 	assert_int_equal(gn_store_close(NULL, NULL), 0);

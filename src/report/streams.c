@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+#include "report/streams.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "store/latency.h"
+#include "store/messages.h"
+#include "report/json_rows.h"
+#include "report/numbers.h"
+#include "util/util.h"
+
+enum { HOPS_SHOWN = 12, HOP_PARTS = 3, NAME_COLUMNS = 24 };
+
+/* ---- the path to the last node ---- */
+
+/* The hops of the latest first arrival of the run, from the origin on. The limit ends a cycle. */
+static const char hops[] =
+	"WITH RECURSIVE path(event, node, t_ns, via, sent_ns, place) AS ("
+	"  SELECT * FROM (SELECT a.event, a.node, a.t_ns, a.via, a.sent_ns, 1 FROM arrival AS a"
+	"   JOIN event AS e ON e.id = a.event WHERE a.first = 1"
+	"   AND a.node NOT IN (SELECT id FROM node WHERE counted = 0)"
+	"   ORDER BY a.t_ns - e.t_ns DESC, a.event, a.node DESC LIMIT 1)"
+	"  UNION ALL SELECT a.event, a.node, a.t_ns, a.via, a.sent_ns, place + 1 FROM path AS p"
+	"  JOIN arrival AS a ON a.event = p.event AND a.first = 1 AND a.node = p.via LIMIT 10000),"
+	" hop AS (SELECT *, lag(t_ns) OVER (ORDER BY place DESC) AS learned, coalesce((SELECT wait_ns"
+	"  FROM transfer AS x WHERE x.event = p.event AND x.node = p.node AND x.first = 1), 0) AS queued"
+	"  FROM path AS p)"
+	" SELECT sent_ns - learned, queued, t_ns - sent_ns - queued, place, event,"
+	"  (SELECT name FROM node WHERE id = via) || ' -> ' || (SELECT name FROM node WHERE id = node)"
+	" FROM hop WHERE learned IS NOT NULL ORDER BY place DESC";
+
+static void print_hop(FILE *f, const char *name, const int64_t parts[HOP_PARTS])
+{
+	GN_CLEANUP(gn_free_p) char *printable = gn_printable(name ? name : "?", 2 * NAME_COLUMNS);
+	char text[GN_NUMBER_MAX];
+
+	for (int i = 0; i < HOP_PARTS; i++)
+		fprintf(f, "  %12s", gn_duration(text, parts[i]));
+	fprintf(f, "  %s\n", printable ? printable : "?");
+}
+
+static int print_path(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int64_t total[HOP_PARTS] = { 0 }, n = 0;
+	char text[GN_NUMBER_MAX], name[96];
+	int step, r = gn_run_query(db, hops, &q, err);
+
+	if (r)
+		return r;
+	for (; (step = sqlite3_step(q)) == SQLITE_ROW; n++) {
+		const int64_t left = sqlite3_column_int64(q, 3);
+		int64_t parts[HOP_PARTS];
+
+		if (!n)
+			fprintf(f, "path of event %lld to the last node:\n  %12s  %12s  %12s  hop\n",
+				sqlite3_column_int64(q, 4), "before queue", "in queue", "in transfer");
+		if (!n && left > HOPS_SHOWN)
+			fprintf(f, "%44s(%" PRId64 " more)\n", "", left - HOPS_SHOWN);
+		for (int i = 0; i < HOP_PARTS; i++)
+			total[i] += parts[i] = sqlite3_column_int64(q, i);
+		if (left <= HOPS_SHOWN)
+			print_hop(f, (const char *)sqlite3_column_text(q, 5), parts);
+	}
+	snprintf(name, sizeof(name), "total: %s in %" PRId64 " hops",
+		 gn_duration(text, total[0] + total[1] + total[2]), n);
+	if (n > 1)
+		print_hop(f, name, total);
+	return gn_run_end(db, step, err);
+}
+
+/* ---- messages and bytes ---- */
+
+static void print_kind(FILE *f, const char *name, const struct gn_message_counts *c, double members)
+{
+	GN_CLEANUP(gn_free_p) char *printable = gn_printable(name, NAME_COLUMNS);
+	char all[GN_NUMBER_MAX], each[GN_NUMBER_MAX];
+
+	fprintf(f, "%-14s  %13" PRIu64 "  %9.1f  %9s  %9s\n", printable ? printable : "?", c->sent,
+		(double)c->sent / members, gn_bytes(all, (double)c->sent_bytes),
+		gn_bytes(each, (double)c->sent_bytes / members));
+}
+
+static void print_received(FILE *f, const struct gn_message_totals *t)
+{
+	const struct gn_message_counts all = gn_messages_sum(t, 0), control = gn_messages_sum(t, 1);
+	const double duplicate = (double)t->kinds[0].duplicate_bytes, members = (double)t->members;
+	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX], c[GN_NUMBER_MAX];
+
+	if (all.received_bytes)
+		fprintf(f,
+			"received per node: %s useful, %s in duplicates (%.0f %%), %s in control messages\n",
+			gn_bytes(a, ((double)t->kinds[0].received_bytes - duplicate) / members),
+			gn_bytes(b, duplicate / members), 100 * duplicate / (double)all.received_bytes,
+			gn_bytes(c, (double)control.received_bytes / members));
+	if (t->events)
+		fprintf(f, "per node and event: %.2f duplicates received, %.2f queued copies canceled\n",
+			gn_messages_metric(t, GN_MESSAGE_DUPLICATES),
+			gn_messages_metric(t, GN_MESSAGE_CANCELED));
+}
+
+int gn_streams_print(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	struct gn_message_totals t;
+	int r = print_path(db, f, err);
+
+	if (!r)
+		r = gn_run_messages(db, &t, err);
+	if (r || !t.n_kinds || !t.members)
+		return r;
+	const struct gn_message_counts all = gn_messages_sum(&t, 0);
+
+	fprintf(f, "%-14s  %13s  %9s  %9s  %9s\n", "sent", "messages", "per node", "bytes", "per node");
+	for (uint32_t i = 0; i < t.n_kinds; i++)
+		if (t.kinds[i].sent && t.kinds[i].sent < all.sent)
+			print_kind(f, t.names[i], &t.kinds[i], (double)t.members);
+	print_kind(f, "total", &all, (double)t.members);
+	print_received(f, &t);
+	return 0;
+}
+
+/* ---- the HTML report ---- */
+
+static void write_curve(struct gn_json *j, const struct gn_latency_curve *c)
+{
+	static const char *const keys[GN_SPREAD_TIMES] = { "t50_ns", "t90_ns", "t99_ns", "t100_ns" };
+
+	gn_json_open(j, NULL, '{');
+	gn_json_text(j, "class", c->name);
+	gn_json_integer(j, "nodes", c->nodes);
+	gn_json_integer(j, "expected", c->expected);
+	for (int i = 0; i < GN_SPREAD_TIMES; i++)
+		if (c->t[i] == INT64_MAX)
+			gn_json_null(j, keys[i]);
+		else
+			gn_json_integer(j, keys[i], c->t[i]);
+	gn_json_open(j, "points", '[');
+	for (size_t i = 0; i < c->n; i++) {
+		gn_json_open(j, NULL, '[');
+		gn_json_integer(j, NULL, c->points[i].t);
+		gn_json_integer(j, NULL, c->points[i].informed);
+		gn_json_close(j, ']');
+	}
+	gn_json_close(j, ']');
+	gn_json_close(j, '}');
+}
+
+int gn_streams_write(sqlite3 *db, struct gn_json *j, struct gn_err *err)
+{
+	GN_CLEANUP(gn_latency_done) struct gn_latency latency = { 0 };
+	int r = gn_latency_load(db, &latency, err);
+
+	gn_json_open(j, "cdf", '[');
+	for (size_t i = 0; !r && i < latency.n; i++)
+		write_curve(j, &latency.curves[i]);
+	gn_json_close(j, ']');
+	if (!r)
+		r = gn_json_query(j, "message_kind", db, GN_MESSAGES_BY_KIND, err);
+	return r ? r
+		 : gn_json_query(
+			   j, "message_node", db,
+			   "SELECT node, sum(sent) AS sent, sum(duplicates) AS duplicates FROM message_stat"
+			   " WHERE node IN temp.page_node GROUP BY node",
+			   err);
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: MIT */
+/* The totals of the stream messages of a run, and the metrics that reports and studies derive from them. */
+#ifndef GN_STORE_MESSAGES_H
+#define GN_STORE_MESSAGES_H
+
+#include <sqlite3.h>
+
+#include "link/stream_queue.h"
+#include "util/err.h"
+
+enum { GN_KIND_NAME_MAX = 40 };
+
+/* The query for the totals of each kind, in the protocol's order. */
+#define GN_MESSAGES_BY_KIND                                                                         \
+	"SELECT kind, sum(sent) AS sent, sum(sent_bytes) AS sent_bytes, sum(received) AS received," \
+	" sum(received_bytes) AS received_bytes, sum(duplicates) AS duplicates,"                    \
+	" sum(duplicate_bytes) AS duplicate_bytes, sum(canceled) AS canceled FROM message_stat"     \
+	" WHERE kind IS NOT NULL GROUP BY kind ORDER BY"                                            \
+	" instr((SELECT ' ' || value || ' ' FROM meta WHERE key = 'message_kinds'), ' ' || kind || ' ')"
+
+struct gn_message_totals {
+	/* 0 if the run used no streams. The first kind carries the events; the others are control messages.
+	 */
+	uint32_t n_kinds;
+	char names[GN_MESSAGE_KINDS_MAX][GN_KIND_NAME_MAX];
+	struct gn_message_counts kinds[GN_MESSAGE_KINDS_MAX];
+	uint64_t members, events; /* only published events count */
+	/* The number of first arrivals over streams, and the sum of their times in the senders' queues. */
+	uint64_t first_arrivals;
+	gn_dur first_wait;
+};
+
+/* Test whether the members of the run communicated over streams. */
+bool gn_run_has_streams(sqlite3 *db);
+
+/* Return false if the members of the run used streams and sent no datagram. */
+bool gn_run_has_datagrams(sqlite3 *db);
+
+/* Read the totals. A run has them only once it has ended; until then, @ret->n_kinds is 0. */
+int gn_run_messages(sqlite3 *db, struct gn_message_totals *ret, struct gn_err *err);
+
+/* Return the sum of the kinds from the index @first on. */
+struct gn_message_counts gn_messages_sum(const struct gn_message_totals *t, uint32_t first);
+
+/* Return @n per member and event, or NAN if no event was published. */
+double gn_messages_per_delivery(const struct gn_message_totals *t, uint64_t n);
+
+enum gn_message_metric {
+	GN_MESSAGE_DUPLICATES, /* per member and event */
+	GN_MESSAGE_CANCELED,   /* per member and event */
+	GN_MESSAGE_QUEUE_WAIT, /* mean of the first arrivals, ns */
+	GN_MESSAGE_CONTROL,    /* sent per member */
+	GN_MESSAGE_CONTROL_BYTES,
+	GN_MESSAGE_METRICS
+};
+
+/* For each metric, its key in a study and its title in a comparison. */
+extern const struct gn_message_metric_name {
+	const char *key, *title;
+} gn_message_metric_names[GN_MESSAGE_METRICS];
+
+/* Return the value of a metric, or NAN if the run has none. */
+double gn_messages_metric(const struct gn_message_totals *t, enum gn_message_metric metric);
+
+#endif
