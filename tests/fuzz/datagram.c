@@ -147,8 +147,9 @@ static void run(const struct gn_protocol *p, const struct prepared *with, const 
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	/* A protocol that sends no datagrams has a fuzzer of its own. */
 	for (size_t i = 0; gn_protocol_at(i); i++)
-		for (size_t k = 0; k < 2; k++)
+		for (size_t k = 0; k < 2 && gn_protocol_at(i)->streams != GN_STREAMS_ALWAYS; k++)
 			run(gn_protocol_at(i), &prepared[i][k], data, size);
 	return 0;
 }

@@ -403,7 +403,9 @@ static const struct gn_protocol *draw_protocol(struct scenario *s)
 
 	const struct gn_protocol *p;
 
-	while (gn_protocol_at(n))
+	/* The properties concern datagrams. The protocols that send none come last, and have their own tests.
+	 */
+	while (gn_protocol_at(n) && gn_protocol_at(n)->streams != GN_STREAMS_ALWAYS)
 		n++;
 	do
 		p = gn_protocol_at(below(s, n));
