@@ -160,6 +160,13 @@ struct gn_counters {
 	char failure[512];		       /* the node's error message, or "" */
 };
 
+/* Increase a counter. No atomic read-modify-write is needed, because the node is the only writer. */
+static inline void gn_counter_add(_Atomic uint64_t *counter, uint64_t n)
+{
+	atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + n,
+			      memory_order_relaxed);
+}
+
 /* Fault injection settings that the main process passes to one node through shared memory. The node only
  * reads them, except that it decrements .drop_next and clears .wipe and .expect_crash. */
 struct gn_orders {

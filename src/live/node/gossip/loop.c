@@ -9,311 +9,17 @@
  * For this reason the loop does not use util/loop.h, where each deadline would cost a third system call
  * and need file descriptors that a gossip process may not open (see gn_privileges_drop()).
  */
-#include "live/node/gossip/loop.h"
-
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/socket.h>
 
+#include "live/node/gossip/loop_state.h"
 #include "live/node/socket.h"
-#include "plugin/check_output.h"
-#include "proto/membership/piggyback.h"
-#include "proto/membership/transport.h"
-#include "util/rand.h"
 
-/* Maximum datagrams per receive call. Timers are checked between batches, so a flood cannot starve them. */
-#define RECEIVE_BATCH 32
-/* Maximum datagrams per send call. A protocol step that sends more is flushed in several batches. */
-#define SEND_BATCH 32
-/* The measured offset between CLOCK_REALTIME and CLOCK_MONOTONIC varies by less than this, unless the
- * system clock was set or the process was preempted between the two readings. */
-#define CLOCK_TOLERANCE GN_MSEC
 /* Interval for reading the kernel's count of dropped datagrams. */
 #define DROPS_INTERVAL GN_SEC
 
-typedef uint8_t room[GN_DATAGRAM_MAX + 1]; /* the extra byte detects oversized datagrams */
-
-struct batch {
-	struct mmsghdr message[RECEIVE_BATCH];
-	struct iovec part[RECEIVE_BATCH];
-	struct sockaddr_in address[RECEIVE_BATCH];
-	room *data; /* one buffer per message */
-};
-
-/* Buffer for the only control message that is requested: the kernel's receive timestamp. */
-union control {
-	struct cmsghdr header; /* for alignment */
-	uint8_t space[CMSG_SPACE(sizeof(struct timespec))];
-};
-
-/* Data from a program that is about to be sent. The protocol's next datagram to the same member is
- * piggybacked on it. */
-struct piggyback {
-	uint32_t to;
-	const uint8_t *data;
-	size_t size;
-	bool pending; /* the data has not been sent yet */
-};
-
-struct gn_loop {
-	struct gn_loop_config config;
-	const struct gn_topology *topology;
-	struct gn_counters *counters;
-	const struct gn_protocol *protocol;
-	struct gn_cluster cluster;
-	void *shared, *state; /* state: the head, then the body at 16-byte alignment */
-	void *body;
-	size_t state_size;
-	struct gn_output output;
-	struct gn_tcp_callbacks tcp;
-	bool over_tcp; /* the current input arrived on a TCP connection */
-	struct gn_random random;
-	/* The current protocol step. The protocol is untrusted, so its outputs are validated before they
-	 * are executed. */
-	const struct gn_input *input;
-	uint32_t n_sent;
-	uint64_t n_outputs;
-	const char *violation; /* the protocol's first API violation, or NULL */
-	uint8_t *known;	       /* per event: whether it was delivered */
-	bool has_membership;
-	uint8_t *beliefs; /* per member: the belief as enum gn_state + 1, or 0 for the initial belief */
-	/* Beliefs changed by the current step. The node's program is notified after the datagrams are
-	 * sent. */
-	struct gn_belief changes[GN_IPC_DATA_MAX / sizeof(struct gn_belief)];
-	unsigned n_changes;
-	gn_time start, now, deadline, drops_polled;
-	bool early;	       /* the start time may still be in the future */
-	uint64_t drops_before; /* socket drops before the last restart */
-	gn_time arrived;       /* when the current input reached the node's kernel */
-	gn_dur realtime_ahead; /* gn_realtime_offset() */
-	uint32_t next_event;   /* next event that originates here, or topology->n_events */
-	unsigned n_queued;
-	struct piggyback piggyback;
-	struct batch in, out;
-	union control control[RECEIVE_BATCH];
-};
-
-_Static_assert(SEND_BATCH <= RECEIVE_BATCH, "both use struct batch");
-
-/* Increment a counter. No atomic read-modify-write is needed, because this process is the only writer. */
-static void add(_Atomic uint64_t *counter, uint64_t n)
-{
-	atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + n,
-			      memory_order_relaxed);
-}
-
-static void read_clock(struct gn_loop *l)
-{
-	l->now = gn_now();
-}
-
-/*
- * Sleep until the run starts. A node takes its first protocol step early and usually sleeps through the
- * start, because thousands of simultaneous wakeups would delay the first timers. Call this before any
- * externally visible action.
- */
-static void await_start(struct gn_loop *l)
-{
-	const struct timespec when = gn_timespec(l->start);
-
-	while (l->early && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
-		;
-	l->early = false;
-}
-
-static void flush(struct gn_loop *l)
-{
-	unsigned done = 0;
-
-	while (done < l->n_queued) {
-		int n = sendmmsg(l->config.socket, l->out.message + done, l->n_queued - done, MSG_DONTWAIT);
-
-		if (n < 0) {
-			if (errno == EINTR)
-				continue;
-			add(&l->counters->send_errors, 1);
-			done++; /* skip the rejected datagram; it counts as lost */
-			continue;
-		}
-		for (int i = 0; i < n; i++)
-			add(&l->counters->bytes_sent, l->out.part[done + (unsigned)i].iov_len);
-		add(&l->counters->datagrams_sent, (uint64_t)n);
-		done += (unsigned)n;
-	}
-	l->n_queued = 0;
-	l->output.room = l->out.data[0];
-	if (l->config.tcp)
-		gn_tcp_flush(l->config.tcp);
-}
-
-/* Record @violation unless one is recorded already. Return: whether the protocol has violated its API. */
-static bool is_violation(struct gn_loop *l, const char *violation)
-{
-	if (violation && !l->violation)
-		l->violation = violation;
-	return l->violation != NULL;
-}
-
-/* Send the pending program data together with @gossip. Return: false if both do not fit in one datagram. */
-static bool send_piggyback(struct gn_loop *l, const uint8_t *gossip, size_t size)
-{
-	struct piggyback *r = &l->piggyback;
-	const int sent = gn_ipc_send(l->config.ipc, l->topology, r->to, gossip, size, r->data, r->size);
-
-	if (!sent)
-		return false;
-	if (sent < 0) {
-		add(&l->counters->send_errors, 1);
-	} else {
-		add(&l->counters->datagrams_sent, 1);
-		add(&l->counters->bytes_sent, (uint64_t)sent);
-	}
-	r->pending = false;
-	return true;
-}
-
-static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
-{
-	struct gn_loop *l = host;
-	unsigned i = l->n_queued;
-
-	await_start(l);
-	l->n_outputs++;
-	if (is_violation(l, gn_output_check_send(&l->cluster, l->input, to, data, size, l->n_sent++)))
-		return;
-	if (l->config.tcp && gn_is_tcp_message(data, size)) {
-		gn_tcp_send(l->config.tcp, &l->tcp, to, data, size, l->now);
-		return;
-	}
-	if (l->piggyback.pending && to == l->piggyback.to && send_piggyback(l, data, size))
-		return;
-	l->out.address[i].sin_addr.s_addr = htonl(gn_address_of(l->topology, to));
-	l->out.part[i].iov_len = size;
-	if (data != l->output.room)
-		memcpy(l->out.data[i], data, size);
-	l->output.room = l->out.data[++l->n_queued % SEND_BATCH];
-	if (l->n_queued == SEND_BATCH)
-		flush(l);
-}
-
-static void on_deliver(void *host, const struct gn_delivery *d)
-{
-	struct gn_loop *l = host;
-
-	await_start(l);
-	l->n_outputs++;
-	/* This process cannot tell whether the event has been published yet. */
-	if (is_violation(l, gn_output_check_deliver(&l->cluster, l->input, d)) ||
-	    is_violation(l, gn_output_check_first(d, true, l->known[d->event])))
-		return;
-	l->known[d->event] = 1;
-
-	const struct gn_record r = {
-		.type = GN_RECORD_ARRIVAL,
-		/* The two clocks are not read at the same instant, so clamp the arrival to the send time. */
-		.t = GN_MAX(l->arrived, GN_MIN(d->sent, l->now)),
-		.arrival = { .sent = d->sent,
-			     .event = d->event,
-			     .via = d->via,
-			     .hop = d->hop,
-			     .first = d->first != 0,
-			     .over_tcp = l->over_tcp },
-	};
-
-	if (d->first)
-		add(&l->counters->informed, 1);
-	if (d->first && l->config.ipc)
-		gn_ipc_notify(l->config.ipc,
-			      &(struct gn_ipc_message){ .kind = GN_IPC_EVENT,
-							.event = d->event,
-							.member = d->via,
-							.hop = d->hop,
-							.t = r.t },
-			      d->payload, d->size);
-	if (d->first || l->topology->log != GN_RECORDS_FIRST)
-		gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
-}
-
-static void on_call(void *host, uint32_t round, uint32_t peer)
-{
-	struct gn_loop *l = host;
-
-	if (is_violation(l, gn_output_check_call(&l->cluster, l->input, peer)))
-		return;
-
-	const struct gn_record r = { .type = GN_RECORD_CALL,
-				     .t = l->now,
-				     .call = { .round = round, .peer = peer } };
-
-	await_start(l);
-	add(&l->counters->calls, 1);
-	/* Call records have low priority, so that they cannot crowd out arrivals. */
-	if (l->topology->log == GN_RECORDS_CALLS)
-		gn_ring_write_spare(l->config.own->slice, l->config.own->capacity, &r);
-}
-
-/* Return the current belief about @member as an enum gn_state, or -1 if the member is still unknown. */
-static int belief_about(const struct gn_loop *l, uint32_t member)
-{
-	const int at_start = l->cluster.n_seeds ? -1 : GN_ALIVE;
-
-	return l->beliefs[member] ? l->beliefs[member] - 1 : at_start;
-}
-
-static void notify_changes(struct gn_loop *l)
-{
-	const struct gn_ipc_message m = { .kind = GN_IPC_BELIEFS, .t = l->now };
-
-	if (l->n_changes && l->config.ipc)
-		gn_ipc_notify(l->config.ipc, &m, l->changes, l->n_changes * sizeof(*l->changes));
-	l->n_changes = 0;
-}
-
-static void on_believe(void *host, const struct gn_belief *b)
-{
-	struct gn_loop *l = host;
-
-	await_start(l);
-	l->n_outputs++;
-	if (is_violation(l, gn_output_check_believe(&l->cluster, l->input, l->has_membership, b)) ||
-	    is_violation(l, gn_output_check_change(b, belief_about(l, b->subject))))
-		return;
-	l->beliefs[b->subject] = (uint8_t)(b->state + 1);
-
-	const struct gn_record r = { .type = GN_RECORD_BELIEF, .t = l->now, .belief = *b };
-
-	gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
-	l->changes[l->n_changes++] = *b;
-	if (l->n_changes == GN_ARRAY_LEN(l->changes))
-		notify_changes(l);
-}
-
-static int feed(struct gn_loop *l, struct gn_input *in)
-{
-	const gn_time before = l->deadline;
-
-	in->self = l->config.member;
-	in->now = l->now;
-	in->random = &l->random;
-	in->life = l->config.generation;
-	l->input = in;
-	l->n_sent = 0;
-	l->n_outputs = 0;
-	int r = l->protocol->step(&l->cluster, l->state, l->body, in, &l->output, &l->deadline);
-
-	flush(l);
-	notify_changes(l);
-	if (!is_violation(l, gn_output_check_return(in, r, l->n_outputs)))
-		is_violation(l, gn_output_check_deadline(in, before, l->deadline));
-	return r;
-}
-
-/* Return the first event from index @first on that originates at this node. */
-static uint32_t next_local_event(const struct gn_loop *l, uint32_t first)
+uint32_t gn_loop_next_local_event(const struct gn_loop *l, uint32_t first)
 {
 	uint32_t self = l->topology->gossip.members[l->config.member], e = first;
 
@@ -342,27 +48,18 @@ static void publish(struct gn_loop *l)
 	/* The payload is arbitrary, but must be the same in every run. */
 	for (size_t i = 0; i < sizeof(payload); i++)
 		payload[i] = (uint8_t)(l->next_event + i);
-	l->next_event = next_local_event(l, l->next_event + 1);
+	l->next_event = gn_loop_next_local_event(l, l->next_event + 1);
 	l->arrived = l->now;
-	feed(l, &in);
+	gn_loop_feed(l, &in);
 }
 
-/* Return when the schedule last resumed this node, or 0 if it was never paused. Inputs that arrived or
- * became due during the pause count as arriving at that time. */
-static gn_time resumed(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->slice->orders.resumed, memory_order_relaxed);
-}
-
-/* Record how long an input that has been pending since @since waited. The longest wait reveals a stopped
- * or starved process. Scheduled pauses and the time after the end of the run do not count. */
-static void count_wait(struct gn_loop *l, gn_time since)
+void gn_loop_count_wait(struct gn_loop *l, gn_time since)
 {
 	const gn_time ended = atomic_load_explicit(&l->config.own->control->ended, memory_order_relaxed);
 	const gn_time until = ended ? GN_MIN(ended, l->now) : l->now;
 	_Atomic uint64_t *longest = &l->counters->stalled;
 
-	if (since > resumed(l) && until > since &&
+	if (since > gn_loop_resumed(l) && until > since &&
 	    until - since > atomic_load_explicit(longest, memory_order_relaxed))
 		atomic_store_explicit(longest, until - since, memory_order_relaxed);
 }
@@ -375,255 +72,24 @@ static void count_lateness(struct gn_counters *c, gn_dur late)
 			      memory_order_relaxed);
 	if (late > atomic_load_explicit(&c->lateness_max, memory_order_relaxed))
 		atomic_store_explicit(&c->lateness_max, late, memory_order_relaxed);
-	add(&c->timers, 1);
+	gn_counter_add(&c->timers, 1);
 }
 
 /* Handle all due timers and events, and leave the current time in @l->now. */
 static void run_due(struct gn_loop *l)
 {
-	read_clock(l);
+	gn_loop_read_clock(l);
 	if (l->deadline <= l->now) {
-		count_wait(l, l->deadline);
-		if (l->deadline > resumed(l))
+		gn_loop_count_wait(l, l->deadline);
+		if (l->deadline > gn_loop_resumed(l))
 			count_lateness(l->counters, l->now - l->deadline);
-		feed(l, &(struct gn_input){ .type = GN_TIMER });
-		read_clock(l);
+		gn_loop_feed(l, &(struct gn_input){ .type = GN_TIMER });
+		gn_loop_read_clock(l);
 	}
 	while (next_publish(l) <= l->now) {
-		count_wait(l, next_publish(l));
+		gn_loop_count_wait(l, next_publish(l));
 		publish(l);
-		read_clock(l);
-	}
-}
-
-/* After the end of the run, datagrams in flight are still counted, so that sent and received totals can be
- * compared. */
-static bool is_quiet(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->control->quiet, memory_order_relaxed);
-}
-
-/* Return whether the node was ordered to leave, possibly while paused. It then publishes no more events. */
-static bool is_leaving(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->slice->orders.leave, memory_order_relaxed);
-}
-
-/* Read the clock, and update the offset of CLOCK_REALTIME (used for kernel timestamps) if it was set. */
-static void read_clocks(struct gn_loop *l)
-{
-	struct timespec ts;
-
-	for (int tries = 0; tries < 3; tries++) {
-		clock_gettime(CLOCK_REALTIME, &ts);
-		read_clock(l);
-		const gn_dur ahead = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - l->now;
-
-		if (ahead - l->realtime_ahead + CLOCK_TOLERANCE < 2 * CLOCK_TOLERANCE)
-			return;
-	}
-	l->realtime_ahead = gn_realtime_offset();
-}
-
-/* Return when the kernel received a datagram (CLOCK_MONOTONIC), so that the scheduling delay of this
- * process does not count as network delay. */
-static gn_time arrival_of(const struct gn_loop *l, struct msghdr *m)
-{
-	struct cmsghdr *c = CMSG_FIRSTHDR(m);
-	struct timespec ts;
-
-	if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS)
-		return l->now;
-	memcpy(&ts, CMSG_DATA(c), sizeof(ts));
-	gn_time t = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - l->realtime_ahead;
-
-	return GN_MIN(GN_MAX(t, resumed(l)), l->now);
-}
-
-/* Return whether the schedule orders this datagram to be dropped, and count it if so. */
-static bool should_drop(struct gn_loop *l)
-{
-	_Atomic uint32_t *left = &l->config.own->slice->orders.drop_next;
-
-	if (!atomic_load_explicit(left, memory_order_relaxed))
-		return false;
-	atomic_fetch_sub_explicit(left, 1, memory_order_relaxed);
-	add(&l->counters->ignored, 1);
-	return true;
-}
-
-/* Check whether a datagram carries an event that has not been published yet, which no node can know. A
- * protocol with its own wire format must check this itself. */
-static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
-{
-	const struct gn_topology *t = l->topology;
-	struct gn_wire_datagram d;
-	struct gn_wire_record r;
-	const uint8_t *own;
-	size_t size;
-
-	if (!t->n_events || l->now >= l->start + t->events[t->n_events - 1].at ||
-	    gn_wire_read_own(&l->cluster, in->data, in->size, &d, &own, &size))
-		return false;
-	for (uint32_t k = 0; k < d.n_records; k++) {
-		d.records = gn_wire_next(d.records, &r);
-		if (r.event < t->n_events && l->now < l->start + t->events[r.event].at)
-			return true;
-	}
-	return false;
-}
-
-/* Pass a gossip datagram from the address @ip to the protocol. */
-static void handle_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, size_t size)
-{
-	struct gn_input in = { .type = GN_DATAGRAM,
-			       .data = data,
-			       .size = size,
-			       .from = gn_addresses_find(l->config.addresses, ip) };
-
-	/* Protocols may rely on never receiving a datagram from their own member. */
-	if (in.from == GN_NONE || in.from == l->config.member || is_forged(l, &in) || feed(l, &in))
-		add(&l->counters->malformed, 1);
-}
-
-static void receive_one(struct gn_loop *l, unsigned i)
-{
-	struct mmsghdr *m = &l->in.message[i];
-	const struct sockaddr_in *from = &l->in.address[i];
-
-	add(&l->counters->datagrams_received, 1);
-	add(&l->counters->bytes_received, m->msg_len);
-	if (i) /* the caller has just read the clock for the first datagram */
-		read_clock(l);
-	l->arrived = arrival_of(l, &m->msg_hdr);
-	count_wait(l, l->arrived);
-	if (is_quiet(l) || should_drop(l))
-		return;
-	if (from->sin_port != htons(l->config.topology->gossip.port) || m->msg_hdr.msg_flags & MSG_TRUNC)
-		add(&l->counters->malformed, 1);
-	else
-		handle_gossip(l, ntohl(from->sin_addr.s_addr), l->in.data[i], m->msg_len);
-}
-
-static int receive(struct gn_loop *l, struct gn_err *err)
-{
-	for (unsigned i = 0; i < RECEIVE_BATCH; i++) {
-		struct msghdr *m = &l->in.message[i].msg_hdr;
-
-		m->msg_namelen = sizeof(l->in.address[i]);
-		m->msg_control = &l->control[i];
-		m->msg_controllen = sizeof(l->control[i]);
-	}
-	int n = recvmmsg(l->config.socket, l->in.message, RECEIVE_BATCH, MSG_DONTWAIT, NULL);
-
-	if (n < 0)
-		return errno == EAGAIN || errno == EINTR
-			       ? 0
-			       : gn_fail(err, -errno, "cannot receive gossip datagrams: %m");
-	read_clocks(l);
-	for (unsigned i = 0; i < (unsigned)n; i++)
-		receive_one(l, i);
-	return 0;
-}
-
-/* ---- TCP ---- */
-
-static void on_tcp_sent(void *context, size_t size)
-{
-	struct gn_loop *l = context;
-
-	add(&l->counters->datagrams_sent, 1);
-	add(&l->counters->tcp_sent, 1);
-	add(&l->counters->bytes_sent, size);
-}
-
-static void on_tcp_received(void *context, uint32_t from, const uint8_t *data, size_t size)
-{
-	struct gn_loop *l = context;
-
-	add(&l->counters->datagrams_received, 1);
-	add(&l->counters->tcp_received, 1);
-	add(&l->counters->bytes_received, size);
-	read_clock(l);
-	l->arrived = l->now;
-	if (is_quiet(l) || should_drop(l))
-		return;
-	l->over_tcp = true;
-	handle_gossip(l, gn_address_of(l->topology, from), data, size);
-	l->over_tcp = false;
-}
-
-static void on_tcp_malformed(void *context)
-{
-	add(&((struct gn_loop *)context)->counters->malformed, 1);
-}
-
-static void on_tcp_failed(void *context)
-{
-	add(&((struct gn_loop *)context)->counters->send_errors, 1);
-}
-
-/* ---- programs ---- */
-
-/* Publish an event that is not in the topology file. Its number is unique across all nodes. */
-static void publish_now(struct gn_loop *l, const struct gn_ipc *d)
-{
-	const uint32_t event = d->message.event;
-
-	if (event < l->topology->n_events || event >= l->cluster.max_events || l->known[event] ||
-	    d->size > l->cluster.max_payload)
-		return;
-	l->arrived = l->now;
-	feed(l,
-	     &(struct gn_input){ .type = GN_PUBLISH, .event = event, .data = d->payload, .size = d->size });
-}
-
-static void send_data(struct gn_loop *l, const struct gn_ipc *d)
-{
-	const uint32_t to = d->message.member;
-
-	if (to >= l->cluster.members || to == l->config.member)
-		return;
-	l->piggyback = (struct piggyback){ .to = to, .data = d->payload, .size = d->size, .pending = true };
-	l->input = &(struct gn_input){
-		.type = GN_TIMER, .self = l->config.member, .now = l->now, .random = &l->random, .from = to
-	};
-	l->n_sent = 0;
-	gn_piggyback(l->protocol, &l->cluster, l->state, l->body, l->input, &l->output);
-	flush(l);
-	if (l->piggyback.pending)
-		send_piggyback(l, NULL, 0);
-}
-
-/* Forward data from another member's program to this node's program. */
-static void handle_data(struct gn_loop *l, struct gn_ipc *d)
-{
-	const uint32_t from = gn_addresses_find(l->config.addresses, d->from);
-
-	add(&l->counters->datagrams_received, 1);
-	add(&l->counters->bytes_received, GN_IPC_HEADER_SIZE + d->gossip_size + d->size);
-	if (from == GN_NONE || from == l->config.member || is_quiet(l) || should_drop(l))
-		return;
-	l->arrived = arrival_of(l, &d->header);
-	if (d->gossip_size)
-		handle_gossip(l, d->from, d->gossip, d->gossip_size);
-	gn_ipc_notify(d, &(struct gn_ipc_message){ .kind = GN_IPC_DATA, .member = from, .t = l->now },
-		      d->payload, d->size);
-}
-
-static void receive_ipc(struct gn_loop *l)
-{
-	struct gn_ipc *d = l->config.ipc;
-	int r;
-
-	for (unsigned i = 0; i < RECEIVE_BATCH && (r = gn_ipc_read(d)) >= 0; i++) {
-		read_clocks(l);
-		if (r && d->from)
-			handle_data(l, d);
-		else if (r && !is_quiet(l) && !is_leaving(l) && d->message.kind == GN_IPC_PUBLISH)
-			publish_now(l, d);
-		else if (r && !is_quiet(l) && !is_leaving(l) && d->message.kind == GN_IPC_SEND)
-			send_data(l, d);
+		gn_loop_read_clock(l);
 	}
 }
 
@@ -644,7 +110,8 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 {
 	enum { SOCKET, STOP, IPC, TCP };
 	struct pollfd fds[TCP + GN_TCP_FDS_MAX];
-	gn_time wake = is_quiet(l) || is_leaving(l) ? GN_NEVER : GN_MIN(l->deadline, next_publish(l));
+	gn_time wake = gn_loop_is_quiet(l) || gn_loop_is_leaving(l) ? GN_NEVER
+								    : GN_MIN(l->deadline, next_publish(l));
 	const unsigned n_tcp = l->config.tcp ? gn_tcp_prepare_poll(l->config.tcp, fds + TCP, &wake) : 0;
 	struct timespec left = gn_timespec(wake > l->now ? wake - l->now : 0);
 
@@ -654,18 +121,18 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 	if (ppoll(fds, TCP + n_tcp, wake == GN_NEVER ? NULL : &left, NULL) < 0)
 		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
 	if (l->early) { /* handle the timers that are due at the start first */
-		await_start(l);
+		gn_loop_await_start(l);
 		return 0;
 	}
 	if (fds[STOP].revents)
 		return 1;
 	if (n_tcp) {
-		read_clock(l);
+		gn_loop_read_clock(l);
 		gn_tcp_dispatch(l->config.tcp, &l->tcp, fds + TCP, n_tcp, l->now);
 	}
 	if (fds[IPC].revents)
-		receive_ipc(l);
-	return fds[SOCKET].revents ? receive(l, err) : 0;
+		gn_loop_receive_ipc(l);
+	return fds[SOCKET].revents ? gn_loop_receive(l, err) : 0;
 }
 
 /* Without a handler, ppoll() restarts after SIGSTOP and SIGCONT with its remaining timeout and wakes up
@@ -689,9 +156,9 @@ static void begin(struct gn_loop *l, gn_time start)
 	if (l->config.generation) /* even if the process was paused before it first ran */
 		l->now = born;
 	while (next_publish(l) < born)
-		l->next_event = next_local_event(l, l->next_event + 1);
+		l->next_event = gn_loop_next_local_event(l, l->next_event + 1);
 	l->drops_polled = l->now;
-	feed(l, &(struct gn_input){ .type = GN_START });
+	gn_loop_feed(l, &(struct gn_input){ .type = GN_START });
 	if (!l->config.generation && l->deadline != GN_NEVER)
 		atomic_store_explicit(&l->counters->phase, l->deadline - start, memory_order_relaxed);
 }
@@ -700,15 +167,15 @@ static void begin(struct gn_loop *l, gn_time start)
  * GN_LEAVE. */
 static void leave_cluster(struct gn_loop *l)
 {
-	if (!is_leaving(l) || is_quiet(l) || (l->deadline == GN_NEVER && !l->has_membership))
+	if (!gn_loop_is_leaving(l) || gn_loop_is_quiet(l) || (l->deadline == GN_NEVER && !l->has_membership))
 		return;
-	read_clock(l);
+	gn_loop_read_clock(l);
 	if (l->has_membership) {
-		feed(l, &(struct gn_input){ .type = GN_LEAVE });
+		gn_loop_feed(l, &(struct gn_input){ .type = GN_LEAVE });
 		return;
 	}
 	l->deadline = GN_MIN(l->deadline, l->now);
-	feed(l, &(struct gn_input){ .type = GN_TIMER });
+	gn_loop_feed(l, &(struct gn_input){ .type = GN_TIMER });
 }
 
 int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
@@ -718,7 +185,7 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 	signal(SIGCONT, on_continue);
 	begin(l, start);
 	while (!r && !l->violation) {
-		if (!is_quiet(l) && !is_leaving(l))
+		if (!gn_loop_is_quiet(l) && !gn_loop_is_leaving(l))
 			run_due(l);
 		if (l->now >= l->drops_polled + DROPS_INTERVAL)
 			poll_drops(l);
@@ -726,9 +193,9 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 	}
 	if (r > 0)
 		leave_cluster(l);
-	if (is_quiet(l)) { /* count the stall of a process that was blocked until the end */
-		read_clock(l);
-		count_wait(l, GN_MIN(l->deadline, next_publish(l)));
+	if (gn_loop_is_quiet(l)) { /* count the stall of a process that was blocked until the end */
+		gn_loop_read_clock(l);
+		gn_loop_count_wait(l, GN_MIN(l->deadline, next_publish(l)));
 	}
 	poll_drops(l);
 	if (l->violation)
@@ -739,188 +206,22 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 	return r < 0 ? r : 0;
 }
 
-static int make_protocol(struct gn_loop *l, struct gn_err *err)
-{
-	const struct gn_topology *t = l->topology;
-	struct gn_sizes sizes = { 0 };
-
-	l->protocol = t->gossip.protocol;
-	l->cluster = gn_live_cluster_of(t);
-	l->has_membership = gn_tracks_membership(l->protocol, &l->cluster);
-	l->protocol->sizes(&l->cluster, &sizes);
-	sizes.head = (sizes.head + 15) / 16 * 16;
-	l->state_size = sizes.head + sizes.body;
-	l->state = calloc(1, l->state_size + 1);
-	l->shared = calloc(1, sizes.shared + 1);
-	l->known = calloc(l->cluster.max_events, 1);
-	l->beliefs = calloc(l->has_membership ? l->cluster.members : 1, 1);
-	if (!l->state || !l->shared || !l->known || !l->beliefs)
-		return gn_fail(err, -ENOMEM, "out of memory for the protocol state");
-	l->body = (uint8_t *)l->state + sizes.head;
-	const char *error = l->protocol->prepare ? l->protocol->prepare(&l->cluster, l->shared) : NULL;
-
-	l->cluster.shared = l->shared;
-	if (l->config.tcp)
-		gn_set_tcp_mode(&l->cluster, l->shared, GN_TCP_REAL);
-	return error ? gn_fail(err, -EINVAL, "%s: %s", l->protocol->name, error) : 0;
-}
-
-static int prepare(struct batch *b, uint16_t port)
-{
-	/* Not zeroed, because most nodes never touch more than one page of it. */
-	b->data = malloc(RECEIVE_BATCH * sizeof(*b->data));
-	if (!b->data)
-		return -ENOMEM;
-	for (unsigned i = 0; i < RECEIVE_BATCH; i++) {
-		b->address[i].sin_family = AF_INET;
-		b->address[i].sin_port = htons(port);
-		b->part[i] = (struct iovec){ .iov_base = b->data[i], .iov_len = sizeof(b->data[i]) };
-		b->message[i].msg_hdr = (struct msghdr){
-			.msg_name = &b->address[i],
-			.msg_namelen = sizeof(b->address[i]),
-			.msg_iov = &b->part[i],
-			.msg_iovlen = 1,
-		};
-	}
-	return 0;
-}
-
-/* Zero @data without changing which pages are resident. Most of the protocol state is reserved for events
- * that may never be published, and those pages must not start to use memory. */
-static void clear(uint8_t *data, size_t size)
-{
-	enum { PAGES = 256 };
-	const size_t page = (size_t)sysconf(_SC_PAGESIZE), head = GN_MIN(size, -(uintptr_t)data % page);
-	uint8_t *at = data + head, *const end = at + (size - head) / page * page;
-	unsigned char resident[PAGES];
-
-	memset(data, 0, head);
-	memset(end, 0, (size_t)(data + size - end));
-	for (size_t n; at < end; at += n * page) {
-		n = GN_MIN((size_t)(end - at) / page, (size_t)PAGES);
-		if (mincore(at, n * page, resident) < 0)
-			memset(resident, 1, sizeof(resident));
-		for (size_t i = 0, span; i < n; i += span) {
-			for (span = 1; i + span < n && !((resident[i + span] ^ resident[i]) & 1); span++)
-				;
-			if (resident[i] & 1 || madvise(at + i * page, span * page, MADV_DONTNEED) < 0)
-				memset(at + i * page, 0, span * page);
-		}
-	}
-}
-
-/* Reset the protocol instance to its initial state. */
-static void reset_protocol(struct gn_loop *l)
-{
-	l->random.state = gn_rand_seed(l->topology->seed, GN_RAND_PROTOCOL,
-				       gn_rand_generation_index(l->config.member, l->config.generation));
-	clear(l->state, l->state_size);
-	memset(l->known, 0, l->cluster.max_events);
-	if (l->has_membership)
-		memset(l->beliefs, 0, l->cluster.members);
-	l->next_event = next_local_event(l, 0);
-	l->deadline = GN_NEVER;
-	l->violation = NULL;
-}
-
-/* Exercise each code path of a run once: the start, a round, and a received datagram. */
-static void exercise(struct gn_loop *l)
+void gn_loop_exercise(struct gn_loop *l)
 {
 	const uint32_t other = l->config.member ? 0 : 1;
 	struct gn_err err;
 
-	read_clock(l);
-	feed(l, &(struct gn_input){ .type = GN_START });
+	gn_loop_read_clock(l);
+	gn_loop_feed(l, &(struct gn_input){ .type = GN_START });
 	l->deadline = l->now;
 	run_due(l);
 	memcpy(l->in.data[0], l->out.data[0], GN_DATAGRAM_MAX);
 	if (other < l->cluster.members)
-		feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
-					    .from = other,
-					    .data = l->in.data[0],
-					    .size = l->out.part[0].iov_len });
+		gn_loop_feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
+						    .from = other,
+						    .data = l->in.data[0],
+						    .size = l->out.part[0].iov_len });
 	l->deadline = l->now;
 	wait_and_receive(l, &err);
-	receive(l, &err);
-}
-
-/*
- * Warm up the process before it reports readiness. The first execution of each code path causes page
- * faults, which cost about 1 ms per node in the guest kernel. With hundreds of nodes, the first rounds
- * would be late by half a period. The warm-up has no external effect: it uses no socket, and counts and
- * logs into scratch memory.
- */
-static int warm_up(struct gn_loop *l, struct gn_err *err)
-{
-	enum { RECORDS = 64 };
-	const struct gn_loop_config real = l->config;
-	GN_CLEANUP(gn_free_p)
-	struct gn_slice *scratch = aligned_alloc(_Alignof(struct gn_slice),
-						 sizeof(*scratch) + RECORDS * sizeof(scratch->records[0]));
-	const struct gn_node_mapping own = { .control = real.own->control,
-					     .slice = scratch,
-					     .capacity = RECORDS };
-
-	if (!scratch)
-		return gn_fail(err, -ENOMEM, "out of memory during warm-up of the gossip process");
-	memset(scratch, 0, sizeof(*scratch));
-	l->config.own = &own;
-	l->config.socket = -1;
-	l->config.ipc = NULL;
-	l->config.tcp = NULL;
-	l->counters = &scratch->counters;
-	exercise(l);
-	l->config = real;
-	l->counters = &real.own->slice->counters;
-	reset_protocol(l);
-	return 0;
-}
-
-int gn_loop_new(const struct gn_loop_config *config, struct gn_loop **ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_loop_free_p) struct gn_loop *l = calloc(1, sizeof(*l));
-
-	if (!l)
-		return gn_fail(err, -ENOMEM, "out of memory for the gossip event loop");
-	l->config = *config;
-	l->topology = config->topology;
-	l->counters = &config->own->slice->counters;
-	int r = prepare(&l->in, config->topology->gossip.port);
-
-	if (r == 0)
-		r = prepare(&l->out, config->topology->gossip.port);
-	if (r)
-		return gn_fail(err, r, "out of memory for datagram buffers");
-	l->output = (struct gn_output){ .host = l,
-					.send = on_send,
-					.deliver = on_deliver,
-					.call = on_call,
-					.believe = on_believe,
-					.room = l->out.data[0] };
-	l->tcp = (struct gn_tcp_callbacks){ .context = l,
-					    .sent = on_tcp_sent,
-					    .received = on_tcp_received,
-					    .malformed = on_tcp_malformed,
-					    .failed = on_tcp_failed };
-	r = make_protocol(l, err);
-	if (r == 0)
-		r = warm_up(l, err);
-	if (r)
-		return r;
-	*ret = gn_steal_ptr(&l);
-	return 0;
-}
-
-struct gn_loop *gn_loop_free(struct gn_loop *l)
-{
-	if (l) {
-		free(l->state);
-		free(l->shared);
-		free(l->known);
-		free(l->beliefs);
-		free(l->in.data);
-		free(l->out.data);
-		free(l);
-	}
-	return NULL;
+	gn_loop_receive(l, &err);
 }
