@@ -10,6 +10,7 @@
 #include "live/process/cgroups.h"
 #include "live/checks/checks.h"
 #include "live/net/services/dns_server.h"
+#include "live/node/gossip/streams.h"
 #include "live/services.h"
 #include "topo/check.h"
 #include "topo/clients/client.h"
@@ -163,11 +164,12 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 	static const char *const program_limits[] = { "user.max_pid_namespaces", "user.max_mnt_namespaces",
 						      "user.max_uts_namespaces", "user.max_ipc_namespaces" };
 	const uint32_t listeners = t->published ? 2 * t->published->n : 0;
+	const uint64_t own_files = (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)t->n_nodes +
+				   n->supervisors + 2 * n->containers + listeners;
+	const uint64_t stream_files = gn_has_streams(t) ? gn_streams_descriptors(t) : 0;
 
-	raise_ulimit(n, RLIMIT_NOFILE,
-		     (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)t->n_nodes + n->supervisors +
-			     2 * n->containers + listeners + SPARE_FILES,
-		     "open files", 'n');
+	/* The gossip processes inherit the limit of the main process. */
+	raise_ulimit(n, RLIMIT_NOFILE, GN_MAX(own_files, stream_files) + SPARE_FILES, "open files", 'n');
 	raise_process_limits(n);
 	raise_sysctl(n, "user.max_net_namespaces", n->namespaces, "namespaces");
 	for (size_t i = 0; n->programs && i < GN_ARRAY_LEN(program_limits); i++)

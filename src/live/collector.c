@@ -8,6 +8,7 @@
 
 #include "gossipnet/protocol.h"
 #include "live/clients/reported.h"
+#include "live/node/gossip/streams.h"
 #include "live/node/program/output.h"
 #include "live/states.h"
 #include "live/node/program/supervisor.h"
@@ -273,10 +274,12 @@ static int handle_arrival(struct gn_collector *c, uint32_t member, const struct 
 	int e = mark_first(c, member, &a, err);
 
 	gn_notices_arrival(&c->notices, member, &a);
-	if (!origin && !observed && !r->arrival.over_tcp)
+	if (!origin && !observed && r->arrival.transport == GN_BY_UDP)
 		record_delay(c, member, r);
 	if (e == 0 && origin && a.first)
 		e = record_publish(c, r->arrival.event, a.t, err);
+	if (e == 0 && a.via != GN_NONE && r->arrival.transport == GN_BY_STREAM)
+		e = gn_store_transfer(c->store, &a, c->lifetimes[member].wait, err);
 	return e < 0 ? e : gn_store_arrival(c->store, &a, err);
 }
 
@@ -425,6 +428,11 @@ static int handle_record(struct gn_collector *c, uint32_t member, const struct g
 		return handle_crash(c, member, r, err);
 	case GN_RECORD_ARRIVAL:
 		return handle_arrival(c, member, r, err);
+	case GN_RECORD_WAIT:
+		if (!is_plausible(c, r->t) || r->wait > r->t - c->start)
+			break;
+		c->lifetimes[member].wait = r->wait;
+		return 0;
 	case GN_RECORD_BELIEF:
 		return handle_belief(c, member, r, err);
 	case GN_RECORD_NOTICE:
@@ -758,6 +766,18 @@ static int write_misaddressed(const struct gn_collector *c, struct gn_err *err)
 	return 0;
 }
 
+static int write_message_counts(const struct gn_collector *c, struct gn_err *err)
+{
+	const struct gn_gossip *g = &c->topology->gossip;
+	const uint32_t n = gn_has_streams(c->topology) ? g->n_members : 0;
+	int r = 0;
+
+	for (uint32_t m = 0; r == 0 && m < n; m++)
+		r = gn_store_message_counts(c->store, g->members[m], g->protocol->message_kinds,
+					    gn_shared_slice(c->shared, m)->counters.messages, err);
+	return r;
+}
+
 int gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measures, struct gn_err *err)
 {
 	uint64_t all[GN_LATENESS_BUCKETS] = { 0 };
@@ -782,6 +802,8 @@ int gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measure
 
 	if (p99 >= 0)
 		measures->of[GN_MEASURE_TIMER_LATENESS_P99].value = (double)p99;
+	if (r == 0)
+		r = write_message_counts(c, err);
 	if (r == 0)
 		r = write_misaddressed(c, err);
 	if (r == 0)

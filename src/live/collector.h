@@ -17,6 +17,7 @@ struct gn_live_states;
 struct gn_member_lifetime {
 	gn_time began;	/* last restart, ns after the start of the run; 0: never restarted */
 	int64_t ended;	/* exit time, ns after the start of the run; valid if @gone */
+	gn_dur wait;	/* from the last GN_RECORD_WAIT */
 	bool gone;	/* the process has exited */
 	bool permanent; /* the process will not be restarted */
 	bool uncounted; /* not included when counting the members that an event has reached */

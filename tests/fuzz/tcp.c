@@ -6,6 +6,7 @@
  */
 #include "live/node/gossip/addresses.c"
 #include "live/node/gossip/tcp.c"
+#include "live/node/gossip/tcp_socket.c"
 
 enum { PEER = 1, STREAM_MAX = 1 << 15 };
 

@@ -15,6 +15,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "link/stream_queue.h"
 #include "live/node/event_table.h"
 #include "util/err.h"
 #include "util/time.h"
@@ -31,7 +32,11 @@ enum gn_record_type {
 	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
 	GN_RECORD_STATE,      /* a state of a program has changed */
 	GN_RECORD_CRASH,      /* a program exited abnormally, and the topology expects or tolerates that */
+	GN_RECORD_WAIT,	      /* the next GN_RECORD_ARRIVAL spent this long in the queue of a stream */
 };
+
+/* How an event reached a member. Over TCP, the delay may include a handshake and retransmissions. */
+enum gn_arrival_transport { GN_BY_UDP, GN_BY_TCP, GN_BY_STREAM };
 
 /* The first four values are reasons why naming an event did not inform a node, the most telling first. */
 enum gn_notice {
@@ -60,9 +65,10 @@ struct gn_record {
 			uint32_t event;
 			uint32_t via; /* sending member, or GN_NO_MEMBER */
 			uint32_t hop;
-			uint8_t first;	  /* 1: the member did not have the event before */
-			uint8_t over_tcp; /* 1: the delay may include a handshake and retransmissions */
+			uint8_t first;	   /* 1: the member did not have the event before */
+			uint8_t transport; /* enum gn_arrival_transport */
 		} arrival;
+		gn_dur wait;
 		struct {
 			uint32_t round, peer;
 		} call;
@@ -129,6 +135,8 @@ int64_t gn_lateness_quantile(const uint64_t buckets[GN_LATENESS_BUCKETS], unsign
 struct gn_counters {
 	_Atomic uint64_t datagrams_sent, datagrams_received, bytes_sent, bytes_received; /* payload only */
 	_Atomic uint64_t tcp_sent, tcp_received; /* those of the datagrams that are messages over TCP */
+	/* Stream messages by kind. They are not atomic, and are read only after the process has exited. */
+	struct gn_message_counts messages[GN_MESSAGE_KINDS_MAX];
 	_Atomic uint64_t malformed;    /* datagrams that were invalid or came from an unknown sender */
 	_Atomic uint64_t send_errors;  /* messages that the node could not send */
 	_Atomic uint64_t socket_drops; /* receive buffer full (SK_MEMINFO_DROPS) */

@@ -37,12 +37,13 @@ static gn_time next_publish(const struct gn_loop *l)
 static void publish(struct gn_loop *l)
 {
 	uint8_t payload[GN_PAYLOAD_MAX];
-	const struct gn_event_plan *plan = &l->topology->events[l->next_event];
+	const uint32_t length = gn_large_payload_of(l->topology, l->next_event);
 	struct gn_input in = {
 		.type = GN_PUBLISH,
 		.event = l->next_event,
 		.data = payload,
-		.size = plan->size,
+		.size = length ? 0 : l->topology->events[l->next_event].size,
+		.length = length,
 	};
 
 	/* The payload is arbitrary, but must be the same in every run. */
@@ -108,8 +109,9 @@ static void poll_drops(struct gn_loop *l)
 /* Sleep until a timer is due or a datagram arrives. Return: 1 to stop, 0 to continue, or a negative errno. */
 static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 {
-	enum { SOCKET, STOP, IPC, TCP };
+	enum { SOCKET, STOP, IPC, TCP, STREAMS = TCP }; /* no protocol uses both */
 	struct pollfd fds[TCP + GN_TCP_FDS_MAX];
+	struct gn_streams *streams = l->config.streams;
 	gn_time wake = gn_loop_is_quiet(l) || gn_loop_is_leaving(l) ? GN_NEVER
 								    : GN_MIN(l->deadline, next_publish(l));
 	const unsigned n_tcp = l->config.tcp ? gn_tcp_prepare_poll(l->config.tcp, fds + TCP, &wake) : 0;
@@ -118,7 +120,9 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 	fds[SOCKET] = (struct pollfd){ .fd = l->config.socket, .events = POLLIN };
 	fds[STOP] = (struct pollfd){ .fd = l->config.stop_fd, .events = POLLIN };
 	fds[IPC] = (struct pollfd){ .fd = l->config.ipc ? l->config.ipc->fd : -1, .events = POLLIN };
-	if (ppoll(fds, TCP + n_tcp, wake == GN_NEVER ? NULL : &left, NULL) < 0)
+	if (streams)
+		fds[STREAMS] = (struct pollfd){ .fd = gn_streams_fd(streams), .events = POLLIN };
+	if (ppoll(fds, streams ? STREAMS + 1 : TCP + n_tcp, wake == GN_NEVER ? NULL : &left, NULL) < 0)
 		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
 	if (l->early) { /* handle the timers that are due at the start first */
 		gn_loop_await_start(l);
@@ -130,6 +134,8 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 		gn_loop_read_clock(l);
 		gn_tcp_dispatch(l->config.tcp, &l->tcp, fds + TCP, n_tcp, l->now);
 	}
+	if (streams && fds[STREAMS].revents)
+		gn_streams_dispatch(streams, &l->stream_callbacks, l->start);
 	if (fds[IPC].revents)
 		gn_loop_receive_ipc(l);
 	return fds[SOCKET].revents ? gn_loop_receive(l, err) : 0;
@@ -178,21 +184,31 @@ static void leave_cluster(struct gn_loop *l)
 	gn_loop_feed(l, &(struct gn_input){ .type = GN_TIMER });
 }
 
+static void close_streams(struct gn_loop *l, bool gracefully)
+{
+	if (l->config.streams)
+		gn_streams_close(gn_steal_ptr(&l->config.streams), gracefully);
+}
+
 int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 {
 	int r = 0;
 
 	signal(SIGCONT, on_continue);
+	l->err = err;
 	begin(l, start);
-	while (!r && !l->violation) {
+	while (!r && !l->violation && !l->failure) {
+		if (gn_loop_is_quiet(l)) /* the links must empty */
+			close_streams(l, false);
 		if (!gn_loop_is_quiet(l) && !gn_loop_is_leaving(l))
 			run_due(l);
 		if (l->now >= l->drops_polled + DROPS_INTERVAL)
 			poll_drops(l);
-		r = wait_and_receive(l, err);
+		r = l->failure ? l->failure : wait_and_receive(l, err);
 	}
 	if (r > 0)
 		leave_cluster(l);
+	close_streams(l, !gn_loop_is_quiet(l));
 	if (gn_loop_is_quiet(l)) { /* count the stall of a process that was blocked until the end */
 		gn_loop_read_clock(l);
 		gn_loop_count_wait(l, GN_MIN(l->deadline, next_publish(l)));
@@ -203,7 +219,7 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 			       "protocol %s %s, %.6f s after the start; this "
 			       "violates gossipnet-protocol(3)",
 			       l->protocol->name, l->violation, (double)(l->now - start) / GN_SEC);
-	return r < 0 ? r : 0;
+	return r < 0 ? r : l->failure;
 }
 
 void gn_loop_exercise(struct gn_loop *l)

@@ -4,6 +4,7 @@
 #define GN_LIVE_NODE_GOSSIP_LOOP_H
 
 #include "live/node/gossip/addresses.h"
+#include "live/node/gossip/streams.h"
 #include "live/node/gossip/tcp.h"
 #include "live/node/ipc_socket.h"
 #include "live/node/shared.h"
@@ -21,6 +22,8 @@ struct gn_loop_config {
 	int stop_fd;	    /* the loop ends when this becomes readable */
 	struct gn_ipc *ipc; /* IPC socket for programs, or NULL */
 	struct gn_tcp *tcp; /* NULL: all messages are sent as datagrams */
+	/* NULL unless gn_cluster.streams is set. gn_loop_run() closes the streams when the run ends. */
+	struct gn_streams *streams;
 };
 
 /* Create the event loop of a gossip process, and allocate all the memory that it needs. Return: 0; -EINVAL

@@ -164,8 +164,68 @@ static void on_tcp_failed(void *context)
 	gn_counter_add(&((struct gn_loop *)context)->counters->send_errors, 1);
 }
 
+/* ---- streams ---- */
+
+static void count_message(struct gn_loop *l, const struct gn_stream_frame *f)
+{
+	struct gn_message_counts *c = &l->counters->messages[f->kind];
+	const uint32_t bytes = GN_STREAM_FRAME_HEADER + f->size + f->length;
+
+	gn_counter_add(&l->counters->datagrams_received, 1);
+	gn_counter_add(&l->counters->tcp_received, 1);
+	gn_counter_add(&l->counters->bytes_received, bytes);
+	c->received++;
+	c->received_bytes += bytes;
+	if (f->event != GN_NO_EVENT && l->known[f->event]) {
+		c->duplicates++;
+		c->duplicate_bytes += bytes;
+	}
+}
+
+static void on_stream_received(void *context, uint32_t from, const struct gn_stream_frame *f)
+{
+	struct gn_loop *l = context;
+	struct gn_input in = { .type = GN_DATAGRAM,
+			       .from = from,
+			       .event = f->event,
+			       .data = f->data,
+			       .size = f->size,
+			       .length = f->length };
+
+	if (gn_loop_is_quiet(l))
+		return;
+	count_message(l, f);
+	gn_loop_read_clock(l);
+	l->arrived = l->now;
+	if (should_drop(l))
+		return;
+	l->frame = f;
+	if (is_forged(l, &in) || gn_loop_feed(l, &in))
+		gn_counter_add(&l->counters->malformed, 1);
+	l->frame = NULL;
+}
+
+static void on_stream_disconnected(void *context, uint32_t to)
+{
+	struct gn_loop *l = context;
+
+	gn_loop_read_clock(l);
+	if (!gn_loop_is_quiet(l))
+		gn_loop_feed(l, &(struct gn_input){ .type = GN_DISCONNECTED, .from = to });
+}
+
+static void on_stream_waited(void *context, gn_time since)
+{
+	gn_loop_read_clock(context);
+	gn_loop_count_wait(context, since);
+}
+
 void gn_loop_init_callbacks(struct gn_loop *l)
 {
+	l->stream_callbacks = (struct gn_stream_callbacks){ .context = l,
+							    .received = on_stream_received,
+							    .disconnected = on_stream_disconnected,
+							    .waited = on_stream_waited };
 	l->tcp = (struct gn_tcp_callbacks){ .context = l,
 					    .sent = on_tcp_sent,
 					    .received = on_tcp_received,

@@ -115,6 +115,7 @@ static int warm_up(struct gn_loop *l, struct gn_err *err)
 	l->config.socket = -1;
 	l->config.ipc = NULL;
 	l->config.tcp = NULL;
+	l->config.streams = NULL;
 	l->counters = &scratch->counters;
 	gn_loop_exercise(l);
 	l->config = real;

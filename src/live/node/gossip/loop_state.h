@@ -48,7 +48,9 @@ struct gn_loop {
 	size_t state_size;
 	struct gn_output output;
 	struct gn_tcp_callbacks tcp;
-	bool over_tcp; /* the current input arrived on a TCP connection */
+	struct gn_stream_callbacks stream_callbacks;
+	const struct gn_stream_frame *frame; /* the stream message that is the current input, or NULL */
+	bool over_tcp;			     /* the current input arrived on a TCP connection */
 	struct gn_random random;
 	/* The current protocol step. The protocol is untrusted, so its outputs are validated before they
 	 * are executed. */
@@ -56,6 +58,8 @@ struct gn_loop {
 	uint32_t n_sent;
 	uint64_t n_outputs;
 	const char *violation; /* the protocol's first API violation, or NULL */
+	int failure;	       /* -Exxx if an output could not be executed, which ends the process */
+	struct gn_err *err;    /* receives the message for @failure */
 	uint8_t *known;	       /* per event: whether it was delivered */
 	bool has_membership;
 	uint8_t *beliefs; /* per member: the belief as enum gn_state + 1, or 0 for the initial belief */

@@ -39,6 +39,8 @@ void gn_loop_flush(struct gn_loop *l)
 	l->output.room = l->out.data[0];
 	if (l->config.tcp)
 		gn_tcp_flush(l->config.tcp);
+	if (l->config.streams)
+		gn_streams_flush(l->config.streams, l->now);
 }
 
 /* Record @violation unless one is recorded already. Return: whether the protocol has violated its API. */
@@ -90,6 +92,40 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 		gn_loop_flush(l);
 }
 
+/* The warm-up has no streams, so the next three functions must work without them. */
+static void on_stream(void *host, const struct gn_stream_message *m)
+{
+	struct gn_loop *l = host;
+	const bool known = m->event < l->cluster.max_events && l->known[m->event];
+
+	gn_loop_await_start(l);
+	l->n_outputs++;
+	if (is_violation(l,
+			 gn_output_check_message(l->protocol, &l->cluster, l->input, m, known, l->n_sent++)))
+		return;
+	if (l->config.streams && !l->failure)
+		l->failure = gn_streams_put(l->config.streams, m, l->now, l->err);
+}
+
+static struct gn_stream_backlog on_backlog(void *host, uint32_t to)
+{
+	struct gn_loop *l = host;
+
+	if (is_violation(l, gn_output_check_stream(&l->cluster, l->input, to)) || !l->config.streams)
+		return (struct gn_stream_backlog){ 0, 0 };
+	return gn_streams_backlog(l->config.streams, to);
+}
+
+static uint32_t on_cancel(void *host, uint32_t to, uint32_t event)
+{
+	struct gn_loop *l = host;
+
+	l->n_outputs++;
+	if (is_violation(l, gn_output_check_stream(&l->cluster, l->input, to)) || !l->config.streams)
+		return 0;
+	return gn_streams_cancel(l->config.streams, to, event);
+}
+
 static void on_deliver(void *host, const struct gn_delivery *d)
 {
 	struct gn_loop *l = host;
@@ -111,7 +147,9 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 			     .via = d->via,
 			     .hop = d->hop,
 			     .first = d->first != 0,
-			     .over_tcp = l->over_tcp },
+			     .transport = l->frame	? GN_BY_STREAM
+					  : l->over_tcp ? GN_BY_TCP
+							: GN_BY_UDP },
 	};
 
 	if (d->first)
@@ -124,8 +162,13 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 							.hop = d->hop,
 							.t = r.t },
 			      d->payload, d->size);
-	if (d->first || l->topology->log != GN_RECORDS_FIRST)
-		gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
+	if (!d->first && l->topology->log == GN_RECORDS_FIRST)
+		return;
+	if (l->frame)
+		gn_ring_write(
+			l->config.own->slice, l->config.own->capacity,
+			&(struct gn_record){ .type = GN_RECORD_WAIT, .t = r.t, .wait = l->frame->wait });
+	gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
 }
 
 static void on_call(void *host, uint32_t round, uint32_t peer)
@@ -209,5 +252,8 @@ void gn_loop_init_output(struct gn_loop *l)
 					.deliver = on_deliver,
 					.call = on_call,
 					.believe = on_believe,
+					.stream = on_stream,
+					.backlog = on_backlog,
+					.cancel = on_cancel,
 					.room = l->out.data[0] };
 }

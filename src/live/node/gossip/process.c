@@ -29,6 +29,7 @@ struct node {
 	struct gn_node_mapping own;
 	int socket, stop_fd;
 	struct gn_ipc ipc;
+	struct gn_streams *streams; /* NULL if the run has none */
 };
 
 /* Keep standard error open in sanitizer builds, which print their reports there. */
@@ -123,7 +124,9 @@ static int bind_sockets(struct node *n, struct gn_err *err)
 	if (bind(n->socket, (const struct sockaddr *)&here, sizeof(here)) < 0)
 		return gn_fail(err, -errno, "cannot bind the gossip socket to %s port %d: %m",
 			       inet_ntop(AF_INET, &here.sin_addr, text, sizeof(text)), t->gossip.port);
-	const int r = n->common->tcp ? gn_tcp_listen(n->common->tcp, err) : 0;
+	const int r = n->streams       ? gn_streams_listen(n->streams, err)
+		      : n->common->tcp ? gn_tcp_listen(n->common->tcp, err)
+				       : 0;
 
 	return r ? r : gn_ipc_bind(&n->ipc, t, n->job->node, err);
 }
@@ -151,6 +154,7 @@ static int make_loop(struct node *n, struct gn_err *err)
 		.stop_fd = n->stop_fd,
 		.ipc = &n->ipc,
 		.tcp = n->common->tcp,
+		.streams = n->streams,
 	};
 
 	return gn_loop_new(&config, &n->common->loop, err);
@@ -162,6 +166,8 @@ static unsigned descriptor_limit(const struct node *n)
 {
 	enum { WATCHED = 3, STANDARD = 3 };
 
+	if (n->streams)
+		return STANDARD + WATCHED + gn_streams_descriptors(n->job->topology);
 	return n->common->tcp ? STANDARD + WATCHED + GN_TCP_FDS_MAX : WATCHED;
 }
 
@@ -182,6 +188,9 @@ static int set_up(struct node *n, struct gn_err *err)
 		r = gn_ipc_open(&n->ipc, err);
 	if (!r && gn_uses_tcp(job->topology->gossip.protocol))
 		r = gn_tcp_new(&n->common->addresses, n->member, &n->common->tcp, err);
+	if (!r && gn_has_streams(job->topology))
+		r = gn_streams_new(&n->common->addresses, n->member, &n->own.slice->counters, &n->streams,
+				   err);
 	if (!r)
 		r = make_loop(n, err);
 	if (!r && !job->standby)

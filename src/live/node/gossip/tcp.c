@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/gossip/tcp.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
 
+#include "live/node/gossip/tcp_socket.h"
 #include "proto/format.h"
 #include "util/util.h"
 
@@ -16,7 +14,6 @@ enum {
 	LENGTH = 2,
 	FRAME_MAX = LENGTH + GN_DATAGRAM_MAX,
 	TURN_MAX = 1 << 20, /* bytes; more than the largest member table and the events of a sync */
-	BACKLOG = 4096,
 };
 
 struct connection {
@@ -44,30 +41,9 @@ struct gn_tcp {
 
 /* ---- opening and closing ---- */
 
-static struct sockaddr_in address_of(const struct gn_tcp *t, uint32_t member)
-{
-	return (struct sockaddr_in){ .sin_family = AF_INET,
-				     .sin_port = htons(t->addresses->topology->gossip.port),
-				     .sin_addr.s_addr =
-					     htonl(gn_address_of(t->addresses->topology, member)) };
-}
-
-/* Create a socket with TCP_NODELAY, which is Go's default, and one further option. Return: it, or -errno. */
-static int open_socket(int level, int option)
-{
-	GN_CLEANUP(gn_close_p) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	const int on = 1;
-
-	if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) < 0 ||
-	    setsockopt(fd, level, option, &on, sizeof(on)) < 0)
-		return -errno;
-	return gn_steal_fd(&fd);
-}
-
 int gn_tcp_new(const struct gn_addresses *addresses, uint32_t member, struct gn_tcp **ret, struct gn_err *err)
 {
-	/* After a restart, the connections of the previous process may still hold the port. */
-	GN_CLEANUP(gn_close_p) int fd = open_socket(SOL_SOCKET, SO_REUSEADDR);
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
 
 	if (fd < 0)
 		return gn_fail(err, fd, "cannot create the gossip process's TCP socket: %s", strerror(-fd));
@@ -82,13 +58,7 @@ int gn_tcp_new(const struct gn_addresses *addresses, uint32_t member, struct gn_
 
 int gn_tcp_listen(struct gn_tcp *t, struct gn_err *err)
 {
-	const struct sockaddr_in here = address_of(t, t->member);
-
-	if (bind(t->listener, (const struct sockaddr *)&here, sizeof(here)) < 0 ||
-	    listen(t->listener, BACKLOG) < 0)
-		return gn_fail(err, -errno, "cannot listen on TCP port %d: %m; choose another gossip.port",
-			       ntohs(here.sin_port));
-	return 0;
+	return gn_tcp_socket_listen(t->listener, t->addresses->topology, t->member, err);
 }
 
 /* Add a connection, which takes over *@fd. Return: NULL if there is no memory. */
@@ -143,19 +113,13 @@ struct gn_tcp *gn_tcp_free(struct gn_tcp *t)
 	return NULL;
 }
 
-/* The peer identifies this member by the source address, so a node with several addresses must bind. */
 static struct connection *connect_to(struct gn_tcp *t, uint32_t peer, gn_time now)
 {
-	const struct sockaddr_in there = address_of(t, peer);
-	struct sockaddr_in here = address_of(t, t->member);
-
 	if (t->n - t->n_accepted == GN_TCP_CONNECTIONS_MAX)
 		return NULL;
-	GN_CLEANUP(gn_close_p) int fd = open_socket(IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT);
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
 
-	here.sin_port = 0;
-	if (fd < 0 || bind(fd, (const struct sockaddr *)&here, sizeof(here)) < 0 ||
-	    (connect(fd, (const struct sockaddr *)&there, sizeof(there)) < 0 && errno != EINPROGRESS))
+	if (fd < 0 || gn_tcp_socket_connect(fd, t->addresses->topology, t->member, peer))
 		return NULL;
 	return add(t, &fd, peer, false, now);
 }
@@ -163,19 +127,16 @@ static struct connection *connect_to(struct gn_tcp *t, uint32_t peer, gn_time no
 static void accept_some(struct gn_tcp *t, const struct gn_tcp_callbacks *cb, gn_time now)
 {
 	for (unsigned room = GN_TCP_CONNECTIONS_MAX - t->n_accepted; room; room--) {
-		struct sockaddr_in from = { 0 };
-		socklen_t size = sizeof(from);
+		uint32_t peer;
 		GN_CLEANUP(gn_close_p)
-		int fd = accept4(t->listener, (struct sockaddr *)&from, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+		int fd = gn_tcp_socket_accept(t->listener, t->addresses, t->member, &peer);
 
-		if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM))
+		if (fd == -ENOBUFS)
 			cb->failed(cb->context);
-		if (fd < 0)
-			return;
-		const uint32_t peer = gn_addresses_find(t->addresses, ntohl(from.sin_addr.s_addr));
-
-		if (peer == GN_NONE || peer == t->member)
+		if (fd == -EACCES)
 			cb->malformed(cb->context);
+		else if (fd < 0)
+			return;
 		else if (!add(t, &fd, peer, true, now))
 			cb->failed(cb->context);
 	}

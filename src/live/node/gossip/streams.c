@@ -1,0 +1,422 @@
+/* SPDX-License-Identifier: MIT */
+/* A member can have thousands of connections, most of them idle, so they are watched with epoll. */
+#include "live/node/gossip/streams.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include "live/node/gossip/tcp_socket.h"
+#include "util/util.h"
+
+enum {
+	/* Unsent bytes of a payload that the kernel may hold, so that TCP does not wait for this process. */
+	WRITE_AHEAD = 128 << 10,
+	/* Bytes of a payload for which the receiver wakes up; well below TCP's initial receive window. */
+	READ_BATCH = 16 << 10,
+	EVENT_BATCH = 32,
+};
+
+/* A shorter wait is not worth a system call, and the kernel measures it only in ticks of up to 10 ms. */
+#define NOTABLE_WAIT (20 * GN_MSEC)
+
+enum socket_role { LISTENER, OUTGOING, INCOMING };
+
+struct outgoing_stream {
+	int fd; /* reused for each connection to the peer */
+	uint32_t peer;
+	bool is_open; /* connected, or connecting */
+	bool is_due;  /* in the list gn_streams.due */
+	struct outgoing_stream *next_due;
+	struct gn_stream_queue queue;
+	struct gn_queued_message *current; /* the message that is being written, or NULL */
+	uint32_t written;		   /* bytes of its frame */
+};
+
+struct incoming_stream {
+	int fd;
+	uint32_t low_water; /* SO_RCVLOWAT */
+	gn_time last_read;
+	struct gn_stream_parser parser;
+};
+
+struct gn_streams {
+	const struct gn_addresses *addresses;
+	const struct gn_topology *topology;
+	struct gn_counters *counters;
+	uint32_t member, max_events;
+	int listener, epoll;
+	struct outgoing_stream *due, **due_end; /* the streams that gn_streams_flush() must look at */
+	struct stream_pair {
+		struct outgoing_stream *out;
+		struct incoming_stream *in;
+	} peers[]; /* by member */
+};
+
+/* The payload of every message. It is never written, so all processes share the kernel's zero page. */
+static uint8_t zeros[WRITE_AHEAD];
+
+/* ---- sockets ---- */
+
+static int set_option(int fd, int level, int option, uint32_t value)
+{
+	return setsockopt(fd, level, option, &value, sizeof(value));
+}
+
+/* Choose whether closing @fd resets the connection, which also leaves nothing in the state TIME_WAIT. */
+static int reset_on_close(int fd, bool reset)
+{
+	return setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = reset },
+			  sizeof(struct linger));
+}
+
+/* Return: a socket that is writable only when it has transmitted all its bytes, or -Exxx. */
+static int open_socket(const struct gn_streams *s, struct gn_err *err)
+{
+	const char *algorithm = s->topology->gossip.congestion_control == GN_RENO ? "reno" : "cubic";
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
+
+	if (fd < 0 || reset_on_close(fd, true) < 0 || set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1) < 0)
+		return gn_fail(err, -errno, "cannot create a TCP socket for a stream: %m");
+	if (setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, algorithm, (socklen_t)strlen(algorithm)) < 0)
+		return gn_fail(err, -errno,
+			       "the kernel %s the congestion control %s for a stream; set "
+			       "gossip.congestion_control to reno, or use --kernel uml",
+			       errno == EPERM ? "does not allow" : "lacks", algorithm);
+	return gn_steal_fd(&fd);
+}
+
+static int watch(const struct gn_streams *s, int operation, int fd, enum socket_role role, uint32_t peer)
+{
+	struct epoll_event e = { .events = EPOLLRDHUP | (role == OUTGOING ? EPOLLOUT | EPOLLET : EPOLLIN),
+				 .data.u64 = (uint64_t)role << 32 | peer };
+
+	return epoll_ctl(s->epoll, operation, fd, &e);
+}
+
+/* ---- sending ---- */
+
+static int add_outgoing(struct gn_streams *s, uint32_t peer, struct gn_err *err)
+{
+	if (s->peers[peer].out)
+		return 0;
+	GN_CLEANUP(gn_close_p) int fd = open_socket(s, err);
+
+	if (fd < 0)
+		return fd;
+	s->peers[peer].out = malloc(sizeof(struct outgoing_stream));
+	if (!s->peers[peer].out)
+		return gn_fail(err, -ENOMEM, "out of memory for a stream");
+	*s->peers[peer].out = (struct outgoing_stream){ .fd = gn_steal_fd(&fd), .peer = peer };
+	return 0;
+}
+
+static void drop_messages(struct outgoing_stream *o)
+{
+	free(gn_steal_ptr(&o->current));
+	gn_stream_queue_clear(&o->queue);
+}
+
+/* Return the socket of a failed stream to its initial state; see AF_UNSPEC in connect(2). A new socket might
+ * not get the congestion control algorithm, because the process no longer has privileges. */
+static void reset_outgoing(struct gn_streams *s, struct outgoing_stream *o)
+{
+	epoll_ctl(s->epoll, EPOLL_CTL_DEL, o->fd, NULL);
+	if (connect(o->fd, &(struct sockaddr){ .sa_family = AF_UNSPEC }, sizeof(struct sockaddr)) < 0 ||
+	    set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1) < 0)
+		gn_counter_add(&s->counters->send_errors, 1);
+	o->is_open = false;
+	drop_messages(o);
+}
+
+/* If connect() fails at once, the socket stays closed, and epoll reports that like any later failure. */
+static void open_outgoing(struct gn_streams *s, struct outgoing_stream *o)
+{
+	gn_tcp_socket_connect(o->fd, s->topology, s->member, o->peer);
+	o->is_open = true;
+	if (watch(s, EPOLL_CTL_ADD, o->fd, OUTGOING, o->peer) < 0) {
+		gn_counter_add(&s->counters->send_errors, 1);
+		reset_outgoing(s, o);
+	}
+}
+
+/* Take the next message if the connection is established and has transmitted all earlier bytes. Otherwise,
+ * poll() makes the kernel report to epoll when that is the case. */
+static bool take_message(struct gn_streams *s, struct outgoing_stream *o, gn_time now)
+{
+	struct pollfd p = { .fd = o->fd, .events = POLLOUT | POLLRDHUP };
+
+	if (!o->queue.first || poll(&p, 1, 0) < 0 || p.revents != POLLOUT)
+		return false;
+	const struct gn_queued_message *m = o->current = gn_stream_queue_take(&o->queue, now);
+
+	o->written = 0;
+	if (m->length)
+		set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, WRITE_AHEAD);
+	s->counters->messages[m->kind].sent++;
+	s->counters->messages[m->kind].sent_bytes += gn_queued_bytes(m);
+	gn_counter_add(&s->counters->datagrams_sent, 1);
+	gn_counter_add(&s->counters->tcp_sent, 1);
+	gn_counter_add(&s->counters->bytes_sent, gn_queued_bytes(m));
+	return true;
+}
+
+/* Write the next piece of the current message. Errors are left to epoll. Return: whether it was the last. */
+static bool write_piece(struct gn_streams *s, struct outgoing_stream *o)
+{
+	uint8_t head[GN_STREAM_HEAD_MAX];
+	const size_t size = gn_stream_frame_write(head, o->current), at = GN_MIN(size, (size_t)o->written);
+	const size_t left = gn_queued_bytes(o->current) - o->written;
+	const size_t piece = GN_MIN(left, sizeof(zeros));
+	struct iovec parts[] = { { head + at, size - at }, { zeros, piece - (size - at) } };
+	const ssize_t n = sendmsg(o->fd, &(struct msghdr){ .msg_iov = parts, .msg_iovlen = 2 },
+				  MSG_NOSIGNAL | (piece < left ? MSG_MORE : 0));
+
+	if (n < 0)
+		return false;
+	o->written += (uint32_t)n;
+	/* The socket may have more room, but timers and the other streams get their turn first. */
+	if ((size_t)n == piece && piece < left)
+		watch(s, EPOLL_CTL_MOD, o->fd, OUTGOING, o->peer);
+	return (size_t)n == left;
+}
+
+static void transmit(struct gn_streams *s, struct outgoing_stream *o, gn_time now)
+{
+	while ((o->current || take_message(s, o, now)) && write_piece(s, o)) {
+		if (o->current->length)
+			set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1);
+		free(gn_steal_ptr(&o->current));
+	}
+}
+
+int gn_streams_put(struct gn_streams *s, const struct gn_stream_message *m, gn_time now, struct gn_err *err)
+{
+	const int r = add_outgoing(s, m->to, err);
+	struct outgoing_stream *o = s->peers[m->to].out;
+
+	if (r)
+		return r;
+	/* Otherwise the stream is already waiting for its socket. */
+	if (!o->is_due && !o->current && !o->queue.first) {
+		o->is_due = true;
+		o->next_due = NULL;
+		*s->due_end = o;
+		s->due_end = &o->next_due;
+	}
+	if (gn_stream_queue_put(&o->queue, m, gn_large_payload_of(s->topology, m->event), now))
+		return gn_fail(err, -ENOMEM, "out of memory for the queue of a stream");
+	return 0;
+}
+
+struct gn_stream_backlog gn_streams_backlog(const struct gn_streams *s, uint32_t to)
+{
+	return s->peers[to].out ? s->peers[to].out->queue.backlog : (struct gn_stream_backlog){ 0, 0 };
+}
+
+uint32_t gn_streams_cancel(struct gn_streams *s, uint32_t to, uint32_t event)
+{
+	struct outgoing_stream *o = s->peers[to].out;
+
+	return o ? gn_stream_queue_cancel(&o->queue, event, s->counters->messages) : 0;
+}
+
+void gn_streams_flush(struct gn_streams *s, gn_time now)
+{
+	for (struct outgoing_stream *o = gn_steal_ptr(&s->due); o; o = o->next_due) {
+		o->is_due = false;
+		if (o->is_open)
+			transmit(s, o, now);
+		else
+			open_outgoing(s, o);
+	}
+	s->due_end = &s->due;
+}
+
+/* ---- receiving ---- */
+
+static void close_incoming(struct gn_streams *s, uint32_t peer)
+{
+	struct incoming_stream *in = gn_steal_ptr(&s->peers[peer].in);
+
+	if (in)
+		close(in->fd);
+	free(in);
+}
+
+/* Read once from the stream of @peer, and close it if it has ended. Return: whether there were bytes. */
+static bool read_piece(struct gn_streams *s, const struct gn_stream_callbacks *cb, uint32_t peer,
+		       gn_time start)
+{
+	struct incoming_stream *in = s->peers[peer].in;
+	const uint32_t payload = gn_stream_payload_left(&in->parser);
+	uint8_t bytes[4096];
+	/* With MSG_TRUNC, the kernel discards the bytes without copying them. */
+	const ssize_t n =
+		payload ? recv(in->fd, NULL, payload, MSG_TRUNC) : recv(in->fd, bytes, sizeof(bytes), 0);
+	int r = 0;
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return false;
+	in->last_read = gn_now();
+	const struct gn_stream_rules rules = { s->topology, s->max_events, in->last_read - start };
+
+	for (size_t at = 0, used; r >= 0 && (ssize_t)at < n; at += used) {
+		r = gn_stream_parse(&in->parser, &rules, bytes + at, (size_t)n - at, &used);
+		if (r > 0)
+			cb->received(cb->context, peer, &in->parser.frame);
+	}
+	if (n <= 0 || r < 0) {
+		gn_counter_add(&s->counters->malformed, r < 0);
+		close_incoming(s, peer);
+		return false;
+	}
+	const uint32_t left = gn_stream_payload_left(&in->parser);
+	const uint32_t low_water = left ? GN_MIN(left, (uint32_t)READ_BATCH) : 1;
+
+	if (low_water != in->low_water && set_option(in->fd, SOL_SOCKET, SO_RCVLOWAT, low_water) == 0)
+		in->low_water = low_water;
+	return true;
+}
+
+/* Report when the bytes arrived that made @in readable. A stream has no usable receive timestamps, because a
+ * segment can arrive long before the retransmission that precedes it. */
+static void report_wait(const struct incoming_stream *in, const struct gn_stream_callbacks *cb, gn_time now)
+{
+	struct tcp_info info;
+	socklen_t size = sizeof(info);
+
+	if (now > in->last_read + NOTABLE_WAIT &&
+	    getsockopt(in->fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+	    info.tcpi_state == TCP_ESTABLISHED)
+		cb->waited(cb->context, now - info.tcpi_last_data_recv * GN_MSEC);
+}
+
+/* A member has one stream to this one, so a new connection replaces one whose end was never seen. */
+static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start)
+{
+	uint32_t peer;
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_accept(s->listener, s->addresses, s->member, &peer);
+
+	if (fd < 0) {
+		gn_counter_add(&s->counters->malformed, fd == -EACCES);
+		gn_counter_add(&s->counters->send_errors, fd == -ENOBUFS);
+		return;
+	}
+	for (unsigned i = 0; i < EVENT_BATCH && s->peers[peer].in && read_piece(s, cb, peer, start); i++)
+		;
+	close_incoming(s, peer);
+	GN_CLEANUP(gn_free_p) struct incoming_stream *in = calloc(1, sizeof(*in));
+
+	if (!in || watch(s, EPOLL_CTL_ADD, fd, INCOMING, peer) < 0) {
+		gn_counter_add(&s->counters->send_errors, 1);
+		return;
+	}
+	in->fd = gn_steal_fd(&fd);
+	in->low_water = 1;
+	s->peers[peer].in = gn_steal_ptr(&in);
+}
+
+/* ---- all streams ---- */
+
+void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start)
+{
+	struct epoll_event events[EVENT_BATCH];
+	const int n = epoll_wait(s->epoll, events, EVENT_BATCH, 0);
+
+	for (const struct epoll_event *e = events; e - events < n; e++) {
+		const enum socket_role role = (enum socket_role)(e->data.u64 >> 32);
+		const uint32_t peer = (uint32_t)e->data.u64;
+
+		if (role == LISTENER) {
+			accept_incoming(s, cb, start);
+		} else if (role == OUTGOING && e->events == EPOLLOUT) {
+			transmit(s, s->peers[peer].out, gn_now());
+		} else if (role == OUTGOING) {
+			reset_outgoing(s, s->peers[peer].out);
+			cb->disconnected(cb->context, peer);
+		} else if (s->peers[peer].in) {
+			report_wait(s->peers[peer].in, cb, gn_now());
+			read_piece(s, cb, peer, start);
+		}
+	}
+}
+
+int gn_streams_fd(const struct gn_streams *s)
+{
+	return s->epoll;
+}
+
+int gn_streams_listen(struct gn_streams *s, struct gn_err *err)
+{
+	const int r = gn_tcp_socket_listen(s->listener, s->topology, s->member, err);
+
+	if (!r && watch(s, EPOLL_CTL_ADD, s->listener, LISTENER, 0) < 0)
+		return gn_fail(err, -errno, "cannot watch the TCP socket for streams: %m");
+	return r;
+}
+
+/* Create the listener, and a socket for each member that the overlay lets this one contact. */
+static int open_sockets(struct gn_streams *s, const struct gn_cluster *c, struct gn_err *err)
+{
+	const uint32_t end = c->first_peer ? c->first_peer[s->member + 1] : c->members;
+
+	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (s->epoll < 0)
+		return gn_fail(err, -errno, "cannot create an epoll instance for streams: %m");
+	s->listener = open_socket(s, err);
+	int r = GN_MIN(s->listener, 0);
+
+	for (uint32_t i = c->first_peer ? c->first_peer[s->member] : 0; !r && i < end; i++) {
+		const uint32_t peer = c->first_peer ? c->peers[i] : i;
+
+		r = peer == s->member ? 0 : add_outgoing(s, peer, err);
+	}
+	return r;
+}
+
+int gn_streams_new(const struct gn_addresses *addresses, uint32_t member, struct gn_counters *counters,
+		   struct gn_streams **ret, struct gn_err *err)
+{
+	const struct gn_cluster c = gn_live_cluster_of(addresses->topology);
+	struct gn_streams *s = calloc(1, sizeof(*s) + c.members * sizeof(s->peers[0]));
+
+	if (!s)
+		return gn_fail(err, -ENOMEM, "out of memory for streams");
+	*s = (struct gn_streams){ .addresses = addresses,
+				  .topology = addresses->topology,
+				  .counters = counters,
+				  .member = member,
+				  .max_events = c.max_events,
+				  .listener = -1,
+				  .due_end = &s->due };
+	const int r = open_sockets(s, &c, err);
+
+	if (r)
+		gn_streams_close(s, false);
+	else
+		*ret = s;
+	return r;
+}
+
+void gn_streams_close(struct gn_streams *s, bool gracefully)
+{
+	gn_close_p(&s->listener);
+	for (uint32_t peer = 0; peer < s->topology->gossip.n_members; peer++) {
+		struct outgoing_stream *o = s->peers[peer].out;
+
+		close_incoming(s, peer);
+		if (!o)
+			continue;
+		if (gracefully)
+			reset_on_close(o->fd, false);
+		close(o->fd);
+		drop_messages(o);
+		free(o);
+	}
+	gn_close_p(&s->epoll);
+	free(s);
+}
