@@ -46,6 +46,8 @@ void gn_link_model_done(struct gn_link_model *e)
 	free(e->departures);
 	e->departures = NULL;
 	e->n = e->cap = 0;
+	free(e->trains.ring);
+	e->trains = (struct gn_link_trains){ .n = 0 };
 	gn_slots_done(&e->slots);
 }
 
@@ -208,8 +210,8 @@ struct passage {
 static struct passage pass_rate(const struct gn_link_model *e, uint32_t size, gn_time now, int64_t ready)
 {
 	const struct gn_shape *s = &e->shape;
-	const int64_t start =
-		(s->rate_bps || s->keep_order) && e->n ? GN_MAX(ready, (int64_t)e->latest) : ready;
+	const bool waits = (s->rate_bps || s->keep_order) && (e->n || e->trains.n);
+	const int64_t start = waits ? GN_MAX(ready, (int64_t)e->latest) : ready;
 	const int64_t end = start + (s->rate_bps ? (int64_t)transmission_time(s, size) : 0);
 
 	return (struct passage){ .dequeued = (gn_time)GN_MAX(start, (int64_t)now),
@@ -302,11 +304,31 @@ static void pop(struct gn_link_model *e)
 	heap[i] = heap[n];
 }
 
-bool gn_link_model_is_full(struct gn_link_model *e, gn_time now)
+/* Remove the trains that have departed. Return: the number of packets that the others still hold. */
+static uint32_t packets_in_trains(struct gn_link_trains *q, gn_time now)
+{
+	for (; q->n; q->n--, q->first = (q->first + 1) & (q->cap - 1)) {
+		const struct gn_link_train *t = &q->ring[q->first];
+
+		if (t->last > now && t->last - now >= (gn_dur)t->gap * t->count)
+			return q->packets;
+		if (t->last > now)
+			return q->packets - t->count + (uint32_t)((t->last - now - 1) / t->gap) + 1;
+		q->packets -= t->count;
+	}
+	return 0;
+}
+
+static inline size_t packets_queued(struct gn_link_model *e, gn_time now)
 {
 	while (e->n && e->departures[0] <= now)
 		pop(e);
-	return e->shape.limit && e->n >= e->shape.limit; /* an unshaped direction has no limit */
+	return e->n + (e->trains.n ? packets_in_trains(&e->trains, now) : 0);
+}
+
+bool gn_link_model_is_full(struct gn_link_model *e, gn_time now)
+{
+	return packets_queued(e, now) >= e->shape.limit && e->shape.limit; /* 0: an unshaped direction */
 }
 
 int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
@@ -340,4 +362,58 @@ int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t s
 	push(e, t);
 	*ret = t;
 	return verdict;
+}
+
+/* ---- trains ---- */
+
+bool gn_link_model_keeps_trains(const struct gn_link_model *e)
+{
+	const struct gn_shape *s = &e->shape;
+
+	return !s->jitter && !s->duplicate_ppm && !s->corrupt_ppm && !s->reorder_ppm && !s->trace &&
+	       s->queue.kind != GN_QUEUE_CODEL && !gn_shape_has_slots(s);
+}
+
+uint32_t gn_link_model_room(struct gn_link_model *e, gn_time now)
+{
+	const size_t queued = packets_queued(e, now);
+
+	return e->shape.limit ? e->shape.limit - (uint32_t)GN_MIN(queued, (size_t)e->shape.limit)
+			      : UINT32_MAX;
+}
+
+gn_dur gn_link_model_frame_time(const struct gn_link_model *e, uint32_t size)
+{
+	return e->shape.rate_bps ? transmission_time(&e->shape, size) : 0;
+}
+
+static int grow_trains(struct gn_link_trains *q)
+{
+	const uint32_t cap = q->cap ? 2 * q->cap : 4;
+	struct gn_link_train *ring = malloc(cap * sizeof(*ring));
+
+	if (!ring)
+		return -ENOMEM;
+	for (uint32_t i = 0; i < q->n; i++)
+		ring[i] = q->ring[(q->first + i) & (q->cap - 1)];
+	free(q->ring);
+	*q = (struct gn_link_trains){ .ring = ring, .n = q->n, .cap = cap, .packets = q->packets };
+	return 0;
+}
+
+int gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy, gn_time now,
+				gn_time *ret)
+{
+	const struct gn_shape *s = &e->shape;
+	struct gn_link_trains *q = &e->trains;
+
+	if (q->n == q->cap && grow_trains(q))
+		return -ENOMEM;
+	*ret = s->rate_bps || s->keep_order ? GN_MAX(now + s->delay, e->latest) : now + s->delay;
+	e->latest = GN_MAX(e->latest, *ret + busy);
+	q->ring[(q->first + q->n++) & (q->cap - 1)] = (struct gn_link_train){
+		.last = *ret + busy, .gap = (uint32_t)GN_MIN(gap, (gn_dur)UINT32_MAX), .count = count
+	};
+	q->packets += count;
+	return 0;
 }

@@ -46,6 +46,13 @@ enum {
 	GN_LINK_MARKED = 2,    /* the packet is queued, and the caller must set its ECN field to CE */
 };
 
+/* Queued packets of one size that depart back to back; see gn_link_model_enqueue_train(). */
+struct gn_link_train {
+	gn_time last; /* departure of the last packet */
+	uint32_t gap; /* ns between two departures */
+	uint32_t count;
+};
+
 struct gn_link_model {
 	struct gn_shape shape;
 	/* The time at which a packet-delivery trace starts. The caller may set it at any time. The trace also
@@ -59,6 +66,11 @@ struct gn_link_model {
 	uint8_t loss_state;
 	gn_time *departures; /* of the @n queued packets, as a binary min-heap */
 	size_t n, cap;
+	struct gn_link_trains {
+		struct gn_link_train *ring; /* has @cap entries, a power of two */
+		uint32_t first, n, cap;
+		uint32_t packets;
+	} trains;	  /* further queued packets, in the order of their departure */
 	gn_time latest;	  /* the latest time at which a queued packet is ready for a slot, or departs without
 			     one */
 	gn_time trace_at; /* the time of the last opportunity that was used */
@@ -98,6 +110,25 @@ bool gn_link_model_is_full(struct gn_link_model *e, gn_time now);
  */
 int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
 			  gn_time *ret);
+
+/* Return true if the link treats consecutive packets alike, except for loss and the queue limit. */
+bool gn_link_model_keeps_trains(const struct gn_link_model *e);
+/* Return how many more packets the queue accepts at the time @now. */
+uint32_t gn_link_model_room(struct gn_link_model *e, gn_time now);
+/* Return the time for which a frame of @size bytes occupies the link; 0 without a rate. */
+gn_dur gn_link_model_frame_time(const struct gn_link_model *e, uint32_t size);
+
+/**
+ * gn_link_model_enqueue_train() - queue @count packets at once, in constant time.
+ * @e: a link for which gn_link_model_keeps_trains() holds, and which has room for the packets.
+ * @gap: gn_link_model_frame_time() of each packet but the last.
+ * @busy: the same for all packets together.
+ * @ret: when the link begins to transmit the first packet.
+ *
+ * Return: 0 or -ENOMEM.
+ */
+int gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy, gn_time now,
+				gn_time *ret);
 
 /* Draw an uncorrelated, non-negative delay in ns from the link parameters @s. */
 gn_dur gn_link_model_delay(const struct gn_shape *s, struct gn_rand *r);

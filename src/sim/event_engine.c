@@ -8,6 +8,7 @@
 #include "sim/faults.h"
 #include "proto/membership/transport.h"
 #include "sim/pool.h"
+#include "sim/stream/streams.h"
 #include "sim/wheel.h"
 
 /* Queue entries processed between two checks of the wall clock. */
@@ -32,10 +33,10 @@ struct gn_sim_datagram {
 	uint8_t data[];
 };
 
-enum { KIND_BITS = 2, KIND_MASK = 3 };
-/* Stored in the low bits of a queue entry. The other bits hold a datagram's address, or a member, event or
- * action number. */
-enum kind { DATAGRAM, TIMER, PUBLICATION, ACTION };
+enum { KIND_BITS = 3, KIND_MASK = 7 };
+/* Stored in the low bits of a queue entry. The other bits hold the address of a datagram, TCP packet or
+ * connection, or a member, event or action number. */
+enum kind { DATAGRAM, TIMER, PUBLICATION, ACTION, TCP_PACKET, TCP_TIMER };
 
 struct events {
 	struct gn_wheel wheel;
@@ -61,7 +62,7 @@ static inline struct tail *tail_of(const struct gn_simulation *s, uint32_t membe
 	return (void *)((uint8_t *)gn_sim_head(s, member) + s->tail_at);
 }
 
-static void out_of_memory(struct gn_simulation *s)
+void gn_sim_events_out_of_memory(struct gn_simulation *s)
 {
 	if (!s->failed)
 		s->failed = gn_fail(s->err, -ENOMEM, "out of memory for simulated datagrams and timers");
@@ -72,7 +73,7 @@ static void schedule(struct gn_simulation *s, gn_time t, enum kind kind, uint64_
 	struct events *e = s->state;
 
 	if (!gn_wheel_put(&e->wheel, t, what | kind))
-		out_of_memory(s);
+		gn_sim_events_out_of_memory(s);
 }
 
 /* ---- datagrams ---- */
@@ -91,7 +92,7 @@ static struct gn_sim_datagram *new_datagram(struct gn_simulation *s, const struc
 	struct gn_sim_datagram *d = gn_pool_alloc(&e->pool, sizeof(*d) + prototype->size + e->trailer_bytes);
 
 	if (!d) {
-		out_of_memory(s);
+		gn_sim_events_out_of_memory(s);
 		return NULL;
 	}
 	*d = *prototype;
@@ -199,7 +200,7 @@ static void capture_partition_drop(struct gn_simulation *s, uint32_t to, const u
 
 	gn_sim_capture_datagram(e->capture, f.at, f.to, data);
 	if (gn_sim_network_stop(e->network, &f, s->in.now))
-		out_of_memory(s);
+		gn_sim_events_out_of_memory(s);
 }
 
 static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
@@ -250,6 +251,8 @@ static void feed(struct gn_simulation *s)
 
 	gn_sim_check_return(s,
 			    gn_sim_step(s, gn_sim_head(s, s->in.self), gn_sim_body(s, s->in.self), &after));
+	if (s->streams)
+		gn_sim_streams_flush(s);
 	if (after == tail->deadline && s->in.type != GN_TIMER)
 		return;
 	gn_sim_violation(s, gn_output_check_deadline(&s->in, tail->deadline, after));
@@ -277,6 +280,7 @@ static void receive(struct gn_simulation *s, const struct gn_sim_datagram *d)
 	s->in.type = GN_DATAGRAM;
 	s->in.self = d->to;
 	s->in.from = d->from;
+	s->in.event = s->streams ? GN_NO_EVENT : s->in.event;
 	s->in.data = d->data;
 	s->in.size = d->size;
 	feed(s);
@@ -300,7 +304,7 @@ static void run_timer(struct gn_simulation *s, uint32_t member)
 	feed(s);
 }
 
-/* ---- for faults.c ---- */
+/* ---- for faults.c and stream/ ---- */
 
 struct gn_sim_network *gn_sim_events_network(struct gn_simulation *s)
 {
@@ -310,6 +314,16 @@ struct gn_sim_network *gn_sim_events_network(struct gn_simulation *s)
 void gn_sim_events_schedule_action(struct gn_simulation *s, gn_time t, uint32_t action)
 {
 	schedule(s, t, ACTION, (uint64_t)action << KIND_BITS);
+}
+
+void gn_sim_events_schedule_packet(struct gn_simulation *s, gn_time t, struct gn_tcp_packet *p)
+{
+	schedule(s, t, TCP_PACKET, (uintptr_t)p);
+}
+
+void gn_sim_events_schedule_connection(struct gn_simulation *s, gn_time t, struct gn_connection *c)
+{
+	schedule(s, t, TCP_TIMER, (uintptr_t)c);
 }
 
 void gn_sim_events_arrive(struct gn_simulation *s, struct gn_sim_datagram *d)
@@ -410,7 +424,7 @@ static bool completes_datagram(struct gn_simulation *s, const struct gn_sim_data
 	const int r = gn_sim_network_receive(e->network, &d->flight, s->in.now);
 
 	if (r < 0)
-		out_of_memory(s);
+		gn_sim_events_out_of_memory(s);
 	return r > 0;
 }
 
@@ -442,6 +456,12 @@ static void dispatch(struct gn_simulation *s, uint64_t what)
 		return;
 	case ACTION:
 		gn_sim_faults_act(s, (uint32_t)(what >> KIND_BITS));
+		return;
+	case TCP_PACKET:
+		gn_sim_streams_packet(s, (struct gn_tcp_packet *)(uintptr_t)(what - TCP_PACKET));
+		return;
+	case TCP_TIMER:
+		gn_sim_streams_timer(s, (struct gn_connection *)(uintptr_t)(what - TCP_TIMER));
 		return;
 	}
 }
@@ -510,7 +530,7 @@ static void run_events(struct gn_simulation *s)
 		int r = gn_wheel_take(&e->wheel, &next);
 
 		if (r < 0)
-			out_of_memory(s);
+			gn_sim_events_out_of_memory(s);
 		if (r <= 0 || next.t > s->t->duration) {
 			s->in.now = s->t->duration;
 			return;
@@ -564,6 +584,8 @@ static int run(struct gn_simulation *s)
 		r = begin_capture(s, &e);
 	e.ip = e.network ? gn_sim_network_ip(e.network) : NULL;
 	e.trailer_bytes = e.capture_bytes + (e.ip ? sizeof(*e.ip) : 0);
+	if (!r && s->cluster.streams)
+		r = gn_sim_streams_init(s);
 	if (!r)
 		run_events(s);
 	if (!r && !s->failed && e.capture)

@@ -6,6 +6,7 @@
 
 #include "sim/choices.h"
 #include "sim/recorder.h"
+#include "sim/stream/streams.h"
 #include "store/fault_log.h"
 #include "topo/schedule/active_faults.h"
 
@@ -126,6 +127,16 @@ bool gn_sim_faults_runs(const struct gn_simulation *s, uint32_t member)
 	return s->faults->members[member].state == RUNNING;
 }
 
+bool gn_sim_faults_exists(const struct gn_simulation *s, uint32_t member)
+{
+	return s->faults->members[member].state != GONE;
+}
+
+bool gn_sim_faults_has_power(const struct gn_simulation *s, uint32_t member)
+{
+	return !gn_active_faults_powered_off(s->faults->in_force, gn_node_of(s->t, member));
+}
+
 /* Hold a datagram for a paused member. Return: false if out of memory. */
 static bool hold_datagram(struct gn_simulation *s, struct member *m, struct gn_sim_datagram *d)
 {
@@ -167,7 +178,7 @@ static void remove_from_counts(struct gn_simulation *s, uint32_t member)
 	count_member(s, member, false);
 }
 
-static void stop_member(struct gn_simulation *s, uint32_t member)
+static void stop_member(struct gn_simulation *s, uint32_t member, bool gracefully)
 {
 	struct member *m = &s->faults->members[member];
 
@@ -177,6 +188,8 @@ static void stop_member(struct gn_simulation *s, uint32_t member)
 	m->to_drop = 0;
 	m->state = GONE;
 	gn_sim_events_stop(s, member);
+	if (s->streams)
+		gn_sim_streams_stop(s, member, gracefully);
 }
 
 /* Let a leaving member send its last datagrams: its leave announcement, or else those of its next round. */
@@ -204,7 +217,7 @@ static void leave_or_kill(struct gn_simulation *s, uint32_t member, bool leaves)
 	} else {
 		if (leaves)
 			send_last_datagrams(s, member);
-		stop_member(s, member);
+		stop_member(s, member, leaves);
 	}
 	remove_from_counts(s, member);
 }
@@ -247,7 +260,7 @@ static void resume(struct gn_simulation *s, uint32_t member)
 	m->state = RUNNING;
 	if (leaves) {
 		send_last_datagrams(s, member);
-		stop_member(s, member);
+		stop_member(s, member, true);
 		return;
 	}
 	gn_sim_events_run_timers(s, member);
@@ -265,6 +278,8 @@ static void resume(struct gn_simulation *s, uint32_t member)
 		else
 			gn_sim_events_arrive(s, m->waiting[i]);
 	}
+	if (s->streams)
+		gn_sim_streams_resume(s, member);
 }
 
 /* ---- the network ---- */
@@ -326,13 +341,15 @@ static void act_on_member(struct gn_simulation *s, const struct gn_action *a, ui
 	case GN_NODE_UNCHANGED:
 		if (a->what == GN_ACTION_DROP_NEXT && m->state == RUNNING)
 			m->to_drop = a->value;
+		if (a->what == GN_ACTION_RESET_CONNECTIONS && s->streams)
+			gn_sim_streams_reset(s, member, a);
 		return;
 	case GN_NODE_STOPS:
 		leave_or_kill(s, member, a->what == GN_ACTION_LEAVE);
 		return;
 	case GN_NODE_STARTS:
 		if (m->state == LEAVING)
-			stop_member(s, member);
+			stop_member(s, member, false);
 		restart(s, member);
 		if (gn_active_fault_at(s->faults->in_force, GN_FAULT_PAUSE, gn_node_of(s->t, member)))
 			m->state = PAUSED;
@@ -346,11 +363,11 @@ static void act_on_member(struct gn_simulation *s, const struct gn_action *a, ui
 	}
 }
 
-/* Simulated nodes use no CPU or memory and keep no connections, so faults of these have no effect. */
-static const char *note_of(const struct gn_action *a, const char *note)
+/* Simulated nodes use no CPU or memory and only streams have connections to reset. */
+static const char *note_of(const struct gn_simulation *s, const struct gn_action *a, const char *note)
 {
 	return a->what == GN_ACTION_CPU || a->what == GN_ACTION_MEMORY ||
-			       a->what == GN_ACTION_RESET_CONNECTIONS
+			       (a->what == GN_ACTION_RESET_CONNECTIONS && !s->streams)
 		       ? "no effect in virtual time"
 		       : note;
 }
@@ -378,8 +395,8 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint
 
 		if (change < 0)
 			return gn_fail(s->err, change, "out of memory for the schedule");
-		gn_sim_write_action(s, a, a->targets[i], note_of(a, note));
-		if (!*note_of(a, note))
+		gn_sim_write_action(s, a, a->targets[i], note_of(s, a, note));
+		if (!*note_of(s, a, note))
 			hit[(*n_hit)++] = a->targets[i];
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], (enum gn_node_change)change);
 		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)

@@ -39,6 +39,11 @@ enum gn_sim_admission gn_sim_faults_admit(struct gn_simulation *s, uint32_t memb
 /* Return true if the member is neither paused nor stopped. */
 bool gn_sim_faults_runs(const struct gn_simulation *s, uint32_t member);
 
+/* Return true if the member has a process, which may be paused. */
+bool gn_sim_faults_exists(const struct gn_simulation *s, uint32_t member);
+/* Return false while the member's node is powered off. */
+bool gn_sim_faults_has_power(const struct gn_simulation *s, uint32_t member);
+
 /* Decide whether an event that is due can be published now. Return false if the event's origin is paused
  * (the event is postponed) or stopped (the event is canceled). */
 bool gn_sim_faults_publish(struct gn_simulation *s, uint32_t event);

@@ -48,6 +48,7 @@ struct gn_sim_network {
 	struct gn_sim_capture *capture; /* NULL without packet capture */
 	uint32_t captured;		/* see gn_sim_network_captured() */
 	bool has_small_mtu;		/* the largest datagram does not fit every link */
+	bool has_other_mtu;		/* some link does not have the default MTU */
 	struct gn_sim_ip ip;		/* see gn_sim_network_ip() */
 	struct gn_sim_fragments fragments;
 	struct gn_pair_effect pair; /* see gn_sim_network_pair() */
@@ -59,6 +60,7 @@ struct move {
 	gn_time now;
 	gn_sim_hop_callback *land;
 	void *host;
+	struct gn_sim_train *train; /* the TCP packets that are being moved; NULL for a datagram */
 	unsigned copies;
 	struct gn_err *err;
 };
@@ -236,7 +238,7 @@ static int cross_link(struct move *m, uint32_t link, struct gn_sim_flight *f, gn
 {
 	struct gn_sim_network *n = m->network;
 
-	if (!n->capture)
+	if (!n->capture || m->train)
 		return cross_uncaptured(m, link, f, t);
 	const uint32_t direction = 2 * link + (n->t->links[link].node[0] != f->at);
 	const uint32_t number = n->captured =
@@ -367,7 +369,7 @@ static bool is_too_big(const struct gn_sim_network *n, const struct gn_sim_fligh
 static int handle_too_big(struct move *m, const struct gn_sim_flight *f, gn_time t, uint32_t link)
 {
 	struct gn_sim_network *n = m->network;
-	const bool silent = gn_bridges(n->t->nodes[f->at].kind) || n->ip.mtu;
+	const bool silent = gn_bridges(n->t->nodes[f->at].kind) || n->ip.mtu || m->train;
 
 	if (!silent && n->ip.may_fragment)
 		return fragment(m, *f, t, mtu_of(n, link), travel);
@@ -383,6 +385,175 @@ struct gn_sim_ip *gn_sim_network_ip(struct gn_sim_network *n)
 int gn_sim_network_receive(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now)
 {
 	return gn_sim_fragments_receive(&n->fragments, &n->ip, f->size - IP_HEADERS, now);
+}
+
+/* ---- trains ---- */
+
+/* A train takes at most this fraction of a queue's limit, so that its burst alone causes no drops. */
+#define TRAINS_PER_QUEUE 8
+
+/* The next step of a train: over a link, or through the shared queue of an access network. */
+struct stage {
+	struct gn_sim_flight before, after;
+	struct gn_link_model *queue; /* NULL on a link without state */
+	gn_dur delay;
+	uint32_t loss_ppm;
+};
+
+static int travel_part(struct move *m, struct gn_sim_flight f, struct gn_sim_train part, gn_time t)
+{
+	*m->train = part;
+	f.size = part.count > 1 ? part.size : part.last_size;
+	return travel(m, f, t);
+}
+
+/* Let each packet of the train continue alone from where it is. */
+static int scatter(struct move *m, const struct gn_sim_flight *f, gn_time t)
+{
+	const struct gn_sim_train whole = *m->train;
+	int r = 0;
+
+	for (uint32_t i = 0; !r && i < whole.count; i++)
+		r = travel_part(m, *f, gn_sim_train_part(&whole, i, 1), t + gn_sim_train_offset(&whole, i));
+	return r;
+}
+
+/* Pass @part, whose first packet arrives at @arrives, through a stage that its whole train enters at @t. */
+static int pass_stage(struct move *m, const struct stage *s, struct gn_sim_train part, gn_dur gap, gn_time t,
+		      gn_time arrives)
+{
+	const gn_dur last_gap =
+		gap && part.last_size != part.size ? gn_link_model_frame_time(s->queue, part.last_size) : gap;
+	const gn_dur busy = (part.count - 1u) * gap + last_gap;
+	gn_time start = 0;
+
+	if (s->queue && gn_link_model_enqueue_train(s->queue, part.count, gap, busy, t, &start))
+		return no_memory(m->err);
+	const gn_time first = GN_MAX(start, arrives + s->delay) + (part.count > 1 ? gap : last_gap);
+	const gn_time last = GN_MAX(start + busy, arrives + part.spread + s->delay + last_gap);
+
+	part.spread = last - GN_MIN(first, last);
+	return travel_part(m, s->after, part, last - part.spread);
+}
+
+/* Return the length of the equal parts into which a link splits @train, if each packet takes @gap. */
+static uint32_t part_length(const struct stage *s, const struct gn_sim_train *train, gn_dur gap)
+{
+	uint32_t most = gap * train->count > train->longest ? (uint32_t)(train->longest / gap) : train->count;
+
+	if (s->queue && s->queue->shape.limit)
+		most = GN_MIN(most, s->queue->shape.limit / TRAINS_PER_QUEUE);
+	if (most >= train->count)
+		return train->count;
+	const uint32_t parts = most ? (train->count + most - 1) / most : train->count;
+
+	return (train->count + parts - 1) / parts;
+}
+
+/* Return how many of the next @most packets precede the first one that is lost. */
+static uint32_t count_survivors(struct gn_sim_network *n, const struct stage *s, uint32_t most)
+{
+	if (!s->loss_ppm && (!s->queue || s->queue->shape.loss_model == GN_LOSS_RANDOM))
+		return most;
+	for (uint32_t i = 0; i < most; i++) {
+		if (s->queue ? gn_link_model_loses(s->queue, &n->random)
+			     : gn_rand_chance(&n->random, s->loss_ppm))
+			return i;
+	}
+	return most;
+}
+
+static int cross_stage(struct move *m, const struct stage *s, gn_time t)
+{
+	const struct gn_sim_train whole = *m->train;
+	const gn_dur gap = s->queue ? gn_link_model_frame_time(s->queue, whole.size) : 0;
+	const uint32_t length = part_length(s, &whole, gap);
+	int r = 0;
+
+	if (s->queue && gn_link_model_room(s->queue, t) < whole.count)
+		return scatter(m, &s->before, t);
+	for (uint32_t i = 0; !r && i < whole.count;) {
+		const uint32_t most = GN_MIN(length, whole.count - i),
+			       n = count_survivors(m->network, s, most);
+
+		if (n)
+			r = pass_stage(m, s, gn_sim_train_part(&whole, i, n), gap, t,
+				       t + gn_sim_train_offset(&whole, i));
+		m->network->counts.lost += n < most;
+		i += n + (n < most);
+	}
+	return r;
+}
+
+/* Move a train from @f through the shared queue @access, or else over @link. @advanced is @f after routing.
+ */
+static int cross_train(struct move *m, const struct gn_sim_flight *f, const struct gn_sim_flight *advanced,
+		       struct gn_link_model *access, uint32_t link, gn_time t)
+{
+	const struct gn_sim_network *n = m->network;
+	const struct direction *d = direction_from(n, link, f->at);
+	struct stage s = { .before = *f, .after = access ? *f : *advanced, .queue = access };
+
+	if (n->pair.delay || n->pair.loss_ppm || (n->has_other_mtu && is_too_big(n, f, link)))
+		return scatter(m, f, t);
+	if (access) {
+		s.after.access = f->access == GN_SIM_BEFORE_ACCESS ? GN_SIM_NO_ACCESS : GN_SIM_BEHIND_ACCESS;
+		return cross_stage(m, &s, t);
+	}
+	if (d->jitter || d->duplicate_ppm || (d->netem && !gn_link_model_keeps_trains(d->netem)) ||
+	    (n->changes && n->changes[link] & 1))
+		return scatter(m, f, t);
+	if (n->changes) {
+		s.after.link = link;
+		s.after.changes = n->changes[link];
+	}
+	s.after.at = d->to;
+	s.after.access = is_shared(n, d->to, f->at) ? GN_SIM_BEFORE_ACCESS : GN_SIM_NO_ACCESS;
+	s.queue = d->netem;
+	s.delay = d->delay;
+	s.loss_ppm = d->loss_ppm;
+	return cross_stage(m, &s, t);
+}
+
+/* Note whether a single TCP packet can overtake others on @link. Return: false if it exceeds the MTU. */
+static bool admit_segment(struct move *m, const struct gn_sim_flight *f, uint32_t link)
+{
+	const struct gn_sim_network *n = m->network;
+	const struct direction *d = direction_from(n, link, f->at);
+
+	m->train->may_overtake |= d->jitter || n->pair.delay || (d->netem && d->netem->shape.reorder_ppm);
+	return !n->has_other_mtu || !is_too_big(n, f, link);
+}
+
+int gn_sim_network_move_train(struct gn_sim_network *n, const struct gn_sim_flight *f,
+			      struct gn_sim_train *train, gn_time now, gn_sim_hop_callback *land, void *host,
+			      struct gn_err *err)
+{
+	struct move m = { .network = n, .now = now, .land = land, .host = host, .train = train, .err = err };
+	const uint16_t icmp_mtu = n->ip.mtu; /* of a datagram that the caller may still be handling */
+
+	n->ip.mtu = 0;
+	const int r = travel_part(&m, *f, *train, now);
+
+	n->ip.mtu = icmp_mtu;
+	return r;
+}
+
+int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to)
+{
+	struct gn_sim_flight f = gn_sim_flight(from, to, 0);
+	uint32_t mtu = n->has_other_mtu ? UINT16_MAX - GN_SIM_ETHERNET_BYTES : ETH_DATA_LEN, link;
+
+	while (n->has_other_mtu && f.at != to) {
+		if (gn_paths_next_link(&n->ways, f.at, to, &f.next, &f.ttl, &link))
+			return -ENOMEM;
+		if (link == GN_NONE)
+			break;
+		if (!gn_bridges(n->t->nodes[f.at].kind) || gn_other_end(n->t, link, f.at) == to)
+			mtu = GN_MIN(mtu, mtu_of(n, link));
+		f.at = gn_other_end(n->t, link, f.at);
+	}
+	return (int)mtu;
 }
 
 /* ---- the whole path ---- */
@@ -494,7 +665,9 @@ static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 
 		if (t > m->now && (n->changes || access || direction_from(n, link, f.at)->netem))
 			break;
-		if (n->has_small_mtu && is_too_big(n, &f, link))
+		if (m->train && m->train->count > 1)
+			return cross_train(m, &f, &advanced, access, link, t);
+		if (m->train ? !admit_segment(m, &f, link) : n->has_small_mtu && is_too_big(n, &f, link))
 			return handle_too_big(m, &f, t, link);
 		r = access ? cross_access(m, access, &f, &t) : cross_link(m, link, &advanced, &t);
 		if (r)
@@ -510,6 +683,15 @@ bool gn_sim_network_arrives(struct gn_sim_network *n, const struct gn_sim_flight
 	if (!n->changes || f->link == GN_NONE || n->changes[f->link] == f->changes)
 		return true;
 	n->counts.down_drops++;
+	return false;
+}
+
+bool gn_sim_network_train_arrives(struct gn_sim_network *n, const struct gn_sim_flight *f,
+				  const struct gn_sim_train *train)
+{
+	if (gn_sim_network_arrives(n, f))
+		return true;
+	n->counts.down_drops += train->count - 1u;
 	return false;
 }
 
@@ -644,6 +826,7 @@ static int make_directions(struct gn_sim_network *n)
 	for (uint32_t i = 0; !r && i < 2 * t->n_links; i++) {
 		n->directions[i].to = t->links[i / 2].node[!(i % 2)];
 		n->has_small_mtu |= mtu_of(n, i / 2) < GN_SIM_IP_BYTES + GN_SIM_UDP_BYTES + GN_DATAGRAM_MAX;
+		n->has_other_mtu |= mtu_of(n, i / 2) != ETH_DATA_LEN;
 		r = set_shape(n, i, &t->links[i / 2].shape[i % 2], false);
 	}
 	for (uint32_t a = 0; !r && a < t->n_actions; a++) {

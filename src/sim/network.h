@@ -66,6 +66,44 @@ struct gn_sim_flight {
 	uint16_t changes;
 };
 
+/*
+ * Consecutive TCP packets that travel as one unit, which costs one event per queue however long it is.
+ *
+ * A train enters a queue when its first packet arrives, and reserves the link for all its packets. Its last
+ * packet departs when the link has sent them all, but not before it has arrived itself and been transmitted.
+ * Loss and the queue limit act on each packet, and split the train. It also falls apart into single packets
+ * on a link that treats them differently, for example with jitter or CoDel, and before a nearly full queue.
+ */
+struct gn_sim_train {
+	gn_dur spread;		  /* time between the arrivals of the first and the last packet */
+	uint32_t first;		  /* the caller's number for the first packet */
+	uint32_t longest;	  /* ns; a link splits a train that would occupy it for longer */
+	uint16_t count;		  /* packets */
+	uint16_t size, last_size; /* bytes of each Ethernet frame but the last, and of the last */
+	bool may_overtake;	  /* the packet has crossed a link that can reorder */
+};
+
+/* Return the time from the arrival of the first packet of @t to that of its packet @i, which counts from 0.
+ */
+static inline gn_dur gn_sim_train_offset(const struct gn_sim_train *t, uint32_t i)
+{
+	return i && t->spread ? t->spread * i / (t->count - 1u) : 0;
+}
+
+/* Return the @n packets of @t that begin with its packet @i. */
+static inline struct gn_sim_train gn_sim_train_part(const struct gn_sim_train *t, uint32_t i, uint32_t n)
+{
+	struct gn_sim_train part = *t;
+
+	if (n == t->count)
+		return part;
+	part.spread = gn_sim_train_offset(t, i + n - 1) - gn_sim_train_offset(t, i);
+	part.first += i;
+	part.count = (uint16_t)n;
+	part.last_size = i + n == t->count ? t->last_size : t->size;
+	return part;
+}
+
 struct gn_sim_network;
 
 /* Packet counters of the simulated network. */
@@ -122,6 +160,16 @@ typedef void gn_sim_hop_callback(void *host, const struct gn_sim_flight *f, gn_t
 int gn_sim_network_move(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now,
 			gn_sim_hop_callback *land, void *host, struct gn_err *err);
 
+/* Like gn_sim_network_move(), for the TCP packets @train. During each call of @land, *@train is the part that
+ * reaches the node, and the time is that of its first packet. The size in @f is ignored. */
+int gn_sim_network_move_train(struct gn_sim_network *n, const struct gn_sim_flight *f,
+			      struct gn_sim_train *train, gn_time now, gn_sim_hop_callback *land, void *host,
+			      struct gn_err *err);
+
+/* Return the MTU that TCP uses from the node @from to the node @to, or -ENOMEM. It is the smallest that the
+ * two ends and the routers know; a switch reports none. */
+int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to);
+
 /* Give the datagram of the next gn_sim_network_move() the delay and loss of its pair of hosts. */
 void gn_sim_network_pair(struct gn_sim_network *n, struct gn_pair_effect effect);
 
@@ -152,6 +200,8 @@ uint32_t gn_sim_network_captured(const struct gn_sim_network *n);
 /* Return false if the datagram's link went down while the datagram was crossing it. Call this for each
  * datagram that reaches a node, before forwarding or delivering it. */
 bool gn_sim_network_arrives(struct gn_sim_network *n, const struct gn_sim_flight *f);
+bool gn_sim_network_train_arrives(struct gn_sim_network *n, const struct gn_sim_flight *f,
+				  const struct gn_sim_train *train);
 
 /*
  * Apply the new link parameters @s (delay, loss, rate and so on) to one direction of a link. @direction is

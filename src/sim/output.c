@@ -105,25 +105,53 @@ unsigned gn_sim_copies(struct gn_simulation *s, uint32_t to)
 	return copies;
 }
 
+static uint32_t refuse_cancel(void *host, uint32_t to, uint32_t event GN_UNUSED)
+{
+	struct gn_simulation *s = host;
+
+	gn_sim_violation(s, gn_output_check_stream(&s->cluster, &s->in, to));
+	return 0;
+}
+
+static void refuse_stream(void *host, const struct gn_stream_message *m)
+{
+	refuse_cancel(host, m->to, m->event);
+}
+
+static struct gn_stream_backlog refuse_backlog(void *host, uint32_t to)
+{
+	return (struct gn_stream_backlog){ .messages = refuse_cancel(host, to, GN_NO_EVENT) };
+}
+
+void gn_sim_forbid_streams(struct gn_simulation *s)
+{
+	s->output.stream = refuse_stream;
+	s->output.backlog = refuse_backlog;
+	s->output.cancel = refuse_cancel;
+}
+
 void gn_sim_publish(struct gn_simulation *s, uint32_t event)
 {
 	uint8_t payload[GN_PAYLOAD_MAX];
 	const struct gn_event_plan *plan = &s->t->events[event];
+	const uint32_t length = gn_large_payload_of(s->t, event), size = length ? 0 : plan->size;
 
 	if (s->faults && !gn_sim_faults_publish(s, event))
 		return;
 	/* The payload is arbitrary, but must equal that of a live run. */
-	for (uint32_t i = 0; i < plan->size; i++)
+	for (uint32_t i = 0; i < size; i++)
 		payload[i] = (uint8_t)(event + i);
 	s->in.type = GN_PUBLISH;
 	s->in.self = gn_member_of(s->t, plan->node);
 	s->in.from = GN_NO_MEMBER;
 	s->in.event = event;
 	s->in.data = payload;
-	s->in.size = plan->size;
+	s->in.size = size;
+	s->in.length = length;
 	gn_sim_curve_publish(s, event);
 	gn_sim_write_event(s, event);
 	s->engine->feed(s);
+	s->in.length = 0;
 }
 
 void gn_sim_start(struct gn_simulation *s)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/recorder.h"
 
+#include "sim/stream/streams.h"
+
 static void write_event_action(struct gn_simulation *s, uint32_t event, gn_time t, const char *what,
 			       const char *note)
 {
@@ -44,6 +46,8 @@ void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uin
 
 void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, bool first)
 {
+	const struct gn_queued_message *message = gn_sim_streams_input(s);
+	const bool is_transfer = message && message->event == d->event && d->via != GN_NO_MEMBER;
 	const bool origin = d->via == GN_NO_MEMBER;
 	const struct gn_arrival a = {
 		.event = d->event,
@@ -51,12 +55,14 @@ void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, 
 		.via = origin ? GN_NONE : gn_node_of(s->t, d->via),
 		.hop = d->hop,
 		.t = (int64_t)s->in.now,
-		.sent = (int64_t)d->sent,
+		.sent = (int64_t)(is_transfer ? message->queued : d->sent),
 		.first = first,
 	};
 
 	if (!s->failed)
 		s->failed = gn_store_arrival(s->o->store, &a, s->err);
+	if (!s->failed && is_transfer)
+		s->failed = gn_store_transfer(s->o->store, &a, message->wait, s->err);
 }
 
 void gn_sim_write_call(struct gn_simulation *s, uint32_t round, uint32_t partner)
@@ -160,7 +166,10 @@ static int write_counters(struct gn_simulation *s, uint32_t member)
 		if (e)
 			return e;
 	}
-	return 0;
+	if (!s->streams)
+		return 0;
+	return gn_store_message_counts(s->o->store, gn_node_of(s->t, member), s->protocol->message_kinds,
+				       gn_sim_streams_counts(s, member), s->err);
 }
 
 int gn_sim_write_totals(struct gn_simulation *s)

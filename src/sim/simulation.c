@@ -10,6 +10,7 @@
 
 #include "sim/recorder.h"
 #include "sim/beliefs.h"
+#include "sim/stream/streams.h"
 
 #define TICK_EVERY (200 * GN_MSEC)
 /* Minimum array size for which huge pages are requested. */
@@ -108,14 +109,14 @@ static int prepare_protocol(struct gn_simulation *s)
 	return 0;
 }
 
-/* Synchronous rounds on a network without delay need no event queue, unless there are faults or a
+/* Synchronous rounds on a network without delay need no event queue, unless there are faults, streams or a
  * membership protocol. */
 static const struct gn_sim_engine *choose_engine(const struct gn_simulation *s)
 {
 	const struct gn_topology *t = s->t;
 	bool instant = t->ideal && !t->network.delay && !t->network.jitter;
 
-	if (!instant || t->gossip.clock != GN_CLOCK_ROUNDS || t->n_actions ||
+	if (!instant || t->gossip.clock != GN_CLOCK_ROUNDS || t->n_actions || s->cluster.streams ||
 	    gn_tracks_membership(s->protocol, &s->cluster))
 		return &gn_sim_events;
 	return gn_sim_bits_suffice(s) ? &gn_sim_bits : &gn_sim_rounds;
@@ -163,6 +164,7 @@ static int init(struct gn_simulation *s)
 		.call = s->counters ? gn_sim_log_call : gn_sim_count_call,
 		.believe = gn_sim_believe,
 	};
+	gn_sim_forbid_streams(s);
 	return 0;
 }
 
@@ -295,6 +297,7 @@ int gn_sim_run(const struct gn_sim_options *o, struct gn_sim_result *ret, struct
 	if (!r)
 		r = finish(&s);
 	gn_sim_beliefs_done(&s);
+	gn_sim_streams_done(&s);
 	free(s.pairs);
 	free(s.curves);
 	free(s.memory);

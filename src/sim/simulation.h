@@ -115,6 +115,7 @@ struct gn_simulation {
 
 	/* Fault injection state (sim/faults.h); NULL if the topology injects no faults. */
 	struct gn_sim_faults *faults;
+	struct gn_sim_streams *streams; /* see sim/stream/streams.h; NULL without gn_cluster.streams */
 	struct gn_sim_beliefs *beliefs; /* see sim/beliefs.h; NULL without a membership protocol */
 
 	/* Running totals of protocol steps, sent datagrams, gossip requests and sent bytes. */
@@ -292,6 +293,10 @@ void gn_sim_count_call(void *host, uint32_t round, uint32_t partner);
 /* Count a gossip request for the current member, and write it to run.db if the topology logs calls. This
  * is the gn_output.call callback for runs with per-member counters. */
 void gn_sim_log_call(void *host, uint32_t round, uint32_t partner);
+
+/* Set the callbacks for streams in s->output to functions that report a violation. A run with streams
+ * replaces them. */
+void gn_sim_forbid_streams(struct gn_simulation *s);
 
 /* Publish @event at its origin node at the current simulated time, provided that the node is running. */
 void gn_sim_publish(struct gn_simulation *s, uint32_t event);

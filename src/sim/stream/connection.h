@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * A simulated TCP connection, which carries the messages of one stream. Internal to src/sim/stream.
+ *
+ * Sequence numbers count segments. Each message begins a new segment, and only its last segment may be
+ * shorter than the MSS. The two ends share one structure, but learn about each other only from packets.
+ *
+ * - streams.c connects the protocol and the faults to the connections.
+ * - sender.c and receiver.c are the two ends; scoreboard.c and congestion.c serve the sender.
+ * - wire.c moves their packets through the network.
+ */
+#ifndef GN_SIM_STREAM_CONNECTION_H
+#define GN_SIM_STREAM_CONNECTION_H
+
+#include <sys/queue.h>
+
+#include "sim/faults.h"
+#include "sim/stream/congestion.h"
+#include "sim/stream/scoreboard.h"
+#include "sim/stream/streams.h"
+
+enum {
+	GN_TCP_HEADER_BYTES = 32, /* with the timestamp option */
+	GN_TCP_FRAME_BYTES = GN_SIM_ETHERNET_BYTES + GN_SIM_IP_BYTES + GN_TCP_HEADER_BYTES,
+	GN_TCP_SYN_BYTES = GN_TCP_FRAME_BYTES + 8,
+	GN_TCP_SACK_BLOCKS = 3,
+	GN_TCP_FIRST_WINDOW = 65535, /* bytes that the receiver accepts at first */
+};
+
+/* The contents of an acknowledgment. */
+struct gn_tcp_ack {
+	uint64_t window_end; /* the receiver accepts the bytes of the stream below this offset */
+	gn_dur spread;	     /* of the train that is acknowledged */
+	uint32_t number;     /* identifies the copies of this acknowledgment */
+	uint32_t next;	     /* RCV.NXT */
+	uint32_t duplicates; /* segments of the train that had arrived before (D-SACK, RFC 2883) */
+	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
+};
+
+/* A packet, or a train of them. The first three types travel to the receiver, the others to the sender. */
+struct gn_tcp_packet {
+	struct gn_connection *connection;
+	enum { GN_TCP_SYN, GN_TCP_DATA, GN_TCP_WINDOW_PROBE, GN_TCP_SYN_ACK, GN_TCP_ACK, GN_TCP_RESET } type;
+	uint32_t outstanding; /* DATA: segments that the sender had not seen acknowledged */
+	gn_time stamp;	      /* when the sender sent this packet, or the one that it answers; or GN_NEVER */
+	struct gn_sim_flight flight;
+	struct gn_sim_train train;
+	struct gn_tcp_ack ack; /* allocated only for the type GN_TCP_ACK */
+};
+
+struct gn_tcp_sender {
+	enum { GN_TCP_CONNECTING, GN_TCP_OPEN, GN_TCP_RECOVERY, GN_TCP_LOSS, GN_TCP_FAILED } state;
+	uint32_t unacked, next; /* SND.UNA and SND.NXT */
+	uint32_t unsent;	/* bytes of the current message */
+	uint64_t sent_bytes, window_end;
+	uint32_t last_ack; /* gn_tcp_ack.number */
+	gn_time last_sent;
+	gn_dur srtt, rtt_deviation, min_rtt;
+	struct gn_scoreboard scoreboard;
+	struct gn_congestion congestion;
+	/* The timer. The event queue has an entry for the time @wakes, which is not after @deadline. */
+	enum gn_tcp_timer { GN_TCP_RETRANSMIT, GN_TCP_TAIL_PROBE, GN_TCP_REORDERING, GN_TCP_PERSIST } timer;
+	uint32_t backoff; /* timeouts without progress */
+	gn_time deadline, wakes;
+	gn_time stalled; /* when the first of those timeouts occurred */
+	struct gn_window_use {
+		bool is_limited;      /* the sender has filled the congestion window in this round trip */
+		uint32_t most, until; /* most outstanding segments in the round trip; its last segment */
+		uint32_t used;	      /* most outstanding segments after the time @since */
+		gn_time since;	      /* when the window was last filled or changed */
+	} use;
+	uint32_t probe_end; /* SND.NXT after a tail loss probe that is still unanswered, or 0 */
+	bool probe_repeats; /* that probe is a retransmission */
+	struct gn_recovery {
+		gn_time began;
+		uint32_t end;		    /* RecoveryPoint */
+		uint32_t window, threshold; /* before the reduction; @window is 0 once it is undone */
+		uint32_t delivered, sent;   /* RFC 6937 */
+		uint32_t repeated;	    /* retransmitted segments that no D-SACK has reported */
+	} recovery;
+};
+
+struct gn_tcp_receiver {
+	enum { GN_TCP_LISTENING, GN_TCP_ACCEPTED, GN_TCP_CLOSED } state;
+	uint32_t next;	   /* RCV.NXT */
+	uint32_t read;	   /* the first segment of the oldest message that has not been delivered */
+	uint32_t acks;	   /* gn_tcp_ack.number */
+	uint32_t window;   /* bytes */
+	bool holds_unread; /* the connection has a reference until the paused member reads */
+	uint64_t read_bytes, window_end;
+	struct gn_span *early; /* what has arrived out of order, ascending */
+	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
+};
+
+struct gn_connection {
+	uint32_t from, to; /* members */
+	uint32_t mss;
+	/* Held by the sender's table of streams, packets, entries of the event queue, and unread messages. */
+	uint32_t references;
+	/* The messages that have left @queue and have not been delivered, oldest first. */
+	struct gn_queued_message *first, *last;
+	struct gn_stream_queue queue;
+	gn_time last_arrival; /* of the latest train of data that is on its last link */
+	struct gn_tcp_receiver receiver;
+	struct gn_tcp_sender sender;
+	bool is_orphan;			 /* no process has the sender's end any more */
+	bool is_touched;		 /* the current step has queued a message */
+	struct gn_connection *touched;	 /* the next connection with @is_touched */
+	gn_time opened;			 /* when the first SYN was sent */
+	LIST_ENTRY(gn_connection) peers; /* the connections to the same member */
+};
+
+struct gn_sim_streams {
+	struct gn_simulation *s;
+	struct gn_sim_network *network; /* NULL for an ideal network */
+	struct gn_pool pool;
+	struct gn_stream_member *members;
+	struct gn_message_counts *counts; /* [member * n_kinds + kind] */
+	uint32_t n_kinds;
+	struct gn_connection *touched, **touched_end; /* a list in the order of the protocol's calls */
+	const struct gn_queued_message *delivering;   /* the message that the protocol is receiving */
+	gn_time instant;			      /* when the latest message was delivered */
+	uint64_t at_instant;			      /* messages delivered at that time */
+};
+
+/* ---- streams.c ---- */
+
+/* Return memory from the pool, or NULL after stopping the run. */
+void *gn_streams_allocate(struct gn_sim_streams *all, size_t size);
+void gn_connection_release(struct gn_sim_streams *all, struct gn_connection *c);
+/* Begin to transmit the next queued message, if there is one. Return: its bytes, or 0. */
+uint32_t gn_connection_take(struct gn_sim_streams *all, struct gn_connection *c);
+/* Pass the message @m, which has arrived completely, to the receiver's protocol. */
+void gn_connection_deliver(struct gn_sim_streams *all, const struct gn_connection *c,
+			   const struct gn_queued_message *m);
+/* Tell the sender's protocol that the connection has failed, unless that member is paused. */
+void gn_connection_report_failure(struct gn_sim_streams *all, struct gn_connection *c);
+
+static inline bool gn_streams_runs(const struct gn_sim_streams *all, uint32_t member)
+{
+	return !all->s->faults || gn_sim_faults_runs(all->s, member);
+}
+
+/* ---- sender.c ---- */
+
+void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c);
+/* Send what the windows allow. */
+void gn_tcp_transmit(struct gn_sim_streams *all, struct gn_connection *c);
+void gn_tcp_sender_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
+/* Handle an entry of the event queue for the connection's timer. */
+void gn_tcp_wake(struct gn_sim_streams *all, struct gn_connection *c);
+/* End the sender's side. The protocol hears of it from the timer, and so never within another step. */
+void gn_tcp_fail(struct gn_sim_streams *all, struct gn_connection *c);
+
+/* ---- receiver.c ---- */
+
+void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
+/* Deliver what has arrived while the receiver was paused, and open the window. */
+void gn_tcp_resume_reading(struct gn_sim_streams *all, struct gn_connection *c);
+/* Close the receiver's end if it is open, and tell the sender. */
+void gn_tcp_close_receiver(struct gn_sim_streams *all, struct gn_connection *c);
+
+/* ---- wire.c ---- */
+
+/* Send a copy of @p, whose flight need not be set. */
+void gn_tcp_emit(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
+
+/* Return a single packet without data. */
+static inline struct gn_tcp_packet gn_tcp_control(struct gn_connection *c, int type, gn_time stamp)
+{
+	const uint16_t size =
+		type == GN_TCP_SYN || type == GN_TCP_SYN_ACK ? GN_TCP_SYN_BYTES : GN_TCP_FRAME_BYTES;
+
+	return (struct gn_tcp_packet){ .connection = c,
+				       .type = type,
+				       .stamp = stamp,
+				       .train = { .count = 1, .size = size, .last_size = size } };
+}
+
+#endif

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+/* The receiving end of a simulated TCP connection. */
+#include <string.h>
+
+#include "sim/stream/connection.h"
+
+#define WINDOW_MAX (16u << 20) /* the part of the maximum of tcp_rmem that holds data */
+
+static void answer(struct gn_sim_streams *all, struct gn_connection *c, int type, gn_time stamp)
+{
+	const struct gn_tcp_packet p = gn_tcp_control(c, type, stamp);
+
+	if (!all->s->faults || gn_sim_faults_has_power(all->s, c->to))
+		gn_tcp_emit(all, &p);
+}
+
+/* Acknowledge the train @p, with one packet for every two segments. Each of the packets has the full
+ * information. Without @p, only announce the window. */
+static void acknowledge(struct gn_sim_streams *all, struct gn_connection *c, const struct gn_tcp_packet *p,
+			uint32_t duplicates)
+{
+	struct gn_tcp_receiver *r = &c->receiver;
+	struct gn_tcp_packet ack = gn_tcp_control(c, GN_TCP_ACK, p ? p->stamp : GN_NEVER);
+
+	if (gn_streams_runs(all, c->to))
+		r->window_end = r->read_bytes + (uint64_t)(r->next - r->read) * c->mss + r->window;
+	ack.ack = (struct gn_tcp_ack){
+		.window_end = r->window_end, .number = ++r->acks, .next = r->next, .duplicates = duplicates
+	};
+	if (r->early)
+		memcpy(ack.ack.blocks, r->blocks, sizeof(r->blocks));
+	if (p) {
+		ack.ack.spread = p->train.spread;
+		ack.train.count = (uint16_t)((p->train.count + 1) / 2);
+		ack.train.longest = p->train.longest;
+	}
+	gn_tcp_emit(all, &ack);
+}
+
+/* Make @block the first SACK block. It replaces the blocks that it contains (RFC 2018, section 4). */
+static void report_block(struct gn_tcp_receiver *r, struct gn_segments block)
+{
+	struct gn_segments blocks[GN_TCP_SACK_BLOCKS] = { block };
+
+	for (int i = 0, n = 1; i < GN_TCP_SACK_BLOCKS && n < GN_TCP_SACK_BLOCKS; i++) {
+		if (r->blocks[i].end > r->next &&
+		    (r->blocks[i].first < block.first || r->blocks[i].end > block.end))
+			blocks[n++] = r->blocks[i];
+	}
+	memcpy(r->blocks, blocks, sizeof(blocks));
+}
+
+/* Record the arrival of the segments @got. Return: how many of them had arrived before. */
+static uint32_t reassemble(struct gn_sim_streams *all, struct gn_tcp_receiver *r, struct gn_segments got)
+{
+	uint32_t duplicates = GN_MIN(got.end, r->next) - GN_MIN(got.first, r->next);
+	struct gn_segments block = got;
+	struct gn_span **at = &r->early, *span;
+
+	while (*at && (*at)->end < got.first)
+		at = &(*at)->next;
+	while ((span = *at) && span->first <= got.end) {
+		duplicates += GN_MIN(got.end, span->end) - GN_MAX(got.first, span->first);
+		block = (struct gn_segments){ GN_MIN(block.first, span->first),
+					      GN_MAX(block.end, span->end) };
+		*at = span->next;
+		gn_pool_release(&all->pool, span, sizeof(*span));
+	}
+	if (block.first <= r->next) {
+		r->next = GN_MAX(r->next, block.end);
+	} else if ((span = gn_streams_allocate(all, sizeof(*span)))) {
+		*span = (struct gn_span){ .next = *at, .first = block.first, .end = block.end };
+		*at = span;
+		report_block(r, block);
+	}
+	return duplicates;
+}
+
+static void set_unread(struct gn_sim_streams *all, struct gn_connection *c, bool holds_unread)
+{
+	if (c->receiver.holds_unread == holds_unread)
+		return;
+	c->receiver.holds_unread = holds_unread;
+	if (holds_unread)
+		c->references++;
+	else
+		gn_connection_release(all, c);
+}
+
+static void read_messages(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_receiver *r = &c->receiver;
+
+	for (struct gn_queued_message *m; (m = c->first);) {
+		if (gn_queued_bytes(m) > (uint64_t)(r->next - r->read) * c->mss)
+			return;
+		r->read += (gn_queued_bytes(m) + c->mss - 1) / c->mss;
+		r->read_bytes += gn_queued_bytes(m);
+		c->first = m->next;
+		gn_connection_deliver(all, c, m);
+		free(m);
+	}
+}
+
+static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	struct gn_connection *c = p->connection;
+	struct gn_tcp_receiver *r = &c->receiver;
+	const struct gn_segments got = { p->train.first, p->train.first + p->train.count };
+	/* Linux tunes the buffer so that the window stays ahead of slow start. */
+	const uint64_t wanted = GN_TCP_FIRST_WINDOW + 2 * (uint64_t)p->outstanding * c->mss;
+
+	r->window = GN_MAX(r->window, (uint32_t)GN_MIN(wanted, (uint64_t)WINDOW_MAX));
+	acknowledge(all, c, p, reassemble(all, r, got));
+	if (gn_streams_runs(all, c->to))
+		read_messages(all, c);
+	else
+		set_unread(all, c, true);
+}
+
+void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	struct gn_connection *c = p->connection;
+	struct gn_tcp_receiver *r = &c->receiver;
+
+	if (r->state == GN_TCP_LISTENING && (!all->s->faults || gn_sim_faults_exists(all->s, c->to)))
+		*r = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
+					       .window = GN_TCP_FIRST_WINDOW,
+					       .window_end = GN_TCP_FIRST_WINDOW };
+	if (r->state != GN_TCP_ACCEPTED)
+		answer(all, c, GN_TCP_RESET, p->stamp);
+	else if (p->type == GN_TCP_SYN)
+		answer(all, c, GN_TCP_SYN_ACK, p->stamp);
+	else if (p->type == GN_TCP_DATA)
+		on_data(all, p);
+	else
+		acknowledge(all, c, NULL, 0);
+}
+
+void gn_tcp_resume_reading(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	if (!c->receiver.holds_unread)
+		return;
+	acknowledge(all, c, NULL, 0);
+	read_messages(all, c);
+	set_unread(all, c, false);
+}
+
+void gn_tcp_close_receiver(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	if (c->receiver.state != GN_TCP_ACCEPTED)
+		return;
+	c->receiver.state = GN_TCP_CLOSED;
+	answer(all, c, GN_TCP_RESET, GN_NEVER);
+	set_unread(all, c, false);
+}

@@ -1,0 +1,496 @@
+/* SPDX-License-Identifier: MIT */
+/* The sending end of a simulated TCP connection, with the defaults of Linux. */
+#include "sim/stream/connection.h"
+
+#define RTO_MIN		    (200 * GN_MSEC)
+#define RTO_MAX		    (120 * GN_SEC)
+#define SYN_RTO		    GN_SEC
+#define SYN_LINEAR_TIMEOUTS 4		   /* tcp_syn_linear_timeouts */
+#define SYN_GIVE_UP	    (127 * GN_SEC) /* tcp_syn_retries */
+#define GIVE_UP		    (924 * GN_SEC) /* tcp_retries2 */
+#define SEND_BUFFER	    (4u << 20)	   /* the maximum of tcp_wmem */
+#define WRITE_AHEAD	    (128u << 10)   /* untransmitted bytes that the kernel accepts from a process */
+#define DUPLICATE_THRESHOLD 3
+#define TRAIN_MAX	    256 /* segments */
+#define TRAINS_PER_RTT	    32	/* a train occupies a link for at most this fraction of the round trip */
+
+static gn_time now_of(const struct gn_sim_streams *all)
+{
+	return all->s->in.now;
+}
+
+/* ---- the timer ---- */
+
+static void set_timer(struct gn_sim_streams *all, struct gn_connection *c, enum gn_tcp_timer timer, gn_time t)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	x->timer = timer;
+	x->deadline = t;
+	if (t >= x->wakes)
+		return;
+	x->wakes = t;
+	c->references++;
+	gn_sim_events_schedule_connection(all->s, t, c);
+}
+
+static gn_dur rto_of(const struct gn_tcp_sender *x)
+{
+	const gn_dur rto = x->srtt + GN_MAX(4 * x->rtt_deviation, RTO_MIN);
+
+	return GN_MIN(GN_MIN(rto, RTO_MAX) << GN_MIN(x->backoff, 10u), RTO_MAX);
+}
+
+static uint32_t selectively_acked(const struct gn_tcp_sender *x)
+{
+	return x->next - x->unacked - x->scoreboard.in_flight - x->scoreboard.lost;
+}
+
+/* RFC 6298, section 5, and RFC 8985, section 7.2. */
+static void restart_timer(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	const struct gn_tcp_sender *x = &c->sender;
+	const gn_dur probe = 2 * x->srtt + (x->next - x->unacked == 1 ? RTO_MIN : 2 * GN_MSEC);
+
+	if (x->next == x->unacked)
+		set_timer(all, c, GN_TCP_PERSIST, x->unsent ? now_of(all) + rto_of(x) : GN_NEVER);
+	else if (x->state == GN_TCP_OPEN && !x->probe_end && !selectively_acked(x))
+		set_timer(all, c, GN_TCP_TAIL_PROBE, now_of(all) + GN_MIN(probe, rto_of(x)));
+	else
+		set_timer(all, c, GN_TCP_RETRANSMIT, now_of(all) + rto_of(x));
+}
+
+void gn_tcp_fail(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	c->sender.state = GN_TCP_FAILED;
+	/* Time must pass even without delays, because a protocol may answer each failure with a message. */
+	set_timer(all, c, GN_TCP_RETRANSMIT, GN_MAX(now_of(all), c->opened + GN_MSEC));
+}
+
+/* ---- sending ---- */
+
+/* @span is NULL if memory has run out. */
+static void send_span(struct gn_sim_streams *all, struct gn_connection *c, const struct gn_span *span)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	if (!span) {
+		gn_sim_events_out_of_memory(all->s);
+		return;
+	}
+	const struct gn_tcp_packet p = {
+		.connection = c,
+		.type = GN_TCP_DATA,
+		.outstanding = x->next - x->unacked,
+		.stamp = span->sent,
+		.train = { .first = span->first,
+			   .count = (uint16_t)(span->end - span->first),
+			   .size = (uint16_t)(GN_TCP_FRAME_BYTES + c->mss),
+			   .last_size = (uint16_t)(GN_TCP_FRAME_BYTES + c->mss - span->missing),
+			   .longest = (uint32_t)(GN_MIN(x->min_rtt, RTO_MAX) / TRAINS_PER_RTT) },
+	};
+
+	x->last_sent = span->sent;
+	x->recovery.sent += p.train.count;
+	x->recovery.repeated += span->is_repeated ? p.train.count : 0;
+	gn_tcp_emit(all, &p);
+}
+
+/* Return how many bytes of the current message the process, the receiver and the send buffer allow. */
+static uint32_t sendable_bytes(const struct gn_sim_streams *all, const struct gn_connection *c)
+{
+	const struct gn_tcp_sender *x = &c->sender;
+	const uint64_t buffered = GN_MIN((uint64_t)(x->next - x->unacked) * c->mss, (uint64_t)SEND_BUFFER);
+	const uint32_t room = (uint32_t)GN_MIN(x->window_end - x->sent_bytes, SEND_BUFFER - buffered);
+
+	if (x->unsent > WRITE_AHEAD && (c->is_orphan || !gn_streams_runs(all, c->from)))
+		return 0;
+	return x->unsent <= room ? x->unsent : room - room % c->mss;
+}
+
+/* Send at most @most new segments. Return: false if there was nothing to send. */
+static bool send_new(struct gn_sim_streams *all, struct gn_connection *c, uint32_t most)
+{
+	struct gn_tcp_sender *x = &c->sender;
+	const uint32_t bytes = GN_MIN(sendable_bytes(all, c), most * c->mss),
+		       n = (bytes + c->mss - 1) / c->mss;
+	const struct gn_span span = {
+		.sent = now_of(all), .first = x->next, .end = x->next + n, .missing = n * c->mss - bytes
+	};
+
+	if (!n)
+		return false;
+	x->next += n;
+	x->sent_bytes += bytes;
+	x->unsent -= bytes;
+	send_span(all, c, gn_scoreboard_add(&x->scoreboard, &all->pool, &span) ? &span : NULL);
+	if (!x->unsent)
+		x->unsent = gn_connection_take(all, c);
+	return true;
+}
+
+/* A window that the sender does not fill must not grow. */
+static bool may_grow(const struct gn_tcp_sender *x)
+{
+	const struct gn_congestion *w = &x->congestion;
+
+	return x->use.is_limited || (w->window < w->threshold && w->window < 2 * x->use.most);
+}
+
+/* Record how much of the window is in use, and let an unused window decay (RFC 2861). */
+static void validate_window(struct gn_tcp_sender *x, gn_time now)
+{
+	struct gn_window_use *u = &x->use;
+	struct gn_congestion *w = &x->congestion;
+	const uint32_t outstanding = x->next - x->unacked;
+	const bool is_full = x->scoreboard.in_flight >= w->window;
+
+	if (x->unacked >= u->until || is_full || (!u->is_limited && outstanding > u->most)) {
+		u->is_limited = is_full;
+		u->most = outstanding;
+		u->until = x->next;
+	}
+	u->used = GN_MAX(u->used, outstanding);
+	if (!may_grow(x)) {
+		const uint32_t used = GN_MAX(u->used, (uint32_t)GN_TCP_INITIAL_WINDOW);
+
+		if (now - u->since < rto_of(x))
+			return;
+		if (x->state == GN_TCP_OPEN && used < w->window) {
+			w->threshold = gn_congestion_memory(w);
+			w->window = (w->window + used) / 2;
+		}
+	}
+	u->used = 0;
+	u->since = now;
+}
+
+/* Fill the congestion window with retransmissions and then with new segments. */
+static void fill_window(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+	struct gn_scoreboard *b = &x->scoreboard;
+	const uint32_t before = x->next;
+
+	while (b->in_flight < x->congestion.window && !all->s->failed) {
+		const uint32_t most = GN_MIN(x->congestion.window - b->in_flight, (uint32_t)TRAIN_MAX);
+
+		if (b->lost)
+			send_span(all, c, gn_scoreboard_repeat_lost(b, &all->pool, most, now_of(all)));
+		else if (!send_new(all, c, most))
+			break;
+	}
+	if (x->next != before || b->in_flight >= x->congestion.window)
+		validate_window(x, now_of(all));
+}
+
+void gn_tcp_transmit(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+	const uint32_t before = x->next;
+	const bool is_idle = x->next == x->unacked;
+
+	if (x->state == GN_TCP_CONNECTING || x->state == GN_TCP_FAILED)
+		return;
+	if (!x->unsent)
+		x->unsent = gn_connection_take(all, c);
+	if (is_idle && sendable_bytes(all, c)) {
+		const gn_dur idle = now_of(all) - x->last_sent;
+
+		x->backoff = 0;
+		gn_congestion_restart(&x->congestion, now_of(all), idle, rto_of(x));
+		if (idle > rto_of(x))
+			x->use = (struct gn_window_use){ .since = now_of(all) };
+	}
+	fill_window(all, c);
+	if (x->next != before ? is_idle || x->timer == GN_TCP_TAIL_PROBE : x->deadline == GN_NEVER)
+		restart_timer(all, c);
+}
+
+/* ---- loss recovery ---- */
+
+static void begin_recovery(struct gn_tcp_sender *x, gn_time now)
+{
+	x->recovery = (struct gn_recovery){ .began = now,
+					    .end = x->next,
+					    .window = x->congestion.window,
+					    .threshold = gn_congestion_memory(&x->congestion) };
+	x->probe_end = 0;
+	x->state = GN_TCP_RECOVERY;
+	gn_congestion_loss(&x->congestion);
+}
+
+/* Proportional rate reduction (RFC 6937). @is_safe: the acknowledgment shows progress and no new loss. */
+static void reduce_window(struct gn_tcp_sender *x, uint32_t delivered, bool is_safe)
+{
+	struct gn_recovery *r = &x->recovery;
+	const int64_t threshold = x->congestion.threshold, in_flight = x->scoreboard.in_flight;
+	int64_t allowed;
+
+	r->delivered += delivered;
+	if (in_flight > threshold)
+		allowed = (threshold * r->delivered + r->window - 1) / r->window - r->sent;
+	else
+		allowed = GN_MIN(GN_MAX((int64_t)r->delivered - r->sent, (int64_t)delivered) + is_safe,
+				 threshold - in_flight);
+	x->congestion.window = (uint32_t)GN_MAX(in_flight + GN_MAX(allowed, (int64_t)!r->sent), (int64_t)1);
+}
+
+/* Run RACK, and begin fast recovery if it finds a loss. Return: when to run it again, or GN_NEVER. */
+static gn_time detect_losses(struct gn_tcp_sender *x, gn_time now)
+{
+	struct gn_scoreboard *b = &x->scoreboard;
+	const bool is_strict = !b->has_seen_reordering &&
+			       (x->state != GN_TCP_OPEN || selectively_acked(x) >= DUPLICATE_THRESHOLD);
+	const gn_time again = gn_scoreboard_detect(
+		b, now, is_strict ? 0 : GN_MIN(x->min_rtt / 4 * (1 + b->extra_windows), x->srtt));
+
+	if (b->lost && x->state == GN_TCP_OPEN)
+		begin_recovery(x, now);
+	return again;
+}
+
+/* Restore the window if timestamps (RFC 3522) or D-SACKs (RFC 3708) show that nothing was lost. */
+static void undo_if_spurious(struct gn_tcp_sender *x, const struct gn_tcp_packet *p, bool has_advanced)
+{
+	struct gn_recovery *r = &x->recovery;
+	const bool was_delayed = x->state != GN_TCP_OPEN && has_advanced && p->stamp < r->began;
+	const bool were_all_needless = r->repeated && p->ack.duplicates >= r->repeated;
+
+	r->repeated -= GN_MIN(r->repeated, p->ack.duplicates);
+	if (!r->window || !(was_delayed || were_all_needless))
+		return;
+	if (x->state != GN_TCP_LOSS) {
+		x->scoreboard.has_seen_reordering = true;
+		x->scoreboard.extra_windows += x->scoreboard.extra_windows < UINT8_MAX;
+	}
+	x->congestion.window = GN_MAX(x->congestion.window, r->window);
+	x->congestion.threshold = GN_MAX(x->congestion.threshold, r->threshold);
+	r->window = 0;
+	x->state = GN_TCP_OPEN;
+	gn_scoreboard_mark_all(&x->scoreboard, false);
+}
+
+/* End the recovery or the tail loss probe if the acknowledgment @p completes it. Return: true if that has
+ * set the window. */
+static bool end_recovery(struct gn_tcp_sender *x, const struct gn_tcp_packet *p)
+{
+	bool reduces = false;
+
+	if (x->probe_end && x->unacked >= x->probe_end) {
+		/* A probe that has repaired a loss is a sign of congestion (RFC 8985, section 7.4). */
+		reduces = x->probe_repeats && !p->ack.duplicates && p->stamp >= x->recovery.began;
+		x->probe_end = 0;
+		if (reduces)
+			gn_congestion_loss(&x->congestion);
+	} else if (x->state != GN_TCP_OPEN && x->unacked >= x->recovery.end) {
+		reduces = x->state == GN_TCP_RECOVERY;
+		x->state = GN_TCP_OPEN;
+	}
+	if (reduces)
+		x->congestion.window = x->congestion.threshold;
+	return reduces;
+}
+
+/* ---- acknowledgments ---- */
+
+/* RFC 6298, section 2, with the weight of @acks equal samples. */
+static void measure_rtt(struct gn_tcp_sender *x, gn_dur rtt, uint32_t acks)
+{
+	const gn_dur error = rtt > x->srtt ? rtt - x->srtt : x->srtt - rtt;
+
+	x->rtt_deviation = (3 * x->rtt_deviation + acks * error) / (3 + acks);
+	x->srtt = (7 * x->srtt + acks * rtt) / (7 + acks);
+}
+
+/* Apply @p to the scoreboard and to the estimates of the round-trip time. */
+static struct gn_ack_sample read_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	struct gn_tcp_sender *x = &p->connection->sender;
+	struct gn_scoreboard *b = &x->scoreboard;
+	const uint32_t before = b->in_flight + b->lost;
+	struct gn_ack_sample a = { .now = now_of(all), .spread = p->ack.spread, .acks = p->train.count };
+	bool ok = gn_scoreboard_acknowledge(b, &all->pool, (struct gn_segments){ 0, p->ack.next }, p->stamp,
+					    a.now);
+
+	for (int i = GN_TCP_SACK_BLOCKS; ok && i--;)
+		ok = gn_scoreboard_acknowledge(b, &all->pool, p->ack.blocks[i], p->stamp, a.now);
+	if (!ok)
+		gn_sim_events_out_of_memory(all->s);
+	x->window_end = GN_MAX(x->window_end, p->ack.window_end);
+	a.unacked = x->unacked = GN_MAX(x->unacked, p->ack.next);
+	a.next = x->next;
+	a.delivered = before - b->in_flight - b->lost;
+	if (a.delivered && p->stamp != GN_NEVER) {
+		a.rtt = a.now - p->stamp - a.spread;
+		a.min_rtt = x->min_rtt = GN_MIN(x->min_rtt, a.rtt);
+		measure_rtt(x, a.rtt + a.spread / 2, a.acks);
+		gn_congestion_observe(&x->congestion, &a);
+	}
+	return a;
+}
+
+static void on_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	struct gn_connection *c = p->connection;
+	struct gn_tcp_sender *x = &c->sender;
+	const bool has_advanced = p->ack.next > x->unacked;
+	const struct gn_ack_sample a = read_ack(all, p);
+
+	x->last_ack = p->ack.number;
+	if (x->next == x->unacked || has_advanced)
+		x->stalled = GN_NEVER;
+	if (has_advanced)
+		x->backoff = 0;
+	undo_if_spurious(x, p, has_advanced);
+	const bool is_reduced = end_recovery(x, p);
+	const uint32_t lost = x->scoreboard.lost;
+	const gn_time again = detect_losses(x, a.now);
+
+	if (x->state == GN_TCP_RECOVERY)
+		reduce_window(x, a.delivered, has_advanced && x->scoreboard.lost == lost);
+	else if (!is_reduced && may_grow(x))
+		gn_congestion_grow(&x->congestion, &a);
+	const bool repeats_first = x->scoreboard.lost && x->scoreboard.first->is_lost;
+
+	gn_tcp_transmit(all, c);
+	if (again != GN_NEVER)
+		set_timer(all, c, GN_TCP_REORDERING, again);
+	else if (has_advanced || repeats_first || x->timer == GN_TCP_REORDERING ||
+		 x->timer == GN_TCP_TAIL_PROBE)
+		restart_timer(all, c);
+}
+
+/* ---- the handshake ---- */
+
+static void send_syn(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	const struct gn_tcp_packet syn = gn_tcp_control(c, GN_TCP_SYN, now_of(all));
+	const uint32_t doublings =
+		c->sender.backoff - GN_MIN(c->sender.backoff, (uint32_t)SYN_LINEAR_TIMEOUTS);
+
+	gn_tcp_emit(all, &syn);
+	set_timer(all, c, GN_TCP_RETRANSMIT, now_of(all) + (SYN_RTO << doublings));
+}
+
+void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	c->opened = c->sender.stalled = now_of(all);
+	c->sender.wakes = GN_NEVER;
+	gn_congestion_init(&c->sender.congestion, all->s->t->gossip.congestion_control == GN_CUBIC);
+	send_syn(all, c);
+}
+
+static void on_syn_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	struct gn_tcp_sender *x = &p->connection->sender;
+
+	x->state = GN_TCP_OPEN;
+	x->srtt = x->min_rtt = now_of(all) - p->stamp;
+	x->rtt_deviation = x->srtt / 2;
+	x->window_end = GN_TCP_FIRST_WINDOW;
+	x->last_sent = x->use.since = now_of(all);
+	x->deadline = x->stalled = GN_NEVER;
+	if (x->backoff > 1 && p->stamp > p->connection->opened) /* RFC 6928, section 2 */
+		x->congestion.window = 1;
+	x->backoff = 0;
+	gn_tcp_transmit(all, p->connection);
+}
+
+void gn_tcp_sender_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+{
+	const struct gn_tcp_sender *x = &p->connection->sender;
+
+	if (x->state == GN_TCP_FAILED)
+		return;
+	if (p->type == GN_TCP_RESET)
+		gn_tcp_fail(all, p->connection);
+	else if (x->state == GN_TCP_CONNECTING && p->type == GN_TCP_SYN_ACK)
+		on_syn_ack(all, p);
+	else if (x->state != GN_TCP_CONNECTING && p->type == GN_TCP_ACK && p->ack.number != x->last_ack)
+		on_ack(all, p);
+}
+
+/* ---- timeouts ---- */
+
+/* RFC 8985, section 7.3. */
+static void probe_tail(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	x->probe_repeats = !send_new(all, c, 1);
+	x->probe_end = x->next;
+	x->recovery = (struct gn_recovery){ .began = now_of(all) };
+	if (x->probe_repeats)
+		send_span(all, c, gn_scoreboard_repeat_last(&x->scoreboard, &all->pool, now_of(all)));
+}
+
+static void retransmit(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	if (x->state == GN_TCP_OPEN)
+		begin_recovery(x, now_of(all));
+	x->state = GN_TCP_LOSS;
+	x->recovery.end = x->next;
+	gn_congestion_timeout(&x->congestion);
+	gn_scoreboard_mark_all(&x->scoreboard, true);
+	fill_window(all, c);
+}
+
+/* Handle a timeout that backs off: of the SYN, of data, or of a closed window. */
+static void on_timeout(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+	const struct gn_tcp_packet probe = gn_tcp_control(c, GN_TCP_WINDOW_PROBE, GN_NEVER);
+	const bool is_connecting = x->state == GN_TCP_CONNECTING;
+
+	x->backoff++;
+	x->stalled = GN_MIN(x->stalled, now_of(all));
+	if (now_of(all) - x->stalled >= (is_connecting ? SYN_GIVE_UP : GIVE_UP) ||
+	    (c->is_orphan && x->next == x->unacked)) {
+		gn_tcp_fail(all, c);
+	} else if (is_connecting) {
+		send_syn(all, c);
+	} else {
+		if (x->next == x->unacked)
+			gn_tcp_emit(all, &probe);
+		else
+			retransmit(all, c);
+		restart_timer(all, c);
+	}
+}
+
+static void on_reordering_timeout(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	const gn_time again = detect_losses(&c->sender, now_of(all));
+
+	if (c->sender.state == GN_TCP_RECOVERY)
+		reduce_window(&c->sender, 0, false);
+	fill_window(all, c);
+	if (again != GN_NEVER)
+		set_timer(all, c, GN_TCP_REORDERING, again);
+	else
+		restart_timer(all, c);
+}
+
+void gn_tcp_wake(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	if (x->wakes != now_of(all)) /* an earlier entry has replaced this one */
+		return;
+	x->wakes = GN_NEVER;
+	if (x->deadline > now_of(all)) {
+		set_timer(all, c, x->timer, x->deadline);
+	} else if (x->state == GN_TCP_FAILED) {
+		gn_connection_report_failure(all, c);
+	} else if (x->timer == GN_TCP_REORDERING) {
+		on_reordering_timeout(all, c);
+	} else if (x->timer == GN_TCP_TAIL_PROBE) {
+		probe_tail(all, c);
+		restart_timer(all, c);
+	} else {
+		on_timeout(all, c);
+	}
+}

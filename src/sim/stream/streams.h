@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Streams in a simulation (struct gn_stream_message), as TCP connections whose packets cross the simulated
+ * network. The section "Streams" of gossipnet(1) describes the model. Only a run with gn_cluster.streams uses
+ * this module, and it always runs on event_engine.c. Internal to src/sim.
+ */
+#ifndef GN_SIM_STREAM_STREAMS_H
+#define GN_SIM_STREAM_STREAMS_H
+
+#include "sim/event_engine.h"
+
+/* Set up s->streams and the callbacks for streams in s->output. Return: 0 or -ENOMEM. */
+int gn_sim_streams_init(struct gn_simulation *s);
+void gn_sim_streams_done(struct gn_simulation *s);
+
+/* Transmit what the protocol has queued. Call this after each step. */
+void gn_sim_streams_flush(struct gn_simulation *s);
+
+/* Handle the entries of the event queue. */
+void gn_sim_streams_packet(struct gn_simulation *s, struct gn_tcp_packet *p);
+void gn_sim_streams_timer(struct gn_simulation *s, struct gn_connection *c);
+
+/* Return the stream message that the protocol is receiving, or NULL for any other input. */
+const struct gn_queued_message *gn_sim_streams_input(const struct gn_simulation *s);
+/* Return the counters of @member, one for each kind of message. */
+const struct gn_message_counts *gn_sim_streams_counts(const struct gn_simulation *s, uint32_t member);
+
+/* Close the connections of a member whose process has ended. If @gracefully, its kernel still delivers the
+ * bytes that it has accepted. */
+void gn_sim_streams_stop(struct gn_simulation *s, uint32_t member, bool gracefully);
+/* Let a member that was paused read and write again. */
+void gn_sim_streams_resume(struct gn_simulation *s, uint32_t member);
+/* Execute the action @a, of the type GN_ACTION_RESET_CONNECTIONS, for @member. */
+void gn_sim_streams_reset(struct gn_simulation *s, uint32_t member, const struct gn_action *a);
+
+#endif
