@@ -91,7 +91,7 @@ fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 -include $(shell find build/fuzz -name '*.d' 2>&-)
 
 bench: all tools
-	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper services recipes containers); \
+	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper services recipes containers stream-model); \
 		do echo "# $$b"; $$b || status=1; done; exit $$status
 
 # Compare the two shapers with each other and with the configured link properties. This takes about 12
