@@ -19,6 +19,7 @@ enum gn_overlay {
 	GN_OVERLAY_CHUNG_LU,
 	GN_OVERLAY_NEIGHBOURS,
 	GN_OVERLAY_FILE,
+	GN_OVERLAY_K_OUT,
 };
 
 /* The congestion control algorithm of the streams between gossip members. */

@@ -28,7 +28,7 @@ static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NU
 static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
 static const char *const overlays[] = {
 	"full",		  "ring",     "grid",	    "k-regular", "erdos-renyi", "barabasi-albert",
-	"watts-strogatz", "chung-lu", "neighbours", "file",	 NULL,
+	"watts-strogatz", "chung-lu", "neighbours", "file", "k-out", NULL,
 };
 static const char *const distributions[] = { GN_UNIFORM,     "normal",	     "pareto",
 					     "paretonormal", "experimental", NULL };
@@ -569,10 +569,11 @@ static const struct gn_key gossip_keys[] = {
 	{ "memory", "never choose the same peer twice in a row if there is another", GN_TYPE_BOOL,
 	  FIELD(gn_raw_gossip, memory), .max = 1, .value = "false" },
 	{ "degree",
-	  "k-regular and watts-strogatz: number of peers per node; chung-lu: scale factor of the expected degrees",
+	  "k-regular and watts-strogatz: number of peers per node; k-out: number of peers that each node dials; "
+	  "chung-lu: scale factor of the expected degrees",
 	  GN_TYPE_DECIMAL, FIELD(gn_raw_gossip, degree), .min = GN_DECIMAL_ONE, .max = GN_IDEAL_NODES_MAX * GN_DECIMAL_ONE,
 	  .default_note = "4, or all other nodes if there are fewer; chung-lu: 3",
-	  .overlays = OVERLAY(K_REGULAR) | OVERLAY(WATTS_STROGATZ) | OVERLAY(CHUNG_LU) },
+	  .overlays = OVERLAY(K_REGULAR) | OVERLAY(WATTS_STROGATZ) | OVERLAY(CHUNG_LU) | OVERLAY(K_OUT) },
 	{ "probability", "erdos-renyi: probability of each possible overlay edge; an alternative to edges",
 	  GN_TYPE_PROBABILITY, FIELD(gn_raw_gossip, probability), .max = GN_PROBABILITY_ONE,
 	  .overlays = OVERLAY(ERDOS_RENYI) },

@@ -21,6 +21,7 @@ static const char *const overlay_names[] = {
 	[GN_OVERLAY_CHUNG_LU] = "chung-lu",
 	[GN_OVERLAY_NEIGHBOURS] = "neighbours",
 	[GN_OVERLAY_FILE] = "file",
+	[GN_OVERLAY_K_OUT] = "k-out",
 };
 static const char *const clock_names[] = {
 	[GN_CLOCK_PERIODIC] = "periodic", [GN_CLOCK_POISSON] = "poisson", [GN_CLOCK_ROUNDS] = "rounds"

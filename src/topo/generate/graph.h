@@ -60,6 +60,11 @@ struct gn_graph_spec {
  */
 int gn_graph_make(const struct gn_graph_spec *spec, struct gn_rand *rand, struct gn_edges *ret);
 
+/* Generate a random k-out graph: each vertex is the end .a of @degree edges, whose ends .b are distinct and
+ * drawn uniformly from the other vertices. @degree must be less than @nodes. @ret and the return value are as
+ * for gn_graph_make(). */
+int gn_graph_make_k_out(uint32_t nodes, uint32_t degree, struct gn_rand *rand, struct gn_edges *ret);
+
 /* Parameters of a Chung-Lu random graph with a power-law degree distribution. Vertex i has the weight
  * (expected degree) w_i = degree * (nodes / (i + 1))^(1 / (exponent - 1)). */
 struct gn_chung_lu {

@@ -97,6 +97,10 @@ void gn_overlay_check_values(struct gn_planning *p)
 	case GN_OVERLAY_K_REGULAR:
 		check_k_regular(p, &g->degree);
 		return;
+	case GN_OVERLAY_K_OUT:
+		if (is_good(&g->degree))
+			check_degree(p, &g->degree);
+		return;
 	case GN_OVERLAY_ERDOS_RENYI:
 		check_erdos_renyi(p, g, at);
 		return;
@@ -142,29 +146,45 @@ int gn_overlay_allocate(struct gn_planning *p, uint64_t n)
 	return 0;
 }
 
-/* Build sorted peer lists from undirected edges between members. Parallel edges give repeated peers. */
-static int peers_from_edges(struct gn_planning *p, const struct gn_edges *g)
+/* Build sorted peer lists from edges between members. Parallel edges give repeated peers. */
+static int peers_from_edges(struct gn_planning *p, const struct gn_edges *g, bool directed)
 {
 	uint32_t n = p->t.gossip.n_members, *first;
-	int r = gn_overlay_allocate(p, 2 * (uint64_t)g->n);
+	int r = gn_overlay_allocate(p, (directed ? 1 : 2) * (uint64_t)g->n);
 
 	if (r)
 		return r;
 	first = p->first_peer;
 	for (size_t i = 0; i < g->n; i++) {
 		first[g->e[i].a]++;
-		first[g->e[i].b]++;
+		first[g->e[i].b] += !directed;
 	}
 	for (uint32_t m = 0, sum = 0; m <= n; m++)
 		sum = first[m] += sum;
 	/* first[m] is now the end of m's slice, and moves down to its start as the slice is filled. */
 	for (size_t i = 0; i < g->n; i++) {
 		p->peers[--first[g->e[i].a]] = g->e[i].b;
-		p->peers[--first[g->e[i].b]] = g->e[i].a;
+		if (!directed)
+			p->peers[--first[g->e[i].b]] = g->e[i].a;
 	}
 	for (uint32_t m = 0; m < n; m++)
 		qsort(p->peers + first[m], first[m + 1] - first[m], sizeof(*p->peers), gn_compare_ids);
 	return 0;
+}
+
+static void remove_repeated_peers(struct gn_planning *p)
+{
+	uint32_t *first = p->first_peer, kept = 0;
+
+	for (uint32_t m = 0; m < p->t.gossip.n_members; m++) {
+		uint32_t *peers = p->peers + first[m];
+		const uint32_t n = gn_sort_unique_ids(peers, first[m + 1] - first[m]);
+
+		memmove(p->peers + kept, peers, n * sizeof(*peers));
+		first[m] = kept;
+		kept += n;
+	}
+	first[p->t.gossip.n_members] = kept;
 }
 
 /* ---- models ---- */
@@ -187,6 +207,7 @@ uint64_t gn_overlay_default(const struct gn_planning *p, const char *key)
 	case GN_OVERLAY_GRID:
 		return n / near_square_columns(n);
 	case GN_OVERLAY_K_REGULAR:
+	case GN_OVERLAY_K_OUT:
 		return degree ? GN_MIN(n - 1, (uint32_t)DEFAULT_DEGREE) * GN_DECIMAL_ONE : 0;
 	case GN_OVERLAY_WATTS_STROGATZ:
 		return degree ? (n > DEFAULT_DEGREE ? DEFAULT_DEGREE : 2) * GN_DECIMAL_ONE : 0;
@@ -241,6 +262,7 @@ static struct gn_graph_spec spec_of(const struct gn_planning *p, const struct gn
 	case GN_OVERLAY_CHUNG_LU:
 	case GN_OVERLAY_NEIGHBOURS:
 	case GN_OVERLAY_FILE:
+	case GN_OVERLAY_K_OUT:
 		break;
 	}
 	return spec;
@@ -259,20 +281,29 @@ static int make_edges(struct gn_planning *p, const struct gn_raw_gossip *g, stru
 	gn_rand_init(&rand, p->t.seed, GN_RAND_OVERLAY, 0);
 	if (p->t.gossip.overlay == GN_OVERLAY_FILE)
 		return gn_overlay_read_pairs(p, &g->file, ret);
+	if (p->t.gossip.overlay == GN_OVERLAY_K_OUT)
+		return gn_graph_make_k_out(spec.nodes, whole_degree(p, g), &rand, ret);
 	if (p->t.gossip.overlay == GN_OVERLAY_CHUNG_LU)
 		return gn_graph_make_chung_lu(&chung_lu, &rand, ret);
 	return gn_graph_make(&spec, &rand, ret);
 }
 
+/* In a k-out overlay, a protocol that is built on connections gets the peers that each member dials, and
+ * learns of the others when they dial. Any other protocol would never contact those others, and so miss the
+ * members that nobody dials. It gets both kinds of peers instead. */
 static int plan_graph(struct gn_planning *p, const struct gn_raw_gossip *g)
 {
+	const bool k_out = p->t.gossip.overlay == GN_OVERLAY_K_OUT;
+	const bool dials = gn_stream_use_of(p->t.gossip.protocol) == GN_STREAMS_ALWAYS;
 	struct gn_edges edges = { .max = p->limits->peers / 2 };
 	int r = make_edges(p, g, &edges);
 
 	if (r == -E2BIG)
 		too_many(p);
 	if (!r)
-		r = peers_from_edges(p, &edges);
+		r = peers_from_edges(p, &edges, k_out && dials);
+	if (!r && k_out) /* two members may dial each other */
+		remove_repeated_peers(p);
 	free(edges.e);
 	return r;
 }
@@ -327,7 +358,7 @@ static int count_largest(struct gn_planning *p)
 static bool may_be_disconnected(enum gn_overlay overlay)
 {
 	return overlay == GN_OVERLAY_ERDOS_RENYI || overlay == GN_OVERLAY_WATTS_STROGATZ ||
-	       overlay == GN_OVERLAY_CHUNG_LU || overlay == GN_OVERLAY_FILE;
+	       overlay == GN_OVERLAY_CHUNG_LU || overlay == GN_OVERLAY_FILE || overlay == GN_OVERLAY_K_OUT;
 }
 
 int gn_planning_overlay(struct gn_planning *p)

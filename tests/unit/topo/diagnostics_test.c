@@ -497,7 +497,7 @@ static const struct {
 	  "t.yaml:3:18: fanout 3 is too large: each node has only 2 peers\n" },
 	{ "keys of other overlays", LAN "gossip: {degree: 2, rewire: 0.5, file: x}\n",
 	  "t.yaml:3:10: the key \"degree\" applies only to these overlays: k-regular, watts-strogatz, "
-	  "chung-lu\n"
+	  "chung-lu, k-out\n"
 	  "t.yaml:3:21: the key \"rewire\" applies only to these overlays: watts-strogatz\n"
 	  "t.yaml:3:34: the key \"file\" applies only to these overlays: file\n" },
 	{ "keys of an overlay missing", LAN "gossip: {overlay: watts-strogatz}\n",

@@ -69,6 +69,7 @@ static const struct gn_protocol topo_protocols[] = {
 	{ .name = "clash", .sizes = topo_sizes, .parameters = topo_clash, .n_parameters = 1 },
 	{ .name = "greedy", .sizes = topo_greedy_sizes },
 	{ .name = "headless", .sizes = topo_sizes, .tagged = true },
+	{ .abi = 6, .name = "dialing", .sizes = topo_sizes, .streams = GN_STREAMS_ALWAYS },
 };
 enum { TOPO_BUILT_IN = 5 };
 

@@ -142,6 +142,47 @@ static void k_regular(void **state)
 /* An ideal network with the hosts n1 .. n<n>. */
 #define IDEAL(n, gossip) "nodes: [{name: n, count: " #n "}]\ngossip: {" gossip "}\n"
 
+#define K_OUT(n, more) "nodes: [{name: n, count: " #n "}]\ngossip: {overlay: k-out, " more "}\n"
+
+/* A protocol with connections gets the dialed peers, and any other gets the same graph without directions. */
+static void k_out(void **state)
+{
+	uint32_t dialed[7][7] = { { 0 } };
+
+	(void)state;
+	for (uint64_t seed = 1; seed <= 600; seed++) {
+		struct gn_topology *directed =
+			load_seeded(K_OUT(7, "degree: 3, protocol: ./dialing.so"), seed);
+		struct gn_topology *mutual = load_seeded(K_OUT(7, "degree: 3"), seed);
+
+		peers_are_sound(mutual);
+		for (uint32_t a = 0; a < 7; a++) {
+			assert_int_equal(n_peers(directed, a), 3);
+			for (uint32_t b = 0; b < 7; b++) {
+				dialed[a][b] += has_peer(directed, a, b);
+				assert_int_equal(has_peer(mutual, a, b),
+						 has_peer(directed, a, b) || has_peer(directed, b, a));
+			}
+		}
+		gn_topology_free(directed);
+		gn_topology_free(mutual);
+	}
+	for (uint32_t i = 0; i < 7 * 7; i++) /* the mean is 300, and the standard deviation 12 */
+		assert_true(i / 7 == i % 7 || (dialed[i / 7][i % 7] > 250 && dialed[i / 7][i % 7] < 350));
+}
+
+static void k_out_counts_the_largest_component(void **state)
+{
+	struct gn_topology *directed = load_seeded(K_OUT(9999, "degree: 1, protocol: ./dialing.so"), 2);
+	struct gn_topology *mutual = load_seeded(K_OUT(9999, "degree: 1"), 2);
+
+	(void)state;
+	assert_in_range(mutual->gossip.n_counted, 2, 9998);
+	assert_memory_equal(directed->gossip.counted, mutual->gossip.counted, 9999);
+	gn_topology_free(directed);
+	gn_topology_free(mutual);
+}
+
 static void grid(void **state)
 {
 	struct gn_topology *t = load_text(IDEAL(12, "overlay: grid, rows: 3"));
@@ -525,6 +566,8 @@ int main(void)
 		cmocka_unit_test(members_are_chosen),
 		cmocka_unit_test(ring),
 		cmocka_unit_test(k_regular),
+		cmocka_unit_test(k_out),
+		cmocka_unit_test(k_out_counts_the_largest_component),
 		cmocka_unit_test(grid),
 		cmocka_unit_test(models),
 		cmocka_unit_test(the_largest_component_counts),
