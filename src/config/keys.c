@@ -28,7 +28,7 @@ static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NU
 static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
 static const char *const overlays[] = {
 	"full",		  "ring",     "grid",	    "k-regular", "erdos-renyi", "barabasi-albert",
-	"watts-strogatz", "chung-lu", "neighbours", "file", "k-out", NULL,
+	"watts-strogatz", "chung-lu", "neighbours", "file",	 "k-out",	NULL,
 };
 static const char *const distributions[] = { GN_UNIFORM,     "normal",	     "pareto",
 					     "paretonormal", "experimental", NULL };
@@ -306,11 +306,30 @@ static const char *const restarts[] = { "never", "on-failure", "always", NULL };
 static const char *const languages[] = { "nothing", "maelstrom", NULL };
 static const char *const expectations[] = { "running", "exit 0", "any", "no failure", NULL };
 
+static const struct gn_key class_keys[] = {
+	{ "name", "name of the class", GN_TYPE_NAME, FIELD(gn_raw_class, name), .required = true },
+	{ "weight", "size of the class relative to the other classes of the group", GN_TYPE_DECIMAL,
+	  FIELD(gn_raw_class, weight), .min = 1, .max = 1000000 * GN_DECIMAL_ONE, .value = "1", .synonyms = "count share fraction" },
+	{ "region", "region of the class's nodes", GN_TYPE_NAME, FIELD(gn_raw_class, region), .default_note = "that of the group" },
+	{ "profile", "link profile that supplies default values: a name (netem/NAME.yaml) or a path with a slash",
+	  GN_TYPE_STRING, FIELD(gn_raw_class, profile), .max = 4095 },
+	SHAPE_KEYS,
+	{ "up", "overrides for the uplink, from the node to the network", GN_TYPE_MAP, FIELD(gn_raw_class, up),
+	  .inner = &shape_schema, .synonyms = "uplink upload a_to_b" },
+	{ "down", "overrides for the downlink, from the network to the node", GN_TYPE_MAP, FIELD(gn_raw_class, down),
+	  .inner = &shape_schema, .synonyms = "downlink download b_to_a" },
+};
+static const struct gn_schema class_schema = GN_SCHEMA("a class", class_keys, gn_raw_class, "{name: slow, rate: 40mbit}");
+
 static const struct gn_key node_keys[] = {
 	{ "name", "name of the node, or of the group if count is given", GN_TYPE_NAME, FIELD(gn_raw_node, name),
 	  .required = true, .synonyms = "id" },
 	{ "count", "create a group of this many nodes, called name1, name2, ...", GN_TYPE_UINT, FIELD(gn_raw_node, count),
 	  .min = 1, .max = GN_IDEAL_NODES_MAX, .default_note = "a single node", .synonyms = "number hosts replicas" },
+	{ "first", "number of the group's first node: 0 gives the names name0, name1, ...", GN_TYPE_UINT,
+	  FIELD(gn_raw_node, first), .max = 1, .value = "1" },
+	{ "classes", "classes among which the group's nodes are divided at random, each with a weight and link settings",
+	  GN_TYPE_MAPS, FIELD(gn_raw_node, classes), .inner = &class_schema },
 	{ "kind", &(GN_KINDS(GN_KIND_ABOUT))[2], GN_TYPE_CHOICE, FIELD(gn_raw_node, kind), .choices = kinds,
 	  .value = "host", .synonyms = "type role", .support = &live_hub },
 	{ "shared", "switches only: the attached nodes share one link rate instead of each having its own", GN_TYPE_BOOL,

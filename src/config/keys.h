@@ -193,9 +193,14 @@ struct gn_raw_stop {
 	struct gn_field signal, patience;
 };
 
+struct gn_raw_class {
+	struct gn_raw_shape shape;
+	struct gn_field name, weight, region, profile, up, down;
+};
+
 struct gn_raw_node {
 	struct gn_raw raw;
-	struct gn_field name, count, kind, shared, region;
+	struct gn_field name, count, first, classes, kind, shared, region;
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;

@@ -265,18 +265,19 @@ static void copy_direction(struct gn_yaml_reader *r, struct gn_yaml *link, const
 	}
 }
 
-static void copy_profile(struct gn_yaml_reader *r, struct gn_yaml *link, const struct gn_yaml *values,
-			 struct gn_location at)
-{
-	static const char *const directions[][2] = { { "up", "a_to_b" }, { "down", "b_to_a" } };
+/* The keys for the uplink and the downlink: in a profile or a class, and in a link. */
+static const char *const up_down[] = { "up", "down" }, *const link_directions[] = { "a_to_b", "b_to_a" };
 
+static void copy_profile(struct gn_yaml_reader *r, struct gn_yaml *link, const char *const *directions,
+			 const struct gn_yaml *values, struct gn_location at)
+{
 	/* Copy the per-direction values first, while @link still contains only its own keys. */
-	for (size_t i = 0; i < GN_ARRAY_LEN(directions); i++) {
-		const struct gn_yaml *one = gn_yaml_get(values, directions[i][0]);
-		const struct gn_yaml *own = gn_yaml_get(link, directions[i][1]);
+	for (size_t i = 0; directions && i < GN_ARRAY_LEN(up_down); i++) {
+		const struct gn_yaml *one = gn_yaml_get(values, up_down[i]);
+		const struct gn_yaml *own = gn_yaml_get(link, directions[i]);
 
 		if (one && (!own || own->kind == GN_YAML_MAP))
-			copy_direction(r, link, directions[i][1], one, at);
+			copy_direction(r, link, directions[i], one, at);
 	}
 	for (const struct gn_yaml *y = values->first; y; y = y->next) {
 		const bool is_meta = gn_has_word("about source up down", y->key);
@@ -287,7 +288,7 @@ static void copy_profile(struct gn_yaml_reader *r, struct gn_yaml *link, const s
 	}
 }
 
-static void apply_profile(struct profiles *s, struct gn_yaml *link, bool has_ends)
+static void apply_profile(struct profiles *s, struct gn_yaml *link, const char *const *directions)
 {
 	struct gn_yaml *written = link->kind == GN_YAML_MAP ? gn_yaml_get(link, "profile") : NULL;
 
@@ -298,34 +299,43 @@ static void apply_profile(struct profiles *s, struct gn_yaml *link, bool has_end
 
 	if (!values)
 		return;
-	if (!has_ends && (gn_yaml_get(values, "up") || gn_yaml_get(values, "down")))
+	if (!directions && (gn_yaml_get(values, "up") || gn_yaml_get(values, "down")))
 		gn_diag_error(s->reader->diag, written->loc,
 			      "profile \"%s\" is asymmetric, but the links of a generated graph have no "
 			      "uplink or downlink direction; list the links explicitly",
 			      written->text);
 	else
-		copy_profile(s->reader, link, values, written->loc);
+		copy_profile(s->reader, link, directions, values, written->loc);
+}
+
+/* Return the first item of the list under @key in @map, or NULL. */
+static struct gn_yaml *first_item(struct gn_yaml *map, const char *key)
+{
+	struct gn_yaml *list = map && map->kind == GN_YAML_MAP ? gn_yaml_get(map, key) : NULL;
+
+	return list && list->kind == GN_YAML_LIST ? list->first : NULL;
+}
+
+/* @directions is NULL if the items have no uplink and downlink. */
+static void apply_to_list(struct profiles *s, struct gn_yaml *map, const char *key,
+			  const char *const *directions)
+{
+	for (struct gn_yaml *item = first_item(map, key); item; item = item->next)
+		apply_profile(s, item, directions);
 }
 
 int gn_profiles_apply(struct gn_yaml_reader *r, struct gn_yaml *root)
 {
-	static const struct {
-		const char *name;
-		bool has_ends;
-	} lists[] = { { "links", true }, { "generate", false }, { "schedule", true } };
 	GN_CLEANUP(gn_free_p) struct profiles *s = calloc(1, sizeof(*s));
 
 	if (!s)
 		return -ENOMEM;
 	s->reader = r;
-	for (size_t i = 0; i < GN_ARRAY_LEN(lists); i++) {
-		struct gn_yaml *list = gn_yaml_get(root, lists[i].name);
-
-		if (!list || list->kind != GN_YAML_LIST)
-			continue;
-		for (struct gn_yaml *link = list->first; link; link = link->next)
-			apply_profile(s, link, lists[i].has_ends);
-	}
+	apply_to_list(s, root, "links", link_directions);
+	apply_to_list(s, root, "generate", NULL);
+	apply_to_list(s, root, "schedule", link_directions);
+	for (struct gn_yaml *node = first_item(root, "nodes"); node; node = node->next)
+		apply_to_list(s, node, "classes", up_down);
 	gn_arena_done(&s->scratch);
 	return r->diag->no_memory ? -ENOMEM : 0;
 }

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "link/pair_rules.h"
 
-static bool includes(const struct gn_pair_rule *r, int end, uint32_t node)
+bool gn_pair_rule_includes(const struct gn_pair_rule *r, int end, uint32_t node)
 {
-	return node - r->first[end] < r->count[end];
+	const uint32_t i = node - r->first[end];
+
+	return i < r->count[end] && (!r->only[end] || r->only[end][i]);
 }
 
 bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t to)
 {
-	return (includes(r, 0, from) && includes(r, 1, to)) ||
-	       (r->both_ways && includes(r, 1, from) && includes(r, 0, to));
+	return (gn_pair_rule_includes(r, 0, from) && gn_pair_rule_includes(r, 1, to)) ||
+	       (r->both_ways && gn_pair_rule_includes(r, 1, from) && gn_pair_rule_includes(r, 0, to));
 }
 
 struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to)

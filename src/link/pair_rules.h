@@ -17,6 +17,9 @@
 /* The settings that one `set` action gives to the packets between two ranges of node IDs. */
 struct gn_pair_rule {
 	uint32_t first[2], count[2]; /* the senders and the receivers */
+	/* For a class, which nodes of the range belong to it; otherwise NULL. The arrays are part of the
+	 * plan, which the shaper's process inherits. */
+	const bool *only[2];
 	bool both_ways;
 	bool sets_delay; /* together with the jitter and the distribution */
 	bool sets_loss;
@@ -35,6 +38,8 @@ struct gn_pair_effect {
 	uint32_t loss_ppm;
 };
 
+/* Return whether @node is among the senders (@end is 0) or the receivers (@end is 1). */
+bool gn_pair_rule_includes(const struct gn_pair_rule *r, int end, uint32_t node);
 bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t to);
 
 /* The most recent rule that sets a value determines it. */

@@ -43,14 +43,14 @@ static int insert_node(struct gn_store *s, const struct gn_topology *t, uint32_t
 	char name[GN_NODE_NAME_MAX + 1], address[sizeof("255.255.255.255")];
 
 	snprintf(address, sizeof(address), "%u.%u.%u.%u", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255);
-	return gn_store_row(s, GN_TABLE_NODE,
-			    GN_ROW(gn_id(id), gn_text(gn_node_name(t, id, name)),
-				   gn_text(gn_kind_name(n ? n->kind : g->kind)),
-				   gn_text(n ? n->group : g->name), gn_text(ip ? address : NULL),
-				   gossips ? gn_integer(member) : GN_NULL,
-				   gossips ? gn_integer(!counted || counted[member]) : GN_NULL,
-				   gn_text(n && n->region ? n->region->name : NULL)),
-			    err);
+	return gn_store_row(
+		s, GN_TABLE_NODE,
+		GN_ROW(gn_id(id), gn_text(gn_node_name(t, id, name)),
+		       gn_text(gn_kind_name(n ? n->kind : g->kind)), gn_text(n ? n->group : g->name),
+		       gn_text(ip ? address : NULL), gossips ? gn_integer(member) : GN_NULL,
+		       gossips ? gn_integer(!counted || counted[member]) : GN_NULL,
+		       gn_text(n && n->region ? n->region->name : NULL), gn_text(n ? n->class_name : NULL)),
+		err);
 }
 
 static bool keeps_members(const struct gn_topology *t)

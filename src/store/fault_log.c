@@ -160,8 +160,8 @@ static int write_ends(struct gn_fault_log *log, const struct row *row, struct gn
 		mark_class(t->matrix, a->pairs[i] / t->matrix->n_classes, hit);
 		mark_class(t->matrix, a->pairs[i] % t->matrix->n_classes, hit);
 	}
-	for (int end = 0; a->rule && end < 2; end++)
-		memset(hit + a->rule->first[end], true, a->rule->count[end]);
+	for (uint32_t v = 0; a->rule && v < t->n_nodes; v++)
+		hit[v] = gn_pair_rule_includes(a->rule, 0, v) || gn_pair_rule_includes(a->rule, 1, v);
 	for (uint32_t v = 0; r == 0 && v < t->n_nodes; v++)
 		if (hit[v] || (!a->n_targets && !a->n_pairs && !a->rule))
 			r = write_node(log, row, v, GN_NULL, err);

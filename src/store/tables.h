@@ -18,7 +18,7 @@
 	TABLE(META, "meta", "REPLACE", "(key TEXT PRIMARY KEY, value) WITHOUT ROWID")                           \
 	TABLE(NODE, "node", "IGNORE",                                                                           \
 	      "(id INTEGER PRIMARY KEY, name TEXT UNIQUE, kind TEXT, grp TEXT, ip TEXT,"                        \
-	      "  member INTEGER, counted INTEGER, region TEXT)")                                                \
+	      "  member INTEGER, counted INTEGER, region TEXT, class TEXT)")                                    \
 	TABLE(LINK, "link", "ABORT",                                                                            \
 	      "(id INTEGER PRIMARY KEY, src INTEGER, dst INTEGER, delay_ns INTEGER,"                            \
 	      "  jitter_ns INTEGER, loss REAL, rate_bps INTEGER, limit_packets INTEGER, src_port INTEGER,"      \

@@ -16,7 +16,7 @@ static void select_by_nodes(struct gn_planning *p, const struct gn_field *nodes,
 	struct gn_name name;
 
 	for (uint32_t i = 0; i < nodes->n; i++) {
-		if (!gn_planning_resolve(p, &written[i], &name))
+		if (!gn_planning_resolve_any(p, &written[i], &name))
 			continue;
 		for (uint32_t l = 0; l < p->t.n_links; l++)
 			links[l] |= gn_name_includes(&name, p->t.links[l].node[0]) ||
@@ -28,9 +28,9 @@ static void select_between(struct gn_planning *p, const struct gn_field *a, cons
 			   bool *links)
 {
 	struct gn_name ends[2];
-	bool found = gn_planning_resolve(p, a, &ends[0]), any = false;
+	bool found = gn_planning_resolve_any(p, a, &ends[0]), any = false;
 
-	found &= gn_planning_resolve(p, b, &ends[1]);
+	found &= gn_planning_resolve_any(p, b, &ends[1]);
 	for (uint32_t l = 0; found && l < p->t.n_links; l++) {
 		const uint32_t *node = p->t.links[l].node;
 
@@ -93,7 +93,7 @@ static uint32_t node_of(const struct gn_planning *p, const char *word, size_t n)
 
 	if (!found)
 		found = gn_names_group_of(&p->names, name, &number);
-	if (!found || (found->group && !number))
+	if (!found || found->only || (found->group && !number))
 		return GN_NONE;
 	const uint32_t node = found->first + (number ? number - 1 : 0);
 

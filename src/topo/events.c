@@ -71,7 +71,7 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 	p->diag->no_memory |= r == -ENOMEM;
 	if (r)
 		return false;
-	*ret = list.of[0]; /* a region publishes the event at its first member */
+	*ret = list.of[0]; /* a region or class publishes the event at its first member */
 	/* Skip this check for a group that exceeds the event limit anyway. */
 	for (uint32_t i = 0; i < ret->count && ret->count <= p->limits->events; i++) {
 		if (gn_member_of(&p->t, ret->first + i) != GN_NONE)

@@ -66,15 +66,25 @@ int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const st
 	return 0;
 }
 
+int gn_planning_reshape(struct gn_planning *p, uint32_t link, const struct gn_shape shape[2])
+{
+	p->links[link].shape = intern_shapes(p, shape);
+	return p->links[link].shape ? 0 : -ENOMEM;
+}
+
 /* Link every node of @a to every node of @b. If both are the same group, link each pair once. */
 static int link_all(struct gn_planning *p, const struct gn_name *a, const struct gn_name *b,
 		    const struct gn_shape shape[2], struct gn_location at)
 {
-	bool same = a->first == b->first && a->count == b->count && a->count > 1;
+	bool same = a->first == b->first && a->count == b->count && a->count > 1 && a->only == b->only;
 	int r = 0;
 
 	for (uint32_t i = 0; i < a->count; i++) {
+		if (!gn_name_includes(a, a->first + i))
+			continue;
 		for (uint32_t j = same ? i + 1 : 0; !r && j < b->count; j++) {
+			if (!gn_name_includes(b, b->first + j))
+				continue;
 			if (a->first + i == b->first + j) {
 				gn_diag_error(p->diag, at, "%s would be linked to itself",
 					      p->nodes[a->first + i].name);
@@ -112,9 +122,9 @@ static int link_ends(struct gn_planning *p, const struct gn_raw_link *l, const s
 
 	if (l->between.bad || !ends) /* the error has been reported */
 		return 0;
-	bool found = gn_planning_resolve(p, &ends[0], &a);
+	bool found = gn_planning_resolve_any(p, &ends[0], &a);
 
-	found &= gn_planning_resolve(p, &ends[1], &b);
+	found &= gn_planning_resolve_any(p, &ends[1], &b);
 	return found ? link_all(p, &a, &b, shape, l->between.at->loc) : 0;
 }
 

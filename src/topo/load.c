@@ -5,6 +5,7 @@
 
 #include "plugin/plugin.h"
 #include "proto/proto.h"
+#include "topo/classes.h"
 #include "topo/clients/client.h"
 #include "topo/networks/planning.h"
 #include "topo/planning.h"
@@ -157,11 +158,12 @@ static void plan_top(struct gn_planning *p)
 static int run_steps(struct gn_planning *p)
 {
 	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,    gn_planning_nets,	     gn_planning_net_addresses, gn_planning_links,
-		gn_planning_regions,  gn_planning_net_links, gn_planning_region_links,	gn_planning_lan_kind,
-		gn_planning_states,   gn_planning_lifecycle, gn_planning_access,	gn_planning_network,
-		gn_planning_members,  gn_planning_gossip,    gn_planning_events,	gn_planning_clients,
-		gn_planning_schedule,
+		gn_planning_nodes,	  gn_planning_nets,	   gn_planning_net_addresses,
+		gn_planning_links,	  gn_planning_regions,	   gn_planning_net_links,
+		gn_planning_region_links, gn_planning_class_links, gn_planning_lan_kind,
+		gn_planning_states,	  gn_planning_lifecycle,   gn_planning_access,
+		gn_planning_network,	  gn_planning_members,	   gn_planning_gossip,
+		gn_planning_events,	  gn_planning_clients,	   gn_planning_schedule,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,     gn_planning_lans,
@@ -533,7 +535,7 @@ uint32_t gn_topology_find(const struct gn_topology *t, const char *name)
 	uint32_t number;
 
 	if (found)
-		return found->group ? GN_NONE : found->first;
+		return found->group || found->only ? GN_NONE : found->first;
 	found = gn_names_group_of(names, name, &number);
 	return found ? found->first + number - 1 : GN_NONE;
 }

@@ -94,11 +94,13 @@ const struct gn_name *gn_names_group_of(const struct gn_names *t, const char *te
 
 	for (size_t digits = 1; digits <= most; digits++) {
 		unsigned long number = strtoul(text + n - digits, NULL, 10);
-		const struct gn_name *group = text[n - digits] == '0' ? NULL : group_before(t, text, digits);
+		const bool padded = digits > 1 && text[n - digits] == '0';
+		const struct gn_name *group = padded ? NULL : group_before(t, text, digits);
+		const unsigned long position = number + (group && group->from_zero);
 
-		if (!group || number > group->count)
+		if (!group || !position || position > group->count)
 			continue;
-		*ret_number = (uint32_t)number;
+		*ret_number = (uint32_t)position;
 		return group;
 	}
 	return NULL;

@@ -9,8 +9,11 @@
 struct gn_name {
 	const char *text;      /* borrowed */
 	uint32_t first, count; /* node IDs first .. first + count - 1 */
-	bool group;
-	bool broken; /* the entry has an error, so its member count is unknown */
+	/* For a class, the range is that of its group, and only[i] tells whether node first + i belongs to
+	 * the class. NULL for any other name. */
+	const bool *only;
+	bool group, from_zero; /* see struct gn_group */
+	bool broken;	       /* the entry has an error, so its member count is unknown */
 	struct gn_location place;
 };
 
@@ -36,7 +39,7 @@ int gn_names_add(struct gn_names *t, const struct gn_name *name, const struct gn
 const struct gn_name *gn_names_find(const struct gn_names *t, const char *text);
 
 /* Return the group of nodes that contains the node named @text (the group "n" for "n3"), or NULL.
- * @ret_number receives the node's number within the group, counted from 1. */
+ * @ret_number receives the node's position within the group, counted from 1. */
 const struct gn_name *gn_names_group_of(const struct gn_names *t, const char *text, uint32_t *ret_number);
 
 /* Return the group of nodes whose name followed by a number gives @text, even if the group has fewer nodes
@@ -50,11 +53,11 @@ bool gn_names_resolve(const struct gn_names *t, const char *text, struct gn_name
 /* Free the name table. The name strings belong to the caller and are not freed. */
 void gn_names_done(struct gn_names *t);
 
-/* Return whether the node ID @node belongs to @name, an entry that names a single node or a group of
- * nodes. */
+/* Return whether the node ID @node belongs to @name, an entry that names a single node, a group or a
+ * class. */
 static inline bool gn_name_includes(const struct gn_name *name, uint32_t node)
 {
-	return node - name->first < name->count;
+	return node - name->first < name->count && (!name->only || name->only[node - name->first]);
 }
 
 /* Compare two uint32_t values, such as node IDs, for qsort() and bsearch(). */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "topo/classes.h"
 #include "topo/planning.h"
 #include "topo/regions/regions.h"
 #include "topo/published_ports.h"
@@ -16,7 +17,7 @@ static void report_duplicate(struct gn_planning *p, const char *name, struct gn_
 		      gn_location_text(p->diag, by, where));
 }
 
-static int add_name(struct gn_planning *p, const struct gn_name *name)
+int gn_planning_add_name(struct gn_planning *p, const struct gn_name *name)
 {
 	const struct gn_name *taken = NULL;
 	int r = gn_names_add(&p->names, name, &taken);
@@ -72,32 +73,37 @@ static int add_nodes(struct gn_planning *p, const struct gn_group *g)
 	if (g->single)
 		return add_node(p, g->name, g->name, g->kind);
 	for (uint32_t i = 1; !r && i <= g->count; i++)
-		r = add_node(p, gn_arena_format(&p->arena, "%s%u", g->name, i), g->name, g->kind);
+		r = add_node(p, gn_arena_format(&p->arena, "%s%u", g->name, i - g->from_zero), g->name,
+			     g->kind);
 	return r;
 }
 
-/* Return the number of the first member whose name is too long, or 0. */
+/* Return the number of a member whose name is too long, or 0. */
 static uint32_t first_too_long(const struct gn_group *g)
 {
 	size_t room = GN_NODE_NAME_MAX - strlen(g->name);
+	const uint32_t last = g->count - (g->count && g->from_zero);
 	uint64_t first = 1; /* the smallest number with room + 1 digits */
 
-	for (; room && first <= g->count; room--)
+	for (; room && first <= last; room--)
 		first *= 10;
-	return g->single || first > g->count ? 0 : (uint32_t)first;
+	return g->single || first > last ? 0 : (uint32_t)first;
 }
 
-int gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const struct gn_field *name,
-			  uint64_t count, bool single, enum gn_kind kind)
+/* Like gn_planning_add_group(), with the kind and the form of the names in @group. */
+static int add_group(struct gn_planning *p, const struct gn_raw *raw, const struct gn_field *name,
+		     uint64_t count, struct gn_group group)
 {
 	const uint32_t max = p->t.ideal ? p->limits->ideal_nodes : p->limits->nodes;
-	struct gn_group group = { .name = name->text, .kind = kind, .first = p->t.n_nodes, .single = single };
 	struct gn_name entry = { .text = name->text,
 				 .first = p->t.n_nodes,
-				 .group = !single,
+				 .group = !group.single,
+				 .from_zero = group.from_zero,
 				 .broken = raw->bad,
 				 .place = gn_location_of(name, raw) };
 
+	group.name = name->text;
+	group.first = p->t.n_nodes;
 	p->nodes_missing |= raw->bad;
 	if (!group.name || (raw->bad && !name->at)) /* the error has been reported */
 		return 0;
@@ -116,9 +122,32 @@ int gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const
 		entry.broken = true;
 	}
 	p->nodes_missing |= entry.broken;
-	int r = add_name(p, &entry);
+	int r = gn_planning_add_name(p, &entry);
 
 	return r || entry.broken ? r : add_nodes(p, &group);
+}
+
+int gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const struct gn_field *name,
+			  uint64_t count, bool single, enum gn_kind kind)
+{
+	return add_group(p, raw, name, count, (struct gn_group){ .kind = kind, .single = single });
+}
+
+static int add_entry(struct gn_planning *p, const struct gn_raw_node *n)
+{
+	const uint32_t first = p->t.n_nodes;
+	const struct gn_group group = { .kind = (enum gn_kind)n->kind.number,
+					.single = !n->count.at,
+					.from_zero = n->count.at && !n->first.number };
+	const struct gn_yaml *for_groups = n->classes.at ? n->classes.at : n->first.at;
+
+	if (group.single && for_groups)
+		gn_diag_error(p->diag, for_groups->key_loc,
+			      "the key \"%s\" applies only to a group; add the key \"count\"",
+			      for_groups->key);
+	const int r = add_group(p, &n->raw, &n->name, group.single ? 1 : n->count.number, group);
+
+	return r ? r : gn_planning_classes(p, n, first);
 }
 
 static void check_any_nodes(struct gn_planning *p)
@@ -154,7 +183,6 @@ int gn_planning_nodes(struct gn_planning *p)
 	gn_planning_form(p);
 	for (uint32_t i = 0; !r && i < p->raw->nodes.n; i++) {
 		const struct gn_raw_node *n = &nodes[i];
-		bool single = !n->count.at;
 
 		if (gn_is_pairwise(&p->t) && !n->raw.bad && !gn_is_end_host(n->kind.number))
 			gn_diag_error(p->diag, n->kind.at->loc,
@@ -166,8 +194,7 @@ int gn_planning_nodes(struct gn_planning *p)
 				      "whose links then share one rate limit");
 		uint32_t first = p->t.n_nodes;
 
-		r = gn_planning_add_group(p, &n->raw, &n->name, single ? 1 : n->count.number, single,
-					  (enum gn_kind)n->kind.number);
+		r = add_entry(p, n);
 		const struct gn_program *program = NULL;
 		const struct gn_sysctl *sysctls = NULL;
 
@@ -220,10 +247,10 @@ static const char *suggest(struct gn_planning *p, const char *word)
 	return gn_diag_suggest(p->diag, base, next_name, t, t->n);
 }
 
-bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, struct gn_name *ret)
+bool gn_planning_resolve_any(struct gn_planning *p, const struct gn_field *written, struct gn_name *ret)
 {
 	if (gn_names_resolve(&p->names, written->text, ret))
-		return true;
+		return gn_planning_check_class(p, written, ret);
 	const struct gn_name *group = gn_names_find(&p->names, written->text);
 	uint32_t number;
 
@@ -235,10 +262,22 @@ bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, 
 		return false;
 	if (group)
 		gn_diag_error(p->diag, written->at->loc,
-			      "unknown node \"%s\": the group %s has the nodes %s1 to %s%u", written->text,
-			      group->text, group->text, group->text, group->count);
+			      "unknown node \"%s\": the group %s has the nodes %s%d to %s%u", written->text,
+			      group->text, group->text, !group->from_zero, group->text,
+			      group->count - group->from_zero);
 	else
 		gn_diag_error(p->diag, written->at->loc, "unknown node or group \"%s\"%s", written->text,
 			      suggest(p, written->text));
 	return false;
+}
+
+bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, struct gn_name *ret)
+{
+	if (!gn_planning_resolve_any(p, written, ret))
+		return false;
+	if (ret->only)
+		gn_diag_error(p->diag, written->at->loc,
+			      "the class %s cannot be used here; name a node, or the whole group %s",
+			      written->text, gn_group_of(&p->t, ret->first)->name);
+	return !ret->only;
 }

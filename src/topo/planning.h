@@ -182,6 +182,11 @@ int gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const
 /* Resolve a node or group name from the topology file to a range of nodes. On failure, return false and
  * report an error, unless the name refers to an entry that already has an error. */
 bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, struct gn_name *ret);
+/* Like gn_planning_resolve(), but also accept a class, which is only a part of the range. The caller must
+ * test each node with gn_name_includes(). */
+bool gn_planning_resolve_any(struct gn_planning *p, const struct gn_field *written, struct gn_name *ret);
+/* Add @name to the topology's names, or report that it is taken. Return 0 or -ENOMEM. */
+int gn_planning_add_name(struct gn_planning *p, const struct gn_name *name);
 
 /*
  * Create the links for an entry @l of `links:` that uses `spread:` to distribute nodes over several
@@ -192,6 +197,9 @@ int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const
 /* Divide @members like `spread:` among the weighted names @over, each of which must be a single node. Store
  * each name's number of members in @ret. Return 0 or -ENOMEM. */
 int gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret);
+/* Replace the @n positive weights in @shares with their parts of @members, as for `spread:`. Return 0 or
+ * -ENOMEM. */
+int gn_apportion(uint64_t *shares, size_t n, uint32_t members);
 
 /*
  * Add a link between the nodes @a and @b to the topology, with one entry of @shape (delay, loss and so on)
@@ -200,6 +208,8 @@ int gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint3
  */
 int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const struct gn_shape shape[2],
 			 struct gn_location at);
+/* Replace the shaping of a link. Return 0 or -ENOMEM. */
+int gn_planning_reshape(struct gn_planning *p, uint32_t link, const struct gn_shape shape[2]);
 
 /* Return whether each host and router has a single address on all its ports. In that case, address.c and
  * route.c compute the addresses and routes. */

@@ -148,6 +148,8 @@ static void print_node(const struct gn_topology *t, uint32_t v, FILE *f)
 		fprintf(f, " %s", GN_IP(&ip));
 	if (gn_bridges(n->kind))
 		fprintf(f, " lan %u", n->lan);
+	if (n->class_name)
+		fprintf(f, " class %s", n->class_name);
 	if (n->region && n->region->router != v)
 		fprintf(f, " region %s", n->region->name);
 	if (n->shared)
@@ -368,7 +370,8 @@ static void print_ideal(const struct gn_topology *t, FILE *f)
 		if (g->single)
 			fprintf(f, "node %s host\n", g->name);
 		else
-			fprintf(f, "nodes %s1 to %s%u host\n", g->name, g->name, g->count);
+			fprintf(f, "nodes %s%d to %s%u host\n", g->name, !g->from_zero, g->name,
+				g->count - g->from_zero);
 	}
 }
 

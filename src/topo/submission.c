@@ -76,7 +76,7 @@ static void on_merged(void *context, struct gn_yaml_reader *r, struct gn_yaml *t
 	const struct grading *g = context;
 
 	keep_keys(tree, gn_schema_topology(), "nodes links generate seed lan routing tuned");
-	keep_keys_in(gn_yaml_get(tree, "nodes"), gn_schema_node(), "name count kind mtu label");
+	keep_keys_in(gn_yaml_get(tree, "nodes"), gn_schema_node(), "name count first kind mtu label");
 	const uint32_t links = keep_keys_in(gn_yaml_get(tree, "links"), gn_schema_link(),
 					    "between spread over mtu a b label");
 	const uint32_t graphs = keep_keys_in(

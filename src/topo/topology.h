@@ -82,7 +82,8 @@ struct gn_port {
 
 struct gn_node {
 	const char *name;
-	const char *group; /* name of the node's entry in the topology file */
+	const char *group;	/* name of the node's entry in the topology file */
+	const char *class_name; /* see classes.h; may be NULL */
 	enum gn_kind kind;
 	/* first IPv4 address, host byte order; 0 without a static address */
 	uint32_t ip;
@@ -310,6 +311,7 @@ struct gn_group {
 	enum gn_kind kind;
 	uint32_t first, count;
 	bool single;
+	bool from_zero;			/* the names start with name0 */
 	const char *names, *ips;	/* space-separated, or NULL; see gn_group_variables() */
 	const struct gn_naming *naming; /* further names, or NULL; see networks/hosts.h */
 };
@@ -499,6 +501,12 @@ static inline gn_time gn_program_start_time(const struct gn_topology *t, uint32_
 	return p->start + (node - gn_group_of(t, node)->first) * p->start_every;
 }
 
+/* Return the number in the name of @node, which belongs to the group @g. */
+static inline uint32_t gn_number_in_group(const struct gn_group *g, uint32_t node)
+{
+	return node - g->first + !g->from_zero;
+}
+
 /* Return a node's name. If the name has to be generated, it is stored in @buf. */
 static inline const char *gn_node_name(const struct gn_topology *t, uint32_t node,
 				       char buf[GN_NODE_NAME_MAX + 1])
@@ -509,7 +517,7 @@ static inline const char *gn_node_name(const struct gn_topology *t, uint32_t nod
 
 	if (g->single)
 		return g->name;
-	snprintf(buf, GN_NODE_NAME_MAX + 1, "%s%u", g->name, node - g->first + 1);
+	snprintf(buf, GN_NODE_NAME_MAX + 1, "%s%u", g->name, gn_number_in_group(g, node));
 	return buf;
 }
 

@@ -39,7 +39,7 @@ void gn_node_variables(const struct gn_topology *t, uint32_t node, struct gn_nod
 		.all = { { "NAME", t->nodes[node].name }, { "IP", ret->ip }, { "INDEX", ret->index } }
 	};
 	gn_ip_text(&address, ret->ip);
-	snprintf(ret->index, sizeof(ret->index), "%u", node - gn_group_of(t, node)->first + 1);
+	snprintf(ret->index, sizeof(ret->index), "%u", gn_number_in_group(gn_group_of(t, node), node));
 }
 
 /* Return the value of the node variable whose name starts at @text, or NULL. @ret receives the name's

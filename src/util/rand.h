@@ -26,6 +26,7 @@ enum gn_rand_stream {
 	GN_RAND_RESAMPLE = 6, /* bootstrap resampling in a study */
 	GN_RAND_ORIGIN = 7,   /* choice of the nodes that publish events */
 	GN_RAND_SELECTOR = 8, /* choice of the nodes that a selector in the schedule stands for */
+	GN_RAND_CLASS = 12,   /* division of a group into classes; one per entry of `nodes:` */
 };
 
 /* Initialize the generator for (@seed, @stream, @index). Different triples give unrelated sequences. */

@@ -537,6 +537,20 @@ add("alone", "network.", PATHS % "" + SPREAD, loss="100%")
 add("alone", "network.", PATHS % "loss: 100%" + SPREAD, duplicate="100%")
 REGIONS = SHORT + "nodes: {@ name: n, count: 2}\nlinks: \ngossip: {protocol: flood}\nsql: SELECT " + EARLY
 add("alone", "nodes.", REGIONS + "\nregions: [madrid, sydney]", region="sydney")
+add("alone", "nodes.", SHORT + "nodes: {@ name: n, count: 2}\nlinks: {between: [n, n]}\n"
+    "schedule: {node: n1, run: 'echo $INDEX $IP'}", first=0)
+CLASSES = REGIONS.replace("@ ", "classes: [%s], ")
+add("alone", "nodes.classes.", CLASSES % "{@ name: a}" + "\nregions: [madrid, sydney]", region="sydney")
+CLASSES += "\nregions: [madrid]"
+add("alone", "nodes.classes.", CLASSES % "{@ name: a}", delay="45ms")
+add("alone", "nodes.classes.", CLASSES % "{@ name: a, up: {delay: 60ms}}", profile="./slow.yaml")
+add("alone", "nodes.classes.", CLASSES % "{@ name: a, delay: 45ms}, {name: b}", weight=9)
+add("alone", "nodes.classes.", CLASSES % "{@}" + "\nsql: SELECT class FROM node", name=("a", "b"))
+for way in "up", "down":
+    add("alone", f"nodes.classes.{way}.", CLASSES % ("{name: a, %s: {@}}" % way), delay="90ms")
+# A class only changes the plan of its links, whose other keys the cases above cover.
+UNTRIED |= {"nodes.classes" + key[len("links"):].replace("a_to_b", "up").replace("b_to_a", "down")
+            for key in UNTRIED | {c[1] for c in CASES} if key.startswith("links.")}
 add("alone", "", REGIONS.replace("@ ", "") + "\nregions: @", regions=("[madrid, sydney]", "[madrid]"))
 add("alone", "", CALLS + "gossip: {period: 50ms}\nseed: @", seed=2)
 add("alone", "", CALLS + "gossip: {period: 50ms}\ninclude: @", include="more.yaml")

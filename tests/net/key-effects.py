@@ -36,6 +36,7 @@ ENTRY = "schedule: [{@ at: 100ms, %s}]"
 AFTER = "schedule: [{at: 20ms, %s}, {@ at: 500ms}]"
 SPREAD = ("nodes: [{name: n, count: 8}, {name: m, count: 2}, {name: s, count: 2, kind: switch}]\n"
           "links: [{between: [s1, s2], delay: 9ms}, %s]")
+CLASSES = NODE.replace("@", "classes: [%s],")
 RUN = ENTRY % "node: n1, run: date"
 PROGRAM = NODE.replace("@", "@ command: date,")
 
@@ -60,6 +61,12 @@ CASES += [
     ("capture.packets", "capture: {@}", None, 5),
     ("capture.bytes", "capture: {@}", None, 20),
     ("nodes.name", IDEAL + "nodes: [{name: n1}, {@}]", "a", "b"),
+    ("nodes.first", NODE, None, 0),
+    ("nodes.classes.name", CLASSES % "{@}, {name: c}", "a", "b"),
+    ("nodes.classes.weight", CLASSES % "{@ name: a, delay: 9ms}, {name: b}", None, 3),
+    ("nodes.classes.profile", CLASSES % "{@ name: a}", None, "./slow.yaml"),
+    ("nodes.classes.region",
+     IDEAL + "regions: [paris, oslo]\nnodes: [{name: n, count: 8, classes: [{@ name: a}]}]", None, "oslo"),
     ("nodes.drop", NODE, None, "61946/udp"),
     ("nodes.count", IDEAL + "nodes: [{@ name: n}]", 3, 4),
     ("nodes.kind", "capture: true\nnodes: [{name: n, count: 8}, {@ name: s}]",
@@ -238,6 +245,8 @@ SHAPED = {"links": "links: [{between: [n, s], %s}]", "generate": GRAPH.replace("
           "schedule": "schedule: [{at: 0s, set: [n, s], %s}]"}
 for name in "links", "schedule":
     SHAPED.update({f"{name}.{way}": SHAPED[name] % (way + ": {%s}") for way in ("a_to_b", "b_to_a")})
+SHAPED["nodes.classes"] = CLASSES % "{name: a, %s}" + "\nlinks: [{between: [n, s]}]"
+SHAPED.update({f"nodes.classes.{way}": SHAPED["nodes.classes"] % (way + ": {%s}") for way in ("up", "down")})
 UNTRIED = set()
 for prefix, template in SHAPED.items():
     for key, text, a, b in SHAPING:
@@ -250,8 +259,8 @@ SIMULATOR_ONLY = {"log": ("log: @", "coverage"), "network.call_loss": (IDEAL + "
                   "gossip.clock": ("links: [{between: [n, s]}]\n" + GOSSIP, "rounds")}
 
 # What the run did, without the tables that merely repeat the configuration.
-RESULT = ("SELECT * FROM arrival", "SELECT * FROM node_stat", "SELECT * FROM event", "SELECT name FROM node",
-          "SELECT * FROM call", "SELECT value FROM meta WHERE key IN ('name', 'ended_ns')")
+RESULT = ("SELECT * FROM arrival", "SELECT * FROM node_stat", "SELECT * FROM event", "SELECT * FROM call",
+          "SELECT name, class FROM node", "SELECT value FROM meta WHERE key IN ('name', 'ended_ns')")
 simulated = {}
 
 

@@ -133,3 +133,19 @@ int gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint3
 	free(targets.p);
 	return r == -EINVAL ? 0 : r;
 }
+
+int gn_apportion(uint64_t *shares, size_t n, uint32_t members)
+{
+	GN_CLEANUP(gn_free_p) struct place *places = calloc(n, sizeof(*places));
+	struct targets targets = { .p = places, .n = n };
+
+	if (!places)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		targets.weight += places[i].weight = shares[i];
+	const int r = apportion(&targets, members);
+
+	for (size_t i = 0; i < n; i++)
+		shares[i] = places[i].members;
+	return r;
+}

@@ -88,7 +88,7 @@ static void read_address(struct gn_planning *p, const struct gn_yaml *y, struct 
 
 	if (!strchr(text, '/') && gn_ip_parse(text, &ret->ip))
 		return;
-	if (gn_names_resolve(&p->names, text, &nodes) && nodes.count) {
+	if (gn_names_resolve(&p->names, text, &nodes) && nodes.count && !nodes.only) {
 		ret->first = nodes.first;
 		ret->count = nodes.count;
 		return;

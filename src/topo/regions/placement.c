@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Assigns nodes to regions, and attaches them to the regions' routers. Nothing here depends on the seed. */
+/* Assigns nodes to regions, and attaches them to the regions' routers. */
 #include <ctype.h>
 #include <string.h>
 
@@ -23,8 +23,11 @@ struct placement {
 	uint32_t next;						   /* the region that wins a tie */
 };
 
+/* Place a node, unless its class has placed it. */
 static void put(struct placement *s, uint32_t node, uint32_t region)
 {
+	if (s->p->nodes[node].region)
+		return;
 	s->p->nodes[node].region = &s->regions->all[region];
 	s->hosts[region] += gn_is_end_host(s->p->nodes[node].kind);
 }
@@ -103,6 +106,22 @@ static int place_as_written(struct placement *s, const struct gn_yaml *y, struct
 	for (uint32_t i = 0; i < e->nodes.count; i++)
 		put(s, v + i, regions[i % names.n]);
 	return 0;
+}
+
+static void place_classes(struct placement *s, const struct gn_field *classes)
+{
+	for (uint32_t i = 0; i < classes->n; i++) {
+		const struct gn_raw_class *c = (const struct gn_raw_class *)classes->items + i;
+		struct gn_name name;
+
+		if (c->shape.raw.bad || !c->region.at || !gn_names_resolve(&s->p->names, c->name.text, &name))
+			continue;
+		const uint32_t region = gn_planning_find_region(s->p, c->region.text, c->region.at->loc);
+
+		for (uint32_t v = name.first; region != GN_NONE && v < name.first + name.count; v++)
+			if (gn_name_includes(&name, v))
+				put(s, v, region);
+	}
 }
 
 /* ---- even spreading ---- */
@@ -211,6 +230,7 @@ static int place_nodes(struct placement *s)
 		if (raw[i].raw.bad || !gn_names_resolve(&p->names, raw[i].name.text, &e->nodes))
 			continue;
 		s->n_entries++;
+		place_classes(s, &raw[i].classes);
 		r = raw[i].region.at ? place_as_written(s, raw[i].region.at, e) : 0;
 	}
 	if (r || (r = rank_entries(s)))
@@ -224,13 +244,24 @@ static int place_nodes(struct placement *s)
 	return 0;
 }
 
+/* Return the first key `region` in an entry of `nodes:` or in its classes, or NULL. */
+static const struct gn_yaml *find_region_key(const struct gn_raw_node *n)
+{
+	const struct gn_raw_class *classes = n->classes.items;
+	const struct gn_yaml *found = n->region.at;
+
+	for (uint32_t i = 0; !found && classes && i < n->classes.n; i++)
+		found = classes[i].region.at;
+	return found;
+}
+
 static void report_lone_keys(struct gn_planning *p)
 {
 	const struct gn_raw_node *raw = p->raw->nodes.items;
 
 	for (uint32_t i = 0; !p->raw->regions.at && i < p->raw->nodes.n; i++)
-		if (raw[i].region.at) {
-			gn_diag_error(p->diag, raw[i].region.at->key_loc,
+		if (find_region_key(&raw[i])) {
+			gn_diag_error(p->diag, find_region_key(&raw[i])->key_loc,
 				      "the key \"region\" requires a list of regions, such as \"regions: "
 				      "[frankfurt, tokyo]\" or the option --regions");
 			return;

@@ -82,7 +82,8 @@ enum gn_region_part {
 };
 
 /* Resolve @written like gn_planning_resolve(), and append the result to @list. For a region, append each node
- * of its @part instead. Return 0, -ENOMEM, or -EINVAL after reporting an error, such as an empty part. */
+ * of its @part instead, and likewise for a class. Return 0, -ENOMEM, or -EINVAL after reporting an error,
+ * such as an empty part. */
 struct gn_field;
 int gn_planning_expand(struct gn_planning *p, const struct gn_field *written, enum gn_region_part part,
 		       struct gn_name_list *list);

@@ -68,9 +68,9 @@ static int find_links(struct gn_schedule *s, const struct gn_field *f, struct se
 	const struct gn_field *names = f->items;
 	struct gn_name *ends = ret->hosts;
 	uint32_t n = 0, ab;
-	bool found = gn_planning_resolve(s->p, &names[0], &ends[0]);
+	bool found = gn_planning_resolve_any(s->p, &names[0], &ends[0]);
 
-	found &= gn_planning_resolve(s->p, &names[1], &ends[1]);
+	found &= gn_planning_resolve_any(s->p, &names[1], &ends[1]);
 	for (uint32_t l = 0; found && l < t->n_links; l++)
 		n += is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]);
 	ret->has_paths = found && !n && may_set_paths(s, ends);
@@ -232,6 +232,7 @@ static int set_rule(struct gn_schedule *s, struct gn_action *a, const struct gn_
 		return -ENOMEM;
 	*rule = (struct gn_pair_rule){ .first = { from->first, to->first },
 				       .count = { from->count, to->count },
+				       .only = { from->only, to->only },
 				       .both_ways = d == 2,
 				       .sets_delay = a->fields & GN_SHAPE_DELAY,
 				       .sets_loss = a->fields & GN_SHAPE_LOSS,

@@ -20,7 +20,7 @@ static const char *find_problem(const struct gn_ethernet *e, const struct gn_pai
 	const struct gn_interface *first = NULL;
 
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++) {
-		if (i->node - rule->first[0] >= rule->count[0] && i->node - rule->first[1] >= rule->count[1])
+		if (!gn_pair_rule_includes(rule, 0, i->node) && !gn_pair_rule_includes(rule, 1, i->node))
 			continue;
 		if (i->dhcp_client && (e->untuned || !i->reserved.family))
 			return "one of them has no address that is known in advance; give it a static address";

@@ -108,7 +108,7 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 	struct gn_name name;
 	int r = 0;
 
-	if (!gn_planning_resolve(p, written, &name))
+	if (!gn_planning_resolve_any(p, written, &name))
 		return -EINVAL;
 	if (name.count && gn_bridges(gn_group_of(&p->t, name.first)->kind)) {
 		gn_diag_error(p->diag, written->at->loc,
@@ -118,7 +118,7 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 		return -EINVAL;
 	}
 	for (uint32_t v = name.first; !r && v < name.first + name.count; v++)
-		r = put_node(d, written, v, side);
+		r = gn_name_includes(&name, v) ? put_node(d, written, v, side) : 0;
 	const struct gn_region *region = gn_region_named(&p->t, &name);
 
 	for (uint32_t i = 0; !r && region && i < region->n_nodes; i++)
