@@ -160,6 +160,36 @@ def doubted(page, run):
     page.check_looks("an invalid run")
 
 
+def streamed(page, run):
+    """A run with streams, in which two of ten nodes are cut off."""
+    with open(f"{run}.yaml", "w") as f:
+        f.write("""
+nodes: [{name: n, count: 10, classes: [{name: slow, rate: 5mbit}, {name: fast, rate: 50mbit}]}, {name: s, kind: switch}]
+links: [{between: [n, s], delay: 10ms}]
+gossip: {protocol: gossipsub, validation: 5ms}
+events: [{at: 3s, from: n1, size: 100k, repeat: 2, every: 1ms}]
+schedule: [{at: 2s, partition: [[n7, n9]]}]
+duration: 9s""")
+    gossipnet("sim", "-q", f"{run}.yaml", "-o", run)
+    db = sqlite3.connect(f"{run}/run.db")
+    times = [t for t, in db.execute("SELECT t_ns FROM learned ORDER BY 1")]
+    sent, duplicates = db.execute("SELECT sum(sent), sum(duplicates) FROM message_stat").fetchone()
+    page.get(f"file://{run}/report.html")
+    same("the CDF has a curve for each class", sorted(page.texts("#arrivals .legend li")), ["all nodes", "fast", "slow"])
+    same("and percentiles", page.texts("#arrivals tbody tr:first-child td"), ["10", seconds(times[9]), "–", "–", "–", "4"])
+    page.one("#arrivals svg").send_keys(Keys.PAGE_DOWN * 10)
+    same("it stays below 100 %", page.one("#arrivals .legend b").text, "80 %")
+    total = page.texts("#bandwidth tbody tr:last-child td")
+    same("messages and duplicates are summed", (total[0], total[4]), (f"{sent:,}", f"{duplicates:,}"))
+    has("a hop names its parts", page.one("#paths .hop span").text, " queue + ")
+    parts = page.execute_script("return [...document.querySelector('#paths .path').querySelectorAll('.track i')]"
+                                ".reduce((sum, part) => sum + parseFloat(part.style.width), 0)")
+    same("which fill the time", round(parts, 1), 100.0)
+    same("no column counts datagrams", [text for text in page.texts("#nodes th") if "Datagrams" in text], [])
+    page.check_looks("a run with streams")
+    page.check_quiet("a run with streams")
+
+
 with tempfile.TemporaryDirectory() as work:
     gossipnet("sim", "-q", f"{TOP}/topo/three-centres.yaml", "-o", f"{work}/run")
     with Page(f"file://{work}/run/report.html") as shown:
@@ -176,6 +206,8 @@ with tempfile.TemporaryDirectory() as work:
         shown.check_looks("a report")
         shown.check_quiet("a report")
         doubted(shown, f"{work}/run")
+        streamed(shown, f"{work}/streams")
+        shown.get(f"file://{work}/run/report.html")
         printed(shown)
     cut_off(work)
     beside_members(work)
