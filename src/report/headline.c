@@ -151,23 +151,20 @@ static void sent(sqlite3 *db, struct gn_json *j)
 
 	gn_run_counter(db, "datagrams_sent", &datagrams, NULL);
 	gn_run_counter(db, "bytes_sent", &bytes, NULL);
-	if (datagrams.nodes && gn_run_has_datagrams(db))
-		add_sentence(j, gn_format("Each node sent %.1f datagrams, %s, on average.",
+	if (datagrams.nodes)
+		add_sentence(j, gn_format("Each node sent %.1f %s, %s, on average.",
 					  datagrams.sum / (double)datagrams.nodes,
+					  gn_run_has_streams(db) ? "messages" : "datagrams",
 					  gn_bytes(text, bytes.sum / (double)datagrams.nodes)));
 }
 
 static void duplicates(sqlite3 *db, struct gn_json *j)
 {
 	struct gn_message_totals t;
-	char text[GN_NUMBER_MAX];
 
-	if (gn_run_messages(db, &t, NULL) || !t.n_kinds || !t.events || !t.members)
-		return;
-	add_sentence(
-		j, gn_format("On average, a node received %.2f duplicates per event and sent %s in all.",
-			     gn_messages_metric(&t, GN_MESSAGE_DUPLICATES),
-			     gn_bytes(text, (double)gn_messages_sum(&t, 0).sent_bytes / (double)t.members)));
+	if (!gn_run_messages(db, &t, NULL) && t.n_kinds && t.events && t.members)
+		add_sentence(j, gn_format("Each node received %.2f duplicates per event, on average.",
+					  gn_messages_metric(&t, GN_MESSAGE_DUPLICATES)));
 }
 
 /* Summarize the failure detection times and the false alarms. */

@@ -158,9 +158,8 @@ int gn_streams_write(sqlite3 *db, struct gn_json *j, struct gn_err *err)
 	if (!r)
 		r = gn_json_query(j, "message_kind", db, GN_MESSAGES_BY_KIND, err);
 	return r ? r
-		 : gn_json_query(
-			   j, "message_node", db,
-			   "SELECT node, sum(sent) AS sent, sum(duplicates) AS duplicates FROM message_stat"
-			   " WHERE node IN temp.page_node GROUP BY node",
-			   err);
+		 : gn_json_query(j, "message_node", db,
+				 "SELECT node, sum(duplicates) AS duplicates FROM message_stat"
+				 " WHERE node IN temp.page_node GROUP BY node",
+				 err);
 }

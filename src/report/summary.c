@@ -126,11 +126,12 @@ static void print_sent(FILE *f, sqlite3 *db)
 	struct gn_run_counter packets = counter(db, "packets_sent");
 	double members = (double)gn_run_meta_int(db, "members", 0);
 	int64_t all = gn_run_meta_int(db, "datagrams", -1);
+	const char *unit = gn_run_has_streams(db) ? "messages" : "datagrams";
 	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX];
 
 	if (datagrams.nodes) {
-		fprintf(f, "sent per node: %.1f datagrams (at most %.0f)",
-			datagrams.sum / (double)datagrams.nodes, datagrams.max);
+		fprintf(f, "sent per node: %.1f %s (at most %.0f)", datagrams.sum / (double)datagrams.nodes,
+			unit, datagrams.max);
 		if (bytes.nodes)
 			fprintf(f, ", %s (at most %s)", gn_bytes(a, bytes.sum / (double)bytes.nodes),
 				gn_bytes(b, bytes.max));
@@ -139,7 +140,7 @@ static void print_sent(FILE *f, sqlite3 *db)
 		fprintf(f, "sent per node: %.1f packets (at most %.0f)\n",
 			packets.sum / (double)packets.nodes, packets.max);
 	} else if (all >= 0 && members > 0) {
-		fprintf(f, "sent per node: %.1f datagrams, %s\n", (double)all / members,
+		fprintf(f, "sent per node: %.1f %s, %s\n", (double)all / members, unit,
 			gn_bytes(a, (double)gn_run_meta_int(db, "bytes", 0) / members));
 	}
 }
@@ -149,12 +150,10 @@ static void print_costs(FILE *f, sqlite3 *db)
 	struct gn_run_counter late = counter(db, "timer_lateness_p99_ns");
 	int64_t all = gn_run_meta_int(db, "timer_lateness_p99_ns", INT64_MAX);
 	int64_t fan_out = gn_run_meta_int(db, "largest_fan_out", -1);
-	const bool has_datagrams = gn_run_has_datagrams(db);
 	char a[GN_NUMBER_MAX];
 
-	if (has_datagrams)
-		print_sent(f, db);
-	if (has_datagrams && fan_out >= 0)
+	print_sent(f, db);
+	if (fan_out >= 0 && !gn_run_has_streams(db))
 		fprintf(f, "maximum per node and round: %" PRId64 " sent unsolicited, %" PRId64 " received\n",
 			fan_out, gn_run_meta_int(db, "largest_in_degree", 0));
 	if (all != INT64_MAX)

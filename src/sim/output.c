@@ -49,6 +49,8 @@ void gn_sim_deliver(void *host, const struct gn_delivery *d)
 		first = gn_sim_faults_learn(s, d->event);
 	if (first && gn_sim_is_counted(s, s->in.self))
 		gn_sim_curve_learn(s, d->event);
+	if (first && s->streams)
+		gn_sim_count_wait(s, d);
 	if (!s->logs_arrivals)
 		return;
 	s->counters[s->in.self].informed += d->first != 0;

@@ -44,10 +44,17 @@ void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uin
 				    detail ? detail : "", s->err);
 }
 
-void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, bool first)
+/* Return the stream message that caused the delivery @d, or NULL. */
+static const struct gn_queued_message *transfer_of(const struct gn_simulation *s, const struct gn_delivery *d)
 {
 	const struct gn_queued_message *message = gn_sim_streams_input(s);
-	const bool is_transfer = message && message->event == d->event && d->via != GN_NO_MEMBER;
+
+	return message && message->event == d->event && d->via != GN_NO_MEMBER ? message : NULL;
+}
+
+void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, bool first)
+{
+	const struct gn_queued_message *message = transfer_of(s, d);
 	const bool origin = d->via == GN_NO_MEMBER;
 	const struct gn_arrival a = {
 		.event = d->event,
@@ -55,14 +62,24 @@ void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, 
 		.via = origin ? GN_NONE : gn_node_of(s->t, d->via),
 		.hop = d->hop,
 		.t = (int64_t)s->in.now,
-		.sent = (int64_t)(is_transfer ? message->queued : d->sent),
+		.sent = (int64_t)(message ? message->queued : d->sent),
 		.first = first,
 	};
 
 	if (!s->failed)
 		s->failed = gn_store_arrival(s->o->store, &a, s->err);
-	if (!s->failed && is_transfer)
+	if (!s->failed && message)
 		s->failed = gn_store_transfer(s->o->store, &a, message->wait, s->err);
+}
+
+void gn_sim_count_wait(struct gn_simulation *s, const struct gn_delivery *d)
+{
+	const struct gn_queued_message *message = transfer_of(s, d);
+
+	if (!message)
+		return;
+	s->result->messages.first_arrivals++;
+	s->result->messages.first_wait += message->wait;
 }
 
 void gn_sim_write_call(struct gn_simulation *s, uint32_t round, uint32_t partner)
@@ -166,10 +183,30 @@ static int write_counters(struct gn_simulation *s, uint32_t member)
 		if (e)
 			return e;
 	}
-	if (!s->streams)
-		return 0;
-	return gn_store_message_counts(s->o->store, gn_node_of(s->t, member), s->protocol->message_kinds,
-				       gn_sim_streams_counts(s, member), s->err);
+	return 0;
+}
+
+/* Sum up the stream messages in the result, and store those of each member at every log level. */
+static int record_messages(struct gn_simulation *s)
+{
+	const char *const *kinds = s->protocol->message_kinds;
+	struct gn_message_totals *t = &s->result->messages;
+	int r = 0;
+
+	t->members = s->cluster.members;
+	for (uint32_t e = 0; e < s->result->n_curves; e++)
+		t->events += s->result->curves[e].n > 0;
+	for (; kinds[t->n_kinds]; t->n_kinds++)
+		snprintf(t->names[t->n_kinds], sizeof(t->names[0]), "%s", kinds[t->n_kinds]);
+	for (uint32_t m = 0; !r && m < s->cluster.members; m++) {
+		const struct gn_message_counts *counts = gn_sim_streams_counts(s, m);
+
+		for (uint32_t k = 0; k < t->n_kinds; k++)
+			gn_messages_add(&t->kinds[k], &counts[k]);
+		if (s->o->store)
+			r = gn_store_message_counts(s->o->store, gn_node_of(s->t, m), kinds, counts, s->err);
+	}
+	return r;
 }
 
 int gn_sim_write_totals(struct gn_simulation *s)
@@ -178,5 +215,5 @@ int gn_sim_write_totals(struct gn_simulation *s)
 
 	for (uint32_t m = 0; s->counters && !r && m < s->cluster.members; m++)
 		r = write_counters(s, m);
-	return r;
+	return r || !s->streams ? r : record_messages(s);
 }

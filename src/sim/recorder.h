@@ -11,6 +11,8 @@ void gn_sim_write_event(struct gn_simulation *s, uint32_t event);
 /* Record in run.db that a copy of an event has arrived at the current member. @first is true if the member
  * has never had the event, not even before a restart. */
 void gn_sim_write_arrival(struct gn_simulation *s, const struct gn_delivery *d, bool first);
+/* If the first arrival @d came over a stream, add its wait in the queue to the result. */
+void gn_sim_count_wait(struct gn_simulation *s, const struct gn_delivery *d);
 void gn_sim_write_call(struct gn_simulation *s, uint32_t round, uint32_t partner);
 
 /* Record in run.db that @event is not published because the node that should publish it is dead. */

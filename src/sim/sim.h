@@ -10,6 +10,7 @@
 #define GN_SIM_SIM_H
 
 #include "store/membership/beliefs.h"
+#include "store/messages.h"
 #include "store/store.h"
 #include "topo/topology.h"
 
@@ -61,6 +62,7 @@ struct gn_sim_result {
 	/* The largest number of unsolicited datagrams (not replies) that one member sent, and that one
 	 * member received, within one round or period. */
 	uint32_t largest_fan_out, largest_in_degree;
+	struct gn_message_totals messages; /* of the streams */
 	/* the members' views of which other members are alive; NULL without a membership protocol */
 	struct gn_beliefs *beliefs;
 	/* inputs passed to the protocol, not counting datagrams that were skipped as having no effect */

@@ -22,14 +22,6 @@ bool gn_run_has_streams(sqlite3 *db)
 	return gn_run_meta(db, "message_kinds", kinds, sizeof(kinds));
 }
 
-bool gn_run_has_datagrams(sqlite3 *db)
-{
-	double sent = 0;
-
-	return !gn_run_has_streams(db) ||
-	       (!gn_run_per_member(db, "datagrams_sent", "datagrams", &sent, NULL) && sent > 0);
-}
-
 static uint64_t count_at(sqlite3_stmt *q, int column)
 {
 	return (uint64_t)sqlite3_column_int64(q, column);
@@ -75,19 +67,23 @@ int gn_run_messages(sqlite3 *db, struct gn_message_totals *ret, struct gn_err *e
 	return read_kinds(db, ret, err);
 }
 
+void gn_messages_add(struct gn_message_counts *sum, const struct gn_message_counts *c)
+{
+	sum->sent += c->sent;
+	sum->sent_bytes += c->sent_bytes;
+	sum->received += c->received;
+	sum->received_bytes += c->received_bytes;
+	sum->duplicates += c->duplicates;
+	sum->duplicate_bytes += c->duplicate_bytes;
+	sum->canceled += c->canceled;
+}
+
 struct gn_message_counts gn_messages_sum(const struct gn_message_totals *t, uint32_t first)
 {
 	struct gn_message_counts sum = { 0 };
 
-	for (uint32_t i = first; i < t->n_kinds; i++) {
-		sum.sent += t->kinds[i].sent;
-		sum.sent_bytes += t->kinds[i].sent_bytes;
-		sum.received += t->kinds[i].received;
-		sum.received_bytes += t->kinds[i].received_bytes;
-		sum.duplicates += t->kinds[i].duplicates;
-		sum.duplicate_bytes += t->kinds[i].duplicate_bytes;
-		sum.canceled += t->kinds[i].canceled;
-	}
+	for (uint32_t i = first; i < t->n_kinds; i++)
+		gn_messages_add(&sum, &t->kinds[i]);
 	return sum;
 }
 

@@ -30,14 +30,14 @@ struct gn_message_totals {
 	gn_dur first_wait;
 };
 
-/* Test whether the members of the run communicated over streams. */
+/* Test whether the members of the run communicated over streams. If so, the counters of datagrams include
+ * the stream messages. */
 bool gn_run_has_streams(sqlite3 *db);
-
-/* Return false if the members of the run used streams and sent no datagram. */
-bool gn_run_has_datagrams(sqlite3 *db);
 
 /* Read the totals. A run has them only once it has ended; until then, @ret->n_kinds is 0. */
 int gn_run_messages(sqlite3 *db, struct gn_message_totals *ret, struct gn_err *err);
+
+void gn_messages_add(struct gn_message_counts *sum, const struct gn_message_counts *c);
 
 /* Return the sum of the kinds from the index @first on. */
 struct gn_message_counts gn_messages_sum(const struct gn_message_totals *t, uint32_t first);

@@ -191,7 +191,7 @@ static int read_result(const struct gn_topology *t, const char *dir, struct gn_s
 	char verdict[16];
 	int r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
 
-	if (!r && !t->gossip.by_programs && gn_run_has_datagrams(db))
+	if (!r && !t->gossip.by_programs && !cluster.streams)
 		r = add_per_node_metric(db, "datagrams_sent", "datagrams_per_node", t->gossip.n_members, ret,
 					err);
 	if (!r && !t->gossip.by_programs)

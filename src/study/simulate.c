@@ -110,10 +110,13 @@ static int fill_outcome(const struct gn_topology *t, const struct gn_sim_result 
 	double members = t->gossip.n_members;
 
 	snprintf(ret->ended_by, sizeof(ret->ended_by), "%s", endings[s->ending]);
-	gn_study_add_metric(ret, "datagrams_per_node", (double)s->datagrams / members);
 	gn_study_add_metric(ret, "bytes_per_node", (double)s->bytes / members);
-	gn_study_add_metric(ret, "largest_fan_out", s->largest_fan_out);
-	gn_study_add_metric(ret, "largest_in_degree", s->largest_in_degree);
+	if (!s->messages.n_kinds) {
+		gn_study_add_metric(ret, "datagrams_per_node", (double)s->datagrams / members);
+		gn_study_add_metric(ret, "largest_fan_out", s->largest_fan_out);
+		gn_study_add_metric(ret, "largest_in_degree", s->largest_in_degree);
+	}
+	gn_study_add_message_metrics(ret, &s->messages);
 	gn_study_add_metric(ret, "ended_ns", (double)s->ended);
 	if (s->beliefs) {
 		add_detection_metrics(s->beliefs, ret);

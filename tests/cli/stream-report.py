@@ -34,7 +34,7 @@ def same(what, got, wanted):
 
 
 def gn(*words):
-    return subprocess.run([GN, *words], stdout=subprocess.PIPE, text=True, check=True).stdout
+    return subprocess.run([GN, *words], capture_output=True, text=True, check=True).stdout
 
 
 def duration(ns):
@@ -84,12 +84,13 @@ def check_path(run):
     same("the summary has the path to the last node", re.findall(r"^ (.* -> .*)$", run.text, re.M),
          [f"{' '.join(map(duration, hop[:3]))} {names[hop[3]]} -> {names[hop[4]]}" for hop in hops])
     path = next(p for p in run.data["paths"] if p["event"] == event and p["which"] == "last")
-    same("and so has the report", [tuple(hop[key] for key in "wait_ns sender_queue_ns transfer_ns from to".split())
-                                   for hop in path["hops"]], hops)
+    keys = "wait_ns sender_queue_ns transfer_ns from to".split()
+    same("and so has the report", [tuple(hop[key] for key in keys) for hop in path["hops"]], hops)
 
 
 def check_cdf(run):
-    same(f"{run.name}: curves", {c["class"]: c["nodes"] for c in run.data["cdf"]}, {None: 60, "slow": 20, "fast": 40})
+    same(f"{run.name}: curves", {c["class"]: c["nodes"] for c in run.data["cdf"]},
+         {None: 60, "slow": 20, "fast": 40})
     for curve in run.data["cdf"]:
         times = sorted(t for t, of in run.rows(
             "SELECT a.t_ns - e.t_ns, class FROM arrival a JOIN event e ON e.id = event"
@@ -98,7 +99,7 @@ def check_cdf(run):
         padded = times + [None] * (pairs - len(times))
         same(f"{run.name}: percentiles of {curve['class']}", [curve[f"t{p}_ns"] for p in (50, 90, 99, 100)],
              [padded[math.ceil(pairs * p / 100) - 1] for p in (50, 90, 99, 100)])
-        errors = [bisect.bisect(times, t) - max([n for at, n in curve["points"] if at <= t] or [0]) for t in times]
+        errors = [bisect.bisect(times, t) - max(n for at, n in curve["points"] if at <= t) for t in times]
         same(f"{run.name}: its points are accurate", (min(errors), max(errors) <= pairs / 200, errors[-1]),
              (0, True, 0))
 
@@ -110,8 +111,10 @@ def check_totals(run):
     same("and the messages by kind", re.findall(rf"^({'|'.join(KINDS)}) (\d+) ", run.text, re.M),
          [(kind, str(round(300 * m[f"sent_{kind}"]))) for kind in KINDS if m[f"sent_{kind}"]])
     share = 100 * run.value("SELECT 1.0 * sum(duplicate_bytes) / sum(received_bytes) FROM message_stat")
-    same("and the share of the duplicates", re.findall(r"in duplicates \((\d+) %", run.text), [f"{share:.0f}"])
-    same("nothing speaks of datagrams or rounds", re.findall("datagram|round", run.text + str(run.data["headline"])), [])
+    same("and the share of the duplicates",
+         re.findall(r"in duplicates \((\d+) %", run.text), [f"{share:.0f}"])
+    same("nothing speaks of datagrams or rounds",
+         re.findall("datagram|round", run.text + str(run.data["headline"])), [])
 
 
 def check_study(run):
@@ -142,14 +145,15 @@ with tempfile.TemporaryDirectory() as work:
     check_totals(whole)
     check_cdf(whole)
     check_study(whole)
-    check_comparison(whole, Run("wasteful", "--set", "gossip.idontwant=false", "--set", "gossip.cancel_queued=false"))
+    check_comparison(whole, Run("wasteful", "--set", "gossip.idontwant=false"))
     cut = Run("cut", "--set", "schedule=[{at: 2s, partition: [[n7, n9]]}]")
     check_cdf(cut)
-    same("the plot is the CDF, which stays below 100 %", re.findall("all nodes: p50 (.*), p90 .*, (p99 .*, last \\w+)",
-         gn("plot", "cut", "-o", "-")), [(duration(cut.data["cdf"][0]["t50_ns"]), "p99 never, last never")])
+    same("the plot is the CDF, which stays below 100 %",
+         re.findall(r"all nodes: p50 (.*), p90 .*, (p99 .*, last \w+)", gn("plot", "cut", "-o", "-")),
+         [(duration(cut.data["cdf"][0]["t50_ns"]), "p99 never, last never")])
     sampled = Run("sampled", "--set", "log=coverage")
     same("a run that logs only the coverage has the same curve", sampled.data["cdf"], whole.data["cdf"][:1])
     same("and the same totals", sampled.data["message_kind"], whole.data["message_kind"])
     small = Run("small", "--set", "gossip={protocol: flood}", "--set", "events=[{at: 1s, from: n1}]")
-    same("a run without streams has none of this", [key for key in small.data if re.match("cdf|message_", key)], [])
+    same("a run without streams has none of this", [k for k in small.data if re.match("cdf|message_", k)], [])
 sys.exit(bool(failed))

@@ -150,9 +150,9 @@ export const byState = (run, history) => ({
  * @param {Run} run @returns {Colors}
  */
 export const byLoad = run => {
-	const stats = run.data.node_stat, gossip = stats.some(s => s.datagrams_sent > 0);
+	const stats = run.data.node_stat, gossip = !run.usesStreams() && stats.some(s => s.datagrams_sent > 0);
 	// Unlike the counters, the samples include the hosts that only run a client. A node's last sample is its total.
-	const samples = run.usesOnlyStreams() ? stats.map(s => ({ node: s.node, sent_bytes: s.bytes_sent || 0 }))
+	const samples = run.usesStreams() ? stats.map(s => ({ node: s.node, sent_bytes: s.bytes_sent || 0 }))
 		: gossip ? [] : run.data.resource.filter(r => r.sent_bytes !== null);
 	const load = new Map(samples.length ? samples.map(r => [r.node, r.sent_bytes])
 		: stats.map(s => [s.node, (gossip ? s.datagrams_sent + s.datagrams_received : s.packets_sent) || 0]));

@@ -175,9 +175,9 @@ export class Run {
 		return this.data.client.length + this.data.state.length > 0;
 	}
 
-	/** Test whether the members communicated over streams and sent no datagram. */
-	usesOnlyStreams() {
-		return Boolean(this.data.meta.message_kinds) && !this.data.node_stat.some(s => s.datagrams_sent > 0);
+	/** Test whether the members communicated over streams. */
+	usesStreams() {
+		return Boolean(this.data.meta.message_kinds);
 	}
 
 	/**

@@ -24,7 +24,6 @@ const COLUMNS = [
 	{ title: "Doubted by", of: r => r.doubts, show: count, help: "Members that do not consider it alive" },
 	{ title: "Datagrams sent", of: r => r.datagrams_sent, show: count },
 	{ title: "received", of: r => r.datagrams_received, show: count },
-	{ title: "Messages sent", of: r => r.sent, show: count },
 	{ title: "Duplicates", of: r => r.duplicates, show: count, help: "Received copies of events that it already had" },
 	{ title: "Bytes sent", of: r => r.bytes_sent, show: bytes },
 	{ title: "received", of: r => r.bytes_received, show: bytes },
@@ -46,14 +45,13 @@ const rows = run => {
 	const { node, node_stat: stats, output, belief } = run.data;
 	const event = run.chosen(), arrivals = by(run.learned(), "node");
 	const counters = by(stats, "node"), lines = by(output, "node"), messages = by(run.data.message_node, "node");
-	const unused = run.usesOnlyStreams() ? { datagrams_sent: null, datagrams_received: null } : {};
 	const states = presence(presences(run)), doubted = doubts(run);
 
 	return node.map(n => {
 		const arrival = arrivals.get(n.id), line = lines.get(n.id), about = doubted.get(n.id);
 
 		return {
-			...counters.get(n.id), ...messages.get(n.id), ...unused, ...n,
+			...counters.get(n.id), ...messages.get(n.id), ...n,
 			state: states.get(n.id) || (states.size && n.kind === "host" ? "up" : null),
 			learned: arrival && event ? arrival.t_ns - event.t_ns : null,
 			via: arrival && arrival.via ? run.name(arrival.via) : null,
@@ -66,7 +64,8 @@ const rows = run => {
 
 /** @param {Run} run @param {(node: number) => void} open */
 export const nodes = (run, open) => {
-	const list = table("node", COLUMNS, row => open(row.id), eventChoice(run));
+	const columns = COLUMNS.map(c => run.usesStreams() ? { ...c, title: c.title.replace("Datagrams", "Messages") } : c);
+	const list = table("node", columns, row => open(row.id), eventChoice(run));
 	const element = section("nodes", "Nodes", list.element);
 
 	run.watch(() => {

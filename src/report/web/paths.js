@@ -106,7 +106,7 @@ const uninformed = run => {
 export const paths = run => {
 	const content = h("div");
 	const legend = h("p", { class: "key" },
-		...[...run.data.meta.message_kinds ? STREAM_PARTS : PARTS].map(([, name, title]) =>
+		...[...run.usesStreams() ? STREAM_PARTS : PARTS].map(([, name, title]) =>
 			h("span", {}, h("i", { class: `dot ${name}` }), title)));
 	const element = section("paths", "Latency breakdown",
 		h("div", { class: "controls" }, eventChoice(run), legend), content);

@@ -26,7 +26,7 @@ export const runPage = data => {
 
 	if (data.live)
 		follow(run);
-	const streams = data.meta.message_kinds ? [arrivals(run), bandwidth(run)] : [];
+	const streams = run.usesStreams() ? [arrivals(run), bandwidth(run)] : [];
 	const gossip = [commands(run), ...streams, paths(run), coverage(run), beliefs(run)];
 
 	return [headline(run), actions(run), service(run),

@@ -107,7 +107,7 @@ static int load_run(const char *path, struct run *run, struct gn_err *err)
 		r = gn_run_messages(db, &messages, err);
 	if (!r)
 		set_exact(run, GN_COST_DUPLICATES, gn_messages_metric(&messages, GN_MESSAGE_DUPLICATES));
-	if (!r && gn_run_has_datagrams(db))
+	if (!r && !gn_run_has_streams(db))
 		r = gn_run_per_member(db, "datagrams_sent", "datagrams", &run->low[GN_COST_DATAGRAMS], err);
 	if (!r)
 		r = gn_run_per_member(db, "bytes_sent", "bytes", &run->low[GN_COST_BYTES], err);

@@ -200,7 +200,7 @@ static int add_datagrams(struct gn_compared_side *s, sqlite3 *db, struct gn_err 
 	double sent;
 	int r = gn_run_per_member(db, "datagrams_sent", "datagrams", &sent, err);
 
-	return r || isnan(sent) || !gn_run_has_datagrams(db)
+	return r || isnan(sent) || gn_run_has_streams(db)
 		       ? r
 		       : add_value(&s->values[GN_COMPARE_DATAGRAMS], sent, err);
 }
