@@ -335,8 +335,12 @@ static inline void cluster_start(struct cluster *c)
 
 		m->cluster = c;
 		m->number = i;
-		m->out = (struct gn_output){ m,	      cluster_send,   cluster_deliver, cluster_call,
-					     m->room, cluster_believe };
+		m->out = (struct gn_output){ .host = m,
+					     .send = cluster_send,
+					     .deliver = cluster_deliver,
+					     .call = cluster_call,
+					     .room = m->room,
+					     .believe = cluster_believe };
 		m->random.state = gn_rand_seed(c->config.seed, GN_RAND_PROTOCOL, i);
 		m->head = (uint8_t *)c->memory + i * (head + body);
 		m->body = (uint8_t *)m->head + head;

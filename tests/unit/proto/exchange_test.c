@@ -104,7 +104,9 @@ static struct member *member_of(const char *protocol, const struct gn_cluster *c
 	assert_true(sizes.head <= BODY);
 	m->state_size = BODY + sizes.body;
 	m->state = calloc(1, m->state_size);
-	m->out = (struct gn_output){ m, on_send, on_deliver, on_call, m->room, NULL };
+	m->out = (struct gn_output){
+		.host = m, .send = on_send, .deliver = on_deliver, .call = on_call, .room = m->room
+	};
 	m->random = same_random();
 	m->deadline = GN_NO_DEADLINE;
 	assert_non_null(m->state);

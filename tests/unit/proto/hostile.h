@@ -150,8 +150,11 @@ static inline size_t hostile_run(const char *protocol, void (*configure)(struct 
 	const size_t state_size = (size_t)((uint8_t *)c->members[1].head - (uint8_t *)victim->head);
 	void *before = malloc(state_size);
 
-	victim->out = (struct gn_output){ h,	hostile_count_send, hostile_count_delivery,
-					  NULL, victim->room,	    hostile_count_belief };
+	victim->out = (struct gn_output){ .host = h,
+					  .send = hostile_count_send,
+					  .deliver = hostile_count_delivery,
+					  .room = victim->room,
+					  .believe = hostile_count_belief };
 	for (int i = 0; i < HOSTILE_DATAGRAMS; i++)
 		hostile_feed(h, victim, before, state_size);
 	hostile_publish(h, victim);

@@ -64,7 +64,7 @@ static void count(struct cluster *m, uint32_t self, uint32_t rounds, uint64_t *r
 	_Alignas(16) uint8_t head[64] = { 0 }, body[256] = { 0 };
 	struct host host;
 	uint8_t room[GN_DATAGRAM_MAX];
-	const struct gn_output out = { &host, on_send, NULL, on_call, room, NULL };
+	const struct gn_output out = { .host = &host, .send = on_send, .call = on_call, .room = room };
 	struct gn_random random = { gn_rand_seed(7, GN_RAND_PROTOCOL, self) };
 	struct gn_input in = { .type = GN_START, .self = self, .random = &random };
 	uint64_t deadline = GN_NO_DEADLINE;

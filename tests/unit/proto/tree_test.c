@@ -361,7 +361,7 @@ static void a_step_sends_to_no_more_children_than_it_may(void **unused)
 {
 	struct gn_random random = { 1 };
 	uint8_t room[GN_DATAGRAM_MAX];
-	const struct gn_output out = { NULL, count_sent, no_delivery, NULL, room, NULL };
+	const struct gn_output out = { .send = count_sent, .deliver = no_delivery, .room = room };
 	uint64_t deadline = GN_NO_DEADLINE;
 	struct cluster c;
 

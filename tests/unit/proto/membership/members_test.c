@@ -109,7 +109,11 @@ static void a_member_that_refutes_is_not_suspected(void **unused)
 		struct member *m = &c.members[0];
 		const uint64_t begin = m->deadline;
 
-		m->out = (struct gn_output){ &p, discard_send, NULL, note_target, m->room, note_doubt };
+		m->out = (struct gn_output){ .host = &p,
+					     .send = discard_send,
+					     .call = note_target,
+					     .room = m->room,
+					     .believe = note_doubt };
 		while (m->deadline <= begin + PERIOD) {
 			c.now = m->deadline;
 			cluster_feed(m, (struct gn_input){ .type = GN_TIMER });
