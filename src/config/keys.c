@@ -25,6 +25,7 @@ static const char *const lans[] = { "direct", "ethernet", NULL };
 static const char *const routings[] = { "static", "manual", "ospf", NULL };
 static const char *const stps[] = { "false", "true", "rstp", NULL };
 static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NULL };
+static const char *const congestion_controls[] = { "cubic", "reno", NULL };
 static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
 static const char *const overlays[] = {
 	"full",		  "ring",     "grid",	    "k-regular", "erdos-renyi", "barabasi-albert",
@@ -574,8 +575,11 @@ static const struct gn_key gossip_keys[] = {
 	{ "forget", "rule for when a node stops forwarding an event", GN_TYPE_FORGET, FIELD(gn_raw_gossip, forget),
 	  .max = 255, .inner = &forget_schema, .default_note = "never" },
 	/* The default port is unassigned and above the ephemeral port range of Linux (32768 to 60999). */
-	{ "port", "port of the gossip processes: UDP, and for memberlist also TCP", GN_TYPE_UINT, FIELD(gn_raw_gossip, port), .min = 1024,
+	{ "port", "port of the gossip processes: UDP, and for memberlist and streams also TCP", GN_TYPE_UINT, FIELD(gn_raw_gossip, port), .min = 1024,
 	  .max = 65535, .value = "61946", .shadowable = true, .synonyms = "bind_port", .support = &no_sockets },
+	{ "congestion_control", "congestion control algorithm of the TCP streams between members", GN_TYPE_CHOICE,
+	  FIELD(gn_raw_gossip, congestion_control), .choices = congestion_controls, .value = "cubic", .shadowable = true,
+	  .synonyms = "cc cca congestion tcp_congestion_control" },
 	{ "spare_events",
 	  "number of events that programs and users can publish at run time, in addition to those in the file",
 	  GN_TYPE_UINT, FIELD(gn_raw_gossip, spare_events), .max = 100000,
@@ -621,7 +625,8 @@ static const struct gn_key event_keys[] = {
 	  .synonyms = "node host origin source" },
 	{ "label", "name of the event in the results", GN_TYPE_STRING, FIELD(gn_raw_event, label), .max = 255, .value = "",
 	  .synonyms = "name" },
-	{ "size", "payload size in bytes", GN_TYPE_SIZE, FIELD(gn_raw_event, size), .max = GN_LARGE_PAYLOAD_MAX, .value = "0" },
+	{ "size", "payload size in bytes; above 1k, the protocol must support streams", GN_TYPE_SIZE,
+	  FIELD(gn_raw_event, size), .max = GN_LARGE_PAYLOAD_MAX, .value = "0" },
 	{ "repeat", "total number of times that the event is published", GN_TYPE_UINT, FIELD(gn_raw_event, repeat),
 	  .min = 1, .max = GN_EVENTS_MAX, .value = "1" },
 	{ "every", "interval between repetitions of the event", GN_TYPE_DURATION, FIELD(gn_raw_event, every),
@@ -916,6 +921,11 @@ const struct gn_schema *gn_schema_capture(void)
 const char *gn_log_name(size_t i)
 {
 	return logs[i];
+}
+
+const char *gn_congestion_control_name(size_t i)
+{
+	return congestion_controls[i];
 }
 
 const char *gn_clock_name(size_t i)

@@ -238,7 +238,8 @@ struct gn_raw_forget {
 
 struct gn_raw_gossip {
 	struct gn_raw raw;
-	struct gn_field on, protocol, fanout, period, clock, forget, port, spare_events, join;
+	struct gn_field on, protocol, fanout, period, clock, forget, port, spare_events, join,
+		congestion_control;
 	/* Overlay parameters. The overlay planner reports those that are missing or do not apply. The
 	 * degree and the exponent are in millionths. */
 	struct gn_field overlay, memory, degree, probability, edges, rewire, exponent, rows, file;
@@ -299,6 +300,8 @@ const struct gn_schema *gn_schema_capture(void);
 const char *gn_log_name(size_t i);
 /* Return the keyword for the @i-th value of the topology key `clock:`, or NULL after the last value. */
 const char *gn_clock_name(size_t i);
+/* Return the keyword for an enum gn_congestion_control, which is also the algorithm's name in Linux. */
+const char *gn_congestion_control_name(size_t i);
 /* Return the keyword for the @i-th value of the topology key `overlay:`, or NULL after the last value. */
 const char *gn_overlay_name(size_t i);
 

@@ -148,6 +148,13 @@ static void report_bad_quantity(struct walk *w, const struct gn_key *k, const st
 				      k->name, suggestion);
 			return;
 		}
+		if (q == GN_QUANTITY_SIZE && *unit && strchr("kKmM", *unit)) { /* such as kB or MiB */
+			gn_diag_error(
+				w->diag, y->loc,
+				"%s: unknown unit \"%s\" in \"%s\"; use k for 1024 bytes, m for 1024k, or b for bytes",
+				k->name, unit, y->text);
+			return;
+		}
 		list_units(&list, q, "");
 		gn_diag_error(w->diag, y->loc, "%s: unknown unit \"%s\" in \"%s\"%s; the valid units are %s",
 			      k->name, unit, y->text, gn_diag_suggest(w->diag, unit, next_unit, &q, 8),

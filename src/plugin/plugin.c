@@ -147,6 +147,42 @@ static int check_membership(const struct gn_protocol *p, const char *where, stru
 	return 0;
 }
 
+/* Check the fields that were added in ABI version 6. */
+static int check_streams(const struct gn_protocol *p, const char *where, struct gn_err *err)
+{
+	const char *const *kinds = p->message_kinds;
+
+	if ((unsigned)p->streams > GN_STREAMS_ALWAYS)
+		return gn_fail(err, -EINVAL, "%s: streams is %u, which is not a value of enum gn_stream_use",
+			       where, (unsigned)p->streams);
+	if (p->streams == GN_STREAMS_NEVER)
+		return kinds ? gn_fail(err, -EINVAL,
+				       "%s: message_kinds is set, but streams is GN_STREAMS_NEVER", where)
+			     : 0;
+	if (!kinds || !*kinds)
+		return gn_fail(err, -EINVAL,
+			       "%s: the protocol uses streams, so message_kinds needs at least one name",
+			       where);
+	for (unsigned i = 0; kinds[i]; i++) {
+		if (i == GN_MESSAGE_KINDS_MAX)
+			return gn_fail(
+				err, -EINVAL,
+				"%s: message_kinds must end with NULL after at most GN_MESSAGE_KINDS_MAX (%d) names",
+				where, GN_MESSAGE_KINDS_MAX);
+		if (!is_name(kinds[i], "_"))
+			return gn_fail(err, -EINVAL,
+				       "%s: the name of message kind %u must be 1 to %d "
+				       "lower-case letters, digits and _",
+				       where, i, NAME_LENGTH_MAX);
+		for (unsigned k = 0; k < i; k++) {
+			if (!strcmp(kinds[k], kinds[i]))
+				return gn_fail(err, -EINVAL, "%s: two message kinds are called %s", where,
+					       kinds[i]);
+		}
+	}
+	return 0;
+}
+
 int gn_plugin_check(const struct gn_protocol *p, const char *where, struct gn_err *err)
 {
 	/* The layout of the other fields depends on .abi, so check it first. */
@@ -165,15 +201,22 @@ int gn_plugin_check(const struct gn_protocol *p, const char *where, struct gn_er
 	if (!p->sizes || !p->step)
 		return gn_fail(err, -EINVAL, "%s: the protocol has no %s()", where,
 			       p->sizes ? "step" : "sizes");
-	const int r = check_parameters(p, where, err);
+	int r = check_parameters(p, where, err);
 
-	return r || p->abi == GN_PROTOCOL_ABI_BEFORE ? r : check_membership(p, where, err);
+	if (!r && p->abi >= GN_ABI_MEMBERSHIP)
+		r = check_membership(p, where, err);
+	if (!r && p->abi >= GN_ABI_STREAMS)
+		r = check_streams(p, where, err);
+	return r;
 }
 
-/* The built-in swim is newer than the plugin interface, so existing plugins may use that name. */
-static bool is_taken(const char *name)
+/* The built-in swim and gossipsub are newer than the plugin interface, so existing plugins may use those
+ * names. */
+static bool is_taken(const struct gn_protocol *p)
 {
-	return gn_protocol_find(name) && strcmp(name, "swim") != 0;
+	if (!strcmp(p->name, "gossipsub"))
+		return p->abi >= GN_ABI_STREAMS;
+	return gn_protocol_find(p->name) && strcmp(p->name, "swim") != 0;
 }
 
 static int load(const char *path, const struct gn_protocol **ret, struct gn_err *err)
@@ -201,7 +244,7 @@ static int load(const char *path, const struct gn_protocol **ret, struct gn_err 
 
 	if (r)
 		return r;
-	if (is_taken(p->name))
+	if (is_taken(p))
 		return gn_fail(err, -EINVAL,
 			       "%s: the protocol name %s belongs to a built-in protocol; choose "
 			       "another name so that results can tell them apart",

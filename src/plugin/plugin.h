@@ -6,6 +6,10 @@
 #include "gossipnet/protocol.h"
 #include "util/err.h"
 
+/* The ABI versions that appended fields to struct gn_protocol. The structure of an older plugin ends before
+ * those fields, so test .abi before reading them, and never copy the structure. */
+enum { GN_ABI_MEMBERSHIP = 5, GN_ABI_STREAMS = 6 };
+
 /**
  * gn_plugin_find() - return in @ret the built-in protocol called @name, or load the plugin at that path.
  *
@@ -19,7 +23,8 @@ int gn_plugin_find(const char *name, const struct gn_protocol **ret, struct gn_e
  * gn_plugin_check() - validate a protocol's descriptor.
  * @where: names the protocol in the error message.
  *
- * Return: 0, or -EINVAL for an unsupported ABI version, a missing function or an invalid parameter table.
+ * Return: 0, or -EINVAL for an unsupported ABI version, a missing function, or an invalid table of
+ * parameters, presets or message kinds.
  */
 int gn_plugin_check(const struct gn_protocol *p, const char *where, struct gn_err *err);
 

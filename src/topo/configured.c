@@ -49,6 +49,10 @@ static const char *value_of(const struct gn_planning *p, const struct gn_key *k,
 	    (k->overlays && !(k->overlays >> g->overlay & 1)) ||
 	    (!strcmp(k->name, "fanout") && !g->protocol->fans_out))
 		return NULL;
+	if (!strcmp(k->name, "congestion_control"))
+		return gn_cluster_of(&p->t).streams && !gn_parameter_find(g->protocol, k->name)
+			       ? k->choices[g->congestion_control]
+			       : NULL;
 	if (k->type == GN_TYPE_FORGET)
 		return g->protocol->forgets ? forget_text(g, buf) : NULL;
 	if (k->type == GN_TYPE_PROTOCOL || k->type == GN_TYPE_STRING)

@@ -223,7 +223,7 @@ static bool applies(const struct gn_planning *p, const struct gn_protocol *q, co
 /* Apply the protocol's presets to the settings that the topology does not specify. */
 static void apply_presets(struct gn_planning *p, const struct gn_protocol *q, int64_t *values)
 {
-	for (uint32_t i = 0; q->abi > GN_PROTOCOL_ABI_BEFORE && i < q->n_presets; i++) {
+	for (uint32_t i = 0; q->abi >= GN_ABI_MEMBERSHIP && i < q->n_presets; i++) {
 		const struct gn_preset *preset = &q->presets[i];
 		const struct gn_parameter *k = gn_parameter_find(q, preset->key);
 
@@ -488,6 +488,8 @@ int gn_planning_gossip(struct gn_planning *p)
 	if (!q)
 		return 0;
 	p->t.gossip.port = (uint16_t)number_of(p, q, "port", &g->port);
+	p->t.gossip.congestion_control =
+		(enum gn_congestion_control)number_of(p, q, "congestion_control", &g->congestion_control);
 	p->t.gossip.spare_events = spare_events(p, q, &g->spare_events);
 	return plan_parameters(p, q);
 }

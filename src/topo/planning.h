@@ -95,6 +95,7 @@ int gn_planning_network(struct gn_planning *p);	 /* `network:` */
 int gn_planning_members(struct gn_planning *p);	 /* which nodes gossip */
 int gn_planning_gossip(struct gn_planning *p);	 /* the gossip protocol and its parameters */
 int gn_planning_events(struct gn_planning *p);	 /* `events:` */
+int gn_planning_streams(struct gn_planning *p);	 /* large events, and the keys that concern streams */
 int gn_planning_schedule(struct gn_planning *p); /* `schedule:` */
 int gn_planning_pairs(struct gn_planning *p);	 /* the addresses of the hosts in a `set` without a link */
 int gn_planning_ports(struct gn_planning *p);	 /* create a port for each link end */

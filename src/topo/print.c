@@ -101,6 +101,8 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 		print_peer_counts(g, f);
 	if (g->avoid_last)
 		fprintf(f, ", memory");
+	if (gn_cluster_of(t).streams)
+		fprintf(f, ", streams %s", gn_congestion_control_name(g->congestion_control));
 	print_seeds(t, f);
 	fprintf(f, "\n");
 	for (uint32_t i = 0; i < g->protocol->n_parameters; i++) {

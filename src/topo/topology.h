@@ -21,6 +21,7 @@
 #include "config/shape.h"
 #include "config/enums.h"
 #include "gossipnet/protocol.h"
+#include "plugin/plugin.h"
 #include "link/pair.h"
 #include "topo/schedule/command.h"
 #include "topo/program.h"
@@ -521,10 +522,10 @@ static inline const char *gn_node_name(const struct gn_topology *t, uint32_t nod
 	return buf;
 }
 
-/* Return when the protocol @p, which may be NULL, uses streams. Streams exist since ABI version 6. */
+/* Return when the protocol @p, which may be NULL, uses streams. */
 static inline enum gn_stream_use gn_stream_use_of(const struct gn_protocol *p)
 {
-	return p && p->abi >= 6 ? p->streams : GN_STREAMS_NEVER;
+	return p && p->abi >= GN_ABI_STREAMS ? p->streams : GN_STREAMS_NEVER;
 }
 
 /* Return the length of the large payload of @event, or 0 if @event has none. @event may be GN_NO_EVENT. */
@@ -579,7 +580,7 @@ static inline struct gn_cluster gn_cluster_of(const struct gn_topology *t)
  */
 static inline bool gn_tracks_membership(const struct gn_protocol *p, const struct gn_cluster *c)
 {
-	return p->abi > GN_PROTOCOL_ABI_BEFORE && p->membership && p->membership(c);
+	return p->abi >= GN_ABI_MEMBERSHIP && p->membership && p->membership(c);
 }
 
 /*
@@ -589,8 +590,7 @@ static inline bool gn_tracks_membership(const struct gn_protocol *p, const struc
  */
 static inline bool gn_is_membership_param(const struct gn_protocol *p, uint32_t parameter)
 {
-	return p->abi > GN_PROTOCOL_ABI_BEFORE && p->membership_parameter &&
-	       parameter >= p->membership_parameter;
+	return p->abi >= GN_ABI_MEMBERSHIP && p->membership_parameter && parameter >= p->membership_parameter;
 }
 
 /*

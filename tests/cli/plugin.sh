@@ -53,7 +53,7 @@ refused "an unknown parameter" 'protocol mongering has no parameter "countre" \(
 refused "no such file" 'cannot load \./none\.so: No such file or directory' --set gossip.protocol=./none.so
 refused "not a shared object" 'cannot load \./mongering\.c: invalid ELF header' --set gossip.protocol=./mongering.c
 variant old 's/\.abi = GN_PROTOCOL_ABI/.abi = 1/'
-refused "another version" '\./old\.so was compiled for version 1 of the protocol interface, but this gossipnet has version 5; recompile it' \
+refused "another version" '\./old\.so was compiled for version 1 of the protocol interface, but this gossipnet has version 6; recompile it' \
 	--set gossip.protocol=./old.so
 variant unnamed 's/gossipnet_protocol/my_protocol/'
 refused "another symbol" '\./unnamed\.so is not a protocol plugin: it does not export the symbol gossipnet_protocol' --set gossip.protocol=./unnamed.so

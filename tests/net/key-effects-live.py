@@ -518,6 +518,9 @@ FORGETS = (SHORT + "sql: SELECT count(*) > 20 FROM arrival\n"
 add("alone", "gossip.forget.", FORGETS, after=(1, 99), lost_interest=(0.01, 1))
 add("alone", "gossip.", SHORT + "gossip: {@}\nschedule: {node: n1, run: 'grep -c :1388 /proc/net/udp'}",
     port=5000)
+add("alone", "gossip.", "duration: 2s\nevents: {at: 0s, size: 2k}\ngossip: {@ protocol: flood}\n"
+    "schedule: {at: 1s, node: n1, run: 'ss -ti dport = 61946 | grep -Eom1 \"cubic|reno\"'}",
+    congestion_control="reno")
 add("alone", "gossip.", SHORT + "gossip: {@ protocol: swim}\n"
     "sql: SELECT count(*) > 0 FROM belief WHERE t_ns > 0", join="n1")
 add("alone", "gossip.", "duration: 1s\nevents: \ngossip: {@ on: n}\nsql: SELECT count(*) FROM event\n"

@@ -112,6 +112,8 @@ CASES += [
     ("gossip.forget", "gossip: {@ protocol: push, period: 50ms}", None, "after 1 round"),
     ("gossip.forget.after", "gossip: {protocol: push, period: 50ms, forget: {@}}", 1, 3),
     ("gossip.forget.lost_interest", "gossip: {protocol: push, period: 50ms, forget: {@}}", 0.1, 0.9),
+    ("gossip.congestion_control", "gossip: {@ protocol: flood, on: [n1, n2]}\nevents: [{at: 0s, size: 1m}]\n"
+     "links: [{between: [n, s], delay: 1ms, loss: 1%}]", None, "reno"),
     ("gossip.join", "gossip: {@ protocol: swim}", None, "n1"),
     ("events.at", "events: [{@}]", "0s", "300ms"),
     ("events.from", "events: [{@ at: 0s}]", None, "n2"),

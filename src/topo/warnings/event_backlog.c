@@ -47,7 +47,7 @@ bool gn_backlog_warning(const struct gn_topology *t, char ret[GN_BACKLOG_TEXT])
 	const double enough = 2 * published / (per_datagram * c.fanout);
 
 	*ret = '\0';
-	if (published <= carried)
+	if (published <= carried || c.streams)
 		return false;
 	int n = snprintf(
 		ret, GN_BACKLOG_TEXT,

@@ -159,6 +159,34 @@ static void presets(void **state)
 	assert_check(&(struct gn_protocol){ GOOD, .membership_parameter = 1 }, "membership_parameter is 1");
 }
 
+static void streams(void **state)
+{
+#define SIXTEEN "a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p_2"
+	static const struct {
+		enum gn_stream_use use;
+		const char *kinds[GN_MESSAGE_KINDS_MAX + 2], *want;
+	} cases[] = {
+		{ GN_STREAMS_IF_NEEDED, { "a" }, NULL },
+		{ GN_STREAMS_ALWAYS, { SIXTEEN }, NULL },
+		{ GN_STREAMS_ALWAYS, { SIXTEEN, "q" }, "after at most GN_MESSAGE_KINDS_MAX (16) names" },
+		{ GN_STREAMS_ALWAYS, { 0 }, "message_kinds needs at least one name" },
+		{ GN_STREAMS_ALWAYS, { "a", "IHave" }, "the name of message kind 1 must be" },
+		{ GN_STREAMS_ALWAYS, { "a", "b", "a" }, "two message kinds are called a" },
+		{ GN_STREAMS_NEVER, { "a" }, "message_kinds is set, but streams is GN_STREAMS_NEVER" },
+		{ GN_STREAMS_ALWAYS + 1, { "a" }, "streams is 3" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
+		struct gn_protocol p = { GOOD, .streams = cases[i].use, .message_kinds = cases[i].kinds };
+
+		assert_check(&p, cases[i].want);
+		p.abi = GN_ABI_MEMBERSHIP; /* version 5 has no streams */
+		assert_check(&p, NULL);
+	}
+	assert_check(&(struct gn_protocol){ GOOD, .streams = GN_STREAMS_ALWAYS }, "needs at least one name");
+}
+
 /* A leading % stands for a temporary directory that contains a FIFO and a text file. */
 static void files_that_are_no_protocol(void **state)
 {
@@ -209,6 +237,7 @@ int main(void)
 		cmocka_unit_test(functions_and_names),
 		cmocka_unit_test(parameters),
 		cmocka_unit_test(presets),
+		cmocka_unit_test(streams),
 		cmocka_unit_test(files_that_are_no_protocol),
 	};
 
