@@ -633,6 +633,8 @@ static const struct gn_key event_keys[] = {
 	  .max = TIME_MAX, .default_note = "required with repeat" },
 	{ "command", "command that publishes the event in a node that runs a program; $EVENT is the event's name",
 	  GN_TYPE_COMMAND, FIELD(gn_raw_event, command), .support = &live_only },
+	{ "scripted", "the node's program publishes the event by itself, and its first report is the publication",
+	  GN_TYPE_BOOL, FIELD(gn_raw_event, scripted), .max = 1, .value = "false", .support = &live_only },
 };
 static const struct gn_schema event_schema = GN_SCHEMA("an event", event_keys, gn_raw_event, "{at: 1s, from: h1}");
 

@@ -247,7 +247,7 @@ struct gn_raw_gossip {
 
 struct gn_raw_event {
 	struct gn_raw raw;
-	struct gn_field at, from, label, size, repeat, every, command;
+	struct gn_field at, from, label, size, repeat, every, command, scripted;
 };
 
 struct gn_raw_expect {

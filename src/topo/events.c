@@ -90,14 +90,32 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 	return true;
 }
 
+/* Check an event that a program publishes by itself. Return false after reporting an error. */
+static bool check_scripted(struct gn_planning *p, const struct gn_raw_event *e)
+{
+	if (!p->t.gossip.by_programs || p->t.gossip.maelstrom)
+		gn_diag_error(
+			p->diag, e->scripted.at->key_loc,
+			"\"scripted\" applies only to programs that have the key \"informed\"; remove it");
+	else if (e->command.at)
+		gn_diag_error(
+			p->diag, e->command.at->key_loc,
+			"the program publishes a scripted event by itself; remove \"command\" or \"scripted\"");
+	else
+		return true;
+	return false;
+}
+
 /* Check that an event has a command exactly if its publisher needs one. Return false after reporting an
  * error. */
 static bool check_command(struct gn_planning *p, const struct gn_raw_event *e)
 {
+	if (e->scripted.number)
+		return check_scripted(p, e);
 	if (p->t.gossip.by_programs && e->size.at)
 		gn_diag_error(p->diag, e->size.at->key_loc,
 			      "the key \"size\" applies only to events "
-			      "that gossip processes publish; remove it");
+			      "that gossip processes publish or that are scripted; remove it");
 	const bool wanted = p->t.gossip.by_programs && !p->t.gossip.maelstrom;
 
 	if (wanted && !e->command.at)
@@ -152,6 +170,7 @@ static int plan_event(struct gn_planning *p, const struct gn_raw_event *e)
 	}
 	struct gn_event_plan event = { .size = (uint32_t)e->size.number, .random_origin = is_random(p, e) };
 
+	event.scripted = e->scripted.number;
 	event.label = gn_arena_copy(&p->arena, e->label.text, strlen(e->label.text));
 	if (!event.label || gn_planning_command(p, &e->command, &event.command))
 		return -ENOMEM;

@@ -398,6 +398,8 @@ static void print_event(const struct gn_topology *t, uint32_t number, FILE *f)
 
 	fprintf(f, "event %u at %s from %s size %u", number + 1, duration_text(e->at, text),
 		gn_node_name(t, e->node, name), e->size);
+	if (e->scripted)
+		fprintf(f, " scripted");
 	if (*e->label)
 		fprintf(f, " label %s", e->label);
 	fprintf(f, "\n");

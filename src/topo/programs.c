@@ -150,9 +150,10 @@ static void check_pattern(struct gn_planning *p, const struct gn_field *written,
 	if (gn_pattern_new(written->text, &pattern, &err) < 0)
 		gn_diag_error(p->diag, written->at->loc, "%s is not a valid regular expression: %s", name,
 			      err.text);
-	else if (needs_event && !strstr(written->text, "$EVENT"))
+	else if (needs_event && !strstr(written->text, "$EVENT") && !strstr(written->text, "$NUMBER"))
 		gn_diag_error(p->diag, written->at->loc,
-			      "%s must contain $EVENT in place of the event's name, as in \"got $EVENT$\"",
+			      "%s must contain $EVENT in place of the event's name, as in \"got $EVENT$\", "
+			      "or $NUMBER in place of its number",
 			      name);
 	gn_pattern_free(pattern);
 }

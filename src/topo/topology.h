@@ -169,8 +169,9 @@ struct gn_event_plan {
 	uint32_t node;	    /* node ID of the publishing member */
 	uint32_t size;	    /* payload size in bytes, 0 .. GN_LARGE_PAYLOAD_MAX */
 	bool random_origin; /* the origin was chosen by `from: random` */
+	bool scripted;	    /* the origin's program publishes the event by itself, at .at or later */
 	const char *label;  /* "" if the file sets no label */
-	gn_strv command;    /* command that publishes the event; NULL if a gossip process does */
+	gn_strv command;    /* command that publishes the event; NULL if it needs none */
 };
 
 /* The fault injection actions that can be applied to the links and nodes of a running network. */

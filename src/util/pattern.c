@@ -10,10 +10,13 @@
 /* Lines are untrusted input. A match that would take more than a few milliseconds fails. */
 enum { STEPS_MAX = 100000, STEPS_PER_BYTE = 4 };
 
-#define PLACEHOLDER "$EVENT"
-
 /* The callout lets the group EVENT be set only at the wanted name. */
-#define NAME "(?:" GN_EVENT_NAME "(?:(?C1)(?<EVENT>)|)[0-9]++)"
+#define DIGITS "(?:(?C1)(?<EVENT>)|)[0-9]++"
+
+static const struct placeholder {
+	const char *text, *prefix, *expansion;
+} by_name = { "$EVENT", GN_EVENT_NAME, "(?:" GN_EVENT_NAME DIGITS ")" },
+  by_number = { "$NUMBER", "", "(?:(?<![0-9])" DIGITS ")" };
 
 /* Ends the user's pattern, even in a quotation or a comment, and rejects a match without the wanted name. */
 #define REQUIRE_NAME "\\E(?x)\n)(?(<EVENT>)|(*FAIL))"
@@ -22,23 +25,23 @@ struct gn_pattern {
 	pcre2_code *code;
 	pcre2_match_data *match_data;
 	pcre2_match_context *limits;
-	bool has_placeholder;
-	size_t wanted; /* offset of the number in the wanted name */
+	const struct placeholder *placeholder; /* NULL if the pattern has none */
+	size_t wanted;			       /* offset of the number in the wanted name */
 };
 
-/* Replace each $EVENT with a pattern for the name of an event. Return: a string to free(), or NULL
+/* Replace each @placeholder, which may be NULL, with its expansion. Return: a string to free(), or NULL
  * if out of memory. */
-static char *expand(const char *text)
+static char *expand(const char *text, const struct placeholder *placeholder)
 {
 	char *all = gn_strdup("");
 	const char *place;
 
-	while (all && (place = strstr(text, PLACEHOLDER))) {
-		char *more = gn_format("%s%.*s%s", all, (int)(place - text), text, NAME);
+	while (all && placeholder && (place = strstr(text, placeholder->text))) {
+		char *more = gn_format("%s%.*s%s", all, (int)(place - text), text, placeholder->expansion);
 
 		free(all);
 		all = more;
-		text = place + strlen(PLACEHOLDER);
+		text = place + strlen(placeholder->text);
 	}
 	char *whole = all ? gn_format("%s%s", all, text) : NULL;
 
@@ -81,12 +84,12 @@ static pcre2_code *compile(const char *text, int *ret_error)
 }
 
 /* Compile the pattern by itself first, because the added group could hide a syntax error. */
-static pcre2_code *compile_expanded(const char *text, int *ret_error)
+static pcre2_code *compile_expanded(const char *text, const struct placeholder *placeholder, int *ret_error)
 {
-	GN_CLEANUP(gn_free_p) char *whole = expand(text);
+	GN_CLEANUP(gn_free_p) char *whole = expand(text, placeholder);
 	pcre2_code *code = compile(whole, ret_error);
 
-	if (!code || !strstr(text, PLACEHOLDER))
+	if (!code || !placeholder)
 		return code;
 	const int n = options_length(whole);
 	GN_CLEANUP(gn_free_p) char *wrapped = gn_format("%.*s(?:%s" REQUIRE_NAME, n, whole, whole + n);
@@ -105,11 +108,16 @@ static int on_callout(pcre2_callout_block *block, void *context)
 
 int gn_pattern_new(const char *text, struct gn_pattern **ret, struct gn_err *err)
 {
+	const bool named = strstr(text, by_name.text), numbered = strstr(text, by_number.text);
+	const struct placeholder *placeholder = named ? &by_name : numbered ? &by_number : NULL;
+
+	if (named && numbered)
+		return gn_fail(err, -EINVAL, "it contains both $EVENT and $NUMBER; use only one of them");
 	struct gn_pattern *p = calloc(1, sizeof(*p));
 	int code = PCRE2_ERROR_NOMEMORY;
 
 	if (p)
-		p->code = compile_expanded(text, &code);
+		p->code = compile_expanded(text, placeholder, &code);
 	if (!p || !p->code) {
 		gn_pattern_free(p);
 		return compile_error(code, err);
@@ -121,7 +129,7 @@ int gn_pattern_new(const char *text, struct gn_pattern **ret, struct gn_err *err
 		return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	pcre2_set_callout(p->limits, on_callout, p);
-	p->has_placeholder = strstr(text, PLACEHOLDER) != NULL;
+	p->placeholder = placeholder;
 	*ret = p;
 	return 0;
 }
@@ -137,18 +145,28 @@ struct gn_pattern *gn_pattern_free(struct gn_pattern *p)
 	return NULL;
 }
 
-bool gn_event_name_next(const struct gn_subject *s, struct gn_event_name *name)
+const char *gn_pattern_name_prefix(const struct gn_pattern *p)
 {
-	const size_t prefix = strlen(GN_EVENT_NAME);
+	return p && p->placeholder ? p->placeholder->prefix : GN_EVENT_NAME;
+}
 
-	for (size_t at = name->end; at + prefix < s->n; at++) {
+static bool is_digit(char c)
+{
+	return c >= '0' && c <= '9';
+}
+
+bool gn_event_name_next(const char *prefix, const struct gn_subject *s, struct gn_event_name *name)
+{
+	const size_t length = strlen(prefix);
+
+	for (size_t at = name->end; at + length < s->n; at++) {
 		uint64_t number = 0;
-		size_t end = at + prefix;
+		size_t end = at + length;
 
-		if (s->text[end - 1] != '-' || strncasecmp(s->text + at, GN_EVENT_NAME, prefix))
+		if (!is_digit(s->text[end]) || (end && is_digit(s->text[end - 1])) ||
+		    strncasecmp(s->text + at, prefix, length))
 			continue;
-		for (; end < s->n && s->text[end] >= '0' && s->text[end] <= '9' && number <= UINT32_MAX;
-		     end++)
+		for (; end < s->n && is_digit(s->text[end]) && number <= UINT32_MAX; end++)
 			number = 10 * number + (uint64_t)(s->text[end] - '0');
 		if (number && number <= UINT32_MAX) {
 			*name = (struct gn_event_name){ at, end, (uint32_t)number };
@@ -201,16 +219,17 @@ static bool matches_line(struct gn_pattern *p, const struct gn_subject *s)
 
 bool gn_pattern_reports(struct gn_pattern *p, const struct gn_subject *s, const struct gn_event_name *name)
 {
-	p->wanted = name->start + strlen(GN_EVENT_NAME);
+	p->wanted = name->start + strlen(gn_pattern_name_prefix(p));
 	return matches_line(p, s) || reports_in_segment(p, s, name);
 }
 
 bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s)
 {
-	for (struct gn_event_name name = { 0 }; p->has_placeholder && gn_event_name_next(s, &name);)
+	for (struct gn_event_name name = { 0 };
+	     p->placeholder && gn_event_name_next(p->placeholder->prefix, s, &name);)
 		if (gn_pattern_reports(p, s, &name))
 			return true;
-	return !p->has_placeholder && matches_line(p, s);
+	return !p->placeholder && matches_line(p, s);
 }
 
 uint32_t gn_pattern_groups(const struct gn_pattern *p)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Regular expressions (PCRE2) for matching the output lines of the user's programs. In a pattern, the
- * placeholder $EVENT matches the name of a gossip event, such as "event-1". */
+ * placeholder $EVENT matches the name of a gossip event, such as "event-1", and $NUMBER matches only
+ * its number. */
 #ifndef GN_UTIL_PATTERN_H
 #define GN_UTIL_PATTERN_H
 
@@ -15,9 +16,13 @@
 
 struct gn_pattern;
 
-/* Compile the pattern @text. Return: 0, -EINVAL for a syntax error, or -ENOMEM. */
+/* Compile the pattern @text. Return: 0, -EINVAL for a syntax error or both placeholders, or -ENOMEM. */
 int gn_pattern_new(const char *text, struct gn_pattern **ret, struct gn_err *err);
 struct gn_pattern *gn_pattern_free(struct gn_pattern *p);
+
+/* Return the text that precedes the number in the names of events: "" for a pattern with $NUMBER, and
+ * otherwise GN_EVENT_NAME. @p may be NULL. */
+const char *gn_pattern_name_prefix(const struct gn_pattern *p);
 
 /* A text to search, and whether its line has more text before or after it. */
 struct gn_subject {
@@ -32,9 +37,9 @@ struct gn_event_name {
 	uint32_t number;
 };
 
-/* Advance @name to the next event name in @s that begins at name->end or later. Return: false if there is
- * none. */
-bool gn_event_name_next(const struct gn_subject *s, struct gn_event_name *name);
+/* Advance @name to the next event name in @s that begins with @prefix, at name->end or later. Return: false
+ * if there is none. */
+bool gn_event_name_next(const char *prefix, const struct gn_subject *s, struct gn_event_name *name);
 
 /* Return whether the pattern matches in @s, or in the part of @s before a final carriage return. */
 bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s);

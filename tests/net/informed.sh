@@ -84,6 +84,42 @@ same "the start-up ends with the first sign of the event" \
 gn report -q -o page.html reports
 has "the report has both" "$(page_data page.html 'd["headline"]')" 'start-up of the publishing.*node flushed named event-1 only when'
 
+# Node a publishes event 2 by itself and never event 1. The others report it once gossipnet has recorded it.
+cat >scripted.sh <<'S'
+if [ "$NAME" = a ]; then sleep 0.3 && echo "1 of 2: sending 2"; fi
+until [ -e sent ]; do sleep 0.05; done
+echo "1 of 2: got 2"
+exec sleep 600
+S
+cat >scripted.yaml <<'Y'
+name: scripted
+duration: 10m
+nodes:
+  - {name: a, command: exec sh scripted.sh, start: 0s, informed: {output: "(got|sending) $NUMBER"}}
+  - {name: b, count: 2, command: exec sh scripted.sh, informed: {output: got $NUMBER}}
+  - {name: lan, kind: switch}
+links: [{between: [a, lan]}, {between: [b, lan]}]
+events: [{at: 50ms, from: a, repeat: 2, every: 50ms, size: 1m, scripted: true}]
+Y
+"$GN" run --kernel host -o scripted scripted.yaml >summary 2>&1 &
+main=$!
+await prints 1 peek scripted/run.db 'SELECT count(*) FROM event'
+touch sent
+await prints 3 peek scripted/run.db 'SELECT informed FROM spread'
+kill $main
+wait $main
+same "a scripted event is published when its origin reports it" \
+	"$(sql scripted/run.db 'SELECT id, node, t_ns >= 300e6, size > 999999 FROM event')" '2|1|1|1'
+same "other numbers in a line are not reports" \
+	"$(sql scripted/run.db 'SELECT count(*), min(event) FROM arrival; SELECT * FROM mention')" '3|2'
+same "a scripted event without a report is unpublished" \
+	"$(sql scripted/run.db "SELECT detail FROM action WHERE what = 'unpublished'")" \
+	"event 1; its origin did not report it"
+has "a scripted event has no command" "$(gn validate scripted.yaml --set events.command=date 2>&1)" \
+	'remove "command" or "scripted"'
+has "gossip processes have no scripted events" "$(gn validate quickstart --set events.0.scripted=true 2>&1)" \
+	'"scripted" applies only to programs'
+
 # The last node relays through n0. A value counts only if the odd values beside it arrive unchanged.
 cat >relay.py <<'P'
 import json, sys

@@ -493,6 +493,8 @@ add("alone", "nodes.informed.",
     socket=("output: $EVENT", "true"))
 add("alone", "events.", INFORMED % ("output: got $EVENT", "touch /tmp/a; tail -f /tmp/a", "@")
     + "\nsql: SELECT line FROM output", command=("echo a >>/tmp/a", "echo b >>/tmp/a"))
+add("alone", "events.", INFORMED % ("output: got $EVENT", TELLS, "@")
+    + "\nsql: SELECT count(*) FROM publication", scripted=("false, command: exit", "true"))
 FLOOD = "until: informed\nduration: 30s\ngossip: {protocol: flood}\n"
 EVENTS = (FLOOD + "sql: SELECT event, arrival.node, label FROM arrival, event ON id = event AND NOT hop\n"
           "events: ")

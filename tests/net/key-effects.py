@@ -123,6 +123,8 @@ CASES += [
     ("events.every", "events: [{@ at: 0s, repeat: 2}]", "10ms", "300ms"),
     ("events.command", "nodes: [{name: n, count: 8, command: date, informed: {output: $EVENT}}, "
      "{name: s, kind: switch}]\ngossip: {}\nevents: [{@ at: 0s}]", None, "date"),
+    ("events.scripted", "nodes: [{name: n, count: 8, command: date, informed: {output: $EVENT}}, "
+     "{name: s, kind: switch}]\ngossip: {}\nevents: [{@ at: 0s}]", None, "true"),
     ("schedule.set", ENTRY % "delay: 9ms", "[n1, s]", "[n2, s]"),
     ("schedule.flap", ENTRY % "every: 300ms, repeat: 2, down_for: 200ms", "[n1, s]", "[n2, s]"),
     ("schedule.down", ENTRY % "for: 1s", "[n1, s]", "[n2, s]"),

@@ -208,12 +208,15 @@ static int record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time n
 	char text[GN_PAYLOAD_MAX + 1];
 	struct gn_event_plan plan;
 
-	if (!gn_collector_is_lost(c->o.collector, e, now) ||
-	    !gn_collector_event(c->o.collector, e, &plan, text))
+	if (!gn_collector_event(c->o.collector, e, &plan, text))
+		return 0;
+	const bool lost = gn_collector_is_lost(c->o.collector, e, now);
+
+	if (!lost && (!plan.scripted || plan.at > now || c->o.collector->published_events[e]))
 		return 0;
 	GN_CLEANUP(gn_free_p)
-	char *detail =
-		gn_format("event %u%s%s; its origin is dead", e + 1, *plan.label ? ": " : "", plan.label);
+	char *detail = gn_format("event %u%s%s; %s", e + 1, *plan.label ? ": " : "", plan.label,
+				 lost ? "its origin is dead" : "its origin did not report it");
 
 	return gn_store_action(c->o.store, (int64_t)plan.at, "unpublished",
 			       c->o.topology->nodes[plan.node].name, detail ? detail : "", err);

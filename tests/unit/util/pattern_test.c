@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -18,7 +19,7 @@ static void assert_finds(const char *pattern, const char *line, bool found, uint
 
 	assert_int_equal(gn_pattern_new(pattern, &p, &err), 0);
 	assert_int_equal(gn_pattern_find(p, &s), found);
-	for (struct gn_event_name name = { 0 }; gn_event_name_next(&s, &name);)
+	for (struct gn_event_name name = { 0 }; gn_event_name_next(gn_pattern_name_prefix(p), &s, &name);)
 		if (gn_pattern_reports(p, &s, &name))
 			got = 10 * got + name.number;
 	assert_int_equal(got, event);
@@ -46,6 +47,21 @@ static void an_event_is_known_by_its_name(void **unused)
 	assert_finds("caf.", "\xff caf\xe9", true, 0);
 }
 
+static void an_event_is_known_by_its_number(void **unused)
+{
+	struct gn_pattern *p;
+	struct gn_err err;
+
+	(void)unused;
+	assert_finds("id=$NUMBER", "12:30 node7 id=45 size=6", true, 45);
+	assert_finds("^$NUMBER$", "7", true, 7);
+	assert_finds("got( $NUMBER)+", "1 got 2 3", true, 23);
+	assert_finds("1$NUMBER", "12", false, 0);
+	assert_finds("$NUMBER", "0 and 99999999999991", false, 0);
+	assert_finds("got $NUMBER", "got event-1", false, 0);
+	assert_int_equal(gn_pattern_new("$EVENT $NUMBER", &p, &err), -EINVAL);
+}
+
 static void syntax_errors_are_reported(void **unused)
 {
 	struct gn_pattern *p;
@@ -67,6 +83,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_event_is_known_by_its_name),
+		cmocka_unit_test(an_event_is_known_by_its_number),
 		cmocka_unit_test(syntax_errors_are_reported),
 		cmocka_unit_test(a_hostile_line_does_not_match),
 	};

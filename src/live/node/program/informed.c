@@ -67,11 +67,21 @@ static bool is_late(const struct gn_supervisor *k, gn_time t)
 static bool awaits_own_report(const struct gn_supervisor *k, uint32_t event)
 {
 	return event < k->t->n_events && k->t->events[event].node == k->job->node && !k->maelstrom &&
-	       !has_noticed(k, event, GN_NOTICE_ORIGIN_REPORTED);
+	       !k->t->events[event].scripted && !has_noticed(k, event, GN_NOTICE_ORIGIN_REPORTED);
+}
+
+/* Return whether this node's program publishes @event by itself, so that its first report is the publication.
+ */
+static bool is_scripted_here(const struct gn_supervisor *k, uint32_t event)
+{
+	return event < k->t->n_events && k->t->events[event].node == k->job->node &&
+	       k->t->events[event].scripted;
 }
 
 bool gn_supervisor_record_arrival(struct gn_supervisor *k, uint32_t event, gn_time t, uint32_t hop)
 {
+	if (is_scripted_here(k, event))
+		hop = 0;
 	const struct gn_record r = { .type = GN_RECORD_ARRIVAL,
 				     .t = t,
 				     .arrival = {
@@ -151,12 +161,13 @@ static bool reports_nearby(struct gn_pattern *p, const struct gn_subject *s, str
 static void find_events(struct gn_supervisor *k, const struct gn_buffered_line *line,
 			const struct gn_subject *s, bool has_reports)
 {
+	const char *prefix = gn_pattern_name_prefix(k->informed);
 	struct gn_event_name name = { 0 };
 	size_t wasted = 0; /* without a limit, a long line of names would take quadratic time */
 
 	if (s->unfinished && line->previewed > PREVIEW_CONTEXT)
 		name.end = line->previewed - PREVIEW_CONTEXT;
-	while (gn_event_name_next(s, &name)) {
+	while (gn_event_name_next(prefix, s, &name)) {
 		const uint32_t event = name.number - 1;
 
 		if (!is_awaited(k, event))
@@ -168,7 +179,7 @@ static void find_events(struct gn_supervisor *k, const struct gn_buffered_line *
 		if (has_reports && (wasted < WASTED_MAX ? gn_pattern_reports(k->informed, s, &name)
 							: reports_nearby(k->informed, s, name)))
 			handle_report(k, event, line->t);
-		else if (!is_known(k, event))
+		else if (*prefix && !is_known(k, event)) /* a bare number may mean anything */
 			notice(k, event, has_reports ? GN_NOTICE_UNMATCHED : GN_NOTICE_ELSEWHERE, line->t);
 		if (wasted < WASTED_MAX && is_awaited(k, event))
 			wasted += s->n;
@@ -263,8 +274,9 @@ static void set_next_event(struct gn_supervisor *k)
 		return;
 	const gn_time start = gn_supervisor_start_time(k);
 
-	while (k->next < k->t->n_events && (k->t->events[k->next].node != k->job->node ||
-					    start + k->t->events[k->next].at < k->job->restarted_at))
+	while (k->next < k->t->n_events &&
+	       (k->t->events[k->next].node != k->job->node || k->t->events[k->next].scripted ||
+		start + k->t->events[k->next].at < k->job->restarted_at))
 		k->next++;
 	gn_timer_set(&k->loop, &k->event,
 		     k->next < k->t->n_events ? start + k->t->events[k->next].at : GN_NEVER);
