@@ -34,7 +34,7 @@ def same(what, got, wanted):
 
 
 def gn(*words):
-    return subprocess.run([GN, *words], capture_output=True, text=True, check=True).stdout
+    return subprocess.run([GN, *words], stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
 def duration(ns):
@@ -145,7 +145,7 @@ with tempfile.TemporaryDirectory() as work:
     check_totals(whole)
     check_cdf(whole)
     check_study(whole)
-    check_comparison(whole, Run("wasteful", "--set", "gossip.idontwant=false"))
+    check_comparison(whole, Run("wasteful", "--set", "gossip={protocol: gossipsub, idontwant: false}"))
     cut = Run("cut", "--set", "schedule=[{at: 2s, partition: [[n7, n9]]}]")
     check_cdf(cut)
     same("the plot is the CDF, which stays below 100 %",
