@@ -28,7 +28,7 @@ struct node {
 	struct gn_gossipsub_peer *peers; /* the start of the body */
 	uint64_t deadline;
 	uint32_t life, known, grafted;
-	bool was_above; /* after its previous heartbeat */
+	bool was_above; /* mesh_high, ever since its previous heartbeat */
 	struct direction to[MEMBERS_MAX];
 };
 
@@ -121,6 +121,7 @@ static void step(uint32_t member, struct gn_input in)
 				       .backlog = on_backlog,
 				       .cancel = on_cancel };
 	const uint64_t before = n->deadline;
+	uint32_t degree = 0;
 
 	net.in = in;
 	net.in.self = member;
@@ -129,8 +130,11 @@ static void step(uint32_t member, struct gn_input in)
 	n->grafted = 0;
 	CHECK(!net.protocol->step(&net.cluster, &n->head, n->peers, &net.in, &out, &n->deadline));
 	CHECK(!gn_output_check_deadline(&net.in, before, n->deadline));
-	for (uint32_t i = 0; i < n->head.n_peers; i++)
+	for (uint32_t i = 0; i < n->head.n_peers; i++) {
 		CHECK(!n->peers[i].in_mesh || !in_backoff(&n->to[n->peers[i].member], 0));
+		degree += n->peers[i].in_mesh;
+	}
+	n->was_above &= degree > net.parameters[MESH_HIGH];
 }
 
 static void start(uint32_t member)
@@ -186,8 +190,8 @@ static void transmit(uint32_t from, uint32_t to)
 
 /*
  * A heartbeat leaves at least mesh_low peers and the outbound quota in the mesh, unless every other suitable
- * peer is unsubscribed or in backoff. It leaves more than mesh_high only by grafting for the quota. That
- * happens twice in a row only if mesh_high is less than mesh_degree plus the quota.
+ * peer is unsubscribed or in backoff. It leaves more than mesh_high only by grafting for the quota. The next
+ * heartbeat then ends the excess, unless mesh_high is less than mesh_degree plus the quota.
  */
 static void check_degrees(struct node *n)
 {
