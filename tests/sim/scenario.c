@@ -403,8 +403,7 @@ static const struct gn_protocol *draw_protocol(struct scenario *s)
 
 	const struct gn_protocol *p;
 
-	/* The properties concern datagrams. The protocols that send none come last, and have their own tests.
-	 */
+	/* The properties concern datagrams. Protocols that send none come last and have their own tests. */
 	while (gn_protocol_at(n) && gn_protocol_at(n)->streams != GN_STREAMS_ALWAYS)
 		n++;
 	do

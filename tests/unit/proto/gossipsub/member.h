@@ -21,7 +21,6 @@ enum { PEERS_MAX = 60, KINDS = IDONTWANT + 1 };
 struct outputs {
 	uint64_t to[KINDS], canceled;
 	uint32_t n[KINDS], total, delivered;
-	struct gn_gossipsub_rpc last[KINDS];
 };
 
 struct member {
@@ -36,6 +35,7 @@ struct member {
 	uint64_t now, deadline;
 	struct gn_stream_backlog backlog;
 	struct outputs out;
+	struct gn_gossipsub_rpc *last; /* the latest message of each kind */
 };
 
 static inline void member_stream(void *host, const struct gn_stream_message *s)
@@ -44,8 +44,8 @@ static inline void member_stream(void *host, const struct gn_stream_message *s)
 	const struct gn_input copy = { .data = s->data, .size = s->size, .event = s->event };
 
 	REQUIRE(!gn_output_check_message(m->protocol, &m->cluster, &m->in, s, true, 0));
-	REQUIRE(!gn_gossipsub_parse(&m->cluster, &copy, &m->out.last[s->kind]));
-	REQUIRE(m->out.last[s->kind].header.kind == s->kind && s->urgent == (s->kind == IDONTWANT));
+	REQUIRE(!gn_gossipsub_parse(&m->cluster, &copy, &m->last[s->kind]));
+	REQUIRE(m->last[s->kind].header.kind == s->kind && s->urgent == (s->kind == IDONTWANT));
 	m->out.to[s->kind] |= UINT64_C(1) << s->to;
 	m->out.n[s->kind]++;
 	m->out.total++;
@@ -120,7 +120,10 @@ static inline void member_configure(struct member *m, uint32_t n_peers, uint32_t
 
 static inline void member_start(struct member *m)
 {
+	static struct gn_gossipsub_rpc last[KINDS];
+
 	m->protocol->sizes(&m->cluster, &m->sizes);
+	m->last = last;
 	m->head = calloc(1, m->sizes.head);
 	m->body = calloc(1, m->sizes.body);
 	m->cluster.shared = m->shared = calloc(1, m->sizes.shared);

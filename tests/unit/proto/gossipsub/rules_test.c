@@ -250,7 +250,7 @@ static void an_event_is_forwarded_after_validation_to_those_who_need_it(void **u
 
 	copy_from(1, 2, 7, LARGE);
 	assert_int_equal(m.out.to[IDONTWANT], PEERS(2, 6));
-	assert_int_equal(m.out.last[IDONTWANT].words[0], 7);
+	assert_int_equal(m.last[IDONTWANT].words[0], 7);
 	m.now += 1000;
 	copy_from(3, 2, 7, LARGE);
 	assert_int_equal(m.out.total, 0);
@@ -262,8 +262,8 @@ static void an_event_is_forwarded_after_validation_to_those_who_need_it(void **u
 	member_timer(&m);
 	assert_int_equal(m.now - arrival, 5000000);
 	assert_int_equal(m.out.to[MESSAGE], PEERS(5, 6));
-	assert_int_equal(m.out.last[MESSAGE].record.hop, 3);
-	assert_int_equal(m.out.last[MESSAGE].record.origin, 2);
+	assert_int_equal(m.last[MESSAGE].record.hop, 3);
+	assert_int_equal(m.last[MESSAGE].record.origin, 2);
 }
 
 static void only_the_publisher_floods(void **unused)
@@ -357,10 +357,10 @@ static void gossip_goes_outside_the_mesh_for_three_heartbeats(void **unused)
 	publish(9);
 	heartbeats(2);
 	assert_int_equal(m.out.total, 6);
-	assert_int_equal(m.out.last[IHAVE].n_words, 2);
+	assert_int_equal(m.last[IHAVE].n_words, 2);
 	heartbeats(1);
-	assert_int_equal(m.out.last[IHAVE].n_words, 1);
-	assert_int_equal(m.out.last[IHAVE].words[0], 9);
+	assert_int_equal(m.last[IHAVE].n_words, 1);
+	assert_int_equal(m.last[IHAVE].words[0], 9);
 	heartbeats(1);
 	assert_int_equal(m.out.total, 0);
 }
@@ -390,12 +390,12 @@ static void many_events_take_up_to_ten_ihaves(void **unused)
 		if (event == 345) {
 			heartbeats(1);
 			assert_int_equal(m.out.n[IHAVE], 2);
-			assert_int_equal(m.out.last[IHAVE].n_words, 1);
+			assert_int_equal(m.last[IHAVE].n_words, 1);
 		}
 	}
 	heartbeats(1);
 	assert_int_equal(m.out.n[IHAVE], 10);
-	assert_int_equal(m.out.last[IHAVE].words[0], 4000 - 3450);
+	assert_int_equal(m.last[IHAVE].words[0], 4000 - 3450);
 }
 
 static void ten_ihaves_per_peer_and_heartbeat_are_answered(void **unused)
@@ -409,8 +409,8 @@ static void ten_ihaves_per_peer_and_heartbeat_are_answered(void **unused)
 		assert_int_equal(m.out.to[IWANT], i < 10 ? PEER(8) : 0);
 	}
 	member_control(&m, 9, IHAVE, (const uint32_t[]){ 3, 4, 19 }, 3);
-	assert_int_equal(m.out.last[IWANT].n_words, 2);
-	assert_memory_equal(m.out.last[IWANT].words, ((const uint32_t[]){ 3, 19 }), 8);
+	assert_int_equal(m.last[IWANT].n_words, 2);
+	assert_memory_equal(m.last[IWANT].words, ((const uint32_t[]){ 3, 19 }), 8);
 	heartbeats(1);
 	tell_about(8, IHAVE, 3);
 	assert_int_equal(m.out.to[IWANT], PEER(8));
