@@ -4,7 +4,9 @@
 
 "pairs" measures the time from sending a message on a new stream to the arrival of its last byte, over a link
 of 50 Mbit/s with 0 and 1 % loss in each direction. One run holds many independent links. Their senders form a
-chain along which the event is flooded, so that only a few of them transmit at a time.
+chain along which the event is flooded, so that only a few of them transmit at a time. Under loss, the
+times of 1 MB vary so much that the median of 400 links has a standard error of about 7 %, so several runs are
+pooled.
 
 "uplink" measures when each of eight receivers behind one uplink has its copy. With an eighth of the rate
 each, all finish when the uplink has carried the eight copies.
@@ -73,21 +75,25 @@ def completion_times(args, command, seed, directory):
         return times, dict(db.execute("SELECT key, value FROM meta")).get("verdict", "")
 
 
-def measure(args, name, topology, seeds):
-    """Return the live and the simulated times, and the verdict. --keep saves and reuses live results."""
+def pooled(args, command, runs):
+    """Return the times of several runs together, and their worst verdict."""
     with tempfile.TemporaryDirectory(dir=args.work) as directory:
-        (args.work / "topology.yaml").write_text(json.dumps(topology))
-        kept = args.keep and args.keep / f"{name}.json"
-        if kept and kept.exists():
-            live, verdict = json.loads(kept.read_text())
-        else:
-            live, verdict = completion_times(args, "run", 1, directory)
-        if kept:
-            kept.write_text(json.dumps([live, verdict]))
-        if args.live_only:
-            return live, [], verdict
-        return live, sorted(t for seed in range(1, seeds + 1)
-                            for t in completion_times(args, "sim", seed, directory)[0]), verdict
+        results = [completion_times(args, command, seed, directory) for seed in range(1, runs + 1)]
+    return (sorted(t for times, _ in results for t in times),
+            max((verdict for _, verdict in results), key=["", "valid", "suspect", "invalid"].index))
+
+
+def measure(args, name, topology, is_random):
+    """Return the live and the simulated times, and the verdict. --keep saves and reuses live results."""
+    (args.work / "topology.yaml").write_text(json.dumps(topology))
+    kept = args.keep and args.keep / f"{name}.json"
+    if kept and kept.exists():
+        live, verdict = json.loads(kept.read_text())
+    else:
+        live, verdict = pooled(args, "run", args.runs if is_random else 1)
+    if kept:
+        kept.write_text(json.dumps([live, verdict]))
+    return live, [] if args.live_only else pooled(args, "sim", args.seeds if is_random else 1)[0], verdict
 
 
 def quartiles(times):
@@ -104,7 +110,7 @@ def compare(label, live, simulated, verdict):
 
 
 def compare_uplink(args):
-    live, simulated, verdict = measure(args, "uplink", uplink(args), 1)
+    live, simulated, verdict = measure(args, "uplink", uplink(args), False)
     agrees = compare("uplink, 8 x 2 MB", live, simulated, verdict)
     alone = 8 * UPLINK_SIZE / (UPLINK_RATE * GOODPUT) * 1e3
     for name, times in ("live", live), ("simulated", simulated):
@@ -120,7 +126,8 @@ def main():
     parser.add_argument("--losses", nargs="+", type=float, default=[0, 1], help="percent")
     parser.add_argument("--delay", default="50ms", help="in each direction")
     parser.add_argument("--pairs", type=int, default=400, help="number of links in a run with loss")
-    parser.add_argument("--seeds", type=int, default=3, help="number of simulations of a run with loss")
+    parser.add_argument("--runs", type=int, default=5, help="number of live runs with loss")
+    parser.add_argument("--seeds", type=int, default=10, help="number of simulations with loss")
     parser.add_argument("--congestion-control", choices=["cubic", "reno"])
     parser.add_argument("--kernel", default="auto", help="as for gossipnet run")
     parser.add_argument("--live-only", action="store_true")
@@ -137,8 +144,7 @@ def main():
         args.work = Path(work)
         for loss in args.losses if args.parts != ["uplink"] else []:
             for kb in args.sizes:
-                times = measure(args, f"{kb}kB-{loss:g}", pairs(args, 1000 * kb, loss),
-                                args.seeds if loss else 1)
+                times = measure(args, f"{kb}kB-{loss:g}", pairs(args, 1000 * kb, loss), loss > 0)
                 agrees &= compare(f"{kb} kB, {loss:g} % loss", *times)
         if args.parts != ["pairs"]:
             agrees &= compare_uplink(args)
