@@ -26,16 +26,45 @@ enum {
 	/* Measured memory use per namespace and per process. */
 	NAMESPACE_KIB = 250,
 	PROCESS_KIB = 200,
+	STREAM_KIB = 10, /* the two sockets of an idle stream */
+	/* Unacknowledged and unsent payload: per stream, and per member for the few streams that are fast. */
+	STREAM_BUFFER_KIB = 16,
+	MEMBER_BUFFER_KIB = 4096,
 };
 
 struct needs {
-	uint64_t namespaces, programs, processes, services_kib;
+	uint64_t namespaces, programs, processes, services_kib, streams_kib;
 	uint64_t containers;  /* each has a second PID namespace, and two more mount namespaces */
 	uint64_t supervisors; /* maximum number of command supervisors and client processes */
 	struct gn_err shortages;
 	bool dry_run; /* change no sysctl */
 	const struct gn_environment *environment;
 };
+
+static uint64_t count_streams(const struct gn_topology *t)
+{
+	if (!gn_has_streams(t))
+		return 0;
+	const struct gn_cluster c = gn_cluster_of(t);
+
+	return c.first_peer ? c.first_peer[c.members] : (uint64_t)c.members * (c.members - 1);
+}
+
+/* Estimate the bytes in the send buffers of all streams while the largest event spreads. */
+static uint64_t stream_buffers(const struct gn_topology *t)
+{
+	const uint64_t streams = count_streams(t), members = t->gossip.n_members;
+	uint32_t largest = 0;
+
+	for (uint32_t e = 0; e < t->n_events; e++)
+		largest = GN_MAX(largest, t->events[e].size);
+	return GN_MIN(streams * largest, (streams * STREAM_BUFFER_KIB + members * MEMBER_BUFFER_KIB) * 1024);
+}
+
+uint64_t gn_capacity_stream_memory(const struct gn_topology *t)
+{
+	return count_streams(t) * STREAM_KIB * 1024 + stream_buffers(t);
+}
 
 static struct needs needs_of(const struct gn_topology *t)
 {
@@ -54,6 +83,7 @@ static struct needs needs_of(const struct gn_topology *t)
 	n.programs += 2 * n.containers + n.supervisors + gn_services_daemons(t);
 	n.processes += n.supervisors + gn_services_daemons(t);
 	n.services_kib = gn_services_memory(t) / 1024;
+	n.streams_kib = gn_capacity_stream_memory(t) / 1024;
 	n.processes += n.programs; /* every program has a supervisor process */
 	return n;
 }
@@ -106,7 +136,8 @@ static void raise_sysctl(struct needs *n, const char *name, uint64_t needed, con
 
 static void check_memory(struct needs *n)
 {
-	const uint64_t needed = n->namespaces * NAMESPACE_KIB + n->processes * PROCESS_KIB + n->services_kib;
+	const uint64_t needed =
+		n->namespaces * NAMESPACE_KIB + n->processes * PROCESS_KIB + n->services_kib + n->streams_kib;
 	const uint64_t available = gn_sysctl_read("/proc/meminfo", "MemAvailable:", UINT64_MAX);
 	const uint64_t usable = GN_MIN(available, gn_cgroups_own_memory() / 1024);
 
@@ -117,6 +148,19 @@ static void check_memory(struct needs *n)
 			     needed / 1024,
 			     usable < available ? "this cgroup allows only" : "the available memory is only",
 			     usable / 1024);
+}
+
+/* Above the second of the three values of tcp_mem, the kernel shrinks the buffers of all TCP sockets. */
+static void check_tcp_memory(const struct gn_topology *t)
+{
+	const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), pages = stream_buffers(t) / page;
+	const uint64_t limit = pages ? gn_sysctl_read("/proc/sys/net/ipv4/tcp_mem", "\t", UINT64_MAX) : 0;
+
+	if (pages > limit)
+		gn_log(GN_LOG_WARNING,
+		       "the streams may buffer %" PRIu64 " MiB, but the kernel slows TCP down above %" PRIu64
+		       " MiB (run `sysctl net.ipv4.tcp_mem='%" PRIu64 " %" PRIu64 " %" PRIu64 "'`)",
+		       pages * page >> 20, limit * page >> 20, pages, 3 * pages / 2, 2 * pages);
 }
 
 static void raise_process_limits(struct needs *n)
@@ -198,7 +242,9 @@ int gn_capacity_reserve(const struct gn_topology *t, const struct gn_environment
 	check_memory(&n);
 	const int r = raise_limits(&n, t, err);
 
-	if (r == 0)
-		gn_capacity_reserve_neighbors(t, environment);
-	return r;
+	if (r)
+		return r;
+	gn_capacity_reserve_neighbors(t, environment);
+	check_tcp_memory(t);
+	return 0;
 }

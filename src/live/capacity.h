@@ -7,6 +7,10 @@
 #include "topo/topology.h"
 #include "live/environment.h"
 
+/* Estimate the bytes of memory that the streams of all gossip processes need for their sockets and buffers.
+ */
+uint64_t gn_capacity_stream_memory(const struct gn_topology *t);
+
 /**
  * gn_capacity_reserve() - raise the resource limits that are too low for a topology, before its network is
  * built.

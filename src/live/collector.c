@@ -246,6 +246,7 @@ static void record_delay(struct gn_collector *c, uint32_t member, const struct g
 		.to = members[member],
 		.sent = r->arrival.sent - c->start,
 		.delay = r->t - r->arrival.sent,
+		.over_stream = r->arrival.transport == GN_BY_STREAM,
 	};
 
 	if (r->t > atomic_load_explicit(&orders->resumed, memory_order_relaxed))
@@ -274,7 +275,7 @@ static int handle_arrival(struct gn_collector *c, uint32_t member, const struct 
 	int e = mark_first(c, member, &a, err);
 
 	gn_notices_arrival(&c->notices, member, &a);
-	if (!origin && !observed && r->arrival.transport == GN_BY_UDP)
+	if (!origin && !observed && r->arrival.transport != GN_BY_TCP)
 		record_delay(c, member, r);
 	if (e == 0 && origin && a.first)
 		e = record_publish(c, r->arrival.event, a.t, err);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "live/capacity.h"
 #include "live/capture/capture.h"
 #include "live/services.h"
 #include "live/fidelity/cpu_load.h"
@@ -235,8 +236,8 @@ static int loop(struct guest_run *g, struct gn_err *err)
 
 /*
  * Estimate the guest memory that depends on the topology: the protocol state of the nodes, all of which is
- * touched before the start; the log of membership beliefs; the capture buffers; neighbor tables and
- * daemons.
+ * touched before the start; the log of membership beliefs; the capture buffers; neighbor tables,
+ * daemons and streams. TCP may use only half of the memory without being slowed down.
  */
 static uint64_t own_memory(const struct gn_topology *t)
 {
@@ -248,6 +249,7 @@ static uint64_t own_memory(const struct gn_topology *t)
 	t->gossip.protocol->sizes(&cluster, &sizes);
 	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_any_check_pings(t) ? GN_CAPTURE_MEMORY : 0) +
 	       (t->ethernet ? t->ethernet->neighbors * NEIGHBOR_BYTES : 0) + gn_services_memory(t) +
+	       2 * gn_capacity_stream_memory(t) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_tracks_membership(t->gossip.protocol, &cluster) ? members * members * GN_BELIEF_LOG_MEMORY
 								   : 0);

@@ -130,7 +130,7 @@ static void compare_one(struct comparison *c, const struct gn_delays *d, const s
 			const struct gn_delay_sample *s)
 {
 	double mean = 0, least = 0;
-	bool loaded = false;
+	bool loaded = s->over_stream;
 
 	for (uint32_t i = 0; i < p->n; i++) {
 		const struct gn_shape shape = gn_shaping_at(d->topology, p->directions[i]);

@@ -3,7 +3,8 @@
  * Checks the accuracy of the emulated delays: compares the measured one-way delays of a sample of
  * datagrams with the configured link delays. Expected delays for the same paths are generated with the
  * simulator's model of netem, and the quantiles of the two sets are compared. If a path's delay depends on
- * the traffic, for example because of a rate limit, only its minimum delay is checked.
+ * the traffic, for example because of a rate limit, only its minimum delay is checked. The same holds for
+ * stream messages.
  */
 #ifndef GN_LIVE_FIDELITY_DELAYS_H
 #define GN_LIVE_FIDELITY_DELAYS_H
@@ -22,6 +23,7 @@ struct gn_delay_sample {
 	uint32_t from, to; /* node IDs */
 	gn_time sent;	   /* ns after the start of the run */
 	gn_dur delay;
+	bool over_stream; /* the delay includes a queue, a handshake and retransmissions */
 };
 
 struct gn_delays {

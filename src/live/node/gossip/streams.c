@@ -13,8 +13,11 @@
 #include "util/util.h"
 
 enum {
-	/* Unsent bytes of a payload that the kernel may hold, so that TCP does not wait for this process. */
-	WRITE_AHEAD = 128 << 10,
+	/* Unsent bytes of a payload that the kernel may hold, so that TCP does not wait for this process. The
+	 * machine limits the memory of all TCP sockets, so a member's busy streams divide a budget. */
+	WRITE_AHEAD_MIN = 8 << 10,
+	WRITE_AHEAD_MAX = 128 << 10,
+	WRITE_AHEAD_BUDGET = 1 << 20,
 	/* Bytes of a payload for which the receiver wakes up; well below TCP's initial receive window. */
 	READ_BATCH = 16 << 10,
 	EVENT_BATCH = 32,
@@ -48,6 +51,7 @@ struct gn_streams {
 	const struct gn_topology *topology;
 	struct gn_counters *counters;
 	uint32_t member, max_events;
+	uint32_t n_writing; /* streams with a current message */
 	int listener, epoll;
 	struct outgoing_stream *due, **due_end; /* the streams that gn_streams_flush() must look at */
 	struct stream_pair {
@@ -57,7 +61,7 @@ struct gn_streams {
 };
 
 /* The payload of every message. It is never written, so all processes share the kernel's zero page. */
-static uint8_t zeros[WRITE_AHEAD];
+static uint8_t zeros[WRITE_AHEAD_MAX];
 
 /* ---- sockets ---- */
 
@@ -114,10 +118,14 @@ static int add_outgoing(struct gn_streams *s, uint32_t peer, struct gn_err *err)
 	return 0;
 }
 
-static void drop_messages(struct outgoing_stream *o)
+static void end_message(struct gn_streams *s, struct outgoing_stream *o)
 {
+	if (!o->current)
+		return;
+	if (o->current->length)
+		set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1);
 	free(gn_steal_ptr(&o->current));
-	gn_stream_queue_clear(&o->queue);
+	s->n_writing--;
 }
 
 /* Return the socket of a failed stream to its initial state; see AF_UNSPEC in connect(2). A new socket might
@@ -125,11 +133,11 @@ static void drop_messages(struct outgoing_stream *o)
 static void reset_outgoing(struct gn_streams *s, struct outgoing_stream *o)
 {
 	epoll_ctl(s->epoll, EPOLL_CTL_DEL, o->fd, NULL);
-	if (connect(o->fd, &(struct sockaddr){ .sa_family = AF_UNSPEC }, sizeof(struct sockaddr)) < 0 ||
-	    set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1) < 0)
+	if (connect(o->fd, &(struct sockaddr){ .sa_family = AF_UNSPEC }, sizeof(struct sockaddr)) < 0)
 		gn_counter_add(&s->counters->send_errors, 1);
 	o->is_open = false;
-	drop_messages(o);
+	end_message(s, o);
+	gn_stream_queue_clear(&o->queue);
 }
 
 /* If connect() fails at once, the socket stays closed, and epoll reports that like any later failure. */
@@ -152,10 +160,12 @@ static bool take_message(struct gn_streams *s, struct outgoing_stream *o, gn_tim
 	if (!o->queue.first || poll(&p, 1, 0) < 0 || p.revents != POLLOUT)
 		return false;
 	const struct gn_queued_message *m = o->current = gn_stream_queue_take(&o->queue, now);
+	const uint32_t share = WRITE_AHEAD_BUDGET / ++s->n_writing;
 
 	o->written = 0;
 	if (m->length)
-		set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, WRITE_AHEAD);
+		set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+			   GN_MAX((uint32_t)WRITE_AHEAD_MIN, GN_MIN(share, (uint32_t)WRITE_AHEAD_MAX)));
 	s->counters->messages[m->kind].sent++;
 	s->counters->messages[m->kind].sent_bytes += gn_queued_bytes(m);
 	gn_counter_add(&s->counters->datagrams_sent, 1);
@@ -186,11 +196,8 @@ static bool write_piece(struct gn_streams *s, struct outgoing_stream *o)
 
 static void transmit(struct gn_streams *s, struct outgoing_stream *o, gn_time now)
 {
-	while ((o->current || take_message(s, o, now)) && write_piece(s, o)) {
-		if (o->current->length)
-			set_option(o->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1);
-		free(gn_steal_ptr(&o->current));
-	}
+	while ((o->current || take_message(s, o, now)) && write_piece(s, o))
+		end_message(s, o);
 }
 
 int gn_streams_put(struct gn_streams *s, const struct gn_stream_message *m, gn_time now, struct gn_err *err)
@@ -414,7 +421,8 @@ void gn_streams_close(struct gn_streams *s, bool gracefully)
 		if (gracefully)
 			reset_on_close(o->fd, false);
 		close(o->fd);
-		drop_messages(o);
+		gn_stream_queue_clear(&o->queue);
+		free(o->current);
 		free(o);
 	}
 	gn_close_p(&s->epoll);

@@ -139,6 +139,24 @@ static void chance_is_no_error(void **state GN_UNUSED)
 	gn_topology_free(t);
 }
 
+/* A stream message may take any time, but not less than the delay of its path. */
+static void streams_have_only_a_minimum(void **state GN_UNUSED)
+{
+	struct gn_topology *t = load("- {between: [n, lan], delay: 20ms}\n- {between: [far, lan]}\n");
+	struct gn_delays d;
+	struct gn_measures f;
+
+	gn_measures_init(&f, 200 * GN_MSEC);
+	assert_int_equal(gn_delays_init(&d, t), 0);
+	for (gn_dur delay = 15 * GN_MSEC; delay < 1000 * GN_MSEC; delay += 10 * GN_MSEC)
+		gn_delays_add(&d, &(struct gn_delay_sample){ .to = 4, .delay = delay, .over_stream = true });
+	assert_int_equal(gn_delays_compare(&d, &f, NULL), 0);
+	assert_true(isnan(f.of[GN_MEASURE_DELAY_ERROR_MEDIAN].value));
+	assert_true(fabs(f.of[GN_MEASURE_DELAY_EARLY].value - 1.0 / 99) < 1e-9);
+	gn_delays_done(&d);
+	gn_topology_free(t);
+}
+
 static void each_datagram_counts_once(void **state GN_UNUSED)
 {
 	struct gn_topology *t = load("- {between: [n, lan], delay: 1ms}\n- {between: [far, lan]}\n");
@@ -183,9 +201,9 @@ static void sample_is_uniform(void **state GN_UNUSED)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(links_are_compared),	     cmocka_unit_test(chance_is_no_error),
-		cmocka_unit_test(each_datagram_counts_once), cmocka_unit_test(changed_links_are_excluded),
-		cmocka_unit_test(sample_is_uniform),
+		cmocka_unit_test(links_are_compared),	       cmocka_unit_test(chance_is_no_error),
+		cmocka_unit_test(streams_have_only_a_minimum), cmocka_unit_test(each_datagram_counts_once),
+		cmocka_unit_test(changed_links_are_excluded),  cmocka_unit_test(sample_is_uniform),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
