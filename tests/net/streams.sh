@@ -1,0 +1,78 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# Floods large events over live streams while each receiver suffers another fault, as root and as an ordinary
+# user.
+. "$(dirname "$0")/../lib.sh"
+need_root
+chmod 755 "$work"
+cd "$work" || exit 1
+
+# Event 1 needs 0.7 s on each link, and event 2 waits behind it. The faults strike during that transfer. Event
+# 3 comes from a restarted node when they are over. A node without a process then sends an invalid frame.
+cat >faults.yaml <<'Y'
+until: done
+nodes: [{name: hub}, {name: plain}, {name: killed}, {name: paused}, {name: parted}, {name: reset},
+        {name: deaf}, {name: leaver}, {name: again}]
+links:
+  - {between: [hub, plain], delay: 5ms, rate: 4mbit}
+  - {between: [hub, killed], delay: 5ms, rate: 4mbit}
+  - {between: [hub, paused], delay: 5ms, rate: 4mbit}
+  - {between: [hub, parted], delay: 5ms, rate: 4mbit}
+  - {between: [hub, reset], delay: 5ms, rate: 4mbit}
+  - {between: [hub, deaf], delay: 5ms, rate: 4mbit}
+  - {between: [hub, leaver], delay: 5ms, rate: 4mbit}
+  - {between: [hub, again], delay: 5ms, rate: 4mbit}
+gossip: {protocol: flood, overlay: neighbours}
+events:
+  - {at: 50ms, from: hub, size: 335000}
+  - {at: 150ms, from: hub, size: 10}
+  - {at: 2s, from: again, size: 20000}
+schedule:
+  - {at: 0s, node: deaf, drop-next: 1}
+  - {at: 300ms, kill: killed}
+  - {at: 300ms, pause: paused, for: 1s}
+  - {at: 300ms, partition: [[parted]], for: 200ms}
+  - {at: 300ms, reset-connections: reset}
+  - {at: 300ms, leave: leaver}
+  - {at: 1200ms, kill: again}
+  - {at: 1400ms, restart: [killed, again]}
+  - {at: 1500ms, node: leaver, run: "bash -c 'printf %040d 0 >/dev/tcp/hub/61946'"}
+  - {at: 2400ms, node: hub, run: "ss -Hti state established dport = :61946"}
+Y
+
+judge() {
+	local who=$1 db=$2/run.db
+	# of NODE COLUMNS TABLE [CONDITION]
+	of() { sql "$db" "SELECT $2 FROM $3 JOIN node n ON n.id = node WHERE n.name = '$1' AND ${4:-1}"; }
+
+	timing same "$who: a failed stream loses its messages, and the next message opens a new one" \
+		"$(sql "$db" "SELECT name, group_concat(event, '') FROM (SELECT * FROM arrival JOIN node ON id = node
+			ORDER BY event) GROUP BY name" | xargs)" \
+		"again|123 deaf|23 hub|123 killed|3 parted|123 paused|123 plain|123 reset|3"
+	timing within "$who: 335 kB at 4 Mbit/s, in ms" \
+		"$(of plain '(t_ns - sent_ns) / 1e6' arrival 'event = 1')" 715 760
+	timing within "$who: the small event waits in the queue, in ms" \
+		"$(of plain 'wait_ns / 1e6' transfer 'event = 2')" 100 620
+	timing within "$who: a paused node receives when it resumes, in ms" \
+		"$(of paused 't_ns / 1e6' arrival 'event = 1')" 1300 1900
+	same "$who: each received copy has a transfer row" \
+		"$(sql "$db" "SELECT event, node, t_ns, via, first FROM transfer ORDER BY 1, 2")" \
+		"$(sql "$db" "SELECT event, node, t_ns, via, first FROM arrival WHERE via NOT NULL ORDER BY 1, 2")"
+	timing same "$who: the counts span a restart" \
+		"$(of again 'sent, sent_bytes / 1000, received, received_bytes / 1000' message_stat)" "1|20|2|335"
+	same "$who: the byte totals include the streams" \
+		"$(sql "$db" "SELECT sum(value) FROM node_stat WHERE key IN ('bytes_sent', 'bytes_received')")" \
+		"$(sql "$db" "SELECT sum(sent_bytes + received_bytes) FROM message_stat")"
+	timing same "$who: the invalid frame is counted" "$(of hub value node_stat "key = 'malformed'")" 1
+	timing same "$who: old and reopened streams use CUBIC" "$(of hub output command | grep -cw cubic)" 7
+	is_valid "$who" "$db"
+}
+
+gn run -q --no-report -o root faults.yaml
+completed "root" $?
+judge root root
+
+as_user 0 gossipnet run -q --no-report -o "$work/home-0/user" faults.yaml
+completed "an ordinary user" $?
+judge "an ordinary user" home-0/user
+finish
