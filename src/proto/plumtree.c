@@ -30,7 +30,7 @@
  *   latest large copy, or a longer one that the announcer of a missing event reports.
  * - A member sends a peer at most one copy of an event, unless the stream fails.
  * - An IHAVE is repeated only to a peer whose queue is empty, so it never overtakes the copy.
- * - A queued copy is canceled when the peer turns out to have the event, or prunes the link.
+ * - A queued copy is canceled when the peer turns out to have the event.
  */
 #include "gossipnet/protocol.h"
 
@@ -124,8 +124,8 @@ static uint32_t largest_view(const struct gn_cluster *c)
 	return most;
 }
 
-/* A member's body holds the eager bitmap, the view unless there is an overlay, the transfer time if there
- * are streams, and the rumor table. */
+/* A member's body holds the eager bitmap, the view unless there is an overlay, and the rumor table. With
+ * streams, the arrival times of the slots and the transfer time directly precede the table. */
 static struct layout layout_of(const struct gn_cluster *c)
 {
 	const uint32_t slots = largest_view(c), words = (slots + 31) / 32;
@@ -133,7 +133,8 @@ static struct layout layout_of(const struct gn_cluster *c)
 	return (struct layout){
 		.slots = slots,
 		.words = words,
-		.view_size = (4 * (words + (c->peers ? 0 : slots) + c->streams) + 7) / 8 * 8,
+		.view_size =
+			(4 * (words + (c->peers ? 0 : slots) + (c->streams ? slots + 1 : 0)) + 7) / 8 * 8,
 		.event_size = (uint32_t)sizeof(struct event) + (c->streams ? 12 : 8) * words,
 	};
 }
@@ -201,6 +202,12 @@ static struct event *event_at(const struct member *m, uint32_t event)
 static uint32_t *transfer_time(const struct member *m)
 {
 	return (uint32_t *)(void *)m->t.body - 1;
+}
+
+/* Return the address of the time, in periods modulo 2^32, at which the latest large copy came from @slot. */
+static uint32_t *arrival_time(const struct member *m, uint32_t slot)
+{
+	return transfer_time(m) - 1 - slot;
 }
 
 /* ---- bit maps and slots ---- */
@@ -369,12 +376,16 @@ static void cancel_copy(const struct member *m, uint32_t slot, uint32_t event)
 		clear(map, slot);
 }
 
-/* Measure the transfer of the large copy @d, including its wait in the sender's queue. */
-static void time_transfer(const struct member *m, const struct gn_wire_datagram *d)
+/* Measure the transfer of the large copy @d. The wait behind the sender's previous copy does not count,
+ * because it would make the timeouts grow with the length of a burst. */
+static void time_transfer(const struct member *m, const struct gn_wire_datagram *d, uint32_t slot)
 {
 	const uint64_t periods = m->in->now > d->sent ? (m->in->now - d->sent) / m->t.cluster->period : 0;
+	const uint32_t now = (uint32_t)(m->in->now / m->t.cluster->period),
+		       gap = now - *arrival_time(m, slot);
 
-	*transfer_time(m) = periods < UINT32_MAX ? (uint32_t)periods : UINT32_MAX;
+	*transfer_time(m) = periods < gap ? (uint32_t)periods : gap;
+	*arrival_time(m, slot) = now;
 }
 
 /* Return true if the event is missing, but a copy may still be on its way over a stream. */
@@ -466,7 +477,7 @@ static void receive_push(struct member *m, struct gn_wire_datagram *d, uint32_t 
 		if (m->t.cluster->streams) {
 			cancel_copy(m, slot, copy.event);
 			if (m->in->length)
-				time_transfer(m, d);
+				time_transfer(m, d, slot);
 		}
 		if (is_new)
 			learned(m, copy.event, slot);
@@ -481,11 +492,10 @@ static void receive_prune(struct member *m, const struct gn_wire_datagram *d, ui
 {
 	clear(m->eager, slot);
 	set(has(m, event_at(m, d->number)), slot);
-	if (!has_backlog(m, slot))
-		return;
-	/* The link is now lazy, so the peer gets announcements instead of the queued copies. */
-	for (uint32_t next = m->head->work; next; next = event_at(m, next - 1)->next)
-		cancel_copy(m, slot, next - 1);
+	/* The queued copies of other events stay, because concurrent events can prune all links of a member.
+	 */
+	if (m->t.cluster->streams)
+		cancel_copy(m, slot, d->number);
 }
 
 /* ---- lazy ---- */
