@@ -43,9 +43,9 @@ static int add_classes(sqlite3 *db, struct gn_latency *l)
 	/* The query fails for older results, which lack the column. */
 	if (gn_db_select(
 		    db,
-		    "SELECT class, nodes FROM (SELECT class, count(*) AS nodes, min(id) AS id,"
+		    "SELECT class, nodes FROM (SELECT class, count(*) AS nodes,"
 		    " count(*) OVER () AS classes FROM node WHERE counted AND class IS NOT NULL GROUP BY class)"
-		    " WHERE classes BETWEEN 2 AND ? AND EXISTS (SELECT 1 FROM arrival) ORDER BY id",
+		    " WHERE classes BETWEEN 2 AND ? AND EXISTS (SELECT 1 FROM arrival) ORDER BY class",
 		    GN_ROW(gn_integer(GN_LATENCY_CLASSES_MAX)), &q, NULL))
 		return 0;
 	while (!r && sqlite3_step(q) == SQLITE_ROW)

@@ -151,6 +151,10 @@ with tempfile.TemporaryDirectory() as work:
     same("the plot is the CDF, which stays below 100 %",
          re.findall(r"all nodes: p50 (.*), p90 .*, (p99 .*, last \w+)", gn("plot", "cut", "-o", "-")),
          [(duration(cut.data["cdf"][0]["t50_ns"]), "p99 never, last never")])
+    early = Run("early", "--set", "until=informed")
+    same("copies in transfer at the end are reported",
+         [re.findall(r"not counted as received: (\d+)", run.text) for run in (whole, early)],
+         [[], [str(early.value("SELECT sum(sent - received) FROM message_stat WHERE kind = 'message'"))]])
     sampled = Run("sampled", "--set", "log=coverage")
     same("a run that logs only the coverage has the same curve", sampled.data["cdf"], whole.data["cdf"][:1])
     same("and the same totals", sampled.data["message_kind"], whole.data["message_kind"])

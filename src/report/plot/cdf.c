@@ -50,9 +50,9 @@ static void write_script(const struct gn_plot_script *figure, const struct gn_la
 	if (figure->format)
 		gn_plot_style(figure);
 	fprintf(f,
-		"set xrange [0:%.7g]\nset yrange [0:100]\nset key below maxcols 1\n"
+		"set xrange [0:%.7g]\nset yrange [0:100]\nset key below maxcols 1%s\n"
 		"set xlabel 'time since publication (%s)'\nset ylabel 'nodes that have the event (%%)'\nplot ",
-		end, unit < 1e9 ? "ms" : "s");
+		end, figure->format ? " height 1.2" : "", unit < 1e9 ? "ms" : "s");
 	for (size_t i = 0; i < l->n; i++) {
 		fprintf(f, "%s$curve%zu using 1:2 with steps", i ? ", " : "", i);
 		if (figure->format)
@@ -75,7 +75,7 @@ int gn_plot_cdf(const char *path, const char *out, struct gn_err *err)
 	if (!r && (!latency.curves[0].n || latency.curves[0].expected <= 0))
 		r = gn_fail(err, -ENODATA, "nothing to plot: no event arrived at any node in this run");
 	if (!r)
-		r = gn_plot_begin(&figure, out, 800, 480 + 20 * (unsigned)latency.n, err);
+		r = gn_plot_begin(&figure, out, 900, 500 + 20 * (unsigned)latency.n, err);
 	if (r)
 		return r;
 	if (gn_plot_titles(&figure, db, latency.curves[0].nodes))

@@ -44,7 +44,9 @@ const bar = (run, hop, start, total) => {
 		at += hop[key];
 		track.append(part);
 	}
-	const parts = [...kinds].filter(([key]) => hop[key] > 0 || key === "sender_queue_ns")
+	// A protocol may defer its sends by a nanosecond, which is not worth naming.
+	const least = kinds === PARTS ? 0 : 1;
+	const parts = [...kinds].filter(([key]) => hop[key] > least || key === "sender_queue_ns")
 		.map(([key, name]) => `${duration(hop[key])} ${name}`);
 
 	return h("li", {},

@@ -93,10 +93,15 @@ export const bandwidth = run => {
 			count(sum(rows, "duplicates")), count(sum(rows, "canceled"))];
 
 		element.hidden = !kinds.length;
-		if (kinds.length)
-			put(content, shares(kinds),
-				simpleTable(["Kind", "Messages sent", "per node", "Bytes sent", "per node", "Duplicates", "Canceled"],
-					[...kinds.map(k => row(k.kind, [k])), row("total", kinds)]));
+		if (!kinds.length)
+			return;
+		const missing = kinds[0].sent - kinds[0].received;
+
+		put(content, shares(kinds),
+			simpleTable(["Kind", "Messages sent", "per node", "Bytes sent", "per node", "Duplicates", "Canceled"],
+				[...kinds.map(k => row(k.kind, [k])), row("total", kinds)]),
+			missing > 0 && h("p", { class: "note" },
+				`Not counted as received: ${plural(missing, "copy", "copies")}, lost or still in transfer at the end.`));
 	}, "message_kind");
 	return element;
 };
