@@ -20,6 +20,7 @@ enum gn_key_need {
 	GN_NEEDS_COMMANDS = 4,
 	GN_NEEDS_ETHERNET = 8,
 	GN_NEEDS_CHECKS = 16,
+	GN_NEEDS_STREAMS = 32,
 };
 
 /* A key that has its default value, or an empty list, is never reported. */

@@ -61,8 +61,8 @@ static const struct gn_key_support no_ecn =
 	NOT_SIMULATED("where no packet is ECN-capable; use gossipnet run with a program that enables ECN");
 static const struct gn_key_support no_carrier =
 	NOT_SIMULATED("where a link that is down only drops packets; use gossipnet run");
-static const struct gn_key_support no_connections =
-	NOT_SIMULATED("where nodes keep no TCP connections; use gossipnet run");
+static const struct gn_key_support no_connections = { .ignored_by = GN_BACKEND_SIM, .unless = GN_NEEDS_STREAMS,
+	.warning = "in a simulation without streams, where nodes keep no TCP connections; use gossipnet run" };
 static const struct gn_key_support no_spare_events =
 	NOT_SIMULATED("where only the events in the file are published; use gossipnet run");
 static const struct gn_key_support no_sockets = { .ignored_by = GN_BACKEND_SIM, .unless = GN_NEEDS_CAPTURE | GN_NEEDS_ETHERNET,

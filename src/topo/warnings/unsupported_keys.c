@@ -17,7 +17,8 @@ static unsigned features_of(const struct gn_topology *t)
 {
 	return (gn_is_pairwise(t) ? 0 : GN_NEEDS_LINKS) | (t->capture ? GN_NEEDS_CAPTURE : 0) |
 	       (t->default_program ? GN_NEEDS_COMMANDS : 0) | (t->ethernet ? GN_NEEDS_ETHERNET : 0) |
-	       (t->n_checks ? GN_NEEDS_CHECKS : 0);
+	       (t->n_checks ? GN_NEEDS_CHECKS : 0) |
+	       (t->gossip.protocol && gn_cluster_of(t).streams ? GN_NEEDS_STREAMS : 0);
 }
 
 /* Return whether @y, a valid value of the key @k, is one that the key's support entry applies to. */
