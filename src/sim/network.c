@@ -43,6 +43,7 @@ struct gn_sim_network {
 	/* Per link, the number of up/down transitions; odd while the link is down. NULL if the topology
 	 * injects no faults, so that packets can advance to the next queue in one step. */
 	uint16_t *changes;
+	bool has_downs; /* the schedule may set a link down; otherwise, TCP packets ignore @changes */
 	struct gn_topology routed; /* a shallow copy of @t for @ways; see gn_ethernet.direct_nodes */
 	struct gn_paths ways;
 	struct gn_sim_capture *capture; /* NULL without packet capture */
@@ -398,7 +399,13 @@ struct stage {
 	struct gn_link_model *queue; /* NULL on a link without state */
 	gn_dur delay;
 	uint32_t loss_ppm;
+	gn_dur skipped, added; /* the delay of a pair of hosts replaces that of the links */
 };
+
+static bool has_pair_jitter(const struct gn_sim_network *n)
+{
+	return n->pair.delay && n->pair.delay->jitter;
+}
 
 static int travel_part(struct move *m, struct gn_sim_flight f, struct gn_sim_train part, gn_time t)
 {
@@ -433,7 +440,7 @@ static int pass_stage(struct move *m, const struct stage *s, struct gn_sim_train
 	const gn_time last = GN_MAX(start + busy, arrives + part.spread + s->delay + last_gap);
 
 	part.spread = last - GN_MIN(first, last);
-	return travel_part(m, s->after, part, last - part.spread);
+	return travel_part(m, s->after, part, last - part.spread - s->skipped + s->added);
 }
 
 /* Return the length of the equal parts into which a link splits @train, if each packet takes @gap. */
@@ -494,7 +501,8 @@ static int cross_train(struct move *m, const struct gn_sim_flight *f, const stru
 	const struct direction *d = direction_from(n, link, f->at);
 	struct stage s = { .before = *f, .after = access ? *f : *advanced, .queue = access };
 
-	if (n->pair.delay || n->pair.loss_ppm || (n->has_other_mtu && is_too_big(n, f, link)))
+	if (has_pair_jitter(n) || (n->pair.loss_ppm && d->to == f->to) ||
+	    (n->has_other_mtu && is_too_big(n, f, link)))
 		return scatter(m, f, t);
 	if (access) {
 		s.after.access = f->access == GN_SIM_BEFORE_ACCESS ? GN_SIM_NO_ACCESS : GN_SIM_BEHIND_ACCESS;
@@ -512,6 +520,8 @@ static int cross_train(struct move *m, const struct gn_sim_flight *f, const stru
 	s.queue = d->netem;
 	s.delay = d->delay;
 	s.loss_ppm = d->loss_ppm;
+	s.skipped = n->pair.delay ? d->delay : 0;
+	s.added = n->pair.delay && d->to == f->to ? n->pair.delay->delay : 0;
 	return cross_stage(m, &s, t);
 }
 
@@ -521,7 +531,8 @@ static bool admit_segment(struct move *m, const struct gn_sim_flight *f, uint32_
 	const struct gn_sim_network *n = m->network;
 	const struct direction *d = direction_from(n, link, f->at);
 
-	m->train->may_overtake |= d->jitter || n->pair.delay || (d->netem && d->netem->shape.reorder_ppm);
+	m->train->may_overtake |=
+		d->jitter || has_pair_jitter(n) || (d->netem && d->netem->shape.reorder_ppm);
 	return !n->has_other_mtu || !is_too_big(n, f, link);
 }
 
@@ -646,6 +657,7 @@ static bool is_blocked(const struct gn_sim_network *n, const struct gn_sim_fligh
 static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 {
 	struct gn_sim_network *n = m->network;
+	const bool is_stepwise = m->train ? n->has_downs : n->changes != NULL;
 
 	while (f.at != f.to) {
 		if (n->t->ethernet && f.ttl < GN_TTL && is_blocked(n, &f))
@@ -663,7 +675,7 @@ static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 		}
 		struct gn_link_model *access = n->n_accesses ? next_shared_queue(n, &f, link) : NULL;
 
-		if (t > m->now && (n->changes || access || direction_from(n, link, f.at)->netem))
+		if (t > m->now && (is_stepwise || access || direction_from(n, link, f.at)->netem))
 			break;
 		if (m->train && m->train->count > 1)
 			return cross_train(m, &f, &advanced, access, link, t);
@@ -832,6 +844,7 @@ static int make_directions(struct gn_sim_network *n)
 	for (uint32_t a = 0; !r && a < t->n_actions; a++) {
 		const struct gn_action *action = &t->actions[a];
 
+		n->has_downs |= action->what == GN_ACTION_DOWN || action->what == GN_ACTION_POWER_OFF;
 		for (uint32_t i = 0; !r && action->what == GN_ACTION_SET && i < action->n_targets; i++)
 			r = set_shape(n, action->targets[i],
 				      &t->links[action->targets[i] / 2].shape[action->targets[i] % 2], true);

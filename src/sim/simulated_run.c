@@ -213,8 +213,9 @@ static void warn_about_streams(const struct gn_topology *t)
 	if (!gn_cluster_of(t).streams)
 		return;
 	if (t->capture)
-		gn_log(GN_LOG_WARNING, "the packet capture of a simulation omits the TCP segments of streams; "
-				       "use gossipnet run to capture them");
+		gn_log(GN_LOG_WARNING,
+		       "the packet capture of a simulation omits the TCP segments of streams; "
+		       "use gossipnet run to capture them");
 	if (t->call_loss_ppm)
 		gn_log(GN_LOG_WARNING, "the key \"call_loss\" has no effect on streams, because TCP repairs "
 				       "losses; use \"loss\" to lose their packets");

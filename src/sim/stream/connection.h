@@ -16,6 +16,7 @@
 
 #include "sim/faults.h"
 #include "sim/stream/congestion.h"
+#include "sim/stream/receive_window.h"
 #include "sim/stream/scoreboard.h"
 #include "sim/stream/streams.h"
 
@@ -24,7 +25,6 @@ enum {
 	GN_TCP_FRAME_BYTES = GN_SIM_ETHERNET_BYTES + GN_SIM_IP_BYTES + GN_TCP_HEADER_BYTES,
 	GN_TCP_SYN_BYTES = GN_TCP_FRAME_BYTES + 8,
 	GN_TCP_SACK_BLOCKS = 3,
-	GN_TCP_FIRST_WINDOW = 65535, /* bytes that the receiver accepts at first */
 };
 
 /* The contents of an acknowledgment. */
@@ -41,8 +41,8 @@ struct gn_tcp_ack {
 struct gn_tcp_packet {
 	struct gn_connection *connection;
 	enum { GN_TCP_SYN, GN_TCP_DATA, GN_TCP_WINDOW_PROBE, GN_TCP_SYN_ACK, GN_TCP_ACK, GN_TCP_RESET } type;
-	uint32_t outstanding; /* DATA: segments that the sender had not seen acknowledged */
-	gn_time stamp;	      /* when the sender sent this packet, or the one that it answers; or GN_NEVER */
+	uint32_t rtt_us; /* DATA: the round-trip time, which a real receiver derives from timestamps */
+	gn_time stamp;	 /* when the sender sent this packet, or the one that it answers; or GN_NEVER */
 	struct gn_sim_flight flight;
 	struct gn_sim_train train;
 	struct gn_tcp_ack ack; /* allocated only for the type GN_TCP_ACK */
@@ -82,12 +82,12 @@ struct gn_tcp_sender {
 
 struct gn_tcp_receiver {
 	enum { GN_TCP_LISTENING, GN_TCP_ACCEPTED, GN_TCP_CLOSED } state;
-	uint32_t next;	   /* RCV.NXT */
-	uint32_t read;	   /* the first segment of the oldest message that has not been delivered */
-	uint32_t acks;	   /* gn_tcp_ack.number */
-	uint32_t window;   /* bytes */
-	bool holds_unread; /* the connection has a reference until the paused member reads */
-	uint64_t read_bytes, window_end;
+	uint32_t next;	     /* RCV.NXT */
+	uint32_t read;	     /* the first segment of the oldest message that has not been delivered */
+	uint32_t acks;	     /* gn_tcp_ack.number */
+	bool holds_unread;   /* the connection has a reference until the paused member reads */
+	uint64_t read_bytes; /* of the delivered messages */
+	struct gn_receive_window window;
 	struct gn_span *early; /* what has arrived out of order, ascending */
 	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
 };

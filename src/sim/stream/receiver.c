@@ -4,8 +4,6 @@
 
 #include "sim/stream/connection.h"
 
-#define WINDOW_MAX (16u << 20) /* the part of the maximum of tcp_rmem that holds data */
-
 static void answer(struct gn_sim_streams *all, struct gn_connection *c, int type, gn_time stamp)
 {
 	const struct gn_tcp_packet p = gn_tcp_control(c, type, stamp);
@@ -22,10 +20,8 @@ static void acknowledge(struct gn_sim_streams *all, struct gn_connection *c, con
 	struct gn_tcp_receiver *r = &c->receiver;
 	struct gn_tcp_packet ack = gn_tcp_control(c, GN_TCP_ACK, p ? p->stamp : GN_NEVER);
 
-	if (gn_streams_runs(all, c->to))
-		r->window_end = r->read_bytes + (uint64_t)(r->next - r->read) * c->mss + r->window;
 	ack.ack = (struct gn_tcp_ack){
-		.window_end = r->window_end, .number = ++r->acks, .next = r->next, .duplicates = duplicates
+		.window_end = r->window.end, .number = ++r->acks, .next = r->next, .duplicates = duplicates
 	};
 	if (r->early)
 		memcpy(ack.ack.blocks, r->blocks, sizeof(r->blocks));
@@ -87,14 +83,17 @@ static void set_unread(struct gn_sim_streams *all, struct gn_connection *c, bool
 		gn_connection_release(all, c);
 }
 
+static uint32_t segments_of(const struct gn_connection *c, const struct gn_queued_message *m)
+{
+	return (gn_queued_bytes(m) + c->mss - 1) / c->mss;
+}
+
 static void read_messages(struct gn_sim_streams *all, struct gn_connection *c)
 {
 	struct gn_tcp_receiver *r = &c->receiver;
 
-	for (struct gn_queued_message *m; (m = c->first);) {
-		if (gn_queued_bytes(m) > (uint64_t)(r->next - r->read) * c->mss)
-			return;
-		r->read += (gn_queued_bytes(m) + c->mss - 1) / c->mss;
+	for (struct gn_queued_message *m; (m = c->first) && r->next - r->read >= segments_of(c, m);) {
+		r->read += segments_of(c, m);
 		r->read_bytes += gn_queued_bytes(m);
 		c->first = m->next;
 		gn_connection_deliver(all, c, m);
@@ -102,16 +101,37 @@ static void read_messages(struct gn_sim_streams *all, struct gn_connection *c)
 	}
 }
 
+/* Account for the arrival of the segments @got. */
+static void update_window(const struct gn_sim_streams *all, struct gn_connection *c, struct gn_segments got,
+			  gn_dur rtt)
+{
+	struct gn_tcp_receiver *r = &c->receiver;
+	struct gn_receive_state now = { .now = all->s->in.now,
+					.rtt = rtt,
+					.received = r->read_bytes,
+					.early = (uint64_t)(GN_MAX(got.end, r->next) - r->next) * c->mss,
+					.bytes = (got.end - got.first) * c->mss };
+	uint32_t segments = r->next - r->read;
+
+	for (const struct gn_queued_message *m = c->first; m && segments >= segments_of(c, m); m = m->next) {
+		segments -= segments_of(c, m);
+		now.received += gn_queued_bytes(m);
+		now.ends_message = true;
+	}
+	now.received += (uint64_t)segments * c->mss;
+	gn_receive_window_update(&r->window, &now);
+}
+
 static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_connection *c = p->connection;
 	struct gn_tcp_receiver *r = &c->receiver;
 	const struct gn_segments got = { p->train.first, p->train.first + p->train.count };
-	/* Linux tunes the buffer so that the window stays ahead of slow start. */
-	const uint64_t wanted = GN_TCP_FIRST_WINDOW + 2 * (uint64_t)p->outstanding * c->mss;
+	const uint32_t duplicates = reassemble(all, r, got);
 
-	r->window = GN_MAX(r->window, (uint32_t)GN_MIN(wanted, (uint64_t)WINDOW_MAX));
-	acknowledge(all, c, p, reassemble(all, r, got));
+	if (gn_streams_runs(all, c->to))
+		update_window(all, c, got, p->rtt_us * GN_USEC);
+	acknowledge(all, c, p, duplicates);
 	if (gn_streams_runs(all, c->to))
 		read_messages(all, c);
 	else
@@ -125,8 +145,7 @@ void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packe
 
 	if (r->state == GN_TCP_LISTENING && (!all->s->faults || gn_sim_faults_exists(all->s, c->to)))
 		*r = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
-					       .window = GN_TCP_FIRST_WINDOW,
-					       .window_end = GN_TCP_FIRST_WINDOW };
+					       .window = gn_receive_window_new(all->s->in.now) };
 	if (r->state != GN_TCP_ACCEPTED)
 		answer(all, c, GN_TCP_RESET, p->stamp);
 	else if (p->type == GN_TCP_SYN)
@@ -141,6 +160,7 @@ void gn_tcp_resume_reading(struct gn_sim_streams *all, struct gn_connection *c)
 {
 	if (!c->receiver.holds_unread)
 		return;
+	update_window(all, c, (struct gn_segments){ 0, 0 }, GN_NEVER);
 	acknowledge(all, c, NULL, 0);
 	read_messages(all, c);
 	set_unread(all, c, false);

@@ -81,7 +81,7 @@ static void send_span(struct gn_sim_streams *all, struct gn_connection *c, const
 	const struct gn_tcp_packet p = {
 		.connection = c,
 		.type = GN_TCP_DATA,
-		.outstanding = x->next - x->unacked,
+		.rtt_us = (uint32_t)(GN_MIN(x->srtt, RTO_MAX) / GN_USEC),
 		.stamp = span->sent,
 		.train = { .first = span->first,
 			   .count = (uint16_t)(span->end - span->first),
