@@ -37,10 +37,11 @@ struct gn_tcp_ack {
 	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
 };
 
-/* A packet, or a train of them. The first three types travel to the receiver, the others to the sender. */
+/* A packet, or a train of them. The first three types travel to the receiver, and the last three to the
+ * sender. GN_TCP_ACK_TIMER is the receiver's timer, and never enters the network. */
 struct gn_tcp_packet {
 	struct gn_connection *connection;
-	enum { GN_TCP_SYN, GN_TCP_DATA, GN_TCP_WINDOW_PROBE, GN_TCP_SYN_ACK, GN_TCP_ACK, GN_TCP_RESET } type;
+	enum { GN_TCP_SYN, GN_TCP_DATA, GN_TCP_WINDOW_PROBE, GN_TCP_ACK_TIMER, GN_TCP_SYN_ACK, GN_TCP_ACK, GN_TCP_RESET } type;
 	uint32_t rtt_us; /* DATA: the round-trip time, which a real receiver derives from timestamps */
 	gn_time stamp;	 /* when the sender sent this packet, or the one that it answers; or GN_NEVER */
 	struct gn_sim_flight flight;
@@ -88,6 +89,12 @@ struct gn_tcp_receiver {
 	bool holds_unread;   /* the connection has a reference until the paused member reads */
 	uint64_t read_bytes; /* of the delivered messages */
 	struct gn_receive_window window;
+	struct gn_delayed_ack {
+		gn_time stamp;	      /* of the segment whose acknowledgment is delayed */
+		gn_time last_data;    /* when the latest segment arrived */
+		uint8_t quick;	      /* segments that will be acknowledged without delay */
+		bool is_owed, is_set; /* such a segment exists; the timer is in the event queue */
+	} delayed;
 	struct gn_span *early; /* what has arrived out of order, ascending */
 	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
 };
@@ -164,6 +171,9 @@ void gn_tcp_close_receiver(struct gn_sim_streams *all, struct gn_connection *c);
 
 /* Send a copy of @p, whose flight need not be set. */
 void gn_tcp_emit(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
+
+/* Pass a packet of the type GN_TCP_ACK_TIMER to the receiver at the time @t. */
+void gn_tcp_set_ack_timer(struct gn_sim_streams *all, struct gn_connection *c, gn_time t);
 
 /* Return a single packet without data. */
 static inline struct gn_tcp_packet gn_tcp_control(struct gn_connection *c, int type, gn_time stamp)

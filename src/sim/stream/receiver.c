@@ -4,6 +4,10 @@
 
 #include "sim/stream/connection.h"
 
+#define ACK_DELAY  (40 * GN_MSEC)
+#define QUICK_ACKS 16		   /* segments that are acknowledged at once after a start or an idle period */
+#define IDLE_MIN   (200 * GN_MSEC) /* the receiver's RTO exceeds the round-trip time by this much */
+
 static void answer(struct gn_sim_streams *all, struct gn_connection *c, int type, gn_time stamp)
 {
 	const struct gn_tcp_packet p = gn_tcp_control(c, type, stamp);
@@ -23,6 +27,7 @@ static void acknowledge(struct gn_sim_streams *all, struct gn_connection *c, con
 	ack.ack = (struct gn_tcp_ack){
 		.window_end = r->window.end, .number = ++r->acks, .next = r->next, .duplicates = duplicates
 	};
+	ack.ack.next -= r->delayed.is_owed;
 	if (r->early)
 		memcpy(ack.ack.blocks, r->blocks, sizeof(r->blocks));
 	if (p) {
@@ -122,16 +127,51 @@ static void update_window(const struct gn_sim_streams *all, struct gn_connection
 	gn_receive_window_update(&r->window, &now);
 }
 
+/* Return true if the last segment of @p, which is in order, waits for a second one (RFC 5681, section 4.2). */
+static bool is_odd_one_out(struct gn_delayed_ack *d, const struct gn_tcp_packet *p, gn_time now)
+{
+	if (!d->last_data || now - d->last_data > p->rtt_us * GN_USEC + IDLE_MIN)
+		d->quick = QUICK_ACKS;
+	const uint32_t quick = GN_MIN((uint32_t)d->quick, (uint32_t)p->train.count);
+	const uint32_t waiting = p->train.count - quick + (d->is_owed && !quick);
+
+	d->quick = (uint8_t)(d->quick - quick);
+	/* The process reads the end of a message at once, which releases the acknowledgment. */
+	return waiting % 2 && p->train.last_size == p->train.size;
+}
+
+static void on_ack_timer(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_delayed_ack *d = &c->receiver.delayed;
+	const struct gn_tcp_packet segment = gn_tcp_control(c, GN_TCP_DATA, d->stamp);
+
+	d->is_set = d->is_owed && d->last_data + ACK_DELAY > all->s->in.now;
+	if (d->is_set) {
+		gn_tcp_set_ack_timer(all, c, d->last_data + ACK_DELAY);
+	} else if (d->is_owed && c->receiver.state == GN_TCP_ACCEPTED) {
+		d->is_owed = false;
+		acknowledge(all, c, &segment, 0);
+	}
+}
+
 static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_connection *c = p->connection;
 	struct gn_tcp_receiver *r = &c->receiver;
 	const struct gn_segments got = { p->train.first, p->train.first + p->train.count };
+	const bool is_in_order = got.first == r->next && !r->early;
 	const uint32_t duplicates = reassemble(all, r, got);
+	struct gn_delayed_ack *d = &r->delayed;
 
+	d->is_owed = is_in_order && is_odd_one_out(d, p, all->s->in.now);
+	d->last_data = all->s->in.now;
+	d->stamp = p->stamp;
+	if (d->is_owed && !d->is_set)
+		on_ack_timer(all, c);
 	if (gn_streams_runs(all, c->to))
 		update_window(all, c, got, p->rtt_us * GN_USEC);
-	acknowledge(all, c, p, duplicates);
+	if (!d->is_owed || p->train.count > 1)
+		acknowledge(all, c, p, duplicates);
 	if (gn_streams_runs(all, c->to))
 		read_messages(all, c);
 	else
@@ -146,7 +186,9 @@ void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packe
 	if (r->state == GN_TCP_LISTENING && (!all->s->faults || gn_sim_faults_exists(all->s, c->to)))
 		*r = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
 					       .window = gn_receive_window_new(all->s->in.now) };
-	if (r->state != GN_TCP_ACCEPTED)
+	if (p->type == GN_TCP_ACK_TIMER)
+		on_ack_timer(all, c);
+	else if (r->state != GN_TCP_ACCEPTED)
 		answer(all, c, GN_TCP_RESET, p->stamp);
 	else if (p->type == GN_TCP_SYN)
 		answer(all, c, GN_TCP_SYN_ACK, p->stamp);

@@ -18,7 +18,7 @@ static size_t size_of(const struct gn_tcp_packet *p)
 
 static bool is_for_receiver(const struct gn_tcp_packet *p)
 {
-	return p->type <= GN_TCP_WINDOW_PROBE;
+	return p->type <= GN_TCP_ACK_TIMER;
 }
 
 static uint32_t source_of(const struct gn_sim_streams *all, const struct gn_tcp_packet *p)
@@ -110,6 +110,14 @@ void gn_tcp_emit(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 		move(all, p, &f);
 }
 
+void gn_tcp_set_ack_timer(struct gn_sim_streams *all, struct gn_connection *c, gn_time t)
+{
+	const struct gn_tcp_packet timer = gn_tcp_control(c, GN_TCP_ACK_TIMER, GN_NEVER);
+	struct passage m = { .all = all, .packet = &timer };
+
+	land(&m, &timer.flight, t);
+}
+
 static bool survives_cut(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	if (all->network && !gn_sim_network_train_arrives(all->network, &p->flight, &p->train))
@@ -121,7 +129,7 @@ void gn_sim_streams_packet(struct gn_simulation *s, struct gn_tcp_packet *p)
 {
 	struct gn_sim_streams *all = s->streams;
 
-	if (!s->faults || survives_cut(all, p)) {
+	if (!s->faults || p->type == GN_TCP_ACK_TIMER || survives_cut(all, p)) {
 		if (p->flight.at != p->flight.to)
 			move(all, p, &p->flight);
 		else if (is_for_receiver(p))
