@@ -483,6 +483,19 @@ static inline void fetch_member(const struct gn_simulation *s, uint32_t member)
 		__builtin_prefetch(gn_sim_body(s, member), 1);
 }
 
+static void fetch_packets(const struct gn_simulation *s, const struct gn_wheel_entry *next, size_t n)
+{
+	const struct gn_tcp_packet *packets[GN_WHEEL_APPROACH];
+	size_t n_packets = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		packets[n_packets] = (const void *)(uintptr_t)(next[i].what - TCP_PACKET);
+		n_packets += (next[i].what & KIND_MASK) == TCP_PACKET;
+	}
+	if (n_packets)
+		gn_sim_streams_prefetch(s, packets, n_packets);
+}
+
 /* Prefetch the data that the next queue entries need. Entries are split by kind without branches, because
  * mispredictions would serialize the loads. */
 static void on_approach(void *host, const struct gn_wheel_entry *next, size_t n)
@@ -492,6 +505,8 @@ static void on_approach(void *host, const struct gn_wheel_entry *next, size_t n)
 	uint32_t members[GN_WHEEL_APPROACH];
 	size_t n_datagrams = 0, n_timers = 0;
 
+	if (s->streams)
+		fetch_packets(s, next, n);
 	for (size_t i = 0; i < n; i++) {
 		datagrams[n_datagrams] = (const void *)(uintptr_t)next[i].what;
 		members[n_timers] = (uint32_t)(next[i].what >> KIND_BITS);

@@ -567,6 +567,31 @@ int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to)
 	return (int)mtu;
 }
 
+void gn_sim_network_prefetch(const struct gn_sim_network *n, struct gn_sim_turn *turns, size_t n_turns)
+{
+	for (struct gn_sim_turn *u = turns; u < turns + n_turns; u++) {
+		const struct gn_node *host = &n->t->nodes[u->host];
+		const struct gn_port *port = host->n_ports ? &n->t->ports[host->first_port] : NULL;
+
+		if (!port)
+			continue;
+		u->queue = n->directions[2 * port->link + (u->sends ? port->end : !port->end)].netem;
+		__builtin_prefetch(&n->t->links[port->link]);
+		if (host->n_routes)
+			__builtin_prefetch(&n->t->routes[host->first_route]);
+	}
+	for (const struct gn_sim_turn *u = turns; u < turns + n_turns; u++) {
+		for (size_t at = 0; u->queue && at < offsetof(struct gn_link_model, trace_at); at += 64)
+			__builtin_prefetch((const char *)u->queue + at);
+	}
+	for (const struct gn_sim_turn *u = turns; u < turns + n_turns; u++) {
+		if (u->queue && u->queue->trains.ring)
+			__builtin_prefetch(&u->queue->trains.ring[u->queue->trains.first]);
+		if (u->queue)
+			__builtin_prefetch(u->queue->departures);
+	}
+}
+
 /* ---- the whole path ---- */
 
 static int hand_over(struct move *m, const struct gn_sim_flight *f, gn_time when)

@@ -170,6 +170,16 @@ int gn_sim_network_move_train(struct gn_sim_network *n, const struct gn_sim_flig
  * two ends and the routers know; a switch reports none. */
 int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to);
 
+/* A packet that will soon cross the first link of @host: away from it if @sends, otherwise toward it. */
+struct gn_sim_turn {
+	uint32_t host;
+	bool sends;
+	const struct gn_link_model *queue; /* set by the network */
+};
+
+/* Load the state of those links into the cache. */
+void gn_sim_network_prefetch(const struct gn_sim_network *n, struct gn_sim_turn *turns, size_t n_turns);
+
 /* Give the datagram of the next gn_sim_network_move() the delay and loss of its pair of hosts. */
 void gn_sim_network_pair(struct gn_sim_network *n, struct gn_pair_effect effect);
 

@@ -41,7 +41,15 @@ struct gn_tcp_ack {
  * sender. GN_TCP_ACK_TIMER is the receiver's timer, and never enters the network. */
 struct gn_tcp_packet {
 	struct gn_connection *connection;
-	enum { GN_TCP_SYN, GN_TCP_DATA, GN_TCP_WINDOW_PROBE, GN_TCP_ACK_TIMER, GN_TCP_SYN_ACK, GN_TCP_ACK, GN_TCP_RESET } type;
+	enum {
+		GN_TCP_SYN,
+		GN_TCP_DATA,
+		GN_TCP_WINDOW_PROBE,
+		GN_TCP_ACK_TIMER,
+		GN_TCP_SYN_ACK,
+		GN_TCP_ACK,
+		GN_TCP_RESET
+	} type;
 	uint32_t rtt_us; /* DATA: the round-trip time, which a real receiver derives from timestamps */
 	gn_time stamp;	 /* when the sender sent this packet, or the one that it answers; or GN_NEVER */
 	struct gn_sim_flight flight;

@@ -27,7 +27,8 @@ static void grow_buffer(struct gn_receive_window *w, uint64_t bytes)
  * are waiting to be read count against the process. */
 static void measure(struct gn_receive_window *w, const struct gn_receive_state *s)
 {
-	const uint64_t read = w->read - w->measured, waiting = w->received - w->read;
+	const uint64_t read = w->read - w->measured,
+		       waiting = GN_MIN(w->received - w->read, (uint64_t)READ_BATCH);
 
 	if (s->now - w->measured_at < s->rtt)
 		return;

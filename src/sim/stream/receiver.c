@@ -5,7 +5,7 @@
 #include "sim/stream/connection.h"
 
 #define ACK_DELAY  (40 * GN_MSEC)
-#define QUICK_ACKS 16		   /* segments that are acknowledged at once after a start or an idle period */
+#define QUICK_ACKS 16 /* segments that are acknowledged at once after a start or an idle period */
 #define IDLE_MIN   (200 * GN_MSEC) /* the receiver's RTO exceeds the round-trip time by this much */
 
 static void answer(struct gn_sim_streams *all, struct gn_connection *c, int type, gn_time stamp)
@@ -127,7 +127,8 @@ static void update_window(const struct gn_sim_streams *all, struct gn_connection
 	gn_receive_window_update(&r->window, &now);
 }
 
-/* Return true if the last segment of @p, which is in order, waits for a second one (RFC 5681, section 4.2). */
+/* Return true if the last segment of @p, which is in order, waits for a second one (RFC 5681, section 4.2).
+ */
 static bool is_odd_one_out(struct gn_delayed_ack *d, const struct gn_tcp_packet *p, gn_time now)
 {
 	if (!d->last_data || now - d->last_data > p->rtt_us * GN_USEC + IDLE_MIN)

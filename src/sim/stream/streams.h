@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Streams in a simulation (struct gn_stream_message), as TCP connections whose packets cross the simulated
- * network. The section "Streams" of gossipnet(1) describes the model. Only a run with gn_cluster.streams uses
- * this module, and it always runs on event_engine.c. Internal to src/sim.
+ * network. The subsection "Streams" of gossipnet(1) describes the model. Only a run with gn_cluster.streams
+ * uses this module, and it always runs on event_engine.c. Internal to src/sim.
  */
 #ifndef GN_SIM_STREAM_STREAMS_H
 #define GN_SIM_STREAM_STREAMS_H
@@ -19,6 +19,10 @@ void gn_sim_streams_flush(struct gn_simulation *s);
 /* Handle the entries of the event queue. */
 void gn_sim_streams_packet(struct gn_simulation *s, struct gn_tcp_packet *p);
 void gn_sim_streams_timer(struct gn_simulation *s, struct gn_connection *c);
+
+/* Load what the @n @packets, which are due soon, will need into the cache. */
+void gn_sim_streams_prefetch(const struct gn_simulation *s, const struct gn_tcp_packet *const *packets,
+			     size_t n);
 
 /* Return the stream message that the protocol is receiving, or NULL for any other input. */
 const struct gn_queued_message *gn_sim_streams_input(const struct gn_simulation *s);

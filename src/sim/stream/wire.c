@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sim/stream/connection.h"
+#include "sim/wheel.h"
 
 /* A packet or train that is being moved. Each part of it that reaches a node becomes a new packet. */
 struct passage {
@@ -113,9 +114,10 @@ void gn_tcp_emit(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 void gn_tcp_set_ack_timer(struct gn_sim_streams *all, struct gn_connection *c, gn_time t)
 {
 	const struct gn_tcp_packet timer = gn_tcp_control(c, GN_TCP_ACK_TIMER, GN_NEVER);
+	const uint32_t node = gn_node_of(all->s->t, c->to);
 	struct passage m = { .all = all, .packet = &timer };
 
-	land(&m, &timer.flight, t);
+	land(&m, &(struct gn_sim_flight){ .at = node, .to = node }, t);
 }
 
 static bool survives_cut(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
@@ -139,4 +141,43 @@ void gn_sim_streams_packet(struct gn_simulation *s, struct gn_tcp_packet *p)
 	}
 	gn_connection_release(all, p->connection);
 	gn_pool_release(&all->pool, p, size_of(p));
+}
+
+static void prefetch(const void *object, size_t size)
+{
+	for (size_t at = 0; at < size; at += GN_CACHE_LINE)
+		__builtin_prefetch((const char *)object + at);
+	__builtin_prefetch((const char *)object + size - 1);
+}
+
+/* Each pass follows one more pointer, so that the cache misses of different packets overlap. */
+void gn_sim_streams_prefetch(const struct gn_simulation *s, const struct gn_tcp_packet *const *packets,
+			     size_t n)
+{
+	struct gn_sim_turn turns[GN_WHEEL_APPROACH];
+
+	for (size_t i = 0; i < n; i++)
+		prefetch(packets[i], offsetof(struct gn_tcp_packet, ack));
+	for (size_t i = 0; i < n; i++) {
+		const struct gn_tcp_packet *p = packets[i];
+		const struct gn_connection *c = p->connection;
+
+		turns[i] =
+			(struct gn_sim_turn){ .host = p->flight.to, .sends = p->flight.at == p->flight.to };
+		prefetch(p, size_of(p));
+		prefetch(c, offsetof(struct gn_connection, receiver));
+		if (turns[i].sends && is_for_receiver(p))
+			prefetch(&c->receiver, sizeof(c->receiver));
+		else if (turns[i].sends)
+			prefetch(&c->sender, sizeof(c->sender));
+	}
+	if (s->streams->network)
+		gn_sim_network_prefetch(s->streams->network, turns, n);
+	for (size_t i = 0; i < n; i++) {
+		const struct gn_connection *c = packets[i]->connection;
+
+		if (turns[i].sends)
+			__builtin_prefetch(is_for_receiver(packets[i]) ? (const void *)c->first
+								       : c->sender.scoreboard.first);
+	}
 }
