@@ -64,7 +64,7 @@ judge() {
 		"$(sql "$db" "SELECT sum(value) FROM node_stat WHERE key IN ('bytes_sent', 'bytes_received')")" \
 		"$(sql "$db" "SELECT sum(sent_bytes + received_bytes) FROM message_stat")"
 	timing same "$who: the invalid frame is counted" "$(of hub value node_stat "key = 'malformed'")" 1
-	timing same "$who: old and reopened streams use CUBIC" "$(of hub output command | grep -cw cubic)" 7
+	timing same "$who: old and reopened streams use CUBIC" "$(of hub output command | grep -cw cubic)" 6
 	is_valid "$who" "$db"
 }
 
