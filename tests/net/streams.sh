@@ -52,7 +52,7 @@ judge() {
 	timing within "$who: 335 kB at 4 Mbit/s, in ms" \
 		"$(of plain '(t_ns - sent_ns) / 1e6' arrival 'event = 1')" 715 760
 	timing within "$who: the small event waits in the queue, in ms" \
-		"$(of plain 'wait_ns / 1e6' transfer 'event = 2')" 100 620
+		"$(of plain 'wait_ns / 1e6' transfer 'event = 2')" 400 620
 	timing within "$who: a paused node receives when it resumes, in ms" \
 		"$(of paused 't_ns / 1e6' arrival 'event = 1')" 1300 1900
 	same "$who: each received copy has a transfer row" \

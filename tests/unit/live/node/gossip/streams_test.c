@@ -21,7 +21,7 @@ static const struct gn_node nodes[] = { { .name = "a", .ip = INADDR_LOOPBACK + 1
 					{ .name = "b", .ip = INADDR_LOOPBACK, .member = RECEIVER } };
 static const uint32_t members[] = { 0, 1 };
 static const struct gn_event_plan events[] = { { .size = GN_LARGE_PAYLOAD_MAX },
-					       { .size = 5000 },
+					       { .size = 130000 },
 					       { .size = 5 } };
 
 struct fixture {
@@ -153,7 +153,7 @@ static void queued_messages_can_be_overtaken_and_canceled(void **state)
 	while (!counts->sent)
 		step(f);
 	put(f, 'd', GN_NO_EVENT, true);
-	assert_int_equal(gn_streams_backlog(f->streams[SENDER], RECEIVER).bytes, 3 * 21 + 5000);
+	assert_int_equal(gn_streams_backlog(f->streams[SENDER], RECEIVER).bytes, 3 * 21 + 130000);
 	assert_int_equal(gn_streams_cancel(f->streams[SENDER], RECEIVER, HUGE_EVENT), 0);
 	assert_int_equal(gn_streams_cancel(f->streams[SENDER], RECEIVER, LARGE_EVENT), 1);
 	expect(f, "adc");
@@ -184,8 +184,9 @@ static void the_last_message_of_a_leaving_member_arrives(void **state)
 
 	put(f, 'a', SMALL_EVENT, false);
 	expect(f, "a");
-	put(f, 'b', SMALL_EVENT, false);
+	put(f, 'b', LARGE_EVENT, false); /* fits into the send buffer, but not into the receive window */
 	stop(f, SENDER, true);
+	expect(f, "ab");
 	start(f, SENDER);
 	put(f, 'c', SMALL_EVENT, false);
 	expect(f, "abc");
