@@ -4,9 +4,9 @@
 
 The source is Vac Research, "Scaling libp2p GossipSub for Large Messages", 12 Aug 2025, scenario 2, v1.2: 1500
 nodes of nim-libp2p in Shadow. Ten nodes publish one message each, 10 s apart, after two messages that warm up
-TCP. The figures are read off the article's plots. topo/blobs.yaml has the network and the protocol's settings.
+TCP. The figures are read off the article's plots. topo/blobs.yaml has the network and the parameters.
 
-Each part is a variant of the scenario. The first is the default, and the others show what causes a difference:
+Each part is a variant of the scenario. The first is the default; the others show the causes of differences:
 
   plain    blobs.yaml as it is: Linux's TCP, tail-drop queues, and five dials per node.
   dials    Eleven dials per node. The article gives no number; its author's script of 1 Sep 2025, in
@@ -81,7 +81,7 @@ def measure(db, events):
 def simulate(settings, kilobytes, messages, seed):
     events = WARM_UP + messages
     settings = settings | {"events.0.size": 1000 * kilobytes, "events.0.repeat": events, "until": "duration",
-                           "duration": f"{15 + 10 * events}s", "nodes.node.count": NODES}
+                           "duration": f"{15 + 10 * events}s"}
     options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
     with tempfile.TemporaryDirectory() as directory:
         done = subprocess.run([GN, "sim", TOP / "topo/blobs.yaml", "--seed", str(seed), "-q", "--no-report",
