@@ -101,7 +101,7 @@ export const bandwidth = run => {
 			simpleTable(["Kind", "Messages sent", "per node", "Bytes sent", "per node", "Duplicates", "Canceled"],
 				[...kinds.map(k => row(k.kind, [k])), row("total", kinds)]),
 			missing > 0 && h("p", { class: "note" },
-				`Not counted as received: ${plural(missing, "copy", "copies")}, lost or still in transfer at the end.`));
+				`Not counted as received: ${plural(missing, "copy", "copies")}, lost or in transfer at the end.`));
 	}, "message_kind");
 	return element;
 };
