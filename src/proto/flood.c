@@ -61,9 +61,10 @@ static void forward(struct gn_rumors t, const struct gn_input *in, const struct 
 {
 	const struct gn_cluster *c = t.cluster;
 	const struct forwarding *p = gn_rumors_extra(t, event);
+	const uint32_t *peers = c->peers ? c->peers + c->first_peer[in->self] : NULL;
 
-	for (uint32_t i = 0; i < degree(c, in->self); i++) {
-		uint32_t to = c->peers ? c->peers[c->first_peer[in->self] + i] : i + (i >= in->self);
+	for (uint32_t i = 0, n = degree(c, in->self); i < n; i++) {
+		uint32_t to = peers ? peers[i] : i + (i >= in->self);
 
 		if (to != p->from)
 			gn_send_event(t, in, out, to, EVENT, 0, event);

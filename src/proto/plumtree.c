@@ -106,6 +106,7 @@ struct member {
 	const uint32_t *view; /* sorted; a duplicated peer counts once */
 	uint32_t slots;
 	uint32_t *eager; /* bit map of slots */
+	uint8_t *events; /* the first struct event in the rumor table */
 };
 
 /* ---- memory ---- */
@@ -183,6 +184,7 @@ static struct member member(const struct gn_cluster *c, void *head, void *body, 
 		.eager = own,
 	};
 
+	m.events = gn_rumors_extra(m.t, 0);
 	if (c->peers) {
 		m.view = c->peers + c->first_peer[in->self];
 		m.slots = c->first_peer[in->self + 1] - c->first_peer[in->self];
@@ -195,7 +197,7 @@ static struct member member(const struct gn_cluster *c, void *head, void *body, 
 
 static struct event *event_at(const struct member *m, uint32_t event)
 {
-	return gn_rumors_extra(m->t, event);
+	return (void *)(m->events + (size_t)event * m->t.extra);
 }
 
 /* Return the address of the member's transfer time, in whole periods. It exists only with streams. */
@@ -492,8 +494,7 @@ static void receive_prune(struct member *m, const struct gn_wire_datagram *d, ui
 {
 	clear(m->eager, slot);
 	set(has(m, event_at(m, d->number)), slot);
-	/* The queued copies of other events stay, because concurrent events can prune all links of a member.
-	 */
+	/* Copies of other events stay queued, because concurrent events can prune all links of a member. */
 	if (m->t.cluster->streams)
 		cancel_copy(m, slot, d->number);
 }

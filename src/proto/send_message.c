@@ -110,6 +110,15 @@ uint32_t gn_send_message(struct gn_rumors t, const struct gn_input *in, const st
 	return send_message(t, in, out, m);
 }
 
+/* Not inlined, so that gn_send_event() needs no stack frame for a datagram. */
+static __attribute__((noinline)) void queue_copy(const struct gn_output *out, uint32_t to, size_t size,
+						 uint32_t event)
+{
+	const struct gn_stream_message m = { .to = to, .event = event, .data = out->room, .size = size };
+
+	out->stream(out->host, &m);
+}
+
 void gn_send_event(struct gn_rumors t, const struct gn_input *in, const struct gn_output *out, uint32_t to,
 		   uint8_t kind, uint32_t number, uint32_t event)
 {
@@ -119,8 +128,7 @@ void gn_send_event(struct gn_rumors t, const struct gn_input *in, const struct g
 	size = write_record(out->room, size, 1, &r);
 	count_transmission(rumor_of(t, event));
 	if (t.cluster->streams)
-		out->stream(out->host, &(struct gn_stream_message){
-					       .to = to, .event = event, .data = out->room, .size = size });
+		queue_copy(out, to, size, event);
 	else
 		out->send(out->host, to, out->room, size);
 }
