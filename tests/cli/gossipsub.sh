@@ -34,6 +34,8 @@ refused 'mesh_high must be at least mesh_degree.*is 12' mesh_degree=13
 refused 'mesh_outbound must be below mesh_low' mesh_low=2
 refused 'at most half of mesh_degree' mesh_degree=5 mesh_outbound=3
 refused 'cache_windows must be at least gossip_windows' gossip_windows=6
+refused 'gossip_degree has no effect' gossip_windows=0 gossip_degree=3
+refused 'gossip_factor has no effect' gossip_windows=0 gossip_factor=0.5
 refused 'cancel_queued has no effect' idontwant=false cancel_queued=true
 refused 'idontwant_size has no effect' idontwant=false idontwant_size=5
 refused 'memory. does not apply' memory=true
@@ -65,6 +67,9 @@ with=$(sent message)
 simulate mesh.yaml validation=30ms idontwant=false gossip_windows=0
 same "no IDONTWANT and no IHAVE" "$(sent idontwant) $(sent ihave)" "0 0"
 check "IDONTWANT saves copies" [ "$with" -lt "$(sent message)" ]
+sed 's/size: 100k/size: 20k, repeat: 50, every: 1us/; s/count: 30/count: 4/; s/degree: 10/degree: 2/' mesh.yaml >burst.yaml
+simulate burst.yaml
+same "a burst loses no event" "$(db "SELECT count(*) FROM spread WHERE informed = 4")" 50
 
 cat >faults.yaml <<'Y'
 duration: 1300s

@@ -2,7 +2,7 @@
 /*
  * Fuzz the messages of GossipSub. A rejected message must leave the state unchanged, and everything that the
  * member sends must be well-formed; member.h checks both. The input is a sequence of records, each with one
- * byte of flags, the sender, the event of the frame and the size, followed by the message.
+ * byte of flags, the sender, the event of the frame (255 for none) and the size, followed by the message.
  */
 #include "../unit/proto/gossipsub/member.h"
 
@@ -30,7 +30,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	start(&m);
 	while (size >= HEADER) {
-		const uint32_t flags = data[0], from = data[1], event = data[2];
+		const uint32_t flags = data[0], from = data[1];
+		const uint32_t event = data[2] == UINT8_MAX ? GN_NO_EVENT : data[2];
 		const size_t n = data[3] < size - HEADER ? data[3] : size - HEADER;
 
 		m.now++;

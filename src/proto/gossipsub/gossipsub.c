@@ -9,7 +9,7 @@
 #define MS	     INT64_C(1000000)
 #define MAX_DURATION (24 * 3600 * 1000 * MS)
 
-enum { DEGREE_MAX = 1000, WINDOWS_MAX = 1000, DEFAULT_IDONTWANT_SIZE = 1024 };
+enum { DEGREE_MAX = 1000, WINDOWS_MAX = 1000 };
 enum { LIBP2P, GO, ETHEREUM };
 
 static const char *const profiles[] = { "libp2p", "go", "ethereum", NULL };
@@ -47,7 +47,7 @@ static const struct gn_parameter parameters[] = {
 			    GN_PARAMETER_SWITCH, 0, 1, NULL, 1 },
 	[IDONTWANT_SIZE] = { "idontwant_size",
 			     "bytes of the smallest payload for which a member sends IDONTWANT",
-			     GN_PARAMETER_WHOLE, 0, GN_LARGE_PAYLOAD_MAX, NULL, DEFAULT_IDONTWANT_SIZE },
+			     GN_PARAMETER_WHOLE, 0, GN_LARGE_PAYLOAD_MAX, NULL, 1024 },
 	[CANCEL_QUEUED] = { "cancel_queued", "on IDONTWANT, also remove the copies that are already queued",
 			    GN_PARAMETER_SWITCH, 0, 1, NULL, 0 },
 	[VALIDATION] = { "validation", "time that a member needs to validate an event before it forwards it",
@@ -98,6 +98,11 @@ static void sizes(const struct gn_cluster *c, struct gn_sizes *ret)
 	ret->shared = gn_gossipsub_connections_size(c);
 }
 
+static bool is_default(const int64_t *v, unsigned parameter)
+{
+	return v[parameter] == parameters[parameter].value;
+}
+
 static const char *check_parameters(const int64_t *v)
 {
 	if (v[MESH_LOW] > v[MESH_DEGREE])
@@ -108,9 +113,13 @@ static const char *check_parameters(const int64_t *v)
 		return "mesh_outbound must be below mesh_low, and at most half of mesh_degree; lower it";
 	if (v[CACHE_WINDOWS] < v[GOSSIP_WINDOWS])
 		return "cache_windows must be at least gossip_windows; raise it";
+	if (!v[GOSSIP_WINDOWS] && !is_default(v, GOSSIP_DEGREE))
+		return "gossip_degree has no effect with `gossip_windows: 0`; remove one of them";
+	if (!v[GOSSIP_WINDOWS] && !is_default(v, GOSSIP_FACTOR))
+		return "gossip_factor has no effect with `gossip_windows: 0`; remove one of them";
 	if (!v[USE_IDONTWANT] && v[CANCEL_QUEUED])
 		return "cancel_queued has no effect with `idontwant: false`; remove one of them";
-	if (!v[USE_IDONTWANT] && v[IDONTWANT_SIZE] != DEFAULT_IDONTWANT_SIZE)
+	if (!v[USE_IDONTWANT] && !is_default(v, IDONTWANT_SIZE))
 		return "idontwant_size has no effect with `idontwant: false`; remove one of them";
 	return NULL;
 }
@@ -124,8 +133,8 @@ static const char *prepare(const struct gn_cluster *c, void *shared)
 	if (c->clock != GN_CLOCK_PERIODIC)
 		return "the key `clock` does not apply, because heartbeats are always periodic; remove it";
 	if (!gn_gossipsub_max_peers(c, &n_peers))
-		return "the overlay is too large: there may be 1048576 members, and their number times the "
-		       "largest number of peers may be 8388608; use fewer members or a sparser overlay, such as k-out";
+		return "the overlay is too large: the limits are 1048576 members, and 8388608 for the members "
+		       "times the largest number of peers; use fewer members or a sparser overlay, such as k-out";
 	gn_gossipsub_connect(c, shared);
 	return check_parameters(c->parameters);
 }

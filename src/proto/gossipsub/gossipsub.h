@@ -38,8 +38,7 @@ enum {
  */
 enum gn_gossipsub_kind {
 	MESSAGE,   /* one record, whose payload is empty if the event is large */
-	SUBSCRIBE, /* the sender's session and the receiver's session as the sender knows it, two words each
-		    */
+	SUBSCRIBE, /* the sender's session, then the receiver's as the sender knows it; two words each */
 	GRAFT,
 	PRUNE,
 	IHAVE,	   /* one or more event numbers */

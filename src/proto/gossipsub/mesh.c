@@ -83,7 +83,8 @@ void gn_gossipsub_on_graft(const struct gn_gossipsub *g, struct gn_gossipsub_pee
 		add_to_mesh(g, p);
 }
 
-/* A joining member has no mesh in the specification, so its choice ignores the GRAFTs that it has received.
+/*
+ * A joining member has no mesh in the specification, so its choice ignores the GRAFTs that it has received.
  * It waits for missing subscriptions until its second heartbeat, which is at least a period after its start.
  */
 void gn_gossipsub_join(const struct gn_gossipsub *g)

@@ -3,8 +3,9 @@
 #include "proto/gossipsub/gossipsub.h"
 
 /*
- * go-libp2p-pubsub queues 32 messages per peer and drops further ones. Its queue fills only after the stream
- * multiplexer has accepted a window of 256 KiB, whereas the host's queue includes those bytes.
+ * A queue is full at the limits of go-libp2p-pubsub: 32 messages, and the stream multiplexer's window of
+ * 256 KiB. The library then drops any message. Only gossip is dropped here, because it recurs at every
+ * heartbeat, whereas a dropped copy can lose an event for good.
  */
 enum { QUEUE_MESSAGES = 32, QUEUE_BYTES = 256 << 10 };
 
@@ -27,8 +28,7 @@ static void enqueue(const struct gn_gossipsub *g, const struct gn_gossipsub_peer
 		.urgent = kind == IDONTWANT,
 	};
 
-	/* The two ends of a connection would disagree about its state if one of these three were dropped. */
-	if (kind == SUBSCRIBE || kind == GRAFT || kind == PRUNE || !is_full(g, to))
+	if ((kind != IHAVE && kind != IWANT) || !is_full(g, to))
 		g->out->stream(g->out->host, &m);
 }
 
@@ -70,6 +70,7 @@ static bool has_valid_words(const struct gn_cluster *c, const struct gn_gossipsu
 {
 	switch (rpc->header.kind) {
 	case MESSAGE:
+		return !rpc->n_words && !rpc->record.note;
 	case GRAFT:
 	case PRUNE:
 		return !rpc->n_words;
@@ -92,16 +93,13 @@ int gn_gossipsub_parse(const struct gn_cluster *c, const struct gn_input *in, st
 
 	if (gn_wire_read_own(c, in->data, in->size, &ret->header, &at, &size) || size % 4)
 		return -1;
-	if (d->note || d->number || d->has_digest || d->n_records != (d->kind == MESSAGE))
+	if (d->note || d->number || d->has_digest || d->n_records != (d->kind == MESSAGE) ||
+	    !gn_wire_matches_stream(d, in))
 		return -1;
 	for (ret->n_words = 0; ret->n_words < size / 4; at += 4)
 		ret->words[ret->n_words++] =
 			(uint32_t)at[0] << 24 | (uint32_t)(at[1] << 16 | at[2] << 8 | at[3]);
-	if (!has_valid_words(c, ret))
-		return -1;
-	if (d->kind != MESSAGE)
-		return in->length ? -1 : 0;
-	gn_wire_next(d->records, &ret->record);
-	return ret->record.event != in->event || ret->record.note || (in->length && ret->record.size) ? -1
-												      : 0;
+	if (d->kind == MESSAGE)
+		gn_wire_next(d->records, &ret->record);
+	return has_valid_words(c, ret) ? 0 : -1;
 }

@@ -323,7 +323,7 @@ static void idontwant_expires_is_limited_and_cancels_on_request(void **unused)
 	assert_int_equal(m.out.canceled, PEER(1));
 }
 
-static void a_full_queue_drops_all_but_the_state_of_the_mesh(void **unused)
+static void a_full_queue_drops_only_gossip(void **unused)
 {
 	static const struct gn_stream_backlog backlogs[] = { { 31, 1 << 30 },
 							     { 999, 262143 },
@@ -335,7 +335,9 @@ static void a_full_queue_drops_all_but_the_state_of_the_mesh(void **unused)
 	for (uint32_t i = 0; i < 3; i++) {
 		m.backlog = backlogs[i];
 		publish(i);
-		assert_int_equal(m.out.total, i < 2 ? 4 : 0);
+		assert_int_equal(m.out.to[MESSAGE], PEERS(1, 4));
+		tell_about(4, IHAVE, 9);
+		assert_int_equal(m.out.n[IWANT], i < 2);
 	}
 	heartbeats(1);
 	assert_int_equal(m.out.to[GRAFT], PEER(4));
@@ -471,6 +473,7 @@ static void malformed_messages_are_rejected(void **unused)
 	assert_int_equal(member_control(&m, 1, IDONTWANT, &words[4], 1), -1);
 	gn_wire_begin(&w, PRUNE, 0, 0, 0);
 	assert_int_equal(member_receive(&m, 1, w.data, w.size, 3, LARGE), -1);
+	assert_int_equal(member_receive(&m, 1, w.data, w.size, 3, 0), -1);
 	gn_wire_put_own(&w, (const uint8_t *)"abc", 3);
 	assert_int_equal(member_receive(&m, 1, w.data, w.size, GN_NO_EVENT, 0), -1);
 	gn_wire_begin(&w, MESSAGE, 0, 0, 0);
@@ -499,7 +502,7 @@ int main(void)
 		cmocka_unit_test_teardown(only_the_publisher_floods, free_member),
 		cmocka_unit_test_teardown(idontwant_starts_at_its_size, free_member),
 		cmocka_unit_test_teardown(idontwant_expires_is_limited_and_cancels_on_request, free_member),
-		cmocka_unit_test_teardown(a_full_queue_drops_all_but_the_state_of_the_mesh, free_member),
+		cmocka_unit_test_teardown(a_full_queue_drops_only_gossip, free_member),
 		cmocka_unit_test_teardown(gossip_goes_outside_the_mesh_for_three_heartbeats, free_member),
 		cmocka_unit_test_teardown(a_new_mesh_peer_hears_of_recent_events, free_member),
 		cmocka_unit_test_teardown(many_events_take_up_to_ten_ihaves, free_member),
