@@ -32,6 +32,7 @@ TESTS_net    := $(filter-out $(MAIN_NET_TESTS),$(call scripts,tests/net))
 TESTS_web    := $(call scripts,tests/web)
 TESTS_remote := $(call scripts,tests/remote)
 TESTS_packaging := $(call scripts,tests/packaging)
+TESTS_interop := $(call scripts,tests/interop)
 TIERS := net web remote packaging
 
 # Install the packages of the tiers $(1), build, and run the tests of those tiers, or those in TESTS. A C
@@ -47,7 +48,8 @@ test-programs: all $(TOOLS) $(PROGRAMS)
 
 check:
 	+$(Q)$(call run_tests,check)
-check-unit $(TIERS:%=check-%): check-%:
+# check-interop needs Go and downloads its modules, so no other target includes it.
+check-unit check-interop $(TIERS:%=check-%): check-%:
 	+$(Q)$(call run_tests,$*)
 check-rest:
 	+$(Q)$(call run_tests,$(TIERS))
@@ -90,6 +92,10 @@ fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 		build/fuzz/$*-corpus tests/fuzz/corpus/$*
 -include $(shell find build/fuzz -name '*.d' 2>&-)
 
+# The GossipSub node on go-libp2p-pubsub. Go itself knows what is out of date.
+interop-node:
+	$(Q)cd tests/interop/node && CGO_ENABLED=0 go build -o $(CURDIR)/build/interop/node .
+
 bench: all tools
 	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper services recipes containers stream-model); \
 		do echo "# $$b"; $$b || status=1; done; exit $$status
@@ -101,5 +107,5 @@ accuracy: deps-accuracy
 		tests/bench/accuracy.py; \
 		$(call restore_owner,build gossipnet results)
 
-.PHONY: unit tools test-programs check check-unit $(TIERS:%=check-%) check-rest check-all \
-	build-sanitizers check-sanitizers fuzz bench accuracy
+.PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-rest check-all \
+	build-sanitizers check-sanitizers fuzz interop-node bench accuracy
