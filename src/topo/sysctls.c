@@ -115,3 +115,30 @@ const char *gn_sysctl_value(const struct gn_sysctl *list, const char *path)
 			return list->value;
 	return NULL;
 }
+
+uint64_t gn_sysctl_last_number(const struct gn_sysctl *list, const char *path, uint64_t otherwise)
+{
+	char *end;
+
+	for (const char *text = gn_sysctl_value(list, path); text; text = end) {
+		const uint64_t number = strtoull(text, &end, 10);
+
+		if (end == text)
+			break;
+		otherwise = number;
+	}
+	return otherwise;
+}
+
+bool gn_sysctls_are_simulated(const struct gn_planning *p)
+{
+	if (!p->nodes || !gn_cluster_of(&p->t).streams)
+		return false;
+	for (const struct gn_group *g = p->groups; g < p->groups + p->t.n_groups; g++)
+		for (const struct gn_sysctl *s = g->count ? p->nodes[g->first].sysctls : NULL; s && s->name;
+		     s++)
+			if (strcmp(s->path, GN_SYSCTL_SLOW_START_AFTER_IDLE) &&
+			    strcmp(s->path, GN_SYSCTL_TCP_WMEM))
+				return false;
+	return true;
+}

@@ -11,8 +11,8 @@ Each part is a variant of the scenario. The first is the default; the others sho
   plain    blobs.yaml as it is: Linux's TCP, tail-drop queues, and five dials per node.
   dials    Eleven dials per node. The article gives no number; its author's script of 1 Sep 2025, in
            vacp2p/dst-libp2p-test-node, dials eleven. Only peers outside the mesh cause IWANT.
-  window   An initial window of 256 kB, by means of large segments. Linux returns to slow start after each
-           pause, whereas Shadow keeps the window of the previous message.
+  warm     No slow start after a pause. Shadow's TCP keeps the window of the previous message.
+  yamux    At most 256000 bytes in flight per stream, which is the window of nim-libp2p's multiplexer.
   reno     Shadow's congestion control.
   codel    Shadow's queues: no limit, and CoDel with a target of 10 ms on the downlink. This part is slow.
 
@@ -23,7 +23,6 @@ including those of the warm-up.
 """
 import argparse
 import contextlib
-import itertools
 import os
 import resource
 import sqlite3
@@ -41,24 +40,17 @@ COLUMNS = ("last node, s", "duplicates", "IWANTs", "total GB")
 BOUNDED = COLUMNS[:2]
 PUBLISHED = {200: (0.9, 4.5, 0.1, 17), 600: (3.1, 4.7, 0.9, 53), 1000: (5.8, 5.6, 1.5, 104),
              1800: (12.6, 7.2, 3.1, 238)}
-LARGE_MTU = 256000 // 10 + 52  # ten segments, each with the headers of IP and TCP
 
 
 def of_classes(key, value):
     return {f"nodes.node.classes.{i}.{key}": value for i in range(5)}
 
 
-def large_segments():
-    settings = {"nodes.node.mtu": LARGE_MTU}
-    for i, (a, b) in enumerate(itertools.combinations("abcde", 2)):
-        settings |= {f"links.{i}.between.0": a, f"links.{i}.between.1": b, f"links.{i}.mtu": LARGE_MTU}
-    return settings
-
-
 PARTS = {
     "plain": {},
     "dials": {"gossip.degree": 11},
-    "window": large_segments(),
+    "warm": {"sysctl": "net.ipv4.tcp_slow_start_after_idle=0"},
+    "yamux": {"sysctl": "net.ipv4.tcp_wmem=4096 16384 256000"},
     "reno": {"gossip.congestion_control": "reno"},
     "codel": of_classes("limit", 1000000) | of_classes("down.queue.kind", "codel")
     | of_classes("down.queue.target", "10ms"),
@@ -100,7 +92,10 @@ def cpu_seconds():
 
 def compare(part, arguments):
     """Print the table of one part. Return whether all its figures are within the bound."""
-    settings = {key: value for name in part.split("+") for key, value in PARTS[name].items()}
+    pairs = [pair for name in part.split("+") for pair in PARTS[name].items()]
+    sysctls = [value for key, value in pairs if key == "sysctl"]
+    settings = {key: value for key, value in pairs if key != "sysctl"}
+    settings |= {f"nodes.node.sysctl.{i}": value for i, value in enumerate(sysctls)}
     good = True
     print(f"# {part}: means of {arguments.seeds} seeds, the published figures and the differences")
     print(f"{'kB':>10}{''.join(f'{column:>24}' for column in COLUMNS)}   mesh  CPU, s", flush=True)

@@ -84,6 +84,21 @@ def closed_forms():
     near("an idle one begins with slow start again", run.ms[2], 20250, 0.001)
 
 
+def sysctls():
+    def second_message(*settings):
+        run = Run({"delay": "50ms"}, [(0, 1000 * MSS), (20000, 100 * MSS - 100)],
+                  nodes=[{"name": "n", "count": 2, "sysctl": settings}])
+        return round(run.ms[1] - 20000), "no effect" in run.warnings
+
+    warm, small = "net.ipv4.tcp_slow_start_after_idle=0", f"net.ipv4.tcp_wmem=4096 16384 {20 * MSS}"
+    for name, settings, wanted in (("an idle connection returns to slow start", [], (350, False)),
+                                   ("unless a sysctl prevents that", [warm], (50, False)),
+                                   ("the send buffer limits the window", [warm, small], (450, False)),
+                                   ("other sysctls are ignored", [warm, "net.core.somaxconn=9"], (50, True))):
+        got = second_message(*settings)
+        case(name, got == wanted, got)
+
+
 def shared_uplink():
     (WORK / "star").write_text("".join(f"n1 n{i}\n" for i in range(2, 10)))
     nodes = [{"name": "n", "count": 9}, {"name": "s", "kind": "switch"}]
@@ -168,6 +183,7 @@ def random_networks():
 
 
 closed_forms()
+sysctls()
 shared_uplink()
 faults()
 random_networks()

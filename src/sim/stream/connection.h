@@ -78,6 +78,8 @@ struct gn_tcp_sender {
 		uint32_t used;	      /* most outstanding segments after the time @since */
 		gn_time since;	      /* when the window was last filled or changed */
 	} use;
+	uint32_t buffer;    /* the limit for unacknowledged bytes */
+	bool keeps_window;  /* an unused window does not decay */
 	uint32_t probe_end; /* SND.NXT after a tail loss probe that is still unanswered, or 0 */
 	bool probe_repeats; /* that probe is a retransmission */
 	struct gn_recovery {

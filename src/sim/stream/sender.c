@@ -8,7 +8,7 @@
 #define SYN_LINEAR_TIMEOUTS 4		   /* tcp_syn_linear_timeouts */
 #define SYN_GIVE_UP	    (127 * GN_SEC) /* tcp_syn_retries */
 #define GIVE_UP		    (924 * GN_SEC) /* tcp_retries2 */
-#define SEND_BUFFER	    (4u << 20)	   /* the maximum of tcp_wmem */
+#define SEND_BUFFER	    (4u << 20)	   /* the default maximum of tcp_wmem */
 #define WRITE_AHEAD	    (128u << 10)   /* untransmitted bytes that the kernel accepts from a process */
 #define DUPLICATE_THRESHOLD 3
 #define TRAIN_MAX	    256 /* segments */
@@ -100,8 +100,8 @@ static void send_span(struct gn_sim_streams *all, struct gn_connection *c, const
 static uint32_t sendable_bytes(const struct gn_sim_streams *all, const struct gn_connection *c)
 {
 	const struct gn_tcp_sender *x = &c->sender;
-	const uint64_t buffered = GN_MIN((uint64_t)(x->next - x->unacked) * c->mss, (uint64_t)SEND_BUFFER);
-	const uint32_t room = (uint32_t)GN_MIN(x->window_end - x->sent_bytes, SEND_BUFFER - buffered);
+	const uint64_t buffered = GN_MIN((uint64_t)(x->next - x->unacked) * c->mss, (uint64_t)x->buffer);
+	const uint32_t room = (uint32_t)GN_MIN(x->window_end - x->sent_bytes, x->buffer - buffered);
 
 	if (x->unsent > WRITE_AHEAD && (c->is_orphan || !gn_streams_runs(all, c->from)))
 		return 0;
@@ -156,7 +156,7 @@ static void validate_window(struct gn_tcp_sender *x, gn_time now)
 
 		if (now - u->since < rto_of(x))
 			return;
-		if (x->state == GN_TCP_OPEN && used < w->window) {
+		if (!x->keeps_window && x->state == GN_TCP_OPEN && used < w->window) {
 			w->threshold = gn_congestion_memory(w);
 			w->window = (w->window + used) / 2;
 		}
@@ -198,7 +198,8 @@ void gn_tcp_transmit(struct gn_sim_streams *all, struct gn_connection *c)
 		const gn_dur idle = now_of(all) - x->last_sent;
 
 		x->backoff = 0;
-		gn_congestion_restart(&x->congestion, now_of(all), idle, rto_of(x));
+		gn_congestion_restart(&x->congestion, now_of(all), idle,
+				      x->keeps_window ? GN_NEVER : rto_of(x));
 		if (idle > rto_of(x))
 			x->use = (struct gn_window_use){ .since = now_of(all) };
 	}
@@ -373,8 +374,18 @@ static void send_syn(struct gn_sim_streams *all, struct gn_connection *c)
 	set_timer(all, c, GN_TCP_RETRANSMIT, now_of(all) + (SYN_RTO << doublings));
 }
 
+static void apply_sysctls(const struct gn_topology *t, struct gn_connection *c)
+{
+	const struct gn_sysctl *list = t->nodes ? t->nodes[gn_node_of(t, c->from)].sysctls : NULL;
+	const uint64_t buffer = gn_sysctl_last_number(list, GN_SYSCTL_TCP_WMEM, SEND_BUFFER);
+
+	c->sender.buffer = (uint32_t)GN_MAX(GN_MIN(buffer, (uint64_t)INT32_MAX), (uint64_t)c->mss);
+	c->sender.keeps_window = !gn_sysctl_last_number(list, GN_SYSCTL_SLOW_START_AFTER_IDLE, 1);
+}
+
 void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c)
 {
+	apply_sysctls(all->s->t, c);
 	c->opened = c->sender.stalled = now_of(all);
 	c->sender.wakes = GN_NEVER;
 	gn_congestion_init(&c->sender.congestion, all->s->t->gossip.congestion_control == GN_CUBIC);

@@ -29,6 +29,8 @@ static bool is_affected(struct gn_planning *p, const struct gn_key *k, const str
 
 	if (k->shadowable && gn_parameter_find(p->t.gossip.protocol, k->name))
 		return false;
+	if (!strcmp(k->name, "sysctl") && gn_sysctls_are_simulated(p))
+		return false;
 	if (y->kind != GN_YAML_SCALAR)
 		return y->first != NULL;
 	const char *text = y->text;
