@@ -5,7 +5,6 @@
 #define RTO_MIN		    (200 * GN_MSEC)
 #define RTO_MAX		    (120 * GN_SEC)
 #define SYN_RTO		    GN_SEC
-#define SYN_LINEAR_TIMEOUTS 4		   /* tcp_syn_linear_timeouts */
 #define SYN_GIVE_UP	    (127 * GN_SEC) /* tcp_syn_retries */
 #define GIVE_UP		    (924 * GN_SEC) /* tcp_retries2 */
 #define SEND_BUFFER	    (4u << 20)	   /* the default maximum of tcp_wmem */
@@ -364,14 +363,13 @@ static void on_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 
 /* ---- the handshake ---- */
 
+/* The timeout doubles from the first retry on, because nodes have tcp_syn_linear_timeouts = 0. */
 static void send_syn(struct gn_sim_streams *all, struct gn_connection *c)
 {
 	const struct gn_tcp_packet syn = gn_tcp_control(c, GN_TCP_SYN, now_of(all));
-	const uint32_t doublings =
-		c->sender.backoff - GN_MIN(c->sender.backoff, (uint32_t)SYN_LINEAR_TIMEOUTS);
 
 	gn_tcp_emit(all, &syn);
-	set_timer(all, c, GN_TCP_RETRANSMIT, now_of(all) + (SYN_RTO << doublings));
+	set_timer(all, c, GN_TCP_RETRANSMIT, now_of(all) + (SYN_RTO << c->sender.backoff));
 }
 
 static void apply_sysctls(const struct gn_topology *t, struct gn_connection *c)
