@@ -9,9 +9,11 @@ times of 1 MB vary so much that the median of 400 links has a standard error of 
 pooled.
 
 "uplink" measures when each of eight receivers behind one uplink has its copy. With an eighth of the rate
-each, all finish when the uplink has carried the eight copies.
+each, all finish when the uplink has carried the eight copies. TCP is not exactly that fair: the first streams
+meet a shorter queue, leave slow start a round trip later, and keep their larger windows.
 
-The exit status is 1 if a live and a simulated median differ by more than 10 %.
+The exit status is 1 if a live and a simulated median differ by more than 10 %, if the times of the k-th
+receiver behind the uplink do so for any k, or if the share of any receiver is not between 1/9 and 1/6.
 """
 import argparse
 import json
@@ -29,6 +31,7 @@ TOLERANCE = 0.1
 GOODPUT = 1448 / 1514  # of an Ethernet frame with TCP timestamps
 LINKS_PER_SENDER = 8
 UPLINK_RATE, UPLINK_SIZE = 20e6, 2_000_000
+SHARE_MIN, SHARE_MAX = 1 / 9, 1 / 6
 
 
 def flood(args, nodes, links, size):
@@ -116,7 +119,11 @@ def compare_uplink(args):
     for name, times in ("live", live), ("simulated", simulated):
         if times:
             print(f"  shares of the uplink, {name}:", *(f"1/{ms / alone:.1f}" for ms in times))
-    return agrees
+            agrees &= len(times) == 8 and all(SHARE_MIN <= alone / ms <= SHARE_MAX for ms in times)
+    errors = [ms / live_ms - 1 for ms, live_ms in zip(simulated, live)]
+    if errors:
+        print(f"  largest difference for one receiver: {100 * max(errors, key=abs):+.1f} %")
+    return agrees and all(abs(error) <= TOLERANCE for error in errors)
 
 
 def main():

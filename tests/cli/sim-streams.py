@@ -8,7 +8,6 @@ import os
 import random
 import shutil
 import sqlite3
-import statistics
 import sys
 from pathlib import Path
 
@@ -102,12 +101,14 @@ def sysctls():
 def shared_uplink():
     (WORK / "star").write_text("".join(f"n1 n{i}\n" for i in range(2, 10)))
     nodes = [{"name": "n", "count": 9}, {"name": "s", "kind": "switch"}]
-    links = [{"between": [f"n{i}", "s"], **({"delay": "20ms"} if i > 1 else {"rate": "20mbit"})}
+    links = [{"between": [f"n{i}", "s"], **({"delay": "50ms"} if i > 1 else {"rate": "20mbit"})}
              for i in range(1, 10)]
     run = Run({}, [(0, 2_000_000)], {"overlay": "file", "file": "star"}, nodes=nodes, links=links)
     all_eight = 8 * 2e6 / MSS * FRAME * 8 / 2e4
-    near("eight receivers fill one uplink", run.ms[-1], all_eight + 80, 50)
-    near("and the median receiver gets an eighth", statistics.median(run.ms), all_eight, all_eight / 20)
+    near("eight receivers fill one uplink", run.ms[-1], all_eight + 200, 50)
+    linux = 5213, 5277, 5339, 6727, 6775, 6821, 6860, 6900  # from tests/bench/stream-model.py uplink
+    case("and each gets the share that it gets in Linux",
+         len(run.ms) == 8 and all(abs(got / wanted - 1) < 0.05 for got, wanted in zip(run.ms, linux)), run.ms)
 
 
 def faults():
@@ -127,8 +128,9 @@ def faults():
     case("a node without power sends no reset until it is back", r.totals[0] == 3 and r.events == [0, 2])
     r = run({"at": "0ms", "kill": "n2", "for": "1s"}, events=[(10, 2000), (2000, 2000)])
     case("a stopped member refuses a connection", r.events == [1] and r.totals[0] == 1, r.rows)
-    r = run({"at": "0ms", "down": ["n1", "n2"], "for": "2500ms"}, events=[(10, 2000)])
-    near("a lost SYN is repeated every second", r.ms[0], 3160, 105)
+    r = run({"at": "0ms", "down": ["n1", "n2"], "for": "3500ms"}, events=[(10, 2000)])
+    # After several lost SYNs, the initial window is one segment, so the message takes two flights.
+    near("a lost SYN is repeated after 1, 3 and 7 s", r.ms[0], 10 + 7000 + 250, 1)
     for node in "n1", "n2":
         r = run({"at": "300ms", "pause": node, "for": "3s"})
         case(f"a pause of {node} stops the stream", r.events == [0, 1, 2] and r.waits[1] > 3900, r.rows)

@@ -23,28 +23,28 @@ void gn_congestion_init(struct gn_congestion *c, bool is_cubic)
 /* ---- HyStart ---- */
 
 /* Return true if closely spaced acknowledgments have filled half of the round trip. */
-static bool is_pipe_full(struct gn_hystart *h, const struct gn_ack_sample *a)
+static bool is_pipe_full(struct gn_hystart *h, gn_dur min_rtt, const struct gn_ack_sample *a)
 {
 	if (a->now - a->spread > h->last_ack + HYSTART_ACK_GAP || a->spread > a->acks * HYSTART_ACK_GAP)
 		return false;
 	h->last_ack = a->now;
-	return a->now - h->round_began > (a->min_rtt + GN_MSEC) / 2;
+	return a->now - h->round_began > (min_rtt + GN_MSEC) / 2;
 }
 
 /* Return true if even the fastest round trip of this round shows a queue. */
-static bool is_queue_growing(struct gn_hystart *h, const struct gn_ack_sample *a)
+static bool is_queue_growing(struct gn_hystart *h, gn_dur min_rtt, const struct gn_ack_sample *a)
 {
 	h->round_rtt = GN_MIN(h->round_rtt, a->rtt);
 	h->samples += a->acks;
 	return h->samples > HYSTART_SAMPLES &&
-	       h->round_rtt >
-		       a->min_rtt + GN_MIN(GN_MAX(a->min_rtt / 8, HYSTART_DELAY_MIN), HYSTART_DELAY_MAX);
+	       h->round_rtt > min_rtt + GN_MIN(GN_MAX(min_rtt / 8, HYSTART_DELAY_MIN), HYSTART_DELAY_MAX);
 }
 
 void gn_congestion_observe(struct gn_congestion *c, const struct gn_ack_sample *a)
 {
 	struct gn_hystart *h = &c->hystart;
 
+	c->min_rtt = c->min_rtt ? GN_MIN(c->min_rtt, a->rtt) : a->rtt;
 	if (!c->is_cubic || h->has_ended || c->window >= c->threshold)
 		return;
 	if (a->unacked > h->round_end)
@@ -52,7 +52,8 @@ void gn_congestion_observe(struct gn_congestion *c, const struct gn_ack_sample *
 					  .last_ack = a->now - a->spread,
 					  .round_rtt = GN_NEVER,
 					  .round_end = a->next };
-	if (c->window < HYSTART_WINDOW_MIN || !(is_pipe_full(h, a) || is_queue_growing(h, a)))
+	if (c->window < HYSTART_WINDOW_MIN ||
+	    !(is_pipe_full(h, c->min_rtt, a) || is_queue_growing(h, c->min_rtt, a)))
 		return;
 	h->has_ended = true;
 	c->threshold = c->window;
@@ -81,11 +82,11 @@ static void begin_epoch(struct gn_cubic *u, uint32_t window, gn_time now)
 }
 
 /* Return the number of acknowledged segments for which CUBIC adds one segment to @window. */
-static uint32_t cubic_cost(struct gn_cubic *u, uint32_t window, const struct gn_ack_sample *a)
+static uint32_t cubic_cost(struct gn_cubic *u, uint32_t window, gn_time now, gn_dur min_rtt)
 {
 	if (!u->epoch)
-		begin_epoch(u, window, a->now);
-	const int64_t elapsed = (int64_t)(a->now + a->min_rtt - u->epoch) / (int64_t)GN_MSEC;
+		begin_epoch(u, window, now);
+	const int64_t elapsed = (int64_t)(now + min_rtt - u->epoch) / (int64_t)GN_MSEC;
 	const int64_t t = GN_MIN(elapsed - u->plateau_ms, CUBE_SIDE_MAX);
 	const int64_t target = u->origin + t * t * t / CUBE_PER_SEGMENT;
 	/* With CUBIC's smaller decrease, 8/15 segments per round trip match Reno (RFC 9438, section 4.3). */
@@ -110,7 +111,8 @@ void gn_congestion_grow(struct gn_congestion *c, const struct gn_ack_sample *a)
 	c->window += slow;
 	/* CUBIC's rate depends on the window, so it is computed again after each increase. */
 	for (uint32_t left = a->delivered - slow; left;) {
-		const uint32_t cost = c->is_cubic ? cubic_cost(&c->cubic, c->window, a) : c->window;
+		const uint32_t cost =
+			c->is_cubic ? cubic_cost(&c->cubic, c->window, a->now, c->min_rtt) : c->window;
 		const uint32_t used = GN_MIN(left, cost - GN_MIN(c->credit, cost - 1));
 
 		c->cubic.reno_credit += used;

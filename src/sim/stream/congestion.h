@@ -17,6 +17,9 @@ struct gn_congestion {
 	uint32_t window, threshold;
 	uint32_t credit; /* acknowledged segments that have not yet increased the window */
 	bool is_cubic;
+	/* CUBIC's own minimum of the round-trip time, or 0. As in Linux, it excludes the handshake, so a
+	 * queue that already delays the first segments does not end slow start. */
+	gn_dur min_rtt;
 	struct gn_cubic {
 		gn_time epoch;			   /* start of the current curve; 0 if there is none */
 		uint32_t last_max, origin;	   /* W_max, and the plateau of the current curve */
@@ -36,14 +39,14 @@ struct gn_congestion {
 struct gn_ack_sample {
 	gn_time now;
 	gn_dur spread;		/* time since the first of them would have arrived */
-	gn_dur rtt, min_rtt;	/* of the first of them; the minimum of the connection */
+	gn_dur rtt;		/* of the first of them */
 	uint32_t acks;		/* packets in the train */
 	uint32_t delivered;	/* segments that they acknowledge for the first time */
 	uint32_t unacked, next; /* SND.UNA and SND.NXT */
 };
 
 void gn_congestion_init(struct gn_congestion *c, bool is_cubic);
-/* Let HyStart end slow start. Call this for every sample. */
+/* Track the round-trip time, and let HyStart end slow start. Call this for every sample. */
 void gn_congestion_observe(struct gn_congestion *c, const struct gn_ack_sample *a);
 /* Increase the window. Call this outside of fast recovery, if the window has limited the sender. */
 void gn_congestion_grow(struct gn_congestion *c, const struct gn_ack_sample *a);

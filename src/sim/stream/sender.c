@@ -323,7 +323,7 @@ static struct gn_ack_sample read_ack(struct gn_sim_streams *all, const struct gn
 	a.delivered = before - b->in_flight - b->lost;
 	if (a.delivered && p->stamp != GN_NEVER) {
 		a.rtt = a.now - p->stamp - a.spread;
-		a.min_rtt = x->min_rtt = GN_MIN(x->min_rtt, a.rtt);
+		x->min_rtt = GN_MIN(x->min_rtt, a.rtt);
 		measure_rtt(x, a.rtt + a.spread / 2, a.acks);
 		gn_congestion_observe(&x->congestion, &a);
 	}
