@@ -204,7 +204,8 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 			run_due(l);
 		if (l->now >= l->drops_polled + DROPS_INTERVAL)
 			poll_drops(l);
-		r = l->failure ? l->failure : wait_and_receive(l, err);
+		if (!l->violation && !l->failure)
+			r = wait_and_receive(l, err);
 	}
 	if (r > 0)
 		leave_cluster(l);
@@ -235,6 +236,7 @@ void gn_loop_exercise(struct gn_loop *l)
 	if (other < l->cluster.members)
 		gn_loop_feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
 						    .from = other,
+						    .event = l->cluster.streams ? GN_NO_EVENT : 0,
 						    .data = l->in.data[0],
 						    .size = l->out.part[0].iov_len });
 	l->deadline = l->now;

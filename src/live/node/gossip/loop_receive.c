@@ -78,6 +78,7 @@ static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
 static void handle_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, size_t size)
 {
 	struct gn_input in = { .type = GN_DATAGRAM,
+			       .event = l->cluster.streams ? GN_NO_EVENT : 0,
 			       .data = data,
 			       .size = size,
 			       .from = gn_addresses_find(l->config.addresses, ip) };

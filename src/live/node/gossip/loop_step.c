@@ -16,7 +16,7 @@ void gn_loop_await_start(struct gn_loop *l)
 	l->early = false;
 }
 
-void gn_loop_flush(struct gn_loop *l)
+static void send_datagrams(struct gn_loop *l)
 {
 	unsigned done = 0;
 
@@ -37,6 +37,11 @@ void gn_loop_flush(struct gn_loop *l)
 	}
 	l->n_queued = 0;
 	l->output.room = l->out.data[0];
+}
+
+void gn_loop_flush(struct gn_loop *l)
+{
+	send_datagrams(l);
 	if (l->config.tcp)
 		gn_tcp_flush(l->config.tcp);
 	if (l->config.streams)
@@ -89,7 +94,7 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 		memcpy(l->out.data[i], data, size);
 	l->output.room = l->out.data[++l->n_queued % SEND_BATCH];
 	if (l->n_queued == SEND_BATCH)
-		gn_loop_flush(l);
+		send_datagrams(l);
 }
 
 /* The warm-up has no streams, so the next three functions must work without them. */

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include <arpa/inet.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -60,6 +61,7 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 {
 	const struct sockaddr_in here = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	const struct itimerspec end = { .it_value = gn_timespec(stop_after) };
+	struct gn_streams *streams = NULL;
 	struct gn_err err;
 
 	*p = (struct fixture){ .socket = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0),
@@ -68,7 +70,10 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 	assert_int_equal(gn_shared_init(&p->shared, 2, CAPACITY, &err), 0);
 	assert_int_equal(gn_node_mapping_init(&p->own, &p->shared, 0, &err), 0);
 	assert_int_equal(gn_addresses_init(&p->addresses, t), 0);
+	if (gn_has_streams(t) && gn_streams_new(&p->addresses, 0, &p->own.slice->counters, &streams, &err))
+		fail_msg("%s", err.text);
 	const struct gn_loop_config config = { .topology = t,
+					       .streams = streams,
 					       .addresses = &p->addresses,
 					       .own = &p->own,
 					       .socket = p->socket,
@@ -395,10 +400,104 @@ static void a_member_is_told_to_leave(void **unused)
 	}
 }
 
+/* What mixed_step() has observed. */
+static struct mixed_observations {
+	bool received;
+	uint32_t event, queued;
+} mixed;
+
+static void mixed_sizes(const struct gn_cluster *c GN_UNUSED, struct gn_sizes *ret)
+{
+	ret->head = 1;
+}
+
+/* Open a stream, and wait for a datagram. Then queue a message, send many datagrams, and violate the API. */
+static int mixed_step(const struct gn_cluster *c GN_UNUSED, void *head GN_UNUSED, void *body GN_UNUSED,
+		      const struct gn_input *in, const struct gn_output *out, uint64_t *deadline)
+{
+	static const uint8_t byte;
+	const struct gn_stream_message m = { .to = 1, .event = GN_NO_EVENT, .data = &byte, .size = 1 };
+
+	*deadline = in->now + GN_MSEC;
+	if (in->type == GN_START) {
+		out->stream(out->host, &m);
+	} else if (in->type == GN_DATAGRAM) {
+		mixed = (struct mixed_observations){ .received = true, .event = in->event };
+	} else if (mixed.received && !out->backlog(out->host, 1).messages) {
+		out->stream(out->host, &m);
+		for (int i = 0; i < 100; i++)
+			out->send(out->host, 1, &byte, 1);
+		mixed.queued = out->backlog(out->host, 1).messages;
+		out->backlog(out->host, in->self);
+		*deadline = GN_NO_DEADLINE;
+	}
+	return 0;
+}
+
+/* Bind a TCP listener and a UDP socket to one free port of the loopback address. Return: the port. */
+static uint16_t open_peer(int *ret_tcp, int *ret_udp)
+{
+	for (;;) {
+		struct sockaddr_in peer = { .sin_family = AF_INET,
+					    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+		socklen_t size = sizeof(peer);
+
+		*ret_tcp = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		*ret_udp = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+		assert_int_equal(bind(*ret_tcp, (struct sockaddr *)&peer, size), 0);
+		assert_int_equal(listen(*ret_tcp, 1), 0);
+		assert_int_equal(getsockname(*ret_tcp, (struct sockaddr *)&peer, &size), 0);
+		if (bind(*ret_udp, (struct sockaddr *)&peer, size) == 0)
+			return ntohs(peer.sin_port);
+		assert_int_equal(errno, EADDRINUSE);
+		close(*ret_tcp);
+		close(*ret_udp);
+	}
+}
+
+static void a_protocol_can_mix_datagrams_and_streams(void **unused)
+{
+	const struct gn_protocol protocol = { .abi = GN_PROTOCOL_ABI,
+					      .name = "mixed",
+					      .sizes = mixed_sizes,
+					      .step = mixed_step,
+					      .streams = GN_STREAMS_ALWAYS,
+					      .message_kinds = (const char *const[]){ "copy", NULL } };
+	const struct gn_node local[] = { { .name = "a", .ip = INADDR_LOOPBACK + 1, .member = 0 },
+					 { .name = "b", .ip = INADDR_LOOPBACK, .member = 1 } };
+	struct gn_topology t = topology(GN_SEC);
+	struct sockaddr_in loop;
+	socklen_t size = sizeof(loop);
+	struct gn_err err;
+	struct fixture p;
+	int tcp, udp;
+
+	(void)unused;
+	t.nodes = local;
+	t.n_events = 0;
+	t.gossip.protocol = &protocol;
+	t.gossip.congestion_control = GN_RENO;
+	t.gossip.port = open_peer(&tcp, &udp);
+	set_up(&p, &t, 10 * GN_SEC);
+	mixed.received = false; /* set by the warm-up */
+	assert_int_equal(getsockname(p.socket, (struct sockaddr *)&loop, &size), 0);
+	assert_int_equal(sendto(udp, "", 1, 0, (struct sockaddr *)&loop, size), 1);
+	assert_int_equal(gn_loop_run(p.loop, gn_now(), &err), -EPROTO);
+	assert_non_null(strstr(err.text, "used a stream to itself"));
+	assert_int_equal(mixed.event, GN_NO_EVENT);
+	assert_int_equal(mixed.queued, 1); /* no message leaves a queue during a step */
+	/* The violation has ended the loop, which has not waited for the order to stop. */
+	assert_int_equal(poll(&(struct pollfd){ .fd = p.stop, .events = POLLIN }, 1, 0), 0);
+	close(tcp);
+	close(udp);
+	tear_down(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nothing_happens_before_the_start),
+		cmocka_unit_test(a_protocol_can_mix_datagrams_and_streams),
 		cmocka_unit_test(a_restarted_node_publishes_later_events),
 		cmocka_unit_test(a_restart_keeps_the_drop_count),
 		cmocka_unit_test(a_restart_resets_the_informed_count),
