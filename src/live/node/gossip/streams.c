@@ -37,6 +37,7 @@ struct outgoing_stream {
 	struct gn_stream_queue queue;
 	struct gn_queued_message *current; /* the message that is being written, or NULL */
 	uint32_t written;		   /* bytes of its frame */
+	gn_time last_turn;		   /* when transmit() last ran */
 };
 
 struct incoming_stream {
@@ -196,6 +197,7 @@ static bool write_piece(struct gn_streams *s, struct outgoing_stream *o)
 
 static void transmit(struct gn_streams *s, struct outgoing_stream *o, gn_time now)
 {
+	o->last_turn = now;
 	while ((o->current || take_message(s, o, now)) && write_piece(s, o))
 		end_message(s, o);
 }
@@ -289,19 +291,6 @@ static bool read_piece(struct gn_streams *s, const struct gn_stream_callbacks *c
 	return true;
 }
 
-/* Report when the bytes arrived that made @in readable. A stream has no usable receive timestamps, because a
- * segment can arrive long before the retransmission that precedes it. */
-static void report_wait(const struct incoming_stream *in, const struct gn_stream_callbacks *cb, gn_time now)
-{
-	struct tcp_info info;
-	socklen_t size = sizeof(info);
-
-	if (now > in->last_read + NOTABLE_WAIT &&
-	    getsockopt(in->fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-	    info.tcpi_state == TCP_ESTABLISHED)
-		cb->waited(cb->context, now - info.tcpi_last_data_recv * GN_MSEC);
-}
-
 /* A member has one stream to this one, so a new connection replaces one whose end was never seen. */
 static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start)
 {
@@ -329,6 +318,26 @@ static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbac
 
 /* ---- all streams ---- */
 
+/*
+ * Report since when the socket @fd, which this process last served at @served, has been ready. Only the
+ * arrival of data makes a socket readable, and only a transmission or an ACK makes it writable. Receive
+ * timestamps are of no use, because a segment can arrive long before the retransmission that precedes it.
+ */
+static void report_wait(const struct gn_stream_callbacks *cb, int fd, enum socket_role role, gn_time served)
+{
+	const gn_time now = gn_now();
+	struct tcp_info info;
+	socklen_t size = sizeof(info);
+
+	if (now <= served + NOTABLE_WAIT || getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) < 0 ||
+	    info.tcpi_state != TCP_ESTABLISHED)
+		return;
+	const uint32_t idle_ms = role == INCOMING ? info.tcpi_last_data_recv
+						  : GN_MIN(info.tcpi_last_data_sent, info.tcpi_last_ack_recv);
+
+	cb->waited(cb->context, now - GN_MIN(idle_ms * GN_MSEC, now - served));
+}
+
 void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start)
 {
 	struct epoll_event events[EVENT_BATCH];
@@ -337,16 +346,20 @@ void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks 
 	for (const struct epoll_event *e = events; e - events < n; e++) {
 		const enum socket_role role = (enum socket_role)(e->data.u64 >> 32);
 		const uint32_t peer = (uint32_t)e->data.u64;
+		struct outgoing_stream *o = s->peers[peer].out;
+		const struct incoming_stream *in = s->peers[peer].in;
 
 		if (role == LISTENER) {
 			accept_incoming(s, cb, start);
 		} else if (role == OUTGOING && e->events == EPOLLOUT) {
-			transmit(s, s->peers[peer].out, gn_now());
+			if (o->current || o->queue.first)
+				report_wait(cb, o->fd, role, o->last_turn);
+			transmit(s, o, gn_now());
 		} else if (role == OUTGOING) {
-			reset_outgoing(s, s->peers[peer].out);
+			reset_outgoing(s, o);
 			cb->disconnected(cb->context, peer);
-		} else if (s->peers[peer].in) {
-			report_wait(s->peers[peer].in, cb, gn_now());
+		} else if (in) {
+			report_wait(cb, in->fd, role, in->last_read);
 			read_piece(s, cb, peer, start);
 		}
 	}

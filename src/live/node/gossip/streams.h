@@ -17,7 +17,7 @@ struct gn_stream_callbacks {
 	void *context;
 	void (*received)(void *context, uint32_t from, const struct gn_stream_frame *f);
 	void (*disconnected)(void *context, uint32_t to); /* see GN_DISCONNECTED */
-	void (*waited)(void *context, gn_time since);	  /* bytes have been readable at least since then */
+	void (*waited)(void *context, gn_time since);	  /* a socket has been ready at least since then */
 };
 
 /* Return whether the gossip processes of @t use streams. */

@@ -208,6 +208,24 @@ static void a_stalled_receiver_is_noticed(void **state)
 	assert_in_range(f->waited_since, f->start - 20 * GN_MSEC, gn_now() - 80 * GN_MSEC);
 }
 
+static void a_sender_that_stalls_within_a_payload_is_noticed(void **state)
+{
+	struct fixture *f = *state;
+	const struct gn_stream_callbacks cb = { f, on_received, on_disconnected, on_waited };
+	struct pollfd receiver = { .fd = gn_streams_fd(f->streams[RECEIVER]), .events = POLLIN };
+
+	put(f, 'a', HUGE_EVENT, false);
+	while (!f->counters[SENDER].messages->sent)
+		step(f);
+	do { /* until the connection has been idle for a while, which delayed ACKs may postpone */
+		while (poll(&receiver, 1, 300) > 0)
+			gn_streams_dispatch(f->streams[RECEIVER], &cb, f->start);
+		f->waited_since = 0;
+		step(f);
+		assert_in_range(f->waited_since, f->start, gn_now());
+	} while (f->waited_since > gn_now() - 80 * GN_MSEC);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -217,6 +235,7 @@ int main(void)
 		TEST(a_failed_stream_is_reported_and_reopened),
 		TEST(the_last_message_of_a_leaving_member_arrives),
 		TEST(a_stalled_receiver_is_noticed),
+		TEST(a_sender_that_stalls_within_a_payload_is_noticed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
