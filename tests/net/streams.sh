@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # Floods large events over live streams while each receiver suffers another fault, as root and as an ordinary
-# user.
+# user. Also runs GossipSub.
 . "$(dirname "$0")/../lib.sh"
 need_root
 chmod 755 "$work"
@@ -75,4 +75,28 @@ judge root root
 as_user 0 gossipnet run -q --no-report -o "$work/home-0/user" faults.yaml
 completed "an ordinary user" $?
 judge "an ordinary user" home-0/user
+
+# b and c get the event from a, and exchange IDONTWANT while they validate it, so neither forwards it.
+# The publisher also sends IDONTWANT to both.
+cat >gossipsub.yaml <<'Y'
+duration: 2s
+nodes: [{name: a}, {name: b}, {name: c}]
+links:
+  - {between: [a, b], delay: 5ms}
+  - {between: [a, c], delay: 5ms}
+  - {between: [b, c], delay: 5ms}
+gossip: {protocol: gossipsub, overlay: neighbours, period: 200ms, validation: 200ms}
+events: [{at: 1s, from: a, size: 100k}]
+Y
+gn run -q --no-report -o gossipsub gossipsub.yaml
+completed "gossipsub" $?
+timing same "gossipsub: informed" "$(sql gossipsub/run.db 'SELECT informed FROM spread')" 3
+timing same "gossipsub: IDONTWANT prevents both duplicates" \
+	"$(sql gossipsub/run.db "SELECT kind, sum(sent), sum(received), sum(duplicates) FROM message_stat
+		WHERE kind IN ('message', 'idontwant') GROUP BY kind" | xargs)" "idontwant|4|4|0 message|2|2|0"
+same "gossipsub: all messages are well-formed" \
+	"$(sql gossipsub/run.db "SELECT total(value) FROM node_stat WHERE key = 'malformed'")" 0.0
+timing same "gossipsub: no message is faster than its link" \
+	"$(sql gossipsub/run.db "SELECT value FROM fidelity WHERE what = 'delay_early'")" 0.0
+is_valid gossipsub gossipsub/run.db
 finish
