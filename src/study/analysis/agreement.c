@@ -35,6 +35,13 @@ static const char datagrams[] =
 	" JOIN metric AS e ON e.run = r.id AND e.key = 'ended_ns'"
 	" WHERE p.series = ?1 AND p.n = ?2 AND e.value > 0 ORDER BY value";
 
+/* A metric of the runs with streams, which are those that count control messages. */
+#define OF_STREAMS(key)                                                    \
+	"SELECT m.value FROM point AS p JOIN run AS r ON r.point = p.id"   \
+	" JOIN metric AS c ON c.run = r.id AND c.key = 'control_per_node'" \
+	" JOIN metric AS m ON m.run = r.id AND m.key = '" key "'"          \
+	" WHERE p.series = ?1 AND p.n = ?2 ORDER BY m.value"
+
 /* Rounds until one other member, or all members, detected that a member died or left. */
 #define DETECTION(key)                                                                                  \
 	"SELECT m.value / r.period_ns AS value FROM point AS p JOIN run AS r ON r.point = p.id"         \
@@ -110,6 +117,8 @@ static int compare_size(sqlite3 *db, const struct size *size, struct gn_err *err
 	}
 	static const struct quantity others[] = {
 		{ .name = "datagrams", .values = datagrams },
+		{ .name = "duplicates", .values = OF_STREAMS("duplicates") },
+		{ .name = "bytes", .values = OF_STREAMS("bytes_per_node") },
 		{ .name = "detected", .values = DETECTION("detected_ns") },
 		{ .name = "detected by all", .values = DETECTION("all_detected_ns") },
 	};

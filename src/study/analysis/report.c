@@ -16,8 +16,7 @@
 struct report {
 	sqlite3 *db;
 	FILE *f;
-	int failed;	     /* -Exxx of the first nested query that failed */
-	bool has_detections; /* the table `agreement` has failure detection times */
+	int failed; /* -Exxx of the first nested query that failed */
 	struct gn_err *err;
 };
 
@@ -240,15 +239,18 @@ static void agreement_cell(struct report *r, sqlite3_stmt *q, int column)
 		fprintf(r->f, " (p %.2g)%s", sqlite3_column_double(q, column + 2), mark);
 }
 
+/* Each row of @q is one cell. Its last two columns tell whether that begins or ends a row of the table. */
 static void agreement_row(struct report *r, sqlite3_stmt *q)
 {
-	fputs("| ", r->f);
-	column_text(r, q, 0);
-	for (int i = 1; i <= 3; i++)
-		fprintf(r->f, " | %lld", (long long)sqlite3_column_int64(q, i));
-	for (int i = 4; i < sqlite3_column_count(q); i += 4)
-		agreement_cell(r, q, i);
-	fputs(" |\n", r->f);
+	if (sqlite3_column_int(q, 8)) {
+		fputs("| ", r->f);
+		column_text(r, q, 0);
+		for (int i = 1; i <= 3; i++)
+			cell(r, q, i, "%.0f");
+	}
+	agreement_cell(r, q, 4);
+	if (sqlite3_column_int(q, 9))
+		fputs(" |\n", r->f);
 }
 
 static void agreement_summary(struct report *r, sqlite3_stmt *q)
@@ -260,46 +262,42 @@ static void agreement_summary(struct report *r, sqlite3_stmt *q)
 		(long long)sqlite3_column_int64(q, 2), (long long)sqlite3_column_int64(q, 3));
 }
 
-/* The column of @q tells whether there are failure detection times. */
 static void agreement_head(struct report *r, sqlite3_stmt *q)
 {
-	const bool detections = sqlite3_column_int(q, 0);
-
 	fprintf(r->f,
 		"## Live and simulated\n\nThese points were run both live and in the simulator, with "
-		"different seeds. Each cell shows the live mean / the simulated mean, of a time in rounds "
-		"or of the datagrams that a node sends per round. The parentheses give the p-value of the "
+		"different seeds. Each cell shows the live mean / the simulated mean. Times are in rounds, "
+		"datagrams per node and round, duplicates per node and event, and bytes per node. "
+		"The parentheses give the p-value of the "
 		"Kolmogorov-Smirnov test, in which each run contributes the mean over its events. The "
 		"backends differ if p is below %g.\n\n"
-		"| | N | live runs | simulated | T50 | T90 | T99 | T100 | datagrams |%s\n"
-		"|---|--:|--:|--:|--:|--:|--:|--:|--:|%s\n",
-		GN_KS_DIFFER, detections ? " detected | detected by all |" : "",
-		detections ? "--:|--:|" : "");
-	r->has_detections = detections;
+		"| | N | live runs | simulated | %s |\n|---|--:|--:|--:|%s\n",
+		GN_KS_DIFFER, sqlite3_column_text(q, 0), sqlite3_column_text(q, 1));
 }
 
-/* Select the four columns that agreement_cell() prints. */
-#define AGREEMENT(what)                                           \
-	", max(mean_live) FILTER (WHERE quantity = '" what        \
-	"'), max(mean_simulated) FILTER (WHERE quantity = '" what \
-	"'), max(p) FILTER (WHERE quantity = '" what              \
-	"'), max(verdict = 'differ') FILTER (WHERE quantity = '" what "')"
-#define ROWS(more)                                                                 \
-	"SELECT s.label, a.n, max(runs_live), max(runs_simulated)" AGREEMENTS more \
-	" FROM agreement AS a JOIN series AS s ON s.id = a.live GROUP BY a.live, a.n ORDER BY a.live, a.n"
-#define AGREEMENTS AGREEMENT("T50") AGREEMENT("T90") AGREEMENT("T99") AGREEMENT("T100") AGREEMENT("datagrams")
+/* The columns of the table: the quantities that were compared for any point. */
+#define SHOWN                                                                                           \
+	"WITH known(place, quantity) AS (VALUES (1, 'T50'), (2, 'T90'), (3, 'T99'), (4, 'T100'),"       \
+	" (5, 'datagrams'), (6, 'duplicates'), (7, 'bytes'), (8, 'detected'), (9, 'detected by all'))," \
+	" shown AS (SELECT * FROM known WHERE quantity IN (SELECT quantity FROM agreement) ORDER BY place)"
 
 static int agreement(struct report *r, struct gn_err *err)
 {
-	int e = each(
-		r,
-		"SELECT EXISTS (SELECT 1 FROM agreement WHERE quantity = 'detected') FROM agreement LIMIT 1",
-		0, agreement_head, err);
+	int e = each(r,
+		     SHOWN " SELECT * FROM (SELECT group_concat(quantity, ' | ') AS titles,"
+			   " group_concat('--:|', '') FROM shown) WHERE titles IS NOT NULL",
+		     0, agreement_head, err);
 
 	if (!e)
 		e = each(r,
-			 r->has_detections ? ROWS(AGREEMENT("detected") AGREEMENT("detected by all"))
-					   : ROWS(""),
+			 SHOWN
+			 " SELECT s.label, n, x.runs_live, x.runs_simulated, mean_live, mean_simulated, p,"
+			 " verdict = 'differ', place = (SELECT min(place) FROM shown),"
+			 " place = (SELECT max(place) FROM shown)"
+			 " FROM (SELECT live, n, max(runs_live) AS runs_live,"
+			 " max(runs_simulated) AS runs_simulated FROM agreement GROUP BY live, n) AS x"
+			 " JOIN series AS s ON s.id = x.live JOIN shown"
+			 " LEFT JOIN agreement USING (live, n, quantity) ORDER BY live, n, place",
 			 0, agreement_row, err);
 	return e ? e
 		 : each(r,

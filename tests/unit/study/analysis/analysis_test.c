@@ -282,8 +282,29 @@ static void live_detections_are_held_against_simulated(void **state)
 	      "detected|20|20|10.0|10.0|differ\ndetected by all|20|20|15.0|(null)|agree\n");
 	GN_CLEANUP(gn_free_p) char *report = file("report.md");
 
-	has(report, "| datagrams | detected | detected by all |\n");
+	has(report, "| T100 | detected | detected by all |\n");
 	has(report, " | **10.00 / 10.00 (p 1.5e-11)** | 15.00 / - (p ");
+}
+
+/* Runs with streams have duplicates and bytes instead of datagrams. Only the second size has streams. */
+static void live_streams_are_held_against_simulated(void **state)
+{
+	(void)state;
+	execute("INSERT INTO series VALUES(1, 'sim', 'a'), (2, 'live', 'a')");
+	for (int point = 0; point < 4; point++) {
+		add_point(point, 1 + point % 2, 10 + point / 2);
+		add_run(point, point, 4);
+	}
+	execute("DELETE FROM metric; INSERT INTO metric SELECT id, 'bytes_per_node', 100 * id FROM run;"
+		"INSERT INTO metric SELECT id, 'control_per_node', 0 FROM run WHERE id > 1;"
+		"INSERT INTO metric SELECT id, 'duplicates', id FROM run WHERE id > 1");
+	analyze();
+	GN_CLEANUP(gn_free_p) char *report = file("report.md");
+
+	has(report,
+	    "| T100 | duplicates | bytes |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n| a | 10 | 1 | 1 |");
+	has(report, " (p 1) | - / - | - / - |\n| a | 11 | 1 | 1 |");
+	has(report, " | 3.00 / 2.00 (p 1) | 300.00 / 200.00 (p 1) |\n\n");
 }
 
 /* Two series may have the same label, and two points of a series the same number of members. */
@@ -402,6 +423,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_cost_is_of_the_largest_size, start, tear_down),
 		cmocka_unit_test_setup_teardown(live_is_held_against_simulated, start, tear_down),
 		cmocka_unit_test_setup_teardown(live_detections_are_held_against_simulated, start, tear_down),
+		cmocka_unit_test_setup_teardown(live_streams_are_held_against_simulated, start, tear_down),
 		cmocka_unit_test_setup_teardown(series_and_points_may_look_alike, start, tear_down),
 		cmocka_unit_test_setup_teardown(coverage_is_the_mean_over_runs, start, tear_down),
 		cmocka_unit_test_setup_teardown(names_are_text, start, tear_down),
