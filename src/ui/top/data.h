@@ -9,8 +9,8 @@ enum gn_top_value {
 	GN_TOP_STATE,		/* enum gn_top_state */
 	GN_TOP_EVENTS_RECEIVED, /* number of events that the node has received */
 	GN_TOP_DOUBTED,		/* number of members that do not consider the node alive */
-	GN_TOP_SENT,		/* datagrams per second; packets per second for a node that runs a program */
-	GN_TOP_RECEIVED,	/* datagrams per second */
+	GN_TOP_SENT,		/* messages per second; packets per second for a node that runs a program */
+	GN_TOP_RECEIVED,	/* messages per second: datagrams, and those on streams */
 	GN_TOP_OUT,		/* bytes per second */
 	GN_TOP_IN,		/* bytes per second */
 	GN_TOP_LATENESS,	/* timer lateness in ns, 99th percentile since the start */

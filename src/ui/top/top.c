@@ -26,7 +26,8 @@ static const char *const help[] = {
 	"",
 	"KNOWS      number of events that the node has received",
 	"DOUBTED    number of members that consider the node suspect, dead or departed",
-	"SENT, RECV datagrams per second; OUT, IN: bytes per second",
+	"SENT, RECV datagrams and stream messages per second",
+	"OUT, IN    bytes per second",
 	"LATE       timer lateness, 99th percentile since the start",
 };
 
