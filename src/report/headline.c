@@ -162,9 +162,17 @@ static void duplicates(sqlite3 *db, struct gn_json *j)
 {
 	struct gn_message_totals t;
 
-	if (!gn_run_messages(db, &t, NULL) && t.n_kinds && t.events && t.members)
-		add_sentence(j, gn_format("Each node received %.2f duplicates per event, on average.",
-					  gn_messages_metric(&t, GN_MESSAGE_DUPLICATES)));
+	if (gn_run_messages(db, &t, NULL) || !t.n_kinds || !t.events || !t.members)
+		return;
+	const double unreceived = gn_messages_metric(&t, GN_MESSAGE_UNRECEIVED);
+
+	add_sentence(j, gn_format("Each node received %.2f duplicates per event, on average.",
+				  gn_messages_metric(&t, GN_MESSAGE_DUPLICATES)));
+	if (unreceived >= 0.005)
+		add_sentence(
+			j, gn_format("Another %.2f copies per node and event were lost or still in transfer "
+				     "at the end.",
+				     unreceived));
 }
 
 /* Summarize the failure detection times and the false alarms. */

@@ -34,8 +34,7 @@ struct hop {
 	int64_t from, to;
 	int64_t learned, sent, arrived; /* ns since the run's start */
 	int64_t delay;			/* configured delay of the links on the path */
-	int64_t queued; /* time in the sender's queue after @sent; negative if the hop was not over a stream
-			 */
+	int64_t queued;			/* time in the stream's queue; negative without a stream */
 	struct gn_past_path path;
 	const struct gn_past_fault *fault; /* the fault that delayed the hop, or NULL */
 	gn_dur held_up;

@@ -98,11 +98,11 @@ static void print_received(FILE *f, const struct gn_message_totals *t)
 		fprintf(f, "per node and event: %.2f duplicates received, %.2f queued copies canceled\n",
 			gn_messages_metric(t, GN_MESSAGE_DUPLICATES),
 			gn_messages_metric(t, GN_MESSAGE_CANCELED));
-	if (t->kinds[0].sent > t->kinds[0].received)
+	if (gn_messages_unreceived(t))
 		fprintf(f,
 			"not counted as received: %" PRIu64
 			" copies that were lost or still in transfer at the end\n",
-			t->kinds[0].sent - t->kinds[0].received);
+			gn_messages_unreceived(t));
 }
 
 int gn_streams_print(sqlite3 *db, FILE *f, struct gn_err *err)

@@ -9,6 +9,7 @@
 
 const struct gn_message_metric_name gn_message_metric_names[GN_MESSAGE_METRICS] = {
 	{ "duplicates", "duplicates" },
+	{ "unreceived", "unreceived copies" },
 	{ "canceled", "canceled copies" },
 	{ "queue_wait_ns", "queue wait" },
 	{ "control_per_node", "control messages" },
@@ -87,6 +88,11 @@ struct gn_message_counts gn_messages_sum(const struct gn_message_totals *t, uint
 	return sum;
 }
 
+uint64_t gn_messages_unreceived(const struct gn_message_totals *t)
+{
+	return t->kinds[0].sent - GN_MIN(t->kinds[0].received, t->kinds[0].sent);
+}
+
 static double ratio(uint64_t a, uint64_t b)
 {
 	return b ? (double)a / (double)b : NAN;
@@ -102,6 +108,7 @@ double gn_messages_metric(const struct gn_message_totals *t, enum gn_message_met
 	const struct gn_message_counts all = gn_messages_sum(t, 0), control = gn_messages_sum(t, 1);
 	const double values[GN_MESSAGE_METRICS] = {
 		[GN_MESSAGE_DUPLICATES] = gn_messages_per_delivery(t, all.duplicates),
+		[GN_MESSAGE_UNRECEIVED] = gn_messages_per_delivery(t, gn_messages_unreceived(t)),
 		[GN_MESSAGE_CANCELED] = gn_messages_per_delivery(t, all.canceled),
 		[GN_MESSAGE_QUEUE_WAIT] = ratio(t->first_wait, t->first_arrivals),
 		[GN_MESSAGE_CONTROL] = ratio(control.sent, t->members),

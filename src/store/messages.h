@@ -19,8 +19,7 @@ enum { GN_KIND_NAME_MAX = 40 };
 	" instr((SELECT ' ' || value || ' ' FROM meta WHERE key = 'message_kinds'), ' ' || kind || ' ')"
 
 struct gn_message_totals {
-	/* 0 if the run used no streams. The first kind carries the events; the others are control messages.
-	 */
+	/* 0 if the run used no streams. The first kind carries the events; the rest are for control. */
 	uint32_t n_kinds;
 	char names[GN_MESSAGE_KINDS_MAX][GN_KIND_NAME_MAX];
 	struct gn_message_counts kinds[GN_MESSAGE_KINDS_MAX];
@@ -42,11 +41,15 @@ void gn_messages_add(struct gn_message_counts *sum, const struct gn_message_coun
 /* Return the sum of the kinds from the index @first on. */
 struct gn_message_counts gn_messages_sum(const struct gn_message_totals *t, uint32_t first);
 
+/* Return the number of copies of events that were sent, but were lost or still in transfer at the end. */
+uint64_t gn_messages_unreceived(const struct gn_message_totals *t);
+
 /* Return @n per member and event, or NAN if no event was published. */
 double gn_messages_per_delivery(const struct gn_message_totals *t, uint64_t n);
 
 enum gn_message_metric {
 	GN_MESSAGE_DUPLICATES, /* per member and event */
+	GN_MESSAGE_UNRECEIVED, /* per member and event */
 	GN_MESSAGE_CANCELED,   /* per member and event */
 	GN_MESSAGE_QUEUE_WAIT, /* mean of the first arrivals, ns */
 	GN_MESSAGE_CONTROL,    /* sent per member */

@@ -177,6 +177,11 @@ static void log_warnings(struct gn_study_planning *p, const struct gn_topology *
 		warn_once(p, t->warnings[i]);
 	for (size_t i = 0; (line = gn_ignored_key_warning(t, backends[p->backend], i)); i++)
 		warn_once(p, line);
+	if (t->until_informed && !t->gossip.by_programs && gn_cluster_of(t).streams)
+		warn_once(
+			p,
+			"'until: informed' ends each run while copies are still queued or in transfer, so the "
+			"duplicates and bytes are too low; to count them all, use 'until: duration'");
 	if (t->published && p->backend != GN_STUDY_SIM)
 		warn_once(
 			p,

@@ -59,6 +59,8 @@ class Run:
         """The metrics of a study, with the duplicates from the arrivals instead of the counters."""
         control = "FROM message_stat WHERE kind <> 'message'"
         return {"duplicates": self.value("SELECT count(*) FROM arrival WHERE NOT first") / 300,
+                "unreceived":
+                    self.value("SELECT sum(sent - received) FROM message_stat WHERE kind = 'message'") / 300,
                 "canceled": self.value("SELECT sum(canceled) FROM message_stat") / 300,
                 "queue_wait_ns": self.value("SELECT avg(wait_ns) FROM transfer WHERE first"),
                 "control_per_node": self.value(f"SELECT sum(sent) {control}") / 60,
@@ -117,15 +119,19 @@ def check_totals(run):
          re.findall("datagram|round", run.text + str(run.data["headline"])), [])
 
 
-def check_study(run):
+def check_study(run, until):
     with open("s.yaml", "w") as f:
-        f.write("topology:\n" + re.sub("^(?=.)", "  ", TOPOLOGY, flags=re.M) + "seeds: 2\n")
-    gn("study", "s.yaml", "-q", "-o", "study")
-    got = dict(sqlite3.connect("study/study.db").execute(
+        f.write("topology:\n" + re.sub("^(?=.)", "  ", TOPOLOGY, flags=re.M))
+        f.write(f"  until: {until}\nseeds: 2\n")
+    said = subprocess.run([GN, "study", "s.yaml", "-o", until], capture_output=True, text=True)
+    same(f"until {until}: a study warns only if it ends its runs early",
+         (said.returncode, said.stderr.count("duplicates and bytes are too low")), (0, until == "informed"))
+    got = dict(sqlite3.connect(f"{until}/study.db").execute(
         "SELECT key, round(value, 3) FROM metric JOIN run ON id = run WHERE seed = 1 AND key <> 'ended_ns'"))
     same("a study has the same metrics", got, {key: round(value, 3) for key, value in run.metrics().items()})
-    with open("study/report.md") as f:
-        same("and a table of them", "| duplicates | canceled copies | queue wait (s) |" in f.read(), True)
+    with open(f"{until}/report.md") as f:
+        unreceived = "unreceived copies | " if until == "informed" else ""  # a constant has no column
+        same("and a table of them", f"| duplicates | {unreceived}canceled copies |" in f.read(), True)
 
 
 def check_comparison(a, b):
@@ -133,6 +139,8 @@ def check_comparison(a, b):
                           capture_output=True, text=True)
     same("a comparison has the duplicates", re.findall(r"^duplicates +1, 1 +(\S+) +(\S+)", said.stdout, re.M),
          [tuple(f"{run.metrics()['duplicates']:.4g}" for run in (a, b))])
+    same("and the bytes in full", re.findall(r"^bytes per node +1, 1 +(\S+)", said.stdout, re.M),
+         [f"{a.metrics()['bytes_per_node']:.0f}"])
     same("and judges them", (said.returncode, "duplicates +" in said.stderr), (3, True))
 
 
@@ -144,7 +152,7 @@ with tempfile.TemporaryDirectory() as work:
     check_path(whole)
     check_totals(whole)
     check_cdf(whole)
-    check_study(whole)
+    check_study(whole, "duration")
     check_comparison(whole, Run("wasteful", "--set", "gossip={protocol: gossipsub, idontwant: false}"))
     cut = Run("cut", "--set", "schedule=[{at: 2s, partition: [[n7, n9]]}]")
     check_cdf(cut)
@@ -155,6 +163,14 @@ with tempfile.TemporaryDirectory() as work:
     same("copies in transfer at the end are reported",
          [re.findall(r"not counted as received: (\d+)", run.text) for run in (whole, early)],
          [[], [str(early.value("SELECT sum(sent - received) FROM message_stat WHERE kind = 'message'"))]])
+    same("and so says the headline",
+         [re.findall(r"Another (\S+) copies", str(run.data["headline"])) for run in (whole, early)],
+         [[], [f"{early.metrics()['unreceived']:.2f}"]])
+    check_study(early, "informed")
+    said = subprocess.run([GN, "compare", "whole", "early", "-o", "c.html", "--worse-than", "duplicates=5%"],
+                          capture_output=True, text=True)
+    same("ending early does not pass for having fewer duplicates",
+         (said.returncode, "until: duration" in said.stderr), (1, True))
     sampled = Run("sampled", "--set", "log=coverage")
     same("a run that logs only the coverage has the same curve", sampled.data["cdf"], whole.data["cdf"][:1])
     same("and the same totals", sampled.data["message_kind"], whole.data["message_kind"])

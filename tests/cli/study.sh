@@ -66,7 +66,7 @@ gn study parted.yaml -q || not_ok "a partitioned network: exit status $?"
 # tests/net/study.sh and tests/net/service.sh cover the keys that need live runs.
 live_only='suspect|shaper|has_.*|(outage|downtime|latency_p..|agreement)_ns|error_rate|lost_writes'
 # tests/cli/stream-report.py covers those of streams.
-streams_only='duplicates|canceled|queue_wait_ns|control_.*|sent_|Ns|Ar|kind'
+streams_only='duplicates|unreceived|canceled|queue_wait_ns|control_.*|sent_|Ns|Ar|kind'
 for table in meta metric; do
 	same "keys of $table" "$(for study in small members parted; do
 		sql results/$study/study.db "SELECT DISTINCT key FROM $table"

@@ -19,6 +19,7 @@ static const struct known {
 	{ "T99", "T99", 0, 99, NULL },
 	{ "T100", "T100", 0, 100, NULL },
 	{ "duplicates", "duplicates", 1, 0, NULL },
+	{ "unreceived", "unreceived copies", 1, 0, NULL },
 	{ "canceled", "canceled copies", 1, 0, NULL },
 	{ "queue_wait_ns", "queue wait", 1, 0, NULL },
 	{ "control_per_node", "control messages", 1, 0, NULL },
@@ -49,8 +50,9 @@ static const struct known {
 
 const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 	"Time until 50, 90, 99 and 100 % of the nodes are informed of an event:",
-	"Duplicates received and queued copies canceled, per node and event; mean time that a first copy waited "
-	"in its sender's queue; and the control traffic that a node sends during the run:",
+	"Duplicates received, copies that were lost or still in transfer at the end, and queued copies canceled, "
+	"per node and event; mean time that a first copy waited in its sender's queue; and the control traffic "
+	"that a node sends during the run:",
 	"Time from the death or departure of a member until one other member suspects it, until one "
 	"declares it dead, and until all do; and time from its return until all members consider it alive:",
 	"Fraction of the members on the other side of a partition that a member considered dead when the "

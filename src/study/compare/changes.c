@@ -105,7 +105,7 @@ static int load_run(const char *path, struct run *run, struct gn_err *err)
 		r = gn_run_spreads(db, &run->spreads, err);
 	if (!r)
 		r = gn_run_messages(db, &messages, err);
-	if (!r)
+	if (!r && !run->informed) /* otherwise most duplicates may still have been in transfer */
 		set_exact(run, GN_COST_DUPLICATES, gn_messages_metric(&messages, GN_MESSAGE_DUPLICATES));
 	if (!r && !gn_run_has_streams(db))
 		r = gn_run_per_member(db, "datagrams_sent", "datagrams", &run->low[GN_COST_DATAGRAMS], err);

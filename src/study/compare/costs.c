@@ -218,6 +218,10 @@ static int cannot_judge(const struct gn_cost_change *c, struct gn_err *err)
 {
 	const char *why = "the runs differ in length; give both results the same duration";
 
+	if ((!c->n_a || !c->n_b) && !strcmp(c->title, names[GN_COST_DUPLICATES]))
+		return gn_fail(err, -ENODATA,
+			       "--worse-than cannot judge duplicates: only runs with streams, events and "
+			       "'until: duration' count them; repeat the runs, or name other metrics");
 	if (!c->n_a || !c->n_b)
 		return gn_fail(err, -ENODATA,
 			       "--worse-than cannot judge %s: %s; check the runs, or name other metrics",

@@ -91,7 +91,7 @@ const char *gn_comparison_value_text(char out[GN_NUMBER_MAX], bool is_time, doub
 {
 	if (is_time)
 		return gn_duration(out, isfinite(value) ? (int64_t)value : INT64_MAX);
-	snprintf(out, GN_NUMBER_MAX, "%.4g", value);
+	snprintf(out, GN_NUMBER_MAX, value >= 1e3 && value < 1e9 ? "%.0f" : "%.4g", value);
 	return out;
 }
 
@@ -146,8 +146,8 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 	for (int i = 0; i < GN_COMPARE_TIMES; i++)
 		print_horizon(f, c, i);
 	if (c->sides[0].values[GN_COMPARE_BYTES].n || c->sides[1].values[GN_COMPARE_BYTES].n)
-		fputs("Bytes, duplicates, canceled copies, queue wait and control traffic have one value for each run.\n"
-		      "Duplicates and canceled copies are per node and event, and control traffic is per node.\n",
+		fputs("Duplicates and copies are per node and event, and control traffic is per node. Unreceived copies\n"
+		      "were lost or still in transfer at the end, and are missing from the duplicates.\n",
 		      f);
 	if (c->sides[0].has_service || c->sides[1].has_service)
 		fputs("Outages, errors, latency, agreement and lost writes have one value for each run: that of its\n"
@@ -159,7 +159,7 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 		"if p is below %g, which\nhappens by chance in one of twenty comparisons of equal "
 		"distributions.\n",
 		c->per_run ? "Each value is one run: the mean over its events and nodes."
-			   : "Each value is one event, or one run for datagrams. The events "
+			   : "Each value is one event, or one run for traffic. The events "
 			     "of a run are correlated, which makes p\n"
 			     "too small; for a better test, compare several runs on each side.",
 		GN_KS_DIFFER, MAY_DIFFER);
