@@ -17,7 +17,7 @@ C_FILES      = $(shell git ls-files '*.c' '*.h')
 SHELL_FILES  = $(shell git grep -lE '^\#!.*(sh|bash)$$' -- tests deploy mk .ci src/report/web)
 PYTHON_FILES = $(filter-out $(shell grep -v '^\#' mk/python-exempt),$(shell git ls-files '*.py'))
 
-lint: lint-layers lint-format lint-cppcheck lint-shell lint-python lint-web lint-man
+lint: lint-layers lint-format lint-cppcheck lint-shell lint-python lint-go lint-web lint-man
 
 lint-layers: $(LIB)
 	@! nm -g --defined-only $(OBJ) | awk 'NF == 3 { print $$3 }' | sort | uniq -d | grep . || \
@@ -52,6 +52,10 @@ lint-python:
 	$(Q)for file in $(filter-out tests/%,$(PYTHON_FILES)); do \
 		mypy --strict --no-error-summary --cache-dir=build/mypy $$file || exit; done
 
+# go vet needs the modules, so it runs in `make check-interop`.
+lint-go:
+	@! gofmt -l tests/interop 2>&1 | grep . || { echo "gofmt rejects the files above"; exit 1; }
+
 lint-web:
 	$(Q)NODE_PATH=/usr/share/nodejs eslint --format unix src/report/web
 	$(Q)tsc -p src/report/web/tsconfig.json
@@ -60,4 +64,4 @@ lint-man: all
 	$(Q)mandoc -T lint -W warning $(MAN)
 	$(Q)tests/man-matches-help ./gossipnet man/gossipnet.1
 
-.PHONY: lint lint-layers lint-format lint-cppcheck lint-shell lint-python lint-web lint-man
+.PHONY: lint lint-layers lint-format lint-cppcheck lint-shell lint-python lint-go lint-web lint-man

@@ -23,7 +23,8 @@ REQUIRED_deb      := build-essential debhelper
 REQUIRED_packaging := $(REQUIRED_deb) clang git lintian mandoc
 REQUIRED_fuzz     := clang
 OPTIONAL_fuzz     := libclang-rt-dev
-REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript eslint flake8 mypy
+REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript eslint flake8 mypy \
+	$(if $(shell command -v gofmt),,golang-go)
 REQUIRED_html     := mandoc
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)

@@ -7,7 +7,6 @@ need_live
 cd "$top/tests/interop/node" || exit 1
 # Go keeps its build cache below XDG_CACHE_HOME, which lib.sh has replaced with an empty directory.
 go() { env -u XDG_CACHE_HOME CGO_ENABLED=0 go "$@"; }
-same "gofmt" "$("$(go env GOROOT)/bin/gofmt" -l . 2>&1)" ""
 check "go vet" go vet .
 check "go build" go build -o "$work/node" .
 
