@@ -107,7 +107,7 @@ static void print_received(FILE *f, const struct gn_message_totals *t)
 
 int gn_streams_print(sqlite3 *db, FILE *f, struct gn_err *err)
 {
-	struct gn_message_totals t;
+	struct gn_message_totals t = { 0 };
 	int r = print_path(db, f, err);
 
 	if (!r)

@@ -101,7 +101,7 @@ int gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uint
 bool gn_planning_check_class(struct gn_planning *p, const struct gn_field *written,
 			     const struct gn_name *name)
 {
-	if (!name->only || memchr(name->only, true, name->count))
+	if (!name->only || memchr(name->only, 1, name->count))
 		return true;
 	gn_diag_error(p->diag, written->at->loc,
 		      "the class %s has no nodes; raise its weight or the group's count", name->text);
