@@ -65,6 +65,13 @@ same "classes in regions, and a delay within one class" \
 		JOIN node AS x ON x.id = via JOIN node AS y ON y.id = node ORDER BY 1")" "aa=90.0 ab=10.0 ba=10.0 bb=2.0"
 same "the fault lists only the nodes of its class" \
 	"$(query 'SELECT class, count(*) FROM fault_node JOIN node ON id = node GROUP BY 1')" "a|6"
+placed() {
+	plan 'regions: [paris, london, tokyo]' \
+		"nodes: [{name: n, count: 600, region: $1, classes: [{name: a, region: tokyo}, {name: b}]}]" |
+		sed -n 's/^node .* region \([^ ]*\).*/\1/p' | sort | uniq -c | xargs
+}
+same "the other nodes go to the group's regions in turn" "$(placed '[paris, london]')" "150 london 150 paris 300 tokyo"
+same "or by weight" "$(placed '{paris: 2, london: 1}')" "100 london 200 paris 300 tokyo"
 
 # ---- what the name of a class stands for ----
 informed() {

@@ -23,11 +23,8 @@ struct placement {
 	uint32_t next;						   /* the region that wins a tie */
 };
 
-/* Place a node, unless its class has placed it. */
 static void put(struct placement *s, uint32_t node, uint32_t region)
 {
-	if (s->p->nodes[node].region)
-		return;
 	s->p->nodes[node].region = &s->regions->all[region];
 	s->hosts[region] += gn_is_end_host(s->p->nodes[node].kind);
 }
@@ -76,35 +73,45 @@ static bool has_weights(const struct gn_yaml *y)
 	return false;
 }
 
-/* Place the nodes of an entry that has the key `region`, except a single node that has a choice. */
+/* Place the first node from *@next on that its class has not placed. Such a node must exist. */
+static void put_next(struct placement *s, uint32_t *next, uint32_t region)
+{
+	while (s->p->nodes[*next].region)
+		++*next;
+	put(s, *next, region);
+}
+
+/* Place the remaining nodes of an entry that has the key `region`, except a single node that has a choice. */
 static int place_as_written(struct placement *s, const struct gn_yaml *y, struct entry *e)
 {
-	uint32_t regions[GN_REGIONS_MAX], shares[GN_REGIONS_MAX], v = e->nodes.first;
+	uint32_t regions[GN_REGIONS_MAX], shares[GN_REGIONS_MAX], v = e->nodes.first, left = 0;
 	struct gn_field names;
 
+	for (uint32_t i = 0; i < e->nodes.count; i++)
+		left += !s->p->nodes[v + i].region;
 	if (y->kind == GN_YAML_SCALAR) {
 		const uint32_t region = gn_planning_find_region(s->p, y->text, y->loc);
 
-		while (region != GN_NONE && gn_name_includes(&e->nodes, v))
-			put(s, v++, region);
+		while (region != GN_NONE && left--)
+			put_next(s, &v, region);
 		return 0;
 	}
 	if (!read_regions(s->p, y, &names, regions))
 		return 0;
 	if (has_weights(y)) {
-		const int r = gn_planning_shares(s->p, &names, e->nodes.count, shares);
+		const int r = gn_planning_shares(s->p, &names, left, shares);
 
 		for (uint32_t i = 0; !r && i < names.n; i++)
 			while (shares[i]--)
-				put(s, v++, regions[i]);
+				put_next(s, &v, regions[i]);
 		return r;
 	}
 	if (e->nodes.count == 1 && names.n > 1) {
 		e->choices = y;
 		return 0;
 	}
-	for (uint32_t i = 0; i < e->nodes.count; i++)
-		put(s, v + i, regions[i % names.n]);
+	for (uint32_t i = 0; i < left; i++)
+		put_next(s, &v, regions[i % names.n]);
 	return 0;
 }
 
@@ -119,7 +126,7 @@ static void place_classes(struct placement *s, const struct gn_field *classes)
 		const uint32_t region = gn_planning_find_region(s->p, c->region.text, c->region.at->loc);
 
 		for (uint32_t v = name.first; region != GN_NONE && v < name.first + name.count; v++)
-			if (gn_name_includes(&name, v))
+			if (gn_name_includes(&name, v) && !s->p->nodes[v].region)
 				put(s, v, region);
 	}
 }
