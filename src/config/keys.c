@@ -55,6 +55,8 @@ static const struct gn_key_support no_resources =
 	NOT_SIMULATED("where nodes use no CPU time or memory; use gossipnet run, "
 		      "or model slow nodes with \"pause\", \"for\" and \"every\"");
 static const struct gn_key_support no_kernel = NOT_SIMULATED("where nodes have no kernel; use gossipnet run");
+static const struct gn_key_support few_sysctls =
+	NOT_SIMULATED("except that tcp_slow_start_after_idle and tcp_wmem apply to streams over links; use gossipnet run");
 static const struct gn_key_support no_usage =
 	NOT_SIMULATED("which records no resources and no traffic by port; use gossipnet run");
 static const struct gn_key_support no_ecn =
@@ -416,7 +418,7 @@ static const struct gn_key node_keys[] = {
 	{ "ports", "ports to publish on this machine's loopback interface, such as 8080:80 or 53/udp", GN_TYPE_VALUES,
 	  FIELD(gn_raw_node, ports), .support = &no_kernel },
 	{ "sysctl", "namespaced kernel settings of the node, such as net.ipv4.tcp_congestion_control", GN_TYPE_STRING_MAP,
-	  FIELD(gn_raw_node, sysctl), .synonyms = "sysctls", .support = &no_kernel },
+	  FIELD(gn_raw_node, sysctl), .synonyms = "sysctls", .support = &few_sysctls },
 	{ "gateway", "address of the default gateway; use a list for both IPv4 and IPv6", GN_TYPE_VALUES,
 	  FIELD(gn_raw_node, gateway), .default_note = "determined by the routing key", .kinds = GN_WITH_ADDRESS,
 	  .synonyms = "gw default_gw defaultRoute", .support = &live_only },

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/sysctls.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 
@@ -54,10 +55,31 @@ static bool is_well_formed(const char *path)
 	       !strstr(path, "/.") && path[strlen(path) - 1] != '/';
 }
 
+static bool is_simulated(const struct gn_sysctl *s)
+{
+	return !strcmp(s->path, GN_SYSCTL_SLOW_START_AFTER_IDLE) || !strcmp(s->path, GN_SYSCTL_TCP_WMEM);
+}
+
+/* Return whether @text is a list of unsigned integers, in any base that the kernel accepts. If the list has
+ * one at @index, store it in @ret. */
+static bool read_numbers(const char *text, uint32_t index, uint64_t *ret)
+{
+	char *end;
+
+	for (uint32_t i = 0; isdigit((unsigned char)*(text += strspn(text, " \t"))); i++, text = end) {
+		const uint64_t number = strtoull(text, &end, 0);
+
+		if (i == index)
+			*ret = number;
+	}
+	return !*text;
+}
+
 static void check(struct gn_planning *p, const struct gn_yaml *y, const struct gn_sysctl *earlier,
 		  const struct gn_sysctl *s)
 {
 	const struct gn_location at = y->key ? y->key_loc : y->loc;
+	uint64_t number;
 
 	if (!is_well_formed(s->path))
 		gn_diag_error(p->diag, at,
@@ -72,6 +94,9 @@ static void check(struct gn_planning *p, const struct gn_yaml *y, const struct g
 		gn_diag_error(p->diag, at, "the sysctl %s is set twice; remove one value", s->name);
 	else if (!s->value[strspn(s->value, " ")])
 		gn_diag_error(p->diag, at, "the sysctl %s needs a value", s->name);
+	else if (is_simulated(s) && !read_numbers(s->value, 0, &number))
+		gn_diag_error(p->diag, at, "the sysctl %s takes only integers without a unit, not \"%s\"",
+			      s->name, s->value);
 }
 
 int gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_sysctl **ret)
@@ -116,17 +141,12 @@ const char *gn_sysctl_value(const struct gn_sysctl *list, const char *path)
 	return NULL;
 }
 
-uint64_t gn_sysctl_last_number(const struct gn_sysctl *list, const char *path, uint64_t otherwise)
+uint64_t gn_sysctl_number(const struct gn_sysctl *list, const char *path, uint32_t index, uint64_t otherwise)
 {
-	char *end;
+	const char *text = gn_sysctl_value(list, path);
 
-	for (const char *text = gn_sysctl_value(list, path); text; text = end) {
-		const uint64_t number = strtoull(text, &end, 10);
-
-		if (end == text)
-			break;
-		otherwise = number;
-	}
+	if (text)
+		read_numbers(text, index, &otherwise);
 	return otherwise;
 }
 
@@ -137,8 +157,7 @@ bool gn_sysctls_are_simulated(const struct gn_planning *p)
 	for (const struct gn_group *g = p->groups; g < p->groups + p->t.n_groups; g++)
 		for (const struct gn_sysctl *s = g->count ? p->nodes[g->first].sysctls : NULL; s && s->name;
 		     s++)
-			if (strcmp(s->path, GN_SYSCTL_SLOW_START_AFTER_IDLE) &&
-			    strcmp(s->path, GN_SYSCTL_TCP_WMEM))
+			if (!is_simulated(s))
 				return false;
 	return true;
 }

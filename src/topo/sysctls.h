@@ -28,8 +28,8 @@ int gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, cons
 
 /* Return the value that @list, which may be NULL, sets for @path; or NULL. */
 const char *gn_sysctl_value(const struct gn_sysctl *list, const char *path);
-/* Return the last number in that value, or @otherwise if there is none. */
-uint64_t gn_sysctl_last_number(const struct gn_sysctl *list, const char *path, uint64_t otherwise);
+/* Return the number at @index in that value, or @otherwise if there is none. */
+uint64_t gn_sysctl_number(const struct gn_sysctl *list, const char *path, uint32_t index, uint64_t otherwise);
 
 /* Return whether a simulation acts on all sysctls of the topology. */
 bool gn_sysctls_are_simulated(const struct gn_planning *p);

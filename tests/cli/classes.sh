@@ -120,6 +120,8 @@ refused "a place that needs a group" 'the class a cannot be used here' "$(group 
 refused "a region without regions" 'requires a list of regions' "$(group 4 '{name: a, region: x}')"
 refused "shaping that conflicts with the link's" 'the class a cannot shape the link from n1 to r' \
 	"$(group 4 '{name: a, jitter: 9ms}')"
+refused "a simulated sysctl with a unit" 'takes only integers' \
+	"$(group 4 "$two" 'sysctl: {net.ipv4.tcp_wmem: 4k 16k 1m}')"
 refused "a link between two classes" 'both ends have a class' \
 	'nodes: [{name: n, count: 2, classes: [{name: a, rate: 1mbit}]}]' 'links: [{between: [n1, n2]}]'
 finish

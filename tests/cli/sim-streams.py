@@ -93,6 +93,7 @@ def sysctls():
     for name, settings, wanted in (("an idle connection returns to slow start", [], (350, False)),
                                    ("unless a sysctl prevents that", [warm], (50, False)),
                                    ("the send buffer limits the window", [warm, small], (450, False)),
+                                   ("but not its minimum", [warm, "net.ipv4.tcp_wmem=4096"], (50, False)),
                                    ("other sysctls are ignored", [warm, "net.core.somaxconn=9"], (50, True))):
         got = second_message(*settings)
         case(name, got == wanted, got)

@@ -375,10 +375,10 @@ static void send_syn(struct gn_sim_streams *all, struct gn_connection *c)
 static void apply_sysctls(const struct gn_topology *t, struct gn_connection *c)
 {
 	const struct gn_sysctl *list = t->nodes ? t->nodes[gn_node_of(t, c->from)].sysctls : NULL;
-	const uint64_t buffer = gn_sysctl_last_number(list, GN_SYSCTL_TCP_WMEM, SEND_BUFFER);
+	const uint64_t buffer = gn_sysctl_number(list, GN_SYSCTL_TCP_WMEM, 2, SEND_BUFFER);
 
 	c->sender.buffer = (uint32_t)GN_MAX(GN_MIN(buffer, (uint64_t)INT32_MAX), (uint64_t)c->mss);
-	c->sender.keeps_window = !gn_sysctl_last_number(list, GN_SYSCTL_SLOW_START_AFTER_IDLE, 1);
+	c->sender.keeps_window = !gn_sysctl_number(list, GN_SYSCTL_SLOW_START_AFTER_IDLE, 0, 1);
 }
 
 void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c)
