@@ -8,7 +8,6 @@ vary:
   nodes.node.count: 500
   events.0.repeat: 1
   duration: 20s
-  until: duration           # duplicates still arrive after the last node is informed
   events.0.size: [200000, 600000, 1000000, 1400000, 1800000]
   gossip.idontwant: [true, false]
 series:

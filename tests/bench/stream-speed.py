@@ -21,7 +21,8 @@ def measure(nodes):
     """Return the simulated seconds, the CPU seconds, the peak MiB and the GB that the members sent."""
     with tempfile.TemporaryDirectory() as work:
         child = subprocess.Popen([GN, "sim", TOP / "topo/blobs.yaml", "-q", "--fresh", "--no-report", "-o",
-                                  f"{work}/result", "--set", f"nodes.node.count={nodes}"],
+                                  f"{work}/result", "--set", f"nodes.node.count={nodes}",
+                                  "--set", "until=informed"],
                                  env=os.environ | {"GOSSIPNET_CACHE_SIZE": "0"})
         _, status, usage = os.wait4(child.pid, 0)
         if status:
