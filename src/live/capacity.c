@@ -46,8 +46,13 @@ static uint64_t count_streams(const struct gn_topology *t)
 	if (!gn_has_streams(t))
 		return 0;
 	const struct gn_cluster c = gn_cluster_of(t);
+	/* Such an overlay lists only the dialed peers, and each of them opens a stream back. */
+	const bool dials = t->gossip.overlay == GN_OVERLAY_K_OUT &&
+			   gn_stream_use_of(t->gossip.protocol) == GN_STREAMS_ALWAYS;
 
-	return c.first_peer ? c.first_peer[c.members] : (uint64_t)c.members * (c.members - 1);
+	if (!c.first_peer)
+		return (uint64_t)c.members * (c.members - 1);
+	return (uint64_t)c.first_peer[c.members] * (dials ? 2 : 1);
 }
 
 /* Estimate the bytes in the send buffers of all streams while the largest event spreads. */
