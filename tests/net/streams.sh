@@ -99,4 +99,16 @@ same "gossipsub: all messages are well-formed" \
 timing same "gossipsub: no message is faster than its link" \
 	"$(sql gossipsub/run.db "SELECT value FROM fidelity WHERE what = 'delay_early'")" 0.0
 is_valid gossipsub gossipsub/run.db
+
+# With k-out, a node also sends to peers that are not in its own list. Those streams must get CUBIC too.
+cat >directed.yaml <<'Y'
+until: informed
+nodes: [{name: n, count: 6}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {protocol: gossipsub, overlay: k-out, degree: 2, period: 100ms}
+events: [{at: 500ms, from: n1, size: 100k}]
+Y
+gn run -q --no-report -o directed directed.yaml
+completed "k-out" $?
+timing same "k-out: informed" "$(sql directed/run.db 'SELECT informed FROM spread')" 6
 finish

@@ -379,21 +379,30 @@ int gn_streams_listen(struct gn_streams *s, struct gn_err *err)
 	return r;
 }
 
-/* Create the listener, and a socket for each member that the overlay lets this one contact. */
+static bool may_contact(const struct gn_cluster *c, uint32_t from, uint32_t to)
+{
+	if (!c->first_peer)
+		return true;
+	for (uint32_t i = c->first_peer[from]; i < c->first_peer[from + 1]; i++) {
+		if (c->peers[i] == to)
+			return true;
+	}
+	return false;
+}
+
+/* Create the listener, and a socket for each neighbor in the overlay. In a directed overlay, this member also
+ * answers the members that contact it. */
 static int open_sockets(struct gn_streams *s, const struct gn_cluster *c, struct gn_err *err)
 {
-	const uint32_t end = c->first_peer ? c->first_peer[s->member + 1] : c->members;
-
 	s->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (s->epoll < 0)
 		return gn_fail(err, -errno, "cannot create an epoll instance for streams: %m");
 	s->listener = open_socket(s, err);
 	int r = GN_MIN(s->listener, 0);
 
-	for (uint32_t i = c->first_peer ? c->first_peer[s->member] : 0; !r && i < end; i++) {
-		const uint32_t peer = c->first_peer ? c->peers[i] : i;
-
-		r = peer == s->member ? 0 : add_outgoing(s, peer, err);
+	for (uint32_t peer = 0; !r && peer < c->members; peer++) {
+		if (peer != s->member && (may_contact(c, s->member, peer) || may_contact(c, peer, s->member)))
+			r = add_outgoing(s, peer, err);
 	}
 	return r;
 }
