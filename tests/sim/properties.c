@@ -435,6 +435,25 @@ int gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row, 
 	return 0;
 }
 
+/* The scenarios have no streams. */
+int gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait, struct gn_err *err)
+{
+	(void)err;
+	(void)wait;
+	fail(s, COUNTS, "event %u: a transfer to node %u without streams", a->event, a->node);
+	return 0;
+}
+
+int gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
+			    const struct gn_message_counts *counts, struct gn_err *err)
+{
+	(void)err;
+	(void)kinds;
+	(void)counts;
+	fail(s, COUNTS, "node %u: counts of stream messages without streams", node);
+	return 0;
+}
+
 int gn_store_commit(struct gn_store *s, struct gn_err *err)
 {
 	(void)s;
