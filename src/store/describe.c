@@ -145,8 +145,7 @@ static int describe_streams(struct gn_store *s, const struct gn_topology *t, str
 {
 	char text[GN_MESSAGE_KINDS_MAX * GN_KIND_NAME_MAX] = "", *end = text;
 
-	if (t->gossip.by_programs || !t->gossip.n_members || !gn_stream_use_of(t->gossip.protocol) ||
-	    !gn_cluster_of(t).streams)
+	if (t->gossip.by_programs || !t->gossip.n_members || !gn_cluster_of(t).streams)
 		return 0;
 	for (const char *const *kind = t->gossip.protocol->message_kinds; *kind; kind++)
 		end += sprintf(end, "%s%.*s", *text ? " " : "", GN_KIND_NAME_MAX - 1, *kind);

@@ -567,7 +567,7 @@ static inline struct gn_cluster gn_cluster_of(const struct gn_topology *t)
 	c.streams = gn_stream_use_of(g->protocol) == GN_STREAMS_ALWAYS;
 	for (uint32_t i = 0; i < t->n_events; i++) {
 		if (t->events[i].size > GN_PAYLOAD_MAX)
-			c.streams = true;
+			c.streams = gn_stream_use_of(g->protocol) != GN_STREAMS_NEVER;
 		else if (t->events[i].size > c.max_payload)
 			c.max_payload = t->events[i].size;
 	}
