@@ -47,7 +47,7 @@ void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uin
 /* Return the stream message that caused the delivery @d, or NULL. */
 static const struct gn_queued_message *transfer_of(const struct gn_simulation *s, const struct gn_delivery *d)
 {
-	const struct gn_queued_message *message = gn_sim_streams_input(s);
+	const struct gn_queued_message *message = s->stream_input;
 
 	return message && message->event == d->event && d->via != GN_NO_MEMBER ? message : NULL;
 }

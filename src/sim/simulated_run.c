@@ -207,20 +207,6 @@ static int isolate(const struct gn_protocol *protocol, int *ret_status, struct g
 	return gn_isolate(what ? what : "the protocol", ret_status, err);
 }
 
-/* Warn about the settings that apply to datagrams only. */
-static void warn_about_streams(const struct gn_topology *t)
-{
-	if (!gn_cluster_of(t).streams)
-		return;
-	if (t->capture)
-		gn_log(GN_LOG_WARNING,
-		       "the packet capture of a simulation omits the TCP segments of streams; "
-		       "use gossipnet run to capture them");
-	if (t->call_loss_ppm)
-		gn_log(GN_LOG_WARNING, "the key \"call_loss\" has no effect on streams, because TCP repairs "
-				       "losses; use \"loss\" to lose their packets");
-}
-
 int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
 {
 	const struct gn_topology *t = o->topology;
@@ -229,8 +215,10 @@ int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
 
 	for (size_t i = 0; !r && gn_ignored_key_warning(t, GN_BACKEND_SIM, i); i++)
 		gn_log(GN_LOG_WARNING, "%s", gn_ignored_key_warning(t, GN_BACKEND_SIM, i));
-	if (!r)
-		warn_about_streams(t);
+	if (!r && t->capture && gn_cluster_of(t).streams)
+		gn_log(GN_LOG_WARNING,
+		       "the packet capture of a simulation omits the TCP segments of streams; "
+		       "use gossipnet run to capture them");
 	if (!r && !o->is_supervised)
 		r = isolate(t->gossip.protocol, &status, err);
 	if (r)

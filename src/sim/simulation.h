@@ -116,6 +116,8 @@ struct gn_simulation {
 	/* Fault injection state (sim/faults.h); NULL if the topology injects no faults. */
 	struct gn_sim_faults *faults;
 	struct gn_sim_streams *streams; /* see sim/stream/streams.h; NULL without gn_cluster.streams */
+	const struct gn_queued_message
+		*stream_input;		/* what the protocol is receiving from a stream, or NULL */
 	struct gn_sim_beliefs *beliefs; /* see sim/beliefs.h; NULL without a membership protocol */
 
 	/* Running totals of protocol steps, sent datagrams, gossip requests and sent bytes. */

@@ -135,7 +135,6 @@ struct gn_sim_streams {
 	struct gn_message_counts *counts; /* [member * n_kinds + kind] */
 	uint32_t n_kinds;
 	struct gn_connection *touched, **touched_end; /* a list in the order of the protocol's calls */
-	const struct gn_queued_message *delivering;   /* the message that the protocol is receiving */
 	gn_time instant;			      /* when the latest message was delivered */
 	uint64_t at_instant;			      /* messages delivered at that time */
 };

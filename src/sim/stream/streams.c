@@ -234,7 +234,7 @@ void gn_connection_deliver(struct gn_sim_streams *all, const struct gn_connectio
 		counts->duplicates++;
 		counts->duplicate_bytes += bytes;
 	}
-	all->delivering = m;
+	s->stream_input = m;
 	feed(s, (struct gn_input){ .type = GN_DATAGRAM,
 				   .self = c->to,
 				   .from = c->from,
@@ -242,7 +242,7 @@ void gn_connection_deliver(struct gn_sim_streams *all, const struct gn_connectio
 				   .data = m->data,
 				   .size = m->size,
 				   .length = m->length });
-	all->delivering = NULL;
+	s->stream_input = NULL;
 	check_progress(all);
 }
 
@@ -262,11 +262,6 @@ void gn_sim_streams_timer(struct gn_simulation *s, struct gn_connection *c)
 {
 	gn_tcp_wake(s->streams, c);
 	gn_connection_release(s->streams, c);
-}
-
-const struct gn_queued_message *gn_sim_streams_input(const struct gn_simulation *s)
-{
-	return s->streams ? s->streams->delivering : NULL;
 }
 
 const struct gn_message_counts *gn_sim_streams_counts(const struct gn_simulation *s, uint32_t member)

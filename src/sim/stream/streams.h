@@ -24,8 +24,6 @@ void gn_sim_streams_timer(struct gn_simulation *s, struct gn_connection *c);
 void gn_sim_streams_prefetch(const struct gn_simulation *s, const struct gn_tcp_packet *const *packets,
 			     size_t n);
 
-/* Return the stream message that the protocol is receiving, or NULL for any other input. */
-const struct gn_queued_message *gn_sim_streams_input(const struct gn_simulation *s);
 /* Return the counters of @member, one for each kind of message. */
 const struct gn_message_counts *gn_sim_streams_counts(const struct gn_simulation *s, uint32_t member);
 
