@@ -164,15 +164,19 @@ def random_shape(rng, has_links):
     return shape | {key: rng.choice(values) for key, values in choices.items() if rng.random() < 0.35}
 
 
-def random_run(seed):
+def random_run(seed, crashes=False):
     rng = random.Random(seed)
     has_links = rng.random() < 0.8
     shapes = [random_shape(rng, has_links) for _ in range(rng.randint(1, 3) if has_links else 1)]
     events = [(rng.randrange(3000), rng.choice((1, 700, 1025, rng.randrange(400_000)))) for _ in range(12)]
     verbs = [{"pause": "n1"}, {"pause": "n2"}, {"partition": [["n1"]]}]
     verbs += [{"down": ["n1", "r1" if shapes[1:] else "n2"]}] * has_links
+    verbs += [{verb: node} for verb in ("kill", "leave", "power-off") for node in ("n1", "n2")] * crashes
     schedule = [{"at": f"{rng.randrange(4000)}ms", "for": f"{rng.randrange(1, 3000)}ms", **rng.choice(verbs)}
-                for _ in range(rng.randrange(4))]
+                for _ in range(rng.randrange(4) + 3 * crashes)]
+    if crashes:  # The first late message may be the one that discovers a dead connection.
+        schedule.append({"at": f"{rng.randrange(4000)}ms", "reset-connections": rng.choice(("n1", "n2"))})
+        events += [(1_000_000, 2000), (2_000_000, 2000)]
     return Run(shapes, events + [(3000, 2000)], {"congestion_control": rng.choice(("cubic", "reno"))},
                seed=seed + 1, schedule=schedule, **({} if has_links else ideal(shapes[0])))
 
@@ -183,6 +187,9 @@ def random_networks():
              or r.totals[:2] != r.totals[2:]]
     case("every message arrives once, whole and in order", not wrong, wrong[:1])
     case("the same seed gives the same rows", all(random_run(i).rows == runs[i].rows for i in range(5)))
+    runs = [random_run(seed, crashes=True) for seed in range(len(runs) // 2)]
+    wrong = [r.text for r in runs if len(set(r.events)) != len(r.events) or max([0, *r.ms]) < 2_000_000]
+    case("no message arrives twice across crashes, and the stream recovers", not wrong, wrong[:1])
 
 
 closed_forms()
