@@ -429,8 +429,9 @@ static int scatter(struct move *m, const struct gn_sim_flight *f, gn_time t)
 static int pass_stage(struct move *m, const struct stage *s, struct gn_sim_train part, gn_dur gap, gn_time t,
 		      gn_time arrives)
 {
-	const gn_dur last_gap =
-		gap && part.last_size != part.size ? gn_link_model_frame_time(s->queue, part.last_size) : gap;
+	const gn_dur last_gap = s->queue && gap && part.last_size != part.size
+					? gn_link_model_frame_time(s->queue, part.last_size)
+					: gap;
 	const gn_dur busy = (part.count - 1u) * gap + last_gap;
 	gn_time start = 0;
 

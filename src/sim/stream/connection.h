@@ -34,7 +34,7 @@ struct gn_tcp_ack {
 	uint32_t number;     /* identifies the copies of this acknowledgment */
 	uint32_t next;	     /* RCV.NXT */
 	uint32_t duplicates; /* segments of the train that had arrived before (D-SACK, RFC 2883) */
-	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
+	struct gn_segment_range blocks[GN_TCP_SACK_BLOCKS];
 };
 
 /* A packet, or a train of them. The first three types travel to the receiver, and the last three to the
@@ -106,7 +106,7 @@ struct gn_tcp_receiver {
 		bool is_owed, is_set; /* such a segment exists; the timer is in the event queue */
 	} delayed;
 	struct gn_span *early; /* what has arrived out of order, ascending */
-	struct gn_segments blocks[GN_TCP_SACK_BLOCKS];
+	struct gn_segment_range blocks[GN_TCP_SACK_BLOCKS];
 };
 
 struct gn_connection {

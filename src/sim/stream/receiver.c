@@ -39,9 +39,9 @@ static void acknowledge(struct gn_sim_streams *all, struct gn_connection *c, con
 }
 
 /* Make @block the first SACK block. It replaces the blocks that it contains (RFC 2018, section 4). */
-static void report_block(struct gn_tcp_receiver *r, struct gn_segments block)
+static void report_block(struct gn_tcp_receiver *r, struct gn_segment_range block)
 {
-	struct gn_segments blocks[GN_TCP_SACK_BLOCKS] = { block };
+	struct gn_segment_range blocks[GN_TCP_SACK_BLOCKS] = { block };
 
 	for (int i = 0, n = 1; i < GN_TCP_SACK_BLOCKS && n < GN_TCP_SACK_BLOCKS; i++) {
 		if (r->blocks[i].end > r->next &&
@@ -52,18 +52,18 @@ static void report_block(struct gn_tcp_receiver *r, struct gn_segments block)
 }
 
 /* Record the arrival of the segments @got. Return: how many of them had arrived before. */
-static uint32_t reassemble(struct gn_sim_streams *all, struct gn_tcp_receiver *r, struct gn_segments got)
+static uint32_t reassemble(struct gn_sim_streams *all, struct gn_tcp_receiver *r, struct gn_segment_range got)
 {
 	uint32_t duplicates = GN_MIN(got.end, r->next) - GN_MIN(got.first, r->next);
-	struct gn_segments block = got;
+	struct gn_segment_range block = got;
 	struct gn_span **at = &r->early, *span;
 
 	while (*at && (*at)->end < got.first)
 		at = &(*at)->next;
 	while ((span = *at) && span->first <= got.end) {
 		duplicates += GN_MIN(got.end, span->end) - GN_MAX(got.first, span->first);
-		block = (struct gn_segments){ GN_MIN(block.first, span->first),
-					      GN_MAX(block.end, span->end) };
+		block = (struct gn_segment_range){ GN_MIN(block.first, span->first),
+						   GN_MAX(block.end, span->end) };
 		*at = span->next;
 		gn_pool_release(&all->pool, span, sizeof(*span));
 	}
@@ -107,8 +107,8 @@ static void read_messages(struct gn_sim_streams *all, struct gn_connection *c)
 }
 
 /* Account for the arrival of the segments @got. */
-static void update_window(const struct gn_sim_streams *all, struct gn_connection *c, struct gn_segments got,
-			  gn_dur rtt)
+static void update_window(const struct gn_sim_streams *all, struct gn_connection *c,
+			  struct gn_segment_range got, gn_dur rtt)
 {
 	struct gn_tcp_receiver *r = &c->receiver;
 	struct gn_receive_state now = { .now = all->s->in.now,
@@ -159,7 +159,7 @@ static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_connection *c = p->connection;
 	struct gn_tcp_receiver *r = &c->receiver;
-	const struct gn_segments got = { p->train.first, p->train.first + p->train.count };
+	const struct gn_segment_range got = { p->train.first, p->train.first + p->train.count };
 	const bool is_in_order = got.first == r->next && !r->early;
 	const uint32_t duplicates = reassemble(all, r, got);
 	struct gn_delayed_ack *d = &r->delayed;
@@ -203,7 +203,7 @@ void gn_tcp_resume_reading(struct gn_sim_streams *all, struct gn_connection *c)
 {
 	if (!c->receiver.holds_unread)
 		return;
-	update_window(all, c, (struct gn_segments){ 0, 0 }, GN_NEVER);
+	update_window(all, c, (struct gn_segment_range){ 0, 0 }, GN_NEVER);
 	acknowledge(all, c, NULL, 0);
 	read_messages(all, c);
 	set_unread(all, c, false);

@@ -64,7 +64,7 @@ static void note_delivery(struct gn_scoreboard *b, const struct gn_span *span, u
 	b->newest_end = end;
 }
 
-bool gn_scoreboard_acknowledge(struct gn_scoreboard *b, struct gn_pool *pool, struct gn_segments acked,
+bool gn_scoreboard_acknowledge(struct gn_scoreboard *b, struct gn_pool *pool, struct gn_segment_range acked,
 			       gn_time stamp, gn_time now)
 {
 	struct gn_span *previous = NULL, **at = &b->first;

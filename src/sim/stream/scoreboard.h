@@ -7,7 +7,7 @@
 #include "util/time.h"
 
 /* The segments from @first to @end - 1. */
-struct gn_segments {
+struct gn_segment_range {
 	uint32_t first, end;
 };
 
@@ -37,7 +37,7 @@ bool gn_scoreboard_add(struct gn_scoreboard *b, struct gn_pool *pool, const stru
 
 /* Remove the acknowledged segments @acked. @stamp is the timestamp that the acknowledgment echoes. Return:
  * false if out of memory. */
-bool gn_scoreboard_acknowledge(struct gn_scoreboard *b, struct gn_pool *pool, struct gn_segments acked,
+bool gn_scoreboard_acknowledge(struct gn_scoreboard *b, struct gn_pool *pool, struct gn_segment_range acked,
 			       gn_time stamp, gn_time now);
 
 /* Mark the segments as lost that a later segment has overtaken by more than @window. Return: when the next

@@ -310,10 +310,10 @@ static struct gn_ack_sample read_ack(struct gn_sim_streams *all, const struct gn
 	struct gn_scoreboard *b = &x->scoreboard;
 	const uint32_t before = b->in_flight + b->lost;
 	struct gn_ack_sample a = { .now = now_of(all), .spread = p->ack.spread, .acks = p->train.count };
-	bool ok = gn_scoreboard_acknowledge(b, &all->pool, (struct gn_segments){ 0, p->ack.next }, p->stamp,
-					    a.now);
+	bool ok = gn_scoreboard_acknowledge(b, &all->pool, (struct gn_segment_range){ 0, p->ack.next },
+					    p->stamp, a.now);
 
-	for (int i = GN_TCP_SACK_BLOCKS; ok && i--;)
+	for (int i = GN_TCP_SACK_BLOCKS - 1; ok && i >= 0; i--)
 		ok = gn_scoreboard_acknowledge(b, &all->pool, p->ack.blocks[i], p->stamp, a.now);
 	if (!ok)
 		gn_sim_events_out_of_memory(all->s);
