@@ -121,6 +121,7 @@ def main():
         args.binary = TOP / "build/interop/node"
     began, runs, all_valid = time.monotonic(), {"go": [], "live": [], "sim": []}, True
     with tempfile.TemporaryDirectory() as temporary:
+        os.chmod(temporary, 0o755)  # under root, the nodes read their parameters as other users
         directory = args.keep or Path(temporary)
         directory.mkdir(parents=True, exist_ok=True)
         for seed in range(args.first_seed, args.first_seed + args.seeds):

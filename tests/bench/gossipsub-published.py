@@ -13,6 +13,8 @@ Each part is a variant of the scenario. The first is the default; the others sho
            vacp2p/dst-libp2p-test-node, dials eleven. Only peers outside the mesh cause IWANT.
   warm     No slow start after a pause. Shadow's TCP keeps the window of the previous message.
   yamux    At most 256000 bytes in flight per stream, which is the window of nim-libp2p's multiplexer.
+  half     At most 128000 bytes in flight. The multiplexer renews its window when half of it is used, so
+           its real limit lies between this part and the previous one.
   reno     Shadow's congestion control.
   codel    Shadow's queues: no limit, and CoDel with a target of 10 ms on the downlink. This part is slow.
 
@@ -51,6 +53,7 @@ PARTS = {
     "dials": {"gossip.degree": 11},
     "warm": {"sysctl": "net.ipv4.tcp_slow_start_after_idle=0"},
     "yamux": {"sysctl": "net.ipv4.tcp_wmem=4096 16384 256000"},
+    "half": {"sysctl": "net.ipv4.tcp_wmem=4096 16384 128000"},
     "reno": {"gossip.congestion_control": "reno"},
     "codel": of_classes("limit", 1000000) | of_classes("down.queue.kind", "codel")
     | of_classes("down.queue.target", "10ms"),
