@@ -132,7 +132,7 @@ check "and its analysis is the same again" cmp <(dump results/small/study.db) <(
 # Each run records its build. A study of version 0.4.0, which has no table of builds, opens and continues.
 build=$(sql alone/run.db "SELECT value FROM meta WHERE key = 'build'")
 has "the build in run.db" "$build" '^[0-9.]+\+[0-9a-f]+$'
-builds() { sql "$1/study.db" 'SELECT version, count(*) FROM build GROUP BY 1 ORDER BY 1' | xargs; }
+builds() { sql "$1/study.db" 'SELECT version, count(*) FROM build GROUP BY 1 ORDER BY min(run)' | xargs; }
 printf 'topology: base.yaml\nseeds: 3\nvary: {nodes.n.count: [10, 20]}\n' >versions.yaml
 gn study versions.yaml -o old >/dev/null 2>said || not_ok "one build: exit status $?"
 same "one build: table" "$(builds old)" "$build|6"
@@ -158,7 +158,8 @@ done
 sqlite3 mixed/study.db "DELETE FROM run WHERE id > 4; UPDATE meta SET value = 0 WHERE key = 'complete'"
 gn study versions.yaml -o mixed >/dev/null 2>said || not_ok "two builds: exit status $?"
 same "two builds: table" "$(builds mixed)" "0.4.0|4 $build|2"
-check "two builds: warning" grep -qF "mixes runs of different gossipnet builds (0.4.0, $build)" said
+check "two builds: warning" grep -qF -e "mixes runs of different gossipnet builds (0.4.0, $build)" \
+	-e "mixes runs of different gossipnet builds ($build, 0.4.0)" said
 for report in report.md report.html; do
 	check "two builds: the old one in $report" grep -qF \
 		"0.4.0 (exact build unknown) made 4 runs at 2 of 2 points: push-pull, N = 10 (3); push-pull, N = 20 (1)." mixed/$report
