@@ -20,7 +20,11 @@ single = json.loads((DATA / "duplication_network.json").read_text())
 for edge in single["edges"]:
     edge["data"]["duplicate_percentage"] = 0
 (WORK / "single_network.json").write_text(json.dumps(single))
-paths = [*sorted(DATA.glob("*_network.json")), WORK / "single_network.json"]
+# A switch sends a BPDU every 2 s, so a run that only pings may capture none.
+slow = json.loads((DATA / "rstp_simple_network.json").read_text())
+slow["jobs"].append({"host_id": "l2sw1", "job_id": 7, "level": 1, "arg_1": "4"})
+(WORK / "slow_network.json").write_text(json.dumps(slow))
+paths = [WORK / "slow_network.json", *sorted(DATA.glob("*_network.json")), WORK / "single_network.json"]
 got = dict(zip((p.stem.removesuffix("_network") for p in paths), answers_of(paths)))
 
 for path in sorted(DATA.glob("*_answer.json")):
@@ -32,7 +36,7 @@ many, few = (sum(map(len, got[name])) for name in ("duplication", "single"))
 case("duplication makes more packets", many > few > 0, f"{many} and {few}")
 hops = [len(packets([frame])) for frame in got["router"] if packets([frame])]
 case("a ping takes a frame for each hop", hops == [1] * 8, hops)
-labels = {p["data"]["label"] for frame in got["vlan_trunk"] + got["rstp_simple"] for p in frame}
+labels = {p["data"]["label"] for frame in got["vlan_trunk"] + got["slow"] for p in frame}
 case("ARP has its labels, and Miminet's MAC addresses",
      {"ARP-request\nWho has 192.168.1.3? Tell 192.168.1.1",
       "ARP-response\n192.168.1.3 at 00:00:00:00:00:03"} <= labels, labels)
