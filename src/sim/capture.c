@@ -216,7 +216,8 @@ int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *s
 	int r = c->no_memory ? gn_fail(err, -ENOMEM, "out of memory for captured packets") : 0;
 	uint32_t rows = 0;
 
-	qsort(c->frames, c->n, sizeof(*c->frames), compare_frames);
+	if (c->n)
+		qsort(c->frames, c->n, sizeof(*c->frames), compare_frames);
 	/* Paths are simulated ahead of time, so some frames lie after the end of the run. */
 	for (size_t i = 0; !r && i < c->n && c->frames[i].t <= now; i++)
 		r = write_frame(c, &c->frames[i], now, store, rows++ < GN_PACKET_ROWS, err);
