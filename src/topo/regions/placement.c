@@ -342,12 +342,15 @@ static int adopt_neighbors(struct gn_planning *p)
 		return -ENOMEM;
 	for (uint32_t v = 0; v < p->t.n_nodes; v++)
 		parent[v] = v;
-	for (const struct gn_link *l = p->links; l < p->links + p->t.n_links; l++)
-		if (!nodes[l->node[0]].region && !nodes[l->node[1]].region) {
-			const uint32_t root = find_root(parent, l->node[1]);
+	for (uint32_t i = 0; i < p->t.n_links; i++) {
+		const uint32_t *ends = p->links[i].node;
 
-			parent[find_root(parent, l->node[0])] = root;
+		if (!nodes[ends[0]].region && !nodes[ends[1]].region) {
+			const uint32_t root = find_root(parent, ends[1]);
+
+			parent[find_root(parent, ends[0])] = root;
 		}
+	}
 	for (uint32_t i = 0; i < 2 * p->t.n_links; i++) {
 		const struct gn_region *other = nodes[p->links[i / 2].node[!(i % 2)]].region;
 		const struct gn_region **own = &borders[find_root(parent, p->links[i / 2].node[i % 2])];
