@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Executes a batch of trials in parallel, on the local cores or with the remote executor of a study. */
+#ifndef GN_HUNT_BATCH_H
+#define GN_HUNT_BATCH_H
+
+#include "hunt/trial.h"
+#include "study/work.h"
+
+struct gn_trial_batch {
+	const struct gn_subject *subject;
+	const struct gn_trial *trials;
+	uint32_t n;
+	const char *dir;	     /* the hunt's directory, locked */
+	uint32_t parallel;	     /* the maximum number of local trials at a time */
+	gn_study_executor *executor; /* NULL for the local cores */
+	const void *executor_context;
+	void *context;
+	/* Receives the outcome of trials[@i], once and in any order. An error ends the batch. */
+	int (*on_outcome)(void *context, uint32_t i, const struct gn_trial_outcome *o, struct gn_err *err);
+	/* Called at least every GN_STUDY_PROGRESS ns. False stops the batch and the trials in progress. */
+	bool (*should_continue)(void *context);
+};
+
+/* Local trials start in ascending order. No process or scratch directory is left afterward. Return: enum
+ * gn_study_ending or -Exxx. */
+int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/* The faults that a hunt draws and shrinks, and their form as entries of `schedule:`. */
+#ifndef GN_HUNT_FAULT_H
+#define GN_HUNT_FAULT_H
+
+#include "config/hunt_keys.h"
+#include "topo/topology.h"
+
+enum { GN_TARGETS_MAX = 32, GN_FAULTS_MAX = 20 };
+
+/* Targets that are chosen by their role when the fault is due. Any other target is a node ID. */
+#define GN_TARGET_LEADER   (GN_NONE - 2)
+#define GN_TARGET_FOLLOWER (GN_NONE - 1)
+
+struct gn_targets {
+	uint32_t n;
+	uint32_t all[GN_TARGETS_MAX]; /* ascending */
+};
+
+struct gn_fault {
+	enum gn_fault_kind kind;
+	gn_time at;
+	gn_dur duration; /* 0 for the kinds that take effect in an instant */
+	/*
+	 * A fault on nodes has only @targets, and so has a partition, which separates them from all other
+	 * nodes. A fault on the network affects the packets between @targets and @peers; empty @peers stand
+	 * for all nodes or links that the targets are connected to.
+	 */
+	struct gn_targets targets, peers;
+	/* An index into the kind's amounts, such as 10, 30 and 60 % of loss. 0 is the mildest. */
+	uint32_t severity;
+};
+
+/* The faults of one run, in ascending order of their start. */
+struct gn_faults {
+	uint32_t n;
+	struct gn_fault all[GN_FAULTS_MAX];
+};
+
+/* Return the mask of the kinds in @f, with the bit 1 << kind for each. */
+uint32_t gn_faults_kinds(const struct gn_faults *f);
+void gn_faults_remove(struct gn_faults *f, uint32_t first, uint32_t n);
+/* Restore the order by start time. The sort is stable. */
+void gn_faults_sort(struct gn_faults *f);
+
+/* Insert @target unless @t has it or is full. */
+void gn_targets_add(struct gn_targets *t, uint32_t target);
+void gn_targets_remove(struct gn_targets *t, uint32_t first, uint32_t n);
+
+#endif
