@@ -3,9 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "remote/batch/batch.h"
-#include "cmd/cmd.h"
-#include "remote/queue/queued_study.h"
+#include "cmd/executor.h"
 #include "store/directory.h"
 #include "util/signals.h"
 #include "topo/examples.h"
@@ -63,23 +61,6 @@ static bool has_live_runs(const struct gn_study_plan *plan)
 	return false;
 }
 
-static int load_cluster(const struct gn_options *o, const char *study, struct gn_hpc_cluster *c,
-			struct gn_err *err)
-{
-	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
-
-	if (!o->machine)
-		return o->machines ? gn_fail(err, -EINVAL,
-					     "--machines also needs --machine NAME, to "
-					     "select a machine from the file")
-				   : 0;
-	const int r = gn_hpc_cluster_load(c, o->machine, o->machines, study, &errors, err);
-
-	for (size_t i = 0; i < errors.n; i++)
-		fprintf(stderr, "%s\n", errors.lines[i]);
-	return r;
-}
-
 /* Print the outcome of the study. Return: the exit status. */
 static int print_outcome(const struct study *s, const struct gn_study_plan *plan, const char *dir,
 			 int outcome, uint32_t done)
@@ -103,12 +84,9 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	GN_CLEANUP(gn_study_plan_free_p) struct gn_study_plan *plan = NULL;
 	struct study s = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	uint32_t done = 0;
-	GN_CLEANUP(gn_broker_free_p) struct gn_broker *broker = NULL;
-	GN_CLEANUP(gn_hpc_cluster_done) struct gn_hpc_cluster computer = { 0 };
-	int r = o->broker.addresses ? gn_broker_new(&o->broker, &broker, err) : 0;
+	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice choice = { 0 };
+	int r = gn_executor_choose(o, argv[1], &s.signals, &choice, err);
 
-	if (r == 0)
-		r = load_cluster(o, argv[1], &computer, err);
 	if (r == 0)
 		r = load_plan(argv[1], &plan, err);
 	if (r < 0)
@@ -123,27 +101,19 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 		r = gn_signals_open(&s.signals, err);
 	if (r < 0)
 		return r;
-	const struct gn_queue_study_options queue = { .broker = broker, .with = o->with };
-	const struct gn_batch batch = { .cluster = &computer, .with = o->with, .broker = broker };
-	struct gn_study_options so = { .plan = plan,
-				       .dir = dir,
-				       .executor = broker ? gn_queue_study : NULL,
-				       .executor_context = &queue,
-				       .context = &s,
-				       .on_progress = on_progress };
+	const struct gn_study_options so = { .plan = plan,
+					     .dir = dir,
+					     .executor = choice.executor,
+					     .executor_context = choice.context,
+					     .context = &s,
+					     .on_progress = on_progress };
 
-	if (o->machine) {
-		so.executor = broker ? gn_batch_workers : gn_batch_study;
-		so.executor_context = &batch;
-	}
-	if (broker)
-		gn_broker_set_interrupt(broker, gn_signals_requested, &s.signals);
 	gn_progress_init(&s.progress, stderr);
 	r = gn_study_run(&so, &done, err);
 	gn_progress_end(&s.progress);
 	gn_signals_close(&s.signals);
-	if (o->machine && r == GN_STUDY_COMPLETE)
-		gn_batch_clean_up(&computer, dir);
+	if (r == GN_STUDY_COMPLETE)
+		gn_executor_finish(&choice, dir);
 	gn_result_dir_chown_tree(dir);
 	return r < 0 ? r : print_outcome(&s, plan, dir, r, done);
 }

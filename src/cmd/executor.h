@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/* Chooses where the runs of a study or a hunt execute, from the options --queue, --machine and --with. */
+#ifndef GN_CMD_EXECUTOR_H
+#define GN_CMD_EXECUTOR_H
+
+#include "cmd/cmd.h"
+#include "remote/batch/batch.h"
+#include "remote/queue/queued_study.h"
+#include "util/signals.h"
+
+/* @context points into this struct, which therefore must not be copied. */
+struct gn_executor_choice {
+	gn_study_executor *executor; /* NULL for the local cores */
+	const void *context;
+	/* private */
+	struct gn_hpc_cluster cluster;
+	struct gn_queue_study_options queue;
+	struct gn_batch batch;
+};
+
+/**
+ * gn_executor_choose() - choose the executor that the options @o ask for, without connecting to anything.
+ * @file: the study or topology file; a file of machines is looked for next to it.
+ * @signals: interrupts waits for the broker. The caller may open it later.
+ * @ret: zeroed by the caller, who calls gn_executor_choice_done() even after a failure.
+ */
+int gn_executor_choose(const struct gn_options *o, const char *file, struct gn_signals *signals,
+		       struct gn_executor_choice *ret, struct gn_err *err);
+
+/* Remove what is left on the machine, if there is one, once the work in the local @dir is complete. */
+void gn_executor_finish(struct gn_executor_choice *c, const char *dir);
+
+void gn_executor_choice_done(struct gn_executor_choice *c);
+
+#endif
