@@ -3,6 +3,10 @@
 #ifndef GN_CONFIG_HUNT_KEYS_H
 #define GN_CONFIG_HUNT_KEYS_H
 
+#include "config/keys.h"
+
+enum { GN_FAULTS_MAX = 20 }; /* in one run */
+
 /* The kinds of fault that a hunt can draw. */
 enum gn_fault_kind {
 	GN_FAULT_KILL,
@@ -34,5 +38,13 @@ enum gn_fault_kind {
 
 /* The names of the kinds in `hunt.kinds` and in the output, such as "one-way"; NULL-terminated. */
 extern const char *const gn_fault_kind_names[GN_FAULT_KINDS + 1];
+
+struct gn_raw_hunt {
+	struct gn_raw raw;
+	struct gn_field kinds, except, targets, max_faults, shortest, longest, max_broken, after, quiet,
+		ignore;
+};
+
+extern const struct gn_schema gn_hunt_schema;
 
 #endif

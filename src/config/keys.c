@@ -5,6 +5,7 @@
 #include "config/client_keys.h"
 #include "config/container_keys.h"
 #include "config/ethernet_keys.h"
+#include "config/hunt_keys.h"
 #include "config/key_support.h"
 #include "config/program_keys.h"
 #include "config/region_keys.h"
@@ -862,6 +863,8 @@ static const struct gn_key topology_keys[] = {
 	{ "checks", "assertions to test at the end of the run, with points and hints", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, checks), .inner = &gn_check_schema, .synonyms = "tasks tests requirements",
 	  .support = &live_checks },
+	{ "hunt", "narrows the faults that are drawn at random. Only for gossipnet hunt", GN_TYPE_MAP,
+	  FIELD(gn_raw_topology, hunt), .inner = &gn_hunt_schema, .always_decoded = true, .synonyms = "nemesis chaos fuzz" },
 };
 static const struct gn_schema topology_schema =
 	GN_SCHEMA("a topology", topology_keys, gn_raw_topology, "{nodes: [{name: h1}, {name: h2}]}");

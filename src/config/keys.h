@@ -276,7 +276,7 @@ struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field resource_interval, port_names;
 	struct gn_field folder; /* working directory of scheduled commands */
-	struct gn_field clients, compose, regions;
+	struct gn_field clients, compose, regions, hunt;
 	struct gn_field networks;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,

@@ -6,7 +6,7 @@
 #include "config/hunt_keys.h"
 #include "topo/topology.h"
 
-enum { GN_TARGETS_MAX = 32, GN_FAULTS_MAX = 20 };
+enum { GN_TARGETS_MAX = 32 };
 
 /* Targets that are chosen by their role when the fault is due. Any other target is a node ID. */
 #define GN_TARGET_LEADER   (GN_NONE - 2)

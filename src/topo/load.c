@@ -7,6 +7,7 @@
 #include "proto/proto.h"
 #include "topo/classes.h"
 #include "topo/clients/client.h"
+#include "topo/hunt.h"
 #include "topo/networks/planning.h"
 #include "topo/planning.h"
 #include "topo/regions/regions.h"
@@ -164,7 +165,7 @@ static int run_steps(struct gn_planning *p)
 		gn_planning_states,	  gn_planning_lifecycle,   gn_planning_access,
 		gn_planning_network,	  gn_planning_members,	   gn_planning_gossip,
 		gn_planning_events,	  gn_planning_streams,	   gn_planning_clients,
-		gn_planning_schedule,
+		gn_planning_schedule,	  gn_planning_hunt,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,     gn_planning_lans,

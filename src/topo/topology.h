@@ -353,6 +353,7 @@ struct gn_topology {
 	bool stays_up;	     /* with until_done: also wait for all programs, unless the user ends the run */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */
+	const struct gn_hunt_plan *hunt;   /* see hunt.h; never NULL */
 
 	/*
 	 * A topology file without links describes an ideal network: every host reaches every other host,

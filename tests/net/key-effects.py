@@ -279,6 +279,8 @@ def keys_of(schema, path=""):
         description = inner.get("description")
         if description is None:  # a protocol's parameter, which the same code reads in both kinds of run
             continue
+        if "Only for gossipnet hunt" in description:  # tests/unit/hunt/space_test.c tests these keys
+            continue
         yield path + name, description
         if not description.endswith("Only for live runs"):
             yield from keys_of(inner, path + name + ".")

@@ -233,7 +233,7 @@ static const struct {
 	  "t.yaml:3:1: unknown key \"colour\"; the valid keys of a topology are name, seed, duration, "
 	  "until, log, capture, resource_interval, port_names, include, compose, nodes, regions, links, "
 	  "networks, generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, "
-	  "schedule, clients, checks\n" },
+	  "schedule, clients, checks, hunt\n" },
 	{ "what Mininet calls it", MESH("bw: 10"),
 	  "t.yaml:2:27: unknown key \"bw\"; use rate (bit rate of the link; must be a whole number of "
 	  "bytes per second)\n" },

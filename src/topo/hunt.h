@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/* The plan of the `hunt:` block. Only `gossipnet hunt` acts on it. */
+#ifndef GN_TOPO_HUNT_H
+#define GN_TOPO_HUNT_H
+
+#include "topo/names.h"
+#include "topo/topology.h"
+
+/* The properties that a hunt judges besides the file's checks, in the order of the keywords of `ignore`. */
+enum gn_default_property {
+	GN_PROPERTY_CRASHES = 1 << 0,
+	GN_PROPERTY_INFORMED = 1 << 1,
+	GN_PROPERTY_AGREED = 1 << 2,
+	GN_PROPERTY_SERVED = 1 << 3,
+};
+
+#define GN_HUNT_MINORITY UINT32_MAX
+
+/* A member is 0 if the file does not set its key, except for @max_faults and @after. */
+struct gn_hunt_plan {
+	uint32_t kinds, except;	       /* masks with the bit 1 << kind; see config/hunt_keys.h */
+	bool all_kinds;		       /* `kinds: all` */
+	uint32_t ignored;	       /* mask of enum gn_default_property */
+	const struct gn_name *targets; /* ranges of hosts and routers, which may overlap */
+	uint32_t n_targets;
+	uint32_t max_faults;
+	uint32_t max_broken; /* or GN_HUNT_MINORITY */
+	gn_dur shortest, longest, quiet;
+	gn_time after;	   /* GN_NEVER if not set */
+	bool has_duration; /* the topology sets `duration` */
+	const char *place; /* of the block, or else of the file, as "FILE:LINE:COL" */
+};
+
+struct gn_planning;
+
+/* The planning step for `hunt:`. Return: 0 or -ENOMEM. */
+int gn_planning_hunt(struct gn_planning *p);
+
+#endif
