@@ -10,6 +10,8 @@
 #define OF_CLIENT     (OF(AGREE_WITHIN) - OF(MAX_OUTAGE))
 #define DAY	      (86400 * GN_SEC)
 
+static const char *const eventuals[] = { "informed", "agreed", "served", NULL }; /* as in enum gn_eventual */
+
 /* clang-format off */
 static const struct gn_key keys[] = {
 	{ "reaches", "target node that must answer a ping from the checked node", GN_TYPE_NAME, CLAIM(REACHES),
@@ -36,11 +38,15 @@ static const struct gn_key keys[] = {
 	  CLAIM(MAX_LOST_WRITES), .max = UINT32_MAX, .synonyms = "lost lost_writes" },
 	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
 	  CLAIM(AGREE_WITHIN), .max = DAY, .synonyms = "agree agreement max_agreement" },
+	{ "eventually", "what must hold at the end: informed (every event reaches every live node), agreed (all members "
+	  "agree) or served (the clients' requests succeed); the only check that a simulation evaluates", GN_TYPE_CHOICE,
+	  CLAIM(EVENTUALLY), .choices = eventuals, .synonyms = "finally liveness" },
 	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node), .verbs = OF_NODE, .needed = OF_NODE,
 	  .synonyms = "from host" },
-	{ "client", "the client to check", GN_TYPE_NAME, FIELD(client), .verbs = OF_CLIENT, .default_note = "all clients" },
-	{ "state", "name of the state on which the nodes must agree", GN_TYPE_NAME, FIELD(state), .verbs = OF(AGREE_WITHIN),
-	  .default_note = "all states" },
+	{ "client", "the client to check", GN_TYPE_NAME, FIELD(client), .verbs = OF_CLIENT | OF(EVENTUALLY),
+	  .default_note = "all clients" },
+	{ "state", "name of the state on which the nodes must agree", GN_TYPE_NAME, FIELD(state),
+	  .verbs = OF(AGREE_WITHIN) | OF(EVENTUALLY), .default_note = "all states" },
 	{ "percentile", "the percentile that max_latency bounds", GN_TYPE_DECIMAL, FIELD(percentile), .min = 100,
 	  .max = 100 * GN_DECIMAL_ONE, .value = "99", .verbs = OF(MAX_LATENCY) },
 	{ "path", "all nodes, including switches, that the ping must traverse to reach the target", GN_TYPE_REFERENCES,

@@ -292,6 +292,8 @@ static void write_description(FILE *f, const struct gn_key *k)
 
 	if (s->rejected_by && s->value)
 		rejected = gn_format(". Only for %s: %s", only, s->value);
+	else if (s->exception)
+		rejected = gn_format(". Only for %s, except %s", only, s->exception);
 	else if (s->rejected_by)
 		rejected = gn_format(". Only for %s", only);
 	text = gn_format("%s%s%s%s", k->help, preset ? preset : "", ignored ? ignored : "",

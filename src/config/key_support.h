@@ -38,6 +38,7 @@ struct gn_key_support {
 	 */
 	unsigned rejected_by;
 	const char *error;
+	const char *exception; /* what these backends accept nevertheless, for the JSON Schema; or NULL */
 };
 
 #endif

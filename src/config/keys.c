@@ -88,7 +88,8 @@ static const struct gn_key_support live_command =
 static const struct gn_key_support live_clients =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate clients; use gossipnet run" };
 static const struct gn_key_support live_checks =
-	{ .rejected_by = GN_BACKEND_SIM, .error = "the topology has checks, which need a live network; use gossipnet run" };
+	{ .rejected_by = GN_BACKEND_SIM, .error = "the topology has checks, which need a live network; use gossipnet run",
+	  .exception = "the check eventually" };
 
 static const struct gn_key_support sim_calls = { .rejected_by = GN_BACKEND_LIVE,
 	.error = "\"call_loss\" works only with gossipnet sim; use \"loss\" for a live run" };

@@ -150,22 +150,30 @@ static int replay(const struct gn_belief_log *o, const struct gn_belief_entry *x
 	return 0;
 }
 
-int gn_belief_log_write(struct gn_belief_log *o, struct gn_err *err)
+int gn_belief_log_replay(struct gn_belief_log *o, gn_time until, struct gn_beliefs **ret, struct gn_err *err)
 {
-	const struct gn_topology *topology = o->presence.topology;
-	const struct gn_cluster c = gn_live_cluster_of(topology);
-	struct gn_beliefs *b = NULL;
-	int r = gn_beliefs_new(c.members, c.n_seeds, &b);
+	const struct gn_cluster c = gn_live_cluster_of(o->presence.topology);
+	int r = gn_beliefs_new(c.members, c.n_seeds, ret);
 
 	if (o->n)
 		qsort(o->all, o->n, sizeof(*o->all), by_time);
-	for (size_t i = 0; r == 0 && i < o->n; i++)
-		r = replay(o, &o->all[i], b);
+	for (size_t i = 0; r == 0 && i < o->n && o->all[i].t <= until; i++)
+		r = replay(o, &o->all[i], *ret);
 	if (r == 0)
-		r = gn_beliefs_settle(b);
-	r = r < 0 ? gn_fail(err, r,
-			    "out of memory for membership beliefs (each member's view of the other members)")
-		  : gn_store_detections(o->presence.store, topology, b, err);
+		r = gn_beliefs_settle(*ret);
+	if (r < 0)
+		gn_fail(err, r,
+			"out of memory for membership beliefs (each member's view of the other members)");
+	return r;
+}
+
+int gn_belief_log_write(struct gn_belief_log *o, struct gn_err *err)
+{
+	struct gn_beliefs *b = NULL;
+	int r = gn_belief_log_replay(o, GN_NEVER, &b, err);
+
+	if (r == 0)
+		r = gn_store_detections(o->presence.store, o->presence.topology, b, err);
 	gn_beliefs_free(b);
 	return r;
 }

@@ -44,6 +44,9 @@ int gn_belief_log_add(struct gn_belief_log *o, gn_time t, uint32_t observer, con
  * case if the gossip protocol does not track membership. */
 int gn_belief_log_exited(struct gn_belief_log *o, gn_time t, uint32_t member, struct gn_err *err);
 
+/* Compute the members' beliefs at the time @until. The caller frees *@ret even after a failure. */
+int gn_belief_log_replay(struct gn_belief_log *o, gn_time until, struct gn_beliefs **ret, struct gn_err *err);
+
 /* At the end of the run, write to the result database how long the members took to detect each failure,
  * and when they wrongly suspected a live member. */
 int gn_belief_log_write(struct gn_belief_log *o, struct gn_err *err);

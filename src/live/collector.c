@@ -108,6 +108,16 @@ static bool is_set(const uint64_t *bits, size_t bit)
 	return bits[bit / 64] >> (bit % 64) & 1;
 }
 
+enum gn_holding gn_collector_holding(const struct gn_collector *c, uint32_t event, uint32_t member)
+{
+	const size_t bit = bit_of(c, event, member);
+
+	if (is_set(c->seen, bit))
+		return GN_HOLDS;
+	return c->topology->gossip.by_programs && c->before && is_set(c->before, bit) ? GN_MAY_HOLD
+										      : GN_LACKS;
+}
+
 static bool counts(const struct gn_collector *c, uint32_t member)
 {
 	return !c->lifetimes[member].gone && !c->lifetimes[member].uncounted;

@@ -9,7 +9,7 @@
 #include "live/beliefs.h"
 #include "live/node/shared.h"
 #include "live/notices.h"
-#include "store/store.h"
+#include "store/judgment.h"
 #include "report/report.h"
 
 struct gn_live_states;
@@ -135,5 +135,9 @@ void gn_collector_status(const struct gn_collector *c, struct gn_status *s);
 /* Return whether every live member has received every gossip event since that member's last start. Events
  * that were never published, because their node was dead at the planned time, are ignored. */
 bool gn_collector_all_informed(const struct gn_collector *c);
+
+/* Return whether @member has received @event since its last start. A program that received it earlier may
+ * have kept it on disk without reporting it again. */
+enum gn_holding gn_collector_holding(const struct gn_collector *c, uint32_t event, uint32_t member);
 
 #endif

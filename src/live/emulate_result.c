@@ -120,6 +120,44 @@ static int end_capture(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
+static bool member_runs(const void *context, uint32_t member)
+{
+	const struct emulation *e = context;
+	const uint32_t node = gn_node_of(e->t, member);
+	gn_time since;
+	const struct gn_active_faults *f = gn_live_faults_in_force(e->faults, &since);
+
+	return !e->collector.lifetimes[member].gone && !gn_active_fault_at(f, GN_FAULT_PAUSE, node) &&
+	       !gn_active_fault_at(f, GN_FAULT_STOPPED, node);
+}
+
+static enum gn_holding member_holding(const void *context, uint32_t event, uint32_t member)
+{
+	return gn_collector_holding(&((const struct emulation *)context)->collector, event, member);
+}
+
+static int judge_members(struct emulation *e, struct gn_err *err)
+{
+	struct gn_final_state s = { .topology = e->t,
+				    .end = e->ended - e->start,
+				    .lost_records = e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0,
+				    .context = e,
+				    .runs = member_runs,
+				    .holding = member_holding };
+	struct gn_judgment judgments[GN_EVENTUALS];
+	struct gn_beliefs *beliefs = NULL;
+	int r = 0;
+
+	if (e->collector.beliefs && gn_checks_eventually(e->t, GN_EVENTUALLY_AGREED))
+		r = gn_belief_log_replay(e->collector.beliefs, s.end, &beliefs, err);
+	s.faults = gn_live_faults_in_force(e->faults, &s.last_fault);
+	s.beliefs = beliefs;
+	if (r == 0)
+		r = gn_judge_members(&s, e->store, judgments, err);
+	gn_beliefs_free(beliefs);
+	return r;
+}
+
 int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, struct gn_err *err)
 {
 	static const char *const names[] = {
@@ -137,6 +175,8 @@ int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, s
 		r = gn_belief_log_write(e->collector.beliefs, err);
 	if (r == 0)
 		r = gn_collector_write_stats(&e->collector, &e->measures, err);
+	if (r == 0)
+		r = judge_members(e, err);
 	if (r == 0)
 		r = gn_dependencies_write(e->dependencies, e->store, e->start, err);
 	if (r == 0)

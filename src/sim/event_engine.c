@@ -608,7 +608,6 @@ static int run(struct gn_simulation *s)
 	gn_sim_capture_free(e.capture);
 	if (e.network)
 		copy_counts(s, gn_sim_network_counts(e.network));
-	gn_sim_faults_done(s);
 	gn_sim_network_free(e.network);
 	gn_arena_done(&e.pool.arena);
 	gn_wheel_done(&e.wheel);

@@ -34,6 +34,7 @@ struct gn_sim_faults {
 	uint64_t *ever;	 /* like gn_simulation.known, but not cleared by a restart */
 	uint32_t living; /* counted members that are not gone */
 	struct gn_active_faults *in_force;
+	gn_time last_action;
 	struct gn_sim_schedule schedule;
 	struct gn_fault_log *log; /* NULL without a store */
 };
@@ -435,11 +436,18 @@ void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
 {
 	const int r = execute(s, &s->faults->schedule.actions[action]);
 
+	s->faults->last_action = s->in.now;
 	write_forgotten(s);
 	if (r && !s->failed)
 		s->failed = r;
 	if (action + 1 == s->faults->schedule.n || time_of(s, action + 1) != time_of(s, action))
 		gn_sim_beliefs_settle(s, s->faults->in_force);
+}
+
+const struct gn_active_faults *gn_sim_faults_in_force(const struct gn_simulation *s, gn_time *ret_since)
+{
+	*ret_since = s->faults->last_action;
+	return s->faults->in_force;
 }
 
 /* ---- setup and teardown ---- */

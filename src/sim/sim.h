@@ -9,6 +9,7 @@
 #ifndef GN_SIM_SIM_H
 #define GN_SIM_SIM_H
 
+#include "store/judgment.h"
 #include "store/membership/beliefs.h"
 #include "store/messages.h"
 #include "store/store.h"
@@ -69,7 +70,8 @@ struct gn_sim_result {
 	uint64_t steps;
 	gn_time ended; /* simulated time */
 	enum gn_sim_ending { GN_SIM_DURATION, GN_SIM_INFORMED, GN_SIM_STOPPED } ending;
-	uint64_t wall_ns; /* wall-clock time of the simulation itself */
+	uint64_t wall_ns;			    /* wall-clock time of the simulation itself */
+	struct gn_judgment judgments[GN_EVENTUALS]; /* see gn_sim_judge() */
 };
 
 struct gn_sim_options {
@@ -95,6 +97,11 @@ unsigned gn_sim_cpu_count(void);
  */
 int gn_sim_run(const struct gn_sim_options *o, struct gn_sim_result *ret, struct gn_err *err);
 void gn_sim_result_done(struct gn_sim_result *r);
+
+/* Return the outcome of @c, one of the checks of @t, in the simulation of @t that gave the result @r. @why is
+ * empty if the check passes. */
+enum gn_check_outcome gn_sim_judge(const struct gn_topology *t, const struct gn_sim_result *r,
+				   const struct gn_check *c, struct gn_err *why);
 
 /*
  * Return the time, in ns after the event's publication, at which the curve @c reaches @informed members,

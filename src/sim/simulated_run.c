@@ -9,6 +9,7 @@
 
 #include "plugin/isolate.h"
 #include "proto/proto.h"
+#include "report/grades.h"
 #include "sim/sim.h"
 #include "store/cache.h"
 #include "store/capture/capture.h"
@@ -148,6 +149,21 @@ static int simulate(struct simulation *s, struct gn_err *err)
 	return 1;
 }
 
+/* Return: 0 if all checks passed; 1 after reporting the total; or -Exxx. */
+static int report_checks(const struct simulation *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+	char total[GN_GRADES_TEXT];
+	const int r = gn_grades_read_directory(s->dir.path, &g, err);
+
+	if (r || g.passed == g.n)
+		return r;
+	fflush(stdout);
+	gn_log(GN_LOG_ERROR, "%s", gn_grades_total(&g, total));
+	gn_fail(err, 0, "%s", total); /* a worker sends this text to the submitter */
+	return 1;
+}
+
 static int run_in_directory(struct simulation *s, struct gn_err *err)
 {
 	int r;
@@ -170,6 +186,8 @@ static int run_in_directory(struct simulation *s, struct gn_err *err)
 
 		r = shown < 0 ? shown : r;
 	}
+	if (!r && s->topology->n_checks)
+		r = report_checks(s, err);
 	gn_log_set_file(-1);
 	return r;
 }

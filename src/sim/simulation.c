@@ -10,6 +10,7 @@
 
 #include "sim/recorder.h"
 #include "sim/beliefs.h"
+#include "sim/faults.h"
 #include "sim/stream/streams.h"
 
 #define TICK_EVERY (200 * GN_MSEC)
@@ -296,6 +297,9 @@ int gn_sim_run(const struct gn_sim_options *o, struct gn_sim_result *ret, struct
 		r = s.engine->run(&s);
 	if (!r)
 		r = finish(&s);
+	if (!r && s.t->n_checks && !s.stopped)
+		r = gn_sim_evaluate_checks(&s);
+	gn_sim_faults_done(&s);
 	gn_sim_beliefs_done(&s);
 	gn_sim_streams_done(&s);
 	free(s.pairs);

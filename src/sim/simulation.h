@@ -326,6 +326,11 @@ void gn_sim_curve_forget(struct gn_simulation *s, uint32_t event, int32_t member
  * if downsampling skipped it. Called at the end of each round and of the run. */
 void gn_sim_curves_flush(struct gn_simulation *s);
 
+/* ---- checks: checks.c ---- */
+
+/* At the end of the run, judge the topology's checks and write the table `grade`. Return: 0 or -Exxx. */
+int gn_sim_evaluate_checks(struct gn_simulation *s);
+
 /* ---- progress ---- */
 
 /* Return true if every event has reached all members that are included in the statistics. */

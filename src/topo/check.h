@@ -7,6 +7,13 @@
 #include "topo/topology.h"
 #include "util/ip.h"
 
+/* A check fails only if the run proves a violation. A check that is not judged does not pass either. */
+enum gn_check_outcome { GN_CHECK_PASSED, GN_CHECK_FAILED, GN_CHECK_UNJUDGED };
+
+/* The values of the key `eventually`. */
+enum gn_eventual { GN_EVENTUALLY_INFORMED, GN_EVENTUALLY_AGREED, GN_EVENTUALLY_SERVED };
+enum { GN_EVENTUALS = GN_EVENTUALLY_SERVED + 1 };
+
 struct gn_check {
 	enum gn_claim claim;
 	const char *title, *hint; /* hint may be NULL */
@@ -22,12 +29,13 @@ struct gn_check {
 	uint32_t n_path;
 	gn_dur timeout;
 	/* A check that bounds a figure of the service uses only these fields. */
-	const char *subject; /* name of the client or state; NULL for all */
-	double bound;	     /* ns, a fraction or a count */
-	uint32_t percentile; /* in millionths */
+	const char *subject;	   /* name of the client or state; NULL for all */
+	double bound;		   /* ns, a fraction or a count */
+	uint32_t percentile;	   /* in millionths */
+	enum gn_eventual eventual; /* for GN_CLAIM_EVENTUALLY */
 };
 
-/* Return whether the check is evaluated from the recorded requests and states, after the run. */
+/* Return whether the check is evaluated from the recorded results, after the run. */
 static inline bool gn_check_is_bound(const struct gn_check *c)
 {
 	return !c->failure_reason && c->claim >= GN_CLAIM_MAX_OUTAGE;
@@ -45,5 +53,18 @@ static inline bool gn_any_check_pings(const struct gn_topology *t)
 			return true;
 	return false;
 }
+
+/* Return whether the topology has what the property concerns: events; a membership protocol or states; or
+ * clients. */
+bool gn_eventual_applies(const struct gn_topology *t, enum gn_eventual e);
+
+/* Return whether the topology has a check of the property @e. */
+bool gn_checks_eventually(const struct gn_topology *t, enum gn_eventual e);
+
+/* Return whether a node has the state @name, or any state if @name is NULL. */
+bool gn_has_state(const struct gn_topology *t, const char *name);
+
+/* Return whether the members run a membership protocol. */
+bool gn_has_membership(const struct gn_topology *t);
 
 #endif

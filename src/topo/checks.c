@@ -147,10 +147,10 @@ static bool has_client(const struct gn_topology *t, const char *name, bool verif
 	return false;
 }
 
-static bool has_state(const struct gn_planning *p, const char *name)
+bool gn_has_state(const struct gn_topology *t, const char *name)
 {
-	for (uint32_t v = 0; v < p->t.n_nodes; v++) {
-		const struct gn_program *program = p->nodes[v].program;
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *program = t->nodes[v].program;
 
 		for (uint32_t i = 0; program && i < program->n_states; i++)
 			if (!name || !strcmp(program->states[i].name, name))
@@ -165,9 +165,9 @@ static void check_subject(struct draft *d, const struct gn_field *subject, const
 	const struct gn_check *c = d->check;
 	const struct gn_field key = { .at = bound->at, .text = gn_check_schema.keys[c->claim].name };
 
-	if (c->claim == GN_CLAIM_AGREE_WITHIN && !has_state(d->p, NULL))
+	if (c->claim == GN_CLAIM_AGREE_WITHIN && !gn_has_state(&d->p->t, NULL))
 		fail_check(d, &key, "needs nodes with a state", "add the key state to the nodes");
-	else if (c->claim == GN_CLAIM_AGREE_WITHIN && !has_state(d->p, c->subject))
+	else if (c->claim == GN_CLAIM_AGREE_WITHIN && !gn_has_state(&d->p->t, c->subject))
 		fail_check(d, subject, "is not the name of a state",
 			   "use the name of an entry of a node's key state");
 	else if (c->claim == GN_CLAIM_AGREE_WITHIN)
@@ -202,7 +202,95 @@ static int plan_bound(struct draft *d)
 	return c->title ? 0 : -ENOMEM;
 }
 
+/* ---- properties that must hold eventually ---- */
+
+static const struct {
+	const char *title, *needs, *remedy;
+} eventuals[GN_EVENTUALS] = {
+	{ "every event reaches every live node", "needs an event", "add one to events" },
+	{ "all members agree in the end", "needs a membership protocol or nodes with a state",
+	  "use a protocol such as swim, or add the key state to the nodes" },
+	{ "the clients' requests succeed again", "needs a client", "add one to clients" },
+};
+
+bool gn_has_membership(const struct gn_topology *t)
+{
+	if (!t->gossip.n_members || !t->gossip.protocol || t->gossip.by_programs)
+		return false;
+	const struct gn_cluster cluster = gn_cluster_of(t);
+
+	return gn_tracks_membership(t->gossip.protocol, &cluster);
+}
+
+bool gn_eventual_applies(const struct gn_topology *t, enum gn_eventual e)
+{
+	if (e == GN_EVENTUALLY_AGREED)
+		return gn_has_membership(t) || gn_has_state(t, NULL);
+	return e == GN_EVENTUALLY_INFORMED ? t->n_events : t->n_clients;
+}
+
+bool gn_checks_eventually(const struct gn_topology *t, enum gn_eventual e)
+{
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		if (t->checks[i].claim == GN_CLAIM_EVENTUALLY && t->checks[i].eventual == e)
+			return true;
+	return false;
+}
+
+/* Read the key `client` or `state`, which only the property @owner accepts. */
+static void read_restriction(struct draft *d, const struct gn_field *f, const char *key,
+			     enum gn_eventual owner)
+{
+	if (f->at && d->check->eventual != owner)
+		gn_diag_error(d->p->diag, f->at->key_loc,
+			      "the check \"eventually: %s\" does not accept the key %s",
+			      d->raw->claim[GN_CLAIM_EVENTUALLY].at->text, key);
+	else if (f->at)
+		d->check->subject = f->text;
+}
+
+static int plan_eventual(struct draft *d)
+{
+	const struct gn_raw_check *raw = d->raw;
+	const struct gn_field *value = &raw->claim[GN_CLAIM_EVENTUALLY];
+	const struct gn_topology *t = &d->p->t;
+	struct gn_check *c = d->check;
+	const enum gn_eventual e = c->eventual = (enum gn_eventual)value->number;
+	char key[32];
+
+	snprintf(key, sizeof(key), "\"eventually: %s\"", value->at->text);
+	read_restriction(d, &raw->state, "state", GN_EVENTUALLY_AGREED);
+	read_restriction(d, &raw->client, "client", GN_EVENTUALLY_SERVED);
+	if (!gn_eventual_applies(t, e))
+		fail_check(d, &(struct gn_field){ .at = value->at, .text = key }, eventuals[e].needs,
+			   eventuals[e].remedy);
+	else if (c->subject && e == GN_EVENTUALLY_AGREED && !gn_has_state(t, c->subject))
+		fail_check(d, &raw->state, "is not the name of a state",
+			   "use the name of an entry of a node's key state");
+	else if (c->subject && e == GN_EVENTUALLY_SERVED && !has_client(t, c->subject, false))
+		fail_check(d, &raw->client, "is not a client", "use the name of an entry of clients");
+	c->title = raw->title.at ? raw->title.text
+				 : gn_arena_format(&d->p->arena, "%s%s%s", c->subject ? c->subject : "",
+						   c->subject ? ": " : "", eventuals[e].title);
+	return c->title ? 0 : -ENOMEM;
+}
+
 /* ---- all checks ---- */
+
+bool gn_planning_has_live_checks(const struct gn_planning *p)
+{
+	const struct gn_raw_check *entries = p->raw->checks.items;
+
+	for (uint32_t i = 0; i < p->raw->checks.n; i++)
+		if (!entries[i].claim[GN_CLAIM_EVENTUALLY].at)
+			return true;
+	return false;
+}
+
+bool gn_planning_is_checked(const struct gn_planning *p)
+{
+	return p->raw->checks.n ? gn_planning_has_live_checks(p) : p->raw->checks.at != NULL;
+}
 
 static int plan_check(struct draft *d)
 {
@@ -215,6 +303,8 @@ static int plan_check(struct draft *d)
 
 	c->points = (double)raw->points.number / GN_DECIMAL_ONE;
 	c->hint = raw->hint.at ? raw->hint.text : NULL;
+	if (c->claim == GN_CLAIM_EVENTUALLY)
+		return plan_eventual(d);
 	if (c->claim >= GN_CLAIM_MAX_OUTAGE)
 		return plan_bound(d);
 	c->timeout = raw->timeout.number;
@@ -238,7 +328,7 @@ int gn_planning_checks(struct gn_planning *p)
 	const struct gn_field *list = &p->raw->checks;
 	const struct gn_raw_check *entries = list->items;
 
-	if (list->n && p->t.ideal)
+	if (p->t.ideal && gn_planning_has_live_checks(p))
 		gn_diag_error(p->diag, list->at->key_loc,
 			      "checks require a topology with links or a \"network\" section");
 	if (list->n > CHECKS_MAX)

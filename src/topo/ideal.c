@@ -15,8 +15,8 @@ static bool needs_hosts(const struct gn_planning *p)
 	for (uint32_t i = 0; i < raw->nodes.n; i++)
 		if (nodes[i].command.at || nodes[i].image.at || nodes[i].build.at)
 			return true;
-	return gn_planning_has_commands(p) || raw->checks.n || raw->clients.n || raw->capture.items ||
-	       raw->capture.number;
+	return gn_planning_has_commands(p) || gn_planning_has_live_checks(p) || raw->clients.n ||
+	       raw->capture.items || raw->capture.number;
 }
 
 /* A live run requires the key `network`, because a file that has neither links nor that key has more likely

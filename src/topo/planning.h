@@ -148,6 +148,10 @@ const char *gn_planning_directory(struct gn_planning *p, const struct gn_field *
 /* Return whether the `schedule:` of the topology file has any `run:` entry, which executes a command in a
  * node. */
 bool gn_planning_has_commands(const struct gn_planning *p);
+/* Return whether the file has a check other than `eventually`, which only observes a run. */
+bool gn_planning_has_live_checks(const struct gn_planning *p);
+/* Return whether the key `checks` changes the defaults of the file. An empty list does so too. */
+bool gn_planning_is_checked(const struct gn_planning *p);
 /* Set the duration of the run and the condition that ends it early, from the topology keys `duration:` and
  * `until:`. */
 void gn_planning_until(struct gn_planning *p);

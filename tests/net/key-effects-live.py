@@ -292,6 +292,8 @@ BOUND = ("nodes: {name: ~a}, {name: ~b, count: 2, command: sleep 999}, {name: ~c
          "timeout: 9s, stall: 1ms, verify: {command: echo nothing}}\nchecks: {@ %s}")
 add("alone", "checks.", BOUND % "", max_outage=("0s", "10m"), max_downtime=("0s", "10m"),
     max_error_rate=("0%", "100%"), max_latency=("0s", "10m"), max_lost_writes=(0, 99))
+add("alone", "checks.", BOUND.replace("duration: 1500ms", "duration: 2s") % "",
+    eventually=("agreed", "served"))
 add("alone", "checks.", BOUND % "max_error_rate: 0%", client="good")
 add("alone", "checks.", BOUND % "max_latency: 1s", percentile=50)
 add("alone", "checks.", BOUND % "agree_within: 10m", state=("two", "one"))

@@ -149,17 +149,6 @@ static bool holds(const struct evaluation *e, const struct gn_check *c, struct g
 	}
 }
 
-struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
-			   struct gn_value values[GN_CHECK_COLUMNS])
-{
-	const struct gn_check *c = &t->checks[check];
-	const struct gn_row row =
-		GN_ROW(gn_id(check), gn_text(c->title), gn_integer(!reason), gn_real(reason ? 0 : c->points),
-		       gn_real(c->points), gn_text(reason), gn_text(reason ? c->hint : NULL));
-
-	return (struct gn_row){ memcpy(values, row.values, row.n * sizeof(*values)), row.n };
-}
-
 static int write_row(const struct evaluation *e, uint32_t check, struct gn_store *store, struct gn_err *err)
 {
 	const struct gn_check *c = &e->t->checks[check];

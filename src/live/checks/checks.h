@@ -5,7 +5,7 @@
 #define GN_LIVE_CHECKS_CHECKS_H
 
 #include "live/net/network.h"
-#include "store/store.h"
+#include "store/judgment.h"
 #include "util/loop.h"
 
 enum { GN_CONCURRENT_PINGS = 8 };
@@ -24,11 +24,5 @@ struct gn_checks_options {
  * the evaluation; or another negative errno.
  */
 int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store, struct gn_err *err);
-
-enum { GN_CHECK_COLUMNS = 7 };
-
-/* Build in @values the row of the table `grade` for a check. @reason is NULL if the check passed. */
-struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
-			   struct gn_value values[GN_CHECK_COLUMNS]);
 
 #endif

@@ -65,6 +65,7 @@ static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const 
 	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
 		if (!*rows[i].note && !(e.disrupts && was_stopped[i] && !a->wipes))
 			nodes[e.n_nodes++] = a->targets[i];
+	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
 	return gn_fault_log_add(c->log, &e, err);
 }
 
@@ -163,6 +164,12 @@ static void record_lateness(struct gn_live_faults *c, const struct gn_action *a,
 const char *gn_live_faults_split(const struct gn_live_faults *c)
 {
 	return gn_fault_log_dividing(c->log);
+}
+
+const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since)
+{
+	*ret_since = c->last_action;
+	return c->in_force;
 }
 
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)

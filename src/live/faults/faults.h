@@ -88,6 +88,9 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
 /* Return the title of a fault that may be dividing the network now, or NULL. */
 const char *gn_live_faults_split(const struct gn_live_faults *c);
 
+/* Return the active faults. @ret_since receives the time of the last action, in ns after the start. */
+const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since);
+
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */
 const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction);

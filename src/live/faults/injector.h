@@ -30,6 +30,7 @@ struct gn_live_faults {
 	gn_dur delay;		 /* the time that all selectors have waited */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
 	gn_dur longest_path;
+	gn_time last_action;	 /* ns after the start of the run */
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */
 	struct gn_err no_effect; /* why the last action had no effect */
 	bool has_cut;		 /* a link was down or the network was partitioned */

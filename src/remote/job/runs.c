@@ -10,6 +10,7 @@
 #include "remote/job/outcome_json.h"
 #include "plugin/plugin.h"
 #include "live/start.h"
+#include "report/grades.h"
 #include "sim/simulated_run.h"
 #include "topo/load.h"
 #include "topo/load_text.h"
@@ -158,7 +159,15 @@ static int run_live(struct runs *j, struct gn_live_options o, struct gn_err *err
 	return *last_line.text ? gn_fail(err, -EIO, "%s; last output: %s", why.text, last_line.text) : r;
 }
 
-/* A live run still has a result if one of its commands fails or its fidelity verdict is invalid. */
+/* An interrupted simulation evaluates no checks. */
+static bool has_grades(const char *directory)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+
+	return !gn_grades_read_directory(directory, &g, NULL) && g.n;
+}
+
+/* A run still has a result if one of its checks or commands fails, or if its fidelity verdict is invalid. */
 static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
@@ -182,7 +191,8 @@ static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err 
 			&(struct gn_simulated_options){
 				.topology = t, .output = j->result, .wanted = wanted, .is_supervised = true },
 			err);
-	if (r < 0 || (r > 0 && (!j->live || access(database, F_OK) || is_full(j->result))))
+	if (r < 0 ||
+	    (r > 0 && ((j->live ? access(database, F_OK) : !has_grades(j->result)) || is_full(j->result))))
 		return r;
 	return gn_job_pack_result(j->result, r, r ? err->text : "", ret, err);
 }

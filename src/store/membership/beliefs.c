@@ -27,6 +27,7 @@ struct member {
 	size_t detection, alarm;	 /* index + 1 of the latest unsettled entry, or 0 */
 	/* highest incarnation + 1 that was ever doubted; highest that an outage may explain */
 	uint64_t max_doubted, max_explained;
+	gn_time disputed; /* since when some present member has been wrong about it, or GN_NEVER */
 };
 
 struct gn_beliefs {
@@ -65,6 +66,11 @@ static void set_state(uint8_t *held, unsigned state)
 static bool is_present(const struct gn_beliefs *b, uint32_t member)
 {
 	return b->members[member].absence == GN_PRESENT;
+}
+
+static bool has_ended(enum gn_member_status a)
+{
+	return a == GN_KILLED || a == GN_DEPARTED;
 }
 
 static bool is_across(const struct gn_beliefs *b, uint32_t m, uint32_t other)
@@ -117,7 +123,9 @@ static void update_member(struct gn_beliefs *b, gn_time t, uint32_t subject)
 	struct member *m = &b->members[subject];
 
 	const bool known = is_present(b, subject) && m->held.of[GN_ALIVE] == (int64_t)b->present - 1;
+	const bool disputed = is_present(b, subject) ? !known : has_ended(m->absence) && m->held.of[GN_ALIVE];
 
+	m->disputed = disputed ? GN_MIN(m->disputed, t) : GN_NEVER;
 	b->known += known - m->known;
 	m->known = known;
 	if (m->detection && update_detection(&b->detections[m->detection - 1], t, &m->held))
@@ -286,11 +294,6 @@ static void reset_beliefs(struct gn_beliefs *b, uint32_t member)
 	for (uint32_t subject = 0; subject < b->n; subject++)
 		set_state(belief_byte(b, member, subject),
 			  b->start_unknown && subject != member ? UNHEARD : GN_ALIVE);
-}
-
-static bool has_ended(enum gn_member_status a)
-{
-	return a == GN_KILLED || a == GN_DEPARTED;
 }
 
 /* A paused member that is killed or leaves has a new outage, which is measured from that time. */
@@ -487,6 +490,22 @@ struct gn_belief_counts gn_beliefs_count(const struct gn_beliefs *b, uint32_t su
 					  .suspected = (uint64_t)t->of[GN_SUSPECTED],
 					  .gone = (uint64_t)(t->of[GN_DEAD] + t->of[GN_LEFT]),
 					  .unheard = (uint64_t)t->of[UNHEARD] };
+}
+
+bool gn_beliefs_find_dispute(const struct gn_beliefs *b, gn_time since, uint32_t *ret_observer,
+			     uint32_t *ret_subject)
+{
+	for (uint32_t subject = 0; subject < b->n; subject++) {
+		for (uint32_t m = 0; b->members[subject].disputed <= since && m < b->n; m++) {
+			if (m == subject || !is_present(b, m) ||
+			    (gn_beliefs_of(b, m, subject) == GN_ALIVE) == is_present(b, subject))
+				continue;
+			*ret_observer = m;
+			*ret_subject = subject;
+			return true;
+		}
+	}
+	return false;
 }
 
 gn_time gn_beliefs_converged(const struct gn_beliefs *b)

@@ -117,6 +117,11 @@ struct gn_belief_counts {
  */
 struct gn_belief_counts gn_beliefs_count(const struct gn_beliefs *b, uint32_t subject);
 
+/* Find a member about which, at every moment from @since on, some running member was wrong: it did not
+ * consider a running member alive, or considered a stopped one alive. *@ret_observer is wrong now. */
+bool gn_beliefs_find_dispute(const struct gn_beliefs *b, gn_time since, uint32_t *ret_observer,
+			     uint32_t *ret_subject);
+
 /* Return the first time at which all running members (at least two) considered each other alive, or
  * GN_NEVER. */
 gn_time gn_beliefs_converged(const struct gn_beliefs *b);

@@ -7,6 +7,7 @@
  * checkpoints need to be examined.
  */
 #include <ctype.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "store/service/largest_part.h"
@@ -169,11 +170,6 @@ static int judge_all(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
 	int r = 0;
 
-	j->ends = calloc(j->n + 1, sizeof(*j->ends));
-	j->before = calloc(j->h->n, sizeof(*j->before));
-	j->among = calloc(j->h->n, sizeof(*j->among));
-	if (!j->ends || !j->before || !j->among)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < j->n; i++)
 		if (j->faults[i].until > j->faults[i].t)
 			j->ends[j->n_ends++] = j->faults[i].until;
@@ -186,19 +182,121 @@ static int judge_all(sqlite3 *db, struct judge *j, struct gn_err *err)
 	return r;
 }
 
-int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
+static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
-	struct judge j = { .h = h };
-	int r = gn_largest_part_new(db, h, &j.part, err);
+	int r = gn_largest_part_new(db, j->h, &j->part, err);
 
 	if (!r)
-		r = read_faults(db, &j, err);
-	if (!r)
-		r = judge_all(db, &j, err);
-	gn_largest_part_free(j.part);
-	free(j.faults);
-	free(j.ends);
-	free(j.before);
-	free(j.among);
-	return r;
+		r = read_faults(db, j, err);
+	if (r)
+		return r;
+	j->ends = calloc(j->n + 1, sizeof(*j->ends));
+	j->before = calloc(j->h->n, sizeof(*j->before));
+	j->among = calloc(j->h->n, sizeof(*j->among));
+	if (!j->ends || !j->before || !j->among)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
+}
+
+static void judge_done(struct judge *j)
+{
+	gn_largest_part_free(j->part);
+	free(j->faults);
+	free(j->ends);
+	free(j->before);
+	free(j->among);
+}
+
+int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
+{
+	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+	const int r = judge_init(db, &j, err);
+
+	return r ? r : judge_all(db, &j, err);
+}
+
+/* ---- the end of the run ---- */
+
+/* Return whether the nodes agree just before some change after @since, or at the end. */
+static bool agree_since(struct judge *j, int64_t since)
+{
+	static const struct fault_period none = { 0 };
+	const struct fault_period *f = j->n ? &j->faults[j->n - 1] : &none;
+
+	gn_largest_part_before(j->part, f->t, j->before);
+	for (const struct gn_state_holder *node = j->h->nodes; node < j->h->nodes + j->h->n; node++)
+		for (size_t k = node->n; k-- > 0 && node->changes[k].t > since;)
+			if (node->changes[k].t <= j->h->end && examine(j, f, node->changes[k].t).agree)
+				return true;
+	return examine(j, f, j->h->end + 1).agree;
+}
+
+static bool ever_had_value(const struct gn_state_history *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		for (size_t k = 0; k < h->nodes[i].n; k++)
+			if (h->nodes[i].changes[k].value)
+				return true;
+	return false;
+}
+
+/* Say why the nodes in j->among do not agree at the end. Only the nodes that have shown their state since
+ * they started can prove a disagreement. */
+static void explain(const struct judge *j, struct gn_judgment *ret)
+{
+	const struct gn_state_history *h = j->h;
+	const char *value = NULL, *holder = NULL, *silent = NULL;
+	int64_t leaders = 0;
+
+	for (size_t i = 0; i < h->n; i++) {
+		const struct gn_state_change *c = gn_state_before(&h->nodes[i], h->end + 1);
+		const char *name = h->nodes[i].name;
+
+		if (!j->among[i])
+			continue;
+		if (c->is_starting) {
+			silent = name;
+		} else if (!c->value) {
+			gn_judge(ret, GN_CHECK_FAILED, "%s is running, but its %s has no value", name,
+				 h->name);
+		} else if (c->is_leader) {
+			leaders++;
+		} else if (!value) {
+			value = c->value;
+			holder = name;
+		} else if (strcmp(value, c->value)) {
+			gn_judge(ret, GN_CHECK_FAILED, "%s is \"%.60s\" at %s, but \"%.60s\" at %s", h->name,
+				 value, holder, c->value, name);
+		}
+	}
+	if (silent && leaders <= h->leaders)
+		gn_judge(ret, GN_CHECK_UNJUDGED, "%s has not shown its %s since it started", silent, h->name);
+	else if (!value && !leaders)
+		gn_judge(ret, GN_CHECK_UNJUDGED, "no node with the state %s is running at the end", h->name);
+	else if (leaders != h->leaders)
+		gn_judge(ret, GN_CHECK_FAILED, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
+			 h->name, leaders, h->leaders);
+	else
+		gn_judge(ret, GN_CHECK_FAILED, "%s is still \"%.60s\" at %s, which names a lost node",
+			 h->name, value ? value : "", holder ? holder : "");
+}
+
+int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
+		       struct gn_err *err)
+{
+	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+	const int r = judge_init(db, &j, err);
+	bool divided = false;
+
+	if (r || agree_since(&j, since))
+		return r;
+	for (size_t i = 0; i < h->n; i++)
+		divided |= !j.among[i] && gn_state_before(&h->nodes[i], h->end + 1)->is_running;
+	if (!ever_had_value(h))
+		gn_judge(ret, GN_CHECK_UNJUDGED, "the state %s never had a value", h->name);
+	else if (divided)
+		gn_judge(ret, GN_CHECK_UNJUDGED, "the network is still divided at the end");
+	else
+		explain(&j, ret);
+	return 0;
 }

@@ -81,7 +81,7 @@ static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_histo
 static const char changes_sql[] =
 	"SELECT node, min(ifnull(earliest_ns, t_ns), t_ns), t_ns, value,"
 	" ifnull(reason, '') NOT IN ('stopped', 'paused'), value = leader,"
-	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output')"
+	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output'), reason = 'starting'"
 	" FROM state JOIN state_source USING (node, name) WHERE name = ? ORDER BY node, t_ns, state.rowid";
 
 static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
@@ -96,7 +96,8 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 		struct gn_state_change c = { .earliest = sqlite3_column_int64(q, 1),
 					     .t = sqlite3_column_int64(q, 2),
 					     .is_running = sqlite3_column_int(q, 4),
-					     .is_leader = sqlite3_column_int(q, 5) };
+					     .is_leader = sqlite3_column_int(q, 5),
+					     .is_starting = sqlite3_column_int(q, 7) };
 
 		while (i < h->n && h->nodes[i].id < sqlite3_column_int64(q, 0))
 			i++;
@@ -115,7 +116,8 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 	return gn_run_end(db, step, err);
 }
 
-static int analyze(sqlite3 *db, struct gn_state_history *h, struct gn_err *err)
+static int analyze(sqlite3 *db, struct gn_state_history *h, gn_state_visitor *visit, void *context,
+		   struct gn_err *err)
 {
 	struct gn_arena arena = { 0 };
 	int r = read_nodes(db, &arena, h, err);
@@ -123,9 +125,7 @@ static int analyze(sqlite3 *db, struct gn_state_history *h, struct gn_err *err)
 	if (!r)
 		r = read_changes(db, &arena, h, err);
 	if (!r && h->n)
-		r = gn_derive_agreement(db, h, err);
-	if (!r && h->n && h->leaders)
-		r = gn_derive_leadership(db, h, err);
+		r = visit(db, h, context, err);
 	for (size_t i = 0; i < h->n; i++)
 		free(h->nodes[i].changes);
 	free(h->nodes);
@@ -133,22 +133,36 @@ static int analyze(sqlite3 *db, struct gn_state_history *h, struct gn_err *err)
 	return r;
 }
 
-int gn_derive_states(sqlite3 *db, struct gn_err *err)
+int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void *context, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int64_t end;
 	int step = SQLITE_DONE, r = gn_run_observed(db, &end, err);
 
 	if (!r)
-		r = gn_run_query(
-			db, "SELECT name, max(leaders) FROM state_source GROUP BY name ORDER BY min(rowid)",
-			&q, err);
+		r = gn_db_select(db,
+				 "SELECT name, max(leaders) FROM state_source WHERE ?1 IS NULL OR name = ?1"
+				 " GROUP BY name ORDER BY min(rowid)",
+				 GN_ROW(gn_text(name)), &q, err);
 	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
 		struct gn_state_history h = { .name = (const char *)sqlite3_column_text(q, 0),
 					      .leaders = sqlite3_column_int64(q, 1),
 					      .end = end };
 
-		r = analyze(db, &h, err);
+		r = analyze(db, &h, visit, context, err);
 	}
 	return r ? r : gn_run_end(db, step, err);
+}
+
+static int derive(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
+{
+	const int r = gn_derive_agreement(db, h, err);
+
+	(void)context;
+	return r || !h->leaders ? r : gn_derive_leadership(db, h, err);
+}
+
+int gn_derive_states(sqlite3 *db, struct gn_err *err)
+{
+	return gn_states_visit(db, NULL, derive, NULL, err);
 }

@@ -4,7 +4,7 @@
 #ifndef GN_STORE_SERVICE_STATE_HISTORY_H
 #define GN_STORE_SERVICE_STATE_HISTORY_H
 
-#include "store/reader.h"
+#include "store/judgment.h"
 
 struct gn_state_change {
 	int64_t earliest, t; /* the change happened between these times */
@@ -12,6 +12,7 @@ struct gn_state_change {
 	bool is_running;     /* the node is neither stopped nor paused */
 	bool is_leader;
 	bool may_be_leader; /* also true if a running node did not answer */
+	bool is_starting;   /* the node has not shown the state since it started */
 };
 
 struct gn_state_holder {
@@ -41,5 +42,16 @@ int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn
 
 /* Insert the rows of the table `leadership` for the role @h. */
 int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
+
+/* Add to @ret whether the nodes agree on the state @h at some moment from the time @since on. */
+int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
+		       struct gn_err *err);
+
+typedef int gn_state_visitor(sqlite3 *db, const struct gn_state_history *h, void *context,
+			     struct gn_err *err);
+
+/* Call @visit for the state that is called @name, or for each state if @name is NULL. */
+int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void *context,
+		    struct gn_err *err);
 
 #endif

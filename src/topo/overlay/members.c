@@ -95,7 +95,7 @@ static struct counts count_nodes(const struct gn_planning *p)
  * gossip or events. */
 static bool is_without_gossip(const struct gn_planning *p)
 {
-	return (gn_planning_has_commands(p) || p->raw->checks.at || p->raw->clients.at ||
+	return (gn_planning_has_commands(p) || gn_planning_is_checked(p) || p->raw->clients.at ||
 		p->explicit_addressing) &&
 	       !p->raw->gossip.at && !p->raw->events.at;
 }

@@ -23,8 +23,9 @@ bool gn_planning_has_commands(const struct gn_planning *p)
 void gn_planning_until(struct gn_planning *p)
 {
 	const struct gn_raw_topology *raw = p->raw;
-	const bool is_test = (gn_planning_has_commands(p) || (raw->checks.at && !raw->clients.n)) &&
-			     !raw->gossip.at && !raw->events.at && !raw->duration.at;
+	const bool is_test =
+		(gn_planning_has_commands(p) || (gn_planning_is_checked(p) && !raw->clients.n)) &&
+		!raw->gossip.at && !raw->events.at && !raw->duration.at;
 
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
@@ -48,8 +49,8 @@ void gn_schedule_settle_end(struct gn_schedule *s)
 
 	if (t->n_events)
 		t->tail = GN_MAX(t->tail, t->events[t->n_events - 1].at);
-	if (!t->until_done || t->n_commands || t->n_clients || s->p->raw->checks.n || gn_has_programs(t) ||
-	    s->p->options->network_only)
+	if (!t->until_done || t->n_commands || t->n_clients || gn_planning_has_live_checks(s->p) ||
+	    gn_has_programs(t) || s->p->options->network_only)
 		return;
 	/* Without commands, checks or programs, the end time is known in advance, as the simulator
 	 * requires. */

@@ -31,6 +31,8 @@ static bool is_affected(struct gn_planning *p, const struct gn_key *k, const str
 		return false;
 	if (!strcmp(k->name, "sysctl") && gn_sysctls_are_simulated(p))
 		return false;
+	if (!strcmp(k->name, "checks"))
+		return gn_planning_has_live_checks(p);
 	if (y->kind != GN_YAML_SCALAR)
 		return y->first != NULL;
 	const char *text = y->text;

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Judges the checks `eventually` that concern the gossip members; gossipnet-checks(5) has the definitions. A
+ * simulation and a live run both call this module at their end, while they still know the state of each
+ * member, so the outcome does not depend on how much the run logs.
+ */
+#ifndef GN_STORE_JUDGMENT_H
+#define GN_STORE_JUDGMENT_H
+
+#include "store/membership/beliefs.h"
+#include "store/reader.h"
+#include "store/store.h"
+#include "topo/check.h"
+
+struct gn_active_faults;
+
+struct gn_judgment {
+	enum gn_check_outcome outcome;
+	char why[256]; /* "" if the check passed */
+};
+
+/* Set the outcome and its reason, unless @j is already at least as bad. The worst outcome is a failure. */
+void gn_judge(struct gn_judgment *j, enum gn_check_outcome outcome, const char *fmt, ...) GN_PRINTF(3, 4);
+
+/* Return the start of the final stretch of a run: the second half of the time between the last start or end
+ * of a fault and the end of the run. */
+static inline int64_t gn_final_stretch(int64_t last_fault, int64_t end)
+{
+	return end - GN_MAX(end - last_fault, (int64_t)0) / 2;
+}
+
+enum gn_holding { GN_LACKS, GN_HOLDS, GN_MAY_HOLD };
+
+/* The state of the members at the end of a run. */
+struct gn_final_state {
+	const struct gn_topology *topology;
+	const struct gn_active_faults *faults; /* may be NULL */
+	const struct gn_beliefs *beliefs;      /* NULL without a membership protocol */
+	gn_time last_fault, end;
+	bool lost_records;
+	const void *context;
+	bool (*runs)(const void *context, uint32_t member); /* neither stopped nor paused */
+	enum gn_holding (*holding)(const void *context, uint32_t event, uint32_t member);
+};
+
+/* Judge the properties that the topology checks, and record them in the table `meta` unless @store is NULL.
+ * @ret is indexed by enum gn_eventual. Return: 0 or -Exxx. */
+int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
+		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err);
+
+/* Add to @j what gn_judge_members() recorded about the property @e. */
+void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j);
+
+enum { GN_CHECK_COLUMNS = 7 };
+
+/* Build in @values the row of the table `grade` for a check. @reason is NULL if the check passed. */
+struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
+			   struct gn_value values[GN_CHECK_COLUMNS]);
+
+#endif

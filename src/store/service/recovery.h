@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* Judges the checks `eventually` that concern a service: whether its clients are served again and its states
+ * agree at the end. gossipnet-checks(5) has the definitions. Call gn_run_derive_missing() first. */
+#ifndef GN_STORE_SERVICE_RECOVERY_H
+#define GN_STORE_SERVICE_RECOVERY_H
+
+#include "store/judgment.h"
+
+/* Add to @j the judgment of the clients that are called @name, or of all clients if @name is NULL. */
+int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
+
+/* Like gn_judge_clients(), for states. */
+int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
+
+#endif
