@@ -25,4 +25,8 @@ struct gn_trial_batch {
  * gn_study_ending or -Exxx. */
 int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err);
 
+/* For executors: deliver the outcome of trial @i of @w->batch, unless it was delivered already. */
+int gn_trial_batch_add(struct gn_study_work *w, uint32_t i, const struct gn_trial_outcome *o,
+		       struct gn_err *err);
+
 #endif

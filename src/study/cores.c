@@ -18,10 +18,11 @@ struct cores {
 static int dispatch_runs(struct cores *c, struct gn_err *err)
 {
 	const struct gn_study_order *order = &c->work->order;
+	const uint32_t n_parallel = c->work->type->live_in_parallel ? order->n : order->n_simulated;
 
 	for (uint32_t i = 0; i < c->n_workers && c->next < order->n; i++) {
-		/* A live run needs the machine to itself. */
-		if (c->workers[i].busy || (c->next >= order->n_simulated && c->n_busy))
+		/* A live run of a study needs the machine to itself. */
+		if (c->workers[i].busy || (c->next >= n_parallel && c->n_busy))
 			continue;
 		int r = gn_study_worker_request(&c->workers[i], order->runs[c->next], err);
 
@@ -33,16 +34,20 @@ static int dispatch_runs(struct cores *c, struct gn_err *err)
 	return 0;
 }
 
+/* The worker receives its next run first, so that it is not idle while the outcome is stored. */
 static int store_outcome(struct cores *c, struct gn_study_worker *w, struct gn_err *err)
 {
-	struct gn_study_outcome outcome = { .times = NULL };
-	int r = gn_study_worker_collect(w, c->work->plan, &outcome, err);
+	GN_CLEANUP(gn_free_p) void *reply = NULL;
+	const uint32_t run = w->run;
+	int r = gn_study_worker_collect(w, &reply, err);
 
-	if (!r)
-		r = gn_study_work_add(c->work, w->run, &outcome, err);
-	free(outcome.times);
+	if (r)
+		return r;
 	c->n_busy--;
-	return r;
+	r = c->next < c->work->order.n_simulated ? dispatch_runs(c, err) : 0;
+	const int stored = c->work->type->store(c->work, run, reply, err);
+
+	return stored ? stored : r;
 }
 
 /* Wait up to one progress interval for outcomes, and store those that arrive. */
@@ -55,7 +60,8 @@ static int collect(struct cores *c, struct gn_err *err)
 		r = gn_descriptor_watch(&c->loop, &c->outcomes[i], c->workers[i].busy ? EPOLLIN : 0);
 	}
 	if (r)
-		return gn_fail(err, r, "cannot wait for the worker processes of the study: %s", strerror(-r));
+		return gn_fail(err, r, "cannot wait for the worker processes of the %s: %s",
+			       c->work->type->name, strerror(-r));
 	gn_event_loop_run_once(&c->loop, gn_now() + GN_STUDY_PROGRESS);
 	for (uint32_t i = 0; i < c->n_workers && !r; i++) {
 		if (gn_descriptor_was_ready(&c->outcomes[i]))

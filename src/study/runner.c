@@ -5,6 +5,7 @@
 #include <sys/file.h>
 
 #include "store/directory.h"
+#include "study/analysis/analysis.h"
 #include "study/cores.h"
 #include "study/database.h"
 #include "util/log.h"
@@ -30,6 +31,55 @@ struct runner {
 	struct backend_progress simulated, live;
 };
 
+/* ---- in a worker process ---- */
+
+static int make_run(const struct gn_study_plan *p, const char *dir, uint32_t run,
+		    struct gn_study_outcome *ret, struct gn_err *err)
+{
+	struct gn_topology *t = NULL;
+	int r = gn_study_load_checked(p, run, &t, err);
+
+	if (!r)
+		r = gn_study_is_live(p, run) ? gn_study_emulate(t, NULL, p->shaper, dir, ret, err)
+					     : gn_study_simulate(t, ret, err);
+	gn_topology_free(t);
+	return r;
+}
+
+/* The parent keeps its own database connection open, but idle. */
+static int analyze_directory(const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/study.db", dir);
+	sqlite3 *db = NULL;
+
+	if (!path)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	int r = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL);
+
+	if (!r)
+		r = sqlite3_exec(db, "PRAGMA busy_timeout = 5000; PRAGMA synchronous = OFF;", NULL, NULL,
+				 NULL);
+	r = r ? gn_fail(err, -EIO, "%s: %s", path, sqlite3_errmsg(db)) : gn_study_analyze(db, dir, err);
+	sqlite3_close(db);
+	return r;
+}
+
+/* The reply is the outcome, followed by its times. */
+static int execute(const struct gn_study_work *w, uint32_t run, struct gn_buffer *reply, struct gn_err *err)
+{
+	struct gn_study_outcome o = { 0 };
+
+	if (run == GN_STUDY_ANALYSIS)
+		return analyze_directory(w->dir, err);
+	int r = make_run(w->plan, w->dir, run, &o, err);
+
+	if (!r && !(gn_buffer_add(reply, (const char *)&o, sizeof(o), SIZE_MAX) &&
+		    gn_buffer_add(reply, (const char *)o.times, o.n_events * sizeof(*o.times), SIZE_MAX)))
+		r = gn_fail(err, -ENOMEM, "out of memory");
+	free(o.times);
+	return r;
+}
+
 /* ---- starting ---- */
 
 static int start_workers(struct runner *r, struct gn_err *err)
@@ -39,7 +89,7 @@ static int start_workers(struct runner *r, struct gn_err *err)
 	uint32_t n = GN_MIN(GN_MIN(cores, (uint32_t)GN_STUDY_WORKERS_MAX), r->work.plan->n_runs);
 
 	while (r->n_workers < n) {
-		int e = gn_study_worker_start(&r->workers[r->n_workers], r->work.plan, r->o->dir, err);
+		int e = gn_study_worker_start(&r->workers[r->n_workers], &r->work, err);
 
 		if (e)
 			return e;
@@ -138,6 +188,20 @@ int gn_study_work_add(struct gn_study_work *w, uint32_t run, const struct gn_stu
 	return 0;
 }
 
+static int store(struct gn_study_work *w, uint32_t run, void *reply, struct gn_err *err)
+{
+	struct gn_study_outcome *o = reply;
+
+	o->times = (void *)(o + 1);
+	return gn_study_work_add(w, run, o, err);
+}
+
+static int fail_run(const struct gn_study_work *w, uint32_t run, int code, const char *why,
+		    struct gn_err *err)
+{
+	return gn_study_fail_run(w->plan, run, code, why, err);
+}
+
 static double seconds_left(struct runner *r, gn_time now)
 {
 	const struct backend_progress *progress = r->live.left ? &r->live : &r->simulated;
@@ -147,9 +211,9 @@ static double seconds_left(struct runner *r, gn_time now)
 	return (double)(now - progress->begun) / 1e9 * (double)progress->left / (double)progress->done;
 }
 
-bool gn_study_should_continue(void *work)
+static bool should_continue(struct gn_study_work *w)
 {
-	struct runner *r = work;
+	struct runner *r = (struct runner *)w;
 	gn_time now = gn_now();
 
 	if (r->stopped || !r->o->on_progress || now - r->last_progress < GN_STUDY_PROGRESS)
@@ -176,7 +240,7 @@ static int analyze(struct runner *r, struct gn_err *err)
 	while (!e) {
 		if (gn_wait_for(w->fd, POLLIN, gn_now() + GN_STUDY_PROGRESS))
 			return gn_study_worker_collect_analysis(w, err);
-		if (!gn_study_should_continue(r))
+		if (!should_continue(&r->work))
 			return GN_STUDY_STOPPED;
 	}
 	return e;
@@ -199,8 +263,7 @@ static int finish(struct runner *r, struct gn_err *err)
 
 static int end(struct runner *r, int result, struct gn_err *err)
 {
-	for (uint32_t i = 0; i < r->n_workers; i++)
-		gn_study_worker_stop(&r->workers[i]);
+	gn_study_workers_stop(r->workers, r->n_workers);
 	int e = gn_study_database_close(r->database, result < 0 ? NULL : err);
 
 	free(r->work.order.runs);
@@ -227,7 +290,14 @@ int gn_study_directory(const struct gn_study_plan *plan, const char *output, cha
 
 int gn_study_run(const struct gn_study_options *o, uint32_t *ret_done, struct gn_err *err)
 {
-	struct runner r = { .work = { .plan = o->plan, .dir = o->dir }, .o = o, .lock_fd = -1 };
+	static const struct gn_work_type type = { .name = "study",
+						  .execute = execute,
+						  .store = store,
+						  .fail_run = fail_run,
+						  .should_continue = should_continue };
+	struct runner r = { .work = { .type = &type, .plan = o->plan, .dir = o->dir },
+			    .o = o,
+			    .lock_fd = -1 };
 	int result = begin(&r, err);
 
 	if (!result && r.work.order.n)

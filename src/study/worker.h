@@ -1,46 +1,44 @@
 /* SPDX-License-Identifier: MIT */
-/* Local worker processes of a study. Each executes one run at a time, and one of them also performs the
- * final analysis. A worker receives requests over a socket and dies with its parent. */
+/* Local worker processes of a study or a hunt. Each executes one run at a time, and one of them also
+ * performs a study's final analysis. A worker receives requests over a socket and dies with its parent. */
 #ifndef GN_STUDY_WORKER_H
 #define GN_STUDY_WORKER_H
 
 #include <sys/types.h>
 
-#include "study/outcome.h"
+#include "study/work.h"
 
 struct gn_study_worker {
 	pid_t pid;
 	int fd; /* socket to the worker; -1 if the worker is not running */
 	bool busy;
-	uint32_t run;	 /* current run or GN_STUDY_ANALYSIS; valid while busy */
-	const char *dir; /* the study's directory; borrowed */
+	uint32_t run;			  /* current run or GN_STUDY_ANALYSIS; valid while busy */
+	const struct gn_study_work *work; /* borrowed */
 };
 
 /* A special run number that asks a worker to analyze study.db and write the reports and plots. */
 #define GN_STUDY_ANALYSIS UINT32_MAX
 
-/* Start a worker process that executes runs of a study. Call this before opening study.db, because an
- * SQLite connection must not cross a fork. @plan and the study's directory @dir are borrowed. */
-int gn_study_worker_start(struct gn_study_worker *w, const struct gn_study_plan *plan, const char *dir,
-			  struct gn_err *err);
+/* Start a worker process that executes runs of @work. An SQLite connection must not be used across a fork,
+ * so a study calls this before it opens study.db, which the worker opens for the analysis. */
+int gn_study_worker_start(struct gn_study_worker *w, const struct gn_study_work *work, struct gn_err *err);
 
 /* Ask the worker to execute @run, or to perform the analysis if @run is GN_STUDY_ANALYSIS. */
 int gn_study_worker_request(struct gn_study_worker *w, uint32_t run, struct gn_err *err);
 
 /**
  * gn_study_worker_collect() - receive the outcome of the worker's run once its socket is readable.
- * @ret: receives the outcome; the caller frees @ret->times even after a failure.
+ * @ret: receives what gn_work_type.execute() has produced; the caller frees it even after a failure.
  *
  * Return: 0, or -Exxx if the run failed or the worker died; the error message names the run.
  */
-int gn_study_worker_collect(struct gn_study_worker *w, const struct gn_study_plan *plan,
-			    struct gn_study_outcome *ret, struct gn_err *err);
+int gn_study_worker_collect(struct gn_study_worker *w, void **ret, struct gn_err *err);
 
 /* Receive the result of the study's final analysis from the worker, once the worker's socket is readable.
  * Return: the result of gn_study_analyze(), or -Exxx if the worker died. */
 int gn_study_worker_collect_analysis(struct gn_study_worker *w, struct gn_err *err);
 
-/* Kill the worker, even if it is busy, and remove any partial files of an interrupted analysis. */
-void gn_study_worker_stop(struct gn_study_worker *w);
+/* Kill the @n @workers, even if they are busy, and remove any partial files of an interrupted analysis. */
+void gn_study_workers_stop(struct gn_study_worker *workers, uint32_t n);
 
 #endif

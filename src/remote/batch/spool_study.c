@@ -43,7 +43,7 @@ static void handle_abandoned_run(struct study *s, const struct gn_spool_record *
 	const size_t logs_at = strnlen(record->bytes, record->n) + 1;
 
 	if (d->n_abandoned == 1)
-		gn_study_fail_run(d->work->plan, record->file.first, -EIO, why, &s->failure);
+		d->work->type->fail_run(d->work, record->file.first, -EIO, why, &s->failure);
 	if (record->file.stage == GN_SPOOL_FAILED && logs_at < record->n)
 		gn_dispatch_store_logs(d, record->file.first, record->bytes + logs_at, record->n - logs_at);
 }

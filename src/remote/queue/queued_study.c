@@ -121,7 +121,7 @@ static void handle_failure(struct study *s, struct job *j, const struct gn_job_s
 	if (gn_dispatch_count_failure(&s->dispatcher, j->runs, GN_JOB_ATTEMPTS)) {
 		gn_wrap(&why, 0, "failed after %d attempts, the last on worker %s", GN_JOB_ATTEMPTS,
 			n->worker);
-		gn_study_fail_run(s->work->plan, j->runs.first, -EIO, why.text, &named);
+		s->work->type->fail_run(s->work, j->runs.first, -EIO, why.text, &named);
 		gn_log(s->dispatcher.n_abandoned <= REPORTED_FAILURES_MAX ? GN_LOG_ERROR : GN_LOG_DEBUG, "%s",
 		       named.text);
 	}
