@@ -6,6 +6,7 @@
 
 #include "report/numbers.h"
 #include "store/service/derive.h"
+#include "store/service/metrics.h"
 
 enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TEXT_COLUMNS = 160 };
 
@@ -219,6 +220,16 @@ static void print_leaders(FILE *f, sqlite3_stmt *q)
 	fputs(sqlite3_column_int(q, 4) ? "\n" : " (within the polling resolution)\n", f);
 }
 
+static int print_elections(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	struct gn_service_value v;
+	const int r = gn_service_measure(db, GN_SERVICE_NEEDLESS_ELECTIONS, NULL, &v, err);
+
+	if (!r && v.value > 0)
+		fprintf(f, "needless elections: %.0f; %s\n", v.value, v.detail);
+	return r;
+}
+
 /* ---- clients ---- */
 
 static const char clients[] =
@@ -277,5 +288,5 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(parts); i++)
 		r = print_rows(db, f, parts[i].sql, parts[i].limit, parts[i].table, parts[i].print, err);
-	return r;
+	return r ? r : print_elections(db, f, err);
 }

@@ -24,6 +24,7 @@ static const char *const phrases[GN_CLAIMS] = {
 	[GN_CLAIM_MAX_LATENCY] = "latency p",
 	[GN_CLAIM_MAX_LOST_WRITES] = "lost writes",
 	[GN_CLAIM_AGREE_WITHIN] = "time to agree",
+	[GN_CLAIM_MAX_NEEDLESS_ELECTIONS] = "needless elections",
 };
 
 struct draft {
@@ -147,16 +148,27 @@ static bool has_client(const struct gn_topology *t, const char *name, bool verif
 	return false;
 }
 
-bool gn_has_state(const struct gn_topology *t, const char *name)
+static bool has_state(const struct gn_topology *t, const char *name, uint32_t max_leaders)
 {
 	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
 		const struct gn_program *program = t->nodes[v].program;
 
 		for (uint32_t i = 0; program && i < program->n_states; i++)
-			if (!name || !strcmp(program->states[i].name, name))
+			if ((!name || !strcmp(program->states[i].name, name)) &&
+			    program->states[i].leaders <= max_leaders)
 				return true;
 	}
 	return false;
+}
+
+bool gn_has_state(const struct gn_topology *t, const char *name)
+{
+	return has_state(t, name, UINT32_MAX);
+}
+
+static bool concerns_state(const struct gn_check *c)
+{
+	return c->claim == GN_CLAIM_AGREE_WITHIN || c->claim == GN_CLAIM_MAX_NEEDLESS_ELECTIONS;
 }
 
 /* Refuse a check that would have nothing to measure. */
@@ -165,12 +177,15 @@ static void check_subject(struct draft *d, const struct gn_field *subject, const
 	const struct gn_check *c = d->check;
 	const struct gn_field key = { .at = bound->at, .text = gn_check_schema.keys[c->claim].name };
 
-	if (c->claim == GN_CLAIM_AGREE_WITHIN && !gn_has_state(&d->p->t, NULL))
+	if (concerns_state(c) && !gn_has_state(&d->p->t, NULL))
 		fail_check(d, &key, "needs nodes with a state", "add the key state to the nodes");
-	else if (c->claim == GN_CLAIM_AGREE_WITHIN && !gn_has_state(&d->p->t, c->subject))
+	else if (concerns_state(c) && !gn_has_state(&d->p->t, c->subject))
 		fail_check(d, subject, "is not the name of a state",
 			   "use the name of an entry of a node's key state");
-	else if (c->claim == GN_CLAIM_AGREE_WITHIN)
+	else if (c->claim == GN_CLAIM_MAX_NEEDLESS_ELECTIONS && !has_state(&d->p->t, c->subject, 1))
+		fail_check(d, &key, "needs a role with a single leader",
+			   "remove the check, or give each group that elects a leader its own state");
+	else if (concerns_state(c))
 		return;
 	else if (!has_client(&d->p->t, NULL, false))
 		fail_check(d, &key, "needs a client", "add one to clients");
@@ -186,7 +201,7 @@ static int plan_bound(struct draft *d)
 	const struct gn_raw_check *raw = d->raw;
 	struct gn_check *c = d->check;
 	const struct gn_field *bound = &raw->claim[c->claim];
-	const struct gn_field *subject = c->claim == GN_CLAIM_AGREE_WITHIN ? &raw->state : &raw->client;
+	const struct gn_field *subject = concerns_state(c) ? &raw->state : &raw->client;
 	char percentile[24] = "";
 
 	c->subject = subject->at ? subject->text : NULL;
@@ -199,6 +214,9 @@ static int plan_bound(struct draft *d)
 				 : gn_arena_format(&d->p->arena, "%s%s%s%s at most %s",
 						   c->subject ? c->subject : "", c->subject ? ": " : "",
 						   phrases[c->claim], percentile, bound->at->text);
+	if (c->claim == GN_CLAIM_MAX_NEEDLESS_ELECTIONS && !raw->title.at && !bound->number)
+		c->title = gn_arena_format(&d->p->arena, "%s%sno leader is deposed needlessly",
+					   c->subject ? c->subject : "", c->subject ? ": " : "");
 	return c->title ? 0 : -ENOMEM;
 }
 

@@ -64,7 +64,7 @@ gn study members.yaml -q || not_ok "a membership protocol: exit status $?"
 sed 's/  schedule: .*/  schedule: [{at: 2s, partition: [[n1, n2, n3]], for: 8s}]/; s/30s/90s/' members.yaml >parted.yaml
 gn study parted.yaml -q || not_ok "a partitioned network: exit status $?"
 # tests/net/study.sh and tests/net/service.sh cover the keys that need live runs.
-live_only='suspect|shaper|has_.*|(outage|downtime|latency_p..|agreement)_ns|error_rate|lost_writes'
+live_only='suspect|shaper|has_.*|(outage|downtime|latency_p..|agreement)_ns|error_rate|lost_writes|needless_elections'
 # tests/cli/stream-report.py covers those of streams.
 streams_only='duplicates|unreceived|canceled|queue_wait_ns|control_.*|sent_|Ns|Ar|kind'
 for table in meta metric; do

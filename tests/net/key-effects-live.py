@@ -301,6 +301,10 @@ add("alone", "checks.", "nodes: {name: ~a}, {name: ~b, count: 2, command: 'trap 
     "while :; do sleep 0.01; done', ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\n"
     "duration: 2s\nschedule: {at: 100ms, signal: HUP, node: ~b}\nsql: SELECT passed FROM grade\n"
     "checks: {@ points: 1}", agree_within=("0s", "10m"))
+add("alone", "checks.", "nodes: {name: ~a, command: 'echo leader; sleep 2; echo follower; sleep 999', "
+    "ready: {output: .}, state: {output: .+}}, {name: ~b, command: 'echo follower; sleep 999', "
+    "ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\nduration: 3s\n"
+    "sql: SELECT passed FROM grade\nchecks: {@ points: 1}", max_needless_elections=(0, 1))
 
 # ---- clients ----
 REQUESTS = ("sql: SELECT name, node & 1, kind, stall_ns, t_ns, target & 1, outcome, lost FROM client "

@@ -8,9 +8,13 @@
 #include "store/service/recovery.h"
 
 static const enum gn_service_metric metrics[GN_CLAIMS] = {
-	[GN_CLAIM_MAX_OUTAGE] = GN_SERVICE_OUTAGE,	     [GN_CLAIM_MAX_DOWNTIME] = GN_SERVICE_DOWNTIME,
-	[GN_CLAIM_MAX_ERROR_RATE] = GN_SERVICE_ERROR_RATE,   [GN_CLAIM_MAX_LATENCY] = GN_SERVICE_P99,
-	[GN_CLAIM_MAX_LOST_WRITES] = GN_SERVICE_LOST_WRITES, [GN_CLAIM_AGREE_WITHIN] = GN_SERVICE_AGREEMENT,
+	[GN_CLAIM_MAX_OUTAGE] = GN_SERVICE_OUTAGE,
+	[GN_CLAIM_MAX_DOWNTIME] = GN_SERVICE_DOWNTIME,
+	[GN_CLAIM_MAX_ERROR_RATE] = GN_SERVICE_ERROR_RATE,
+	[GN_CLAIM_MAX_LATENCY] = GN_SERVICE_P99,
+	[GN_CLAIM_MAX_LOST_WRITES] = GN_SERVICE_LOST_WRITES,
+	[GN_CLAIM_AGREE_WITHIN] = GN_SERVICE_AGREEMENT,
+	[GN_CLAIM_MAX_NEEDLESS_ELECTIONS] = GN_SERVICE_NEEDLESS_ELECTIONS,
 };
 
 static const char *format(char out[GN_NUMBER_MAX], enum gn_service_metric metric, double value)
@@ -38,10 +42,11 @@ static int judge_bound(const struct gn_check *c, sqlite3 *db, enum gn_check_outc
 	if (isnan(v.value))
 		gn_fail(why, 0, "cannot be judged: %s",
 			metric == GN_SERVICE_AGREEMENT ? "no fault happened to nodes that had a state"
-						       : "the client recorded nothing");
+			: metric == GN_SERVICE_NEEDLESS_ELECTIONS ? "no state was a role with a single leader"
+								  : "the client recorded nothing");
 	else if (v.value > c->bound)
 		gn_fail(why, 0, "%s%s%s%s", *v.unknown ? "at least " : "", format(text, metric, v.value),
-			*v.unknown ? "; " : "", v.unknown);
+			*v.unknown || *v.detail ? "; " : "", *v.unknown ? v.unknown : v.detail);
 	else if (*v.unknown)
 		gn_fail(why, 0, "%s", v.unknown);
 	*ret = v.value > c->bound ? GN_CHECK_FAILED : *why->text ? GN_CHECK_UNJUDGED : GN_CHECK_PASSED;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/service/metrics.h"
 
+#include "store/service/derive.h"
+#include "store/service/elections.h"
 #include "store/service/requests.h"
 #include "util/printable.h"
 
@@ -12,6 +14,7 @@ const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_METRICS] 
 	[GN_SERVICE_P99] = { "latency p99", "latency_p99_ns", "has_clients", true },
 	[GN_SERVICE_AGREEMENT] = { "all agree after", "agreement_ns", "has_agreement", true },
 	[GN_SERVICE_LOST_WRITES] = { "lost writes", "lost_writes", "has_verify", false },
+	[GN_SERVICE_NEEDLESS_ELECTIONS] = { "needless elections", "needless_elections", "has_leader", false },
 };
 
 #define OF_CLIENT   " JOIN client AS c ON c.id = client WHERE ?1 IS NULL OR c.name = ?1"
@@ -45,10 +48,12 @@ static const char *const queries[GN_SERVICE_METRICS] = {
 int gn_service_measure(sqlite3 *db, enum gn_service_metric metric, const char *name,
 		       struct gn_service_value *ret, struct gn_err *err)
 {
+	*ret = (struct gn_service_value){ .value = NAN };
+	if (metric == GN_SERVICE_NEEDLESS_ELECTIONS)
+		return gn_run_has_service(db) ? gn_needless_elections(db, name, ret, err) : 0;
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int step, r = gn_db_select(db, queries[metric], GN_ROW(gn_text(name)), &q, err);
 
-	*ret = (struct gn_service_value){ .value = NAN };
 	if (r)
 		return r;
 	while ((step = sqlite3_step(q)) == SQLITE_ROW) {

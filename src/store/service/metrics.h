@@ -13,6 +13,7 @@ enum gn_service_metric {
 	GN_SERVICE_P99,
 	GN_SERVICE_AGREEMENT, /* the longest time until the nodes agreed after a fault, ns */
 	GN_SERVICE_LOST_WRITES,
+	GN_SERVICE_NEEDLESS_ELECTIONS,
 	GN_SERVICE_METRICS
 };
 
@@ -30,10 +31,12 @@ extern const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_ME
 struct gn_service_value {
 	double value;	   /* NAN if the metric does not apply to the run */
 	char unknown[200]; /* "", or why @value is only a lower bound */
+	char detail[200];  /* "", or the events that @value counts */
 };
 
 /* Measure the clients or states that are called @name, or all of them if @name is NULL. The result is the sum
- * for lost writes, and otherwise the worst value. Call gn_run_derive_missing() first. */
+ * for lost writes and needless elections, and otherwise the worst value. Call gn_run_derive_missing() first.
+ */
 int gn_service_measure(sqlite3 *db, enum gn_service_metric metric, const char *name,
 		       struct gn_service_value *ret, struct gn_err *err);
 

@@ -37,6 +37,7 @@ static const struct known {
 	{ "downtime_ns", "downtime", 5, 0, "has_clients" },
 	{ "agreement_ns", "all agree after", 5, 0, "has_agreement" },
 	{ "lost_writes", "lost writes", 5, 0, "has_verify" },
+	{ "needless_elections", "needless elections", 5, 0, "has_leader" },
 	{ "error_rate", "error rate", 6, 0, "has_clients" },
 	{ "latency_p50_ns", "latency p50", 6, 0, "has_clients" },
 	{ "latency_p99_ns", "latency p99", 6, 0, "has_clients" },

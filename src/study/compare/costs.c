@@ -10,7 +10,8 @@
 static const char *const names[GN_COSTS] = { "t50",	   "t99",	"t100",	    "datagrams", "bytes",
 					     "duplicates", "t50",	"t99",	    "t100",	 "detected",
 					     "detected",   "outage",	"downtime", "errors",	 "p50",
-					     "p99",	   "agreement", "lost",	    "coverage",	 "coverage" };
+					     "p99",	   "agreement", "lost",	    "elections", "coverage",
+					     "coverage" };
 
 /* ---- limits ---- */
 
@@ -48,7 +49,7 @@ int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err
 				"--worse-than %s: expected a percentage such as 10%%, or a list "
 				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
 				"duplicates=10%%,coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
-				"errors, p50, p99, agreement and lost",
+				"errors, p50, p99, agreement, lost and elections",
 				text);
 		*place = limit;
 	}
