@@ -379,7 +379,12 @@ static int handle_restart(struct gn_collector *c, uint32_t member, const struct 
 	const int64_t t = (int64_t)(born - c->start);
 	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
 	int e = gn_store_action(c->store, t, "restart", name, "it ended by itself", err);
+	char status[GN_STATUS_TEXT];
 
+	if (r->crash.status && !r->crash.expected && !*c->restarted_crash.text)
+		gn_fail(&c->restarted_crash, 0,
+			"node %s: the program terminated %s at %.3f s and was restarted", name,
+			gn_status_text(r->crash.status, status), (double)t / GN_SEC);
 	if (e < 0 || c->lifetimes[member].gone) /* the schedule has stopped it in the meantime */
 		return e;
 	gn_collector_ended(c, member, t, false);

@@ -39,6 +39,21 @@ static void show(struct emulation *e, const char *phase, uint32_t done, uint32_t
 	e->o->on_status(e->o->context, &e->status);
 }
 
+static void record_failure(struct emulation *e, enum gn_failure failure, const char *reason)
+{
+	if (failure <= e->failure)
+		return;
+	e->failure = failure;
+	gn_fail(&e->failure_reason, 0, "%s", reason);
+}
+
+/* Report a failure after which the run continues, and ends as failed. */
+static void fail(struct emulation *e, enum gn_failure failure, const char *reason)
+{
+	record_failure(e, failure, reason);
+	e->o->on_error(e->o->context, reason);
+}
+
 /* Replace the cause of a node's death if the kernel killed it for exceeding its memory limit. */
 static void explain_death(const struct emulation *e, uint32_t node, struct gn_err *why)
 {
@@ -60,10 +75,8 @@ static void report_daemons(struct emulation *e)
 {
 	struct gn_err why;
 
-	while (e->net && e->signals.child && gn_daemons_check(gn_network_daemons(e->net), &why) < 0) {
-		e->failed = true;
-		e->o->on_error(e->o->context, why.text);
-	}
+	while (e->net && e->signals.child && gn_daemons_check(gn_network_daemons(e->net), &why) < 0)
+		fail(e, GN_FAILURE_SUPPORT, why.text);
 }
 
 /* Reap one node process, but only after a SIGCHLD, because waiting makes the kernel scan all children.
@@ -93,7 +106,7 @@ static int reap(struct emulation *e, struct gn_err *err)
 		r = gn_belief_log_exited(e->collector.beliefs, (gn_time)GN_MAX(now, (int64_t)0), member, err);
 		explain_death(e, (uint32_t)node, &why);
 		gn_dependencies_lose(e->dependencies, (uint32_t)node, &why);
-		e->o->on_error(e->o->context, why.text);
+		fail(e, GN_FAILURE_CRASH, why.text);
 		gn_dependencies_update(e->dependencies);
 	}
 	return r < 0 ? r : gn_collector_forget(&e->collector, now, err);
@@ -184,8 +197,7 @@ static void on_dependency_failure(void *context, uint32_t cause, const char *tex
 	struct emulation *e = context;
 
 	if (e->start) {
-		e->failed = true;
-		e->o->on_error(e->o->context, text);
+		fail(e, GN_FAILURE_SUPPORT, text);
 	} else if (!*e->cannot_start.text) {
 		gn_fail(&e->cannot_start, 0, "%s", text);
 		e->failed_node = cause;
@@ -434,8 +446,7 @@ static void report_programs(struct emulation *e)
 			continue;
 		gn_make_printable(message);
 		gn_fail(&why, 0, "node %s: %s", e->t->nodes[node].name, message);
-		e->failed = true;
-		e->o->on_error(e->o->context, why.text);
+		fail(e, GN_FAILURE_CRASH, why.text);
 	}
 }
 
@@ -447,8 +458,7 @@ static void report_survivors(struct emulation *e)
 	for (uint32_t node = 0; !e->interrupted && node < e->t->n_nodes; node++) {
 		if (gn_faults_check_crashed(e->faults, node, &why) == 0)
 			continue;
-		e->failed = true;
-		e->o->on_error(e->o->context, why.text);
+		fail(e, GN_FAILURE_SCHEDULE, why.text);
 	}
 }
 
@@ -459,10 +469,8 @@ static void report_environment(struct emulation *e)
 
 	if (gn_sysctls_tcp_differed(e->net, &why))
 		e->o->on_warning(e->o->context, why.text);
-	if (gn_node_dirs_check_space(e->o->dir, e->o->environment.is_guest, &why) < 0) {
-		e->failed = true;
-		e->o->on_error(e->o->context, why.text);
-	}
+	if (gn_node_dirs_check_space(e->o->dir, e->o->environment.is_guest, &why) < 0)
+		fail(e, GN_FAILURE_DISK, why.text);
 }
 
 /* Report a node that had to be killed, and thus did not take part until the end. */
@@ -475,7 +483,7 @@ static void report_frozen(struct emulation *e, uint32_t node)
 	gn_fail(&why, 0, "node %s: its process did not respond at the end of the run and was killed",
 		e->t->nodes[node].name);
 	count_lost_node(e, node);
-	e->o->on_error(e->o->context, why.text);
+	fail(e, GN_FAILURE_CRASH, why.text);
 }
 
 /* Exclude a throttled node's links from the delay check: a datagram may have waited after it was
@@ -559,10 +567,7 @@ static void release_nodes(struct emulation *e)
 /* The run continues without the entry, and ends as failed. */
 static void on_missed_entry(void *context, const char *message)
 {
-	struct emulation *e = context;
-
-	e->failed = true;
-	e->o->on_error(e->o->context, message);
+	fail(context, GN_FAILURE_SCHEDULE, message);
 }
 
 static int begin(struct emulation *e, struct gn_err *err)
@@ -624,7 +629,8 @@ static int end_clients(struct emulation *e, int r, enum gn_ending *ending, struc
 	}
 	const int ended = gn_clients_end(e->clients, &e->measures, r == 0 ? err : NULL);
 
-	e->failed |= gn_clients_failed(e->clients);
+	if (gn_clients_failed(e->clients))
+		record_failure(e, GN_FAILURE_SUPPORT, "a client's process died or stopped responding");
 	return r < 0 ? r : ended;
 }
 
@@ -677,7 +683,9 @@ static int run_and_close(struct emulation *e, struct gn_outcome *ret, struct gn_
 	report_environment(e);
 	e->measures.of[GN_MEASURE_NODES_LOST] =
 		(struct gn_measure){ .value = e->lost, .detail = e->lost_node };
-	if ((e->lost || e->failed) && r == 0)
+	if (r < 0)
+		record_failure(e, GN_FAILURE_ERROR, err ? err->text : strerror(-r));
+	else if (e->failure)
 		outcome.ending = GN_ENDED_FAILURE;
 	e->grace_period = WRITTEN_BY;
 	/* After an error the store may be unusable, so keep the first error message. */

@@ -15,6 +15,20 @@ struct gn_nodes;
 /* The reason why a run ended, stored as `ended_by` in table `meta`. */
 enum gn_ending { GN_ENDED_DURATION, GN_ENDED_INFORMED, GN_ENDED_DONE, GN_ENDED_INTERRUPT, GN_ENDED_FAILURE };
 
+/* The causes for which a run ends as failed, in ascending order of precedence. The key `failure` in table
+ * `meta` stores the name of the highest one. */
+enum gn_failure {
+	GN_FAILURE_NONE,
+	GN_FAILURE_SCHEDULE, /* an entry found no node, or did not cause the crash that it expects */
+	GN_FAILURE_SUPPORT,  /* a daemon or a client died, or a dependency was not met */
+	GN_FAILURE_ERROR,    /* an error ended the run early */
+	GN_FAILURE_CRASH,    /* a node's process died, hung, or did not end as its `expect` key requires */
+	GN_FAILURE_DISK,     /* the nodes ran out of disk space */
+	GN_FAILURES
+};
+
+extern const char *const gn_failure_names[GN_FAILURES];
+
 /* How a live run ended, and its fidelity verdict: whether the emulation was accurate enough to trust. */
 struct gn_outcome {
 	enum gn_ending ending;

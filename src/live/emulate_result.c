@@ -7,6 +7,8 @@
 #include "live/emulation.h"
 #include "util/version.h"
 
+const char *const gn_failure_names[GN_FAILURES] = { "", "schedule", "support", "error", "crash", "disk" };
+
 static int write_build_times(struct emulation *e, struct gn_err *err)
 {
 	const struct {
@@ -158,6 +160,19 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
+static int write_failures(struct emulation *e, struct gn_err *err)
+{
+	const char *const rows[][2] = { { "failure", gn_failure_names[e->failure] },
+					{ "failure_reason", e->failure_reason.text },
+					{ "restarted_crash", e->collector.restarted_crash.text } };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
+		if (*rows[i][1])
+			r = gn_store_meta(e->store, rows[i][0], rows[i][1], err);
+	return r;
+}
+
 int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, struct gn_err *err)
 {
 	static const char *const names[] = {
@@ -185,6 +200,8 @@ int gn_emulation_close_result(struct emulation *e, struct gn_outcome *outcome, s
 		r = gn_usage_write(e->usage, e->store, err);
 	if (r == 0)
 		r = gn_fidelity_write(&e->measures, e->store, &outcome->verdict, err);
+	if (r == 0)
+		r = write_failures(e, err);
 	if (r == 0)
 		r = gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start), err);
 	if (r == 0)

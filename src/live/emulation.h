@@ -47,7 +47,8 @@ struct emulation {
 	uint32_t failed_node;  /* as in struct gn_outcome */
 	uint32_t lost;	       /* number of nodes whose process died unexpectedly or had to be killed */
 	const char *lost_node; /* name of one of the lost nodes */
-	bool failed;	       /* a daemon died, or a program did not end as its `expect` key requires */
+	enum gn_failure failure;
+	struct gn_err failure_reason; /* of the first failure of that kind */
 	gn_time interrupted_at;
 	gn_time asked_to_end; /* when the user ended a run with `until: exited`; 0 until then */
 	gn_dur grace_period;  /* how long after an interrupt the current wait may last */

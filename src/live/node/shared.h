@@ -25,7 +25,7 @@ enum gn_record_type {
 	GN_RECORD_CALL,	      /* the member chose a peer for an exchange */
 	GN_RECORD_BELIEF,     /* the member changed its belief about another member */
 	GN_RECORD_OUTPUT,     /* a program wrote a line */
-	GN_RECORD_RESTART,    /* a program exited by itself and is restarted; no payload */
+	GN_RECORD_RESTART,    /* a program exited by itself and is restarted; the payload is .crash */
 	GN_RECORD_SAMPLE,     /* a program reported a measurement */
 	GN_RECORD_REQUEST,    /* a program reported a request that it made to a service */
 	GN_RECORD_NOTICE,     /* a program's supervisor noticed something about an event */

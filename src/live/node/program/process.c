@@ -121,9 +121,11 @@ static bool should_restart(const struct gn_supervisor *k, bool succeeded)
 	       (!p->max_restarts || k->restarts < p->max_restarts);
 }
 
-static void restart_later(struct gn_supervisor *k)
+static void restart_later(struct gn_supervisor *k, int status, bool expected)
 {
-	const struct gn_record restarted = { .type = GN_RECORD_RESTART, .t = gn_now() };
+	const struct gn_record restarted = { .type = GN_RECORD_RESTART,
+					     .t = gn_now(),
+					     .crash = { status, expected, true } };
 	const bool backs_off =
 		k->program->container && k->restarts && restarted.t - k->started_at < STABLE_TIME;
 
@@ -154,7 +156,7 @@ static void on_end(struct gn_supervisor *k, int status)
 	gn_status_text(status, text);
 	if (restarts) {
 		gn_supervisor_log(k, "the program terminated %s and is being restarted", text);
-		restart_later(k);
+		restart_later(k, status, accepted || !gn_supervisor_run_started(k));
 	} else if (accepted) {
 		gn_supervisor_log(k, "the program terminated %s", text);
 		/* A restart may be due before the main process has noticed the supervisor's exit. */
