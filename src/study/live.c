@@ -25,8 +25,6 @@ struct child_result {
 	struct gn_err why;
 };
 
-/* Run the topology in a child that dies with this process and inherits none of the study's file
- * descriptors. Return: the result of gn_live_run(), or -Exxx if the child could not start or died. */
 static int run_process(const struct gn_live_options *o, struct child_result *shared, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -57,21 +55,29 @@ static int run_process(const struct gn_live_options *o, struct child_result *sha
 	return shared->status;
 }
 
-/* Retry an invalid run, up to TRIES attempts in all, because the machine may have been busy only briefly. */
-static int run_until_valid(const struct gn_live_options *o, struct gn_study_outcome *ret, struct gn_err *err)
+int gn_study_run_live(const struct gn_live_options *o, struct gn_err *err)
 {
 	struct child_result *shared =
 		mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	int r = EXIT_INVALID;
 
 	if (shared == MAP_FAILED)
 		return gn_fail(err, -errno, "cannot start a live run: %m");
+	const int r = run_process(o, shared, err);
+
+	munmap(shared, sizeof(*shared));
+	return r;
+}
+
+/* Retry an invalid run, up to TRIES attempts in all, because the machine may have been busy only briefly. */
+static int run_until_valid(const struct gn_live_options *o, struct gn_study_outcome *ret, struct gn_err *err)
+{
+	int r = EXIT_INVALID;
+
 	for (int i = 0; r == EXIT_INVALID && i < TRIES; i++) {
 		gn_tree_remove(o->output);
 		ret->started = time(NULL);
-		r = run_process(o, shared, err);
+		r = gn_study_run_live(o, err);
 	}
-	munmap(shared, sizeof(*shared));
 	if (r == EXIT_INVALID)
 		return gn_wrap(
 			err, -EIO,
@@ -180,8 +186,8 @@ static int convert_curves(const struct gn_curves *stored, uint32_t n_events, str
 	return r;
 }
 
-static int read_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
-		       struct gn_err *err)
+int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
+			    struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", dir);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
@@ -238,7 +244,7 @@ int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char
 	if (!r)
 		r = run_until_valid(&o, ret, err);
 	if (!r)
-		r = read_result(t, files, ret, err);
+		r = gn_study_measure_result(t, files, ret, err);
 	if (!r) /* a failed run keeps its logs until the study is resumed */
 		gn_tree_remove(files);
 	ret->wall = gn_now() - start;

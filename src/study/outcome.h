@@ -54,6 +54,19 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char *shaper, const char *dir,
 		     struct gn_study_outcome *ret, struct gn_err *err);
 
+struct gn_live_options;
+
+/* Call gn_live_run() in a child that dies with this process and inherits none of its file descriptors.
+ * Return: the result of gn_live_run(), or -Exxx if the child could not start or died. */
+int gn_study_run_live(const struct gn_live_options *o, struct gn_err *err);
+
+/* Add the measurements of the simulation @s, or of the live run in the result directory @dir, to @ret. Call
+ * gn_study_outcome_begin() first. */
+int gn_study_measure_simulation(const struct gn_topology *t, const struct gn_sim_result *s,
+				struct gn_study_outcome *ret, struct gn_err *err);
+int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
+			    struct gn_err *err);
+
 /* Start filling in a run's outcome @o: copy the member count and the gossip period from the topology @t. */
 void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology *t);
 /* Fill in the dissemination times of the outcome @o from @curves, which give the number of informed

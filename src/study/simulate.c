@@ -104,8 +104,8 @@ static void add_false_alarm_metrics(const struct gn_beliefs *b, struct gn_study_
 
 /* ---- the run ---- */
 
-static int fill_outcome(const struct gn_topology *t, const struct gn_sim_result *s,
-			struct gn_study_outcome *ret, struct gn_err *err)
+int gn_study_measure_simulation(const struct gn_topology *t, const struct gn_sim_result *s,
+				struct gn_study_outcome *ret, struct gn_err *err)
 {
 	double members = t->gossip.n_members;
 
@@ -144,7 +144,7 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 		if (gn_sim_judge(t, &s, &t->checks[i], &why) != GN_CHECK_PASSED)
 			r = gn_fail(err, -EIO, "check %u did not pass: %s", i + 1, why.text);
 	if (!r)
-		r = fill_outcome(t, &s, ret, err);
+		r = gn_study_measure_simulation(t, &s, ret, err);
 	gn_sim_result_done(&s);
 	ret->wall = gn_now() - start;
 	return r;
