@@ -17,6 +17,7 @@ enum { GN_EVENTUALS = GN_EVENTUALLY_SERVED + 1 };
 struct gn_check {
 	enum gn_claim claim;
 	const char *title, *hint; /* hint may be NULL */
+	bool has_title;		  /* the file sets the title */
 	double points;
 	/* If not NULL, the reason why the check always fails, such as a missing node. The fields below are
 	 * then unused. */

@@ -321,6 +321,7 @@ static int plan_check(struct draft *d)
 
 	c->points = (double)raw->points.number / GN_DECIMAL_ONE;
 	c->hint = raw->hint.at ? raw->hint.text : NULL;
+	c->has_title = raw->title.at;
 	if (c->claim == GN_CLAIM_EVENTUALLY)
 		return plan_eventual(d);
 	if (c->claim >= GN_CLAIM_MAX_OUTAGE)

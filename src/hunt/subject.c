@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: MIT */
+/* Prepares the topology under test: adds the default checks, lists the properties, and keeps the text from
+ * which each trial is assembled. */
+#include "hunt/subject.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "config/units.h"
+#include "live/node/container/container.h"
+#include "live/start.h"
+#include "topo/hunt.h"
+#include "topo/inputs.h"
+#include "topo/load_text.h"
+
+static const struct {
+	enum gn_default_property bit;
+	const char *keyword, *name;
+} eventuals[GN_EVENTUALS] = {
+	[GN_EVENTUALLY_INFORMED] = { GN_PROPERTY_INFORMED, "informed", "uninformed" },
+	[GN_EVENTUALLY_AGREED] = { GN_PROPERTY_AGREED, "agreed", "disagreement" },
+	[GN_EVENTUALLY_SERVED] = { GN_PROPERTY_SERVED, "served", "no-recovery" },
+};
+
+/* ---- the topology ---- */
+
+int gn_subject_load(const struct gn_subject_state *s, const char *text, struct gn_topology **ret,
+		    struct gn_err *err)
+{
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	const int r = gn_topology_load_text(&s->load, text, strlen(text), gn_limits_default(), ret, &errors);
+
+	if (!r)
+		return 0;
+	/* The location refers to a text that the user never sees. */
+	const char *message = errors.n ? strstr(errors.lines[0], ": ") : NULL;
+
+	return gn_fail(err, r, "%s", message ? message + 2 : strerror(-r));
+}
+
+/* The resolved paths of a topology from another machine begin with @root, which the loader would add again.
+ */
+static void strip_root(struct gn_yaml *y, const char *root)
+{
+	const size_t n = strlen(root);
+
+	if (y->kind == GN_YAML_SCALAR && !strncmp(y->text, root, n) && (!y->text[n] || y->text[n] == '/'))
+		y->text = y->text[n] ? y->text + n : "/";
+	for (y = y->first; y; y = y->next)
+		strip_root(y, root);
+}
+
+static struct gn_yaml *take(struct gn_yaml *map, const char *key)
+{
+	struct gn_yaml *y = gn_yaml_get(map, key);
+
+	if (y) {
+		gn_yaml_remove(map, y);
+		y->next = NULL;
+	}
+	return y;
+}
+
+static bool has_eventual(const struct gn_topology *t, enum gn_eventual what)
+{
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		if (t->checks[i].claim == GN_CLAIM_EVENTUALLY && t->checks[i].eventual == what &&
+		    !t->checks[i].subject)
+			return true;
+	return false;
+}
+
+/* Add the default checks to the @tree of @t, and make the run last for its whole duration. */
+static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const struct gn_topology *t)
+{
+	char set[64], duration[GN_UNIT_TEXT];
+	uint32_t n = t->n_checks;
+
+	gn_yaml_set(r, tree, "until=duration", 0);
+	snprintf(set, sizeof(set), "duration=%s",
+		 gn_unit_format(GN_QUANTITY_DURATION, t->duration, duration));
+	if (t->until_done)
+		gn_yaml_set(r, tree, set, 0);
+	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++) {
+		if (t->hunt->ignored & eventuals[e].bit || !gn_eventual_applies(t, e) || has_eventual(t, e))
+			continue;
+		if (!n)
+			gn_yaml_set(r, tree, "checks=[]", 0);
+		snprintf(set, sizeof(set), "checks.%u={eventually: %s}", n++, eventuals[e].keyword);
+		gn_yaml_set(r, tree, set, 0);
+	}
+}
+
+/* Return the entries of @schedule, which may be NULL, indented like the faults of a trial. */
+static char *emit_entries(struct gn_yaml *schedule)
+{
+	if (!schedule || !schedule->first)
+		return gn_strdup("");
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_yaml_emit(&(struct gn_yaml){ .kind = GN_YAML_MAP, .first = schedule });
+	char *entries = text ? calloc(3, strlen(text)) : NULL, *end = entries;
+
+	for (const char *c = entries ? strchr(text, '\n') + 1 : ""; *c; *end++ = *c++)
+		if (c[-1] == '\n')
+			end = stpcpy(end, "  ");
+	return entries;
+}
+
+static int derive_topology(struct gn_subject_state *s, const struct gn_topology *t, struct gn_err *err)
+{
+	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
+	GN_CLEANUP(gn_diag_done) struct gn_diagnostics diag = { 0 };
+	GN_CLEANUP(gn_free_p) char *root = s->load.root ? realpath(s->load.root, NULL) : NULL;
+	struct gn_yaml_reader reader = { .arena = &arena, .diag = &diag, .limits = gn_limits_default() };
+	const uint32_t source = gn_diag_add_source(&diag, s->load.file);
+	const char *resolved = gn_topology_resolved(t);
+	struct gn_yaml *tree =
+		resolved ? gn_yaml_parse(&reader, resolved, strlen(resolved), source, false) : NULL;
+
+	if (tree && root)
+		strip_root(tree, root);
+	if (tree)
+		add_defaults(&reader, tree, t);
+	GN_CLEANUP(gn_free_p) char *text = tree ? gn_yaml_emit(tree) : NULL;
+	int r = gn_diag_first_error(&diag, err);
+
+	if (!r)
+		r = text ? gn_subject_load(s, text, &s->topology, err)
+			 : gn_fail(err, -ENOMEM, "out of memory");
+	if (r)
+		return r;
+	take(tree, "hunt");
+	take(tree, "seed");
+	take(tree, "duration");
+	s->entries = emit_entries(take(tree, "schedule"));
+	s->head = gn_yaml_emit(tree);
+	s->subject.topology = s->topology;
+	return s->head && s->entries ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+}
+
+char *gn_trial_text(const struct gn_subject *subject, const struct gn_trial *trial)
+{
+	const struct gn_subject_state *s = gn_subject_state(subject);
+	const char *faults = trial->faults ? trial->faults : "";
+	char duration[GN_UNIT_TEXT];
+
+	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s", s->head, trial->seed,
+			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration, duration),
+			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
+}
+
+/* ---- properties ---- */
+
+static struct gn_property property_of(const struct gn_check *c)
+{
+	static const char *const names[GN_CLAIMS] = {
+		[GN_CLAIM_REACHES] = "unreachable",
+		[GN_CLAIM_DOES_NOT_REACH] = "reachable",
+		[GN_CLAIM_HAS_ADDRESS] = "address",
+		[GN_CLAIM_SAME_NETWORK] = "network",
+		[GN_CLAIM_SAME_VLAN] = "vlan",
+		[GN_CLAIM_DIFFERENT_VLAN] = "vlan",
+		[GN_CLAIM_MAX_OUTAGE] = "outage",
+		[GN_CLAIM_MAX_DOWNTIME] = "downtime",
+		[GN_CLAIM_MAX_ERROR_RATE] = "error-rate",
+		[GN_CLAIM_MAX_LATENCY] = "latency",
+		[GN_CLAIM_MAX_LOST_WRITES] = "lost-writes",
+		[GN_CLAIM_AGREE_WITHIN] = "slow-agreement",
+	};
+
+	if (c->claim == GN_CLAIM_EVENTUALLY)
+		return (struct gn_property){ eventuals[c->eventual].name, c->title, true };
+	if (c->claim == GN_CLAIM_MAX_LOST_WRITES && !c->has_title && !c->subject && !c->bound)
+		return (struct gn_property){ names[c->claim], "no acknowledged write is lost", false };
+	return (struct gn_property){ names[c->claim], c->title, gn_check_pings(c) };
+}
+
+static uint32_t add_property(struct gn_subject *s, struct gn_property property)
+{
+	s->properties[s->n_properties] = property;
+	return s->n_properties++;
+}
+
+static int list_properties(struct gn_subject_state *s, struct gn_err *err)
+{
+	static const struct gn_property crash = { "crash", "no program crashes", false },
+					command = { "command", "every scheduled command succeeds", true };
+	const struct gn_topology *t = s->topology;
+
+	s->crash = t->hunt->ignored & GN_PROPERTY_CRASHES ? GN_NONE : add_property(&s->subject, crash);
+	s->command = t->n_commands ? add_property(&s->subject, command) : GN_NONE;
+	s->first_check = s->subject.n_properties;
+	if (s->first_check + t->n_checks > GN_PROPERTIES_MAX)
+		return gn_fail(err, -EINVAL,
+			       "a hunt can judge at most %d properties, but this topology has %u with the "
+			       "default ones; remove some of its checks",
+			       GN_PROPERTIES_MAX, s->first_check + t->n_checks);
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		add_property(&s->subject, property_of(&t->checks[i]));
+	return 0;
+}
+
+/* ---- the subject ---- */
+
+/* All trials inherit the images, even if a name refers to another image later. */
+static int load_images(const struct gn_subject *s, struct gn_err *err)
+{
+	if (!s->options.live || !gn_first_container(s->topology))
+		return 0;
+	const int r = s->options.trust ? 0 : gn_live_check_trust(s->topology, err);
+
+	return r ? r : gn_containers_load(s->topology, err);
+}
+
+int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
+		   struct gn_err *err)
+{
+	struct gn_subject_state *s = calloc(1, sizeof(*s));
+
+	if (!s)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	s->subject.options = *o;
+	/* The resolved topology already contains the effects of the other options. */
+	s->load = (struct gn_load_options){ .file = o->load.file ? o->load.file : "topology.yaml",
+					    .root = o->load.root,
+					    .find_protocol = o->load.find_protocol,
+					    .protocol_at = o->load.protocol_at,
+					    .profile_dir = o->load.profile_dir,
+					    .read_table = o->load.read_table,
+					    .live = o->live };
+	int r = derive_topology(s, t, err);
+
+	if (!r)
+		r = list_properties(s, err);
+	if (!r && o->metric)
+		r = gn_metric_choose(s, err);
+	if (!r)
+		r = load_images(&s->subject, err);
+	if (r)
+		gn_subject_free(&s->subject);
+	else
+		*ret = &s->subject;
+	return r;
+}
+
+struct gn_subject *gn_subject_free(struct gn_subject *subject)
+{
+	struct gn_subject_state *s = (struct gn_subject_state *)subject;
+
+	if (!s)
+		return NULL;
+	gn_topology_free(s->topology);
+	free(s->head);
+	free(s->entries);
+	free(s);
+	return NULL;
+}
+
+int gn_subject_hash(const struct gn_subject *s, uint64_t *ret, struct gn_err *err)
+{
+	const struct gn_subject_options *o = &s->options;
+	const char *const options[] = { o->live ? "live" : "sim", s->metric_title, o->kernel, o->shaper };
+	struct gn_sha256 digest;
+	const int r = gn_topology_digest(s->topology, &digest);
+
+	if (r)
+		return gn_fail(err, r, "cannot read the files of the topology: %s", strerror(-r));
+	*ret = gn_hash_bytes(GN_HASH_START, &digest, sizeof(digest));
+	for (size_t i = 0; i < GN_ARRAY_LEN(options); i++) {
+		const char *text = options[i] ? options[i] : "auto";
+
+		*ret = gn_hash_bytes(*ret, text, strlen(text) + 1);
+	}
+	return 0;
+}
