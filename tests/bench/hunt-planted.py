@@ -14,6 +14,7 @@ needed, if a corrected version has a finding, or if a hunt fails.
 import argparse
 import json
 import os
+import re
 import shutil
 import statistics
 import subprocess
@@ -72,7 +73,9 @@ def fails(work, bug, file, *options):
     shutil.rmtree(work / "results", ignore_errors=True)
     if done.returncode == 2:
         sys.exit(done.stdout)
-    return done.returncode == 1
+    # Status 1 alone could also mean that the network did not start.
+    failed = len(re.findall(r"^failed +0 of", done.stdout, re.M)) > done.stdout.count("cannot be judged")
+    return done.returncode == 1 and (failed or "crashed" in done.stdout)
 
 
 def can_fail(work, bug, file):
