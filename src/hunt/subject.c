@@ -166,6 +166,7 @@ static struct gn_property property_of(const struct gn_check *c)
 		[GN_CLAIM_MAX_LATENCY] = "latency",
 		[GN_CLAIM_MAX_LOST_WRITES] = "lost-writes",
 		[GN_CLAIM_AGREE_WITHIN] = "slow-agreement",
+		[GN_CLAIM_MAX_NEEDLESS_ELECTIONS] = "needless-election",
 	};
 
 	if (c->claim == GN_CLAIM_EVENTUALLY)
