@@ -39,6 +39,7 @@ struct gn_faults {
 
 /* Return the mask of the kinds in @f, with the bit 1 << kind for each. */
 uint32_t gn_faults_kinds(const struct gn_faults *f);
+bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b);
 void gn_faults_remove(struct gn_faults *f, uint32_t first, uint32_t n);
 /* Restore the order by start time. The sort is stable. */
 void gn_faults_sort(struct gn_faults *f);

@@ -83,6 +83,19 @@ static uint32_t read_max_broken(struct gn_planning *p, const struct gn_field *f)
 	return 0;
 }
 
+static bool has_seeded_links(const struct gn_raw_topology *raw)
+{
+	const struct gn_raw_generate *graphs = raw->generate.items;
+	const struct gn_raw_node *nodes = raw->nodes.items;
+	bool seeded = false;
+
+	for (uint32_t i = 0; i < raw->generate.n; i++)
+		seeded |= graphs[i].graph.number >= GN_GRAPH_K_REGULAR;
+	for (uint32_t i = 0; i < raw->nodes.n; i++)
+		seeded |= nodes[i].classes.at != NULL;
+	return seeded;
+}
+
 int gn_planning_hunt(struct gn_planning *p)
 {
 	static const struct gn_raw_hunt invalid;
@@ -103,6 +116,7 @@ int gn_planning_hunt(struct gn_planning *p)
 		.quiet = raw->quiet.number,
 		.after = raw->after.at ? raw->after.number : GN_NEVER,
 		.has_duration = p->raw->duration.at != NULL,
+		.has_seeded_links = has_seeded_links(p->raw),
 		.place = gn_arena_format(&p->arena, "%s", place),
 	};
 	p->t.hunt = h;

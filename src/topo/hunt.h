@@ -26,9 +26,10 @@ struct gn_hunt_plan {
 	uint32_t max_faults;
 	uint32_t max_broken; /* or GN_HUNT_MINORITY */
 	gn_dur shortest, longest, quiet;
-	gn_time after;	   /* GN_NEVER if not set */
-	bool has_duration; /* the topology sets `duration` */
-	const char *place; /* of the block, or else of the file, as "FILE:LINE:COL" */
+	gn_time after;	       /* GN_NEVER if not set */
+	bool has_duration;     /* the topology sets `duration` */
+	bool has_seeded_links; /* another seed may give the topology other links or classes */
+	const char *place;     /* of the block, or else of the file, as "FILE:LINE:COL" */
 };
 
 struct gn_planning;

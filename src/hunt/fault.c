@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+#include "hunt/fault.h"
+
+#include <string.h>
+
+uint32_t gn_faults_kinds(const struct gn_faults *f)
+{
+	uint32_t kinds = 0;
+
+	for (uint32_t i = 0; i < f->n; i++)
+		kinds |= 1u << f->all[i].kind;
+	return kinds;
+}
+
+void gn_faults_remove(struct gn_faults *f, uint32_t first, uint32_t n)
+{
+	f->n -= n;
+	memmove(f->all + first, f->all + first + n, (f->n - first) * sizeof(*f->all));
+}
+
+void gn_faults_sort(struct gn_faults *f)
+{
+	for (uint32_t i = 1; i < f->n; i++) {
+		const struct gn_fault next = f->all[i];
+		uint32_t k = i;
+
+		for (; k && f->all[k - 1].at > next.at; k--)
+			f->all[k] = f->all[k - 1];
+		f->all[k] = next;
+	}
+}
+
+void gn_targets_add(struct gn_targets *t, uint32_t target)
+{
+	uint32_t i = 0;
+
+	while (i < t->n && t->all[i] < target)
+		i++;
+	if (t->n == GN_TARGETS_MAX || (i < t->n && t->all[i] == target))
+		return;
+	memmove(t->all + i + 1, t->all + i, (t->n++ - i) * sizeof(*t->all));
+	t->all[i] = target;
+}
+
+void gn_targets_remove(struct gn_targets *t, uint32_t first, uint32_t n)
+{
+	t->n -= n;
+	memmove(t->all + first, t->all + first + n, (t->n - first) * sizeof(*t->all));
+}
+
+static bool are_equal(const struct gn_targets *a, const struct gn_targets *b)
+{
+	return a->n == b->n && !memcmp(a->all, b->all, a->n * sizeof(*a->all));
+}
+
+bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
+{
+	for (uint32_t i = 0; a->n == b->n && i < a->n; i++) {
+		const struct gn_fault *x = &a->all[i], *y = &b->all[i];
+
+		if (x->kind != y->kind || x->at != y->at || x->duration != y->duration ||
+		    x->severity != y->severity || !are_equal(&x->targets, &y->targets) ||
+		    !are_equal(&x->peers, &y->peers))
+			return false;
+	}
+	return a->n == b->n;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MIT */
+/* The table of the kinds of fault, and the internal state of a search space. */
+#ifndef GN_HUNT_KINDS_H
+#define GN_HUNT_KINDS_H
+
+#include "hunt/space.h"
+
+enum gn_fault_scope {
+	GN_ON_NODES,
+	GN_ON_PART, /* the targets and the nodes that share their side */
+	GN_ON_SETS, /* the targets and the peers; no peers stand for all hosts */
+	/* The links from a node or a whole group to one peer. In an ideal network, the paths to one peer, or
+	 * without a peer to the largest group. */
+	GN_ON_LINK,
+};
+
+enum gn_kind_flag {
+	GN_IS_INSTANT = 1 << 0,
+	GN_FOR_LIVE = 1 << 1, /* the simulator ignores the action, or treats it like another kind */
+	GN_FOR_GOSSIP = 1 << 2,
+	GN_FOR_PROGRAMS = 1 << 3,
+	GN_FOR_STREAMS = 1 << 4,
+	GN_USES_CGROUP = 1 << 5,
+	GN_USES_PRELOAD = 1 << 6,
+};
+
+struct gn_kind_row {
+	/* The schedule entry. $T stands for the targets, $S for the same as a list, $P for the peers, $L for
+	 * the ends of the link, $A for the amount, $D for the duration, and $F for the timing of flaps. $J
+	 * removes any jitter, which must not exceed the delay. */
+	const char *entry;
+	enum gn_fault_scope scope;
+	uint32_t weight;	    /* relative frequency */
+	enum gn_fault_kind simpler; /* GN_FAULT_KINDS if there is none */
+	unsigned flags;		    /* enum gn_kind_flag */
+	const char *amounts[7];	    /* by severity; NULL-terminated */
+};
+
+extern const struct gn_kind_row gn_kind_rows[GN_FAULT_KINDS];
+
+/* The bits of gn_space_state.traits above those of the kinds that apply to the node. */
+#define GN_TRAIT_TARGET	   (1u << 31)
+#define GN_TRAIT_HOST	   (1u << 30) /* a host, or a router that gossips */
+#define GN_TRAIT_BYSTANDER (1u << 29) /* a host that is not part of the cluster, such as a client */
+
+enum { GN_ROLES = 2 };
+
+struct gn_period {
+	gn_time from, until;
+};
+
+/* A period in which faults of the @kinds would conflict with the file's own schedule. */
+struct gn_reservation {
+	struct gn_period period;
+	uint32_t kinds;
+};
+
+struct gn_space_state {
+	struct gn_space space; /* must be the first member */
+	bool live;
+	bool has_jitter; /* anywhere in the topology or its schedule */
+	gn_dur longest;
+	uint32_t max_broken; /* 0: unlimited */
+	uint32_t *traits;    /* by node */
+	uint32_t *targets, n_targets, n_hosts;
+	struct gn_targets bystanders; /* the first ones, and those with clients */
+	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */
+	const struct gn_group *largest_group;
+	/* The state values of GN_TARGET_LEADER and GN_TARGET_FOLLOWER, or NULL if unknown. */
+	const char *roles[GN_ROLES];
+	uint32_t role_kinds;
+	gn_dur role_wait; /* how long a fault waits for a node to have its role */
+	struct gn_reservation *reserved;
+	size_t n_reserved;
+};
+
+static inline const struct gn_space_state *gn_state_of(const struct gn_space *s)
+{
+	return (const struct gn_space_state *)s;
+}
+
+static inline bool gn_is_role(uint32_t target)
+{
+	return target == GN_TARGET_LEADER || target == GN_TARGET_FOLLOWER;
+}
+
+static inline bool gn_has_role(const struct gn_targets *t)
+{
+	return t->n && gn_is_role(t->all[t->n - 1]);
+}
+
+static inline uint32_t gn_flaps_of(const struct gn_fault *f)
+{
+	return 2u << f->severity;
+}
+
+/* Return the number of severities of a kind, at least 1. */
+uint32_t gn_kind_severities(enum gn_fault_kind kind);
+
+/* Return the group of several nodes that @t lists completely from its @i-th target on, or NULL. */
+const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
+				      uint32_t i);
+
+/* Format @f for gn_topology_plan_action(). Return: a string that the caller frees, or NULL. */
+char *gn_fault_entry(const struct gn_space_state *s, const struct gn_fault *f);
+
+/* Find the nodes and the kinds of @s, whose times are set. Return: as for gn_space_new(). */
+int gn_space_find_targets(struct gn_space_state *s, struct gn_err *err);
+
+/* Return whether a random search finds a fault of @kind within the limits of @s. */
+bool gn_space_can_draw(const struct gn_space_state *s, enum gn_fault_kind kind);
+
+#endif

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the targets of a hunt, and the kinds of fault that apply to each. The planner of the schedule judges
+ * a sample entry of each kind, so its rules are not repeated here. */
+#include <string.h>
+
+#include "hunt/kinds.h"
+#include "live/node/clock_disk/reach.h"
+#include "live/process/cgroups.h"
+#include "topo/clients/client.h"
+#include "topo/hunt.h"
+#include "topo/load.h"
+#include "topo/states.h"
+
+#define ALL_KINDS     ((1u << GN_FAULT_KINDS) - 1)
+#define DEFAULT_KINDS ((1u << GN_FAULT_DRIFT) - 1)
+
+static const struct gn_program *program_of(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes ? t->nodes[node].program : NULL;
+}
+
+static bool has_process(const struct gn_topology *t, uint32_t node)
+{
+	return gn_member_of(t, node) != GN_NONE || program_of(t, node);
+}
+
+/* Return whether @node belongs to the cluster, unlike a program that is a client or that runs to completion.
+ */
+static bool is_server(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_program *program = program_of(t, node);
+	bool is_client = false;
+
+	if (gn_member_of(t, node) != GN_NONE || !program)
+		return gn_member_of(t, node) != GN_NONE;
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		is_client |=
+			!t->clients[i].exchange.kind && gn_client_instance(&t->clients[i], node) != GN_NONE;
+	return !is_client && program->expect != GN_EXPECT_EXIT_0;
+}
+
+static void mark_nodes(struct gn_space_state *s)
+{
+	const struct gn_topology *t = s->space.topology;
+	const struct gn_hunt_plan *h = t->hunt;
+	uint32_t servers = 0;
+
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		servers += is_server(t, v);
+	for (uint32_t i = 0; i < h->n_targets; i++)
+		for (uint32_t k = 0; k < h->targets[i].count; k++)
+			s->traits[h->targets[i].first + k] = GN_TRAIT_TARGET;
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_group *g = gn_group_of(t, v);
+		const bool is_host = gn_is_end_host(g->kind) || gn_member_of(t, v) != GN_NONE;
+
+		if (!h->n_targets && (servers ? is_server(t, v) : is_host))
+			s->traits[v] = GN_TRAIT_TARGET;
+		if (s->traits[v])
+			s->targets[s->n_targets++] = v;
+		else if (is_host && !is_server(t, v))
+			s->traits[v] = GN_TRAIT_BYSTANDER;
+		s->traits[v] |= is_host ? GN_TRAIT_HOST : 0;
+		s->n_hosts += is_host;
+		if (is_host && (!s->largest_group || g->count > s->largest_group->count))
+			s->largest_group = g;
+	}
+}
+
+static void list_special_nodes(struct gn_space_state *s)
+{
+	const struct gn_topology *t = s->space.topology;
+
+	gn_targets_add(&s->notable, s->targets[0]);
+	for (uint32_t i = 0; i < t->gossip.n_seeds; i++)
+		gn_targets_add(&s->notable, gn_node_of(t, t->gossip.seeds[i]));
+	for (uint32_t i = 0; i < t->n_clients; i++) {
+		if (t->clients[i].n_targets)
+			gn_targets_add(&s->notable, t->clients[i].targets[0]);
+		if (s->traits[t->clients[i].nodes[0]] & GN_TRAIT_BYSTANDER)
+			gn_targets_add(&s->bystanders, t->clients[i].nodes[0]);
+	}
+	for (uint32_t v = 0; v < t->n_nodes && s->bystanders.n < GN_TARGETS_MAX / 4; v++)
+		if (s->traits[v] & GN_TRAIT_BYSTANDER)
+			gn_targets_add(&s->bystanders, v);
+}
+
+static int set_max_broken(struct gn_space_state *s, struct gn_err *err)
+{
+	const struct gn_topology *t = s->space.topology;
+	uint32_t n = 0;
+
+	s->max_broken = t->hunt->max_broken;
+	if (s->max_broken != GN_HUNT_MINORITY)
+		return 0;
+	for (uint32_t i = 0; i < s->n_targets; i++)
+		n += has_process(t, s->targets[i]);
+	n = n ? n : s->n_targets;
+	s->max_broken = (n - 1) / 2;
+	return n >= 3 ? 0
+		      : gn_fail(err, -EINVAL,
+				"a minority of %u target%s is empty; set \"max_broken\" to a number", n,
+				n == 1 ? "" : "s");
+}
+
+/* ---- kinds ---- */
+
+/* Return why @kind would have no effect on @node, or an effect beyond the limits, or NULL. */
+static const char *find_obstacle(const struct gn_space_state *s, enum gn_fault_kind kind, uint32_t node)
+{
+	const struct gn_topology *t = s->space.topology;
+	const struct gn_kind_row *row = &gn_kind_rows[kind];
+	const struct gn_program *program = program_of(t, node);
+	const bool gossips = gn_member_of(t, node) != GN_NONE && !t->gossip.by_programs;
+
+	if (row->flags & GN_FOR_LIVE && !s->live)
+		return "it needs a live run; use --live";
+	if (row->flags & GN_FOR_GOSSIP && (!gossips || program))
+		return "it needs a target that runs only a gossip process";
+	if (row->flags & GN_FOR_PROGRAMS && !program)
+		return "it needs a target that runs a program";
+	if (row->flags & GN_FOR_STREAMS && !program && !(gossips && gn_cluster_of(t).streams))
+		return "no target has TCP connections";
+	if (row->flags & GN_USES_PRELOAD && program->container && !(t->hunt->kinds & 1u << kind))
+		return "the program of a container may be statically linked";
+	if (row->scope == GN_ON_LINK && !gn_is_pairwise(t) && !t->nodes[node].n_ports)
+		return "no target has a link";
+	if (row->scope == GN_ON_LINK && gn_is_pairwise(t) && strncmp(row->entry, "set", 3))
+		return "the topology has no links";
+	if (s->max_broken && (row->scope == GN_ON_LINK || kind == GN_FAULT_POWER_OFF) && t->nodes &&
+	    t->nodes[node].n_ports > 1 && (t->ethernet || !gn_is_end_host(t->nodes[node].kind)))
+		return "the targets may forward packets, so it could break more nodes than \"max_broken\" allows";
+	return NULL;
+}
+
+/* Return 0 if @kind applies to @node, or -Exxx with the reason. */
+static int probe(const struct gn_space_state *s, enum gn_fault_kind kind, uint32_t node, struct gn_err *why)
+{
+	const struct gn_topology *t = s->space.topology;
+	const struct gn_kind_row *row = &gn_kind_rows[kind];
+	const char *obstacle = find_obstacle(s, kind, node);
+	struct gn_fault f = { .kind = kind, .duration = 4 * GN_MSEC, .targets = { 1, { node } } };
+	GN_CLEANUP(gn_actions_done) struct gn_actions planned = { .n = 0 };
+
+	if (obstacle)
+		return gn_fail(why, -EINVAL, "%s", obstacle);
+	/* The planner accepts clock and disk faults only for programs that the file has prepared for them. */
+	if (row->flags & GN_FOR_PROGRAMS)
+		return row->flags & GN_USES_PRELOAD ? gn_clock_reaches_command(program_of(t, node), why) : 0;
+	if (row->scope == GN_ON_LINK && gn_is_pairwise(t)) {
+		f.targets.n = 0; /* likewise, it knows only the paths that the file names */
+	} else if (row->scope == GN_ON_LINK) {
+		const struct gn_port *port = &t->ports[t->nodes[node].first_port];
+
+		gn_targets_add(&f.peers, t->links[port->link].node[!port->end]);
+	}
+	GN_CLEANUP(gn_free_p) char *entry = gn_fault_entry(s, &f);
+	const int r = entry ? gn_topology_plan_action(t, entry, 0, &planned, why) : -ENOMEM;
+
+	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind)
+		return r;
+	struct gn_topology limited = *t;
+
+	limited.actions = planned.actions;
+	limited.n_actions = planned.n;
+	return gn_cgroups_check(&limited, why);
+}
+
+/* Return whether the same kinds apply to two nodes, so that large networks need few probes. */
+static bool are_alike(const struct gn_space_state *s, uint32_t a, uint32_t b)
+{
+	const struct gn_topology *t = s->space.topology;
+
+	if ((s->traits[a] ^ s->traits[b]) & ~ALL_KINDS || program_of(t, a) != program_of(t, b) ||
+	    has_process(t, a) != has_process(t, b))
+		return false;
+	return !t->nodes || (t->nodes[a].kind == t->nodes[b].kind &&
+			     GN_MIN(t->nodes[a].n_ports, 2u) == GN_MIN(t->nodes[b].n_ports, 2u) &&
+			     (!t->ethernet || t->nodes[a].group == t->nodes[b].group));
+}
+
+/* Mark the nodes to which @kind applies. Without limits, the links of switches and routers can fail too.
+ * Return: 0, or -Exxx with the reason if there is no such node. */
+static int mark_kind(struct gn_space_state *s, enum gn_fault_kind kind, struct gn_err *why)
+{
+	const struct gn_topology *t = s->space.topology;
+	const bool transit = gn_kind_rows[kind].scope == GN_ON_LINK && !gn_is_pairwise(t) &&
+			     !t->hunt->n_targets && !s->max_broken;
+	uint32_t previous = GN_NONE;
+	bool applies = false;
+	int r = 0;
+
+	for (uint32_t v = 0; v < t->n_nodes && r != -ENOMEM; v++) {
+		if (!(s->traits[v] & GN_TRAIT_TARGET) && (!transit || s->traits[v] & GN_TRAIT_HOST))
+			continue;
+		if (previous == GN_NONE || !are_alike(s, previous, v))
+			r = probe(s, kind, v, why);
+		previous = v;
+		s->traits[v] |= r ? 0 : 1u << kind;
+		applies |= !r;
+	}
+	if (r == -ENOMEM || !applies)
+		return r;
+	s->space.kinds |= 1u << kind;
+	if (gn_space_can_draw(s, kind))
+		return 0;
+	s->space.kinds &= ~(1u << kind);
+	return gn_fail(why, -EINVAL,
+		       "no such fault fits the network, its schedule and the limits of the hunt");
+}
+
+static int mark_kinds(struct gn_space_state *s, struct gn_err *err)
+{
+	const struct gn_hunt_plan *h = s->space.topology->hunt;
+	const uint32_t wanted = (h->all_kinds ? ALL_KINDS : h->kinds ? h->kinds : DEFAULT_KINDS) & ~h->except;
+	struct gn_err why = { "" };
+
+	for (enum gn_fault_kind kind = 0; kind < GN_FAULT_KINDS; kind++) {
+		const int r = wanted & 1u << kind ? mark_kind(s, kind, &why) : 0;
+
+		if (r == -ENOMEM)
+			return r;
+		if (r && h->kinds)
+			return gn_fail(err, -EINVAL,
+				       "remove %s from \"kinds\", because it does not apply: %s",
+				       gn_fault_kind_names[kind], why.text);
+	}
+	return s->space.kinds
+		       ? 0
+		       : gn_fail(err, -EINVAL, "no kind of fault applies; widen \"targets\" or \"except\"");
+}
+
+/* ---- roles ---- */
+
+/* A state that is not declared as a role still is one if its pattern spells out the leader's value. */
+static void read_role(const struct gn_state_plan *state, const char *ret[GN_ROLES])
+{
+	bool is_role = state->leaders || (state->pattern && strstr(state->pattern, state->leader));
+	const char *follower = state->pattern && strstr(state->pattern, "follower") ? "follower" : NULL;
+
+	for (uint32_t i = state->n_renames; i--;) {
+		if (!strcmp(state->renames[i].text, state->leader))
+			is_role = true;
+		else if (!follower || strcmp(follower, "follower") ||
+			 !strcmp(state->renames[i].name, follower))
+			follower = state->renames[i].text;
+	}
+	if (is_role && !ret[0]) {
+		ret[0] = state->leader;
+		ret[1] = follower;
+	}
+}
+
+/* A selector chooses among all nodes that have states, so a kind must apply to all of them. */
+static void find_roles(struct gn_space_state *s)
+{
+	const struct gn_topology *t = s->space.topology;
+
+	s->role_kinds = s->space.kinds;
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *program = program_of(t, v);
+
+		for (uint32_t i = 0; program && i < program->n_states; i++) {
+			read_role(&program->states[i], s->roles);
+			s->role_kinds &= s->traits[v];
+		}
+	}
+}
+
+int gn_space_find_targets(struct gn_space_state *s, struct gn_err *err)
+{
+	s->traits = calloc(s->space.topology->n_nodes + 1u, sizeof(*s->traits));
+	s->targets = calloc(s->space.topology->n_nodes + 1u, sizeof(*s->targets));
+	if (!s->traits || !s->targets)
+		return -ENOMEM;
+	mark_nodes(s);
+	if (!s->n_targets || !s->n_hosts)
+		return gn_fail(err, -EINVAL, "the topology has no host that a fault could break; add one");
+	list_special_nodes(s);
+	int r = set_max_broken(s, err);
+
+	if (!r)
+		r = mark_kinds(s, err);
+	if (!r)
+		find_roles(s);
+	return r;
+}

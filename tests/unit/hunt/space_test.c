@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: MIT */
+/* Tests the `hunt:` block and the search space. The environment variable GN_DRAWS sets the number of
+ * schedules that are loaded for each topology. */
+#include "unit/topo/topo.h"
+
+#include <glob.h>
+
+#include "hunt/space.h"
+#include "topo/hunt.h"
+#include "topo/warnings/partitions.h"
+#include "topo/warnings/unsupported_keys.h"
+
+#define KIND(name) (1u << GN_FAULT_##name)
+#define IDEAL5	   "duration: 30s\nnodes: [{name: n, count: 5}]\n"
+#define SWITCHED(nodes)                 \
+	"duration: 30s\nnodes: [" nodes \
+	", {name: lan, kind: switch}]\nlinks: [{between: [n, lan], delay: 1ms}]\n"
+#define CLUSTER(state)                                                                             \
+	"duration: 30s\nnetwork: {delay: 1ms}\n"                                                   \
+	"nodes: [{name: r, count: 5, command: exec sleep 99, state: " state "}, {name: client}]\n" \
+	"clients: [{name: c, node: client, target: r, http: 'http://$TARGET'}]\n"
+
+struct fixture {
+	struct gn_topology *t;
+	struct gn_space *s;
+	struct gn_rand random;
+	bool live;
+	char error[1024];
+};
+
+static void fixture_done(struct fixture *f)
+{
+	gn_space_free(f->s);
+	gn_topology_free(f->t);
+}
+
+static struct gn_topology *load_from(const char *file, const char *text, bool live, char error[1024])
+{
+	const struct gn_load_options o = { .file = file, .live = live };
+	struct gn_diag_lines errors = { .n = 0 };
+	struct gn_topology *t = NULL;
+
+	gn_topology_load_text(&o, text, text ? strlen(text) : 0, gn_limits_default(), &t, &errors);
+	snprintf(error, 1024, "%s", errors.n ? errors.lines[0] : "");
+	gn_diag_lines_done(&errors);
+	return t;
+}
+
+/* The hunt is live if the topology cannot be simulated. */
+static struct fixture open_space(const char *file, const char *text, bool live)
+{
+	struct fixture f = { .t = NULL };
+	struct gn_err err;
+
+	f.t = load_from(file, text, live, f.error);
+	f.live = live || (f.t && gn_topology_check_sim(f.t, NULL));
+	if (f.t && gn_space_new(f.t, f.live, &f.s, &err))
+		snprintf(f.error, sizeof(f.error), "%s", err.text);
+	gn_rand_init(&f.random, 1, GN_RAND_SCHEDULE, 0);
+	return f;
+}
+
+#define SPACE(f, text)                                                                 \
+	GN_CLEANUP(fixture_done) struct fixture f = open_space("t.yaml", text, false); \
+	assert_string_equal(f.error, "")
+
+/* Return the topology with the run's duration and with @lines after its own schedule. */
+static char *with_faults(const struct fixture *f, const char *lines)
+{
+	struct gn_arena arena = { 0 };
+	struct gn_diagnostics diag = { .n = 0 };
+	struct gn_yaml_reader r = { .arena = &arena, .diag = &diag, .limits = gn_limits_default() };
+	GN_CLEANUP(gn_free_p)
+	char *added = gn_format("duration: %lluns\nuntil: duration\nschedule:\n%s",
+				(unsigned long long)f->s->duration, lines);
+	const char *own = gn_topology_resolved(f->t);
+	struct gn_yaml *root = gn_yaml_read_text(&r, "t.yaml", own, strlen(own));
+	struct gn_yaml *more = gn_yaml_read_text(&r, "t.yaml", added, strlen(added));
+	struct gn_yaml *schedule = gn_yaml_get(root, "schedule");
+
+	assert_non_null(more);
+	for (struct gn_yaml *y = more->first, *next; y; y = next) {
+		next = y->next;
+		y->next = NULL;
+		if (next || !schedule || !schedule->n) {
+			gn_yaml_put(root, y);
+			continue;
+		}
+		schedule->last->next = y->first;
+		schedule->last = y->last;
+		schedule->n += y->n;
+	}
+	char *text = gn_yaml_emit(root);
+
+	gn_diag_done(&diag);
+	gn_arena_done(&arena);
+	return text;
+}
+
+static void assert_loads(const struct fixture *f, const struct gn_faults *faults)
+{
+	GN_CLEANUP(gn_free_p) char *lines = gn_space_format(f->s, faults);
+	GN_CLEANUP(gn_free_p) char *text = with_faults(f, lines);
+	const enum gn_backend backend = f->live ? GN_BACKEND_LIVE : GN_BACKEND_SIM;
+	char error[1024], warning[GN_PARTITION_TEXT];
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = load_from("t.yaml", text, f->live, error);
+
+	if (!t || t->n_warnings > f->t->n_warnings)
+		fail_msg("%s: %s\n%s", f->t->name, t ? t->warnings[t->n_warnings - 1] : error, lines);
+	assert_true(gn_space_contains(f->s, faults));
+	assert_int_equal(gn_partition_warning(t, warning), gn_partition_warning(f->t, warning));
+	assert_int_equal(!gn_ignored_key_warning(t, backend, 0), !gn_ignored_key_warning(f->t, backend, 0));
+	assert_true(f->live || !gn_topology_check_sim(t, NULL));
+}
+
+static void assert_draws_load(struct fixture *f, int n)
+{
+	struct gn_faults faults;
+
+	n = getenv("GN_DRAWS") ? atoi(getenv("GN_DRAWS")) : n;
+	for (int i = 0; i < n; i++) {
+		if (i % 3 < 2)
+			gn_space_draw(f->s, &f->random, &faults);
+		for (int k = 0; i % 3 == 2 && k < 10; k++)
+			gn_space_mutate(f->s, &f->random, &faults);
+		assert_int_not_equal(faults.n, 0);
+		assert_loads(f, &faults);
+	}
+}
+
+static void draws_load_in_examples(void **state)
+{
+	glob_t files;
+	int tested = 0;
+
+	(void)state;
+	assert_int_equal(glob("topo/*.yaml", 0, NULL, &files), 0);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		GN_CLEANUP(fixture_done) struct fixture f = open_space(files.gl_pathv[i], NULL, false);
+
+		if (!f.s && (!f.t || strstr(f.error, "add the key \"duration\"")))
+			continue; /* a study, or a test that ends with its commands */
+		assert_string_equal(f.error, "");
+		if (f.t->n_nodes <= 2000)
+			assert_draws_load(&f, f.t->n_nodes > 100 ? 3 : 15);
+		tested++;
+	}
+	globfree(&files);
+	assert_true(tested >= 15);
+}
+
+static void draws_load_in_unusual_networks(void **state)
+{
+	static const char *const texts[] = {
+		IDEAL5,
+		IDEAL5 "gossip: {clock: rounds, period: 7s, on: [n2, n4, n5]}\nhunt: {quiet: 1s}",
+		IDEAL5 "schedule: [{at: 3s, partition: [[n1]], for: 5s}, {at: 12s, partition: [[n2]]}]",
+		IDEAL5 "schedule: [{at: 9s, set: network, delay: 5ms}]\nhunt: {kinds: [delay, reorder]}",
+		IDEAL5 "network: {delay: 300ms, jitter: 200ms, distribution: normal}",
+		"nodes: [{name: 'null'}, {name: 'no'}, {name: '1e3'}, {name: network}]",
+		"nodes: [{name: n, count: 5000}, {name: m, count: 2}]\nhunt: {max_broken: 3}",
+		"duration: 30ms\nnodes: [{name: n, count: 2}]",
+		"generate: {graph: erdos-renyi, nodes: 12, probability: 0.6, kind: router, name: n}\ngossip: {on: n}\nhunt: {max_broken: minority}",
+		"generate: {graph: ring, nodes: 6, delay: 300ms, jitter: 250ms, reorder: 5%, rate: 1gbit}\n"
+		"gossip: {overlay: neighbours}",
+		"nodes: [{name: n, count: 4}, {name: s, kind: switch, shared: true}]\n"
+		"links: [{between: [n, s], rate: 1mbit, queue: codel}]",
+		"nodes: [{name: n, count: 2}, {name: r, kind: router}]\nlinks: [{between: [n, r]}]\n"
+		"hunt: {targets: [r, n1]}",
+		"regions: [paris, oslo]\nnodes: [{name: n, count: 4}]\nhunt: {targets: oslo}",
+		"duration: 9s\nnetworks: [a, b]\nhunt: {kinds: all}\nnodes: [{name: p, count: 2, networks: [a], "
+		"command: sleep 9, start: 2s}, {name: q, networks: [a, b], command: sleep 9}]",
+		CLUSTER("{output: '(leader|follower)'}") "hunt: {kinds: all}",
+		CLUSTER("{output: '(.)', leader: 'a \"b', rename: {x: 'on'}}"),
+	};
+
+	(void)state;
+	for (size_t i = 0; i < GN_ARRAY_LEN(texts); i++) {
+		SPACE(f, texts[i]);
+		assert_draws_load(&f, 60);
+	}
+}
+
+static void bad_blocks_are_refused(void **state)
+{
+	static const char *const cases[][2] = {
+		{ IDEAL5 "hunt: {kinds: [kil]}",
+		  "t.yaml:3:16: unknown kinds \"kil\" (did you mean \"kill\"?)" },
+		{ IDEAL5 "hunt: {kinds: []}", "the list of kinds is empty" },
+		{ IDEAL5 "hunt: {kinds: kill, except: kill}", "kill is in both" },
+		{ IDEAL5 "hunt: {targets: n6}", "t.yaml:3:17: unknown node \"n6\"" },
+		{ IDEAL5 "hunt: {shortest: 2s, longest: 1s}", "must be at least \"shortest\"" },
+		{ IDEAL5 "hunt: {max_broken: most}", "must be minority or a number" },
+		{ IDEAL5 "hunt: {max_broken: minority, targets: [n1, n2]}",
+		  "a minority of 2 targets is empty" },
+		{ IDEAL5 "hunt: {kinds: [kill, down]}", "t.yaml:3:1: remove down from \"kinds\"" },
+		{ IDEAL5 "hunt: {kinds: cpu}", "needs a live run" },
+		{ IDEAL5 "hunt: {kinds: partition}\nschedule: [{partition: [[n1]]}]", "no such fault fits" },
+		{ IDEAL5 "hunt: {after: 25s}", "no fault fits between 25s and the quiet period at 20s" },
+		{ IDEAL5 "hunt: {quiet: 30s}", "leaves no time for faults" },
+		{ SWITCHED("{name: n, count: 2}") "hunt: {targets: lan}", "lan is a switch or hub" },
+		{ "nodes: [{name: n, count: 2, command: date}]\nuntil: exited", "add the key \"duration\"" },
+		{ "nodes: [{name: n, count: 2, command: date}]\nduration: 4000s", "at most an hour" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
+		GN_CLEANUP(fixture_done) struct fixture f = open_space("t.yaml", cases[i][0], false);
+
+		if (!strstr(f.error, cases[i][1]))
+			fail_msg("expected %s, but got \"%s\"", cases[i][1], f.error);
+	}
+}
+
+static void kinds_and_times_follow_the_topology(void **state)
+{
+	const uint32_t everywhere = KIND(KILL) | KIND(LEAVE) | KIND(PAUSE) | KIND(PARTITION) | KIND(CUT) |
+				    KIND(ONE_WAY) | KIND(LOSS) | KIND(DELAY) | KIND(REORDER) |
+				    KIND(DUPLICATE) | KIND(DROP_NEXT);
+	SPACE(ideal, IDEAL5);
+	SPACE(lan,
+	      SWITCHED(
+		      "{name: n, count: 3}") "events: [{at: 25s}]\nhunt: {quiet: 8s, except: kill, ignore: agreed}");
+	SPACE(late, SWITCHED("{name: n, count: 3, command: sleep 99, start: {at: 1s, every: 2s}}"));
+	SPACE(graph, "generate: {graph: k-regular, nodes: 8, degree: 3}\ngossip: {overlay: neighbours}");
+
+	(void)state;
+	assert_int_equal(ideal.s->kinds, everywhere);
+	assert_int_equal(ideal.s->until, 20 * GN_SEC);
+	assert_int_equal(ideal.s->duration, 30 * GN_SEC);
+	assert_int_equal(ideal.s->patient_duration, 140 * GN_SEC);
+	assert_int_equal(lan.s->kinds, (everywhere & ~KIND(KILL)) | KIND(DOWN) | KIND(FLAP) | KIND(RATE));
+	assert_int_equal(lan.s->until, 26 * GN_SEC);
+	assert_int_equal(lan.s->duration, 34 * GN_SEC);
+	assert_int_equal(lan.s->patient_duration, 34 * GN_SEC);
+	assert_int_equal(lan.t->hunt->ignored, GN_PROPERTY_AGREED);
+	assert_int_equal(late.s->from, 5 * GN_SEC);
+	assert_int_equal(late.s->patient_duration, 50 * GN_SEC);
+	assert_int_equal(late.s->kinds & (KIND(LEAVE) | KIND(WIPE) | KIND(SLOW_DISK)), KIND(SLOW_DISK));
+	assert_true(graph.s->fixed_seed && !lan.s->fixed_seed);
+}
+
+static void limits_hold(void **state)
+{
+	SPACE(f,
+	      "duration: 30s\nnodes: [{name: m, count: 2}, {name: n, count: 5}]\nhunt: {targets: n, max_broken: "
+	      "minority, max_faults: 6, after: 2s, shortest: 1s, longest: 4s, except: drop-next}");
+	uint32_t most_broken = 0, most_faults = 0, kinds = 0;
+	struct gn_faults faults;
+
+	(void)state;
+	for (int run = 0; run < 2000; run++) {
+		gn_space_draw(f.s, &f.random, &faults);
+		gn_space_mutate(f.s, &f.random, &faults);
+		most_faults = GN_MAX(most_faults, faults.n);
+		kinds |= gn_faults_kinds(&faults);
+		for (const struct gn_fault *a = faults.all; a < faults.all + faults.n; a++) {
+			uint32_t broken = 0;
+
+			assert_in_range(a->duration, GN_SEC, 4 * GN_SEC);
+			assert_in_range(a->at, 2 * GN_SEC, 20 * GN_SEC - a->duration);
+			assert_int_equal(a->at % GN_MSEC + a->duration % GN_MSEC, 0);
+			for (const struct gn_fault *b = faults.all; b <= a; b++)
+				for (uint32_t i = 0; b->at + b->duration > a->at && i < b->targets.n; i++)
+					broken |= 1u << b->targets.all[i];
+			assert_int_equal(broken & 3, 0);
+			most_broken = GN_MAX(most_broken, (uint32_t)__builtin_popcount(broken));
+		}
+	}
+	assert_int_equal(most_broken, 2);
+	assert_int_equal(most_faults, 6);
+	assert_int_equal(kinds, f.s->kinds);
+}
+
+static void faults_read_like_a_schedule(void **state)
+{
+	SPACE(f, CLUSTER("{output: 'became (leader|follower)'}"));
+	struct gn_faults faults = {
+		4,
+		{
+			{ GN_FAULT_KILL, 1500 * GN_MSEC, GN_SEC, { 1, { GN_TARGET_LEADER } }, { .n = 0 }, 0 },
+			{ GN_FAULT_PARTITION, 2 * GN_SEC, 6 * GN_SEC, { 2, { 0, 5 } }, { .n = 0 }, 0 },
+			{ GN_FAULT_POWER_OFF, 9 * GN_SEC, GN_SEC, { 5, { 0, 1, 2, 3, 4 } }, { .n = 0 }, 0 },
+			{ GN_FAULT_ONE_WAY, 11 * GN_SEC, GN_SEC, { 1, { 2 } }, { .n = 0 }, 1 },
+		}
+	};
+
+	(void)state;
+	assert_true(gn_space_simplify(f.s, &faults.all[2]));
+	assert_false(gn_space_simplify(f.s, &faults.all[2]));
+	assert_loads(&f, &faults);
+	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f.s, &faults);
+
+	assert_string_equal(text, "  - {at: 1500ms, kill: {state: leader, within: 3s}, for: 1s}\n"
+				  "  - {at: 2s, partition: [[r1, client]], for: 6s}\n"
+				  "  - {at: 9s, kill: r, for: 1s}\n"
+				  "  - {at: 11s, cut: [[r, client], r3], one_way: true, for: 1s}\n");
+}
+
+/* A live hunt has few runs, so the classic cause of lost writes must be common. */
+static void a_client_is_often_isolated_with_its_server(void **state)
+{
+	SPACE(f, CLUSTER("{output: '(leader|follower)'}"));
+	struct gn_faults faults;
+	int hits = 0;
+
+	(void)state;
+	for (int run = 0; run < 2000; run++) {
+		bool hit = false;
+
+		gn_space_draw(f.s, &f.random, &faults);
+		for (const struct gn_fault *a = faults.all; a < faults.all + faults.n; a++)
+			hit |= a->kind == GN_FAULT_PARTITION && a->duration >= 5 * GN_SEC &&
+			       a->targets.all[0] == 0 && a->targets.all[a->targets.n - 1] == 5;
+		hits += hit;
+	}
+	assert_in_range(hits, 100, 2000);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(draws_load_in_examples),
+		cmocka_unit_test(draws_load_in_unusual_networks),
+		cmocka_unit_test(bad_blocks_are_refused),
+		cmocka_unit_test(kinds_and_times_follow_the_topology),
+		cmocka_unit_test(limits_hold),
+		cmocka_unit_test(faults_read_like_a_schedule),
+		cmocka_unit_test(a_client_is_often_isolated_with_its_server),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
