@@ -1,0 +1,83 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# The check `eventually` in live runs: gossip processes, programs, states and clients.
+. "$(dirname "$0")/../lib.sh"
+need_live
+cd "$work" || exit 1
+chmod 755 .
+
+start() { gn run "$1.yaml" -o "$1" --no-report >"$1.said" 2>&1 & }
+reason() { sql "$1/run.db" "SELECT ifnull(reason, 'passed') FROM grade WHERE id = $2"; }
+
+cat >flood.yaml <<'Y'
+nodes: [{name: n, count: 5}]
+network: {delay: 1ms}
+gossip: {protocol: flood}
+duration: 4s
+until: duration
+events: [{at: 500ms, from: n1}]
+schedule: [{at: 100ms, kill: n2}, {at: 100ms, pause: n3}, {at: 2s, kill: n4, for: 500ms}]
+checks: [{eventually: informed}]
+Y
+cat >swim.yaml <<'Y'
+nodes: [{name: n, count: 4}]
+network: {delay: 1ms}
+gossip: {protocol: swim, period: 100ms}
+duration: 4s
+until: duration
+schedule: [{at: 200ms, kill: n2}, {at: 200ms, kill: n3, for: 500ms}]
+checks: [{eventually: agreed}]
+Y
+# After its restart, p2 prints neither the event nor its state "once" again.
+cat >programs.yaml <<'Y'
+nodes:
+  - name: p
+    count: 2
+    command: >-
+      echo same=1; echo own=$NAME; if mkdir /tmp/ran 2>/dev/null; then echo once=1; echo ready; sleep 1;
+      echo got event-1; else echo ready; fi; sleep 99
+    ready: {output: ready}
+    informed: {output: got $EVENT}
+    state:
+      - {name: same, output: 'same=(.*)'}
+      - {name: own, output: 'own=(.*)'}
+      - {name: once, output: 'once=(.*)'}
+      - {name: role, output: 'same=(.*)', leader: "1"}
+      - {name: absent, output: 'absent=(.*)'}
+  - {name: c}
+network: {delay: 1ms}
+duration: 5s
+until: duration
+events: [{at: 0s, from: p1, command: "true"}]
+schedule: [{at: 2500ms, kill: p2, for: 200ms}]
+clients:
+  - {name: back, node: c, every: 200ms, timeout: 2s, command: "! mkdir /tmp/1 && ! mkdir /tmp/2"}
+  - {name: broken, node: c, every: 200ms, timeout: 2s, command: mkdir /tmp/3}
+checks:
+  - {eventually: informed}
+  - {eventually: agreed, state: same}
+  - {eventually: agreed, state: own}
+  - {eventually: agreed, state: once}
+  - {eventually: agreed, state: absent}
+  - {eventually: served, client: back}
+  - {eventually: served}
+  - {eventually: agreed, state: role}
+Y
+start flood
+start swim
+start programs
+wait
+
+same "a restarted gossip process must receive the event again" "$(reason flood 1)" \
+	"event 1 (from n1) did not reach n4"
+timing same "the members agree after a failure and a restart" "$(reason swim 1)" passed
+timing same "a restarted program need not report the event again" "$(reason programs 1)" passed
+same "equal states agree" "$(reason programs 2)" passed
+same "different states" "$(reason programs 3)" 'own is "p1" at p1, but "p2" at p2'
+timing same "a state that is unknown since a restart" "$(reason programs 4)" \
+	"cannot be judged: p2 has not shown its once since it started"
+same "a state without a value" "$(reason programs 5)" "cannot be judged: the state absent never had a value"
+timing same "an outage that ends" "$(reason programs 6)" passed
+has "an outage that stays open" "$(reason programs 7)" '^no request of the client broken succeeded after'
+same "two leaders" "$(reason programs 8)" "role: the number of leaders is 2 instead of 1"
+finish
