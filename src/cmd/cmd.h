@@ -44,6 +44,8 @@ struct gn_options {
 	const char *cores;			     /* --cores; NULL for all CPUs */
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
 	const char *machine, *machines;		     /* --machine, --machines */
+	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
+	gn_dur budget;				     /* --for; 0 if absent */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
 };
 
@@ -88,6 +90,9 @@ struct gn_command_row {
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
 	    "output shaper machine machines queue password-file ca-file with", 1, 1) \
+	ROW(hunt, RUN, "hunt", "TOPO", "search for faults that break a topology, and shrink them to a file", \
+	    "output seed set " GN_COMPOSE_OPTIONS " for runs findings maximize live cores fresh kernel shaper " \
+	    "machine machines queue password-file ca-file with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \
@@ -216,6 +221,7 @@ enum gn_purpose {
 	GN_LOAD_TO_SIMULATE, /* Compose projects are refused */
 	GN_LOAD_TO_RUN,	     /* see gn_load_options.live */
 	GN_LOAD_TO_SUBMIT,   /* for a live run that nobody can interrupt */
+	GN_LOAD_TO_HUNT,     /* for either kind of run, which nobody can interrupt */
 };
 
 /* Load the topology or Compose file @file, and apply the options that change it. Free the

@@ -76,13 +76,31 @@ static int parse_with(struct gn_options *o, const char *value, struct gn_err *er
 	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %s", value, strerror(errno)) : 0;
 }
 
-static int parse_timeout(struct gn_options *o, const char *value, struct gn_err *err)
+static int parse_duration(const char *option, const char *value, gn_dur *ret, struct gn_err *err)
 {
 	const char *unit;
 
-	if (gn_unit_parse(GN_QUANTITY_DURATION, value, &o->timeout, &unit) != GN_UNIT_OK || !o->timeout ||
-	    o->timeout > INT64_MAX)
-		return gn_fail(err, -EINVAL, "--timeout %s: expected a duration such as 30s or 10m", value);
+	if (gn_unit_parse(GN_QUANTITY_DURATION, value, ret, &unit) != GN_UNIT_OK || !*ret || *ret > INT64_MAX)
+		return gn_fail(err, -EINVAL, "--%s %s: expected a duration such as 30s or 10m", option,
+			       value);
+	return 0;
+}
+
+static int parse_timeout(struct gn_options *o, const char *value, struct gn_err *err)
+{
+	return parse_duration("timeout", value, &o->timeout, err);
+}
+
+/* Hunts are long enough to need hours, which durations do not have elsewhere. */
+static int parse_for(struct gn_options *o, const char *value, struct gn_err *err)
+{
+	char minutes[GN_UNIT_TEXT];
+
+	snprintf(minutes, sizeof(minutes), "%.*sm", (int)strlen(value) - 1, value);
+	if (!gn_ends_with(value, "h") || parse_duration("for", minutes, &o->budget, NULL) ||
+	    o->budget > INT64_MAX / 60)
+		return parse_duration("for", value, &o->budget, err);
+	o->budget *= 60;
 	return 0;
 }
 
@@ -168,7 +186,7 @@ static const struct option_row {
 	{ 0, "listen", "ADDRESS[:PORT]", "listen on this local address, so that other machines can connect",
 	  TO(listen) },
 	{ 0, "no-open", NULL, "print the URL without opening a browser", TO(no_open) },
-	{ 0, "machine", "NAME", "run the study on the server or HPC cluster NAME", TO(machine) },
+	{ 0, "machine", "NAME", "execute the runs on the server or HPC cluster NAME", TO(machine) },
 	{ 0, "machines", "FILE", "read the machine definitions from FILE instead of machines.yaml",
 	  TO(machines) },
 	{ 0, "queue", "BROKERS", "comma-separated AMQP broker URLs: amqp://USER@HOST/ or amqps://...",
@@ -178,10 +196,16 @@ static const struct option_row {
 	  TO(broker.ca_file) },
 	{ 0, "with", "PATH", "also send this file or directory, for use by programs; repeatable",
 	  .parse = parse_with },
-	{ 0, "cores", "N", "run at most N simulations at once (default: one per CPU)", TO(cores) },
+	{ 0, "for", "TIME", "stop the hunt after TIME (default: 20m, unless --runs is given)",
+	  .parse = parse_for },
+	{ 0, "runs", "N", "stop the hunt after N runs (default: 10000, unless --for is given)", TO(runs) },
+	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
+	{ 0, "maximize", "METRIC", "search for the worst value of a metric, such as outage or t100",
+	  TO(maximize) },
+	{ 0, "cores", "N", "execute at most N runs at once (default: one per CPU)", TO(cores) },
 	{ 0, "live", NULL, "run the topology on an emulated network instead of simulating it", TO(live) },
 	{ 0, "no-live", NULL, "accept only simulation jobs, not live runs", TO(no_live) },
-	{ 0, "fresh", NULL, "simulate even if the result is in the cache", TO(fresh) },
+	{ 0, "fresh", NULL, "reuse neither a cached simulation nor an earlier hunt", TO(fresh) },
 	{ 'q', "quiet", NULL, "print errors only, without progress or summary", .parse = parse_quiet },
 	{ 'v', "verbose", NULL, "print more detail", .parse = parse_verbose },
 	{ 'h', "help", NULL, "show this help", .parse = parse_help },
@@ -357,7 +381,8 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 		.seed = o->has_seed ? &o->seed : NULL,
 		.translate = translate,
 		.expand_compose = purpose == GN_LOAD_TO_SIMULATE ? NULL : gn_compose_expand,
-		.compose = { o->files, o->profiles, o->env_files, o->trust, purpose != GN_LOAD_TO_SUBMIT },
+		.compose = { o->files, o->profiles, o->env_files, o->trust,
+			     purpose != GN_LOAD_TO_SUBMIT && purpose != GN_LOAD_TO_HUNT },
 		.regions = o->regions,
 		.live = purpose == GN_LOAD_TO_RUN || purpose == GN_LOAD_TO_SUBMIT,
 		.read_table = gn_network_matrix_read,

@@ -59,7 +59,12 @@ static void simulating_parts(struct line *l, const struct gn_status *s)
 
 static void studying_parts(struct line *l, const struct gn_status *s)
 {
-	part(l, ", %" PRIu32 " of %" PRIu32 " runs", s->done, s->total);
+	if (s->total)
+		part(l, ", %" PRIu32 " of %" PRIu32 " runs", s->done, s->total);
+	else
+		part(l, ", %" PRIu32 " run%s", s->done, s->done == 1 ? "" : "s");
+	if (s->findings)
+		part(l, ", %" PRIu32 " finding%s", s->findings, s->findings == 1 ? "" : "s");
 	if (s->left_seconds >= 0)
 		clock_part(l, s->left_seconds);
 }
@@ -91,7 +96,7 @@ static void compose(struct line *l, const struct gn_status *s)
 	part(l, "%s", s->phase);
 	if (!strcmp(s->phase, "running") || !strcmp(s->phase, "simulating"))
 		running_parts(l, s);
-	else if (!strcmp(s->phase, "studying"))
+	else if (gn_has_word("studying hunting shrinking repeating", s->phase))
 		studying_parts(l, s);
 	else if (s->total && !strcmp(s->phase, "starting"))
 		part(l, ", %" PRIu32 " of %" PRIu32 " nodes ready", s->done, s->total);

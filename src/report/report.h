@@ -14,10 +14,12 @@
 
 /* A snapshot of a run's progress, taken about five times per second. */
 struct gn_status {
-	/* "booting", "wiring", "starting", "running", "stopping", "checking", "simulating" or "studying" */
+	/* "booting", "wiring", "starting", "running", "stopping", "checking", "simulating", "studying", or in
+	 * a hunt "hunting", "shrinking" or "repeating" */
 	char phase[24];
-	/* counts network elements (wiring), ready nodes (starting) or runs (studying) */
+	/* counts network elements (wiring), ready nodes (starting) or runs (of a study or hunt) */
 	uint32_t done, total;
+	uint32_t findings; /* of a hunt */
 	uint32_t members;
 	uint32_t n_events, published, complete; /* complete: events that have reached all members */
 	uint32_t event;		  /* ID of the newest published event that is not complete, or 0 */

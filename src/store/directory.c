@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -351,6 +352,22 @@ void gn_result_dir_chown(const struct gn_result_dir *f)
 		snprintf(path, sizeof(path), "%s/%s", dir, files[i]);
 		chown_like_parent(dir, path);
 	}
+}
+
+/* A process that was just killed may hold the lock briefly. */
+int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct gn_err *err)
+{
+	enum { TRIES = 20, WAIT_US = 50000 };
+
+	*ret_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (*ret_fd < 0)
+		return gn_fail(err, -errno, "cannot open %s: %m", dir);
+	for (int i = 0; i < TRIES; i++) {
+		if (!flock(*ret_fd, LOCK_EX | LOCK_NB))
+			return 0;
+		usleep(WAIT_US);
+	}
+	return gn_fail(err, -EINVAL, "%s: another %s is already running in this directory", dir, activity);
 }
 
 void gn_result_dir_chown_tree(const char *path)

@@ -45,6 +45,10 @@ void gn_rmdir_above(const char *path, unsigned missing);
  * writable. @ret_made is set to true if the directory was created. */
 int gn_mkdir_output(const char *output, bool *ret_made, struct gn_err *err);
 
+/* Lock @dir for one @activity, such as "study", until *@ret_fd is closed. The caller closes it even after a
+ * failure. Return: 0; -EINVAL if another process holds the lock; another -Exxx. */
+int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct gn_err *err);
+
 /* Under sudo, change the owner of a directory and of all root-owned files in it to the owner of its
  * parent. */
 void gn_result_dir_chown_tree(const char *path);

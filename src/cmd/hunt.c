@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT */
+/* `gossipnet hunt`: search for faults that break a topology, and shrink them to a small file. */
+#include <string.h>
+
+#include "cmd/executor.h"
+#include "config/units.h"
+#include "hunt/output.h"
+#include "util/log.h"
+#include "util/signals.h"
+
+#define DEFAULT_TIME (1200 * GN_SEC)
+enum { DEFAULT_RUNS = 10000, RUNS_MAX = 1000000000, CORES_MAX = 64, EXIT_FOUND = 3 };
+
+struct hunt_command {
+	struct gn_signals signals;
+	struct gn_progress progress;
+	bool quiet;
+};
+
+static int on_progress(void *context, const struct gn_status *s)
+{
+	struct hunt_command *c = context;
+
+	if (!c->quiet)
+		gn_progress_show(&c->progress, s, gn_now());
+	return gn_signals_requested(&c->signals) != GN_SIGNALS_NO_REQUEST;
+}
+
+/* Leave *@ret unchanged if @text is NULL. */
+static int parse_count(const char *option, const char *text, unsigned max, uint64_t *ret, struct gn_err *err)
+{
+	if (text && (!gn_parse_u64(text, ret) || !*ret || *ret > max))
+		return gn_fail(err, -EINVAL, "--%s %s: expected an integer from 1 to %u", option, text, max);
+	return 0;
+}
+
+static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret, struct gn_err *err)
+{
+	uint64_t *limits = ret->limits, cores = GN_MIN(gn_sim_cpu_count(), CORES_MAX);
+	const bool has_budget = o->runs || o->budget;
+
+	limits[GN_HUNT_RUNS] = has_budget ? UINT64_MAX : DEFAULT_RUNS;
+	limits[GN_HUNT_TIME] = o->budget ? o->budget : has_budget ? UINT64_MAX : DEFAULT_TIME;
+	limits[GN_HUNT_FINDINGS] = GN_FINDINGS_MAX;
+	if (o->findings && o->maximize)
+		return gn_fail(err, -EINVAL, "--findings has no effect with --maximize; remove one of them");
+	int r = parse_count("runs", o->runs, RUNS_MAX, &limits[GN_HUNT_RUNS], err);
+
+	r = r ? r : parse_count("findings", o->findings, GN_FINDINGS_MAX, &limits[GN_HUNT_FINDINGS], err);
+	r = r ? r : parse_count("cores", o->cores, CORES_MAX, &cores, err);
+	ret->cores = (uint32_t)cores;
+	return r;
+}
+
+/* Choose between simulated and live runs, and check that the options suit the choice. */
+static int choose_backend(const struct gn_options *o, const struct gn_topology *t, bool is_remote,
+			  bool *ret_live, struct gn_err *err)
+{
+	*ret_live = o->live || gn_topology_check_sim(t, NULL);
+	if (!*ret_live && (o->kernel || o->shaper))
+		return gn_fail(err, -EINVAL,
+			       "--%s applies only to live runs, and %s is simulated; add --live",
+			       o->kernel ? "kernel" : "shaper", t->name);
+	if (is_remote && o->kernel)
+		return gn_fail(err, -EINVAL, "--kernel applies only to this machine; give it to the workers");
+	if (!is_remote && o->with[0])
+		return gn_fail(err, -EINVAL, "--with also needs --queue or --machine");
+	return 0;
+}
+
+static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_result *r, bool quiet)
+{
+	const enum gn_hunt_verdict verdict = gn_hunt_verdict_of(o, r);
+
+	if (!quiet)
+		gn_hunt_print(o, r, stdout);
+	fflush(stdout);
+	if (r->interrupted)
+		gn_log(GN_LOG_WARNING, "interrupted; repeat the command to resume the hunt");
+	else if (r->n_findings && r->findings[r->n_findings - 1].is_unfinished)
+		gn_log(GN_LOG_WARNING, "the time is up; repeat the command with a longer --for to continue");
+	else if (r->n_findings == GN_FINDINGS_MAX)
+		gn_log(GN_LOG_WARNING, "stopped at the maximum of %d findings", GN_FINDINGS_MAX);
+	else if (verdict == GN_HUNT_INCONCLUSIVE)
+		gn_log(GN_LOG_ERROR, "the hunt is inconclusive; see %s/junit.xml for what it could not judge",
+		       o->dir);
+	return verdict == GN_HUNT_FOUND ? EXIT_FOUND : verdict == GN_HUNT_INCONCLUSIVE;
+}
+
+static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct gn_executor_choice *remote,
+		struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_hunt_result *result = calloc(1, sizeof(*result));
+	GN_CLEANUP(gn_free_p)
+	char *dir =
+		o->output ? gn_strdup(o->output) : gn_format("results/%s/hunt", ho->subject->topology->name);
+	struct hunt_command *c = ho->context;
+	int r = result && dir ? gn_signals_open(&c->signals, err) : gn_fail(err, -ENOMEM, "out of memory");
+
+	if (r)
+		return r;
+	for (size_t n = strlen(dir); n > 1 && dir[n - 1] == '/';)
+		dir[--n] = '\0';
+	ho->dir = dir;
+	ho->executor = remote->executor;
+	ho->executor_context = remote->context;
+	gn_progress_init(&c->progress, stderr);
+	r = gn_hunt_run(ho, result, err);
+	gn_progress_end(&c->progress);
+	gn_signals_close(&c->signals);
+	if (!r && !result->interrupted)
+		gn_executor_finish(remote, dir);
+	if (result->spent)
+		gn_result_dir_chown_tree(dir);
+	return r ? r : print_result(ho, result, c->quiet);
+}
+
+int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
+{
+	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice remote = { 0 };
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	struct hunt_command c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
+	struct gn_hunt_options ho = { .fresh = o->fresh, .context = &c, .on_progress = on_progress };
+	struct gn_subject_options so = {
+		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust
+	};
+	struct gn_subject *subject = NULL;
+	int r = parse_limits(o, &ho, err);
+
+	r = r ? r : gn_executor_choose(o, argv[1], &c.signals, &remote, err);
+	r = r ? r : gn_options_load(o, argv[1], GN_LOAD_TO_HUNT, &t, err);
+	r = r ? r : choose_backend(o, t, remote.executor, &so.live, err);
+	r = r ? r : gn_subject_new(t, &so, &subject, err);
+	r = r ? r : gn_space_new(subject->topology, so.live, &ho.space, err);
+	ho.subject = subject;
+	r = r ? r : hunt(o, &ho, &remote, err);
+	gn_space_free(ho.space);
+	gn_subject_free(subject);
+	return r;
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: MIT */
+/* Turns a run that broke a property into a finding: rules out known causes and slow recoveries, shrinks the
+ * schedule, repeats it, and saves it with a report. */
+#include <string.h>
+
+#include "hunt/hunter.h"
+#include "hunt/output.h"
+#include "hunt/shrink.h"
+#include "report/html_template.h"
+#include "store/tree.h"
+#include "util/log.h"
+
+enum { LIVE_REPEATS = 10, LIVE_REPRODUCTIONS = 3 };
+/* Values of gn_candidate.attempt for the repetitions of a run. The shrinker uses lower values. */
+enum { REPRODUCTION_ATTEMPT = 1 << 16, CONFIRMATION_ATTEMPT = 2 << 16, REPEAT_ATTEMPT = 3 << 16 };
+
+struct investigation {
+	struct gn_hunter *h;
+	struct gn_finding *f;
+	double threshold;
+};
+
+static bool reproduces(const struct investigation *v, const struct gn_trial_outcome *o)
+{
+	if (v->f->property != GN_NONE)
+		return gn_outcome_breaks(o, v->f->property);
+	return o->status == GN_TRIAL_COMPLETE && o->value >= v->threshold;
+}
+
+/* ---- shapes ---- */
+
+static struct gn_fault_counts shape_of(const struct gn_faults *f)
+{
+	struct gn_fault_counts counts = { { 0 } };
+
+	for (uint32_t i = 0; i < f->n; i++)
+		counts.of[f->all[i].kind]++;
+	return counts;
+}
+
+/* Return the first known shape of @property that the faults @f contain, or NULL. */
+static const struct gn_known_shape *known_shape_in(const struct gn_hunter *h, uint32_t property,
+						   const struct gn_faults *f)
+{
+	const struct gn_fault_counts counts = shape_of(f);
+
+	for (size_t i = 0; i < h->n_shapes; i++) {
+		bool is_contained = h->shapes[i].finding->property == property;
+
+		for (int kind = 0; is_contained && kind < GN_FAULT_KINDS; kind++)
+			is_contained = h->shapes[i].counts.of[kind] <= counts.of[kind];
+		if (is_contained)
+			return &h->shapes[i];
+	}
+	return NULL;
+}
+
+static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct gn_finding *f,
+		     struct gn_err *err)
+{
+	if (gn_grow(&h->shapes, h->n_shapes, &h->cap_shapes, sizeof(*h->shapes)))
+		return gn_fail(err, -ENOMEM, "out of memory");
+	h->shapes[h->n_shapes++] = (struct gn_known_shape){ counts, f };
+	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+		f->other_kinds |= (uint32_t)(counts.of[kind] > 0) << kind;
+	f->other_kinds &= ~gn_faults_kinds(&f->shrunk.faults);
+	return 0;
+}
+
+/* Remove from @f all faults of one kind in @shape, which @choice selects. Return: false if @shape is empty.
+ */
+static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *shape, uint64_t choice)
+{
+	enum gn_fault_kind kinds[GN_FAULT_KINDS];
+	uint32_t n = 0;
+
+	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+		if (shape->of[kind])
+			kinds[n++] = kind;
+	for (uint32_t i = f->n; n && i--;)
+		if (f->all[i].kind == kinds[choice % n])
+			gn_faults_remove(f, i, 1);
+	return n;
+}
+
+/* Shrinking every failure would cost dozens of runs each. A failure is new only if it persists without the
+ * faults that form a known shape, and one run decides that. */
+bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
+			 struct gn_candidate *ret)
+{
+	const struct gn_known_shape *known;
+
+	*ret = *c;
+	if (h->o->subject->properties[property].is_eventual)
+		ret->duration = h->o->space->patient_duration;
+	while ((known = known_shape_in(h, property, &ret->faults)))
+		if (!remove_kind_of(&ret->faults, &known->counts,
+				    c->faults.n ? c->faults.all[0].at / GN_MSEC : 0) ||
+		    !ret->faults.n)
+			return false;
+	return true;
+}
+
+/* ---- shrinking ---- */
+
+/* A shorter or narrower fault may break the property only now and then, so a live run must confirm it. */
+static int confirm(struct investigation *v, const struct gn_candidate *c, struct gn_err *err)
+{
+	struct gn_candidate again = *c;
+	struct gn_trial_outcome o;
+
+	again.attempt = CONFIRMATION_ATTEMPT;
+	const int r = gn_hunter_execute_one(v->h, &again, &o, err);
+
+	v->f->shrink_runs += !r;
+	return r ? r : reproduces(v, &o);
+}
+
+static int first_failing(void *context, const struct gn_candidate *c, uint32_t n, bool is_removal,
+			 struct gn_err *err)
+{
+	struct investigation *v = context;
+	struct gn_trial_outcome outcomes[GN_SHRINK_WIDTH_MAX];
+	struct gn_hunter_runs runs = { .candidates = c, .outcomes = outcomes, .n = n };
+	int r = gn_hunter_execute(v->h, &runs, err);
+
+	for (uint32_t i = 0; !r && i < n; i++) {
+		v->f->shrink_runs++;
+		if (!reproduces(v, &outcomes[i]))
+			continue;
+		r = v->h->live && !is_removal ? confirm(v, &c[i], err) : 1;
+		if (r == 1) {
+			v->f->outcome = outcomes[i];
+			return (int)i;
+		}
+	}
+	return r ? r : (int)n;
+}
+
+/* Return: 1 if the failure recurs, so that shrinking has a chance; 0; or -Exxx. */
+static int recurs(struct investigation *v, struct gn_err *err)
+{
+	struct gn_candidate again = v->f->shrunk;
+	int r = 1;
+
+	for (uint32_t i = 0; v->h->live && again.faults.n && r == 1 && i < LIVE_REPRODUCTIONS; i++) {
+		again.attempt = REPRODUCTION_ATTEMPT + i;
+		r = first_failing(v, &again, 1, true, err);
+		if (r <= 0)
+			return r ? r : 1;
+	}
+	return !v->h->live;
+}
+
+/* *@ret_same receives an earlier finding with the same shape, or NULL. */
+static int shrink(struct investigation *v, struct gn_finding **ret_same, struct gn_err *err)
+{
+	struct gn_hunter *h = v->h;
+	const struct gn_shrinker s = { .space = h->o->space,
+				       .live = h->live,
+				       .width = h->live && h->o->executor
+							? 4
+							: GN_MIN(h->o->cores, GN_SHRINK_WIDTH_MAX),
+				       .context = v,
+				       .test = first_failing };
+	struct gn_faults *faults = &v->f->shrunk.faults;
+	struct gn_fault_counts unsimplified = shape_of(faults);
+	const struct gn_known_shape *known = NULL;
+	const int recurred = recurs(v, err);
+	int r = GN_MIN(recurred, 0);
+
+	for (int stage = 0; recurred == 1 && !r && !known && stage < GN_SHRINK_STAGES; stage++) {
+		r = gn_shrink(&s, stage, &v->f->shrunk, err);
+		if (stage == GN_SHRINK_REMOVE)
+			unsimplified = shape_of(faults);
+		known = known_shape_in(h, v->f->property, faults);
+	}
+	*ret_same = known ? known->finding : NULL;
+	if (!r && !known)
+		r = add_shape(h, shape_of(faults), v->f, err);
+	return r ? r : add_shape(h, unsimplified, *ret_same ? *ret_same : v->f, err);
+}
+
+/* ---- repeating and saving ---- */
+
+static void choose_name(const struct gn_hunter *h, struct gn_finding *f)
+{
+	const struct gn_subject *s = h->o->subject;
+	const char *name = f->property == GN_NONE ? NULL : s->properties[f->property].name;
+	uint32_t number = 1;
+
+	for (const struct gn_finding *other = h->result->findings; name && other < f; other++)
+		number += !strcmp(s->properties[other->property].name, name);
+	if (!name)
+		snprintf(f->name, sizeof(f->name), "worst-%s", s->options.metric);
+	else
+		snprintf(f->name, sizeof(f->name), number > 1 ? "%s-%u" : "%s", name, number);
+}
+
+/* Make the result of the repeat @chosen the directory @path, and remove those of the other @n repeats. After
+ * a resumption, all of this may have happened already. */
+static void keep_result(const char *path, uint32_t chosen, uint32_t n, struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", path);
+	struct gn_err why;
+
+	for (uint32_t i = 0; i < n; i++) {
+		GN_CLEANUP(gn_free_p) char *repeat = gn_format("%s.%u", path, i);
+
+		if (repeat && (i != chosen || rename(repeat, path)))
+			gn_tree_remove(repeat);
+	}
+	if (report && access(report, F_OK) && !access(path, F_OK) && gn_html_report_save(path, report, &why))
+		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
+	f->has_report = report && !access(report, F_OK);
+}
+
+static int repeat(struct investigation *v, struct gn_err *err)
+{
+	struct gn_finding *f = v->f;
+	const uint32_t n = v->h->live ? LIVE_REPEATS : 1;
+	GN_CLEANUP(gn_free_p) struct gn_candidate *repeats = calloc(n, sizeof(*repeats));
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", v->h->o->dir, f->name);
+	struct gn_trial_outcome outcomes[LIVE_REPEATS];
+	struct gn_hunter_runs runs = { .candidates = repeats, .outcomes = outcomes, .n = n, .keep = path };
+	uint32_t chosen = GN_NONE;
+
+	if (!repeats || !path)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; i < n; i++) {
+		repeats[i] = f->shrunk;
+		repeats[i].attempt = REPEAT_ATTEMPT + i;
+	}
+	const int r = gn_hunter_execute(v->h, &runs, err);
+
+	for (uint32_t i = 0; i < runs.n_done; i++) {
+		f->repeats += outcomes[i].status == GN_TRIAL_COMPLETE;
+		if (reproduces(v, &outcomes[i]) && !f->failures++)
+			f->outcome = outcomes[chosen = i];
+	}
+	if (!r)
+		keep_result(path, chosen, n, f);
+	return r;
+}
+
+int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err)
+{
+	struct gn_finding *f = &h->result->findings[h->result->n_findings], *same = NULL;
+	struct investigation v = { .h = h, .f = f, .threshold = threshold };
+
+	h->phase = "shrinking";
+	int r = shrink(&v, &same, err);
+
+	if (same)
+		return r;
+	h->phase = "repeating";
+	choose_name(h, f);
+	r = r ? r : repeat(&v, err);
+	if (r && r != -ECANCELED)
+		return r;
+	f->is_unfinished = r;
+	if (f->is_unfinished)
+		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
+	h->result->n_findings++;
+	const int saved = gn_finding_save(h->o, f, err);
+
+	return saved ? saved : r;
+}
+
+int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
+			  uint32_t property, struct gn_err *err)
+{
+	struct gn_hunt_coverage *coverage = &h->result->coverage;
+	struct gn_finding *f = &h->result->findings[h->result->n_findings];
+
+	*f = (struct gn_finding){ .property = property, .run = coverage->runs, .n_drawn = c->faults.n };
+	coverage->broken[property]++;
+	if (!gn_hunter_follow_up(h, c, property, &f->shrunk))
+		return 0;
+	const bool is_unexplained = f->shrunk.faults.n == c->faults.n;
+	const int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
+
+	if (r == -ECANCELED && is_unexplained) { /* no time is left for the longer run */
+		f->shrunk = *c;
+		f->outcome = *o;
+	} else if (r) {
+		return r;
+	}
+	if (is_unexplained && (f->outcome.held >> property & 1)) {
+		coverage->broken[property]--;
+		coverage->held[property]++;
+		coverage->recovered_late++;
+	}
+	return gn_outcome_breaks(&f->outcome, property) ? gn_hunter_complete_finding(h, 0, err) : 0;
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: MIT */
+/* A hunt runs a topology with random faults, and shrinks each schedule that breaks a property to a small
+ * topology file. See gossipnet-hunt(7). */
+#ifndef GN_HUNT_HUNT_H
+#define GN_HUNT_HUNT_H
+
+#include "hunt/space.h"
+#include "hunt/trial.h"
+#include "report/report.h"
+#include "study/work.h"
+
+enum { GN_FINDINGS_MAX = 100 };
+
+enum gn_hunt_limit { GN_HUNT_RUNS, GN_HUNT_TIME, GN_HUNT_FINDINGS, GN_HUNT_LIMITS };
+
+struct gn_hunt_options {
+	const struct gn_subject *subject;
+	struct gn_space *space;
+	const char *dir;		 /* is created or resumed; another hunt in it is moved aside */
+	bool fresh;			 /* never resume */
+	uint64_t limits[GN_HUNT_LIMITS]; /* the time is in ns; UINT64_MAX means no limit */
+	uint32_t cores;
+	gn_study_executor *executor; /* NULL for the local cores */
+	const void *executor_context;
+	void *context;
+	/* Called about five times a second. A nonzero result interrupts the hunt. */
+	int (*on_progress)(void *context, const struct gn_status *s);
+};
+
+/* Everything that distinguishes one run of a hunt from another. */
+struct gn_candidate {
+	struct gn_faults faults;
+	uint64_t seed;
+	gn_dur duration;
+	uint32_t attempt; /* distinguishes the repetitions of a run */
+};
+
+/* A schedule that breaks a property, or the worst case of a metric. */
+struct gn_finding {
+	uint32_t property; /* GN_NONE for a worst case */
+	char name[64];	   /* of the file, without .yaml, and of the result directory */
+	struct gn_candidate shrunk;
+	uint32_t run, n_drawn; /* the run that revealed the finding, from 1, and its number of faults */
+	uint32_t shrink_runs;
+	uint32_t repeats, failures; /* the valid repeats of the shrunk schedule, and those that failed */
+	bool is_unfinished;	    /* the hunt ended before it had shrunk and repeated the schedule */
+	bool has_report;
+	uint32_t other_kinds; /* mask of the kinds in other schedules that shrank to the same shape */
+	struct gn_trial_outcome outcome; /* of a run of the shrunk schedule */
+};
+
+/* What the runs of the search have exercised. Shrinking does not count. */
+struct gn_hunt_coverage {
+	uint32_t runs, invalid, refused;
+	uint32_t recovered_late; /* runs that recovered only with a longer quiet period */
+	uint64_t faults[GN_FAULT_KINDS];
+	uint32_t overlapped[GN_FAULT_KINDS]; /* mask of the kinds that were active at the same time */
+	uint32_t held[GN_PROPERTIES_MAX], broken[GN_PROPERTIES_MAX]; /* numbers of runs */
+	struct gn_trial_outcome last_unusable;			     /* of an invalid or refused run */
+};
+
+struct gn_hunt_result {
+	struct gn_finding findings[GN_FINDINGS_MAX];
+	uint32_t n_findings;
+	struct gn_hunt_coverage coverage;
+	gn_dur spent; /* includes the time before an interruption */
+	bool interrupted;
+};
+
+/* Start or resume a hunt and write its files. The caller zeroes @ret. Return: 0 or -Exxx. */
+int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, struct gn_err *err);
+
+#endif

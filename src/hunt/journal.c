@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: MIT */
+#include "hunt/journal.h"
+
+#include <string.h>
+
+#include "store/reader.h"
+#include "util/log.h"
+#include "util/version.h"
+
+static const char schema[] =
+	"PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; BEGIN;"
+	"CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value);"
+	"CREATE TABLE IF NOT EXISTS trial(hash INTEGER UNIQUE, status INTEGER, held INTEGER, broken INTEGER,"
+	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT);";
+
+struct gn_journal {
+	char *path;
+	int lock_fd;
+	bool is_live;
+	sqlite3 *db;
+	sqlite3_stmt *find, *add;
+};
+
+static int db_fail(const struct gn_journal *j, struct gn_err *err)
+{
+	return gn_fail(err, sqlite3_errcode(j->db) == SQLITE_FULL ? -ENOSPC : -EIO, "%s: %s", j->path,
+		       sqlite3_errmsg(j->db));
+}
+
+static int execute(struct gn_journal *j, const char *sql, struct gn_err *err)
+{
+	return sqlite3_exec(j->db, sql, NULL, NULL, NULL) ? db_fail(j, err) : 0;
+}
+
+static int set_meta(struct gn_journal *j, const char *key, uint64_t value, struct gn_err *err)
+{
+	const struct gn_row row = GN_ROW(gn_text(key), gn_integer((int64_t)value));
+
+	return gn_db_execute(j->db, "INSERT OR REPLACE INTO meta VALUES(?, ?)", row, NULL) ? db_fail(j, err)
+											   : 0;
+}
+
+static uint64_t get_meta(sqlite3 *db, const char *key, int64_t otherwise)
+{
+	return (uint64_t)gn_run_meta_int(db, key, otherwise);
+}
+
+/* ---- the directory ---- */
+
+/* Return why the hunt that @path holds cannot be continued, or NULL if it can. A finished hunt is not
+ * replayed, because the programs under test may have changed since. */
+static const char *obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+
+	if (o->fresh)
+		return "the previous hunt";
+	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) ||
+	    get_meta(db, "definition", 0) != definition)
+		return "a hunt with other files, options or another version";
+	const uint64_t limit = get_meta(db, "reached_limit", GN_HUNT_LIMITS);
+
+	if (limit < GN_HUNT_LIMITS && o->limits[limit] <= get_meta(db, "reached_value", 0))
+		return "the finished hunt";
+	return NULL;
+}
+
+static int move_aside(const char *dir, const char *what, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *from = realpath(dir, NULL);
+
+	for (unsigned i = 1; from; i++) {
+		GN_CLEANUP(gn_free_p) char *to = gn_format("%s.%u", from, i);
+
+		if (to && !access(to, F_OK))
+			continue;
+		if (!to || rename(from, to))
+			break;
+		gn_log(GN_LOG_INFO, "moved %s to %s", what, to);
+		return 0;
+	}
+	return gn_fail(err, -errno, "%s holds %s and cannot be renamed: %m; choose another directory with -o",
+		       dir, what);
+}
+
+static int claim_directory(struct gn_journal *j, const struct gn_hunt_options *o, uint64_t definition,
+			   struct gn_err *err)
+{
+	unsigned missing;
+	bool made;
+	int r;
+
+	if (!access(j->path, F_OK)) {
+		r = gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
+		const char *what = r ? NULL : obstacle(j->path, o, definition);
+
+		if (!what)
+			return r;
+		r = move_aside(o->dir, what, err);
+		if (r)
+			return r;
+		close(gn_steal_fd(&j->lock_fd));
+	}
+	r = gn_mkdir_above(o->dir, &missing, err);
+	r = r ? r : gn_mkdir_output(o->dir, &made, err);
+	return r ? r : gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
+}
+
+static int open_database(struct gn_journal *j, uint64_t definition, struct gn_err *err)
+{
+	if (sqlite3_open(j->path, &j->db))
+		return db_fail(j, err);
+	sqlite3_busy_timeout(j->db, 5000);
+	int r = execute(j, schema, err);
+
+	r = r ? r : set_meta(j, "definition", definition, err);
+	r = r ? r : execute(j, "DELETE FROM meta WHERE key LIKE 'reached%'; COMMIT; BEGIN", err);
+	r = r ? r : gn_run_query(j->db, "SELECT * FROM trial WHERE hash = ?", &j->find, err);
+	return r ? r
+		 : gn_run_query(j->db, "INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				&j->add, err);
+}
+
+int gn_journal_open(const struct gn_hunt_options *o, struct gn_journal **ret, gn_dur *ret_spent,
+		    struct gn_err *err)
+{
+	struct gn_journal *j = *ret = calloc(1, sizeof(*j));
+	uint64_t definition;
+
+	if (j)
+		*j = (struct gn_journal){ .path = gn_format("%s/hunt.db", o->dir),
+					  .lock_fd = -1,
+					  .is_live = o->subject->options.live };
+	if (!j || !j->path)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_subject_hash(o->subject, &definition, err);
+
+	if (r)
+		return r;
+	definition = gn_hash_bytes(definition, gn_exact_version, strlen(gn_exact_version));
+	r = claim_directory(j, o, definition, err);
+	r = r ? r : open_database(j, definition, err);
+	*ret_spent = r ? 0 : get_meta(j->db, "spent_ns", 0);
+	return r;
+}
+
+void gn_journal_close(struct gn_journal *j)
+{
+	if (!j)
+		return;
+	sqlite3_finalize(j->find);
+	sqlite3_finalize(j->add);
+	sqlite3_close(j->db);
+	gn_close_p(&j->lock_fd);
+	free(j->path);
+	free(j);
+}
+
+/* ---- trials ---- */
+
+static struct gn_value hash_of(const struct gn_trial *trial, uint32_t attempt)
+{
+	const uint64_t numbers[] = { trial->seed, trial->duration, attempt };
+	const uint64_t hash = gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers));
+
+	return gn_integer((int64_t)gn_hash_bytes(hash, trial->faults, strlen(trial->faults)));
+}
+
+int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
+		    struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	sqlite3_stmt *q = j->find;
+
+	gn_db_bind(q, GN_ROW(hash_of(trial, attempt)));
+	const int step = sqlite3_step(q);
+	const int r = step == SQLITE_ROW ? 1 : step == SQLITE_DONE ? 0 : db_fail(j, err);
+
+	if (r == 1) {
+		const char *reasons = (const char *)sqlite3_column_text(q, 6);
+
+		ret->status = (enum gn_trial_status)sqlite3_column_int(q, 1);
+		ret->held = (uint64_t)sqlite3_column_int64(q, 2);
+		ret->broken = (uint64_t)sqlite3_column_int64(q, 3);
+		ret->value = sqlite3_column_type(q, 4) == SQLITE_NULL ? NAN : sqlite3_column_double(q, 4);
+		ret->censored = sqlite3_column_int(q, 5);
+		snprintf(ret->reasons, sizeof(ret->reasons), "%s", reasons ? reasons : "");
+	}
+	sqlite3_reset(q);
+	return r;
+}
+
+int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
+		   const struct gn_trial_outcome *o, struct gn_err *err)
+{
+	/* The faults of the many simulations that pass would make up most of the file. */
+	const bool is_notable = j->is_live || o->broken || o->status != GN_TRIAL_COMPLETE;
+
+	gn_db_bind(j->add,
+		   GN_ROW(hash_of(trial, attempt), gn_integer(o->status), gn_integer((int64_t)o->held),
+			  gn_integer((int64_t)o->broken), gn_real(o->value), gn_integer(o->censored),
+			  gn_text(o->reasons), gn_integer((int64_t)trial->seed),
+			  gn_integer((int64_t)trial->duration), gn_text(is_notable ? trial->faults : NULL)));
+	const int r = sqlite3_step(j->add) == SQLITE_DONE ? 0 : db_fail(j, err);
+
+	sqlite3_reset(j->add);
+	return r;
+}
+
+int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err)
+{
+	const int r = set_meta(j, "spent_ns", spent, err);
+
+	return r ? r : execute(j, "COMMIT; BEGIN", err);
+}
+
+int gn_journal_finish(struct gn_journal *j, enum gn_hunt_limit limit, uint64_t value, struct gn_err *err)
+{
+	const int r = set_meta(j, "reached_limit", limit, err);
+
+	return r ? r : set_meta(j, "reached_value", value, err);
+}
+
+int gn_journal_clear(struct gn_journal *j, struct gn_err *err)
+{
+	return execute(j, "DELETE FROM trial", err);
+}

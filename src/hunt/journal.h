@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* The database hunt.db, which holds the outcome of every trial. A hunt is a deterministic function of these
+ * outcomes, so it resumes by starting again and executing only the trials that the journal lacks. */
+#ifndef GN_HUNT_JOURNAL_H
+#define GN_HUNT_JOURNAL_H
+
+#include "hunt/hunt.h"
+
+struct gn_journal;
+
+/* Create or lock the directory @o->dir and open its journal. *@ret_spent receives the time that a resumed
+ * hunt has used. Close *@ret even after a failure. */
+int gn_journal_open(const struct gn_hunt_options *o, struct gn_journal **ret, gn_dur *ret_spent,
+		    struct gn_err *err);
+void gn_journal_close(struct gn_journal *j);
+
+/* Return: 1 if the outcome of that attempt at @trial is stored, 0 if it is not, or -Exxx. */
+int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
+		    struct gn_trial_outcome *ret, struct gn_err *err);
+int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
+		   const struct gn_trial_outcome *o, struct gn_err *err);
+
+/* Make the added outcomes durable, with the time that the hunt has used. */
+int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err);
+
+/* Record that the hunt has reached the limit @limit, whose value is @value. Only a higher value resumes it.
+ */
+int gn_journal_finish(struct gn_journal *j, enum gn_hunt_limit limit, uint64_t value, struct gn_err *err);
+
+/* Forget all outcomes. */
+int gn_journal_clear(struct gn_journal *j, struct gn_err *err);
+
+#endif

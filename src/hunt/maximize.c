@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+/* The search for the worst case of a metric: a (1 + lambda) evolution strategy. Each generation consists of
+ * mutations of the worst schedule so far, and of new schedules that can lead out of a local maximum. */
+#include <math.h>
+
+#include "hunt/hunter.h"
+
+/* These sizes do not depend on the number of cores, so that the result does not either. */
+enum { SIMULATED_GENERATION = 128, LIVE_GENERATION = 4, MUTATIONS_MAX = 3 };
+/* Shrinking may lose this fraction of the worst value. Live runs vary by themselves. */
+#define SIMULATED_TOLERANCE 0.02
+#define LIVE_TOLERANCE	    0.1
+
+static void breed(const struct gn_hunter *h, const struct gn_finding *worst, uint32_t run,
+		  struct gn_candidate *ret)
+{
+	struct gn_rand random;
+
+	gn_rand_init(&random, h->o->space->topology->seed, GN_RAND_MUTATION, run);
+	if (!worst->n_drawn || !gn_rand_below(&random, 3)) {
+		gn_hunter_draw(h, run, ret);
+		return;
+	}
+	*ret = worst->shrunk;
+	for (uint64_t n = 1 + gn_rand_below(&random, MUTATIONS_MAX); n; n--)
+		gn_space_mutate(h->o->space, &random, &ret->faults);
+}
+
+/* An equal value replaces the worst case too, so that the search drifts across plateaus. */
+static int run_generation(struct gn_hunter *h, uint32_t n, struct gn_finding *worst, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_candidate *candidates = calloc(n, sizeof(*candidates));
+	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = calloc(n, sizeof(*outcomes));
+	struct gn_hunter_runs runs = {
+		.candidates = candidates, .outcomes = outcomes, .n = n, .is_search = true
+	};
+	struct gn_hunt_coverage *coverage = &h->result->coverage;
+
+	if (!candidates || !outcomes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; i < n; i++)
+		breed(h, worst, coverage->runs + i, &candidates[i]);
+	const int ended = gn_hunter_execute(h, &runs, err);
+	int r = ended == -ECANCELED ? 0 : ended;
+
+	for (uint32_t i = 0; !r && i < runs.n_done; i++) {
+		const struct gn_trial_outcome *o = &outcomes[i];
+
+		r = gn_hunter_count(h, &candidates[i], o, err);
+		for (uint32_t p = 0; p < h->o->subject->n_properties; p++)
+			coverage->broken[p] += gn_outcome_breaks(o, p);
+		if (o->status == GN_TRIAL_COMPLETE && !isnan(o->value) &&
+		    (!worst->run || o->value >= worst->outcome.value))
+			*worst = (struct gn_finding){ .property = GN_NONE,
+						      .shrunk = candidates[i],
+						      .run = coverage->runs,
+						      .n_drawn = candidates[i].faults.n,
+						      .outcome = *o };
+	}
+	return r ? r : ended;
+}
+
+int gn_hunter_maximize(struct gn_hunter *h, struct gn_err *err)
+{
+	const uint64_t runs = GN_MIN(h->o->limits[GN_HUNT_RUNS], UINT32_MAX);
+	const uint32_t size = h->live ? LIVE_GENERATION : SIMULATED_GENERATION;
+	const gn_dur limit = h->o->limits[GN_HUNT_TIME];
+	struct gn_finding *worst = &h->result->findings[0];
+	int r = 0;
+
+	/* Shrinking and repeating take dozens of runs, which in a live hunt needs a share of the time. */
+	h->deadline = h->live ? limit / 5 * 3 : limit;
+	while (!r && h->result->coverage.runs < runs)
+		r = run_generation(h, (uint32_t)GN_MIN(size, runs - h->result->coverage.runs), worst, err);
+	if (r && r != -ECANCELED)
+		return r;
+	if (!worst->run)
+		return r;
+	h->deadline = gn_hunter_overtime(limit);
+	const double tolerance = h->live ? LIVE_TOLERANCE : SIMULATED_TOLERANCE;
+	const int completed = gn_hunter_complete_finding(h, worst->outcome.value * (1 - tolerance), err);
+
+	return completed ? completed : r;
+}

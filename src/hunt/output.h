@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT */
+/* The results of a hunt for people and for CI: the text summary, the findings' files, JUnit and JSON. */
+#ifndef GN_HUNT_OUTPUT_H
+#define GN_HUNT_OUTPUT_H
+
+#include "hunt/hunt.h"
+
+/* Write the topology file of the finding @f. */
+int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err);
+void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
+		      const struct gn_finding *f, FILE *out);
+
+/* Print the findings and the coverage. */
+void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r, FILE *out);
+
+/* Write junit.xml and hunt.json. */
+int gn_hunt_save_summaries(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
+			   struct gn_err *err);
+
+enum gn_hunt_verdict {
+	GN_HUNT_PASSED,
+	GN_HUNT_FOUND,
+	GN_HUNT_INCONCLUSIVE, /* the hunt was interrupted, or could never judge a property or the metric */
+};
+
+enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r);
+
+/* Return whether any run with faults has shown that @property holds or is broken. */
+static inline bool gn_hunt_has_judged(const struct gn_hunt_coverage *c, uint32_t property)
+{
+	return c->broken[property] || (c->held[property] && c->runs - c->invalid - c->refused > 1);
+}
+
+/* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
+uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds);
+
+#endif
