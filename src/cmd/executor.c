@@ -30,6 +30,7 @@ int gn_executor_choose(const struct gn_options *o, const char *file, struct gn_s
 		r = load_cluster(o, file, &ret->cluster, err);
 	if (r < 0)
 		return r;
+	ret->queue.verified = json_object();
 	if (broker) {
 		gn_broker_set_interrupt(broker, gn_signals_requested, signals);
 		ret->queue.with = o->with;
@@ -37,7 +38,11 @@ int gn_executor_choose(const struct gn_options *o, const char *file, struct gn_s
 		ret->context = &ret->queue;
 	}
 	if (o->machine) {
-		ret->batch = (struct gn_batch){ .cluster = &ret->cluster, .with = o->with, .broker = broker };
+		ret->batch = (struct gn_batch){ .cluster = &ret->cluster,
+						.with = o->with,
+						.broker = broker,
+						.verified = ret->queue.verified,
+						.parked = &ret->parked };
 		ret->executor = broker ? gn_batch_workers : gn_batch_study;
 		ret->context = &ret->batch;
 	}
@@ -48,10 +53,14 @@ void gn_executor_finish(struct gn_executor_choice *c, const char *dir)
 {
 	if (c->batch.cluster)
 		gn_batch_clean_up(&c->cluster, dir);
+	free(gn_steal_ptr(&c->parked));
 }
 
 void gn_executor_choice_done(struct gn_executor_choice *c)
 {
+	if (c->parked)
+		gn_executor_finish(c, c->parked);
+	json_decref(c->queue.verified);
 	gn_hpc_cluster_done(&c->cluster);
 	gn_broker_free_p(&c->queue.broker);
 }

@@ -16,6 +16,7 @@ struct gn_executor_choice {
 	struct gn_hpc_cluster cluster;
 	struct gn_queue_study_options queue;
 	struct gn_batch batch;
+	char *parked;
 };
 
 /**
@@ -30,6 +31,7 @@ int gn_executor_choose(const struct gn_options *o, const char *file, struct gn_s
 /* Remove what is left on the machine, if there is one, once the work in the local @dir is complete. */
 void gn_executor_finish(struct gn_executor_choice *c, const char *dir);
 
+/* Also remove the remote directory of a hunt that has ended between two batches. */
 void gn_executor_choice_done(struct gn_executor_choice *c);
 
 #endif

@@ -17,6 +17,22 @@ static json_t *round_trip(json_t *json)
 	return again;
 }
 
+static void check_trial(json_t *json)
+{
+	struct gn_trial_outcome o, again;
+	struct gn_trial trial;
+
+	if (gn_trial_from_json(json, "kept", &trial) && (!trial.duration || !trial.faults))
+		abort();
+	if (!gn_trial_outcome_from_json(json, 3, &o))
+		return;
+	json_auto_t *encoded = gn_trial_outcome_to_json(&o);
+
+	if ((o.held | o.broken) > 7 || !gn_trial_outcome_from_json(encoded, 3, &again) ||
+	    again.broken != o.broken || strcmp(again.reasons, o.reasons))
+		abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	json_auto_t *json = json_loadb((const char *)data, size, 0, NULL);
@@ -26,5 +42,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if ((once && !json_equal(once, twice)) || strncmp(path, "/top/", 5) || strstr(path, "/../") ||
 	    gn_ends_with(path, "/.."))
 		abort();
+	check_trial(json);
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "remote/amqp/broker.h"
 #include "remote/batch/cluster.h"
 #include "study/work.h"
+#include "util/json_fields.h"
 
 /* The options for executing a study (a parameter sweep) on an HPC cluster. Pass this struct as the context
  * argument of gn_batch_study() or gn_batch_workers(). */
@@ -14,6 +15,10 @@ struct gn_batch {
 	const struct gn_hpc_cluster *cluster;
 	const char *const *with;  /* extra files for every job; see gn_job_describe() */
 	struct gn_broker *broker; /* for gn_batch_workers() only; not yet connected */
+	json_t *verified;	  /* see gn_dispatcher_init() */
+	/* Points to NULL, or to the allocated path of the local directory of a hunt whose remote directory
+	 * awaits the next batch. The owner then calls gn_batch_clean_up() at the end. */
+	char **parked;
 };
 
 /* Execute a study (a parameter sweep) on an HPC cluster as an array job. The job's tasks take the runs

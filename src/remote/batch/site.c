@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "remote/batch/spool.h"
 #include "remote/job/dispatch.h"
 #include "remote/queue/messages.h"
 #include "util/log.h"
@@ -120,12 +121,32 @@ static int resume(struct gn_site *s, struct gn_err *err)
 	return r;
 }
 
-int gn_site_open(struct gn_site *s, const struct gn_study_work *w, const struct gn_broker_login *login,
-		 struct gn_err *err)
+/* The files in the spool directory are named after the numbers of runs, which every batch uses anew. */
+static int empty_spool(struct gn_site *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+	const int r = gn_site_cancel(s, err);
+
+	memset(s->ids, 0, sizeof(s->ids));
+	gn_site_enter(s, &c.script);
+	gn_script_add(&c.script, "rm -rf ids " GN_SPOOL_DIRECTORIES " && mkdir -m 700 " GN_SPOOL_DIRECTORIES);
+	return r < 0 ? r : gn_site_call(s, &c, "cannot empty the remote directory", err);
+}
+
+static int unpark(struct gn_site *s, bool has_broker, struct gn_err *err)
+{
+	const int r = has_broker ? gn_site_reattach(s, err) : empty_spool(s, err);
+
+	return r < 0 ? r : gn_save(s->state_file, write_state_file, s, err);
+}
+
+int gn_site_open(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w,
+		 const struct gn_broker_login *login, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
 	const uint64_t study_hash = gn_hash_bytes(gn_dispatch_study_hash(w->plan, login != NULL),
 						  gn_exact_version, strlen(gn_exact_version));
+	GN_CLEANUP(gn_free_p) char *parked = gn_steal_ptr(b->parked);
 	char *facts[FACTS];
 	int r = 0;
 
@@ -147,6 +168,8 @@ int gn_site_open(struct gn_site *s, const struct gn_study_work *w, const struct 
 		s->tasks = s->machine.scheduler == GN_SCHEDULER_NONE ? GN_MAX(cpus, 1) : SCHEDULED_TASKS;
 	s->study_hash = study_hash;
 	s->keep = found && !login;
+	if (parked && *facts[HAS_DIRECTORY])
+		return unpark(s, login, err);
 	r = found ? resume(s, err) : start_fresh(s, facts[PARENT], w->plan->name, err);
 	if (r < 0)
 		return r;
@@ -169,6 +192,19 @@ void gn_site_close(struct gn_site *s)
 		       "%s: kept the remote directory %s; run the same command again to fetch its results",
 		       s->machine.name, s->directory);
 	s->grace_since = 0;
+}
+
+/* The hash is cleared, so that even an identical batch of a later invocation does not read the old answers.
+ */
+void gn_site_leave(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w)
+{
+	if (w->batch && w->done == w->plan->n_runs && *s->directory && !s->gave_up) {
+		s->study_hash = 0;
+		if (!gn_save(s->state_file, write_state_file, s, NULL))
+			*b->parked = gn_strdup(w->dir);
+	}
+	if (!*b->parked)
+		gn_site_close(s);
 }
 
 void gn_batch_clean_up(const struct gn_hpc_cluster *c, const char *study_directory)

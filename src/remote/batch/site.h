@@ -57,11 +57,14 @@ void gn_site_init(struct gn_site *s, const struct gn_hpc_cluster *c, const char 
  * and prepare it for running array jobs. If @login is not NULL, the jobs will fetch their work from that
  * AMQP broker.
  */
-int gn_site_open(struct gn_site *s, const struct gn_study_work *w, const struct gn_broker_login *login,
-		 struct gn_err *err);
+int gn_site_open(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w,
+		 const struct gn_broker_login *login, struct gn_err *err);
 /* Cancel the study's array jobs on the HPC cluster and remove its working directory there, in a grace
  * period; see gn_site_keep_waiting(). Anything that cannot be cleaned up is logged. */
 void gn_site_close(struct gn_site *s);
+/* Call gn_site_close(), unless @w is a complete batch of a hunt. The next batch then reuses the remote
+ * directory with its executable, and the workers of a broker. */
+void gn_site_leave(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w);
 
 /*
  * Upload gossipnet and the job script to the study's working directory on the HPC cluster. @architecture

@@ -214,9 +214,9 @@ static int fail_abandoned(const struct study *s, struct gn_err *err)
 		       GN_JOB_ATTEMPTS, s->failure.text);
 }
 
-static int run_study(struct study *s, struct gn_study_work *w, struct gn_err *err)
+static int run_study(struct study *s, const struct gn_batch *b, struct gn_study_work *w, struct gn_err *err)
 {
-	int r = gn_site_open(&s->site, w, NULL, err);
+	int r = gn_site_open(&s->site, b, w, NULL, err);
 
 	if (r == 0)
 		s->job_work =
@@ -226,7 +226,7 @@ static int run_study(struct study *s, struct gn_study_work *w, struct gn_err *er
 	if (r == -ECANCELED && *s->site.ids[0] && !s->site.down_since && !s->site.gave_up)
 		final_sync(s);
 	s->site.keep |= s->site.down_since != 0;
-	gn_site_close(&s->site);
+	gn_site_leave(&s->site, b, w);
 	if (r < 0)
 		return r == -ECANCELED ? GN_STUDY_STOPPED : r;
 	if (s->site.gave_up)
@@ -239,10 +239,10 @@ int gn_batch_study(const void *context, struct gn_study_work *w, struct gn_err *
 	const struct gn_batch *b = context;
 	const struct gn_cancel_check cancel = { gn_study_should_continue, w };
 	struct study s = { 0 };
-	int r = gn_dispatcher_init(&s.dispatcher, w, b->with, err);
+	int r = gn_dispatcher_init(&s.dispatcher, w, b->with, b->verified, err);
 
 	gn_site_init(&s.site, b->cluster, w->dir, &cancel);
-	r = r ? r : run_study(&s, w, err);
+	r = r ? r : run_study(&s, b, w, err);
 	gn_dispatcher_done(&s.dispatcher);
 	gn_buffer_done(&s.changes);
 	return r;

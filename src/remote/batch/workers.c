@@ -71,7 +71,9 @@ static int run_with_supervisor(const struct gn_batch *b, struct gn_site *s, stru
 	gn_close_p(&ends[1]);
 	if (supervisor < 0)
 		return supervisor;
-	const int r = gn_queue_study(&(struct gn_queue_study_options){ .broker = b->broker, .with = b->with },
+	const int r = gn_queue_study(&(struct gn_queue_study_options){ .broker = b->broker,
+								       .with = b->with,
+								       .verified = b->verified },
 				     w, err);
 
 	shutdown(fd, SHUT_WR);
@@ -96,9 +98,9 @@ int gn_batch_workers(const void *context, struct gn_study_work *w, struct gn_err
 	if (r < 0)
 		return r == -ECANCELED ? GN_STUDY_STOPPED : r;
 	gn_site_init(&site, b->cluster, w->dir, &cancel);
-	r = gn_site_open(&site, w, &login, err);
+	r = gn_site_open(&site, b, w, &login, err);
 	r = r < 0 ? r : submit_if_ended(&site, &w->order, err);
 	r = r < 0 ? r : run_with_supervisor(b, &site, w, err);
-	gn_site_close(&site);
+	gn_site_leave(&site, b, w);
 	return r == -ECANCELED || (r >= 0 && site.gave_up) ? GN_STUDY_STOPPED : r;
 }

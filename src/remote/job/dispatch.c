@@ -6,7 +6,7 @@
 
 #include "remote/job/job.h"
 #include "remote/job/outcome_json.h"
-#include "store/directory.h"
+#include "remote/job/trials.h"
 #include "store/tree.h"
 #include "util/log.h"
 #include "util/printable.h"
@@ -19,6 +19,56 @@ struct gn_dispatch_point {
 	struct gn_dispatch_cost cost;
 };
 
+/* ---- the format of a study's runs ---- */
+
+static int describe(const struct gn_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	struct gn_err why;
+	const int r = gn_study_load_checked(d->work->plan, run, &t, &why);
+
+	if (r)
+		return gn_study_fail_run(d->work->plan, run, r, why.text, err);
+	return gn_job_describe(t, gn_study_is_live(d->work->plan, run), d->work->plan->shaper, d->with, ret,
+			       err);
+}
+
+static uint64_t seed_of(const struct gn_study_work *w, uint32_t run)
+{
+	return gn_study_seed_of(w->plan, run);
+}
+
+static json_t *request(const struct gn_study_work *w, uint32_t run)
+{
+	return json_pack("{sI sI}", "run", (json_int_t)run + 1, "seed", (json_int_t)seed_of(w, run));
+}
+
+static bool is_valid(const struct gn_study_work *w GN_UNUSED, json_t *json)
+{
+	struct gn_study_outcome outcome = { 0 };
+	const bool readable = gn_outcome_from_json(json, &outcome);
+
+	free(outcome.times);
+	return readable;
+}
+
+static int store(struct gn_study_work *w, uint32_t run, json_t *json,
+		 const struct gn_envelope *answer GN_UNUSED, struct gn_err *err)
+{
+	struct gn_study_outcome outcome = { 0 };
+	const int r = gn_outcome_from_json(json, &outcome) ? gn_study_work_add(w, run, &outcome, err)
+							   : gn_fail(err, -ENOMEM, "out of memory");
+
+	free(outcome.times);
+	return r;
+}
+
+static const struct gn_job_format study_format = {
+	.describe = describe, .request = request, .seed_of = seed_of, .is_valid = is_valid, .store = store
+};
+
+/* ---- the dispatcher ---- */
+
 uint64_t gn_dispatch_study_hash(const struct gn_study_plan *plan, uint64_t salt)
 {
 	uint64_t hash = gn_hash_bytes(plan->topologies + salt, plan->text, strlen(plan->text));
@@ -29,11 +79,13 @@ uint64_t gn_dispatch_study_hash(const struct gn_study_plan *plan, uint64_t salt)
 }
 
 int gn_dispatcher_init(struct gn_dispatcher *d, struct gn_study_work *w, const char *const *with,
-		       struct gn_err *err)
+		       json_t *verified, struct gn_err *err)
 {
-	*d = (struct gn_dispatcher){
-		.work = w, .with = with, .files = json_object(), .verified = json_object()
-	};
+	*d = (struct gn_dispatcher){ .work = w,
+				     .format = w->batch ? &gn_trial_format : &study_format,
+				     .with = with,
+				     .files = json_object(),
+				     .verified = json_incref(verified) };
 	d->points = calloc(w->plan->n_points, sizeof(*d->points));
 	d->failures = calloc(w->plan->n_runs, sizeof(*d->failures));
 	d->outstanding = calloc(w->plan->n_runs, sizeof(*d->outstanding));
@@ -103,18 +155,6 @@ bool gn_dispatch_count_failure(struct gn_dispatcher *d, struct gn_run_range rang
 
 /* ---- jobs ---- */
 
-static int describe(const struct gn_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	struct gn_err why;
-	const int r = gn_study_load_checked(d->work->plan, run, &t, &why);
-
-	if (r)
-		return gn_study_fail_run(d->work->plan, run, r, why.text, err);
-	return gn_job_describe(t, gn_study_is_live(d->work->plan, run), d->work->plan->shaper, d->with, ret,
-			       err);
-}
-
 static int check_unchanged(const struct gn_dispatcher *d, json_t *files, struct gn_err *err)
 {
 	if (files && json_object_update_missing(d->files, files))
@@ -134,10 +174,8 @@ static int add_runs(const struct gn_dispatcher *d, struct gn_run_range range, js
 	/* The first run is missing, unless the job only repeats it to verify a worker. */
 	for (uint32_t run = range.first; run < range.first + range.n; run++)
 		if (run == range.first || !d->work->has[run])
-			failed |= json_array_append_new(
-				json_object_get(head, "runs"),
-				json_pack("{sI sI}", "run", (json_int_t)run + 1, "seed",
-					  (json_int_t)gn_study_seed_of(d->work->plan, run)));
+			failed |= json_array_append_new(json_object_get(head, "runs"),
+							d->format->request(d->work, run));
 	return failed ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
@@ -146,7 +184,7 @@ static int pack_job(struct gn_dispatcher *d, struct gn_run_range range, struct g
 {
 	struct gn_dispatch_point *point = &d->points[gn_study_point_of(d->work->plan, range.first)];
 	GN_CLEANUP(gn_envelope_writer_done) struct gn_envelope_writer job = { 0 };
-	int r = point->description ? 0 : describe(d, range.first, &point->description, err);
+	int r = point->description ? 0 : d->format->describe(d, range.first, &point->description, err);
 
 	r = r ? r : gn_job_pack(point->description, &job, err);
 	r = r ? r : check_unchanged(d, json_object_get(job.head, "files"), err);
@@ -205,22 +243,21 @@ static uint32_t run_of(const json_t *item)
 	return (uint32_t)gn_json_get_int(item, "run") - 1;
 }
 
-static int check_run(const struct gn_study_plan *plan, const json_t *item, struct gn_err *err)
+static int check_run(const struct gn_dispatcher *d, const json_t *item, struct gn_err *err)
 {
 	const json_int_t id = gn_json_get_int(item, "run"), seed = gn_json_get_int(item, "seed");
-	struct gn_study_outcome outcome = { 0 };
-	const bool readable = gn_outcome_from_json(json_object_get(item, "outcome"), &outcome);
+	const bool readable = d->format->is_valid(d->work, json_object_get(item, "outcome"));
 
-	free(outcome.times);
-	if (id < 1 || id > plan->n_runs)
-		return gn_fail(err, -EBADMSG, "the study has no run %lld", id);
-	if ((uint64_t)seed != gn_study_seed_of(plan, run_of(item)))
+	if (id < 1 || id > d->work->plan->n_runs)
+		return gn_fail(err, -EBADMSG, "the %s has no run %lld", d->work->type->name, id);
+	if ((uint64_t)seed != d->format->seed_of(d->work, run_of(item)))
 		return gn_fail(err, -EBADMSG, "run %lld was executed with seed %lld instead of %" PRIu64, id,
-			       seed, gn_study_seed_of(plan, run_of(item)));
+			       seed, d->format->seed_of(d->work, run_of(item)));
 	return readable ? 0 : gn_fail(err, -EBADMSG, "the result of run %lld is malformed", id);
 }
 
-/* Return a copy of the outcome of an answer's first run, without its timing. The caller owns the copy. */
+/* Return a copy of the outcome of an answer's first run, without its timing and its messages. The caller owns
+ * the copy. */
 static json_t *first_outcome(const json_t *head)
 {
 	json_t *rows =
@@ -228,6 +265,7 @@ static json_t *first_outcome(const json_t *head)
 
 	json_object_del(rows, "started");
 	json_object_del(rows, "wall_ns");
+	json_object_del(rows, "reasons");
 	return rows;
 }
 
@@ -285,9 +323,10 @@ static int check_answer(struct gn_dispatcher *d, const json_t *head, struct gn_e
 		return gn_fail(err, -EBADMSG, "the worker runs gossipnet %.40s, but this machine runs %s",
 			       gn_json_get_str(head, "version"), gn_exact_version);
 	if (strcmp(gn_json_get_str(head, "study"), d->study_id))
-		return gn_fail(err, -EBADMSG, "the worker's reply belongs to a different study");
+		return gn_fail(err, -EBADMSG, "the worker's reply belongs to a different %s",
+			       d->work->type->name);
 	for (size_t i = 0; !r && i < json_array_size(runs); i++)
-		r = check_run(d->work->plan, json_array_get(runs, i), err);
+		r = check_run(d, json_array_get(runs, i), err);
 	return r ? r : check_worker(d, head, json_array_get(runs, 0), err);
 }
 
@@ -297,21 +336,17 @@ static void add_cost(struct gn_dispatch_cost *s, gn_dur ns, uint64_t work)
 	s->work += (double)work;
 }
 
-static int store_run(struct gn_dispatcher *d, const json_t *item, struct gn_err *err)
+static int store_run(struct gn_dispatcher *d, const json_t *item, const struct gn_envelope *answer,
+		     struct gn_err *err)
 {
 	const struct gn_study_plan *plan = d->work->plan;
 	const uint32_t run = run_of(item);
 	const gn_dur took = (gn_dur)GN_MAX(gn_json_get_int(item, "took_ns"), 0);
-	struct gn_study_outcome outcome = { 0 };
-	const int r = gn_outcome_from_json(json_object_get(item, "outcome"), &outcome)
-			      ? gn_study_work_add(d->work, run, &outcome, err)
-			      : gn_fail(err, -ENOMEM, "out of memory");
 
 	add_cost(&d->points[gn_study_point_of(plan, run)].cost, took, gn_study_work_of(plan, run));
 	if (!gn_study_is_live(plan, run))
 		add_cost(&d->simulated, took, gn_study_work_of(plan, run));
-	free(outcome.times);
-	return r;
+	return d->format->store(d->work, run, json_object_get(item, "outcome"), answer, err);
 }
 
 int gn_dispatch_store_answer(struct gn_dispatcher *d, const char *bytes, size_t n, struct gn_err *err)
@@ -323,13 +358,13 @@ int gn_dispatch_store_answer(struct gn_dispatcher *d, const char *bytes, size_t 
 	if (r)
 		return gn_wrap(err, r, "rejected a result from a worker");
 	r = check_answer(d, answer.head, err);
+	for (size_t i = 0; !r && i < json_array_size(runs); i++)
+		r = store_run(d, json_array_get(runs, i), &answer, err);
 	if (r == -EBADMSG && err) {
 		gn_wrap(err, r, "rejected a result from worker %.80s",
 			gn_json_get_str(answer.head, "worker"));
 		gn_make_printable(err->text);
 	}
-	for (size_t i = 0; !r && i < json_array_size(runs); i++)
-		r = store_run(d, json_array_get(runs, i), err);
 	return r;
 }
 

@@ -8,6 +8,7 @@
 #ifndef GN_REMOTE_JOB_DISPATCH_H
 #define GN_REMOTE_JOB_DISPATCH_H
 
+#include "remote/job/envelope.h"
 #include "remote/job/execute.h"
 #include "study/work.h"
 #include "util/json_fields.h"
@@ -26,6 +27,21 @@ struct gn_dispatch_cost {
 	double ns, work;
 };
 
+struct gn_dispatcher;
+
+/* How the runs of a study, or the trials of a hunt, appear in jobs and answers. */
+struct gn_job_format {
+	/* Call gn_job_describe() for the topology of @run. */
+	int (*describe)(const struct gn_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err);
+	/* Return a new element of a job's "runs", or NULL if out of memory. */
+	json_t *(*request)(const struct gn_study_work *w, uint32_t run);
+	uint64_t (*seed_of)(const struct gn_study_work *w, uint32_t run);
+	bool (*is_valid)(const struct gn_study_work *w, json_t *outcome);
+	/* Store a valid @outcome, which is part of @answer. */
+	int (*store)(struct gn_study_work *w, uint32_t run, json_t *outcome, const struct gn_envelope *answer,
+		     struct gn_err *err);
+};
+
 /*
  * The state of distributing the runs of one study (a parameter sweep) to other machines. Each run is
  * pending (not yet sent), outstanding (sent, awaiting its result), stored in study.db, or abandoned after
@@ -33,6 +49,7 @@ struct gn_dispatch_cost {
  */
 struct gn_dispatcher {
 	struct gn_study_work *work;
+	const struct gn_job_format *format;
 	const char *const *with; /* extra files for every job; see gn_job_describe() */
 	char study_id[17];	 /* hash that distinguishes this study's answers from those of others */
 	struct gn_dispatch_point *points;
@@ -48,11 +65,11 @@ struct gn_dispatcher {
 
 /*
  * Initialize the dispatcher @d, which distributes the runs of the study @w to other machines. @with lists
- * extra files to send with every job. Both must outlive @d. Call gn_dispatcher_done() even after a
- * failure.
+ * extra files to send with every job. @verified is a JSON object that remembers the verified workers from one
+ * batch of a hunt to the next. All must outlive @d. Call gn_dispatcher_done() even after a failure.
  */
 int gn_dispatcher_init(struct gn_dispatcher *d, struct gn_study_work *w, const char *const *with,
-		       struct gn_err *err);
+		       json_t *verified, struct gn_err *err);
 void gn_dispatcher_done(struct gn_dispatcher *d);
 
 /* Return a hash of the study file, its topologies and its input files. @salt is mixed into the hash. */

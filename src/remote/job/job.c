@@ -77,13 +77,8 @@ int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struc
  * report itself. */
 static const char *const result_files[] = { "run.db", "run.db-wal", "log", GN_CAPTURE_FILE, "nodes" };
 
-int gn_job_pack_result(const char *directory, int status, const char *why, struct gn_buffer *ret,
-		       struct gn_err *err)
+int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struct gn_err *err)
 {
-	GN_CLEANUP(gn_envelope_writer_done)
-	struct gn_envelope_writer p = {
-		.head = json_pack("{si so*}", "status", status, "why", json_string(why)), .max = GN_ANSWER_MAX
-	};
 	int r = 0;
 
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(result_files); i++) {
@@ -92,8 +87,20 @@ int gn_job_pack_result(const char *directory, int status, const char *why, struc
 		if (!from)
 			r = gn_fail(err, -ENOMEM, "out of memory");
 		else if (i == 0 || !access(from, F_OK))
-			r = gn_envelope_add_tree(&p, result_files[i], from, err);
+			r = gn_envelope_add_tree(p, result_files[i], from, err);
 	}
+	return r;
+}
+
+int gn_job_pack_result(const char *directory, int status, const char *why, struct gn_buffer *ret,
+		       struct gn_err *err)
+{
+	GN_CLEANUP(gn_envelope_writer_done)
+	struct gn_envelope_writer p = {
+		.head = json_pack("{si so*}", "status", status, "why", json_string(why)), .max = GN_ANSWER_MAX
+	};
+	const int r = gn_job_add_result(&p, directory, err);
+
 	return r ? r : gn_envelope_finish(&p, ret, err);
 }
 
@@ -144,4 +151,16 @@ int gn_job_unpack_result(const struct gn_envelope *answer, const char *directory
 		       "the worker left out some files of the failed run, because it sends at most %d MiB",
 		       LOGS_MAX >> 20);
 	return gn_envelope_unpack(answer, directory, err);
+}
+
+int gn_job_unpack_into(const struct gn_envelope *answer, const struct gn_result_dir *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", f->path);
+
+	if (log && json_object_get(json_object_get(answer->head, "files"), "/log"))
+		unlink(log);
+	const int r = gn_job_unpack_result(answer, f->path, err);
+
+	gn_result_dir_chown(f);
+	return r;
 }

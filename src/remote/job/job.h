@@ -5,7 +5,7 @@
 #define GN_REMOTE_JOB_JOB_H
 
 #include "remote/job/envelope.h"
-#include "topo/topology.h"
+#include "store/directory.h"
 
 /*
  * Build the JSON description of a job that runs the topology @t on another machine, as a live run if @live
@@ -23,6 +23,9 @@ int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, 
  */
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err);
 
+/* Add the files of the result @directory of a run to the message @p. */
+int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struct gn_err *err);
+
 /* Serialize the result @directory of a run, with the run's exit @status and its error message @why, into
  * the message that a worker sends back to the submitter. The caller releases the buffer @ret. */
 int gn_job_pack_result(const char *directory, int status, const char *why, struct gn_buffer *ret,
@@ -38,5 +41,8 @@ void gn_job_pack_logs(const char *directory, struct gn_buffer *ret);
  * -Exxx.
  */
 int gn_job_unpack_result(const struct gn_envelope *answer, const char *directory, struct gn_err *err);
+
+/* Like gn_job_unpack_result(), for a directory that gn_result_dir_create() has just created. */
+int gn_job_unpack_into(const struct gn_envelope *answer, const struct gn_result_dir *f, struct gn_err *err);
 
 #endif

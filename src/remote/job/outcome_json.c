@@ -102,3 +102,60 @@ bool gn_outcome_from_json(json_t *json, struct gn_study_outcome *ret)
 	ret->curve_event = (uint32_t)event;
 	return read_metrics(metrics, ret) && read_curve(curve, ret) && read_times(times, ret);
 }
+
+/* ---- the trials of a hunt ---- */
+
+bool gn_trial_from_json(json_t *request, const char *result, struct gn_trial *ret)
+{
+	json_int_t seed, duration;
+	const char *faults;
+	int keep;
+
+	if (json_unpack(request, "{sI sI ss sb}", "seed", &seed, "duration_ns", &duration, "faults", &faults,
+			"keep", &keep) ||
+	    duration <= 0)
+		return false;
+	*ret = (struct gn_trial){ (uint64_t)seed, (gn_dur)duration, faults, keep ? result : NULL };
+	return true;
+}
+
+/* JSON strings must be valid UTF-8, which the output of a program need not be. */
+static json_t *text_to_json(const struct gn_trial_outcome *o)
+{
+	json_t *valid = json_string(o->reasons);
+	struct gn_trial_outcome copy = *o;
+
+	for (char *c = copy.reasons; !valid && *c; c++)
+		*c = *c & 0x80 ? '?' : *c;
+	return valid ? valid : json_string(copy.reasons);
+}
+
+json_t *gn_trial_outcome_to_json(const struct gn_trial_outcome *o)
+{
+	return json_pack("{si sI sI so* sb so}", "status", (int)o->status, "held", (json_int_t)o->held,
+			 "broken", (json_int_t)o->broken, "value", json_real(o->value), "censored",
+			 o->censored, "reasons", text_to_json(o));
+}
+
+bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_trial_outcome *ret)
+{
+	json_int_t status, held, broken;
+	const char *reasons;
+	double value = NAN;
+	int censored;
+
+	if (json_unpack(json, "{sI sI sI s?F sb ss}", "status", &status, "held", &held, "broken", &broken,
+			"value", &value, "censored", &censored, "reasons", &reasons))
+		return false;
+	if (status < GN_TRIAL_COMPLETE || status > GN_TRIAL_REFUSED || (held & broken) ||
+	    (n_properties < GN_PROPERTIES_MAX && (uint64_t)(held | broken) >> n_properties) ||
+	    strlen(reasons) >= sizeof(ret->reasons))
+		return false;
+	*ret = (struct gn_trial_outcome){ .status = (enum gn_trial_status)status,
+					  .held = (uint64_t)held,
+					  .broken = (uint64_t)broken,
+					  .value = value,
+					  .censored = censored };
+	strcpy(ret->reasons, reasons);
+	return true;
+}

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* JSON encoding of a run's outcome (the metrics that a study stores), for transfer between machines.
- * Numbers survive the round trip exactly. */
+/* JSON encoding of a run's outcome (the metrics that a study stores) and of the trials of a hunt, for
+ * transfer between machines. Numbers survive the round trip exactly. */
 #ifndef GN_REMOTE_JOB_OUTCOME_JSON_H
 #define GN_REMOTE_JOB_OUTCOME_JSON_H
 
 #include <jansson.h>
 
+#include "hunt/trial.h"
 #include "study/outcome.h"
 
 /* Return @o as a JSON object that the caller owns, or NULL if out of memory. */
@@ -17,5 +18,15 @@ json_t *gn_outcome_to_json(const struct gn_study_outcome *o);
  * in the study's database.
  */
 bool gn_outcome_from_json(json_t *json, struct gn_study_outcome *ret);
+
+/* Decode an element of a job's "runs". @ret points into @request, and its `keep` is @result if the submitter
+ * wants the result directory. Return: false if @request is malformed. */
+bool gn_trial_from_json(json_t *request, const char *result, struct gn_trial *ret);
+
+/* Return @o as a JSON object that the caller owns, or NULL if out of memory. */
+json_t *gn_trial_outcome_to_json(const struct gn_trial_outcome *o);
+
+/* Decode a worker's outcome for a subject with @n_properties. Return: false if @json is malformed. */
+bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_trial_outcome *ret);
 
 #endif

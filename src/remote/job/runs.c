@@ -26,7 +26,8 @@ struct runs {
 	const char *root, *result; /* directories of the input files and of the result */
 	bool live;
 	const char *shaper;
-	bool machine_unsuitable; /* the failure is due to this machine, not to the job */
+	struct gn_subject *subject; /* of the trials, if the job belongs to a hunt */
+	bool machine_unsuitable;    /* the failure is due to this machine, not to the job */
 };
 
 /* Each job runs under its own user ID, which owns only the result directory. */
@@ -71,16 +72,21 @@ static int find_plugin(const char *name, const struct gn_protocol **ret, struct 
 	return r;
 }
 
+static struct gn_load_options load_options(const struct runs *j, const uint64_t *seed)
+{
+	return (struct gn_load_options){ .file = "topology.yaml",
+					 .root = j->root,
+					 .seed = seed,
+					 .live = j->live,
+					 .find_protocol = *gn_json_get_str(j->head, "plugin")
+								  ? find_plugin
+								  : find_built_in };
+}
+
 static int load(struct runs *j, const uint64_t *seed, struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
-	const struct gn_load_options o = { .file = "topology.yaml",
-					   .root = j->root,
-					   .seed = seed,
-					   .live = j->live,
-					   .find_protocol = *gn_json_get_str(j->head, "plugin")
-								    ? find_plugin
-								    : find_built_in };
+	const struct gn_load_options o = load_options(j, seed);
 	const char *text = gn_json_get_str(j->head, "topology");
 	const int r = gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), ret, &errors);
 
@@ -100,7 +106,87 @@ static int prepare(struct runs *j, const uint64_t *seed, struct gn_topology **re
 	return r;
 }
 
-static int make_study_run(struct runs *j, const json_t *request, json_t *answers, struct gn_err *err)
+static bool is_full(const char *directory)
+{
+	struct statvfs fs;
+
+	return !statvfs(directory, &fs) && fs.f_blocks && fs.f_bavail * fs.f_frsize < MIN_FREE_SPACE;
+}
+
+static int check_trust(struct runs *j, const struct gn_topology *t, struct gn_err *err)
+{
+	j->machine_unsuitable = !j->o->trust && gn_live_check_trust(t, NULL);
+	if (j->machine_unsuitable)
+		return gn_fail(
+			err, -EPERM,
+			"the job's topology sets the user of a program or gives a container access to the machine; "
+			"start the worker with --trust to allow this");
+	return 0;
+}
+
+/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
+static void strip_root(const char *root, char *text)
+{
+	while (root && (text = strstr(text, root)))
+		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
+}
+
+/* Append the @outcome of the @request, which is consumed, to @answer. The run began at @start. */
+static int add_outcome(struct gn_envelope_writer *answer, const json_t *request, uint64_t seed, gn_time start,
+		       json_t *outcome, struct gn_err *err)
+{
+	json_t *item =
+		json_pack("{sI sI sI so}", "run", gn_json_get_int(request, "run"), "seed", (json_int_t)seed,
+			  "took_ns", (json_int_t)(gn_now() - start), "outcome", outcome);
+
+	return json_array_append_new(json_object_get(answer->head, "runs"), item)
+		       ? gn_fail(err, -ENOMEM, "out of memory")
+		       : 0;
+}
+
+static int prepare_subject(struct runs *j, struct gn_topology **ret, struct gn_err *err)
+{
+	const struct gn_subject_options o = { .live = j->live,
+					      .metric = json_string_value(json_object_get(
+						      json_object_get(j->head, "hunt"), "metric")),
+					      .kernel = j->o->kernel,
+					      .shaper = j->shaper,
+					      .trust = j->o->trust,
+					      .load = load_options(j, NULL) };
+	int r = prepare(j, NULL, ret, err);
+
+	if (!r && j->live)
+		r = check_trust(j, *ret, err);
+	return r ? r : gn_subject_new(*ret, &o, &j->subject, err);
+}
+
+static int make_trial(struct runs *j, json_t *request, struct gn_envelope_writer *answer, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *scratch = gn_format("%s/live", j->result);
+	GN_CLEANUP(gn_free_p) char *kept = gn_format("%s/kept", j->result);
+	const gn_time start = gn_now();
+	struct gn_trial_outcome outcome = { 0 };
+	struct gn_trial trial;
+
+	if (!scratch || !kept)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	if (!gn_trial_from_json(request, kept, &trial))
+		return gn_fail(err, -EBADMSG, "the job contains a malformed run");
+	int r = gn_trial_run(j->subject, &trial, scratch, &outcome, err);
+
+	if (!r && outcome.status == GN_TRIAL_REFUSED && is_full(j->result))
+		r = -ENOSPC;
+	if (!r && trial.keep && outcome.status != GN_TRIAL_REFUSED) {
+		answer->max = GN_ANSWER_MAX;
+		r = gn_job_add_result(answer, kept, err);
+	}
+	strip_root(j->root, outcome.reasons);
+	return r ? r
+		 : add_outcome(answer, request, trial.seed, start, gn_trial_outcome_to_json(&outcome), err);
+}
+
+static int make_study_run(struct runs *j, const json_t *request, struct gn_envelope_writer *answer,
+			  struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	const uint64_t seed = (uint64_t)gn_json_get_int(request, "seed");
@@ -111,11 +197,8 @@ static int make_study_run(struct runs *j, const json_t *request, json_t *answers
 	if (!r)
 		r = j->live ? gn_study_emulate(t, j->o->kernel, j->shaper, j->result, &outcome, err)
 			    : gn_study_simulate(t, &outcome, err);
-	if (!r && json_array_append_new(
-			  answers, json_pack("{sI sI sI so}", "run", gn_json_get_int(request, "run"), "seed",
-					     (json_int_t)t->seed, "took_ns", (json_int_t)(gn_now() - start),
-					     "outcome", gn_outcome_to_json(&outcome))))
-		r = gn_fail(err, -ENOMEM, "out of memory");
+	if (!r)
+		r = add_outcome(answer, request, t->seed, start, gn_outcome_to_json(&outcome), err);
 	free(outcome.times);
 	return r;
 }
@@ -128,30 +211,23 @@ static int make_study_runs(struct runs *j, const json_t *request, struct gn_buff
 				  "study", gn_json_get_str(j->head, "study"), "runs"),
 		.max = GN_JOB_MAX,
 	};
-	int r = 0;
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	int r = json_object_get(j->head, "hunt") ? prepare_subject(j, &t, err) : 0;
 
 	for (size_t i = 0; !r && i < json_array_size(request); i++)
-		r = make_study_run(j, json_array_get(request, i), json_object_get(answer.head, "runs"), err);
+		r = j->subject ? make_trial(j, json_array_get(request, i), &answer, err)
+			       : make_study_run(j, json_array_get(request, i), &answer, err);
+	if (j->subject)
+		j->subject = gn_subject_free(j->subject);
 	return r ? r : gn_envelope_finish(&answer, ret, err);
-}
-
-static bool is_full(const char *directory)
-{
-	struct statvfs fs;
-
-	return !statvfs(directory, &fs) && fs.f_blocks && fs.f_bavail * fs.f_frsize < MIN_FREE_SPACE;
 }
 
 static int run_live(struct runs *j, struct gn_live_options o, struct gn_err *err)
 {
 	struct gn_err last_line = { "" };
 
-	j->machine_unsuitable = !o.trust && gn_live_check_trust(o.topology, NULL);
-	if (j->machine_unsuitable)
-		return gn_fail(
-			err, -EPERM,
-			"the job's topology sets the user of a program or gives a container access to the machine; "
-			"start the worker with --trust to allow this");
+	if (check_trust(j, o.topology, err))
+		return -EPERM;
 	o.last_line = &last_line;
 	const int r = gn_live_run(&o, err);
 	const struct gn_err why = *err;
@@ -204,13 +280,6 @@ static void pack_logs(const struct runs *j, bool of_study, struct gn_buffer *ret
 
 	if (directory)
 		gn_job_pack_logs(directory, ret);
-}
-
-/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
-static void strip_root(const char *root, char *text)
-{
-	while (root && (text = strstr(text, root)))
-		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
 }
 
 /* The submitter's choice takes precedence over the worker's. */

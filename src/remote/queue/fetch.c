@@ -34,18 +34,6 @@ static int check_seed(const char *directory, const char *expected, struct gn_err
 		       : 0;
 }
 
-static int unpack(const struct gn_result_dir *f, const struct gn_envelope *answer, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", f->path);
-
-	if (log && json_object_get(json_object_get(answer->head, "files"), "/log"))
-		unlink(log);
-	const int r = gn_job_unpack_result(answer, f->path, err);
-
-	gn_result_dir_chown(f);
-	return r;
-}
-
 static int show(const struct gn_result_dir *f, const json_t *head, const struct gn_result_options *wanted,
 		struct gn_err *err)
 {
@@ -85,7 +73,7 @@ static int store_result(const struct gn_job_status *n, const json_t *request, co
 	r = r ? r : create_directory(request, output, &directory, err);
 	if (r)
 		return r;
-	r = unpack(&directory, &answer, err);
+	r = gn_job_unpack_into(&answer, &directory, err);
 	if (!r && n->state == GN_STATE_FAILED)
 		return keep_logs(&directory, n, err);
 	r = r ? r : check_seed(directory.path, gn_json_get_str(request, "seed"), err);

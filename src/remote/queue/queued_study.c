@@ -311,7 +311,7 @@ int gn_queue_study(const void *context, struct gn_study_work *w, struct gn_err *
 {
 	const struct gn_queue_study_options *o = context;
 	struct study s = { .broker = o->broker, .work = w, .warned = json_object() };
-	int r = gn_dispatcher_init(&s.dispatcher, w, o->with, err);
+	int r = gn_dispatcher_init(&s.dispatcher, w, o->with, o->verified, err);
 
 	r = r ? r : gn_broker_connect(s.broker, err);
 	r = r ? r : run_study(&s, err);

@@ -6,10 +6,12 @@
 
 #include "remote/amqp/broker.h"
 #include "study/work.h"
+#include "util/json_fields.h"
 
 struct gn_queue_study_options {
 	struct gn_broker *broker; /* not yet connected */
 	const char *const *with;  /* extra files for every job; see gn_job_describe() */
+	json_t *verified;	  /* see gn_dispatcher_init() */
 };
 
 /* Execute the runs of a study (a parameter sweep) that have no result yet, by sending them to workers
