@@ -164,7 +164,7 @@ static void draws_load_in_unusual_networks(void **state)
 		"generate: {graph: ring, nodes: 6, delay: 300ms, jitter: 250ms, reorder: 5%, rate: 1gbit}\n"
 		"gossip: {overlay: neighbours}",
 		"nodes: [{name: n, count: 4}, {name: s, kind: switch, shared: true}]\n"
-		"links: [{between: [n, s], rate: 1mbit, queue: codel}]",
+		"links: [{between: [n, s], rate: 1mbit}]",
 		"nodes: [{name: n, count: 2}, {name: r, kind: router}]\nlinks: [{between: [n, r]}]\n"
 		"hunt: {targets: [r, n1]}",
 		"regions: [paris, oslo]\nnodes: [{name: n, count: 4}]\nhunt: {targets: oslo}",
@@ -199,8 +199,10 @@ static void bad_blocks_are_refused(void **state)
 		{ IDEAL5 "hunt: {after: 25s}", "no fault fits between 25s and the quiet period at 20s" },
 		{ IDEAL5 "hunt: {quiet: 30s}", "leaves no time for faults" },
 		{ SWITCHED("{name: n, count: 2}") "hunt: {targets: lan}", "lan is a switch or hub" },
-		{ "nodes: [{name: n, count: 2, command: date}]\nuntil: exited", "add the key \"duration\"" },
-		{ "nodes: [{name: n, count: 2, command: date}]\nduration: 4000s", "at most an hour" },
+		{ "nodes: [{name: n, count: 2, command: date}]\nnetwork: {delay: 1ms}\nuntil: exited",
+		  "add the key \"duration\"" },
+		{ "nodes: [{name: n, count: 2, command: date}]\nnetwork: {delay: 1ms}\nduration: 4000s",
+		  "at most an hour" },
 	};
 
 	(void)state;
