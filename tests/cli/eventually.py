@@ -83,8 +83,8 @@ case("a failed check fails a study", done.returncode == 1 and MISSED in done.std
 def informed(db, last, running, born):
     outcome = "unjudged"
     for event, in db.execute("SELECT id FROM event").fetchall():
-        holders = running & {n for n, t in db.execute("SELECT node, t_ns FROM arrival WHERE event = ?", [event])
-                             if t >= born[n]}
+        arrivals = db.execute("SELECT node, t_ns FROM arrival WHERE event = ?", [event])
+        holders = running & {n for n, t in arrivals if t >= born[n]}
         if holders and holders != running:
             return "failed"
         outcome = "passed" if holders else outcome
@@ -93,19 +93,19 @@ def informed(db, last, running, born):
 
 def agreed(db, last, running, born):
     rows = db.execute("SELECT t_ns, 0, rowid, node, NULL, state FROM presence UNION ALL "
-                      "SELECT t_ns, 1, rowid, observer, subject, state FROM belief ORDER BY 1, 2, 3").fetchall()
-    status, doubts, right = dict.fromkeys(NODES, "present"), set(), set()
-    for t, _, _, node, subject, state in rows + [(END + 1, 0, 0, None, None, None)]:
+                      "SELECT t_ns, 1, rowid, observer, subject, state FROM belief ORDER BY 1, 2, 3")
+    status, doubts, right = dict.fromkeys(NODES, "up"), set(), set()
+    for t, _, _, node, subject, state in rows.fetchall() + [(END + 1, 0, 0, None, None, None)]:
         if t > (last + END) // 2:
             right |= {s for s in NODES if status[s] == "paused" or all(
-                ((o, s) not in doubts) == (status[s] == "present")
-                for o in NODES if o != s and status[o] == "present")}
+                ((o, s) not in doubts) == (status[s] == "up")
+                for o in NODES if o != s and status[o] == "up")}
         if subject:
             (doubts.discard if state == "alive" else doubts.add)((node, subject))
         elif node:
-            if status[node] not in ("present", "paused"):
+            if status[node] not in ("up", "paused"):
                 doubts = {pair for pair in doubts if pair[0] != node}
-            status[node] = {"up": "present", "running": "present"}.get(state, state)
+            status[node] = state
     return "passed" if right == set(NODES) else "failed"
 
 

@@ -197,4 +197,19 @@ with worker("--trust", before=OWN_MACHINE) as slow:
         gn("wait", run)
     until("the other to give way", lambda: not job_of(slow))
 has("a job that is delivered twice has one result", status(run), rf"^done on worker \S+:{quick.pid}$")
+
+checked = submit(write("checked.yaml", """
+nodes: [{name: n, count: 5}]
+gossip: {protocol: flood}
+events: [{at: 1s, from: n1}]
+schedule: [{at: 0s, kill: n2, for: 2s}]
+checks: [{eventually: informed}]
+duration: 3s
+until: duration
+"""))
+with worker():
+    gn("wait", checked)
+done = gn("fetch", checked, "-o", "checked")
+has("a simulation with a failed check has a result", f"{done.returncode} {done.stdout} {done.stderr}",
+    "(?s)^1 .*did not reach n2.*gossipnet: 0 of 1 point")
 finish()
