@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-enum { ALIGNMENT = 16, CHUNK_MIN = 64 * 1024, CHUNK_MAX = 4 * 1024 * 1024 }; /* chunks grow with the arena */
+enum { ALIGNMENT = 16, CHUNK_MIN = 4 * 1024, CHUNK_MAX = 4 * 1024 * 1024 }; /* chunks grow with the arena */
 
 struct gn_arena_chunk {
 	_Alignas(ALIGNMENT) struct gn_arena_chunk *older;
