@@ -24,8 +24,8 @@ static const struct {
 
 /* ---- the topology ---- */
 
-int gn_subject_load(const struct gn_subject_state *s, const char *text, struct gn_topology **ret,
-		    struct gn_err *err)
+static int load(const struct gn_subject_state *s, const char *text, struct gn_topology **ret,
+		struct gn_err *err)
 {
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	const int r = gn_topology_load_text(&s->load, text, strlen(text), gn_limits_default(), ret, &errors);
@@ -48,6 +48,18 @@ static void strip_root(struct gn_yaml *y, const char *root)
 		y->text = y->text[n] ? y->text + n : "/";
 	for (y = y->first; y; y = y->next)
 		strip_root(y, root);
+}
+
+/* Make the entries of top-level lists that would not fit on a line use one line per key. Return: the
+ * approximate length of @y in flow style. */
+static size_t fold(struct gn_yaml *y, int depth)
+{
+	size_t n = (y->key ? strlen(y->key) + 2 : 0) + (y->kind == GN_YAML_SCALAR ? strlen(y->text) : 2);
+
+	for (struct gn_yaml *child = y->first; child; child = child->next)
+		n += fold(child, depth + 1) + 2;
+	y->block |= depth == 2 && y->kind == GN_YAML_MAP && !y->key && n > 110;
+	return n;
 }
 
 static struct gn_yaml *take(struct gn_yaml *map, const char *key)
@@ -125,14 +137,14 @@ static int derive_topology(struct gn_subject_state *s, const struct gn_topology 
 	int r = gn_diag_first_error(&diag, err);
 
 	if (!r)
-		r = text ? gn_subject_load(s, text, &s->topology, err)
-			 : gn_fail(err, -ENOMEM, "out of memory");
+		r = text ? load(s, text, &s->topology, err) : gn_fail(err, -ENOMEM, "out of memory");
 	if (r)
 		return r;
 	take(tree, "hunt");
 	take(tree, "seed");
 	take(tree, "duration");
 	s->entries = emit_entries(take(tree, "schedule"));
+	fold(tree, 0);
 	s->head = gn_yaml_emit(tree);
 	s->subject.topology = s->topology;
 	return s->head && s->entries ? 0 : gn_fail(err, -ENOMEM, "out of memory");
@@ -147,6 +159,15 @@ char *gn_trial_text(const struct gn_subject *subject, const struct gn_trial *tri
 	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s", s->head, trial->seed,
 			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration, duration),
 			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
+}
+
+int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial, struct gn_topology **ret,
+		  struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(&s->subject, trial);
+	const int r = text ? load(s, text, ret, err) : gn_fail(err, -ENOMEM, "out of memory");
+
+	return r ? r : s->load.live ? gn_topology_check_live(*ret, err) : gn_topology_check_sim(*ret, err);
 }
 
 /* ---- properties ---- */

@@ -25,9 +25,10 @@ static inline const struct gn_subject_state *gn_subject_state(const struct gn_su
 	return (const struct gn_subject_state *)s; /* s is the first member */
 }
 
-/* Load @text with the options of @s. Return: 0, -EINVAL with the first diagnostic in @err, or -ENOMEM. */
-int gn_subject_load(const struct gn_subject_state *s, const char *text, struct gn_topology **ret,
-		    struct gn_err *err);
+/* Load @trial and check that its backend supports it. The caller frees *@ret even after a failure. Return: 0,
+ * -EINVAL with the first diagnostic in @err, or -ENOMEM. */
+int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial, struct gn_topology **ret,
+		  struct gn_err *err);
 
 /* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
 void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
@@ -35,10 +36,11 @@ void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check
 /* Give the trial a @status other than complete. Return: 0. */
 int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason);
 
-/* Execute the trial @t, live in the result directory @dir, or simulated. Return: as gn_trial_run(). */
+/* Execute the loaded trial @t live in the result directory @dir, or simulate @trial. Return: as
+ * gn_trial_run(). */
 int gn_trial_emulate(const struct gn_subject_state *s, const struct gn_topology *t, const char *dir,
 		     struct gn_trial_outcome *ret, struct gn_err *err);
-int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_topology *t, const char *keep,
+int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_trial *trial,
 		      struct gn_trial_outcome *ret, struct gn_err *err);
 
 /* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */

@@ -31,26 +31,30 @@ int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, co
 	return 0;
 }
 
+static int emulate(const struct gn_subject_state *s, const struct gn_trial *trial, const char *dir,
+		   struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const int r = gn_trial_load(s, trial, &t, err);
+
+	if (r)
+		return r == -EINVAL ? gn_trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
+	return gn_trial_emulate(s, t, dir, ret, err);
+}
+
 int gn_trial_run(const struct gn_subject *subject, const struct gn_trial *trial, const char *scratch,
 		 struct gn_trial_outcome *ret, struct gn_err *err)
 {
 	const struct gn_subject_state *s = gn_subject_state(subject);
 	const bool live = subject->options.live;
 	const char *dir = trial->keep || !live ? trial->keep : scratch;
-	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(subject, trial);
-	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	struct gn_err why = { "out of memory" };
-	int r = text ? gn_subject_load(s, text, &t, &why) : -ENOMEM;
+	struct gn_err why = { "" };
 
 	if (dir)
 		gn_tree_remove(dir);
-	if (!r)
-		r = live ? gn_topology_check_live(t, &why) : gn_topology_check_sim(t, &why);
-	if (r == -EINVAL)
-		return gn_trial_discard(ret, GN_TRIAL_REFUSED, why.text);
 	*ret = (struct gn_trial_outcome){ .value = NAN };
-	if (!r)
-		r = live ? gn_trial_emulate(s, t, dir, ret, &why) : gn_trial_simulate(s, t, dir, ret, &why);
+	const int r = live ? emulate(s, trial, dir, ret, &why) : gn_trial_simulate(s, trial, ret, &why);
+
 	if (live && !trial->keep)
 		gn_tree_remove(dir);
 	return r ? gn_fail(err, r, "%s", why.text) : 0;

@@ -18,7 +18,8 @@ enum { PARTS = 100 };
 /* A simulation and its result. The memory is shared if a child executes it. */
 struct simulated_trial {
 	const struct gn_subject_state *s;
-	const struct gn_topology *t;
+	const struct gn_trial *trial;
+	const struct gn_topology *t; /* only during execute() */
 	bool is_limited;
 	gn_time next_part;
 	bool is_done;
@@ -119,6 +120,20 @@ static int write_result(struct simulated_trial *j, const char *dir)
 	return GN_MIN(gn_simulated_run(&o, &j->why), 0); /* a failed check is no error */
 }
 
+/* Judge the trial @j, or write its result to the directory @keep. */
+static int execute(struct simulated_trial *j, const char *keep)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const int r = gn_trial_load(j->s, j->trial, &t, &j->why);
+
+	if (r)
+		return r;
+	j->t = t;
+	if (j->is_limited)
+		limit_resources(t);
+	return keep ? write_result(j, keep) : simulate(j);
+}
+
 /* Describe how a child ended without a result. Return: -EPROTO if the protocol is to blame, or -Exxx. */
 static int explain_death(const struct gn_topology *t, int status, struct gn_err *why)
 {
@@ -142,7 +157,7 @@ static int explain_death(const struct gn_topology *t, int status, struct gn_err 
 	return gn_fail(why, -EPROTO, "the protocol %s exited with status %d", name, WEXITSTATUS(status));
 }
 
-/* Judge the trial @j in a child, or write its result to the directory @keep. */
+/* Call execute() in a child. */
 static int run_in_child(struct simulated_trial *j, const char *keep)
 {
 	const struct gn_spawn_options options = { .name = "a simulation",
@@ -158,9 +173,7 @@ static int run_in_child(struct simulated_trial *j, const char *keep)
 	const pid_t child = gn_spawn(&options, &shared->why);
 
 	if (!child) {
-		if (j->is_limited)
-			limit_resources(j->t);
-		shared->status = keep ? write_result(shared, keep) : simulate(shared);
+		shared->status = execute(shared, keep);
 		shared->is_done = true;
 		_exit(0);
 	}
@@ -169,21 +182,21 @@ static int run_in_child(struct simulated_trial *j, const char *keep)
 	*j = *shared;
 	munmap(shared, sizeof(*j));
 	if (child < 0 || !j->is_done)
-		return child < 0 ? child : explain_death(j->t, status, &j->why);
+		return child < 0 ? child : explain_death(j->s->topology, status, &j->why);
 	if (j->is_limited && j->status == -ENOMEM)
 		return gn_fail(&j->why, -EPROTO,
 			       "the protocol %s floods: the simulation exceeded its memory limit",
-			       j->t->gossip.protocol->name);
+			       j->s->topology->gossip.protocol->name);
 	return j->status;
 }
 
-int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_topology *t, const char *keep,
+int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_trial *trial,
 		      struct gn_trial_outcome *ret, struct gn_err *err)
 {
 	struct simulated_trial j = {
-		.s = s, .t = t, .is_limited = gn_topology_has_plugin(t), .outcome = *ret
+		.s = s, .trial = trial, .is_limited = gn_topology_has_plugin(s->topology), .outcome = *ret
 	};
-	int r = j.is_limited ? run_in_child(&j, NULL) : simulate(&j);
+	int r = j.is_limited ? run_in_child(&j, NULL) : execute(&j, NULL);
 
 	if (r == -EINVAL)
 		return gn_trial_discard(ret, GN_TRIAL_REFUSED, j.why.text);
@@ -194,9 +207,9 @@ int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_topology
 			       p == s->crash ? j.why.text : "the protocol crashed");
 	/* A second run writes the result, so that the outcome cannot depend on @keep. That run is slower, and
 	 * has limits only if the first one failed. */
-	if (keep && (!r || r == -EPROTO)) {
-		j = (struct simulated_trial){ .t = t, .is_limited = r };
-		r = run_in_child(&j, keep);
+	if (trial->keep && (!r || r == -EPROTO)) {
+		j = (struct simulated_trial){ .s = s, .trial = trial, .is_limited = r };
+		r = run_in_child(&j, trial->keep);
 	}
 	return r && r != -EPROTO ? gn_fail(err, r, "%s", j.why.text) : 0;
 }
