@@ -155,7 +155,7 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-bool gn_event_name_next(const char *prefix, const struct gn_subject *s, struct gn_event_name *name)
+bool gn_event_name_next(const char *prefix, const struct gn_pattern_subject *s, struct gn_event_name *name)
 {
 	const size_t length = strlen(prefix);
 
@@ -177,7 +177,7 @@ bool gn_event_name_next(const char *prefix, const struct gn_subject *s, struct g
 }
 
 /* Match the bytes of @s from the offset @start up to @end. */
-static bool matches(struct gn_pattern *p, const struct gn_subject *s, size_t start, size_t end)
+static bool matches(struct gn_pattern *p, const struct gn_pattern_subject *s, size_t start, size_t end)
 {
 	const uint32_t options = (s->continued && !start ? PCRE2_NOTBOL : 0) |
 				 (s->unfinished && end == s->n ? PCRE2_NOTEOL : 0);
@@ -187,7 +187,7 @@ static bool matches(struct gn_pattern *p, const struct gn_subject *s, size_t sta
 			   p->limits) >= 0;
 }
 
-bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_subject *s)
+bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_pattern_subject *s)
 {
 	uint32_t options = 0;
 
@@ -199,7 +199,7 @@ bool gn_pattern_can_match_later(struct gn_pattern *p, const struct gn_subject *s
 }
 
 /* Match without the carriage returns and NUL bytes that surround the name. */
-static bool reports_in_segment(struct gn_pattern *p, const struct gn_subject *s,
+static bool reports_in_segment(struct gn_pattern *p, const struct gn_pattern_subject *s,
 			       const struct gn_event_name *name)
 {
 	size_t start = name->start, end = name->end;
@@ -212,18 +212,19 @@ static bool reports_in_segment(struct gn_pattern *p, const struct gn_subject *s,
 	return end - start < s->n && matches(p, s, start, end);
 }
 
-static bool matches_line(struct gn_pattern *p, const struct gn_subject *s)
+static bool matches_line(struct gn_pattern *p, const struct gn_pattern_subject *s)
 {
 	return matches(p, s, 0, s->n) || (s->n && s->text[s->n - 1] == '\r' && matches(p, s, 0, s->n - 1));
 }
 
-bool gn_pattern_reports(struct gn_pattern *p, const struct gn_subject *s, const struct gn_event_name *name)
+bool gn_pattern_reports(struct gn_pattern *p, const struct gn_pattern_subject *s,
+			const struct gn_event_name *name)
 {
 	p->wanted = name->start + strlen(gn_pattern_name_prefix(p));
 	return matches_line(p, s) || reports_in_segment(p, s, name);
 }
 
-bool gn_pattern_find(struct gn_pattern *p, const struct gn_subject *s)
+bool gn_pattern_find(struct gn_pattern *p, const struct gn_pattern_subject *s)
 {
 	for (struct gn_event_name name = { 0 };
 	     p->placeholder && gn_event_name_next(p->placeholder->prefix, s, &name);)
@@ -237,8 +238,8 @@ uint32_t gn_pattern_groups(const struct gn_pattern *p)
 	return pcre2_get_ovector_count(p->match_data) - 1;
 }
 
-bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_subject *s, uint32_t group,
-			struct gn_subject *ret)
+bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_pattern_subject *s, uint32_t group,
+			struct gn_pattern_subject *ret)
 {
 	const PCRE2_SIZE *offsets = pcre2_get_ovector_pointer(p->match_data);
 
@@ -248,6 +249,6 @@ bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_subject *s, 
 
 	if (start > end || end > s->n) /* includes PCRE2_UNSET */
 		return false;
-	*ret = (struct gn_subject){ .text = s->text + start, .n = end - start };
+	*ret = (struct gn_pattern_subject){ .text = s->text + start, .n = end - start };
 	return true;
 }

@@ -14,7 +14,7 @@ static void assert_finds(const char *pattern, const char *line, bool found, uint
 {
 	struct gn_pattern *p;
 	struct gn_err err;
-	const struct gn_subject s = { .text = line, .n = strlen(line) };
+	const struct gn_pattern_subject s = { .text = line, .n = strlen(line) };
 	uint32_t got = 0;
 
 	assert_int_equal(gn_pattern_new(pattern, &p, &err), 0);

@@ -81,7 +81,7 @@ static int has_value(const struct gn_read_back *b, uint32_t number, const struct
 
 	if (r < 0)
 		return r;
-	r = gn_pattern_find(pattern, &(struct gn_subject){ .text = reply->reply, .n = reply->n });
+	r = gn_pattern_find(pattern, &(struct gn_pattern_subject){ .text = reply->reply, .n = reply->n });
 	gn_pattern_free(pattern);
 	return r;
 }

@@ -32,9 +32,9 @@ void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n)
 		gn_exchange_fail_errno(e, ENOMEM);
 }
 
-struct gn_subject gn_exchange_subject(const struct gn_transfer *e)
+struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e)
 {
-	return (struct gn_subject){ .text = e->reply.n ? e->reply.text : "", .n = e->reply.n };
+	return (struct gn_pattern_subject){ .text = e->reply.n ? e->reply.text : "", .n = e->reply.n };
 }
 
 void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)
@@ -111,7 +111,7 @@ static void free_exchange(struct gn_transfer *e)
 
 void gn_exchange_finish(struct gn_transfer *e)
 {
-	const struct gn_subject reply = gn_exchange_subject(e);
+	const struct gn_pattern_subject reply = gn_exchange_subject(e);
 
 	if (!e->result.outcome && e->expect && !gn_pattern_find(e->expect, &reply))
 		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%.*s", GN_DETAIL_TEXT,

@@ -128,7 +128,7 @@ static int send_request(struct socket_exchange *s)
 static bool is_complete(struct socket_exchange *s)
 {
 	struct gn_transfer *e = &s->e;
-	const struct gn_subject reply = gn_exchange_subject(e);
+	const struct gn_pattern_subject reply = gn_exchange_subject(e);
 
 	if (e->x->o.plan->resp) {
 		const enum gn_resp_state state = gn_resp_scan(&s->resp, reply.text, reply.n);

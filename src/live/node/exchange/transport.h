@@ -46,7 +46,7 @@ struct gn_exchanger {
 void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n);
 
 /* Return the reply so far, for matching. */
-struct gn_subject gn_exchange_subject(const struct gn_transfer *e);
+struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e);
 
 /* Record a failure, unless one is recorded already. */
 void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)

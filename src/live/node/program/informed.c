@@ -145,12 +145,13 @@ static bool is_awaited(const struct gn_supervisor *k, uint32_t event)
 }
 
 /* Return whether the text around @name reports that event. */
-static bool reports_nearby(struct gn_pattern *p, const struct gn_subject *s, struct gn_event_name name)
+static bool reports_nearby(struct gn_pattern *p, const struct gn_pattern_subject *s,
+			   struct gn_event_name name)
 {
 	const size_t start = name.start - GN_MIN(name.start, (size_t)NAME_CONTEXT);
 	const size_t end = GN_MIN(s->n, name.end + NAME_CONTEXT);
-	const struct gn_subject part = { s->text + start, end - start, s->continued || start,
-					 s->unfinished || end < s->n };
+	const struct gn_pattern_subject part = { s->text + start, end - start, s->continued || start,
+						 s->unfinished || end < s->n };
 
 	name.start -= start;
 	name.end -= start;
@@ -159,7 +160,7 @@ static bool reports_nearby(struct gn_pattern *p, const struct gn_subject *s, str
 
 /* Handle each event that @line names. @has_reports: the program's reports are expected in this stream. */
 static void find_events(struct gn_supervisor *k, const struct gn_buffered_line *line,
-			const struct gn_subject *s, bool has_reports)
+			const struct gn_pattern_subject *s, bool has_reports)
 {
 	const char *prefix = gn_pattern_name_prefix(k->informed);
 	struct gn_event_name name = { 0 };
@@ -191,7 +192,8 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 	struct gn_supervisor *k = l->context;
 	const bool from_file = l == &k->lines[FILE_LINES], is_new = line->state != GN_LINE_PIECE;
 	const enum gn_stream stream = l == k->lines ? GN_STREAM_STDOUT : GN_STREAM_STDERR;
-	const struct gn_subject s = { line->text, line->n, line->continued, line->state != GN_LINE_COMPLETE };
+	const struct gn_pattern_subject s = { line->text, line->n, line->continued,
+					      line->state != GN_LINE_COMPLETE };
 
 	if (is_new && (k->informed || (k->program->informed && !k->maelstrom)))
 		find_events(k, line, &s, k->informed && from_file == (k->program->informed_file != NULL));

@@ -112,10 +112,10 @@ static void append(struct value *v, const char *text, size_t n)
 	}
 }
 
-static bool append_group(struct value *v, const struct gn_pattern *p, const struct gn_subject *s,
+static bool append_group(struct value *v, const struct gn_pattern *p, const struct gn_pattern_subject *s,
 			 uint32_t group)
 {
-	struct gn_subject part;
+	struct gn_pattern_subject part;
 	const bool matched = gn_pattern_capture(p, s, group, &part);
 
 	if (matched)
@@ -123,7 +123,8 @@ static bool append_group(struct value *v, const struct gn_pattern *p, const stru
 	return matched;
 }
 
-static void append_first_group(struct value *v, const struct gn_pattern *p, const struct gn_subject *s)
+static void append_first_group(struct value *v, const struct gn_pattern *p,
+			       const struct gn_pattern_subject *s)
 {
 	for (uint32_t group = 1; group <= gn_pattern_groups(p); group++)
 		if (append_group(v, p, s, group))
@@ -132,7 +133,7 @@ static void append_first_group(struct value *v, const struct gn_pattern *p, cons
 }
 
 /* Search @s for a value, using @v as a buffer. Return: the value, or NULL if there is none. */
-static const char *extract(struct gn_state_watcher *w, const struct gn_subject *s, struct value *v)
+static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_subject *s, struct value *v)
 {
 	v->n = 0;
 	if (!gn_pattern_find(w->pattern, s))
@@ -154,7 +155,7 @@ static const char *extract(struct gn_state_watcher *w, const struct gn_subject *
 	return v->n ? v->text : NULL;
 }
 
-void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subject *line, gn_time t)
+void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_pattern_subject *line, gn_time t)
 {
 	struct value buffer;
 
@@ -174,7 +175,7 @@ void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subje
 
 static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time now)
 {
-	const struct gn_subject reply = { .text = result->reply, .n = result->n };
+	const struct gn_pattern_subject reply = { .text = result->reply, .n = result->n };
 	struct value buffer;
 	const char *value = extract(w, &reply, &buffer);
 

@@ -39,7 +39,7 @@ void gn_state_watchers_start(struct gn_supervisor *k);
 void gn_state_watchers_stop(struct gn_supervisor *k, bool only_health);
 
 /* Search an output @line, which was read at time @t, for new values. */
-void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_subject *line, gn_time t);
+void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_pattern_subject *line, gn_time t);
 
 /* Handle the exit of the child @pid, with wait() status @status. Return: false if it was not a poll. */
 bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status);
