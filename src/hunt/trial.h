@@ -36,7 +36,8 @@ struct gn_subject {
 };
 
 /* Prepare trials of @t. The default checks that @t already has are not added again. The strings in @o must
- * outlive the subject. Return: 0; -EINVAL if the metric is unknown or does not apply to @t; -ENOMEM. */
+ * outlive the subject. For live trials, this loads the images of containers. Return: 0; -EINVAL if the metric
+ * does not apply to @t, or @t has too many checks; or another -Exxx. */
 int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
 		   struct gn_err *err);
 struct gn_subject *gn_subject_free(struct gn_subject *s);

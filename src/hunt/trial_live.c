@@ -12,11 +12,11 @@
 static const char invalid_measure[] = "SELECT 1, (SELECT value FROM meta WHERE key = 'verdict_reason')"
 				      " FROM fidelity WHERE verdict = 'invalid' AND what <> 'nodes_lost'";
 
-/* The first command that did not pass, and whether it had a running node. Later commands may depend on it. */
+/* The first command that did not pass, and whether its node had power. Later commands may depend on it. */
 static const char failed_command[] =
 	"SELECT node IS NOT NULL AND NOT EXISTS (SELECT 1 FROM fault AS f JOIN fault_node AS n ON n.fault = f.id"
 	"  WHERE n.node = c.node AND f.t_ns <= c.ended_ns AND (f.until_ns IS NULL OR f.until_ns >= c.t_ns) AND"
-	"  (what = 'power-off' OR what IN ('kill', 'leave') AND n.node IN (SELECT node FROM container))) AS ran,"
+	"  what = 'power-off') AS ran,"
 	" printf('%s%.100s: %s', (SELECT 'in ' || name || ': ' FROM node WHERE id = c.node),"
 	"  replace(text, char(10), ' '), reason)"
 	" FROM command AS c WHERE outcome <> 'passed' ORDER BY id, ran DESC";
