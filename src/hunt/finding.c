@@ -137,19 +137,38 @@ static int first_failing(void *context, const struct gn_candidate *c, uint32_t n
 	return r ? r : (int)n;
 }
 
-/* Return: 1 if the failure recurs, so that shrinking has a chance; 0; or -Exxx. */
-static int recurs(struct investigation *v, struct gn_err *err)
+/* Return: 1 if @c fails in one of a few attempts, 0 if it does not, or -Exxx. */
+static int recurs(struct investigation *v, struct gn_candidate c, struct gn_err *err)
 {
-	struct gn_candidate again = v->f->shrunk;
-	int r = 1;
+	for (uint32_t i = 0; i < LIVE_REPRODUCTIONS; i++) {
+		c.attempt = REPRODUCTION_ATTEMPT + i;
+		const int first = first_failing(v, &c, 1, true, err);
 
-	for (uint32_t i = 0; v->h->live && again.faults.n && r == 1 && i < LIVE_REPRODUCTIONS; i++) {
-		again.attempt = REPRODUCTION_ATTEMPT + i;
-		r = first_failing(v, &again, 1, true, err);
-		if (r <= 0)
-			return r ? r : 1;
+		if (first <= 0)
+			return first ? first : 1;
 	}
-	return !v->h->live;
+	return 0;
+}
+
+/* A failure to recover needs long runs. In a live hunt, save time by shrinking with short ones, and fall back
+ * to long ones only if the result turns out to be a slow recovery. */
+static int shrink_stage(struct investigation *v, const struct gn_shrinker *s, enum gn_shrink_stage stage,
+			struct gn_err *err)
+{
+	struct gn_candidate *best = &v->f->shrunk, quick = *best;
+
+	if (!s->live || best->duration == s->space->duration)
+		return gn_shrink(s, stage, best, err);
+	quick.duration = s->space->duration;
+	int r = gn_shrink(s, stage, &quick, err);
+
+	if (r || gn_faults_equal(&quick.faults, &best->faults))
+		return r;
+	quick.duration = best->duration;
+	r = recurs(v, quick, err);
+	if (r == 1)
+		*best = quick;
+	return r ? GN_MIN(r, 0) : gn_shrink(s, stage, best, err);
 }
 
 /* *@ret_same receives an earlier finding with the same shape, or NULL. */
@@ -166,11 +185,13 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 	struct gn_faults *faults = &v->f->shrunk.faults;
 	struct gn_fault_counts unsimplified = shape_of(faults);
 	const struct gn_known_shape *known = NULL;
-	const int recurred = recurs(v, err);
+	/* Shrinking a failure that is too rare would achieve nothing. A long run has already confirmed it. */
+	const bool is_reliable = !h->live || !faults->n || v->f->shrunk.duration != s.space->duration;
+	const int recurred = is_reliable ? 1 : recurs(v, v->f->shrunk, err);
 	int r = GN_MIN(recurred, 0);
 
 	for (int stage = 0; recurred == 1 && !r && !known && stage < GN_SHRINK_STAGES; stage++) {
-		r = gn_shrink(&s, stage, &v->f->shrunk, err);
+		r = shrink_stage(v, &s, stage, err);
 		if (stage == GN_SHRINK_REMOVE)
 			unsimplified = shape_of(faults);
 		known = known_shape_in(h, v->f->property, faults);

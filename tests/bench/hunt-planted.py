@@ -20,6 +20,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -69,8 +70,9 @@ def correction(bug):
 
 def fails(work, bug, file, *options):
     """Run a topology file, and return whether a check failed or the protocol crashed."""
-    done = gossipnet(work, "run" if bug in LIVE else "sim", file, *options)
-    shutil.rmtree(work / "results", ignore_errors=True)
+    with tempfile.TemporaryDirectory(dir=work) as out:
+        os.chmod(out, 0o755)
+        done = gossipnet(work, "run" if bug in LIVE else "sim", file, "-o", out, "--no-report", *options)
     if done.returncode == 2:
         sys.exit(done.stdout)
     # Status 1 alone could also mean that the network did not start.
@@ -105,7 +107,7 @@ def hunt(args, work, bug, seed, problems, fixed=False):
     """Return the number of runs, and the first finding or None."""
     name = f"{bug}{'-fixed' if fixed else ''}-{seed}"
     options = correction(bug) if fixed else []
-    for option, value in ("--cores", args.cores), ("--runs", args.runs):
+    for option, value in ("--cores", args.cores), ("--runs", args.live_runs if bug in LIVE else args.runs):
         options += [option, value] if value else []
     out = work / "hunts" / name
     done = gossipnet(work, "hunt", f"{bug}.yaml", "--seed", seed, "--findings", 1, "-o", out, *options)
@@ -139,12 +141,13 @@ def measure(args, work, bugs, problems):
     print("Pairs of numbers are the median and the maximum.")
     print(row("bug", "found", "runs to find", "needed", "shrunk", "shrink runs", "corrected: findings"))
     for bug in bugs:
-        findings = []
-        for seed in seeds:
-            if finding := hunt(args, work, bug, seed, problems)[1]:
-                findings.append(finding)
-                found[seed] += 1
-        fixed = [hunt(args, work, bug, seed, problems, fixed=True) for seed in seeds[:args.fixed_seeds]]
+        with ThreadPoolExecutor(args.jobs if bug in LIVE else 1) as pool:
+            fixed = pool.map(lambda seed: hunt(args, work, bug, seed, problems, True), seeds[:args.fixed_seeds])
+            results = pool.map(lambda seed: hunt(args, work, bug, seed, problems)[1], seeds)
+        fixed, findings = list(fixed), []
+        for seed, finding in zip(seeds, results):
+            findings += [finding] if finding else []
+            found[seed] += bool(finding)
         print(row(bug, f"{len(findings)} of {len(seeds)}", spread(findings, "run"), len(BUGS[bug][1]),
                   spread(findings, "faults"), spread(findings, "shrink_runs"),
                   f"{sum(bool(f) for _, f in fixed)} in {sum(runs for runs, _ in fixed)} runs"), flush=True)
@@ -163,7 +166,9 @@ def parse_arguments():
     which.add_argument("--simulated", dest="only", action="store_const", const=SIMULATED)
     which.add_argument("--live", dest="only", action="store_const", const=LIVE)
     parser.add_argument("--cores", type=int, help="passed to each hunt")
-    parser.add_argument("--runs", type=int, help="passed to each hunt")
+    parser.add_argument("--runs", type=int, help="the budget of a simulated hunt")
+    parser.add_argument("--live-runs", type=int, default=100, help="the budget of a live hunt")
+    parser.add_argument("--jobs", type=int, default=5, help="live hunts at a time")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="work in this directory, and keep the hunts")
     return parser.parse_args()
 
