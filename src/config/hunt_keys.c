@@ -21,7 +21,7 @@ static const struct gn_key hunt_keys[] = {
 	{ "except", "the kinds of fault to leave out", GN_TYPE_VALUES, FIELD(except), .choices = gn_fault_kind_names,
 	  .synonyms = "exclude without skip" },
 	{ "targets", "the nodes that faults may break", GN_TYPE_REFERENCES, FIELD(targets),
-	  .default_note = "all nodes that run a process, except those of clients", .synonyms = "nodes node on" },
+	  .default_note = "all nodes that run a process, except clients", .synonyms = "nodes node on" },
 	{ "max_faults", "maximum number of faults in one run", GN_TYPE_UINT, FIELD(max_faults), .min = 1,
 	  .max = GN_FAULTS_MAX, .value = "10", .synonyms = "count budget" },
 	{ "shortest", "minimum duration of a fault", GN_TYPE_DURATION, FIELD(shortest), .min = GN_MSEC, .max = TIME_MAX,

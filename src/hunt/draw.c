@@ -2,7 +2,8 @@
 /*
  * Draws faults at random. Each run enables only a few kinds (Groce et al., "Swarm testing", ISSTA 2012).
  * Uniform times and targets rarely meet each other, so most draws are biased toward the events, toward the
- * run's other faults and toward a few nodes. A drawn fault that would leave the space is drawn again.
+ * run's other faults and toward a few nodes. Each run also draws the strength of these biases. A drawn fault
+ * that would leave the space is drawn again.
  */
 #include "hunt/kinds.h"
 #include "topo/hunt.h"
@@ -14,7 +15,9 @@ struct draw {
 	const struct gn_topology *t;
 	struct gn_rand *random;
 	struct gn_faults *faults;
-	uint32_t focus[2];		   /* nodes that several faults of the run hit */
+	uint32_t focus[2]; /* nodes that several faults of the run hit */
+	bool is_focused;   /* nearly all faults hit focus[0] */
+	uint64_t burst;	   /* if not 0, faults follow each other closely, at this time scale in ms */
 	const struct gn_event_plan *event; /* the event that the latest times refer to, or NULL */
 };
 
@@ -43,11 +46,15 @@ static uint64_t log_uniform(struct draw *d, uint64_t low, uint64_t high)
 
 static enum gn_fault_kind draw_kind(struct draw *d)
 {
+	/* A simulated hunt has enough runs to combine the rare kinds too. */
+	const bool equal = !d->s->live && chance(d, 40);
 	uint32_t total = 0;
 	enum gn_fault_kind kind = 0;
 
 	for (enum gn_fault_kind k = 0; k < GN_FAULT_KINDS; k++) {
-		const uint32_t weight = d->s->space.kinds & 1u << k ? gn_kind_rows[k].weight : 0;
+		const uint32_t weight = !(d->s->space.kinds & 1u << k) ? 0
+					: equal			       ? 1
+								       : gn_kind_rows[k].weight;
 
 		total += weight;
 		if (weight && below(d, total) < weight)
@@ -62,8 +69,11 @@ static enum gn_fault_kind draw_kind(struct draw *d)
 static gn_time draw_near(struct draw *d, gn_time anchor, uint32_t percent_before)
 {
 	const struct gn_space *s = &d->s->space;
-	const uint64_t least = d->s->live ? 10 : 1, most = GN_MAX((s->until - s->from) / GN_MSEC / 2, least);
-	const gn_dur offset = chance(d, 5) ? 0 : log_uniform(d, least, most) * GN_MSEC;
+	const uint64_t least = d->s->live ? 10 : 1,
+		       most = GN_MAX(d->burst ? d->burst : (s->until - s->from) / GN_MSEC / 2, least);
+	const gn_dur offset = (chance(d, d->burst ? 70 : 10) ? uniform(d, 0, most)
+							     : log_uniform(d, least, most + 1) - least) *
+			      GN_MSEC;
 	const gn_time time = chance(d, percent_before) ? anchor - GN_MIN(offset, anchor) : anchor + offset;
 
 	return GN_MIN(GN_MAX(time / GN_MSEC * GN_MSEC, s->from), s->until);
@@ -74,11 +84,11 @@ static gn_time draw_time(struct draw *d)
 	const struct gn_space *s = &d->s->space;
 	const uint32_t roll = below(d, 100);
 
-	if (roll < 35 && d->faults->n) {
+	if (roll < (d->burst ? 90u : 35u) && d->faults->n) {
 		const struct gn_fault *other = &d->faults->all[below(d, d->faults->n)];
 
-		return roll < 15 ? draw_near(d, other->at, 20)
-				 : draw_near(d, other->at + other->duration, 35);
+		return chance(d, 40) ? draw_near(d, other->at, 35)
+				     : draw_near(d, other->at + other->duration, 45);
 	}
 	if (roll < 65 && d->event)
 		return draw_near(d, d->event->at, 50);
@@ -102,6 +112,8 @@ static void draw_duration(struct draw *d, struct gn_fault *f)
 		f->duration = 0;
 	else if (roll < 20 && end >= f->at + low * GN_MSEC && end <= f->at + high * GN_MSEC)
 		f->duration = end - f->at;
+	else if (d->burst && chance(d, 90))
+		f->duration = uniform(d, low, GN_MIN(low + 2 * d->burst, high)) * GN_MSEC;
 	else
 		f->duration = (roll < 60   ? uniform(d, low, high)
 			       : roll < 92 ? log_uniform(d, low, high)
@@ -120,12 +132,16 @@ static uint32_t any_target(struct draw *d)
 static uint32_t draw_node(struct draw *d, uint32_t trait)
 {
 	const uint32_t roll = below(d, 100);
-	uint32_t node = roll < 35		? d->focus[roll < 12]
-			: roll < 50 && d->event ? d->event->node
-			: roll >= 88 || (roll < 50 && d->t->n_clients)
-				? d->s->notable.all[below(d, d->s->notable.n)]
-				: any_target(d);
+	uint32_t node = any_target(d);
 
+	if (roll < 23 || (d->is_focused && chance(d, 90)))
+		node = d->focus[0];
+	else if (roll < 35)
+		node = d->focus[1];
+	else if (roll < 50 && d->event)
+		node = d->event->node;
+	else if ((roll < 50 && d->t->n_clients) || roll >= 88)
+		node = d->s->notable.all[below(d, d->s->notable.n)];
 	for (int i = 0; i < ATTEMPTS && !(d->s->traits[node] & trait); i++)
 		node = any_target(d);
 	return node;
@@ -141,7 +157,11 @@ static uint32_t draw_peer(struct draw *d, uint32_t node)
 		return gn_node_of(d->t, g->peers[uniform(d, g->first_peer[m], g->first_peer[m + 1] - 1)]);
 	if (d->s->bystanders.n && chance(d, 15))
 		return d->s->bystanders.all[below(d, d->s->bystanders.n)];
-	return d->t->hunt->n_targets && chance(d, 50) ? below(d, d->t->n_nodes) : draw_node(d, GN_TRAIT_HOST);
+	if (d->t->hunt->n_targets && chance(d, 50))
+		return below(d, d->t->n_nodes);
+	const uint32_t peer = draw_node(d, GN_TRAIT_HOST);
+
+	return peer != node ? peer : chance(d, 50) ? d->focus[1] : any_target(d);
 }
 
 /* Add targets until @f has @size of them, as far as the limits allow. */
@@ -153,7 +173,7 @@ static void add_targets(struct draw *d, struct gn_fault *f, uint32_t size)
 	size = GN_MIN(size, GN_TARGETS_MAX - (f->kind == GN_FAULT_PARTITION ? d->s->bystanders.n / 2 : 0));
 	for (uint32_t i = 0; i < ATTEMPTS * size && f->targets.n < size; i++) {
 		const uint32_t node = size == d->s->n_targets ? d->s->targets[i % size]
-				      : f->targets.n < 2      ? draw_node(d, trait)
+				      : i < 2		      ? draw_node(d, trait)
 							      : any_target(d);
 
 		if (d->s->traits[node] & trait)
@@ -189,7 +209,8 @@ static void draw_link(struct draw *d, struct gn_fault *f)
 	const struct gn_topology *t = d->t;
 	const bool has_links = !gn_is_pairwise(t) && t->n_links;
 	/* A random link is often that of a switch or router. */
-	const struct gn_link *l = has_links && chance(d, 30) ? &t->links[below(d, t->n_links)] : NULL;
+	const struct gn_link *l =
+		has_links && !d->is_focused && chance(d, 30) ? &t->links[below(d, t->n_links)] : NULL;
 	const uint32_t node = l ? l->node[0] : draw_node(d, 1u << f->kind);
 	const struct gn_group *g = gn_group_of(t, node);
 	const bool whole_group = g->count <= GN_TARGETS_MAX && chance(d, 25);
@@ -218,9 +239,9 @@ static void draw_targets(struct draw *d, struct gn_fault *f)
 	else if (s->roles[0] && s->role_kinds & 1u << f->kind && chance(d, 30))
 		gn_targets_add(&f->targets,
 			       s->roles[1] && chance(d, 35) ? GN_TARGET_FOLLOWER : GN_TARGET_LEADER);
-	else if (roll < (scope == GN_ON_PART ? 60u : 75u))
+	else if (roll < (d->is_focused ? 85u : scope == GN_ON_PART ? 55u : 70u))
 		add_targets(d, f, 1);
-	else if (roll < 88)
+	else if (roll < 87)
 		add_targets(d, f, (uint32_t)log_uniform(d, 2, GN_MAX(half, 2u)));
 	else if (scope == GN_ON_NODES)
 		add_targets(d, f, roll < 94 ? (uint32_t)uniform(d, half, s->n_targets) : s->n_targets);
@@ -243,11 +264,15 @@ static void draw_event(struct draw *d)
 static struct draw start(const struct gn_space *s, struct gn_rand *random, struct gn_faults *faults)
 {
 	struct draw d = { .s = gn_state_of(s), .t = s->topology, .random = random, .faults = faults };
+	const uint64_t window = (s->until - s->from) / GN_MSEC;
 
 	draw_event(&d);
 	d.focus[0] = any_target(&d);
 	d.focus[1] = any_target(&d);
 	d.focus[0] = draw_node(&d, GN_TRAIT_TARGET);
+	d.is_focused = chance(&d, d.s->live ? 20 : 45);
+	if (chance(&d, d.s->live ? 20 : d.is_focused ? 70 : 35))
+		d.burst = log_uniform(&d, window / 64 + 1, window / 4 + 1);
 	return d;
 }
 
@@ -284,7 +309,7 @@ bool gn_space_can_draw(const struct gn_space_state *s, enum gn_fault_kind kind)
 
 void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret)
 {
-	static const uint32_t sizes[] = { 1, 1, 2, 2, 2, 3, 3, 4, 8 };
+	static const uint32_t sizes[] = { 1, 2, 2, 2, 3, 3, 3, 4, 8 };
 	const uint32_t max_faults = s->topology->hunt->max_faults;
 	enum gn_fault_kind kinds[8] = { 0 };
 

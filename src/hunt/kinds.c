@@ -104,7 +104,7 @@ static void put_time(const char *key, gn_dur time, FILE *out)
 	char text[GN_UNIT_TEXT];
 
 	fputs(key, out);
-	fputs(gn_unit_format(GN_QUANTITY_DURATION, time, text), out);
+	fputs(time ? gn_unit_format(GN_QUANTITY_DURATION, time, text) : "0s", out);
 }
 
 static void put_targets(const struct gn_space_state *s, const struct gn_targets *t, bool as_list, FILE *out)
