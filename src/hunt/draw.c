@@ -140,7 +140,7 @@ static uint32_t draw_node(struct draw *d, uint32_t trait)
 		node = d->focus[1];
 	else if (roll < 50 && d->event)
 		node = d->event->node;
-	else if ((roll < 50 && d->t->n_clients) || roll >= 88)
+	else if ((roll < 60 && d->t->n_clients) || roll >= 88)
 		node = d->s->notable.all[below(d, d->s->notable.n)];
 	for (int i = 0; i < ATTEMPTS && !(d->s->traits[node] & trait); i++)
 		node = any_target(d);
@@ -250,7 +250,7 @@ static void draw_targets(struct draw *d, struct gn_fault *f)
 	if (scope == GN_ON_SETS)
 		draw_peers(d, f);
 	for (uint32_t i = 0; scope == GN_ON_PART && i < s->bystanders.n; i++)
-		if (chance(d, 55))
+		if (chance(d, 60))
 			gn_targets_add(&f->targets, s->bystanders.all[i]);
 }
 
