@@ -142,8 +142,8 @@ def measure(args, work, bugs, problems):
     print(row("bug", "found", "runs to find", "needed", "shrunk", "shrink runs", "corrected: findings"))
     for bug in bugs:
         with ThreadPoolExecutor(args.jobs if bug in LIVE else 1) as pool:
-            fixed = pool.map(lambda seed: hunt(args, work, bug, seed, problems, True), seeds[:args.fixed_seeds])
-            results = pool.map(lambda seed: hunt(args, work, bug, seed, problems)[1], seeds)
+            fixed = pool.map(lambda s: hunt(args, work, bug, s, problems, True), seeds[:args.fixed_seeds])
+            results = pool.map(lambda s: hunt(args, work, bug, s, problems)[1], seeds)
         fixed, findings = list(fixed), []
         for seed, finding in zip(seeds, results):
             findings += [finding] if finding else []
