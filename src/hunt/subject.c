@@ -73,13 +73,13 @@ static struct gn_yaml *take(struct gn_yaml *map, const char *key)
 	return y;
 }
 
-static bool has_eventual(const struct gn_topology *t, enum gn_eventual what)
+uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what)
 {
 	for (uint32_t i = 0; i < t->n_checks; i++)
 		if (t->checks[i].claim == GN_CLAIM_EVENTUALLY && t->checks[i].eventual == what &&
 		    !t->checks[i].subject)
-			return true;
-	return false;
+			return i;
+	return GN_NONE;
 }
 
 /* Add the default checks to the @tree of @t, and make the run last for its whole duration. */
@@ -94,7 +94,8 @@ static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const s
 	if (t->until_done)
 		gn_yaml_set(r, tree, set, 0);
 	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++) {
-		if (t->hunt->ignored & eventuals[e].bit || !gn_eventual_applies(t, e) || has_eventual(t, e))
+		if (t->hunt->ignored & eventuals[e].bit || !gn_eventual_applies(t, e) ||
+		    gn_find_eventual(t, e) != GN_NONE)
 			continue;
 		if (!n)
 			gn_yaml_set(r, tree, "checks=[]", 0);

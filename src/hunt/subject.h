@@ -30,6 +30,9 @@ static inline const struct gn_subject_state *gn_subject_state(const struct gn_su
 int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial, struct gn_topology **ret,
 		  struct gn_err *err);
 
+/* Return the index of the check of @t that demands @what of all clients or states, or GN_NONE. */
+uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what);
+
 /* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
 void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
 		    const char *reason);
@@ -45,12 +48,12 @@ int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_trial *t
 
 /* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */
 int gn_metric_choose(struct gn_subject_state *s, struct gn_err *err);
-/* Store the metric @m of the simulation @result, or of the live run in @dir with the database @db, in @ret.
+/* Store the metric of the simulation @result, or of the live run in @dir with the database @db, in @ret.
  */
-int gn_metric_of_simulation(const struct gn_hunt_metric *m, const struct gn_topology *t,
+int gn_metric_of_simulation(const struct gn_subject_state *s, const struct gn_topology *t,
 			    const struct gn_sim_result *result, struct gn_trial_outcome *ret,
 			    struct gn_err *err);
-int gn_metric_of_result(const struct gn_hunt_metric *m, const struct gn_topology *t, const char *dir,
+int gn_metric_of_result(const struct gn_subject_state *s, const struct gn_topology *t, const char *dir,
 			sqlite3 *db, struct gn_trial_outcome *ret, struct gn_err *err);
 
 #endif

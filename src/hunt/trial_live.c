@@ -88,9 +88,8 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 	r = gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->subject.n_properties; p++)
 		r = judge_property(e, p, ret, err);
-	return r || !e->s->metric || !e->is_complete
-		       ? r
-		       : gn_metric_of_result(e->s->metric, e->t, dir, e->db, ret, err);
+	return r || !e->s->metric || !e->is_complete ? r
+						     : gn_metric_of_result(e->s, e->t, dir, e->db, ret, err);
 }
 
 static int judge_result(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)

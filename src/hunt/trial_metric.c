@@ -63,37 +63,51 @@ int gn_metric_choose(struct gn_subject_state *s, struct gn_err *err)
 		       usable.n ? "use one of " : "add events, clients or states to it", usable.text);
 }
 
+/* An event also stays incomplete if all its holders are killed. No protocol can prevent that, and it would
+ * be the worst case of every hunt, so incomplete events count only if the run has left members uninformed. */
+static bool counts_incomplete_events(const struct gn_subject_state *s, const struct gn_trial_outcome *o)
+{
+	const uint32_t check = gn_find_eventual(s->topology, GN_EVENTUALLY_INFORMED);
+
+	return check == GN_NONE || o->broken >> (s->first_check + check) & 1;
+}
+
 /* Take the metric from the measurements @o, and free those. An event that never reaches the quantile counts
  * with the time until the end of the run. */
-static void pick(const struct gn_hunt_metric *m, const struct gn_topology *t, struct gn_study_outcome *o,
+static void pick(const struct gn_subject_state *s, const struct gn_topology *t, struct gn_study_outcome *o,
 		 struct gn_trial_outcome *ret)
 {
+	const struct gn_hunt_metric *m = s->metric;
+
 	for (uint32_t i = 0; m->key && i < o->n_metrics; i++)
 		if (!strcmp(o->metrics[i].key, m->key))
 			ret->value = o->metrics[i].value;
 	for (uint32_t i = 0; !m->key && i < o->n_events; i++) {
 		const double time = o->times[i][m->index];
 
+		if (time < 0 && !counts_incomplete_events(s, ret))
+			continue;
 		ret->censored |= time < 0;
 		ret->value = fmax(ret->value, time < 0 ? (double)(t->duration - t->events[i].at) : time);
 	}
 	free(o->times);
 }
 
-int gn_metric_of_simulation(const struct gn_hunt_metric *m, const struct gn_topology *t,
+int gn_metric_of_simulation(const struct gn_subject_state *s, const struct gn_topology *t,
 			    const struct gn_sim_result *result, struct gn_trial_outcome *ret,
 			    struct gn_err *err)
 {
 	struct gn_study_outcome o = { .counted = t->gossip.n_counted };
 	const int r = gn_study_measure_simulation(t, result, &o, err);
 
-	pick(m, t, &o, ret);
+	pick(s, t, &o, ret);
 	return r;
 }
 
-int gn_metric_of_result(const struct gn_hunt_metric *m, const struct gn_topology *t, const char *dir,
+int gn_metric_of_result(const struct gn_subject_state *s, const struct gn_topology *t, const char *dir,
 			sqlite3 *db, struct gn_trial_outcome *ret, struct gn_err *err)
 {
+	const struct gn_hunt_metric *m = s->metric;
 	struct gn_study_outcome o = { .counted = t->gossip.n_counted };
 	struct gn_service_value v = { .value = NAN };
 	const int r = m->need < CLIENTS ? gn_study_measure_result(t, dir, &o, err)
@@ -101,6 +115,6 @@ int gn_metric_of_result(const struct gn_hunt_metric *m, const struct gn_topology
 
 	ret->value = v.value;
 	ret->censored = *v.unknown;
-	pick(m, t, &o, ret);
+	pick(s, t, &o, ret);
 	return r;
 }

@@ -107,7 +107,7 @@ static int simulate(struct simulated_trial *j)
 
 		gn_trial_judge(&j->outcome, j->s->first_check + i, judged, why.text);
 	}
-	return j->s->metric ? gn_metric_of_simulation(j->s->metric, t, &result, &j->outcome, &j->why) : 0;
+	return j->s->metric ? gn_metric_of_simulation(j->s, t, &result, &j->outcome, &j->why) : 0;
 }
 
 static int write_result(struct simulated_trial *j, const char *dir)
