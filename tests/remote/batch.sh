@@ -155,6 +155,15 @@ machine scheduler=none installed= send=g.deb
 study small
 completes "a package" small
 
+# The second batch must neither read the answers to the first one nor upload the program again.
+printf '%s\n' 'nodes: [{name: n, count: 8}]' 'events: [{at: 1s, from: n1}]' >prey.yaml
+hunt() { gn hunt prey.yaml --runs 200 --maximize t90 "$@" 2>&1 | grep -c 'submitted job'; }
+hunt -o hunted >/dev/null
+machine scheduler=none installed= "setup=export TMPDIR=$TMPDIR; stat -c %z $work/cluster/home/it*/*/bin/gossipnet >>$work/gate/seen 2>&-; true"
+same "a hunt in two batches: the same outcome, and nothing is left" \
+	"$(hunt -o out --machine m) $(diff <(sed s/hunted/out/ hunted/hunt.json) out/hunt.json 2>&1)$(left)" "2 mine"
+same "... with one upload" "$(sort -u gate/seen | wc -l)" 1
+
 machine installed=
 study live
 has "live runs" "$said $(runs) $(left)" '\|0 4 mine$'

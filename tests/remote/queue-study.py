@@ -106,6 +106,31 @@ with worker("--no-live"):
     process.ends("after lies")
 same_rows("after lies", "lied/study.db", "one/study.db")
 
+
+def hunt(folder, *more):
+    return Process(GN, "hunt", prey, "--maximize", "t90", "-o", folder, *more)
+
+
+def outcome(folder):
+    return [Path(folder, name).read_text().replace(folder, "") for name in ("hunt.json", "worst-t90.yaml")]
+
+
+prey = write("prey.yaml", """
+nodes: [{name: n, count: 8}]
+gossip: {protocol: ./mongering.so}
+events: [{at: 1s, from: n1}]
+""")
+stranger.channel.queue_purge("gossipnet.sim")
+process = hunt("hunt-lied", "--runs", 1, "--queue", url)
+lie("an unknown property", lambda run: run.update(seed=1, outcome=run["outcome"] | {"broken": 1 << 40}),
+    "the result of run 1 is malformed")
+process.terminate()
+process.wait()
+with worker("--no-live"):
+    hunt("hunt-here", "--runs", 200).ends("a local hunt")
+    hunt("hunt-there", "--runs", 200, "--queue", url).ends("a hunt in two batches")
+same("a hunt has the same outcome", outcome("hunt-there"), outcome("hunt-here"))
+
 asker = None
 stranger.channel.queue_purge("gossipnet.sim")
 for sig, status in (15, 1), (9, -9):
