@@ -6,6 +6,7 @@
 #include "config/units.h"
 #include "hunt/output.h"
 #include "util/log.h"
+#include "util/printable.h"
 #include "util/signals.h"
 
 #define DEFAULT_TIME (1200 * GN_SEC)
@@ -56,7 +57,9 @@ static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret,
 static int choose_backend(const struct gn_options *o, const struct gn_topology *t, bool is_remote,
 			  bool *ret_live, struct gn_err *err)
 {
-	*ret_live = o->live || gn_topology_check_sim(t, NULL);
+	struct gn_err why;
+
+	*ret_live = o->live || gn_topology_check_sim(t, &why);
 	if (!*ret_live && (o->kernel || o->shaper))
 		return gn_fail(err, -EINVAL,
 			       "--%s applies only to live runs, and %s is simulated; add --live",
@@ -65,7 +68,23 @@ static int choose_backend(const struct gn_options *o, const struct gn_topology *
 		return gn_fail(err, -EINVAL, "--kernel applies only to this machine; give it to the workers");
 	if (!is_remote && o->with[0])
 		return gn_fail(err, -EINVAL, "--with also needs --queue or --machine");
+	if (*ret_live && !o->live)
+		gn_log(GN_LOG_INFO, "hunting with live runs: %.*s", (int)strcspn(why.text, ";"), why.text);
 	return 0;
+}
+
+/* Name the first property that makes the hunt inconclusive. */
+static void log_doubt(const struct gn_subject *s, const struct gn_hunt_result *r)
+{
+	uint32_t p = s->options.metric ? GN_NONE : 0;
+	struct gn_err title;
+
+	while (!gn_hunt_doubt(r, p))
+		p++;
+	snprintf(title.text, sizeof(title.text), "%s",
+		 p == GN_NONE ? s->metric_title : s->properties[p].title);
+	gn_make_printable(title.text);
+	gn_log(GN_LOG_ERROR, "the hunt is inconclusive about \"%s\": %s", title.text, gn_hunt_doubt(r, p));
 }
 
 static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_result *r, bool quiet)
@@ -77,13 +96,12 @@ static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_re
 	fflush(stdout);
 	if (r->interrupted)
 		gn_log(GN_LOG_WARNING, "interrupted; repeat the command to resume the hunt");
-	else if (r->n_findings && r->findings[r->n_findings - 1].is_unfinished)
+	else if (r->coverage.unconfirmed || (r->n_findings && r->findings[r->n_findings - 1].is_unfinished))
 		gn_log(GN_LOG_WARNING, "the time is up; repeat the command with a longer --for to continue");
 	else if (r->n_findings == GN_FINDINGS_MAX)
 		gn_log(GN_LOG_WARNING, "stopped at the maximum of %d findings", GN_FINDINGS_MAX);
-	else if (verdict == GN_HUNT_INCONCLUSIVE)
-		gn_log(GN_LOG_ERROR, "the hunt is inconclusive; see %s/junit.xml for what it could not judge",
-		       o->dir);
+	if (verdict == GN_HUNT_INCONCLUSIVE && !r->interrupted)
+		log_doubt(o->subject, r);
 	return verdict == GN_HUNT_FOUND ? EXIT_FOUND : verdict == GN_HUNT_INCONCLUSIVE;
 }
 
@@ -131,6 +149,9 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	r = r ? r : gn_options_load(o, argv[1], GN_LOAD_TO_HUNT, &t, err);
 	r = r ? r : choose_backend(o, t, remote.executor, &so.live, err);
 	r = r ? r : gn_subject_new(t, &so, &subject, err);
+	if (!r && !subject->n_properties && !so.metric)
+		r = gn_fail(err, -EINVAL, "%s has no property to test; add checks, or shorten hunt.ignore",
+			    t->name);
 	r = r ? r : gn_space_new(subject->topology, so.live, &ho.space, err);
 	ho.subject = subject;
 	r = r ? r : hunt(o, &ho, &remote, err);

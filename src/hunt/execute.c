@@ -115,7 +115,10 @@ static int execute_missing(struct execution *e, struct gn_err *err)
 		e->run_of[n] = i;
 		e->missing[n++] = e->all[i];
 	}
-	return n ? run_batch(e, n, err) : 0;
+	if (n)
+		return run_batch(e, n, err);
+	/* Replaying a long journal must show progress and be interruptible too. */
+	return e->runs->is_search && !should_continue(e) && e->h->result->interrupted ? -ECANCELED : 0;
 }
 
 static bool prepare(struct execution *e)

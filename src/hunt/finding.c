@@ -67,8 +67,7 @@ static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct 
 	return 0;
 }
 
-/* Remove from @f all faults of one kind in @shape, which @choice selects. Return: false if @shape is empty.
- */
+/* Use @choice to pick a kind in @shape, and remove that kind from @f. Return: false if @shape is empty. */
 static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *shape, uint64_t choice)
 {
 	enum gn_fault_kind kinds[GN_FAULT_KINDS];
@@ -185,7 +184,8 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 	struct gn_faults *faults = &v->f->shrunk.faults;
 	struct gn_fault_counts unsimplified = shape_of(faults);
 	const struct gn_known_shape *known = NULL;
-	/* Shrinking a failure that is too rare would achieve nothing. A long run has already confirmed it. */
+	/* A live failure is shrunk only if it recurs. A failure to recover has already recurred in a long
+	 * run. */
 	const bool is_reliable = !h->live || !faults->n || v->f->shrunk.duration != s.space->duration;
 	const int recurred = is_reliable ? 1 : recurs(v, v->f->shrunk, err);
 	int r = GN_MIN(recurred, 0);
@@ -204,32 +204,66 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 
 /* ---- repeating and saving ---- */
 
-static void choose_name(const struct gn_hunter *h, struct gn_finding *f)
+/* Give @ret the next unused name for a finding of @property, after skipping @skipped such names. */
+static void choose_name(const struct gn_hunter *h, uint32_t property, uint32_t skipped,
+			struct gn_finding *ret)
 {
 	const struct gn_subject *s = h->o->subject;
-	const char *name = f->property == GN_NONE ? NULL : s->properties[f->property].name;
-	uint32_t number = 1;
+	const struct gn_hunt_result *r = h->result;
+	const char *name = property == GN_NONE ? NULL : s->properties[property].name;
+	uint32_t number = 1 + skipped;
 
-	for (const struct gn_finding *other = h->result->findings; name && other < f; other++)
-		number += !strcmp(s->properties[other->property].name, name);
+	for (const struct gn_finding *f = r->findings; name && f < r->findings + r->n_findings; f++)
+		number += !f->is_unfinished && !strcmp(s->properties[f->property].name, name);
 	if (!name)
-		snprintf(f->name, sizeof(f->name), "worst-%s", s->options.metric);
+		snprintf(ret->name, sizeof(ret->name), "worst-%s", s->options.metric);
 	else
-		snprintf(f->name, sizeof(f->name), number > 1 ? "%s-%u" : "%s", name, number);
+		snprintf(ret->name, sizeof(ret->name), number > 1 ? "%s-%u" : "%s", name, number);
 }
 
-/* Make the result of the repeat @chosen the directory @path, and remove those of the other @n repeats. After
- * a resumption, all of this may have happened already. */
+/* Return whether the finding existed. */
+static bool remove_next_finding(const struct gn_hunter *h, uint32_t property, uint32_t skipped)
+{
+	struct gn_finding f;
+
+	choose_name(h, property, skipped, &f);
+	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", h->o->dir, f.name);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s.yaml", h->o->dir, f.name);
+
+	if (!dir || !file || unlink(file))
+		return false;
+	gn_tree_remove(dir);
+	return true;
+}
+
+void gn_hunter_remove_stale_findings(const struct gn_hunter *h)
+{
+	const struct gn_subject *s = h->o->subject;
+
+	if (s->options.metric && (!h->result->n_findings || h->result->findings[0].is_unfinished))
+		remove_next_finding(h, GN_NONE, 0);
+	for (uint32_t p = 0; !s->options.metric && p < s->n_properties; p++)
+		for (uint32_t skipped = 0; remove_next_finding(h, p, skipped);)
+			skipped++;
+}
+
+/* Rename the result of the repeat @chosen, which may be GN_NONE, to @path, and remove the other results. A
+ * resumed hunt may have done all of this already. */
 static void keep_result(const char *path, uint32_t chosen, uint32_t n, struct gn_finding *f)
 {
 	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", path);
 	struct gn_err why;
 
+	if (chosen == GN_NONE)
+		gn_tree_remove(path);
 	for (uint32_t i = 0; i < n; i++) {
 		GN_CLEANUP(gn_free_p) char *repeat = gn_format("%s.%u", path, i);
 
-		if (repeat && (i != chosen || rename(repeat, path)))
-			gn_tree_remove(repeat);
+		if (!repeat || access(repeat, F_OK))
+			continue;
+		gn_tree_remove(i == chosen ? path : repeat);
+		if (i == chosen && rename(repeat, path))
+			gn_log(GN_LOG_WARNING, "cannot rename %s: %m", repeat);
 	}
 	if (report && access(report, F_OK) && !access(path, F_OK) && gn_html_report_save(path, report, &why))
 		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
@@ -250,7 +284,8 @@ static int repeat(struct investigation *v, struct gn_err *err)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < n; i++) {
 		repeats[i] = f->shrunk;
-		repeats[i].attempt = REPEAT_ATTEMPT + i;
+		/* Two findings can have the same schedule, and each needs a result of its own. */
+		repeats[i].attempt = REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS + i;
 	}
 	const int r = gn_hunter_execute(v->h, &runs, err);
 
@@ -275,7 +310,7 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 	if (same)
 		return r;
 	h->phase = "repeating";
-	choose_name(h, f);
+	choose_name(h, f->property, 0, f);
 	r = r ? r : repeat(&v, err);
 	if (r && r != -ECANCELED)
 		return r;
@@ -288,28 +323,44 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 	return saved ? saved : r;
 }
 
-int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
-			  uint32_t property, struct gn_err *err)
+/* Only a long run tells a failure from a slow recovery, so it may exceed the deadline of a live hunt. */
+static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unexplained, struct gn_err *err)
+{
+	const gn_dur deadline = h->deadline;
+
+	if (h->live && is_unexplained && deadline != UINT64_MAX)
+		h->deadline += f->shrunk.duration;
+	const int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
+
+	h->deadline = deadline;
+	return r;
+}
+
+int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
+			  struct gn_err *err)
 {
 	struct gn_hunt_coverage *coverage = &h->result->coverage;
 	struct gn_finding *f = &h->result->findings[h->result->n_findings];
 
 	*f = (struct gn_finding){ .property = property, .run = coverage->runs, .n_drawn = c->faults.n };
-	coverage->broken[property]++;
 	if (!gn_hunter_follow_up(h, c, property, &f->shrunk))
 		return 0;
 	const bool is_unexplained = f->shrunk.faults.n == c->faults.n;
-	const int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
+	const int r = run_follow_up(h, f, is_unexplained, err);
 
-	if (r == -ECANCELED && is_unexplained) { /* no time is left for the longer run */
-		f->shrunk = *c;
-		f->outcome = *o;
-	} else if (r) {
-		return r;
+	if (r == -ECANCELED) {
+		/* Where slow recoveries are known to occur, this is probably another one. */
+		coverage->broken[property] -= is_unexplained && (coverage->recovers_late >> property & 1);
+		coverage->unconfirmed++;
+		return 0;
 	}
+	if (r)
+		return r;
 	if (is_unexplained && (f->outcome.held >> property & 1)) {
 		coverage->broken[property]--;
 		coverage->held[property]++;
+		coverage->held_with_faults |= (uint64_t)(c->faults.n > 0) << property;
+		coverage->recovers_late |= UINT64_C(1) << property;
 		coverage->recovered_late++;
 	}
 	return gn_outcome_breaks(&f->outcome, property) ? gn_hunter_complete_finding(h, 0, err) : 0;

@@ -3,36 +3,44 @@
 
 #include "hunt/hunter.h"
 #include "hunt/output.h"
-#include "store/tree.h"
 #include "util/log.h"
 
-/* Remove the files that a resumed hunt will replace under another name. */
-static void remove_provisional_files(const struct gn_hunt_options *o)
+/* Remove the files that would misrepresent a resumed hunt. */
+static void remove_outdated_files(const char *dir)
 {
-	GN_CLEANUP(gn_free_p) char *unfinished = gn_format("%s/" GN_UNFINISHED_NAME ".yaml", o->dir);
-	const char *metric = o->subject->options.metric;
-	GN_CLEANUP(gn_free_p) char *worst = metric ? gn_format("%s/worst-%s", o->dir, metric) : NULL;
+	static const char *const names[] = { GN_UNFINISHED_NAME ".yaml", "hunt.json", "junit.xml" };
 
-	if (unfinished)
-		unlink(unfinished);
-	if (worst)
-		gn_tree_remove(worst);
+	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++) {
+		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, names[i]);
+
+		if (path)
+			unlink(path);
+	}
 }
 
-/* @ended is the result of the search. */
+/* A hunt that ran out of time may not have finished its last run and finding, so these do not count. */
+static int record_end(const struct gn_hunter *h, bool timed_out, struct gn_err *err)
+{
+	const struct gn_hunt_result *r = h->result;
+	const uint64_t used[GN_HUNT_LIMITS] = {
+		[GN_HUNT_RUNS] = r->coverage.runs - (timed_out && r->coverage.runs),
+		[GN_HUNT_TIME] = timed_out ? h->o->limits[GN_HUNT_TIME] : r->spent,
+		[GN_HUNT_FINDINGS] = r->n_findings - (timed_out && r->n_findings),
+	};
+
+	gn_hunter_remove_stale_findings(h);
+	return gn_journal_finish(h->journal, used, err);
+}
+
+/* @ended is the return value of the search. */
 static int finish(struct gn_hunter *h, int ended, struct gn_err *err)
 {
-	const uint64_t *limits = h->o->limits;
-	const enum gn_hunt_limit limit = ended ? GN_HUNT_TIME
-					 : h->result->coverage.runs >= limits[GN_HUNT_RUNS]
-						 ? GN_HUNT_RUNS
-						 : GN_HUNT_FINDINGS;
 	int r = ended == -ECANCELED ? 0 : ended;
 
 	h->result->spent = gn_hunter_spent(h);
 	h->result->interrupted &= ended == -ECANCELED;
 	if (!r && !h->result->interrupted)
-		r = gn_journal_finish(h->journal, limit, limits[limit], err);
+		r = record_end(h, ended == -ECANCELED, err);
 	const int committed = gn_journal_commit(h->journal, h->result->spent, r ? NULL : err);
 
 	r = r ? r : committed;
@@ -53,7 +61,7 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	if (!r) {
 		if (h.spent_before)
 			gn_log(GN_LOG_INFO, "resuming the hunt in %s", o->dir);
-		remove_provisional_files(o);
+		remove_outdated_files(o->dir);
 		r = o->subject->options.metric ? gn_hunter_maximize(&h, err) : gn_hunter_search(&h, err);
 		r = finish(&h, r, err);
 	}

@@ -39,10 +39,10 @@ static inline gn_dur gn_hunter_spent(const struct gn_hunter *h)
 	return h->spent_before + (gn_now() - h->begun);
 }
 
-/* Return the deadline for the work on a failure that was seen within the time @limit. */
+/* Return the deadline for shrinking and repeating, which may exceed the time @limit of the search. */
 static inline gn_dur gn_hunter_overtime(gn_dur limit)
 {
-	return limit == UINT64_MAX ? limit : limit + GN_MAX(limit / 10, 5 * GN_SEC);
+	return limit > UINT64_MAX / 2 ? UINT64_MAX : limit + GN_MAX(limit / 10, 5 * GN_SEC);
 }
 
 static inline bool gn_outcome_breaks(const struct gn_trial_outcome *o, uint32_t property)
@@ -61,8 +61,7 @@ struct gn_hunter_runs {
 	uint32_t n_done;  /* receives the number of leading runs with an outcome, also after an error */
 };
 
-/* Obtain the outcomes of @runs from the journal, or else by executing them. An invalid run is repeated once.
- */
+/* Look up the outcomes of @runs in the journal, and execute the others. An invalid run is retried once. */
 int gn_hunter_execute(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err);
@@ -81,17 +80,20 @@ int gn_hunter_maximize(struct gn_hunter *h, struct gn_err *err);
 
 /* ---- finding.c ---- */
 
-/* Decide whether the failure @o of the latest run of the search is new, and if so, make it a finding. */
-int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
-			  uint32_t property, struct gn_err *err);
+/* Decide whether the failure of the latest run @c is new, and if so, make it a finding. */
+int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
+			  struct gn_err *err);
 
 /* Build in @ret the run with which an investigation begins. Return: false if it needs no such run. */
 bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
 			 struct gn_candidate *ret);
 
-/* Shrink, repeat and save the next finding, which the caller has begun in the result's next free slot. A
- * worst case counts as reproduced if its metric reaches @threshold. */
+/* Shrink, repeat and save findings[n_findings] of the result, which the caller has initialized. A worst case
+ * counts as reproduced if its metric reaches @threshold. */
 int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err);
+
+/* Remove the findings that an earlier invocation saved and that are not part of this result. */
+void gn_hunter_remove_stale_findings(const struct gn_hunter *h);
 
 /* The name of the finding on which a hunt was working when it ended. */
 #define GN_UNFINISHED_NAME "unfinished"

@@ -13,6 +13,10 @@ static const char schema[] =
 	"CREATE TABLE IF NOT EXISTS trial(hash INTEGER UNIQUE, status INTEGER, held INTEGER, broken INTEGER,"
 	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT);";
 
+static const char *const used_keys[GN_HUNT_LIMITS] = {
+	[GN_HUNT_RUNS] = "used_runs", [GN_HUNT_TIME] = "used_ns", [GN_HUNT_FINDINGS] = "used_findings"
+};
+
 struct gn_journal {
 	char *path;
 	int lock_fd;
@@ -23,8 +27,10 @@ struct gn_journal {
 
 static int db_fail(const struct gn_journal *j, struct gn_err *err)
 {
-	return gn_fail(err, sqlite3_errcode(j->db) == SQLITE_FULL ? -ENOSPC : -EIO, "%s: %s", j->path,
-		       sqlite3_errmsg(j->db));
+	const int code = sqlite3_errcode(j->db);
+
+	return gn_fail(err, code == SQLITE_FULL ? -ENOSPC : -EIO, "%s: %s%s", j->path, sqlite3_errmsg(j->db),
+		       code == SQLITE_CORRUPT ? "; start again with --fresh" : "");
 }
 
 static int execute(struct gn_journal *j, const char *sql, struct gn_err *err)
@@ -47,37 +53,70 @@ static uint64_t get_meta(sqlite3 *db, const char *key, int64_t otherwise)
 
 /* ---- the directory ---- */
 
-/* Return why the hunt that @path holds cannot be continued, or NULL if it can. A finished hunt is not
- * replayed, because the programs under test may have changed since. */
-static const char *obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition)
+/* A hunt that is killed at its very start leaves a database without tables. */
+static bool is_blank(sqlite3 *db)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+
+	return !gn_run_query(db, "SELECT 1 FROM sqlite_master", &q, NULL) && sqlite3_step(q) == SQLITE_DONE;
+}
+
+/* Describe in *@ret the hunt in the journal @path if it cannot be resumed. A finished hunt is resumed only to
+ * add runs, because the programs under test may have changed since. */
+static int find_obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition,
+			 const char **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 
+	*ret = o->fresh ? "the previous hunt" : NULL;
 	if (o->fresh)
-		return "the previous hunt";
-	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) ||
-	    get_meta(db, "definition", 0) != definition)
-		return "a hunt with other files, options or another version";
-	const uint64_t limit = get_meta(db, "reached_limit", GN_HUNT_LIMITS);
+		return 0;
+	if (access(o->dir, W_OK) || access(path, R_OK | W_OK))
+		return gn_fail(err, -errno, "cannot write to %s: %m; choose another directory with -o", path);
+	const bool is_open = !sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL);
+	const uint64_t stored = !is_open ? 0 : is_blank(db) ? definition : get_meta(db, "definition", 0);
 
-	if (limit < GN_HUNT_LIMITS && o->limits[limit] <= get_meta(db, "reached_value", 0))
-		return "the finished hunt";
-	return NULL;
+	if (!stored)
+		return gn_fail(err, -EINVAL,
+			       "%s is damaged or is not from a hunt; choose another directory "
+			       "with -o, or move this one aside with --fresh",
+			       path);
+	for (int limit = 0; limit < GN_HUNT_LIMITS; limit++)
+		if (o->limits[limit] <= get_meta(db, used_keys[limit], 0))
+			*ret = "the finished hunt";
+	if (stored != definition)
+		*ret = "a hunt with other files, options or another version";
+	return 0;
 }
 
+static bool contains_working_directory(const char *dir)
+{
+	GN_CLEANUP(gn_free_p) char *cwd = realpath(".", NULL);
+	const size_t n = strlen(dir);
+
+	return cwd && !strncmp(cwd, dir, n) && (!cwd[n] || cwd[n] == '/');
+}
+
+/* Leave an empty directory in place, because @dir may be a symbolic link to it. */
 static int move_aside(const char *dir, const char *what, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *from = realpath(dir, NULL);
 
+	if (from && contains_working_directory(from))
+		return gn_fail(err, -EINVAL,
+			       "%s holds %s, and the working directory cannot be moved aside; "
+			       "choose another directory with -o",
+			       dir, what);
 	for (unsigned i = 1; from; i++) {
 		GN_CLEANUP(gn_free_p) char *to = gn_format("%s.%u", from, i);
+		bool made;
 
 		if (to && !access(to, F_OK))
 			continue;
 		if (!to || rename(from, to))
 			break;
 		gn_log(GN_LOG_INFO, "moved %s to %s", what, to);
-		return 0;
+		return gn_mkdir_output(from, &made, err);
 	}
 	return gn_fail(err, -errno, "%s holds %s and cannot be renamed: %m; choose another directory with -o",
 		       dir, what);
@@ -91,10 +130,11 @@ static int claim_directory(struct gn_journal *j, const struct gn_hunt_options *o
 	int r;
 
 	if (!access(j->path, F_OK)) {
-		r = gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
-		const char *what = r ? NULL : obstacle(j->path, o, definition);
+		const char *what = NULL;
 
-		if (!what)
+		r = gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
+		r = r ? r : find_obstacle(j->path, o, definition, &what, err);
+		if (r || !what)
 			return r;
 		r = move_aside(o->dir, what, err);
 		if (r)
@@ -114,7 +154,7 @@ static int open_database(struct gn_journal *j, uint64_t definition, struct gn_er
 	int r = execute(j, schema, err);
 
 	r = r ? r : set_meta(j, "definition", definition, err);
-	r = r ? r : execute(j, "DELETE FROM meta WHERE key LIKE 'reached%'; COMMIT; BEGIN", err);
+	r = r ? r : execute(j, "DELETE FROM meta WHERE key LIKE 'used%'; COMMIT; BEGIN", err);
 	r = r ? r : gn_run_query(j->db, "SELECT * FROM trial WHERE hash = ?", &j->find, err);
 	return r ? r
 		 : gn_run_query(j->db, "INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -213,11 +253,13 @@ int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err)
 	return r ? r : execute(j, "COMMIT; BEGIN", err);
 }
 
-int gn_journal_finish(struct gn_journal *j, enum gn_hunt_limit limit, uint64_t value, struct gn_err *err)
+int gn_journal_finish(struct gn_journal *j, const uint64_t used[GN_HUNT_LIMITS], struct gn_err *err)
 {
-	const int r = set_meta(j, "reached_limit", limit, err);
+	int r = 0;
 
-	return r ? r : set_meta(j, "reached_value", value, err);
+	for (int limit = 0; !r && limit < GN_HUNT_LIMITS; limit++)
+		r = set_meta(j, used_keys[limit], used[limit], err);
+	return r;
 }
 
 int gn_journal_clear(struct gn_journal *j, struct gn_err *err)

@@ -14,7 +14,7 @@ int gn_journal_open(const struct gn_hunt_options *o, struct gn_journal **ret, gn
 		    struct gn_err *err);
 void gn_journal_close(struct gn_journal *j);
 
-/* Return: 1 if the outcome of that attempt at @trial is stored, 0 if it is not, or -Exxx. */
+/* Return: 1 if the outcome of the attempt @attempt of @trial is stored, 0 if it is not, or -Exxx. */
 int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
 		    struct gn_trial_outcome *ret, struct gn_err *err);
 int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
@@ -23,9 +23,9 @@ int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t 
 /* Make the added outcomes durable, with the time that the hunt has used. */
 int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err);
 
-/* Record that the hunt has reached the limit @limit, whose value is @value. Only a higher value resumes it.
- */
-int gn_journal_finish(struct gn_journal *j, enum gn_hunt_limit limit, uint64_t value, struct gn_err *err);
+/* Record that the hunt has ended, and how much of each limit it @used. Only limits that all exceed these
+ * amounts resume it. */
+int gn_journal_finish(struct gn_journal *j, const uint64_t used[GN_HUNT_LIMITS], struct gn_err *err);
 
 /* Forget all outcomes. */
 int gn_journal_clear(struct gn_journal *j, struct gn_err *err);

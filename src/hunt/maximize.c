@@ -7,7 +7,7 @@
 
 /* These sizes do not depend on the number of cores, so that the result does not either. */
 enum { SIMULATED_GENERATION = 128, LIVE_GENERATION = 4, MUTATIONS_MAX = 3 };
-/* Shrinking may lose this fraction of the worst value. Live runs vary by themselves. */
+/* Shrinking may lose this fraction of the worst value. Live runs are noisy, so they may lose more. */
 #define SIMULATED_TOLERANCE 0.02
 #define LIVE_TOLERANCE	    0.1
 
@@ -47,8 +47,6 @@ static int run_generation(struct gn_hunter *h, uint32_t n, struct gn_finding *wo
 		const struct gn_trial_outcome *o = &outcomes[i];
 
 		r = gn_hunter_count(h, &candidates[i], o, err);
-		for (uint32_t p = 0; p < h->o->subject->n_properties; p++)
-			coverage->broken[p] += gn_outcome_breaks(o, p);
 		if (o->status == GN_TRIAL_COMPLETE && !isnan(o->value) &&
 		    (!worst->run || o->value >= worst->outcome.value))
 			*worst = (struct gn_finding){ .property = GN_NONE,
@@ -68,13 +66,11 @@ int gn_hunter_maximize(struct gn_hunter *h, struct gn_err *err)
 	struct gn_finding *worst = &h->result->findings[0];
 	int r = 0;
 
-	/* Shrinking and repeating take dozens of runs, which in a live hunt needs a share of the time. */
+	/* A live hunt reserves time for the dozens of runs that shrinking and repeating take. */
 	h->deadline = h->live ? limit / 5 * 3 : limit;
 	while (!r && h->result->coverage.runs < runs)
 		r = run_generation(h, (uint32_t)GN_MIN(size, runs - h->result->coverage.runs), worst, err);
-	if (r && r != -ECANCELED)
-		return r;
-	if (!worst->run)
+	if ((r && r != -ECANCELED) || !worst->run)
 		return r;
 	h->deadline = gn_hunter_overtime(limit);
 	const double tolerance = h->live ? LIVE_TOLERANCE : SIMULATED_TOLERANCE;

@@ -8,6 +8,8 @@
 #include "util/printable.h"
 #include "util/save.h"
 
+enum { LINE_WIDTH = 100 };
+
 static const char *plural(uint64_t n)
 {
 	return n == 1 ? "" : "s";
@@ -19,20 +21,34 @@ static void print_safely(const char *text, FILE *out)
 
 	snprintf(copy.text, sizeof(copy.text), "%.*s", (int)strcspn(text, "\n"), text);
 	gn_make_printable(copy.text);
+	for (char *c = copy.text; (c = strstr(c, "\xef\xbf")); c += 2)
+		if ((c[2] & 0xfe) == 0xbe) /* YAML forbids U+FFFE and U+FFFF even in comments */
+			c[2] = '\xbd';
 	fputs(copy.text, out);
 }
 
 /* ---- findings ---- */
 
-/* Print the line of @o->reasons that concerns @property, if there is one. */
-static void print_reason(const struct gn_trial_outcome *o, uint32_t property, const char *prefix, FILE *out)
+/* The reason why a check of a count fails is a bare number. Return what it counts, or "". */
+static const char *counted_by(const struct gn_property *p)
 {
+	return !strcmp(p->name, "lost-writes")	       ? " lost writes"
+	       : !strcmp(p->name, "needless-election") ? " needless elections"
+						       : "";
+}
+
+/* Print the line of the outcome's reasons that concerns the property of @f, if there is one. */
+static void print_reason(const struct gn_subject *s, const struct gn_finding *f, const char *prefix,
+			 FILE *out)
+{
+	const struct gn_trial_outcome *o = &f->outcome;
+
 	for (const char *line = o->reasons; *line; line += strcspn(line, "\n"), line += *line == '\n') {
 		char *text;
 
-		if (strtoul(line, &text, 10) != property || text == line || *text != ' ')
+		if (strtoul(line, &text, 10) != f->property || text == line || *text != ' ')
 			continue;
-		fputs(prefix, out);
+		fprintf(out, "%s%s: ", prefix, counted_by(&s->properties[f->property]));
 		print_safely(text + 1, out);
 		fputc('\n', out);
 		return;
@@ -71,15 +87,29 @@ static void print_reproduction(const struct gn_subject *s, const struct gn_findi
 		fputs("it did not replay, so the protocol is not deterministic", out);
 }
 
-static void print_kinds(uint32_t kinds, const uint64_t *counts, FILE *out)
+/* Print @label and the kinds in the mask @kinds, with their @counts unless NULL, and wrap the line. */
+static void print_kinds(const char *label, uint32_t kinds, const uint64_t *counts, FILE *out)
 {
+	int column = fprintf(out, "%s:", label);
+
 	for (int kind = 0; kind < GN_FAULT_KINDS; kind++) {
 		if (!(kinds >> kind & 1))
 			continue;
+		if (column > LINE_WIDTH - 20)
+			column = fprintf(out, "\n ");
 		if (counts)
-			fprintf(out, "%" PRIu64 " ", counts[kind]);
-		fprintf(out, "%s%s", gn_fault_kind_names[kind], kinds >> kind > 1 ? ", " : "\n");
+			column += fprintf(out, " %" PRIu64, counts[kind]);
+		column += fprintf(out, " %s%s", gn_fault_kind_names[kind], kinds >> kind > 1 ? "," : "");
 	}
+	fputs(kinds ? "\n" : " none\n", out);
+}
+
+static bool has_own_schedule(const struct gn_topology *t)
+{
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].entry)
+			return true;
+	return false;
 }
 
 void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
@@ -94,11 +124,12 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 		fprintf(out, "; shrunk to %u in %u run%s", f->shrunk.faults.n, f->shrink_runs,
 			plural(f->shrink_runs));
 	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults ? faults : "");
-	print_reason(&f->outcome, f->property, "found: ", out);
-	if (f->other_kinds) {
-		fputs("other faults with this effect: ", out);
-		print_kinds(f->other_kinds, NULL, out);
-	}
+	if (!f->shrunk.faults.n)
+		fprintf(out, "no drawn fault is needed: the topology%s does this by itself\n",
+			has_own_schedule(o->subject->topology) ? " with its own schedule" : "");
+	print_reason(o->subject, f, "found", out);
+	if (f->other_kinds)
+		print_kinds("other faults with this effect", f->other_kinds, NULL, out);
 	print_reproduction(o->subject, f, out);
 	fprintf(out, ": %s/%s.yaml\n", o->dir, f->name);
 	if (f->has_report)
@@ -126,7 +157,7 @@ static int write_finding(const void *context, FILE *out, struct gn_err *err)
 	fputs("# In a hunt, this schedule ", out);
 	print_claim(s, f, out);
 	fputs(".\n", out);
-	print_reason(&f->outcome, f->property, "# Found: ", out);
+	print_reason(s, f, "# Found", out);
 	fprintf(out, "#   gossipnet %s %s.yaml\n%s", s->options.live ? "run" : "sim", f->name, text);
 	return 0;
 }
@@ -167,10 +198,16 @@ static void print_properties(const struct gn_subject *s, const struct gn_hunt_co
 static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt_coverage *c, FILE *out)
 {
 	const uint32_t kinds = o->space->kinds, n = (uint32_t)__builtin_popcount(kinds);
+	uint32_t injected = 0;
 	char quiet[GN_NUMBER_MAX];
 
-	fputs("faults: ", out);
-	print_kinds(kinds, c->faults, out);
+	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+		injected |= (uint32_t)(c->faults[kind] > 0) << kind;
+	print_kinds("faults", injected, c->faults, out);
+	if (injected && kinds & ~injected)
+		print_kinds("not tried", kinds & ~injected, NULL, out);
+	if (has_own_schedule(o->subject->topology))
+		fputs("every run also had the file's own schedule; --set 'schedule=[]' leaves it out\n", out);
 	if (n > 1)
 		fprintf(out, "%u of the %u pairs of these kinds overlapped in some run\n",
 			gn_hunt_overlapped_pairs(c, kinds), n * (n - 1) / 2);
@@ -179,9 +216,12 @@ static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt
 			"%u recover%s took longer than the quiet period of %s; set hunt.quiet to forbid that\n",
 			c->recovered_late, c->recovered_late == 1 ? "y" : "ies",
 			gn_duration_short(quiet, (int64_t)(o->space->duration - o->space->until)));
+	if (c->unconfirmed)
+		fprintf(out, "no time was left to investigate %u failure%s\n", c->unconfirmed,
+			plural(c->unconfirmed));
 	if (c->invalid || c->refused)
 		fprintf(out,
-			"not counted: %u invalid run%s and %u that could not be executed; the last: %s\n",
+			"not counted: %u invalid run%s and %u that could not be executed\n  the last: %s\n",
 			c->invalid, plural(c->invalid), c->refused, c->last_unusable.reasons);
 }
 
@@ -202,6 +242,35 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 		plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
 	print_coverage(o, c, out);
+	for (uint32_t i = 0; o->subject->options.metric && i < o->subject->n_properties; i++)
+		if (c->broken[i]) {
+			fputs("some runs broke a property; hunt without --maximize to shrink them\n", out);
+			break;
+		}
+}
+
+/* ---- the verdict ---- */
+
+bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property)
+{
+	for (uint32_t i = 0; i < r->n_findings; i++)
+		if (r->findings[i].property == property)
+			return true;
+	return false;
+}
+
+const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property)
+{
+	if (property != GN_NONE && gn_hunt_has_finding(r, property))
+		return NULL;
+	if (r->interrupted)
+		return "the hunt was interrupted";
+	if (property == GN_NONE)
+		return r->n_findings ? NULL : "no run measured the metric";
+	if (r->coverage.broken[property])
+		return "a run broke the property, but the hunt did not confirm the failure";
+	return r->coverage.held_with_faults >> property & 1 ? NULL
+							    : "no run with faults could judge the property";
 }
 
 enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r)
@@ -213,7 +282,7 @@ enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const s
 	if (r->n_findings)
 		return GN_HUNT_FOUND;
 	for (uint32_t i = 0; i < o->subject->n_properties; i++)
-		if (!gn_hunt_has_judged(&r->coverage, i) || r->coverage.broken[i])
+		if (gn_hunt_doubt(r, i))
 			return GN_HUNT_INCONCLUSIVE;
 	return GN_HUNT_PASSED;
 }

@@ -25,11 +25,9 @@ enum gn_hunt_verdict {
 
 enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r);
 
-/* Return whether any run with faults has shown that @property holds or is broken. */
-static inline bool gn_hunt_has_judged(const struct gn_hunt_coverage *c, uint32_t property)
-{
-	return c->broken[property] || (c->held[property] && c->runs - c->invalid - c->refused > 1);
-}
+/* Return why @property, or the metric for GN_NONE, has neither passed nor failed, or NULL. */
+const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property);
+bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property);
 
 /* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
 uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds);

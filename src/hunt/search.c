@@ -39,7 +39,7 @@ static void count_faults(struct gn_hunt_coverage *c, const struct gn_faults *f)
 }
 
 /* Some faults turn out to be impossible only in a run, such as a clock fault in a statically linked program.
- * Test on its own each kind in the refused run @c that no run has injected yet. */
+ * Of the kinds in the refused run @c, test separately each one that no run has injected yet. */
 static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate *c, struct gn_err *err)
 {
 	uint32_t *enabled = &h->o->space->kinds;
@@ -79,8 +79,11 @@ int gn_hunter_count(struct gn_hunter *h, const struct gn_candidate *c, const str
 	if (o->status == GN_TRIAL_COMPLETE) {
 		h->injected_kinds |= gn_faults_kinds(&c->faults);
 		count_faults(coverage, &c->faults);
-		for (uint32_t i = 0; i < h->o->subject->n_properties; i++)
+		for (uint32_t i = 0; i < h->o->subject->n_properties; i++) {
 			coverage->held[i] += o->held >> i & 1;
+			coverage->broken[i] += o->broken >> i & 1;
+		}
+		coverage->held_with_faults |= c->faults.n ? o->held : 0;
 		return 0;
 	}
 	coverage->last_unusable = *o;
@@ -104,7 +107,7 @@ static bool has_enough_findings(const struct gn_hunter *h)
 	return h->result->n_findings >= GN_MIN(h->o->limits[GN_HUNT_FINDINGS], GN_FINDINGS_MAX);
 }
 
-/* Execute in parallel the runs that the failures from @first on will ask for one by one. */
+/* Investigations are sequential. Execute their first runs in parallel beforehand, starting at run @first. */
 static int prefetch_follow_ups(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t first,
 			       struct gn_err *err)
 {
@@ -142,9 +145,20 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 		}
 		for (uint32_t p = 0; !r && p < h->o->subject->n_properties && !has_enough_findings(h); p++)
 			if (gn_outcome_breaks(o, p))
-				r = gn_hunter_investigate(h, &batch->candidates[i], o, p, err);
+				r = gn_hunter_investigate(h, &batch->candidates[i], p, err);
 	}
 	return r;
+}
+
+/* The time limit can leave gaps in a batch. Move the failures after a gap forward, so that none is lost. */
+static void close_gaps(struct gn_candidate *candidates, struct gn_hunter_runs *batch)
+{
+	for (uint32_t i = batch->n_done; i < batch->n; i++) {
+		if (!batch->outcomes[i].broken)
+			continue;
+		candidates[batch->n_done] = candidates[i];
+		batch->outcomes[batch->n_done++] = batch->outcomes[i];
+	}
 }
 
 /* *@ret_took receives the time that the runs took, without their examination. */
@@ -169,10 +183,12 @@ static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struc
 	*ret_took = gn_now() - start;
 	if (r && r != -ECANCELED)
 		return r;
+	if (!h->result->interrupted)
+		close_gaps(candidates, &batch);
 	h->deadline = gn_hunter_overtime(limit);
 	const int examined = examine(h, &batch, err);
 
-	return examined ? examined : r;
+	return examined ? examined : h->result->coverage.unconfirmed ? -ECANCELED : r;
 }
 
 int gn_hunter_search(struct gn_hunter *h, struct gn_err *err)

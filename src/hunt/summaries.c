@@ -48,33 +48,10 @@ static void write_text_summary(const void *summary, FILE *out)
 	gn_hunt_print(s->o, s->r, out);
 }
 
-static bool has_finding(const struct gn_hunt_result *r, uint32_t property)
-{
-	for (uint32_t i = 0; i < r->n_findings; i++)
-		if (r->findings[i].property == property)
-			return true;
-	return false;
-}
-
-/* Return why the test case of @property neither passes nor fails, or NULL. */
-static const char *error_of(const struct gn_hunt_result *r, uint32_t property)
-{
-	if (property != GN_NONE && has_finding(r, property))
-		return NULL;
-	if (r->interrupted)
-		return "the hunt was interrupted";
-	if (property == GN_NONE)
-		return r->n_findings ? NULL : "no run measured the metric";
-	if (r->coverage.broken[property])
-		return "a run broke the property, but the failure could not be confirmed";
-	return gn_hunt_has_judged(&r->coverage, property) ? NULL
-							  : "no run with faults could judge the property";
-}
-
 static void write_test_case(struct summary s, uint32_t property, FILE *out)
 {
 	const struct gn_subject *subject = s.o->subject;
-	const char *error = error_of(s.r, property);
+	const char *error = gn_hunt_doubt(s.r, property);
 
 	s.property = property;
 	GN_CLEANUP(gn_free_p) char *findings = gn_write_to_string(write_findings, &s);
@@ -86,7 +63,7 @@ static void write_test_case(struct summary s, uint32_t property, FILE *out)
 	fputs("\">", out);
 	if (error) {
 		fprintf(out, "<error message=\"%s\"/>", error);
-	} else if (property != GN_NONE && has_finding(s.r, property)) {
+	} else if (property != GN_NONE && gn_hunt_has_finding(s.r, property)) {
 		fputs("<failure message=\"faults break this property\">", out);
 		write_xml(findings, out);
 		fputs("</failure>", out);
@@ -104,8 +81,8 @@ static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNU
 	uint32_t failures = 0, errors = 0;
 
 	for (uint32_t i = 0; i < n; i++) {
-		failures += has_finding(s->r, i);
-		errors += error_of(s->r, maximizes ? GN_NONE : i) != NULL;
+		failures += gn_hunt_has_finding(s->r, i);
+		errors += gn_hunt_doubt(s->r, maximizes ? GN_NONE : i) != NULL;
 	}
 	fprintf(out,
 		"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"

@@ -10,16 +10,15 @@ duration: 900ms
 nodes: [{name: n, count: 2, command: "mkdir /var/lib/lock && exec sleep 60"}]
 hunt: {kinds: [kill], max_faults: 2, shortest: 100ms, longest: 200ms, quiet: 400ms}
 EOF
-cp "$GN" gossipnet
 
-out=$(as_user ./gossipnet hunt once.yaml --findings 1 --cores 3 2>&1)
+out=$(as_user 0 gossipnet hunt once.yaml --findings 1 --cores 3 2>&1)
 same "the hunt has a finding" $? 3
 has "the crash needs one kill" "$out" '^  - \{at: [0-9]+m?s, kill: n[12], for: [0-9]+ms\}'
 timing has "it is repeated" "$out" '^it fails in 10 of 10 repeats: results/once/hunt/crash.yaml$'
 same "only one result is kept" "$(cd results/once/hunt && echo ./*/ crash/report.html*)" "./crash/ crash/report.html"
-as_user ./gossipnet run results/once/hunt/crash.yaml -q 2>/dev/null
+as_user 0 gossipnet run results/once/hunt/crash.yaml -q 2>/dev/null
 same "gossipnet run fails with that file" $? 1
 
-out=$(as_user ./gossipnet hunt once.yaml --set 'nodes.n.command=exit 1' --set nodes.n.ready.port=80 -o broken 2>&1)
+out=$(as_user 0 gossipnet hunt once.yaml --set 'nodes.n.command=exit 1' --set nodes.n.ready.port=80 -o broken 2>&1)
 has "a program that does not start is an error, not a finding" "$? $(tail -1 <<<"$out")" '^1 .*even without faults'
 finish
