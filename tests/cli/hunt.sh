@@ -3,8 +3,9 @@
 # gossipnet hunt with simulated runs: findings, their replay, determinism, resuming, limits and reports.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
-cp "$top"/tests/planted/{planted.h,one-way.c,overflow.*} .
-for bug in one-way overflow; do
+cp "$top"/tests/planted/{planted.h,one-way.c} .
+sed 's/believe(n, s->view, peer, GN_DEAD)/__builtin_trap()/' one-way.c >crashing.c
+for bug in one-way crashing; do
 	cc -std=c11 -shared -fPIC -I"$top/include" -o $bug.so $bug.c || exit 1
 done
 cat >one-way.yaml <<'EOF'
@@ -51,7 +52,7 @@ has "pairs" "$out" '^[1-9][0-9]* of the [0-9]+ pairs of these kinds overlapped'
 check "nor has a space without the necessary fault" \
 	gn hunt one-way.yaml --runs 10 --set 'hunt.kinds=[kill]' -q -o narrowed
 
-gn hunt overflow.yaml --set 'hunt.kinds=[delay]' --findings 1 -q -o crash
+gn hunt one-way.yaml --set gossip.protocol=./crashing.so --findings 1 -q -o crash
 same "a crashing plugin is a finding" "$? $(json crash "d['findings'][0]['property']")" "3 no program crashes"
 
 # ---- the same seed gives the same hunt ----
@@ -65,20 +66,21 @@ check "but not with another seed" test "$(digest other)" != "$(digest $dir)"
 stored() { [ "$(peek "$1/hunt.db" 'SELECT count(*) FROM trial')" -gt "$2" ] 2>/dev/null; }
 env --default-signal=INT "$GN" hunt one-way.yaml --runs 1000000 -o resumed >log 2>&1 &
 await stored resumed 0
+kill -STOP $! # saves CPU time while the second hunt waits for the lock
 has "a second hunt in the directory is refused" "$(gn hunt one-way.yaml -o resumed 2>&1)" 'already running'
-kill -INT $! && wait $!
+kill -INT $! && kill -CONT $! && wait $!
 same "an interrupted hunt exits with 1" $? 1
 has "and says how to resume" "$(cat log)" 'repeat the command to resume'
 before=$(peek resumed/hunt.db 'SELECT count(*) FROM trial')
 "$GN" hunt one-way.yaml --runs 1000000 -q -o resumed &
 await stored resumed "$before"
-kill -KILL $! && wait $! 2>/dev/null
+{ kill -KILL $! && wait $!; } 2>/dev/null
 gn hunt one-way.yaml --runs 20 -q -o resumed
 same "after Ctrl-C and SIGKILL, the result is the same" "$(md5sum <resumed/hunt.json)" "$(md5sum <$dir/hunt.json)"
 check "and the hunt was resumed" test ! -e resumed.1
 "$GN" hunt one-way.yaml --runs 1000000 -q -o lowered &
 await test -e lowered/disagreement.yaml
-kill -KILL $! && wait $! 2>/dev/null
+{ kill -KILL $! && wait $!; } 2>/dev/null
 gn hunt one-way.yaml --runs 1 -q -o lowered 2>/dev/null
 same "a run without faults proves nothing" $? 1
 same "a lower limit leaves no stale finding" "$(echo lowered/disagreement{.yaml*,/*})" \
