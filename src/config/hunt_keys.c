@@ -7,7 +7,7 @@
 #define TIME_MAX      (7 * 24 * 3600 * GN_SEC)
 
 /* clang-format off */
-const char *const gn_fault_kind_names[GN_FAULT_KINDS + 1] = {
+const char *const gn_drawn_kind_names[GN_DRAWN_KINDS + 1] = {
 	"kill", "leave", "power-off", "pause", "partition", "cut", "one-way", "down", "flap", "loss", "delay", "reorder",
 	"duplicate", "rate", "drop-next", "reset-connections", "cpu", "clock", "slow-disk", "drift", "full-disk", "wipe",
 	"memory", NULL,
@@ -16,9 +16,9 @@ static const char *const properties[] = { "crashes", "informed", "agreed", "serv
 
 static const struct gn_key hunt_keys[] = {
 	{ "kinds", "the kinds of fault to draw, or all for every kind that applies", GN_TYPE_VALUES, FIELD(kinds),
-	  .choices = gn_fault_kind_names, .default_note = "all that apply, except drift, full-disk, wipe and memory",
+	  .choices = gn_drawn_kind_names, .default_note = "all that apply, except drift, full-disk, wipe and memory",
 	  .synonyms = "faults only nemesis" },
-	{ "except", "the kinds of fault to leave out", GN_TYPE_VALUES, FIELD(except), .choices = gn_fault_kind_names,
+	{ "except", "the kinds of fault to leave out", GN_TYPE_VALUES, FIELD(except), .choices = gn_drawn_kind_names,
 	  .synonyms = "exclude without skip" },
 	{ "targets", "the nodes that faults may break", GN_TYPE_REFERENCES, FIELD(targets),
 	  .default_note = "all nodes that run a process, except clients", .synonyms = "nodes node on" },

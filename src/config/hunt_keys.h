@@ -8,36 +8,36 @@
 enum { GN_FAULTS_MAX = 20 }; /* in one run */
 
 /* The kinds of fault that a hunt can draw. */
-enum gn_fault_kind {
-	GN_FAULT_KILL,
-	GN_FAULT_LEAVE,
-	GN_FAULT_POWER_OFF,
-	GN_FAULT_PAUSE,
-	GN_FAULT_PARTITION,
-	GN_FAULT_CUT,
-	GN_FAULT_ONE_WAY,
-	GN_FAULT_DOWN,
-	GN_FAULT_FLAP,
-	GN_FAULT_LOSS,
-	GN_FAULT_DELAY,
-	GN_FAULT_REORDER,
-	GN_FAULT_DUPLICATE,
-	GN_FAULT_RATE,
-	GN_FAULT_DROP_NEXT,
-	GN_FAULT_RESET_CONNECTIONS,
-	GN_FAULT_CPU,
-	GN_FAULT_CLOCK,
-	GN_FAULT_SLOW_DISK,
+enum gn_drawn_kind {
+	GN_DRAWN_KILL,
+	GN_DRAWN_LEAVE,
+	GN_DRAWN_POWER_OFF,
+	GN_DRAWN_PAUSE,
+	GN_DRAWN_PARTITION,
+	GN_DRAWN_CUT,
+	GN_DRAWN_ONE_WAY,
+	GN_DRAWN_DOWN,
+	GN_DRAWN_FLAP,
+	GN_DRAWN_LOSS,
+	GN_DRAWN_DELAY,
+	GN_DRAWN_REORDER,
+	GN_DRAWN_DUPLICATE,
+	GN_DRAWN_RATE,
+	GN_DRAWN_DROP_NEXT,
+	GN_DRAWN_RESET_CONNECTIONS,
+	GN_DRAWN_CPU,
+	GN_DRAWN_CLOCK,
+	GN_DRAWN_SLOW_DISK,
 	/* Correct software need not survive the remaining kinds, so a hunt draws them only on request. */
-	GN_FAULT_DRIFT,
-	GN_FAULT_FULL_DISK,
-	GN_FAULT_WIPE,
-	GN_FAULT_MEMORY,
-	GN_FAULT_KINDS
+	GN_DRAWN_DRIFT,
+	GN_DRAWN_FULL_DISK,
+	GN_DRAWN_WIPE,
+	GN_DRAWN_MEMORY,
+	GN_DRAWN_KINDS
 };
 
 /* The names of the kinds in `hunt.kinds` and in the output, such as "one-way"; NULL-terminated. */
-extern const char *const gn_fault_kind_names[GN_FAULT_KINDS + 1];
+extern const char *const gn_drawn_kind_names[GN_DRAWN_KINDS + 1];
 
 struct gn_raw_hunt {
 	struct gn_raw raw;

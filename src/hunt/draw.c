@@ -44,14 +44,14 @@ static uint64_t log_uniform(struct draw *d, uint64_t low, uint64_t high)
 	return uniform(d, base, GN_MIN(2 * base - 1, high));
 }
 
-static enum gn_fault_kind draw_kind(struct draw *d)
+static enum gn_drawn_kind draw_kind(struct draw *d)
 {
 	/* A simulated hunt has enough runs to combine the rare kinds too. */
 	const bool equal = !d->s->live && chance(d, 40);
 	uint32_t total = 0;
-	enum gn_fault_kind kind = 0;
+	enum gn_drawn_kind kind = 0;
 
-	for (enum gn_fault_kind k = 0; k < GN_FAULT_KINDS; k++) {
+	for (enum gn_drawn_kind k = 0; k < GN_DRAWN_KINDS; k++) {
 		const uint32_t weight = !(d->s->space.kinds & 1u << k) ? 0
 					: equal			       ? 1
 								       : gn_kind_rows[k].weight;
@@ -85,7 +85,7 @@ static gn_time draw_time(struct draw *d)
 	const uint32_t roll = below(d, 100);
 
 	if (roll < (d->burst ? 90u : 35u) && d->faults->n) {
-		const struct gn_fault *other = &d->faults->all[below(d, d->faults->n)];
+		const struct gn_drawn_fault *other = &d->faults->all[below(d, d->faults->n)];
 
 		return chance(d, 40) ? draw_near(d, other->at, 35)
 				     : draw_near(d, other->at + other->duration, 45);
@@ -98,7 +98,7 @@ static gn_time draw_time(struct draw *d)
 	return uniform(d, s->from / GN_MSEC, latest / GN_MSEC) * GN_MSEC;
 }
 
-static void draw_duration(struct draw *d, struct gn_fault *f)
+static void draw_duration(struct draw *d, struct gn_drawn_fault *f)
 {
 	const struct gn_space *s = &d->s->space;
 	const gn_time start = f->at + (gn_has_role(&f->targets) ? d->s->role_wait : 0);
@@ -165,12 +165,12 @@ static uint32_t draw_peer(struct draw *d, uint32_t node)
 }
 
 /* Add targets until @f has @size of them, as far as the limits allow. */
-static void add_targets(struct draw *d, struct gn_fault *f, uint32_t size)
+static void add_targets(struct draw *d, struct gn_drawn_fault *f, uint32_t size)
 {
 	const uint32_t trait = 1u << f->kind;
 
 	size = GN_MIN(GN_MIN(size, d->s->n_targets), d->s->max_broken ? d->s->max_broken : GN_NONE);
-	size = GN_MIN(size, GN_TARGETS_MAX - (f->kind == GN_FAULT_PARTITION ? d->s->bystanders.n / 2 : 0));
+	size = GN_MIN(size, GN_TARGETS_MAX - (f->kind == GN_DRAWN_PARTITION ? d->s->bystanders.n / 2 : 0));
 	for (uint32_t i = 0; i < ATTEMPTS * size && f->targets.n < size; i++) {
 		const uint32_t node = size == d->s->n_targets ? d->s->targets[i % size]
 				      : i < 2		      ? draw_node(d, trait)
@@ -182,7 +182,7 @@ static void add_targets(struct draw *d, struct gn_fault *f, uint32_t size)
 }
 
 /* With two sets, one target remains as a bridge, and the others may. */
-static void draw_peers(struct draw *d, struct gn_fault *f)
+static void draw_peers(struct draw *d, struct gn_drawn_fault *f)
 {
 	const uint32_t first = f->targets.all[0], roll = below(d, 100);
 
@@ -204,7 +204,7 @@ static void draw_peers(struct draw *d, struct gn_fault *f)
 	}
 }
 
-static void draw_link(struct draw *d, struct gn_fault *f)
+static void draw_link(struct draw *d, struct gn_drawn_fault *f)
 {
 	const struct gn_topology *t = d->t;
 	const bool has_links = !gn_is_pairwise(t) && t->n_links;
@@ -227,7 +227,7 @@ static void draw_link(struct draw *d, struct gn_fault *f)
 	}
 }
 
-static void draw_targets(struct draw *d, struct gn_fault *f)
+static void draw_targets(struct draw *d, struct gn_drawn_fault *f)
 {
 	const struct gn_space_state *s = d->s;
 	const enum gn_fault_scope scope = gn_kind_rows[f->kind].scope;
@@ -277,9 +277,9 @@ static struct draw start(const struct gn_space *s, struct gn_rand *random, struc
 }
 
 /* Append a fault of @kind unless that leaves the space. */
-static bool try_add(struct draw *d, enum gn_fault_kind kind)
+static bool try_add(struct draw *d, enum gn_drawn_kind kind)
 {
-	struct gn_fault f = { .kind = kind, .severity = below(d, gn_kind_severities(kind)) };
+	struct gn_drawn_fault f = { .kind = kind, .severity = below(d, gn_kind_severities(kind)) };
 
 	if (chance(d, 30))
 		draw_event(d);
@@ -293,7 +293,7 @@ static bool try_add(struct draw *d, enum gn_fault_kind kind)
 	return false;
 }
 
-bool gn_space_can_draw(const struct gn_space_state *s, enum gn_fault_kind kind)
+bool gn_space_can_draw(const struct gn_space_state *s, enum gn_drawn_kind kind)
 {
 	struct gn_faults faults = { .n = 0 };
 	struct gn_rand random;
@@ -311,7 +311,7 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 {
 	static const uint32_t sizes[] = { 1, 2, 2, 2, 3, 3, 3, 4, 8 };
 	const uint32_t max_faults = s->topology->hunt->max_faults;
-	enum gn_fault_kind kinds[8] = { 0 };
+	enum gn_drawn_kind kinds[8] = { 0 };
 
 	for (ret->n = 0; !ret->n && s->kinds;) {
 		struct draw d = start(s, random, ret);
@@ -323,7 +323,7 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 		for (uint32_t i = 0; i < n_kinds; i++)
 			kinds[i] = draw_kind(&d);
 		for (uint32_t i = 0; i < n; i++) {
-			const enum gn_fault_kind kind = kinds[i < n_kinds ? i : below(&d, n_kinds)];
+			const enum gn_drawn_kind kind = kinds[i < n_kinds ? i : below(&d, n_kinds)];
 
 			for (int k = 0; k < ATTEMPTS && !try_add(&d, kind); k++)
 				;
@@ -336,7 +336,7 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 static void change(struct draw *d)
 {
 	const uint32_t roll = d->faults->n ? below(d, 100) : 0, i = below(d, GN_MAX(d->faults->n, 1u));
-	struct gn_fault *f = &d->faults->all[i];
+	struct gn_drawn_fault *f = &d->faults->all[i];
 	const gn_time end = roll ? f->at + f->duration : 0;
 
 	if (roll < 20) {

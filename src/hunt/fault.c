@@ -21,7 +21,7 @@ void gn_faults_remove(struct gn_faults *f, uint32_t first, uint32_t n)
 void gn_faults_sort(struct gn_faults *f)
 {
 	for (uint32_t i = 1; i < f->n; i++) {
-		const struct gn_fault next = f->all[i];
+		const struct gn_drawn_fault next = f->all[i];
 		uint32_t k = i;
 
 		for (; k && f->all[k - 1].at > next.at; k--)
@@ -56,7 +56,7 @@ static bool are_equal(const struct gn_targets *a, const struct gn_targets *b)
 bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
 {
 	for (uint32_t i = 0; a->n == b->n && i < a->n; i++) {
-		const struct gn_fault *x = &a->all[i], *y = &b->all[i];
+		const struct gn_drawn_fault *x = &a->all[i], *y = &b->all[i];
 
 		if (x->kind != y->kind || x->at != y->at || x->duration != y->duration ||
 		    x->severity != y->severity || !are_equal(&x->targets, &y->targets) ||

@@ -17,8 +17,8 @@ struct gn_targets {
 	uint32_t all[GN_TARGETS_MAX]; /* ascending */
 };
 
-struct gn_fault {
-	enum gn_fault_kind kind;
+struct gn_drawn_fault {
+	enum gn_drawn_kind kind;
 	gn_time at;
 	gn_dur duration; /* 0 for the kinds that take effect in an instant */
 	/*
@@ -34,7 +34,7 @@ struct gn_fault {
 /* The faults of one run, in ascending order of their start. */
 struct gn_faults {
 	uint32_t n;
-	struct gn_fault all[GN_FAULTS_MAX];
+	struct gn_drawn_fault all[GN_FAULTS_MAX];
 };
 
 /* Return the mask of the kinds in @f, with the bit 1 << kind for each. */

@@ -47,7 +47,7 @@ static const struct gn_known_shape *known_shape_in(const struct gn_hunter *h, ui
 	for (size_t i = 0; i < h->n_shapes; i++) {
 		bool is_contained = h->shapes[i].finding->property == property;
 
-		for (int kind = 0; is_contained && kind < GN_FAULT_KINDS; kind++)
+		for (int kind = 0; is_contained && kind < GN_DRAWN_KINDS; kind++)
 			is_contained = h->shapes[i].counts.of[kind] <= counts.of[kind];
 		if (is_contained)
 			return &h->shapes[i];
@@ -61,7 +61,7 @@ static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct 
 	if (gn_grow(&h->shapes, h->n_shapes, &h->cap_shapes, sizeof(*h->shapes)))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	h->shapes[h->n_shapes++] = (struct gn_known_shape){ counts, f };
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
 		f->other_kinds |= (uint32_t)(counts.of[kind] > 0) << kind;
 	f->other_kinds &= ~gn_faults_kinds(&f->shrunk.faults);
 	return 0;
@@ -70,10 +70,10 @@ static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct 
 /* Use @choice to pick a kind in @shape, and remove that kind from @f. Return: false if @shape is empty. */
 static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *shape, uint64_t choice)
 {
-	enum gn_fault_kind kinds[GN_FAULT_KINDS];
+	enum gn_drawn_kind kinds[GN_DRAWN_KINDS];
 	uint32_t n = 0;
 
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
 		if (shape->of[kind])
 			kinds[n++] = kind;
 	for (uint32_t i = f->n; n && i--;)

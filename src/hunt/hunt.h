@@ -55,8 +55,8 @@ struct gn_hunt_coverage {
 	uint32_t recovered_late;		  /* failures that disappeared with a longer quiet period */
 	uint32_t unconfirmed;			  /* failures that the hunt had no time to investigate */
 	uint64_t held_with_faults, recovers_late; /* masks of properties */
-	uint64_t faults[GN_FAULT_KINDS];
-	uint32_t overlapped[GN_FAULT_KINDS]; /* mask of the kinds that were active at the same time */
+	uint64_t faults[GN_DRAWN_KINDS];
+	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
 	uint32_t held[GN_PROPERTIES_MAX], broken[GN_PROPERTIES_MAX]; /* numbers of runs */
 	struct gn_trial_outcome last_unusable;			     /* of an invalid or refused run */
 };

@@ -8,7 +8,7 @@
 
 /* The number of faults of each kind in a schedule. */
 struct gn_fault_counts {
-	uint8_t of[GN_FAULT_KINDS];
+	uint8_t of[GN_DRAWN_KINDS];
 };
 
 /* The shape of a schedule that is known to break a property. */

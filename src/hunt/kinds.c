@@ -7,12 +7,12 @@
 
 #include "util/text.h"
 
-#define KIND(name) GN_FAULT_##name
-#define NONE	   GN_FAULT_KINDS
+#define KIND(name) GN_DRAWN_##name
+#define NONE	   GN_DRAWN_KINDS
 
 /* Many of the rarer kinds have nearly the same effect as a frequent one. */
 /* clang-format off */
-const struct gn_kind_row gn_kind_rows[GN_FAULT_KINDS] = {
+const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS] = {
 	[KIND(KILL)] = { "kill: $T, for: $D", GN_ON_NODES, 12, NONE, 0, { "" } },
 	[KIND(LEAVE)] = { "leave: $T, for: $D", GN_ON_NODES, 3, KIND(KILL), GN_FOR_GOSSIP, { "" } },
 	[KIND(POWER_OFF)] = { "power-off: $T, for: $D", GN_ON_NODES, 3, KIND(KILL), GN_FOR_LIVE, { "" } },
@@ -45,7 +45,7 @@ const struct gn_kind_row gn_kind_rows[GN_FAULT_KINDS] = {
 };
 /* clang-format on */
 
-uint32_t gn_kind_severities(enum gn_fault_kind kind)
+uint32_t gn_kind_severities(enum gn_drawn_kind kind)
 {
 	uint32_t n = 1;
 
@@ -54,9 +54,9 @@ uint32_t gn_kind_severities(enum gn_fault_kind kind)
 	return n;
 }
 
-bool gn_space_simplify(const struct gn_space *s GN_UNUSED, struct gn_fault *f)
+bool gn_space_simplify(const struct gn_space *s GN_UNUSED, struct gn_drawn_fault *f)
 {
-	const enum gn_fault_kind simpler = gn_kind_rows[f->kind].simpler;
+	const enum gn_drawn_kind simpler = gn_kind_rows[f->kind].simpler;
 
 	if (simpler == NONE)
 		return false;
@@ -80,7 +80,7 @@ const struct gn_group *gn_whole_group(const struct gn_topology *topology, const 
 
 struct writer {
 	const struct gn_space_state *s;
-	const struct gn_fault *faults;
+	const struct gn_drawn_fault *faults;
 	uint32_t n;
 	bool has_jitter;
 };
@@ -155,9 +155,9 @@ static void put_all_hosts(const struct gn_space_state *s, FILE *out)
 	fputs(n > 1 ? "]" : "", out);
 }
 
-static void put_template(const struct writer *w, const struct gn_fault *f, const char *text, FILE *out);
+static void put_template(const struct writer *w, const struct gn_drawn_fault *f, const char *text, FILE *out);
 
-static void put_variable(const struct writer *w, const struct gn_fault *f, char name, FILE *out)
+static void put_variable(const struct writer *w, const struct gn_drawn_fault *f, char name, FILE *out)
 {
 	const struct gn_space_state *s = w->s;
 	const struct gn_kind_row *row = &gn_kind_rows[f->kind];
@@ -185,7 +185,7 @@ static void put_variable(const struct writer *w, const struct gn_fault *f, char 
 	}
 }
 
-static void put_template(const struct writer *w, const struct gn_fault *f, const char *text, FILE *out)
+static void put_template(const struct writer *w, const struct gn_drawn_fault *f, const char *text, FILE *out)
 {
 	for (const char *variable; (variable = strchr(text, '$')); text = variable + 2) {
 		fwrite(text, 1, (size_t)(variable - text), out);
@@ -205,7 +205,7 @@ static void put_lines(const void *context, FILE *out)
 {
 	const struct writer *w = context;
 
-	for (const struct gn_fault *f = w->faults; f < w->faults + w->n; f++) {
+	for (const struct gn_drawn_fault *f = w->faults; f < w->faults + w->n; f++) {
 		put_time("  - {at: ", f->at, out);
 		fputs(", ", out);
 		put_template(w, f, gn_kind_rows[f->kind].entry, out);
@@ -213,14 +213,14 @@ static void put_lines(const void *context, FILE *out)
 	}
 }
 
-char *gn_fault_entry(const struct gn_space_state *s, const struct gn_fault *f)
+char *gn_fault_entry(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	return gn_write_to_string(put_entry, &(struct writer){ s, f, 1, false });
 }
 
 char *gn_space_format(const struct gn_space *s, const struct gn_faults *f)
 {
-	const bool has_jitter = gn_state_of(s)->has_jitter || gn_faults_kinds(f) & 1u << GN_FAULT_REORDER;
+	const bool has_jitter = gn_state_of(s)->has_jitter || gn_faults_kinds(f) & 1u << GN_DRAWN_REORDER;
 
 	return gn_write_to_string(put_lines, &(struct writer){ gn_state_of(s), f->all, f->n, has_jitter });
 }

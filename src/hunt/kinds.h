@@ -31,12 +31,12 @@ struct gn_kind_row {
 	const char *entry;
 	enum gn_fault_scope scope;
 	uint32_t weight;	    /* relative frequency */
-	enum gn_fault_kind simpler; /* GN_FAULT_KINDS if there is none */
+	enum gn_drawn_kind simpler; /* GN_DRAWN_KINDS if there is none */
 	unsigned flags;		    /* enum gn_kind_flag */
 	const char *amounts[7];	    /* by severity; NULL-terminated */
 };
 
-extern const struct gn_kind_row gn_kind_rows[GN_FAULT_KINDS];
+extern const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS];
 
 /* The bits of gn_space_state.traits above those of the kinds that apply to the node. */
 #define GN_TRAIT_TARGET	   (1u << 31)
@@ -89,25 +89,25 @@ static inline bool gn_has_role(const struct gn_targets *t)
 	return t->n && gn_is_role(t->all[t->n - 1]);
 }
 
-static inline uint32_t gn_flaps_of(const struct gn_fault *f)
+static inline uint32_t gn_flaps_of(const struct gn_drawn_fault *f)
 {
 	return 2u << f->severity;
 }
 
 /* Return the number of severities of a kind, at least 1. */
-uint32_t gn_kind_severities(enum gn_fault_kind kind);
+uint32_t gn_kind_severities(enum gn_drawn_kind kind);
 
 /* Return the group of several nodes that @t lists completely from its @i-th target on, or NULL. */
 const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
 				      uint32_t i);
 
 /* Format @f for gn_topology_plan_action(). Return: a string that the caller frees, or NULL. */
-char *gn_fault_entry(const struct gn_space_state *s, const struct gn_fault *f);
+char *gn_fault_entry(const struct gn_space_state *s, const struct gn_drawn_fault *f);
 
 /* Find the nodes and the kinds of @s, whose times are set. Return: as for gn_space_new(). */
 int gn_space_find_targets(struct gn_space_state *s, struct gn_err *err);
 
 /* Return whether a random search finds a fault of @kind within the limits of @s. */
-bool gn_space_can_draw(const struct gn_space_state *s, enum gn_fault_kind kind);
+bool gn_space_can_draw(const struct gn_space_state *s, enum gn_drawn_kind kind);
 
 #endif

@@ -92,14 +92,14 @@ static void print_kinds(const char *label, uint32_t kinds, const uint64_t *count
 {
 	int column = fprintf(out, "%s:", label);
 
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++) {
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++) {
 		if (!(kinds >> kind & 1))
 			continue;
 		if (column > LINE_WIDTH - 20)
 			column = fprintf(out, "\n ");
 		if (counts)
 			column += fprintf(out, " %" PRIu64, counts[kind]);
-		column += fprintf(out, " %s%s", gn_fault_kind_names[kind], kinds >> kind > 1 ? "," : "");
+		column += fprintf(out, " %s%s", gn_drawn_kind_names[kind], kinds >> kind > 1 ? "," : "");
 	}
 	fputs(kinds ? "\n" : " none\n", out);
 }
@@ -176,7 +176,7 @@ uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kin
 {
 	uint32_t n = 0;
 
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
 		if (kinds >> kind & 1)
 			n += (uint32_t)__builtin_popcount(c->overlapped[kind] & kinds & ((1u << kind) - 1));
 	return n;
@@ -201,7 +201,7 @@ static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt
 	uint32_t injected = 0;
 	char quiet[GN_NUMBER_MAX];
 
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
 		injected |= (uint32_t)(c->faults[kind] > 0) << kind;
 	print_kinds("faults", injected, c->faults, out);
 	if (injected && kinds & ~injected)

@@ -28,9 +28,9 @@ void gn_hunter_draw(const struct gn_hunter *h, uint32_t run, struct gn_candidate
 
 static void count_faults(struct gn_hunt_coverage *c, const struct gn_faults *f)
 {
-	for (const struct gn_fault *a = f->all; a < f->all + f->n; a++) {
+	for (const struct gn_drawn_fault *a = f->all; a < f->all + f->n; a++) {
 		c->faults[a->kind]++;
-		for (const struct gn_fault *b = a + 1; b < f->all + f->n && b->at < a->at + a->duration;
+		for (const struct gn_drawn_fault *b = a + 1; b < f->all + f->n && b->at < a->at + a->duration;
 		     b++) {
 			c->overlapped[a->kind] |= 1u << b->kind;
 			c->overlapped[b->kind] |= 1u << a->kind;
@@ -44,7 +44,7 @@ static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate 
 {
 	uint32_t *enabled = &h->o->space->kinds;
 
-	for (uint32_t kind = 0; kind < GN_FAULT_KINDS; kind++) {
+	for (uint32_t kind = 0; kind < GN_DRAWN_KINDS; kind++) {
 		struct gn_candidate alone = *c;
 		struct gn_trial_outcome o;
 
@@ -64,7 +64,7 @@ static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate 
 		gn_make_printable(o.reasons);
 		if (!(*enabled &= ~(1u << kind)))
 			return gn_fail(err, -EIO, "no fault can be injected: %s", o.reasons);
-		gn_log(GN_LOG_WARNING, "drawing no more faults of the kind %s: %s", gn_fault_kind_names[kind],
+		gn_log(GN_LOG_WARNING, "drawing no more faults of the kind %s: %s", gn_drawn_kind_names[kind],
 		       o.reasons);
 	}
 	return 0;

@@ -56,8 +56,8 @@ static bool absorb(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t
 {
 	if (k == i || k >= c->faults.n)
 		return false;
-	struct gn_fault *f = &c->faults.all[i];
-	const struct gn_fault *other = &c->faults.all[k];
+	struct gn_drawn_fault *f = &c->faults.all[i];
+	const struct gn_drawn_fault *other = &c->faults.all[k];
 	const gn_time end = GN_MAX(f->at + f->duration, other->at + other->duration);
 
 	if (f->kind == other->kind ? k < i : s->live)
@@ -100,7 +100,7 @@ static gn_dur round_below(gn_dur d)
 /* End the fault earlier, or begin it later. */
 static bool shorten(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
-	struct gn_fault *f = &c->faults.all[i];
+	struct gn_drawn_fault *f = &c->faults.all[i];
 	const gn_dur shorter = round_below(f->duration);
 
 	f->at += k ? f->duration - shorter : 0;

@@ -93,16 +93,16 @@ static struct gn_reservation reservation_for(const struct gn_topology *t, const 
 	const uint32_t timing = a->what == GN_ACTION_SET ? a->fields & (GN_SHAPE_DELAY | GN_SHAPE_JITTER) : 0;
 
 	if (a->fields & GN_SHAPE_TRACE) /* a link cannot have both a trace and a rate */
-		return (struct gn_reservation){ { 0, GN_NEVER }, 1u << GN_FAULT_RATE };
+		return (struct gn_reservation){ { 0, GN_NEVER }, 1u << GN_DRAWN_RATE };
 	if (timing == GN_SHAPE_DELAY || timing == GN_SHAPE_JITTER) /* the jitter could exceed the delay */
 		return (struct gn_reservation){ { a->at, a->at + 1 },
-						1u << GN_FAULT_DELAY | 1u << GN_FAULT_REORDER };
+						1u << GN_DRAWN_DELAY | 1u << GN_DRAWN_REORDER };
 	if (a->what != GN_ACTION_PARTITION)
 		return (struct gn_reservation){ .kinds = 0 };
 	while (heal < end && (heal->what != GN_ACTION_HEAL || (heal->ends && heal->fault != a->fault)))
 		heal++;
 	return (struct gn_reservation){ { a->at, heal == end || heal->after ? GN_NEVER : heal->at },
-					1u << GN_FAULT_PARTITION };
+					1u << GN_DRAWN_PARTITION };
 }
 
 static int find_conflicts(struct gn_space_state *s)
@@ -194,7 +194,7 @@ static bool takes_rate(const struct gn_topology *t, uint32_t link)
 	       !t->nodes[l->node[1]].shared;
 }
 
-static bool has_link(const struct gn_topology *t, const struct gn_fault *f, uint32_t node)
+static bool has_link(const struct gn_topology *t, const struct gn_drawn_fault *f, uint32_t node)
 {
 	bool found = false;
 
@@ -203,14 +203,14 @@ static bool has_link(const struct gn_topology *t, const struct gn_fault *f, uint
 
 		if (t->links[port->link].node[!port->end] != f->peers.all[0])
 			continue;
-		if (f->kind == GN_FAULT_RATE && !takes_rate(t, port->link))
+		if (f->kind == GN_DRAWN_RATE && !takes_rate(t, port->link))
 			return false;
 		found |= !t->links[port->link].blocked;
 	}
 	return found;
 }
 
-static bool are_link_ends(const struct gn_space_state *s, const struct gn_fault *f)
+static bool are_link_ends(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	const struct gn_topology *t = s->space.topology;
 	const struct gn_group *g = gn_whole_group(t, &f->targets, 0);
@@ -227,7 +227,7 @@ static bool are_link_ends(const struct gn_space_state *s, const struct gn_fault 
 	return true;
 }
 
-static bool are_sets(const struct gn_space_state *s, const struct gn_fault *f)
+static bool are_sets(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	if (!f->peers.n)
 		return true;
@@ -240,7 +240,7 @@ static bool are_sets(const struct gn_space_state *s, const struct gn_fault *f)
 	return count_with(s, &f->peers, GN_TRAIT_HOST) == f->peers.n;
 }
 
-static bool has_valid_targets(const struct gn_space_state *s, const struct gn_fault *f)
+static bool has_valid_targets(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	const uint32_t suitable = count_with(s, &f->targets, 1u << f->kind);
 
@@ -263,7 +263,7 @@ static bool has_valid_targets(const struct gn_space_state *s, const struct gn_fa
 /* ---- times and limits ---- */
 
 /* Return the period in which @f can be active, which is never empty. */
-static struct gn_period period_of(const struct gn_space_state *s, const struct gn_fault *f)
+static struct gn_period period_of(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	const gn_dur wait = gn_has_role(&f->targets) ? s->role_wait : 0;
 
@@ -275,7 +275,7 @@ static bool overlap(struct gn_period a, struct gn_period b)
 	return a.from < b.until && b.from < a.until;
 }
 
-static bool has_valid_times(const struct gn_space_state *s, const struct gn_fault *f)
+static bool has_valid_times(const struct gn_space_state *s, const struct gn_drawn_fault *f)
 {
 	if (f->at < s->space.from || f->at >= s->space.until || f->duration > s->longest ||
 	    period_of(s, f).until > s->space.until)
@@ -283,7 +283,7 @@ static bool has_valid_times(const struct gn_space_state *s, const struct gn_faul
 	if (gn_kind_rows[f->kind].flags & GN_IS_INSTANT)
 		return !f->duration;
 	return f->duration >= s->space.shortest &&
-	       (f->kind != GN_FAULT_FLAP || f->duration >= 2 * gn_flaps_of(f) * GN_MSEC);
+	       (f->kind != GN_DRAWN_FLAP || f->duration >= 2 * gn_flaps_of(f) * GN_MSEC);
 }
 
 /* Drawn partitions conflict with each other too, because a partition replaces an earlier one. */
@@ -294,19 +294,19 @@ static bool has_conflict(const struct gn_space_state *s, const struct gn_faults 
 	for (size_t k = 0; k < s->n_reserved; k++)
 		if (s->reserved[k].kinds & 1u << f->all[i].kind && overlap(period, s->reserved[k].period))
 			return true;
-	for (uint32_t k = 0; f->all[i].kind == GN_FAULT_PARTITION && k < i; k++)
-		if (f->all[k].kind == GN_FAULT_PARTITION && overlap(period, period_of(s, &f->all[k])))
+	for (uint32_t k = 0; f->all[i].kind == GN_DRAWN_PARTITION && k < i; k++)
+		if (f->all[k].kind == GN_DRAWN_PARTITION && overlap(period, period_of(s, &f->all[k])))
 			return true;
 	return false;
 }
 
 /* Count the targets that the faults other than @skipped break at the time @at. */
 static uint32_t count_broken(const struct gn_space_state *s, const struct gn_faults *faults, gn_time at,
-			     const struct gn_fault *skipped)
+			     const struct gn_drawn_fault *skipped)
 {
 	uint32_t nodes[GN_FAULTS_MAX * GN_TARGETS_MAX], n = 0, roles = 0;
 
-	for (const struct gn_fault *f = faults->all; f < faults->all + faults->n; f++) {
+	for (const struct gn_drawn_fault *f = faults->all; f < faults->all + faults->n; f++) {
 		if (f == skipped || !overlap(period_of(s, f), (struct gn_period){ at, at + 1 }))
 			continue;
 		for (uint32_t i = 0; i < f->targets.n; i++) {
@@ -324,7 +324,7 @@ bool gn_space_contains(const struct gn_space *space, const struct gn_faults *fau
 	const struct gn_space_state *s = gn_state_of(space);
 
 	for (uint32_t i = 0; i < faults->n; i++) {
-		const struct gn_fault *f = &faults->all[i];
+		const struct gn_drawn_fault *f = &faults->all[i];
 
 		if (!(space->kinds & 1u << f->kind) || f->severity >= gn_kind_severities(f->kind) ||
 		    !has_valid_times(s, f) || !has_valid_targets(s, f))

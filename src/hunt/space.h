@@ -39,7 +39,7 @@ bool gn_space_contains(const struct gn_space *s, const struct gn_faults *f);
 
 /* Change @f into the next simpler kind of fault with a similar effect, such as a power loss into a kill.
  * Return: false if there is none. The result may lie outside the space. */
-bool gn_space_simplify(const struct gn_space *s, struct gn_fault *f);
+bool gn_space_simplify(const struct gn_space *s, struct gn_drawn_fault *f);
 
 /* Format @f as lines such as "  - {at: 2s, kill: n1, for: 1s}\n". Return: a string that the caller frees,
  * or NULL if out of memory. */

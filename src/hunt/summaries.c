@@ -103,7 +103,7 @@ static json_t *finding_to_json(const struct gn_subject *s, const struct gn_findi
 	json_t *kinds = json_array();
 
 	for (uint32_t i = 0; i < f->shrunk.faults.n; i++)
-		json_array_append_new(kinds, json_string(gn_fault_kind_names[f->shrunk.faults.all[i].kind]));
+		json_array_append_new(kinds, json_string(gn_drawn_kind_names[f->shrunk.faults.all[i].kind]));
 	return json_pack("{ss ss+ si si so si si si sb so*}", "property",
 			 f->property == GN_NONE ? s->metric_title : s->properties[f->property].title, "file",
 			 f->name, ".yaml", "run", f->run, "faults", f->shrunk.faults.n, "kinds", kinds,
@@ -126,9 +126,9 @@ static int write_json(const void *summary, FILE *out, struct gn_err *err)
 		failed |= json_array_append_new(properties,
 						json_pack("{ss si si}", "title", subject->properties[i].title,
 							  "held", c->held[i], "broken", c->broken[i]));
-	for (int kind = 0; kind < GN_FAULT_KINDS; kind++)
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
 		if (s->o->space->kinds >> kind & 1)
-			failed |= json_object_set_new(faults, gn_fault_kind_names[kind],
+			failed |= json_object_set_new(faults, gn_drawn_kind_names[kind],
 						      json_integer((json_int_t)c->faults[kind]));
 	json_auto_t *all = json_pack("{sb sI si si si sb so so so si}", "live", subject->options.live, "runs",
 				     (json_int_t)c->runs, "invalid", c->invalid, "refused", c->refused,

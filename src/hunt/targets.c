@@ -11,8 +11,8 @@
 #include "topo/load.h"
 #include "topo/states.h"
 
-#define ALL_KINDS     ((1u << GN_FAULT_KINDS) - 1)
-#define DEFAULT_KINDS ((1u << GN_FAULT_DRIFT) - 1)
+#define ALL_KINDS     ((1u << GN_DRAWN_KINDS) - 1)
+#define DEFAULT_KINDS ((1u << GN_DRAWN_DRIFT) - 1)
 
 static const struct gn_program *program_of(const struct gn_topology *t, uint32_t node)
 {
@@ -106,7 +106,7 @@ static int set_max_broken(struct gn_space_state *s, struct gn_err *err)
 /* ---- kinds ---- */
 
 /* Return why @kind would have no effect on @node, or an effect beyond the limits, or NULL. */
-static const char *find_obstacle(const struct gn_space_state *s, enum gn_fault_kind kind, uint32_t node)
+static const char *find_obstacle(const struct gn_space_state *s, enum gn_drawn_kind kind, uint32_t node)
 {
 	const struct gn_topology *t = s->space.topology;
 	const struct gn_kind_row *row = &gn_kind_rows[kind];
@@ -127,19 +127,19 @@ static const char *find_obstacle(const struct gn_space_state *s, enum gn_fault_k
 		return "no target has a link";
 	if (row->scope == GN_ON_LINK && gn_is_pairwise(t) && strncmp(row->entry, "set", 3))
 		return "the topology has no links";
-	if (s->max_broken && (row->scope == GN_ON_LINK || kind == GN_FAULT_POWER_OFF) && t->nodes &&
+	if (s->max_broken && (row->scope == GN_ON_LINK || kind == GN_DRAWN_POWER_OFF) && t->nodes &&
 	    t->nodes[node].n_ports > 1 && (t->ethernet || !gn_is_end_host(t->nodes[node].kind)))
 		return "the targets may forward packets, so it could break more nodes than \"max_broken\" allows";
 	return NULL;
 }
 
 /* Return 0 if @kind applies to @node, or -Exxx with the reason. */
-static int probe(const struct gn_space_state *s, enum gn_fault_kind kind, uint32_t node, struct gn_err *why)
+static int probe(const struct gn_space_state *s, enum gn_drawn_kind kind, uint32_t node, struct gn_err *why)
 {
 	const struct gn_topology *t = s->space.topology;
 	const struct gn_kind_row *row = &gn_kind_rows[kind];
 	const char *obstacle = find_obstacle(s, kind, node);
-	struct gn_fault f = { .kind = kind, .duration = 4 * GN_MSEC, .targets = { 1, { node } } };
+	struct gn_drawn_fault f = { .kind = kind, .duration = 4 * GN_MSEC, .targets = { 1, { node } } };
 	GN_CLEANUP(gn_actions_done) struct gn_actions planned = { .n = 0 };
 
 	if (obstacle)
@@ -181,7 +181,7 @@ static bool are_alike(const struct gn_space_state *s, uint32_t a, uint32_t b)
 
 /* Mark the nodes to which @kind applies. Without limits, the links of switches and routers can fail too.
  * Return: 0, or -Exxx with the reason if there is no such node. */
-static int mark_kind(struct gn_space_state *s, enum gn_fault_kind kind, struct gn_err *why)
+static int mark_kind(struct gn_space_state *s, enum gn_drawn_kind kind, struct gn_err *why)
 {
 	const struct gn_topology *t = s->space.topology;
 	const bool transit = gn_kind_rows[kind].scope == GN_ON_LINK && !gn_is_pairwise(t) &&
@@ -215,7 +215,7 @@ static int mark_kinds(struct gn_space_state *s, struct gn_err *err)
 	const uint32_t wanted = (h->all_kinds ? ALL_KINDS : h->kinds ? h->kinds : DEFAULT_KINDS) & ~h->except;
 	struct gn_err why = { "" };
 
-	for (enum gn_fault_kind kind = 0; kind < GN_FAULT_KINDS; kind++) {
+	for (enum gn_drawn_kind kind = 0; kind < GN_DRAWN_KINDS; kind++) {
 		const int r = wanted & 1u << kind ? mark_kind(s, kind, &why) : 0;
 
 		if (r == -ENOMEM)
@@ -223,7 +223,7 @@ static int mark_kinds(struct gn_space_state *s, struct gn_err *err)
 		if (r && h->kinds)
 			return gn_fail(err, -EINVAL,
 				       "remove %s from \"kinds\", because it does not apply: %s",
-				       gn_fault_kind_names[kind], why.text);
+				       gn_drawn_kind_names[kind], why.text);
 	}
 	return s->space.kinds
 		       ? 0

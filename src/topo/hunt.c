@@ -36,7 +36,7 @@ static void read_kinds(struct gn_planning *p, const struct gn_raw_hunt *raw, str
 	if (h->kinds & h->except)
 		gn_diag_error(p->diag, raw->except.at->loc,
 			      "%s is in both \"kinds\" and \"except\"; remove it from one of them",
-			      gn_fault_kind_names[__builtin_ctz(h->kinds & h->except)]);
+			      gn_drawn_kind_names[__builtin_ctz(h->kinds & h->except)]);
 }
 
 static int read_targets(struct gn_planning *p, const struct gn_field *written, struct gn_hunt_plan *h)

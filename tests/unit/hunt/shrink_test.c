@@ -13,7 +13,7 @@ struct oracle {
 	uint32_t runs; /* up to and including each first failure */
 };
 
-static bool hits_n2(const struct gn_fault *f, enum gn_fault_kind kind)
+static bool hits_n2(const struct gn_drawn_fault *f, enum gn_drawn_kind kind)
 {
 	for (uint32_t i = 0; f->kind == kind && i < f->targets.n; i++)
 		if (f->targets.all[i] == N2)
@@ -23,19 +23,19 @@ static bool hits_n2(const struct gn_fault *f, enum gn_fault_kind kind)
 
 static bool n2_pauses_for_long(const struct gn_candidate *c)
 {
-	for (const struct gn_fault *f = c->faults.all; f < c->faults.all + c->faults.n; f++)
-		if (hits_n2(f, GN_FAULT_PAUSE) && f->duration >= 1300 * GN_MSEC)
+	for (const struct gn_drawn_fault *f = c->faults.all; f < c->faults.all + c->faults.n; f++)
+		if (hits_n2(f, GN_DRAWN_PAUSE) && f->duration >= 1300 * GN_MSEC)
 			return true;
 	return false;
 }
 
 static bool n2_is_killed_during_a_partition(const struct gn_candidate *c)
 {
-	const struct gn_fault *end = c->faults.all + c->faults.n;
+	const struct gn_drawn_fault *end = c->faults.all + c->faults.n;
 
-	for (const struct gn_fault *p = c->faults.all; p < end; p++)
-		for (const struct gn_fault *k = p + 1; p->kind == GN_FAULT_PARTITION && k < end; k++)
-			if (hits_n2(k, GN_FAULT_KILL) && k->at < p->at + p->duration)
+	for (const struct gn_drawn_fault *p = c->faults.all; p < end; p++)
+		for (const struct gn_drawn_fault *k = p + 1; p->kind == GN_DRAWN_PARTITION && k < end; k++)
+			if (hits_n2(k, GN_DRAWN_KILL) && k->at < p->at + p->duration)
 				return true;
 	return false;
 }

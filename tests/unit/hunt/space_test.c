@@ -10,7 +10,7 @@
 #include "topo/warnings/partitions.h"
 #include "topo/warnings/unsupported_keys.h"
 
-#define KIND(name) (1u << GN_FAULT_##name)
+#define KIND(name) (1u << GN_DRAWN_##name)
 #define IDEAL5	   "duration: 30s\nnodes: [{name: n, count: 5}]\n"
 #define SWITCHED(nodes)                 \
 	"duration: 30s\nnodes: [" nodes \
@@ -256,13 +256,13 @@ static void limits_hold(void **state)
 		gn_space_mutate(f.s, &f.random, &faults);
 		most_faults = GN_MAX(most_faults, faults.n);
 		kinds |= gn_faults_kinds(&faults);
-		for (const struct gn_fault *a = faults.all; a < faults.all + faults.n; a++) {
+		for (const struct gn_drawn_fault *a = faults.all; a < faults.all + faults.n; a++) {
 			uint32_t broken = 0;
 
 			assert_in_range(a->duration, GN_SEC, 4 * GN_SEC);
 			assert_in_range(a->at, 2 * GN_SEC, 20 * GN_SEC - a->duration);
 			assert_int_equal(a->at % GN_MSEC + a->duration % GN_MSEC, 0);
-			for (const struct gn_fault *b = faults.all; b <= a; b++)
+			for (const struct gn_drawn_fault *b = faults.all; b <= a; b++)
 				for (uint32_t i = 0; b->at + b->duration > a->at && i < b->targets.n; i++)
 					broken |= 1u << b->targets.all[i];
 			assert_int_equal(broken & 3, 0);
@@ -280,10 +280,10 @@ static void faults_read_like_a_schedule(void **state)
 	struct gn_faults faults = {
 		4,
 		{
-			{ GN_FAULT_KILL, 1500 * GN_MSEC, GN_SEC, { 1, { GN_TARGET_LEADER } }, { .n = 0 }, 0 },
-			{ GN_FAULT_PARTITION, 2 * GN_SEC, 6 * GN_SEC, { 2, { 0, 5 } }, { .n = 0 }, 0 },
-			{ GN_FAULT_POWER_OFF, 9 * GN_SEC, GN_SEC, { 5, { 0, 1, 2, 3, 4 } }, { .n = 0 }, 0 },
-			{ GN_FAULT_ONE_WAY, 11 * GN_SEC, GN_SEC, { 1, { 2 } }, { .n = 0 }, 1 },
+			{ GN_DRAWN_KILL, 1500 * GN_MSEC, GN_SEC, { 1, { GN_TARGET_LEADER } }, { .n = 0 }, 0 },
+			{ GN_DRAWN_PARTITION, 2 * GN_SEC, 6 * GN_SEC, { 2, { 0, 5 } }, { .n = 0 }, 0 },
+			{ GN_DRAWN_POWER_OFF, 9 * GN_SEC, GN_SEC, { 5, { 0, 1, 2, 3, 4 } }, { .n = 0 }, 0 },
+			{ GN_DRAWN_ONE_WAY, 11 * GN_SEC, GN_SEC, { 1, { 2 } }, { .n = 0 }, 1 },
 		}
 	};
 
@@ -311,8 +311,8 @@ static void a_client_is_often_isolated_with_its_server(void **state)
 		bool hit = false;
 
 		gn_space_draw(f.s, &f.random, &faults);
-		for (const struct gn_fault *a = faults.all; a < faults.all + faults.n; a++)
-			hit |= a->kind == GN_FAULT_PARTITION && a->duration >= 5 * GN_SEC &&
+		for (const struct gn_drawn_fault *a = faults.all; a < faults.all + faults.n; a++)
+			hit |= a->kind == GN_DRAWN_PARTITION && a->duration >= 5 * GN_SEC &&
 			       a->targets.all[0] == 0 && a->targets.all[a->targets.n - 1] == 5;
 		hits += hit;
 	}
