@@ -5,6 +5,7 @@
 #include "cmd/executor.h"
 #include "config/units.h"
 #include "hunt/output.h"
+#include "topo/hunt.h"
 #include "util/log.h"
 #include "util/printable.h"
 #include "util/signals.h"
@@ -152,7 +153,8 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	if (!r && !subject->n_properties && !so.metric)
 		r = gn_fail(err, -EINVAL, "%s has no property to test; add checks, or shorten hunt.ignore",
 			    t->name);
-	r = r ? r : gn_space_new(subject->topology, so.live, &ho.space, err);
+	if (!r && (r = gn_space_new(subject->topology, so.live, &ho.space, err)) == -EINVAL)
+		gn_wrap(err, r, "%s", t->hunt->place);
 	ho.subject = subject;
 	r = r ? r : hunt(o, &ho, &remote, err);
 	gn_space_free(ho.space);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns candidates into outcomes, through the journal and batches of trials. */
+#include <string.h>
+
 #include "hunt/batch.h"
 #include "hunt/hunter.h"
 
@@ -29,7 +31,7 @@ static void show_progress(struct gn_hunter *h, gn_dur spent)
 			runs ? (double)spent / 1e9 / runs * (double)(limits[GN_HUNT_RUNS] - runs) : -1;
 
 		s.total = (uint32_t)limits[GN_HUNT_RUNS];
-		if (runs && (s.left_seconds < 0 || left < s.left_seconds))
+		if (runs && !strcmp(h->phase, "hunting") && (s.left_seconds < 0 || left < s.left_seconds))
 			s.left_seconds = left;
 	}
 	h->result->interrupted |= h->o->on_progress(h->o->context, &s) != 0;

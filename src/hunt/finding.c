@@ -58,12 +58,17 @@ static const struct gn_known_shape *known_shape_in(const struct gn_hunter *h, ui
 static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct gn_finding *f,
 		     struct gn_err *err)
 {
+	uint32_t n = 0, kinds = 0;
+
 	if (gn_grow(&h->shapes, h->n_shapes, &h->cap_shapes, sizeof(*h->shapes)))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	h->shapes[h->n_shapes++] = (struct gn_known_shape){ counts, f };
-	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
-		f->other_kinds |= (uint32_t)(counts.of[kind] > 0) << kind;
-	f->other_kinds &= ~gn_faults_kinds(&f->shrunk.faults);
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++) {
+		n += counts.of[kind];
+		kinds |= (uint32_t)(counts.of[kind] > 0) << kind;
+	}
+	if (n == f->shrunk.faults.n) /* a larger shape may contain faults that play no part */
+		f->other_kinds |= kinds & ~gn_faults_kinds(&f->shrunk.faults);
 	return 0;
 }
 

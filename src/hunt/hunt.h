@@ -58,6 +58,7 @@ struct gn_hunt_coverage {
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
 	uint32_t held[GN_PROPERTIES_MAX], broken[GN_PROPERTIES_MAX]; /* numbers of runs */
+	struct gn_trial_outcome last_unjudged[GN_PROPERTIES_MAX];    /* by property */
 	struct gn_trial_outcome last_unusable;			     /* of an invalid or refused run */
 };
 

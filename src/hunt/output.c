@@ -37,22 +37,28 @@ static const char *counted_by(const struct gn_property *p)
 						       : "";
 }
 
-/* Print the line of the outcome's reasons that concerns the property of @f, if there is one. */
-static void print_reason(const struct gn_subject *s, const struct gn_finding *f, const char *prefix,
-			 FILE *out)
+/* Return the line of the reasons in @o that concerns @property, or NULL. */
+static const char *reason_for(const struct gn_trial_outcome *o, uint32_t property)
 {
-	const struct gn_trial_outcome *o = &f->outcome;
-
 	for (const char *line = o->reasons; *line; line += strcspn(line, "\n"), line += *line == '\n') {
 		char *text;
 
-		if (strtoul(line, &text, 10) != f->property || text == line || *text != ' ')
-			continue;
-		fprintf(out, "%s%s: ", prefix, counted_by(&s->properties[f->property]));
-		print_safely(text + 1, out);
-		fputc('\n', out);
-		return;
+		if (strtoul(line, &text, 10) == property && text != line && *text == ' ')
+			return text + 1;
 	}
+	return NULL;
+}
+
+static void print_reason(const struct gn_subject *s, const struct gn_finding *f, const char *prefix,
+			 FILE *out)
+{
+	const char *reason = reason_for(&f->outcome, f->property);
+
+	if (!reason)
+		return;
+	fprintf(out, "%s%s: ", prefix, counted_by(&s->properties[f->property]));
+	print_safely(reason, out);
+	fputc('\n', out);
 }
 
 static void print_claim(const struct gn_subject *s, const struct gn_finding *f, FILE *out)
@@ -158,6 +164,9 @@ static int write_finding(const void *context, FILE *out, struct gn_err *err)
 	print_claim(s, f, out);
 	fputs(".\n", out);
 	print_reason(s, f, "# Found", out);
+	if (f->shrunk.duration != file->o->space->duration)
+		fputs("# The duration is extended to show that the cluster is not merely slow to recover.\n",
+		      out);
 	fprintf(out, "#   gossipnet %s %s.yaml\n%s", s->options.live ? "run" : "sim", f->name, text);
 	return 0;
 }
@@ -184,13 +193,22 @@ uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kin
 
 static void print_properties(const struct gn_subject *s, const struct gn_hunt_coverage *c, FILE *out)
 {
+	static const char unjudged[] = "cannot be judged: ";
 	const uint32_t complete = c->runs - c->invalid - c->refused;
 
 	fputs("    held   broken  not judged  property\n", out);
 	for (uint32_t i = 0; i < s->n_properties; i++) {
+		const char *reason = reason_for(&c->last_unjudged[i], i);
+
 		fprintf(out, "%8u %8u %11u  ", c->held[i], c->broken[i],
 			complete - c->held[i] - c->broken[i]);
 		print_safely(s->properties[i].title, out);
+		if (reason) {
+			fprintf(out, "\n%33slast not judged: ", "");
+			print_safely(
+				reason + (strncmp(reason, unjudged, strlen(unjudged)) ? 0 : strlen(unjudged)),
+				out);
+		}
 		fputc('\n', out);
 	}
 }

@@ -82,6 +82,8 @@ int gn_hunter_count(struct gn_hunter *h, const struct gn_candidate *c, const str
 		for (uint32_t i = 0; i < h->o->subject->n_properties; i++) {
 			coverage->held[i] += o->held >> i & 1;
 			coverage->broken[i] += o->broken >> i & 1;
+			if (!((o->held | o->broken) >> i & 1))
+				coverage->last_unjudged[i] = *o;
 		}
 		coverage->held_with_faults |= c->faults.n ? o->held : 0;
 		return 0;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "hunt/shrink.h"
 
+#include "hunt/kinds.h"
+
 enum { SIMULATED_ROUNDS = 3, SIMULATED_RETRIES = 12, LIVE_RETRIES = 1 };
 
 /* Apply the variant @k of a change to the fault @i of @c. Return: false if there is no such variant. */
@@ -97,15 +99,16 @@ static gn_dur round_below(gn_dur d)
 	return below;
 }
 
-/* End the fault earlier, or begin it later. */
-static bool shorten(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
+/* End the fault earlier, begin it later, or do both. Live runs are too expensive for the third variant. */
+static bool shorten(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	struct gn_drawn_fault *f = &c->faults.all[i];
 	const gn_dur shorter = round_below(f->duration);
 
-	f->at += k ? f->duration - shorter : 0;
+	if (k)
+		f->at += (f->duration - shorter) / GN_MSEC / k * GN_MSEC;
 	f->duration = shorter;
-	return shorter;
+	return shorter && (k < 2 || !s->live);
 }
 
 /* Remove the second half, the first half or a single one of @t, but never the last. */
@@ -119,6 +122,18 @@ static bool narrow(struct gn_targets *t, uint32_t k)
 		gn_targets_remove(t, k ? 0 : half, k ? half : t->n - half);
 	else
 		gn_targets_remove(t, k - 2, 1);
+	return true;
+}
+
+/* Keep only the target @k. This narrows a fault on the links of a group, which cannot have half a group. */
+static bool single_out(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	struct gn_drawn_fault *f = &c->faults.all[i];
+
+	if (gn_kind_rows[f->kind].scope != GN_ON_LINK || f->targets.n < 3 || k >= f->targets.n)
+		return false;
+	f->targets.all[0] = f->targets.all[k];
+	f->targets.n = 1;
 	return true;
 }
 
@@ -178,7 +193,8 @@ static const struct pass removals[] = {
 };
 static const struct pass simplifications[] = { { simplify, 3, false } };
 static const struct pass polishes[] = {
-	{ shorten, 2, false },
+	{ shorten, 3, false },
+	{ single_out, GN_TARGETS_MAX, false },
 	{ narrow_targets, GN_TARGETS_MAX + 2, false },
 	{ narrow_peers, GN_TARGETS_MAX + 2, false },
 	{ soften, 1, false },

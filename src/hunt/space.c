@@ -34,10 +34,6 @@ static gn_time last_start(const struct gn_topology *t)
 
 static int check_duration(const struct gn_topology *t, bool live, struct gn_err *err)
 {
-	if (t->until_done && !t->hunt->has_duration)
-		return gn_fail(err, -EINVAL,
-			       "a hunt needs runs of a fixed length; add the key \"duration\", or use "
-			       "--set duration=30s");
 	if (live && t->duration > LIVE_DURATION_MAX)
 		return gn_fail(err, -EINVAL,
 			       "a live run of a hunt can last at most an hour; shorten \"duration\"");
@@ -150,7 +146,7 @@ int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, 
 		return 0;
 	}
 	gn_space_free(&s->space);
-	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : gn_wrap(err, r, "%s", t->hunt->place);
+	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
 }
 
 struct gn_space *gn_space_free(struct gn_space *space)

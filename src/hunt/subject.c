@@ -238,6 +238,11 @@ static int load_images(const struct gn_subject *s, struct gn_err *err)
 int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
 		   struct gn_err *err)
 {
+	if (t->until_done && !t->hunt->has_duration)
+		return gn_fail(err, -EINVAL,
+			       "%s: a hunt needs runs of a fixed length; add the key \"duration\", or use "
+			       "--set duration=30s",
+			       t->hunt->place);
 	struct gn_subject_state *s = calloc(1, sizeof(*s));
 
 	if (!s)

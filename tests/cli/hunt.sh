@@ -148,7 +148,10 @@ refused 'expected a duration' --for 20
 refused 't100' --maximize outage
 refused 'no effect with --maximize' --maximize t100 --findings 1
 refused 'no property' --set 'hunt.ignore=[crashes, informed]'
+refused 'worst.yaml:4:1: the quiet period' --set hunt.quiet=1m
 refused 'add --live' --shaper user
+echo '{nodes: [{name: n, count: 2, command: date}], network: {delay: 1ms}, until: exited}' >endless.yaml
+has "a run without a fixed length is refused" "$(gn hunt endless.yaml 2>&1)" 'endless.yaml.*add the key "duration"'
 mkdir occupied && touch occupied/notes
 gn hunt worst.yaml -q -o occupied 2>/dev/null
 same "a directory with other files is left alone" "$? $(ls occupied)" "2 notes"

@@ -112,7 +112,7 @@ static void default_properties_are_added_once(void **state GN_UNUSED)
 {
 	static const char *const cases[][2] = {
 		{ PUSH, "crash uninformed" },
-		{ PUSH "until: done\n", "crash uninformed" },
+		{ PUSH "until: done\nduration: 9s\n", "crash uninformed" },
 		{ PUSH "hunt: {ignore: crashes}\nchecks: [{eventually: informed}]\n", "uninformed" },
 		{ PUSH "hunt: {ignore: informed}\n", "crash" },
 		{ NODES "gossip: {protocol: swim}\nevents: [{at: 1s}]\n", "crash uninformed disagreement" },
