@@ -144,7 +144,7 @@ static int first_failing(void *context, const struct gn_candidate *c, uint32_t n
 /* Return: 1 if @c fails in one of a few attempts, 0 if it does not, or -Exxx. */
 static int recurs(struct investigation *v, struct gn_candidate c, struct gn_err *err)
 {
-	for (uint32_t i = 0; i < LIVE_REPRODUCTIONS; i++) {
+	for (uint32_t i = 0; i < (v->h->live ? LIVE_REPRODUCTIONS : 1); i++) {
 		c.attempt = REPRODUCTION_ATTEMPT + i;
 		const int first = first_failing(v, &c, 1, true, err);
 
@@ -154,16 +154,16 @@ static int recurs(struct investigation *v, struct gn_candidate c, struct gn_err 
 	return 0;
 }
 
-/* A failure to recover needs long runs. In a live hunt, save time by shrinking with short ones, and fall back
- * to long ones only if the result turns out to be a slow recovery. */
+/* A failure to recover needs long runs. Save time by shrinking with shorter ones, and fall back to long ones
+ * only if the result turns out to be a slow recovery. */
 static int shrink_stage(struct investigation *v, const struct gn_shrinker *s, enum gn_shrink_stage stage,
 			struct gn_err *err)
 {
 	struct gn_candidate *best = &v->f->shrunk, quick = *best;
 
-	if (!s->live || best->duration == s->space->duration)
+	quick.duration = s->live ? s->space->duration : s->space->patient_duration;
+	if (quick.duration >= best->duration)
 		return gn_shrink(s, stage, best, err);
-	quick.duration = s->space->duration;
 	int r = gn_shrink(s, stage, &quick, err);
 
 	if (r || gn_faults_equal(&quick.faults, &best->faults))
@@ -173,6 +173,19 @@ static int shrink_stage(struct investigation *v, const struct gn_shrinker *s, en
 	if (r == 1)
 		*best = quick;
 	return r ? GN_MIN(r, 0) : gn_shrink(s, stage, best, err);
+}
+
+/* The final duration has served its purpose, and would only make the finding's report harder to read. */
+static int shorten_run(struct investigation *v, struct gn_err *err)
+{
+	struct gn_candidate shorter = v->f->shrunk;
+
+	shorter.duration = v->h->o->space->patient_duration;
+	const int first = first_failing(v, &shorter, 1, true, err);
+
+	if (!first)
+		v->f->shrunk = shorter;
+	return GN_MIN(first, 0);
 }
 
 /* *@ret_same receives an earlier finding with the same shape, or NULL. */
@@ -201,6 +214,8 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 			unsimplified = shape_of(faults);
 		known = known_shape_in(h, v->f->property, faults);
 	}
+	if (!r && !known && !h->live && v->f->shrunk.duration > s.space->patient_duration)
+		r = shorten_run(v, err);
 	*ret_same = known ? known->finding : NULL;
 	if (!r && !known)
 		r = add_shape(h, shape_of(faults), v->f, err);
@@ -335,10 +350,14 @@ static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unex
 
 	if (h->live && is_unexplained && deadline != UINT64_MAX)
 		h->deadline += f->shrunk.duration;
-	const int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
+	int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
 
 	h->deadline = deadline;
-	return r;
+	if (r || !h->o->subject->properties[f->property].is_eventual ||
+	    !gn_outcome_breaks(&f->outcome, f->property))
+		return r;
+	f->shrunk.duration = h->o->space->final_duration;
+	return gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
 }
 
 int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,

@@ -131,7 +131,8 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 			plural(f->shrink_runs));
 	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults ? faults : "");
 	if (!f->shrunk.faults.n)
-		fprintf(out, "no drawn fault is needed: the topology%s does this by itself\n",
+		fprintf(out,
+			"no drawn fault is needed: the topology%s does this by itself, which hides other causes\n",
 			has_own_schedule(o->subject->topology) ? " with its own schedule" : "");
 	print_reason(o->subject, f, "found", out);
 	if (f->other_kinds)

@@ -66,6 +66,8 @@ static int set_times(struct gn_space_state *state, struct gn_err *err)
 
 	s->duration = GN_MAX(s->until + quiet, t->duration);
 	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + patience, RUN_DURATION_MAX);
+	s->final_duration = h->quiet || state->live ? s->patient_duration
+						    : GN_MIN(s->until + 10 * patience, RUN_DURATION_MAX);
 	state->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
 	s->shortest = h->shortest ? round_up(h->shortest)
 				  : GN_MIN((state->live ? 100 : 10) * GN_MSEC, state->longest);

@@ -46,13 +46,12 @@ LIMITS = {
     "median-counter": NO_FAULT | RESTARTS | LOSSES | DELAYS,
     "haeupler-malkhi": NO_FAULT | RESTARTS | LOSSES | DELAYS,
 }
-# These protocols repair through rare syncs, and can take longer than a hunt waits. Their findings must
-# disappear in a run of this duration, unless members have left, because nobody contacts those again.
-SLOW_REPAIR = {"memberlist": "10m", "swim": "10m"}
+# In these protocols, nobody contacts a member again that is believed to have left.
+FORGET_DEPARTED = {"memberlist", "swim"}
 # The settings under which these protocols must have no finding.
 NARROWED = {
-    "memberlist": ["gossip.push_pull_interval=3s", "gossip.reconnect_interval=3s", "hunt.except=leave"],
-    "swim": ["gossip.push_pull_interval=3s", "hunt.except=leave"],
+    "memberlist": ["hunt.except=leave"],
+    "swim": ["hunt.except=leave"],
     "plumtree": ["hunt.except=[kill, leave]"],
     "flood": ["hunt.kinds=[pause, delay, reorder, duplicate, rate]"],
     "gossipsub": ["hunt.except=[kill, leave, drop-next]", "gossip.gossip_windows=60",
@@ -78,9 +77,8 @@ def shape(finding):
 
 
 def is_limit(protocol, finding, file):
-    if protocol in SLOW_REPAIR:
-        longer = gossipnet(file.parent, "sim", file, "--set", f"duration={SLOW_REPAIR[protocol]}")
-        return longer.returncode == 0 or ("leave" in shape(finding) and "departed" in longer.stdout)
+    if protocol in FORGET_DEPARTED:
+        return "leave" in shape(finding) and "departed" in gossipnet(file.parent, "sim", file).stdout
     return finding["property"] == INFORMED and shape(finding) <= LIMITS.get(protocol, set())
 
 
