@@ -5,6 +5,7 @@
 
 #include "live/containers.h"
 #include "live/emulation.h"
+#include "live/node/program/mounts.h"
 #include "util/version.h"
 
 const char *const gn_failure_names[GN_FAILURES] = { "", "schedule", "support", "error", "crash", "disk" };
@@ -135,7 +136,12 @@ static bool member_runs(const void *context, uint32_t member)
 
 static enum gn_holding member_holding(const void *context, uint32_t event, uint32_t member)
 {
-	return gn_collector_holding(&((const struct emulation *)context)->collector, event, member);
+	const struct emulation *e = context;
+	const enum gn_holding h = gn_collector_holding(&e->collector, event, member);
+
+	return h == GN_MAY_HOLD && !gn_program_may_have_stored(e->t, gn_node_of(e->t, member), e->o->dir)
+		       ? GN_LACKS
+		       : h;
 }
 
 static int judge_members(struct emulation *e, struct gn_err *err)

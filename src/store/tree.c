@@ -141,6 +141,20 @@ static struct place place_of(const char *path)
 	return p;
 }
 
+/* ---- searching ---- */
+
+static int find_file(const struct walk *w GN_UNUSED, int fd GN_UNUSED, const struct stat *st)
+{
+	return S_ISREG(st->st_mode) ? -EEXIST : 0;
+}
+
+bool gn_tree_may_have_files(const char *path)
+{
+	GN_CLEANUP(place_done) struct place p = place_of(path);
+
+	return p.parent >= 0 && walk_at((struct walk){ .visit = find_file }, p.parent, p.name);
+}
+
 /* ---- changing owners ---- */
 
 static bool is_in(struct gn_id_range range, uint32_t id)

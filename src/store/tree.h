@@ -12,6 +12,9 @@
  */
 void gn_tree_remove(const char *path);
 
+/* Return whether the tree @path exists, and has a regular file or cannot be searched completely. */
+bool gn_tree_may_have_files(const char *path);
+
 /* Change the owner of all entries in a directory tree that belong to @from, including its top, to @uid and
  * @gid. */
 void gn_tree_chown(const char *path, uid_t from, uid_t uid, gid_t gid);

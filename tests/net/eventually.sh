@@ -34,7 +34,7 @@ nodes:
   - name: p
     count: 2
     command: >-
-      echo same=1; echo own=$NAME; if mkdir /tmp/ran 2>/dev/null; then echo once=1; echo ready; sleep 1;
+      echo same=1; echo own=$NAME; if [ ! -e /tmp/ran ]; then touch /tmp/ran; echo once=1; echo ready; sleep 1;
       echo got event-1; else echo ready; fi; sleep 99
     ready: {output: ready}
     informed: {output: got $EVENT}
@@ -63,6 +63,18 @@ checks:
   - {eventually: served}
   - {eventually: agreed, state: role}
 Y
+# These programs have no files. After its restart, p2 reports the event again, and p3 has no time for that.
+cat >forgetful.yaml <<'Y'
+nodes:
+  - {name: p, count: 3, command: sleep 1; echo got event-1; sleep 99, informed: {output: got $EVENT}}
+network: {delay: 1ms}
+duration: 5s
+until: duration
+events: [{at: 0s, from: p1, command: "true"}]
+schedule: [{at: 2s, kill: p2, for: 200ms}, {at: 2s, kill: p3, for: 2500ms}]
+checks: [{eventually: informed}]
+Y
+start forgetful
 start flood
 start swim
 start programs
@@ -70,8 +82,9 @@ wait
 
 same "a restarted gossip process must receive the event again" "$(reason flood 1)" \
 	"event 1 (from n1) did not reach n4"
+timing same "so must a program without files" "$(reason forgetful 1)" "event 1 (from p1) did not reach p3"
+timing same "a restarted program with a file need not report the event again" "$(reason programs 1)" passed
 timing same "the members agree after a failure and a restart" "$(reason swim 1)" passed
-timing same "a restarted program need not report the event again" "$(reason programs 1)" passed
 same "equal states agree" "$(reason programs 2)" passed
 same "different states" "$(reason programs 3)" 'own is "p1" at p1, but "p2" at p2'
 timing same "a state that is unknown since a restart" "$(reason programs 4)" \

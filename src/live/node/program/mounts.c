@@ -12,6 +12,7 @@
 
 #include "live/node/enter.h"
 #include "live/node/program/files.h"
+#include "store/tree.h"
 #include "util/compat.h"
 #include "util/privileges.h"
 
@@ -24,6 +25,21 @@ static const struct private_dir {
 	{ "tmp", "/tmp", 01777 },	 { "run", "/run", 0755 },	  { "var-tmp", "/var/tmp", 01777 },
 	{ "var-lib", "/var/lib", 0755 }, { "var-log", "/var/log", 0755 }, { "shm", "/dev/shm", 01777 },
 };
+
+bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir)
+{
+	const struct gn_program *program = t->nodes[node].program;
+	bool may = program->container || (program->writable && *program->writable);
+
+	for (size_t i = 0; !may && i < GN_ARRAY_LEN(private_dirs); i++) {
+		GN_CLEANUP(gn_free_p)
+		char *dir =
+			gn_format("%s/nodes/%s/%s", result_dir, t->nodes[node].name, private_dirs[i].name);
+
+		may = !dir || gn_tree_may_have_files(dir);
+	}
+	return may;
+}
 
 /* ---- user ---- */
 

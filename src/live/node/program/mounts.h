@@ -58,6 +58,9 @@ const char *gn_private_dir(size_t i, const char **ret_at);
 /* Return the working directory of a node's program and commands, as a path inside the node. */
 const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
 
+/* Return false if the program of @node has no file in which it could have kept data across a restart. */
+bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir);
+
 /**
  * gn_node_mounts_setup() - set up the file system of a node. Call it as root, after gn_enter().
  * @dir: absolute path of the node's directory in the result directory; created here.
