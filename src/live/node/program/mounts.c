@@ -32,9 +32,10 @@ bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, cons
 	bool may = program->container || (program->writable && *program->writable);
 
 	for (size_t i = 0; !may && i < GN_ARRAY_LEN(private_dirs); i++) {
+		/* Outside the home directory, /run holds gossipnet's own files. */
+		const char *name = strcmp(private_dirs[i].name, "run") ? private_dirs[i].name : "run/home";
 		GN_CLEANUP(gn_free_p)
-		char *dir =
-			gn_format("%s/nodes/%s/%s", result_dir, t->nodes[node].name, private_dirs[i].name);
+		char *dir = gn_format("%s/nodes/%s/%s", result_dir, t->nodes[node].name, name);
 
 		may = !dir || gn_tree_may_have_files(dir);
 	}
