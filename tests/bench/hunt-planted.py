@@ -107,7 +107,8 @@ def hunt(args, work, bug, seed, problems, fixed=False):
     """Return the number of runs, and the first finding or None."""
     name = f"{bug}{'-fixed' if fixed else ''}-{seed}"
     options = correction(bug) if fixed else []
-    for option, value in ("--cores", args.cores), ("--runs", args.live_runs if bug in LIVE else args.runs):
+    runs = args.live_runs if fixed and bug in LIVE else args.runs
+    for option, value in ("--cores", args.cores), ("--runs", runs):
         options += [option, value] if value else []
     out = work / "hunts" / name
     done = gossipnet(work, "hunt", f"{bug}.yaml", "--seed", seed, "--findings", 1, "-o", out, *options)
@@ -166,8 +167,8 @@ def parse_arguments():
     which.add_argument("--simulated", dest="only", action="store_const", const=SIMULATED)
     which.add_argument("--live", dest="only", action="store_const", const=LIVE)
     parser.add_argument("--cores", type=int, help="passed to each hunt")
-    parser.add_argument("--runs", type=int, help="the budget of a simulated hunt")
-    parser.add_argument("--live-runs", type=int, default=100, help="the budget of a live hunt")
+    parser.add_argument("--runs", type=int, help="passed to each hunt")
+    parser.add_argument("--live-runs", type=int, default=100, help="the budget of a corrected program")
     parser.add_argument("--jobs", type=int, default=5, help="live hunts at a time")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="work in this directory, and keep the hunts")
     return parser.parse_args()
