@@ -208,6 +208,7 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 	const int recurred = is_reliable ? 1 : recurs(v, v->f->shrunk, err);
 	int r = GN_MIN(recurred, 0);
 
+	v->f->is_rare = !recurred;
 	for (int stage = 0; recurred == 1 && !r && !known && stage < GN_SHRINK_STAGES; stage++) {
 		r = shrink_stage(v, &s, stage, err);
 		if (stage == GN_SHRINK_REMOVE)

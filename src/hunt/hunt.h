@@ -44,6 +44,7 @@ struct gn_finding {
 	uint32_t shrink_runs;
 	uint32_t repeats, failures; /* the valid repeats of the shrunk schedule, and those that failed */
 	bool is_unfinished;	    /* the hunt ended before it had shrunk and repeated the schedule */
+	bool is_rare;		    /* the failure did not recur, so it was not shrunk */
 	bool has_report;
 	uint32_t other_kinds; /* mask of the kinds in other schedules that shrank to the same shape */
 	struct gn_trial_outcome outcome; /* of a run of the shrunk schedule */

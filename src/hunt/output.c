@@ -126,7 +126,9 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 	fprintf(out, "run %u of %u ", f->run, r->coverage.runs);
 	print_claim(o->subject, f, out);
 	fprintf(out, " with %u fault%s", f->n_drawn, plural(f->n_drawn));
-	if (f->shrink_runs)
+	if (f->is_rare)
+		fputs("; the failure is too rare to shrink", out);
+	else if (f->shrink_runs)
 		fprintf(out, "; shrunk to %u in %u run%s", f->shrunk.faults.n, f->shrink_runs,
 			plural(f->shrink_runs));
 	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults ? faults : "");
