@@ -109,12 +109,15 @@ static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_re
 static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct gn_executor_choice *remote,
 		struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_hunt_result *result = calloc(1, sizeof(*result));
+	static struct gn_hunt_result result; /* too large for the stack */
 	GN_CLEANUP(gn_free_p)
 	char *dir =
 		o->output ? gn_strdup(o->output) : gn_format("results/%s/hunt", ho->subject->topology->name);
 	struct hunt_command *c = ho->context;
-	int r = result && dir ? gn_signals_open(&c->signals, err) : gn_fail(err, -ENOMEM, "out of memory");
+
+	if (!dir)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_signals_open(&c->signals, err);
 
 	if (r)
 		return r;
@@ -124,14 +127,14 @@ static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct g
 	ho->executor = remote->executor;
 	ho->executor_context = remote->context;
 	gn_progress_init(&c->progress, stderr);
-	r = gn_hunt_run(ho, result, err);
+	r = gn_hunt_run(ho, &result, err);
 	gn_progress_end(&c->progress);
 	gn_signals_close(&c->signals);
-	if (!r && !result->interrupted)
+	if (!r && !result.interrupted)
 		gn_executor_finish(remote, dir);
-	if (result->spent)
+	if (result.spent)
 		gn_result_dir_chown_tree(dir);
-	return r ? r : print_result(ho, result, c->quiet);
+	return r ? r : print_result(ho, &result, c->quiet);
 }
 
 int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)

@@ -75,7 +75,7 @@ static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct 
 /* Use @choice to pick a kind in @shape, and remove that kind from @f. Return: false if @shape is empty. */
 static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *shape, uint64_t choice)
 {
-	enum gn_drawn_kind kinds[GN_DRAWN_KINDS];
+	enum gn_drawn_kind kinds[GN_DRAWN_KINDS] = { 0 };
 	uint32_t n = 0;
 
 	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)

@@ -115,13 +115,13 @@ static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
 /* Return: 1 if some running members cannot communicate, 0 if all can, or -ENOMEM. */
 static int is_divided(const struct gn_final_state *s)
 {
+	if (s->faults && gn_active_faults_reach(s->faults)) /* components ignore a one-way cut */
+		return 1;
 	const uint32_t n = s->topology->gossip.n_members;
 	GN_CLEANUP(gn_free_p) uint8_t *absent = malloc(n);
 	GN_CLEANUP(gn_free_p) uint32_t *part = malloc(n * sizeof(*part));
 	struct gn_components *components;
 
-	if (s->faults && gn_active_faults_reach(s->faults)) /* components ignore a one-way cut */
-		return 1;
 	if (!absent || !part || gn_components_new(s->topology, &components))
 		return -ENOMEM;
 	for (uint32_t m = 0; m < n; m++)

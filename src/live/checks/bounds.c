@@ -83,7 +83,7 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
 		const struct gn_check *c = &t->checks[i];
 		struct gn_value values[GN_CHECK_COLUMNS];
 		enum gn_check_outcome outcome;
-		struct gn_err why;
+		struct gn_err why = { "" };
 
 		if (!gn_check_is_bound(c))
 			continue;
