@@ -116,7 +116,7 @@ static void default_properties_are_added_once(void **state GN_UNUSED)
 		{ PUSH "hunt: {ignore: crashes}\nchecks: [{eventually: informed}]\n", "uninformed" },
 		{ PUSH "hunt: {ignore: informed}\n", "crash" },
 		{ NODES "gossip: {protocol: swim}\nevents: [{at: 1s}]\n", "crash uninformed disagreement" },
-		{ SERVICE "checks: [{max_outage: 1s}]\nschedule: [{run: 'true', node: c}]\n",
+		{ SERVICE "duration: 9s\nchecks: [{max_outage: 1s}]\nschedule: [{run: 'true', node: c}]\n",
 		  "crash command outage no-recovery" },
 	};
 
