@@ -221,7 +221,7 @@ enum gn_purpose {
 	GN_LOAD_TO_SIMULATE, /* Compose projects are refused */
 	GN_LOAD_TO_RUN,	     /* see gn_load_options.live */
 	GN_LOAD_TO_SUBMIT,   /* for a live run that nobody can interrupt */
-	GN_LOAD_TO_HUNT,     /* for either kind of run, which nobody can interrupt */
+	GN_LOAD_TO_HUNT,     /* for simulated or live runs that must end by themselves */
 };
 
 /* Load the topology or Compose file @file, and apply the options that change it. Free the

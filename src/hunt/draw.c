@@ -181,7 +181,7 @@ static void add_targets(struct draw *d, struct gn_drawn_fault *f, uint32_t size)
 	}
 }
 
-/* With two sets, one target remains as a bridge, and the others may. */
+/* Draw the second set of a cut. If it stays empty, the targets are cut off from all hosts. */
 static void draw_peers(struct draw *d, struct gn_drawn_fault *f)
 {
 	const uint32_t first = f->targets.all[0], roll = below(d, 100);

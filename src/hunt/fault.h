@@ -23,8 +23,8 @@ struct gn_drawn_fault {
 	gn_dur duration; /* 0 for the kinds that take effect in an instant */
 	/*
 	 * A fault on nodes has only @targets, and so has a partition, which separates them from all other
-	 * nodes. A fault on the network affects the packets between @targets and @peers; empty @peers stand
-	 * for all nodes or links that the targets are connected to.
+	 * nodes. A fault on the network affects the packets between @targets and @peers. For the meaning of
+	 * empty @peers, see enum gn_fault_scope.
 	 */
 	struct gn_targets targets, peers;
 	/* An index into the kind's amounts, such as 10, 30 and 60 % of loss. 0 is the mildest. */

@@ -175,7 +175,7 @@ static int shrink_stage(struct investigation *v, const struct gn_shrinker *s, en
 	return r ? GN_MIN(r, 0) : gn_shrink(s, stage, best, err);
 }
 
-/* The final duration has served its purpose, and would only make the finding's report harder to read. */
+/* The final duration has confirmed the failure. Save a shorter run, whose report is easier to read. */
 static int shorten_run(struct investigation *v, struct gn_err *err)
 {
 	struct gn_candidate shorter = v->f->shrunk;

@@ -5,7 +5,7 @@
 #include "hunt/output.h"
 #include "util/log.h"
 
-/* Remove the files that would misrepresent a resumed hunt. */
+/* Remove the files that describe how an earlier invocation ended. */
 static void remove_outdated_files(const char *dir)
 {
 	static const char *const names[] = { GN_UNFINISHED_NAME ".yaml", "hunt.json", "junit.xml" };

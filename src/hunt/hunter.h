@@ -29,7 +29,7 @@ struct gn_hunter {
 	const char *phase;
 	int error; /* of a progress callback, with the message in @error_text */
 	struct gn_err error_text;
-	uint32_t injected_kinds; /* mask of the kinds that a complete run has had */
+	uint32_t injected_kinds; /* mask of the kinds that occurred in a complete run */
 	struct gn_known_shape *shapes;
 	size_t n_shapes, cap_shapes;
 };

@@ -61,8 +61,8 @@ static bool is_blank(sqlite3 *db)
 	return !gn_run_query(db, "SELECT 1 FROM sqlite_master", &q, NULL) && sqlite3_step(q) == SQLITE_DONE;
 }
 
-/* Describe in *@ret the hunt in the journal @path if it cannot be resumed. A finished hunt is resumed only to
- * add runs, because the programs under test may have changed since. */
+/* If the hunt in the journal @path cannot be resumed, set *@ret to a description of it. A finished hunt is
+ * resumed only if the limits allow more runs, because the programs under test may have changed since. */
 static int find_obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition,
 			 const char **ret, struct gn_err *err)
 {
@@ -232,7 +232,7 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
 		   const struct gn_trial_outcome *o, struct gn_err *err)
 {
-	/* The faults of the many simulations that pass would make up most of the file. */
+	/* Omit the faults of simulations that pass, because they would make up most of the file. */
 	const bool is_notable = j->is_live || o->broken || o->status != GN_TRIAL_COMPLETE;
 
 	gn_db_bind(j->add,

@@ -23,8 +23,8 @@ int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t 
 /* Make the added outcomes durable, with the time that the hunt has used. */
 int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err);
 
-/* Record that the hunt has ended, and how much of each limit it @used. Only limits that all exceed these
- * amounts resume it. */
+/* Record that the hunt has ended, and how much of each limit it @used. A later command resumes the hunt only
+ * if each of its limits exceeds that amount. */
 int gn_journal_finish(struct gn_journal *j, const uint64_t used[GN_HUNT_LIMITS], struct gn_err *err);
 
 /* Forget all outcomes. */

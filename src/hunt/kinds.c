@@ -10,7 +10,7 @@
 #define KIND(name) GN_DRAWN_##name
 #define NONE	   GN_DRAWN_KINDS
 
-/* Many of the rarer kinds have nearly the same effect as a frequent one. */
+/* A kind has a low weight if its effect is nearly the same as that of another kind. */
 /* clang-format off */
 const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS] = {
 	[KIND(KILL)] = { "kill: $T, for: $D", GN_ON_NODES, 12, NONE, 0, { "" } },

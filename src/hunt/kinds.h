@@ -8,7 +8,7 @@
 enum gn_fault_scope {
 	GN_ON_NODES,
 	GN_ON_PART, /* the targets and the nodes that share their side */
-	GN_ON_SETS, /* the targets and the peers; no peers stand for all hosts */
+	GN_ON_SETS, /* the targets and the peers; an empty set of peers means all hosts */
 	/* The links from a node or a whole group to one peer. In an ideal network, the paths to one peer, or
 	 * without a peer to the largest group. */
 	GN_ON_LINK,
@@ -63,7 +63,7 @@ struct gn_space_state {
 	uint32_t max_broken; /* 0: unlimited */
 	uint32_t *traits;    /* by node */
 	uint32_t *targets, n_targets, n_hosts;
-	struct gn_targets bystanders; /* the first ones, and those with clients */
+	struct gn_targets bystanders; /* a sample: those with clients, then the lowest IDs */
 	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */
 	const struct gn_group *largest_group;
 	/* The state values of GN_TARGET_LEADER and GN_TARGET_FOLLOWER, or NULL if unknown. */

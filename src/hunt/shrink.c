@@ -34,8 +34,8 @@ static bool remove_one(const struct gn_shrinker *s GN_UNUSED, struct gn_candidat
 	return true;
 }
 
-/* An irrelevant fault still shifts the random choices of a run, so a failure that also needs luck can vanish
- * with it. Give such a removal further chances. */
+/* Even an irrelevant fault shifts the random choices of a run, so its removal can hide a failure that depends
+ * on them. Retry the removal with other seeds, or repeat the live run. */
 static bool remove_and_retry(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	if (s->live ? k >= LIVE_RETRIES : s->space->fixed_seed)
@@ -111,7 +111,7 @@ static bool shorten(const struct gn_shrinker *s, struct gn_candidate *c, uint32_
 	return shorter && (k < 2 || !s->live);
 }
 
-/* Remove the second half, the first half or a single one of @t, but never the last. */
+/* Remove the second half, the first half or a single target of @t, but leave at least one. */
 static bool narrow(struct gn_targets *t, uint32_t k)
 {
 	const uint32_t half = t->n / 2;
@@ -125,7 +125,7 @@ static bool narrow(struct gn_targets *t, uint32_t k)
 	return true;
 }
 
-/* Keep only the target @k. This narrows a fault on the links of a group, which cannot have half a group. */
+/* Keep only the target @k. A fault on links has a whole group or one node, so narrow() cannot reduce it. */
 static bool single_out(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	struct gn_drawn_fault *f = &c->faults.all[i];

@@ -15,7 +15,7 @@ struct gn_space {
 	/* The duration of the run that confirms a failure to recover. Equals @duration if the file sets
 	 * `hunt.quiet`. */
 	gn_dur patient_duration;
-	/* A simulation can afford to wait longer still before it reports a finding. */
+	/* The duration of a second, longer confirmation. Equals @patient_duration in a live hunt. */
 	gn_dur final_duration;
 	bool fixed_seed; /* the links depend on the seed, so all runs must use that of the topology */
 };

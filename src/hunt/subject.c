@@ -38,8 +38,7 @@ static int load(const struct gn_subject_state *s, const char *text, struct gn_to
 	return gn_fail(err, r, "%s", message ? message + 2 : strerror(-r));
 }
 
-/* The resolved paths of a topology from another machine begin with @root, which the loader would add again.
- */
+/* Remove @root from the resolved paths of a job's topology, because the loader would add it again. */
 static void strip_root(struct gn_yaml *y, const char *root)
 {
 	const size_t n = strlen(root);
@@ -50,7 +49,7 @@ static void strip_root(struct gn_yaml *y, const char *root)
 		strip_root(y, root);
 }
 
-/* Make the entries of top-level lists that would not fit on a line use one line per key. Return: the
+/* Select block style for each entry of a top-level list that is too long for one line. Return: the
  * approximate length of @y in flow style. */
 static size_t fold(struct gn_yaml *y, int depth)
 {

@@ -12,8 +12,7 @@ struct gn_subject_state {
 	struct gn_subject subject;
 	struct gn_topology *topology;
 	struct gn_load_options load; /* for the texts of the subject and its trials */
-	/* The text of a trial is @head, its seed and duration, the key `schedule`, @entries, and its faults.
-	 */
+	/* A trial's text is @head, its seed and duration, the key `schedule`, @entries and its faults. */
 	char *head, *entries;
 	/* Indexes of properties, or GN_NONE. The checks follow @first_check in the order of the topology. */
 	uint32_t crash, command, first_check;
@@ -48,8 +47,7 @@ int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_trial *t
 
 /* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */
 int gn_metric_choose(struct gn_subject_state *s, struct gn_err *err);
-/* Store the metric of the simulation @result, or of the live run in @dir with the database @db, in @ret.
- */
+/* Store in @ret the metric of the simulation @result, or of the live run in @dir with the database @db. */
 int gn_metric_of_simulation(const struct gn_subject_state *s, const struct gn_topology *t,
 			    const struct gn_sim_result *result, struct gn_trial_outcome *ret,
 			    struct gn_err *err);

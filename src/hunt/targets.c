@@ -24,8 +24,7 @@ static bool has_process(const struct gn_topology *t, uint32_t node)
 	return gn_member_of(t, node) != GN_NONE || program_of(t, node);
 }
 
-/* Return whether @node belongs to the cluster, unlike a program that is a client or that runs to completion.
- */
+/* Return whether @node belongs to the cluster. A program that is a client or runs to completion does not. */
 static bool is_server(const struct gn_topology *t, uint32_t node)
 {
 	const struct gn_program *program = program_of(t, node);
@@ -148,7 +147,7 @@ static int probe(const struct gn_space_state *s, enum gn_drawn_kind kind, uint32
 	if (row->flags & GN_FOR_PROGRAMS)
 		return row->flags & GN_USES_PRELOAD ? gn_clock_reaches_command(program_of(t, node), why) : 0;
 	if (row->scope == GN_ON_LINK && gn_is_pairwise(t)) {
-		f.targets.n = 0; /* likewise, it knows only the paths that the file names */
+		f.targets.n = 0; /* the planner knows only the paths that the file names */
 	} else if (row->scope == GN_ON_LINK) {
 		const struct gn_port *port = &t->ports[t->nodes[node].first_port];
 
@@ -179,8 +178,8 @@ static bool are_alike(const struct gn_space_state *s, uint32_t a, uint32_t b)
 			     (!t->ethernet || t->nodes[a].group == t->nodes[b].group));
 }
 
-/* Mark the nodes to which @kind applies. Without limits, the links of switches and routers can fail too.
- * Return: 0, or -Exxx with the reason if there is no such node. */
+/* Mark the nodes to which @kind applies. If the file sets neither `targets` nor `max_broken`, the links of
+ * switches and routers can fail too. Return: 0, or -Exxx with the reason if no such fault can be drawn. */
 static int mark_kind(struct gn_space_state *s, enum gn_drawn_kind kind, struct gn_err *why)
 {
 	const struct gn_topology *t = s->space.topology;
@@ -232,7 +231,7 @@ static int mark_kinds(struct gn_space_state *s, struct gn_err *err)
 
 /* ---- roles ---- */
 
-/* A state that is not declared as a role still is one if its pattern spells out the leader's value. */
+/* A state also counts as a role if its pattern or its renamed values contain the leader's value. */
 static void read_role(const struct gn_state_plan *state, const char *ret[GN_ROLES])
 {
 	bool is_role = state->leaders || (state->pattern && strstr(state->pattern, state->leader));

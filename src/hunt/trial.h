@@ -18,7 +18,7 @@ struct gn_property {
 struct gn_subject_options {
 	bool live;
 	const char *metric;	     /* the value of --maximize, or NULL */
-	const char *kernel, *shaper; /* as in struct gn_live_options, like @trust */
+	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
 	bool trust;
 	/* The options with which the topology was loaded. Trials use its hooks and its root directory. */
 	struct gn_load_options load;
@@ -54,7 +54,7 @@ struct gn_trial {
 
 enum gn_trial_status {
 	GN_TRIAL_COMPLETE,
-	GN_TRIAL_INVALID, /* the fidelity verdict is invalid, so nothing was judged */
+	GN_TRIAL_INVALID, /* the verdict is invalid, or a daemon or client died; nothing was judged */
 	GN_TRIAL_REFUSED, /* the run did not start, or could not inject a fault */
 };
 
@@ -64,7 +64,7 @@ struct gn_trial_outcome {
 	double value;	       /* of the metric, or NAN */
 	bool censored;	       /* @value is only a lower bound */
 	/* One line "INDEX reason" for each property that is broken or could not be judged, as far as they
-	 * fit. Unless the trial is complete, the reason for that instead. Contains untrusted text. */
+	 * fit. For an invalid or refused trial, the cause instead. Contains untrusted text. */
 	char reasons[1024];
 };
 

@@ -12,7 +12,7 @@
 static const char invalid_measure[] = "SELECT 1, (SELECT value FROM meta WHERE key = 'verdict_reason')"
 				      " FROM fidelity WHERE verdict = 'invalid' AND what <> 'nodes_lost'";
 
-/* The first command that did not pass, and whether its node had power. Later commands may depend on it. */
+/* The first command that did not pass, and whether its node had power. Later failures may be its effects. */
 static const char failed_command[] =
 	"SELECT node IS NOT NULL AND NOT EXISTS (SELECT 1 FROM fault AS f JOIN fault_node AS n ON n.fault = f.id"
 	"  WHERE n.node = c.node AND f.t_ns <= c.ended_ns AND (f.until_ns IS NULL OR f.until_ns >= c.t_ns) AND"
@@ -47,8 +47,8 @@ static int ask(sqlite3 *db, const char *sql, struct gn_row args, enum gn_check_o
 		       sqlite3_column_bytes(q, 1) ? (const char *)sqlite3_column_text(q, 1) : "");
 }
 
-/* Judge any property but the absence of crashes. A run with a crash proves no property, and it refutes none
- * that needs all nodes to have had their quiet period. */
+/* Judge any property but the absence of crashes. After a crash, no property counts as held, and one that
+ * needs a quiet period does not count as broken. */
 static int judge_property(const struct evidence *e, uint32_t property, struct gn_trial_outcome *ret,
 			  struct gn_err *err)
 {

@@ -72,8 +72,8 @@ static bool counts_incomplete_events(const struct gn_subject_state *s, const str
 	return check == GN_NONE || o->broken >> (s->first_check + check) & 1;
 }
 
-/* Take the metric from the measurements @o, and free those. An event that never reaches the quantile counts
- * with the time until the end of the run. */
+/* Take the metric from the measurements @o, and free them. For an event that never reaches the quantile, use
+ * the time until the end of the run. */
 static void pick(const struct gn_subject_state *s, const struct gn_topology *t, struct gn_study_outcome *o,
 		 struct gn_trial_outcome *ret)
 {

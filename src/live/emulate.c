@@ -47,7 +47,7 @@ static void record_failure(struct emulation *e, enum gn_failure failure, const c
 	gn_fail(&e->failure_reason, 0, "%s", reason);
 }
 
-/* Report a failure after which the run continues, and ends as failed. */
+/* Report a failure. The run continues, but ends as failed. */
 static void fail(struct emulation *e, enum gn_failure failure, const char *reason)
 {
 	record_failure(e, failure, reason);

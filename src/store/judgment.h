@@ -19,7 +19,7 @@ struct gn_judgment {
 	char why[256]; /* "" if the check passed */
 };
 
-/* Set the outcome and its reason, unless @j is already at least as bad. The worst outcome is a failure. */
+/* Set the outcome and its reason, unless @j has already failed or already has this outcome. */
 void gn_judge(struct gn_judgment *j, enum gn_check_outcome outcome, const char *fmt, ...) GN_PRINTF(3, 4);
 
 /* Return the start of the final stretch of a run: the second half of the time between the last start or end

@@ -150,7 +150,8 @@ const char *gn_planning_directory(struct gn_planning *p, const struct gn_field *
 bool gn_planning_has_commands(const struct gn_planning *p);
 /* Return whether the file has a check other than `eventually`, which only observes a run. */
 bool gn_planning_has_live_checks(const struct gn_planning *p);
-/* Return whether the key `checks` changes the defaults of the file. An empty list does so too. */
+/* Return whether the key `checks` changes the defaults of the file, which it does if the list is empty or has
+ * a check other than `eventually`. */
 bool gn_planning_is_checked(const struct gn_planning *p);
 /* Set the duration of the run and the condition that ends it early, from the topology keys `duration:` and
  * `until:`. */

@@ -131,7 +131,7 @@ static void strip_root(const char *root, char *text)
 		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
 }
 
-/* Append the @outcome of the @request, which is consumed, to @answer. The run began at @start. */
+/* Append the @outcome of @request to @answer, which takes ownership of it. The run began at @start. */
 static int add_outcome(struct gn_envelope_writer *answer, const json_t *request, uint64_t seed, gn_time start,
 		       json_t *outcome, struct gn_err *err)
 {

@@ -3,7 +3,7 @@
 
 #include "store/service/state_history.h"
 
-/* An open outage that is shorter, and that began in the final stretch, may be a momentary one. */
+/* An open outage that began in the final stretch counts only if it has lasted this long. */
 #define LASTING_OUTAGE ((int64_t)GN_SEC)
 
 struct final_times {
