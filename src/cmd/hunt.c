@@ -88,6 +88,19 @@ static void log_doubt(const struct gn_subject *s, const struct gn_hunt_result *r
 	gn_log(GN_LOG_ERROR, "the hunt is inconclusive about \"%s\": %s", title.text, gn_hunt_doubt(r, p));
 }
 
+static void warn_about_endless_faults(const struct gn_topology *t)
+{
+	for (uint32_t i = 0; i < t->n_actions; i++) {
+		if (t->actions[i].after || t->actions[i].at <= t->tail)
+			continue;
+		gn_log(GN_LOG_WARNING,
+		       "entry %u of the schedule repeats until the run ends, so the cluster has no quiet period and "
+		       "may seem not to recover; limit the entry with \"repeat\" or \"until\"",
+		       t->actions[i].entry);
+		return;
+	}
+}
+
 static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_result *r, bool quiet)
 {
 	const enum gn_hunt_verdict verdict = gn_hunt_verdict_of(o, r);
@@ -158,6 +171,8 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 			    t->name);
 	if (!r && (r = gn_space_new(subject->topology, so.live, &ho.space, err)) == -EINVAL)
 		gn_wrap(err, r, "%s", t->hunt->place);
+	if (!r)
+		warn_about_endless_faults(t);
 	ho.subject = subject;
 	r = r ? r : hunt(o, &ho, &remote, err);
 	gn_space_free(ho.space);

@@ -333,15 +333,14 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 	h->phase = "repeating";
 	choose_name(h, f->property, 0, f);
 	r = r ? r : repeat(&v, err);
-	if (r && r != -ECANCELED)
-		return r;
 	f->is_unfinished = r;
 	if (f->is_unfinished)
 		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
 	h->result->n_findings++;
-	const int saved = gn_finding_save(h->o, f, err);
+	const bool failed = r && r != -ECANCELED;
+	const int saved = gn_finding_save(h->o, f, failed ? NULL : err);
 
-	return saved ? saved : r;
+	return failed || !saved ? r : saved;
 }
 
 /* Only a long run tells a failure from a slow recovery, so it may exceed the deadline of a live hunt. */

@@ -167,7 +167,11 @@ int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial
 	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(&s->subject, trial);
 	const int r = text ? load(s, text, ret, err) : gn_fail(err, -ENOMEM, "out of memory");
 
-	return r ? r : s->load.live ? gn_topology_check_live(*ret, err) : gn_topology_check_sim(*ret, err);
+	if (r)
+		return r;
+	if ((*ret)->n_checks != s->topology->n_checks) /* the faults of a job are untrusted text */
+		return gn_fail(err, -EINVAL, "the faults of the run change the topology's checks");
+	return s->load.live ? gn_topology_check_live(*ret, err) : gn_topology_check_sim(*ret, err);
 }
 
 /* ---- properties ---- */

@@ -152,6 +152,8 @@ refused 'worst.yaml:4:1: the quiet period' --set hunt.quiet=1m
 refused 'add --live' --shaper user
 echo '{nodes: [{name: n, count: 2, command: date}], network: {delay: 1ms}, until: exited}' >endless.yaml
 has "a run without a fixed length is refused" "$(gn hunt endless.yaml 2>&1)" 'endless.yaml.*add the key "duration"'
+has "a fault that never ends draws a warning" \
+	"$(gn hunt worst.yaml --runs 2 --set 'schedule=[{pause: n2, for: 1s, every: 4s}]' -o endless 2>&1)" 'no quiet period'
 mkdir occupied && touch occupied/notes
 gn hunt worst.yaml -q -o occupied 2>/dev/null
 same "a directory with other files is left alone" "$? $(ls occupied)" "2 notes"

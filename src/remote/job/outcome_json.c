@@ -148,6 +148,7 @@ bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_t
 			"value", &value, "censored", &censored, "reasons", &reasons))
 		return false;
 	if (status < GN_TRIAL_COMPLETE || status > GN_TRIAL_REFUSED || (held & broken) ||
+	    (status != GN_TRIAL_COMPLETE && (held | broken)) || value < 0 || value >= 0x1p63 ||
 	    (n_properties < GN_PROPERTIES_MAX && (uint64_t)(held | broken) >> n_properties) ||
 	    strlen(reasons) >= sizeof(ret->reasons))
 		return false;

@@ -133,6 +133,15 @@ static void default_properties_are_added_once(void **state GN_UNUSED)
 	}
 }
 
+static void faults_cannot_add_checks(void **state GN_UNUSED)
+{
+	struct gn_subject *s = subject(PUSH "hunt: {ignore: informed}\n", NULL);
+
+	assert_int_equal(run(s, "  - {kill: n2}\nchecks: [{eventually: informed}]\n", NULL).status,
+			 GN_TRIAL_REFUSED);
+	gn_subject_free(s);
+}
+
 static void too_many_checks_are_refused(void **state GN_UNUSED)
 {
 	char text[4096] = PUSH "checks:\n";
@@ -249,6 +258,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(default_properties_are_added_once),
+		cmocka_unit_test(faults_cannot_add_checks),
 		cmocka_unit_test(too_many_checks_are_refused),
 		cmocka_unit_test(the_text_ends_with_the_faults),
 		cmocka_unit_test(paths_stay_in_the_root_of_a_worker),
