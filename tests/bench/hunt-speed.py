@@ -4,8 +4,8 @@
 
 Each topology has 20 nodes on a switch and lasts 60 virtual seconds. The hunt's time includes everything that
 it does for its runs, such as confirming slow recoveries. The last row is a plugin, whose runs a hunt isolates
-in child processes. The exit status is 1 if a row has fewer than 200 runs per CPU second and also costs more
-than 1.5 times as much as the study.
+in child processes, so that row mostly measures the machine's fork(). The exit status is 1 if a built-in
+protocol has fewer than 200 runs per CPU second and also costs more than 1.5 times as much as the study.
 """
 import argparse
 import os
@@ -63,7 +63,7 @@ def main():
                       study_time(work, args.runs + 2) - study_time(work, 2)) for _ in range(args.repeats)]
             hunt, study = map(statistics.median, zip(*pairs))
             print(f"{name:12}{args.runs / hunt:26.0f}{args.runs / study:8.0f}{hunt / study:17.2f}x")
-            slow |= args.runs / hunt < 200 and hunt > 1.5 * study
+            slow |= name != "plugin" and args.runs / hunt < 200 and hunt > 1.5 * study
     return slow
 
 
