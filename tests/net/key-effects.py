@@ -282,7 +282,8 @@ def keys_of(schema, path=""):
         if "Only for gossipnet hunt" in description:  # tests/unit/hunt/space_test.c tests these keys
             continue
         yield path + name, description
-        if not description.endswith("Only for live runs"):
+        # tests/cli/eventually.py tests the one check that the simulator evaluates.
+        if not description.removesuffix(", except the check eventually").endswith("Only for live runs"):
             yield from keys_of(inner, path + name + ".")
 
 
