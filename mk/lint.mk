@@ -4,8 +4,8 @@
 # The layers of src/, from the bottom up. A file may use its own layer and those before it. A subdirectory
 # that is not listed belongs to the layer of its parent.
 LAYERS := util proto plugin config workload link topo import store image report sim \
-	live/netlink live/shaper live/net live/node live/uml live/control live ui study hunt \
-	remote/job remote/amqp remote/queue remote/machine remote/batch remote/proxy cmd
+	live/netlink live/shaper live/net live/node live/channel live/uml live/control live ui study hunt \
+	remote/job remote/amqp remote/queue remote/machine remote/batch remote/agent remote/proxy cmd
 
 # The only external symbols that src/proto may use: no socket, clock, file, log or global state. The compiler
 # itself calls __divti3 for 128-bit division.

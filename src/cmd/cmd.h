@@ -44,6 +44,7 @@ struct gn_options {
 	const char *cores;			     /* --cores; NULL for all CPUs */
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
 	const char *machine, *machines;		     /* --machine, --machines */
+	const char *on, *secret_file, *agent_image;  /* --on, --secret-file, --agent-image */
 	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
 	gn_dur budget;				     /* --for; 0 if absent */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */

@@ -4,7 +4,7 @@
 #define GN_LIVE_COUNTS_H
 
 #include "live/process/processes.h"
-#include "live/uml/pack.h"
+#include "live/channel/pack.h"
 
 /*
  * Append the current counters of the node processes to the reply @p (GN_MESSAGE_COUNTED), starting at

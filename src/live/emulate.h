@@ -40,6 +40,9 @@ struct gn_emulation_options {
 	const struct gn_topology *topology;
 	const char *dir; /* result directory, in which run.db is created; an absolute path */
 	struct gn_environment environment;
+	/* In a distributed run, the connections to the agents or to the coordinator; otherwise NULL. */
+	struct gn_dispatcher *dispatcher;
+	const struct gn_tunnels *tunnels; /* of an agent; otherwise NULL */
 
 	/* Callbacks, which gn_emulate() calls with @context. */
 	void *context;

@@ -117,7 +117,7 @@ static void on_faults(void *context, struct gn_live_faults *faults)
 }
 
 /* Execute a manual action from a control client on the host. */
-static void handle_act(struct guest *g, const struct gn_vm_message *m)
+static void handle_act(struct guest *g, const struct gn_channel_message *m)
 {
 	struct gn_err err = { "the run is about to end and accepts no more requests" };
 	struct gn_unpack u = gn_message_payload(m);
@@ -130,7 +130,7 @@ static void handle_act(struct guest *g, const struct gn_vm_message *m)
 }
 
 /* Send the nodes' counters to a control client on the host. */
-static void handle_count(struct guest *g, const struct gn_vm_message *m)
+static void handle_count(struct guest *g, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	const uint32_t session = gn_unpack_u32(&u);
@@ -153,7 +153,7 @@ static int watch_channel(struct guest *g)
 	return gn_descriptor_watch(&g->loop, &g->channel_ready, (uint32_t)gn_channel_events(g->channel));
 }
 
-static void handle_machine(struct guest *g, const struct gn_vm_message *m)
+static void handle_machine(struct guest *g, const struct gn_channel_message *m)
 {
 	g->has_machine = m->len == sizeof(g->machine);
 	if (g->has_machine)
@@ -163,7 +163,7 @@ static void handle_machine(struct guest *g, const struct gn_vm_message *m)
 static void on_channel(struct gn_descriptor *d)
 {
 	struct guest *g = d->context;
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = gn_channel_flush(g->channel, NULL);
 
 	while (r == 0 && (r = gn_channel_next(g->channel, &m, NULL)) == 1) {
@@ -209,7 +209,7 @@ static bool ask_machine(void *context, struct gn_cpu_stats *ret)
 /* Receive the first message from the host, which describes the job. */
 static int receive_job(struct guest *g, struct gn_err *err)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = gn_channel_wait(g->channel, JOB_TIMEOUT, &m, err);
 
 	if (r < 0)

@@ -88,7 +88,7 @@ static void release_database(struct guest_run *g)
 		gn_store_unprotect(db);
 }
 
-static void handle_status(struct guest_run *g, const struct gn_vm_message *m)
+static void handle_status(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_status s;
 
@@ -105,7 +105,7 @@ static void handle_status(struct guest_run *g, const struct gn_vm_message *m)
 	gn_run_status(g->run, &s);
 }
 
-static void handle_log(struct guest_run *g, const struct gn_vm_message *m)
+static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t level = gn_unpack_u32(&u);
@@ -115,7 +115,7 @@ static void handle_log(struct guest_run *g, const struct gn_vm_message *m)
 		gn_run_log(g->run, (enum gn_log_level)level, line);
 }
 
-static void handle_done(struct guest_run *g, const struct gn_vm_message *m)
+static void handle_done(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t status = gn_unpack_u32(&u);
@@ -133,7 +133,7 @@ static int send_machine(struct guest_run *g, struct gn_err *err)
 	return gn_channel_send(g->channel, GN_MESSAGE_MACHINE, &f, sizeof(f), err);
 }
 
-static int handle_message(struct guest_run *g, const struct gn_vm_message *m, struct gn_err *err)
+static int handle_message(struct guest_run *g, const struct gn_channel_message *m, struct gn_err *err)
 {
 	if (gn_control_message(g->run->control, m))
 		return 0;
@@ -159,7 +159,7 @@ static int handle_message(struct guest_run *g, const struct gn_vm_message *m, st
 
 static int handle_messages(struct guest_run *g, struct gn_err *err)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = gn_channel_flush(g->channel, err);
 
 	while (r == 0 && (r = gn_channel_next(g->channel, &m, err)) == 1)

@@ -10,12 +10,16 @@
 #include "util/log.h"
 #include "report/grades.h"
 
+struct gn_dispatcher;
+struct gn_tunnels;
+
 struct gn_run {
 	const struct gn_topology *topology; /* borrowed */
 	struct gn_environment environment;
 	struct gn_result_dir dir;
 	struct gn_control_server *control;
-	struct gn_ports *ports; /* or NULL */
+	struct gn_ports *ports;	      /* or NULL */
+	struct gn_dispatcher *agents; /* borrowed; NULL unless this is the coordinator of a distributed run */
 	struct gn_progress progress;
 	struct gn_result_options wanted;
 	FILE *notify;		  /* stream that is notified when run.db exists, or NULL */
@@ -39,6 +43,11 @@ struct gn_live_options {
 	/* Receives the results of the topology's assertions (`checks:`). If NULL, a failed assertion fails
 	 * the run. */
 	struct gn_grades *grades;
+	/* The agents of a distributed run, which have received the topology and its placement; or NULL. */
+	struct gn_dispatcher *agents;
+	/* With @agents: called with the result directory once it exists. May be NULL. */
+	void (*on_directory)(void *context, const char *path);
+	void *context;
 };
 
 /*
@@ -67,6 +76,18 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 /* Execute a live run from inside the User-Mode Linux guest kernel, where gossipnet is the init process.
  * Return: 0, or a negative errno with a message in @err. */
 int gn_live_run_as_guest(struct gn_err *err);
+
+struct gn_agent_options {
+	const struct gn_topology *topology; /* with its placement; all borrowed */
+	const char *dir; /* an empty directory for the files of the nodes, as an absolute path */
+	struct gn_dispatcher *coordinator;
+	struct gn_tunnels *tunnels; /* with their peers, but not yet measured */
+	bool trust;
+};
+
+/* Build and run this machine's nodes of a distributed run. Every error is sent to the coordinator. Like
+ * gn_live_run(), this function may leave the process in a user namespace. Return: 0 or a negative errno. */
+int gn_live_run_as_agent(const struct gn_agent_options *o, struct gn_err *err);
 
 /* Execute the live run @r on the host kernel. Return: the exit status, or a negative errno with a message
  * in @err. */

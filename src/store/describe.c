@@ -49,7 +49,8 @@ static int insert_node(struct gn_store *s, const struct gn_topology *t, uint32_t
 		       gn_text(gn_kind_name(n ? n->kind : g->kind)), gn_text(n ? n->group : g->name),
 		       gn_text(ip ? address : NULL), gossips ? gn_integer(member) : GN_NULL,
 		       gossips ? gn_integer(!counted || counted[member]) : GN_NULL,
-		       gn_text(n && n->region ? n->region->name : NULL), gn_text(n ? n->class_name : NULL)),
+		       gn_text(n && n->region ? n->region->name : NULL), gn_text(n ? n->class_name : NULL),
+		       gn_id(t->placement ? t->placement->machine_of[id] : GN_NONE)),
 		err);
 }
 

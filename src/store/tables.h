@@ -18,7 +18,7 @@
 	TABLE(META, "meta", "REPLACE", "(key TEXT PRIMARY KEY, value) WITHOUT ROWID")                           \
 	TABLE(NODE, "node", "IGNORE",                                                                           \
 	      "(id INTEGER PRIMARY KEY, name TEXT UNIQUE, kind TEXT, grp TEXT, ip TEXT,"                        \
-	      "  member INTEGER, counted INTEGER, region TEXT, class TEXT)")                                    \
+	      "  member INTEGER, counted INTEGER, region TEXT, class TEXT, machine INTEGER)")                   \
 	TABLE(LINK, "link", "ABORT",                                                                            \
 	      "(id INTEGER PRIMARY KEY, src INTEGER, dst INTEGER, delay_ns INTEGER,"                            \
 	      "  jitter_ns INTEGER, loss REAL, rate_bps INTEGER, limit_packets INTEGER, src_port INTEGER,"      \
@@ -119,7 +119,17 @@
 	TABLE(MESSAGE_STAT, "message_stat", "REPLACE",                                                          \
 	      "(node INTEGER, kind TEXT, sent INTEGER, sent_bytes INTEGER, received INTEGER,"                   \
 	      "  received_bytes INTEGER, duplicates INTEGER, duplicate_bytes INTEGER, canceled INTEGER,"        \
-	      "  PRIMARY KEY (node, kind)) WITHOUT ROWID")
+	      "  PRIMARY KEY (node, kind)) WITHOUT ROWID")                                                      \
+	TABLE(MACHINE, "machine", "REPLACE",                                                                    \
+	      "(id INTEGER PRIMARY KEY, name TEXT, cores INTEGER, memory_bytes INTEGER, kernel TEXT)")          \
+	TABLE(MACHINE_STAT, "machine_stat", "REPLACE",                                                          \
+	      "(machine INTEGER, key TEXT, value, PRIMARY KEY (machine, key)) WITHOUT ROWID")                   \
+	TABLE(CLOCK, "clock", "ABORT",                                                                          \
+	      "(machine INTEGER, t_ns INTEGER, offset_ns INTEGER, drift_ppb INTEGER, error_ns INTEGER)")        \
+	TABLE(TUNNEL, "tunnel", "REPLACE",                                                                      \
+	      "(src INTEGER, dst INTEGER, transit_ns INTEGER, allowed_ns INTEGER, datagram_bytes INTEGER,"      \
+	      "  frames INTEGER, lost INTEGER, late INTEGER, lateness_max_ns INTEGER,"                          \
+	      "  PRIMARY KEY (src, dst)) WITHOUT ROWID")
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_db_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

@@ -85,6 +85,7 @@ struct gn_node {
 	const char *name;
 	const char *group;	/* name of the node's entry in the topology file */
 	const char *class_name; /* see classes.h; may be NULL */
+	const char *pinned_to;	/* from the key `machine:`, or NULL */
 	enum gn_kind kind;
 	/* first IPv4 address, host byte order; 0 without a static address */
 	uint32_t ip;
@@ -344,6 +345,23 @@ struct gn_matrix {
 	bool written; /* the file has values under `network.matrix` */
 };
 
+enum { GN_MACHINES_MAX = 1024 };
+
+/* A machine of a distributed run. */
+struct gn_placed_machine {
+	const char *name;
+	uint32_t cores;
+	uint64_t memory; /* bytes */
+};
+
+/* Which machine runs each node of a distributed run; see machines/placement.h. */
+struct gn_placement {
+	const struct gn_placed_machine *machines;
+	uint32_t n_machines;
+	const uint16_t *machine_of; /* by node */
+	uint32_t here;		    /* the machine of this process, or GN_NONE in the coordinator */
+};
+
 struct gn_topology {
 	const char *name;
 	uint64_t seed;
@@ -408,7 +426,24 @@ struct gn_topology {
 	const struct gn_program *default_program; /* settings for commands in nodes without a program */
 	struct gn_published_ports *published;	  /* see published_ports.h; NULL if there are none */
 	const struct gn_capture_plan *capture;	  /* NULL if no packets are captured */
+	const struct gn_placement *placement;	  /* NULL unless the run is distributed */
 };
+
+/* Return whether this process builds and runs @node. The coordinator of a distributed run has no nodes. */
+static inline bool gn_is_local(const struct gn_topology *t, uint32_t node)
+{
+	return !t->placement || t->placement->machine_of[node] == t->placement->here;
+}
+
+static inline bool gn_is_coordinator(const struct gn_topology *t)
+{
+	return t->placement && t->placement->here == GN_NONE;
+}
+
+static inline bool gn_is_agent(const struct gn_topology *t)
+{
+	return t->placement && t->placement->here != GN_NONE;
+}
 
 /* Return whether the topology is an ideal network in either form, in which pairs of hosts are shaped instead
  * of links. */

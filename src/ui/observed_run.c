@@ -42,7 +42,7 @@ int gn_observed_run_find(const char *run, struct gn_observed_run *ret, struct gn
 /* Test whether the run's control connection is still open, and discard any unsolicited messages. */
 static bool is_running(struct gn_observed_run *l)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = 1;
 
 	while (l->run && r > 0)

@@ -20,7 +20,7 @@ int gn_control_parse_error(struct gn_unpack *u, struct gn_err *err)
 int gn_control_wait_reply(struct gn_channel *c, enum gn_message_type wanted, struct gn_unpack *ret,
 			  struct gn_err *err)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = gn_channel_wait(c, REPLY_TIMEOUT, &m, err);
 
 	if (r < 0)

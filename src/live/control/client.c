@@ -38,7 +38,7 @@ int gn_running_connect(const char *name, struct gn_channel **ret, struct gn_runn
 	return r;
 }
 
-static int parse_info(const struct gn_vm_message *m, struct gn_running *r)
+static int parse_info(const struct gn_channel_message *m, struct gn_running *r)
 {
 	struct gn_unpack u = gn_message_payload(m);
 
@@ -75,7 +75,7 @@ static int describe(struct gn_running *r, const char *phase)
 
 static int query(struct gn_channel *c, gn_dur timeout, struct gn_running *r)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int result = gn_channel_send(c, GN_MESSAGE_INFO, NULL, 0, NULL);
 
 	if (result == 0)

@@ -15,7 +15,7 @@
 
 #include <sys/types.h>
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 #include "util/environment.h"
 
 struct gn_control_server;
@@ -86,6 +86,6 @@ void gn_control_set_channel(struct gn_control_server *s, struct gn_channel *chan
 
 /* Forward the message @m from the guest kernel to the control socket client that it is meant for. Return:
  * false if messages of this type are not meant for clients. */
-bool gn_control_message(struct gn_control_server *s, const struct gn_vm_message *m);
+bool gn_control_message(struct gn_control_server *s, const struct gn_channel_message *m);
 
 #endif

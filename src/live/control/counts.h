@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_CONTROL_COUNTS_H
 #define GN_LIVE_CONTROL_COUNTS_H
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 struct gn_counts {
 	int64_t t_ns; /* time after the start of the run */

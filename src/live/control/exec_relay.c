@@ -123,7 +123,7 @@ static int buffer_output(struct backlog *b, const struct gn_unpack *u)
 	return 0;
 }
 
-static int handle_message(struct relay *x, const struct gn_vm_message *m, struct gn_err *err)
+static int handle_message(struct relay *x, const struct gn_channel_message *m, struct gn_err *err)
 {
 	struct gn_unpack u = gn_message_payload(m);
 
@@ -152,7 +152,7 @@ static int handle_message(struct relay *x, const struct gn_vm_message *m, struct
 
 static int handle_messages(struct relay *x, struct gn_err *err)
 {
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = 0;
 
 	while (!x->over && r >= 0) {

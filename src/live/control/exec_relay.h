@@ -4,7 +4,7 @@
 #ifndef GN_LIVE_CONTROL_EXEC_RELAY_H
 #define GN_LIVE_CONTROL_EXEC_RELAY_H
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 /*
  * Relay standard input, output and error between this process and a command in the guest kernel until the

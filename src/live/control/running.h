@@ -4,7 +4,7 @@
 #ifndef GN_LIVE_CONTROL_RUNNING_H
 #define GN_LIVE_CONTROL_RUNNING_H
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 struct gn_running {
 	char socket[32]; /* abstract socket name, without the leading NUL byte */

@@ -56,7 +56,7 @@ struct gn_control_server {
 /* ---- relaying to the guest kernel ---- */
 
 /* Forward @m with a different session number. Return: as gn_channel_send(). */
-static int send_as(struct gn_channel *to, const struct gn_vm_message *m, uint32_t session)
+static int send_as(struct gn_channel *to, const struct gn_channel_message *m, uint32_t session)
 {
 	uint8_t data[GN_MESSAGE_MAX];
 
@@ -83,7 +83,7 @@ static void rewatch(struct gn_control_server *s, struct client *c)
 	gn_descriptor_watch(&s->loop, &c->channel_ready, (uint32_t)gn_channel_events(c->channel));
 }
 
-bool gn_control_message(struct gn_control_server *s, const struct gn_vm_message *m)
+bool gn_control_message(struct gn_control_server *s, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 
@@ -188,7 +188,7 @@ static void send_namespaces(struct gn_control_server *s, struct client *c, uint3
 }
 
 /* Open a session and forward the request to the guest kernel, which replies to it. */
-static int forward_to_guest(struct gn_control_server *s, struct client *c, const struct gn_vm_message *m,
+static int forward_to_guest(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m,
 			    uint32_t name)
 {
 	c->session = ++s->last_session;
@@ -210,7 +210,7 @@ static bool guest_has_nodes(const struct gn_control_server *s)
 	return s->guest && gn_has_word("starting running", s->phase);
 }
 
-static int handle_start(struct gn_control_server *s, struct client *c, const struct gn_vm_message *m)
+static int handle_start(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t name = gn_unpack_u32(&u);
@@ -242,7 +242,7 @@ static bool is_before_start(const struct gn_control_server *s)
 	return gn_has_word("booting wiring starting", s->phase);
 }
 
-static int handle_act(struct gn_control_server *s, struct client *c, const struct gn_vm_message *m)
+static int handle_act(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t name = gn_unpack_u32(&u);
@@ -262,7 +262,7 @@ static int handle_act(struct gn_control_server *s, struct client *c, const struc
 }
 
 /* Reply with one chunk of counters. The client requests the next chunk itself. */
-static int handle_count(struct gn_control_server *s, struct client *c, const struct gn_vm_message *m)
+static int handle_count(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	struct gn_pack p;
@@ -284,7 +284,7 @@ static int handle_count(struct gn_control_server *s, struct client *c, const str
 }
 
 /* Return: 0, or a negative errno if the client must be dropped. */
-static int handle_message(struct gn_control_server *s, struct client *c, const struct gn_vm_message *m)
+static int handle_message(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m)
 {
 	if (m->type == GN_MESSAGE_INFO) {
 		send_info(s, c);
@@ -312,7 +312,7 @@ static void on_client(struct gn_descriptor *d)
 {
 	struct client *c = d->context;
 	struct gn_control_server *s = c->server;
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	int r = gn_channel_flush(c->channel, NULL);
 
 	for (int i = 0; r >= 0; i++) {

@@ -9,7 +9,7 @@
 #include "live/collector.h"
 #include "live/fidelity/verdict.h"
 #include "live/process/processes.h"
-#include "live/uml/channel_message.h"
+#include "live/channel/channel_message.h"
 #include "topo/load.h"
 #include "util/environment.h"
 
@@ -29,6 +29,9 @@ struct gn_live_faults_options {
 	gn_time start; /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
 	struct gn_supervisors *supervisors; /* of the scheduled commands */
+	/* The connections of a distributed run, or NULL. An agent has a reporter instead of a collector. */
+	struct gn_dispatcher *dispatcher;
+	struct gn_reporter *reporter;
 	/* Called if a scheduled entry is not executed because its selectors find no suitable nodes. */
 	void (*on_missed)(void *context, const char *message);
 	void *context;

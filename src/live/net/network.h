@@ -19,8 +19,11 @@ struct gn_reachability;
 struct gn_nl_batch;
 struct gn_path_counters;
 struct gn_qdisc_counters;
+struct gn_shaper;
 struct gn_shaper_load;
 struct gn_tap;
+struct gn_tunnel_counters;
+struct gn_tunnels;
 
 /**
  * gn_network_check_kernel() - test whether this process can use all kernel features that a topology needs.
@@ -74,6 +77,24 @@ typedef int gn_network_progress(void *context, const struct gn_network *net, uin
 int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
 		     gn_network_progress *progress, void *context, struct gn_network **ret,
 		     struct gn_err *err);
+
+/* A point in the setup of a distributed run that all agents must reach before any continues. Every agent must
+ * wait the same number of times. */
+struct gn_barrier {
+	int (*wait)(void *context, struct gn_err *err);
+	void *context;
+};
+
+/* Like gn_network_build() with the userspace shaper, but create only the nodes for which gn_is_local() is
+ * true, and their ends of the links. Frames for other machines go through @tunnels, which is borrowed. */
+int gn_network_build_local(const struct gn_topology *t, const int *given, const struct gn_tunnels *tunnels,
+			   const struct gn_barrier *barrier, gn_network_progress *progress, void *context,
+			   struct gn_network **ret, struct gn_err *err);
+
+/* Create the network of a coordinator, which has no kernel objects. The network takes over @shaper, even on
+ * failure. */
+int gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper, struct gn_network **ret,
+			      struct gn_err *err);
 struct gn_network *gn_network_free(struct gn_network *net);
 
 /* The phases for which a network build measures its time. Namespaces are created in parallel with the
@@ -186,6 +207,10 @@ int gn_network_check(const struct gn_network *net, struct gn_err *err);
 
 /* Read how well the shaper has kept up with the traffic. Return: whether that is known. */
 bool gn_network_shaper_load(const struct gn_network *net, struct gn_shaper_load *ret);
+
+/* In an agent, read the counters of its tunnels into @ret, which has an entry for each machine. */
+int gn_network_tunnel_counters(const struct gn_network *net, struct gn_tunnel_counters *ret,
+			       struct gn_err *err);
 
 /* Make every frame cross the bridges of its switches from now on, because a user is about to inspect or
  * change them. Otherwise the shaper passes a frame directly from one of its links to the next. */

@@ -4,7 +4,7 @@
 #ifndef GN_LIVE_UML_GUEST_EXEC_H
 #define GN_LIVE_UML_GUEST_EXEC_H
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 struct gn_guest_exec;
 struct gn_topology;
@@ -36,6 +36,6 @@ void gn_guest_exec_handle(struct gn_guest_exec *x);
 
 /* Handle the message @m from the host if it belongs to `gossipnet exec`. Return: false if it is of another
  * type. */
-bool gn_guest_exec_message(struct gn_guest_exec *x, const struct gn_vm_message *m);
+bool gn_guest_exec_message(struct gn_guest_exec *x, const struct gn_channel_message *m);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_UML_GUEST_INIT_H
 #define GN_LIVE_UML_GUEST_INIT_H
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 /**
  * gn_guest_start() - initialize the guest: mounts, kernel modules, limits and the channel to the host.

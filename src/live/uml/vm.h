@@ -11,7 +11,7 @@
 
 #include <sys/types.h>
 
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 struct gn_vm;
 

@@ -58,7 +58,7 @@ static void chunks_are_combined(void **state)
 {
 	const struct fixture *p = *state;
 	struct gn_counts c = { 0 };
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 	struct gn_unpack u;
 
 	for (int again = 0; again < 2; again++) {

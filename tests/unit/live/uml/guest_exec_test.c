@@ -127,7 +127,7 @@ static void append(char text[256], size_t *len, const struct gn_unpack *u)
 	*len += u->left;
 }
 
-static void take(struct replies *c, const struct gn_vm_message *m)
+static void take(struct replies *c, const struct gn_channel_message *m)
 {
 	struct gn_unpack u;
 
@@ -155,7 +155,7 @@ static void turn(struct fixture *p, struct replies *c)
 {
 	struct pollfd fds[] = { { .fd = gn_channel_fd(p->guest), .events = gn_channel_events(p->guest) },
 				{ .fd = gn_guest_exec_fd(p->exec), .events = POLLIN } };
-	struct gn_vm_message m;
+	struct gn_channel_message m;
 
 	poll(fds, 2, 20);
 	gn_channel_flush(p->host, NULL);
@@ -319,7 +319,7 @@ static void an_early_shutdown_kills_the_command(void **state)
 
 	alarm(20);
 	for (int round = 0; round < 20; round++) {
-		struct gn_vm_message m;
+		struct gn_channel_message m;
 		const struct gn_guest_exec_options o = {
 			.channel = p->guest, .netns = netns_of, .context = p, .hosts = -1
 		};

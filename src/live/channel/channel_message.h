@@ -3,12 +3,12 @@
  * The message types of the control channel. A channel connects the main process of a run to the guest
  * kernel, or to a client such as `gossipnet exec` or `gossipnet ls`.
  *
- * Payloads are strings and numbers in the encoding of live/uml/pack.h, unless they are described as
+ * Payloads are strings and numbers in the encoding of live/channel/pack.h, unless they are described as
  * "bytes". A session is one running command of `gossipnet exec`; every EXEC message starts with the
  * session number.
  */
-#ifndef GN_LIVE_UML_CHANNEL_MESSAGE_H
-#define GN_LIVE_UML_CHANNEL_MESSAGE_H
+#ifndef GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
+#define GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
 
 #include <stdint.h>
 
@@ -92,6 +92,43 @@ enum gn_message_type {
 	 * unknown).
 	 */
 	GN_MESSAGE_COUNTED,
+
+	/* ---- Between the coordinator and the agents of a distributed run. Both have the same build, so a
+	 * payload may hold structures. The directory or file that defines each payload is named. ---- */
+
+	/* remote/agent: a piece of the job's files, and the placement with the addresses of the other agents.
+	 */
+	GN_MESSAGE_FILES,
+	GN_MESSAGE_IMAGES,
+	GN_MESSAGE_PLACEMENT,
+	/* live/distributed: the stages of a run. */
+	GN_MESSAGE_TUNNELS,
+	GN_MESSAGE_BARRIER,
+	GN_MESSAGE_READY,
+	GN_MESSAGE_START,
+	GN_MESSAGE_STOP,
+	GN_MESSAGE_FAILURE,
+	/* live/distributed: what the nodes of an agent did. */
+	GN_MESSAGE_RECORDS,
+	GN_MESSAGE_ROWS,
+	GN_MESSAGE_PROCESSES,
+	GN_MESSAGE_DEATH,
+	GN_MESSAGE_COUNTERS,
+	GN_MESSAGE_LINK_COUNTERS,
+	GN_MESSAGE_MEASURES,
+	GN_MESSAGE_NODE_FILE,
+	/* live/faults and live/process: faults, commands, dependencies and added events. */
+	GN_MESSAGE_ORDER,
+	GN_MESSAGE_ORDER_DONE,
+	GN_MESSAGE_PREPARE,
+	GN_MESSAGE_COMMAND,
+	GN_MESSAGE_COMMAND_REPORT,
+	GN_MESSAGE_RELEASE,
+	GN_MESSAGE_EVENT,
+	/* live/capture and live/checks. */
+	GN_MESSAGE_TAP,
+	GN_MESSAGE_TAP_RECORDS,
+	GN_MESSAGE_CHECK,
 
 	GN_MESSAGE_END, /* not a message: one more than the last type */
 };

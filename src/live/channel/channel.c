@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/uml/channel.h"
+#include "live/channel/channel.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -367,7 +367,7 @@ static int handle_ack(struct gn_channel *c, const void *data, size_t len, struct
 
 /* Parse the first frame of the input. Return: 1 for a message; INTERNAL for an acknowledgment; 0 if the
  * frame is incomplete; -EBADMSG. */
-static int parse(struct gn_channel *c, struct gn_vm_message *ret, struct gn_err *err)
+static int parse(struct gn_channel *c, struct gn_channel_message *ret, struct gn_err *err)
 {
 	const uint8_t *h = c->in + c->in_start;
 	size_t have = c->in_end - c->in_start;
@@ -384,11 +384,13 @@ static int parse(struct gn_channel *c, struct gn_vm_message *ret, struct gn_err 
 	c->in_start += HEADER + len;
 	if (h[4] == GN_MESSAGE_ACK)
 		return handle_ack(c, h + HEADER, len, err);
-	*ret = (struct gn_vm_message){ .type = (enum gn_message_type)h[4], .data = h + HEADER, .len = len };
+	*ret = (struct gn_channel_message){ .type = (enum gn_message_type)h[4],
+					    .data = h + HEADER,
+					    .len = len };
 	return 1;
 }
 
-int gn_channel_next(struct gn_channel *c, struct gn_vm_message *ret, struct gn_err *err)
+int gn_channel_next(struct gn_channel *c, struct gn_channel_message *ret, struct gn_err *err)
 {
 	/* The input buffer holds a whole frame, so this loop ends with a frame, no more input, or an
 	 * error. */
@@ -410,7 +412,7 @@ int gn_channel_next(struct gn_channel *c, struct gn_vm_message *ret, struct gn_e
 	}
 }
 
-int gn_channel_wait(struct gn_channel *c, gn_dur timeout, struct gn_vm_message *ret, struct gn_err *err)
+int gn_channel_wait(struct gn_channel *c, gn_dur timeout, struct gn_channel_message *ret, struct gn_err *err)
 {
 	gn_time deadline = gn_now() + timeout;
 

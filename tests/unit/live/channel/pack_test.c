@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "live/uml/pack.h"
+#include "live/channel/pack.h"
 
 static void values_round_trip(void **state GN_UNUSED)
 {

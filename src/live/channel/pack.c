@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/uml/pack.h"
+#include "live/channel/pack.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Serialization of the payloads of control channel messages. Integers are little-endian. A string is a u32
  * length followed by its bytes, without a terminating NUL. */
-#ifndef GN_LIVE_UML_PACK_H
-#define GN_LIVE_UML_PACK_H
+#ifndef GN_LIVE_CHANNEL_PACK_H
+#define GN_LIVE_CHANNEL_PACK_H
 
 #include <stdbool.h>
 

@@ -6,26 +6,26 @@
  * Only gn_channel_drain() and gn_channel_wait() block. Input that is not a valid frame fails with
  * -EBADMSG.
  */
-#ifndef GN_LIVE_UML_CHANNEL_H
-#define GN_LIVE_UML_CHANNEL_H
+#ifndef GN_LIVE_CHANNEL_CHANNEL_H
+#define GN_LIVE_CHANNEL_CHANNEL_H
 
 #include <stdbool.h>
 
 #include "util/err.h"
 #include "util/time.h"
-#include "live/uml/channel_message.h"
-#include "live/uml/pack.h"
+#include "live/channel/channel_message.h"
+#include "live/channel/pack.h"
 
 struct gn_channel;
 
-struct gn_vm_message {
+struct gn_channel_message {
 	enum gn_message_type type;
 	const uint8_t *data; /* borrowed until the next call on the channel */
 	uint32_t len;
 };
 
 /* Return a reader for the payload of @m. */
-static inline struct gn_unpack gn_message_payload(const struct gn_vm_message *m)
+static inline struct gn_unpack gn_message_payload(const struct gn_channel_message *m)
 {
 	return (struct gn_unpack){ .at = m->data, .left = m->len };
 }
@@ -103,10 +103,10 @@ int gn_channel_drain(struct gn_channel *c, gn_dur timeout, struct gn_err *err);
 
 /* Get the next complete message. Return: 1; 0 if there is none yet; -EPIPE if the peer has closed the
  * channel; -EBADMSG for invalid input. */
-int gn_channel_next(struct gn_channel *c, struct gn_vm_message *ret, struct gn_err *err);
+int gn_channel_next(struct gn_channel *c, struct gn_channel_message *ret, struct gn_err *err);
 
 /* Like gn_channel_next(), but block for at most @timeout. Return: 1, -ETIMEDOUT, -EPIPE or -EBADMSG. */
-int gn_channel_wait(struct gn_channel *c, gn_dur timeout, struct gn_vm_message *ret, struct gn_err *err);
+int gn_channel_wait(struct gn_channel *c, gn_dur timeout, struct gn_channel_message *ret, struct gn_err *err);
 
 /* Number of file descriptors that one channel message can carry. */
 enum { GN_CHANNEL_FDS = 2 };

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/* An engine places and starts the agents of a distributed run, and removes them afterwards. */
+#ifndef GN_REMOTE_AGENT_ENGINE_H
+#define GN_REMOTE_AGENT_ENGINE_H
+
+#include "topo/topology.h"
+#include "util/aead.h"
+#include "util/loop.h"
+
+/* Where an agent listens. The agent uses the same port number for TCP and UDP. */
+struct gn_agent_address {
+	const char *name; /* of the machine, as in the key `machine:` */
+	const char *host; /* a name or an address that the coordinator and all agents can reach */
+	uint16_t port;
+};
+
+struct gn_engine_options {
+	const struct gn_topology *topology;		       /* all borrowed */
+	const char *on;					       /* the value of --on */
+	const char *machines_file, *secret_file, *agent_image; /* the options, or NULL */
+	bool trust;
+	const struct gn_cancel_check *cancel;
+};
+
+/* The part that all engines begin with. */
+struct gn_engine {
+	const struct gn_engine_ops *ops;
+	struct gn_aead_key secret; /* admits the coordinator to the agents */
+	/* The machines. gn_engine_open() fills in the names, and the capacities as far as the engine knows.
+	 */
+	struct gn_placed_machine *machines;
+	struct gn_agent_address *agents; /* by machine; valid after start() */
+	uint32_t n_machines;
+};
+
+struct gn_engine_ops {
+	/* Start an agent on each machine. Agents may begin to listen some seconds after the return. */
+	int (*start)(struct gn_engine *e, struct gn_err *err);
+	/* If the engine knows that the agent of @machine has ended, return a negative errno and the cause. */
+	int (*check)(struct gn_engine *e, uint32_t machine, struct gn_err *err);
+	/* Remove all that start() has created, within a few seconds. This also works after a failed or
+	 * partial start(), more than once, and in a process that was forked before start(). */
+	void (*remove)(struct gn_engine *e);
+	void (*free)(struct gn_engine *e);
+};
+
+/* Choose the engine that @o->on names, and list its machines without starting anything. */
+int gn_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
+
+int gn_ssh_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
+int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
+int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
+
+/* A secret is stored and passed as 64 hexadecimal digits and a newline. */
+enum { GN_SECRET_TEXT = 2 * GN_AEAD_KEY_BYTES + 2 };
+void gn_secret_format(const struct gn_aead_key *secret, char ret[GN_SECRET_TEXT]);
+
+/* Read a secret from the first line of the file @path, or of standard input if @path is "-". */
+int gn_secret_read(const char *path, struct gn_aead_key *ret, struct gn_err *err);
+
+#endif

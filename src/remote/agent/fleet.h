@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The agents of a distributed run, as the coordinator sees them. A watchdog process probes their clocks and
+ * notices when one falls silent. If the coordinator dies or is frozen, the watchdog marks the result as
+ * failed and has the engine remove the agents.
+ */
+#ifndef GN_REMOTE_AGENT_FLEET_H
+#define GN_REMOTE_AGENT_FLEET_H
+
+#include <netinet/in.h>
+
+#include "live/channel/dispatcher.h"
+#include "remote/agent/engine.h"
+
+struct gn_fleet;
+
+/* Start the agents of @engine, which is borrowed, connect to them and measure their clocks. Call
+ * gn_fleet_free() even after a failure. */
+int gn_fleet_start(struct gn_engine *engine, const struct gn_cancel_check *cancel, struct gn_fleet **ret,
+		   struct gn_err *err);
+
+/* Return the authenticated and encrypted connections to the agents' workers, by machine. */
+const struct gn_connection *gn_fleet_connections(const struct gn_fleet *f);
+
+/* Return the address at which the coordinator has reached @machine. An IPv4 address is mapped. */
+struct in6_addr gn_fleet_address(const struct gn_fleet *f, uint32_t machine);
+
+/* Tell the watchdog the absolute path of the result directory. */
+void gn_fleet_set_result(struct gn_fleet *f, const char *directory);
+
+/* Close the connections, and remove the agents. Return: NULL. */
+struct gn_fleet *gn_fleet_free(struct gn_fleet *f);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The first process of `gossipnet agent`. It admits one coordinator, and forks a worker that serves the
+ * connection. It then answers the coordinator's clock probes, which are also heartbeats. If the coordinator
+ * falls silent or the worker ends or is frozen, the supervisor kills the worker and removes its directory.
+ */
+#ifndef GN_REMOTE_AGENT_SUPERVISOR_H
+#define GN_REMOTE_AGENT_SUPERVISOR_H
+
+#include "live/channel/dispatcher.h"
+#include "util/aead.h"
+
+/* The line that an agent prints on standard output once it listens, followed by the port. */
+#define GN_AGENT_ANNOUNCEMENT "gossipnet agent: listening on port "
+
+struct gn_agent_supervisor_options {
+	struct gn_aead_key secret;
+	uint16_t port; /* for TCP and UDP; 0 for any */
+	/* The worker's main function. @directory is empty and private. Return: 0 or a negative errno. */
+	int (*work)(void *context, const struct gn_connection *coordinator, const char *directory,
+		    struct gn_err *err);
+	void *context;
+};
+
+/* Serve one run. Return: 0 if the worker has succeeded, or a negative errno. */
+int gn_agent_supervise(const struct gn_agent_supervisor_options *o, struct gn_err *err);
+
+#endif
