@@ -206,8 +206,11 @@ static void on_dependency_failure(void *context, uint32_t cause, const char *tex
 
 static int build(struct emulation *e, struct gn_err *err)
 {
-	const struct gn_dependencies_options o = { &e->nodes, &e->loop, e, on_dependency_failure,
-						   on_dependency_warning };
+	const struct gn_dependencies_options o = { .nodes = &e->nodes,
+						   .loop = &e->loop,
+						   .context = e,
+						   .on_failure = on_dependency_failure,
+						   .on_warning = on_dependency_warning };
 	int r = gn_nodes_init(&e->nodes, e->t, e->cgroups, e->o->dir, &e->o->environment, err);
 
 	if (r == 0)
@@ -736,7 +739,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = gn_clock_disk_check_programs(e.clock_disk, err);
 	if (r == 0)
-		r = gn_supervisors_new(e.t, e.net, o->dir, o->environment.lowers_nodes, &e.cancel,
+		r = gn_supervisors_new(e.t, e.net, o->dir, NULL, o->environment.lowers_nodes, &e.cancel,
 				       &e.supervisors, err);
 	if (r == 0)
 		r = start_clients(&e, err);

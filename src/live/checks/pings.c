@@ -148,7 +148,8 @@ static int run_batch(struct batch *b, struct gn_err *err)
 	t.commands = b->plans;
 	t.n_commands = b->n;
 	t.default_program = &none;
-	int r = gn_supervisors_new(&t, b->o->network, b->o->dir, false, b->o->cancel, &supervisors, err);
+	int r = gn_supervisors_new(&t, b->o->network, b->o->dir, NULL, false, b->o->cancel, &supervisors,
+				   err);
 
 	if (r == 0)
 		r = follow(b, supervisors, err);

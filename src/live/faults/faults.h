@@ -80,6 +80,10 @@ gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command);
  * time. Fork only as many as there is time for before the next scheduled action. */
 int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err);
 
+/* In the coordinator of a distributed run, send no more orders, and wait until those that were sent have been
+ * executed and recorded. Elsewhere, do nothing. Return: as gn_live_faults_due(). */
+int gn_live_faults_settle(struct gn_live_faults *c, struct gn_err *err);
+
 /* Record in the result database how many packets the faults dropped, and which events were not published
  * because their node was dead. Call this function after the run, once the nodes' ring buffers are empty. */
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err);

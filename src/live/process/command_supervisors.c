@@ -167,8 +167,8 @@ static int start_all(struct gn_supervisors *k, const struct gn_network *net, con
 }
 
 int gn_supervisors_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
-		       bool idle_priority, const struct gn_cancel_check *cancel, struct gn_supervisors **ret,
-		       struct gn_err *err)
+		       struct gn_dispatcher *dispatcher, bool idle_priority,
+		       const struct gn_cancel_check *cancel, struct gn_supervisors **ret, struct gn_err *err)
 {
 	struct gn_supervisors *k = calloc(1, sizeof(*k) + t->n_nodes * sizeof(*k->of));
 

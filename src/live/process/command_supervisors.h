@@ -7,6 +7,7 @@
 #ifndef GN_LIVE_PROCESS_COMMAND_SUPERVISORS_H
 #define GN_LIVE_PROCESS_COMMAND_SUPERVISORS_H
 
+#include "live/channel/dispatcher.h"
 #include "live/net/network.h"
 #include "live/node/command/supervisor.h"
 #include "util/loop.h"
@@ -16,11 +17,16 @@ struct gn_supervisors;
 /*
  * Start a supervisor process in each node that has scheduled shell commands, and wait until all are ready.
  * @dir is the absolute path of the result directory. With @idle_priority, the commands get the lowest CPU
- * priority. Return: 0; -EINTR if @cancel cancels the wait; or another negative errno.
+ * priority.
+ *
+ * @dispatcher is NULL unless the run is distributed. An agent then starts the supervisors of its own nodes
+ * and serves the coordinator, in which the other functions act on the supervisors of all agents.
+ *
+ * Return: 0; -EINTR if @cancel cancels the wait; or another negative errno.
  */
 int gn_supervisors_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
-		       bool idle_priority, const struct gn_cancel_check *cancel, struct gn_supervisors **ret,
-		       struct gn_err *err);
+		       struct gn_dispatcher *dispatcher, bool idle_priority,
+		       const struct gn_cancel_check *cancel, struct gn_supervisors **ret, struct gn_err *err);
 
 /* Kill the supervisors and all processes that they started. */
 struct gn_supervisors *gn_supervisors_free(struct gn_supervisors *k);
@@ -40,6 +46,10 @@ int gn_supervisors_switch_power(struct gn_supervisors *k, uint32_t node, bool on
  * receives the node. Return: 1 if a report was read; 0 if there is none; -ECHILD if a supervisor died. */
 int gn_supervisors_read(struct gn_supervisors *k, uint32_t *ret_node, struct gn_command_report *ret,
 			struct gn_err *err);
+
+/* In an agent, pass the pending requests to the supervisors and their reports to the coordinator. Call this
+ * function when gn_supervisors_fd() is readable and once per tick. Return: 0, or as gn_supervisors_read(). */
+int gn_supervisors_forward(struct gn_supervisors *k, struct gn_err *err);
 
 /* Ask all supervisors to exit. Keep reading their final reports until gn_supervisors_left() returns 0. */
 void gn_supervisors_stop(struct gn_supervisors *k);

@@ -7,6 +7,8 @@
 #ifndef GN_LIVE_PROCESS_DEPENDENCIES_H
 #define GN_LIVE_PROCESS_DEPENDENCIES_H
 
+#include "live/channel/dispatcher.h"
+#include "live/distributed/reporter.h"
 #include "live/process/processes.h"
 #include "store/store.h"
 
@@ -17,6 +19,10 @@ struct gn_dependencies_options {
 	/* A program will never start because of the node @cause. */
 	void (*on_failure)(void *context, uint32_t cause, const char *text);
 	void (*on_warning)(void *context, const char *text);
+	/* The connections of a distributed run, or NULL. The coordinator decides from its mirror of the
+	 * nodes, and an agent reports the progress of its programs and releases them. */
+	struct gn_dispatcher *dispatcher;
+	struct gn_reporter *reporter; /* in an agent */
 };
 
 struct gn_dependencies;
