@@ -101,9 +101,9 @@ static int create_shaper(struct builder *b, struct gn_err *err)
 	const bool user = b->shaper == GN_SHAPER_USER;
 
 	b->shaper_addresses_frames = user && gn_network_needs_shaper_for_switches(b->t);
-	const int r =
-		user ? gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, &b->user, err)
-		     : gn_netem_shaper_new(b->t, &b->net->netns, &b->netem, err);
+	const int r = user ? gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, NULL,
+						&b->user, err)
+			   : gn_netem_shaper_new(b->t, &b->net->netns, &b->netem, err);
 
 	b->net->shaper = user ? (struct gn_shaper *)b->user : (struct gn_shaper *)b->netem;
 	return r;

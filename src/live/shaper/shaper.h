@@ -12,6 +12,7 @@
 #include "live/shaper/counters.h"
 #include "live/shaper/shapes.h"
 #include "live/shaper/tap.h"
+#include "live/shaper/tunnel/tunnels.h"
 #include "topo/schedule/reachability.h"
 #include "util/loop.h"
 
@@ -58,6 +59,8 @@ struct gn_shaper_ops {
 	int (*pair_rules)(struct gn_shaper *s, const struct gn_pair_rules *rules, struct gn_err *err);
 	/* Pass a change of the carrier at one end of @link on to the other end. */
 	void (*pass_carrier)(struct gn_shaper *s, uint32_t link);
+	/* Read the counters of an agent's tunnels into @ret, which has an entry for each machine. */
+	int (*tunnel_counters)(struct gn_shaper *s, struct gn_tunnel_counters *ret, struct gn_err *err);
 };
 
 #endif

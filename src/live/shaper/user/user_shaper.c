@@ -141,7 +141,8 @@ static void mark_planned(struct gn_user_shaper *s)
 	}
 	for (uint32_t d = 0; d < 2 * t->n_links; d++)
 		if (all || s->base.shapes.has_netem[d] || gn_shapes_shared_at(t, d, &way) != GN_NONE ||
-		    (t->capture && t->capture->links[d / 2]))
+		    (t->capture && t->capture->links[d / 2]) || !gn_is_local(t, gn_sender_of(t, d)) ||
+		    !gn_is_local(t, gn_sender_of(t, d ^ 1)))
 			mark(s, d);
 }
 
@@ -469,13 +470,14 @@ static int start_process(struct gn_user_shaper *s, struct gn_err *err)
 }
 
 int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns, bool addresses_frames,
-		       struct gn_user_shaper **ret, struct gn_err *err)
+		       const struct gn_tunnels *tunnels, struct gn_user_shaper **ret, struct gn_err *err)
 {
 	struct gn_user_shaper *s = *ret = calloc(1, sizeof(*s));
 
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	s->base = (struct gn_shaper){ .ops = &operations, .t = t, .netns = netns };
+	s->tunnels = tunnels;
 	s->socket = -1;
 	s->diversions = share(diversions_size(t));
 	s->report = share(report_size(t));

@@ -13,6 +13,7 @@
 struct gn_user_shaper {
 	struct gn_shaper base;
 	struct gn_wire wire;
+	const struct gn_tunnels *tunnels; /* borrowed; NULL in a local run */
 	struct gn_diversions *diversions; /* shared with the process, like @report */
 	struct gn_shaper_report *report;
 	pid_t pid;
@@ -25,11 +26,12 @@ struct gn_user_shaper {
 
 /* Create the wire and start the process. The caller must have a single thread, and frees *@ret even after a
  * failure. With @addresses_frames, all frames for a switch pass the shaper, which addresses them in place of
- * the rule in live/netlink/nft.h. */
+ * the rule in live/netlink/nft.h. @tunnels is NULL in a local run; an agent has measured them. */
 int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns, bool addresses_frames,
-		       struct gn_user_shaper **ret, struct gn_err *err);
+		       const struct gn_tunnels *tunnels, struct gn_user_shaper **ret, struct gn_err *err);
 
-/* Return whether the kernel is to forward a link direction by itself. */
+/* Return whether the kernel is to forward a link direction by itself. It never does if an end of
+ * the link is on another machine. */
 bool gn_user_shaper_bypasses(const struct gn_user_shaper *s, uint32_t direction);
 
 #endif
