@@ -6,7 +6,7 @@ REQUIRED_build := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmn
 	libkmod-dev libpcre2-dev libjansson-dev libmd-dev gnuplot-nox iproute2
 OPTIONAL_build := libmicrohttpd-dev libpcap-dev libcurl4-openssl-dev libssl-dev librabbitmq-dev esbuild \
 	node-d3 iputils-ping traceroute iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji \
-	libarchive-dev skopeo uidmap
+	libarchive-dev libsodium-dev skopeo uidmap
 GUEST_PACKAGES := user-mode-linux e2fsprogs
 RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin
 

@@ -19,6 +19,7 @@
 #include "live/uml/vm.h"
 #include "topo/load.h"
 #include "topo/load_text.h"
+#include "util/aead.h"
 #include "util/compat.h"
 #include "util/user_namespace.h"
 
@@ -153,6 +154,8 @@ static void examine_tools(int guest)
 		      "job queues (worker, submit, study --queue, proxy)", why.text);
 	print_finding("libcurl", gn_exchange_load(GN_EXCHANGE_HTTP, &why),
 		      "HTTP clients, states polled over HTTP, and file sharing", why.text);
+	print_finding("libsodium", gn_aead_init(&why), "one network on several machines (run --on, agent)",
+		      why.text);
 	printf("  %-22s %s\n", "gossipnet", gn_exact_version);
 	printf("  %-22s %s\n", "SQLite", sqlite3_libversion());
 }
