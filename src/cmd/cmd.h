@@ -86,7 +86,8 @@ struct gn_command_row {
 /* clang-format off */
 #define GN_COMMANDS(ROW) \
 	ROW(run, RUN, "run", "TOPO", "build the network, run it in real time, and store the result", \
-	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper no-report view listen no-open", 1, 1) \
+	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper no-report view listen no-open " \
+	    "on machines with secret-file agent-image", 1, 1) \
 	ROW(sim, RUN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
@@ -101,7 +102,7 @@ struct gn_command_row {
 	ROW(validate, TOPOLOGY, "validate", "TOPO", "check a topology file and report all errors", \
 	    "seed set " GN_COMPOSE_OPTIONS " schema", 0, 1) \
 	ROW(plan, TOPOLOGY, "plan", "TOPO", "print the network and schedule that a topology describes", \
-	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper", 1, 1) \
+	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper on machines secret-file", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
 	    "output delay unit one-way encoding model set " GN_COMPOSE_OPTIONS, 1, 1) \
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
