@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Entry point of gossipnet: look up the subcommand, run it, and turn its result into an exit status. */
 #include "cmd/cmd.h"
+#include "live/task_mounts.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -65,7 +66,8 @@ static int run_command(const struct gn_command_row *c, int argc, char **argv, st
 	if (o.verbosity)
 		gn_log_set_level(o.verbosity < 0 ? GN_LOG_ERROR : GN_LOG_DEBUG);
 	argv[first - 1] = argv[0];
-	return run_with_output(c, &o, n + 1, argv + first - 1, err);
+	r = gn_task_remount(err);
+	return r ? r : run_with_output(c, &o, n + 1, argv + first - 1, err);
 }
 
 /* Reset inherited process state. A closed standard file descriptor would be reused for the next file that

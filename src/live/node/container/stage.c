@@ -150,9 +150,16 @@ int gn_stage_keep_namespace(const char *file, const char *name)
 
 int gn_pivot_root(void)
 {
-	return syscall(SYS_pivot_root, ".", ".") < 0 || umount2(".", MNT_DETACH) < 0 || chdir("/") < 0
-		       ? -errno
-		       : 0;
+	if (syscall(SYS_pivot_root, ".", ".") == 0)
+		return umount2(".", MNT_DETACH) < 0 || chdir("/") < 0 ? -errno : 0;
+	if (errno != EPERM)
+		return -errno;
+	/* Docker's default seccomp profile lacks pivot_root(), and a Swarm task has no other profile. Cover
+	 * the previous root as switch_root(8) does. Unlike after a plain chroot(), ".." cannot lead back to
+	 * it. */
+	if (mount(".", "/", NULL, MS_MOVE, NULL) < 0 && errno != ELOOP) /* ELOOP: it is covered already */
+		return -errno;
+	return chroot(".") < 0 || chdir("/") < 0 ? -errno : 0;
 }
 
 /* ---- paths in an untrusted tree ---- */

@@ -100,7 +100,7 @@ int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err);
 /* Mount the namespace /proc/self/ns/@file as /ns/@name, in place of the previous one. */
 int gn_stage_keep_namespace(const char *file, const char *name);
 
-/* Make the working directory the root, and detach the previous root. */
+/* Make the working directory the root, and make the previous root unreachable. */
 int gn_pivot_root(void);
 
 /* Open @path as if the directory @root were the root. */
