@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# The broker and worker images for compose.yaml. The build context is the root of the source tree, so the workers
-# run the version of this checkout.
+# The broker and worker images for compose.yaml, and the agent image for Docker Swarm. The build context is the
+# root of the source tree, so the workers and agents run the version of this checkout.
 FROM debian:12-slim AS base
 ARG DEBIAN_FRONTEND=noninteractive
 
@@ -21,6 +21,15 @@ COPY mk mk/
 RUN mk/install-packages make build-essential debhelper && make deps
 COPY . ./
 RUN DEBFULLNAME=gossipnet DEBEMAIL=maintainers@gossipnet.invalid make deb
+
+# Programs and commands of nodes without an image run from this file system. gossipnet-distributed(7) shows how
+# to build the image and how to add programs.
+FROM base AS agent
+COPY --from=package /src/build/gossipnet_*.deb /srv/
+RUN apt-get update && apt-get install -y --no-install-recommends /srv/gossipnet_*.deb iptables dnsmasq-base \
+	busybox iputils-ping traceroute curl netcat-openbsd iperf3 tcpdump procps python3 && \
+	rm -rf /var/lib/apt/lists/*
+ENTRYPOINT ["gossipnet", "agent"]
 
 FROM base AS worker
 COPY --from=package /src/build/gossipnet_*.deb /srv/

@@ -148,6 +148,8 @@ struct gn_command_row {
 	    "queue password-file ca-file", 0, 1) \
 	ROW(worker, REMOTE, "worker", "[BROKERS]", "take jobs from a queue and run them on this machine", \
 	    "cores no-live kernel shaper trust queue password-file ca-file", 0, 1) \
+	ROW(stack, REMOTE, "stack", "TOPO", "print a Docker Swarm stack with the agents for a topology", \
+	    "set " GN_COMPOSE_OPTIONS " agent-image", 1, 1) \
 	ROW(proxy, REMOTE, "proxy", "-c FILE [MACHINE...]", \
 	    "give programs access to other machines through an AMQP broker", \
 	    "config queue password-file ca-file", 0, 1 << 10) \

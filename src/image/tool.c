@@ -37,14 +37,16 @@ int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int output = memfd_create("output", MFD_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int messages = memfd_create("messages", MFD_CLOEXEC), pidfd = -1;
+	GN_CLEANUP(gn_close_p) int input = t->input ? memfd_create("input", MFD_CLOEXEC) : GN_STDIO_NULL;
 	const struct gn_spawn_options options = {
 		.name = argv[0],
 		.death_signal = SIGKILL,
-		.stdio = (const int[]){ GN_STDIO_NULL, t->output_fd ? t->output_fd : output, messages },
+		.stdio = (const int[]){ input, t->output_fd ? t->output_fd : output,
+					t->merges_messages ? output : messages },
 		.ret_pidfd = &pidfd,
 	};
 
-	if (output < 0 || messages < 0)
+	if (output < 0 || messages < 0 || (t->input && pwrite(input, t->input, strlen(t->input), 0) < 0))
 		return gn_fail(err, -errno, "cannot start %s: %m", argv[0]);
 	const pid_t pid = gn_spawn_program(&options, argv, err);
 

@@ -7,10 +7,12 @@
 #include "util/time.h"
 
 struct gn_tool {
-	gn_dur timeout;	     /* 0 for none */
-	uint64_t file_limit; /* the largest file that the program may write, in bytes; 0 for no limit */
-	int output_fd;	     /* receives the standard output; 0 to collect it in @output instead */
-	char *output;	     /* NUL-terminated; the caller frees it, also after a failure */
+	gn_dur timeout;	      /* 0 for none */
+	uint64_t file_limit;  /* the largest file that the program may write, in bytes; 0 for no limit */
+	const char *input;    /* the standard input, or NULL */
+	bool merges_messages; /* the standard error goes to @output too */
+	int output_fd;	      /* receives the standard output; 0 to collect it in @output instead */
+	char *output;	      /* NUL-terminated; the caller frees it, also after a failure */
 	size_t n_output;
 };
 

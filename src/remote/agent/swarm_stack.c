@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+#include "remote/agent/swarm_stack.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "live/task_mounts.h"
+#include "topo/container.h"
+
+#define VOLUME "/var/lib/gossipnet"
+
+int gn_swarm_check_image(const char *image, struct gn_err *err)
+{
+	const char *c = image;
+
+	while (c && *c && (isalnum((unsigned char)*c) || strchr("._-/:@[]", *c)))
+		c++;
+	return c && (*c || c == image)
+		       ? gn_fail(err, -EINVAL,
+				 "--agent-image: \"%s\" is not the name of an image, such as " GN_SWARM_IMAGE,
+				 image)
+		       : 0;
+}
+
+static void print_capabilities(const struct gn_topology *t, FILE *f)
+{
+	bool programs = t->n_commands || t->n_clients, offsets = false, ulimits = false;
+
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *p = t->nodes[v].program;
+
+		programs |= p != NULL;
+		offsets |= p && p->monotonic_offset;
+		ulimits |= p && p->container && p->container->n_ulimits;
+	}
+	fputs("    cap_add:\n"
+	      "      - SYS_ADMIN  # namespaces and mounts\n"
+	      "      - NET_ADMIN  # interfaces and routes\n"
+	      "      - SYS_NICE  # the shaper's priority\n",
+	      f);
+	if (programs)
+		fputs("      - SYS_PTRACE  # access to the programs' namespaces and sockets\n", f);
+	if (offsets)
+		fputs("      - SYS_TIME  # monotonic_offset\n", f);
+	if (ulimits)
+		fputs("      - SYS_RESOURCE  # the containers' ulimits\n", f);
+}
+
+static void print_deploy(const struct gn_swarm_stack *s, FILE *f)
+{
+	fprintf(f,
+		"    deploy:\n"
+		"      mode: global\n"
+		"      placement:\n"
+		"        constraints:\n"
+		"          - node.platform.os == linux\n"
+		"          %s- node.labels." GN_SWARM_NODE_LABEL " == true\n",
+		s->labeled_only ? "" : "# ");
+	if (s->run)
+		fprintf(f,
+			"      restart_policy: {condition: none}\n"
+			"      labels: {" GN_SWARM_RUN_LABEL ": \"%s\"}\n",
+			s->run);
+	else
+		fputs("      restart_policy: {condition: any, delay: 1s}  # an agent serves one run\n", f);
+}
+
+void gn_swarm_stack_print(const void *stack, FILE *f)
+{
+	const struct gn_swarm_stack *s = stack;
+
+	fprintf(f,
+		"version: \"3.8\"\n"
+		"services:\n"
+		"  " GN_SWARM_SERVICE ":\n"
+		"    image: \"%s\"\n"
+		"    entrypoint: [gossipnet, agent]\n"
+		"    command: [--port, \"%u\", --secret-file, /run/secrets/gossipnet%s]\n"
+		"    init: true\n"
+		"    stop_grace_period: 2s\n"
+		"    networks: [host]  # TCP port %u, UDP ports %u and %u\n"
+		"    secrets: [{source: secret, target: gossipnet, mode: 0400}]\n"
+		"    volumes: [" VOLUME "]  # overlay mounts need a real file system\n"
+		"    environment:\n"
+		"      TMPDIR: " VOLUME "\n"
+		"      XDG_CACHE_HOME: " VOLUME "\n"
+		"      " GN_REMOUNT_VARIABLE ": \"1\"  # make sysctls and the task's cgroups writable\n",
+		s->image ? s->image : GN_SWARM_IMAGE, s->port, s->trust ? ", --trust" : "", s->port, s->port,
+		s->port + 1u);
+	print_capabilities(s->topology, f);
+	print_deploy(s, f);
+	fprintf(f,
+		"networks:\n"
+		"  host: {external: true, name: host}\n"
+		"secrets:\n"
+		"  secret: {external: true, name: %s}\n",
+		s->name);
+}
