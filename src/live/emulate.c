@@ -382,7 +382,7 @@ static int collect(struct emulation *e, struct gn_err *err)
 	if (r < 0 || (e->behind && until < e->committed + TICK))
 		return GN_MIN(r, 0);
 	e->committed = until;
-	gn_publish_retry(&e->nodes, e->net, &e->collector);
+	gn_publish_retry(&e->nodes, e->net, NULL, &e->collector);
 	return gn_store_commit(e->store, err);
 }
 

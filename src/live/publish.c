@@ -11,16 +11,14 @@
 #define RETRY_AFTER (100 * GN_MSEC) /* the collector normally sees an event within one tick */
 enum { MAX_RETRIES_PER_CALL = 16 };
 
-/* Send a publish request to the IPC socket of a node's gossip process. gn_publish_retry() retries lost
- * requests. */
-static void send_publish(const struct gn_topology *t, uint32_t node, int netns, uint32_t event,
-			 const char *text)
+void gn_publish_send(const struct gn_topology *t, const struct gn_network *net, uint32_t node, uint32_t event,
+		     const char *text)
 {
 	const struct gn_ipc_message m = { .kind = GN_IPC_PUBLISH, .event = event };
 	GN_NETNS_GUARD guard = { -1 };
 	struct gn_err err;
 
-	if (gn_netns_guard_open(&guard, &err) < 0 || setns(netns, CLONE_NEWNET) < 0)
+	if (gn_netns_guard_open(&guard, &err) < 0 || setns(gn_network_netns(net, node), CLONE_NEWNET) < 0)
 		return;
 	GN_CLEANUP(gn_close_p) int fd = gn_ipc_connect(t, node);
 
@@ -28,8 +26,8 @@ static void send_publish(const struct gn_topology *t, uint32_t node, int netns, 
 		gn_ipc_request(fd, &m, text, strlen(text));
 }
 
-int gn_publish_manual(const struct gn_nodes *n, const struct gn_network *net, const char *text,
-		      struct gn_err *err)
+int gn_publish_manual(const struct gn_nodes *n, const struct gn_network *net, struct gn_event_relay *relay,
+		      const char *text, struct gn_err *err)
 {
 	const struct gn_topology *t = n->topology;
 	const char *space = strchr(text, ' ');
@@ -56,12 +54,15 @@ int gn_publish_manual(const struct gn_nodes *n, const struct gn_network *net, co
 	const char *payload = space ? space + 1 : "";
 	int r = gn_event_table_add(n->shared.event_table, node, payload, strlen(payload), &event, err);
 
-	if (r == 0)
-		send_publish(t, node, gn_network_netns(net, node), event, payload);
+	if (r == 0 && relay)
+		gn_event_relay_publish(relay, event);
+	else if (r == 0)
+		gn_publish_send(t, net, node, event, payload);
 	return r;
 }
 
-void gn_publish_retry(const struct gn_nodes *n, const struct gn_network *net, const struct gn_collector *c)
+void gn_publish_retry(const struct gn_nodes *n, const struct gn_network *net, struct gn_event_relay *relay,
+		      const struct gn_collector *c)
 {
 	const struct gn_topology *t = n->topology;
 	const gn_time now = gn_now() - c->start;
@@ -78,7 +79,10 @@ void gn_publish_retry(const struct gn_nodes *n, const struct gn_network *net, co
 
 		if (!p->pid || p->ending || p->paused)
 			continue;
-		send_publish(t, plan.node, gn_network_netns(net, plan.node), e, text);
+		if (relay)
+			gn_event_relay_publish(relay, e);
+		else
+			gn_publish_send(t, net, plan.node, e, text);
 		sent++;
 	}
 }

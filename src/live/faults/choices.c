@@ -2,7 +2,7 @@
 /* Chooses the nodes for the selectors of an entry that is due, and records the choice. */
 #include <string.h>
 
-#include "live/faults/injector.h"
+#include "live/faults/orders.h"
 #include "live/states.h"
 #include "util/log.h"
 #include "util/printable.h"
@@ -19,22 +19,25 @@ static bool has_exited(const void *context, uint32_t node)
 	const struct gn_live_faults *c = context;
 	const struct gn_node *n = &c->o.topology->nodes[node];
 
+	if (c->issuer && gn_issuer_restarts(c, node))
+		return false;
 	return (n->program || n->member != GN_NONE) && gn_nodes_lacks_process(c->o.nodes, node);
 }
 
 int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
 		     gn_time planned, const struct gn_choice **ret, struct gn_err *err)
 {
-	const struct gn_node_view view = { c->in_force, has_state, has_exited, c };
+	const struct gn_node_view view = { trigger ? c->planned : c->in_force, has_state, has_exited, c };
 	const int r = gn_live_states_refresh(c->o.collector->states, err);
 
 	return r < 0 ? r
 		     : gn_selection_choose(c->o.topology, s, trigger, planned, &view, &c->choices, ret, err);
 }
 
-gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due)
+gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
+			     gn_time now)
 {
-	const gn_time now = (gn_time)elapsed(c), next = now + GN_CHOICE_RETRY;
+	const gn_time next = now + GN_CHOICE_RETRY;
 
 	return now < due + s->within && next < c->o.topology->duration ? next : GN_NEVER;
 }
@@ -70,7 +73,7 @@ int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan
 	if (r != -ENOENT)
 		return gn_fail(err, r, "%s", why.text);
 	*ret = NULL;
-	if (gn_faults_retry_time(c, s, due - c->o.start) != GN_NEVER)
+	if (gn_faults_retry_time(c, s, due - c->o.start, now) != GN_NEVER)
 		return -EAGAIN;
 	return gn_faults_record_miss(c, s, NULL, now, why.text, err);
 }

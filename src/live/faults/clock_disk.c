@@ -84,6 +84,8 @@ int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment
 	unsigned prepared = 0;
 
 	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++) {
+		if (!gn_is_local(t, (uint32_t)(n - t->nodes)))
+			continue;
 		const int r = n->program ? check_node(n, environment, err) : 0;
 
 		if (r < 0)
@@ -125,7 +127,8 @@ static int check_processes(const struct gn_clock_disk *c, uint32_t node, struct 
 int gn_clock_disk_check_programs(const struct gn_clock_disk *c, struct gn_err *err)
 {
 	for (uint32_t v = 0; c && v < c->t->n_nodes; v++)
-		if (c->t->nodes[v].prepared & GN_PREPARED_CLOCK && check_processes(c, v, err) < 0)
+		if (c->of[v].settings && c->t->nodes[v].prepared & GN_PREPARED_CLOCK &&
+		    check_processes(c, v, err) < 0)
 			return -ENOTSUP;
 	return 0;
 }
@@ -264,14 +267,17 @@ static int change_disk(struct node *n, const struct gn_action *a)
 	return r;
 }
 
-/* Check all targets of a clock fault, so that it hits all or none. */
-static int check_targets(const struct gn_clock_disk *c, const struct gn_action *a, struct gn_err *err)
+int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_action *a, struct gn_err *err)
 {
 	int r = 0;
 
+	if (!c || a->what != GN_ACTION_CLOCK || !a->clock_disk || a->ends)
+		return 0;
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++) {
 		const uint32_t v = a->targets[i];
 
+		if (!gn_is_local(c->t, v))
+			continue;
 		if (llabs(wall_offset(&c->of[v]) + a->clock_disk->step) > STEPS_MAX)
 			return gn_fail(err, -EINVAL,
 				       "node %s: the steps of its clock add up to more than 7300d; end some "
@@ -286,7 +292,11 @@ int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32
 {
 	const uint32_t v = a->targets[i];
 	const bool is_clock = a->what == GN_ACTION_CLOCK;
-	int r = is_clock && i == 0 && a->clock_disk && !a->ends ? check_targets(c, a, err) : 0;
+	uint32_t first = 0;
+
+	while (!gn_is_local(c->t, a->targets[first]))
+		first++;
+	int r = i == first ? gn_clock_disk_check_action(c, a, err) : 0;
 
 	if (r < 0)
 		return r;
@@ -326,14 +336,16 @@ static int create_all(struct gn_clock_disk *c)
 	int r = c->dir < 0 ? -errno : 0;
 
 	for (uint32_t v = 0; r == 0 && v < c->t->n_nodes; v++)
-		if (c->t->nodes[v].prepared)
+		if (c->t->nodes[v].prepared && gn_is_local(c->t, v))
 			r = create_settings(c, v);
 	return r;
 }
 
-static bool has_files(const struct gn_node *n)
+static bool has_files(const struct gn_topology *t, uint32_t node)
 {
-	return n->prepared || (n->program && n->program->monotonic_offset);
+	const struct gn_node *n = &t->nodes[node];
+
+	return gn_is_local(t, node) && (n->prepared || (n->program && n->program->monotonic_offset));
 }
 
 int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct gn_nodes *nodes,
@@ -341,7 +353,7 @@ int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct
 {
 	uint32_t first = 0;
 
-	while (first < t->n_nodes && !has_files(&t->nodes[first]))
+	while (first < t->n_nodes && !has_files(t, first))
 		first++;
 	if (first == t->n_nodes)
 		return 0;
@@ -374,7 +386,7 @@ struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c)
 	if (!c)
 		return NULL;
 	for (uint32_t v = 0; v < c->t->n_nodes; v++) {
-		if (!has_files(&c->t->nodes[v]))
+		if (!has_files(c->t, v))
 			continue;
 		if (c->of[v].settings)
 			munmap(c->of[v].settings, sizeof(*c->of[v].settings));

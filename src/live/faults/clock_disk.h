@@ -23,8 +23,11 @@ struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c);
 /* Check that clock faults will reach the running programs. Call this once they are ready. */
 int gn_clock_disk_check_programs(const struct gn_clock_disk *c, struct gn_err *err);
 
-/* Execute a clock or disk action on its target @i. Return: 0; -ENOMEM; or, for the first target, -EINVAL if
- * the fault would not reach a process of one of the targets. */
+/* Return -EINVAL if @a is a clock fault that would not reach a process of one of its local targets. */
+int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_action *a, struct gn_err *err);
+
+/* Execute a clock or disk action on its local target @i. Return: 0; -ENOMEM; or, for the first such target,
+ * as gn_clock_disk_check_action(), so that the fault hits all targets or none. */
 int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, struct gn_err *err);
 
 /* Return: 0, or -ENOTSUP with the reason if a supervisor has found that an active fault misses a process. */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The queue of scheduled and manual actions, and the rows that record their execution. */
+/* The queue of scheduled and manual actions, which decides what is executed and when. */
 #include <math.h>
 #include <string.h>
 
 #include "live/control/entry.h"
-#include "live/faults/clock_disk.h"
-#include "live/faults/injector.h"
+#include "live/faults/orders.h"
 #include "live/publish.h"
 #include "util/log.h"
 
@@ -14,152 +13,6 @@
 #define PREPARE_AHEAD  (3 * GN_SEC)
 #define PREPARE_BATCH  (15 * GN_MSEC)
 #define PREPARE_MARGIN (30 * GN_MSEC)
-
-static bool targets_nodes(const struct gn_action *a)
-{
-	return a->what >= GN_ACTION_KILL;
-}
-
-/* ---- executing an action ---- */
-
-/* Write the rows of an action. This is slow, so it happens after the action has reached all targets. */
-static int write_rows(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
-		      struct gn_err *err)
-{
-	const struct gn_topology *t = c->o.topology;
-	const struct gn_action *a = q->action;
-	const uint32_t n = targets_nodes(a) ? a->n_targets : 1;
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < n; i++) {
-		const char *parts[] = { a->detail, rows[i].outcome, rows[i].note,
-					a->choice ? "by selector" : "", q->manual ? "by hand" : "" };
-		GN_CLEANUP(gn_free_p) char *detail = gn_strdup("");
-
-		for (size_t k = 0; k < GN_ARRAY_LEN(parts) && detail; k++) {
-			char *more = gn_format("%s%s%s", detail, *detail && *parts[k] ? "; " : "", parts[k]);
-
-			free(detail);
-			detail = more;
-		}
-		if (!detail)
-			return gn_fail(err, -ENOMEM, "out of memory");
-		r = gn_store_action(c->o.store, rows[i].t, gn_action_name(a->what),
-				    targets_nodes(a) ? t->nodes[a->targets[i]].name : a->target, detail, err);
-	}
-	return r;
-}
-
-/* Record an action in the tables `fault` and `fault_node`. @was_stopped: by target, whether a fault had
- * stopped the node. */
-static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows,
-		     const bool *was_stopped, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc((a->n_targets + 1u) * sizeof(*nodes));
-	struct gn_executed_action e = {
-		.action = a, .t = rows[0].t, .nodes = nodes, .disrupts = a->what == GN_ACTION_RESTART
-	};
-
-	if (!nodes)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
-		if (!*rows[i].note && !(e.disrupts && was_stopped[i] && !a->wipes))
-			nodes[e.n_nodes++] = a->targets[i];
-	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
-	return gn_fault_log_add(c->log, &e, err);
-}
-
-/* Return whether an action is timestamped before its execution: it clears a fault, or other nodes notice
- * it immediately. */
-static bool is_stamped_before(const struct gn_action *a)
-{
-	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_UNCUT ||
-	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE ||
-	       a->what == GN_ACTION_POWER_ON || a->what == GN_ACTION_RESET_CONNECTIONS ||
-	       a->what == GN_ACTION_SIGNAL;
-}
-
-/* Execute an action on the network, or on its target node @i. */
-static int execute_one(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
-		       struct action_result *row, struct gn_err *err)
-{
-	if (!targets_nodes(a))
-		return gn_faults_act_on_network(c, a, &row->note, err);
-	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) {
-		const int r = gn_clock_disk_act(c->o.clock_disk, a, i, err);
-
-		if (r < 0)
-			return r;
-	}
-	return gn_faults_act_on_node(c, a, i, row, err);
-}
-
-/* Record the true state, with which membership beliefs are compared. A restart counts from its planned
- * time. All changes that are planned for one instant count from the time of the first. */
-static int record_true_state(struct gn_live_faults *c, const struct gn_action *a,
-			     const struct action_result *rows, struct gn_err *err)
-{
-	struct gn_belief_log *o = c->o.collector->beliefs;
-	int r = 0;
-
-	if (!o)
-		return 0;
-	if (c->instant_planned != a->at) {
-		c->instant_planned = a->at;
-		c->instant_recorded = a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON
-					      ? a->at
-					      : (gn_time)rows[0].t;
-	}
-	const gn_time t = c->instant_recorded;
-
-	for (uint32_t i = 0; r == 0 && targets_nodes(a) && i < a->n_targets; i++)
-		r = gn_presence_act(&o->presence, c->in_force, a, a->targets[i], rows[i].change, t, err);
-	return r ? r
-		 : gn_presence_repartition(&o->presence,
-					   targets_nodes(a) && !gn_switches_power(a) ? NULL : c->in_force, t,
-					   err);
-}
-
-/* Stop counting a stopped member, even if its process has not exited yet. This is slow, so all signals are
- * sent first. */
-static void stop_counting(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
-			  const struct action_result *row)
-{
-	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE || a->what == GN_ACTION_POWER_OFF) &&
-	    !*row->note)
-		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, a->targets[i]), row->t, false);
-}
-
-/* A fault is timestamped after it is injected and before it is cleared, so it is certainly active between
- * the times of the two rows. */
-static int execute(struct gn_live_faults *c, const struct gn_action *a, struct action_result *rows,
-		   struct gn_err *err)
-{
-	const uint32_t n = targets_nodes(a) ? a->n_targets : 1;
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < n; i++) {
-		rows[i] = (struct action_result){ .t = elapsed(c), .note = "" };
-		r = execute_one(c, a, i, &rows[i], err);
-		if (!is_stamped_before(a))
-			rows[i].t = elapsed(c);
-	}
-	for (uint32_t i = 0; r == 0 && i < n; i++)
-		stop_counting(c, a, i, &rows[i]);
-	if (r == 0)
-		r = record_true_state(c, a, rows, err);
-	return r == 0 ? gn_collector_forget(c->o.collector, rows[n - 1].t, err) : r;
-}
-
-static void record_lateness(struct gn_live_faults *c, const struct gn_action *a,
-			    const struct action_result *rows)
-{
-	const uint32_t last = targets_nodes(a) ? a->n_targets - 1 : 0;
-	const double late = (double)rows[last].t - (double)a->at;
-
-	if (!(late <= c->lateness.value)) /* also true if the value is still NAN */
-		c->lateness = (struct gn_measure){ .value = late, .detail = gn_action_name(a->what) };
-}
 
 const char *gn_live_faults_split(const struct gn_live_faults *c)
 {
@@ -175,37 +28,6 @@ const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faul
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)
 {
 	return c->lateness;
-}
-
-/* Return whether an action has a deadline that it can miss. An action that follows a command has one only
- * if it has an offset and the topology has node processes. */
-static bool has_deadline(const struct gn_live_faults *c, const struct gn_action *a)
-{
-	return !a->after || (a->at && c->o.topology->gossip.n_runners);
-}
-
-/* @ret_t: non-NULL for a manual action, which has no planned time. */
-static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
-	GN_CLEANUP(gn_free_p) bool *was_stopped = calloc(q->action->n_targets + 1u, sizeof(*was_stopped));
-	struct gn_action timed = *q->action;
-
-	if (!rows || !was_stopped)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t i = 0; targets_nodes(&timed) && i < timed.n_targets; i++)
-		was_stopped[i] = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, timed.targets[i]);
-	timed.at = q->at;
-	int r = execute(c, &timed, rows, err);
-
-	if (r < 0)
-		return r;
-	if (ret_t)
-		*ret_t = rows[0].t;
-	else if (has_deadline(c, q->action))
-		record_lateness(c, &timed, rows);
-	r = write_rows(c, q, rows, err);
-	return r < 0 ? r : log_fault(c, q->action, rows, was_stopped, err);
 }
 
 /* ---- unpublished events ---- */
@@ -281,7 +103,7 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 
 /* Insert an action by time, after pending actions with the same time. The end of a fault on chosen nodes goes
  * before the faults that start at its time, as it would in a sorted schedule. */
-static int enqueue(struct gn_live_faults *c, struct queued q)
+int gn_faults_enqueue(struct gn_live_faults *c, struct queued q)
 {
 	const bool overtakes = q.action->choice && q.action->ends;
 
@@ -300,28 +122,80 @@ static bool is_executed(const struct gn_action *a)
 	return !a->selection || a->chooses;
 }
 
-int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
+/* Queue the actions that wait for @command, which finished at @t. */
+static int enqueue_followers(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
 {
 	for (uint32_t i = 0; i < c->o.topology->n_actions; i++) {
 		const struct gn_action *a = &c->o.topology->actions[i];
 
 		if (a->after == command && is_executed(a) &&
-		    enqueue(c, (struct queued){ .action = a, .at = t + a->at }))
+		    gn_faults_enqueue(c, (struct queued){ .action = a, .at = t + a->at }))
 			return gn_fail(err, -ENOMEM, "out of memory for the schedule");
 	}
 	return 0;
 }
 
+int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished, struct gn_err *err)
+{
+	for (uint32_t i = 0; c->issuer && i < c->o.topology->n_actions; i++) {
+		if (c->o.topology->actions[i].after == command) {
+			*finished = c->o.start + gn_issuer_soonest(c);
+			break;
+		}
+	}
+	return enqueue_followers(c, command, *finished - c->o.start, err);
+}
+
+static bool selects_by_state(const struct gn_action *a)
+{
+	for (uint32_t i = 0; a->chooses && i < a->selection->n; i++)
+		if (a->selection->selectors[i].state)
+			return true;
+	return false;
+}
+
+/* Return how long before its time @a is decided. A choice by state is made as late as possible. */
+static gn_dur lead_of(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	return !c->issuer ? 0 : selects_by_state(a) ? gn_issuer_shortest_lead(c) : gn_issuer_lead(c);
+}
+
 gn_time gn_live_faults_next(const struct gn_live_faults *c)
 {
-	return c->next < c->n ? c->o.start + c->queue[c->next].at : GN_NEVER;
+	if (c->runner)
+		return gn_order_runner_next(c);
+	if (c->next == c->n)
+		return GN_NEVER;
+	const struct queued *q = &c->queue[c->next];
+
+	/* The effect of an earlier order on the state of a program cannot be anticipated. */
+	if (c->issuer && (c->is_settling || q->at > c->o.topology->duration ||
+			  (selects_by_state(q->action) && gn_issuer_changes_nodes(c))))
+		return GN_NEVER;
+	return c->o.start + q->at - lead_of(c, q->action);
+}
+
+gn_time gn_live_faults_pending(const struct gn_live_faults *c)
+{
+	const gn_time queued = c->next < c->n ? c->queue[c->next].at : GN_NEVER;
+	const gn_time at = GN_MIN(queued, c->issuer ? gn_issuer_oldest(c) : GN_NEVER);
+
+	return at == GN_NEVER ? GN_NEVER : c->o.start + at;
+}
+
+/* @ret_t: non-NULL for a manual action, which has no planned time. */
+static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
+{
+	return (c->issuer ? gn_issuer_send : gn_faults_act)(c, q, ret_t, err);
 }
 
 static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err);
 
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 {
-	int r = 0;
+	if (c->runner)
+		return gn_order_runner_due(c, err);
+	int r = c->issuer ? gn_issuer_check(c, err) : 0;
 
 	while (r == 0 && gn_live_faults_next(c) <= gn_now()) {
 		const struct queued q = c->queue[c->next++];
@@ -333,6 +207,18 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 	return r;
 }
 
+/* Tell the agents which processes to fork in advance, and when an order will arrive at short notice. */
+static void announce(struct gn_live_faults *c, gn_time until)
+{
+	for (size_t i = c->next; i < c->n && c->o.start + c->queue[i].at < until; i++) {
+		const struct gn_action *a = c->queue[i].action;
+
+		if (!c->queue[i].is_announced && (starts_processes(a) || selects_by_state(a)))
+			gn_issuer_announce(c, &c->queue[i]);
+		c->queue[i].is_announced = true;
+	}
+}
+
 /* Fork the next process for one node that restarts before @until and has none yet. Return: 1 if a process
  * was forked; 0 if none is needed; or a negative errno. */
 static int prepare_one(struct gn_live_faults *c, gn_time until, struct gn_err *err)
@@ -342,11 +228,9 @@ static int prepare_one(struct gn_live_faults *c, gn_time until, struct gn_err *e
 	for (size_t i = c->next; r == 0 && i < c->n && c->o.start + c->queue[i].at < until; i++) {
 		const struct gn_action *a = c->queue[i].action;
 
-		for (uint32_t k = 0;
-		     r == 0 && (a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON) &&
-		     k < a->n_targets;
-		     k++)
-			r = gn_nodes_prepare(c->o.nodes, a->targets[k], c->o.network, err);
+		for (uint32_t k = 0; r == 0 && starts_processes(a) && k < a->n_targets; k++)
+			if (gn_is_local(c->o.topology, a->targets[k]))
+				r = gn_nodes_prepare(c->o.nodes, a->targets[k], c->o.network, err);
 	}
 	return r;
 }
@@ -357,7 +241,13 @@ int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err)
 	int r = 1;
 
 	gn_manual_taps_poll(&c->taps);
-	while (r > 0 && gn_now() < end && gn_live_faults_next(c) > gn_now() + PREPARE_MARGIN)
+	if (c->issuer) {
+		announce(c, gn_now() + PREPARE_AHEAD);
+		return 0;
+	}
+	const gn_time next = GN_MIN(gn_live_faults_next(c), gn_live_faults_pending(c));
+
+	while (r > 0 && gn_now() < end && next > gn_now() + PREPARE_MARGIN)
 		r = prepare_one(c, gn_now() + PREPARE_AHEAD, err);
 	return r < 0 ? r : 0;
 }
@@ -379,19 +269,26 @@ static int check_shapes(struct gn_live_faults *c, const struct gn_actions *parse
 
 		if (!changes_shaping(a))
 			continue;
-		if (!shapes || gn_active_faults_apply(c->in_force, a, &note) < 0)
+		if (!shapes || gn_active_faults_apply(c->planned, a, &note) < 0)
 			r = gn_fail(err, -ENOMEM, "out of memory");
 		else
-			r = gn_faults_find_shapes(c, a, shapes, err);
+			r = gn_faults_find_shapes(c->planned, a, shapes, err);
 	}
 	for (uint32_t i = 0; i < n; i++)
 		if (changes_shaping(&parsed->actions[i]))
-			gn_active_faults_revert(c->in_force, &parsed->actions[i]);
+			gn_active_faults_revert(c->planned, &parsed->actions[i]);
 	return r;
 }
 
-/* Take over @parsed, and give its faults numbers of their own. */
-static int adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err)
+struct gn_actions gn_faults_plan(const struct gn_live_faults *c, uint32_t plan)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	return plan ? c->manual_actions[plan - 1]
+		    : (struct gn_actions){ .actions = (struct gn_action *)t->actions, .n = t->n_actions };
+}
+
+int gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err)
 {
 	if (gn_grow(&c->manual_actions, c->n_manual, &c->cap_manual, sizeof(*c->manual_actions))) {
 		gn_actions_done(parsed);
@@ -406,8 +303,8 @@ static int adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_
 
 /*
  * Execute the actions that were planned for the time @planned and queue the others (for churn, all of them).
- * @when has the time that corresponds to @planned. -EINVAL means that nothing was done. If an action was
- * executed, the action that undoes it is queued even after an error.
+ * @when has the plan, and the time that corresponds to @planned. -EINVAL means that nothing was done. If an
+ * action was executed, the action that undoes it is queued even after an error.
  */
 static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time planned,
 		   const struct queued *when, int64_t *ret_t, struct gn_err *err)
@@ -426,10 +323,11 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 		const struct gn_action *a = &parsed->actions[i];
 		const struct queued q = { .action = a,
 					  .at = a->at - planned + when->at,
+					  .plan = when->plan,
 					  .manual = when->manual };
 
 		if (a->at > planned) {
-			if (enqueue(c, q))
+			if (gn_faults_enqueue(c, q))
 				r = gn_fail(err, -ENOMEM, "out of memory");
 		} else if (r == 0) {
 			r = act(c, &q, ret_t, err);
@@ -455,12 +353,16 @@ static int act_on_chosen(struct gn_live_faults *c, const struct queued *q, struc
 	if (r == 0)
 		r = gn_selection_plan(c->o.topology, trigger->selection, choice, trigger->at, &parsed, err);
 	if (r == 0)
-		r = adopt(c, &parsed, err);
+		r = gn_faults_adopt(c, &parsed, err);
 	if (r < 0)
 		return r;
+	if (c->issuer)
+		gn_issuer_share_choice(c, q, choice);
 	for (uint32_t i = 0; i < parsed.n; i++)
 		parsed.actions[i].after = trigger->after;
-	r = act_now(c, &parsed, trigger->at, q, reply ? &reply->t : NULL, err);
+	const struct queued when = { .at = q->at, .plan = (uint32_t)c->n_manual, .manual = q->manual };
+
+	r = act_now(c, &parsed, trigger->at, &when, reply ? &reply->t : NULL, err);
 	if (r < 0)
 		return r == -ENOENT ? -EIO : r;
 	if (reply)
@@ -495,7 +397,7 @@ static int postpone(struct gn_live_faults *c, const struct queued *q, gn_dur ste
 	c->n = kept;
 	for (size_t i = 0; i < n; i++) {
 		moved[i].at += step;
-		enqueue(c, moved[i]); /* cannot fail, because the queue had this length before */
+		gn_faults_enqueue(c, moved[i]); /* cannot fail, because the queue had this length before */
 	}
 	for (uint32_t i = 0; is_first && i < t->n_commands; i++)
 		c->command_delays[i] += follows(s, t->commands[i].entry) ? step : 0;
@@ -511,7 +413,8 @@ static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, stru
 
 	if (r != -ENOENT && r != -EINVAL)
 		return r < 0 ? gn_fail(err, r, "%s", why.text) : 0;
-	const gn_time retry = r == -ENOENT ? gn_faults_retry_time(c, s, q->at - q->waited) : GN_NEVER;
+	const gn_time now = (gn_time)elapsed(c) + lead_of(c, q->action);
+	const gn_time retry = r == -ENOENT ? gn_faults_retry_time(c, s, q->at - q->waited, now) : GN_NEVER;
 
 	return retry != GN_NEVER ? postpone(c, q, retry - q->at, err)
 				 : gn_faults_record_miss(c, s, q->manual, q->at, why.text, err);
@@ -525,21 +428,46 @@ gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command)
 /* ---- manual actions ---- */
 
 /* Execute the first repetition of a manual entry with selectors, and queue the others. */
-static int choose_now(struct gn_live_faults *c, const struct gn_actions *stand_ins, struct queued q,
-		      struct gn_acted *ret, struct gn_err *err)
+static int choose_now(struct gn_live_faults *c, const struct gn_actions *stand_ins, gn_time planned,
+		      struct queued q, struct gn_acted *ret, struct gn_err *err)
 {
 	const gn_time now = q.at;
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < stand_ins->n; i++) {
 		q.action = &stand_ins->actions[i];
-		q.at = q.action->at;
+		q.at = q.action->at - planned + now;
 		if (q.action->chooses && q.at == now)
 			r = act_on_chosen(c, &q, ret, err);
-		else if (q.action->chooses && enqueue(c, q))
+		else if (q.action->chooses && gn_faults_enqueue(c, q))
 			r = gn_fail(err, -ENOMEM, "out of memory");
 	}
 	return r;
+}
+
+/* In a distributed run, the entry begins when all agents have checked it and can have its first order. */
+static int act_on_manual(struct gn_live_faults *c, const char *text, gn_time now, struct gn_acted *ret,
+			 struct gn_err *err)
+{
+	struct queued when = { .at = now, .manual = gn_arena_format(&c->choices, "%s", text) };
+	struct gn_actions parsed;
+	int r = when.manual ? gn_topology_plan_action(c->o.topology, text, now, &parsed, err)
+			    : gn_fail(err, -ENOMEM, "out of memory");
+
+	if (r == 0)
+		r = gn_faults_adopt(c, &parsed, err);
+	when.plan = (uint32_t)c->n_manual;
+	if (r == 0 && c->issuer) {
+		r = gn_issuer_share_manual(c, text, now, parsed.n, err);
+		when.at = gn_issuer_soonest(c);
+	}
+	if (r < 0)
+		return r;
+	r = parsed.n && parsed.actions->selection ? choose_now(c, &parsed, now, when, ret, err)
+						  : act_now(c, &parsed, now, &when, &ret->t, err);
+	const int reported = c->issuer ? gn_issuer_await_manual(c, r < 0 ? NULL : err) : 0;
+
+	return r < 0 ? r : reported;
 }
 
 int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
@@ -547,26 +475,16 @@ int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_
 {
 	const int64_t now = elapsed(c);
 	const size_t verb = strlen(GN_PUBLISH_VERB), captures = strlen(GN_CAPTURE_VERB);
-	struct gn_actions parsed;
 
 	*ret = (struct gn_acted){ .t = now };
 	if (now < 0)
 		return gn_fail(err, -EINPROGRESS, "the run has not started yet");
 	if (!strncmp(text, GN_PUBLISH_VERB, verb))
-		return gn_publish_manual(c->o.nodes, c->o.network, text + verb, err);
+		return gn_publish_manual(c->o.nodes, c->o.network, c->o.events, text + verb, err);
 	if (!strncmp(text, GN_CAPTURE_VERB, captures))
 		return gn_manual_taps_add(&c->taps, c->o.network, c->o.topology, text + captures, c->o.start,
 					  (uint64_t *)&ret->t, err);
-	const struct queued when = { .at = (gn_time)now, .manual = gn_arena_format(&c->choices, "%s", text) };
-	int r = when.manual ? gn_topology_plan_action(c->o.topology, text, when.at, &parsed, err)
-			    : gn_fail(err, -ENOMEM, "out of memory");
-
-	if (r == 0)
-		r = adopt(c, &parsed, err);
-	if (r < 0)
-		return r;
-	return parsed.n && parsed.actions->selection ? choose_now(c, &parsed, when, ret, err)
-						     : act_now(c, &parsed, when.at, &when, &ret->t, err);
+	return act_on_manual(c, text, (gn_time)now, ret, err);
 }
 
 /* ---- creation and destruction ---- */
@@ -592,8 +510,12 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 	r = c->command_delays ? gn_active_faults_new(o->topology, &c->in_force) : -ENOMEM;
 	if (r == 0)
 		r = gn_fault_log_new(o->topology, c->in_force, o->store, &c->log);
-	if (r == 0)
-		r = gn_live_faults_follow(c, 0, 0, err);
+	if (r == 0 && o->dispatcher)
+		r = (gn_is_agent(o->topology) ? gn_order_runner_new : gn_issuer_new)(c, err);
+	else
+		c->planned = c->in_force;
+	if (r == 0 && !c->runner)
+		r = enqueue_followers(c, 0, 0, err);
 	if (r) {
 		gn_live_faults_free(c);
 		return gn_fail(err, r, "out of memory for the schedule");
@@ -606,6 +528,8 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 {
 	if (!c)
 		return NULL;
+	gn_issuer_free(c);
+	gn_order_runner_free(c);
 	gn_manual_taps_done(&c->taps);
 	for (size_t i = 0; i < c->n_manual; i++)
 		gn_actions_done(&c->manual_actions[i]);

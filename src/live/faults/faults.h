@@ -32,6 +32,7 @@ struct gn_live_faults_options {
 	/* The connections of a distributed run, or NULL. An agent has a reporter instead of a collector. */
 	struct gn_dispatcher *dispatcher;
 	struct gn_reporter *reporter;
+	struct gn_event_relay *events;
 	/* Called if a scheduled entry is not executed because its selectors find no suitable nodes. */
 	void (*on_missed)(void *context, const char *message);
 	void *context;
@@ -43,9 +44,12 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 		       struct gn_err *err);
 struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c);
 
-/* Return the CLOCK_MONOTONIC time of the next scheduled action, such as a fault, or GN_NEVER if none is
- * left. */
+/* Return the CLOCK_MONOTONIC time at which gn_live_faults_due() has work to do, or GN_NEVER. In a distributed
+ * run, a message from another machine can change that time. */
 gn_time gn_live_faults_next(const struct gn_live_faults *c);
+
+/* Return the CLOCK_MONOTONIC time of the first action that is not yet known to be in effect, or GN_NEVER. */
+gn_time gn_live_faults_pending(const struct gn_live_faults *c);
 
 /**
  * gn_live_faults_due() - execute the scheduled actions (faults and link changes) that are due.
@@ -59,8 +63,9 @@ gn_time gn_live_faults_next(const struct gn_live_faults *c);
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err);
 
 /* Schedule the actions that were waiting for a shell command of the schedule to finish. @command is the
- * index of that command, which finished @t ns after the start of the run. Return: 0 or -ENOMEM. */
-int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err);
+ * index of that command, which finished at *@finished (CLOCK_MONOTONIC). That time is advanced if
+ * the actions need longer to reach other machines. Return: 0 or -ENOMEM. */
+int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished, struct gn_err *err);
 
 /**
  * gn_live_faults_choose() - choose the nodes for a command with selectors, and record the choice.

@@ -11,6 +11,8 @@
 struct queued {
 	const struct gn_action *action;
 	gn_time at;	    /* ns after the start of the run */
+	uint32_t plan;	    /* the owner of the action; see gn_faults_plan() */
+	bool is_announced;  /* the agents know that this action is coming */
 	const char *manual; /* the text of a manual entry, or NULL */
 	gn_dur waited;	    /* how long the action's selectors have waited for a state */
 };
@@ -24,6 +26,13 @@ struct gn_live_faults {
 	size_t n_manual, cap_manual;
 	uint32_t next_fault; /* next fault number for a manual action */
 	struct gn_active_faults *in_force;
+	/* The faults by which further actions are decided. The coordinator has sent orders that are not in
+	 * force yet; in a local run, this is @in_force; an agent has NULL. */
+	struct gn_active_faults *planned;
+	struct gn_issuer *issuer;	/* in the coordinator of a distributed run */
+	struct gn_order_runner *runner; /* in an agent, whose queue has only the announced actions */
+	bool is_settling;		/* the coordinator sends no more orders */
+	int64_t last_of_kind[GN_FAULT_KINDS + 1]; /* the time of the last action on each kind of fault */
 	struct gn_fault_log *log;
 	struct gn_arena choices; /* the choices of selectors, and the texts of manual entries */
 	gn_dur *command_delays;	 /* by command: how long it was held back by waiting selectors */
@@ -46,6 +55,8 @@ struct action_result {
 	int64_t t;
 	const char *note; /* why the action had no effect, or "" */
 	enum gn_node_change change;
+	bool was_stopped; /* a fault had stopped the node before */
+	bool replaces;	  /* the node was restarted although no fault had stopped it */
 	char outcome[64]; /* what the action did, such as "3 connections", or "" */
 };
 
@@ -55,19 +66,92 @@ static inline int64_t elapsed(const struct gn_live_faults *c)
 	return (int64_t)(gn_now() - c->o.start);
 }
 
+static inline bool targets_nodes(const struct gn_action *a)
+{
+	return a->what >= GN_ACTION_KILL;
+}
+
+/* Return the number of results of an action. */
+static inline uint32_t rows_of(const struct gn_action *a)
+{
+	return targets_nodes(a) ? a->n_targets : 1;
+}
+
+static inline bool starts_processes(const struct gn_action *a)
+{
+	return a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON;
+}
+
+/* Return whether an action is timestamped before its execution: it clears a fault, or other nodes notice
+ * it immediately. */
+static inline bool is_stamped_before(const struct gn_action *a)
+{
+	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_UNCUT ||
+	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE ||
+	       a->what == GN_ACTION_POWER_ON || a->what == GN_ACTION_RESET_CONNECTIONS ||
+	       a->what == GN_ACTION_SIGNAL;
+}
+
 static inline bool changes_shaping(const struct gn_action *a)
 {
 	return gn_fault_kind_of(a) == GN_FAULT_SET;
 }
 
+/* Return the borrowed actions of the schedule for @plan 0, or else those that were adopted as number @plan.
+ */
+struct gn_actions gn_faults_plan(const struct gn_live_faults *c, uint32_t plan);
+
+/* Take over @parsed as the plan c->n_manual, and give its faults numbers of their own. */
+int gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err);
+
+/* Insert an action into the queue. Return: 0 or -ENOMEM. */
+int gn_faults_enqueue(struct gn_live_faults *c, struct queued q);
+
+/* Execute and record an action of a local run. @ret_t: non-NULL for a manual action, which has no planned
+ * time. */
+int gn_faults_act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err);
+
+/* Execute an action on the network, or on its target node @i. @a->at is its planned time. */
+int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+		      struct action_result *row, struct gn_err *err);
+
+/* In the coordinator, apply and record an action whose results the agents have reported. */
+int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, struct action_result *rows,
+			      int64_t *ret_t, struct gn_err *err);
+
+/* Stop counting the target @i if @a has stopped it, even if its process has not exited yet. */
+void gn_faults_stop_counting(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+			     const struct action_result *row);
+
+/* Tell the collector that @node restarts as of the planned time @at. */
+int gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
+			     const struct action_result *row, struct gn_err *err);
+
+/* Take note that a part of the scheduled action @q was executed at @t. */
+void gn_faults_record_lateness(struct gn_live_faults *c, const struct queued *q, int64_t t);
+
 /* Compute the settings that a set or reset gives its directions. Return: 0, or -EINVAL if the values
  * conflict. */
-int gn_faults_find_shapes(const struct gn_live_faults *c, const struct gn_action *a, struct gn_shape *ret,
-			  struct gn_err *err);
+int gn_faults_find_shapes(const struct gn_active_faults *active, const struct gn_action *a,
+			  struct gn_shape *ret, struct gn_err *err);
 
-/* Execute an action on links or paths. @ret_note: set to the reason if the action had no effect. */
-int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+/*
+ * Apply an action on links or paths to @active, without executing it. *@ret_shapes receives the new settings
+ * of a set or reset, and the caller frees it in any case. @ret_note: set to the reason if the action has no
+ * effect. Return: 1; 0 if the action was dropped because of manual faults; or a negative errno.
+ */
+int gn_faults_apply_to_network(struct gn_live_faults *c, struct gn_active_faults *active,
+			       const struct gn_action *a, struct gn_shape **ret_shapes, const char **ret_note,
+			       struct gn_err *err);
+
+/* Execute an action on links or paths, which begins at @row->t. */
+int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, struct action_result *row,
 			     struct gn_err *err);
+
+/* Follow an action on a target node that another machine runs: apply it, and switch the local ends of the
+ * node's links with its power. */
+int gn_faults_follow_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+			  struct action_result *row, struct gn_err *err);
 
 /* Execute an action on its target node @i. */
 int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
@@ -77,8 +161,10 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
 		     gn_time planned, const struct gn_choice **ret, struct gn_err *err);
 
-/* Return when to try again to choose for an entry that was first due at @due, or GN_NEVER to give up. */
-gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due);
+/* Return when to try again to choose for an entry that was first due at @due and has failed at @now, or
+ * GN_NEVER to give up. */
+gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
+			     gn_time now);
 
 /* Record and report that an entry with selectors was not executed at @t. */
 int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *manual,

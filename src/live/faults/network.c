@@ -33,83 +33,53 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c)
 	return c->longest_path;
 }
 
-int gn_faults_find_shapes(const struct gn_live_faults *c, const struct gn_action *a, struct gn_shape *ret,
-			  struct gn_err *err)
+int gn_faults_find_shapes(const struct gn_active_faults *active, const struct gn_action *a,
+			  struct gn_shape *ret, struct gn_err *err)
 {
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < gn_action_places(a); i++)
-		r = gn_active_faults_shape(c->in_force, gn_action_place(a, i), a->fields, &ret[i], err);
+		r = gn_active_faults_shape(active, gn_action_place(a, i), a->fields, &ret[i], err);
 	return r;
 }
 
-static int shape_paths(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
-		       struct gn_err *err)
-{
-	const gn_time now = (gn_time)elapsed(c);
-
-	for (uint32_t i = 0; i < a->n_pairs; i++) {
-		gn_delays_change(&c->o.collector->delays, gn_shaping_of_pair(c->o.topology, a->pairs[i]),
-				 now);
-		c->longest_path = GN_MAX(c->longest_path, shapes[i].delay + shapes[i].jitter);
-	}
-	return gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err);
-}
-
-/* Apply the new settings to all targets or to none. @ret_note: set to the reason if the action had no
- * effect. */
-static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+/* Apply the new settings to all targets or to none. */
+static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
 		      struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_shape *shapes = malloc(gn_action_places(a) * sizeof(*shapes));
-	struct gn_err why = { "" };
-	int r = shapes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = c->shapes ? 0 : copy_shapes(c, err);
 
-	if (r == 0 && !c->shapes)
-		r = copy_shapes(c, err);
-	if (r == 0 && gn_faults_find_shapes(c, a, shapes, &why) < 0) {
-		if (!c->set_manually)
-			return gn_fail(err, -EINVAL, "%s", why.text);
-		/* A conflict caused by a manual change does not end the run. */
-		gn_fail(&c->no_effect, -EINVAL, "no effect: %s", why.text);
-		*ret_note = c->no_effect.text;
-		gn_active_faults_revert(c->in_force, a);
-		return 0;
-	}
-	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
-		gn_delays_change(&c->o.collector->delays, a->targets[i], (gn_time)elapsed(c));
+	for (uint32_t i = 0; i < a->n_pairs; i++)
+		c->longest_path = GN_MAX(c->longest_path, shapes[i].delay + shapes[i].jitter);
 	if (r == 0)
-		r = a->n_pairs ? shape_paths(c, a, shapes, err)
+		r = a->n_pairs ? gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err)
 			       : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		c->shapes[a->targets[i]] = shapes[i];
-	if (r == 0)
-		c->o.collector->fields_set |= a->fields;
 	return r;
 }
 
 static int set_pair_rules(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
 {
-	if (a->what == GN_ACTION_SET && a->rule->sets_delay) {
-		gn_delays_change_pair(&c->o.collector->delays, a->rule, (gn_time)elapsed(c));
+	if (a->what == GN_ACTION_SET && a->rule->sets_delay)
 		c->longest_path = GN_MAX(c->longest_path, a->rule->shape.delay + a->rule->shape.jitter);
-	}
 	return gn_network_pair_rules(c->o.network, gn_active_faults_pair_rules(c->in_force), err);
 }
 
-/* Undo an action that exceeds @limit. The schedule alone was checked when the topology was loaded, so manual
- * faults are the cause. They do not end the run, unless a fault cannot end. */
-static int exceed_limit(struct gn_live_faults *c, const struct gn_action *a, const char *limit,
-			const char **ret_note, struct gn_err *err)
+/* Exclude what @a has changed at the time @t from the checks of delays and losses. */
+static void tell_collector(struct gn_collector *collector, const struct gn_action *a, gn_time t)
 {
-	if (a->ends)
-		return gn_fail(err, -E2BIG, "%s", limit);
-	gn_active_faults_revert(c->in_force, a);
-	gn_log(GN_LOG_WARNING, "the action \"%s\" at %.3f s has no effect: %s", gn_action_name(a->what),
-	       (double)a->at / GN_SEC, limit);
-	gn_fail(&c->no_effect, -EINVAL, "no effect: %s", limit);
-	*ret_note = c->no_effect.text;
-	return 0;
+	if (gn_fault_kind_of(a) == GN_FAULT_DOWN)
+		collector->nodes_drop |= a->value != 0;
+	if (a->rule && a->what == GN_ACTION_SET && a->rule->sets_delay)
+		gn_delays_change_pair(&collector->delays, a->rule, t);
+	if (!changes_shaping(a))
+		return;
+	for (uint32_t i = 0; i < a->n_targets; i++)
+		gn_delays_change(&collector->delays, a->targets[i], t);
+	for (uint32_t i = 0; i < a->n_pairs; i++)
+		gn_delays_change(&collector->delays, gn_shaping_of_pair(collector->topology, a->pairs[i]), t);
+	collector->fields_set |= a->fields;
 }
 
 /* Execute a down or up action: set each target link to the state that its active faults require. */
@@ -130,7 +100,6 @@ static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		r = gn_network_unplug(c->o.network, a->targets[i],
 				      gn_active_faults_no_carrier(c->in_force, a->targets[i]), err);
-	c->o.collector->nodes_drop |= a->value != 0;
 	return r;
 }
 
@@ -139,7 +108,7 @@ static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct
 static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_action *a)
 {
 	const struct gn_topology *t = c->o.topology;
-	const struct gn_fault *current = gn_active_fault_at(c->in_force, GN_FAULT_PARTITION, 0);
+	const struct gn_fault *current = gn_active_fault_at(c->planned, GN_FAULT_PARTITION, 0);
 	uint32_t nodes[2];
 
 	if (current && GN_MAX(current->number, a->fault) >= t->n_actions &&
@@ -150,20 +119,51 @@ static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_ac
 		       (double)a->at / GN_SEC, t->nodes[nodes[0]].name, t->nodes[nodes[1]].name);
 }
 
-int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, const char **ret_note,
+/* The schedule alone was checked when the topology was loaded, so manual faults are the cause if an action
+ * exceeds a limit or conflicts with the settings. They do not end the run, unless a fault cannot end. */
+int gn_faults_apply_to_network(struct gn_live_faults *c, struct gn_active_faults *active,
+			       const struct gn_action *a, struct gn_shape **ret_shapes, const char **ret_note,
+			       struct gn_err *err)
+{
+	struct gn_err why;
+
+	if (a->what == GN_ACTION_PARTITION && active == c->planned)
+		warn_if_replacing(c, a);
+	int r = gn_active_faults_apply(active, a, ret_note);
+
+	if (r == -E2BIG)
+		gn_fail(&why, r, "%s", *ret_note);
+	if (r == 0 && changes_shaping(a)) {
+		*ret_shapes = malloc(gn_action_places(a) * sizeof(**ret_shapes));
+		r = *ret_shapes ? gn_faults_find_shapes(active, a, *ret_shapes, &why) : -ENOMEM;
+	}
+	if (r == 0 || r == -ENOMEM)
+		return r ? gn_fail(err, r, "out of memory") : 1;
+	if (r == -E2BIG ? a->ends : !c->set_manually)
+		return gn_fail(err, r, "%s", why.text);
+	if (r == -E2BIG && active == c->planned)
+		gn_log(GN_LOG_WARNING, "the action \"%s\" at %.3f s has no effect: %s",
+		       gn_action_name(a->what), (double)a->at / GN_SEC, why.text);
+	gn_active_faults_revert(active, a);
+	gn_fail(&c->no_effect, -EINVAL, "no effect: %s", why.text);
+	*ret_note = c->no_effect.text;
+	return 0;
+}
+
+int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, struct action_result *row,
 			     struct gn_err *err)
 {
-	if (a->what == GN_ACTION_PARTITION)
-		warn_if_replacing(c, a);
-	const int r = gn_active_faults_apply(c->in_force, a, ret_note);
+	GN_CLEANUP(gn_free_p) struct gn_shape *shapes = NULL;
+	const int r = gn_faults_apply_to_network(c, c->in_force, a, &shapes, &row->note, err);
 
-	if (r)
-		return r == -E2BIG ? exceed_limit(c, a, *ret_note, ret_note, err)
-				   : gn_fail(err, r, "out of memory");
+	if (r <= 0)
+		return r;
+	if (c->o.collector)
+		tell_collector(c->o.collector, a, (gn_time)row->t);
 	if (a->rule)
 		return set_pair_rules(c, a, err);
 	if (changes_shaping(a))
-		return set_shapes(c, a, ret_note, err);
+		return set_shapes(c, a, shapes, err);
 	c->has_cut = true;
 	if (gn_fault_kind_of(a) == GN_FAULT_DOWN)
 		return cut_links(c, a, err);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on the processes of a node. */
-#include "live/faults/injector.h"
+#include "live/faults/orders.h"
 #include "live/faults/power.h"
 #include "live/faults/programs.h"
 #include "live/net/connections.h"
@@ -22,7 +22,8 @@ static int join_limits(struct gn_live_faults *c, uint32_t node, struct gn_err *e
 
 /* Restart a node as of the planned time of the action. Events planned before that time are skipped; later
  * events are published even if the new process starts late. */
-static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err)
+static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		   const struct action_result *row, struct gn_err *err)
 {
 	const gn_time born = c->o.start + a->at;
 
@@ -32,8 +33,10 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 	gn_faults_prepare_start(c, a, node);
 	int r = gn_faults_expect_crash(c, a, node, err);
 
-	if (r == 0)
-		r = gn_collector_restarted(c->o.collector, gn_member_of(c->o.topology, node), born, err);
+	if (r == 0 && c->runner)
+		gn_order_runner_report_restart(c, node, a->at, row);
+	else if (r == 0)
+		r = gn_faults_record_restart(c, node, a->at, row, err);
 	if (r == 0)
 		r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
 	if (r == 0)
@@ -58,16 +61,12 @@ static int limit(struct gn_live_faults *c, enum gn_fault_kind kind, uint32_t nod
 static int replace_processes(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			     struct action_result *row, struct gn_err *err)
 {
-	const uint32_t member = gn_member_of(c->o.topology, node);
-
 	row->note = "";
+	row->replaces = true;
 	row->change = GN_NODE_STARTS;
 	gn_faults_end_expectation(c, node);
 	gn_nodes_kill(c->o.nodes, node);
-	gn_collector_ended(c->o.collector, member, elapsed(c), false);
-	const int r = gn_belief_log_exited(c->o.collector->beliefs, a->at, member, err);
-
-	return r < 0 ? r : restart(c, a, node, err);
+	return restart(c, a, node, row, err);
 }
 
 static int reset_connections(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
@@ -119,21 +118,49 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 	return 0;
 }
 
+/* Apply @a to the active faults of its target @i. Return: whether that switches the node's power, or -ENOMEM.
+ */
+static int apply(struct gn_live_faults *c, const struct gn_action *a, uint32_t i, struct action_result *row,
+		 struct gn_err *err)
+{
+	const bool was_off = gn_active_faults_powered_off(c->in_force, a->targets[i]);
+
+	row->was_stopped = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, a->targets[i]);
+	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
+
+	if (change < 0)
+		return gn_fail(err, change, "out of memory");
+	row->change = (enum gn_node_change)change;
+	return was_off != gn_active_faults_powered_off(c->in_force, a->targets[i]);
+}
+
+int gn_faults_follow_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+			  struct action_result *row, struct gn_err *err)
+{
+	row->t = elapsed(c);
+	int r = apply(c, a, i, row, err);
+
+	if (r > 0)
+		r = gn_faults_switch_links(c, a->targets[i], a->what == GN_ACTION_POWER_OFF, err);
+	if (!is_stamped_before(a))
+		row->t = elapsed(c);
+	return r;
+}
+
 int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			  struct action_result *row, struct gn_err *err)
 {
 	struct gn_nodes *n = c->o.nodes;
 	const uint32_t node = a->targets[i];
 	const bool was_off = gn_active_faults_powered_off(c->in_force, node);
-	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
+	const int switches_power = apply(c, a, i, row, err);
 	bool done = true;
 
-	if (change < 0)
-		return gn_fail(err, change, "out of memory");
-	row->change = (enum gn_node_change)change;
+	if (switches_power < 0)
+		return switches_power;
 	if (row->change == GN_NODE_STOPS)
 		gn_faults_end_expectation(c, node);
-	if (was_off != gn_active_faults_powered_off(c->in_force, node)) {
+	if (switches_power) {
 		const int r = (was_off ? gn_faults_power_on : gn_faults_power_off)(c, node, err);
 
 		if (r < 0 || !was_off)
@@ -146,7 +173,7 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 		done = a->what == GN_ACTION_LEAVE ? gn_nodes_leave(n, node) : gn_nodes_kill(n, node);
 		break;
 	case GN_NODE_STARTS:
-		return restart(c, a, node, err);
+		return restart(c, a, node, row, err);
 	case GN_NODE_PAUSES:
 		done = gn_nodes_pause(n, node);
 		break;

@@ -12,8 +12,7 @@ bool gn_faults_link_is_down(const struct gn_live_faults *c, uint32_t link)
 	       gn_active_faults_powered_off(c->in_force, ends[1]);
 }
 
-/* Take the links of @node down, or bring those up that no other fault holds down. */
-static int switch_links(struct gn_live_faults *c, uint32_t node, bool down, struct gn_err *err)
+int gn_faults_switch_links(struct gn_live_faults *c, uint32_t node, bool down, struct gn_err *err)
 {
 	const struct gn_node *v = &c->o.topology->nodes[node];
 	GN_CLEANUP(gn_free_p) uint32_t *links = calloc(v->n_ports + 1u, sizeof(*links));
@@ -33,7 +32,7 @@ static int switch_links(struct gn_live_faults *c, uint32_t node, bool down, stru
 int gn_faults_power_off(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
 	struct gn_nodes *nodes = c->o.nodes;
-	int r = switch_links(c, node, true, err);
+	int r = gn_faults_switch_links(c, node, true, err);
 
 	if (r == 0)
 		r = gn_supervisors_switch_power(c->o.supervisors, node, false, err);
@@ -52,6 +51,6 @@ int gn_faults_power_on(struct gn_live_faults *c, uint32_t node, struct gn_err *e
 	int r = gn_connections_forget(c->o.network, node, true, err);
 
 	if (r == 0)
-		r = switch_links(c, node, false, err);
+		r = gn_faults_switch_links(c, node, false, err);
 	return r < 0 ? r : gn_supervisors_switch_power(c->o.supervisors, node, true, err);
 }

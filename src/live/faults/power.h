@@ -8,6 +8,9 @@
 /* Return whether the active faults require @link to be down, including the power loss of either end. */
 bool gn_faults_link_is_down(const struct gn_live_faults *c, uint32_t link);
 
+/* Take the links of @node down, or bring those up that no other fault holds down. */
+int gn_faults_switch_links(struct gn_live_faults *c, uint32_t node, bool down, struct gn_err *err);
+
 /* Silence @node, whose power loss has just become active, and kill its processes and commands. */
 int gn_faults_power_off(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
 

@@ -57,6 +57,13 @@ void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a
 	atomic_store(&slice->counters.done, 0);
 }
 
+static int allocate_crashes(struct gn_live_faults *c, struct gn_err *err)
+{
+	if (!c->crashes)
+		c->crashes = calloc(c->o.topology->n_nodes, sizeof(*c->crashes));
+	return c->crashes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+}
+
 int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			   struct gn_err *err)
 {
@@ -64,10 +71,8 @@ int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, 
 
 	if (!a->expects_crash || !orders)
 		return 0;
-	if (!c->crashes)
-		c->crashes = calloc(c->o.topology->n_nodes, sizeof(*c->crashes));
-	if (!c->crashes)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (allocate_crashes(c, err) < 0)
+		return -ENOMEM;
 	if (!c->crashes[node].missed)
 		c->crashes[node] = (struct gn_expected_crash){ .what = a->what, .at = a->at };
 	atomic_store(&orders->expect_crash, 1);
@@ -80,6 +85,28 @@ void gn_faults_end_expectation(struct gn_live_faults *c, uint32_t node)
 
 	if (c->crashes && orders && atomic_exchange(&orders->expect_crash, 0))
 		c->crashes[node].missed = true;
+}
+
+struct gn_program_duties gn_faults_duties(const struct gn_live_faults *c, uint32_t node)
+{
+	struct gn_orders *orders = gn_is_local(c->o.topology, node) ? orders_of(c, node) : NULL;
+
+	return (struct gn_program_duties){ .wipe = orders && atomic_load(&orders->wipe),
+					   .crash = orders && atomic_load(&orders->expect_crash),
+					   .crash_since = c->crashes ? c->crashes[node].at : 0 };
+}
+
+int gn_faults_mirror_duties(struct gn_live_faults *c, uint32_t node, const struct gn_program_duties *duties,
+			    struct gn_err *err)
+{
+	struct gn_orders *orders = orders_of(c, node);
+
+	if (!orders || allocate_crashes(c, err) < 0)
+		return orders ? -ENOMEM : 0;
+	atomic_store(&orders->wipe, duties->wipe);
+	atomic_store(&orders->expect_crash, duties->crash);
+	c->crashes[node].at = duties->crash_since;
+	return 0;
 }
 
 bool gn_faults_is_wiping(const struct gn_live_faults *c, uint32_t node)
@@ -103,6 +130,8 @@ bool gn_faults_await_crash(const struct gn_live_faults *c)
 
 int gn_faults_check_crashed(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
+	if (!gn_is_local(c->o.topology, node))
+		return 0;
 	gn_faults_end_expectation(c, node);
 	if (!c->crashes || !c->crashes[node].missed)
 		return 0;

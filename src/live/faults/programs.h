@@ -18,6 +18,17 @@ int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, 
 /* Call this function before a fault stops @node: a crash that is still expected will then not happen. */
 void gn_faults_end_expectation(struct gn_live_faults *c, uint32_t node);
 
+/* What faults have demanded of a program, and it has not done yet. */
+struct gn_program_duties {
+	uint32_t wipe, crash; /* 0 or 1 */
+	gn_time crash_since;
+};
+
+/* An agent reads the duties of its programs, and the coordinator stores them in its mirror of the nodes. */
+struct gn_program_duties gn_faults_duties(const struct gn_live_faults *c, uint32_t node);
+int gn_faults_mirror_duties(struct gn_live_faults *c, uint32_t node, const struct gn_program_duties *duties,
+			    struct gn_err *err);
+
 /* Return whether the private directories of @node are being emptied. */
 bool gn_faults_is_wiping(const struct gn_live_faults *c, uint32_t node);
 

@@ -336,10 +336,19 @@ static enum gn_cgroup_kind kind_of(const struct gn_action *a)
 	return a->what == GN_ACTION_CPU ? GN_CGROUP_CPU : GN_CGROUP_MEMORY;
 }
 
+static bool has_local_target(const struct gn_topology *t, const struct gn_action *a)
+{
+	for (uint32_t i = 0; i < a->n_targets; i++)
+		if (gn_is_local(t, a->targets[i]))
+			return true;
+	return false;
+}
+
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err)
 {
 	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++) {
-		if ((a->what != GN_ACTION_CPU && a->what != GN_ACTION_MEMORY) || gn_cgroups_skips(c, a))
+		if ((a->what != GN_ACTION_CPU && a->what != GN_ACTION_MEMORY) || gn_cgroups_skips(c, a) ||
+		    !has_local_target(t, a))
 			continue;
 		const int r = prepare(c, kind_of(a), a->optional ? &c->of[kind_of(a)].failure : err);
 
@@ -348,8 +357,9 @@ int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, st
 		/* A JVM chooses the size of its heap when it starts. The action reports a failure later. */
 		for (uint32_t i = 0; r == 0 && a->optional && a->what == GN_ACTION_MEMORY && i < a->n_targets;
 		     i++)
-			gn_cgroups_limit(c, GN_CGROUP_MEMORY, t->nodes[a->targets[i]].name, 0, a->value,
-					 NULL);
+			if (gn_is_local(t, a->targets[i]))
+				gn_cgroups_limit(c, GN_CGROUP_MEMORY, t->nodes[a->targets[i]].name, 0,
+						 a->value, NULL);
 	}
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <sys/socket.h>
 
+#include "live/process/command_proxy.h"
 #include "util/compat.h"
 #include "util/priority.h"
 #include "util/spawn.h"
@@ -19,6 +20,8 @@ struct supervisor {
 
 struct gn_supervisors {
 	const struct gn_topology *t;
+	struct gn_command_proxy *proxy;	  /* in the coordinator, which has no supervisor of its own */
+	struct gn_command_server *server; /* in an agent */
 	int epoll;
 	uint32_t left, starting;
 	bool stopping, idle_priority;
@@ -27,16 +30,20 @@ struct gn_supervisors {
 
 int gn_supervisors_fd(const struct gn_supervisors *k)
 {
-	return k->epoll;
+	return k->proxy ? gn_command_proxy_fd(k->proxy) : k->epoll;
 }
 
 uint32_t gn_supervisors_left(const struct gn_supervisors *k)
 {
-	return k->left;
+	return k->proxy ? gn_command_proxy_left(k->proxy) : k->left;
 }
 
 bool gn_supervisors_run(struct gn_supervisors *k, uint32_t node, uint32_t command)
 {
+	if (k->proxy) {
+		gn_command_proxy_run(k->proxy, node, command);
+		return true;
+	}
 	return send(k->of[node].socket, &command, sizeof(command), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
@@ -69,6 +76,8 @@ int gn_supervisors_read(struct gn_supervisors *k, uint32_t *ret_node, struct gn_
 {
 	struct epoll_event e;
 
+	if (k->proxy)
+		return gn_command_proxy_read(k->proxy, ret_node, ret);
 	while (epoll_wait(k->epoll, &e, 1, 0) > 0) {
 		const int socket = k->of[e.data.u32].socket;
 
@@ -82,6 +91,11 @@ int gn_supervisors_read(struct gn_supervisors *k, uint32_t *ret_node, struct gn_
 				       k->t->nodes[*ret_node].name);
 	}
 	return 0;
+}
+
+int gn_supervisors_forward(struct gn_supervisors *k, struct gn_err *err)
+{
+	return k && k->server ? gn_command_server_forward(k->server, err) : 0;
 }
 
 /* Start the command supervisor of @o->node as the init process of a new PID namespace. */
@@ -158,7 +172,7 @@ static int start_all(struct gn_supervisors *k, const struct gn_network *net, con
 	for (const struct gn_command_plan *c = t->commands; c < t->commands + t->n_commands; c++) {
 		for (uint32_t i = 0; r == 0 && i < c->n_nodes; i++) {
 			o.node = c->nodes[i];
-			r = k->of[o.node].pid ? 0 : start_one(k, net, &o, err);
+			r = k->of[o.node].pid || !gn_is_local(t, o.node) ? 0 : start_one(k, net, &o, err);
 			if (r == 0)
 				r = await(k, STARTING_MAX, cancel, err);
 		}
@@ -180,8 +194,11 @@ int gn_supervisors_new(const struct gn_topology *t, const struct gn_network *net
 	int r = k->epoll < 0 ? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
 			     : 0;
 
-	if (r == 0 && t->n_commands)
+	if (r == 0 && t->n_commands && !gn_is_coordinator(t))
 		r = start_all(k, net, dir, cancel, err);
+	if (r == 0 && t->n_commands && dispatcher)
+		r = gn_is_coordinator(t) ? gn_command_proxy_new(t, dispatcher, &k->proxy, err)
+					 : gn_command_server_new(t, dispatcher, k, &k->server, err);
 	if (r < 0)
 		gn_supervisors_free(k);
 	else
@@ -192,6 +209,8 @@ int gn_supervisors_new(const struct gn_topology *t, const struct gn_network *net
 void gn_supervisors_stop(struct gn_supervisors *k)
 {
 	k->stopping = true;
+	if (k->proxy)
+		gn_command_proxy_stop(k->proxy, false);
 	for (uint32_t v = 0; v < k->t->n_nodes; v++)
 		if (k->of[v].pid)
 			shutdown(k->of[v].socket, SHUT_WR);
@@ -199,6 +218,8 @@ void gn_supervisors_stop(struct gn_supervisors *k)
 
 void gn_supervisors_abort(struct gn_supervisors *k)
 {
+	if (k->proxy)
+		gn_command_proxy_stop(k->proxy, true);
 	for (uint32_t v = 0; v < k->t->n_nodes; v++)
 		if (k->of[v].pid)
 			kill(k->of[v].pid, SIGUSR1);
@@ -217,6 +238,8 @@ struct gn_supervisors *gn_supervisors_free(struct gn_supervisors *k)
 		gn_reap(k->of[v].pid);
 		close(k->of[v].socket);
 	}
+	gn_command_proxy_free(k->proxy);
+	gn_command_server_free(k->server);
 	gn_close_p(&k->epoll);
 	free(k);
 	return NULL;

@@ -84,13 +84,14 @@ static int schedule_successors(struct gn_live_commands *c, uint32_t command, str
 	const struct gn_topology *t = c->o.topology;
 	/* index of the only possible successor, and this command's 1-based number */
 	const uint32_t next = command + 1;
-	const gn_time now = gn_now();
+	gn_time now = gn_now();
+	const int r = gn_live_faults_follow(c->o.faults, next, &now, err);
 
 	c->awaited--;
 	c->tail_end = GN_MAX(c->tail_end, now + t->commands[command].tail);
 	if (next < t->n_commands && t->commands[next].after)
 		c->of[next].due = now + t->commands[next].at;
-	return gn_live_faults_follow(c->o.faults, next, now - c->o.start, err);
+	return r;
 }
 
 static int handle_report(struct gn_live_commands *c, uint32_t node, const struct gn_command_report *report,
@@ -183,14 +184,15 @@ gn_time gn_live_commands_next(const struct gn_live_commands *c)
 
 	for (uint32_t i = 0; i < c->o.topology->n_commands; i++)
 		next = GN_MIN(next, due_time(c, i));
-	return next;
+	/* A command that waits for a fault is started when that fault wakes the main loop. */
+	return next < gn_live_faults_pending(c->o.faults) ? next : GN_NEVER;
 }
 
 int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 {
 	int r = read_reports(c, gn_now() + READ_BUDGET, err);
 	const gn_time now = gn_now();
-	gn_time fault = gn_live_faults_next(c->o.faults);
+	gn_time fault = gn_live_faults_pending(c->o.faults);
 
 	for (uint32_t i = 0; r == 0 && i < c->o.topology->n_commands; i++) {
 		if (due_time(c, i) > now || due_time(c, i) >= fault)
@@ -200,7 +202,7 @@ int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 			continue;
 		}
 		r = choose_and_start(c, i, err);
-		fault = gn_live_faults_next(c->o.faults);
+		fault = gn_live_faults_pending(c->o.faults);
 	}
 	return r;
 }
@@ -209,7 +211,7 @@ bool gn_live_commands_are_done(const struct gn_live_commands *c)
 {
 	const gn_time end = c->tail_end + gn_live_faults_delay(c->o.faults, GN_NONE);
 
-	return !c->awaited && gn_now() >= end && gn_live_faults_next(c->o.faults) > end;
+	return !c->awaited && gn_now() >= end && gn_live_faults_pending(c->o.faults) > end;
 }
 
 /* Kill the commands that are still running after an interrupt, and record their output. */

@@ -26,7 +26,7 @@ int gn_live_commands_new(const struct gn_live_commands_options *o, struct gn_liv
 struct gn_live_commands *gn_live_commands_free(struct gn_live_commands *c);
 
 /* Return the time at which the next scheduled shell command is due. Return GN_NEVER if none is left, or if
- * the remaining commands wait for a running command. */
+ * the remaining commands wait for a running command or a fault. */
 gn_time gn_live_commands_next(const struct gn_live_commands *c);
 
 /* Process the status reports of the running shell commands, and start the scheduled commands that are due.

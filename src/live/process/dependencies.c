@@ -23,6 +23,7 @@ struct gn_dependencies {
 	struct gn_dependencies_options o;
 	const struct gn_topology *t;
 	struct gn_descriptor woken;
+	bool decides; /* programs may wait, and this process releases them */
 	gn_time last_release;
 	struct member of[]; /* by node */
 };
@@ -118,6 +119,11 @@ static void release(struct gn_dependencies *d, uint32_t node)
 
 	d->of[node].phase = RELEASED;
 	d->last_release = gn_now();
+	/* All agents are told, because their time limits for the startup count from the last release. */
+	if (gn_is_coordinator(d->t))
+		gn_dispatcher_send(d->o.dispatcher, GN_DISPATCH_ALL, GN_MESSAGE_RELEASE, &node, sizeof(node));
+	if (!gn_is_local(d->t, node))
+		return;
 	atomic_store(&slice_of(d, node)->orders.released, 1);
 	if (!p->pid) /* a supervisor that has not been requested by then will find the order */
 		gn_fork_servers_sync(d->o.nodes);
@@ -152,21 +158,38 @@ static bool update_once(struct gn_dependencies *d)
 
 void gn_dependencies_update(struct gn_dependencies *d)
 {
-	while (d && d->woken.events && update_once(d))
+	while (d && d->decides && update_once(d))
 		;
 }
 
 static void on_woken(struct gn_descriptor *woken)
 {
+	struct gn_dependencies *d = woken->context;
 	char bytes[4096];
 
-	if (read(woken->fd, bytes, sizeof(bytes)) > 0)
-		gn_dependencies_update(woken->context);
+	if (read(woken->fd, bytes, sizeof(bytes)) <= 0)
+		return;
+	gn_dependencies_update(d);
+}
+
+/* The payload of GN_MESSAGE_RELEASE is the node. */
+static int on_release(void *context, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
+		      struct gn_err *err GN_UNUSED)
+{
+	struct gn_dependencies *d = context;
+	uint32_t node = GN_NONE;
+
+	if (m->len == sizeof(node))
+		memcpy(&node, m->data, sizeof(node));
+	if (node >= d->t->n_nodes || !d->t->nodes[node].program)
+		return -EBADMSG;
+	release(d, node);
+	return 0;
 }
 
 void gn_dependencies_lose(struct gn_dependencies *d, uint32_t node, struct gn_err *why)
 {
-	if (!d || !d->t->nodes[node].program || gn_nodes_program(d->o.nodes, node)->pid)
+	if (!d || gn_is_agent(d->t) || !d->t->nodes[node].program || gn_nodes_program(d->o.nodes, node)->pid)
 		return;
 	d->of[node].lost = gn_nodes_program(d->o.nodes, node)->generation + 1;
 	const unsigned progress = read_progress(d, node);
@@ -242,7 +265,10 @@ void gn_dependencies_end(struct gn_dependencies *d, bool is_complete)
 
 	if (!d)
 		return;
+	d->decides = false;
 	gn_descriptor_watch(d->o.loop, &d->woken, 0);
+	if (d->o.dispatcher)
+		gn_dispatcher_on(d->o.dispatcher, GN_MESSAGE_RELEASE, NULL, NULL);
 	for (uint32_t v = 0; is_complete && v < d->t->n_nodes; v++) {
 		const struct gn_program *program = d->t->nodes[v].program;
 
@@ -308,15 +334,30 @@ static int add_group(struct gn_dependencies *d, const struct gn_group *g, struct
 {
 	const uint32_t n = d->t->nodes[g->first].program->n_dependencies;
 
+	d->decides |= n > 0;
 	for (uint32_t v = g->first; n && v < g->first + g->count; v++) {
-		const struct gn_program_common *common = gn_nodes_program(d->o.nodes, v)->common;
-
-		d->woken.fd = common->progress[0];
 		d->of[v] = (struct member){ .phase = WAITING, .met = calloc(n, sizeof(uint32_t)) };
 		if (!d->of[v].met)
 			return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	return check_images(d, g, err);
+}
+
+/* Wait for the progress of the local programs, if other programs can depend on it. */
+static int watch_progress(struct gn_dependencies *d, struct gn_err *err)
+{
+	for (uint32_t v = 0; (d->decides || gn_is_agent(d->t)) && v < d->t->n_nodes; v++) {
+		if (!d->t->nodes[v].program || !gn_is_local(d->t, v))
+			continue;
+		const struct gn_program_common *common = gn_nodes_program(d->o.nodes, v)->common;
+
+		d->woken.fd = common->progress[0];
+		return gn_descriptor_watch(d->o.loop, &d->woken, EPOLLIN) < 0
+			       ? gn_fail(err, -ENOMEM,
+					 "cannot add the programs' progress pipe to the event loop")
+			       : 0;
+	}
+	return 0;
 }
 
 int gn_dependencies_new(const struct gn_dependencies_options *o, struct gn_dependencies **ret,
@@ -335,11 +376,11 @@ int gn_dependencies_new(const struct gn_dependencies_options *o, struct gn_depen
 	d->t = t;
 	d->woken = (struct gn_descriptor){ .fd = -1, .on_ready = on_woken, .context = d };
 	for (const struct gn_group *g = t->groups; r == 0 && g < t->groups + t->n_groups; g++)
-		if (g->count && t->nodes[g->first].program)
+		if (g->count && t->nodes[g->first].program && !gn_is_agent(t))
 			r = add_group(d, g, err);
-	if (r == 0 && d->woken.fd >= 0 && gn_descriptor_watch(o->loop, &d->woken, EPOLLIN) < 0)
-		return gn_fail(err, -ENOMEM, "cannot add the programs' progress pipe to the event loop");
-	return r;
+	if (gn_is_agent(t))
+		gn_dispatcher_on(o->dispatcher, GN_MESSAGE_RELEASE, on_release, d);
+	return r < 0 ? r : watch_progress(d, err);
 }
 
 void gn_dependencies_free(struct gn_dependencies *d)

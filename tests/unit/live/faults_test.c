@@ -181,6 +181,12 @@ int gn_nodes_restart(struct gn_nodes *n GN_UNUSED, uint32_t member GN_UNUSED, gn
 	return 0;
 }
 
+int gn_cgroups_prepare_for(struct gn_cgroups *c GN_UNUSED, const struct gn_topology *t GN_UNUSED,
+			   struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
 bool gn_cgroups_skips(const struct gn_cgroups *c GN_UNUSED, const struct gn_action *a GN_UNUSED)
 {
 	return false;

@@ -85,13 +85,17 @@ static json_t *publish(struct gn_program_api *a, const json_t *text, const json_
 		return error_reply("the run is over");
 	if (a->ipc.fd < 0 && !gn_supervisor_run_started(k)) /* a gossip process would queue the event */
 		return error_reply("the run has not started yet; try again");
-	if (gn_event_table_add(table, k->job->node, json_string_value(text), json_string_length(text),
-			       &m.event, &err))
+	const char *payload = json_string_value(text);
+	const size_t size = json_string_length(text);
+
+	if (k->t->placement ? gn_event_table_ask(table, k->t, k->common->doorbell, k->job->node, payload,
+						 size, &m.event, &err)
+			    : gn_event_table_add(table, k->job->node, payload, size, &m.event, &err))
 		return error_reply(err.text);
 	if (a->ipc.fd < 0)
 		gn_supervisor_record_arrival(a->k, m.event, gn_now(), 0);
 	else /* if the socket drops this message, the main process sends it again */
-		gn_ipc_request(a->ipc.fd, &m, json_string_value(text), json_string_length(text));
+		gn_ipc_request(a->ipc.fd, &m, payload, size);
 	if (k->maelstrom)
 		gn_maelstrom_broadcast(k->maelstrom, m.event);
 	return json_pack("{s:o}", "published", event_name(m.event));

@@ -4,6 +4,7 @@
 #include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
@@ -103,6 +104,7 @@ static void close_common(void *common)
 	gn_close_p(&c->begun[1]);
 	gn_close_p(&c->progress[0]);
 	gn_close_p(&c->progress[1]);
+	gn_close_p(&c->doorbell);
 	gn_close_p(&c->parent);
 	free(c);
 }
@@ -118,6 +120,8 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot create %s/nodes: %m", c->setting.result_dir);
 	if (pipe2(c->begun, O_CLOEXEC) < 0 || pipe2(c->progress, O_CLOEXEC | O_NONBLOCK) < 0)
 		return gn_fail(err, -errno, "cannot create a pipe: %m");
+	if (gn_is_agent(c->setting.topology) && (c->doorbell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
+		return gn_fail(err, -errno, "cannot create an eventfd: %m");
 	c->parent = pidfd_open(getpid(), 0);
 	return c->parent < 0 ? gn_fail(err, -errno, "cannot open a pidfd for the main process: %m") : 0;
 }
@@ -133,9 +137,12 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 	c = malloc(sizeof(*c));
 	if (!c)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	*c = (struct gn_program_common){
-		.setting = *s, .hosts = -1, .begun = { -1, -1 }, .progress = { -1, -1 }, .parent = -1
-	};
+	*c = (struct gn_program_common){ .setting = *s,
+					 .hosts = -1,
+					 .begun = { -1, -1 },
+					 .progress = { -1, -1 },
+					 .doorbell = -1,
+					 .parent = -1 };
 	r = open_all(c, err);
 	if (r == 0)
 		*ret = c;

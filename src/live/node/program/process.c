@@ -378,7 +378,8 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 	for (int fd = 0; fd <= STDERR_FILENO; fd++)
 		dup2(null, fd);
 	gn_close_all_but(GN_FDS(0, 1, 2, k->job->netns, k->job->ready_fd, k->common->hosts,
-				k->common->begun[0], k->common->progress[1], k->common->parent, all.fd));
+				k->common->begun[0], k->common->progress[1], k->common->doorbell,
+				k->common->parent, all.fd));
 	all.event_table = NULL;
 	gn_shared_done(&all);
 	r = gn_die_with_parent_fd(k->common->parent, err);

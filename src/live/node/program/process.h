@@ -33,6 +33,7 @@ struct gn_program_common {
 	struct gn_process_setting setting;
 	int hosts;	 /* from gn_hosts_open() */
 	int begun[2];	 /* pipe whose write end is closed when the run starts */
+	int doorbell;	 /* in an agent, the eventfd for gn_event_table_ask(); otherwise -1 */
 	int progress[2]; /* pipe through which supervisors wake the main process */
 	int parent;	 /* pidfd of the main process */
 };

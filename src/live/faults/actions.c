@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: MIT */
+/* Executes one action and records it. In a distributed run, the agents execute and the coordinator records.
+ */
+#include "live/faults/clock_disk.h"
+#include "live/faults/injector.h"
+
+/* ---- recording ---- */
+
+/* Write the rows of an action. This is slow, so it happens after the action has reached all targets. */
+static int write_rows(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
+		      struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+	const struct gn_action *a = q->action;
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++) {
+		const char *parts[] = { a->detail, rows[i].outcome, rows[i].note,
+					a->choice ? "by selector" : "", q->manual ? "by hand" : "" };
+		GN_CLEANUP(gn_free_p) char *detail = gn_strdup("");
+
+		for (size_t k = 0; k < GN_ARRAY_LEN(parts) && detail; k++) {
+			char *more = gn_format("%s%s%s", detail, *detail && *parts[k] ? "; " : "", parts[k]);
+
+			free(detail);
+			detail = more;
+		}
+		if (!detail)
+			return gn_fail(err, -ENOMEM, "out of memory");
+		r = gn_store_action(c->o.store, rows[i].t, gn_action_name(a->what),
+				    targets_nodes(a) ? t->nodes[a->targets[i]].name : a->target, detail, err);
+	}
+	return r;
+}
+
+/* Return the time @t of @a, but not before the last action on its kind of fault. One machine can end a short
+ * fault before another has started it. */
+static int64_t in_sequence(struct gn_live_faults *c, const struct gn_action *a, int64_t t)
+{
+	int64_t *last = &c->last_of_kind[gn_fault_kind_of(a)];
+
+	*last = GN_MAX(*last, t);
+	return *last;
+}
+
+/* Record an action in the tables `fault` and `fault_node`. */
+static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows,
+		     struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc((a->n_targets + 1u) * sizeof(*nodes));
+	struct gn_executed_action e = { .action = a,
+					.t = in_sequence(c, a, rows[0].t),
+					.nodes = nodes,
+					.disrupts = a->what == GN_ACTION_RESTART };
+
+	if (!nodes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
+		if (!*rows[i].note && !(e.disrupts && rows[i].was_stopped && !a->wipes))
+			nodes[e.n_nodes++] = a->targets[i];
+	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
+	return gn_fault_log_add(c->log, &e, err);
+}
+
+/* Record the true state, with which membership beliefs are compared. A restart counts from its planned
+ * time. All changes that are planned for one instant count from the time of the first. Several
+ * machines have no common first change, so there all changes count from their planned time. */
+static int record_true_state(struct gn_live_faults *c, const struct gn_action *a,
+			     const struct action_result *rows, struct gn_err *err)
+{
+	struct gn_belief_log *o = c->o.collector->beliefs;
+	int r = 0;
+
+	if (!o)
+		return 0;
+	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++)
+		if (rows[i].replaces)
+			r = gn_belief_log_exited(o, a->at, gn_member_of(c->o.topology, a->targets[i]), err);
+	if (c->instant_planned != a->at) {
+		c->instant_planned = a->at;
+		c->instant_recorded = c->issuer || starts_processes(a) ? a->at : (gn_time)rows[0].t;
+	}
+	const gn_time t = c->instant_recorded;
+
+	for (uint32_t i = 0; r == 0 && targets_nodes(a) && i < a->n_targets; i++)
+		r = gn_presence_act(&o->presence, c->in_force, a, a->targets[i], rows[i].change, t, err);
+	return r ? r
+		 : gn_presence_repartition(&o->presence,
+					   targets_nodes(a) && !gn_switches_power(a) ? NULL : c->in_force, t,
+					   err);
+}
+
+void gn_faults_stop_counting(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+			     const struct action_result *row)
+{
+	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE || a->what == GN_ACTION_POWER_OFF) &&
+	    !*row->note)
+		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, a->targets[i]), row->t, false);
+}
+
+/* Return whether an action has a deadline that it can miss. An action that follows a command has one only
+ * if it has an offset and the topology has node processes. */
+static bool has_deadline(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	return !a->after || (a->at && c->o.topology->gossip.n_runners);
+}
+
+void gn_faults_record_lateness(struct gn_live_faults *c, const struct queued *q, int64_t t)
+{
+	const double late = (double)t - (double)q->at;
+
+	if (has_deadline(c, q->action) && !(late <= c->lateness.value)) /* also true if the value is NAN */
+		c->lateness = (struct gn_measure){ .value = late, .detail = gn_action_name(q->action->what) };
+}
+
+int gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
+			     const struct action_result *row, struct gn_err *err)
+{
+	const uint32_t member = gn_member_of(c->o.topology, node);
+
+	if (row->replaces)
+		gn_collector_ended(c->o.collector, member, row->t, false);
+	return gn_collector_restarted(c->o.collector, member, c->o.start + at, err);
+}
+
+static int record(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
+		  struct gn_err *err)
+{
+	struct gn_action timed = *q->action;
+
+	timed.at = q->at;
+	int r = record_true_state(c, &timed, rows, err);
+
+	if (r == 0)
+		r = write_rows(c, q, rows, err);
+	return r < 0 ? r : log_fault(c, q->action, rows, err);
+}
+
+int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, struct action_result *rows,
+			      int64_t *ret_t, struct gn_err *err)
+{
+	struct gn_action timed = *q->action;
+	struct action_result own = { .t = (int64_t)q->at, .note = "" };
+	int r = 0;
+
+	timed.at = q->at;
+	for (uint32_t i = 0; r == 0 && targets_nodes(&timed) && i < timed.n_targets; i++) {
+		r = gn_faults_follow_node(c, &timed, i, &own, err);
+		rows[i].was_stopped = own.was_stopped;
+	}
+	if (!targets_nodes(&timed)) {
+		r = gn_faults_act_on_network(c, &timed, &own, err);
+		rows[0].t = in_sequence(c, &timed, rows[0].t);
+	}
+	if (ret_t)
+		*ret_t = rows[0].t;
+	return r < 0 ? r : record(c, q, rows, err);
+}
+
+/* ---- executing ---- */
+
+/* A fault is timestamped after it is injected and before it is cleared, so it is certainly active between
+ * the times of the two rows. */
+int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
+		      struct action_result *row, struct gn_err *err)
+{
+	*row = (struct action_result){ .t = elapsed(c), .note = "" };
+	int r = a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK
+			? gn_clock_disk_act(c->o.clock_disk, a, i, err)
+			: 0;
+
+	if (r == 0)
+		r = targets_nodes(a) ? gn_faults_act_on_node(c, a, i, row, err)
+				     : gn_faults_act_on_network(c, a, row, err);
+	if (!is_stamped_before(a))
+		row->t = elapsed(c);
+	return r;
+}
+
+int gn_faults_act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
+	struct gn_action timed = *q->action;
+	const uint32_t n = rows_of(&timed);
+	int r = 0;
+
+	if (!rows)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	timed.at = q->at;
+	for (uint32_t i = 0; r == 0 && i < n; i++)
+		r = gn_faults_execute(c, &timed, i, &rows[i], err);
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < n; i++) /* this is slow, so all signals are sent first */
+		gn_faults_stop_counting(c, &timed, i, &rows[i]);
+	if (ret_t)
+		*ret_t = rows[0].t;
+	else
+		gn_faults_record_lateness(c, q, rows[n - 1].t);
+	r = gn_collector_forget(c->o.collector, rows[n - 1].t, err);
+	return r < 0 ? r : record(c, q, rows, err);
+}
