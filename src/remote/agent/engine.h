@@ -18,6 +18,7 @@ struct gn_engine_options {
 	const struct gn_topology *topology;		       /* all borrowed */
 	const char *on;					       /* the value of --on */
 	const char *machines_file, *secret_file, *agent_image; /* the options, or NULL */
+	const char *topology_file;			       /* machines.yaml may be next to it; or NULL */
 	bool trust;
 	const struct gn_cancel_check *cancel;
 };

@@ -14,6 +14,7 @@
 struct raw_machine {
 	struct gn_raw_machine common;
 	struct gn_field type, options, walltime, tasks, poll, send, installed, trust;
+	struct gn_field agent_address, agent_port, agent_cores, agent_memory;
 };
 
 /* clang-format off */
@@ -30,6 +31,10 @@ static const struct gn_key keys[] = {
 	  .synonyms = "binary package" },
 	{ "installed", "path of a gossipnet that is installed on the machine", GN_TYPE_STRING, FIELD(installed), .synonyms = "program" },
 	{ "trust", "run the tasks with --trust", GN_TYPE_BOOL, FIELD(trust) },
+	{ "agent_address", "address at which the other machines reach the agent", GN_TYPE_STRING, FIELD(agent_address) },
+	{ "agent_port", "TCP and UDP port of the agent", GN_TYPE_UINT, FIELD(agent_port), .min = 1, .max = UINT16_MAX },
+	{ "agent_cores", "number of cores that the placement assumes", GN_TYPE_UINT, FIELD(agent_cores), .min = 1, .max = 65536 },
+	{ "agent_memory", "memory that the placement assumes", GN_TYPE_SIZE, FIELD(agent_memory), .min = 1, .max = INT64_MAX },
 };
 /* clang-format on */
 static const struct gn_schema schema = { "a machine", keys, GN_ARRAY_LEN(keys), sizeof(struct raw_machine),
@@ -156,6 +161,10 @@ static void read_machine(struct gn_hpc_cluster *c, struct gn_yaml_reader *r, str
 	c->send = gn_machine_file(r, &m.send);
 	c->installed = m.installed.text;
 	c->trust = m.trust.number;
+	c->agent.address = m.agent_address.text;
+	c->agent.port = (uint16_t)m.agent_port.number;
+	c->agent.cores = (uint32_t)m.agent_cores.number;
+	c->agent.memory = m.agent_memory.number;
 	check_readable(r->diag, &m.common.key, c->machine.key);
 	check_readable(r->diag, &m.common.known_hosts, c->machine.known_hosts);
 	check_readable(r->diag, &m.common.ssh_config, c->machine.ssh_config);
@@ -219,7 +228,7 @@ int gn_hpc_cluster_load(struct gn_hpc_cluster *c, const char *name, const char *
 	if (!file)
 		return gn_fail(err, -EINVAL,
 			       "cannot find machines.yaml in the current directory, next to "
-			       "the study or in ~/.config/gossipnet; create one (see man "
+			       "the study or topology, or in ~/.config/gossipnet; create one (see man "
 			       "gossipnet-machines) or use --machines");
 	const struct gn_yaml *root = gn_yaml_read_file(&reader, file);
 

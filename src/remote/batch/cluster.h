@@ -16,6 +16,12 @@ struct gn_hpc_cluster {
 	const char *send;      /* local executable or package to upload, or NULL */
 	const char *installed; /* gossipnet executable installed on the machine, or NULL */
 	bool trust;
+	struct {
+		const char *address; /* or NULL */
+		uint16_t port;	     /* this and the following fields are 0 if they are not given */
+		uint32_t cores;
+		uint64_t memory;
+	} agent; /* of a distributed run */
 	struct gn_arena arena;
 };
 

@@ -20,10 +20,14 @@ static bool is_package(const struct gn_hpc_cluster *c)
 	return c->send && gn_ends_with(c->send, ".deb");
 }
 
-static int add_program(const struct gn_site *s, const char *architecture, bool live, struct gn_upload *u,
-		       struct gn_err *err)
+const char *gn_upload_unpack_program(const struct gn_hpc_cluster *c)
 {
-	const struct gn_hpc_cluster *c = s->cluster;
+	return is_package(c) ? unpack_package : ":";
+}
+
+int gn_upload_add_program(struct gn_upload *u, const struct gn_hpc_cluster *c, const char *directory,
+			  const char *architecture, bool live, struct gn_err *err)
+{
 	struct utsname local;
 
 	if (c->send)
@@ -34,8 +38,8 @@ static int add_program(const struct gn_site *s, const char *architecture, bool l
 		return gn_fail(err, -ENOEXEC,
 			       "%s: the machine's architecture is %s, but this gossipnet is built "
 			       "for %s; set the key \"send\" or \"installed\" to a matching build",
-			       s->machine.name, architecture, local.machine);
-	return gn_upload_add_self(u, s->directory, live, err);
+			       c->machine.name, architecture, local.machine);
+	return gn_upload_add_self(u, directory, live, err);
 }
 
 static int add_task(const struct gn_site *s, bool live, const struct gn_broker_login *login,
@@ -66,25 +70,28 @@ static int add_task(const struct gn_site *s, bool live, const struct gn_broker_l
 	return login && login->ca_file ? gn_upload_add_file(u, "authority", 0600, login->ca_file, err) : 0;
 }
 
-static int check_program(struct gn_site *s, struct gn_err *err)
+int gn_check_remote_version(const struct gn_hpc_cluster *c, char *output, struct gn_err *err)
 {
-	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
-	const char *program = gn_site_enter(s, &c.script);
-
-	gn_script_add(&c.script, "%s batch version 2>/dev/null || %s --version", program, program);
-	const int r = gn_site_call(s, &c, "cannot start gossipnet on the machine", err);
-
-	if (r < 0)
-		return r;
-	const char *version = gn_shell_one_line(c.output.text);
+	const char *version = gn_shell_one_line(output);
 
 	if (strcmp(version, gn_exact_version))
 		return gn_fail(err, -ENOEXEC,
 			       "%s: the remote gossipnet is version %s, but the local "
 			       "one is %s; set the key \"send\" or \"installed\" to a "
 			       "build of the same version, or remove the key",
-			       s->machine.name, version, gn_exact_version);
+			       c->machine.name, version, gn_exact_version);
 	return 0;
+}
+
+static int check_program(struct gn_site *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+	const char *program = gn_site_enter(s, &c.script);
+
+	gn_script_add(&c.script, GN_BATCH_PRINT_VERSION, program);
+	const int r = gn_site_call(s, &c, "cannot start gossipnet on the machine", err);
+
+	return r < 0 ? r : gn_check_remote_version(s->cluster, c.output.text, err);
 }
 
 /* The executable is accessible to other users, because the nodes of live runs have their own user IDs. It
@@ -95,7 +102,7 @@ int gn_site_install(struct gn_site *s, const char *architecture, bool live,
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
 	GN_CLEANUP(gn_upload_done) struct gn_upload u = { 0 };
 	const bool sends = !s->cluster->installed && !gn_scheduler_is_active(s->state);
-	int r = sends ? add_program(s, architecture, live, &u, err) : 0;
+	int r = sends ? gn_upload_add_program(&u, s->cluster, s->directory, architecture, live, err) : 0;
 
 	r = r < 0 ? r : add_task(s, live, login, &u, err);
 	if (r < 0)
@@ -105,8 +112,8 @@ int gn_site_install(struct gn_site *s, const char *architecture, bool live,
 	gn_script_add(&c.script,
 		      "mkdir -p -m 755 bin lib && mkdir -p -m 700 logs " GN_SPOOL_DIRECTORIES " || exit\n");
 	gn_upload_attach(&u, &c);
-	if (sends && is_package(s->cluster))
-		gn_script_add(&c.script, "%s", unpack_package);
+	if (sends)
+		gn_script_add(&c.script, "%s", gn_upload_unpack_program(s->cluster));
 	r = gn_site_call(s, &c, "cannot copy gossipnet to the remote directory", err);
 	return r < 0 ? r : check_program(s, err);
 }

@@ -32,6 +32,8 @@ struct gn_machine {
 	const char *ssh_config;	       /* file to read instead of ~/.ssh/config */
 	const char *directory;	       /* remote base directory; commands do not enter it automatically */
 	const char *setup;	       /* shell commands to run first, such as `module load slurm` */
+	/* for a local machine: a command such as srun that starts the shell elsewhere, NULL-terminated */
+	const char *const *launcher;
 
 	enum gn_scheduler_kind scheduler;
 	const char *account, *partition;

@@ -60,26 +60,43 @@ static void add_eval(struct gn_script *line, const char *text)
 	gn_script_add(line, "%s", word);
 }
 
+/* Return: a file descriptor from which @line and the input of @c can be read, or -errno. */
+static int store_input(const struct gn_buffer *line, const struct gn_shell_call *c)
+{
+	int ends[2];
+
+	if (c->ret_lifeline && pipe2(ends, O_CLOEXEC) < 0)
+		return -errno;
+	GN_CLEANUP(gn_close_p)
+	int fd = c->ret_lifeline ? ends[0] : memfd_create("gossipnet-input", MFD_CLOEXEC);
+	int writer = fd;
+
+	if (fd < 0)
+		return -errno;
+	if (c->ret_lifeline) {
+		writer = *c->ret_lifeline = ends[1];
+		if (fcntl(writer, F_SETPIPE_SZ, (int)(line->n + c->n_input)) < 0)
+			return -errno;
+	}
+	int r = gn_write_all(writer, line->text, line->n);
+
+	r = r < 0 ? r : gn_write_all(writer, c->input, c->n_input);
+	lseek(fd, 0, SEEK_SET);
+	return r < 0 ? r : gn_steal_fd(&fd);
+}
+
 /* Return: a file descriptor with the script and its input, or -errno. */
 static int open_input(const struct gn_machine *m, const struct gn_shell_call *c, const char *mark)
 {
 	GN_CLEANUP(gn_script_done) struct gn_script line = { 0 };
-	GN_CLEANUP(gn_close_p) int fd = memfd_create("gossipnet-input", MFD_CLOEXEC);
 
-	if (fd < 0)
-		return -errno;
 	gn_script_add(&line, "gn_nl=$(printf '\\n.'); gn_nl=${gn_nl%%.}; ");
 	add_eval(&line, m->setup);
 	gn_script_add(&line, " </dev/null || exit 1; set +eux; unset CDPATH; ");
 	gn_script_add(&line, "gn_mark() { printf %s%%03d $1; printf %s000 >&2; }; gn_mark 0; (", mark, mark);
 	add_eval(&line, c->script.text.text);
 	gn_script_add(&line, "); gn_mark $?\n");
-	int r = line.no_memory || c->script.no_memory ? -ENOMEM
-						      : gn_write_all(fd, line.text.text, line.text.n);
-
-	r = r < 0 ? r : gn_write_all(fd, c->input, c->n_input);
-	lseek(fd, 0, SEEK_SET);
-	return r < 0 ? r : gn_steal_fd(&fd);
+	return line.no_memory || c->script.no_memory ? -ENOMEM : store_input(&line.text, c);
 }
 
 /* Return: the write end of the stream's pipe, or -errno. */
@@ -99,8 +116,12 @@ static int start(const struct gn_machine *m, const struct gn_shell_call *c, stru
 		 struct gn_err *err)
 {
 	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
-	const char *argv[GN_SSH_ARGUMENTS] = { "/bin/sh", "-c", READER };
+	const char *argv[GN_SSH_ARGUMENTS] = { 0 }, **next = argv;
 	const bool ssh = m->type == GN_MACHINE_SSH;
+
+	for (const char *const *word = m->launcher; word && *word; word++)
+		*next++ = *word;
+	memcpy(next, (const char *[]){ "/bin/sh", "-c", READER }, 3 * sizeof(*next));
 	int r = ssh ? gn_ssh_arguments(m, "exec /bin/sh -c '" READER "'", &arena, argv, err) : 0;
 
 	if (r < 0)
@@ -112,6 +133,7 @@ static int start(const struct gn_machine *m, const struct gn_shell_call *c, stru
 	if (errors < 0)
 		return gn_fail(err, errors, "cannot start %s: %s", argv[0], strerror(-errors));
 	const struct gn_spawn_options o = { .name = argv[0],
+					    .death_signal = c->ret_lifeline ? SIGKILL : 0,
 					    .new_session = true,
 					    .stdio = (int[]){ input, output, errors } };
 
@@ -212,8 +234,11 @@ static int evaluate_result(const struct gn_machine *m, const struct session *s, 
 
 	keep_between_marks(output);
 	keep_between_marks(&s->streams[1]);
-	if (ended || (output->n_marks && m->type == GN_MACHINE_LOCAL))
+	if (ended || (output->n_marks && m->type == GN_MACHINE_LOCAL && !m->launcher))
 		return 0;
+	if (m->launcher)
+		return gn_fail(err, -ENOTCONN, "%s exited with status %d%s%s", m->launcher[0], c->status,
+			       c->errors.n ? ": " : "", gn_shell_one_line(c->errors.text));
 	if (output->n_marks)
 		return gn_fail(err, -ENOTCONN, "the connection was lost");
 	if (m->type == GN_MACHINE_SSH && (c->status == GN_SSH_FAILED || WIFSIGNALED(s->status)))

@@ -35,6 +35,9 @@ struct gn_shell_call {
 	struct gn_script script;
 	const char *input; /* standard input, borrowed; truncated if the connection is lost */
 	size_t n_input;
+	/* If not NULL, the script's input, which must be short, ends only when the caller closes the
+	 * descriptor that is stored here, or dies. */
+	int *ret_lifeline;
 	size_t max; /* size limit in bytes for @output and for @errors; 0: 16 MiB */
 
 	struct gn_buffer output, errors; /* standard output and standard error, NUL-terminated */
