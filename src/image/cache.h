@@ -3,6 +3,7 @@
  * The image cache, a directory that only its user may enter. Keys are SHA-256 hashes in hexadecimal.
  *
  *	layers/KEY/root/	an unpacked layer
+ *	layers/KEY/archive	or else the archive of a layer, for other machines
  *	layers/KEY/size		its size in bytes
  *	records/KEY		what a source last resolved to, in JSON
  *	tmp/			work in progress, and layers that are being removed

@@ -125,10 +125,31 @@ static int from_registry(struct fetcher *f, struct gn_err *err)
 	return add_image(f, err);
 }
 
+static int from_other_machine(struct fetcher *f, struct gn_err *err)
+{
+	const json_t *offer = f->request->offer, *offered = json_object_get(offer, "layers");
+	struct gn_manifest *m = &f->manifest;
+	json_auto_t *layers = json_array();
+	int r = open_bundle(f, f->request->downloads, err);
+
+	for (; m->n_layers < json_array_size(offered); m->n_layers++) {
+		const char *diff_id = gn_json_get_str(json_array_get(offered, m->n_layers), "diff_id");
+
+		m->layers[m->n_layers] = (struct gn_image_file){ .path = diff_id, .diff_id = diff_id };
+	}
+	f->origin = gn_json_get_str(offer, "origin");
+	r = r ? r : gn_layers_add(f->request, m, &f->bundle, layers, err);
+	return r ? r
+		 : write_record(f, gn_json_get_str(offer, "id"), json_object_get(offer, "settings"), layers,
+				err);
+}
+
 static int from_source(struct fetcher *f, struct gn_err *err)
 {
 	const struct gn_fetch *q = f->request;
 
+	if (q->offer)
+		return from_other_machine(f, err);
 	if (q->source->transport == GN_IMAGE_BUILD)
 		return from_build(f, err);
 	if (q->source->transport == GN_IMAGE_NAME) {

@@ -20,6 +20,10 @@ struct gn_fetch {
 	struct gn_sha256 inputs;      /* empty for a name */
 	struct gn_engine_image local; /* .engine is NULL unless an engine has the image */
 	json_t *cached;		      /* the previous record if its layers are held, or NULL */
+	/* For an image from another machine: its record there, and the directory in which the archives of the
+	 * missing layers are named by their diff IDs. */
+	const json_t *offer;
+	const char *downloads;
 };
 
 /* Write the record of the image, and its missing layers. This happens in a child process, so that the

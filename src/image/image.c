@@ -16,6 +16,8 @@
 
 enum { ATTEMPTS = 4 };
 
+const struct gn_container_ids gn_image_as_archives = { .users.root = UINT32_MAX };
+
 struct cached_image {
 	struct gn_image image; /* points into @record and @arena */
 	json_t *record;
@@ -43,8 +45,10 @@ static void cached_image_free_p(struct cached_image **c)
 	gn_image_free((struct gn_image *)*c);
 }
 
-static bool hold_layers(const struct gn_image_cache *cache, struct cached_image *c)
+static bool hold_layers(const struct gn_fetch *f, struct cached_image *c)
 {
+	const struct gn_image_cache *cache = f->cache;
+	const char *content = f->ids == &gn_image_as_archives ? "archive" : "root";
 	const json_t *list = json_object_get(c->record, "layers");
 
 	for (size_t i = 0; i < json_array_size(list) && i < GN_IMAGE_LAYERS_MAX; i++) {
@@ -52,7 +56,7 @@ static bool hold_layers(const struct gn_image_cache *cache, struct cached_image 
 		const char *key = gn_json_get_str(layer, "key");
 
 		c->layers[i].diff_id = gn_json_get_str(layer, "diff_id");
-		c->layers[i].path = gn_arena_format(&c->arena, "%s/layers/%s/root", cache->path, key);
+		c->layers[i].path = gn_arena_format(&c->arena, "%s/layers/%s/%s", cache->path, key, content);
 		if (!c->layers[i].path || (c->holds[i] = gn_image_cache_hold(cache, key)) < 0)
 			return false;
 		c->image.n_layers++;
@@ -67,7 +71,7 @@ static void load(struct gn_fetch *f, struct cached_image **image)
 	GN_CLEANUP(cached_image_free_p) struct cached_image *c = calloc(1, sizeof(*c));
 
 	f->cached = NULL;
-	if (!c || !(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f->cache, c) ||
+	if (!c || !(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f, c) ||
 	    gn_image_config_parse(json_object_get(c->record, "settings"), &c->arena, &c->image.config, NULL))
 		return;
 	c->image.id = gn_json_get_str(c->record, "id");
@@ -206,20 +210,101 @@ static int get(struct gn_fetch *f, struct cached_image **image, struct gn_err *e
 	return r || is_current(f) ? r : update(f, image, err);
 }
 
-int gn_image_get(const struct gn_image_source *source, const struct gn_container_ids *ids,
-		 struct gn_image **ret, struct gn_err *err)
+/* ---- images from another machine ---- */
+
+void gn_image_write_offer(const void *image, FILE *f)
+{
+	json_dumpf(((const struct cached_image *)image)->record, f, JSON_COMPACT);
+}
+
+static int download_layer(const struct gn_image_sender *sender, uint32_t layer, const char *directory,
+			  const char *diff_id, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", directory, diff_id);
+	FILE *file = path ? fopen(path, "wxe") : NULL;
+
+	if (!file) /* an image can have a layer twice */
+		return errno == EEXIST ? 0 : gn_fail(err, -errno, "cannot write to %s: %m", directory);
+	const int r = sender->download(sender->context, layer, file, err);
+
+	return fclose(file) && !r ? gn_fail(err, -errno, "cannot write to %s: %m", directory) : r;
+}
+
+/* The layers that the cache has stay held, so that they are still there when the others are unpacked. */
+static int download_missing(const struct gn_fetch *f, const struct gn_image_sender *sender,
+			    const char *directory, struct gn_err *err)
+{
+	const json_t *layers = json_object_get(f->offer, "layers");
+	struct gn_layer_keys keys = { 0 };
+	int r = 0;
+
+	for (uint32_t i = 0; !r && i < json_array_size(layers); i++) {
+		const char *diff_id = gn_json_get_str(json_array_get(layers, i), "diff_id");
+
+		if (!gn_is_digest(diff_id) || i == GN_IMAGE_LAYERS_MAX)
+			r = gn_fail(err, -EBADMSG, "the list of its layers is invalid");
+		else if (gn_layers_hold_next(f, &keys, diff_id) < 0)
+			r = download_layer(sender, i, directory, diff_id, err);
+	}
+	return r;
+}
+
+static int receive(struct gn_fetch *f, const struct gn_image_sender *sender, struct cached_image **image,
+		   struct gn_err *err)
+{
+	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
+
+	f->key = gn_layers_key(f->ids, sender->offer);
+	GN_CLEANUP(gn_close_p) int lock = gn_image_cache_lock(f->cache, f->key.text, f->source->text, err);
+
+	if (lock < 0)
+		return lock;
+	load(f, image);
+	if (*image)
+		return 0;
+	gn_image_cache_trim(f->cache, UINT64_MAX);
+	int r = gn_work_dir_create(f->cache, &work, err);
+
+	f->downloads = work.path;
+	r = r ? r : download_missing(f, sender, work.path, err);
+	r = r ? r : fetch_and_load(f, image, err);
+	gn_image_cache_trim(f->cache, f->cache->limit);
+	return r;
+}
+
+/* ---- the entry points ---- */
+
+static int obtain(struct gn_fetch f, const struct gn_image_sender *sender, struct gn_image **ret,
+		  struct gn_err *err)
 {
 	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
 	GN_CLEANUP(cached_image_free_p) struct cached_image *image = NULL;
-	struct gn_fetch f = { .source = source, .ids = ids, .cache = &cache };
 	struct gn_err why = { "" };
 	int r = gn_image_cache_open(&cache, true, &why);
 
-	if (!r && !(r = get(&f, &image, &why))) {
+	f.cache = &cache;
+	if (!r && !(r = sender ? receive(&f, sender, &image, &why) : get(&f, &image, &why))) {
 		*ret = gn_steal_ptr(&image);
 		return 0;
 	}
-	gn_wrap(&why, r, "image %s", source->text);
+	gn_wrap(&why, r, "image %s", f.source->text);
 	gn_make_printable(why.text);
 	return gn_fail(err, r, "%s", why.text);
+}
+
+int gn_image_get(const struct gn_image_source *source, const struct gn_container_ids *ids,
+		 struct gn_image **ret, struct gn_err *err)
+{
+	return obtain((struct gn_fetch){ .source = source, .ids = ids }, NULL, ret, err);
+}
+
+int gn_image_receive(const struct gn_image_sender *sender, const struct gn_container_ids *ids,
+		     struct gn_image **ret, struct gn_err *err)
+{
+	json_auto_t *offer = json_loads(sender->offer, 0, NULL);
+	const struct gn_image_source source = { .text = gn_json_get_str(offer, "name") };
+
+	return offer ? obtain((struct gn_fetch){ .source = &source, .ids = ids, .offer = offer }, sender, ret,
+			      err)
+		     : gn_fail(err, -EBADMSG, "the description of an image is invalid");
 }

@@ -55,4 +55,27 @@ int gn_image_get(const struct gn_image_source *source, const struct gn_container
 		 struct gn_image **ret, struct gn_err *err);
 struct gn_image *gn_image_free(struct gn_image *image);
 
+/* ---- sending an image to another machine ---- */
+
+/*
+ * With these IDs, gn_image_get() keeps the verified archives of all layers instead of unpacking them, and the
+ * path of a layer is that of its archive. An unpacked layer cannot be sent, because it has lost its digest
+ * and possibly the owners of its files.
+ */
+extern const struct gn_container_ids gn_image_as_archives;
+
+/* Write what gn_image_receive() must know about @image, which is a struct gn_image with archives. */
+void gn_image_write_offer(const void *image, FILE *f);
+
+struct gn_image_sender {
+	const char *offer; /* from gn_image_write_offer() */
+	/* Write the archive of the layer with the index @layer to @f. Return: 0 or -Exxx. */
+	int (*download)(void *context, uint32_t layer, FILE *f, struct gn_err *err);
+	void *context;
+};
+
+/* Like gn_image_get(), but download the layers that the cache lacks from @sender, and verify them. */
+int gn_image_receive(const struct gn_image_sender *sender, const struct gn_container_ids *ids,
+		     struct gn_image **ret, struct gn_err *err);
+
 #endif

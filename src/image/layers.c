@@ -9,7 +9,9 @@
 #include <fcntl.h>
 #include <sha2.h>
 #include <string.h>
+#include <sys/sendfile.h>
 
+#include "image/image.h"
 #include "image/unpack.h"
 #include "util/json_fields.h"
 #include "util/log.h"
@@ -26,7 +28,7 @@ struct progress {
 	const struct gn_bundle *bundle;
 	uint32_t n_layers;
 	struct gn_stack stack;
-	struct gn_sha256 own_key, chain_key; /* of the current layer */
+	struct gn_layer_keys keys; /* of the current layer */
 	uint64_t bytes;
 };
 
@@ -67,9 +69,8 @@ static int make_root(int entry, const struct gn_container_ids *ids, struct gn_er
 	return gn_steal_fd(&fd);
 }
 
-/* Return: a descriptor that holds the new layer, whose key is *@ret_key; or -Exxx. */
-static int unpack(struct progress *s, const struct gn_image_file *file, const char **ret_key,
-		  struct gn_err *err)
+/* Return: a descriptor that holds the new layer, whose key is s->keys.found; or -Exxx. */
+static int unpack(struct progress *s, const struct gn_image_file *file, struct gn_err *err)
 {
 	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
 	struct gn_layer_job u = { .archive.fd = -1,
@@ -91,43 +92,82 @@ static int unpack(struct progress *s, const struct gn_image_file *file, const ch
 		    (r = gn_digest_check("the content", file->diff_id, &u.diff_id, err)))
 			return r;
 	}
-	*ret_key = u.stack.used_lower ? s->chain_key.text : s->own_key.text;
-	return gn_image_cache_add_layer(s->request->cache, &work, *ret_key, u.bytes, err);
+	s->keys.found = u.stack.used_lower ? s->keys.chain.text : s->keys.own.text;
+	return gn_image_cache_add_layer(s->request->cache, &work, s->keys.found, u.bytes, err);
+}
+
+static int skip_entry(void *context GN_UNUSED, struct gn_tar *tar GN_UNUSED,
+		      const struct gn_tar_entry *e GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+/* Like unpack(), but verify the archive and keep it as it is. */
+static int keep_archive(struct progress *s, const struct gn_image_file *file, struct gn_err *err)
+{
+	GN_CLEANUP(gn_work_dir_remove) struct gn_work_dir work = { NULL, -1 };
+	const struct gn_tar_options options = { s->request->cache->limit, -1 };
+	struct gn_blob blob = { .fd = -1 };
+	struct gn_sha256 hash;
+	int r = file->path ? gn_bundle_find(s->bundle, file->path, &blob, err) : 0;
+	GN_CLEANUP(gn_close_p) int archive = blob.fd;
+
+	if (r || (r = check_compressed(file, blob, err)) ||
+	    (r = gn_tar_read(blob, options, skip_entry, NULL, &hash, err)) ||
+	    (r = gn_digest_check("the content", file->diff_id, &hash, err)) ||
+	    (r = gn_work_dir_create(s->request->cache, &work, err)))
+		return r;
+	GN_CLEANUP(gn_close_p) int copy = openat(work.fd, "archive", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	const off_t end = (off_t)(blob.offset + blob.size);
+
+	for (off_t at = (off_t)blob.offset; copy < 0 || at < end;)
+		if (copy < 0 || sendfile(copy, archive, &at, (size_t)(end - at)) <= 0)
+			return gn_fail(err, -EIO, "cannot write to the cache: %m");
+	s->keys.found = s->keys.own.text;
+	return gn_image_cache_add_layer(s->request->cache, &work, s->keys.found, blob.size, err);
 }
 
 /* An overlay refuses a layer that occurs twice, so only the upper occurrence stays. An overlay also ignores
  * that the root of a layer is opaque, so the layers below such a layer are dropped. */
-static int append(json_t *list, const char *key, const char *diff_id, bool opaque)
+static void drop_hidden(json_t *list, const char *key, bool opaque)
 {
 	for (size_t i = json_array_size(list); i--;)
 		if (opaque || !strcmp(gn_json_get_str(json_array_get(list, i), "key"), key))
 			json_array_remove(list, i);
-	return json_array_append_new(list, json_pack("{ss ss}", "key", key, "diff_id", diff_id));
+}
+
+int gn_layers_hold_next(const struct gn_fetch *request, struct gn_layer_keys *keys, const char *diff_id)
+{
+	char chain[2 * sizeof(struct gn_sha256) + GN_DIGEST_PREFIX_LENGTH];
+
+	snprintf(chain, sizeof(chain), "%s %s", keys->chain.text, diff_id);
+	keys->chain = gn_layers_key(request->ids, chain);
+	keys->own = gn_layers_key(request->ids, diff_id);
+	const int held = gn_image_cache_hold(request->cache, keys->found = keys->own.text);
+
+	return held < 0 ? gn_image_cache_hold(request->cache, keys->found = keys->chain.text) : held;
 }
 
 static int add_layer(struct progress *s, const struct gn_image_file *file, json_t *list, struct gn_err *err)
 {
-	char chain[2 * sizeof(struct gn_sha256) + GN_DIGEST_PREFIX_LENGTH];
-	const char *key = s->own_key.text;
+	const bool as_archive = s->request->ids == &gn_image_as_archives;
+	int held = gn_layers_hold_next(s->request, &s->keys, file->diff_id);
 
-	snprintf(chain, sizeof(chain), "%s %s", s->chain_key.text, file->diff_id);
-	s->chain_key = gn_layers_key(s->request->ids, chain);
-	s->own_key = gn_layers_key(s->request->ids, file->diff_id);
-	int held = gn_image_cache_hold(s->request->cache, key);
-
-	if (held < 0)
-		held = gn_image_cache_hold(s->request->cache, key = s->chain_key.text);
-	if (held < 0 && (held = unpack(s, file, &key, err)) < 0)
+	if (held < 0 && (held = as_archive ? keep_archive(s, file, err) : unpack(s, file, err)) < 0)
 		return held;
-	const int root = openat(held, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (root < 0)
-		return gn_fail(err, -errno, "the cache is damaged (%m); run `gossipnet cache clear`");
-	s->stack.layers[s->stack.n_layers++] = root;
-	s->bytes += gn_image_cache_layer_size(s->request->cache, key);
+	s->bytes += gn_image_cache_layer_size(s->request->cache, s->keys.found);
 	if (s->bytes > s->request->cache->limit)
 		return -EDQUOT;
-	return append(list, key, file->diff_id, gn_stack_is_opaque(root))
+	if (!as_archive) {
+		const int root = openat(held, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+		if (root < 0)
+			return gn_fail(err, -errno, "the cache is damaged (%m); run `gossipnet cache clear`");
+		s->stack.layers[s->stack.n_layers++] = root;
+		drop_hidden(list, s->keys.found, gn_stack_is_opaque(root));
+	}
+	return json_array_append_new(list,
+				     json_pack("{ss ss}", "key", s->keys.found, "diff_id", file->diff_id))
 		       ? gn_fail(err, -ENOMEM, "out of memory")
 		       : 0;
 }

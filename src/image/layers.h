@@ -15,6 +15,16 @@
 int gn_layers_add(const struct gn_fetch *request, const struct gn_manifest *m, const struct gn_bundle *bundle,
 		  json_t *list, struct gn_err *err);
 
+/* The keys under which the cache can have a layer, and the one under which it was found. */
+struct gn_layer_keys {
+	struct gn_sha256 own, chain;
+	const char *found;
+};
+
+/* Advance @keys, which starts as zero, to the next layer of an image, and protect that layer from eviction.
+ * Return: like gn_image_cache_hold(). */
+int gn_layers_hold_next(const struct gn_fetch *request, struct gn_layer_keys *keys, const char *diff_id);
+
 /* Return a cache key for @text that also depends on the ID mapping and on the format of the cache. */
 struct gn_sha256 gn_layers_key(const struct gn_container_ids *ids, const char *text);
 
