@@ -21,9 +21,16 @@ static inline const struct gn_container *gn_container_of(const struct gn_topolog
 /* Return the first node of @t that runs a container, or NULL. */
 const struct gn_node *gn_first_container(const struct gn_topology *t);
 
-/* Load the images of @t that this process has not loaded yet. They stay loaded until it exits. Call this
- * function before entering a user namespace. */
+/* Load the images of @t that this process has not loaded yet; in an agent, only those of its own nodes. They
+ * stay loaded until the process exits. Call this function before entering a user namespace. */
 int gn_containers_load(const struct gn_topology *t, struct gn_err *err);
+
+/* Likewise, in a process that only sends the images to other machines; see gn_image_as_archives. */
+int gn_containers_load_archives(const struct gn_topology *t, struct gn_err *err);
+
+/* Load the image of the container @program from another machine. */
+int gn_containers_receive(const struct gn_program *program, const struct gn_image_sender *sender,
+			  struct gn_err *err);
 
 /* Return the IDs of containers, or NULL if no image is loaded. */
 const struct gn_container_ids *gn_containers_ids(void);
@@ -38,8 +45,8 @@ int gn_container_write_command(const struct gn_topology *t, uint32_t node,
 
 /* ---- the main process ---- */
 
-/* Create the containers of @t, with their files below the result directory @result. A process has one set of
- * containers at a time. Call gn_containers_destroy() even after a failure. */
+/* Create the local containers of @t, with their files below the result directory @result. A process has one
+ * set of containers at a time. Call gn_containers_destroy() even after a failure. */
 int gn_containers_create(const struct gn_topology *t, const char *result,
 			 const struct gn_cancel_check *cancel, struct gn_err *err);
 void gn_containers_destroy(void);

@@ -250,12 +250,20 @@ static int create_in_child(const void *context, struct gn_err *err)
 
 /* ---- the main process ---- */
 
+static bool has_local_container(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (gn_container_of(t, v) && gn_is_local(t, v))
+			return true;
+	return false;
+}
+
 static int create_all(struct task *task, int socket, const struct gn_cancel_check *cancel, struct gn_err *err)
 {
 	gn_time checked = gn_now();
 
 	for (uint32_t v = 0; v < containers.n; v++) {
-		if (!gn_container_of(task->t, v))
+		if (!gn_container_of(task->t, v) || !gn_is_local(task->t, v))
 			continue;
 		if (gn_now() > checked + CHECK_INTERVAL) {
 			if (!gn_keep_waiting(cancel))
@@ -285,7 +293,7 @@ int gn_containers_create(const struct gn_topology *t, const char *result,
 {
 	int ends[2];
 
-	if (!gn_first_container(t))
+	if (!has_local_container(t))
 		return 0;
 	containers.stages = calloc(2 * (size_t)t->n_nodes, sizeof(*containers.stages));
 	if (!containers.stages ||
@@ -325,6 +333,8 @@ int gn_container_open_stage(uint32_t node, struct gn_err *err)
 {
 	char path[64];
 
+	if (node >= containers.n || containers.stages[node] < 0)
+		return gn_fail(err, -ENOENT, "the node's container is not on this machine");
 	snprintf(path, sizeof(path), "/proc/%s/fd/%d", containers.holder, containers.stages[node]);
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 

@@ -13,7 +13,7 @@ static struct {
 	} * all;
 	size_t n, cap;
 	struct gn_container_ids ids;
-	bool has_ids;
+	bool has_ids, as_archives;
 } images;
 
 static void write_key(const void *source, FILE *f)
@@ -73,16 +73,21 @@ static const struct gn_image *find_built(const struct gn_topology *t, const stru
 	return NULL;
 }
 
-static int load(const struct gn_topology *t, const struct gn_image_source *source, struct gn_err *err)
+/* Load @source as the image @built, or from @sender; both may be NULL. */
+static int load(const struct gn_image_source *source, const struct gn_image *built,
+		const struct gn_image_sender *sender, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *key = gn_write_to_string(write_key, source);
-	const struct gn_image *built = find_built(t, source);
+	const struct gn_container_ids *ids = images.as_archives ? &gn_image_as_archives : &images.ids;
 	struct gn_image *image = NULL;
 
 	if (!key || gn_grow(&images.all, images.n, &images.cap, sizeof(*images.all)))
 		return gn_fail(err, -ENOMEM, "out of memory");
-	find_ids();
-	const int r = built ? 0 : gn_image_get(source, &images.ids, &image, err);
+	if (!images.as_archives)
+		find_ids();
+	const int r = built    ? 0
+		      : sender ? gn_image_receive(sender, ids, &image, err)
+			       : gn_image_get(source, ids, &image, err);
 
 	if (r == 0)
 		images.all[images.n++] = (struct loaded){ gn_steal_ptr(&key), built ? built : image };
@@ -92,7 +97,7 @@ static int load(const struct gn_topology *t, const struct gn_image_source *sourc
 /* Return the source of the image of the node @v, or NULL if the node needs no further image. */
 static const struct gn_image_source *missing_image(const struct gn_topology *t, uint32_t v)
 {
-	const struct gn_container *c = gn_container_of(t, v);
+	const struct gn_container *c = gn_is_agent(t) && !gn_is_local(t, v) ? NULL : gn_container_of(t, v);
 
 	return c && !gn_container_image(t->nodes[v].program) ? &c->image : NULL;
 }
@@ -101,7 +106,9 @@ static int load_missing(const struct gn_topology *t, bool only_builds, struct gn
 {
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		const struct gn_image_source *s = missing_image(t, v);
-		const int r = s && (!only_builds || s->transport == GN_IMAGE_BUILD) ? load(t, s, err) : 0;
+		const int r = s && (!only_builds || s->transport == GN_IMAGE_BUILD)
+				      ? load(s, find_built(t, s), NULL, err)
+				      : 0;
 
 		if (r < 0)
 			return gn_wrap(err, r, "node %s", t->nodes[v].name);
@@ -123,4 +130,16 @@ int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
 			gn_image_expect(s);
 	}
 	return load_missing(t, false, err);
+}
+
+int gn_containers_load_archives(const struct gn_topology *t, struct gn_err *err)
+{
+	images.as_archives = true;
+	return gn_containers_load(t, err);
+}
+
+int gn_containers_receive(const struct gn_program *program, const struct gn_image_sender *sender,
+			  struct gn_err *err)
+{
+	return load(&program->container->image, NULL, sender, err);
 }
