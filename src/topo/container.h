@@ -46,6 +46,7 @@ struct gn_volume {
 	const char *target;  /* absolute, without empty, "." or ".." components */
 	const char *subpath; /* relative to a managed volume, with the same restrictions; or NULL */
 	bool in_project;     /* the source of a bind mount is in the directory of the topology file */
+	bool of_machine;     /* the bind mount requires --trust, and no copy can replace its source */
 	bool read_only;
 	bool copy;     /* an empty managed volume receives the image's files at the target */
 	bool create;   /* a missing source of a bind mount is created as a directory */

@@ -43,7 +43,8 @@ struct gn_load_options {
 		*sets_from;
 	/* directory that replaces / in the paths of a topology from another machine, or NULL */
 	const char *root;
-	const uint64_t *seed; /* value of --seed; NULL uses the file's seed */
+	gn_strv machine_paths; /* the sources of bind mounts to which @root does not apply, or NULL */
+	const uint64_t *seed;  /* value of --seed; NULL uses the file's seed */
 	/* Protocol lookup hooks. NULL selects gn_plugin_find() and gn_protocol_at(). */
 	int (*find_protocol)(const char *name, const struct gn_protocol **ret, struct gn_err *err);
 	const struct gn_protocol *(*protocol_at)(size_t i);

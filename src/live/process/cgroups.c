@@ -164,6 +164,25 @@ uint64_t gn_cgroups_own_memory(void)
 	return least_left("memory", (const char *[]){ "memory.limit_in_bytes", "memory.max" }, NULL);
 }
 
+/* Version 2 has "QUOTA PERIOD" or "max PERIOD" in one file. In version 1, a quota of -1 is no limit. */
+uint64_t gn_cgroups_own_cpus(void)
+{
+	int version = 0;
+	GN_CLEANUP(gn_free_p) char *mount = find_mount("cpu", &version);
+	GN_CLEANUP(gn_free_p) char *dir = mount ? own_dir(mount, version == 1 ? "cpu" : "") : NULL;
+	uint64_t least = UINT64_MAX;
+
+	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0') {
+		const uint64_t quota = read_number(dir, version == 1 ? "cpu.cfs_quota_us" : "cpu.max", "", 0);
+		const uint64_t period = version == 1 ? read_number(dir, "cpu.cfs_period_us", "", 0)
+						     : read_number(dir, "cpu.max", " ", 0);
+
+		if (quota && quota != UINT64_MAX && period)
+			least = GN_MIN(least, (quota + period - 1) / period);
+	}
+	return least;
+}
+
 static gn_dur read_throttled(const char *dir, int version)
 {
 	return version == 1 ? read_number(dir, "cpu.stat", "throttled_time ", 0)

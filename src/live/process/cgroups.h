@@ -63,6 +63,9 @@ uint64_t gn_cgroups_own_processes(void);
 /* Return the memory limit, in bytes, that the cgroups of the calling process impose. */
 uint64_t gn_cgroups_own_memory(void);
 
+/* Return the number of CPUs, rounded up, that the cgroups of the calling process allow; or UINT64_MAX. */
+uint64_t gn_cgroups_own_cpus(void);
+
 /* Return how long the CPU quotas of the calling process's cgroups have throttled them, summed over the CPUs.
  */
 gn_dur gn_cgroups_own_throttled(void);

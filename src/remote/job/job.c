@@ -30,17 +30,9 @@ static int record_extra_input(json_t *inputs, const char *given)
 	return path ? record_input(inputs, path, given) : -ENOMEM;
 }
 
-int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
-		    json_t **ret, struct gn_err *err)
+int gn_job_describe_files(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
+			  json_t **ret, struct gn_err *err)
 {
-	const struct gn_node *container = live ? gn_first_container(t) : NULL;
-
-	*ret = NULL;
-	if (container)
-		return gn_fail(
-			err, -EINVAL,
-			"node %s runs a container, and a job cannot carry images and volumes to another machine; start gossipnet on that machine instead",
-			container->name);
 	const bool plugin = gn_topology_has_plugin(t);
 	json_auto_t *inputs = json_object();
 	int r = gn_topology_inputs(t, &(struct gn_input_visitor){ record_input, inputs });
@@ -57,13 +49,28 @@ int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, 
 	return *ret ? 0 : gn_fail(err, -ENOMEM, "out of memory");
 }
 
+int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
+		    json_t **ret, struct gn_err *err)
+{
+	const struct gn_node *container = live ? gn_first_container(t) : NULL;
+
+	*ret = NULL;
+	if (container)
+		return gn_fail(
+			err, -EINVAL,
+			"node %s runs a container, and a job cannot carry images and volumes to another machine; start gossipnet on that machine instead",
+			container->name);
+	return gn_job_describe_files(t, live, shaper, with, ret, err);
+}
+
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err)
 {
 	json_t *inputs = json_object_get(description, "inputs");
+	const size_t max = (size_t)gn_json_get_int(description, "max");
 	int r = 0;
 
 	*ret = (struct gn_envelope_writer){ .head = json_copy(json_object_get(description, "head")),
-					    .max = GN_JOB_MAX };
+					    .max = max ? max : GN_JOB_MAX };
 	for (void *i = json_object_iter(inputs); !r && i; i = json_object_iter_next(inputs, i)) {
 		const char *path = json_object_iter_key(i),
 			   *from = json_string_value(json_object_iter_value(i));
@@ -71,6 +78,12 @@ int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struc
 		r = from ? gn_envelope_add_tree(ret, path, from, err) : gn_envelope_add(ret, path, NULL, err);
 	}
 	return r == -EFBIG || r == -ENOENT ? -EINVAL : r;
+}
+
+void gn_job_strip_root(const char *root, char *text)
+{
+	while (root && (text = strstr(text, root)))
+		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
 }
 
 /* The files of a result directory that are sent back. The receiver has the topology and generates the HTML

@@ -16,12 +16,19 @@
 int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
 		    json_t **ret, struct gn_err *err);
 
+/* Likewise, but accept containers, whose images and bind mounts the caller sends. */
+int gn_job_describe_files(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
+			  json_t **ret, struct gn_err *err);
+
 /*
  * Read the input files that a job @description from gn_job_describe() lists, and add them to @ret, the
  * message for the remote worker. The caller releases @ret even after a failure. Return: 0; -EINVAL if a
- * file is missing or the job is too large; another -Exxx.
+ * file is missing or the job exceeds the member "max" of @description or else GN_JOB_MAX; another -Exxx.
  */
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err);
+
+/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
+void gn_job_strip_root(const char *root, char *text);
 
 /* Add the files of the result @directory of a run to the message @p. */
 int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struct gn_err *err);

@@ -124,13 +124,6 @@ static int check_trust(struct runs *j, const struct gn_topology *t, struct gn_er
 	return 0;
 }
 
-/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
-static void strip_root(const char *root, char *text)
-{
-	while (root && (text = strstr(text, root)))
-		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
-}
-
 /* Append the @outcome of @request to @answer, which takes ownership of it. The run began at @start. */
 static int add_outcome(struct gn_envelope_writer *answer, const json_t *request, uint64_t seed, gn_time start,
 		       json_t *outcome, struct gn_err *err)
@@ -180,7 +173,7 @@ static int make_trial(struct runs *j, json_t *request, struct gn_envelope_writer
 		answer->max = GN_ANSWER_MAX;
 		r = gn_job_add_result(answer, kept, err);
 	}
-	strip_root(j->root, outcome.reasons);
+	gn_job_strip_root(j->root, outcome.reasons);
 	return r ? r
 		 : add_outcome(answer, request, trial.seed, start, gn_trial_outcome_to_json(&outcome), err);
 }
@@ -312,7 +305,7 @@ enum gn_job_result gn_job_execute_runs(const struct gn_job_options *o, const str
 		r = request ? make_study_runs(&j, request, ret, err) : make_single_run(&j, ret, err);
 	if (!r)
 		return GN_JOB_DONE;
-	strip_root(root, err->text);
+	gn_job_strip_root(root, err->text);
 	if (j.live && result)
 		pack_logs(&j, request, ret);
 	if (r != -ENOSPC && r != -EDQUOT && !is_full(directory))

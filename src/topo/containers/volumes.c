@@ -39,13 +39,25 @@ static bool exposes_machine(const struct gn_volume *v)
 	return !v->source[1] || (!stat(v->source, &st) && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode));
 }
 
+static bool is_listed(gn_strv paths, const char *path)
+{
+	while (paths && *paths && strcmp(*paths, path))
+		paths++;
+	return paths && *paths;
+}
+
 static void plan_bind(struct gn_planning *p, const struct gn_yaml *at, struct gn_volume *v,
 		      struct gn_container *c)
 {
+	const bool is_unsent = is_listed(p->options->machine_paths, v->source);
+	const char *root = p->diag->root;
+
+	p->diag->root = is_unsent ? NULL : root;
 	v->source = gn_planning_real_path(p, at, v->source);
+	p->diag->root = root;
 	if (!v->source)
 		return;
-	v->in_project = gn_planning_is_in_project(p, v->source);
+	v->in_project = !is_unsent && gn_planning_is_in_project(p, v->source);
 	const bool is_missing = access(v->source, F_OK), writes = !v->read_only || (v->create && is_missing);
 
 	/* Otherwise, all members of a group would share a new directory that is literally called $NAME. */
@@ -53,10 +65,11 @@ static void plan_bind(struct gn_planning *p, const struct gn_yaml *at, struct gn
 		gn_diag_error(
 			p->diag, at->loc,
 			"variables are not substituted in the path of a bind mount; for a directory per node, omit the source");
+	v->of_machine = exposes_machine(v) || (writes && !v->in_project);
 	if (exposes_machine(v))
 		gn_planning_distrust(p, at->loc, c, "the bind mount of %s gives access to this machine",
 				     v->source);
-	else if (writes && !v->in_project)
+	else if (v->of_machine)
 		gn_planning_distrust(p, at->loc, c,
 				     "the container could write to %s, outside the project's directory",
 				     v->source);
