@@ -39,13 +39,15 @@ static uint32_t count_clients(const struct gn_topology *t)
 	uint32_t n = 0;
 
 	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));)
-		n += i->dhcp_client;
+		n += i->dhcp_client && gn_is_local(t, i->node);
 	return n;
 }
 
-static bool serves(const struct gn_setup *s)
+static bool serves(const struct gn_topology *t, uint32_t node)
 {
-	return s->dns || gn_serves_dhcp(s);
+	const struct gn_setup *s = &t->ethernet->setups[node];
+
+	return gn_is_local(t, node) && (s->dns || gn_serves_dhcp(s));
 }
 
 static uint32_t count_servers(const struct gn_topology *t)
@@ -53,7 +55,7 @@ static uint32_t count_servers(const struct gn_topology *t)
 	uint32_t n = 0;
 
 	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
-		n += serves(&t->ethernet->setups[v]);
+		n += serves(t, v);
 	return n;
 }
 
@@ -76,7 +78,10 @@ int gn_services_installed(const struct gn_topology *t, struct gn_err *err)
 
 uint32_t gn_services_daemons(const struct gn_topology *t)
 {
-	return count_servers(t) + count_clients(t) + gn_ospf_daemons(t);
+	struct gn_topology whole = *t; /* without a placement, all nodes are local */
+
+	whole.placement = NULL;
+	return count_servers(&whole) + count_clients(&whole) + gn_ospf_daemons(&whole);
 }
 
 uint64_t gn_services_memory(const struct gn_topology *t)
@@ -150,16 +155,28 @@ int gn_services_record(struct gn_services *s, struct gn_store *store, struct gn_
 
 /* ---- startup ---- */
 
+/* The leases of other machines are not reported here, but a client can only get its reserved address. */
+static int add_remote_clients(const struct gn_services *s, const struct gn_daemon *d, struct gn_err *err)
+{
+	int r = 0;
+
+	for (const struct gn_interface *i = NULL; r == 0 && (i = gn_next_interface(s->t, i));)
+		if (i->dhcp_client && !gn_is_local(s->t, i->node))
+			r = gn_dnsmasq_update_host(d, s->t, i, &i->reserved, err);
+	return r;
+}
+
 static int start_server(struct gn_services *s, uint32_t node, struct gn_err *err)
 {
 	struct gn_daemon *d;
-	const int r = gn_dnsmasq_start(s->o.network, node, &d, err);
+	int r = gn_dnsmasq_start(s->o.network, node, &d, err);
 
-	if (r < 0)
+	if (r == 0)
+		r = gn_daemon_await(d, GN_DNSMASQ_READY, s->o.cancel, err);
+	if (r < 0 || !s->t->ethernet->setups[node].dns)
 		return r;
-	if (s->t->ethernet->setups[node].dns)
-		s->name_servers[s->n_name_servers++] = d;
-	return gn_daemon_await(d, GN_DNSMASQ_READY, s->o.cancel, err);
+	s->name_servers[s->n_name_servers++] = d;
+	return add_remote_clients(s, d, err);
 }
 
 static int wait_step(const struct gn_services *s, struct gn_err *err)
@@ -194,7 +211,7 @@ static int start_clients(struct gn_services *s, struct gn_err *err)
 	if (r == 0 && (r = gn_descriptor_watch(s->o.loop, &s->leases, EPOLLIN)) < 0)
 		return gn_fail(err, r, "cannot wait for DHCP leases: %m");
 	for (const struct gn_interface *i = NULL; r == 0 && (i = gn_next_interface(s->t, i));) {
-		if (!i->dhcp_client)
+		if (!i->dhcp_client || !gn_is_local(s->t, i->node))
 			continue;
 		s->clients[s->n_clients].interface = i;
 		r = gn_udhcpc_start(&s->udhcpc, s->o.network, i, s->n_clients++, err);
@@ -252,20 +269,24 @@ static int start_all(struct gn_services *s, struct gn_err *err)
 	int r = s->t->nets ? start_dns_server(s, err) : 0;
 
 	for (uint32_t v = 0; r == 0 && v < s->t->n_nodes; v++) {
-		if (!gn_bridges(s->t->nodes[v].kind))
+		if (!gn_bridges(s->t->nodes[v].kind) && gn_is_local(s->t, v))
 			r = set_name_server(s, v, err);
-		if (r == 0 && serves(&s->t->ethernet->setups[v]))
+		if (r == 0 && serves(s->t, v))
 			r = start_server(s, v, err);
 	}
+	if (r == 0) /* a client's server may be on another machine */
+		r = gn_network_await_agents(s->o.network, err);
 	if (r == 0 && count_clients(s->t))
 		r = start_clients(s, err);
 	/* DHCP and OSPF may depend on each other: a router may need a lease, and a client the route of a
 	 * tunnel. */
-	if (r == 0 && gn_ospf_daemons(s->t))
+	if (r == 0 && s->t->ethernet->routing == GN_ROUTING_OSPF)
 		r = gn_ospf_start(s->o.network, s->o.cancel, err);
 	if (r > 0)
 		s->o.warn(s->o.context, err->text);
 	if (r >= 0)
+		r = gn_network_await_agents(s->o.network, err);
+	if (r == 0)
 		r = await_leases(s, 0, err);
 	if (r == 0)
 		warn_of_clients(s);

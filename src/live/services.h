@@ -10,14 +10,14 @@
 
 struct gn_services;
 
-/* Check that the daemons that a topology needs are installed. Return: 0, or -ENOENT with the name of the
+/* Check that the daemons that the local nodes need are installed. Return: 0, or -ENOENT with the name of the
  * missing package in @err. */
 int gn_services_installed(const struct gn_topology *t, struct gn_err *err);
 
-/* Return the number of DHCP, DNS, routing and other service daemons that the topology needs. */
+/* Return the number of DHCP, DNS, routing and other service daemons on all machines. */
 uint32_t gn_services_daemons(const struct gn_topology *t);
 
-/* Return the estimated memory use, in bytes, of the service daemons that the topology needs. */
+/* Return the estimated memory use, in bytes, of the service daemons that the local nodes need. */
 uint64_t gn_services_memory(const struct gn_topology *t);
 
 /* The inputs for starting a network's DHCP, DNS and OSPF daemons. All pointers are borrowed until
@@ -32,10 +32,11 @@ struct gn_services_options {
 };
 
 /* Start the DHCP, DNS and OSPF daemons, and wait until the nodes have their DHCP leases and OSPF routes.
- * Missing leases and routes cause only a warning. The caller owns *@ret. */
+ * Missing leases and routes cause only a warning. The caller owns *@ret. All agents of a distributed run must
+ * call this function, because they wait for each other. */
 int gn_services_start(const struct gn_services_options *o, struct gn_services **ret, struct gn_err *err);
 
-/* Write the new DHCP leases to the database table `address`. @s may be NULL. */
+/* Write the new DHCP leases of the local nodes to the database table `address`. @s may be NULL. */
 int gn_services_record(struct gn_services *s, struct gn_store *store, struct gn_err *err);
 
 /* Free the state of the network's DHCP, DNS and OSPF services. @s may be NULL. */

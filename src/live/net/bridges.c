@@ -99,12 +99,13 @@ static int add_entry(struct gn_bridge_plan *p, uint32_t index, uint32_t ip, stru
 }
 
 /* Add a forwarding entry for @ip at the port @index of the bridge @b, and in all bridges above it. */
-static int add_path(struct gn_bridge_plan *p, uint32_t b, uint32_t index, uint32_t ip, struct gn_err *err)
+static int add_path(struct gn_bridge_plan *p, const struct gn_topology *t, uint32_t b, uint32_t index,
+		    uint32_t ip, struct gn_err *err)
 {
 	for (uint32_t steps = 0; b != GN_NONE; steps++) {
 		if (steps > p->n_bridges)
 			return gn_fail(err, -EINVAL, "the uplinks of the switches form a loop");
-		int r = add_entry(p, index, ip, err);
+		int r = gn_is_local(t, p->bridges[b].node) ? add_entry(p, index, ip, err) : 0;
 		if (r)
 			return r;
 		index = p->bridges[b].down;
@@ -146,7 +147,7 @@ static int add_entries_of(struct gn_bridge_plan *p, const struct gn_topology *t,
 
 		if (b == GN_NONE || !is_first_on_lan(p, t, n, k))
 			continue;
-		int r = add_path(p, b, gn_link_ifindex(port->link, !port->end), n->ip, err);
+		int r = add_path(p, t, b, gn_link_ifindex(port->link, !port->end), n->ip, err);
 		if (r)
 			return r;
 	}
@@ -179,6 +180,9 @@ static int fill(struct gn_bridge_plan *p, const struct gn_topology *t, struct gn
 	for (uint32_t i = 0; !r && !t->ethernet && i < t->n_nodes; i++)
 		if (!gn_bridges(t->nodes[i].kind))
 			r = add_entries_of(p, t, &t->nodes[i], err);
+	for (uint32_t end = 0; end < 2 * t->n_links; end++)
+		if (!gn_is_local(t, t->links[end / 2].node[end % 2]))
+			p->bridge_of[end] = GN_NONE;
 	return r;
 }
 

@@ -11,6 +11,9 @@
  * flooded, and the number of entries is the number of hosts times the depth of their switches.
  *
  * With `lan: ethernet`, each switch is a single learning bridge.
+ *
+ * In a distributed run, the plan lists the bridges of all machines, so that their indexes and MAC addresses,
+ * and with them the spanning trees, are those of a local run. It has only the local ports and entries.
  */
 #ifndef GN_LIVE_NET_BRIDGES_H
 #define GN_LIVE_NET_BRIDGES_H

@@ -12,6 +12,8 @@
  *	4. Wait until the links are up, and read the shaping back.
  *	5. With `lan: ethernet`, assign the addresses of the nodes.
  *	6. Apply the sysctls of individual nodes.
+ *
+ * An agent of a distributed run skips the nodes of other machines, and their ends of the links.
  */
 #include "live/net/builder.h"
 #include "live/net/firewall.h"
@@ -59,7 +61,8 @@ static int await_namespaces(struct builder *b, uint32_t node, struct gn_err *err
 	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
 		const struct gn_port *port = &b->t->ports[n->first_port + k];
 
-		if (!gn_build_is_switch(b, port->link, !port->end))
+		if (!gn_build_is_switch(b, port->link, !port->end) &&
+		    gn_end_is_local(b->t, 2 * port->link + !port->end))
 			r = await_namespace(b, b->t->links[port->link].node[!port->end], err);
 	}
 	return r ? r : await_namespace(b, node, err);
@@ -86,13 +89,24 @@ static int wire_node(struct builder *b, uint32_t node, struct gn_err *err)
 	return r ? r : gn_build_report(b, err);
 }
 
+static int wire_remote_node(struct builder *b, uint32_t node, struct gn_err *err)
+{
+	int r = gn_build_links_to_switches(b, node, err);
+
+	account_time(b, GN_BUILD_LINKS);
+	if (!r)
+		r = gn_build_ports(b, node, err);
+	account_time(b, GN_BUILD_SETTINGS);
+	return r ? r : gn_build_report(b, err);
+}
+
 static int wire_nodes(struct builder *b, struct gn_err *err)
 {
 	int r = 0;
 
 	for (; !r && b->wired < b->t->n_nodes; b->wired++)
 		if (!gn_bridges(b->t->nodes[b->wired].kind))
-			r = wire_node(b, b->wired, err);
+			r = (gn_is_local(b->t, b->wired) ? wire_node : wire_remote_node)(b, b->wired, err);
 	return r;
 }
 
@@ -101,7 +115,7 @@ static int create_shaper(struct builder *b, struct gn_err *err)
 	const bool user = b->shaper == GN_SHAPER_USER;
 
 	b->shaper_addresses_frames = user && gn_network_needs_shaper_for_switches(b->t);
-	const int r = user ? gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, NULL,
+	const int r = user ? gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, b->tunnels,
 						&b->user, err)
 			   : gn_netem_shaper_new(b->t, &b->net->netns, &b->netem, err);
 
@@ -129,7 +143,8 @@ static int load_firewalls(struct builder *b, struct gn_err *err)
 	int r = 0;
 
 	for (uint32_t node = 0; !r && b->t->ethernet && node < b->t->n_nodes; node++) {
-		r = gn_firewall_load(b->t, node, b->net->netns.nodes[node], err);
+		if (gn_is_local(b->t, node))
+			r = gn_firewall_load(b->t, node, b->net->netns.nodes[node], err);
 		if (!r)
 			r = gn_build_report(b, err);
 	}
@@ -174,6 +189,8 @@ static int build(struct builder *b, struct gn_err *err)
 
 	if (!r)
 		r = gn_network_new(b->t, &b->net, err);
+	if (!r && b->barrier)
+		b->net->barrier = *b->barrier;
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(stages); i++) {
 		r = stages[i].run(b, err);
 		account_time(b, stages[i].phase);
@@ -181,20 +198,14 @@ static int build(struct builder *b, struct gn_err *err)
 	return r;
 }
 
-int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
-			   gn_network_progress *progress, void *context, struct gn_steps *steps,
-			   struct gn_network **ret, struct gn_err *err)
+/* @inputs has the fields that the caller of the build chooses. */
+static int build_from(const struct builder *inputs, struct gn_network **ret, struct gn_err *err)
 {
 	GN_NETNS_GUARD home = { .fd = -1 };
-	GN_CLEANUP(builder_done)
-	struct builder b = { .t = t,
-			     .given = given,
-			     .shaper = shaper,
-			     .pins_neighbors = gn_build_needs_permanent_neighbors(t),
-			     .steps = steps,
-			     .switches = -1,
-			     .progress = progress,
-			     .context = context };
+	GN_CLEANUP(builder_done) struct builder b = *inputs;
+
+	b.switches = -1;
+	b.pins_neighbors = gn_build_needs_permanent_neighbors(b.t);
 	int r = gn_netns_guard_open(&home, err);
 
 	if (r)
@@ -202,7 +213,7 @@ int gn_network_build_steps(const struct gn_topology *t, const int *given, enum g
 	b.batch = calloc(1, sizeof(*b.batch));
 	if (!b.batch)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	b.batch->steps = steps;
+	b.batch->steps = b.steps;
 	b.ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
 	b.counted = gn_now();
 	r = build(&b, err);
@@ -210,6 +221,35 @@ int gn_network_build_steps(const struct gn_topology *t, const int *given, enum g
 		return r;
 	*ret = gn_steal_ptr(&b.net);
 	return 0;
+}
+
+int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
+			   gn_network_progress *progress, void *context, struct gn_steps *steps,
+			   struct gn_network **ret, struct gn_err *err)
+{
+	const struct builder b = { .t = t,
+				   .given = given,
+				   .shaper = shaper,
+				   .steps = steps,
+				   .progress = progress,
+				   .context = context };
+
+	return build_from(&b, ret, err);
+}
+
+int gn_network_build_local(const struct gn_topology *t, const int *given, const struct gn_tunnels *tunnels,
+			   const struct gn_barrier *barrier, gn_network_progress *progress, void *context,
+			   struct gn_network **ret, struct gn_err *err)
+{
+	const struct builder b = { .t = t,
+				   .given = given,
+				   .shaper = GN_SHAPER_USER,
+				   .tunnels = tunnels,
+				   .barrier = barrier,
+				   .progress = progress,
+				   .context = context };
+
+	return build_from(&b, ret, err);
 }
 
 int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,

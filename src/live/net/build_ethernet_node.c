@@ -288,7 +288,7 @@ int gn_build_ethernet_nodes(struct builder *b, struct gn_err *err)
 	int r = 0;
 
 	for (uint32_t v = 0; !r && b->t->ethernet && v < b->t->n_nodes; v++)
-		if (!gn_bridges(b->t->nodes[v].kind))
+		if (!gn_bridges(b->t->nodes[v].kind) && gn_is_local(b->t, v))
 			r = set_up(b, v, err);
 	return r;
 }

@@ -36,11 +36,14 @@ void gn_build_queue_enslave(struct builder *b, const char *element, uint32_t ind
 	gn_nl_end(b->batch, m);
 }
 
-/* Connect both ends of a link to the wire of the userspace shaper. */
+/* Connect the local ends of a link to the wire of the userspace shaper. */
 static int connect_to_wire(struct builder *b, uint32_t link, struct gn_err *err)
 {
 	for (int end = 0; end < 2; end++) {
 		const uint32_t link_end = 2 * link + (uint32_t)end;
+
+		if (!gn_end_is_local(b->t, link_end))
+			continue;
 		struct gn_veth_end outer = end_of(b, link, end, false);
 
 		outer.netns = gn_network_netns(b->net, b->t->links[link].node[end]);
@@ -55,10 +58,11 @@ int gn_build_queue_link(struct builder *b, uint32_t link, int near, struct gn_er
 	const struct gn_veth_end end[2] = { end_of(b, link, near, true), end_of(b, link, !near, false) };
 	const uint32_t bridge = b->plan.bridge_of[2 * link + (uint32_t)near];
 	const uint32_t far_bridge = b->plan.bridge_of[2 * link + (uint32_t)!near];
+	const bool is_local = gn_end_is_local(b->t, 2 * link) && gn_end_is_local(b->t, 2 * link + 1);
 	char element[GN_LINK_NAME_MAX];
 
 	gn_build_link_name(b, link, element);
-	if (b->user && !b->t->links[link].blocked) {
+	if (b->user && !(is_local && b->t->links[link].blocked)) {
 		const int r = connect_to_wire(b, link, err);
 
 		if (r)
@@ -87,7 +91,7 @@ static void queue_netns_id(struct builder *b, uint32_t node)
 	gn_nl_end(b->batch, m);
 }
 
-static int link_to_switches(struct builder *b, uint32_t node, struct gn_err *err)
+int gn_build_links_to_switches(struct builder *b, uint32_t node, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
 	int r = 0;
@@ -105,18 +109,20 @@ static int link_to_switches(struct builder *b, uint32_t node, struct gn_err *err
 	return r ? r : gn_nl_flush(b->batch, err);
 }
 
-/* A link between two hosts or routers is created by the node with the lower ID. */
+/* A link between two hosts or routers is created by the node with the lower ID, unless that node is on
+ * another machine. */
 int gn_build_links(struct builder *b, uint32_t node, int socket, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
-	int r = link_to_switches(b, node, err);
+	int r = gn_build_links_to_switches(b, node, err);
 
 	gn_nl_use(b->batch, socket);
 	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
 		const struct gn_port *port = &b->t->ports[n->first_port + k];
+		const uint32_t peer = b->t->links[port->link].node[!port->end];
 
 		if (!gn_build_is_switch(b, port->link, !port->end) &&
-		    b->t->links[port->link].node[!port->end] > node) {
+		    (peer > node || !gn_is_local(b->t, peer))) {
 			r = gn_build_queue_link(b, port->link, port->end, err);
 			if (!r)
 				r = gn_build_report(b, err);
@@ -135,7 +141,7 @@ static int disable_offloads(struct builder *b, uint32_t link, int end, struct gn
 		r = gn_offload_init(&b->offload, b->batch->fd, interface, err);
 	if (!r)
 		r = gn_offload_disable(&b->offload, b->batch->fd, interface, err);
-	if (!r && gn_rstp_uses_ovs(b->t, b->t->links[link].node[!end]))
+	if (!r && gn_rstp_may_use_ovs(b->t, b->t->links[link].node[!end]))
 		r = gn_offload_disable_checksums(b->batch->fd, interface, err);
 	if (!r)
 		return 0;

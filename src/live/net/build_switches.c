@@ -104,6 +104,9 @@ static int queue_shared(struct builder *b, uint32_t node, struct gn_err *err)
 static int queue_port(struct builder *b, uint32_t link, int end, struct gn_err *err)
 {
 	char element[GN_LINK_NAME_MAX];
+
+	if (!gn_is_local(b->t, b->t->links[link].node[end]))
+		return 0;
 	int r = gn_build_queue_end(b, link, end, err);
 
 	if (r || b->t->links[link].blocked)
@@ -139,12 +142,22 @@ static int create_namespace(struct builder *b, struct gn_err *err)
 	return b->t->ethernet || b->shaper_addresses_frames ? 0 : install_rule(b, err);
 }
 
+static bool has_local_bridge(const struct builder *b)
+{
+	for (uint32_t i = 0; i < b->plan.n_bridges; i++)
+		if (gn_is_local(b->t, b->plan.bridges[i].node))
+			return true;
+	return false;
+}
+
 int gn_build_switches(struct builder *b, struct gn_err *err)
 {
-	int r = b->plan.n_bridges ? create_namespace(b, err) : 0;
+	int r = has_local_bridge(b) ? create_namespace(b, err) : 0;
 
 	gn_nl_use(b->batch, b->switches);
 	for (uint32_t i = 0; !r && i < b->plan.n_bridges; i++) {
+		if (!gn_is_local(b->t, b->plan.bridges[i].node))
+			continue;
 		if (!gn_rstp_uses_ovs(b->t, b->plan.bridges[i].node))
 			queue_bridge(b, &b->plan.bridges[i]);
 		if (b->plan.bridges[i].leaf != GN_NONE)

@@ -19,6 +19,8 @@ struct builder {
 	struct gn_network *net;
 	const int *given; /* see gn_network_build() */
 	enum gn_shaper_kind shaper;
+	const struct gn_tunnels *tunnels; /* NULL unless this is an agent, like @barrier */
+	const struct gn_barrier *barrier;
 	bool shaper_addresses_frames;  /* see gn_network_needs_shaper_for_switches() */
 	bool pins_neighbors;	       /* see gn_build_needs_permanent_neighbors() */
 	struct gn_netem_shaper *netem; /* net->shaper is one of these two, and the other is NULL */
@@ -55,6 +57,10 @@ int gn_build_switches(struct builder *b, struct gn_err *err);
 /* Create the veth pairs of the host or router @node that do not exist yet. @socket is an rtnetlink socket
  * in the node's namespace. Call gn_build_ports() and gn_build_node() next. */
 int gn_build_links(struct builder *b, uint32_t node, int socket, struct gn_err *err);
+
+/* Create the local switch ports to which the links of the host or router @node lead. gn_build_links()
+ * includes this step, which is the only one besides gn_build_ports() for a node of another machine. */
+int gn_build_links_to_switches(struct builder *b, uint32_t node, struct gn_err *err);
 
 /* Configure the switch ports to which the links of the host or router @node lead. */
 int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err);
@@ -122,9 +128,9 @@ void gn_build_link_name(const struct builder *b, uint32_t link, char name[GN_LIN
 void gn_build_queue_enslave(struct builder *b, const char *element, uint32_t index, uint32_t bridge);
 
 /*
- * Create the interfaces at both ends of @link, which stay down, or queue the requests for that. The builder's
- * netlink socket must be in the namespace of the end @near (0 or 1). If one end is at a switch, @near must be
- * that end.
+ * Create the interfaces at the local ends of @link, which stay down, or queue the requests for that. The
+ * builder's netlink socket must be in the namespace of the end @near (0 or 1). If one end is at a switch,
+ * @near must be that end.
  */
 int gn_build_queue_link(struct builder *b, uint32_t link, int near, struct gn_err *err);
 

@@ -3,7 +3,7 @@
  * Unplugging the cable of a link. A veth pair has carrier while both ends are up, so one end is set down.
  * The kernel then deletes the routes, permanent neighbors and IPv6 addresses of that end and of its VLANs.
  * They are saved first and restored later, because the plan does not include what DHCP or the user has
- * added.
+ * added. If the link leads to another machine, the wire takes the carrier from the other end.
  */
 #include <linux/rtnetlink.h>
 #include <string.h>
@@ -182,6 +182,14 @@ static int end_to_set_down(const struct gn_topology *t, const struct gn_link *l)
 	return !gn_bridges(a) && (gn_bridges(b) || (gn_forwards(b) && !gn_forwards(a)));
 }
 
+static void pass_carrier(struct gn_network *net, uint32_t link_end, bool up)
+{
+	if (!gn_end_is_local(net->topology, link_end) || !gn_end_is_local(net->topology, link_end ^ 1))
+		gn_wire_note_end(gn_network_wire(net), link_end, up);
+	else if (net->shaper->ops->pass_carrier)
+		net->shaper->ops->pass_carrier(net->shaper, link_end / 2);
+}
+
 static int change(struct gn_network *net, uint32_t link, bool pulled, struct gn_err *err)
 {
 	const struct gn_link *l = &net->topology->links[link];
@@ -192,12 +200,15 @@ static int change(struct gn_network *net, uint32_t link, bool pulled, struct gn_
 	int r = b ? gn_netns_guard_open(&home, err) : gn_fail(err, -ENOMEM, "out of memory");
 
 	for (int e = 0; !r && e < 2; e++)
-		r = gn_netns_open(gn_network_netns(net, l->node[e]), &ends[e].socket, err);
-	if (!r)
+		if (gn_is_local(net->topology, l->node[e]))
+			r = gn_netns_open(gn_network_netns(net, l->node[e]), &ends[e].socket, err);
+	if (!r && ends[down_end].socket >= 0)
 		r = (pulled ? pull : plug)(b, &ends[down_end], &net->cables[link], err);
-	if (!r && net->shaper->ops->pass_carrier)
-		net->shaper->ops->pass_carrier(net->shaper, link);
+	else if (!r)
+		net->cables[link].pulled = pulled;
 	if (!r)
+		pass_carrier(net, 2 * link + (uint32_t)down_end, !pulled);
+	if (!r && ends[!down_end].socket >= 0)
 		r = await(b, &ends[!down_end], !pulled, err);
 	for (int e = 0; e < 2; e++)
 		gn_close_p(&ends[e].socket);
@@ -210,6 +221,8 @@ int gn_network_unplug(struct gn_network *net, uint32_t link, bool pulled, struct
 	const struct gn_link *l = &t->links[link];
 
 	if (l->blocked || pulled == (net->cables && net->cables[link].pulled))
+		return 0;
+	if (!gn_is_local(t, l->node[0]) && !gn_is_local(t, l->node[1]))
 		return 0;
 	if (!net->cables)
 		net->cables = calloc(t->n_links, sizeof(*net->cables));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on a running emulated network, which its shaper carries out. */
+/* Operations on a running emulated network, which its shaper carries out. The shaper of a coordinator has no
+ * links to change, and lacks those operations. */
 #include <string.h>
 
 #include <stdatomic.h>
@@ -40,28 +41,30 @@ int gn_network_shape(struct gn_network *net, const uint32_t *directions, uint32_
 
 	s->shapes = next;
 	next = before;
-	return s->ops->change(s, directions, n, err);
+	return s->ops->change ? s->ops->change(s, directions, n, err) : 0;
 }
 
 int gn_network_shape_paths(struct gn_network *net, const uint32_t *pairs, uint32_t n,
 			   const struct gn_shape *shapes, struct gn_err *err)
 {
-	return net->shaper->ops->change_paths(net->shaper, pairs, n, shapes, err);
+	struct gn_shaper *s = net->shaper;
+
+	return s->ops->change_paths ? s->ops->change_paths(s, pairs, n, shapes, err) : 0;
 }
 
 int gn_network_pair_rules(struct gn_network *net, const struct gn_pair_rules *rules, struct gn_err *err)
 {
-	return net->shaper->ops->pair_rules(net->shaper, rules, err);
+	return net->shaper->ops->pair_rules ? net->shaper->ops->pair_rules(net->shaper, rules, err) : 0;
 }
 
 int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, bool down, struct gn_err *err)
 {
-	return net->shaper->ops->down(net->shaper, links, n, down, err);
+	return net->shaper->ops->down ? net->shaper->ops->down(net->shaper, links, n, down, err) : 0;
 }
 
 int gn_network_partition(struct gn_network *net, const struct gn_reachability *reach, struct gn_err *err)
 {
-	return net->shaper->ops->partition(net->shaper, reach, err);
+	return net->shaper->ops->partition ? net->shaper->ops->partition(net->shaper, reach, err) : 0;
 }
 
 int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, uint64_t *ret_down,
@@ -72,7 +75,7 @@ int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, 
 
 int gn_network_verify(const struct gn_network *net, struct gn_err *err)
 {
-	return net->shaper->ops->verify(net->shaper, err);
+	return net->shaper->ops->verify ? net->shaper->ops->verify(net->shaper, err) : 0;
 }
 
 static void add(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c)
@@ -114,6 +117,8 @@ void gn_network_path_counters(const struct gn_network *net, struct gn_path_count
 int gn_network_capture(struct gn_network *net, const bool *links, uint32_t bytes, gn_time start,
 		       struct gn_tap **ret, struct gn_err *err)
 {
+	if (!net->shaper->ops->capture)
+		return gn_fail(err, -EOPNOTSUPP, "this process has no links to capture");
 	return net->shaper->ops->capture(net->shaper, &(struct gn_tap_options){ links, bytes, start }, ret,
 					 err);
 }
@@ -136,6 +141,14 @@ int gn_network_check(const struct gn_network *net, struct gn_err *err)
 bool gn_network_shaper_load(const struct gn_network *net, struct gn_shaper_load *ret)
 {
 	return net->shaper->ops->load && !net->shaper->ops->load(net->shaper, ret, NULL);
+}
+
+int gn_network_tunnel_counters(const struct gn_network *net, struct gn_tunnel_counters *ret,
+			       struct gn_err *err)
+{
+	struct gn_shaper *s = net->shaper;
+
+	return s->ops->tunnel_counters ? s->ops->tunnel_counters(s, ret, err) : 0;
 }
 
 void gn_network_expose_switches(const struct gn_network *net)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Ending the TCP connections of a node from outside: with a reset (connections_reset.c), or without a trace
- * (connections_forget.c). Listening sockets are not affected. */
+ * (connections_forget.c). Listening sockets and the nodes of other machines are not affected. */
 #ifndef GN_LIVE_NET_CONNECTIONS_H
 #define GN_LIVE_NET_CONNECTIONS_H
 

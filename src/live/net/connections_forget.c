@@ -209,6 +209,9 @@ int gn_connections_forget(const struct gn_network *net, uint32_t node, bool time
 			   .raw = { -1, -1 },
 			   .sockets = GN_TCP_SOCKETS_NONE };
 	GN_NETNS_GUARD home = { .fd = -1 };
+
+	if (gn_network_netns(net, node) < 0)
+		return 0;
 	int r = w.batch ? gn_netns_guard_open(&home, err) : gn_fail(err, -ENOMEM, "out of memory");
 
 	if (r == 0)

@@ -12,8 +12,9 @@
 #include <sys/stat.h>
 
 #include "live/net/connections.h"
-#include "live/netlink/namespace.h"
+#include "live/net/state.h"
 #include "live/netlink/tcp_sockets.h"
+#include "topo/ethernet/ethernet.h"
 #include "util/compat.h"
 
 static int enter(const struct gn_network *net, uint32_t node, struct gn_err *err)
@@ -39,20 +40,33 @@ static bool has_address(const struct ifaddrs *i, const struct gn_ip *ip)
 	return false;
 }
 
+static bool has_planned_address(const struct gn_topology *t, uint32_t node, const struct gn_ip *ip)
+{
+	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
+	const struct gn_ip only = gn_ip_from_u32(t->nodes[node].ip, 32);
+
+	for (uint32_t k = 0; s && k < s->n_interfaces; k++)
+		if (gn_interface_has(&s->interfaces[k], ip) || !gn_ip_compare(&s->interfaces[k].reserved, ip))
+			return true;
+	return !s && !gn_ip_compare(&only, ip);
+}
+
 /* Move the sockets from index *@n on that are connected to @peer to that index, and advance it. The addresses
- * come from the kernel, because the plan lacks those from DHCP. */
+ * of a local peer come from the kernel, because the plan lacks those that the node has added. */
 static int gather(const struct gn_network *net, uint32_t peer, struct gn_tcp_sockets *s, size_t *n,
 		  struct gn_err *err)
 {
-	struct ifaddrs *addresses;
-	const int r = enter(net, peer, err);
+	const bool is_local = gn_is_local(net->topology, peer);
+	struct ifaddrs *addresses = NULL;
+	const int r = is_local ? enter(net, peer, err) : 0;
 
-	if (r < 0 || getifaddrs(&addresses) < 0)
+	if (r < 0 || (is_local && getifaddrs(&addresses) < 0))
 		return r < 0 ? r : gn_fail(err, -errno, "cannot read the addresses of a node: %m");
 	for (size_t i = *n; i < s->n; i++) {
 		const struct gn_tcp_socket socket = s->all[i];
 
-		if (!has_address(addresses, &socket.remote))
+		if (is_local ? !has_address(addresses, &socket.remote)
+			     : !has_planned_address(net->topology, peer, &socket.remote))
 			continue;
 		s->all[i] = s->all[*n];
 		s->all[(*n)++] = socket;
@@ -160,6 +174,8 @@ int gn_connections_reset(const struct gn_network *net, uint32_t node,
 	int r = gn_netns_guard_open(&home, err);
 
 	*ret = (struct gn_reset_counts){ 0 };
+	if (!gn_is_local(net->topology, node))
+		return r;
 	if (r == 0)
 		r = enter(net, node, err);
 	if (r == 0)

@@ -2,7 +2,6 @@
 #include "live/net/far_ends.h"
 
 #include "live/net/state.h"
-#include "live/shaper/user/user_shaper.h"
 #include "topo/networks/networks.h"
 
 /* A node whose namespace has far ends. The ID after the last node stands for the shared namespace. */
@@ -24,6 +23,8 @@ static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool h
 	const struct gn_link *l = &t->links[direction / 2];
 	const uint32_t sender = l->node[direction % 2], receiver = l->node[!(direction % 2)];
 
+	if (!gn_is_local(t, sender))
+		return GN_NONE;
 	/* On the links of `networks:`, a router takes the place of a switch. */
 	if (gn_bridges(t->nodes[sender].kind) || (direction % 2 && gn_nets_has_link(t->nets, direction / 2)))
 		return GN_NONE;
@@ -35,7 +36,7 @@ int gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum g
 	const struct gn_topology *t = net->topology;
 	const bool has_wire = shaper == GN_SHAPER_USER;
 	const int shared =
-		has_wire ? ((const struct gn_user_shaper *)net->shaper)->wire.netns : net->netns.switches;
+		has_wire && !gn_is_coordinator(t) ? gn_network_wire(net)->netns : net->netns.switches;
 	GN_CLEANUP(gn_free_p) struct place *places = calloc(t->n_nodes + 1, sizeof(*places));
 	GN_CLEANUP(gn_free_p) uint32_t *rank = calloc(t->n_nodes + 1, sizeof(*rank));
 

@@ -12,7 +12,8 @@
 struct gn_far_ends {
 	int *netns; /* the namespaces, borrowed from the network; those with the most far ends come first */
 	uint32_t n_netns;
-	/* By link direction: the index in @netns at which it arrives; GN_NONE if a switch is its sender. */
+	/* By link direction: the index in @netns at which it arrives; GN_NONE if its sender is a switch or on
+	 * another machine. */
 	uint32_t *netns_of;
 	uint32_t n_directions;
 	uint32_t first_ifindex, flip; /* direction d arrives at the interface first_ifindex + (d ^ flip) */

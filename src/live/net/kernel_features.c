@@ -343,7 +343,7 @@ static bool ends_connections(const struct gn_topology *t)
 static bool has_bridge_with_vlans(const struct gn_topology *t)
 {
 	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
-		if (t->ethernet->setups[v].vlans && !gn_rstp_uses_ovs(t, v))
+		if (t->ethernet->setups[v].vlans && gn_is_local(t, v) && !gn_rstp_uses_ovs(t, v))
 			return true;
 	return false;
 }

@@ -48,7 +48,7 @@ static void *create_all(void *pool)
 		const struct gn_node *n = &s->t->nodes[i];
 		const enum gn_netns_use use = use_of(s->t, i);
 		const int r =
-			gn_bridges(n->kind) ? 0
+			gn_bridges(n->kind) || !gn_is_local(s->t, i) ? 0
 			: s->given && s->given[i] >= 0
 				? gn_netns_adopt(s->given[i], use, &of_given, &s->namespaces[i], &s->error)
 				: gn_netns_new(use, &settings, &s->namespaces[i], &s->error);

@@ -85,8 +85,16 @@ struct gn_barrier {
 	void *context;
 };
 
-/* Like gn_network_build() with the userspace shaper, but create only the nodes for which gn_is_local() is
- * true, and their ends of the links. Frames for other machines go through @tunnels, which is borrowed. */
+/* Check that the network of @t can work with its placement. Return: 0, or -EINVAL with the remedy. */
+int gn_network_check_placement(const struct gn_topology *t, struct gn_err *err);
+
+/*
+ * Like gn_network_build() with the userspace shaper, but create only the nodes for which gn_is_local() is
+ * true, and their ends of the links. Frames for other machines go through @tunnels, which is borrowed.
+ * @barrier is copied, and the network's services also wait at it while they start.
+ *
+ * The operations of such a network accept all nodes and links, and act only on the local ones.
+ */
 int gn_network_build_local(const struct gn_topology *t, const int *given, const struct gn_tunnels *tunnels,
 			   const struct gn_barrier *barrier, gn_network_progress *progress, void *context,
 			   struct gn_network **ret, struct gn_err *err);
@@ -96,6 +104,22 @@ int gn_network_build_local(const struct gn_topology *t, const int *given, const 
 int gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper, struct gn_network **ret,
 			      struct gn_err *err);
 struct gn_network *gn_network_free(struct gn_network *net);
+
+/* Wait at the barrier of gn_network_build_local(). Other networks have none, and return at once. */
+int gn_network_await_agents(const struct gn_network *net, struct gn_err *err);
+
+/* A change that one agent observes and the others must follow. */
+struct gn_network_notice {
+	enum { GN_NOTICE_END_DOWN, GN_NOTICE_END_UP, GN_NOTICE_TREE_CHANGED } what;
+	uint32_t link_end; /* 2 * link + end, whose node has set its interface down or up */
+};
+typedef void gn_network_notify(void *context, const struct gn_network_notice *n);
+
+/* In an agent, pass the notices for the other agents to @notify from now on; NULL ends that. */
+void gn_network_on_notice(struct gn_network *net, gn_network_notify *notify, void *context);
+
+/* Follow the notice of another agent. Notices about links without a local end are ignored. */
+void gn_network_follow(struct gn_network *net, const struct gn_network_notice *n);
 
 /* The phases for which a network build measures its time. Namespaces are created in parallel with the
  * other phases, so GN_BUILD_NAMESPACES counts only the time spent waiting for them. */
@@ -108,7 +132,8 @@ enum gn_build_phase {
 };
 gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase phase);
 
-/* Return the network namespace of @node as a borrowed file descriptor. All switches share one namespace. */
+/* Return the network namespace of @node as a borrowed file descriptor. All switches share one namespace.
+ * The result is -1 for a node of another machine. */
 int gn_network_netns(const struct gn_network *net, uint32_t node);
 
 /* Return the network's service daemons (live/net/services/daemon.h), which gn_network_free() kills. */

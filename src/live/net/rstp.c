@@ -15,7 +15,12 @@ static int find_ovs(struct gn_err *err)
 
 bool gn_rstp_uses_ovs(const struct gn_topology *t, uint32_t node)
 {
-	return wants_rstp(t, node) && find_ovs(NULL) == 0;
+	return wants_rstp(t, node) && gn_is_local(t, node) && find_ovs(NULL) == 0;
+}
+
+bool gn_rstp_may_use_ovs(const struct gn_topology *t, uint32_t node)
+{
+	return gn_is_local(t, node) ? gn_rstp_uses_ovs(t, node) : wants_rstp(t, node);
 }
 
 bool gn_rstp_any_uses_ovs(const struct gn_topology *t)
@@ -29,7 +34,7 @@ bool gn_rstp_any_uses_ovs(const struct gn_topology *t)
 int gn_rstp_installed(const struct gn_topology *t, struct gn_err *err)
 {
 	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (wants_rstp(t, v) && find_ovs(err))
+		if (wants_rstp(t, v) && gn_is_local(t, v) && find_ovs(err))
 			return gn_wrap(err, -ENOENT, "switches with `stp: rstp` fall back to the slower STP");
 	return 0;
 }

@@ -14,8 +14,12 @@
 
 #include "topo/ethernet/ethernet.h"
 
-/* Return whether the switch @node runs on Open vSwitch. Always false if Open vSwitch is not installed. */
+/* Return whether the switch @node runs on Open vSwitch. Always false if Open vSwitch is not installed, or if
+ * the switch is on another machine. */
 bool gn_rstp_uses_ovs(const struct gn_topology *t, uint32_t node);
+
+/* Like gn_rstp_uses_ovs(), but assume that the other machines have Open vSwitch. */
+bool gn_rstp_may_use_ovs(const struct gn_topology *t, uint32_t node);
 
 /* Return whether any switch of the topology runs on Open vSwitch. */
 bool gn_rstp_any_uses_ovs(const struct gn_topology *t);

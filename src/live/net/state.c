@@ -40,6 +40,8 @@ struct gn_network *gn_network_free(struct gn_network *net)
 
 int gn_network_netns(const struct gn_network *net, uint32_t node)
 {
+	if (!gn_is_local(net->topology, node))
+		return -1;
 	return gn_bridges(net->topology->nodes[node].kind) ? net->netns.switches : net->netns.nodes[node];
 }
 

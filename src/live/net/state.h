@@ -7,7 +7,7 @@
 #include "live/net/network.h"
 #include "live/net/services/daemon.h"
 #include "live/netlink/namespace.h"
-#include "live/shaper/shaper.h"
+#include "live/shaper/user/user_shaper.h"
 #include "util/buffer.h"
 
 /* The state of a link for the fault that simulates unplugging its cable (gn_network_unplug()). */
@@ -24,7 +24,21 @@ struct gn_network {
 	struct gn_daemons daemons;
 	struct gn_ovs *ovs; /* NULL if no switch runs on Open vSwitch */
 	gn_dur phase_time[GN_BUILD_PHASES];
+	struct gn_tree_watch *trees; /* while one exists; borrowed */
+	/* Only an agent has the remaining fields. */
+	struct gn_barrier barrier;
+	gn_network_notify *notify;
+	void *notify_context;
 };
+
+/* Send a notice to the other agents of a distributed run, if there are any. */
+void gn_network_tell_agents(const struct gn_network *net, struct gn_network_notice n);
+
+/* Return the wire of a network that has the userspace shaper. */
+static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
+{
+	return &((struct gn_user_shaper *)net->shaper)->wire;
+}
 
 /* Allocate a network without a shaper or any kernel objects. The caller frees *@ret, even after a failure. */
 int gn_network_new(const struct gn_topology *t, struct gn_network **ret, struct gn_err *err);

@@ -109,8 +109,8 @@ void gn_sysctls_allow_unprivileged(const struct gn_node *n)
 		write_whole(&ports);
 }
 
-/* Return, by node, whether it has a program, a command, a client or sysctls; or NULL. The caller frees the
- * array. */
+/* Return, by node, whether it is local and has a program, a command, a client or sysctls; or NULL. The caller
+ * frees the array. */
 static bool *customized_nodes(const struct gn_topology *t)
 {
 	bool *customized = calloc(t->n_nodes, sizeof(*customized));
@@ -123,6 +123,8 @@ static bool *customized_nodes(const struct gn_topology *t)
 	for (uint32_t c = 0; customized && c < t->n_clients; c++)
 		for (uint32_t i = 0; i < t->clients[c].n_nodes; i++)
 			customized[t->clients[c].nodes[i]] = true;
+	for (uint32_t v = 0; customized && v < t->n_nodes; v++)
+		customized[v] &= gn_is_local(t, v);
 	return customized;
 }
 

@@ -11,14 +11,14 @@
 #include "live/netlink/request_ethernet.h"
 
 struct gn_tree_watch {
-	const struct gn_network *net;
+	struct gn_network *net;
 	struct gn_event_loop *loop;
 	struct gn_descriptor kernel, ovs; /* sources of port change notifications */
 	int socket;			  /* for requests */
 	struct gn_nl_batch batch;
 };
 
-static void flush_tables(struct gn_tree_watch *w)
+void gn_tree_watch_flush(struct gn_tree_watch *w)
 {
 	const struct gn_topology *t = w->net->topology;
 	struct gn_err ignored; /* the user may have removed a bridge */
@@ -27,7 +27,7 @@ static void flush_tables(struct gn_tree_watch *w)
 		gn_ovs_flush_fdb(w->net->ovs);
 	gn_nl_use(&w->batch, w->socket);
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		if (!t->ethernet->setups[v].stp || gn_rstp_uses_ovs(t, v))
+		if (!t->ethernet->setups[v].stp || !gn_is_local(t, v) || gn_rstp_uses_ovs(t, v))
 			continue;
 		struct nlmsghdr *m =
 			gn_nl_request(&w->batch, "cannot flush the forwarding table of a bridge");
@@ -38,6 +38,12 @@ static void flush_tables(struct gn_tree_watch *w)
 		gn_nl_end(&w->batch, m);
 	}
 	gn_nl_flush(&w->batch, &ignored);
+}
+
+static void flush_tables(struct gn_tree_watch *w)
+{
+	gn_network_tell_agents(w->net, (struct gn_network_notice){ .what = GN_NOTICE_TREE_CHANGED });
+	gn_tree_watch_flush(w);
 }
 
 static bool is_port_of_tree(const struct gn_topology *t, const struct ifinfomsg *i)
@@ -93,7 +99,7 @@ static int subscribe(struct gn_tree_watch *w, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot watch the spanning trees: %s", strerror(-r)) : 0;
 }
 
-static bool has_tree(const struct gn_topology *t)
+bool gn_any_switch_runs_stp(const struct gn_topology *t)
 {
 	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
 		if (t->ethernet->setups[v].stp)
@@ -101,10 +107,10 @@ static bool has_tree(const struct gn_topology *t)
 	return false;
 }
 
-int gn_tree_watch_new(const struct gn_network *net, struct gn_event_loop *loop, struct gn_tree_watch **ret,
+int gn_tree_watch_new(struct gn_network *net, struct gn_event_loop *loop, struct gn_tree_watch **ret,
 		      struct gn_err *err)
 {
-	if (!has_tree(net->topology))
+	if (net->netns.switches < 0 || !gn_any_switch_runs_stp(net->topology))
 		return 0;
 	struct gn_tree_watch *w = calloc(1, sizeof(*w));
 
@@ -119,7 +125,7 @@ int gn_tree_watch_new(const struct gn_network *net, struct gn_event_loop *loop, 
 			(struct gn_descriptor){ .fd = gn_ovs_fd(net->ovs), .on_ready = on_ovs, .context = w };
 	const int r = subscribe(w, err);
 
-	*ret = r ? gn_tree_watch_free(w) : w;
+	*ret = net->trees = r ? gn_tree_watch_free(w) : w;
 	return r;
 }
 
@@ -127,6 +133,7 @@ struct gn_tree_watch *gn_tree_watch_free(struct gn_tree_watch *w)
 {
 	if (!w)
 		return NULL;
+	w->net->trees = NULL;
 	gn_descriptor_watch(w->loop, &w->kernel, 0);
 	gn_descriptor_watch(w->loop, &w->ovs, 0);
 	gn_close_p(&w->kernel.fd);

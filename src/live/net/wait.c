@@ -9,6 +9,7 @@
 #include <net/if.h>
 
 #include "live/net/builder.h"
+#include "live/net/tree_watch.h"
 #include "live/netlink/request.h"
 
 #define TIMEOUT	      (10 * GN_SEC) /* without progress */
@@ -131,7 +132,7 @@ static uint32_t query_ports(struct wait *w, struct gn_err *err)
 	for (uint32_t i = 0; i < 2 * w->b->plan.n_bridges; i++) {
 		const struct gn_bridge *b = &w->b->plan.bridges[i / 2];
 
-		if (b->leaf == GN_NONE || w->working.is_up[b->trunk[i % 2]])
+		if (b->leaf == GN_NONE || !gn_is_local(t, b->node) || w->working.is_up[b->trunk[i % 2]])
 			continue;
 		query_link(w, b->trunk[i % 2]);
 		n++;
@@ -189,6 +190,38 @@ static int wait_for_trees(struct wait *w, struct gn_err *err)
 		r = read_links(w->b->switches, AF_BRIDGE, &w->working, err);
 		if (!r)
 			r = gn_build_report(w->b, err);
+	}
+	return r;
+}
+
+/* Return how often the agents must wait for their own trees and then for each other. A change on one machine
+ * can unsettle ports that another machine has already seen settled, and each round follows such a change
+ * across at least one link. */
+static uint32_t count_rounds(const struct gn_topology *t)
+{
+	uint32_t crossing = 0;
+
+	if (!t->placement || !gn_any_switch_runs_stp(t))
+		return 0;
+	for (const struct gn_link *l = t->links; l < t->links + t->n_links; l++)
+		crossing += t->placement->machine_of[l->node[0]] != t->placement->machine_of[l->node[1]] &&
+			    gn_bridges(t->nodes[l->node[0]].kind) && gn_bridges(t->nodes[l->node[1]].kind);
+	return crossing + 1;
+}
+
+/* Before the first round, the other machines may not have had their links. */
+static int wait_for_shared_trees(struct wait *w, struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t round = 0, n = count_rounds(w->b->t); !r && round < n; round++) {
+		r = gn_network_await_agents(w->b->net, err);
+		if (!round)
+			w->b->rstp_changed = gn_now();
+		if (!r && w->b->switches >= 0)
+			r = read_links(w->b->switches, AF_BRIDGE, &w->working, err);
+		if (!r)
+			r = wait_for_trees(w, err);
 	}
 	return r;
 }
@@ -292,12 +325,13 @@ int gn_build_wait_up(struct builder *b, struct gn_err *err)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	if (b->user)
 		r = wait_for_bypasses(b, err);
-	if (!r && b->plan.n_bridges)
+	if (!r && b->switches >= 0)
 		r = wait_for_switches(&w, err);
 	if (!r)
-		r = wait_for_trees(&w, err);
+		r = count_rounds(t) ? wait_for_shared_trees(&w, err) : wait_for_trees(&w, err);
 	for (uint32_t i = 0; !r && i < t->n_nodes; i++) {
-		if (gn_bridges(t->nodes[i].kind) || has_only_switch_links(b, &t->nodes[i]))
+		if (gn_bridges(t->nodes[i].kind) || !gn_is_local(t, i) ||
+		    has_only_switch_links(b, &t->nodes[i]))
 			continue;
 		r = wait_for_node(&w, i, err);
 		if (!r)

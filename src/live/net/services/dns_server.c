@@ -182,15 +182,18 @@ static int listen_in(struct server *s, uint32_t node, int netns, struct gn_err *
 static int set_up(struct server *s, const struct gn_network *net, pid_t parent, struct gn_err *err)
 {
 	const struct gn_topology *t = net->topology;
+	uint32_t n_local = 0;
 	int r = gn_event_loop_open(&s->loop, err);
 
-	s->n_connections = t->n_nodes + SPARE_CONNECTIONS;
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		n_local += gn_is_local(t, v);
+	s->n_connections = n_local + SPARE_CONNECTIONS;
 	s->connections = calloc(s->n_connections, sizeof(*s->connections));
 	s->sockets = calloc(2 * (size_t)t->n_nodes, sizeof(*s->sockets));
 	if (!r && (!s->connections || !s->sockets || gn_dns_zone_init(&s->zone, t)))
 		r = gn_fail(err, -ENOMEM, "out of memory for the name server");
 	for (uint32_t v = 0; !r && v < t->n_nodes; v++) {
-		if (gn_is_end_host(t->nodes[v].kind))
+		if (gn_is_end_host(t->nodes[v].kind) && gn_is_local(t, v))
 			r = listen_in(s, v, net->netns.nodes[v], err);
 		else if (net->netns.nodes[v] >= 0)
 			close(net->netns.nodes[v]);
@@ -199,7 +202,7 @@ static int set_up(struct server *s, const struct gn_network *net, pid_t parent, 
 		r = gn_clear_bounding_set(err);
 	return r ? r
 		 : gn_privileges_drop(OWN_USER,
-				      GN_DNS_FILES_PER_NODE * t->n_nodes + SPARE_CONNECTIONS + SPARE_FILES,
+				      GN_DNS_FILES_PER_NODE * n_local + SPARE_CONNECTIONS + SPARE_FILES,
 				      parent, err);
 }
 

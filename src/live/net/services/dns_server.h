@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The name server of a topology with `networks:`: one unprivileged process with a UDP and a TCP socket at
- * 127.0.0.11 in the namespace of each host. It never sends a query of its own. */
+ * 127.0.0.11 in the namespace of each local host. It never sends a query of its own. */
 #ifndef GN_LIVE_NET_SERVICES_DNS_SERVER_H
 #define GN_LIVE_NET_SERVICES_DNS_SERVER_H
 

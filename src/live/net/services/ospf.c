@@ -28,8 +28,11 @@ struct ospf {
 	struct gn_daemon **zebras; /* by node; the other FRR daemons share zebra's /run */
 };
 
+/* Return the number of OSPF versions that this machine runs in @node. */
 static uint32_t versions_in(const struct gn_topology *t, uint32_t node)
 {
+	if (!gn_is_local(t, node))
+		return 0;
 	return (uint32_t)gn_ospf_runs_in(t, node, AF_INET) + gn_ospf_runs_in(t, node, AF_INET6);
 }
 
@@ -184,7 +187,7 @@ static uint32_t first_unconverged(const struct ospf *o, uint64_t *ret_hash, stru
 	uint32_t unconverged = GN_NONE;
 
 	for (uint32_t node = 0; unconverged == GN_NONE && node < o->t->n_nodes; node++)
-		for (size_t v = 0; v < VERSIONS; v++)
+		for (size_t v = 0; gn_is_local(o->t, node) && v < VERSIONS; v++)
 			if (gn_ospf_runs_in(o->t, node, versions[v].family) &&
 			    check_router(o, node, v, &routes, err) < 0)
 				unconverged = node;
@@ -235,7 +238,10 @@ int gn_ospf_start(struct gn_network *net, const struct gn_cancel_check *waiter, 
 	for (uint32_t node = 0; r == 0 && node < t->n_nodes; node++)
 		if (versions_in(t, node))
 			r = start_router(&o, node, err);
+	/* The machine that converges last also waits for the routes to settle, which covers the others. */
 	if (r == 0)
+		r = gn_network_await_agents(net, err);
+	if (r == 0 && gn_ospf_daemons(t))
 		r = converge(&o, err);
 	for (size_t v = 0; v < VERSIONS; v++)
 		gn_ospf_area_done(&o.areas[v]);

@@ -35,7 +35,9 @@ int gn_wire_open(struct gn_wire *w, const struct gn_topology *t, struct gn_err *
 	w->t = t;
 	w->netns = w->socket = w->changes.fd = -1;
 	w->has_id = calloc(t->n_nodes + 1, sizeof(*w->has_id));
-	int r = w->has_id ? gn_netns_guard_open(&home, err) : gn_fail(err, -ENOMEM, "out of memory");
+	w->end_is_down = calloc(2 * (size_t)t->n_links + 1, sizeof(*w->end_is_down));
+	int r = w->has_id && w->end_is_down ? gn_netns_guard_open(&home, err)
+					    : gn_fail(err, -ENOMEM, "out of memory");
 
 	if (!r)
 		r = gn_netns_new(GN_NETNS_SWITCHES, &settings, &w->netns, err);
@@ -55,6 +57,7 @@ void gn_wire_close(struct gn_wire *w)
 	gn_close_p(&w->socket);
 	gn_close_p(&w->netns);
 	free(w->has_id);
+	free(w->end_is_down);
 }
 
 /* ---- interfaces ---- */
@@ -164,20 +167,50 @@ static bool has_carrier(const struct gn_wire *w, uint32_t link_end)
 	return !ioctl(w->socket, SIOCETHTOOL, &r) && link.data;
 }
 
+static void set_inner(struct gn_wire *w, uint32_t link_end, bool up)
+{
+	struct gn_err ignored; /* the user may have deleted the interface */
+
+	if (up == is_up(w, link_end))
+		return;
+	queue_state(w, link_end, up, "cannot change the carrier");
+	gn_nl_flush(&w->batch, &ignored);
+}
+
+/* The inner interface stays up while the local node's own interface is down. Otherwise, if both nodes set
+ * their interfaces down at once, neither machine would see them come up again. */
+static void pass_carrier_across(struct gn_wire *w, uint32_t end)
+{
+	bool *down = w->end_is_down;
+
+	set_inner(w, end, down[end] || !down[end ^ 1]);
+	if (has_carrier(w, end) != down[end] || (!is_up(w, end) && !gn_wire_is_deleted(w, end)))
+		return;
+	down[end] = !down[end];
+	set_inner(w, end, down[end] || !down[end ^ 1]);
+	if (w->on_end_changed)
+		w->on_end_changed(w->context, end, !down[end]);
+}
+
+void gn_wire_note_end(struct gn_wire *w, uint32_t link_end, bool up)
+{
+	w->end_is_down[link_end] = !up;
+	gn_wire_pass_carrier(w, link_end / 2);
+}
+
 /* An inner interface has a carrier while its node's interface is up, but only if it is up itself. Bringing
  * the first end up may therefore reveal that it has no carrier, so that end is checked twice. */
 void gn_wire_pass_carrier(struct gn_wire *w, uint32_t link)
 {
-	struct gn_err ignored; /* the user may have deleted the interface */
+	const bool local[2] = { gn_end_is_local(w->t, 2 * link), gn_end_is_local(w->t, 2 * link + 1) };
 
-	for (uint32_t i = 0; i < 3; i++) {
+	if (local[0] != local[1])
+		pass_carrier_across(w, 2 * link + local[1]);
+	for (uint32_t i = 0; local[0] && local[1] && i < 3; i++) {
 		const uint32_t end = 2 * link + i % 2;
-		const bool carrier = has_carrier(w, end);
 
-		if (carrier == is_up(w, end ^ 1) || (!is_up(w, end) && !gn_wire_is_deleted(w, end)))
-			continue;
-		queue_state(w, end ^ 1, carrier, "cannot change the carrier");
-		gn_nl_flush(&w->batch, &ignored);
+		if (is_up(w, end) || gn_wire_is_deleted(w, end))
+			set_inner(w, end ^ 1, has_carrier(w, end));
 	}
 }
 

@@ -20,6 +20,12 @@ static inline uint32_t gn_wire_ifindex(uint32_t link_end)
 	return (UINT32_C(1) << 29) + link_end;
 }
 
+/* Return whether the node at @link_end (2 * link + end) is on this machine. The wire has only those ends. */
+static inline bool gn_end_is_local(const struct gn_topology *t, uint32_t link_end)
+{
+	return gn_is_local(t, t->links[link_end / 2].node[link_end % 2]);
+}
+
 struct gn_wire {
 	const struct gn_topology *t; /* borrowed, like @loop */
 	int netns, socket;
@@ -27,6 +33,11 @@ struct gn_wire {
 	bool *has_id; /* by node, and last for the switches: whether the namespace has an ID in the wire */
 	struct gn_event_loop *loop;
 	struct gn_descriptor changes; /* notifications about the interfaces */
+	/* For the links to other machines: by link end, whether the node's interface is known to be down; and
+	 * an optional callback for when a local node changes that. */
+	bool *end_is_down;
+	void (*on_end_changed)(void *context, uint32_t link_end, bool up);
+	void *context;
 };
 
 /* Create the namespace, without changing that of the caller. Call gn_wire_close() even after a failure. */
@@ -49,6 +60,10 @@ bool gn_wire_is_deleted(const struct gn_wire *w, uint32_t link_end);
 
 /* Make each end of @link lose its carrier while the other end is down or deleted. */
 void gn_wire_pass_carrier(struct gn_wire *w, uint32_t link);
+
+/* Note that the interface at either end of a link to another machine is now down or up, and pass that on to
+ * the local end. */
+void gn_wire_note_end(struct gn_wire *w, uint32_t link_end, bool up);
 
 /* Call gn_wire_pass_carrier() from @loop whenever the carrier of a link changes. */
 int gn_wire_watch(struct gn_wire *w, struct gn_event_loop *loop, struct gn_err *err);
