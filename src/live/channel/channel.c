@@ -9,7 +9,8 @@
 
 enum {
 	HEADER = 5,
-	FRAME_MAX = HEADER + GN_MESSAGE_MAX,
+	LENGTH = 4, /* the part of the header that is never encrypted */
+	FRAME_MAX = HEADER + GN_MESSAGE_MAX + GN_AEAD_TAG_BYTES,
 	/* Larger than one frame, so that a read rarely ends in the middle of a frame. */
 	INPUT_SIZE = 4 * FRAME_MAX,
 	/* The guest's terminal layer stops the line when fewer than 128 of its 4096 bytes are free. */
@@ -28,6 +29,10 @@ struct gn_channel {
 	bool held;		   /* GN_SERIAL_HOST: no message from the guest yet */
 	size_t in_flight;	   /* GN_SERIAL_HOST: bytes written but not acknowledged */
 	size_t unacked;		   /* GN_SERIAL_GUEST: bytes read but not acknowledged */
+
+	size_t tag; /* bytes after each payload; 0 if the channel is not encrypted */
+	struct gn_aead_key send_key, receive_key;
+	uint64_t n_sent, n_received; /* encrypted frames */
 
 	uint8_t *out; /* bytes [out_start, out_end) wait to be sent */
 	size_t out_start, out_end, out_size, queue_max;
@@ -82,6 +87,14 @@ struct gn_channel *gn_channel_free(struct gn_channel *c)
 	return NULL;
 }
 
+void gn_channel_encrypt(struct gn_channel *c, const struct gn_aead_key *send,
+			const struct gn_aead_key *receive)
+{
+	c->tag = GN_AEAD_TAG_BYTES;
+	c->send_key = *send;
+	c->receive_key = *receive;
+}
+
 void gn_channel_set_serial(struct gn_channel *c, enum gn_serial_end end)
 {
 	c->serial = end;
@@ -120,8 +133,7 @@ short gn_channel_events(const struct gn_channel *c)
 
 static int fail_closed(struct gn_err *err)
 {
-	return gn_fail(err, -EPIPE,
-		       "the peer has closed the control channel between the host and the guest kernel");
+	return gn_fail(err, -EPIPE, "the peer has closed the control channel");
 }
 
 /* Make room for @len more bytes at the end of the queue. */
@@ -164,14 +176,16 @@ int gn_channel_send(struct gn_channel *c, enum gn_message_type type, const void 
 		return gn_fail(err, -EMSGSIZE, "a control message of %zu bytes is too long", len);
 	if (c->closed)
 		return fail_closed(err);
-	int r = reserve(c, HEADER + len, err);
+	int r = reserve(c, HEADER + len + c->tag, err);
 
 	if (r < 0)
 		return r;
 	put_header(c->out + c->out_end, type, len);
 	if (len)
 		memcpy(c->out + c->out_end + HEADER, data, len);
-	c->out_end += HEADER + len;
+	if (c->tag)
+		gn_aead_seal(&c->send_key, c->n_sent++, c->out + c->out_end + LENGTH, HEADER - LENGTH + len);
+	c->out_end += HEADER + len + c->tag;
 	return gn_channel_flush(c, err);
 }
 
@@ -262,9 +276,7 @@ static int wait_for(const struct gn_channel *c, short events, gn_time deadline, 
 {
 	return gn_wait_for(c->fd, events, deadline)
 		       ? 0
-		       : gn_fail(err, -ETIMEDOUT,
-				 "timed out waiting for the peer of the control "
-				 "channel between the host and the guest kernel");
+		       : gn_fail(err, -ETIMEDOUT, "timed out waiting for the peer of the control channel");
 }
 
 int gn_channel_drain(struct gn_channel *c, gn_dur timeout, struct gn_err *err)
@@ -369,19 +381,26 @@ static int handle_ack(struct gn_channel *c, const void *data, size_t len, struct
  * frame is incomplete; -EBADMSG. */
 static int parse(struct gn_channel *c, struct gn_channel_message *ret, struct gn_err *err)
 {
-	const uint8_t *h = c->in + c->in_start;
+	uint8_t *h = c->in + c->in_start;
 	size_t have = c->in_end - c->in_start;
 
 	if (have < HEADER)
 		return 0;
 	uint32_t len = (uint32_t)h[0] | (uint32_t)h[1] << 8 | (uint32_t)h[2] << 16 | (uint32_t)h[3] << 24;
 
+	if (c->tag && len <= GN_MESSAGE_MAX) {
+		if (have - HEADER < len + c->tag)
+			return 0;
+		if (!gn_aead_open(&c->receive_key, c->n_received, h + LENGTH, HEADER - LENGTH + len + c->tag))
+			return gn_fail(err, -EBADMSG, "a frame on the control channel is not authentic");
+		c->n_received++;
+	}
 	if (len > GN_MESSAGE_MAX || h[4] < GN_MESSAGE_HELLO || h[4] >= GN_MESSAGE_END)
 		return gn_fail(err, -EBADMSG, "invalid frame on the control channel (length %u, type %u)",
 			       len, h[4]);
 	if (have - HEADER < len)
 		return 0;
-	c->in_start += HEADER + len;
+	c->in_start += HEADER + len + c->tag;
 	if (h[4] == GN_MESSAGE_ACK)
 		return handle_ack(c, h + HEADER, len, err);
 	*ret = (struct gn_channel_message){ .type = (enum gn_message_type)h[4],

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Framed messages over a stream: a socket, or the serial line of the guest kernel. A frame consists of the
- * payload length (u32, little-endian), the message type (u8) and the payload.
+ * payload length (u32, little-endian), the message type (u8) and the payload. On an encrypted channel, the
+ * type and the payload are sealed, with the number of the frame as the nonce, and a tag follows them.
  *
  * Only gn_channel_drain() and gn_channel_wait() block. Input that is not a valid frame fails with
  * -EBADMSG.
@@ -11,6 +12,7 @@
 
 #include <stdbool.h>
 
+#include "util/aead.h"
 #include "util/err.h"
 #include "util/time.h"
 #include "live/channel/channel_message.h"
@@ -37,6 +39,11 @@ static inline struct gn_unpack gn_message_payload(const struct gn_channel_messag
  */
 int gn_channel_new(int fd, size_t queue_max, struct gn_channel **ret, struct gn_err *err);
 struct gn_channel *gn_channel_free(struct gn_channel *c);
+
+/* Encrypt and authenticate all frames of a new channel, with one key for each direction. The keys must be
+ * used for nothing else. A frame that was altered, repeated or left out then fails with -EBADMSG. */
+void gn_channel_encrypt(struct gn_channel *c, const struct gn_aead_key *send,
+			const struct gn_aead_key *receive);
 
 /* The two ends of the serial line between the host and the guest kernel. */
 enum gn_serial_end { GN_SERIAL_HOST = 1, GN_SERIAL_GUEST };

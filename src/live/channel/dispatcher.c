@@ -5,9 +5,10 @@
 
 #include "util/loop.h"
 
-#define REPLY_TIMEOUT	(8 * GN_SEC)
-#define CHECK_INTERVAL	(50 * GN_MSEC)
-#define HANDLING_BUDGET GN_MSEC /* per connection, so that a busy agent cannot delay the schedule */
+#define REPLY_TIMEOUT	 (8 * GN_SEC)
+#define WATCHDOG_SILENCE (3 * GN_SEC) /* less than the time after which the agents give up */
+#define CHECK_INTERVAL	 (50 * GN_MSEC)
+#define HANDLING_BUDGET	 GN_MSEC /* per connection, so that a busy agent cannot delay the schedule */
 
 struct connection {
 	struct gn_connection c;
@@ -42,6 +43,8 @@ static void lose(struct gn_dispatcher *d, struct connection *c, const char *caus
 {
 	const struct gn_heartbeat *h = c->c.heartbeat;
 
+	if (h->watched && gn_now() > h->watched + WATCHDOG_SILENCE)
+		cause = "the watchdog process of the coordinator was killed or frozen";
 	if (!c->is_closed && !d->error)
 		d->error = gn_fail(&d->why, -ENOTCONN, "%s was lost: %s", c->c.name,
 				   h->is_lost ? h->cause.text : cause);
@@ -133,7 +136,7 @@ void gn_dispatcher_handle(struct gn_dispatcher *d)
 int gn_dispatcher_check(struct gn_dispatcher *d, struct gn_err *err)
 {
 	for (uint32_t i = 0; d && i < d->n; i++) {
-		if (d->of[i].is_closed || !d->of[i].c.heartbeat->is_lost)
+		if (d->of[i].is_closed || d->of[i].is_held || !d->of[i].c.heartbeat->is_lost)
 			continue;
 		/* A machine that has ended its part regularly also stops its heartbeats. */
 		if (!gn_wait_for(gn_channel_fd(d->of[i].c.channel), POLLIN, 0) &&

@@ -15,6 +15,7 @@
 /* What the process that exchanges heartbeats with the other end knows about it, in shared memory. */
 struct gn_heartbeat {
 	struct gn_machine_clock clock; /* of the agent, at both ends */
+	_Atomic gn_time watched;       /* when the coordinator's watchdog last ran; 0 in an agent */
 	atomic_bool is_lost;
 	struct gn_err cause; /* valid once @is_lost is set; does not name the machine */
 };

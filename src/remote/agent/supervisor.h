@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The first process of `gossipnet agent`. It admits one coordinator, and forks a worker that serves the
- * connection. It then answers the coordinator's clock probes, which are also heartbeats. If the coordinator
+ * The processes of `gossipnet agent`. The supervisor admits one coordinator, and forks a worker that serves
+ * the connection. It answers the coordinator's clock probes, which are also heartbeats. If the coordinator
  * falls silent or the worker ends or is frozen, the supervisor kills the worker and removes its directory.
+ *
+ * The supervisor is a child of the agent's first process, the guard. Either of the two cleans up if the other
+ * is killed or frozen.
  */
 #ifndef GN_REMOTE_AGENT_SUPERVISOR_H
 #define GN_REMOTE_AGENT_SUPERVISOR_H
