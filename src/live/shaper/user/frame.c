@@ -103,6 +103,18 @@ struct gn_frame *gn_frame_copy(const struct gn_frame *f)
 	return copy ? memcpy(copy, f, sizeof(*f) + f->size) : NULL;
 }
 
+struct gn_frame *gn_frame_copy_headers(const struct gn_frame *f)
+{
+	const uint32_t size = GN_MIN(f->size, (uint32_t)(ETH_HLEN + TAG + IPV6));
+	struct gn_frame *copy = malloc(sizeof(*f) + size);
+
+	if (copy) {
+		memcpy(copy, f, sizeof(*f) + size);
+		copy->size = size;
+	}
+	return copy;
+}
+
 /* The position of an IP header whose fixed part is within the frame. */
 struct ip_header {
 	uint32_t at;

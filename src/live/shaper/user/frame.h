@@ -8,13 +8,30 @@
 
 #include "live/shaper/address_keys.h"
 
+/* Where a frame is on its link. */
+enum gn_frame_stage {
+	GN_BEFORE_LINK, /* in the queue of a switch's shared rate */
+	GN_ON_LINK,
+	GN_AFTER_LINK, /* like GN_BEFORE_LINK */
+	/* The remaining stages occur only in distributed runs; see crossings.h. */
+	GN_ENTERING,   /* about to enter a link that this machine models */
+	GN_ARRIVING,   /* on a link that another machine models */
+	GN_EXPORTED,   /* the headers of a frame that another machine will deliver */
+	GN_PORT_STATE, /* not a frame: one byte that tells whether the switch has learned the link's host */
+};
+
 struct gn_frame {
+	/* Only in a distributed run: when the frame entered its link, and when it reached this machine or 0.
+	 */
+	gn_time entered, received;
 	uint32_t direction; /* the link direction that the frame is crossing */
 	uint32_t changes;   /* how often that link had gone down or up when the frame entered it */
 	uint32_t number;    /* the frame's number in packet captures */
 	uint32_t size;	    /* bytes in @data */
-	bool numbered;	    /* whether @number is valid */
-	uint8_t stage;	    /* which queue holds the frame; see links.c */
+	uint16_t origin; /* 1 + the machine that the frame came from; 0 if none, or once it is counted as late
+			  */
+	bool numbered;	 /* whether @number is valid */
+	uint8_t stage;	 /* see enum gn_frame_stage */
 	/* Describes the checksum that the sender left unfinished. A packet socket expects it directly before
 	 * the data. */
 	struct virtio_net_hdr offload;
@@ -32,6 +49,8 @@ static inline uint32_t gn_sender_of(const struct gn_topology *t, uint32_t direct
 struct gn_frame *gn_frame_new(const struct virtio_net_hdr *offload, const uint8_t *data, uint32_t size,
 			      const uint8_t *tag);
 struct gn_frame *gn_frame_copy(const struct gn_frame *f);
+/* Like gn_frame_copy(), but with no more data than gn_frame_addresses() reads. */
+struct gn_frame *gn_frame_copy_headers(const struct gn_frame *f);
 
 /* Read the IP addresses of a frame. Return false if a partition never drops the frame: it is not IP, or it
  * is neighbor discovery, which passes like ARP because routers serve all parts. */

@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/user/links.h"
 
+#include "live/shaper/user/crossings.h"
+
 /* What a netem qdisc is in the kernel: the queue of a link direction, or of a switch's shared rate. */
 struct gn_link_queue {
 	pthread_mutex_t lock;
 	struct gn_link_model model;
 	struct gn_rand random;
-	gn_time latest; /* the latest arrival; the model's time must not decrease */
+	gn_time latest;	   /* the latest arrival; the model's time must not decrease */
+	gn_dur behind;	   /* what to subtract from the model's times for the frame that is being admitted */
+	gn_time last_sent; /* see keep_sending_order() */
 	struct gn_qdisc_counters counters;
 	/* For a link direction: the queue of the shared rate before or after it, or NULL. */
 	struct gn_link_queue *before, *after;
 };
 
-/* The queue that holds a frame. */
-enum stage { BEFORE_LINK, ON_LINK, AFTER_LINK };
-
 static struct gn_link_queue *queue_of(const struct gn_links *l, const struct gn_frame *f)
 {
 	struct gn_link_queue *link = &l->queues[f->direction];
 
-	return f->stage == BEFORE_LINK ? link->before : f->stage == AFTER_LINK ? link->after : link;
+	return f->stage == GN_BEFORE_LINK ? link->before : f->stage == GN_AFTER_LINK ? link->after : link;
 }
 
 /* ---- the nodes that a frame is from and for; the rules are those of live/shaper/cut.c ---- */
@@ -48,7 +49,7 @@ static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn
 	uint32_t ends[2];
 
 	*ret_is_last = false;
-	if (!l->rules.n || f->stage != ON_LINK)
+	if (!l->rules.n || f->stage != GN_ON_LINK)
 		return (struct gn_pair_effect){ .delay = NULL };
 	const uint32_t next = gn_sender_of(l->t, f->direction ^ 1);
 
@@ -79,13 +80,44 @@ static void drop(struct gn_link_queue *q, struct gn_frame *f)
 	free(f);
 }
 
-static struct gn_departures *departures_for(struct gn_forwarder *fw, const struct gn_link_queue *q,
-					    struct gn_frame *f)
+/* Return the link direction into which a switch is expected to forward a frame, or GN_NONE. */
+static uint32_t predict_next(const struct gn_links *l, struct gn_frame *f, gn_time t)
 {
-	const bool passes = f->stage == ON_LINK && !q->after &&
-			    gn_user_switches_will_forward(&fw->links->switches, f, q->latest);
+	return l->queues[f->direction].after ? GN_NONE : gn_user_switches_predict(&l->switches, f, t);
+}
 
-	return passes ? &fw->passing : &fw->waiting;
+/* Send a frame ahead to @machine. Its headers stay, to be counted and captured when it leaves the link. */
+static int export_early(struct gn_forwarder *fw, uint32_t machine, struct gn_frame *f, gn_time due)
+{
+	struct gn_frame *headers = gn_frame_copy_headers(f);
+
+	if (!headers || gn_departures_add(f->numbered ? &fw->waiting : &fw->exported, headers, due)) {
+		free(headers);
+		return -ENOMEM;
+	}
+	headers->stage = GN_EXPORTED;
+	gn_forwarder_export(fw, machine, f, GN_ARRIVING, due);
+	free(f);
+	return 0;
+}
+
+/* Let a frame wait for its departure, on the machine that handles it next. Return: 0 or -ENOMEM. */
+static int schedule(struct gn_forwarder *fw, const struct gn_link_queue *q, struct gn_frame *f, gn_time due)
+{
+	const struct gn_topology *t = fw->links->t;
+
+	if (f->stage != GN_ON_LINK)
+		return gn_departures_add(&fw->waiting, f, due);
+	const uint32_t next = predict_next(fw->links, f, q->latest);
+
+	if (t->placement) {
+		const uint32_t machine = next == GN_NONE ? gn_receiving_machine(t, f->direction)
+							 : gn_modelling_machine(t, next);
+
+		if (machine != t->placement->here)
+			return export_early(fw, machine, f, due);
+	}
+	return gn_departures_add(next == GN_NONE ? &fw->waiting : &fw->passing, f, due);
 }
 
 /* Schedule the departure of a frame that was not lost, unless the queue is full or congested. */
@@ -110,7 +142,7 @@ static void admit(struct gn_forwarder *fw, struct gn_link_queue *q, struct gn_fr
 		gn_frame_mark_congestion(f);
 	if (r == GN_LINK_CONGESTED) {
 		drop(q, f);
-	} else if (r < 0 || gn_departures_add(departures_for(fw, q, f), f, due)) {
+	} else if (r < 0 || schedule(fw, q, f, due - q->behind)) {
 		fw->missed++;
 		free(f);
 	} else {
@@ -138,8 +170,19 @@ static bool is_lost_by_pair(const struct gn_links *l, struct gn_link_queue *q, c
 	return is_last && gn_rand_chance(&q->random, pair.loss_ppm);
 }
 
+/* Handle a frame that enters a queue at the time @t, after a frame with a later time. Return: by how much its
+ * departure can be moved forward. */
+static gn_dur catch_up(struct gn_forwarder *fw, const struct gn_link_queue *q, struct gn_frame *f, gn_time t)
+{
+	if (!gn_depends_on_order(&q->model.shape))
+		return q->latest - t;
+	if (f->received > t + gn_admission_delay(fw->links, f->direction, &q->model.shape))
+		gn_forwarder_count_late(fw, f, q->latest - t);
+	return 0;
+}
+
 /* The kernel's netem_enqueue(). A frame that is both duplicated and lost is sent once. */
-static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum stage stage, gn_time t)
+static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum gn_frame_stage stage, gn_time t)
 {
 	f->stage = stage;
 	struct gn_link_queue *q = queue_of(fw->links, f);
@@ -151,6 +194,7 @@ static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum stage stag
 		free(f);
 		return;
 	}
+	q->behind = t < q->latest && fw->links->t->placement ? catch_up(fw, q, f, t) : 0;
 	q->latest = GN_MAX(q->latest, t);
 	const bool twice = gn_link_model_duplicates(&q->model, &q->random), lost = is_lost(q, f);
 
@@ -169,7 +213,7 @@ static void enqueue_on_path(struct gn_forwarder *fw, struct gn_frame *f, gn_time
 	struct gn_link_queue *q = &fw->links->queues[f->direction];
 	gn_dur delays[2];
 
-	f->stage = ON_LINK;
+	f->stage = GN_ON_LINK;
 	pthread_mutex_lock(&q->lock);
 	unsigned copies = gn_user_paths_draw(&fw->links->paths, f, &q->random, delays);
 
@@ -200,10 +244,21 @@ static bool crosses_partition(const struct gn_links *l, const struct gn_frame *f
 	return ends[0] != GN_NONE && ends[1] != GN_NONE && gn_is_blocked(&l->cuts.reach, ends[0], ends[1]);
 }
 
+static bool met_link_down(const struct gn_links *l, const struct gn_frame *f)
+{
+	return f->changes % 2 || f->changes != l->changes[f->direction / 2];
+}
+
+/* Return the value of f->changes for a frame that entered its link in the past, maybe on another machine. */
+static uint32_t changes_on_entry(const struct gn_links *l, const struct gn_frame *f)
+{
+	return l->changes[f->direction / 2] | (f->entered < l->changed[f->direction / 2]);
+}
+
 /* Drop a frame if its link is down or went down under it, or if a partition or cut blocks it. */
 static bool is_cut(struct gn_links *l, struct gn_frame *f, bool arriving)
 {
-	if (f->changes % 2 || f->changes != l->changes[f->direction / 2])
+	if (met_link_down(l, f))
 		l->down_drops++;
 	else if (crosses_partition(l, f, arriving))
 		l->partition_drops++;
@@ -217,24 +272,41 @@ static bool is_cut(struct gn_links *l, struct gn_frame *f, bool arriving)
 
 static void enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time t);
 
+/* Pass a frame to the machine of the node at the end of its link. Return: false if that node is local. */
+static bool exports_on_arrival(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
+{
+	const struct gn_topology *topology = fw->links->t;
+
+	if (gn_is_local(topology, gn_sender_of(topology, f->direction ^ 1)))
+		return false;
+	gn_forwarder_export(fw, gn_receiving_machine(topology, f->direction), f, GN_ARRIVING, t);
+	free(f);
+	return true;
+}
+
 /* Hand a frame to the node at the end of its link. */
 static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 {
-	const uint32_t next = gn_user_switches_forward(&fw->links->switches, f, t);
+	uint32_t changed;
+	const uint32_t next = gn_user_switches_forward(&fw->links->switches, f, t, &changed);
 
-	if (f->stage == ON_LINK)
+	if (changed != GN_NONE && fw->links->t->placement)
+		gn_forwarder_announce_port(fw, changed, t);
+	if (f->stage == GN_ON_LINK)
 		gn_user_taps_arrived(&fw->links->taps, f, next == GN_NONE ? GN_MAX(fw->now, t) : t);
-	if (next == GN_NONE) {
+	if (next != GN_NONE) {
+		f->direction = next;
+		enter(fw, f, t);
+	} else if (!exports_on_arrival(fw, f, t)) {
+		if (f->received > t)
+			gn_forwarder_judge_late(fw, f, t);
 		fw->transmit(fw, f, t);
-		return;
 	}
-	f->direction = next;
-	enter(fw, f, t);
 }
 
 static void arrive(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 {
-	f->stage = ON_LINK;
+	f->stage = GN_ON_LINK;
 	if (is_cut(fw->links, f, true))
 		return;
 	if (!fw->links->queues[f->direction].after) {
@@ -242,7 +314,8 @@ static void arrive(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 		return;
 	}
 	gn_user_taps_arrived(&fw->links->taps, f, t);
-	enqueue(fw, f, AFTER_LINK, t);
+	if (!exports_on_arrival(fw, f, t))
+		enqueue(fw, f, GN_AFTER_LINK, t);
 }
 
 static void cross(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
@@ -250,23 +323,59 @@ static void cross(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 	if (fw->links->paths.shapes && f->direction % 2)
 		enqueue_on_path(fw, f, t);
 	else if (fw->links->queues[f->direction].counters.present)
-		enqueue(fw, f, ON_LINK, t);
+		enqueue(fw, f, GN_ON_LINK, t);
 	else
 		arrive(fw, f, t);
 }
 
-static void enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
+/* Let a frame enter a link that this machine models. */
+static void enter_here(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 {
 	struct gn_links *l = fw->links;
 
 	gn_user_taps_sent(&l->taps, f, t);
-	f->changes = l->changes[f->direction / 2];
+	f->changes = l->t->placement ? changes_on_entry(l, f) : l->changes[f->direction / 2];
 	if (is_cut(l, f, false))
 		return;
 	if (l->queues[f->direction].before)
-		enqueue(fw, f, BEFORE_LINK, t);
+		enqueue(fw, f, GN_BEFORE_LINK, t);
 	else
 		cross(fw, f, t);
+}
+
+static void enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
+{
+	const struct gn_links *l = fw->links;
+
+	f->entered = t;
+	if (!l->t->placement) {
+		enter_here(fw, f, t);
+		return;
+	}
+	const uint32_t machine = gn_modelling_machine(l->t, f->direction);
+
+	if (machine != l->t->placement->here) {
+		gn_forwarder_export(fw, machine, f, GN_ENTERING, t);
+		free(f);
+		return;
+	}
+	const gn_dur delay = gn_admission_delay(l, f->direction, &l->queues[f->direction].model.shape);
+
+	if (!delay || gn_departures_add(&fw->held, f, t + delay))
+		enter_here(fw, f, t);
+}
+
+/* The times of a node's frames may decrease a little, which a local queue evens out. Between machines the
+ * times alone carry the order. Only one thread reads each link direction, so no lock is needed. */
+static gn_time keep_sending_order(struct gn_forwarder *fw, struct gn_frame *f, gn_time sent)
+{
+	struct gn_link_queue *q = &fw->links->queues[f->direction];
+
+	if (fw->links->paths.shapes && f->direction % 2)
+		return sent;
+	if (sent < q->last_sent)
+		gn_forwarder_count_late(fw, f, q->last_sent - sent);
+	return q->last_sent = GN_MAX(q->last_sent, sent);
 }
 
 void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sent)
@@ -276,33 +385,100 @@ void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sen
 
 	if (!gn_bridges(sender->kind))
 		gn_frame_stamp(f, sender->ip, t->gossip.port, sent);
-	enter(fw, f, sent);
+	enter(fw, f, t->placement ? keep_sending_order(fw, f, sent) : sent);
+}
+
+void gn_forwarder_import(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
+{
+	struct gn_links *l = fw->links;
+	struct gn_tunnel_counters *counters = &fw->tunnels[f->origin - 1];
+
+	if (f->stage == GN_PORT_STATE) {
+		counters->received++;
+		gn_user_switches_set_learned(&l->switches, f->direction / 2, f->data[0]);
+	} else if ((f->stage != GN_ARRIVING && f->stage != GN_ENTERING) || t > INT64_MAX / 2) {
+		counters->forged++;
+	} else {
+		const bool passes = f->stage == GN_ENTERING || predict_next(l, f, t) != GN_NONE;
+
+		counters->received++;
+		if (!gn_departures_add(passes ? &fw->passing : &fw->waiting, f, t))
+			return;
+		fw->missed++;
+	}
+	free(f);
 }
 
 gn_time gn_forwarder_deadline(const struct gn_forwarder *fw, gn_dur min_delay)
 {
 	if (!fw->passing.n || fw->links->diversions->exposes_switches)
 		return gn_forwarder_next(fw);
-	return GN_MIN(gn_departures_next(&fw->waiting), gn_departures_next(&fw->passing) + min_delay);
+	const gn_time next = GN_MIN(gn_departures_next(&fw->waiting), gn_departures_next(&fw->held));
+
+	return GN_MIN(next, gn_departures_next(&fw->passing) + min_delay);
 }
 
-void gn_forwarder_depart(struct gn_forwarder *fw)
+/* Move on a frame that leaves its queue at the time @t. */
+static void leave_queue(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 {
-	const gn_time t = gn_forwarder_next(fw);
-	struct gn_frame *f =
-		gn_departures_take(t == gn_departures_next(&fw->waiting) ? &fw->waiting : &fw->passing);
-	struct gn_link_queue *q = queue_of(fw->links, f);
+	struct gn_links *l = fw->links;
+	struct gn_link_queue *q = queue_of(l, f);
 
 	pthread_mutex_lock(&q->lock);
 	q->counters.queued--;
 	q->counters.sent++;
 	pthread_mutex_unlock(&q->lock);
-	if (f->stage == BEFORE_LINK)
+	if (f->stage == GN_BEFORE_LINK) {
 		cross(fw, f, t);
-	else if (f->stage == ON_LINK)
+	} else if (f->stage == GN_ON_LINK) {
 		arrive(fw, f, t);
-	else
+	} else if (f->stage == GN_AFTER_LINK) {
 		deliver(fw, f, t);
+	} else { /* The machine that has the frame counts a cut. */
+		if (f->numbered && !met_link_down(l, f) && !crosses_partition(l, f, true))
+			gn_user_taps_arrived(&l->taps, f, t);
+		free(f);
+	}
+}
+
+static void admit_next_held(struct gn_forwarder *fw)
+{
+	struct gn_frame *f = gn_departures_take(&fw->held);
+
+	enter_here(fw, f, f->entered);
+}
+
+void gn_forwarder_depart(struct gn_forwarder *fw)
+{
+	const gn_time t = gn_forwarder_next(fw);
+
+	if (t == gn_departures_next(&fw->held)) {
+		admit_next_held(fw);
+		return;
+	}
+	struct gn_frame *f =
+		gn_departures_take(t == gn_departures_next(&fw->waiting) ? &fw->waiting : &fw->passing);
+
+	if (f->stage == GN_ENTERING) {
+		enter(fw, f, t);
+	} else if (f->stage == GN_ARRIVING) {
+		f->changes = changes_on_entry(fw->links, f);
+		arrive(fw, f, t);
+	} else {
+		leave_queue(fw, f, t);
+	}
+}
+
+void gn_forwarder_settle(struct gn_forwarder *fw, gn_time now)
+{
+	while (fw->exported.n && gn_departures_next(&fw->exported) <= now)
+		leave_queue(fw, gn_departures_take(&fw->exported), now);
+}
+
+void gn_forwarder_admit_held(struct gn_forwarder *fw)
+{
+	while (fw->held.n)
+		admit_next_held(fw);
 }
 
 /* ---- the state of the links ---- */
@@ -325,6 +501,14 @@ void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules)
 		if (!l->queues[d].counters.present &&
 		    gn_is_end_host(l->t->nodes[gn_sender_of(l->t, d ^ 1)].kind))
 			gn_links_shape(l, d, &(struct gn_shape){ .delay = 0 }, 0);
+}
+
+void gn_links_set_down(struct gn_links *l, uint32_t link, bool down, gn_time now)
+{
+	if (l->changes[link] % 2 == down)
+		return;
+	l->changes[link]++;
+	l->changed[link] = now;
 }
 
 void gn_links_set_origin(struct gn_links *l, gn_time origin)
@@ -350,8 +534,10 @@ gn_dur gn_links_min_delay(const struct gn_links *l)
 	for (uint32_t d = 0; d < 2 * l->t->n_links; d++) {
 		const struct gn_shape *s = &l->queues[d].model.shape;
 		const bool unbounded = s->reorder_ppm || s->distribution || s->jitter > s->delay;
+		const bool is_near = gn_is_local(l->t, gn_sender_of(l->t, d)) ||
+				     gn_is_local(l->t, gn_sender_of(l->t, d ^ 1));
 
-		if (l->diversions->since[d] != GN_BYPASSED)
+		if (is_near && l->diversions->since[d] != GN_BYPASSED)
 			least = GN_MIN(least, unbounded ? 0 : s->delay - s->jitter);
 	}
 	return least;
@@ -406,8 +592,9 @@ int gn_links_init(struct gn_links *l, const struct gn_shapes *shapes, const stru
 				.diversions = diversions,
 				.queues = calloc(gn_shapes_queues(t), sizeof(*l->queues)),
 				.changes = calloc(t->n_links + 1, sizeof(*l->changes)),
+				.changed = calloc(t->n_links + 1, sizeof(*l->changed)),
 				.taps.lock = PTHREAD_MUTEX_INITIALIZER };
-	if (!l->queues || !l->changes || gn_reach_copy_init(&l->cuts, t->n_nodes) ||
+	if (!l->queues || !l->changes || !l->changed || gn_reach_copy_init(&l->cuts, t->n_nodes) ||
 	    gn_user_switches_init(&l->switches, t, diversions))
 		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", t->n_links);
 	const int r = map_nodes(l, err);
@@ -421,6 +608,7 @@ void gn_links_done(struct gn_links *l)
 		gn_link_model_done(&l->queues[i].model);
 	free(l->queues);
 	free(l->changes);
+	free(l->changed);
 	free(l->rules.all);
 	gn_reach_copy_done(&l->cuts);
 	gn_address_map_done(&l->nodes);

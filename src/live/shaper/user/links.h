@@ -11,6 +11,7 @@
 
 #include "link/pair_rules.h"
 #include "live/shaper/counters.h"
+#include "live/shaper/tunnel/tunnels.h"
 #include "live/shaper/user/address_map.h"
 #include "live/shaper/user/departures.h"
 #include "live/shaper/user/paths.h"
@@ -31,6 +32,9 @@ struct gn_links {
 	struct gn_user_paths paths; /* with a hidden switch, the caller initializes them */
 	struct gn_user_taps taps;
 	_Atomic uint64_t down_drops, partition_drops;
+	/* Only in a distributed run; see crossings.h. */
+	gn_time *changed;     /* by link: when it last went down or up */
+	gn_dur transit_bound; /* a time within which frames from other machines normally arrive */
 };
 
 /* The state of one thread that passes frames through the links. */
@@ -43,6 +47,13 @@ struct gn_forwarder {
 	/* Takes over a frame that has crossed the link direction f->direction at the time @due. */
 	void (*transmit)(struct gn_forwarder *fw, struct gn_frame *f, gn_time due);
 	uint64_t missed; /* frames dropped for lack of memory */
+
+	/* Only in a distributed run. The frames in @held wait for their admission to a link. Those in
+	 * @exported only remain to be counted, so no deadline depends on them. */
+	struct gn_departures held, exported;
+	/* Sends a copy of a frame to @machine, which passes it to gn_forwarder_import() with the time @t. */
+	void (*export)(struct gn_forwarder *fw, uint32_t machine, const struct gn_frame *f, gn_time t);
+	struct gn_tunnel_counters *tunnels; /* by machine */
 };
 
 /* Create the links with the shaping @shapes. Call gn_links_done() even after a failure. */
@@ -56,6 +67,9 @@ void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *s
 /* Replace the delays and losses between hosts that have no link. The links take over the array of @rules. */
 void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules);
 
+/* Take a link down or bring it up at the time @now. */
+void gn_links_set_down(struct gn_links *l, uint32_t link, bool down, gn_time now);
+
 /* Set the time from which packet-delivery traces count. */
 void gn_links_set_origin(struct gn_links *l, gn_time origin);
 
@@ -68,10 +82,21 @@ gn_dur gn_links_min_delay(const struct gn_links *l);
 /* Take over a frame that a node sent into the link direction f->direction at the time @sent. */
 void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sent);
 
+/* Take over a frame that the machine f->origin has exported with the time @t. Its link must exist. */
+void gn_forwarder_import(struct gn_forwarder *fw, struct gn_frame *f, gn_time t);
+
+/* Count the exported frames that have left their links by @now. */
+void gn_forwarder_settle(struct gn_forwarder *fw, gn_time now);
+
+/* Admit the held frames at once, because the state of the links is about to change. */
+void gn_forwarder_admit_held(struct gn_forwarder *fw);
+
 /* Return the earliest departure time of a waiting frame, or GN_NEVER. */
 static inline gn_time gn_forwarder_next(const struct gn_forwarder *fw)
 {
-	return GN_MIN(gn_departures_next(&fw->waiting), gn_departures_next(&fw->passing));
+	const gn_time next = GN_MIN(gn_departures_next(&fw->waiting), gn_departures_next(&fw->passing));
+
+	return GN_MIN(next, gn_departures_next(&fw->held));
 }
 
 /* Return the earliest time at which a waiting frame may have to be transmitted, or GN_NEVER. @min_delay is

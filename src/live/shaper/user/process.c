@@ -109,6 +109,8 @@ static void report(struct shaper *s)
 	struct gn_shaper_report *r = s->p->report;
 
 	r->load = gn_workers_load(&s->workers, false);
+	if (s->p->tunnels)
+		gn_workers_tunnel_counters(&s->workers, r->tunnels);
 	r->partition_drops = l->partition_drops;
 	r->down_drops = l->down_drops;
 	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
@@ -121,6 +123,8 @@ static int handle(struct shaper *s, struct request *r)
 	const uint64_t value = r->header.value;
 	const uint32_t size = r->header.size, *links = r->data;
 
+	if (r->header.verb != GN_SHAPER_REPORT)
+		gn_workers_admit_held(&s->workers);
 	switch (r->header.verb) {
 	case GN_SHAPER_SELECT:
 		return gn_workers_select(&s->workers);
@@ -134,7 +138,7 @@ static int handle(struct shaper *s, struct request *r)
 		break;
 	case GN_SHAPER_DOWN:
 		for (size_t i = 0; i < size / sizeof(*links); i++)
-			l->changes[links[i]] += l->changes[links[i]] % 2 != value;
+			gn_links_set_down(l, links[i], value, gn_now());
 		break;
 	case GN_SHAPER_PARTITION:
 		partition(l, (uint32_t)value, r->data);
@@ -260,6 +264,7 @@ static int start(struct shaper *s, struct gn_err *err)
 
 	if (!r && s->p->paths && gn_user_paths_init(&s->workers.links.paths, s->p->shapes->t, s->p->paths))
 		r = gn_fail(err, -ENOMEM, "out of memory for the matrix of the network");
+	s->workers.tunnels = s->p->tunnels;
 	if (!r)
 		r = gn_workers_open(&s->workers, count_workers(), err);
 	if (!r)

@@ -43,6 +43,7 @@ struct gn_shaper_report {
 	struct gn_err error; /* why the shaper could not start */
 	struct gn_shaper_load load;
 	uint64_t partition_drops, down_drops;
+	struct gn_tunnel_counters tunnels[GN_MACHINES_MAX];
 	struct gn_qdisc_counters queues[]; /* see gn_shapes_queues() */
 };
 
@@ -54,6 +55,7 @@ struct gn_shaper_process {
 	int netns;  /* the wire namespace */
 	int socket; /* the first reply tells whether the shaper has started */
 	pid_t parent;
+	const struct gn_tunnels *tunnels; /* NULL in a local run */
 };
 
 /* Run the shaper in a new child process, without privileges, until its socket closes. */

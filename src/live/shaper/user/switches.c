@@ -22,15 +22,21 @@ static struct gn_address_key key_of(uint32_t node, const uint8_t mac[ETH_ALEN])
 
 /* Return whether the bridge has nothing to learn from a frame. ARP and other protocols always go to the
  * bridge, and keep its entries fresh. */
-static bool has_known_source(struct gn_user_switches *s, uint32_t node, const struct gn_frame *f)
+static bool has_known_source(struct gn_user_switches *s, uint32_t node, const struct gn_frame *f,
+			     uint32_t *ret_changed)
 {
 	if (!s->t->ethernet)
 		return true;
 	const uint32_t owner = gn_address_map_get(&s->directions, key_of(node, f->data + ETH_ALEN));
 	const bool from_owner = owner == (f->direction ^ 1);
 
+	if (owner == GN_NONE)
+		return false;
 	/* If another port uses the address, the bridge sends there until it hears from the owner again. */
-	return owner != GN_NONE && atomic_exchange(&s->ports[owner / 2].learned, from_owner) && from_owner;
+	if (atomic_exchange(&s->ports[owner / 2].learned, from_owner) == from_owner)
+		return from_owner;
+	*ret_changed = owner / 2;
+	return false;
 }
 
 /* Return the switch that a frame is about to reach, after addressing the frame for it; or GN_NONE. */
@@ -60,22 +66,39 @@ static uint32_t next_direction(const struct gn_user_switches *s, uint32_t node, 
 	return out->learned && f->size <= GN_MIN(in->max_frame, out->max_frame) ? next : GN_NONE;
 }
 
-uint32_t gn_user_switches_forward(struct gn_user_switches *s, struct gn_frame *f, gn_time t)
+uint32_t gn_user_switches_forward(struct gn_user_switches *s, struct gn_frame *f, gn_time t,
+				  uint32_t *ret_changed)
 {
 	const uint32_t node = address_for_switch(s->t, f);
 
-	return node != GN_NONE && has_known_source(s, node, f) ? next_direction(s, node, f, t) : GN_NONE;
+	*ret_changed = GN_NONE;
+	if (node == GN_NONE)
+		return GN_NONE;
+	if (!gn_is_local(s->t, node))
+		return gn_user_switches_predict(s, f, t);
+	return has_known_source(s, node, f, ret_changed) ? next_direction(s, node, f, t) : GN_NONE;
 }
 
-bool gn_user_switches_will_forward(const struct gn_user_switches *s, struct gn_frame *f, gn_time t)
+uint32_t gn_user_switches_predict(const struct gn_user_switches *s, struct gn_frame *f, gn_time t)
 {
 	const uint32_t node = address_for_switch(s->t, f);
+	const uint32_t next = node == GN_NONE ? GN_NONE : next_direction(s, node, f, t);
 
-	if (node == GN_NONE || next_direction(s, node, f, t) == GN_NONE)
-		return false;
-	return !s->t->ethernet ||
-	       (s->ports[f->direction / 2].learned &&
-		gn_address_map_get(&s->directions, key_of(node, f->data + ETH_ALEN)) == (f->direction ^ 1));
+	if (next == GN_NONE || !s->t->ethernet)
+		return next;
+	const uint32_t owner = gn_address_map_get(&s->directions, key_of(node, f->data + ETH_ALEN));
+
+	return s->ports[f->direction / 2].learned && owner == (f->direction ^ 1) ? next : GN_NONE;
+}
+
+bool gn_user_switches_has_learned(const struct gn_user_switches *s, uint32_t link)
+{
+	return s->ports[link].learned;
+}
+
+void gn_user_switches_set_learned(struct gn_user_switches *s, uint32_t link, bool learned)
+{
+	s->ports[link].learned = learned;
 }
 
 static uint32_t mtu_at(const struct gn_topology *t, uint32_t link, int end)

@@ -27,11 +27,19 @@ void gn_user_switches_done(struct gn_user_switches *s);
  * Return the link direction in which a frame continues that has crossed its link at the time @t, or GN_NONE
  * if the frame must be passed to the kernel. With `lan: direct`, a frame that enters a switch is also
  * addressed as by the rule in live/netlink/nft.h, which the kernel may lack.
+ *
+ * @ret_changed: the link whose host the switch has learned or forgotten through this frame, or GN_NONE. Only
+ * the switch's own machine learns from frames.
  */
-uint32_t gn_user_switches_forward(struct gn_user_switches *s, struct gn_frame *f, gn_time t);
+uint32_t gn_user_switches_forward(struct gn_user_switches *s, struct gn_frame *f, gn_time t,
+				  uint32_t *ret_changed);
 
-/* Predict whether gn_user_switches_forward() will return a link direction for a frame that is still on its
- * link. The frame is addressed in the same way. */
-bool gn_user_switches_will_forward(const struct gn_user_switches *s, struct gn_frame *f, gn_time t);
+/* Predict the result of gn_user_switches_forward() for a frame that is still on its link. The frame is
+ * addressed in the same way. */
+uint32_t gn_user_switches_predict(const struct gn_user_switches *s, struct gn_frame *f, gn_time t);
+
+/* Whether a switch has last seen the host of @link at that link. Other machines keep a copy of this state. */
+bool gn_user_switches_has_learned(const struct gn_user_switches *s, uint32_t link);
+void gn_user_switches_set_learned(struct gn_user_switches *s, uint32_t link, bool learned);
 
 #endif

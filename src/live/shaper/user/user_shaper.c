@@ -346,6 +346,17 @@ static int read_load(struct gn_shaper *base, struct gn_shaper_load *ret, struct 
 	return r;
 }
 
+/* Like read_cut_drops(), this returns the last report of a process that is gone. */
+static int read_tunnel_counters(struct gn_shaper *base, struct gn_tunnel_counters *ret, struct gn_err *err)
+{
+	struct gn_user_shaper *s = user_shaper(base);
+	const int r = ask(s, GN_SHAPER_REPORT, 0, NULL, 0, err);
+
+	if (s->tunnels)
+		memcpy(ret, s->report->tunnels, s->tunnels->n_machines * sizeof(*ret));
+	return s->pid > 0 ? r : 0;
+}
+
 static int watch(struct gn_shaper *base, struct gn_event_loop *loop, struct gn_err *err)
 {
 	return gn_wire_watch(&user_shaper(base)->wire, loop, err);
@@ -428,6 +439,7 @@ static const struct gn_shaper_ops operations = {
 	.change_paths = change_paths,
 	.pair_rules = set_pair_rules,
 	.pass_carrier = pass_carrier,
+	.tunnel_counters = read_tunnel_counters,
 };
 
 /* The processes of the nodes are forked later, and must not be able to write the shared memory. */
@@ -449,13 +461,14 @@ static int start_process(struct gn_user_shaper *s, struct gn_err *err)
 	s->socket = ends[0];
 	setsockopt(s->socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 	const struct gn_shaper_process p = { &s->base.shapes, s->diversions, s->report, s->base.paths,
-					     s->wire.netns,   ends[1],	     getpid() };
+					     s->wire.netns,   ends[1],	     getpid(),	s->tunnels };
 	/* With autogroup scheduling, a session of its own keeps the shaper out of the queue of busy nodes. */
 	const struct gn_spawn_options o = { .name = "the link shaper",
 					    .new_session = true,
 					    .death_signal = SIGKILL,
 					    .block_signals = true,
-					    .keep = GN_FDS(0, 1, 2, p.netns, p.socket) };
+					    .keep = GN_FDS(0, 1, 2, p.netns, p.socket,
+							   s->tunnels ? s->tunnels->socket : -1) };
 
 	s->pid = gn_spawn(&o, err);
 	if (s->pid == 0)
