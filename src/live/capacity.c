@@ -33,6 +33,7 @@ enum {
 };
 
 struct needs {
+	uint32_t nodes; /* on this machine */
 	uint64_t namespaces, programs, processes, services_kib, streams_kib;
 	uint64_t containers;  /* each has a second PID namespace, and two more mount namespaces */
 	uint64_t supervisors; /* maximum number of command supervisors and client processes */
@@ -73,22 +74,27 @@ uint64_t gn_capacity_stream_memory(const struct gn_topology *t)
 
 static struct needs needs_of(const struct gn_topology *t)
 {
-	struct needs n = { .namespaces = SPARE, .processes = SPARE + t->gossip.n_runners };
+	struct needs n = { .namespaces = SPARE, .processes = SPARE };
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_program *program = t->nodes[v].program;
+
+		if (!gn_is_local(t, v))
+			continue;
+		n.nodes++;
 		n.namespaces += !gn_bridges(t->nodes[v].kind);
-		n.programs += t->nodes[v].program != NULL;
+		n.processes += (uint64_t)gn_gossips(t, v) + (program != NULL);
+		n.programs += program != NULL;
+		n.containers += program && program->container;
 	}
 	for (uint32_t i = 0; i < t->n_commands; i++)
-		n.supervisors = GN_MIN(n.supervisors + t->commands[i].n_nodes, (uint64_t)t->n_nodes);
+		n.supervisors = GN_MIN(n.supervisors + t->commands[i].n_nodes, (uint64_t)n.nodes);
 	n.supervisors += gn_any_check_pings(t) ? GN_CONCURRENT_PINGS : 0;
 	n.supervisors += gn_client_instances(t);
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		n.containers += t->nodes[v].program && t->nodes[v].program->container;
 	n.programs += 2 * n.containers + n.supervisors + gn_services_daemons(t);
 	n.processes += n.supervisors + gn_services_daemons(t);
 	n.services_kib = gn_services_memory(t) / 1024;
-	n.streams_kib = gn_capacity_stream_memory(t) / 1024;
+	n.streams_kib = gn_capacity_stream_memory(t) / 1024 * n.nodes / t->n_nodes;
 	n.processes += n.programs; /* every program has a supervisor process */
 	return n;
 }
@@ -213,7 +219,7 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 	static const char *const program_limits[] = { "user.max_pid_namespaces", "user.max_mnt_namespaces",
 						      "user.max_uts_namespaces", "user.max_ipc_namespaces" };
 	const uint32_t listeners = t->published ? 2 * t->published->n : 0;
-	const uint64_t own_files = (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)t->n_nodes +
+	const uint64_t own_files = (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)n->nodes +
 				   n->supervisors + 2 * n->containers + listeners;
 	const uint64_t stream_files = gn_has_streams(t) ? gn_streams_descriptors(t) : 0;
 
@@ -224,7 +230,7 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 	for (size_t i = 0; n->programs && i < GN_ARRAY_LEN(program_limits); i++)
 		raise_sysctl(n, program_limits[i], n->programs + SPARE, "namespaces");
 	return *n->shortages.text
-		       ? gn_fail(err, -ENOSPC, "%" PRIu32 " nodes need %s", t->n_nodes, n->shortages.text)
+		       ? gn_fail(err, -ENOSPC, "%" PRIu32 " nodes need %s", n->nodes, n->shortages.text)
 		       : 0;
 }
 

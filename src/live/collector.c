@@ -12,6 +12,7 @@
 #include "live/node/program/output.h"
 #include "live/states.h"
 #include "live/node/program/supervisor.h"
+#include "topo/machines/protocol_clock.h"
 #include "util/printable.h"
 
 /* Records to drain between two clock readings: about 1 ms of work. */
@@ -201,7 +202,7 @@ static bool is_valid_arrival(struct gn_collector *c, uint32_t member, const stru
 	struct gn_event_plan plan;
 
 	if (member >= t->gossip.n_members || !gn_collector_event(c, r->arrival.event, &plan, NULL) ||
-	    r->t < c->start + plan.at || !is_plausible(c, r->t))
+	    r->t < c->start + gn_earliest_publication(t, plan.at) || !is_plausible(c, r->t))
 		return false;
 	if (t->gossip.by_programs && r->arrival.hop == GN_HOP_UNKNOWN)
 		return r->arrival.via == GN_NO_MEMBER;
@@ -219,7 +220,7 @@ static uint32_t origin_of(const struct gn_collector *c, const struct gn_event_pl
 /*
  * Return whether the origin of an event has published it. The origin logs the event before sending it, so
  * its record has either been read or is still in its ring. Otherwise the event is forged, and the real one
- * may still follow.
+ * may still follow. In a distributed run, the record may also be on its way from another machine.
  */
 static bool is_published(struct gn_collector *c, uint32_t event)
 {
@@ -227,7 +228,7 @@ static bool is_published(struct gn_collector *c, uint32_t event)
 	struct gn_event_plan plan;
 	size_t len[2];
 
-	if (c->published_events[event])
+	if (c->published_events[event] || c->topology->placement)
 		return true;
 	if (!gn_collector_event(c, event, &plan, NULL))
 		return false;

@@ -19,7 +19,7 @@ static bool has_bounds(const struct gn_topology *t)
 static int add_rows(const struct gn_topology *t, const char *path, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	char ended_by[16];
+	char ended_by[16], failure[16];
 
 	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL))
 		return gn_fail(err, -EIO, "cannot complete %s: %s", path, sqlite3_errmsg(db));
@@ -29,7 +29,9 @@ static int add_rows(const struct gn_topology *t, const char *path, struct gn_err
 	if (!r)
 		r = gn_run_derive(db, err);
 	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
-	if (!r && !gn_has_word("interrupt killed", ended_by)) /* an incomplete run proves no bound */
+	gn_run_meta(db, "failure", failure, sizeof(failure));
+	/* An incomplete run proves no bound. */
+	if (!r && !gn_has_word("interrupt killed", ended_by) && !gn_has_word("machine", failure))
 		r = gn_checks_evaluate_bounds(t, db, err);
 	return r ? r : gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
 }

@@ -24,6 +24,7 @@ enum gn_failure {
 	GN_FAILURE_ERROR,    /* an error ended the run early */
 	GN_FAILURE_CRASH,    /* a node's process died, hung, or did not end as its `expect` key requires */
 	GN_FAILURE_DISK,     /* the nodes ran out of disk space */
+	GN_FAILURE_MACHINE,  /* a machine of a distributed run was lost */
 	GN_FAILURES
 };
 
@@ -42,7 +43,7 @@ struct gn_emulation_options {
 	struct gn_environment environment;
 	/* In a distributed run, the connections to the agents or to the coordinator; otherwise NULL. */
 	struct gn_dispatcher *dispatcher;
-	const struct gn_tunnels *tunnels; /* of an agent; otherwise NULL */
+	struct gn_tunnels *tunnels; /* of an agent; otherwise NULL */
 
 	/* Callbacks, which gn_emulate() calls with @context. */
 	void *context;
@@ -52,7 +53,7 @@ struct gn_emulation_options {
 	void (*on_warning)(void *context, const char *text);
 	void (*on_database)(void *context); /* run.db has been created; may be NULL */
 	/* Called with the fault injector once the run can execute a user's manual faults, and with NULL
-	 * when it no longer can. */
+	 * when it no longer can. An agent does not need this callback. */
 	void (*on_faults)(void *context, struct gn_live_faults *faults);
 	/* Called when the network has been built, and with @net NULL just before the network is destroyed. */
 	void (*on_network)(void *context, const struct gn_network *net, const struct gn_nodes *nodes);

@@ -8,7 +8,8 @@
 #include "live/node/program/mounts.h"
 #include "util/version.h"
 
-const char *const gn_failure_names[GN_FAILURES] = { "", "schedule", "support", "error", "crash", "disk" };
+const char *const gn_failure_names[GN_FAILURES] = { "",	     "schedule", "support", "error",
+						    "crash", "disk",	 "machine" };
 
 static int write_build_times(struct emulation *e, struct gn_err *err)
 {
@@ -148,7 +149,8 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 {
 	struct gn_final_state s = { .topology = e->t,
 				    .end = e->ended - e->start,
-				    .lost_records = e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0,
+				    .lost_records = e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0 ||
+						    e->failure == GN_FAILURE_MACHINE,
 				    .context = e,
 				    .runs = member_runs,
 				    .holding = member_holding };

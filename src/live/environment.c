@@ -111,6 +111,8 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		if (r == 0)
 			return 0;
 		/* Callers treat -EINVAL as invalid user input. */
+		if (t->placement) /* an agent has no alternative */
+			return gn_fail(err, r == -EINVAL ? -EIO : r, "%s", missing.text);
 		if (container)
 			return gn_fail(
 				err, r == -EINVAL ? -EIO : r,

@@ -9,6 +9,7 @@
 #include "live/process/cgroups.h"
 #include "live/conclude.h"
 #include "live/counts.h"
+#include "live/distributed/mirror.h"
 #include "live/faults/clock_disk.h"
 #include "live/faults/faults.h"
 #include "live/process/processes.h"
@@ -164,6 +165,8 @@ static void count(void *context, uint32_t process, struct gn_pack *p)
 {
 	const struct host_run *h = context;
 
+	if (h->run->agents && !process)
+		gn_mirror_refresh_counters(h->run->agents);
 	gn_counts_pack(h->nodes, process, p);
 }
 
@@ -216,6 +219,7 @@ int gn_run_on_host(struct gn_run *run, struct gn_err *err)
 		.topology = run->topology,
 		.dir = run->dir.path,
 		.environment = run->environment,
+		.dispatcher = run->agents,
 		.context = &h,
 		.on_status = on_status,
 		.on_error = on_error,
@@ -265,6 +269,14 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 		return r;
 	r = gn_cgroups_check(t, err);
 	return r < 0 ? r : gn_capacity_reserve(t, ret, err);
+}
+
+static int prepare_coordinator(struct gn_run *r, struct gn_err *err)
+{
+	r->environment = (struct gn_environment){ .shaper = GN_SHAPER_USER,
+						  .shares_page_cache = true,
+						  .reason = "the run is distributed" };
+	return gn_network_check_placement(r->topology, err);
 }
 
 /* ---- the run command ---- */
@@ -429,9 +441,11 @@ int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err)
 int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 {
 	const struct gn_topology *t = o->topology;
-	struct gn_run run = {
-		.topology = t, .wanted = o->wanted, .notify = o->notify, .failed_node = GN_NONE
-	};
+	struct gn_run run = { .topology = t,
+			      .wanted = o->wanted,
+			      .notify = o->notify,
+			      .agents = o->agents,
+			      .failed_node = GN_NONE };
 	int r = gn_topology_check_live(t, err);
 
 	for (size_t i = 0; !r && gn_ignored_key_warning(t, GN_BACKEND_LIVE, i); i++)
@@ -439,7 +453,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0 && !o->trust)
 		r = gn_live_check_trust(t, err);
 	if (r == 0)
-		r = gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
+		r = o->agents ? prepare_coordinator(&run, err)
+			      : gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
 	if (r == 0)
 		r = open_ports(&run, o->publishes_ports, err);
 	if (r == 0)
@@ -450,6 +465,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_ports_free(run.ports);
 		return r;
 	}
+	if (o->on_directory)
+		o->on_directory(o->context, run.dir.path);
 	if (!o->wanted.quiet)
 		gn_regions_print_placement(t, stderr);
 	r = run_in_directory(&run, err);

@@ -12,6 +12,10 @@ int gn_store_execute(struct gn_store *s, const char *text, struct gn_err *err)
 
 int gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row, struct gn_err *err)
 {
+	if (s->sink) {
+		s->sink->add(s->sink, table, row);
+		return 0;
+	}
 	if (s->process)
 		return gn_writer_process_enqueue(s->process, table, row, err);
 	if (s->failed || (!s->in_transaction && gn_store_execute(s, "BEGIN IMMEDIATE", NULL)))
@@ -24,6 +28,10 @@ int gn_store_commit(struct gn_store *s, struct gn_err *err)
 {
 	int r = 0, moved = 0;
 
+	if (s->sink) {
+		s->sink->commit(s->sink);
+		return 0;
+	}
 	if (s->process)
 		return gn_writer_process_check(s->process, err);
 	if (s->failed)
@@ -41,7 +49,8 @@ int gn_store_commit(struct gn_store *s, struct gn_err *err)
 
 bool gn_store_has_backlog(const struct gn_store *s)
 {
-	return s->process && gn_writer_process_has_backlog(s->process);
+	return s->sink ? s->sink->has_backlog(s->sink)
+		       : s->process && gn_writer_process_has_backlog(s->process);
 }
 
 int gn_store_drain(struct gn_store *s, struct gn_err *err)

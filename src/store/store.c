@@ -150,6 +150,15 @@ int gn_store_create(const struct gn_store_options *o, const struct gn_topology *
 	return 0;
 }
 
+int gn_store_create_forwarding(struct gn_store_sink *sink, struct gn_store **ret, struct gn_err *err)
+{
+	*ret = calloc(1, sizeof(**ret));
+	if (!*ret)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	(*ret)->sink = sink;
+	return 0;
+}
+
 /* Leave WAL mode, so that run.db is self-contained. This fails while another program is reading, so retry
  * briefly and then give up: the file is complete together with its log, and the last reader cleans up. */
 static int leave_wal(struct gn_store *s, struct gn_err *err)
@@ -192,9 +201,9 @@ int gn_store_close(struct gn_store *s, struct gn_err *err)
 {
 	if (!s)
 		return 0;
-	if (!s->process)
+	if (!s->process && !s->sink)
 		return close_direct(s, err);
-	int r = gn_writer_process_close(s->process, err);
+	int r = s->sink ? gn_store_commit(s, err) : gn_writer_process_close(s->process, err);
 
 	release(s);
 	return r;

@@ -35,6 +35,16 @@ struct gn_store_options {
 int gn_store_create(const struct gn_store_options *o, const struct gn_topology *t, struct gn_store **ret,
 		    struct gn_err *err);
 
+/* Takes the rows of a store that writes no file. The functions stand in for those of the store. */
+struct gn_store_sink {
+	void (*add)(struct gn_store_sink *s, enum gn_db_table table, struct gn_row row);
+	void (*commit)(struct gn_store_sink *s);
+	bool (*has_backlog)(const struct gn_store_sink *s);
+};
+
+/* Create a store that passes its rows to @sink, which is borrowed. Return: 0 or -ENOMEM. */
+int gn_store_create_forwarding(struct gn_store_sink *sink, struct gn_store **ret, struct gn_err *err);
+
 /* Commit the pending rows, merge the write-ahead log into run.db and close it. @s may be NULL. */
 int gn_store_close(struct gn_store *s, struct gn_err *err);
 

@@ -13,6 +13,7 @@ struct gn_writer_process;
 
 struct gn_store {
 	struct gn_writer_process *process; /* the writer process, or NULL; if set, no other field is used */
+	struct gn_store_sink *sink;	   /* likewise */
 	char *path;			   /* absolute, or starting with "./" */
 	sqlite3 *db;
 	struct gn_row_batch batches[GN_N_TABLES];

@@ -7,6 +7,8 @@
 static enum gn_log_level log_level = GN_LOG_INFO;
 static int log_file = -1;
 static bool over_progress;
+static bool (*diversion)(void *context, enum gn_log_level level, const char *text);
+static void *diversion_context;
 
 void gn_log_set_level(enum gn_log_level level)
 {
@@ -16,6 +18,12 @@ void gn_log_set_level(enum gn_log_level level)
 void gn_log_set_file(int fd)
 {
 	log_file = fd;
+}
+
+void gn_log_divert(bool (*divert)(void *context, enum gn_log_level level, const char *text), void *context)
+{
+	diversion = divert;
+	diversion_context = context;
 }
 
 void gn_log_set_progress_shown(bool shown)
@@ -33,6 +41,8 @@ void gn_log(enum gn_log_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
+	if (diversion && diversion(diversion_context, level, line))
+		return;
 	if (level <= log_level)
 		fprintf(stderr, "%s%s%s\n", over_progress ? "\r\033[K" : "", prefix[level], line);
 	if (log_file >= 0)

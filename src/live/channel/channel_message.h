@@ -115,6 +115,8 @@ enum gn_message_type {
 	GN_MESSAGE_DEATH,
 	GN_MESSAGE_COUNTERS,
 	GN_MESSAGE_LINK_COUNTERS,
+	GN_MESSAGE_TUNNEL_COUNTERS,
+	GN_MESSAGE_THROTTLED,
 	GN_MESSAGE_MEASURES,
 	GN_MESSAGE_NODE_FILE,
 	/* live/faults and live/process: faults, commands, dependencies and added events. */

@@ -78,6 +78,16 @@ uint64_t gn_unpack_u64(struct gn_unpack *u)
 	return u->bad ? 0 : high << 32 | low;
 }
 
+void gn_unpack_bytes(struct gn_unpack *u, void *ret, size_t len)
+{
+	const uint8_t *bytes = take(u, len);
+
+	if (bytes)
+		memcpy(ret, bytes, len);
+	else
+		memset(ret, 0, len);
+}
+
 char *gn_unpack_string(struct gn_unpack *u)
 {
 	uint32_t len = gn_unpack_u32(u);

@@ -37,6 +37,8 @@ struct gn_unpack {
 void gn_unpack_init(struct gn_unpack *u, const void *data, size_t len);
 uint32_t gn_unpack_u32(struct gn_unpack *u);
 uint64_t gn_unpack_u64(struct gn_unpack *u);
+/* Copy @len bytes to @ret, or zeros if the payload is too short. */
+void gn_unpack_bytes(struct gn_unpack *u, void *ret, size_t len);
 /* Read a string, which the caller frees. Return: NULL, with @u->bad set, if the string is truncated or
  * contains a NUL byte, or if memory runs out. */
 char *gn_unpack_string(struct gn_unpack *u);

@@ -124,7 +124,7 @@ static int start_all(struct gn_clients *c, struct gn_err *err)
 
 	for (struct gn_client_instance *i = c->of; r == 0 && i < c->of + c->n; i++) {
 		/* Two processes must not set up the files of one node at the same time. */
-		r = await(c, i->id == i->plan->first ? 0 : STARTING_MAX, err);
+		r = await(c, i == c->of || i->plan != i[-1].plan ? 0 : STARTING_MAX, err);
 		if (r == 0 && i->plan->exchange.kind)
 			r = start_one(c, i, hosts, self, err);
 	}
@@ -144,11 +144,13 @@ int gn_clients_new(const struct gn_clients_options *o, struct gn_clients **ret, 
 	for (uint32_t k = 0; k < t->n_clients; k++) {
 		const struct gn_client_plan *p = &t->clients[k];
 
-		for (uint32_t v = 0; v < p->n_nodes; v++, c->n++) {
-			struct gn_client_instance *i = &c->of[c->n];
+		for (uint32_t v = 0; v < p->n_nodes; v++) {
+			if (!gn_is_local(t, p->nodes[v]))
+				continue;
+			struct gn_client_instance *i = &c->of[c->n++];
 
 			*i = (struct gn_client_instance){
-				.plan = p, .id = c->n, .node = p->nodes[v], .socket = -1
+				.plan = p, .id = p->first + v, .node = p->nodes[v], .socket = -1
 			};
 			snprintf(i->label, sizeof(i->label), "client %s in %s", p->name,
 				 t->nodes[i->node].name);

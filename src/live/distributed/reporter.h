@@ -4,9 +4,40 @@
 #ifndef GN_LIVE_DISTRIBUTED_REPORTER_H
 #define GN_LIVE_DISTRIBUTED_REPORTER_H
 
+#include "live/channel/dispatcher.h"
+#include "live/process/processes.h"
+
+/* The state of a process. GN_MESSAGE_PROCESSES holds a series of these. Each is followed by the words of its
+ * struct gn_counters that are not zero. */
+struct gn_process_report {
+	uint32_t runner; /* index into gossip.members */
+	uint32_t generation, done;
+	bool is_running, ending, absent, paused;
+	uint64_t progress;
+	gn_time resumed;
+	uint8_t has_word[(sizeof(struct gn_counters) / sizeof(uint64_t) + 63) / 64 * 8]; /* a bitmap */
+};
+
+/* GN_MESSAGE_RECORDS holds a series of u32 runner, u32 count, and that many struct gn_record. */
+
 struct gn_reporter;
+
+/* The arguments are borrowed. @dir has the nodes' directories. Return: 0 or -ENOMEM. */
+int gn_reporter_new(const struct gn_nodes *nodes, const char *dir, struct gn_dispatcher *coordinator,
+		    struct gn_reporter **ret, struct gn_err *err);
+void gn_reporter_free(struct gn_reporter *r);
+
+/* Begin to send records, which stay in the ring buffers until the coordinator has its collector. */
+void gn_reporter_begin(struct gn_reporter *r);
 
 /* Send all records that the nodes have logged so far, and all changes of their processes. @r may be NULL. */
 void gn_reporter_flush(struct gn_reporter *r);
+
+/* Like gn_reporter_flush(), and also send the counters of all processes. */
+void gn_reporter_flush_counters(struct gn_reporter *r);
+
+/* Like gn_reporter_flush(), unless the connection has a backlog. Return: whether a ring buffer was filling
+ * up, so that the caller should return soon. */
+bool gn_reporter_poll(struct gn_reporter *r);
 
 #endif

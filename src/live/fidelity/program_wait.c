@@ -85,7 +85,7 @@ void gn_program_waits_begin(struct gn_program_waits *w, const struct gn_nodes *n
 	gn_program_waits_done(w);
 	w->nodes = nodes;
 	for (uint32_t node = 0; node < t->n_nodes; node++) {
-		if (!t->nodes[node].program)
+		if (!t->nodes[node].program || !gn_is_local(t, node))
 			continue;
 		if (gn_grow(&w->of, w->n, &cap, sizeof(*w->of)) < 0) {
 			w->is_incomplete = true;

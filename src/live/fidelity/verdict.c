@@ -49,6 +49,15 @@ static const struct check {
 	[GN_MEASURE_SHAPER_SATURATED] = { "shaper_saturated", "share", ABSOLUTE, 0.1, NEVER,
 					  "the link shaper was saturated for %s of the run" },
 	[GN_MEASURE_SHAPER_PEAK_RATE] = { "shaper_peak_rate", "", ABSOLUTE, NEVER, NEVER, "" },
+	/* Each time of a distributed run may be wrong by this much. The thresholds are those of
+	   delay_error_p99. */
+	[GN_MEASURE_CLOCK_ERROR] = { "clock_error", "ns", ABSOLUTE, 5.0 * GN_MSEC, 50.0 * GN_MSEC,
+				     "a machine's clock was known only to within %s" },
+	/* A LAN takes about 0.1 ms, which is as much as a local run adds to a link without delay. */
+	[GN_MEASURE_TUNNEL_EXCESS] = { "tunnel_excess", "ns", ABSOLUTE, 0.3 * GN_MSEC, 10.0 * GN_MSEC,
+				       "the real network added %s to the delay of a link" },
+	[GN_MEASURE_TUNNEL_LOST] = { "tunnel_lost", "share", ABSOLUTE, 0, 0.01,
+				     "the real network lost %s of the frames between the machines" },
 	/* This covers all namespaces, so it may include unrelated traffic. */
 	[GN_MEASURE_SOFTNET_DROPS] = { "softnet_drops", "", ABSOLUTE, 0, NEVER,
 				       "%s packets were dropped because a CPU's input queue was full" },
@@ -134,6 +143,11 @@ void gn_measures_init(struct gn_measures *f, gn_dur period)
 	*f = (struct gn_measures){ .period = period };
 	for (int i = 0; i < GN_N_MEASURES; i++)
 		f->of[i].value = NAN;
+}
+
+const char *gn_measure_name(enum gn_measure_id id)
+{
+	return checks[id].what;
 }
 
 const char *gn_grade_name(enum gn_grade grade)

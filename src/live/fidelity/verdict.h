@@ -25,6 +25,9 @@ enum gn_measure_id {
 	GN_MEASURE_CPU_LIMIT,
 	GN_MEASURE_SHAPER_SATURATED,
 	GN_MEASURE_SHAPER_PEAK_RATE,
+	GN_MEASURE_CLOCK_ERROR,
+	GN_MEASURE_TUNNEL_EXCESS,
+	GN_MEASURE_TUNNEL_LOST,
 	GN_MEASURE_SOFTNET_DROPS,
 	GN_MEASURE_NEIGHBOUR_OVERFLOWS,
 	GN_MEASURE_RECORDS_LOST,
@@ -66,12 +69,15 @@ struct gn_measures {
 		double value;	    /* in ns, as a fraction, or as a count; NAN if unknown */
 		double allowance;   /* expected random variation, added to the thresholds; at least 0 */
 		const char *detail; /* node or link that the value refers to, or NULL; borrowed */
-		const char *remedy; /* what the user can do if the value is too high, or NULL; static */
+		const char *remedy; /* what the user can do if the value is too high, or NULL; borrowed */
 	} of[GN_N_MEASURES];
 };
 
 /* Initialize all measures of emulation accuracy in @f as unknown. @period is the gossip period. */
 void gn_measures_init(struct gn_measures *f, gn_dur period);
+
+/* Return the name of a measure in the table `fidelity`. */
+const char *gn_measure_name(enum gn_measure_id id);
 
 enum gn_grade { GN_VALID, GN_SUSPECT, GN_INVALID };
 

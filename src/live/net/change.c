@@ -73,6 +73,11 @@ int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, 
 	return net->shaper->ops->cut_drops(net->shaper, ret_partition, ret_down, err);
 }
 
+struct gn_shaper *gn_network_shaper(const struct gn_network *net)
+{
+	return net->shaper;
+}
+
 int gn_network_verify(const struct gn_network *net, struct gn_err *err)
 {
 	return net->shaper->ops->verify ? net->shaper->ops->verify(net->shaper, err) : 0;

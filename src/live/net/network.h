@@ -136,6 +136,8 @@ gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase p
  * The result is -1 for a node of another machine. */
 int gn_network_netns(const struct gn_network *net, uint32_t node);
 
+struct gn_shaper *gn_network_shaper(const struct gn_network *net);
+
 /* Return the network's service daemons (live/net/services/daemon.h), which gn_network_free() kills. */
 struct gn_daemons *gn_network_daemons(struct gn_network *net);
 

@@ -72,7 +72,8 @@ static int assign(struct gn_nodes *n, const char *dir, const struct gn_environme
 
 		r = type->open(&setting, &n->common[i], err);
 		for (uint32_t node = 0; r == 0 && node < n->topology->n_nodes; node++)
-			if (type->runs_in(n->topology, node))
+			if (type->runs_in(n->topology, node) &&
+			    (gn_is_local(n->topology, node) || gn_is_coordinator(n->topology)))
 				add_process(n, node, type, n->common[i]);
 	}
 	return r;
@@ -97,7 +98,7 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 		r = gn_event_table_new(t, &n->shared.event_table, err);
 	if (r == 0)
 		r = assign(n, dir, environment, err);
-	return r < 0 ? r : gn_fork_servers_open(n, err);
+	return r < 0 || gn_is_coordinator(t) ? r : gn_fork_servers_open(n, err);
 }
 
 void gn_nodes_count_ready(struct gn_nodes *n)

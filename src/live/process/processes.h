@@ -67,7 +67,8 @@ struct gn_nodes {
 /*
  * Determine which processes run in which nodes, and start the helper processes (fork servers) that will
  * fork them. Call this function before the network is built. @dir is the absolute path of the result
- * directory. Call gn_nodes_done() even after a failure.
+ * directory. An agent has only the processes of its own nodes. A coordinator has all, but starts none; see
+ * live/distributed/mirror.h. Call gn_nodes_done() even after a failure.
  */
 int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct gn_cgroups *cgroups,
 		  const char *dir, const struct gn_environment *environment, struct gn_err *err);
@@ -95,6 +96,15 @@ static inline const struct gn_node_process *gn_nodes_program(const struct gn_nod
 	const struct gn_node_process *p = &n->processes[node];
 
 	return p->beside ? p->beside : p;
+}
+
+/* Return the process that logs into the ring buffer @runner, an index into gossip.members. */
+static inline struct gn_node_process *gn_nodes_runner(const struct gn_nodes *n, uint32_t runner)
+{
+	const struct gn_gossip *g = &n->topology->gossip;
+	struct gn_node_process *p = &n->processes[g->members[runner]];
+
+	return p->beside && runner >= g->n_members ? p->beside : p;
 }
 
 /* Open the mount namespace of a node's program. Return: a file descriptor that the caller closes, or -1 if

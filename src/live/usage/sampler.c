@@ -250,7 +250,7 @@ static void sample(struct sampler *s, gn_dur t)
 
 	read_processes(s);
 	for (uint32_t node = 0; node < s->t->n_nodes; node++)
-		if (!gn_bridges(s->t->nodes[node].kind))
+		if (!gn_bridges(s->t->nodes[node].kind) && gn_is_local(s->t, node))
 			queue_node(s, node, has_bytes, sees_processes);
 	s->costs[1] = s->costs[0];
 	s->costs[0] = cost_clock(s) - before;

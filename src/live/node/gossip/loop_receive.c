@@ -68,7 +68,8 @@ static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
 		return false;
 	for (uint32_t k = 0; k < d.n_records; k++) {
 		d.records = gn_wire_next(d.records, &r);
-		if (r.event < t->n_events && l->now < l->start + t->events[r.event].at)
+		if (r.event < t->n_events &&
+		    l->now < l->start + gn_earliest_publication(t, t->events[r.event].at))
 			return true;
 	}
 	return false;
@@ -256,9 +257,11 @@ static void send_data(struct gn_loop *l, const struct gn_ipc *d)
 	if (to >= l->cluster.members || to == l->config.member)
 		return;
 	l->piggyback = (struct piggyback){ .to = to, .data = d->payload, .size = d->size, .pending = true };
-	l->input = &(struct gn_input){
-		.type = GN_TIMER, .self = l->config.member, .now = l->now, .random = &l->random, .from = to
-	};
+	l->input = &(struct gn_input){ .type = GN_TIMER,
+				       .self = l->config.member,
+				       .now = l->now + gn_protocol_clock_shift(l->topology, l->start),
+				       .random = &l->random,
+				       .from = to };
 	l->n_sent = 0;
 	gn_piggyback(l->protocol, &l->cluster, l->state, l->body, l->input, &l->output);
 	gn_loop_flush(l);

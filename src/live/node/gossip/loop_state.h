@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "topo/machines/protocol_clock.h"
 #include "live/node/gossip/loop.h"
 
 /* Maximum datagrams per receive call. Timers are checked between batches, so a flood cannot starve them. */

@@ -146,7 +146,8 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 	const struct gn_record r = {
 		.type = GN_RECORD_ARRIVAL,
 		/* The two clocks are not read at the same instant, so clamp the arrival to the send time. */
-		.t = GN_MAX(l->arrived, GN_MIN(d->sent, l->now)),
+		.t = GN_MAX(l->arrived,
+			    GN_MIN(d->sent - gn_protocol_clock_shift(l->topology, l->start), l->now)),
 		.arrival = { .sent = d->sent,
 			     .event = d->event,
 			     .via = d->via,
@@ -232,21 +233,24 @@ static void on_believe(void *host, const struct gn_belief *b)
 
 int gn_loop_feed(struct gn_loop *l, struct gn_input *in)
 {
-	const gn_time before = l->deadline;
+	const gn_dur shift = gn_protocol_clock_shift(l->topology, l->start);
+	const gn_time before = l->deadline == GN_NEVER ? GN_NEVER : l->deadline + shift;
+	gn_time deadline = before;
 
 	in->self = l->config.member;
-	in->now = l->now;
+	in->now = l->now + shift;
 	in->random = &l->random;
 	in->life = l->config.generation;
 	l->input = in;
 	l->n_sent = 0;
 	l->n_outputs = 0;
-	int r = l->protocol->step(&l->cluster, l->state, l->body, in, &l->output, &l->deadline);
+	int r = l->protocol->step(&l->cluster, l->state, l->body, in, &l->output, &deadline);
 
+	l->deadline = deadline > INT64_MAX ? GN_NEVER : deadline - shift;
 	gn_loop_flush(l);
 	notify_changes(l);
 	if (!is_violation(l, gn_output_check_return(in, r, l->n_outputs)))
-		is_violation(l, gn_output_check_deadline(in, before, l->deadline));
+		is_violation(l, gn_output_check_deadline(in, before, deadline));
 	return r;
 }
 

@@ -40,14 +40,14 @@ static void wake_on(_Atomic uint32_t *futex, uint32_t value)
 	syscall(SYS_futex, futex, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
-static uint32_t count_awake(const struct gn_gossip_common *c)
+static bool are_awake(const struct gn_gossip_common *c)
 {
-	uint32_t awake = 0;
-
 	for (uint32_t m = 0; m < count(c); m++)
-		awake += atomic_load_explicit(&gn_shared_slice(&c->shared, m)->counters.awake,
-					      memory_order_relaxed);
-	return awake;
+		if (gn_is_local(c->topology, c->topology->gossip.members[m]) &&
+		    !atomic_load_explicit(&gn_shared_slice(&c->shared, m)->counters.awake,
+					  memory_order_relaxed))
+			return false;
+	return true;
 }
 
 static void wake(void *common, const struct gn_cancel_check *cancel)
@@ -56,7 +56,7 @@ static void wake(void *common, const struct gn_cancel_check *cancel)
 	const gn_time until = gn_now() + WAKE_TIMEOUT;
 
 	wake_on(&gn_shared_control(&c->shared)->go, GN_WAKE);
-	while (count_awake(c) < count(c) && gn_now() < until && gn_keep_waiting(cancel))
+	while (!are_awake(c) && gn_now() < until && gn_keep_waiting(cancel))
 		;
 }
 

@@ -2,6 +2,7 @@
 #include "live/shaper/user/links.h"
 
 #include "live/shaper/user/crossings.h"
+#include "topo/machines/protocol_clock.h"
 
 /* What a netem qdisc is in the kernel: the queue of a link direction, or of a switch's shared rate. */
 struct gn_link_queue {
@@ -384,7 +385,8 @@ void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sen
 	const struct gn_node *sender = &t->nodes[gn_sender_of(t, f->direction)];
 
 	if (!gn_bridges(sender->kind))
-		gn_frame_stamp(f, sender->ip, t->gossip.port, sent);
+		gn_frame_stamp(f, sender->ip, t->gossip.port,
+			       sent + gn_protocol_clock_shift(t, fw->links->queues->model.origin));
 	enter(fw, f, t->placement ? keep_sending_order(fw, f, sent) : sent);
 }
 

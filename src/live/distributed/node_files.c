@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+/* A message holds a piece of a file: string path, u32 mode, u64 size of the file, u64 offset, bytes. */
+#include "live/distributed/node_files.h"
+
+#include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "util/loop.h"
+#include "util/printable.h"
+
+enum { PIECE = GN_MESSAGE_MAX - 2 * PATH_MAX, BACKLOG_MAX = 4 << 20 }; /* bytes */
+
+static const char *const trees[] = { "nodes", "volumes" };
+
+/* ---- the agent ---- */
+
+struct file {
+	const char *path; /* relative to the result directory */
+	int fd;
+	struct stat st;
+};
+
+static void send_piece(struct gn_dispatcher *d, const struct file *f, off_t offset, const char *bytes,
+		       size_t n)
+{
+	struct gn_pack p;
+
+	gn_pack_init(&p);
+	gn_pack_string(&p, f->path);
+	gn_pack_u32(&p, f->st.st_mode);
+	gn_pack_u64(&p, (uint64_t)f->st.st_size);
+	gn_pack_u64(&p, (uint64_t)offset);
+	gn_pack_bytes(&p, bytes, n);
+	gn_dispatcher_send_pack(d, 0, GN_MESSAGE_NODE_FILE, &p);
+}
+
+/* Send the next piece of data at or after *@at, and advance it. Databases allocate large files in advance, so
+ * holes and zeros are skipped. Return: false at the end of the file. */
+static bool send_next(struct gn_dispatcher *d, const struct file *f, off_t *at)
+{
+	char bytes[PIECE];
+	const off_t from = lseek(f->fd, *at, SEEK_DATA);
+	const ssize_t n =
+		from < 0 || from >= f->st.st_size
+			? 0
+			: pread(f->fd, bytes, (size_t)GN_MIN(f->st.st_size - from, (off_t)PIECE), from);
+
+	if (n <= 0)
+		return false;
+	if (*bytes || memcmp(bytes, bytes + 1, (size_t)n - 1))
+		send_piece(d, f, from, bytes, (size_t)n);
+	*at = from + n;
+	return true;
+}
+
+void gn_node_files_send_output(struct gn_dispatcher *coordinator, const char *dir, const char *node,
+			       off_t *sent)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/nodes/%s/output", dir, node);
+	GN_CLEANUP(gn_close_p)
+	int fd = path ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+	struct file f = { .fd = fd };
+
+	if (fd < 0 || fstat(fd, &f.st) || !S_ISREG(f.st.st_mode))
+		return;
+	f.path = path + strlen(dir) + 1;
+	while (send_next(coordinator, &f, sent))
+		;
+}
+
+static bool has_backlog(void *dispatcher, uint32_t i)
+{
+	return gn_channel_queued(gn_dispatcher_channel(dispatcher, i)) > BACKLOG_MAX;
+}
+
+static int send_entry(struct gn_dispatcher *d, const FTSENT *entry, size_t skipped)
+{
+	struct file f = { .path = entry->fts_path + skipped };
+
+	if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR || entry->fts_info == FTS_NS)
+		return entry->fts_errno == ENOENT ? 0 : -entry->fts_errno;
+	if (entry->fts_info != FTS_F && entry->fts_info != FTS_D)
+		return 0;
+	GN_CLEANUP(gn_close_p) int fd = f.fd = open(entry->fts_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 || fstat(fd, &f.st))
+		return -errno;
+	send_piece(d, &f, 0, "", 0);
+	for (off_t at = 0; !gn_dispatcher_wait(d, has_backlog, d, NULL) && S_ISREG(f.st.st_mode);)
+		if (!send_next(d, &f, &at))
+			break;
+	return 0;
+}
+
+int gn_node_files_send_all(struct gn_dispatcher *coordinator, const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/%s", dir, trees[0]);
+	GN_CLEANUP(gn_free_p) char *volumes = gn_format("%s/%s", dir, trees[1]);
+	FTS *walk = nodes && volumes
+			    ? fts_open((char *[]){ nodes, volumes, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL)
+			    : NULL;
+	const size_t skipped = strlen(dir) + 1;
+	int first = 0;
+
+	if (!walk)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (const FTSENT *entry; gn_dispatcher_is_open(coordinator, 0) && (entry = fts_read(walk));) {
+		const int r = send_entry(coordinator, entry, skipped);
+
+		if (r < 0 && !first)
+			first = gn_fail(err, r, "%.200s is missing from the result: %s",
+					entry->fts_path + skipped, strerror(-r));
+	}
+	fts_close(walk);
+	if (first)
+		gn_make_printable(err->text);
+	return first;
+}
+
+/* ---- the coordinator ---- */
+
+static bool is_in_tree(const char *path)
+{
+	const size_t n = strcspn(path, "/");
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++)
+		if (strlen(trees[i]) == n && !memcmp(path, trees[i], n))
+			return true;
+	return false;
+}
+
+/* Open or create @path and the directories above it, without following links or leaving @dir. */
+static int create(const char *dir, char *path, mode_t mode)
+{
+	GN_CLEANUP(gn_close_p) int parent = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	for (const char *name; parent >= 0 && (name = strsep(&path, "/"));) {
+		if (!strcmp(name, ".."))
+			return -EBADMSG;
+		const bool is_file = !path && S_ISREG(mode);
+
+		if (!is_file && mkdirat(parent, name, 0755) && errno != EEXIST)
+			break;
+		const int fd =
+			openat(parent, name,
+			       O_NOFOLLOW | O_CLOEXEC | (is_file ? O_WRONLY | O_CREAT : O_PATH | O_DIRECTORY),
+			       (mode & 0755) | 0600);
+
+		if (fd < 0)
+			break;
+		close(parent);
+		parent = fd;
+		if (!path)
+			return gn_steal_fd(&parent);
+	}
+	return -errno;
+}
+
+int gn_node_files_receive(const char *dir, const struct gn_channel_message *m, struct gn_err *err)
+{
+	struct gn_unpack u = gn_message_payload(m);
+	GN_CLEANUP(gn_free_p) char *path = gn_unpack_string(&u);
+	const mode_t mode = gn_unpack_u32(&u);
+	const off_t size = (off_t)gn_unpack_u64(&u), offset = (off_t)gn_unpack_u64(&u);
+
+	if (u.bad || !is_in_tree(path))
+		return -EBADMSG;
+	GN_CLEANUP(gn_free_p) char *names = gn_strdup(path);
+	GN_CLEANUP(gn_close_p) int fd = names ? create(dir, names, mode) : -ENOMEM;
+	int r = GN_MIN(fd, 0);
+
+	errno = ENOSPC; /* explains a short write */
+	if (!r && S_ISREG(mode) &&
+	    (u.left ? pwrite(fd, u.at, u.left, offset) != (ssize_t)u.left : ftruncate(fd, size)))
+		r = -errno;
+	gn_make_printable(path);
+	return r ? gn_fail(err, r, "cannot write %s/%.200s: %s", dir, path, strerror(-r)) : 0;
+}

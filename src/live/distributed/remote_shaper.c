@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/distributed/remote_shaper.h"
+
+#include <string.h>
+
+/* An answer is a series of these entries, in as many messages as it takes. */
+struct counters_entry {
+	enum { QUEUE, PATH, CUTS /* the last entry */ } kind;
+	uint32_t index;
+	union {
+		struct gn_qdisc_counters queue;
+		struct {
+			uint64_t passed, lost;
+		} path;
+		struct {
+			uint64_t partition, down;
+		} cuts;
+	};
+};
+
+/* ---- the agent ---- */
+
+static void add_entry(struct gn_dispatcher *coordinator, struct gn_pack *p, struct counters_entry entry)
+{
+	gn_pack_bytes(p, &entry, sizeof(entry));
+	if (entry.kind != CUTS && p->len + sizeof(entry) <= GN_MESSAGE_MAX)
+		return;
+	gn_dispatcher_send_pack(coordinator, 0, GN_MESSAGE_LINK_COUNTERS, p);
+	gn_pack_init(p);
+}
+
+int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinator, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p)
+	struct gn_qdisc_counters *queues = calloc(gn_shapes_queues(s->t), sizeof(*queues));
+	struct counters_entry last = { .kind = CUTS };
+	struct gn_pack p;
+	int r = queues ? s->ops->counters(s, queues, err) : gn_fail(err, -ENOMEM, "out of memory");
+
+	if (r == 0)
+		r = s->ops->cut_drops(s, &last.cuts.partition, &last.cuts.down, err);
+	gn_pack_init(&p);
+	for (uint32_t i = 0; r == 0 && i < gn_shapes_queues(s->t); i++)
+		if (queues[i].present)
+			add_entry(coordinator, &p, (struct counters_entry){ QUEUE, i, .queue = queues[i] });
+	for (uint32_t i = 0; r == 0 && s->paths && i < gn_pair_count(s->t); i++)
+		if (s->paths[i].passed || s->paths[i].lost)
+			add_entry(coordinator, &p,
+				  (struct counters_entry){
+					  PATH, i, .path = { s->paths[i].passed, s->paths[i].lost } });
+	add_entry(coordinator, &p, last);
+	return r;
+}
+
+/* ---- the coordinator ---- */
+
+struct remote_shaper {
+	struct gn_shaper base;
+	struct gn_dispatcher *agents;
+	struct gn_qdisc_counters *queues; /* the sums of the last answers, like base.paths and the drops */
+	uint64_t partition_drops, down_drops;
+	bool awaited[]; /* by machine */
+};
+
+static void add_queue(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c)
+{
+	sum->present = true;
+	sum->sent += c->sent;
+	sum->dropped += c->dropped;
+	sum->queued += c->queued;
+	sum->pair_dropped += c->pair_dropped;
+}
+
+static int on_answer(void *context, uint32_t from, const struct gn_channel_message *m,
+		     struct gn_err *err GN_UNUSED)
+{
+	struct remote_shaper *s = context;
+	struct gn_unpack u = gn_message_payload(m);
+	struct counters_entry e;
+
+	while (u.left) {
+		gn_unpack_bytes(&u, &e, sizeof(e));
+		if (!u.bad && e.kind == QUEUE && e.index < gn_shapes_queues(s->base.t)) {
+			add_queue(&s->queues[e.index], &e.queue);
+		} else if (!u.bad && e.kind == PATH && s->base.paths && e.index < gn_pair_count(s->base.t)) {
+			s->base.paths[e.index].passed += e.path.passed;
+			s->base.paths[e.index].lost += e.path.lost;
+		} else if (!u.bad && e.kind == CUTS) {
+			s->partition_drops += e.cuts.partition;
+			s->down_drops += e.cuts.down;
+			s->awaited[from] = false;
+		} else {
+			return -EBADMSG;
+		}
+	}
+	return 0;
+}
+
+static bool is_awaited(void *context, uint32_t machine)
+{
+	const struct remote_shaper *s = context;
+
+	return s->awaited[machine];
+}
+
+/* Once an agent has ended, the last complete sums remain. */
+static int refresh(struct remote_shaper *s, struct gn_err *err)
+{
+	const uint32_t n = gn_dispatcher_count(s->agents);
+
+	for (uint32_t i = 0; i < n; i++)
+		if (!gn_dispatcher_is_open(s->agents, i))
+			return 0;
+	memset(s->awaited, true, n);
+	memset(s->queues, 0, gn_shapes_queues(s->base.t) * sizeof(*s->queues));
+	for (uint32_t i = 0; s->base.paths && i < gn_pair_count(s->base.t); i++)
+		s->base.paths[i].passed = s->base.paths[i].lost = 0;
+	s->partition_drops = s->down_drops = 0;
+	gn_dispatcher_send(s->agents, GN_DISPATCH_ALL, GN_MESSAGE_LINK_COUNTERS, NULL, 0);
+	return gn_dispatcher_wait(s->agents, is_awaited, s, err);
+}
+
+static int counters(struct gn_shaper *base, struct gn_qdisc_counters *queues, struct gn_err *err)
+{
+	struct remote_shaper *s = (struct remote_shaper *)base;
+	const int r = refresh(s, err);
+
+	memcpy(queues, s->queues, gn_shapes_queues(base->t) * sizeof(*queues));
+	return r;
+}
+
+static int cut_drops(struct gn_shaper *base, uint64_t *ret_partition, uint64_t *ret_down, struct gn_err *err)
+{
+	struct remote_shaper *s = (struct remote_shaper *)base;
+	const int r = refresh(s, err);
+
+	*ret_partition = s->partition_drops;
+	*ret_down = s->down_drops;
+	return r;
+}
+
+/* The agents have already made the changes. */
+
+static int change(struct gn_shaper *s GN_UNUSED, const uint32_t *directions GN_UNUSED, uint32_t n GN_UNUSED,
+		  struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+static int change_paths(struct gn_shaper *s GN_UNUSED, const uint32_t *pairs GN_UNUSED, uint32_t n GN_UNUSED,
+			const struct gn_shape *shapes GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+static int pair_rules(struct gn_shaper *s GN_UNUSED, const struct gn_pair_rules *rules GN_UNUSED,
+		      struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+static int down(struct gn_shaper *s GN_UNUSED, const uint32_t *links GN_UNUSED, uint32_t n GN_UNUSED,
+		bool is_down GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+static int partition(struct gn_shaper *s GN_UNUSED, const struct gn_reachability *reach GN_UNUSED,
+		     struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+static void free_shaper(struct gn_shaper *base)
+{
+	struct remote_shaper *s = (struct remote_shaper *)base;
+
+	gn_dispatcher_on(s->agents, GN_MESSAGE_LINK_COUNTERS, NULL, NULL);
+	gn_shapes_done(&base->shapes);
+	free(base->paths);
+	free(s->queues);
+	free(s);
+}
+
+int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents, struct gn_shaper **ret,
+			 struct gn_err *err)
+{
+	static const struct gn_shaper_ops ops = { .change = change,
+						  .change_paths = change_paths,
+						  .pair_rules = pair_rules,
+						  .down = down,
+						  .partition = partition,
+						  .counters = counters,
+						  .cut_drops = cut_drops,
+						  .free = free_shaper };
+	struct remote_shaper *s = calloc(1, sizeof(*s) + gn_dispatcher_count(agents));
+
+	if (!s)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	s->base = (struct gn_shaper){ .ops = &ops, .t = t };
+	s->agents = agents;
+	s->queues = calloc(gn_shapes_queues(t), sizeof(*s->queues));
+	if (t->hidden_switch)
+		s->base.paths = calloc(gn_pair_count(t), sizeof(*s->base.paths));
+	if (!s->queues || (t->hidden_switch && !s->base.paths) || gn_shapes_init(&s->base.shapes, t, err)) {
+		free_shaper(&s->base);
+		return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	gn_dispatcher_on(agents, GN_MESSAGE_LINK_COUNTERS, on_answer, s);
+	*ret = &s->base;
+	return 0;
+}
