@@ -7,6 +7,8 @@
 #ifndef GN_CONFIG_KEY_SUPPORT_H
 #define GN_CONFIG_KEY_SUPPORT_H
 
+#include <stdbool.h>
+
 enum gn_backend {
 	GN_BACKEND_SIM = 1,
 	GN_BACKEND_LIVE = 2,
@@ -29,7 +31,8 @@ struct gn_key_support {
 
 	/* These backends run the topology with a warning, unless it has one of the features in @unless. */
 	unsigned ignored_by, unless;
-	const char *warning; /* follows "the key ... has no effect " */
+	bool unless_distributed; /* a run on several machines acts on the key nevertheless */
+	const char *warning;	 /* follows "the key ... has no effect " */
 
 	/*
 	 * These backends refuse the topology with the message @error. If @error is NULL, the refusal depends

@@ -70,6 +70,8 @@ static const struct gn_key_support no_spare_events =
 	NOT_SIMULATED("where only the events in the file are published; use gossipnet run");
 static const struct gn_key_support no_sockets = { .ignored_by = GN_BACKEND_SIM, .unless = GN_NEEDS_CAPTURE | GN_NEEDS_ETHERNET,
 	.warning = "in a simulation, except in captured packets and firewall rules; use gossipnet run" };
+static const struct gn_key_support one_machine = { .ignored_by = GN_BACKEND_ANY, .unless_distributed = true,
+	.warning = "unless the run is distributed; use gossipnet run --on" };
 
 #define WITHOUT(needs, what) .ignored_by = GN_BACKEND_ANY, .unless = (needs), .warning = "without " what
 static const struct gn_key_support needs_links = { WITHOUT(GN_NEEDS_LINKS, "links; add links, or remove the key") };
@@ -341,6 +343,8 @@ static const struct gn_key node_keys[] = {
 	  FIELD(gn_raw_node, shared), .max = 1, .value = "false" },
 	{ "region", "region of the node; a list of regions, or a map of their weights, distributes a group", GN_TYPE_TREE,
 	  FIELD(gn_raw_node, region), .default_note = "hosts without links are spread evenly", .synonyms = "zone site" },
+	{ "machine", "machine that runs the node in a distributed run", GN_TYPE_STRING, FIELD(gn_raw_node, machine),
+	  .min = 1, .max = 255, .default_note = "chosen by load and delays", .support = &one_machine },
 	{ "command", "program to run in the node: a shell command or an argument list", GN_TYPE_COMMAND,
 	  FIELD(gn_raw_node, command), .synonyms = "program exec", .support = &live_program },
 	{ "image", "container image to run in the node: a name, or docker-archive:FILE, oci-archive:FILE or oci:DIRECTORY",
@@ -495,6 +499,9 @@ static const struct gn_key generate_keys[] = {
 	  FIELD(gn_raw_generate, name), .value = "n", .graphs = ALL_GRAPHS },
 	{ "kind", "kind of the generated nodes", GN_TYPE_CHOICE, FIELD(gn_raw_generate, kind), .choices = kinds,
 	  .value = "host", .graphs = ALL_GRAPHS, .support = &live_hub },
+	{ "machine", "machine that runs the generated nodes in a distributed run", GN_TYPE_STRING,
+	  FIELD(gn_raw_generate, machine), .min = 1, .max = 255, .default_note = "chosen by load and delays",
+	  .graphs = ALL_GRAPHS, .support = &one_machine },
 	{ "nodes", "number of nodes", GN_TYPE_UINT, FIELD(gn_raw_generate, nodes), .min = 1, .max = GN_NODES_MAX,
 	  .graphs = BY_NODES | GRAPH(TREE), .needed = BY_NODES },
 	{ "rows", "number of rows of the grid", GN_TYPE_UINT, FIELD(gn_raw_generate, rows), .min = 1, .max = GN_NODES_MAX,

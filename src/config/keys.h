@@ -200,7 +200,7 @@ struct gn_raw_class {
 
 struct gn_raw_node {
 	struct gn_raw raw;
-	struct gn_field name, count, first, classes, kind, shared, region;
+	struct gn_field name, count, first, classes, kind, shared, region, machine;
 	/* The user's program in this node and its supervision settings. */
 	struct gn_field command, environment, files, folder, writable, user, informed, ready, start, restart,
 		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;
@@ -227,7 +227,7 @@ struct gn_raw_profile {
 
 struct gn_raw_generate {
 	struct gn_raw_shape shape;
-	struct gn_field graph, name, kind, profile;
+	struct gn_field graph, name, kind, machine, profile;
 	struct gn_field nodes, rows, columns, branching, depth, degree, probability, edges, rewire;
 };
 

@@ -206,6 +206,7 @@ int gn_planning_nodes(struct gn_planning *p)
 			r = gn_planning_published_ports(p, n, first);
 		for (uint32_t v = first; p->nodes && v < p->t.n_nodes; v++) {
 			p->nodes[v].shared = n->shared.number;
+			p->nodes[v].pinned_to = n->machine.text;
 			p->nodes[v].program = program;
 			p->nodes[v].prepared = program ? program->prepared : 0;
 			p->nodes[v].sysctls = sysctls;

@@ -565,6 +565,10 @@ UNTRIED |= {"nodes.classes" + key[len("links"):].replace("a_to_b", "up").replace
 add("alone", "", REGIONS.replace("@ ", "") + "\nregions: @", regions=("[madrid, sydney]", "[madrid]"))
 add("alone", "", CALLS + "gossip: {period: 50ms}\nseed: @", seed=2)
 add("alone", "", CALLS + "gossip: {period: 50ms}\ninclude: @", include="more.yaml")
+# A local run must warn about these keys, which take effect only with --on.
+UNPLACED = "\nduration: 100ms\nsql: SELECT no_effect_warnings"
+add("alone", "nodes.", "nodes: {@ name: n, count: 8}, {name: s, kind: switch}" + UNPLACED, machine="a")
+add("alone", "generate.", "nodes: \nlinks: \ngenerate: {@ graph: line, nodes: 2}" + UNPLACED, machine="a")
 add("alone", "", PLAIN + "log: @\nsql: SELECT count(*) > 0 FROM call", log="calls")
 add("alone", "", PLAIN + "name: @\nsql: SELECT value FROM meta WHERE key = 'name'", name=("t", "u"))
 add("alone", "", PLAIN + "resource_interval: @\nsql: SELECT count(*) > 0 FROM resource",
@@ -689,6 +693,7 @@ def observe(networks, out):
         sql = dict(sections).get("sql", "").replace("captured",
                                                     str(capture.exists() and capture.stat().st_size))
         sql = sql.replace("port_mappings", str(run.stderr.count(" -> ")))
+        sql = sql.replace("no_effect_warnings", str(run.stderr.count("has no effect")))
         names = {"names": f"c{i}x*" if len(networks) > 1 else "*"}
         queries = [sql] if sql else OBSERVED
         rows = qdiscs(db, out, names) if shaping else [db.execute(q, names).fetchall() for q in queries]

@@ -72,6 +72,7 @@ CASES += [
     ("nodes.kind", "capture: true\nnodes: [{name: n, count: 8}, {@ name: s}]",
      "switch", "router"),
     ("nodes.kind", "nodes: [{name: n, count: 8}, {@ name: s}]", "switch", "hub"),
+    ("nodes.machine", NODE, None, "a"),
     ("nodes.shared", SWITCH + "\n" + RATED, None, "true"),
     ("nodes.mtu", NODE + "\n" + RATED, None, 576),
     ("nodes.mtu", IDEAL + "nodes: [{@ name: n, count: 8}]", None, 576),
@@ -92,6 +93,7 @@ CASES += [
     ("generate.name", GRAPH % "graph: ring, nodes: 4" + "\nevents: [{at: 0s}]", None, "m"),
     ("generate.kind", "capture: true\ngenerate: {@ name: g, graph: line, nodes: 2}\n"
      "links: [{between: [n, g1]}, {between: [s, g2]}]", "switch", "router"),
+    ("generate.machine", GRAPH % "graph: ring, nodes: 4", None, "a"),
     ("generate.nodes", GRAPH % "graph: ring", 4, 5),
     ("generate.rows", GRAPH % "graph: grid, columns: 2", 2, 3),
     ("generate.columns", GRAPH % "graph: grid, rows: 2", 2, 3),

@@ -161,6 +161,8 @@ int gn_generate_nodes(struct gn_planning *p)
 		p->generated[i].first = p->t.n_nodes;
 		r = gn_planning_add_group(p, &raw, &g->name, n, false, (enum gn_kind)g->kind.number);
 		p->generated[i].count = p->t.n_nodes - p->generated[i].first;
+		for (uint32_t v = p->generated[i].first; p->nodes && v < p->t.n_nodes; v++)
+			p->nodes[v].pinned_to = g->machine.text;
 	}
 	return r;
 }

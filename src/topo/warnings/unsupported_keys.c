@@ -9,7 +9,7 @@
 struct gn_unsupported_key {
 	const struct gn_key *key;
 	const char *place;
-	const char *warning; /* NULL unless exactly one backend ignores the key */
+	const char *warning; /* NULL unless it depends on the kind of run whether the key is ignored */
 	struct gn_unsupported_key *next;
 };
 
@@ -63,7 +63,7 @@ static int record(struct gn_planning *p, const struct gn_key *k, const struct gn
 	/* An error concerns the whole node or schedule entry. */
 	gn_location_text(p->diag, s->error && map != p->tree ? map->loc : y->key_loc, place);
 	*u = (struct gn_unsupported_key){ .key = k, .place = gn_arena_format(&p->arena, "%s", place) };
-	if (ignored_by == GN_BACKEND_ANY) {
+	if (ignored_by == GN_BACKEND_ANY && !s->unless_distributed) {
 		gn_yaml_warn(p->reader, y->key_loc, "the key \"%s\" has no effect %s", k->name, s->warning);
 	} else if (ignored_by) {
 		u->warning = gn_arena_format(&p->arena, "%s: the key \"%s\" has no effect %s", place, k->name,
@@ -104,6 +104,8 @@ static const struct gn_unsupported_key *first_of(const struct gn_topology *t)
 const char *gn_ignored_key_warning(const struct gn_topology *t, enum gn_backend backend, size_t i)
 {
 	for (const struct gn_unsupported_key *u = first_of(t); u; u = u->next) {
+		if (t->placement && u->key->support->unless_distributed)
+			continue;
 		if (u->warning && u->key->support->ignored_by & backend && !i--)
 			return u->warning;
 	}
