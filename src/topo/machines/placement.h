@@ -8,12 +8,13 @@
 /**
  * gn_topology_place() - choose a machine for each node, and set t->placement for the coordinator.
  * @t: loaded for a live run.
- * @machines: copied.
+ * @machines: 1 to GN_MACHINES_MAX of them, which are copied. Cores or memory are 0 if unknown.
  *
  * The load follows the machines' cores and memory, and the links between machines are those with the longest
  * delays. The result depends only on the arguments.
  *
- * Return: 0, -ENOMEM, or -EINVAL if the key `machine:` names none of @machines.
+ * Return: 0, -ENOMEM, or -EINVAL if the key `machine:` names none of @machines or separates the
+ * containers that share a volume.
  */
 int gn_topology_place(struct gn_topology *t, const struct gn_placed_machine *machines, uint32_t n,
 		      struct gn_err *err);
@@ -23,8 +24,8 @@ int gn_topology_set_placement(struct gn_topology *t, const struct gn_placement *
 
 /* What the traffic from one machine to another requires of the real path between them. */
 struct gn_crossing {
-	uint32_t links; /* number of links or paths that cross; 0 if no frame takes this way */
-	gn_dur allowed; /* the longest real transit that all of their delays can absorb */
+	uint32_t links; /* number of links or paths that cross; 0 if no unicast frame takes this way */
+	gn_dur allowed; /* the longest real transit that all of their delays can absorb, or GN_NEVER */
 	char name[2 * GN_NODE_NAME_MAX + 16]; /* the one that allows the least, such as "link a - b" */
 };
 
