@@ -76,11 +76,16 @@ static void report_results(const struct gn_live_faults *c, size_t number, const 
 void gn_order_runner_report_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
 				    const struct action_result *row)
 {
+	const struct gn_shared *shared = &c->o.nodes->shared;
 	const uint32_t member = gn_member_of(c->o.topology, node);
+	const struct gn_record *run[2];
+	size_t len[2];
 	struct gn_pack p;
 
 	if (member == GN_NONE)
 		return;
+	if (gn_ring_peek(gn_shared_slice(shared, member), shared->capacity, run, len))
+		gn_reporter_flush(c->o.reporter);
 	begin_report(&p, GN_ORDER_RESTARTS);
 	gn_pack_u32(&p, node);
 	gn_pack_u64(&p, at);
@@ -186,6 +191,7 @@ int gn_order_runner_due(struct gn_live_faults *c, struct gn_err *err)
 	report_duties(c);
 	if (!took_part)
 		return 0;
+	gn_reporter_flush(c->o.reporter);
 	begin_report(&p, GN_ORDER_FINISHED);
 	gn_pack_u64(&p, c->runner->next);
 	send_report(c, &p);

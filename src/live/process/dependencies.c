@@ -169,6 +169,7 @@ static void on_woken(struct gn_descriptor *woken)
 
 	if (read(woken->fd, bytes, sizeof(bytes)) <= 0)
 		return;
+	gn_reporter_flush(d->o.reporter);
 	gn_dependencies_update(d);
 }
 
