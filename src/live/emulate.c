@@ -5,6 +5,7 @@
 
 #include "live/net/services/daemon.h"
 #include "live/distributed/messages.h"
+#include "live/distributed/network_changes.h"
 #include "live/emulation.h"
 #include "live/faults/clock_disk.h"
 #include "live/node/container/container.h"
@@ -427,6 +428,8 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_cgroups_free(e.cgroups);
 	if (e.net)
 		o->on_network(o->context, NULL, NULL);
+	if (gn_is_agent(e.t))
+		gn_network_changes_exchange(o->dispatcher, NULL);
 	gn_tree_watch_free(e.trees);
 	gn_network_free(e.net);
 	gn_event_relay_free(e.events);

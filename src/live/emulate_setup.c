@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The setup of a live run on this machine: builds the network, and starts the nodes. */
+#include "live/distributed/network_changes.h"
 #include "live/emulation.h"
 #include "live/faults/clock_disk.h"
 #include "live/node/container/container.h"
@@ -88,7 +89,10 @@ static int build_network(struct emulation *e, const struct gn_barrier *barrier, 
 	const int r =
 		gn_network_build_local(e->t, given, e->o->tunnels, barrier, on_building, e, &e->net, err);
 
-	return r < 0 ? r : barrier->wait(barrier->context, err);
+	if (r < 0)
+		return r;
+	gn_network_changes_exchange(e->o->dispatcher, e->net);
+	return barrier->wait(barrier->context, err);
 }
 
 static int build(struct emulation *e, const struct gn_barrier *barrier, struct gn_err *err)

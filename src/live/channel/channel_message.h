@@ -131,8 +131,8 @@ enum gn_message_type {
 	GN_MESSAGE_TAP,
 	GN_MESSAGE_TAP_RECORDS,
 	GN_MESSAGE_CHECK,
-	/* live/distributed/notices.c: a struct gn_network_notice. */
-	GN_MESSAGE_NOTICE,
+	/* live/distributed/network_changes.c: a struct gn_network_change. */
+	GN_MESSAGE_NETWORK_CHANGE,
 
 	GN_MESSAGE_END, /* not a message: one more than the last type */
 };

@@ -5,6 +5,7 @@
 #include "live/distributed/measures.h"
 #include "live/distributed/messages.h"
 #include "live/distributed/mirror.h"
+#include "live/distributed/network_changes.h"
 #include "live/distributed/node_files.h"
 #include "live/distributed/paths.h"
 #include "live/distributed/remote_shaper.h"
@@ -371,6 +372,7 @@ static int set_up(struct coordinator *c, struct gn_err *err)
 	struct gn_shaper *shaper;
 	int r = gn_machine_paths_init(&c->paths, e->t, err);
 
+	gn_network_changes_relay(c->agents);
 	if (r == 0)
 		r = gn_emulation_init_nodes(e, err);
 	if (r == 0)

@@ -50,7 +50,7 @@ int gn_network_await_agents(const struct gn_network *net, struct gn_err *err)
 	return net->barrier.wait ? net->barrier.wait(net->barrier.context, err) : 0;
 }
 
-void gn_network_tell_agents(const struct gn_network *net, struct gn_network_notice n)
+void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n)
 {
 	if (net->notify)
 		net->notify(net->notify_context, &n);
@@ -59,10 +59,10 @@ void gn_network_tell_agents(const struct gn_network *net, struct gn_network_noti
 static void on_end_changed(void *net, uint32_t link_end, bool up)
 {
 	gn_network_tell_agents(
-		net, (struct gn_network_notice){ up ? GN_NOTICE_END_UP : GN_NOTICE_END_DOWN, link_end });
+		net, (struct gn_network_change){ up ? GN_CHANGE_END_UP : GN_CHANGE_END_DOWN, link_end });
 }
 
-void gn_network_on_notice(struct gn_network *net, gn_network_notify *notify, void *context)
+void gn_network_on_change(struct gn_network *net, gn_network_notify *notify, void *context)
 {
 	net->notify = notify;
 	net->notify_context = context;
@@ -70,13 +70,13 @@ void gn_network_on_notice(struct gn_network *net, gn_network_notify *notify, voi
 	gn_network_wire(net)->context = net;
 }
 
-void gn_network_follow(struct gn_network *net, const struct gn_network_notice *n)
+void gn_network_follow(struct gn_network *net, const struct gn_network_change *n)
 {
 	const struct gn_topology *t = net->topology;
 
-	if (n->what == GN_NOTICE_TREE_CHANGED && net->trees)
+	if (n->what == GN_CHANGE_TREE_CHANGED && net->trees)
 		gn_tree_watch_flush(net->trees);
-	if (n->what != GN_NOTICE_TREE_CHANGED && n->link_end < 2 * t->n_links &&
+	if (n->what != GN_CHANGE_TREE_CHANGED && n->link_end < 2 * t->n_links &&
 	    gn_end_is_local(t, n->link_end ^ 1) && !gn_end_is_local(t, n->link_end))
-		gn_wire_note_end(gn_network_wire(net), n->link_end, n->what == GN_NOTICE_END_UP);
+		gn_wire_note_end(gn_network_wire(net), n->link_end, n->what == GN_CHANGE_END_UP);
 }

@@ -109,17 +109,17 @@ struct gn_network *gn_network_free(struct gn_network *net);
 int gn_network_await_agents(const struct gn_network *net, struct gn_err *err);
 
 /* A change that one agent observes and the others must follow. */
-struct gn_network_notice {
-	enum { GN_NOTICE_END_DOWN, GN_NOTICE_END_UP, GN_NOTICE_TREE_CHANGED } what;
+struct gn_network_change {
+	enum { GN_CHANGE_END_DOWN, GN_CHANGE_END_UP, GN_CHANGE_TREE_CHANGED } what;
 	uint32_t link_end; /* 2 * link + end, whose node has set its interface down or up */
 };
-typedef void gn_network_notify(void *context, const struct gn_network_notice *n);
+typedef void gn_network_notify(void *context, const struct gn_network_change *n);
 
-/* In an agent, pass the notices for the other agents to @notify from now on; NULL ends that. */
-void gn_network_on_notice(struct gn_network *net, gn_network_notify *notify, void *context);
+/* In an agent, pass the changes that concern the other agents to @notify from now on; NULL ends that. */
+void gn_network_on_change(struct gn_network *net, gn_network_notify *notify, void *context);
 
-/* Follow the notice of another agent. Notices about links without a local end are ignored. */
-void gn_network_follow(struct gn_network *net, const struct gn_network_notice *n);
+/* Follow a change on the machine of another agent. Changes of links without a local end are ignored. */
+void gn_network_follow(struct gn_network *net, const struct gn_network_change *n);
 
 /* The phases for which a network build measures its time. Namespaces are created in parallel with the
  * other phases, so GN_BUILD_NAMESPACES counts only the time spent waiting for them. */

@@ -31,8 +31,8 @@ struct gn_network {
 	void *notify_context;
 };
 
-/* Send a notice to the other agents of a distributed run, if there are any. */
-void gn_network_tell_agents(const struct gn_network *net, struct gn_network_notice n);
+/* Report a change to the other agents of a distributed run, if there are any. */
+void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n);
 
 /* Return the wire of a network that has the userspace shaper. */
 static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
