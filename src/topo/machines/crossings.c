@@ -62,6 +62,15 @@ static void combine(struct crossing_search *s, const char *what)
 	clear(&s->to);
 }
 
+/* On an Ethernet LAN, ARP goes link by link, but the later frames may bypass the switch. */
+static bool has_fast_path(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_setup *setup = t->ethernet ? &t->ethernet->setups[node] : NULL;
+
+	return t->nodes[node].kind == GN_SWITCH && !t->nodes[node].shared &&
+	       !(setup && (setup->stp || setup->vlans));
+}
+
 static void cross_switch(struct crossing_search *s, const struct gn_node *node)
 {
 	for (uint32_t k = 0; k < node->n_ports; k++) {
@@ -119,7 +128,7 @@ int gn_placement_crossings(const struct gn_topology *t, struct gn_crossing *ret,
 	for (uint32_t c = 0; t->hidden_switch && c < t->matrix->n_classes; c++)
 		cross_class(&s, c);
 	for (uint32_t v = 0; !t->hidden_switch && v < t->n_nodes; v++)
-		if (gn_is_bypassed_switch(t, v))
+		if (has_fast_path(t, v))
 			cross_switch(&s, &t->nodes[v]);
 	for (uint32_t i = 0; i < t->n_actions; i++)
 		if (t->actions[i].what == GN_ACTION_SET && t->actions[i].rule &&

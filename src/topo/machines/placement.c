@@ -18,6 +18,7 @@
 #define SHORT_DELAY	(5 * GN_MSEC) /* a real path may be too slow for a shorter delay */
 #define SHORT_TOLERANCE 1.5	      /* applies instead if that keeps short delays on one machine */
 #define LIGHT_LOAD	0.25	      /* the utilization up to which short delays matter more than balance */
+#define MARGIN		1.01	      /* loads that differ only in routers and ports count as equal */
 #define MIB		1048576.0
 
 struct place_load {
@@ -325,14 +326,19 @@ static void pack_highest_level(struct placer *p)
 		past_short++;
 	set_limits(p, SHORT_TOLERANCE, LIGHT_LOAD);
 	const uint32_t lenient = search(p, strict, past_short);
-	/* A slightly longer delay is not worth the imbalance. */
-	const bool pays = lenient > strict && p->cut[lenient] / 2 >= p->cut[strict];
 
-	if (pays)
-		pack(p, lenient);
-	set_limits(p, TOLERANCE, 0);
-	if (!pays)
+	/* A slightly longer delay is not worth the imbalance. */
+	if (lenient == strict || p->cut[lenient] / 2 < p->cut[strict]) {
+		set_limits(p, TOLERANCE, 0);
 		pack(p, strict);
+		return;
+	}
+	/* Longer delays may be within reach at the imbalance that the short ones have cost. */
+	pack(p, lenient);
+	for (struct place_bin *b = p->bins; b < p->bins + p->n_bins; b++)
+		b->limit =
+			GN_MIN(b->limit, GN_MAX(b->balanced * TOLERANCE, utilization(b, b->load) * MARGIN));
+	pack(p, search(p, lenient, p->top));
 }
 
 /* ---- keeping neighbors together ---- */
@@ -407,7 +413,7 @@ static bool deal(struct placer *p, double max_size, uint16_t *ret)
 			give(p, p->sorted[next++], m, ret);
 		}
 		if (n && ((b->load.busy && !b->dealt.busy) ||
-			  utilization(b, b->dealt) > GN_MAX(b->limit, utilization(b, b->load) * 1.001)))
+			  utilization(b, b->dealt) > GN_MAX(b->limit, utilization(b, b->load) * MARGIN)))
 			return false;
 	}
 	return next == n;

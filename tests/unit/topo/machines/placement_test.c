@@ -227,6 +227,16 @@ static void near_classes_stay_together(void **state GN_UNUSED)
 	}
 }
 
+/* Four regions on three machines are unbalanced anyway, so the nearest two share a machine. */
+static void near_regions_stay_together(void **state GN_UNUSED)
+{
+	struct gn_topology *t = load(
+		"nodes: [{name: n, count: 40}]\nregions: [london, madrid, tokyo, sydney]\nevents: [{at: 0s}]");
+
+	assert_true(shortest_crossing(placed(t, equal, 3)) > 20 * GN_MSEC);
+	gn_topology_free(t);
+}
+
 static void switches_are_bypassed(void **state GN_UNUSED)
 {
 #define TWO_SWITCHES                                                                                        \
@@ -240,7 +250,7 @@ static void switches_are_bypassed(void **state GN_UNUSED)
 	} cases[] = {
 		{ "", "", { 0, 3, 1, 0, /**/ 3, 0, 2, 0, /**/ 0, 0, 0, 12, /**/ 8, 0, 0, 0 } },
 		{ ", shared: true", "", { 0, 0, 1, 0, /**/ 0, 0, 2, 0, /**/ 1, 2, 0, 12, /**/ 8, 0, 0, 0 } },
-		{ "", "lan: ethernet", { 0, 0, 1, 8, /**/ 0, 0, 2, 0, /**/ 1, 2, 0, 0, /**/ 8, 0, 0, 0 } },
+		{ "", "lan: ethernet", { 0, 3, 1, 8, /**/ 3, 0, 2, 0, /**/ 1, 2, 0, 12, /**/ 8, 0, 0, 0 } },
 	};
 	struct gn_crossing all[16];
 
@@ -359,6 +369,7 @@ int main(void)
 		cmocka_unit_test(uniform_networks_follow_the_cores),
 		cmocka_unit_test(programs_and_memory_weigh),
 		cmocka_unit_test(near_classes_stay_together),
+		cmocka_unit_test(near_regions_stay_together),
 		cmocka_unit_test(switches_are_bypassed),
 		cmocka_unit_test(small_graphs_are_cut_optimally),
 		cmocka_unit_test(many_machines_are_all_used),
