@@ -227,11 +227,12 @@ static void near_classes_stay_together(void **state GN_UNUSED)
 	}
 }
 
-/* Four regions on three machines are unbalanced anyway, so the nearest two share a machine. */
+/* Ten regions on three machines are unbalanced anyway, so each continent can stay on one machine. */
 static void near_regions_stay_together(void **state GN_UNUSED)
 {
 	struct gn_topology *t = load(
-		"nodes: [{name: n, count: 40}]\nregions: [london, madrid, tokyo, sydney]\nevents: [{at: 0s}]");
+		"nodes: [{name: n, count: 50}]\nevents: [{at: 0s}]\n"
+		"regions: [dallas, toronto, washington, london, frankfurt, madrid, sao-paulo, osaka, sydney, tokyo]");
 
 	assert_true(shortest_crossing(placed(t, equal, 3)) > 20 * GN_MSEC);
 	gn_topology_free(t);
