@@ -45,6 +45,7 @@ struct gn_options {
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
 	const char *machine, *machines;		     /* --machine, --machines */
 	const char *on, *secret_file, *agent_image;  /* --on, --secret-file, --agent-image */
+	const char *port;			     /* --port */
 	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
 	gn_dur budget;				     /* --for; 0 if absent */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
@@ -150,6 +151,8 @@ struct gn_command_row {
 	    "cores no-live kernel shaper trust queue password-file ca-file", 0, 1) \
 	ROW(stack, REMOTE, "stack", "TOPO", "print a Docker Swarm stack with the agents for a topology", \
 	    "set " GN_COMPOSE_OPTIONS " agent-image", 1, 1) \
+	ROW(agent, REMOTE, "agent", "", "run this machine's part of a network that spans several machines", \
+	    "port secret-file trust", 0, 0) \
 	ROW(proxy, REMOTE, "proxy", "-c FILE [MACHINE...]", \
 	    "give programs access to other machines through an AMQP broker", \
 	    "config queue password-file ca-file", 0, 1 << 10) \
@@ -233,5 +236,12 @@ enum gn_purpose {
  * file have been printed. */
 int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
 		    struct gn_topology **ret, struct gn_err *err);
+
+/* Refuse the options that need --on, or conflict with it. Return: 0 or -EINVAL. */
+int gn_options_check_on(const struct gn_options *o, struct gn_err *err);
+
+/* Return the options of the engine that runs @t, which was loaded from @file; see remote/agent/engine.h. */
+struct gn_engine_options gn_options_engine(const struct gn_options *o, const char *file,
+					   const struct gn_topology *t);
 
 #endif

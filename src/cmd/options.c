@@ -10,6 +10,7 @@
 #include "import/compose/translate/translate.h"
 #include "import/miminet/miminet.h"
 #include "import/tables/network_matrix.h"
+#include "remote/agent/engine.h"
 #include "topo/warnings/blocked_links.h"
 #include "topo/warnings/event_backlog.h"
 #include "topo/examples.h"
@@ -193,6 +194,7 @@ static const struct option_row {
 	{ 0, "secret-file", "FILE", "read the secret of the agents from FILE, or from standard input if -",
 	  TO(secret_file) },
 	{ 0, "agent-image", "IMAGE", "start the agents on Docker Swarm from this image", TO(agent_image) },
+	{ 0, "port", "N", "listen on the ports N (TCP and UDP) and N + 1 (UDP) instead of any", TO(port) },
 	{ 0, "queue", "BROKERS", "comma-separated AMQP broker URLs: amqp://USER@HOST/ or amqps://...",
 	  TO(broker.addresses) },
 	{ 0, "password-file", "FILE", "read the broker password from FILE", TO(broker.password_file) },
@@ -416,4 +418,33 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 	if (gn_partition_warning(*ret, partitioned))
 		gn_log(GN_LOG_WARNING, "%s: %s", file, partitioned);
 	return 0;
+}
+
+int gn_options_check_on(const struct gn_options *o, struct gn_err *err)
+{
+	if (!o->on && (o->machines || o->secret_file))
+		return gn_fail(err, -EINVAL,
+			       "%s applies only to a run on several machines; add --on, or remove the option",
+			       o->machines ? "--machines" : "--secret-file");
+	if (o->on && o->shaper && !strcmp(o->shaper, "netem"))
+		return gn_fail(
+			err, -EINVAL,
+			"--shaper netem: only the userspace shaper carries frames between machines; remove --shaper or --on");
+	if (o->on && o->kernel && !strcmp(o->kernel, "uml"))
+		return gn_fail(
+			err, -EINVAL,
+			"--kernel uml: a guest kernel cannot reach other machines; remove --kernel or --on");
+	return 0;
+}
+
+struct gn_engine_options gn_options_engine(const struct gn_options *o, const char *file,
+					   const struct gn_topology *t)
+{
+	return (struct gn_engine_options){ .topology = t,
+					   .topology_file = file,
+					   .on = o->on,
+					   .machines_file = o->machines,
+					   .secret_file = o->secret_file,
+					   .agent_image = o->agent_image,
+					   .trust = o->trust };
 }

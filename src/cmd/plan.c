@@ -5,8 +5,10 @@
 
 #include "cmd/cmd.h"
 #include "live/environment.h"
+#include "remote/agent/coordinator.h"
 #include "topo/load.h"
 #include "topo/load_text.h"
+#include "topo/machines/placement.h"
 #include "util/log.h"
 
 static bool uses_shaper(const struct gn_topology *t)
@@ -49,14 +51,30 @@ static struct gn_topology *plan_live(const struct gn_topology *t, const char *fi
 												  : live;
 }
 
+static int plan_distributed(const struct gn_options *o, const char *file, struct gn_topology *t,
+			    struct gn_err *err)
+{
+	const struct gn_engine_options eo = gn_options_engine(o, file, t);
+	const int r = gn_coordinator_plan(t, &eo, err);
+
+	if (r == 0) {
+		gn_topology_print(t, o->verbosity > 0, stdout);
+		gn_placement_print(t, stdout);
+	}
+	return r;
+}
+
 int cmd_plan(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	int r = gn_options_load(o, argv[1], o->kernel || o->shaper ? GN_LOAD_TO_RUN : GN_LOAD_TO_CHECK, &t,
-				err);
+	const bool is_live = o->kernel || o->shaper || o->on;
+	int r = gn_options_check_on(o, err);
 
+	r = r ? r : gn_options_load(o, argv[1], is_live ? GN_LOAD_TO_RUN : GN_LOAD_TO_CHECK, &t, err);
 	if (r < 0)
 		return r;
+	if (o->on)
+		return plan_distributed(o, argv[1], t, err);
 	gn_topology_print(t, o->verbosity > 0, stdout);
 	if (o->kernel || o->shaper)
 		return explain_live_run(o, t, err);

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+#include "remote/agent/coordinator.h"
+
+#include "live/node/container/container.h"
+#include "remote/agent/agent_job.h"
+#include "remote/agent/delivery.h"
+#include "topo/load.h"
+#include "topo/machines/placement.h"
+#include "util/signals.h"
+
+static void engine_free_p(struct gn_engine **e)
+{
+	if (*e)
+		(*e)->ops->free(*e);
+}
+
+int gn_coordinator_plan(struct gn_topology *t, const struct gn_engine_options *engine, struct gn_err *err)
+{
+	GN_CLEANUP(engine_free_p) struct gn_engine *e = NULL;
+	int r = gn_topology_check_live(t, err);
+
+	r = r ? r : gn_engine_open(engine, &e, err);
+	r = r ? r : gn_topology_place(t, e->machines, e->n_machines, err);
+	for (uint32_t i = 0; !r && i < e->n_machines; i++) {
+		if (e->machines[i].cores && e->machines[i].memory)
+			continue;
+		gn_log(GN_LOG_INFO,
+		       "where their cores or memory are unknown, the machines are assumed to be equal; a run asks them, and may place the nodes differently");
+		break;
+	}
+	return r;
+}
+
+static bool is_not_interrupted(void *context)
+{
+	struct gn_signals *signals = context;
+
+	return signals->fd < 0 || gn_signals_requested(signals) == GN_SIGNALS_NO_REQUEST;
+}
+
+/* Those who wait for the engine rely on the cancel check to sleep. */
+static bool keep_waiting(void *context)
+{
+	gn_keep_waiting(NULL);
+	return is_not_interrupted(context);
+}
+
+static void on_directory(void *fleet, const char *path)
+{
+	gn_fleet_set_result(fleet, path);
+}
+
+/* Start the agents, execute the run and remove the agents. */
+static int run_on_fleet(struct gn_delivery_options d, struct gn_engine *engine, struct gn_buffer *job,
+			struct gn_live_options live, struct gn_signals *signals, struct gn_err *err)
+{
+	struct gn_fleet *fleet = NULL;
+	int r = gn_fleet_start(engine, d.cancel, &fleet, err);
+
+	r = r ? r : gn_dispatcher_new(gn_fleet_connections(fleet), engine->n_machines, &d.agents, err);
+	d.fleet = live.context = fleet;
+	d.cancel = &(struct gn_cancel_check){ is_not_interrupted, signals };
+	r = r ? r : gn_deliver(&d, err);
+	gn_buffer_done(job);
+	live.agents = d.agents;
+	live.on_directory = on_directory;
+	if (!is_not_interrupted(signals))
+		r = gn_fail(err, -EINTR, "interrupted during startup; no result was written");
+	r = r ? r : gn_live_run(&live, err);
+	gn_dispatcher_free(d.agents);
+	gn_fleet_free(fleet);
+	return r;
+}
+
+int gn_coordinate(struct gn_topology *t, const struct gn_live_options *live,
+		  const struct gn_engine_options *engine, gn_strv with, struct gn_err *err)
+{
+	GN_CLEANUP(gn_signals_close) struct gn_signals signals = GN_SIGNALS_NONE;
+	const struct gn_cancel_check cancel = { keep_waiting, &signals };
+	struct gn_engine_options options = *engine;
+	GN_CLEANUP(engine_free_p) struct gn_engine *e = NULL;
+	GN_CLEANUP(gn_buffer_done) struct gn_buffer job = { 0 };
+	int r = gn_topology_check_live(t, err);
+
+	options.cancel = &cancel;
+	r = r || live->trust ? r : gn_live_check_trust(t, err);
+	r = r ? r : gn_aead_init(err);
+	r = r ? r : gn_engine_open(&options, &e, err);
+	r = r ? r : gn_agent_job_pack(t, with, live->trust, &job, err);
+	r = r ? r : gn_containers_load_archives(t, err);
+	/* From here on, there is something to remove, so a signal must not simply end the process. */
+	r = r ? r : gn_signals_open(&signals, err);
+	const struct gn_delivery_options d = { .topology = t, .job = &job, .engine = e, .cancel = &cancel };
+
+	return r ? r : run_on_fleet(d, e, &job, *live, &signals, err);
+}
