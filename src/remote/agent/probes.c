@@ -29,7 +29,7 @@ int gn_probe_socket_open(struct gn_probe_socket *s, const union gn_inet_address 
 	return 0;
 }
 
-void gn_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe *probe)
+void gn_clock_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe *probe)
 {
 	const size_t n = FIXED + strnlen(probe->cause, sizeof(probe->cause) - 1);
 	const bool has_peer = s->peer.any.sa_family;
@@ -56,7 +56,7 @@ static gn_time arrival_of(const struct gn_probe_socket *s, struct msghdr *m)
 	return (gn_time)stamp.tv_sec * GN_SEC + (gn_time)stamp.tv_nsec - offset;
 }
 
-gn_time gn_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret)
+gn_time gn_clock_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret)
 {
 	for (int i = 0; i < DROPS_MAX; i++) {
 		_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct timespec))];

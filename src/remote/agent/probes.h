@@ -37,10 +37,10 @@ int gn_probe_socket_open(struct gn_probe_socket *s, const union gn_inet_address 
 			 struct gn_err *err);
 
 /* An error is treated like a lost datagram. */
-void gn_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe *probe);
+void gn_clock_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe *probe);
 
 /* Receive the next probe that is authentic and newer than all before it. Return: the time at which it reached
  * this machine, or 0 if there is none. */
-gn_time gn_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret);
+gn_time gn_clock_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret);
 
 #endif

@@ -133,7 +133,7 @@ static void answer_probes(struct agent_supervisor *s)
 {
 	struct gn_clock_probe p;
 
-	for (gn_time arrived; (arrived = gn_probe_receive(&s->udp, &p));) {
+	for (gn_time arrived; (arrived = gn_clock_probe_receive(&s->udp, &p));) {
 		s->silence = (struct gn_stopwatch){ 0 };
 		s->target = p.estimate;
 		s->is_reported = p.knows_cause;
@@ -141,7 +141,7 @@ static void answer_probes(struct agent_supervisor *s)
 			strcpy(p.cause, s->cause.text);
 		p.trip.arrived = arrived;
 		p.trip.answered = gn_now();
-		gn_probe_send(&s->udp, &p);
+		gn_clock_probe_send(&s->udp, &p);
 	}
 }
 

@@ -52,7 +52,7 @@ static void on_answer(struct gn_descriptor *d)
 	struct probed_agent *a = d->context;
 	struct gn_clock_probe p;
 
-	while ((p.trip.returned = gn_probe_receive(&a->udp, &p))) {
+	while ((p.trip.returned = gn_clock_probe_receive(&a->udp, &p))) {
 		a->silence = (struct gn_stopwatch){ 0 };
 		gn_clock_filter_add(&a->filter, &p.trip);
 		if (a->filter.n >= BURST) {
@@ -117,7 +117,7 @@ static void probe(struct watchdog_process *w, struct probed_agent *a, gn_time no
 	struct gn_clock_probe p = { .estimate = a->target, .knows_cause = h->is_lost };
 
 	p.trip.sent = gn_now();
-	gn_probe_send(&a->udp, &p);
+	gn_clock_probe_send(&a->udp, &p);
 }
 
 /* Return the cause once the coordinator is dead. */
