@@ -72,7 +72,7 @@ compose() {
 	coordinate "${@:4}" run compose.yaml --profile both --on "$2,$3" -v --no-report -o "$1" \
 		--set "nodes.one.machine=$2" --set "nodes.two.machine=$3"
 	completed "$1: $(tail -1 <<<"$said")" $status
-	has "$1: the image, its owners, .env and the bind mount" "$(cat "$1/nodes/one/output")" "hello mounted $(md5sum <noise)"
+	has "$1: the image, its owners, .env and the bind mount" "$(cat "$1/nodes/one/output")" "hello mounted $(md5sum <noise | cut -c -32)"
 	has "$1: the service of a profile" "$(cat "$1/nodes/two/output")" small
 }
 received() { sed -n "s/.*machine $1 is ready, and has received \(.*\) MB.*/\1/p" <<<"$said"; }
