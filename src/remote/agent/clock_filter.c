@@ -93,3 +93,10 @@ void gn_clock_steer(struct gn_machine_clock *c, const struct gn_clock_estimate *
 							     .drift_ppb = llround(rate * 1e9),
 							     .error = (gn_dur)error });
 }
+
+void gn_clock_steer_on_agent(struct gn_machine_clock *c, const struct gn_clock_estimate *target, gn_time now)
+{
+	const struct gn_clock_estimate old = c->version ? gn_machine_clock_get(c) : *target;
+
+	gn_clock_steer(c, target, gn_clock_to_coordinator(&old, now));
+}

@@ -43,4 +43,7 @@ struct gn_clock_estimate gn_clock_filter_estimate(const struct gn_clock_filter *
  * coordinator's clock. The published error bound holds for twice GN_PROBE_INTERVAL. */
 void gn_clock_steer(struct gn_machine_clock *c, const struct gn_clock_estimate *target, gn_time now);
 
+/* Like gn_clock_steer(), with @now on the agent's clock. */
+void gn_clock_steer_on_agent(struct gn_machine_clock *c, const struct gn_clock_estimate *target, gn_time now);
+
 #endif

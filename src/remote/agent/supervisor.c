@@ -167,7 +167,7 @@ static void serve(struct agent_supervisor *s)
 		poll(fds, GN_ARRAY_LEN(fds), GN_PROBE_INTERVAL / GN_MSEC);
 		answer_probes(s);
 		if (s->target.error)
-			gn_clock_steer(&h->clock, &s->target, gn_clock_to_coordinator(&s->target, gn_now()));
+			gn_clock_steer_on_agent(&h->clock, &s->target, gn_now());
 		check_processes(s);
 		if (fds[0].revents)
 			lose_coordinator(s, "its connection was closed");
