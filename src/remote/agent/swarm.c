@@ -16,12 +16,14 @@ enum { FIRST_PORT = 20000, PORT_PAIRS = 5000, PORT_ATTEMPTS = 10, WORDS_MAX = 16
 
 #define DOCKER_TIMEOUT (30 * GN_SEC)
 #define BRIEF_TIMEOUT  (4 * GN_SEC) /* for removal and for explanations */
+#define PULL_TIMEOUT   (600 * GN_SEC)
 #define CHECK_INTERVAL (500 * GN_MSEC)
 #define WORDS(...)     ((const char *const[]){ "docker", __VA_ARGS__, NULL })
 
 struct swarm {
 	struct gn_engine engine;
 	struct gn_arena arena;
+	const struct gn_cancel_check *cancel;
 	struct gn_swarm_stack stack; /* .run is NULL for a stack that the user has deployed */
 	char run[17], name[32];
 	const char *service;
@@ -195,6 +197,44 @@ static int deploy(struct swarm *s, struct gn_err *err)
 	return s->service ? 0 : gn_fail(err, -ENOMEM, "out of memory");
 }
 
+/* Return whether a task is in one of @states. */
+static bool any_task(const struct swarm *s, const char *states)
+{
+	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(s->tasks);
+	char *rest = copy, *task[TASK_FIELDS];
+
+	while (next_row(&rest, task, TASK_FIELDS))
+		if (is_in_state(task, states))
+			return true;
+	return false;
+}
+
+/* Pulling the image may take longer than the coordinator waits for an agent. */
+static int wait_for_image(struct swarm *s, struct gn_err *err)
+{
+	const gn_time start = gn_now();
+
+	for (bool told = false; gn_keep_waiting(s->cancel); poll(NULL, 0, 200)) {
+		const int r = list_tasks(s, DOCKER_TIMEOUT, &s->tasks, err);
+		const gn_dur waited = gn_now() - start;
+		const bool pulls = any_task(s, "Preparing");
+		const bool is_early = !r && (!*s->tasks || any_task(s, "New Pending Assigned Accepted"));
+
+		if (r || !(pulls || (is_early && waited < BRIEF_TIMEOUT)))
+			return r;
+		if (waited > PULL_TIMEOUT)
+			return gn_fail(
+				err, -ETIMEDOUT,
+				"the Swarm takes too long to pull the image %s; pull it on each machine first",
+				s->stack.image);
+		if (waited > BRIEF_TIMEOUT && !told) {
+			gn_log(GN_LOG_INFO, "waiting for the Swarm to pull the image %s", s->stack.image);
+			told = true;
+		}
+	}
+	return gn_fail(err, -ECANCELED, "interrupted while the agents were starting");
+}
+
 static int swarm_start(struct gn_engine *e, struct gn_err *err)
 {
 	struct swarm *s = (struct swarm *)e;
@@ -202,7 +242,7 @@ static int swarm_start(struct gn_engine *e, struct gn_err *err)
 
 	for (uint32_t i = 0; i < e->n_machines; i++)
 		e->agents[i].port = s->stack.port;
-	return r;
+	return r ? r : wait_for_image(s, err);
 }
 
 /* The manager deletes a task once its container has stopped. The task's engine then removes the container and
@@ -414,6 +454,7 @@ int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **r
 	if (!s)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	s->engine.ops = &ops;
+	s->cancel = o->cancel;
 	r = stack ? open_deployed(s, stack + 1, o, err) : open_own(s, o, err);
 	if (r || (r = list_machines(s, err)))
 		swarm_free(&s->engine);
