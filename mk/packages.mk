@@ -18,7 +18,8 @@ REQUIRED_web      := python3-selenium
 OPTIONAL_web      := chromium chromium-driver
 REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm systemd \
 	tcsh fish
-OPTIONAL_remote   := slurm-wlm-torque
+# docker.io would replace a Docker Engine from another source.
+OPTIONAL_remote   := slurm-wlm-torque $(if $(shell PATH="$$PATH:/usr/sbin" command -v dockerd),,docker.io)
 REQUIRED_deb      := build-essential debhelper
 REQUIRED_packaging := $(REQUIRED_deb) clang git lintian mandoc
 REQUIRED_fuzz     := clang
