@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Carries the changes of an agent's network (live/net/network.h) through the coordinator to the other agents.
- */
+/* Carries each struct gn_network_change from an agent through the coordinator to the other agents. */
 #ifndef GN_LIVE_DISTRIBUTED_NETWORK_CHANGES_H
 #define GN_LIVE_DISTRIBUTED_NETWORK_CHANGES_H
 

@@ -199,8 +199,8 @@ bool gn_build_needs_permanent_neighbors(const struct gn_topology *t)
 		gn_log(GN_LOG_WARNING,
 		       "the kernel's neighbor table is too small, so hosts get permanent entries and do not "
 		       "resolve static addresses; to avoid that, run `sysctl net.ipv%d.neigh.default.gc_thresh3=%" PRIu64
-		       "` or use --kernel uml",
-		       v6 ? 6 : 4, 2 * e->neighbors);
+		       "`%s",
+		       v6 ? 6 : 4, 2 * e->neighbors, t->placement ? "" : " or use --kernel uml");
 		return true;
 	}
 	return false;

@@ -74,9 +74,9 @@ void gn_network_follow(struct gn_network *net, const struct gn_network_change *n
 {
 	const struct gn_topology *t = net->topology;
 
-	if (n->what == GN_CHANGE_TREE_CHANGED && net->trees)
+	if (n->what == GN_CHANGE_TREE && net->trees)
 		gn_tree_watch_flush(net->trees);
-	if (n->what != GN_CHANGE_TREE_CHANGED && n->link_end < 2 * t->n_links &&
+	if (n->what != GN_CHANGE_TREE && n->link_end < 2 * t->n_links &&
 	    gn_end_is_local(t, n->link_end ^ 1) && !gn_end_is_local(t, n->link_end))
 		gn_wire_note_end(gn_network_wire(net), n->link_end, n->what == GN_CHANGE_END_UP);
 }

@@ -110,7 +110,7 @@ int gn_network_await_agents(const struct gn_network *net, struct gn_err *err);
 
 /* A change that one agent observes and the others must follow. */
 struct gn_network_change {
-	enum { GN_CHANGE_END_DOWN, GN_CHANGE_END_UP, GN_CHANGE_TREE_CHANGED } what;
+	enum { GN_CHANGE_END_DOWN, GN_CHANGE_END_UP, GN_CHANGE_TREE } what;
 	uint32_t link_end; /* 2 * link + end, whose node has set its interface down or up */
 };
 typedef void gn_network_notify(void *context, const struct gn_network_change *n);

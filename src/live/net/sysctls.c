@@ -190,7 +190,7 @@ bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_wa
 			"TCP in the nodes used the congestion control " GN_CONGESTION_CONTROL_FALLBACK
 			", because this machine does not allow " GN_CONGESTION_CONTROL
 			"; add it to the sysctl " ALLOWED "%s",
-			has_containers(t) ? "" : ", or use --kernel uml");
+			has_containers(t) || t->placement ? "" : ", or use --kernel uml");
 		return true;
 	}
 	return false;

@@ -42,7 +42,7 @@ void gn_tree_watch_flush(struct gn_tree_watch *w)
 
 static void flush_tables(struct gn_tree_watch *w)
 {
-	gn_network_tell_agents(w->net, (struct gn_network_change){ .what = GN_CHANGE_TREE_CHANGED });
+	gn_network_tell_agents(w->net, (struct gn_network_change){ .what = GN_CHANGE_TREE });
 	gn_tree_watch_flush(w);
 }
 
