@@ -77,6 +77,7 @@ FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/st
 	src/report/export/miminet_label.c src/remote/job/outcome_json.c src/live/shaper/user/frame.c \
 	src/live/node/exchange/resp.c src/image/config.c src/image/manifest.c \
 	src/live/shaper/address_keys.c src/live/shaper/user/address_map.c src/live/usage/flows.c \
+	src/live/shaper/tunnel/datagram.c src/live/shaper/tunnel/packing.c \
 	$(filter $(patsubst %,src/%/%,util proto plugin config workload link topo import),$(SRC)))
 FUZZ_CC = clang $(LANGUAGE_FLAGS) -O1 $(CFLAGS) -fno-sanitize-recover=all -fsanitize=address,undefined
 fuzz: $(FUZZERS:%=fuzz-%)
