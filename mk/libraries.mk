@@ -5,7 +5,7 @@ PKG_CONFIG ?= pkg-config
 OBJDUMP    ?= objdump
 
 LINKED   := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson libmd
-OPTIONAL := libmicrohttpd libpcap libcurl librabbitmq libarchive libsodium
+OPTIONAL := libmicrohttpd libpcap libcurl librabbitmq libarchive libsodium libcrypto
 
 # If an optional library is missing, without_LIBRARY.c replaces the files in USES_LIBRARY and reports it.
 USES_libmicrohttpd := src/util/http_server.c src/ui/web_server/http.c src/ui/web_server/access_control.c src/ui/web_server/server.c
@@ -13,6 +13,7 @@ USES_libpcap       := src/topo/packet_filter.c
 USES_libcurl       := src/live/node/exchange/http.c
 USES_libarchive    := src/image/tar.c
 USES_libsodium     := src/util/aead.c
+USES_libcrypto     := src/util/aes_gcm.c
 USES_librabbitmq   := $(filter-out %/without_librabbitmq.c,$(wildcard src/remote/amqp/*.c))
 NEEDS_librabbitmq  := '>= 0.11' libssl
 # File sharing needs two of the optional libraries.
@@ -41,6 +42,7 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/src/image/tar.o: PKG_CFLAGS += $(call loads,libarchive)
 %/src/util/aead.o: PKG_CFLAGS += $(call loads,libsodium)
+%/src/util/aes_gcm.o: PKG_CFLAGS += $(call loads,libcrypto)
 %/src/remote/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
 %/src/remote/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
 

@@ -63,8 +63,9 @@ static void unpack_authentic(struct gn_unpacker *u, struct gn_sealer *s, const u
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static struct gn_tunnels sender = { .n_machines = MACHINES };
-	static struct gn_tunnels receiver = { .n_machines = MACHINES, .here = 1 };
+	static struct gn_tunnel_peer peers[MACHINES];
+	static struct gn_tunnels sender = { .peers = peers, .n_machines = MACHINES };
+	static struct gn_tunnels receiver = { .peers = peers, .n_machines = MACHINES, .here = 1 };
 	static bool is_loaded;
 	struct gn_tunnel_counters counters[MACHINES] = { { 0 } };
 	uint64_t frames = 0;
@@ -72,8 +73,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct gn_sealer lanes[2];
 
 	is_loaded = is_loaded || !gn_aead_init(NULL);
+	peers[0].uses_aes = gn_aes_gcm_is_fast();
+	peers[1].uses_aes = false;
 	require(is_loaded && !gn_unpacker_init(&u, &receiver, counters));
 	gn_sealer_init(&lanes[0], &sender, 1, 0, GN_SEC);
+	peers[1].uses_aes = gn_aes_gcm_is_fast();
 	gn_sealer_init(&lanes[1], &sender, 1, GN_FRAME_LANES - 1, GN_SEC);
 	while (size >= HEADER) {
 		const size_t length = GN_MIN((size_t)data[0], size - HEADER);
@@ -86,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		data += HEADER + length;
 		size -= HEADER + length;
 	}
+	gn_sealer_done(&lanes[1]);
 	gn_unpacker_done(&u);
 	return 0;
 }

@@ -12,12 +12,12 @@ ln -s /usr/bin/* bin
 rm bin/esbuild bin/pkg-config bin/apt-get
 cat >bin/pkg-config <<-'EOF'
 	#!/bin/sh
-	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq* | *libarchive* | *libsodium*) exit 1 ;; esac
+	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq* | *libarchive* | *libsodium* | *libcrypto*) exit 1 ;; esac
 	exec /usr/bin/pkg-config "$@"
 EOF
 chmod +x bin/pkg-config
 has "make says what is missing" "$(PATH=$work/bin make -C copy 2>&1 | grep -o 'without .*' | tr '\n' ';')" \
-	'without the HTML report.*without libmicrohttpd libpcap librabbitmq libarchive libsodium'
+	'without the HTML report.*without libmicrohttpd libpcap librabbitmq libarchive libsodium libcrypto'
 
 # On a system without apt, make names a required library that is missing.
 sed 's/\*libpcap\*/*libmnl*/' bin/pkg-config >bin/pkg-config-without-mnl

@@ -4,7 +4,7 @@
 #include <endian.h>
 #include <string.h>
 
-enum { LANE_BITS = 4, WINDOW_WORDS = 32 };
+enum { LANE_MASK = 0x0f, USES_AES = 0x10, SEQUENCE_SHIFT = 5, WINDOW_WORDS = 32 };
 
 struct datagram_header {
 	uint16_t from, size;
@@ -21,21 +21,36 @@ struct replay_window {
 
 struct gn_opener_peer {
 	struct gn_aead_key key;
+	struct gn_aes_gcm *aes;
 	struct replay_window windows[GN_PROBE_LANE + 1];
 };
 
-static struct gn_aead_key key_between(const struct gn_tunnels *t, uint32_t from, uint32_t to)
+static struct gn_aead_key key_between(const struct gn_tunnels *t, uint32_t from, uint32_t to,
+				      const char *cipher)
 {
 	const uint32_t pair[] = { htole32(from), htole32(to) };
 
-	return gn_aead_derive(&t->key, "tunnel", pair, sizeof(pair));
+	return gn_aead_derive(&t->key, cipher, pair, sizeof(pair));
+}
+
+static struct gn_aes_gcm *aes_between(const struct gn_tunnels *t, uint32_t from, uint32_t to)
+{
+	const struct gn_aead_key key = key_between(t, from, to, "tunnel with AES");
+
+	return gn_aes_gcm_new(&key);
 }
 
 void gn_sealer_init(struct gn_sealer *s, const struct gn_tunnels *t, uint32_t to, uint32_t lane, gn_time now)
 {
-	*s = (struct gn_sealer){ .key = key_between(t, t->here, to),
-				 .nonce = now << LANE_BITS | lane,
-				 .from = (uint16_t)t->here };
+	s->key = key_between(t, t->here, to, "tunnel");
+	s->aes = lane != GN_PROBE_LANE && t->peers[to].uses_aes ? aes_between(t, t->here, to) : NULL;
+	s->nonce = now << SEQUENCE_SHIFT | (s->aes ? USES_AES : 0) | lane;
+	s->from = (uint16_t)t->here;
+}
+
+void gn_sealer_done(struct gn_sealer *s)
+{
+	s->aes = gn_aes_gcm_free(s->aes);
 }
 
 void gn_datagram_seal(struct gn_sealer *s, uint8_t *datagram, size_t size)
@@ -43,20 +58,30 @@ void gn_datagram_seal(struct gn_sealer *s, uint8_t *datagram, size_t size)
 	const struct datagram_header h = { htole16(s->from), htole16((uint16_t)size), htole64(s->nonce) };
 
 	memcpy(datagram, &h, sizeof(h));
-	gn_aead_seal(&s->key, s->nonce, datagram + sizeof(h), size - GN_DATAGRAM_OVERHEAD);
-	s->nonce += 1 << LANE_BITS;
+	if (s->aes)
+		gn_aes_gcm_seal(s->aes, s->nonce, datagram + sizeof(h), size - GN_DATAGRAM_OVERHEAD);
+	else
+		gn_aead_seal(&s->key, s->nonce, datagram + sizeof(h), size - GN_DATAGRAM_OVERHEAD);
+	s->nonce += 1 << SEQUENCE_SHIFT;
 }
 
 int gn_opener_init(struct gn_opener *o, const struct gn_tunnels *t, struct gn_tunnel_counters *counters)
 {
 	*o = (struct gn_opener){ t, counters, calloc(t->n_machines, sizeof(*o->peers)) };
-	for (uint32_t m = 0; o->peers && m < t->n_machines; m++)
-		o->peers[m].key = key_between(t, m, t->here);
-	return o->peers ? 0 : -ENOMEM;
+	if (!o->peers)
+		return -ENOMEM;
+	for (uint32_t m = 0; m < t->n_machines; m++) {
+		o->peers[m].key = key_between(t, m, t->here, "tunnel");
+		if (t->peers[m].uses_aes && !(o->peers[m].aes = aes_between(t, m, t->here)))
+			return -ENOMEM;
+	}
+	return 0;
 }
 
 void gn_opener_done(struct gn_opener *o)
 {
+	for (uint32_t m = 0; o->peers && m < o->tunnels->n_machines; m++)
+		gn_aes_gcm_free(o->peers[m].aes);
 	free(gn_steal_ptr(&o->peers));
 }
 
@@ -76,6 +101,13 @@ static bool is_fresh(struct replay_window *w, uint64_t sequence)
 	return fresh;
 }
 
+static bool decrypt(const struct gn_opener_peer *peer, uint64_t nonce, uint8_t *data, size_t n)
+{
+	if (nonce & USES_AES)
+		return peer->aes && gn_aes_gcm_open(peer->aes, nonce, data, n);
+	return gn_aead_open(&peer->key, nonce, data, n);
+}
+
 bool gn_datagram_open(struct gn_opener *o, uint8_t *datagram, size_t size, struct gn_tunnel_payload *ret)
 {
 	const struct gn_tunnels *t = o->tunnels;
@@ -85,15 +117,15 @@ bool gn_datagram_open(struct gn_opener *o, uint8_t *datagram, size_t size, struc
 		memcpy(&h, datagram, sizeof(h));
 	const uint64_t nonce = le64toh(h.nonce);
 	const uint32_t from = le16toh(h.from) < t->n_machines ? le16toh(h.from) : t->here;
-	const uint32_t lane = nonce % (1 << LANE_BITS);
+	const uint32_t lane = nonce & LANE_MASK;
 	struct gn_opener_peer *peer = &o->peers[from];
 
 	if (size < GN_DATAGRAM_OVERHEAD || (from != t->here && size < le16toh(h.size))) {
 		o->counters[from].truncated++;
 	} else if (from == t->here || size != le16toh(h.size) || lane > GN_PROBE_LANE ||
-		   !gn_aead_open(&peer->key, nonce, datagram + sizeof(h), size - sizeof(h))) {
+		   !decrypt(peer, nonce, datagram + sizeof(h), size - sizeof(h))) {
 		o->counters[from].forged++;
-	} else if (!is_fresh(&peer->windows[lane], nonce >> LANE_BITS)) {
+	} else if (!is_fresh(&peer->windows[lane], nonce >> SEQUENCE_SHIFT)) {
 		o->counters[from].replayed++;
 	} else {
 		*ret = (struct gn_tunnel_payload){ from, lane, datagram + sizeof(h),

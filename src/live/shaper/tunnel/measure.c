@@ -28,7 +28,7 @@ enum probe_kind { GREETING, TIMING, SIZE };
 
 /* Little-endian. An answer repeats the fields of its request, without the padding. */
 struct path_probe {
-	uint8_t kind, is_answer;
+	uint8_t kind, is_answer, has_aes;
 	uint8_t finished; /* the sender needs no more answers from the receiver */
 	uint32_t bytes;	  /* the size of the request */
 	uint64_t sent;	  /* when the request was sent, plus the time that it waited for the answer */
@@ -57,6 +57,7 @@ static int send_probe(struct path_survey *s, uint32_t to, struct path_probe prob
 
 	bytes = GN_MAX(bytes, (uint32_t)(GN_DATAGRAM_OVERHEAD + sizeof(probe)));
 	probe.finished = s->peers[to].finished;
+	probe.has_aes = gn_aes_gcm_is_fast();
 	memset(datagram, 0, bytes);
 	memcpy(datagram + GN_DATAGRAM_HEADER, &probe, sizeof(probe));
 	gn_datagram_seal(&s->peers[to].sealer, datagram, bytes);
@@ -88,6 +89,7 @@ static void handle_probe(void *survey, uint8_t *data, size_t size, gn_time arriv
 
 	p->heard = gn_now();
 	p->has_finished |= probe.finished;
+	s->t->peers[payload.from].uses_aes = probe.has_aes && gn_aes_gcm_is_fast();
 	if (!probe.is_answer) {
 		probe.is_answer = true;
 		probe.sent = htole64(sent + (p->heard - arrived));
@@ -222,6 +224,8 @@ int gn_tunnels_measure(struct gn_tunnels *t, const struct gn_cancel_check *cance
 	GN_CLEANUP(gn_free_p)
 	struct gn_tunnel_counters *before_run = calloc(t->n_machines, sizeof(*before_run));
 
+	for (uint32_t m = 0; m < t->n_machines; m++)
+		t->peers[m].uses_aes = false;
 	if (!s || !before_run || gn_opener_init(&s->opener, t, before_run))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	begin_survey(s, t);

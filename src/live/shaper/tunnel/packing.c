@@ -17,7 +17,8 @@ struct frame_piece {
 
 struct gn_partial_frame {
 	struct gn_frame *frame;
-	uint32_t split, missing; /* bytes */
+	uint32_t split;
+	uint32_t missing, written; /* the bytes that have not arrived, and the end of the last one that has */
 };
 
 /* Convert to or from little-endian. */
@@ -125,10 +126,9 @@ void gn_unpacker_done(struct gn_unpacker *u)
 	gn_opener_done(&u->opener);
 }
 
-/* The data is zeroed, so that overlapping pieces cannot reveal the shaper's memory to a node. */
 static struct gn_partial_frame begin_frame(const struct frame_piece *h, uint32_t from)
 {
-	struct gn_frame *f = calloc(1, sizeof(*f) + h->size);
+	struct gn_frame *f = malloc(sizeof(*f) + h->size);
 
 	if (f)
 		*f = (struct gn_frame){ .direction = h->direction,
@@ -137,7 +137,7 @@ static struct gn_partial_frame begin_frame(const struct frame_piece *h, uint32_t
 					.stage = h->stage,
 					.offload = { h->offload_flags, h->gso_type, h->hdr_len, h->gso_size,
 						     h->csum_start, h->csum_offset } };
-	return (struct gn_partial_frame){ f, h->split, h->size };
+	return (struct gn_partial_frame){ f, h->split, h->size, 0 };
 }
 
 /* A frame that has lost a piece stays until a later frame needs its place. */
@@ -155,9 +155,13 @@ static void take_piece(struct gn_unpacker *u, const struct gn_tunnel_payload *p,
 	}
 	if (!partial->frame)
 		return;
+	/* Overlapping pieces must not leave a gap that reveals the shaper's memory to a node. */
+	if (h->offset > partial->written)
+		memset(partial->frame->data + partial->written, 0, h->offset - partial->written);
 	memcpy(partial->frame->data + h->offset, data, n);
+	partial->written = GN_MAX(partial->written, h->offset + n);
 	partial->missing -= GN_MIN(n, partial->missing);
-	if (!partial->missing)
+	if (!partial->missing && partial->written == h->size)
 		u->take(u->context, gn_steal_ptr(&partial->frame), h->time, h->age);
 }
 

@@ -24,6 +24,7 @@ struct gn_packer {
 	uint8_t train[GN_TRAIN_BYTES];
 };
 
+/* Call gn_sealer_done() on p->sealer to free the packer. */
 void gn_packer_init(struct gn_packer *p, const struct gn_tunnels *t, uint32_t to, uint32_t lane, gn_time now);
 
 /* Add the frame @f, which must not be empty, from the byte *@offset on, which starts at 0. Return:

@@ -20,6 +20,7 @@ struct gn_tunnel_path {
 struct gn_tunnel_peer {
 	struct sockaddr_in6 address; /* an IPv4 address is mapped */
 	struct gn_tunnel_path path;
+	bool uses_aes; /* both machines have AES in hardware; measured like @path */
 };
 
 struct gn_tunnels {

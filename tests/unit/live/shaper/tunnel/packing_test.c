@@ -25,6 +25,8 @@ struct bench {
 	uint32_t n, frames;
 };
 
+static bool uses_aes;
+
 static void check_frame(void *bench, struct gn_frame *f, gn_time time, gn_dur age)
 {
 	struct bench *b = bench;
@@ -44,6 +46,8 @@ static struct bench *start(uint32_t datagram_bytes)
 	struct bench *b = calloc(1, sizeof(*b));
 
 	b->peers[1].path.datagram_bytes = b->peers[2].path.datagram_bytes = datagram_bytes;
+	for (int m = 0; m < MACHINES; m++)
+		b->peers[m].uses_aes = uses_aes;
 	b->sender =
 		(struct gn_tunnels){ .key = gn_aead_random_key(), .peers = b->peers, .n_machines = MACHINES };
 	b->receiver = b->sender;
@@ -56,8 +60,15 @@ static struct bench *start(uint32_t datagram_bytes)
 
 static void stop(struct bench *b)
 {
+	gn_sealer_done(&b->packer.sealer);
 	gn_unpacker_done(&b->unpacker);
 	free(b);
+}
+
+static void change_lane(struct bench *b, uint32_t to, uint32_t lane)
+{
+	gn_sealer_done(&b->packer.sealer);
+	gn_packer_init(&b->packer, &b->sender, to, lane, GN_SEC);
 }
 
 static void flush(struct bench *b)
@@ -161,7 +172,7 @@ static void replays_are_counted_at_any_age_in_each_lane(void **state GN_UNUSED)
 
 	for (uint32_t i = 0; i < DATAGRAMS_MAX; i++) {
 		if (i == 3000)
-			gn_packer_init(&b->packer, &b->sender, 1, GN_FRAME_LANES - 1, GN_SEC);
+			change_lane(b, 1, GN_FRAME_LANES - 1);
 		pack(b, 60);
 		flush(b);
 		deliver(b, i);
@@ -179,7 +190,7 @@ static void other_runs_and_receivers_are_forged_but_late_probes_are_not(void **s
 
 	for (uint32_t i = 0; i < 3; i++) {
 		b->sender.key.bytes[0] ^= i == 2;
-		gn_packer_init(&b->packer, &b->sender, i == 1 ? 2 : 1, i == 0 ? GN_PROBE_LANE : 0, GN_SEC);
+		change_lane(b, i == 1 ? 2 : 1, i == 0 ? GN_PROBE_LANE : 0);
 		pack(b, 60);
 		flush(b);
 		deliver(b, i);
@@ -199,5 +210,10 @@ int main(void)
 		cmocka_unit_test(other_runs_and_receivers_are_forged_but_late_probes_are_not),
 	};
 
-	return gn_aead_init(NULL) ? 77 : cmocka_run_group_tests(tests, NULL, NULL);
+	if (gn_aead_init(NULL))
+		return 77;
+	const int failed = cmocka_run_group_tests_name("ChaCha20", tests, NULL, NULL);
+
+	uses_aes = gn_aes_gcm_is_fast();
+	return failed + cmocka_run_group_tests_name("AES where available", tests, NULL, NULL);
 }

@@ -89,6 +89,7 @@ static void agents_that_start_apart_get_all_answers(void **state GN_UNUSED)
 			continue;
 		assert_true(path->probes > 0 && !path->lost && path->transit < 50 * GN_MSEC);
 		assert_int_equal(path->datagram_bytes, 9000 - 28);
+		assert_int_equal(all[i / AGENTS_MAX].peers[i % AGENTS_MAX].uses_aes, gn_aes_gcm_is_fast());
 	}
 	close_agents(all);
 }
