@@ -167,7 +167,7 @@ static int end_clients(struct emulation *e, int r, enum gn_ending *ending, struc
 
 static int evaluate_checks(struct emulation *e, enum gn_ending *ending, struct gn_err *err)
 {
-	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel };
+	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, e->o->dispatcher };
 
 	gn_emulation_show(e, "checking", 0, 0);
 	const int r = e->interrupted ? -EINTR : gn_checks_evaluate(&o, e->store, err);

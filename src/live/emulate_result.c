@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Creates run.db at the start of a live run, and completes it at the end. */
 #include <math.h>
+#include <string.h>
 #include <sys/utsname.h>
 
 #include "live/containers.h"
@@ -28,7 +29,9 @@ static int write_build_times(struct emulation *e, struct gn_err *err)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
-		r = gn_store_meta_int(e->store, rows[i].key, (int64_t)rows[i].took, err);
+		if (!e->t->placement ||
+		    strncmp(rows[i].key, "build_", strlen("build_"))) /* the agents' phases overlap */
+			r = gn_store_meta_int(e->store, rows[i].key, (int64_t)rows[i].took, err);
 	return r;
 }
 

@@ -185,6 +185,11 @@ void gn_dispatcher_on(struct gn_dispatcher *d, enum gn_message_type type, gn_mes
 	d->handlers[type].context = context;
 }
 
+bool gn_dispatcher_has_backlog(const struct gn_dispatcher *d, uint32_t i)
+{
+	return gn_channel_queued(d->of[i].c.channel) > GN_CONNECTION_QUEUE / 16;
+}
+
 bool gn_dispatcher_is_open(const struct gn_dispatcher *d, uint32_t i)
 {
 	return !d->of[i].is_closed;

@@ -58,6 +58,9 @@ void gn_dispatcher_send(struct gn_dispatcher *d, uint32_t to, enum gn_message_ty
 void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_message_type type,
 			     const struct gn_pack *p);
 
+/* Return whether so much waits to be sent on the connection @i that all but urgent messages should wait. */
+bool gn_dispatcher_has_backlog(const struct gn_dispatcher *d, uint32_t i);
+
 /* Return a descriptor that is readable when gn_dispatcher_handle() has work to do. */
 int gn_dispatcher_fd(const struct gn_dispatcher *d);
 

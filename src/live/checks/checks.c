@@ -3,8 +3,7 @@
 
 #include <string.h>
 
-#include "live/checks/addresses.h"
-#include "live/checks/pings.h"
+#include "live/checks/remote.h"
 
 enum { TARGETS_MAX = 32 }; /* maximum number of addresses that one check pings */
 
@@ -46,14 +45,22 @@ static bool can_ping(const struct evaluation *e, const struct gn_check *c, struc
 	return false;
 }
 
-static int prepare(struct evaluation *e, const struct gn_network *net, uint32_t check, struct gn_err *err)
+static int read_addresses(const struct gn_checks_options *o, uint32_t node, struct gn_held_addresses *ret,
+			  struct gn_err *err)
+{
+	return o->dispatcher ? gn_remote_addresses_read(o, node, ret, err)
+			     : gn_held_addresses_read(o->topology, o->network, node, ret, err);
+}
+
+static int prepare(struct evaluation *e, const struct gn_checks_options *o, uint32_t check,
+		   struct gn_err *err)
 {
 	const struct gn_check *c = &e->t->checks[check];
 	struct gn_held_addresses *own = &e->held[c->node], *theirs = &e->held[c->other];
-	int r = own->n ? 0 : gn_held_addresses_read(e->t, net, c->node, own, err);
+	int r = own->n ? 0 : read_addresses(o, c->node, own, err);
 
 	if (r == 0 && c->claim != GN_CLAIM_HAS_ADDRESS && !theirs->n)
-		r = gn_held_addresses_read(e->t, net, c->other, theirs, err);
+		r = read_addresses(o, c->other, theirs, err);
 	if (r < 0 || !gn_check_pings(c) || !can_ping(e, c, NULL))
 		return r;
 	for (size_t i = 0; i < theirs->n; i++) {
@@ -168,9 +175,8 @@ int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store
 	if (!e.held)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
-		r = t->checks[i].failure_reason || gn_check_is_bound(&t->checks[i])
-			    ? 0
-			    : prepare(&e, o->network, i, err);
+		r = t->checks[i].failure_reason || gn_check_is_bound(&t->checks[i]) ? 0
+										    : prepare(&e, o, i, err);
 	if (r == 0 && e.n_pings)
 		r = gn_pings_run(o, e.pings, (uint32_t)e.n_pings, err);
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)

@@ -4,6 +4,7 @@
 #ifndef GN_LIVE_CHECKS_CHECKS_H
 #define GN_LIVE_CHECKS_CHECKS_H
 
+#include "live/channel/dispatcher.h"
 #include "live/net/network.h"
 #include "store/judgment.h"
 #include "util/loop.h"
@@ -16,6 +17,7 @@ struct gn_checks_options {
 	struct gn_network *network;
 	const char *dir; /* result directory, an absolute path */
 	const struct gn_cancel_check *cancel;
+	struct gn_dispatcher *dispatcher; /* of a distributed run, or NULL */
 };
 
 /*

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "live/checks/remote.h"
 #include "live/process/command_supervisors.h"
 
 #define RETRY_DELAY  (500 * GN_MSEC)
@@ -19,12 +20,11 @@ struct ping_command {
 /* The pings that run concurrently. */
 struct batch {
 	const struct gn_checks_options *o;
-	struct gn_tap *tap;
+	struct gn_tap_reader reader; /* not open in an agent */
 	struct gn_ping *pings;
 	uint32_t first, n; /* range within all pings */
-	uint32_t ended;	   /* number of finished pings, including earlier batches */
+	uint32_t ended;	   /* number of finished pings */
 	uint64_t broadcasts;
-	struct gn_node *nodes; /* without containers, because an image need not have the program ping */
 	struct ping_command commands[GN_CONCURRENT_PINGS];
 	struct gn_command_plan plans[GN_CONCURRENT_PINGS];
 	struct gn_trail trails[GN_CONCURRENT_PINGS];
@@ -80,14 +80,23 @@ static int on_packet(void *context, const struct gn_tap_record *r)
 	return 0;
 }
 
-static int watch(struct batch *b, struct gn_supervisors *supervisors, struct gn_tap_reader *reader,
-		 struct gn_err *err)
+/* The cancel callback while pings run. */
+static bool read_packets(void *context)
+{
+	struct batch *b = context;
+
+	if (b->reader.control)
+		gn_tap_read(&b->reader, on_packet, b);
+	return gn_keep_waiting(b->o->cancel);
+}
+
+static int watch(struct batch *b, struct gn_supervisors *supervisors, struct gn_err *err)
 {
 	struct gn_command_report report;
 	uint32_t node;
 	int r = 0;
 
-	while (r == 0 && b->ended < b->first + b->n) {
+	while (r == 0 && b->ended < b->n) {
 		for (uint32_t i = 0; i < b->n; i++)
 			if (b->commands[i].due <= gn_now() &&
 			    gn_supervisors_run(supervisors, b->pings[i].from, i))
@@ -95,56 +104,47 @@ static int watch(struct batch *b, struct gn_supervisors *supervisors, struct gn_
 		r = gn_supervisors_read(supervisors, &node, &report, err);
 		if (r > 0)
 			r = handle_report(b, &report, err);
-		else if (r == 0 && !gn_keep_waiting(b->o->cancel))
+		else if (r == 0 && !read_packets(b))
 			r = -EINTR;
-		gn_tap_read(reader, on_packet, b);
 	}
 	return r;
 }
 
-static int follow(struct batch *b, struct gn_supervisors *supervisors, struct gn_err *err)
+/* Return a copy of the nodes without their containers, because an image need not have the program ping. */
+static struct gn_node *without_containers(const struct gn_topology *t)
 {
-	struct gn_tap_reader reader;
-	int r = gn_tap_open(&reader, b->tap->maps, err);
+	struct gn_node *nodes = calloc(t->n_nodes, sizeof(*nodes));
 
-	if (r < 0)
-		return r;
-	gn_tap_read(&reader, on_packet, b); /* consume the backlog */
-	const uint64_t missed = reader.control->missed;
-	const gn_time began = gn_now();
-
-	b->broadcasts = 0;
-	r = watch(b, supervisors, &reader, err);
-	const bool storm =
-		b->broadcasts / b->o->topology->n_links > STORM * (1 + (gn_now() - began) / GN_SEC);
-
-	for (uint32_t i = 0; i < b->n; i++) {
-		struct gn_ping *p = &b->pings[i];
-
-		p->answered = b->trails[i].answered;
-		p->inconclusive = storm || b->trails[i].overrun || reader.control->missed != missed;
-		p->end = gn_trail_end(&b->trails[i]);
-		p->n_hops = gn_trail_path(&b->trails[i], p->hops);
-		free(b->trails[i].hops);
+	for (uint32_t v = 0; nodes && v < t->n_nodes; v++) {
+		nodes[v] = t->nodes[v];
+		if (nodes[v].program && nodes[v].program->container) {
+			nodes[v].program = NULL;
+			nodes[v].prepared = 0;
+		}
 	}
-	gn_tap_close(&reader);
-	return r;
+	return nodes;
 }
 
 /* Command supervisors read their commands from a topology, so give them a copy in which the pings replace
  * the schedule's commands. */
-static int run_batch(struct batch *b, struct gn_err *err)
+static int send_local(struct batch *b, struct gn_err *err)
 {
 	static const char *const nothing[] = { NULL };
 	static const struct gn_program none = { .directory = "/", .writable = nothing };
 	struct gn_topology t = *b->o->topology;
+	GN_CLEANUP(gn_free_p) struct gn_node *nodes = without_containers(&t);
 	struct gn_supervisors *supervisors = NULL;
 
+	if (!nodes)
+		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < b->n; i++) {
 		b->plans[i] = plan(&b->pings[i], b->first + i, &b->commands[i]);
-		b->trails[i] = (struct gn_trail){ .from = b->pings[i].from, .to = b->pings[i].to };
+		if (gn_is_local(&t, b->pings[i].from))
+			continue;
+		b->commands[i].due = GN_NEVER;
+		b->ended++;
 	}
-	t.nodes = b->nodes;
+	t.nodes = nodes;
 	t.commands = b->plans;
 	t.n_commands = b->n;
 	t.default_program = &none;
@@ -152,34 +152,68 @@ static int run_batch(struct batch *b, struct gn_err *err)
 				   err);
 
 	if (r == 0)
-		r = follow(b, supervisors, err);
+		r = watch(b, supervisors, err);
 	gn_supervisors_free(supervisors);
+	return r;
+}
+
+int gn_pings_send(const struct gn_checks_options *o, struct gn_ping *pings, uint32_t first, uint32_t n,
+		  struct gn_err *err)
+{
+	return send_local(&(struct batch){ .o = o, .pings = pings, .first = first, .n = n }, err);
+}
+
+static int run_batch(struct batch *b, struct gn_err *err)
+{
+	const struct gn_cancel_check while_waiting = { read_packets, b };
+
+	for (uint32_t i = 0; i < b->n; i++)
+		b->trails[i] = (struct gn_trail){ .from = b->pings[i].from, .to = b->pings[i].to };
+	gn_tap_read(&b->reader, on_packet, b); /* consume the backlog */
+	const uint64_t missed = b->reader.control->missed;
+	const gn_time began = gn_now();
+
+	b->broadcasts = b->ended = 0;
+	const int r = b->o->dispatcher
+			      ? gn_remote_pings_send(b->o, b->pings, b->first, b->n, &while_waiting, err)
+			      : send_local(b, err);
+
+	gn_tap_read(&b->reader, on_packet, b);
+	const bool storm =
+		b->broadcasts / b->o->topology->n_links > STORM * (1 + (gn_now() - began) / GN_SEC);
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		struct gn_ping *p = &b->pings[i];
+
+		p->answered = b->trails[i].answered;
+		p->inconclusive = storm || b->trails[i].overrun || b->reader.control->missed != missed;
+		p->end = gn_trail_end(&b->trails[i]);
+		p->n_hops = gn_trail_path(&b->trails[i], p->hops);
+		free(b->trails[i].hops);
+	}
 	return r;
 }
 
 int gn_pings_run(const struct gn_checks_options *o, struct gn_ping *pings, uint32_t n, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) bool *all = malloc(o->topology->n_links);
-	GN_CLEANUP(gn_free_p) struct gn_node *nodes = calloc(o->topology->n_nodes, sizeof(*nodes));
-	struct batch b = { .o = o, .nodes = nodes };
+	struct batch b = { .o = o };
+	struct gn_tap *tap = NULL;
 
-	if (!all || !nodes)
+	if (!all)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t v = 0; v < o->topology->n_nodes; v++) {
-		nodes[v] = o->topology->nodes[v];
-		if (nodes[v].program && nodes[v].program->container) {
-			nodes[v].program = NULL;
-			nodes[v].prepared = 0;
-		}
-	}
 	memset(all, true, o->topology->n_links);
-	int r = gn_network_capture(o->network, all, GN_TRAIL_BYTES, 0, &b.tap, err);
+	int r = gn_network_capture(o->network, all, GN_TRAIL_BYTES, 0, &tap, err);
 
+	if (r == 0)
+		r = gn_tap_open(&b.reader, tap->maps, err);
 	for (; r == 0 && b.first < n; b.first += b.n) {
 		b.pings = pings + b.first;
 		b.n = GN_MIN(n - b.first, (uint32_t)GN_CONCURRENT_PINGS);
 		r = run_batch(&b, err);
 	}
-	gn_tap_free(b.tap);
+	if (b.reader.control)
+		gn_tap_close(&b.reader);
+	gn_tap_free(tap);
 	return r;
 }

@@ -25,4 +25,9 @@ struct gn_ping {
  * 0; -EINTR if canceled; or another negative errno if the pings could not be run. */
 int gn_pings_run(const struct gn_checks_options *o, struct gn_ping *pings, uint32_t n, struct gn_err *err);
 
+/* In an agent, run those of the @n pings that start at its own nodes, and set only their .got_answer. The
+ * pings have the numbers from @first on, and @n is at most GN_CONCURRENT_PINGS. Return: as gn_pings_run(). */
+int gn_pings_send(const struct gn_checks_options *o, struct gn_ping *pings, uint32_t first, uint32_t n,
+		  struct gn_err *err);
+
 #endif

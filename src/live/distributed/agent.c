@@ -3,10 +3,12 @@
 #include <stdio.h>
 #include <sys/utsname.h>
 
+#include "live/checks/remote.h"
 #include "live/distributed/measures.h"
 #include "live/distributed/messages.h"
 #include "live/distributed/remote_shaper.h"
 #include "live/distributed/rows.h"
+#include "live/distributed/tap_server.h"
 #include "live/emulation.h"
 #include "live/shaper/tunnel/tunnels.h"
 #include "util/priority.h"
@@ -24,6 +26,9 @@ struct agent {
 	struct gn_timer reporting;
 	struct gn_descriptor commands;
 	struct gn_row_sender rows;
+	struct gn_tap_server taps;
+	struct gn_check_request check;
+	bool has_check;		    /* @check has not been answered yet */
 	uint32_t reached, released; /* numbers of barriers */
 	struct gn_stop_message stop;
 	int failed; /* an error in a callback of the event loop */
@@ -63,6 +68,12 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 		return gn_message_copy(m, &a->e->start, sizeof(a->e->start));
 	case GN_MESSAGE_STOP:
 		return on_stop(a, m);
+	case GN_MESSAGE_TAP:
+		return gn_tap_server_request(&a->taps, m, err);
+	case GN_MESSAGE_CHECK:
+		a->has_check =
+			!gn_message_copy(m, &a->check, sizeof(a->check)) && a->check.n <= GN_CONCURRENT_PINGS;
+		return a->has_check ? 0 : -EBADMSG;
 	default:
 		return a->e->net ? gn_remote_shaper_answer(gn_network_shaper(a->e->net), a->coordinator, err)
 				 : -EBADMSG;
@@ -71,8 +82,9 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 
 static void listen_to_coordinator(struct agent *a, gn_message_handler *handler)
 {
-	static const enum gn_message_type types[] = { GN_MESSAGE_BARRIER, GN_MESSAGE_START, GN_MESSAGE_STOP,
-						      GN_MESSAGE_LINK_COUNTERS };
+	static const enum gn_message_type types[] = { GN_MESSAGE_BARRIER, GN_MESSAGE_START,
+						      GN_MESSAGE_STOP,	  GN_MESSAGE_TAP,
+						      GN_MESSAGE_CHECK,	  GN_MESSAGE_LINK_COUNTERS };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(types); i++)
 		gn_dispatcher_on(a->coordinator, types[i], handler, a);
@@ -86,6 +98,16 @@ static void send_failure(const struct agent *a, const char *text)
 	gn_pack_u32(&p, 0);
 	gn_pack_string(&p, text);
 	gn_dispatcher_send_pack(a->coordinator, 0, GN_MESSAGE_FAILURE, &p);
+}
+
+/* Tell the coordinator about the result @r of a step if it is an error. The coordinator then aborts the run.
+ */
+static void report(struct agent *a, int r, const struct gn_err *why)
+{
+	if (r >= 0)
+		return;
+	send_failure(a, why->text);
+	abort_run(a->e);
 }
 
 /* ---- reporting, which continues during every wait ---- */
@@ -110,6 +132,8 @@ static void on_reporting(struct gn_timer *timer)
 	const bool is_urgent = e->reporter && gn_reporter_poll(e->reporter);
 
 	forward_commands(a);
+	if (!a->failed)
+		a->failed = gn_tap_server_poll(&a->taps, &a->why);
 	if (e->store)
 		gn_store_commit(e->store, NULL);
 	if (gn_dispatcher_check(a->coordinator, NULL) < 0)
@@ -144,10 +168,27 @@ static int wait_in_setup(void *context, struct gn_err *err)
 {
 	struct agent *a = context;
 
+	const int r = gn_tap_server_poll(&a->taps, err); /* a capture begins before any machine sends */
+
+	if (r < 0)
+		return r;
 	reach_barrier(a);
 	while (a->released < a->reached && !a->e->interrupted)
 		gn_keep_waiting(&a->e->cancel);
 	return gn_emulation_check_startup(a->e, err);
+}
+
+static void answer_check(struct agent *a)
+{
+	const struct emulation *e = a->e;
+	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, a->coordinator };
+	struct gn_check_request request = a->check;
+	struct gn_err why;
+
+	a->has_check = false;
+	const int r = gn_check_request_answer(&o, &request, &why);
+
+	report(a, r == -EINTR ? 0 : r, &why);
 }
 
 /* The coordinator limits this wait, also after an interrupt. */
@@ -156,8 +197,11 @@ static void wait_at_end(struct agent *a)
 	gn_reporter_flush(a->e->reporter);
 	gn_store_commit(a->e->store, NULL);
 	reach_barrier(a);
-	while (a->released < a->reached && gn_dispatcher_is_open(a->coordinator, 0))
+	while (a->released < a->reached && gn_dispatcher_is_open(a->coordinator, 0)) {
 		gn_keep_waiting(&a->e->cancel);
+		if (a->has_check)
+			answer_check(a);
+	}
 	a->e->interrupted_at = gn_now(); /* the wait is not part of the next grace period */
 }
 
@@ -276,16 +320,6 @@ static void send_summary(const struct agent *a, uint32_t frozen_node)
 	gn_dispatcher_send_pack(a->coordinator, 0, GN_MESSAGE_MEASURES, &p);
 }
 
-/* Tell the coordinator about the result @r of a step if it is an error. The coordinator then aborts the run.
- */
-static void report(struct agent *a, int r, const struct gn_err *why)
-{
-	if (r >= 0)
-		return;
-	send_failure(a, why->text);
-	abort_run(a->e);
-}
-
 static void end(struct agent *a)
 {
 	struct emulation *e = a->e;
@@ -315,6 +349,7 @@ int gn_agent_run(struct emulation *e, struct gn_err *err)
 	const struct gn_barrier barrier = { wait_in_setup, &a };
 	enum gn_ending ignored;
 
+	a.taps = (struct gn_tap_server){ .t = e->t, .net = &e->net, .coordinator = a.coordinator };
 	gn_row_sender_init(&a.rows, a.coordinator);
 	listen_to_coordinator(&a, on_message);
 	a.reporting = (struct gn_timer){ .on_expire = on_reporting, .context = &a };
@@ -335,6 +370,7 @@ int gn_agent_run(struct emulation *e, struct gn_err *err)
 	}
 	gn_timer_set(&e->loop, &a.reporting, GN_NEVER);
 	gn_descriptor_watch(&e->loop, &a.commands, 0);
+	gn_tap_server_done(&a.taps);
 	gn_store_close(gn_steal_ptr(&e->store), NULL);
 	listen_to_coordinator(&a, NULL);
 	return r;

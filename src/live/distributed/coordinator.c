@@ -382,6 +382,8 @@ static int set_up(struct coordinator *c, struct gn_err *err)
 	if (r == 0)
 		r = gn_supervisors_new(e->t, e->net, e->o->dir, c->agents, false, &e->cancel, &e->supervisors,
 				       err);
+	if (r == 0 && e->t->capture)
+		r = gn_live_capture_new(e->net, e->t, e->o->dir, &e->capture, err);
 	if (r == 0) {
 		e->o->on_network(e->o->context, e->net, &e->nodes);
 		r = await_ready(c, err);
@@ -406,6 +408,7 @@ static int begin(struct coordinator *c, struct gn_err *err)
 	for (uint32_t i = 0; i < c->n; i++)
 		gn_dispatcher_send(c->agents, i, GN_MESSAGE_START, &c->clocks.of[i].start, sizeof(gn_time));
 	gn_nodes_go(&e->nodes, e->start);
+	gn_live_capture_begin(e->capture, e->start);
 	gn_measures_init(&e->measures, e->t->gossip.period);
 	const int r = gn_emulation_begin(e, err);
 

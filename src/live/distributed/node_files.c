@@ -11,7 +11,7 @@
 #include "util/loop.h"
 #include "util/printable.h"
 
-enum { PIECE = GN_MESSAGE_MAX - 2 * PATH_MAX, BACKLOG_MAX = 4 << 20 }; /* bytes */
+enum { PIECE = GN_MESSAGE_MAX - 2 * PATH_MAX }; /* bytes */
 
 static const char *const trees[] = { "nodes", "volumes" };
 
@@ -73,7 +73,7 @@ void gn_node_files_send_output(struct gn_dispatcher *coordinator, const char *di
 
 static bool has_backlog(void *dispatcher, uint32_t i)
 {
-	return gn_channel_queued(gn_dispatcher_channel(dispatcher, i)) > BACKLOG_MAX;
+	return gn_dispatcher_has_backlog(dispatcher, i);
 }
 
 static int send_entry(struct gn_dispatcher *d, const FTSENT *entry, size_t skipped)

@@ -110,7 +110,8 @@ int gn_machine_paths_check(struct gn_machine_paths *p, void (*warn)(void *contex
 			source(p, slow), destination(p, slow),
 			gn_duration(transit, (int64_t)p->measured[slow].transit), p->crossings[slow].name,
 			gn_duration_short(allowed, (int64_t)p->crossings[slow].allowed));
-		gn_fail(&warning, 0, "%s; increase that delay, or keep the nodes together with \"machine\"",
+		gn_fail(&warning, 0,
+			"%s; increase that delay, use fewer machines, or keep the nodes together with \"machine\"",
 			p->slowest.text);
 		warn(context, warning.text);
 	}

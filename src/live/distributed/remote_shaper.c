@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "live/distributed/merged_taps.h"
+
 /* An answer is a series of these entries, in as many messages as it takes. */
 struct counters_entry {
 	enum { QUEUE, PATH, CUTS /* the last entry */ } kind;
@@ -59,6 +61,8 @@ struct remote_shaper {
 	struct gn_dispatcher *agents;
 	struct gn_qdisc_counters *queues; /* the sums of the last answers, like base.paths and the drops */
 	uint64_t partition_drops, down_drops;
+	struct gn_merged_taps taps;
+	bool has_begun;
 	bool awaited[]; /* by machine */
 };
 
@@ -139,6 +143,20 @@ static int cut_drops(struct gn_shaper *base, uint64_t *ret_partition, uint64_t *
 	return r;
 }
 
+static int begin(struct gn_shaper *base, gn_time start GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	((struct remote_shaper *)base)->has_begun = true;
+	return 0;
+}
+
+static int capture(struct gn_shaper *base, const struct gn_tap_options *o, struct gn_tap **ret,
+		   struct gn_err *err)
+{
+	struct remote_shaper *s = (struct remote_shaper *)base;
+
+	return gn_merged_taps_open(&s->taps, o, s->has_begun, ret, err);
+}
+
 /* The agents have already made the changes. */
 
 static int change(struct gn_shaper *s GN_UNUSED, const uint32_t *directions GN_UNUSED, uint32_t n GN_UNUSED,
@@ -176,6 +194,7 @@ static void free_shaper(struct gn_shaper *base)
 	struct remote_shaper *s = (struct remote_shaper *)base;
 
 	gn_dispatcher_on(s->agents, GN_MESSAGE_LINK_COUNTERS, NULL, NULL);
+	gn_dispatcher_on(s->agents, GN_MESSAGE_TAP_RECORDS, NULL, NULL);
 	gn_shapes_done(&base->shapes);
 	free(base->paths);
 	free(s->queues);
@@ -185,7 +204,9 @@ static void free_shaper(struct gn_shaper *base)
 int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents, struct gn_shaper **ret,
 			 struct gn_err *err)
 {
-	static const struct gn_shaper_ops ops = { .change = change,
+	static const struct gn_shaper_ops ops = { .begin = begin,
+						  .capture = capture,
+						  .change = change,
 						  .change_paths = change_paths,
 						  .pair_rules = pair_rules,
 						  .down = down,
@@ -199,6 +220,7 @@ int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agen
 		return gn_fail(err, -ENOMEM, "out of memory");
 	s->base = (struct gn_shaper){ .ops = &ops, .t = t };
 	s->agents = agents;
+	s->taps = (struct gn_merged_taps){ .t = t, .agents = agents };
 	s->queues = calloc(gn_shapes_queues(t), sizeof(*s->queues));
 	if (t->hidden_switch)
 		s->base.paths = calloc(gn_pair_count(t), sizeof(*s->base.paths));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The shaper of the coordinator's network. It shapes nothing, because the agents execute the faults, but it
- * adds up the counters of their shapers. */
+ * adds up the counters of their shapers and merges their packet captures. */
 #ifndef GN_LIVE_DISTRIBUTED_REMOTE_SHAPER_H
 #define GN_LIVE_DISTRIBUTED_REMOTE_SHAPER_H
 

@@ -8,7 +8,6 @@
 #define COUNTERS_INTERVAL (2 * GN_SEC) /* the counters of a machine that is lost are at most this old */
 
 enum {
-	BACKLOG_MAX = 4 << 20, /* bytes */
 	WORDS = sizeof(struct gn_counters) / sizeof(uint64_t),
 	RECORDS_HEADER = 2 * sizeof(uint32_t),
 };
@@ -149,7 +148,7 @@ void gn_reporter_flush_counters(struct gn_reporter *r)
 
 bool gn_reporter_poll(struct gn_reporter *r)
 {
-	if (gn_channel_queued(gn_dispatcher_channel(r->coordinator, 0)) > BACKLOG_MAX)
+	if (gn_dispatcher_has_backlog(r->coordinator, 0))
 		return false;
 	flush(r, r->has_begun && gn_now() > r->counters_sent + COUNTERS_INTERVAL);
 	return r->under_pressure;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { COLUMNS_MAX = 16, BACKLOG_MAX = 4 << 20 /* bytes */ };
+enum { COLUMNS_MAX = 16 };
 
 /* ---- the agent ---- */
 
@@ -38,7 +38,7 @@ static bool has_backlog(const struct gn_store_sink *sink)
 {
 	const struct gn_row_sender *s = (const struct gn_row_sender *)sink;
 
-	return gn_channel_queued(gn_dispatcher_channel(s->coordinator, 0)) > BACKLOG_MAX;
+	return gn_dispatcher_has_backlog(s->coordinator, 0);
 }
 
 void gn_row_sender_init(struct gn_row_sender *s, struct gn_dispatcher *coordinator)
