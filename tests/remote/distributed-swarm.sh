@@ -60,6 +60,8 @@ for n in first second; do
 	said=$(run "${centres[@]}" --on swarm:gossipnet --secret-file secret -o $n)
 	has "a deployed stack: $n run" "$said" ' 24/24 '
 done
+has "a stack with too few capabilities" "$(run programs.yaml --on swarm:gossipnet --secret-file secret -o few)" \
+	'lacks the capability SYS_PTRACE'
 check "the stack stays until its user removes it" swarm coordinator sh -ec "{ $(tail -n 1 commands); } >/dev/null"
 has "a stack that is not deployed" "$(run "${centres[@]}" --on swarm:gossipnet --secret-file secret -o none)" \
 	'cannot find the stack gossipnet'

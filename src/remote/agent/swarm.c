@@ -391,6 +391,22 @@ static int list_machines(struct swarm *s, struct gn_err *err)
 
 /* ---- opening ---- */
 
+/* The stack may have been printed for another topology. */
+static int check_capabilities(const struct gn_topology *t, const char *spec, struct gn_err *err)
+{
+	const char *added = strrchr(spec, '[');
+	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
+
+	gn_swarm_capabilities(t, all);
+	for (size_t i = 0; added && !strstr(added, "ALL") && i < GN_ARRAY_LEN(all); i++)
+		if (all[i].is_needed && !strstr(added, all[i].name))
+			return gn_fail(
+				err, -EPERM,
+				"the stack lacks the capability %s for %s; deploy the output of `gossipnet stack` for this topology",
+				all[i].name, all[i].purpose);
+	return 0;
+}
+
 static int open_deployed(struct swarm *s, const char *stack, const struct gn_engine_options *o,
 			 struct gn_err *err)
 {
@@ -408,7 +424,8 @@ static int open_deployed(struct swarm *s, const char *stack, const struct gn_eng
 	if (r)
 		return r;
 	r = docker(WORDS("service", "inspect",
-			 "--format={{with .Spec.TaskTemplate.ContainerSpec}}{{.Image}} {{.Args}}{{end}}",
+			 "--format={{with .Spec.TaskTemplate.ContainerSpec}}{{.Image}} {{.Args}} "
+			 "{{.CapabilityAdd}}{{end}}",
 			 s->service),
 		   NULL, DOCKER_TIMEOUT, &spec, err);
 	if (r || (r = list_tasks(s, DOCKER_TIMEOUT, &s->older_tasks, err)))
@@ -421,7 +438,8 @@ static int open_deployed(struct swarm *s, const char *stack, const struct gn_eng
 			"the command of the service %s has no --port; compare it with `gossipnet stack`",
 			s->service);
 	s->stack.image = gn_arena_copy(&s->arena, spec, strcspn(spec, " "));
-	return s->stack.image ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return s->stack.image ? check_capabilities(o->topology, spec, err)
+			      : gn_fail(err, -ENOMEM, "out of memory");
 }
 
 static int open_own(struct swarm *s, const struct gn_engine_options *o, struct gn_err *err)

@@ -22,7 +22,7 @@ int gn_swarm_check_image(const char *image, struct gn_err *err)
 		       : 0;
 }
 
-static void print_capabilities(const struct gn_topology *t, FILE *f)
+void gn_swarm_capabilities(const struct gn_topology *t, struct gn_swarm_capability ret[GN_SWARM_CAPABILITIES])
 {
 	bool programs = t->n_commands || t->n_clients, offsets = false, ulimits = false;
 
@@ -33,17 +33,24 @@ static void print_capabilities(const struct gn_topology *t, FILE *f)
 		offsets |= p && p->monotonic_offset;
 		ulimits |= p && p->container && p->container->n_ulimits;
 	}
-	fputs("    cap_add:\n"
-	      "      - SYS_ADMIN  # namespaces and mounts\n"
-	      "      - NET_ADMIN  # interfaces and routes\n"
-	      "      - SYS_NICE  # the shaper's priority\n",
-	      f);
-	if (programs)
-		fputs("      - SYS_PTRACE  # access to the programs' namespaces and sockets\n", f);
-	if (offsets)
-		fputs("      - SYS_TIME  # monotonic_offset\n", f);
-	if (ulimits)
-		fputs("      - SYS_RESOURCE  # the containers' ulimits\n", f);
+	ret[0] = (struct gn_swarm_capability){ "SYS_ADMIN", "namespaces and mounts", true };
+	ret[1] = (struct gn_swarm_capability){ "NET_ADMIN", "interfaces and routes", true };
+	ret[2] = (struct gn_swarm_capability){ "SYS_NICE", "the shaper's priority", true };
+	ret[3] = (struct gn_swarm_capability){ "SYS_PTRACE", "the programs' namespaces and sockets",
+					       programs };
+	ret[4] = (struct gn_swarm_capability){ "SYS_TIME", "monotonic_offset", offsets };
+	ret[5] = (struct gn_swarm_capability){ "SYS_RESOURCE", "the containers' ulimits", ulimits };
+}
+
+static void print_capabilities(const struct gn_topology *t, FILE *f)
+{
+	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
+
+	gn_swarm_capabilities(t, all);
+	fputs("    cap_add:\n", f);
+	for (size_t i = 0; i < GN_ARRAY_LEN(all); i++)
+		if (all[i].is_needed)
+			fprintf(f, "      - %s  # for %s\n", all[i].name, all[i].purpose);
 }
 
 static void print_deploy(const struct gn_swarm_stack *s, FILE *f)

@@ -10,7 +10,16 @@
 #define GN_SWARM_NODE_LABEL "gossipnet"	    /* with the value "true", selects the machines */
 #define GN_SWARM_RUN_LABEL  "gossipnet.run" /* marks what belongs to one run */
 
-enum { GN_SWARM_PORT = 7470 };
+enum { GN_SWARM_PORT = 7470, GN_SWARM_CAPABILITIES = 6 };
+
+struct gn_swarm_capability {
+	const char *name, *purpose;
+	bool is_needed;
+};
+
+/* List the capabilities that agents can need beyond Docker's defaults, and mark those that @t needs. */
+void gn_swarm_capabilities(const struct gn_topology *t,
+			   struct gn_swarm_capability ret[GN_SWARM_CAPABILITIES]);
 
 struct gn_swarm_stack {
 	const struct gn_topology *topology;
