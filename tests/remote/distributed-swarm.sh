@@ -46,7 +46,7 @@ has "a missing image: cause and remedy" "$said" 'cannot find the image missing:1
 for m in m1 m3; do manager node update --label-add gossipnet=true $m >/dev/null; done
 "$top/tests/swarm" coordinator "$work/m" "$GN" run "${centres[@]}" --set until=duration --set duration=5m \
 	--on swarm -o killed >killed.said 2>&1 &
-await grep -q ^running killed.said
+await grep -qs ^running killed.said
 same "the label selects the machines" "$(swarm left | awk '$2 == "container" { print $1 }' | xargs)" "m1 m3"
 { kill -KILL $! && wait $!; } 2>/dev/null
 is_clean "after SIGKILL of the coordinator"
