@@ -102,7 +102,8 @@ int gn_agent_install(struct gn_hpc_cluster *c, char ret[PATH_MAX], struct gn_err
 }
 
 /* The secret passes only through commands that are built into the shell. SIGCONT lets a stopped agent clean
- * up after itself, and SIGKILL follows after ten seconds. */
+ * up after itself, and SIGKILL follows after ten seconds. If all its processes were killed, its work
+ * directory is no longer locked. A directory that is not locked yet is still empty. */
 void gn_agent_script(const struct gn_hpc_cluster *c, const char *program, struct gn_script *s)
 {
 	gn_script_add(s,
@@ -117,5 +118,8 @@ void gn_agent_script(const struct gn_hpc_cluster *c, const char *program, struct
 		"{ read -r _ <&3; kill $agent; kill -CONT $agent\n"
 		"  i=100; while [ $((i -= 1)) != 0 ]; do sleep 0.1; done; kill -KILL $agent\n"
 		"} >/dev/null 2>&1 &\n"
-		"wait $agent 2>/dev/null; status=$?; kill -KILL $! 2>/dev/null; wait 2>/dev/null; exit $status");
+		"wait $agent 2>/dev/null; status=$?; kill -KILL $! 2>/dev/null; wait 2>/dev/null\n"
+		"[ $status -le 128 ] || for d in \"${TMPDIR:-/tmp}/gossipnet-job-$(uname -n)-\"??????; do\n"
+		"	[ -O \"$d\" ] && [ ! -L \"$d\" ] && [ -n \"$(ls \"$d\")\" ] && flock -w 1 \"$d\" rm -rf \"$d\"\n"
+		"done 2>/dev/null; exit $status");
 }

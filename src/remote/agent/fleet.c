@@ -5,6 +5,7 @@
 
 #include "remote/agent/dial.h"
 #include "remote/agent/watchdog.h"
+#include "util/log.h"
 
 #define CLEANUP_LIMIT \
 	(2500 * GN_MSEC) /* for the agents to remove their files, before the engine kills them */
@@ -135,23 +136,41 @@ void gn_fleet_set_result(struct gn_fleet *f, const char *directory)
 	f->watchdog->has_result = true;
 }
 
+/* Only the engine can know why an agent has closed its connection without giving a cause. */
+static void explain_losses(struct gn_fleet *f)
+{
+	struct gn_err why;
+
+	for (uint32_t i = 0; i < f->engine->n_machines; i++) {
+		const struct gn_connection *c = &f->connections[i];
+
+		if (c->channel && gn_wait_for(gn_channel_fd(c->channel), POLLRDHUP, 0) &&
+		    !c->heartbeat->is_lost && gn_now() < c->heartbeat->watched + GN_SEC &&
+		    f->engine->ops->check(f->engine, i, &why) < 0) {
+			gn_log(GN_LOG_WARNING, "%s", why.text);
+			return;
+		}
+	}
+}
+
 /* An agent closes its end of the connection when it has cleaned up. */
 static void hang_up(struct gn_fleet *f)
 {
 	const gn_time deadline = gn_now() + CLEANUP_LIMIT;
-	const struct gn_connection *end = f->connections + f->engine->n_machines;
 	char ignored[GN_MESSAGE_MAX];
 
-	for (const struct gn_connection *c = f->connections; c < end; c++)
-		if (c->channel)
-			shutdown(gn_channel_fd(c->channel), SHUT_WR);
-	for (const struct gn_connection *c = f->connections; c < end; c++) {
-		while (c->channel && gn_now() < deadline &&
-		       gn_wait_for(gn_channel_fd(c->channel), POLLIN, deadline) &&
-		       recv(gn_channel_fd(c->channel), ignored, sizeof(ignored), 0) > 0)
+	for (uint32_t i = 0; i < f->engine->n_machines; i++)
+		if (f->connections[i].channel)
+			shutdown(gn_channel_fd(f->connections[i].channel), SHUT_WR);
+	for (uint32_t i = 0; i < f->engine->n_machines; i++) {
+		struct gn_channel *c = f->connections[i].channel;
+
+		while (c && !f->watchdog->agents[i].is_silent && gn_now() < deadline &&
+		       gn_wait_for(gn_channel_fd(c), POLLIN, deadline) &&
+		       recv(gn_channel_fd(c), ignored, sizeof(ignored), 0) > 0)
 			continue;
-		gn_channel_free(c->channel);
-		gn_dial_done(&f->members[c - f->connections].dial);
+		gn_channel_free(c);
+		gn_dial_done(&f->members[i].dial);
 	}
 }
 
@@ -161,6 +180,7 @@ struct gn_fleet *gn_fleet_free(struct gn_fleet *f)
 	if (!f)
 		return NULL;
 	if (f->engine) {
+		explain_losses(f);
 		hang_up(f);
 		f->engine->ops->remove(f->engine);
 	}

@@ -89,6 +89,7 @@ static void lose_by_silence(const struct watchdog_process *w, struct probed_agen
 		hint = "TCP works, so allow UDP to the same port in the firewall";
 	else if (silent > 1 && silent == w->shared->n_agents)
 		hint = "neither has any other machine, so the coordinator is probably cut off";
+	a->shared->is_silent = true;
 	gn_fail(&why, 0, "it has not answered for %d s; %s", GN_SILENCE_SECONDS, hint);
 	lose(a, why.text);
 }

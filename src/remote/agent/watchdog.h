@@ -16,6 +16,7 @@ struct gn_watched_agent {
 	atomic_bool is_admitted;
 	/* The watchdog sets these. */
 	atomic_bool has_clock; /* at both ends */
+	atomic_bool is_silent;
 	struct gn_heartbeat heartbeat;
 };
 
