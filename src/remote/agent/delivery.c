@@ -32,32 +32,6 @@ struct delivery {
 
 /* ---- the items ---- */
 
-static bool is_loopback(const struct in6_addr *a)
-{
-	return IN6_IS_ADDR_LOOPBACK(a) || (IN6_IS_ADDR_V4MAPPED(a) && a->s6_addr[12] == IN_LOOPBACKNET);
-}
-
-/* Return the address at which the machine @from reaches @to. If @to is the coordinator's own machine, that is
- * the coordinator's end of the connection to @from. */
-static struct in6_addr address_between(const struct gn_delivery_options *o, uint32_t from, uint32_t to)
-{
-	struct in6_addr a = gn_fleet_address(o->fleet, to), sender = gn_fleet_address(o->fleet, from);
-	union {
-		struct sockaddr any;
-		struct sockaddr_in v4;
-		struct sockaddr_in6 v6;
-	} own = { .v6.sin6_family = AF_UNSPEC };
-	socklen_t size = sizeof(own);
-
-	if (!is_loopback(&a) || is_loopback(&sender) ||
-	    getsockname(gn_channel_fd(gn_dispatcher_channel(o->agents, from)), &own.any, &size) < 0)
-		return a;
-	if (own.any.sa_family == AF_INET6)
-		return own.v6.sin6_addr;
-	sender.s6_addr32[3] = own.v4.sin_addr.s_addr;
-	return sender;
-}
-
 static void write_placement(const struct delivery *d, uint32_t here, FILE *f)
 {
 	const struct gn_topology *t = d->o->topology;
@@ -71,7 +45,7 @@ static void write_placement(const struct delivery *d, uint32_t here, FILE *f)
 			.hello = d->agents[i].hello,
 			.tunnel = { .sin6_family = AF_INET6,
 				    .sin6_port = htons((uint16_t)d->agents[i].hello.tunnel_port),
-				    .sin6_addr = address_between(d->o, here, i) },
+				    .sin6_addr = gn_fleet_address(d->o->fleet, i) },
 		};
 
 		snprintf(m.name, sizeof(m.name), "%s", t->placement->machines[i].name);
