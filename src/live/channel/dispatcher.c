@@ -11,7 +11,7 @@
 #define HANDLING_BUDGET	 GN_MSEC /* per connection, so that a busy agent cannot delay the schedule */
 
 struct connection {
-	struct gn_connection c;
+	struct gn_run_connection c;
 	uint32_t events; /* watched by epoll; 0 if the connection is not registered */
 	bool is_held, is_closed;
 };
@@ -215,7 +215,7 @@ int gn_dispatcher_fd(const struct gn_dispatcher *d)
 	return d->epoll;
 }
 
-int gn_dispatcher_new(const struct gn_connection *connections, uint32_t n, struct gn_dispatcher **ret,
+int gn_dispatcher_new(const struct gn_run_connection *connections, uint32_t n, struct gn_dispatcher **ret,
 		      struct gn_err *err)
 {
 	struct gn_dispatcher *d = calloc(1, sizeof(*d) + n * sizeof(*d->of));

@@ -20,7 +20,7 @@ struct gn_heartbeat {
 	struct gn_err cause; /* valid once @is_lost is set; does not name the machine */
 };
 
-struct gn_connection {
+struct gn_run_connection {
 	const char *name;		      /* "machine NAME" or "the coordinator"; borrowed */
 	struct gn_channel *channel;	      /* borrowed */
 	const struct gn_heartbeat *heartbeat; /* borrowed */
@@ -37,7 +37,7 @@ typedef int gn_message_handler(void *context, uint32_t from, const struct gn_cha
 			       struct gn_err *err);
 
 /* @connections is copied. */
-int gn_dispatcher_new(const struct gn_connection *connections, uint32_t n, struct gn_dispatcher **ret,
+int gn_dispatcher_new(const struct gn_run_connection *connections, uint32_t n, struct gn_dispatcher **ret,
 		      struct gn_err *err);
 struct gn_dispatcher *gn_dispatcher_free(struct gn_dispatcher *d);
 

@@ -38,6 +38,7 @@ struct coordinator {
 	struct gn_row_receiver rows;
 	struct gn_machine_paths paths;
 	struct gn_arena texts;
+	const char *warnings[16]; /* the first ones of the agents, which other agents are likely to repeat */
 };
 
 static const char *name_of(const struct coordinator *c, uint32_t machine)
@@ -46,6 +47,18 @@ static const char *name_of(const struct coordinator *c, uint32_t machine)
 }
 
 /* ---- messages ---- */
+
+static bool is_repeated(struct coordinator *c, const char *warning)
+{
+	size_t i = 0;
+
+	for (; i < GN_ARRAY_LEN(c->warnings) && c->warnings[i]; i++)
+		if (!strcmp(c->warnings[i], warning))
+			return true;
+	if (i < GN_ARRAY_LEN(c->warnings))
+		c->warnings[i] = gn_arena_format(&c->texts, "%s", warning);
+	return false;
+}
 
 static int on_log(struct coordinator *c, uint32_t from, const struct gn_channel_message *m,
 		  struct gn_err *err)
@@ -62,7 +75,7 @@ static int on_log(struct coordinator *c, uint32_t from, const struct gn_channel_
 	if (m->type == GN_MESSAGE_FAILURE)
 		return gn_fail(err, -EIO, "%s", text);
 	gn_fail(&line, 0, "machine %s: %s", name_of(c, from), text);
-	if (level <= GN_LOG_WARNING)
+	if (level == GN_LOG_ERROR || (level == GN_LOG_WARNING && !is_repeated(c, text)))
 		(level == GN_LOG_ERROR ? o->on_error : o->on_warning)(o->context, line.text);
 	else
 		gn_log(GN_LOG_DEBUG, "%s", line.text);

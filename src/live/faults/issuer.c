@@ -140,7 +140,7 @@ int gn_issuer_send(struct gn_live_faults *c, const struct queued *q, int64_t *re
 	return 0;
 }
 
-static void send_preparation(struct gn_live_faults *c, enum gn_preparation what, const struct queued *q)
+static void send_preparation(struct gn_live_faults *c, enum gn_order_preparation what, const struct queued *q)
 {
 	struct gn_pack p;
 

@@ -284,7 +284,7 @@ static int on_prepare(void *context, uint32_t from GN_UNUSED, const struct gn_ch
 	const char *text = taken ? taken : "";
 	struct queued q;
 
-	switch ((enum gn_preparation)gn_unpack_u32(&u)) {
+	switch ((enum gn_order_preparation)gn_unpack_u32(&u)) {
 	case GN_PREPARE_ACTION:
 		if (!unpack_action(c, &u, &q))
 			break;

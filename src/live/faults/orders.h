@@ -23,7 +23,7 @@
  *
  * GN_MESSAGE_PREPARE starts with one of these values.
  */
-enum gn_preparation {
+enum gn_order_preparation {
 	GN_PREPARE_ACTION, /* an action that will be ordered within seconds */
 	GN_PREPARE_TEXT,   /* bytes: a piece of the text of the next plan */
 	GN_PREPARE_MANUAL, /* u64 planned time, u32 number of actions; the text is a manual entry */

@@ -18,7 +18,7 @@ struct fleet_member {
 struct gn_fleet {
 	struct gn_engine *engine;
 	struct gn_watchdog *watchdog;
-	struct gn_connection *connections;
+	struct gn_run_connection *connections;
 	gn_time watched; /* the last sign of life of the watchdog, and the time since then */
 	struct gn_stopwatch unwatched;
 	struct fleet_member members[];
@@ -116,7 +116,7 @@ int gn_fleet_start(struct gn_engine *engine, const struct gn_cancel_check *cance
 	return r < 0 ? r : connect_all(f, cancel, err);
 }
 
-const struct gn_connection *gn_fleet_connections(const struct gn_fleet *f)
+const struct gn_run_connection *gn_fleet_connections(const struct gn_fleet *f)
 {
 	return f->connections;
 }
@@ -142,7 +142,7 @@ static void explain_losses(struct gn_fleet *f)
 	struct gn_err why;
 
 	for (uint32_t i = 0; i < f->engine->n_machines; i++) {
-		const struct gn_connection *c = &f->connections[i];
+		const struct gn_run_connection *c = &f->connections[i];
 
 		if (c->channel && gn_wait_for(gn_channel_fd(c->channel), POLLRDHUP, 0) &&
 		    !c->heartbeat->is_lost && gn_now() < c->heartbeat->watched + GN_SEC &&

@@ -20,7 +20,7 @@ int gn_fleet_start(struct gn_engine *engine, const struct gn_cancel_check *cance
 		   struct gn_err *err);
 
 /* Return the authenticated and encrypted connections to the agents' workers, by machine. */
-const struct gn_connection *gn_fleet_connections(const struct gn_fleet *f);
+const struct gn_run_connection *gn_fleet_connections(const struct gn_fleet *f);
 
 /* Return the address at which the coordinator has reached @machine. An IPv4 address is mapped. */
 struct in6_addr gn_fleet_address(const struct gn_fleet *f, uint32_t machine);

@@ -52,7 +52,7 @@ static void end(struct agent_supervisor *s, int result, const char *cause)
 
 static int work(struct agent_supervisor *s, struct gn_err *err)
 {
-	struct gn_connection c = { .name = "the coordinator", .heartbeat = &s->state->heartbeat };
+	struct gn_run_connection c = { .name = "the coordinator", .heartbeat = &s->state->heartbeat };
 
 	prctl(PR_SET_NAME, "agent-worker", 0, 0, 0);
 	close(s->udp.fd);

@@ -20,7 +20,7 @@ struct gn_agent_supervisor_options {
 	struct gn_aead_key secret;
 	uint16_t port; /* for TCP and UDP; 0 for any */
 	/* The worker's main function. @directory is empty and private. Return: 0 or a negative errno. */
-	int (*work)(void *context, const struct gn_connection *coordinator, const char *directory,
+	int (*work)(void *context, const struct gn_run_connection *coordinator, const char *directory,
 		    struct gn_err *err);
 	void *context;
 };

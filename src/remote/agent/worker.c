@@ -199,7 +199,7 @@ static void report_failure(struct worker *w, struct gn_err *err)
 		continue;
 }
 
-int gn_agent_work(void *options, const struct gn_connection *coordinator, const char *directory,
+int gn_agent_work(void *options, const struct gn_run_connection *coordinator, const char *directory,
 		  struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *real = realpath(directory, NULL);

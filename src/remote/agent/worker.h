@@ -11,7 +11,7 @@ struct gn_agent_worker_options {
 };
 
 /* Implement gn_agent_supervisor_options.work. @options is a struct gn_agent_worker_options. */
-int gn_agent_work(void *options, const struct gn_connection *coordinator, const char *directory,
+int gn_agent_work(void *options, const struct gn_run_connection *coordinator, const char *directory,
 		  struct gn_err *err);
 
 #endif

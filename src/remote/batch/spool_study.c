@@ -22,7 +22,7 @@ enum {
 };
 
 struct study {
-	struct gn_dispatcher dispatcher;
+	struct gn_job_dispatcher dispatcher;
 	struct gn_site site;
 	uint64_t job_work;	  /* work per job, in the units of gn_study_work_of() */
 	size_t largest_job;	  /* bytes */
@@ -39,7 +39,7 @@ struct study {
 
 static void handle_abandoned_run(struct study *s, const struct gn_spool_record *record, const char *why)
 {
-	const struct gn_dispatcher *d = &s->dispatcher;
+	const struct gn_job_dispatcher *d = &s->dispatcher;
 	const size_t logs_at = strnlen(record->bytes, record->n) + 1;
 
 	if (d->n_abandoned == 1)
@@ -54,7 +54,7 @@ static int handle_ended_job(struct study *s, const struct gn_spool_record *recor
 		"the task was killed, possibly for lack of memory, or its compute node failed"
 	};
 	const struct gn_run_range runs = { record->file.first, record->file.n };
-	struct gn_dispatcher *d = &s->dispatcher;
+	struct gn_job_dispatcher *d = &s->dispatcher;
 	int r = 0;
 
 	if (record->file.stage == GN_SPOOL_FAILED)
@@ -141,7 +141,7 @@ static void final_sync(struct study *s)
 static int add_job(struct study *s, uint32_t run, struct gn_err *err)
 {
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer job = { 0 };
-	struct gn_dispatcher *d = &s->dispatcher;
+	struct gn_job_dispatcher *d = &s->dispatcher;
 	struct gn_run_range runs;
 
 	if (!gn_study_should_continue(d->work))

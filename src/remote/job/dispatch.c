@@ -21,7 +21,7 @@ struct gn_dispatch_point {
 
 /* ---- the format of a study's runs ---- */
 
-static int describe(const struct gn_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err)
+static int describe(const struct gn_job_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	struct gn_err why;
@@ -78,14 +78,14 @@ uint64_t gn_dispatch_study_hash(const struct gn_study_plan *plan, uint64_t salt)
 	return hash;
 }
 
-int gn_dispatcher_init(struct gn_dispatcher *d, struct gn_study_work *w, const char *const *with,
+int gn_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, const char *const *with,
 		       json_t *verified, struct gn_err *err)
 {
-	*d = (struct gn_dispatcher){ .work = w,
-				     .format = w->batch ? &gn_trial_format : &study_format,
-				     .with = with,
-				     .files = json_object(),
-				     .verified = json_incref(verified) };
+	*d = (struct gn_job_dispatcher){ .work = w,
+					 .format = w->batch ? &gn_trial_format : &study_format,
+					 .with = with,
+					 .files = json_object(),
+					 .verified = json_incref(verified) };
 	d->points = calloc(w->plan->n_points, sizeof(*d->points));
 	d->failures = calloc(w->plan->n_runs, sizeof(*d->failures));
 	d->outstanding = calloc(w->plan->n_runs, sizeof(*d->outstanding));
@@ -97,7 +97,7 @@ int gn_dispatcher_init(struct gn_dispatcher *d, struct gn_study_work *w, const c
 	return 0;
 }
 
-void gn_dispatcher_done(struct gn_dispatcher *d)
+void gn_dispatcher_done(struct gn_job_dispatcher *d)
 {
 	for (uint32_t i = 0; d->points && i < d->work->plan->n_points; i++)
 		json_decref(d->points[i].description);
@@ -110,12 +110,12 @@ void gn_dispatcher_done(struct gn_dispatcher *d)
 
 /* ---- state of the runs ---- */
 
-static bool is_pending(const struct gn_dispatcher *d, uint32_t run)
+static bool is_pending(const struct gn_job_dispatcher *d, uint32_t run)
 {
 	return !d->work->has[run] && !d->outstanding[run] && d->failures[run] < GN_JOB_ATTEMPTS;
 }
 
-uint32_t gn_dispatch_next(struct gn_dispatcher *d)
+uint32_t gn_dispatch_next(struct gn_job_dispatcher *d)
 {
 	for (; d->next_rank < d->work->order.n; d->next_rank++)
 		if (is_pending(d, d->work->order.runs[d->next_rank]))
@@ -123,7 +123,7 @@ uint32_t gn_dispatch_next(struct gn_dispatcher *d)
 	return GN_NONE;
 }
 
-void gn_dispatch_set_outstanding(struct gn_dispatcher *d, struct gn_run_range range, bool outstanding)
+void gn_dispatch_set_outstanding(struct gn_job_dispatcher *d, struct gn_run_range range, bool outstanding)
 {
 	for (uint32_t run = range.first; run < range.first + range.n; run++) {
 		const bool was_pending = is_pending(d, run);
@@ -140,7 +140,7 @@ void gn_dispatch_set_outstanding(struct gn_dispatcher *d, struct gn_run_range ra
 	}
 }
 
-bool gn_dispatch_count_failure(struct gn_dispatcher *d, struct gn_run_range range, unsigned attempts)
+bool gn_dispatch_count_failure(struct gn_job_dispatcher *d, struct gn_run_range range, unsigned attempts)
 {
 	const unsigned limit = range.n > 1 ? GN_JOB_ATTEMPTS - 1 : GN_JOB_ATTEMPTS, before = d->n_abandoned;
 
@@ -155,7 +155,7 @@ bool gn_dispatch_count_failure(struct gn_dispatcher *d, struct gn_run_range rang
 
 /* ---- jobs ---- */
 
-static int check_unchanged(const struct gn_dispatcher *d, json_t *files, struct gn_err *err)
+static int check_unchanged(const struct gn_job_dispatcher *d, json_t *files, struct gn_err *err)
 {
 	if (files && json_object_update_missing(d->files, files))
 		return gn_fail(err, -ENOMEM, "out of memory");
@@ -166,7 +166,7 @@ static int check_unchanged(const struct gn_dispatcher *d, json_t *files, struct 
 	return 0;
 }
 
-static int add_runs(const struct gn_dispatcher *d, struct gn_run_range range, json_t *head,
+static int add_runs(const struct gn_job_dispatcher *d, struct gn_run_range range, json_t *head,
 		    struct gn_err *err)
 {
 	int failed = json_object_update_new(head, json_pack("{ss s[]}", "study", d->study_id, "runs"));
@@ -179,7 +179,7 @@ static int add_runs(const struct gn_dispatcher *d, struct gn_run_range range, js
 	return failed ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
-static int pack_job(struct gn_dispatcher *d, struct gn_run_range range, struct gn_buffer *ret,
+static int pack_job(struct gn_job_dispatcher *d, struct gn_run_range range, struct gn_buffer *ret,
 		    struct gn_err *err)
 {
 	struct gn_dispatch_point *point = &d->points[gn_study_point_of(d->work->plan, range.first)];
@@ -194,7 +194,7 @@ static int pack_job(struct gn_dispatcher *d, struct gn_run_range range, struct g
 
 /* Jobs shrink after a failure. The last attempt of a run is a job of its own, so no other run fails with it.
  */
-static uint32_t job_size(const struct gn_dispatcher *d, uint32_t run, uint64_t max_runs)
+static uint32_t job_size(const struct gn_job_dispatcher *d, uint32_t run, uint64_t max_runs)
 {
 	const uint32_t n = (uint32_t)GN_MIN(max_runs, GN_JOB_RUNS_MAX);
 
@@ -203,14 +203,14 @@ static uint32_t job_size(const struct gn_dispatcher *d, uint32_t run, uint64_t m
 	return GN_MAX(d->failures[run] ? n / 8 : n, 1);
 }
 
-static bool may_share_job(const struct gn_dispatcher *d, uint32_t other, uint32_t run)
+static bool may_share_job(const struct gn_job_dispatcher *d, uint32_t other, uint32_t run)
 {
 	return d->work->has[other] || (is_pending(d, other) && d->failures[other] == d->failures[run]);
 }
 
 /* Select up to @size pending runs around @run. Ranges are aligned to multiples of @size within the point, so
  * that no small gaps remain between them, and they begin and end with a pending run. */
-static struct gn_run_range range_around(const struct gn_dispatcher *d, uint32_t run, uint32_t size)
+static struct gn_run_range range_around(const struct gn_job_dispatcher *d, uint32_t run, uint32_t size)
 {
 	const struct gn_study_point *p = &d->work->plan->points[gn_study_point_of(d->work->plan, run)];
 	const uint32_t block = run - (run - p->first_run) % size;
@@ -228,7 +228,7 @@ static struct gn_run_range range_around(const struct gn_dispatcher *d, uint32_t 
 	return (struct gn_run_range){ first, last - first + 1 };
 }
 
-int gn_dispatch_make_job(struct gn_dispatcher *d, uint32_t run, uint64_t max_runs,
+int gn_dispatch_make_job(struct gn_job_dispatcher *d, uint32_t run, uint64_t max_runs,
 			 struct gn_run_range *ret_range, struct gn_buffer *ret, struct gn_err *err)
 {
 	*ret_range = range_around(d, run, job_size(d, run, max_runs));
@@ -243,7 +243,7 @@ static uint32_t run_of(const json_t *item)
 	return (uint32_t)gn_json_get_int(item, "run") - 1;
 }
 
-static int check_run(const struct gn_dispatcher *d, const json_t *item, struct gn_err *err)
+static int check_run(const struct gn_job_dispatcher *d, const json_t *item, struct gn_err *err)
 {
 	const json_int_t id = gn_json_get_int(item, "run"), seed = gn_json_get_int(item, "seed");
 	const bool readable = d->format->is_valid(d->work, json_object_get(item, "outcome"));
@@ -276,7 +276,7 @@ static bool is_before(void *end)
 
 /* Repeat an answer's first run locally and record whether the outcomes match. If the local run fails, the
  * worker counts as verified. */
-static int rerun_locally(struct gn_dispatcher *d, const json_t *head, uint32_t run, struct gn_err *err)
+static int rerun_locally(struct gn_job_dispatcher *d, const json_t *head, uint32_t run, struct gn_err *err)
 {
 	gn_time end = gn_now() + 10 * VERIFIED_RUN_MAX;
 	const struct gn_job_options o = { .worker = "",
@@ -298,7 +298,8 @@ static int rerun_locally(struct gn_dispatcher *d, const json_t *head, uint32_t r
 }
 
 /* A worker can report the right seed but have used another one, so one run of each worker is repeated. */
-static int check_worker(struct gn_dispatcher *d, const json_t *head, const json_t *first, struct gn_err *err)
+static int check_worker(struct gn_job_dispatcher *d, const json_t *head, const json_t *first,
+			struct gn_err *err)
 {
 	const char *worker = gn_json_get_str(head, "worker");
 	const gn_dur took = (gn_dur)gn_json_get_int(first, "took_ns");
@@ -314,7 +315,7 @@ static int check_worker(struct gn_dispatcher *d, const json_t *head, const json_
 	return r;
 }
 
-static int check_answer(struct gn_dispatcher *d, const json_t *head, struct gn_err *err)
+static int check_answer(struct gn_job_dispatcher *d, const json_t *head, struct gn_err *err)
 {
 	const json_t *runs = json_object_get(head, "runs");
 	int r = json_array_size(runs) ? 0 : gn_fail(err, -EBADMSG, "the worker's reply contains no runs");
@@ -336,7 +337,7 @@ static void add_cost(struct gn_dispatch_cost *s, gn_dur ns, uint64_t work)
 	s->work += (double)work;
 }
 
-static int store_run(struct gn_dispatcher *d, const json_t *item, const struct gn_envelope *answer,
+static int store_run(struct gn_job_dispatcher *d, const json_t *item, const struct gn_envelope *answer,
 		     struct gn_err *err)
 {
 	const struct gn_study_plan *plan = d->work->plan;
@@ -349,7 +350,7 @@ static int store_run(struct gn_dispatcher *d, const json_t *item, const struct g
 	return d->format->store(d->work, run, json_object_get(item, "outcome"), answer, err);
 }
 
-int gn_dispatch_store_answer(struct gn_dispatcher *d, const char *bytes, size_t n, struct gn_err *err)
+int gn_dispatch_store_answer(struct gn_job_dispatcher *d, const char *bytes, size_t n, struct gn_err *err)
 {
 	GN_CLEANUP(gn_envelope_done) struct gn_envelope answer = { 0 };
 	int r = gn_envelope_open(bytes, n, &answer, err);
@@ -368,7 +369,7 @@ int gn_dispatch_store_answer(struct gn_dispatcher *d, const char *bytes, size_t 
 	return r;
 }
 
-void gn_dispatch_store_logs(const struct gn_dispatcher *d, uint32_t run, const char *logs, size_t n)
+void gn_dispatch_store_logs(const struct gn_job_dispatcher *d, uint32_t run, const char *logs, size_t n)
 {
 	GN_CLEANUP(gn_envelope_done) struct gn_envelope envelope = { 0 };
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/failed/%" PRIu32, d->work->dir, run + 1);
@@ -385,7 +386,7 @@ void gn_dispatch_store_logs(const struct gn_dispatcher *d, uint32_t run, const c
 	gn_log(GN_LOG_WARNING, "cannot store the logs of run %" PRIu32 ": %s", run + 1, why.text);
 }
 
-gn_dur gn_dispatch_estimate(const struct gn_dispatcher *d, uint32_t run)
+gn_dur gn_dispatch_estimate(const struct gn_job_dispatcher *d, uint32_t run)
 {
 	const struct gn_study_plan *plan = d->work->plan;
 	const struct gn_dispatch_cost *own = &d->points[gn_study_point_of(plan, run)].cost;

@@ -7,7 +7,8 @@
 #include "store/directory.h"
 #include "store/tree.h"
 
-static int describe(const struct gn_dispatcher *d, uint32_t run GN_UNUSED, json_t **ret, struct gn_err *err)
+static int describe(const struct gn_job_dispatcher *d, uint32_t run GN_UNUSED, json_t **ret,
+		    struct gn_err *err)
 {
 	const struct gn_subject *s = d->work->batch->subject;
 	const int r = gn_job_describe(s->topology, s->options.live, s->options.shaper, d->with, ret, err);

@@ -33,7 +33,7 @@ struct job {
 struct study {
 	struct gn_broker *broker;
 	struct gn_study_work *work;
-	struct gn_dispatcher dispatcher;
+	struct gn_job_dispatcher dispatcher;
 	char reply_queue[48]; /* name of the reply queue; workers drop the jobs if it is gone */
 	struct job *out;
 	size_t n_out, cap_out;

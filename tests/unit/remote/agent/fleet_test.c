@@ -119,7 +119,7 @@ static void stop_fleet(void)
 	gn_fleet_free(local.fleet);
 }
 
-static int send_and_fail(void *context GN_UNUSED, const struct gn_connection *c,
+static int send_and_fail(void *context GN_UNUSED, const struct gn_run_connection *c,
 			 const char *directory GN_UNUSED, struct gn_err *err)
 {
 	static const char payload[GN_MESSAGE_MAX] = "";
@@ -138,7 +138,7 @@ static void the_last_messages_precede_the_cause(void **state GN_UNUSED)
 	assert_int_equal(gn_exit_status(local.statuses[0]), 1);
 }
 
-static int await_the_end(void *context GN_UNUSED, const struct gn_connection *c,
+static int await_the_end(void *context GN_UNUSED, const struct gn_run_connection *c,
 			 const char *directory GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
 	const struct gn_clock_estimate e = gn_machine_clock_get(&c->heartbeat->clock);
