@@ -13,6 +13,7 @@
 #include "report/html_requests.h"
 #include "report/html_timeline.h"
 #include "report/json_rows.h"
+#include "report/machines.h"
 #include "report/paths.h"
 #include "report/streams.h"
 
@@ -89,9 +90,11 @@ static const struct whole {
 } whole[] = {
 	{ ONCE, "node",
 	  "SELECT id, name, kind, grp, coalesce(ip, other) AS ip, member, counted,"
-	  /* In an older result without the column, the name refers to the NULL. */
+	  /* In an older result without a column, its name refers to the NULL. */
 	  " (SELECT (SELECT region FROM node AS own WHERE own.id = node.id) FROM (SELECT NULL AS region))"
-	  " AS region FROM node"
+	  " AS region,"
+	  " (SELECT (SELECT machine FROM node AS own WHERE own.id = node.id) FROM (SELECT NULL AS machine))"
+	  " AS machine FROM node"
 	  " LEFT JOIN (SELECT node AS id, min(ip) AS other FROM address GROUP BY 1) USING (id)"
 	  " WHERE id IN temp.page_node" },
 	{ ONCE, "container", "SELECT * FROM container WHERE node IN temp.page_node" },
@@ -115,6 +118,8 @@ static const struct whole {
 	  ", output, NULL)"
 	  " AS output FROM command ORDER BY id, node" },
 	{ COSTLY, "fidelity", "SELECT * FROM fidelity" },
+	{ COSTLY, "machine", GN_MACHINES_QUERY },
+	{ COSTLY, "tunnel", "SELECT * FROM tunnel" },
 };
 
 /* Queries that each return a sentence about omitted data, or no row if nothing was omitted. */
@@ -248,7 +253,7 @@ static void next(struct data *d)
 	gn_json_text(&d->j, "next", text);
 }
 
-/* ---- counters: a row for each node or link, a column for each key ---- */
+/* ---- counters: a row for each node, link or machine, a column for each key ---- */
 
 struct keys {
 	char **of;
@@ -443,6 +448,8 @@ static int parts(struct data *d, struct gn_err *err)
 		r = counters(d, "node_stat", "node", "node IN temp.page_node", err);
 	if (!r && !d->brief)
 		r = counters(d, "link_stat", "link", "1", err);
+	if (!r && !d->brief)
+		r = counters(d, "machine_stat", "machine", "1", err);
 	if (!r && first)
 		r = links(d, err);
 	if (!r && first)

@@ -9,6 +9,7 @@
 #include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
+#include "report/machines.h"
 #include "report/numbers.h"
 #include "report/programs.h"
 #include "report/remarks.h"
@@ -344,6 +345,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		print_costs(f, db);
 	print_defaults(f, db);
 	print_shaper(f, db);
+	gn_machines_print(db, f);
 	print_losses(f, db);
 	print_limits(f, db);
 	print_ending(f, db);

@@ -184,6 +184,16 @@ fails "no beliefs" 'push-pull keeps no membership table; use swim' gn plot --mem
 gn sim "$work/members.yaml" -q --set log=coverage -o "$work/unlogged"
 fails "beliefs were not logged" '"log: coverage"; remove that key' gn plot --members "$work/unlogged" -o "$work/no.svg"
 
+# Of six nodes in one group, three use 10 % of a CPU. The others use 30 %, on a machine with half as many samples.
+directory=$(run 6 1)
+sqlite3 "$directory/run.db" "UPDATE node SET grp = 'g'; INSERT INTO machine(id) VALUES (1), (2);
+	REPLACE INTO meta VALUES ('resource_interval_ns', 1000000000), ('resource_interval_max_ns', 2000000000);
+	INSERT INTO resource SELECT id, value * 1e9 + id, value * iif(id > 3, 3e8, 1e8), 1e6, 0, 0
+	FROM node, generate_series(0, 6) WHERE id <= 3 OR id <= 6 AND value % 2 = 0"
+PATH=$work/bin:$PATH gn plot --timeline "$directory" -o "$work/f.svg" >/dev/null
+same "the mean of a group matches the samples of its machines by time" \
+	"$(awk '/^end/ { on = 0 } on { print $3 + 0 } /^.used <</ { on = 1 }' "$work/script" | xargs)" "20 20 20"
+
 # Names with gnuplot or shell syntax are plotted literally and never executed.
 label="it's \`touch $work/owned\` \"\\_^{}"
 directory=$(run 50 2 0 "$label")

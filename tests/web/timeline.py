@@ -158,6 +158,40 @@ def matrix(page):
     same("keys lead to its cells", page.one(".matrix .reading").text, "client → db: 8 kB in 40 packets")
 
 
+def distributed(page, run):
+    """The odd nodes are on a machine that takes its samples a little later. Then that machine is lost."""
+    service_fixture.write(run)
+    change(run, "UPDATE node SET machine = 1 + id % 2",
+           "INSERT INTO machine VALUES (1, 'm1', 4, 8e9, '6.1'), (2, ?1, 2, 4e9, '6.1')",
+           "INSERT INTO machine_stat VALUES (1, 'cpu_own', 0.25), (1, 'clock_error', 2e6)",
+           "INSERT INTO tunnel VALUES (1, 2, 2e6, 20e6, 1232, 1000, 3, 0, 0)",
+           "UPDATE traffic SET t_ns = t_ns + 300000 WHERE src % 2")
+    show(page, run)
+    name = HOSTILE.replace("\x1b", "\u241b").replace("\u202e", "<U+202E>")
+    page.execute_script("arguments[0].scrollIntoView()", page.one("#machines"))
+    same("the machines and tunnels are listed", [row for row in rows(page, "#machines") if row],
+         [["m1", "4", "4", "8 GB", "25 %", "2.0 ms", "6.1"], [name, "5", "2", "4 GB", "–", "–", "6.1"],
+          ["m1", name, "2.0 ms", "20.0 ms", "1232 B", "1,000", "3", "0"]])
+    same("each node has its machine", page.texts("#nodes td:nth-child(2)")[:2], [name, "m1"])
+    page.execute_script("arguments[0].click()", page.all("#nodes td button")[1])
+    has("also in its details", page.one("dialog .kind").text, "on machine m1")
+    page.execute_script("document.querySelector('dialog').close()")
+    move_to(page, move_to(page, ActionChains(page, 0), "states", 43.5).click_and_hold(),
+            "states", 44.5).release().perform()
+    unit, service, period = map(Select, page.all("#traffic select"))
+    unit.select_by_visible_text("groups")
+    service.select_by_visible_text("udp 7946")
+    period.select_by_value("selection")
+    same("a period has two samples of the traffic of each machine", page.texts(".matrix .ink"), ["1 kB"])
+    change(run, "UPDATE tunnel SET frames = NULL, lost = NULL, late = NULL, lateness_max_ns = NULL",
+           "INSERT INTO meta VALUES ('failure', 'machine'), ('failure_reason', ?1)")
+    show(page, run)
+    same("a lost machine is explained", page.texts("#machines p"),
+         [name, "The frames are unknown, because not all machines reported their counters."])
+    same("long names make nothing wider than the page", page.execute_script(
+        "const e = document.documentElement; return e.scrollWidth - e.clientWidth"), 0)
+
+
 def other_cuts(page, run):
     change(run, "DELETE FROM fault_node",
            "UPDATE fault SET what = 'cut', title = 'cut db1 | db2, db3, one way' WHERE id = 4",
@@ -251,6 +285,7 @@ with tempfile.TemporaryDirectory() as work:
         browser.check_looks("the report of a service")
         other_cuts(browser, result)
         hostile(browser, result)
+        distributed(browser, f"{work}/distributed")
         condensed(browser, f"{work}/large")
         browser.check_quiet("the report of a service")
 finish()

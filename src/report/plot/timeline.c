@@ -263,6 +263,13 @@ static int draw_states(struct timeline *t)
 	"  ELSE grp || ' (mean)' END AS label FROM used WINDOW own AS (PARTITION BY grp)),"          \
 	" users AS (SELECT id, label, dense_rank() OVER (ORDER BY label) - 1 AS series FROM labeled) "
 
+/* The machines of a distributed run choose their intervals separately, so their samples are matched by time,
+ * in slots of the longest interval. Samples are due at multiples of the planned one. NULL for other runs. */
+#define SLOT                                                                                          \
+	"(t_ns + (SELECT longest.value - planned.value / 2 FROM meta AS longest, meta AS planned"     \
+	"  WHERE longest.key = 'resource_interval_max_ns' AND planned.key = 'resource_interval_ns'))" \
+	" / (SELECT value FROM meta WHERE key = 'resource_interval_max_ns' AND EXISTS (SELECT 1 FROM machine))"
+
 static void resource_series(struct timeline *t, sqlite3_stmt *q, int i)
 {
 	fprintf(t->f, "$used using 2:($1 == %d ? column(c) : NaN) with lines linecolor rgb '%s' title ", i,
@@ -276,10 +283,12 @@ static int draw_resources(struct timeline *t)
 	int r = block(
 		t, "used",
 		USERS
-		"SELECT series, avg(t_ns) / 1e9, avg(cpu), avg(memory_bytes) / 1e6 FROM"
+		"SELECT series, avg(t_ns) / 1e9, avg(cpu), avg(memory) / 1e6 FROM"
+		" (SELECT node, sample, avg(t_ns) AS t_ns, avg(cpu) AS cpu, avg(memory_bytes) AS memory FROM"
 		" (SELECT *, 100.0 * (cpu_ns - lag(cpu_ns) OVER own) / (t_ns - lag(t_ns) OVER own) AS cpu,"
-		"  row_number() OVER own AS sample FROM resource WINDOW own AS (PARTITION BY node ORDER BY t_ns))"
-		" JOIN users ON id = node WHERE cpu NOT NULL GROUP BY series, sample ORDER BY series, sample");
+		"  coalesce(" SLOT ", row_number() OVER own) AS sample FROM resource"
+		"  WINDOW own AS (PARTITION BY node ORDER BY t_ns)) WHERE cpu NOT NULL GROUP BY node, sample)"
+		" JOIN users ON id = node GROUP BY series, sample ORDER BY series, sample");
 
 	for (int i = 0; r >= 0 && i < 2; i++) {
 		panel(t, CURVES, i ? "memory (MB)" : "CPU (%)");

@@ -39,7 +39,7 @@ const beliefsAbout = (run, id) =>
 const STATES = ["node", "alive", "paused"];
 
 /** @param {Run} run @param {Row} node @returns {Child[]} */
-const facts = (run, { id, kind, region, ip, member }) => {
+const facts = (run, { id, kind, region, ip, member, machine }) => {
 	const { node_stat: stats, output } = run.data;
 	const counters = Object.entries(stats.find(s => s.node === id) || {})
 		.filter(([key, value]) => !STATES.includes(key) && value !== null);
@@ -48,7 +48,8 @@ const facts = (run, { id, kind, region, ip, member }) => {
 	const state = presence(presences(run)).get(id);
 
 	return [
-		h("p", { class: "kind" }, [kind, region, ip, state].filter(Boolean).join(" · ")),
+		h("p", { class: "kind" }, [kind, region, ip, state].filter(Boolean).join(" · "),
+			...machine ? [" · on machine ", userText(run.machineName(machine))] : []),
 		...part("Container", container && list([["image", userText(container.image)],
 			["image ID", userText(container.image_id.slice(7, 19))], ["command", userText(container.command)]])),
 		...part("Events", member !== null && list(learned(run, id))),

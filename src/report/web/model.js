@@ -28,7 +28,7 @@ const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
 	"agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down", "container",
-	"message_kind", "message_node"]);
+	"message_kind", "message_node", "machine", "machine_stat", "tunnel"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);
@@ -89,6 +89,8 @@ export class Run {
 		this.shown = undefined;
 		/** @type {Map<number, Row>} */
 		this.nodes = new Map();
+		/** @type {Map<number, Row>} */
+		this.machines = new Map();
 		/** @type {Map<number, Row[]>} */
 		this.arrivals = new Map();
 		for (const name of TABLES)
@@ -108,11 +110,17 @@ export class Run {
 			else if (part.rows.length)
 				data[name] = data[name].concat(records(part));
 		this.nodes = by(this.data.node, "id");
+		this.machines = by(this.data.machine, "id");
 		this.joinSpread();
 		this.arrivals = groups(this.data.arrival, "event");
 		if (!this.userSelected)
 			this.event = this.data.live ? this.newest() : this.slowest();
 		this.changed();
+	}
+
+	/** @param {number | null} id @returns {string | undefined} */
+	machineName(id) {
+		return this.machines.get(id ?? 0)?.name;
 	}
 
 	/** Copy the columns of the table `spread` into the rows of the events. */

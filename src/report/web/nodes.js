@@ -17,6 +17,7 @@ import { table } from "./table.js";
 const COLUMNS = [
 	{ title: "Node", of: r => r.name },
 	{ title: "Region", of: r => r.region },
+	{ title: "Machine", of: r => r.machine },
 	{ title: "State", of: r => r.state },
 	{ title: "Received after", of: r => r.learned, show: duration },
 	{ title: "From", of: r => r.via },
@@ -52,6 +53,7 @@ const rows = run => {
 
 		return {
 			...counters.get(n.id), ...messages.get(n.id), ...n,
+			machine: run.machineName(n.machine),
 			state: states.get(n.id) || (states.size && n.kind === "host" ? "up" : null),
 			learned: arrival && event ? arrival.t_ns - event.t_ns : null,
 			via: arrival && arrival.via ? run.name(arrival.via) : null,

@@ -9,6 +9,7 @@ import { details } from "./details.js";
 import { headline } from "./headline.js";
 import { links } from "./links.js";
 import { follow } from "./live.js";
+import { machines } from "./machines.js";
 import { map } from "./map.js";
 import { Run } from "./model.js";
 import { nodes } from "./nodes.js";
@@ -31,6 +32,6 @@ export const runPage = data => {
 
 	return [headline(run), actions(run), service(run),
 		...run.isService() ? [timeline(run), ...gossip] : [...gossip, timeline(run)],
-		map(run, node.open), traffic(run), packets(run), nodes(run, node.open), links(run), topology(run),
-		node.element];
+		map(run, node.open), traffic(run), packets(run), nodes(run, node.open), links(run), machines(run),
+		topology(run), node.element];
 };

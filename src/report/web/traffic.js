@@ -29,11 +29,28 @@ const serviceOf = ({ service, protocol, port }) => {
  * Return the rows whose sampling intervals overlap a period, and the period that they cover.
  * @param {Row[]} rows @param {{from: number, to: number}} period
  */
-const during = (rows, period) => {
+const overlapping = (rows, period) => {
 	const from = rows.reduce((t, row) => row.t_ns <= period.from ? Math.max(t, row.t_ns) : t, 0);
 	const to = rows.reduce((t, row) => row.t_ns >= period.to ? Math.min(t, row.t_ns) : t, Infinity);
 
 	return { rows: rows.filter(row => row.t_ns > from && row.t_ns <= to), from, to };
+};
+
+/**
+ * The same for all rows of a run. Each machine of a distributed run has its own intervals.
+ * @param {Run} run @param {{from: number, to: number}} [period]
+ */
+const during = (run, period) => {
+	if (!period)
+		return { rows: run.data.traffic, from: 0, to: Infinity };
+	const placed = run.data.traffic.map(row => ({ row, machine: run.nodes.get(row.src)?.machine ?? null }));
+	const parts = [...groups(placed, "machine").values()].map(own => overlapping(own.map(p => p.row), period));
+	// A machine that sent nothing around the period would widen it.
+	const used = parts.some(p => p.rows.length) ? parts.filter(p => p.rows.length) : parts;
+
+	return {
+		rows: used.flatMap(p => p.rows), from: Math.min(...used.map(p => p.from)), to: Math.max(...used.map(p => p.to)),
+	};
 };
 
 /** @param {Run} run @param {Row[]} rows @param {boolean} byGroup @returns {Matrix} */
@@ -174,7 +191,7 @@ export const traffic = run => {
 
 	const draw = () => {
 		const selection = chosen.period === "run" ? undefined : run.selection;
-		const { rows, from, to } = during(run.data.traffic, selection || { from: 0, to: Infinity });
+		const { rows, from, to } = during(run, selection);
 		const services = servicesOf(rows), one = services.find(s => s.name === chosen.service);
 		const total = sum(rows, "bytes");
 		const senders = [...new Set(run.data.traffic.map(row => row.src))];

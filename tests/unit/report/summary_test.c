@@ -195,6 +195,56 @@ static void no_events(void **state)
 	expect(p, "no event was published\n");
 }
 
+static void change(const struct place *p, const char *sql)
+{
+	sqlite3 *db;
+
+	assert_int_equal(sqlite3_open(p->db, &db), SQLITE_OK);
+	assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+	sqlite3_close(db);
+}
+
+static void machines_and_tunnels(void **state)
+{
+	const struct place *p = *state;
+
+	finish(create(p, 3, false));
+	change(p, "UPDATE node SET machine = 1 + (id = 3);"
+		  "INSERT INTO machine(id, name) VALUES (1, 'm1'), (2, char(27, 233));"
+		  "INSERT INTO machine_stat VALUES (1, 'cpu_own', 0.25), (1, 'cpu_others', 0.01),"
+		  " (1, 'clock_error', 2e6), (1, 'datagrams_forged', 3), (2, 'datagrams_forged', 4),"
+		  " (1, 'datagrams_replayed', 0), (2, 'datagrams_truncated', 1);"
+		  "INSERT INTO clock(machine, error_ns) VALUES (2, 1e6), (2, 3e6);"
+		  "INSERT INTO tunnel(src, dst, frames, lost, late, lateness_max_ns)"
+		  " VALUES (1, 2, 100, 1, 2, 5e6), (2, 1, 50, 0, 1, 1e6)");
+	expect(p, "no event was published\n"
+		  "machine                  nodes  CPU: run  CPU: others  clock error\n"
+		  "m1                           2    25.0 %        1.0 %       2.0 ms\n"
+		  "?\xc3\xa9                           1         -            -       3.0 ms\n"
+		  "tunnels: 150 frames, 1 lost, 3 late (by at most 5.0 ms); "
+		  "rejected datagrams: 7 forged, 1 truncated\n");
+}
+
+/* m50 was lost, m60 has the worst clock, and the load grows with the ID. */
+static void only_the_worst_machines_are_shown(void **state)
+{
+	const struct place *p = *state;
+
+	finish(create(p, 3, false));
+	change(p, "WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 100)"
+		  " INSERT INTO machine(id, name) SELECT i, 'm' || i FROM n;"
+		  "INSERT INTO machine_stat SELECT id, column1, column2 * id FROM machine, (VALUES"
+		  " ('cpu_own', 0.005), ('cpu_others', 0), ('cpu_saturated', 0)) WHERE id <> 50;"
+		  "INSERT INTO machine_stat SELECT id, 'clock_error', iif(id = 60, 9e6, 1e6) FROM machine;"
+		  "INSERT INTO tunnel(src, dst) VALUES (1, 2)");
+	GN_CLEANUP(gn_free_p) char *got = summary(p);
+	const char *const parts[] = { "\nm50 ", "\nm60 ", "\nm100 ", "92 more", "the frames are unknown" };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++)
+		if (!strstr(got, parts[i]))
+			fail_msg("no \"%s\" in:\n%s", parts[i], got);
+}
+
 static void no_file(void **state)
 {
 	const struct place *p = *state;
@@ -216,6 +266,8 @@ int main(void)
 		TEST(verdict_has_its_reason),
 		TEST(killed_run_has_a_warning),
 		TEST(no_events),
+		TEST(machines_and_tunnels),
+		TEST(only_the_worst_machines_are_shown),
 		TEST(no_file),
 	};
 
