@@ -16,7 +16,7 @@
 #include "live/uml/disk.h"
 #include "live/uml/guest_init.h"
 #include "live/uml/guest_modules.h"
-#include "live/uml/guest_exec.h"
+#include "live/control/exec_server.h"
 
 #define JOB_TIMEOUT   (30 * GN_SEC)
 #define DRAIN_TIMEOUT (5 * GN_SEC)
@@ -31,7 +31,7 @@ struct guest {
 	const struct gn_network *net;
 	const struct gn_nodes *nodes;
 	struct gn_live_faults *faults; /* set while the run is active */
-	struct gn_guest_exec *exec;    /* set while the network exists */
+	struct gn_exec_server *exec;    /* set while the network exists */
 	int hosts;
 	struct gn_event_loop loop;
 	struct gn_descriptor channel_ready, exec_ready; /* watch @channel and @exec */
@@ -72,7 +72,7 @@ static int netns_of(void *context, const char *node, struct gn_err *err)
 
 static void on_exec(struct gn_descriptor *d)
 {
-	gn_guest_exec_handle(d->context);
+	gn_exec_server_handle(d->context);
 }
 
 static int program_of(void *context, const char *node)
@@ -85,7 +85,7 @@ static int program_of(void *context, const char *node)
 static void on_network(void *context, const struct gn_network *net, const struct gn_nodes *nodes)
 {
 	struct guest *g = context;
-	const struct gn_guest_exec_options o = { .channel = g->channel,
+	const struct gn_exec_server_options o = { .channel = g->channel,
 						 .netns = netns_of,
 						 .program = program_of,
 						 .context = g,
@@ -96,14 +96,14 @@ static void on_network(void *context, const struct gn_network *net, const struct
 	g->net = net;
 	g->nodes = nodes;
 	gn_descriptor_watch(&g->loop, &g->exec_ready, 0);
-	g->exec = gn_guest_exec_free(g->exec);
+	g->exec = gn_exec_server_free(g->exec);
 	if (!net)
 		return;
-	if (gn_guest_exec_new(&o, &g->exec, &err) < 0) {
+	if (gn_exec_server_new(&o, &g->exec, &err) < 0) {
 		on_error(g, err.text);
 		return;
 	}
-	g->exec_ready = (struct gn_descriptor){ .fd = gn_guest_exec_fd(g->exec),
+	g->exec_ready = (struct gn_descriptor){ .fd = gn_exec_server_fd(g->exec),
 						.on_ready = on_exec,
 						.context = g->exec };
 	gn_descriptor_watch(&g->loop, &g->exec_ready, EPOLLIN);
@@ -177,7 +177,7 @@ static void on_channel(struct gn_descriptor *d)
 		else if (m.type == GN_MESSAGE_COUNT)
 			handle_count(g, &m);
 		else if (g->exec)
-			gn_guest_exec_message(g->exec, &m);
+			gn_exec_server_message(g->exec, &m);
 	}
 	g->host_gone = r < 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/uml/guest_exec.h"
+#include "live/control/exec_server.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -22,7 +22,7 @@ enum {
 enum stream_id { INPUT, OUTPUT, ERROR_OUTPUT, PROCESS, N_STREAMS };
 
 struct session {
-	struct gn_guest_exec *exec; /* NULL for a free slot */
+	struct gn_exec_server *exec; /* NULL for a free slot */
 	uint32_t id;
 	pid_t pid;
 	/* fd is -1 if closed; with a terminal, INPUT and OUTPUT are its master */
@@ -38,8 +38,8 @@ struct session {
 	uint8_t *pending; /* GN_EXEC_WINDOW bytes for input that the command has not read yet */
 };
 
-struct gn_guest_exec {
-	struct gn_guest_exec_options o;
+struct gn_exec_server {
+	struct gn_exec_server_options o;
 	struct gn_event_loop loop;
 	struct session sessions[GN_EXEC_SESSIONS];
 };
@@ -70,27 +70,27 @@ static bool start_parse(struct start *s, struct gn_unpack *u)
 	return !u->bad && s->command[0];
 }
 
-static void send_number(struct gn_guest_exec *x, const struct session *s, enum gn_message_type type,
+static void send_number(struct gn_exec_server *x, const struct session *s, enum gn_message_type type,
 			uint32_t number)
 {
 	if (!s->closed)
 		gn_channel_send_u32s(x->o.channel, type, GN_U32S(s->id, number), NULL);
 }
 
-static void watch(struct gn_guest_exec *x, struct session *s, enum stream_id which, uint32_t events)
+static void watch(struct gn_exec_server *x, struct session *s, enum stream_id which, uint32_t events)
 {
 	if (s->stream[which].fd >= 0)
 		gn_descriptor_watch(&x->loop, &s->stream[which], events);
 }
 
-static void close_stream(struct gn_guest_exec *x, struct session *s, enum stream_id which)
+static void close_stream(struct gn_exec_server *x, struct session *s, enum stream_id which)
 {
 	watch(x, s, which, 0);
 	gn_close_p(&s->stream[which].fd);
 	s->stream[which].fd = -1;
 }
 
-static void end_session(struct gn_guest_exec *x, struct session *s)
+static void end_session(struct gn_exec_server *x, struct session *s)
 {
 	for (int i = 0; i < N_STREAMS; i++)
 		close_stream(x, s, (enum stream_id)i);
@@ -120,7 +120,7 @@ static void kill_command(pid_t pid)
 	}
 }
 
-static struct session *find_session(struct gn_guest_exec *x, uint32_t id)
+static struct session *find_session(struct gn_exec_server *x, uint32_t id)
 {
 	for (size_t i = 0; i < GN_EXEC_SESSIONS; i++)
 		if (x->sessions[i].exec && !x->sessions[i].closed && x->sessions[i].id == id)
@@ -173,7 +173,7 @@ static int open_terminal(const struct winsize *size, int ours[N_STREAMS])
 
 /* Start the command on a pseudoterminal or on pipes. The caller closes @ours, also after a failure. Return:
  * the command's PID or -errno. */
-static pid_t spawn(const struct gn_guest_exec *x, const struct start *start, int netns, int ours[N_STREAMS])
+static pid_t spawn(const struct gn_exec_server *x, const struct start *start, int netns, int ours[N_STREAMS])
 {
 	GN_CLEANUP(gn_close_p)
 	int stream = start->terminal ? open_terminal(&start->size, ours) : GN_STDIO_PIPE;
@@ -196,7 +196,7 @@ static pid_t spawn(const struct gn_guest_exec *x, const struct start *start, int
 }
 
 /* Write pending input to the command, and credit the client for the bytes written. */
-static void feed(struct gn_guest_exec *x, struct session *s)
+static void feed(struct gn_exec_server *x, struct session *s)
 {
 	size_t before = s->pending_start;
 
@@ -226,7 +226,7 @@ static void feed(struct gn_guest_exec *x, struct session *s)
 	}
 }
 
-static void queue_input(struct gn_guest_exec *x, struct session *s, const uint8_t *data, size_t len)
+static void queue_input(struct gn_exec_server *x, struct session *s, const uint8_t *data, size_t len)
 {
 	size_t waiting = s->pending_end - s->pending_start;
 
@@ -240,7 +240,7 @@ static void queue_input(struct gn_guest_exec *x, struct session *s, const uint8_
 	feed(x, s);
 }
 
-static void hang_up(struct gn_guest_exec *x, struct session *s)
+static void hang_up(struct gn_exec_server *x, struct session *s)
 {
 	s->closed = true;
 	for (int i = INPUT; i <= ERROR_OUTPUT; i++)
@@ -254,7 +254,7 @@ static void hang_up(struct gn_guest_exec *x, struct session *s)
 }
 
 /* Send the command's output, up to the available credit. */
-static void forward(struct gn_guest_exec *x, struct session *s, enum stream_id which)
+static void forward(struct gn_exec_server *x, struct session *s, enum stream_id which)
 {
 	uint8_t block[4 + CHUNK];
 
@@ -278,7 +278,7 @@ static void forward(struct gn_guest_exec *x, struct session *s, enum stream_id w
 }
 
 /* Forward pending output, and end the session once the command has exited and its output is drained. */
-static void advance(struct gn_guest_exec *x, struct session *s)
+static void advance(struct gn_exec_server *x, struct session *s)
 {
 	if (s->closed)
 		return;
@@ -293,7 +293,7 @@ static void advance(struct gn_guest_exec *x, struct session *s)
 	end_session(x, s);
 }
 
-static void handle_exit(struct gn_guest_exec *x, struct session *s)
+static void handle_exit(struct gn_exec_server *x, struct session *s)
 {
 	int status = 0;
 
@@ -329,7 +329,7 @@ static void on_stream(struct gn_descriptor *d)
 		advance(s->exec, s);
 }
 
-static int start_session(struct gn_guest_exec *x, struct session *s, const struct start *start,
+static int start_session(struct gn_exec_server *x, struct session *s, const struct start *start,
 			 struct gn_err *err)
 {
 	int fds[N_STREAMS] = { -1, -1, -1, -1 };
@@ -352,7 +352,7 @@ static int start_session(struct gn_guest_exec *x, struct session *s, const struc
 	return 0;
 }
 
-static void handle_start(struct gn_guest_exec *x, uint32_t id, struct gn_unpack *u)
+static void handle_start(struct gn_exec_server *x, uint32_t id, struct gn_unpack *u)
 {
 	struct session *s = NULL;
 	struct start start;
@@ -382,12 +382,12 @@ static void handle_start(struct gn_guest_exec *x, uint32_t id, struct gn_unpack 
 	start_done(&start);
 }
 
-void gn_guest_exec_handle(struct gn_guest_exec *x)
+void gn_exec_server_handle(struct gn_exec_server *x)
 {
 	gn_event_loop_run_once(&x->loop, 0);
 }
 
-static void handle_number(struct gn_guest_exec *x, struct session *s, enum gn_message_type type,
+static void handle_number(struct gn_exec_server *x, struct session *s, enum gn_message_type type,
 			  struct gn_unpack *u)
 {
 	uint32_t a = gn_unpack_u32(u);
@@ -408,7 +408,7 @@ static void handle_number(struct gn_guest_exec *x, struct session *s, enum gn_me
 	}
 }
 
-bool gn_guest_exec_message(struct gn_guest_exec *x, const struct gn_channel_message *m)
+bool gn_exec_server_message(struct gn_exec_server *x, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 
@@ -436,9 +436,9 @@ bool gn_guest_exec_message(struct gn_guest_exec *x, const struct gn_channel_mess
 	return true;
 }
 
-int gn_guest_exec_new(const struct gn_guest_exec_options *o, struct gn_guest_exec **ret, struct gn_err *err)
+int gn_exec_server_new(const struct gn_exec_server_options *o, struct gn_exec_server **ret, struct gn_err *err)
 {
-	struct gn_guest_exec *x = calloc(1, sizeof(*x));
+	struct gn_exec_server *x = calloc(1, sizeof(*x));
 
 	if (!x)
 		return gn_fail(err, -ENOMEM, "out of memory");
@@ -455,7 +455,7 @@ int gn_guest_exec_new(const struct gn_guest_exec_options *o, struct gn_guest_exe
 	return 0;
 }
 
-struct gn_guest_exec *gn_guest_exec_free(struct gn_guest_exec *x)
+struct gn_exec_server *gn_exec_server_free(struct gn_exec_server *x)
 {
 	if (!x)
 		return NULL;
@@ -475,7 +475,7 @@ struct gn_guest_exec *gn_guest_exec_free(struct gn_guest_exec *x)
 	return NULL;
 }
 
-int gn_guest_exec_fd(const struct gn_guest_exec *x)
+int gn_exec_server_fd(const struct gn_exec_server *x)
 {
 	return x->loop.fd;
 }

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* The guest kernel's side of `gossipnet exec`: it runs commands inside nodes, and relays their standard
  * streams over the channel to the host. */
-#ifndef GN_LIVE_UML_GUEST_EXEC_H
-#define GN_LIVE_UML_GUEST_EXEC_H
+#ifndef GN_LIVE_CONTROL_EXEC_SERVER_H
+#define GN_LIVE_CONTROL_EXEC_SERVER_H
 
 #include "live/channel/channel.h"
 
-struct gn_guest_exec;
+struct gn_exec_server;
 struct gn_topology;
 
-struct gn_guest_exec_options {
+struct gn_exec_server_options {
 	struct gn_channel *channel; /* borrowed */
 	/* Return the borrowed network namespace descriptor of @node, or a negative errno with a message. */
 	int (*netns)(void *context, const char *node, struct gn_err *err);
@@ -22,20 +22,20 @@ struct gn_guest_exec_options {
 
 /* Create the server that runs `gossipnet exec` commands in the guest kernel. The caller owns *@ret.
  * Return: 0, or a negative errno with a message in @err. */
-int gn_guest_exec_new(const struct gn_guest_exec_options *o, struct gn_guest_exec **ret, struct gn_err *err);
+int gn_exec_server_new(const struct gn_exec_server_options *o, struct gn_exec_server **ret, struct gn_err *err);
 
 /* End all `gossipnet exec` sessions in the guest and free the server @x, which may be NULL. Return: NULL. */
-struct gn_guest_exec *gn_guest_exec_free(struct gn_guest_exec *x);
+struct gn_exec_server *gn_exec_server_free(struct gn_exec_server *x);
 
-/* Return a descriptor that is readable when gn_guest_exec_handle() has work to do. */
-int gn_guest_exec_fd(const struct gn_guest_exec *x);
+/* Return a descriptor that is readable when gn_exec_server_handle() has work to do. */
+int gn_exec_server_fd(const struct gn_exec_server *x);
 
 /* Relay pending input and output of the `gossipnet exec` commands in the guest, without blocking. An error
  * with one command is sent to its client and never fails the run. */
-void gn_guest_exec_handle(struct gn_guest_exec *x);
+void gn_exec_server_handle(struct gn_exec_server *x);
 
 /* Handle the message @m from the host if it belongs to `gossipnet exec`. Return: false if it is of another
  * type. */
-bool gn_guest_exec_message(struct gn_guest_exec *x, const struct gn_channel_message *m);
+bool gn_exec_server_message(struct gn_exec_server *x, const struct gn_channel_message *m);
 
 #endif

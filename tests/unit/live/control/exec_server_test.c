@@ -13,12 +13,12 @@
 
 #include <cmocka.h>
 
-#include "live/uml/guest_exec.h"
+#include "live/control/exec_server.h"
 
 enum { QUEUE = 16 * 1024 * 1024 };
 
 struct fixture {
-	struct gn_guest_exec *exec;
+	struct gn_exec_server *exec;
 	struct gn_channel *guest, *host;
 	int netns, descriptors;
 };
@@ -61,18 +61,18 @@ static int setup(void **state)
 	    gn_channel_new(ends[0], QUEUE, &p->guest, NULL) < 0 ||
 	    gn_channel_new(ends[1], QUEUE, &p->host, NULL) < 0)
 		return -1;
-	const struct gn_guest_exec_options o = {
+	const struct gn_exec_server_options o = {
 		.channel = p->guest, .netns = netns_of, .context = p, .hosts = -1
 	};
 
-	return gn_guest_exec_new(&o, &p->exec, NULL);
+	return gn_exec_server_new(&o, &p->exec, NULL);
 }
 
 static int teardown(void **state)
 {
 	struct fixture *p = *state;
 
-	gn_guest_exec_free(p->exec);
+	gn_exec_server_free(p->exec);
 	gn_channel_free(p->guest);
 	gn_channel_free(p->host);
 	close(p->netns);
@@ -154,15 +154,15 @@ static void take(struct replies *c, const struct gn_channel_message *m)
 static void turn(struct fixture *p, struct replies *c)
 {
 	struct pollfd fds[] = { { .fd = gn_channel_fd(p->guest), .events = gn_channel_events(p->guest) },
-				{ .fd = gn_guest_exec_fd(p->exec), .events = POLLIN } };
+				{ .fd = gn_exec_server_fd(p->exec), .events = POLLIN } };
 	struct gn_channel_message m;
 
 	poll(fds, 2, 20);
 	gn_channel_flush(p->host, NULL);
 	gn_channel_flush(p->guest, NULL);
 	while (gn_channel_next(p->guest, &m, NULL) == 1)
-		assert_true(gn_guest_exec_message(p->exec, &m));
-	gn_guest_exec_handle(p->exec);
+		assert_true(gn_exec_server_message(p->exec, &m));
+	gn_exec_server_handle(p->exec);
 	while (gn_channel_next(p->host, &m, NULL) == 1)
 		take(c, &m);
 }
@@ -320,16 +320,16 @@ static void an_early_shutdown_kills_the_command(void **state)
 	alarm(20);
 	for (int round = 0; round < 20; round++) {
 		struct gn_channel_message m;
-		const struct gn_guest_exec_options o = {
+		const struct gn_exec_server_options o = {
 			.channel = p->guest, .netns = netns_of, .context = p, .hosts = -1
 		};
 
 		start(p, 1, "n1", false, "exec sleep 1000");
 		assert_int_equal(gn_channel_next(p->guest, &m, NULL), 1);
-		assert_true(gn_guest_exec_message(p->exec, &m));
-		gn_guest_exec_free(p->exec);
+		assert_true(gn_exec_server_message(p->exec, &m));
+		gn_exec_server_free(p->exec);
 		assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
-		assert_int_equal(gn_guest_exec_new(&o, &p->exec, NULL), 0);
+		assert_int_equal(gn_exec_server_new(&o, &p->exec, NULL), 0);
 	}
 	alarm(0);
 	assert_in_range((gn_now() - begin) / GN_MSEC, 0, 2000);
