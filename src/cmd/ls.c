@@ -16,6 +16,9 @@ static void print_run(const struct gn_running *r)
 	else
 		printf("%-20s %8d %7" PRIu32 "  %-7s %-10s %7" PRIu64 "s  %s\n", r->name, r->pid, r->nodes,
 		       r->guest ? "uml" : "host", r->phase, (uint64_t)(r->elapsed / GN_SEC), r->dir);
+	if (r->machines)
+		printf("  distributed over %" PRIu32 " machine%s\n", r->machines,
+		       r->machines == 1 ? "" : "s");
 	for (char *rest = r->ports, *line; (line = strsep(&rest, "\n")) && *line;) {
 		gn_make_printable(line);
 		printf("  %s\n", line);

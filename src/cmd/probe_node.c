@@ -5,5 +5,5 @@
 
 int cmd_probe_node(const struct gn_options *o GN_UNUSED, int argc, char **argv, struct gn_err *err)
 {
-	return gn_probe_end(argc - 1, argv + 1, err);
+	return gn_probe_end(argc - 1, argv + 1, NULL, err);
 }

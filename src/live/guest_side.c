@@ -31,7 +31,7 @@ struct guest {
 	const struct gn_network *net;
 	const struct gn_nodes *nodes;
 	struct gn_live_faults *faults; /* set while the run is active */
-	struct gn_exec_server *exec;    /* set while the network exists */
+	struct gn_exec_server *exec;   /* set while the network exists */
 	int hosts;
 	struct gn_event_loop loop;
 	struct gn_descriptor channel_ready, exec_ready; /* watch @channel and @exec */
@@ -86,11 +86,11 @@ static void on_network(void *context, const struct gn_network *net, const struct
 {
 	struct guest *g = context;
 	const struct gn_exec_server_options o = { .channel = g->channel,
-						 .netns = netns_of,
-						 .program = program_of,
-						 .context = g,
-						 .topology = g->topology,
-						 .hosts = g->hosts };
+						  .netns = netns_of,
+						  .program = program_of,
+						  .context = g,
+						  .topology = g->topology,
+						  .hosts = g->hosts };
 	struct gn_err err;
 
 	g->net = net;

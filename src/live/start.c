@@ -84,6 +84,15 @@ int gn_run_netns(const struct gn_topology *t, const struct gn_network *net, cons
 	return r < 0 ? r : gn_network_netns(net, node);
 }
 
+int gn_run_program(const struct gn_topology *t, const struct gn_nodes *nodes, const char *name)
+{
+	uint32_t node;
+
+	if (gn_node_find(t, name, &node, NULL) == 0 && gn_container_of(t, node))
+		return gn_container_open_stage(node, NULL);
+	return gn_nodes_program_mntns(nodes, name);
+}
+
 int gn_run_exit_status(const struct gn_outcome *outcome, void (*report)(void *context, const char *text),
 		       void *context)
 {
@@ -114,6 +123,7 @@ struct host_run {
 	const struct gn_network *net;
 	const struct gn_nodes *nodes;
 	int hosts;
+	unsigned ports_logged;
 };
 
 static void on_status(void *context, const struct gn_status *s)
@@ -154,11 +164,28 @@ static int netns_of(void *context, const char *node, struct gn_err *err)
 static int program_of(void *context, const char *node)
 {
 	const struct host_run *h = context;
-	uint32_t id;
 
-	if (gn_node_find(h->run->topology, node, &id, NULL) == 0 && gn_container_of(h->run->topology, id))
-		return gn_container_open_stage(id, NULL);
-	return gn_nodes_program_mntns(h->nodes, node);
+	return gn_run_program(h->run->topology, h->nodes, node);
+}
+
+static int on_port(void *context, uint32_t from, const struct gn_channel_message *m,
+		   struct gn_err *err GN_UNUSED)
+{
+	struct host_run *h = context;
+	struct gn_run *run = h->run;
+	struct gn_unpack u = gn_message_payload(m);
+	struct gn_err line;
+
+	gn_unpack_u32(&u);
+	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
+
+	if (!text)
+		return -EBADMSG;
+	gn_make_printable(text);
+	gn_fail(&line, 0, "%s on machine %s", text, run->topology->placement->machines[from].name);
+	gn_control_add_port(run->control, line.text);
+	gn_ports_log(h->ports_logged++, line.text);
+	return 0;
 }
 
 static void count(void *context, uint32_t process, struct gn_pack *p)
@@ -186,6 +213,8 @@ static void on_network(void *context, const struct gn_network *net, const struct
 	h->net = net;
 	h->nodes = nodes;
 	gn_control_set_network(h->run->control, net ? &network : NULL);
+	if (h->run->agents)
+		gn_dispatcher_on(h->run->agents, GN_MESSAGE_PORT, net ? on_port : NULL, h);
 	if (!net)
 		gn_ports_stop(h->run->ports);
 	else if (gn_ports_start(h->run->ports, net, &err) < 0)
@@ -317,7 +346,7 @@ static int report_checks(struct gn_run *r, int status, struct gn_grades *ret, st
 
 static int open_ports(struct gn_run *r, bool wanted, struct gn_err *err)
 {
-	if (!r->topology->published)
+	if (!r->topology->published || r->agents) /* each agent publishes the ports of its nodes */
 		return 0;
 	if (wanted && !r->environment.is_guest)
 		return gn_ports_open(r->topology, &r->ports, err);
@@ -345,6 +374,7 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 	const struct gn_control_options co = { .name = r->topology->name,
 					       .dir = r->dir.path,
 					       .nodes = r->topology->n_nodes,
+					       .agents = r->agents,
 					       .ports = gn_ports_text(r->ports),
 					       .environment = r->environment };
 	struct gn_err quiet;

@@ -77,6 +77,10 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
  * Return: 0, or a negative errno with a message in @err. */
 int gn_live_run_as_guest(struct gn_err *err);
 
+/* Open the mount namespace of the program or the stage of the container in the node @name. Return: a
+ * descriptor, or a negative number if there is none. */
+int gn_run_program(const struct gn_topology *t, const struct gn_nodes *nodes, const char *name);
+
 struct gn_agent_options {
 	const struct gn_topology *topology; /* with its placement; all borrowed */
 	const char *dir; /* an empty directory for the files of the nodes, as an absolute path */

@@ -133,6 +133,8 @@ enum gn_message_type {
 	GN_MESSAGE_CHECK,
 	/* live/distributed/network_changes.c: a struct gn_network_change. */
 	GN_MESSAGE_NETWORK_CHANGE,
+	/* From an agent: u32 0, string line that describes a published port. */
+	GN_MESSAGE_PORT,
 
 	GN_MESSAGE_END, /* not a message: one more than the last type */
 };
@@ -140,8 +142,8 @@ enum gn_message_type {
 /* Flow control window: the bytes that the writer of a stream may send before it needs more credit. */
 enum { GN_EXEC_WINDOW = 128 * 1024 };
 
-/* Maximum number of `gossipnet exec` commands that can run in the guest kernel at once. The channel's
- * queues have room for GN_EXEC_WINDOW bytes per command. */
+/* Maximum number of `gossipnet exec` commands that can run in the guest kernel or on an agent at once.
+ * The channel's queues have room for GN_EXEC_WINDOW bytes per command. */
 enum { GN_EXEC_SESSIONS = 64 };
 
 /* The payload of GN_MESSAGE_ACTED. */

@@ -91,6 +91,11 @@ void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_messa
 				   GN_MESSAGE_MAX);
 }
 
+void gn_dispatcher_watch(struct gn_dispatcher *d, uint32_t i)
+{
+	watch(d, &d->of[i]);
+}
+
 static void dispatch(struct gn_dispatcher *d, uint32_t i, const struct gn_channel_message *m)
 {
 	struct gn_err why = { "invalid message" };

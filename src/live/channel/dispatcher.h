@@ -61,6 +61,10 @@ void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_messa
 /* Return whether so much waits to be sent on the connection @i that all but urgent messages should wait. */
 bool gn_dispatcher_has_backlog(const struct gn_dispatcher *d, uint32_t i);
 
+/* Call this function after sending directly on the channel of the connection @i, so that the rest of its
+ * queue is written. */
+void gn_dispatcher_watch(struct gn_dispatcher *d, uint32_t i);
+
 /* Return a descriptor that is readable when gn_dispatcher_handle() has work to do. */
 int gn_dispatcher_fd(const struct gn_dispatcher *d);
 

@@ -49,6 +49,7 @@ static int parse_info(const struct gn_channel_message *m, struct gn_running *r)
 	r->nodes = gn_unpack_u32(&u);
 	r->elapsed = gn_unpack_u64(&u);
 	r->ports = u.left ? gn_unpack_string(&u) : NULL; /* older versions do not send it */
+	r->machines = u.left ? gn_unpack_u32(&u) : 0;
 	return u.bad || m->type != GN_MESSAGE_INFO ? -EBADMSG : 0;
 }
 

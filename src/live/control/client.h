@@ -11,7 +11,7 @@
 struct gn_running_found {
 	char socket[sizeof(((struct gn_running *)NULL)->socket)];
 	char dir[PATH_MAX]; /* its result directory */
-	bool guest, untrusted;
+	bool guest, distributed, untrusted;
 };
 
 /* Find the running network that @run names: a result directory, its run.db, or a topology name, which

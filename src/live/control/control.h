@@ -19,13 +19,16 @@
 #include "util/environment.h"
 
 struct gn_control_server;
+struct gn_dispatcher;
 struct gn_topology;
 
 struct gn_control_options {
 	const char *name;  /* name of the run */
 	const char *dir;   /* result directory, an absolute path */
-	const char *ports; /* lines that describe the published ports, or NULL; borrowed by the server */
+	const char *ports; /* lines that describe the published ports, or NULL */
 	uint32_t nodes;
+	/* The borrowed connections of a coordinator, or NULL. Commands are relayed to the agents. */
+	struct gn_dispatcher *agents;
 	/* Where the network runs. If it runs in the guest kernel, client requests are relayed to the
 	 * guest. */
 	struct gn_environment environment;
@@ -53,8 +56,11 @@ void gn_control_handle(struct gn_control_server *s);
  */
 void gn_control_set_phase(struct gn_control_server *s, const char *phase);
 
+/* Add a @line, without a newline, to the description of the published ports. */
+void gn_control_add_port(struct gn_control_server *s, const char *line);
+
 /* The callbacks through which the control socket's server reaches the nodes of a network on the host
- * kernel. All fields are borrowed. */
+ * kernel. A coordinator needs only @count and @topology. All fields are borrowed. */
 struct gn_control_network {
 	/* Return a node's network namespace (borrowed), or a negative errno with a message in @err. */
 	int (*netns)(void *context, const char *node, struct gn_err *err);
@@ -84,8 +90,8 @@ void gn_control_set_act(struct gn_control_server *s, gn_control_act *act, void *
  * NULL when the channel closes. */
 void gn_control_set_channel(struct gn_control_server *s, struct gn_channel *channel);
 
-/* Forward the message @m from the guest kernel to the control socket client that it is meant for. Return:
- * false if messages of this type are not meant for clients. */
+/* Forward the message @m from the guest kernel or an agent to the control socket client that it is meant for.
+ * Return: false if messages of this type are not meant for clients. */
 bool gn_control_message(struct gn_control_server *s, const struct gn_channel_message *m);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs a command inside a node of a running network, on the host kernel or in the guest kernel. */
+/* Runs a command inside a node of a running network, on the host kernel, in the guest kernel or on an agent.
+ */
 #include <fcntl.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -129,7 +130,8 @@ static int run_locally(struct gn_channel *c, pid_t server, const char *node, cha
 static int run_in(const struct gn_running_found *run, const char *node, char *const *command,
 		  struct gn_err *err)
 {
-	const bool terminal = run->guest && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+	const bool is_relayed = run->guest || run->distributed;
+	const bool terminal = is_relayed && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
 	struct gn_running_server server;
 	struct gn_channel *c;
 	int r = gn_running_connect(run->socket, &c, &server, err);
@@ -137,13 +139,13 @@ static int run_in(const struct gn_running_found *run, const char *node, char *co
 	if (r < 0)
 		return r;
 	/* An untrusted server could pass any namespace, and any content for /etc/hosts. */
-	if (server.untrusted && !run->guest)
+	if (server.untrusted && !is_relayed)
 		r = gn_fail(err, -EPERM,
 			    "refusing to enter a namespace of another user's network; run this "
 			    "command as that user, or start the run with --kernel uml");
 	if (r == 0)
 		r = send_start(c, node, command, terminal, server.untrusted, err);
-	if (r == 0 && !run->guest)
+	if (r == 0 && !is_relayed)
 		return run_locally(c, server.pid, node, command, err);
 	if (r == 0)
 		r = gn_exec_relay(c, terminal, err);

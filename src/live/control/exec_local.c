@@ -50,7 +50,7 @@ static unsigned signal_all_in(const struct stat *ns, int signal)
 	return n;
 }
 
-static void clear_node(int netns)
+void gn_exec_clear_node(int netns)
 {
 	struct stat ns, own;
 
@@ -85,7 +85,7 @@ static pid_t start_guard(const struct gn_exec_local *x, struct gn_err *err)
 		return pid;
 	if (chdir("/") < 0 || !gn_wait_for(x->run, POLLIN, GN_NEVER))
 		_exit(1);
-	clear_node(x->node.netns);
+	gn_exec_clear_node(x->node.netns);
 	_exit(0);
 }
 
@@ -166,7 +166,7 @@ static void forward_signals(struct client *c)
 static void end_command(struct client *c)
 {
 	kill(c->command, SIGHUP);
-	clear_node(c->x->node.netns);
+	gn_exec_clear_node(c->x->node.netns);
 	for (gn_time end = gn_now() + KILL_TIMEOUT; reap(c), !c->command_is_over && gn_now() < end;) {
 		kill(c->command, SIGKILL);
 		usleep(SCAN_US);

@@ -26,4 +26,7 @@ struct gn_exec_local {
  */
 int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err);
 
+/* Send SIGHUP to all processes in the network namespace @netns, and kill those that do not exit soon. */
+void gn_exec_clear_node(int netns);
+
 #endif

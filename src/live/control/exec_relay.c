@@ -26,7 +26,7 @@ struct backlog {
 	uint8_t data[GN_EXEC_WINDOW];
 };
 
-/* The client's state for a command in the guest kernel. */
+/* The client's state for a command in the guest kernel or on an agent. */
 struct relay {
 	struct gn_channel *channel;
 	bool terminal, raw;

@@ -2,15 +2,21 @@
 #include "live/control/exec_server.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/wait.h>
 
-#include "live/node/enter.h"
+#include "live/control/exec_local.h"
+#include "live/control/path_probe.h"
+#include "live/node/container/container.h"
 #include "topo/variables.h"
+#include "util/compat.h"
+#include "util/log.h"
 #include "util/loop.h"
+#include "util/privileges.h"
 #include "util/spawn.h"
 
 enum {
@@ -25,9 +31,10 @@ struct session {
 	struct gn_exec_server *exec; /* NULL for a free slot */
 	uint32_t id;
 	pid_t pid;
+	int netns; /* borrowed */
 	/* fd is -1 if closed; with a terminal, INPUT and OUTPUT are its master */
 	struct gn_descriptor stream[N_STREAMS];
-	bool terminal;
+	bool terminal, in_container;
 	bool closed; /* the client has disconnected, so send no more messages */
 	bool exited;
 	int status;
@@ -42,11 +49,13 @@ struct gn_exec_server {
 	struct gn_exec_server_options o;
 	struct gn_event_loop loop;
 	struct session sessions[GN_EXEC_SESSIONS];
+	int *occupied; /* the network namespaces in which commands have left background processes */
+	size_t n_occupied, cap_occupied;
 };
 
 struct start {
 	char *node, *dir, **command, **environment;
-	bool terminal;
+	bool terminal, is_probe, in_container;
 	struct winsize size;
 };
 
@@ -58,8 +67,10 @@ static void start_done(struct start *s)
 	gn_strings_free(s->environment);
 }
 
-static bool start_parse(struct start *s, struct gn_unpack *u)
+static bool start_parse(struct start *s, const struct gn_topology *t, struct gn_unpack *u)
 {
+	uint32_t node;
+
 	*s = (struct start){ .node = gn_unpack_string(u) };
 	s->terminal = gn_unpack_u32(u);
 	s->size.ws_row = (unsigned short)gn_unpack_u32(u);
@@ -67,7 +78,12 @@ static bool start_parse(struct start *s, struct gn_unpack *u)
 	s->dir = gn_unpack_string(u);
 	s->command = gn_unpack_strings(u);
 	s->environment = gn_unpack_strings(u);
-	return !u->bad && s->command[0];
+	if (u->bad || !s->command[0])
+		return false;
+	s->is_probe = !strcmp(s->command[0], GN_PROBE_BUILT_IN) && s->command[1];
+	s->in_container =
+		!s->is_probe && t && gn_node_find(t, s->node, &node, NULL) == 0 && gn_container_of(t, node);
+	return true;
 }
 
 static void send_number(struct gn_exec_server *x, const struct session *s, enum gn_message_type type,
@@ -106,6 +122,15 @@ static void send_signal(pid_t pid, int signal)
 		kill(pid, signal);
 }
 
+/* The child of a session in a container forwards signals, and its group has the relay of the terminal. */
+static void signal_session(const struct session *s, int signal)
+{
+	if (s->in_container)
+		kill(s->pid, signal);
+	else
+		send_signal(s->pid, signal);
+}
+
 /* Kill and reap a command. A process that does not die in time (in disk sleep, for example) is left to
  * init. */
 static void kill_command(pid_t pid)
@@ -133,28 +158,97 @@ static void set_default_variable(void *context GN_UNUSED, const char *name, cons
 	setenv(name, value, 0);
 }
 
-static _Noreturn void run_command(const struct gn_topology *t, const struct start *start, int netns,
-				  int hosts)
+/* Take the caller's environment. An agent keeps its own variables that describe the machine or the user. */
+static void adopt_environment(const struct gn_exec_server_options *o, const struct start *start)
+{
+	static const char *const names[] = { "PATH",
+					     "HOME",
+					     "USER",
+					     "LOGNAME",
+					     "SHELL",
+					     "TMPDIR",
+					     "XDG_RUNTIME_DIR",
+					     "LD_LIBRARY_PATH",
+					     "LD_PRELOAD" };
+	const char *own[GN_ARRAY_LEN(names)];
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++)
+		own[i] = getenv(names[i]);
+	environ = start->environment;
+	for (size_t i = 0; o->clock && i < GN_ARRAY_LEN(names); i++)
+		if (own[i])
+			setenv(names[i], own[i], 1);
+		else
+			unsetenv(names[i]);
+}
+
+/* The three ways to run a command return its exit status or a negative errno, if they return at all. */
+static int run_program(const struct gn_exec_server_options *o, const struct start *start,
+		       const struct gn_enter *e, struct gn_err *err)
+{
+	uint32_t node;
+	int r = gn_enter(e, err);
+
+	if (r == 0 && geteuid()) { /* see run_command() in exec_local.c */
+		setenv("XTABLES_LOCKFILE", "/proc/self/ns/net", 0);
+		r = gn_capabilities_keep_across_exec(err);
+	}
+	if (r < 0)
+		return r;
+	/* The directory may exist only on the caller's machine, which is no error. */
+	if (chdir(start->dir) < 0 && chdir("/") < 0)
+		return gn_fail(err, -errno, "cannot change to the directory /: %m");
+	if (o->topology && gn_node_find(o->topology, start->node, &node, NULL) == 0)
+		gn_group_variables(o->topology, node, set_default_variable, NULL);
+	gn_close_all_but(GN_FDS(0, 1, 2));
+	return gn_enter_exec(start->command, err);
+}
+
+static int run_in_container(const struct start *start, const struct gn_enter *e, struct gn_err *err)
+{
+	const struct gn_exec_local x = {
+		.node = *e, .is_container = true, .command = start->command, .run = pidfd_open(getppid(), 0)
+	};
+
+	gn_reset_signals();
+	return x.run < 0 ? gn_fail(err, -errno, "cannot monitor the running network: %m")
+			 : gn_exec_local(&x, err);
+}
+
+static int run_probe(const struct gn_exec_server_options *o, const struct start *start, int netns,
+		     struct gn_err *err)
+{
+	int n = 0;
+
+	if (setns(netns, CLONE_NEWNET) < 0)
+		return gn_fail(err, -errno, "cannot enter the network namespace of %s: %m", start->node);
+	while (start->command[2 + n])
+		n++;
+	gn_reset_signals();
+	const int r = gn_probe_end(n, start->command + 2, o->clock, err);
+
+	fflush(stdout);
+	return r;
+}
+
+static _Noreturn void run_child(const struct gn_exec_server_options *o, const struct start *start, int netns,
+				int hosts)
 {
 	const struct gn_enter e = { .netns = netns, .node = start->node, .hosts = hosts };
 	struct gn_err err = { "" };
-	int status = 126;
-	uint32_t node;
 
+	gn_log_set_file(-1);
+	gn_close_all_but(GN_FDS(0, 1, 2, netns, hosts));
 	if (start->terminal)
 		ioctl(STDIN_FILENO, TIOCSCTTY, 0);
-	if (gn_enter(&e, &err) == 0) {
-		/* The directory may exist only on the host (below /proc, for example), which is no error. */
-		if (chdir(start->dir) < 0)
-			status = chdir("/");
-		environ = start->environment;
-		if (t && gn_node_find(t, start->node, &node, &err) == 0)
-			gn_group_variables(t, node, set_default_variable, NULL);
-		gn_close_all_but(GN_FDS(0, 1, 2));
-		status = gn_enter_exec(start->command, &err);
-	}
-	dprintf(STDERR_FILENO, "gossipnet: %s\n", err.text);
-	_exit(status);
+	adopt_environment(o, start);
+	const int status = start->is_probe	 ? run_probe(o, start, netns, &err)
+			   : start->in_container ? run_in_container(start, &e, &err)
+						 : run_program(o, start, &e, &err);
+
+	if (status && *err.text)
+		dprintf(STDERR_FILENO, "gossipnet: %s\n", err.text);
+	_exit(status < 0 ? 126 : status);
 }
 
 /* Open a pseudoterminal and store its master in @ours. Return: the slave's descriptor or -errno. */
@@ -188,7 +282,7 @@ static pid_t spawn(const struct gn_exec_server *x, const struct start *start, in
 	const pid_t pid = start->terminal && stream < 0 ? stream : gn_spawn(&o, NULL);
 
 	if (pid == 0)
-		run_command(x->o.topology, start, netns, program < 0 ? x->o.hosts : program);
+		run_child(&x->o, start, netns, program < 0 ? x->o.hosts : program);
 	for (int i = INPUT; i <= ERROR_OUTPUT; i++)
 		if (ours[i] >= 0)
 			fcntl(ours[i], F_SETFL, O_NONBLOCK);
@@ -249,8 +343,8 @@ static void hang_up(struct gn_exec_server *x, struct session *s)
 		end_session(x, s);
 		return;
 	}
-	send_signal(s->pid, SIGHUP);
-	send_signal(s->pid, SIGCONT); /* a stopped process would not handle SIGHUP */
+	signal_session(s, SIGHUP);
+	signal_session(s, SIGCONT); /* a stopped process would not handle SIGHUP */
 }
 
 /* Send the command's output, up to the available credit. */
@@ -293,6 +387,18 @@ static void advance(struct gn_exec_server *x, struct session *s)
 	end_session(x, s);
 }
 
+/* The guest kernel needs no cleanup, because it powers off. */
+static void note_background(struct gn_exec_server *x, const struct session *s)
+{
+	if (!x->o.clock || kill(-s->pid, 0) < 0)
+		return;
+	for (size_t i = 0; i < x->n_occupied; i++)
+		if (x->occupied[i] == s->netns)
+			return;
+	if (gn_grow(&x->occupied, x->n_occupied, &x->cap_occupied, sizeof(*x->occupied)) == 0)
+		x->occupied[x->n_occupied++] = s->netns;
+}
+
 static void handle_exit(struct gn_exec_server *x, struct session *s)
 {
 	int status = 0;
@@ -300,6 +406,7 @@ static void handle_exit(struct gn_exec_server *x, struct session *s)
 	if (waitpid(s->pid, &status, WNOHANG) == 0)
 		return;
 	close_stream(x, s, PROCESS);
+	note_background(x, s);
 	s->exited = true;
 	s->status = gn_exit_status(status);
 	if (s->terminal)
@@ -344,7 +451,9 @@ static int start_session(struct gn_exec_server *x, struct session *s, const stru
 	if (s->pid < 0)
 		return gn_fail(err, s->pid, "cannot start a command in %s: %s", start->node,
 			       strerror(-s->pid));
+	s->netns = netns;
 	s->terminal = start->terminal;
+	s->in_container = start->in_container;
 	s->credit = GN_EXEC_WINDOW;
 	watch(x, s, OUTPUT, EPOLLIN);
 	watch(x, s, ERROR_OUTPUT, EPOLLIN);
@@ -360,11 +469,11 @@ static void handle_start(struct gn_exec_server *x, uint32_t id, struct gn_unpack
 
 	for (size_t i = 0; i < GN_EXEC_SESSIONS && !s; i++)
 		s = x->sessions[i].exec ? NULL : &x->sessions[i];
-	bool valid = start_parse(&start, u);
+	bool valid = start_parse(&start, x->o.topology, u);
 
 	if (!valid || find_session(x, id)) {
 		gn_channel_send_failure(x->o.channel, id, -EINVAL,
-					"the guest kernel received an invalid exec request");
+					"the running network received an invalid exec request");
 	} else if (!s) {
 		gn_channel_send_failure(x->o.channel, id, -EAGAIN,
 					"too many commands are running in this network at the same time");
@@ -399,7 +508,7 @@ static void handle_number(struct gn_exec_server *x, struct session *s, enum gn_m
 		advance(x, s);
 	} else if (type == GN_MESSAGE_EXEC_SIGNAL) {
 		if (a > 0 && a < NSIG && !s->exited)
-			send_signal(s->pid, (int)a);
+			signal_session(s, (int)a);
 	} else if (s->terminal && s->stream[OUTPUT].fd >= 0) {
 		struct winsize size = { .ws_row = (unsigned short)a,
 					.ws_col = (unsigned short)gn_unpack_u32(u) };
@@ -436,7 +545,8 @@ bool gn_exec_server_message(struct gn_exec_server *x, const struct gn_channel_me
 	return true;
 }
 
-int gn_exec_server_new(const struct gn_exec_server_options *o, struct gn_exec_server **ret, struct gn_err *err)
+int gn_exec_server_new(const struct gn_exec_server_options *o, struct gn_exec_server **ret,
+		       struct gn_err *err)
 {
 	struct gn_exec_server *x = calloc(1, sizeof(*x));
 
@@ -470,7 +580,10 @@ struct gn_exec_server *gn_exec_server_free(struct gn_exec_server *x)
 			kill_command(s->pid);
 		end_session(x, s);
 	}
+	for (size_t i = 0; i < x->n_occupied; i++)
+		gn_exec_clear_node(x->occupied[i]);
 	gn_event_loop_close(&x->loop);
+	free(x->occupied);
 	free(x);
 	return NULL;
 }

@@ -97,6 +97,7 @@ int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err
 		found = choose(&names, run, dir, true);
 	if (found) {
 		ret->guest = found->guest;
+		ret->distributed = found->machines;
 		ret->untrusted = found->untrusted;
 		memcpy(ret->socket, found->socket, sizeof(ret->socket));
 		snprintf(ret->dir, sizeof(ret->dir), "%s", found->dir);

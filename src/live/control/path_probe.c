@@ -218,15 +218,18 @@ int gn_probe_path(const char *run, const char *from, const char *to, const struc
 	struct probe p = { .run = run, .from = from, .to = to, .flow = *flow };
 	struct gn_probe_arrivals arrivals = { 0 };
 	struct gn_probe_sent sent;
-	ssize_t len = readlink("/proc/self/exe", p.program, sizeof(p.program) - 1);
+	struct gn_running_found found;
+	int r = gn_running_find(run, &found, err);
 
-	if (len < 0)
+	if (r < 0)
+		return r;
+	if (found.distributed)
+		strcpy(p.program, GN_PROBE_BUILT_IN);
+	else if (readlink("/proc/self/exe", p.program, sizeof(p.program) - 1) < 0)
 		return gn_fail(err, -errno, "cannot read /proc/self/exe: %m");
-	p.program[len] = 0;
 	if (getrandom(&p.flow.id, sizeof(p.flow.id), 0) != sizeof(p.flow.id))
 		return gn_fail(err, -errno, "cannot get random numbers for the probe: %m");
-	int r = measure(&p, &sent, &arrivals, err);
-
+	r = measure(&p, &sent, &arrivals, err);
 	if (r == 0)
 		r = report(&p, &sent, &arrivals, ret, err);
 	free(arrivals.list);

@@ -42,6 +42,10 @@ void gn_probe_print_json(FILE *f, const struct gn_probe_report *r);
  * as `gossipnet probe-node` and communicates with it over its standard streams. @args holds the @n
  * arguments after "probe-node". Return: 0 or a negative errno.
  */
-int gn_probe_end(int n, char **args, struct gn_err *err);
+int gn_probe_end(int n, char **args, const struct gn_machine_clock *clock, struct gn_err *err);
+
+/* With this name in place of gossipnet's path, the exec server calls gn_probe_end() in a child process.
+ * Unlike a new program, that child can follow the current estimate of the agent's clock. */
+#define GN_PROBE_BUILT_IN ""
 
 #endif

@@ -17,7 +17,8 @@
 #include "config/units.h"
 #include "live/control/path_probe.h"
 
-static int receive(uint64_t id, struct gn_probe_arrivals *a, struct gn_err *err)
+static int receive(uint64_t id, const struct gn_machine_clock *clock, struct gn_probe_arrivals *a,
+		   struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int fd = -1;
 	struct sockaddr_in bound;
@@ -31,7 +32,7 @@ static int receive(uint64_t id, struct gn_probe_arrivals *a, struct gn_err *err)
 		return r;
 	printf("%s %u\n", inet_ntop(AF_INET, &bound.sin_addr, text, sizeof(text)), ntohs(bound.sin_port));
 	fflush(stdout);
-	r = gn_probe_receive(fd, STDIN_FILENO, id, a, err);
+	r = gn_probe_receive(fd, STDIN_FILENO, id, clock, a, err);
 	if (r < 0)
 		return r;
 	printf("%zu %" PRIu64 "\n", a->n, a->refused);
@@ -39,7 +40,8 @@ static int receive(uint64_t id, struct gn_probe_arrivals *a, struct gn_err *err)
 	return 0;
 }
 
-static int send_flow(const char *address, const uint64_t numbers[6], struct gn_err *err)
+static int send_flow(const char *address, const uint64_t numbers[6], const struct gn_machine_clock *clock,
+		     struct gn_err *err)
 {
 	const struct gn_probe_flow flow = {
 		.id = numbers[1],
@@ -56,14 +58,14 @@ static int send_flow(const char *address, const uint64_t numbers[6], struct gn_e
 	if (r == 0 && inet_pton(AF_INET, address, &to.sin_addr) != 1)
 		r = gn_fail(err, -EINVAL, "expected an IPv4 address, found %s", address);
 	if (r == 0)
-		r = gn_probe_send(&to, &flow, &sent, err);
+		r = gn_probe_send(&to, &flow, clock, &sent, err);
 	if (r == 0)
 		printf("%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", sent.start,
 		       sent.first, sent.last, sent.n, sent.n_refused);
 	return r;
 }
 
-int gn_probe_end(int n, char **args, struct gn_err *err)
+int gn_probe_end(int n, char **args, const struct gn_machine_clock *clock, struct gn_err *err)
 {
 	struct gn_probe_arrivals arrivals = { 0 };
 	uint64_t numbers[6] = { 0 };
@@ -79,8 +81,8 @@ int gn_probe_end(int n, char **args, struct gn_err *err)
 		if (!gn_parse_u64(args[i], &numbers[i - first]))
 			return gn_fail(err, -EINVAL, "probe-node: expected a number, found %s", args[i]);
 	if (sends)
-		return send_flow(args[1], numbers, err);
-	int r = receive(numbers[0], &arrivals, err);
+		return send_flow(args[1], numbers, clock, err);
+	int r = receive(numbers[0], clock, &arrivals, err);
 
 	free(arrivals.list);
 	return r;

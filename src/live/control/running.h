@@ -14,7 +14,8 @@ struct gn_running {
 	char *ports; /* lines that describe the published ports, not sanitized; or NULL */
 	bool guest;
 	uint32_t nodes;
-	gn_dur elapsed; /* time since the main process started */
+	uint32_t machines; /* of a distributed run; otherwise 0 */
+	gn_dur elapsed;	   /* time since the main process started */
 };
 
 /**

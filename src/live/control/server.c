@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "live/channel/dispatcher.h"
 #include "live/control/acceptor.h"
 #include "live/node/container/container.h"
 #include "live/node/enter.h"
@@ -30,7 +31,8 @@ struct client {
 	struct gn_channel *channel; /* NULL if the slot is free */
 	struct gn_control_server *server;
 	struct gn_descriptor channel_ready; /* watches @channel */
-	uint32_t session;		    /* session number on the guest's channel, or 0 */
+	uint32_t session;		    /* session number in the guest or the agent, or 0 */
+	uint32_t machine;		    /* of that agent */
 	uint32_t name;			    /* session number that the client uses */
 	size_t input_credit;		    /* bytes of input that the client may send */
 };
@@ -53,7 +55,7 @@ struct gn_control_server {
 	struct client clients[CLIENTS];
 };
 
-/* ---- relaying to the guest kernel ---- */
+/* ---- relaying to the guest kernel or an agent ---- */
 
 /* Forward @m with a different session number. Return: as gn_channel_send(). */
 static int send_as(struct gn_channel *to, const struct gn_channel_message *m, uint32_t session)
@@ -68,10 +70,24 @@ static int send_as(struct gn_channel *to, const struct gn_channel_message *m, ui
 	return gn_channel_send(to, m->type, data, m->len, NULL);
 }
 
+/* Forward @m to where the session of @c runs. If that end is gone, the session is about to be ended. */
+static int relay(struct gn_control_server *s, const struct client *c, const struct gn_channel_message *m)
+{
+	if (!s->o.agents)
+		return s->guest ? send_as(s->guest, m, c->session) : 0;
+	if (!gn_dispatcher_is_open(s->o.agents, c->machine))
+		return 0;
+	const int r = send_as(gn_dispatcher_channel(s->o.agents, c->machine), m, c->session);
+
+	gn_dispatcher_watch(s->o.agents, c->machine);
+	return r == -EPIPE ? 0 : r;
+}
+
 static void drop(struct gn_control_server *s, struct client *c)
 {
-	if (c->session && s->guest)
-		gn_channel_send_u32s(s->guest, GN_MESSAGE_EXEC_CLOSE, GN_U32S(c->session), NULL);
+	if (c->session)
+		relay(s, c,
+		      &(struct gn_channel_message){ GN_MESSAGE_EXEC_CLOSE, (const uint8_t[4]){ 0 }, 4 });
 	gn_descriptor_watch(&s->loop, &c->channel_ready, 0);
 	c->channel = gn_channel_free(c->channel);
 	*c = (struct client){ 0 };
@@ -120,12 +136,38 @@ void gn_control_set_channel(struct gn_control_server *s, struct gn_channel *chan
 	s->guest = channel;
 }
 
+static int on_agent(void *context, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
+		    struct gn_err *err GN_UNUSED)
+{
+	gn_control_message(context, m);
+	return 0;
+}
+
+static void listen_to_agents(struct gn_control_server *s, gn_message_handler *handler)
+{
+	for (enum gn_message_type type = GN_MESSAGE_EXEC_CREDIT; type <= GN_MESSAGE_EXEC_FAILED; type++)
+		gn_dispatcher_on(s->o.agents, type, handler, s);
+}
+
+/* An agent ends its own sessions, so those that remain belong to a machine that was lost. */
+static void end_agent_sessions(struct gn_control_server *s)
+{
+	struct gn_err cause = { "the run is over" };
+
+	gn_dispatcher_check(s->o.agents, &cause);
+	for (struct client *c = s->clients; c < s->clients + CLIENTS; c++) {
+		if (c->session)
+			gn_channel_send_failure(c->channel, c->name, -EPIPE, cause.text);
+		c->session = 0;
+	}
+}
+
 /* ---- serving clients ---- */
 
 static void send_info(const struct gn_control_server *s, struct client *c)
 {
 	enum { PORTS_TEXT_MAX = GN_MESSAGE_MAX - 4096 };
-	const char *all = s->o.ports ? s->o.ports : "";
+	const char *all = s->o.ports;
 	GN_CLEANUP(gn_free_p)
 	char *ports = gn_format("%.*s%s", PORTS_TEXT_MAX, all,
 				strlen(all) > PORTS_TEXT_MAX ? "...\nthe result's log lists the other ports\n"
@@ -140,6 +182,7 @@ static void send_info(const struct gn_control_server *s, struct client *c)
 	gn_pack_u32(&p, s->o.nodes);
 	gn_pack_u64(&p, gn_now() - s->start);
 	gn_pack_string(&p, ports);
+	gn_pack_u32(&p, s->o.agents ? gn_dispatcher_count(s->o.agents) : 0);
 	gn_channel_send_pack(c->channel, GN_MESSAGE_INFO, &p, NULL);
 }
 
@@ -187,14 +230,30 @@ static void send_namespaces(struct gn_control_server *s, struct client *c, uint3
 		gn_channel_send_failure(c->channel, name, r, err.text);
 }
 
-/* Open a session and forward the request to the guest kernel, which replies to it. */
-static int forward_to_guest(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m,
-			    uint32_t name)
+/* Open a session and forward the request to the guest kernel or the agent, which replies to it. */
+static int open_session(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m,
+			uint32_t name)
 {
 	c->session = ++s->last_session;
 	c->name = name;
 	c->input_credit = GN_EXEC_WINDOW;
-	return send_as(s->guest, m, c->session);
+	return relay(s, c, m);
+}
+
+static int forward_to_agent(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m,
+			    uint32_t name, const char *node)
+{
+	const struct gn_topology *t = s->network.topology;
+	struct gn_err err;
+	uint32_t id;
+	const int r = gn_node_find(t, node, &id, &err);
+
+	if (r < 0) {
+		gn_channel_send_failure(c->channel, name, r, err.text);
+		return 0;
+	}
+	c->machine = t->placement->machine_of[id];
+	return open_session(s, c, m, name);
 }
 
 static void refuse_now(struct gn_control_server *s, struct client *c, uint32_t name, const char *what)
@@ -219,7 +278,9 @@ static int handle_start(struct gn_control_server *s, struct client *c, const str
 	if (u.bad || c->session)
 		return -EBADMSG;
 	if (guest_has_nodes(s))
-		return forward_to_guest(s, c, m, name);
+		return open_session(s, c, m, name);
+	if (s->has_network && s->o.agents)
+		return forward_to_agent(s, c, m, name, node);
 	if (s->has_network)
 		send_namespaces(s, c, name, node);
 	else
@@ -251,7 +312,7 @@ static int handle_act(struct gn_control_server *s, struct client *c, const struc
 	if (u.bad || c->session)
 		return -EBADMSG;
 	if (s->guest && !strcmp(s->phase, "running"))
-		return forward_to_guest(s, c, m, name);
+		return open_session(s, c, m, name);
 	if (s->act)
 		act_locally(s, c, name, text);
 	else if (is_before_start(s))
@@ -271,7 +332,7 @@ static int handle_count(struct gn_control_server *s, struct client *c, const str
 	if (u.bad || c->session)
 		return -EBADMSG;
 	if (guest_has_nodes(s))
-		return forward_to_guest(s, c, m, name);
+		return open_session(s, c, m, name);
 	if (!s->has_network) {
 		refuse_now(s, c, name, "the network's nodes are not available now");
 		return 0;
@@ -298,14 +359,14 @@ static int handle_message(struct gn_control_server *s, struct client *c, const s
 		return handle_count(s, c, m);
 	if (m->type < GN_MESSAGE_EXEC_START || m->type > GN_MESSAGE_EXEC_CREDIT)
 		return -EBADMSG;
-	if (!c->session || !s->guest)
+	if (!c->session)
 		return 0; /* the session has just ended, and the client has not noticed yet */
 	if (m->type == GN_MESSAGE_EXEC_INPUT) {
 		if (m->len < 4 || m->len - 4 > c->input_credit)
 			return -EBADMSG;
 		c->input_credit -= m->len - 4;
 	}
-	return send_as(s->guest, m, c->session);
+	return relay(s, c, m);
 }
 
 static void on_client(struct gn_descriptor *d)
@@ -415,11 +476,12 @@ int gn_control_open(const struct gn_control_options *o, struct gn_control_server
 	s->o = *o;
 	s->o.name = gn_strdup(o->name);
 	s->o.dir = gn_strdup(o->dir);
+	s->o.ports = gn_strdup(o->ports ? o->ports : "");
 	s->start = gn_now();
 	s->listener = -1;
 	s->loop = (struct gn_event_loop)GN_EVENT_LOOP_NONE;
 	gn_control_set_phase(s, o->environment.is_guest ? "booting" : "wiring");
-	int r = s->o.name && s->o.dir ? start_listening(s) : -ENOMEM;
+	int r = s->o.name && s->o.dir && s->o.ports ? start_listening(s) : -ENOMEM;
 
 	if (r < 0) {
 		gn_control_free(s);
@@ -441,6 +503,7 @@ struct gn_control_server *gn_control_free(struct gn_control_server *s)
 	gn_event_loop_close(&s->loop);
 	free((void *)(uintptr_t)s->o.name);
 	free((void *)(uintptr_t)s->o.dir);
+	free((void *)(uintptr_t)s->o.ports);
 	free(s);
 	return NULL;
 }
@@ -460,11 +523,25 @@ void gn_control_set_phase(struct gn_control_server *s, const char *phase)
 	snprintf(s->phase, sizeof(s->phase), "%s", phase);
 }
 
+void gn_control_add_port(struct gn_control_server *s, const char *line)
+{
+	char *longer = gn_format("%s%s\n", s->o.ports, line);
+
+	if (!longer)
+		return;
+	free((void *)(uintptr_t)s->o.ports);
+	s->o.ports = longer;
+}
+
 void gn_control_set_network(struct gn_control_server *s, const struct gn_control_network *network)
 {
 	s->has_network = network != NULL;
 	if (network)
 		s->network = *network;
+	if (s->o.agents)
+		listen_to_agents(s, network ? on_agent : NULL);
+	if (s->o.agents && !network)
+		end_agent_sessions(s);
 }
 
 void gn_control_set_act(struct gn_control_server *s, gn_control_act *act, void *context)

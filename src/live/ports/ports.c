@@ -133,10 +133,10 @@ static void print_mapping(const void *context, FILE *f)
 	gn_published_ports_print(p->t, &p->bound, "", f);
 }
 
-static void warn_of_isolated_node(const struct gn_topology *t)
+static void warn_of_isolated_node(const struct gn_topology *t, const struct gn_published_ports *ports)
 {
-	for (uint32_t i = 0; t->nets && i < t->published->n; i++) {
-		const struct gn_node *n = &t->nodes[t->published->all[i].node];
+	for (uint32_t i = 0; t->nets && i < ports->n; i++) {
+		const struct gn_node *n = &t->nodes[ports->all[i].node];
 
 		if (!n->n_ports) {
 			gn_log(GN_LOG_WARNING,
@@ -154,12 +154,16 @@ int gn_ports_open(const struct gn_topology *t, struct gn_ports **ret, struct gn_
 
 	if (!p)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	warn_of_isolated_node(t);
 	p->t = t;
-	p->bound = *t->published;
+	for (uint32_t i = 0; i < t->published->n; i++)
+		if (gn_is_local(t, t->published->all[i].node))
+			p->bound.all[p->bound.n++] = t->published->all[i];
+	warn_of_isolated_node(t, &p->bound);
+	const struct gn_published_ports planned = p->bound;
+
 	for (int freedom = 0; freedom <= 2; freedom++)
 		for (uint32_t i = 0; !r && i < p->bound.n; i++)
-			if (freedom_of(&t->published->all[i]) == freedom)
+			if (freedom_of(&planned.all[i]) == freedom)
 				r = open_port(p, i, err);
 	if (!r && !(p->text = gn_write_to_string(print_mapping, p)))
 		r = gn_fail(err, -ENOMEM, "out of memory");
@@ -288,21 +292,25 @@ static pid_t start_process(struct gn_ports *p, const struct gn_network *net, int
 	_exit(EXIT_FAILURE);
 }
 
+void gn_ports_log(unsigned i, const char *line)
+{
+	if (i == LINES_SHOWN)
+		gn_log(GN_LOG_INFO, "`gossipnet ls` lists the other published ports");
+	gn_log(i < LINES_SHOWN ? GN_LOG_INFO : GN_LOG_DEBUG, "published %.*s", (int)strcspn(line, "\n"),
+	       line);
+}
+
 static void log_mapping(const char *text)
 {
-	for (int i = 0, n; *text; i++, text += n + 1) {
-		n = (int)strcspn(text, "\n");
-		if (i == LINES_SHOWN)
-			gn_log(GN_LOG_INFO, "`gossipnet ls` lists the other published ports");
-		gn_log(i < LINES_SHOWN ? GN_LOG_INFO : GN_LOG_DEBUG, "published %.*s", n, text);
-	}
+	for (unsigned i = 0; *text; i++, text += strcspn(text, "\n") + 1)
+		gn_ports_log(i, text);
 }
 
 int gn_ports_start(struct gn_ports *p, const struct gn_network *net, struct gn_err *err)
 {
 	int pair[2];
 
-	if (!p)
+	if (!p || !p->bound.n)
 		return 0;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return gn_fail(err, -errno, "cannot create a socket for the published ports: %m");

@@ -11,8 +11,9 @@
 
 struct gn_ports;
 
-/* Open the listening sockets for the published ports of @t, which must have some. Call this function before
- * the run leaves the machine's network namespace. The other functions accept NULL for a run without ports. */
+/* Open the listening sockets for the published ports of @t, which must have some; an agent opens
+ * only those of its own nodes. Call this function before the run leaves the machine's network namespace. The
+ * other functions accept NULL for a run without ports. */
 int gn_ports_open(const struct gn_topology *t, struct gn_ports **ret, struct gn_err *err);
 
 /* Return the mapping, with a line for each port or range of ports, or "". */
@@ -20,6 +21,9 @@ const char *gn_ports_text(const struct gn_ports *p);
 
 /* Begin to forward to the nodes of @net, and log the mapping. */
 int gn_ports_start(struct gn_ports *p, const struct gn_network *net, struct gn_err *err);
+
+/* Log @line, up to its newline, as the line @i of the mapping. Only the first ones are shown by default. */
+void gn_ports_log(unsigned i, const char *line);
 
 /* Close all ports and their connections. */
 void gn_ports_stop(struct gn_ports *p);

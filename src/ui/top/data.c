@@ -30,6 +30,23 @@ static int read_nodes(struct gn_top_data *d, struct gn_err *err)
 	return r ? r : gn_run_end(d->observed.db, step, err);
 }
 
+static int read_machines(struct gn_top_data *d, struct gn_err *err)
+{
+	static const char query[] = "SELECT n.id, m.name FROM node n JOIN machine m ON m.id = n.machine";
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step, r = gn_run_query(d->observed.db, query, &q, err);
+
+	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+		const size_t i = (size_t)sqlite3_column_int64(q, 0) - 1;
+
+		if (i < d->n_nodes && !d->nodes[i].machine)
+			d->nodes[i].machine =
+				gn_printable((const char *)sqlite3_column_text(q, 1), NAME_COLUMNS);
+	}
+	d->has_machines = true;
+	return r ? r : gn_run_end(d->observed.db, step, err);
+}
+
 int gn_top_data_open(const char *run, struct gn_top_data *ret, struct gn_err *err)
 {
 	struct gn_running_found found;
@@ -42,6 +59,8 @@ int gn_top_data_open(const char *run, struct gn_top_data *ret, struct gn_err *er
 		r = gn_observed_run_open(&ret->observed, true, err);
 	if (r == 0)
 		r = read_nodes(ret, err);
+	if (r == 0 && found.distributed)
+		r = read_machines(ret, err);
 	if (r < 0)
 		return r;
 	gn_run_meta(ret->observed.db, "name", name, sizeof(name));
@@ -52,8 +71,10 @@ int gn_top_data_open(const char *run, struct gn_top_data *ret, struct gn_err *er
 void gn_top_data_done(struct gn_top_data *d)
 {
 	gn_observed_run_done(&d->observed);
-	for (size_t i = 0; i < d->n_nodes && d->nodes; i++)
+	for (size_t i = 0; i < d->n_nodes && d->nodes; i++) {
 		free(d->nodes[i].name);
+		free(d->nodes[i].machine);
+	}
 	for (size_t i = 0; i < d->n_events; i++)
 		free(d->events[i].label);
 	free(d->name);

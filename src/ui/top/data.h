@@ -21,6 +21,7 @@ enum gn_top_state { GN_TOP_GONE, GN_TOP_PAUSED, GN_TOP_ALIVE };
 
 struct gn_top_node {
 	char *name;		      /* sanitized for the terminal */
+	char *machine;		      /* likewise; NULL in a local run */
 	bool runs;		      /* has a gossip process or a program; other nodes are hidden */
 	double value[GN_TOP_VALUES];  /* NAN if unknown */
 	int64_t total[GN_TOP_VALUES]; /* cumulative counters from which the rates are computed */
@@ -39,7 +40,7 @@ struct gn_top_data {
 	int64_t counted;	   /* number of nodes that an event must reach to count as fully spread */
 	struct gn_top_node *nodes; /* indexed by node ID - 1 */
 	size_t n_nodes;
-	bool any_runs;
+	bool any_runs, has_machines;
 	struct gn_top_event *events; /* indexed by event ID - 1 */
 	size_t n_events, cap_events;
 

@@ -18,13 +18,25 @@ static const struct column {
 	[GN_TOP_IN] = { "IN/s", 9 },	     [GN_TOP_LATENESS] = { "LATE", 9 },
 };
 
-enum { NAME_MIN = 8, NAME_MAX_COLUMNS = 40, BAR = 20 };
+enum { NAME_MIN = 8, NAME_MAX_COLUMNS = 40, BAR = 20, MACHINE_COLUMNS = 12 };
 
-/* Return the width that the value columns leave for the node name. */
-static int name_width(int width)
+/* Return the width that the value columns leave. */
+static int spare_width(int width)
 {
 	for (int i = 0; i < GN_TOP_VALUES; i++)
 		width -= columns[i].width + 1;
+	return width;
+}
+
+/* The last column names the node's machine if the terminal is wide enough. */
+static bool has_room_for_machine(int width)
+{
+	return spare_width(width) > NAME_MIN + MACHINE_COLUMNS;
+}
+
+static int name_width(int width, bool shows_machine)
+{
+	width = spare_width(width) - (shows_machine ? MACHINE_COLUMNS + 1 : 0);
 	return GN_MIN(GN_MAX(width, (int)NAME_MIN), (int)NAME_MAX_COLUMNS);
 }
 
@@ -103,14 +115,17 @@ void gn_top_event(FILE *f, const struct gn_top_data *d, size_t event, int width)
 		fprintf(f, "  %s", label);
 }
 
-void gn_top_header(FILE *f, const struct gn_top_order *o, int width)
+void gn_top_header(FILE *f, const struct gn_top_data *d, const struct gn_top_order *o, int width)
 {
-	const int room = name_width(width);
+	const bool shows_machine = d->has_machines && has_room_for_machine(width);
+	const int room = name_width(width, shows_machine);
 
 	fprintf(f, "%-*s", room, o->by == GN_TOP_VALUES ? "NODE*" : "NODE");
 	for (int i = 0; i < GN_TOP_VALUES; i++)
 		fprintf(f, " %*s%s", columns[i].width - (o->by == i), columns[i].title,
 			o->by == i ? "*" : "");
+	if (shows_machine)
+		fputs(" MACHINE", f);
 }
 
 static const char *text_of(int what, double value, char out[GN_NUMBER_MAX])
@@ -135,7 +150,8 @@ static const char *text_of(int what, double value, char out[GN_NUMBER_MAX])
 
 void gn_top_line(FILE *f, const struct gn_top_node *n, int width)
 {
-	const int room = name_width(width);
+	const bool shows_machine = n->machine && has_room_for_machine(width);
+	const int room = name_width(width, shows_machine);
 	GN_CLEANUP(gn_free_p) char *name = gn_printable(n->name, (size_t)room);
 	char text[GN_NUMBER_MAX];
 
@@ -143,4 +159,9 @@ void gn_top_line(FILE *f, const struct gn_top_node *n, int width)
 	fprintf(f, "%-*s", name && strlen(name) > (size_t)room ? room + 2 : room, name ? name : "?");
 	for (int i = 0; i < GN_TOP_VALUES; i++)
 		fprintf(f, " %*s", columns[i].width, text_of(i, n->value[i], text));
+	GN_CLEANUP(gn_free_p)
+	char *machine = shows_machine ? gn_printable(n->machine, MACHINE_COLUMNS) : NULL;
+
+	if (machine)
+		fprintf(f, " %s", machine);
 }

@@ -25,7 +25,7 @@ void gn_top_summary(FILE *f, const struct gn_top_data *d);
 void gn_top_event(FILE *f, const struct gn_top_data *d, size_t event, int width);
 
 /* Print the column headings of the node table, without a newline and at most @width columns wide. */
-void gn_top_header(FILE *f, const struct gn_top_order *o, int width);
+void gn_top_header(FILE *f, const struct gn_top_data *d, const struct gn_top_order *o, int width);
 
 /* Print the table row of the node @n, without a newline and at most @width columns wide. */
 void gn_top_line(FILE *f, const struct gn_top_node *n, int width);

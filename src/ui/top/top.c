@@ -156,7 +156,7 @@ static void draw(struct top *t)
 	const int above = 2 + draw_events(t);
 
 	fputs("\033[1m", stdout);
-	gn_top_header(stdout, &t->order, t->terminal.width);
+	gn_top_header(stdout, &t->data, &t->order, t->terminal.width);
 	fputs("\033[0m", stdout);
 	end_line();
 	if (t->show_help)
@@ -307,7 +307,7 @@ static int print_once(struct top *t, struct gn_err *err)
 			gn_top_event(stdout, &t->data, i, PLAIN_WIDTH);
 			putchar('\n');
 		}
-	gn_top_header(stdout, &t->order, PLAIN_WIDTH);
+	gn_top_header(stdout, &t->data, &t->order, PLAIN_WIDTH);
 	for (size_t i = 0; i < t->n_shown; i++) {
 		putchar('\n');
 		gn_top_line(stdout, t->shown[i], PLAIN_WIDTH);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Payload of a `gossipnet probe` datagram. It uses host byte order, because both ends run on the same
- * machine. */
+/* Payload of a `gossipnet probe` datagram. It uses host byte order, because both ends are the same
+ * build. */
 #ifndef GN_LIVE_NODE_PROBE_DATAGRAM_H
 #define GN_LIVE_NODE_PROBE_DATAGRAM_H
 

@@ -4,7 +4,8 @@
  *
  * Each datagram carries a sequence number and its send time (CLOCK_MONOTONIC, read just before the system
  * call). The arrival time is the receiving kernel's timestamp (SO_TIMESTAMPNS), so CPU scheduling at
- * either end does not count as delay.
+ * either end does not count as delay. On an agent, both ends get the machine's @clock, and convert all times
+ * to the coordinator's clock. Elsewhere, @clock is NULL.
  */
 #ifndef GN_LIVE_NODE_PROBE_PROBE_H
 #define GN_LIVE_NODE_PROBE_PROBE_H
@@ -12,6 +13,7 @@
 #include <netinet/in.h>
 
 #include "live/node/probe/path.h"
+#include "util/machine_clock.h"
 
 enum {
 	GN_PROBE_SIZE_MIN = 24,	  /* bytes of UDP payload: the size of struct gn_probe_datagram */
@@ -32,14 +34,19 @@ struct gn_probe_flow {
 	uint32_t size;	 /* bytes of UDP payload */
 };
 
+static inline struct gn_clock_estimate gn_probe_clock(const struct gn_machine_clock *clock)
+{
+	return clock ? gn_machine_clock_get(clock) : (struct gn_clock_estimate){ 0 };
+}
+
 /* Get the first non-loopback IPv4 address of the node that this process runs in. Return: 0, or
  * -EADDRNOTAVAIL if the node has none, like a switch. */
 int gn_probe_own_address(struct in_addr *ret, struct gn_err *err);
 
 /* Send the UDP test datagrams that @flow describes to @to, one per flow->interval, and store a summary in
  * @ret. Return: 0 or a negative errno. */
-int gn_probe_send(const struct sockaddr_in *to, const struct gn_probe_flow *flow, struct gn_probe_sent *ret,
-		  struct gn_err *err);
+int gn_probe_send(const struct sockaddr_in *to, const struct gn_probe_flow *flow,
+		  const struct gn_machine_clock *clock, struct gn_probe_sent *ret, struct gn_err *err);
 
 /* Open a UDP socket with receive timestamps on an ephemeral port of @here. */
 int gn_probe_open(const struct in_addr *here, struct sockaddr_in *ret_bound, int *ret, struct gn_err *err);
@@ -61,6 +68,7 @@ struct gn_probe_arrivals {
  *
  * Return: 0; -EIO if the system clock was set during the measurement; another negative errno.
  */
-int gn_probe_receive(int fd, int end, uint64_t id, struct gn_probe_arrivals *a, struct gn_err *err);
+int gn_probe_receive(int fd, int end, uint64_t id, const struct gn_machine_clock *clock,
+		     struct gn_probe_arrivals *a, struct gn_err *err);
 
 #endif

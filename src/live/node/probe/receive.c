@@ -32,6 +32,7 @@ struct batch {
 
 struct receiver {
 	struct gn_probe_arrivals *arrivals;
+	const struct gn_machine_clock *clock;
 	uint64_t id;
 	int fd, end;
 	bool ended;	       /* the last datagram has been sent */
@@ -68,15 +69,16 @@ int gn_probe_open(const struct in_addr *here, struct sockaddr_in *ret_bound, int
  * send time. */
 static gn_time arrival_of(const struct receiver *r, struct msghdr *m, gn_time sent)
 {
+	const struct gn_clock_estimate clock = gn_probe_clock(r->clock);
 	struct cmsghdr *c = CMSG_FIRSTHDR(m);
 	struct timespec ts;
 
 	if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS)
-		return GN_MAX(gn_now(), sent);
+		return GN_MAX(gn_clock_to_coordinator(&clock, gn_now()), sent);
 	memcpy(&ts, CMSG_DATA(c), sizeof(ts));
 	gn_time t = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - r->realtime_ahead;
 
-	return GN_MAX(t, sent);
+	return GN_MAX(gn_clock_to_coordinator(&clock, t), sent);
 }
 
 static int record_arrival(struct receiver *r, unsigned i, struct gn_err *err)
@@ -165,7 +167,8 @@ static int receive_until_idle(struct receiver *r, struct gn_event_loop *loop, st
 	}
 }
 
-int gn_probe_receive(int fd, int end, uint64_t id, struct gn_probe_arrivals *a, struct gn_err *err)
+int gn_probe_receive(int fd, int end, uint64_t id, const struct gn_machine_clock *clock,
+		     struct gn_probe_arrivals *a, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct receiver *r = calloc(1, sizeof(*r));
 	struct gn_event_loop loop;
@@ -174,9 +177,12 @@ int gn_probe_receive(int fd, int end, uint64_t id, struct gn_probe_arrivals *a, 
 
 	if (!r)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	*r = (struct receiver){
-		.arrivals = a, .id = id, .fd = fd, .end = end, .realtime_ahead = gn_realtime_offset()
-	};
+	*r = (struct receiver){ .arrivals = a,
+				.clock = clock,
+				.id = id,
+				.fd = fd,
+				.end = end,
+				.realtime_ahead = gn_realtime_offset() };
 	int result = gn_event_loop_open(&loop, err);
 
 	if (result == 0)

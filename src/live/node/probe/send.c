@@ -38,12 +38,21 @@ struct sender {
 	int fd;
 	uint8_t data[GN_PROBE_SIZE_MAX];
 	struct gn_probe_sent sent;
+	const struct gn_machine_clock *clock;
 };
 
-/* Return at once if @moment has passed, so that late datagrams are sent immediately. */
-static void sleep_until(gn_time moment)
+static gn_time now(const struct sender *s)
 {
-	struct timespec at = gn_timespec(moment);
+	const struct gn_clock_estimate clock = gn_probe_clock(s->clock);
+
+	return gn_clock_to_coordinator(&clock, gn_now());
+}
+
+/* Return at once if @moment has passed, so that late datagrams are sent immediately. */
+static void sleep_until(const struct sender *s, gn_time moment)
+{
+	const struct gn_clock_estimate clock = gn_probe_clock(s->clock);
+	struct timespec at = gn_timespec(gn_clock_to_agent(&clock, moment));
 
 	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL) == EINTR)
 		;
@@ -55,9 +64,9 @@ static bool wait_for_turn(const struct sender *s, uint64_t number)
 	gn_dur after = number * s->flow->interval;
 
 	if (number == 0 || s->flow->interval)
-		sleep_until(s->sent.start + after);
+		sleep_until(s, s->sent.start + after);
 	else
-		after = gn_now() - s->sent.start;
+		after = now(s) - s->sent.start;
 	return after < s->flow->duration;
 }
 
@@ -65,7 +74,7 @@ static void send_one(struct sender *s, uint64_t number)
 {
 	struct gn_probe_datagram d = { .id = s->flow->id, .number = number };
 
-	d.sent = gn_now();
+	d.sent = now(s);
 	memcpy(s->data, &d, sizeof(d));
 	if (send(s->fd, s->data, s->flow->size, 0) < 0)
 		s->sent.n_refused++;
@@ -75,16 +84,16 @@ static void send_one(struct sender *s, uint64_t number)
 	s->sent.n++;
 }
 
-int gn_probe_send(const struct sockaddr_in *to, const struct gn_probe_flow *flow, struct gn_probe_sent *ret,
-		  struct gn_err *err)
+int gn_probe_send(const struct sockaddr_in *to, const struct gn_probe_flow *flow,
+		  const struct gn_machine_clock *clock, struct gn_probe_sent *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct sender s = { .flow = flow, .fd = fd };
+	struct sender s = { .flow = flow, .fd = fd, .clock = clock };
 
 	if (fd < 0 || connect(fd, (const struct sockaddr *)to, sizeof(*to)) < 0)
 		return gn_fail(err, -errno, "cannot open a socket to the probe's destination: %m");
 	prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0); /* ns; the default would make every datagram up to 50 us late */
-	s.sent.start = gn_now() + GN_MSEC;
+	s.sent.start = now(&s) + GN_MSEC;
 	s.sent.interval = flow->interval;
 	s.sent.frame_bytes = flow->size + GN_PROBE_HEADERS;
 	for (uint64_t i = 0; i < flow->count && wait_for_turn(&s, i); i++)
