@@ -212,7 +212,14 @@ struct gn_channel *gn_dispatcher_channel(const struct gn_dispatcher *d, uint32_t
 
 struct gn_clock_estimate gn_dispatcher_clock(const struct gn_dispatcher *d, uint32_t i)
 {
-	return gn_machine_clock_get(&d->of[i].c.heartbeat->clock);
+	const struct gn_heartbeat *h = d->of[i].c.heartbeat;
+	struct gn_clock_estimate e = gn_machine_clock_get(&h->clock);
+	const gn_time watched = h->watched;
+
+	/* Without a watchdog, the clocks may drift apart by 1000 ppm, and the estimate by twice as much. */
+	if (watched && gn_now() > watched + 2 * CHECK_INTERVAL)
+		e.error += 3 * (gn_now() - watched) / 1000;
+	return e;
 }
 
 int gn_dispatcher_fd(const struct gn_dispatcher *d)
