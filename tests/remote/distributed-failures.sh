@@ -4,5 +4,5 @@
 # it has recorded, and leaves nothing behind. The benchmark of the same name tries all cases, at any moment.
 . "$(dirname "$0")/../lib.sh"
 need_root
-"$top/tests/bench/distributed-failures.py" --duration 60 --wait 0 --jobs 6 \
+"$top/tests/bench/distributed-failures.py" --wait 0 --jobs 6 \
 	stop:coordinator kill:watchdog kill:supervisor stop:worker kill:agent cut:agent
