@@ -65,8 +65,16 @@ same "... only where gossipnet is missing" "$(cd m && find m? -name gossipnet-ag
 	m1/var/cache/gossipnet-agents
 uploads() { stat -c %i,%z m/m1/var/cache/gossipnet-agents/*/bin/gossipnet; }
 uploaded=$(uploads)
-begin "$GN" run --on ssh:slurm,plain --machines more.yaml
+# Another user of m1 puts a program at the coordinator's path.
+cp "$GN" gossipnet
+printf '#!/bin/sh\ntouch "$0.ran"\n' >m/shared/planted
+machines in m1 --user install -D /run/shared/planted "$work/gossipnet"
+begin "$work/gossipnet" run --on ssh:slurm,plain --machines more.yaml
 same "... and only once" "$(uploads)" "$uploaded"
+same "root does not execute another user's program" "$(machines in m1 ls "$work")" gossipnet
+machines in m1 rm -r "$work"
+same "only the agent's own processes can write its shared memory" \
+	"$(agents m1 | xargs -I% grep -l 'rw-s.*memfd:agent' /proc/%/maps | wc -l)" 3
 has "agent_port" "$(machines in m1 ss -Hlun)" ':7700 '
 same "no command line has the secret" "$(machines ps | grep -cE '[0-9a-f]{64}')" 0
 kill -INT -- -$pid && wait $pid

@@ -46,7 +46,7 @@ int gn_admission_open(struct gn_admission *a, uint16_t port, const struct gn_aea
 {
 	int r = -EADDRINUSE;
 
-	*a = (struct gn_admission){ .listener = -1, .reserved = -1, .secret = *secret };
+	*a = (struct gn_admission){ .listener = -1, .reserved = -1, .secret = secret };
 	for (size_t i = 0; i < GN_CANDIDATES; i++)
 		a->candidates[i].fd = -1;
 	for (int i = 0; r == -EADDRINUSE && i < (port ? 1 : PORT_TRIES); i++)
@@ -80,7 +80,7 @@ static void accept_one(struct gn_admission *a)
 	struct gn_handshake *oldest = &a->candidates[a->n_accepted++ % GN_CANDIDATES];
 
 	gn_close_p(&oldest->fd);
-	gn_handshake_init(oldest, fd, true, &a->secret);
+	gn_handshake_init(oldest, fd, true, a->secret);
 }
 
 bool gn_admission_wait(struct gn_admission *a, gn_dur timeout, struct gn_handshake *ret)

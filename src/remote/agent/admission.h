@@ -11,7 +11,7 @@ struct gn_admission {
 	int listener;
 	int reserved; /* a UDP socket that holds the port for the clock probes */
 	uint16_t port;
-	struct gn_aead_key secret;
+	const struct gn_aead_key *secret; /* borrowed */
 	unsigned n_accepted;
 	/* A new connection replaces the oldest, so idle ones cannot lock the coordinator out. */
 	struct gn_handshake candidates[GN_CANDIDATES];

@@ -23,8 +23,9 @@ static int check_version(struct gn_hpc_cluster *c, const char *program, struct g
 	return r < 0 ? r : gn_check_remote_version(c, call.output.text, err);
 }
 
-/* The coordinator's own path is tried first, because clusters have shared file systems. The strings in @ret
- * point into the output of @call. */
+/* The coordinator's own path is tried first, because clusters have shared file systems. It is skipped if a
+ * part of it belongs to a third user, who could have put any program there. The strings in @ret point into
+ * the output of @call. */
 static int find_program(struct gn_hpc_cluster *c, struct gn_shell_call *call, char *ret[FACTS],
 			struct gn_err *err)
 {
@@ -34,13 +35,17 @@ static int find_program(struct gn_hpc_cluster *c, struct gn_shell_call *call, ch
 	gn_script_add(
 		s,
 		"v=%s d=%s; case $d in /*) ;; *) d=$HOME/$d; esac; d=$d/gossipnet-agents/$v-$(uname -m)\n"
-		"for p in %s gossipnet \"$d/" GN_BATCH_PROGRAM "\" ''; do\n"
+		"own=%s; p=$own\n"
+		"while [ -n \"$p\" ] && find \"$p\" -prune \\( -user 0 -o -user $(id -u) \\) | grep -q .; do\n"
+		"	p=${p%%/*}\n"
+		"done 2>/dev/null; [ -z \"$p\" ] || own=\n"
+		"for p in \"$own\" gossipnet \"$d/" GN_BATCH_PROGRAM "\" ''; do\n"
 		"	[ \"$(\"$p\" batch version 2>/dev/null)\" != \"$v\" ] || break\n"
 		"done\n"
 		"touch -c \"$d\" 2>/dev/null; printf '%%s\\n' \"$p\" \"$(uname -m)\" \"$d\"",
 		gn_script_word(s, gn_exact_version),
 		c->machine.directory ? gn_script_path(s, c->machine.directory) : default_folder,
-		self ? gn_script_word(s, self) : "");
+		gn_script_word(s, self ? self : ""));
 	const int r = gn_shell_run_checked(&c->machine, call, "cannot look for gossipnet", err);
 	char *rest = call->output.text;
 

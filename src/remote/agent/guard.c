@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "remote/agent/guard.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -62,8 +63,8 @@ static int watch_supervisor(pid_t supervisor, const struct gn_agent_state *state
 }
 
 /* The supervisor has its own session, so that it survives a signal to the guard's process group. */
-static int guard(const struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
-		 const char *directory, struct gn_signals *signals, struct gn_err *err)
+static int guard(struct gn_agent_supervisor_options *o, struct gn_agent_state *state, const char *directory,
+		 struct gn_signals *signals, struct gn_err *err)
 {
 	state->guard = getpid();
 	prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
@@ -83,15 +84,28 @@ static int guard(const struct gn_agent_supervisor_options *o, struct gn_agent_st
 	return r;
 }
 
-int gn_agent_supervise(const struct gn_agent_supervisor_options *o, struct gn_err *err)
+/* The seal keeps mprotect() from making the second mapping writable. Return: NULL on failure. */
+static struct gn_agent_state *map_state(void)
 {
-	struct gn_agent_state *state =
-		mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	GN_CLEANUP(gn_close_p) int fd = memfd_create("agent", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	struct gn_agent_state *s;
+
+	if (fd < 0 || ftruncate(fd, sizeof(*s)) ||
+	    (s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)) == MAP_FAILED)
+		return NULL;
+	fcntl(fd, F_ADD_SEALS, F_SEAL_FUTURE_WRITE);
+	s->read_only = mmap(NULL, sizeof(*s), PROT_READ, MAP_SHARED, fd, 0);
+	return s->read_only == MAP_FAILED ? NULL : s;
+}
+
+int gn_agent_supervise(struct gn_agent_supervisor_options *o, struct gn_err *err)
+{
+	struct gn_agent_state *state = map_state();
 	struct gn_signals signals = GN_SIGNALS_NONE;
 	struct gn_job_workdir work = { .lock = -1 };
 
-	if (state == MAP_FAILED)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (!state)
+		return gn_fail(err, -errno, "cannot create shared memory: %m");
 	int r = gn_aead_init(err);
 
 	if (r == 0)
@@ -102,6 +116,7 @@ int gn_agent_supervise(const struct gn_agent_supervisor_options *o, struct gn_er
 		r = guard(o, state, work.directory, &signals, err);
 	gn_job_workdir_remove(&work);
 	gn_signals_close(&signals);
+	munmap((void *)(uintptr_t)state->read_only, sizeof(*state));
 	munmap(state, sizeof(*state));
 	return r;
 }

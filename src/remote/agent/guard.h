@@ -10,6 +10,7 @@
 /* What the processes of an agent share in memory. */
 struct gn_agent_state {
 	struct gn_heartbeat heartbeat;
+	const struct gn_agent_state *read_only; /* a second mapping, for the worker's children */
 	pid_t guard;
 	/* The errors of the two processes, which are valid if they exit with a nonzero status. */
 	struct gn_agent_error {
@@ -19,7 +20,7 @@ struct gn_agent_state {
 };
 
 /* The main function of the supervisor. It removes @directory before it returns. */
-int gn_supervisor_run(const struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
+int gn_supervisor_run(struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
 		      const char *directory, struct gn_signals *signals, struct gn_err *err);
 
 /* Wait until all descendants of the caller, which must be a subreaper, have ended, and remove @directory. */

@@ -21,7 +21,7 @@ enum { BEGIN, AWAIT_GREETING, AWAIT_PROOF, AWAIT_ADMISSION, DONE };
 void gn_handshake_init(struct gn_handshake *h, int fd, bool is_agent, const struct gn_aead_key *secret)
 {
 	*h = (struct gn_handshake){
-		.fd = fd, .is_agent = is_agent, .stage = is_agent ? AWAIT_GREETING : BEGIN, .secret = *secret
+		.fd = fd, .is_agent = is_agent, .stage = is_agent ? AWAIT_GREETING : BEGIN, .secret = secret
 	};
 	h->nonces[is_agent] = gn_aead_random_key();
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
@@ -29,7 +29,7 @@ void gn_handshake_init(struct gn_handshake *h, int fd, bool is_agent, const stru
 
 struct gn_key_pair gn_handshake_keys(const struct gn_handshake *h, const char *purpose)
 {
-	const struct gn_aead_key both = gn_aead_derive(&h->secret, purpose, h->nonces, sizeof(h->nonces));
+	const struct gn_aead_key both = gn_aead_derive(h->secret, purpose, h->nonces, sizeof(h->nonces));
 	const struct gn_aead_key up = gn_aead_derive(&both, "from the agent", NULL, 0);
 	const struct gn_aead_key down = gn_aead_derive(&both, "from the coordinator", NULL, 0);
 

@@ -23,7 +23,8 @@ struct gn_handshake {
 	int fd; /* non-blocking, and owned by the caller */
 	bool is_agent;
 	unsigned stage;
-	struct gn_aead_key secret, nonces[2]; /* of the coordinator and of the agent */
+	const struct gn_aead_key *secret; /* borrowed */
+	struct gn_aead_key nonces[2];	  /* of the coordinator and of the agent */
 	uint8_t input[128];
 	size_t n_input;
 };

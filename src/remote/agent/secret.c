@@ -34,5 +34,6 @@ int gn_secret_read(const char *path, struct gn_aead_key *ret, struct gn_err *err
 			       name, DIGITS, GN_AEAD_KEY_BYTES);
 	for (size_t i = 0; i < GN_AEAD_KEY_BYTES; i++)
 		ret->bytes[i] = (uint8_t)strtoul((char[]){ line[2 * i], line[2 * i + 1], 0 }, NULL, 16);
+	explicit_bzero(line, sizeof(line));
 	return 0;
 }

@@ -19,7 +19,7 @@
 #define DRAIN_LIMIT	  (3600 * GN_SEC) /* the supervisor ends the wait if the coordinator is lost */
 
 struct agent_supervisor {
-	const struct gn_agent_supervisor_options *o;
+	struct gn_agent_supervisor_options *o;
 	struct gn_agent_state *state;
 	const char *directory;
 	struct gn_signals *signals;
@@ -52,13 +52,18 @@ static void end(struct agent_supervisor *s, int result, const char *cause)
 
 static int work(struct agent_supervisor *s, struct gn_err *err)
 {
-	struct gn_run_connection c = { .name = "the coordinator", .heartbeat = &s->state->heartbeat };
+	struct gn_run_connection c = { .name = "the coordinator",
+				       .heartbeat = &s->state->read_only->heartbeat };
 
 	prctl(PR_SET_NAME, "agent-worker", 0, 0, 0);
 	close(s->udp.fd);
 	gn_signals_close(s->signals);
 	int r = gn_handshake_channel(&s->tcp, &c.channel, err);
 
+	/* The processes of the nodes are forks of the worker, and the secret may also admit later runs. */
+	explicit_bzero(&s->o->secret, sizeof(s->o->secret));
+	if (r == 0 && gn_hide_from_children(s->state, sizeof(*s->state)) < 0)
+		r = gn_fail(err, -ENOMEM, "out of memory");
 	if (r < 0)
 		return r;
 	r = s->o->work(s->o->context, &c, s->directory, err);
@@ -74,11 +79,12 @@ static void start_worker(struct agent_supervisor *s)
 					    .death_signal = SIGKILL,
 					    .new_session = true };
 	struct gn_agent_error *e = &s->state->worker;
-	struct gn_err why;
+	struct gn_err why = { "" };
 
 	s->worker = gn_spawn(&o, &why);
 	if (s->worker == 0) {
-		e->code = work(s, &e->err);
+		e->code = work(s, &why); /* its children may write to the error, but not to the state */
+		e->err = why;
 		_exit(e->code != 0);
 	}
 	if (s->worker < 0)
@@ -88,7 +94,7 @@ static void start_worker(struct agent_supervisor *s)
 static void reap(struct agent_supervisor *s)
 {
 	const struct gn_agent_error *e = &s->state->worker;
-	struct gn_err why;
+	struct gn_err why = { "" };
 	int status;
 
 	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
@@ -225,7 +231,7 @@ static void hang_up(const struct agent_supervisor *s)
 		continue;
 }
 
-int gn_supervisor_run(const struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
+int gn_supervisor_run(struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
 		      const char *directory, struct gn_signals *signals, struct gn_err *err)
 {
 	struct agent_supervisor s = {

@@ -17,8 +17,8 @@
 #define GN_AGENT_ANNOUNCEMENT "gossipnet agent: listening on port "
 
 struct gn_agent_supervisor_options {
-	struct gn_aead_key secret;
-	uint16_t port; /* for TCP and UDP; 0 for any */
+	struct gn_aead_key secret; /* the worker erases its copy */
+	uint16_t port;		   /* for TCP and UDP; 0 for any */
 	/* The worker's main function. @directory is empty and private. Return: 0 or a negative errno. */
 	int (*work)(void *context, const struct gn_run_connection *coordinator, const char *directory,
 		    struct gn_err *err);
@@ -26,6 +26,6 @@ struct gn_agent_supervisor_options {
 };
 
 /* Serve one run. Return: 0 if the worker has succeeded, or a negative errno. */
-int gn_agent_supervise(const struct gn_agent_supervisor_options *o, struct gn_err *err);
+int gn_agent_supervise(struct gn_agent_supervisor_options *o, struct gn_err *err);
 
 #endif

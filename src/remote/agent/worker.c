@@ -130,10 +130,7 @@ static int obtain_placement(struct worker *w, struct gn_err *err)
 	    (item.n < sizeof(*p) || p->n_machines > GN_MACHINES_MAX || p->here >= p->n_machines ||
 	     item.n != sizeof(*p) + p->n_machines * sizeof(*p->machines) + w->t->n_nodes * sizeof(uint16_t)))
 		return gn_fail(err, -EBADMSG, "the coordinator sent an invalid placement");
-	r = r ? r : apply_placement(w, p, err);
-	if (item.text) /* the nodes' processes inherit freed memory */
-		explicit_bzero(item.text, item.n);
-	return r;
+	return r ? r : apply_placement(w, p, err);
 }
 
 static int obtain_images(struct worker *w, struct gn_err *err)
