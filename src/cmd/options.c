@@ -422,10 +422,16 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 
 int gn_options_check_on(const struct gn_options *o, struct gn_err *err)
 {
-	if (!o->on && (o->machines || o->secret_file))
+	const char *option = o->machines      ? "--machines"
+			     : o->secret_file ? "--secret-file"
+			     : o->agent_image ? "--agent-image"
+			     : *o->with	      ? "--with"
+					      : NULL;
+
+	if (!o->on && option)
 		return gn_fail(err, -EINVAL,
 			       "%s applies only to a run on several machines; add --on, or remove the option",
-			       o->machines ? "--machines" : "--secret-file");
+			       option);
 	if (o->on && o->shaper && !strcmp(o->shaper, "netem"))
 		return gn_fail(
 			err, -EINVAL,

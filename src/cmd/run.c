@@ -6,20 +6,11 @@
 #include "remote/agent/coordinator.h"
 #include "topo/load.h"
 
-static int check_options(const struct gn_options *o, struct gn_err *err)
-{
-	if (!o->on && (*o->with || o->agent_image))
-		return gn_fail(err, -EINVAL,
-			       "%s applies only to a run on several machines; add --on, or remove the option",
-			       *o->with ? "--with" : "--agent-image");
-	return gn_options_check_on(o, err);
-}
-
 int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	const struct gn_view_options vo = { .listen = o->listen, .no_open = o->no_open };
-	int status = -1, r = check_options(o, err);
+	int status = -1, r = gn_options_check_on(o, err);
 
 	r = r ? r : gn_options_load(o, argv[1], GN_LOAD_TO_RUN, &t, err);
 	const struct gn_engine_options eo = gn_options_engine(o, argv[1], t);

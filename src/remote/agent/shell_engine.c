@@ -301,8 +301,7 @@ int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster
 							  .memory = c->agent.memory };
 		agents[i] = (struct gn_agent_address){ .name = c->machine.name, .host = c->agent.address };
 	}
-	for (size_t i = 0; i < GN_AEAD_KEY_BYTES; i++)
-		e->engine.secret.bytes[i] = (uint8_t)arc4random();
+	arc4random_buf(&e->engine.secret, sizeof(e->engine.secret));
 	*ret = &e->engine;
 	return 0;
 }
