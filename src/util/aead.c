@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The cipher is ChaCha20-Poly1305 (RFC 8439), which every processor can run in constant time, so that the
- * machines of a run need not negotiate. Keys are derived with keyed BLAKE2b (RFC 7693). */
+/* The cipher is ChaCha20-Poly1305 (RFC 8439), which every processor can run in constant time.
+ * Keys are derived with keyed BLAKE2b (RFC 7693). */
 #include "util/aead.h"
 
 #include <endian.h>

@@ -18,9 +18,7 @@ void gn_log_set_level(enum gn_log_level level);
  * off. */
 void gn_log_set_file(int fd);
 
-/* Pass all messages to @divert instead of printing them, or print them again if it is NULL. A message for
- * which
- * @divert returns false is printed nevertheless. */
+/* Offer each message to @divert, and print it only if that returns false. NULL ends the diversion. */
 void gn_log_divert(bool (*divert)(void *context, enum gn_log_level level, const char *text), void *context);
 
 /* Declare whether the terminal's last line shows a progress indicator, which each log message must then

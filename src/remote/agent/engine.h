@@ -7,7 +7,7 @@
 #include "util/aead.h"
 #include "util/loop.h"
 
-/* Where an agent listens. The agent uses the same port number for TCP and UDP. */
+/* Where an agent listens for the coordinator, on both TCP and UDP. */
 struct gn_agent_address {
 	const char *name; /* of the machine, as in the key `machine:` */
 	const char *host; /* a name or an address that the coordinator and all agents can reach */

@@ -32,7 +32,7 @@ static const struct gn_key keys[] = {
 	{ "installed", "path of a gossipnet that is installed on the machine", GN_TYPE_STRING, FIELD(installed), .synonyms = "program" },
 	{ "trust", "run the tasks with --trust", GN_TYPE_BOOL, FIELD(trust) },
 	{ "agent_address", "address at which the other machines reach the agent", GN_TYPE_STRING, FIELD(agent_address) },
-	{ "agent_port", "TCP and UDP port of the agent", GN_TYPE_UINT, FIELD(agent_port), .min = 1, .max = UINT16_MAX },
+	{ "agent_port", "first of the agent's two ports", GN_TYPE_UINT, FIELD(agent_port), .min = 1, .max = UINT16_MAX - 1 },
 	{ "agent_cores", "number of cores that the placement assumes", GN_TYPE_UINT, FIELD(agent_cores), .min = 1, .max = 65536 },
 	{ "agent_memory", "memory that the placement assumes", GN_TYPE_SIZE, FIELD(agent_memory), .min = 1, .max = INT64_MAX },
 };

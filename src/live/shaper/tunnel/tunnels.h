@@ -27,7 +27,7 @@ struct gn_tunnels {
 	int socket; /* in the machine's own network namespace */
 	uint16_t port;
 	/* The caller sets the remaining fields after gn_tunnels_open(). The pointers are borrowed. */
-	struct gn_aead_key key;		      /* the secret of this run, which all agents share */
+	struct gn_aead_key key;		      /* new in each run, and the same on all agents */
 	const struct gn_machine_clock *clock; /* of this machine, in shared memory */
 	struct gn_tunnel_peer *peers;	      /* by machine */
 	uint32_t n_machines, here;
