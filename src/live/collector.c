@@ -805,7 +805,8 @@ int gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measure
 		if (r < 0)
 			return r;
 	}
-	measures->of[GN_MEASURE_RECORDS_LOST].value = total(c, "log_dropped") + (double)c->refused;
+	measures->of[GN_MEASURE_RECORDS_LOST].value =
+		total(c, "log_dropped") + (double)(c->refused + c->dropped);
 	measure_socket_drops(c, &measures->of[GN_MEASURE_SOCKET_DROPS]);
 	measures->of[GN_MEASURE_SEND_ERRORS].value = total(c, "send_errors");
 	if (c->nodes_drop)

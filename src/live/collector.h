@@ -61,6 +61,7 @@ struct gn_collector {
 	 * route or a neighbor entry. This happens in Ethernet topologies and behind unplugged cables. */
 	bool nodes_drop;
 	uint64_t refused;	       /* number of invalid records */
+	uint64_t dropped;	       /* number of records from agents that found their ring full */
 	struct gn_belief_log *beliefs; /* NULL if the protocol does not track membership */
 	struct gn_live_states *states; /* NULL if no node has a `state:`; borrowed */
 };

@@ -114,13 +114,30 @@ static void on_signal(struct gn_descriptor *d)
 		gn_emulation_interrupt(e);
 }
 
+static bool may_keep_waiting(const struct emulation *e)
+{
+	return !e->interrupted || gn_now() < e->interrupted_at + e->grace_period;
+}
+
 /* Run the event loop during long waits, so that the user can interrupt them. */
 static bool on_waiting(void *context)
 {
 	struct emulation *e = context;
 
 	gn_event_loop_run_once(&e->loop, gn_now() + GN_WAIT_INTERVAL);
-	return !e->interrupted || gn_now() < e->interrupted_at + e->grace_period;
+	return may_keep_waiting(e);
+}
+
+/* The coordinator writes rows while it handles a message, so its wait for the disk must not handle others. */
+static bool on_waiting_for_store(void *context)
+{
+	struct emulation *e = context;
+
+	if (!e->t->placement)
+		return on_waiting(e);
+	if (gn_wait_for(e->signals.fd, POLLIN, gn_now() + GN_WAIT_INTERVAL))
+		on_signal(&e->signalled);
+	return may_keep_waiting(e);
 }
 
 static void on_extra(struct gn_descriptor *d)
@@ -392,6 +409,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 			       .signals = GN_SIGNALS_NONE,
 			       .loop = GN_EVENT_LOOP_NONE,
 			       .cancel = { on_waiting, &e },
+			       .store_cancel = { on_waiting_for_store, &e },
 			       .failed_node = GN_NONE,
 			       .collector.output = -1,
 			       .nodes = { .shared.fd = -1, .ready_fd = -1 } };

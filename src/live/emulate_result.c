@@ -73,7 +73,7 @@ int gn_emulation_open_result(struct emulation *e, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", e->o->dir);
 	const struct gn_store_options so = { .path = path,
 					     .own_page_cache = !e->o->environment.shares_page_cache,
-					     .cancel = &e->cancel };
+					     .cancel = &e->store_cancel };
 
 	if (!path)
 		return gn_fail(err, -ENOMEM, "out of memory");

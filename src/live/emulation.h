@@ -64,7 +64,7 @@ struct emulation {
 	gn_time interrupted_at;
 	gn_time asked_to_end; /* when the user ended a run with `until: exited`; 0 until then */
 	gn_dur grace_period;  /* how long after an interrupt the current wait may last */
-	struct gn_cancel_check cancel;
+	struct gn_cancel_check cancel, store_cancel;
 	bool settled; /* all datagrams in flight at the end have arrived */
 	/* when gn_emulate() began, the network was built, and all nodes were ready */
 	gn_time began, wired, ready;

@@ -174,6 +174,31 @@ same "captured packets are in order, and only those of the lossy link are lost" 
 has "checks follow pings across machines" "$(sql packets/run.db "SELECT passed, reason FROM grade" | tr '\n' ' ')" \
 	"^1\| 0\|.*travels via r 0\|.*gets only as far as r 1\| $"
 
+# ---- a disk that stalls
+
+cat >stalled.yaml <<'EOF'
+duration: 3s
+nodes: [{name: n, count: 2, machine: m1}]
+links: [{between: [n1, n2]}]
+gossip: {protocol: flood}
+events: [{at: 200ms, from: n1, every: 15us, repeat: 150000}]
+EOF
+"$top/tests/machines" coordinator good "$GN" run stalled.yaml -o stalled --no-report --on m1 >stalled.said 2>&1 &
+await grep -q ^running stalled.said
+for pid in $("$top/tests/machines" ps good coordinator | cut -d' ' -f2); do
+	if readlink "/proc/$pid"/fd/* | grep -q 'stalled/run.db-wal$'; then writer=$pid; fi
+done
+kill -STOP "$writer"
+await grep -q ^stopping stalled.said
+same "a stalled disk does not delay the end of the run" $? 0
+kill -CONT "$writer"
+wait $!
+same "it duplicates no record" "$(sql stalled/run.db "SELECT value FROM meta WHERE key = 'ended_by';
+	SELECT count(*) FROM arrival WHERE NOT first")" $'duration\n0'
+same "the records that it costs are counted" "$(sql stalled/run.db "SELECT
+	(SELECT sum(value) FROM node_stat WHERE key = 'informed') - count(*) =
+	(SELECT value FROM fidelity WHERE what = 'records_lost') FROM arrival")" 1
+
 # ---- Ctrl-C
 
 pair 20ms | sed 's/^duration.*/duration: 5m/' >long.yaml

@@ -114,14 +114,20 @@ static void convert_record(const struct gn_mirror *m, uint32_t machine, struct g
 			GN_MIN(gn_agent_clocks_convert(m->clocks, machine, r->state.earliest), r->t);
 }
 
+/* If the disk cannot keep up, a full ring loses records as in a local run. Waiting would delay the schedule.
+ */
 static int add_record(const struct gn_mirror *m, uint32_t runner, const struct gn_record *r,
 		      struct gn_err *err)
 {
 	const struct gn_shared *shared = &m->nodes->shared;
 	struct gn_slice *slice = gn_shared_slice(shared, runner);
-	const int e = gn_ring_unread(slice) < shared->capacity
-			      ? 0
-			      : gn_collector_drain_one(m->collector, runner, err);
+	const bool is_full = gn_ring_unread(slice) >= shared->capacity;
+
+	if (is_full && gn_store_has_backlog(m->collector->store)) {
+		m->collector->dropped++;
+		return 0;
+	}
+	const int e = is_full ? gn_collector_drain_one(m->collector, runner, err) : 0;
 
 	gn_ring_write(slice, shared->capacity, r);
 	return e;
