@@ -13,8 +13,7 @@ struct event_message {
 		EVENT_REQUEST, /* to the coordinator: the program in .node wants to publish .text */
 		EVENT_ENTRY,   /* to all agents: the next entry of the table */
 		EVENT_CONFIRM, /* to the coordinator: the table has all events before .event */
-		EVENT_ANSWER,  /* to the origin's agent: the request .ticket got .event, which may be GN_NONE
-				*/
+		EVENT_ANSWER,  /* to the origin's agent: the request .ticket got .event or GN_NONE */
 		EVENT_PUBLISH, /* to the origin's agent: pass .event to the gossip process */
 	} what;
 	uint32_t node, event, ticket;

@@ -154,14 +154,17 @@ int gn_dispatcher_check(struct gn_dispatcher *d, struct gn_err *err)
 int gn_dispatcher_wait(struct gn_dispatcher *d, bool (*is_awaited)(void *context, uint32_t i), void *context,
 		       struct gn_err *err)
 {
-	const gn_time deadline = gn_now() + REPLY_TIMEOUT;
+	gn_time deadline = gn_now() + REPLY_TIMEOUT;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		while (!d->of[i].is_closed && is_awaited(context, i)) {
+			const size_t queued = gn_channel_queued(d->of[i].c.channel);
 			const bool is_idle = !gn_wait_for(d->epoll, POLLIN, gn_now() + CHECK_INTERVAL);
 
 			gn_dispatcher_handle(d);
 			gn_dispatcher_check(d, NULL);
+			if (gn_channel_queued(d->of[i].c.channel) < queued) /* a slow reader is not lost */
+				deadline = gn_now() + REPLY_TIMEOUT;
 			if (is_idle && gn_now() > deadline && is_awaited(context, i))
 				lose(d, &d->of[i], "it did not reply");
 		}

@@ -29,6 +29,7 @@ struct agent {
 	struct gn_tap_server taps;
 	struct gn_check_request check;
 	bool has_check;		    /* @check has not been answered yet */
+	bool has_reported;	    /* the coordinator knows of an error */
 	uint32_t reached, released; /* numbers of barriers */
 	struct gn_stop_message stop;
 	int failed; /* an error in a callback of the event loop */
@@ -90,23 +91,18 @@ static void listen_to_coordinator(struct agent *a, gn_message_handler *handler)
 		gn_dispatcher_on(a->coordinator, types[i], handler, a);
 }
 
-static void send_failure(const struct agent *a, const char *text)
+/* Send the first error to the coordinator, which then aborts the run. @r is the result of a step. */
+static void report(struct agent *a, int r, const struct gn_err *why)
 {
 	struct gn_pack p;
 
+	if (r >= 0 || a->has_reported)
+		return;
+	a->has_reported = true;
 	gn_pack_init(&p);
 	gn_pack_u32(&p, 0);
-	gn_pack_string(&p, text);
+	gn_pack_string(&p, why->text);
 	gn_dispatcher_send_pack(a->coordinator, 0, GN_MESSAGE_FAILURE, &p);
-}
-
-/* Tell the coordinator about the result @r of a step if it is an error. The coordinator then aborts the run.
- */
-static void report(struct agent *a, int r, const struct gn_err *why)
-{
-	if (r >= 0)
-		return;
-	send_failure(a, why->text);
 	abort_run(a->e);
 }
 
@@ -144,14 +140,14 @@ static void on_reporting(struct gn_timer *timer)
 							 : GOSSIP_INTERVAL));
 }
 
-/* Return an error if the agent cannot continue although the coordinator has not told it to stop. */
+/* Return an error if the agent cannot continue although the coordinator has not told it to abort. */
 static int check(struct agent *a, struct gn_err *err)
 {
 	const int r = gn_dispatcher_check(a->coordinator, err);
 
 	if (r < 0 || a->failed)
 		return r < 0 ? r : gn_fail(err, a->failed, "%s", a->why.text);
-	if ((a->e->interrupted || a->e->asked_to_end) && !a->e->is_stopping)
+	if ((a->e->interrupted && !a->stop.is_aborted) || (a->e->asked_to_end && !a->e->is_stopping))
 		return gn_fail(err, -EINTR, "its agent was terminated by a signal");
 	return 0;
 }
@@ -167,7 +163,6 @@ static void reach_barrier(struct agent *a)
 static int wait_in_setup(void *context, struct gn_err *err)
 {
 	struct agent *a = context;
-
 	const int r = gn_tap_server_poll(&a->taps, err); /* a capture begins before any machine sends */
 
 	if (r < 0)
@@ -194,6 +189,8 @@ static void answer_check(struct agent *a)
 /* The coordinator limits this wait, also after an interrupt. */
 static void wait_at_end(struct agent *a)
 {
+	struct gn_err why;
+
 	gn_reporter_flush(a->e->reporter);
 	gn_store_commit(a->e->store, NULL);
 	reach_barrier(a);
@@ -201,6 +198,7 @@ static void wait_at_end(struct agent *a)
 		gn_keep_waiting(&a->e->cancel);
 		if (a->has_check)
 			answer_check(a);
+		report(a, check(a, &why), &why);
 	}
 	a->e->interrupted_at = gn_now(); /* the wait is not part of the next grace period */
 }

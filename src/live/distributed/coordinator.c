@@ -129,7 +129,8 @@ static int on_measures(struct coordinator *c, uint32_t from, const struct gn_cha
 	return gn_measures_merge(&e->measures, &u, e->t, from, &c->texts, e->store, err);
 }
 
-static int on_done(struct coordinator *c, uint32_t from, const struct gn_channel_message *m)
+static int on_done(struct coordinator *c, uint32_t from, const struct gn_channel_message *m,
+		   struct gn_err *err)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	const uint32_t failed_node = gn_unpack_u32(&u);
@@ -137,7 +138,7 @@ static int on_done(struct coordinator *c, uint32_t from, const struct gn_channel
 	if (failed_node < c->e->t->n_nodes)
 		c->e->failed_node = failed_node;
 	gn_dispatcher_finish(c->agents, from);
-	return 0;
+	return c->of[from].has_measures || c->abort_by ? 0 : gn_fail(err, -EIO, "its agent ended early");
 }
 
 static int on_processes(struct coordinator *c, uint32_t from, const struct gn_channel_message *m)
@@ -163,7 +164,6 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 		a->is_ready = true;
 		return gn_message_copy(m, &a->ready, sizeof(a->ready));
 	case GN_MESSAGE_TUNNELS:
-
 		return gn_machine_paths_set_measured(&c->paths, from, m);
 	case GN_MESSAGE_TUNNEL_COUNTERS:
 		return gn_machine_paths_set_counters(&c->paths, from, m);
@@ -182,7 +182,7 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 	case GN_MESSAGE_MEASURES:
 		return on_measures(c, from, m, err);
 	case GN_MESSAGE_DONE:
-		return on_done(c, from, m);
+		return on_done(c, from, m, err);
 	default:
 		return on_log(c, from, m, err);
 	}
@@ -480,7 +480,7 @@ static int end(struct coordinator *c, int r, enum gn_ending *ending, struct gn_e
 	r = await(c, have_all_arrived, r, err); /* the clients have finished */
 	release(c);
 	r = await(c, have_all_arrived, r, err); /* the links are empty */
-	e->settled = true;
+	e->settled = !c->abort_by;
 	r = gn_emulation_inspect(e, r, ending, err);
 	if (r == 0)
 		r = gn_agent_clocks_poll(&c->clocks, true, e->store, err);

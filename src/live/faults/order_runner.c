@@ -152,6 +152,9 @@ static int run_order(struct gn_live_faults *c, size_t number, struct gn_err *err
 	}
 	if (!gn_order_involves(c->o.topology, &a, c->o.topology->placement->here))
 		return failure ? gn_fail(err, failure, "%s", why.text) : 0;
+	/* Otherwise, the run could end because an event seems lost that a stopped node has just published. */
+	if (c->o.topology->until_informed && targets_nodes(&a))
+		gn_reporter_flush(c->o.reporter);
 	report_results(c, number, rows, rows_of(&a));
 	if (failure) {
 		begin_report(&p, GN_ORDER_FAILED);
