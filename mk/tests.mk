@@ -98,7 +98,7 @@ interop-node:
 	$(Q)cd tests/interop/node && CGO_ENABLED=0 go build -o $(CURDIR)/build/interop/node .
 
 bench: all tools
-	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols distributed-failures); \
+	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols distributed distributed-failures); \
 		do echo "# $$b"; $$b || status=1; done; exit $$status
 
 # Compare the two shapers with each other and with the configured link properties. This takes about 12

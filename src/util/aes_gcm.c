@@ -9,10 +9,11 @@
 
 #include "util/library.h"
 
-#define CRYPTO(F)                                                                                \
-	F(EVP_aes_128_gcm)                                                                       \
-	F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherInit_ex) \
-		F(EVP_CipherUpdate) F(EVP_CipherFinal_ex)
+/* clang-format off */
+#define CRYPTO(F) \
+	F(EVP_aes_128_gcm) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CIPHER_CTX_ctrl) \
+	F(EVP_CipherInit_ex) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex)
+/* clang-format on */
 static struct {
 	CRYPTO(GN_FUNCTION)
 } crypto;

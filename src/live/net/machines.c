@@ -50,12 +50,6 @@ int gn_network_await_agents(const struct gn_network *net, struct gn_err *err)
 	return net->barrier.wait ? net->barrier.wait(net->barrier.context, err) : 0;
 }
 
-void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n)
-{
-	if (net->notify)
-		net->notify(net->notify_context, &n);
-}
-
 static void on_end_changed(void *net, uint32_t link_end, bool up)
 {
 	gn_network_tell_agents(

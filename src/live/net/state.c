@@ -54,3 +54,9 @@ gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase p
 {
 	return net->phase_time[phase];
 }
+
+void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n)
+{
+	if (net->notify)
+		net->notify(net->notify_context, &n);
+}

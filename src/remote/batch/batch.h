@@ -15,7 +15,7 @@ struct gn_batch {
 	const struct gn_hpc_cluster *cluster;
 	const char *const *with;  /* extra files for every job; see gn_job_describe() */
 	struct gn_broker *broker; /* for gn_batch_workers() only; not yet connected */
-	json_t *verified;	  /* see gn_dispatcher_init() */
+	json_t *verified;	  /* see gn_job_dispatcher_init() */
 	/* Points to NULL, or to the allocated path of the local directory of a hunt whose remote directory
 	 * awaits the next batch. The owner then calls gn_batch_clean_up() at the end. */
 	char **parked;

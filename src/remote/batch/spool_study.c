@@ -239,11 +239,11 @@ int gn_batch_study(const void *context, struct gn_study_work *w, struct gn_err *
 	const struct gn_batch *b = context;
 	const struct gn_cancel_check cancel = { gn_study_should_continue, w };
 	struct study s = { 0 };
-	int r = gn_dispatcher_init(&s.dispatcher, w, b->with, b->verified, err);
+	int r = gn_job_dispatcher_init(&s.dispatcher, w, b->with, b->verified, err);
 
 	gn_site_init(&s.site, b->cluster, w->dir, &cancel);
 	r = r ? r : run_study(&s, b, w, err);
-	gn_dispatcher_done(&s.dispatcher);
+	gn_job_dispatcher_done(&s.dispatcher);
 	gn_buffer_done(&s.changes);
 	return r;
 }

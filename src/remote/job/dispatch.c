@@ -78,8 +78,8 @@ uint64_t gn_dispatch_study_hash(const struct gn_study_plan *plan, uint64_t salt)
 	return hash;
 }
 
-int gn_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, const char *const *with,
-		       json_t *verified, struct gn_err *err)
+int gn_job_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, const char *const *with,
+			   json_t *verified, struct gn_err *err)
 {
 	*d = (struct gn_job_dispatcher){ .work = w,
 					 .format = w->batch ? &gn_trial_format : &study_format,
@@ -97,7 +97,7 @@ int gn_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, con
 	return 0;
 }
 
-void gn_dispatcher_done(struct gn_job_dispatcher *d)
+void gn_job_dispatcher_done(struct gn_job_dispatcher *d)
 {
 	for (uint32_t i = 0; d->points && i < d->work->plan->n_points; i++)
 		json_decref(d->points[i].description);

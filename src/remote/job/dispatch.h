@@ -66,11 +66,11 @@ struct gn_job_dispatcher {
 /*
  * Initialize the dispatcher @d, which distributes the runs of the study @w to other machines. @with lists
  * extra files to send with every job. @verified is a JSON object that remembers the verified workers from one
- * batch of a hunt to the next. All must outlive @d. Call gn_dispatcher_done() even after a failure.
+ * batch of a hunt to the next. All must outlive @d. Call gn_job_dispatcher_done() even after a failure.
  */
-int gn_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, const char *const *with,
-		       json_t *verified, struct gn_err *err);
-void gn_dispatcher_done(struct gn_job_dispatcher *d);
+int gn_job_dispatcher_init(struct gn_job_dispatcher *d, struct gn_study_work *w, const char *const *with,
+			   json_t *verified, struct gn_err *err);
+void gn_job_dispatcher_done(struct gn_job_dispatcher *d);
 
 /* Return a hash of the study file, its topologies and its input files. @salt is mixed into the hash. */
 uint64_t gn_dispatch_study_hash(const struct gn_study_plan *plan, uint64_t salt);

@@ -311,14 +311,14 @@ int gn_queue_study(const void *context, struct gn_study_work *w, struct gn_err *
 {
 	const struct gn_queue_study_options *o = context;
 	struct study s = { .broker = o->broker, .work = w, .warned = json_object() };
-	int r = gn_dispatcher_init(&s.dispatcher, w, o->with, o->verified, err);
+	int r = gn_job_dispatcher_init(&s.dispatcher, w, o->with, o->verified, err);
 
 	r = r ? r : gn_broker_connect(s.broker, err);
 	r = r ? r : run_study(&s, err);
 	if (*s.reply_queue)
 		gn_broker_delete(s.broker, s.reply_queue, NULL);
 	gn_broker_disconnect(s.broker);
-	gn_dispatcher_done(&s.dispatcher);
+	gn_job_dispatcher_done(&s.dispatcher);
 	json_decref(s.warned);
 	free(s.out);
 	return r == -ECANCELED ? GN_STUDY_STOPPED : r;

@@ -11,7 +11,7 @@
 struct gn_queue_study_options {
 	struct gn_broker *broker; /* not yet connected */
 	const char *const *with;  /* extra files for every job; see gn_job_describe() */
-	json_t *verified;	  /* see gn_dispatcher_init() */
+	json_t *verified;	  /* see gn_job_dispatcher_init() */
 };
 
 /* Execute the runs of a study (a parameter sweep) that have no result yet, by sending them to workers

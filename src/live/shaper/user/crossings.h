@@ -13,7 +13,7 @@
 #ifndef GN_LIVE_SHAPER_USER_CROSSINGS_H
 #define GN_LIVE_SHAPER_USER_CROSSINGS_H
 
-#include "live/shaper/user/links.h"
+#include "live/shaper/user/links_state.h"
 
 /* Return whether a link direction is modelled on the receiver's machine. */
 static inline bool gn_is_modelled_at_receiver(const struct gn_topology *t, uint32_t direction)
