@@ -10,7 +10,9 @@
 #include "live/control/client.h"
 #include "live/control/entry.h"
 #include "live/control/running.h"
+#include "live/capture/manual_capture.h"
 #include "live/capture/manual_taps.h"
+#include "util/compat.h"
 #include "util/log.h"
 #include "util/save.h"
 
@@ -78,6 +80,23 @@ static int open_output(const char *output, struct gn_err *err)
 		       : 0;
 }
 
+/* The coordinator of a distributed run collects the packets of all machines, so read them here. */
+static int read_from_coordinator(const struct gn_running_found *found, char **args, bool quiet,
+				 struct gn_err *err)
+{
+	struct gn_running_server server;
+	struct gn_channel *connection;
+	const int r = gn_running_connect(found->socket, &connection, &server, err);
+
+	if (r < 0)
+		return r;
+	gn_channel_free(connection);
+	GN_CLEANUP(gn_close_p) int run = pidfd_open(server.pid, 0);
+
+	return run < 0 ? gn_fail(err, -errno, "cannot find the coordinator's process: %m")
+		       : gn_capture_manual(args, run, quiet, err);
+}
+
 /* Start the packet reader inside a node. Only there is it certain to run on the network's kernel, which
  * may be the guest kernel. Return: as gn_exec(), with -EPIPE if the run has ended. */
 static int read_in_node(const char *run, const char *node, uint64_t tap_id, const char *plan, bool quiet,
@@ -92,11 +111,12 @@ static int read_in_node(const char *run, const char *node, uint64_t tap_id, cons
 	if (r < 0)
 		return r;
 	snprintf(tap, sizeof(tap), "%" PRIu64, tap_id);
-	char *const command[] = { program,   (char *)"capture-node",  tap,
-				  found.dir, (char *)(uintptr_t)plan, (char *)(quiet ? "-q" : NULL),
-				  NULL };
+	char *command[] = { program,   (char *)"capture-node",	tap,
+			    found.dir, (char *)(uintptr_t)plan, (char *)(quiet ? "-q" : NULL),
+			    NULL };
 
-	r = gn_exec(run, node, command, err);
+	r = found.distributed ? read_from_coordinator(&found, command + 2, quiet, err)
+			      : gn_exec(run, node, command, err);
 	/* The reader exits with status 0 if it gets the hangup signal before gn_exec() notices the end. */
 	return r == 0 && gn_running_find(found.dir, &later, NULL) < 0 ? -EPIPE : r;
 }

@@ -5,5 +5,5 @@
 
 int cmd_capture_node(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
-	return gn_capture_manual(argv + 1, o->verbosity < 0, err);
+	return gn_capture_manual(argv + 1, -1, o->verbosity < 0, err);
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# The coordinator is the one handle of a distributed run: ls, exec, probe, top, fault, set, view and ports.
+# The coordinator is the one handle of a distributed run: ls, exec, probe, capture, top, fault, set, view and ports.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 need_root
@@ -79,6 +79,11 @@ done
 
 delay() { gn probe control "$@" --count 20 --interval 2ms --json | awk -F '[:,]' '/delay_ns/ { print $3 / 1e6 }'; }
 timing within "probe corrects for the clocks, ms" "$(delay a1 b)" 19 22
+check "capture" gn capture -q control a1-lan --count 10 -o live.pcapng udp
+same "it has the requested packets" \
+	"$(tcpdump -nr live.pcapng 2>/dev/null | grep -c UDP)" 10
+gn capture -q control b -o rest.pcapng &
+capture=$!
 check "set" gn set -q control b-lan delay=30ms
 timing within "probe sees the new delay in the other direction, ms" "$(delay b a1)" 39 42
 check "fault" gn fault -q control pause b
@@ -94,6 +99,8 @@ kill -TERM "$(gn ls | awk '$1 == "control" { print $2 }')"
 wait $client
 has "the end of the run ends a command" "$? $(tail -1 b.out)" '^1 gossipnet: the run is over'
 await prints "no network is running" gn ls
+wait $capture
+has "and a capture, with its packets written" "$? $(tcpdump -nr rest.pcapng 2>/dev/null | grep -c UDP)" '^0 [1-9]'
 kill -TERM $run
 wait $run
 same "a background process gets SIGHUP" "$(machines in m2 cat /var/tmp/which)" "hung up"

@@ -8,6 +8,7 @@
 #include "live/capture/in_flight.h"
 #include "topo/load.h"
 #include "util/log.h"
+#include "util/loop.h"
 #include "util/spawn.h"
 
 #define UPDATE_EVERY (20 * GN_MSEC)
@@ -24,8 +25,8 @@ static int load(const char *dir, struct gn_topology **ret, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot load the topology in %s: %s", dir, strerror(-r)) : 0;
 }
 
-/* Read until a signal arrives or the packet limit is reached. */
-static int read_until_stopped(struct gn_in_flight *f, struct gn_tap_reader *reader)
+/* Read until a signal arrives, the run ends or the packet limit is reached. */
+static int read_until_stopped(struct gn_in_flight *f, struct gn_tap_reader *reader, int run)
 {
 	const struct timespec pause = gn_timespec(UPDATE_EVERY);
 	const sigset_t *ends = GN_SIGSET(SIGINT, SIGTERM, SIGHUP);
@@ -34,7 +35,8 @@ static int read_until_stopped(struct gn_in_flight *f, struct gn_tap_reader *read
 	sigprocmask(SIG_BLOCK, ends, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	while (!r && !(gn_capture_is_full(f->capture) && f->first == f->next)) {
-		const bool over = sigtimedwait(ends, NULL, &pause) > 0;
+		const bool over =
+			sigtimedwait(ends, NULL, &pause) > 0 || (run >= 0 && gn_wait_for(run, POLLIN, 0));
 
 		r = gn_in_flight_poll(f, reader);
 		if (over)
@@ -53,7 +55,7 @@ static void log_counts(const struct gn_capture_counts *counts)
 }
 
 static int capture(const struct gn_topology *t, const struct gn_capture_plan *plan, struct gn_tap_maps ends,
-		   bool quiet, struct gn_err *err)
+		   int run, bool quiet, struct gn_err *err)
 {
 	struct gn_in_flight f = { .topology = t };
 	struct gn_tap_reader reader;
@@ -73,7 +75,7 @@ static int capture(const struct gn_topology *t, const struct gn_capture_plan *pl
 		return r;
 	r = gn_in_flight_begin(&f, plan);
 	if (!r)
-		r = read_until_stopped(&f, &reader);
+		r = read_until_stopped(&f, &reader, run);
 	gn_in_flight_end(&f, false);
 	int ended = gn_capture_end(f.capture, reader.control->missed, &counts);
 
@@ -83,7 +85,7 @@ static int capture(const struct gn_topology *t, const struct gn_capture_plan *pl
 	return r ? gn_fail(err, r, "cannot write the captured packets: %s", strerror(-r)) : 0;
 }
 
-int gn_capture_manual(char **args, bool quiet, struct gn_err *err)
+int gn_capture_manual(char **args, int run, bool quiet, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	struct gn_tap_maps ends;
@@ -96,7 +98,7 @@ int gn_capture_manual(char **args, bool quiet, struct gn_err *err)
 		r = gn_topology_plan_capture(t, args[2], &made, err);
 	if (r)
 		return r;
-	r = capture(t, &made.plan, ends, quiet, err);
+	r = capture(t, &made.plan, ends, run, quiet, err);
 	gn_arena_done(&made.arena);
 	return r;
 }
