@@ -464,6 +464,8 @@ static int measure(struct coordinator *c, struct gn_err *err)
 			continue;
 		gn_emulation_count_lost(e, node);
 		e->settled = false;
+		if (e->failure) /* the machine was lost after another failure, which remains the reason */
+			e->failure = GN_FAILURE_MACHINE;
 	}
 	return r;
 }

@@ -24,7 +24,7 @@ struct gn_reporter {
 	bool has_begun, under_pressure;
 	gn_time counters_sent;
 	struct gn_pack pack;
-	uint32_t n;
+	uint32_t n, next;	 /* @next: whose ring buffer is sent first */
 	struct runner runners[]; /* those on this machine */
 };
 
@@ -124,33 +124,37 @@ static void send_ring(struct gn_reporter *r, struct runner *k)
 }
 
 /* The processes come first, because the coordinator checks records against their generation. */
-static void flush(struct gn_reporter *r, bool with_counters)
+static void flush(struct gn_reporter *r, bool with_counters, bool stops_at_backlog)
 {
 	send_processes(r, with_counters);
 	if (with_counters)
 		r->counters_sent = gn_now();
 	r->under_pressure = false;
-	for (uint32_t i = 0; r->has_begun && i < r->n; i++)
-		send_ring(r, &r->runners[i]);
+	for (uint32_t i = 0; r->has_begun && i < r->n; i++) {
+		if (stops_at_backlog && gn_dispatcher_has_backlog(r->coordinator, 0))
+			break;
+		send_ring(r, &r->runners[r->next]);
+		r->next = (r->next + 1) % r->n;
+	}
 	send_pack(r, GN_MESSAGE_RECORDS);
 }
 
 void gn_reporter_flush(struct gn_reporter *r)
 {
 	if (r)
-		flush(r, false);
+		flush(r, false, false);
 }
 
 void gn_reporter_flush_counters(struct gn_reporter *r)
 {
-	flush(r, true);
+	flush(r, true, false);
 }
 
 bool gn_reporter_poll(struct gn_reporter *r)
 {
 	if (gn_dispatcher_has_backlog(r->coordinator, 0))
 		return false;
-	flush(r, r->has_begun && gn_now() > r->counters_sent + COUNTERS_INTERVAL);
+	flush(r, r->has_begun && gn_now() > r->counters_sent + COUNTERS_INTERVAL, true);
 	return r->under_pressure;
 }
 
@@ -165,7 +169,7 @@ static int on_counters_request(void *context, uint32_t from, const struct gn_cha
 {
 	struct gn_reporter *r = context;
 
-	flush(r, true);
+	flush(r, true, false);
 	gn_dispatcher_send(r->coordinator, from, GN_MESSAGE_COUNTERS, NULL, 0);
 	return 0;
 }
