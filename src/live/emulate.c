@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The main loop of a live run, and the course of a run on one machine. */
+/* The main loop of a live run, and the phases of a run on one machine. */
 #include <stdio.h>
 #include <string.h>
 

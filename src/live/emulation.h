@@ -77,7 +77,7 @@ struct emulation {
 	bool behind;
 };
 
-/* The courses of a distributed run, which consist of the steps below like that of a local run. */
+/* Execute one side of a distributed run. Like a local run, each consists of the steps below. */
 int gn_coordinator_run(struct emulation *e, struct gn_outcome *ret, struct gn_err *err);
 int gn_agent_run(struct emulation *e, struct gn_err *err);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* An agent's course of a distributed run. coordinator.c is its counterpart, and has the same barriers. */
+/* The phases of a distributed run in an agent. coordinator.c has the same phases and barriers. */
 #include <stdio.h>
 #include <sys/utsname.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The coordinator's course of a distributed run. agent.c is its counterpart, and has the same barriers. */
+/* The phases of a distributed run in the coordinator. agent.c has the same phases and barriers. */
 #include <stdio.h>
 
 #include "live/distributed/measures.h"

@@ -99,11 +99,10 @@ int gn_machine_paths_check(struct gn_machine_paths *p, void (*warn)(void *contex
 	struct gn_err warning;
 
 	if (excess(p, slow) && p->measured[slow].transit == GN_NEVER)
-		return gn_fail(
-			err, -EHOSTUNREACH,
-			"machine %s gets no answer from machine %s over UDP; let the machines reach each other, "
-			"see gossipnet-distributed(7)",
-			source(p, slow), destination(p, slow));
+		return gn_fail(err, -EHOSTUNREACH,
+			       "machine %s gets no answer from machine %s over UDP; allow UDP between the "
+			       "machines, or set agent_address in machines.yaml",
+			       source(p, slow), destination(p, slow));
 	if (excess(p, slow)) {
 		gn_fail(&p->slowest, 0,
 			"the path from machine %s to %s takes %s, but %s has a delay of only %s",

@@ -52,7 +52,8 @@ int gn_admission_open(struct gn_admission *a, uint16_t port, const struct gn_aea
 	for (int i = 0; r == -EADDRINUSE && i < (port ? 1 : PORT_TRIES); i++)
 		r = bind_both(a, port);
 	errno = -r;
-	return r ? gn_fail(err, r, "cannot listen on TCP and UDP port %u: %m; choose another with --port",
+	return r ? gn_fail(err, r,
+			   "cannot listen on TCP and UDP port %u: %m; choose a different port with --port, or with agent_port in machines.yaml",
 			   port)
 		 : 0;
 }

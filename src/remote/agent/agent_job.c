@@ -131,7 +131,7 @@ int gn_agent_job_pack(const struct gn_topology *t, gn_strv with, bool trust, str
 	r = r ? r : read_files(description, trust, &envelope, err);
 	if (!r && *envelope.omitted)
 		gn_log(GN_LOG_WARNING,
-		       "%s is not sent, because the agents receive only the regular files and readable directories of a tree",
+		       "%s is not sent, because only regular files and readable directories are copied to the agents",
 		       envelope.omitted);
 	return r ? r : gn_envelope_finish(&envelope, ret, err);
 }
@@ -192,9 +192,8 @@ int gn_agent_job_load(const struct gn_buffer *job, const char *root, bool trust,
 	r = r ? r : gn_envelope_unpack(&envelope, root, err);
 	r = r ? r : load(envelope.head, root, trust, ret, err);
 	if (!r && plan_hash(*ret) != gn_json_get_int(envelope.head, "plan"))
-		return gn_fail(
-			err, -EPROTO,
-			"the agent derives another network from the topology than the coordinator does; "
-			"please report this bug");
+		return gn_fail(err, -EPROTO,
+			       "the agent and the coordinator derive different networks from the topology; "
+			       "please report this bug");
 	return r;
 }

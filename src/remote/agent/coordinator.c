@@ -25,7 +25,7 @@ int gn_coordinator_plan(struct gn_topology *t, const struct gn_engine_options *e
 		if (e->machines[i].cores && e->machines[i].memory)
 			continue;
 		gn_log(GN_LOG_INFO,
-		       "where their cores or memory are unknown, the machines are assumed to be equal; a run asks them, and may place the nodes differently");
+		       "machines with unknown cores or memory are assumed to be equal; a run detects both, and may place the nodes differently");
 		break;
 	}
 	return r;

@@ -16,7 +16,8 @@ int gn_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, st
 	if (swarm)
 		return gn_swarm_engine_open(o, ret, err);
 	if (o->agent_image || o->secret_file)
-		return gn_fail(err, -EINVAL, "%s applies only to Docker Swarm; remove the option",
-			       o->agent_image ? "--agent-image" : "--secret-file");
+		return gn_fail(err, -EINVAL, "%s; remove the option",
+			       o->agent_image ? "--agent-image applies only to --on swarm"
+					      : "--secret-file applies only to --on swarm:STACK");
 	return slurm ? gn_slurm_engine_open(o, ret, err) : gn_ssh_engine_open(o, ret, err);
 }

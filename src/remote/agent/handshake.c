@@ -76,8 +76,7 @@ static int open_sealed(struct gn_handshake *h, size_t n, struct gn_err *err)
 
 	return gn_aead_open(&keys.receive, n, h->input, n + GN_AEAD_TAG_BYTES)
 		       ? 0
-		       : gn_fail(err, -EACCES,
-				 "it has another secret; give both ends the same --secret-file");
+		       : gn_fail(err, -EACCES, "its secret differs; give both ends the same --secret-file");
 }
 
 static int take_greeting(struct gn_handshake *h, struct gn_err *err)
@@ -124,7 +123,7 @@ static int receive(struct gn_handshake *h, struct gn_err *err)
 	h->n_input += (size_t)got;
 	if (h->stage == AWAIT_GREETING && memcmp(h->input, magic, GN_MIN(h->n_input, sizeof(magic))))
 		return gn_fail(err, -EPROTO,
-			       "another program than gossipnet uses this port; choose another one");
+			       "a program other than gossipnet uses this port; choose a different port");
 	return h->n_input == sizes[h->stage];
 }
 

@@ -83,7 +83,7 @@ static void another_secret_is_named(void **state GN_UNUSED)
 	begin(&m, &(struct gn_aead_key){ { 2 } }, SIZE_MAX);
 	meet(&m);
 	assert_int_equal(m.results[COORDINATOR], -EACCES);
-	assert_non_null(strstr(m.why[COORDINATOR].text, "another secret"));
+	assert_non_null(strstr(m.why[COORDINATOR].text, "secret differs"));
 	assert_int_not_equal(m.results[AGENT], 1);
 	part(&m);
 }
