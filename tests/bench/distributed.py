@@ -29,7 +29,10 @@ nodes:
     count: 3
     region: {frankfurt: 1, washington: 1, tokyo: 1}
     image: docker-archive:etcd.tar
-    command: >-
+    command:
+    - sh
+    - -c
+    - >-
       exec etcd --name $NAME --data-dir /data --pre-vote
       --listen-peer-urls http://$IP:2380 --initial-advertise-peer-urls http://$IP:2380
       --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://$IP:2379
@@ -119,7 +122,7 @@ def agreement(args):
     with started(SWARM, "swarm") as swarm, started(MACHINES, "hosts", "--slurm") as hosts:
         arms = {"local": ([], []), "swarm": (swarm, ["--on", "swarm"]), "ssh": (hosts, ["--on", "m1,m2,m3"]),
                 "slurm": (hosts + ["salloc", "-Q", "-N3"], ["--on", "slurm"])}
-        return all([compare_arms(name, arms, args.runs) for name in ("three-centres", "etcd")])
+        return all([compare_arms(name, arms, args.runs) for name in args.topologies])
 
 
 def busy_seconds():
@@ -180,6 +183,7 @@ def main():
     parser.add_argument("--only", choices=parts)
     parser.add_argument("--runs", type=int, default=12, help="seeds per comparison")
     parser.add_argument("--machines", type=int, default=30, help="for the cost per machine")
+    parser.add_argument("--topologies", nargs="+", default=["three-centres", "etcd"], help="to compare")
     args = parser.parse_args()
     passed = True
     for part in [parts[args.only]] if args.only else parts.values():
