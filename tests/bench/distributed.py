@@ -98,16 +98,18 @@ def run_seeds(name, arm, prefix, options, seeds):
     os.makedirs(f"{name}/{arm}")
     for seed in range(1, seeds + 1):
         run(prefix, f"{name}.yaml", f"{name}/{arm}/{seed}", "--seed", str(seed), *options)
-    return [verdict(f"{name}/{arm}/{seed}") for seed in range(1, seeds + 1)]
+    return [f"{name}/{arm}/{seed}" for seed in range(1, seeds + 1)]
 
 
 def compare_arms(name, arms, seeds):
     with concurrent.futures.ThreadPoolExecutor(len(arms)) as pool:
-        verdicts = {arm: pool.submit(run_seeds, name, arm, *how, seeds) for arm, how in arms.items()}
+        results = {arm: pool.submit(run_seeds, name, arm, *how, seeds) for arm, how in arms.items()}
     agree = True
     for arm in arms:
-        valid = verdicts[arm].result().count("valid")
-        print(f"\n## {name}, {arm}: {valid} of {seeds} runs valid", flush=True)
+        doubtful = [result for result in results[arm].result() if verdict(result) != "valid"]
+        print(f"\n## {name}, {arm}: {seeds - len(doubtful)} of {seeds} runs valid", flush=True)
+        for result in doubtful:
+            print(result, query(result, "SELECT value FROM meta WHERE key = 'verdict_reason'"), flush=True)
         if arm != "local":
             agree &= not subprocess.run([GN, "compare", f"{name}/local", f"{name}/{arm}"]).returncode
     return agree

@@ -127,6 +127,7 @@ int gn_issuer_send(struct gn_live_faults *c, const struct queued *q, int64_t *re
 	const int r = anticipate(c, &timed, err);
 
 	if (r < 0)
+		/* cppcheck-suppress memleak */
 		return r;
 	s->orders[s->n++] = (struct issued_order){ .q = *q, .ret_t = ret_t, .rows = gn_steal_ptr(&rows) };
 	s->last_on_nodes = targets_nodes(&timed) ? s->n : s->last_on_nodes;

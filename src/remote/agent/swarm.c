@@ -37,7 +37,7 @@ struct swarm {
 /* Run @argv, followed by the lines of @more if that is not NULL. The caller frees *@ret, even on failure. */
 static int docker(const char *const argv[], const char *more, gn_dur timeout, char **ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *lines = strdup(more ? more : "");
+	GN_CLEANUP(gn_free_p) char *lines = gn_strdup(more ? more : "");
 	GN_CLEANUP(gn_free_p)
 	const char **all = lines ? calloc(WORDS_MAX + strlen(lines), sizeof(*all)) : NULL;
 	struct gn_tool tool = { .timeout = timeout };

@@ -98,7 +98,7 @@ static void cross_class(struct crossing_search *s, uint32_t c)
 
 static void cross_rule(struct crossing_search *s, const struct gn_pair_rule *r)
 {
-	for (int sender = 0; sender <= r->both_ways; sender++) {
+	for (int sender = 0; sender < (r->both_ways ? 2 : 1); sender++) {
 		for (int end = 0; end < 2; end++)
 			for (uint32_t v = r->first[end]; v < r->first[end] + r->count[end]; v++)
 				if (gn_pair_rule_includes(r, end, v))

@@ -10,6 +10,7 @@
 
 #include "live/shaper/tunnel/packing.h"
 #include "live/shaper/user/crossings.h"
+#include "live/shaper/user/links.h"
 #include "topo/ethernet/ethernet.h"
 #include "topo/load.h"
 #include "topo/load_text.h"
