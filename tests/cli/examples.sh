@@ -27,7 +27,7 @@ complete_words() {
 }
 same "completion of a command" "$(complete_words pl)" "plan plot"
 same "completion of an example" "$(complete_words run qu)" quickstart
-same "completion of an option" "$(complete_words run quickstart --s)" "--seed --set --shaper"
+same "completion of an option" "$(complete_words run quickstart --s)" "--seed --set --shaper --secret-file"
 same "completion of an option's value" "$(complete_words run quickstart --shaper n)" netem
 same "completion of a study" "$(complete_words study loglog-)" loglog-live
 finish
