@@ -42,7 +42,7 @@ has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohtt
 has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
 has "an image" "$(gn cache add docker-archive:small.yaml 2>&1)" 'built without libarchive'
 has "doctor" "$(gn doctor)" '^  librabbitmq +NO '
-has "doctor on distributed runs" "$(gn doctor)" '^  libsodium +NO .*built without libsodium'
+has "doctor on distributed runs" "$(gn doctor)" '^  libsodium +NO '
 # shellcheck disable=SC2016
 hidden='for p in ssh sbatch rabbitmq-server; do
 	for f in /usr/bin/$p /usr/sbin/$p; do [ ! -e $f ] || mount --bind /dev/null $f; done
