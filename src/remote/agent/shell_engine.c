@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Each machine has a keeper: a local process that installs gossipnet there, and then holds the connection in
- * which the agent runs. Keepers are controlled through shared memory, so that a process that was forked
+ * Each machine has a connector: a local process that installs gossipnet there, and then holds the connection
+ * in which the agent runs. Connectors are controlled through shared memory, so that a process that was forked
  * before them can remove the agents without knowing a PID or a descriptor. They also end their agents when
  * the coordinator dies.
  */
@@ -31,7 +31,7 @@ struct slot {
 	uint16_t port;
 	int result; /* this and @cause are valid in the phase ENDED */
 	struct gn_err cause;
-	pid_t pid; /* of the keeper; this and the following fields are for the coordinator */
+	pid_t pid; /* of the connector; this and the following fields are for the coordinator */
 	int pidfd;
 	gn_time since;
 };
@@ -45,9 +45,9 @@ struct shell_engine {
 	struct gn_arena arena;
 };
 
-/* ---- the keeper ---- */
+/* ---- the connector ---- */
 
-struct keeper {
+struct connector {
 	struct slot *slot;
 	pid_t coordinator;
 	struct gn_shell_call agent;
@@ -57,7 +57,7 @@ struct keeper {
 
 static bool keep_waiting(void *context)
 {
-	struct keeper *k = context;
+	struct connector *k = context;
 	const struct gn_buffer *output = &k->agent.output;
 	const char *line = output->n ? strstr(output->text, GN_AGENT_ANNOUNCEMENT) : NULL;
 
@@ -74,7 +74,7 @@ static bool keep_waiting(void *context)
 	return gn_now() < k->deadline;
 }
 
-static int run_agent(struct keeper *k, struct gn_hpc_cluster *c, const struct gn_aead_key *secret,
+static int run_agent(struct connector *k, struct gn_hpc_cluster *c, const struct gn_aead_key *secret,
 		     struct gn_err *err)
 {
 	char program[PATH_MAX], text[GN_SECRET_TEXT];
@@ -102,7 +102,7 @@ static int run_agent(struct keeper *k, struct gn_hpc_cluster *c, const struct gn
 		       status > 128 ? status - 128 : status, *line ? ": " : "", line);
 }
 
-static int spawn_keeper(struct shell_engine *e, uint32_t machine, struct gn_err *err)
+static int spawn_connector(struct shell_engine *e, uint32_t machine, struct gn_err *err)
 {
 	struct slot *s = &e->slots[machine];
 	const struct gn_spawn_options o = { .name = "a connection to a machine",
@@ -113,7 +113,7 @@ static int spawn_keeper(struct shell_engine *e, uint32_t machine, struct gn_err 
 	const pid_t pid = gn_spawn(&o, err);
 
 	if (pid == 0) {
-		struct keeper k = { .slot = s, .coordinator = e->coordinator, .lifeline = -1 };
+		struct connector k = { .slot = s, .coordinator = e->coordinator, .lifeline = -1 };
 
 		e->hosts[machine].machine.cancel = &(struct gn_cancel_check){ keep_waiting, &k };
 		s->result = run_agent(&k, &e->hosts[machine], &e->engine.secret, &s->cause);
@@ -170,7 +170,7 @@ static int advance(struct shell_engine *e, enum phase busy, struct gn_err *err)
 			e->slots[next].since = gn_now();
 			if (atomic_compare_exchange_strong(&e->slots[next].phase, &before, busy) &&
 			    busy == INSTALLING)
-				r = spawn_keeper(e, next, err);
+				r = spawn_connector(e, next, err);
 		}
 		if (r < 0 || !n_busy)
 			return r;
