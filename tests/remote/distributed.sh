@@ -52,8 +52,9 @@ wait $!
 has "1 ms: a warning before the start" "$(sed '/^running/q' near.said)" \
 	"warning: the path from machine m. to m. takes [2-9]\.[0-9]+ ms, but link [ab] - [ab] has a delay of only 1 ms"
 has "1 ms: the verdict" "$(fidelity near tunnel_excess verdict)" "^(suspect|invalid)$"
-same "1 ms: no message arrives before it was sent" \
-	"$(sql near/run.db "SELECT count(*) > 0, min(ms) >= 0 FROM ($delays)")" "1|1"
+same "1 ms: no message is faster than its link, or refused for its times" \
+	"$(sql near/run.db "SELECT count(*) > 0, min(ms) >= 1 FROM ($delays)") $(fidelity near records_lost value)" \
+	"1|1 0.0"
 same "1 ms: the frames count as late" "$(sql near/run.db 'SELECT min(late > frames / 2) FROM tunnel')" 1
 within "a path that loses 5 %: the measure" "$(fidelity lost tunnel_lost value)" 0.001 0.15
 has "a path that loses 5 %: the verdict names it" "$(sql lost/run.db "SELECT value FROM meta
