@@ -157,38 +157,6 @@ static int capture(struct gn_shaper *base, const struct gn_tap_options *o, struc
 	return gn_merged_taps_open(&s->taps, o, s->has_begun, ret, err);
 }
 
-/* The agents have already made the changes. */
-
-static int change(struct gn_shaper *s GN_UNUSED, const uint32_t *directions GN_UNUSED, uint32_t n GN_UNUSED,
-		  struct gn_err *err GN_UNUSED)
-{
-	return 0;
-}
-
-static int change_paths(struct gn_shaper *s GN_UNUSED, const uint32_t *pairs GN_UNUSED, uint32_t n GN_UNUSED,
-			const struct gn_shape *shapes GN_UNUSED, struct gn_err *err GN_UNUSED)
-{
-	return 0;
-}
-
-static int pair_rules(struct gn_shaper *s GN_UNUSED, const struct gn_pair_rules *rules GN_UNUSED,
-		      struct gn_err *err GN_UNUSED)
-{
-	return 0;
-}
-
-static int down(struct gn_shaper *s GN_UNUSED, const uint32_t *links GN_UNUSED, uint32_t n GN_UNUSED,
-		bool is_down GN_UNUSED, struct gn_err *err GN_UNUSED)
-{
-	return 0;
-}
-
-static int partition(struct gn_shaper *s GN_UNUSED, const struct gn_reachability *reach GN_UNUSED,
-		     struct gn_err *err GN_UNUSED)
-{
-	return 0;
-}
-
 static void free_shaper(struct gn_shaper *base)
 {
 	struct remote_shaper *s = (struct remote_shaper *)base;
@@ -206,11 +174,6 @@ int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agen
 {
 	static const struct gn_shaper_ops ops = { .begin = begin,
 						  .capture = capture,
-						  .change = change,
-						  .change_paths = change_paths,
-						  .pair_rules = pair_rules,
-						  .down = down,
-						  .partition = partition,
 						  .counters = counters,
 						  .cut_drops = cut_drops,
 						  .free = free_shaper };
