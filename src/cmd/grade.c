@@ -69,7 +69,7 @@ static void print_table(const struct gn_submission *s, const struct gn_grades *g
 int cmd_grade(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_submission_done) struct gn_submission s = { 0 };
-	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { .has_points = true };
 	int r = load(o, argv + 1, &s, err);
 	const struct gn_live_options lo = { .topology = s.topology,
 					    .output = o->output,

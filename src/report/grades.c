@@ -7,7 +7,7 @@
 #include "store/reader.h"
 #include "util/printable.h"
 
-enum { INDENT = 22 }; /* start of the last column */
+enum { OUTCOME_COLUMNS = 7, POINTS_COLUMNS = 13 };
 
 struct gn_grade_line {
 	char *title, *reason, *hint; /* @reason is NULL if the check passed */
@@ -36,6 +36,7 @@ static int add(struct gn_grades *g, const char *title, double possible, const ch
 	g->passed += !reason;
 	g->points = sum(g->points, points_of(l));
 	g->possible = sum(g->possible, possible);
+	g->has_points |= possible != 1;
 	return reason && !l->reason ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
@@ -83,13 +84,18 @@ void gn_grades_done(struct gn_grades *g)
 
 const char *gn_grades_total(const struct gn_grades *g, char buf[GN_GRADES_TEXT])
 {
-	snprintf(buf, GN_GRADES_TEXT, "%.13g of %.13g point%s, %zu of %zu check%s passed", g->points,
-		 g->possible, g->possible == 1 ? "" : "s", g->passed, g->n, g->n == 1 ? "" : "s");
+	int n = 0;
+
+	if (g->has_points)
+		n = snprintf(buf, GN_GRADES_TEXT, "%.13g of %.13g point%s, ", g->points, g->possible,
+			     g->possible == 1 ? "" : "s");
+	snprintf(buf + n, GN_GRADES_TEXT - (size_t)n, "%zu of %zu check%s passed", g->passed, g->n,
+		 g->n == 1 ? "" : "s");
 	return buf;
 }
 
 /* Print each line of @text in the last column, with @left before the first line. */
-static void print_lines(FILE *f, const char *left, const char *text)
+static void print_lines(const struct gn_grades *g, FILE *f, const char *left, const char *text)
 {
 	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(text);
 
@@ -97,7 +103,7 @@ static void print_lines(FILE *f, const char *left, const char *text)
 		char *line = strsep(&rest, "\n");
 
 		gn_make_printable(line);
-		fprintf(f, "%*s  %s\n", INDENT - 2, left, line);
+		fprintf(f, "%*s  %s\n", OUTCOME_COLUMNS + g->has_points * POINTS_COLUMNS, left, line);
 	}
 }
 
@@ -107,13 +113,15 @@ void gn_grades_print(const struct gn_grades *g, FILE *f)
 
 	if (!g->n)
 		return;
-	fprintf(f, "outcome %12s  check\n", "points");
+	fprintf(f, "%-*s%*s  check\n", OUTCOME_COLUMNS, "outcome", g->has_points * POINTS_COLUMNS,
+		g->has_points ? "points" : "");
 	for (const struct gn_grade_line *l = g->lines; l < g->lines + g->n; l++) {
-		snprintf(points, sizeof(points), "%g of %g", points_of(l), l->possible);
-		snprintf(text, sizeof(text), "%-7s %12s", l->reason ? "failed" : "passed", points);
-		print_lines(f, text, l->title);
-		print_lines(f, "found:", l->reason);
-		print_lines(f, "hint:", l->hint);
+		snprintf(points, sizeof(points), " %g of %g", points_of(l), l->possible);
+		snprintf(text, sizeof(text), "%-*s%*s", OUTCOME_COLUMNS, l->reason ? "failed" : "passed",
+			 g->has_points * POINTS_COLUMNS, g->has_points ? points : "");
+		print_lines(g, f, text, l->title);
+		print_lines(g, f, "found:", l->reason);
+		print_lines(g, f, "hint:", l->hint);
 	}
 	fprintf(f, "%s\n", gn_grades_total(g, text));
 }

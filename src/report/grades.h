@@ -15,6 +15,7 @@ struct gn_grades {
 	struct gn_grade_line *lines;
 	size_t n, cap, passed;
 	double points, possible;
+	bool has_points; /* print the points; they only repeat the count if each check is worth one */
 };
 
 /* Read the outcome and points of each check (an assertion about the network) from the run's database @db.

@@ -211,5 +211,5 @@ with worker():
     gn("wait", checked)
 done = gn("fetch", checked, "-o", "checked")
 has("a simulation with a failed check has a result", f"{done.returncode} {done.stdout} {done.stderr}",
-    "(?s)^1 .*did not reach n2.*gossipnet: 0 of 1 point")
+    "(?s)^1 .*did not reach n2.*gossipnet: 0 of 1 check")
 finish()
