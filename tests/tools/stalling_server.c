@@ -7,7 +7,7 @@
  * Times are in milliseconds since the first request, and the periods must be in order. During `stall`, the
  * server reads nothing. During `refuse`, its sockets are closed. During `forget`, it acknowledges writes
  * without storing them, and prints "forgot VALUE". It prints "stall begins NS" and "stall ends NS", with the
- * true times, for each period.
+ * true times, for each period. It listens on IPv4, or on IPv6 if the variable ONLY_IPV6 is set.
  *
  * It serves lines over TCP and UDP, and HTTP on the same TCP port, where "GET /put/x" and "POST /put" with
  * the body x stand for the line "put x":
@@ -19,6 +19,7 @@
  *	echo TEXT	the text
  *	connections	the number of connections accepted so far
  *	drop		ok on a new connection; a reused one is closed, and the server prints "dropped"
+ *	close		ok; over HTTP, it tells the client to close the connection
  *	request		only over HTTP: the request itself
  *	anything else	"error", with the status 500
  */
@@ -74,7 +75,7 @@ static struct reply answer(const char *request, bool reused)
 		return (struct reply){ 404, "", "none\n", 0, false };
 	if (!strcmp(request, "all") || !strcmp(request, "half"))
 		return (struct reply){ 200, values.text, "end\n", values.n, *request == 'h' };
-	if (!strcmp(request, "drop") && !reused)
+	if ((!strcmp(request, "drop") && !reused) || !strcmp(request, "close"))
 		return (struct reply){ 200, "", "ok\n", 0, false };
 	if (!strcmp(request, "drop")) {
 		puts("dropped");
@@ -88,15 +89,15 @@ static struct reply answer(const char *request, bool reused)
 }
 
 /* Return false if the connection must be closed. */
-static bool send_reply(int fd, struct reply r, bool http)
+static bool send_reply(int fd, struct reply r, bool http, bool is_last)
 {
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer out = { 0 };
 	char head[80];
 
 	if (!r.status)
 		return false;
-	snprintf(head, sizeof(head), "HTTP/1.1 %d X\r\nContent-Length: %zu\r\n\r\n", r.status,
-		 r.n + strlen(r.end));
+	snprintf(head, sizeof(head), "HTTP/1.1 %d X\r\nContent-Length: %zu\r\n%s\r\n", r.status,
+		 r.n + strlen(r.end), is_last ? "Connection: close\r\n" : "");
 	gn_buffer_add(&out, head, http ? strlen(head) : 0, SIZE_MAX);
 	gn_buffer_add(&out, r.text, r.half ? r.n / 2 : r.n, SIZE_MAX);
 	gn_buffer_add(&out, r.end, r.half ? 0 : strlen(r.end), SIZE_MAX);
@@ -148,7 +149,7 @@ static void on_request(struct gn_descriptor *d)
 	const bool http = strstr(c->in, " /") && *c->in >= 'A' && *c->in <= 'Z';
 
 	for (size_t n; open && (n = parse(c->in, http, request));) {
-		open = send_reply(d->fd, answer(request, c->served++), http);
+		open = send_reply(d->fd, answer(request, c->served++), http, !strcmp(request, "close"));
 		c->n -= n;
 		memmove(c->in, c->in + n, c->n + 1);
 	}
@@ -184,11 +185,14 @@ static void on_datagram(struct gn_descriptor *d)
 
 static void open_socket(struct gn_descriptor *d, int type, int port)
 {
-	const struct sockaddr_in here = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port) };
+	/* The wildcard addresses of both families have the same layout. */
+	const struct sockaddr_in6 here = { .sin6_family = getenv("ONLY_IPV6") ? AF_INET6 : AF_INET,
+					   .sin6_port = htons((uint16_t)port) };
 
-	*d = (struct gn_descriptor){ .fd = socket(AF_INET, type | SOCK_NONBLOCK, 0),
+	*d = (struct gn_descriptor){ .fd = socket(here.sin6_family, type | SOCK_NONBLOCK, 0),
 				     .on_ready = type == SOCK_STREAM ? on_connection : on_datagram };
 	setsockopt(d->fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
+	setsockopt(d->fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 1 }, sizeof(int));
 	if (bind(d->fd, (const struct sockaddr *)&here, sizeof(here)) ||
 	    (type == SOCK_STREAM && listen(d->fd, CONNECTIONS_MAX)) ||
 	    gn_descriptor_watch(&loop, d, EPOLLIN)) {

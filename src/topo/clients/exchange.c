@@ -129,8 +129,7 @@ static bool is_port(const char *text)
 	return strchr(text, '$') || (gn_parse_u64(text, &port) && port && port <= UINT16_MAX);
 }
 
-/* Copy the host of @url (RFC 3986, 3.2) to @ret. Return: NULL, or what is wrong with the URL. */
-static const char *parse_url(const char *url, char ret[256])
+const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE])
 {
 	char authority[256];
 
@@ -151,8 +150,25 @@ static const char *parse_url(const char *url, char ret[256])
 
 	if (*port && (*port != ':' || !is_port(port + 1)))
 		return "its port must be a number from 1 to 65535";
-	snprintf(ret, 256, "%.*s", (int)n, host);
+	snprintf(ret, GN_URL_HOST_SIZE, "%.*s", (int)n, host);
 	return NULL;
+}
+
+char *gn_url_expand(const char *url, const struct gn_named_text *variables)
+{
+	const char *host = strchr(url, '/') + 2, *at = memrchr(host, '@', strcspn(host, "/?#"));
+
+	host = at ? at + 1 : host;
+	for (const struct gn_named_text *v = variables; *host == '$' && v->name; v++) {
+		if (!is_variable(host, v->name) || !strchr(v->text, ':'))
+			continue;
+		GN_CLEANUP(gn_free_p)
+		char *bracketed =
+			gn_format("%.*s[%s]%s", (int)(host - url), url, v->text, host + 1 + strlen(v->name));
+
+		return bracketed ? gn_template_expand(bracketed, variables) : NULL;
+	}
+	return gn_template_expand(url, variables);
 }
 
 /* ---- kinds ---- */
@@ -184,8 +200,8 @@ const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_fie
 static void plan_url(struct gn_planning *p, const struct gn_field *url, const char *variables,
 		     struct gn_exchange_plan *ret)
 {
-	char host[256];
-	const char *why = parse_url(url->text, host);
+	char host[GN_URL_HOST_SIZE];
+	const char *why = gn_url_parse(url->text, host);
 
 	ret->text = ret->url = url->text;
 	if (why)

@@ -48,6 +48,14 @@ bool gn_template_uses(const char *text, const char *name);
  * Return: a string to free(), or NULL if out of memory. */
 char *gn_template_expand(const char *text, const struct gn_named_text *variables);
 
+/* Like gn_template_expand(), but put the host in brackets if it is a variable with an IPv6 address. */
+char *gn_url_expand(const char *url, const struct gn_named_text *variables);
+
+enum { GN_URL_HOST_SIZE = 256 };
+
+/* Copy the host of @url (RFC 3986, 3.2) to @ret. Return: NULL, or what is wrong with the URL. */
+const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE]);
+
 struct gn_planning;
 struct gn_raw_exchange;
 struct gn_field;

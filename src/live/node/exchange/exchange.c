@@ -6,6 +6,9 @@
 #include "live/node/program/mounts.h"
 #include "util/printable.h"
 
+/* A connection is surplus if it has not been needed for this long before the previous request. */
+#define SURPLUS_AGE GN_SEC
+
 enum { VARIABLES_MAX = 4 };
 
 const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
@@ -23,6 +26,7 @@ void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n)
 {
 	const size_t kept = GN_MIN(n, e->x->o.reply_max - e->reply.n);
 
+	e->x->last_received = gn_now();
 	e->result.truncated |= kept < n;
 	if (!kept)
 		return;
@@ -116,6 +120,9 @@ void gn_exchange_finish(struct gn_transfer *e)
 	if (!e->result.outcome && e->expect && !gn_pattern_find(e->expect, &reply))
 		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%.*s", GN_DETAIL_TEXT,
 				 reply.n ? reply.text : "an empty reply");
+	/* What broke this connection has probably broken the idle ones too, and each would cost a request. */
+	if (e->reused && e->result.outcome && e->result.outcome != GN_REPLY_UNEXPECTED)
+		e->x->stale = GN_MAX(e->x->stale, e->started);
 	release(e);
 	e->result.reply = reply.text;
 	e->result.n = reply.n;
@@ -133,8 +140,10 @@ static void on_deadline(struct gn_timer *timer)
 		struct gn_transfer *e = x->first;
 
 		gn_exchange_fail(e, GN_REPLY_TIMEOUT, "%s%.*s",
-				 e->reply.n ? "incomplete reply: " : "no reply", GN_DETAIL_TEXT,
-				 gn_exchange_subject(e).text);
+				 e->reply.n	? "incomplete reply: "
+				 : e->resolving ? "no reply from the name server"
+						: "no reply",
+				 GN_DETAIL_TEXT, gn_exchange_subject(e).text);
 		gn_exchange_finish(e);
 	}
 	gn_timer_set(x->o.loop, timer, x->first ? x->first->deadline : GN_NEVER);
@@ -173,6 +182,9 @@ int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variab
 		given[i] = variables[i];
 	e->x = x;
 	e->tag = tag;
+	if (x->last_start > x->stale + SURPLUS_AGE)
+		x->stale = x->last_start - SURPLUS_AGE;
+	e->started = x->last_start = gn_now();
 	e->expect = pattern_for(e, x->o.plan->expect, all, &x->expect);
 	e->end = pattern_for(e, x->o.plan->end, all, &x->end);
 	x->transport->start(e, x->o.plan->kind == GN_EXCHANGE_COMMAND ? given : all);
@@ -184,6 +196,11 @@ int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variab
 uint32_t gn_exchanger_in_flight(const struct gn_exchanger *x)
 {
 	return x->in_flight;
+}
+
+gn_time gn_exchanger_last_received(const struct gn_exchanger *x)
+{
+	return x->last_received;
 }
 
 void gn_exchanger_cancel(struct gn_exchanger *x)

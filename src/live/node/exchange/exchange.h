@@ -2,7 +2,8 @@
 /*
  * Asynchronous exchanges on an event loop: send a request over HTTP, TCP or UDP, or run a command, and get
  * an outcome and the text of the reply. An exchanger executes one plan any number of times, concurrently,
- * and keeps HTTP and TCP connections open between exchanges. It never repeats a request.
+ * and keeps HTTP and TCP connections open between exchanges. It never repeats a request, because the server
+ * may have executed it.
  *
  * The process must be in the node's sandbox (live/node/sandbox.h), and must block or ignore SIGPIPE.
  */
@@ -80,6 +81,9 @@ int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variab
 
 /* Return the number of exchanges for which on_done() is still to be called. */
 uint32_t gn_exchanger_in_flight(const struct gn_exchanger *x);
+
+/* Return when a part of any reply last arrived, or 0. */
+gn_time gn_exchanger_last_received(const struct gn_exchanger *x);
 
 /* End all exchanges in flight as GN_REPLY_UNFINISHED. on_done() must not start new ones meanwhile. */
 void gn_exchanger_cancel(struct gn_exchanger *x);

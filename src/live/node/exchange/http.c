@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 #include <string.h>
 
+#include "live/node/exchange/lookup.h"
 #include "live/node/exchange/transport.h"
 #include "util/library.h"
 
@@ -36,6 +37,9 @@ struct http {
 	CURLSH *names;		   /* the pools' common cache of resolved names */
 	CURL *spare[HANDLES_KEPT]; /* configured handles of finished exchanges */
 	uint32_t n_spare;
+	char host[GN_URL_HOST_SIZE]; /* of the latest request */
+	bool host_is_static;
+	gn_time idle_since[UINT16_MAX + 1]; /* of the connections, by local port */
 };
 
 struct http_exchange {
@@ -44,8 +48,11 @@ struct http_exchange {
 	CURL *easy;
 	struct curl_slist *headers;
 	char *body;
-	unsigned sends; /* number of times that libcurl was about to send the request */
+	bool sent;
 	int socket_error;
+	uint16_t port; /* the local port of the connection */
+	bool opened;   /* a socket */
+	bool declined; /* libcurl offered a stale connection */
 };
 
 int gn_http_transport_load(struct gn_err *err)
@@ -73,7 +80,7 @@ static bool is_expected(const uint16_t *statuses, long status)
 static void record_failure(struct http_exchange *h, CURLcode code)
 {
 	struct gn_transfer *e = &h->e;
-	const bool resent = code == CURLE_ABORTED_BY_CALLBACK || (h->sends && code == CURLE_COULDNT_CONNECT);
+	const bool resent = code == CURLE_ABORTED_BY_CALLBACK || (h->sent && code == CURLE_COULDNT_CONNECT);
 	long error = h->socket_error;
 
 	if (!error && code == CURLE_COULDNT_CONNECT)
@@ -97,6 +104,14 @@ static void finish(CURL *easy, CURLcode code)
 	long status = 0;
 
 	curl.curl_easy_getinfo(easy, CURLINFO_PRIVATE, &h);
+	if (h->declined) { /* libcurl has closed that connection without sending anything */
+		h->declined = false;
+		curl.curl_multi_remove_handle(h->pool->multi, easy);
+		if (!curl.curl_multi_add_handle(h->pool->multi, easy))
+			return;
+		code = CURLE_OUT_OF_MEMORY;
+	}
+	((struct http *)h->e.x->state)->idle_since[h->port] = gn_now();
 	curl.curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
 	h->e.result.status = (int)status;
 	if (code)
@@ -195,24 +210,44 @@ static size_t on_bytes(char *bytes, size_t one GN_UNUSED, size_t n, void *contex
 	return n;
 }
 
+static int on_resolve(void *resolver GN_UNUSED, void *reserved GN_UNUSED, void *context)
+{
+	struct http_exchange *h = context;
+
+	h->e.resolving = !h->sent;
+	return 0;
+}
+
 /* libcurl does not say why it could not create a socket. */
 static curl_socket_t on_open(void *context, curlsocktype purpose GN_UNUSED, struct curl_sockaddr *a)
 {
 	struct http_exchange *h = context;
 	const int fd = socket(a->family, a->socktype | SOCK_CLOEXEC, a->protocol);
 
+	h->opened = true;
+	h->e.resolving = false;
 	h->socket_error = fd < 0 && errno != EAFNOSUPPORT ? errno : 0;
 	return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
 #if CURL_AT_LEAST_VERSION(7, 80, 0)
-/* libcurl would send a request again if a reused connection breaks, which would hide the failure. */
+/* Decline a stale connection. Also keep libcurl from sending a request again if a reused connection breaks,
+ * which would hide the failure. */
 static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int peer_port GN_UNUSED,
-		   int own_port GN_UNUSED)
+		   int own_port)
 {
 	struct http_exchange *h = context;
+	const struct http *http = h->e.x->state;
 
-	return h->sends++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+	if (h->sent)
+		return CURL_PREREQFUNC_ABORT;
+	h->port = (uint16_t)own_port;
+	h->declined = !h->opened && http->idle_since[h->port] < h->e.x->stale;
+	if (h->declined)
+		return CURL_PREREQFUNC_ABORT;
+	h->e.reused = !h->opened;
+	h->sent = true;
+	return CURL_PREREQFUNC_OK;
 }
 #endif
 
@@ -228,6 +263,7 @@ static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *
 	curl.curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl.curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_bytes);
 	curl.curl_easy_setopt(c, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	curl.curl_easy_setopt(c, CURLOPT_RESOLVER_START_FUNCTION, on_resolve);
 	/* The servers are the experiment's own, and no authority signs certificates for their names. */
 	curl.curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, 0L);
 	curl.curl_easy_setopt(c, CURLOPT_SSL_VERIFYHOST, 0L);
@@ -253,12 +289,38 @@ static bool add_header(struct http_exchange *h, const char *text, const struct g
 	return longer;
 }
 
+/* These methods need a length even without content (RFC 9110, 8.6). */
+static bool lacks_length(const struct gn_exchange_plan *plan)
+{
+	for (gn_strv header = plan->headers; *header; header++)
+		if (strcasestr(*header, "Content-Length:") == *header ||
+		    strcasestr(*header, "Transfer-Encoding:") == *header)
+			return false;
+	return !plan->send && plan->method && gn_has_word("POST PUT PATCH", plan->method);
+}
+
+/* Return: false if out of memory. */
+static bool set_url(struct http_exchange *h, const struct gn_named_text *variables)
+{
+	struct http *http = h->e.x->state;
+	GN_CLEANUP(gn_free_p) char *url = gn_url_expand(h->e.x->o.plan->url, variables);
+	char host[GN_URL_HOST_SIZE];
+
+	if (url && !gn_url_parse(url, host) && strcmp(host, http->host)) {
+		strcpy(http->host, host);
+		http->host_is_static = gn_host_is_static(host);
+	}
+	curl.curl_easy_setopt(h->easy, CURLOPT_DNS_CACHE_TIMEOUT, http->host_is_static ? -1L : 0L);
+	return url && !curl.curl_easy_setopt(h->easy, CURLOPT_URL, url);
+}
+
 /* Return: false if out of memory. */
 static bool set_request(struct http_exchange *h, const struct gn_named_text *variables)
 {
 	const struct gn_exchange_plan *plan = h->e.x->o.plan;
-	GN_CLEANUP(gn_free_p) char *url = gn_template_expand(plan->url, variables);
 
+	if (lacks_length(plan) && !add_header(h, "Content-Length: 0", variables))
+		return false;
 	for (gn_strv header = plan->headers; *header; header++)
 		if (!add_header(h, *header, variables))
 			return false;
@@ -272,10 +334,11 @@ static bool set_request(struct http_exchange *h, const struct gn_named_text *var
 	curl.curl_easy_setopt(h->easy, CURLOPT_PRIVATE, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_WRITEDATA, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_OPENSOCKETDATA, h);
+	curl.curl_easy_setopt(h->easy, CURLOPT_RESOLVER_START_DATA, h);
 #if CURL_AT_LEAST_VERSION(7, 80, 0)
 	curl.curl_easy_setopt(h->easy, CURLOPT_PREREQDATA, h);
 #endif
-	return url && !curl.curl_easy_setopt(h->easy, CURLOPT_URL, url);
+	return set_url(h, variables);
 }
 
 static void start(struct gn_transfer *e, const struct gn_named_text *variables)

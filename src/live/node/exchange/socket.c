@@ -7,8 +7,12 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
+#include "live/node/exchange/lookup.h"
 #include "live/node/exchange/resp.h"
 #include "live/node/exchange/transport.h"
+
+/* Requests join a pending lookup only if it is this young, because an older one may have lost its query. */
+#define LOOKUP_SHARED (10 * GN_MSEC)
 
 enum { IDLE_MAX = 1024 }; /* idle connections per server */
 
@@ -17,19 +21,34 @@ struct connection {
 	struct server *server;
 	struct connection *next, **link;  /* in the server's list while idle */
 	struct socket_exchange *exchange; /* NULL while idle */
+	gn_time idle_since;
+};
+
+/* A DNS lookup in flight. It ends with the last exchange that waits for it. */
+struct lookup {
+	struct gn_descriptor d;
+	gn_time started;
+	struct socket_exchange *waiting;
 };
 
 struct server {
 	struct server *next;
 	struct gn_event_loop *loop;
-	struct addrinfo *address;
-	struct connection *idle; /* the most recently used one first */
+	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
+	struct lookup *lookup;		/* the latest one, or NULL */
+	struct connection *idle;	/* the most recently used one first */
 	uint32_t n_idle;
 	char host[];
 };
 
 struct socket_exchange {
 	struct gn_transfer e;
+	struct server *server;
+	struct lookup *lookup;
+	struct socket_exchange *next, **link; /* among those that wait for the lookup */
+	struct gn_host_addresses addresses;
+	unsigned tried;	 /* number of addresses */
+	int first_error; /* of connecting */
 	struct connection *c;
 	char *request;
 	size_t length, sent;
@@ -56,6 +75,7 @@ static struct connection *take_idle(struct connection *c)
 static void put_idle(struct connection *c)
 {
 	c->exchange = NULL;
+	c->idle_since = gn_now();
 	c->link = &c->server->idle;
 	c->next = *c->link;
 	if (c->next)
@@ -71,32 +91,21 @@ static void close_connection(struct connection *c)
 	free(c);
 }
 
-/* Find or resolve @host. Return: NULL after recording a failure in @e. */
-static struct server *find_server(struct gn_transfer *e, const char *host)
+/* Return: NULL if out of memory. */
+static struct server *find_server(struct gn_exchanger *x, const char *host)
 {
-	const struct addrinfo hints = { .ai_socktype = is_tcp(e->x) ? SOCK_STREAM : SOCK_DGRAM,
-					.ai_family = strchr(host, ':') ? AF_INET6 : AF_INET };
-	struct server *s = e->x->state;
-	char port[8];
+	struct server *s = x->state;
 
 	while (s && strcmp(s->host, host))
 		s = s->next;
-	if (s)
+	if (s || !(s = calloc(1, sizeof(*s) + strlen(host) + 1)))
 		return s;
-	s = calloc(1, sizeof(*s) + strlen(host) + 1);
-	snprintf(port, sizeof(port), "%u", e->x->o.plan->port);
-	const int r = s ? getaddrinfo(host, port, &hints, &s->address) : EAI_MEMORY;
-
-	if (r) {
-		e->result.local = r == EAI_MEMORY || r == EAI_SYSTEM;
-		gn_exchange_fail(e, GN_REPLY_UNREACHABLE, "cannot resolve %s: %s", host, gai_strerror(r));
-		free(s);
-		return NULL;
-	}
+	if (gn_host_is_static(host))
+		gn_host_lookup(host, x->o.plan->port, &s->fixed);
 	strcpy(s->host, host);
-	s->loop = e->x->o.loop;
-	s->next = e->x->state;
-	return e->x->state = s;
+	s->loop = x->o.loop;
+	s->next = x->state;
+	return x->state = s;
 }
 
 static void close_servers(struct gn_exchanger *x)
@@ -105,7 +114,6 @@ static void close_servers(struct gn_exchanger *x)
 		next = s->next;
 		while (s->idle)
 			close_connection(take_idle(s->idle));
-		freeaddrinfo(s->address);
 		free(s);
 	}
 }
@@ -174,6 +182,8 @@ static bool only_connects(const struct gn_exchange_plan *plan)
 	return !plan->send && !plan->expect && !plan->end && !plan->resp;
 }
 
+static int connect_next(struct socket_exchange *s, int error);
+
 static void on_ready(struct gn_descriptor *d)
 {
 	struct connection *c = d->context;
@@ -183,46 +193,139 @@ static void on_ready(struct gn_descriptor *d)
 		close_connection(take_idle(c));
 		return;
 	}
-	const int r = d->ready & EPOLLOUT ? send_request(s) : 0;
+	int r = d->ready & EPOLLOUT ? send_request(s) : 0;
 
+	if (r < 0 && !s->sent && !s->e.reused && !(r = connect_next(s, r)))
+		return;
 	if (r < 0)
 		gn_exchange_fail_errno(&s->e, -r);
 	if (r < 0 || only_connects(s->e.x->o.plan) || (d->ready != EPOLLOUT && receive(s)))
 		gn_exchange_finish(&s->e);
 }
 
+/* ---- connecting ---- */
+
 /* Return: 0 or -errno. */
-static int open_connection(struct socket_exchange *s, struct server *server)
+static int open_connection(struct socket_exchange *s, const union gn_host_address *a)
 {
-	const struct addrinfo *a = server->address;
+	const int type = is_tcp(s->e.x) ? SOCK_STREAM : SOCK_DGRAM;
 
 	s->c = malloc(sizeof(*s->c));
 	if (!s->c)
 		return -ENOMEM;
-	const int fd = socket(a->ai_family, a->ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const int fd = socket(a->any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	*s->c = (struct connection){ .d = { .fd = fd, .on_ready = on_ready, .context = s->c },
-				     .server = server,
+				     .server = s->server,
 				     .exchange = s };
-	if (fd < 0 || (connect(fd, a->ai_addr, a->ai_addrlen) < 0 && errno != EINPROGRESS))
+	if (fd < 0 || (connect(fd, &a->any, sizeof(*a)) < 0 && errno != EINPROGRESS))
 		return -errno;
-	if (a->ai_socktype == SOCK_DGRAM)
+	if (type == SOCK_DGRAM)
 		return send_request(s);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
-	return gn_descriptor_watch(server->loop, &s->c->d, EPOLLOUT);
+	return gn_descriptor_watch(s->server->loop, &s->c->d, EPOLLOUT);
 }
 
-/* Return an idle connection that is still open and silent, or NULL. */
-static struct connection *reuse(struct server *server)
+/* Connect to the next address, after the previous one, if any, has failed with @error. Return: 0, or the
+ * first failure if no address is left. */
+static int connect_next(struct socket_exchange *s, int error)
+{
+	do {
+		s->first_error = s->first_error ? s->first_error : error;
+		if (s->c)
+			close_connection(gn_steal_ptr(&s->c));
+		if (s->sent || s->tried == s->addresses.n)
+			return s->first_error;
+	} while ((error = open_connection(s, &s->addresses.of[s->tried++])));
+	return 0;
+}
+
+static void leave_lookup(struct socket_exchange *s)
+{
+	struct lookup *l = gn_steal_ptr(&s->lookup);
+
+	s->e.resolving = false;
+	*s->link = s->next;
+	if (s->next)
+		s->next->link = s->link;
+	if (l->waiting)
+		return;
+	if (s->server->lookup == l)
+		s->server->lookup = NULL;
+	gn_descriptor_watch(s->server->loop, &l->d, 0);
+	gn_close_p(&l->d.fd);
+	free(l);
+}
+
+/* The result stays in the socket, so the loop calls this function once for each exchange that waits. */
+static void on_lookup(struct gn_descriptor *d)
+{
+	struct socket_exchange *s = ((struct lookup *)d->context)->waiting;
+
+	if (recv(d->fd, &s->addresses, sizeof(s->addresses), MSG_PEEK) != sizeof(s->addresses))
+		s->addresses.error = EAI_SYSTEM;
+	leave_lookup(s);
+	const int error = s->addresses.error, r = error ? 0 : connect_next(s, 0);
+
+	s->e.result.local = error == EAI_MEMORY || error == EAI_SYSTEM;
+	if (error)
+		gn_exchange_fail(&s->e, GN_REPLY_UNREACHABLE, "cannot resolve %s: %s", s->server->host,
+				 gai_strerror(error));
+	else if (r < 0)
+		gn_exchange_fail_errno(&s->e, -r);
+	if (s->e.result.outcome)
+		gn_exchange_finish(&s->e);
+}
+
+/* Return: 0 or -errno. */
+static int join_lookup(struct socket_exchange *s)
+{
+	struct server *server = s->server;
+	struct lookup *l = server->lookup;
+
+	if (!l || s->e.started > l->started + LOOKUP_SHARED) {
+		if (!(l = server->lookup = malloc(sizeof(*l))))
+			return -ENOMEM;
+		*l = (struct lookup){ .d = { .fd = gn_host_lookup_start(server->host, s->e.x->o.plan->port),
+					     .on_ready = on_lookup,
+					     .context = l },
+				      .started = s->e.started };
+	}
+	s->lookup = l;
+	s->e.resolving = true;
+	s->link = &l->waiting;
+	s->next = l->waiting;
+	if (s->next)
+		s->next->link = &s->next;
+	l->waiting = s;
+	return l->d.fd < 0 ? l->d.fd : gn_descriptor_watch(server->loop, &l->d, EPOLLIN);
+}
+
+/* Return an idle connection that is not stale, and is still open and silent; or NULL. */
+static struct connection *reuse(struct server *server, gn_time stale)
 {
 	while (server->idle) {
 		struct connection *c = take_idle(server->idle);
 
-		if (!gn_wait_for(c->d.fd, POLLIN, 0))
+		if (c->idle_since >= stale && !gn_wait_for(c->d.fd, POLLIN, 0))
 			return c;
 		close_connection(c);
 	}
 	return NULL;
+}
+
+/* Return: 0 or -errno. */
+static int connect_and_send(struct socket_exchange *s)
+{
+	s->length = strlen(s->request);
+	s->c = reuse(s->server, s->e.x->stale);
+	if (s->c) {
+		s->c->exchange = s;
+		s->e.reused = true;
+		return send_request(s);
+	}
+	s->addresses = s->server->fixed;
+	return s->addresses.n ? connect_next(s, 0) : join_lookup(s);
 }
 
 static void start(struct gn_transfer *e, const struct gn_named_text *variables)
@@ -232,19 +335,8 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
 
 	s->request = gn_template_expand(plan->send ? plan->send : "", variables);
-	if (!host || !s->request) {
-		gn_exchange_fail_errno(e, ENOMEM);
-		return;
-	}
-	struct server *server = find_server(e, host);
-
-	if (!server)
-		return;
-	s->length = strlen(s->request);
-	s->c = reuse(server);
-	if (s->c)
-		s->c->exchange = s;
-	const int r = s->c ? send_request(s) : open_connection(s, server);
+	s->server = host && s->request ? find_server(e->x, host) : NULL;
+	const int r = s->server ? connect_and_send(s) : -ENOMEM;
 
 	if (r < 0)
 		gn_exchange_fail_errno(e, -r);
@@ -255,6 +347,8 @@ static void stop(struct gn_transfer *e)
 	struct socket_exchange *s = (struct socket_exchange *)e;
 
 	free(s->request);
+	if (s->lookup)
+		leave_lookup(s);
 	if (!s->c)
 		return;
 	if (is_tcp(e->x) && !e->result.outcome && !s->closed && s->length && s->sent == s->length &&

@@ -11,7 +11,9 @@
 struct gn_transfer {
 	struct gn_exchanger *x;
 	struct gn_transfer *previous, *next; /* in order of deadline */
-	gn_time deadline;
+	gn_time started, deadline;
+	bool resolving; /* it waits for a DNS lookup */
+	bool reused;	/* the request went out on a connection that had been idle */
 	uint64_t tag;
 	struct gn_pattern *expect, *end; /* the exchanger's, unless they contain variables; or NULL */
 	struct gn_buffer reply;
@@ -37,6 +39,8 @@ struct gn_exchanger {
 	void *state;
 	struct gn_transfer *first, *last;
 	uint32_t in_flight;
+	gn_time last_start, last_received;
+	gn_time stale;	       /* a connection that has been idle since before this time must not be reused */
 	struct gn_timer timer; /* expires no later than the first deadline */
 	struct gn_pattern *expect, *end;
 	struct gn_named_text own[3]; /* the node's variables, with allocated texts */

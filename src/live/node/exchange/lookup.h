@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* Host name lookups for exchanges. getaddrinfo() does not report the TTL, so no DNS answer is cached. */
+#ifndef GN_LIVE_NODE_EXCHANGE_LOOKUP_H
+#define GN_LIVE_NODE_EXCHANGE_LOOKUP_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+
+struct gn_host_addresses {
+	int error; /* of getaddrinfo() */
+	unsigned n;
+	union gn_host_address {
+		struct sockaddr any;
+		struct sockaddr_in v4;
+		struct sockaddr_in6 v6;
+	} of[8]; /* IPv4 first */
+};
+
+/* Return whether @host is an address or is listed in /etc/hosts, so that its lookup neither blocks nor
+ * expires. */
+bool gn_host_is_static(const char *host);
+
+void gn_host_lookup(const char *host, uint16_t port, struct gn_host_addresses *ret);
+
+/* Run gn_host_lookup() in a thread. Return: a socket that receives the result as one message, or -errno.
+ * Closing the socket abandons the lookup. */
+int gn_host_lookup_start(const char *host, uint16_t port);
+
+#endif
