@@ -3,9 +3,10 @@
 
 #include <stdlib.h>
 
+#include "report/numbers.h"
 #include "store/reader.h"
 
-enum { NAMES_SHOWN = 10 };
+enum { NAMES_SHOWN = 10, TEXT_COLUMNS = 200 };
 
 void gn_samples_print(sqlite3 *db, FILE *f)
 {
@@ -25,6 +26,35 @@ void gn_samples_print(sqlite3 *db, FILE *f)
 			sqlite3_column_text(q, 0), sqlite3_column_text(q, 1), sqlite3_column_int64(q, 2),
 			sqlite3_column_double(q, 3), sqlite3_column_double(q, 4),
 			sqlite3_column_double(q, 5));
+}
+
+static const char *text_of(sqlite3_stmt *q, int column)
+{
+	return sqlite3_column_text(q, column) ? (const char *)sqlite3_column_text(q, column) : "";
+}
+
+void gn_no_effect_print(sqlite3 *db, FILE *f)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	char at[GN_NUMBER_MAX];
+
+	if (gn_run_query(
+		    db,
+		    "SELECT min(t_ns), count(*) - 1, rtrim(CASE WHEN instr(target, what || ': ') THEN target"
+		    "  ELSE what || ' ' || target END), reason FROM no_effect"
+		    " GROUP BY entry, what, reason, missed ORDER BY missed DESC, 1, entry",
+		    &q, NULL))
+		return;
+	while (sqlite3_step(q) == SQLITE_ROW) {
+		GN_CLEANUP(gn_free_p) char *action = gn_printable(text_of(q, 2), TEXT_COLUMNS);
+		GN_CLEANUP(gn_free_p) char *reason = gn_printable(text_of(q, 3), TEXT_COLUMNS);
+
+		fprintf(f, "warning: %s at %s had no effect: %s", action ? action : "an action",
+			gn_duration_short(at, sqlite3_column_int64(q, 0)), reason ? reason : "");
+		if (sqlite3_column_int64(q, 1))
+			fprintf(f, " (and %lld more like it)", sqlite3_column_int64(q, 1));
+		fputc('\n', f);
+	}
 }
 
 char *gn_uninformed_nodes(sqlite3 *db, int64_t events)

@@ -11,6 +11,9 @@
  * line per node group and metric. */
 void gn_samples_print(sqlite3 *db, FILE *f);
 
+/* Print one line for each kind of action without effect, the faults that did not happen first. */
+void gn_no_effect_print(sqlite3 *db, FILE *f);
+
 /*
  * List the names of the nodes that missed an event in the run in @db, such as "n3, n7 and 2 more". @events
  * is the number of events that each node should have received. Return: a string that the caller frees, or

@@ -338,6 +338,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		return r;
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
+	gn_no_effect_print(db, f);
 	print_grades(f, db);
 	gn_usage_print(db, f);
 	gn_images_print(db, f);

@@ -8,6 +8,7 @@
 #include "sim/recorder.h"
 #include "sim/stream/streams.h"
 #include "store/fault_log.h"
+#include "store/no_effect.h"
 #include "topo/schedule/active_faults.h"
 
 /* LEAVING: told to leave while paused; the member leaves when it resumes. */
@@ -37,6 +38,8 @@ struct gn_sim_faults {
 	gn_time last_action;
 	struct gn_sim_schedule schedule;
 	struct gn_fault_log *log; /* NULL without a store */
+	struct gn_no_effect_log futile;
+	uint32_t n_executed; /* actions */
 };
 
 /* ---- informed members ---- */
@@ -311,16 +314,28 @@ static int shape(struct gn_simulation *s, uint32_t target, uint32_t fields)
 	return r;
 }
 
+static int log_no_effect(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *why,
+			 bool wholly)
+{
+	const struct gn_timed_action e = { a, (int64_t)s->in.now, false };
+
+	return s->o->store && !s->failed ? gn_no_effect_add(&s->faults->futile, &e, node, why, wholly, s->err)
+					 : 0;
+}
+
 static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 {
 	const char *note;
 	const struct gn_active_faults *f = s->faults->in_force;
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+	const char *futile = s->o->store ? gn_active_faults_why_futile(f, a) : NULL;
 	int r = gn_active_faults_apply(s->faults->in_force, a, &note);
 
 	if (r)
 		return gn_fail(s->err, r, "%s", r == -E2BIG ? note : "out of memory for the schedule");
 	gn_sim_write_action(s, a, GN_NONE, note);
+	if (futile)
+		r = log_no_effect(s, a, GN_NONE, futile, true);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++)
 		r = shape(s, gn_action_place(a, i), a->fields);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_DOWN && i < a->n_targets; i++)
@@ -390,6 +405,11 @@ static void switch_router(struct gn_simulation *s, const struct gn_action *a, ui
 /* @hit receives the targets on which the action had an effect. */
 static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint32_t *hit, uint32_t *n_hit)
 {
+	GN_CLEANUP(gn_free_p) const char **reasons = malloc((a->n_targets + 1u) * sizeof(*reasons));
+	int r = 0;
+
+	if (!reasons)
+		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const char *note;
 		int change = gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
@@ -397,7 +417,8 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint
 		if (change < 0)
 			return gn_fail(s->err, change, "out of memory for the schedule");
 		gn_sim_write_action(s, a, a->targets[i], note_of(s, a, note));
-		if (!*note_of(s, a, note))
+		reasons[i] = note_of(s, a, note) == note ? note : "the simulator does not model it";
+		if (!*reasons[i])
 			hit[(*n_hit)++] = a->targets[i];
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], (enum gn_node_change)change);
 		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)
@@ -405,7 +426,10 @@ static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint
 		if (gn_switches_power(a) && s->t->nodes && gn_forwards(s->t->nodes[a->targets[i]].kind))
 			switch_router(s, a, a->targets[i]);
 	}
-	return 0;
+	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
+		if (*reasons[i])
+			r = log_no_effect(s, a, a->targets[i], reasons[i], !*n_hit);
+	return r;
 }
 
 static gn_time time_of(const struct gn_simulation *s, uint32_t action)
@@ -427,9 +451,29 @@ static int execute(struct gn_simulation *s, const struct gn_action *a)
 		return s->o->store ? gn_store_choice(s->o->store, e.t, a->selection, NULL, a->choice, NULL,
 						     s->err)
 				   : 0;
-	const int r = a->what <= GN_ACTION_HEAL ? act_on_network(s, a) : act_on_nodes(s, a, hit, &e.n_nodes);
+	struct gn_sim_faults *f = s->faults;
+	int r = a->what <= GN_ACTION_HEAL ? act_on_network(s, a) : act_on_nodes(s, a, hit, &e.n_nodes);
 
-	return r || s->failed || !s->faults->log ? r : gn_fault_log_add(s->faults->log, &e, s->err);
+	if (r || s->failed || !f->log)
+		return r;
+	r = gn_no_effect_executed(&f->futile, &(struct gn_timed_action){ a, e.t, false }, s->err);
+	if (r == 0)
+		r = gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops, s->err);
+	return r ? r : gn_fault_log_add(f->log, &e, s->err);
+}
+
+int gn_sim_faults_end(struct gn_simulation *s)
+{
+	struct gn_sim_faults *f = s->faults;
+	int r = gn_no_effect_count_drops(&f->futile, NULL, s->result->partition_drops, s->err);
+
+	for (uint32_t i = f->n_executed; r == 0 && i < f->schedule.n; i++) {
+		const struct gn_timed_action e = { &f->schedule.actions[i], (int64_t)time_of(s, i), false };
+
+		if (!e.action->chooses)
+			r = gn_no_effect_unreached(&f->futile, &e, s->err);
+	}
+	return r;
 }
 
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
@@ -437,6 +481,7 @@ void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
 	const int r = execute(s, &s->faults->schedule.actions[action]);
 
 	s->faults->last_action = s->in.now;
+	s->faults->n_executed = action + 1;
 	write_forgotten(s);
 	if (r && !s->failed)
 		s->failed = r;
@@ -466,6 +511,7 @@ int gn_sim_faults_init(struct gn_simulation *s)
 	if (!f || !f->members || !f->events || !f->ever || gn_active_faults_new(s->t, &f->in_force))
 		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	f->living = s->result->counted;
+	f->futile = (struct gn_no_effect_log){ .t = s->t, .store = s->o->store };
 	if (s->o->store && gn_fault_log_new(s->t, f->in_force, s->o->store, &f->log))
 		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	const int r = gn_sim_schedule_init(&f->schedule, s->t, s->err);
@@ -487,6 +533,7 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	free(f->events);
 	free(f->ever);
 	gn_fault_log_free(f->log);
+	gn_no_effect_done(&f->futile);
 	gn_sim_schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);
 	free(f);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/recorder.h"
 
+#include "sim/faults.h"
 #include "sim/stream/streams.h"
 
 static void write_event_action(struct gn_simulation *s, uint32_t event, gn_time t, const char *what,
@@ -213,6 +214,8 @@ int gn_sim_write_totals(struct gn_simulation *s)
 {
 	int r = s->o->store ? write_meta(s) : 0;
 
+	if (!r && s->o->store && s->faults)
+		r = gn_sim_faults_end(s);
 	for (uint32_t m = 0; s->counters && !r && m < s->cluster.members; m++)
 		r = write_counters(s, m);
 	return r || !s->streams ? r : record_messages(s);

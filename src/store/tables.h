@@ -77,6 +77,8 @@
 	TABLE(FAULT_NODE, "fault_node", "ABORT", "(fault INTEGER, node INTEGER, side INTEGER, chosen TEXT)")    \
 	TABLE(CHOICE, "choice", "ABORT",                                                                        \
 	      "(t_ns INTEGER, entry INTEGER, text TEXT, nodes TEXT, failure TEXT)")                             \
+	TABLE(NO_EFFECT, "no_effect", "ABORT",                                                                  \
+	      "(t_ns INTEGER, entry INTEGER, what TEXT, target TEXT, reason TEXT, missed INTEGER)")             \
 	TABLE(CLIENT, "client", "ABORT",                                                                        \
 	      "(id INTEGER PRIMARY KEY, name TEXT, node INTEGER, kind TEXT, interval_ns INTEGER,"               \
 	      "  timeout_ns INTEGER, stall_ns INTEGER)")                                                        \

@@ -62,6 +62,29 @@ static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const 
 	return gn_fault_log_add(c->log, &e, err);
 }
 
+/* A coordinator cannot wait for its agents' counters here, and reads them only at the end of the run. */
+static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
+			 struct gn_err *err)
+{
+	const struct gn_action *a = q->action;
+	const struct gn_timed_action e = { a, rows[0].t, q->manual != NULL };
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+	uint64_t drops = 0, down;
+	bool wholly = true;
+	int r = gn_no_effect_executed(&c->futile, &e, err);
+
+	for (uint32_t i = 0; i < rows_of(a); i++)
+		wholly &= *rows[i].note || rows[i].futile;
+	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++)
+		if (*rows[i].note || rows[i].futile)
+			r = gn_no_effect_add(&c->futile, &e, targets_nodes(a) ? a->targets[i] : GN_NONE,
+					     *rows[i].note ? rows[i].note : rows[i].futile, wholly, err);
+	if (r < 0 || c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION))
+		return r;
+	r = gn_network_cut_drops(c->o.network, &drops, &down, err);
+	return r < 0 ? r : gn_no_effect_count_drops(&c->futile, c->in_force, drops, err);
+}
+
 /* Record the true state, with which membership beliefs are compared. A restart counts from its planned
  * time. All changes that are planned for one instant count from the time of the first. Several
  * machines have no common first change, so there all changes count from their planned time. */
@@ -133,6 +156,8 @@ static int record(struct gn_live_faults *c, const struct queued *q, const struct
 
 	if (r == 0)
 		r = write_rows(c, q, rows, err);
+	if (r == 0)
+		r = log_no_effect(c, q, rows, err);
 	return r < 0 ? r : log_fault(c, q->action, rows, err);
 }
 
@@ -151,6 +176,7 @@ int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, 
 	if (!targets_nodes(&timed)) {
 		r = gn_faults_act_on_network(c, &timed, &own, err);
 		rows[0].t = in_sequence(c, &timed, rows[0].t);
+		rows[0].futile = own.futile;
 	}
 	if (ret_t)
 		*ret_t = rows[0].t;

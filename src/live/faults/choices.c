@@ -42,8 +42,8 @@ gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_sel
 	return now < due + s->within && next < c->o.topology->duration ? next : GN_NEVER;
 }
 
-int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *manual,
-			  gn_time t, const char *why, struct gn_err *err)
+int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
+			  const char *manual, gn_time t, const char *why, struct gn_err *err)
 {
 	struct gn_err message;
 
@@ -57,7 +57,12 @@ int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s
 		gn_log(GN_LOG_WARNING, "%s", message.text);
 	else
 		c->o.on_missed(c->o.context, message.text);
-	return gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why, err);
+	const int r = gn_store_row(c->o.store, GN_TABLE_NO_EFFECT,
+				   GN_ROW(gn_integer((int64_t)t), manual ? GN_NULL : gn_integer(s->entry),
+					  gn_text(what), gn_text(s->text), gn_text(why), gn_integer(1)),
+				   err);
+
+	return r < 0 ? r : gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why, err);
 }
 
 int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
@@ -75,5 +80,5 @@ int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan
 	*ret = NULL;
 	if (gn_faults_retry_time(c, s, due - c->o.start, now) != GN_NEVER)
 		return -EAGAIN;
-	return gn_faults_record_miss(c, s, NULL, now, why.text, err);
+	return gn_faults_record_miss(c, s, "run", NULL, now, why.text, err);
 }

@@ -75,6 +75,32 @@ static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 		r = gn_store_meta_int(c->o.store, "partition_drops", (int64_t)partition, err);
 	if (r == 0 && c->has_cut)
 		r = gn_store_meta_int(c->o.store, "down_drops", (int64_t)down, err);
+	return r < 0 ? r : gn_no_effect_count_drops(&c->futile, NULL, partition, err);
+}
+
+static bool is_executed(const struct gn_action *a)
+{
+	return !a->selection || a->chooses;
+}
+
+/* Record the actions that are still queued, and those that wait for a command. */
+static int record_unreached(struct gn_live_faults *c, struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+	int r = 0;
+
+	for (size_t i = c->next; r == 0 && i < c->n; i++) {
+		const struct queued *q = &c->queue[i];
+
+		r = gn_no_effect_unreached(
+			&c->futile, &(struct gn_timed_action){ q->action, (int64_t)q->at, q->manual != NULL },
+			err);
+	}
+	for (uint32_t i = 0; r == 0 && i < t->n_actions; i++)
+		if (!c->has_finished[t->actions[i].after] && is_executed(&t->actions[i]))
+			r = gn_no_effect_unreached(
+				&c->futile, &(struct gn_timed_action){ &t->actions[i], elapsed(c), false },
+				err);
 	return r;
 }
 
@@ -96,6 +122,8 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 	int r = record_unpublished(c, err);
 
 	warn_of_late_faults(c);
+	if (r == 0)
+		r = record_unreached(c, err);
 	return r == 0 ? write_drops(c, err) : r;
 }
 
@@ -117,14 +145,10 @@ int gn_faults_enqueue(struct gn_live_faults *c, struct queued q)
 	return 0;
 }
 
-static bool is_executed(const struct gn_action *a)
-{
-	return !a->selection || a->chooses;
-}
-
 /* Queue the actions that wait for @command, which finished at @t. */
 static int enqueue_followers(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
 {
+	c->has_finished[command] = true;
 	for (uint32_t i = 0; i < c->o.topology->n_actions; i++) {
 		const struct gn_action *a = &c->o.topology->actions[i];
 
@@ -178,15 +202,28 @@ gn_time gn_live_faults_next(const struct gn_live_faults *c)
 gn_time gn_live_faults_pending(const struct gn_live_faults *c)
 {
 	const gn_time queued = c->next < c->n ? c->queue[c->next].at : GN_NEVER;
-	const gn_time at = GN_MIN(queued, c->issuer ? gn_issuer_oldest(c) : GN_NEVER);
+	gn_time at = GN_MIN(queued, c->issuer ? gn_issuer_oldest(c) : GN_NEVER);
 
+	/* A command must not overtake a `restart` entry that is waiting. */
+	for (size_t i = c->next; i < c->n && c->queue[i].at <= c->last_retry; i++)
+		if (!c->queue[i].action->chooses && !c->queue[i].action->ends && !c->queue[i].manual)
+			at = GN_MIN(at, c->queue[i].at - c->queue[i].waited);
 	return at == GN_NEVER ? GN_NEVER : c->o.start + at;
 }
 
-/* @ret_t: non-NULL for a manual action, which has no planned time. */
+/* A restart that must wait is queued again; the supervisor enforces the stop timeout of its program.
+ * @ret_t: non-NULL for a manual action, which has no planned time. */
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
-	return (c->issuer ? gn_issuer_send : gn_faults_act)(c, q, ret_t, err);
+	if (!gn_faults_must_wait(c, q->action))
+		return (c->issuer ? gn_issuer_send : gn_faults_act)(c, q, ret_t, err);
+	struct queued later = *q;
+
+	later.at = c->last_retry =
+		GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action)) + GN_CHOICE_RETRY;
+	later.waited += later.at - q->at;
+	c->longest_wait = GN_MAX(c->longest_wait, q->manual ? 0 : later.waited);
+	return gn_faults_enqueue(c, later) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
 static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err);
@@ -417,12 +454,13 @@ static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, stru
 	const gn_time retry = r == -ENOENT ? gn_faults_retry_time(c, s, q->at - q->waited, now) : GN_NEVER;
 
 	return retry != GN_NEVER ? postpone(c, q, retry - q->at, err)
-				 : gn_faults_record_miss(c, s, q->manual, q->at, why.text, err);
+				 : gn_faults_record_miss(c, s, gn_action_name(q->action->what), q->manual,
+							 q->at, why.text, err);
 }
 
 gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command)
 {
-	return command == GN_NONE ? c->delay : c->command_delays[command];
+	return command == GN_NONE ? c->delay + c->longest_wait : c->command_delays[command];
 }
 
 /* ---- manual actions ---- */
@@ -507,7 +545,9 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 		c->longest_path = GN_MAX(c->longest_path, path->delay + path->jitter);
 	}
 	c->command_delays = calloc(o->topology->n_commands + 1u, sizeof(*c->command_delays));
-	r = c->command_delays ? gn_active_faults_new(o->topology, &c->in_force) : -ENOMEM;
+	c->has_finished = calloc(o->topology->n_commands + 1u, sizeof(*c->has_finished));
+	c->futile = (struct gn_no_effect_log){ .t = o->topology, .store = o->store };
+	r = c->command_delays && c->has_finished ? gn_active_faults_new(o->topology, &c->in_force) : -ENOMEM;
 	if (r == 0)
 		r = gn_fault_log_new(o->topology, c->in_force, o->store, &c->log);
 	if (r == 0 && o->dispatcher)
@@ -536,6 +576,8 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->manual_actions);
 	free(c->queue);
 	free(c->command_delays);
+	free(c->has_finished);
+	gn_no_effect_done(&c->futile);
 	gn_arena_done(&c->choices);
 	free(c->shapes);
 	gn_fault_log_free(c->log);

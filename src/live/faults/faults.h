@@ -78,7 +78,7 @@ int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan
 			  const struct gn_choice **ret, struct gn_err *err);
 
 /* Return how long selectors that waited for a state have held back the command with the index @command. For
- * GN_NONE, return how long they have waited in all. */
+ * GN_NONE, return by how much they and waiting restarts have prolonged the schedule. */
 gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command);
 
 /* Fork processes in advance for the nodes that the schedule will restart, so that the restarts are on

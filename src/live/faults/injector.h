@@ -6,6 +6,7 @@
 #include "live/capture/manual_taps.h"
 #include "live/faults/faults.h"
 #include "store/fault_log.h"
+#include "store/no_effect.h"
 #include "topo/schedule/selectors.h"
 
 struct queued {
@@ -14,7 +15,7 @@ struct queued {
 	uint32_t plan;	    /* the owner of the action; see gn_faults_plan() */
 	bool is_announced;  /* the agents know that this action is coming */
 	const char *manual; /* the text of a manual entry, or NULL */
-	gn_dur waited;	    /* how long the action's selectors have waited for a state */
+	gn_dur waited;	    /* how long the action has waited for a state, or for a program to exit */
 };
 
 struct gn_live_faults {
@@ -34,14 +35,19 @@ struct gn_live_faults {
 	bool is_settling;		/* the coordinator sends no more orders */
 	int64_t last_of_kind[GN_FAULT_KINDS + 1]; /* the time of the last action on each kind of fault */
 	struct gn_fault_log *log;
+	struct gn_no_effect_log futile;
+	bool *has_finished;	 /* by command, from 1: the actions that follow it have been queued */
 	struct gn_arena choices; /* the choices of selectors, and the texts of manual entries */
 	gn_dur *command_delays;	 /* by command: how long it was held back by waiting selectors */
 	gn_dur delay;		 /* the time that all selectors have waited */
+	gn_time last_retry;	 /* when the last restart that had to wait is due again */
+	gn_dur longest_wait;	 /* of a scheduled restart for a program that was leaving */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
 	gn_dur longest_path;
 	gn_time last_action;	 /* ns after the start of the run */
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */
 	struct gn_err no_effect; /* why the last action had no effect */
+	bool revives;		 /* the current restart names a node that is stopped */
 	bool has_cut;		 /* a link was down or the network was partitioned */
 	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
 	gn_time instant_planned, instant_recorded;
@@ -53,9 +59,11 @@ struct gn_live_faults {
 /* The result of an action on one node, or on the network. */
 struct action_result {
 	int64_t t;
-	const char *note; /* why the action had no effect, or "" */
+	const char *note;   /* why the action had no effect, or "" */
+	const char *futile; /* the same for an action on the network that has no note, or NULL */
 	enum gn_node_change change;
 	bool was_stopped; /* a fault had stopped the node before */
+	bool was_leaving; /* that fault was a `leave` */
 	bool replaces;	  /* the node was restarted although no fault had stopped it */
 	char outcome[64]; /* what the action did, such as "3 connections", or "" */
 };
@@ -153,6 +161,9 @@ int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a
 int gn_faults_follow_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			  struct action_result *row, struct gn_err *err);
 
+/* Return whether @a would start a program whose predecessor is still shutting down after a `leave`. */
+bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action *a);
+
 /* Execute an action on its target node @i. */
 int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			  struct action_result *row, struct gn_err *err);
@@ -166,8 +177,8 @@ int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, con
 gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
 			     gn_time now);
 
-/* Record and report that an entry with selectors was not executed at @t. */
-int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *manual,
-			  gn_time t, const char *why, struct gn_err *err);
+/* Record and report that an entry with selectors was not executed at @t. @what is its verb. */
+int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
+			  const char *manual, gn_time t, const char *why, struct gn_err *err);
 
 #endif

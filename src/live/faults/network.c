@@ -154,6 +154,8 @@ int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a
 			     struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct gn_shape *shapes = NULL;
+
+	row->futile = gn_active_faults_why_futile(c->in_force, a);
 	const int r = gn_faults_apply_to_network(c, c->in_force, a, &shapes, &row->note, err);
 
 	if (r <= 0)

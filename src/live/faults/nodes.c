@@ -88,6 +88,35 @@ static int reset_connections(struct gn_live_faults *c, const struct gn_action *a
 	return 0;
 }
 
+/* A restart of a group in which some nodes are stopped is meant for those, and spares the others. The end of
+ * a fault does not kill a program that another action has already started. */
+static bool replaces_running(const struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+{
+	return !a->ends && (a->wipes || (c->o.topology->nodes[node].program && !c->revives));
+}
+
+static bool names_stopped_node(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	for (const uint32_t *v = a->targets; v < a->targets + a->n_targets; v++)
+		if (gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, *v) ||
+		    (gn_is_local(c->o.topology, *v) && gn_nodes_lacks_process(c->o.nodes, *v)))
+			return true;
+	return false;
+}
+
+bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action *a)
+{
+	for (uint32_t i = 0; a->what == GN_ACTION_RESTART && i < a->n_targets; i++) {
+		const uint32_t node = a->targets[i];
+		const struct gn_fault *f = gn_active_fault_at(c->planned, GN_FAULT_STOPPED, node);
+
+		if (f && f->what == GN_ACTION_LEAVE && !f->paused &&
+		    gn_nodes_has_supervisor(c->o.nodes, node))
+			return true;
+	}
+	return false;
+}
+
 /* Execute an action that does not start, stop, pause or resume the node according to the active faults. */
 static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			    struct action_result *row, struct gn_err *err)
@@ -95,11 +124,13 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const bool is_stopped = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, node);
 
-	/* Restart a process that crashed or exited normally, or whose data is to be wiped. The end of a fault
-	 * does not kill a program that another action has already started. */
 	if (a->what == GN_ACTION_RESTART && !is_stopped &&
-	    ((a->wipes && !a->ends) || gn_nodes_lacks_process(c->o.nodes, node)))
+	    (replaces_running(c, a, node) || gn_nodes_lacks_process(c->o.nodes, node)))
 		return replace_processes(c, a, node, row, err);
+	if (a->what == GN_ACTION_KILL && row->was_leaving && gn_nodes_has_supervisor(c->o.nodes, node)) {
+		gn_nodes_kill_leaving(c->o.nodes, node);
+		row->note = "";
+	}
 	if (a->wipes && is_stopped) /* the wipe happens when the other fault ends */
 		gn_faults_prepare_start(c, a, node);
 	const int r = gn_faults_expect_crash(c, a, node, err);
@@ -124,8 +155,12 @@ static int apply(struct gn_live_faults *c, const struct gn_action *a, uint32_t i
 		 struct gn_err *err)
 {
 	const bool was_off = gn_active_faults_powered_off(c->in_force, a->targets[i]);
+	const struct gn_fault *stop = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, a->targets[i]);
 
-	row->was_stopped = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, a->targets[i]);
+	if (a->what == GN_ACTION_RESTART && i == 0)
+		c->revives = names_stopped_node(c, a);
+	row->was_stopped = stop;
+	row->was_leaving = stop && stop->what == GN_ACTION_LEAVE;
 	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
 
 	if (change < 0)

@@ -176,6 +176,15 @@ bool gn_nodes_lacks_process(const struct gn_nodes *n, uint32_t node)
 	return false;
 }
 
+/* Processes are reaped only once per tick. In a coordinator, they are no children and waitid() fails. */
+bool gn_nodes_has_supervisor(const struct gn_nodes *n, uint32_t node)
+{
+	const pid_t pid = n->topology->nodes[node].program ? gn_nodes_program(n, node)->pid : 0;
+	siginfo_t exited = { .si_pid = 0 };
+
+	return pid && (waitid(P_PID, (id_t)pid, &exited, WEXITED | WNOHANG | WNOWAIT) || !exited.si_pid);
+}
+
 static void finish(struct gn_nodes *n, uint32_t node, struct gn_node_process *p)
 {
 	const gn_time deadline = gn_now() + 20 * GN_MSEC;

@@ -142,6 +142,9 @@ bool gn_nodes_drop_next(struct gn_nodes *n, uint32_t node, uint32_t datagrams);
  * node must be configured to run a process. */
 bool gn_nodes_lacks_process(const struct gn_nodes *n, uint32_t node);
 
+/* Return whether @node has a program whose supervisor has not exited. */
+bool gn_nodes_has_supervisor(const struct gn_nodes *n, uint32_t node);
+
 /* Wait until the stopped processes of @node have exited, so that the node can be restarted. A process that
  * is paused or slow to exit is killed. The node must be configured to run a process. */
 void gn_nodes_finish(struct gn_nodes *n, uint32_t node);

@@ -563,3 +563,32 @@ int gn_active_faults_shape(const struct gn_active_faults *f, uint32_t direction,
 		*ret = now;
 	return r;
 }
+
+static bool changes_place(const struct gn_active_faults *f, const struct gn_action *a, uint32_t i)
+{
+	const uint32_t place = gn_action_place(a, i);
+	struct gn_shape now;
+	struct gn_err ignored;
+
+	if (a->what == GN_ACTION_UP)
+		return latest_at(f, GN_FAULT_DOWN, place) != NO_FAULT;
+	if (a->what == GN_ACTION_DOWN)
+		return !(a->value ? gn_active_faults_no_carrier : gn_active_faults_link_down)(f, place);
+	return gn_active_faults_shape(f, place, 0, &now, &ignored) < 0 ||
+	       !gn_shape_equal(&now, &a->values[a->n_targets ? i : 0], a->fields);
+}
+
+const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const struct gn_action *a)
+{
+	if (a->what == GN_ACTION_HEAL)
+		return f->reach ? NULL : "no partition or cut is active";
+	const char *why = a->what == GN_ACTION_UP		 ? "the link is not down"
+			  : a->what == GN_ACTION_DOWN		 ? "the link is already down"
+			  : a->what == GN_ACTION_SET && !a->rule ? "these values already apply"
+								 : NULL;
+
+	for (uint32_t i = 0; why && i < gn_action_places(a); i++)
+		if (changes_place(f, a, i))
+			return NULL;
+	return why;
+}

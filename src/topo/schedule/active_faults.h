@@ -97,6 +97,9 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
 int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a, uint32_t i,
 				const char **ret_note);
 
+/* Return why applying @a, an action on links or paths, would change nothing, or NULL. */
+const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const struct gn_action *a);
+
 /* Remove the fault that action @a started from all its targets, as if the action had never happened. */
 void gn_active_faults_revert(struct gn_active_faults *f, const struct gn_action *a);
 

@@ -155,6 +155,11 @@ NO_EFFECT(gn_nodes_leave)
 NO_EFFECT(gn_nodes_pause)
 NO_EFFECT(gn_nodes_resume)
 
+bool gn_nodes_has_supervisor(const struct gn_nodes *n GN_UNUSED, uint32_t node GN_UNUSED)
+{
+	return false;
+}
+
 bool gn_nodes_lacks_process(const struct gn_nodes *n, uint32_t node)
 {
 	return !n->processes[node].pid;

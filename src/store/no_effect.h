@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+/* Fills the table `no_effect` with the actions of a live run or a simulation that did nothing. The functions
+ * that return int return 0 or -Exxx. */
+#ifndef GN_STORE_NO_EFFECT_H
+#define GN_STORE_NO_EFFECT_H
+
+#include "store/store.h"
+#include "topo/schedule/active_faults.h"
+
+struct gn_timed_action {
+	const struct gn_action *action; /* must outlive the log */
+	int64_t t;			/* ns after the start of the run */
+	bool manual;
+};
+
+/* Set @t and @store, and zero the rest. */
+struct gn_no_effect_log {
+	const struct gn_topology *t;
+	struct gn_store *store;
+	struct gn_timed_action *cuts; /* the cuts and partitions that have not dropped a packet yet */
+	size_t n_cuts, cap_cuts;
+	uint64_t drops;	  /* at the last gn_no_effect_count_drops() */
+	uint8_t *entries; /* by schedule entry: how far it has got */
+	size_t n_entries, cap_entries;
+};
+
+void gn_no_effect_done(struct gn_no_effect_log *log);
+
+/* Take note of an action that was due, whatever its effect. */
+int gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err);
+
+/* Record that an action did nothing to @node, or to its links or paths if @node is GN_NONE. @note is the
+ * reason, with or without the prefix "no effect: ". @wholly: it did nothing anywhere else either. */
+int gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
+		     const char *note, bool wholly, struct gn_err *err);
+
+/* Record that the run ended before a scheduled action. Each entry gets one such row. */
+int gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err);
+
+/*
+ * Record the cuts and partitions that have ended without dropping a packet. @drops is the number that all of
+ * them have dropped so far, so overlapping ones share the credit. Call this function after each action on
+ * them, and with @active NULL at the end of the run.
+ */
+int gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+			     uint64_t drops, struct gn_err *err);
+
+#endif
