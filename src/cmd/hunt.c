@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cmd/executor.h"
+#include "config/scalar.h"
 #include "config/units.h"
 #include "hunt/output.h"
 #include "topo/hunt.h"
@@ -31,7 +32,7 @@ static int on_progress(void *context, const struct gn_status *s)
 /* Leave *@ret unchanged if @text is NULL. */
 static int parse_count(const char *option, const char *text, unsigned max, uint64_t *ret, struct gn_err *err)
 {
-	if (text && (!gn_parse_u64(text, ret) || !*ret || *ret > max))
+	if (text && (!gn_parse_count(text, ret) || !*ret || *ret > max))
 		return gn_fail(err, -EINVAL, "--%s %s: expected an integer from 1 to %u", option, text, max);
 	return 0;
 }

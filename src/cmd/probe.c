@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "config/scalar.h"
 #include "config/units.h"
 #include "live/control/path_probe.h"
 #include "util/log.h"
@@ -18,16 +19,19 @@ static int parse_quantity(const char *option, const char *text, enum gn_quantity
 			  uint64_t *ret, struct gn_err *err)
 {
 	const char *unit;
+	struct gn_err warning;
 
 	if (gn_unit_parse(q, text, ret, &unit) != GN_UNIT_OK || *ret == 0)
 		return gn_fail(err, -EINVAL, "--%s %s: expected %s", option, text, what);
+	if (gn_rate_warning(text, &warning))
+		gn_log(GN_LOG_WARNING, "--%s: %s", option, warning.text);
 	return 0;
 }
 
 static int parse_integer(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *ret,
 			 struct gn_err *err)
 {
-	if (!gn_parse_u64(text, ret) || *ret < min || *ret > max)
+	if (!gn_parse_count(text, ret) || *ret < min || *ret > max)
 		return gn_fail(err, -EINVAL, "--%s %s: expected an integer from %" PRIu64 " to %" PRIu64,
 			       option, text, min, max);
 	return 0;

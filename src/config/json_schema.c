@@ -7,14 +7,18 @@
 
 #include "config/key_support.h"
 #include "config/decode.h"
+#include "config/scalar.h"
 #include "config/selector_keys.h"
 #include "util/text.h"
 
 /* YAML reads an unquoted 12 as a number, but it is also a valid name. */
-#define NAME	      "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$\""
-#define NAMES	      "\"type\": \"array\", \"items\": { " NAME " }"
+#define NAME "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$\""
+/* A reference may spell a region with spaces and accents. */
+#define LETTER	      "A-Za-z0-9_\\u00c0-\\u1eff"
+#define REFERENCE     "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[" LETTER "][" LETTER ". -]{0,62}$\""
+#define NAMES	      "\"type\": \"array\", \"items\": { " REFERENCE " }"
 #define PAIR	      NAMES ", \"minItems\": 2, \"maxItems\": 2"
-#define NAME_OR_NAMES "\"anyOf\": [{ " NAME " }, { " NAMES " }]"
+#define NAME_OR_NAMES "\"anyOf\": [{ " REFERENCE " }, { " NAMES " }]"
 
 #define SCALAR "\"type\": [\"string\", \"number\", \"boolean\"]"
 #define TEXT_OR_TEXTS \
@@ -23,7 +27,7 @@
 /* Schema fragments of the types that do not depend on the key. */
 static const char *const constants[] = {
 	[GN_TYPE_NAME] = NAME,
-	[GN_TYPE_REFERENCE] = NAME,
+	[GN_TYPE_REFERENCE] = REFERENCE,
 	[GN_TYPE_REFERENCES] = NAME_OR_NAMES,
 	[GN_TYPE_PAIR] = PAIR,
 	[GN_TYPE_PAIR_OR_NETWORK] = "\"anyOf\": [{ \"const\": \"network\" }, { " PAIR " }]",
@@ -39,7 +43,7 @@ static const char *const constants[] = {
 
 /* The same for the keys of a schedule entry, in which a selector may stand for a name. */
 #define SELECTOR "{ \"$ref\": \"#/$defs/selector\" }"
-#define TARGET	 "{ \"anyOf\": [{ " NAME " }, " SELECTOR "] }"
+#define TARGET	 "{ \"anyOf\": [{ " REFERENCE " }, " SELECTOR "] }"
 #define TARGETS	 "\"anyOf\": [" TARGET ", { \"type\": \"array\", \"items\": " TARGET " }]"
 #define ENDS	 "\"type\": \"array\", \"items\": " TARGET ", \"minItems\": 2, \"maxItems\": 2"
 static const char *const with_selectors[] = {
@@ -58,7 +62,7 @@ struct json {
 
 static void write_map(const struct json *j, const struct gn_schema *s, int indent);
 
-/* The key tables contain only printable ASCII, so only quotes and backslashes need escaping. */
+/* The key tables contain no control characters, so only quotes and backslashes need escaping. */
 static void write_text(FILE *f, const char *text)
 {
 	fputc('"', f);
@@ -168,7 +172,7 @@ static void write_weights(FILE *f, const struct gn_key *k)
 {
 	fprintf(f, "\"anyOf\": [{ \"type\": \"object\", \"additionalProperties\": { ");
 	write_range(f, k);
-	fprintf(f, " } }, { \"type\": \"array\", \"items\": { \"anyOf\": [{ " NAME
+	fprintf(f, " } }, { \"type\": \"array\", \"items\": { \"anyOf\": [{ " REFERENCE
 		   " }, { \"type\": \"object\", \"additionalProperties\": { ");
 	write_range(f, k);
 	fprintf(f, " } }] } }]");
@@ -263,20 +267,32 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 	}
 }
 
+/* Write the alternative for a count such as 1k, or a rate such as 100/s. */
+static void write_count(FILE *f, bool per_second)
+{
+	fprintf(f, " \"type\": \"string\", \"pattern\": \"^[0-9.]+ *%s$\"",
+		per_second ? "([kKM]|[kKM]?/s)" : "[kKM]");
+}
+
 /* A scalar key with an inner schema also accepts a map. */
 static void write_type(const struct json *j, const struct gn_key *k, int indent)
 {
 	const bool or_map = k->inner && k->type != GN_TYPE_MAP && k->type != GN_TYPE_MAPS &&
 			    k->type != GN_TYPE_MAPS_OR_MAP && k->type != GN_TYPE_STRING_MAP;
 
-	if (or_map)
+	if (or_map || gn_key_takes_count(k))
 		fprintf(j->f, "\"anyOf\": [{ ");
 	write_plain_type(j, k, indent);
-	if (!or_map)
-		return;
-	fprintf(j->f, " }, {");
-	write_map(j, k->inner, indent);
-	fprintf(j->f, " }]");
+	if (gn_key_takes_count(k)) {
+		fprintf(j->f, " }, {");
+		write_count(j->f, !strcmp(k->name, "rate"));
+	}
+	if (or_map) {
+		fprintf(j->f, " }, {");
+		write_map(j, k->inner, indent);
+	}
+	if (or_map || gn_key_takes_count(k))
+		fprintf(j->f, " }]");
 }
 
 /* Write the key's help text, its default and the kinds of run that do not act on it. */
@@ -385,6 +401,10 @@ static void write_parameter_type(FILE *f, const struct gn_parameter *k)
 		fprintf(f, "\"type\": \"%s\", \"minimum\": %s, \"maximum\": %s",
 			k->type == GN_PARAMETER_DECIMAL ? "number" : "integer",
 			gn_parameter_text(k, k->min, min), gn_parameter_text(k, k->max, max));
+		if (gn_key_takes_count(&(struct gn_key){ .type = GN_TYPE_UINT, .help = k->help })) {
+			fprintf(f, " }, {");
+			write_count(f, false);
+		}
 		return;
 	case GN_PARAMETER_DURATION:
 		write_quantity(f, GN_TYPE_DURATION);

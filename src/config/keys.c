@@ -317,7 +317,7 @@ static const struct gn_key class_keys[] = {
 	{ "name", "name of the class", GN_TYPE_NAME, FIELD(gn_raw_class, name), .required = true },
 	{ "weight", "size of the class relative to the other classes of the group", GN_TYPE_DECIMAL,
 	  FIELD(gn_raw_class, weight), .min = 1, .max = 1000000 * GN_DECIMAL_ONE, .value = "1", .synonyms = "count share fraction" },
-	{ "region", "region of the class's nodes", GN_TYPE_NAME, FIELD(gn_raw_class, region), .default_note = "that of the group" },
+	{ "region", "region of the class's nodes", GN_TYPE_REFERENCE, FIELD(gn_raw_class, region), .default_note = "that of the group" },
 	{ "profile", "link profile that supplies default values: a name (netem/NAME.yaml) or a path with a slash",
 	  GN_TYPE_STRING, FIELD(gn_raw_class, profile), .max = 4095 },
 	SHAPE_KEYS,
@@ -544,7 +544,7 @@ static const struct gn_key network_keys[] = {
 static const struct gn_schema network_schema = GN_SCHEMA("network", network_keys, gn_raw_network, "{delay: 10ms}");
 
 static const struct gn_key region_keys[] = {
-	{ "name", "name of the region", GN_TYPE_NAME, FIELD(gn_raw_region, name), .required = true },
+	{ "name", "name of the region", GN_TYPE_REFERENCE, FIELD(gn_raw_region, name), .required = true },
 	{ "city", "city or cloud region at which the region lies", GN_TYPE_STRING, FIELD(gn_raw_region, city), .max = 63 },
 	{ "latitude", "degrees north", GN_TYPE_STRING, FIELD(gn_raw_region, latitude), .max = 31, .synonyms = "lat" },
 	{ "longitude", "degrees east", GN_TYPE_STRING, FIELD(gn_raw_region, longitude), .max = 31, .synonyms = "lon lng" },

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "config/keys.h"
 #include "util/log.h"
 #include "util/printable.h"
 
@@ -75,6 +76,50 @@ static bool from_decimal(const char *text, char *ret)
 const char *gn_scalar_number(const struct gn_yaml *y, char buf[GN_NUMBER_TEXT])
 {
 	return !y->quoted && (from_other_base(y->text, buf) || from_decimal(y->text, buf)) ? buf : y->text;
+}
+
+const char *gn_scalar_count(const char *text, bool per_second, char buf[GN_NUMBER_TEXT])
+{
+	const int n = (int)strspn(text, DIGITS ".");
+	const char *suffix = text + n + strspn(text + n, " ");
+	const int exponent = *suffix == 'k' || *suffix == 'K' ? 3 : *suffix == 'M' ? 6 : 0;
+	const char *rest = suffix + !!exponent;
+	char number[DIGITS_MAX + 8];
+
+	if (n > DIGITS_MAX || (*rest ? !per_second || strcmp(rest, "/s") : !exponent))
+		return NULL;
+	snprintf(number, sizeof(number), "%.*se%d", n, text, exponent);
+	return from_decimal(number, buf) ? buf : NULL;
+}
+
+bool gn_parse_count(const char *text, uint64_t *ret)
+{
+	char buf[GN_NUMBER_TEXT];
+
+	return gn_parse_u64(gn_scalar_count(text, false, buf) ? buf : text, ret);
+}
+
+bool gn_key_takes_count(const struct gn_key *k)
+{
+	return (k->type == GN_TYPE_UINT || k->type == GN_TYPE_DECIMAL) &&
+	       !(k->help && strstr(k->help, "bytes"));
+}
+
+bool gn_rate_warning(const char *text, struct gn_err *ret)
+{
+	const int n = (int)strlen(text) - 3;
+	char meant[GN_UNIT_TEXT], as_bits[GN_UNIT_TEXT];
+	const char *unit;
+	uint64_t bits;
+
+	if (n < 1 || strcasecmp(text + n, "bps") || !strcmp(text + n, "Bps") ||
+	    gn_unit_parse(GN_QUANTITY_RATE, text, &bits, &unit) != GN_UNIT_OK || !bits)
+		return false;
+	gn_fail(ret, 0,
+		"%s means %s, because \"bps\" is bytes per second, as in tc; write %s for bits, or %.*sBps for bytes",
+		text, gn_unit_format(GN_QUANTITY_RATE, bits, meant),
+		gn_unit_format(GN_QUANTITY_RATE, bits / 8, as_bits), n, text);
+	return true;
 }
 
 /* Released files have labels in blocks of several lines, so such a block is not an error. */

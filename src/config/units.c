@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "util/time.h"
 #include "util/util.h"
 
 struct unit {
@@ -13,34 +14,36 @@ struct unit {
 	uint64_t factor; /* size of the unit in base units */
 };
 
-/* Sorted from smallest to largest. */
+/* Each table starts with the units that are printed, from smallest to largest. Other spellings follow. */
+/* clang-format off */
 static const struct unit durations[] = {
-	{ "ns", 1 }, { "us", 1000 }, { "ms", 1000000 }, { "s", 1000000000 }, { "m", UINT64_C(60000000000) },
+	{ "ns", 1 }, { "us", 1000 }, { "ms", 1000000 }, { "s", GN_SEC }, { "m", 60 * GN_SEC },
+	{ "\u00b5s", 1000 }, { "\u03bcs", 1000 }, { "sec", GN_SEC }, { "min", 60 * GN_SEC },
+	{ "h", 3600 * GN_SEC }, { "d", 86400 * GN_SEC },
 };
 
 /* As in tc(8): "bit" counts bits, "bps" bytes per second; k is 1000. */
+#define RATES(unit, bits) \
+	{ unit, bits }, { "k" unit, bits * UINT64_C(1000) }, { "M" unit, bits * UINT64_C(1000000) }, \
+	{ "G" unit, bits * UINT64_C(1000000000) }, { "T" unit, bits * UINT64_C(1000000000000) }
 static const struct unit rates[] = {
-	{ "bit", 1 },
-	{ "kbit", 1000 },
-	{ "mbit", 1000000 },
-	{ "gbit", 1000000000 },
+	{ "bit", 1 }, { "kbit", 1000 }, { "mbit", 1000000 }, { "gbit", 1000000000 },
 	{ "tbit", UINT64_C(1000000000000) },
-	{ "bps", 8 },
-	{ "kbps", 8000 },
-	{ "mbps", 8000000 },
-	{ "gbps", UINT64_C(8000000000) },
-	{ "tbps", UINT64_C(8000000000000) },
+	RATES("bps", 8), RATES("bit/s", 1), RATES("b/s", 1), RATES("B/s", 8), { "Kb/s", 1000 }, { "KB/s", 8000 },
 };
 
-/* As in tc(8): k is 1024, and bytes need no unit. */
+/* As in tc(8) and Docker: k is 1024, and bytes need no unit. */
+#define SIZES(prefix, bytes) { prefix "b", bytes }, { prefix "i", bytes }, { prefix "ib", bytes }
 static const struct unit sizes[] = {
-	{ "b", 1 },
-	{ "k", 1024 },
-	{ "m", 1024 * 1024 },
+	{ "b", 1 }, { "k", 1 << 10 }, { "m", 1 << 20 },
+	{ "g", 1 << 30 }, SIZES("k", 1 << 10), SIZES("m", 1 << 20), SIZES("g", 1 << 30),
 };
+/* clang-format on */
 
 static const struct unit losses[] = { { "%", 10000 } };
 static const struct unit probabilities[] = { { "%", GN_PROBABILITY_ONE / 100 } };
+
+#define NUMBER "^[0-9]+([.][0-9]+)? *"
 
 static const struct quantity {
 	const struct unit *units;
@@ -50,15 +53,14 @@ static const struct quantity {
 	const char *step, *pattern;
 } quantities[] = {
 	[GN_QUANTITY_DURATION] = { durations, GN_ARRAY_LEN(durations), 5, 0, false, "1ns",
-				   "^[0-9]+([.][0-9]+)?(ns|us|ms|s|m)$" },
+				   NUMBER "([num\u00b5\u03bc]?s|sec|m|min|h|d)$" },
 	[GN_QUANTITY_RATE] = { rates, GN_ARRAY_LEN(rates), 5, 0, true, "1bit",
-			       "^[0-9]+([.][0-9]+)?[kKmMgGtT]?([bB][iI][tT]|[bB][pP][sS])$" },
-	[GN_QUANTITY_SIZE] = { sizes, GN_ARRAY_LEN(sizes), 3, 1, false, "1 byte",
-			       "^[0-9]+([.][0-9]+)?[bkm]$" },
-	[GN_QUANTITY_PERCENT] = { losses, GN_ARRAY_LEN(losses), 1, 0, false, "0.0001%",
-				  "^[0-9]+([.][0-9]+)?%$" },
+			       NUMBER "([kKmMgGtT]?([bB][iI][tT](/[sS])?|[bB][pP][sS])|[kKMGT]?[bB]/s)$" },
+	[GN_QUANTITY_SIZE] = { sizes, GN_ARRAY_LEN(sizes), 3, 1, true, "1 byte",
+			       NUMBER "([bB]|[kKmMgG][iI]?[bB]?)$" },
+	[GN_QUANTITY_PERCENT] = { losses, GN_ARRAY_LEN(losses), 1, 0, false, "0.0001%", NUMBER "%$" },
 	[GN_QUANTITY_PROBABILITY] = { probabilities, GN_ARRAY_LEN(probabilities), 1, GN_PROBABILITY_ONE,
-				      false, "0.000000000001", "^[0-9]+([.][0-9]+)?%$" },
+				      false, "0.000000000001", NUMBER "%$" },
 	[GN_QUANTITY_DECIMAL] = { NULL, 0, 0, GN_DECIMAL_ONE, false, "0.000001", NULL },
 };
 
@@ -91,10 +93,13 @@ static const char *scan_number(const char *s, unsigned __int128 *ret, unsigned *
 	return s;
 }
 
+/* In "Mb/s" and "MB/s", only the case tells bits from bytes, so it must be exact. */
 static const struct unit *find_unit(const struct quantity *q, const char *name)
 {
+	const bool any_case = q->any_case && !strcasestr(name, "b/s");
+
 	for (size_t i = 0; i < q->n; i++) {
-		if (q->any_case ? !strcasecmp(q->units[i].name, name) : !strcmp(q->units[i].name, name))
+		if (any_case ? !strcasecmp(q->units[i].name, name) : !strcmp(q->units[i].name, name))
 			return &q->units[i];
 	}
 	return NULL;
@@ -108,13 +113,14 @@ enum gn_unit_result gn_unit_parse(enum gn_quantity quantity, const char *text, u
 	unsigned digits;
 	bool large;
 	const char *end = scan_number(text, &value, &digits, &large);
-	const struct unit *unit = find_unit(q, end);
+	const char *name = end[strspn(end, " ")] ? end + strspn(end, " ") : end;
+	const struct unit *unit = find_unit(q, name);
 	uint64_t factor = unit ? unit->factor : q->bare;
 
 	if (end == text)
 		return GN_UNIT_NOT_A_NUMBER;
 	if (!unit && *end) {
-		*ret_unit = end;
+		*ret_unit = name;
 		return GN_UNIT_UNKNOWN;
 	}
 	if (!factor)

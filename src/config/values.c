@@ -98,20 +98,6 @@ static bool is_fraction(enum gn_quantity q, const char *text, char ret[GN_UNIT_T
 	return true;
 }
 
-/* Return true if @text is valid once its spaces are removed; @ret receives that form. */
-static bool is_valid_without_spaces(enum gn_quantity q, const char *text, char ret[GN_UNIT_TEXT])
-{
-	uint64_t value;
-	const char *unit;
-	size_t n = 0;
-
-	for (; *text && n < GN_UNIT_TEXT - 1; text++)
-		if (*text != ' ')
-			ret[n++] = *text;
-	ret[n] = '\0';
-	return gn_unit_parse(q, ret, &value, &unit) == GN_UNIT_OK;
-}
-
 static const char *next_unit(const void *ctx, size_t i)
 {
 	return gn_unit_name(*(const enum gn_quantity *)ctx, i);
@@ -143,18 +129,6 @@ static void report_bad_quantity(struct walk *w, const struct gn_key *k, const st
 			      gn_unit_name(q, 1) ? "one of " : "", list.text);
 		return;
 	case GN_UNIT_UNKNOWN:
-		if (is_valid_without_spaces(q, y->text, suggestion)) {
-			gn_diag_error(w->diag, y->loc, "%s: a value must not contain spaces; write %s",
-				      k->name, suggestion);
-			return;
-		}
-		if (q == GN_QUANTITY_SIZE && *unit && strchr("kKmM", *unit)) { /* such as kB or MiB */
-			gn_diag_error(
-				w->diag, y->loc,
-				"%s: unknown unit \"%s\" in \"%s\"; use k for 1024 bytes, m for 1024k, or b for bytes",
-				k->name, unit, y->text);
-			return;
-		}
 		list_units(&list, q, "");
 		gn_diag_error(w->diag, y->loc, "%s: unknown unit \"%s\" in \"%s\"%s; the valid units are %s",
 			      k->name, unit, y->text, gn_diag_suggest(w->diag, unit, next_unit, &q, 8),
@@ -264,12 +238,13 @@ static bool decode_boolean(struct walk *w, const struct gn_key *k, const struct 
 	return wrong_value(w, k, y, k->inner ? "true, false or a map (key: value)" : "true or false");
 }
 
-static bool decode_unsigned(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, uint64_t *ret)
+static bool decode_unsigned(struct walk *w, const struct gn_key *k, const struct gn_yaml *y,
+			    const char *count, uint64_t *ret)
 {
 	char buf[GN_NUMBER_TEXT];
-	const char *digits = gn_scalar_number(y, buf);
+	const char *digits = count ? count : gn_scalar_number(y, buf);
 
-	if (!is_digits(digits) || y->quoted)
+	if (!is_digits(digits) || (y->quoted && !count))
 		return wrong_value(w, k, y, type_descriptions[k->type]);
 	if (gn_parse_u64(digits, ret))
 		return true;
@@ -277,19 +252,46 @@ static bool decode_unsigned(struct walk *w, const struct gn_key *k, const struct
 	return false;
 }
 
+/* Warn about a valid @value that probably means something else to its writer. */
+static void warn_of_misreading(struct walk *w, const struct gn_key *k, const struct gn_yaml *y,
+			       uint64_t value)
+{
+	struct gn_yaml_reader *r = w->diag->reader;
+	struct gn_err warning;
+	char meant[GN_UNIT_TEXT];
+
+	if (!strcmp(k->name, "percentile") && k->type == GN_TYPE_DECIMAL && value <= GN_DECIMAL_ONE)
+		gn_fail(&warning, 0,
+			"%s is p%s, which ignores all but the fastest requests; write %s for p%s", y->text,
+			y->text, gn_unit_format(GN_QUANTITY_DECIMAL, 100 * value, meant), meant);
+	else if (!strcmp(k->name, "delay") && k->type == GN_TYPE_DURATION && value &&
+		 gn_ends_with(y->text, "m"))
+		gn_fail(&warning, 0, "%s is in minutes; write %ss for milliseconds, or %sin", y->text,
+			y->text, y->text);
+	else if (k->type != GN_TYPE_RATE || !gn_rate_warning(y->text, &warning))
+		return;
+	for (uint32_t i = 0; r && i < r->n_warnings; i++)
+		if (gn_ends_with(r->warnings[i], warning.text))
+			return;
+	if (r)
+		gn_yaml_warn(r, y->loc, "%s: %s", k->name, warning.text);
+}
+
 static bool decode_number(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)
 {
 	enum gn_unit_result result = GN_UNIT_OK;
 	char buf[GN_NUMBER_TEXT];
 	const bool unitless = k->type == GN_TYPE_DECIMAL || k->type == GN_TYPE_PROBABILITY;
-	const char *unit = "", *text = unitless ? gn_scalar_number(y, buf) : y->text;
+	const char *count =
+		gn_key_takes_count(k) ? gn_scalar_count(y->text, !strcmp(k->name, "rate"), buf) : NULL;
+	const char *unit = "", *text = count ? count : unitless ? gn_scalar_number(y, buf) : y->text;
 	uint64_t value = 0;
 
-	if (k->type == GN_TYPE_UINT && !decode_unsigned(w, k, y, &value))
+	if (k->type == GN_TYPE_UINT && !decode_unsigned(w, k, y, count, &value))
 		return false;
 	if (k->type != GN_TYPE_UINT)
 		result = gn_unit_parse(quantity_of[k->type], text, &value, &unit);
-	if (k->type == GN_TYPE_DECIMAL && (result == GN_UNIT_UNKNOWN || y->quoted))
+	if (k->type == GN_TYPE_DECIMAL && (result == GN_UNIT_UNKNOWN || (y->quoted && !count)))
 		result = GN_UNIT_NOT_A_NUMBER; /* a decimal number has no unit */
 	if (result != GN_UNIT_OK) {
 		report_bad_quantity(w, k, y, result, unit);
@@ -297,6 +299,7 @@ static bool decode_number(struct walk *w, const struct gn_key *k, const struct g
 	}
 	if (value < k->min || value > k->max)
 		return out_of_range(w, k, y);
+	warn_of_misreading(w, k, y, value);
 	f->number = value;
 	f->text = y->text;
 	return true;

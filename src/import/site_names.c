@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "import/transliterate.h"
 #include "import/map.h"
+#include "util/transliterate.h"
 #include "util/utf8.h"
 #include "topo/names.h"
 #include "config/keys.h"

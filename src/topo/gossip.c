@@ -178,9 +178,11 @@ static void decode_parameter(struct gn_planning *p, const struct gn_parameter *k
 		[GN_PARAMETER_DURATION] = GN_TYPE_DURATION, [GN_PARAMETER_CHOICE] = GN_TYPE_CHOICE,
 		[GN_PARAMETER_SWITCH] = GN_TYPE_BOOL,	    [GN_PARAMETER_MESSAGE] = GN_TYPE_UINT,
 	};
-	const struct gn_key key = {
-		.name = k->name, .type = type_of[k->type], .max = UINT64_MAX, .choices = k->choices
-	};
+	const struct gn_key key = { .name = k->name,
+				    .help = k->help,
+				    .type = type_of[k->type],
+				    .max = UINT64_MAX,
+				    .choices = k->choices };
 	bool negative = k->min < 0 && y->kind == GN_YAML_SCALAR && *y->text == '-';
 	struct gn_yaml size = *y;
 	struct gn_field f = { 0 };

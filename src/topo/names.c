@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "topo/topology.h"
+#include "util/transliterate.h"
 
 enum { NUMBER_DIGITS = 9 }; /* maximum digits of a member number; fits in 32 bits */
 
@@ -118,9 +119,12 @@ const struct gn_name *gn_names_group_like(const struct gn_names *t, const char *
 bool gn_names_resolve(const struct gn_names *t, const char *text, struct gn_name *ret)
 {
 	const struct gn_name *name = gn_names_find(t, text);
+	char plain[GN_NODE_NAME_MAX + 1];
 	uint32_t number = 0;
 	const struct gn_name *group = name ? name : gn_names_group_of(t, text, &number);
 
+	if (!group)
+		group = name = gn_names_find(t, gn_place_name(text, plain, sizeof(plain)));
 	if (!group || group->broken)
 		return false;
 	*ret = name ? *name

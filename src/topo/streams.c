@@ -53,6 +53,30 @@ static void check_datagram_settings(struct gn_planning *p)
 			q->name, when);
 }
 
+/* Return the value of the protocol's parameter @name, or 0 if there is none. */
+static int64_t parameter(const struct gn_gossip *g, const char *name)
+{
+	const struct gn_parameter *k = gn_parameter_find(g->protocol, name);
+
+	return k && g->parameters ? g->parameters[k - g->protocol->parameters] : 0;
+}
+
+/* A real GossipSub member has a few dozen peers. The default overlay gives it all members. */
+static void check_flooding(struct gn_planning *p)
+{
+	const struct gn_raw_gossip *raw = p->raw->gossip.items;
+	const struct gn_gossip *g = &p->t.gossip;
+
+	if (!raw->overlay.at && raw->protocol.at && parameter(g, "flood_publish") &&
+	    g->n_members > parameter(g, "mesh_high") + 1)
+		gn_yaml_warn(
+			p->reader, raw->protocol.at->loc,
+			"with the default overlay \"full\" and flood_publish, the publisher sends each event to all "
+			"%u other members itself, which bypasses the mesh and can saturate its link; set "
+			"\"overlay: k-out\" with a \"degree\", or \"flood_publish: false\", or confirm \"overlay: full\"",
+			g->n_members - 1);
+}
+
 int gn_planning_streams(struct gn_planning *p)
 {
 	const struct gn_raw_gossip *g = p->raw->gossip.items;
@@ -64,6 +88,7 @@ int gn_planning_streams(struct gn_planning *p)
 		check_large_payloads(p);
 	else if (gn_cluster_of(&p->t).streams)
 		check_datagram_settings(p);
+	check_flooding(p);
 	if (g->congestion_control.at && !gn_parameter_find(q, "congestion_control") &&
 	    !gn_cluster_of(&p->t).streams)
 		gn_yaml_warn(

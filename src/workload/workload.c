@@ -12,7 +12,9 @@
 #include <sys/un.h>
 
 #include "config/diagnostics.h"
+#include "config/scalar.h"
 #include "config/units.h"
+#include "util/log.h"
 #include "util/printable.h"
 
 /* ---- command line ---- */
@@ -154,18 +156,21 @@ static int parse_value(const char *app, size_t key, const char *text, struct gn_
 {
 	const int quantity = keys[key].quantity;
 	const char *unit;
+	struct gn_err warning;
 	uint64_t value = 0;
 
 	if (quantity == TEXT) {
 		memcpy((char *)ret + keys[key].at, &text, sizeof(text));
 		return *text ? 0 : gn_fail(err, -EINVAL, "app %s: %s= needs a value", app, keys[key].name);
 	}
-	const bool good = quantity == INTEGER ? gn_parse_u64(text, &value)
+	const bool good = quantity == INTEGER ? gn_parse_count(text, &value)
 					      : gn_unit_parse((enum gn_quantity)quantity, text, &value,
 							      &unit) == GN_UNIT_OK;
 
 	if (!good || value < keys[key].min || value > keys[key].max)
 		return value_out_of_range(app, key, text, err);
+	if (gn_rate_warning(text, &warning))
+		gn_log(GN_LOG_WARNING, "app %s: %s: %s", app, keys[key].name, warning.text);
 	memcpy((char *)ret + keys[key].at, &value, sizeof(value));
 	return 0;
 }

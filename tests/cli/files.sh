@@ -120,7 +120,6 @@ says 'invalid YAML: missing closing quote for the string that starts on line 1' 
 says 'invalid YAML: ``` is a Markdown code fence; delete this line' '\x60\x60\x60yaml\nnodes: [{name: a}]\n'
 says 'expected a colon and a space after the key count' 'nodes: [{name: a, count:3}]\n'
 says 'loss: "0.01" has no unit; write 1% or 0.01%' "${ok}network: {loss: 0.01}\n"
-says 'delay: a value must not contain spaces; write 10ms' "${ok}network: {delay: 10 ms}\n"
 { echo 'nodes: [{name: a, count: 40}, {name: lan, kind: switch}]'; echo 'links:'
 	for i in $(seq 40); do echo "  - {between: [a$i, lam]}"; done; } >wrong.yaml
 same "repeated errors are reported once, with a count" "$(gn validate wrong.yaml 2>&1)" \

@@ -39,7 +39,7 @@ schedule:
   - {node: n1, run: ./probe waits}
   - {clock: normal, node: n1}
   - {disk: normal, node: n1}
-  - {disk: slow, write_rate: 1mbps, node: n1}
+  - {disk: slow, write_rate: 1MB/s, node: n1}
   - {node: n1, run: 'cd /tmp; head -c 100000 /dev/zero >a; cat a >b & cat a >c; wait'}
   - {disk: full, node: n1, for: 500ms}
   - {node: n1, run: '$hours; echo more >>/var/lib/file', within: 30s}
@@ -176,7 +176,7 @@ inside 'echo redirected' >redirected
 same "by hand: exec's output is not on the node's disk" "$(cat redirected)" redirected
 user fault clock-disk-by-hand disk normal a >/dev/null
 same "by hand: normal ends a fault" "$(inside 'echo x >/tmp/x; cat /tmp/x')" x
-user fault clock-disk-by-hand disk slow a write_rate=1mbps >/dev/null
+user fault clock-disk-by-hand disk slow a write_rate=1MB/s >/dev/null
 inside 'echo x >/tmp/x; touch /dev/shm/go'
 check "by hand: exec and the program share write_rate across time namespaces" await prints x inside 'cat /tmp/own'
 has "by hand: an unprepared node is refused" "$(user fault clock-disk-by-hand disk full b 2>&1)" 'add "faults: \[disk\]"'
@@ -209,6 +209,6 @@ refused "a step without a unit" "$idle" "clock: +5" "bad.yaml:4:.*such as \+5s"
 refused "a step of zero" "$idle" "clock: 0s" "has no effect"
 refused "a clock that stands still" "$idle" "clock: 0s, drift: -100%" "from -90% to 900%"
 refused "a slow disk without a value" "$idle" "disk: slow" "needs the key \"sync_delay\""
-refused "a full disk with a rate" "$idle" "disk: full, write_rate: 1mbps" "does not accept the key \"write_rate\""
+refused "a full disk with a rate" "$idle" "disk: full, write_rate: 1MB/s" "does not accept the key \"write_rate\""
 refused "an unknown preparation" "$idle, faults: kill" "disk: full" "accepts clock and disk"
 finish

@@ -41,6 +41,9 @@ static void add_row(struct conversion *c, size_t site)
 
 	for (char *s = text; !exact && *s; s++)
 		*s = (char)tolower((unsigned char)*s);
+	if (!gn_names_resolve(c->names, text, &hosts) &&
+	    gn_names_resolve(c->names, c->map.sites[site].label, &hosts))
+		snprintf(text, sizeof(text), "%s", hosts.text);
 	if (c->map.sites[site].external || !gn_names_resolve(c->names, text, &hosts) ||
 	    gn_yaml_get(c->matrix, text) || !(c->rows[site] = new_map(c, text)))
 		return;

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "import/transliterate.h"
 #include "import/quantity.h"
 #include "import/tables/table.h"
+#include "util/transliterate.h"
 #include "util/utf8.h"
 
 /* The sites form a full mesh, so the number of links is quadratic. */

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "config/scalar.h"
 #include "config/units.h"
 #include "study/plan.h"
 
@@ -24,12 +25,21 @@ static const struct unit {
 	{ GN_QUANTITY_SIZE, 1024, " (KiB)" },
 };
 
-/* Parse a value in the unit @u. A plain 0 needs no unit. */
-static bool parse(const struct unit *u, const char *text, double *ret)
+/* The suffix k means 1024 for such a key, and 1000 in a count. */
+static bool is_size(const char *key)
+{
+	return gn_ends_with(key, "size") || gn_ends_with(key, "memory") || gn_ends_with(key, "bytes");
+}
+
+/* Parse a value of @key in the unit @u. A plain 0 needs no unit. */
+static bool parse(const struct unit *u, const char *key, const char *text, double *ret)
 {
 	uint64_t value;
 	const char *unknown;
+	char count[GN_NUMBER_TEXT];
 
+	if (!is_size(key) && u->quantity == GN_QUANTITY_DECIMAL && gn_scalar_count(text, true, count))
+		text = count;
 	if (gn_unit_parse(u->quantity, text, &value, &unknown) != GN_UNIT_OK) {
 		*ret = 0;
 		return !strcmp(text, "0");
@@ -45,7 +55,7 @@ static const struct unit *find_unit(const struct gn_grid_axis *a)
 		double most = 0, value;
 		size_t k = 1;
 
-		for (; k < a->n && parse(&units[i], a->values[k], &value); k++)
+		for (; k < a->n && parse(&units[i], a->key, a->values[k], &value); k++)
 			most = GN_MAX(most, value);
 		if (k == a->n && (most >= 1 || !units[i].name[0] || i + 1 == GN_ARRAY_LEN(units) ||
 				  units[i + 1].quantity != units[i].quantity))
@@ -196,7 +206,7 @@ static int place_values(struct gn_grid *g, size_t axis, struct gn_lines *l)
 
 		l->places[i].x = value - 1.0;
 		if (u && value)
-			parse(u, a->values[value], &l->places[i].x);
+			parse(u, a->key, a->values[value], &l->places[i].x);
 	}
 	return l->title ? 0 : -ENOMEM;
 }

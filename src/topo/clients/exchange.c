@@ -6,6 +6,7 @@
 
 #include "config/exchange_keys.h"
 #include "topo/planning.h"
+#include "topo/variables.h"
 #include "util/buffer.h"
 #include "util/ip.h"
 #include "util/pattern.h"
@@ -333,6 +334,8 @@ int gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *ra
 	}
 	if (!ret->kind || kinds[ret->kind]->bad)
 		return 0;
+	if (ret->kind != GN_EXCHANGE_COMMAND) /* a shell has these in its environment */
+		gn_planning_warn_of_braces(p, kinds[ret->kind]->at);
 	if (ret->kind == GN_EXCHANGE_HTTP)
 		return plan_http(p, &raw->http, variables, ret);
 	if (ret->kind != GN_EXCHANGE_COMMAND)

@@ -14,6 +14,7 @@
 
 #include "config/enums.h"
 #include "util/arena.h"
+#include "util/transliterate.h"
 #include "util/util.h"
 
 /* The ratio of a cable's length to that of its route, and the delay that does not depend on the distance.
@@ -140,9 +141,9 @@ static bool is_spelling_of(const char *name, const char *text)
 
 const struct gn_city *gn_city_find(const char *name)
 {
-	char lower[GN_NODE_NAME_MAX + 1];
+	char lower[GN_NODE_NAME_MAX + 1], plain[sizeof(lower)];
 
-	snprintf(lower, sizeof(lower), "%s", name);
+	snprintf(lower, sizeof(lower), "%s", gn_place_name(name, plain, sizeof(plain)));
 	for (char *c = lower; *c; c++)
 		*c = (char)tolower((unsigned char)*c);
 	for (const struct gn_city *c = cities; *lower && c < cities + GN_ARRAY_LEN(cities); c++)

@@ -5,6 +5,7 @@
 
 #include "config/region_keys.h"
 #include "topo/regions/draft.h"
+#include "util/transliterate.h"
 
 /* ---- the list of regions ---- */
 
@@ -47,12 +48,23 @@ static int add_region(struct gn_planning *p, struct gn_regions_draft *d, const s
 	struct gn_raw_region raw = { .raw.loc = y->loc, .name.at = y };
 	const uint32_t router = p->t.n_nodes, i = d->plan.n;
 	const size_t errors = gn_planning_errors(p);
+	char name[GN_NODE_NAME_MAX + 1];
 
 	if (y->kind == GN_YAML_MAP)
 		gn_schema_walk_as(&gn_region_schema, y, &raw, &p->arena, p->diag);
 	else
 		raw.raw.bad =
 			!gn_schema_decode(gn_key_find(&gn_region_schema, "name"), y, &raw.name, p->diag);
+	if (raw.name.text && !raw.name.bad) {
+		raw.name.text =
+			gn_arena_format(&p->arena, "%s", gn_place_name(raw.name.text, name, sizeof(name)));
+		if (!raw.name.text)
+			return -ENOMEM;
+		raw.raw.bad |= raw.name.bad = gn_name_error(raw.name.text) != NULL;
+		if (raw.name.bad)
+			gn_diag_error(p->diag, raw.name.at->loc, "name \"%s\" %s", raw.name.at->text,
+				      gn_name_error(raw.name.text));
+	}
 	const int r = gn_planning_add_group(p, &raw.raw, &raw.name, 1, true, GN_ROUTER);
 
 	if (r || p->t.n_nodes == router || gn_planning_errors(p) != errors)
@@ -113,9 +125,11 @@ uint32_t gn_planning_find_region(struct gn_planning *p, const char *name, struct
 {
 	const struct gn_regions *r = p->t.regions;
 	struct gn_word_list all = { .n = 0 };
+	char buf[GN_NODE_NAME_MAX + 1];
+	const char *plain = gn_place_name(name, buf, sizeof(buf));
 
 	for (uint32_t i = 0; i < r->n; i++)
-		if (!strcmp(r->all[i].name, name))
+		if (!strcmp(r->all[i].name, plain))
 			return i;
 	for (uint32_t i = 0; i < r->n; i++)
 		gn_word_list_add(&all, r->all[i].name);

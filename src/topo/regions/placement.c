@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "topo/regions/draft.h"
+#include "util/transliterate.h"
 
 /* An entry of `nodes:`. */
 struct entry {
@@ -180,8 +181,10 @@ static int compare_entries(const void *pa, const void *pb)
 
 static bool may_choose(const struct entry *e, const struct gn_region *region)
 {
+	char buf[GN_NODE_NAME_MAX + 1];
+
 	for (const struct gn_yaml *y = e->choices ? e->choices->first : NULL; y; y = y->next)
-		if (!strcmp(y->text, region->name))
+		if (!strcmp(gn_place_name(y->text, buf, sizeof(buf)), region->name))
 			return true;
 	return !e->choices;
 }

@@ -6,26 +6,11 @@
 
 #include "topo/schedule/schedule.h"
 
-#define HOUR	   (3600 * GN_SEC)
-#define OFFSET_MAX (3650 * 24 * HOUR)
+#define OFFSET_MAX (3650 * 86400 * GN_SEC)
 
 enum { DRIFT_MIN_PPM = -900000, DRIFT_MAX_PPM = 9000000 }; /* a tenth and ten times the true rate */
 
 /* ---- values ---- */
-
-/* Parse a duration, which may also be in hours or days. */
-static bool parse_magnitude(const char *text, uint64_t *ret)
-{
-	const gn_dur factor = gn_ends_with(text, "h") ? HOUR : gn_ends_with(text, "d") ? 24 * HOUR : 0;
-	char number[GN_UNIT_TEXT];
-	const char *unit;
-
-	if (!factor)
-		return gn_unit_parse(GN_QUANTITY_DURATION, text, ret, &unit) == GN_UNIT_OK;
-	snprintf(number, sizeof(number), "%.*s", (int)strlen(text) - 1, text);
-	return gn_unit_parse(GN_QUANTITY_DECIMAL, number, ret, &unit) == GN_UNIT_OK &&
-	       !__builtin_mul_overflow(*ret, factor / GN_DECIMAL_ONE, ret);
-}
 
 static const char *skip_sign(const char *text)
 {
@@ -34,9 +19,10 @@ static const char *skip_sign(const char *text)
 
 static bool parse_offset(const char *text, int64_t *ret)
 {
+	const char *unit;
 	uint64_t ns;
 
-	if (!parse_magnitude(skip_sign(text), &ns) || ns > OFFSET_MAX)
+	if (gn_unit_parse(GN_QUANTITY_DURATION, skip_sign(text), &ns, &unit) != GN_UNIT_OK || ns > OFFSET_MAX)
 		return false;
 	*ret = *text == '-' ? -(int64_t)ns : (int64_t)ns;
 	return true;

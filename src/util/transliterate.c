@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "import/transliterate.h"
+#include "util/transliterate.h"
 
 #include <ctype.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "util/utf8.h"
 
 /* The base letter of each accented letter, or _ for none. The first table covers U+00C0 to U+024F (Latin-1
  * and Latin Extended-A and -B), the second U+1E00 to U+1EFF (Latin Extended Additional). */
@@ -67,4 +70,27 @@ const char *gn_transliterate(uint32_t c, char buf[6])
 	if (c > 0xff00 && c < 0xff5f && isalnum((int)(c - 0xfee0))) /* fullwidth forms */
 		return one((char)(c - 0xfee0), buf);
 	return NULL;
+}
+
+const char *gn_place_name(const char *text, char *buf, size_t size)
+{
+	bool is_prose = false;
+	size_t n = 0, taken;
+
+	for (const char *s = text; *s; s += taken) {
+		char letter[6];
+		uint32_t c = 0;
+
+		taken = gn_utf8_read((const unsigned char *)s, strlen(s), &c);
+		const char *letters = c < 0x80 ? one(c == ' ' || c == '_' ? '-' : (char)c, letter)
+					       : gn_transliterate(c, letter);
+
+		if (!taken || !letters || n + strlen(letters) >= size)
+			return text;
+		is_prose |= c == ' ' || c >= 0x80;
+		while (*letters)
+			buf[n++] = (char)tolower((unsigned char)*letters++);
+	}
+	buf[n] = '\0';
+	return is_prose ? buf : text;
 }
