@@ -23,7 +23,10 @@ $(UNIT) $(TOOLS) $(BENCH) $(MODELS) $(B)/tests/reference/reference: $(LIB)
 unit: $(UNIT)
 tools: $(TOOLS) $(BENCH)
 
-scripts = $(sort $(wildcard $(1)/*.sh $(1)/*.py))
+# These tests belong to their tiers only where the optional directory ../shared exists.
+SHARED_TESTS := tests/cli/import-others.sh tests/cli/released.sh tests/net/miminet-answers.py tests/net/zoo.sh
+LEFT_OUT := $(if $(wildcard ../shared),,$(SHARED_TESTS))
+scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
 # The live tests of `make check`: building a network, running gossip in it, shaping, and the verdict.
 MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping tutorials))
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
@@ -39,6 +42,7 @@ TIERS := net web remote packaging
 # test may be named by its source file.
 selected = $(patsubst %.c,$(B)/%,$(or $(wildcard $(TESTS)),$(TESTS),$(foreach t,$(1),$(TESTS_$(t)))))
 run_tests = $(call install_packages,build check $(1)) || exit; trap : INT TERM; \
+	$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";) \
 	$(call submake,test-programs PROGRAMS="$(filter $(B)/%,$(call selected,$(1)))") && \
 	GN=$(CURDIR)/$(BIN) GN_TOOLS=$(CURDIR)/$(B)/tests/tools GN_LOGS=$(B)/logs tests/run $(call selected,$(1)); \
 	$(call restore_owner,build gossipnet)

@@ -6,7 +6,7 @@ set -u
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-bad=0
+bad=0 bounds=0 missed=0
 export GN="${GN:-$top/gossipnet}"
 export GOSSIPNET_CACHE_SIZE=0 # a repeated simulation must not come from the cache
 export XDG_CACHE_HOME=$work/cache
@@ -29,9 +29,18 @@ same() {
 has() {
 	if grep -qE -- "$3" <<<"$2"; then ok "$1"; else not_ok "$1: no '$3' in: $2"; fi
 }
+# numbers TEXT...: each text is one decimal number. awk would take any other text for 0, or for its prefix.
+numbers() {
+	local text
+	for text; do [[ $text =~ ^\ *[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?\ *$ ]] || return; done
+}
+# ascending NUMBER NUMBER NUMBER
+ascending() { awk -v a="$1" -v b="$2" -v c="$3" 'BEGIN { exit !(a + 0 <= b + 0 && b + 0 <= c + 0) }'; }
 # within DESCRIPTION GOT LOW HIGH (decimal numbers)
 within() {
-	if awk -v g="$2" -v l="$3" -v h="$4" 'BEGIN { exit !(g != "" && g + 0 >= l && g + 0 <= h) }'; then
+	if [ $# != 4 ] || ! numbers "${@:2}"; then
+		not_ok "$1: wanted a number and two bounds, got$(printf " '%s'" "${@:2}")"
+	elif ascending "$3" "$2" "$4"; then
 		ok "$1: $2"
 	else
 		not_ok "$1: $2 is not within $3 .. $4"
@@ -50,47 +59,44 @@ page_data() {
 # This says nothing about timing; use `timing` and `is_valid` for that.
 completed() { has "$1: exit status 0 or 3" "$2" '^[03]$'; }
 
-# Print two counters in clock ticks: the user time of processes outside this test plus the time stolen by the
-# hypervisor, and the capacity of all CPUs. The test measures this itself, because the program's own verdict
-# must not excuse the program.
-foreign_cpu() {
-	cat /proc/stat /proc/[0-9]*/stat 2>/dev/null | awk -v test=$$ '
-		$1 == "cpu" { foreign = $2 + $3 + $9; for (i = 2; i <= 9; i++) capacity += $i }
-		/^[0-9]+ \(/ { pid = $1; sub(/.*\) /, ""); parent[pid] = $2; user[pid] = $12 + $14 }
-		END {
-			for (pid in parent) {
-				for (p = pid; p in parent && p != test; p = parent[p])
-					;
-				if (p == test)
-					foreign -= user[pid]
-			}
-			printf "%.0f %.0f\n", foreign, capacity
-		}'
-}
-# start_timing: begin the period that `machine_was_busy` judges. The first one begins with the test.
-start_timing() { timing_start=$(foreign_cpu); }
-start_timing
-# machine_was_busy: other processes took more than a tenth of the CPUs since start_timing.
-machine_was_busy() { echo "$timing_start $(foreign_cpu)" | awk '{ exit !($3 - $1 > ($4 - $2) / 10) }'; }
-# timing CASE...: a case (same, within, has, check) that depends on the machine keeping time. If it fails on a
-# busy machine, it could not be judged: tests/run retries the test, and then counts the case as skipped.
+# A time bound is a case that a correct program misses if it does not get the CPU in time. tests/run judges a
+# missed bound by repeating the test alone. An outcome, such as a count or an exit status, is no time bound.
+#
+# timing within DESCRIPTION GOT LOW HIGH: bounds of a time or a rate. DESCRIPTION names the unit (ns, us, ms,
+# s, bit/s, per second), and is the same in every run. A missing value is an ordinary failure.
 timing() {
-	local line
-	line=$("$@")
-	line=${line//$'\n'/ }
-	if [[ $line = ok* ]]; then
-		echo "$line"
-	elif machine_was_busy; then
-		echo "busy - ${line#not ok - }"
+	local unit='[ (/](ns|us|ms|s|seconds?)($|[ ),;:])'
+	if [ "$1" != within ] || [[ ! $2 =~ $unit ]]; then
+		not_ok "timing takes only \`within\`, with a unit of time in the description: $1 $2"
+	elif [ $# != 5 ] || ! numbers "${@:3}"; then
+		"$@"
 	else
-		not_ok "${line#not ok - } # TIMING"
+		time_bound "$2" "$3, wanted $4 .. $5" ascending "$4" "$3" "$5"
 	fi
 }
-# is_valid DESCRIPTION RUN.DB: a timing case that demands the verdict "valid".
-is_valid() {
-	timing same "$1: verdict" \
-		"$(sql "$2" "SELECT value FROM meta WHERE key IN ('verdict', 'verdict_reason') ORDER BY key")" valid
+# lasts DESCRIPTION GOT LOW HIGH: like `timing within`, for a time that load can only lengthen, such as a round
+# trip. A value below LOW is an ordinary failure.
+lasts() {
+	if numbers "${@:2}" && ascending "$3" "$2" "$2"; then timing within "$@"; else within "$@"; fi
 }
+# is_valid DESCRIPTION RUN.DB: the time bound that the run's verdict is "valid".
+is_valid() {
+	local verdict
+	verdict=$(sql "$2" "SELECT value FROM meta WHERE key IN ('verdict', 'verdict_reason') ORDER BY key")
+	case $verdict in
+	valid* | suspect* | invalid*) time_bound "$1: verdict" "${verdict//$'\n'/, }" [ "$verdict" = valid ] ;;
+	*) not_ok "$1: the run has no verdict" ;;
+	esac
+}
+# time_bound DESCRIPTION DETAIL COMMAND...: only for the functions above. A repeat ends after GN_LAST_BOUND
+# bounds, because the rest of the test has been judged already.
+time_bound() {
+	local line="${1//$'\n'/ }: ${2//: /, } # TIMING"
+	if "${@:3}"; then echo "ok - $line"; else echo "not ok - $line" && missed=1; fi
+	[ $((++bounds)) != "$last_bound" ] || [ $BASHPID != $$ ] || finish
+}
+last_bound=${GN_LAST_BOUND:-}
+unset GN_LAST_BOUND
 
 # await COMMAND...: wait until the command succeeds. After a minute, a case fails.
 await() {
@@ -170,4 +176,4 @@ need_live() { unshare -n true 2>/dev/null || unshare -rn true 2>/dev/null || nee
 need_netem() { unshare -n tc qdisc add dev lo root netem 2>/dev/null || need_guest; }
 # need_shared FILE: the test reads a file in ../shared, which is not part of the repository (CONTRIBUTING.md).
 need_shared() { [ -e "$top/../shared/$1" ] || skip "needs ../shared/$1"; }
-finish() { exit "$bad"; }
+finish() { exit $((bad ? 1 : missed ? 75 : 0)); }
