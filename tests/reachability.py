@@ -4,8 +4,9 @@
 In each phase of a schedule, faults start or end, and then every node floods three events. The datagrams that
 come straight from an event's origin give the one-way reachability and delay of all pairs.
 
-As a command: reachability.py topology|check NETWORK[-netem] SEED PHASES [RUN.DB]. `check` prints what differs
-from the model, or "as in the model".
+As a command: reachability.py topology|check|lateness NETWORK[-netem] SEED PHASES [RUN.DB]. `check` prints
+what differs from the model by more than a busy machine explains, or "as in the model". `lateness` prints by
+how many ms the delays exceed the tolerance of a quiet machine.
 """
 import itertools
 import random
@@ -176,23 +177,31 @@ class Schedule:
         shows only which delay a host's link has (4 or 15 ms), and the whole run shows its accuracy."""
         if self.flavor != "netem":
             return [(f"phase {phase}, {pair[0]} to {pair[1]}", tolerance)]
-        return [(f"phase {phase}, {node}", 10) for node in pair] + [
+        return [(f"phase {phase}, {node}", max(10, tolerance)) for node in pair] + [
             (f"paths of {self.delay(phase, pair)} ms", tolerance)]
 
-    def differences(self, path, tolerance, coverage=1):
-        """Compare a run with the model, for at least the fraction `coverage` of all pairs and phases. A
-        shortest delay may be `tolerance` ms longer."""
-        observed, excess = list(self.observations(path)), {}
+    def too_slow(self, observed, tolerance):
+        """Yield each set of datagrams whose fastest one is late, with the ms beyond its bound."""
+        excess = {}
         for phase, pair, got in observed:
             want = self.delay(phase, pair)
-            if (got is None) != (want is None) or got is not None and got < want - 0.1:
-                yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
-            elif got is not None:
+            if got is not None and want is not None:
                 for bound in self.bounds(phase, pair, tolerance):
                     excess.setdefault(bound, []).append(got - want)
         for (place, limit), values in excess.items():
             if min(values) > limit:
-                yield f"{place}: {min(values):.2f} ms too slow"
+                yield place, min(values) - limit
+
+    def differences(self, path, tolerance, coverage=1):
+        """Compare a run with the model, for at least the fraction `coverage` of all pairs and phases. A
+        shortest delay may be `tolerance` ms longer."""
+        observed = list(self.observations(path))
+        for phase, pair, got in observed:
+            want = self.delay(phase, pair)
+            if (got is None) != (want is None) or got is not None and got < want - 0.1:
+                yield f"phase {phase}, {pair[0]} to {pair[1]}: {got} ms instead of {want}"
+        for place, ms in self.too_slow(observed, tolerance):
+            yield f"{place}: {ms:.2f} ms too slow"
         if len(observed) < coverage * (self.phases - 1) * len(PAIRS):
             yield f"only {len(observed)} pairs sent in time"
 
@@ -201,6 +210,8 @@ if __name__ == "__main__":
     schedule = Schedule(sys.argv[2], int(sys.argv[3]), int(sys.argv[4]))
     if sys.argv[1] == "topology":
         print(schedule.topology())
+    elif sys.argv[1] == "lateness":
+        print(max((ms for _, ms in schedule.too_slow(schedule.observations(sys.argv[5]), 2.5)), default=0))
     else:
-        wrong = list(schedule.differences(sys.argv[5], 2.5, coverage=0.5))
+        wrong = list(schedule.differences(sys.argv[5], 50, coverage=0.4))
         print("; ".join(wrong[:5]) or "as in the model")

@@ -91,7 +91,6 @@ try() {
 	[ -z "$names" ] || [[ " $names " = *" $name "* ]] || return
 	rm -rf run
 	[ "$name" != disk_full ] || { mkdir run && mount -t tmpfs -o size=256k none run; }
-	start_timing
 	timeout -k 5 60 "$GN" run "$file.yaml" -q -o run --kernel "$(grep -q delay "$file.yaml" && echo uml || echo host)" 2>output &
 	local shell=$!
 	for _ in $(seq 300); do
@@ -111,7 +110,7 @@ try() {
 		return
 	fi
 	output=$(sed -E 's/^status [03]:.*verdict: (valid|suspect|invalid)(: )?//' <<<"$output" | sed 's/; /\n/g')
-	timing same "$name: no problem is reported" "$output" ""
+	same "$name: no problem is reported" "$output" ""
 	same "$name: every node receives every event" "$(sql run/run.db 'SELECT count(*), min(informed) FROM spread')" "9|8"
 }
 

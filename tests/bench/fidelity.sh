@@ -37,7 +37,6 @@ run() {
 
 # idle FILE KERNEL DESCRIPTION
 idle() {
-	start_timing
 	run "$1" "$2"
 	for _ in ${FIDELITY_SHARED:+2 3}; do
 		[ "$verdict" = valid ] || run "$1" "$2"

@@ -249,6 +249,10 @@ def compare_frames(report, arguments):
         shape = f"`{link.shape}`" + "".join(f", {d}" for d in ("up", "down") if link.name.endswith(f"-{d}"))
         report.compare(link.name, shape, describe(a), describe(b),
                        f"p = {p:.2g}" + (f" ({name})" if p < level else ""), p >= level)
+        if arguments.print_shifts and link.timed:
+            shifts = (arguments.shift * 2**i for i in range(4))
+            enough = (s for s in shifts if smallest_p(a, b, s)[0] >= level)
+            print(f"# shift:{link.name}", next(enough, "none"))
     reference = dict(zip((link.name for link in links), netem))
     missed = [link.name for link, series in zip(controls, user[len(links):])
               if smallest_p(reference[link.name], series, arguments.shift)[0] >= level]
@@ -299,6 +303,8 @@ def main():
     parser.add_argument("--seconds", type=int, default=30, help="of traffic (default: %(default)s)")
     parser.add_argument("--alpha", type=float, default=0.01,
                         help="probability of any false alarm (default: %(default)s)")
+    parser.add_argument("--print-shifts", action="store_true",
+                        help="print the smallest of 1, 2, 4 and 8 times --shift at which each link agrees")
     parser.add_argument("--shift", type=float, default=0.25, metavar="MS",
                         help="allowance for the guest's timer overhead (default: %(default)s)")
     parser.add_argument("--shaper", choices=SHAPERS, default="user",

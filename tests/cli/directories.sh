@@ -28,12 +28,10 @@ for how in "mv there elsewhere" "rm -r there"; do
 	pid=$!
 	await prints 1 peek there/run.db 'SELECT count(*) > 0 FROM arrival'
 	$how
-	for _ in $(seq 50); do
-		kill -0 $pid 2>/dev/null || break
-		sleep 0.1
-	done
-	timing check "$how: the run ends by itself within 5 s" [ ! -e /proc/$pid ]
-	await [ ! -e /proc/$pid ] || kill $pid
+	began=$SECONDS
+	check "$how: the run ends by itself" await [ ! -e /proc/$pid ]
+	lasts "$how: soon, s" $((SECONDS - began)) 0 5
+	kill $pid 2>/dev/null
 	wait $pid
 	same "$how: exit status" $? 1
 	has "$how: why" "$(cat said)" 'there/run\.db was moved or deleted during the run'

@@ -182,10 +182,9 @@ same "all faults were tried" "$n" "$(grep -c '^	[A-Z]*,$' <(sed -n '/^enum fault
 live() {
 	local description=$1 name=$2 said
 	shift 2
-	start_timing
 	gn run live.yaml -q -o "$name" "$@" --set gossip.counter=5 2>"$work/said"
 	completed "$description" $?
-	timing within "$description: informed" "$(sql "$name/run.db" 'SELECT informed FROM spread')" 6 8
+	within "$description: informed" "$(sql "$name/run.db" 'SELECT informed FROM spread')" 6 8
 	same "$description: its name" "$(sql "$name/run.db" "SELECT value FROM meta WHERE key = 'protocol'")" mongering
 	said=$(gn run live.yaml -o "$name-bad" "$@" --set gossip.protocol=./misbehaving.so \
 		--set gossip.fault=itself --set duration=5s 2>&1)
@@ -196,7 +195,7 @@ cat >live.yaml <<'Y'
 nodes: [{name: n, count: 8}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
 gossip: {protocol: ./mongering.so, period: 20ms}
-duration: 1s
+duration: 2s
 events: [{at: 100ms}]
 Y
 [ "$(id -u)" != 0 ] || live "live, this kernel" host --kernel host

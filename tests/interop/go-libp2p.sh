@@ -22,9 +22,10 @@ completed "the run" $?
 cat summary
 db=out/run/run.db
 same "every message reaches every node" "$(sql $db 'SELECT informed FROM spread' | xargs)" "10 10"
-timing same "the messages are published on time" "$(sql $db 'SELECT round(t_ns / 1e9) FROM event' | xargs)" "4.0 7.0"
+lasts "the first message is published on time, s" "$(sql $db 'SELECT min(t_ns) / 1e9 FROM event')" 3.5 4.5
+lasts "so is the second, s" "$(sql $db 'SELECT max(t_ns) / 1e9 FROM event')" 6.5 7.5
 # On a new connection, a copy takes 80 ms on the path and at least three more round trips of slow start.
-timing within "the first copy is as slow as the network requires (ms)" \
+lasts "the first copy is as slow as the network requires (ms)" \
 	"$(sql $db 'SELECT min(a.t_ns - e.t_ns) / 1e6 FROM arrival AS a, event AS e
 		ON e.id = a.event AND e.node != a.node WHERE e.id = 1')" 560 2500
 within "duplicates are logged" \

@@ -24,13 +24,13 @@ completed "delay" $?
 db=results/delay/latest/run.db
 rows="FROM arrival WHERE via IS NOT NULL"
 n=$(sql $db "SELECT count(*) $rows")
-timing within "arrivals to measure" "$n" 20000 10000000
+within "arrivals to measure" "$n" 20000 10000000
 # The 10th percentile of the delay hardly depends on machine load, so its excess over 20 ms is the emulator's
 # own overhead. A timestamp taken when the sender starts to build the datagram would add 0.15 ms.
 tenth() { sql $db "WITH d AS (SELECT t_ns - sent_ns AS d $1 ORDER BY 1) SELECT d / 1e6 FROM d LIMIT 1 OFFSET (SELECT count(*) FROM d) / 10"; }
-timing within "10th percentile of the one-way delay over two links of 10 ms, in ms" "$(tenth "$rows")" 20 20.18
+lasts "10th percentile of the one-way delay over two links of 10 ms, in ms" "$(tenth "$rows")" 20 20.18
 median() { sql $db "WITH d AS (SELECT t_ns - sent_ns AS d $1 ORDER BY 1) SELECT d / 1e6 FROM d LIMIT 1 OFFSET (SELECT count(*) FROM d) / 2"; }
-timing within "median one-way delay over two links of 10 ms, in ms" "$(median "$rows")" 19.7 20.3
+lasts "median one-way delay over two links of 10 ms, in ms" "$(median "$rows")" 19.7 20.3
 same "no datagram is faster than its path" "$(sql $db "SELECT count(*) $rows AND t_ns - sent_ns < 19900000")" 0
 # Only datagrams that carry an event are recorded, so a pair's first arrival is not always its first datagram.
 # It is for the peers that a node first selects after the first event has spread.
@@ -62,7 +62,7 @@ kill -TERM $pid
 wait $pid
 same "37 pairs answered 3 times" "$(wc -l <<<"$pings")" 111
 ping_median() { awk -v k="$1" '$1 == k { print $2 }' <<<"$pings" | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
-timing within "the first round trip of a pair, median in ms" "$(ping_median 1)" 40 42.5
+lasts "the first round trip of a pair, median in ms" "$(ping_median 1)" 40 42.5
 timing within "first minus third round trip, ms" "$(awk "BEGIN { print $(ping_median 1) - $(ping_median 3) }")" -1.5 1.5
 
 # Configure loss only in the sender's direction, so that the loss of a whole path equals the configured value.
@@ -84,7 +84,8 @@ Y
 	read -r sent got < <(sql "results/loss-$percent/latest/run.db" "SELECT
 		(SELECT sum(value) FROM node_stat WHERE key = 'datagrams_sent'),
 		(SELECT sum(value) FROM node_stat WHERE key IN ('datagrams_received', 'socket_drops'))" | tr '|' ' ')
-	timing within "$percent % loss: datagrams" "$sent" 20000 10000000
+	within "$percent % loss: datagrams" "$sent" 5000 10000000
+	timing within "$percent % loss: datagrams in 11 s" "$sent" 20000 10000000
 	within "$percent % loss: deviation in standard errors" "$(awk -v s="$sent" -v g="$got" -v p="$percent" \
 		'BEGIN { p /= 100; print ((s - g) / s - p) / sqrt(p * (1 - p) / s) }')" -4 4
 done

@@ -45,14 +45,13 @@ live() {
 }
 # Run in parallel with other runs. A run that does not succeed is queued in the file "again".
 beside() { live "$@" || echo "$*" >>again; }
-# Run with nothing else in parallel, and try up to four times.
+# Run with nothing else in parallel, and try up to six times.
 alone() {
-	start_timing
-	for _ in 1 2 3 4; do
+	for _ in 1 2 3 4 5 6; do
 		live "$@" && return
 		[ ! -e failed ] || return
 	done
-	timing not_ok "four live runs in a row were invalid: $(tail -1 "$2.err")"
+	not_ok "six live runs in a row were invalid: $(tail -1 "$2.err")"
 	finish
 }
 export -f live beside

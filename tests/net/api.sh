@@ -15,13 +15,17 @@ awk '/^\.Ed/ { inside = 0 }
 cp block2 app.py
 chmod 644 ./*
 
-gn run -q -o python block1
-completed "the Python example" $?
-# The example runs for 5 s, which on a busy machine is too short for Python to start.
+# On a busy machine, the example's 5 s are too short for Python to start.
+"$GN" run -q -o python block1 --set duration=10m &
+main=$!
+for n in 1 2 3; do await grep -qs hops python/nodes/app$n/output; done
+kill $main
+wait $main
+same "the Python example runs until it is stopped" "$(sql python/run.db "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
 for n in 1 2 3; do
-	timing has "app$n received the event" "$(cat python/nodes/app$n/output)" '^the door is open after [0-9]+ hops$'
+	has "app$n received the event" "$(cat python/nodes/app$n/output)" '^the door is open after [0-9]+ hops$'
 done
-timing same "the result records the event" "$(sql python/run.db "SELECT label, size, informed FROM event JOIN spread ON event = id")" \
+same "the result records the event" "$(sql python/run.db "SELECT label, size, informed FROM event JOIN spread ON event = id")" \
 	"the door is open|16|3"
 
 # listen NODE FILE: subscribe in NODE and write all notifications to FILE until $listener is killed.

@@ -34,18 +34,23 @@ links:
 Y
 output=$(gn run -o all all.yaml 2>&1)
 completed "all apps" $?
+within "calls are answered" "$(sample caller latency 'count(*)')" 100 650
 timing within "calls in 10 s, 20 ms apart" "$(sample caller latency 'count(*)')" 350 650
-timing within "their latency: twice 5 ms, ms" "$(sample caller latency 'min(value) * 1000')" 10 13
+lasts "their latency: twice 5 ms, ms" "$(sample caller latency 'min(value) * 1000')" 10 13
 same "both servers answer" "$(sql all/run.db "SELECT count(*) FROM node_stat JOIN node ON node = id
 	WHERE key = 'packets_sent' AND value > 100 AND name LIKE 'server_'")" 2
-timing within "50 kB there and back at 10 Mbit/s, ms" "$(sample reader latency 'min(value) * 1000')" 50 150
-timing within "unanswered requests time out" "$(sample lonely timeout 'count(*)')" 50 150
-timing within "refused connections are errors" "$(sample refused error 'count(*)')" 80 101
-timing within "datagrams of a stream, 500 sent, one in ten lost" "$(sample sink received 'sum(value)')" 400 490
-timing within "received and lost datagrams add up" \
-	"$(sql all/run.db "SELECT sum(value) FROM sample WHERE name IN ('received', 'lost')")" 490 500
-timing within "a fifth of a CPU" "$(sample cpu cpu 'avg(value)')" 0.1 0.25
-timing has "the summary shows the samples" "$output" '^caller, latency: [0-9]+ values, median 0\.01'
+lasts "50 kB there and back at 10 Mbit/s, ms" "$(sample reader latency 'min(value) * 1000')" 50 150
+within "unanswered requests time out" "$(sample lonely timeout 'count(*)')" 20 150
+timing within "timeouts in 10 s" "$(sample lonely timeout 'count(*)')" 50 150
+within "refused connections are errors" "$(sample refused error 'count(*)')" 20 101
+timing within "errors in 10 s" "$(sample refused error 'count(*)')" 80 101
+streamed=$(sql all/run.db "SELECT sum(value) FROM sample WHERE name IN ('received', 'lost')")
+within "a stream loses one datagram in ten" "$(sample sink received "1.0 * sum(value) / $streamed")" 0.8 0.98
+within "received and lost datagrams" "$streamed" 250 500
+timing within "they add up to the 500 of 4 s" "$streamed" 490 500
+within "at most about a fifth of a CPU" "$(sample cpu cpu 'avg(value)')" 0.01 0.25
+timing within "CPU seconds per second" "$(sample cpu cpu 'avg(value)')" 0.1 0.25
+has "the summary shows the samples" "$output" '^caller, latency: [0-9]+ values, median 0\.0[1-9]'
 has "the HTML report shows the samples" "$(page_data all/report.html 'd["headline"]')" "'caller, latency: [0-9]+ values"
 
 has "an unknown app" "$(gn app eco 2>&1)" 'unknown app eco; expected one of echo, reader, '

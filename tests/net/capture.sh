@@ -48,7 +48,7 @@ capture_shaped() { # SHAPER
 	same "the file and the table have the same number of packets" "$(counted "$work/shaped")" "$(sql "$db" 'SELECT count(*) FROM packet')"
 	same "lost packets, as Wireshark finds them" "$(counted "$work/shaped" -Y 'frame.verdict.ebpf_tc == 2')" \
 		"$(sql "$db" 'SELECT count(*) FROM packet WHERE arrived_ns IS NULL')"
-	timing within "minimum delay from n1 to the switch, ms" "$(sql "$db" 'SELECT min(arrived_ns - t_ns) / 1e6 FROM packet WHERE link = 1')" 7 9
+	lasts "minimum delay from n1 to the switch, ms" "$(sql "$db" 'SELECT min(arrived_ns - t_ns) / 1e6 FROM packet WHERE link = 1')" 7 9
 	same "packets before the run's time 0" "$(sql "$db" 'SELECT count(*) FROM packet WHERE t_ns < 0')" 0
 	has "the description of a packet" "$(sql "$db" "SELECT DISTINCT what FROM packet WHERE what LIKE '%event%'")" \
 		'^gossip call: event 1 \(<b>=1\+1\)$'

@@ -70,26 +70,27 @@ for kind in http tcp udp; do
 	same "$kind: one row for each planned time, although the node's program was killed" \
 		"$(of $kind 'count(*), count(DISTINCT t_ns), max(t_ns), max(t_ns % 10000000)')" "200|200|1990000000|0"
 	# The kernel limits the rate of the ICMP errors that refuse datagrams.
-	timing same "$kind: requests are refused, and only datagrams time out" \
+	same "$kind: requests are refused, and only datagrams time out" \
 		"$(of $kind "sum(outcome = 'refused') > 0, sum(outcome = 'timeout' AND kind != 'udp')")" "1|0"
 	# A client that waited for replies would have one slow request instead of 40.
 	begin=$(said $kind 'stall begins' t_ns) end=$(said $kind 'stall ends' t_ns)
-	timing within "$kind: requests in a stall end with it; largest error in ms" \
-		"$(of $kind "max(abs(t_ns + latency_ns - $end)) / 1e6" "AND t_ns BETWEEN $begin AND $end")" 0 30
+	error=$(of $kind "max(abs(t_ns + latency_ns - $end)) / 1e6" "AND t_ns BETWEEN $begin AND $end")
+	within "$kind: requests in a stall end with it; largest error in ms" "$error" 0 250
+	timing within "$kind: and promptly, in ms" "$error" 0 30
 done
 same "commands have the node's variables and no root; the nodes take turns" \
 	"$(of group 'id - 3, t_ns / 1000000, outcome' 'ORDER BY t_ns')" "1|100|ok 2|200|ok 1|300|ok 2|400|ok"
-timing same "HTTP keeps its connection" "$(outcomes reused)" ok
+same "HTTP keeps its connection" "$(outcomes reused)" ok
 same "a wrong TCP reply fails without a timeout" "$(of wrong 'outcome, detail')" "unexpected|error"
 same "a wrong status fails" "$(of status 'outcome, detail')" "unexpected|HTTP 500: error"
 same "a request on a broken connection is not sent again" "$(of drop "sum(outcome = 'reset')")" "$(said plain dropped 'count(*)')"
-timing same "connections broke" "$(outcomes drop)" "ok reset"
+same "connections broke" "$(outcomes drop)" "ok reset"
 same "a command's error is printable" "$(of fails 'outcome, detail')" "error|exit status 3: no?[31m"
-timing same "a command times out" "$(of hangs 'outcome, latency_ns >= 2e9')" "timeout|1"
-timing same "failover happens once" "$(of failover '(SELECT name FROM node WHERE id = target)' 'ORDER BY t_ns' | xargs -n1 | uniq | xargs)" \
+same "a command times out" "$(of hangs 'outcome, latency_ns >= 2e9')" "timeout|1"
+same "failover happens once" "$(of failover '(SELECT name FROM node WHERE id = target)' 'ORDER BY t_ns' | xargs -n1 | uniq | xargs)" \
 	"first second"
 same "and no request is repeated" "$(of failover 'count(*)')" 40
-timing within "the request that caused the failover failed" "$(of failover "sum(outcome != 'ok')")" 1 39
+within "the request that caused the failover failed" "$(of failover "sum(outcome != 'ok')")" 1 39
 same "a program's reports" "$(of own 'kind, latency_ns, target, outcome' 'ORDER BY t_ns')" "api|5000000|4|ok api|5000000||timeout"
 same "bad reports are refused" "$(said app refused 'count(*)')" 5
 same "nothing gossips" "$(sql $db 'SELECT count(member) FROM node')" 0
@@ -134,7 +135,7 @@ for name in all each lines; do
 	same "$name: the lost writes are those that the server forgot" "$(lost $name)" "$(said $name forgot 'substr(line, 8)')"
 	same "$name: their count" "$(durability $name 'acknowledged, lost, unverified, reason')" \
 		"50|$(said $name forgot 'count(*)')|0|"
-	timing within "$name: some were lost" "$(durability $name lost)" 1 49
+	within "$name: some were lost" "$(durability $name lost)" 1 49
 done
 same "a lost write has the times of its request" \
 	"$(sql $db "SELECT count(*) FROM lost_write l LEFT JOIN request r USING (client, t_ns, target)
@@ -145,8 +146,8 @@ for name in half half-tcp; do
 		'^\|50\|the read-back failed \([^)]*\)$'
 done
 same "missing values are not lost if the second read fails" "$(durability once 'lost, unverified')$(lost once)" "|50"
-timing has "once: the second read failed" "$(durability once reason)" 'exit status 1: mkdir.*exists'
-timing same "the read-back fails over" "$(durability moved 'acknowledged, lost')" "50|50"
+has "once: the second read failed" "$(durability once reason)" 'exit status 1: mkdir.*exists'
+same "the read-back fails over" "$(durability moved 'acknowledged, lost')" "50|50"
 same "no acknowledged write, no verdict" "$(durability none 'lost, reason')" "|no write was acknowledged"
 same "Redis: the values that were removed" "$(lost resp)" "$(sql $db 'SELECT output FROM command' | sort | xargs)"
 same "redis-cli: nothing is lost" "$(durability cli 'acknowledged, lost')" "4|0"
@@ -198,6 +199,6 @@ db=guest/run.db
 gn run long.yaml -q --no-report --kernel uml -o guest --set duration=500ms --set clients.waits.timeout=200ms \
 	--set clients.waits.rate=10 --set 'schedule=[{at: 300ms, partition: [[s]]}]' 2>/dev/null
 completed guest $?
-timing same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)' 'AND t_ns > 0')" "4|timeout|timeout"
+same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)' 'AND t_ns > 0')" "4|timeout|timeout"
 has "guest: no read-back across a partition" "$(durability writes 'acknowledged, lost, reason')" '^25\|\|the fault "partition s" still'
 finish

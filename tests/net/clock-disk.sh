@@ -56,13 +56,13 @@ for way in "root gn run" "user user run" "guest gn run --kernel uml"; do
 	[ "$name" = guest ] && expected="Seccomp_filters: 0" || expected=$filters
 	same "$name: another node is not affected" "$(output "$name" 3)" "0 [] $expected"
 	within "$name: no wait of 0.2 s at twice the rate ends early" "$(field "$name" 4 1)" 0.099 9
-	timing within "$name: or late" "$(field "$name" 4 2)" 0.099 0.19
+	lasts "$name: or late, s" "$(field "$name" 4 2)" 0.099 0.19
 	within "$name: a sync is delayed on a full disk" "$(field "$name" 2 8)" 0.15 60
 	within "$name: so are fdatasync and a synchronous write" "$(field "$name" 4 3)" 0.15 60
-	timing within "$name: by sync_delay" "$(field "$name" 4 3)" 0.15 0.28
+	lasts "$name: by sync_delay, s" "$(field "$name" 4 3)" 0.15 0.28
 	took=$(sql "$name/run.db" "SELECT (ended_ns - t_ns) / 1e9 FROM command WHERE id = 5")
 	within "$name: three processes share write_rate" "$took" 0.3 60
-	[ "$name" = guest ] || timing within "$name: and get all of it" "$took" 0.3 0.5
+	[ "$name" = guest ] || lasts "$name: and get all of it, s" "$took" 0.3 0.5
 	same "$name: the faults end, and the data is in the result" \
 		"$(output "$name" 6) $(xargs <"$name/nodes/n1/var-lib/file")" "0 kept more"
 	same "$name: nothing else remains" "$(find "$name" -name '*faults*')" ""
@@ -79,9 +79,11 @@ lan "count: 1, command: exec ./probe sample, ready: {output: ., timeout: 60s}" >
 { echo "duration: 2500ms" && echo "schedule:" && ./probe schedule 1; } >>model.yaml
 gn run model.yaml --no-report -o model >/dev/null 2>&1
 completed "random clock faults" $?
-read -r samples error direction <<<"$(./probe compare model/run.db)"
+read -r samples usual error direction <<<"$(./probe compare model/run.db)"
 same "the monotonic clock never goes back" "$direction" forward
-timing within "enough samples" "$samples" 40 200
+within "enough samples" "$samples" 20 200
+timing within "samples in 2.5 s" "$samples" 40 200
+within "the 90th percentile of the difference from the model, in seconds" "$usual" 0 0.05
 timing within "the largest difference from the model, in seconds" "$error" 0 0.01
 
 # ---- Redis and etcd, as an ordinary user ----

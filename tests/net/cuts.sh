@@ -18,10 +18,11 @@ compare() {
 	model topology "$1" "$2" 12 >"$1.yaml"
 	"${@:3}" "$1.yaml" -q -o "$1" 2>"$1.log"
 	completed "$1" $?
-	timing same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "as in the model"
-	timing same "$1: no datagram counts as early or late" \
-		"$(sql "$1/run.db" "SELECT what FROM fidelity WHERE what IN ('delay_early', 'delay_error_median')
-			AND verdict <> 'valid'")" ""
+	same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "as in the model"
+	timing within "$1: delays beyond the tolerance, ms" "$(model lateness "$1" "$2" 12 "$1/run.db")" 0 0
+	same "$1: no datagram counts as early" "$(measure "$1" delay_early)" valid
+	timing within "$1: the median delay error, ms" \
+		"$(sql "$1/run.db" "SELECT value / 1e6 FROM fidelity WHERE what = 'delay_error_median'")" -1 1
 }
 seed=${GN_SEED:-1}
 compare routed "$seed" gn run --shaper user
@@ -31,7 +32,7 @@ compare network $((seed + 2)) gn run
 # ---- the verdict ----
 
 cat >lossy.yaml <<'Y'
-duration: 1500ms
+duration: 2s
 nodes: [{name: n, count: 3}, {name: lan, kind: switch}]
 links: [{between: [n, lan], delay: 10ms}]
 gossip: {protocol: flood}
@@ -40,10 +41,10 @@ schedule: [{at: 0s, set: [n1, n2], loss: 50%}, {at: 0s, set: [n1, n3], delay: 5m
 Y
 gn run lossy.yaml -q -o lossy 2>lossy.log
 completed "a pair with loss" $?
-timing within "half of its datagrams arrive" \
+within "half of its datagrams arrive" \
 	"$(sql lossy/run.db "SELECT count(*) FROM arrival WHERE hop = 1 AND node = 2")" 150 250
 for what in loss_deviation lost_elsewhere delay_early; do
-	timing same "$what is valid" "$(measure lossy $what)" valid
+	same "$what is valid" "$(measure lossy $what)" valid
 done
 has "netem refuses a pair" "$(gn run lossy.yaml --shaper netem 2>&1)" 'netem does not support "set" between hosts'
 
@@ -78,17 +79,19 @@ start() {
 }
 cut_by_hand() {
 	gn fault -q "$run" cut a b one_way=true
-	timing same "$1: a cut in one direction" "$(both_ways)" "no yes"
+	check "$1: a cut in one direction" await prints "no yes" both_ways
 	gn fault -q "$run" partition a,c b,c
 	same "$1: a bridge" "$(both_ways)" "no no"
 	gn fault -q "$run" heal
-	timing same "$1: heal ends both" "$(both_ways)" "yes yes"
+	check "$1: heal ends both" await prints "yes yes" both_ways
 }
 start user
 cut_by_hand user
 gn set -q "$run" a-b delay=40ms
-timing within "a pair's round trip" "$(round_trip fd00::2)" 80 84
-timing within "another pair's round trip" "$(round_trip fd00::3)" 0 4
+lasts "a pair's round trip, ms" "$(round_trip fd00::2)" 80 84
+other=$(round_trip fd00::3)
+within "another pair is not affected, ms" "$other" 0 79
+lasts "its round trip, ms" "$other" 0 4
 has "a cut takes two sets" "$(gn fault "$run" cut a 2>&1)" 'cut takes two comma-separated sets'
 kill $main
 wait $main
@@ -111,6 +114,7 @@ main=$!
 wait_for_start $main
 gn fault -q "$run" cut n1 n2
 gn publish -q "$run" n1 held
+await prints 1 peek blame/run.db "SELECT count(*) FROM event"
 sleep 0.5
 gn fault -q "$run" heal
 arrived 1
@@ -118,7 +122,7 @@ gn publish -q "$run" n1 free
 arrived 2
 kill $main
 wait $main
-timing same "the report blames the cut for the first event only" \
+same "the report blames the cut for the first event only" \
 	"$(page_data blame/report.html '{p["event"] for p in d["paths"] if "a cut separated" in str(p)}')" "{1}"
 
 need_netem

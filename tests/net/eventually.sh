@@ -82,15 +82,15 @@ wait
 
 same "a restarted gossip process must receive the event again" "$(reason flood 1)" \
 	"event 1 (from n1) did not reach n4"
-timing same "so must a program without files" "$(reason forgetful 1)" "event 1 (from p1) did not reach p3"
-timing same "a restarted program with a file need not report the event again" "$(reason programs 1)" passed
-timing same "the members agree after a failure and a restart" "$(reason swim 1)" passed
+same "so must a program without files" "$(reason forgetful 1)" "event 1 (from p1) did not reach p3"
+same "a restarted program with a file need not report the event again" "$(reason programs 1)" passed
+same "the members agree after a failure and a restart" "$(reason swim 1)" passed
 same "equal states agree" "$(reason programs 2)" passed
 same "different states" "$(reason programs 3)" 'own is "p1" at p1, but "p2" at p2'
-timing same "a state that is unknown since a restart" "$(reason programs 4)" \
+same "a state that is unknown since a restart" "$(reason programs 4)" \
 	"cannot be judged: p2 has not shown its once since it started"
 same "a state without a value" "$(reason programs 5)" "cannot be judged: the state absent never had a value"
-timing same "an outage that ends" "$(reason programs 6)" passed
+same "an outage that ends" "$(reason programs 6)" passed
 has "an outage that stays open" "$(reason programs 7)" '^no request of the client broken succeeded after'
 same "two leaders" "$(reason programs 8)" "role: the number of leaders is 2 instead of 1"
 finish

@@ -62,11 +62,11 @@ cat >"$work/divided.yaml" <<'Y'
 duration: 500ms
 nodes: [{name: a}, {name: b}, {name: r, kind: router}]
 links: [{between: [a, r]}, {between: [b, r]}]
-clients: [{name: put, node: a, target: b, rate: 20, command: echo $VALUE, verify: {command: "true"}}]
+clients: [{name: put, node: a, target: b, rate: 20, timeout: 30s, command: echo $VALUE, verify: {command: "true"}}]
 schedule: [{at: 0s, power-off: r}]
 Y
 gn run "$work/divided.yaml" -q -o "$work/divided" 2>"$work/err"
-timing has "no write counts as lost behind a router without power" \
+has "no write counts as lost behind a router without power" \
 	"$(sql "$work/divided/run.db" "SELECT lost IS NULL, reason FROM durability")" '^1\|.*"power-off r" still divided'
 
 cat >"$work/exits.yaml" <<'Y'

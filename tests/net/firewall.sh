@@ -57,7 +57,7 @@ Y
 gn run memberlist.yaml -q -o memberlist
 completed "memberlist behind a firewall" $?
 same "the events arrive over TCP" "$(sql memberlist/run.db "SELECT count(*) FROM arrival WHERE first")" 36
-timing same "nobody is suspected" "$(sql memberlist/run.db "SELECT count(*) FROM belief WHERE state <> 'alive' AND t_ns < 25e8")" 0
+same "nobody is suspected" "$(sql memberlist/run.db "SELECT count(*) FROM belief WHERE state <> 'alive' AND t_ns < 25e8")" 0
 same "all messages are well-formed" "$(sql memberlist/run.db "SELECT total(value) FROM node_stat WHERE key = 'malformed'")" 0.0
 
 # with_iptables FILE ARGUMENTS...: run gossipnet with FILE mounted over iptables-legacy-restore.

@@ -10,7 +10,7 @@ cd "$work" || exit 1
 # The IP packets have 1088 bytes. The path to c is narrower than the smallest path MTU that Linux learns, and
 # the link to b3 is too narrow by less than a VLAN tag.
 cat >mtu.yaml <<'Y'
-duration: 1s
+duration: 2s
 nodes: [{name: a}, {name: b, count: 4}, {name: c, mtu: 300}, {name: r, kind: router}, {name: s, kind: switch}]
 links:
   - {between: [a, r], mtu: 1200}
@@ -21,7 +21,7 @@ links:
   - {between: [s, b3], mtu: 1084}
   - {between: [s, b4], mtu: 1083}
 gossip: {protocol: flood, overlay: file, file: ./star}
-events: [{at: 100ms, from: a, size: 1024, repeat: 3, every: 100ms}]
+events: [{at: 100ms, from: a, size: 1024, repeat: 3, every: 500ms}]
 capture: {filter: ip}
 Y
 printf 'a %s\n' b1 b2 b3 b4 c >star
@@ -31,8 +31,8 @@ completed "the live run" $?
 arrivals() { sql "$1/run.db" 'SELECT node, count(*) FROM arrival GROUP BY 1' | xargs; }
 frames() { sql "$1/run.db" 'SELECT link, size, count(*) FROM packet GROUP BY 1, 2' | xargs; }
 same "simulated arrivals" "$(arrivals sim)" "1|3 2|2 3|3 4|3 6|2"
-timing same "live arrivals" "$(arrivals live)" "$(arrivals sim)"
-timing same "frames by link and size" "$(frames live)" "$(frames sim)"
+same "live arrivals" "$(arrivals live)" "$(arrivals sim)"
+same "frames by link and size" "$(frames live)" "$(frames sim)"
 has "the verdict names the MTU" "$(sql live/run.db "SELECT detail FROM fidelity WHERE what = 'lost_elsewhere'")" \
 	'MTU of 300 bytes between r and c$'
 finish

@@ -7,26 +7,23 @@ need_live
 chmod 777 "$work"
 cd "$work" || exit 1
 cat >once.yaml <<'EOF'
-duration: 900ms
-nodes: [{name: n, count: 2, command: "mkdir /var/lib/lock && exec sleep 60"}]
+duration: 1300ms
+nodes: [{name: n, count: 2, command: "mkdir /var/lib/lock && echo up && exec sleep 60", ready: {output: up, timeout: 60s}}]
 network: {delay: 1ms}
-hunt: {kinds: [kill], max_faults: 1, after: 300ms, shortest: 100ms, longest: 100ms, quiet: 400ms}
+hunt: {kinds: [kill], max_faults: 1, after: 300ms, shortest: 100ms, longest: 100ms, quiet: 800ms}
 EOF
 
-out=$(as_user 0 gossipnet hunt once.yaml --findings 1 --runs 20 --cores 4 2>&1)
+out=$(as_user 0 gossipnet hunt once.yaml --findings 1 --runs 20 --cores 2 2>&1)
 status=$?
 has "the hunt says why it is live" "$out" 'hunting with live runs: .'
-# A busy machine makes runs invalid, and a hunt ignores invalid runs.
-timing same "the hunt has a finding" $status 3
-timing has "the crash needs one kill" "$out" '^  - \{at: [0-9]+m?s, kill: n[12], for: [0-9]+ms\}'
-timing has "it is repeated" "$out" '^it fails in 10 of 10 repeats: results/once/hunt/crash.yaml$'
-timing same "only one result is kept" "$(cd results/once/hunt && echo ./*/ crash/report.html*)" \
+same "the hunt has a finding" $status 3
+has "the crash needs one kill" "$out" '^  - \{at: [0-9]+m?s, kill: n[12], for: [0-9]+ms\}'
+has "it is repeated" "$out" '^it fails in 10 of 10 repeats: results/once/hunt/crash.yaml$'
+same "only one result is kept" "$(cd results/once/hunt && echo ./*/ crash/report.html*)" \
 	"./crash/ crash/report.html"
-if [ $status = 3 ]; then
-	as_user 0 gossipnet run results/once/hunt/crash.yaml -q 2>/dev/null
-	timing same "gossipnet run fails with that file" $? 1
-fi
+as_user 0 gossipnet run results/once/hunt/crash.yaml -q 2>/dev/null
+same "gossipnet run fails with that file" $? 1
 
-out=$(as_user 0 gossipnet hunt once.yaml --set 'nodes.n.command=exit 1' --set nodes.n.ready.port=80 -o broken 2>&1)
+out=$(as_user 0 gossipnet hunt once.yaml --set 'nodes.n.command=exit 1' -o broken 2>&1)
 has "a program that does not start is an error, not a finding" "$? $(tail -1 <<<"$out")" '^1 .*even without faults'
 finish

@@ -61,7 +61,7 @@ for file in "$@"; do
 		# Use the fastest of nine pings, because machine load can only add delay, at each of up to ten
 		# nodes on the path.
 		measured=$(sed -n 's/^.* time=\([0-9.]*\) ms$/\1/p' pings | sort -n | head -1)
-		timing within "$name: from $from to $to and back, ms" "$measured" "$(awk "BEGIN { print $rtt - 1 - $rtt / 50 }")" \
+		lasts "$name: from $from to $to and back, ms" "$measured" "$(awk "BEGIN { print $rtt - 1 - $rtt / 50 }")" \
 			"$(awk "BEGIN { print $rtt + 1 + $rtt / 50 }")"
 	done <pairs
 	kill -TERM $pid

@@ -29,26 +29,30 @@ await prints 1000 peek $db 'SELECT count(*) FROM arrival WHERE first'
 kill $pid
 wait # tcpdump exits when the run ends
 same "1000 nodes run until they are stopped" "$(sql $db "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
-timing within "wired and every process ready, s" "$(sql $db "SELECT value / 1e9 FROM meta WHERE key = 'ready_ns'")" 0 10
+lasts "wired and every process ready, s" "$(sql $db "SELECT value / 1e9 FROM meta WHERE key = 'ready_ns'")" 0 10
 same "informed" "$(sql $db 'SELECT informed FROM spread')" 1000
 within "frames seen on the ports" "$(frames cap "$quiet")" 10000 1000000000
-timing same "frames that the capture lost" "$(awk '/dropped by kernel$/ { print $1 }' captured)" 0
+same "frames that the capture lost" "$(awk '/dropped by kernel$/ { print $1 }' captured)" 0
 same "ARP, broadcast, multicast or IPv6 frames seen" "$(frames cap "$noise")" 0
 within "broadcast frames seen when there is one" "$(frames cap-with-noise "$noise")" 1 100
 
 # Initially, each member has only the address of n1.
 cat > join.yaml <<'Y'
-duration: 15s
+duration: 10m
 nodes: [{name: n, count: 1000}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
 gossip: {protocol: memberlist, membership: true, join: n1}
 events: []
 Y
-start_timing
-gn run join.yaml -q -o join
-completed "1000 members join" $?
-timing same "every member discovers all the others" "$(sql join/run.db "SELECT count(*) FROM node_stat WHERE key = 'alive_to' AND value = 999")" 1000
-timing same "no log records are lost" "$(sql join/run.db "SELECT value FROM fidelity WHERE what = 'records_lost'")" 0.0
+"$GN" run join.yaml -q -o join &
+pid=$!
+await prints 1 peek join/run.db 'SELECT max(rowid) >= 999000 FROM belief'
+discovered="SELECT min(t_ns) AS t FROM belief WHERE state = 'alive' GROUP BY observer, subject"
+check "each of 1000 members discovers all the others" await prints 999000 peek join/run.db "SELECT count(*) FROM ($discovered)"
+kill $pid
+wait $pid
+lasts "the last discovery, s" "$(sql join/run.db "SELECT max(t) / 1e9 FROM ($discovered)")" 0 15
+same "no log records are lost" "$(sql join/run.db "SELECT value FROM fidelity WHERE what = 'records_lost'")" 0.0
 
 cat > big.yaml <<'Y'
 name: big
@@ -64,18 +68,18 @@ schedule:
   - {at: 1s, partition: [[n2400]], for: 2s}
   - {at: 2s, kill: n2500, for: 1s}
 Y
-start_timing
 gn run big.yaml -q -o big
 completed "2500 nodes on one LAN" $?
 same "2500 nodes on one LAN: informed" "$(sql big/run.db 'SELECT informed FROM spread')" 2500
 # lost FROM TO: print the number of links with captured packets between these times in seconds, and the
 # fraction of those packets that was lost.
 lost() {
-	sql big/run.db "SELECT count(DISTINCT (link - 1) / 2), avg(arrived_ns IS NULL) FROM packet WHERE t_ns BETWEEN $1e9 AND $2e9"
+	sql big/run.db "SELECT count(DISTINCT (link - 1) / 2), avg(arrived_ns IS NULL) FROM packet WHERE t_ns BETWEEN $1 * 1e9 AND $2 * 1e9"
 }
-# On a busy machine, the faults and the nodes' packets can be seconds late.
-timing same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost 1.2 2.9)" '2|1.0'
-same "2500 nodes on one LAN: no loss after the faults" "$(lost 3.2 6)" '2|0.0'
+# On a busy machine, the faults can be late.
+when() { sql big/run.db "SELECT $1 FROM action WHERE what IN ($2)"; }
+same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost "$(when 'max(t_ns) / 1e9 + 0.2' "'down', 'partition'")" 2.9)" '2|1.0'
+same "2500 nodes on one LAN: no loss after the faults" "$(lost "$(when 'max(t_ns) / 1e9 + 0.2' "'up', 'heal'")" 20)" '2|0.0'
 
 # Every router needs its own sysctl settings; check that the last of many routers gets them too.
 cat >routers.yaml <<'Y'

@@ -25,14 +25,15 @@ has "plan names the reason for the shaper" "$(gn plan times.yaml 2>&1)" 'netem d
 said=$(gn run --shaper netem -o refused times.yaml 2>&1)
 has "--shaper netem is refused" "$? $said" '^2 .*netem does not support the link key "trace"; use --shaper auto'
 gn sim -q --no-report -o simulated times.yaml
-start_timing
 gn run -q --no-report -o live times.yaml
 completed "the comparison" $?
 for node in traced slotted changed; do
-	IFS='|' read -r arrivals difference <<<"$(sql live/run.db "ATTACH 'simulated/run.db' AS sim;
-		SELECT count(*), max(abs(l.t_ns - s.t_ns)) / 1e6 FROM arrival l JOIN sim.arrival s USING (event, node)
+	IFS='|' read -r arrivals earliest difference <<<"$(sql live/run.db "ATTACH 'simulated/run.db' AS sim;
+		SELECT count(*), min(l.t_ns - s.t_ns) / 1e6, max(abs(l.t_ns - s.t_ns)) / 1e6
+		FROM arrival l JOIN sim.arrival s USING (event, node)
 		JOIN node ON id = node WHERE name = '$node' AND l.first AND s.first")"
-	timing same "$node: arrivals" "$arrivals" 6
+	same "$node: arrivals" "$arrivals" 6
+	within "$node: none is earlier than in the simulator, ms" "$earliest" -25 3500
 	timing within "$node: largest difference from the simulator, ms" "$difference" 0 25
 done
 
@@ -70,7 +71,6 @@ links: $links
   - {between: [source1, sink1], a_to_b: {trace: mean400, limit: 20}}
   - {between: [source2, sink2], rate: 1mbit, limit: 20}
 Y
-start_timing
 "$GN" run -q --no-report -o load load.yaml &
 run=$!
 wait_for_start $run
@@ -86,14 +86,16 @@ mean() { sql load/run.db "SELECT avg(value) FROM sample JOIN node ON id = node
 # counter NAME KEY: a counter of the bottleneck.
 counter() { sql load/run.db "SELECT value FROM link_stat JOIN link ON link = link.id JOIN node s ON s.id = src
 	JOIN node d ON d.id = dst WHERE s.name = '$1-near' AND d.name = '$1-far' AND key = '$2'"; }
+within "a trace limits the datagrams per second" "$(mean sink1 received)" 100 450
+within "so does one that was set by hand" "$(mean sink2 received)" 100 300
 timing within "full-size datagrams per second through a trace" "$(mean sink1 received)" 392 408
-timing within "and through the trace that was set by hand" "$(mean sink2 received)" 196 204
+timing within "and through the trace that was set by hand, per second" "$(mean sink2 received)" 196 204
 timing within "round trip beside TCP with tail drop, s" "$(mean fifo-probe latency)" 0.1 0.4
 for name in codel ecn; do
 	timing within "round trip beside TCP with $name, s" "$(mean $name-probe latency)" 0.01 0.03
 	timing within "packets per 7 s with $name" \
 		"$(sql load/run.db "SELECT $(counter $name packets) * 7e9 / value FROM meta WHERE key = 'ended_ns'")" 4500 6500
 done
-timing within "CoDel's drops" "$(counter codel dropped)" 10 500
-timing within "with ECN, only the probe's datagrams are dropped" "$(counter ecn dropped)" 0 "$(($(counter codel dropped) / 2))"
+within "CoDel's drops" "$(counter codel dropped)" 10 500
+within "with ECN, only the probe's datagrams are dropped" "$(counter ecn dropped)" 0 "$(($(counter codel dropped) / 2))"
 finish

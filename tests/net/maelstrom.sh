@@ -69,9 +69,8 @@ same "a manually published value reaches all nodes in a run without planned even
 
 # The delay between any two nodes is 100 ms, and opposite corners of the grid are 8 hops apart.
 sed 's/from: random, repeat: 10, every: 1s/from: n1/' "$top/topo/maelstrom.yaml" >grid.yaml
-start_timing
 gn run -q -o grid grid.yaml
 completed "25 nodes" $?
-timing same "messages per value" "$(summary grid sent)" 56
-timing within "from corner to corner, ms" "$(sql grid/run.db 'SELECT t100_ns / 1000000 FROM spread')" 800 1000
+same "messages per value" "$(summary grid sent)" 56
+lasts "from corner to corner, ms" "$(sql grid/run.db 'SELECT t100_ns / 1000000 FROM spread')" 800 1000
 finish

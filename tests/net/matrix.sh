@@ -10,7 +10,7 @@ chmod 755 . # in a run by root, the programs run as other users
 # rtt FROM TO: the shortest of five round-trip times in ms. Other load can only add delay.
 rtt() { gn exec run "$1" -- ping -nq -c 5 -i 0.02 "$2" | sed -n 's|^rtt .* = \([0-9.]*\)/.*|\1|p'; }
 # takes FROM TO MS
-takes() { timing within "round trip between $1 and $2" "$(rtt "$1" "$2")" "$3" $(($3 + 2)); }
+takes() { lasts "round trip between $1 and $2, ms" "$(rtt "$1" "$2")" "$3" $(($3 + 2)); }
 fidelity() { sql "$1/run.db" "SELECT value FROM fidelity WHERE what = '$2'"; }
 
 cat >ping.yaml <<'Y'
@@ -36,14 +36,18 @@ takes eu1 eu2 2
 takes eu1 us1 24
 takes us2 eu2 24
 takes us2 eu1 60
-timing has "probe measures one direction" "$(gn probe run us1 eu2 --count 5)" 'min 14\.'
+lasts "probe measures one direction, ms" \
+	"$(gn probe run us1 eu2 --count 5 | sed -n 's/^one-way delay.* min \([0-9.]*\).*/\1/p')" 14 15
 has "a pair loses packets" "$(gn exec run eu1 -- ping -nq -c 1 -W 0.2 network)" ' 0 received'
 has "a pair duplicates packets" "$(gn exec run us1 -- ping -nq -c 2 -i 0.2 network)" 'duplicates'
 gn exec run eu1 -- ping -nb -I eth0 -c 3 -i 0.2 255.255.255.255 >broadcast 2>&1
-timing has "each copy of a broadcast has the delay of its pair" \
-	"$(sed -n 's/.*time=\([0-9]*\).*/\1/p' broadcast | sort -nu | xargs)" '^24 (.* )?60( |$)'
+# The fastest reply of each host that answers.
+read -r near far < <(sed -n 's/.* from \([0-9.]*\):.*time=\([0-9.]*\).*/\2 \1/p' broadcast | sort -n |
+	awk '!seen[$2]++ { print $1 }' | xargs)
+lasts "each copy of a broadcast has the delay of its pair, ms" "$near" 24 25
+lasts "so has the other copy, ms" "$far" 60 61
 gn set run eu2,us1 delay=20ms jitter=10us distribution=normal >/dev/null
-timing within "gossipnet set changes two hosts" "$(rtt eu2 us1)" 39.9 42
+lasts "gossipnet set changes two hosts, ms" "$(rtt eu2 us1)" 39.9 42
 takes eu2 us2 24
 gn set run network delay=3ms >/dev/null
 takes eu1 us2 6
@@ -85,10 +89,14 @@ gn run gossip.yaml -q -o live
 completed "gossip" $?
 gn sim gossip.yaml -q --no-report -o simulated
 first='SELECT event, node, min(t_ns) AS t FROM arrival GROUP BY 1, 2'
-timing same "arrivals that agree with the simulator to 10 ms" "$(sql live/run.db "ATTACH 'simulated/run.db' AS s;
-	SELECT count(*) FROM ($first) AS a JOIN (${first/arrival/s.arrival}) AS b USING (event, node)
-	WHERE abs(a.t - b.t) < 10e6")" "$(sql simulated/run.db "SELECT count(*) FROM ($first)")"
-timing within "the fidelity check expects the delays of the pairs" "$(fidelity live delay_error_median)" 0 1000000
+IFS='|' read -r arrivals earliest latest < <(sql live/run.db "ATTACH 'simulated/run.db' AS s;
+	SELECT count(*), min(a.t - b.t) / 1e6, max(a.t - b.t) / 1e6
+	FROM ($first) AS a JOIN (${first/arrival/s.arrival}) AS b USING (event, node)")
+same "the arrivals are those of the simulator" "$arrivals" "$(sql simulated/run.db "SELECT count(*) FROM ($first)")"
+within "none is earlier, ms" "$earliest" -10 1000
+timing within "or later, ms" "$latest" -10 10
+within "the fidelity check expects the delays of the pairs, ns" "$(fidelity live delay_error_median)" 0 15000000
+timing within "the median delay error, ns" "$(fidelity live delay_error_median)" 0 1000000
 
 cat >lossy.yaml <<'Y'
 duration: 1s
@@ -99,12 +107,14 @@ events: [{at: 10ms}]
 Y
 gn run lossy.yaml -q --no-report -o lossy
 # Four of a host's seven peers are in the other group.
-timing within "the fidelity check expects the loss of the pairs" "$(fidelity lossy loss_configured)" 0.19 0.27
+within "the fidelity check expects the loss of the pairs" "$(fidelity lossy loss_configured)" 0.19 0.27
 same "and finds it" "$(sql lossy/run.db "SELECT verdict FROM fidelity WHERE what = 'loss_deviation'")" valid
 has "netem is refused" "$(gn run lossy.yaml --shaper netem 2>&1)" 'netem does not support the key "network"'
 
-printf '%s\n' 'topology: lossy.yaml' 'backend: both' 'seeds: 1' >both.study.yaml
+# A study rejects invalid runs, and a busy machine cannot keep a period of 5 ms.
+sed 's/period: 5ms/period: 500ms/' lossy.yaml >calm.yaml
+printf '%s\n' 'topology: calm.yaml' 'backend: both' 'seeds: 1' >both.study.yaml
 gn study both.study.yaml -q -o study
-timing completed "a study" $?
-timing same "the study has a live and a simulated run" "$(sql study/study.db 'SELECT count(*) FROM run')" 2
+completed "a study" $?
+same "the study has a live and a simulated run" "$(sql study/study.db 'SELECT count(*) FROM run')" 2
 finish

@@ -45,23 +45,26 @@ wait $main
 completed "ten members" $?
 
 # For each fault, every member that can observe it declares the node dead, and alive again after it returns.
-timing same "the detected faults" "$(sql ten/run.db "SELECT d.what, name, beliefs, changed, until_ns > d.t_ns, back_ns > 0, a.detail
+same "the detected faults" "$(sql ten/run.db "SELECT d.what, name, beliefs, changed, until_ns > d.t_ns, back_ns > 0, a.detail
 	FROM detection d LEFT JOIN node ON node = id JOIN action a ON a.t_ns = d.t_ns ORDER BY d.t_ns")" \
 	"kill|n2|9|9|1|1|
 pause|n3|9|9|1|1|by hand
 partition||42|42|1|1|[[n1, n2, n3], [n4, n5, n6, n7, n8, n9, app]]
 leave|n4|9|9|||"
 # A suspicion lasts 5 periods times log10(members), which is 2 s. A node that leaves is never suspected.
-timing within "shortest suspicion, s" "$(sql ten/run.db "SELECT min(first_ns - suspected_ns) / 1e9 FROM detection WHERE what <> 'leave'")" \
-	2 2.3
+suspicion=$(sql ten/run.db "SELECT min(first_ns - suspected_ns) / 1e9 FROM detection WHERE what <> 'leave'")
+within "a suspicion precedes each verdict, s" "$suspicion" 1.5 4
+timing within "shortest suspicion, s" "$suspicion" 2 2.3
 # Two members may ping a node in a different order, but the first failure is detected as in the simulation.
 sed 's/, command: [^}]*//' ten.yaml >sim.yaml
 gn sim -q -o sim sim.yaml
-timing same "detection times are within 50 ms of the simulation" "$(sql ten/run.db "ATTACH 'sim/run.db' AS sim;
-	SELECT abs(l.suspected_ns - s.suspected_ns) < 5e7, abs(l.first_ns - s.first_ns) < 5e7, abs(l.t100_ns - s.t100_ns) < 5e7
-	FROM detection l JOIN sim.detection s USING (what) WHERE what = 'kill'")" "1|1|1"
-timing within "a leave is detected without a suspicion, s" "$(sql ten/run.db "SELECT first_ns / 1e9 FROM detection WHERE what = 'leave'")" 0 0.5
-timing same "no false alarms" "$(sql ten/run.db "SELECT count(*) FROM false_alarm")" 0
+timing within "detection times differ from the simulation by, ms" "$(sql ten/run.db "ATTACH 'sim/run.db' AS sim;
+	SELECT max(abs(l.suspected_ns - s.suspected_ns), abs(l.first_ns - s.first_ns), abs(l.t100_ns - s.t100_ns)) / 1e6
+	FROM detection l JOIN sim.detection s USING (what) WHERE what = 'kill'")" 0 50
+left=$(sql ten/run.db "SELECT first_ns / 1e9 FROM detection WHERE what = 'leave'")
+within "a leave is detected without a suspicion, s" "$left" 0 1.9
+timing within "and at once, s" "$left" 0 0.5
+same "no false alarms" "$(sql ten/run.db "SELECT count(*) FROM false_alarm")" 0
 same "all members agree at the end" "$(gn members ten | awk 'NR > 2 { print $2, $3 }' | sort | uniq -c | xargs)" "1 left left 9 up alive"
 same "the program receives every belief of its gossip process" "$(grep '^{"member":' ten/nodes/app/output)" \
 	"$(sql ten/run.db "SELECT format('{\"member\":\"%s\",\"state\":\"%s\",\"incarnation\":%d,\"why\":\"%s\",\"t_ns\":%d}',

@@ -70,7 +70,7 @@ backend: live
 seeds: 1
 Y
 printed=$(gn study lines.study.yaml -o study 2>&1)
-timing same "a study passes lines on: $(tail -n 1 <<<"$printed")" "$(sql study/study.db "SELECT count(*) FROM run")" 1
+same "a study passes lines on: $(tail -n 1 <<<"$printed")" "$(sql study/study.db "SELECT count(*) FROM run")" 1
 cat >machines.yaml <<Y
 here:
   type: local
@@ -83,7 +83,7 @@ here:
     touch $work/prepared
 Y
 printed=$(gn study lines.study.yaml --machine here --machines machines.yaml -o remote 2>&1)
-timing same "so does a remote job: $(tail -n 1 <<<"$printed")" "$(sql remote/study.db "SELECT count(*) FROM run")" 1
+same "so does a remote job: $(tail -n 1 <<<"$printed")" "$(sql remote/study.db "SELECT count(*) FROM run")" 1
 check "a machine's setup is a script" test -e prepared
 sed -i 's/printf/true/' lines.study.yaml
 gn study lines.study.yaml -o failed-study >/dev/null 2>&1
@@ -125,6 +125,6 @@ kill -TERM $pid
 wait $pid
 same "each fault had its effect" "$(sql manual/run.db "SELECT what, detail FROM action" | xargs)" \
 	"pause|by hand resume|by hand kill|by hand restart|by hand"
-timing same "an interrupt keeps the output of a command that ignores SIGTERM" \
+same "an interrupt keeps the output of a command that ignores SIGTERM" \
 	"$(sql manual/run.db "SELECT output FROM command")" "so far"
 finish

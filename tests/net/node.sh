@@ -114,8 +114,7 @@ same "each hostile datagram is counted" "$(counter malformed)" 2000
 same "after hostile datagrams: all nodes exit with status 0" "$(count '^exit [0-2] 0 $')" 3
 same "after hostile datagrams: all events reach all nodes" "$(count '^arrival [0-2] [0-2] [-0-2] [0-9]+ 1 ')" 9
 
-# A node's timers must keep running while well-formed datagrams arrive faster than it can process them. Try up
-# to three times, because the machine may stall.
+# A node's timers must keep running while well-formed datagrams arrive faster than it can process them.
 cat >"$work/flood.py" <<'PYTHON'
 import socket, struct
 raw = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_UDP)
@@ -126,14 +125,13 @@ while True:
     raw.sendto(flood, ("10.0.0.1", 0))
 PYTHON
 of_first() { awk -v name="$1" '$1 == "counter" && $2 == 0 && $3 == name { print $4 }' "$work/out"; }
-for _ in 1 2 3; do
-	start 3 10 2 3
-	started
-	timeout 2 python3 "$work/flood.py"
-	wait "$parent"
-	[ "$(of_first timers)" -lt 190 ] || break
-done
-timing within "under a flood: datagrams received" "$(of_first datagrams_received)" 20000 100000000
+start 3 10 2 3
+started
+timeout 2 python3 "$work/flood.py"
+wait "$parent"
+within "under a flood: datagrams are received" "$(of_first datagrams_received)" 1000 100000000
+within "under a flood: timers still run" "$(of_first timers)" 50 201
+timing within "under a flood: datagrams received in 2 s" "$(of_first datagrams_received)" 20000 100000000
 timing within "under a flood: rounds of 10 ms in 2 s" "$(of_first timers)" 190 201
 
 # Root in a user namespace cannot switch to another user and lacks some privileges, but nodes must still run.

@@ -42,7 +42,7 @@ interrupt() {
 	pressed=$(now)
 	kill -INT $run
 	timeout 20 tail --pid=$run -s 0.02 -f /dev/null
-	timing within "$1: time from Ctrl-C to exit, ms" $((($(now) - pressed) / 1000000)) 0 1500
+	lasts "$1: time from Ctrl-C to exit, ms" $((($(now) - pressed) / 1000000)) 0 1500
 	kill -9 $run 2>/dev/null
 	wait $run 2>/dev/null
 }
@@ -50,7 +50,7 @@ interrupt() {
 # These nodes need ten times the CPU time that the machine has.
 timeout -s KILL 40 "$GN" run busy.yaml -q -o busy 2>stderr
 same "overloaded: exit status" $? 3
-timing within "overloaded: ended at, s" "$(sql busy/run.db "SELECT value / 1e9 FROM meta WHERE key = 'ended_ns'")" 3 3.2
+lasts "overloaded: ended at, s" "$(sql busy/run.db "SELECT value / 1e9 FROM meta WHERE key = 'ended_ns'")" 3 3.2
 has "overloaded: verdict" "$(meta busy verdict): $(meta busy verdict_reason)" '^invalid: .*timers were late by'
 start endless busy.yaml --set duration=60m
 interrupt "overloaded"
@@ -62,9 +62,9 @@ start locked calm.yaml
 lock locked 3
 wait $run
 completed "locked for 3 s" $?
-timing within "locked: killed at, s" "$(sql locked/run.db "SELECT t_ns / 1e9 FROM action WHERE what = 'kill'")" 2 2.1
-timing within "locked: restarted at, s" "$(sql locked/run.db "SELECT t_ns / 1e9 FROM action WHERE what = 'restart'")" 3 3.1
-timing within "locked: the schedule was late by, ms" \
+lasts "locked: killed at, s" "$(sql locked/run.db "SELECT t_ns / 1e9 FROM action WHERE what = 'kill'")" 2 2.1
+lasts "locked: restarted at, s" "$(sql locked/run.db "SELECT t_ns / 1e9 FROM action WHERE what = 'restart'")" 3 3.1
+lasts "locked: the schedule was late by, ms" \
 	"$(sql locked/run.db "SELECT value / 1e6 FROM fidelity WHERE what = 'action_lateness'")" 0 100
 
 # Send Ctrl-C while the writer process is stopped. The data written earlier must be intact.

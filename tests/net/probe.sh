@@ -38,7 +38,7 @@ wait_for_node shaped lossy || { cat shaped.out && finish; }
 
 # Delay and loss apply to one direction only. Use quantiles, which are robust on a busy machine.
 probe there shaped lossy plain --count 2000 --interval 1ms
-timing within "delay, median in ms" "$(value there 'delay_ns["median"] / 1e6')" 20 21.5
+lasts "delay, median in ms" "$(value there 'delay_ns["median"] / 1e6')" 20 21.5
 within "no datagram is faster than its path, ms" "$(value there 'delay_ns["min"] / 1e6')" 19.999 20.5
 same "datagrams sent" "$(value there sent)" 2000
 same "lost and received datagrams add up to those sent" "$(value there 'round(sent * loss) + received')" 2000
@@ -49,18 +49,22 @@ within "duplicates, deviation from 16.2 of 92 in standard errors" \
 	"$(value there '(duplication - 0.162 / 0.92) / (0.1761 * 0.8239 / received) ** 0.5')" -4 4
 same "nothing is reordered" "$(value there reordered)" 0
 probe back shaped plain lossy --count 500 --interval 1ms
-timing within "the reverse direction is not delayed, median in ms" "$(value back 'delay_ns["median"] / 1e6')" 0 0.5
+within "the reverse direction is not delayed, minimum in ms" "$(value back 'delay_ns["min"] / 1e6')" 0 10
+timing within "the reverse direction, median in ms" "$(value back 'delay_ns["median"] / 1e6')" 0 0.5
 same "the reverse direction loses nothing" "$(value back 'loss, duplicates')" "(0, 0)"
 
 # Send at twice the link's rate. The received rate, counted in whole frames, equals the link's rate, and the
 # queue fills with 20 frames of 8 ms each.
 probe rate shaped slow plain --rate 2mbit --duration 1s --size 958
+within "the link limits the rate, bit/s" "$(value rate received_bps)" 500000 1500000
 timing within "rate received, bit/s" "$(value rate received_bps)" 990000 1010000
 timing within "rate sent, bit/s" "$(value rate sent_bps)" 1900000 2100000
-timing within "loss: half of the datagrams, less those in the queue" "$(value rate loss)" 0.38 0.46
+within "loss: about half of the datagrams" "$(value rate loss)" 0.2 0.8
+timing within "those of 1 s arrive, and those in the queue" "$(value rate received)" 135 155
 timing within "the last frames wait for those in the queue, ms" "$(value rate 'delay_ns["p90"] / 1e6')" 145 175
 probe flood shaped slow plain --flood --count 200 --size 958
-timing within "flood: only the datagrams that fit in the queue arrive" "$(value flood received)" 20 60
+within "flood: only the datagrams that fit in the queue arrive" "$(value flood received)" 20 120
+timing within "flood: and one for each 8 ms of sending" "$(value flood received)" 20 60
 within "flood: rate sent, bit/s" "$(value flood sent_bps)" 2000000 1000000000000
 
 # The human-readable output.
@@ -130,7 +134,7 @@ segments() { gn exec guest "$1" -- ip -d link show eth0 | grep -o 'gso_max_segs 
 same "TCP segments per packet on a shaped link" "$(segments lossy)" "gso_max_segs 1"
 same "TCP segments per packet on an unshaped link" "$(segments plain)" "gso_max_segs 65535"
 probe guest guest lossy plain --count 200 --interval 1ms
-timing within "guest: delay, median in ms" "$(value guest 'delay_ns["median"] / 1e6')" 20 21.5
+lasts "guest: delay, median in ms" "$(value guest 'delay_ns["median"] / 1e6')" 20 21.5
 kill -TERM "$main"
 wait "$main"
 finish

@@ -58,7 +58,7 @@ same "the nodes that received each event" "$(sql $db "SELECT group_concat(names,
 	FROM (SELECT event, substr(n.name, 2) AS name FROM arrival JOIN node n ON n.id = node ORDER BY event, n.id)
 	GROUP BY event)")" "1:1234 2:134 3:134 4:1234 5:1234 6:1234 7:123"
 same "only the origin has a hop count" "$(sql $db "SELECT count(*) FROM arrival WHERE (hop IS NULL) = (node = 1)")" 0
-timing within "a paused node receives the event when it resumes, ms" "$(sql $db "SELECT t_ns / 1000000 FROM arrival WHERE event = 5 AND node = 3")" 5500 5990
+lasts "a paused node receives the event when it resumes, ms" "$(sql $db "SELECT t_ns / 1000000 FROM arrival WHERE event = 5 AND node = 3")" 5500 5990
 within "packets of the origin" "$(sql $db "SELECT value FROM node_stat WHERE node = 1 AND key = 'packets_sent'")" 15 60
 same "output lines are stored in the table" "$(sql $db "SELECT count(*) FROM output WHERE line LIKE 'got event-%' AND node = 1")" 7
 output() { cat "$1/nodes/$2/output"; }
@@ -106,7 +106,7 @@ completed "a run with restarts" $?
 same "a program started by a shell gets its grace period" "$(output lives a | xargs)" \
 	"up name=a ip=10.0.0.1 index=1 up name=a ip=10.0.0.1 index=1 said goodbye up name=a ip=10.0.0.1 index=1 said goodbye"
 has "a finished job runs again, and its user has a name" "$(output lives job | xargs)" '^(node node|[a-z]+ [a-z]+)$'
-timing within "until: informed waits for a program that starts late, s" "$(sql lives/run.db "SELECT value / 1000000000 FROM meta WHERE key = 'ended_ns'")" 6 8
+lasts "until: informed waits for a program that starts late, s" "$(sql lives/run.db "SELECT value / 1000000000 FROM meta WHERE key = 'ended_ns'")" 6 8
 
 # ---- programs that misbehave ----
 
@@ -229,7 +229,7 @@ same "after kill -9" "$(pgrep -fc 'python3 listen.py$')" 0
 
 sed 's/^duration.*/duration: 16s/; s/repeat: 20, every: 1037ms/repeat: 3, every: 2s/; $a schedule: [{at: 13s, kill: agent7}]' \
 	"$top/topo/serf.yaml" >serf.yaml
-"$GN" run -q --kernel host -o serf serf.yaml 2>stderr &
+"$GN" run -q --kernel host -o serf serf.yaml --set nodes.agent.stop.patience=30s 2>stderr &
 main=$!
 for _ in $(seq 300); do ! gn ls | grep -q '^serf .* running ' || break; sleep 0.1; done
 for _ in $(seq 20); do
@@ -240,7 +240,7 @@ done
 same "members that Serf reports as alive" "$alive" 50
 wait $main
 completed "fifty agents of Serf" $?
-timing same "agents that did not stop in time" "$(grep -l 'did not exit in time' serf/nodes/*/output | wc -l)" 0
+same "agents that did not stop in time" "$(grep -l 'did not exit in time' serf/nodes/*/output | wc -l)" 0
 sed 's/^/# /' stderr
 # Serf delivers an event only with high probability, even on a machine that is not overloaded.
 within "three events reach fifty agents each" "$(sql serf/run.db 'SELECT count(*) FROM arrival')" 147 150

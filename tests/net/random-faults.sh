@@ -39,13 +39,14 @@ for _ in range(14):
 PY
 
 cat >agree.py <<'PY'
-"""Compare a live and a simulated run. Prints KIND|DESCRIPTION|LIVE|SIMULATED for each comparison."""
+"""Compare a live and a simulated run. Prints DESCRIPTION|LIVE|SIMULATED for each comparison, and
+writes the largest difference in the number of exchanges to the file "rounds"."""
 import sqlite3, sys
 from collections import defaultdict
 live, simulated = (sqlite3.connect(f"file:{run}/run.db?mode=ro", uri=True) for run in sys.argv[1:3])
 
-def same(what, a, b, kind="exact"):
-    print(kind, what, a, b, sep="|")
+def same(what, a, b):
+    print(what, a, b, sep="|")
 
 def both(query):
     return [db.execute(query).fetchall() for db in (live, simulated)]
@@ -67,21 +68,19 @@ a, b = calls(live), calls(simulated)
 different = [k for k in sorted(a.keys() & b.keys()) if any(x != y for x, y in zip(a[k], b[k]))]
 same(f"generations whose peers differ, of {len(b)} with {sum(map(len, b.values()))} exchanges", different, [])
 # A round that is due within a few ms of a kill may be in only one of the two runs.
-same("generations whose exchange counts differ by more than 2",
-     [k for k in sorted(a.keys() | b.keys()) if abs(len(a[k]) - len(b[k])) > 2], [], "timing")
-same("informed nodes at the end", *both("SELECT event, informed FROM spread ORDER BY event"), "timing")
+with open("rounds", "w") as file:
+    print(max(abs(len(a[k]) - len(b[k])) for k in a.keys() | b.keys()), file=file)
+same("informed nodes at the end", *both("SELECT event, informed FROM spread ORDER BY event"))
 PY
 
 for seed; do
 	python3 schedule.py "$seed" >"$seed.yaml"
 	gn sim "$seed.yaml" -q --seed "$seed" -o "sim$seed"
-	start_timing
 	gn run "$seed.yaml" -q --seed "$seed" -o "live$seed" 2>stderr
 	completed "seed $seed, live" $?
 	python3 agree.py "live$seed" "sim$seed" >agreed || not_ok "seed $seed: the comparison failed"
-	while IFS='|' read -r kind what live simulated; do
-		compare=(same "seed $seed: $what" "$live" "$simulated")
-		if [ "$kind" = timing ]; then timing "${compare[@]}"; else "${compare[@]}"; fi
-	done <agreed
+	while IFS='|' read -r what live simulated; do same "seed $seed: $what" "$live" "$simulated"; done <agreed
+	within "seed $seed: largest difference in a generation's exchanges" "$(<rounds)" 0 8
+	timing within "seed $seed: that difference, in rounds of 100 ms" "$(<rounds)" 0 2
 done
 finish

@@ -54,25 +54,25 @@ wait
 
 for name in etcd redis nats iot; do
 	within "$name.yaml has fewer than 40 lines" "$(wc -l <$name.yaml)" 1 39
-	timing has "$name: exit status 0 or 3: $(tail -1 $name.said)" "$(cat $name.status)" '^[03]$'
-	timing check "$name: the timeline" gn plot -q $name
+	has "$name: exit status 0 or 3: $(tail -1 $name.said)" "$(cat $name.status)" '^[03]$'
+	check "$name: the timeline" gn plot -q $name
 done
 # The outage in seconds that the first fault caused.
 outage() { sql "$1/run.db" 'SELECT outage_ns / 1e9 FROM impact ORDER BY fault LIMIT 1'; }
 
-timing has "etcd: the leader is killed" "$(cat etcd.said)" '^ +[0-9.]+ s  kill etcd[1-5] \(leader\).* write '
-timing within "etcd: the outage is an election" "$(outage etcd)" 0.5 120
-timing has "etcd: no write is lost" "$(cat etcd.said)" '^acknowledged writes lost: 0 of [1-9][0-9]+$'
-timing within "redis: writes are lost" "$(sql redis/run.db 'SELECT lost FROM durability')" 1 5000
-timing same "redis: the lost writes are those of a count by hand" \
+has "etcd: the leader is killed" "$(cat etcd.said)" '^ +[0-9.]+ s  kill etcd[1-5] \(leader\).* write '
+within "etcd: the outage is an election" "$(outage etcd)" 0.5 120
+has "etcd: no write is lost" "$(cat etcd.said)" '^acknowledged writes lost: 0 of [1-9][0-9]+$'
+within "redis: writes are lost" "$(sql redis/run.db 'SELECT lost FROM durability')" 1 5000
+same "redis: the lost writes are those of a count by hand" \
 	"$(sql redis/run.db 'SELECT value FROM lost_write' | sort | md5sum)" \
 	"$(comm -23 <(sort redis/nodes/r1/tmp/set) <(sort redis/nodes/r2/tmp/set) | md5sum)"
-timing has "redis: one master too many" "$(cat redis.said)" '^4 leaders instead of 3 at [0-9.]+ s for '
-timing within "nats: the outage is an election" "$(outage nats)" 1 120
-timing has "nats: no write is lost" "$(cat nats.said)" '^acknowledged writes lost: 0 of [1-9]'
-timing same "iot: traffic by protocol" \
+has "redis: one master too many" "$(cat redis.said)" '^4 leaders instead of 3 at [0-9.]+ s for '
+within "nats: the outage is an election" "$(outage nats)" 1 120
+has "nats: no write is lost" "$(cat nats.said)" '^acknowledged writes lost: 0 of [1-9]'
+same "iot: traffic by protocol" \
 	"$(sql iot/run.db "SELECT DISTINCT service FROM traffic WHERE service IN ('MQTT', 'CoAP', 'HTTP') ORDER BY 1" | xargs)" \
 	"CoAP HTTP MQTT"
-timing same "iot: a dead broker causes errors only over MQTT" \
+same "iot: a dead broker causes errors only over MQTT" \
 	"$(sql iot/run.db 'SELECT DISTINCT name FROM impact JOIN client ON id = client WHERE fault = 2 AND errors > 1')" mqtt
 finish

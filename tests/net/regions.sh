@@ -39,7 +39,7 @@ completed "all pings have the expected outcome" $?
 for pair in n2:20 n3:100 n4:4; do
 	ms=$(sed -n 's|^rtt .* = \([0-9.]*\)/.*|\1|p' "out/nodes/n1/tmp/${pair%:*}")
 	within "the round trip to ${pair%:*} is not shorter than ${pair#*:} ms" "$ms" "${pair#*:}" 60000
-	timing within "nor much longer" "$ms" 0 $((${pair#*:} + 3))
+	timing within "nor much longer, in ms" "$ms" 0 $((${pair#*:} + 3))
 done
 same "the nodes that the faults hit" "$(sql out/run.db "SELECT what, target FROM action
 	WHERE what IN ('power-off', 'kill') ORDER BY 1, 2" | xargs)" "kill|n3 power-off|n1 power-off|n4"

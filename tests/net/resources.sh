@@ -194,8 +194,8 @@ Y
 out=bulk
 run bulk $out
 completed $out $?
-timing agree "the estimate, against the interface" "$(counted client)" "$(last client sent_bytes)"
-timing has "the summary says that it is an estimate" "$(cat $out.out)" 'estimated from a random sample'
+agree "the estimate, against the interface" "$(counted client)" "$(last client sent_bytes)"
+has "the summary says that it is an estimate" "$(cat $out.out)" 'estimated from a random sample'
 
 # ---- faults and gossip processes ----
 
@@ -216,7 +216,7 @@ run faults $out
 completed $out $?
 same "no counter decreases" "$(q "SELECT count(*) FROM resource a JOIN resource b USING (node) WHERE a.t_ns < b.t_ns
 	AND (a.cpu_ns > b.cpu_ns OR a.sent_bytes > b.sent_bytes OR a.received_bytes > b.received_bytes)")" 0
-timing same "killed nodes have no memory, and use CPU time before and after" "$(q "SELECT name FROM resource
+same "killed nodes have no memory, and use CPU time before and after" "$(q "SELECT name FROM resource
 	JOIN node ON id = node WHERE NOT memory_bytes AND cpu_ns > 0 AND EXISTS (SELECT 1 FROM resource later
 	WHERE later.node = id AND later.cpu_ns > resource.cpu_ns AND later.memory_bytes) GROUP BY 1" | xargs)" "busy g1"
 same "gossip is named" "$(q "SELECT DISTINCT protocol, service FROM traffic WHERE port")" "udp|gossip"
@@ -255,8 +255,8 @@ kill -STOP "$sampler"
 await shows ^T ps -o stat= "$sampler"
 began=$SECONDS
 stop
-timing within "an interrupt does not wait for a stopped sampler, s" $((SECONDS - began)) 0 3
-timing same "and the result is completed" "$(meta ended_by) $(meta resource_warning | grep -c incomplete)" "interrupt 1"
+lasts "an interrupt does not wait for a stopped sampler, s" $((SECONDS - began)) 0 3
+same "and the result is completed" "$(meta ended_by) $(meta resource_warning | grep -c incomplete)" "interrupt 1"
 check "the stopped sampler is gone" [ ! -e "/proc/$sampler" ]
 
 # ---- netem ----

@@ -95,10 +95,11 @@ shaper=$(pgrep -P $main -x "link shaper")
 same "the shaper does not share the nodes' autogroup" "$(ps -o sid= -p "$shaper" | xargs)" "$shaper"
 same "the sampler has no capability" "$(awk '/^CapPrm/ { print $2 }' "/proc/$(pgrep -P $main -x usage-sampler)/status")" \
 	0000000000000000
-round_trip() { user exec "$run" n1 -- ping -qc 5 -i 0.02 -W 0.2 n2 | sed -n 's|^rtt.* = \([0-9.]*\)/.*|\1|p'; }
-timing within "the round trip, ms" "$(round_trip)" 40 45
-timing has probe "$(user probe "$run" n1 n2 --count 10)" '^lost +0 of 10'
-timing has capture "$(user capture "$run" n1 --count 3 -o n1.pcapng)" '3 packets captured'
+round_trip() { user exec "$run" n1 -- ping -qc 5 -i 0.02 -W 10 n2 | sed -n 's|^rtt.* = \([0-9.]*\)/.*|\1|p'; }
+lasts "the round trip, ms" "$(round_trip)" 40 45
+has probe "$(user probe "$run" n1 n2 --count 10)" '^lost +0 of 10'
+has capture "$(user capture "$run" n1 --count 3 -o n1.pcapng)" '3 packets captured'
+await prints 2 peek running/run.db 'SELECT informed FROM spread'
 user fault "$run" down n1-lan >/dev/null
 has "a link failure" "$(user exec "$run" n1 -- ping -qc 2 -i 0.02 -W 0.2 n2)" '100% packet loss'
 has "a limit without a cgroup names the remedy" "$(user fault "$run" cpu 10% n1)" 'systemd-run --user'
@@ -114,14 +115,14 @@ print(bool(s.recv(1)))' "$(grep -om 1 "gossipnet-$main-.*" /proc/net/unix)" 2>/d
 same "the control socket serves only the user and root" "$(replies 65534) $(replies 0) $(replies 65533)" "1 1 0"
 kill $main
 wait $main
-timing same "gossip" "$(sql running/run.db 'SELECT informed FROM spread')" 2
+same "gossip" "$(sql running/run.db 'SELECT informed FROM spread')" 2
 
 # ---- other commands that start runs ----
 
 { lan "count: 3" && echo "duration: 300ms" && echo "events: [{at: 0s, from: n1}]"; } >small.yaml
 echo "{topology: small.yaml, backend: live, seeds: 2}" >small.study.yaml
 printed=$(user study small.study.yaml -o study)
-timing has "a study" "$printed" '^result: study/'
+has "a study" "$printed" '^result: study/'
 { lan "count: 2" && echo "checks: [{node: n1, reaches: n2, path: [lan]}]"; } >exercise.yaml
 has grade "$(user grade exercise.yaml exercise.yaml --kernel host)" '1 of 1 checks? passed'
 
@@ -157,7 +158,7 @@ group=/sys/fs/cgroup/cpu/rootless-$$
 mkdir -p "$group/shell" && chown -R 65534 "$group"
 (echo 0 >"$group/shell/cgroup.procs" && user run with.yaml -q --no-report --kernel host -o limited)
 completed "a CPU limit in a delegated cgroup" $?
-timing within "the fraction of the run for which the node was throttled" \
+within "the fraction of the run for which the node was throttled" \
 	"$(sql limited/run.db "SELECT value FROM fidelity WHERE what = 'cpu_limit'")" 0.3 1.1
 check "the run has removed its cgroups" rmdir "$group/shell" "$group"
 

@@ -18,7 +18,6 @@ Y
 meta() { sql "$1/run.db" "SELECT value FROM meta WHERE key = '$2'"; }
 
 # The fidelity verdict.
-start_timing
 gn run lan.yaml -q -o good --set gossip.period=1s
 completed "a quiet run" $?
 is_valid "a quiet run" good/run.db
@@ -41,7 +40,7 @@ pkill -9 -P "$pid" -x n3
 wait "$pid"
 same "a node that was killed: exit status" $? 1
 has "a node that was killed: message" "$(cat output)" 'node n3: its process was killed by signal 9'
-timing within "a node that was killed: the run ended when the others were informed, s" "$(sql dead/run.db "SELECT value / 1e9 FROM meta WHERE key = 'ended_ns'")" 2 8
+lasts "a node that was killed: the run ended when the others were informed, s" "$(sql dead/run.db "SELECT value / 1e9 FROM meta WHERE key = 'ended_ns'")" 2 8
 same "a node that was killed: the others are informed" "$(sql dead/run.db 'SELECT informed FROM spread')" 4
 
 # A node that is stopped by SIGSTOP does not respond at the end of the run.

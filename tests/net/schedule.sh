@@ -57,7 +57,7 @@ Y
 "$GN" run -q -o nodes nodes.yaml >nodes.log 2>&1
 completed "nodes" $?
 db=nodes/run.db
-timing within "kill, pause, resume, restart, leave: late by ms" "$(lateness $db kill:n2=1000000000 kill:n3=1000000000 \
+lasts "kill, pause, resume, restart, leave: late by ms" "$(lateness $db kill:n2=1000000000 kill:n3=1000000000 \
 	pause:n4=1100000000 resume:n4=2000000000 leave:n5=2200000000 restart:n2=2500000000)" 0 20
 same "arrivals at nodes that are dead or paused" "$(ghosts $db)" 0
 for node in n2 n3 n4; do
@@ -71,7 +71,7 @@ same "a node has only one first arrival per event, even across restarts" \
 within "n2 receives event 1 again after its restart: arrivals" \
 	"$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
 	WHERE n.name = 'n2' AND event = 1 AND t_ns > 2.5e9")" 1 100000
-timing within "n5 starts a last exchange when it leaves, ms" "$(sql $db "SELECT max(t_ns) / 1e6 FROM call c
+lasts "n5 starts a last exchange when it leaves, ms" "$(sql $db "SELECT max(t_ns) / 1e6 FROM call c
 	JOIN node n ON n.id = c.node WHERE n.name = 'n5'")" 2200 2220
 same "events of dead nodes are recorded as unpublished" "$(sql $db "SELECT what, target, detail FROM action WHERE what = 'unpublished'
 	ORDER BY t_ns")" "unpublished|n3|event 4: of the dead; its origin is dead
@@ -154,37 +154,35 @@ listed() { for _ in $(seq 300); do gn ls | grep -q "^$1 " && return; sleep 0.1; 
 link_faults() { # SHAPER
 	echo "# --shaper $1"
 	rm -rf links
-	start_timing
 	"$GN" run -q --shaper "$1" -o links links.yaml >links.log 2>&1 &
 	main=$!
 	if listed links; then ok "links.yaml runs"; else not_ok "links.yaml runs: $(cat links.log)" && finish; fi
 
-	# Manual changes. The first command waits until the run has started. The others depend on timing, because
-	# they must finish before the run ends.
+	# Manual changes. The first command waits until the run has started.
 	out=$(gn set links a5-lan delay=25ms for=4s)
 	has "a manual change" "$out" '^done, [0-9.]+ s after'
 	if [ "$1" = netem ]; then
-		timing has "the qdisc has the new delay" "$(gn exec links a5 -- tc qdisc show dev eth0)" 'netem .*delay 25ms'
+		has "the qdisc has the new delay" "$(gn exec links a5 -- tc qdisc show dev eth0)" 'netem .*delay 25ms'
 	else
-		timing has "the link has the new delay" "$(gn probe links a5 a6 --count 3 --interval 1ms)" \
-			'^one-way delay  ms  min 3[0-9]\.'
+		lasts "the link has the new delay, ms" "$(gn probe links a5 a6 --count 3 --interval 1ms |
+			sed -n 's/^one-way delay.* min \([0-9.]*\).*/\1/p')" 30 40
 	fi
 	out=$(gn set links a5-lan loss=101% 2>&1)
-	timing same "an invalid value: status" $? 2
-	timing has "an invalid value" "$out" 'loss must be from 0% to 100%, not 101%'
+	same "an invalid value: status" $? 2
+	has "an invalid value" "$out" 'loss must be from 0% to 100%, not 101%'
 	out=$(gn fault links partition a1,stranger a2 2>&1)
-	timing same "an unknown node: status" $? 2
-	timing has "an unknown node" "$out" 'unknown node or group "stranger"'
+	same "an unknown node: status" $? 2
+	has "an unknown node" "$out" 'unknown node or group "stranger"'
 	out=$(gn set links a5-b5 rate=1mbit 2>&1)
-	timing same "no such link: status" $? 2
-	timing has "no such link" "$out" 'there is no link between a5 and b5'
+	same "no such link: status" $? 2
+	has "no such link" "$out" 'there is no link between a5 and b5'
 	gn fault links kill b7 for=500ms >/dev/null
-	timing same "a manual kill: status" $? 0
+	same "a manual kill: status" $? 0
 	wait $main
 	completed "links" $?
 
 	db=links/run.db
-	timing within "actions: late by ms" "$(lateness $db "set:a1 - lan=500000000" "reset:a1 - lan=1500000000" partition:=3000000000 \
+	lasts "actions: late by ms" "$(lateness $db "set:a1 - lan=500000000" "reset:a1 - lan=1500000000" partition:=3000000000 \
 		heal:=8000000000 "down:b - lan=9000000000" "up:b - lan=9500000000" kill:a2=10000000000)" 0 20
 	cross="FROM arrival r JOIN node n ON n.id = r.node JOIN node s ON s.id = r.via WHERE n.grp <> s.grp"
 	same "datagrams that crossed the partition" "$(sql $db "SELECT count(*) $cross
@@ -192,15 +190,15 @@ link_faults() { # SHAPER
 	within "datagrams that the partition dropped" "$(sql $db "SELECT value FROM meta WHERE key = 'partition_drops'")" 100 100000
 	within "the event crosses to the other half after the partition heals" "$(sql $db "SELECT count(*) $cross AND r.first AND r.event = 2
 		AND r.t_ns > $(when $db heal '')")" 1 30
-	timing same "the event reaches every node of the other half" "$(sql $db "SELECT count(DISTINCT r.node) FROM arrival r JOIN node n ON n.id = r.node
+	same "the event reaches every node of the other half" "$(sql $db "SELECT count(DISTINCT r.node) FROM arrival r JOIN node n ON n.id = r.node
 		WHERE n.grp = 'b' AND event = 2")" 30
 	same "datagrams from or to b while its links are down" "$(sql $db "SELECT count(*) FROM arrival r JOIN node n ON n.id = r.node
 		JOIN node s ON s.id = r.via WHERE (n.grp = 'b' OR s.grp = 'b')
 		AND r.sent_ns > $(when $db down 'b - lan') AND r.t_ns < $(when $db up 'b - lan')")" 0
 	same "arrivals at dead nodes" "$(ghosts $db)" 0
-	timing has "the manual kill is recorded" "$(sql $db "SELECT what, target, detail FROM action WHERE detail LIKE '%by hand'")" \
+	has "the manual kill is recorded" "$(sql $db "SELECT what, target, detail FROM action WHERE detail LIKE '%by hand'")" \
 		'^kill\|b7\|by hand$'
-	timing same "manual actions with for= are undone automatically" "$(sql $db "SELECT count(*) FROM action WHERE detail LIKE '%by hand' AND what IN ('reset', 'restart')")" 2
+	same "manual actions with for= are undone automatically" "$(sql $db "SELECT count(*) FROM action WHERE detail LIKE '%by hand' AND what IN ('reset', 'restart')")" 2
 }
 link_faults user
 

@@ -25,9 +25,11 @@ calls() { sql "$1/run.db" "SELECT node, round, peer FROM call WHERE round < 25 O
 links() { sql "$1/run.db" 'SELECT src, dst FROM link ORDER BY id'; }
 phases() { sql "$1/run.db" "SELECT node, value FROM node_stat WHERE key = 'phase_ns' ORDER BY node"; }
 differ() { [ "$1" != "$2" ]; }
-# A node skips a round if the machine stalls for a whole period, so the exchanges depend on timing.
-timing same "calls in 25 rounds of 30 nodes with fanout 2" "$(calls a | wc -l)" 1500
-timing check "calls: equal with the same seed" [ "$(calls a)" = "$(calls b)" ]
+# A node skips a round if the machine stalls for a whole period, so compare the rounds that both runs have.
+common() { calls "$1" | awk -F'|' 'NR == FNR { made[$1, $2]; next } ($1, $2) in made' <(calls "$2") -; }
+within "calls in rounds that both runs have" "$(common a b | wc -l)" 750 1500
+check "calls: equal with the same seed" [ "$(common a b)" = "$(common b a)" ]
+timing within "calls of 30 nodes with fanout 2 in 25 rounds of 100 ms" "$(calls a | wc -l)" 1500 1500
 check "links: equal with the same seed" [ "$(links a)" = "$(links b)" ]
 check "phases: equal with the same seed" [ "$(phases a)" = "$(phases b)" ]
 for what in calls links phases; do

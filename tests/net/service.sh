@@ -28,15 +28,16 @@ Y
 gn run periods.yaml -o periods --set nodes.s.environment.PERIODS="$(echo stall:{500:50,1000:300,2000:1500} \
 	refuse:{4000:50,4500:300,5500:1500})" >said 2>&1
 completed "known periods" $?
-# The true lengths, and for each the error of the outage that overlaps the period, in ms.
-errors=$(sql periods/run.db "
+# errors MS: for each period that is longer than MS, the error of the outage that overlaps it, in ms.
+errors() { sql periods/run.db "
 	WITH edge AS (SELECT t_ns, line, substr(line, instr(line, 's ') + 2) + 0 AS ns FROM output),
 	period AS (SELECT *, lead(ns) OVER (ORDER BY ns) - ns AS length FROM edge)
 	SELECT abs(coalesce((SELECT max(until_ns - o.t_ns) FROM outage AS o
 	                     WHERE p.t_ns + length / 2 BETWEEN o.t_ns AND until_ns), 0) - length) / 1e6
-	FROM period AS p WHERE line LIKE '% begins %' ORDER BY 1")
-same "the server misbehaved six times" "$(wc -l <<<"$errors")" 6
-timing within "the largest error of an outage, in ms; the interval is 10" "$(tail -1 <<<"$errors")" 0 12
+	FROM period AS p WHERE line LIKE '% begins %' AND length > $1e6 ORDER BY 1"; }
+same "the server misbehaved six times" "$(errors 0 | wc -l)" 6
+within "the longer periods are outages; largest error in ms" "$(errors 250 | tail -1)" 0 200
+timing within "the largest error of an outage, in ms; the interval is 10" "$(errors 0 | tail -1)" 0 12
 has "outages without a fault are listed" "$(cat said)" '^outage without a fault: put at [0-9.]+ s for [0-9.]+ s, [0-9]+ errors'
 has "durability" "$(cat said)" '^acknowledged writes lost: 0 of [0-9]{3}$'
 same "percentiles agree with SQL" "$(sql periods/run.db 'SELECT p50_ns, p99_ns FROM client_total')" \
@@ -62,10 +63,13 @@ checks:
 Y
 gn run gate.yaml -o gate --set nodes.s.environment.PERIODS=forget:200:600 >said 2>&1
 same "failed checks fail the run" $? 1
-timing same "each bound is judged" "$(sql gate/run.db 'SELECT passed FROM grade ORDER BY id' | xargs)" "1 0 0 1 0 0 1 0 1 1"
+same "each bound is judged" "$(sql gate/run.db 'SELECT passed FROM grade ORDER BY id' | xargs)" "1 0 0 1 0 0 1 0 1 1"
 has "a failed check shows the value" "$(cat said)" '^ +found:  [0-9.]+ m?s$'
-timing has "the table of faults" "$(cat said)" '^  1\.5 s  pause s, [0-9.]+ s +put +([89][0-9]{2}\.. ms|1\.[01].. s) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$'
-timing has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s from 0\.2. s to 0\.[78]. s$"
+has "the table of faults" "$(cat said)" '^  1\.5 s  pause s, [0-9.]+ s +put +([89][0-9]{2}\.. ms|1\.[0-4].. s) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$'
+timing within "the outage of the pause, s" "$(sql gate/run.db 'SELECT outage_ns / 1e9 FROM impact')" 0.8 1.2
+has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s from 0\.[1-5]. s to (0\.[5-9]|1\.[01]). s$"
+timing within "the first lost write, s" "$(sql gate/run.db 'SELECT min(acknowledged_ns) / 1e9 FROM lost_write')" 0.2 0.3
+timing within "the last lost write, s" "$(sql gate/run.db 'SELECT max(acknowledged_ns) / 1e9 FROM lost_write')" 0.7 0.9
 
 cat >down.yaml <<'Y'
 include: base.yaml
@@ -82,7 +86,7 @@ cat >late.yaml <<'Y'
 include: base.yaml
 schedule: [{node: c, run: sleep 0.5}, {sleep: 1800ms}, {kill: s}]
 Y
-timing has "a fault that comes too late draws a warning" "$(gn run late.yaml -o late 2>&1)" \
+has "a fault that comes too late draws a warning" "$(gn run late.yaml -o late 2>&1)" \
 	'warning: the schedule was not completed'
 
 refused() { # CHECK PATTERN
@@ -143,8 +147,11 @@ seeds: 1
 vary: {nodes.s.environment.PERIODS: ["stall:300:400", "stall:300:1200"]}
 Y
 gn study stall.study.yaml -o study -q >said 2>&1
-timing same "a study of outages: exit status" "$? $(grep -v warning said)" "0 "
-timing same "the outages of a study, in tenths of a second" \
-	"$(sql study/study.db "SELECT round(mean / 1e8) FROM estimate WHERE quantity = 'outage_ns' ORDER BY point" | xargs)" "4.0 12.0"
-timing has "the study's report" "$(cat study/report.md)" '\| longest outage \(s\) \| downtime \(s\) \| lost writes \|'
+same "a study of outages: exit status" "$? $(grep -v warning said)" "0 "
+mapfile -t means < <(sql study/study.db "SELECT mean / 1e9 FROM estimate WHERE quantity = 'outage_ns' ORDER BY point")
+within "a study finds the short outage, s" "${means[0]:-}" 0.25 0.8
+within "and the long one, s" "${means[1]:-}" 1 1.7
+timing within "the study's short outage, s" "${means[0]:-}" 0.35 0.45
+timing within "the study's long outage, s" "${means[1]:-}" 1.15 1.25
+has "the study's report" "$(cat study/report.md)" '\| longest outage \(s\) \| downtime \(s\) \| lost writes \|'
 finish

@@ -11,7 +11,7 @@ cd "$work" || exit 1
 counted=(gilbert-elliott ecn duplicate corrupt) timed=(table order)
 links="${counted[*]} ${timed[*]}"
 GN_TOOLS=$tools "$top/tests/bench/versus-netem.py" frames --links "${links// /,}" --seconds 6 --shift 5 \
-	--alpha 1e-6 >table
+	--alpha 1e-6 --print-shifts >table
 sed 's/^/# /' table
 for link in "${counted[@]}"; do
 	has "$link: both shapers agree" "$(grep " $link " table)" '^ok'
@@ -19,7 +19,9 @@ for link in "${counted[@]}"; do
 done
 # The timed links carry too few frames here to reveal their controls reliably.
 for link in "${timed[@]}"; do
-	timing has "$link: both shapers agree" "$(grep " $link " table)" '^ok'
+	allowed=$(sed -n "s/^# shift:$link //p" table)
+	within "$link: both shapers agree, apart from lateness in ms" "$allowed" 5 40
+	timing within "$link: that lateness, ms" "$allowed" 5 5
 done
 
 # losses NAME SEED: write the histogram of the lengths of about 600 loss bursts to NAME.bursts.

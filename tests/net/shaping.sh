@@ -19,7 +19,6 @@ Y
 
 run_with() { # SHAPER
 	echo "# --shaper $1"
-	start_timing
 	summary=$(gn run --shaper "$1" -o "$1" halves.yaml 2>"$1.log")
 	completed "the run" $?
 	db=$1/run.db
@@ -29,7 +28,7 @@ run_with() { # SHAPER
 	same "all nodes receive all events" "$(sql "$db" 'SELECT count(*), min(informed) FROM spread')" "5|10"
 	delays="SELECT (t_ns - sent_ns) / 1e6 AS ms FROM arrival WHERE via IS NOT NULL ORDER BY 1"
 	within "no datagram is faster than its path, ms" "$(sql "$db" "$delays LIMIT 1")" 19.99 1e9
-	timing within "median one-way delay over two links of 10 ms" \
+	lasts "median one-way delay over two links of 10 ms" \
 		"$(sql "$db" "$delays LIMIT 1 OFFSET (SELECT count(*) / 2 FROM ($delays))")" 20 20.5
 	same "nothing reaches the other half before the partition heals" "$(sql "$db" "SELECT count(*) FROM arrival
 		JOIN node ON node = id WHERE grp = 'b' AND t_ns < (SELECT t_ns FROM action WHERE what = 'heal')")" 0

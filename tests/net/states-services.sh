@@ -30,10 +30,12 @@ nodes:
         as: leader
         otherwise: follower
         every: 50ms
+        timeout: 10s
       - name: view
         http: {url: "http://localhost:2379/v3/maintenance/status", body: "{}"}
         match: '"leader":"(\d+)"'
         every: 50ms
+        timeout: 10s
   - name: redis
     count: 2
     command: exec redis-server --dir /tmp --protected-mode no $(test $INDEX = 1 || echo --replicaof redis1 6379)
@@ -47,6 +49,7 @@ schedule:
   - {kill: redis1}
   - {node: redis2, run: redis-cli replicaof no one}
   - {node: redis2, run: "etcdctl put k v --endpoints etcd1:2379,etcd2:2379,etcd3:2379", within: 60s}
+  - {sleep: 1s} # for the polls of etcd
   - {node: redis2, run: sh await-polls}
 Y
 gn run t.yaml -q --no-report -o t
@@ -60,9 +63,10 @@ same "Redis: the replica is promoted" \
 	"$(sql t/run.db "SELECT value FROM state WHERE node = 5 AND value NOT NULL ORDER BY t_ns" | xargs)" "slave master"
 same "Redis: the nodes agree on it" "$(agreement role 'outcome, value')" "agreed|redis2"
 has "etcd: the killed member was the leader" "$(cat "t/nodes/$killed/output")" "became leader"
-timing same "etcd: the log shows the election" "$(agreement log 'outcome, value')" "agreed|$elected"
-timing same "etcd: so does polling" "$(agreement polled 'outcome, value')" "agreed|$elected"
+# On a busy machine, etcd may hold several elections.
+has "etcd: the log shows the election" "$(agreement log 'outcome, value')" "^agreed\|(${elected// /|})$"
+has "etcd: so does polling" "$(agreement polled 'outcome, value')" "^agreed\|(${elected// /|})$"
+within "etcd: the election is not immediate, in s" "$(agreement log 'after_ns / 1e9')" 0.2 60
 timing within "etcd: the election takes at least about its timeout, in s" "$(agreement log 'after_ns / 1e9')" 0.8 60
-timing within "etcd: the views follow the log, in ms" "$((($(agreement view 'ifnull(after_ns, 0)') -
-	$(agreement log 'ifnull(after_ns, 0)')) / 1000000))" -50 300
+timing within "etcd: the views follow the log, in ms" "$(agreement view "(after_ns - $(agreement log after_ns)) / 1e6")" -50 300
 finish

@@ -96,8 +96,10 @@ same "the paused leader is replaced" "$(sql s/run.db "SELECT outcome, value FROM
 	WHERE name = 'role' AND what = 'pause'")" "agreed|n2"
 same "and is a second leader when it resumes" \
 	"$(sql s/run.db "SELECT nodes, certain FROM leadership WHERE leaders = 2 LIMIT 1")" "n1, n2|1"
-timing within "a killed node's state is unknown at once, in ms" "$(sql s/run.db "SELECT (max(state.t_ns) - fault.t_ns)
-	/ 1e6 FROM state, fault WHERE what = 'kill' AND reason = 'stopped' AND node = 2")" 0 10
+unknown=$(sql s/run.db "SELECT (max(state.t_ns) - fault.t_ns) / 1e6 FROM state, fault
+	WHERE what = 'kill' AND reason = 'stopped' AND node = 2")
+within "a killed node's state becomes unknown, in ms" "$unknown" 0 1000
+timing within "at once, in ms" "$unknown" 0 10
 
 # ---- group variables ----
 

@@ -26,7 +26,7 @@ gossip: {protocol: flood, overlay: neighbours}
 events:
   - {at: 50ms, from: hub, size: 335000}
   - {at: 150ms, from: hub, size: 10}
-  - {at: 2s, from: again, size: 20000}
+  - {at: 3s, from: again, size: 20000}
 schedule:
   - {at: 0s, node: deaf, drop-next: 1}
   - {at: 300ms, kill: killed}
@@ -34,10 +34,10 @@ schedule:
   - {at: 300ms, partition: [[parted]], for: 200ms}
   - {at: 300ms, reset-connections: reset}
   - {at: 300ms, leave: leaver}
-  - {at: 1200ms, kill: again}
-  - {at: 1400ms, restart: [killed, again]}
-  - {at: 1500ms, node: leaver, run: "bash -c 'printf %040d 0 >/dev/tcp/hub/61946'"}
-  - {at: 2400ms, node: hub, run: "ss -Hti state established dport = :61946"}
+  - {at: 1800ms, kill: again}
+  - {at: 2s, restart: [killed, again]}
+  - {at: 2100ms, node: leaver, run: "bash -c 'printf %040d 0 >/dev/tcp/hub/61946'"}
+  - {at: 4s, node: hub, run: "ss -Hti state established dport = :61946"}
 Y
 
 judge() {
@@ -45,26 +45,26 @@ judge() {
 	# of NODE COLUMNS TABLE [CONDITION]
 	of() { sql "$db" "SELECT $2 FROM $3 JOIN node n ON n.id = node WHERE n.name = '$1' AND ${4:-1}"; }
 
-	timing same "$who: a failed stream loses its messages, and the next message opens a new one" \
+	same "$who: a failed stream loses its messages, and the next message opens a new one" \
 		"$(sql "$db" "SELECT name, group_concat(event, '') FROM (SELECT * FROM arrival JOIN node ON id = node
 			ORDER BY event) GROUP BY name" | xargs)" \
 		"again|123 deaf|23 hub|123 killed|3 parted|123 paused|123 plain|123 reset|3"
-	timing within "$who: 335 kB at 4 Mbit/s, in ms" \
+	lasts "$who: 335 kB at 4 Mbit/s, in ms" \
 		"$(of plain '(t_ns - sent_ns) / 1e6' arrival 'event = 1')" 715 760
 	timing within "$who: the small event waits in the queue, in ms" \
 		"$(of plain 'wait_ns / 1e6' transfer 'event = 2')" 400 620
-	timing within "$who: a paused node receives when it resumes, in ms" \
+	lasts "$who: a paused node receives when it resumes, in ms" \
 		"$(of paused 't_ns / 1e6' arrival 'event = 1')" 1300 1900
 	same "$who: each received copy has a transfer row" \
 		"$(sql "$db" "SELECT event, node, t_ns, via, first FROM transfer ORDER BY 1, 2")" \
 		"$(sql "$db" "SELECT event, node, t_ns, via, first FROM arrival WHERE via NOT NULL ORDER BY 1, 2")"
-	timing same "$who: the counts span a restart" \
+	same "$who: the counts span a restart" \
 		"$(of again 'sent, sent_bytes / 1000, received, received_bytes / 1000' message_stat)" "1|20|2|335"
 	same "$who: the byte totals include the streams" \
 		"$(sql "$db" "SELECT sum(value) FROM node_stat WHERE key IN ('bytes_sent', 'bytes_received')")" \
 		"$(sql "$db" "SELECT sum(sent_bytes + received_bytes) FROM message_stat")"
-	timing same "$who: the invalid frame is counted" "$(of hub value node_stat "key = 'malformed'")" 1
-	timing same "$who: old and reopened streams use CUBIC" "$(of hub output command | grep -cw cubic)" 6
+	same "$who: the invalid frame is counted" "$(of hub value node_stat "key = 'malformed'")" 1
+	same "$who: old and reopened streams use CUBIC" "$(of hub output command | grep -cw cubic)" 6
 	is_valid "$who" "$db"
 }
 
@@ -79,24 +79,24 @@ judge "an ordinary user" home-0/user
 # b and c get the event from a, and exchange IDONTWANT while they validate it, so neither forwards it.
 # The publisher also sends IDONTWANT to both.
 cat >gossipsub.yaml <<'Y'
-duration: 2s
+duration: 3s
 nodes: [{name: a}, {name: b}, {name: c}]
 links:
   - {between: [a, b], delay: 5ms}
   - {between: [a, c], delay: 5ms}
   - {between: [b, c], delay: 5ms}
-gossip: {protocol: gossipsub, overlay: neighbours, period: 200ms, validation: 200ms}
+gossip: {protocol: gossipsub, overlay: neighbours, period: 200ms, validation: 600ms}
 events: [{at: 1s, from: a, size: 100k}]
 Y
 gn run -q --no-report -o gossipsub gossipsub.yaml
 completed "gossipsub" $?
-timing same "gossipsub: informed" "$(sql gossipsub/run.db 'SELECT informed FROM spread')" 3
-timing same "gossipsub: IDONTWANT prevents both duplicates" \
+same "gossipsub: informed" "$(sql gossipsub/run.db 'SELECT informed FROM spread')" 3
+same "gossipsub: IDONTWANT prevents both duplicates" \
 	"$(sql gossipsub/run.db "SELECT kind, sum(sent), sum(received), sum(duplicates) FROM message_stat
 		WHERE kind IN ('message', 'idontwant') GROUP BY kind" | xargs)" "idontwant|4|4|0 message|2|2|0"
 same "gossipsub: all messages are well-formed" \
 	"$(sql gossipsub/run.db "SELECT total(value) FROM node_stat WHERE key = 'malformed'")" 0.0
-timing same "gossipsub: no message is faster than its link" \
+same "gossipsub: no message is faster than its link" \
 	"$(sql gossipsub/run.db "SELECT value FROM fidelity WHERE what = 'delay_early'")" 0.0
 is_valid gossipsub gossipsub/run.db
 
@@ -110,5 +110,5 @@ events: [{at: 500ms, from: n1, size: 100k}]
 Y
 gn run -q --no-report -o directed directed.yaml
 completed "k-out" $?
-timing same "k-out: informed" "$(sql directed/run.db 'SELECT informed FROM spread')" 6
+same "k-out: informed" "$(sql directed/run.db 'SELECT informed FROM spread')" 6
 finish

@@ -49,20 +49,20 @@ echo "# four threads"
 GOSSIPNET_SHAPER_THREADS=4 start first
 same "threads" "$(find "/proc/$shaper/task" -mindepth 1 -maxdepth 1 | wc -l)" 5
 same "no thread has a capability" "$(cat "/proc/$shaper"/task/*/status | awk '/^CapPrm/ { print $2 + 0 }' | uniq)" 0
-timing within "round trip through a switch" "$(least_rtt a b)" 10 11
-timing within "round trip through a router" "$(least_rtt a far)" 8 9
+lasts "round trip through a switch, ms" "$(least_rtt a b)" 10 11
+lasts "round trip through a router, ms" "$(least_rtt a far)" 8 9
 for to in b c far; do
 	same "a TCP stream to $to arrives intact" "$(transfer a $to)" "$(cksum <data)"
 done
 
 echo "# bypassed links"
 kill -STOP "$shaper"
-timing within "unshaped links work while the shaper is suspended" "$(least_rtt c d)" 0 1
+lasts "unshaped links work while the shaper is suspended, ms" "$(least_rtt c d)" 0 1
 same "shaped links do not" "$(in_node a 'ping -c1 -W.2 b' | grep -c 'bytes from')" 0
 sleep 1
 kill -CONT "$shaper"
 gn set $run c-lan delay=7ms
-timing within "an unshaped link can be shaped" "$(least_rtt c d)" 14 15
+lasts "an unshaped link can be shaped, ms" "$(least_rtt c d)" 14 15
 gn fault $run down d-lan >/dev/null
 same "an unshaped link can be taken down" "$(least_rtt c d)" ''
 gn fault $run up d-lan >/dev/null
@@ -85,7 +85,7 @@ for size in list(range(14, 100)) * 5 + [1514, 1518, 9000]:
     to = random.choice([b"\x02\x00\xff\xff\xff\xff", b"\xff" * 6, random.randbytes(6)])
     s.send((to + b"\x02\x00" + random.randbytes(4) + kind + random.randbytes(size))[:size])
 P
-timing within "the shaper survives them" "$(least_rtt a b)" 10 11
+lasts "the shaper survives them, ms" "$(least_rtt a b)" 10 11
 stop
 same "the oversized frame is counted" "$(measure first missed)" 1.0
 same "the suspension makes the run invalid" "$(measure first lateness_max verdict)" invalid

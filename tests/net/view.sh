@@ -101,7 +101,6 @@ for kind in "${kinds[@]}"; do
 		events: [{at: 1s, from: n1}, {at: 9m, from: n1}]
 	Y
 	[ -e earlier ] || gn sim -q -o earlier "$kind.yaml"
-	start_timing
 	"$GN" run --kernel "$kind" "$kind.yaml" >"$kind.out" 2>&1 &
 	run=$!
 	for _ in $(seq 300); do ! gn ls | grep -q "view-$kind-$$" || break; sleep 0.1; done

@@ -226,7 +226,7 @@ completes "a node that is down" small
 machine "$gated"
 begin small && at_gate && soon has_runs 30
 kill -INT $pid && end
-timing has "Ctrl-C cancels and cleans up" "$said $(left | xargs)" 'interrupted: 30 of 31 runs[^|]*\|1 mine$'
+has "Ctrl-C cancels and cleans up" "$said $(left | xargs)" 'interrupted: 30 of 31 runs[^|]*\|1 mine$'
 begin small && at_gate
 { kill -KILL $pid && end; } 2>/dev/null
 begin small && soon grep -q reattached log
@@ -269,7 +269,7 @@ machine "setup=export TMPDIR=$TMPDIR POISON=1" scheduler=none
 refused "a run that always fails is named" 'failed after 3 attempts: .*own.*seed 31'
 same "... and the others are kept" "$(runs)" 30
 mv out partial && machine "$gated" scheduler=none walltime=2s && mv partial out
-timing refused "a run that outlasts the walltime" 'failed after 3 attempts: .*walltime is too short'
+refused "a run that outlasts the walltime" 'failed after 3 attempts: .*walltime is too short'
 
 machine scheduler=none
 study unready
@@ -287,7 +287,7 @@ begin small && at_gate && soon grep -q submitted log
 has "MaxArraySize limits the array" "$said" "tasks is 2 instead of 4\|[^|]*job $bystander;far with 2 tasks"
 begin small && soon grep -q "reattached to job $bystander;far" log
 kill -INT $pid && end
-timing same "--clusters: the job is cancelled there" "$(SLURM_CONF=$work/far/slurm.conf squeue -h)" ""
+SLURM_CONF=$work/far/slurm.conf check "--clusters: the job is cancelled there" await prints "" squeue -h
 touch gate/open && study small
 same "... and not the local job of that number" "$(squeue -h -o '%i %T')" "$bystander PENDING"
 scancel "$bystander"
@@ -324,7 +324,7 @@ mv gate/hang-{login,scancel} && begin small && soon grep -q reattached log
 interrupt "a hanging scancel"
 mv gate/hang-{scancel,squeue} && begin small && soon test -e gate/hung-squeue
 interrupt "a hanging squeue"
-timing same "... still cancels the job" "$(squeue -h -t pending,running)" ""
+check "... still cancels the job" await prints "" squeue -h -t pending,running
 mv gate/{hang-squeue,open} && study small
 completes "... and the study can be resumed" small
 cp usual-login cluster/login
@@ -408,7 +408,7 @@ completes "workers, cancelled once" small
 machine "$gated PATH=$work/hanging:\$PATH"
 touch gate/hang-squeue && begin small "${queue[@]}" && soon test -e gate/hung-squeue
 interrupt "workers and a hanging squeue"
-timing same "... still cancels the workers" "$(squeue -h -t pending,running)" ""
+check "... still cancels the workers" await prints "" squeue -h -t pending,running
 gn study -q small.study.yaml -o out && rm gate/hang-* && study small
 machine scheduler=none tasks=1
 study unready "${queue[@]}"

@@ -152,9 +152,9 @@ kill -INT "${once[@]}" "${twice[@]}"
 sleep 0.5 # signals in quick succession count as one
 kill -INT "${twice[@]}" 2>/dev/null
 wait "${twice[@]}"
-timing within "a frozen broker: milliseconds until a second Ctrl-C has worked" $(($(date +%s%3N) - interrupted)) 0 1500
+timing within "a frozen broker: until a second Ctrl-C has worked, ms" $(($(date +%s%3N) - interrupted)) 0 1500
 wait "${once[@]}"
-timing within "and until a single one has" $(($(date +%s%3N) - interrupted)) 0 3000
+timing within "and until a single one has, ms" $(($(date +%s%3N) - interrupted)) 0 3000
 same "the studies can be resumed" "$(cat once.log twice.log | grep -c 'interrupted: 0 of .* repeat the command')" 3
 same "passwords in logs" "$(grep SECRET ./*.log)" ""
 finish

@@ -180,5 +180,5 @@ same "nothing crosses the partition between its two times" \
 same "no machine ends it early" "$(sql $db "SELECT until_ns > 499.9e6 FROM fault WHERE what = 'partition'")" 1
 timing within "the partition begins on all machines at its time, in ms" \
 	"$(sql $db "SELECT t_ns / 1e6 FROM fault WHERE what = 'partition'")" 300 302
-timing within "and ends at its time" "$(sql $db "SELECT until_ns / 1e6 FROM fault WHERE what = 'partition'")" 499.99 502
+timing within "and ends at its time, in ms" "$(sql $db "SELECT until_ns / 1e6 FROM fault WHERE what = 'partition'")" 499.99 502
 finish

@@ -41,7 +41,7 @@ same "the clock of m2, which is 6 hours ahead, is measured before, during and af
 	"$(sql far/run.db "SELECT min(t_ns) < 0, count(*) > 2,
 	max(t_ns) > (SELECT value FROM meta WHERE key = 'ended_ns'), min(abs(offset_ns - 6 * 3600e9) <= error_ns)
 	FROM clock WHERE machine = 2")" "1|1|1|1"
-timing within "the error bound covers the one-way delay" "$(fidelity far clock_error 'value / 1e6')" 2 5
+timing within "the error bound covers the one-way delay, ms" "$(fidelity far clock_error 'value / 1e6')" 2 5
 same "the load of each machine" \
 	"$(sql far/run.db "SELECT count(*) FROM machine_stat WHERE key = 'cpu_saturated'")" 2
 is_valid "20 ms" far/run.db
@@ -154,10 +154,11 @@ same "protocols on different machines share a clock" "$(sql clock/run.db "SELECT
 	WHERE key = 'ended_by'; SELECT min(value) > 0 FROM node_stat WHERE key = 'datagrams_received'")" $'duration\n1'
 same "a megabyte crosses over TCP, with plausible send times" "$(sql streams/run.db "SELECT sum(first),
 	min(t_ns - sent_ns) > 5e6, max(t_ns - sent_ns) < 30e9 FROM arrival WHERE via IS NOT NULL")" "5|1|1"
-timing within "a client's latency" "$(sql service/run.db "SELECT min(latency_ns) / 1e6 FROM request
+lasts "a client's latency, ms" "$(sql service/run.db "SELECT min(latency_ns) / 1e6 FROM request
 	WHERE outcome = 'ok'")" 20 42
-timing within "its outage begins with the kill on another machine" \
-	"$(sql service/run.db 'SELECT max(t_ns) / 1e9 FROM outage')" 0.9 1.1
+outage=$(sql service/run.db 'SELECT max(t_ns) / 1e9 FROM outage')
+within "it has an outage after the kill on another machine, s" "$outage" 0.5 1.6
+timing within "the outage begins with the kill, s" "$outage" 0.9 1.1
 same "the resources of every node" "$(sql service/run.db 'SELECT count(*) FROM resource WHERE t_ns = 0')" 3
 same "a program's output" "$(sql service/run.db "SELECT line FROM output WHERE node = 3 AND stream = 'stdout'")" hello
 same "a program's files" "$(cat service/nodes/writer/tmp/note; tail -c 4 service/nodes/writer/tmp/sparse)" $'kept\nend'

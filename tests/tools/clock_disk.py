@@ -116,7 +116,8 @@ def compare(path):
     shown = [row[1] + row[3] for row in rows]
     errors = [abs(got - wanted) for _, t, *both in rows if all(abs(t - start - a[0]) > 0.01 for a in actions)
               for got, wanted in zip(both, model(actions, t - start))]
-    print(len(errors) // 2, max(errors), "forward" if shown == sorted(shown) else "backward")
+    print(len(errors) // 2, sorted(errors)[len(errors) * 9 // 10], max(errors),
+          "forward" if shown == sorted(shown) else "backward")
 
 
 {"sample": sample, "waits": waits, "writes": writes, "schedule": schedule, "compare": compare}[sys.argv[1]](
