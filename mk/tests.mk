@@ -42,7 +42,7 @@ TIERS := net web remote packaging
 # test may be named by its source file.
 selected = $(patsubst %.c,$(B)/%,$(or $(wildcard $(TESTS)),$(TESTS),$(foreach t,$(1),$(TESTS_$(t)))))
 run_tests = $(call install_packages,build check $(1)) || exit; trap : INT TERM; \
-	$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";) \
+	$(if $(TESTS),,$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";)) \
 	$(call submake,test-programs PROGRAMS="$(filter $(B)/%,$(call selected,$(1)))") && \
 	GN=$(CURDIR)/$(BIN) GN_TOOLS=$(CURDIR)/$(B)/tests/tools GN_LOGS=$(B)/logs tests/run $(call selected,$(1)); \
 	$(call restore_owner,build gossipnet)
@@ -61,7 +61,7 @@ check-all:
 	+$(Q)$(call run_tests,check $(TIERS))
 
 # The unit tests, the command line and one live run under AddressSanitizer and UndefinedBehaviorSanitizer.
-TESTS_sanitized := $(call scripts,tests/cli) $(UNIT) tests/net/overlay.sh
+TESTS_sanitized := $(filter-out %/runner.sh,$(call scripts,tests/cli)) $(UNIT) tests/net/overlay.sh
 ifdef SAN
 build-sanitizers: all $(TOOLS) $(UNIT)
 check-sanitizers: export GN_SCHEDULES ?= 20
@@ -74,7 +74,7 @@ endif
 
 # Each fuzzer runs for FUZZ_SECONDS. With FUZZ_RUNS=N it tries the same N inputs every time instead, which
 # requires address space randomization to be off. It also allows a long time per input, because .ci/run gives
-# the fuzzers only idle CPU time.
+# the fuzzers only idle CPU time, and suspends them while a test is repeated.
 FUZZ_SECONDS ?= 60
 FUZZERS  := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/store/capture/pcapng.c \
@@ -92,7 +92,7 @@ build/fuzz/%.o: %.c Makefile | deps-fuzz
 fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 	$(Q)mkdir -p build/fuzz/$*-corpus
 	$(Q)$(FUZZ_CC),fuzzer -o build/fuzz/$* $^ $(PKG_LIBS)
-	$(if $(FUZZ_RUNS),setarch -R) build/fuzz/$* -timeout=$(if $(FUZZ_RUNS),600,10) -print_final_stats=0 -verbosity=0 \
+	$(if $(FUZZ_RUNS),setarch -R) build/fuzz/$* -timeout=$(if $(FUZZ_RUNS),1800,10) -print_final_stats=0 -verbosity=0 \
 		$(if $(FUZZ_RUNS),-reload=0 -seed=1 -runs=$(FUZZ_RUNS),-max_total_time=$(FUZZ_SECONDS)) \
 		build/fuzz/$*-corpus tests/fuzz/corpus/$*
 -include $(shell find build/fuzz -name '*.d' 2>&-)
