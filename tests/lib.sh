@@ -74,8 +74,8 @@ timing() {
 		time_bound "$2" "$3, wanted $4 .. $5" ascending "$4" "$3" "$5"
 	fi
 }
-# lasts DESCRIPTION GOT LOW HIGH: like `timing within`, for a time that load can only lengthen, such as a round
-# trip. A value below LOW is an ordinary failure.
+# lasts DESCRIPTION GOT LOW HIGH: like `timing within`, for a time that load can only lengthen, such as a
+# round trip. A value below LOW is an ordinary failure.
 lasts() {
 	if numbers "${@:2}" && ascending "$3" "$2" "$2"; then timing within "$@"; else within "$@"; fi
 }

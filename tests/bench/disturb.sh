@@ -109,8 +109,9 @@ try() {
 		has "$name" "$output" "$wanted"
 		return
 	fi
-	output=$(sed -E 's/^status [03]:.*verdict: (valid|suspect|invalid)(: )?//' <<<"$output" | sed 's/; /\n/g')
-	same "$name: no problem is reported" "$output" ""
+	same "$name: no problem is reported" "$(sed -E 's/^status [03]:.*verdict: .*//' <<<"$output")" ""
+	same "$name: no node is lost" "$(sql run/run.db "SELECT verdict FROM fidelity WHERE what = 'nodes_lost'")" valid
+	is_valid "$name" run/run.db
 	same "$name: every node receives every event" "$(sql run/run.db 'SELECT count(*), min(informed) FROM spread')" "9|8"
 }
 

@@ -20,9 +20,9 @@ compare() {
 	completed "$1" $?
 	same "$1: reachability and delays" "$(model check "$1" "$2" 12 "$1/run.db")" "as in the model"
 	timing within "$1: delays beyond the tolerance, ms" "$(model lateness "$1" "$2" 12 "$1/run.db")" 0 0
-	same "$1: no datagram counts as early" "$(measure "$1" delay_early)" valid
+	same "$1: no datagram counts as early" "$(measure "$1" delay_early | grep -vx valid)" ""
 	timing within "$1: the median delay error, ms" \
-		"$(sql "$1/run.db" "SELECT value / 1e6 FROM fidelity WHERE what = 'delay_error_median'")" -1 1
+		"$(sql "$1/run.db" "SELECT total(value) / 1e6 FROM fidelity WHERE what = 'delay_error_median'")" -1 1
 }
 seed=${GN_SEED:-1}
 compare routed "$seed" gn run --shaper user

@@ -85,8 +85,8 @@ links:
   - {between: [a, b], delay: 5ms}
   - {between: [a, c], delay: 5ms}
   - {between: [b, c], delay: 5ms}
-gossip: {protocol: gossipsub, overlay: neighbours, period: 200ms, validation: 600ms}
-events: [{at: 1s, from: a, size: 100k}]
+gossip: {protocol: gossipsub, overlay: neighbours, period: 300ms, validation: 450ms}
+events: [{at: 1500ms, from: a, size: 100k}]
 Y
 gn run -q --no-report -o gossipsub gossipsub.yaml
 completed "gossipsub" $?
