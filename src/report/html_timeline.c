@@ -2,7 +2,7 @@
 #include "report/html_timeline.h"
 
 #include "report/json_rows.h"
-#include "store/reader.h"
+#include "store/service/derive.h"
 
 #define STRING(x) #x
 #define NUMBER(x) STRING(x)
@@ -155,9 +155,14 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 		  "SELECT * FROM (SELECT * FROM outage ORDER BY until_ns - t_ns DESC LIMIT " LISTED_MAX
 		  ") ORDER BY t_ns" },
 		{ "impact",
-		  "SELECT fault, lane AS client, max(outage_ns) AS outage_ns, sum(requests) AS requests,"
-		  " sum(errors) AS errors, max(p99_before_ns) AS p99_before_ns, max(p99_after_ns) AS p99_after_ns"
-		  " FROM impact JOIN temp.page_client ON id = client GROUP BY 1, 2" },
+		  "SELECT fault, lane AS client, iif(max(outage_ns IS NULL AND requests > 0), NULL, max(outage_ns))"
+		  " AS outage_ns, sum(requests) AS requests, sum(errors) AS errors,"
+		  " max(p99_before_ns) AS p99_before_ns, max(p99_after_ns) AS p99_after_ns,"
+		  " max(longest_ns) AS longest_ns, max(outages) AS outages, max(open) AS open,"
+		  " max(ambiguous) AS ambiguous FROM impact JOIN temp.page_client ON id = client"
+		  " LEFT JOIN (" GN_CAUSED_SQL ") USING (fault, client) GROUP BY 1, 2" },
+		{ "candidate", "SELECT c.* FROM candidate AS c JOIN outage USING (client, t_ns)"
+			       " ORDER BY until_ns - t_ns DESC, client, t_ns, c.fault LIMIT " LISTED_MAX },
 		{ "agreement", "SELECT * FROM agreement" },
 		{ "leadership", "SELECT * FROM (SELECT * FROM leadership ORDER BY leaders > expected DESC,"
 				" until_ns - t_ns DESC LIMIT " LISTED_MAX ") ORDER BY t_ns" },

@@ -45,13 +45,13 @@ static int print_text(FILE *f, sqlite3_stmt *q, int column, size_t columns)
 	return printable ? gn_text_columns(printable) : 0;
 }
 
-/* Call @print for the first @limit rows of a query, and count the others. */
+/* Call @print for the first @limit rows of a query, and count the others. The query may use @limit as ?1. */
 static int print_rows(sqlite3 *db, FILE *f, const char *sql, size_t limit, const char *table,
 		      void (*print)(FILE *f, sqlite3_stmt *q), struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	size_t n = 0;
-	int step, r = gn_run_query(db, sql, &q, err);
+	int step, r = gn_db_select(db, sql, GN_ROW(gn_integer((int64_t)limit)), &q, err);
 
 	if (r)
 		return r;
@@ -71,49 +71,68 @@ enum {
 	TITLE,
 	CLIENT,
 	OUTAGE,
-	OPEN,
-	REQUESTS,
+	ONGOING,
 	ERRORS,
 	BEFORE,
 	AFTER,
+	LONGEST,
+	COUNT,
+	OPEN,
+	AMBIGUOUS,
 	AGREED,
 	NEVER,
 	ROW,
 	TITLES,
 	CLIENTS,
-	STATES
+	SEVERAL,
+	STATES,
+	ROWS
 };
 
+/* If there are more rows than the limit ?1, the table has the worst ones. */
 static const char faults[] = LABELED
 	", titled AS (SELECT id, t_ns, title || CASE WHEN until_ns > t_ns"
 	"   THEN printf(', %.3g s', (until_ns - t_ns) / 1e9) ELSE '' END AS title FROM fault),"
-	" unrecovered AS (SELECT fault, client FROM outage WHERE NOT recovered),"
+	" caused AS (" GN_CAUSED_SQL "),"
+	" seen AS (SELECT fault, label, min(id) AS first, max(outage_ns) AS outage,"
+	"   max(outage_ns IS NULL AND requests > 0) AS ongoing, sum(errors) AS errors,"
+	"   max(p99_before_ns) AS before, max(p99_after_ns) AS after, max(longest_ns) AS longest,"
+	"   max(outages) AS outages, max(open) AS open, max(ambiguous) AS ambiguous"
+	"   FROM impact JOIN labeled ON id = client LEFT JOIN caused USING (fault, client) GROUP BY 1, 2),"
 	" agreed AS (SELECT fault, max(after_ns) FILTER (WHERE outcome = 'agreed') AS after_ns,"
-	"   max(outcome = 'never') AS never FROM agreement GROUP BY fault)"
-	" SELECT f.t_ns, title, label, max(outage_ns), count(u.client), sum(requests), sum(errors),"
-	"  max(p99_before_ns), max(p99_after_ns), a.after_ns, a.never,"
-	"  row_number() OVER (ORDER BY f.t_ns, f.id, min(l.id)) AS row, max(length(title)) OVER (),"
-	"  max(length(label)) OVER (), EXISTS (SELECT 1 FROM state)"
-	"   AND EXISTS (SELECT 1 FROM state_source WHERE kind IS NOT 'healthcheck')"
-	" FROM titled AS f LEFT JOIN impact AS i ON i.fault = f.id LEFT JOIN labeled AS l ON l.id = i.client"
-	" LEFT JOIN unrecovered AS u ON u.fault = f.id AND u.client = i.client"
-	" LEFT JOIN agreed AS a ON a.fault = f.id GROUP BY f.id, label ORDER BY row";
+	"   max(outcome = 'never') AS never FROM agreement GROUP BY fault),"
+	" joined AS (SELECT * FROM titled LEFT JOIN seen AS s ON s.fault = id LEFT JOIN agreed AS a ON a.fault = id),"
+	" worst AS (SELECT * FROM joined ORDER BY ifnull(open, 0) + ifnull(never, 0) DESC, outage DESC,"
+	"   errors DESC, after_ns DESC, t_ns, id, first LIMIT ?1)"
+	" SELECT t_ns, title, label, outage, ongoing, errors, before, after, longest, outages, open, ambiguous,"
+	"  after_ns, never, row_number() OVER (ORDER BY t_ns, id, first) AS row, max(length(title)) OVER (),"
+	"  max(length(label)) OVER (), max(outages + ongoing > 1) OVER (), EXISTS (SELECT 1 FROM state)"
+	"   AND EXISTS (SELECT 1 FROM state_source WHERE kind IS NOT 'healthcheck'),"
+	"  (SELECT count(*) FROM joined) FROM worst ORDER BY row";
+
+/* Format the length of an outage, with the marks for a lower bound and for an ambiguous cause. */
+static const char *outage_text(char out[GN_NUMBER_MAX + 2], sqlite3_stmt *q, int column)
+{
+	char text[GN_NUMBER_MAX];
+
+	snprintf(out, GN_NUMBER_MAX + 2, "%s%s%s", sqlite3_column_int(q, OPEN) ? ">" : "",
+		 duration(text, q, column), sqlite3_column_int(q, AMBIGUOUS) ? "?" : "");
+	return out;
+}
 
 static void print_impact(FILE *f, sqlite3_stmt *q, int width)
 {
-	char text[GN_NUMBER_MAX], outage[GN_NUMBER_MAX + 1], after[GN_NUMBER_MAX];
+	char before[GN_NUMBER_MAX], after[GN_NUMBER_MAX], outage[GN_NUMBER_MAX + 2];
 
-	if (is_null(q, OUTAGE) && sqlite3_column_int64(q, REQUESTS))
-		strcpy(outage, "ongoing");
-	else
-		snprintf(outage, sizeof(outage), "%s%s", sqlite3_column_int(q, OPEN) ? ">" : "",
-			 duration(text, q, OUTAGE));
 	fputs("  ", f);
 	const int used = print_text(f, q, CLIENT, NAME_COLUMNS);
 
-	fprintf(f, "%*s  %9s  %6" PRId64 "  %10s  %9s", width - used, "", outage,
-		(int64_t)sqlite3_column_int64(q, ERRORS), duration(text, q, BEFORE),
-		duration(after, q, AFTER));
+	fprintf(f, "%*s  %9s", width - used, "",
+		sqlite3_column_int(q, ONGOING) ? "ongoing" : outage_text(outage, q, OUTAGE));
+	if (sqlite3_column_int(q, SEVERAL))
+		fprintf(f, "  %9s  %5d", outage_text(outage, q, LONGEST), sqlite3_column_int(q, COUNT));
+	fprintf(f, "  %6" PRId64 "  %10s  %9s", (int64_t)sqlite3_column_int64(q, ERRORS),
+		duration(before, q, BEFORE), duration(after, q, AFTER));
 }
 
 static void print_fault(FILE *f, sqlite3_stmt *q)
@@ -121,12 +140,14 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 	const int titles = GN_MIN(sqlite3_column_int(q, TITLES), TITLE_COLUMNS);
 	const int clients = GN_MIN(GN_MAX(sqlite3_column_int(q, CLIENTS), 6), NAME_COLUMNS);
 	const bool has_clients = !is_null(q, CLIENTS), has_states = sqlite3_column_int(q, STATES);
+	const int row = sqlite3_column_int(q, ROW), omitted = sqlite3_column_int(q, ROWS) - FAULT_ROWS;
 	char text[GN_NUMBER_MAX];
 
-	if (sqlite3_column_int(q, ROW) == 1) {
+	if (row == 1) {
 		fprintf(f, "%-*s", titles + 9, "fault");
 		if (has_clients)
-			fprintf(f, "  %-*s     outage  errors  p99 before  p99 after", clients, "client");
+			fprintf(f, "  %-*s     outage%s  errors  p99 before  p99 after", clients, "client",
+				sqlite3_column_int(q, SEVERAL) ? "    longest  count" : "");
 		fputs(has_states ? "  all agree after\n" : "\n", f);
 	}
 	fprintf(f, "%5.1f s  ", seconds(q, AT));
@@ -135,6 +156,24 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 		print_impact(f, q, clients);
 	if (has_states)
 		fprintf(f, "  %15s", sqlite3_column_int(q, NEVER) ? "never" : duration(text, q, AGREED));
+	fputc('\n', f);
+	if (row == FAULT_ROWS && omitted > 0)
+		fprintf(f, "  and %d more that are no worse; see the table impact\n", omitted);
+}
+
+static const char ambiguous_outages[] = LABELED
+	"SELECT label, o.t_ns, o.until_ns - o.t_ns, group_concat(printf('\"%s\"', title), ' or ')"
+	" FROM candidate AS c JOIN outage AS o USING (client, t_ns) JOIN labeled AS l ON l.id = client"
+	" JOIN fault AS f ON f.id = c.fault GROUP BY client, o.t_ns ORDER BY 3 DESC, 2";
+
+static void print_ambiguous(FILE *f, sqlite3_stmt *q)
+{
+	char text[GN_NUMBER_MAX];
+
+	fputs("? the outage of ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fprintf(f, " at %.2f s for %s may be due to ", seconds(q, 1), duration(text, q, 2));
+	print_text(f, q, 3, TEXT_COLUMNS);
 	fputc('\n', f);
 }
 
@@ -274,6 +313,7 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		void (*print)(FILE *f, sqlite3_stmt *q);
 	} parts[] = {
 		{ faults, "impact", FAULT_ROWS, print_fault },
+		{ ambiguous_outages, "candidate", LIST_ROWS, print_ambiguous },
 		{ other_outages, "outage", LIST_ROWS, print_outage },
 		{ durability, "durability", FAULT_ROWS, print_durability },
 		{ lost_series, "lost_write", LIST_ROWS, print_lost_series },

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the description of a topology in run.db: its nodes, addresses, gossip parameters and meta rows. */
+/* Stores the description of a topology in run.db: its nodes, addresses, routes, parameters and meta rows. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "store/messages.h"
 #include "store/writer.h"
+#include "topo/clients/client.h"
 #include "topo/regions/regions.h"
+#include "topo/routing/paths.h"
 #include "topo/warnings/blocked_links.h"
 #include "topo/warnings/event_backlog.h"
 #include "topo/ethernet/ethernet.h"
+
+enum { ROUTES_MAX = 10000 };
 
 static const char *const overlay_names[] = {
 	[GN_OVERLAY_FULL] = "full",
@@ -90,6 +94,36 @@ static int insert_addresses(struct gn_store *s, const struct gn_ethernet *e, str
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
 		for (uint32_t k = 0; !r && k < i->n_ips; k++)
 			r = gn_store_address(s, i, &i->ips[k], "fixed", err);
+	return r;
+}
+
+static int insert_route(struct gn_store *s, struct gn_paths *paths, uint32_t from, uint32_t to,
+			struct gn_err *err)
+{
+	uint32_t hops[GN_TTL], n = 0;
+	int r = to != GN_NONE && gn_paths_trace(paths, from, to, hops, GN_ARRAY_LEN(hops), &n)
+			? gn_fail(err, -ENOMEM, "out of memory")
+			: 0;
+
+	for (uint32_t i = 0; !r && n && i <= n; i++)
+		r = gn_store_row(s, GN_TABLE_ROUTE,
+				 GN_ROW(gn_id(from), gn_id(to), gn_integer(i),
+					gn_id(i < n ? paths->t->links[hops[i] / 2].node[hops[i] % 2] : to)),
+				 err);
+	return r;
+}
+
+/* Store the route from each client to each of its servers. */
+static int insert_routes(struct gn_store *s, const struct gn_topology *t, struct gn_err *err)
+{
+	GN_CLEANUP(gn_paths_done) struct gn_paths paths;
+	int r = gn_paths_init(&paths, t) ? gn_fail(err, -ENOMEM, "out of memory") : 0, left = ROUTES_MAX;
+
+	for (const struct gn_client_plan *c = t->clients; c < t->clients + t->n_clients; c++)
+		for (uint32_t i = 0; i < c->n_nodes; i++)
+			for (uint32_t k = 0; !r && k < GN_MAX(c->n_targets, 1u) && left-- > 0; k++)
+				r = insert_route(s, &paths, c->nodes[i],
+						 c->n_targets ? c->targets[k] : c->exchange.server, err);
 	return r;
 }
 
@@ -237,6 +271,8 @@ int gn_store_describe(struct gn_store *s, const struct gn_topology *t, struct gn
 		r = insert_nodes(s, t, err);
 	if (!r && t->ethernet)
 		r = insert_addresses(s, t->ethernet, err);
+	if (!r && t->n_clients && !t->ethernet && !gn_is_pairwise(t))
+		r = insert_routes(s, t, err);
 	for (uint32_t i = 0; !r && i < t->n_links; i++) {
 		r = gn_store_describe_link(s, &t->links[i], i, 0, err);
 		if (!r)

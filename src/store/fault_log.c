@@ -181,6 +181,36 @@ static int write_nodes(struct gn_fault_log *log, const struct row *row, struct g
 	return r;
 }
 
+/* ---- the table fault_delay ---- */
+
+/* Return the delay that the topology gives to the @i-th place of the action @a, which sets links or paths. */
+static gn_dur planned_delay(const struct gn_topology *t, const struct gn_action *a, uint32_t i)
+{
+	if (a->n_targets)
+		return t->links[a->targets[i] / 2].shape[a->targets[i] % 2].delay;
+	return a->n_pairs ? t->matrix->pairs[a->pairs[i]].delay : t->network.delay;
+}
+
+static int write_delay(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
+{
+	const struct gn_action *a = row->action;
+	gn_dur delay = 0, jitter = 0;
+
+	for (uint32_t i = 0; a->what == GN_ACTION_SET && i < gn_action_places(a); i++) {
+		const struct gn_shape *set = &a->values[a->n_targets ? i : 0];
+
+		if (a->fields & GN_SHAPE_DELAY)
+			delay = GN_MAX(delay, GN_MAX(set->delay, planned_delay(log->t, a, i)));
+		if (a->fields & GN_SHAPE_JITTER)
+			jitter = GN_MAX(jitter, set->jitter);
+	}
+	if (!delay && !jitter)
+		return 0;
+	return gn_store_row(log->store, GN_TABLE_FAULT_DELAY,
+			    GN_ROW(gn_id(row->id), gn_integer((int64_t)delay), gn_integer((int64_t)jitter)),
+			    err);
+}
+
 /* ---- the table fault ---- */
 
 static int write_row(struct gn_fault_log *log, const struct row *row, struct gn_value until,
@@ -230,6 +260,8 @@ static int begin_row(struct gn_fault_log *log, const struct gn_executed_action *
 
 	if (r == 0)
 		r = write_nodes(log, row, err);
+	if (r == 0)
+		r = write_delay(log, row, err);
 	if (lasts) {
 		log->known[a->fault].open = true;
 		watch(log, row);

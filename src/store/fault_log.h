@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Fills the tables `fault` and `fault_node` from the actions that a live run or a simulation executes.
+ * Fills the tables `fault`, `fault_node` and `fault_delay` from the actions that a run executes.
  *
  * The log knows few verbs. An action that leaves an active fault behind (see active_faults.h) opens a row,
  * and the row ends when that fault is no longer in effect at any of its targets. An action without a kind of

@@ -131,7 +131,13 @@
 	TABLE(TUNNEL, "tunnel", "REPLACE",                                                                      \
 	      "(src INTEGER, dst INTEGER, transit_ns INTEGER, allowed_ns INTEGER, datagram_bytes INTEGER,"      \
 	      "  frames INTEGER, lost INTEGER, late INTEGER, lateness_max_ns INTEGER,"                          \
-	      "  PRIMARY KEY (src, dst)) WITHOUT ROWID")
+	      "  PRIMARY KEY (src, dst)) WITHOUT ROWID")                                                        \
+	TABLE(FAULT_DELAY, "fault_delay", "ABORT",                                                              \
+	      "(fault INTEGER PRIMARY KEY, delay_ns INTEGER, jitter_ns INTEGER)")                               \
+	TABLE(ROUTE, "route", "IGNORE",                                                                         \
+	      "(src INTEGER, dst INTEGER, hop INTEGER, node INTEGER,"                                           \
+	      "  PRIMARY KEY (src, dst, hop)) WITHOUT ROWID")                                                   \
+	TABLE(CANDIDATE, "candidate", "ABORT", "(client INTEGER, t_ns INTEGER, fault INTEGER)")
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_db_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

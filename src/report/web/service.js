@@ -44,10 +44,20 @@ const agreedAfter = (rows, live) => {
 		: agreed.length ? duration(Math.max(...agreed.map(a => a.after_ns))) : "–";
 };
 
-/** @param {Row | undefined} impact @param {Row[]} outages of the same fault and lane */
-const impactCells = (impact, outages) => !impact ? ["–", "–", "–", "–"] : [
-	impact.outage_ns === null && impact.requests ? marked("ongoing", true)
-		: marked(`${outages.some(o => !o.recovered) ? "≥ " : ""}${duration(impact.outage_ns)}`, impact.outage_ns),
+/** @param {Row} impact */
+const isOngoing = impact => impact.outage_ns === null && impact.requests > 0;
+
+/** Return whether a sum of outages does not tell the whole story. @param {Run} run */
+const hasSeveralOutages = ({ data }) => data.impact.some(i => i.outages > (isOngoing(i) ? 0 : 1));
+
+/** @param {Row} impact @param {number | null} length */
+const outageCell = (impact, length) =>
+	marked(`${impact.open ? "≥ " : ""}${duration(length)}${impact.ambiguous ? " ?" : ""}`, length);
+
+/** @param {Row | undefined} impact @param {boolean} several */
+const impactCells = (impact, several) => !impact ? Array(several ? 6 : 4).fill("–") : [
+	isOngoing(impact) ? marked("ongoing", true) : outageCell(impact, impact.outage_ns),
+	...several ? [outageCell(impact, impact.longest_ns), count(impact.outages || 0)] : [],
 	count(impact.errors), duration(impact.p99_before_ns), duration(impact.p99_after_ns)];
 
 /** @param {import("./clients.js").Lane} lane */
@@ -55,7 +65,7 @@ const laneName = ({ name, clients }) => userText(clients.size > 1 ? `${name} (wo
 
 /** @param {Run} run @returns {Child[][]} one row for each fault and client */
 const faultRows = run => {
-	const { fault: faults, state, live } = run.data, all = lanes(run);
+	const { fault: faults, state, live } = run.data, all = lanes(run), several = hasSeveralOutages(run);
 	const [impacts, agreements, outages] = [run.data.impact, run.data.agreement, run.data.outage]
 		.map(rows => groups(rows, "fault"));
 
@@ -69,15 +79,26 @@ const faultRows = run => {
 
 		return !all.length ? [[...head, ...agreement]]
 			: all.map((lane, i) => [...i ? ["", ""] : head, laneName(lane),
-				...impactCells((impacts.get(id) || []).find(row => row.client === lane.id),
-					caused.filter(o => lane.clients.has(o.client))), ...i ? agreement.map(() => "") : agreement]);
+				...impactCells((impacts.get(id) || []).find(row => row.client === lane.id), several),
+				...i ? agreement.map(() => "") : agreement]);
 	});
 };
 
 /** @param {Run} run */
-const faultHeads = ({ data }) => ["At", "Fault",
-	...data.client.length ? ["Client", "Outage", "Errors", "p99 before", "p99 after"] : [],
-	...data.state.length ? ["All agree after"] : []];
+const faultHeads = run => ["At", "Fault",
+	...run.data.client.length ? ["Client", "Outage", ...hasSeveralOutages(run) ? ["Longest", "Count"] : [],
+		"Errors", "p99 before", "p99 after"] : [],
+	...run.data.state.length ? ["All agree after"] : []];
+
+/** @param {Run} run @returns {Child[][]} one row for each outage that has several possible causes */
+const ambiguousRows = run => {
+	const name = clientNames(run), titles = new Map(run.data.fault.map(f => [f.id, f.title]));
+	const keyed = run.data.candidate.map(c => ({ ...c, outage: `${c.client} ${c.t_ns}` }));
+
+	return [...groups(keyed, "outage").values()].map(rows => [
+		jump(run, rows[0].t_ns, rows[0].t_ns, moment(rows[0].t_ns)), userText(name(rows[0].client)),
+		userText(rows.map(c => `“${titles.get(c.fault)}”`).join(" or "))]);
+};
 
 /** @param {Run} run @returns {Child[]} */
 const durability = run => {
@@ -98,19 +119,21 @@ const durability = run => {
 /** @param {Run} run */
 export const service = run => {
 	const impact = shortTable([], 24), writes = h("div", { id: "durability" });
+	const ambiguous = shortTable(["At", "Client", "Possible causes"], 5, "Outages with an ambiguous cause (?)");
 	const unexplained = shortTable(["At", "Client", "Outage", "Errors"], 5, "Outages without a fault");
 	const split = shortTable(["At", "State", "Finding", "For", "Nodes"], 5, "Too many leaders");
 	const lost = shortTable(["Sent", "Acknowledged", "Client", "By", "Value"], 5);
-	const element = section("service", "Effect on the service", impact.element, unexplained.element, split.element,
-		writes, lost.element);
+	const element = section("service", "Effect on the service", impact.element, ambiguous.element,
+		unexplained.element, split.element, writes, lost.element);
 
-	[impact.element.id, unexplained.element.id, split.element.id, lost.element.id] =
-		["impact", "unexplained", "leaders", "lost-writes"];
+	[impact.element.id, ambiguous.element.id, unexplained.element.id, split.element.id, lost.element.id] =
+		["impact", "ambiguous", "unexplained", "leaders", "lost-writes"];
 	run.watch(() => {
 		const { outage, leadership, lost_write: lostWrites } = run.data, name = clientNames(run);
 
 		if (run.isService())
 			impact.draw(faultRows(run), faultHeads(run));
+		ambiguous.draw(ambiguousRows(run));
 		unexplained.draw(outage.filter(o => o.fault === null).map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
 			userText(name(o.client)), marked(outageLength(o), true), count(o.errors)]));
 		split.draw(leadership.filter(p => p.leaders > p.expected)

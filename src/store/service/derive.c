@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/service/derive.h"
 
-static const char *const tables[] = { "client_total", "outage", "impact", "agreement", "leadership" };
+static const char *const tables[] = { "client_total", "outage",	   "candidate",
+				      "impact",	      "agreement", "leadership" };
 
 bool gn_run_has_service(sqlite3 *db)
 {

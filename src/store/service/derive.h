@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* The tables of run.db that are computed from its other tables: client_total, outage, impact, agreement and
- * leadership. gossipnet-service(7) defines their contents. */
+/* The tables of run.db that are computed from its other tables: client_total, outage, candidate, impact,
+ * agreement and leadership. gossipnet-service(7) defines their contents. */
 #ifndef GN_STORE_SERVICE_DERIVE_H
 #define GN_STORE_SERVICE_DERIVE_H
 
 #include "store/reader.h"
+
+/* A query with one row for each fault and client, about the outages that the fault may have caused. */
+#define GN_CAUSED_SQL                                                                           \
+	"SELECT ifnull(c.fault, o.fault) AS fault, client, max(until_ns - t_ns) AS longest_ns," \
+	" count(*) AS outages, NOT min(recovered) AS open, count(c.fault) > 0 AS ambiguous"     \
+	" FROM outage AS o LEFT JOIN candidate AS c USING (client, t_ns) GROUP BY 1, 2"
 
 /* Fill the derived tables in the file of a finished run. @db is writable and in a transaction. */
 int gn_run_derive(sqlite3 *db, struct gn_err *err);
@@ -16,7 +22,7 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err);
 /* Return whether the run has clients or states, and therefore anything to derive. */
 bool gn_run_has_service(sqlite3 *db);
 
-/* Insert the rows of the tables client_total, outage and impact. */
+/* Insert the rows of the tables client_total, outage, candidate and impact. */
 int gn_derive_outages(sqlite3 *db, struct gn_err *err);
 
 /* Insert the rows of the tables agreement and leadership. */

@@ -1,28 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Attributes the outages and errors of each client to the faults, and fills the tables client_total, outage
- * and impact. */
+/* Attributes the outages and errors of each client to the faults, and fills the tables client_total, outage,
+ * candidate and impact. */
+#include <string.h>
+
 #include "store/service/derive.h"
 #include "store/service/outages.h"
-
-/* A fault is recorded after it has taken effect, so its first symptom can be slightly older. */
-#define RECORDING_DELAY ((int64_t)(10 * GN_MSEC))
-/* The end of a fault can cause an outage too, for example when a returning member forces an election. */
-#define AFTERMATH ((int64_t)(10 * GN_SEC))
-#define NO_FAULT  SIZE_MAX
-
-struct fault {
-	int64_t id, begin, end; /* @end is INT64_MAX if the fault never ended */
-};
-
-struct faults {
-	struct fault *all; /* sorted by .begin */
-	size_t n, cap;
-};
 
 /* What one client saw of one fault. */
 struct impact {
 	int64_t outage, errors;
-	bool masked; /* the fault began during an outage */
+	bool ongoing; /* the fault began during an outage that it did not cause */
 };
 
 /* The requests of one client that ended between the beginnings of two consecutive faults. */
@@ -31,102 +18,87 @@ struct period {
 	struct gn_value p99;
 };
 
-static int read_faults(sqlite3 *db, struct faults *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_db_select(db, "SELECT id, t_ns, coalesce(until_ns, ?) FROM fault ORDER BY t_ns, id",
-				   GN_ROW(gn_integer(INT64_MAX)), &q, err);
+/* The statements are prepared once, because there is a row for each fault and client. */
+struct writer {
+	sqlite3 *db;
+	sqlite3_stmt *outage, *candidate, *impact;
+	struct gn_past_faults faults;
+	struct gn_causes causes;
+	struct impact *impacts; /* by fault, for the current client */
+};
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->all[ret->n++] = (struct fault){ sqlite3_column_int64(q, 0),
-						     GN_MIN(sqlite3_column_int64(q, 1), INT64_MAX / 2),
-						     sqlite3_column_int64(q, 2) };
-	}
-	return gn_run_end(db, step, err);
+static int insert(const struct writer *w, sqlite3_stmt *q, struct gn_row row, struct gn_err *err)
+{
+	sqlite3_reset(q);
+	gn_db_bind(q, row);
+	return gn_run_end(w->db, sqlite3_step(q), err);
 }
 
-/* Return the number of faults that had begun at @t. */
-static size_t begun(const struct faults *f, int64_t t)
+static bool is_cause(const struct gn_causes *causes, size_t fault)
 {
-	size_t low = 0, high = f->n;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (f->all[middle].begin <= t)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	for (size_t i = 0; i < causes->n; i++)
+		if (causes->all[i] == fault)
+			return true;
+	return false;
 }
 
-/* Return the index of the fault that began or ended last before a symptom at @t, or NO_FAULT. If one fault
- * ends as another begins, the new fault is the cause. */
-static size_t cause(const struct faults *f, int64_t t)
+/* Write the outage @p, whose causes are in @w. */
+static int write_outage(struct writer *w, const struct gn_past_client *c, const struct gn_pause *p,
+			struct gn_err *err)
 {
-	size_t found = NO_FAULT;
-	int64_t latest = INT64_MIN;
+	const struct gn_past_faults *f = &w->faults;
+	const struct gn_causes *causes = &w->causes;
+	int r = insert(w, w->outage,
+		       GN_ROW(gn_integer(c->id), gn_integer(p->begin), gn_integer(p->end),
+			      gn_integer(p->recovered), gn_integer(p->errors),
+			      causes->n ? gn_integer(f->all[causes->all[0]].id) : GN_NULL),
+		       err);
 
-	for (size_t i = 0, n = begun(f, t + RECORDING_DELAY); i < n; i++) {
-		const struct fault *x = &f->all[i];
-		const int64_t changed = x->end <= t ? GN_MAX(x->begin, x->end - RECORDING_DELAY) : x->begin;
-
-		if (x->end >= t - AFTERMATH && changed >= latest) {
-			latest = changed;
-			found = i;
-		}
+	for (size_t i = gn_faults_begun(f, p->begin); i < f->n && f->all[i].begin < p->end; i++)
+		w->impacts[i].ongoing |= !is_cause(causes, i);
+	for (size_t i = 0; !r && i < causes->n; i++) {
+		w->impacts[causes->all[i]].outage += p->end - p->begin;
+		w->impacts[causes->all[i]].errors += p->errors;
+		if (causes->n > 1)
+			r = insert(w, w->candidate,
+				   GN_ROW(gn_integer(c->id), gn_integer(p->begin),
+					  gn_integer(f->all[causes->all[i]].id)),
+				   err);
 	}
-	return found;
-}
-
-static int write_outage(sqlite3 *db, const struct gn_past_client *c, const struct gn_client_outage *o,
-			const struct faults *f, struct impact *impacts, struct gn_err *err)
-{
-	const size_t fault = cause(f, o->begin);
-
-	for (size_t i = begun(f, o->begin); i < f->n && f->all[i].begin < o->end; i++)
-		impacts[i].masked = true;
-	if (fault != NO_FAULT) {
-		impacts[fault].outage += o->end - o->begin;
-		impacts[fault].errors += o->errors;
-	}
-	return gn_db_execute(db, "INSERT INTO outage VALUES(?, ?, ?, ?, ?, ?)",
-			     GN_ROW(gn_integer(c->id), gn_integer(o->begin), gn_integer(o->end),
-				    gn_integer(o->recovered), gn_integer(o->errors),
-				    fault == NO_FAULT ? GN_NULL : gn_integer(f->all[fault].id)),
-			     err);
+	return r;
 }
 
 /* Attribute the failed requests from @first up to @after, which belong to no outage. */
-static void count_errors(const struct gn_past_client *c, size_t first, size_t after, const struct faults *f,
-			 struct impact *impacts)
+static void count_errors(struct writer *w, const struct gn_past_client *c, size_t first, size_t after)
 {
-	for (const struct gn_past_request *r = c->requests + first; r < c->requests + after; r++) {
-		const size_t fault = r->outcome == GN_PAST_FAILED ? cause(f, r->ended) : NO_FAULT;
+	for (size_t i = first; i < after; i++) {
+		const struct gn_past_request *r = &c->requests[i];
 
-		if (fault != NO_FAULT)
-			impacts[fault].errors++;
+		if (r->outcome != GN_PAST_FAILED)
+			continue;
+		gn_causes_find(&w->faults, c, &(struct gn_symptom){ i, i + 1, r->sent, r->sent, r->ended },
+			       &w->causes);
+		for (size_t k = 0; k < w->causes.n; k++)
+			w->impacts[w->causes.all[k]].errors++;
 	}
 }
 
-static int write_outages(sqlite3 *db, const struct gn_past_client *c, const struct faults *f,
-			 struct impact *impacts, struct gn_err *err)
+static int write_outages(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
 {
-	struct gn_client_outages found = { 0 };
+	struct gn_pauses found = { 0 };
 	size_t counted = 0;
-	int r = gn_client_outages_find(c, &found) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
+	int r = gn_pauses_find(c, &w->faults, &found) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 
 	for (size_t i = 0; !r && i < found.n; i++) {
-		count_errors(c, counted, found.all[i].first, f, impacts);
-		counted = found.all[i].after;
-		r = write_outage(db, c, &found.all[i], f, impacts, err);
+		const struct gn_pause *p = &found.all[i];
+
+		count_errors(w, c, counted, p->symptom.first);
+		counted = p->symptom.after;
+		gn_causes_find(&w->faults, c, &p->symptom, &w->causes);
+		if (!p->excuse || w->causes.direct)
+			r = write_outage(w, c, p, err);
 	}
-	count_errors(c, counted, c->n, f, impacts);
+	count_errors(w, c, counted, c->n);
 	free(found.all);
 	return r;
 }
@@ -138,7 +110,7 @@ static struct gn_value percentile(const int64_t *sorted, size_t n, uint64_t ppm)
 
 /* Fill @ret, which has one zeroed period before the first fault and one after each fault. Return: 0 or
  * -ENOMEM. */
-static int measure_periods(const struct gn_past_client *c, const struct faults *f, struct period *ret)
+static int measure_periods(const struct gn_past_client *c, const struct gn_past_faults *f, struct period *ret)
 {
 	GN_CLEANUP(gn_free_p) struct gn_past_request *grouped = malloc(c->n * sizeof(*grouped));
 	GN_CLEANUP(gn_free_p) int64_t *latencies = malloc(c->n * sizeof(*latencies));
@@ -147,11 +119,11 @@ static int measure_periods(const struct gn_past_client *c, const struct faults *
 	if (!grouped || !latencies)
 		return -ENOMEM;
 	for (size_t i = 0; i < c->n; i++)
-		ret[begun(f, c->requests[i].ended)].n++;
+		ret[gn_faults_begun(f, c->requests[i].ended)].n++;
 	for (size_t k = 0; k <= f->n; k++)
 		ret[k].first = end += ret[k].n;
 	for (size_t i = 0; i < c->n; i++)
-		grouped[--ret[begun(f, c->requests[i].ended)].first] = c->requests[i];
+		grouped[--ret[gn_faults_begun(f, c->requests[i].ended)].first] = c->requests[i];
 	for (size_t k = 0; k <= f->n; k++) {
 		const size_t n = gn_sorted_latencies(grouped + ret[k].first, ret[k].n, latencies);
 
@@ -177,60 +149,76 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 			     err);
 }
 
-static struct impact add_up(const struct impact *impacts, size_t n)
+static int write_impacts(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
 {
-	struct impact sum = { 0 };
-
-	for (size_t i = 0; i < n; i++)
-		sum = (struct impact){ sum.outage + impacts[i].outage, sum.errors + impacts[i].errors,
-				       sum.masked || impacts[i].masked };
-	return sum;
-}
-
-/* The effects of faults that begin together cannot be told apart, so each of them gets the sum. */
-static int write_impacts(sqlite3 *db, const struct gn_past_client *c, const struct faults *f,
-			 struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) struct impact *impacts = calloc(f->n + 1, sizeof(*impacts));
+	const struct gn_past_faults *f = &w->faults;
 	GN_CLEANUP(gn_free_p) struct period *periods = calloc(f->n + 1, sizeof(*periods));
 
-	if (!impacts || !periods || measure_periods(c, f, periods))
+	if (!periods || measure_periods(c, f, periods))
 		return gn_fail(err, -ENOMEM, "out of memory");
+	memset(w->impacts, 0, f->n * sizeof(*w->impacts));
 	struct gn_value before = periods[0].p99;
-	int r = write_outages(db, c, f, impacts, err);
+	int r = write_outages(w, c, err);
 
+	/* Faults that begin together share one period. */
 	for (size_t first = 0, end; !r && first < f->n; first = end) {
-		end = begun(f, f->all[first].begin + RECORDING_DELAY);
-		const struct impact sum = add_up(impacts + first, end - first);
+		end = gn_faults_begun(f, f->all[first].begin + GN_RECORDING_DELAY);
 		const struct period *after = &periods[end];
-		const struct gn_value outage =
-			sum.outage || (after->n && !sum.masked) ? gn_integer(sum.outage) : GN_NULL;
 
-		for (size_t i = first; !r && i < end; i++)
-			r = gn_db_execute(db, "INSERT INTO impact VALUES(?, ?, ?, ?, ?, ?, ?)",
-					  GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id), outage,
-						 gn_integer((int64_t)after->n), gn_integer(sum.errors),
-						 before, after->p99),
-					  err);
+		for (size_t i = first; !r && i < end; i++) {
+			const struct impact *own = &w->impacts[i];
+			const bool known = !own->ongoing && (own->outage || after->n);
+
+			r = insert(w, w->impact,
+				   GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id),
+					  known ? gn_integer(own->outage) : GN_NULL,
+					  gn_integer((int64_t)after->n), gn_integer(own->errors), before,
+					  after->p99),
+				   err);
+		}
 		if (after->n)
 			before = after->p99;
 	}
 	return r;
 }
 
+static int open_writer(struct writer *w, struct gn_err *err)
+{
+	int r = gn_past_faults_read(w->db, &w->faults, err);
+
+	w->impacts = calloc(w->faults.n + 1, sizeof(*w->impacts));
+	w->causes.all = calloc(w->faults.n + 1, sizeof(*w->causes.all));
+	if (!w->impacts || !w->causes.all)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	if (!r)
+		r = gn_run_query(w->db, "INSERT INTO outage VALUES(?, ?, ?, ?, ?, ?)", &w->outage, err);
+	if (!r)
+		r = gn_run_query(w->db, "INSERT INTO candidate VALUES(?, ?, ?)", &w->candidate, err);
+	return r ? r : gn_run_query(w->db, "INSERT INTO impact VALUES(?, ?, ?, ?, ?, ?, ?)", &w->impact, err);
+}
+
+static void close_writer(struct writer *w)
+{
+	sqlite3_finalize(w->outage);
+	sqlite3_finalize(w->candidate);
+	sqlite3_finalize(w->impact);
+	gn_past_faults_done(&w->faults);
+	free(w->causes.all);
+	free(w->impacts);
+}
+
 int gn_derive_outages(sqlite3 *db, struct gn_err *err)
 {
 	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
-	struct faults faults = { 0 };
+	GN_CLEANUP(close_writer) struct writer w = { .db = db };
 	int r = gn_past_clients_read(db, NULL, &clients, err);
 
-	if (!r)
-		r = read_faults(db, &faults, err);
+	if (!r && clients.n)
+		r = open_writer(&w, err);
 	for (size_t i = 0; !r && i < clients.n; i++) {
 		r = write_total(db, &clients.all[i], err);
 		if (!r && clients.all[i].n)
-			r = write_impacts(db, &clients.all[i], &faults, err);
+			r = write_impacts(&w, &clients.all[i], err);
 	}
-	free(faults.all);
 	return r;
 }

@@ -6,11 +6,19 @@
  */
 #include "store/service/outages.h"
 
-/* By default, a shorter pause without errors is latency. A busy machine causes such pauses by itself. */
+/* By default, a pause must exceed the request interval by this much. A busy machine causes shorter ones. */
 #define SHORTEST_STALL ((int64_t)(25 * GN_MSEC))
+/* A service that is frozen most of the time must not pass that off as its usual jitter. */
+#define JITTER_MAX ((int64_t)(500 * GN_MSEC))
 
-/* The first request also waits for ARP and for the handshakes of TCP and TLS. */
-enum { SETUP_ROUND_TRIPS = 4 };
+enum {
+	SETUP_ROUND_TRIPS = 4, /* a new connection waits for ARP and for the handshakes of TCP and TLS */
+	CROSSINGS = 6,	       /* a request and its replication may cross three delayed links, both ways */
+	USUAL_PPM = 750000,    /* the percentile of the usual latency */
+	PERIOD_REQUESTS = 20, /* the usual latency is measured in periods of at least so many requests, */
+};
+
+#define PERIOD ((int64_t)GN_SEC) /* and at least this long */
 
 struct reply {
 	int64_t t;
@@ -19,8 +27,13 @@ struct reply {
 
 struct search {
 	const struct gn_past_client *c;
-	struct gn_client_outages *found;
-	int64_t stall, fastest; /* the shortest outage without errors; the lowest latency, or 0 */
+	const struct gn_past_faults *faults;
+	struct gn_pauses *found;
+	int64_t *latencies;	/* scratch space for all requests */
+	int64_t *after_change;	/* by 2 * fault + (0 or 1 for its end): a cache of latency_after(), or 0 */
+	int64_t fastest; /* the lowest latency before a fault changes a delay, or 0 */
+	int64_t usual; /* latency; 0 if no request succeeded */
+	int64_t stall, jitter;	/* the shortest outage without errors, and how much jitter adds to it */
 	size_t next;		/* the request after the newest one that has been answered */
 	int64_t last_reply;	/* valid if next > 0 */
 };
@@ -34,78 +47,196 @@ static int compare_replies(const void *a, const void *b)
 	return (x->request > y->request) - (x->request < y->request);
 }
 
-/* Return the time at which the reply to the next unanswered request is due. */
-static int64_t due(const struct search *s)
+/* Return the number of requests that were sent before @t. */
+static size_t sent_before(const struct gn_past_client *c, int64_t t)
 {
-	const struct gn_past_request *next = &s->c->requests[s->next];
+	size_t low = 0, high = c->n;
 
-	return s->next ? s->last_reply + next->sent - next[-1].sent : next->sent + s->fastest;
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (c->requests[middle].sent < t)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
 }
 
-/* Return whether the pause @o is only the transition to a higher latency, such as that of a more distant
- * quorum. After a stall, the latency falls again. */
-static bool is_latency_rise(const struct search *s, const struct gn_client_outage *o)
+/* Take the medians over short periods, so that neither a freeze nor a lasting change passes for jitter.
+ * Return: 0 or -ENOMEM. */
+static int measure_usual_latency(struct search *s)
 {
-	const struct gn_past_request *const requests = s->c->requests;
-	const int64_t horizon = o->end + GN_MAX(o->end - o->begin, s->c->interval);
-	int64_t settled = INT64_MAX;
+	const struct gn_past_client *c = s->c;
+	const size_t most = c->n / PERIOD_REQUESTS + 1;
+	GN_CLEANUP(gn_free_p) int64_t *usual = malloc(2 * most * sizeof(*usual));
+	size_t periods = 0;
 
-	for (const struct gn_past_request *r = requests + o->after;
-	     r < requests + s->c->n && r->sent <= horizon; r++)
-		if (r->sent >= o->end && r->outcome == GN_PAST_OK)
-			settled = GN_MIN(settled, r->ended - r->sent);
-	return settled < INT64_MAX && o->end - requests[o->first].sent - settled < s->stall;
-}
-
-/* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
-static int add_if_outage(struct search *s, int64_t end, size_t after, bool recovered)
-{
-	struct gn_client_outage o = { due(s), end, recovered, s->next, GN_MAX(after, s->next), 0 };
-
-	for (size_t i = o.first; i < o.after; i++)
-		o.errors += s->c->requests[i].outcome == GN_PAST_FAILED;
-	const bool stalled = o.end - o.begin >= s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
-
-	if (o.end <= o.begin || !(o.errors || (stalled && !is_latency_rise(s, &o))))
-		return 0;
-	if (gn_grow(&s->found->all, s->found->n, &s->found->cap, sizeof(o)))
+	if (!usual)
 		return -ENOMEM;
-	s->found->all[s->found->n++] = o;
+	int64_t *spread = usual + most, changed = INT64_MAX;
+
+	for (size_t i = s->faults->n; i--;)
+		changed = s->faults->all[i].delay ? s->faults->all[i].begin : changed;
+	for (size_t first = 0, after; first < c->n; first = after) {
+		after = GN_MAX(first + PERIOD_REQUESTS, sent_before(c, c->requests[first].sent + PERIOD));
+		after = after + PERIOD_REQUESTS > c->n ? c->n : after;
+		const size_t n = gn_sorted_latencies(c->requests + first, after - first, s->latencies);
+
+		if (!n)
+			continue;
+		if (!periods || (s->latencies[0] < s->fastest && c->requests[after - 1].sent < changed))
+			s->fastest = s->latencies[0];
+		usual[periods] = gn_percentile(s->latencies, n, USUAL_PPM);
+		spread[periods] = usual[periods] - s->latencies[0];
+		periods++;
+	}
+	s->usual = gn_lower_median(usual, periods);
+	s->stall = c->stall > 0 ? c->stall : c->interval + SHORTEST_STALL;
+	if (c->stall <= 0)
+		s->jitter = GN_MAX(GN_MIN(2 * gn_lower_median(spread, periods), JITTER_MAX) - SHORTEST_STALL, 0);
 	return 0;
 }
 
-/* Return the time at which the reply to one more request would have been due. */
-static int64_t end_of_observation(const struct search *s)
+/* Return the usual latency of the requests that were sent after the fault @x began, or after it @ended. The
+ * period is so long that a freeze as short as the delay does not change the result. */
+static int64_t latency_after(const struct search *s, const struct gn_past_fault *x, bool ended)
 {
-	const struct gn_past_request *next = &s->c->requests[s->next], *last = &s->c->requests[s->c->n - 1];
+	int64_t *known = &s->after_change[2 * (size_t)(x - s->faults->all) + ended];
+	const int64_t from = ended ? x->end : x->begin, length = 5 * CROSSINGS * (x->delay + x->jitter);
 
-	return due(s) + last->sent - next->sent +
-	       (s->c->interval ? s->c->interval : last->ended - last->sent);
+	if (!*known) {
+		const size_t first = sent_before(s->c, from),
+			     after = sent_before(s->c, ended ? from + length : GN_MIN(from + length, x->end)),
+			     n = gn_sorted_latencies(s->c->requests + first, GN_MAX(after, first) - first,
+						     s->latencies);
+
+		*known = n ? gn_percentile(s->latencies, n, USUAL_PPM) : 1;
+	}
+	return *known;
 }
 
-int gn_client_outages_find(const struct gn_past_client *c, struct gn_client_outages *ret)
+/* Return how long a pause at @t may be because the fault @x changed a delay when it began or @ended. A longer
+ * delay interrupts the replies until enough connections are open, and jitter does so as long as it lasts. A
+ * program may wait for each reply before its next request, and so pause for as long as the delay lasts. */
+static int64_t delay_allowance(const struct search *s, const struct gn_past_fault *x, bool ended, int64_t t)
+{
+	const int64_t changed = ended ? x->end : x->begin, most = CROSSINGS * (x->delay + x->jitter);
+
+	if (most <= 0 || changed > t + s->stall + s->jitter)
+		return 0;
+	const int64_t seen = GN_MIN(most, latency_after(s, x, ended));
+
+	if (t <= changed + s->stall + s->usual + SETUP_ROUND_TRIPS * seen)
+		return seen;
+	return ended || t - seen > x->end ? 0 : s->c->reported ? seen : GN_MIN(seen, CROSSINGS * x->jitter);
+}
+
+/* Return the time at which the reply to the next unanswered request is due. */
+static int64_t due(const struct search *s)
+{
+	const struct gn_past_client *c = s->c;
+
+	if (!s->next)
+		return c->requests[0].sent + s->fastest;
+	const int64_t previous = c->requests[s->next - 1].sent;
+	int64_t sent = s->next < c->n ? c->requests[s->next].sent : INT64_MAX;
+
+	/* A program may wait for each reply, but must then go on at the rate that the topology states. */
+	if (c->interval)
+		sent = GN_MIN(sent, GN_MAX(previous, s->last_reply) + c->interval);
+	return c->reported && sent >= s->last_reply ? sent + s->usual : s->last_reply + sent - previous;
+}
+
+/* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
+static int add_pause(struct search *s, int64_t end, size_t after, bool recovered)
+{
+	const struct gn_past_request *const requests = s->c->requests;
+	const int64_t stall = s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
+	struct gn_pause p = { .begin = due(s), .end = end, .recovered = recovered };
+	int64_t delay = 0;
+
+	p.symptom = (struct gn_symptom){ .first = s->next,
+					 .after = GN_MAX(after, s->next),
+					 .healthy = requests[s->next ? s->next - 1 : 0].sent,
+					 .replied = s->next ? s->last_reply - s->fastest : 0,
+					 .noticed = GN_MIN(p.begin + stall + 2 * s->jitter + s->usual, end) };
+	for (size_t i = s->next; i < after; i++) {
+		if (requests[i].outcome != GN_PAST_FAILED)
+			continue;
+		p.errors++;
+		p.symptom.noticed = GN_MIN(p.symptom.noticed, requests[i].ended);
+	}
+	if (end - p.begin < (p.errors ? 1 : stall))
+		return 0;
+	for (size_t i = 0; !p.errors && i < 2 * s->faults->n; i++)
+		delay = GN_MAX(delay, delay_allowance(s, &s->faults->all[i / 2], i % 2, p.begin));
+	if (!p.errors && end - p.begin < stall + delay + s->jitter)
+		p.excuse = end - p.begin < stall + delay ? GN_PAUSE_DELAY : GN_PAUSE_JITTER;
+	if (gn_grow(&s->found->all, s->found->n, &s->found->cap, sizeof(p)))
+		return -ENOMEM;
+	s->found->all[s->found->n++] = p;
+	return 0;
+}
+
+/* Consider the period after the last successful reply. */
+static int add_last_pause(struct search *s)
+{
+	const struct gn_past_client *c = s->c;
+	const struct gn_past_request *last = &c->requests[c->n - 1];
+
+	if (c->reported && c->interval && c->run_end > last->ended)
+		return add_pause(s, c->run_end, c->n, false);
+	if (s->next == c->n)
+		return 0;
+	/* The observation ends when the reply to one more request would have been due. */
+	const int64_t end = due(s) + last->sent - c->requests[s->next].sent +
+			    (c->interval ? c->interval : last->ended - last->sent);
+
+	return add_pause(s, last->outcome == GN_PAST_UNFINISHED ? GN_MIN(end, last->ended) : end, c->n,
+			 false);
+}
+
+int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *f, struct gn_pauses *ret)
 {
 	GN_CLEANUP(gn_free_p) struct reply *replies = malloc((c->n + 1) * sizeof(*replies));
-	struct search s = { .c = c, .found = ret };
+	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(c->n + 2 * f->n + 1, sizeof(*scratch));
 	size_t n = 0;
-	int r = 0;
 
-	if (!replies)
+	if (!replies || !scratch)
 		return -ENOMEM;
-	for (size_t i = 0; i < c->n; i++) {
-		const int64_t latency = c->requests[i].ended - c->requests[i].sent;
+	struct search s = { c, f, ret, .latencies = scratch, .after_change = scratch + c->n };
+	int r = measure_usual_latency(&s);
 
-		if (c->requests[i].outcome != GN_PAST_OK)
-			continue;
-		s.fastest = n ? GN_MIN(s.fastest, latency) : latency;
-		replies[n++] = (struct reply){ c->requests[i].ended, i };
-	}
-	s.stall = c->stall > 0 ? c->stall : GN_MAX(GN_MAX(c->interval, s.fastest), SHORTEST_STALL);
+	for (size_t i = 0; i < c->n; i++)
+		if (c->requests[i].outcome == GN_PAST_OK)
+			replies[n++] = (struct reply){ c->requests[i].ended, i };
 	qsort(replies, n, sizeof(*replies), compare_replies);
-	for (size_t i = 0; !r && i < n && s.next < c->n; i++) {
-		r = add_if_outage(&s, replies[i].t, replies[i].request, true);
+	for (size_t i = 0; !r && i < n; i++) {
+		if (s.next < c->n)
+			r = add_pause(&s, replies[i].t, replies[i].request, true);
 		s.last_reply = replies[i].t;
 		s.next = GN_MAX(s.next, replies[i].request + 1);
 	}
-	return r || s.next == c->n ? r : add_if_outage(&s, end_of_observation(&s), c->n, false);
+	return r || !c->n ? r : add_last_pause(&s);
+}
+
+int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
+	GN_CLEANUP(gn_past_faults_done) struct gn_past_faults faults = { 0 };
+	struct gn_pauses found = { 0 };
+	int r = gn_past_clients_read(db, name, &clients, err);
+
+	if (!r)
+		r = gn_past_faults_read(db, &faults, err);
+	for (size_t i = 0; !r && i < clients.n; i++)
+		if (gn_pauses_find(&clients.all[i], &faults, &found))
+			r = gn_fail(err, -ENOMEM, "out of memory");
+	*ret = 0;
+	for (size_t i = 0; i < found.n; i++)
+		if (found.all[i].excuse == GN_PAUSE_JITTER)
+			*ret = GN_MAX(*ret, found.all[i].end - found.all[i].begin);
+	free(found.all);
+	return r;
 }

@@ -3,21 +3,29 @@
 #ifndef GN_STORE_SERVICE_OUTAGES_H
 #define GN_STORE_SERVICE_OUTAGES_H
 
-#include "store/service/requests.h"
+#include "store/service/causes.h"
 
-struct gn_client_outage {
-	int64_t begin, end;  /* ns since the start of the run */
-	bool recovered;	     /* a successful reply ended the outage */
-	size_t first, after; /* the range of the client's requests that the outage left unanswered */
-	int64_t errors;	     /* the failed requests in that range */
+/* A period in which a client was due a successful reply and received none. */
+struct gn_pause {
+	int64_t begin, end; /* ns since the start of the run */
+	bool recovered;	    /* a successful reply ended the pause */
+	int64_t errors;	    /* the failed requests among those of @symptom */
+	struct gn_symptom symptom;
+	/* An excused pause is an outage only if a fault caused it directly; see struct gn_causes. */
+	enum { GN_PAUSE_UNEXCUSED, GN_PAUSE_DELAY, GN_PAUSE_JITTER } excuse;
 };
 
-struct gn_client_outages {
-	struct gn_client_outage *all; /* sorted by time; the caller frees the array */
+struct gn_pauses {
+	struct gn_pause *all; /* sorted by time; the caller frees the array */
 	size_t n, cap;
 };
 
-/* Find the outages of a client. The caller zeroes @ret. Return: 0 or -ENOMEM. */
-int gn_client_outages_find(const struct gn_past_client *c, struct gn_client_outages *ret);
+/* Find the pauses of a client that have errors or are long enough to be outages. The caller zeroes @ret.
+ * Return: 0 or -ENOMEM. */
+int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *f, struct gn_pauses *ret);
+
+/* Store in @ret the length of the longest pause that only the usual variation of the latency excuses, for the
+ * clients that are called @name, or for all. A freeze of that length cannot be ruled out. */
+int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err);
 
 #endif

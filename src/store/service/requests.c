@@ -3,19 +3,12 @@
 
 #include <string.h>
 
-/* The file is untrusted, so times are limited to a range in which sums cannot overflow. */
-static int64_t time_column(sqlite3_stmt *q, int column)
-{
-	const int64_t limit = INT64_C(1) << 58, t = sqlite3_column_int64(q, column);
-
-	return GN_MAX(GN_MIN(t, limit), -limit);
-}
-
 static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int step, r = gn_db_select(db,
-				   "SELECT id, interval_ns, stall_ns FROM client"
+				   "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
+				   " (SELECT value FROM meta WHERE key = 'ended_ns') FROM client"
 				   " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
 				   GN_ROW(gn_text(name)), &q, err);
 
@@ -25,8 +18,11 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
 			return gn_fail(err, -ENOMEM, "out of memory");
 		ret->all[ret->n++] = (struct gn_past_client){ .id = sqlite3_column_int64(q, 0),
-							      .interval = time_column(q, 1),
-							      .stall = time_column(q, 2) };
+							      .interval = gn_time_column(q, 1),
+							      .stall = gn_time_column(q, 2),
+							      .node = sqlite3_column_int64(q, 3),
+							      .reported = sqlite3_column_int(q, 4),
+							      .run_end = gn_time_column(q, 5) };
 	}
 	return gn_run_end(db, step, err);
 }
@@ -47,8 +43,9 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 		return -ENOMEM;
 	struct gn_past_request *r = &c->requests[c->n++];
 
-	r->sent = time_column(q, 1);
-	r->ended = r->sent + GN_MAX(time_column(q, 2), (int64_t)0);
+	r->sent = gn_time_column(q, 1);
+	r->ended = r->sent + GN_MAX(gn_time_column(q, 2), (int64_t)0);
+	r->target = sqlite3_column_int(q, 4);
 	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
 		     : !strcmp(outcome, "ok")			? GN_PAST_OK
 								: GN_PAST_FAILED;
@@ -61,7 +58,8 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 	int step, r = read_clients(db, name, ret, err);
 
 	if (!r && ret->n)
-		r = gn_run_query(db, "SELECT client, t_ns, latency_ns, outcome FROM request", &q, err);
+		r = gn_run_query(db, "SELECT client, t_ns, latency_ns, outcome, target FROM request", &q,
+				 err);
 	if (r || !ret->n)
 		return r;
 	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
@@ -93,4 +91,10 @@ size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int
 			ret[found++] = requests[i].ended - requests[i].sent;
 	qsort(ret, found, sizeof(*ret), compare_first);
 	return found;
+}
+
+int64_t gn_lower_median(int64_t *values, size_t n)
+{
+	qsort(values, n, sizeof(*values), compare_first);
+	return n ? gn_percentile(values, n, GN_P50) : 0;
 }

@@ -8,10 +8,13 @@
 struct gn_past_request {
 	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
 	enum { GN_PAST_OK, GN_PAST_FAILED, GN_PAST_UNFINISHED } outcome;
+	int32_t target; /* the ID of a node, or 0 */
 };
 
 struct gn_past_client {
-	int64_t id;
+	int64_t id, node;
+	bool reported;			  /* a program makes the requests and reports them */
+	int64_t run_end;		  /* 0 if the run is in progress or was killed */
 	int64_t interval, stall;	  /* ns; 0 if unknown or not set */
 	struct gn_past_request *requests; /* sorted by .sent */
 	size_t n, cap;
@@ -21,6 +24,15 @@ struct gn_past_clients {
 	struct gn_past_client *all; /* sorted by ID */
 	size_t n, cap;
 };
+
+/* Return a time from an untrusted file, limited to a range in which sums and small multiples cannot overflow.
+ */
+static inline int64_t gn_time_column(sqlite3_stmt *q, int column)
+{
+	const int64_t limit = INT64_C(1) << 56, t = sqlite3_column_int64(q, column);
+
+	return GN_MAX(GN_MIN(t, limit), -limit);
+}
 
 /* Read the clients that are called @name, or all clients if @name is NULL. The caller zeroes @ret and
  * releases it with gn_past_clients_done(), even after a failure. */
@@ -36,6 +48,9 @@ static inline int64_t gn_percentile(const int64_t *sorted, size_t n, uint64_t pp
 {
 	return sorted[GN_MAX((n * ppm + 999999) / 1000000, (uint64_t)1) - 1];
 }
+
+/* Sort the @n values and return their nearest-rank median, or 0 if there are none. */
+int64_t gn_lower_median(int64_t *values, size_t n);
 
 enum { GN_P50 = 500000, GN_P99 = 990000 };
 

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MIT */
+/* The faults of a run, read into memory, and which of them can have caused a client's symptom. */
+#ifndef GN_STORE_SERVICE_CAUSES_H
+#define GN_STORE_SERVICE_CAUSES_H
+
+#include "store/service/requests.h"
+
+/* A fault is recorded after it has taken effect, so its first symptom can be slightly older. */
+#define GN_RECORDING_DELAY ((int64_t)(10 * GN_MSEC))
+
+struct gn_past_fault {
+	int64_t id, begin, end; /* @end is INT64_MAX if the fault never ended */
+	int64_t delay, jitter;	/* see the table fault_delay; otherwise 0 */
+	enum gn_action_what what;
+	bool involved; /* private: the fault acts on a node or link that the last client depends on */
+};
+
+struct gn_past_faults {
+	struct gn_past_fault *all; /* sorted by .begin */
+	size_t n, cap;
+	/* Private: rows of the tables fault_node and route, and the nodes with their part of the traffic. */
+	struct gn_sorted_rows {
+		int64_t (*all)[3];
+		size_t n, cap;
+	} places, routes, nodes;
+	int64_t part; /* for which .involved has been computed */
+};
+
+/* Read the faults. The caller zeroes @ret and releases it with gn_past_faults_done(), even after a failure.
+ */
+int gn_past_faults_read(sqlite3 *db, struct gn_past_faults *ret, struct gn_err *err);
+void gn_past_faults_done(struct gn_past_faults *f);
+
+/* Return the number of faults that had begun at @t. */
+size_t gn_faults_begun(const struct gn_past_faults *f, int64_t t);
+
+/* Requests of a client that had no successful reply in time. */
+struct gn_symptom {
+	size_t first, after; /* their range */
+	int64_t healthy; /* when the last successful request before them was sent */
+	int64_t replied; /* the earliest time at which its reply can have left the server */
+	int64_t noticed; /* when the service had certainly stopped working */
+};
+
+struct gn_causes {
+	size_t *all; /* indexes of faults, the likeliest first; the caller provides room for all faults */
+	size_t n;
+	bool direct; /* a new fault stopped a target of the requests, or blocked the path to it */
+};
+
+void gn_causes_find(struct gn_past_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
+		    struct gn_causes *ret);
+
+#endif
