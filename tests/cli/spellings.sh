@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Values as people write them: an unambiguous spelling is accepted, and one that means something else to its
 # writer keeps its meaning and draws a warning.
-# shellcheck disable=SC2016 # the variables are for gossipnet
+# shellcheck disable=SC2016,SC2028 # gossipnet expands the variables, and printf %b the escapes
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 
