@@ -108,7 +108,7 @@ nodes:
   - {name: user, machine: m2}
   - name: writer
     machine: m3
-    command: echo hello; echo kept >/tmp/note; truncate -s 10G /tmp/sparse; echo end >>/tmp/sparse; sleep 60
+    command: echo hello; echo kept >/tmp/note; ln -s note /tmp/link; ln -s /no/such /tmp/dangling; truncate -s 10G /tmp/sparse; echo end >>/tmp/sparse; sleep 60
 links: [{between: [user, server], delay: 10ms}, {between: [writer, server], delay: 10ms}]
 clients: [{name: echo, node: user, target: server, rate: 20, timeout: 200ms, tcp: {port: 7000, send: "x\n"}}]
 schedule: [{at: 1s, kill: server}]
@@ -162,6 +162,7 @@ timing within "the outage begins with the kill, s" "$outage" 0.9 1.1
 same "the resources of every node" "$(sql service/run.db 'SELECT count(*) FROM resource WHERE t_ns = 0')" 3
 same "a program's output" "$(sql service/run.db "SELECT line FROM output WHERE node = 3 AND stream = 'stdout'")" hello
 same "a program's files" "$(cat service/nodes/writer/tmp/note; tail -c 4 service/nodes/writer/tmp/sparse)" $'kept\nend'
+same "a program's symbolic links" "$(readlink service/nodes/writer/tmp/{link,dangling} | xargs)" "note /no/such"
 within "a sparse file stays sparse" "$(du -k service/nodes/writer/tmp/sparse | cut -f1)" 0 1000
 has "a program that fails at startup" "$(tr '\n' ' ' <broken.said)" \
 	"last output of node b: +no such setting .*machine m2: node b: .*status 4.* status 1 $"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A message holds a piece of a file: string path, u32 mode, u64 size of the file, u64 offset, bytes. */
+/* A message holds a piece of a file: string path, u32 mode, u64 size of the file, u64 offset, bytes.
+ * The bytes of a symbolic link are its target. */
 #include "live/distributed/node_files.h"
 
 #include <fcntl.h>
@@ -82,6 +83,15 @@ static int send_entry(struct gn_dispatcher *d, const FTSENT *entry, size_t skipp
 
 	if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR || entry->fts_info == FTS_NS)
 		return entry->fts_errno == ENOENT ? 0 : -entry->fts_errno;
+	if (entry->fts_info == FTS_SL || entry->fts_info == FTS_SLNONE) {
+		char target[PATH_MAX];
+		const ssize_t n = readlink(entry->fts_path, target, sizeof(target));
+
+		if (n < 0)
+			return -errno;
+		f.st.st_mode = S_IFLNK;
+		send_piece(d, &f, 0, target, (size_t)n);
+	}
 	if (entry->fts_info != FTS_F && entry->fts_info != FTS_D)
 		return 0;
 	GN_CLEANUP(gn_close_p) int fd = f.fd = open(entry->fts_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -132,14 +142,35 @@ static bool is_in_tree(const char *path)
 	return false;
 }
 
-/* Open or create @path and the directories above it, without following links or leaving @dir. */
-static int create(const char *dir, char *path, mode_t mode)
+/* Create the link @name in @parent. Several agents may send the same link of a volume. */
+static int create_link(int parent, const char *name, const char *target)
+{
+	struct stat st;
+
+	if (symlinkat(target, parent, name) &&
+	    (errno != EEXIST || fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) || !S_ISLNK(st.st_mode)))
+		return -errno;
+	return 0;
+}
+
+/*
+ * Create @path and the directories above it, without following links or leaving @dir. Other code opens paths
+ * such as nodes/NAME/output by name, so a link must lie below those, where only programs create files.
+ * Return: a descriptor of the file or directory, or of the directory of a link to @target; or -errno.
+ */
+static int create(const char *dir, char *path, mode_t mode, const char *target)
 {
 	GN_CLEANUP(gn_close_p) int parent = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int reserved = strncmp(path, "nodes/", strlen("nodes/")) ? 2 : 3; /* components */
 
-	for (const char *name; parent >= 0 && (name = strsep(&path, "/"));) {
-		if (!strcmp(name, ".."))
+	for (const char *name; parent >= 0 && (name = strsep(&path, "/")); reserved--) {
+		if (!strcmp(name, "..") || !strcmp(name, "."))
 			return -EBADMSG;
+		if (!path && S_ISLNK(mode)) {
+			const int r = reserved > 0 ? -EBADMSG : create_link(parent, name, target);
+
+			return r ? r : gn_steal_fd(&parent);
+		}
 		const bool is_file = !path && S_ISREG(mode);
 
 		if (!is_file && mkdirat(parent, name, 0755) && errno != EEXIST)
@@ -169,7 +200,8 @@ int gn_node_files_receive(const char *dir, const struct gn_channel_message *m, s
 	if (u.bad || !is_in_tree(path))
 		return -EBADMSG;
 	GN_CLEANUP(gn_free_p) char *names = gn_strdup(path);
-	GN_CLEANUP(gn_close_p) int fd = names ? create(dir, names, mode) : -ENOMEM;
+	GN_CLEANUP(gn_free_p) char *target = strndup((const char *)u.at, S_ISLNK(mode) ? u.left : 0);
+	GN_CLEANUP(gn_close_p) int fd = names && target ? create(dir, names, mode, target) : -ENOMEM;
 	int r = GN_MIN(fd, 0);
 
 	errno = ENOSPC; /* explains a short write */

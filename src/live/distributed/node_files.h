@@ -12,8 +12,8 @@
 void gn_node_files_send_output(struct gn_dispatcher *coordinator, const char *dir, const char *node,
 			       off_t *sent);
 
-/* Send the regular files and the directories of the nodes and volumes below @dir, which no process may be
- * changing. Return: 0, or the first error, after sending as much as possible. */
+/* Send the regular files, links and directories of the nodes and volumes below @dir, which no process may
+ * be changing. Return: 0, or the first error, after sending as much as possible. */
 int gn_node_files_send_all(struct gn_dispatcher *coordinator, const char *dir, struct gn_err *err);
 
 /* Write the piece of a file in the GN_MESSAGE_NODE_FILE @m below the result directory @dir. */

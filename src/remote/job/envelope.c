@@ -88,7 +88,7 @@ int gn_envelope_add_tree(struct gn_envelope_writer *p, const char *path, const c
 		/* for FTS_NS, reading the file reports the error */
 		else if (e->fts_info == FTS_F || e->fts_info == FTS_NS)
 			r = gn_envelope_add(p, destination, e->fts_path, err);
-		else if (e->fts_info != FTS_DP)
+		else if (e->fts_info != FTS_DP && !S_ISSOCK(e->fts_statp->st_mode))
 			snprintf(p->omitted, sizeof(p->omitted), "%s", e->fts_path);
 		if (r == -EFBIG && p->skip_large_files) {
 			p->n_skipped++;

@@ -102,6 +102,8 @@ int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struc
 		else if (i == 0 || !access(from, F_OK))
 			r = gn_envelope_add_tree(p, result_files[i], from, err);
 	}
+	if (!r && strlen(p->omitted) > strlen(directory))
+		json_object_set_new(p->head, "omitted", json_string(p->omitted + strlen(directory) + 1));
 	return r;
 }
 
@@ -163,6 +165,10 @@ int gn_job_unpack_result(const struct gn_envelope *answer, const char *directory
 		gn_log(GN_LOG_WARNING,
 		       "the worker left out some files of the failed run, because it sends at most %d MiB",
 		       LOGS_MAX >> 20);
+	if (json_is_string(json_object_get(answer->head, "omitted")))
+		gn_log(GN_LOG_WARNING,
+		       "the result lacks %.200s, because a worker returns only regular files and directories",
+		       gn_json_get_str(answer->head, "omitted"));
 	return gn_envelope_unpack(answer, directory, err);
 }
 

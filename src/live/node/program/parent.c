@@ -4,6 +4,7 @@
 #include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
@@ -67,28 +68,27 @@ int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_er
 			: "free some space, or choose another directory with -o");
 }
 
-/* Remove the mount points and sockets that were only needed during the run. */
+/* Remove the mount points and sockets that were only needed during the run. The program, or an agent, may
+ * have put a symbolic link in the place of bin. */
 static void clean_up(const struct gn_program_common *c)
 {
 	const struct gn_topology *t = c->setting.topology;
+	const int flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		GN_CLEANUP(gn_free_p)
-		char *bin = gn_exec_settings(t, v) || t->n_clients
-				    ? gn_format("%s/nodes/%s" GN_PROGRAM_OWN_BIN, c->setting.result_dir,
-						t->nodes[v].name)
-				    : NULL;
-		GN_CLEANUP(gn_free_p) char *file = bin ? gn_format("%s/gossipnet", bin) : NULL;
+		char *path = gn_exec_settings(t, v) || t->n_clients
+				     ? gn_format("%s/nodes/%s/run", c->setting.result_dir, t->nodes[v].name)
+				     : NULL;
+		GN_CLEANUP(gn_close_p) int run = path ? open(path, flags) : -1;
 
-		GN_CLEANUP(gn_free_p)
-		char *sock =
-			bin ? gn_format("%s/nodes/%s" GN_API_SOCKET, c->setting.result_dir, t->nodes[v].name)
-			    : NULL;
+		if (run < 0)
+			continue;
+		GN_CLEANUP(gn_close_p) int bin = openat(run, basename(GN_PROGRAM_OWN_BIN), flags);
 
-		if (file && unlink(file) == 0)
-			rmdir(bin);
-		if (sock)
-			unlink(sock); /* a killed supervisor leaves it behind */
+		if (bin >= 0 && unlinkat(bin, "gossipnet", 0) == 0)
+			unlinkat(run, basename(GN_PROGRAM_OWN_BIN), AT_REMOVEDIR);
+		unlinkat(run, basename(GN_API_SOCKET), 0); /* a killed supervisor leaves it behind */
 	}
 }
 
