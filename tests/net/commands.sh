@@ -74,8 +74,8 @@ failed|0|the command'\''s output does not contain "b"
 failed||the command had not succeeded after 50ms
 passed||
 failed||the command was still running, but was expected to fail
-failed||the command did not become ready in time
-failed|1|the command exited before it became ready
+failed||the command did not become ready in time: its output does not contain "x"
+failed|1|the command exited before it became ready: nothing listens on port 1
 passed|0|
 passed|0|
 passed|0|

@@ -37,10 +37,11 @@ done <<'E'
 exits|completed|command: echo oops; exit 3|terminated with status 3; last output: oops
 gives-up|completed|command: exit 3, restart: on-failure, max_restarts: 2|terminated with status 3 after its last restart .*
 hangs|completed|command: sleep 999, ready: {timeout: 50ms}|did not complete within 50ms .*
-deaf|healthy|command: sleep 999, ready: {port: 1, timeout: 50ms}|did not become ready within .*
+deaf|healthy|command: sleep 999, ready: {port: 1, timeout: 50ms}|did not become ready within .*: nothing listens on port 1
 sick|healthy|command: sleep 999, healthcheck: {command: echo no; exit 2, interval: 10ms}|is unhealthy \(exit status 2: no\)
 slow|healthy|command: sleep 999, healthcheck: {command: sleep 999, interval: 10ms, timeout: 10ms}|is unhealthy \(it timed out\)
-leaves|healthy|command: exit 0, expect: no failure, healthcheck: {command: exit 1}|exited before it became healthy
+leaves|healthy|command: exit 0, expect: no failure, healthcheck: {command: exit 1}|exited before it became healthy.*
+quits|healthy|command: until test -e /tmp/2; do sleep .01; done, expect: no failure, healthcheck: {command: test -e /tmp/1 && touch /tmp/2; touch /tmp/1; echo no; exit 2}|exited before it became healthy: the health check failed \(exit status 2: no\)
 E
 
 # ---- a startup that succeeds despite obstacles ----

@@ -138,8 +138,14 @@ has "exits immediately" "$printed" 'the program terminated with status 3; last o
 behaves "kills itself" 1 'kill -9 $$'
 has "kills itself" "$printed" 'the program terminated by signal 9 \(Killed\)'
 behaves "never ready" 1 'echo one; echo two; sleep 60' 'ready: {port: 9, timeout: 300ms}'
-has "never ready" "$printed" 'the program did not become ready within the time limit "ready.timeout"; last output: two'
+has "never ready" "$printed" 'the program did not become ready within the time limit "ready.timeout": nothing listens on port 9; last output: two'
 has "never ready: the last output is shown" "$(xargs <<<"$printed")" 'last output of node odd: one two'
+behaves "a probe fails" 1 'echo up; sleep 60' 'ready: {command: "echo no socket >&2; exit 7", timeout: 2s}'
+has "a probe fails" "$printed" 'the readiness command failed \(exit status 7: no socket\); last output: up'
+behaves "a probe hangs" 1 'sleep 60' 'ready: {command: sleep 60, timeout: 100ms}'
+has "a probe hangs" "$printed" 'the readiness command has not exited'
+behaves "no line matches" 1 'sleep 60' 'ready: {output: ^up, timeout: 100ms}'
+has "no line matches" "$printed" 'no line of its output matches "\^up"'
 behaves "endless output" '0|3' 'exec yes'
 within "endless output: bytes kept" "$(stat -c %s odd/nodes/odd/output)" 100000 16777216
 within "endless output: lines omitted" \

@@ -132,11 +132,13 @@ static struct gn_err describe_mismatch(const struct gn_command_job *j)
 	const bool succeeded = j->killed ? c->background : !j->report.status;
 	struct gn_err why = { "" };
 	char text[GN_UNIT_TEXT];
+	const bool is_unready = c->ready.timeout && !j->report.ready && !shows_ready(j);
+	const char *how = j->killed ? "did not become ready in time" : "exited before it became ready";
 
-	if (c->ready.timeout && !j->report.ready && !shows_ready(j))
-		gn_fail(&why, 0,
-			j->killed ? "the command did not become ready in time"
-				  : "the command exited before it became ready");
+	if (is_unready && c->ready.port)
+		gn_fail(&why, 0, "the command %s: nothing listens on port %u", how, c->ready.port);
+	else if (is_unready)
+		gn_fail(&why, 0, "the command %s: its output does not contain \"%s\"", how, c->ready.output);
 	else if (c->expected == GN_EXPECTED_OUTPUT && !j->found)
 		gn_fail(&why, 0, "the command's output does not contain \"%s\"", c->output);
 	else if (c->expected == GN_EXPECTED_FAIL && (succeeded || j->killed == GN_KILL_WITHIN))

@@ -10,6 +10,7 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
+#include "live/node/exchange/exchange.h"
 #include "live/node/ipc_socket.h"
 #include "live/node/enter.h"
 #include "live/node/container/container.h"
@@ -186,11 +187,8 @@ static void on_child(struct gn_supervisor *k)
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		if (gn_state_watchers_reaped(k, pid, status))
 			continue;
-		if (pid == k->prober) {
-			k->prober = 0;
-			if (!status)
-				gn_supervisor_notify_ready(k);
-		}
+		if (k->prober && gn_exchanger_reaped(k->prober, pid, status))
+			continue;
 		if (pid != k->pid) {
 			gn_supervisor_publisher_exited(k, pid, status);
 			continue;
@@ -403,6 +401,8 @@ static int supervise(struct gn_supervisor *k, struct gn_err *err)
 
 	if (r == 0)
 		r = gn_state_watchers_open(k, err);
+	if (r == 0)
+		r = gn_supervisor_open_probe(k, err);
 	if (r == 0)
 		r = gn_program_api_open(k, begin, &k->api, err);
 

@@ -65,13 +65,13 @@ void gn_supervisor_reach(struct gn_supervisor *k, enum gn_condition condition)
 void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char *fmt, ...)
 {
 	struct gn_counters *c = &k->own.slice->counters;
-	char text[200];
+	char text[300];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	snprintf(c->setback, sizeof(c->setback), "%s%s%s", text, *k->output.last ? "; last output: " : "",
+	snprintf(c->setback, sizeof(c->setback), "%s%s%.140s", text, *k->output.last ? "; last output: " : "",
 		 k->output.last);
 	k->progress = (k->progress & ~conditions) | conditions << GN_CONDITIONS;
 	update(k);
@@ -91,7 +91,9 @@ void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restart
 {
 	const unsigned healthy = GN_REACHED(GN_HEALTHY), completed = GN_REACHED(GN_COMPLETED);
 	char text[GN_STATUS_TEXT];
+	struct gn_err probe;
 
+	gn_supervisor_explain_probe(k, &probe);
 	if (restarts && k->has_health)
 		k->progress &= ~(healthy | GN_MISSED(GN_HEALTHY));
 	k->progress |= (restarts ? 0 : GN_PROGRAM_ENDED) | (status ? 0 : completed);
@@ -102,7 +104,7 @@ void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restart
 		gn_supervisor_miss(k, healthy | completed, "the program terminated %s",
 				   gn_status_text(status, text));
 	else if (!restarts && !(k->progress & healthy) && (k->has_health || !k->probing))
-		gn_supervisor_miss(k, healthy, "the program exited before it became healthy");
+		gn_supervisor_miss(k, healthy, "the program exited before it became healthy%s", probe.text);
 	else
 		update(k);
 }
@@ -114,15 +116,17 @@ static void on_timeout(struct gn_timer *timer)
 	const bool is_fatal = k->probing && k->ready_fd >= 0 && !k->awaited.is_optional;
 	const char *goal = k->probing ? "become ready" : must_complete(k) ? "complete" : "become healthy";
 	char text[GN_UNIT_TEXT];
+	struct gn_err probe;
 
 	if (gn_supervisor_defer_if_paused(k, timer))
 		return;
+	gn_supervisor_explain_probe(k, &probe);
 	if (k->resumed_at && k->resumed_at + limit > gn_now()) { /* the limit begins anew after a pause */
 		gn_timer_set(&k->loop, timer, k->resumed_at + limit);
 	} else if (is_fatal) {
 		gn_supervisor_fail(
-			k, "the program did not become ready within the time limit \"ready.timeout\"%s%s",
-			*k->output.last ? "; last output: " : "", k->output.last);
+			k, "the program did not become ready within the time limit \"ready.timeout\"%s%s%s",
+			probe.text, *k->output.last ? "; last output: " : "", k->output.last);
 		k->over = true;
 	} else {
 		k->probing = false;
@@ -130,8 +134,8 @@ static void on_timeout(struct gn_timer *timer)
 			k,
 			(GN_REACHED(GN_HEALTHY) | (must_complete(k) ? GN_REACHED(GN_COMPLETED) : 0)) &
 				~k->progress,
-			"the program did not %s within %s (\"ready.timeout\")", goal,
-			gn_unit_format(GN_QUANTITY_DURATION, limit, text));
+			"the program did not %s within %s (\"ready.timeout\")%s", goal,
+			gn_unit_format(GN_QUANTITY_DURATION, limit, text), probe.text);
 	}
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "live/node/exchange/exchange.h"
 #include "live/node/program/api.h"
 #include "live/node/sandbox.h"
 
@@ -60,9 +61,52 @@ static void on_probe(struct gn_timer *timer)
 		gn_supervisor_notify_ready(k);
 		return;
 	}
-	if (k->program->ready.command && !k->prober)
-		k->prober = spawn(k, k->program->ready.command, GN_STDIO_ALL_NULL, NULL);
+	if (k->prober && !gn_exchanger_in_flight(k->prober))
+		gn_exchange_start(k->prober, NULL, GN_NEVER, 0);
 	gn_timer_set(&k->loop, timer, gn_now() + PROBE_INTERVAL);
+}
+
+static void on_probe_exit(void *context, uint64_t tag GN_UNUSED, const struct gn_exchange_result *result)
+{
+	struct gn_supervisor *k = context;
+
+	snprintf(k->probe_failure, sizeof(k->probe_failure), "%s", result->detail);
+	if (!result->outcome)
+		gn_supervisor_notify_ready(k);
+}
+
+int gn_supervisor_open_probe(struct gn_supervisor *k, struct gn_err *err)
+{
+	static struct gn_exchange_plan plan; /* a process has one supervisor */
+	const struct gn_exchanger_options o = { .loop = &k->loop,
+						.topology = k->t,
+						.node = k->job->node,
+						.plan = &plan,
+						.reply_max = GN_DETAIL_TEXT,
+						.on_done = on_probe_exit,
+						.context = k };
+
+	plan = (struct gn_exchange_plan){ .kind = GN_EXCHANGE_COMMAND, .command = k->program->ready.command };
+	return plan.command ? gn_exchanger_new(&o, &k->prober, err) : 0;
+}
+
+void gn_supervisor_explain_probe(const struct gn_supervisor *k, struct gn_err *ret)
+{
+	const struct gn_program *p = k->program;
+
+	*ret->text = '\0';
+	if (k->probing && p->ready.port)
+		gn_fail(ret, 0, ": nothing listens on port %u", p->ready.port);
+	else if (k->probing && p->ready.output)
+		gn_fail(ret, 0, ": no line of its output matches \"%.60s\"", p->ready.output);
+	else if (k->probing && !p->ready.command)
+		gn_fail(ret, 0, ": it has not answered the message init");
+	else if (k->probing && *k->probe_failure)
+		gn_fail(ret, 0, ": the readiness command failed (%s)", k->probe_failure);
+	else if (k->probing)
+		gn_fail(ret, 0, ": the readiness command has not exited");
+	else if (*k->health_failure)
+		gn_fail(ret, 0, ": the health check failed (%s)", k->health_failure);
 }
 
 void gn_supervisor_probe(struct gn_supervisor *k)

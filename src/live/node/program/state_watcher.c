@@ -198,6 +198,7 @@ static void observe_health(struct gn_state_watcher *w, const struct gn_exchange_
 		gn_timer_set(&k->loop, &w->next_poll, now);
 		return;
 	}
+	snprintf(k->health_failure, sizeof(k->health_failure), "%s", result->detail);
 	gn_timer_set(&k->loop, &w->next_poll, gn_health_update(w->health, !result->outcome, sent, now));
 	observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), sent, now);
 	if (w->health->status == before)

@@ -13,6 +13,7 @@
 #include "util/loop.h"
 #include "util/pattern.h"
 
+struct gn_exchanger;
 struct gn_maelstrom;
 struct gn_program_api;
 struct gn_state_watcher;
@@ -47,7 +48,6 @@ struct gn_supervisor {
 	uint32_t next;				    /* index of the next event that this node publishes */
 	pid_t pid;				    /* the program's PID, or 0 if it is not running */
 	pid_t *publishers;			    /* per event: PID of the command that publishes it */
-	pid_t prober;				    /* PID of the readiness command */
 	bool paused, to_stop, stopping, done, over; /* to_stop: stop as soon as the node is resumed */
 	struct gn_awaited awaited;
 	unsigned progress; /* see gn_counters.progress */
@@ -55,9 +55,11 @@ struct gn_supervisor {
 	bool starting;	   /* the program has yet to become ready, healthy or complete */
 	bool probing;	   /* its `ready` condition is being checked */
 	bool has_health;
-	uint32_t restarts;    /* by the restart policy */
-	gn_time started_at;   /* of the program's last start, or 0 */
-	gn_dur restart_delay; /* before that start, or 0 */
+	uint32_t restarts;			      /* by the restart policy */
+	gn_time started_at;			      /* of the program's last start, or 0 */
+	gn_dur restart_delay;			      /* before that start, or 0 */
+	struct gn_exchanger *prober;		      /* runs the readiness command */
+	char probe_failure[128], health_failure[128]; /* the last status and output of each, or "" */
 	int result;
 };
 
@@ -98,6 +100,12 @@ pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *ev
 
 /* Return whether a TCP or UDP socket in this network namespace listens on @port. */
 bool gn_program_port_is_open(unsigned port);
+
+/* Prepare the readiness command, if the program has one. */
+int gn_supervisor_open_probe(struct gn_supervisor *k, struct gn_err *err);
+
+/* Describe, in @ret, which probe the program has yet to pass and what it showed. The text may be empty. */
+void gn_supervisor_explain_probe(const struct gn_supervisor *k, struct gn_err *ret);
 
 /* Check the port or run the command of the `ready` condition repeatedly, as long as k->probing is set. */
 void gn_supervisor_probe(struct gn_supervisor *k);
