@@ -9,6 +9,7 @@
 #include "live/rootless.h"
 #include "live/uml/vm.h"
 #include "topo/load.h"
+#include "topo/schedule/command.h"
 #include "util/log.h"
 #include "util/priority.h"
 #include "util/spawn.h"
@@ -24,6 +25,23 @@ static const char *beyond_netem(const struct gn_topology *t)
 	for (uint32_t d = 0; !key && d < 2 * t->n_links; d++)
 		key = gn_shape_beyond_netem(&t->links[d / 2].shape[d % 2]);
 	return key;
+}
+
+static bool uses_netem(const char *command)
+{
+	return strstr(command, "qdisc") && strstr(command, "netem");
+}
+
+/* Return: a node whose program or scheduled command runs tc with netem, or NULL. */
+static const char *user_of_netem(const struct gn_topology *t)
+{
+	for (const struct gn_node *n = t->nodes; !t->ideal && n < t->nodes + t->n_nodes; n++)
+		if (n->program && uses_netem(n->program->command_text))
+			return n->name;
+	for (uint32_t i = 0; i < t->n_commands; i++)
+		if (t->commands[i].n_nodes && uses_netem(t->commands[i].command_text))
+			return t->nodes[*t->commands[i].nodes].name;
+	return NULL;
 }
 
 static bool is(const char *option, const char *value)
@@ -47,6 +65,15 @@ static int probe_rootless(const void *feature, struct gn_err *err)
 int gn_environment_probe(const struct gn_feature *f, struct gn_err *err)
 {
 	return needs_user_namespace() ? gn_run_in_child(probe_rootless, f, err) : gn_network_probe(f, err);
+}
+
+static bool has_netem(void)
+{
+	const struct gn_feature *f = gn_network_feature(0);
+
+	for (size_t i = 1; strcmp(f->name, "netem"); i++)
+		f = gn_network_feature(i);
+	return gn_environment_probe(f, NULL) == 0;
 }
 
 /* Describe a run on the host kernel in @ret, and check that it is possible. */
@@ -85,6 +112,23 @@ static int plan_host(const struct gn_topology *t, const char *kernel, const char
 	return try_host(t, GN_SHAPER_USER, rootless, ret, err);
 }
 
+/* Return: -EOPNOTSUPP if a command needs netem that only the guest can offer. The command may cope without
+ * it, so there is just a warning if the guest is no alternative. */
+static int check_netem_in_nodes(const struct gn_topology *t, const char *kernel, const char *shaper,
+				const struct gn_environment *host, struct gn_err *err)
+{
+	const char *node = user_of_netem(t);
+	const bool fits_guest = !gn_first_container(t) && !t->placement;
+
+	if (!node || ((host->shaper == GN_SHAPER_NETEM || is(shaper, "user")) && has_netem()))
+		return 0;
+	gn_fail(err, 0, "node %s runs tc with netem, which it may lack on the host kernel", node);
+	if (fits_guest && !is(kernel, "host") && gn_vm_available(NULL) == 0)
+		return -EOPNOTSUPP;
+	gn_log(GN_LOG_WARNING, "%s%s", err->text, fits_guest ? "; use --kernel uml" : "");
+	return 0;
+}
+
 int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
 			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
 {
@@ -106,8 +150,10 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		shaper = "user";
 	}
 	if (!is(kernel, "uml")) {
-		const int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
+		int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
 
+		if (r == 0)
+			r = check_netem_in_nodes(t, kernel, shaper, ret, &missing);
 		if (r == 0)
 			return 0;
 		/* Callers treat -EINVAL as invalid user input. */

@@ -102,8 +102,9 @@ has capture "$(user capture "$run" n1 --count 3 -o n1.pcapng)" '3 packets captur
 await prints 2 peek running/run.db 'SELECT informed FROM spread'
 user fault "$run" down n1-lan >/dev/null
 has "a link failure" "$(user exec "$run" n1 -- ping -qc 2 -i 0.02 -W 0.2 n2)" '100% packet loss'
-has "a limit without a cgroup names the remedy" "$(user fault "$run" cpu 10% n1)" 'systemd-run --user'
-has "root does not enter the user's namespaces" "$(gn exec "$run" n1 -- true 2>&1)" 'run this command as that user'
+has "a limit without a cgroup names the remedy" "$(user fault "$run" cpu 10% n1)" 'systemd-run --user.* --kernel uml'
+has "root does not enter the user's namespaces" "$(gn exec "$run" n1 -- true 2>&1)" 'run this command as that user, or .* --kernel uml'
+has "a failure of tc with netem names the guest" "$(user exec "$run" n1 -- tc qdisc change dev eth0 root netem)" 'with --kernel uml'
 # In the run's namespace, every other user has the ID of nobody, who owns this run.
 replies() {
 	(as "$1" /usr/bin/python3 -c 'import socket, sys
@@ -138,6 +139,9 @@ falls_back "user: root" "only root can run a program as user root" as 65534
 # shellcheck disable=SC2016
 has "without a guest kernel, the run is refused" "$(unshare --mount sh -c 'mount --bind /dev/null "$(command -v linux.uml)" &&
 	exec setpriv --reuid 65534 ./gossipnet run with.yaml --trust -o no' 2>&1)" 'only root can.*user-mode-linux'
+{ lan "count: 2" && echo "until: done" && echo "schedule: [{node: n1, run: tc qdisc show | grep netem}]"; } >with.yaml
+has "tc with netem: the guest" "$(user run with.yaml --no-report -o netem | paste -s)" 'guest .*node n1 runs tc with netem.* 1 of 1 commands? passed'
+has "tc with netem: a warning on the host" "$(user plan with.yaml --kernel host)" 'warning: node n1 runs tc .*use --kernel uml'
 cp "$top/topo/lab-ospf.yaml" with.yaml
 falls_back OSPF "only root can run FRR" as 65534
 lan "count: 2, sysctl: {net.ipv4.ping_group_range: 0 100}" >with.yaml

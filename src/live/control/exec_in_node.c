@@ -161,6 +161,10 @@ int gn_exec(const char *run, const char *node, char *const *command, struct gn_e
 	if (r < 0)
 		return r;
 	r = run_in(&found, node, command, err);
+	while (*command && !strstr(*command, "netem"))
+		command++;
+	if (r > 0 && *command && !found.guest && !found.distributed)
+		gn_log(GN_LOG_WARNING, "if node %s lacks netem, start the run with --kernel uml", node);
 	/* Callers treat -EINVAL as a usage error, which the server's -EINVAL is not. */
 	return r == -EINVAL ? -EIO : r;
 }

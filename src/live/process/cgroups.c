@@ -321,7 +321,7 @@ static const char *remedy_for(int code)
 	if (code != -EACCES && code != -EPERM && code != -EROFS && code != -ENOENT)
 		return "";
 	return geteuid() ? "; run as root, or in a cgroup to which this controller is delegated "
-			   "(`systemd-run --user --scope gossipnet ...`), or with --kernel uml"
+			   "(`systemd-run --user --scope gossipnet ...`), or start the run with --kernel uml"
 			 : "; run as root on a system that allows root to create cgroups";
 }
 
@@ -334,10 +334,11 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 	if (h->ready)
 		return 0;
 	if (!h->base)
-		return gn_fail(err, -EOPNOTSUPP,
-			       "a %s limit needs the cgroup controller \"%s\" "
-			       "(version 1 or 2), which is not mounted",
-			       what, what);
+		return gn_fail(
+			err, -EOPNOTSUPP,
+			"a %s limit needs the cgroup controller \"%s\" "
+			"(version 1 or 2), which is not mounted; mount it, or start the run with --kernel uml",
+			what, what);
 	int r = c->cleaner ? 0 : start_cleaner(c, err);
 
 	if (r < 0)
