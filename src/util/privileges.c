@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "util/log.h"
 #include "util/spawn.h"
 
 int gn_clear_bounding_set(struct gn_err *err)
@@ -91,8 +92,13 @@ int gn_capabilities_keep_across_exec(struct gn_err *err)
 void gn_set_effective_user(uid_t uid, gid_t gid)
 {
 	setgroups(0, NULL);
-	if (setegid(gid) < 0 || seteuid(uid) < 0)
-		return; /* there is no other user to switch to */
+	if ((setegid(gid) == 0 || is_harmless_failure(errno)) &&
+	    (seteuid(uid) == 0 || is_harmless_failure(errno)))
+		return;
+	gn_log(GN_LOG_ERROR,
+	       "cannot access files as user %u instead of root (requires CAP_SETUID and CAP_SETGID): %m",
+	       uid);
+	_exit(EXIT_FAILURE);
 }
 
 void gn_restore_root(void)

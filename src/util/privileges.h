@@ -50,7 +50,7 @@ int gn_capabilities_drop_but_token(struct gn_err *err);
 int gn_capabilities_keep_across_exec(struct gn_err *err);
 
 /* Set the effective user and group until gn_restore_root() is called, so that paths supplied by a user are
- * opened with that user's permissions instead of root's. */
+ * opened with that user's permissions instead of root's. If root may not do that, the process exits. */
 void gn_set_effective_user(uid_t uid, gid_t gid);
 void gn_restore_root(void);
 

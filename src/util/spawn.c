@@ -67,7 +67,8 @@ void gn_close_all_but(struct gn_fd_list keep)
 
 int gn_die_with_parent(pid_t parent, struct gn_err *err)
 {
-	prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0)
+		return gn_fail(err, -errno, "cannot set the parent-death signal: %m");
 	return getppid() == parent ? 0 : gn_fail(err, -ESRCH, "the parent process has exited");
 }
 
@@ -113,11 +114,9 @@ static void prepare_child(const struct gn_spawn_options *o, pid_t parent, int pa
 		setsid();
 	else if (o->new_group)
 		start_detached_group();
-	if (o->death_signal) {
-		prctl(PR_SET_PDEATHSIG, o->death_signal, 0, 0, 0);
-		if (parent_has_exited(parent, parent_pidfd))
-			_exit(EXIT_SETUP_FAILED);
-	}
+	if (o->death_signal && (prctl(PR_SET_PDEATHSIG, o->death_signal, 0, 0, 0) < 0 ||
+				parent_has_exited(parent, parent_pidfd)))
+		_exit(EXIT_SETUP_FAILED);
 	gn_close_p(&parent_pidfd);
 	if (o->stdio && !redirect_stdio(o->stdio))
 		_exit(EXIT_SETUP_FAILED);

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <linux/capability.h>
 #include <linux/securebits.h>
 #include <sched.h>
@@ -42,9 +43,13 @@ static int drop_capabilities(bool switched_user)
 	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	struct __user_cap_data_struct have[2], data[2] = { 0 };
 
-	for (int i = 0; i <= CAP_LAST_CAP; i++)
-		if (i >= 32 || !(kept & 1u << i))
-			prctl(PR_CAPBSET_DROP, i, 0, 0, 0);
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+		return -errno;
+	/* Without CAP_SETPCAP the bounding set stays, and no_new_privs alone keeps execve() from using it. */
+	for (int i = 0; prctl(PR_CAPBSET_READ, i, 0, 0, 0) >= 0; i++)
+		if ((i >= 32 || !(kept & 1u << i)) && prctl(PR_CAPBSET_DROP, i, 0, 0, 0) < 0 &&
+		    errno != EPERM)
+			return -errno;
 	if (syscall(SYS_capget, &header, have) < 0)
 		return -errno;
 	data[0].effective = data[0].permitted = have[0].permitted & kept;
@@ -60,22 +65,24 @@ static int drop_capabilities(bool switched_user)
 /*
  * hostfs gives every new file to the user of the kernel process, and the guest then denies other users access
  * to it. So become the user of the programs that write to the host, but keep root's access to files. In a
- * user namespace that does not map this user, the kernel remains root.
+ * run whose own user namespace does not map this user, there is no one to switch to.
  */
-static void switch_user(const struct gn_vm_supervisor_job *job)
+static int switch_user(const struct gn_vm_supervisor_job *job)
 {
 	const pid_t parent = getppid();
 
-	if (prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) == 0 &&
-	    setresgid(job->gid, job->gid, job->gid) == 0 && setresuid(job->uid, job->uid, job->uid) < 0)
-		dprintf(STDERR_FILENO, "cannot switch to user %u: %m\n", job->uid);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
-		_exit(126);
+	/* A user namespace may deny setgroups(). If the capability itself is missing, the next call fails. */
+	if (prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) < 0 ||
+	    (setgroups(0, NULL) < 0 && errno != EPERM) ||
+	    (setresgid(job->gid, job->gid, job->gid) < 0 && errno != EINVAL) ||
+	    (setresuid(job->uid, job->uid, job->uid) < 0 && errno != EINVAL))
+		return -errno;
+	return gn_die_with_parent(parent, NULL);
 }
 
 /* Raise the file limit, because each open file in the guest is a descriptor of the kernel process. Disable
  * core dumps, which would contain all guest memory. */
-static void set_limits(void)
+static int set_limits(void)
 {
 	struct rlimit files, none = { 0, 0 };
 
@@ -83,7 +90,16 @@ static void set_limits(void)
 		files.rlim_cur = files.rlim_max;
 		setrlimit(RLIMIT_NOFILE, &files);
 	}
-	setrlimit(RLIMIT_CORE, &none);
+	return setrlimit(RLIMIT_CORE, &none) < 0 ? -errno : 0;
+}
+
+/* The kernel must not start with more privileges than intended. The message goes to its console. */
+static void require(int r, const char *step)
+{
+	if (r == 0)
+		return;
+	dprintf(STDERR_FILENO, "the kernel was not started: cannot %s: %s\n", step, strerror(-r));
+	_exit(126);
 }
 
 /* Return: the PID of the guest kernel, or -errno. */
@@ -98,7 +114,6 @@ static pid_t start_kernel(const struct gn_vm_supervisor_job *job)
 
 	if (pid)
 		return pid;
-	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 	const int disk = job->disk < 0 ? -1 : fcntl(job->disk, F_DUPFD, DISK + 1); /* it may be CHANNEL */
 
 	if (dup2(job->channel, CHANNEL) < 0 || fcntl(CHANNEL, F_SETFD, 0) < 0 ||
@@ -106,10 +121,10 @@ static pid_t start_kernel(const struct gn_vm_supervisor_job *job)
 		_exit(126);
 	gn_close_all_but(GN_FDS(0, 1, 2, CHANNEL, job->disk < 0 ? CHANNEL : DISK));
 	if (job->uid)
-		switch_user(job);
-	if (drop_capabilities(job->uid != 0) < 0)
-		dprintf(STDERR_FILENO, "cannot drop capabilities: %m\n");
-	set_limits();
+		require(switch_user(job),
+			"switch the user (requires CAP_SETUID, CAP_SETGID and CAP_SETPCAP)");
+	require(drop_capabilities(job->uid != 0), "drop capabilities");
+	require(set_limits(), "disable core dumps");
 	gn_reset_signals();
 	execve(job->command[0], job->command, job->environment);
 	dprintf(STDERR_FILENO, "cannot execute %s: %m\n", job->command[0]);
@@ -187,8 +202,8 @@ static _Noreturn void supervise(const struct gn_vm_supervisor_job *job, bool own
 {
 	/* The exit of a PID namespace's init kills the guest. Without a namespace, the supervisor must do
 	 * it. */
-	if (!own_pids)
-		prctl(PR_SET_CHILD_SUBREAPER, 1);
+	if (!own_pids && prctl(PR_SET_CHILD_SUBREAPER, 1) < 0)
+		_exit(1);
 	const pid_t kernel = start_kernel(job);
 
 	if (kernel < 0)
@@ -252,7 +267,8 @@ int gn_vm_supervisor_start(const struct gn_vm_supervisor_job *job, struct gn_vm_
 	int r = -EPERM;
 
 	for (size_t i = job->plain ? GN_ARRAY_LEN(options) - 1 : 0; r < 0 && i < GN_ARRAY_LEN(options); i++)
-		r = try_start(job, options[i], ret);
+		if (!job->uid || !(options[i] & CLONE_NEWUSER)) /* it would not map that user */
+			r = try_start(job, options[i], ret);
 	return r < 0 ? gn_fail(err, r, "cannot start a process for the guest kernel: %s", strerror(-r)) : 0;
 }
 

@@ -43,7 +43,8 @@ static int drop_privileges(struct runs *j, struct gn_err *err)
 			    "start the worker as an ordinary user");
 	r = r ? r : gn_switch_to_node_user(number, err);
 	r = r ? r : gn_die_with_parent(parent, err);
-	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	if (!r && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+		r = gn_fail(err, -errno, "cannot set no_new_privs on the job: %m");
 	if (!r && access(j->result, W_OK))
 		r = gn_fail(err, -errno,
 			    "only root can access the worker's TMPDIR; set TMPDIR to another directory");

@@ -290,7 +290,8 @@ static pid_t launch(struct launcher *x, struct gn_err *err)
 	const int lock = gn_stage_lock(l->words ? LOCK_SH : LOCK_EX);
 
 	r = l->in_stage ? l->in_stage(l->context, err) : 0;
-	prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+	if (r == 0 && prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
+		r = gn_fail(err, -errno, "cannot make the process non-dumpable: %m");
 	if (r == 0)
 		r = read_settings(x, err);
 	if (r == 0)

@@ -204,8 +204,9 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 	struct gn_err err;
 
 	own.runs_program |= !words;
-	prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-	const pid_t pid = gn_launch(&l, NULL, &err);
+	const pid_t pid = prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0
+				  ? gn_fail(&err, -errno, "cannot make the process non-dumpable: %m")
+				  : gn_launch(&l, NULL, &err);
 
 	if (pid < 0 && stdio[2] >= 0)
 		dprintf(stdio[2], "%s\n", err.text);
