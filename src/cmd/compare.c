@@ -40,7 +40,7 @@ static int draw(const struct gn_comparison *c, const struct gn_options *o, struc
 
 /* Write the HTML report. In a build without HTML support, that is an error only if -o asked for the
  * report. */
-static int write_html(const struct gn_comparison *c, const struct gn_cost_change changes[GN_COSTS],
+static int write_html(const struct gn_comparison *c, const struct gn_cost_changes *changes,
 		      const struct gn_options *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
@@ -55,35 +55,30 @@ static int write_html(const struct gn_comparison *c, const struct gn_cost_change
 	return r;
 }
 
-/* Name the runs that the regression check excludes. Return: 0, or -ENODATA if too few remain. */
-static int check_runs(const struct gn_compared_side *s, struct gn_err *err)
+/* Name the runs that the regression check excludes. */
+static void warn_excluded(const struct gn_compared_side *s)
 {
-	size_t last = 0;
+	GN_CLEANUP(gn_free_p) char *latest = gn_format("%s/latest", s->given);
 
+	if (latest && access(latest, F_OK) == 0)
+		gn_log(GN_LOG_WARNING,
+		       "--worse-than judges only the latest run in %s; to judge all, remove %s", s->given,
+		       latest);
 	for (size_t i = 0; i < s->n; i++)
-		if (s->flaws[i]) {
+		if (s->flaws[i])
 			gn_log(GN_LOG_WARNING, "--worse-than excludes %s, which %s", s->databases[i],
 			       s->flaws[i]);
-			last = i;
-		}
-	if (gn_compared_side_usable(s))
-		return 0;
-	return gn_fail(err, -ENODATA,
-		       "--worse-than cannot judge %s: %zu of %zu runs are unusable (%s %s); repeat them",
-		       s->given, s->flawed, s->n, s->databases[last], s->flaws[last]);
 }
 
 /* Apply the --worse-than limits. Return: the exit status, or a negative errno. */
-static int check_limits(const struct gn_comparison *c, const struct gn_cost_change changes[GN_COSTS],
+static int check_limits(const struct gn_comparison *c, const struct gn_cost_changes *changes,
 			const struct gn_options *o, struct gn_err *err)
 {
 	char worse[GN_COSTS_WORSE];
 
 	fflush(stdout);
-	const int a = check_runs(&c->sides[0], err), b = check_runs(&c->sides[1], err);
-
-	if (a || b)
-		return a ? a : b;
+	warn_excluded(&c->sides[0]);
+	warn_excluded(&c->sides[1]);
 	int r = gn_costs_judge(changes, &o->worse_than, o->verbosity < 0 ? NULL : stdout, worse, err);
 
 	fflush(stdout);
@@ -96,18 +91,18 @@ static int check_limits(const struct gn_comparison *c, const struct gn_cost_chan
 static int show(const struct gn_comparison *c, const struct gn_options *o, struct gn_err *err)
 {
 	const bool only_html = o->output && gn_ends_with(o->output, ".html");
-	struct gn_cost_change changes[GN_COSTS];
-	int r = gn_cost_changes(c->sides, changes, err);
+	GN_CLEANUP(gn_cost_changes_done) struct gn_cost_changes changes = { .n = 0 };
+	int r = gn_cost_changes(c->sides, &changes, err);
 
 	if (o->verbosity >= 0)
 		gn_comparison_print(c, stdout);
 	if (!r && !only_html)
 		r = draw(c, o, err);
 	if (!r && (only_html || !o->output))
-		r = write_html(c, changes, o, err);
+		r = write_html(c, &changes, o, err);
 	if (r || !gn_cost_limits_given(&o->worse_than))
 		return r ? r : c->differ ? 3 : 0;
-	return check_limits(c, changes, o, err);
+	return check_limits(c, &changes, o, err);
 }
 
 int cmd_compare(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)

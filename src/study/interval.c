@@ -144,8 +144,7 @@ struct gn_difference gn_mean_difference(const double *a, size_t n_a, const doubl
 	return d;
 }
 
-/* Return @b / @a. Two infinite times, or two zeros, count as equal. */
-static double ratio(double a, double b)
+double gn_ratio(double a, double b)
 {
 	return a == b ? 1 : isinf(a) ? 0 : b / a;
 }
@@ -158,7 +157,7 @@ int gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b, 
 	if (!pairs)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		pairs[i] = ratio(a[i / n_b], b[i % n_b]);
+		pairs[i] = gn_ratio(a[i / n_b], b[i % n_b]);
 	gn_sort(pairs, n);
 	/* Compute the 2.5 % quantile of the Mann-Whitney statistic from its normal approximation, which is
 	 * off by at most one if each sample has three or more values. */

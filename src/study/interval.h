@@ -30,6 +30,9 @@ struct gn_difference {
 /* Return the mean of @b minus the mean of @a, for two independent samples (Welch, Biometrika 34, 1947). */
 struct gn_difference gn_mean_difference(const double *a, size_t n_a, const double *b, size_t n_b);
 
+/* Return @b / @a. Two infinite times, or two zeros, count as equal. */
+double gn_ratio(double a, double b);
+
 /**
  * gn_ratio_interval() - estimate the ratio of @b to @a, two independent samples of any distribution.
  *

@@ -15,15 +15,15 @@ import { simpleTable } from "./simple-table.js";
 /** @param {number | null} ratio of B to A; null: infinite */
 const change = ratio => {
 	if (ratio === null)
-		return "never";
+		return "infinite";
 	const percent = (ratio - 1) * 100, size = Math.abs(percent);
 
 	return `${size < 0.05 ? "" : percent > 0 ? "+" : "−"}${Number(size.toFixed(size < 9.95 ? 1 : 0))} %`;
 };
 
-/** @param {Row} row @param {number | null} value of the row's quantity; null: never reached */
+/** @param {Row} row @param {number | null} value of the row's quantity; null: only a lower bound is known */
 const amount = ({ is_time: isTime }, value) =>
-	value === null ? "never" : isTime ? duration(value) : count(Number(value.toPrecision(4)));
+	value === null ? "unknown" : isTime ? duration(value) : count(Number(value.toPrecision(4)));
 
 /** @param {Row} side */
 const nodes = ({ fewest_members: fewest, most_members: most }) =>

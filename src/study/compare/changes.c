@@ -7,6 +7,7 @@
 
 #include "store/curves.h"
 #include "store/reader.h"
+#include "util/printable.h"
 
 #define SAME_LENGTH 1.02  /* the ends of live runs with the same duration differ slightly */
 #define SETTLED	    0.005 /* a smaller gain in coverage counts as none */
@@ -24,7 +25,9 @@ static const char *const titles[GN_COSTS] = {
 	"mean T100",
 	"detected",
 	"detected by all",
-	[GN_COST_COVERAGE] = "coverage",
+	[GN_COST_CRASHES] = "crashes",
+	"failed checks",
+	"coverage",
 	"events published",
 };
 static const enum gn_spread_time times[] = { GN_T50, GN_T99, GN_T100 };
@@ -47,10 +50,9 @@ struct runs {
 	/* For the i-th event of every run, the time after its publication for which all runs observed it.
 	 * Cutting both results off at the same time keeps equal results equal. */
 	int64_t *horizons;
-	int64_t common_end;			    /* the time until which all runs were observed */
-	bool unsettled;				    /* the coverage of some run changed after the horizons */
-	const char *unknown[2][GN_SERVICE_METRICS]; /* as in struct gn_cost_change */
-	double *scratch[2]; /* each has room for all runs, and for the events or departures of any run */
+	int64_t common_end; /* the time until which all runs were observed */
+	bool unsettled;	    /* the coverage of some run changed after the horizons */
+	double *scratch[4]; /* each has room for all runs, and for the events or departures of any run */
 };
 
 static void runs_done(struct runs *s)
@@ -59,8 +61,8 @@ static void runs_done(struct runs *s)
 		gn_run_spreads_done(&s->all[i].spreads);
 	free(s->all);
 	free(s->horizons);
-	free(s->scratch[0]);
-	free(s->scratch[1]);
+	for (size_t i = 0; i < GN_ARRAY_LEN(s->scratch); i++)
+		free(s->scratch[i]);
 }
 
 static double median(double *values, size_t n)
@@ -86,6 +88,20 @@ static void set_exact(struct run *run, size_t cost, double value)
 
 /* ---- loading ---- */
 
+static int count_failed_checks(sqlite3 *db, struct run *run, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	const int r = gn_db_select_one(
+		db,
+		"SELECT count(DISTINCT id) + (SELECT count(*) FROM grade WHERE passed IS NOT 1)"
+		" FROM command WHERE outcome IS NOT 'passed'",
+		GN_NO_ARGS, &q, err);
+
+	if (!r)
+		set_exact(run, GN_COST_FAILED_CHECKS, sqlite3_column_double(q, 0));
+	return r;
+}
+
 static int load_run(const char *path, struct run *run, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
@@ -101,6 +117,8 @@ static int load_run(const char *path, struct run *run, struct gn_err *err)
 	run->informed = !strcmp(ended_by, "informed");
 	run->complete = run->informed || !strcmp(ended_by, "done");
 	r = gn_run_observed(db, &run->end, err);
+	if (!r)
+		r = count_failed_checks(db, run, err);
 	if (!r)
 		r = gn_run_spreads(db, &run->spreads, err);
 	if (!r)
@@ -139,10 +157,13 @@ static int load_runs(struct runs *s, struct gn_err *err)
 		}
 	}
 	s->horizons = calloc(s->most_events + 1, sizeof(*s->horizons));
-	for (int k = 0; k < 2; k++)
-		s->scratch[k] = calloc(room + s->most_events, sizeof(double));
-	return r || (s->horizons && s->scratch[0] && s->scratch[1]) ? r
-								    : gn_fail(err, -ENOMEM, "out of memory");
+	bool allocated = s->horizons;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(s->scratch); i++) {
+		s->scratch[i] = calloc(room + s->most_events, sizeof(double));
+		allocated = allocated && s->scratch[i];
+	}
+	return r || allocated ? r : gn_fail(err, -ENOMEM, "out of memory");
 }
 
 static void find_horizons(struct runs *s)
@@ -205,19 +226,6 @@ static void measure_detection(const struct runs *s, struct run *run)
 		}
 		run->low[GN_COST_DETECTED + i] = median(s->scratch[0], n);
 		run->high[GN_COST_DETECTED + i] = median(s->scratch[1], n);
-	}
-}
-
-static void measure_service(struct runs *s, struct run *run)
-{
-	for (size_t i = 0; i < GN_SERVICE_METRICS; i++) {
-		const struct gn_service_value *v = &s->sides[run->side].service[run->index][i];
-
-		set_exact(run, GN_COST_SERVICE + i, v->value);
-		if (*v->unknown) {
-			run->high[GN_COST_SERVICE + i] = INFINITY;
-			s->unknown[run->side][i] = v->unknown;
-		}
 	}
 }
 
@@ -295,11 +303,13 @@ static double median_of(const struct runs *s, int side, size_t cost, enum readin
 	return median(s->scratch[side], collect(s, side, cost, reading));
 }
 
-static int ratio_of(const struct runs *s, size_t cost, enum reading a, enum reading b,
-		    struct gn_interval *ret)
+static struct gn_cost_sample sample_of(const struct runs *s, int side, size_t cost)
 {
-	return gn_ratio_interval(s->scratch[0], collect(s, 0, cost, a), s->scratch[1], collect(s, 1, cost, b),
-				 ret);
+	const size_t n = collect(s, side, cost, HIGH);
+
+	memcpy(s->scratch[2 + side], s->scratch[side], n * sizeof(double));
+	collect(s, side, cost, LOW);
+	return (struct gn_cost_sample){ s->scratch[side], s->scratch[2 + side], n };
 }
 
 /* Return 1 if the runs of B were set to last longer than those of A, -1 if shorter, and otherwise 0. */
@@ -325,9 +335,23 @@ static int bound_traffic(const struct runs *s, size_t cost, struct gn_cost_chang
 {
 	const int longer = compare_lengths(s, cost);
 
-	if (longer > 0)
+	c->bounded = longer;
+	if (longer > 0) {
 		c->ratio = (struct gn_interval){ 0, 0, 0 };
-	return longer < 0 ? ratio_of(s, cost, RATE, RATE, &c->most) : 0;
+		c->significant = false;
+	}
+	if (longer >= 0)
+		return 0;
+	struct gn_cost_change rate = { .cost = c->cost };
+	const struct gn_cost_sample a = { s->scratch[0], s->scratch[0], collect(s, 0, cost, RATE) },
+				    b = { s->scratch[1], s->scratch[1], collect(s, 1, cost, RATE) };
+	const int r = gn_cost_estimate(&rate, &a, &b);
+
+	c->most = rate.ratio;
+	c->estimate = rate.estimate;
+	c->possible = rate.possible;
+	c->by_rank = rate.by_rank;
+	return r;
 }
 
 /* Check whether neither result reaches a time, although both were observed long enough. */
@@ -345,68 +369,138 @@ static bool is_unreached(const struct runs *s, size_t cost)
 	return detection ? !compare_lengths(s, cost) : !s->unsettled;
 }
 
-/* If A never lost a write, a loss in a single run of B is a regression, although it moves no median. */
-static void find_first_loss(const struct runs *s, size_t cost, struct gn_cost_change *c)
+static struct gn_cost_change *new_change(struct gn_cost_changes *changes, size_t cost)
 {
-	const double a = gn_mean(s->scratch[0], collect(s, 0, cost, LOW)).mean;
-	const double b = gn_mean(s->scratch[1], collect(s, 1, cost, LOW)).mean;
-
-	if (a > 0 || b == 0 || c->unknown[0])
-		return;
-	c->b = b;
-	c->ratio = c->most = (struct gn_interval){ INFINITY, INFINITY, INFINITY };
+	if (gn_grow(&changes->all, changes->n, &changes->cap, sizeof(*changes->all)))
+		return NULL;
+	changes->all[changes->n] = (struct gn_cost_change){ .cost = cost };
+	return &changes->all[changes->n++];
 }
 
-static int find_change(const struct runs *s, size_t cost, struct gn_cost_change *c)
+/* Add a metric that each run has at most once. Return: 0 or -ENOMEM. */
+static int add_change(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
 {
 	const bool traffic = cost == GN_COST_DATAGRAMS || cost == GN_COST_BYTES;
+	struct gn_cost_change *c = new_change(changes, cost);
+	struct gn_cost_sample of[2];
 
-	*c = (struct gn_cost_change){ .title = titles[cost],
-				      .is_time = !traffic && cost != GN_COST_DUPLICATES &&
-						 cost < GN_COST_COVERAGE,
-				      .falls = cost >= GN_COST_COVERAGE,
-				      .n_a = collect(s, 0, cost, LOW),
-				      .n_b = collect(s, 1, cost, LOW) };
-	if (cost >= GN_COST_SERVICE && cost < GN_COST_COVERAGE) {
-		c->title = gn_service_metric_kinds[cost - GN_COST_SERVICE].title;
-		c->is_time = gn_service_metric_kinds[cost - GN_COST_SERVICE].is_time;
-		for (int k = 0; k < 2; k++)
-			c->unknown[k] = s->unknown[k][cost - GN_COST_SERVICE];
-	}
-	if (!c->n_a || !c->n_b)
-		return 0;
-	c->a = c->falls ? gn_mean(s->scratch[0], c->n_a).mean : median(s->scratch[0], c->n_a);
-	c->b = c->falls ? gn_mean(s->scratch[1], c->n_b).mean : median(s->scratch[1], c->n_b);
-	c->a_censored = !c->falls && median_of(s, 0, cost, HIGH) > c->a;
-	c->b_censored = !c->falls && median_of(s, 1, cost, HIGH) > c->b;
-	if (ratio_of(s, cost, HIGH, LOW, &c->ratio) || ratio_of(s, cost, LOW, HIGH, &c->most) ||
-	    (traffic && bound_traffic(s, cost, c)))
+	if (!c)
 		return -ENOMEM;
-	if (cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES)
-		find_first_loss(s, cost, c);
-	c->bounded = c->ratio.value != c->most.value || c->ratio.low != c->most.low ||
-		     c->ratio.high != c->most.high;
+	snprintf(c->title, sizeof(c->title), "%s", titles[cost]);
+	c->is_time = !traffic && cost != GN_COST_DUPLICATES && cost < GN_COST_SERVICE;
+	for (int k = 0; k < 2; k++) {
+		of[k] = sample_of(s, k, cost);
+		if (cost != GN_COST_CRASHES)
+			continue;
+		of[k].n = s->sides[k].n;
+		of[k].high = memcpy(of[k].low, s->sides[k].crashes, of[k].n * sizeof(double));
+	}
+	const int r = gn_cost_estimate(c, &of[0], &of[1]);
+
+	if (r || !c->n_a || !c->n_b)
+		return r;
 	c->unreached = is_unreached(s, cost);
+	return traffic ? bound_traffic(s, cost, c) : 0;
+}
+
+/* ---- clients and states ---- */
+
+/* Estimate the metric @c->cost of the client or state @name. Return: 0 or -ENOMEM. */
+static int estimate_subject(const struct runs *s, const char *name, struct gn_cost_change *c)
+{
+	struct gn_cost_sample of[2] = { { s->scratch[0], s->scratch[2], 0 },
+					{ s->scratch[1], s->scratch[3], 0 } };
+	const struct gn_compared_subject *subjects[2] = { gn_compared_subject(&s->sides[0], name),
+							  gn_compared_subject(&s->sides[1], name) };
+	size_t runs[2] = { 0, 0 };
+
+	for (const struct run *run = s->all; run < s->all + s->n; run++) {
+		const struct gn_compared_subject *subject = subjects[run->side];
+		const struct gn_service_value *v =
+			subject ? &subject->of_run[run->index][c->cost - GN_COST_SERVICE] : NULL;
+		struct gn_cost_sample *to = &of[run->side];
+
+		runs[run->side]++;
+		if (!v || isnan(v->value))
+			continue;
+		c->of_many |= subject->of_many;
+		to->low[to->n] = v->value;
+		to->high[to->n++] = *v->unknown ? INFINITY : v->value;
+		if (run->side && *v->unknown)
+			snprintf(c->unknown, sizeof(c->unknown), "%s", v->unknown);
+	}
+	if (of[1].n * runs[0] < of[0].n * runs[1])
+		snprintf(c->unknown, sizeof(c->unknown),
+			 "%zu of %zu runs of B have no value for it; check them", runs[1] - of[1].n, runs[1]);
+	return gn_cost_estimate(c, &of[0], &of[1]);
+}
+
+/* Add a metric of the service for each client or state that has it, so that none hides behind a worse one. */
+static int add_service_changes(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
+{
+	const struct gn_service_metric_kind *kind = &gn_service_metric_kinds[cost - GN_COST_SERVICE];
+	const struct gn_compared_side *a = &s->sides[0], *b = &s->sides[1];
+	const size_t first = changes->n;
+
+	for (size_t i = 0; i < a->n_subjects + b->n_subjects; i++) {
+		const char *name =
+			i < a->n_subjects ? a->subjects[i].name : b->subjects[i - a->n_subjects].name;
+
+		if (i >= a->n_subjects && gn_compared_subject(a, name))
+			continue;
+		struct gn_cost_change *c = new_change(changes, cost);
+
+		if (!c)
+			return -ENOMEM;
+		c->is_time = kind->is_time;
+		snprintf(c->title, sizeof(c->title), "%s of %s", kind->title, name);
+		gn_make_printable(c->title);
+		if (estimate_subject(s, name, c))
+			return -ENOMEM;
+		changes->n -= !c->n_a && !c->n_b;
+	}
+	if (changes->n == first && !new_change(changes, cost))
+		return -ENOMEM;
+	if (changes->n == first + 1)
+		snprintf(changes->all[first].title, sizeof(changes->all->title), "%s", kind->title);
 	return 0;
 }
 
-int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_change ret[GN_COSTS],
-		    struct gn_err *err)
+/* ---- all metrics ---- */
+
+/* A regression may be what spoils a run, unless the user interrupted it. */
+static void check_runs(const struct gn_compared_side sides[2], struct gn_err *why)
+{
+	const struct gn_compared_side *a = &sides[0], *b = &sides[1];
+	const struct gn_compared_side *s = gn_compared_side_usable(a) ? b : a;
+	size_t last = s->n - 1;
+
+	if (gn_compared_side_usable(s) &&
+	    (b->flawed - b->interrupted) * a->n <= (a->flawed - a->interrupted) * b->n)
+		return;
+	while (!s->flaws[last])
+		last--;
+	gn_fail(why, 0, "--worse-than cannot judge %s: %zu of %zu runs are unusable (%s %s); repeat them",
+		s->given, s->flawed, s->n, s->databases[last], s->flaws[last]);
+}
+
+int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_changes *ret, struct gn_err *err)
 {
 	GN_CLEANUP(runs_done) struct runs s = { .sides = sides };
 	int r = load_runs(&s, err);
 
 	if (r)
 		return r;
+	check_runs(sides, &ret->unusable);
 	find_horizons(&s);
 	for (size_t i = 0; i < s.n && !r; i++) {
 		measure_spreading(&s, &s.all[i]);
 		measure_detection(&s, &s.all[i]);
-		measure_service(&s, &s.all[i]);
 		r = measure_coverage(&s, &s.all[i], err);
 	}
 	for (size_t i = 0; i < GN_COSTS && !r; i++)
-		if (find_change(&s, i, &ret[i]))
+		if (i >= GN_COST_SERVICE && i < GN_COST_CRASHES ? add_service_changes(&s, i, ret)
+								: add_change(&s, i, ret))
 			r = gn_fail(err, -ENOMEM, "out of memory");
 	return r;
 }

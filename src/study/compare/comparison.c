@@ -16,7 +16,12 @@ static void side_done(struct gn_compared_side *s)
 		free(s->databases[i]);
 	free(s->databases);
 	free(s->flaws);
-	free(s->service);
+	free(s->crashes);
+	for (size_t i = 0; i < s->n_subjects; i++) {
+		free(s->subjects[i].name);
+		free(s->subjects[i].of_run);
+	}
+	free(s->subjects);
 	for (int i = 0; i < GN_COMPARE_ORIGINS; i++)
 		free(s->events[i].all);
 	gn_settings_done(&s->settings);
@@ -62,7 +67,9 @@ static int add_results_of(struct gn_compared_side *s, const char *dir, struct gn
 
 		if (!r && path && strcmp(entries[i]->d_name, "..") && has(path, "run.db"))
 			r = add_database(s, gn_format("%s/run.db", path), err);
-		else if (!r && path && has(path, GN_START_FAILED))
+		else if (!r && path &&
+			 (has(path, GN_START_FAILED) ||
+			  (*entries[i]->d_name != '.' && has(path, "topology.yaml"))))
 			r = gn_fail(err, -ENODATA, "the run %s did not start; repeat it or remove it", path);
 		free(entries[i]);
 	}
@@ -76,6 +83,11 @@ static int find_runs(struct gn_compared_side *s, struct gn_err *err)
 	struct stat st;
 	int r = 0;
 
+	if (has(s->given, "study.db"))
+		return gn_fail(
+			err, -EINVAL,
+			"%s is a study, whose report compares its points; name a run or a directory of runs",
+			s->given);
 	/* As in other commands, a directory with a `latest` link stands for its latest run. */
 	if (stat(s->given, &st) == 0 && S_ISDIR(st.st_mode) && !has(s->given, "run.db") &&
 	    !has(s->given, "latest"))
@@ -220,33 +232,105 @@ static int add_messages(struct gn_compared_side *s, sqlite3 *db, struct gn_err *
 			     (double)gn_messages_sum(&t, 0).sent_bytes / (double)t.members, err);
 }
 
+struct gn_compared_subject *gn_compared_subject(const struct gn_compared_side *s, const char *name)
+{
+	for (size_t i = 0; i < s->n_subjects; i++)
+		if (!strcmp(s->subjects[i].name, name))
+			return &s->subjects[i];
+	return NULL;
+}
+
+static struct gn_compared_subject *add_subject(struct gn_compared_side *s, const char *name, bool of_many)
+{
+	struct gn_compared_subject *new = gn_compared_subject(s, name);
+
+	if (new || gn_grow(&s->subjects, s->n_subjects, &s->cap_subjects, sizeof(*s->subjects)))
+		return new;
+	new = &s->subjects[s->n_subjects++];
+	*new = (struct gn_compared_subject){ gn_strdup(name), of_many, calloc(s->n, sizeof(*new->of_run)) };
+	if (!new->name || !new->of_run)
+		return NULL;
+	for (size_t i = 0; i < s->n * GN_SERVICE_METRICS; i++)
+		new->of_run[i / GN_SERVICE_METRICS][i % GN_SERVICE_METRICS].value = NAN;
+	return new;
+}
+
+/* Measure the clients or states that @sql selects, with their names and the flag `of_many`. */
+static int add_subjects(struct gn_compared_side *s, size_t run, sqlite3 *db, const char *sql,
+			struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int step = SQLITE_DONE, r = gn_run_query(db, sql, &q, err);
+
+	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+		const char *name = (const char *)sqlite3_column_text(q, 0);
+		struct gn_compared_subject *subject =
+			add_subject(s, name ? name : "", sqlite3_column_int(q, 1));
+
+		if (!subject)
+			return out_of_memory(err);
+		for (int i = 0; !r && i < GN_SERVICE_METRICS; i++)
+			r = gn_service_measure(db, i, subject->name, &subject->of_run[run][i], err);
+	}
+	return r ? r : gn_run_end(db, step, err);
+}
+
+/* Metrics are measured by name. This hides the clients behind a table with a name for each node of those that
+ * run in several. */
+static const char name_by_node[] =
+	"CREATE TEMP TABLE instance AS SELECT *, count(*) OVER (PARTITION BY name) AS nodes FROM client;"
+	"DROP TABLE IF EXISTS temp.client; CREATE TEMP TABLE client AS SELECT * FROM instance WHERE nodes > 1;"
+	"UPDATE temp.client SET name = name || ' in ' || (SELECT n.name FROM node AS n WHERE n.id = client.node)";
+
 /* A value that is only a lower bound ranks after all others. */
 static int add_service(struct gn_compared_side *s, size_t run, sqlite3 *db, struct gn_err *err)
 {
+	if (!gn_run_has_service(db))
+		return 0;
 	int r = gn_run_derive_missing(db, err);
 
-	s->has_service |= gn_run_has_service(db);
+	s->has_service = true;
 	for (int i = 0; !r && i < GN_SERVICE_METRICS; i++) {
-		struct gn_service_value *v = &s->service[run][i];
+		struct gn_service_value v;
 
-		r = gn_service_measure(db, i, NULL, v, err);
-		if (!r && !isnan(v->value))
-			r = add_value(&s->values[GN_COMPARE_SERVICE + i], *v->unknown ? INFINITY : v->value,
+		r = gn_service_measure(db, i, NULL, &v, err);
+		if (!r && !isnan(v.value))
+			r = add_value(&s->values[GN_COMPARE_SERVICE + i], *v.unknown ? INFINITY : v.value,
 				      err);
 	}
+	if (!r)
+		r = add_subjects(s, run, db,
+				 "SELECT name, 0 FROM client UNION SELECT name, 0 FROM state_source", err);
+	if (!r && sqlite3_exec(db, name_by_node, NULL, NULL, NULL))
+		r = gn_run_end(db, SQLITE_ERROR, err);
+	return r ? r : add_subjects(s, run, db, "SELECT name, nodes > 5 FROM client", err);
+}
+
+static int count_crashes(sqlite3 *db, double *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	const int r = gn_db_select_one(
+		db,
+		"SELECT count(*) + (SELECT count(*) FROM action WHERE what = 'crash' AND detail LIKE '%tolerated')"
+		" FROM meta WHERE key = 'restarted_crash' OR (key = 'failure' AND value = 'crash')",
+		GN_NO_ARGS, &q, err);
+
+	*ret = r ? 0 : sqlite3_column_double(q, 0);
 	return r;
 }
 
+static const char interrupted[] = "was interrupted";
+
 static const char *find_flaw(sqlite3 *db, const char *verdict)
 {
-	char ended_by[16];
+	char ended_by[16], failure[16];
 
 	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
 	if (!strcmp(ended_by, "interrupt"))
-		return "was interrupted";
+		return interrupted;
 	if (!strcmp(ended_by, "killed"))
 		return "was killed or is still running";
-	if (!strcmp(ended_by, "failure"))
+	if (!strcmp(ended_by, "failure") || gn_run_meta(db, "failure", failure, sizeof(failure)))
 		return "ended with a failure";
 	return strcmp(verdict, "invalid") ? NULL : "has the verdict invalid";
 }
@@ -267,9 +351,12 @@ static int load_run(struct gn_compared_side *s, size_t run, struct gn_err *err)
 	s->invalid += !strcmp(verdict, "invalid");
 	s->flaws[run] = find_flaw(db, verdict);
 	s->flawed += s->flaws[run] != NULL;
+	s->interrupted += s->flaws[run] == interrupted;
 	s->fewest_members = run ? GN_MIN(s->fewest_members, members) : members;
 	s->most_members = GN_MAX(s->most_members, members);
 	r = gn_settings_add(&s->settings, db, err);
+	if (!r)
+		r = count_crashes(db, &s->crashes[run], err);
 	if (!r)
 		r = add_spreads(s, run, db, err);
 	const bool has_beliefs = gn_run_meta(db, "beliefs", beliefs, sizeof(beliefs));
@@ -300,8 +387,8 @@ static int find_half_observed(struct gn_compared_events *events, struct gn_err *
 static int load_side(struct gn_compared_side *s, struct gn_err *err)
 {
 	s->flaws = calloc(s->n, sizeof(*s->flaws));
-	s->service = calloc(s->n, sizeof(*s->service));
-	int r = s->flaws && s->service ? 0 : out_of_memory(err);
+	s->crashes = calloc(s->n, sizeof(*s->crashes));
+	int r = s->flaws && s->crashes ? 0 : out_of_memory(err);
 
 	for (size_t i = 0; i < s->n && !r; i++)
 		r = load_run(s, i, err);

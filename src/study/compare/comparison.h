@@ -60,6 +60,13 @@ struct gn_compared_events {
 	int64_t half_observed; /* time for which at least half of the events were observed, ns */
 };
 
+/* A client or a state, which the regression check judges on its own. */
+struct gn_compared_subject {
+	char *name;   /* such as "write", or "write in n3" for one of several nodes that run the client */
+	bool of_many; /* one of so many nodes that some would look worse by chance */
+	struct gn_service_value (*of_run)[GN_SERVICE_METRICS];
+};
+
 struct gn_compared_side {
 	const char *given;
 	char **databases; /* path of each run's run.db */
@@ -67,15 +74,20 @@ struct gn_compared_side {
 	size_t suspect, invalid; /* number of runs with each of these fidelity verdicts */
 	/* For each run, NULL or why the regression check excludes it, such as "was interrupted". */
 	const char **flaws;
-	size_t flawed;
-	struct gn_service_value (*service)[GN_SERVICE_METRICS]; /* for each run */
-	bool has_service;					/* some run has clients or states */
+	size_t flawed, interrupted; /* the first includes the second */
+	double *crashes;	    /* for each run, the crashes that its topology did not ask for */
+	struct gn_compared_subject *subjects;
+	size_t n_subjects, cap_subjects;
+	bool has_service; /* some run has clients or states */
 	struct gn_settings settings;
 	int64_t fewest_members, most_members;
 	struct gn_compared_events events[GN_COMPARE_ORIGINS];
 	size_t left_out[GN_COMPARE_TIMES]; /* events dropped because they were observed too briefly */
 	struct gn_compared_values values[GN_COMPARE_QUANTITIES];
 };
+
+/* Return the client or state @name of the side @s, or NULL. */
+struct gn_compared_subject *gn_compared_subject(const struct gn_compared_side *s, const char *name);
 
 /* The regression check needs most runs of a result, because a regression may be what spoils them. */
 static inline bool gn_compared_side_usable(const struct gn_compared_side *s)

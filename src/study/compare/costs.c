@@ -6,12 +6,17 @@
 
 #include "report/numbers.h"
 
+/* A pass must exclude a regression of twice the limit, or of the limit plus this. Demanding that the interval
+ * end at the limit itself would leave most comparisons of equal results without a verdict. */
+#define MARGIN 0.1
+#define EXACT  1e-9 /* an exact hit is within the limit */
+
 /* The names in --worse-than. A name applies to all metrics that have it. */
-static const char *const names[GN_COSTS] = { "t50",	   "t99",	"t100",	    "datagrams", "bytes",
-					     "duplicates", "t50",	"t99",	    "t100",	 "detected",
-					     "detected",   "outage",	"downtime", "errors",	 "p50",
-					     "p99",	   "agreement", "lost",	    "elections", "coverage",
-					     "coverage" };
+static const char *const names[GN_COSTS] = {
+	"t50",	     "t99",	 "t100",      "datagrams", "bytes",    "duplicates", "t50",	 "t99",
+	"t100",	     "detected", "detected",  "outage",	   "downtime", "errors",     "p50",	 "p99",
+	"agreement", "lost",	 "elections", "crashes",   "checks",   "coverage",   "coverage",
+};
 
 /* ---- limits ---- */
 
@@ -49,7 +54,7 @@ int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err
 				"--worse-than %s: expected a percentage such as 10%%, or a list "
 				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
 				"duplicates=10%%,coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
-				"errors, p50, p99, agreement, lost and elections",
+				"errors, p50, p99, agreement, lost, elections, crashes and checks",
 				text);
 		*place = limit;
 	}
@@ -71,6 +76,9 @@ double gn_cost_limit(const struct gn_cost_limits *l, enum gn_cost cost)
 	const size_t first = namesake(cost);
 	double limit = l->of[first] ? l->of[first] : l->all;
 
+	/* A run that crashed has no other metric, so no choice of metrics may hide it. */
+	if (cost == GN_COST_CRASHES && !l->of[cost])
+		return gn_cost_limits_given(l);
 	if (limit || first != GN_COST_COVERAGE)
 		return limit;
 	/* Times say nothing about events that were never published or delivered, so the strictest limit
@@ -83,51 +91,52 @@ double gn_cost_limit(const struct gn_cost_limits *l, enum gn_cost cost)
 
 bool gn_cost_limits_given(const struct gn_cost_limits *l)
 {
-	bool given = false;
+	bool given = l->all != 0;
 
 	for (size_t i = 0; i < GN_COSTS; i++)
-		given |= gn_cost_limit(l, i) != 0;
+		given |= l->of[i] != 0;
 	return given;
 }
 
 /* ---- the verdict ---- */
 
-static bool exceeds(const struct gn_interval *ratio, double limit)
+/* Test whether the runs exclude a regression. Equal samples do, however much their runs vary. */
+static bool excludes_regression(const struct gn_cost_change *c, double limit)
 {
-	return ratio->value > limit && ratio->low > 1;
+	return c->by_rank <= limit + EXACT ||
+	       (c->estimate <= limit + EXACT && c->possible <= limit + fmin(limit - 1, MARGIN) + EXACT);
 }
 
-/* A loss in a minority of the runs does not move the median ratio. If it takes the mean beyond the
- * limit, it is neither significant nor negligible. */
-static enum gn_cost_verdict judge_fall(const struct gn_cost_change *c, double limit)
+static bool is_worse(const struct gn_cost_change *c, double limit)
 {
-	const double allowed = gn_cost_allowed(c, limit) - 1e-9; /* an exact hit is within the limit */
-
-	if (c->ratio.value < allowed && c->ratio.high < 1)
-		return GN_COST_WORSE;
-	return c->b < allowed * c->a ? GN_COST_UNJUDGED : GN_COST_WITHIN;
+	return c->significant &&
+	       (gn_cost_falls(c->cost) ? 2 - c->ratio.value : c->ratio.value) > limit + EXACT;
 }
 
-enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change changes[GN_COSTS],
-				     const struct gn_cost_limits *l, enum gn_cost cost)
+/* Test whether B would be worse if its censored values were as bad as they can be. */
+static bool is_open(const struct gn_cost_change *c, double limit)
 {
-	const struct gn_cost_change *c = &changes[cost];
-	const double limit = gn_cost_limit(l, cost);
+	return c->bounded && (isinf(c->most.value) || (c->most.value > limit && c->most.low > 1));
+}
 
-	if (!limit || (!c->n_a && !c->n_b && !l->of[cost]))
+enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change *c, const struct gn_cost_limits *l)
+{
+	const double limit = gn_cost_limit(l, c->cost);
+	const bool is_named = l->of[c->cost] != 0;
+
+	if (!limit || (!is_named && gn_cost_is_absent(c)))
 		return GN_COST_UNUSED;
+	if (c->of_many)
+		return c->separation > limit && is_worse(c, limit) ? GN_COST_WORSE : GN_COST_UNUSED;
 	if (!c->n_a || !c->n_b)
 		return GN_COST_UNJUDGED;
-	if (c->falls)
-		return judge_fall(c, limit);
-	if (exceeds(&c->ratio, limit))
+	if (is_worse(c, limit))
 		return GN_COST_WORSE;
-	if (c->unknown[1])
+	if (*c->unknown)
 		return GN_COST_UNJUDGED;
-	if (c->unreached && !l->of[cost])
+	if (c->unreached && !is_named)
 		return GN_COST_UNREACHED;
-	return c->bounded && (isinf(c->most.value) || exceeds(&c->most, limit)) ? GN_COST_UNJUDGED
-										: GN_COST_WITHIN;
+	return !is_open(c, limit) && excludes_regression(c, limit) ? GN_COST_WITHIN : GN_COST_UNJUDGED;
 }
 
 /* Format a ratio as a relative change, such as "+12 %". */
@@ -162,7 +171,8 @@ struct gn_cost_texts gn_cost_texts(const struct gn_cost_change *c, enum gn_cost_
 	return t;
 }
 
-static void print_row(FILE *f, const struct gn_cost_change *c, double limit, enum gn_cost_verdict verdict)
+static void print_row(FILE *f, int width, const struct gn_cost_change *c, double limit,
+		      enum gn_cost_verdict verdict)
 {
 	static const char *const remarks[] = { [GN_COST_WITHIN] = "",
 					       [GN_COST_UNREACHED] = "  reached by neither",
@@ -171,8 +181,8 @@ static void print_row(FILE *f, const struct gn_cost_change *c, double limit, enu
 	const struct gn_cost_texts t = gn_cost_texts(c, verdict);
 	char allowed[GN_NUMBER_MAX];
 
-	fprintf(f, "%-18s  %9s  %9s  %8s  %8s to %-8s  %8s%s\n", c->title, t.a, t.b, t.change, t.low, t.high,
-		change(allowed, gn_cost_allowed(c, limit)), remarks[verdict]);
+	fprintf(f, "%-*s  %9s  %9s  %8s  %8s to %-8s  %8s%s\n", width, c->title, t.a, t.b, t.change, t.low,
+		t.high, change(allowed, gn_cost_allowed(c, limit)), remarks[verdict]);
 }
 
 /* Warn about small samples, in which all runs of B can cost more than all runs of A by chance. */
@@ -187,21 +197,27 @@ static void warn_few_runs(FILE *f, const struct gn_cost_change *c)
 			cases);
 }
 
-static void print_table(FILE *f, const struct gn_cost_change changes[GN_COSTS],
-			const struct gn_cost_limits *l)
+static bool has_row(const struct gn_cost_change *c, const struct gn_cost_limits *l)
+{
+	return c->n_a && c->n_b && gn_cost_verdict(c, l) != GN_COST_UNUSED;
+}
+
+static void print_table(FILE *f, const struct gn_cost_changes *changes, const struct gn_cost_limits *l)
 {
 	const struct gn_cost_change *last = NULL;
+	int width = 18;
 
-	for (size_t i = 0; i < GN_COSTS; i++) {
-		const enum gn_cost_verdict verdict = gn_cost_verdict(changes, l, i);
-
-		if (verdict == GN_COST_UNUSED || !changes[i].n_a || !changes[i].n_b)
+	for (size_t i = 0; i < changes->n; i++)
+		if (has_row(&changes->all[i], l))
+			width = GN_MAX(width, (int)strlen(changes->all[i].title));
+	for (size_t i = 0; i < changes->n; i++) {
+		if (!has_row(&changes->all[i], l))
 			continue;
 		if (!last)
-			fprintf(f, "\n%-18s  %9s  %9s  %8s  %20s  %8s\n", "", "A", "B", "change",
+			fprintf(f, "\n%-*s  %9s  %9s  %8s  %20s  %8s\n", width, "", "A", "B", "change",
 				"95 % interval", "allowed");
-		last = &changes[i];
-		print_row(f, last, gn_cost_limit(l, i), verdict);
+		last = &changes->all[i];
+		print_row(f, width, last, gn_cost_limit(l, last->cost), gn_cost_verdict(last, l));
 	}
 	if (last)
 		warn_few_runs(f, last);
@@ -215,11 +231,12 @@ static void add_worse(char worse[GN_COSTS_WORSE], const struct gn_cost_change *c
 	snprintf(worse + n, GN_COSTS_WORSE - n, "%s%s %s", n ? ", " : "", c->title, t.change);
 }
 
-static int cannot_judge(const struct gn_cost_change *c, struct gn_err *err)
+static int cannot_judge(const struct gn_cost_change *c, double limit, struct gn_err *err)
 {
 	const char *why = "the runs differ in length; give both results the same duration";
+	char text[GN_NUMBER_MAX];
 
-	if ((!c->n_a || !c->n_b) && !strcmp(c->title, names[GN_COST_DUPLICATES]))
+	if ((!c->n_a || !c->n_b) && c->cost == GN_COST_DUPLICATES)
 		return gn_fail(err, -ENODATA,
 			       "--worse-than cannot judge duplicates: only runs with streams, events and "
 			       "'until: duration' count them; repeat the runs, or name other metrics");
@@ -230,38 +247,57 @@ static int cannot_judge(const struct gn_cost_change *c, struct gn_err *err)
 			       c->n_a	? "B has no value for it"
 			       : c->n_b ? "A has no value for it"
 					: "neither result has a value for it");
-	if (c->falls)
-		why = "its mean fell by more than the limit, but the runs vary too much; compare more runs";
-	else if (c->unknown[0] || c->unknown[1])
-		why = c->unknown[c->unknown[1] != NULL];
+	if (!*c->unknown && !is_open(c, limit))
+		return gn_fail(err, -ENODATA,
+			       "--worse-than cannot judge %s: the runs vary too much to exclude a regression "
+			       "(%s); compare more runs, or raise the limit",
+			       c->title, change(text, gn_cost_allowed(c, fmax(c->estimate, c->possible))));
+	if (*c->unknown)
+		why = c->unknown;
 	else if (c->is_time)
 		why = "too many runs ended before reaching it; use a longer duration, or name other metrics";
 	return gn_fail(err, -ENODATA, "--worse-than cannot judge %s: %s", c->title, why);
 }
 
-int gn_costs_judge(const struct gn_cost_change changes[GN_COSTS], const struct gn_cost_limits *l, FILE *f,
+/* Name the crashes and lost writes first, and of the median and the mean of a time only one. */
+static void list_worse(const struct gn_cost_changes *changes, const struct gn_cost_limits *l,
+		       char worse[GN_COSTS_WORSE])
+{
+	bool named[GN_COSTS] = { false };
+
+	*worse = '\0';
+	for (size_t i = 0; i < 2 * changes->n; i++) {
+		const struct gn_cost_change *c = &changes->all[i % changes->n];
+		const bool is_grave =
+			c->cost == GN_COST_CRASHES || c->cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES;
+
+		if (is_grave != (i < changes->n) || gn_cost_verdict(c, l) != GN_COST_WORSE)
+			continue;
+		if (namesake(c->cost) == c->cost || !named[namesake(c->cost)])
+			add_worse(worse, c);
+		named[namesake(c->cost)] = true;
+	}
+}
+
+int gn_costs_judge(const struct gn_cost_changes *changes, const struct gn_cost_limits *l, FILE *f,
 		   char ret_worse[GN_COSTS_WORSE], struct gn_err *err)
 {
-	const struct gn_cost_change *unjudged = NULL;
-	bool judged = false, named[GN_COSTS] = { false };
+	bool judged = false;
 
-	*ret_worse = '\0';
 	if (f)
 		print_table(f, changes, l);
-	for (size_t i = 0; i < GN_COSTS; i++) {
-		const enum gn_cost_verdict verdict = gn_cost_verdict(changes, l, i);
-
-		if (verdict == GN_COST_WORSE && !named[namesake(i)]) {
-			add_worse(ret_worse, &changes[i]);
-			named[namesake(i)] = true;
-		}
-		if (verdict == GN_COST_UNJUDGED && !unjudged)
-			unjudged = &changes[i];
-		judged |= verdict == GN_COST_WITHIN;
-	}
+	list_worse(changes, l, ret_worse);
 	if (*ret_worse)
 		return 0;
-	if (unjudged)
-		return cannot_judge(unjudged, err);
+	if (*changes->unusable.text)
+		return gn_fail(err, -ENODATA, "%s", changes->unusable.text);
+	for (size_t i = 0; i < changes->n; i++) {
+		const struct gn_cost_change *c = &changes->all[i];
+		const enum gn_cost_verdict verdict = gn_cost_verdict(c, l);
+
+		if (verdict == GN_COST_UNJUDGED)
+			return cannot_judge(c, gn_cost_limit(l, c->cost), err);
+		judged |= verdict == GN_COST_WITHIN;
+	}
 	return judged ? 0 : gn_fail(err, -ENODATA, "--worse-than: the two results have no metric in common");
 }

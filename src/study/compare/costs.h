@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The regression check behind `gossipnet compare --worse-than`: it tests whether the runs of result B have
- * higher latency, more traffic or less coverage than those of result A.
+ * The regression check behind `gossipnet compare --worse-than`: it tests whether the runs of result B are
+ * worse than those of result A.
  *
- * Each run gives one value per metric. B is worse if the estimated ratio B/A exceeds the user's limit and
- * the ratio's confidence interval lies entirely above 1. Requiring the whole interval to exceed the limit
- * would be too strict: even regressions of twice the limit would mostly go undetected.
+ * Each run gives one value per metric, and per client or state. B is worse if the estimated ratio B/A exceeds
+ * the user's limit and the ratio's confidence interval lies entirely above 1. B passes only if the runs
+ * exclude a regression; between the two, the metric cannot be judged.
  *
  * A time that was not reached before its run ended is censored: only a lower bound is known. The ratio is
  * therefore computed twice, with the values that are best and worst for B. If the two verdicts disagree,
@@ -36,18 +36,21 @@ enum gn_cost {
 	GN_COST_DETECTED,
 	GN_COST_ALL_DETECTED,
 	GN_COST_SERVICE, /* the first of enum gn_service_metric */
+	GN_COST_CRASHES = GN_COST_SERVICE + GN_SERVICE_METRICS,
+	GN_COST_FAILED_CHECKS,
 	/* metrics for which less is worse */
-	GN_COST_COVERAGE = GN_COST_SERVICE + GN_SERVICE_METRICS,
+	GN_COST_COVERAGE,
 	GN_COST_PUBLISHED,
 	GN_COSTS
 };
 
 struct gn_cost_change {
-	const char *title;
+	enum gn_cost cost;
+	char title[128];
 	bool is_time;		     /* the values are in ns */
-	bool falls;		     /* less is worse */
+	bool of_many;		     /* as in struct gn_compared_subject; only @separation is judged */
 	size_t n_a, n_b;	     /* number of runs that have the metric */
-	double a, b;		     /* medians; means if @falls */
+	double a, b;		     /* medians; means if less is worse, or if only some runs have 0 */
 	bool a_censored, b_censored; /* the median is only a lower bound */
 	/* Neither result reached the time, although both were observed long enough. */
 	bool unreached;
@@ -55,14 +58,54 @@ struct gn_cost_change {
 	 * known to lie between @ratio and @most. */
 	struct gn_interval ratio, most;
 	bool bounded;
-	/* For A and B: NULL, or why some run has only a lower bound for a metric of the service. */
-	const char *unknown[2];
+	bool significant; /* B is worse than A by some amount */
+	/*
+	 * How much worse B is, as ratios on the scale of the limits and without differences that are too
+	 * small to measure: the larger of the typical ratio and that of the means; the end of the interval;
+	 * the largest ratio of two runs of the same rank; and that of B's best run to A's worst.
+	 */
+	double estimate, possible, by_rank, separation;
+	char unknown[200]; /* "", or why the runs of B do not show how bad the metric is */
 };
 
-/* Measure every metric in the runs of both results, except for the runs that have a flaw. Return: 0;
- * or -Exxx. A result in which at least half of the runs have a flaw has no metric. */
-int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_change ret[GN_COSTS],
-		    struct gn_err *err);
+static inline bool gn_cost_falls(enum gn_cost cost)
+{
+	return cost >= GN_COST_COVERAGE;
+}
+
+/* Test whether no run has the metric; or, for crashes and failed checks, whether no run has any. */
+static inline bool gn_cost_is_absent(const struct gn_cost_change *c)
+{
+	return c->cost == GN_COST_CRASHES || c->cost == GN_COST_FAILED_CHECKS ? !c->a && !c->b
+									      : !c->n_a && !c->n_b;
+}
+
+/* The bounds of a metric in each of @n runs. They are equal unless the value is censored. */
+struct gn_cost_sample {
+	double *low, *high;
+	size_t n;
+};
+
+/* Fill in the figures of @c, whose @cost and @is_time are set, from the runs of A and B. This sorts and
+ * overwrites their values. Return: 0 or -ENOMEM. */
+int gn_cost_estimate(struct gn_cost_change *c, const struct gn_cost_sample *a,
+		     const struct gn_cost_sample *b);
+
+struct gn_cost_changes {
+	struct gn_cost_change *all; /* in the order of enum gn_cost */
+	size_t n, cap;
+	struct gn_err unusable; /* "", or why the excluded runs prevent a pass */
+};
+
+static inline void gn_cost_changes_done(struct gn_cost_changes *c)
+{
+	free(c->all);
+}
+
+/* Measure every metric in the runs of both results. The runs that have a flaw count only for the crashes.
+ * Zero
+ * @ret first, and release it even after a failure. Return: 0 or -Exxx. */
+int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_changes *ret, struct gn_err *err);
 
 /* The regression limits of `gossipnet compare --worse-than`, as 1 plus the largest allowed relative
  * change. @all is the default, and @of has a limit per metric; 0 means no limit. */
@@ -84,13 +127,12 @@ enum gn_cost_verdict {
 	GN_COST_WORSE,
 };
 
-enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change changes[GN_COSTS],
-				     const struct gn_cost_limits *l, enum gn_cost cost);
+enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change *c, const struct gn_cost_limits *l);
 
 /* Return the ratio B/A at which the metric @c reaches @limit. */
 static inline double gn_cost_allowed(const struct gn_cost_change *c, double limit)
 {
-	return c->falls ? GN_MAX(2 - limit, 0.0) : limit;
+	return gn_cost_falls(c->cost) ? GN_MAX(2 - limit, 0.0) : limit;
 }
 
 /* The figures of one metric as text. A bound is marked with "<" or ">", and an unknown value is "?". */
@@ -110,7 +152,7 @@ enum { GN_COSTS_WORSE = 640 };
  *
  * Return: 0; or -ENODATA if no metric regressed but some metric could not be judged.
  */
-int gn_costs_judge(const struct gn_cost_change changes[GN_COSTS], const struct gn_cost_limits *l, FILE *f,
+int gn_costs_judge(const struct gn_cost_changes *changes, const struct gn_cost_limits *l, FILE *f,
 		   char ret_worse[GN_COSTS_WORSE], struct gn_err *err);
 
 #endif

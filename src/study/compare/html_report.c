@@ -11,7 +11,7 @@
 
 struct report_data {
 	const struct gn_comparison *c;
-	const struct gn_cost_change *changes;
+	const struct gn_cost_changes *changes;
 	const struct gn_cost_limits *limits;
 	const struct gn_compared_curves *curves; /* empty if there is nothing to plot */
 };
@@ -122,13 +122,13 @@ static void setting(void *context, const char *name, const struct gn_setting_val
 static void changes(struct gn_json *j, const struct report_data *p)
 {
 	gn_json_open_table(j, "change", "quantity is_time a b ratio low high allowed worse bounds");
-	for (size_t i = 0; i < GN_COSTS; i++) {
-		const struct gn_cost_change *c = &p->changes[i];
-		const double limit = gn_cost_limit(p->limits, i);
+	for (size_t i = 0; i < p->changes->n; i++) {
+		const struct gn_cost_change *c = &p->changes->all[i];
+		const double limit = gn_cost_limit(p->limits, c->cost);
+		const enum gn_cost_verdict verdict = gn_cost_verdict(c, p->limits);
 
-		if (!c->n_a || !c->n_b)
+		if (!c->n_a || !c->n_b || (verdict == GN_COST_UNUSED && (c->of_many || gn_cost_is_absent(c))))
 			continue;
-		const enum gn_cost_verdict verdict = gn_cost_verdict(p->changes, p->limits, i);
 		const struct gn_cost_texts t = gn_cost_texts(c, verdict);
 		char bounds[sizeof(t) + 32];
 
@@ -245,7 +245,7 @@ static int write_html(const void *context, FILE *f, struct gn_err *err)
 	return r;
 }
 
-int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_change of[GN_COSTS],
+int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_changes *of,
 		       const struct gn_cost_limits *limits, const char *out, struct gn_err *err)
 {
 	return gn_save(out, write_html, &(struct report_data){ c, of, limits, NULL }, err);

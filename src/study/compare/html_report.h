@@ -14,7 +14,7 @@
  *
  * Return: 0; -ENOTSUP if gossipnet was built without HTML reports; or another -Exxx.
  */
-int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_change changes[GN_COSTS],
+int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_changes *changes,
 		       const struct gn_cost_limits *limits, const char *out, struct gn_err *err);
 
 #endif
