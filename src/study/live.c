@@ -12,6 +12,7 @@
 #include "store/service/derive.h"
 #include "store/service/metrics.h"
 #include "store/tree.h"
+#include "study/analysis/metrics.h"
 #include "study/outcome.h"
 #include "util/spawn.h"
 
@@ -134,7 +135,7 @@ static int add_metrics_of_row(sqlite3 *db, const char *sql, struct gn_study_outc
 	return step == SQLITE_ROW ? 0 : gn_run_end(db, step, err);
 }
 
-/* A value that is only a lower bound is left out, which marks it as censored. */
+/* A value that is only a lower bound has another key, and the absence of its own marks it as censored. */
 static int add_service_metrics(sqlite3 *db, struct gn_study_outcome *ret, struct gn_err *err)
 {
 	const char *recorded = "";
@@ -143,14 +144,15 @@ static int add_service_metrics(sqlite3 *db, struct gn_study_outcome *ret, struct
 	for (int i = 0; !r && i < GN_SERVICE_METRICS; i++) {
 		const struct gn_service_metric_kind *kind = &gn_service_metric_kinds[i];
 		struct gn_service_value v;
+		char key[GN_METRIC_KEY];
 
 		r = gn_service_measure(db, i, NULL, &v, err);
 		if (r || isnan(v.value))
 			continue;
 		if (strcmp(recorded, kind->applies))
 			gn_study_add_metric(ret, recorded = kind->applies, 1);
-		if (!*v.unknown)
-			gn_study_add_metric(ret, kind->key, v.value);
+		snprintf(key, sizeof(key), "%s%s", *v.unknown ? GN_METRIC_AT_LEAST : "", kind->key);
+		gn_study_add_metric(ret, key, v.value);
 	}
 	return r;
 }

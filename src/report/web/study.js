@@ -171,8 +171,9 @@ const categorical = (figure, quantity, rows) => {
 
 	return intervals(axis, rows.map(r => ({
 		name: [figure.words[r.x], figure.lines.length > 1 && figure.lines[r.line]].filter(Boolean).join(", "),
-		value: r.mean, low: r.low, high: r.high,
-		text: r.low === null ? format(r.mean) : `${format(r.mean)} (${format(r.low)} to ${format(r.high)})`,
+		value: r.mean, low: r.censored ? r.mean : r.low, high: r.high, bad: r.censored > 0,
+		text: r.censored ? `at least ${format(r.mean)}`
+			: r.low === null ? format(r.mean) : `${format(r.mean)} (${format(r.low)} to ${format(r.high)})`,
 	})));
 };
 
@@ -187,7 +188,7 @@ const numeric = (figure, quantity, rows) => {
 	const to = Math.max(...rows.map(r => r.high === null ? r.mean : r.high));
 	/** @param {Row} r */
 	const x = r => figure.logarithmic ? Math.log10(r.x) : r.x;
-	const values = rows.map(r => r.x), of = groups(rows, "line");
+	const values = rows.map(r => r.x), of = groups(uncensored(rows), "line"), bounds = rows.filter(r => r.censored);
 
 	picture.draw({
 		title: `${quantity.title} against ${figure.title}`,
@@ -197,14 +198,17 @@ const numeric = (figure, quantity, rows) => {
 				whole: values.every(Number.isInteger),
 			},
 		y: quantity.is_time ? timeAxis(quantity.title, 0, to * 1.05) : { ...upTo(quantity.title, to), exact: format },
-		curves: figure.lines.map((/** @type {string} */ name, /** @type {number} */ i) => {
+		curves: [...figure.lines.map((/** @type {string} */ name, /** @type {number} */ i) => {
 			const own = (of.get(i) || []).sort((a, b) => a.x - b.x);
 
 			return {
 				name: name || quantity.title, dots: true, points: own.map(r => [x(r), r.mean]),
 				band: own.filter(r => r.low !== null).map(r => [x(r), r.low, r.high]),
 			};
-		}),
+		}), ...[...groups(bounds, "line")].map(([line, own]) => ({
+			name: `${figure.lines[line] || quantity.title}, at least`, dots: true,
+			points: own.sort((a, b) => a.x - b.x).map(r => [x(r), r.mean]),
+		}))].filter(curve => curve.points.length || !bounds.length),
 	});
 	return picture.element;
 };
@@ -221,7 +225,8 @@ const estimates = (data, figure) => {
 	/** @param {string} key */
 	const draw = key => {
 		const rows = (all.get(key) || []).map(e => ({ ...e, ...places.get(e.point) }));
-		const drawn = uncensored(rows), left = rows.length - drawn.length;
+		const drawn = rows.map(r => r.censored ? { ...r, mean: r.at_least } : r).filter(r => r.mean !== null);
+		const left = rows.length - drawn.length;
 
 		put(content, drawn.length && (figure.words ? categorical : numeric)(figure, quantities.get(key) || {}, drawn),
 			left > 0 && h("p", { class: "note" },

@@ -13,7 +13,7 @@ const char gn_estimate_tables[] =
 	"DROP TABLE IF EXISTS estimate; DROP TABLE IF EXISTS difference;"
 	/* Each run gives one value, and is censored if it ended before that value could be measured. */
 	"CREATE TABLE estimate(point INTEGER NOT NULL, quantity TEXT NOT NULL, runs INTEGER NOT NULL,"
-	"  censored INTEGER NOT NULL, zeros INTEGER NOT NULL, mean REAL, low REAL, high REAL,"
+	"  censored INTEGER NOT NULL, zeros INTEGER NOT NULL, mean REAL, low REAL, high REAL, at_least REAL,"
 	"  PRIMARY KEY(point, quantity)) WITHOUT ROWID;"
 	"CREATE TABLE difference(point INTEGER NOT NULL, other INTEGER NOT NULL, quantity TEXT NOT NULL,"
 	"  difference REAL, low REAL, high REAL, p REAL, p_holm REAL, verdict TEXT NOT NULL,"
@@ -25,6 +25,7 @@ const char gn_estimate_tables[] =
 struct sample {
 	size_t first, n; /* range in samples.values */
 	size_t censored;
+	double bounds, least_bound; /* the sum and the minimum of the lower bounds of the censored runs */
 };
 
 /* The values of one metric for all runs. */
@@ -40,27 +41,30 @@ static void samples_done(struct samples *s)
 	free(s->values);
 }
 
-/* Return a query for (point, value). ?1 is the metric key or the quantile, and ?2 the key in expected_if. */
+/* Return a query for (point, value, lower bound). ?1 is the metric key or the quantile, and ?2 the key in
+ * expected_if. */
 static const char *query_of(const struct gn_metric *q)
 {
 	if (q->quantile)
-		return "SELECT r.point, CASE WHEN count(x.t_ns) = count(*) THEN avg(x.t_ns) END"
+		return "SELECT r.point, CASE WHEN count(x.t_ns) = count(*) THEN avg(x.t_ns) END, 0"
 		       " FROM run AS r JOIN result AS x ON x.run = r.id"
 		       " WHERE x.quantile = ?1 GROUP BY r.id ORDER BY r.point, r.id";
 	if (q->expected_if)
-		return "SELECT r.point, m.value FROM run AS r JOIN metric AS c ON c.run = r.id AND c.key = ?2"
+		return "SELECT r.point, m.value, b.value FROM run AS r JOIN metric AS c ON c.run = r.id AND c.key = ?2"
+		       " LEFT JOIN metric AS b ON b.run = r.id AND b.key = '" GN_METRIC_AT_LEAST "' || ?1"
 		       " LEFT JOIN metric AS m ON m.run = r.id AND m.key = ?1 WHERE c.value > 0"
 		       " ORDER BY r.point, r.id";
-	return "SELECT r.point, m.value FROM run AS r JOIN metric AS m ON m.run = r.id WHERE m.key = ?1"
+	return "SELECT r.point, m.value, 0 FROM run AS r JOIN metric AS m ON m.run = r.id WHERE m.key = ?1"
 	       " ORDER BY r.point, r.id";
 }
 
-static int add_run(struct samples *s, struct sample *to, const double *value)
+static int add_run(struct samples *s, struct sample *to, const double *value, double bound)
 {
 	if (!to->n && !to->censored)
 		to->first = s->n;
 	if (!value) {
-		to->censored++;
+		to->least_bound = to->censored++ ? fmin(to->least_bound, bound) : bound;
+		to->bounds += bound;
 		return 0;
 	}
 	if (gn_grow(&s->values, s->n, &s->cap, sizeof(*s->values)))
@@ -90,7 +94,8 @@ static int load(sqlite3 *db, const struct gn_grid *g, const struct gn_metric *wh
 		const double value = sqlite3_column_double(q, 1);
 		const bool censored = sqlite3_column_type(q, 1) == SQLITE_NULL;
 
-		if (p && add_run(ret, &ret->points[p - g->points], censored ? NULL : &value))
+		if (p && add_run(ret, &ret->points[p - g->points], censored ? NULL : &value,
+				 sqlite3_column_double(q, 2)))
 			return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	return ret->points ? gn_run_end(db, step, err) : gn_fail(err, -ENOMEM, "out of memory");
@@ -103,16 +108,20 @@ static int write_estimate(sqlite3 *db, int64_t point, const struct gn_metric *wh
 {
 	struct gn_interval i = { NAN, NAN, NAN };
 	int64_t zeros = 0;
+	double sum = s->bounds;
 
-	for (size_t k = 0; k < s->n; k++)
+	for (size_t k = 0; k < s->n; k++) {
 		zeros += values[s->first + k] == 0;
+		sum += values[s->first + k];
+	}
 	if (s->n)
 		i = gn_mean_interval(values + s->first, s->n);
 	if (s->censored) /* the mean covers only the faster runs, so an interval would mislead */
 		i.low = i.high = NAN;
-	return gn_study_insert(db, err, "INSERT INTO estimate VALUES(?, ?, ?, ?, ?, ?, ?, ?)", "isiiiddd",
-			       point, what->key, (int64_t)(s->n + s->censored), (int64_t)s->censored, zeros,
-			       i.value, i.low, i.high);
+	return gn_study_insert(
+		db, err, "INSERT INTO estimate VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", "isiiidddd", point,
+		what->key, (int64_t)(s->n + s->censored), (int64_t)s->censored, zeros, i.value, i.low, i.high,
+		s->censored && what->of_service && sum > 0 ? sum / (double)(s->n + s->censored) : NAN);
 }
 
 /* ---- pairs ---- */
@@ -190,6 +199,15 @@ static int compare_censored(const struct samples *s, const struct sample *a, con
 	return 0;
 }
 
+/* Test whether the censored runs of @a are known to be worse than all runs of @b. */
+static bool ranks_last(const struct samples *s, const struct sample *a, const struct sample *b)
+{
+	for (size_t i = 0; a->censored && i < b->n; i++)
+		if (s->values[b->first + i] >= a->least_bound)
+			return false;
+	return !a->censored || !b->censored;
+}
+
 static int compare_points(const struct samples *s, const struct gn_metric *what, struct differences *d)
 {
 	for (size_t i = 0; i < d->n_pairs && !what->constant; i++) {
@@ -200,6 +218,8 @@ static int compare_points(const struct samples *s, const struct gn_metric *what,
 			continue;
 		if (!a->censored && !b->censored)
 			c.d = gn_mean_difference(s->values + a->first, a->n, s->values + b->first, b->n);
+		else if (what->of_service && !(ranks_last(s, a, b) && ranks_last(s, b, a)))
+			c.d = (struct gn_difference){ .of = { NAN, NAN, NAN }, .p = NAN };
 		else if (compare_censored(s, a, b, &c.d))
 			return -ENOMEM;
 		if (gn_grow(&d->items, d->n, &d->cap, sizeof(*d->items)))

@@ -46,7 +46,7 @@ static void point(const struct file *f, const struct gn_grid_point *p)
 
 /* ---- rows ---- */
 
-/* The columns of @q are point, runs, censored, zeros, mean, low and high. */
+/* The columns of @q are point, runs, censored, zeros, mean, low, high and at_least. */
 static void estimate_row(const struct file *f, const struct gn_metric *what, sqlite3_stmt *q)
 {
 	const struct gn_grid_point *p = gn_grid_find(&f->grid, sqlite3_column_int64(q, 0));
@@ -60,7 +60,7 @@ static void estimate_row(const struct file *f, const struct gn_metric *what, sql
 	fprintf(f->f, "%s,%s", what->title, what->is_time ? "s" : "");
 	for (int i = 1; i < 4; i++)
 		fprintf(f->f, ",%" PRId64, (int64_t)sqlite3_column_int64(q, i));
-	for (int i = 4; i < 7; i++)
+	for (int i = 4; i < 8; i++)
 		number(f->f, what, q, i);
 	fputc('\n', f->f);
 }
@@ -122,11 +122,12 @@ static int write_estimates(sqlite3 *db, FILE *out, struct gn_err *err)
 		text(out, f.grid.axes[i].key);
 		fputc(',', out);
 	}
-	fputs("quantity,unit,runs,censored,zeros,mean,low,high\n", out);
-	return rows(db, &f,
-		    "SELECT point, runs, censored, zeros, mean, low, high FROM estimate WHERE quantity = ?"
-		    " ORDER BY point",
-		    estimate_row, err);
+	fputs("quantity,unit,runs,censored,zeros,mean,low,high,at_least\n", out);
+	return rows(
+		db, &f,
+		"SELECT point, runs, censored, zeros, mean, low, high, at_least FROM estimate WHERE quantity = ?"
+		" ORDER BY point",
+		estimate_row, err);
 }
 
 static int write_differences(sqlite3 *db, FILE *out, struct gn_err *err)

@@ -30,10 +30,12 @@ struct drawing {
 static int line_data(const struct drawing *d, size_t metric, uint32_t line, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(d->db,
-				   "SELECT mean, coalesce(low, mean), coalesce(high, mean), censored > 0"
-				   " FROM estimate WHERE point = ? AND quantity = ? AND mean IS NOT NULL",
-				   &q, err);
+	int step,
+		r = gn_run_query(
+			d->db,
+			"SELECT coalesce(at_least, mean) AS y, coalesce(low, mean), coalesce(high, mean), censored > 0"
+			" FROM estimate WHERE point = ? AND quantity = ? AND y IS NOT NULL",
+			&q, err);
 
 	fprintf(d->f, "$d%zu_%u << end_of_data\n", metric, line);
 	for (size_t i = 0; i < d->grid->n && !r; i++) {
@@ -229,7 +231,8 @@ static int draw_file(struct drawing d, const char *dir, struct gn_err *err)
 static int has_means(sqlite3 *db, const struct gn_metric *what, bool *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_db_select_one(db, "SELECT count(mean) FROM estimate WHERE quantity = ?",
+	int r = gn_db_select_one(db,
+				 "SELECT count(coalesce(at_least, mean)) FROM estimate WHERE quantity = ?",
 				 GN_ROW(gn_text(what->key)), &q, err);
 
 	*ret = !r && sqlite3_column_int64(q, 0) > 0;

@@ -105,13 +105,23 @@ static int cells(const struct section *p, unsigned group, const char *sql, int64
 
 /* ---- points ---- */
 
-/* The columns of @q are mean, low, high, runs, censored and zeros. */
+/* The columns of @q are mean, low, high, runs, censored, zeros and at_least. */
 static void estimate_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt *q)
 {
 	const double mean = shown(what, q, 0), low = shown(what, q, 1), high = shown(what, q, 2);
 	const int64_t runs = sqlite3_column_int64(q, 3), censored = sqlite3_column_int64(q, 4),
 		      zeros = sqlite3_column_int64(q, 5);
 
+	if (censored && what->of_service) {
+		const double at_least = shown(what, q, 6);
+
+		fputs(isnan(at_least) ? "unknown" : "at least ", f);
+		if (!isnan(at_least))
+			number(f, at_least, NAN);
+		else if (censored < runs)
+			fprintf(f, " in %" PRId64 ", otherwise 0", censored);
+		return;
+	}
 	if (censored == runs) {
 		fprintf(f, "never in %" PRId64, runs);
 		return;
@@ -143,7 +153,7 @@ static int estimate_table(const struct section *p, unsigned group)
 			fprintf(p->f, " | %" PRId64, point->n);
 		fprintf(p->f, " | %" PRId64 " |", (int64_t)sqlite3_column_int64(q, 0));
 		r = cells(p, group,
-			  "SELECT mean, low, high, runs, censored, zeros FROM estimate"
+			  "SELECT mean, low, high, runs, censored, zeros, at_least FROM estimate"
 			  " WHERE point = ?1 AND ?2 = 0 AND quantity = ?3",
 			  point->id, 0, estimate_cell);
 	}
@@ -282,7 +292,7 @@ static int points(struct section *p)
 
 	fputs("## Estimates\n\nEach cell shows the mean over the runs of a point, with its 95 % confidence "
 	      "interval in parentheses. \"Without 3\" means that 3 runs ended before the value could be "
-	      "measured, so the mean of the remaining runs is too low. \"Of 3\" means that only 3 runs "
+	      "measured, so the mean of the remaining runs is too low. \"At least\" and \"unknown\" mean that a run has only a lower bound, such as that of an outage that did not end. \"Of 3\" means that only 3 runs "
 	      "have a value above 0, which is too few for a reliable mean.\n\n",
 	      p->f);
 	r = images(p);

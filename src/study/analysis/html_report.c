@@ -145,9 +145,10 @@ static int estimates(struct gn_json *j, sqlite3 *db, struct gn_grid *g, struct g
 	int r = quantities(j, db, err);
 
 	return r ? r
-		 : gn_json_query(j, "estimate", db,
-				 "SELECT point, quantity, runs, censored, mean, low, high FROM estimate",
-				 err);
+		 : gn_json_query(
+			   j, "estimate", db,
+			   "SELECT point, quantity, runs, censored, mean, low, high, at_least FROM estimate",
+			   err);
 }
 
 /* ---- the complete report ---- */
@@ -211,7 +212,8 @@ int gn_study_html(sqlite3 *db, const char *out, struct gn_err *err)
 static bool is_analyzed(sqlite3 *db)
 {
 	return gn_run_meta_int(db, "complete", 0) &&
-	       sqlite3_exec(db, "SELECT 1 FROM estimate, difference LIMIT 0", NULL, NULL, NULL) == SQLITE_OK;
+	       sqlite3_exec(db, "SELECT at_least FROM estimate, difference LIMIT 0", NULL, NULL, NULL) ==
+		       SQLITE_OK;
 }
 
 static int analyzed_copy(sqlite3 *db, sqlite3 **ret, struct gn_err *err)

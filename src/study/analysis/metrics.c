@@ -76,6 +76,7 @@ static void describe(const struct known *k, struct gn_metric *ret)
 				   .expected_if = k->expected_if };
 	snprintf(ret->key, sizeof(ret->key), "%s", k->key);
 	snprintf(ret->title, sizeof(ret->title), "%s", k->title);
+	ret->of_service = k->expected_if && !strncmp(k->expected_if, "has_", 4);
 	ret->is_time = k->quantile || gn_ends_with(k->key, "_ns");
 }
 
@@ -117,7 +118,7 @@ static int compare_display_rank(const void *a, const void *b)
 static const char keys[] =
 	"SELECT 'T' || quantile, 0, 0 FROM (SELECT DISTINCT quantile FROM result) WHERE ?1 IS NULL"
 	" UNION ALL SELECT key, min(value) = max(value), min(value) FROM metric WHERE ?1 IS NULL"
-	" AND key NOT GLOB 'has_*' GROUP BY key"
+	" AND key NOT GLOB 'has_*' AND key NOT GLOB '" GN_METRIC_AT_LEAST "*' GROUP BY key"
 	" UNION ALL SELECT ?1, 0, 0 WHERE EXISTS (SELECT 1 FROM metric WHERE key = ?2 AND value > 0)"
 	" AND NOT EXISTS (SELECT 1 FROM metric WHERE key = ?1)";
 

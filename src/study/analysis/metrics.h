@@ -17,6 +17,9 @@ enum { GN_METRIC_KEY = 48, GN_METRIC_GROUPS = 10 };
 /* The start of the keys that count one kind of stream message, such as "sent_iwant". */
 #define GN_METRIC_OF_KIND "sent_"
 
+/* The start of the key of a censored metric's lower bound, such as "at_least_outage_ns". */
+#define GN_METRIC_AT_LEAST "at_least_"
+
 struct gn_metric {
 	char key[GN_METRIC_KEY];
 	char title[GN_METRIC_KEY]; /* display name */
@@ -24,8 +27,9 @@ struct gn_metric {
 	bool is_time;		   /* stored in ns, displayed in seconds */
 	/* for a dissemination time, its percentage of informed members; 0 for any other metric */
 	int quantile;
-	bool constant; /* every run has the same value */
-	double value;  /* the common value, if constant */
+	bool of_service; /* a censored value has a lower bound, and need not rank after the others */
+	bool constant;	 /* every run has the same value */
+	double value;	 /* the common value, if constant */
 	/*
 	 * Key of another metric, or NULL. A run in which that other metric is positive should have this
 	 * metric too. If it does not, the value counts as censored (not reached before the run ended)

@@ -182,6 +182,28 @@ static void expected_metrics_are_censored(void **state)
 	has(report, " | detected (s) | detected by all (s) |");
 }
 
+/* An outage that did not end is the worst result, and must not read as the best. */
+static void a_service_has_lower_bounds(void **state)
+{
+	(void)state;
+	add_fan_outs();
+	execute("INSERT INTO metric SELECT id, key, 1 FROM run, (SELECT 'has_clients' AS key UNION SELECT 'has_verify');"
+		"INSERT INTO metric SELECT id, iif(id < 25, '', 'at_least_') || 'outage_ns', iif(id < 25, 1e9, 3e9) FROM run;"
+		"INSERT INTO metric SELECT id, iif(id < 28, '', 'at_least_') || 'lost_writes', 0 FROM run");
+	analyze();
+	gives("SELECT point, censored, mean / 1e9, at_least / 1e9 FROM estimate WHERE quantity = 'outage_ns'",
+	      "1|0|1.0|(null)\n2|5|1.0|2.0\n3|10|(null)|3.0\n");
+	gives("SELECT quantity, verdict FROM difference WHERE point = 1 AND other = 3"
+	      " AND quantity IN ('outage_ns', 'lost_writes') ORDER BY 1",
+	      "lost_writes|too few to tell\noutage_ns|differ\n");
+	GN_CLEANUP(gn_free_p) char *report = file("report.md");
+
+	has(report, "| fanout 2 | 10 | at least 2 | unknown | unknown in 2, otherwise 0 |");
+	has(report, "| fanout 3 | 10 | at least 3 | unknown | unknown |");
+	assert_null(strstr(report, "never"));
+	assert_null(strstr(report, "at least outage"));
+}
+
 static void files_are_for_other_programs(void **state)
 {
 	(void)state;
@@ -191,8 +213,8 @@ static void files_are_for_other_programs(void **state)
 	GN_CLEANUP(gn_free_p) char *estimates = file("estimates.csv");
 	GN_CLEANUP(gn_free_p) char *differences = file("differences.csv");
 
-	has(estimates, "series,n,gossip.fanout,quantity,unit,runs,censored,zeros,mean,low,high\n"
-		       "\"a \"\"b\"\", c\",100,1,T50,s,10,1,0,1.61,,\nfanout 2,100,2,T50,s,10,0,0,1,0.95");
+	has(estimates, "series,n,gossip.fanout,quantity,unit,runs,censored,zeros,mean,low,high,at_least\n"
+		       "\"a \"\"b\"\", c\",100,1,T50,s,10,1,0,1.61,,,\nfanout 2,100,2,T50,s,10,0,0,1,0.95");
 	has(differences, "fanout 2,100,fanout 3,100,T50,s,0.01,-0.046");
 	has(differences, ",no difference shown\n");
 }
@@ -207,6 +229,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(keys_that_go_together_are_one_axis, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(sizes_have_laws, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(expected_metrics_are_censored, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_service_has_lower_bounds, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(files_are_for_other_programs, set_up, tear_down),
 	};
 
