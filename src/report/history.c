@@ -85,15 +85,24 @@ static int resolve_step_times(struct steps *s, sqlite3 *db, struct gn_err *err)
 	return gn_run_end(db, step, err);
 }
 
-/* Convert "delay 20ms, loss 5%; by hand" to ", delay: 20ms, loss: 5%". */
+/* Convert "delay 20ms, loss 5%; by hand" to ", delay: 20ms, loss: 5%". The detail can start with a direction,
+ * such as "a_to_b: ", and a value can be a map. */
 static void put_values(FILE *f, const char *detail)
 {
-	while (*detail && *detail != ';') {
-		const size_t key = strcspn(detail, " ,;"), all = strcspn(detail, ",;");
+	const bool one_way = !strncmp(detail, "a_to_b: ", 8) || !strncmp(detail, "b_to_a: ", 8);
+	bool in_key = true;
+	int depth = 0;
 
-		fprintf(f, ", %.*s:%.*s", (int)key, detail, (int)(all - key), detail + key);
-		detail += all + strspn(detail + all, ", ");
+	fprintf(f, one_way ? ", %.8s{" : ", %.0s", detail);
+	for (const char *c = detail + (one_way ? 8 : 0); *c && *c != ';'; c++) {
+		depth += (*c == '{' || *c == '[') - (*c == '}' || *c == ']');
+		if (*c == ' ' && !depth && c > detail && (in_key || c[-1] == ',')) {
+			fputs(in_key ? ":" : "", f);
+			in_key = !in_key;
+		}
+		fputc(*c, f);
 	}
+	fputs(one_way ? "}" : "", f);
 }
 
 /* Rebuild the schedule entry for a row of the table "action", such as "set: [n1, lan], delay: 20ms". */
@@ -149,16 +158,24 @@ static int add_interactive_action(struct gn_history *h, struct steps *s, sqlite3
 static int add_interactive_actions(struct gn_history *h, struct steps *s, sqlite3 *db, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	/* The end of a "set" is a separate "reset" row, and the table `fault` has that of a cut or partition.
+	/* The table `fault` has the end of a cut, a partition or a "set". A "set" that others hid for a while
+	 * has a further row for each return, and in a result without that table, it ends at the next "reset".
 	 * Other faults are ended by their inverse action. A "heal" row that some cut or partition outlasts
 	 * only marks the end of one partition. */
 	int step,
 		r = gn_run_query(
 			db,
-			"SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN"
+			"WITH sets AS (SELECT t_ns, detail LIKE '%by hand' AS manual FROM action WHERE what = 'set'),"
+			" shown AS (SELECT t_ns, until_ns, title, max(iif(t_ns IN (SELECT t_ns FROM sets WHERE manual),"
+			"   t_ns, NULL)) OVER (PARTITION BY title ORDER BY t_ns) AS began FROM fault WHERE what = 'set'"
+			"   AND t_ns NOT IN (SELECT t_ns FROM sets WHERE NOT manual)),"
+			" lasted AS (SELECT began, iif(count(until_ns) = count(*), max(until_ns) - began, 0) AS ns"
+			"   FROM shown GROUP BY title, began)"
+			" SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN coalesce("
+			"  (SELECT ns FROM lasted WHERE began = a.t_ns),"
 			"  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
 			"   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand'"
-			"   AND b.detail NOT LIKE '%by selector%') ELSE (SELECT until_ns - f.t_ns FROM fault AS f"
+			"   AND b.detail NOT LIKE '%by selector%')) ELSE (SELECT until_ns - f.t_ns FROM fault AS f"
 			"   WHERE f.what = a.what AND f.t_ns = a.t_ns AND f.what IN ('cut', 'partition')) END"
 			" FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'uncut', 'publish')"
 			" AND NOT (what = 'heal' AND EXISTS (SELECT 1 FROM fault AS f WHERE f.t_ns <= a.t_ns"
