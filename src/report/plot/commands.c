@@ -37,7 +37,8 @@ static void frame(const struct gn_plot_script *g, int shown, int all)
 	fputs("'\n", g->script);
 }
 
-/* Plot a point at the end of each command. */
+/* Plot a point at the end of each command. Those of other kinds lie outside the plot, because gnuplot crashes
+ * on a series of characters without a defined point. */
 static void plot(const struct gn_plot_script *g, sqlite3_stmt *q)
 {
 	FILE *f = g->script;
@@ -48,7 +49,7 @@ static void plot(const struct gn_plot_script *g, sqlite3_stmt *q)
 		fprintf(f, "%g %d %d\n", sqlite3_column_double(q, 2), y, sqlite3_column_int(q, 3));
 	fputs("END\nplot", f);
 	for (size_t k = 0; k < GN_ARRAY_LEN(kinds); k++) {
-		fprintf(f, "%s $ends using 1:($3 == %zu ? $2 : NaN) title '%s' with points", k ? "," : "", k,
+		fprintf(f, "%s $ends using 1:($3 == %zu ? $2 : -1) title '%s' with points", k ? "," : "", k,
 			kinds[k].title);
 		if (g->format)
 			fprintf(f, " pointtype %d linecolor rgb '%s'", kinds[k].point, kinds[k].color);

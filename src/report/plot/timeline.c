@@ -7,7 +7,7 @@
 #include "report/report.h"
 #include "store/service/derive.h"
 
-enum { LANES = 24, BANDS = 200, FAULT_TITLES = 12, LABEL_COLUMNS = 28 };
+enum { LANES = 24, FAULT_TITLES = 12, LABEL_COLUMNS = 28 };
 /* Sizes in pixels of a plot that is WIDTH wide. */
 enum {
 	WIDTH = 900,
@@ -62,13 +62,14 @@ static void print_numbers(struct timeline *t, sqlite3_stmt *q, int i GN_UNUSED)
 	fputc('\n', t->f);
 }
 
-/* Write the rows of a query as the data block @name. gnuplot fails on an empty block. */
+/* Write the rows of a query as the data block @name. gnuplot fails on an empty block, and crashes on a series
+ * of characters without a defined point. Points that are not wanted therefore lie before the start. */
 static int block(struct timeline *t, const char *name, const char *sql)
 {
 	fprintf(t->f, "$%s << end\n", name);
 	const int n = each(t, sql, print_numbers);
 
-	fputs(n ? "end\n" : "NaN NaN NaN NaN NaN\nend\n", t->f);
+	fputs(n ? "end\n" : "-1 -1 1 NaN NaN\nend\n", t->f);
 	return n;
 }
 
@@ -95,7 +96,8 @@ static void end_panel(struct timeline *t)
 /* ---- faults ---- */
 
 static const char faults[] =
-	"SELECT t_ns / 1e9, coalesce(until_ns, ?1) / 1e9, title FROM fault ORDER BY t_ns, id";
+	"SELECT t_ns / 1e9, coalesce(until_ns, ?1) / 1e9, title FROM fault WHERE id IN"
+	" (SELECT id FROM fault ORDER BY coalesce(until_ns, ?1) - t_ns DESC, id LIMIT 200) ORDER BY t_ns, id";
 
 /* The titles are stacked, so that they cannot overlap. */
 static int title_rows(const struct timeline *t)
@@ -108,8 +110,6 @@ static void band(struct timeline *t, sqlite3_stmt *q, int i)
 	const double from = sqlite3_column_double(q, 0), to = sqlite3_column_double(q, 1);
 	const bool left = from * GN_SEC < 0.75 * (double)t->end;
 
-	if (i >= BANDS)
-		return;
 	fprintf(t->f, "set arrow from %g, graph 0 to %g, graph 1 nohead back linecolor rgb '#b07800'\n", from,
 		from);
 	if (!t->plot.format)
@@ -135,7 +135,7 @@ static void band(struct timeline *t, sqlite3_stmt *q, int i)
 
 static void client_series(struct timeline *t, sqlite3_stmt *q, int i)
 {
-	fprintf(t->f, "$latency using 2:($1 == %d ? $3 : NaN) with points ", i);
+	fprintf(t->f, "$latency using ($1 == %d ? $2 : -1):3 with points ", i);
 	if (t->plot.format)
 		fprintf(t->f, "pointtype 7 pointsize 0.35 linecolor rgb '%s'",
 			gn_plot_palette[i % GN_PLOT_COLORS]);
@@ -194,7 +194,8 @@ static int draw_requests(struct timeline *t)
 /* One lane for each node and state name, and the values ranked by name, with "leader" first. */
 #define STATES                                                                                               \
 	"WITH lanes AS (SELECT node, name, row_number() OVER (ORDER BY name, node) AS lane FROM state"       \
-	"  GROUP BY name, node ORDER BY lane LIMIT 24),"                                                     \
+	"  WHERE (name, node) IN (SELECT name, node FROM state GROUP BY 1, 2 ORDER BY count(*) DESC, 1, 2"   \
+	"  LIMIT 24) GROUP BY name, node),"                                                                  \
 	" ranked AS (SELECT value, row_number() OVER (ORDER BY value <> 'leader', count(*) DESC, value) - 1" \
 	"  AS rank FROM state JOIN lanes USING (node, name) WHERE value NOT NULL AND ?1 GROUP BY value) "
 
@@ -261,7 +262,10 @@ static int draw_states(struct timeline *t)
 	"  (SELECT node FROM resource WHERE memory_bytes > 0) AND ?1),"                              \
 	" labeled AS (SELECT id, CASE WHEN count(*) OVER () <= 5 OR count(*) OVER own = 1 THEN name" \
 	"  ELSE grp || ' (mean)' END AS label FROM used WINDOW own AS (PARTITION BY grp)),"          \
-	" users AS (SELECT id, label, dense_rank() OVER (ORDER BY label) - 1 AS series FROM labeled) "
+	" busiest AS (SELECT label FROM labeled JOIN resource ON node = id GROUP BY label"           \
+	"  ORDER BY max(cpu_ns) DESC, label LIMIT 8),"                                               \
+	" users AS (SELECT id, label, dense_rank() OVER (ORDER BY label) - 1 AS series FROM labeled" \
+	"  WHERE label IN busiest) "
 
 /* The machines of a distributed run choose their intervals separately, so their samples are matched by time,
  * in slots of the longest interval. Samples are due at multiples of the planned one. NULL for other runs. */
@@ -294,8 +298,7 @@ static int draw_resources(struct timeline *t)
 		panel(t, CURVES, i ? "memory (MB)" : "CPU (%)");
 		/* The two panels have the same series, and so share one legend. */
 		fprintf(t->f, "%sc = %d\nset yrange [0:1 < *]\nplot ", i ? "unset key\n" : "", 3 + i);
-		r = each(t, USERS "SELECT DISTINCT label FROM users ORDER BY series LIMIT 8",
-			 resource_series);
+		r = each(t, USERS "SELECT DISTINCT label FROM users ORDER BY series", resource_series);
 		fputs("0 linecolor rgb '#404040' notitle", t->f);
 		end_panel(t);
 	}
