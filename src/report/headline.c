@@ -21,6 +21,11 @@ static void add_sentence(struct gn_json *j, char *sentence)
 	free(sentence);
 }
 
+static void add_fact(void *j, const char *sentence)
+{
+	gn_json_text(j, NULL, sentence);
+}
+
 /* Write the verdict with its reason if it is suspect or invalid. */
 static void doubt(sqlite3 *db, struct gn_json *j)
 {
@@ -238,13 +243,18 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 {
 	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
 	const bool is_service = gn_run_has_service(db);
-	int r = 0;
 
 	gn_json_open(j, "headline", '[');
 	doubt(db, j);
-	if (is_service) {
+	const int alarms = gn_facts_visit(db, GN_FACTS_ALARMS, live, add_fact, j, err);
+	int r = GN_MIN(alarms, 0);
+
+	if (is_service)
 		ending(db, live, j);
-		r = gn_headline_of_service(db, live, j, err);
+	for (int which = GN_FACTS_OUTAGE; is_service && !r && which <= GN_FACTS_OTHERS; which++) {
+		const int n = gn_facts_visit(db, which, live, add_fact, j, err);
+
+		r = GN_MIN(n, 0);
 	}
 	if (commands)
 		add_sentence(j, gn_format("%s%s.", commands, live ? " so far" : ""));
@@ -262,5 +272,6 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 	duplicates(db, j);
 	sent(db, j);
 	gn_json_close(j, ']');
+	gn_json_integer(j, "alarms", alarms);
 	return r;
 }

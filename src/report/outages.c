@@ -98,9 +98,11 @@ static int read_outages(sqlite3 *db, struct outages *a, struct gn_err *err)
 	int step,
 		r = gn_run_query(
 			db,
+			/* If there are more than OUTAGES_SHOWN, those that were detected last come first. */
 			"SELECT coalesce(d.what, ''), n.name, d.t_ns, d.until_ns - d.t_ns, d.changed, d.beliefs,"
 			" d.suspected_ns, d.first_ns, d.t100_ns, d.back_ns"
-			" FROM detection AS d LEFT JOIN node AS n ON n.id = d.node ORDER BY d.rowid",
+			" FROM detection AS d LEFT JOIN node AS n ON n.id = d.node"
+			" ORDER BY iif(count(*) OVER () > 10, coalesce(d.t100_ns, 9e18), 0) DESC, d.rowid",
 			&q, err);
 
 	if (r)

@@ -63,10 +63,11 @@ char *gn_uninformed_nodes(sqlite3 *db, int64_t events)
 	char *text = NULL;
 	size_t size, n = 0;
 
-	if (gn_run_query(db,
-			 "SELECT n.name FROM node_stat AS s JOIN node AS n ON n.id = s.node"
-			 " WHERE s.key = 'informed' AND s.value < ? AND n.counted IS NOT 0 ORDER BY n.id",
-			 &q, NULL))
+	if (gn_run_query(
+		    db,
+		    "SELECT n.name FROM node_stat AS s JOIN node AS n ON n.id = s.node"
+		    " WHERE s.key = 'informed' AND s.value < ? AND n.counted IS NOT 0 ORDER BY s.value, n.id",
+		    &q, NULL))
 		return NULL;
 	FILE *f = open_memstream(&text, &size);
 

@@ -197,7 +197,8 @@ static void print_outage(FILE *f, sqlite3_stmt *q)
 
 static const char durability[] =
 	"SELECT CASE WHEN count(*) OVER () > 1 THEN name END, sum(lost), sum(acknowledged), sum(unverified),"
-	" max(reason) FROM durability JOIN client ON id = client GROUP BY name ORDER BY min(id)";
+	" max(reason) FROM durability JOIN client ON id = client GROUP BY name"
+	" ORDER BY total(lost) DESC, count(lost) = count(*), min(id)";
 
 static void print_durability(FILE *f, sqlite3_stmt *q)
 {
@@ -223,7 +224,7 @@ static const char lost_series[] = LABELED
 	"   AS series FROM marked)"
 	" SELECT label, count(*), min(acknowledged_ns), max(acknowledged_ns), n.name FROM numbered"
 	" JOIN labeled AS l ON l.id = client LEFT JOIN node AS n ON n.id = target"
-	" GROUP BY client, target, series ORDER BY 3";
+	" GROUP BY client, target, series ORDER BY 2 DESC, 3";
 
 static void print_lost_series(FILE *f, sqlite3_stmt *q)
 {
@@ -241,7 +242,7 @@ static void print_lost_series(FILE *f, sqlite3_stmt *q)
 
 static const char leadership[] =
 	"SELECT t_ns, until_ns - t_ns, leaders, nodes, certain, expected FROM leadership"
-	" ORDER BY leaders < expected, NOT certain, t_ns";
+	" ORDER BY leaders < expected, NOT certain, until_ns - t_ns DESC, t_ns";
 
 static void print_leaders(FILE *f, sqlite3_stmt *q)
 {
@@ -273,7 +274,8 @@ static int print_elections(sqlite3 *db, FILE *f, struct gn_err *err)
 
 static const char clients[] =
 	LABELED "SELECT label, sum(requests), sum(errors), max(p50_ns), max(p99_ns) FROM client_total"
-		" JOIN labeled ON id = client GROUP BY label ORDER BY min(id)";
+		" JOIN labeled ON id = client GROUP BY label"
+		" ORDER BY sum(errors) DESC, iif(count(*) OVER () > 40, max(p99_ns), 0) DESC, min(id)";
 
 static void print_client(FILE *f, sqlite3_stmt *q)
 {
@@ -292,7 +294,7 @@ static const char failing[] =
 	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, min(detail) AS detail, count(*) AS n"
 	"  FROM request JOIN client ON id = client WHERE outcome NOT IN ('ok', 'unfinished')"
 	"  AND id IN (SELECT client FROM client_total WHERE 2 * errors > requests) GROUP BY name, outcome)"
-	" GROUP BY name";
+	" GROUP BY name ORDER BY 4 DESC, name";
 
 static void print_failing(FILE *f, sqlite3_stmt *q)
 {

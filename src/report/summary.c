@@ -9,6 +9,7 @@
 #include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
+#include "report/headline_service.h"
 #include "report/machines.h"
 #include "report/numbers.h"
 #include "report/programs.h"
@@ -86,12 +87,25 @@ static void print_forgotten(FILE *f, const struct gn_spreads *t)
 			forgotten);
 }
 
-static int print_events(FILE *f, const struct gn_spreads *t)
+static int slowest_first(const void *a, const void *b)
+{
+	const struct gn_spread *x = a, *y = b;
+
+	if (x->informed != y->informed)
+		return x->informed < y->informed ? -1 : 1;
+	if (x->t[GN_T100] != y->t[GN_T100])
+		return x->t[GN_T100] > y->t[GN_T100] ? -1 : 1;
+	return (x->event > y->event) - (x->event < y->event);
+}
+
+static int print_events(FILE *f, struct gn_spreads *t)
 {
 	size_t shown = GN_MIN(t->n, (size_t)EVENTS_SHOWN);
 	int width = t->n > 1 ? (int)sizeof("median of 1000") - 1 : 5;
 	char number[GN_NUMBER_MAX], informed[48];
 
+	if (t->n > shown)
+		qsort(t->events, t->n, sizeof(*t->events), slowest_first);
 	for (size_t i = 0; i < shown; i++)
 		width = GN_MAX(width, gn_text_columns(name_of(&t->events[i], number)));
 	fprintf(f, "%-*s  %13s  %9s  %9s  %9s  %9s\n", width, "event", "informed", "t50", "t90", "t99",
@@ -258,6 +272,27 @@ static void print_defaults(FILE *f, sqlite3 *db)
 		    "");
 }
 
+/* Print the hosts of each region. Older results lack the column "region". */
+static void print_regions(FILE *f, sqlite3 *db)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+
+	if (gn_run_query(
+		    db,
+		    "SELECT 'region ' || region || ': ' || group_concat(name, ', ') FILTER (WHERE i <= 10)"
+		    " || iif(count(*) > 10, ' and ' || (count(*) - 10) || ' more', '') FROM"
+		    " (SELECT *, row_number() OVER (PARTITION BY region ORDER BY id) AS i FROM node"
+		    "  WHERE region NOT NULL AND kind = 'host') GROUP BY region ORDER BY count(*) DESC, min(id)",
+		    &q, NULL))
+		return;
+	while (sqlite3_step(q) == SQLITE_ROW) {
+		GN_CLEANUP(gn_free_p)
+		char *line = gn_printable((const char *)sqlite3_column_text(q, 0), SIZE_MAX);
+
+		fprintf(f, "%s\n", line ? line : "");
+	}
+}
+
 /* Print what shaped the links of a live run, unless netem had no link to shape. */
 static void print_shaper(FILE *f, sqlite3 *db)
 {
@@ -323,6 +358,9 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	if (r)
 		return r;
 	print_verdict(f, db); /* first, because it qualifies everything else */
+	r = gn_worst_fact_print(db, f, err);
+	if (r)
+		return r;
 	if (!t.n && gn_run_meta_int(db, "members", 1))
 		fputs("no event was published\n", f);
 	else if (t.n && print_events(f, &t))
@@ -344,6 +382,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_images_print(db, f);
 	if (gn_run_meta_int(db, "members", 1) || !gn_run_has_service(db))
 		print_costs(f, db);
+	print_regions(f, db);
 	print_defaults(f, db);
 	print_shaper(f, db);
 	gn_machines_print(db, f);

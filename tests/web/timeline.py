@@ -57,7 +57,9 @@ def tooltip(page, panel, seconds):
 
 
 def answer(page):
-    has("the headline names the longest outage and its fault", page.one("#headline .verdict").text,
+    same("lost writes come first, as an alarm", page.one("#headline .verdict.invalid").text,
+         "3 of 483 acknowledged writes were lost.")
+    has("the headline names the longest outage and its fault", page.one("#headline").text,
         's after "kill db1 (leader)", the longest of 2.')
     has("and counts the failed requests", page.one("#headline").text, "17 of 500 requests failed.")
     kill, partition = rows(page, "#impact")[:2]

@@ -2,8 +2,7 @@
 // Draws the network map on a canvas: nodes, links and packets in flight, with zooming and panning.
 
 import { drawRings, drawTies, writeTies } from "./canvas-marks.js";
-import { sanitize } from "./dom.js";
-import { label } from "./labels.js";
+import { label, labelText } from "./labels.js";
 
 /**
  * @typedef {import("./layout.js").Place} Place
@@ -121,8 +120,8 @@ export const picture = (canvas, places) => {
 		context.lineJoin = "round";
 		for (const { place, x, y, align } of texts) {
 			context.textAlign = align;
-			context.strokeText(sanitize(place.node.name), x, y);
-			context.fillText(sanitize(place.node.name), x, y);
+			context.strokeText(labelText(place), x, y);
+			context.fillText(labelText(place), x, y);
 		}
 	};
 

@@ -20,9 +20,11 @@ export const doubt = (text, invalid) => {
  * Return the classes of the first sentence below the title. It is green only if nothing is wrong with the run.
  * @param {import("./model.js").Run["data"]} data @param {boolean} doubted
  */
-const leadClasses = ({ meta, command, live, client, state }, doubted) => {
+const leadClasses = ({ meta, command, live, client, state, alarms }, doubted) => {
 	const partial = !live && ["failure", "interrupt", "killed"].includes(meta.ended_by);
 
+	if (alarms)
+		return "verdict invalid";
 	// For a service, the sentence states its outages, which are a result and not a defect of the run.
 	if (client.length + state.length)
 		return partial ? "verdict invalid" : "verdict";
@@ -59,7 +61,7 @@ export const headline = run => {
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, userText(meta.name)),
 			...sentences.slice(doubted ? 1 : 0).map((s, i) =>
-				h("p", { class: i ? "figure" : leadClasses(run.data, doubted) }, sentence(s))),
+				h("p", { class: i ? `figure${i < run.data.alarms ? " error" : ""}` : leadClasses(run.data, doubted) }, sentence(s))),
 			meta.shaper && h("p", { class: "note", id: "shaper" }, shaperNote(meta)),
 			lost && h("p", { class: "error", role: "alert" }, `Updates have stopped: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));

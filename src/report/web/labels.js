@@ -11,6 +11,10 @@ import { sanitize } from "./dom.js";
 
 const CHAR_WIDTH = 6.7, LABELS_MAX = 300;
 
+/** @param {Place} place */
+export const labelText = ({ node: { name, region, kind } }) =>
+	sanitize(region && kind === "host" ? `${name} (${region})` : name);
+
 /**
  * Return the candidate positions of a label, best first. The best one faces away from the node's hub.
  * @param {Place} place @param {number} x @param {number} y @param {number} r
@@ -48,7 +52,7 @@ export const label = (places, toScreen, radius, width, height) => {
 		!taken.some(t => t[0] < box[2] && t[2] > box[0] && t[1] < box[3] && t[3] > box[1]);
 
 	return named.flatMap(place => {
-		const w = sanitize(place.node.name).length * CHAR_WIDTH;
+		const w = labelText(place).length * CHAR_WIDTH;
 
 		for (const [x, y, align] of around(place, ...toScreen(place), radius(place) * 1.4 + 4)) {
 			const left = align === "left" ? x : align === "right" ? x - w : x - w / 2;

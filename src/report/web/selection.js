@@ -37,13 +37,14 @@ const failureRows = (run, failures) => {
 	return [...groups(keyed, "key").values()].map(rows => ({
 		rows, first: rows.reduce((t, f) => Math.min(t, f.t_ns), Infinity),
 		last: rows.reduce((t, f) => Math.max(t, f.last_ns), -Infinity),
-	})).sort((a, b) => a.first - b.first).map(({ rows, first, last }) => {
-		const [{ client, target, outcome, detail }] = rows;
+	})).sort((a, b) => sum(b.rows, "requests") - sum(a.rows, "requests") || a.first - b.first)
+		.map(({ rows, first, last }) => {
+			const [{ client, target, outcome, detail }] = rows;
 
-		return [first === last ? moment(first) : `${moment(first)} to ${moment(last)}`, count(sum(rows, "requests")),
-			userText(name(client)), userText(target ? run.name(target) : "–"),
-			userText(detail ? `${outcome}: ${detail}` : outcome)];
-	});
+			return [first === last ? moment(first) : `${moment(first)} to ${moment(last)}`, count(sum(rows, "requests")),
+				userText(name(client)), userText(target ? run.name(target) : "–"),
+				userText(detail ? `${outcome}: ${detail}` : outcome)];
+		});
 };
 
 /**

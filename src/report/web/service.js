@@ -30,6 +30,9 @@ const jump = (run, from, to, ...text) => h("button", {
 	},
 }, ...text);
 
+/** @param {Row} a @param {Row} b */
+const longestFirst = (a, b) => b.until_ns - b.t_ns - (a.until_ns - a.t_ns);
+
 /** @param {string} text @param {unknown} isBad */
 const marked = (text, isBad) => isBad ? h("strong", { class: "error" }, text) : text;
 
@@ -123,8 +126,8 @@ export const service = run => {
 	const unexplained = shortTable(["At", "Client", "Outage", "Errors"], 5, "Outages without a fault");
 	const split = shortTable(["At", "State", "Finding", "For", "Nodes"], 5, "Too many leaders");
 	const lost = shortTable(["Sent", "Acknowledged", "Client", "By", "Value"], 5);
-	const element = section("service", "Effect on the service", impact.element, ambiguous.element,
-		unexplained.element, split.element, writes, lost.element);
+	const element = section("service", "Effect on the service", writes, lost.element, split.element,
+		impact.element, ambiguous.element, unexplained.element);
 
 	[impact.element.id, ambiguous.element.id, unexplained.element.id, split.element.id, lost.element.id] =
 		["impact", "ambiguous", "unexplained", "leaders", "lost-writes"];
@@ -134,9 +137,10 @@ export const service = run => {
 		if (run.isService())
 			impact.draw(faultRows(run), faultHeads(run));
 		ambiguous.draw(ambiguousRows(run));
-		unexplained.draw(outage.filter(o => o.fault === null).map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
-			userText(name(o.client)), marked(outageLength(o), true), count(o.errors)]));
-		split.draw(leadership.filter(p => p.leaders > p.expected)
+		unexplained.draw(outage.filter(o => o.fault === null).sort(longestFirst)
+			.map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
+				userText(name(o.client)), marked(outageLength(o), true), count(o.errors)]));
+		split.draw(leadership.filter(p => p.leaders > p.expected).sort((a, b) => b.certain - a.certain || longestFirst(a, b))
 			.map(p => [jump(run, p.t_ns, p.until_ns, moment(p.t_ns)),
 				userText(p.name), marked(leaders(p), p.certain), duration(p.until_ns - p.t_ns), userText(p.nodes)]));
 		put(writes, ...durability(run));
