@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
-"""`gossipnet compare --worse-than` with the runs of a service: each client and state, crashes, and spoiled runs."""
+"""`gossipnet compare --worse-than` for a service: each client and state, crashes, and spoiled runs."""
 import itertools
 import os
 import re
@@ -35,9 +35,11 @@ def slower(client):
 def in_nodes(n):
     """Make `near` a further node of the client `far`, which then runs in n nodes."""
     return "UPDATE client SET name = 'far';" + "".join(
-        f"""INSERT INTO client(id, name, node, kind, interval_ns, timeout_ns) VALUES({i}, 'far', {i + 1}, 'http', 5e7, 1e9);
+        f"""INSERT INTO client(id, name, node, kind, interval_ns, timeout_ns)
+        VALUES({i}, 'far', {i + 1}, 'http', 5e7, 1e9);
         INSERT INTO request(client, t_ns, latency_ns, target, outcome)
-        SELECT {i}, t_ns, latency_ns, target, outcome FROM request WHERE client = 1;""" for i in range(3, n + 1))
+        SELECT {i}, t_ns, latency_ns, target, outcome FROM request WHERE client = 1;"""
+        for i in range(3, n + 1))
 
 
 def agreement(slow, fast):
@@ -51,19 +53,25 @@ healthy, crashing = runs(), runs(CRASH, 2)
 table = gate("equal runs pass", healthy, runs(), "^0 $")
 case("each client has a row, and absent crashes have none",
      re.search(r"^latency p99 of near +5\.0 ms", table, re.M) and "crashes" not in table, table)
-gate("an outage in 7 of 10 runs", runs(of=10), runs(outage(2, 1, 2), 7, 10), "^3 .*longest outage of near infinite")
-gate("an outage in 1 of 5", healthy, runs(outage(2, 1, 2), 1), "^1 .*longest outage of near: the runs vary too much")
+gate("an outage in 7 of 10 runs", runs(of=10), runs(outage(2, 1, 2), 7, 10),
+     "^3 .*longest outage of near infinite")
+gate("an outage in 1 of 5", healthy, runs(outage(2, 1, 2), 1),
+     "^1 .*longest outage of near: the runs vary too much")
 rarely = runs(LOST, 1)
 gate("lost writes in 4 of 5 runs against 1", rarely, runs(LOST, 4), "^1 .*cannot judge lost writes")
 gate("equally rare losses pass", rarely, rarely, "^0 $")
 gate("lost writes are named first", healthy, runs(LOST + slower(2)), "^3 .*: lost writes infinite, ")
-gate("writes that were not read back", healthy, runs("UPDATE durability SET lost = NULL, reason = 'timeout'", 1),
+gate("writes that were not read back", healthy,
+     runs("UPDATE durability SET lost = NULL, reason = 'timeout'", 1),
      "^1 .*cannot judge lost writes: timeout")
 
-gate("a client behind a slower one", healthy, runs(slower(2)), r"^3 .*p50 of near \+2900 %, latency p99 of near")
+gate("a client behind a slower one", healthy, runs(slower(2)),
+     r"^3 .*p50 of near \+2900 %, latency p99 of near")
 for n in 2, 7:
-    gate(f"one of {n} nodes of a client", runs(in_nodes(n)), runs(in_nodes(n) + slower(2)), "^3 .*p50 of far in c2 ")
-gate("one of few nodes is judged in full", runs(in_nodes(5)), runs(slower(2), 2, base=in_nodes(5)), "^1 .* of far in c2")
+    gate(f"one of {n} nodes of a client", runs(in_nodes(n)), runs(in_nodes(n) + slower(2)),
+         "^3 .*p50 of far in c2 ")
+gate("one of few nodes is judged in full", runs(in_nodes(5)), runs(slower(2), 2, base=in_nodes(5)),
+     "^1 .* of far in c2")
 gate("chance among many nodes is no alarm", runs(in_nodes(6)),
      runs("UPDATE request SET latency_ns = 6e6 WHERE client = 2", base=in_nodes(6)), "^0 $")
 gate("a state behind a slower one", runs(agreement(2e9, 1e8)), runs(agreement(2e9, 1e9)),
@@ -84,8 +92,10 @@ gate("a crash with a restart", healthy, runs(RESTARTED, 1), "^3 .*crashes")
 gate("a tolerated crash", healthy, runs(TOLERATED, 1), "^3 .*crashes")
 gate("an expected crash", healthy, runs(TOLERATED.replace("tolerated", "expected"), 1), "^0 $")
 gate("a failed check", healthy, runs(FAILED_CHECK, 1), "^3 .*failed checks")
-gate("a failed command", healthy, runs("INSERT INTO command(id, outcome) VALUES(1, 'failed')", 1), "^3 .*failed checks")
-for key, value in ("failure", "support"), ("ended_by", "failure"), ("ended_by", "killed"), ("verdict", "invalid"):
+gate("a failed command", healthy, runs("INSERT INTO command(id, outcome) VALUES(1, 'failed')", 1),
+     "^3 .*failed checks")
+for key, value in [("failure", "support"), ("ended_by", "failure"), ("ended_by", "killed"),
+                   ("verdict", "invalid")]:
     spoiled = runs(f"REPLACE INTO meta VALUES('{key}', '{value}')", 1)
     gate(f"a run of B with {key} {value}", healthy, spoiled, "^1 .*1 of 5 runs are unusable")
 gate("an unusable run of A", spoiled, healthy, "^0 .*excludes")

@@ -49,7 +49,7 @@ export const headline = run => {
 	const element = h("header", { id: "headline" });
 
 	run.watch(() => {
-		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost } = run.data;
+		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost, alarms = 0 } = run.data;
 		const how = meta.backend === "sim" ? "simulated" : "measured";
 		const doubted = meta.verdict === "suspect" || meta.verdict === "invalid";
 
@@ -61,7 +61,8 @@ export const headline = run => {
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, userText(meta.name)),
 			...sentences.slice(doubted ? 1 : 0).map((s, i) =>
-				h("p", { class: i ? `figure${i < run.data.alarms ? " error" : ""}` : leadClasses(run.data, doubted) }, sentence(s))),
+				h("p", { class: i ? `figure${i < alarms ? " error" : ""}` : leadClasses(run.data, doubted) },
+					sentence(s))),
 			meta.shaper && h("p", { class: "note", id: "shaper" }, shaperNote(meta)),
 			lost && h("p", { class: "error", role: "alert" }, `Updates have stopped: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));

@@ -10,6 +10,7 @@
  * @property {number} t_ns
  * @property {string} next
  * @property {string[]} [headline]
+ * @property {number} [alarms] how many sentences of the headline are alarms
  * @property {string[]} [left_out]
  * @property {Row[]} [paths]
  * @property {Row[]} [cdf]

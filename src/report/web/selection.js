@@ -41,8 +41,8 @@ const failureRows = (run, failures) => {
 		.map(({ rows, first, last }) => {
 			const [{ client, target, outcome, detail }] = rows;
 
-			return [first === last ? moment(first) : `${moment(first)} to ${moment(last)}`, count(sum(rows, "requests")),
-				userText(name(client)), userText(target ? run.name(target) : "–"),
+			return [first === last ? moment(first) : `${moment(first)} to ${moment(last)}`,
+				count(sum(rows, "requests")), userText(name(client)), userText(target ? run.name(target) : "–"),
 				userText(detail ? `${outcome}: ${detail}` : outcome)];
 		});
 };

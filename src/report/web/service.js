@@ -140,7 +140,8 @@ export const service = run => {
 		unexplained.draw(outage.filter(o => o.fault === null).sort(longestFirst)
 			.map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
 				userText(name(o.client)), marked(outageLength(o), true), count(o.errors)]));
-		split.draw(leadership.filter(p => p.leaders > p.expected).sort((a, b) => b.certain - a.certain || longestFirst(a, b))
+		split.draw(leadership.filter(p => p.leaders > p.expected)
+			.sort((a, b) => b.certain - a.certain || longestFirst(a, b))
 			.map(p => [jump(run, p.t_ns, p.until_ns, moment(p.t_ns)),
 				userText(p.name), marked(leaders(p), p.certain), duration(p.until_ns - p.t_ns), userText(p.nodes)]));
 		put(writes, ...durability(run));
