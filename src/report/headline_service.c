@@ -28,7 +28,9 @@ static const char *const alarms[] = {
 
 	"SELECT 'The service had not recovered by the end of the run for ' || count(DISTINCT client)"
 	" || iif(count(DISTINCT client) = 1, ' client', ' clients') || ', after an outage of at least '"
-	" || duration(max(until_ns - t_ns)) || '.' FROM outage WHERE NOT recovered AND ?1 = '' HAVING count(*) > 0",
+	" || duration(max(until_ns - t_ns)) || '.' FROM outage WHERE NOT recovered AND ?1 = ''"
+	" AND NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value IN ('killed', 'interrupt'))"
+	" HAVING count(*) > 0",
 
 	"SELECT 'After \"' || title || '\", the nodes did not agree before the next fault or '"
 	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
