@@ -71,7 +71,6 @@ try() {
 	E
 }
 try sim
-if unshare -n true 2>/dev/null || unshare -rn true 2>/dev/null; then
-	try run
-fi
+unshare -n true 2>/dev/null || unshare -rn true 2>/dev/null || skip "needs network namespaces"
+try run
 finish

@@ -67,7 +67,7 @@ timing within "first minus third round trip, ms" "$(awk "BEGIN { print $(ping_me
 
 # Configure loss only in the sender's direction, so that the loss of a whole path equals the configured value.
 for percent in 1 5 20; do
-	cat > loss.yaml <<Y
+	cat > loss-$percent.yaml <<Y
 name: loss-$percent
 duration: 11s
 nodes:
@@ -79,7 +79,11 @@ gossip: {protocol: push, period: 100ms, fanout: 2}
 events:
   - {at: 100ms, from: n1}
 Y
-	gn run loss.yaml -q
+	gn run loss-$percent.yaml -q &
+	runs[percent]=$!
+done
+for percent in 1 5 20; do
+	wait "${runs[percent]}"
 	completed "$percent % loss" $?
 	read -r sent got < <(sql "results/loss-$percent/latest/run.db" "SELECT
 		(SELECT sum(value) FROM node_stat WHERE key = 'datagrams_sent'),

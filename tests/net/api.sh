@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Tests the node API for programs that run beside a gossip process, using the examples in gossipnet-api(7).
 . "$(dirname "$0")/../lib.sh"
 need_root

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
 # Tests that the samples recorded by each built-in workload (gossipnet app) match the configured network.
 . "$(dirname "$0")/../lib.sh"
 need_root

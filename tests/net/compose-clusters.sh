@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # etcd, a Redis Cluster and NATS run from Compose files across three regions, without Docker, as an ordinary
 # user. The tutorial runs etcd as root. With --all, the other clusters also run as root.
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # The simulator fragments as Linux does: with different MTUs behind a router and a switch, a live run and a
 # simulation carry frames of the same sizes on every link, and inform the same nodes.
 . "$(dirname "$0")/../lib.sh"

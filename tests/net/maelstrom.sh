@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Run a solution of Maelstrom's broadcast exercise on grid overlays. The message count and the latency of a
 # value must match the figures that follow from the grid.
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Membership and failure detection in live runs, with scheduled and manual faults, and with a program that
 # subscribes to the beliefs of its gossip process.
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Run random schedules with overlapping pauses, kills, churn, link failures and partitions, both live and
 # simulated. Both runs must apply the same actions to the same nodes and publish the same events, and each
 # generation of each node must choose the same peers in the same rounds.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # The recipes in topo/ run real services as an ordinary user. tests/bench/recipes.py measures them in depth.
 . "$(dirname "$0")/../lib.sh"
 for program in etcd redis-server nats-server mosquitto mosquitto_pub coap-server-notls busybox nc; do

@@ -60,6 +60,9 @@ fi
 if mkdir -p "$group/run" && echo 10000 >"$group/$limit" && echo 10000 >"$group/$weight"; then
 	(echo 0 >"$group/run/cgroup.procs" && exec "$GN" run children.yaml -q --kernel host -o quota --no-report) 2>/dev/null
 	has "quota: the reason" "$(reason quota)" "CPU quota throttled the run for [^;]*raise the CPU quota"
+else
+	rmdir "$group/run" "$group" 2>/dev/null
+	skip "needs a cgroup with a CPU quota"
 fi
 [ ! -d "$group" ] || await rmdir "$group/run" "$group"
 finish

@@ -141,7 +141,7 @@ same "after kill -9: no cgroup or paused node is left" "$(groups)$(pgrep -x 'vic
 cat >links.yaml <<'Y'
 include: partition.yaml
 name: links
-duration: 13s
+duration: 10m
 schedule:
   - {at: 500ms, set: [a1, lan], loss: 30%, for: 1s}
   - {at: 9s, down: [b, lan], for: 500ms}
@@ -159,7 +159,7 @@ link_faults() { # SHAPER
 	if listed links; then ok "links.yaml runs"; else not_ok "links.yaml runs: $(cat links.log)" && finish; fi
 
 	# Manual changes. The first command waits until the run has started.
-	out=$(gn set links a5-lan delay=25ms for=4s)
+	out=$(gn set links a5-lan delay=25ms for=8s)
 	has "a manual change" "$out" '^done, [0-9.]+ s after'
 	if [ "$1" = netem ]; then
 		has "the qdisc has the new delay" "$(gn exec links a5 -- tc qdisc show dev eth0)" 'netem .*delay 25ms'
@@ -178,10 +178,14 @@ link_faults() { # SHAPER
 	has "no such link" "$out" 'there is no link between a5 and b5'
 	gn fault links kill b7 for=500ms >/dev/null
 	same "a manual kill: status" $? 0
-	wait $main
-	completed "links" $?
-
 	db=links/run.db
+	await prints 3 peek $db "SELECT count(*) FROM action WHERE what = 'cpu' OR
+		detail LIKE '%by hand' AND what IN ('reset', 'restart')"
+	await prints 60 peek $db "SELECT count(*) FROM arrival WHERE first AND event = 2"
+	kill $main
+	wait $main
+	same "links: it runs until it is stopped" "$(sql $db "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
+
 	lasts "actions: late by ms" "$(lateness $db "set:a1 - lan=500000000" "reset:a1 - lan=1500000000" partition:=3000000000 \
 		heal:=8000000000 "down:b - lan=9000000000" "up:b - lan=9500000000" kill:a2=10000000000)" 0 20
 	cross="FROM arrival r JOIN node n ON n.id = r.node JOIN node s ON s.id = r.via WHERE n.grp <> s.grp"

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # The outages of a server that stalls or refuses at known times, in the summary, the plot, checks,
 # comparisons and studies.
 . "$(dirname "$0")/../lib.sh"
