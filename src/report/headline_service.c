@@ -54,6 +54,7 @@ static const char *const alarms[] = {
 static const char *const outages[] = {
 	"SELECT 'Client \"' || c.name || '\" saw an outage of ' || iif(recovered, '', 'at least ')"
 	" || duration(max(o.until_ns - o.t_ns)) || coalesce(' after \"' || f.title || '\"', ' without a fault')"
+	" || iif((o.client, o.t_ns) IN (SELECT client, t_ns FROM candidate), ' or another fault', '')"
 	" || iif(count(*) = 1, '', ', the longest of ' || count(*) || ?1) || '.'"
 	" FROM outage AS o JOIN client AS c ON c.id = o.client LEFT JOIN fault AS f ON f.id = o.fault"
 	" HAVING count(*) > 0",

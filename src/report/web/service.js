@@ -17,6 +17,8 @@ import { leaders } from "./timeline-states.js";
 
 /** The time that is selected before and after an event, so that its cause and its end are included. */
 const CONTEXT = 5e8;
+/** A longer table of faults is cut, so it begins with the longest outages. */
+const FAULT_ROWS = 24;
 
 /**
  * Return a button that selects a period on the timeline.
@@ -71,8 +73,13 @@ const faultRows = run => {
 	const { fault: faults, state, live } = run.data, all = lanes(run), several = hasSeveralOutages(run);
 	const [impacts, agreements, outages] = [run.data.impact, run.data.agreement, run.data.outage]
 		.map(rows => groups(rows, "fault"));
+	/** @param {Row} fault */
+	const harm = ({ id }) => (impacts.get(id) || []).reduce((worst, i) => Math.max(worst, i.longest_ns || 0), 0);
+	const fits = faults.length * Math.max(all.length, 1) <= FAULT_ROWS;
+	const ordered = fits ? faults : faults.map(fault => ({ fault, harm: harm(fault) }))
+		.sort((a, b) => b.harm - a.harm).map(({ fault }) => fault);
 
-	return faults.flatMap(({ id, t_ns: from, until_ns: to, title }) => {
+	return ordered.flatMap(({ id, t_ns: from, until_ns: to, title }) => {
 		const caused = outages.get(id) || [], agreed = agreements.get(id) || [];
 		const end = [...caused.map(o => o.until_ns), ...agreed.map(a => from + a.after_ns)]
 			.reduce((a, b) => Math.max(a, b), from + CONTEXT);
@@ -121,7 +128,7 @@ const durability = run => {
 
 /** @param {Run} run */
 export const service = run => {
-	const impact = shortTable([], 24), writes = h("div", { id: "durability" });
+	const impact = shortTable([], FAULT_ROWS), writes = h("div", { id: "durability" });
 	const ambiguous = shortTable(["At", "Client", "Possible causes"], 5, "Outages with an ambiguous cause (?)");
 	const unexplained = shortTable(["At", "Client", "Outage", "Errors"], 5, "Outages without a fault");
 	const split = shortTable(["At", "State", "Finding", "For", "Nodes"], 5, "Too many leaders");

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/service/derive.h"
 
+#include "store/schema.h"
+
 static const char *const tables[] = { "client_total", "outage",	   "candidate",
 				      "impact",	      "agreement", "leadership" };
 
@@ -50,5 +52,8 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err)
 		return 0;
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(tables); i++)
 		r = shadow(db, tables[i], missing, err);
+	/* A table that an older file lacks was a temporary one too. */
+	if (!r && !missing && gn_schema_add_missing(db))
+		r = gn_run_end(db, SQLITE_ERROR, err);
 	return r || !missing ? r : derive(db, err);
 }
