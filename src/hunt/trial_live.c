@@ -21,7 +21,9 @@ static const char failed_command[] =
 	"  replace(text, char(10), ' '), reason)"
 	" FROM command AS c WHERE outcome <> 'passed' ORDER BY id, ran DESC";
 
-static const char failed_grade[] = "SELECT 1, reason FROM grade WHERE id = ?1 AND NOT passed";
+static const char failed_grade[] =
+	"SELECT outcome IS 'failed', ifnull(reason, 'the run ended before this check')"
+	" FROM (SELECT ?1 AS id) LEFT JOIN grade USING (id) WHERE passed IS NOT 1";
 
 struct evidence {
 	const struct gn_subject_state *s;

@@ -8,14 +8,6 @@
 
 enum { BUSY_MS = 5000 };
 
-static bool has_bounds(const struct gn_topology *t)
-{
-	for (uint32_t i = 0; i < t->n_checks; i++)
-		if (gn_check_is_bound(&t->checks[i]))
-			return true;
-	return false;
-}
-
 static int add_rows(const struct gn_topology *t, const char *path, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
@@ -50,7 +42,7 @@ int gn_run_conclude(const struct gn_topology *t, const char *dir, struct gn_err 
 
 	if (!path)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	if (has_bounds(t))
+	if (t->n_checks)
 		return add_rows(t, path, err);
 	if (has_service(path) && add_rows(t, path, &why))
 		gn_log(GN_LOG_WARNING, "%s; the derived tables, such as outage, stay empty in that file",

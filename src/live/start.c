@@ -341,7 +341,8 @@ static int report_checks(struct gn_run *r, int status, struct gn_grades *ret, st
 		return read < 0 ? read : status;
 	fflush(stdout);
 	gn_run_log(r, GN_LOG_ERROR, gn_grades_total(&own, total));
-	return 1;
+	return status && own.passed + own.unjudged == own.n ? status
+							    : 1; /* an invalid run keeps its status */
 }
 
 static int open_ports(struct gn_run *r, bool wanted, struct gn_err *err)

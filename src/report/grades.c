@@ -4,10 +4,10 @@
 #include <math.h>
 #include <string.h>
 
-#include "store/reader.h"
+#include "store/judgment.h"
 #include "util/printable.h"
 
-enum { OUTCOME_COLUMNS = 7, POINTS_COLUMNS = 13 };
+enum { POINTS_COLUMNS = 13 };
 
 struct gn_grade_line {
 	char *title, *reason, *hint; /* @reason is NULL if the check passed */
@@ -25,6 +25,16 @@ static double points_of(const struct gn_grade_line *l)
 	return l->reason ? 0 : l->possible;
 }
 
+static const char *outcome_of(const struct gn_grade_line *l)
+{
+	return gn_check_outcome_name(gn_judgment_outcome(l->reason));
+}
+
+static int outcome_columns(const struct gn_grades *g)
+{
+	return (int)strlen(g->unjudged ? "unjudged" : "outcome");
+}
+
 static int add(struct gn_grades *g, const char *title, double possible, const char *reason, const char *hint,
 	       struct gn_err *err)
 {
@@ -34,6 +44,7 @@ static int add(struct gn_grades *g, const char *title, double possible, const ch
 
 	*l = (struct gn_grade_line){ gn_strdup(title), gn_strdup(reason), gn_strdup(hint), possible };
 	g->passed += !reason;
+	g->unjudged += gn_judgment_outcome(reason) == GN_CHECK_UNJUDGED;
 	g->points = sum(g->points, points_of(l));
 	g->possible = sum(g->possible, possible);
 	g->has_points |= possible != 1;
@@ -89,8 +100,10 @@ const char *gn_grades_total(const struct gn_grades *g, char buf[GN_GRADES_TEXT])
 	if (g->has_points)
 		n = snprintf(buf, GN_GRADES_TEXT, "%.13g of %.13g point%s, ", g->points, g->possible,
 			     g->possible == 1 ? "" : "s");
-	snprintf(buf + n, GN_GRADES_TEXT - (size_t)n, "%zu of %zu check%s passed", g->passed, g->n,
-		 g->n == 1 ? "" : "s");
+	n += snprintf(buf + n, GN_GRADES_TEXT - (size_t)n, "%zu of %zu check%s passed", g->passed, g->n,
+		      g->n == 1 ? "" : "s");
+	if (g->unjudged)
+		snprintf(buf + n, GN_GRADES_TEXT - (size_t)n, ", %zu cannot be judged", g->unjudged);
 	return buf;
 }
 
@@ -103,7 +116,7 @@ static void print_lines(const struct gn_grades *g, FILE *f, const char *left, co
 		char *line = strsep(&rest, "\n");
 
 		gn_make_printable(line);
-		fprintf(f, "%*s  %s\n", OUTCOME_COLUMNS + g->has_points * POINTS_COLUMNS, left, line);
+		fprintf(f, "%*s  %s\n", outcome_columns(g) + g->has_points * POINTS_COLUMNS, left, line);
 	}
 }
 
@@ -113,11 +126,11 @@ void gn_grades_print(const struct gn_grades *g, FILE *f)
 
 	if (!g->n)
 		return;
-	fprintf(f, "%-*s%*s  check\n", OUTCOME_COLUMNS, "outcome", g->has_points * POINTS_COLUMNS,
+	fprintf(f, "%-*s%*s  check\n", outcome_columns(g), "outcome", g->has_points * POINTS_COLUMNS,
 		g->has_points ? "points" : "");
 	for (const struct gn_grade_line *l = g->lines; l < g->lines + g->n; l++) {
 		snprintf(points, sizeof(points), " %g of %g", points_of(l), l->possible);
-		snprintf(text, sizeof(text), "%-*s%*s", OUTCOME_COLUMNS, l->reason ? "failed" : "passed",
+		snprintf(text, sizeof(text), "%-*s%*s", outcome_columns(g), outcome_of(l),
 			 g->has_points * POINTS_COLUMNS, g->has_points ? points : "");
 		print_lines(g, f, text, l->title);
 		print_lines(g, f, "found:", l->reason);
@@ -140,6 +153,7 @@ void gn_grades_write(const struct gn_grades *g, struct gn_json *j)
 		gn_json_real(j, "possible", l->possible);
 		gn_json_text(j, "reason", l->reason);
 		gn_json_text(j, "hint", l->hint);
+		gn_json_text(j, "outcome", outcome_of(l));
 		gn_json_close(j, '}');
 	}
 	gn_json_close(j, ']');

@@ -13,7 +13,7 @@
  * totals. Start with a zeroed struct and release it with gn_grades_done(), even after a failure. */
 struct gn_grades {
 	struct gn_grade_line *lines;
-	size_t n, cap, passed;
+	size_t n, cap, passed, unjudged;
 	double points, possible;
 	bool has_points; /* print the points; they only repeat the count if each check is worth one */
 };
@@ -31,7 +31,7 @@ int gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct g
 void gn_grades_done(struct gn_grades *g);
 
 /* Buffer size for gn_grades_total(). */
-enum { GN_GRADES_TEXT = 128 };
+enum { GN_GRADES_TEXT = 160 };
 /* Format the total score of a graded run in @buf, such as "7 of 10 points, 4 of 6 checks passed". */
 const char *gn_grades_total(const struct gn_grades *g, char buf[GN_GRADES_TEXT]);
 

@@ -32,7 +32,7 @@ static const char *const alarms[] = {
 	" AND NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value IN ('killed', 'interrupt'))"
 	" HAVING count(*) > 0",
 
-	"SELECT 'After \"' || title || '\", the nodes did not agree before the next fault or '"
+	"SELECT 'After \"' || title || '\", the nodes did not agree before '"
 	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
 	" JOIN fault ON id = fault WHERE outcome = 'never' ORDER BY t_ns LIMIT 1",
 
@@ -71,8 +71,9 @@ static const char *const others[] = {
 	"SELECT printf('0 of %,d acknowledged writes were lost.', sum(acknowledged)) FROM durability"
 	" WHERE lost IS NOT NULL HAVING sum(lost) = 0 AND total(unverified) = 0",
 
-	"SELECT 'The nodes agreed again at most ' || duration(max(after_ns)) || ' after a fault.' FROM agreement"
-	" WHERE outcome = 'agreed' AND NOT EXISTS (SELECT 1 FROM agreement WHERE outcome = 'never')"
+	"SELECT 'The nodes agreed again at most ' || duration(max(after_ns)) || ' after a fault.'"
+	" FROM (SELECT outcome, after_ns FROM agreement UNION ALL SELECT outcome, after_ns FROM convergence)"
+	" WHERE outcome = 'agreed' AND NOT EXISTS (SELECT 1 FROM agreement WHERE outcome IN ('never', 'unknown'))"
 	" HAVING count(*) > 0",
 
 	"SELECT printf('%,d changes of state were recorded in %,d nodes%s.', count(*), count(DISTINCT node), ?1)"

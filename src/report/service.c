@@ -100,9 +100,10 @@ static const char faults[] = LABELED
 	"   max(outages) AS outages, max(open) AS open, max(ambiguous) AS ambiguous"
 	"   FROM impact JOIN labeled ON id = client LEFT JOIN caused USING (fault, client) GROUP BY 1, 2),"
 	" agreed AS (SELECT fault, max(after_ns) FILTER (WHERE outcome = 'agreed') AS after_ns,"
-	"   max(outcome = 'never') AS never FROM agreement GROUP BY fault),"
+	"   min(outcome) FILTER (WHERE outcome IN ('never', 'unknown')) AS never"
+	"   FROM agreement GROUP BY fault),"
 	" joined AS (SELECT * FROM titled LEFT JOIN seen AS s ON s.fault = id LEFT JOIN agreed AS a ON a.fault = id),"
-	" worst AS (SELECT * FROM joined ORDER BY ifnull(open, 0) + ifnull(never, 0) DESC, outage DESC,"
+	" worst AS (SELECT * FROM joined ORDER BY ifnull(open, 0) + (never NOT NULL) DESC, outage DESC,"
 	"   errors DESC, after_ns DESC, t_ns, id, first LIMIT ?1)"
 	" SELECT t_ns, title, label, outage, ongoing, errors, before, after, longest, outages, open, ambiguous,"
 	"  after_ns, never, row_number() OVER (ORDER BY t_ns, id, first) AS row, max(length(title)) OVER (),"
@@ -155,7 +156,9 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 	if (has_clients)
 		print_impact(f, q, clients);
 	if (has_states)
-		fprintf(f, "  %15s", sqlite3_column_int(q, NEVER) ? "never" : duration(text, q, AGREED));
+		fprintf(f, "  %15s",
+			is_null(q, NEVER) ? duration(text, q, AGREED)
+					  : (const char *)sqlite3_column_text(q, NEVER));
 	fputc('\n', f);
 	if (row == FAULT_ROWS && omitted > 0)
 		fprintf(f, "  and %d more that are no worse; see the table impact\n", omitted);
@@ -240,6 +243,19 @@ static void print_lost_series(FILE *f, sqlite3_stmt *q)
 		fprintf(f, " from %.2f s to %.2f s\n", seconds(q, 2), seconds(q, 3));
 }
 
+static const char late_agreement[] =
+	"SELECT title, max(after_ns) AS after FROM convergence JOIN fault ON id = fault"
+	" WHERE moment = 'end' AND outcome = 'agreed' GROUP BY id ORDER BY after DESC";
+
+static void print_late_agreement(FILE *f, sqlite3_stmt *q)
+{
+	char text[GN_NUMBER_MAX];
+
+	fprintf(f, "all agree %s after the end of ", duration(text, q, 1));
+	print_text(f, q, 0, TEXT_COLUMNS);
+	fputc('\n', f);
+}
+
 static const char leadership[] =
 	"SELECT t_ns, until_ns - t_ns, leaders, nodes, certain, expected FROM leadership"
 	" ORDER BY leaders < expected, NOT certain, until_ns - t_ns DESC, t_ns";
@@ -319,6 +335,7 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		{ other_outages, "outage", LIST_ROWS, print_outage },
 		{ durability, "durability", FAULT_ROWS, print_durability },
 		{ lost_series, "lost_write", LIST_ROWS, print_lost_series },
+		{ late_agreement, "convergence", LIST_ROWS, print_late_agreement },
 		{ leadership, "leadership", LIST_ROWS, print_leaders },
 		{ clients, "client_total", FAULT_ROWS, print_client },
 		{ failing, "request", LIST_ROWS, print_failing },

@@ -30,10 +30,10 @@ int gn_sim_evaluate_checks(struct gn_simulation *s)
 	for (uint32_t i = 0; !r && s->o->store && i < s->t->n_checks; i++) {
 		struct gn_value values[GN_CHECK_COLUMNS];
 		struct gn_err why;
-		const bool passed = gn_sim_judge(s->t, s->result, &s->t->checks[i], &why) == GN_CHECK_PASSED;
 
-		r = gn_store_row(s->o->store, GN_TABLE_GRADE,
-				 gn_check_row(s->t, i, passed ? NULL : why.text, values), s->err);
+		gn_sim_judge(s->t, s->result, &s->t->checks[i], &why);
+		r = gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(s->t, i, why.text, values),
+				 s->err);
 	}
 	return r;
 }

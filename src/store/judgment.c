@@ -30,6 +30,43 @@ void gn_judge(struct gn_judgment *j, enum gn_check_outcome outcome, const char *
 	gn_make_printable(j->why);
 }
 
+int gn_judge_doubt(sqlite3 *db, const char *sql, struct gn_row args, struct gn_judgment *j,
+		   struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+
+	if (j->outcome != GN_CHECK_PASSED)
+		return 0;
+	const int r = gn_db_select(db, sql, args, &q, err), step = r ? 0 : sqlite3_step(q);
+
+	if (step != SQLITE_ROW)
+		return r ? r : gn_run_end(db, step, err);
+	gn_judge(j, GN_CHECK_UNJUDGED, "%s",
+		 sqlite3_column_bytes(q, 0) ? (const char *)sqlite3_column_text(q, 0) : "");
+	return 0;
+}
+
+const char *gn_judgment_cause(const char *why)
+{
+	return strncmp(why, UNJUDGED, strlen(UNJUDGED)) ? why : why + strlen(UNJUDGED);
+}
+
+enum gn_check_outcome gn_judgment_outcome(const char *why)
+{
+	return !why || !*why		       ? GN_CHECK_PASSED
+	       : gn_judgment_cause(why) == why ? GN_CHECK_FAILED
+					       : GN_CHECK_UNJUDGED;
+}
+
+const char *gn_check_outcome_name(enum gn_check_outcome outcome)
+{
+	static const char *const names[] = {
+		[GN_CHECK_PASSED] = "passed", [GN_CHECK_FAILED] = "failed", [GN_CHECK_UNJUDGED] = "unjudged"
+	};
+
+	return names[outcome];
+}
+
 static const char *name_of(const struct gn_topology *t, uint32_t member, char buf[GN_NODE_NAME_MAX + 1])
 {
 	return gn_node_name(t, gn_node_of(t, member), buf);
@@ -179,19 +216,20 @@ void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j)
 
 	if (!gn_run_meta(db, keys[e], text, sizeof(text)))
 		gn_judge(j, GN_CHECK_UNJUDGED, "the run did not record the final state of the members");
-	else if (!strncmp(text, UNJUDGED, strlen(UNJUDGED)))
-		gn_judge(j, GN_CHECK_UNJUDGED, "%s", text + strlen(UNJUDGED));
 	else if (strcmp(text, "passed"))
-		gn_judge(j, GN_CHECK_FAILED, "%s", text);
+		gn_judge(j, gn_judgment_outcome(text), "%s", gn_judgment_cause(text));
 }
 
-struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *reason,
+struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *why,
 			   struct gn_value values[GN_CHECK_COLUMNS])
 {
 	const struct gn_check *c = &t->checks[check];
+	const enum gn_check_outcome outcome = gn_judgment_outcome(why);
+	const bool passed = outcome == GN_CHECK_PASSED;
 	const struct gn_row row =
-		GN_ROW(gn_id(check), gn_text(c->title), gn_integer(!reason), gn_real(reason ? 0 : c->points),
-		       gn_real(c->points), gn_text(reason), gn_text(reason ? c->hint : NULL));
+		GN_ROW(gn_id(check), gn_text(c->title), gn_integer(passed), gn_real(passed ? c->points : 0),
+		       gn_real(c->points), gn_text(passed ? NULL : why), gn_text(passed ? NULL : c->hint),
+		       gn_text(gn_check_outcome_name(outcome)));
 
 	return (struct gn_row){ memcpy(values, row.values, row.n * sizeof(*values)), row.n };
 }

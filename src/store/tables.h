@@ -65,7 +65,7 @@
 	      "(node INTEGER, interface TEXT, ip TEXT, bits INTEGER, source TEXT)")                             \
 	TABLE(GRADE, "grade", "ABORT",                                                                          \
 	      "(id INTEGER PRIMARY KEY, title TEXT, passed INTEGER, points REAL, possible REAL,"                \
-	      "  reason TEXT, hint TEXT)")                                                                      \
+	      "  reason TEXT, hint TEXT, outcome TEXT)")                                                        \
 	TABLE(COMMAND, "command", "ABORT",                                                                      \
 	      "(id INTEGER, node INTEGER, t_ns INTEGER, ready_ns INTEGER, ended_ns INTEGER, text TEXT,"         \
 	      "  expect TEXT, status INTEGER, outcome TEXT, reason TEXT, tries INTEGER, output TEXT)")          \
@@ -103,6 +103,8 @@
 	      "(node INTEGER, name TEXT, kind TEXT, interval_ns INTEGER, leader TEXT, leaders INTEGER)")        \
 	TABLE(AGREEMENT, "agreement", "ABORT",                                                                  \
 	      "(fault INTEGER, name TEXT, outcome TEXT, after_ns INTEGER, value TEXT)")                         \
+	TABLE(CONVERGENCE, "convergence", "ABORT",                                                              \
+	      "(fault INTEGER, name TEXT, moment TEXT, outcome TEXT, after_ns INTEGER)")                        \
 	TABLE(LEADERSHIP, "leadership", "ABORT",                                                                \
 	      "(name TEXT, t_ns INTEGER, until_ns INTEGER, leaders INTEGER, nodes TEXT, certain INTEGER,"       \
 	      "  expected INTEGER)")                                                                            \

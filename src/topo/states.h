@@ -8,7 +8,7 @@
 
 enum {
 	GN_STATES_MAX = 16,	  /* states per node */
-	GN_STATE_VALUE_MAX = 255, /* bytes; a longer value is truncated */
+	GN_STATE_VALUE_MAX = 255, /* bytes; a longer value ends with a hash */
 };
 
 struct gn_state_plan {

@@ -76,7 +76,7 @@ def fails(work, bug, file, *options):
     if done.returncode == 2:
         sys.exit(done.stdout)
     # Status 1 alone could also mean that the network did not start.
-    failed = len(re.findall(r"^failed ", done.stdout, re.M)) > done.stdout.count("cannot be judged")
+    failed = bool(re.search(r"^failed ", done.stdout, re.M))
     return done.returncode == 1 and (failed or "crashed" in done.stdout)
 
 

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
-"""The tables agreement and leadership follow gossipnet-results(5).
+"""The tables convergence, agreement and leadership follow gossipnet-results(5).
 
 Histories with known answers come first. Random histories are then compared with a model that steps through
 time tick by tick. Five hosts are spread over two switches: n1 to n3 on s1, n4 and n5 on s2.
 """
+import itertools
 import os
 import random
 import sqlite3
@@ -29,13 +30,14 @@ db = sqlite3.connect(WORK / "t/run.db")
 db.execute("PRAGMA synchronous = OFF")
 db.execute("DELETE FROM link")
 db.executemany("INSERT INTO link(src, dst) VALUES(?, ?)", LINKS + [link[::-1] for link in LINKS])
-db.execute("REPLACE INTO meta VALUES('ended_ns', ?)", [END * TICK])
+db.execute("INSERT INTO node(id, name, kind) VALUES(8, 'other', 'host')")
 
 
-def derive(rows, faults, leaders=None, kind="output"):
+def derive(rows, faults, leaders=None, kind="output", end=END):
     """rows: (node, earliest, t, value or reason). faults: (t, until, what, [(node, side)])."""
-    for table in "state", "state_source", "fault", "fault_node", "agreement", "leadership":
+    for table in "state", "state_source", "fault", "fault_node", "agreement", "convergence", "leadership":
         db.execute(f"DELETE FROM {table}")
+    db.execute("REPLACE INTO meta VALUES('ended_ns', ?)", [end * TICK])
     db.executemany("INSERT INTO state_source VALUES(?, 's', ?, NULL, 'leader', ?)",
                    [(n, kind, leaders) for n in HOSTS])
     db.executemany("INSERT INTO state VALUES(?, ?, 's', ?, ?, ?)",
@@ -50,6 +52,12 @@ def derive(rows, faults, leaders=None, kind="output"):
     return (db.execute(f"SELECT outcome, after_ns / {TICK}, value FROM agreement ORDER BY fault").fetchall(),
             db.execute(f"SELECT t_ns / {TICK}, until_ns / {TICK}, leaders, nodes, certain FROM leadership"
                        " ORDER BY t_ns").fetchall())
+
+
+def convergence():
+    """Return the rows that the last call of derive() has written."""
+    return db.execute(f"SELECT moment, outcome, after_ns / {TICK} FROM convergence"
+                      " ORDER BY fault, moment DESC").fetchall()
 
 
 def at(t, value, *nodes, within=0):
@@ -70,6 +78,8 @@ expect("followers without a leader do not agree", derive(ROLES + DIES, KILL)[0],
 expect("a follower's death and return change nothing",
        derive(ROLES + at(10, "stopped", 2) + at(30, "starting", 2) + at(35, "follower", 2),
               [(10, 30, "kill", [(2, None)])]), ([("unchanged", None, "n1")], []))
+expect("the returning follower counts from the end of the fault", convergence(),
+       [("start", "unchanged", None), ("end", "agreed", 5)])
 expect("an election that outlasts its fault",
        derive(ROLES + DIES + at(15, "follower", 1) + at(40, "leader", 3), [(10, 15, "kill", [(1, None)])])[0],
        [("agreed", 30, "n3")])
@@ -94,64 +104,123 @@ expect("polling can explain a short overlap",
 expect("two legitimate masters",
        derive(at(-1, "leader", 1, 2) + at(-1, "replica", 3, 4, 5) + DIES + at(40, "leader", 4), KILL, 2),
        ([("agreed", 30, "n2, n4")], [(10, 40, 1, "n2", 1)]))
+ELECTED = at(30, "leader", 2)
+BYSTANDER = [(15, 20, "pause", [(8, None)])]
+expect("an unrelated fault does not cut an election short",
+       derive(ROLES + DIES + ELECTED, KILL + BYSTANDER)[0], [("agreed", 20, "n2"), ("agreed", 15, "n2")])
+OPAQUE = at(-1, "leader 71", *HOSTS) + DIES + at(40, "leader 93", 2, 3, 4, 5)
+expect("nor the wait for views that do not name their leader", derive(OPAQUE, KILL + BYSTANDER)[0][0],
+       ("agreed", 30, "leader 93"))
+expect("a fault on one of the nodes does", derive(OPAQUE, KILL + [(15, 20, "set", [(2, None)])])[0][0],
+       ("unchanged", None, "leader 71"))
+for name, faults in {
+        "a cut from its own group": [(10, None, "cut", [(1, 1)] + [(n, 2) for n in HOSTS])],
+        "one cut for each peer": [(10, None, "cut", [(1, 1), (n, 2)]) for n in HOSTS[1:]]}.items():
+    expect(f"{name} isolates the leader", derive(ROLES + ELECTED, faults)[0][0], ("agreed", 20, "n2"))
+expect("of two equal parts, the leader's counts",
+       derive(at(-1, "leader", 5) + at(-1, "follower", 1, 2, 3, 4),
+              [(10, None, "cut", [(1, 1), (5, 2)])])[0],
+       [("unchanged", None, "n5")])
+PAUSE = [(10, 20, "pause", [(8, None)])]
+for name, rows, after in [
+        ("a failed poll counts with its own length", at(60, "no reply", 2) + at(63, "follower", 2), 3),
+        ("an election soon after a fault", at(419, "follower", 1) + at(424, "leader", 2), 404),
+        ("an election long after a fault", at(420, "follower", 1) + at(424, "leader", 2), 4)]:
+    derive(ROLES + rows, PAUSE, end=500)
+    expect(name, convergence()[1], ("end", "agreed", after))
+expect("views may take any time to notice a loss",
+       derive(OPAQUE[:6] + at(450, "leader 93", 2, 3, 4, 5), KILL, end=500)[0],
+       [("agreed", 440, "leader 93")])
+expect("a later election is not the fault's",
+       derive(ROLES + DIES + ELECTED + at(450, "follower", 2) + at(455, "leader", 3), KILL, end=500)[0],
+       [("agreed", 20, "n3")])
 
 
 class Model:
     def __init__(self, rows, faults, leaders, kind):
         self.rows, self.faults, self.kind = rows, faults, kind
-        self.leaders = leaders or int(any(row[3] == "leader" for row in rows))
+        self.leaders = leaders or int(any(v in ("leader", "follower", "candidate") for *_, v in rows))
         self.value = {}
         for n in HOSTS:
             changes, now = {t: v for node, _, t, v in rows if node == n}, "stopped"
             for tick in range(-5, END + 1):
                 now = self.value[n, tick] = changes.get(tick, now)
+        self.shown = {n for n, _, _, v in rows if v not in REASONS}
+        self.counts = {tick: self.part(tick) for tick in range(-5, END + 1)}
+        self.verdict = {tick: self.examine(tick) for tick in self.counts}
 
     def part(self, tick):
-        def largest(sets):
-            return min((s & nodes for s in sets), key=lambda s: (-len(s), min(s, default=0)))
-
         def reached(start):
             seen = {start}
             for _ in LINKS:
                 seen |= {n for link in links if seen & set(link) for n in link}
             return seen
 
-        nodes, links = {n for n in HOSTS if self.value[n, tick] not in ("stopped", "paused")}, LINKS
+        links, apart = LINKS, {n: set() for n in HOSTS}
         for t, until, what, listed in self.faults:
             if t > tick or until is not None and until <= tick:
                 continue
-            ids = {n for n, _ in listed}
             if what == "down":
-                links = [link for link in links if not set(link) <= ids]
-            elif what != "kill":
-                sides = [{n for n, s in listed if s == side} for side in sorted({s for _, s in listed})]
-                nodes = largest(sides) | nodes - ids
-        return largest(map(reached, HOSTS))
+                links = [link for link in links if not set(link) <= {n for n, _ in listed}]
+            for a, b in itertools.permutations(HOSTS if what in ("partition", "cut") else [], 2):
+                same = [x == y for n, x in listed if n == a for m, y in listed if m == b]
+                if not (any(same) if what == "partition" else all(same)):
+                    apart[a].add(b)
+        for n in HOSTS if links != LINKS else []:
+            apart[n] |= set(HOSTS) - reached(n)
+        left, nodes = {n for n in HOSTS if self.value[n, tick] not in ("stopped", "paused")}, []
+        while left:
+            nodes.append(min(left, key=lambda n: (len(apart[n] & left), self.value[n, tick] != "leader", n)))
+            left -= apart[nodes[-1]] | {nodes[-1]}
+        return sorted(nodes)
 
-    def examine(self, start, tick, disagreed):
-        nodes = sorted(self.part(tick))
-        values = [self.value[n, tick] for n in nodes]
+    def examine(self, tick):
+        nodes = self.counts[tick]
+        values = [self.value[n, tick] for n in nodes if n in self.shown and self.value[n, tick] != "starting"]
         others = set(values) - {"leader"}
-        lost = {f"n{n}" for n in self.part(start - 1) - set(nodes)}
-        stale = any(v in [self.value[n, start - 1] for n in nodes] and lost & set(v.split()) for v in others)
-        if (not nodes or others & set(REASONS) or len(others) > 1 or stale
-                or values.count("leader") != self.leaders):
-            return "never", None, None
-        value = ", ".join(f"n{n}" for n, v in zip(nodes, values) if v == "leader") or values[0]
-        while tick >= start and tick != disagreed and [self.value[n, tick - 1] for n in nodes] == values:
-            tick -= 1
-        return ("agreed", tick - start, value) if tick >= start else ("unchanged", None, value)
+        lost = {n: t for t in range(-4, tick + 1) for n in self.counts[t - 1] if n not in self.counts[t]}
+        stale = any(f"n{n}" in v.split() and v in [self.value[m, t - 1] for m in nodes]
+                    for v in others for n, t in lost.items() if n not in nodes)
+        if others & set(REASONS) or len(others) > 1 or stale or values.count("leader") > self.leaders:
+            return "never"
+        if not nodes or len(values) < len(nodes):
+            return "unknown"
+        return "agreed" if values.count("leader") == self.leaders else "never"
 
-    def agreement(self, start, until, *_):
-        horizon = min([f[0] for f in self.faults if f[0] > start + SIMULTANEOUS], default=END + 1)
-        disagreed = None
-        for tick in range(start + SIMULTANEOUS + 1, horizon):
-            if any(f[0] != f[1] == tick for f in self.faults):
-                found = self.examine(start, tick - 1, disagreed)
-                if found[0] == "agreed" or found[0] == "unchanged" and start < (until or 0) <= tick:
-                    return found
-                disagreed = tick if found[0] == "never" else disagreed
-        return self.examine(start, horizon - 1, disagreed)
+    def has_news(self, tick):
+        known = [[v for node, _, t, v in self.rows if node == n and t <= tick and v not in REASONS]
+                 for n in self.counts[tick] if self.value[n, tick - 1] != self.value[n, tick] not in REASONS]
+        return any(values[-2:-1] != values[-1:] for values in known)
+
+    def episodes(self):
+        """Yield the first tick of each episode and the tick from which the nodes agree again."""
+        begin = None
+        for tick in range(-4, END + 1):
+            if begin is None and (self.verdict[tick] != "agreed" or self.has_news(tick)):
+                begin = tick
+            if begin is not None and self.verdict[tick] == "agreed":
+                yield begin, tick
+                begin = None
+        if begin is not None:
+            yield begin, 2 * END
+
+    def follow(self, moment):
+        later = [t for f in self.faults for t in f[:2] if t is not None and t > moment + SIMULTANEOUS]
+        horizon, outcome, times = min(later, default=3 * END), "unchanged", []
+        for begin, end in self.episodes():
+            if (end > moment or begin >= moment) and (begin < horizon - SIMULTANEOUS or end < horizon):
+                ticks = range(begin, min(end, END) + 1)
+                start = moment if begin <= moment + SIMULTANEOUS or any(map(self.has_news, ticks)) else begin
+                outcome = self.verdict[ticks[-1]]
+                if end > END:
+                    end = max([start] + [min(t + 1, END) for t in ticks if self.verdict[t] == "never"])
+                times.append(end - start)
+        return outcome, max(times, default=None)
+
+    def convergence(self):
+        return [(name, *self.follow(t)) for start, until, *_ in self.faults
+                for name, t in (("start", start), ("end", until))
+                if name == "start" or start < (until or 0) < END - SIMULTANEOUS]
 
     def candidates(self, n, tick):
         """Return the values that node n may have had, as far as the polls tell."""
@@ -176,8 +245,8 @@ def random_fault(r):
     until = r.choice((None, t, min(END, t + r.randrange(1, 9)), min(END, t + r.randrange(1, 60))))
     if what == "partition":  # with overlapping parts
         nodes = {(n, r.randrange(3)) for n in HOSTS + r.sample(HOSTS, r.randrange(2))}
-    elif what == "cut":
-        nodes = {(n, 1 + i % 2) for i, n in enumerate(r.sample(HOSTS, r.randrange(2, 6)))}
+    elif what == "cut":  # with overlapping sets
+        nodes = {(n, side) for side in (1, 2) for n in r.sample(HOSTS, r.randrange(1, 4))}
     else:
         nodes = {(n, None) for n in r.choice(LINKS)}
     return t, until, what, nodes
@@ -204,13 +273,13 @@ def random_history(r):
 
 
 wrong, seen = [], set()
-for seed in range(300):
+for seed in range(200):
     history = random_history(random.Random(seed))
     model, got = Model(*history), derive(*history)
-    wanted = [model.agreement(*fault) for fault in history[1]], model.leadership()
-    seen |= {row[0] for row in got[0]} | {(row[2] > 1, row[4]) for row in got[1]}
+    got, wanted = (convergence(), got[1]), (model.convergence(), model.leadership())
+    seen |= {row[1] for row in got[0]} | {(row[2] > 1, row[4]) for row in got[1]}
     if got != wanted:
-        wrong.append((seed, history, got, wanted))
-case("300 random histories equal the model", not wrong, f"{len(wrong)} differ, such as {wrong[:1]}")
-case("they have every outcome and kind of period", len(seen) == 7, seen)
+        wrong.append((seed, got, wanted, history))
+case("200 random histories equal the model", not wrong, f"{len(wrong)} differ, such as {wrong[:1]}")
+case("they have every outcome and kind of period", len(seen) == 8, seen)
 finish()

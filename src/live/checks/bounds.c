@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/checks/bounds.h"
 
-#include <string.h>
-
 #include "report/numbers.h"
 #include "store/service/metrics.h"
 #include "store/service/recovery.h"
@@ -28,8 +26,7 @@ static const char *format(char out[GN_NUMBER_MAX], enum gn_service_metric metric
 	return out;
 }
 
-static int judge_bound(const struct gn_check *c, sqlite3 *db, enum gn_check_outcome *ret, struct gn_err *why,
-		       struct gn_err *err)
+static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
 {
 	const enum gn_service_metric metric = metrics[c->claim];
 	struct gn_service_value v;
@@ -39,60 +36,81 @@ static int judge_bound(const struct gn_check *c, sqlite3 *db, enum gn_check_outc
 
 	if (r)
 		return r;
-	if (isnan(v.value))
-		gn_fail(why, 0, "cannot be judged: %s",
-			metric == GN_SERVICE_AGREEMENT ? "no fault happened to nodes that had a state"
-			: metric == GN_SERVICE_NEEDLESS_ELECTIONS ? "no state was a role with a single leader"
-								  : "the client recorded nothing");
-	else if (v.value > c->bound)
-		gn_fail(why, 0, "%s%s%s%s", *v.unknown ? "at least " : "", format(text, metric, v.value),
-			*v.unknown || *v.detail ? "; " : "", *v.unknown ? v.unknown : v.detail);
-	else if (*v.unknown)
-		gn_fail(why, 0, "%s", v.unknown);
-	*ret = v.value > c->bound ? GN_CHECK_FAILED : *why->text ? GN_CHECK_UNJUDGED : GN_CHECK_PASSED;
-	return 0;
+	if (v.value > c->bound)
+		gn_judge(j, GN_CHECK_FAILED, "%s%s%s%s", *v.unknown ? "at least " : "",
+			 format(text, metric, v.value), *v.unknown || *v.detail ? "; " : "",
+			 *v.detail ? v.detail : v.unknown);
+	else if (*v.unknown && !(v.at_most > 0 && v.at_most <= c->bound))
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s", v.unknown);
+	else if (isnan(v.value))
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s",
+			 metric == GN_SERVICE_AGREEMENT ? "no fault happened to nodes that had a state"
+			 : metric == GN_SERVICE_NEEDLESS_ELECTIONS
+				 ? "no state was a role with a single leader"
+				 : "the client recorded nothing");
+	return gn_judge_evidence(db, metric, c->subject, c->bound, j, err);
+}
+
+static int judge_eventual(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
+			  struct gn_judgment *j, struct gn_err *err)
+{
+	const bool agreed = c->eventual == GN_EVENTUALLY_AGREED;
+
+	if (c->eventual == GN_EVENTUALLY_SERVED)
+		return gn_judge_clients(db, c->subject, j, err);
+	if (!agreed || (!c->subject && gn_has_membership(t)))
+		gn_judge_recorded(db, c->eventual, j);
+	return agreed && gn_has_state(t, c->subject) ? gn_judge_states(db, c->subject, j, err) : 0;
+}
+
+static int judge(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db, struct gn_judgment *j,
+		 struct gn_err *err)
+{
+	const int r = c->claim == GN_CLAIM_EVENTUALLY ? judge_eventual(t, c, db, j, err)
+						      : judge_bound(c, db, j, err);
+
+	return r ? r
+		 : gn_judge_doubt(
+			   db,
+			   "SELECT iif(what = 'records_lost', 'the run lost records',"
+			   " 'a client was unable to send some of its requests')"
+			   " FROM fidelity WHERE what IN ('records_lost', 'client_unsent') AND value > 0",
+			   GN_NO_ARGS, j, err);
 }
 
 int gn_check_judge_record(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
 			  enum gn_check_outcome *ret, struct gn_err *why, struct gn_err *err)
 {
-	const bool agreed = c->eventual == GN_EVENTUALLY_AGREED;
 	struct gn_judgment j = { 0 };
-	int r = 0;
+	const int r = judge(t, c, db, &j, err);
 
-	*why->text = '\0';
-	if (c->claim != GN_CLAIM_EVENTUALLY)
-		return judge_bound(c, db, ret, why, err);
-	if (c->eventual == GN_EVENTUALLY_INFORMED || (agreed && !c->subject && gn_has_membership(t)))
-		gn_judge_recorded(db, c->eventual, &j);
-	if (agreed && gn_has_state(t, c->subject))
-		r = gn_judge_states(db, c->subject, &j, err);
-	if (c->eventual == GN_EVENTUALLY_SERVED)
-		r = gn_judge_clients(db, c->subject, &j, err);
 	*ret = j.outcome;
 	return gn_fail(why, r, "%s", j.why);
 }
 
+/* A run proves nothing unless it went as the file says. A hunt has its own rules for that. */
+static const char deviation[] =
+	"SELECT 'the run failed' FROM meta WHERE key = 'ended_by' AND value = 'failure' UNION ALL"
+	" SELECT printf('%s %s at %.2f s had no effect: %s', what, target, t_ns / 1e9, reason) FROM no_effect"
+	" WHERE missed AND entry IS NOT NULL";
+
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 {
-	char ended_by[16];
 	int r = 0;
 
-	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
 	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
-		const struct gn_check *c = &t->checks[i];
 		struct gn_value values[GN_CHECK_COLUMNS];
-		enum gn_check_outcome outcome;
-		struct gn_err why = { "" };
+		struct gn_judgment j = { 0 };
 
-		if (!gn_check_is_bound(c))
-			continue;
-		r = gn_check_judge_record(t, c, db, &outcome, &why, err);
-		if (!r && outcome == GN_CHECK_PASSED && !strcmp(ended_by, "failure"))
-			gn_fail(&why, 0, "cannot be judged: the run failed");
+		if (gn_check_is_bound(&t->checks[i]))
+			r = judge(t, &t->checks[i], db, &j, err);
+		else /* the running network has left a row, unless the run failed */
+			gn_judge(&j, GN_CHECK_UNJUDGED, "the run ended before this check");
 		if (!r)
-			r = gn_db_execute(db, "INSERT INTO grade VALUES(?, ?, ?, ?, ?, ?, ?)",
-					  gn_check_row(t, i, *why.text ? why.text : NULL, values), err);
+			r = gn_judge_doubt(db, deviation, GN_NO_ARGS, &j, err);
+		if (!r)
+			r = gn_db_execute(db, "INSERT OR IGNORE INTO grade VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
+					  gn_check_row(t, i, j.why, values), err);
 	}
 	return r;
 }

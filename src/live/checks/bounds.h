@@ -7,7 +7,8 @@
 
 #include "topo/check.h"
 
-/* Add a row to the table `grade` for each such check. @db is writable and has the derived tables. */
+/* Add a row to the table `grade` for each check that has none yet. @db is writable and has the derived
+ * tables. */
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err);
 
 /* Judge the check @c of @t, for which gn_check_is_bound() holds, from a finished run. @db has the derived

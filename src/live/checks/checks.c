@@ -24,9 +24,11 @@ static bool is_target(const struct gn_check *c, const struct gn_held_addresses *
 	return !c->network.family || gn_ip_within(&h->all[i].ip, &c->network);
 }
 
-/* A ping check fails if a node has no address, even if it expects no connectivity. */
-static bool can_ping(const struct evaluation *e, const struct gn_check *c, struct gn_err *why)
+/* A node without an address reaches nothing, but does not show that the network blocks anything. */
+static bool can_ping(const struct evaluation *e, const struct gn_check *c, struct gn_judgment *j)
 {
+	const enum gn_check_outcome outcome =
+		c->claim == GN_CLAIM_REACHES ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED;
 	const struct gn_held_addresses *h = &e->held[c->other];
 	const char *other = e->t->nodes[c->other].name;
 	size_t n = 0;
@@ -34,15 +36,13 @@ static bool can_ping(const struct evaluation *e, const struct gn_check *c, struc
 	for (size_t i = 0; i < h->n && n <= TARGETS_MAX; i++)
 		n += is_target(c, h, i);
 	if (!e->held[c->node].n)
-		gn_fail(why, 0, "%s has no address", e->t->nodes[c->node].name);
+		gn_judge(j, outcome, "%s has no address", e->t->nodes[c->node].name);
 	else if (!n)
-		gn_fail(why, 0, "%s has no %saddress", other, h->n ? "matching " : "");
+		gn_judge(j, outcome, "%s has no %saddress", other, h->n ? "matching " : "");
 	else if (n > TARGETS_MAX)
-		gn_fail(why, 0, "%s has more than %d addresses, the most that a check can ping", other,
-			TARGETS_MAX);
-	else
-		return true;
-	return false;
+		gn_judge(j, GN_CHECK_UNJUDGED,
+			 "%s has more than %d addresses, the most that a check can ping", other, TARGETS_MAX);
+	return j->outcome == GN_CHECK_PASSED;
 }
 
 static int read_addresses(const struct gn_checks_options *o, uint32_t node, struct gn_held_addresses *ret,
@@ -61,7 +61,7 @@ static int prepare(struct evaluation *e, const struct gn_checks_options *o, uint
 
 	if (r == 0 && c->claim != GN_CLAIM_HAS_ADDRESS && !theirs->n)
 		r = read_addresses(o, c->other, theirs, err);
-	if (r < 0 || !gn_check_pings(c) || !can_ping(e, c, NULL))
+	if (r < 0 || !gn_check_pings(c) || !can_ping(e, c, &(struct gn_judgment){ 0 }))
 		return r;
 	for (size_t i = 0; i < theirs->n; i++) {
 		if (gn_grow(&e->pings, e->n_pings, &e->cap_pings, sizeof(*e->pings)))
@@ -137,32 +137,37 @@ static enum fate best_fate(const struct evaluation *e, const struct gn_check *c,
 	return best;
 }
 
+static void judge_pings(const struct evaluation *e, const struct gn_check *c, struct gn_judgment *j)
+{
+	struct gn_err why = { "" };
+
+	if (!can_ping(e, c, j))
+		return;
+	const enum fate fate = best_fate(e, c, &why);
+
+	if (c->claim == GN_CLAIM_REACHES ? fate != REACHED : fate > NO_REPLY)
+		gn_judge(j, fate == INCONCLUSIVE ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED, "%s", why.text);
+}
+
 static bool holds(const struct evaluation *e, const struct gn_check *c, struct gn_err *why)
 {
-	switch (c->claim) {
-	case GN_CLAIM_REACHES:
-		return can_ping(e, c, why) && best_fate(e, c, why) == REACHED;
-	case GN_CLAIM_DOES_NOT_REACH:
-		return can_ping(e, c, why) && best_fate(e, c, why) <= NO_REPLY;
-	case GN_CLAIM_HAS_ADDRESS:
-		return gn_check_address(e->t, c, e->held, why);
-	case GN_CLAIM_SAME_NETWORK:
-		return gn_check_network(e->t, c, e->held, why);
-	case GN_CLAIM_SAME_VLAN:
-	case GN_CLAIM_DIFFERENT_VLAN:
-		return gn_check_vlan(e->t, c, why);
-	default:
-		return false;
-	}
+	return c->claim == GN_CLAIM_HAS_ADDRESS	   ? gn_check_address(e->t, c, e->held, why)
+	       : c->claim == GN_CLAIM_SAME_NETWORK ? gn_check_network(e->t, c, e->held, why)
+						   : gn_check_vlan(e->t, c, why);
 }
 
 static int write_row(const struct evaluation *e, uint32_t check, struct gn_store *store, struct gn_err *err)
 {
 	const struct gn_check *c = &e->t->checks[check];
 	struct gn_value values[GN_CHECK_COLUMNS];
+	struct gn_judgment j = { 0 };
 	struct gn_err why = { "" };
-	const char *reason = c->failure_reason ? c->failure_reason : holds(e, c, &why) ? NULL : why.text;
+	const char *reason = c->failure_reason ? c->failure_reason : j.why;
 
+	if (gn_check_pings(c))
+		judge_pings(e, c, &j);
+	else if (!c->failure_reason && !holds(e, c, &why))
+		reason = why.text;
 	return gn_store_row(store, GN_TABLE_GRADE, gn_check_row(e->t, check, reason, values), err);
 }
 

@@ -46,6 +46,7 @@ const agreedAfter = (rows, live) => {
 	const agreed = rows.filter(a => a.outcome === "agreed");
 
 	return rows.some(a => a.outcome === "never") ? marked(live ? "not yet" : "never", true)
+		: rows.some(a => a.outcome === "unknown") ? marked("unknown", true)
 		: agreed.length ? duration(Math.max(...agreed.map(a => a.after_ns))) : "–";
 };
 

@@ -2,40 +2,54 @@
 /*
  * Measures how long the nodes took to agree after each fault; gossipnet-results(5) has the definition.
  *
- * Any change of one node breaks an agreement or makes one. If the nodes agree at a checkpoint, the agreement
- * therefore began with their last change or with the end of a fault, which can bring a leader back. Only the
- * checkpoints need to be examined.
+ * One sweep over the run finds the episodes in which the nodes are not known to agree. The start and the end
+ * of each fault are then charged with the episodes up to the next such moment.
  */
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "store/service/largest_part.h"
+#include "topo/states.h"
 
-/* Faults that are scheduled for one instant start a little apart. */
+/* Faults that are scheduled for one instant start a little apart, and are recorded after their first effects.
+ */
 #define SIMULTANEOUS ((int64_t)(50 * GN_MSEC))
+/* After this much agreement, the cluster has recovered from a fault. */
+#define SETTLED ((int64_t)(10 * GN_SEC))
+#define NEVER	INT64_MAX
 
-struct fault_period {
-	int64_t id, t, until;
+/* The start or the end of a fault. */
+struct moment {
+	int64_t t, fault;
+	bool is_end;
+	bool is_remote; /* the fault acts only on hosts without the state */
+};
+
+/* A period without agreement. If the nodes pass from one agreement to another at once, it has no length. */
+struct episode {
+	int64_t begin, end; /* @end may be NEVER */
+	int64_t proven;	    /* the last time at which the nodes were known to disagree, or INT64_MIN */
+	bool has_news;	    /* a node took a new value, and did not merely fail to show its old one */
+};
+
+struct watched_node {
+	const char *known; /* the last value */
+	bool counts;
+	int64_t lost; /* when the node last left the largest part, or INT64_MIN */
 };
 
 struct judge {
 	const struct gn_state_history *h;
 	struct gn_largest_part *part;
-	struct fault_period *faults; /* by start */
-	int64_t *ends;		     /* of the faults that are not instantaneous, ascending */
-	size_t n, cap, n_ends;
-	bool *before, *among; /* by node: in the largest part before the fault, and at the checkpoint */
+	struct watched_node *nodes;
+	struct moment *moments; /* by time, like the episodes */
+	struct episode *episodes;
+	size_t n_moments, cap_moments, n_episodes, cap_episodes;
+	struct gn_judgment last; /* whether the nodes agree at the end */
 };
 
-/* What the nodes of the largest part show at a checkpoint. */
-struct finding {
-	bool agree;
-	const char *value; /* of the nodes that are not leaders */
-	int64_t changed;   /* time of the last change */
-};
-
-/* ---- one checkpoint ---- */
+/* ---- one instant ---- */
 
 static bool has_word(const char *text, const char *word)
 {
@@ -46,215 +60,59 @@ static bool has_word(const char *text, const char *word)
 	return false;
 }
 
-/* Return whether @value is a view from before the fault that names a node which has been lost since. */
-static bool is_stale(const struct judge *j, const struct fault_period *f, const char *value)
+static bool was_held(const struct judge *j, const char *value, int64_t t)
 {
-	bool is_old = false, names_lost_node = false;
-
 	for (size_t i = 0; i < j->h->n; i++) {
-		const struct gn_state_holder *node = &j->h->nodes[i];
-		const char *old = gn_state_before(node, f->t)->value;
+		const char *old = gn_state_before(&j->h->nodes[i], t)->value;
 
-		is_old |= j->among[i] && old && !strcmp(old, value);
-		names_lost_node |= j->before[i] && !j->among[i] &&
-				   (has_word(value, node->name) || has_word(value, node->ip));
+		if (j->nodes[i].counts && old && !strcmp(old, value))
+			return true;
 	}
-	return is_old && names_lost_node;
-}
-
-static struct finding examine(struct judge *j, const struct fault_period *f, int64_t t)
-{
-	struct finding found = { .changed = INT64_MIN };
-	int64_t leaders = 0;
-
-	gn_largest_part_before(j->part, t, j->among);
-	for (size_t i = 0; i < j->h->n; i++) {
-		const struct gn_state_change *c = gn_state_before(&j->h->nodes[i], t);
-
-		if (!j->among[i])
-			continue;
-		if (!c->value || (!c->is_leader && found.value && strcmp(c->value, found.value)))
-			return found;
-		found.changed = GN_MAX(found.changed, c->t);
-		leaders += c->is_leader;
-		if (!c->is_leader)
-			found.value = c->value;
-	}
-	found.agree = leaders == j->h->leaders && (found.value ? !is_stale(j, f, found.value) : leaders);
-	return found;
-}
-
-/* ---- one fault ---- */
-
-/* Return the time at which the observation of fault @i ends: when the next fault starts, or with the run. */
-static int64_t horizon_of(const struct judge *j, size_t i)
-{
-	for (size_t next = i + 1; next < j->n; next++)
-		if (j->faults[next].t - j->faults[i].t > SIMULTANEOUS)
-			return j->faults[next].t;
-	return j->h->end + 1; /* in a run that is in progress, the last change defines the end */
-}
-
-/* Examine the checkpoints of fault @i until one decides. @first_end: the first entry of j->ends to try. */
-static struct finding follow(struct judge *j, size_t i, size_t first_end, int64_t *ret_checkpoint)
-{
-	const struct fault_period *f = &j->faults[i];
-	const int64_t horizon = horizon_of(j, i);
-	int64_t disagreed = INT64_MIN; /* the last checkpoint without agreement */
-
-	gn_largest_part_before(j->part, f->t, j->before);
-	for (size_t k = first_end;; k++) {
-		const int64_t t = k < j->n_ends ? GN_MIN(j->ends[k], horizon) : horizon;
-		struct finding found = examine(j, f, t);
-
-		*ret_checkpoint = t;
-		found.changed = GN_MAX(found.changed, disagreed);
-		/* Before the fault's own end, it is too early to say that it changed nothing. */
-		if (t == horizon ||
-		    (found.agree && (found.changed >= f->t || (f->until > f->t && t >= f->until))))
-			return found;
-		if (!found.agree)
-			disagreed = t;
-	}
-}
-
-static int judge_fault(sqlite3 *db, struct judge *j, size_t i, size_t first_end, struct gn_err *err)
-{
-	const struct fault_period *f = &j->faults[i];
-	int64_t checkpoint;
-	const struct finding found = follow(j, i, first_end, &checkpoint);
-	const bool changed = found.agree && found.changed >= f->t, is_role = j->h->leaders;
-	GN_CLEANUP(gn_free_p) char *leaders = is_role ? gn_state_leaders(j->h, j->among, checkpoint) : NULL;
-	const char *outcome = changed ? "agreed" : "unchanged", *value = is_role ? leaders : found.value;
-
-	if (is_role && !leaders)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_db_execute(db, "INSERT INTO agreement VALUES(?, ?, ?, ?, ?)",
-			     GN_ROW(gn_integer(f->id), gn_text(j->h->name),
-				    gn_text(found.agree ? outcome : "never"),
-				    changed ? gn_integer(found.changed - f->t) : GN_NULL,
-				    gn_text(found.agree ? value : NULL)),
-			     err);
-}
-
-/* ---- all faults ---- */
-
-static int compare_times(const void *pa, const void *pb)
-{
-	const int64_t a = *(const int64_t *)pa, b = *(const int64_t *)pb;
-
-	return (a > b) - (a < b);
-}
-
-static int read_faults(sqlite3 *db, struct judge *j, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_db_select(db,
-				   "SELECT id, t_ns, ifnull(until_ns, ?2) FROM fault"
-				   " WHERE t_ns BETWEEN 0 AND ?1 ORDER BY t_ns, id",
-				   GN_ROW(gn_integer(j->h->end), gn_integer(INT64_MAX)), &q, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&j->faults, j->n, &j->cap, sizeof(*j->faults)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		j->faults[j->n++] =
-			(struct fault_period){ sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1),
-					       sqlite3_column_int64(q, 2) };
-	}
-	return gn_run_end(db, step, err);
-}
-
-static int judge_all(sqlite3 *db, struct judge *j, struct gn_err *err)
-{
-	int r = 0;
-
-	for (size_t i = 0; i < j->n; i++)
-		if (j->faults[i].until > j->faults[i].t)
-			j->ends[j->n_ends++] = j->faults[i].until;
-	qsort(j->ends, j->n_ends, sizeof(*j->ends), compare_times);
-	for (size_t i = 0, first_end = 0; !r && i < j->n; i++) {
-		while (first_end < j->n_ends && j->ends[first_end] - j->faults[i].t <= SIMULTANEOUS)
-			first_end++;
-		r = judge_fault(db, j, i, first_end, err);
-	}
-	return r;
-}
-
-static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
-{
-	int r = gn_largest_part_new(db, j->h, &j->part, err);
-
-	if (!r)
-		r = read_faults(db, j, err);
-	if (r)
-		return r;
-	j->ends = calloc(j->n + 1, sizeof(*j->ends));
-	j->before = calloc(j->h->n, sizeof(*j->before));
-	j->among = calloc(j->h->n, sizeof(*j->among));
-	if (!j->ends || !j->before || !j->among)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return 0;
-}
-
-static void judge_done(struct judge *j)
-{
-	gn_largest_part_free(j->part);
-	free(j->faults);
-	free(j->ends);
-	free(j->before);
-	free(j->among);
-}
-
-int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
-{
-	GN_CLEANUP(judge_done) struct judge j = { .h = h };
-	const int r = judge_init(db, &j, err);
-
-	return r ? r : judge_all(db, &j, err);
-}
-
-/* ---- the end of the run ---- */
-
-/* Return whether the nodes agree just before some change after @since, or at the end. */
-static bool agree_since(struct judge *j, int64_t since)
-{
-	static const struct fault_period none = { 0 };
-	const struct fault_period *f = j->n ? &j->faults[j->n - 1] : &none;
-
-	gn_largest_part_before(j->part, f->t, j->before);
-	for (const struct gn_state_holder *node = j->h->nodes; node < j->h->nodes + j->h->n; node++)
-		for (size_t k = node->n; k-- > 0 && node->changes[k].t > since;)
-			if (node->changes[k].t <= j->h->end && examine(j, f, node->changes[k].t).agree)
-				return true;
-	return examine(j, f, j->h->end + 1).agree;
-}
-
-static bool ever_had_value(const struct gn_state_history *h)
-{
-	for (size_t i = 0; i < h->n; i++)
-		for (size_t k = 0; k < h->nodes[i].n; k++)
-			if (h->nodes[i].changes[k].value)
-				return true;
 	return false;
 }
 
-/* Say why the nodes in j->among do not agree at the end. Only the nodes that have shown their state since
- * they started can prove a disagreement. */
-static void explain(const struct judge *j, struct gn_judgment *ret)
+/* A view is stale if it names a node and is older than the loss of that node. */
+static void judge_view(const struct judge *j, const char *value, const char *holder, struct gn_judgment *ret)
+{
+	for (size_t i = 0; i < j->h->n; i++) {
+		const struct gn_state_holder *node = &j->h->nodes[i];
+		const bool is_named =
+			!j->nodes[i].counts && (has_word(value, node->name) || has_word(value, node->ip));
+
+		if (j->nodes[i].counts || (!is_named && strlen(value) < GN_STATE_VALUE_MAX) ||
+		    !was_held(j, value, j->nodes[i].lost))
+			continue;
+		gn_judge(ret, is_named ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED,
+			 "%s is still \"%.60s\" at %s, which %s", j->h->name, value, holder,
+			 is_named ? "names a lost node" : "is too long to be searched for a lost node");
+	}
+}
+
+/* Return how many bytes a message must skip to show where two different values differ. */
+static size_t shared_prefix(const char *a, const char *b)
+{
+	size_t n = 0;
+
+	while (a[n] == b[n])
+		n++;
+	return n > 50 ? n - 30 : 0;
+}
+
+/* Judge whether the nodes that count agree just before @t. A node proves no disagreement until it has shown
+ * the state. */
+static void examine(const struct judge *j, int64_t t, struct gn_judgment *ret)
 {
 	const struct gn_state_history *h = j->h;
 	const char *value = NULL, *holder = NULL, *silent = NULL;
 	int64_t leaders = 0;
 
-	for (size_t i = 0; i < h->n; i++) {
-		const struct gn_state_change *c = gn_state_before(&h->nodes[i], h->end + 1);
+	for (size_t i = 0; i < h->n && ret->outcome != GN_CHECK_FAILED; i++) {
+		const struct gn_state_change *c = gn_state_before(&h->nodes[i], t);
 		const char *name = h->nodes[i].name;
 
-		if (!j->among[i])
+		if (!j->nodes[i].counts)
 			continue;
-		if (c->is_starting) {
+		if (c->is_starting || !h->nodes[i].had_value) {
 			silent = name;
 		} else if (!c->value) {
 			gn_judge(ret, GN_CHECK_FAILED, "%s is running, but its %s has no value", name,
@@ -265,8 +123,11 @@ static void explain(const struct judge *j, struct gn_judgment *ret)
 			value = c->value;
 			holder = name;
 		} else if (strcmp(value, c->value)) {
-			gn_judge(ret, GN_CHECK_FAILED, "%s is \"%.60s\" at %s, but \"%.60s\" at %s", h->name,
-				 value, holder, c->value, name);
+			const size_t skip = shared_prefix(value, c->value);
+			const char *dots = skip ? "..." : "";
+
+			gn_judge(ret, GN_CHECK_FAILED, "%s is \"%s%.60s\" at %s, but \"%s%.60s\" at %s",
+				 h->name, dots, value + skip, holder, dots, c->value + skip, name);
 		}
 	}
 	if (silent && leaders <= h->leaders)
@@ -276,27 +137,272 @@ static void explain(const struct judge *j, struct gn_judgment *ret)
 	else if (leaders != h->leaders)
 		gn_judge(ret, GN_CHECK_FAILED, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
 			 h->name, leaders, h->leaders);
-	else
-		gn_judge(ret, GN_CHECK_FAILED, "%s is still \"%.60s\" at %s, which names a lost node",
-			 h->name, value ? value : "", holder ? holder : "");
+	if (value && ret->outcome != GN_CHECK_FAILED)
+		judge_view(j, value, holder, ret);
 }
+
+/* ---- the sweep ---- */
+
+/* Update j->nodes to the changes at @t. Return whether a node that counts has taken a new value. */
+static bool watch(struct judge *j, int64_t t)
+{
+	const bool *counts = gn_largest_part_before(j->part, t + 1);
+	bool has_news = false;
+
+	for (size_t i = 0; i < j->h->n; i++) {
+		struct watched_node *node = &j->nodes[i];
+		const char *value = gn_state_before(&j->h->nodes[i], t + 1)->value;
+
+		if (node->counts && !counts[i])
+			node->lost = t;
+		node->counts = counts[i];
+		if (!value || value == node->known)
+			continue;
+		has_news |= counts[i] && (!node->known || strcmp(value, node->known));
+		node->known = value;
+	}
+	return has_news;
+}
+
+/* Examine the period from @t to @next, in which nothing changes. Return: 0 or -ENOMEM. */
+static int step(struct judge *j, int64_t t, int64_t next)
+{
+	const bool has_news = watch(j, t),
+		   is_open = j->n_episodes && j->episodes[j->n_episodes - 1].end == NEVER;
+
+	j->last = (struct gn_judgment){ 0 };
+	examine(j, t + 1, &j->last);
+	if (!is_open && !has_news && j->last.outcome == GN_CHECK_PASSED)
+		return 0;
+	if (gn_grow(&j->episodes, j->n_episodes, &j->cap_episodes, sizeof(*j->episodes)))
+		return -ENOMEM;
+	if (!is_open)
+		j->episodes[j->n_episodes++] = (struct episode){ t, NEVER, INT64_MIN, false };
+	struct episode *e = &j->episodes[j->n_episodes - 1];
+
+	e->has_news |= has_news;
+	if (j->last.outcome == GN_CHECK_PASSED)
+		e->end = t;
+	if (j->last.outcome == GN_CHECK_FAILED)
+		e->proven = next;
+	return 0;
+}
+
+/* The file is untrusted, so times are limited to a range in which differences cannot overflow. */
+#define IN_RUN(t) t " BETWEEN -(1 << 58) AND min(?2, 1 << 58)"
+
+static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int r = gn_db_select(
+		db,
+		"SELECT t FROM (SELECT t_ns AS t FROM state WHERE name = ?1 UNION SELECT t_ns FROM fault"
+		" UNION SELECT until_ns FROM fault UNION SELECT 0) WHERE " IN_RUN("t") " ORDER BY t",
+		GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), &q, err);
+
+	if (r)
+		return r;
+	int status = sqlite3_step(q);
+
+	while (status == SQLITE_ROW) {
+		const int64_t t = sqlite3_column_int64(q, 0);
+
+		status = sqlite3_step(q);
+		if (step(j, t, status == SQLITE_ROW ? sqlite3_column_int64(q, 0) : j->h->end))
+			return gn_fail(err, -ENOMEM, "out of memory");
+	}
+	return gn_run_end(db, status, err);
+}
+
+static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
+{
+	const int r = gn_largest_part_new(db, j->h, &j->part, err);
+
+	if (r)
+		return r;
+	j->nodes = calloc(j->h->n, sizeof(*j->nodes));
+	if (!j->nodes)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	for (size_t i = 0; i < j->h->n; i++)
+		j->nodes[i].lost = INT64_MIN;
+	return sweep(db, j, err);
+}
+
+static void judge_done(struct judge *j)
+{
+	gn_largest_part_free(j->part);
+	free(j->nodes);
+	free(j->moments);
+	free(j->episodes);
+}
+
+/* ---- the time to agree ---- */
+
+/* In the order in which they outweigh each other. */
+enum outcome { UNCHANGED, AGREED, UNKNOWN, DISAGREED };
+static const char *const outcomes[] = { "unchanged", "agreed", "unknown", "never" };
+
+struct finding {
+	enum outcome outcome;
+	int64_t after; /* a lower bound if the nodes did not agree */
+	int64_t since; /* when the last agreement began */
+};
+
+static bool loses_node(const struct judge *j, int64_t t)
+{
+	for (size_t i = 0; i < j->h->n; i++)
+		if (gn_largest_part_before(j->part, t - SIMULTANEOUS)[i] &&
+		    !gn_largest_part_before(j->part, t + SIMULTANEOUS)[i])
+			return true;
+	return false;
+}
+
+/* Return the next moment after @m. A stale view can look like agreement, so after the loss of a node, faults
+ * on other hosts do not end the wait for the first episode, which is number @first. */
+static int64_t horizon_of(const struct judge *j, const struct moment *m, size_t first)
+{
+	const struct moment *next = m, *end = j->moments + j->n_moments;
+
+	while (next < end && next->t - m->t <= SIMULTANEOUS)
+		next++;
+	if (next < end && next->is_remote && first < j->n_episodes && !j->h->leaders && loses_node(j, m->t))
+		while (next < end && next->is_remote && next->t <= j->episodes[first].begin + SIMULTANEOUS)
+			next++;
+	return next < end ? next->t : NEVER;
+}
+
+/* Charge the moment @m with its episodes, from number @first on. */
+static struct finding follow(const struct judge *j, const struct moment *m, size_t first)
+{
+	const int64_t horizon = horizon_of(j, m, first);
+	struct finding found = { UNCHANGED, 0, m->t };
+	bool has_reacted = m->is_end, has_settled = false;
+
+	for (size_t i = first; i < j->n_episodes; i++) {
+		const struct episode *e = &j->episodes[i];
+
+		if (e->begin >= horizon - SIMULTANEOUS && e->end >= horizon)
+			break;
+		has_settled |= has_reacted && e->begin - found.since >= SETTLED;
+		has_reacted |= e->has_news;
+		const bool is_effect = e->begin <= m->t + SIMULTANEOUS || (e->has_news && !has_settled);
+		const int64_t from = is_effect ? m->t : e->begin,
+			      until = e->end == NEVER ? e->proven : e->end;
+
+		found.after = GN_MAX(found.after, GN_MAX(until, from) - from);
+		found.since = e->end;
+		found.outcome = e->end != NEVER			     ? AGREED
+				: j->last.outcome == GN_CHECK_FAILED ? DISAGREED
+								     : UNKNOWN;
+	}
+	return found;
+}
+
+/* Return the agreed value at @t or the names of the leaders, as a string to free(); or NULL. */
+static char *value_at(const struct judge *j, int64_t t)
+{
+	const bool *counts = gn_largest_part_before(j->part, t + 1);
+
+	for (size_t i = 0; !j->h->leaders && i < j->h->n; i++)
+		if (counts[i])
+			return gn_strdup(gn_state_before(&j->h->nodes[i], t + 1)->value);
+	return gn_state_leaders(j->h, counts, t + 1);
+}
+
+static int write_moment(sqlite3 *db, const struct judge *j, const struct moment *m, size_t first,
+			struct gn_err *err)
+{
+	const struct finding found = follow(j, m, first);
+	const struct gn_value fault = gn_integer(m->fault), name = gn_text(j->h->name),
+			      outcome = gn_text(outcomes[found.outcome]);
+	const int r = gn_db_execute(db, "INSERT INTO convergence VALUES(?, ?, ?, ?, ?)",
+				    GN_ROW(fault, name, gn_text(m->is_end ? "end" : "start"), outcome,
+					   found.outcome == UNCHANGED ? GN_NULL : gn_integer(found.after)),
+				    err);
+
+	if (r || (m->is_end && found.outcome <= AGREED))
+		return r;
+	if (m->is_end)
+		return gn_db_execute(db,
+				     "UPDATE agreement SET outcome = ?, after_ns = NULL, value = NULL"
+				     " WHERE fault = ? AND name = ?",
+				     GN_ROW(outcome, fault, name), err);
+	GN_CLEANUP(gn_free_p) char *value = found.outcome <= AGREED ? value_at(j, found.since) : NULL;
+
+	return gn_db_execute(db, "INSERT INTO agreement VALUES(?, ?, ?, ?, ?)",
+			     GN_ROW(fault, name, outcome,
+				    found.outcome == AGREED ? gn_integer(found.after) : GN_NULL,
+				    gn_text(value)),
+			     err);
+}
+
+static const char moments_sql[] =
+	"WITH f AS (SELECT fault.id, t_ns, until_ns, max(kind = 'host')"
+	"  AND NOT max(node IN (SELECT node FROM state_source WHERE name = ?1)) AS is_remote"
+	"  FROM fault LEFT JOIN fault_node ON fault = fault.id LEFT JOIN node ON node.id = node"
+	"  WHERE t_ns >= 0 GROUP BY fault.id)"
+	" SELECT * FROM (SELECT t_ns AS t, id, 0, is_remote FROM f"
+	"  UNION ALL SELECT until_ns, id, 1, is_remote FROM f WHERE until_ns > t_ns)"
+	" WHERE " IN_RUN("t") " ORDER BY t, id";
+
+static int read_moments(sqlite3 *db, struct judge *j, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int status, r = gn_db_select(db, moments_sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), &q,
+				     err);
+
+	if (r)
+		return r;
+	while ((status = sqlite3_step(q)) == SQLITE_ROW) {
+		if (gn_grow(&j->moments, j->n_moments, &j->cap_moments, sizeof(*j->moments)))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		j->moments[j->n_moments++] =
+			(struct moment){ sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1),
+					 sqlite3_column_int(q, 2), sqlite3_column_int(q, 3) };
+	}
+	return gn_run_end(db, status, err);
+}
+
+int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
+{
+	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+	int r = read_moments(db, &j, err);
+
+	if (!r && j.n_moments)
+		r = judge_init(db, &j, err);
+	for (size_t i = 0, first = 0; !r && i < j.n_moments; i++) {
+		const struct moment *m = &j.moments[i];
+
+		while (first < j.n_episodes && j.episodes[first].begin < m->t &&
+		       j.episodes[first].end <= m->t)
+			first++;
+		if (!m->is_end || m->t < h->end - SIMULTANEOUS) /* otherwise, the fault ended with the run */
+			r = write_moment(db, &j, m, first, err);
+	}
+	return r;
+}
+
+/* ---- the end of the run ---- */
 
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
 		       struct gn_err *err)
 {
 	GN_CLEANUP(judge_done) struct judge j = { .h = h };
 	const int r = judge_init(db, &j, err);
-	bool divided = false;
+	bool had_value = false, divided = false;
 
-	if (r || agree_since(&j, since))
+	if (r || j.last.outcome == GN_CHECK_PASSED ||
+	    gn_is_brief(j.episodes[j.n_episodes - 1].begin, h->end, since))
 		return r;
-	for (size_t i = 0; i < h->n; i++)
-		divided |= !j.among[i] && gn_state_before(&h->nodes[i], h->end + 1)->is_running;
-	if (!ever_had_value(h))
+	for (size_t i = 0; i < h->n; i++) {
+		had_value |= h->nodes[i].had_value;
+		divided |= !j.nodes[i].counts && gn_state_before(&h->nodes[i], h->end + 1)->is_running;
+	}
+	if (!had_value)
 		gn_judge(ret, GN_CHECK_UNJUDGED, "the state %s never had a value", h->name);
 	else if (divided)
 		gn_judge(ret, GN_CHECK_UNJUDGED, "the network is still divided at the end");
 	else
-		explain(&j, ret);
+		gn_judge(ret, j.last.outcome, "%s", gn_judgment_cause(j.last.why));
 	return 0;
 }

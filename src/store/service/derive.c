@@ -3,8 +3,8 @@
 
 #include "store/schema.h"
 
-static const char *const tables[] = { "client_total", "outage",	   "candidate",
-				      "impact",	      "agreement", "leadership" };
+static const char *const tables[] = { "client_total", "outage",	     "candidate", "impact",
+				      "agreement",    "convergence", "leadership" };
 
 bool gn_run_has_service(sqlite3 *db)
 {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * An election is needless if the cluster was healthy at some time, and the faults since then have spared the
- * leader and a majority. A calm majority in the last seconds is not enough: a node that raised its term
- * while the majority was disturbed deposes the leader whenever it returns, even in Raft with pre-vote.
+ * A deposal is justified if faults disturbed the leader or its majority just before it, and needless if they
+ * have spared both since the cluster was last healthy. Between the two, the record proves nothing: a node
+ * that raised its term while the majority was disturbed deposes the leader whenever it returns, even in Raft
+ * with pre-vote.
  */
 #include "store/service/elections.h"
 
 #include <string.h>
 
-#include "store/service/state_history.h"
+#include "store/service/largest_part.h"
 #include "util/printable.h"
 
 /* A shorter term of office can be the tail of a contested election. */
@@ -19,12 +20,11 @@
 #define AFTERMATH ((int64_t)(2 * GN_SEC))
 
 /*
- * Lists the faults up to the time ?3 that can disturb the leader ?2 of the state ?1, another node of that
- * state, or the path between the two. The columns are that node and the period in which the fault is felt.
+ * Lists the faults that can disturb the leader ?2 of the state ?1, another node of that state, or the path
+ * between the two. The columns are that node, the period in which the fault is felt, and an enum certainty.
  *
- * The record has the ends of the changed links, but no routes. A link between two switches or routers
- * therefore counts as part of every path. Any host without a state or a client may be one that the cluster
- * needs.
+ * The record has the ends of the changed links, but no routes. A link between two switches or routers may
+ * therefore be part of any path. Any host without a state or a client may be one that the cluster needs.
  */
 static const char disturbances_sql[] =
 	"WITH holder(id) AS (SELECT node FROM state_source WHERE name = ?1),"
@@ -32,121 +32,229 @@ static const char disturbances_sql[] =
 	"   AND node NOT IN (SELECT node FROM client) AS other FROM fault_node JOIN node ON id = node),"
 	" f AS (SELECT id, t_ns, 2 * ifnull(until_ns, ?3) - t_ns + ?4 AS felt, what, count(node) AS nodes,"
 	"   total(forwards) AS forwarders, total(other) AS others, max(node = ?2) AS on_leader"
-	"   FROM fault LEFT JOIN hit ON fault = id WHERE t_ns <= ?3 GROUP BY id),"
+	"   FROM fault LEFT JOIN hit ON fault = id GROUP BY id),"
 	" pair AS (SELECT fault, b.node, max(a.side = b.side) AS together, max(a.side != b.side) AS apart"
 	"   FROM hit AS a JOIN hit AS b USING (fault) WHERE a.node = ?2 AND (b.other OR b.node IN holder)"
 	"   GROUP BY fault, b.node),"
 	" parted AS (SELECT fault, node FROM pair JOIN f ON id = fault"
 	"   WHERE CASE what WHEN 'partition' THEN NOT together WHEN 'cut' THEN apart END)"
-	" SELECT h.id, t_ns, felt FROM f, holder AS h WHERE h.id != ?2 AND CASE WHEN nodes = 0 THEN 1"
-	"  WHEN what IN ('partition', 'cut') THEN (f.id, h.id) IN parted"
-	"   OR f.id IN (SELECT fault FROM parted WHERE node NOT IN holder)"
-	"  WHEN others > 0 OR forwarders > (what IN ('set', 'down')) THEN 1"
-	"  ELSE on_leader + ((f.id, h.id) IN (SELECT fault, node FROM hit))"
-	"   > (what IN ('set', 'down') AND forwarders = 0) END"
-	" ORDER BY felt DESC";
+	" SELECT h.id, t_ns, felt, CASE WHEN nodes = 0 THEN 1 WHEN what IN ('partition', 'cut') THEN"
+	"   iif((f.id, h.id) IN parted, 2, f.id IN (SELECT fault FROM parted WHERE node NOT IN holder))"
+	"  WHEN on_leader + ((f.id, h.id) IN (SELECT fault, node FROM hit))"
+	"   > (what IN ('set', 'down') AND forwarders = 0) THEN 2"
+	"  ELSE others > 0 OR forwarders > (what IN ('set', 'down')) END AS certainty"
+	" FROM f, holder AS h WHERE h.id != ?2 AND certainty ORDER BY felt DESC, f.id";
 
-/* The end of one leader's term of office. */
-struct deposal {
-	const struct gn_state_history *h;
-	const struct gn_state_holder *leader;
-	const struct gn_state_change *change; /* of the leader, to another value */
-	int64_t calm;			      /* the last time before the change at which no fault was felt */
-	bool *disturbed;		      /* by node, since @calm */
+enum certainty { UNDISTURBED, POSSIBLY, CERTAINLY };
+
+struct disturbance {
+	size_t node; /* position in the history */
+	int64_t t, felt;
+	enum certainty certainty;
 };
 
-/* Follow the chain of overlapping faults back in time, and set @d->calm and @d->disturbed. */
-static int trace_faults(sqlite3 *db, struct deposal *d, struct gn_err *err)
+/* One node's terms of office. */
+struct office {
+	const struct gn_state_history *h;
+	struct gn_largest_part *part;
+	const struct gn_state_holder *leader;
+	struct disturbance *faults; /* by descending @felt; read at the first deposal */
+	size_t n, cap;
+	bool has_faults;
+	bool *disturbed; /* work space, by node */
+};
+
+static int read_faults(sqlite3 *db, struct office *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int step, r = gn_db_select(db, disturbances_sql,
-				   GN_ROW(gn_text(d->h->name), gn_integer(d->leader->id),
-					  gn_integer(d->change->t + RECORDING_DELAY), gn_integer(AFTERMATH)),
+				   GN_ROW(gn_text(o->h->name), gn_integer(o->leader->id),
+					  gn_integer(o->h->end), gn_integer(AFTERMATH)),
 				   &q, err);
 
 	if (r)
 		return r;
-	d->calm = d->change->earliest - MIN_TENURE;
-	memset(d->disturbed, 0, d->h->n * sizeof(*d->disturbed));
+	o->has_faults = true;
 	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (sqlite3_column_int64(q, 2) < d->calm)
-			return 0;
-		d->calm = GN_MIN(d->calm, sqlite3_column_int64(q, 1));
-		for (size_t i = 0; i < d->h->n; i++)
-			d->disturbed[i] |= d->h->nodes[i].id == sqlite3_column_int64(q, 0);
+		struct disturbance d = { 0, GN_MIN(sqlite3_column_int64(q, 1), INT64_MAX - 1),
+					 sqlite3_column_int64(q, 2), sqlite3_column_int(q, 3) };
+
+		while (d.node < o->h->n && o->h->nodes[d.node].id != sqlite3_column_int64(q, 0))
+			d.node++;
+		if (d.node == o->h->n)
+			continue;
+		if (d.certainty == POSSIBLY) {
+			const bool *part = gn_largest_part_before(o->part, d.t + 1);
+
+			if (!part[d.node] || !part[o->leader - o->h->nodes])
+				d.certainty = CERTAINLY;
+		}
+		if (gn_grow(&o->faults, o->n, &o->cap, sizeof(*o->faults)))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		o->faults[o->n++] = d;
 	}
 	return gn_run_end(db, step, err);
 }
 
-/* A program can also stop without a fault, when it crashes. */
-static bool kept_running(const struct gn_state_holder *node, int64_t from, int64_t until)
+/* Return whether @node was running from @from to @until and, if @shown is set, always had a value. */
+static bool was_up(const struct gn_state_holder *node, int64_t from, int64_t until, bool shown)
 {
-	for (size_t i = 0; i < node->n && node->changes[i].t <= until; i++)
-		if (node->changes[i].t >= from && !node->changes[i].value)
+	for (const struct gn_state_change *c = gn_state_before(node, until + 1);;
+	     c = gn_state_before(node, c->t)) {
+		if (shown ? !c->value : !c->is_running)
 			return false;
-	return true;
+		if (c->t < from)
+			return true;
+	}
 }
 
-static bool is_needless(const struct deposal *d)
+/* Return whether the leader and the nodes that are not in o->disturbed and stayed up are a majority. */
+static bool has_majority(const struct office *o, int64_t from, int64_t until, bool shown)
 {
+	size_t spared = 0;
+
+	for (size_t i = 0; i < o->h->n; i++)
+		spared += &o->h->nodes[i] == o->leader ||
+			  (!o->disturbed[i] && was_up(&o->h->nodes[i], from, until, shown));
+	return 2 * spared > o->h->n;
+}
+
+/* The leader lost its role between @earliest and @t. */
+static bool is_justified(const struct office *o, int64_t earliest, int64_t t)
+{
+	memset(o->disturbed, 0, o->h->n * sizeof(*o->disturbed));
+	for (size_t i = 0; i < o->n && o->faults[i].felt >= earliest - MIN_TENURE; i++)
+		if (o->faults[i].t <= t + RECORDING_DELAY && o->faults[i].certainty == CERTAINLY)
+			o->disturbed[o->faults[i].node] = true;
+	return !has_majority(o, earliest - MIN_TENURE, t, false);
+}
+
+/* Follow the chain of overlapping faults back to a calm time. A node that is still down deposes nobody, so
+ * its faults are no part of the chain. */
+static bool is_needless(const struct office *o, const struct gn_state_change *change)
+{
+	int64_t calm = change->earliest - MIN_TENURE;
 	const char *shared = NULL;
-	size_t spared = 1;
 
-	if (gn_state_before(d->leader, d->calm) != d->change - 1)
-		return false;
-	for (size_t i = 0; i < d->h->n; i++) {
-		const struct gn_state_holder *node = &d->h->nodes[i];
-		const struct gn_state_change *then = gn_state_before(node, d->calm);
+	memset(o->disturbed, 0, o->h->n * sizeof(*o->disturbed));
+	for (size_t i = 0; i < o->n && o->faults[i].felt >= calm; i++) {
+		const struct disturbance *d = &o->faults[i];
 
-		if (node == d->leader)
+		if (d->t > change->t + RECORDING_DELAY)
+			continue;
+		o->disturbed[d->node] = true;
+		if (gn_state_before(&o->h->nodes[d->node], change->t)->is_running)
+			calm = GN_MIN(calm, GN_MAX(d->t, RECORDING_DELAY) - RECORDING_DELAY);
+	}
+	for (const struct gn_state_holder *node = o->h->nodes; node < o->h->nodes + o->h->n; node++) {
+		const struct gn_state_change *then = gn_state_before(node, calm);
+
+		if (node == o->leader || !gn_state_before(node, change->t)->is_running)
 			continue;
 		if (!then->value || then->is_leader || (shared && strcmp(shared, then->value)))
 			return false;
 		shared = then->value;
-		spared += !d->disturbed[i] && kept_running(node, d->calm, d->change->t);
 	}
-	return shared && 2 * spared > d->h->n;
+	return shared && change[-1].is_leader && gn_state_before(o->leader, calm) == change - 1 &&
+	       has_majority(o, calm, change->t, true);
 }
 
-static void add(struct gn_service_value *v, const struct deposal *d)
+static void add(struct gn_service_value *v, const struct office *o, const struct gn_state_change *change)
 {
 	const size_t used = strlen(v->detail);
-	const double at = (double)d->change->t / GN_SEC;
+	const double at = (double)change->t / GN_SEC;
 
-	if (++v->value <= 2)
+	v->at_most++;
+	if (!is_needless(o, change)) {
+		if (!*v->unknown)
+			snprintf(v->unknown, sizeof(v->unknown),
+				 "%s was deposed at %.2f s, perhaps without need", o->leader->name, at);
+	} else if (++v->value <= 2) {
 		snprintf(v->detail + used, sizeof(v->detail) - used, "%s%s was deposed at %.2f s",
-			 used ? ", " : "", d->leader->name, at);
-	else if (v->value == 3)
+			 used ? ", " : "", o->leader->name, at);
+	} else if (v->value == 3) {
 		snprintf(v->detail + used, sizeof(v->detail) - used, ", ...");
-	gn_make_printable(v->detail);
+	}
+}
+
+static int count_deposals(sqlite3 *db, struct office *o, struct gn_service_value *result, struct gn_err *err)
+{
+	const struct gn_state_change *left =
+		NULL; /* the change after the role, if only failed polls followed */
+	int r = 0;
+
+	for (size_t i = 1; !r && i < o->leader->n; i++) {
+		const struct gn_state_change *to = &o->leader->changes[i];
+
+		left = to->is_leader || !to->is_running || to->is_starting ? NULL
+		       : to[-1].is_leader				   ? to
+									   : left;
+		if (!left || !to->value)
+			continue;
+		r = o->has_faults ? 0 : read_faults(db, o, err);
+		if (!r && to->t >= 0 && to->t < o->h->end && !is_justified(o, left->earliest, to->t))
+			add(result, o, to);
+		left = NULL;
+	}
+	return r;
+}
+
+/* Say in @result if elections can have escaped the record. */
+static void find_gaps(const struct office *o, struct gn_service_value *result)
+{
+	const struct gn_state_history *h = o->h;
+	const bool *part = gn_largest_part_before(o->part, h->end + 1);
+	const char *silent = NULL;
+	bool had_leader = false;
+	size_t leaders = 0;
+
+	for (size_t i = 0; i < h->n; i++) {
+		silent = silent || h->nodes[i].had_value ? silent : h->nodes[i].name;
+		leaders += part[i] && gn_state_before(&h->nodes[i], h->end + 1)->is_leader;
+		for (size_t k = 0; k < h->nodes[i].n; k++)
+			had_leader |= h->nodes[i].changes[k].is_leader;
+	}
+	if (silent)
+		snprintf(result->unknown, sizeof(result->unknown), "%s never showed its %s", silent, h->name);
+	else if (h->leaders && !had_leader)
+		snprintf(result->unknown, sizeof(result->unknown), "the state %s never showed a leader",
+			 h->name);
+	else if (leaders > 1)
+		snprintf(result->unknown, sizeof(result->unknown),
+			 "the state %s shows %zu leaders at the end", h->name, leaders);
+	else
+		return;
+	result->at_most = INFINITY;
 }
 
 static int count_in(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
 {
 	struct gn_service_value *result = context;
+	struct office o = { .h = h };
 
-	if (h->leaders != 1)
+	if (h->leaders > 1)
 		return 0;
 	GN_CLEANUP(gn_free_p) bool *disturbed = calloc(h->n, sizeof(*disturbed));
-	int r = disturbed ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = disturbed ? gn_largest_part_new(db, h, &o.part, err) : gn_fail(err, -ENOMEM, "out of memory");
 
-	result->value = fmax(result->value, 0);
-	for (const struct gn_state_holder *node = h->nodes; node < h->nodes + h->n; node++) {
-		for (size_t i = 1; !r && i < node->n; i++) {
-			const struct gn_state_change *to = &node->changes[i];
-			struct deposal d = { .h = h, .leader = node, .change = to, .disturbed = disturbed };
-
-			if (!to[-1].is_leader || to->is_leader || !to->value || to->t < 0 || to->t >= h->end)
-				continue;
-			r = trace_faults(db, &d, err);
-			if (!r && is_needless(&d))
-				add(result, &d);
-		}
+	if (h->leaders)
+		result->value = fmax(result->value, 0);
+	for (size_t i = 0; !r && i < h->n; i++) {
+		o = (struct office){ .h = h, .part = o.part, .leader = &h->nodes[i], .disturbed = disturbed };
+		r = count_deposals(db, &o, result, err);
+		free(o.faults);
 	}
+	if (!r)
+		find_gaps(&o, result);
+	gn_largest_part_free(o.part);
 	return r;
 }
 
 int gn_needless_elections(sqlite3 *db, const char *name, struct gn_service_value *ret, struct gn_err *err)
 {
-	return gn_states_visit(db, name, count_in, ret, err);
+	const int r = gn_states_visit(db, name, count_in, ret, err);
+
+	gn_make_printable(ret->detail);
+	gn_make_printable(ret->unknown);
+	return r;
 }

@@ -11,13 +11,16 @@ struct pair_list {
 	size_t n, cap;
 };
 
-enum network_fault_kind { HAS_SIDES, LINK_DOWN, POWER_OFF };
+enum network_fault_kind { PARTITION, CUT, LINK_DOWN, POWER_OFF };
 
 struct network_fault {
 	int64_t t, until;
 	enum network_fault_kind kind;
 	struct pair_list nodes; /* side and node, in that order */
+	bool is_active;
 };
+
+enum standing { ABSENT, RUNNING, LEADING };
 
 struct gn_largest_part {
 	const struct gn_state_history *h;
@@ -25,48 +28,36 @@ struct gn_largest_part {
 	size_t n, cap;
 	struct pair_list links; /* read only if a link goes down */
 	size_t n_ids;
+	/* The last result and what it followed from, by position in the history. */
+	bool *apart; /* a square matrix: the active faults separate the two nodes; NULL without faults */
+	uint8_t *standing;
+	bool *chosen;
 	/* Work space. */
+	bool *undecided;
+	size_t *conflicts; /* the undecided nodes from which a node is apart */
 	bool *link_is_down;
-	bool *selected, *marked; /* by node ID, like the next two */
-	int64_t *parent, *size;	 /* a union-find forest, and the selected nodes of each tree */
+	bool *marked;	 /* by node ID, like the next one */
+	int64_t *parent; /* a union-find forest */
 };
 
 /* ---- partitions and cuts ---- */
 
-struct side {
-	size_t from, until;  /* rows of the fault */
-	int64_t size, first; /* number of selected nodes, and the ID of the first */
-};
-
-static struct side side_at(const struct gn_largest_part *p, const struct pair_list *rows, size_t from)
-{
-	struct side s = { .from = from, .until = from, .first = INT64_MAX };
-
-	for (; s.until < rows->n && rows->items[s.until].a == rows->items[from].a; s.until++) {
-		if (p->selected[rows->items[s.until].b] && !s.size++)
-			s.first = rows->items[s.until].b;
-	}
-	return s;
-}
-
-/* Keep the largest side. A partition lists all nodes; the nodes that a cut omits reach both its sides. */
+/* A partition separates the nodes that share no side, and a cut those on opposite sides. Sides can overlap.
+ */
 static void apply_sides(struct gn_largest_part *p, const struct network_fault *f)
 {
-	struct side best = { .first = INT64_MAX };
+	const struct gn_state_history *h = p->h;
+	const struct pair *rows = f->nodes.items, *end = rows + f->nodes.n;
 
-	for (size_t i = 0; i < f->nodes.n;) {
-		const struct side s = side_at(p, &f->nodes, i);
-
-		if (s.size > best.size || (s.size == best.size && s.first < best.first))
-			best = s;
-		i = s.until;
+	for (size_t i = 0; i < h->n; i++) {
+		memset(p->marked, 0, p->n_ids);
+		for (const struct pair *own = rows; own < end; own++)
+			for (const struct pair *other = rows; own->b == h->nodes[i].id && other < end;
+			     other++)
+				p->marked[other->b] |= (other->a == own->a) == (f->kind == PARTITION);
+		for (size_t k = 0; k < h->n; k++)
+			p->apart[i * h->n + k] |= k != i && p->marked[h->nodes[k].id] == (f->kind == CUT);
 	}
-	for (size_t i = 0; i < f->nodes.n; i++)
-		p->marked[f->nodes.items[i].b] = false;
-	for (size_t i = best.from; i < best.until; i++)
-		p->marked[f->nodes.items[i].b] = true;
-	for (size_t i = 0; i < f->nodes.n; i++)
-		p->selected[f->nodes.items[i].b] &= p->marked[f->nodes.items[i].b];
 }
 
 /* ---- links that are down ---- */
@@ -90,15 +81,12 @@ static int64_t root_of(struct gn_largest_part *p, int64_t id)
 	return id;
 }
 
-static void keep_largest_component(struct gn_largest_part *p)
+static void apply_links(struct gn_largest_part *p)
 {
 	const struct gn_state_history *h = p->h;
-	int64_t best = 0; /* no node has this ID */
 
-	for (size_t id = 0; id < p->n_ids; id++) {
+	for (size_t id = 0; id < p->n_ids; id++)
 		p->parent[id] = (int64_t)id;
-		p->size[id] = 0;
-	}
 	for (size_t i = 0; i < p->links.n; i++) {
 		const int64_t a = root_of(p, p->links.items[i].a), b = root_of(p, p->links.items[i].b);
 
@@ -106,37 +94,88 @@ static void keep_largest_component(struct gn_largest_part *p)
 			p->parent[a] = b;
 	}
 	for (size_t i = 0; i < h->n; i++)
-		p->size[root_of(p, h->nodes[i].id)] += p->selected[h->nodes[i].id];
-	for (size_t i = 0; i < h->n; i++)
-		if (p->selected[h->nodes[i].id] && p->size[root_of(p, h->nodes[i].id)] > p->size[best])
-			best = root_of(p, h->nodes[i].id);
-	for (size_t i = 0; i < h->n; i++)
-		p->selected[h->nodes[i].id] &= root_of(p, h->nodes[i].id) == best;
+		for (size_t k = 0; k < h->n; k++)
+			p->apart[i * h->n + k] |= root_of(p, h->nodes[i].id) != root_of(p, h->nodes[k].id);
 }
 
-void gn_largest_part_before(struct gn_largest_part *p, int64_t t, bool *ret)
+/* ---- the part ---- */
+
+static void separate(struct gn_largest_part *p)
 {
-	const struct gn_state_history *h = p->h;
 	bool any_down = false;
 
+	memset(p->apart, 0, p->h->n * p->h->n);
 	memset(p->link_is_down, 0, p->links.n);
-	for (size_t i = 0; i < h->n; i++)
-		p->selected[h->nodes[i].id] = gn_state_before(&h->nodes[i], t)->is_running;
-	for (size_t i = 0; i < p->n && p->faults[i].t < t; i++) {
-		const struct network_fault *f = &p->faults[i];
-
-		if (f->until < t)
+	for (const struct network_fault *f = p->faults; f < p->faults + p->n; f++) {
+		if (!f->is_active)
 			continue;
-		any_down |= f->kind != HAS_SIDES;
-		if (f->kind == HAS_SIDES)
-			apply_sides(p, f);
-		else
-			mark_links(p, f);
+		any_down |= f->kind >= LINK_DOWN;
+		(f->kind >= LINK_DOWN ? mark_links : apply_sides)(p, f);
 	}
 	if (any_down)
-		keep_largest_component(p);
-	for (size_t i = 0; i < h->n; i++)
-		ret[i] = p->selected[h->nodes[i].id];
+		apply_links(p);
+}
+
+/* Return the undecided node with the fewest conflicts, preferably a leader, or SIZE_MAX if there is none. */
+static size_t best_connected(const struct gn_largest_part *p)
+{
+	size_t best = SIZE_MAX;
+
+	for (size_t i = 0; i < p->h->n; i++)
+		if (p->undecided[i] &&
+		    (best == SIZE_MAX || p->conflicts[i] < p->conflicts[best] ||
+		     (p->conflicts[i] == p->conflicts[best] && p->standing[i] > p->standing[best])))
+			best = i;
+	return best;
+}
+
+/* Choose nodes that all reach each other. This greedy search finds the largest of disjoint parts. With
+ * overlapping cuts, the problem is that of the maximum clique, and the result may be smaller. */
+static void choose(struct gn_largest_part *p)
+{
+	const size_t n = p->h->n;
+
+	for (size_t i = 0; i < n; i++) {
+		p->chosen[i] = p->undecided[i] = p->standing[i] != ABSENT;
+		p->conflicts[i] = 0;
+		for (size_t k = 0; p->apart && k < n; k++)
+			p->conflicts[i] += p->apart[i * n + k] && p->standing[k] != ABSENT;
+	}
+	for (size_t best; p->apart && (best = best_connected(p)) != SIZE_MAX;) {
+		p->undecided[best] = false;
+		for (size_t i = 0; i < n; i++) {
+			if (!p->undecided[i] || !p->apart[best * n + i])
+				continue;
+			p->chosen[i] = p->undecided[i] = false;
+			for (size_t k = 0; k < n; k++)
+				p->conflicts[k] -= p->apart[i * n + k];
+		}
+	}
+}
+
+const bool *gn_largest_part_before(struct gn_largest_part *p, int64_t t)
+{
+	bool changed = false;
+
+	for (size_t i = 0; i < p->n; i++) {
+		struct network_fault *f = &p->faults[i];
+		const bool is_active = f->t < t && t <= f->until;
+
+		changed |= is_active != f->is_active;
+		f->is_active = is_active;
+	}
+	if (changed)
+		separate(p);
+	for (size_t i = 0; i < p->h->n; i++) {
+		const struct gn_state_change *c = gn_state_before(&p->h->nodes[i], t);
+		const enum standing standing = c->is_leader ? LEADING : c->is_running ? RUNNING : ABSENT;
+
+		changed |= standing != p->standing[i];
+		p->standing[i] = (uint8_t)standing;
+	}
+	if (changed)
+		choose(p);
+	return p->chosen;
 }
 
 /* ---- reading ---- */
@@ -152,7 +191,8 @@ static int add_pair(struct pair_list *l, int64_t a, int64_t b, struct gn_err *er
 /* The fourth column is an enum network_fault_kind. A power loss divides the network only if the node has
  * several links. */
 static const char faults_sql[] =
-	"SELECT id, t_ns, ifnull(until_ns, ?2), CASE what WHEN 'down' THEN 1 WHEN 'power-off' THEN 2 ELSE 0 END,"
+	"SELECT id, t_ns, ifnull(until_ns, ?2),"
+	" CASE what WHEN 'partition' THEN 0 WHEN 'cut' THEN 1 WHEN 'power-off' THEN 3 ELSE 2 END,"
 	" side, CAST(node AS INTEGER) AS v FROM fault_node JOIN fault ON id = fault"
 	" WHERE (what = 'down' OR (what IN ('partition', 'cut') AND side IS NOT NULL)"
 	" OR (what = 'power-off' AND v IN (SELECT src FROM link GROUP BY src HAVING count(*) > 1)))"
@@ -221,14 +261,18 @@ int gn_largest_part_new(sqlite3 *db, const struct gn_state_history *h, struct gn
 	if (r)
 		return r;
 	p->h = h;
+	p->apart = p->n ? calloc(h->n, h->n) : NULL;
+	p->standing = calloc(h->n, sizeof(*p->standing));
+	p->chosen = calloc(h->n, sizeof(*p->chosen));
+	p->undecided = calloc(h->n, sizeof(*p->undecided));
+	p->conflicts = calloc(h->n, sizeof(*p->conflicts));
 	p->link_is_down = calloc(p->links.n + 1, sizeof(*p->link_is_down));
-	p->selected = calloc(p->n_ids, sizeof(*p->selected));
 	p->marked = calloc(p->n_ids, sizeof(*p->marked));
 	p->parent = calloc(p->n_ids, sizeof(*p->parent));
-	p->size = calloc(p->n_ids, sizeof(*p->size));
-	return p->link_is_down && p->selected && p->marked && p->parent && p->size
-		       ? 0
-		       : gn_fail(err, -ENOMEM, "out of memory");
+	if ((p->n && !p->apart) || !p->standing || !p->chosen || !p->undecided || !p->conflicts ||
+	    !p->link_is_down || !p->marked || !p->parent)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
 struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p)
@@ -239,11 +283,14 @@ struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p)
 		free(p->faults[i].nodes.items);
 	free(p->faults);
 	free(p->links.items);
+	free(p->apart);
+	free(p->standing);
+	free(p->chosen);
+	free(p->undecided);
+	free(p->conflicts);
 	free(p->link_is_down);
-	free(p->selected);
 	free(p->marked);
 	free(p->parent);
-	free(p->size);
 	free(p);
 	return NULL;
 }

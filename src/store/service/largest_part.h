@@ -13,8 +13,9 @@ int gn_largest_part_new(sqlite3 *db, const struct gn_state_history *h, struct gn
 			struct gn_err *err);
 struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p);
 
-/* Set @ret[i] to whether node i of the history is in the largest part just before the time @t. Parts are
- * measured by their running nodes; of two equal parts, the one with the earlier node is chosen. */
-void gn_largest_part_before(struct gn_largest_part *p, int64_t t, bool *ret);
+/* Return for each node of the history whether it is in the largest part just before the time @t. Parts are
+ * measured by their running nodes; of two equal parts, the one with a leader, or else with the earlier node,
+ * is chosen. The array is valid until the next call. */
+const bool *gn_largest_part_before(struct gn_largest_part *p, int64_t t);
 
 #endif

@@ -20,6 +20,10 @@ const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_METRICS] 
 #define OF_CLIENT   " JOIN client AS c ON c.id = client WHERE ?1 IS NULL OR c.name = ?1"
 #define UNRECOVERED "'an outage had not ended when its client stopped'"
 #define IDLE	    "CASE WHEN requests = 0 THEN 'a client finished no request' END"
+/* The requests that a program has not reported may all have failed. */
+#define SILENT                                                                               \
+	"CASE WHEN client IN (SELECT client FROM outage WHERE NOT recovered AND errors = 0)" \
+	" THEN 'a client was still waiting for a reply at the end' END"
 #define UNANSWERED                                                              \
 	"CASE WHEN requests = errors THEN 'a client had no successful request'" \
 	" WHEN client IN (SELECT client FROM outage WHERE NOT recovered) THEN " UNRECOVERED " END"
@@ -33,12 +37,17 @@ static const char *const queries[GN_SERVICE_METRICS] = {
 		"SELECT total(until_ns - t_ns), CASE WHEN NOT min(recovered) THEN " UNRECOVERED " END"
 		" FROM outage" OF_CLIENT " GROUP BY client UNION ALL SELECT 0, " IDLE
 		" FROM client_total" OF_CLIENT,
-	[GN_SERVICE_ERROR_RATE] = "SELECT 1.0 * errors / requests, " IDLE " FROM client_total" OF_CLIENT,
+	[GN_SERVICE_ERROR_RATE] =
+		"SELECT 1.0 * errors / requests, ifnull(" IDLE ", " SILENT ") FROM client_total" OF_CLIENT,
 	[GN_SERVICE_P50] = "SELECT p50_ns, " UNANSWERED " FROM client_total" OF_CLIENT,
 	[GN_SERVICE_P99] = "SELECT p99_ns, " UNANSWERED " FROM client_total" OF_CLIENT,
 	[GN_SERVICE_AGREEMENT] =
-		"SELECT after_ns, CASE WHEN outcome = 'never' THEN 'the nodes never agreed after ' || title END"
-		" FROM agreement JOIN fault AS f ON f.id = fault WHERE ?1 IS NULL OR name = ?1",
+		"SELECT after_ns, CASE outcome WHEN 'never' THEN 'the nodes never agreed after ' || moment || title"
+		" WHEN 'unknown' THEN 'a node did not show the state ' || name || ' after ' || moment || title END"
+		" FROM (SELECT fault, name, outcome, after_ns, iif(moment = 'end', 'the end of ', '') AS moment"
+		"  FROM convergence UNION ALL SELECT fault, name, outcome, after_ns, '' FROM agreement"
+		"  WHERE NOT EXISTS (SELECT 1 FROM convergence))" /* older results lack that table */
+		" JOIN fault AS f ON f.id = fault WHERE ?1 IS NULL OR name = ?1 ORDER BY after_ns",
 	[GN_SERVICE_LOST_WRITES] =
 		"SELECT total(lost), max(CASE WHEN acknowledged = 0 THEN 'no write was acknowledged'"
 		" WHEN lost IS NULL OR unverified > 0 THEN coalesce(reason, 'some writes were not read back') END)"

@@ -31,6 +31,7 @@ extern const struct gn_service_metric_kind gn_service_metric_kinds[GN_SERVICE_ME
 struct gn_service_value {
 	double value;	   /* NAN if the metric does not apply to the run */
 	char unknown[200]; /* "", or why @value is only a lower bound */
+	double at_most;	   /* with @unknown: an upper bound, or 0 if there is none */
 	char detail[200];  /* "", or the events that @value counts */
 };
 

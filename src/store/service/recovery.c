@@ -3,8 +3,21 @@
 
 #include "store/service/state_history.h"
 
-/* An open outage that began in the final stretch counts only if it has lasted this long. */
-#define LASTING_OUTAGE ((int64_t)GN_SEC)
+/* A percentile or a rate of fewer requests says nothing about a service. */
+#define FEW_REQUESTS "10"
+
+/*
+ * For the clients that are called ?1: the period in which each sent requests, its last success, and the pairs
+ * of clients that observe for each other because they have a target in common.
+ */
+#define OBSERVERS                                                                                           \
+	"WITH used AS (SELECT client, target, min(t_ns) AS first, max(t_ns) AS last,"                       \
+	"  max(t_ns) FILTER (WHERE outcome = 'ok') AS served FROM request WHERE outcome != 'unfinished'"    \
+	"  AND client IN (SELECT id FROM client WHERE ?1 IS NULL OR name = ?1) GROUP BY client, target),"   \
+	" span AS (SELECT client, name, interval_ns, ifnull(interval_ns, 0) AS step, min(first) AS first,"  \
+	"  max(last) AS last, max(served) AS served FROM used JOIN client ON id = client GROUP BY client)," \
+	" peer AS (SELECT a.client AS own, span.* FROM used AS a JOIN used AS b ON a.target IS b.target"    \
+	"  JOIN span ON span.client = b.client)"
 
 struct final_times {
 	int64_t last_fault, stretch;
@@ -28,24 +41,107 @@ static int read_times(sqlite3 *db, struct final_times *ret, struct gn_err *err)
 	return 0;
 }
 
+/* Call gn_judge_doubt() with the parameters @name, the time of the last fault, the start of the final
+ * stretch, and @bound. */
+static int doubt(sqlite3 *db, const char *sql, const char *name, double bound, struct gn_judgment *j,
+		 struct gn_err *err)
+{
+	struct final_times times;
+	const int r = read_times(db, &times, err);
+
+	return r ? r
+		 : gn_judge_doubt(db, sql,
+				  GN_ROW(gn_text(name), gn_integer(times.last_fault),
+					 gn_integer(times.stretch), gn_real(bound)),
+				  j, err);
+}
+
+/* ---- the evidence for a bound ---- */
+
+/* A fault at time zero only sets the scene for a client that starts later. The end of a fault may coincide
+ * with that of the run. */
+static const char absent[] = OBSERVERS
+	", moment AS (SELECT max(t_ns, 0) AS t, 0 AS slack, '' AS which, title FROM fault WHERE t_ns > 5e7"
+	"  OR until_ns = t_ns UNION ALL SELECT until_ns, 5e7, 'the end of ', title FROM fault WHERE until_ns > t_ns)"
+	" SELECT printf('the client %s had %s at %s%s', name, iif(t < first, 'not started', 'stopped'), which, title)"
+	" FROM span AS s, moment WHERE t NOT BETWEEN first - step - 5e7 AND last + iif(slack, step + slack, 0)"
+	" AND NOT EXISTS (SELECT 1 FROM peer AS p WHERE own = s.client"
+	"  AND t BETWEEN p.first - p.step - 5e7 AND p.last + iif(slack, p.step + slack, 0))";
+
+/* Without a rate, silence may be an outage. */
+static const char silent[] =
+	"SELECT printf('the client %s has no rate, and reported nothing after %.3f s', name, last / 1e9)"
+	" FROM (SELECT name, max(t_ns + latency_ns) AS last FROM client JOIN request ON client = id"
+	"  WHERE interval_ns IS NULL AND (?1 IS NULL OR name = ?1) GROUP BY id) WHERE last < ?3";
+
+static const char sparse[] =
+	"SELECT printf('the client %s sent no request during %s', name, title) FROM client AS c, fault AS f"
+	" WHERE (?1 IS NULL OR name = ?1) AND until_ns - f.t_ns > ?4"
+	" AND (interval_ns IS NULL OR until_ns - f.t_ns < interval_ns) AND NOT EXISTS (SELECT 1 FROM request AS r"
+	"  WHERE client = c.id AND r.t_ns <= until_ns AND r.t_ns + latency_ns >= f.t_ns)";
+
+static const char few[] = "SELECT printf('the client %s finished only %d of the " FEW_REQUESTS
+			  " requests that are needed', name, sum(requests))"
+			  " FROM client_total JOIN client ON id = client WHERE ?1 IS NULL OR name = ?1"
+			  " GROUP BY name HAVING sum(requests) < " FEW_REQUESTS;
+
+static const char mostly_failed[] =
+	"SELECT printf('most requests of the client %s failed, and have no latency', name)"
+	" FROM client_total JOIN client ON id = client WHERE (?1 IS NULL OR name = ?1) AND 2 * errors > requests";
+
+/* Only a fault after a write can lose it. */
+static const char unwritten[] =
+	"SELECT printf('no write was acknowledged before the last fault') FROM (SELECT min(t_ns) AS first FROM request"
+	"  WHERE outcome = 'ok' AND client IN (SELECT id FROM client JOIN durability ON client = id"
+	"   WHERE ?1 IS NULL OR name = ?1)) WHERE first > (SELECT max(ifnull(until_ns, 1e18)) FROM fault)";
+
+int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *name, double bound,
+		      struct gn_judgment *j, struct gn_err *err)
+{
+	static const char *const doubts[GN_SERVICE_METRICS][4] = {
+		[GN_SERVICE_OUTAGE] = { absent, silent, sparse },
+		[GN_SERVICE_DOWNTIME] = { absent, silent, sparse },
+		[GN_SERVICE_ERROR_RATE] = { absent, few },
+		[GN_SERVICE_P99] = { absent, few, mostly_failed },
+		[GN_SERVICE_LOST_WRITES] = { unwritten },
+	};
+	int r = 0;
+
+	for (const char *const *sql = doubts[metric]; !r && *sql; sql++)
+		r = doubt(db, *sql, name, bound, j, err);
+	return r;
+}
+
+/* ---- the end of the run ---- */
+
+/* The last column says whether the open outage has left at least two requests unanswered. */
+static const char open_outages[] =
+	"SELECT ifnull(name, ''), requests, t_ns, until_ns,"
+	" o.errors > 1 OR (kind = 'api' AND until_ns - t_ns >= 2 * interval_ns) FROM client AS c"
+	" LEFT JOIN client_total AS t ON t.client = c.id LEFT JOIN outage AS o ON o.client = c.id AND NOT recovered"
+	" WHERE ?1 IS NULL OR name = ?1 ORDER BY c.id";
+
+static const char unserved[] = OBSERVERS
+	" SELECT printf('the client %s had no successful request after the last fault', name) FROM span AS s"
+	" WHERE ifnull(served, -1) < ?2 AND NOT EXISTS (SELECT 1 FROM peer AS p WHERE own = s.client AND p.served >= ?2)";
+
 static void judge_client(sqlite3_stmt *q, const struct final_times *times, struct gn_judgment *j)
 {
 	const char *name = (const char *)sqlite3_column_text(q, 0);
 	const int64_t begin = sqlite3_column_int64(q, 2), end = sqlite3_column_int64(q, 3);
+	const bool is_open = sqlite3_column_type(q, 2) != SQLITE_NULL;
 
-	if (!sqlite3_column_int64(q, 1))
+	if (!is_open && !sqlite3_column_int64(q, 1))
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s finished no request", name);
-	else if (sqlite3_column_type(q, 2) == SQLITE_NULL)
+	else if (!is_open || gn_is_brief(begin, end, times->stretch))
 		return;
 	else if (times->last_fault && end < times->stretch)
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s stopped before the service had time to recover",
 			 name);
-	else if (begin > times->stretch && end - begin < LASTING_OUTAGE)
-		return;
-	else if (sqlite3_column_int64(q, 4) > 1)
+	else if (sqlite3_column_int(q, 4))
 		gn_judge(j, GN_CHECK_FAILED, "no request of the client %s succeeded after %.3f s", name,
 			 (double)begin / GN_SEC);
-	else if (begin <= times->stretch)
+	else
 		gn_judge(j, GN_CHECK_UNJUDGED,
 			 "the client %s has had no reply since %.3f s, but at most one request failed", name,
 			 (double)begin / GN_SEC);
@@ -59,20 +155,17 @@ int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struc
 	int step, r = read_times(db, &times, err);
 
 	if (!r)
-		r = gn_db_select(
-			db,
-			"SELECT ifnull(name, ''), requests, t_ns, until_ns, o.errors FROM client AS c"
-			" LEFT JOIN client_total AS t ON t.client = c.id"
-			" LEFT JOIN outage AS o ON o.client = c.id AND NOT recovered"
-			" WHERE ?1 IS NULL OR name = ?1 ORDER BY c.id",
-			GN_ROW(gn_text(name)), &q, err);
+		r = gn_db_select(db, open_outages, GN_ROW(gn_text(name)), &q, err);
 	if (r)
 		return r;
 	for (; (step = sqlite3_step(q)) == SQLITE_ROW; any = true)
 		judge_client(q, &times, j);
 	if (!any)
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client recorded nothing");
-	return gn_run_end(db, step, err);
+	r = gn_run_end(db, step, err);
+	if (!r)
+		r = doubt(db, unserved, name, 0, j, err);
+	return r ? r : doubt(db, silent, name, 0, j, err);
 }
 
 struct state_search {

@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Judges the checks `eventually` that concern a service: whether its clients are served again and its states
- * agree at the end. gossipnet-checks(5) has the definitions. Call gn_run_derive_missing() first. */
+/* Judges whether a run's clients observed enough to prove a bound, and the checks `eventually` that concern a
+ * service: whether its clients are served again and its states agree at the end. gossipnet-checks(5) has the
+ * definitions. Call gn_run_derive_missing() first. */
 #ifndef GN_STORE_SERVICE_RECOVERY_H
 #define GN_STORE_SERVICE_RECOVERY_H
 
 #include "store/judgment.h"
+#include "store/service/metrics.h"
+
+/* Make @j unjudged if it has passed, but the clients that are called @name, or all clients if @name is NULL,
+ * could have missed a value of @metric above @bound. */
+int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *name, double bound,
+		      struct gn_judgment *j, struct gn_err *err);
 
 /* Add to @j the judgment of the clients that are called @name, or of all clients if @name is NULL. */
 int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);

@@ -77,11 +77,13 @@ static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_histo
 	return gn_run_end(db, step, err);
 }
 
-/* A program that has printed no role yet is not a leader, but one that has not been polled yet may be. */
+/* A program that has printed no role yet is not a leader, but one that has not been polled yet may be.
+ * The last column says that the state is a role, so that followers without any leader do not agree. */
 static const char changes_sql[] =
 	"SELECT node, min(ifnull(earliest_ns, t_ns), t_ns), t_ns, value,"
 	" ifnull(reason, '') NOT IN ('stopped', 'paused'), value = leader,"
-	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output'), reason = 'starting'"
+	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output'), reason = 'starting',"
+	" lower(value) IN (lower(leader), 'follower', 'candidate')"
 	" FROM state JOIN state_source USING (node, name) WHERE name = ? ORDER BY node, t_ns, state.rowid";
 
 static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
@@ -110,7 +112,8 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 		    gn_grow(&node->changes, node->n, &node->cap, sizeof(*node->changes)))
 			return gn_fail(err, -ENOMEM, "out of memory");
 		node->changes[node->n++] = c;
-		if (c.is_leader && !h->leaders)
+		node->had_value |= c.value != NULL;
+		if (sqlite3_column_int(q, 8) && !h->leaders)
 			h->leaders = 1;
 	}
 	return gn_run_end(db, step, err);

@@ -20,6 +20,7 @@ struct gn_state_holder {
 	const char *name, *ip;		 /* ip may be NULL */
 	struct gn_state_change *changes; /* in order of time; the node is stopped before the first */
 	size_t n, cap;
+	bool had_value;
 };
 
 struct gn_state_history {
@@ -37,13 +38,13 @@ const struct gn_state_change *gn_state_before(const struct gn_state_holder *node
  * NULL if out of memory. @among selects nodes by their position in @h, and may be NULL for all. */
 char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int64_t t);
 
-/* Insert the rows of the table `agreement` for the state @h. */
+/* Insert the rows of the tables `agreement` and `convergence` for the state @h. */
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
 
 /* Insert the rows of the table `leadership` for the role @h. */
 int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
 
-/* Add to @ret whether the nodes agree on the state @h at some moment from the time @since on. */
+/* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
 		       struct gn_err *err);
 

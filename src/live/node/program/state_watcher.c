@@ -2,6 +2,7 @@
 #include "live/node/program/state_watcher.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "live/node/exchange/exchange.h"
@@ -98,18 +99,37 @@ static void observe(struct gn_state_watcher *w, enum gn_state_status status, con
 
 struct value {
 	char text[GN_STATE_VALUE_MAX + 1];
-	size_t n;
+	size_t n, trimmed; /* the whole length, with and without trailing spaces */
+	uint64_t hash, trimmed_hash;
 };
 
 /* Append text without leading white space. A value is one line. */
 static void append(struct value *v, const char *text, size_t n)
 {
-	for (size_t i = 0; i < n && v->n < GN_STATE_VALUE_MAX; i++) {
-		const bool is_space = !text[i] || isspace((unsigned char)text[i]);
+	for (size_t i = 0; i < n; i++) {
+		const char c = !text[i] || isspace((unsigned char)text[i]) ? ' ' : text[i];
 
-		if (v->n || !is_space)
-			v->text[v->n++] = is_space ? ' ' : text[i];
+		if (c == ' ' && !v->n)
+			continue;
+		if (v->n < GN_STATE_VALUE_MAX)
+			v->text[v->n] = c;
+		v->hash = gn_hash_bytes(v->n++ ? v->hash : GN_HASH_START, &c, 1);
+		if (c != ' ') {
+			v->trimmed = v->n;
+			v->trimmed_hash = v->hash;
+		}
 	}
+}
+
+/* A value that is too long ends with a hash of the whole, so that different values stay different. */
+static void finish(struct value *v)
+{
+	enum { SUFFIX = sizeof("...#0123456789abcdef") };
+
+	if (v->trimmed <= GN_STATE_VALUE_MAX)
+		v->text[v->trimmed] = '\0';
+	else
+		snprintf(v->text + sizeof(v->text) - SUFFIX, SUFFIX, "...#%016" PRIx64, v->trimmed_hash);
 }
 
 static bool append_group(struct value *v, const struct gn_pattern *p, const struct gn_pattern_subject *s,
@@ -135,7 +155,7 @@ static void append_first_group(struct value *v, const struct gn_pattern *p,
 /* Search @s for a value, using @v as a buffer. Return: the value, or NULL if there is none. */
 static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_subject *s, struct value *v)
 {
-	v->n = 0;
+	v->n = v->trimmed = 0;
 	if (!gn_pattern_find(w->pattern, s))
 		return NULL;
 	if (!w->plan->as)
@@ -146,9 +166,7 @@ static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_s
 		else
 			append(v, c, 1);
 	}
-	while (v->n && v->text[v->n - 1] == ' ')
-		v->n--;
-	v->text[v->n] = '\0';
+	finish(v);
 	for (uint32_t i = 0; i < w->plan->n_renames; i++)
 		if (!strcmp(v->text, w->plan->renames[i].name))
 			return w->plan->renames[i].text;

@@ -1,0 +1,278 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: MIT
+"""Each kind of check of a service passes, fails, and cannot be judged, as gossipnet-checks(5) says.
+
+The records of a run of 10 s are written here. The client w in the node c sends 20 requests a second to n1,
+and n1 leads n2 and n3. In tests/net, verdicts.sh has the checks of networks; eventually.py has those of
+gossip.
+"""
+import os
+import random
+import shutil
+import sqlite3
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)) + "/..")
+from cases import TOP, WORK, case, finish, gn  # noqa: E402
+
+TOOLS = os.environ.get("GN_TOOLS", f"{TOP}/build/plain/tests/tools")
+PASSED, FAILED, UNJUDGED = "passed", "failed", "unjudged"
+N1, N2, N3, C, OTHER = 1, 2, 3, 4, 5
+TOPOLOGY = """duration: 10s
+nodes: [{name: n, count: 3, command: sleep 99, state: {name: role, output: .}}, {name: c}, {name: other}]
+network: {delay: 1ms}
+clients: [{name: w, node: c, http: "http://n1/$VALUE", verify: {http: "http://n1/"}}]
+checks: [{%s}]
+"""
+
+
+def ns(seconds):
+    return None if seconds is None else round(seconds * 1e9)
+
+
+def client(start=0, until=10, every=0.05, down=(0, 0), slow=(0, 0), target=N1, kind="http", has_rate=True):
+    """Requests are refused while the server is down, and take 300 ms while it is slow."""
+    sent = [t / 1e9 for t in range(ns(start), ns(until), ns(every))]
+    return kind, every if has_rate else None, [
+        (ns(t), ns(0.3 if slow[0] <= t < slow[1] else 0.002), target,
+         "refused" if down[0] <= t < down[1] else "ok") for t in sent]
+
+
+def fault(t, until=None, what="pause", nodes=((OTHER, None),)):
+    return t, until, what, nodes
+
+
+ROLES = [(N1, -1, "leader"), (N2, -1, "follower"), (N3, -1, "follower")]
+SILENT = [(n, -1, "starting") for n in (N1, N2, N3)]
+KILL = dict(faults=[fault(2, None, "kill", [(N1, None)])])
+DEAD = ROLES + [(N1, 2, "stopped")]
+SPLIT = dict(faults=[fault(2, 4, "partition", [(N1, 1), (N2, 0), (N3, 0), (C, 0), (OTHER, 0)])])
+CALM = dict(faults=[])
+DEPOSED = ROLES + [(N1, 6, "follower"), (N2, 6.1, "leader")]
+LOST = "REPLACE INTO fidelity(what, value) VALUES('%s', 1)"
+NO_EFFECT = "INSERT INTO no_effect VALUES(1e9, %s, 'kill', 'n2', 'it does not run', %d)"
+
+# For each check: the outcome, a part of the reason, and how the run differs from a healthy one.
+CASES = {
+    "max_outage: 500ms": [
+        (PASSED, "", dict(clients=[client(down=(2, 2.4))])),
+        (FAILED, "1.0", dict(clients=[client(down=(2, 3))])),
+        (FAILED, "at least", dict(clients=[client(down=(9, 10))])),
+        (FAILED, "1.0", dict(clients=[client(down=(0.5, 1.5), until=1.8)])),
+        (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
+        (UNJUDGED, "finished no request", dict(clients=[client(until=0)])),
+        (UNJUDGED, "had stopped at pause", dict(clients=[client(until=2)])),
+        (UNJUDGED, "had stopped at the end of", dict(clients=[client(until=2.5)])),
+        (UNJUDGED, "had not started", dict(clients=[client(start=2.5)])),
+        (PASSED, "", dict(clients=[client(start=2, until=3)])),
+        (PASSED, "", dict(clients=[client(start=2)], faults=[fault(0.001)])),
+        (UNJUDGED, "had not started", dict(clients=[client(start=2)], faults=[fault(0.001, 1)])),
+        (PASSED, "", dict(clients=[client(until=1), client()])),
+        (UNJUDGED, "had stopped", dict(clients=[client(until=1, target=N2), client()])),
+        (UNJUDGED, "had stopped", dict(clients=[client(until=1), client(start=5)])),
+        (UNJUDGED, "no request during", dict(clients=[client(every=1.9)])),
+        (PASSED, "", dict(clients=[client(every=1.9)], faults=[fault(2, 2.4)])),
+        (PASSED, "", dict(clients=[client(every=2.5)])),
+        (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
+        (PASSED, "", dict(clients=[client(kind="api", has_rate=False)])),
+        (UNJUDGED, "lost records", dict(sql=LOST % "records_lost")),
+        (UNJUDGED, "unable to send", dict(sql=LOST % "client_unsent")),
+        (UNJUDGED, "the run failed", dict(sql="REPLACE INTO meta VALUES('ended_by', 'failure')")),
+        (UNJUDGED, "kill n2 at 1.00 s had no effect", dict(sql=NO_EFFECT % (1, 1))),
+        (FAILED, "1.0", dict(sql=NO_EFFECT % (1, 1), clients=[client(down=(2, 3))])),
+        (PASSED, "", dict(sql=NO_EFFECT % (1, 0))),
+        (PASSED, "", dict(sql=NO_EFFECT % ("NULL", 1)))],
+    "max_downtime: 500ms": [
+        (PASSED, "", dict(clients=[client(down=(2, 2.4)), client(down=(5, 5.4))])),
+        (FAILED, "ms", dict(clients=[client(down=(2, 2.4))],
+                            sql="UPDATE request SET outcome = 'reset' WHERE t_ns BETWEEN 5e9 AND 5.3e9")),
+        (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
+        (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
+    "max_error_rate: 10%": [
+        (PASSED, "", dict(clients=[client(down=(2, 3))])),
+        (FAILED, "10.5 %", dict(clients=[client(down=(2, 3.05))])),
+        (PASSED, "", dict(clients=[client(until=0.5)], **CALM)),
+        (UNJUDGED, "only 9 of the 10", dict(clients=[client(until=0.45)], **CALM)),
+        (UNJUDGED, "finished no request", dict(clients=[client(until=0)])),
+        (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
+    "max_latency: 100ms, percentile: 90": [
+        (PASSED, "", dict(clients=[client(slow=(2, 3))])),
+        (FAILED, "300", dict(clients=[client(slow=(2, 3.05))])),
+        (PASSED, "", dict(clients=[client(down=(1, 6))])),
+        (UNJUDGED, "most requests", dict(clients=[client(down=(1, 6.05))])),
+        (UNJUDGED, "no successful request", dict(clients=[client(down=(0, 10))])),
+        (UNJUDGED, "only 1 of the 10", dict(clients=[client(until=0.05)], **CALM)),
+        (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
+    "max_lost_writes: 1": [
+        (PASSED, "", dict(writes=(200, 1, 0))),
+        (PASSED, "", dict(clients=[client(until=1)])),
+        (FAILED, "2", dict(writes=(200, 2, 0))),
+        (FAILED, "at least 2", dict(writes=(200, 2, 5))),
+        (UNJUDGED, "not read back", dict(writes=(200, 0, 5))),
+        (UNJUDGED, "not read back", dict(writes=(200, None, 0))),
+        (UNJUDGED, "no write was acknowledged", dict(writes=(0, 0, 0))),
+        (UNJUDGED, "before the last fault", dict(clients=[client(start=4)])),
+        (UNJUDGED, "recorded nothing", dict(sql="DELETE FROM durability"))],
+    "agree_within: 1s": [
+        (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], **KILL)),
+        (FAILED, "1.1", dict(states=DEAD + [(N2, 3.1, "leader")], **KILL)),
+        (FAILED, "at least 8", dict(states=DEAD, **KILL)),
+        (FAILED, "never agreed after the end of", dict(states=ROLES + [(N2, 2.5, "leader")], **SPLIT)),
+        (FAILED, "5.3", dict(states=ROLES + [(N1, 3.3, "candidate"), (N1, 8.3, "leader")])),
+        (FAILED, "never agreed", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
+        (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], faults=KILL["faults"] + [fault(2.2, 2.3)])),
+        (UNJUDGED, "never agreed", dict(states=ROLES + [(N1, 9.5, "stopped")], faults=[fault(9.5)])),
+        (UNJUDGED, "did not show", dict(states=SILENT)),
+        (UNJUDGED, "did not show", dict(states=ROLES[:2] + [(N3, -1, "no match")])),
+        (UNJUDGED, "no fault", CALM)],
+    "max_needless_elections: 0": [
+        (PASSED, "", dict(states=ROLES + [(N2, 2.5, "leader"), (N1, 4.1, "follower")], **SPLIT)),
+        (FAILED, "n1 was deposed at 6.00 s", dict(states=DEPOSED, **CALM)),
+        (FAILED, "n2 was deposed", dict(states=DEAD + [(N2, 3, "leader"), (N2, 6, "follower")], **KILL)),
+        (UNJUDGED, "perhaps without need", dict(states=DEPOSED)),
+        (UNJUDGED, "perhaps without need", dict(states=DEPOSED + [(N1, 5.9, "no reply")], **CALM)),
+        (UNJUDGED, "n1 never showed", dict(states=SILENT, leaders=1)),
+        (UNJUDGED, "n3 never showed", dict(states=ROLES[:2] + SILENT[2:])),
+        (UNJUDGED, "never showed a leader", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
+        (UNJUDGED, "2 leaders at the end", dict(states=ROLES + [(N2, 6, "leader")])),
+        (UNJUDGED, "no state was a role", dict(states=[(n, -1, "up") for n in (N1, N2, N3)]))],
+    "max_needless_elections: 1": [
+        (PASSED, "", dict(states=DEPOSED)),
+        (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N2, 6.2, "follower"), (N3, 6.3, "leader")])),
+        (UNJUDGED, "n3 never showed", dict(states=DEPOSED[:2] + DEPOSED[3:] + SILENT[2:]))],
+    "eventually: agreed": [
+        (PASSED, "", dict(states=DEPOSED)),
+        (PASSED, "", dict(states=ROLES + [(N2, 9.1, "candidate")])),
+        (FAILED, "is 2 instead of 1", dict(states=ROLES + [(N2, 9, "leader")])),
+        (FAILED, "is 0 instead of 1", dict(states=ROLES + [(N1, 9.4, "follower")], faults=[fault(9)])),
+        (FAILED, "has no value", dict(states=ROLES + [(N2, 5, "no reply")])),
+        (FAILED, '"...' + "a" * 30 + '1" at n1',
+         dict(states=[(n, -1, "a" * 99 + str(n)) for n in (1, 2, 3)])),
+        (FAILED, "names a lost node", dict(states=[(n, -1, "n1") for n in (1, 2, 3)] + DEAD[3:], **KILL)),
+        (UNJUDGED, "too long", dict(states=[(n, -1, "a" * 255) for n in (1, 2, 3)] + DEAD[3:], **KILL)),
+        (UNJUDGED, "never had a value", dict(states=SILENT)),
+        (UNJUDGED, "n2 has not shown", dict(states=ROLES + [(N2, 5, "starting")])),
+        (UNJUDGED, "no node", dict(states=ROLES + [(n, 5, "stopped") for n in (N1, N2, N3)])),
+        (UNJUDGED, "still divided", dict(faults=[fault(2, None, *SPLIT["faults"][0][2:])]))],
+    "eventually: served": [
+        (PASSED, "", dict(clients=[client(down=(2, 9))])),
+        (PASSED, "", dict(clients=[client(down=(9.1, 10))])),
+        (PASSED, "", dict(clients=[client(until=1), client()])),
+        (FAILED, "succeeded after 8.9", dict(clients=[client(down=(8.9, 10))])),
+        (FAILED, "succeeded after", dict(clients=[client(down=(9.3, 10))], faults=[fault(9)])),
+        (UNJUDGED, "after the last fault", dict(clients=[client(until=2.9)])),
+        (UNJUDGED, "after the last fault", dict(clients=[client(until=1, target=N2), client()])),
+        (UNJUDGED, "time to recover", dict(clients=[client(down=(2, 5), until=5)])),
+        (UNJUDGED, "at most one request", dict(clients=[client(every=5, down=(5, 10))])),
+        (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
+        (UNJUDGED, "finished no request", dict(clients=[client(until=0)]))],
+}
+
+
+def record(directory, clients=(client(),), faults=(fault(2, 3),), states=ROLES, writes=(200, 0, 0),
+           leaders=None, sql=""):
+    directory.mkdir()
+    shutil.copy(WORK / "empty/run.db", directory)
+    db = sqlite3.connect(directory / "run.db")
+    db.execute("PRAGMA synchronous = OFF")
+    db.execute("REPLACE INTO meta VALUES('ended_ns', ?)", [ns(10)])
+    for i, (kind, every, requests) in enumerate(clients, 1):
+        db.execute("INSERT INTO client(id, name, node, kind, interval_ns) VALUES(?, 'w', ?, ?, ?)",
+                   (i, C, kind, ns(every)))
+        db.executemany("INSERT INTO request(client, t_ns, latency_ns, target, outcome)"
+                       f" VALUES({i}, ?, ?, ?, ?)", requests)
+    db.execute("INSERT INTO durability(client, acknowledged, lost, unverified) VALUES(1, ?, ?, ?)", writes)
+    for i, (t, until, what, nodes) in enumerate(faults, 1):
+        db.execute("INSERT INTO fault(id, t_ns, until_ns, what, title) VALUES(?, ?, ?, ?, ?)",
+                   (i, ns(t), ns(until), what, what))
+        db.executemany(f"INSERT INTO fault_node(fault, node, side) VALUES({i}, ?, ?)", nodes)
+    db.executemany("INSERT INTO state_source VALUES(?, 'role', 'output', NULL, 'leader', ?)",
+                   [(n, leaders) for n in (N1, N2, N3)])
+    for n, t, value in states:
+        reason = value if value in ("starting", "stopped", "no reply", "no match") else None
+        db.execute("INSERT INTO state VALUES(?, ?, 'role', ?, ?, ?)",
+                   (n, ns(t), None if reason else value, ns(t), reason))
+    db.executescript(sql)
+    db.commit()
+    db.close()
+
+
+def judge(check, name, runs):
+    """Return the outcome and reason of the check in each run."""
+    directories = [WORK / f"{name}-{i}" for i in range(len(runs))]
+    for directory, run in zip(directories, runs):
+        record(directory, **run)
+    (WORK / "t.yaml").write_text(TOPOLOGY % check)
+    subprocess.run([f"{TOOLS}/conclude", WORK / "t.yaml", *directories], check=True)
+    for directory in directories:
+        db = sqlite3.connect(directory / "run.db")
+        yield db.execute("SELECT outcome, ifnull(reason, ''), passed FROM grade").fetchone()
+        db.close()
+
+
+(WORK / "empty.yaml").write_text("{nodes: [{name: n, count: 3}, {name: c}, {name: other}], network: {}}")
+gn("sim", "empty.yaml", "--no-report", "-o", "empty")
+for number, (check, cases) in enumerate(CASES.items()):
+    outcomes = judge(check, number, [run for _, _, run in cases])
+    for i, ((outcome, reason, _), got) in enumerate(zip(cases, outcomes), 1):
+        case(f"{check}, run {i}: {outcome} {reason}",
+             (got[0], got[2]) == (outcome, outcome == PASSED) and reason in got[1]
+             and got[1].startswith("cannot be judged: ") == (outcome == UNJUDGED), got)
+
+# A run that fails before it can examine its network leaves no row for such a check.
+for kind in "reaches", "does_not_reach", "has_address", "same_network", "same_vlan", "different_vlan":
+    got, = judge(f"node: c, {kind}: {'private' if kind == 'has_address' else 'n1'}", kind, [{}])
+    case(f"{kind}: {UNJUDGED}",
+         got == (UNJUDGED, "cannot be judged: the run ended before this check", 0), got)
+
+
+def scenario(r):
+    """Script a cluster under one to four faults. Return its run, its longest time to agree, and whether a
+    defect made it elect needlessly. The run is longer than usual, so that a fault is over before the next."""
+    states, faults, leader, worst, needless = list(ROLES), [], N1, 0, False
+    for t in range(10, 10 + 20 * r.randint(1, 4), 20):
+        what, victim = r.choice(("kill", "pause", "partition", "cut")), r.choice((leader, N1, N2, N3, C))
+        until, took = t + r.uniform(2, 4), r.choice((0.3, 0.9, 1.1, 1.8))
+        others = [n for n in (N1, N2, N3) if n != victim]
+        nodes = {"partition": [(n, int(n == victim)) for n in (N1, N2, N3, C, OTHER)],
+                 "cut": [(victim, 1), (N1, 2), (N2, 2), (N3, 2)]}.get(what, [(victim, None)])
+        faults.append(fault(t, until, what, nodes))
+        if r.random() < 0.5:
+            faults.append(fault(t + 0.1, t + 0.2, "pause", [(C, None)]))
+        if victim != C:
+            states += [(victim, t + r.uniform(-0.01, 0.01), "stopped")] * (what in ("kill", "pause"))
+            states += [(victim, until - 0.005, "starting")] * (what == "kill")
+            states.append((victim, until + 0.1, "follower"))
+        if victim == leader:
+            leader, worst = r.choice(others), max(worst, took)
+            states += [(leader, t + took - 0.05, "candidate"), (leader, t + took, "leader")]
+        elif r.random() < 0.2:  # the leader steps down when the victim returns
+            states += [(leader, until + 0.2, "candidate"), (leader, until + 0.2 + took, "leader")]
+            worst, needless = max(worst, 0.2 + took), True
+    run = dict(clients=[client(until=0)], faults=faults, states=sorted(states, key=lambda row: row[1]),
+               sql="REPLACE INTO meta VALUES('ended_ns', 90e9)")
+    return run, worst, needless
+
+
+runs, times, defects = zip(*(scenario(random.Random(seed)) for seed in range(60)))
+for check, name, violations in (("agree_within: 1s", "slow", [t > 1 for t in times]),
+                                ("max_needless_elections: 0", "needless", defects)):
+    wrong = [(seed, got) for seed, got in enumerate(judge(check, name, runs))
+             if got[0] != (FAILED if violations[seed] else PASSED)]
+    case(f"{check} judges random scripted clusters correctly", not wrong and 10 < sum(violations) < 50, wrong)
+
+flapping = ROLES + [(N1, 1 + i / 1e4, "leader" if i % 2 else "follower") for i in range(40000)]
+spent = sum(os.times()[2:4])
+got, = judge("max_needless_elections: 0", "many", [dict(states=flapping, faults=[fault(9, 9.5)])])
+spent = sum(os.times()[2:4]) - spent
+case("of 20,000 changes of the leader, the first is needless", got[1].startswith("at least 1;"), got)
+case("they take little CPU time", spent < 4, spent)
+
+said = subprocess.check_output([f"{TOOLS}/print_summary", WORK / "0-4/run.db"], text=True)
+case("the table shows the third outcome",
+     "\nunjudged  longest outage" in said and "0 of 1 check passed, 1 cannot be judged" in said, said)
+said = subprocess.check_output([f"{TOOLS}/print_summary", WORK / "5-4/run.db"], text=True)
+case("the summary shows an election after a fault", "all agree 5.300 s after the end of pause" in said, said)
+finish()
