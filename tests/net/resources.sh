@@ -30,6 +30,29 @@ has "a port has one name" "$(bad 'port_names: {80: a, 80/udp: b}')" 'port 80 has
 has "a short interval" "$(bad 'resource_interval: 1ms')" 'the shortest interval is 100ms'
 has "names without traffic" "$(bad 'resource_interval: 0s, port_names: {80: a}')" 'has no effect'
 
+# ---- probes ----
+
+# The second poll is nearly always running, and is killed together with its child.
+cat >probes.yaml <<'Y'
+duration: 1500ms
+resource_interval: 200ms
+network: {}
+nodes:
+  - name: idle
+    command: exec sleep 999
+    state:
+      - {name: quick, command: "/usr/bin/python3 -c 'print(1)'", every: 200ms, timeout: 60s}
+      - {name: hangs, command: "/usr/bin/python3 -c 'import time; time.sleep(9)'; echo", every: 10ms, timeout: 400ms}
+  - name: probed
+    command: exec sleep 999
+    healthcheck: {command: "/usr/bin/python3 -c pass", interval: 200ms}
+Y
+out=probes
+run probes probes
+completed probes $?
+within "polls and health checks are not the program's CPU time, in ms" "$(q 'SELECT max(cpu_ns) / 1e6 FROM resource')" 0 20
+within "nor its memory, in MB" "$(q 'SELECT max(memory_bytes) / 1e6 FROM resource WHERE t_ns > 1e9')" 0.1 4
+
 # ---- programs that measure themselves ----
 
 cat >server.py <<'P'

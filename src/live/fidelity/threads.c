@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "live/node/program/probe_usage.h"
 #include "util/sysctl.h"
 #include "util/util.h"
 
@@ -17,6 +18,7 @@ enum {
 	STAT_THREADS = 20,
 	STAT_STARTTIME = 22,
 	STAT_RSS = 24,
+	STAT_RSSLIM = 25,
 	STAT_FIELDS
 };
 
@@ -220,7 +222,7 @@ static void add_process(const struct walk *w, pid_t pid, int depth)
 	struct gn_process_usage *sum = w->context;
 	uint64_t stat[STAT_FIELDS];
 
-	if (!read_stat(w->files, pid, pid, stat))
+	if (!read_stat(w->files, pid, pid, stat) || gn_is_probe_limit(stat[STAT_RSSLIM]))
 		return;
 	sum->cpu += gn_process_cpu(pid) + from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
 	sum->resident += stat[STAT_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
@@ -230,7 +232,7 @@ static void add_process(const struct walk *w, pid_t pid, int depth)
 		add_children(w, pid, pid, depth);
 }
 
-bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_proc_files *files,
+bool gn_process_usage(pid_t pid, const _Atomic uint64_t *reaped_cpu, struct gn_proc_files *files,
 		      struct gn_process_usage *ret)
 {
 	const struct walk w = { .context = ret, .files = files };
@@ -238,11 +240,15 @@ bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_proc_files *file
 	bool is_alive;
 
 	*ret = (struct gn_process_usage){ 0 };
-	if (!of_descendants) {
+	if (!reaped_cpu) {
 		add_process(&w, pid, 0);
 		is_alive = ret->cpu || ret->resident;
 	} else if ((is_alive = read_stat(files, pid, pid, stat) && stat[STAT_RSS])) {
-		ret->cpu = from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+		const gn_dur reaped = *reaped_cpu;
+
+		ret->cpu_unknown = reaped == GN_REAPING;
+		/* A new supervisor may not have reset its predecessor's counter yet. */
+		ret->cpu = GN_MIN(reaped, from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]));
 		add_children(&w, pid, pid, GN_ALL_GENERATIONS);
 	}
 	end_walk(files);

@@ -38,6 +38,7 @@ gn_dur gn_process_reaped_cpu(pid_t pid);
 
 struct gn_process_usage {
 	gn_dur cpu;	   /* user and system time, including that of reaped children */
+	bool cpu_unknown;  /* the supervisor was just reaping a child */
 	uint64_t resident; /* the sum of the resident set sizes, in bytes */
 };
 
@@ -52,9 +53,10 @@ struct gn_proc_files {
 /* Close all files. @files can be used again. */
 void gn_proc_files_close(struct gn_proc_files *files);
 
-/* Read the usage of process @pid or, with @of_descendants, that of all its descendants instead. Return: false
- * if the process has exited or is exiting. */
-bool gn_process_usage(pid_t pid, bool of_descendants, struct gn_proc_files *files,
+/* Read the usage of process @pid. If it is a supervisor, pass its counter @reaped_cpu to read the usage of
+ * its descendants instead, without the probes; otherwise pass NULL. Return: false if the process has exited
+ * or is exiting. */
+bool gn_process_usage(pid_t pid, const _Atomic uint64_t *reaped_cpu, struct gn_proc_files *files,
 		      struct gn_process_usage *ret);
 
 /* Return whether /proc shows what gn_process_usage() needs, judging by the live process @pid. */

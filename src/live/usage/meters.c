@@ -10,7 +10,7 @@
 /* The time of reaped children is reported in clock ticks, so the sum for a tree may fall by this much. */
 #define ROUNDING (50 * GN_MSEC)
 
-void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, bool is_supervisor)
+void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, const _Atomic uint64_t *reaped_cpu)
 {
 	struct gn_process_usage now = { 0 };
 
@@ -20,14 +20,14 @@ void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, bool is_superv
 	}
 	m->pid = pid;
 	m->memory = 0;
-	if (!pid || !gn_process_usage(pid, is_supervisor, &m->files, &now))
+	if (!pid || !gn_process_usage(pid, reaped_cpu, &m->files, &now))
 		return;
 	/* A child that is reaped during the walk is missed once. If the time stays away, then its parent
 	 * ignores SIGCHLD and the kernel has discarded it. */
-	if (now.cpu + ROUNDING < m->current && gn_process_usage(pid, is_supervisor, &m->files, &now) &&
-	    now.cpu + ROUNDING < m->current)
+	if (now.cpu + ROUNDING < m->current && gn_process_usage(pid, reaped_cpu, &m->files, &now) &&
+	    !now.cpu_unknown && now.cpu + ROUNDING < m->current)
 		m->current = now.cpu;
-	if (now.cpu > m->current) {
+	if (!now.cpu_unknown && now.cpu > m->current) {
 		m->cpu += now.cpu - m->current;
 		m->current = now.cpu;
 	}

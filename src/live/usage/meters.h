@@ -15,9 +15,9 @@ struct gn_process_meter {
 	uint64_t memory; /* resident bytes */
 };
 
-/* Update @m from the process @pid, which is 0 while the node is down. Of a supervisor, only the descendants
- * count. */
-void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, bool is_supervisor);
+/* Update @m from the process @pid, which is 0 while the node is down. For @reaped_cpu, see
+ * gn_process_usage(). */
+void gn_process_meter_read(struct gn_process_meter *m, pid_t pid, const _Atomic uint64_t *reaped_cpu);
 
 struct gn_byte_counts {
 	uint64_t sent, received;

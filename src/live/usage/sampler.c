@@ -10,6 +10,7 @@
 
 #include "live/fidelity/threads.h"
 #include "live/netlink/netlink.h"
+#include "live/node/program/process.h"
 #include "live/shaper/user/frame.h"
 #include "live/usage/header_ring.h"
 #include "live/usage/meters.h"
@@ -182,8 +183,11 @@ static void read_processes(struct sampler *s)
 {
 	s->slice_began = gn_now();
 	for (uint32_t node = 0; node < s->t->n_nodes; node++) {
-		gn_process_meter_read(&s->nodes[node].gossip, s->o->pids[node].gossip, false);
-		gn_process_meter_read(&s->nodes[node].program, s->o->pids[node].supervisor, true);
+		gn_process_meter_read(&s->nodes[node].gossip, s->o->pids[node].gossip, NULL);
+		if (s->t->nodes[node].program)
+			gn_process_meter_read(&s->nodes[node].program, s->o->pids[node].supervisor,
+					      &gn_shared_slice(s->o->shared, gn_runner_of(s->t, node))
+						       ->counters.reaped_cpu);
 		pause_if_due(s);
 	}
 }

@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 
 #include "live/net/far_ends.h"
+#include "live/node/shared.h"
 #include "live/usage/flows.h"
 
 enum gn_sampler_stage {
@@ -68,6 +69,7 @@ struct gn_sampler_options {
 	const struct gn_far_ends *ends;
 	struct gn_sampler_memory *memory;
 	const struct gn_node_pids *pids; /* by node; also in shared memory */
+	const struct gn_shared *shared;	 /* with the nodes */
 	int socket;
 	pid_t parent;
 	bool in_guest;

@@ -85,8 +85,8 @@ static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, boo
 						      .keep = { keep, ends->n_netns + 2 } },
 			  err);
 	if (u->pid == 0)
-		gn_sampler_run(&(struct gn_sampler_options){ u->t, ends, u->memory, u->pids, pair[1], parent,
-							     in_guest });
+		gn_sampler_run(&(struct gn_sampler_options){ u->t, ends, u->memory, u->pids,
+							     &u->nodes->shared, pair[1], parent, in_guest });
 	close(pair[1]);
 	return GN_MIN(u->pid, 0);
 }

@@ -16,6 +16,7 @@
 #include "live/node/container/container.h"
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/api.h"
+#include "live/node/program/probe_usage.h"
 #include "live/node/program/state_watcher.h"
 #include "live/node/program/wipe.h"
 #include "live/node/sandbox.h"
@@ -184,7 +185,7 @@ static void on_child(struct gn_supervisor *k)
 	int status;
 	pid_t pid;
 
-	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+	while ((pid = gn_reap_and_account(&status, &k->own.slice->counters.reaped_cpu)) > 0) {
 		if (gn_state_watchers_reaped(k, pid, status))
 			continue;
 		if (k->prober && gn_exchanger_reaped(k->prober, pid, status))
@@ -395,6 +396,8 @@ static int supervise(struct gn_supervisor *k, struct gn_err *err)
 	atomic_store_explicit(&k->own.slice->counters.informed, 0, memory_order_relaxed);
 	atomic_store_explicit(&k->own.slice->counters.done, 0, memory_order_relaxed);
 	atomic_store_explicit(&k->own.slice->counters.awake, 1, memory_order_release);
+	atomic_store_explicit(&k->own.slice->counters.reaped_cpu, 0, memory_order_relaxed);
+	gn_mark_probes(true);
 	k->sample_at = gn_now() + SAMPLE_INTERVAL;
 	gn_timer_set(&k->loop, &k->sample, k->sample_at);
 	int r = k->program->speaks == GN_SPEAKS_MAELSTROM ? gn_maelstrom_open(k, &k->maelstrom, err) : 0;

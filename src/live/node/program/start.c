@@ -5,6 +5,7 @@
 
 #include "live/node/exchange/exchange.h"
 #include "live/node/program/api.h"
+#include "live/node/program/probe_usage.h"
 #include "live/node/sandbox.h"
 
 #define PROBE_INTERVAL (20 * GN_MSEC) /* interval of readiness probes */
@@ -18,14 +19,24 @@ static pid_t spawn(struct gn_supervisor *k, gn_strv argv, const int stdio[3], co
 	return GN_MAX(pid, 0);
 }
 
+/* Start a process whose resources count as the program's. */
+static pid_t spawn_counted(struct gn_supervisor *k, gn_strv argv, int input, const char *event)
+{
+	gn_mark_probes(false);
+	const pid_t pid = spawn(k, argv, (const int[]){ input, k->ends[0], k->ends[1] }, event);
+
+	gn_mark_probes(true);
+	return pid;
+}
+
 pid_t gn_supervisor_spawn_program(struct gn_supervisor *k, int input)
 {
-	return spawn(k, k->program->command, (const int[]){ input, k->ends[0], k->ends[1] }, NULL);
+	return spawn_counted(k, k->program->command, input, NULL);
 }
 
 pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *event)
 {
-	return spawn(k, words, (const int[]){ GN_STDIO_NULL, k->ends[0], k->ends[1] }, event);
+	return spawn_counted(k, words, GN_STDIO_NULL, event);
 }
 
 /* ---- readiness ---- */
