@@ -33,7 +33,7 @@ STORIES = {
     "none": ([], [], None, True, True),
     "quick": ([(1.1, "follower")], [(1.3, "leader")], True, True, True),
     "slow": ([(1.1, "follower")], [(4.2, "leader")], False, None, True),
-    "split": ([], [(1.3, "leader")], False, False, True),
+    "split": ([], [(1.3, "leader")], False, False, None),
     "needless": ([(2.5, "follower")], [(2.7, "leader")], None, True, False),
 }
 
@@ -122,18 +122,22 @@ class Scenario:
                                               default=self.duration)))
             elif what in ("partition", "down"):
                 periods.append((what, at, at + length))
-        merged = []  # a server that is slow to restart runs into the next fault
-        for what, begin, end in sorted((p for p in periods if p[2] > 0 and p[1] < self.duration), key=lambda p: p[1]):
-            if merged and merged[-1][2] - merged[-1][1] > 1 and begin < merged[-1][2] + self.accuracy(what):
-                merged[-1] = (*merged[-1][:2], max(end, merged[-1][2]))
+        return sorted((p for p in periods if p[2] > 0 and p[1] < self.duration), key=lambda p: p[1])
+
+    def spans(self, periods):
+        """Return the beginning and end of each chain of periods that a client may be unable to tell apart."""
+        spans = []
+        for what, begin, end in periods:
+            if spans and begin < spans[-1][1] + self.accuracy(what):
+                spans[-1][1] = max(end, spans[-1][1])
             else:
-                merged.append((what, begin, end))
-        return merged
+                spans.append([begin, end])
+        return spans
 
     def truth(self, periods, output):
         """Return whether each check holds, or None if that depends on the accuracy."""
         low = [end - begin - self.accuracy(what) for what, begin, end in periods]
-        high = [end - begin + self.accuracy(what) for what, begin, end in periods]
+        high = [end - begin + self.accuracy("any") for begin, end in self.spans(periods)]
         long = {what for what, begin, end in periods if end - begin > 1}
         forgot = sum(line.startswith("forgot") for _, line in output)
 
@@ -157,10 +161,12 @@ class Scenario:
         for what, begin, end in (p for p in periods if p[2] - p[1] > 1):
             seen = max((o for o in outages if o[0] < end and o[1] > begin), key=lambda o: o[1] - o[0],
                        default=(0, 0, None, False))
-            excess = abs(seen[1] - seen[0] - (end - begin)) - self.accuracy(what)
+            first, last = next(span for span in self.spans(periods) if span[1] >= end)
+            length = seen[1] - seen[0]
+            excess = max(end - begin - length, length - (last - first)) - self.accuracy(what)
             cause = min((f for f in self.faults if f[0] in HARMFUL), key=lambda f: abs(f[1] - begin), default=[""])[0]
-            wrong = cause not in ("freeze", "") and not (seen[2] or "").startswith(cause + " s")
-            tally.update(outages=1, inaccurate=excess > 0, missed=seen[1] - seen[0] < 0.5, misattributed=wrong)
+            wrong = cause not in ("freeze", "") and first == begin and not (seen[2] or "").startswith(cause + " s")
+            tally.update(outages=1, inaccurate=excess > 0, missed=length < 0.5, misattributed=wrong)
             tally["excess_ms"] = max(tally["excess_ms"], round(excess * 1000))
             if excess > 0 or wrong:
                 notes.append(f"{cause} from {begin:.3f} to {end:.3f} s shows as {seen}")

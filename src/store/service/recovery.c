@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/service/recovery.h"
 
+#include "store/service/outages.h"
 #include "store/service/state_history.h"
 
 /* A percentile or a rate of fewer requests says nothing about a service. */
@@ -105,10 +106,18 @@ int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *na
 		[GN_SERVICE_P99] = { absent, few, mostly_failed },
 		[GN_SERVICE_LOST_WRITES] = { unwritten },
 	};
+	int64_t pause = 0;
 	int r = 0;
 
 	for (const char *const *sql = doubts[metric]; !r && *sql; sql++)
 		r = doubt(db, *sql, name, bound, j, err);
+	if (!r && (metric == GN_SERVICE_OUTAGE || metric == GN_SERVICE_DOWNTIME))
+		r = gn_longest_jitter_pause(db, name, &pause, err);
+	if (pause > bound)
+		gn_judge(j, GN_CHECK_UNJUDGED,
+			 "a pause of %.0f ms cannot be told from the usual jitter; raise the limit, or set the"
+			 " client's key \"stall\"",
+			 (double)pause / GN_MSEC);
 	return r;
 }
 

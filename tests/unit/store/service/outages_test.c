@@ -12,6 +12,7 @@
 #include "store/service/derive.h"
 #include "store/service/metrics.h"
 #include "store/service/outages.h"
+#include "store/service/recovery.h"
 #include "util/rand.h"
 
 #define MS ((int64_t)GN_MSEC)
@@ -350,13 +351,15 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 static void constant_freezes_do_not_pass_as_jitter(void **state GN_UNUSED)
 {
 	sqlite3 *db = derive((struct run){ .latency = "1000 - t % 1000" });
-	int64_t pause;
+	struct gn_judgment j = { 0 };
 
 	assert_rows(db, "'%d', n", "(SELECT count(*) AS n FROM outage)", "59");
 	sqlite3_close(db);
 	db = derive((struct run){ .latency = BATCHES });
-	assert_int_equal(gn_longest_jitter_pause(db, NULL, &pause, NULL), 0);
-	assert_int_equal(pause, 200 * MS);
+	assert_int_equal(gn_judge_evidence(db, GN_SERVICE_OUTAGE, NULL, 200 * MS, &j, NULL), 0);
+	assert_int_equal(j.outcome, GN_CHECK_PASSED);
+	assert_int_equal(gn_judge_evidence(db, GN_SERVICE_OUTAGE, NULL, 199 * MS, &j, NULL), 0);
+	assert_int_equal(j.outcome, GN_CHECK_UNJUDGED);
 	sqlite3_close(db);
 }
 
