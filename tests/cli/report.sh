@@ -88,6 +88,9 @@ if [ "$(id -u)" = 0 ]; then
 	chown -hR 65534:65534 theirs
 	chmod 755 "$work"
 	same "a symbolic link does not expose root's file" "$(gn report theirs -o - | grep -c "of root")" 0
+	printed=$(setpriv --bounding-set -setuid "$GN" report theirs -o - 2>&1)
+	same "root that cannot switch to the owner fails instead" $? 1
+	has "the error names the capability" "$(tail -c 200 <<<"$printed")" 'cannot access files as user 65534 .*CAP_SETUID'
 	ln -sf "$work/secret" theirs/report.html
 	chown -h 65534 theirs/report.html
 	has "root does not write through a symbolic link" "$(gn report theirs 2>&1)" 'report.html: Permission denied'
