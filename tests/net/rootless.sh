@@ -140,7 +140,7 @@ falls_back "user: root" "only root can run a program as user root" as 65534
 has "without a guest kernel, the run is refused" "$(unshare --mount sh -c 'mount --bind /dev/null "$(command -v linux.uml)" &&
 	exec setpriv --reuid 65534 ./gossipnet run with.yaml --trust -o no' 2>&1)" 'only root can.*user-mode-linux'
 { lan "count: 2" && echo "until: done" && echo "schedule: [{node: n1, run: tc qdisc show | grep netem}]"; } >with.yaml
-has "tc with netem: the guest" "$(user run with.yaml --no-report -o netem | paste -s)" 'guest .*node n1 runs tc with netem.* 1 of 1 commands? passed'
+has "tc with netem: the guest" "$(user run with.yaml --no-report -o netem | paste -s)" 'guest .*node n1 runs tc with netem.*1 of 1 commands? passed'
 has "tc with netem: a warning on the host" "$(user plan with.yaml --kernel host)" 'warning: node n1 runs tc .*use --kernel uml'
 cp "$top/topo/lab-ospf.yaml" with.yaml
 falls_back OSPF "only root can run FRR" as 65534
