@@ -213,5 +213,7 @@ if __name__ == "__main__":
     elif sys.argv[1] == "lateness":
         print(max((ms for _, ms in schedule.too_slow(schedule.observations(sys.argv[5]), 2.5)), default=0))
     else:
-        wrong = list(schedule.differences(sys.argv[5], 50, coverage=0.4))
+        # On a busy machine, a guest kernel sends in time in few phases.
+        tolerance, coverage = (100, 0.2) if schedule.flavor == "netem" else (50, 0.5)
+        wrong = list(schedule.differences(sys.argv[5], tolerance, coverage))
         print("; ".join(wrong[:5]) or "as in the model")

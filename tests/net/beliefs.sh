@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Tests `gossipnet members` on a running network while a node is killed and restarted manually. Also compares
 # the reported beliefs of a live run under random faults with an independent computation.
 . "$(dirname "$0")/../lib.sh"

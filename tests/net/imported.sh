@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Imports a GML network and runs it. For the five most distant pairs of sites, the ping time must equal the
 # round-trip delay of the shortest path within 1 ms + 2 %, and every node must be informed. The test computes
 # the paths from the GML file alone: great circles at 200 km/ms, with a site that lacks coordinates placed at

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # The HTML report of live runs: the paths of events under random faults, and the causes that it reports.
 . "$(dirname "$0")/../lib.sh"
 need_live

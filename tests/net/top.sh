@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Test `gossipnet top` on a running network: its output in a terminal and in a pipe, and its key bindings.
 . "$(dirname "$0")/../lib.sh"
 need_guest

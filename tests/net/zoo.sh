@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
 # Run the checks of imported.sh on two real networks from the Internet Topology Zoo.
 . "$(dirname "$0")/../lib.sh"
 need_root

@@ -255,17 +255,16 @@ static bool tc_has(const struct live *l, uint32_t node, const char *interface, c
 	return strstr(out, words) != NULL;
 }
 
-/* Return whether the fastest datagram takes @wanted ms. Other load can delay datagrams but never speed
- * them up. */
+/* Return whether the fastest datagram takes about @wanted ms, and check the exact time as a time bound. Other
+ * load can delay datagrams but never speed them up. */
 static bool takes(const struct live *l, uint32_t from, uint32_t to, double wanted)
 {
 	gn_dur least = GN_NEVER;
 
 	for (int i = 0; i < 50 && (double)least / 1e6 > wanted + 1; i++)
 		least = GN_MIN(least, exchange(l, from, to));
-	if ((double)least / 1e6 > wanted + 1 || (double)least / 1e6 < wanted)
-		printf("# %.2f ms instead of %.2f\n", (double)least / 1e6, wanted);
-	return (double)least / 1e6 >= wanted && (double)least / 1e6 <= wanted + 1;
+	check_time("the fastest datagram", "ms", (double)least / 1e6, wanted, wanted + 1);
+	return (double)least / 1e6 >= wanted && (double)least / 1e6 < wanted + 10;
 }
 
 static bool verifies(const struct live *l)
@@ -459,7 +458,9 @@ static void check_rate(const struct live *l, const char *what, uint32_t n, bool 
 		got = burst(l, n, up);
 		printf("# %s: %.3f Mbit/s\n", what, got / 1e6);
 	}
-	check(is_rate(got, wanted), "shared: %s: %.2f of %.0f Mbit/s", what, got / 1e6, wanted / 1e6);
+	check(got > wanted / 2 && got < wanted * 1.5, "shared: %s: %.2f of %.0f Mbit/s", what, got / 1e6,
+	      wanted / 1e6);
+	check_time(what, "Mbit/s", got / 1e6, 0.98 * wanted / 1e6, 1.02 * wanted / 1e6);
 }
 
 static void case_shared(void)

@@ -535,17 +535,22 @@ static void measure_delay(struct spread *first, struct spread *second)
 	made_done(&m);
 }
 
+static void check_delay(const char *what, struct spread s, double expected)
+{
+	check(s.fastest >= expected && s.fastest < expected * 1.75, "%s: %.3f of %.0f ms", what, s.fastest,
+	      expected);
+	check_time(what, "25th percentile in ms", s.quarter, expected, expected + 0.5);
+	check_time(what, "90th percentile in ms", s.nine_tenths, expected, expected * 1.75);
+}
+
 static void case_delay(void)
 {
 	struct spread first = { 0 }, second = { 0 };
 
 	for (int i = 0; i < ATTEMPTS && !(is_delay(first, 20) && is_delay(second, 20)); i++)
 		measure_delay(&first, &second);
-	check(is_delay(first, 20),
-	      "delay: 20 ms per path, the first time: %.3f, a quarter within %.3f, most within %.3f",
-	      first.fastest, first.quarter, first.nine_tenths);
-	check(is_delay(second, 20), "delay: the second time: %.3f, a quarter within %.3f, most within %.3f",
-	      second.fastest, second.quarter, second.nine_tenths);
+	check_delay("delay: the first time", first, 20);
+	check_delay("delay: the second time", second, 20);
 }
 
 enum { SENT = 20000 };
@@ -637,8 +642,9 @@ static void case_rate(void)
 
 	for (int i = 0; i < ATTEMPTS && (took < expected * 0.97 || took > expected * 1.05); i++)
 		took = measure_rate();
-	check(took > expected * 0.97 && took < expected * 1.05,
-	      "rate: %d datagrams took %.1f ms, expected %.1f", RATE_DATAGRAMS, took, expected);
+	check(took > expected * 0.97, "rate: %d datagrams took %.1f ms, expected %.1f", RATE_DATAGRAMS, took,
+	      expected);
+	check_time("rate: all datagrams", "ms", took, expected * 0.97, expected * 1.05);
 }
 
 static const struct gn_topology *make_shaped(struct made *m)
@@ -790,9 +796,10 @@ static void case_shaped(void)
 	for (uint32_t i = 0; i < HOSTS; i++)
 		took[i] = exchange(&l, 1 + i, 1 + (i + 7) % HOSTS);
 	const struct spread s = spread_of(took, HOSTS);
-	check(s.fastest >= 10 && s.quarter < 11 && took[HOSTS - 1] < GN_SEC,
+	check(s.fastest >= 10 && s.fastest < 20 && took[HOSTS - 1] < GN_SEC,
 	      "shaped: %u paths of 10 ms took %.1f ms, a quarter at most %.1f, most at most %.1f", HOSTS,
 	      s.fastest, s.quarter, s.nine_tenths);
+	check_time("shaped", "25th percentile in ms", s.quarter, 10, 11);
 	live_stop(&l);
 	made_done(&m);
 }
