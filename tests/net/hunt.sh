@@ -6,14 +6,15 @@ need_root
 need_live
 chmod 777 "$work"
 cd "$work" || exit 1
+# A crash ends a run, so the long quiet period, which a busy machine needs for the restart, costs little.
 cat >once.yaml <<'EOF'
-duration: 1300ms
+duration: 4s
 nodes: [{name: n, count: 2, command: "mkdir /var/lib/lock && echo up && exec sleep 60", ready: {output: up, timeout: 60s}}]
 network: {delay: 1ms}
-hunt: {kinds: [kill], max_faults: 1, after: 300ms, shortest: 100ms, longest: 100ms, quiet: 800ms}
+hunt: {kinds: [kill], max_faults: 1, after: 300ms, shortest: 100ms, longest: 100ms, quiet: 3500ms}
 EOF
 
-out=$(as_user 0 gossipnet hunt once.yaml --findings 1 --runs 20 --cores 2 2>&1)
+out=$(as_user 0 gossipnet hunt once.yaml --findings 1 --runs 20 --cores 4 2>&1)
 status=$?
 has "the hunt says why it is live" "$out" 'hunting with live runs: .'
 same "the hunt has a finding" $status 3

@@ -158,7 +158,7 @@ link_faults() { # SHAPER
 	main=$!
 	if listed links; then ok "links.yaml runs"; else not_ok "links.yaml runs: $(cat links.log)" && finish; fi
 
-	# Manual changes. The first command waits until the run has started.
+	wait_for_start $main
 	out=$(gn set links a5-lan delay=25ms for=8s)
 	has "a manual change" "$out" '^done, [0-9.]+ s after'
 	if [ "$1" = netem ]; then
