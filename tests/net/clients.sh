@@ -101,7 +101,9 @@ write='node: c, rate: 50, until: 1s, timeout: 60s, http: {url: "http://$TARGET/p
 redis='node: c, target: redis, rate: 20, until: 1s, timeout: 60s'
 {
 	printf '%s\n' 'until: done' 'network: {delay: 1ms}' 'nodes:'
-	for name in all each lines; do server $name forget:200:300; done
+	for name in all each lines; do
+		echo "  - {name: $name, command: FORGETFUL=1 exec ./stalling_server 80, ready: {port: 80}}"
+	done
 	for name in plain dead; do server $name; done
 	cat <<Y
   - {name: redis, command: "exec redis-server --protected-mode no --save ''", ready: {port: 6379}}

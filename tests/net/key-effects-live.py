@@ -289,7 +289,7 @@ BOUND = ("nodes: {name: ~a}, {name: ~b, count: 2, command: sleep 999}, {name: ~c
          "links: {between: [~a, ~b]}, {between: [~a, ~c]}\nduration: 1500ms\nschedule: {at: 1s, pause: ~b1}\n"
          "sql: SELECT passed FROM grade\nclients: {name: good, node: ~a, command: sleep 0.01, timeout: 9s}, "
          "{name: flaky, node: ~a, command: 'mkdir /tmp/1 && exec sleep 1.5; ! mkdir /tmp/2 # $VALUE', "
-         "timeout: 9s, stall: 1ms, verify: {command: echo nothing}}\nchecks: {@ %s}")
+         "timeout: 9s, stall: 1ms, verify: {command: echo none, expect: .}}\nchecks: {@ %s}")
 add("alone", "checks.", BOUND % "", max_outage=("0s", "10m"), max_downtime=("0s", "10m"),
     max_error_rate=("0%", "100%"), max_latency=("0s", "10m"), max_lost_writes=(0, 99))
 add("alone", "checks.", BOUND.replace("duration: 1500ms", "duration: 2s") % "",
@@ -322,7 +322,7 @@ add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, command
     timeout=("60s", "1ms"))
 add("clients", "clients.", CLIENT % "@", command=("exit 0", "exit 1"))
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~b, every: 1s}", api=("command: exit", "true"))
-# The read-back finds the value if the exchange succeeds, because the server's reply repeats the request.
+# If the exchange succeeds, its constant reply is that of an empty store. Otherwise the losses are unknown.
 VERIFY = CLIENT % "http: 'http://~b/put/$VALUE', verify: {%s},"
 for prefix, template, end in (("clients.", CLIENT % "%s,", ""),
                               ("clients.verify.", VERIFY % "timeout: 2s, %s", "end: '\\n',")):
@@ -339,10 +339,10 @@ for prefix, template, end in (("clients.", CLIENT % "%s,", ""),
         add("clients", f"{prefix}{kind}.", SOCKET % "port: 80", send=(r'"echo a\\n"', r'"echo b\\n"'))
     add("clients", prefix + "tcp.", template % 'tcp: {@ port: 80, send: "echo a\\n"}, expect: ^a',
         end=("a", "resp"))
-add("clients", "clients.verify.", VERIFY % "@", command=("echo $VALUE", "echo"))
+add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, expect: a", command=("echo a", "echo b"))
 add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, http: 'http://~b/get/$VALUE'", expect="other",
     found="other")
-add("clients", "clients.verify.", VERIFY % "@ command: sleep 1.5; echo $VALUE", timeout=("60s", "1ms"))
+add("clients", "clients.verify.", VERIFY % "@ command: sleep 0.1; echo a, expect: a", timeout=("60s", "1ms"))
 
 # ---- shaping ----
 # The kernel does not report its delay table. With ./early, a packet leaves at once instead of after 6 s.

@@ -8,6 +8,7 @@
  * server reads nothing. During `refuse`, its sockets are closed. During `forget`, it acknowledges writes
  * without storing them, and prints "forgot VALUE". It prints "stall begins NS" and "stall ends NS", with the
  * true times, for each period. It listens on IPv4, or on IPv6 if the variable ONLY_IPV6 is set.
+ * With the variable FORGETFUL, it forgets every seventh write.
  *
  * It serves lines over TCP and UDP, and HTTP on the same TCP port, where "GET /put/x" and "POST /put" with
  * the body x stand for the line "put x":
@@ -45,7 +46,7 @@ static struct gn_event_loop loop;
 static struct gn_descriptor listener, datagrams;
 static struct connection *connections[CONNECTIONS_MAX];
 static struct gn_buffer values;
-static unsigned accepted;
+static unsigned accepted, writes;
 static gn_time first_request;
 static bool forgetting;
 
@@ -65,7 +66,7 @@ static struct reply answer(const char *request, bool reused)
 	if (!first_request)
 		first_request = gn_now();
 	if (!strncmp(request, "put ", 4)) {
-		if (forgetting)
+		if (forgetting || (getenv("FORGETFUL") && ++writes % 7 == 0))
 			printf("forgot %s", line);
 		else
 			gn_buffer_add(&values, line, n, SIZE_MAX);

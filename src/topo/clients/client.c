@@ -135,11 +135,6 @@ static const struct gn_yaml *request_key(const struct gn_raw_exchange *raw, enum
 	return keys[kind]->at;
 }
 
-static bool uses_target(const struct gn_exchange_plan *x)
-{
-	return gn_exchange_uses(x, "TARGET") || gn_exchange_uses(x, "TARGET_IP");
-}
-
 static void check_variables(struct draft *d, const struct gn_exchange_plan *x, const struct gn_yaml *key)
 {
 	if (gn_exchange_uses(x, "{VALUE") || gn_exchange_uses(x, "{TARGET") ||
@@ -147,7 +142,7 @@ static void check_variables(struct draft *d, const struct gn_exchange_plan *x, c
 		gn_diag_error(d->p->diag, key->loc,
 			      "$VALUE, $TARGET and $TARGET_IP are replaced in the text and are not in the "
 			      "environment; write them without braces");
-	else if (uses_target(x) && !d->raw->target.at)
+	else if (gn_exchange_uses_target(x) && !d->raw->target.at)
 		gn_diag_error(
 			d->p->diag, key->key_loc,
 			"the request goes to $TARGET, but the client has no target; add the key \"target\"");
@@ -173,7 +168,7 @@ static void check_target(struct draft *d)
 {
 	const struct gn_client_plan *c = d->c;
 
-	if (!c->n_targets || uses_target(&c->exchange) ||
+	if (!c->n_targets || gn_exchange_uses_target(&c->exchange) ||
 	    (c->n_targets == 1 && (c->exchange.server == *c->targets || c->exchange.server == GN_NONE)))
 		return;
 	gn_diag_error(d->p->diag, d->raw->target.at->key_loc,

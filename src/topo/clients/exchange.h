@@ -41,6 +41,11 @@ const char *gn_exchange_kind_name(enum gn_transport_kind kind);
 /* Return whether the request or the expected reply contains the variable @name, given without "$". */
 bool gn_exchange_uses(const struct gn_exchange_plan *plan, const char *name);
 
+static inline bool gn_exchange_uses_target(const struct gn_exchange_plan *plan)
+{
+	return gn_exchange_uses(plan, "TARGET") || gn_exchange_uses(plan, "TARGET_IP");
+}
+
 /* Return whether @text, which may be NULL, contains the variable @name. */
 bool gn_template_uses(const char *text, const char *name);
 

@@ -11,7 +11,7 @@
 struct gn_acknowledgment {
 	gn_dur latency;
 	uint32_t number, target;
-	enum { GN_WRITE_UNVERIFIED, GN_WRITE_LOST, GN_WRITE_FOUND } state;
+	bool found; /* by the read-back */
 };
 
 struct gn_client {

@@ -71,7 +71,7 @@ static void remember(struct gn_client *c, const struct gn_client_record *r)
 		c->out_of_memory = true;
 	else
 		c->writes[c->n_writes++] =
-			(struct gn_acknowledgment){ r->latency, r->number, r->target, GN_WRITE_UNVERIFIED };
+			(struct gn_acknowledgment){ r->latency, r->number, r->target, false };
 }
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)

@@ -1,0 +1,103 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# The read-back calls a write found or lost only on evidence, and waits for slow replies. Each client has its
+# own store in one server, whose behavior the names in the URLs select.
+# shellcheck disable=SC2016
+. "$(dirname "$0")/../lib.sh"
+need_root
+cd "$work" || exit 1
+chmod 755 .
+
+cat >stores.py <<'P'
+import asyncio, collections, json, os
+stores, reads = collections.defaultdict(list), collections.Counter()
+KEEPS = {"all": lambda n: True, "holes": lambda n: n % 5, "old": lambda n: not 15 <= n < 20,
+         "new": lambda n: n >= 20, "nothing": lambda n: False, "closed": lambda n: n < 15}
+async def answer(verb, argument, value):
+    store = stores[value[:6] if value else argument]
+    reads[verb] += 1
+    if verb == "put":
+        if KEEPS[argument](int(value[7:])):
+            store.append(value)
+        return (503 if argument == "closed" and int(value[7:]) >= 20 else 200), "ok"
+    if verb == "slow":
+        await asyncio.sleep(3.5)
+    if verb == "swallow" and reads[verb] == 3 or verb == "replica" and os.environ["NAME"] == "s1":
+        await asyncio.sleep(999)
+    if verb == "html" or verb == "later" and reads[verb] > 10 or verb == "once" and reads[verb] < 3:
+        return 200, "<html>back soon</html>"
+    if verb == "echo":
+        return 200, json.dumps({"key": value, "found": value in store})
+    if value:
+        return (200, value) if value in store else (500 if verb == "strict" else 404, "no " + value)
+    shown = {"first": store[:5], "last": store[-5:], "hashed": sorted(store, key=lambda v: v[::-1])[:5],
+             "hex": [v.encode().hex() for v in store]}
+    return 200, json.dumps(shown.get(verb, store))
+async def serve(reader, writer):
+    try:
+        while True:
+            path = (await reader.readuntil(b"\r\n\r\n")).split()[1].decode()
+            status, body = await answer(*(path + "/").split("/")[1:4])
+            writer.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+    except (OSError, EOFError):
+        writer.close()
+async def main():
+    await (await asyncio.start_server(serve, "0.0.0.0", 80, backlog=999)).serve_forever()
+asyncio.run(main())
+P
+
+# The columns: the client, the writes that its store keeps, `verify`, and the expected "lost|unverified|reason".
+# @ is the common beginning of the client's values. A verdict of "unknown" takes the whole timeout.
+cases='
+echo      holes   http: "http://s2/echo/-/$VALUE"                                 => \|20\|.*never written.*"found"
+any       holes   http: "http://s2/echo/-/$VALUE", found: key                     => \|20\|.*never written
+found     holes   http: "http://s2/echo/-/$VALUE", found: "true"                  => 4\|0\|$
+strict    all     http: "http://s2/strict/-/$VALUE"                               => 0\|0\|$
+swallowed holes   http: "http://s2/swallow/-/$VALUE", timeout: 6s                 => 4\|0\|$
+later     all     http: "http://s2/later/-/$VALUE", timeout: 5s                   => \|10\|.*no longer finds
+each-html all     http: "http://s2/html/-/$VALUE", timeout: 5s                    => \|20\|no value.*back soon
+each-new  new     http: "http://s2/get/-/$VALUE"                                  => 20\|0\|$
+each-none nothing http: "http://s2/get/-/$VALUE"                                  => 20\|0\|$
+html      all     http: "http://s2/html/@", timeout: 5s                           => \|20\|no value.*back soon
+once      all     http: "http://s2/once/@"                                        => 0\|0\|$
+hex       all     http: "http://s2/hex/@", expect: ., timeout: 5s                 => \|20\|no value.*unencoded
+pipeline  all     command: "false | cat", timeout: 5s                             => \|20\|no value
+first     all     http: "http://s2/first/@", expect: ., timeout: 5s               => \|15\|.*one page
+last      all     http: "http://s2/last/@", timeout: 5s                           => \|1[0-5]\|.*one page
+hashed    all     http: "http://s2/hashed/@", timeout: 5s                         => \|15\|.*one page
+holes     holes   http: "http://s2/list/@"                                        => 4\|0\|$
+newest    old     http: "http://s2/list/@"                                        => 5\|0\|$
+wiped     new     http: "http://s2/list/@"                                        => 20\|0\|$
+discards  nothing http: "http://s2/list/@"                                        => 20\|0\|$
+read-only closed  http: "http://s2/list/@"                                        => 5\|0\|$
+slow      all     http: "http://s2/slow/@", timeout: 6s                           => 0\|0\|$
+silent    all     http: "http://$TARGET/replica/@", timeout: 6s                   => 0\|0\|$'
+cases=${cases#$'\n'}
+
+{
+	echo 'duration: 400ms
+network: {delay: 1ms}
+nodes: [{name: s, count: 2, command: exec /usr/bin/python3 -S stores.py, ready: {port: 80}}, {name: c}]
+clients:'
+	id=0
+	while read -r name keeps rest; do
+		verify=${rest%=>*} timeout=60s target=
+		[ "$name" = slow ] && timeout=3s
+		[ "$name" = silent ] && target='target: s,'
+		echo "  - {name: $name, node: c, rate: 50, timeout: $timeout, $target"
+		echo "     http: {url: 'http://s2/put/$keeps/\$VALUE', headers: {To: '${target:+\$TARGET}'}},"
+		echo "     verify: {${verify//@/$(printf gn%04d $((id + 1)))}}}"
+		id=$((id + 1))
+	done <<<"$cases"
+} >stores.yaml
+gn run stores.yaml -q --no-report -o stores 2>/dev/null
+completed stores $?
+
+while read -r name _ rest; do
+	has "$name" "$(sql stores/run.db "SELECT lost, unverified, reason FROM durability JOIN client ON id = client
+		WHERE name = '$name'")" "^${rest#*=> }"
+done <<<"$cases"
+same "only proven losses are listed" "$(sql stores/run.db 'SELECT count(*) FROM lost_write')" \
+	"$(sql stores/run.db 'SELECT sum(lost) FROM durability')"
+same "control writes are not requests" "$(sql stores/run.db 'SELECT DISTINCT count(*) FROM request GROUP BY client')" 20
+finish
