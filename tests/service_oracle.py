@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 """service_oracle.py SCENARIOS JOBS [FIRST_SEED]: compare live runs with what a scripted server knows.
 
-Each seed combines the server's latency, jitter, load and batching with a kind of client and one to four faults.
-Three more nodes play a scripted election. The output has a line for each discrepancy, then the totals.
+Each seed combines the server's latency, jitter, load and batching with a kind of client and one to four
+faults. Three more nodes play a scripted election. The output has each discrepancy, then the totals.
 tests/sim/service.c does the same for many more scenarios with a model.
 """
 import json
@@ -22,13 +22,15 @@ REQUESTS = {
     "http": "http://$TARGET:7000/put/$VALUE",
     "tcp": {"port": 7000, "send": "put $VALUE\n"},
     "udp": {"port": 7000, "send": "put $VALUE\n"},
-    "command": ["bash", "-c", 'exec 3<>/dev/tcp/s/7000 && echo "$0" >&3 && read -u 3 && echo $REPLY', "put $VALUE"],
+    "command": ["bash", "-c", 'exec 3<>/dev/tcp/s/7000 && echo "$0" >&3 && read -u 3 && echo $REPLY',
+                "put $VALUE"],
     "api": True,
 }
 HARMFUL = ["pause", "kill", "power-off", "partition", "down", "freeze"]
 HARMLESS = ["pause idle", "kill idle", "cut idle", "delay"]
-# The leader r1 is cut off from 1 s to 2 s, unless the election is needless. A story has the changes of role in r1
-# and r2, and says whether agree_within, `eventually: agreed` and max_needless_elections hold; None is not judged.
+# The leader r1 is cut off from 1 s to 2 s, unless the election is needless. A story has the changes of
+# role in r1 and r2, and says whether agree_within, `eventually: agreed` and max_needless_elections hold.
+# None allows any outcome.
 STORIES = {
     "none": ([], [], None, True, True),
     "quick": ([(1.1, "follower")], [(1.3, "leader")], True, True, True),
@@ -49,7 +51,8 @@ def role_node(name, first, changes):
 class Scenario:
     def __init__(self, seed):
         r = random.Random(seed)
-        self.seed, self.kind, self.story = seed, list(REQUESTS)[seed % 5], list(STORIES)[seed // 5 % 5 - seed % 5]
+        self.seed, self.kind = seed, list(REQUESTS)[seed % 5]
+        self.story = list(STORIES)[seed // 5 % 5 - seed % 5]
         self.interval = 0.1 if self.kind == "command" else r.choice([0.02, 0.05, 0.1])
         self.server = {"latency": r.choice([0, 0.02]), "jitter": r.choice([0, 0.02, 0.06]),
                        "batch": r.choice([0, 0, 0.1]), "work": r.choice([0, 0, 0.5, 0.95]) * self.interval,
@@ -72,9 +75,10 @@ class Scenario:
 
     def entry(self, what, at, length):
         action = {"partition": {"partition": [["s"]]}, "down": {"down": ["s", "lan"]},
-                  "cut idle": {"cut": ["idle", "s"]}, "delay": {"set": ["c", "lan"], "delay": "60ms"}}.get(what)
+                  "cut idle": {"cut": ["idle", "s"]}, "delay": {"set": ["c", "lan"], "delay": "60ms"}}
         verb, _, node = what.partition(" ")
-        return {"at": f"{at:.3f}s", **(action or {verb: node or "s"}), **({"for": f"{length}s"} if length else {})}
+        return {"at": f"{at:.3f}s", **action.get(what, {verb: node or "s"}),
+                **({"for": f"{length}s"} if length else {})}
 
     def checks(self):
         limit = f"{self.limit}s"
@@ -115,7 +119,7 @@ class Scenario:
 
     def unavailable(self, output):
         """Return the cause, beginning and end of each period in which the server was unavailable."""
-        periods = [("frozen", t - float(line.split()[1]), t) for t, line in output if line.startswith("frozen")]
+        periods = [("frozen", t - float(line.split()[1]), t) for t, line in output if "frozen " in line]
         for what, at, length in self.faults:
             if what in ("kill", "power-off"):
                 periods.append((what, at, min((t for t, line in output if line == "up" and t > at),
@@ -144,8 +148,10 @@ class Scenario:
         def holds(broken, healthy):
             return False if broken else True if healthy and not self.dies else None
         return dict(zip(("agreement", "agreed", "elections"), STORIES[self.story][2:]),
-                    outage=holds(self.dies or max(low, default=0) > self.limit, max(high, default=0) <= self.limit),
-                    downtime=holds(self.dies or sum(max(x, 0) for x in low) > self.limit, sum(high) <= self.limit),
+                    outage=holds(self.dies or max(low, default=0) > self.limit,
+                                 max(high, default=0) <= self.limit),
+                    downtime=holds(self.dies or sum(max(x, 0) for x in low) > self.limit,
+                                   sum(high) <= self.limit),
                     errors=holds("kill" in long, max(high, default=0) < 0.4),
                     latency=holds(self.kind != "api" and any(what == "frozen" and end - begin > 1.25
                                                              for what, begin, end in periods),
@@ -155,23 +161,25 @@ class Scenario:
     def compare(self, db):
         tally, notes = Counter(), []
         output = db.execute("SELECT t_ns / 1e9, line FROM output WHERE node = 1").fetchall()
-        outages = db.execute("SELECT o.t_ns / 1e9, o.until_ns / 1e9, title, o.t_ns IN (SELECT t_ns FROM candidate)"
+        outages = db.execute("SELECT o.t_ns / 1e9, o.until_ns / 1e9, ifnull(title, '')"
                              " FROM outage AS o LEFT JOIN fault ON id = fault").fetchall()
         periods = self.unavailable(output)
         for what, begin, end in (p for p in periods if p[2] - p[1] > 1):
             seen = max((o for o in outages if o[0] < end and o[1] > begin), key=lambda o: o[1] - o[0],
-                       default=(0, 0, None, False))
+                       default=(0, 0, ""))
             first, last = next(span for span in self.spans(periods) if span[1] >= end)
             length = seen[1] - seen[0]
             excess = max(end - begin - length, length - (last - first)) - self.accuracy(what)
-            cause = min((f for f in self.faults if f[0] in HARMFUL), key=lambda f: abs(f[1] - begin), default=[""])[0]
-            wrong = cause not in ("freeze", "") and first == begin and not (seen[2] or "").startswith(cause + " s")
+            cause = min((f for f in self.faults if f[0] in HARMFUL), key=lambda f: abs(f[1] - begin),
+                        default=[""])[0]
+            wrong = cause not in ("freeze", "") and first == begin and not seen[2].startswith(cause + " s")
             tally.update(outages=1, inaccurate=excess > 0, missed=length < 0.5, misattributed=wrong)
             tally["excess_ms"] = max(tally["excess_ms"], round(excess * 1000))
             if excess > 0 or wrong:
                 notes.append(f"{cause} from {begin:.3f} to {end:.3f} s shows as {seen}")
-        tally["misattributed"] += sum("idle" in (o[2] or "") or "r1" in (o[2] or "") for o in outages)
-        truth, grades = self.truth(periods, output), db.execute("SELECT title, passed, reason FROM grade").fetchall()
+        tally["misattributed"] += sum("idle" in o[2] or "r1" in o[2] for o in outages)
+        truth = self.truth(periods, output)
+        grades = db.execute("SELECT title, passed, reason FROM grade").fetchall()
         tally["incomplete"] += len(grades) != len(self.checks())
         for name, passed, reason in grades:
             if truth[name] is not None:

@@ -5,9 +5,10 @@
     scripted_server.py [KEY=SECONDS]...    serve "put VALUE" and "all" as lines on TCP and UDP, and over HTTP
     scripted_server.py client INTERVAL     put values into the node s, and report them through the node API
 
-A request takes `work` in a queue, then `latency` and up to `jitter`, and waits for the next multiple of `batch`.
-`freeze=AT:LENGTH` stops the server at a time after the first request of its first start. With `forget=N`, it
-acknowledges every Nth value without storing it. It prints "up", "frozen SECONDS" and "forgot VALUE".
+A request takes `work` in a queue, then `latency` and up to `jitter`, and waits for the next multiple of
+`batch`. `freeze=AT:LENGTH` stops the server at a time after the first request of its first start. With
+`forget=N`, it acknowledges every Nth value without storing it.
+It prints "up", "frozen SECONDS" and "forgot VALUE".
 """
 import heapq
 import itertools
@@ -42,8 +43,9 @@ def client(interval):
 
 class Server:
     def __init__(self, options):
-        self.freeze = [] if os.path.exists(STORE) else [float(x) for x in options.pop("freeze", "").split(":") if x]
-        self.o = {key: float(value) for key, value in options.items() if key != "freeze"}
+        freeze = options.pop("freeze", "")
+        self.freeze = [float(x) for x in freeze.split(":") if x and not os.path.exists(STORE)]
+        self.o = {key: float(value) for key, value in options.items()}
         self.store = open(STORE, "ab", 0)
         self.listener = socket.create_server(("", PORT), backlog=1024)
         self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -64,7 +66,8 @@ class Server:
             self.store.write(words[1] + b"\n")
         self.busy_until = max(self.busy_until, now) + self.o["work"]
         due = self.busy_until + self.o["latency"] + random.random() * self.o["jitter"]
-        heapq.heappush(self.replies, (due + (-due % self.o["batch"] if self.o["batch"] else 0), number, send, b"ok\n"))
+        due += -due % self.o["batch"] if self.o["batch"] else 0
+        heapq.heappush(self.replies, (due, number, send, b"ok\n"))
 
     def read(self, s):
         try:

@@ -55,5 +55,12 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err)
 	/* A table that an older file lacks was a temporary one too. */
 	if (!r && !missing && gn_schema_add_missing(db))
 		r = gn_run_end(db, SQLITE_ERROR, err);
-	return r || !missing ? r : derive(db, err);
+	if (r || !missing)
+		return r;
+	/* Otherwise each row would be a transaction. */
+	r = gn_db_execute(db, "SAVEPOINT derive", GN_NO_ARGS, err);
+	if (!r)
+		r = derive(db, err);
+	sqlite3_exec(db, "RELEASE derive", NULL, NULL, NULL);
+	return r;
 }
