@@ -243,13 +243,20 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 {
 	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
 	const bool is_service = gn_run_has_service(db);
+	char ended_by[16];
 
 	gn_json_open(j, "headline", '[');
 	doubt(db, j);
+	/* Like the verdict, an early stop qualifies everything else. */
+	const bool stopped = is_service && !live && gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by)) &&
+			     (!strcmp(ended_by, "killed") || !strcmp(ended_by, "interrupt"));
+
+	if (stopped)
+		ending(db, live, j);
 	const int alarms = gn_facts_visit(db, GN_FACTS_ALARMS, live, add_fact, j, err);
 	int r = GN_MIN(alarms, 0);
 
-	if (is_service)
+	if (is_service && !stopped)
 		ending(db, live, j);
 	for (int which = GN_FACTS_OUTAGE; is_service && !r && which <= GN_FACTS_OTHERS; which++) {
 		const int n = gn_facts_visit(db, which, live, add_fact, j, err);
@@ -272,6 +279,6 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 	duplicates(db, j);
 	sent(db, j);
 	gn_json_close(j, ']');
-	gn_json_integer(j, "alarms", alarms);
+	gn_json_integer(j, "alarms", alarms + stopped);
 	return r;
 }

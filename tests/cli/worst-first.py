@@ -52,6 +52,10 @@ for i, (more, sentence) in enumerate([
     run = store(f"fact{i}", sql)
     first = [summary(run).splitlines()[0], report(run)["headline"][0]]
     case(f"first: {sentence}", all(line.startswith(sentence) for line in first), first)
+first = report(store("killed", outage(1, 3, 9) + TOLERATED + "REPLACE INTO meta VALUES('ended_by', 'killed');"
+                     "DELETE FROM meta WHERE key = 'verdict'"))["headline"]
+case("a killed run says so first, and does not blame the service",
+     first[0].startswith("The run was killed") and "recovered" not in str(first), first)
 healthy = store("healthy")
 case("a healthy run has no alarm",
      report(healthy)["alarms"] == 0 and "outage" not in summary(healthy), summary(healthy))
