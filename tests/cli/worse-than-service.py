@@ -59,6 +59,8 @@ gate("an outage in 1 of 5", healthy, runs(outage(2, 1, 2), 1),
      "^1 .*longest outage of near: the runs vary too much")
 rarely = runs(LOST, 1)
 gate("lost writes in 4 of 5 runs against 1", rarely, runs(LOST, 4), "^1 .*cannot judge lost writes")
+gate("that doubt is named before others", rarely, runs(LOST + outage(1, 1, 2), 3),
+     "^1 .*cannot judge lost writes")
 gate("equally rare losses pass", rarely, rarely, "^0 $")
 gate("lost writes are named first", healthy, runs(LOST + slower(2)), "^3 .*: lost writes infinite, ")
 gate("writes that were not read back", healthy,
@@ -98,6 +100,8 @@ for key, value in [("failure", "support"), ("ended_by", "failure"), ("ended_by",
                    ("verdict", "invalid")]:
     spoiled = runs(f"REPLACE INTO meta VALUES('{key}', '{value}')", 1)
     gate(f"a run of B with {key} {value}", healthy, spoiled, "^1 .*1 of 5 runs are unusable")
+gate("lost writes count in an invalid run", spoiled,
+     runs("REPLACE INTO meta VALUES('verdict', 'invalid');" + LOST, 1), "^3 .*: lost writes infinite$")
 gate("an unusable run of A", spoiled, healthy, "^0 .*excludes")
 
 (WORK / spoiled / "0/run.db").unlink()

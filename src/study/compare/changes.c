@@ -405,34 +405,44 @@ static int add_change(const struct runs *s, size_t cost, struct gn_cost_changes 
 
 /* ---- clients and states ---- */
 
-/* Estimate the metric @c->cost of the client or state @name. Return: 0 or -ENOMEM. */
-static int estimate_subject(const struct runs *s, const char *name, struct gn_cost_change *c)
+/* Collect the metric @c->cost of the client or state @name in the runs of the side @k. A write that was lost
+ * counts even in a run with a flaw. Return: the number of runs that should have the metric. */
+static size_t collect_subject(const struct runs *s, int k, const char *name, struct gn_cost_change *c,
+			      struct gn_cost_sample *ret)
 {
-	struct gn_cost_sample of[2] = { { s->scratch[0], s->scratch[2], 0 },
-					{ s->scratch[1], s->scratch[3], 0 } };
-	const struct gn_compared_subject *subjects[2] = { gn_compared_subject(&s->sides[0], name),
-							  gn_compared_subject(&s->sides[1], name) };
-	size_t runs[2] = { 0, 0 };
+	const struct gn_compared_side *side = &s->sides[k];
+	const struct gn_compared_subject *subject = gn_compared_subject(side, name);
+	const size_t metric = c->cost - GN_COST_SERVICE;
+	size_t runs = 0;
 
-	for (const struct run *run = s->all; run < s->all + s->n; run++) {
-		const struct gn_compared_subject *subject = subjects[run->side];
-		const struct gn_service_value *v =
-			subject ? &subject->of_run[run->index][c->cost - GN_COST_SERVICE] : NULL;
-		struct gn_cost_sample *to = &of[run->side];
+	*ret = (struct gn_cost_sample){ s->scratch[k], s->scratch[2 + k], 0 };
+	for (size_t i = 0; subject && i < side->n; i++) {
+		const struct gn_service_value *v = &subject->of_run[i][metric];
 
-		runs[run->side]++;
-		if (!v || isnan(v->value))
+		if (side->flaws[i] && !(metric == GN_SERVICE_LOST_WRITES && v->value > 0))
+			continue;
+		runs++;
+		if (isnan(v->value))
 			continue;
 		c->of_many |= subject->of_many;
-		to->low[to->n] = v->value;
-		to->high[to->n++] = *v->unknown ? INFINITY : v->value;
-		if (run->side && *v->unknown)
+		ret->low[ret->n] = v->value;
+		ret->high[ret->n++] = *v->unknown ? INFINITY : v->value;
+		if (k && *v->unknown)
 			snprintf(c->unknown, sizeof(c->unknown), "%s", v->unknown);
 	}
-	if (of[1].n * runs[0] < of[0].n * runs[1])
+	return runs;
+}
+
+/* Return: 0 or -ENOMEM. */
+static int estimate_subject(const struct runs *s, const char *name, struct gn_cost_change *c)
+{
+	struct gn_cost_sample a, b;
+	const size_t in_a = collect_subject(s, 0, name, c, &a), in_b = collect_subject(s, 1, name, c, &b);
+
+	if (b.n * in_a < a.n * in_b)
 		snprintf(c->unknown, sizeof(c->unknown),
-			 "%zu of %zu runs of B have no value for it; check them", runs[1] - of[1].n, runs[1]);
-	return gn_cost_estimate(c, &of[0], &of[1]);
+			 "%zu of %zu runs of B have no value for it; check them", in_b - b.n, in_b);
+	return gn_cost_estimate(c, &a, &b);
 }
 
 /* Add a metric of the service for each client or state that has it, so that none hides behind a worse one. */

@@ -259,7 +259,17 @@ static int cannot_judge(const struct gn_cost_change *c, double limit, struct gn_
 	return gn_fail(err, -ENODATA, "--worse-than cannot judge %s: %s", c->title, why);
 }
 
-/* Name the crashes and lost writes first, and of the median and the mean of a time only one. */
+/* Return the metric for step @i of two passes, the first over the crashes and lost writes; or NULL. */
+static const struct gn_cost_change *gravest_first(const struct gn_cost_changes *changes, size_t i)
+{
+	const struct gn_cost_change *c = &changes->all[i % changes->n];
+	const bool is_grave =
+		c->cost == GN_COST_CRASHES || c->cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES;
+
+	return is_grave == (i < changes->n) ? c : NULL;
+}
+
+/* Of the median and the mean of a time, only one is named. */
 static void list_worse(const struct gn_cost_changes *changes, const struct gn_cost_limits *l,
 		       char worse[GN_COSTS_WORSE])
 {
@@ -267,11 +277,9 @@ static void list_worse(const struct gn_cost_changes *changes, const struct gn_co
 
 	*worse = '\0';
 	for (size_t i = 0; i < 2 * changes->n; i++) {
-		const struct gn_cost_change *c = &changes->all[i % changes->n];
-		const bool is_grave =
-			c->cost == GN_COST_CRASHES || c->cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES;
+		const struct gn_cost_change *c = gravest_first(changes, i);
 
-		if (is_grave != (i < changes->n) || gn_cost_verdict(c, l) != GN_COST_WORSE)
+		if (!c || gn_cost_verdict(c, l) != GN_COST_WORSE)
 			continue;
 		if (namesake(c->cost) == c->cost || !named[namesake(c->cost)])
 			add_worse(worse, c);
@@ -291,9 +299,9 @@ int gn_costs_judge(const struct gn_cost_changes *changes, const struct gn_cost_l
 		return 0;
 	if (*changes->unusable.text)
 		return gn_fail(err, -ENODATA, "%s", changes->unusable.text);
-	for (size_t i = 0; i < changes->n; i++) {
-		const struct gn_cost_change *c = &changes->all[i];
-		const enum gn_cost_verdict verdict = gn_cost_verdict(c, l);
+	for (size_t i = 0; i < 2 * changes->n; i++) {
+		const struct gn_cost_change *c = gravest_first(changes, i);
+		const enum gn_cost_verdict verdict = c ? gn_cost_verdict(c, l) : GN_COST_UNUSED;
 
 		if (verdict == GN_COST_UNJUDGED)
 			return cannot_judge(c, gn_cost_limit(l, c->cost), err);

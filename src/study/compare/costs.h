@@ -102,8 +102,8 @@ static inline void gn_cost_changes_done(struct gn_cost_changes *c)
 	free(c->all);
 }
 
-/* Measure every metric in the runs of both results. The runs that have a flaw count only for the crashes.
- * Zero
+/* Measure every metric in the runs of both results. The runs that have a flaw count only for crashes and lost
+ * writes. Zero
  * @ret first, and release it even after a failure. Return: 0 or -Exxx. */
 int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_changes *ret, struct gn_err *err);
 
