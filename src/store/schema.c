@@ -135,7 +135,7 @@ int gn_schema_add_missing(sqlite3 *db)
 	for (int i = 0; i < GN_N_TABLES && code == SQLITE_OK; i++)
 		if (sqlite3_table_column_metadata(db, "main", tables[i].name, NULL, NULL, NULL, NULL, NULL,
 						  NULL))
-			code = create_table(db, "CREATE TEMP TABLE", i);
+			code = create_table(db, "CREATE TEMP TABLE IF NOT EXISTS", i);
 	return code;
 }
 
