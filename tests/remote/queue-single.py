@@ -158,7 +158,7 @@ write("check.sh", "exit 7")
 programs = write("programs.yaml", """
 nodes: [{name: a, command: "'./my node'", files: {/etc/my.conf: conf}, ready: {output: from}}, {name: b}]
 links: [{between: [a, b]}]
-schedule: [{node: b, run: sh check.sh}]
+schedule: [{node: b, run: ln -s x /tmp/link; sh check.sh}]
 """)
 fails("programs cannot be simulated", ["submit", programs], 2, "--live")
 fails("a simulation has no shaper", ["submit", net, "--shaper", "user"], 2, "--shaper applies only to live runs")
@@ -178,6 +178,7 @@ has("and the run's log", Path("absent/log").read_text(), "status 127")
 fails("a large file is left out", ["fetch", noisy, "-o", "absent"], 1, "left out some files")
 same("but not the output", Path("absent/nodes/a/output").read_text(), "gone\n")
 fails("fetch ends as the run did", ["fetch", runs[0], "-o", "live"], 1, "check.sh.*7")
+fails("a symbolic link is not dropped silently", ["fetch", runs[1], "-o", "linked"], 1, "lacks nodes/b/tmp/link")
 same("a program has its files, and no password", Path("live/nodes/a/output").read_text(), "hello from a\n")
 SHAPER = "SELECT value FROM meta WHERE key = 'shaper'"
 same("the submitter chooses the shaper", sql("live/run.db", SHAPER), [("user",)])
