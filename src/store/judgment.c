@@ -122,6 +122,25 @@ static void judge_events(const struct gn_final_state *s, struct gn_judgment *j)
 
 /* ---- membership ---- */
 
+/* A member that was declared dead late in the run may or may not have been about to refute that. */
+static void judge_late_deaths(const struct gn_final_state *s, struct gn_judgment *j)
+{
+	const uint32_t n = s->topology->gossip.n_members;
+	char names[2][GN_NODE_NAME_MAX + 1];
+	uint32_t observer, subject;
+
+	if (!gn_beliefs_find_dispute(s->beliefs, s->end - GN_MIN(s->end, GN_SEC), &observer, &subject))
+		return;
+	for (; subject < n && j->outcome == GN_CHECK_PASSED; subject++)
+		for (observer = 0; observer < n; observer++)
+			if (gn_beliefs_of(s->beliefs, observer, subject) == GN_DEAD &&
+			    s->runs(s->context, observer) && s->runs(s->context, subject))
+				gn_judge(j, GN_CHECK_UNJUDGED,
+					 "%s considers %s dead, but only since late in the run",
+					 name_of(s->topology, observer, names[0]),
+					 name_of(s->topology, subject, names[1]));
+}
+
 static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
 {
 	const gn_time stretch = (gn_time)gn_final_stretch((int64_t)s->last_fault, (int64_t)s->end);
@@ -132,8 +151,10 @@ static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
 		m++;
 	if (m == s->topology->gossip.n_members)
 		gn_judge(j, GN_CHECK_UNJUDGED, "no member is running at the end");
-	if (!gn_beliefs_find_dispute(s->beliefs, stretch, &observer, &subject))
+	if (!gn_beliefs_find_dispute(s->beliefs, stretch, &observer, &subject)) {
+		judge_late_deaths(s, j);
 		return;
+	}
 	const int state = gn_beliefs_of(s->beliefs, observer, subject);
 
 	gn_judge(j, GN_CHECK_FAILED, "%s %s %s%s", name_of(s->topology, observer, names[0]),

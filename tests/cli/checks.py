@@ -52,6 +52,8 @@ SPLIT = dict(faults=[fault(2, 4, "partition", [(N1, 1), (N2, 0), (N3, 0), (C, 0)
 CALM = dict(faults=[])
 DEPOSED = ROLES + [(N1, 6, "follower"), (N2, 6.1, "leader")]
 LOST = "REPLACE INTO fidelity(what, value) VALUES('%s', 1)"
+LOSS = """UPDATE fault SET what = 'set', until_ns = NULL, title = 'set n1 - s: loss %d%%';
+UPDATE fault_node SET node = 1; INSERT INTO fault_node(fault, node) VALUES(1, 6)"""
 NO_EFFECT = "INSERT INTO no_effect VALUES(1e9, %s, 'kill', 'n2', 'it does not run', %d)"
 
 # For each check: the outcome, a part of the reason, and how the run differs from a healthy one.
@@ -77,6 +79,7 @@ CASES = {
         (PASSED, "", dict(clients=[client(every=2.5)])),
         (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (PASSED, "", dict(clients=[client(kind="api", has_rate=False)])),
+        (FAILED, "at least 7.9", dict(clients=[client(until=2, kind="api")])),
         (UNJUDGED, "lost records", dict(sql=LOST % "records_lost")),
         (UNJUDGED, "unable to send", dict(sql=LOST % "client_unsent")),
         (UNJUDGED, "the run failed", dict(sql="REPLACE INTO meta VALUES('ended_by', 'failure')")),
@@ -94,6 +97,7 @@ CASES = {
         (PASSED, "", dict(clients=[client(down=(2, 3))])),
         (FAILED, "10.5 %", dict(clients=[client(down=(2, 3.05))])),
         (PASSED, "", dict(clients=[client(until=0.5)], **CALM)),
+        (UNJUDGED, "still waiting", dict(clients=[client(until=4, kind="api")])),
         (UNJUDGED, "only 9 of the 10", dict(clients=[client(until=0.45)], **CALM)),
         (UNJUDGED, "finished no request", dict(clients=[client(until=0)])),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
@@ -123,6 +127,8 @@ CASES = {
         (FAILED, "5.3", dict(states=ROLES + [(N1, 3.3, "candidate"), (N1, 8.3, "leader")])),
         (FAILED, "never agreed", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
         (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], faults=KILL["faults"] + [fault(2.2, 2.3)])),
+        (PASSED, "", dict(states=ROLES + [(N2, 2.5, "leader")], sql=LOSS % 100)),
+        (FAILED, "never agreed", dict(states=ROLES + [(N2, 2.5, "leader")], sql=LOSS % 10)),
         (UNJUDGED, "never agreed", dict(states=ROLES + [(N1, 9.5, "stopped")], faults=[fault(9.5)])),
         (UNJUDGED, "did not show", dict(states=SILENT)),
         (UNJUDGED, "did not show", dict(states=ROLES[:2] + [(N3, -1, "no match")])),
@@ -164,6 +170,7 @@ CASES = {
         (FAILED, "succeeded after", dict(clients=[client(down=(9.3, 10))], faults=[fault(9)])),
         (UNJUDGED, "after the last fault", dict(clients=[client(until=2.9)])),
         (UNJUDGED, "after the last fault", dict(clients=[client(until=1, target=N2), client()])),
+        (FAILED, "succeeded after 2.0", dict(clients=[client(until=2, kind="api")])),
         (UNJUDGED, "time to recover", dict(clients=[client(down=(2, 5), until=5)])),
         (UNJUDGED, "at most one request", dict(clients=[client(every=5, down=(5, 10))])),
         (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
@@ -212,7 +219,9 @@ def judge(check, name, runs):
         db.close()
 
 
-(WORK / "empty.yaml").write_text("{nodes: [{name: n, count: 3}, {name: c}, {name: other}], network: {}}")
+(WORK / "empty.yaml").write_text("""
+nodes: [{name: n, count: 3}, {name: c}, {name: other}, {name: s, kind: switch}]
+links: [{between: [n, s]}, {between: [c, s]}, {between: [other, s]}]""")
 gn("sim", "empty.yaml", "--no-report", "-o", "empty")
 for number, (check, cases) in enumerate(CASES.items()):
     outcomes = judge(check, number, [run for _, _, run in cases])

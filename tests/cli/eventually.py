@@ -50,6 +50,9 @@ expect("an event at the last moment", FLOOD.replace("at: 1s", "at: 19999500us") 
 expect("a detected failure", SWIM + AGREED + "schedule: [{at: 1s, kill: n3}]", None)
 expect("an undetected failure", SWIM + AGREED + "schedule: [{at: 19990ms, kill: n3}]",
        "n1 considers n3 alive, although it has stopped")
+expect("a false death late in the run",
+       SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%") + AGREED + "seed: 3",
+       "cannot be judged: n4 considers n5 dead, but only since late in the run")
 for count in 50, 100000:
     rounds = f"nodes: [{{name: n, count: {count}}}]\ngossip: {{clock: rounds}}\nlog: coverage\n" + INFORMED
     expect(f"rounds of {count} members", rounds, None)

@@ -137,6 +137,37 @@ static enum fate best_fate(const struct evaluation *e, const struct gn_check *c,
 	return best;
 }
 
+/* Return the lowest delay that the file sets from the node @from to @to, or GN_NEVER without a path. */
+static gn_dur planned_delay(const struct gn_topology *t, uint32_t from, uint32_t to)
+{
+	GN_CLEANUP(gn_free_p) gn_dur *delays = malloc(t->n_nodes * sizeof(*delays));
+
+	for (uint32_t v = 0; delays && v < t->n_nodes; v++)
+		delays[v] = v == from ? gn_pair_shape_at(t, gn_pair_index(t, from, to)).delay : GN_NEVER;
+	for (bool improved = delays; improved;) { /* Bellman-Ford */
+		improved = false;
+		for (uint32_t i = 0; i < 2 * t->n_links; i++) {
+			const struct gn_link *l = &t->links[i / 2];
+			const gn_dur near = delays[l->node[i % 2]], delay = l->shape[i % 2].delay;
+			gn_dur *far = &delays[l->node[!(i % 2)]];
+
+			if (near != GN_NEVER && near + delay < *far) {
+				*far = near + delay;
+				improved = true;
+			}
+		}
+	}
+	return delays ? delays[to] : GN_NEVER;
+}
+
+/* A reply takes two round trips, because address resolution precedes the ping. */
+static bool is_too_far(const struct gn_topology *t, const struct gn_check *c)
+{
+	const gn_dur there = planned_delay(t, c->node, c->other);
+
+	return there != GN_NEVER && 2 * (there + planned_delay(t, c->other, c->node)) >= c->timeout;
+}
+
 static void judge_pings(const struct evaluation *e, const struct gn_check *c, struct gn_judgment *j)
 {
 	struct gn_err why = { "" };
@@ -147,6 +178,9 @@ static void judge_pings(const struct evaluation *e, const struct gn_check *c, st
 
 	if (c->claim == GN_CLAIM_REACHES ? fate != REACHED : fate > NO_REPLY)
 		gn_judge(j, fate == INCONCLUSIVE ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED, "%s", why.text);
+	else if (c->claim == GN_CLAIM_DOES_NOT_REACH && is_too_far(e->t, c))
+		gn_judge(j, GN_CHECK_UNJUDGED,
+			 "the delay leaves a reply no time to arrive; raise the check's timeout");
 }
 
 static bool holds(const struct evaluation *e, const struct gn_check *c, struct gn_err *why)

@@ -188,13 +188,14 @@ static int add_pair(struct pair_list *l, int64_t a, int64_t b, struct gn_err *er
 	return 0;
 }
 
-/* The fourth column is an enum network_fault_kind. A power loss divides the network only if the node has
- * several links. */
+/* The fourth column is an enum network_fault_kind. A link that loses every packet is down. A power loss
+ * divides the network only if the node has several links. */
 static const char faults_sql[] =
 	"SELECT id, t_ns, ifnull(until_ns, ?2),"
 	" CASE what WHEN 'partition' THEN 0 WHEN 'cut' THEN 1 WHEN 'power-off' THEN 3 ELSE 2 END,"
 	" side, CAST(node AS INTEGER) AS v FROM fault_node JOIN fault ON id = fault"
-	" WHERE (what = 'down' OR (what IN ('partition', 'cut') AND side IS NOT NULL)"
+	" WHERE (what = 'down' OR (what = 'set' AND title GLOB '*loss 100%*')"
+	" OR (what IN ('partition', 'cut') AND side IS NOT NULL)"
 	" OR (what = 'power-off' AND v IN (SELECT src FROM link GROUP BY src HAVING count(*) > 1)))"
 	" AND v BETWEEN 1 AND ?1 ORDER BY t_ns, id, side, v";
 
@@ -225,7 +226,7 @@ static int read_links(sqlite3 *db, struct gn_largest_part *p, struct gn_err *err
 	int r = gn_db_select(
 		db,
 		"SELECT src, dst FROM link WHERE 1 <= src AND src < dst AND dst <= ? AND blocked IS NOT 1"
-		" AND EXISTS (SELECT 1 FROM fault WHERE what IN ('down', 'power-off'))",
+		" AND EXISTS (SELECT 1 FROM fault WHERE what IN ('down', 'power-off', 'set'))",
 		GN_ROW(gn_integer((int64_t)p->n_ids - 1)), &q, err);
 
 	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW)
