@@ -93,6 +93,10 @@ expect("a new view may name the dead node",
 expect("the minority's leader is a second leader, but does not prevent agreement",
        derive(ROLES + at(20, "leader", 3) + at(55, "follower", 1), SPLIT),
        ([("agreed", 10, "n3")], [(20, 55, 2, "n1, n3", 1)]))
+expect("two leaders after the heal outweigh the agreement before it",
+       derive(ROLES + at(20, "leader", 3), SPLIT)[0], [("never", None, None)])
+expect("a name is a whole word", derive(at(-1, "n10 and an1", *HOSTS) + DIES, KILL)[0],
+       [("unchanged", None, "n10 and an1")])
 expect("a majority without a leader agrees when the partition heals", derive(ROLES, SPLIT)[0],
        [("agreed", 40, "n1")])
 expect("a power loss on the path divides the cluster",

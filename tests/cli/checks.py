@@ -19,7 +19,7 @@ from cases import TOP, WORK, case, finish, gn  # noqa: E402
 
 TOOLS = os.environ.get("GN_TOOLS", f"{TOP}/build/plain/tests/tools")
 PASSED, FAILED, UNJUDGED = "passed", "failed", "unjudged"
-N1, N2, N3, C, OTHER = 1, 2, 3, 4, 5
+N1, N2, N3, C, OTHER, SWITCH = range(1, 7)
 TOPOLOGY = """duration: 10s
 nodes: [{name: n, count: 3, command: sleep 99, state: {name: role, output: .}}, {name: c}, {name: other}]
 network: {delay: 1ms}
@@ -77,6 +77,8 @@ CASES = {
         (UNJUDGED, "no request during", dict(clients=[client(every=1.9)])),
         (PASSED, "", dict(clients=[client(every=1.9)], faults=[fault(2, 2.4)])),
         (PASSED, "", dict(clients=[client(every=2.5)])),
+        (PASSED, "", dict(faults=[fault(2, 10.01)])),
+        (UNJUDGED, "had not started", dict(clients=[client(start=2)], faults=[fault(0.001, 0.001)])),
         (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (PASSED, "", dict(clients=[client(kind="api", has_rate=False)])),
         (FAILED, "at least 7.9", dict(clients=[client(until=2, kind="api")])),
@@ -92,6 +94,8 @@ CASES = {
         (FAILED, "ms", dict(clients=[client(down=(2, 2.4))],
                             sql="UPDATE request SET outcome = 'reset' WHERE t_ns BETWEEN 5e9 AND 5.3e9")),
         (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
+        (UNJUDGED, "no request during", dict(clients=[client(every=1.9)])),
+        (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
     "max_error_rate: 10%": [
         (PASSED, "", dict(clients=[client(down=(2, 3))])),
@@ -112,6 +116,7 @@ CASES = {
     "max_lost_writes: 1": [
         (PASSED, "", dict(writes=(200, 1, 0))),
         (PASSED, "", dict(clients=[client(until=1)])),
+        (PASSED, "", dict(clients=[client(start=4)], faults=[fault(2)])),
         (FAILED, "2", dict(writes=(200, 2, 0))),
         (FAILED, "at least 2", dict(writes=(200, 2, 5))),
         (UNJUDGED, "not read back", dict(writes=(200, 0, 5))),
@@ -139,6 +144,17 @@ CASES = {
         (FAILED, "n2 was deposed", dict(states=DEAD + [(N2, 3, "leader"), (N2, 6, "follower")], **KILL)),
         (UNJUDGED, "perhaps without need", dict(states=DEPOSED)),
         (UNJUDGED, "perhaps without need", dict(states=DEPOSED + [(N1, 5.9, "no reply")], **CALM)),
+        (PASSED, "", dict(states=DEPOSED, faults=[fault(1.1, 2.1, nodes=[(N1, None)])])),
+        (FAILED, "n1 was deposed", dict(states=DEPOSED, faults=[fault(0.9, 1.9, nodes=[(N1, None)])])),
+        (PASSED, "", dict(states=DEPOSED, faults=[fault(6.05, 7, nodes=[(N1, None)])])),
+        (FAILED, "n1 was deposed", dict(states=DEPOSED, faults=[fault(6.15, 7, nodes=[(N1, None)])])),
+        (PASSED, "", dict(states=DEPOSED, faults=[fault(5, 5.5, "power-off", [(SWITCH, None)])])),
+        (PASSED, "", dict(states=ROLES + [(N2, 5.5, "stopped"), (N3, 5.5, "stopped")] + DEPOSED[3:], **CALM)),
+        (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N2, 5.5, "no reply"), (N3, 5.5, "no reply")], **CALM)),
+        (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N3, 4, "candidate")], **CALM)),
+        (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N1, 0, "follower"), (N1, 5.1, "leader")], **CALM)),
+        (FAILED, "3; n1 was deposed at 2.00 s, n1 was deposed at 4.00 s, ...", dict(states=ROLES + [
+            row for t in (2, 4, 6) for row in ((N1, t, "follower"), (N1, t + 0.1, "leader"))], **CALM)),
         (UNJUDGED, "n1 never showed", dict(states=SILENT, leaders=1)),
         (UNJUDGED, "n3 never showed", dict(states=ROLES[:2] + SILENT[2:])),
         (UNJUDGED, "never showed a leader", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
@@ -153,6 +169,8 @@ CASES = {
         (PASSED, "", dict(states=ROLES + [(N2, 9.1, "candidate")])),
         (FAILED, "is 2 instead of 1", dict(states=ROLES + [(N2, 9, "leader")])),
         (FAILED, "is 0 instead of 1", dict(states=ROLES + [(N1, 9.4, "follower")], faults=[fault(9)])),
+        (FAILED, "is 0 instead of 1", dict(states=[(n, -1, "Follower") for n in (N1, N2, N3)])),
+        (FAILED, "is 2 instead of 1", dict(states=SILENT[2:] + [(N1, -1, "leader"), (N2, -1, "leader")])),
         (FAILED, "has no value", dict(states=ROLES + [(N2, 5, "no reply")])),
         (FAILED, '"...' + "a" * 30 + '1" at n1',
          dict(states=[(n, -1, "a" * 99 + str(n)) for n in (1, 2, 3)])),

@@ -114,10 +114,11 @@ int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *na
 	if (!r && (metric == GN_SERVICE_OUTAGE || metric == GN_SERVICE_DOWNTIME))
 		r = gn_longest_jitter_pause(db, name, &pause, err);
 	if (pause > bound)
-		gn_judge(j, GN_CHECK_UNJUDGED,
-			 "a pause of %.0f ms cannot be told from the usual jitter; raise the limit, or set the"
-			 " client's key \"stall\"",
-			 (double)pause / GN_MSEC);
+		gn_judge(
+			j, GN_CHECK_UNJUDGED,
+			"a pause of %.0f ms cannot be told from the usual jitter; raise the limit, or set the"
+			" client's key \"stall\"",
+			(double)pause / GN_MSEC);
 	return r;
 }
 
