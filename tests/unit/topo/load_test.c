@@ -763,6 +763,8 @@ static void cloud_regions_are_the_matrix(void **state)
 }
 
 /* The JSON schema has balanced brackets and quotes, and contains every key of the key table. */
+#define COUNT "{ \"type\": \"string\", \"pattern\": \"^[0-9.]+ *[kKM]$\" }"
+
 static void schema_has_every_key(void **state)
 {
 	GN_CLEANUP(gn_free_p) char *json = gn_topology_schema(topo_protocol_at);
@@ -795,8 +797,8 @@ static void schema_has_every_key(void **state)
 	assert_has(json, "\"description\": \"power-law: exponent\", \"type\": \"number\", \"minimum\": 1.1, "
 			 "\"maximum\": 10 }");
 	/* Two protocols share this parameter. */
-	assert_has(json, "\"maximum\": 1000 },\n");
-	assert_has(json, "\"minimum\": 1, \"maximum\": 9223372036854775807 }\n");
+	assert_has(json, "\"maximum\": 1000 }, " COUNT ",\n");
+	assert_has(json, "\"minimum\": 1, \"maximum\": 9223372036854775807 }, " COUNT "\n");
 	assert_has(
 		json,
 		"\"memory\", \"degree\", \"probability\", \"edges\", \"rewire\", \"exponent\", \"rows\", \"file\", "
