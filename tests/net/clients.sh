@@ -198,7 +198,7 @@ await prints 0 running "${pids[@]}"
 same "after SIGKILL, the writes are not judged" "$(durability writes 'lost, reason')" "|the values have not been read back"
 
 db=guest/run.db
-gn run long.yaml -q --no-report --kernel uml -o guest --set duration=500ms --set clients.waits.timeout=200ms \
+gn run long.yaml -q --no-report --kernel uml -o guest --set duration=500ms --set clients.waits.timeout=2s \
 	--set clients.waits.rate=10 --set 'schedule=[{at: 300ms, partition: [[s]]}]' 2>/dev/null
 completed guest $?
 same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)' 'AND t_ns > 0')" "4|timeout|timeout"
