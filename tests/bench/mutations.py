@@ -79,7 +79,8 @@ def try_mutation(path, number, swap, groups):
         case = noticed_by(groups)
     finally:
         path.write_text(original)
-    print(f"{path}:{number + 1}: '{swap[0].strip()}' -> '{swap[1].strip()}': {case or 'SURVIVED'}", flush=True)
+    print(f"{path}:{number + 1}: '{swap[0].strip()}' -> '{swap[1].strip()}': {case or 'SURVIVED'}",
+          flush=True)
     return bool(case)
 
 

@@ -189,12 +189,12 @@ static int add_last_pause(struct search *s)
 		return add_pause(s, c->run_end, c->n, false);
 	if (s->next == c->n)
 		return 0;
-	/* The observation ends when the reply to one more request would have been due. */
-	const int64_t end = due(s) + last->sent - c->requests[s->next].sent +
-			    (c->interval ? c->interval : last->ended - last->sent);
+	/* The observation ends when one more request would have been answered, or have failed like the last. */
+	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
+	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
+				   last->ended + (last->outcome == GN_PAST_FAILED ? step : 0));
 
-	return add_pause(s, last->outcome == GN_PAST_UNFINISHED ? GN_MIN(end, last->ended) : end, c->n,
-			 false);
+	return add_pause(s, end, c->n, false);
 }
 
 int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *f, struct gn_pauses *ret)

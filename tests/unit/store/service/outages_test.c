@@ -373,6 +373,9 @@ static void a_silent_program_is_in_an_outage(void **state GN_UNUSED)
 	assert_outages("1999 f", (struct run){ PROGRAM("t_ns BETWEEN 5e9 AND 6.9e9") });
 	assert_outages("", (struct run){ PROGRAM(
 				   "t_ns BETWEEN 5e9 AND 6.9e9; UPDATE client SET interval_ns = NULL") });
+	/* The backlog of a server that died does not extend its outage beyond the run. */
+	assert_outages("4901+ f", (struct run){ .failing = "t >= 54000",
+						.latency = "iif(t < 55000, min(1100, 55000 - t), 1)" });
 	/* The requests in flight at an interrupt are no outage. */
 	assert_outages(
 		"", (struct run){ .latency = "min(400, 60000 - t)",
