@@ -74,6 +74,8 @@ static int judge(int cost, struct runs r[2], const char *limit)
 	assert_int_equal(gn_cost_estimate(&c, &(struct gn_cost_sample){ r[0].low, r[0].high, r[0].n },
 					  &(struct gn_cost_sample){ r[1].low, r[1].high, r[1].n }),
 			 0);
+	if (c.bounded)
+		assert_true(isinf(r[0].high[r[0].n - 1]) || isinf(r[1].high[r[1].n - 1]));
 	return gn_cost_verdict(&c, &l);
 }
 
@@ -142,6 +144,18 @@ static void each_rule_decides_a_case(void **state)
 		{ "nor did that of A", OPEN, OUTAGE, "10%", { "-90 -90", "500 500" } },
 		{ "B ends it", PASS, OUTAGE, "10%", { "-500 -500", "90 90" } },
 		{ "a short bound proves nothing", OPEN, GN_COST_T99, "10%", { "90 90", "-50 -50" } },
+		{ "equal, but mostly censored", OPEN, GN_COST_T99, "10%", { "50 -50 -50", "50 -50 -50" } },
+		{ "equal, and rarely censored", PASS, GN_COST_T99, "10%", { "10 100 -10", "10 100 -10" } },
+		{ "longer, but not in every run",
+		  OPEN,
+		  OUTAGE,
+		  "10%",
+		  { "80 80 80 80 80 80 80 80 80 80", "0 92 92 92 92 92 92 92 92 92" } },
+		{ "less coverage, but not significantly",
+		  OPEN,
+		  GN_COST_COVERAGE,
+		  "10%",
+		  { "1 1 1", "0.8 0.8 1" } },
 		{ "the first lost write", WORSE, LOST, "900%", { "0 0 0 0 0", "0 0 0 0 1" } },
 		{ "unless A was not read back", OPEN, LOST, "10%", { "0 0 0 0 -0.1", "0 0 0 0 1" } },
 		{ "losses in 4 of 5 against 1", OPEN, LOST, "10%", { "0 0 0 0 9", "0 9 9 9 9" } },
