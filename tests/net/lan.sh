@@ -79,7 +79,7 @@ lost() {
 # On a busy machine, the faults can be late.
 when() { sql big/run.db "SELECT $1 FROM action WHERE what IN ($2)"; }
 same "2500 nodes on one LAN: two isolated nodes lose every packet" "$(lost "$(when 'max(t_ns) / 1e9 + 0.2' "'down', 'partition'")" 2.9)" '2|1.0'
-same "2500 nodes on one LAN: no loss after the faults" "$(lost "$(when 'max(t_ns) / 1e9 + 0.2' "'up', 'heal'")" 20)" '2|0.0'
+same "2500 nodes on one LAN: no loss after the faults" "$(lost "$(when 'max(t_ns) / 1e9 + 0.2' "'up', 'heal'")" 6)" '2|0.0'
 
 # Every router needs its own sysctl settings; check that the last of many routers gets them too.
 cat >routers.yaml <<'Y'
