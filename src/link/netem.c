@@ -74,6 +74,46 @@ void gn_link_model_set(struct gn_link_model *e, const struct gn_shape *s, struct
 	}
 }
 
+static uint64_t capacity_of(const struct gn_shape *s)
+{
+	return s->trace ? gn_trace_mean_rate(s->trace) : s->rate_bps;
+}
+
+/* A real link transmits a packet before its delay, so one that departs within the delay has been sent. */
+struct gn_retiming gn_link_retiming(const struct gn_shape *old, const struct gn_shape *new, gn_time now)
+{
+	const struct gn_retiming m = { now + old->delay + old->jitter, GN_NEVER, capacity_of(old),
+				       capacity_of(new) };
+
+	return m.old_bps == m.new_bps ? (struct gn_retiming){ .old_bps = 0 } : m;
+}
+
+bool gn_link_model_retime(struct gn_link_model *e, const struct gn_shape *s, gn_time now)
+{
+	struct gn_retiming m = gn_link_retiming(&e->shape, s, now);
+	gn_time *const times[] = { &e->latest, &e->trace_at, &e->entered, &e->codel.first_above_time,
+				   &e->codel.drop_next };
+
+	m.from = GN_MAX(m.from, e->last_ready);
+	m.until = e->latest;
+	if (!m.old_bps || m.until <= m.from)
+		return false;
+	for (size_t i = 0; i < GN_ARRAY_LEN(times); i++)
+		*times[i] = gn_retime(&m, *times[i]);
+	for (size_t i = 0; i < e->n; i++)
+		e->departures[i] = gn_retime(&m, e->departures[i]);
+	for (uint32_t i = 0; i < e->trains.n; i++) {
+		struct gn_link_train *t = &e->trains.ring[(e->trains.first + i) & (e->trains.cap - 1)];
+
+		if (t->last > m.from)
+			t->gap = (uint32_t)GN_MIN(gn_retime_duration(&m, t->gap), (gn_dur)UINT32_MAX);
+		t->last = gn_retime(&m, t->last);
+	}
+	gn_slots_retime(&e->slots, &m);
+	e->moved = m;
+	return true;
+}
+
 /* ---- per-packet decisions ---- */
 
 bool gn_link_model_duplicates(struct gn_link_model *e, struct gn_rand *r)
@@ -351,6 +391,7 @@ int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t s
 	gn_time t = p.dequeued;
 
 	e->delayed++;
+	e->last_ready = GN_MAX(e->last_ready, ready);
 	if (verdict != GN_LINK_CONGESTED) {
 		t = p.sent;
 		e->latest = GN_MAX(e->latest, t);
@@ -410,6 +451,7 @@ int gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur 
 	if (q->n == q->cap && grow_trains(q))
 		return -ENOMEM;
 	*ret = s->rate_bps || s->keep_order ? GN_MAX(now + s->delay, e->latest) : now + s->delay;
+	e->last_ready = GN_MAX(e->last_ready, now + s->delay);
 	e->latest = GN_MAX(e->latest, *ret + busy);
 	q->ring[(q->first + q->n++) & (q->cap - 1)] = (struct gn_link_train){
 		.last = *ret + busy, .gap = (uint32_t)GN_MIN(gap, (gn_dur)UINT32_MAX), .count = count

@@ -2,7 +2,7 @@
 /*
  * The link model decides whether a packet is lost, duplicated, corrupted or reordered, and when it departs.
  * The simulator and the userspace shaper share it. A packet first waits for its delay, then in a FIFO queue
- * for the rate or the trace, and finally for a slot. Except for traces and CoDel, which netem lacks, the
+ * for the rate or the trace, and finally for a slot. Except for traces, CoDel and changes of the rate, the
  * model follows net/sched/sch_netem.c of Linux 6.1 to 6.18, including the integer arithmetic.
  *
  * - Correlation (get_crandom): each value is a weighted mix of 32 random bits and the previous value.
@@ -12,6 +12,7 @@
  * distribution table times the jitter, rounded. A negative delay counts as 0.
  * - Rate and `order: kept`: transmission starts when the packet's delay has elapsed and the previous
  * packet has departed.
+ * - A change of the rate also applies to the backlog, as on a real link; see link/retiming.h.
  * - Limit: counts both queued and delayed packets.
  * - Slots: see link/slots.h.
  * - Trace: as in Mahimahi, packets share opportunities, a packet departs with its last byte, and an
@@ -26,6 +27,7 @@
 
 #include "config/shape.h"
 #include "link/codel.h"
+#include "link/retiming.h"
 #include "link/slots.h"
 #include "util/rand.h"
 
@@ -70,15 +72,17 @@ struct gn_link_model {
 		struct gn_link_train *ring; /* has @cap entries, a power of two */
 		uint32_t first, n, cap;
 		uint32_t packets;
-	} trains;	  /* further queued packets, in the order of their departure */
-	gn_time latest;	  /* the latest time at which a queued packet is ready for a slot, or departs without
-			     one */
-	gn_time trace_at; /* the time of the last opportunity that was used */
+	} trains;	/* further queued packets, in the order of their departure */
+	gn_time latest; /* the latest time at which a queued packet is ready for a slot, or departs without
+			   one */
+	gn_time last_ready;  /* the latest time at which the delay of a packet ends */
+	gn_time trace_at;    /* the time of the last opportunity that was used */
 	int64_t trace_bytes; /* how much has been used of all opportunities at that time */
 	gn_time entered;     /* when the last packet entered CoDel's queue */
 	uint32_t largest;    /* the size of the largest frame that has entered it */
 	struct gn_codel codel;
 	struct gn_slots slots;
+	struct gn_retiming moved; /* see gn_link_model_retime() */
 };
 
 /* Free the packet queue of the netem model. A zeroed struct needs no initialization. */
@@ -87,6 +91,13 @@ void gn_link_model_done(struct gn_link_model *e);
 /* Apply new link parameters, like netem_change(). The loss and correlation state is reset; queued packets
  * are unaffected. The state of CoDel and of the slots is reset only if their parameters change. */
 void gn_link_model_set(struct gn_link_model *e, const struct gn_shape *s, struct gn_rand *r);
+
+/* Return how a change from the settings @old to @new at @now moves a backlog of any length. */
+struct gn_retiming gn_link_retiming(const struct gn_shape *old, const struct gn_shape *new, gn_time now);
+
+/* Move the backlog to the rate of @s, which the caller then passes to gn_link_model_set(). Return: true if
+ * packets have moved. The caller must then apply e->moved to those that it holds, and zero it. */
+bool gn_link_model_retime(struct gn_link_model *e, const struct gn_shape *s, gn_time now);
 
 /* Decide at random whether the link duplicates the next packet. To match the kernel's netem, test each
  * packet for duplication, loss, corruption and a full queue, in that order. */

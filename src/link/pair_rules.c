@@ -46,3 +46,13 @@ int gn_pair_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, g
 	*ret = t - GN_MIN(t - now, e->shape.delay) + (is_last ? gn_pair_delay(pair, r) : 0);
 	return verdict;
 }
+
+gn_time gn_pair_retime(const struct gn_link_model *e, const struct gn_pair_shape *pair, bool is_last,
+		       gn_time t, gn_time now)
+{
+	const gn_dur skipped = pair ? e->shape.delay : 0, added = pair && is_last ? pair->delay : 0;
+
+	if (t + skipped <= e->moved.from + added)
+		return t;
+	return GN_MAX(gn_retime(&e->moved, t + skipped - added) + added, now + skipped) - skipped;
+}

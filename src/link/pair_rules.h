@@ -50,4 +50,9 @@ struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint
 int gn_pair_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
 		    const struct gn_pair_shape *pair, bool is_last, gn_time *ret);
 
+/* Apply e->moved to the departure time @t from gn_pair_enqueue(), or from the link alone if @pair is NULL.
+ * The result is not before @now. */
+gn_time gn_pair_retime(const struct gn_link_model *e, const struct gn_pair_shape *pair, bool is_last,
+		       gn_time t, gn_time now);
+
 #endif

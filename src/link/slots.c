@@ -21,6 +21,18 @@ void gn_slots_done(struct gn_slots *s)
 	*s = (struct gn_slots){ .bursts = NULL };
 }
 
+void gn_slots_retime(struct gn_slots *s, const struct gn_retiming *m)
+{
+	for (size_t i = s->first; i < s->end; i++) {
+		struct gn_burst *b = &s->bursts[i];
+
+		b->at = gn_retime(m, b->at);
+		b->first = gn_retime(m, b->first);
+		b->departed = gn_retime(m, b->departed);
+	}
+	s->latest_ready = gn_retime(m, s->latest_ready);
+}
+
 /* The kernel's get_slot_next(). A negative length counts as 0. */
 static gn_dur draw_length(const struct gn_slot *config, struct gn_rand *r)
 {

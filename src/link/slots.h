@@ -18,6 +18,7 @@
 #define GN_LINK_SLOTS_H
 
 #include "config/shape.h"
+#include "link/retiming.h"
 #include "util/rand.h"
 
 /* The scheduled bursts in ascending order, from index @first to before @end. A zeroed struct has none. */
@@ -29,6 +30,9 @@ struct gn_slots {
 
 /* Forget all bursts and free their memory. The struct can be used again. */
 void gn_slots_done(struct gn_slots *s);
+
+/* Move the bursts with the backlog that they carry. */
+void gn_slots_retime(struct gn_slots *s, const struct gn_retiming *m);
 
 /**
  * gn_slots_schedule() - assign a packet of @size bytes that arrives at @now to a burst.

@@ -240,11 +240,11 @@ static void print_losses(FILE *f, sqlite3 *db)
 		fprintf(f, "warning: %" PRId64 " log records were invalid and were discarded\n", refused);
 }
 
-/* Print the run's stored warnings about blocked links and about events that came too fast for the
- * protocol. */
+/* Print the run's stored warnings about blocked links, events that came too fast for the protocol, and
+ * a rate that netem could not restore. */
 static void print_limits(FILE *f, sqlite3 *db)
 {
-	static const char *const keys[] = { "blocked_links", "crowding" };
+	static const char *const keys[] = { "blocked_links", "crowding", "netem_backlog" };
 	char text[1024];
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)

@@ -377,6 +377,47 @@ void gn_sim_events_stop(struct gn_simulation *s, uint32_t member)
 	tail_of(s, member)->deadline = GN_NO_DEADLINE;
 }
 
+static gn_time retime_datagram(struct gn_simulation *s, const struct gn_sim_datagram *d, gn_time t)
+{
+	const struct events *e = s->state;
+	const struct gn_pair_effect pair =
+		gn_sim_faults_pair(s, gn_node_of(s->t, d->from), gn_node_of(s->t, d->to));
+	const gn_time moved =
+		d->arrived ? t : gn_sim_network_retime(e->network, &d->flight, pair, t, s->in.now);
+	uint32_t number = 0;
+
+	/* A capture shows the arrival at a switch before its shared queue. */
+	if (e->capture && moved != t && !s->t->nodes[d->flight.at].shared) {
+		memcpy(&number, d->data + d->size, e->capture_bytes);
+		gn_sim_capture_arrives(e->capture, number, moved);
+	}
+	return moved;
+}
+
+void gn_sim_events_retime(struct gn_simulation *s)
+{
+	struct events *e = s->state;
+	struct gn_wheel old = e->wheel;
+	struct gn_wheel_entry next;
+	int r;
+
+	e->wheel = (struct gn_wheel){ .approach = old.approach, .host = s };
+	while ((r = gn_wheel_take(&old, &next)) > 0) {
+		void *packet = (void *)(uintptr_t)(next.what & ~(uint64_t)KIND_MASK);
+
+		if ((next.what & KIND_MASK) == DATAGRAM)
+			next.t = retime_datagram(s, packet, next.t);
+		else if ((next.what & KIND_MASK) == TCP_PACKET)
+			next.t = gn_sim_streams_retime(s, packet, next.t);
+		if (!gn_wheel_put(&e->wheel, next.t, next.what))
+			gn_sim_events_out_of_memory(s);
+	}
+	if (r < 0)
+		gn_sim_events_out_of_memory(s);
+	gn_wheel_done(&old);
+	gn_sim_network_end_retiming(e->network);
+}
+
 /* Return true if a datagram in flight reaches its next node, false if the network was cut in the meantime. */
 static bool survives_cut(struct gn_simulation *s, const struct gn_sim_datagram *d)
 {

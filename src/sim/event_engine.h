@@ -41,4 +41,7 @@ void gn_sim_events_run_timer_early(struct gn_simulation *s, uint32_t member);
 /* Cancel the member's timer. */
 void gn_sim_events_stop(struct gn_simulation *s, uint32_t member);
 
+/* Move the packets whose departure gn_sim_network_shape() has changed. */
+void gn_sim_events_retime(struct gn_simulation *s);
+
 #endif

@@ -301,7 +301,8 @@ struct gn_pair_effect gn_sim_faults_pair(const struct gn_simulation *s, uint32_t
 	return gn_pair_rules_find(gn_active_faults_pair_rules(s->faults->in_force), from, to);
 }
 
-/* Apply the current link parameters to a link direction or to a path of the ideal network. */
+/* Apply the current link parameters to a link direction or to a path of the ideal network. Return: as
+ * gn_sim_network_shape(). */
 static int shape(struct gn_simulation *s, uint32_t target, uint32_t fields)
 {
 	struct gn_shape now;
@@ -310,7 +311,7 @@ static int shape(struct gn_simulation *s, uint32_t target, uint32_t fields)
 	if (r == 0 && s->t->ideal)
 		s->pairs[target] = gn_pair_shape_of(&now);
 	else if (r == 0)
-		r = gn_sim_network_shape(gn_sim_events_network(s), target, &now, s->err);
+		r = gn_sim_network_shape(gn_sim_events_network(s), target, &now, s->in.now, s->err);
 	return r;
 }
 
@@ -328,6 +329,7 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	const char *note;
 	const struct gn_active_faults *f = s->faults->in_force;
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+	bool moved = false;
 	const char *futile = s->o->store ? gn_active_faults_why_futile(f, a) : NULL;
 	int r = gn_active_faults_apply(s->faults->in_force, a, &note);
 
@@ -336,8 +338,13 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	gn_sim_write_action(s, a, GN_NONE, note);
 	if (futile)
 		r = log_no_effect(s, a, GN_NONE, futile, true);
-	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++)
+	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++) {
 		r = shape(s, gn_action_place(a, i), a->fields);
+		moved |= r > 0;
+		r = GN_MIN(r, 0);
+	}
+	if (moved)
+		gn_sim_events_retime(s);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_DOWN && i < a->n_targets; i++)
 		gn_sim_network_down(gn_sim_events_network(s), a->targets[i],
 				    gn_active_faults_link_down(f, a->targets[i]));

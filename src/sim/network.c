@@ -43,7 +43,8 @@ struct gn_sim_network {
 	/* Per link, the number of up/down transitions; odd while the link is down. NULL if the topology
 	 * injects no faults, so that packets can advance to the next queue in one step. */
 	uint16_t *changes;
-	bool has_downs; /* the schedule may set a link down; otherwise, TCP packets ignore @changes */
+	/* The schedule may set a link down or change a rate; otherwise, TCP packets ignore @changes. */
+	bool stops_trains;
 	struct gn_topology routed; /* a shallow copy of @t for @ways; see gn_ethernet.direct_nodes */
 	struct gn_paths ways;
 	struct gn_sim_capture *capture; /* NULL without packet capture */
@@ -683,7 +684,7 @@ static bool is_blocked(const struct gn_sim_network *n, const struct gn_sim_fligh
 static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 {
 	struct gn_sim_network *n = m->network;
-	const bool is_stepwise = m->train ? n->has_downs : n->changes != NULL;
+	const bool is_stepwise = m->train ? n->stops_trains : n->changes != NULL;
 
 	while (f.at != f.to) {
 		if (n->t->ethernet && f.ttl < GN_TTL && is_blocked(n, &f))
@@ -842,10 +843,48 @@ static int set_shape(struct gn_sim_network *n, uint32_t direction, const struct 
 	return shape_direction(n, d, &own, always);
 }
 
-int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s,
+int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, gn_time now,
 			 struct gn_err *err)
 {
-	return set_shape(n, direction, s, true) ? no_memory(err) : 0;
+	const struct direction *d = &n->directions[direction];
+	const uint32_t from = n->directions[direction ^ 1].to;
+	struct gn_link_model *e = is_shared(n, d->to, from)   ? &access_of(n, d->to)->up
+				  : is_shared(n, from, d->to) ? &access_of(n, from)->down
+							      : d->netem;
+	const bool moved = e && gn_link_model_retime(e, s, now);
+
+	return set_shape(n, direction, s, true) ? no_memory(err) : moved;
+}
+
+/* Return the queue that a packet has entered last, or NULL. */
+static const struct gn_link_model *queue_of(const struct gn_sim_network *n, const struct gn_sim_flight *f)
+{
+	if (f->access == GN_SIM_BEHIND_ACCESS)
+		return &access_of(n, f->at)->down;
+	if (f->link == GN_NONE)
+		return NULL;
+	const uint32_t from = gn_other_end(n->t, f->link, f->at);
+
+	return f->access == GN_SIM_NO_ACCESS && is_shared(n, f->at, from)
+		       ? &access_of(n, f->at)->up
+		       : direction_from(n, f->link, from)->netem;
+}
+
+gn_time gn_sim_network_retime(const struct gn_sim_network *n, const struct gn_sim_flight *f,
+			      struct gn_pair_effect pair, gn_time t, gn_time now)
+{
+	const struct gn_link_model *e = queue_of(n, f);
+
+	return e && e->moved.old_bps ? gn_pair_retime(e, pair.delay, f->at == f->to, t, now) : t;
+}
+
+void gn_sim_network_end_retiming(struct gn_sim_network *n)
+{
+	for (uint32_t i = 0; i < 2 * n->t->n_links; i++)
+		if (n->directions[i].netem)
+			n->directions[i].netem->moved.old_bps = 0;
+	for (uint32_t i = 0; i < n->n_accesses; i++)
+		n->accesses[i].up.moved.old_bps = n->accesses[i].down.moved.old_bps = 0;
 }
 
 void gn_sim_network_down(struct gn_sim_network *n, uint32_t link, bool down)
@@ -870,7 +909,8 @@ static int make_directions(struct gn_sim_network *n)
 	for (uint32_t a = 0; !r && a < t->n_actions; a++) {
 		const struct gn_action *action = &t->actions[a];
 
-		n->has_downs |= action->what == GN_ACTION_DOWN || action->what == GN_ACTION_POWER_OFF;
+		n->stops_trains |= action->what == GN_ACTION_DOWN || action->what == GN_ACTION_POWER_OFF ||
+				   action->fields & (GN_SHAPE_RATE | GN_SHAPE_TRACE);
 		for (uint32_t i = 0; !r && action->what == GN_ACTION_SET && i < action->n_targets; i++)
 			r = set_shape(n, action->targets[i],
 				      &t->links[action->targets[i] / 2].shape[action->targets[i] % 2], true);

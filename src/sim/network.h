@@ -216,10 +216,17 @@ bool gn_sim_network_train_arrives(struct gn_sim_network *n, const struct gn_sim_
 /*
  * Apply the new link parameters @s (delay, loss, rate and so on) to one direction of a link. @direction is
  * 2 * the link index, plus 0 or 1, and must be one that the fault schedule changes (GN_ACTION_SET).
- * Packets in flight are unaffected. Return: 0 or -ENOMEM.
+ * Return: 0; 1 if a new rate has moved a backlog, so that the caller must pass all packets in flight to
+ * gn_sim_network_retime(); or -ENOMEM.
  */
-int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s,
+int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, gn_time now,
 			 struct gn_err *err);
+
+/* Return the new value of the time @t at which @f, with the settings @pair of its hosts, reaches its node.
+ * After the last packet, call gn_sim_network_end_retiming(). */
+gn_time gn_sim_network_retime(const struct gn_sim_network *n, const struct gn_sim_flight *f,
+			      struct gn_pair_effect pair, gn_time t, gn_time now);
+void gn_sim_network_end_retiming(struct gn_sim_network *n);
 
 /* Set a link down or up. A link that goes down accepts no packets and loses those in flight. Only for
  * topologies that inject faults. */

@@ -95,9 +95,12 @@ says("a replaced partition", 'reconnects n1 and n3; use "cut"', "{at: 1s, partit
 says("a pair has no rate", AT + "only delay, jitter", "{set: [n1, n2], rate: 1mbit}")
 says("a pair's jitter needs a delay", AT + 'add the key "delay"', "{set: [n1, n2], jitter: 1ms}")
 says("a pair's jitter is within its delay", AT + "exceeds", "{set: [n1, n2], delay: 1ms, jitter: 2ms}")
-says("a pair across NAT", AT + "NAT or a tunnel", "{set: [a, b], delay: 1ms}",
+says("a pair across NAT", "", "{set: [a, b], delay: 1ms}",
      "nodes: [{name: a}, {name: b}, {name: r, kind: router}]\n"
-     "links: [{between: [a, r]}, {between: [r, b], a: {masquerade: true}}]\n")
+     "links: [{between: [a, r]}, {between: [r, b], a: {masquerade: true}}]\n", status=0)
+says("a pair across a tunnel", AT + "a tunnel may hide", "{set: [a, b], delay: 1ms}",
+     "nodes: [{name: a, interfaces: [{name: t, tunnel: ipip, remote: 10.9.0.2}]}, {name: b},\n"
+     "  {name: r, kind: router}]\nlinks: [{between: [a, r]}, {between: [r, b]}]\n")
 says("too many cuts", AT + "more than 1024 cuts", "{cut: [n1, n2], every: 1ms}")
 says("too many pair settings", AT + "more than 1024 settings", "{set: [n1, n2], loss: 1%, every: 1ms}")
 MANY = "nodes: [{name: n, count: 300}]\n"

@@ -48,6 +48,7 @@ struct gn_live_faults {
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */
 	struct gn_err no_effect; /* why the last action had no effect */
 	bool revives;		 /* the current restart names a node that is stopped */
+	bool has_raised_rate;	 /* of a link that netem shapes */
 	bool has_cut;		 /* a link was down or the network was partitioned */
 	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
 	gn_time instant_planned, instant_recorded;

@@ -43,6 +43,28 @@ int gn_faults_find_shapes(const struct gn_active_faults *active, const struct gn
 	return r;
 }
 
+/* netem fixes the departure time of a packet on its arrival, and queues later packets behind it. */
+static int warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
+			   struct gn_err *err)
+{
+	struct gn_err text;
+
+	for (uint32_t i = 0; c->o.shaper == GN_SHAPER_NETEM && !c->has_raised_rate && i < a->n_targets; i++) {
+		const uint64_t old = c->shapes[a->targets[i]].rate_bps;
+
+		if (!old || (shapes[i].rate_bps && shapes[i].rate_bps <= old))
+			continue;
+		c->has_raised_rate = true;
+		gn_fail(&text, 0,
+			"the rate of %s rose at %.3f s, but netem sends a backlog at the old rate, which prolongs "
+			"any congestion; use --shaper user",
+			a->target, (double)a->at / GN_SEC);
+		gn_log(GN_LOG_WARNING, "%s", text.text);
+		return gn_store_meta(c->o.store, "netem_backlog", text.text, err);
+	}
+	return 0;
+}
+
 /* Apply the new settings to all targets or to none. */
 static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
 		      struct gn_err *err)
@@ -54,6 +76,8 @@ static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const
 	if (r == 0)
 		r = a->n_pairs ? gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err)
 			       : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
+	if (r == 0)
+		r = warn_of_backlog(c, a, shapes, err);
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		c->shapes[a->targets[i]] = shapes[i];
 	return r;

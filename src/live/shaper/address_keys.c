@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "topo/ethernet/ethernet.h"
 #include "topo/routing/owners.h"
 
 static void add(struct gn_address_keys *a, struct gn_address_key key, uint32_t node)
@@ -34,7 +35,7 @@ int gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t,
 	const struct gn_ethernet *e = t->ethernet;
 	uint32_t n = 0;
 	GN_CLEANUP(gn_free_p) struct gn_owner *owners = gn_owners_list(t, &n);
-	const uint32_t capacity = n + 1 + (e ? 2 * e->n_interfaces : 0);
+	const uint32_t capacity = n + 1 + 2 * (e ? e->n_interfaces : t->n_links);
 
 	*a = (struct gn_address_keys){ .keys = calloc(capacity, sizeof(*a->keys)),
 				       .nodes = calloc(capacity, sizeof(*a->nodes)) };
@@ -51,7 +52,22 @@ int gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t,
 		if (!e->setups[i->node].forwards)
 			add(a, (struct gn_address_key){ .interface = i->index }, i->node);
 	}
+	for (uint32_t k = 0; !e && k < 2 * t->n_links; k++) {
+		const uint32_t node = t->links[k / 2].node[k % 2];
+
+		if (gn_is_end_host(t->nodes[node].kind))
+			add(a, (struct gn_address_key){ .interface = gn_link_ifindex(k / 2, (int)(k % 2)) },
+			    node);
+	}
 	return 0;
+}
+
+bool gn_has_nat(const struct gn_topology *t)
+{
+	for (uint32_t k = 0; t->ethernet && k < t->ethernet->n_interfaces; k++)
+		if (t->ethernet->interfaces[k].masquerade || t->ethernet->interfaces[k].n_forwards)
+			return true;
+	return false;
 }
 
 void gn_address_keys_done(struct gn_address_keys *a)

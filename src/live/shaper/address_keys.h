@@ -6,8 +6,8 @@
 #include "topo/topology.h"
 
 /*
- * The hash key that identifies a node: an IPv6 address; or zeros except for an IPv4 address; or, with
- * `lan: ethernet`, zeros except for the index of a host's interface. Every packet at that interface is
+ * The hash key that identifies a node: an IPv6 address; or zeros except for an IPv4 address; or zeros
+ * except for the index of a host's interface. Every packet at that interface is
  * from or for the host, including broadcasts and packets with an address that other nodes also use.
  */
 struct gn_address_key {
@@ -23,5 +23,8 @@ struct gn_address_keys {
 /* List the keys of all nodes. Call gn_address_keys_done() even after a failure. Return: 0 or -ENOMEM. */
 int gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t, struct gn_err *err);
 void gn_address_keys_done(struct gn_address_keys *a);
+
+/* Return whether a node of @t translates addresses. */
+bool gn_has_nat(const struct gn_topology *t);
 
 #endif

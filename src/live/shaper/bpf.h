@@ -14,7 +14,7 @@
 #define BPF_FETCH  0x01
 #endif
 
-#define GN_BPF_INSTRUCTIONS 256 /* maximum per program */
+#define GN_BPF_INSTRUCTIONS 384 /* maximum per program */
 #define GN_BPF_LABELS	    16
 
 /* An eBPF program under construction. A jump's offset holds a label until gn_bpf_load() resolves it. */

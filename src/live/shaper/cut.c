@@ -35,6 +35,7 @@ struct counters {
 
 struct gn_cut {
 	uint32_t n_links, n_nodes;
+	int count_bits;					    /* see emit_mark() */
 	uint16_t port;					    /* UDP port of the gossip protocol */
 	int tables, matrix, partition, counters, addresses; /* maps */
 	int ingress, egress, relay;			    /* programs */
@@ -47,9 +48,24 @@ struct gn_cut {
 
 /* Offsets on the stack of the eBPF programs. */
 enum { HERE = -120, SOURCE = -104, DESTINATION = -88, NOW = -72, HEADERS = -64, ATTEMPTS = -16 };
-enum { ATTEMPTS_MAX = 4 };
+enum { INTERFACE = offsetof(struct gn_address_key, interface), IPV4 = offsetof(struct gn_address_key, ipv4) };
+enum { ATTEMPTS_MAX = 4, MARK_BITS = 16, COUNT_BITS_MIN = 4 };
 
-enum label { PASS, DOWN, PARTITIONED, AGAIN, STABLE, STAMPED, IPV6, LOADED, KNOWN };
+enum label {
+	PASS,
+	DOWN,
+	PARTITIONED,
+	AGAIN,
+	STABLE,
+	STAMPED,
+	IPV6,
+	LOADED,
+	KNOWN,
+	SENDER,
+	MARK,
+	UNMARKED,
+	DECIDED
+};
 
 /* Set R6 to the packet and R7 to the change count of its link. Drop the packet if the link is down. */
 static void emit_link(struct gn_bpf_program *p, const struct gn_cut *c)
@@ -59,19 +75,6 @@ static void emit_link(struct gn_bpf_program *p, const struct gn_cut *c)
 	     JUMP(BPF_JGE, BPF_REG_2, c->n_links, PASS), ALU(BPF_LSH, BPF_REG_2, 2),
 	     ADDRESS(BPF_REG_1, c->tables, 0), ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_2),
 	     LOAD(BPF_W, BPF_REG_7, BPF_REG_1, 0), JUMP(BPF_JSET, BPF_REG_7, 1, DOWN));
-}
-
-/* A packet carries its link's change count to the other end in tc_index, a 16-bit field that survives a
- * change of namespace. A packet that arrives with an old count was in flight when the link went down. */
-static void emit_mark(struct gn_bpf_program *p)
-{
-	EMIT(p, STORE(BPF_W, BPF_REG_6, offsetof(struct __sk_buff, tc_index), BPF_REG_7));
-}
-
-static void emit_check_mark(struct gn_bpf_program *p)
-{
-	EMIT(p, FIELD(BPF_REG_1, tc_index), ALU(BPF_AND, BPF_REG_7, 0xffff),
-	     JUMP_REG(BPF_JNE, BPF_REG_1, BPF_REG_7, DOWN));
 }
 
 /*
@@ -111,10 +114,77 @@ static void emit_stamp(struct gn_bpf_program *p, uint16_t port)
 	p->labels[STAMPED] = p->n;
 }
 
+/* Copy @n bytes from the IP header to the stack. */
+static void emit_load(struct gn_bpf_program *p, int from, int to, int n, enum label if_short)
+{
+	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6), ALU(BPF_MOV, BPF_REG_2, ETH_HLEN + from),
+	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, to), ALU(BPF_MOV, BPF_REG_4, n),
+	     CALL(BPF_FUNC_skb_load_bytes), JUMP(BPF_JNE, BPF_REG_0, 0, if_short));
+}
+
+/* Build the key HERE, and zero SOURCE and DESTINATION. */
+static void emit_here(struct gn_bpf_program *p)
+{
+	EMIT(p, ALU(BPF_MOV, BPF_REG_1, 0));
+	for (int at = HERE; at < NOW; at += 8)
+		EMIT(p, STORE(BPF_DW, BPF_REG_10, at, BPF_REG_1));
+	EMIT(p, FIELD(BPF_REG_1, ifindex), STORE(BPF_W, BPF_REG_10, HERE + INTERFACE, BPF_REG_1));
+}
+
 static void emit_lookup(struct gn_bpf_program *p, const struct gn_cut *c, int key)
 {
 	EMIT(p, MAP(BPF_REG_1, c->addresses), ALU_REG(BPF_MOV, BPF_REG_2, BPF_REG_10),
 	     ALU(BPF_ADD, BPF_REG_2, key), CALL(BPF_FUNC_map_lookup_elem));
+}
+
+/* Set R8 to 1 + the host that owns this interface or else the IPv4 source address, unless R8 has a value. */
+static void emit_sender(struct gn_bpf_program *p, const struct gn_cut *c)
+{
+	EMIT(p, JUMP(BPF_JNE, BPF_REG_8, 0, MARK), FIELD(BPF_REG_1, protocol),
+	     JUMP(BPF_JNE, BPF_REG_1, htons(ETH_P_IP), MARK));
+	emit_here(p);
+	emit_lookup(p, c, HERE);
+	EMIT(p, JUMP(BPF_JNE, BPF_REG_0, 0, SENDER));
+	emit_load(p, 12, SOURCE + IPV4, 4, MARK);
+	emit_lookup(p, c, SOURCE);
+	EMIT(p, JUMP(BPF_JEQ, BPF_REG_0, 0, MARK));
+	p->labels[SENDER] = p->n;
+	EMIT(p, LOAD(BPF_W, BPF_REG_8, BPF_REG_0, 0), ALU(BPF_ADD, BPF_REG_8, 1));
+	p->labels[MARK] = p->n;
+}
+
+/*
+ * A packet carries its link's change count to the other end in tc_index, a 16-bit field that survives a
+ * change of namespace. A packet that arrives with an old count was in flight when the link went down. The
+ * field also survives forwarding, so with NAT, its bits above c->count_bits hold 1 + the packet's first
+ * sender.
+ */
+static void emit_mark(struct gn_bpf_program *p, const struct gn_cut *c)
+{
+	if (c->count_bits < MARK_BITS) {
+		EMIT(p, FIELD(BPF_REG_8, tc_index), ALU(BPF_RSH, BPF_REG_8, c->count_bits));
+		emit_sender(p, c);
+		EMIT(p, ALU(BPF_LSH, BPF_REG_8, c->count_bits),
+		     ALU(BPF_AND, BPF_REG_7, (1 << c->count_bits) - 1),
+		     ALU_REG(BPF_OR, BPF_REG_7, BPF_REG_8));
+	}
+	EMIT(p, STORE(BPF_W, BPF_REG_6, offsetof(struct __sk_buff, tc_index), BPF_REG_7));
+}
+
+static void emit_check_mark(struct gn_bpf_program *p, const struct gn_cut *c)
+{
+	EMIT(p, FIELD(BPF_REG_1, tc_index), ALU_REG(BPF_XOR, BPF_REG_1, BPF_REG_7),
+	     JUMP(BPF_JSET, BPF_REG_1, (1 << c->count_bits) - 1, DOWN));
+}
+
+/* Replace the node in R9 by its class, given the partition word in R7. */
+static void emit_class_of_node(struct gn_bpf_program *p, const struct gn_cut *c)
+{
+	EMIT(p, JUMP(BPF_JGE, BPF_REG_9, c->n_nodes, PASS), ALU(BPF_LSH, BPF_REG_9, 1),
+	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, TABLE),
+	     ALU_REG(BPF_ADD, BPF_REG_9, BPF_REG_1),
+	     ADDRESS(BPF_REG_1, c->tables, c->n_links * sizeof(*c->changes)),
+	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_9), LOAD(BPF_B, BPF_REG_9, BPF_REG_1, 0));
 }
 
 /* Set R9 to the class of the address at R10 + @offset, given the partition word in R7. With @near, a host
@@ -128,54 +198,36 @@ static void emit_class(struct gn_bpf_program *p, const struct gn_cut *c, int off
 	emit_lookup(p, c, offset);
 	if (near)
 		p->labels[KNOWN] = p->n;
-	EMIT(p, JUMP(BPF_JEQ, BPF_REG_0, 0, PASS), LOAD(BPF_W, BPF_REG_9, BPF_REG_0, 0),
-	     JUMP(BPF_JGE, BPF_REG_9, c->n_nodes, PASS), ALU(BPF_LSH, BPF_REG_9, 1),
-	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, TABLE),
-	     ALU_REG(BPF_ADD, BPF_REG_9, BPF_REG_1),
-	     ADDRESS(BPF_REG_1, c->tables, c->n_links * sizeof(*c->changes)),
-	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_9), LOAD(BPF_B, BPF_REG_9, BPF_REG_1, 0));
+	EMIT(p, JUMP(BPF_JEQ, BPF_REG_0, 0, PASS), LOAD(BPF_W, BPF_REG_9, BPF_REG_0, 0));
+	emit_class_of_node(p, c);
 }
 
-/* Set R8 to whether the class in R8 is blocked from the class in R9, given the partition word in R7. */
+/* Set R9 to whether packets from the class in R9 to the class in R8 are blocked, given the partition word in
+ * R7. */
 static void emit_blocked(struct gn_bpf_program *p, const struct gn_cut *c)
 {
 	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_2, BPF_REG_7), ALU(BPF_AND, BPF_REG_2, TABLE),
-	     ALU(BPF_LSH, BPF_REG_2, 8), ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_8), ALU(BPF_LSH, BPF_REG_2, 8),
-	     ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_9), ADDRESS(BPF_REG_1, c->matrix, 0),
-	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_2), LOAD(BPF_B, BPF_REG_8, BPF_REG_1, 0));
-}
-
-/* Copy @n bytes from the IP header to the stack. */
-static void emit_load(struct gn_bpf_program *p, int from, int to, int n)
-{
-	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_6), ALU(BPF_MOV, BPF_REG_2, ETH_HLEN + from),
-	     ALU_REG(BPF_MOV, BPF_REG_3, BPF_REG_10), ALU(BPF_ADD, BPF_REG_3, to), ALU(BPF_MOV, BPF_REG_4, n),
-	     CALL(BPF_FUNC_skb_load_bytes), JUMP(BPF_JNE, BPF_REG_0, 0, PASS));
+	     ALU(BPF_LSH, BPF_REG_2, 8), ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_9), ALU(BPF_LSH, BPF_REG_2, 8),
+	     ALU_REG(BPF_ADD, BPF_REG_2, BPF_REG_8), ADDRESS(BPF_REG_1, c->matrix, 0),
+	     ALU_REG(BPF_ADD, BPF_REG_1, BPF_REG_2), LOAD(BPF_B, BPF_REG_9, BPF_REG_1, 0));
 }
 
 /* Build the keys HERE, SOURCE and DESTINATION. Neighbor discovery passes, as ARP does, because routers
  * serve all parts. */
 static void emit_addresses(struct gn_bpf_program *p)
 {
-	enum {
-		INTERFACE = offsetof(struct gn_address_key, interface),
-		IPV4 = offsetof(struct gn_address_key, ipv4)
-	};
 	enum { DISCOVERY = 58 << 8 | 255 }; /* next header and hop limit: RFC 4861, 4.3 */
 
-	EMIT(p, ALU(BPF_MOV, BPF_REG_1, 0));
-	for (int at = HERE; at < NOW; at += 8)
-		EMIT(p, STORE(BPF_DW, BPF_REG_10, at, BPF_REG_1));
-	EMIT(p, FIELD(BPF_REG_1, ifindex), STORE(BPF_W, BPF_REG_10, HERE + INTERFACE, BPF_REG_1),
-	     FIELD(BPF_REG_1, protocol), JUMP(BPF_JEQ, BPF_REG_1, htons(ETH_P_IPV6), IPV6),
+	emit_here(p);
+	EMIT(p, FIELD(BPF_REG_1, protocol), JUMP(BPF_JEQ, BPF_REG_1, htons(ETH_P_IPV6), IPV6),
 	     JUMP(BPF_JNE, BPF_REG_1, htons(ETH_P_IP), PASS));
-	emit_load(p, 12, SOURCE + IPV4, 4);
-	emit_load(p, 16, DESTINATION + IPV4, 4);
+	emit_load(p, 12, SOURCE + IPV4, 4, PASS);
+	emit_load(p, 16, DESTINATION + IPV4, 4, PASS);
 	EMIT(p, JUMP(BPF_JA, 0, 0, LOADED));
 	p->labels[IPV6] = p->n;
-	emit_load(p, 6, SOURCE, 2);
+	emit_load(p, 6, SOURCE, 2, PASS);
 	EMIT(p, LOAD(BPF_H, BPF_REG_1, BPF_REG_10, SOURCE), JUMP(BPF_JEQ, BPF_REG_1, htons(DISCOVERY), PASS));
-	emit_load(p, 8, SOURCE, 2 * sizeof(struct gn_address_key));
+	emit_load(p, 8, SOURCE, 2 * sizeof(struct gn_address_key), PASS);
 	p->labels[LOADED] = p->n;
 }
 
@@ -192,16 +244,25 @@ static void emit_partition(struct gn_bpf_program *p, const struct gn_cut *c, boo
 	     ALU_REG(BPF_MOV, BPF_REG_1, BPF_REG_7), ALU(BPF_AND, BPF_REG_1, ACTIVE),
 	     JUMP(BPF_JEQ, BPF_REG_1, 0, PASS));
 	emit_addresses(p);
-	emit_class(p, c, SOURCE, !ingress);
-	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_8, BPF_REG_9));
 	emit_class(p, c, DESTINATION, ingress);
+	EMIT(p, ALU_REG(BPF_MOV, BPF_REG_8, BPF_REG_9));
+	if (c->count_bits < MARK_BITS) {
+		EMIT(p, FIELD(BPF_REG_9, tc_index), ALU(BPF_RSH, BPF_REG_9, c->count_bits),
+		     JUMP(BPF_JEQ, BPF_REG_9, 0, UNMARKED), ALU(BPF_SUB, BPF_REG_9, 1));
+		emit_class_of_node(p, c);
+		emit_blocked(p, c);
+		EMIT(p, JUMP(BPF_JNE, BPF_REG_9, 0, DECIDED));
+		p->labels[UNMARKED] = p->n;
+	}
+	emit_class(p, c, SOURCE, !ingress);
 	emit_blocked(p, c);
+	p->labels[DECIDED] = p->n;
 	EMIT(p, ADDRESS(BPF_REG_1, c->partition, 0), LOAD(BPF_DW, BPF_REG_1, BPF_REG_1, 0),
 	     JUMP_REG(BPF_JEQ, BPF_REG_1, BPF_REG_7, STABLE), LOAD(BPF_DW, BPF_REG_1, BPF_REG_10, ATTEMPTS),
 	     ALU(BPF_ADD, BPF_REG_1, 1), STORE(BPF_DW, BPF_REG_10, ATTEMPTS, BPF_REG_1),
 	     JUMP(BPF_JLT, BPF_REG_1, ATTEMPTS_MAX, AGAIN), JUMP(BPF_JA, 0, 0, PARTITIONED));
 	p->labels[STABLE] = p->n;
-	EMIT(p, JUMP(BPF_JNE, BPF_REG_8, 0, PARTITIONED));
+	EMIT(p, JUMP(BPF_JNE, BPF_REG_9, 0, PARTITIONED));
 }
 
 /* TC_ACT_STOLEN, unlike TC_ACT_SHOT, reports no error to the sender, just as with netem's loss. */
@@ -227,9 +288,9 @@ static int load_program(const struct gn_cut *c, enum hook hook, int *ret, struct
 
 	emit_link(&p, c);
 	if (hook == INGRESS)
-		emit_check_mark(&p);
+		emit_check_mark(&p, c);
 	else
-		emit_mark(&p);
+		emit_mark(&p, c);
 	if (hook == EGRESS)
 		emit_stamp(&p, c->port);
 	emit_partition(&p, c, hook == INGRESS);
@@ -279,6 +340,15 @@ static int set_up(struct gn_cut *c, const struct gn_topology *t, bool relays, st
 	return r ? r : load_program(c, EGRESS, &c->egress, err);
 }
 
+static int count_bits_of(const struct gn_topology *t)
+{
+	int bits = MARK_BITS;
+
+	while (gn_has_nat(t) && t->n_nodes >> (MARK_BITS - bits))
+		bits--;
+	return bits < COUNT_BITS_MIN ? MARK_BITS : bits;
+}
+
 int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, struct gn_err *err)
 {
 	struct gn_cut *c = malloc(sizeof(*c));
@@ -288,6 +358,7 @@ int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, st
 		return gn_fail(err, -ENOMEM, "out of memory");
 	*c = (struct gn_cut){ .n_links = t->n_links,
 			      .n_nodes = t->n_nodes,
+			      .count_bits = count_bits_of(t),
 			      .port = t->gossip.port,
 			      .tables = -1,
 			      .matrix = -1,

@@ -35,4 +35,7 @@ void gn_sim_streams_resume(struct gn_simulation *s, uint32_t member);
 /* Execute the action @a, of the type GN_ACTION_RESET_CONNECTIONS, for @member. */
 void gn_sim_streams_reset(struct gn_simulation *s, uint32_t member, const struct gn_action *a);
 
+/* Like gn_sim_network_retime(), for the packet or train @p that is queued for the time @t. */
+gn_time gn_sim_streams_retime(struct gn_simulation *s, struct gn_tcp_packet *p, gn_time t);
+
 #endif

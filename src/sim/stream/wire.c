@@ -50,6 +50,26 @@ static void land(void *host, const struct gn_sim_flight *f, gn_time when)
 	gn_sim_events_schedule_packet(m->all->s, when, p);
 }
 
+gn_time gn_sim_streams_retime(struct gn_simulation *s, struct gn_tcp_packet *p, gn_time t)
+{
+	const struct gn_sim_flight *f = &p->flight;
+
+	if (p->type == GN_TCP_ACK_TIMER)
+		return t;
+	const struct gn_pair_effect pair = gn_sim_faults_pair(s, source_of(s->streams, p), f->to);
+	const gn_time begins = f->at == f->to ? t - p->train.spread : t;
+	const gn_time first = gn_sim_network_retime(s->streams->network, f, pair, begins, s->in.now);
+	const gn_time last =
+		gn_sim_network_retime(s->streams->network, f, pair, begins + p->train.spread, s->in.now);
+
+	p->train.spread = last - GN_MIN(first, last);
+	if (f->at != f->to)
+		return first;
+	if (p->type == GN_TCP_DATA && p->connection->last_arrival == t)
+		p->connection->last_arrival = last;
+	return last;
+}
+
 /* Without links, each packet has its own fate. Neighbors that arrive at the same time remain a train. */
 static void cross_ideal(struct passage *m, const struct gn_sim_flight *f)
 {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Checks that a live run can recognize the packets of the hosts that a `set` without a link names. The shaper
- * has only the addresses in a packet. */
+ * follows a packet through NAT, but not into a tunnel. */
 #include "link/pair_rules.h"
 #include "topo/ethernet/ethernet.h"
 #include "topo/schedule/schedule.h"
 
-static bool rewrites_addresses(const struct gn_ethernet *e)
+static bool has_tunnel(const struct gn_ethernet *e)
 {
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
-		if (i->masquerade || i->n_forwards || (i->n_remotes && !i->on_network))
+		if (i->n_remotes && !i->on_network)
 			return true;
 	return false;
 }
@@ -16,7 +16,7 @@ static bool rewrites_addresses(const struct gn_ethernet *e)
 /* Return why the hosts of @rule cannot be recognized, or NULL. */
 static const char *find_problem(const struct gn_ethernet *e, const struct gn_pair_rule *rule)
 {
-	const bool rewrites = rewrites_addresses(e);
+	const bool tunnels = has_tunnel(e);
 	const struct gn_interface *first = NULL;
 
 	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++) {
@@ -25,8 +25,8 @@ static const char *find_problem(const struct gn_ethernet *e, const struct gn_pai
 		if (i->dhcp_client && (e->untuned || !i->reserved.family))
 			return "one of them has no address that is known in advance; give it a static address";
 		first = first ? first : i;
-		if (rewrites && i->segment != first->segment)
-			return "NAT or a tunnel may hide their addresses, because they are not all on one LAN; "
+		if (tunnels && i->segment != first->segment)
+			return "a tunnel may hide their addresses, because they are not all on one LAN; "
 			       "name the two ends of a link";
 	}
 	return NULL;

@@ -469,9 +469,51 @@ static void a_change_leaves_the_queue_alone(void **state)
 	stop(&b);
 }
 
+/* Ten frames of 1 ms each wait. After two, the rate doubles. */
+static void a_new_rate_frees_the_queue_sooner(void **state)
+{
+	const struct gn_shape slow = { .rate_bps = 8000000, .limit = 10 },
+			      fast = { .rate_bps = 16000000, .limit = 4 };
+	struct bench b;
+	gn_time begins;
+
+	(void)state;
+	for (int is_train = 0; is_train < 2; is_train++) {
+		start(&b, &slow);
+		for (int i = 0; !is_train && i < 10; i++)
+			enqueue(&b, 0, 1000);
+		if (is_train)
+			assert_int_equal(gn_link_model_enqueue_train(&b.netem, 10, MS, 10 * MS, 0, &begins),
+					 0);
+		assert_false(gn_link_model_retime(&b.netem, &slow, 2 * MS));
+		assert_true(gn_link_model_retime(&b.netem, &fast, 2 * MS));
+		gn_link_model_set(&b.netem, &fast, &b.rand);
+		assert_int_equal(enqueue(&b, 4 * MS, 1000), GN_NEVER);
+		assert_int_equal(enqueue(&b, 4500 * US, 1000), 6500 * US);
+		stop(&b);
+	}
+}
+
+/* The packet is still in its delay, which was longer when it arrived. */
+static void a_new_rate_shortens_no_delay(void **state)
+{
+	struct bench b;
+
+	(void)state;
+	start(&b, &(struct gn_shape){ .delay = 100 * MS, .rate_bps = 8000000 });
+	assert_int_equal(enqueue(&b, 0, 1000), 101 * MS);
+	gn_link_model_set(&b.netem, &(struct gn_shape){ .rate_bps = 8000000 }, &b.rand);
+	assert_true(gn_link_model_retime(&b.netem, &(struct gn_shape){ .rate_bps = 0 }, MS));
+	assert_int_equal(gn_retime(&b.netem.moved, 101 * MS), 100 * MS);
+	assert_int_equal(gn_retime(&b.netem.moved, 105 * MS), 104 * MS); /* it waited for a slot */
+	stop(&b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_new_rate_frees_the_queue_sooner),
+		cmocka_unit_test(a_new_rate_shortens_no_delay),
 		cmocka_unit_test(bursts_have_their_length),
 		cmocka_unit_test(gilbert_elliott_loss_rate),
 		cmocka_unit_test(four_state_loss_rate),

@@ -121,6 +121,11 @@ int gn_store_meta_int(struct gn_store *s GN_UNUSED, const char *key GN_UNUSED, i
 	return 0;
 }
 
+int gn_store_meta(struct gn_store *s GN_UNUSED, const char *key, const char *value, struct gn_err *err)
+{
+	return gn_store_action(s, 0, "meta", key, value, err);
+}
+
 int gn_presence_act(struct gn_presence *p GN_UNUSED, const struct gn_active_faults *f GN_UNUSED,
 		    const struct gn_action *a GN_UNUSED, uint32_t node GN_UNUSED,
 		    enum gn_node_change change GN_UNUSED, gn_time t GN_UNUSED, struct gn_err *err GN_UNUSED)
@@ -346,6 +351,24 @@ static void netem_refuses_codel_by_hand(void **state GN_UNUSED)
 	end(&r);
 }
 
+static void netem_warns_once_of_a_rising_rate(void **state GN_UNUSED)
+{
+	struct run r;
+	struct gn_err err;
+
+	for (int is_netem = 0; is_netem < 2; is_netem++) {
+		begin(&r, "rate: 1mbit", "  - {at: 2s, set: [n1, s], rate: 8kbit, for: 2s, every: 4s}\n");
+		r.faults->o.shaper = is_netem ? GN_SHAPER_NETEM : GN_SHAPER_USER;
+		advance(&r, 10 * GN_SEC);
+		assert_int_equal(gn_live_faults_due(r.faults, &err), 0);
+		const char *warning = strstr(rows, "netem_backlog: the rate of n1 - s rose at 4.000 s");
+
+		assert_int_equal(warning != NULL, is_netem);
+		assert_null(strstr(warning ? warning + 1 : rows, "netem_backlog"));
+		end(&r);
+	}
+}
+
 static void manual_set_is_atomic(void **state GN_UNUSED)
 {
 	struct run r;
@@ -384,6 +407,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(conflict_with_manual_change_is_not_fatal),
 		cmocka_unit_test(netem_refuses_codel_by_hand),
+		cmocka_unit_test(netem_warns_once_of_a_rising_rate),
 		cmocka_unit_test(manual_set_is_atomic),
 		cmocka_unit_test(future_actions_are_queued),
 	};

@@ -13,6 +13,7 @@ struct frame_piece {
 	uint32_t split; /* identifies the frame, if it has several pieces */
 	uint8_t stage, offload_flags, gso_type;
 	uint16_t hdr_len, gso_size, csum_start, csum_offset;
+	uint32_t sender, delay_us; /* struct gn_frame_history */
 } __attribute__((packed));
 
 struct gn_partial_frame {
@@ -36,7 +37,9 @@ static struct frame_piece swap_piece(struct frame_piece h)
 				     htole16(h.hdr_len),
 				     htole16(h.gso_size),
 				     htole16(h.csum_start),
-				     htole16(h.csum_offset) };
+				     htole16(h.csum_offset),
+				     htole32(h.sender),
+				     htole32(h.delay_us) };
 }
 
 /* ---- packing ---- */
@@ -76,9 +79,11 @@ bool gn_packer_add(struct gn_packer *p, const struct gn_frame *f, gn_time time, 
 {
 	const uint32_t most = GN_MIN((uint32_t)GN_TRAIN_BYTES, GN_TRAIN_DATAGRAMS * p->datagram_bytes);
 	const struct virtio_net_hdr *o = &f->offload;
-	struct frame_piece h = { time,	      age,	     f->direction,  f->size,	 0,
-				 p->split,    f->stage,	     o->flags,	    o->gso_type, o->hdr_len,
-				 o->gso_size, o->csum_start, o->csum_offset };
+	struct frame_piece h = {
+		time,	     age,	    f->direction,   f->size,	       0,
+		p->split,    f->stage,	    o->flags,	    o->gso_type,       o->hdr_len,
+		o->gso_size, o->csum_start, o->csum_offset, f->history.sender, f->history.delay_us
+	};
 
 	while (*offset < f->size) {
 		if (p->sealed + p->datagram_bytes > most)
@@ -131,7 +136,8 @@ static struct gn_partial_frame begin_frame(const struct frame_piece *h, uint32_t
 	struct gn_frame *f = malloc(sizeof(*f) + h->size);
 
 	if (f)
-		*f = (struct gn_frame){ .direction = h->direction,
+		*f = (struct gn_frame){ .history = { h->sender, h->delay_us },
+					.direction = h->direction,
 					.size = h->size,
 					.origin = (uint16_t)(from + 1),
 					.stage = h->stage,

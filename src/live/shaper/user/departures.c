@@ -45,6 +45,18 @@ struct gn_frame *gn_departures_take(struct gn_departures *d)
 	return f;
 }
 
+static int compare(const void *a, const void *b)
+{
+	return precedes(b, a) - precedes(a, b);
+}
+
+/* A sorted array is a heap. */
+void gn_departures_sort(struct gn_departures *d)
+{
+	if (d->n)
+		qsort(d->heap, d->n, sizeof(*d->heap), compare);
+}
+
 void gn_departures_done(struct gn_departures *d)
 {
 	for (size_t i = 0; i < d->n; i++)

@@ -28,6 +28,9 @@ int gn_departures_add(struct gn_departures *d, struct gn_frame *f, gn_time due);
 
 /* Remove the earliest frame, which must exist, and pass it to the caller. */
 struct gn_frame *gn_departures_take(struct gn_departures *d);
+
+/* Restore the order after the caller has changed departure times. */
+void gn_departures_sort(struct gn_departures *d);
 void gn_departures_done(struct gn_departures *d);
 
 #endif

@@ -251,6 +251,28 @@ uint64_t gn_frame_fingerprint(const struct gn_frame *f)
 	return gn_hash_bytes(h, f->data + from, to - from);
 }
 
+/* Merged TCP segments get new IDs. The body of an ICMP error is translated too. */
+uint64_t gn_frame_identity(const struct gn_frame *f)
+{
+	enum { FRAGMENT_OFFSET = 0x1fff, ICMP_SEQUENCE = 6, UDP_LENGTH = 4, PAYLOAD = 16 };
+	const struct ip_header header = find_ip(f);
+	const uint8_t *ip = f->data + header.at;
+	uint8_t transport[UDP + PAYLOAD] = { 0 };
+
+	if (header.version != 4 || get16(ip + IPV4_FRAGMENT) & FRAGMENT_OFFSET)
+		return 0;
+	const uint32_t at = GN_MIN(header.at + 4 * (ip[0] & 0xfu), f->size);
+	const uint64_t h = gn_hash_bytes(GN_HASH_START, ip + IPV4_PROTOCOL, 1),
+		       id = gn_hash_bytes(h, ip + IPV4_ID, 2);
+
+	memcpy(transport, f->data + at, GN_MIN(f->size - at, (uint32_t)sizeof(transport)));
+	if (ip[IPV4_PROTOCOL] == IPPROTO_TCP)
+		return gn_hash_bytes(h, transport + TCP_SEQUENCE, TCP_OFFSET - TCP_SEQUENCE);
+	if (ip[IPV4_PROTOCOL] == IPPROTO_ICMP)
+		return gn_hash_bytes(gn_hash_bytes(id, transport, 2), transport + ICMP_SEQUENCE, 2);
+	return gn_hash_bytes(gn_hash_bytes(id, transport + UDP_LENGTH, 2), transport + UDP, PAYLOAD);
+}
+
 /* ---- segmentation offload; the conditions are those of the kernel's tcp_gro_receive() ---- */
 
 /* Return the size of all headers of a TCP segment that carries ordinary data, or 0 for any other frame. */

@@ -20,10 +20,17 @@ enum gn_frame_stage {
 	GN_PORT_STATE, /* not a frame: one byte that tells whether the switch has learned the link's host */
 };
 
+/* What the addresses of a packet may not show in a topology with NAT. */
+struct gn_frame_history {
+	uint32_t sender;   /* 1 + the node that sent the packet first, or 0 */
+	uint32_t delay_us; /* the sum of the mean delays of the links that have delayed it */
+};
+
 struct gn_frame {
 	/* Only in a distributed run: when the frame entered its link, and when it reached this machine or 0.
 	 */
 	gn_time entered, received;
+	struct gn_frame_history history;
 	uint32_t direction; /* the link direction that the frame is crossing */
 	uint32_t changes;   /* how often that link had gone down or up when the frame entered it */
 	uint32_t number;    /* the frame's number in packet captures */
@@ -78,6 +85,10 @@ void gn_frame_corrupt(struct gn_frame *f, uint64_t random);
 /* Return a hash of those bytes of an IP packet that switches and routers do not change, or 0 if the frame is
  * not IP. */
 uint64_t gn_frame_fingerprint(const struct gn_frame *f);
+
+/* Like gn_frame_fingerprint(), for the bytes that NAT and fragmentation do not change either. Return 0 unless
+ * the frame is an IPv4 packet or its first fragment. */
+uint64_t gn_frame_identity(const struct gn_frame *f);
 
 /* Consecutive TCP segments of one connection, which the kernel accepts as one packet (segmentation offload).
  * That packet consists of the frame @first and the payloads of the others. */

@@ -2,6 +2,8 @@
 #include "live/shaper/user/links.h"
 
 #include "live/shaper/user/crossings.h"
+#include "live/shaper/user/senders.h"
+#include "topo/ethernet/ethernet.h"
 #include "topo/machines/protocol_clock.h"
 
 /* What a netem qdisc is in the kernel: the queue of a link direction, or of a switch's shared rate. */
@@ -50,7 +52,7 @@ static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn
 	uint32_t ends[2];
 
 	*ret_is_last = false;
-	if (!l->rules.n || f->stage != GN_ON_LINK)
+	if (!l->rules.n || f->stage == GN_BEFORE_LINK || f->stage == GN_AFTER_LINK)
 		return (struct gn_pair_effect){ .delay = NULL };
 	const uint32_t next = gn_sender_of(l->t, f->direction ^ 1);
 
@@ -58,7 +60,23 @@ static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn
 	if (ends[1] == GN_NONE && gn_is_end_host(l->t->nodes[next].kind))
 		ends[1] = next;
 	*ret_is_last = ends[1] == next;
-	return gn_pair_rules_find(&l->rules, ends[0], ends[1]);
+	return gn_pair_rules_find(&l->rules, f->history.sender ? f->history.sender - 1 : ends[0], ends[1]);
+}
+
+static bool may_forward(const struct gn_topology *t, uint32_t node)
+{
+	return gn_bridges(t->nodes[node].kind) || t->ethernet->setups[node].forwards;
+}
+
+/* Take a frame's sender from its link or its address, unless it is known. GN_NONE + 1 is 0. */
+static void find_sender(const struct gn_links *l, struct gn_frame *f)
+{
+	uint32_t ends[2];
+
+	if (f->history.sender)
+		return;
+	find_ends(l, f, false, ends);
+	f->history.sender = ends[0] + 1;
 }
 
 /* ---- queues ---- */
@@ -125,9 +143,19 @@ static int schedule(struct gn_forwarder *fw, const struct gn_link_queue *q, stru
 static void admit(struct gn_forwarder *fw, struct gn_link_queue *q, struct gn_frame *f)
 {
 	bool is_last;
-	const struct gn_pair_effect pair = find_pair(fw->links, f, &is_last);
+	struct gn_pair_effect pair = find_pair(fw->links, f, &is_last);
+	struct gn_pair_shape rest;
 	gn_time due;
 
+	/* Before NAT had revealed its receiver, the frame got the delays of its links. */
+	if (pair.delay && f->history.delay_us) {
+		rest = *pair.delay;
+		rest.delay -=
+			GN_MIN(f->history.delay_us * GN_USEC, rest.delay - GN_MIN(rest.delay, rest.jitter));
+		pair.delay = &rest;
+	} else if (!pair.delay && fw->links->senders) {
+		f->history.delay_us += (uint32_t)(q->model.shape.delay / GN_USEC);
+	}
 	if (gn_link_model_corrupts(&q->model, &q->random))
 		gn_frame_corrupt(f, gn_rand_next(&q->random));
 	if (gn_link_model_is_full(&q->model, q->latest)) {
@@ -242,7 +270,10 @@ static bool crosses_partition(const struct gn_links *l, const struct gn_frame *f
 	if (!l->partitioned)
 		return false;
 	find_ends(l, f, arriving, ends);
-	return ends[0] != GN_NONE && ends[1] != GN_NONE && gn_is_blocked(&l->cuts.reach, ends[0], ends[1]);
+	if (ends[1] == GN_NONE)
+		return false;
+	return (ends[0] != GN_NONE && gn_is_blocked(&l->cuts.reach, ends[0], ends[1])) ||
+	       (f->history.sender && gn_is_blocked(&l->cuts.reach, f->history.sender - 1, ends[1]));
 }
 
 static bool met_link_down(const struct gn_links *l, const struct gn_frame *f)
@@ -301,6 +332,9 @@ static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 	} else if (!exports_on_arrival(fw, f, t)) {
 		if (f->received > t)
 			gn_forwarder_judge_late(fw, f, t);
+		if (fw->links->senders &&
+		    may_forward(fw->links->t, gn_sender_of(fw->links->t, f->direction ^ 1)))
+			gn_senders_remember(fw->links->senders, f);
 		fw->transmit(fw, f, t);
 	}
 }
@@ -384,6 +418,10 @@ void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sen
 	const struct gn_topology *t = fw->links->t;
 	const struct gn_node *sender = &t->nodes[gn_sender_of(t, f->direction)];
 
+	if (fw->links->senders && may_forward(t, gn_sender_of(t, f->direction)))
+		gn_senders_recall(fw->links->senders, f);
+	if (fw->links->senders)
+		find_sender(fw->links, f);
 	if (!gn_bridges(sender->kind))
 		gn_frame_stamp(f, sender->ip, t->gossip.port,
 			       sent + gn_protocol_clock_shift(t, fw->links->queues->model.origin));
@@ -398,7 +436,8 @@ void gn_forwarder_import(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 	if (f->stage == GN_PORT_STATE) {
 		counters->received++;
 		gn_user_switches_set_learned(&l->switches, f->direction / 2, f->data[0]);
-	} else if ((f->stage != GN_ARRIVING && f->stage != GN_ENTERING) || t > INT64_MAX / 2) {
+	} else if ((f->stage != GN_ARRIVING && f->stage != GN_ENTERING) || t > INT64_MAX / 2 ||
+		   f->history.sender > l->t->n_nodes) {
 		counters->forged++;
 	} else {
 		const bool passes = f->stage == GN_ENTERING || predict_next(l, f, t) != GN_NONE;
@@ -492,6 +531,52 @@ void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *s
 	gn_rand_init(&q->random, l->t->seed, GN_RAND_NETEM, gn_rand_generation_index(queue, changes));
 	gn_link_model_set(&q->model, shape, &q->random);
 	q->counters.present = true;
+}
+
+/* Frames from another machine arrive ahead of their departure, but without the state of their queue. A higher
+ * rate can be applied to them all the same, because it moves none by more than its remaining time. */
+bool gn_links_retime(struct gn_links *l, uint32_t queue, const struct gn_shape *shape, gn_time now)
+{
+	struct gn_link_model *e = &l->queues[queue].model;
+
+	if (!l->t->placement || queue >= 2 * l->t->n_links ||
+	    gn_modelling_machine(l->t, queue) == l->t->placement->here)
+		return gn_link_model_retime(e, shape, now);
+	const struct gn_retiming m = gn_link_retiming(&e->shape, shape, now);
+
+	if (!m.old_bps || (m.new_bps && m.new_bps < m.old_bps))
+		return false;
+	e->moved = m;
+	return true;
+}
+
+static void retime_all(const struct gn_links *l, struct gn_departures *all, gn_time now)
+{
+	for (size_t i = 0; i < all->n; i++) {
+		struct gn_departure *d = &all->heap[i];
+		const struct gn_link_model *e = &queue_of(l, d->frame)->model;
+		bool is_last;
+
+		if (!e->moved.old_bps || d->frame->stage == GN_ENTERING)
+			continue;
+		const struct gn_pair_effect pair = find_pair(l, d->frame, &is_last);
+
+		d->due = gn_pair_retime(e, pair.delay, is_last, d->due, now);
+	}
+	gn_departures_sort(all);
+}
+
+void gn_forwarder_retime(struct gn_forwarder *fw, gn_time now)
+{
+	retime_all(fw->links, &fw->waiting, now);
+	retime_all(fw->links, &fw->passing, now);
+	retime_all(fw->links, &fw->exported, now);
+}
+
+void gn_links_end_retiming(struct gn_links *l)
+{
+	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
+		l->queues[i].model.moved = (struct gn_retiming){ .old_bps = 0 };
 }
 
 /* A frame waits for its pair's delay in the queue of its last link, so that link needs a queue. */
@@ -599,6 +684,8 @@ int gn_links_init(struct gn_links *l, const struct gn_shapes *shapes, const stru
 	if (!l->queues || !l->changes || !l->changed || gn_reach_copy_init(&l->cuts, t->n_nodes) ||
 	    gn_user_switches_init(&l->switches, t, diversions))
 		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", t->n_links);
+	if (gn_has_nat(t) && !(l->senders = gn_senders_new()))
+		return gn_fail(err, -ENOMEM, "out of memory");
 	const int r = map_nodes(l, err);
 
 	return r ? r : shape_queues(l, shapes, err);
@@ -611,6 +698,7 @@ void gn_links_done(struct gn_links *l)
 	free(l->queues);
 	free(l->changes);
 	free(l->changed);
+	free(l->senders);
 	free(l->rules.all);
 	gn_reach_copy_done(&l->cuts);
 	gn_address_map_done(&l->nodes);

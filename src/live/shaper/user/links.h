@@ -19,6 +19,15 @@ void gn_links_done(struct gn_links *l);
 /* Give a queue new settings, which are its @changes-th change. Waiting frames keep their departure times. */
 void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *shape, uint32_t changes);
 
+/*
+ * Before gn_links_shape() during a run, move the backlog of @queue to the rate of @shape. Return: true if
+ * frames must move. Then, after all queues, call gn_forwarder_retime() for each forwarder, and
+ * gn_links_end_retiming().
+ */
+bool gn_links_retime(struct gn_links *l, uint32_t queue, const struct gn_shape *shape, gn_time now);
+void gn_forwarder_retime(struct gn_forwarder *fw, gn_time now);
+void gn_links_end_retiming(struct gn_links *l);
+
 /* Replace the delays and losses between hosts that have no link. The links take over the array of @rules. */
 void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules);
 

@@ -22,6 +22,7 @@ struct gn_links {
 	bool partitioned;
 	struct gn_pair_rules rules;
 	struct gn_address_map nodes; /* from an address to its node */
+	struct gn_senders *senders;  /* NULL without NAT */
 	struct gn_user_switches switches;
 	struct gn_user_paths paths; /* with a hidden switch, the caller initializes them */
 	struct gn_user_taps taps;

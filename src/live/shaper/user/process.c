@@ -66,6 +66,9 @@ static const struct table *copy_of(const struct shaper *s, const void *original)
 
 static void change_queues(struct shaper *s, struct gn_queue_change *changes, size_t n)
 {
+	const gn_time now = gn_now();
+	bool moved = false;
+
 	for (struct gn_queue_change *c = changes; c < changes + n; c++) {
 		struct gn_shape *shape = &c->shape;
 
@@ -75,8 +78,13 @@ static void change_queues(struct shaper *s, struct gn_queue_change *changes, siz
 			shape->slot.distribution = &copy_of(s, shape->slot.distribution)->distribution;
 		if (shape->trace)
 			shape->trace = &copy_of(s, shape->trace)->trace;
+		moved |= gn_links_retime(&s->workers.links, c->queue, shape, now);
 		gn_links_shape(&s->workers.links, c->queue, shape, c->changes);
 	}
+	for (uint32_t i = 0; moved && i < s->workers.n; i++)
+		gn_forwarder_retime(&s->workers.each[i].forwarder, now);
+	if (moved)
+		gn_links_end_retiming(&s->workers.links);
 }
 
 static void shape_paths(struct shaper *s, struct gn_path_change *changes, size_t n)

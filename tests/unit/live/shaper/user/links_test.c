@@ -150,6 +150,43 @@ static void a_shared_rate_equals_a_naive_model(void **state GN_UNUSED)
 	compare_with_naive_queues(true);
 }
 
+static void change_rate(struct bench *b, uint32_t queue, struct gn_shape shape, gn_time now)
+{
+	gn_shape_set_limit(&shape);
+	advance(b, now);
+	assert_true(gn_links_retime(&b->links, queue, &shape, now));
+	gn_links_shape(&b->links, queue, &shape, 1);
+	gn_forwarder_retime(&b->forwarder, now);
+	gn_links_end_retiming(&b->links);
+}
+
+/* Two hosts queue 100 frames of 1 ms each. After 10 of them, the rate of the first host changes. */
+static void a_new_rate_moves_only_its_own_backlog(void **state GN_UNUSED)
+{
+	static const struct {
+		uint64_t bps;
+		gn_dur frame;
+	} rates[] = { { 10000000, 100 * GN_USEC }, { 500000, 2 * GN_MSEC }, { 0, 0 } };
+	const gn_dur delay = 5 * GN_MSEC, change = 10 * GN_MSEC;
+
+	for (size_t k = 0; k < GN_ARRAY_LEN(rates); k++) {
+		struct bench *b = start((struct gn_shape){ .delay = delay, .rate_bps = 1000000 },
+					(struct gn_shape){ 0 }, false);
+
+		for (uint32_t i = 0; i < 200; i++)
+			gn_forwarder_enter(&b->forwarder, segment(1 + i / 100, 3, i), 0);
+		change_rate(b, 0, (struct gn_shape){ .delay = delay, .rate_bps = rates[k].bps }, change);
+		gn_forwarder_enter(&b->forwarder, segment(1, 3, 200), change);
+		advance(b, GN_SEC);
+		for (uint32_t i = 0; i < 200; i++)
+			assert_int_equal(b->out[i].due - delay, i < 10 || i >= 100
+									? (i % 100 + 1) * GN_MSEC
+									: change + (i - 9) * rates[k].frame);
+		assert_int_equal(b->out[200].due - delay, change + 91 * rates[k].frame);
+		stop(b);
+	}
+}
+
 /* A frame crosses its first link within 10 ms, and its second within the next 10 ms. */
 static void cuts_drop_exactly_the_frames_that_they_meet(void **state GN_UNUSED)
 {
@@ -256,6 +293,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_hops_equal_a_naive_model),
 		cmocka_unit_test(a_shared_rate_equals_a_naive_model),
+		cmocka_unit_test(a_new_rate_moves_only_its_own_backlog),
 		cmocka_unit_test(cuts_drop_exactly_the_frames_that_they_meet),
 		cmocka_unit_test(only_diverted_links_of_hidden_switches_are_joined),
 		cmocka_unit_test(counters_account_for_every_frame),
