@@ -695,7 +695,7 @@ static const struct gn_key action_keys[] = {
 	{ "heal", "true removes the partition and all cuts", GN_TYPE_BOOL, ON(HEAL) },
 	{ "kill", "kill the processes of these nodes immediately", GN_TYPE_REFERENCES, ON(KILL), .synonyms = "crash stop" },
 	{ "leave", "stop these nodes gracefully, after a last exchange with their peers", GN_TYPE_REFERENCES, ON(LEAVE) },
-	{ "restart", "restart these nodes with empty state, if they are not running", GN_TYPE_REFERENCES, ON(RESTART) },
+	{ "restart", "start those of these nodes that are stopped, or else restart their programs", GN_TYPE_REFERENCES, ON(RESTART) },
 	{ "pause", "suspend the processes of these nodes", GN_TYPE_REFERENCES, ON(PAUSE), .synonyms = "freeze hang slow" },
 	{ "resume", "resume the processes of these paused nodes", GN_TYPE_REFERENCES, ON(RESUME) },
 	{ "power-off", "cut the power of these nodes: they go silent, and lose their processes and connections",

@@ -68,20 +68,21 @@ S
 cat >lan.yaml <<'Y'
 duration: 120s
 until: done
-nodes: [{name: m, count: 3, sysctl: {net.ipv4.icmp_echo_ignore_broadcasts: 0}}, {name: lan, kind: switch}]
-links: [{between: [m, lan], delay: 1ms}]
+nodes:
+  - {name: a}
+  - {name: m, count: 2, sysctl: {net.ipv4.icmp_echo_ignore_broadcasts: 0}}
+  - {name: lan, kind: switch}
+links: [{between: [a, lan], delay: 1ms}, {between: [m, lan]}]
 schedule:
-  - {partition: [[m1, m2]]}
-  - {node: m1, run: ping -b -c 1 -W 20 -I eth0 -L 224.0.0.1; ping -b -c 1 -W 20 -I eth0 255.255.255.255}
-  - {sleep: 50ms}
-  - {node: [m2, m3], run: "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp"}
+  - {partition: [[a, m1]]}
+  - {node: a, run: ping -c 1 -W 20 -I eth0 224.0.0.1 && ping -b -c 1 -W 20 -I eth0 255.255.255.255}
+  - {node: m, run: "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp"}
   - {heal: true}
-  - {cut: [m1, m2], one_way: true}
-  - {node: m1, run: ping -c 1 -W 20 -I eth0 -L 224.0.0.1}
-  - {sleep: 50ms}
-  - {node: [m2, m3], run: "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp"}
+  - {cut: [a, m1], one_way: true}
+  - {node: a, run: ping -c 1 -W 20 -I eth0 224.0.0.1}
+  - {node: m, run: "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp"}
 Y
-# The 30 pings need 30 s at the low rate.
+# The ping needs 30 s at the low rate.
 cat >rate.yaml <<'Y'
 duration: 120s
 until: done
@@ -89,9 +90,9 @@ nodes: [{name: a}, {name: b}]
 links: [{between: [a, b], rate: 100mbit}]
 schedule:
   - {set: [a, b], a_to_b: {rate: 8kbit}, for: 1s}
-  - {node: a, run: ping -q -c 30 -l 30 -s 958 -W 10 b}
+  - {node: a, run: ping -q -c 1 -s 30000 -W 15 b}
 Y
-sed 's/-c 30 -l 30/-c 1/' rate.yaml >short.yaml
+sed 's/-s 30000//' rate.yaml >short.yaml
 
 # start NAME SHAPER: run a scenario in the background.
 start() { { gn run "$1.yaml" --shaper "$2" --no-report -o "$1-$2" >"$1-$2.out" 2>&1; echo $? >"$1-$2.status"; } & }
@@ -109,7 +110,7 @@ completed "the loss of a pair holds through NAT" "$(cat pairs-user.status)"
 read -r _ _ delayed bystander _ < <(outputs pairs-user 'perl ask%')
 lasts "so does its delay, ms" "$delayed" 399 430
 lasts "which spares another host, ms" "$bystander" 39 70
-has "a backlog is sent at the restored rate" "$(outputs rate-user 'ping%')" ' 30 received'
+has "a backlog is sent at the restored rate" "$(outputs rate-user 'ping%')" ' 1 received'
 same "without a warning" "$(grep -c 'old rate' rate-user.out)" 0
 
 need_netem

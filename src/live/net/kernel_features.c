@@ -94,7 +94,8 @@ static int probe_shared(struct gn_nl_batch *b, struct gn_err *err)
 static int probe_cut(struct gn_nl_batch *b, struct gn_err *err)
 {
 	const struct gn_node node = { .kind = GN_HOST };
-	const struct gn_topology t = { .nodes = &node, .n_nodes = 1, .n_links = 1 };
+	const struct gn_link link = { .node = { 0, 0 } };
+	const struct gn_topology t = { .nodes = &node, .n_nodes = 1, .links = &link, .n_links = 1 };
 	struct gn_cut *cut = NULL;
 	int r = gn_cut_new(&t, false, &cut, err);
 
