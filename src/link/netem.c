@@ -85,7 +85,9 @@ struct gn_retiming gn_link_retiming(const struct gn_shape *old, const struct gn_
 	const struct gn_retiming m = { now + old->delay + old->jitter, GN_NEVER, capacity_of(old),
 				       capacity_of(new) };
 
-	return m.old_bps == m.new_bps ? (struct gn_retiming){ .old_bps = 0 } : m;
+	if (m.old_bps == m.new_bps)
+		return (struct gn_retiming){ .old_bps = 0 };
+	return m;
 }
 
 bool gn_link_model_retime(struct gn_link_model *e, const struct gn_shape *s, gn_time now)

@@ -99,8 +99,9 @@ says("a pair across NAT", "", "{set: [a, b], delay: 1ms}",
      "nodes: [{name: a}, {name: b}, {name: r, kind: router}]\n"
      "links: [{between: [a, r]}, {between: [r, b], a: {masquerade: true}}]\n", status=0)
 says("a pair across a tunnel", AT + "a tunnel may hide", "{set: [a, b], delay: 1ms}",
-     "nodes: [{name: a, interfaces: [{name: t, tunnel: ipip, remote: 10.9.0.2}]}, {name: b},\n"
-     "  {name: r, kind: router}]\nlinks: [{between: [a, r]}, {between: [r, b]}]\n")
+     "nodes: [{name: a, interfaces: [{name: t, tunnel: ipip, local: 10.9.0.1, remote: 10.9.0.2}]},\n"
+     "  {name: b}, {name: r, kind: router}]\n"
+     "links: [{between: [a, r], a: {ip: 10.9.0.1/24}}, {between: [r, b]}]\n")
 says("too many cuts", AT + "more than 1024 cuts", "{cut: [n1, n2], every: 1ms}")
 says("too many pair settings", AT + "more than 1024 settings", "{set: [n1, n2], loss: 1%, every: 1ms}")
 MANY = "nodes: [{name: n, count: 300}]\n"

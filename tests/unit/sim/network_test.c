@@ -1034,9 +1034,9 @@ static void a_shape_is_replaced_while_packets_are_under_way(void **state)
 	assert_int_equal(gn_sim_network_shape(e.network, 0, &rated, 0, NULL), 0);
 	send_one(&e, MS, 58);
 	assert_int_equal(arrival(&e, 0), 10100 * US);
-	assert_int_equal(
-		gn_sim_network_shape(e.network, 0, &(struct gn_shape){ .delay = MS, .limit = 9 }, 0, NULL),
-		0);
+	assert_int_equal(gn_sim_network_shape(e.network, 0, &(struct gn_shape){ .delay = MS, .limit = 9 },
+					      2 * MS, NULL),
+			 1); /* the queued packet has moved */
 	send_one(&e, 2 * MS, 58);
 	assert_int_equal(arrival(&e, 0), 3 * MS);
 	stop(&e);
