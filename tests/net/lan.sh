@@ -46,6 +46,8 @@ events: []
 Y
 "$GN" run join.yaml -q -o join &
 pid=$!
+wait_for_start $pid
+sleep 14 # polling would take the CPU from the members
 await prints 1 peek join/run.db 'SELECT max(rowid) >= 999000 FROM belief'
 discovered="SELECT min(t_ns) AS t FROM belief WHERE state = 'alive' GROUP BY observer, subject"
 check "each of 1000 members discovers all the others" await prints 999000 peek join/run.db "SELECT count(*) FROM ($discovered)"

@@ -159,7 +159,7 @@ link_faults() { # SHAPER
 	if listed links; then ok "links.yaml runs"; else not_ok "links.yaml runs: $(cat links.log)" && finish; fi
 
 	wait_for_start $main
-	out=$(gn set links a5-lan delay=25ms for=8s)
+	out=$(gn set links a5-lan delay=25ms)
 	has "a manual change" "$out" '^done, [0-9.]+ s after'
 	if [ "$1" = netem ]; then
 		has "the qdisc has the new delay" "$(gn exec links a5 -- tc qdisc show dev eth0)" 'netem .*delay 25ms'
@@ -167,6 +167,7 @@ link_faults() { # SHAPER
 		lasts "the link has the new delay, ms" "$(gn probe links a5 a6 --count 3 --interval 1ms |
 			sed -n 's/^one-way delay.* min \([0-9.]*\).*/\1/p')" 30 40
 	fi
+	gn set -q links a6-lan delay=25ms for=1s
 	out=$(gn set links a5-lan loss=101% 2>&1)
 	same "an invalid value: status" $? 2
 	has "an invalid value" "$out" 'loss must be from 0% to 100%, not 101%'
