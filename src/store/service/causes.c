@@ -58,7 +58,7 @@ static int64_t find(const struct gn_sorted_rows *rows, int64_t a, int64_t b, int
 }
 
 /* Return the row that represents the part of a node, or NULL. The third column links the rows of a part. */
-static int64_t *root_of(const struct gn_past_faults *f, int64_t node)
+static int64_t *root_of(const struct gn_recorded_faults *f, int64_t node)
 {
 	size_t i = seek(&f->nodes, node, 0);
 
@@ -69,7 +69,7 @@ static int64_t *root_of(const struct gn_past_faults *f, int64_t node)
 	return f->nodes.all[i];
 }
 
-static int64_t part_of(const struct gn_past_faults *f, int64_t node)
+static int64_t part_of(const struct gn_recorded_faults *f, int64_t node)
 {
 	const int64_t *root = root_of(f, node);
 
@@ -77,7 +77,7 @@ static int64_t part_of(const struct gn_past_faults *f, int64_t node)
 }
 
 /* Join the nodes that exchanged packets, directly or through others. Node 0 stands for unknown receivers. */
-static int read_parts(sqlite3 *db, struct gn_past_faults *f, struct gn_err *err)
+static int read_parts(sqlite3 *db, struct gn_recorded_faults *f, struct gn_err *err)
 {
 	struct gn_sorted_rows pairs = { 0 };
 	int r = read_rows(
@@ -115,7 +115,7 @@ static enum gn_action_what action_named(const char *name)
 	return GN_ACTION_SIGNAL; /* which may have any effect on its nodes */
 }
 
-int gn_past_faults_read(sqlite3 *db, struct gn_past_faults *ret, struct gn_err *err)
+int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int step, r = gn_run_query(db,
@@ -128,7 +128,7 @@ int gn_past_faults_read(sqlite3 *db, struct gn_past_faults *ret, struct gn_err *
 	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
 		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
 			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->all[ret->n++] = (struct gn_past_fault){
+		ret->all[ret->n++] = (struct gn_recorded_fault){
 			.id = sqlite3_column_int64(q, 0),
 			.begin = gn_time_column(q, 1),
 			.end = sqlite3_column_type(q, 2) == SQLITE_NULL ? INT64_MAX : gn_time_column(q, 2),
@@ -152,7 +152,7 @@ int gn_past_faults_read(sqlite3 *db, struct gn_past_faults *ret, struct gn_err *
 	return r ? r : read_parts(db, ret, err);
 }
 
-void gn_past_faults_done(struct gn_past_faults *f)
+void gn_recorded_faults_done(struct gn_recorded_faults *f)
 {
 	free(f->all);
 	free(f->places.all);
@@ -160,7 +160,7 @@ void gn_past_faults_done(struct gn_past_faults *f)
 	free(f->nodes.all);
 }
 
-size_t gn_faults_begun(const struct gn_past_faults *f, int64_t t)
+size_t gn_faults_begun(const struct gn_recorded_faults *f, int64_t t)
 {
 	size_t low = 0, high = f->n;
 
@@ -180,7 +180,7 @@ size_t gn_faults_begun(const struct gn_past_faults *f, int64_t t)
 enum { CUT_SIDES = 1 << 1 | 1 << 2 };
 
 /* Return whether the fault @x can affect the nodes of @part. */
-static bool is_involved(const struct gn_past_faults *f, const struct gn_past_fault *x, int64_t part)
+static bool is_involved(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t part)
 {
 	int64_t nodes = 0, involved = 0, any_sides = 0, common_sides = -1;
 
@@ -205,7 +205,7 @@ static bool is_involved(const struct gn_past_faults *f, const struct gn_past_fau
 
 /* Return whether the fault @x acts on @length consecutive nodes of the route, or else @otherwise if the route
  * is unknown. */
-static bool is_on_route(const struct gn_past_faults *f, const struct gn_past_fault *x, int64_t from,
+static bool is_on_route(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t from,
 			int64_t to, int length, bool otherwise)
 {
 	int found = 0;
@@ -221,7 +221,7 @@ static bool is_on_route(const struct gn_past_faults *f, const struct gn_past_fau
 }
 
 /* Return whether the fault @x by itself keeps the client from getting replies from the node @target. */
-static bool blocks(const struct gn_past_faults *f, const struct gn_past_fault *x,
+static bool blocks(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x,
 		   const struct gn_past_client *c, int64_t target)
 {
 	const int64_t here = find(&f->places, x->id, c->node, 0), there = find(&f->places, x->id, target, 0);
@@ -247,7 +247,7 @@ static bool blocks(const struct gn_past_faults *f, const struct gn_past_fault *x
 
 enum reach { NO_REQUEST, SOME_REQUESTS, ALL_REQUESTS };
 
-static enum reach reach_of(const struct gn_past_faults *f, const struct gn_past_fault *x,
+static enum reach reach_of(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x,
 			   const struct gn_past_client *c, const struct gn_symptom *s)
 {
 	/* If no request is left, as after the last report of a program, the one before stands in. */
@@ -278,13 +278,13 @@ static void add(struct gn_causes *causes, size_t fault, bool is_likeliest)
 }
 
 /* A loaded server answers old requests, so a fault can be over although it began after the last of them. */
-static bool is_new(const struct gn_past_fault *x, const struct gn_symptom *s)
+static bool is_new(const struct gn_recorded_fault *x, const struct gn_symptom *s)
 {
 	return x->begin > s->healthy - GN_RECORDING_DELAY && x->end > s->replied - GN_RECORDING_DELAY;
 }
 
 /* Add the new faults before @after, or only those among them that block all of the requests. */
-static void add_new(const struct gn_past_faults *f, size_t after, const struct gn_past_client *c,
+static void add_new(const struct gn_recorded_faults *f, size_t after, const struct gn_past_client *c,
 		    const struct gn_symptom *s, struct gn_causes *ret)
 {
 	enum reach widest = NO_REQUEST;
@@ -304,9 +304,9 @@ static void add_new(const struct gn_past_faults *f, size_t after, const struct g
 	ret->direct = widest > NO_REQUEST;
 }
 
-/* Add the other faults before @after that are still in effect. Without a new fault, also add the one that began or
- * ended last. If one fault ends as another begins, the one that begins is the later. */
-static void add_older(const struct gn_past_faults *f, size_t after, const struct gn_symptom *s,
+/* Add the other faults before @after that are still in effect. Without a new fault, also add the one that
+ * began or ended last. If one fault ends as another begins, the one that begins is the later. */
+static void add_older(const struct gn_recorded_faults *f, size_t after, const struct gn_symptom *s,
 		      struct gn_causes *ret)
 {
 	const bool has_new = ret->n;
@@ -314,7 +314,7 @@ static void add_older(const struct gn_past_faults *f, size_t after, const struct
 	int64_t latest = INT64_MIN;
 
 	for (size_t i = 0; !has_new && i < after; i++) {
-		const struct gn_past_fault *x = &f->all[i];
+		const struct gn_recorded_fault *x = &f->all[i];
 		const int64_t changed =
 			x->end <= s->noticed ? GN_MAX(x->begin, x->end - GN_RECORDING_DELAY) : x->begin;
 
@@ -328,7 +328,7 @@ static void add_older(const struct gn_past_faults *f, size_t after, const struct
 			add(ret, i, i == last);
 }
 
-void gn_causes_find(struct gn_past_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
+void gn_causes_find(struct gn_recorded_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
 		    struct gn_causes *ret)
 {
 	const int64_t part = part_of(f, c->node);

@@ -8,15 +8,15 @@
 /* A fault is recorded after it has taken effect, so its first symptom can be slightly older. */
 #define GN_RECORDING_DELAY ((int64_t)(10 * GN_MSEC))
 
-struct gn_past_fault {
+struct gn_recorded_fault {
 	int64_t id, begin, end; /* @end is INT64_MAX if the fault never ended */
 	int64_t delay, jitter;	/* see the table fault_delay; otherwise 0 */
 	enum gn_action_what what;
 	bool involved; /* private: the fault acts on a node or link that the last client depends on */
 };
 
-struct gn_past_faults {
-	struct gn_past_fault *all; /* sorted by .begin */
+struct gn_recorded_faults {
+	struct gn_recorded_fault *all; /* sorted by .begin */
 	size_t n, cap;
 	/* Private: rows of the tables fault_node and route, and the nodes with their part of the traffic. */
 	struct gn_sorted_rows {
@@ -26,20 +26,21 @@ struct gn_past_faults {
 	int64_t part; /* for which .involved has been computed */
 };
 
-/* Read the faults. The caller zeroes @ret and releases it with gn_past_faults_done(), even after a failure.
+/* Read the faults. The caller zeroes @ret and releases it with gn_recorded_faults_done(), even after a
+ * failure.
  */
-int gn_past_faults_read(sqlite3 *db, struct gn_past_faults *ret, struct gn_err *err);
-void gn_past_faults_done(struct gn_past_faults *f);
+int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct gn_err *err);
+void gn_recorded_faults_done(struct gn_recorded_faults *f);
 
 /* Return the number of faults that had begun at @t. */
-size_t gn_faults_begun(const struct gn_past_faults *f, int64_t t);
+size_t gn_faults_begun(const struct gn_recorded_faults *f, int64_t t);
 
 /* Requests of a client that had no successful reply in time. */
 struct gn_symptom {
 	size_t first, after; /* their range */
-	int64_t healthy; /* when the last successful request before them was sent */
-	int64_t replied; /* the earliest time at which its reply can have left the server */
-	int64_t noticed; /* when the service had certainly stopped working */
+	int64_t healthy;     /* when the last successful request before them was sent */
+	int64_t replied;     /* the earliest time at which its reply can have left the server */
+	int64_t noticed;     /* when the service had certainly stopped working */
 };
 
 struct gn_causes {
@@ -48,7 +49,7 @@ struct gn_causes {
 	bool direct; /* a new fault stopped a target of the requests, or blocked the path to it */
 };
 
-void gn_causes_find(struct gn_past_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
+void gn_causes_find(struct gn_recorded_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
 		    struct gn_causes *ret);
 
 #endif

@@ -22,7 +22,7 @@ struct period {
 struct writer {
 	sqlite3 *db;
 	sqlite3_stmt *outage, *candidate, *impact;
-	struct gn_past_faults faults;
+	struct gn_recorded_faults faults;
 	struct gn_causes causes;
 	struct impact *impacts; /* by fault, for the current client */
 };
@@ -46,7 +46,7 @@ static bool is_cause(const struct gn_causes *causes, size_t fault)
 static int write_outage(struct writer *w, const struct gn_past_client *c, const struct gn_pause *p,
 			struct gn_err *err)
 {
-	const struct gn_past_faults *f = &w->faults;
+	const struct gn_recorded_faults *f = &w->faults;
 	const struct gn_causes *causes = &w->causes;
 	int r = insert(w, w->outage,
 		       GN_ROW(gn_integer(c->id), gn_integer(p->begin), gn_integer(p->end),
@@ -110,7 +110,8 @@ static struct gn_value percentile(const int64_t *sorted, size_t n, uint64_t ppm)
 
 /* Fill @ret, which has one zeroed period before the first fault and one after each fault. Return: 0 or
  * -ENOMEM. */
-static int measure_periods(const struct gn_past_client *c, const struct gn_past_faults *f, struct period *ret)
+static int measure_periods(const struct gn_past_client *c, const struct gn_recorded_faults *f,
+			   struct period *ret)
 {
 	GN_CLEANUP(gn_free_p) struct gn_past_request *grouped = malloc(c->n * sizeof(*grouped));
 	GN_CLEANUP(gn_free_p) int64_t *latencies = malloc(c->n * sizeof(*latencies));
@@ -151,7 +152,7 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 
 static int write_impacts(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
 {
-	const struct gn_past_faults *f = &w->faults;
+	const struct gn_recorded_faults *f = &w->faults;
 	GN_CLEANUP(gn_free_p) struct period *periods = calloc(f->n + 1, sizeof(*periods));
 
 	if (!periods || measure_periods(c, f, periods))
@@ -184,7 +185,7 @@ static int write_impacts(struct writer *w, const struct gn_past_client *c, struc
 
 static int open_writer(struct writer *w, struct gn_err *err)
 {
-	int r = gn_past_faults_read(w->db, &w->faults, err);
+	int r = gn_recorded_faults_read(w->db, &w->faults, err);
 
 	w->impacts = calloc(w->faults.n + 1, sizeof(*w->impacts));
 	w->causes.all = calloc(w->faults.n + 1, sizeof(*w->causes.all));
@@ -202,7 +203,7 @@ static void close_writer(struct writer *w)
 	sqlite3_finalize(w->outage);
 	sqlite3_finalize(w->candidate);
 	sqlite3_finalize(w->impact);
-	gn_past_faults_done(&w->faults);
+	gn_recorded_faults_done(&w->faults);
 	free(w->causes.all);
 	free(w->impacts);
 }

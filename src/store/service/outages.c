@@ -15,7 +15,7 @@ enum {
 	SETUP_ROUND_TRIPS = 4, /* a new connection waits for ARP and for the handshakes of TCP and TLS */
 	CROSSINGS = 6,	       /* a request and its replication may cross three delayed links, both ways */
 	USUAL_PPM = 750000,    /* the percentile of the usual latency */
-	PERIOD_REQUESTS = 20, /* the usual latency is measured in periods of at least so many requests, */
+	PERIOD_REQUESTS = 20,  /* the usual latency is measured in periods of at least so many requests, */
 };
 
 #define PERIOD ((int64_t)GN_SEC) /* and at least this long */
@@ -27,15 +27,15 @@ struct reply {
 
 struct search {
 	const struct gn_past_client *c;
-	const struct gn_past_faults *faults;
+	const struct gn_recorded_faults *faults;
 	struct gn_pauses *found;
-	int64_t *latencies;	/* scratch space for all requests */
-	int64_t *after_change;	/* by 2 * fault + (0 or 1 for its end): a cache of latency_after(), or 0 */
-	int64_t fastest; /* the lowest latency before a fault changes a delay, or 0 */
-	int64_t usual; /* latency; 0 if no request succeeded */
-	int64_t stall, jitter;	/* the shortest outage without errors, and how much jitter adds to it */
-	size_t next;		/* the request after the newest one that has been answered */
-	int64_t last_reply;	/* valid if next > 0 */
+	int64_t *latencies;    /* scratch space for all requests */
+	int64_t *after_change; /* by 2 * fault + (0 or 1 for its end): a cache of latency_after(), or 0 */
+	int64_t fastest;       /* the lowest latency before a fault changes a delay, or 0 */
+	int64_t usual;	       /* latency; 0 if no request succeeded */
+	int64_t stall, jitter; /* the shortest outage without errors, and how much jitter adds to it */
+	size_t next;	       /* the request after the newest one that has been answered */
+	int64_t last_reply;    /* valid if next > 0 */
 };
 
 static int compare_replies(const void *a, const void *b)
@@ -94,13 +94,14 @@ static int measure_usual_latency(struct search *s)
 	s->usual = gn_lower_median(usual, periods);
 	s->stall = c->stall > 0 ? c->stall : c->interval + SHORTEST_STALL;
 	if (c->stall <= 0)
-		s->jitter = GN_MAX(GN_MIN(2 * gn_lower_median(spread, periods), JITTER_MAX) - SHORTEST_STALL, 0);
+		s->jitter =
+			GN_MAX(GN_MIN(2 * gn_lower_median(spread, periods), JITTER_MAX) - SHORTEST_STALL, 0);
 	return 0;
 }
 
 /* Return the usual latency of the requests that were sent after the fault @x began, or after it @ended. The
  * period is so long that a freeze as short as the delay does not change the result. */
-static int64_t latency_after(const struct search *s, const struct gn_past_fault *x, bool ended)
+static int64_t latency_after(const struct search *s, const struct gn_recorded_fault *x, bool ended)
 {
 	int64_t *known = &s->after_change[2 * (size_t)(x - s->faults->all) + ended];
 	const int64_t from = ended ? x->end : x->begin, length = 5 * CROSSINGS * (x->delay + x->jitter);
@@ -119,7 +120,8 @@ static int64_t latency_after(const struct search *s, const struct gn_past_fault 
 /* Return how long a pause at @t may be because the fault @x changed a delay when it began or @ended. A longer
  * delay interrupts the replies until enough connections are open, and jitter does so as long as it lasts. A
  * program may wait for each reply before its next request, and so pause for as long as the delay lasts. */
-static int64_t delay_allowance(const struct search *s, const struct gn_past_fault *x, bool ended, int64_t t)
+static int64_t delay_allowance(const struct search *s, const struct gn_recorded_fault *x, bool ended,
+			       int64_t t)
 {
 	const int64_t changed = ended ? x->end : x->begin, most = CROSSINGS * (x->delay + x->jitter);
 
@@ -189,7 +191,8 @@ static int add_last_pause(struct search *s)
 		return add_pause(s, c->run_end, c->n, false);
 	if (s->next == c->n)
 		return 0;
-	/* The observation ends when one more request would have been answered, or have failed like the last. */
+	/* The observation ends when one more request would have been answered, or have failed like the last.
+	 */
 	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
 	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
 				   last->ended + (last->outcome == GN_PAST_FAILED ? step : 0));
@@ -197,7 +200,7 @@ static int add_last_pause(struct search *s)
 	return add_pause(s, end, c->n, false);
 }
 
-int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *f, struct gn_pauses *ret)
+int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, struct gn_pauses *ret)
 {
 	GN_CLEANUP(gn_free_p) struct reply *replies = malloc((c->n + 1) * sizeof(*replies));
 	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(c->n + 2 * f->n + 1, sizeof(*scratch));
@@ -224,12 +227,12 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *
 int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
-	GN_CLEANUP(gn_past_faults_done) struct gn_past_faults faults = { 0 };
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults faults = { 0 };
 	struct gn_pauses found = { 0 };
 	int r = gn_past_clients_read(db, name, &clients, err);
 
 	if (!r)
-		r = gn_past_faults_read(db, &faults, err);
+		r = gn_recorded_faults_read(db, &faults, err);
 	for (size_t i = 0; !r && i < clients.n; i++)
 		if (gn_pauses_find(&clients.all[i], &faults, &found))
 			r = gn_fail(err, -ENOMEM, "out of memory");

@@ -22,7 +22,7 @@ struct gn_pauses {
 
 /* Find the pauses of a client that have errors or are long enough to be outages. The caller zeroes @ret.
  * Return: 0 or -ENOMEM. */
-int gn_pauses_find(const struct gn_past_client *c, const struct gn_past_faults *f, struct gn_pauses *ret);
+int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, struct gn_pauses *ret);
 
 /* Store in @ret the length of the longest pause that only the usual variation of the latency excuses, for the
  * clients that are called @name, or for all. A freeze of that length cannot be ruled out. */

@@ -65,7 +65,7 @@ static void length_is_right_within_one_interval(void **state GN_UNUSED)
 			  between(&r, 0, i % 2 ? 100 * MS : 10000 * MS);
 		for (; (int64_t)c.n * m.interval < m.until + 15000 * MS; c.n++)
 			requests[c.n] = request_at(&m, (int64_t)c.n * m.interval);
-		assert_int_equal(gn_pauses_find(&c, &(struct gn_past_faults){ 0 }, &found), 0);
+		assert_int_equal(gn_pauses_find(&c, &(struct gn_recorded_faults){ 0 }, &found), 0);
 		assert_int_equal(found.n, 1);
 		assert_true(found.all[0].recovered);
 		assert_in_range(llabs(found.all[0].end - found.all[0].begin - (m.until - m.from)), 0,
