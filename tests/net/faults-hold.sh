@@ -74,6 +74,7 @@ nodes:
   - {name: lan, kind: switch}
 links: [{between: [a, lan], delay: 1ms}, {between: [m, lan]}]
 schedule:
+  - {set: [a, lan], rate: 1mbit, for: 1ms}
   - {partition: [[a, m1]]}
   - {node: a, run: ping -c 1 -W 20 -I eth0 224.0.0.1 && ping -b -c 1 -W 20 -I eth0 255.255.255.255}
   - {node: m, run: "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp"}
@@ -92,7 +93,6 @@ schedule:
   - {set: [a, b], a_to_b: {rate: 8kbit}, for: 1s}
   - {node: a, run: ping -q -c 1 -s 30000 -W 15 b}
 Y
-sed 's/-s 30000//' rate.yaml >short.yaml
 
 # start NAME SHAPER: run a scenario in the background.
 start() { { gn run "$1.yaml" --shaper "$2" --no-report -o "$1-$2" >"$1-$2.out" 2>&1; echo $? >"$1-$2.status"; } & }
@@ -114,8 +114,8 @@ has "a backlog is sent at the restored rate" "$(outputs rate-user 'ping%')" ' 1 
 same "without a warning" "$(grep -c 'old rate' rate-user.out)" 0
 
 need_netem
-for name in nat lan short; do start $name netem; done
+for name in nat lan; do start $name netem; done
 wait
 judge netem
-has "netem warns of its backlog" "$(cat short-netem.out)" '^warning: the rate of a - b rose .* old rate.*; use --shaper user$'
+has "netem warns of its backlog" "$(cat lan-netem.out)" '^warning: the rate of a - lan rose .* old rate.*; use --shaper user$'
 finish
