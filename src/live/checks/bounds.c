@@ -48,7 +48,7 @@ static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment
 			 : metric == GN_SERVICE_NEEDLESS_ELECTIONS
 				 ? "no state was a role with a single leader"
 				 : "the client recorded nothing");
-	return gn_judge_evidence(db, metric, c->subject, c->bound, j, err);
+	return gn_judge_evidence(db, metric, c, j, err);
 }
 
 static int judge_eventual(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,

@@ -78,7 +78,14 @@ static void judge_view(const struct judge *j, const char *value, const char *hol
 		const struct gn_state_holder *node = &j->h->nodes[i];
 		const bool is_named =
 			!j->nodes[i].counts && (has_word(value, node->name) || has_word(value, node->ip));
+		const char *own = j->nodes[i].known;
 
+		if (!j->nodes[i].counts && !j->h->leaders && own && gn_has_word("master primary", own) &&
+		    strcmp(own, value))
+			gn_judge(
+				ret, GN_CHECK_UNJUDGED,
+				"no node is \"%s\" since %s was lost; if that value is a role, give %s the key \"leader: %s\"",
+				own, node->name, j->h->name, own);
 		if (j->nodes[i].counts || (!is_named && strlen(value) < GN_STATE_VALUE_MAX) ||
 		    !was_held(j, value, j->nodes[i].lost))
 			continue;

@@ -220,8 +220,8 @@ static void find_gaps(const struct office *o, struct gn_service_value *result)
 		snprintf(result->unknown, sizeof(result->unknown), "the state %s never showed a leader",
 			 h->name);
 	else if (leaders > 1)
-		snprintf(result->unknown, sizeof(result->unknown),
-			 "the state %s shows %zu leaders at the end", h->name, leaders);
+		snprintf(result->unknown, sizeof(result->unknown), "%s: there are %zu leaders at the end",
+			 h->name, leaders);
 	else
 		return;
 	result->at_most = INFINITY;

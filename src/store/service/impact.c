@@ -95,7 +95,7 @@ static int write_outages(struct writer *w, const struct gn_past_client *c, struc
 		count_errors(w, c, counted, p->symptom.first);
 		counted = p->symptom.after;
 		gn_causes_find(&w->faults, c, &p->symptom, &w->causes);
-		if (!p->excuse || w->causes.direct)
+		if (!p->excuse || (w->causes.direct && p->excuse != GN_PAUSE_SHORT))
 			r = write_outage(w, c, p, err);
 	}
 	count_errors(w, c, counted, c->n);

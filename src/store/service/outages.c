@@ -169,12 +169,19 @@ static int add_pause(struct search *s, int64_t end, size_t after, bool recovered
 		p.errors++;
 		p.symptom.noticed = GN_MIN(p.symptom.noticed, requests[i].ended);
 	}
-	if (end - p.begin < (p.errors ? 1 : stall))
+	const int64_t length = end - p.begin,
+		      shortest = GN_MIN(stall, stall - s->stall + s->c->interval + SHORTEST_STALL);
+
+	if (length < (p.errors ? 1 : shortest))
 		return 0;
 	for (size_t i = 0; !p.errors && i < 2 * s->faults->n; i++)
 		delay = GN_MAX(delay, delay_allowance(s, &s->faults->all[i / 2], i % 2, p.begin));
-	if (!p.errors && end - p.begin < stall + delay + s->jitter)
-		p.excuse = end - p.begin < stall + delay ? GN_PAUSE_DELAY : GN_PAUSE_JITTER;
+	if (!p.errors && length < stall + delay + s->jitter)
+		p.excuse = length < stall	    ? GN_PAUSE_SHORT
+			   : length < stall + delay ? GN_PAUSE_DELAY
+						    : GN_PAUSE_JITTER;
+	if (p.excuse == GN_PAUSE_SHORT && length < shortest + delay)
+		return 0;
 	if (gn_grow(&s->found->all, s->found->n, &s->found->cap, sizeof(p)))
 		return -ENOMEM;
 	s->found->all[s->found->n++] = p;
@@ -224,7 +231,7 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 	return r || !c->n ? r : add_last_pause(&s);
 }
 
-int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
+int gn_longest_tolerated_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults faults = { 0 };
@@ -238,7 +245,7 @@ int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct 
 			r = gn_fail(err, -ENOMEM, "out of memory");
 	*ret = 0;
 	for (size_t i = 0; i < found.n; i++)
-		if (found.all[i].excuse == GN_PAUSE_JITTER)
+		if (found.all[i].excuse >= GN_PAUSE_JITTER)
 			*ret = GN_MAX(*ret, found.all[i].end - found.all[i].begin);
 	free(found.all);
 	return r;

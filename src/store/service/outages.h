@@ -11,8 +11,9 @@ struct gn_pause {
 	bool recovered;	    /* a successful reply ended the pause */
 	int64_t errors;	    /* the failed requests among those of @symptom */
 	struct gn_symptom symptom;
-	/* An excused pause is an outage only if a fault caused it directly; see struct gn_causes. */
-	enum { GN_PAUSE_UNEXCUSED, GN_PAUSE_DELAY, GN_PAUSE_JITTER } excuse;
+	/* A pause that a delay or jitter excuses is an outage only if a fault caused it directly. One that is
+	 * shorter than the client's key `stall` is none. */
+	enum { GN_PAUSE_UNEXCUSED, GN_PAUSE_DELAY, GN_PAUSE_JITTER, GN_PAUSE_SHORT } excuse;
 };
 
 struct gn_pauses {
@@ -24,8 +25,8 @@ struct gn_pauses {
  * Return: 0 or -ENOMEM. */
 int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, struct gn_pauses *ret);
 
-/* Store in @ret the length of the longest pause that only the usual variation of the latency excuses, for the
- * clients that are called @name, or for all. A freeze of that length cannot be ruled out. */
-int gn_longest_jitter_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err);
+/* Store in @ret the length of the longest pause that only jitter or the key `stall` excuses, for the clients
+ * that are called @name, or for all. A freeze of that length cannot be ruled out. */
+int gn_longest_tolerated_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err);
 
 #endif

@@ -42,9 +42,9 @@ static int read_times(sqlite3 *db, struct final_times *ret, struct gn_err *err)
 	return 0;
 }
 
-/* Call gn_judge_doubt() with the parameters @name, the time of the last fault, the start of the final
- * stretch, and @bound. */
-static int doubt(sqlite3 *db, const char *sql, const char *name, double bound, struct gn_judgment *j,
+/* Call gn_judge_doubt() with these parameters: the check's subject, the time of the last fault, the start of
+ * the final stretch, the check's bound, and its percentile as a fraction. */
+static int doubt(sqlite3 *db, const char *sql, const struct gn_check *c, struct gn_judgment *j,
 		 struct gn_err *err)
 {
 	struct final_times times;
@@ -52,8 +52,9 @@ static int doubt(sqlite3 *db, const char *sql, const char *name, double bound, s
 
 	return r ? r
 		 : gn_judge_doubt(db, sql,
-				  GN_ROW(gn_text(name), gn_integer(times.last_fault),
-					 gn_integer(times.stretch), gn_real(bound)),
+				  GN_ROW(gn_text(c->subject), gn_integer(times.last_fault),
+					 gn_integer(times.stretch), gn_real(c->bound),
+					 gn_real(c->percentile / 1e6)),
 				  j, err);
 }
 
@@ -76,10 +77,11 @@ static const char silent[] =
 	"  WHERE interval_ns IS NULL AND (?1 IS NULL OR name = ?1) GROUP BY id) WHERE last < ?3";
 
 static const char sparse[] =
-	"SELECT printf('the client %s sent no request during %s', name, title) FROM client AS c, fault AS f"
-	" WHERE (?1 IS NULL OR name = ?1) AND until_ns - f.t_ns > ?4"
-	" AND (interval_ns IS NULL OR until_ns - f.t_ns < interval_ns) AND NOT EXISTS (SELECT 1 FROM request AS r"
-	"  WHERE client = c.id AND r.t_ns <= until_ns AND r.t_ns + latency_ns >= f.t_ns)";
+	"SELECT printf('the client %s sent too few requests during %s', name, title) FROM client AS c, fault AS f"
+	" WHERE (?1 IS NULL OR name = ?1) AND until_ns - f.t_ns > ?4 AND iif(interval_ns IS NULL,"
+	"  NOT EXISTS (SELECT 1 FROM request AS r"
+	"   WHERE client = c.id AND r.t_ns <= until_ns AND r.t_ns + latency_ns >= f.t_ns),"
+	"  until_ns - f.t_ns < interval_ns + ?4 AND interval_ns > ?4)";
 
 static const char few[] = "SELECT printf('the client %s finished only %d of the " FEW_REQUESTS
 			  " requests that are needed', name, sum(requests))"
@@ -90,35 +92,42 @@ static const char mostly_failed[] =
 	"SELECT printf('most requests of the client %s failed, and have no latency', name)"
 	" FROM client_total JOIN client ON id = client WHERE (?1 IS NULL OR name = ?1) AND 2 * errors > requests";
 
+/* A request that timed out without a fault was slow, although it has no latency. */
+static const char timed_out[] =
+	"SELECT printf('%d requests of the client %s timed out without a fault, and have no latency', count(*), name)"
+	" FROM request AS r JOIN client AS c ON c.id = r.client JOIN client_total USING (client)"
+	" WHERE (?1 IS NULL OR name = ?1) AND outcome = 'timeout' AND latency_ns > ?4"
+	" AND NOT EXISTS (SELECT 1 FROM fault AS f WHERE f.t_ns <= r.t_ns + latency_ns"
+	"  AND ifnull(until_ns + 1e10, r.t_ns) >= r.t_ns) GROUP BY c.id HAVING count(*) > (1 - ?5) * requests";
+
 /* Only a fault after a write can lose it. */
 static const char unwritten[] =
 	"SELECT printf('no write was acknowledged before the last fault') FROM (SELECT min(t_ns) AS first FROM request"
 	"  WHERE outcome = 'ok' AND client IN (SELECT id FROM client JOIN durability ON client = id"
 	"   WHERE ?1 IS NULL OR name = ?1)) WHERE first > (SELECT max(ifnull(until_ns, 1e18)) FROM fault)";
 
-int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *name, double bound,
+int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const struct gn_check *c,
 		      struct gn_judgment *j, struct gn_err *err)
 {
-	static const char *const doubts[GN_SERVICE_METRICS][4] = {
+	static const char *const doubts[GN_SERVICE_METRICS][5] = {
 		[GN_SERVICE_OUTAGE] = { absent, silent, sparse },
 		[GN_SERVICE_DOWNTIME] = { absent, silent, sparse },
 		[GN_SERVICE_ERROR_RATE] = { absent, few },
-		[GN_SERVICE_P99] = { absent, few, mostly_failed },
+		[GN_SERVICE_P99] = { absent, few, mostly_failed, timed_out },
 		[GN_SERVICE_LOST_WRITES] = { unwritten },
 	};
 	int64_t pause = 0;
 	int r = 0;
 
 	for (const char *const *sql = doubts[metric]; !r && *sql; sql++)
-		r = doubt(db, *sql, name, bound, j, err);
+		r = doubt(db, *sql, c, j, err);
 	if (!r && (metric == GN_SERVICE_OUTAGE || metric == GN_SERVICE_DOWNTIME))
-		r = gn_longest_jitter_pause(db, name, &pause, err);
-	if (pause > bound)
-		gn_judge(
-			j, GN_CHECK_UNJUDGED,
-			"a pause of %.0f ms cannot be told from the usual jitter; raise the limit, or set the"
-			" client's key \"stall\"",
-			(double)pause / GN_MSEC);
+		r = gn_longest_tolerated_pause(db, c->subject, &pause, err);
+	if (pause > c->bound)
+		gn_judge(j, GN_CHECK_UNJUDGED,
+			 "a pause of %.0f ms exceeds the limit, but is within the client's jitter or its key"
+			 " \"stall\"; raise the limit, or set a lower \"stall\"",
+			 (double)pause / GN_MSEC);
 	return r;
 }
 
@@ -134,6 +143,12 @@ static const char open_outages[] =
 static const char unserved[] = OBSERVERS
 	" SELECT printf('the client %s had no successful request after the last fault', name) FROM span AS s"
 	" WHERE ifnull(served, -1) < ?2 AND NOT EXISTS (SELECT 1 FROM peer AS p WHERE own = s.client AND p.served >= ?2)";
+
+/* A service that answers only now and then has short outages, but has not recovered. */
+static const char flapping[] =
+	"SELECT printf('the client %s had %d outages after %.3f s, for most of the time', name, count(*), ?3 / 1e9)"
+	" FROM outage JOIN client ON id = client WHERE (?1 IS NULL OR name = ?1) AND until_ns > ?3 GROUP BY id"
+	" HAVING count(*) > 2 AND 2 * total(until_ns - max(t_ns, ?3)) > ?3 - ?2";
 
 static void judge_client(sqlite3_stmt *q, const struct final_times *times, struct gn_judgment *j)
 {
@@ -160,6 +175,8 @@ static void judge_client(sqlite3_stmt *q, const struct final_times *times, struc
 int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	const struct gn_check check = { .subject = name };
+	struct gn_judgment flaps = { 0 };
 	struct final_times times;
 	bool any = false;
 	int step, r = read_times(db, &times, err);
@@ -174,8 +191,12 @@ int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struc
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client recorded nothing");
 	r = gn_run_end(db, step, err);
 	if (!r)
-		r = doubt(db, unserved, name, 0, j, err);
-	return r ? r : doubt(db, silent, name, 0, j, err);
+		r = doubt(db, flapping, &check, &flaps, err);
+	if (flaps.outcome)
+		gn_judge(j, GN_CHECK_FAILED, "%s", gn_judgment_cause(flaps.why));
+	if (!r)
+		r = doubt(db, unserved, &check, j, err);
+	return r ? r : doubt(db, silent, &check, j, err);
 }
 
 struct state_search {

@@ -8,9 +8,9 @@
 #include "store/judgment.h"
 #include "store/service/metrics.h"
 
-/* Make @j unjudged if it has passed, but the clients that are called @name, or all clients if @name is NULL,
- * could have missed a value of @metric above @bound. */
-int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const char *name, double bound,
+/* Make @j unjudged if it has passed, but the clients of the check @c could have missed a value of @metric
+ * above its bound. */
+int gn_judge_evidence(sqlite3 *db, enum gn_service_metric metric, const struct gn_check *c,
 		      struct gn_judgment *j, struct gn_err *err);
 
 /* Add to @j the judgment of the clients that are called @name, or of all clients if @name is NULL. */

@@ -322,6 +322,18 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 		{ "400 f1", { .latency = FROZEN(5000, 5400, "1"), SET(200, 0) } },
 		{ "400 f1", { .latency = "iif(t BETWEEN 9000 AND 9400, 9801 - t, " RISE ")", SET(200, 0) } },
 		{ "", { .latency = "iif(t BETWEEN 5000 AND 29000, " BATCHES ", 1)", SET(50, 50) } },
+		/* A request that was due just before the delay rose waits for it too. */
+		{ "",
+		  { .latency = RISE,
+		    .faults = "(5050, 30000, 'set')",
+		    .more = "INSERT INTO fault_delay VALUES(1, 2e8, 0)" } },
+		{ "",
+		  { .latency = "iif(t < 5000, " BATCHES ", 700 - t % 300)",
+		    .faults = "(5250, 30000, 'set')",
+		    .more = "INSERT INTO fault_delay VALUES(1, 2e8, 0)" } },
+		/* The transition lasts for the stall, the usual latency and four round trips. */
+		{ "", { .latency = "iif(t BETWEEN 6700 AND 7100, 7501 - t, " RISE ")", SET(200, 0) } },
+		{ "400 f1", { .latency = "iif(t BETWEEN 6800 AND 7200, 7601 - t, " RISE ")", SET(200, 0) } },
 		/* The end of a fault restores a longer delay. */
 		{ "", { .latency = "iif(t BETWEEN 5000 AND 29900, 1, 401)", SET(200, 0) } },
 		/* A pause of the target is never excused. */
@@ -348,19 +360,66 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 		assert_outages(cases[i].wanted, cases[i].run);
 }
 
-static void constant_freezes_do_not_pass_as_jitter(void **state GN_UNUSED)
+/* Return the outcome of the evidence for a bound in ms. */
+static enum gn_check_outcome evidence(enum gn_service_metric metric, double bound, struct run r)
 {
-	sqlite3 *db = derive((struct run){ .latency = "1000 - t % 1000" });
+	sqlite3 *db = derive(r);
 	struct gn_judgment j = { 0 };
+	const struct gn_check c = { .bound = bound * MS, .percentile = GN_P99 };
+
+	assert_int_equal(gn_judge_evidence(db, metric, &c, &j, NULL), 0);
+	sqlite3_close(db);
+	return j.outcome;
+}
+
+static void a_tolerated_pause_does_not_pass_a_check(void **state GN_UNUSED)
+{
+	const struct run batches = { .latency = BATCHES },
+			 stall = { .latency = FROZEN(5000, 5400, "1"),
+				   .faults = "(4990, 5400, 'pause')",
+				   .places = "(1, 2, NULL)",
+				   .more = "UPDATE client SET stall_ns = 5e8" },
+			 brief = { .faults = "(4990, 5130, 'pause')" };
+	sqlite3 *db = derive((struct run){ .latency = "1000 - t % 1000" });
 
 	assert_rows(db, "'%d', n", "(SELECT count(*) AS n FROM outage)", "59");
 	sqlite3_close(db);
-	db = derive((struct run){ .latency = BATCHES });
-	assert_int_equal(gn_judge_evidence(db, GN_SERVICE_OUTAGE, NULL, 200 * MS, &j, NULL), 0);
-	assert_int_equal(j.outcome, GN_CHECK_PASSED);
-	assert_int_equal(gn_judge_evidence(db, GN_SERVICE_OUTAGE, NULL, 199 * MS, &j, NULL), 0);
-	assert_int_equal(j.outcome, GN_CHECK_UNJUDGED);
-	sqlite3_close(db);
+	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 200, batches), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 199, batches), GN_CHECK_UNJUDGED);
+	assert_outages("", stall);
+	assert_int_equal(evidence(GN_SERVICE_DOWNTIME, 400, stall), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_SERVICE_DOWNTIME, 399, stall), GN_CHECK_UNJUDGED);
+	/* Requests every 100 ms can miss all but 40 ms of this fault. */
+	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 39, brief), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 50, brief), GN_CHECK_UNJUDGED);
+}
+
+static void timeouts_without_a_fault_leave_the_latency_open(void **state GN_UNUSED)
+{
+	struct run r = { .failing = "t BETWEEN 20000 AND 20600",
+			 .latency = "iif(t BETWEEN 20000 AND 20600, 1000, 1)",
+			 .more = "UPDATE request SET outcome = 'timeout' WHERE outcome != 'ok'" };
+
+	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_UNJUDGED);
+	assert_int_equal(evidence(GN_SERVICE_P99, 1500, r), GN_CHECK_PASSED);
+	r.faults = "(19000, 19500, 'kill')";
+	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_PASSED);
+	r.faults = NULL;
+	r.failing = "t BETWEEN 20000 AND 20400";
+	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_PASSED);
+}
+
+static void a_service_that_answers_now_and_then_has_not_recovered(void **state GN_UNUSED)
+{
+	for (int rare = 0; rare < 2; rare++) {
+		sqlite3 *db = make_run(rare ? "t > 20000 AND t % 800 = 0" : "t > 20000 AND t % 800 != 0",
+				       "(10000, 20000, 'kill')");
+		struct gn_judgment j = { 0 };
+
+		assert_int_equal(gn_judge_clients(db, NULL, &j, NULL), 0);
+		assert_int_equal(j.outcome, rare ? GN_CHECK_PASSED : GN_CHECK_FAILED);
+		sqlite3_close(db);
+	}
 }
 
 #define PROGRAM(silent) \
@@ -420,7 +479,9 @@ int main(void)
 		cmocka_unit_test(the_fault_that_blocks_the_requests_is_the_cause),
 		cmocka_unit_test(other_faults_are_candidates_unless_uninvolved),
 		cmocka_unit_test(only_records_excuse_a_pause),
-		cmocka_unit_test(constant_freezes_do_not_pass_as_jitter),
+		cmocka_unit_test(a_tolerated_pause_does_not_pass_a_check),
+		cmocka_unit_test(timeouts_without_a_fault_leave_the_latency_open),
+		cmocka_unit_test(a_service_that_answers_now_and_then_has_not_recovered),
 		cmocka_unit_test(a_silent_program_is_in_an_outage),
 		cmocka_unit_test(metrics_say_when_they_are_lower_bounds),
 	};
