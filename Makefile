@@ -15,7 +15,7 @@
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 
-VERSION := 0.12.0
+VERSION := 0.13.0
 
 Q   := $(if $(V),,@)
 say  = $(if $(V),,@echo "  $(1)	$(2)")
