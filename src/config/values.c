@@ -119,7 +119,7 @@ static void report_bad_quantity(struct walk *w, const struct gn_key *k, const st
 			      k->type == GN_TYPE_DECIMAL && y->quoted ? " in quotes" : "");
 		return;
 	case GN_UNIT_MISSING:
-		if (is_fraction(q, y->text, suggestion)) {
+		if (is_fraction(q, y->text, suggestion) && strtod(y->text, NULL) > 0) {
 			gn_diag_error(w->diag, y->loc, "%s: \"%s\" has no unit; write %s or %s%%", k->name,
 				      y->text, suggestion, y->text);
 			return;

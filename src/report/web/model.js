@@ -28,8 +28,8 @@ const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief
 	"fault_node", "latency", "failure", "state", "resource", "traffic"]);
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
-	"candidate", "agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down", "container",
-	"message_kind", "message_node", "machine", "machine_stat", "tunnel"]);
+	"candidate", "agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down",
+	"container", "message_kind", "message_node", "machine", "machine_stat", "tunnel"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);
