@@ -53,7 +53,10 @@ const agreedAfter = (rows, live) => {
 /** @param {Row} impact */
 const isOngoing = impact => impact.outage_ns === null && impact.requests > 0;
 
-/** Return whether a sum of outages does not tell the whole story. @param {Run} run */
+/**
+ * Return whether a row of the table stands for more than one outage.
+ * @param {Run} run
+ */
 const hasSeveralOutages = ({ data }) => data.impact.some(i => i.outages > (isOngoing(i) ? 0 : 1));
 
 /** @param {Row} impact @param {number | null} length */
