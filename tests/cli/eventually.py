@@ -53,6 +53,10 @@ expect("an undetected failure", SWIM + AGREED + "schedule: [{at: 19990ms, kill: 
 expect("a false death late in the run",
        SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%") + AGREED + "seed: 3",
        "cannot be judged: n4 considers n5 dead, but only since late in the run")
+LONGEST = "m" * 62
+expect("the same with the longest names",
+       SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%").replace("name: n,", f"name: {LONGEST},") + AGREED +
+       "seed: 3", f"cannot be judged: {LONGEST}4 considers {LONGEST}5 dead, but only since late in the run")
 for count in 50, 100000:
     rounds = f"nodes: [{{name: n, count: {count}}}]\ngossip: {{clock: rounds}}\nlog: coverage\n" + INFORMED
     expect(f"rounds of {count} members", rounds, None)

@@ -79,6 +79,18 @@ static int judge(int cost, struct runs r[2], const char *limit)
 	return gn_cost_verdict(&c, &l);
 }
 
+/* One censored run of three changes only the lower end of the interval. */
+static void a_lower_bound_in_one_run_marks_the_interval(void **state GN_UNUSED)
+{
+	double a[] = { 1, 1, 1 }, a_high[] = { 1, 1, INFINITY }, b[] = { 2, 2, 2 };
+	struct gn_cost_change c = { .cost = GN_COST_T99 };
+
+	assert_int_equal(gn_cost_estimate(&c, &(struct gn_cost_sample){ a, a_high, 3 },
+					  &(struct gn_cost_sample){ b, b, 3 }),
+			 0);
+	assert_true(c.bounded && c.ratio.value == 2 && c.ratio.low == 0 && c.most.low == 2);
+}
+
 static void each_rule_decides_a_case(void **state)
 {
 	static const struct {
@@ -283,6 +295,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(limits),
+		cmocka_unit_test(a_lower_bound_in_one_run_marks_the_interval),
 		cmocka_unit_test(each_rule_decides_a_case),
 		cmocka_unit_test(thresholds_are_right_in_so_many_cases),
 	};
