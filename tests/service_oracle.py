@@ -27,7 +27,7 @@ REQUESTS = {
     "api": True,
 }
 HARMFUL = ["pause", "kill", "power-off", "partition", "down", "freeze"]
-HARMLESS = ["pause idle", "kill idle", "cut idle", "delay"]
+HARMLESS = ["pause idle", "kill spare", "cut idle", "delay"]
 # The leader r1 is cut off from 1 s to 2 s, unless the election is needless. A story has the changes of
 # role in r1 and r2, and says whether agree_within, `eventually: agreed` and max_needless_elections hold.
 # None allows any outcome.
@@ -100,7 +100,8 @@ class Scenario:
                 "timeout": "300ms" if self.dies else "10s"})
         first, second = STORIES[self.story][:2]
         nodes = [{"name": "s", "command": SERVER + options, "ready": {"output": "up"}}, {"name": "c", **own},
-                 {"name": "idle", "command": "exec sleep 99"}, role_node("r1", "leader", first),
+                 *({"name": name, "command": "exec sleep 99"} for name in ("idle", "spare")),
+                 role_node("r1", "leader", first),
                  role_node("r2", "follower", second), role_node("r3", "follower", [])]
         schedule = [self.entry(*fault) for fault in self.faults if fault[0] != "freeze"]
         if self.story not in ("none", "needless"):
@@ -177,7 +178,7 @@ class Scenario:
             tally["excess_ms"] = max(tally["excess_ms"], round(excess * 1000))
             if excess > 0 or wrong:
                 notes.append(f"{cause} from {begin:.3f} to {end:.3f} s shows as {seen}")
-        tally["misattributed"] += sum("idle" in o[2] or "r1" in o[2] for o in outages)
+        tally["misattributed"] += sum(name in o[2] for o in outages for name in ("idle", "spare", "r1"))
         truth = self.truth(periods, output)
         grades = db.execute("SELECT title, passed, reason FROM grade").fetchall()
         tally["incomplete"] += len(grades) != len(self.checks())
