@@ -169,6 +169,8 @@ def wrong_detection(cluster, db, summary):
     if len(rows) != len(cluster.absences):
         return f"detection has {len(rows)} rows, counted {len(cluster.absences)}"
     missed = re.findall(r" (\d+/\d+)(?=  )", summary.partition("absence ")[2].partition("false alarms")[0])
+    if len(rows) > 10:  # the summary keeps those that took longest to detect
+        rows.sort(key=lambda row: -(2 ** 63 if row["t100"] is None else row["t100"]))
     if missed != [f"{row['changed']}/{row['beliefs']}" for row in rows[:10]]:
         return f"the summary has {missed}"
     return None

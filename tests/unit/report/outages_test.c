@@ -103,8 +103,10 @@ static void many_outages(void **state)
 	finish(s);
 	char *text = summary(p);
 
-	assert_non_null(strstr(text, "\nn0 killed at 9.000 s for 500.0 ms"));
-	assert_null(strstr(text, "\nn0 killed at 10.00 s"));
+	/* The ten that took longest: those seven, and the kills at 4, 3 and 2 s. */
+	assert_non_null(strstr(text, "\nn0 killed at 11.00 s for 500.0 ms"));
+	assert_non_null(strstr(text, "\nn0 killed at 2.000 s"));
+	assert_null(strstr(text, "\nn0 killed at 1.000 s"));
 	assert_non_null(strstr(
 		text,
 		"\nand 3 more\n"

@@ -100,8 +100,9 @@ static void many_events_are_cut(void **state)
 	finish(s);
 	char *text = summary(p);
 
-	assert_non_null(strstr(text, "\n20  "));
-	assert_null(strstr(text, "\n21  "));
+	/* The 20 slowest events remain, in that order. */
+	assert_true(strstr(text, "\n26  ") && strstr(strstr(text, "\n26  "), "\n7  "));
+	assert_null(strstr(text, "\n6  "));
 	assert_non_null(strstr(
 		text,
 		"\nand 6 more\nmedian of 26              2/2     0.0 us    13.5 ms    13.5 ms    13.5 ms\n"));
