@@ -35,6 +35,7 @@ schedule:
   - {partition: {minority: db, state: follower}, for: 10ms}
   - {kill: {state: leader}, for: 100ms}
   - {at: 1s, node: db4, run: touch /tmp/lead}
+  - {at: 500ms, signal: WINCH, node: db1}
 Y
 timeout 100 "$GN" run chosen.yaml -q -o chosen
 completed "a run with selectors" $?
@@ -47,6 +48,8 @@ same "for restarts the chosen node" "$(sql $db "SELECT target, detail FROM actio
 same "within waits for the state, and the following command waits with it" \
 	"$(sql $db "SELECT (SELECT t_ns FROM fault WHERE what = 'pause') > 1e9,
 		(SELECT t_ns FROM command WHERE id = 1) > (SELECT until_ns FROM fault WHERE what = 'pause')")" "1|1"
+same "an entry with a time of its own does not wait" \
+	"$(sql $db "SELECT what FROM fault WHERE what IN ('signal', 'pause') ORDER BY id" | xargs)" "signal pause"
 same "commands run in the chosen nodes only" \
 	"$(sql $db "SELECT id || ':' || rtrim(output, char(10)) FROM command WHERE id IN (2, 3) ORDER BY 1" | xargs)" \
 	"2:db4 3:db1 3:db2 3:db3 3:db5"

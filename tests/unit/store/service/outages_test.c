@@ -178,6 +178,15 @@ static void a_new_fault_wins_over_one_that_ends(void **state GN_UNUSED)
 	sqlite3_close(db);
 }
 
+static void the_oldest_of_simultaneous_replies_ends_an_outage(void **state GN_UNUSED)
+{
+	sqlite3 *db = derive((struct run){ .failing = "t = 5200",
+					   .latency = "iif(t BETWEEN 5000 AND 5400, 5401 - t, 1)" });
+
+	assert_rows(db, OUTAGE, "outage", "5001-5401 r1 e0 f");
+	sqlite3_close(db);
+}
+
 static void ongoing_survives_a_later_outage(void **state GN_UNUSED)
 {
 	sqlite3 *db =
@@ -475,6 +484,7 @@ int main(void)
 		cmocka_unit_test(a_fault_during_an_outage_has_no_known_outage),
 		cmocka_unit_test(simultaneous_faults_share_their_effect),
 		cmocka_unit_test(a_new_fault_wins_over_one_that_ends),
+		cmocka_unit_test(the_oldest_of_simultaneous_replies_ends_an_outage),
 		cmocka_unit_test(ongoing_survives_a_later_outage),
 		cmocka_unit_test(the_fault_that_blocks_the_requests_is_the_cause),
 		cmocka_unit_test(other_faults_are_candidates_unless_uninvolved),
