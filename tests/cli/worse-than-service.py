@@ -62,6 +62,8 @@ gate("lost writes in 4 of 5 runs against 1", rarely, runs(LOST, 4), "^1 .*cannot
 gate("that doubt is named before others", rarely, runs(LOST + outage(1, 1, 2), 3),
      "^1 .*cannot judge lost writes")
 gate("equally rare losses pass", rarely, rarely, "^0 $")
+empty = runs("DELETE FROM client; DELETE FROM state; DELETE FROM state_source;")
+gate("runs without any metric", empty, empty, "^1 .*no metric in common")
 gate("lost writes are named first", healthy, runs(LOST + slower(2)), "^3 .*: lost writes infinite, ")
 gate("writes that were not read back", healthy,
      runs("UPDATE durability SET lost = NULL, reason = 'timeout'", 1),
