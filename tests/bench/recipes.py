@@ -35,6 +35,8 @@ def stalls(report, _):
         server = {"name": "s", "command": ["./stalling_server", "80", *(f"{kind}:{p}" for p in periods)],
                   "ready": {"port": 80}}
         client = {"name": "get", "node": "c", "every": f"{interval}ms", "http": "http://s/echo/x"}
+        if kind == "stall":
+            client["stall"] = "25ms"  # the default of 45 ms can miss the shortest period
         run = Run({"duration": f"{at}ms", "nodes": [server, {"name": "c"}], "clients": [client],
                    "links": [{"between": ["s", "c"], "delay": "1ms"}]}, ordinary=True)
         shutil.copy(TOOLS / "stalling_server", run.directory)
