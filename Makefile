@@ -15,12 +15,15 @@
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 
-VERSION := 0.13.0
+VERSION := 0.15.0
 
 Q   := $(if $(V),,@)
 say  = $(if $(V),,@echo "  $(1)	$(2)")
 # Build the goals $(1) on all cores. A second make process also sees the libraries that `deps` just installed.
 submake = $(MAKE) --no-print-directory $(if $(findstring -j,$(MAKEFLAGS)),,-j$$(nproc)) $(1)
+# The prefix of a recipe that calls `submake` and then runs something. It passes the job slots on, except with
+# `make -n`, which would execute such a recipe.
+recursive := $(if $(findstring n,$(firstword -$(MAKEFLAGS))),,+)
 # The last command of a recipe: after sudo, hand the files $(1) to the user and keep the exit status. Such a
 # recipe starts with `trap : INT TERM`, so that this step also runs after Ctrl-C.
 restore_owner = status=$$?; for path in $(1); do [ -z "$$SUDO_UID" ] || [ ! -e $$path ] || \
@@ -32,13 +35,13 @@ include mk/libraries.mk mk/build.mk mk/packages.mk mk/tests.mk mk/lint.mk mk/ins
 
 # Exit status 3 means that the run is invalid; plot it anyway.
 demo: deps
-	+$(Q)trap : INT TERM; $(call submake,all) && \
+	$(recursive)$(Q)trap : INT TERM; $(call submake,all) && \
 		{ ./gossipnet run topo/quickstart.yaml || [ $$? = 3 ]; } && \
 		./gossipnet plot quickstart -o results/quickstart/latest/coverage.png; \
 		$(call restore_owner,build gossipnet results)
 
 study: deps
-	+$(Q)trap : INT TERM; $(call submake,all) && ./gossipnet study topo/loglog.study.yaml; \
+	$(recursive)$(Q)trap : INT TERM; $(call submake,all) && ./gossipnet study topo/loglog.study.yaml; \
 		$(call restore_owner,build gossipnet results)
 
 plot: all

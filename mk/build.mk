@@ -11,16 +11,26 @@ LIB := $(B)/libgossipnet.a
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wwrite-strings -Wvla -Wundef $(if $(filter %gcc,$(CC)),-Wcast-align=strict)
 OPT  := $(if $(SAN),-O1 -fno-omit-frame-pointer,-O2)
+SAN_FLAGS := -fsanitize=$(SAN) -fno-sanitize-recover=all
+# The sanitizers' tables are full of pointers, which a position-independent program relocates at every start.
+SAN_LINK  := -fsanitize=$(SAN) -no-pie
 LANGUAGE_FLAGS = -std=gnu11 -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 -DGN_VERSION='"$(VERSION)"' -Isrc -Iinclude \
 	$(PKG_CFLAGS) -g -MMD -MP
 FLAGS = $(LANGUAGE_FLAGS) $(OPT) -fstack-protector-strong $(WARN) $(if $(WERROR),-Werror) \
-	$(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all) $(CPPFLAGS) $(CFLAGS)
+	$(if $(SAN),$(SAN_FLAGS)) $(CPPFLAGS) $(CFLAGS)
 # -z now resolves every symbol once at startup, instead of in each node after its fork.
-LINK = $(CC) -Wl,-z,relro,-z,now $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS) -o $@
+LINK = $(CC) -Wl,-z,relro,-z,now $(if $(SAN),$(SAN_LINK)) $(LDFLAGS) -o $@
 
 SOURCES := $(sort $(shell find src include -type f ! -name '.*' ! -name '*~'))
 SRC := $(filter-out $(EXCLUDED),$(filter %.c,$(SOURCES)))
 OBJ := $(SRC:%.c=$(B)/%.o)
+
+# tests/sanitizers.c replaces the handler of clang's check for pointer overflow.
+ifneq ($(and $(findstring clang,$(CC)),$(findstring undefined,$(SAN))),)
+SAN_FLAGS += -fsanitize-recover=pointer-overflow
+SAN_LINK  += -Wl,--wrap=__ubsan_handle_pointer_overflow
+OBJ       += $(B)/tests/sanitizers.o
+endif
 
 # Protocol plugins resolve the functions of the public header in the executable, so all of them are exported.
 paren := (

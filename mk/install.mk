@@ -38,14 +38,16 @@ man_dir = $(DESTDIR)$(MANDIR)/man$(subst .,,$(suffix $(1)))
 install_data = $(INSTALL) -d $(DESTDIR)$(2) && $(INSTALL) -m 644 $(1) $(DESTDIR)$(2)/$(3)
 
 install:
-	+$(Q)trap : INT TERM; $(call submake,all); $(call restore_owner,build gossipnet)
+	$(recursive)$(Q)trap : INT TERM; $(call submake,all); $(call restore_owner,build gossipnet)
 	$(INSTALL) -D -m 755 $(BIN) $(DESTDIR)$(BINDIR)/gossipnet
 	$(call install_data,include/gossipnet/protocol.h,$(INCLUDEDIR)/gossipnet)
-	$(call install_data,topo/*.yaml topo/*.py topo/*.trace,$(PKGDATA)/topo)
+	$(call install_data,topo/*.yaml topo/*.py topo/*.go topo/*.trace,$(PKGDATA)/topo)
 	$(call install_data,topo/compose/etcd/*.yaml,$(PKGDATA)/topo/compose/etcd)
+	$(call install_data,$(addprefix topo/compose/postgres/*.,yaml py go mod),$(PKGDATA)/topo/compose/postgres)
 	$(call install_data,topo/compose/redis/*.yaml,$(PKGDATA)/topo/compose/redis)
 	$(call install_data,netem/*.yaml,$(PKGDATA)/netem)
 	$(call install_data,completions/topology.schema.json,$(PKGDATA))
+	find $(DESTDIR)$(PKGDATA)/topo -name '*.yaml' -exec sed -i '1s|/completions/|/|' {} +
 	$(call install_data,completions/gossipnet.bash,$(BASHDIR),gossipnet)
 	$(call install_data,completions/_gossipnet,$(ZSHDIR))
 	$(call install_data,completions/gossipnet.fish,$(FISHDIR))
@@ -66,9 +68,11 @@ uninstall:
 	rm -rf $(DESTDIR)$(PKGDATA) $(DESTDIR)$(INCLUDEDIR)/gossipnet
 	$(Q)rm -f $(foreach m,$(MAN),$(call man_dir,$(m))/$(notdir $(m)))
 
-# Regenerate the JSON Schema after a change of the key table; tests/cli/schema.sh compares the two.
+# Regenerate the JSON Schema and the index of keys after a change of the key table. tests/cli/schema.sh and
+# tests/cli/topology-man.sh fail if they are out of date.
 schema: all
 	./$(BIN) validate --schema >completions/topology.schema.json
+	mk/key-index.py man/gossipnet-keys.5
 
 # References to pages of other packages lead to Debian's manual.
 html: $(MAN:man/%=build/html/%.html)

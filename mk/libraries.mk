@@ -5,12 +5,13 @@ PKG_CONFIG ?= pkg-config
 OBJDUMP    ?= objdump
 
 LINKED   := yaml-0.1 expat sqlite3 libmnl libpcre2-8 jansson libmd
-OPTIONAL := libmicrohttpd libpcap libcurl librabbitmq libarchive libsodium libcrypto
+OPTIONAL := libmicrohttpd libpcap libcurl libpq librabbitmq libarchive libsodium libcrypto
 
 # If an optional library is missing, without_LIBRARY.c replaces the files in USES_LIBRARY and reports it.
-USES_libmicrohttpd := src/util/http_server.c src/ui/web_server/http.c src/ui/web_server/access_control.c src/ui/web_server/server.c
+USES_libmicrohttpd := src/util/http_server.c src/ui/web_server/http.c src/ui/web_server/server.c
 USES_libpcap       := src/topo/packet_filter.c
 USES_libcurl       := src/live/node/exchange/http.c
+USES_libpq         := src/live/node/exchange/postgres.c
 USES_libarchive    := src/image/tar.c
 USES_libsodium     := src/util/aead.c
 USES_libcrypto     := src/util/aes_gcm.c
@@ -35,10 +36,11 @@ loads   = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error $(OBJDUMP) cannot re
 PKG_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(LINKED) $(LOADED) 2>&-)
 PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 
-%/src/live/uml/guest_modules.o: PKG_CFLAGS += $(call loads,libkmod)
+%/src/live/uml/guest_init.o: PKG_CFLAGS += $(call loads,libkmod)
 %/src/util/http_server.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
 %/src/workload/sharing/client.o: PKG_CFLAGS += $(call loads,libcurl)
 %/src/live/node/exchange/http.o: PKG_CFLAGS += $(call loads,libcurl)
+%/src/live/node/exchange/postgres.o: PKG_CFLAGS += $(call loads,libpq)
 %/src/topo/packet_filter.o: PKG_CFLAGS += $(call loads,libpcap)
 %/src/image/tar.o: PKG_CFLAGS += $(call loads,libarchive)
 %/src/util/aead.o: PKG_CFLAGS += $(call loads,libsodium)
@@ -46,22 +48,32 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 %/src/remote/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
 %/src/remote/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
 
-# The library that clock faults preload into programs. It is embedded in the executable, and built without
-# sanitizers or the user's flags because it runs in other programs. The digest keeps a compiler cache from
-# reusing an old image, and link-time optimization would hide the symbols that embedded.c defines.
+# The library and the vDSO that clock faults put into programs. They are embedded in the executable, and built
+# without sanitizers or the user's flags because they run in other programs. The digest keeps a compiler cache
+# from reusing an old image, and link-time optimization would hide the symbols that embedded.c defines.
 CLOCK_DISK := src/live/node/clock_disk
-EXCLUDED += $(CLOCK_DISK)/preload.c
+EXCLUDED += $(CLOCK_DISK)/preload.c $(CLOCK_DISK)/vdso.c
 PRELOAD := build/preload/$(notdir $(lastword $(CC))).so
-$(PRELOAD): $(CLOCK_DISK)/preload.c $(CLOCK_DISK)/settings.h src/util/time.h
+VDSO := $(PRELOAD:.so=-vdso.so)
+$(PRELOAD) $(VDSO): $(CLOCK_DISK)/clock.h $(CLOCK_DISK)/settings.h src/util/time.h
+$(VDSO): $(CLOCK_DISK)/vdso.c $(CLOCK_DISK)/vdso.lds
+	$(call say,CC,$<)
+	$(Q)mkdir -p $(@D)
+	$(Q)case $$($(CC) -dumpmachine) in x86_64-*) \
+		$(CC) -std=gnu11 -D_GNU_SOURCE -Isrc -O2 $(WARN) $(if $(WERROR),-Werror) -shared -fPIC -s \
+		-ffreestanding -nostdlib -fno-stack-protector -fno-jump-tables -o $@.$$$$ $< \
+		-Wl,-T,$(CLOCK_DISK)/vdso.lds,-e,start,-soname,linux-vdso.so.1,--hash-style=both,-z,defs \
+		-Wl,--build-id=none;; *) : >$@.$$$$;; esac && mv $@.$$$$ $@
+$(PRELOAD): $(CLOCK_DISK)/preload.c
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) -std=gnu11 -D_GNU_SOURCE -Isrc -O2 $(WARN) $(if $(WERROR),-Werror) -shared -fPIC -s \
 		-fstack-protector-strong -Wl,-z,relro,-z,now -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
-build/%/$(CLOCK_DISK)/embedded.o: $(CLOCK_DISK)/embedded.c $(PRELOAD)
+build/%/$(CLOCK_DISK)/embedded.o: $(CLOCK_DISK)/embedded.c $(PRELOAD) $(VDSO)
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(CC) $(FLAGS) -fno-lto -DGN_PRELOAD='"$(PRELOAD)"' \
-		-DGN_PRELOAD_DIGEST=$$(sha256sum <$(PRELOAD) | cut -c1-12) -c -o $@ $<
+	$(Q)$(CC) $(FLAGS) -fno-lto -DGN_PRELOAD='"$(PRELOAD)"' -DGN_VDSO='"$(VDSO)"' \
+		-DGN_PRELOAD_DIGEST=$$(cat $(PRELOAD) $(VDSO) | sha256sum | cut -c1-12) -c -o $@ $<
 
 required-libraries:
 	$(if $(MISSING_REQUIRED),$(error development files are missing for these libraries: $(MISSING_REQUIRED); \

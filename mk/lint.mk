@@ -3,7 +3,7 @@
 
 # The layers of src/, from the bottom up. A file may use its own layer and those before it. A subdirectory
 # that is not listed belongs to the layer of its parent.
-LAYERS := util proto plugin config workload link topo import store image report sim \
+LAYERS := util proto plugin config workload link topo import history store metrics image report sim \
 	live/netlink live/shaper live/net live/node live/channel live/uml live/control live ui study hunt \
 	remote/job remote/amqp remote/queue remote/machine remote/batch remote/agent remote/proxy cmd
 
@@ -13,9 +13,10 @@ PROTO_MAY := gn_(random_exponential|log2_q32|ln_q32|exp2_minus_q63)|mem(cpy|set|
 PROTO_MAY := $(PROTO_MAY)|__(assert|stack_chk)_fail|_GLOBAL_OFFSET_TABLE_
 
 MAN := $(sort $(wildcard man/*.[1-8]))
-C_FILES      = $(shell git ls-files '*.c' '*.h')
+FROZEN      := ':!tests/data/released'
+C_FILES      = $(shell git ls-files '*.c' '*.h' $(FROZEN))
 SHELL_FILES  = $(shell git grep -lE '^\#!.*(sh|bash)$$' -- tests deploy mk .ci src/report/web)
-PYTHON_FILES = $(filter-out $(shell grep -v '^\#' mk/python-exempt),$(shell git ls-files '*.py'))
+PYTHON_FILES = $(filter-out $(shell grep -v '^\#' mk/python-exempt),$(shell git ls-files '*.py' $(FROZEN)))
 
 lint: lint-layers lint-format lint-cppcheck lint-shell lint-python lint-go lint-web lint-man
 
@@ -54,7 +55,7 @@ lint-python:
 
 # go vet needs the modules, so it runs in `make check-interop`.
 lint-go:
-	@! gofmt -l tests/interop 2>&1 | grep . || { echo "gofmt rejects the files above"; exit 1; }
+	@! gofmt -l tests/interop topo 2>&1 | grep . || { echo "gofmt rejects the files above"; exit 1; }
 
 lint-web:
 	$(Q)NODE_PATH=/usr/share/nodejs eslint --format unix src/report/web

@@ -6,13 +6,14 @@ REQUIRED_build := gcc make pkg-config libc6-dev libyaml-dev libsqlite3-dev libmn
 	libkmod-dev libpcre2-dev libjansson-dev libmd-dev gnuplot-nox iproute2
 OPTIONAL_build := libmicrohttpd-dev libpcap-dev libcurl4-openssl-dev libssl-dev librabbitmq-dev esbuild \
 	node-d3 iputils-ping traceroute iptables dnsmasq-base busybox fonts-wqy-microhei fonts-noto-color-emoji \
-	libarchive-dev libsodium-dev skopeo uidmap
+	libarchive-dev libsodium-dev libpq-dev skopeo uidmap
 GUEST_PACKAGES := user-mode-linux e2fsprogs
-RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin
+RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin postgresql
 
 REQUIRED_check    := libcmocka-dev sqlite3 python3 procps util-linux strace tcpdump ethtool
-OPTIONAL_check    := $(GUEST_PACKAGES)
+OPTIONAL_check    := $(GUEST_PACKAGES) mold
 REQUIRED_net      := curl netcat-openbsd tshark valgrind libcap2-bin docker-registry zstd
+REQUIRED_net      += python3-pytest python3-psycopg2
 OPTIONAL_net      := serf frr openvswitch-switch etcd-client $(RECIPE_PACKAGES)
 REQUIRED_web      := python3-selenium
 OPTIONAL_web      := chromium chromium-driver
@@ -21,7 +22,7 @@ REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh
 # docker.io would replace a Docker Engine from another source.
 OPTIONAL_remote   := slurm-wlm-torque $(if $(shell PATH="$$PATH:/usr/sbin" command -v dockerd),,docker.io)
 REQUIRED_deb      := build-essential debhelper
-REQUIRED_packaging := $(REQUIRED_deb) clang git lintian mandoc
+REQUIRED_packaging := $(REQUIRED_deb) git lintian mandoc
 REQUIRED_fuzz     := clang
 OPTIONAL_fuzz     := libclang-rt-dev
 REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript eslint flake8 mypy \
@@ -30,7 +31,12 @@ REQUIRED_html     := mandoc
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
-OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf $(RECIPE_PACKAGES)
+OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf patroni python3-etcd $(RECIPE_PACKAGES)
+# No test needs these, so deps-all leaves them out.
+deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base golang-go gosu \
+	musl-tools rustc
+REQUIRED_gallery  := python3 redis-server netcat-openbsd ca-certificates \
+	$(if $(shell command -v go),,golang-go)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench
 # Install the packages of the jobs $(1) in one apt transaction.

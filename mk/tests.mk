@@ -8,6 +8,9 @@ BENCH  := $(call programs,$(wildcard tests/bench/*.c))
 MODELS := $(call programs,$(filter-out %/scenario.c,$(wildcard tests/sim/*.c)))
 REFERENCE_OBJ := $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c,$(sort $(wildcard tests/reference/*.c))))
 
+# mold links the many test programs in half the time. The product uses the default linker.
+FAST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold)
+
 $(B)/tests/%.o: FLAGS += -Itests
 $(UNIT): LDLIBS += -lcmocka
 $(B)/tests/tools/load_modules: LDLIBS += -lkmod
@@ -18,13 +21,14 @@ $(UNIT) $(TOOLS) $(BENCH) $(MODELS): %: %.o
 # A test's own objects come before the library, so that they can replace parts of it.
 $(UNIT) $(TOOLS) $(BENCH) $(MODELS) $(B)/tests/reference/reference: $(LIB)
 	$(call say,LD,$@)
-	$(Q)$(LINK) $(filter %.o,$^) $(LIB) $(PKG_LIBS) $(LDLIBS)
+	$(Q)$(LINK) $(FAST_LINKER) -Wl,--allow-multiple-definition $(filter %.o,$^) $(LIB) $(PKG_LIBS) $(LDLIBS)
 
 unit: $(UNIT)
 tools: $(TOOLS) $(BENCH)
 
-# These tests belong to their tiers only where the optional directory ../shared exists.
-SHARED_TESTS := tests/cli/import-others.sh tests/cli/released.sh tests/net/miminet-answers.py tests/net/zoo.sh
+# These tests read third-party data that may not be redistributed. They belong to their tiers only where the
+# optional directory ../shared holds that data.
+SHARED_TESTS := tests/cli/import-others.sh tests/net/miminet-answers.py tests/net/zoo.sh
 LEFT_OUT := $(if $(wildcard ../shared),,$(SHARED_TESTS))
 scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
 # The live tests of `make check`: building a network, running gossip in it, shaping, and the verdict.
@@ -51,25 +55,27 @@ test-programs: all $(TOOLS) $(PROGRAMS)
 	@:
 
 check:
-	+$(Q)$(call run_tests,check)
+	$(recursive)$(Q)$(call run_tests,check)
 # check-interop needs Go and downloads its modules, so no other target includes it.
 check-unit check-interop $(TIERS:%=check-%): check-%:
-	+$(Q)$(call run_tests,$*)
+	$(recursive)$(Q)$(call run_tests,$*)
 check-rest:
-	+$(Q)$(call run_tests,$(TIERS))
+	$(recursive)$(Q)$(call run_tests,$(TIERS))
 check-all:
-	+$(Q)$(call run_tests,check $(TIERS))
+	$(recursive)$(Q)$(call run_tests,check $(TIERS))
 
 # The unit tests, the command line and one live run under AddressSanitizer and UndefinedBehaviorSanitizer.
-TESTS_sanitized := $(filter-out %/runner.sh,$(call scripts,tests/cli)) $(UNIT) tests/net/overlay.sh
+# This build also shows that a second compiler has no warnings, and that it gives the same results.
+TESTS_sanitized := $(filter-out %/runner.sh,$(call scripts,tests/cli)) $(UNIT) tests/net/overlay.sh \
+	tests/compilers.sh
 ifdef SAN
 build-sanitizers: all $(TOOLS) $(UNIT)
 check-sanitizers: export GN_SCHEDULES ?= 20
 check-sanitizers:
-	+$(Q)$(call run_tests,sanitized)
+	$(recursive)$(Q)$(call run_tests,sanitized)
 else
-build-sanitizers check-sanitizers:
-	$(Q)$(MAKE) --no-print-directory SAN=address,undefined $@
+build-sanitizers check-sanitizers: all deps-fuzz
+	$(Q)$(MAKE) --no-print-directory CC=clang SAN=address,undefined WERROR=1 $@
 endif
 
 # Each fuzzer runs for FUZZ_SECONDS. With FUZZ_RUNS=N it tries the same N inputs every time instead, which
@@ -78,11 +84,11 @@ endif
 FUZZ_SECONDS ?= 60
 FUZZERS  := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/store/capture/pcapng.c \
-	src/report/export/miminet_label.c src/remote/job/outcome_json.c src/live/shaper/user/frame.c \
+	src/report/export/miminet_label.c src/remote/job/outcome_json.c src/live/shaper/frame.c \
 	src/live/node/exchange/resp.c src/image/config.c src/image/manifest.c \
-	src/live/shaper/address_keys.c src/live/shaper/user/address_map.c src/live/usage/flows.c \
-	src/live/shaper/tunnel/datagram.c src/live/shaper/tunnel/packing.c \
-	$(filter $(patsubst %,src/%/%,util proto plugin config workload link topo import),$(SRC)))
+	src/live/shaper/address_keys.c src/live/usage/flows.c \
+	src/live/shaper/tunnel/datagram.c src/live/shaper/tunnel/packing.c tests/sanitizers.c \
+	$(filter $(patsubst %,src/%/%,util proto plugin config workload link topo import history),$(SRC)))
 FUZZ_CC = clang $(LANGUAGE_FLAGS) -O1 $(CFLAGS) -fno-sanitize-recover=all -fsanitize=address,undefined
 fuzz: $(FUZZERS:%=fuzz-%)
 build/fuzz/%.o: %.c Makefile | deps-fuzz
@@ -91,7 +97,7 @@ build/fuzz/%.o: %.c Makefile | deps-fuzz
 	$(Q)$(FUZZ_CC),fuzzer-no-link -c -o $@ $<
 fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 	$(Q)mkdir -p build/fuzz/$*-corpus
-	$(Q)$(FUZZ_CC),fuzzer -o build/fuzz/$* $^ $(PKG_LIBS)
+	$(Q)$(FUZZ_CC),fuzzer $(FAST_LINKER) -o build/fuzz/$* $^ $(PKG_LIBS)
 	$(if $(FUZZ_RUNS),setarch -R) build/fuzz/$* -timeout=$(if $(FUZZ_RUNS),1800,10) -print_final_stats=0 -verbosity=0 \
 		$(if $(FUZZ_RUNS),-reload=0 -seed=1 -runs=$(FUZZ_RUNS),-max_total_time=$(FUZZ_SECONDS)) \
 		build/fuzz/$*-corpus tests/fuzz/corpus/$*
@@ -101,6 +107,28 @@ fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 interop-node:
 	$(Q)cd tests/interop/node && CGO_ENABLED=0 go build -o $(CURDIR)/build/interop/node .
 
+# The software of topo/gallery. Each program gets a module of its own, which requires exactly the versions
+# $(1); Go derives the versions of all other modules from those.
+GALLERY := $(addprefix build/gallery/,etcd-3.5.4 etcd-3.5.13 raft-1.7.3 memberlist-0.5.1 nats-2.10.22)
+go_build = rm -rf $@.mod && mkdir -p $@.mod && $(if $<,cp $< $@.mod &&) cd $@.mod && \
+	go mod init gallery 2>/dev/null && go mod edit $(1:%=-require=%) && \
+	CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F) $(2)
+build/gallery/etcd-%: topo/gallery/etcd.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,go.etcd.io/etcd/server/v3@v$*)
+build/gallery/raft-%: topo/gallery/raft.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/hashicorp/raft@v$* github.com/hashicorp/raft-boltdb/v2@v2.3.0)
+build/gallery/memberlist-%: topo/gallery/memberlist.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/hashicorp/memberlist@v$*)
+build/gallery/nats-%:
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/nats-io/nats-server/v2@v$*,github.com/nats-io/nats-server/v2)
+gallery:
+	$(Q)$(call install_packages,build gallery)
+	$(recursive)$(Q)trap : INT TERM; $(call submake,all $(GALLERY)); $(call restore_owner,build gossipnet)
+
 bench: all tools
 	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols distributed distributed-failures); \
 		do echo "# $$b"; $$b || status=1; done; exit $$status
@@ -108,9 +136,9 @@ bench: all tools
 # Compare the two shapers with each other and with the configured link properties. This takes about 12
 # minutes on an otherwise idle machine.
 accuracy: deps-accuracy
-	+$(Q)trap : INT TERM; $(call submake,all tools) && tests/bench/versus-netem.py -o results/versus-netem.md && \
+	$(recursive)$(Q)trap : INT TERM; $(call submake,all tools) && tests/bench/versus-netem.py -o results/versus-netem.md && \
 		tests/bench/accuracy.py; \
 		$(call restore_owner,build gossipnet results)
 
 .PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-rest check-all \
-	build-sanitizers check-sanitizers fuzz interop-node bench accuracy
+	build-sanitizers check-sanitizers fuzz interop-node gallery bench accuracy

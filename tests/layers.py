@@ -3,7 +3,8 @@
 """layers.py BUILD LAYER...: check that dependencies in src/ point only downward.
 
 The layers are directories of src/, from the bottom up. Dependencies are #include lines and the symbols
-that the object files in BUILD refer to. The modules of the ACYCLIC directories may form no cycle either.
+that the object files in BUILD refer to. No directories may form a cycle, and neither may the modules of the
+ACYCLIC directories. docs/design.md must describe every directory.
 """
 import graphlib
 import re
@@ -50,16 +51,33 @@ def layer_errors(build, layers):
                 return layers.index(directory)
         sys.exit(f"src/{module} is in none of the LAYERS of mk/lint.mk")
 
-    graph = {}
+    directories, modules = {}, {}
     for user, used, reason in dependencies(build):
         if level(used) > level(user):
             yield f"{reason}, which is in a higher layer"
+        if Path(user).parent != Path(used).parent:
+            directories.setdefault(Path(user).parent, {}).setdefault(Path(used).parent, reason)
         if user != used and user.startswith(ACYCLIC):
-            graph.setdefault(user, set()).add(used)
+            modules.setdefault(user, {}).setdefault(used, reason)
+    yield from cycle_errors(directories)
+    yield from cycle_errors(modules)
+
+
+def cycle_errors(graph):
+    """graph[user][used] is the reason for a dependency."""
     try:
         graphlib.TopologicalSorter(graph).prepare()
     except graphlib.CycleError as error:
-        yield "dependency cycle: " + " <- ".join(error.args[1])
+        cycle = error.args[1][::-1]
+        yield "dependency cycle: " + " -> ".join(map(str, cycle))
+        yield from (f"  {graph[user][used]}" for user, used in zip(cycle, cycle[1:]))
+
+
+def map_errors():
+    described = set(re.findall(r"^\| `([a-z_/]+)` \|", Path("docs/design.md").read_text(), re.M))
+    existing = {str(path.parent.relative_to("src")) for path in Path("src").rglob("*.*") if path.is_file()}
+    yield from (f"docs/design.md does not describe src/{name}" for name in sorted(existing - described))
+    yield from (f"docs/design.md describes the missing src/{name}" for name in sorted(described - existing))
 
 
 def plugin_errors():
@@ -74,5 +92,5 @@ def plugin_errors():
                     yield f"{example} uses {name}, which the public header does not declare"
 
 
-errors = [*layer_errors(Path(sys.argv[1]), sys.argv[2:]), *plugin_errors()]
+errors = [*layer_errors(Path(sys.argv[1]), sys.argv[2:]), *map_errors(), *plugin_errors()]
 sys.exit("\n".join(errors) or None)

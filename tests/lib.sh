@@ -98,6 +98,32 @@ time_bound() {
 last_bound=${GN_LAST_BOUND:-}
 unset GN_LAST_BOUND
 
+# in_background COMMAND...: run cases that mostly wait in a subshell, while the test continues. They are
+# printed at the end. A repeat waits for them at once, so that nothing runs beside a time bound.
+background_parts=()
+# shellcheck disable=SC2030,SC2031 # the subshell has no parts of its own
+in_background() {
+	local part=$work/.part${#background_parts[@]}
+	{
+		(background_parts=() && { "$@"; finish; }) >"$part" 2>&1
+		echo $? >"$part.status"
+	} &
+	background_parts+=($!)
+	[ -z "$last_bound" ] || wait $!
+}
+collect_background() {
+	local number
+	for number in "${!background_parts[@]}"; do
+		wait "${background_parts[number]}" 2>/dev/null
+		cat "$work/.part$number"
+		case $(<"$work/.part$number.status") in
+		0) ;;
+		75) missed=1 ;;
+		*) bad=1 ;;
+		esac
+	done
+}
+
 # await COMMAND...: wait until the command succeeds. After a minute, a case fails.
 await() {
 	local await_end=$((SECONDS + 60))
@@ -125,23 +151,36 @@ end_loops() {
 	[ ${#loops[@]} = 0 ] || { kill "${loops[@]}" && wait "${loops[@]}"; } 2>/dev/null
 	loops=()
 }
-# boot_writer FILE ROWS SECONDS: start a guest kernel that writes ROWS rows per second to a result. Its
-# process group is $guest, and the writer's exit status goes to $work/status.
-boot_writer() {
-	rm -rf "$1"* "$work/status"
+# boot_guest SCRIPT: run a shell script in a guest kernel, whose process group is $guest. The guest skips the
+# slowest steps of its boot, and starts no helper process for each new device.
+boot_guest() {
 	cat >"$work/init" <<-EOF
 		#!/bin/sh
 		export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 		mount -t proc proc /proc
-		$tools/store_writer $1 guest $2 $3 2>$work/sentence
-		echo \$? >$work/status
+		echo >/proc/sys/kernel/hotplug
+		$1
 		echo o >/proc/sysrq-trigger
-		sleep 5
+		sleep 10
 	EOF
 	chmod +x "$work/init"
-	setsid linux.uml mem=256M root=/dev/root rootfstype=hostfs rootflags=/ rw init="$work/init" con=null \
-		con0=null,fd:2 ssl=null quiet uml_dir=/proc/ </dev/null >/dev/null 2>&1 &
+	setsid linux.uml mem=512M root=/dev/root rootfstype=hostfs rootflags=/ rw init="$work/init" con=null \
+		con0=null,fd:2 ssl=null quiet uml_dir=/proc/ pty.legacy_count=0 \
+		initcall_blacklist=raid6_select_algo,init_btrfs_fs </dev/null >/dev/null 2>&1 &
 	export guest=$!
+}
+# cases_in_guest MODULES COMMAND...: in a guest, load kernel modules and run a program that prints cases.
+cases_in_guest() {
+	boot_guest "{ $tools/load_modules $1 && ${*:2}; echo exit status \$?; } >$work/out 2>&1"
+	timeout 300 tail --pid="$guest" -s 0.2 -f /dev/null || kill -KILL -- "-$guest"
+	cat "$work/out"
+	check "the guest ran all cases" grep -qx 'exit status 0' "$work/out"
+}
+# boot_writer FILE ROWS SECONDS: boot a guest that writes ROWS rows per second to a result. The writer's exit
+# status goes to $work/status.
+boot_writer() {
+	rm -rf "$1"* "$work/status"
+	boot_guest "$tools/store_writer $1 guest $2 $3 2>$work/sentence; echo \$? >$work/status"
 }
 # as_user IDS COMMAND...: as root, run a command as the ordinary user 65534, who has IDS subordinate IDs from
 # 200000 on (usually 65536 or 0). The user's HOME, which holds the cache, is $work/home-IDS. The user may not
@@ -167,13 +206,13 @@ sql() { sqlite3 -noheader "$1" "$2"; }
 # peek FILE QUERY: like sql, but read-only, for a database that the program is still writing.
 peek() { sqlite3 -noheader -readonly "$1" "$2" 2>/dev/null; }
 # skip REASON: the test cannot run here. In CI, that is a failure (see tests/run).
-skip() { echo "skipped: $*" && exit 77; }
+skip() { collect_background; echo "skipped: $*" && exit 77; }
 need_root() { [ "$(id -u)" = 0 ] || skip "needs root"; }
 need_guest() { command -v linux.uml >/dev/null || skip "needs the package user-mode-linux"; }
 # need_live: this user can start a live run in some kernel.
 need_live() { unshare -n true 2>/dev/null || unshare -rn true 2>/dev/null || need_guest; }
 # need_netem: a run with --shaper netem works, in this kernel or in the guest.
 need_netem() { unshare -n tc qdisc add dev lo root netem 2>/dev/null || need_guest; }
-# need_shared FILE: the test reads a file in ../shared, which is not part of the repository (CONTRIBUTING.md).
+# need_shared FILE: the test reads a file in ../shared, which is not part of the repository (mk/tests.mk).
 need_shared() { [ -e "$top/../shared/$1" ] || skip "needs ../shared/$1"; }
-finish() { exit $((bad ? 1 : missed ? 75 : 0)); }
+finish() { collect_background; exit $((bad ? 1 : missed ? 75 : 0)); }

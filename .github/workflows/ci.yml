@@ -5,10 +5,10 @@ permissions:
   contents: read
 
 jobs:
-  # The README's two commands, directly on a virtual machine whose kernel has netem.
+  # The README's two commands and the network tests, directly on a virtual machine whose kernel has netem.
   readme:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
       - name: Load netem and allow unprivileged user namespaces
@@ -17,6 +17,7 @@ jobs:
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo make demo
       - run: sudo make check
+      - run: sudo make check-net
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet cache`: list or remove the cached simulation results and images, or add an image. */
+/* The commands that maintain the files that runs leave behind: `gossipnet cache` and `reclaim`. */
+#include <fcntl.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
 #include "image/cache.h"
 #include "image/image.h"
-#include "store/cache.h"
-#include "store/reader.h"
+#include "live/control/running.h"
 #include "report/numbers.h"
+#include "store/cache.h"
+#include "store/directory.h"
+#include "store/reader.h"
+#include "util/log.h"
+#include "util/walk.h"
+
+/* `gossipnet cache`: list or remove the cached simulation results and images, or add an image. */
 
 #define ROW	  "%-24s %20s %10s  %s\n"
 #define IMAGE_ROW "%-32s %12.12s %10s  %s\n"
@@ -30,15 +37,14 @@ static const char *plural(size_t n)
 
 static void print_entry(const struct gn_cache_entry *e)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", e->path);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	char name[80] = "(unfinished)", seed[24] = "-", bytes[GN_NUMBER_MAX], used[GN_NUMBER_MAX];
+	char name[80] = "(unfinished)", seed[24] = "-", used[GN_NUMBER_MAX];
 
-	if (path && !gn_run_open(path, &db, NULL)) {
+	if (!gn_result_open(e->path, &db, NULL)) {
 		gn_run_meta(db, "name", name, sizeof(name));
 		gn_run_meta(db, "seed", seed, sizeof(seed));
 	}
-	printf(ROW, name, seed, gn_bytes(bytes, (double)e->bytes), format_time(used, e->used));
+	printf(ROW, name, seed, GN_BYTES((double)e->bytes), format_time(used, e->used));
 }
 
 static int clear(const struct gn_cache *c, struct gn_err *err)
@@ -54,7 +60,6 @@ static int clear(const struct gn_cache *c, struct gn_err *err)
 static int handle_results(const struct gn_options *o, bool clearing, struct gn_err *err)
 {
 	GN_CLEANUP(gn_cache_done) struct gn_cache c = { 0 };
-	char bytes[GN_NUMBER_MAX], limit[GN_NUMBER_MAX];
 	int r = gn_cache_list(&c, err);
 
 	if (!r && clearing)
@@ -66,7 +71,7 @@ static int handle_results(const struct gn_options *o, bool clearing, struct gn_e
 	for (size_t i = 0; !clearing && i < c.n; i++)
 		print_entry(&c.entries[i]);
 	printf("%s%zu result%s, %s of at most %s, in %s\n", clearing ? "removed " : "", c.n, plural(c.n),
-	       gn_bytes(bytes, (double)c.bytes), gn_bytes(limit, (double)c.limit), c.dir);
+	       GN_BYTES((double)c.bytes), GN_BYTES((double)c.limit), c.dir);
 	return 0;
 }
 
@@ -74,18 +79,17 @@ static int handle_results(const struct gn_options *o, bool clearing, struct gn_e
 
 static void print_image(const struct gn_cached_image *image, size_t index)
 {
-	char bytes[GN_NUMBER_MAX], used[GN_NUMBER_MAX];
+	char used[GN_NUMBER_MAX];
 	const char *colon = strchr(image->id, ':');
 
 	if (!index)
 		printf(IMAGE_ROW, "image", "ID", "size", "last used");
-	printf(IMAGE_ROW, image->name, colon ? colon + 1 : "", gn_bytes(bytes, (double)image->bytes),
+	printf(IMAGE_ROW, image->name, colon ? colon + 1 : "", GN_BYTES((double)image->bytes),
 	       format_time(used, image->used));
 }
 
 static int list_images(const struct gn_image_cache *c, struct gn_err *err)
 {
-	char bytes[GN_NUMBER_MAX], limit[GN_NUMBER_MAX];
 	struct gn_image_cache_usage u;
 
 	putchar('\n');
@@ -93,15 +97,14 @@ static int list_images(const struct gn_image_cache *c, struct gn_err *err)
 
 	if (!r)
 		printf("%zu image%s and %zu layer%s, %s of at most %s, in %s\n", u.images, plural(u.images),
-		       u.layers, plural(u.layers), gn_bytes(bytes, (double)u.bytes),
-		       gn_bytes(limit, (double)c->limit), c->path);
+		       u.layers, plural(u.layers), GN_BYTES((double)u.bytes), GN_BYTES((double)c->limit),
+		       c->path);
 	return r;
 }
 
 static int clear_images(const struct gn_options *o, const struct gn_image_cache *c, struct gn_err *err)
 {
 	struct gn_image_cache_usage before, after;
-	char bytes[GN_NUMBER_MAX];
 	int r = gn_image_cache_list(c, NULL, &before, err);
 
 	gn_image_cache_trim(c, 0);
@@ -110,13 +113,13 @@ static int clear_images(const struct gn_options *o, const struct gn_image_cache 
 	const size_t removed = before.images - GN_MIN(before.images, after.images);
 
 	printf("removed %zu image%s, %s, in %s\n", removed, plural(removed),
-	       gn_bytes(bytes, (double)(before.bytes - GN_MIN(before.bytes, after.bytes))), c->path);
+	       GN_BYTES((double)(before.bytes - GN_MIN(before.bytes, after.bytes))), c->path);
 	if (after.layers)
 		printf("kept %zu layer%s in use\n", after.layers, plural(after.layers));
 	return 0;
 }
 
-static int add_image(const struct gn_options *o, const char *text, struct gn_err *err)
+int gn_cache_add_image(const char *text, bool prints_id, char **ret_absolute, struct gn_err *err)
 {
 	struct gn_image_source source = { .transport = gn_image_transport_of(text),
 					  .text = text,
@@ -127,10 +130,10 @@ static int add_image(const struct gn_options *o, const char *text, struct gn_err
 
 	if (source.transport != GN_IMAGE_NAME) {
 		const char *start = strchr(text, ':') + 1, *colon = strchrnul(start, ':');
-		GN_CLEANUP(gn_free_p) char *relative = strndup(start, (size_t)(colon - start));
+		GN_CLEANUP(gn_free_p) char *relative = gn_strndup(start, (size_t)(colon - start));
 
 		source.name = *colon ? colon + 1 : NULL;
-		if (!relative || !(source.path = path = realpath(relative, NULL)))
+		if (!(source.path = path = realpath(relative, NULL)))
 			return gn_fail(err, -errno, "image %s: %m", text);
 	}
 	gn_container_ids_find(&ids, NULL);
@@ -138,8 +141,11 @@ static int add_image(const struct gn_options *o, const char *text, struct gn_err
 
 	if (r)
 		return r;
-	if (o->verbosity >= 0)
+	if (prints_id)
 		printf("%s\n", image->id);
+	if (ret_absolute && path)
+		*ret_absolute = gn_format("%.*s:%s%s%s", (int)strcspn(text, ":"), text, path,
+					  source.name ? ":" : "", source.name ?: "");
 	gn_image_free(image);
 	return 0;
 }
@@ -152,7 +158,7 @@ int cmd_cache(const struct gn_options *o, int argc, char **argv, struct gn_err *
 		   adding = argc > 1 && !strcmp(argv[1], "add");
 
 	if (adding)
-		return argc == 3 ? add_image(o, argv[2], err)
+		return argc == 3 ? gn_cache_add_image(argv[2], o->verbosity >= 0, NULL, err)
 				 : gn_fail(err, -EINVAL, "cache: \"add\" needs an image");
 	if (argc > 1 + clearing)
 		return gn_fail(
@@ -167,4 +173,62 @@ int cmd_cache(const struct gn_options *o, int argc, char **argv, struct gn_err *
 	if (r || images.dir < 0)
 		return r;
 	return clearing ? clear_images(o, &images, err) : list_images(&images, err);
+}
+
+/* `gossipnet reclaim`: give the user the files that containers have left in the results of killed runs. */
+
+static bool has_file(const char *dir, const char *name)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, name);
+
+	return !access(path, F_OK);
+}
+
+/* Changing the owners under a running container would break it. */
+static int reclaim_result(const char *shown, const struct gn_running *runs, size_t n, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = realpath(shown, NULL);
+
+	if (!path)
+		return gn_fail(err, -errno, "%s: %m", shown);
+	for (size_t i = 0; i < n; i++)
+		if (!strcmp(runs[i].dir, path) || !strcmp(runs[i].phase, "busy"))
+			return gn_fail(err, -EBUSY,
+				       "%s: process %d %s still writing this result; try again later", shown,
+				       runs[i].pid, strcmp(runs[i].dir, path) ? "may be" : "is");
+	const int r = gn_result_dir_reclaim(path, err);
+	const struct gn_err why = *err;
+
+	gn_result_dir_chown(&(struct gn_result_dir){ .path = path });
+	return r ? gn_fail(err, r, "%s; run this command as the user who started the run", why.text) : 0;
+}
+
+int cmd_reclaim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
+{
+	struct gn_running *runs;
+	size_t n_runs, found = 0, failed = 0;
+	const int r = gn_running_list(&runs, &n_runs, err);
+
+	if (r < 0)
+		return r;
+	GN_WALK (w, AT_FDCWD, argv[1], true) {
+		GN_CLEANUP(gn_free_p)
+		char *path = gn_format("%s%s", argv[1], w.path + (*w.path && gn_ends_with(argv[1], "/")));
+
+		if (!S_ISDIR(w.st.st_mode) || w.is_leaving || !has_file(path, "topology.yaml") ||
+		    !has_file(path, "log"))
+			continue;
+		found++;
+		if (reclaim_result(path, runs, n_runs, err) < 0) {
+			gn_log(GN_LOG_ERROR, "%s", err->text);
+			failed++;
+		}
+		w.skip = !has_file(path, "study.db");
+	}
+	gn_running_free(runs, n_runs);
+	if (!found)
+		return gn_fail(err, -EINVAL, "%s: no result is in or below this directory", argv[1]);
+	if (found > failed && o->verbosity >= 0)
+		printf("reclaimed %zu result%s\n", found - failed, plural(found - failed));
+	return failed > 0;
 }

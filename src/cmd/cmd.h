@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The command-line interface: the table of subcommands, their options and their help. Each subcommand has
- * one row in GN_COMMANDS and one source file. */
+ * one row in GN_COMMANDS and one function. */
 #ifndef GN_CMD_CMD_H
 #define GN_CMD_CMD_H
 
@@ -20,12 +20,14 @@ struct gn_options {
 	uint64_t seed;
 	const char *kernel;				       /* --kernel; NULL: auto */
 	const char *shaper;				       /* --shaper; NULL: auto */
+	const char *keep_data;				       /* --keep-data; NULL if absent */
 	bool trust;					       /* --trust */
 	bool no_report;					       /* --no-report */
 	bool schema;					       /* --schema */
 	const char *count, *duration, *interval, *rate, *size; /* probe options; NULL if absent */
 	bool flood, json, netviz;			       /* --flood, --json, --netviz */
 	bool miminet;					       /* --miminet */
+	const char *history, *initial;			       /* --history, --initial; NULL if absent */
 	const char *at, *of;				       /* --at, --of; NULL if absent */
 	bool cdf, coverage;				       /* --cdf, --coverage */
 	bool members, timeline;				       /* --members, --timeline */
@@ -42,12 +44,16 @@ struct gn_options {
 	bool model;				     /* --model */
 	const char *regions;			     /* --regions */
 	const char *cores;			     /* --cores; NULL for all CPUs */
+	bool isolated;				     /* --isolated */
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
 	const char *machine, *machines;		     /* --machine, --machines */
 	const char *on, *secret_file, *agent_image;  /* --on, --secret-file, --agent-image */
 	const char *port;			     /* --port */
 	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
 	gn_dur budget;				     /* --for; 0 if absent */
+	char **command;				     /* the words after -- in `run`, or NULL */
+	const char *in, *junit;			     /* --in, --junit; NULL if absent */
+	bool free_ports, end;			     /* --free-ports, --end */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
 };
 
@@ -62,6 +68,7 @@ typedef int gn_command(const struct gn_options *o, int argc, char **argv, struct
 
 /* The heading under which `gossipnet --help` lists a command. */
 enum gn_command_group {
+	GN_COMMANDS_MAIN,
 	GN_COMMANDS_RUN,
 	GN_COMMANDS_TOPOLOGY,
 	GN_COMMANDS_RESULT,
@@ -86,16 +93,22 @@ struct gn_command_row {
  * share, followed by the fields of struct gn_command_row. The rows of a group must be adjacent. */
 /* clang-format off */
 #define GN_COMMANDS(ROW) \
-	ROW(run, RUN, "run", "TOPO", "build the network, run it in real time, and store the result", \
-	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper no-report view listen no-open " \
-	    "on machines with secret-file agent-image", 1, 1) \
-	ROW(sim, RUN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
+	ROW(run, MAIN, "run", "TOPO [-- CMD...]", "build the network, run it in real time, and store the result", \
+	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper keep-data no-report view listen no-open " \
+	    "in free-ports junit on machines with secret-file agent-image", 1, 1) \
+	ROW(view, MAIN, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \
+	    "listen no-open", 0, 1) \
+	ROW(exec, MAIN, "exec", "RUN NODES -- CMD...", "run a command inside nodes of a running network", \
+	    "isolated", 3, 1 << 20) \
+	ROW(act, MAIN, "fault", "RUN VERB ARGS...", "inject or clear a fault in a running network", \
+	    "", 2, 1 << 20) \
+	ROW(hunt, MAIN, "hunt", "TOPO", "search for faults that break a topology, and shrink them to a file", \
+	    "output seed set " GN_COMPOSE_OPTIONS " for runs findings maximize live cores fresh kernel shaper " \
+	    "machine machines queue password-file ca-file with", 1, 1) \
+	ROW(sim, MAIN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
 	    "output shaper machine machines queue password-file ca-file with", 1, 1) \
-	ROW(hunt, RUN, "hunt", "TOPO", "search for faults that break a topology, and shrink them to a file", \
-	    "output seed set " GN_COMPOSE_OPTIONS " for runs findings maximize live cores fresh kernel shaper " \
-	    "machine machines queue password-file ca-file with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \
@@ -109,30 +122,30 @@ struct gn_command_row {
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
 	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output cdf coverage members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
-	ROW(view, RESULT, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \
-	    "listen no-open", 0, 1) \
 	ROW(members, RESULT, "members", "RUN", "show which members each node considered alive or dead", \
 	    "at of", 1, 1) \
 	ROW(compare, RESULT, "compare", "RUN_A RUN_B", "test whether two results differ significantly, and plot both", \
 	    "output worse-than", 2, 2) \
 	ROW(fidelity, RESULT, "fidelity", "RUN", "show how accurately a run emulated its topology", "", 1, 1) \
 	ROW(export, RESULT, "export", "RUN|STUDY", "export a result as CSV files or in another tool's format", \
-	    "output json netviz miminet", 1, 1) \
+	    "output json netviz miminet history", 1, 1) \
+	ROW(judge, RESULT, "judge", "HISTORY", "check the consistency of a history that Jepsen or another tool recorded", \
+	    "initial", 1, 1) \
 	ROW(reclaim, RESULT, "reclaim", "DIRECTORY", "take over the files that the containers of killed runs have left", \
 	    "", 1, 1) \
 	ROW(ls, LIVE, "ls", "", "list the running networks", "", 0, 0) \
 	ROW(top, LIVE, "top", "RUN", "monitor the nodes of a running network in the terminal", "", 1, 1) \
-	ROW(exec, LIVE, "exec", "RUN NODES -- CMD...", "run a command inside nodes of a running network", \
-	    "", 3, 1 << 20) \
 	ROW(probe, LIVE, "probe", "RUN A B", "measure the path from node A to node B of a running network", \
 	    "count duration interval rate flood size json", 3, 3) \
 	ROW(capture, LIVE, "capture", "RUN NODE|LINK [FILTER...]", \
 	    "capture packets of a running network for Wireshark", "output count", 2, 1 << 10) \
 	ROW(act, LIVE, "set", "RUN LINK KEY=VALUE...", "change the parameters of a link in a running network", \
 	    "", 3, 64) \
-	ROW(act, LIVE, "fault", "RUN VERB ARGS...", "inject or clear a fault in a running network", \
-	    "", 2, 1 << 20) \
 	ROW(act, LIVE, "publish", "RUN NODE TEXT", "publish an event from a node of a running network", "", 3, 3) \
+	ROW(await, LIVE, "await", "RUN CONDITION [NODES]", "wait until nodes are ready, have a leader or are in a state", \
+	    "count timeout", 2, 3) \
+	ROW(inspect, LIVE, "inspect", "RUN", "print the states and the metrics so far as JSON", "", 1, 1) \
+	ROW(mark, LIVE, "mark", "RUN NAME", "begin or end a named period on the timeline", "end", 2, 2) \
 	ROW(app, LIVE, "app", "NAME [ARGS] [KEY=VALUE...]", \
 	    "run a built-in server, client or load generator in a node", "", 1, 64) \
 	ROW(submit, REMOTE, "submit", "TOPO", "submit a run to a job queue and print its ID", \
@@ -176,31 +189,27 @@ GN_COMMANDS(GN_PROTOTYPE)
 /* The rows of GN_COMMANDS, terminated by a zeroed row. Hidden commands come last. */
 extern const struct gn_command_row gn_commands[];
 
-/* Return the table row of the subcommand @name, or NULL if there is no such subcommand. */
-const struct gn_command_row *gn_command_find(const char *name);
-
 /*
  * Detect that the user passed the wrong kind of file, such as a result or another tool's file in place of
  * a topology. @expected is GN_FILE_TOPOLOGY or GN_FILE_STUDY. Return: -EINVAL with an explanation in @err
  * if @path is of another kind, otherwise 0.
  */
 int gn_fail_other_file(const char *path, enum gn_file_kind expected, struct gn_err *err);
-/* Report @word as an unknown command, and suggest the command that was probably meant. Return: -EINVAL. */
-int gn_command_unknown(const char *word, struct gn_err *err);
-
-/* Print the list of all subcommands to standard output. */
-void gn_help_all(void);
-
-/* Print the usage of the subcommand @c to standard output. */
-void gn_help_command(const struct gn_command_row *c);
-
-/* Print the bundled example files that the subcommand @c accepts, if any, to standard output. */
-void gn_help_examples(const struct gn_command_row *c);
 
 /* Parse the options of command @c. Return: 0, with the index of the first argument in @ret_first; 1 if
  * --help was given; -EINVAL with a message in @err. */
 int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
 		     int *ret_first, struct gn_err *err);
+
+/* Parse @text, the value of the @option, as an integer from @min to @max. If @text is NULL, *@ret keeps its
+ * value. Return: 0 or -EINVAL. */
+int gn_option_count(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *ret,
+		    struct gn_err *err);
+
+struct gn_diag_lines;
+
+/* Print the errors that were found in a file to standard error. */
+void gn_print_errors(const struct gn_diag_lines *errors);
 
 /* Print the options of the subcommand @c with their help text, one per line. */
 void gn_options_print(const struct gn_command_row *c);
@@ -211,15 +220,6 @@ void gn_options_print_names(const struct gn_command_row *c);
 /* If @word is an option of the subcommand @c that has a fixed set of values, print them, one per line.
  * Return: whether it is. */
 bool gn_options_print_values(const struct gn_command_row *c, const char *word);
-
-struct gn_proxy_config;
-
-/*
- * Load the proxy configuration file given with --config, if any, into @c. Message broker options on the
- * command line override the file. Return: 0, -ENOMEM or -EINVAL; @err is empty if the errors in the file
- * have already been printed.
- */
-int gn_options_load_proxy(const struct gn_options *o, struct gn_proxy_config *c, struct gn_err *err);
 
 struct gn_topology;
 
@@ -243,5 +243,9 @@ int gn_options_check_on(const struct gn_options *o, struct gn_err *err);
 /* Return the options of the engine that runs @t, which was loaded from @file; see remote/agent/engine.h. */
 struct gn_engine_options gn_options_engine(const struct gn_options *o, const char *file,
 					   const struct gn_topology *t);
+
+/* Put the image @text into the cache. If it is a file, @ret_absolute receives @text with an absolute path,
+ * which the caller frees; @ret_absolute may be NULL. */
+int gn_cache_add_image(const char *text, bool prints_id, char **ret_absolute, struct gn_err *err);
 
 #endif

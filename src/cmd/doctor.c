@@ -11,14 +11,13 @@
 
 #include "cmd/cmd.h"
 #include "image/tar.h"
-#include "live/environment.h"
-#include "live/net/services/daemon.h"
+#include "live/environment/environment.h"
+#include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
 #include "live/node/exchange/exchange.h"
 #include "util/version.h"
 #include "live/uml/vm.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 #include "util/aead.h"
 #include "util/compat.h"
 #include "util/user_namespace.h"
@@ -111,10 +110,10 @@ static bool in_path(const char *program)
 	char *dirs = gn_format("%s:/usr/sbin:/sbin", getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin");
 	char *rest = dirs, *dir;
 
-	while (dirs && (dir = strsep(&rest, ":"))) {
+	while ((dir = strsep(&rest, ":"))) {
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s", *dir ? dir : ".", program);
 
-		if (file && access(file, X_OK) == 0)
+		if (access(file, X_OK) == 0)
 			return true;
 	}
 	return gn_daemon_find(program, "", NULL, NULL) == 0;
@@ -148,12 +147,13 @@ static void examine_tools(int guest)
 		GN_CLEANUP(gn_free_p) char *install = gn_format("install the package %s", tools[i].package);
 
 		print_finding(tools[i].program, in_path(tools[i].program) ? 0 : -ENOENT, tools[i].use,
-			      install ? install : "");
+			      install);
 	}
 	print_finding("librabbitmq", gn_broker_available(&why),
 		      "job queues (worker, submit, study --queue, proxy)", why.text);
 	print_finding("libcurl", gn_exchange_load(GN_EXCHANGE_HTTP, &why),
 		      "HTTP clients, states polled over HTTP, and file sharing", why.text);
+	print_finding("libpq", gn_exchange_load(GN_EXCHANGE_SQL, &why), "clients of PostgreSQL", why.text);
 	print_finding("libsodium", gn_aead_init(&why), "one network on several machines (run --on, agent)",
 		      why.text);
 	printf("  %-22s %s\n", "gossipnet", gn_exact_version);

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "live/node/container/container.h"
+
 static int load_cluster(const struct gn_options *o, const char *file, struct gn_hpc_cluster *c,
 			struct gn_err *err)
 {
@@ -15,8 +17,7 @@ static int load_cluster(const struct gn_options *o, const char *file, struct gn_
 				   : 0;
 	const int r = gn_hpc_cluster_load(c, o->machine, o->machines, file, &errors, err);
 
-	for (size_t i = 0; i < errors.n; i++)
-		fprintf(stderr, "%s\n", errors.lines[i]);
+	gn_print_errors(&errors);
 	return r;
 }
 
@@ -46,6 +47,8 @@ int gn_executor_choose(const struct gn_options *o, const char *file, struct gn_s
 		ret->executor = broker ? gn_batch_workers : gn_batch_study;
 		ret->context = &ret->batch;
 	}
+	if (ret->executor)
+		gn_containers_set_use(GN_IMAGES_TO_SEND);
 	return 0;
 }
 

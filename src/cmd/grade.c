@@ -5,9 +5,9 @@
 
 #include "cmd/cmd.h"
 #include "import/miminet/miminet.h"
-#include "live/start.h"
-#include "topo/examples.h"
-#include "topo/submission.h"
+#include "live/run/start.h"
+#include "topo/load/examples.h"
+#include "topo/load/submission.h"
 #include "report/grades.h"
 
 enum { POINTS_LOST = 3 };
@@ -78,11 +78,10 @@ int cmd_grade(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 					    .wanted = { .quiet = true, .no_report = o->no_report },
 					    .grades = &g };
 
-	if (r == 0)
-		r = s.topology ? gn_live_run(&lo, err)
-			       : gn_grades_fail_all(s.tasks,
-						    "the topology file does not describe a valid network", &g,
-						    err);
+	if (r == 0 && s.topology)
+		r = gn_live_run(&lo, err);
+	else if (r == 0)
+		gn_grades_fail_all(s.tasks, "the topology file does not describe a valid network", &g);
 	if (r < 0 || r == EXIT_FAILURE)
 		return r;
 	if (o->json)

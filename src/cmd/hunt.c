@@ -12,7 +12,7 @@
 #include "util/signals.h"
 
 #define DEFAULT_TIME (1200 * GN_SEC)
-enum { DEFAULT_RUNS = 10000, RUNS_MAX = 1000000000, CORES_MAX = 64, EXIT_FOUND = 3 };
+enum { DEFAULT_RUNS = 10000, RUNS_MAX = 1000000000, EXIT_FOUND = 3 };
 
 struct hunt_command {
 	struct gn_signals signals;
@@ -29,17 +29,9 @@ static int on_progress(void *context, const struct gn_status *s)
 	return gn_signals_requested(&c->signals) != GN_SIGNALS_NO_REQUEST;
 }
 
-/* Leave *@ret unchanged if @text is NULL. */
-static int parse_count(const char *option, const char *text, unsigned max, uint64_t *ret, struct gn_err *err)
-{
-	if (text && (!gn_parse_count(text, ret) || !*ret || *ret > max))
-		return gn_fail(err, -EINVAL, "--%s %s: expected an integer from 1 to %u", option, text, max);
-	return 0;
-}
-
 static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret, struct gn_err *err)
 {
-	uint64_t *limits = ret->limits, cores = GN_MIN(gn_sim_cpu_count(), CORES_MAX);
+	uint64_t *limits = ret->limits, cores = GN_MIN(gn_sim_cpu_count(), GN_HUNT_PARALLEL_MAX);
 	const bool has_budget = o->runs || o->budget;
 
 	limits[GN_HUNT_RUNS] = has_budget ? UINT64_MAX : DEFAULT_RUNS;
@@ -47,11 +39,13 @@ static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret,
 	limits[GN_HUNT_FINDINGS] = GN_FINDINGS_MAX;
 	if (o->findings && o->maximize)
 		return gn_fail(err, -EINVAL, "--findings has no effect with --maximize; remove one of them");
-	int r = parse_count("runs", o->runs, RUNS_MAX, &limits[GN_HUNT_RUNS], err);
+	int r = gn_option_count("runs", o->runs, 1, RUNS_MAX, &limits[GN_HUNT_RUNS], err);
 
-	r = r ? r : parse_count("findings", o->findings, GN_FINDINGS_MAX, &limits[GN_HUNT_FINDINGS], err);
-	r = r ? r : parse_count("cores", o->cores, CORES_MAX, &cores, err);
+	r = r ? r
+	      : gn_option_count("findings", o->findings, 1, GN_FINDINGS_MAX, &limits[GN_HUNT_FINDINGS], err);
+	r = r ? r : gn_option_count("cores", o->cores, 1, GN_HUNT_PARALLEL_MAX, &cores, err);
 	ret->cores = (uint32_t)cores;
+	ret->has_cores = o->cores;
 	return r;
 }
 
@@ -78,7 +72,7 @@ static int choose_backend(const struct gn_options *o, const struct gn_topology *
 /* Name the first property that makes the hunt inconclusive. */
 static void log_doubt(const struct gn_subject *s, const struct gn_hunt_result *r)
 {
-	uint32_t p = s->options.metric ? GN_NONE : 0;
+	uint32_t p = s->options.metric ? GN_NONE : r->n_unconfirmed ? r->unconfirmed[0].property : 0;
 	struct gn_err title;
 
 	while (!gn_hunt_doubt(r, p))
@@ -111,10 +105,11 @@ static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_re
 	fflush(stdout);
 	if (r->interrupted)
 		gn_log(GN_LOG_WARNING, "interrupted; repeat the command to resume the hunt");
-	else if (r->coverage.unconfirmed || (r->n_findings && r->findings[r->n_findings - 1].is_unfinished))
+	else if (r->is_cut_short)
 		gn_log(GN_LOG_WARNING, "the time is up; repeat the command with a longer --for to continue");
-	else if (r->n_findings == GN_FINDINGS_MAX)
-		gn_log(GN_LOG_WARNING, "stopped at the maximum of %d findings", GN_FINDINGS_MAX);
+	else if (GN_MAX(r->n_findings, r->n_unconfirmed) == GN_FINDINGS_MAX)
+		gn_log(GN_LOG_WARNING, "stopped at the maximum of %d findings or unconfirmed failures",
+		       GN_FINDINGS_MAX);
 	if (verdict == GN_HUNT_INCONCLUSIVE && !r->interrupted)
 		log_doubt(o->subject, r);
 	return verdict == GN_HUNT_FOUND ? EXIT_FOUND : verdict == GN_HUNT_INCONCLUSIVE;
@@ -128,9 +123,6 @@ static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct g
 	char *dir =
 		o->output ? gn_strdup(o->output) : gn_format("results/%s/hunt", ho->subject->topology->name);
 	struct hunt_command *c = ho->context;
-
-	if (!dir)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	int r = gn_signals_open(&c->signals, err);
 
 	if (r)

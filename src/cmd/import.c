@@ -7,27 +7,19 @@
 #include "cmd/cmd.h"
 #include "import/compose/translate/translate.h"
 #include "import/import.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 #include "util/log.h"
 #include "util/save.h"
 
-static int write_file(const char *path, const char *text, struct gn_err *err)
+static int write_text(const void *text, FILE *f, struct gn_err *err GN_UNUSED)
 {
-	struct gn_save file;
-	int r = gn_save_begin(path, &file);
-
-	if (!r)
-		r = gn_save_end(&file, gn_write_all(file.fd, text, strlen(text)));
-	return r ? gn_fail(err, r, "cannot write %s: %s", path, strerror(-r)) : 0;
+	fputs(text, f);
+	return 0;
 }
 
 static int write_topology(const struct gn_options *o, const char *text, struct gn_err *err)
 {
-	if (o->output && strcmp(o->output, "-") != 0)
-		return write_file(o->output, text, err);
-	fputs(text, stdout);
-	return 0;
+	return gn_save(o->output ? o->output : "-", write_text, text, err);
 }
 
 static int import_compose(const struct gn_options *o, const char *file, struct gn_err *err)
@@ -44,10 +36,9 @@ static int import_compose(const struct gn_options *o, const char *file, struct g
 
 	if (r < 0)
 		return r;
-	const char *yaml = gn_topology_resolved(t);
-	GN_CLEANUP(gn_free_p) char *text = yaml ? gn_format("%s\n%s", head, yaml) : NULL;
+	GN_CLEANUP(gn_free_p) char *text = gn_format("%s\n%s", head, gn_topology_resolved(t));
 
-	return text ? write_topology(o, text, err) : gn_fail(err, -ENOMEM, "out of memory");
+	return write_topology(o, text, err);
 }
 
 static int print_model(const struct gn_options *o, const char *file, struct gn_err *err)
@@ -73,8 +64,7 @@ static int print_model(const struct gn_options *o, const char *file, struct gn_e
 	GN_CLEANUP(gn_free_p) char *text = json ? gn_format("%s\n", json) : NULL;
 	const int r = gn_diag_format(&diag, &errors);
 
-	for (size_t i = 0; i < errors.n; i++)
-		fprintf(stderr, "%s\n", errors.lines[i]);
+	gn_print_errors(&errors);
 	if (r || !text)
 		return r == -EINVAL ? r : gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < reader.n_warnings; i++)
@@ -101,8 +91,7 @@ int cmd_import(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 	GN_CLEANUP(gn_free_p) char *topology = NULL;
 	int r = gn_import_file(argv[1], &o->import, &topology, &errors, &notes);
 
-	for (size_t i = 0; i < errors.n; i++)
-		fprintf(stderr, "%s\n", errors.lines[i]);
+	gn_print_errors(&errors);
 	if (r)
 		return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
 	for (size_t i = 0; i < notes.n; i++)

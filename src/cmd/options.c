@@ -1,23 +1,83 @@
 /* SPDX-License-Identifier: MIT */
 /* Parsing of a command's options, and loading of the topology that the command names. */
-#include "cmd/cmd.h"
-
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "cmd/cmd.h"
+#include "config/scalar.h"
 #include "config/units.h"
 #include "import/compose/translate/translate.h"
 #include "import/miminet/miminet.h"
 #include "import/tables/network_matrix.h"
 #include "remote/agent/engine.h"
-#include "topo/warnings/blocked_links.h"
-#include "topo/warnings/event_backlog.h"
-#include "topo/examples.h"
-#include "topo/load.h"
-#include "topo/warnings/partitions.h"
-#include "topo/warnings/correlation.h"
+#include "store/directory.h"
+#include "topo/load/examples.h"
+#include "topo/load/load.h"
+#include "topo/load/warnings.h"
 #include "util/log.h"
+
+/* ---- errors in files ---- */
+
+void gn_print_errors(const struct gn_diag_lines *errors)
+{
+	for (size_t i = 0; i < errors->n; i++)
+		fprintf(stderr, "%s\n", errors->lines[i]);
+}
+
+/* Return the result directory that @path names, or NULL. Users who want to repeat a run often pass one. */
+static char *result_at(const char *path)
+{
+	const char *name = strrchr(path, '/');
+	struct stat s;
+	char *dir = NULL;
+
+	if (stat(path, &s) || (!S_ISDIR(s.st_mode) && strcmp(name ? name + 1 : path, "run.db") != 0))
+		return NULL;
+	return gn_result_dir_find(path, &dir, NULL) ? NULL : dir;
+}
+
+int gn_fail_other_file(const char *path, enum gn_file_kind expected, struct gn_err *err)
+{
+	const bool study = expected == GN_FILE_STUDY;
+	const char *wanted = study ? "a study" : "a topology";
+	GN_CLEANUP(gn_free_p) char *result = result_at(path);
+	const char *name;
+	const enum gn_file_kind kind = gn_import_detect(path, &name);
+
+	if (result)
+		return gn_fail(err, -EINVAL,
+			       "%s is a result, not %s; the topology of that run is %s/topology.yaml", path,
+			       wanted, result);
+	if (kind == GN_FILE_FOREIGN)
+		return gn_fail(err, -EINVAL,
+			       "%s is %s, not %s; convert it to a topology with "
+			       "gossipnet import %s -o NAME.yaml",
+			       path, name, wanted, path);
+	if (kind == GN_FILE_STUDY && !study)
+		return gn_fail(err, -EINVAL, "%s is a study, not %s; run it with gossipnet study %s", path,
+			       wanted, path);
+	if (kind == GN_FILE_COMPOSE && study)
+		return gn_fail(err, -EINVAL, "%s is a Compose file, not %s; run it with gossipnet run %s",
+			       path, wanted, path);
+	if (kind == GN_FILE_TOPOLOGY && study)
+		return gn_fail(err, -EINVAL, "%s is a topology, not %s; run it with gossipnet run %s", path,
+			       wanted, path);
+	return 0;
+}
+
+/* ---- options ---- */
+
+int gn_option_count(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *ret,
+		    struct gn_err *err)
+{
+	if (text && (!gn_parse_count(text, ret) || *ret < min || *ret > max))
+		return gn_fail(err, -EINVAL, "--%s %s: expected an integer from %" PRIu64 " to %" PRIu64,
+			       option, text, min, max);
+	return 0;
+}
 
 #define TO(field) .offset = offsetof(struct gn_options, field)
 
@@ -48,27 +108,11 @@ static int parse_set(struct gn_options *o, const char *value, struct gn_err *err
 	return 0;
 }
 
-static int append(const char **list, const char *value)
+static void append(const char **list, const char *value)
 {
 	while (*list)
 		list++;
 	*list = value;
-	return 0;
-}
-
-static int parse_file(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
-{
-	return append(o->files, value);
-}
-
-static int parse_profile(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
-{
-	return append(o->profiles, value);
-}
-
-static int parse_env_file(struct gn_options *o, const char *value, struct gn_err *err GN_UNUSED)
-{
-	return append(o->env_files, value);
 }
 
 static int parse_with(struct gn_options *o, const char *value, struct gn_err *err)
@@ -134,6 +178,7 @@ static const struct option_row {
 	/* Offset of the option's field in struct gn_options: a string, or a boolean if the option has no
 	 * value. */
 	size_t offset;
+	bool repeats; /* the field is a NULL-terminated list of strings */
 	/* Custom parser, or NULL to store the value at @offset. Return: the same as gn_options_parse(). */
 	int (*parse)(struct gn_options *o, const char *value, struct gn_err *err);
 	const char *choices[3]; /* the only values that the option accepts, if the first is not NULL */
@@ -145,19 +190,26 @@ static const struct option_row {
 	  .parse = parse_set },
 	{ 0, "model", NULL, "print how a Compose project is read, as JSON", TO(model) },
 	{ 0, "regions", "A,B,...", "spread the nodes over these cities or cloud regions", TO(regions) },
-	{ 'f', "file", "FILE", "merge FILE into the Compose project; repeatable", .parse = parse_file },
-	{ 0, "profile", "NAME", "enable the Compose services of this profile; repeatable",
-	  .parse = parse_profile },
+	{ 'f', "file", "FILE", "merge FILE into the Compose project; repeatable", TO(files),
+	  .repeats = true },
+	{ 0, "profile", "NAME", "enable the Compose services of this profile; repeatable", TO(profiles),
+	  .repeats = true },
 	{ 0, "env-file", "FILE", "read the Compose variables from FILE instead of .env; repeatable",
-	  .parse = parse_env_file },
+	  TO(env_files), .repeats = true },
 	{ 0, "kernel", "WHICH", "kernel to run the network on: auto (default), host or uml", TO(kernel),
 	  .choices = { "auto", "host", "uml" } },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
 	  .choices = { "auto", "netem", "user" } },
+	{ 0, "keep-data", "WHEN", "keep the nodes' files: always (default), failed or never", TO(keep_data),
+	  .choices = { "always", "failed", "never" } },
 	{ 0, "trust", NULL, "allow the users, privileges and host files that the file asks for", TO(trust) },
 	{ 0, "no-report", NULL, "do not write the HTML report (report.html)", TO(no_report) },
+	{ 0, "in", "NODE", "run the test command CMD in the network of NODE", TO(in) },
+	{ 0, "free-ports", NULL, "publish on any free ports instead of those in the file", TO(free_ports) },
+	{ 0, "junit", "FILE", "write the checks to FILE as JUnit XML", TO(junit) },
+	{ 0, "end", NULL, "end the period instead of beginning it", TO(end) },
 	{ 0, "schema", NULL, "print the JSON Schema of topology files, for editors", TO(schema) },
-	{ 0, "count", "N", "stop after N packets", TO(count) },
+	{ 0, "count", "N", "stop after N packets, or await exactly N nodes", TO(count) },
 	{ 0, "duration", "TIME", "send datagrams for TIME (default: 5s)", TO(duration) },
 	{ 0, "interval", "TIME", "send one datagram every TIME (default: 20ms)", TO(interval) },
 	{ 0, "rate", "RATE", "send at the bit rate RATE, headers included, such as 5mbit", TO(rate) },
@@ -166,6 +218,10 @@ static const struct option_row {
 	{ 0, "json", NULL, "write the output as JSON", TO(json) },
 	{ 0, "netviz", NULL, "export the spread of events as a trace for the netviz viewer", TO(netviz) },
 	{ 0, "miminet", NULL, "export the captured packets for Miminet's packet animation", TO(miminet) },
+	{ 0, "history", "FORM", "export the clients' operations for Jepsen's checkers: edn, json or elle",
+	  TO(history), .choices = { "edn", "json", "elle" } },
+	{ 0, "initial", "VALUE", "the value of each register before its first write (default: none)",
+	  TO(initial) },
 	{ 0, "members", NULL, "plot how quickly failed members were detected as dead", TO(members) },
 	{ 0, "cdf", NULL, "plot the distribution of the arrival latency over all events", TO(cdf) },
 	{ 0, "coverage", NULL, "plot the number of informed nodes for each event", TO(coverage) },
@@ -182,7 +238,8 @@ static const struct option_row {
 	{ 0, "encoding", "NAME", "character encoding of the input file (see iconv -l)", TO(import.encoding) },
 	{ 'c', "config", "FILE", "read the broker and the machines from FILE; see gossipnet-proxy(7)",
 	  TO(config) },
-	{ 0, "timeout", "TIME", "wait at most TIME for the reply (default: 60s)", .parse = parse_timeout },
+	{ 0, "timeout", "TIME", "wait at most TIME for the reply or condition (default: 60s)",
+	  .parse = parse_timeout },
 	{ 0, "view", NULL, "show the run in the browser, as gossipnet view does", TO(view) },
 	{ 0, "listen", "ADDRESS[:PORT]", "listen on this local address, so that other machines can connect",
 	  TO(listen) },
@@ -208,9 +265,10 @@ static const struct option_row {
 	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
 	{ 0, "maximize", "METRIC", "search for the worst value of a metric, such as outage or t100",
 	  TO(maximize) },
-	{ 0, "cores", "N", "execute at most N runs at once (default: one per CPU)", TO(cores) },
+	{ 0, "cores", "N", "execute at most N runs at once (default: as the CPUs allow)", TO(cores) },
 	{ 0, "live", NULL, "run the topology on an emulated network instead of simulating it", TO(live) },
 	{ 0, "no-live", NULL, "accept only simulation jobs, not live runs", TO(no_live) },
+	{ 0, "isolated", NULL, "neither see the node's processes nor end with them", TO(isolated) },
 	{ 0, "fresh", NULL, "reuse neither a cached simulation nor an earlier hunt", TO(fresh) },
 	{ 'q', "quiet", NULL, "print errors only, without progress or summary", .parse = parse_quiet },
 	{ 'v', "verbose", NULL, "print more detail", .parse = parse_verbose },
@@ -258,7 +316,9 @@ static int parse_option(struct gn_options *o, const struct option_row *row, cons
 		return row->parse(o, value, err);
 	if (row->choices[0] && check_choice(row, value, err))
 		return -EINVAL;
-	if (row->value)
+	if (row->repeats)
+		append(*(const char ***)(void *)field, value);
+	else if (row->value)
 		memcpy(field, &value, sizeof(value));
 	else
 		*(bool *)field = true;
@@ -317,7 +377,7 @@ static int parse_options(const struct gn_command_row *c, int argc, char **argv, 
 	char shorts[32] = "+:";
 	size_t n = 0;
 
-	if (c->run != cmd_exec)
+	if (strcmp(c->name, "exec"))
 		snprintf(shorts, sizeof(shorts), ":");
 	for (size_t i = 0; i < GN_ARRAY_LEN(options); i++) {
 		if (!allows(c, &options[i]))
@@ -399,8 +459,7 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 	if (r == -EINVAL) {
 		if (gn_fail_other_file(path, GN_FILE_TOPOLOGY, err))
 			return r;
-		for (size_t i = 0; i < errors.n; i++)
-			fprintf(stderr, "%s\n", errors.lines[i]);
+		gn_print_errors(&errors);
 		if (err)
 			err->text[0] = '\0';
 		return r;
@@ -432,6 +491,10 @@ int gn_options_check_on(const struct gn_options *o, struct gn_err *err)
 		return gn_fail(err, -EINVAL,
 			       "%s applies only to a run on several machines; add --on, or remove the option",
 			       option);
+	if (o->on && o->free_ports)
+		return gn_fail(
+			err, -EINVAL,
+			"--free-ports applies only to this machine; remove it, and omit the host ports in the file");
 	if (o->on && o->shaper && !strcmp(o->shaper, "netem"))
 		return gn_fail(
 			err, -EINVAL,

@@ -1,30 +1,93 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet run`: build the emulated network, run it in real time, and store the result. */
+/* The commands that execute a topology, `gossipnet sim` and `run`, and the workloads of `gossipnet app`. */
 #include "cmd/cmd.h"
-#include "ui/web_server/run_with_view.h"
-#include "live/start.h"
+#include "live/run/start.h"
+#include "live/run/test_command.h"
 #include "remote/agent/coordinator.h"
-#include "topo/load.h"
+#include "report/junit.h"
+#include "sim/simulated_run.h"
+#include "store/directory.h"
+#include "topo/load/load.h"
+#include "ui/web_server/run_with_view.h"
+#include "util/save.h"
+#include "util/spawn.h"
+#include "workload/workload.h"
+
+/* `gossipnet sim`: simulate a topology in virtual time and store the result. */
+
+int cmd_sim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	int r = gn_options_load(o, argv[1], GN_LOAD_TO_SIMULATE, &t, err);
+	const struct gn_simulated_options so = { .topology = t,
+						 .output = o->output,
+						 .cache = o->fresh ? GN_CACHE_REFRESH : GN_CACHE_USE,
+						 .wanted = { .quiet = o->verbosity < 0,
+							     .no_report = o->no_report } };
+
+	return r < 0 ? r : gn_simulated_run(&so, err);
+}
+
+/* `gossipnet app`: run a built-in workload (server, client or load generator) inside a node. */
+
+int cmd_app(const struct gn_options *o GN_UNUSED, int argc, char **argv, struct gn_err *err)
+{
+	return gn_app_run(argv + 1, argc - 1, err);
+}
+
+/* `gossipnet run`: build the emulated network, run it in real time, and store the result. */
+
+static int check_test_options(const struct gn_options *o, struct gn_err *err)
+{
+	if (o->command ? !*o->command : o->in != NULL)
+		return gn_fail(err, -EINVAL,
+			       "run: a command is missing; usage: gossipnet run TOPO [--in NODE] -- CMD...");
+	return o->junit ? gn_mkdir_above(o->junit, &(unsigned){ 0 }, err) : 0;
+}
+
+static int write_refusal(const void *message, FILE *out, struct gn_err *err GN_UNUSED)
+{
+	struct gn_junit junit;
+
+	gn_junit_begin(&junit, "gossipnet");
+	gn_junit_add(&junit, "the run succeeds", message, NULL, NULL);
+	gn_junit_finish(&junit, "gossipnet run", 0, "", out);
+	return 0;
+}
 
 int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	const struct gn_view_options vo = { .listen = o->listen, .no_open = o->no_open };
+	struct gn_test_command test = { .words = o->command, .node = o->in };
 	int status = -1, r = gn_options_check_on(o, err);
 
+	r = r ? r : check_test_options(o, err);
 	r = r ? r : gn_options_load(o, argv[1], GN_LOAD_TO_RUN, &t, err);
 	const struct gn_engine_options eo = gn_options_engine(o, argv[1], t);
 	struct gn_live_options lo = { .topology = t,
 				      .output = o->output,
 				      .kernel = o->kernel,
 				      .shaper = o->shaper,
+				      .keep_data = o->keep_data,
 				      .wanted = { .quiet = o->verbosity < 0, .no_report = o->no_report },
 				      .publishes_ports = true,
+				      .free_ports = o->free_ports,
+				      .test = o->command ? &test : NULL,
+				      .writes_junit = true,
+				      .junit = o->junit,
 				      .trust = o->trust };
 
 	if (r == 0 && (o->view || o->listen))
 		r = gn_fork_run_and_view(&vo, &lo.notify, &status, err);
+	if (r == 0 && status < 0 && lo.test)
+		r = gn_test_command_open(&test, err);
+	if (r < 0 && o->junit) /* or the report of an earlier run would stand for this one */
+		gn_save(o->junit, write_refusal, *err->text ? err->text : "the topology is invalid", NULL);
 	if (r < 0 || status >= 0)
 		return r < 0 ? r : status;
-	return o->on ? gn_coordinate(t, &lo, &eo, o->with, err) : gn_live_run(&lo, err);
+	r = o->on ? gn_coordinate(t, &lo, &eo, o->with, err) : gn_live_run(&lo, err);
+	if (lo.test)
+		gn_test_command_close(&test);
+	return r >= 0 && test.status && !test.is_cut_short ? gn_exit_status(test.status) : r;
 }

@@ -6,10 +6,10 @@
 #include "cmd/executor.h"
 #include "store/directory.h"
 #include "util/signals.h"
-#include "topo/examples.h"
-#include "topo/load.h"
+#include "topo/load/examples.h"
+#include "topo/load/load.h"
 #include "study/plan.h"
-#include "study/runner.h"
+#include "study/execution/runner.h"
 #include "util/log.h"
 #include "report/report.h"
 
@@ -46,8 +46,7 @@ static int load_plan(const char *file, struct gn_study_plan **ret, struct gn_err
 	r = gn_study_plan_load(&(struct gn_load_options){ .file = path }, ret, &errors);
 	if (r == -EINVAL && gn_fail_other_file(path, GN_FILE_STUDY, err))
 		return r;
-	for (size_t i = 0; i < errors.n; i++)
-		fprintf(stderr, "%s\n", errors.lines[i]);
+	gn_print_errors(&errors);
 	if (r == -EINVAL && err)
 		err->text[0] = '\0';
 	return r < 0 && r != -EINVAL ? gn_fail(err, r, "%s: %s", file, strerror(-r)) : r;

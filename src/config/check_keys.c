@@ -4,64 +4,116 @@
 #include "util/time.h"
 
 #define FIELD(member) .offset = offsetof(struct gn_raw_check, member)
-#define CLAIM(c)      FIELD(claim[GN_CLAIM_##c])
-#define OF(c)	      (1u << GN_CLAIM_##c)
-#define OF_NODE	      (OF(MAX_OUTAGE) - 1)
-#define OF_CLIENT     (OF(AGREE_WITHIN) - OF(MAX_OUTAGE))
 #define DAY	      (86400 * GN_SEC)
+
+/* clang-format off */
+#define KIND(claim, others, ...) \
+	.check = &(const struct gn_check_kind){ GN_CLAIM_##claim, .keys = others " points hint title", __VA_ARGS__ }
+/* An assertion key that takes the next element of gn_raw_check.claim. */
+#define CLAIM(...) FIELD(claim[__COUNTER__]), KIND(__VA_ARGS__)
 
 static const char *const eventuals[] = { "informed", "agreed", "served", NULL }; /* as in enum gn_eventual */
 
-/* clang-format off */
+/* X(choice of the key `kind`, phrase, finding, metric, prerequisite, title if the bound is 0) */
+#define ANOMALIES(X) \
+	X("not_linearizable", "non-linearizable keys", "not-linearizable", "nonlinearizable_keys", REGISTER, "every key is linearizable") \
+	X("missed_own_write", "missed own writes", "missed-own-write", "missed_own_writes", REGISTER, "no client misses its own write") \
+	X("nonmonotonic_read", "non-monotonic reads", "nonmonotonic-read", "nonmonotonic_reads", REGISTER, "no read goes back in time") \
+	X("stale_read", "stale reads", "stale-read", "stale_reads", MODEL, "no read is stale") \
+	X("invented", "invented values", "invented-value", "invented_values", MODEL, "no value is invented") \
+	X("refused_but_applied", "applied refused writes", "refused-but-applied", "refused_but_applied", MODEL, "no refused write is applied") \
+	X("lost", "lost writes", "lost-writes", "lost_writes", VERIFY, NULL) \
+	X("revoked", "revoked values", "revoked-value", "revoked_values", SET, "no value that was read is lost") \
+	X("duplicated", "duplicated values", "duplicated-value", "duplicated_values", SET, "no value is duplicated") \
+	X("flicker", "flickering values", "flicker", "flickering_values", SET, "no value disappears and returns") \
+	X("diverged", "diverged keys", "divergence", "diverged_keys", REPLICAS, "no key diverges")
+#define ANOMALY_NAME(name, ...) name,
+#define ANOMALY_CHECK(name, phrase, finding, metric, needs, if_zero) \
+	{ GN_CLAIM_BOUND, "client", phrase, finding, metric, GN_WITH_##needs, if_zero },
+
+static const char *const anomalies[] = { ANOMALIES(ANOMALY_NAME) NULL };
+const struct gn_check_kind gn_anomaly_checks[] = { ANOMALIES(ANOMALY_CHECK) };
+
 static const struct gn_key keys[] = {
-	{ "reaches", "target node that must answer a ping from the checked node", GN_TYPE_NAME, CLAIM(REACHES),
-	  .synonyms = "ping to" },
+	{ "reaches", "target node that must answer a ping from the checked node", GN_TYPE_NAME, .synonyms = "ping to",
+	  CLAIM(REACHES, "node path address timeout", "reaches", "unreachable") },
 	{ "does_not_reach", "target node that must not answer a ping from the checked node", GN_TYPE_NAME,
-	  CLAIM(DOES_NOT_REACH), .synonyms = "unreachable not_reaches" },
+	  .synonyms = "unreachable not_reaches",
+	  CLAIM(DOES_NOT_REACH, "node address timeout", "does not reach", "reachable") },
 	{ "has_address", "address that the node must have: an IP address, any address in a given network, or private",
-	  GN_TYPE_STRING, CLAIM(HAS_ADDRESS), .max = 255, .synonyms = "private private_address ip" },
-	{ "same_network", "node that must be in the same IP network as the checked node", GN_TYPE_NAME, CLAIM(SAME_NETWORK),
-	  .synonyms = "in_one_network_with same_subnet" },
-	{ "same_vlan", "node that must be in the same VLAN as the checked node", GN_TYPE_NAME, CLAIM(SAME_VLAN),
-	  .synonyms = "vlan equal_vlan" },
+	  GN_TYPE_STRING, .max = 255, .synonyms = "private private_address ip",
+	  CLAIM(HAS_ADDRESS, "node", "has an address in", "address") },
+	{ "same_network", "node that must be in the same IP network as the checked node", GN_TYPE_NAME,
+	  .synonyms = "in_one_network_with same_subnet",
+	  CLAIM(SAME_NETWORK, "node", "is in one network with", "network") },
+	{ "same_vlan", "node that must be in the same VLAN as the checked node", GN_TYPE_NAME, .synonyms = "vlan equal_vlan",
+	  CLAIM(SAME_VLAN, "node", "is in one VLAN with", "vlan") },
 	{ "different_vlan", "node that must be in a different VLAN from the checked node", GN_TYPE_NAME,
-	  CLAIM(DIFFERENT_VLAN), .synonyms = "other_vlan" },
-	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, CLAIM(MAX_OUTAGE), .max = DAY,
-	  .synonyms = "outage" },
-	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, CLAIM(MAX_DOWNTIME),
-	  .max = DAY, .synonyms = "downtime" },
+	  .synonyms = "other_vlan",
+	  CLAIM(DIFFERENT_VLAN, "node", "is in another VLAN than", "vlan") },
+	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "outage",
+	  CLAIM(BOUND, "client", "longest outage", "outage", "outage_ns", GN_WITH_CLIENT) },
+	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "downtime",
+	  CLAIM(BOUND, "client", "downtime", "downtime", "downtime_ns", GN_WITH_CLIENT) },
 	{ "max_error_rate", "upper bound on the percentage of a client's requests that fail", GN_TYPE_PERCENT,
-	  CLAIM(MAX_ERROR_RATE), .max = 1000000, .synonyms = "error_rate errors max_errors" },
+	  .max = 1000000, .synonyms = "error_rate errors max_errors",
+	  CLAIM(BOUND, "client", "error rate", "error-rate", "error_rate", GN_WITH_CLIENT) },
 	{ "max_latency", "upper bound on a percentile of the latency of a client's successful requests", GN_TYPE_DURATION,
-	  CLAIM(MAX_LATENCY), .max = DAY, .synonyms = "latency p99 max_p99" },
+	  .max = DAY, .synonyms = "latency p99 max_p99",
+	  CLAIM(BOUND, "client percentile", "latency p", "latency", "latency_p99_ns", GN_WITH_CLIENT) },
 	{ "max_lost_writes", "upper bound on the number of acknowledged writes that are lost", GN_TYPE_UINT,
-	  CLAIM(MAX_LOST_WRITES), .max = UINT32_MAX, .synonyms = "lost lost_writes" },
+	  .max = UINT32_MAX, .synonyms = "lost lost_writes",
+	  CLAIM(BOUND, "client", "lost writes", "lost-writes", "lost_writes", GN_WITH_VERIFY) },
+	{ "linearizable", "each register must behave like a single copy", GN_TYPE_BOOL, .synonyms = "linearizability linearisable",
+	  CLAIM(BOUND, "client", NULL, "not-linearizable", "nonlinearizable_keys", GN_WITH_REGISTER, "linearizable") },
+	{ "read_your_writes", "each client must see its own acknowledged writes to a register", GN_TYPE_BOOL,
+	  .synonyms = "read_my_writes read_own_writes",
+	  CLAIM(BOUND, "client", NULL, "missed-own-write", "missed_own_writes", GN_WITH_REGISTER, "clients read their own writes") },
+	{ "monotonic_reads", "no client may read an older value of a register than before", GN_TYPE_BOOL, .synonyms = "monotonic",
+	  CLAIM(BOUND, "client", NULL, "nonmonotonic-read", "nonmonotonic_reads", GN_WITH_REGISTER, "reads are monotonic") },
+	{ "converged", "all replicas must hold the same data at the end", GN_TYPE_BOOL, .synonyms = "converge convergence",
+	  CLAIM(BOUND, "client", NULL, "divergence", "diverged_keys", GN_WITH_REPLICAS, "the replicas converge") },
+	{ "max_staleness", "upper bound on how long the result of a read has been out of date", GN_TYPE_DURATION, .max = DAY,
+	  .synonyms = "staleness stale",
+	  CLAIM(BOUND, "client", "staleness", "staleness", "staleness_ns", GN_WITH_MODEL) },
+	{ "max_anomalies", "upper bound on the number of stale reads, wrong values and other anomalies", GN_TYPE_UINT,
+	  .max = UINT32_MAX, .synonyms = "anomalies max_stale_reads max_duplicates",
+	  CLAIM(BOUND, "client kind", "anomalies", "anomaly", "anomalies", GN_WITH_MODEL, "no anomaly occurs") },
 	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
-	  CLAIM(AGREE_WITHIN), .max = DAY, .synonyms = "agree agreement max_agreement" },
+	  .max = DAY, .synonyms = "agree agreement max_agreement",
+	  CLAIM(BOUND, "state", "time to agree", "slow-agreement", "agreement_ns", GN_WITH_STATE) },
 	{ "max_needless_elections", "upper bound on how often a leader with an undisturbed majority is deposed", GN_TYPE_UINT,
-	  CLAIM(MAX_NEEDLESS_ELECTIONS), .max = UINT32_MAX, .synonyms = "elections max_elections needless_elections" },
+	  .max = UINT32_MAX, .synonyms = "elections max_elections needless_elections",
+	  CLAIM(BOUND, "state", "needless elections", "needless-election", "needless_elections", GN_WITH_LEADER,
+		"no leader is deposed needlessly") },
+	{ "max_split_brain", "upper bound on the longest time in which too many nodes report the leader role", GN_TYPE_DURATION,
+	  .max = DAY, .synonyms = "split_brain two_leaders",
+	  CLAIM(BOUND, "state", "split brain", "split-brain", "split_brain_ns", GN_WITH_STATE) },
 	{ "eventually", "what must hold at the end: informed (every event reaches every live node), agreed (all members "
 	  "agree) or served (the clients' requests succeed); the only check that a simulation evaluates", GN_TYPE_CHOICE,
-	  CLAIM(EVENTUALLY), .choices = eventuals, .synonyms = "finally liveness" },
-	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node), .verbs = OF_NODE, .needed = OF_NODE,
+	  .choices = eventuals, .synonyms = "finally liveness",
+	  FIELD(eventually), KIND(EVENTUALLY, "client state") },
+	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node),
 	  .synonyms = "from host" },
-	{ "client", "the client to check", GN_TYPE_NAME, FIELD(client), .verbs = OF_CLIENT | OF(EVENTUALLY),
+	{ "client", "the client to check", GN_TYPE_NAME, FIELD(client),
 	  .default_note = "all clients" },
-	{ "state", "name of the state to check", GN_TYPE_NAME, FIELD(state),
-	  .verbs = OF(AGREE_WITHIN) | OF(MAX_NEEDLESS_ELECTIONS) | OF(EVENTUALLY), .default_note = "all states" },
+	{ "state", "name of the state to check", GN_TYPE_NAME, FIELD(state), .default_note = "all states" },
+	{ "kind", "the kind of anomaly that max_anomalies counts", GN_TYPE_CHOICE, FIELD(kind), .choices = anomalies,
+	  .default_note = "all kinds", .synonyms = "type" },
 	{ "percentile", "the percentile that max_latency bounds", GN_TYPE_DECIMAL, FIELD(percentile), .min = 100,
-	  .max = 100 * GN_DECIMAL_ONE, .value = "99", .verbs = OF(MAX_LATENCY) },
+	  .max = 100 * GN_DECIMAL_ONE, .value = "99" },
 	{ "path", "all nodes, including switches, that the ping must traverse to reach the target", GN_TYPE_REFERENCES,
-	  FIELD(path), .verbs = OF(REACHES), .default_note = "any path", .synonyms = "via by through route" },
+	  FIELD(path), .default_note = "any path", .synonyms = "via by through route" },
 	{ "address", "ping only the target's addresses that are in this network", GN_TYPE_STRING, FIELD(address), .max = 255,
-	  .verbs = OF(REACHES) | OF(DOES_NOT_REACH), .default_note = "all addresses" },
+	  .default_note = "all addresses" },
 	{ "timeout", "how long to keep pinging the target", GN_TYPE_DURATION, FIELD(timeout), .min = GN_SEC,
-	  .max = 600 * GN_SEC, .value = "3s", .verbs = OF(REACHES) | OF(DOES_NOT_REACH), .synonyms = "within" },
+	  .max = 600 * GN_SEC, .value = "3s", .synonyms = "within" },
 	{ "points", "points awarded if the check passes", GN_TYPE_DECIMAL, FIELD(points), .max = 1000 * GN_DECIMAL_ONE,
 	  .value = "1", .synonyms = "score weight" },
 	{ "hint", "text to show if the check fails", GN_TYPE_STRING, FIELD(hint), .max = 1000, .multiline = true },
 	{ "title", "name of the check in the results table", GN_TYPE_STRING, FIELD(title), .max = 255, .multiline = true,
 	  .default_note = "a description of the assertion", .synonyms = "name label" },
 };
+_Static_assert(__COUNTER__ <= GN_CHECK_KINDS_MAX, "raise GN_CHECK_KINDS_MAX");
 const struct gn_schema gn_check_schema = GN_SCHEMA("a check", keys, gn_raw_check, "{node: h1, reaches: h2}");
 /* clang-format on */

@@ -6,14 +6,56 @@
 
 #include "config/keys.h"
 
-struct gn_raw_check {
-	struct gn_raw raw;
-	struct gn_field claim[GN_CLAIMS];
-	struct gn_field node, client, state, percentile, path, address, timeout, points, hint, title;
+/* How a check is evaluated. */
+enum gn_claim {
+	GN_CLAIM_REACHES,
+	GN_CLAIM_DOES_NOT_REACH,
+	GN_CLAIM_HAS_ADDRESS,
+	GN_CLAIM_SAME_NETWORK,
+	GN_CLAIM_SAME_VLAN,
+	GN_CLAIM_DIFFERENT_VLAN,
+	GN_CLAIM_BOUND, /* on a metric of the service */
+	GN_CLAIM_EVENTUALLY,
 };
 
-/* The YAML keys that an entry of `checks:` in a topology file accepts. The table begins with one key for
- * each kind of assertion (such as `reaches`), in the order of enum gn_claim. */
+/* What a topology must have for a check or a metric to apply. */
+enum gn_prerequisite {
+	GN_WITH_EVENTS,
+	GN_WITH_MEMBERSHIP, /* the members run a membership protocol */
+	GN_WITH_CLIENT,
+	GN_WITH_VERIFY, /* a client that reads its writes back, or has the model `set` */
+	GN_WITH_MODEL,	/* a client with any model */
+	GN_WITH_REGISTER,
+	GN_WITH_SET,
+	GN_WITH_REPLICAS, /* a history whose final reads go to several replicas */
+	GN_WITH_STATE,
+	GN_WITH_LEADER, /* a state that may be a role with a single leader */
+};
+
+/* What an assertion key, such as `reaches` or `max_outage`, means. */
+struct gn_check_kind {
+	enum gn_claim claim;
+	const char *keys;    /* the other keys that the check accepts, separated by spaces */
+	const char *phrase;  /* for the default title; NULL for a bound of 0 that is written as `true` */
+	const char *finding; /* the name of a hunt's finding */
+	/* For GN_CLAIM_BOUND: */
+	const char *metric; /* its key in metrics/metrics.c */
+	enum gn_prerequisite needs;
+	const char *if_zero; /* the default title if the bound is 0, or NULL */
+};
+
+/* What `max_anomalies` means with each choice of the key `kind`. */
+extern const struct gn_check_kind gn_anomaly_checks[];
+
+enum { GN_CHECK_KINDS_MAX = 24 };
+
+struct gn_raw_check {
+	struct gn_raw raw;
+	struct gn_field claim[GN_CHECK_KINDS_MAX], eventually;
+	struct gn_field node, client, state, kind, percentile, path, address, timeout, points, hint, title;
+};
+
+/* The YAML keys that an entry of `checks:` in a topology file accepts. The assertion keys have .check. */
 extern const struct gn_schema gn_check_schema;
 
 #endif

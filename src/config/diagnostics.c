@@ -19,14 +19,8 @@ struct gn_diag_entry {
 
 uint32_t gn_diag_add_source(struct gn_diagnostics *r, const char *name)
 {
-	const char *copy = gn_arena_copy(&r->texts, name, strlen(name));
-
-	if (!copy || gn_grow(&r->sources, r->n_sources, &r->cap_sources, sizeof(*r->sources))) {
-		r->no_memory = true;
-		return 0;
-	}
-	r->sources[r->n_sources] = copy;
-	return (uint32_t)r->n_sources++;
+	*GN_APPEND(r->sources, r->n_sources, r->cap_sources) = gn_arena_copy(&r->texts, name, strlen(name));
+	return (uint32_t)r->n_sources - 1;
 }
 
 const char *gn_location_text(const struct gn_diagnostics *r, struct gn_location at,
@@ -51,14 +45,10 @@ void gn_diag_error(struct gn_diagnostics *r, struct gn_location at, const char *
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	const char *copy = gn_arena_copy(&r->texts, text, strlen(text));
+	const struct gn_diag_entry entry = { at, (uint32_t)r->n, gn_arena_copy(&r->texts, text, strlen(text)),
+					     0 };
 
-	if (!copy || gn_grow(&r->errors, r->n, &r->cap, sizeof(*r->errors))) {
-		r->no_memory = true;
-		return;
-	}
-	r->errors[r->n] = (struct gn_diag_entry){ .at = at, .number = (uint32_t)r->n, .text = copy };
-	r->n++;
+	*GN_APPEND(r->errors, r->n, r->cap) = entry;
 }
 
 const char *gn_diag_suggest(struct gn_diagnostics *r, const char *word,
@@ -69,9 +59,27 @@ const char *gn_diag_suggest(struct gn_diagnostics *r, const char *word,
 		return "";
 	r->suggestions_left -= n;
 	const char *nearest = gn_nearest(word, next, ctx);
-	const char *text = nearest ? gn_arena_format(&r->texts, " (did you mean \"%s\"?)", nearest) : "";
 
-	return gn_diag_oom(r, text) ? "" : text;
+	return nearest ? gn_arena_format(&r->texts, " (did you mean \"%s\"?)", nearest) : "";
+}
+
+struct word_array {
+	const char *first;
+	size_t n, stride;
+};
+
+static const char *array_word(const void *array, size_t i)
+{
+	const struct word_array *a = array;
+
+	return i < a->n ? *(const char *const *)(const void *)(a->first + i * a->stride) : NULL;
+}
+
+const char *gn_diag_suggest_among(struct gn_diagnostics *r, const char *word, const char *const *first,
+				  size_t n, size_t stride)
+{
+	return gn_diag_suggest(r, word, array_word, &(struct word_array){ (const char *)first, n, stride },
+			       n);
 }
 
 void gn_word_list_add(struct gn_word_list *t, const char *word)
@@ -123,14 +131,9 @@ static size_t merge_repeated(struct gn_diag_entry *m, size_t n)
 	return left;
 }
 
-int gn_diag_lines_add(struct gn_diag_lines *f, char *line)
+void gn_diag_lines_add(struct gn_diag_lines *f, char *line)
 {
-	if (!line || gn_grow(&f->lines, f->n, &f->cap, sizeof(*f->lines))) {
-		free(line);
-		return -ENOMEM;
-	}
-	f->lines[f->n++] = line;
-	return 0;
+	*GN_APPEND(f->lines, f->n, f->cap) = line;
 }
 
 static char *format_error(const struct gn_diagnostics *r, const struct gn_diag_entry *f)
@@ -144,7 +147,7 @@ static char *format_error(const struct gn_diagnostics *r, const struct gn_diag_e
 	char *line = f->at.line ? gn_format("%s:%u:%u: %s%s", source, f->at.line, f->at.col, f->text, repeats)
 				: gn_format("%s: %s%s", source, f->text, repeats);
 
-	return line && gn_has_control(line) ? gn_escape(line, "") : gn_steal_ptr(&line);
+	return gn_has_control(line) ? gn_escape(line, "") : gn_steal_ptr(&line);
 }
 
 int gn_diag_format(struct gn_diagnostics *r, struct gn_diag_lines *ret)
@@ -156,13 +159,10 @@ int gn_diag_format(struct gn_diagnostics *r, struct gn_diag_lines *ret)
 	r->n = merge_repeated(r->errors, r->n);
 	const size_t shown = GN_MIN(r->n, (size_t)MAX_ERRORS_SHOWN), hidden = r->n - shown + r->dropped;
 
-	for (size_t i = 0; i < shown; i++) {
-		if (gn_diag_lines_add(ret, format_error(r, &r->errors[i])))
-			return -ENOMEM;
-	}
-	if (hidden &&
-	    gn_diag_lines_add(ret, gn_format("%s: %zu more errors are not shown", r->sources[0], hidden)))
-		return -ENOMEM;
+	for (size_t i = 0; i < shown; i++)
+		gn_diag_lines_add(ret, format_error(r, &r->errors[i]));
+	if (hidden)
+		gn_diag_lines_add(ret, gn_format("%s: %zu more errors are not shown", r->sources[0], hidden));
 	return -EINVAL;
 }
 

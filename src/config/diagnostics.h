@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Collects the errors found in an input file, such as a topology, and formats them sorted by source
- * location. */
+/*
+ * Collects the errors and warnings for an input file, such as a topology. The errors are formatted in the
+ * order of their source locations.
+ */
 #ifndef GN_CONFIG_DIAGNOSTICS_H
 #define GN_CONFIG_DIAGNOSTICS_H
 
@@ -15,9 +17,8 @@ struct gn_diag_lines {
 	size_t n, cap;
 };
 
-/* Append the heap-allocated diagnostic message @line to the list @f, which takes ownership of it. @line
- * may be NULL, as after a failed allocation. Return: 0 or -ENOMEM. */
-int gn_diag_lines_add(struct gn_diag_lines *f, char *line);
+/* Append the heap-allocated diagnostic message @line to the list @f, which takes ownership of it. */
+void gn_diag_lines_add(struct gn_diag_lines *f, char *line);
 
 /* Free all lines of the list and leave it empty. */
 void gn_diag_lines_done(struct gn_diag_lines *f);
@@ -71,6 +72,14 @@ void gn_diag_error(struct gn_diagnostics *r, struct gn_location at, const char *
  */
 const char *gn_diag_suggest(struct gn_diagnostics *r, const char *word,
 			    const char *(*next)(const void *, size_t), const void *ctx, size_t n);
+
+/* Like gn_diag_suggest(), for the @n words from *@first on, which are @stride bytes apart. */
+const char *gn_diag_suggest_among(struct gn_diagnostics *r, const char *word, const char *const *first,
+				  size_t n, size_t stride);
+
+/* The same for the @member of each of the @n structs in @array. */
+#define GN_SUGGEST(r, word, array, n, member) \
+	gn_diag_suggest_among(r, word, (n) ? &(array)->member : NULL, n, sizeof(*(array)))
 
 /* A comma-separated list of words in a fixed buffer, for use in a message. */
 struct gn_word_list {

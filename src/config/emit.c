@@ -35,9 +35,8 @@ static int emit_child(yaml_emitter_t *out, const struct gn_yaml *parent, const s
 		return emit_node(out, y, depth, joins);
 	GN_CLEANUP(gn_free_p) char *line = gn_strdup(y->text);
 
-	if (line)
-		gn_join_lines(line);
-	return line && emit_scalar(out, line, y->quoted);
+	gn_join_lines(line);
+	return emit_scalar(out, line, y->quoted);
 }
 
 static int emit_map(yaml_emitter_t *out, const struct gn_yaml *y, int depth, gn_yaml_filter *joins)
@@ -91,35 +90,21 @@ static int emit_document(yaml_emitter_t *out, const struct gn_yaml *root, gn_yam
 	       yaml_emitter_emit(out, &e);
 }
 
-static int write_bytes(void *stream, unsigned char *buffer, size_t size)
-{
-	return fwrite(buffer, 1, size, stream) == size;
-}
-
 char *gn_yaml_emit_joined(const struct gn_yaml *root, gn_yaml_filter *joins)
 {
 	yaml_emitter_t out;
-	char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	struct gn_string s;
 
-	if (!f)
-		return NULL;
-	int ok = yaml_emitter_initialize(&out);
+	if (!yaml_emitter_initialize(&out))
+		gn_out_of_memory();
+	yaml_emitter_set_output_file(&out, gn_string_begin(&s));
+	yaml_emitter_set_unicode(&out, 1);
+	yaml_emitter_set_width(&out, -1);
+	const int ok = emit_document(&out, root, joins);
+	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&s);
 
-	if (ok) {
-		yaml_emitter_set_output(&out, write_bytes, f);
-		yaml_emitter_set_unicode(&out, 1);
-		yaml_emitter_set_width(&out, -1);
-		ok = emit_document(&out, root, joins);
-		yaml_emitter_delete(&out);
-	}
-	if (fclose(f))
-		ok = 0;
-	if (ok)
-		return text;
-	free(text);
-	return NULL;
+	yaml_emitter_delete(&out);
+	return ok ? gn_steal_ptr(&text) : NULL;
 }
 
 char *gn_yaml_emit(const struct gn_yaml *root)

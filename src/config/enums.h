@@ -5,6 +5,7 @@
 #define GN_CONFIG_ENUMS_H
 
 #include "config/node_kind.h"
+#include "config/verbs.h"
 
 #define GN_NODE_NAME_MAX 63
 
@@ -49,7 +50,7 @@ enum gn_graph {
 /* The restart policy for a node's program that exits on its own. */
 enum gn_restart { GN_RESTART_NEVER, GN_RESTART_ON_FAILURE, GN_RESTART_ALWAYS };
 
-enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE, GN_UNTIL_EXITED };
+enum gn_until { GN_UNTIL_DURATION, GN_UNTIL_INFORMED, GN_UNTIL_DONE, GN_UNTIL_EXITED, GN_UNTIL_COMMAND };
 
 /*
  * The result that a scheduled shell command must have to pass: success, failure, either, or a given
@@ -68,28 +69,17 @@ enum gn_speaks { GN_SPEAKS_NOTHING, GN_SPEAKS_MAELSTROM };
 
 enum gn_expect { GN_EXPECT_RUNNING, GN_EXPECT_EXIT_0, GN_EXPECT_ANY, GN_EXPECT_NO_FAILURE };
 
-enum gn_disk_mode { GN_DISK_NORMAL, GN_DISK_FULL, GN_DISK_SLOW };
-
-/* The kinds of assertion that an entry of `checks:` in a topology file can make about a node, for example
- * that the node can ping another node. */
-enum gn_claim {
-	GN_CLAIM_REACHES,
-	GN_CLAIM_DOES_NOT_REACH,
-	GN_CLAIM_HAS_ADDRESS,
-	GN_CLAIM_SAME_NETWORK,
-	GN_CLAIM_SAME_VLAN,
-	GN_CLAIM_DIFFERENT_VLAN,
-	/* The remaining assertions bound a figure of the service, and concern no single node. */
-	GN_CLAIM_MAX_OUTAGE,
-	GN_CLAIM_MAX_DOWNTIME,
-	GN_CLAIM_MAX_ERROR_RATE,
-	GN_CLAIM_MAX_LATENCY,
-	GN_CLAIM_MAX_LOST_WRITES,
-	GN_CLAIM_AGREE_WITHIN,
-	GN_CLAIM_MAX_NEEDLESS_ELECTIONS,
-	GN_CLAIM_EVENTUALLY,
-	GN_CLAIMS
+enum gn_disk_mode {
+	GN_DISK_NORMAL,
+	GN_DISK_FULL,
+	GN_DISK_SLOW,
+	GN_DISK_READ_ERRORS,
+	GN_DISK_WRITE_ERRORS,
+	GN_DISK_SYNC_ERRORS
 };
+
+/* What a power loss does to the changes of files that were not synced. */
+enum gn_data_loss { GN_LOSE_NOTHING, GN_LOSE_WRITES, GN_LOSE_SECTORS, GN_LOSE_METADATA };
 
 enum gn_lan_kind { GN_LAN_DIRECT, GN_LAN_ETHERNET };
 
@@ -105,39 +95,6 @@ enum gn_interface_type {
 	GN_INTERFACE_VLAN,
 	GN_INTERFACE_BRIDGE,
 	GN_INTERFACE_PORT,
-};
-
-/*
- * The actions that an entry of `schedule:` in a topology file can perform, such as taking a link down or
- * killing a process. The key table of gn_schema_action() must begin with one key per action, in this
- * order.
- */
-enum gn_verb {
-	GN_VERB_SET,
-	GN_VERB_DOWN,
-	GN_VERB_UP,
-	GN_VERB_FLAP,
-	GN_VERB_PARTITION,
-	GN_VERB_CUT,
-	GN_VERB_HEAL,
-	GN_VERB_KILL,
-	GN_VERB_LEAVE,
-	GN_VERB_RESTART,
-	GN_VERB_PAUSE,
-	GN_VERB_RESUME,
-	GN_VERB_POWER_OFF,
-	GN_VERB_POWER_ON,
-	GN_VERB_RESET_CONNECTIONS,
-	GN_VERB_SIGNAL,
-	GN_VERB_DROP_NEXT,
-	GN_VERB_CPU,
-	GN_VERB_MEMORY,
-	GN_VERB_CLOCK,
-	GN_VERB_DISK,
-	GN_VERB_CHURN,
-	GN_VERB_RUN,
-	GN_VERB_SLEEP,
-	GN_VERBS,
 };
 
 #endif

@@ -7,19 +7,20 @@
 #define TIME_MAX      (7 * 24 * 3600 * GN_SEC)
 
 /* clang-format off */
-const char *const gn_drawn_kind_names[GN_DRAWN_KINDS + 1] = {
-	"kill", "leave", "power-off", "pause", "partition", "cut", "one-way", "down", "flap", "loss", "delay", "reorder",
-	"duplicate", "rate", "drop-next", "reset-connections", "cpu", "clock", "slow-disk", "drift", "full-disk", "wipe",
-	"memory", NULL,
-};
-static const char *const properties[] = { "crashes", "informed", "agreed", "served", NULL };
+static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", NULL };
+static const char *const triggers[] = { "write", "sync", "state", "acknowledged", "none", NULL };
 
 static const struct gn_key hunt_keys[] = {
 	{ "kinds", "the kinds of fault to draw, or all for every kind that applies", GN_TYPE_VALUES, FIELD(kinds),
-	  .choices = gn_drawn_kind_names, .default_note = "all that apply, except drift, full-disk, wipe and memory",
+	  .choices = gn_drawn_kind_names, .default_note = "all that apply, except those that correct software need not survive, and slow-reads",
 	  .synonyms = "faults only nemesis" },
 	{ "except", "the kinds of fault to leave out", GN_TYPE_VALUES, FIELD(except), .choices = gn_drawn_kind_names,
 	  .synonyms = "exclude without skip" },
+	{ "triggers", "the events for which drawn faults may wait: write, sync, state or acknowledged; or none", GN_TYPE_VALUES,
+	  FIELD(triggers), .choices = triggers, .default_note = "all that apply, unless kinds is a list without lose-data",
+	  .synonyms = "when trigger" },
+	{ "openings", "a live hunt begins with the scenarios that every cluster should survive", GN_TYPE_BOOL,
+	  FIELD(openings), .max = 1, .value = "true", .synonyms = "scenarios" },
 	{ "targets", "the nodes that faults may break", GN_TYPE_REFERENCES, FIELD(targets),
 	  .default_note = "all nodes that run a process, except clients", .synonyms = "nodes node on" },
 	{ "max_faults", "maximum number of faults in one run", GN_TYPE_UINT, FIELD(max_faults), .min = 1,
@@ -35,7 +36,7 @@ static const struct gn_key hunt_keys[] = {
 	{ "quiet", "time without faults at the end of each run, in which the cluster must recover", GN_TYPE_DURATION,
 	  FIELD(quiet), .min = GN_MSEC, .max = TIME_MAX,
 	  .default_note = "a third of the duration, and longer to confirm a failure", .synonyms = "recovery settle" },
-	{ "ignore", "the default properties to leave out: crashes, informed, agreed or served", GN_TYPE_VALUES,
+	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused or lost", GN_TYPE_VALUES,
 	  FIELD(ignore), .choices = properties },
 };
 /* clang-format on */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads YAML files, follows their `include:` keys and merges the results into one tree. */
-#include "config/yaml.h"
-
+/*
+ * Reads YAML files, follows their `include:` keys and merges the results into one tree. It also opens the
+ * other files that a topology names.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "config/scalar.h"
+#include "config/yaml.h"
 #include "util/text.h"
 
 enum { INCLUDE_DEPTH_MAX = 16 };
@@ -39,37 +41,6 @@ static void merge(struct gn_yaml *base, struct gn_yaml *over)
 	}
 }
 
-void gn_yaml_put(struct gn_yaml *map, struct gn_yaml *value)
-{
-	for (struct gn_yaml **link = &map->first; *link; link = &(*link)->next) {
-		struct gn_yaml *old = *link;
-
-		if (strcmp(old->key, value->key))
-			continue;
-		value->next = old->next;
-		*link = value;
-		if (map->last == old)
-			map->last = value;
-		return;
-	}
-	gn_yaml_append(map, value);
-}
-
-void gn_yaml_remove(struct gn_yaml *map, const struct gn_yaml *child)
-{
-	struct gn_yaml *before = NULL;
-
-	for (struct gn_yaml *y = map->first; y != child; y = y->next)
-		before = y;
-	if (before)
-		before->next = child->next;
-	else
-		map->first = child->next;
-	if (map->last == child)
-		map->last = before;
-	map->n--;
-}
-
 /* YAML 1.1 tools read the key `on` as a boolean and write it back as `true`. Undo that. */
 static void normalize_on(struct gn_yaml *root)
 {
@@ -90,8 +61,6 @@ static void normalize_generate(struct gn_yaml_reader *r, struct gn_yaml *root)
 		return;
 	struct gn_yaml *list = gn_arena_alloc(r->arena, sizeof(*list));
 
-	if (gn_diag_oom(r->diag, list))
-		return;
 	*list = (struct gn_yaml){ .kind = GN_YAML_LIST, .key = y->key, .key_loc = y->key_loc, .loc = y->loc };
 	gn_yaml_put(root, list);
 	y->key = NULL;
@@ -118,10 +87,8 @@ char *gn_yaml_resolve_path(const struct gn_diagnostics *r, const struct gn_yaml 
 const char *gn_yaml_path(struct gn_yaml_reader *r, const struct gn_yaml *written)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_yaml_resolve_path(r->diag, written);
-	const char *kept = path ? gn_arena_copy(r->arena, path, strlen(path)) : NULL;
 
-	gn_diag_oom(r->diag, kept);
-	return kept;
+	return gn_arena_copy(r->arena, path, strlen(path));
 }
 
 static struct gn_yaml *read_path(struct gn_yaml_reader *r, const char *path, const struct gn_location *from);
@@ -139,8 +106,6 @@ static struct gn_yaml *include_one(struct gn_yaml_reader *r, const struct gn_yam
 	}
 	GN_CLEANUP(gn_free_p) char *path = gn_yaml_resolve_path(r->diag, entry);
 
-	if (gn_diag_oom(r->diag, path))
-		return base;
 	struct gn_yaml *more = read_path(r, path, &entry->loc);
 
 	if (base && more)
@@ -213,7 +178,7 @@ struct gn_yaml *gn_yaml_read_text(struct gn_yaml_reader *r, const char *name, co
 	struct gn_yaml *root;
 
 	r->open = &here;
-	root = r->diag->no_memory ? NULL : read_open_text(r, here.source, text, n);
+	root = read_open_text(r, here.source, text, n);
 	r->open = NULL;
 	return root;
 }
@@ -288,10 +253,8 @@ static struct gn_yaml *read_path(struct gn_yaml_reader *r, const char *path, con
 {
 	const struct gn_location at =
 		from ? *from : (struct gn_location){ .source = gn_diag_add_source(r->diag, path) };
-	GN_CLEANUP(gn_fclose_p) FILE *f = r->diag->no_memory ? NULL : fopen(path, "re");
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
 
-	if (r->diag->no_memory)
-		return NULL;
 	if (!f) {
 		report_unreadable(r, path, at, errno);
 		return NULL;
@@ -302,4 +265,44 @@ static struct gn_yaml *read_path(struct gn_yaml_reader *r, const char *path, con
 struct gn_yaml *gn_yaml_read_file(struct gn_yaml_reader *r, const char *path)
 {
 	return read_path(r, path, NULL);
+}
+
+/* Opens the non-YAML files that a topology refers to, such as delay distribution tables and overlay edge
+ * lists. */
+
+bool gn_yaml_read_named(struct gn_yaml_reader *r, const struct gn_yaml *named, const char *path, size_t max,
+			char **ret_text, size_t *ret_size)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = NULL;
+	struct stat st;
+	/* Reading a pipe or a device could block forever. */
+	int error = stat(path, &st) ? errno : S_ISREG(st.st_mode) ? 0 : EINVAL;
+
+	if (!error && !(f = fopen(path, "re")))
+		error = errno;
+	if (!error)
+		error = -gn_text_slurp(f, max, ret_text, ret_size);
+	if (error == ENOMEM)
+		r->diag->no_memory = true;
+	else if (error == EFBIG)
+		gn_diag_error(r->diag, named->loc, "file \"%s\" is larger than the limit of %zu bytes", path,
+			      max);
+	else if (error)
+		gn_diag_error(r->diag, named->loc, "cannot read \"%s\": %s", path,
+			      error == EINVAL ? "not a regular file" : strerror(error));
+	return !error;
+}
+
+FILE *gn_yaml_open_named(struct gn_yaml_reader *r, const struct gn_yaml *named, const char *path, size_t max,
+			 char **ret_text)
+{
+	size_t n = 0;
+
+	if (!gn_yaml_read_named(r, named, path, max, ret_text, &n))
+		return NULL;
+	FILE *text = fmemopen(*ret_text, n, "r");
+
+	if (!text)
+		gn_out_of_memory();
+	return text;
 }

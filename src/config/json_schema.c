@@ -9,7 +9,6 @@
 #include "config/decode.h"
 #include "config/scalar.h"
 #include "config/selector_keys.h"
-#include "util/text.h"
 
 /* YAML reads an unquoted 12 as a number, but it is also a valid name. */
 #define NAME "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$\""
@@ -314,7 +313,7 @@ static void write_description(FILE *f, const struct gn_key *k)
 		rejected = gn_format(". Only for %s", only);
 	text = gn_format("%s%s%s%s", k->help, preset ? preset : "", ignored ? ignored : "",
 			 rejected ? rejected : "");
-	write_text(f, text ? text : k->help);
+	write_text(f, text);
 }
 
 static void write_key(const struct json *j, const struct gn_key *k, int indent)
@@ -436,7 +435,7 @@ static void write_parameter(const struct json *j, const char *name, int indent)
 		fprintf(j->f, any ? "," : "");
 		write_indent(j->f, indent + 1);
 		fprintf(j->f, "{ \"description\": ");
-		write_text(j->f, help ? help : k->help);
+		write_text(j->f, help);
 		fprintf(j->f, ", ");
 		write_parameter_type(j->f, k);
 		fprintf(j->f, " }");
@@ -495,25 +494,26 @@ static void write_gossip_names(const struct json *j, const struct gn_schema *s, 
 }
 
 /* A schedule entry has exactly one action. */
-static void write_actions(FILE *f, const struct gn_schema *s, int indent)
+static void write_actions(FILE *f, int indent)
 {
 	fprintf(f, ",");
 	write_indent(f, indent);
 	fprintf(f, "\"oneOf\": [");
-	for (size_t i = 0; i < GN_VERBS; i++)
-		fprintf(f, "%s{ \"required\": [\"%s\"] }", i ? ", " : "", s->keys[i].name);
+	for (size_t i = 0; i < GN_N_VERBS; i++)
+		if (gn_verbs[i].has_key)
+			fprintf(f, "%s{ \"required\": [\"%s\"] }", i ? ", " : "", gn_verbs[i].name);
 	fprintf(f, "]");
 }
 
 /* Write the members of the JSON Schema object for a YAML map. */
 static void write_map(const struct json *j, const struct gn_schema *s, int indent)
 {
-	const struct json inner = { j->f, s == gn_schema_action(), j->protocol_at };
+	const struct json inner = { j->f, s == &gn_action_schema, j->protocol_at };
 	FILE *f = j->f;
 
 	write_indent(f, indent);
 	fprintf(f, "\"type\": \"object\",%s",
-		s == gn_schema_gossip() ? "" : " \"additionalProperties\": false,");
+		s == &gn_gossip_schema ? "" : " \"additionalProperties\": false,");
 	write_indent(f, indent);
 	fprintf(f, "\"properties\": {");
 	for (size_t i = 0; i < s->n; i++) {
@@ -521,36 +521,34 @@ static void write_map(const struct json *j, const struct gn_schema *s, int inden
 		write_indent(f, indent + 1);
 		write_key(&inner, &s->keys[i], indent + 1);
 	}
-	if (s == gn_schema_gossip())
+	if (s == &gn_gossip_schema)
 		write_parameters(j, indent + 1);
 	write_indent(f, indent);
 	fprintf(f, "}");
 	write_required(f, s, 0, indent);
-	if (s == gn_schema_generate())
+	if (s == &gn_generate_schema)
 		write_models(f, s, indent);
-	if (s == gn_schema_action())
-		write_actions(f, s, indent);
-	if (s == gn_schema_gossip())
+	if (s == &gn_action_schema)
+		write_actions(f, indent);
+	if (s == &gn_gossip_schema)
 		write_gossip_names(j, s, indent);
 }
 
-static void write_schema(const void *context, FILE *f)
+char *gn_json_schema(const struct gn_protocol *(*protocol_at)(size_t i))
 {
-	const struct json j = { .f = f, .protocol_at = ((const struct json *)context)->protocol_at };
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
+	const struct json j = { .f = f, .protocol_at = protocol_at };
 
 	fprintf(f,
 		"{\n  \"$schema\": \"https://json-schema.org/draft/2020-12/schema\",\n"
 		"  \"title\": \"gossipnet topology\",\n"
 		"  \"description\": \"A network and a gossip experiment on it; see gossipnet-topology(5).\",");
-	write_map(&j, gn_schema_topology(), 1);
+	write_map(&j, &gn_topology_schema, 1);
 	fprintf(f, ",\n  \"$defs\": { \"selector\": {");
-	write_map(&j, gn_schema_selector(), 2);
+	write_map(&j, &gn_selector_schema, 2);
 	fprintf(f, "\n  } }");
 	fprintf(f, ",\n  \"anyOf\": [{ \"required\": [\"nodes\"] }, { \"required\": [\"generate\"] }, "
 		   "{ \"required\": [\"include\"] }]\n}\n");
-}
-
-char *gn_topology_schema(const struct gn_protocol *(*protocol_at)(size_t i))
-{
-	return gn_write_to_string(write_schema, &(struct json){ .protocol_at = protocol_at });
+	return gn_string_finish(&text);
 }

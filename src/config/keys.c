@@ -2,13 +2,11 @@
 #include "config/keys.h"
 
 #include "config/check_keys.h"
-#include "config/client_keys.h"
-#include "config/container_keys.h"
-#include "config/ethernet_keys.h"
 #include "config/hunt_keys.h"
 #include "config/key_support.h"
+#include "config/network_keys.h"
 #include "config/program_keys.h"
-#include "config/region_keys.h"
+#include "config/selector_keys.h"
 #include "util/time.h"
 
 #define FIELD(type, member) .offset = offsetof(struct type, member)
@@ -20,7 +18,7 @@
 	 GRAPH(BARABASI_ALBERT) | GRAPH(WATTS_STROGATZ))
 
 static const char *const kinds[] = { GN_KINDS(GN_KIND_WORD) NULL };
-static const char *const untils[] = { "duration", "informed", "done", "exited", NULL };
+static const char *const untils[] = { "duration", "informed", "done", "exited", "command", NULL };
 static const char *const metrics[] = { "hops", "delay", NULL };
 static const char *const lans[] = { "direct", "ethernet", NULL };
 static const char *const routings[] = { "static", "manual", "ospf", NULL };
@@ -87,6 +85,11 @@ static const struct gn_key_support live_program =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate the program that a node runs; use gossipnet run" };
 static const struct gn_key_support live_command =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate a scheduled command; use gossipnet run" };
+static const struct gn_key_support live_roll =
+	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate a roll, because it waits for programs; use gossipnet run" };
+static const struct gn_key_support live_trigger =
+	{ .rejected_by = GN_BACKEND_SIM,
+	  .error = "cannot simulate a trigger, because its events come from running programs; use gossipnet run" };
 static const struct gn_key_support live_clients =
 	{ .rejected_by = GN_BACKEND_SIM, .error = "cannot simulate clients; use gossipnet run" };
 static const struct gn_key_support live_checks =
@@ -267,7 +270,7 @@ static const struct gn_schema queue_schema = GN_SCHEMA("queue", queue_keys, gn_r
 	  SHAPE_FIELD(QUEUE, queue.kind, queue), .column = 35, .new_column = "queue", .synonyms = "aqm qdisc" }
 
 static const struct gn_key shape_keys[] = { SHAPE_KEYS };
-static const struct gn_schema shape_schema = GN_SCHEMA("a link direction", shape_keys, gn_raw_shape, "{delay: 5ms}");
+const struct gn_schema gn_shape_schema = GN_SCHEMA("a link direction", shape_keys, gn_raw_shape, "{delay: 5ms}");
 _Static_assert(GN_ARRAY_LEN(shape_keys) == __builtin_popcount(GN_SHAPE_ALL), "every bit of GN_SHAPE_ALL needs a key");
 
 static const struct gn_key ready_keys[] = {
@@ -322,9 +325,9 @@ static const struct gn_key class_keys[] = {
 	  GN_TYPE_STRING, FIELD(gn_raw_class, profile), .max = 4095 },
 	SHAPE_KEYS,
 	{ "up", "overrides for the uplink, from the node to the network", GN_TYPE_MAP, FIELD(gn_raw_class, up),
-	  .inner = &shape_schema, .synonyms = "uplink upload a_to_b" },
+	  .inner = &gn_shape_schema, .synonyms = "uplink upload a_to_b" },
 	{ "down", "overrides for the downlink, from the network to the node", GN_TYPE_MAP, FIELD(gn_raw_class, down),
-	  .inner = &shape_schema, .synonyms = "downlink download b_to_a" },
+	  .inner = &gn_shape_schema, .synonyms = "downlink download b_to_a" },
 };
 static const struct gn_schema class_schema = GN_SCHEMA("a class", class_keys, gn_raw_class, "{name: slow, rate: 40mbit}");
 
@@ -402,13 +405,17 @@ static const struct gn_key node_keys[] = {
 	{ "memory", "memory limit of the node's processes, applied when the run starts; exceeding it kills them",
 	  GN_TYPE_SIZE, FIELD(gn_raw_node, memory), .min = 64 * 1024, .max = UINT64_C(1) << 40, .synonyms = "mem_limit",
 	  .support = &no_resources },
-	{ "faults", "faults that will be injected by hand and need preparation when the program starts: clock, disk or both",
+	{ "faults", "faults that will be injected by hand and need preparation when the program starts: clock, disk, reads or power; preload selects a library for clock faults",
 	  GN_TYPE_VALUES, FIELD(gn_raw_node, faults), .default_note = "those that the schedule injects", .support = &live_only },
+	{ "expendable", "paths in writable host directories, bind mounts or shared volumes whose files a fault may damage",
+	  GN_TYPE_VALUES, FIELD(gn_raw_node, expendable), .default_note = "none", .support = &live_only },
 	{ "monotonic_offset", "advance the node's monotonic and boot clocks by this time from the start, such as 49d",
 	  GN_TYPE_STRING, FIELD(gn_raw_node, monotonic_offset), .max = 31, .synonyms = "uptime", .support = &live_only },
 	{ "networks", "networks that the node is attached to: a list of names, or a map from names to settings", GN_TYPE_TREE,
 	  FIELD(gn_raw_node, networks), .default_note = "the network named default, if the topology has networks",
 	  .support = &live_only },
+	{ "sidecar_of", "host or group whose network, addresses and network faults the node shares", GN_TYPE_STRING,
+	  FIELD(gn_raw_node, sidecar_of), .min = 1, .max = 255, .synonyms = "network_mode sidecar", .support = &live_only },
 	{ "hostname", "host name of the node, which other nodes can also resolve", GN_TYPE_STRING, FIELD(gn_raw_node, hostname),
 	  .max = 64, .default_note = "the node's name", .support = &no_kernel },
 	{ "domainname", "domain that follows the host name in the node's /etc/hosts", GN_TYPE_STRING,
@@ -451,7 +458,7 @@ static const struct gn_key node_keys[] = {
 	{ "priority", "switches only: bridge priority; the lowest becomes the root of the spanning tree", GN_TYPE_UINT,
 	  FIELD(gn_raw_node, priority), .max = 65535, .value = "32768", .kinds = 1u << GN_SWITCH, .support = &live_only },
 };
-static const struct gn_schema node_schema = GN_SCHEMA("a node", node_keys, gn_raw_node, "{name: h1}");
+const struct gn_schema gn_node_schema = GN_SCHEMA("a node", node_keys, gn_raw_node, "{name: h1}");
 
 static const struct gn_key link_keys[] = {
 	{ "between", "the two endpoints of the link, a and b; a group creates a link for each member", GN_TYPE_PAIR,
@@ -467,9 +474,9 @@ static const struct gn_key link_keys[] = {
 	  GN_TYPE_STRING, FIELD(gn_raw_link, profile), .max = 4095 },
 	SHAPE_KEYS,
 	{ "a_to_b", "overrides for the direction from a to b; with spread, from the group member to its node in over",
-	  GN_TYPE_MAP, FIELD(gn_raw_link, a_to_b), .inner = &shape_schema },
+	  GN_TYPE_MAP, FIELD(gn_raw_link, a_to_b), .inner = &gn_shape_schema },
 	{ "b_to_a", "overrides for the direction from b to a", GN_TYPE_MAP, FIELD(gn_raw_link, b_to_a),
-	  .inner = &shape_schema },
+	  .inner = &gn_shape_schema },
 	{ "label", "name that distinguishes this link from others between the same nodes", GN_TYPE_NAME,
 	  FIELD(gn_raw_link, label) },
 	{ "a", "port settings at the first endpoint: addresses, VLANs and services", GN_TYPE_MAP,
@@ -477,7 +484,7 @@ static const struct gn_key link_keys[] = {
 	{ "b", "port settings at the second endpoint", GN_TYPE_MAP, FIELD(gn_raw_link, end[1]), .inner = &gn_port_schema,
 	  .support = &live_only },
 };
-static const struct gn_schema link_schema = GN_SCHEMA("a link", link_keys, gn_raw_link, "{between: [h1, s1]}");
+const struct gn_schema gn_link_schema = GN_SCHEMA("a link", link_keys, gn_raw_link, "{between: [h1, s1]}");
 
 static const struct gn_key profile_keys[] = {
 	{ "about", "description of the network that the profile models", GN_TYPE_STRING, FIELD(gn_raw_profile, about),
@@ -486,11 +493,11 @@ static const struct gn_key profile_keys[] = {
 	  .multiline = true },
 	SHAPE_KEYS,
 	{ "up", "overrides for the uplink, from the user to the network (a to b of a link)", GN_TYPE_MAP,
-	  FIELD(gn_raw_profile, up), .inner = &shape_schema },
+	  FIELD(gn_raw_profile, up), .inner = &gn_shape_schema },
 	{ "down", "overrides for the downlink, from the network to the user (b to a of a link)", GN_TYPE_MAP,
-	  FIELD(gn_raw_profile, down), .inner = &shape_schema },
+	  FIELD(gn_raw_profile, down), .inner = &gn_shape_schema },
 };
-static const struct gn_schema profile_schema = GN_SCHEMA("a profile", profile_keys, gn_raw_profile, "{delay: 5ms}");
+const struct gn_schema gn_profile_schema = GN_SCHEMA("a profile", profile_keys, gn_raw_profile, "{delay: 5ms}");
 
 static const struct gn_key generate_keys[] = {
 	{ "graph", "graph model to generate", GN_TYPE_CHOICE, FIELD(gn_raw_generate, graph), .choices = graphs,
@@ -527,11 +534,11 @@ static const struct gn_key generate_keys[] = {
 	  GN_TYPE_STRING, FIELD(gn_raw_generate, profile), .max = 4095, .graphs = ALL_GRAPHS },
 	SHAPE_KEYS,
 };
-static const struct gn_schema generate_schema =
+const struct gn_schema gn_generate_schema =
 	GN_SCHEMA("a graph", generate_keys, gn_raw_generate, "{graph: ring, nodes: 10}");
 
 static const struct gn_key pair_keys[] = { IDEAL_NETWORK_KEYS(WITHOUT_MAPS) };
-static const struct gn_schema pair_schema = GN_SCHEMA("a value of the matrix", pair_keys, gn_raw_shape, "{delay: 40ms}");
+const struct gn_schema gn_pair_schema = GN_SCHEMA("a value of the matrix", pair_keys, gn_raw_shape, "{delay: 40ms}");
 
 static const struct gn_key network_keys[] = {
 	IDEAL_NETWORK_KEYS(WITHOUT_MAPS),
@@ -558,7 +565,7 @@ static const struct gn_key regions_keys[] = {
 	{ "within", "one-way delay between two nodes of one region", GN_TYPE_DURATION, FIELD(gn_raw_regions, within),
 	  .max = DELAY_MAX, .value = "0ms", .synonyms = "local" },
 	{ "links", "shaping of all links between regions", GN_TYPE_MAP, FIELD(gn_raw_regions, links),
-	  .inner = &shape_schema, .always_decoded = true },
+	  .inner = &gn_shape_schema, .always_decoded = true },
 };
 const struct gn_schema gn_regions_schema =
 	GN_SCHEMA("regions", regions_keys, gn_raw_regions, "{names: [frankfurt, tokyo], within: 1ms}");
@@ -569,7 +576,7 @@ static const struct gn_key forget_keys[] = {
 	{ "lost_interest", "probability that a node stops forwarding an event after each round in which it did so",
 	  GN_TYPE_DECIMAL, FIELD(gn_raw_forget, lost_interest), .max = GN_DECIMAL_ONE },
 };
-static const struct gn_schema forget_schema = GN_SCHEMA("forget", forget_keys, gn_raw_forget, "{after: 5}");
+const struct gn_schema gn_forget_schema = GN_SCHEMA("forget", forget_keys, gn_raw_forget, "{after: 5}");
 
 static const struct gn_key gossip_keys[] = {
 	{ "on", "the nodes that run the gossip process", GN_TYPE_REFERENCES, FIELD(gn_raw_gossip, on),
@@ -584,7 +591,7 @@ static const struct gn_key gossip_keys[] = {
 	  "synchronous (simulator only)", GN_TYPE_CHOICE, FIELD(gn_raw_gossip, clock), .choices = clocks,
 	  .value = "periodic", .support = &sim_rounds },
 	{ "forget", "rule for when a node stops forwarding an event", GN_TYPE_FORGET, FIELD(gn_raw_gossip, forget),
-	  .max = 255, .inner = &forget_schema, .default_note = "never" },
+	  .max = 255, .inner = &gn_forget_schema, .default_note = "never" },
 	/* The default port is unassigned and above the ephemeral port range of Linux (32768 to 60999). */
 	{ "port", "port of the gossip processes: UDP, and for memberlist and streams also TCP", GN_TYPE_UINT, FIELD(gn_raw_gossip, port), .min = 1024,
 	  .max = 65535, .value = "61946", .shadowable = true, .synonyms = "bind_port", .support = &no_sockets },
@@ -625,7 +632,7 @@ static const struct gn_key gossip_keys[] = {
 	{ "file", "edge list of a file overlay, with two node names per line; the path is relative to this file",
 	  GN_TYPE_STRING, FIELD(gn_raw_gossip, file), .max = 4095, .overlays = OVERLAY(FILE), .needed = OVERLAY(FILE) },
 };
-static const struct gn_schema gossip_schema = GN_SCHEMA("gossip", gossip_keys, gn_raw_gossip, "{protocol: push-pull}");
+const struct gn_schema gn_gossip_schema = GN_SCHEMA("gossip", gossip_keys, gn_raw_gossip, "{protocol: push-pull}");
 
 static const struct gn_key event_keys[] = {
 	{ "at", "time at which the event is published, relative to the start of the run", GN_TYPE_DURATION,
@@ -666,130 +673,115 @@ static const struct gn_key command_ready_keys[] = {
 };
 static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_ready_keys, gn_raw_ready, "{port: 8080}");
 
-#define VERB(v) (1u << GN_VERB_##v)
-#define ON(v)	.offset = offsetof(struct gn_raw_action, verb[GN_VERB_##v])
-#define IN_NODES (VERB(RUN) | VERB(SIGNAL) | VERB(DROP_NEXT) | VERB(CPU) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
-/* Actions that can have a duration (`for`) and can therefore repeat. */
-#define REPEATABLE \
-	(VERB(SET) | VERB(DOWN) | VERB(PARTITION) | VERB(CUT) | VERB(KILL) | VERB(LEAVE) | VERB(PAUSE) | VERB(CPU) | \
-	 VERB(MEMORY) | VERB(CLOCK) | VERB(DISK) | VERB(POWER_OFF))
-/* Actions without a duration that can repeat. */
-#define MOMENTARY (VERB(RESET_CONNECTIONS) | VERB(SIGNAL))
-/* Actions that start a program, at once or after `for`. */
-#define STARTING (VERB(RESTART) | VERB(POWER_ON) | VERB(KILL) | VERB(LEAVE) | VERB(POWER_OFF))
-/* Actions that accept `expect: crash`. */
-#define CRASHING (STARTING | VERB(SIGNAL) | VERB(MEMORY) | VERB(CLOCK) | VERB(DISK))
+#define UNPACK(...) __VA_ARGS__
+#define RESCAN(...) __VA_ARGS__ /* cppcheck expands UNPACK only within the argument of a macro */
+#define VERB_KEY(constant, name, key, ...) \
+	{ name, RESCAN(UNPACK key), .offset = offsetof(struct gn_raw_action, verb[GN_ACTION_##constant]) },
 
-static const char *const disk_modes[] = { "normal", "full", "slow", NULL };
+static const char *const disk_modes[] = { "normal", "full", "slow", "read-errors", "write-errors", "sync-errors", NULL };
+static const char *const data_losses[] = { "nothing", "writes", "sectors", "metadata", NULL };
 
 static const struct gn_key action_keys[] = {
-	{ "set", "change the shaping of the links between two nodes, of the paths between hosts that have no link, or of the whole network",
-	  GN_TYPE_PAIR_OR_NETWORK, ON(SET) },
-	{ "down", "take the links between two nodes down", GN_TYPE_PAIR, ON(DOWN), .synonyms = "link links" },
-	{ "up", "bring the links between two nodes back up", GN_TYPE_PAIR, ON(UP) },
-	{ "flap", "take the links between two nodes down and up repeatedly", GN_TYPE_PAIR, ON(FLAP) },
-	{ "partition", "partition the network into these sets of nodes, which may overlap; unlisted nodes form one more set", GN_TYPE_NAME_LISTS,
-	  ON(PARTITION), .synonyms = "split netsplit isolate" },
-	{ "cut", "drop the packets between two sets of nodes, in addition to other cuts and to the partition",
-	  GN_TYPE_NAME_LISTS, ON(CUT), .synonyms = "block blackhole" },
-	{ "heal", "true removes the partition and all cuts", GN_TYPE_BOOL, ON(HEAL) },
-	{ "kill", "kill the processes of these nodes immediately", GN_TYPE_REFERENCES, ON(KILL), .synonyms = "crash stop" },
-	{ "leave", "stop these nodes gracefully, after a last exchange with their peers", GN_TYPE_REFERENCES, ON(LEAVE) },
-	{ "restart", "start those of these nodes that are stopped, or else restart their programs", GN_TYPE_REFERENCES, ON(RESTART) },
-	{ "pause", "suspend the processes of these nodes", GN_TYPE_REFERENCES, ON(PAUSE), .synonyms = "freeze hang slow" },
-	{ "resume", "resume the processes of these paused nodes", GN_TYPE_REFERENCES, ON(RESUME) },
-	{ "power-off", "cut the power of these nodes: they go silent, and lose their processes and connections",
-	  GN_TYPE_REFERENCES, ON(POWER_OFF), .synonyms = "poweroff power-loss shutdown" },
-	{ "power-on", "restore the power of these nodes, and start their processes", GN_TYPE_REFERENCES, ON(POWER_ON),
-	  .synonyms = "poweron boot" },
-	{ "reset-connections", "reset the established TCP connections of these nodes", GN_TYPE_REFERENCES,
-	  ON(RESET_CONNECTIONS), .synonyms = "reset rst disconnect", .support = &no_connections },
-	{ "signal", "send this signal, such as HUP, to the node's program", GN_TYPE_STRING, ON(SIGNAL), .max = 31,
-	  .support = &live_only },
-	{ "drop-next", "drop this many of the next datagrams that arrive at the node", GN_TYPE_UINT, ON(DROP_NEXT),
-	  .min = 1, .max = UINT32_MAX },
-	{ "cpu", "limit the node's process to this percentage of one CPU", GN_TYPE_PERCENT, ON(CPU), .min = 10000,
-	  .max = 1000000, .support = &no_resources },
-	{ "memory", "limit the memory of the node's process; exceeding the limit kills the process", GN_TYPE_SIZE,
-	  ON(MEMORY), .min = 64 * 1024, .max = UINT64_C(1) << 40, .support = &no_resources },
-	{ "clock", "step the wall clock of the node's program by this time, such as +5s or -2h; normal ends all clock faults",
-	  GN_TYPE_STRING, ON(CLOCK), .max = 31, .synonyms = "skew", .support = &live_only },
-	{ "disk", "full: the node's writes fail with ENOSPC; slow: apply sync_delay and write_rate; normal ends all disk faults",
-	  GN_TYPE_CHOICE, ON(DISK), .choices = disk_modes, .support = &live_only },
-	{ "churn", "repeatedly kill a random one of these nodes at random times", GN_TYPE_REFERENCES, ON(CHURN) },
-	{ "run", "run a command in the node: a shell command or an argument list", GN_TYPE_COMMAND, ON(RUN),
-	  .synonyms = "command cmd exec", .support = &live_command },
-	{ "sleep", "wait this long before the next schedule entry", GN_TYPE_DURATION, ON(SLEEP), .max = TIME_MAX,
-	  .synonyms = "wait" },
+	GN_VERBS(VERB_KEY, GN_NO_ROW)
+	/* Each verb lists the options that it accepts. */
 	{ "at", "time of the action, relative to the start of the run", GN_TYPE_DURATION, FIELD(gn_raw_action, at),
-	  .max = TIME_MAX, .default_note = "after the previous entry", .synonyms = "time when" },
+	  .max = TIME_MAX, .default_note = "after the previous entry", .synonyms = "time" },
+	{ "when", "an event for which the action waits, from the time of its entry on", GN_TYPE_MAP,
+	  FIELD(gn_raw_action, when), .inner = &gn_trigger_schema, .default_note = "do not wait",
+	  .synonyms = "trigger upon", .support = &live_trigger },
 	{ "for", "duration of the fault, after which the state defined in the file is restored", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, lasting), .min = 1, .max = TIME_MAX, .default_note = "for the rest of the run",
-	  .verbs = REPEATABLE, .synonyms = "duration" },
+	  .synonyms = "duration" },
 	{ "node", "the nodes that an action such as run, signal, cpu, clock or disk applies to", GN_TYPE_REFERENCES,
-	  FIELD(gn_raw_action, node), .verbs = IN_NODES, .needed = IN_NODES },
+	  FIELD(gn_raw_action, node) },
+	{ "process", "with signal or kill, a pattern for the name or the command line of the only processes to reach",
+	  GN_TYPE_STRING, FIELD(gn_raw_action, process), .max = 255, .default_note = "the node's program",
+	  .support = &live_only },
+	{ "image", "with roll, the new image of the containers", GN_TYPE_STRING, FIELD(gn_raw_action, image), .max = 4095,
+	  .default_note = "unchanged", .support = &live_only },
+	{ "command", "with roll, the new command of the programs", GN_TYPE_COMMAND, FIELD(gn_raw_action, command),
+	  .default_note = "unchanged", .support = &live_only },
+	{ "environment", "with roll, the variables to add or replace", GN_TYPE_STRING_MAP, FIELD(gn_raw_action, environment),
+	  .synonyms = "env", .support = &live_only },
+	{ "settle", "with roll, how long each node must stay ready before the roll goes on", GN_TYPE_DURATION,
+	  FIELD(gn_raw_action, settle), .max = TIME_MAX, .value = "1s", .support = &live_only },
 	{ "wipe", "empty the node's private directories before its program starts again", GN_TYPE_BOOL,
-	  FIELD(gn_raw_action, wipe), .max = 1, .value = "false", .verbs = STARTING, .support = &live_only },
+	  FIELD(gn_raw_action, wipe), .max = 1, .value = "false", .support = &live_only },
 	{ "peer", "reset only the connections with these nodes", GN_TYPE_REFERENCES, FIELD(gn_raw_action, peer),
-	  .default_note = "all other nodes", .verbs = VERB(RESET_CONNECTIONS), .support = &no_connections },
-	{ "port", "reset only the connections that have this port at either end", GN_TYPE_UINT, FIELD(gn_raw_action, port),
-	  .min = 1, .max = 65535, .default_note = "all ports", .verbs = VERB(RESET_CONNECTIONS), .support = &no_connections },
+	  .default_note = "all other nodes", .support = &no_connections },
+	{ "port", "with set, down, up or reset-connections, affect only the traffic from or to this port", GN_TYPE_UINT,
+	  FIELD(gn_raw_action, port), .synonyms = "ports dport sport",
+	  .min = 1, .max = 65535, .default_note = "all ports", .support = &no_connections },
 	{ "expect", "expected result of the command; ok: exit status 0; fail: another status or a timeout; any; or a map. "
 	  "With a fault, crash: the program must then exit abnormally",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_action, expect), .choices = command_results, .inner = &expect_schema, .value = "ok",
-	  .verbs = VERB(RUN) | CRASHING, .support = &live_only },
+	  .support = &live_only },
 	{ "timeout", "kill the command after this time", GN_TYPE_DURATION, FIELD(gn_raw_action, timeout), .min = GN_MSEC,
-	  .max = TIME_MAX, .default_note = "60s, or no timeout for a background command", .verbs = VERB(RUN),
+	  .max = TIME_MAX, .default_note = "60s, or no timeout for a background command",
 	  .support = &live_only },
 	{ "within", "retry the command for up to this time until it gives the expected result", GN_TYPE_DURATION,
 	  FIELD(gn_raw_action, within), .min = GN_MSEC, .max = TIME_MAX, .default_note = "a single attempt",
-	  .verbs = VERB(RUN), .synonyms = "retry retries", .support = &live_only },
+	  .synonyms = "retry retries", .support = &live_only },
 	{ "background", "run the command in the background; the next entry starts when the command is ready",
-	  GN_TYPE_BOOL, FIELD(gn_raw_action, background), .max = 1, .value = "false", .verbs = VERB(RUN),
+	  GN_TYPE_BOOL, FIELD(gn_raw_action, background), .max = 1, .value = "false",
+	  .support = &live_only },
+	{ "isolated", "the command does not see the processes of the node's program, and does not end with them",
+	  GN_TYPE_BOOL, FIELD(gn_raw_action, isolated), .max = 1, .default_note = "true in the background, or if a fault may hit the command",
 	  .support = &live_only },
 	{ "ready", "readiness check of a background command", GN_TYPE_MAP, FIELD(gn_raw_action, ready),
-	  .inner = &command_ready_schema, .default_note = "ready when all its processes are blocked", .verbs = VERB(RUN),
+	  .inner = &command_ready_schema, .default_note = "ready when all its processes are blocked",
 	  .support = &live_only },
 	{ "every", "interval between repetitions of the action; for churn, the mean time between kills", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, every), .min = 1, .max = TIME_MAX, .default_note = "no repetition",
-	  .verbs = REPEATABLE | MOMENTARY | VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) | VERB(CHURN) },
+	  FIELD(gn_raw_action, every), .min = 1, .max = TIME_MAX, .default_note = "no repetition" },
 	{ "repeat", "number of times that the action is performed", GN_TYPE_UINT, FIELD(gn_raw_action, repeat), .min = 1,
-	  .max = GN_EVENTS_MAX, .default_note = "until the end of the run", .verbs = REPEATABLE | MOMENTARY | VERB(FLAP),
-	  .needed = VERB(FLAP) },
+	  .max = GN_EVENTS_MAX, .default_note = "until the end of the run" },
 	{ "down_for", "flap: duration of each link outage; churn: time until a killed node restarts", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, down_for), .min = 1, .max = TIME_MAX, .default_note = "churn does not restart nodes",
-	  .verbs = VERB(FLAP) | VERB(CHURN), .needed = VERB(FLAP) },
+	  FIELD(gn_raw_action, down_for), .min = 1, .max = TIME_MAX, .default_note = "churn does not restart nodes" },
 	{ "label", "apply set, down, up or flap only to the links with this label", GN_TYPE_NAME,
-	  FIELD(gn_raw_action, label), .verbs = VERB(SET) | VERB(DOWN) | VERB(UP) | VERB(FLAP) },
+	  FIELD(gn_raw_action, label) },
 	{ "carrier", "with down or flap, both ports also lose carrier, as if the cable were unplugged", GN_TYPE_BOOL,
-	  FIELD(gn_raw_action, carrier), .max = 1, .value = "false", .verbs = VERB(DOWN) | VERB(FLAP),
+	  FIELD(gn_raw_action, carrier), .max = 1, .value = "false",
 	  .support = &no_carrier },
 	{ "one_way", "with cut, drop only the packets from the first set to the second", GN_TYPE_BOOL,
-	  FIELD(gn_raw_action, one_way), .max = 1, .value = "false", .verbs = VERB(CUT),
+	  FIELD(gn_raw_action, one_way), .max = 1, .value = "false",
 	  .synonyms = "oneway asymmetric directed" },
 	{ "drift", "with clock, how much faster the node's clocks run, such as 10% or -0.5%", GN_TYPE_STRING,
-	  FIELD(gn_raw_action, drift), .max = 31, .default_note = "the rate does not change", .verbs = VERB(CLOCK),
+	  FIELD(gn_raw_action, drift), .max = 31, .default_note = "the rate does not change",
 	  .support = &live_only },
 	{ "sync_delay", "with a slow disk, the time that is added to each fsync and each synchronous write", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, sync_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none", .verbs = VERB(DISK),
+	  FIELD(gn_raw_action, sync_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none",
 	  .support = &live_only },
 	{ "write_rate", "with a slow disk, the rate at which the node can write to files", GN_TYPE_RATE,
-	  FIELD(gn_raw_action, write_rate), .min = 8, .max = RATE_MAX, .default_note = "unlimited", .verbs = VERB(DISK),
+	  FIELD(gn_raw_action, write_rate), .min = 8, .max = RATE_MAX, .default_note = "unlimited",
 	  .support = &live_only },
+	{ "read_delay", "with a slow disk, the time that is added to each read of a file", GN_TYPE_DURATION,
+	  FIELD(gn_raw_action, read_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none",
+	  .support = &live_only },
+	{ "probability", "with errors of a disk, the probability that a call fails", GN_TYPE_PERCENT,
+	  FIELD(gn_raw_action, probability), .min = 1, .max = 1000000, .value = "100%", .support = &live_only },
+	{ "path", "with disk, a pattern such as /var/lib/db or *.wal for the files that the fault affects", GN_TYPE_STRING,
+	  FIELD(gn_raw_action, path), .max = 255, .default_note = "all files", .support = &live_only },
+	{ "offset", "with flip-bit, the position of the byte in the file", GN_TYPE_SIZE, FIELD(gn_raw_action, offset),
+	  .max = UINT64_C(1) << 40, .default_note = "a random byte", .support = &live_only },
+	{ "bytes", "with truncate, how many bytes are removed from the end of the file", GN_TYPE_SIZE,
+	  FIELD(gn_raw_action, bytes), .min = 1, .max = UINT64_C(1) << 40, .default_note = "a random number",
+	  .support = &live_only },
+	{ "lose", "with power-off, which unsynced changes of files are lost; writes: all data; sectors: a random part of "
+	  "it; metadata: also creations, renames and deletions", GN_TYPE_CHOICE, FIELD(gn_raw_action, lose),
+	  .choices = data_losses, .value = "nothing", .support = &live_only },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
-	  .default_note = "the end of the run", .verbs = VERB(CHURN) },
+	  .default_note = "the end of the run" },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),
-	  .max = UINT64_MAX, .default_note = "derived from the run's seed and the position of the entry",
-	  .verbs = VERB(CHURN) },
+	  .max = UINT64_MAX, .default_note = "derived from the run's seed and the position of the entry" },
 	{ "profile", "link profile that supplies default values for set: a name (netem/NAME.yaml) or a path with a slash",
-	  GN_TYPE_STRING, FIELD(gn_raw_action, profile), .max = 4095, .verbs = VERB(SET) },
+	  GN_TYPE_STRING, FIELD(gn_raw_action, profile), .max = 4095 },
 	SHAPE_KEYS,
 	{ "a_to_b", "overrides for the direction from the first to the second node of set", GN_TYPE_MAP,
-	  FIELD(gn_raw_action, a_to_b), .inner = &shape_schema, .verbs = VERB(SET) },
+	  FIELD(gn_raw_action, a_to_b), .inner = &gn_shape_schema },
 	{ "b_to_a", "overrides for the direction from the second to the first node of set", GN_TYPE_MAP,
-	  FIELD(gn_raw_action, b_to_a), .inner = &shape_schema, .verbs = VERB(SET) },
+	  FIELD(gn_raw_action, b_to_a), .inner = &gn_shape_schema },
 };
-static const struct gn_schema action_schema =
+const struct gn_schema gn_action_schema =
 	GN_SCHEMA("a schedule entry", action_keys, gn_raw_action, "{at: 3s, kill: h1}");
 
 static const struct gn_key capture_keys[] = {
@@ -804,7 +796,7 @@ static const struct gn_key capture_keys[] = {
 	{ "bytes", "maximum number of bytes to capture per packet (snapshot length)", GN_TYPE_SIZE,
 	  FIELD(gn_raw_capture, bytes), .min = 14, .max = 65535, .value = "65535", .synonyms = "snaplen snapshot" },
 };
-static const struct gn_schema capture_schema = GN_SCHEMA("capture", capture_keys, gn_raw_capture, "{nodes: n1}");
+const struct gn_schema gn_capture_schema = GN_SCHEMA("capture", capture_keys, gn_raw_capture, "{nodes: n1}");
 
 static const struct gn_key topology_keys[] = {
 	{ "name", "name of the topology, used to name the result directory", GN_TYPE_NAME, FIELD(gn_raw_topology, name),
@@ -815,13 +807,13 @@ static const struct gn_key topology_keys[] = {
 	  .max = TIME_MAX, .value = "10s", .synonyms = "time timeout" },
 	{ "until", "when the run ends; duration: after the full duration; informed: when every event has reached every "
 	  "running node; done: when the schedule is complete (the default with commands and neither gossip nor duration); "
-	  "exited: when also all programs have exited, or at Ctrl-C",
+	  "exited: when also all programs have exited, or at Ctrl-C; command: when the test command of gossipnet run exits",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, until), .choices = untils, .value = "duration" },
 	{ "log", "what to record; arrivals: every arrival of an event; calls: also every gossip exchange; first: only "
 	  "first arrivals; coverage: only the coverage curve of each event (simulator only)", GN_TYPE_CHOICE,
 	  FIELD(gn_raw_topology, log), .choices = logs, .value = "arrivals", .support = &sim_coverage },
 	{ "capture", "capture packets, including those that links drop, to packets.pcapng in the result directory",
-	  GN_TYPE_BOOL, FIELD(gn_raw_topology, capture), .max = 1, .inner = &capture_schema, .value = "false",
+	  GN_TYPE_BOOL, FIELD(gn_raw_topology, capture), .max = 1, .inner = &gn_capture_schema, .value = "false",
 	  .synonyms = "pcap sniff tcpdump" },
 	{ "resource_interval", "time between the samples of the nodes' CPU time, memory and traffic; 0s records none",
 	  GN_TYPE_DURATION, FIELD(gn_raw_topology, resource_interval), .max = TIME_MAX, .value = "1s", .support = &no_usage },
@@ -832,15 +824,15 @@ static const struct gn_key topology_keys[] = {
 	{ "compose", "Compose project whose services become nodes: a file, a list of files, or a map with files, profiles "
 	  "and env_file", GN_TYPE_TREE, FIELD(gn_raw_topology, compose), .synonyms = "services", .support = &live_program },
 	{ "nodes", "the hosts, switches, routers and hubs of the network", GN_TYPE_MAPS, FIELD(gn_raw_topology, nodes),
-	  .inner = &node_schema, .synonyms = "hosts switches routers servers groups datacenters datacentres" },
+	  .inner = &gn_node_schema, .synonyms = "hosts switches routers servers groups datacenters datacentres" },
 	{ "regions", "cities or cloud regions that hold the nodes, as a list of names or a map with names, matrix, within "
 	  "and links", GN_TYPE_TREE, FIELD(gn_raw_topology, regions), .synonyms = "cities sites zones" },
 	{ "links", "the bidirectional links between nodes", GN_TYPE_MAPS, FIELD(gn_raw_topology, links),
-	  .inner = &link_schema, .streamed = true, .synonyms = "edges connections" },
+	  .inner = &gn_link_schema, .streamed = true, .synonyms = "edges connections" },
 	{ "networks", "networks like Docker's bridge networks: a list of names, or a map from names to settings", GN_TYPE_TREE,
 	  FIELD(gn_raw_topology, networks), .support = &live_only },
 	{ "generate", "graphs of nodes and links to generate from a model", GN_TYPE_MAPS_OR_MAP,
-	  FIELD(gn_raw_topology, generate), .inner = &generate_schema },
+	  FIELD(gn_raw_topology, generate), .inner = &gn_generate_schema },
 	{ "routes", "routing metric: fewest hops or lowest delay", GN_TYPE_CHOICE, FIELD(gn_raw_topology, routes),
 	  .choices = metrics, .value = "hops", .support = &needs_links },
 	{ "lan", "direct: forwarding and neighbor tables are prefilled, so the first packet is not delayed; ethernet: "
@@ -856,7 +848,7 @@ static const struct gn_key topology_keys[] = {
 	{ "network", "delay and loss between any two hosts of a topology without links", GN_TYPE_MAP,
 	  FIELD(gn_raw_topology, network), .inner = &network_schema, .always_decoded = true },
 	{ "gossip", "the gossip protocol, its parameters and the nodes that run it", GN_TYPE_MAP,
-	  FIELD(gn_raw_topology, gossip), .inner = &gossip_schema, .always_decoded = true,
+	  FIELD(gn_raw_topology, gossip), .inner = &gn_gossip_schema, .always_decoded = true,
 	  .extra_keys = "beta membership lifeguard profile probe_interval probe_timeout indirect_checks suspicion_mult suspicion_max_mult retransmit_mult push_pull_interval" },
 	{ "events", "the events to publish, with their times and source nodes", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, events), .inner = &event_schema,
@@ -864,7 +856,7 @@ static const struct gn_key topology_keys[] = {
 	{ "folder", "working directory of the commands in the schedule", GN_TYPE_STRING, FIELD(gn_raw_topology, folder),
 	  .max = 4095, .default_note = "the directory of the topology file", .support = &needs_commands },
 	{ "schedule", "faults and commands to apply to the network and its nodes during the run", GN_TYPE_MAPS,
-	  FIELD(gn_raw_topology, schedule), .inner = &action_schema, .synonyms = "faults actions failures" },
+	  FIELD(gn_raw_topology, schedule), .inner = &gn_action_schema, .synonyms = "faults actions failures" },
 	{ "clients", "clients that send requests to the nodes' programs at a fixed rate, and record each result",
 	  GN_TYPE_MAPS, FIELD(gn_raw_topology, clients), .inner = &gn_client_schema, .synonyms = "probes load workload",
 	  .support = &live_clients },
@@ -874,64 +866,9 @@ static const struct gn_key topology_keys[] = {
 	{ "hunt", "narrows the faults that are drawn at random. Only for gossipnet hunt", GN_TYPE_MAP,
 	  FIELD(gn_raw_topology, hunt), .inner = &gn_hunt_schema, .always_decoded = true, .synonyms = "nemesis chaos fuzz" },
 };
-static const struct gn_schema topology_schema =
+const struct gn_schema gn_topology_schema =
 	GN_SCHEMA("a topology", topology_keys, gn_raw_topology, "{nodes: [{name: h1}, {name: h2}]}");
 /* clang-format on */
-
-const struct gn_schema *gn_schema_topology(void)
-{
-	return &topology_schema;
-}
-
-const struct gn_schema *gn_schema_shape(void)
-{
-	return &shape_schema;
-}
-
-const struct gn_schema *gn_schema_pair(void)
-{
-	return &pair_schema;
-}
-
-const struct gn_schema *gn_schema_node(void)
-{
-	return &node_schema;
-}
-
-const struct gn_schema *gn_schema_link(void)
-{
-	return &link_schema;
-}
-
-const struct gn_schema *gn_schema_generate(void)
-{
-	return &generate_schema;
-}
-
-const struct gn_schema *gn_schema_profile(void)
-{
-	return &profile_schema;
-}
-
-const struct gn_schema *gn_schema_gossip(void)
-{
-	return &gossip_schema;
-}
-
-const struct gn_schema *gn_schema_forget(void)
-{
-	return &forget_schema;
-}
-
-const struct gn_schema *gn_schema_action(void)
-{
-	return &action_schema;
-}
-
-const struct gn_schema *gn_schema_capture(void)
-{
-	return &capture_schema;
-}
 
 const char *gn_log_name(size_t i)
 {

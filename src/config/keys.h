@@ -56,6 +56,7 @@ struct gn_field {
 	uint32_t n;
 };
 
+struct gn_check_kind;
 struct gn_key_support;
 
 /* The description of one key of a YAML map: its type, bounds, default and help text. */
@@ -71,7 +72,7 @@ struct gn_key {
 	const char *default_note; /* description of a default that is not a constant */
 	/* `generate:` keys: masks of the graph models that accept and require the key */
 	unsigned graphs, needed;
-	/* schedule keys: mask of the actions that accept the key (.needed: that require it) */
+	/* check keys: mask of the claims that accept the key (.needed: that require it) */
 	unsigned verbs;
 	/* `gossip:` keys: mask of the overlays that accept the key; 0: not an overlay key */
 	unsigned overlays;
@@ -80,8 +81,9 @@ struct gn_key {
 	unsigned types;
 	/* which kinds of run ignore or reject the key (key_support.h); NULL if all of them act on it */
 	const struct gn_key_support *support;
+	const struct gn_check_kind *check; /* for a key that makes the assertion of a check (check_keys.h) */
 	bool required;
-	bool multiline;	     /* this GN_TYPE_STRING may contain line breaks, tabs and control characters */
+	bool multiline;	     /* its text may contain line breaks, tabs and control characters */
 	bool always_decoded; /* if this map is absent, it is still decoded, with all defaults */
 	/* The key was added after 0.4.0, so a protocol parameter of the same name takes precedence. The
 	 * code that reads `gossip:` decodes the key. */
@@ -206,9 +208,9 @@ struct gn_raw_node {
 		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;
 	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
-	struct gn_field faults, monotonic_offset;
+	struct gn_field faults, expendable, monotonic_offset;
 	struct gn_field ports;
-	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf;
+	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf, sidecar_of;
 	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
 };
 
@@ -258,11 +260,13 @@ struct gn_raw_expect {
 struct gn_raw_action {
 	struct gn_raw_shape shape; /* the shaping keys of a `set` action */
 	struct gn_field a_to_b, b_to_a;
-	struct gn_field verb[GN_VERBS];
-	struct gn_field at, lasting, node, every, repeat, down_for, until, seed, carrier, label;
-	struct gn_field one_way;
+	struct gn_field verb[GN_N_VERBS];
+	struct gn_field at, when, lasting, node, every, repeat, down_for, until, seed, carrier, label;
+	struct gn_field one_way, process, isolated;
+	struct gn_field image, command, environment, settle;	    /* options of the action `roll` */
 	struct gn_field expect, timeout, within, background, ready; /* options of a `run` action */
 	struct gn_field drift, sync_delay, write_rate; /* options of the actions `clock` and `disk` */
+	struct gn_field read_delay, probability, path, offset, bytes, lose;
 	struct gn_field wipe, peer, port;
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };
@@ -283,18 +287,13 @@ struct gn_raw_topology {
 		network, gossip, events, schedule;
 };
 
-/* Return the schema (the table of valid keys) of the top-level map of a topology file. */
-const struct gn_schema *gn_schema_topology(void);
-const struct gn_schema *gn_schema_shape(void); /* link shaping keys; each has a .field */
-const struct gn_schema *gn_schema_pair(void);  /* a value of `network.matrix` */
-const struct gn_schema *gn_schema_node(void);
-const struct gn_schema *gn_schema_link(void);
-const struct gn_schema *gn_schema_generate(void); /* an entry of `generate:` */
-const struct gn_schema *gn_schema_profile(void);
-const struct gn_schema *gn_schema_gossip(void);
-const struct gn_schema *gn_schema_forget(void);
-const struct gn_schema *gn_schema_action(void); /* an entry of `schedule:` */
-const struct gn_schema *gn_schema_capture(void);
+/* The schemas (tables of valid keys) of the top-level map of a topology file, and of the maps in it. */
+extern const struct gn_schema gn_topology_schema, gn_node_schema, gn_link_schema, gn_profile_schema,
+	gn_gossip_schema, gn_forget_schema, gn_capture_schema;
+extern const struct gn_schema gn_shape_schema;	  /* link shaping keys; each has a .field */
+extern const struct gn_schema gn_pair_schema;	  /* a value of `network.matrix` */
+extern const struct gn_schema gn_generate_schema; /* an entry of `generate:` */
+extern const struct gn_schema gn_action_schema;	  /* an entry of `schedule:` */
 
 /* Return the keyword for the @i-th value of the topology key `log:`, or NULL after the last value. */
 const char *gn_log_name(size_t i);
@@ -319,21 +318,11 @@ const char *gn_overlay_name(size_t i);
 #define GN_EVENTS_MAX	   1000000
 
 /**
- * gn_schema_walk() - validate a YAML tree against the topology schema and decode it.
- * @root: the tree, or NULL to get the default of every key.
- * @ret: a zeroed struct to fill; the data that it points to is allocated in @arena.
- *
- * Errors are added to @diag. An invalid key gets its default value, so that validation can continue.
- */
-void gn_schema_walk(const struct gn_yaml *root, struct gn_raw_topology *ret, struct gn_arena *arena,
-		    struct gn_diagnostics *diag);
-
-/**
  * gn_schema_each() - decode the maps of a YAML list one at a time, using schema @s.
  * @list: the YAML list, or NULL for an empty list.
  * @take: called with each decoded map, even an invalid one; the map is borrowed for the call.
  *
- * Return: 0, the first nonzero result of @take (which ends the iteration), or -ENOMEM.
+ * Return: 0, or the first nonzero result of @take, which ends the iteration.
  */
 int gn_schema_each(const struct gn_schema *s, const struct gn_yaml *list, struct gn_diagnostics *diag,
 		   int (*take)(void *ctx, const void *decoded), void *ctx);
@@ -362,13 +351,14 @@ const struct gn_key *gn_key_find_synonym(const struct gn_schema *s, const char *
 const char *gn_key_text(const struct gn_key *k, uint64_t number, char buf[GN_UNIT_TEXT]);
 
 /* Validate the YAML tree @root against the schema @s and decode it into @ret, which points to @s->size
- * zeroed bytes. Nested data is allocated in @arena, and errors are added to @diag. */
+ * zeroed bytes. Nested data is allocated in @arena, and errors are added to @diag. An invalid key gets
+ * its default value, so that validation can continue; if @root is NULL, every key does. */
 void gn_schema_walk_as(const struct gn_schema *s, const struct gn_yaml *root, void *ret,
 		       struct gn_arena *arena, struct gn_diagnostics *diag);
 
 /* Generate the JSON Schema (draft 2020-12) of topology files from the key tables. Return: a string that
- * the caller frees, or NULL if out of memory. */
-char *gn_topology_schema(const struct gn_protocol *(*protocol_at)(size_t i));
+ * the caller frees. */
+char *gn_json_schema(const struct gn_protocol *(*protocol_at)(size_t i));
 
 /* Return the decoded value of the YAML key @k. @decoded is the struct into which the map that contains the
  * key was decoded. */

@@ -16,15 +16,6 @@ static bool is_number(const char *s)
 	return *s && strspn(s, "0123456789") == strlen(s) && strlen(s) <= 9;
 }
 
-static struct gn_yaml *container(struct set *s, const char *key, bool list)
-{
-	struct gn_yaml *y = gn_yaml_scalar(s->r, key, "", s->at);
-
-	if (y)
-		y->kind = list ? GN_YAML_LIST : GN_YAML_MAP;
-	return y;
-}
-
 /* Copy the next dot-separated component of *@path to @ret and advance *@path. Return: false after
  * reporting an error. */
 static bool next_segment(struct set *s, const char **path, char ret[SEGMENT_MAX])
@@ -154,10 +145,11 @@ static struct gn_yaml *descend(struct set *s, struct gn_yaml *y, const char *nam
 		return child;
 	if (conflicts(s, child))
 		return NULL;
-	child = container(s, name, list);
-	if (child && slot)
+	child = gn_yaml_scalar(s->r, name, "", s->at);
+	child->kind = list ? GN_YAML_LIST : GN_YAML_MAP;
+	if (slot)
 		put_item(y, slot, child);
-	else if (child)
+	else
 		gn_yaml_put(y, child);
 	return child;
 }
@@ -196,8 +188,7 @@ static void assign(struct set *s, struct gn_yaml *y, const char *path, struct gn
 			return;
 		value->key = gn_arena_copy(s->r->arena, name, strlen(name));
 		value->key_loc = s->at;
-		if (!gn_diag_oom(s->r->diag, value->key))
-			gn_yaml_put(y, value);
+		gn_yaml_put(y, value);
 		return;
 	}
 }
@@ -215,10 +206,9 @@ void gn_yaml_set(struct gn_yaml_reader *r, struct gn_yaml *root, const char *ass
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%.*s", (int)(equals - assignment), assignment);
 	struct gn_yaml *value = gn_yaml_parse(r, equals + 1, strlen(equals + 1), source, true);
 
-	gn_diag_oom(r->diag, path);
 	if (!value && gn_diag_count(r->diag) == errors)
 		value = gn_yaml_scalar(r, NULL, "", s.at);
-	if (!path || !value)
+	if (!value)
 		return;
 	/* A study passes the blocks of its file as quoted strings. */
 	value->block |= r->diag->sets_from && value->kind == GN_YAML_SCALAR;

@@ -47,7 +47,7 @@ static const char *search_dir(struct profiles *s, const struct gn_yaml *written,
 	local_dir.text = "netem";
 	GN_CLEANUP(gn_free_p) char *path = gn_yaml_resolve_path(s->reader->diag, &local_dir);
 
-	if (!path || snprintf(buf, PATH_BYTES, "%s", path) >= PATH_BYTES)
+	if (snprintf(buf, PATH_BYTES, "%s", path) >= PATH_BYTES)
 		return NULL;
 	return buf;
 }
@@ -61,7 +61,7 @@ static char *find_file(struct profiles *s, const struct gn_yaml *written)
 	for (size_t i = 0; (dir = search_dir(s, written, i, buf)); i++) {
 		char *path = gn_format("%s/%s%s", dir, written->text, extension);
 
-		if (path && !access(path, F_OK))
+		if (!access(path, F_OK))
 			return path;
 		free(path);
 	}
@@ -78,13 +78,6 @@ struct names {
 	size_t n;
 };
 
-static const char *next_name(const void *ctx, size_t i)
-{
-	const struct names *names = ctx;
-
-	return i < names->n ? names->names[i] : NULL;
-}
-
 /* List the names of all profiles in the search path. */
 static void list_names(struct profiles *s, const struct gn_yaml *written, struct names *ret)
 {
@@ -99,7 +92,7 @@ static void list_names(struct profiles *s, const struct gn_yaml *written, struct
 			const char *file = entries[k]->d_name;
 			const char *name = gn_arena_copy(&s->scratch, file, strlen(file) - strlen(extension));
 
-			if (name && ret->n < PROFILES_MAX)
+			if (ret->n < PROFILES_MAX)
 				ret->names[ret->n++] = name;
 			free(entries[k]);
 		}
@@ -115,17 +108,14 @@ static const char *unknown_profile_message(struct profiles *s, const struct gn_y
 	list_names(s, written, &names);
 	for (size_t i = 0; i < names.n; i++)
 		gn_word_list_add(&list, names.names[i]);
-	const char *nearest = gn_diag_suggest(s->reader->diag, written->text, next_name, &names, names.n);
-	const char *text =
-		*nearest || !names.n
-			? gn_arena_format(&s->scratch, "unknown profile \"%s\"%s", written->text, nearest)
-			: gn_arena_format(&s->scratch,
-					  "unknown profile \"%s\"; expected one of %s, or a "
-					  "path that contains a slash",
-					  written->text, list.text);
+	const char *nearest = gn_diag_suggest_among(s->reader->diag, written->text, names.names, names.n,
+						    sizeof(*names.names));
 
-	gn_diag_oom(s->reader->diag, text);
-	return text;
+	if (*nearest || !names.n)
+		return gn_arena_format(&s->scratch, "unknown profile \"%s\"%s", written->text, nearest);
+	return gn_arena_format(&s->scratch,
+			       "unknown profile \"%s\"; expected one of %s, or a path that contains a slash",
+			       written->text, list.text);
 }
 
 /* Read and validate a profile file. Return: NULL after reporting an error. */
@@ -139,14 +129,14 @@ static const struct gn_yaml *read_profile(struct profiles *s, const char *path)
 		.empty_error = "the profile is empty; expected lines such as \"delay: 10ms\"",
 		.not_map_error = "a profile must be a map, with lines such as \"delay: 10ms\"",
 	};
-	const struct gn_schema *schema = gn_schema_profile();
+	const struct gn_schema *schema = &gn_profile_schema;
 	size_t before = gn_diag_count(r->diag);
 	const struct gn_yaml *tree = gn_yaml_read_file(&reader, path);
 	void *decoded = gn_arena_alloc(&s->scratch, schema->size);
 
-	if (!gn_diag_oom(r->diag, decoded) && tree)
+	if (tree)
 		gn_schema_walk_as(schema, tree, decoded, &s->scratch, r->diag);
-	return r->diag->no_memory || gn_diag_count(r->diag) != before ? NULL : tree;
+	return gn_diag_count(r->diag) != before ? NULL : tree;
 }
 
 static void load_profile(struct profiles *s, const struct gn_yaml *written, struct profile *ret)
@@ -212,22 +202,12 @@ static const char *relocated_text(struct gn_yaml_reader *r, const struct gn_yaml
 /* Return a deep copy of @y with all source locations set to @at. */
 static struct gn_yaml *copy_value(struct gn_yaml_reader *r, const struct gn_yaml *y, struct gn_location at)
 {
-	struct gn_yaml *copy = gn_arena_alloc(r->arena, sizeof(*copy));
+	struct gn_yaml *copy = gn_yaml_new(r->arena, y->kind, y->key, at);
 
-	if (gn_diag_oom(r->diag, copy))
-		return NULL;
-	*copy = (struct gn_yaml){ .key = y->key,
-				  .text = relocated_text(r, y),
-				  .loc = at,
-				  .key_loc = at,
-				  .kind = y->kind,
-				  .quoted = y->quoted };
-	for (const struct gn_yaml *child = y->first; child; child = child->next) {
-		struct gn_yaml *inner = copy_value(r, child, at);
-
-		if (inner)
-			gn_yaml_append(copy, inner);
-	}
+	copy->text = relocated_text(r, y);
+	copy->quoted = y->quoted;
+	for (const struct gn_yaml *child = y->first; child; child = child->next)
+		gn_yaml_append(copy, copy_value(r, child, at));
 	return copy;
 }
 
@@ -247,21 +227,14 @@ static bool overrides(const struct gn_yaml *map, const char *key)
 static void copy_direction(struct gn_yaml_reader *r, struct gn_yaml *link, const char *direction,
 			   const struct gn_yaml *values, struct gn_location at)
 {
-	const struct gn_yaml empty = { .kind = GN_YAML_MAP, .key = direction };
 	struct gn_yaml *own = gn_yaml_get(link, direction);
 
 	for (const struct gn_yaml *y = values->first; y; y = y->next) {
 		if (overrides(link, y->key) || (own && overrides(own, y->key)))
 			continue;
-		if (!own) {
-			own = copy_value(r, &empty, at);
-			if (own)
-				gn_yaml_append(link, own);
-		}
-		struct gn_yaml *copy = copy_value(r, y, at);
-
-		if (own && copy)
-			gn_yaml_append(own, copy);
+		if (!own)
+			own = gn_yaml_add(link, gn_yaml_new(r->arena, GN_YAML_MAP, direction, at));
+		gn_yaml_append(own, copy_value(r, y, at));
 	}
 }
 
@@ -280,11 +253,8 @@ static void copy_profile(struct gn_yaml_reader *r, struct gn_yaml *link, const c
 			copy_direction(r, link, directions[i], one, at);
 	}
 	for (const struct gn_yaml *y = values->first; y; y = y->next) {
-		const bool is_meta = gn_has_word("about source up down", y->key);
-		struct gn_yaml *copy = is_meta || overrides(link, y->key) ? NULL : copy_value(r, y, at);
-
-		if (copy)
-			gn_yaml_append(link, copy);
+		if (!gn_has_word("about source up down", y->key) && !overrides(link, y->key))
+			gn_yaml_append(link, copy_value(r, y, at));
 	}
 }
 
@@ -324,18 +294,14 @@ static void apply_to_list(struct profiles *s, struct gn_yaml *map, const char *k
 		apply_profile(s, item, directions);
 }
 
-int gn_profiles_apply(struct gn_yaml_reader *r, struct gn_yaml *root)
+void gn_profiles_apply(struct gn_yaml_reader *r, struct gn_yaml *root)
 {
-	GN_CLEANUP(gn_free_p) struct profiles *s = calloc(1, sizeof(*s));
+	struct profiles state = { .reader = r }, *s = &state;
 
-	if (!s)
-		return -ENOMEM;
-	s->reader = r;
 	apply_to_list(s, root, "links", link_directions);
 	apply_to_list(s, root, "generate", NULL);
 	apply_to_list(s, root, "schedule", link_directions);
 	for (struct gn_yaml *node = first_item(root, "nodes"); node; node = node->next)
 		apply_to_list(s, node, "classes", up_down);
 	gn_arena_done(&s->scratch);
-	return r->diag->no_memory ? -ENOMEM : 0;
 }

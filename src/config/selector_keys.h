@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The keys of a selector: a map such as {state: leader} that stands for nodes in a schedule entry. */
+/* The keys of a selector: a map such as {state: leader} that stands for nodes in a schedule entry. Also
+ * those of a trigger, which is the value of an entry's key `when`. */
 #ifndef GN_CONFIG_SELECTOR_KEYS_H
 #define GN_CONFIG_SELECTOR_KEYS_H
 
@@ -7,12 +8,29 @@
 
 struct gn_raw_selector {
 	struct gn_raw raw;
-	struct gn_field random, minority, majority, state, count, within;
+	struct gn_field random, minority, majority, state, count, within, triggered, scope;
 };
+
+/* In the order of the keywords of `hunt.triggers`, which does not have the last one. */
+enum gn_trigger_kind {
+	GN_ON_WRITE,
+	GN_ON_SYNC,
+	GN_ON_STATE,
+	GN_ON_ACKNOWLEDGED,
+	GN_ON_OUTPUT,
+	GN_TRIGGER_KINDS
+};
+
+struct gn_raw_trigger {
+	struct gn_raw raw;
+	struct gn_field event[GN_TRIGGER_KINDS], node, count, within;
+};
+
+extern const struct gn_schema gn_trigger_schema;
 
 /* In the decoded list of names of a schedule entry, a selector is an item whose .text is "" and whose .items
  * is a struct gn_raw_selector. */
-const struct gn_schema *gn_schema_selector(void);
+extern const struct gn_schema gn_selector_schema;
 
 /* Return whether the values of a key are names of nodes, which a schedule entry may give as selectors. */
 static inline bool gn_key_names_nodes(const struct gn_key *k)

@@ -112,17 +112,8 @@ int64_t gn_trace_find(const struct gn_trace *t, int64_t time)
 	const int64_t period = t->values[t->n - 1], ms = -floor_div(-time, MS);
 	/* A multiple of the period belongs to the repetition that ends there, not to the one that begins. */
 	const int64_t repetition = time ? floor_div(ms - 1, period) : 0;
-	uint32_t low = 0, high = t->n - 1;
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (t->values[middle] < ms - repetition * period)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return repetition * t->n + low;
+	return repetition * t->n + GN_BISECT(i, 0, t->n - 1, t->values[i] < ms - repetition * period);
 }
 
 gn_dur gn_trace_max_wait(const struct gn_trace *t, uint32_t count)

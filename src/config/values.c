@@ -1,12 +1,91 @@
 /* SPDX-License-Identifier: MIT */
-/* Validates a YAML tree against the key tables and decodes it into typed values. */
+/*
+ * Validates a YAML tree against the key tables and decodes it into typed values. An unknown key is reported
+ * with a hint at the intended one.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "config/decode.h"
 #include "config/keys.h"
+#include "config/network_keys.h"
 #include "config/scalar.h"
 #include "config/selector_keys.h"
+
+/* Looks up keys in a schema and explains unknown keys with a hint at the intended one. */
+
+const struct gn_key *gn_key_find(const struct gn_schema *s, const char *name)
+{
+	for (size_t i = 0; i < s->n; i++) {
+		if (!strcmp(s->keys[i].name, name))
+			return &s->keys[i];
+	}
+	return NULL;
+}
+
+const struct gn_key *gn_key_find_synonym(const struct gn_schema *s, const char *word)
+{
+	for (size_t i = 0; i < s->n; i++) {
+		if (gn_has_word(s->keys[i].synonyms, word))
+			return &s->keys[i];
+	}
+	return NULL;
+}
+
+/* Return the name of a related map that accepts the key @name, such as "gossip" for a protocol parameter,
+ * or NULL. */
+static const char *owner_of(const struct gn_schema *s, const char *name)
+{
+	if (s == &gn_node_schema && gn_key_find(&gn_port_schema, name))
+		return gn_port_schema.what;
+	if (s == &gn_node_schema && gn_has_word("lan routing", name))
+		return "the top level of the file";
+	if (s == &gn_port_schema && gn_key_find(&gn_node_schema, name))
+		return gn_node_schema.what;
+	for (size_t i = 0; i < s->n; i++) {
+		const struct gn_schema *inner = s->keys[i].inner;
+
+		if (inner && (gn_key_find(inner, name) || gn_has_word(s->keys[i].extra_keys, name)))
+			return inner->what;
+	}
+	return NULL;
+}
+
+/* Inside braces, YAML reads `count 8` and `count:8` as a single key. */
+static bool lacks_separator(const struct gn_schema *s, const char *key, size_t word)
+{
+	for (size_t i = 0; key[word] && i < s->n; i++) {
+		if (strlen(s->keys[i].name) == word && !strncmp(s->keys[i].name, key, word))
+			return true;
+	}
+	return false;
+}
+
+void gn_key_report_unknown(const struct gn_schema *s, const struct gn_yaml *y, struct gn_diagnostics *diag)
+{
+	const size_t word = strcspn(y->key, ": ");
+	const struct gn_key *other = gn_key_find_synonym(s, y->key);
+	const char *owner = owner_of(s, y->key), *nearest;
+	struct gn_word_list list = { .n = 0 };
+
+	if (lacks_separator(s, y->key, word)) {
+		gn_diag_error(diag, y->key_loc, "expected a colon and a space after the key %.*s", (int)word,
+			      y->key);
+	} else if (other) {
+		gn_diag_error(diag, y->key_loc, GN_SYNONYM_FORMAT, y->key, other->name, other->help);
+	} else if (owner) {
+		gn_diag_error(diag, y->key_loc, "key \"%s\" is not valid here; it belongs in %s", y->key,
+			      owner);
+	} else if (*(nearest = GN_SUGGEST(diag, y->key, s->keys, s->n, name))) {
+		gn_diag_error(diag, y->key_loc, "unknown key \"%s\"%s", y->key, nearest);
+	} else {
+		for (size_t i = 0; i < s->n; i++)
+			gn_word_list_add(&list, s->keys[i].name);
+		gn_diag_error(diag, y->key_loc, "unknown key \"%s\"; the valid keys of %s are %s", y->key,
+			      s->what, list.text);
+	}
+}
 
 struct walk {
 	struct gn_arena *arena;
@@ -66,11 +145,6 @@ static const char *const type_descriptions[] = {
 	[GN_TYPE_VALUES] = "a single value or a list of values",
 	[GN_TYPE_STRING_MAP] = "a map (name: value)",
 };
-
-static const char *next_word(const void *ctx, size_t i)
-{
-	return ((const char *const *)ctx)[i];
-}
 
 /* List the units of quantity @q, each prefixed with @number. */
 static void list_units(struct gn_word_list *t, enum gn_quantity q, const char *number)
@@ -202,7 +276,7 @@ static bool decode_choice(struct walk *w, const struct gn_key *k, const struct g
 		}
 		gn_word_list_add(&list, k->choices[n]);
 	}
-	const char *nearest = gn_diag_suggest(w->diag, y->text, next_word, k->choices, n);
+	const char *nearest = gn_diag_suggest_among(w->diag, y->text, k->choices, n, sizeof(*k->choices));
 	const char *or_path = k->type == GN_TYPE_DISTRIBUTION ? ", or a table path that contains a slash"
 			      : k->field == GN_SHAPE_QUEUE
 				      ? "; the key \"limit\" sets the length of the queue"
@@ -375,9 +449,7 @@ static bool decode_selector(struct walk *w, const struct gn_yaml *y, struct gn_f
 	struct gn_raw_selector *raw = f->items = gn_arena_alloc(w->arena, sizeof(*raw));
 
 	f->text = "";
-	if (gn_diag_oom(w->diag, raw))
-		return false;
-	walk_map(w, gn_schema_selector(), y, raw);
+	walk_map(w, &gn_selector_schema, y, raw);
 	return !raw->raw.bad;
 }
 
@@ -398,8 +470,6 @@ static bool decode_references(struct walk *w, const struct gn_key *k, const stru
 	}
 	struct gn_field *items = gn_arena_alloc(w->arena, n * sizeof(*items));
 
-	if (gn_diag_oom(w->diag, items))
-		return false;
 	uint32_t i = 0;
 
 	for (const struct gn_yaml *item = single ? y : y->first; item && i < n; item = item->next, i++) {
@@ -409,7 +479,7 @@ static bool decode_references(struct walk *w, const struct gn_key *k, const stru
 			good &= decode_selector(w, item, &items[i]);
 		else if (item->kind != GN_YAML_SCALAR || gn_yaml_is_null(item))
 			good = wrong_type(w, k, item);
-		else if (k->type != GN_TYPE_COMMAND)
+		else if (k->type != GN_TYPE_COMMAND && !k->multiline)
 			good &= gn_scalar_line(item, k->name, w->diag);
 	}
 	f->items = items;
@@ -428,8 +498,6 @@ static bool decode_string_map(struct walk *w, const struct gn_key *k, const stru
 
 	if (y->kind != GN_YAML_MAP && y->kind != GN_YAML_LIST)
 		return wrong_type(w, k, y);
-	if (gn_diag_oom(w->diag, items))
-		return false;
 	f->items = items;
 	for (const struct gn_yaml *item = y->first; item; item = item->next, f->n++) {
 		items[f->n] = (struct gn_field){ .at = item, .text = item->text };
@@ -459,8 +527,6 @@ static bool decode_parts(struct walk *w, const struct gn_key *k, const struct gn
 		return wrong_type(w, k, y);
 	struct gn_field *items = gn_arena_alloc(w->arena, n * sizeof(*items));
 
-	if (gn_diag_oom(w->diag, items))
-		return false;
 	f->items = items;
 	for (const struct gn_yaml *item = single ? y : y->first; item && f->n < n;
 	     item = item->next, f->n++) {
@@ -478,8 +544,6 @@ static bool add_weight(struct walk *w, const struct gn_key *k, const struct gn_y
 	};
 	struct gn_yaml *name = gn_arena_alloc(w->arena, sizeof(*name));
 	struct gn_field *item = (struct gn_field *)f->items + f->n++, number = { .number = GN_DECIMAL_ONE };
-	if (gn_diag_oom(w->diag, name))
-		return false;
 	/* If the name is a map key, errors about the name must point at the key. */
 	*name = (struct gn_yaml){ .kind = GN_YAML_SCALAR, .text = y->key, .loc = y->key_loc };
 	item->at = y->key ? name : y;
@@ -503,8 +567,6 @@ static bool decode_weights(struct walk *w, const struct gn_key *k, const struct 
 	for (const struct gn_yaml *item = y->first; item; item = item->next)
 		n += item->n;
 	f->items = gn_arena_alloc(w->arena, n * sizeof(struct gn_field));
-	if (gn_diag_oom(w->diag, f->items))
-		return false;
 	for (const struct gn_yaml *item = y->first; item; item = item->next) {
 		if (item->kind != GN_YAML_MAP || item->key)
 			good &= add_weight(w, k, item, f);
@@ -546,8 +608,6 @@ static bool decode_maps(struct walk *w, const struct gn_key *k, const struct gn_
 		return true;
 	char *items = gn_arena_alloc(w->arena, n * k->inner->size);
 
-	if (gn_diag_oom(w->diag, items))
-		return false;
 	for (const struct gn_yaml *item = single ? y : y->first; item && i < n; item = item->next, i++)
 		walk_item(w, k->inner, item, items + i * k->inner->size);
 	f->items = items;
@@ -558,8 +618,6 @@ static bool decode_map(struct walk *w, const struct gn_key *k, const struct gn_y
 {
 	struct gn_raw *raw = gn_arena_alloc(w->arena, k->inner->size);
 
-	if (gn_diag_oom(w->diag, raw))
-		return false;
 	walk_map(w, k->inner, y && y->kind == GN_YAML_MAP ? y : NULL, raw);
 	f->items = raw;
 	f->n = 1;
@@ -587,7 +645,8 @@ static bool decode(struct walk *w, const struct gn_key *k, const struct gn_yaml 
 	case GN_TYPE_PAIR:
 	case GN_TYPE_COMMAND:
 	case GN_TYPE_VALUES:
-		return decode_references(w, k, y, f);
+		return k->inner && y->kind == GN_YAML_MAP ? decode_map(w, k, y, f)
+							  : decode_references(w, k, y, f);
 	case GN_TYPE_STRING_MAP:
 		return decode_string_map(w, k, y, f);
 	case GN_TYPE_PAIR_OR_NETWORK:
@@ -621,8 +680,9 @@ static void decode_default(struct walk *w, const struct gn_schema *s, const stru
 
 static bool inner_is_bad(const struct gn_key *k, const struct gn_field *f)
 {
-	bool is_list =
-		k->type == GN_TYPE_MAPS || k->type == GN_TYPE_MAPS_OR_MAP || k->type == GN_TYPE_STRING_MAP;
+	bool is_list = k->type == GN_TYPE_MAPS || k->type == GN_TYPE_MAPS_OR_MAP ||
+		       k->type == GN_TYPE_STRING_MAP ||
+		       (f->at && f->at->kind != GN_YAML_MAP && k->type == GN_TYPE_REFERENCES);
 
 	return k->inner && !is_list && f->items && ((const struct gn_raw *)f->items)->bad;
 }
@@ -633,12 +693,12 @@ static void walk_map(struct walk *w, const struct gn_schema *s, const struct gn_
 	const bool outer_selectors = w->selectors;
 	struct gn_raw *raw = ret;
 
-	w->selectors = s == gn_schema_action();
+	w->selectors = s == &gn_action_schema;
 	if (y)
 		raw->loc = y->loc;
 	for (const struct gn_yaml *child = y ? y->first : NULL; child; child = child->next) {
 		/* Other keys in `gossip:` may be parameters of the protocol, which is resolved later. */
-		if (s == gn_schema_gossip() || gn_key_find(s, child->key))
+		if (s == &gn_gossip_schema || gn_key_find(s, child->key))
 			continue;
 		gn_key_report_unknown(s, child, w->diag);
 		raw->bad = true;
@@ -667,15 +727,14 @@ int gn_schema_each(const struct gn_schema *s, const struct gn_yaml *list, struct
 	struct gn_arena arena = { 0 }, item_arena = { 0 };
 	char *defaults = gn_arena_alloc(&arena, s->size), *decoded = gn_arena_alloc(&arena, s->size);
 	struct walk w = { .arena = &arena, .diag = diag };
-	int r = defaults && decoded ? 0 : -ENOMEM;
+	int r = 0;
 
-	if (!r)
-		walk_map(&w, s, NULL, defaults);
+	walk_map(&w, s, NULL, defaults);
 	w = (struct walk){ .arena = &item_arena, .diag = diag, .list_schema = s, .defaults = defaults };
 	for (const struct gn_yaml *item = list ? list->first : NULL; !r && item; item = item->next) {
 		memset(decoded, 0, s->size);
 		walk_item(&w, s, item, decoded);
-		r = diag->no_memory ? -ENOMEM : take(ctx, decoded);
+		r = take(ctx, decoded);
 		gn_arena_reset(&item_arena);
 	}
 	gn_arena_done(&item_arena);
@@ -699,8 +758,38 @@ void gn_schema_walk_as(const struct gn_schema *s, const struct gn_yaml *root, vo
 	walk_map(&w, s, root, ret);
 }
 
-void gn_schema_walk(const struct gn_yaml *root, struct gn_raw_topology *ret, struct gn_arena *arena,
-		    struct gn_diagnostics *diag)
+/* Looks up and formats the parameters that a gossip protocol defines. */
+
+const struct gn_parameter *gn_parameter_find(const struct gn_protocol *q, const char *name)
 {
-	gn_schema_walk_as(gn_schema_topology(), root, ret, arena, diag);
+	for (uint32_t i = 0; i < q->n_parameters; i++) {
+		if (!strcmp(q->parameters[i].name, name))
+			return &q->parameters[i];
+	}
+	return NULL;
+}
+
+const char *gn_parameter_text(const struct gn_parameter *k, int64_t value, char buf[GN_PARAMETER_TEXT])
+{
+	const char *sign = value < 0 ? "-" : "";
+	uint64_t size = value < 0 ? -(uint64_t)value : (uint64_t)value;
+	char text[GN_UNIT_TEXT];
+
+	switch (k->type) {
+	case GN_PARAMETER_WHOLE:
+	case GN_PARAMETER_MESSAGE:
+		snprintf(buf, GN_PARAMETER_TEXT, "%" PRIi64, value);
+		return buf;
+	case GN_PARAMETER_DECIMAL:
+		snprintf(buf, GN_PARAMETER_TEXT, "%s%s", sign,
+			 gn_unit_format(GN_QUANTITY_DECIMAL, size, text));
+		return buf;
+	case GN_PARAMETER_DURATION:
+		return gn_unit_format(GN_QUANTITY_DURATION, size, buf);
+	case GN_PARAMETER_CHOICE:
+		return k->choices[value];
+	case GN_PARAMETER_SWITCH:
+		return value ? "true" : "false";
+	}
+	return "";
 }

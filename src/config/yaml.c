@@ -1,14 +1,219 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds the YAML tree from libyaml's event stream. Using events instead of libyaml's document API allows
- * depth and size to be checked during parsing, and aliases to be rejected before they are expanded. */
+/* Builds and edits YAML trees, parses YAML into them with libyaml, and explains syntax errors. */
 #include "config/yaml.h"
 
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <yaml.h>
 
-#include "config/syntax.h"
 #include "util/printable.h"
 #include "util/utf8.h"
+#include "util/util.h"
+
+struct gn_yaml *gn_yaml_new(struct gn_arena *arena, enum gn_yaml_kind kind, const char *key,
+			    struct gn_location at)
+{
+	struct gn_yaml *y = gn_arena_alloc(arena, sizeof(*y));
+
+	*y = (struct gn_yaml){ .kind = kind, .key = key, .loc = at, .key_loc = at };
+	return y;
+}
+
+struct gn_yaml *gn_yaml_scalar(struct gn_yaml_reader *r, const char *key, const char *text,
+			       struct gn_location at)
+{
+	struct gn_yaml *y = gn_yaml_new(r->arena, GN_YAML_SCALAR,
+					key ? gn_arena_copy(r->arena, key, strlen(key)) : NULL, at);
+
+	y->text = gn_arena_copy(r->arena, text, strlen(text));
+	return y;
+}
+
+struct gn_yaml *gn_yaml_add(struct gn_yaml *parent, struct gn_yaml *child)
+{
+	if (child->key)
+		gn_yaml_put(parent, child);
+	else
+		gn_yaml_append(parent, child);
+	return child;
+}
+
+void gn_yaml_append(struct gn_yaml *parent, struct gn_yaml *child)
+{
+	child->next = NULL;
+	if (parent->last)
+		parent->last->next = child;
+	else
+		parent->first = child;
+	parent->last = child;
+	parent->n++;
+}
+
+void gn_yaml_put(struct gn_yaml *map, struct gn_yaml *value)
+{
+	for (struct gn_yaml **link = &map->first; *link; link = &(*link)->next) {
+		struct gn_yaml *old = *link;
+
+		if (strcmp(old->key, value->key))
+			continue;
+		value->next = old->next;
+		*link = value;
+		if (map->last == old)
+			map->last = value;
+		return;
+	}
+	gn_yaml_append(map, value);
+}
+
+void gn_yaml_remove(struct gn_yaml *map, const struct gn_yaml *child)
+{
+	struct gn_yaml *before = NULL;
+
+	for (struct gn_yaml *y = map->first; y != child; y = y->next)
+		before = y;
+	if (before)
+		before->next = child->next;
+	else
+		map->first = child->next;
+	if (map->last == child)
+		map->last = before;
+	map->n--;
+}
+
+struct gn_yaml *gn_yaml_get(const struct gn_yaml *map, const char *key)
+{
+	for (struct gn_yaml *y = map->first; y; y = y->next) {
+		if (!strcmp(y->key, key))
+			return y;
+	}
+	return NULL;
+}
+
+bool gn_yaml_is_null(const struct gn_yaml *y)
+{
+	return y->kind == GN_YAML_SCALAR && !y->quoted &&
+	       (!*y->text || !strcmp(y->text, "~") || !strcmp(y->text, "null") || !strcmp(y->text, "Null") ||
+		!strcmp(y->text, "NULL"));
+}
+
+enum { WARNINGS_MAX = 20 };
+
+void gn_yaml_warn(struct gn_yaml_reader *r, struct gn_location at, const char *fmt, ...)
+{
+	char text[1024], place[GN_LOCATION_TEXT];
+	va_list ap;
+
+	if (r->n_warnings > WARNINGS_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	if (r->n_warnings == WARNINGS_MAX)
+		snprintf(text, sizeof(text), "further warnings are not shown; resolve those above first");
+	GN_CLEANUP(gn_free_p) char *raw = gn_format("%s: %s", gn_location_text(r->diag, at, place), text);
+	GN_CLEANUP(gn_free_p) char *escaped = gn_escape(raw, "");
+
+	if (!r->warnings)
+		r->warnings = gn_arena_alloc(r->arena, (WARNINGS_MAX + 1) * sizeof(*r->warnings));
+	r->warnings[r->n_warnings++] = gn_arena_format(r->arena, "%s", escaped);
+}
+
+/* Translates libyaml's syntax errors into messages that explain how to fix the file. */
+
+enum { GN_SYNTAX_TEXT = 160 };
+
+/* Return a pointer to the position @mark in @text, which may be the end. *@ret_line receives the start of
+ * that line. */
+static const char *find_mark(const char *text, size_t n, const yaml_mark_t *mark, const char **ret_line)
+{
+	const char *end = text + n, *s = text;
+
+	for (size_t line = 0; line < mark->line && s < end; line++) {
+		const char *newline = memchr(s, '\n', (size_t)(end - s));
+
+		s = newline ? newline + 1 : end;
+	}
+	*ret_line = s;
+	for (size_t col = 0; col < mark->column && s < end; col++) {
+		do
+			s++;
+		while (s < end && (*s & 0xc0) == 0x80);
+	}
+	return s;
+}
+
+/* Explain the error from the character at which the parser stopped. Return: NULL if the character gives no
+ * clue. */
+static const char *explain_character(const char *problem, const char *text, size_t n, const yaml_mark_t *mark,
+				     char buf[GN_SYNTAX_TEXT])
+{
+	const bool begins = strstr(problem, "cannot start any token");
+	const char *line, *at = find_mark(text, n, mark, &line);
+	const char c = at < text + n ? *at : '\0';
+
+	if ((begins && c == '\t') || strstr(problem, "tab character"))
+		return "this line is indented with a tab; YAML requires spaces";
+	if (strstr(problem, "mapping values are not allowed"))
+		return memmem(line, (size_t)(at - line), ": ", 2)
+			       ? "a string that contains a colon must be quoted"
+			       : "this line is indented too far, or a colon above "
+				 "it is not followed by a space";
+	if (begins && text + n - at >= 3 && !memcmp(at, "```", 3))
+		return "``` is a Markdown code fence; delete this line";
+	if (begins)
+		snprintf(buf, GN_SYNTAX_TEXT, "a string that starts with %c must be quoted", c);
+	else if (strstr(problem, "expected key") && (c == ']' || c == '}'))
+		snprintf(buf, GN_SYNTAX_TEXT, "unmatched %c", c);
+	else
+		return NULL;
+	return buf;
+}
+
+/* Return a readable explanation of the syntax error at which parser @y stopped, in @buf or as a string
+ * constant. @text is the parser's whole input. */
+static const char *syntax_explain(const yaml_parser_t *y, const char *text, size_t n,
+				  char buf[GN_SYNTAX_TEXT])
+{
+	static const struct {
+		const char *problem, *message;
+		bool line; /* append the line number at which the enclosing construct starts */
+	} known[] = {
+		{ "expected key", "the indentation does not match the rest of the map that starts on line",
+		  true },
+		{ "expected '-' indicator",
+		  "the indentation does not match the rest of the list that starts on line", true },
+		{ "expected node content", "a value is missing before this position", false },
+		{ "expected ',' or ']'", "expected a comma or the closing ] of the list that starts on line",
+		  true },
+		{ "expected ',' or '}'", "expected a comma or the closing } of the map that starts on line",
+		  true },
+		{ "expected ':'", "expected a colon after the key on line", true },
+		{ "unexpected end of stream", "missing closing quote for the string that starts on line",
+		  true },
+		{ "unknown escape character",
+		  "unknown escape sequence in double quotes; write \\\\ for "
+		  "a backslash, or use single quotes",
+		  false },
+	};
+	const char *problem = y->problem ? y->problem : "syntax error";
+	const char *message = explain_character(problem, text, n, &y->problem_mark, buf);
+
+	for (size_t i = 0; !message && i < GN_ARRAY_LEN(known); i++) {
+		if (!strstr(problem, known[i].problem))
+			continue;
+		message = known[i].message;
+		if (known[i].line) {
+			snprintf(buf, GN_SYNTAX_TEXT, "%s %zu", known[i].message, y->context_mark.line + 1);
+			message = buf;
+		}
+	}
+	return message ? message : problem;
+}
+
+/* Builds the YAML tree from libyaml's event stream. Using events instead of libyaml's document API allows
+ * depth and size to be checked during parsing, and aliases to be rejected before they are expanded. */
 
 /* A topology nests about five levels deep, with about twenty keys per map. These limits bound the cost of
  * malicious input. */
@@ -94,61 +299,6 @@ static bool check_characters(struct parse *p, const char *text, size_t n)
 	return true;
 }
 
-struct gn_yaml *gn_yaml_get(const struct gn_yaml *map, const char *key)
-{
-	for (struct gn_yaml *y = map->first; y; y = y->next) {
-		if (!strcmp(y->key, key))
-			return y;
-	}
-	return NULL;
-}
-
-void gn_yaml_append(struct gn_yaml *parent, struct gn_yaml *child)
-{
-	child->next = NULL;
-	if (parent->last)
-		parent->last->next = child;
-	else
-		parent->first = child;
-	parent->last = child;
-	parent->n++;
-}
-
-bool gn_yaml_is_null(const struct gn_yaml *y)
-{
-	return y->kind == GN_YAML_SCALAR && !y->quoted &&
-	       (!*y->text || !strcmp(y->text, "~") || !strcmp(y->text, "null") || !strcmp(y->text, "Null") ||
-		!strcmp(y->text, "NULL"));
-}
-
-static struct gn_yaml *new_node(struct gn_yaml_reader *r, enum gn_yaml_kind kind, struct gn_location at)
-{
-	struct gn_yaml *y = gn_arena_alloc(r->arena, sizeof(*y));
-
-	if (gn_diag_oom(r->diag, y))
-		return NULL;
-	y->kind = kind;
-	y->loc = at;
-	return y;
-}
-
-struct gn_yaml *gn_yaml_scalar(struct gn_yaml_reader *r, const char *key, const char *text,
-			       struct gn_location at)
-{
-	struct gn_yaml *y = new_node(r, GN_YAML_SCALAR, at);
-
-	if (!y)
-		return NULL;
-	y->key_loc = at;
-	y->key = key ? gn_arena_copy(r->arena, key, strlen(key)) : NULL;
-	y->text = gn_arena_copy(r->arena, text, strlen(text));
-	if ((key && !y->key) || !y->text) {
-		r->diag->no_memory = true;
-		return NULL;
-	}
-	return y;
-}
-
 /* The keys of some maps are names that the user chooses, of which a Compose service can have many. */
 static uint32_t keys_max(const struct gn_yaml *map)
 {
@@ -203,10 +353,6 @@ static const char *scalar_text(struct parse *p, const yaml_event_t *e)
 	const size_t n = e->data.scalar.length;
 	const char *text = gn_arena_copy(p->r->arena, (const char *)e->data.scalar.value, n);
 
-	if (!text) {
-		p->r->diag->no_memory = p->stop = true;
-		return NULL;
-	}
 	if (strlen(text) == n && !(expects_key(p) && gn_has_control(text)))
 		return text;
 	gn_diag_error(p->r->diag, location_of(p, &e->start_mark),
@@ -252,13 +398,8 @@ static void apply_properties(struct parse *p, struct gn_yaml *y, const void *anc
 	if (!anchor)
 		return;
 	struct anchor *a = gn_arena_alloc(p->r->arena, sizeof(*a));
-	const char *name = gn_arena_copy(p->r->arena, anchor, strlen(anchor));
 
-	if (gn_diag_oom(p->r->diag, a && name)) {
-		p->stop = true;
-		return;
-	}
-	*a = (struct anchor){ p->anchors, name, y };
+	*a = (struct anchor){ p->anchors, gn_arena_copy(p->r->arena, anchor, strlen(anchor)), y };
 	p->anchors = a;
 }
 
@@ -278,19 +419,13 @@ static void on_scalar(struct parse *p, const yaml_event_t *e)
 	const char *text = scalar_text(p, e);
 
 	reject_properties(p, &e->start_mark, e->data.scalar.anchor, e->data.scalar.tag);
-	if (!text)
-		return;
 	if (expects_key(p) && !p->documents) {
 		p->stack[p->depth - 1].key = text;
 		p->stack[p->depth - 1].key_place = location_of(p, &e->start_mark);
 		return;
 	}
-	struct gn_yaml *y = new_node(p->r, GN_YAML_SCALAR, location_of(p, &e->start_mark));
+	struct gn_yaml *y = gn_yaml_new(p->r->arena, GN_YAML_SCALAR, NULL, location_of(p, &e->start_mark));
 
-	if (!y) {
-		p->stop = true;
-		return;
-	}
 	y->text = text;
 	y->quoted = e->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 	y->block = e->data.scalar.style == YAML_LITERAL_SCALAR_STYLE ||
@@ -314,12 +449,8 @@ static void on_start(struct parse *p, enum gn_yaml_kind kind, const yaml_mark_t 
 		p->stop = true;
 		return;
 	}
-	struct gn_yaml *y = new_node(p->r, kind, location_of(p, at));
+	struct gn_yaml *y = gn_yaml_new(p->r->arena, kind, NULL, location_of(p, at));
 
-	if (!y) {
-		p->stop = true;
-		return;
-	}
 	if (p->documents)
 		apply_properties(p, y, anchor, tag);
 	add_value(p, y);
@@ -347,14 +478,14 @@ static void resolve_alias(struct parse *p, const yaml_event_t *e)
 	for (; a && strcmp(a->name, name); a = a->previous)
 		p->comparisons++;
 	const char *error = alias_error(p, a);
-	struct gn_yaml *y = error ? NULL : new_node(p->r, GN_YAML_BAD, at);
 
-	if (error)
+	if (error) {
 		gn_diag_error(p->r->diag, at, "the alias *%.60s %s", name, error);
-	if (!y) {
 		p->stop = true;
 		return;
 	}
+	struct gn_yaml *y = gn_yaml_new(p->r->arena, GN_YAML_BAD, NULL, at);
+
 	*y = *a->node;
 	y->key = NULL;
 	add_node(p, y);
@@ -369,10 +500,7 @@ static void on_alias(struct parse *p, const yaml_event_t *e)
 		p->stop = true;
 		return;
 	}
-	struct gn_yaml *y = new_node(p->r, GN_YAML_BAD, location_of(p, &e->start_mark));
-
-	if (y)
-		add_value(p, y);
+	add_value(p, gn_yaml_new(p->r->arena, GN_YAML_BAD, NULL, location_of(p, &e->start_mark)));
 }
 
 static void on_event(struct parse *p, const yaml_event_t *e)
@@ -422,7 +550,7 @@ static void report_syntax_error(struct parse *p, const yaml_parser_t *y)
 		p->r->diag->no_memory = true;
 	else
 		gn_diag_error(p->r->diag, location_of(p, &y->problem_mark), "invalid YAML: %s",
-			      gn_syntax_explain(y, p->text, p->n, buf));
+			      syntax_explain(y, p->text, p->n, buf));
 }
 
 static void parse_events(struct parse *p, yaml_parser_t *y)
@@ -457,8 +585,10 @@ static bool parse_text(struct parse *p, const char *text, size_t n)
 
 	p->text = text += mark;
 	p->n = n -= mark;
-	if (!check_characters(p, text, n) || gn_diag_oom(p->r->diag, yaml_parser_initialize(&y)))
+	if (!check_characters(p, text, n))
 		return false;
+	if (!yaml_parser_initialize(&y))
+		gn_out_of_memory();
 	yaml_parser_set_encoding(&y, YAML_UTF8_ENCODING);
 	yaml_parser_set_input_string(&y, (const unsigned char *)text, n);
 	parse_events(p, &y);
@@ -483,7 +613,6 @@ struct gn_yaml *gn_yaml_parse_stream(struct gn_yaml_reader *r, const char *text,
 	struct parse p = { .r = r, .source = source };
 	const size_t errors = gn_diag_count(r->diag);
 
-	p.documents = new_node(r, GN_YAML_LIST, location_at(&p, 0, 0));
-	return p.documents && parse_text(&p, text, n) && gn_diag_count(r->diag) == errors ? p.documents
-											  : NULL;
+	p.documents = gn_yaml_new(r->arena, GN_YAML_LIST, NULL, location_at(&p, 0, 0));
+	return parse_text(&p, text, n) && gn_diag_count(r->diag) == errors ? p.documents : NULL;
 }

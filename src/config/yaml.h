@@ -121,13 +121,11 @@ struct gn_yaml *gn_yaml_parse_stream(struct gn_yaml_reader *r, const char *text,
 /*
  * Resolve the file path that the YAML scalar @written contains. A relative path is interpreted relative to
  * the directory of the YAML file that contains the scalar. If the scalar comes from a --set option,
- * gn_load_options.sets_from takes the place of that file. Return: a string that the caller frees, or NULL
- * if out of memory.
+ * gn_load_options.sets_from takes the place of that file. Return: a string that the caller frees.
  */
 char *gn_yaml_resolve_path(const struct gn_diagnostics *r, const struct gn_yaml *written);
 
-/* Resolve a file path like gn_yaml_resolve_path(), but allocate the result in the reader's arena. Return:
- * NULL if out of memory, which is also recorded in the diagnostics. */
+/* Resolve a file path like gn_yaml_resolve_path(), but allocate the result in the reader's arena. */
 const char *gn_yaml_path(struct gn_yaml_reader *r, const struct gn_yaml *written);
 
 /*
@@ -147,15 +145,21 @@ FILE *gn_yaml_open_named(struct gn_yaml_reader *r, const struct gn_yaml *named, 
 struct gn_yaml *gn_yaml_get(const struct gn_yaml *map, const char *key);
 /* Append @child to the list or map @parent. Both nodes must be allocated in the same arena. */
 void gn_yaml_append(struct gn_yaml *parent, struct gn_yaml *child);
-/* Create a YAML scalar node with the value @text, the map key @key and the source location @at. Return:
- * NULL if out of memory, which is also recorded in the diagnostics. */
+/* Create an empty node at the source location @at. @key, which is NULL in a list, is borrowed. */
+struct gn_yaml *gn_yaml_new(struct gn_arena *arena, enum gn_yaml_kind kind, const char *key,
+			    struct gn_location at);
+
+/* Add @child with gn_yaml_put() if it has a key, and otherwise with gn_yaml_append(). Return: @child. */
+struct gn_yaml *gn_yaml_add(struct gn_yaml *parent, struct gn_yaml *child);
+
+/* Create a YAML scalar node with the value @text, the map key @key and the source location @at. */
 struct gn_yaml *gn_yaml_scalar(struct gn_yaml_reader *r, const char *key, const char *text,
 			       struct gn_location at);
 /* Insert @value into @map, replacing the child that has the same key, if any. */
 void gn_yaml_put(struct gn_yaml *map, struct gn_yaml *value);
 void gn_yaml_remove(struct gn_yaml *map, const struct gn_yaml *child); /* @child must be in @map */
 
-/* Serialize the tree as YAML. Return: a string that the caller frees, or NULL if out of memory. */
+/* Serialize the tree as YAML. Return: a string that the caller frees, or NULL if libyaml fails. */
 char *gn_yaml_emit(const struct gn_yaml *root);
 
 /* Serialize the tree like gn_yaml_emit(), but apply gn_join_lines() to each scalar with line breaks for

@@ -1,16 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "hunt/batch.h"
 
-#include <inttypes.h>
-#include <string.h>
-
-#include "store/directory.h"
-#include "store/tree.h"
-#include "study/cores.h"
-
-#define SCRATCH "scratch" /* holds one directory for each live trial in progress */
-
-enum { REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
+#include "study/execution/pool.h"
 
 struct batch {
 	struct gn_study_work work; /* the public part; must be the first member */
@@ -20,13 +11,12 @@ struct batch {
 
 static int execute(const struct gn_study_work *w, uint32_t i, struct gn_buffer *reply, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *scratch = gn_format("%s/" SCRATCH "/%" PRIu32, w->dir, i);
 	struct gn_trial_outcome o = { 0 };
-	const int r = scratch ? gn_trial_run(w->batch->subject, &w->batch->trials[i], scratch, &o, err) : 0;
+	const int r = gn_trial_run(w->batch->subject, &w->batch->trials[i], NULL, &o, err);
 
 	if (r)
 		return r;
-	return scratch && gn_buffer_add(reply, (const char *)&o, sizeof(o), SIZE_MAX)
+	return gn_buffer_add(reply, (const char *)&o, sizeof(o), SIZE_MAX)
 		       ? 0
 		       : gn_fail(err, -ENOMEM, "out of memory");
 }
@@ -48,13 +38,7 @@ static int store(struct gn_study_work *w, uint32_t i, void *reply, struct gn_err
 
 static int fail_run(const struct gn_study_work *w, uint32_t i, int code, const char *why, struct gn_err *err)
 {
-	const struct gn_trial *t = &w->batch->trials[i];
-
-	gn_fail(err, code, "the run with seed %" PRIu64 " failed: %s; its faults: %s", t->seed, why,
-		t->faults && *t->faults ? t->faults : "none");
-	for (char *end; err && (end = strchr(err->text, '\n'));)
-		*end = ' ';
-	return code;
+	return gn_trial_fail(&w->batch->trials[i], code, why, err);
 }
 
 static bool should_continue(struct gn_study_work *w)
@@ -67,7 +51,6 @@ static bool should_continue(struct gn_study_work *w)
 
 static const struct gn_work_type trial_type = {
 	.name = "hunt",
-	.live_in_parallel = true,
 	.closes_files = true,
 	.execute = execute,
 	.store = store,
@@ -75,34 +58,18 @@ static const struct gn_work_type trial_type = {
 	.should_continue = should_continue,
 };
 
-/* The processes of a killed trial may still create files for a moment. */
-static void remove_scratch(const char *path)
-{
-	gn_tree_remove(path);
-	for (int i = 0; i < REMOVE_TRIES && !access(path, F_OK); i++) {
-		usleep(REMOVE_WAIT_US);
-		gn_tree_remove(path);
-	}
-}
-
 static int run_locally(struct gn_study_work *w, struct gn_err *err)
 {
 	const uint32_t wanted =
 		GN_MIN(GN_MAX(w->batch->parallel, 1u), GN_MIN(w->batch->n, GN_STUDY_WORKERS_MAX));
-	GN_CLEANUP(gn_free_p) char *scratch = gn_format("%s/" SCRATCH, w->dir);
 	struct gn_study_worker workers[GN_STUDY_WORKERS_MAX];
 	uint32_t n = 0;
-
-	if (!scratch)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	remove_scratch(scratch);
-	int r = w->batch->subject->options.live ? gn_mkdir_parents(scratch, err) : 0;
+	int r = 0;
 
 	while (!r && n < wanted)
 		r = gn_study_worker_start(&workers[n++], w, err);
 	r = r ? r : gn_study_run_locally(workers, n, w, err);
 	gn_study_workers_stop(workers, n);
-	remove_scratch(scratch);
 	return r;
 }
 
@@ -112,11 +79,9 @@ static int hash_batch(const struct gn_trial_batch *b, uint64_t *ret, struct gn_e
 	const int r = gn_subject_hash(b->subject, ret, err);
 
 	for (const struct gn_trial *t = b->trials; !r && t < b->trials + b->n; t++) {
-		const uint64_t numbers[] = { t->seed, t->duration, t->keep != NULL };
+		const uint64_t key = gn_trial_key(t, t->keep != NULL);
 
-		*ret = gn_hash_bytes(*ret, numbers, sizeof(numbers));
-		if (t->faults)
-			*ret = gn_hash_bytes(*ret, t->faults, strlen(t->faults));
+		*ret = gn_hash_bytes(*ret, &key, sizeof(key));
 	}
 	return r;
 }
@@ -143,8 +108,8 @@ int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err)
 				      .points = &point,
 				      .n_points = 1,
 				      .n_runs = b->n };
-	GN_CLEANUP(gn_free_p) uint32_t *runs = calloc(b->n, sizeof(*runs));
-	GN_CLEANUP(gn_free_p) uint8_t *has = calloc(b->n, sizeof(*has));
+	GN_CLEANUP(gn_free_p) uint32_t *runs = gn_alloc(b->n, sizeof(*runs));
+	GN_CLEANUP(gn_free_p) uint8_t *has = gn_alloc(b->n, sizeof(*has));
 	struct batch state = { .work = { .type = &trial_type,
 					 .batch = b,
 					 .plan = &plan,
@@ -154,8 +119,6 @@ int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err)
 			       .has = has };
 	int r;
 
-	if (!runs || !has)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < b->n; i++)
 		runs[i] = i;
 	if (!is_remote(b))

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes a batch of trials in parallel, on the local cores or with the remote executor of a study. */
+/* Executes a batch of trials with the remote executor of a study, or simulates it on the local cores. */
 #ifndef GN_HUNT_BATCH_H
 #define GN_HUNT_BATCH_H
 
 #include "hunt/trial.h"
-#include "study/work.h"
+#include "study/execution/work.h"
 
 struct gn_trial_batch {
 	const struct gn_subject *subject;
@@ -21,7 +21,7 @@ struct gn_trial_batch {
 	bool (*should_continue)(void *context);
 };
 
-/* Local trials start in ascending order. No process or scratch directory is left afterward. Return: enum
+/* Local trials start in ascending order. No process is left afterward. Return: enum
  * gn_study_ending or -Exxx. */
 int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err);
 

@@ -11,7 +11,7 @@
 enum { ATTEMPTS = 8, MUTATION_ATTEMPTS = 200, SEARCH_ATTEMPTS = 5000 };
 
 struct draw {
-	const struct gn_space_state *s;
+	const struct gn_space *s;
 	const struct gn_topology *t;
 	struct gn_rand *random;
 	struct gn_faults *faults;
@@ -46,15 +46,13 @@ static uint64_t log_uniform(struct draw *d, uint64_t low, uint64_t high)
 
 static enum gn_drawn_kind draw_kind(struct draw *d)
 {
-	/* A simulated hunt has enough runs to combine the rare kinds too. */
-	const bool equal = !d->s->live && chance(d, 40);
+	/* A live hunt has too few runs for any kind to be rare. */
+	const bool equal = d->s->live || chance(d, 40);
 	uint32_t total = 0;
 	enum gn_drawn_kind kind = 0;
 
 	for (enum gn_drawn_kind k = 0; k < GN_DRAWN_KINDS; k++) {
-		const uint32_t weight = !(d->s->space.kinds & 1u << k) ? 0
-					: equal			       ? 1
-								       : gn_kind_rows[k].weight;
+		const uint32_t weight = !(d->s->kinds & 1u << k) ? 0 : equal ? 1 : gn_kind_rows[k].weight;
 
 		total += weight;
 		if (weight && below(d, total) < weight)
@@ -68,7 +66,7 @@ static enum gn_drawn_kind draw_kind(struct draw *d)
 /* Return a time shortly before or after @anchor, within the window. */
 static gn_time draw_near(struct draw *d, gn_time anchor, uint32_t percent_before)
 {
-	const struct gn_space *s = &d->s->space;
+	const struct gn_space *s = d->s;
 	const uint64_t least = d->s->live ? 10 : 1,
 		       most = GN_MAX(d->burst ? d->burst : (s->until - s->from) / GN_MSEC / 2, least);
 	const gn_dur offset = (chance(d, d->burst ? 70 : 10) ? uniform(d, 0, most)
@@ -81,7 +79,7 @@ static gn_time draw_near(struct draw *d, gn_time anchor, uint32_t percent_before
 
 static gn_time draw_time(struct draw *d)
 {
-	const struct gn_space *s = &d->s->space;
+	const struct gn_space *s = d->s;
 	const uint32_t roll = below(d, 100);
 
 	if (roll < (d->burst ? 90u : 35u) && d->faults->n) {
@@ -100,11 +98,9 @@ static gn_time draw_time(struct draw *d)
 
 static void draw_duration(struct draw *d, struct gn_drawn_fault *f)
 {
-	const struct gn_space *s = &d->s->space;
-	const gn_time start = f->at + (gn_has_role(&f->targets) ? d->s->role_wait : 0);
+	const struct gn_space *s = d->s;
 	const uint64_t low = s->shortest / GN_MSEC;
-	const uint64_t high =
-		GN_MAX(GN_MIN(d->s->longest, s->until - GN_MIN(start, s->until)) / GN_MSEC, low);
+	const uint64_t high = GN_MAX(GN_MIN(d->s->longest, gn_fault_room(s, f)) / GN_MSEC, low);
 	const gn_time end = draw_time(d);
 	const uint32_t roll = below(d, 100);
 
@@ -188,6 +184,11 @@ static void draw_peers(struct draw *d, struct gn_drawn_fault *f)
 
 	if (!f->targets.n || roll < 40)
 		return;
+	if (gn_is_role(first) && roll >= 70) {
+		for (uint32_t i = 0; i < d->s->n_targets; i++)
+			gn_targets_add(&f->peers, d->s->targets[i]);
+		return;
+	}
 	if (gn_is_role(first)) {
 		gn_targets_add(&f->peers, first == GN_TARGET_LEADER ? GN_TARGET_FOLLOWER : GN_TARGET_LEADER);
 		return;
@@ -229,7 +230,7 @@ static void draw_link(struct draw *d, struct gn_drawn_fault *f)
 
 static void draw_targets(struct draw *d, struct gn_drawn_fault *f)
 {
-	const struct gn_space_state *s = d->s;
+	const struct gn_space *s = d->s;
 	const enum gn_fault_scope scope = gn_kind_rows[f->kind].scope;
 	const uint32_t roll = below(d, 100), half = GN_MAX(s->n_targets / 2, 1u);
 
@@ -263,7 +264,7 @@ static void draw_event(struct draw *d)
 
 static struct draw start(const struct gn_space *s, struct gn_rand *random, struct gn_faults *faults)
 {
-	struct draw d = { .s = gn_state_of(s), .t = s->topology, .random = random, .faults = faults };
+	struct draw d = { .s = s, .t = s->topology, .random = random, .faults = faults };
 	const uint64_t window = (s->until - s->from) / GN_MSEC;
 
 	draw_event(&d);
@@ -287,24 +288,46 @@ static bool try_add(struct draw *d, enum gn_drawn_kind kind)
 	draw_targets(d, &f);
 	draw_duration(d, &f);
 	d->faults->all[d->faults->n++] = f;
-	if (gn_space_contains(&d->s->space, d->faults))
+	if (gn_space_contains(d->s, d->faults))
 		return true;
 	d->faults->n--;
 	return false;
 }
 
-bool gn_space_can_draw(const struct gn_space_state *s, enum gn_drawn_kind kind)
+bool gn_space_can_draw(const struct gn_space *s, enum gn_drawn_kind kind)
 {
 	struct gn_faults faults = { .n = 0 };
 	struct gn_rand random;
 
 	gn_rand_init(&random, 0, GN_RAND_SCHEDULE, kind);
 	for (int i = 0; i < SEARCH_ATTEMPTS && !faults.n; i++) {
-		struct draw d = start(&s->space, &random, &faults);
+		struct draw d = start(s, &random, &faults);
 
 		try_add(&d, kind);
 	}
 	return faults.n;
+}
+
+/* Let some faults wait for a trigger. A loss of data depends most on its moment. */
+static void draw_triggers(struct draw *d)
+{
+	for (struct gn_drawn_fault *f = d->faults->all; f < d->faults->all + d->faults->n; f++) {
+		const struct gn_drawn_fault timed = *f;
+
+		if (!chance(d, f->kind == GN_DRAWN_LOSE_DATA || d->t->hunt->has_triggers ? 60 : 20))
+			continue;
+		do
+			f->when.kind = below(d, GN_ON_OUTPUT);
+		while (!(d->s->triggers & 1u << f->when.kind));
+		f->when.count = f->when.kind == GN_ON_STATE ? 1 : (uint32_t)log_uniform(d, 1, 31);
+		f->when.client = f->when.kind == GN_ON_ACKNOWLEDGED ? below(d, d->t->n_clients) : 0;
+		if (gn_space_contains(d->s, d->faults))
+			continue;
+		f->duration -=
+			GN_MIN(f->duration, d->s->role_wait); /* so that it ends no later than before */
+		if (!gn_space_contains(d->s, d->faults))
+			*f = timed;
+	}
 }
 
 void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret)
@@ -330,6 +353,8 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 		}
 	}
 	gn_faults_sort(ret);
+	if (s->triggers)
+		draw_triggers(&(struct draw){ .s = s, .t = s->topology, .random = random, .faults = ret });
 }
 
 /* Make one random change to d->faults, which may leave the space. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Turns candidates into outcomes, through the journal and batches of trials. */
+/* Turns candidates into outcomes, through the journal and the pool or batches of trials. */
 #include <string.h>
 
 #include "hunt/batch.h"
@@ -10,11 +10,11 @@
 struct execution {
 	struct gn_hunter *h;
 	struct gn_hunter_runs *runs;
-	struct gn_trial *all;	  /* by run; owns the strings */
-	struct gn_trial *missing; /* the trials of the batch */
-	uint32_t *run_of;	  /* by trial of the batch */
-	bool *is_done;		  /* by run */
-	uint32_t retry;		  /* 0 or RETRY_BIT */
+	struct gn_trial *all;	     /* by run; owns the strings */
+	bool *is_done;		     /* by run */
+	uint32_t *attempts;	     /* by run */
+	struct gn_trial *missing;    /* the trials to execute next */
+	uint32_t *run_of, n_missing; /* by missing trial */
 };
 
 static void show_progress(struct gn_hunter *h, gn_dur spent)
@@ -50,122 +50,148 @@ static bool should_continue(void *execution)
 	return !h->error && !h->result->interrupted && spent < h->deadline;
 }
 
+/* Record that @run has an outcome, unless that outcome calls for a retry. */
+static void accept_outcome(struct execution *e, uint32_t run)
+{
+	e->is_done[run] = e->runs->outcomes[run].status != GN_TRIAL_INVALID || e->attempts[run] & RETRY_BIT;
+	e->attempts[run] |= RETRY_BIT;
+}
+
 static int on_outcome(void *execution, uint32_t i, const struct gn_trial_outcome *o, struct gn_err *err)
 {
 	struct execution *e = execution;
 	const uint32_t run = e->run_of[i];
+	const int r = gn_journal_add(e->h->journal, &e->all[run], e->attempts[run], o, err);
 
 	e->runs->outcomes[run] = *o;
-	e->is_done[run] = true;
-	return gn_journal_add(e->h->journal, &e->all[run], e->runs->candidates[run].attempt | e->retry, o,
-			      err);
+	accept_outcome(e, run);
+	return r;
 }
 
-/* Run fewer live trials at a time while they disturb each other, and more again when they do not. */
-static void adapt_parallelism(struct execution *e, uint32_t n)
-{
-	struct gn_hunter *h = e->h;
-	uint32_t invalid = 0;
-
-	for (uint32_t i = 0; i < n; i++)
-		invalid += e->runs->outcomes[e->run_of[i]].status == GN_TRIAL_INVALID;
-	h->parallel = invalid ? GN_MAX(h->parallel / 2, 1u) : GN_MIN(h->parallel + 1, h->o->cores);
-}
-
-static int run_batch(struct execution *e, uint32_t n, struct gn_err *err)
+static int run_batch(struct execution *e, struct gn_err *err)
 {
 	struct gn_hunter *h = e->h;
 	const struct gn_trial_batch b = {
 		.subject = h->o->subject,
 		.trials = e->missing,
-		.n = n,
+		.n = e->n_missing,
 		.dir = h->o->dir,
-		.parallel = h->parallel,
+		.parallel = h->o->cores,
 		.executor = h->live || e->runs->is_search ? h->o->executor : NULL,
 		.executor_context = h->o->executor_context,
 		.context = e,
 		.on_outcome = on_outcome,
 		.should_continue = should_continue,
 	};
-	const int r = should_continue(e) ? gn_trial_batch_run(&b, err) : GN_STUDY_STOPPED;
+	const int r = gn_trial_batch_run(&b, err);
 
-	if (h->error)
-		return gn_fail(err, h->error, "%s", h->error_text.text);
-	if (r == GN_STUDY_COMPLETE)
-		adapt_parallelism(e, n);
 	return r == GN_STUDY_STOPPED ? -ECANCELED : r;
 }
 
-static int execute_missing(struct execution *e, struct gn_err *err)
+static int offer_missing(struct execution *e, struct gn_err *err)
 {
-	uint32_t n = 0;
+	int r = 0;
 
-	for (uint32_t i = 0; i < e->runs->n; i++) {
-		if (e->is_done[i] && e->runs->outcomes[i].status != GN_TRIAL_INVALID)
-			continue;
-		if (e->retry && !e->is_done[i])
-			continue;
-		const int r =
-			gn_journal_find(e->h->journal, &e->all[i], e->runs->candidates[i].attempt | e->retry,
-					&e->runs->outcomes[i], err);
-
-		if (r < 0)
-			return r;
-		e->is_done[i] = r;
-		if (r)
-			continue;
-		e->run_of[n] = i;
-		e->missing[n++] = e->all[i];
-	}
-	if (n)
-		return run_batch(e, n, err);
-	/* Replaying a long journal must show progress and be interruptible too. */
-	return e->runs->is_search && !should_continue(e) && e->h->result->interrupted ? -ECANCELED : 0;
+	for (uint32_t i = 0; !r && i < e->n_missing; i++)
+		r = gn_live_pool_offer(e->h->pool, &e->missing[i], e->attempts[e->run_of[i]],
+				       e->runs->is_search, err);
+	return r;
 }
 
-static bool prepare(struct execution *e)
+static int advance_pool(struct execution *e, struct gn_err *err)
+{
+	int r = offer_missing(e, err);
+
+	if (!r && e->h->look_ahead)
+		r = e->h->look_ahead(e->h, err);
+	return r ? r : gn_live_pool_wait(e->h->pool, err);
+}
+
+/* Read the outcomes that the journal has, and list the runs that are still needed. */
+static int find_missing(struct execution *e, struct gn_err *err)
 {
 	const struct gn_hunter_runs *runs = e->runs;
+	int r = 0;
 
-	e->all = calloc(runs->n + 1, sizeof(*e->all));
-	e->missing = calloc(runs->n + 1, sizeof(*e->missing));
-	e->run_of = calloc(runs->n + 1, sizeof(*e->run_of));
-	e->is_done = calloc(runs->n + 1, sizeof(*e->is_done));
-	if (!e->all || !e->missing || !e->run_of || !e->is_done)
-		return false;
+	for (uint32_t i = 0; r >= 0 && i < runs->n; i++)
+		while (!e->is_done[i] && (r = gn_journal_find(e->h->journal, &e->all[i], e->attempts[i],
+							      &runs->outcomes[i], err)) > 0)
+			accept_outcome(e, i);
+	e->n_missing = 0;
 	for (uint32_t i = 0; i < runs->n; i++) {
+		if (e->is_done[i] || (runs->is_needed && !runs->is_needed(runs->context, e->is_done, i)))
+			continue;
+		e->run_of[e->n_missing] = i;
+		e->missing[e->n_missing++] = e->all[i];
+	}
+	return GN_MIN(r, 0);
+}
+
+static struct execution execution_begin(struct gn_hunter *h, struct gn_hunter_runs *runs)
+{
+	const uint32_t n = runs->n;
+	const struct execution e = { h,
+				     runs,
+				     .all = gn_alloc(n, sizeof(*e.all)),
+				     .is_done = gn_alloc(n, sizeof(*e.is_done)),
+				     .attempts = gn_alloc(n, sizeof(*e.attempts)),
+				     .missing = gn_alloc(n, sizeof(*e.missing)),
+				     .run_of = gn_alloc(n, sizeof(*e.run_of)) };
+
+	for (uint32_t i = 0; i < n; i++) {
 		const struct gn_candidate *c = &runs->candidates[i];
 
-		e->all[i] =
-			(struct gn_trial){ .seed = c->seed,
-					   .duration = c->duration,
-					   .faults = gn_space_format(e->h->o->space, &c->faults),
-					   .keep = runs->keep ? gn_format("%s.%u", runs->keep, i) : NULL };
-		if (!e->all[i].faults || (runs->keep && !e->all[i].keep))
-			return false;
+		e.attempts[i] = c->attempt;
+		e.all[i] = (struct gn_trial){ c->seed,
+					      c->duration - c->cut,
+					      gn_space_format(h->o->space, &c->faults),
+					      runs->keep ? gn_format("%s.%u", runs->keep, runs->first + i)
+							 : NULL,
+					      c->extension,
+					      c->decisive };
+		runs->outcomes[i] = (struct gn_trial_outcome){ .status = GN_TRIAL_INVALID };
 	}
-	return true;
+	return e;
+}
+
+static void execution_done(struct execution *e)
+{
+	struct gn_hunter_runs *runs = e->runs;
+
+	for (runs->n_done = 0; runs->n_done < runs->n && e->is_done[runs->n_done];)
+		runs->n_done++;
+	for (uint32_t i = 0; i < runs->n; i++) {
+		free((char *)e->all[i].faults);
+		free((char *)e->all[i].keep);
+	}
+	free(e->all);
+	free(e->is_done);
+	free(e->attempts);
+	free(e->missing);
+	free(e->run_of);
+}
+
+int gn_hunter_prefetch(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err)
+{
+	GN_CLEANUP(execution_done) struct execution e = execution_begin(h, runs);
+	const int r = find_missing(&e, err);
+
+	return r ? r : offer_missing(&e, err);
 }
 
 int gn_hunter_execute(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err)
 {
-	struct execution e = { .h = h, .runs = runs };
-	int r = prepare(&e) ? execute_missing(&e, err) : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(execution_done) struct execution e = execution_begin(h, runs);
+	int r = 0;
 
-	e.retry = RETRY_BIT;
-	if (!r)
-		r = execute_missing(&e, err);
-	for (runs->n_done = 0; e.is_done && runs->n_done < runs->n && e.is_done[runs->n_done];)
-		runs->n_done++;
-	for (uint32_t i = 0; e.all && i < runs->n; i++) {
-		free((char *)e.all[i].faults);
-		free((char *)e.all[i].keep);
-	}
-	free(e.all);
-	free(e.missing);
-	free(e.run_of);
-	free(e.is_done);
-	return r;
+	while (!r && !(r = find_missing(&e, err)) && e.n_missing)
+		r = !should_continue(&e) ? -ECANCELED : h->pool ? advance_pool(&e, err) : run_batch(&e, err);
+	if (h->pool)
+		gn_live_pool_cancel(h->pool);
+	/* Replaying a long journal must show progress and be interruptible too. */
+	if (!r && runs->is_search && !should_continue(&e) && h->result->interrupted)
+		r = -ECANCELED;
+	return h->error ? gn_fail(err, h->error, "%s", h->error_text.text) : r;
 }
 
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,

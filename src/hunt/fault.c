@@ -59,8 +59,8 @@ bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
 		const struct gn_drawn_fault *x = &a->all[i], *y = &b->all[i];
 
 		if (x->kind != y->kind || x->at != y->at || x->duration != y->duration ||
-		    x->severity != y->severity || !are_equal(&x->targets, &y->targets) ||
-		    !are_equal(&x->peers, &y->peers))
+		    x->severity != y->severity || memcmp(&x->when, &y->when, sizeof(x->when)) ||
+		    !are_equal(&x->targets, &y->targets) || !are_equal(&x->peers, &y->peers))
 			return false;
 	}
 	return a->n == b->n;

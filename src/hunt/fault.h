@@ -4,7 +4,7 @@
 #define GN_HUNT_FAULT_H
 
 #include "config/hunt_keys.h"
-#include "topo/topology.h"
+#include "topo/trigger.h"
 
 enum { GN_TARGETS_MAX = 32 };
 
@@ -29,6 +29,12 @@ struct gn_drawn_fault {
 	struct gn_targets targets, peers;
 	/* An index into the kind's amounts, such as 10, 30 and 60 % of loss. 0 is the mildest. */
 	uint32_t severity;
+	/* Unless .count is 0, the fault waits from @at on for that many events. Writes and syncs are those of
+	 * the targets, and the state is that of a leader. */
+	struct gn_drawn_trigger {
+		enum gn_trigger_kind kind;
+		uint32_t count, client;
+	} when;
 };
 
 /* The faults of one run, in ascending order of their start. */

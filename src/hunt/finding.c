@@ -1,178 +1,240 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns a run that broke a property into a finding: rules out known causes and slow recoveries, shrinks the
  * schedule, repeats it, and saves it with a report. */
-#include <string.h>
-
 #include "hunt/hunter.h"
 #include "hunt/output.h"
 #include "hunt/shrink.h"
-#include "report/html_template.h"
 #include "store/tree.h"
-#include "util/log.h"
 
-enum { LIVE_REPEATS = 10, LIVE_REPRODUCTIONS = 3 };
-/* Values of gn_candidate.attempt for the repetitions of a run. The shrinker uses lower values. */
-enum { REPRODUCTION_ATTEMPT = 1 << 16, CONFIRMATION_ATTEMPT = 2 << 16, REPEAT_ATTEMPT = 3 << 16 };
+/* A live schedule counts as reliable if it fails in all of its first RECURRENCES repeats, and a shrunk one if
+ * it fails in RELIABLE of its LIVE_REPEATS. */
+enum { RECURRENCES = 4, LIVE_REPEATS = 10, RELIABLE = 7 };
+/* Values of gn_candidate.attempt for the repetitions of a run. The search uses lower values. */
+enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16 };
+
+/* Polishing ends once the steps of a live shrinker add up to this time. Planned durations count instead of
+ * the clock, so that a resumed hunt takes the same steps. */
+#define POLISH_TIME (80 * GN_SEC)
 
 struct investigation {
 	struct gn_hunter *h;
 	struct gn_finding *f;
 	double threshold;
+	struct gn_shrinker shrinker;
+	enum gn_shrink_stage stage;
+	struct gn_candidate before[GN_SHRINK_STAGES]; /* the schedule at the start of each stage */
+	gn_dur planned;				      /* see POLISH_TIME */
+	uint32_t n_kept; /* the repeats so far; each has a result directory of its own */
+	gn_time next_save;
+	bool is_announced;
 };
 
-static bool reproduces(const struct investigation *v, const struct gn_trial_outcome *o)
+static bool reproduces(const struct investigation *v, const struct gn_candidate *c,
+		       const struct gn_trial_outcome *o)
 {
 	if (v->f->property != GN_NONE)
-		return gn_outcome_breaks(o, v->f->property);
+		return gn_outcome_breaks(o, v->f->property) &&
+		       gn_hunter_has_waited(v->h, c, o, v->f->property);
 	return o->status == GN_TRIAL_COMPLETE && o->value >= v->threshold;
 }
 
-/* ---- shapes ---- */
+/* ---- testing candidates ---- */
 
-static struct gn_fault_counts shape_of(const struct gn_faults *f)
+/* A test only asks whether the finding's property breaks. The search and the final repeats run to their end,
+ * so that one failure hides no other, and the report is complete. */
+static uint64_t decisive_in_tests(const struct investigation *v)
 {
-	struct gn_fault_counts counts = { { 0 } };
+	const uint32_t p = v->f->property;
 
-	for (uint32_t i = 0; i < f->n; i++)
-		counts.of[f->all[i].kind]++;
-	return counts;
+	return v->h->pool && p != GN_NONE && v->h->o->subject->properties[p].is_about_reads ? UINT64_C(1) << p
+											    : 0;
 }
 
-/* Return the first known shape of @property that the faults @f contain, or NULL. */
-static const struct gn_known_shape *known_shape_in(const struct gn_hunter *h, uint32_t property,
-						   const struct gn_faults *f)
+/* A candidate is accepted if it fails in @failures of its @runs. */
+struct quorum {
+	uint32_t failures, runs;
+};
+
+/* The search for the first accepted candidate. Candidate i has the runs from @first[i] to @first[i + 1]. */
+struct test {
+	const struct investigation *v;
+	const struct quorum *quorums;
+	uint32_t first[GN_SHRINK_WIDTH_MAX + 1];
+	struct gn_hunter_runs runs;
+};
+
+struct tally {
+	uint32_t failures, misses, valid;
+	const struct gn_trial_outcome *failure; /* the first, or NULL */
+};
+
+/* Count the @runs from @from to @to. @is_done marks those with outcomes, or is NULL for all. */
+static struct tally count(const struct investigation *v, const struct gn_hunter_runs *runs, uint32_t from,
+			  uint32_t to, const bool *is_done)
 {
-	const struct gn_fault_counts counts = shape_of(f);
+	struct tally t = { 0 };
 
-	for (size_t i = 0; i < h->n_shapes; i++) {
-		bool is_contained = h->shapes[i].finding->property == property;
-
-		for (int kind = 0; is_contained && kind < GN_DRAWN_KINDS; kind++)
-			is_contained = h->shapes[i].counts.of[kind] <= counts.of[kind];
-		if (is_contained)
-			return &h->shapes[i];
+	for (uint32_t i = from; i < to; i++) {
+		t.valid += runs->outcomes[i].status == GN_TRIAL_COMPLETE;
+		if (!reproduces(v, &runs->candidates[i], &runs->outcomes[i]))
+			t.misses += !is_done || is_done[i];
+		else if (!t.failures++)
+			t.failure = &runs->outcomes[i];
 	}
-	return NULL;
+	return t;
 }
 
-static int add_shape(struct gn_hunter *h, struct gn_fault_counts counts, struct gn_finding *f,
-		     struct gn_err *err)
+/* Most candidates are rejected, so each begins with the runs that a rejection takes, unless the machine has
+ * room for all. Once a candidate has failed, the later ones wait. */
+static bool is_needed(void *test, const bool *is_done, uint32_t run)
 {
-	uint32_t n = 0, kinds = 0;
+	const struct test *t = test;
+	const struct gn_live_pool *pool = t->v->h->pool;
 
-	if (gn_grow(&h->shapes, h->n_shapes, &h->cap_shapes, sizeof(*h->shapes)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	h->shapes[h->n_shapes++] = (struct gn_known_shape){ counts, f };
-	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++) {
-		n += counts.of[kind];
-		kinds |= (uint32_t)(counts.of[kind] > 0) << kind;
-	}
-	if (n == f->shrunk.faults.n) /* a larger shape may contain faults that play no part */
-		f->other_kinds |= kinds & ~gn_faults_kinds(&f->shrunk.faults);
-	return 0;
-}
+	for (uint32_t i = 0;; i++) {
+		const struct quorum *q = &t->quorums[i];
+		const struct tally so_far = count(t->v, &t->runs, t->first[i], t->first[i + 1], is_done);
+		const bool is_rejected = so_far.misses > q->runs - q->failures;
 
-/* Use @choice to pick a kind in @shape, and remove that kind from @f. Return: false if @shape is empty. */
-static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *shape, uint64_t choice)
-{
-	enum gn_drawn_kind kinds[GN_DRAWN_KINDS] = { 0 };
-	uint32_t n = 0;
-
-	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
-		if (shape->of[kind])
-			kinds[n++] = kind;
-	for (uint32_t i = f->n; n && i--;)
-		if (f->all[i].kind == kinds[choice % n])
-			gn_faults_remove(f, i, 1);
-	return n;
-}
-
-/* Shrinking every failure would cost dozens of runs each. A failure is new only if it persists without the
- * faults that form a known shape, and one run decides that. */
-bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
-			 struct gn_candidate *ret)
-{
-	const struct gn_known_shape *known;
-
-	*ret = *c;
-	if (h->o->subject->properties[property].is_eventual)
-		ret->duration = h->o->space->patient_duration;
-	while ((known = known_shape_in(h, property, &ret->faults)))
-		if (!remove_kind_of(&ret->faults, &known->counts,
-				    c->faults.n ? c->faults.all[0].at / GN_MSEC : 0) ||
-		    !ret->faults.n)
+		if (run < t->first[i + 1])
+			return !is_rejected && so_far.failures < q->failures &&
+			       (so_far.failures || run - t->first[i] <= q->runs - q->failures ||
+				(pool && run < gn_live_pool_capacity(pool)));
+		if (so_far.failures && !is_rejected)
 			return false;
-	return true;
+	}
 }
 
-/* ---- shrinking ---- */
-
-/* A shorter or narrower fault may break the property only now and then, so a live run must confirm it. */
-static int confirm(struct investigation *v, const struct gn_candidate *c, struct gn_err *err)
+/* Return the index of the first of the @n candidates that reaches its quorum, @n if none does, or -Exxx. */
+static int first_accepted(struct investigation *v, const struct gn_candidate *c, const struct quorum *quorums,
+			  uint32_t n, struct gn_err *err)
 {
-	struct gn_candidate again = *c;
-	struct gn_trial_outcome o;
+	struct test t = { v, quorums, .runs = { .is_needed = is_needed, .context = &t } };
 
-	again.attempt = CONFIRMATION_ATTEMPT;
-	const int r = gn_hunter_execute_one(v->h, &again, &o, err);
+	for (uint32_t i = 0; i < n; i++)
+		t.runs.n = t.first[i + 1] = t.first[i] + quorums[i].runs;
+	GN_CLEANUP(gn_free_p) struct gn_candidate *all = gn_alloc(t.runs.n, sizeof(*all));
+	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = gn_alloc(t.runs.n, sizeof(*outcomes));
 
-	v->f->shrink_runs += !r;
-	return r ? r : reproduces(v, &o);
-}
-
-static int first_failing(void *context, const struct gn_candidate *c, uint32_t n, bool is_removal,
-			 struct gn_err *err)
-{
-	struct investigation *v = context;
-	struct gn_trial_outcome outcomes[GN_SHRINK_WIDTH_MAX];
-	struct gn_hunter_runs runs = { .candidates = c, .outcomes = outcomes, .n = n };
-	int r = gn_hunter_execute(v->h, &runs, err);
+	for (uint32_t run = 0, i = 0; run < t.runs.n; run++) {
+		i += run == t.first[i + 1];
+		all[run] = c[i];
+		all[run].decisive = decisive_in_tests(v);
+		all[run].attempt = v->h->live ? TEST_ATTEMPT + run - t.first[i] : 0;
+	}
+	t.runs.candidates = all;
+	t.runs.outcomes = outcomes;
+	const int r = gn_hunter_execute(v->h, &t.runs, err);
 
 	for (uint32_t i = 0; !r && i < n; i++) {
-		v->f->shrink_runs++;
-		if (!reproduces(v, &outcomes[i]))
-			continue;
-		r = v->h->live && !is_removal ? confirm(v, &c[i], err) : 1;
-		if (r == 1) {
-			v->f->outcome = outcomes[i];
+		const struct tally result = count(v, &t.runs, t.first[i], t.first[i + 1], NULL);
+
+		v->f->shrink_runs += GN_MAX(result.valid, 1u);
+		if (result.failure && result.failures >= quorums[i].failures) {
+			v->f->outcome = *result.failure;
 			return (int)i;
 		}
 	}
 	return r ? r : (int)n;
 }
 
-/* Return: 1 if @c fails in one of a few attempts, 0 if it does not, or -Exxx. */
-static int recurs(struct investigation *v, struct gn_candidate c, struct gn_err *err)
+/* Return: 1 if @c fails in one of @n runs, 0 if it does not, or -Exxx. */
+static int recurs(struct investigation *v, const struct gn_candidate *c, uint32_t n, struct gn_err *err)
 {
-	for (uint32_t i = 0; i < (v->h->live ? LIVE_REPRODUCTIONS : 1); i++) {
-		c.attempt = REPRODUCTION_ATTEMPT + i;
-		const int first = first_failing(v, &c, 1, true, err);
+	const int first = first_accepted(v, c, &(struct quorum){ 1, n }, 1, err);
 
-		if (first <= 0)
-			return first ? first : 1;
-	}
-	return 0;
+	return first < 0 ? first : !first;
 }
 
-/* A failure to recover needs long runs. Save time by shrinking with shorter ones, and fall back to long ones
- * only if the result turns out to be a slow recovery. */
-static int shrink_stage(struct investigation *v, const struct gn_shrinker *s, enum gn_shrink_stage stage,
-			struct gn_err *err)
+/* Execute @runs as repeats of @c, from the attempt @attempt on. */
+static int repeat(struct investigation *v, const struct gn_candidate *c, uint32_t attempt,
+		  struct gn_hunter_runs runs, struct tally *ret, struct gn_err *err)
 {
+	GN_CLEANUP(gn_free_p) struct gn_candidate *repeats = gn_alloc(runs.n, sizeof(*repeats));
+
+	for (uint32_t i = 0; i < runs.n; i++) {
+		repeats[i] = *c;
+		repeats[i].decisive = runs.keep ? 0 : decisive_in_tests(v);
+		repeats[i].attempt = attempt + i;
+	}
+	runs.candidates = repeats;
+	const int r = gn_hunter_execute(v->h, &runs, err);
+
+	*ret = count(v, &runs, 0, runs.n, NULL);
+	return r;
+}
+
+/* ---- shrinking ---- */
+
+/* Save @c as the best schedule so far. A simulation improves too quickly to save each step. */
+static int save_progress(struct investigation *v, const struct gn_candidate *c, struct gn_err *err)
+{
+	struct gn_finding f = *v->f;
+
+	if (!v->h->live && gn_now() < v->next_save)
+		return 0;
+	v->next_save = gn_now() + GN_SEC;
+	f.shrunk = *c;
+	snprintf(f.name, sizeof(f.name), GN_UNFINISHED_NAME);
+	int r = gn_journal_commit(v->h->journal, gn_hunter_spent(v->h), err);
+
+	r = r ? r : gn_finding_save(v->h->o, &f, err);
+	if (!r && !v->is_announced)
+		gn_finding_announce(v->h->o, &f);
+	v->is_announced = true;
+	return r;
+}
+
+/* One live failure may be chance. A removal is worth a slightly lower rate of failure, but no other change
+ * is. */
+static struct quorum quorum_for(const struct gn_shrinker *s, bool is_removal)
+{
+	if (!s->live)
+		return (struct quorum){ 1, 1 };
+	return !is_removal ? (struct quorum){ 3, 3 } : (struct quorum){ s->is_flaky ? 2 : 3, 4 };
+}
+
+static int first_failing(void *context, const struct gn_candidate *c, uint32_t n, const bool *is_removal,
+			 struct gn_err *err)
+{
+	struct investigation *v = context;
+	struct quorum quorums[GN_SHRINK_WIDTH_MAX] = { { 0 } };
+
+	if (v->h->live && v->stage == GN_SHRINK_POLISH && (v->shrinker.is_flaky || v->planned >= POLISH_TIME))
+		return (int)n;
+	for (uint32_t i = 0; i < n; i++)
+		quorums[i] = quorum_for(&v->shrinker, is_removal[i]);
+	const int first = first_accepted(v, c, quorums, n, err);
+	const gn_dur step = c->duration - c->cut + v->f->outcome.extended;
+
+	v->planned += (uint32_t)first < n ? 2 * step : step;
+	if ((uint32_t)first >= n)
+		return first;
+	v->shrinker.is_flaky &= is_removal[first];
+	const int r = save_progress(v, &c[first], err);
+
+	return r ? r : first;
+}
+
+/* A failure to recover needs very long simulations. Save time by shrinking with shorter ones, and fall back
+ * to long ones only if the result turns out to be a slow recovery. */
+static int shrink_stage(struct investigation *v, struct gn_err *err)
+{
+	const struct gn_shrinker *s = &v->shrinker;
 	struct gn_candidate *best = &v->f->shrunk, quick = *best;
 
-	quick.duration = s->live ? s->space->duration : s->space->patient_duration;
+	quick.duration = s->space->patient_duration;
 	if (quick.duration >= best->duration)
-		return gn_shrink(s, stage, best, err);
-	int r = gn_shrink(s, stage, &quick, err);
+		return gn_shrink(s, v->stage, best, err);
+	int r = gn_shrink(s, v->stage, &quick, err);
 
 	if (r || gn_faults_equal(&quick.faults, &best->faults))
 		return r;
 	quick.duration = best->duration;
-	r = recurs(v, quick, err);
+	r = recurs(v, &quick, 1, err);
 	if (r == 1)
 		*best = quick;
-	return r ? GN_MIN(r, 0) : gn_shrink(s, stage, best, err);
+	return r ? GN_MIN(r, 0) : gn_shrink(s, v->stage, best, err);
 }
 
 /* The final duration has confirmed the failure. Save a shorter run, whose report is easier to read. */
@@ -181,167 +243,174 @@ static int shorten_run(struct investigation *v, struct gn_err *err)
 	struct gn_candidate shorter = v->f->shrunk;
 
 	shorter.duration = v->h->o->space->patient_duration;
-	const int first = first_failing(v, &shorter, 1, true, err);
+	const int r = recurs(v, &shorter, 1, err);
 
-	if (!first)
+	if (r == 1)
 		v->f->shrunk = shorter;
-	return GN_MIN(first, 0);
+	return GN_MIN(r, 0);
+}
+
+/* Find out whether a live failure recurs always, sometimes or not at all. */
+static int measure_recurrence(struct investigation *v, struct gn_err *err)
+{
+	struct gn_trial_outcome outcomes[LIVE_REPEATS];
+	struct gn_hunter_runs runs = { .outcomes = outcomes, .n = RECURRENCES };
+	struct tally t;
+	int r = repeat(v, &v->f->shrunk, TEST_ATTEMPT, runs, &t, err);
+
+	runs.n = LIVE_REPEATS;
+	if (!r && !t.failures)
+		r = repeat(v, &v->f->shrunk, TEST_ATTEMPT, runs, &t, err);
+	v->shrinker.is_flaky = t.failures < t.valid;
+	v->f->is_unconfirmed = !t.failures;
+	v->f->repeats = t.valid;
+	v->f->failures = t.failures;
+	return r;
 }
 
 /* *@ret_same receives an earlier finding with the same shape, or NULL. */
 static int shrink(struct investigation *v, struct gn_finding **ret_same, struct gn_err *err)
 {
-	struct gn_hunter *h = v->h;
-	const struct gn_shrinker s = { .space = h->o->space,
-				       .live = h->live,
-				       .width = h->live && h->o->executor
-							? 4
-							: GN_MIN(h->o->cores, GN_SHRINK_WIDTH_MAX),
-				       .context = v,
-				       .test = first_failing };
-	struct gn_faults *faults = &v->f->shrunk.faults;
-	struct gn_fault_counts unsimplified = shape_of(faults);
 	const struct gn_known_shape *known = NULL;
-	/* A live failure is shrunk only if it recurs. A failure to recover has already recurred in a long
-	 * run. */
-	const bool is_reliable = !h->live || !faults->n || v->f->shrunk.duration != s.space->duration;
-	const int recurred = is_reliable ? 1 : recurs(v, v->f->shrunk, err);
-	int r = GN_MIN(recurred, 0);
+	int r = 0;
 
-	v->f->is_rare = !recurred;
-	for (int stage = 0; recurred == 1 && !r && !known && stage < GN_SHRINK_STAGES; stage++) {
-		r = shrink_stage(v, &s, stage, err);
-		if (stage == GN_SHRINK_REMOVE)
-			unsimplified = shape_of(faults);
-		known = known_shape_in(h, v->f->property, faults);
+	for (v->stage = 0; !r && !known && v->stage < GN_SHRINK_STAGES; v->stage++) {
+		r = shrink_stage(v, err);
+		for (int later = (int)v->stage + 1; later < GN_SHRINK_STAGES; later++)
+			v->before[later] = v->f->shrunk;
+		known = gn_hunter_known_shape_in(v->h, v->f->property, &v->f->shrunk.faults);
 	}
-	if (!r && !known && !h->live && v->f->shrunk.duration > s.space->patient_duration)
-		r = shorten_run(v, err);
 	*ret_same = known ? known->finding : NULL;
-	if (!r && !known)
-		r = add_shape(h, shape_of(faults), v->f, err);
-	return r ? r : add_shape(h, unsimplified, *ret_same ? *ret_same : v->f, err);
+	return r || known || v->f->shrunk.duration <= v->h->o->space->patient_duration ? r
+										       : shorten_run(v, err);
 }
 
 /* ---- repeating and saving ---- */
 
-/* Give @ret the next unused name for a finding of @property, after skipping @skipped such names. */
-static void choose_name(const struct gn_hunter *h, uint32_t property, uint32_t skipped,
-			struct gn_finding *ret)
-{
-	const struct gn_subject *s = h->o->subject;
-	const struct gn_hunt_result *r = h->result;
-	const char *name = property == GN_NONE ? NULL : s->properties[property].name;
-	uint32_t number = 1 + skipped;
-
-	for (const struct gn_finding *f = r->findings; name && f < r->findings + r->n_findings; f++)
-		number += !f->is_unfinished && !strcmp(s->properties[f->property].name, name);
-	if (!name)
-		snprintf(ret->name, sizeof(ret->name), "worst-%s", s->options.metric);
-	else
-		snprintf(ret->name, sizeof(ret->name), number > 1 ? "%s-%u" : "%s", name, number);
-}
-
-/* Return whether the finding existed. */
-static bool remove_next_finding(const struct gn_hunter *h, uint32_t property, uint32_t skipped)
-{
-	struct gn_finding f;
-
-	choose_name(h, property, skipped, &f);
-	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", h->o->dir, f.name);
-	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s.yaml", h->o->dir, f.name);
-
-	if (!dir || !file || unlink(file))
-		return false;
-	gn_tree_remove(dir);
-	return true;
-}
-
-void gn_hunter_remove_stale_findings(const struct gn_hunter *h)
-{
-	const struct gn_subject *s = h->o->subject;
-
-	if (s->options.metric && (!h->result->n_findings || h->result->findings[0].is_unfinished))
-		remove_next_finding(h, GN_NONE, 0);
-	for (uint32_t p = 0; !s->options.metric && p < s->n_properties; p++)
-		for (uint32_t skipped = 0; remove_next_finding(h, p, skipped);)
-			skipped++;
-}
-
-/* Rename the result of the repeat @chosen, which may be GN_NONE, to @path, and remove the other results. A
- * resumed hunt may have done all of this already. */
-static void keep_result(const char *path, uint32_t chosen, uint32_t n, struct gn_finding *f)
-{
-	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", path);
-	struct gn_err why;
-
-	if (chosen == GN_NONE)
-		gn_tree_remove(path);
-	for (uint32_t i = 0; i < n; i++) {
-		GN_CLEANUP(gn_free_p) char *repeat = gn_format("%s.%u", path, i);
-
-		if (!repeat || access(repeat, F_OK))
-			continue;
-		gn_tree_remove(i == chosen ? path : repeat);
-		if (i == chosen && rename(repeat, path))
-			gn_log(GN_LOG_WARNING, "cannot rename %s: %m", repeat);
-	}
-	if (report && access(report, F_OK) && !access(path, F_OK) && gn_html_report_save(path, report, &why))
-		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
-	f->has_report = report && !access(report, F_OK);
-}
-
-static int repeat(struct investigation *v, struct gn_err *err)
+/* Repeat @c, and make it the finding's schedule if it fails at least @least times. */
+static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least, struct gn_err *err)
 {
 	struct gn_finding *f = v->f;
-	const uint32_t n = v->h->live ? LIVE_REPEATS : 1;
-	GN_CLEANUP(gn_free_p) struct gn_candidate *repeats = calloc(n, sizeof(*repeats));
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", v->h->o->dir, f->name);
 	struct gn_trial_outcome outcomes[LIVE_REPEATS];
-	struct gn_hunter_runs runs = { .candidates = repeats, .outcomes = outcomes, .n = n, .keep = path };
-	uint32_t chosen = GN_NONE;
+	const struct gn_hunter_runs runs = {
+		.outcomes = outcomes, .n = v->h->live ? LIVE_REPEATS : 1, .keep = path, .first = v->n_kept
+	};
+	struct tally t;
+	/* Two findings can have the same schedule, and each needs a result of its own. */
+	const int r = repeat(v, &c, REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS, runs, &t, err);
 
-	if (!repeats || !path)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t i = 0; i < n; i++) {
-		repeats[i] = f->shrunk;
-		/* Two findings can have the same schedule, and each needs a result of its own. */
-		repeats[i].attempt = REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS + i;
+	if (r)
+		return r;
+	v->n_kept += runs.n;
+	if (t.failures >= least) {
+		f->shrunk = c;
+		f->repeats = t.valid;
+		f->failures = t.failures;
 	}
-	const int r = gn_hunter_execute(v->h, &runs, err);
+	for (uint32_t i = 0; i < runs.n; i++) {
+		GN_CLEANUP(gn_free_p) char *dir = gn_format("%s.%u", path, runs.first + i);
 
-	for (uint32_t i = 0; i < runs.n_done; i++) {
-		f->repeats += outcomes[i].status == GN_TRIAL_COMPLETE;
-		if (reproduces(v, &outcomes[i]) && !f->failures++)
-			f->outcome = outcomes[chosen = i];
+		if (t.failures >= least && t.failure == &outcomes[i]) {
+			f->outcome = *t.failure;
+			gn_hunter_keep_result(v->h, dir, f);
+		}
+		gn_tree_remove(dir);
 	}
-	if (!r)
-		keep_result(path, chosen, n, f);
-	return r;
+	return 0;
 }
 
-int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err)
+/* Lucky runs can mislead the shrinker. If its result fails too rarely, fall back to the schedule of an
+ * earlier stage that fails clearly more often. */
+static int adopt_most_reliable(struct investigation *v, struct gn_err *err)
 {
-	struct gn_finding *f = &h->result->findings[h->result->n_findings], *same = NULL;
-	struct investigation v = { .h = h, .f = f, .threshold = threshold };
+	const struct gn_finding *f = v->f;
+	const uint32_t expected = v->shrinker.is_flaky ? RELIABLE / 2 : RELIABLE;
+	int r = adopt(v, f->shrunk, 0, err);
 
-	h->phase = "shrinking";
-	int r = shrink(&v, &same, err);
-
-	if (same)
+	for (int stage = GN_SHRINK_STAGES - 1;
+	     !r && v->h->live && stage >= 0 && f->failures * LIVE_REPEATS < expected * f->repeats; stage--)
+		r = adopt(v, v->before[stage], f->failures ? f->failures + 3 : 1, err);
+	if (r || !f->shrunk.faults.n || f->property == GN_NONE || !v->h->live || f->failures >= RELIABLE)
 		return r;
-	h->phase = "repeating";
-	choose_name(h, f->property, 0, f);
-	r = r ? r : repeat(&v, err);
-	f->is_unfinished = r;
-	if (f->is_unfinished)
-		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
-	h->result->n_findings++;
-	const bool failed = r && r != -ECANCELED;
-	const int saved = gn_finding_save(h->o, f, failed ? NULL : err);
+	/* A rare failure may have nothing to do with the faults. */
+	struct gn_candidate faultless = f->shrunk;
 
+	faultless.faults.n = 0;
+	return adopt(v, faultless, GN_MAX(f->failures / 2, 2u), err);
+}
+
+/* @ended is the result of the work on the finding. */
+static int add_finding(struct investigation *v, int ended, struct gn_err *err)
+{
+	struct gn_finding *f = v->f;
+
+	f->is_unconfirmed = false;
+	f->is_unfinished = ended;
+	if (f->is_unfinished) {
+		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
+		f->has_report = false;
+	}
+	gn_hunter_add_shape(v->h, &f->shrunk.faults, f);
+	gn_hunter_add_shape(v->h, &v->before[GN_SHRINK_SIMPLIFY].faults, f);
+	v->h->result->n_findings++;
+	return gn_finding_save(v->h->o, f, err);
+}
+
+static struct investigation begin(struct gn_hunter *h, double threshold)
+{
+	struct investigation v = { h, &h->result->findings[h->result->n_findings], threshold,
+				   .next_save = gn_now() + GN_SEC };
+
+	v.shrinker = (struct gn_shrinker){ .space = h->o->space,
+					   .live = h->live,
+					   .width = h->pool   ? GN_SHRINK_WIDTH_MAX
+						    : h->live ? 4
+							      : GN_MIN(h->o->cores, GN_SHRINK_WIDTH_MAX),
+					   .test = first_failing };
+	v.shrinker.keeps_duration =
+		v.f->property == GN_NONE || h->o->subject->properties[v.f->property].is_relative;
+	for (int stage = 0; stage < GN_SHRINK_STAGES; stage++)
+		v.before[stage] = v.f->shrunk;
+	return v;
+}
+
+int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char *dir, struct gn_err *err)
+{
+	struct investigation v = begin(h, threshold);
+	struct gn_finding *f = v.f, seen = *f, *same = NULL;
+	const bool may_be_chance = h->live && f->property != GN_NONE;
+
+	v.shrinker.context = &v;
+	h->look_ahead = NULL;
+	h->phase = "shrinking";
+	int r = save_progress(&v, &f->shrunk, err), saved = 0;
+
+	if (!r && h->live && f->shrunk.faults.n)
+		r = measure_recurrence(&v, err);
+	if (!r && !f->is_unconfirmed)
+		r = shrink(&v, &same, err);
+	h->phase = "repeating";
+	gn_hunter_choose_name(h, f->property, 0, f);
+	if (!r && !same && !(may_be_chance && f->is_unconfirmed))
+		r = adopt_most_reliable(&v, err);
+	const bool failed = r && r != -ECANCELED;
+
+	h->result->is_cut_short |= r == -ECANCELED;
+	seen.repeats = f->repeats;
+	seen.is_unfinished = r;
+	if (same)
+		gn_hunter_add_shape(h, &v.before[GN_SHRINK_SIMPLIFY].faults, same);
+	else if (may_be_chance && !f->failures)
+		saved = gn_hunter_add_unconfirmed(h, &seen, dir, failed ? NULL : err);
+	else
+		saved = add_finding(&v, r, failed ? NULL : err);
+	if (!saved && !f->is_unfinished)
+		gn_hunter_remove_finding(h, GN_UNFINISHED_NAME);
 	return failed || !saved ? r : saved;
 }
+
+/* ---- the first look at a failure ---- */
 
 /* Only a long run tells a failure from a slow recovery, so it may exceed the deadline of a live hunt. */
 static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unexplained, struct gn_err *err)
@@ -353,39 +422,79 @@ static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unex
 	int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
 
 	h->deadline = deadline;
-	if (r || !h->o->subject->properties[f->property].is_eventual ||
+	if (r || h->live || !h->o->subject->properties[f->property].is_eventual ||
 	    !gn_outcome_breaks(&f->outcome, f->property))
 		return r;
 	f->shrunk.duration = h->o->space->final_duration;
 	return gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
 }
 
-int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
-			  struct gn_err *err)
+/* The failure @seen has disappeared in a longer run. That may be chance in a live run, unless the short run
+ * fails again. Return: 1 if the cluster is merely slow, 0 if that is unknown, or -Exxx. */
+static int is_slow(struct gn_hunter *h, struct gn_finding *seen, struct gn_err *err)
 {
-	struct gn_hunt_coverage *coverage = &h->result->coverage;
-	struct gn_finding *f = &h->result->findings[h->result->n_findings];
+	struct gn_finding f = *seen;
 
-	*f = (struct gn_finding){ .property = property, .run = coverage->runs, .n_drawn = c->faults.n };
-	if (!gn_hunter_follow_up(h, c, property, &f->shrunk))
+	if (!h->live)
+		return 1;
+	f.shrunk.extension = 0;
+	const int r = recurs(&(struct investigation){ .h = h, .f = &f }, &f.shrunk, RECURRENCES, err);
+
+	seen->repeats = 1 + f.shrink_runs;
+	return r;
+}
+
+static void count_late_recovery(struct gn_hunt_coverage *c, const struct gn_finding *f)
+{
+	c->broken[f->property]--;
+	c->held[f->property]++;
+	c->held_with_faults |= (uint64_t)(f->n_drawn > 0) << f->property;
+	c->recovers_late |= UINT64_C(1) << f->property;
+	c->recovered_late++;
+}
+
+/* Record a failure that a limit of the hunt leaves uninvestigated. */
+static int give_up(struct gn_hunter *h, struct gn_finding *seen, bool is_unexplained, const char *dir,
+		   struct gn_err *err)
+{
+	struct gn_hunt_coverage *c = &h->result->coverage;
+
+	h->result->is_cut_short |= h->result->n_findings < h->o->limits[GN_HUNT_FINDINGS];
+	seen->is_unfinished = true;
+	if (h->live && is_unexplained)
+		return gn_hunter_add_unconfirmed(h, seen, dir, err);
+	/* Where slow recoveries are known to occur, this is probably another one. */
+	c->broken[seen->property] -= is_unexplained && (c->recovers_late >> seen->property & 1);
+	c->uninvestigated++;
+	return 0;
+}
+
+int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
+			  uint32_t property, const char *dir, struct gn_err *err)
+{
+	struct gn_hunt_result *result = h->result;
+	struct gn_finding seen = { property, .shrunk = *c, .run = result->coverage.runs,
+				   .n_drawn = c->faults.n, .outcome = *o };
+	struct gn_finding *f = &result->findings[result->n_findings];
+
+	*f = seen;
+	if (!gn_hunter_follow_up(h, c, o, property, &f->shrunk))
 		return 0;
 	const bool is_unexplained = f->shrunk.faults.n == c->faults.n;
-	const int r = run_follow_up(h, f, is_unexplained, err);
+	const bool is_over = result->n_findings >= h->o->limits[GN_HUNT_FINDINGS] ||
+			     (result->n_findings && f[-1].is_unfinished);
+	int r = is_over ? -ECANCELED : run_follow_up(h, f, is_unexplained, err);
 
-	if (r == -ECANCELED) {
-		/* Where slow recoveries are known to occur, this is probably another one. */
-		coverage->broken[property] -= is_unexplained && (coverage->recovers_late >> property & 1);
-		coverage->unconfirmed++;
-		return 0;
+	if (!r && gn_outcome_breaks(&f->outcome, property)) {
+		r = gn_hunter_complete_finding(h, 0, is_unexplained ? dir : NULL, err);
+		return r == -ECANCELED && !result->interrupted ? 0 : r;
 	}
-	if (r)
-		return r;
-	if (is_unexplained && (f->outcome.held >> property & 1)) {
-		coverage->broken[property]--;
-		coverage->held[property]++;
-		coverage->held_with_faults |= (uint64_t)(c->faults.n > 0) << property;
-		coverage->recovers_late |= UINT64_C(1) << property;
-		coverage->recovered_late++;
-	}
-	return gn_outcome_breaks(&f->outcome, property) ? gn_hunter_complete_finding(h, 0, err) : 0;
+	if (!r && is_unexplained && (f->outcome.held >> property & 1))
+		r = is_slow(h, &seen, err);
+	if (r == 1)
+		count_late_recovery(&result->coverage, &seen);
+	if (r == -ECANCELED)
+		return give_up(h, &seen, is_unexplained, dir, err);
+	return r || !is_unexplained || !h->live ? GN_MIN(r, 0)
+						: gn_hunter_add_unconfirmed(h, &seen, dir, err);
 }

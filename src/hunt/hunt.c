@@ -1,9 +1,374 @@
 /* SPDX-License-Identifier: MIT */
 #include "hunt/hunt.h"
 
+#include <math.h>
+
 #include "hunt/hunter.h"
 #include "hunt/output.h"
+#include "store/tree.h"
 #include "util/log.h"
+#include "util/printable.h"
+
+/* The random search. Runs execute in parallel but are examined one by one in the order of their
+ * numbers, so the result depends on neither the number of cores nor the size of a batch. */
+
+/* A batch grows until it takes this long. Each remote batch must first wait for a scheduler. */
+#define LOCAL_BATCH_TIME  GN_SEC
+#define REMOTE_BATCH_TIME (120 * GN_SEC)
+enum { LOCAL_BATCH_MAX = 512, REMOTE_BATCH_MAX = 8192, FIRST_REMOTE_BATCH = 64, FIRST_REMOTE_LIVE_BATCH = 4 };
+/* Local live runs execute at most this far ahead of the run that is examined next. */
+enum { LOOK_AHEAD = 2 * GN_HUNT_PARALLEL_MAX };
+
+#define FAILED "failed" /* holds the results of the failed runs until they are examined */
+
+/* Draw the run with the index @run. The first run has no faults. */
+static void draw_run(const struct gn_hunter *h, uint32_t run, struct gn_candidate *ret)
+{
+	const struct gn_space *space = h->o->space;
+	const uint64_t seed = space->topology->seed;
+	struct gn_rand random;
+
+	ret->seed = space->fixed_seed ? seed : seed + run;
+	ret->duration = space->duration;
+	ret->extension = h->live ? space->patient_duration - space->duration : 0;
+	ret->cut = ret->decisive = ret->attempt = ret->faults.n = 0;
+	gn_rand_init(&random, seed, GN_RAND_HUNT, run);
+	if (run && run <= space->n_openings && gn_space_contains(space, &space->openings[run - 1]))
+		ret->faults = space->openings[run - 1];
+	else if (run)
+		gn_space_draw(space, &random, &ret->faults);
+}
+
+/* ---- coverage ---- */
+
+static void count_faults(struct gn_hunt_coverage *c, const struct gn_faults *f)
+{
+	for (const struct gn_drawn_fault *a = f->all; a < f->all + f->n; a++) {
+		c->faults[a->kind]++;
+		for (const struct gn_drawn_fault *b = a + 1; b < f->all + f->n && b->at < a->at + a->duration;
+		     b++) {
+			c->overlapped[a->kind] |= 1u << b->kind;
+			c->overlapped[b->kind] |= 1u << a->kind;
+		}
+	}
+}
+
+/* Some faults turn out to be impossible only in a run, such as a clock fault in a 32-bit program.
+ * Of the kinds in the refused run @c, test separately each one that no run has injected yet. */
+static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate *c, struct gn_err *err)
+{
+	uint32_t *enabled = &h->o->space->kinds;
+
+	for (uint32_t kind = 0; kind < GN_DRAWN_KINDS; kind++) {
+		struct gn_candidate alone = *c;
+		struct gn_trial_outcome o;
+
+		if (!((gn_faults_kinds(&c->faults) & *enabled & ~h->injected_kinds) >> kind & 1))
+			continue;
+		for (uint32_t i = alone.faults.n; i--;) {
+			alone.faults.all[i].when.count = 0; /* the trigger may be what was refused */
+			if (alone.faults.all[i].kind != kind)
+				gn_faults_remove(&alone.faults, i, 1);
+		}
+		alone.attempt = 1;
+		const int r = gn_hunter_execute_one(h, &alone, &o, err);
+
+		if (r)
+			return r;
+		h->injected_kinds |= (uint32_t)(o.status == GN_TRIAL_COMPLETE) << kind;
+		if (o.status != GN_TRIAL_REFUSED)
+			continue;
+		gn_make_printable(o.reasons);
+		if (!(*enabled &= ~(1u << kind)))
+			return gn_fail(err, -EIO, "no fault can be injected: %s", o.reasons);
+		gn_log(GN_LOG_WARNING, "drawing no more faults of the kind %s: %s", gn_drawn_kind_names[kind],
+		       o.reasons);
+	}
+	return 0;
+}
+
+/* Add the next run of the search to the coverage, and stop drawing a kind of fault that caused a refusal. */
+static int count_run(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
+		     struct gn_err *err)
+{
+	struct gn_hunt_coverage *coverage = &h->result->coverage;
+
+	coverage->runs++;
+	if (o->status == GN_TRIAL_COMPLETE) {
+		h->injected_kinds |= gn_faults_kinds(&c->faults);
+		count_faults(coverage, &c->faults);
+		for (uint32_t i = 0; i < h->o->subject->n_properties; i++) {
+			coverage->held[i] += o->held >> i & 1;
+			coverage->broken[i] += o->broken >> i & 1;
+			if (!((o->held | o->broken) >> i & 1))
+				coverage->last_unjudged[i] = *o;
+		}
+		coverage->held_with_faults |= c->faults.n ? o->held : 0;
+		coverage->recovered_late += o->extended && o->extended < c->extension && o->held;
+		return 0;
+	}
+	coverage->last_unusable = *o;
+	gn_make_printable(coverage->last_unusable.reasons);
+	if (o->status == GN_TRIAL_INVALID) {
+		coverage->invalid++;
+		return 0;
+	}
+	coverage->refused++;
+	if (coverage->runs > 1)
+		return exclude_refused_kinds(h, c, err);
+	gn_journal_clear(h->journal, NULL); /* the user may correct the cause without changing the file */
+	return gn_fail(err, -EIO, "the topology does not run even without faults: %s",
+		       coverage->last_unusable.reasons);
+}
+
+/* ---- the search ---- */
+
+static bool is_full(const struct gn_hunt_result *r)
+{
+	return GN_MAX(r->n_findings, r->n_unconfirmed) == GN_FINDINGS_MAX;
+}
+
+static bool has_enough_findings(const struct gn_hunter *h)
+{
+	return h->result->n_findings >= h->o->limits[GN_HUNT_FINDINGS] || is_full(h->result);
+}
+
+/* Investigations are sequential. Execute their first runs in parallel beforehand, starting at run @first. */
+static int prefetch_follow_ups(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t first,
+			       struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_candidate *candidates = gn_alloc(batch->n, sizeof(*candidates));
+	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = gn_alloc(batch->n, sizeof(*outcomes));
+	struct gn_hunter_runs runs = { .candidates = candidates, .outcomes = outcomes, .is_search = h->pool };
+
+	for (uint32_t i = first; i < batch->n_done; i++)
+		for (uint32_t p = 0; p < h->o->subject->n_properties && runs.n < batch->n; p++)
+			if (gn_outcome_breaks(&batch->outcomes[i], p))
+				runs.n += gn_hunter_follow_up(h, &batch->candidates[i], &batch->outcomes[i],
+							      p, &candidates[runs.n]);
+	const int r = h->pool ? gn_hunter_prefetch(h, &runs, err) : gn_hunter_execute(h, &runs, err);
+
+	return r == -ECANCELED ? 0 : r;
+}
+
+static uint32_t runs_left(const struct gn_hunter *h)
+{
+	return (uint32_t)GN_MIN(h->o->limits[GN_HUNT_RUNS], UINT32_MAX) - h->result->coverage.runs;
+}
+
+/* Draw @n runs from the index @first on. */
+static struct gn_hunter_runs draw_batch(const struct gn_hunter *h, uint32_t first, uint32_t n)
+{
+	struct gn_candidate *candidates = gn_alloc(n, sizeof(*candidates));
+
+	for (uint32_t i = 0; i < n; i++)
+		draw_run(h, first + i, &candidates[i]);
+	return (struct gn_hunter_runs){ .candidates = candidates,
+					.outcomes = gn_alloc(n, sizeof(struct gn_trial_outcome)),
+					.n = n,
+					.is_search = true,
+					.keep = h->pool ? gn_format("%s/" FAILED "/run", h->o->dir) : NULL,
+					.first = first };
+}
+
+static void batch_done(struct gn_hunter_runs *batch)
+{
+	free((void *)batch->candidates);
+	free(batch->outcomes);
+	free((char *)batch->keep);
+}
+
+static int look_ahead(struct gn_hunter *h, struct gn_err *err)
+{
+	const uint32_t n =
+		gn_hunter_spent(h) < h->o->limits[GN_HUNT_TIME] ? GN_MIN(runs_left(h), LOOK_AHEAD) : 0;
+	int r = 0;
+
+	for (uint32_t i = 0; !r && i < n && gn_live_pool_has_room(h->pool); i++) {
+		GN_CLEANUP(batch_done)
+		struct gn_hunter_runs run = draw_batch(h, h->result->coverage.runs + i, 1);
+
+		r = gn_hunter_prefetch(h, &run, err);
+		if (!r && run.outcomes->broken)
+			r = prefetch_follow_ups(h, &run, 0, err);
+	}
+	return r;
+}
+
+/* A live failure may never recur, so all those of the last run are saved, even beyond the limit of findings.
+ */
+static int investigate(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t i,
+		       struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p)
+	char *dir = batch->keep ? gn_format("%s.%u", batch->keep, batch->first + i) : NULL;
+	int r = 0;
+
+	for (uint32_t p = 0; !r && p < h->o->subject->n_properties &&
+			     !(h->live ? is_full(h->result) : has_enough_findings(h));
+	     p++)
+		if (gn_outcome_breaks(&batch->outcomes[i], p))
+			r = gn_hunter_investigate(h, &batch->candidates[i], &batch->outcomes[i], p, dir, err);
+	if (!r && dir)
+		gn_tree_remove(dir);
+	return r;
+}
+
+/* Stop early if the kinds of fault change, because the remaining runs must then be drawn again. The time
+ * limit can leave gaps in a batch. The failures after a gap are examined too, so that none is lost. */
+static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, struct gn_err *err)
+{
+	const uint32_t kinds = h->o->space->kinds;
+	size_t prefetched_for = SIZE_MAX; /* the number of shapes that were known at the last prefetch */
+	int r = 0;
+
+	for (uint32_t i = 0; !r && i < (h->result->interrupted ? batch->n_done : batch->n) &&
+			     kinds == h->o->space->kinds && !has_enough_findings(h);
+	     i++) {
+		const struct gn_trial_outcome *o = &batch->outcomes[i];
+
+		if (i >= batch->n_done && !o->broken && !(h->live && o->held))
+			continue;
+		r = count_run(h, &batch->candidates[i], o, err);
+		if (!r && o->broken && !h->live && prefetched_for != h->n_shapes) {
+			prefetched_for = h->n_shapes;
+			r = prefetch_follow_ups(h, batch, i, err);
+		}
+		if (!r && o->broken)
+			r = investigate(h, batch, i, err);
+	}
+	return r;
+}
+
+/* *@ret_took receives the time that the runs took, without their examination. */
+static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struct gn_err *err)
+{
+	const gn_dur limit = h->o->limits[GN_HUNT_TIME];
+	const gn_time start = gn_now();
+	GN_CLEANUP(batch_done)
+	struct gn_hunter_runs batch = draw_batch(h, h->result->coverage.runs, GN_MIN(n, runs_left(h)));
+
+	h->phase = "hunting";
+	h->look_ahead = look_ahead;
+	h->deadline = limit;
+	const int r = gn_hunter_execute(h, &batch, err);
+
+	*ret_took = gn_now() - start;
+	if (r && r != -ECANCELED)
+		return r;
+	h->deadline = gn_hunter_overtime(limit);
+	const int examined = examine(h, &batch, err);
+
+	return examined ? examined : h->result->is_cut_short ? -ECANCELED : r;
+}
+
+/* Wait for one run at a time, while the pool executes those that follow. */
+static int search_with_pool(struct gn_hunter *h, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *failed = gn_format("%s/" FAILED, h->o->dir);
+	int r = gn_mkdir_parents(failed, err);
+	gn_dur took;
+
+	while (!r && runs_left(h) && !has_enough_findings(h))
+		r = search_batch(h, 1, &took, err);
+	if (r == -ECANCELED && !h->result->interrupted) /* examine the runs that have ended out of order */
+		r = search_batch(h, LOOK_AHEAD, &took, err);
+	return r;
+}
+
+static int search_in_batches(struct gn_hunter *h, struct gn_err *err)
+{
+	const bool remote = h->o->executor;
+	uint32_t size = !remote ? h->o->cores : h->live ? FIRST_REMOTE_LIVE_BATCH : FIRST_REMOTE_BATCH;
+	int r = 0;
+
+	while (!r && runs_left(h) && !has_enough_findings(h)) {
+		gn_dur took = 0;
+
+		r = search_batch(h, size, &took, err);
+		if (took < (remote ? REMOTE_BATCH_TIME : LOCAL_BATCH_TIME) &&
+		    size < (remote ? REMOTE_BATCH_MAX : GN_MAX(LOCAL_BATCH_MAX, 64 * h->o->cores)))
+			size *= 2;
+		else if (took > 4 * LOCAL_BATCH_TIME && !remote && size >= 8 * h->o->cores)
+			size /= 2;
+	}
+	return r;
+}
+
+/* The search for the worst case of a metric: a (1 + lambda) evolution strategy. Each generation consists of
+ * mutations of the worst schedule so far, and of new schedules that can lead out of a local maximum. */
+
+/* These sizes do not depend on the number of cores, so that the result does not either. */
+enum { SIMULATED_GENERATION = 128, LIVE_GENERATION = 4, MUTATIONS_MAX = 3 };
+/* Shrinking may lose this fraction of the worst value. Live runs are noisy, so they may lose more. */
+#define SIMULATED_TOLERANCE 0.02
+#define LIVE_TOLERANCE	    0.1
+
+static void breed(const struct gn_hunter *h, const struct gn_finding *worst, uint32_t run,
+		  struct gn_candidate *ret)
+{
+	struct gn_rand random;
+
+	gn_rand_init(&random, h->o->space->topology->seed, GN_RAND_MUTATION, run);
+	if (!worst->n_drawn || !gn_rand_below(&random, 3)) {
+		draw_run(h, run, ret);
+		return;
+	}
+	*ret = worst->shrunk;
+	for (uint64_t n = 1 + gn_rand_below(&random, MUTATIONS_MAX); n; n--)
+		gn_space_mutate(h->o->space, &random, &ret->faults);
+}
+
+/* An equal value replaces the worst case too, so that the search drifts across plateaus. */
+static int run_generation(struct gn_hunter *h, uint32_t n, struct gn_finding *worst, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_candidate *candidates = gn_alloc(n, sizeof(*candidates));
+	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = gn_alloc(n, sizeof(*outcomes));
+	struct gn_hunter_runs runs = {
+		.candidates = candidates, .outcomes = outcomes, .n = n, .is_search = true
+	};
+	struct gn_hunt_coverage *coverage = &h->result->coverage;
+
+	for (uint32_t i = 0; i < n; i++)
+		breed(h, worst, coverage->runs + i, &candidates[i]);
+	const int ended = gn_hunter_execute(h, &runs, err);
+	int r = ended == -ECANCELED ? 0 : ended;
+
+	for (uint32_t i = 0; !r && i < runs.n_done; i++) {
+		const struct gn_trial_outcome *o = &outcomes[i];
+
+		r = count_run(h, &candidates[i], o, err);
+		if (o->status == GN_TRIAL_COMPLETE && !isnan(o->value) &&
+		    (!worst->run || o->value >= worst->outcome.value))
+			*worst = (struct gn_finding){ .property = GN_NONE,
+						      .shrunk = candidates[i],
+						      .run = coverage->runs,
+						      .n_drawn = candidates[i].faults.n,
+						      .outcome = *o };
+	}
+	return r ? r : ended;
+}
+
+static int maximize(struct gn_hunter *h, struct gn_err *err)
+{
+	const uint32_t size = h->live ? LIVE_GENERATION : SIMULATED_GENERATION;
+	const gn_dur limit = h->o->limits[GN_HUNT_TIME];
+	struct gn_finding *worst = &h->result->findings[0];
+	int r = 0;
+
+	/* A live hunt reserves time for the dozens of runs that shrinking and repeating take. */
+	h->deadline = h->live ? limit / 5 * 3 : limit;
+	while (!r && runs_left(h))
+		r = run_generation(h, GN_MIN(size, runs_left(h)), worst, err);
+	if ((r && r != -ECANCELED) || !worst->run)
+		return r;
+	h->deadline = gn_hunter_overtime(limit);
+	const double tolerance = h->live ? LIVE_TOLERANCE : SIMULATED_TOLERANCE;
+	const int completed =
+		gn_hunter_complete_finding(h, worst->outcome.value * (1 - tolerance), NULL, err);
+
+	return completed ? completed : r;
+}
 
 /* Remove the files that describe how an earlier invocation ended. */
 static void remove_outdated_files(const char *dir)
@@ -13,8 +378,7 @@ static void remove_outdated_files(const char *dir)
 	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++) {
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, names[i]);
 
-		if (path)
-			unlink(path);
+		unlink(path);
 	}
 }
 
@@ -27,7 +391,9 @@ static int record_end(const struct gn_hunter *h, bool timed_out, struct gn_err *
 		[GN_HUNT_TIME] = timed_out ? h->o->limits[GN_HUNT_TIME] : r->spent,
 		[GN_HUNT_FINDINGS] = r->n_findings - (timed_out && r->n_findings),
 	};
+	GN_CLEANUP(gn_free_p) char *failed = gn_format("%s/" FAILED, h->o->dir);
 
+	gn_tree_remove(failed);
 	gn_hunter_remove_stale_findings(h);
 	return gn_journal_finish(h->journal, used, err);
 }
@@ -52,7 +418,6 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	struct gn_hunter h = { .o = o,
 			       .result = ret,
 			       .live = o->subject->options.live,
-			       .parallel = o->cores,
 			       .begun = gn_now(),
 			       .last_progress = gn_now(),
 			       .phase = "hunting" };
@@ -62,7 +427,11 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 		if (h.spent_before)
 			gn_log(GN_LOG_INFO, "resuming the hunt in %s", o->dir);
 		remove_outdated_files(o->dir);
-		r = o->subject->options.metric ? gn_hunter_maximize(&h, err) : gn_hunter_search(&h, err);
+		h.pool = h.live && !o->executor ? gn_live_pool_new(o, h.journal) : NULL;
+		r = o->subject->metric ? maximize(&h, err)
+		    : h.pool	       ? search_with_pool(&h, err)
+				       : search_in_batches(&h, err);
+		gn_live_pool_free(h.pool);
 		r = finish(&h, r, err);
 	}
 	gn_journal_close(h.journal);

@@ -7,9 +7,9 @@
 #include "hunt/space.h"
 #include "hunt/trial.h"
 #include "report/report.h"
-#include "study/work.h"
+#include "study/execution/work.h"
 
-enum { GN_FINDINGS_MAX = 100 };
+enum { GN_FINDINGS_MAX = 100, GN_HUNT_PARALLEL_MAX = 64 };
 
 enum gn_hunt_limit { GN_HUNT_RUNS, GN_HUNT_TIME, GN_HUNT_FINDINGS, GN_HUNT_LIMITS };
 
@@ -20,6 +20,7 @@ struct gn_hunt_options {
 	bool fresh;			 /* never resume */
 	uint64_t limits[GN_HUNT_LIMITS]; /* the time is in ns; UINT64_MAX means no limit */
 	uint32_t cores;
+	bool has_cores; /* the user has chosen @cores, which then also is the number of live runs at a time */
 	gn_study_executor *executor; /* NULL for the local cores */
 	const void *executor_context;
 	void *context;
@@ -32,7 +33,10 @@ struct gn_candidate {
 	struct gn_faults faults;
 	uint64_t seed;
 	gn_dur duration;
-	uint32_t attempt; /* distinguishes the repetitions of a run */
+	gn_dur cut;	   /* the run is this much shorter than @duration, because its faults end early */
+	gn_dur extension;  /* as in struct gn_trial */
+	uint64_t decisive; /* as in struct gn_trial */
+	uint32_t attempt;  /* distinguishes the repetitions of a run */
 };
 
 /* A schedule that breaks a property, or the worst case of a metric. */
@@ -44,7 +48,7 @@ struct gn_finding {
 	uint32_t shrink_runs;
 	uint32_t repeats, failures; /* the valid repeats of the shrunk schedule, and those that failed */
 	bool is_unfinished;	    /* the hunt ended before it had shrunk and repeated the schedule */
-	bool is_rare;		    /* the failure did not recur, so it was not shrunk */
+	bool is_unconfirmed;	    /* no repeat has failed, so the schedule is not shrunk */
 	bool has_report;
 	uint32_t other_kinds; /* mask of the kinds in other schedules that shrank to the same shape */
 	struct gn_trial_outcome outcome; /* of a run of the shrunk schedule */
@@ -54,7 +58,7 @@ struct gn_finding {
 struct gn_hunt_coverage {
 	uint32_t runs, invalid, refused;
 	uint32_t recovered_late;		  /* failures that disappeared with a longer quiet period */
-	uint32_t unconfirmed;			  /* failures that the hunt had no time to investigate */
+	uint32_t uninvestigated;		  /* failures that the hunt had no time to investigate */
 	uint64_t held_with_faults, recovers_late; /* masks of properties */
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
@@ -64,11 +68,12 @@ struct gn_hunt_coverage {
 };
 
 struct gn_hunt_result {
-	struct gn_finding findings[GN_FINDINGS_MAX];
-	uint32_t n_findings;
+	struct gn_finding findings[GN_FINDINGS_MAX], unconfirmed[GN_FINDINGS_MAX];
+	uint32_t n_findings, n_unconfirmed;
 	struct gn_hunt_coverage coverage;
 	gn_dur spent; /* includes the time before an interruption */
 	bool interrupted;
+	bool is_cut_short; /* the hunt ended during the work on a failure */
 };
 
 /* Start or resume a hunt and write its files. The caller zeroes @ret. Return: 0 or -Exxx. */

@@ -4,7 +4,7 @@
 #ifndef GN_HUNT_HUNTER_H
 #define GN_HUNT_HUNTER_H
 
-#include "hunt/journal.h"
+#include "hunt/live_pool.h"
 
 /* The number of faults of each kind in a schedule. */
 struct gn_fault_counts {
@@ -22,7 +22,9 @@ struct gn_hunter {
 	struct gn_hunt_result *result;
 	struct gn_journal *journal;
 	bool live;
-	uint32_t parallel;   /* at most o->cores; lower while the machine distorts live runs */
+	struct gn_live_pool *pool; /* NULL unless the runs are live and local */
+	/* Offers the pool the runs that the search will need next; NULL while the search is suspended. */
+	int (*look_ahead)(struct gn_hunter *h, struct gn_err *err);
 	gn_dur spent_before; /* by earlier invocations */
 	gn_time begun, last_progress;
 	gn_dur deadline; /* no trial runs once the hunt has spent this time */
@@ -50,6 +52,13 @@ static inline bool gn_outcome_breaks(const struct gn_trial_outcome *o, uint32_t 
 	return o->status == GN_TRIAL_COMPLETE && (o->broken >> property & 1);
 }
 
+/* Return whether more time would not have satisfied @property, as far as the run @c could wait. */
+static inline bool gn_hunter_has_waited(const struct gn_hunter *h, const struct gn_candidate *c,
+					const struct gn_trial_outcome *o, uint32_t property)
+{
+	return !h->o->subject->properties[property].is_eventual || o->extended == c->extension;
+}
+
 /* ---- execute.c ---- */
 
 struct gn_hunter_runs {
@@ -57,45 +66,67 @@ struct gn_hunter_runs {
 	struct gn_trial_outcome *outcomes;
 	uint32_t n;
 	bool is_search;	  /* simulations are sent to other machines only for the search */
-	const char *keep; /* if not NULL, run i leaves its result in the directory "@keep.i" */
-	uint32_t n_done;  /* receives the number of leading runs with an outcome, also after an error */
+	const char *keep; /* if not NULL, run i leaves its result in the directory "@keep.N" */
+	uint32_t first;	  /* N is @first + i */
+	/* If not NULL, a run is executed only while this returns true. @is_done marks the runs with outcomes.
+	 */
+	bool (*is_needed)(void *context, const bool *is_done, uint32_t i);
+	void *context;
+	uint32_t n_done; /* receives the number of leading runs with an outcome, also after an error */
 };
 
-/* Look up the outcomes of @runs in the journal, and execute the others. An invalid run is retried once. */
+/* Look up the outcomes of @runs in the journal, and execute the others. An invalid run is retried once. A run
+ * without an outcome has the status invalid. */
 int gn_hunter_execute(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
+/* Look up the outcomes, and offer the other runs to the pool without waiting for them. */
+int gn_hunter_prefetch(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err);
 
-/* ---- search.c and maximize.c ---- */
+/* ---- duplicates.c ---- */
 
-/* Draw the run with the index @run. The first run has no faults. */
-void gn_hunter_draw(const struct gn_hunter *h, uint32_t run, struct gn_candidate *ret);
+/* Return the first known shape of @property that the faults @f contain, or NULL. */
+const struct gn_known_shape *gn_hunter_known_shape_in(const struct gn_hunter *h, uint32_t property,
+						      const struct gn_faults *f);
 
-/* Add the next run of the search to the coverage, and stop drawing a kind of fault that caused a refusal. */
-int gn_hunter_count(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
-		    struct gn_err *err);
+/* Record that the finding @f explains the failures with the shape of @faults. */
+void gn_hunter_add_shape(struct gn_hunter *h, const struct gn_faults *faults, struct gn_finding *f);
 
-int gn_hunter_search(struct gn_hunter *h, struct gn_err *err);
-int gn_hunter_maximize(struct gn_hunter *h, struct gn_err *err);
+/* Build in @ret the run with which an investigation begins. Return: false if it needs no such run. */
+bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c,
+			 const struct gn_trial_outcome *o, uint32_t property, struct gn_candidate *ret);
 
 /* ---- finding.c ---- */
 
-/* Decide whether the failure of the latest run @c is new, and if so, make it a finding. */
-int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
-			  struct gn_err *err);
-
-/* Build in @ret the run with which an investigation begins. Return: false if it needs no such run. */
-bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c, uint32_t property,
-			 struct gn_candidate *ret);
+/* Decide whether the failure @o of the latest run @c is new, and if so, make it a finding. @dir holds the
+ * result of that run, if it exists. */
+int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
+			  uint32_t property, const char *dir, struct gn_err *err);
 
 /* Shrink, repeat and save findings[n_findings] of the result, which the caller has initialized. A worst case
- * counts as reproduced if its metric reaches @threshold. */
-int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err);
+ * counts as reproduced if its metric reaches @threshold. @dir is the result of the first run, or NULL. */
+int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char *dir, struct gn_err *err);
+
+/* ---- finding_files.c ---- */
+
+/* Give @ret the next unused name for a finding of @property, after skipping @skipped such names. */
+void gn_hunter_choose_name(const struct gn_hunter *h, uint32_t property, uint32_t skipped,
+			   struct gn_finding *ret);
+
+/* Return whether the finding existed. */
+bool gn_hunter_remove_finding(const struct gn_hunter *h, const char *name);
+
+/* Make the result in @dir that of @f, with a report. A resumed hunt may have done so already. */
+void gn_hunter_keep_result(const struct gn_hunter *h, const char *dir, struct gn_finding *f);
+
+/* @dir holds the result of the run that failed, or is NULL. */
+int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, const char *dir,
+			      struct gn_err *err);
 
 /* Remove the findings that an earlier invocation saved and that are not part of this result. */
 void gn_hunter_remove_stale_findings(const struct gn_hunter *h);
 
-/* The name of the finding on which a hunt was working when it ended. */
+/* The name of the finding on which a hunt is working. */
 #define GN_UNFINISHED_NAME "unfinished"
 
 #endif

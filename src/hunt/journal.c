@@ -11,7 +11,8 @@ static const char schema[] =
 	"PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; BEGIN;"
 	"CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value);"
 	"CREATE TABLE IF NOT EXISTS trial(hash INTEGER UNIQUE, status INTEGER, held INTEGER, broken INTEGER,"
-	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT);";
+	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT,"
+	" extended_ns INTEGER);";
 
 static const char *const used_keys[GN_HUNT_LIMITS] = {
 	[GN_HUNT_RUNS] = "used_runs", [GN_HUNT_TIME] = "used_ns", [GN_HUNT_FINDINGS] = "used_findings"
@@ -111,9 +112,9 @@ static int move_aside(const char *dir, const char *what, struct gn_err *err)
 		GN_CLEANUP(gn_free_p) char *to = gn_format("%s.%u", from, i);
 		bool made;
 
-		if (to && !access(to, F_OK))
+		if (!access(to, F_OK))
 			continue;
-		if (!to || rename(from, to))
+		if (rename(from, to))
 			break;
 		gn_log(GN_LOG_INFO, "moved %s to %s", what, to);
 		return gn_mkdir_output(from, &made, err);
@@ -157,22 +158,19 @@ static int open_database(struct gn_journal *j, uint64_t definition, struct gn_er
 	r = r ? r : execute(j, "DELETE FROM meta WHERE key LIKE 'used%'; COMMIT; BEGIN", err);
 	r = r ? r : gn_run_query(j->db, "SELECT * FROM trial WHERE hash = ?", &j->find, err);
 	return r ? r
-		 : gn_run_query(j->db, "INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		 : gn_run_query(j->db, "INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 				&j->add, err);
 }
 
 int gn_journal_open(const struct gn_hunt_options *o, struct gn_journal **ret, gn_dur *ret_spent,
 		    struct gn_err *err)
 {
-	struct gn_journal *j = *ret = calloc(1, sizeof(*j));
+	struct gn_journal *j = *ret = gn_alloc(1, sizeof(*j));
 	uint64_t definition;
 
-	if (j)
-		*j = (struct gn_journal){ .path = gn_format("%s/hunt.db", o->dir),
-					  .lock_fd = -1,
-					  .is_live = o->subject->options.live };
-	if (!j || !j->path)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	*j = (struct gn_journal){ .path = gn_format("%s/hunt.db", o->dir),
+				  .lock_fd = -1,
+				  .is_live = o->subject->options.live };
 	int r = gn_subject_hash(o->subject, &definition, err);
 
 	if (r)
@@ -200,10 +198,7 @@ void gn_journal_close(struct gn_journal *j)
 
 static struct gn_value hash_of(const struct gn_trial *trial, uint32_t attempt)
 {
-	const uint64_t numbers[] = { trial->seed, trial->duration, attempt };
-	const uint64_t hash = gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers));
-
-	return gn_integer((int64_t)gn_hash_bytes(hash, trial->faults, strlen(trial->faults)));
+	return gn_integer((int64_t)gn_trial_key(trial, attempt));
 }
 
 int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
@@ -223,6 +218,7 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 		ret->broken = (uint64_t)sqlite3_column_int64(q, 3);
 		ret->value = sqlite3_column_type(q, 4) == SQLITE_NULL ? NAN : sqlite3_column_double(q, 4);
 		ret->censored = sqlite3_column_int(q, 5);
+		ret->extended = (gn_dur)sqlite3_column_int64(q, 10);
 		snprintf(ret->reasons, sizeof(ret->reasons), "%s", reasons ? reasons : "");
 	}
 	sqlite3_reset(q);
@@ -239,7 +235,8 @@ int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t 
 		   GN_ROW(hash_of(trial, attempt), gn_integer(o->status), gn_integer((int64_t)o->held),
 			  gn_integer((int64_t)o->broken), gn_real(o->value), gn_integer(o->censored),
 			  gn_text(o->reasons), gn_integer((int64_t)trial->seed),
-			  gn_integer((int64_t)trial->duration), gn_text(is_notable ? trial->faults : NULL)));
+			  gn_integer((int64_t)trial->duration), gn_text(is_notable ? trial->faults : NULL),
+			  gn_integer((int64_t)o->extended)));
 	const int r = sqlite3_step(j->add) == SQLITE_DONE ? 0 : db_fail(j, err);
 
 	sqlite3_reset(j->add);

@@ -5,45 +5,12 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "util/text.h"
+#include "topo/client.h"
 
-#define KIND(name) GN_DRAWN_##name
-#define NONE	   GN_DRAWN_KINDS
+#define ROW(constant, name, what, rest, like, ...) \
+	{ .verb = GN_ACTION_##what, .entry = rest, .simpler = GN_DRAWN_##like, __VA_ARGS__ },
 
-/* A kind has a low weight if its effect is nearly the same as that of another kind. */
-/* clang-format off */
-const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS] = {
-	[KIND(KILL)] = { "kill: $T, for: $D", GN_ON_NODES, 12, NONE, 0, { "" } },
-	[KIND(LEAVE)] = { "leave: $T, for: $D", GN_ON_NODES, 3, KIND(KILL), GN_FOR_GOSSIP, { "" } },
-	[KIND(POWER_OFF)] = { "power-off: $T, for: $D", GN_ON_NODES, 3, KIND(KILL), GN_FOR_LIVE, { "" } },
-	[KIND(PAUSE)] = { "pause: $T, for: $D", GN_ON_NODES, 8, NONE, 0, { "" } },
-	[KIND(PARTITION)] = { "partition: [$S], for: $D", GN_ON_PART, 14, NONE, 0, { "" } },
-	[KIND(CUT)] = { "cut: [$T, $P], for: $D", GN_ON_SETS, 6, KIND(PARTITION), 0, { "" } },
-	[KIND(ONE_WAY)] = { "cut: [$A], one_way: true, for: $D", GN_ON_SETS, 8, KIND(CUT), 0, { "$T, $P", "$P, $T" } },
-	[KIND(DOWN)] = { "down: $L, for: $D", GN_ON_LINK, 2, KIND(PARTITION), 0, { "" } },
-	[KIND(FLAP)] = { "flap: $L, $F, repeat: $A", GN_ON_LINK, 2, KIND(DOWN), 0, { "2", "4", "8" } },
-	[KIND(LOSS)] = { "set: $L, loss: $A, for: $D", GN_ON_LINK, 2, KIND(DOWN), 0, { "10%", "30%", "60%" } },
-	[KIND(DELAY)] = { "set: $L, delay: $A$J, for: $D", GN_ON_LINK, 3, KIND(DOWN), 0, { "100ms", "500ms", "2s" } },
-	[KIND(REORDER)] = { "set: $L, delay: $A, jitter: $A, for: $D", GN_ON_LINK, 2, KIND(DELAY), 0, { "20ms", "200ms", "1s" } },
-	[KIND(DUPLICATE)] = { "set: $L, duplicate: $A, for: $D", GN_ON_LINK, 2, NONE, 0, { "10%", "50%", "100%" } },
-	[KIND(RATE)] = { "set: $L, rate: $A, for: $D", GN_ON_LINK, 1, KIND(DELAY), 0, { "1mbit", "128kbit", "16kbit" } },
-	[KIND(DROP_NEXT)] = { "drop-next: $A, node: $T", GN_ON_NODES, 2, NONE, GN_IS_INSTANT | GN_FOR_GOSSIP,
-			      { "1", "3", "10" } },
-	[KIND(RESET_CONNECTIONS)] = { "reset-connections: $T", GN_ON_NODES, 3, NONE, GN_IS_INSTANT | GN_FOR_STREAMS, { "" } },
-	[KIND(CPU)] = { "cpu: $A, node: $T, for: $D", GN_ON_NODES, 1, KIND(PAUSE), GN_FOR_LIVE | GN_USES_CGROUP,
-			{ "20%", "5%", "1%" } },
-	[KIND(CLOCK)] = { "clock: $A, node: $T, for: $D", GN_ON_NODES, 4, NONE, GN_FOR_PROGRAMS | GN_USES_PRELOAD,
-			  { "+1s", "-1s", "+60s", "-60s", "+1h", "-1h" } },
-	[KIND(SLOW_DISK)] = { "disk: slow, sync_delay: $A, node: $T, for: $D", GN_ON_NODES, 2, KIND(PAUSE), GN_FOR_PROGRAMS,
-			      { "50ms", "500ms", "3s" } },
-	[KIND(DRIFT)] = { "clock: 0s, drift: $A, node: $T, for: $D", GN_ON_NODES, 3, KIND(CLOCK),
-			  GN_FOR_PROGRAMS | GN_USES_PRELOAD, { "10%", "-10%", "100%", "-50%" } },
-	[KIND(FULL_DISK)] = { "disk: full, node: $T, for: $D", GN_ON_NODES, 3, NONE, GN_FOR_PROGRAMS, { "" } },
-	[KIND(WIPE)] = { "kill: $T, wipe: true, for: $D", GN_ON_NODES, 4, KIND(KILL), GN_FOR_PROGRAMS, { "" } },
-	[KIND(MEMORY)] = { "memory: $A, node: $T, for: $D", GN_ON_NODES, 2, NONE, GN_FOR_LIVE | GN_USES_CGROUP,
-			   { "256m", "64m", "16m" } },
-};
-/* clang-format on */
+const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS] = { GN_DRAWN_FAULTS(ROW) };
 
 uint32_t gn_kind_severities(enum gn_drawn_kind kind)
 {
@@ -54,11 +21,11 @@ uint32_t gn_kind_severities(enum gn_drawn_kind kind)
 	return n;
 }
 
-bool gn_space_simplify(const struct gn_space *s GN_UNUSED, struct gn_drawn_fault *f)
+bool gn_fault_simplify(struct gn_drawn_fault *f)
 {
 	const enum gn_drawn_kind simpler = gn_kind_rows[f->kind].simpler;
 
-	if (simpler == NONE)
+	if (simpler == f->kind)
 		return false;
 	if (gn_kind_rows[simpler].scope != gn_kind_rows[f->kind].scope)
 		f->peers.n = 0;
@@ -79,9 +46,7 @@ const struct gn_group *gn_whole_group(const struct gn_topology *topology, const 
 /* ---- text ---- */
 
 struct writer {
-	const struct gn_space_state *s;
-	const struct gn_drawn_fault *faults;
-	uint32_t n;
+	const struct gn_space *s;
 	bool has_jitter;
 };
 
@@ -107,9 +72,9 @@ static void put_time(const char *key, gn_dur time, FILE *out)
 	fputs(time ? gn_unit_format(GN_QUANTITY_DURATION, time, text) : "0s", out);
 }
 
-static void put_targets(const struct gn_space_state *s, const struct gn_targets *t, bool as_list, FILE *out)
+static void put_targets(const struct gn_space *s, const struct gn_targets *t, bool as_list, FILE *out)
 {
-	const struct gn_topology *topology = s->space.topology;
+	const struct gn_topology *topology = s->topology;
 	const struct gn_group *g = gn_whole_group(topology, t, 0);
 	char name[GN_NODE_NAME_MAX + 1];
 
@@ -131,7 +96,7 @@ static void put_targets(const struct gn_space_state *s, const struct gn_targets 
 }
 
 /* A group of routers is listed if any of them gossips. */
-static bool has_hosts(const struct gn_space_state *s, const struct gn_group *g)
+static bool has_hosts(const struct gn_space *s, const struct gn_group *g)
 {
 	for (uint32_t v = g->first; v < g->first + g->count; v++)
 		if (s->traits[v] & GN_TRAIT_HOST)
@@ -139,9 +104,9 @@ static bool has_hosts(const struct gn_space_state *s, const struct gn_group *g)
 	return false;
 }
 
-static void put_all_hosts(const struct gn_space_state *s, FILE *out)
+static void put_all_hosts(const struct gn_space *s, FILE *out)
 {
-	const struct gn_topology *t = s->space.topology;
+	const struct gn_topology *t = s->topology;
 	uint32_t n = 0, written = 0;
 
 	for (uint32_t i = 0; i < t->n_groups; i++)
@@ -159,7 +124,7 @@ static void put_template(const struct writer *w, const struct gn_drawn_fault *f,
 
 static void put_variable(const struct writer *w, const struct gn_drawn_fault *f, char name, FILE *out)
 {
-	const struct gn_space_state *s = w->s;
+	const struct gn_space *s = w->s;
 	const struct gn_kind_row *row = &gn_kind_rows[f->kind];
 	const gn_dur half_flap = f->duration / GN_MSEC / (2 * gn_flaps_of(f)) * GN_MSEC;
 
@@ -194,33 +159,50 @@ static void put_template(const struct writer *w, const struct gn_drawn_fault *f,
 	fputs(text, out);
 }
 
-static void put_entry(const void *context, FILE *out)
+static void put_entry(const struct writer *w, const struct gn_drawn_fault *f, FILE *out)
 {
-	const struct writer *w = context;
-
-	put_template(w, w->faults, gn_kind_rows[w->faults->kind].entry, out);
+	fprintf(out, "%s: ", gn_action_name(gn_kind_rows[f->kind].verb));
+	put_template(w, f, gn_kind_rows[f->kind].entry, out);
 }
 
-static void put_lines(const void *context, FILE *out)
+static void put_trigger(const struct gn_space *s, const struct gn_drawn_fault *f, FILE *out)
 {
-	const struct writer *w = context;
+	fprintf(out, "when: {%s: ", gn_trigger_schema.keys[f->when.kind].name);
+	if (gn_trigger_holds_call(f->when.kind)) {
+		fputs("/, node: ", out);
+		put_targets(s, &f->targets, false, out);
+	} else {
+		put_string(f->when.kind == GN_ON_STATE ? s->roles[0]
+						       : s->topology->clients[f->when.client].name,
+			   out);
+	}
+	if (f->when.count > 1)
+		fprintf(out, ", count: %u", f->when.count);
+	put_time(", within: ", s->role_wait, out);
+	fputs("}, ", out);
+}
 
-	for (const struct gn_drawn_fault *f = w->faults; f < w->faults + w->n; f++) {
+char *gn_fault_entry(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	struct gn_string text;
+
+	put_entry(&(struct writer){ s, false }, f, gn_string_begin(&text));
+	return gn_string_finish(&text);
+}
+
+char *gn_space_format(const struct gn_space *s, const struct gn_faults *faults)
+{
+	const struct writer w = { s, s->has_jitter || gn_faults_kinds(faults) & 1u << GN_DRAWN_REORDER };
+	struct gn_string text;
+	FILE *out = gn_string_begin(&text);
+
+	for (const struct gn_drawn_fault *f = faults->all; f < faults->all + faults->n; f++) {
 		put_time("  - {at: ", f->at, out);
 		fputs(", ", out);
-		put_template(w, f, gn_kind_rows[f->kind].entry, out);
+		if (f->when.count)
+			put_trigger(s, f, out);
+		put_entry(&w, f, out);
 		fputs("}\n", out);
 	}
-}
-
-char *gn_fault_entry(const struct gn_space_state *s, const struct gn_drawn_fault *f)
-{
-	return gn_write_to_string(put_entry, &(struct writer){ s, f, 1, false });
-}
-
-char *gn_space_format(const struct gn_space *s, const struct gn_faults *f)
-{
-	const bool has_jitter = gn_state_of(s)->has_jitter || gn_faults_kinds(f) & 1u << GN_DRAWN_REORDER;
-
-	return gn_write_to_string(put_lines, &(struct writer){ gn_state_of(s), f->all, f->n, has_jitter });
+	return gn_string_finish(&text);
 }

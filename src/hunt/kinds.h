@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of the kinds of fault, and the internal state of a search space. */
+/* The table of the kinds of fault. */
 #ifndef GN_HUNT_KINDS_H
 #define GN_HUNT_KINDS_H
 
@@ -21,63 +21,31 @@ enum gn_kind_flag {
 	GN_FOR_PROGRAMS = 1 << 3,
 	GN_FOR_STREAMS = 1 << 4,
 	GN_USES_CGROUP = 1 << 5,
-	GN_USES_PRELOAD = 1 << 6,
+	GN_ON_REQUEST = 1 << 6, /* not drawn by default, because correct software need not survive it */
 };
 
+/* A row of GN_DRAWN_FAULTS in config/verbs.h. */
 struct gn_kind_row {
-	/* The schedule entry. $T stands for the targets, $S for the same as a list, $P for the peers, $L for
-	 * the ends of the link, $A for the amount, $D for the duration, and $F for the timing of flaps. $J
-	 * removes any jitter, which must not exceed the delay. */
+	enum gn_action_what verb;
+	/* The schedule entry after its verb. $T stands for the targets, $S for the same as a list, $P for the
+	 * peers, $L for the ends of the link, $A for the amount, $D for the duration, and $F for the timing
+	 * of flaps. $J removes any jitter, which must not exceed the delay. */
 	const char *entry;
 	enum gn_fault_scope scope;
-	uint32_t weight;	    /* relative frequency */
-	enum gn_drawn_kind simpler; /* GN_DRAWN_KINDS if there is none */
+	uint32_t weight;	    /* relative frequency in a simulated hunt */
+	enum gn_drawn_kind simpler; /* the kind itself if there is none */
 	unsigned flags;		    /* enum gn_kind_flag */
 	const char *amounts[7];	    /* by severity; NULL-terminated */
 };
 
 extern const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS];
 
-/* The bits of gn_space_state.traits above those of the kinds that apply to the node. */
+/* The bits of gn_space.traits above those of the kinds that apply to the node. */
 #define GN_TRAIT_TARGET	   (1u << 31)
 #define GN_TRAIT_HOST	   (1u << 30) /* a host, or a router that gossips */
 #define GN_TRAIT_BYSTANDER (1u << 29) /* a host that is not part of the cluster, such as a client */
 
-enum { GN_ROLES = 2 };
-
-struct gn_period {
-	gn_time from, until;
-};
-
-/* A period in which faults of the @kinds would conflict with the file's own schedule. */
-struct gn_reservation {
-	struct gn_period period;
-	uint32_t kinds;
-};
-
-struct gn_space_state {
-	struct gn_space space; /* must be the first member */
-	bool live;
-	bool has_jitter; /* anywhere in the topology or its schedule */
-	gn_dur longest;
-	uint32_t max_broken; /* 0: unlimited */
-	uint32_t *traits;    /* by node */
-	uint32_t *targets, n_targets, n_hosts;
-	struct gn_targets bystanders; /* a sample: those with clients, then the lowest IDs */
-	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */
-	const struct gn_group *largest_group;
-	/* The state values of GN_TARGET_LEADER and GN_TARGET_FOLLOWER, or NULL if unknown. */
-	const char *roles[GN_ROLES];
-	uint32_t role_kinds;
-	gn_dur role_wait; /* how long a fault waits for a node to have its role */
-	struct gn_reservation *reserved;
-	size_t n_reserved;
-};
-
-static inline const struct gn_space_state *gn_state_of(const struct gn_space *s)
-{
-	return (const struct gn_space_state *)s;
-}
+_Static_assert(1u << GN_DRAWN_KINDS <= GN_TRAIT_BYSTANDER, "each kind has a bit among the traits");
 
 static inline bool gn_is_role(uint32_t target)
 {
@@ -101,13 +69,19 @@ uint32_t gn_kind_severities(enum gn_drawn_kind kind);
 const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
 				      uint32_t i);
 
-/* Format @f for gn_topology_plan_action(). Return: a string that the caller frees, or NULL. */
-char *gn_fault_entry(const struct gn_space_state *s, const struct gn_drawn_fault *f);
+/* Format @f for gn_topology_plan_action(). Return: a string that the caller frees. */
+char *gn_fault_entry(const struct gn_space *s, const struct gn_drawn_fault *f);
 
-/* Find the nodes and the kinds of @s, whose times are set. Return: as for gn_space_new(). */
-int gn_space_find_targets(struct gn_space_state *s, struct gn_err *err);
+/* Return the latest time at which @f can end, if it waits as long as it may for its role and its trigger. */
+gn_time gn_fault_end(const struct gn_space *s, const struct gn_drawn_fault *f);
+
+/* Return the longest duration with which @f ends before the quiet period. */
+gn_dur gn_fault_room(const struct gn_space *s, const struct gn_drawn_fault *f);
+
+/* Fill @s->openings. */
+void gn_space_list_openings(struct gn_space *s);
 
 /* Return whether a random search finds a fault of @kind within the limits of @s. */
-bool gn_space_can_draw(const struct gn_space_state *s, enum gn_drawn_kind kind);
+bool gn_space_can_draw(const struct gn_space *s, enum gn_drawn_kind kind);
 
 #endif

@@ -2,11 +2,17 @@
 #include "hunt/output.h"
 
 #include <inttypes.h>
+#include <jansson.h>
+#include <math.h>
 #include <string.h>
 
+#include "report/junit.h"
 #include "report/numbers.h"
+#include "store/judgment.h"
+#include "util/log.h"
 #include "util/printable.h"
 #include "util/save.h"
+#include "util/version.h"
 
 enum { LINE_WIDTH = 100 };
 
@@ -29,14 +35,6 @@ static void print_safely(const char *text, FILE *out)
 
 /* ---- findings ---- */
 
-/* The reason why a check of a count fails is a bare number. Return what it counts, or "". */
-static const char *counted_by(const struct gn_property *p)
-{
-	return !strcmp(p->name, "lost-writes")	       ? " lost writes"
-	       : !strcmp(p->name, "needless-election") ? " needless elections"
-						       : "";
-}
-
 /* Return the line of the reasons in @o that concerns @property, or NULL. */
 static const char *reason_for(const struct gn_trial_outcome *o, uint32_t property)
 {
@@ -56,7 +54,9 @@ static void print_reason(const struct gn_subject *s, const struct gn_finding *f,
 
 	if (!reason)
 		return;
-	fprintf(out, "%s%s: ", prefix, counted_by(&s->properties[f->property]));
+	const char *counts = s->properties[f->property].counts;
+
+	fprintf(out, "%s%s%s: ", prefix, counts ? " " : "", counts ? counts : "");
 	print_safely(reason, out);
 	fputc('\n', out);
 }
@@ -83,8 +83,15 @@ static void print_reproduction(const struct gn_subject *s, const struct gn_findi
 {
 	const char *verb = f->property == GN_NONE ? "is about as bad" : "fails";
 
-	if (f->is_unfinished)
+	if (f->is_unconfirmed)
+		fputs("unconfirmed, because ", out);
+	if (f->is_unfinished && f->failures)
+		fprintf(out, "the hunt ended before its final repeats; so far, it %s in %u of %u repeats",
+			verb, f->failures, f->repeats);
+	else if (f->is_unfinished)
 		fputs("the hunt ended before it had shrunk and repeated this run", out);
+	else if (s->options.live && !f->repeats)
+		fputs("no repeat could be judged", out);
 	else if (s->options.live)
 		fprintf(out, "it %s in %u of %u repeats", verb, f->failures, f->repeats);
 	else if (f->failures)
@@ -118,25 +125,26 @@ static bool has_own_schedule(const struct gn_topology *t)
 	return false;
 }
 
-void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
-		      const struct gn_finding *f, FILE *out)
+static void print_finding(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
+			  const struct gn_finding *f, FILE *out)
 {
 	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(o->space, &f->shrunk.faults);
 
 	fprintf(out, "run %u of %u ", f->run, r->coverage.runs);
 	print_claim(o->subject, f, out);
 	fprintf(out, " with %u fault%s", f->n_drawn, plural(f->n_drawn));
-	if (f->is_rare)
-		fputs("; the failure is too rare to shrink", out);
-	else if (f->shrink_runs)
+	if (f->shrink_runs)
 		fprintf(out, "; shrunk to %u in %u run%s", f->shrunk.faults.n, f->shrink_runs,
 			plural(f->shrink_runs));
-	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults ? faults : "");
-	if (!f->shrunk.faults.n)
+	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults);
+	if (!f->shrunk.faults.n && !f->is_unconfirmed)
 		fprintf(out,
 			"no drawn fault is needed: the topology%s does this by itself, which hides other causes\n",
 			has_own_schedule(o->subject->topology) ? " with its own schedule" : "");
 	print_reason(o->subject, f, "found", out);
+	if (f->property != GN_NONE && f->property == o->subject->command)
+		fputs("the command keeps its time in a longer run; its key \"within\" allows for a slow recovery\n",
+		      out);
 	if (f->other_kinds)
 		print_kinds("other faults with this effect", f->other_kinds, NULL, out);
 	print_reproduction(o->subject, f, out);
@@ -145,46 +153,102 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 		fprintf(out, "report: %s/%s/report.html\n", o->dir, f->name);
 }
 
+void gn_finding_announce(const struct gn_hunt_options *o, const struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(o->space, &f->shrunk.faults);
+	struct gn_string text;
+
+	fprintf(gn_string_begin(&text), "run %u ", f->run);
+	print_claim(o->subject, f, text.f);
+	fprintf(text.f, "; saved as %s/%s.yaml\n%s", o->dir, f->name, faults);
+	print_reason(o->subject, f, "found", text.f);
+	for (char *rest = gn_string_finish(&text), *line; (line = strsep(&rest, "\n")) && *line;)
+		gn_log(GN_LOG_INFO, "%s", line);
+	free(text.text);
+}
+
 struct finding_file {
 	const struct gn_hunt_options *o;
 	const struct gn_finding *f;
 };
 
-static int write_finding(const void *context, FILE *out, struct gn_err *err)
+static int write_finding(const void *context, FILE *out, struct gn_err *err GN_UNUSED)
 {
 	const struct finding_file *file = context;
 	const struct gn_subject *s = file->o->subject;
 	const struct gn_finding *f = file->f;
 	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(file->o->space, &f->shrunk.faults);
 	const struct gn_trial trial = { .seed = f->shrunk.seed,
-					.duration = f->shrunk.duration,
+					.duration = f->shrunk.duration - f->shrunk.cut + f->outcome.extended,
 					.faults = faults };
-	GN_CLEANUP(gn_free_p) char *text = faults ? gn_trial_text(s, &trial) : NULL;
+	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(s, &trial);
 
-	if (!text)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	fputs("# In a hunt, this schedule ", out);
 	print_claim(s, f, out);
 	fputs(".\n", out);
 	print_reason(s, f, "# Found", out);
-	if (f->shrunk.duration != file->o->space->duration)
+	if (trial.duration > file->o->space->duration && f->property != GN_NONE &&
+	    f->property != s->command && s->properties[f->property].is_eventual)
 		fputs("# The duration is extended to show that the cluster is not merely slow to recover.\n",
 		      out);
 	fprintf(out, "#   gossipnet %s %s.yaml\n%s", s->options.live ? "run" : "sim", f->name, text);
 	return 0;
 }
 
+static void print_images(const char *dir, const char *name, FILE *out)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s/run.db", dir, name);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	int r = gn_run_open(path, &db, NULL);
+
+	if (r)
+		return;
+	GN_EACH_ROW (q, db, "SELECT DISTINCT printf('Image: %s %s', image, image_id) FROM container",
+		     GN_NO_ARGS, r, NULL) {
+		print_safely((const char *)sqlite3_column_text(q, 0), out);
+		fputc('\n', out);
+	}
+}
+
+static int write_readme(const void *context, FILE *out, struct gn_err *err GN_UNUSED)
+{
+	const struct finding_file *file = context;
+	const struct gn_subject *s = file->o->subject;
+	const struct gn_finding *f = file->f;
+	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(file->o->space, &f->shrunk.faults);
+
+	fprintf(out, "A run with %s faults ", *faults ? "these" : "no added");
+	print_claim(s, f, out);
+	fprintf(out, "%s\n%s", *faults ? ":" : ".", faults);
+	print_reason(s, f, "Found", out);
+	fputs("Repeats: ", out);
+	print_reproduction(s, f, out);
+	fprintf(out,
+		"\nReplay: gossipnet %s %s.yaml\nTimeline and witness: report.html\nVersion: gossipnet %s\n%s",
+		s->options.live ? "run" : "sim", f->name, gn_exact_version,
+		s->options.live ? "Programs and files: SHA256SUMS\n" : "");
+	print_images(file->o->dir, f->name, out);
+	return 0;
+}
+
 int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s.yaml", o->dir, f->name);
+	GN_CLEANUP(gn_free_p) char *copy = gn_format("%s/%s/%s.yaml", o->dir, f->name, f->name);
+	GN_CLEANUP(gn_free_p) char *readme = gn_format("%s/%s/README", o->dir, f->name);
+	const struct finding_file file = { o, f };
+	int r = gn_save(path, write_finding, &file, err);
 
-	return path ? gn_save(path, write_finding, &(struct finding_file){ o, f }, err)
-		    : gn_fail(err, -ENOMEM, "out of memory");
+	if (r || !f->has_report)
+		return r;
+	r = gn_save(copy, write_finding, &file, err);
+	return r ? r : gn_save(readme, write_readme, &file, err);
 }
 
 /* ---- the summary ---- */
 
-uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds)
+/* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
+static uint32_t overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds)
 {
 	uint32_t n = 0;
 
@@ -196,7 +260,6 @@ uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kin
 
 static void print_properties(const struct gn_subject *s, const struct gn_hunt_coverage *c, FILE *out)
 {
-	static const char unjudged[] = "cannot be judged: ";
 	const uint32_t complete = c->runs - c->invalid - c->refused;
 
 	fputs("    held   broken  not judged  property\n", out);
@@ -208,9 +271,7 @@ static void print_properties(const struct gn_subject *s, const struct gn_hunt_co
 		print_safely(s->properties[i].title, out);
 		if (reason) {
 			fprintf(out, "\n%33slast not judged: ", "");
-			print_safely(
-				reason + (strncmp(reason, unjudged, strlen(unjudged)) ? 0 : strlen(unjudged)),
-				out);
+			print_safely(gn_judgment_cause(reason), out);
 		}
 		fputc('\n', out);
 	}
@@ -226,24 +287,30 @@ static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt
 		injected |= (uint32_t)(c->faults[kind] > 0) << kind;
 	print_kinds("faults", injected, c->faults, out);
 	if (injected && kinds & ~injected)
-		print_kinds("not tried", kinds & ~injected, NULL, out);
+		print_kinds(c->invalid ? "in no valid run" : "not tried", kinds & ~injected, NULL, out);
 	if (has_own_schedule(o->subject->topology))
 		fputs("every run also had the file's own schedule; --set 'schedule=[]' leaves it out\n", out);
 	if (n > 1)
 		fprintf(out, "%u of the %u pairs of these kinds overlapped in some run\n",
-			gn_hunt_overlapped_pairs(c, kinds), n * (n - 1) / 2);
+			overlapped_pairs(c, kinds), n * (n - 1) / 2);
 	if (c->recovered_late)
 		fprintf(out,
 			"%u recover%s took longer than the quiet period of %s; set hunt.quiet to forbid that\n",
 			c->recovered_late, c->recovered_late == 1 ? "y" : "ies",
 			gn_duration_short(quiet, (int64_t)(o->space->duration - o->space->until)));
-	if (c->unconfirmed)
-		fprintf(out, "no time was left to investigate %u failure%s\n", c->unconfirmed,
-			plural(c->unconfirmed));
+	if (c->uninvestigated)
+		fprintf(out, "the hunt ended before it had investigated %u failure%s\n", c->uninvestigated,
+			plural(c->uninvestigated));
 	if (c->invalid || c->refused)
 		fprintf(out,
 			"not counted: %u invalid run%s and %u that could not be executed\n  the last: %s\n",
 			c->invalid, plural(c->invalid), c->refused, c->last_unusable.reasons);
+}
+
+/* The findings come first, and then the unconfirmed failures. */
+static const struct gn_finding *failure_at(const struct gn_hunt_result *r, uint32_t i)
+{
+	return i < r->n_findings ? &r->findings[i] : &r->unconfirmed[i - r->n_findings];
 }
 
 void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r, FILE *out)
@@ -251,14 +318,18 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 	const struct gn_hunt_coverage *c = &r->coverage;
 	char spent[GN_NUMBER_MAX];
 
-	for (uint32_t i = 0; i < r->n_findings; i++) {
-		gn_finding_print(o, r, &r->findings[i], out);
+	for (uint32_t i = 0; i < r->n_findings + r->n_unconfirmed; i++) {
+		print_finding(o, r, failure_at(r, i), out);
 		fputc('\n', out);
 	}
-	if (!o->subject->options.metric && r->n_findings)
-		fprintf(out, "%u finding%s in ", r->n_findings, plural(r->n_findings));
-	else if (!o->subject->options.metric)
-		fputs("no finding in ", out);
+	if (!o->subject->options.metric) {
+		fprintf(out, r->n_findings ? "%u finding%s" : "no finding", r->n_findings,
+			plural(r->n_findings));
+		if (r->n_unconfirmed)
+			fprintf(out, " and %u unconfirmed failure%s", r->n_unconfirmed,
+				plural(r->n_unconfirmed));
+		fputs(" in ", out);
+	}
 	fprintf(out, "%u %s run%s (%s)\n", c->runs, o->subject->options.live ? "live" : "simulated",
 		plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
@@ -272,7 +343,7 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 
 /* ---- the verdict ---- */
 
-bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property)
+static bool has_finding(const struct gn_hunt_result *r, uint32_t property)
 {
 	for (uint32_t i = 0; i < r->n_findings; i++)
 		if (r->findings[i].property == property)
@@ -282,14 +353,16 @@ bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property)
 
 const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property)
 {
-	if (property != GN_NONE && gn_hunt_has_finding(r, property))
+	if (property != GN_NONE && has_finding(r, property))
 		return NULL;
 	if (r->interrupted)
 		return "the hunt was interrupted";
 	if (property == GN_NONE)
 		return r->n_findings ? NULL : "no run measured the metric";
 	if (r->coverage.broken[property])
-		return "a run broke the property, but the hunt did not confirm the failure";
+		return "a run broke the property, but the failure is unconfirmed";
+	if (r->coverage.invalid + r->coverage.refused > r->coverage.runs / 2)
+		return "most runs were invalid or could not be executed";
 	return r->coverage.held_with_faults >> property & 1 ? NULL
 							    : "no run with faults could judge the property";
 }
@@ -306,4 +379,108 @@ enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const s
 		if (gn_hunt_doubt(r, i))
 			return GN_HUNT_INCONCLUSIVE;
 	return GN_HUNT_PASSED;
+}
+
+/* The summaries of a hunt that other programs read: junit.xml and hunt.json. */
+
+struct summary {
+	const struct gn_hunt_options *o;
+	const struct gn_hunt_result *r;
+};
+
+/* ---- JUnit ---- */
+
+static void add_test_case(const struct summary *s, uint32_t property, struct gn_junit *suite)
+{
+	const struct gn_subject *subject = s->o->subject;
+	const bool fails = property != GN_NONE && has_finding(s->r, property);
+	struct gn_string text;
+
+	gn_string_begin(&text);
+	for (uint32_t i = 0; i < s->r->n_findings + s->r->n_unconfirmed; i++)
+		if (failure_at(s->r, i)->property == property)
+			print_finding(s->o, s->r, failure_at(s->r, i), text.f);
+	gn_junit_add(suite, property == GN_NONE ? subject->metric_title : subject->properties[property].title,
+		     fails ? "faults break this property" : NULL, gn_hunt_doubt(s->r, property),
+		     gn_string_finish(&text));
+	free(text.text);
+}
+
+/* Each property is a test case. A search for the worst case is a single one. */
+static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNUSED)
+{
+	const struct summary *s = summary;
+	const bool maximizes = s->o->subject->options.metric;
+	struct gn_junit suite;
+	struct gn_string text;
+
+	gn_junit_begin(&suite, s->o->subject->topology->name);
+	for (uint32_t i = 0; i < (maximizes ? 1 : s->o->subject->n_properties); i++)
+		add_test_case(s, maximizes ? GN_NONE : i, &suite);
+	gn_hunt_print(s->o, s->r, gn_string_begin(&text));
+	gn_junit_finish(&suite, "gossipnet hunt", s->r->spent, gn_string_finish(&text), out);
+	free(text.text);
+	return 0;
+}
+
+/* ---- JSON ---- */
+
+static json_t *finding_to_json(const struct gn_subject *s, const struct gn_finding *f)
+{
+	json_t *kinds = json_array();
+
+	for (uint32_t i = 0; i < f->shrunk.faults.n; i++)
+		json_array_append_new(kinds, json_string(gn_drawn_kind_names[f->shrunk.faults.all[i].kind]));
+	return json_pack("{ss ss+ si si so si si si sb so*}", "property",
+			 f->property == GN_NONE ? s->metric_title : s->properties[f->property].title, "file",
+			 f->name, ".yaml", "run", f->run, "faults", f->shrunk.faults.n, "kinds", kinds,
+			 "shrink_runs", f->shrink_runs, "repeats", f->repeats, "failures", f->failures,
+			 "unfinished", f->is_unfinished, "value",
+			 f->property == GN_NONE ? json_real(f->outcome.value) : NULL);
+}
+
+static int write_json(const void *summary, FILE *out, struct gn_err *err)
+{
+	const struct summary *s = summary;
+	const struct gn_subject *subject = s->o->subject;
+	const struct gn_hunt_coverage *c = &s->r->coverage;
+	json_t *findings = json_array(), *unconfirmed = json_array(), *properties = json_array(),
+	       *faults = json_object();
+	int failed = 0;
+
+	for (uint32_t i = 0; i < s->r->n_findings + s->r->n_unconfirmed; i++)
+		failed |= json_array_append_new(i < s->r->n_findings ? findings : unconfirmed,
+						finding_to_json(subject, failure_at(s->r, i)));
+	for (uint32_t i = 0; i < subject->n_properties; i++)
+		failed |= json_array_append_new(properties,
+						json_pack("{ss si si}", "title", subject->properties[i].title,
+							  "held", c->held[i], "broken", c->broken[i]));
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
+		if (s->o->space->kinds >> kind & 1)
+			failed |= json_object_set_new(faults, gn_drawn_kind_names[kind],
+						      json_integer((json_int_t)c->faults[kind]));
+	json_auto_t *all =
+		json_pack("{sb sI si si si sb so so so so si}", "live", subject->options.live, "runs",
+			  (json_int_t)c->runs, "invalid", c->invalid, "refused", c->refused, "recovered_late",
+			  c->recovered_late, "interrupted", s->r->interrupted, "findings", findings,
+			  "unconfirmed", unconfirmed, "properties", properties, "faults", faults,
+			  "overlapped_pairs", overlapped_pairs(c, s->o->space->kinds));
+
+	if (failed || !all)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	json_dumpf(all, out, JSON_INDENT(2));
+	fputc('\n', out);
+	return 0;
+}
+
+int gn_hunt_save_summaries(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
+			   struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *junit = gn_format("%s/junit.xml", o->dir);
+	GN_CLEANUP(gn_free_p) char *json = gn_format("%s/hunt.json", o->dir);
+	const struct summary s = { .o = o, .r = r };
+
+	const int saved = gn_save(junit, write_junit, &s, err);
+
+	return saved ? saved : gn_save(json, write_json, &s, err);
 }

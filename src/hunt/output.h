@@ -5,10 +5,11 @@
 
 #include "hunt/hunt.h"
 
-/* Write the topology file of the finding @f. */
+/* Write the topology file of the finding @f. If @f has a report, describe it in that directory too. */
 int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err);
-void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
-		      const struct gn_finding *f, FILE *out);
+
+/* Log the schedule of @f, which has been saved but is not yet shrunk. */
+void gn_finding_announce(const struct gn_hunt_options *o, const struct gn_finding *f);
 
 /* Print the findings and the coverage. */
 void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r, FILE *out);
@@ -27,9 +28,5 @@ enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const s
 
 /* Return why @property, or the metric for GN_NONE, has neither passed nor failed, or NULL. */
 const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property);
-bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property);
-
-/* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
-uint32_t gn_hunt_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds);
 
 #endif

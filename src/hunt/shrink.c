@@ -3,7 +3,7 @@
 
 #include "hunt/kinds.h"
 
-enum { SIMULATED_ROUNDS = 3, SIMULATED_RETRIES = 12, LIVE_RETRIES = 1 };
+enum { SIMULATED_ROUNDS = 3, SIMULATED_RETRIES = 12 };
 
 /* Apply the variant @k of a change to the fault @i of @c. Return: false if there is no such variant. */
 typedef bool change(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k);
@@ -35,15 +35,12 @@ static bool remove_one(const struct gn_shrinker *s GN_UNUSED, struct gn_candidat
 }
 
 /* Even an irrelevant fault shifts the random choices of a run, so its removal can hide a failure that depends
- * on them. Retry the removal with other seeds, or repeat the live run. */
+ * on them. Retry the removal with other seeds. */
 static bool remove_and_retry(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
-	if (s->live ? k >= LIVE_RETRIES : s->space->fixed_seed)
+	if (s->space->fixed_seed)
 		return false;
-	if (s->live)
-		c->attempt += k + 1;
-	else
-		c->seed += k + 1;
+	c->seed += k + 1;
 	return remove_one(s, c, i, k);
 }
 
@@ -79,11 +76,33 @@ static bool absorb(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t
 
 /* ---- changing a fault ---- */
 
-static bool simplify(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+static bool simplify(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	for (uint32_t step = 0; step <= k; step++)
-		if (!gn_space_simplify(s->space, &c->faults.all[i]))
+		if (!gn_fault_simplify(&c->faults.all[i]))
 			return false;
+	return true;
+}
+
+/* Replace a trigger with the time at which its wait begins, or with a later one. */
+static bool drop_trigger(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	struct gn_drawn_fault *f = &c->faults.all[i];
+	const bool had_trigger = f->when.count;
+
+	f->when = (struct gn_drawn_trigger){ .count = 0 };
+	f->at += k * s->space->role_wait / 2 / GN_MSEC * GN_MSEC;
+	return had_trigger;
+}
+
+/* Let a trigger fire at its first event, or after half as many. */
+static bool fire_sooner(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	uint32_t *count = &c->faults.all[i].when.count;
+
+	if (*count < (k ? 4 : 2))
+		return false;
+	*count = k ? *count / 2 : 1;
 	return true;
 }
 
@@ -99,8 +118,8 @@ static gn_dur round_below(gn_dur d)
 	return below;
 }
 
-/* End the fault earlier, begin it later, or do both. Live runs are too expensive for the third variant. */
-static bool shorten(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+/* End the fault earlier, begin it later, or do both. */
+static bool shorten(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	struct gn_drawn_fault *f = &c->faults.all[i];
 	const gn_dur shorter = round_below(f->duration);
@@ -108,7 +127,7 @@ static bool shorten(const struct gn_shrinker *s, struct gn_candidate *c, uint32_
 	if (k)
 		f->at += (f->duration - shorter) / GN_MSEC / k * GN_MSEC;
 	f->duration = shorter;
-	return shorter && (k < 2 || !s->live);
+	return shorter;
 }
 
 /* Remove the second half, the first half or a single target of @t, but leave at least one. */
@@ -183,89 +202,183 @@ static bool round_duration(const struct gn_shrinker *s GN_UNUSED, struct gn_cand
 	return round_to(d, unit, k % 2);
 }
 
-/* ---- the passes ---- */
+/* ---- larger steps for live runs, in which each step takes seconds ---- */
 
-static const struct pass removals[] = {
-	{ remove_many, 3, true },
-	{ remove_one, 1, true },
-	{ remove_and_retry, SIMULATED_RETRIES, true },
-	{ absorb, GN_FAULTS_MAX, true },
+static bool keep_one(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i,
+		     uint32_t k GN_UNUSED)
+{
+	if (c->faults.n < 3)
+		return false;
+	c->faults.all[0] = c->faults.all[i];
+	c->faults.n = 1;
+	return true;
+}
+
+/* A fault may matter only if its node happens to have a role. Aim it at the leader or at a follower. */
+static bool use_role(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	struct gn_drawn_fault *f = &c->faults.all[i];
+
+	if (!s->is_flaky || gn_has_role(&f->targets))
+		return false;
+	while (gn_kind_rows[f->kind].scope == GN_ON_LINK && gn_fault_simplify(f))
+		; /* the ends of a link cannot be roles */
+	for (uint32_t t = f->targets.n; t--;)
+		if (!(s->space->traits[f->targets.all[t]] & GN_TRAIT_BYSTANDER))
+			gn_targets_remove(&f->targets, t, 1);
+	gn_targets_add(&f->targets, k ? GN_TARGET_FOLLOWER : GN_TARGET_LEADER);
+	f->peers = (struct gn_targets){ f->peers.n == 1, { k ? GN_TARGET_LEADER : GN_TARGET_FOLLOWER } };
+	f->when = (struct gn_drawn_trigger){ .count = 0 };
+	/* The wait for the role needs time. Begin earlier if possible, and otherwise end earlier. */
+	f->at -= GN_MIN(GN_MAX(gn_fault_end(s->space, f), s->space->until) - s->space->until,
+			f->at - s->space->from);
+	f->duration = GN_MIN(f->duration, gn_fault_room(s->space, f));
+	return true;
+}
+
+static bool keep_one_on_leader(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	return keep_one(s, c, i, k) && use_role(s, c, 0, 0);
+}
+
+/* Let the quiet period follow the last fault, unless that could cut off a scheduled command. Return: whether
+ * the run has become shorter. */
+static bool cut_run(const struct gn_shrinker *shrinker, struct gn_candidate *c)
+{
+	const struct gn_space *s = shrinker->space;
+	const gn_dur before = c->cut;
+	gn_time end = shrinker->keeps_duration || s->topology->n_commands ? s->until : s->last_activity;
+
+	for (uint32_t i = 0; i < c->faults.n; i++)
+		end = GN_MAX(end, gn_fault_end(s, &c->faults.all[i]));
+	c->cut = (s->until - GN_MIN(end, s->until)) / GN_SEC * GN_SEC;
+	return c->cut > before;
+}
+
+/* Shorten the run, either by moving all faults toward its start or without that. */
+static bool end_sooner(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	const gn_time first = c->faults.all[0].at;
+	const gn_dur shift = k ? 0 : first - GN_MIN(first, s->space->from + GN_SEC);
+
+	for (uint32_t n = 0; n < c->faults.n; n++)
+		c->faults.all[n].at -= shift;
+	return !i && cut_run(s, c);
+}
+
+/* Shorten a fault to a round duration of at most 1/18, 1/6 or 1/2 of its length, and the run with it. */
+static bool shorten_much(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
+{
+	static const unsigned divisors[] = { 18, 6, 2 };
+	struct gn_drawn_fault *f = &c->faults.all[i];
+
+	f->duration = round_below(f->duration / divisors[k] + 1);
+	cut_run(s, c);
+	return f->duration;
+}
+
+/* ---- the passes; each list ends with an empty one ---- */
+
+#define PASSES(...) ((const struct pass[]){ __VA_ARGS__, { NULL, 0, false } })
+
+/* clang-format off */
+static const struct pass *const simulated_passes[GN_SHRINK_STAGES] = {
+	[GN_SHRINK_REMOVE] = PASSES({ remove_many, 3, true }, { remove_one, 1, true },
+				    { remove_and_retry, SIMULATED_RETRIES, true }, { absorb, GN_FAULTS_MAX, true }),
+	[GN_SHRINK_SIMPLIFY] = PASSES({ simplify, 3, false }),
+	[GN_SHRINK_POLISH] = PASSES({ shorten, 3, false }, { single_out, GN_TARGETS_MAX, false },
+				    { narrow_targets, GN_TARGETS_MAX + 2, false },
+				    { narrow_peers, GN_TARGETS_MAX + 2, false }, { soften, 1, false },
+				    { round_start, 6, false }, { round_duration, 4, false }),
 };
-static const struct pass simplifications[] = { { simplify, 3, false } };
-static const struct pass polishes[] = {
-	{ shorten, 3, false },
-	{ single_out, GN_TARGETS_MAX, false },
-	{ narrow_targets, GN_TARGETS_MAX + 2, false },
-	{ narrow_peers, GN_TARGETS_MAX + 2, false },
-	{ soften, 1, false },
-	{ round_start, 6, false },
-	{ round_duration, 4, false },
+static const struct pass *const live_passes[GN_SHRINK_STAGES] = {
+	[GN_SHRINK_REMOVE] = PASSES({ keep_one_on_leader, 1, false }, { keep_one, 1, true }, { remove_many, 3, true },
+				    { remove_one, 1, true }, { use_role, GN_ROLES, false },
+				    { absorb, GN_FAULTS_MAX, true }),
+	[GN_SHRINK_SIMPLIFY] = PASSES({ drop_trigger, 2, false }, { simplify, 3, false }),
+	[GN_SHRINK_POLISH] = PASSES({ end_sooner, 2, false }, { single_out, GN_TARGETS_MAX, false },
+				    { narrow_targets, GN_TARGETS_MAX + 2, false },
+				    { narrow_peers, GN_TARGETS_MAX + 2, false }, { shorten_much, 3, false },
+				    { soften, 1, false }, { fire_sooner, 2, false }),
 };
+/* clang-format on */
 
 struct shrinking {
 	const struct gn_shrinker *s;
 	struct gn_candidate *best;
 	struct gn_candidate *batch; /* room for s->width candidates */
-	uint32_t improvements;
 };
 
-/* Try the variants of each fault in order. After a success, that fault's variants begin again. */
-static int run_pass(struct shrinking *k, const struct pass *p, struct gn_err *err)
-{
-	uint32_t fault_of[GN_SHRINK_WIDTH_MAX];
+struct position {
+	const struct pass *pass;
+	uint32_t next; /* the number of the fault times the variants of the pass, plus the variant */
+};
 
-	for (uint32_t next = 0; next < k->best->faults.n * p->variants;) {
+/* Advance @p to the next change that gives a candidate in the space. Return: false if there is none. */
+static bool find_candidate(const struct shrinking *k, struct position *p, struct gn_candidate *ret)
+{
+	for (; p->pass->apply; p->pass++, p->next = 0) {
+		for (; p->next < k->best->faults.n * p->pass->variants; p->next++) {
+			*ret = *k->best;
+			if (!p->pass->apply(k->s, ret, p->next / p->pass->variants,
+					    p->next % p->pass->variants))
+				continue;
+			gn_faults_sort(&ret->faults);
+			if (gn_space_contains(k->s->space, &ret->faults))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Try the passes, their faults and their variants in order. After a success, that fault's variants begin
+ * again. Return: the number of successes, or -Exxx. */
+static int run_round(struct shrinking *k, const struct pass *passes, struct gn_err *err)
+{
+	struct position p = { passes, 0 }, positions[GN_SHRINK_WIDTH_MAX];
+	bool is_removal[GN_SHRINK_WIDTH_MAX];
+
+	for (int successes = 0;;) {
 		uint32_t n = 0;
 
-		for (; n < k->s->width && next < k->best->faults.n * p->variants; next++) {
-			struct gn_candidate *c = &k->batch[n];
-
-			*c = *k->best;
-			fault_of[n] = next / p->variants;
-			if (!p->apply(k->s, c, fault_of[n], next % p->variants))
-				continue;
-			gn_faults_sort(&c->faults);
-			n += gn_space_contains(k->s->space, &c->faults);
+		for (; n < k->s->width && find_candidate(k, &p, &k->batch[n]); n++, p.next++) {
+			positions[n] = (struct position){ p.pass, p.next - p.next % p.pass->variants };
+			is_removal[n] = p.pass->is_removal;
 		}
-		const int first = n ? k->s->test(k->s->context, k->batch, n, p->is_removal, err) : 0;
+		if (!n)
+			return successes;
+		const int first = k->s->test(k->s->context, k->batch, n, is_removal, err);
 
 		if (first < 0)
 			return first;
 		if ((uint32_t)first == n)
 			continue;
 		*k->best = k->batch[first];
-		k->improvements++;
-		next = fault_of[first] * p->variants;
+		p = positions[first];
+		successes++;
 	}
-	return 0;
 }
 
-/* Repeat the passes until none succeeds, but at most @rounds times. */
-static int run_passes(struct shrinking *k, const struct pass *passes, size_t n, uint32_t rounds,
-		      struct gn_err *err)
+/* Repeat the passes of @stage until none succeeds, but at most @rounds times. */
+static int run_passes(struct shrinking *k, enum gn_shrink_stage stage, uint32_t rounds, struct gn_err *err)
 {
-	int r = 0;
+	int r = 1;
 
-	for (uint32_t before = UINT32_MAX; !r && rounds && before != k->improvements; rounds--) {
-		before = k->improvements;
-		for (size_t i = 0; !r && i < n; i++)
-			r = run_pass(k, &passes[i], err);
-	}
-	return r;
+	while (r > 0 && rounds--)
+		r = run_round(k, (k->s->live ? live_passes : simulated_passes)[stage], err);
+	return GN_MIN(r, 0);
 }
 
 /* A fault that has been shortened or narrowed can make another one unnecessary. */
 static int polish(struct shrinking *k, struct gn_err *err)
 {
-	const bool live = k->s->live;
 	int r = 0;
 
 	for (uint32_t n = UINT32_MAX; !r && k->best->faults.n < n;) {
 		n = k->best->faults.n;
-		r = run_passes(k, polishes, GN_ARRAY_LEN(polishes), live ? 1 : SIMULATED_ROUNDS, err);
+		r = run_passes(k, GN_SHRINK_POLISH, SIMULATED_ROUNDS, err);
 		if (!r && n > 1)
-			r = live ? run_pass(k, &removals[1], err)
-				 : run_passes(k, removals, GN_ARRAY_LEN(removals), GN_FAULTS_MAX, err);
+			r = run_passes(k, GN_SHRINK_REMOVE, GN_FAULTS_MAX, err);
 	}
 	return r;
 }
@@ -273,14 +386,10 @@ static int polish(struct shrinking *k, struct gn_err *err)
 int gn_shrink(const struct gn_shrinker *s, enum gn_shrink_stage stage, struct gn_candidate *c,
 	      struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_candidate *batch = calloc(s->width, sizeof(*batch));
+	GN_CLEANUP(gn_free_p) struct gn_candidate *batch = gn_alloc(s->width, sizeof(*batch));
 	struct shrinking k = { .s = s, .best = c, .batch = batch };
 
-	if (!batch)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	if (stage == GN_SHRINK_REMOVE)
-		return run_passes(&k, removals, GN_ARRAY_LEN(removals), GN_FAULTS_MAX, err);
-	if (stage == GN_SHRINK_SIMPLIFY)
-		return run_passes(&k, simplifications, GN_ARRAY_LEN(simplifications), 1, err);
-	return polish(&k, err);
+	if (stage == GN_SHRINK_POLISH && !s->live)
+		return polish(&k, err);
+	return run_passes(&k, stage, stage == GN_SHRINK_REMOVE ? GN_FAULTS_MAX : 1, err);
 }

@@ -9,20 +9,22 @@
 enum { GN_SHRINK_WIDTH_MAX = 16 };
 
 enum gn_shrink_stage {
-	GN_SHRINK_REMOVE,   /* remove and merge faults */
+	GN_SHRINK_REMOVE,   /* remove and merge faults, and replace nodes by roles */
 	GN_SHRINK_SIMPLIFY, /* replace faults by simpler kinds */
-	GN_SHRINK_POLISH,   /* shorten faults, narrow their targets and round their times */
+	GN_SHRINK_POLISH,   /* shorten faults and the run, narrow targets and round times */
 	GN_SHRINK_STAGES
 };
 
 struct gn_shrinker {
 	const struct gn_space *space;
-	bool live;	/* runs are expensive, and their outcomes are subject to chance */
-	uint32_t width; /* the number of candidates to test at once, which does not affect the result */
+	bool live;	     /* runs are expensive, and their outcomes are subject to chance */
+	bool is_flaky;	     /* the schedule fails only in some live runs; @test may change this */
+	bool keeps_duration; /* a shorter run would change what the failure means */
+	uint32_t width;	     /* the number of candidates to test at once, which does not affect the result */
 	void *context;
 	/* Return the index of the first of the @n candidates that still fails, @n if none does, or -Exxx.
-	 * @is_removal says that the candidates have fewer faults. */
-	int (*test)(void *context, const struct gn_candidate *c, uint32_t n, bool is_removal,
+	 * @is_removal says for each candidate whether it merely lacks faults. */
+	int (*test)(void *context, const struct gn_candidate *c, uint32_t n, const bool *is_removal,
 		    struct gn_err *err);
 };
 

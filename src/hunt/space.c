@@ -1,7 +1,337 @@
 /* SPDX-License-Identifier: MIT */
-/* The times of a search space, and the test whether faults lie in it. */
+/*
+ * Builds the search space of a hunt from its targets, kinds of fault and times, and tests whether faults lie
+ * in it.
+ */
+#include "hunt/space.h"
+
+#include <string.h>
+
 #include "hunt/kinds.h"
+#include "live/node/clock_disk/reach.h"
+#include "live/node/clock_disk/tracer.h"
+#include "live/process/cgroups.h"
+#include "topo/clock_disk.h"
+#include "topo/client.h"
 #include "topo/hunt.h"
+#include "topo/load/load.h"
+#include "topo/states.h"
+#include "util/alloc.h"
+
+/* Finds the targets of a hunt, and the kinds of fault that apply to each. The planner of the schedule judges
+ * a sample entry of each kind, so its rules are not repeated here. */
+
+#define ALL_KINDS ((1u << GN_DRAWN_KINDS) - 1)
+
+static const struct gn_program *program_of(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes ? t->nodes[node].program : NULL;
+}
+
+static bool has_process(const struct gn_topology *t, uint32_t node)
+{
+	return gn_member_of(t, node) != GN_NONE || program_of(t, node);
+}
+
+/* Return whether @node belongs to the cluster. A program that is a client or runs to completion does not. */
+static bool is_server(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_program *program = program_of(t, node);
+	bool is_client = false;
+
+	if (gn_member_of(t, node) != GN_NONE || !program)
+		return gn_member_of(t, node) != GN_NONE;
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		is_client |=
+			!t->clients[i].exchange.kind && gn_client_instance(&t->clients[i], node) != GN_NONE;
+	return !is_client && !gn_is_sidecar(t, node) && program->expect != GN_EXPECT_EXIT_0;
+}
+
+static void mark_nodes(struct gn_space *s)
+{
+	const struct gn_topology *t = s->topology;
+	const struct gn_hunt_plan *h = t->hunt;
+	uint32_t servers = 0;
+
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		servers += is_server(t, v);
+	for (uint32_t i = 0; i < h->n_targets; i++)
+		for (uint32_t k = 0; k < h->targets[i].count; k++)
+			s->traits[h->targets[i].first + k] = GN_TRAIT_TARGET;
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_group *g = gn_group_of(t, v);
+		const bool is_host =
+			(gn_is_end_host(g->kind) && !gn_is_sidecar(t, v)) || gn_member_of(t, v) != GN_NONE;
+
+		if (!h->n_targets && (servers ? is_server(t, v) : is_host))
+			s->traits[v] = GN_TRAIT_TARGET;
+		if (s->traits[v])
+			s->targets[s->n_targets++] = v;
+		else if (is_host && !is_server(t, v))
+			s->traits[v] = GN_TRAIT_BYSTANDER;
+		s->traits[v] |= is_host ? GN_TRAIT_HOST : 0;
+		s->n_hosts += is_host;
+		if (is_host && (!s->largest_group || g->count > s->largest_group->count))
+			s->largest_group = g;
+	}
+}
+
+static void list_special_nodes(struct gn_space *s)
+{
+	const struct gn_topology *t = s->topology;
+
+	gn_targets_add(&s->notable, s->targets[0]);
+	for (uint32_t i = 0; i < t->gossip.n_seeds; i++)
+		gn_targets_add(&s->notable, gn_node_of(t, t->gossip.seeds[i]));
+	for (uint32_t i = 0; i < t->n_clients; i++) {
+		if (t->clients[i].n_targets)
+			gn_targets_add(&s->notable, t->clients[i].targets[0]);
+		if (s->traits[t->clients[i].nodes[0]] & GN_TRAIT_BYSTANDER)
+			gn_targets_add(&s->bystanders, t->clients[i].nodes[0]);
+	}
+	for (uint32_t v = 0; v < t->n_nodes && s->bystanders.n < GN_TARGETS_MAX / 4; v++)
+		if (s->traits[v] & GN_TRAIT_BYSTANDER)
+			gn_targets_add(&s->bystanders, v);
+}
+
+static int set_max_broken(struct gn_space *s, struct gn_err *err)
+{
+	const struct gn_topology *t = s->topology;
+	uint32_t n = 0;
+
+	s->max_broken = t->hunt->max_broken;
+	if (s->max_broken != GN_HUNT_MINORITY)
+		return 0;
+	for (uint32_t i = 0; i < s->n_targets; i++)
+		n += has_process(t, s->targets[i]);
+	n = n ? n : s->n_targets;
+	s->max_broken = (n - 1) / 2;
+	return n >= 3 ? 0
+		      : gn_fail(err, -EINVAL,
+				"a minority of %u target%s is empty; set \"max_broken\" to a number", n,
+				n == 1 ? "" : "s");
+}
+
+/* ---- kinds ---- */
+
+static bool uses_library(const struct gn_kind_row *row, const struct gn_program *program)
+{
+	return row->verb == GN_ACTION_CLOCK && !gn_clock_is_traced(program->prepared | GN_PREPARED_CLOCK);
+}
+
+/* Return why @kind would have no effect on @node, or an effect beyond the limits, or NULL. */
+static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t node)
+{
+	const struct gn_topology *t = s->topology;
+	const struct gn_kind_row *row = &gn_kind_rows[kind];
+	const struct gn_program *program = program_of(t, node);
+	const bool gossips = gn_member_of(t, node) != GN_NONE && !t->gossip.by_programs;
+
+	if (row->flags & GN_FOR_LIVE && !s->live)
+		return "it needs a live run; use --live";
+	if (gn_is_sidecar(t, node) && (row->scope != GN_ON_NODES || gn_verbs[row->verb].switches_power))
+		return "a sidecar shares the network and the power of its host";
+	if (row->flags & GN_FOR_GOSSIP && (!gossips || program))
+		return "it needs a target that runs only a gossip process";
+	if (row->flags & GN_FOR_PROGRAMS && !program)
+		return "it needs a target that runs a program";
+	if (row->flags & GN_FOR_STREAMS && !program && !(gossips && gn_cluster_of(t).streams))
+		return "no target has TCP connections";
+	if (uses_library(row, program) && program->container && !(t->hunt->kinds & 1u << kind))
+		return "the program of a container may be statically linked";
+	if (row->scope == GN_ON_LINK && !gn_is_pairwise(t) && !t->nodes[node].n_ports)
+		return "no target has a link";
+	if (row->scope == GN_ON_LINK && gn_is_pairwise(t) && row->verb != GN_ACTION_SET)
+		return "the topology has no links";
+	if (s->max_broken && (row->scope == GN_ON_LINK || gn_verbs[row->verb].switches_power) && t->nodes &&
+	    t->nodes[node].n_ports > 1 && (t->ethernet || !gn_is_end_host(t->nodes[node].kind)))
+		return "the targets may forward packets, so it could break more nodes than \"max_broken\" allows";
+	return NULL;
+}
+
+/* Return 0 if @kind applies to @node, or -Exxx with the reason. */
+static int probe(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t node, struct gn_err *why)
+{
+	const struct gn_topology *t = s->topology;
+	const struct gn_kind_row *row = &gn_kind_rows[kind];
+	const char *obstacle = find_obstacle(s, kind, node);
+	struct gn_drawn_fault f = { .kind = kind, .duration = 4 * GN_MSEC, .targets = { 1, { node } } };
+	GN_CLEANUP(gn_actions_done) struct gn_actions planned = { .n = 0 };
+
+	if (obstacle)
+		return gn_fail(why, -EINVAL, "%s", obstacle);
+	/* The planner accepts clock and disk faults only for programs that the file has prepared for them. */
+	if (row->flags & GN_FOR_PROGRAMS)
+		return uses_library(row, program_of(t, node))
+			       ? gn_clock_reaches_command(program_of(t, node), why)
+			       : 0;
+	if (row->scope == GN_ON_LINK && gn_is_pairwise(t)) {
+		f.targets.n = 0; /* the planner knows only the paths that the file names */
+	} else if (row->scope == GN_ON_LINK) {
+		const struct gn_port *port = &t->ports[t->nodes[node].first_port];
+
+		gn_targets_add(&f.peers, t->links[port->link].node[!port->end]);
+	}
+	GN_CLEANUP(gn_free_p) char *entry = gn_fault_entry(s, &f);
+	const int r = gn_topology_plan_action(t, entry, 0, &planned, why);
+
+	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind)
+		return r;
+	struct gn_topology limited = *t;
+
+	limited.actions = planned.actions;
+	limited.n_actions = planned.n;
+	return gn_cgroups_check(&limited, why);
+}
+
+/* Return whether the same kinds apply to two nodes, so that large networks need few probes. */
+static bool are_alike(const struct gn_space *s, uint32_t a, uint32_t b)
+{
+	const struct gn_topology *t = s->topology;
+
+	if ((s->traits[a] ^ s->traits[b]) & ~ALL_KINDS || program_of(t, a) != program_of(t, b) ||
+	    has_process(t, a) != has_process(t, b))
+		return false;
+	return !t->nodes || (t->nodes[a].kind == t->nodes[b].kind &&
+			     GN_MIN(t->nodes[a].n_ports, 2u) == GN_MIN(t->nodes[b].n_ports, 2u) &&
+			     (!t->ethernet || t->nodes[a].group == t->nodes[b].group));
+}
+
+/* Mark the nodes to which @kind applies. If the file sets neither `targets` nor `max_broken`, the links of
+ * switches and routers can fail too. Return: 0, or -Exxx with the reason if no such fault can be drawn. */
+static int mark_kind(struct gn_space *s, enum gn_drawn_kind kind, struct gn_err *why)
+{
+	const struct gn_topology *t = s->topology;
+	const bool transit = gn_kind_rows[kind].scope == GN_ON_LINK && !gn_is_pairwise(t) &&
+			     !t->hunt->n_targets && !s->max_broken;
+	uint32_t previous = GN_NONE;
+	bool applies = false;
+	int r = 0;
+
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		if (!(s->traits[v] & GN_TRAIT_TARGET) && (!transit || s->traits[v] & GN_TRAIT_HOST))
+			continue;
+		if (previous == GN_NONE || !are_alike(s, previous, v))
+			r = probe(s, kind, v, why);
+		previous = v;
+		s->traits[v] |= r ? 0 : 1u << kind;
+		applies |= !r;
+	}
+	if (!applies)
+		return r;
+	s->kinds |= 1u << kind;
+	if (gn_space_can_draw(s, kind))
+		return 0;
+	s->kinds &= ~(1u << kind);
+	return gn_fail(why, -EINVAL,
+		       "no such fault fits the network, its schedule and the limits of the hunt");
+}
+
+static int mark_kinds(struct gn_space *s, struct gn_err *err)
+{
+	const struct gn_hunt_plan *h = s->topology->hunt;
+	const uint32_t wanted = (h->kinds ? h->kinds : ALL_KINDS) & ~h->except;
+	struct gn_err why = { "" };
+
+	for (enum gn_drawn_kind kind = 0; kind < GN_DRAWN_KINDS; kind++) {
+		const bool is_allowed =
+			h->all_kinds || h->kinds || !(gn_kind_rows[kind].flags & GN_ON_REQUEST);
+		const int r = is_allowed && wanted & 1u << kind ? mark_kind(s, kind, &why) : 0;
+
+		if (r && h->kinds)
+			return gn_fail(err, -EINVAL,
+				       "remove %s from \"kinds\", because it does not apply: %s",
+				       gn_drawn_kind_names[kind], why.text);
+	}
+	return s->kinds ? 0
+			: gn_fail(err, -EINVAL, "no kind of fault applies; widen \"targets\" or \"except\"");
+}
+
+/* ---- roles ---- */
+
+/* A state also counts as a role if its pattern or its renamed values contain the leader's value. */
+static void read_role(const struct gn_state_plan *state, const char *ret[GN_ROLES])
+{
+	bool is_role = state->leaders || (state->pattern && strstr(state->pattern, state->leader));
+	const char *follower = state->pattern && strstr(state->pattern, "follower") ? "follower" : NULL;
+
+	for (uint32_t i = state->n_renames; i--;) {
+		if (!strcmp(state->renames[i].text, state->leader))
+			is_role = true;
+		else if (!follower || strcmp(follower, "follower") ||
+			 !strcmp(state->renames[i].name, follower))
+			follower = state->renames[i].text;
+	}
+	if (is_role && !ret[0]) {
+		ret[0] = state->leader;
+		ret[1] = follower;
+	}
+}
+
+/* A selector chooses among all nodes that have states, so a kind must apply to all of them. */
+static void find_roles(struct gn_space *s)
+{
+	const struct gn_topology *t = s->topology;
+
+	s->role_kinds = s->kinds;
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *program = program_of(t, v);
+
+		for (uint32_t i = 0; program && i < program->n_states; i++) {
+			read_role(&program->states[i], s->roles);
+			s->role_kinds &= s->traits[v];
+		}
+	}
+}
+
+/* ---- triggers ---- */
+
+static int find_triggers(struct gn_space *s, struct gn_err *err)
+{
+	const struct gn_topology *t = s->topology;
+	bool has_program = false;
+
+	for (uint32_t i = 0; i < s->n_targets; i++)
+		has_program |= program_of(t, s->targets[i]) != NULL;
+	const char *const obstacles[] = {
+		[GN_ON_WRITE] = has_program ? NULL : "it needs a target that runs a program",
+		[GN_ON_SYNC] = has_program ? NULL : "it needs a target that runs a program",
+		[GN_ON_STATE] = s->roles[0] ? NULL : "it needs a state that marks a leader",
+		[GN_ON_ACKNOWLEDGED] = t->n_clients ? NULL : "it needs a client",
+	};
+
+	for (uint32_t kind = 0; kind < GN_ARRAY_LEN(obstacles); kind++) {
+		if (!obstacles[kind])
+			s->triggers |= t->hunt->triggers & 1u << kind;
+		else if (t->hunt->has_triggers && t->hunt->triggers & 1u << kind)
+			return gn_fail(err, -EINVAL,
+				       "remove %s from \"triggers\", because it does not apply: %s",
+				       gn_trigger_schema.keys[kind].name, obstacles[kind]);
+	}
+	return 0;
+}
+
+/* Find the nodes and the kinds of @s, whose times are set. Return: as for gn_space_new(). */
+static int space_find_targets(struct gn_space *s, struct gn_err *err)
+{
+	s->traits = calloc(s->topology->n_nodes + 1u, sizeof(*s->traits));
+	s->targets = calloc(s->topology->n_nodes + 1u, sizeof(*s->targets));
+	if (!s->traits || !s->targets)
+		return gn_fail(err, -ENOMEM, "out of memory");
+	mark_nodes(s);
+	if (!s->n_targets || !s->n_hosts)
+		return gn_fail(err, -EINVAL, "the topology has no host that a fault could break; add one");
+	list_special_nodes(s);
+	int r = set_max_broken(s, err);
+
+	if (!r)
+		r = mark_kinds(s, err);
+	if (!r)
+		find_roles(s);
+	return r ? r : find_triggers(s, err);
+}
+
+/* The times of a search space, and the test whether faults lie in it. */
 
 #define LIVE_DURATION_MAX (3600 * GN_SEC)
 #define RUN_DURATION_MAX  (7 * 24 * 3600 * GN_SEC) /* the limit of the key `duration` */
@@ -44,13 +374,12 @@ static int check_duration(const struct gn_topology *t, bool live, struct gn_err 
 	return 0;
 }
 
-static int set_times(struct gn_space_state *state, struct gn_err *err)
+static int set_times(struct gn_space *s, struct gn_err *err)
 {
-	struct gn_space *s = &state->space;
 	const struct gn_topology *t = s->topology;
 	const struct gn_hunt_plan *h = t->hunt;
 	const gn_dur unit = t->duration >= 6 * GN_SEC ? GN_SEC : GN_MSEC;
-	const gn_time last = last_activity(t);
+	const gn_time last = s->last_activity = last_activity(t);
 	gn_dur quiet = h->quiet ? h->quiet : GN_MAX(t->duration / 3 / unit * unit, GN_MSEC);
 	char text[2][GN_UNIT_TEXT];
 
@@ -60,22 +389,22 @@ static int set_times(struct gn_space_state *state, struct gn_err *err)
 		s->until = (last + quiet / 10) / unit * unit + unit;
 	if (t->gossip.clock == GN_CLOCK_ROUNDS) /* an action needs a round that follows it */
 		quiet = GN_MAX(quiet, t->gossip.period);
-	const gn_dur patience =
-		state->live ? GN_MAX(3 * quiet, 15 * GN_SEC) : GN_MAX(10 * quiet, 120 * GN_SEC);
+	const gn_dur recovery_timeout =
+		s->live ? GN_MAX(3 * quiet, 15 * GN_SEC) : GN_MAX(10 * quiet, 120 * GN_SEC);
 	const gn_dur window = s->until - GN_MIN(s->from, s->until);
 
 	s->duration = GN_MAX(s->until + quiet, t->duration);
-	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + patience, RUN_DURATION_MAX);
-	s->final_duration = h->quiet || state->live ? s->patient_duration
-						    : GN_MIN(s->until + 10 * patience, RUN_DURATION_MAX);
-	state->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
-	s->shortest = h->shortest ? round_up(h->shortest)
-				  : GN_MIN((state->live ? 100 : 10) * GN_MSEC, state->longest);
-	state->role_wait = GN_MIN(round_up(window / 4 + 1), 3 * GN_SEC);
+	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + recovery_timeout, RUN_DURATION_MAX);
+	s->final_duration = h->quiet || s->live ? s->patient_duration
+						: GN_MIN(s->until + 10 * recovery_timeout, RUN_DURATION_MAX);
+	s->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
+	s->shortest =
+		h->shortest ? round_up(h->shortest) : GN_MIN((s->live ? 100 : 10) * GN_MSEC, s->longest);
+	s->role_wait = GN_MIN(round_up(window / 4 + 1), 3 * GN_SEC);
 	if (s->duration > RUN_DURATION_MAX)
 		return gn_fail(err, -EINVAL,
 			       "the run would last over 7 days with its quiet period; shorten \"quiet\"");
-	if (s->shortest && s->shortest <= state->longest)
+	if (s->shortest && s->shortest <= s->longest)
 		return 0;
 	return gn_fail(
 		err, -EINVAL,
@@ -103,9 +432,9 @@ static struct gn_reservation reservation_for(const struct gn_topology *t, const 
 					1u << GN_DRAWN_PARTITION };
 }
 
-static int find_conflicts(struct gn_space_state *s)
+static void find_conflicts(struct gn_space *s)
 {
-	const struct gn_topology *t = s->space.topology;
+	const struct gn_topology *t = s->topology;
 	size_t cap = 0;
 
 	for (uint32_t i = 0; i < t->n_links; i++)
@@ -118,63 +447,57 @@ static int find_conflicts(struct gn_space_state *s)
 		s->has_jitter |= (t->actions[i].fields & GN_SHAPE_JITTER) != 0;
 		if (!r.kinds)
 			continue;
-		if (t->actions[i].after) /* the time of an action that follows a command is unknown */
+		if (t->actions[i].after || t->n_triggers) /* it may wait for an unknown time */
 			r.period = (struct gn_period){ 0, GN_NEVER };
-		if (gn_grow(&s->reserved, s->n_reserved, &cap, sizeof(*s->reserved)))
-			return -ENOMEM;
-		s->reserved[s->n_reserved++] = r;
+		*GN_APPEND(s->reserved, s->n_reserved, cap) = r;
 	}
-	return 0;
 }
 
 int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, struct gn_err *err)
 {
-	struct gn_space_state *s = calloc(1, sizeof(*s));
+	struct gn_space *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	s->space = (struct gn_space){ .topology = t, .fixed_seed = t->hunt->has_seeded_links };
-	s->live = live;
+	*s = (struct gn_space){ .topology = t, .fixed_seed = t->hunt->has_seeded_links, .live = live };
 	int r = check_duration(t, live, err);
 
 	if (!r)
 		r = set_times(s, err);
+	find_conflicts(s);
 	if (!r)
-		r = find_conflicts(s);
-	if (!r)
-		r = gn_space_find_targets(s, err);
+		r = space_find_targets(s, err);
+	if (!r && live && t->hunt->openings)
+		gn_space_list_openings(s);
 	if (!r) {
-		*ret = &s->space;
+		*ret = s;
 		return 0;
 	}
-	gn_space_free(&s->space);
-	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
+	gn_space_free(s);
+	return r;
 }
 
-struct gn_space *gn_space_free(struct gn_space *space)
+struct gn_space *gn_space_free(struct gn_space *s)
 {
-	struct gn_space_state *s = (struct gn_space_state *)space;
-
 	if (!s)
 		return NULL;
 	free(s->traits);
 	free(s->targets);
 	free(s->reserved);
+	free(s->openings);
 	free(s);
 	return NULL;
 }
 
 /* ---- targets ---- */
 
-static uint32_t traits_of(const struct gn_space_state *s, uint32_t target)
+static uint32_t traits_of(const struct gn_space *s, uint32_t target)
 {
 	if (gn_is_role(target))
 		return s->roles[target - GN_TARGET_LEADER] ? s->role_kinds | GN_TRAIT_TARGET | GN_TRAIT_HOST
 							   : 0;
-	return target < s->space.topology->n_nodes ? s->traits[target] : 0;
+	return target < s->topology->n_nodes ? s->traits[target] : 0;
 }
 
-static uint32_t count_with(const struct gn_space_state *s, const struct gn_targets *t, uint32_t trait)
+static uint32_t count_with(const struct gn_space *s, const struct gn_targets *t, uint32_t trait)
 {
 	uint32_t n = 0;
 
@@ -208,9 +531,9 @@ static bool has_link(const struct gn_topology *t, const struct gn_drawn_fault *f
 	return found;
 }
 
-static bool are_link_ends(const struct gn_space_state *s, const struct gn_drawn_fault *f)
+static bool are_link_ends(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
-	const struct gn_topology *t = s->space.topology;
+	const struct gn_topology *t = s->topology;
 	const struct gn_group *g = gn_whole_group(t, &f->targets, 0);
 
 	if (f->targets.n != (g ? g->count : 1) || f->peers.n > 1 || gn_has_role(&f->targets))
@@ -225,10 +548,14 @@ static bool are_link_ends(const struct gn_space_state *s, const struct gn_drawn_
 	return true;
 }
 
-static bool are_sets(const struct gn_space_state *s, const struct gn_drawn_fault *f)
+static bool are_sets(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
 	if (!f->peers.n)
 		return true;
+	if (gn_has_role(&f->targets) &&
+	    !gn_has_role(&f->peers)) /* a role is cut off from all other targets */
+		return f->peers.n > 1 && f->peers.n == s->n_targets &&
+		       count_with(s, &f->peers, GN_TRAIT_TARGET) == f->peers.n;
 	/* A role could stand for a node that the other set names. */
 	if (gn_has_role(&f->targets) != gn_has_role(&f->peers) || (gn_has_role(&f->peers) && f->peers.n > 1))
 		return false;
@@ -238,7 +565,7 @@ static bool are_sets(const struct gn_space_state *s, const struct gn_drawn_fault
 	return count_with(s, &f->peers, GN_TRAIT_HOST) == f->peers.n;
 }
 
-static bool has_valid_targets(const struct gn_space_state *s, const struct gn_drawn_fault *f)
+static bool has_valid_targets(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
 	const uint32_t suitable = count_with(s, &f->targets, 1u << f->kind);
 
@@ -258,14 +585,40 @@ static bool has_valid_targets(const struct gn_space_state *s, const struct gn_dr
 	return false;
 }
 
+/* A role may be vacant at any other moment than that of an election. */
+static bool has_valid_trigger(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	if (!f->when.count)
+		return true;
+	if (gn_has_role(&f->targets))
+		return f->when.kind == GN_ON_STATE && f->targets.all[0] == GN_TARGET_LEADER && !f->peers.n;
+	for (uint32_t i = 0; gn_trigger_holds_call(f->when.kind) && i < f->targets.n; i++)
+		if (!program_of(s->topology, f->targets.all[i]))
+			return false;
+	return true;
+}
+
 /* ---- times and limits ---- */
 
-/* Return the period in which @f can be active, which is never empty. */
-static struct gn_period period_of(const struct gn_space_state *s, const struct gn_drawn_fault *f)
+static gn_time latest_start(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
-	const gn_dur wait = gn_has_role(&f->targets) ? s->role_wait : 0;
+	return f->at + (gn_has_role(&f->targets) ? s->role_wait : 0) + (f->when.count ? s->role_wait : 0);
+}
 
-	return (struct gn_period){ f->at, f->at + wait + GN_MAX(f->duration, GN_MSEC) };
+gn_time gn_fault_end(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	return latest_start(s, f) + GN_MAX(f->duration, GN_MSEC);
+}
+
+gn_dur gn_fault_room(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	return s->until - GN_MIN(latest_start(s, f), s->until);
+}
+
+/* Return the period in which @f can be active, which is never empty. */
+static struct gn_period period_of(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	return (struct gn_period){ f->at, gn_fault_end(s, f) };
 }
 
 static bool overlap(struct gn_period a, struct gn_period b)
@@ -273,19 +626,19 @@ static bool overlap(struct gn_period a, struct gn_period b)
 	return a.from < b.until && b.from < a.until;
 }
 
-static bool has_valid_times(const struct gn_space_state *s, const struct gn_drawn_fault *f)
+static bool has_valid_times(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
-	if (f->at < s->space.from || f->at >= s->space.until || f->duration > s->longest ||
-	    period_of(s, f).until > s->space.until)
+	if (f->at < s->from || f->at >= s->until || f->duration > s->longest ||
+	    period_of(s, f).until > s->until)
 		return false;
 	if (gn_kind_rows[f->kind].flags & GN_IS_INSTANT)
 		return !f->duration;
-	return f->duration >= s->space.shortest &&
+	return f->duration >= s->shortest &&
 	       (f->kind != GN_DRAWN_FLAP || f->duration >= 2 * gn_flaps_of(f) * GN_MSEC);
 }
 
 /* Drawn partitions conflict with each other too, because a partition replaces an earlier one. */
-static bool has_conflict(const struct gn_space_state *s, const struct gn_faults *f, uint32_t i)
+static bool has_conflict(const struct gn_space *s, const struct gn_faults *f, uint32_t i)
 {
 	const struct gn_period period = period_of(s, &f->all[i]);
 
@@ -299,7 +652,7 @@ static bool has_conflict(const struct gn_space_state *s, const struct gn_faults 
 }
 
 /* Count the targets that the faults other than @skipped break at the time @at. */
-static uint32_t count_broken(const struct gn_space_state *s, const struct gn_faults *faults, gn_time at,
+static uint32_t count_broken(const struct gn_space *s, const struct gn_faults *faults, gn_time at,
 			     const struct gn_drawn_fault *skipped)
 {
 	uint32_t nodes[GN_FAULTS_MAX * GN_TARGETS_MAX], n = 0, roles = 0;
@@ -317,15 +670,13 @@ static uint32_t count_broken(const struct gn_space_state *s, const struct gn_fau
 	return roles + (n ? gn_sort_unique_ids(nodes, n) : 0);
 }
 
-bool gn_space_contains(const struct gn_space *space, const struct gn_faults *faults)
+bool gn_space_contains(const struct gn_space *s, const struct gn_faults *faults)
 {
-	const struct gn_space_state *s = gn_state_of(space);
-
 	for (uint32_t i = 0; i < faults->n; i++) {
 		const struct gn_drawn_fault *f = &faults->all[i];
 
-		if (!(space->kinds & 1u << f->kind) || f->severity >= gn_kind_severities(f->kind) ||
-		    !has_valid_times(s, f) || !has_valid_targets(s, f))
+		if (!(s->kinds & 1u << f->kind) || f->severity >= gn_kind_severities(f->kind) ||
+		    !has_valid_times(s, f) || !has_valid_targets(s, f) || !has_valid_trigger(s, f))
 			return false;
 		if (has_conflict(s, faults, i))
 			return false;
@@ -335,5 +686,5 @@ bool gn_space_contains(const struct gn_space *space, const struct gn_faults *fau
 		if (gn_has_role(&f->targets) && 2 * count_broken(s, faults, f->at, f) >= s->n_targets)
 			return false;
 	}
-	return faults->n <= space->topology->hunt->max_faults;
+	return faults->n <= s->topology->hunt->max_faults;
 }

@@ -6,6 +6,18 @@
 #include "hunt/fault.h"
 #include "util/rand.h"
 
+enum { GN_ROLES = 2 };
+
+struct gn_period {
+	gn_time from, until;
+};
+
+/* A period in which faults of the @kinds would conflict with the file's own schedule. */
+struct gn_reservation {
+	struct gn_period period;
+	uint32_t kinds;
+};
+
 struct gn_space {
 	const struct gn_topology *topology;
 	uint32_t kinds;	     /* mask; a hunt removes the kinds that this machine refuses */
@@ -18,6 +30,27 @@ struct gn_space {
 	/* The duration of a second, longer confirmation. Equals @patient_duration in a live hunt. */
 	gn_dur final_duration;
 	bool fixed_seed; /* the links depend on the seed, so all runs must use that of the topology */
+	struct gn_faults *openings; /* the schedules with which a live hunt begins */
+	size_t n_openings;
+
+	/* The remaining members are for the code that draws and formats faults. */
+	bool live;
+	bool has_jitter; /* anywhere in the topology or its schedule */
+	gn_dur longest;
+	gn_time last_activity; /* of the file's own events and schedule */
+	uint32_t max_broken;   /* 0: unlimited */
+	uint32_t *traits;      /* by node */
+	uint32_t *targets, n_targets, n_hosts;
+	struct gn_targets bystanders; /* a sample: those with clients, then the lowest IDs */
+	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */
+	const struct gn_group *largest_group;
+	/* The state values of GN_TARGET_LEADER and GN_TARGET_FOLLOWER, or NULL if unknown. */
+	const char *roles[GN_ROLES];
+	uint32_t role_kinds;
+	gn_dur role_wait;  /* how long a fault waits for a node to have its role, or for its trigger */
+	uint32_t triggers; /* mask by enum gn_trigger_kind */
+	struct gn_reservation *reserved;
+	size_t n_reserved;
 };
 
 /**
@@ -41,10 +74,9 @@ bool gn_space_contains(const struct gn_space *s, const struct gn_faults *f);
 
 /* Change @f into the next simpler kind of fault with a similar effect, such as a power loss into a kill.
  * Return: false if there is none. The result may lie outside the space. */
-bool gn_space_simplify(const struct gn_space *s, struct gn_drawn_fault *f);
+bool gn_fault_simplify(struct gn_drawn_fault *f);
 
-/* Format @f as lines such as "  - {at: 2s, kill: n1, for: 1s}\n". Return: a string that the caller frees,
- * or NULL if out of memory. */
+/* Format @f as lines such as "  - {at: 2s, kill: n1, for: 1s}\n". Return: a string that the caller frees. */
 char *gn_space_format(const struct gn_space *s, const struct gn_faults *f);
 
 #endif

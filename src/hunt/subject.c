@@ -8,10 +8,10 @@
 
 #include "config/units.h"
 #include "live/node/container/container.h"
-#include "live/start.h"
+#include "live/run/start.h"
 #include "topo/hunt.h"
-#include "topo/inputs.h"
-#include "topo/load_text.h"
+#include "topo/load/inputs.h"
+#include "topo/load/load.h"
 
 static const struct {
 	enum gn_default_property bit;
@@ -22,10 +22,22 @@ static const struct {
 	[GN_EVENTUALLY_SERVED] = { GN_PROPERTY_SERVED, "served", "no-recovery" },
 };
 
+/* What no store may do, whatever it promises. */
+static const struct {
+	enum gn_default_property bit;
+	enum gn_prerequisite needs;
+	enum gn_metric_id metric;
+	const char *check;
+} wrongs[] = {
+	{ GN_PROPERTY_INVENTED, GN_WITH_MODEL, GN_METRIC_INVENTED, "max_anomalies: 0, kind: invented" },
+	{ GN_PROPERTY_REFUSED, GN_WITH_MODEL, GN_METRIC_REFUSED,
+	  "max_anomalies: 0, kind: refused_but_applied" },
+	{ GN_PROPERTY_LOST, GN_WITH_SET, GN_METRIC_LOST_WRITES, "max_lost_writes: 0" },
+};
+
 /* ---- the topology ---- */
 
-static int load(const struct gn_subject_state *s, const char *text, struct gn_topology **ret,
-		struct gn_err *err)
+static int load(const struct gn_subject *s, const char *text, struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	const int r = gn_topology_load_text(&s->load, text, strlen(text), gn_limits_default(), ret, &errors);
@@ -75,10 +87,29 @@ static struct gn_yaml *take(struct gn_yaml *map, const char *key)
 uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what)
 {
 	for (uint32_t i = 0; i < t->n_checks; i++)
-		if (t->checks[i].claim == GN_CLAIM_EVENTUALLY && t->checks[i].eventual == what &&
+		if (t->checks[i].kind->claim == GN_CLAIM_EVENTUALLY && t->checks[i].eventual == what &&
 		    !t->checks[i].subject)
 			return i;
 	return GN_NONE;
+}
+
+static bool bounds(const struct gn_topology *t, enum gn_metric_id metric)
+{
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		if (t->checks[i].kind->metric && gn_metric_find(t->checks[i].kind->metric) == metric)
+			return true;
+	return false;
+}
+
+/* Add @check to the @n checks of @tree. */
+static void add_check(struct gn_yaml_reader *r, struct gn_yaml *tree, uint32_t n, const char *check,
+		      const char *rest)
+{
+	GN_CLEANUP(gn_free_p) char *set = gn_format("checks.%u={%s%s}", n, check, rest);
+
+	if (!n)
+		gn_yaml_set(r, tree, "checks=[]", 0);
+	gn_yaml_set(r, tree, set, 0);
 }
 
 /* Add the default checks to the @tree of @t, and make the run last for its whole duration. */
@@ -92,15 +123,14 @@ static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const s
 		 gn_unit_format(GN_QUANTITY_DURATION, t->duration, duration));
 	if (t->until_done)
 		gn_yaml_set(r, tree, set, 0);
-	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++) {
-		if (t->hunt->ignored & eventuals[e].bit || !gn_eventual_applies(t, e) ||
-		    gn_find_eventual(t, e) != GN_NONE)
-			continue;
-		if (!n)
-			gn_yaml_set(r, tree, "checks=[]", 0);
-		snprintf(set, sizeof(set), "checks.%u={eventually: %s}", n++, eventuals[e].keyword);
-		gn_yaml_set(r, tree, set, 0);
-	}
+	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++)
+		if (!(t->hunt->ignored & eventuals[e].bit) && gn_eventual_applies(t, e) &&
+		    gn_find_eventual(t, e) == GN_NONE)
+			add_check(r, tree, n++, "eventually: ", eventuals[e].keyword);
+	for (size_t i = 0; i < GN_ARRAY_LEN(wrongs); i++)
+		if (!(t->hunt->ignored & wrongs[i].bit) && gn_topology_has(t, wrongs[i].needs, NULL) &&
+		    !bounds(t, wrongs[i].metric))
+			add_check(r, tree, n++, wrongs[i].check, "");
 }
 
 /* Return the entries of @schedule, which may be NULL, indented like the faults of a trial. */
@@ -110,15 +140,15 @@ static char *emit_entries(struct gn_yaml *schedule)
 		return gn_strdup("");
 	GN_CLEANUP(gn_free_p)
 	char *text = gn_yaml_emit(&(struct gn_yaml){ .kind = GN_YAML_MAP, .first = schedule });
-	char *entries = text ? calloc(3, strlen(text)) : NULL, *end = entries;
+	char *entries = gn_alloc(3, strlen(text)), *end = entries;
 
-	for (const char *c = entries ? strchr(text, '\n') + 1 : ""; *c; *end++ = *c++)
+	for (const char *c = strchr(text, '\n') + 1; *c; *end++ = *c++)
 		if (c[-1] == '\n')
 			end = stpcpy(end, "  ");
 	return entries;
 }
 
-static int derive_topology(struct gn_subject_state *s, const struct gn_topology *t, struct gn_err *err)
+static int derive_topology(struct gn_subject *s, const struct gn_topology *t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
 	GN_CLEANUP(gn_diag_done) struct gn_diagnostics diag = { 0 };
@@ -126,18 +156,17 @@ static int derive_topology(struct gn_subject_state *s, const struct gn_topology 
 	struct gn_yaml_reader reader = { .arena = &arena, .diag = &diag, .limits = gn_limits_default() };
 	const uint32_t source = gn_diag_add_source(&diag, s->load.file);
 	const char *resolved = gn_topology_resolved(t);
-	struct gn_yaml *tree =
-		resolved ? gn_yaml_parse(&reader, resolved, strlen(resolved), source, false) : NULL;
+	struct gn_yaml *tree = gn_yaml_parse(&reader, resolved, strlen(resolved), source, false);
 
-	if (tree && root)
+	if (!tree)
+		return gn_diag_first_error(&diag, err);
+	if (root)
 		strip_root(tree, root);
-	if (tree)
-		add_defaults(&reader, tree, t);
-	GN_CLEANUP(gn_free_p) char *text = tree ? gn_yaml_emit(tree) : NULL;
+	add_defaults(&reader, tree, t);
+	GN_CLEANUP(gn_free_p) char *text = gn_yaml_emit(tree);
 	int r = gn_diag_first_error(&diag, err);
 
-	if (!r)
-		r = text ? load(s, text, &s->topology, err) : gn_fail(err, -ENOMEM, "out of memory");
+	r = r ? r : load(s, text, &s->topology, err);
 	if (r)
 		return r;
 	take(tree, "hunt");
@@ -146,26 +175,33 @@ static int derive_topology(struct gn_subject_state *s, const struct gn_topology 
 	s->entries = emit_entries(take(tree, "schedule"));
 	fold(tree, 0);
 	s->head = gn_yaml_emit(tree);
-	s->subject.topology = s->topology;
-	return s->head && s->entries ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
-char *gn_trial_text(const struct gn_subject *subject, const struct gn_trial *trial)
+uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt)
 {
-	const struct gn_subject_state *s = gn_subject_state(subject);
+	const uint64_t numbers[] = { trial->seed, trial->duration, trial->extension, trial->decisive,
+				     attempt };
+
+	return gn_hash_bytes(gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers)), trial->faults,
+			     strlen(trial->faults));
+}
+
+char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial)
+{
 	const char *faults = trial->faults ? trial->faults : "";
 	char duration[GN_UNIT_TEXT];
 
 	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s", s->head, trial->seed,
-			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration, duration),
+			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration + trial->extension, duration),
 			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
 }
 
-int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial, struct gn_topology **ret,
+int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, struct gn_topology **ret,
 		  struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(&s->subject, trial);
-	const int r = text ? load(s, text, ret, err) : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(s, trial);
+	const int r = load(s, text, ret, err);
 
 	if (r)
 		return r;
@@ -178,27 +214,23 @@ int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial
 
 static struct gn_property property_of(const struct gn_check *c)
 {
-	static const char *const names[GN_CLAIMS] = {
-		[GN_CLAIM_REACHES] = "unreachable",
-		[GN_CLAIM_DOES_NOT_REACH] = "reachable",
-		[GN_CLAIM_HAS_ADDRESS] = "address",
-		[GN_CLAIM_SAME_NETWORK] = "network",
-		[GN_CLAIM_SAME_VLAN] = "vlan",
-		[GN_CLAIM_DIFFERENT_VLAN] = "vlan",
-		[GN_CLAIM_MAX_OUTAGE] = "outage",
-		[GN_CLAIM_MAX_DOWNTIME] = "downtime",
-		[GN_CLAIM_MAX_ERROR_RATE] = "error-rate",
-		[GN_CLAIM_MAX_LATENCY] = "latency",
-		[GN_CLAIM_MAX_LOST_WRITES] = "lost-writes",
-		[GN_CLAIM_AGREE_WITHIN] = "slow-agreement",
-		[GN_CLAIM_MAX_NEEDLESS_ELECTIONS] = "needless-election",
-	};
+	const struct gn_metric *m = c->kind->metric ? &gn_metrics[gn_metric_find(c->kind->metric)] : NULL;
+	const char *counts = m && m->unit == GN_IN_COUNT && c->kind->phrase ? m->title : NULL;
 
-	if (c->claim == GN_CLAIM_EVENTUALLY)
-		return (struct gn_property){ eventuals[c->eventual].name, c->title, true };
-	if (c->claim == GN_CLAIM_MAX_LOST_WRITES && !c->has_title && !c->subject && !c->bound)
-		return (struct gn_property){ names[c->claim], "no acknowledged write is lost", false };
-	return (struct gn_property){ names[c->claim], c->title, gn_check_pings(c) };
+	if (c->kind->claim == GN_CLAIM_EVENTUALLY)
+		return (struct gn_property){ eventuals[c->eventual].name, c->title, .is_eventual = true };
+	struct gn_property p = { c->kind->finding, c->title, gn_check_pings(c), counts,
+				 .is_relative = c->percentile || (m && m->unit == GN_IN_FRACTION) };
+
+	if (c->kind->needs == GN_WITH_VERIFY && !c->has_title && !c->subject && !c->bound)
+		p.title = "no acknowledged write is lost";
+	if (!m || !gn_check_is_bound(c))
+		return p;
+	if (m->needs == GN_WITH_VERIFY)
+		p.is_about_lost_writes = true;
+	else if (m->of_history)
+		p.is_about_reads = m->grave || (!c->bound && m->needs != GN_WITH_REPLICAS);
+	return p;
 }
 
 static uint32_t add_property(struct gn_subject *s, struct gn_property property)
@@ -207,23 +239,45 @@ static uint32_t add_property(struct gn_subject *s, struct gn_property property)
 	return s->n_properties++;
 }
 
-static int list_properties(struct gn_subject_state *s, struct gn_err *err)
+static int list_properties(struct gn_subject *s, struct gn_err *err)
 {
-	static const struct gn_property crash = { "crash", "no program crashes", false },
-					command = { "command", "every scheduled command succeeds", true };
+	static const struct gn_property crash = { "crash", "no program crashes", .is_eventual = false },
+					command = { "command", "every scheduled command succeeds",
+						    .is_eventual = true };
 	const struct gn_topology *t = s->topology;
 
-	s->crash = t->hunt->ignored & GN_PROPERTY_CRASHES ? GN_NONE : add_property(&s->subject, crash);
-	s->command = t->n_commands ? add_property(&s->subject, command) : GN_NONE;
-	s->first_check = s->subject.n_properties;
+	s->crash = t->hunt->ignored & GN_PROPERTY_CRASHES ? GN_NONE : add_property(s, crash);
+	s->command = t->n_commands ? add_property(s, command) : GN_NONE;
+	s->first_check = s->n_properties;
 	if (s->first_check + t->n_checks > GN_PROPERTIES_MAX)
 		return gn_fail(err, -EINVAL,
 			       "a hunt can judge at most %d properties, but this topology has %u with the "
 			       "default ones; remove some of its checks",
 			       GN_PROPERTIES_MAX, s->first_check + t->n_checks);
 	for (uint32_t i = 0; i < t->n_checks; i++)
-		add_property(&s->subject, property_of(&t->checks[i]));
+		add_property(s, property_of(&t->checks[i]));
 	return 0;
+}
+
+/* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */
+static int choose_metric(struct gn_subject *s, struct gn_err *err)
+{
+	const char *name = s->options.metric;
+	struct gn_word_list usable = { .n = 0 };
+
+	for (const struct gn_metric *m = gn_metrics; m < gn_metrics + GN_METRICS; m++) {
+		if (!(m->uses & GN_FOR_HUNT) || !gn_topology_has(s->topology, m->needs, NULL))
+			continue;
+		gn_word_list_add(&usable, m->option);
+		if (strcasecmp(m->option, name))
+			continue;
+		s->metric = m;
+		s->metric_title = m->worst ? m->worst : m->title;
+		s->metric_is_time = m->unit == GN_IN_NS;
+		return 0;
+	}
+	return gn_fail(err, -EINVAL, "--maximize %s: this topology has no such metric; %s%s", name,
+		       usable.n ? "use one of " : "add events, clients or states to it", usable.text);
 }
 
 /* ---- the subject ---- */
@@ -246,11 +300,9 @@ int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options 
 			       "%s: a hunt needs runs of a fixed length; add the key \"duration\", or use "
 			       "--set duration=30s",
 			       t->hunt->place);
-	struct gn_subject_state *s = calloc(1, sizeof(*s));
+	struct gn_subject *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	s->subject.options = *o;
+	s->options = *o;
 	/* The resolved topology already contains the effects of the other options. */
 	s->load = (struct gn_load_options){ .file = o->load.file ? o->load.file : "topology.yaml",
 					    .root = o->load.root,
@@ -264,20 +316,18 @@ int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options 
 	if (!r)
 		r = list_properties(s, err);
 	if (!r && o->metric)
-		r = gn_metric_choose(s, err);
+		r = choose_metric(s, err);
 	if (!r)
-		r = load_images(&s->subject, err);
+		r = load_images(s, err);
 	if (r)
-		gn_subject_free(&s->subject);
+		gn_subject_free(s);
 	else
-		*ret = &s->subject;
+		*ret = s;
 	return r;
 }
 
-struct gn_subject *gn_subject_free(struct gn_subject *subject)
+struct gn_subject *gn_subject_free(struct gn_subject *s)
 {
-	struct gn_subject_state *s = (struct gn_subject_state *)subject;
-
 	if (!s)
 		return NULL;
 	gn_topology_free(s->topology);

@@ -1,57 +1,88 @@
 /* SPDX-License-Identifier: MIT */
-/* The private part of a subject, and the functions that the source files behind trial.h share. */
+/* The topology that a hunt tests, its properties, and the topologies of its trials. */
 #ifndef GN_HUNT_SUBJECT_H
 #define GN_HUNT_SUBJECT_H
 
-#include "hunt/trial.h"
-#include "store/service/metrics.h"
-#include "study/outcome.h"
+#include "metrics/metrics.h"
 #include "topo/check.h"
+#include "topo/load/load.h"
 
-struct gn_subject_state {
-	struct gn_subject subject;
+enum { GN_PROPERTIES_MAX = 64 };
+
+/* Something that must hold in every run: a check, or the absence of crashes and of failed commands. */
+struct gn_property {
+	const char *name;   /* for file names, such as "lost-writes"; not necessarily unique */
+	const char *title;  /* such as "no acknowledged write is lost" */
+	bool is_eventual;   /* a longer quiet period could satisfy the property */
+	const char *counts; /* what the bare number in the reason of a failure counts, or NULL */
+	bool is_relative; /* it bounds a rate or a percentile, which the same fault affects more in a shorter
+			     run */
+	/* Only wrong data breaks the property, and load cannot cause that. A wrong read is evident at once.
+	 */
+	bool is_about_reads, is_about_lost_writes;
+};
+
+struct gn_subject_options {
+	bool live;
+	const char *metric;	     /* the value of --maximize, or NULL */
+	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
+	bool trust;
+	/* The options with which the topology was loaded. Trials use its hooks and its root directory. */
+	struct gn_load_options load;
+};
+
+/* The system under test. It is constant after gn_subject_new(). */
+struct gn_subject {
+	struct gn_subject_options options;
+	/* The user's topology with the default checks, and with `until: duration`. */
 	struct gn_topology *topology;
+	struct gn_property properties[GN_PROPERTIES_MAX];
+	uint32_t n_properties;
+	const char *metric_title; /* such as "longest outage"; NULL without a metric */
+	bool metric_is_time;
+
+	/* The remaining members are for the code that loads and judges trials. */
 	struct gn_load_options load; /* for the texts of the subject and its trials */
 	/* A trial's text is @head, its seed and duration, the key `schedule`, @entries and its faults. */
 	char *head, *entries;
 	/* Indexes of properties, or GN_NONE. The checks follow @first_check in the order of the topology. */
 	uint32_t crash, command, first_check;
-	const struct gn_hunt_metric *metric; /* or NULL */
+	const struct gn_metric *metric; /* or NULL */
 };
 
-static inline const struct gn_subject_state *gn_subject_state(const struct gn_subject *s)
-{
-	return (const struct gn_subject_state *)s; /* s is the first member */
-}
+/* Prepare trials of @t. The default checks that @t already has are not added again. The strings in @o must
+ * outlive the subject. For live trials, this loads the images of containers. Return: 0; -EINVAL if the metric
+ * does not apply to @t, or @t has too many checks; or another -Exxx. */
+int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
+		   struct gn_err *err);
+struct gn_subject *gn_subject_free(struct gn_subject *s);
+
+/* Hash the topology with its seed, the contents of its files, and the options that affect a trial. */
+int gn_subject_hash(const struct gn_subject *s, uint64_t *ret, struct gn_err *err);
+
+/* One run of a hunt: the topology under test with additional faults. */
+struct gn_trial {
+	uint64_t seed;
+	gn_dur duration;
+	const char *faults; /* from gn_space_format(); appended to the topology's schedule */
+	const char *keep;   /* the path of a result directory to write, without a report; or NULL */
+	gn_dur extension; /* a live run continues for up to this time while a check `eventually` does not pass
+			   */
+	uint64_t decisive; /* mask of properties about reads; a live run ends as soon as it breaks one */
+};
+
+/* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep. */
+uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt);
+
+/* Return the trial as an ordinary topology file, which the caller frees. */
+char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial);
 
 /* Load @trial and check that its backend supports it. The caller frees *@ret even after a failure. Return: 0,
  * -EINVAL with the first diagnostic in @err, or -ENOMEM. */
-int gn_trial_load(const struct gn_subject_state *s, const struct gn_trial *trial, struct gn_topology **ret,
+int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, struct gn_topology **ret,
 		  struct gn_err *err);
 
 /* Return the index of the check of @t that demands @what of all clients or states, or GN_NONE. */
 uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what);
-
-/* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
-void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
-		    const char *reason);
-/* Give the trial a @status other than complete. Return: 0. */
-int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason);
-
-/* Execute the loaded trial @t live in the result directory @dir, or simulate @trial. Return: as
- * gn_trial_run(). */
-int gn_trial_emulate(const struct gn_subject_state *s, const struct gn_topology *t, const char *dir,
-		     struct gn_trial_outcome *ret, struct gn_err *err);
-int gn_trial_simulate(const struct gn_subject_state *s, const struct gn_trial *trial,
-		      struct gn_trial_outcome *ret, struct gn_err *err);
-
-/* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */
-int gn_metric_choose(struct gn_subject_state *s, struct gn_err *err);
-/* Store in @ret the metric of the simulation @result, or of the live run in @dir with the database @db. */
-int gn_metric_of_simulation(const struct gn_subject_state *s, const struct gn_topology *t,
-			    const struct gn_sim_result *result, struct gn_trial_outcome *ret,
-			    struct gn_err *err);
-int gn_metric_of_result(const struct gn_subject_state *s, const struct gn_topology *t, const char *dir,
-			sqlite3 *db, struct gn_trial_outcome *ret, struct gn_err *err);
 
 #endif

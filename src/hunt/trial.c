@@ -1,13 +1,31 @@
 /* SPDX-License-Identifier: MIT */
-/* Loads a trial, passes it to the simulator or to a live run, and collects its outcome. */
-#include <math.h>
+/*
+ * Loads a trial, passes it to the simulator or to a live run, and collects its outcome. The outcome includes
+ * the metric that the hunt maximizes.
+ */
+#include "hunt/trial.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <sys/wait.h>
 
-#include "hunt/subject.h"
+#include "hunt/watch.h"
+#include "live/checks/bounds.h"
+#include "live/run/start.h"
+#include "sim/simulated_run.h"
+#include "store/service/derive.h"
+#include "store/node_data.h"
 #include "store/tree.h"
+#include "study/outcome.h"
+#include "topo/load/inputs.h"
+#include "util/spawn.h"
 
-void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
-		    const char *reason)
+/* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
+static void trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
+			const char *reason)
 {
 	enum { REASON_MAX = 400 };
 	char line[REASON_MAX + 16];
@@ -24,36 +42,495 @@ void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check
 		strcat(o->reasons, line);
 }
 
-int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason)
+/* Give the trial a @status other than complete. Return: 0. */
+static int trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason)
 {
 	*o = (struct gn_trial_outcome){ .status = status, .value = NAN };
 	snprintf(o->reasons, sizeof(o->reasons), "%s", reason);
 	return 0;
 }
 
-static int emulate(const struct gn_subject_state *s, const struct gn_trial *trial, const char *dir,
+int gn_trial_fail(const struct gn_trial *trial, int code, const char *why, struct gn_err *err)
+{
+	gn_fail(err, code, "the run with seed %" PRIu64 " failed: %s; its faults: %s", trial->seed, why,
+		*trial->faults ? trial->faults : "none");
+	for (char *end; err && (end = strchr(err->text, '\n'));)
+		*end = ' ';
+	return code;
+}
+
+/* ---- the metric that the hunt maximizes ---- */
+
+/* An event also stays incomplete if all its holders are killed. No protocol can prevent that, and it would
+ * be the worst case of every hunt, so incomplete events count only if the run has left members uninformed. */
+static bool counts_incomplete_events(const struct gn_subject *s, const struct gn_trial_outcome *o)
+{
+	const uint32_t check = gn_find_eventual(s->topology, GN_EVENTUALLY_INFORMED);
+
+	return check == GN_NONE || o->broken >> (s->first_check + check) & 1;
+}
+
+/* Take the metric from the measurements @o, and free them. For an event that never reaches the quantile, use
+ * the time until the end of the run. */
+static void pick(const struct gn_subject *s, const struct gn_topology *t, struct gn_study_outcome *o,
+		 struct gn_trial_outcome *ret)
+{
+	const struct gn_metric *m = s->metric;
+
+	for (uint32_t i = 0; i < o->n_metrics; i++)
+		if (!strcmp(o->metrics[i].key, m->key))
+			ret->value = o->metrics[i].value;
+	for (uint32_t i = 0; m->source == GN_FROM_EVENTS && i < o->n_events; i++) {
+		const double time = o->times[i][m->stage];
+
+		if (time < 0 && !counts_incomplete_events(s, ret))
+			continue;
+		ret->censored |= time < 0;
+		ret->value = fmax(ret->value, time < 0 ? (double)(t->duration - t->events[i].at) : time);
+	}
+	free(o->times);
+}
+
+/* Store in @ret the metric of the simulation @result, or of the live run in @dir with the database @db. */
+static void metric_of_simulation(const struct gn_subject *s, const struct gn_topology *t,
+				 const struct gn_sim_result *result, struct gn_trial_outcome *ret)
+{
+	struct gn_study_outcome o = { .counted = t->gossip.n_counted };
+
+	gn_study_measure_simulation(t, result, &o);
+	pick(s, t, &o, ret);
+}
+
+static int metric_of_result(const struct gn_subject *s, const struct gn_topology *t, const char *dir,
+			    sqlite3 *db, struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	const struct gn_metric *m = s->metric;
+	struct gn_study_outcome o = { .counted = t->gossip.n_counted };
+	struct gn_measurement v = { .value = NAN };
+	const int r = m->source != GN_FROM_SERVICE ? gn_study_measure_result(t, dir, &o, err)
+						   : gn_metric_measure(db, m - gn_metrics, NULL, &v, err);
+
+	ret->value = v.value;
+	ret->censored = *v.unknown;
+	pick(s, t, &o, ret);
+	return r;
+}
+
+/* Executes a live trial and judges it from its run.db. */
+
+/* A crash makes the verdict invalid through the measure nodes_lost, but is a finding. */
+static const char invalid_measure[] = "SELECT 1, (SELECT value FROM meta WHERE key = 'verdict_reason')"
+				      " FROM fidelity WHERE verdict = 'invalid' AND what <> 'nodes_lost'";
+
+/* The first command that did not pass, and whether its node had power. Later failures may be its effects. */
+static const char failed_command[] =
+	"SELECT node IS NOT NULL AND NOT EXISTS (SELECT 1 FROM fault AS f JOIN fault_node AS n ON n.fault = f.id"
+	"  WHERE n.node = c.node AND f.t_ns <= c.ended_ns AND (f.until_ns IS NULL OR f.until_ns >= c.t_ns) AND"
+	"  what = 'power-off') AS ran,"
+	" printf('%s%.100s: %s', (SELECT 'in ' || name || ': ' FROM node WHERE id = c.node),"
+	"  replace(text, char(10), ' '), reason)"
+	" FROM command AS c WHERE outcome <> 'passed' ORDER BY id, ran DESC";
+
+static const char failed_grade[] =
+	"SELECT outcome IS 'failed', ifnull(reason, 'the run ended before this check')"
+	" FROM (SELECT ?1 AS id) LEFT JOIN grade USING (id) WHERE passed IS NOT 1";
+
+struct evidence {
+	const struct gn_subject *s;
+	const struct gn_topology *t;
+	sqlite3 *db;
+	enum gn_failure failure;
+	struct gn_err reason; /* of @failure */
+	bool is_complete;     /* the run lasted for its whole duration */
+};
+
+/* Run a query that returns no row if a property held, and otherwise whether it is broken and why. */
+static int ask(sqlite3 *db, const char *sql, struct gn_row args, enum gn_check_outcome *ret,
+	       struct gn_err *why, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	const int r = gn_db_select(db, sql, args, &q, err), step = r ? 0 : sqlite3_step(q);
+
+	*ret = GN_CHECK_PASSED;
+	if (step != SQLITE_ROW)
+		return r ? r : gn_run_end(db, step, err);
+	*ret = sqlite3_column_int(q, 0) ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED;
+	return gn_fail(why, 0, "%s",
+		       sqlite3_column_bytes(q, 1) ? (const char *)sqlite3_column_text(q, 1) : "");
+}
+
+/* Return whether @property can fail only through wrong data, which load does not cause. A read-back proves
+ * nothing before the quiet period has passed. */
+static bool is_proof(const struct evidence *e, uint32_t property)
+{
+	const struct gn_property *p = &e->s->properties[property];
+
+	return p->is_about_reads || (p->is_about_lost_writes && e->is_complete);
+}
+
+/* Judge any property but the absence of crashes. After a crash, only wrong data counts. */
+static int judge_property(const struct evidence *e, uint32_t property, struct gn_trial_outcome *ret,
+			  struct gn_err *err)
+{
+	const uint32_t i = property - e->s->first_check;
+	const bool crashed = e->failure == GN_FAILURE_CRASH && (e->s->crash != GN_NONE || !e->is_complete);
+	enum gn_check_outcome result;
+	struct gn_err why = { "" };
+	int r;
+
+	if (property == e->s->command)
+		r = ask(e->db, failed_command, GN_NO_ARGS, &result, &why, err);
+	else if (gn_check_is_bound(&e->t->checks[i]))
+		r = gn_check_judge_record(e->t, &e->t->checks[i], e->db, &result, &why, err);
+	else
+		r = ask(e->db, failed_grade, GN_ROW(gn_id(i)), &result, &why, err);
+	if (r < 0)
+		return r;
+	if (crashed && (result == GN_CHECK_PASSED || !is_proof(e, property)))
+		trial_judge(ret, property, GN_CHECK_UNJUDGED, "a program crashed");
+	else
+		trial_judge(ret, property, result, why.text);
+	return 0;
+}
+
+/* Of an invalid run, only crashes and wrong data count. */
+static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	enum gn_check_outcome fidelity = GN_CHECK_FAILED;
+	struct gn_err why = e->reason;
+	int r = e->failure == GN_FAILURE_SUPPORT
+			? 0
+			: ask(e->db, invalid_measure, GN_NO_ARGS, &fidelity, &why, err);
+	const bool is_valid = fidelity == GN_CHECK_PASSED;
+	const bool crashed = e->failure == GN_FAILURE_CRASH ||
+			     gn_run_meta(e->db, "restarted_crash", e->reason.text, sizeof(e->reason.text));
+
+	trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
+	r = r ? r : gn_run_derive_missing(e->db, err);
+	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)
+		if (is_valid || is_proof(e, p))
+			r = judge_property(e, p, ret, err);
+	if (!r && !is_valid) {
+		ret->held = 0;
+		return ret->broken ? 0 : trial_discard(ret, GN_TRIAL_INVALID, why.text);
+	}
+	return r || !e->s->metric || !e->is_complete ? r : metric_of_result(e->s, e->t, dir, e->db, ret, err);
+}
+
+static int judge_result(struct evidence *e, const struct gn_watch *w, struct gn_trial_outcome *ret,
+			struct gn_err *err)
+{
+	const gn_time ended = (gn_time)gn_run_meta_int(e->db, "ended_ns", 0);
+	char name[16];
+
+	gn_run_meta(e->db, "failure", name, sizeof(name));
+	while (e->failure < GN_FAILURES - 1 && strcmp(name, gn_failure_names[e->failure]))
+		e->failure++;
+	gn_run_meta(e->db, "failure_reason", e->reason.text, sizeof(e->reason.text));
+	e->is_complete = ended >= w->duration;
+	if (e->is_complete && (w->has_waited || ended >= e->t->duration))
+		ret->extended = GN_MIN((ended / GN_SEC + 1) * GN_SEC, e->t->duration) - w->duration;
+	if (e->failure == GN_FAILURE_DISK)
+		return gn_fail(err, -ENOSPC, "%s", e->reason.text);
+	return e->failure == GN_FAILURE_ERROR ? trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text)
+					      : judge(e, w->dir, ret, err);
+}
+
+/* Check that this machine can run the subject without any drawn fault. Return: 1 if that needs the guest
+ * kernel, 0 if it does not, or -Exxx. */
+static int check_machine(const void *subject, struct gn_err *err)
+{
+	const struct gn_subject *s = subject;
+	struct gn_environment environment;
+	int r = s->options.trust ? 0 : gn_live_check_trust(s->topology, err);
+
+	gn_log_set_level(GN_LOG_ERROR);
+	r = r ? r : gn_live_prepare(s->topology, s->options.kernel, s->options.shaper, &environment, err);
+	return r ? r : environment.is_guest;
+}
+
+static bool is_fatal(int code)
+{
+	return code == -EINTR || code == -ENOMEM || code == -ENOSPC || code == -EDQUOT ||
+	       code == -ENAMETOOLONG;
+}
+
+/* Execute and judge a live run. Return: as gn_trial_run(). */
+static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", w->dir);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	char ended_by[16];
+	bool created;
+	int r = gn_mkdir_output(w->dir, &created, err);
+
+	if (r)
+		return r;
+	const int status = gn_watch_run(w, err);
+
+	if (w->broken != GN_NONE) {
+		trial_judge(ret, w->broken, GN_CHECK_FAILED, w->reason.text);
+		return 0;
+	}
+	if (is_fatal(status))
+		return status;
+	if (status && access(path, F_OK)) { /* the run did not start */
+		r = gn_run_in_child(check_machine, w->subject, err);
+		return r < 0 ? r : trial_discard(ret, GN_TRIAL_REFUSED, err->text);
+	}
+	r = gn_run_open(path, &db, err);
+	if (r)
+		return r;
+	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
+	if (gn_has_word("interrupt killed", ended_by)) /* @err has the cause */
+		return *ended_by == 'i' ? -EINTR : -EIO;
+	return judge_result(&(struct evidence){ .s = w->subject, .t = w->topology, .db = db }, w, ret, err);
+}
+
+/* Executes a simulated trial. A built-in protocol runs in this process. A plugin runs in a child with limits
+ * on CPU time and memory, which also keeps its static variables from reaching the next trial. */
+
+/* A plugin hangs if it needs more than cpu_limit() for one of this many equal parts of the run. */
+enum { PARTS = 100 };
+
+/* A simulation and its result.  */
+struct simulated_trial {
+	const struct gn_subject *s;
+	const struct gn_trial *trial;
+	const struct gn_topology *t; /* only during execute() */
+	bool is_limited;
+	gn_time next_part;
+
+	int status;
+	struct gn_err why;
+	struct gn_trial_outcome outcome;
+};
+
+/* ---- limits ---- */
+
+/* Return the number of bytes that the members hold if each has every event. */
+static double event_bytes(const struct gn_topology *t)
+{
+	double bytes = 0;
+
+	for (uint32_t i = 0; i < t->n_events; i++)
+		bytes += t->events[i].size + 1000;
+	return bytes * t->gossip.n_members;
+}
+
+/* In seconds. The built-in protocols need less than this for a whole run. */
+static time_t cpu_limit(const struct gn_topology *t)
+{
+	return (time_t)(3 + t->gossip.n_members * 1e-3 + event_bytes(t) * 50e-9);
+}
+
+static void restart_cpu_limit(const struct gn_topology *t)
+{
+	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = cpu_limit(t) }, NULL);
+}
+
+static int on_progress(void *context, const struct gn_sim_progress *p)
+{
+	struct simulated_trial *j = context;
+
+	if (p->now >= j->next_part) {
+		j->next_part = p->now + j->t->duration / PARTS;
+		restart_cpu_limit(j->t);
+	}
+	return 0;
+}
+
+/* Allow 1 GiB in addition to the current address space, the protocol's state and the members' beliefs. */
+static void limit_resources(const struct gn_topology *t)
+{
+	const struct gn_cluster cluster = gn_cluster_of(t);
+	const double members = cluster.members;
+	FILE *statm = fopen("/proc/self/statm", "re");
+	struct gn_sizes sizes = { 0 };
+	double pages;
+
+	signal(SIGPROF, SIG_DFL);
+	sigprocmask(SIG_UNBLOCK, GN_SIGSET(SIGPROF), NULL);
+	restart_cpu_limit(t);
+	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
+	t->gossip.protocol->sizes(&cluster, &sizes);
+	if (statm && fscanf(statm, "%lf", &pages) == 1) {
+		const rlim_t bytes =
+			(rlim_t)(0x1p30 + pages * getpagesize() + (double)sizes.shared + event_bytes(t) +
+				 members * ((double)sizes.head + (double)sizes.body + 64 * members + 4096));
+
+		setrlimit(RLIMIT_AS, &(struct rlimit){ bytes, bytes });
+	}
+	if (statm)
+		fclose(statm);
+}
+
+/* ---- execution ---- */
+
+static int simulate(struct simulated_trial *j)
+{
+	const struct gn_topology *t = j->t;
+	const struct gn_sim_options o = { .topology = t,
+					  .context = j,
+					  .on_progress = j->is_limited ? on_progress : NULL };
+	GN_CLEANUP(gn_sim_result_done) struct gn_sim_result result = { 0 };
+	const int r = gn_sim_run(&o, &result, &j->why);
+
+	if (r)
+		return r;
+	trial_judge(&j->outcome, j->s->crash, GN_CHECK_PASSED, "");
+	for (uint32_t i = 0; i < t->n_checks; i++) {
+		struct gn_err why = { "" };
+		const enum gn_check_outcome judged = gn_sim_judge(t, &result, &t->checks[i], &why);
+
+		trial_judge(&j->outcome, j->s->first_check + i, judged, why.text);
+	}
+	if (j->s->metric)
+		metric_of_simulation(j->s, t, &result, &j->outcome);
+	return 0;
+}
+
+static int write_result(struct simulated_trial *j, const char *dir)
+{
+	const struct gn_simulated_options o = { .topology = j->t,
+						.output = dir,
+						.wanted = { .quiet = true, .no_report = true },
+						.is_isolated = true };
+
+	return GN_MIN(gn_simulated_run(&o, &j->why), 0); /* a failed check is no error */
+}
+
+/* Judge the trial @j, or write its result to the directory @keep. */
+static int execute(struct simulated_trial *j, const char *keep)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const int r = gn_trial_load(j->s, j->trial, &t, &j->why);
+
+	if (r)
+		return r;
+	j->t = t;
+	if (j->is_limited)
+		limit_resources(t);
+	return keep ? write_result(j, keep) : simulate(j);
+}
+
+/* Describe how a child ended without a result. Return: -EPROTO if the protocol is to blame, or -Exxx. */
+static int explain_death(const struct gn_topology *t, int status, struct gn_err *why)
+{
+	const char *name = t->gossip.protocol->name;
+	const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+
+	if (status < 0)
+		return gn_fail(why, status, "cannot wait for a simulation: %s", strerror(-status));
+	if (number == SIGINT || number == SIGTERM || number == SIGHUP || number == SIGKILL ||
+	    number == SIGXFSZ)
+		return gn_wrap(why, gn_fail_wait_status(status, why), "the simulation failed");
+	if (number == SIGPROF)
+		return gn_fail(
+			why, -EPROTO,
+			"the protocol %s loops or floods: the simulation advanced by less than 1 %% in %d s of "
+			"CPU time",
+			name, (int)cpu_limit(t));
+	if (number)
+		return gn_fail(why, -EPROTO, "the protocol %s crashed with signal %d (%s)", name, number,
+			       strsignal(number));
+	return gn_fail(why, -EPROTO, "the protocol %s exited with status %d", name, WEXITSTATUS(status));
+}
+
+struct execution {
+	struct simulated_trial *trial;
+	const char *keep;
+};
+
+static int execute_in_child(const void *context, struct gn_err *err)
+{
+	const struct execution *e = context;
+	const int r = execute(e->trial, e->keep);
+
+	*err = e->trial->why;
+	return r;
+}
+
+static int run_in_child(struct simulated_trial *j, const char *keep)
+{
+	struct gn_child_call c = { .spawn = { .name = "a simulation",
+					      .death_signal = SIGKILL,
+					      .stdio = GN_STDIO_ALL_NULL,
+					      .keep = GN_FDS(0, 1, 2) },
+				   .function = execute_in_child,
+				   .context = &(struct execution){ j, keep },
+				   .result = j,
+				   .size = sizeof(*j) };
+
+	j->status = gn_call_in_child(&c, &j->why);
+	if (c.has_died)
+		return explain_death(j->s->topology, c.status, &j->why);
+	if (j->is_limited && j->status == -ENOMEM)
+		return gn_fail(&j->why, -EPROTO,
+			       "the protocol %s floods: the simulation exceeded its memory limit",
+			       j->s->topology->gossip.protocol->name);
+	return j->status;
+}
+
+static int trial_simulate(const struct gn_subject *s, const struct gn_trial *trial,
+			  struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	struct simulated_trial j = {
+		.s = s, .trial = trial, .is_limited = gn_topology_has_plugin(s->topology), .outcome = *ret
+	};
+	int r = j.is_limited ? run_in_child(&j, NULL) : execute(&j, NULL);
+
+	if (r == -EINVAL)
+		return trial_discard(ret, GN_TRIAL_REFUSED, j.why.text);
+	if (!r)
+		*ret = j.outcome;
+	for (uint32_t p = 0; r == -EPROTO && p < s->n_properties; p++)
+		trial_judge(ret, p, p == s->crash ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED,
+			    p == s->crash ? j.why.text : "the protocol crashed");
+	/* A second run writes the result, so that the outcome cannot depend on @keep. That run is slower, and
+	 * has limits only if the first one failed. */
+	if (trial->keep && (!r || r == -EPROTO)) {
+		j = (struct simulated_trial){ .s = s, .trial = trial, .is_limited = r };
+		r = run_in_child(&j, trial->keep);
+	}
+	return r && r != -EPROTO ? gn_fail(err, r, "%s", j.why.text) : 0;
+}
+
+enum { NODE_DATA_MAX = 16 << 20 }; /* more is too large for a bug report */
+
+static int emulate(const struct gn_subject *s, struct gn_trial trial, const char *dir,
 		   struct gn_trial_outcome *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	const int r = gn_trial_load(s, trial, &t, err);
+
+	if (trial.extension && gn_run_in_child(check_machine, s, err))
+		trial.extension = 0; /* a run in the guest kernel cannot be ended early */
+	int r = gn_trial_load(s, &trial, &t, err);
 
 	if (r)
-		return r == -EINVAL ? gn_trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
-	return gn_trial_emulate(s, t, dir, ret, err);
+		return r == -EINVAL ? trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
+	GN_CLEANUP(gn_watch_done)
+	struct gn_watch w = { s, t, dir, trial.duration, trial.decisive, .notes_executables = trial.keep };
+
+	r = trial_emulate(&w, ret, err);
+	if (r || !trial.keep)
+		return r;
+	if (gn_node_data_size(dir) >= NODE_DATA_MAX)
+		gn_node_data_remove(dir);
+	return gn_outcome_is_notable(ret) ? gn_watch_save_digests(&w, err) : 0;
 }
 
-int gn_trial_run(const struct gn_subject *subject, const struct gn_trial *trial, const char *scratch,
+int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,
 		 struct gn_trial_outcome *ret, struct gn_err *err)
 {
-	const struct gn_subject_state *s = gn_subject_state(subject);
-	const bool live = subject->options.live;
+	const bool live = s->options.live;
 	const char *dir = trial->keep || !live ? trial->keep : scratch;
 	struct gn_err why = { "" };
 
 	if (dir)
 		gn_tree_remove(dir);
 	*ret = (struct gn_trial_outcome){ .value = NAN };
-	const int r = live ? emulate(s, trial, dir, ret, &why) : gn_trial_simulate(s, trial, ret, &why);
+	const int r = live ? emulate(s, *trial, dir, ret, &why) : trial_simulate(s, trial, ret, &why);
 
 	if (live && !trial->keep)
 		gn_tree_remove(dir);

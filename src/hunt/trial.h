@@ -1,56 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* A trial is one run of a hunt: the topology under test with additional faults. This module executes a trial
- * and judges its properties. */
+/* Executes a trial of a hunt and judges its properties. */
 #ifndef GN_HUNT_TRIAL_H
 #define GN_HUNT_TRIAL_H
 
-#include "topo/load.h"
+#include <math.h>
 
-enum { GN_PROPERTIES_MAX = 64 };
-
-/* Something that must hold in every run: a check, or the absence of crashes and of failed commands. */
-struct gn_property {
-	const char *name;  /* for file names, such as "lost-writes"; not necessarily unique */
-	const char *title; /* such as "no acknowledged write is lost" */
-	bool is_eventual;  /* a longer quiet period could satisfy the property */
-};
-
-struct gn_subject_options {
-	bool live;
-	const char *metric;	     /* the value of --maximize, or NULL */
-	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
-	bool trust;
-	/* The options with which the topology was loaded. Trials use its hooks and its root directory. */
-	struct gn_load_options load;
-};
-
-/* The system under test. It is constant after gn_subject_new(). */
-struct gn_subject {
-	struct gn_subject_options options;
-	/* The user's topology with the default checks, and with `until: duration`. */
-	const struct gn_topology *topology;
-	struct gn_property properties[GN_PROPERTIES_MAX];
-	uint32_t n_properties;
-	const char *metric_title; /* such as "longest outage"; NULL without a metric */
-	bool metric_is_time;
-};
-
-/* Prepare trials of @t. The default checks that @t already has are not added again. The strings in @o must
- * outlive the subject. For live trials, this loads the images of containers. Return: 0; -EINVAL if the metric
- * does not apply to @t, or @t has too many checks; or another -Exxx. */
-int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
-		   struct gn_err *err);
-struct gn_subject *gn_subject_free(struct gn_subject *s);
-
-/* Hash the topology with its seed, the contents of its files, and the options that affect a trial. */
-int gn_subject_hash(const struct gn_subject *s, uint64_t *ret, struct gn_err *err);
-
-struct gn_trial {
-	uint64_t seed;
-	gn_dur duration;
-	const char *faults; /* from gn_space_format(); appended to the topology's schedule */
-	const char *keep;   /* the path of a result directory to write, without a report; or NULL */
-};
+#include "hunt/subject.h"
 
 enum gn_trial_status {
 	GN_TRIAL_COMPLETE,
@@ -63,13 +18,20 @@ struct gn_trial_outcome {
 	uint64_t held, broken; /* masks of properties; a property in neither could not be judged */
 	double value;	       /* of the metric, or NAN */
 	bool censored;	       /* @value is only a lower bound */
+	gn_dur extended;       /* the part of the trial's extension that the run has used */
 	/* One line "INDEX reason" for each property that is broken or could not be judged, as far as they
 	 * fit. For an invalid or refused trial, the cause instead. Contains untrusted text. */
 	char reasons[1024];
 };
 
-/* Return the trial as an ordinary topology file, which the caller frees, or NULL if out of memory. */
-char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial);
+/* Return whether the run could become the report of a finding. */
+static inline bool gn_outcome_is_notable(const struct gn_trial_outcome *o)
+{
+	return o->broken || !isnan(o->value);
+}
+
+/* Set an error message that names @trial, which could not be executed, and the cause @why. Return: @code. */
+int gn_trial_fail(const struct gn_trial *trial, int code, const char *why, struct gn_err *err);
 
 /**
  * gn_trial_run() - execute and judge a trial.

@@ -83,7 +83,7 @@ int gn_work_dir_create(const struct gn_image_cache *c, struct gn_work_dir *ret, 
 	for (int i = 0; r == -ENOENT && i < ATTEMPTS; i++) { /* until it is locked, others may remove it */
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/tmp/XXXXXX", c->path);
 
-		r = path && mkdtemp(path) ? lock_directory(AT_FDCWD, path, LOCK_SH) : -errno;
+		r = mkdtemp(path) ? lock_directory(AT_FDCWD, path, LOCK_SH) : -errno;
 		if (r >= 0)
 			*ret = (struct gn_work_dir){ gn_steal_ptr(&path), r };
 	}
@@ -105,7 +105,7 @@ void gn_work_dir_remove(struct gn_work_dir *w)
 static void remove_abandoned(const struct gn_image_cache *c)
 {
 	GN_CLEANUP(gn_free_p) char *tmp = gn_format("%s/tmp", c->path);
-	DIR *d = tmp ? opendir(tmp) : NULL;
+	DIR *d = opendir(tmp);
 
 	for (const struct dirent *e; d && (e = readdir(d));) {
 		struct gn_work_dir w = {
@@ -161,8 +161,8 @@ int gn_image_cache_add_layer(const struct gn_image_cache *c, struct gn_work_dir 
 /* Return 0 if @path is not a layer, and otherwise the layer's size, which is at least 1. */
 static uint64_t read_size(const char *path)
 {
-	GN_CLEANUP(gn_free_p) char *name = path ? gn_format("%s/size", path) : NULL;
-	GN_CLEANUP(gn_fclose_p) FILE *f = name ? fopen(name, "re") : NULL;
+	GN_CLEANUP(gn_free_p) char *name = gn_format("%s/size", path);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(name, "re");
 	unsigned long long bytes;
 
 	return !f ? 0 : fscanf(f, "%llu", &bytes) == 1 && bytes ? bytes : 1;
@@ -179,7 +179,7 @@ json_t *gn_image_cache_read(const struct gn_image_cache *c, const char *key)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/records/%s", c->path, key);
 
-	return path && !utimensat(AT_FDCWD, path, NULL, 0) ? json_load_file(path, 0, NULL) : NULL;
+	return !utimensat(AT_FDCWD, path, NULL, 0) ? json_load_file(path, 0, NULL) : NULL;
 }
 
 int gn_image_cache_write(const struct gn_image_cache *c, const char *key, const json_t *record,
@@ -189,7 +189,7 @@ int gn_image_cache_write(const struct gn_image_cache *c, const char *key, const 
 	const int r = gn_work_dir_create(c, &w, err);
 	GN_CLEANUP(gn_free_p) char *path = r ? NULL : gn_format("%s/record", w.path);
 
-	if (!r && (!path || json_dump_file(record, path, JSON_COMPACT) ||
+	if (!r && (json_dump_file(record, path, JSON_COMPACT) ||
 		   renameat(AT_FDCWD, path, c->dir, entry_path("records", key).text)))
 		return gn_fail(err, -EIO, "cannot write to %s: %m", c->path);
 	return r;
@@ -215,7 +215,7 @@ int gn_image_cache_lock(const struct gn_image_cache *c, const char *key, const c
 static int scan(const struct gn_image_cache *c, const char *part, struct gn_cache *ret, struct gn_err *err)
 {
 	ret->dir = gn_format("%s/%s", c->path, part);
-	return ret->dir ? gn_cache_scan(ret, read_size, err) : gn_fail(err, -ENOMEM, "out of memory");
+	return gn_cache_scan(ret, read_size, err);
 }
 
 /* Return the size of the image, or 0 if one of its layers is missing. */

@@ -9,7 +9,6 @@
 struct parser {
 	struct gn_arena *arena;
 	const char *invalid; /* the name of a field with an invalid value */
-	bool out_of_memory;
 };
 
 static const char *const empty[] = { NULL };
@@ -42,10 +41,7 @@ static uint64_t number(struct parser *p, const json_t *object, const char *name)
 
 static const char **new_list(struct parser *p, size_t n)
 {
-	const char **list = gn_arena_alloc(p->arena, (n + 1) * sizeof(*list));
-
-	p->out_of_memory |= !list;
-	return list;
+	return gn_arena_alloc(p->arena, (n + 1) * sizeof(char *));
 }
 
 /* As in Docker, a string stands for a list of one word. */
@@ -55,10 +51,10 @@ static gn_strv words(struct parser *p, const json_t *object, const char *name)
 	const size_t n = json_is_string(value) ? 1 : json_array_size(field(p, object, name, JSON_ARRAY));
 	const char **list = new_list(p, n);
 
-	for (size_t i = 0; list && i < n; i++)
+	for (size_t i = 0; i < n; i++)
 		if (!(list[i] = json_string_value(json_is_string(value) ? value : json_array_get(value, i))))
 			p->invalid = name;
-	return list ? list : empty;
+	return list;
 }
 
 static gn_strv concatenate(struct parser *p, gn_strv a, gn_strv b)
@@ -71,9 +67,8 @@ static gn_strv concatenate(struct parser *p, gn_strv a, gn_strv b)
 		n_b++;
 	const char **list = new_list(p, n_a + n_b);
 
-	if (list)
-		memcpy(mempcpy(list, a, n_a * sizeof(*a)), b, n_b * sizeof(*b));
-	return list ? list : empty;
+	memcpy(mempcpy(list, a, n_a * sizeof(*a)), b, n_b * sizeof(*b));
+	return list;
 }
 
 static gn_strv volumes(struct parser *p, const json_t *config)
@@ -82,15 +77,14 @@ static gn_strv volumes(struct parser *p, const json_t *config)
 	const char **list = new_list(p, json_object_size(object)), *name;
 	size_t n = 0;
 
-	json_object_foreach (list ? object : NULL, name, unused) {
+	json_object_foreach (object, name, unused) {
 		GN_CLEANUP(gn_free_p) char *path = gn_path_in_root("", name);
 
-		if (!path || !(list[n++] = gn_arena_copy(p->arena, path, strlen(path))))
-			p->out_of_memory = true;
-		else if (!strcmp(path, "/"))
+		list[n++] = gn_arena_copy(p->arena, path, strlen(path));
+		if (!strcmp(path, "/"))
 			p->invalid = "Volumes";
 	}
-	return list ? list : empty;
+	return list;
 }
 
 static void parse_health(struct parser *p, const json_t *config, struct gn_image_config *c)
@@ -134,10 +128,8 @@ int gn_image_config_parse(json_t *json, struct gn_arena *arena, struct gn_image_
 	if (*stop_signal && (c.stop_signal = gn_signal_number(stop_signal)) <= 0)
 		p.invalid = "StopSignal";
 	for (gn_strv variable = c.environment; *variable; variable++)
-		if (**variable == '=' || !strchr(*variable, '='))
+		if (**variable == '=')
 			p.invalid = "Env";
-	if (p.out_of_memory)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	if (p.invalid)
 		return gn_fail(err, -EBADMSG, "the field %s of its configuration is invalid", p.invalid);
 	*ret = c;

@@ -2,7 +2,6 @@
 #include "image/engine.h"
 
 #include <fcntl.h>
-#include <fts.h>
 #include <sha2.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 #include "image/manifest.h"
 #include "image/tool.h"
 #include "util/log.h"
+#include "util/walk.h"
 
 #define QUERY_TIMEOUT (10 * GN_SEC)
 
@@ -148,8 +148,6 @@ static const char **build_command(const char *engine, const struct gn_image_sour
 {
 	const char **argv = gn_arena_alloc(arena, (16 + 2 * (size_t)s->n_args) * sizeof(*argv)), **end = argv;
 
-	if (!argv)
-		return NULL;
 	end = add_option(end, engine, "build");
 	end = add_option(end, "--iidfile", id_file);
 	/* Podman's default format drops the instructions HEALTHCHECK and SHELL. */
@@ -158,13 +156,8 @@ static const char **build_command(const char *engine, const struct gn_image_sour
 	end = add_option(end, "--target", s->target);
 	end = add_option(end, "--platform", s->platform);
 	end = add_option(end, "--tag", s->name);
-	for (const struct gn_named_text *a = s->args; a && a < s->args + s->n_args; a++) {
-		const char *argument = gn_arena_format(arena, "%s=%s", a->name, a->text);
-
-		if (!argument)
-			return NULL;
-		end = add_option(end, "--build-arg", argument);
-	}
+	for (const struct gn_named_text *a = s->args; a && a < s->args + s->n_args; a++)
+		end = add_option(end, "--build-arg", gn_arena_format(arena, "%s=%s", a->name, a->text));
 	*end = s->path;
 	return argv;
 }
@@ -195,10 +188,9 @@ int gn_engine_build(const struct gn_image_source *source, const char *directory,
 			"building needs Docker or Podman, and neither is reachable; start one of them, or "
 			"build the image elsewhere and use the archive of `docker save`");
 	const char *id_file = gn_arena_format(&arena, "%s/id", directory);
-	const char **argv = id_file ? build_command(image.engine, source, id_file, &arena) : NULL;
 
 	gn_log(GN_LOG_INFO, "building %s with %s", source->text, image.engine);
-	const int r = argv ? gn_tool_run(&tool, argv, err) : gn_fail(err, -ENOMEM, "out of memory");
+	const int r = gn_tool_run(&tool, build_command(image.engine, source, id_file, &arena), err);
 
 	free(tool.output);
 	if (r)
@@ -211,36 +203,24 @@ int gn_engine_build(const struct gn_image_source *source, const char *directory,
 	return 0;
 }
 
-static int compare_names(const FTSENT **a, const FTSENT **b)
-{
-	return strcmp((*a)->fts_name, (*b)->fts_name);
-}
-
 /* "results" is skipped so that a run that writes its result into the context does not cause a new build. */
-int gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret, struct gn_err *err)
+void gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret)
 {
-	char *const roots[] = { (char *)source->path, (char *)source->dockerfile, NULL };
-	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, compare_names);
+	const char *const roots[] = { source->path, source->dockerfile };
 	SHA2_CTX hash;
 
-	if (!tree)
-		return gn_fail(err, -errno, "cannot read %s: %m", source->path);
 	SHA256Init(&hash);
-	for (FTSENT *e; (e = fts_read(tree));) {
-		const struct stat *st = e->fts_statp;
+	for (size_t i = 0; i < GN_ARRAY_LEN(roots) && roots[i]; i++) {
+		GN_WALK (w, AT_FDCWD, roots[i], true) {
+			const int64_t facts[] = { w.st.st_size, w.st.st_ctim.tv_sec, w.st.st_ctim.tv_nsec };
 
-		if (e->fts_level == 1 && gn_has_word("results .git", e->fts_name)) {
-			fts_set(tree, e, FTS_SKIP);
-			continue;
+			if ((w.skip = w.depth == 1 && gn_has_word("results .git", w.name)))
+				continue;
+			SHA256Update(&hash, (const uint8_t *)roots[i], strlen(roots[i]));
+			SHA256Update(&hash, (const uint8_t *)w.path, strlen(w.path) + 1);
+			if (S_ISREG(w.st.st_mode) || S_ISLNK(w.st.st_mode))
+				SHA256Update(&hash, (const uint8_t *)facts, sizeof(facts));
 		}
-		SHA256Update(&hash, (const uint8_t *)e->fts_path, e->fts_pathlen + 1u);
-		if (e->fts_info != FTS_F && e->fts_info != FTS_SL)
-			continue;
-		const int64_t facts[] = { st->st_size, st->st_ctim.tv_sec, st->st_ctim.tv_nsec };
-
-		SHA256Update(&hash, (const uint8_t *)facts, sizeof(facts));
 	}
-	fts_close(tree);
 	SHA256End(&hash, ret->text);
-	return 0;
 }

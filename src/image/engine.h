@@ -25,6 +25,6 @@ int gn_engine_build(const struct gn_image_source *source, const char *directory,
 		    struct gn_err *err);
 
 /* Hash the names, sizes and times of the files that the build @source can read. */
-int gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret, struct gn_err *err);
+void gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret);
 
 #endif

@@ -57,7 +57,7 @@ static bool hold_layers(const struct gn_fetch *f, struct cached_image *c)
 
 		c->layers[i].diff_id = gn_json_get_str(layer, "diff_id");
 		c->layers[i].path = gn_arena_format(&c->arena, "%s/layers/%s/%s", cache->path, key, content);
-		if (!c->layers[i].path || (c->holds[i] = gn_image_cache_hold(cache, key)) < 0)
+		if ((c->holds[i] = gn_image_cache_hold(cache, key)) < 0)
 			return false;
 		c->image.n_layers++;
 	}
@@ -68,10 +68,10 @@ static bool hold_layers(const struct gn_fetch *f, struct cached_image *c)
 static void load(struct gn_fetch *f, struct cached_image **image)
 {
 	GN_CLEANUP(cached_image_free_p) struct cached_image *old GN_UNUSED = gn_steal_ptr(image);
-	GN_CLEANUP(cached_image_free_p) struct cached_image *c = calloc(1, sizeof(*c));
+	GN_CLEANUP(cached_image_free_p) struct cached_image *c = gn_alloc(1, sizeof(*c));
 
 	f->cached = NULL;
-	if (!c || !(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f, c) ||
+	if (!(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f, c) ||
 	    gn_image_config_parse(json_object_get(c->record, "settings"), &c->arena, &c->image.config, NULL))
 		return;
 	c->image.id = gn_json_get_str(c->record, "id");
@@ -115,7 +115,7 @@ static int hash_file_state(const char *path, struct gn_sha256 *ret, struct gn_er
 	GN_CLEANUP(gn_free_p) char *index = gn_format("%s/index.json", path);
 	struct stat st;
 
-	if ((!index || stat(index, &st)) && stat(path, &st))
+	if (stat(index, &st) && stat(path, &st))
 		return gn_fail(err, -errno, "cannot open %s: %m", path);
 	const int64_t facts[] = { (int64_t)st.st_ino, st.st_size,	 st.st_mtim.tv_sec,
 				  st.st_mtim.tv_nsec, st.st_ctim.tv_sec, st.st_ctim.tv_nsec };
@@ -133,7 +133,9 @@ static int examine_source(struct gn_fetch *f, struct gn_err *err)
 	/* A name with a digest never refers to another image. */
 	if (s->name && s->pull != GN_PULL_ALWAYS && !(f->cached && strchr(s->name, '@')))
 		gn_engine_find(s, &f->local);
-	return s->transport == GN_IMAGE_BUILD ? gn_engine_hash_inputs(s, &f->inputs, err) : 0;
+	if (s->transport == GN_IMAGE_BUILD)
+		gn_engine_hash_inputs(s, &f->inputs);
+	return 0;
 }
 
 static bool is_current(const struct gn_fetch *f)
@@ -200,10 +202,11 @@ static int update(struct gn_fetch *f, struct cached_image **image, struct gn_err
 static int get(struct gn_fetch *f, struct cached_image **image, struct gn_err *err)
 {
 	int r = f->source->transport == GN_IMAGE_NAME ? check_name(f->source->name, err) : 0;
-	GN_CLEANUP(gn_free_p) char *description = r ? NULL : gn_write_to_string(gn_image_describe, f->source);
 
-	if (!description)
-		return r ? r : gn_fail(err, -ENOMEM, "out of memory");
+	if (r)
+		return r;
+	GN_CLEANUP(gn_free_p) char *description = gn_write_to_string(gn_image_describe, f->source);
+
 	f->key = gn_layers_key(f->ids, description);
 	load(f, image);
 	r = examine_source(f, err);
@@ -221,11 +224,11 @@ static int download_layer(const struct gn_image_sender *sender, uint32_t layer, 
 			  const char *diff_id, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", directory, diff_id);
-	FILE *file = path ? fopen(path, "wxe") : NULL;
+	FILE *file = fopen(path, "wxe");
 
 	if (!file) /* an image can have a layer twice */
 		return errno == EEXIST ? 0 : gn_fail(err, -errno, "cannot write to %s: %m", directory);
-	const int r = sender->download(sender->context, layer, file, err);
+	const int r = sender->download(sender->context, layer, diff_id, file, err);
 
 	return fclose(file) && !r ? gn_fail(err, -errno, "cannot write to %s: %m", directory) : r;
 }

@@ -5,23 +5,10 @@
 
 #include <stdio.h>
 
+#include "image/config.h"
 #include "topo/container.h"
 #include "util/container_ids.h"
 #include "util/err.h"
-
-/* The defaults from an image's configuration. Lists and strings are empty, not NULL, where it has none. */
-struct gn_image_config {
-	gn_strv entrypoint, command;
-	gn_strv environment; /* NAME=VALUE */
-	gn_strv volumes;     /* paths in the container */
-	const char *user, *working_dir;
-	int stop_signal; /* 0 if it has none */
-	struct {
-		gn_strv command; /* ready for exec(); empty if the image has no health check */
-		gn_dur interval, timeout, start_period, start_interval; /* 0 for Docker's default */
-		uint32_t retries;
-	} health;
-};
 
 struct gn_image {
 	const char *id;	    /* "sha256:..." of the configuration, which Docker shows as the image ID */
@@ -70,7 +57,7 @@ void gn_image_write_offer(const void *image, FILE *f);
 struct gn_image_sender {
 	const char *offer; /* from gn_image_write_offer() */
 	/* Write the archive of the layer with the index @layer to @f. Return: 0 or -Exxx. */
-	int (*download)(void *context, uint32_t layer, FILE *f, struct gn_err *err);
+	int (*download)(void *context, uint32_t layer, const char *diff_id, FILE *f, struct gn_err *err);
 	void *context;
 };
 

@@ -3,7 +3,6 @@
 #ifndef GN_IMAGE_LAYERS_H
 #define GN_IMAGE_LAYERS_H
 
-#include "image/bundle.h"
 #include "image/fetch.h"
 #include "image/manifest.h"
 

@@ -111,8 +111,7 @@ static int load(struct gn_manifest *m, struct gn_image_file *file, json_t **ret,
 
 	if ((r = gn_digest_check("a manifest or configuration", file->digest, &hash, err)))
 		return r;
-	if (!(file->digest = gn_arena_format(&m->arena, GN_DIGEST_PREFIX "%s", hash.text)))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	file->digest = gn_arena_format(&m->arena, GN_DIGEST_PREFIX "%s", hash.text);
 	*ret = json_loadb(text, n, 0, NULL);
 	return *ret ? 0 : gn_fail(err, -EBADMSG, "%.200s is not valid JSON", file->path);
 }
@@ -124,7 +123,7 @@ static int describe_blob(struct gn_manifest *m, const char *digest, struct gn_im
 		return gn_fail(err, -EBADMSG, "\"%.80s\" is not a SHA-256 digest", digest);
 	ret->digest = gn_arena_copy(&m->arena, digest, strlen(digest));
 	ret->path = gn_arena_format(&m->arena, GN_BLOBS "/%s", digest + GN_DIGEST_PREFIX_LENGTH);
-	return ret->digest && ret->path ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
 static int count_layers(struct gn_manifest *m, const json_t *layers, struct gn_err *err)
@@ -164,6 +163,48 @@ static int read_manifest(struct gn_manifest *m, const json_t *manifest, struct g
 	return r ? r : describe_blob(m, gn_json_get_str(config, "digest"), &m->config, err);
 }
 
+/* Docker writes only the tag into the standard annotation. */
+static const char *annotation(const json_t *entry, bool standard)
+{
+	return gn_json_get_str(json_object_get(entry, "annotations"),
+			       standard ? "org.opencontainers.image.ref.name" : "io.containerd.image.name");
+}
+
+/* Return whether @json, a manifest or an entry of an index, is a signature, an attestation or the like. A tag
+ * that is a digest lists such referrers (OCI Distribution Specification 1.1, "Referrers Tag Schema"). */
+static bool is_referrer(const json_t *json)
+{
+	const json_t *notes = json_object_get(json, "annotations");
+	const char *type = gn_json_get_str(json, "artifactType"), *tag = annotation(json, true);
+
+	return json_is_object(json_object_get(json, "subject")) ||
+	       json_object_get(notes, "io.containerd.manifest.subject") ||
+	       json_object_get(notes, "vnd.docker.reference.type") ||
+	       (!strncmp(tag, "sha256-", GN_DIGEST_PREFIX_LENGTH) && strlen(tag) > GN_SHA256_DIGITS) ||
+	       (*type && !gn_has_word("application/vnd.oci.image.config.v1+json "
+				      "application/vnd.docker.container.image.v1+json",
+				      type));
+}
+
+/* Remove the referrers from the @entries of an index, unless nothing else would remain. */
+static void drop_referrers(struct gn_manifest *m, json_t *entries)
+{
+	enum { LOADS_MAX = 64 }; /* an index is untrusted */
+
+	for (size_t i = json_array_size(entries), loads = 0; i-- && json_array_size(entries) > 1;) {
+		const json_t *entry = json_array_get(entries, i);
+		struct gn_image_file file = { 0 };
+		json_auto_t *manifest = NULL;
+		struct gn_err ignored;
+
+		if (!is_referrer(entry) && !json_object_get(entry, "platform") && loads++ < LOADS_MAX &&
+		    !describe_blob(m, gn_json_get_str(entry, "digest"), &file, &ignored))
+			load(m, &file, &manifest, &ignored);
+		if (is_referrer(entry) || is_referrer(manifest))
+			json_array_remove(entries, i);
+	}
+}
+
 static int follow(struct gn_manifest *m, const char *digest, unsigned depth, struct gn_err *err);
 
 static int choose_platform(struct gn_manifest *m, const json_t *entries, unsigned depth, struct gn_err *err)
@@ -200,21 +241,15 @@ static int follow(struct gn_manifest *m, const char *digest, unsigned depth, str
 	m->chosen_digest = file.digest;
 	if (!depth)
 		m->digest = file.digest;
-	const json_t *entries = json_object_get(json, "manifests");
+	json_t *entries = json_object_get(json, "manifests");
 
+	drop_referrers(m, entries);
 	return entries ? choose_platform(m, entries, depth + 1, err) : read_manifest(m, json, err);
 }
 
 int gn_manifest_from_digest(struct gn_manifest *m, const char *digest, struct gn_err *err)
 {
 	return follow(m, digest, 0, err);
-}
-
-/* Docker writes only the tag into the standard annotation. */
-static const char *annotation(const json_t *entry, bool standard)
-{
-	return gn_json_get_str(json_object_get(entry, "annotations"),
-			       standard ? "org.opencontainers.image.ref.name" : "io.containerd.image.name");
 }
 
 static bool is_selected(const json_t *entry, const char *name, bool exact)
@@ -246,11 +281,14 @@ int gn_manifest_from_layout(struct gn_manifest *m, struct gn_err *err)
 		for (size_t i = 0; i < json_array_size(entries); i++) {
 			json_t *entry = json_array_get(entries, i);
 
-			if (is_selected(entry, m->name, exact) && !json_array_append(selected, entry) &&
-			    !is_same_image(json_array_get(selected, 0), entry))
-				return fail_selection(m, true, err);
+			if (is_selected(entry, m->name, exact))
+				json_array_append(selected, entry);
 		}
 	}
+	drop_referrers(m, selected);
+	for (size_t i = 1; i < json_array_size(selected); i++)
+		if (!is_same_image(json_array_get(selected, 0), json_array_get(selected, i)))
+			return fail_selection(m, true, err);
 	return json_array_size(selected) ? choose_platform(m, selected, 0, err)
 					 : fail_selection(m, false, err);
 }
@@ -269,8 +307,7 @@ static int describe_member(struct gn_manifest *m, const json_t *name, struct gn_
 	char *digest =
 		gn_arena_format(&m->arena, GN_DIGEST_PREFIX "%.64s", path + (is_blob ? sizeof(GN_BLOBS) : 0));
 
-	if (!digest || !(ret->path = gn_arena_copy(&m->arena, path, strlen(path))))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	ret->path = gn_arena_copy(&m->arena, path, strlen(path));
 	ret->digest = gn_is_digest(digest) && (is_blob || gn_ends_with(path, ".json")) ? digest : NULL;
 	return 0;
 }

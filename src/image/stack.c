@@ -10,6 +10,7 @@
 #include <sys/xattr.h>
 
 #include "store/tree.h"
+#include "util/walk.h"
 
 #define OPAQUE	       "user.overlay.opaque"
 #define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
@@ -159,25 +160,16 @@ int gn_stack_unlink(int dir, const char *name)
 	return 0;
 }
 
-/* The kernel would list a whiteout in a directory that it does not merge with another. This closes @fd. */
+/* The kernel would list a whiteout in a directory that it does not merge with another. */
 static void remove_whiteouts(int fd)
 {
-	struct stat before, st;
-	DIR *d = fstat(fd, &before) ? NULL : fdopendir(fd);
-
-	if (!d)
-		return;
-	for (const struct dirent *e; (e = readdir(d));) {
-		if (!strcmp(e->d_name, ".") || !strcmp(e->d_name, "..") ||
-		    fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW))
-			continue;
-		if (is_whiteout(&st))
-			unlinkat(fd, e->d_name, 0);
-		else if (S_ISDIR(st.st_mode))
-			remove_whiteouts(open_directory(fd, e->d_name));
+	GN_WALK (w, fd, ".", false) {
+		if (w.is_leaving)
+			utimensat(w.dir, w.name, (struct timespec[]){ w.st.st_mtim, w.st.st_mtim },
+				  AT_SYMLINK_NOFOLLOW);
+		else if (is_whiteout(&w.st))
+			gn_walk_remove(&w);
 	}
-	futimens(fd, (struct timespec[]){ before.st_mtim, before.st_mtim });
-	closedir(d);
 }
 
 int gn_stack_make_opaque(int dir, const char *name)
@@ -188,7 +180,7 @@ int gn_stack_make_opaque(int dir, const char *name)
 		return GN_MIN(fd, 0);
 	if (fsetxattr(fd, OPAQUE, "y", 1, 0))
 		return -ENOTSUP;
-	remove_whiteouts(gn_steal_fd(&fd));
+	remove_whiteouts(fd);
 	return 0;
 }
 

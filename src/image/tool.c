@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "image/tool.h"
 
-#include <poll.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 
+#include "util/loop.h"
 #include "util/spawn.h"
 
 enum { MESSAGE_MAX = 800 };
@@ -54,8 +54,7 @@ int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err)
 		return pid;
 	if (t->file_limit)
 		prlimit(pid, RLIMIT_FSIZE, &(struct rlimit){ t->file_limit, t->file_limit }, NULL);
-	if (t->timeout &&
-	    !TEMP_FAILURE_RETRY(poll(&(struct pollfd){ pidfd, POLLIN, 0 }, 1, (int)(t->timeout / GN_MSEC)))) {
+	if (t->timeout && !gn_wait_for(pidfd, POLLIN, gn_now() + t->timeout)) {
 		gn_kill_and_reap(pid);
 		return gn_fail(err, -ETIMEDOUT, "%s did not answer within %u s", argv[0],
 			       (unsigned)(t->timeout / GN_SEC));

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
+#include "import/import.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "import/compose/model.h"
-#include "import/map.h"
+#include "import/graphs/graphs.h"
 #include "import/miminet/miminet.h"
 #include "import/tables/table.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 enum { FILE_BYTES_MAX = 64 << 20 };
 
@@ -159,98 +160,75 @@ static void read_map(struct gn_map *m, const char *text, size_t n)
 		(format ? format : extension ? extension : &table)->read(m, text, n);
 }
 
-/* Load the generated topology. Return: 0, -ENOMEM, or -EINVAL with the first error in *@ret_why. */
-static int check_topology(struct gn_map *m, const char **ret_why)
+/* Load the generated topology. Return: its first error, or NULL. */
+static const char *topology_error(struct gn_map *m)
 {
 	const struct gn_load_options o = { .file = "imported.yaml" };
 	GN_CLEANUP(gn_free_p) char *text = gn_map_write(m);
-	struct gn_diag_lines errors = { 0 };
-	struct gn_topology *t = NULL;
-	int r = text ? gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), &t, &errors)
-		     : -ENOMEM;
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const int r = gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), &t, &errors);
+	const char *why = errors.n ? strstr(errors.lines[0], ": ") : NULL;
 
-	if (r && r != -ENOMEM) {
-		const char *why = errors.n ? strstr(errors.lines[0], ": ") : NULL;
-
-		*ret_why = gn_arena_format(&m->arena, "%s", why ? why + 2 : strerror(-r));
-		r = *ret_why ? -EINVAL : -ENOMEM;
-	}
-	gn_topology_free(t);
-	gn_diag_lines_done(&errors);
-	return r;
+	m->diag->no_memory |= r == -ENOMEM;
+	return r ? gn_arena_format(&m->arena, "%s", why ? why + 2 : strerror(-r)) : NULL;
 }
 
 /* A lab may have addresses or cabling that a topology does not allow, which only the loader can tell. */
-static int check_lab(struct gn_map *m)
+static void check_lab(struct gn_map *m)
 {
-	const char *why = "";
-	int r = m->lab ? check_topology(m, &why) : 0;
+	const char *why = m->lab ? topology_error(m) : NULL;
 
-	if (r == -EINVAL && m->has_addresses) {
+	if (why && m->has_addresses) {
 		gn_map_warn(m, "ignored the addresses and interface names of the lab: %s", why);
 		m->has_addresses = false;
-		r = check_topology(m, &why);
+		why = topology_error(m);
 	}
-	if (!r && m->has_addresses)
+	if (!why && m->has_addresses)
 		gn_map_warn(
 			m,
 			"the lab's addresses need a live run; to use gossipnet sim, remove the keys \"a\" and \"b\" from the links");
-	if (r == -EINVAL)
+	if (why)
 		gn_diag_error(m->diag, GN_FILE_START, "the lab is not a valid topology: %s", why);
-	return r == -EINVAL ? 0 : r;
 }
 
-static int build_topology(struct gn_map *m, char **ret)
+/* Return the text of the topology, or NULL after reporting an error. */
+static char *build_topology(struct gn_map *m)
 {
-	static int (*const steps[])(struct gn_map *) = { gn_map_connect, gn_map_estimate_delays,
-							 gn_map_assign_names, check_lab };
-	int r = 0;
+	static void (*const steps[])(struct gn_map *) = { gn_map_connect, gn_map_estimate_delays,
+							  gn_map_assign_names, check_lab,
+							  gn_map_warn_ignored };
 
-	for (size_t i = 0; !r && i < GN_ARRAY_LEN(steps) && !gn_diag_has_errors(m->diag); i++)
-		r = steps[i](m);
-	if (r || gn_diag_has_errors(m->diag))
-		return r;
-	gn_map_warn_ignored(m);
-	*ret = gn_map_write(m);
-	return *ret ? 0 : -ENOMEM;
+	for (size_t i = 0; i < GN_ARRAY_LEN(steps) && !gn_diag_has_errors(m->diag); i++)
+		steps[i](m);
+	return gn_diag_has_errors(m->diag) ? NULL : gn_map_write(m);
 }
 
 int gn_import_text(const char *file, const struct gn_import_options *o, const char *text, size_t n,
 		   char **ret, struct gn_diag_lines *errors, struct gn_diag_lines *warnings)
 {
 	struct gn_diagnostics diag = { .suggestions_left = 100000 };
+	GN_CLEANUP(gn_map_done)
 	struct gn_map m = { .diag = &diag, .options = o, .file = file, .warnings = warnings };
-	GN_CLEANUP(gn_free_p) char *decoded = NULL;
-	size_t length;
 	int r = 0;
 
 	gn_diag_add_source(&diag, file);
-	const bool is_text = gn_map_decode(&m, text, n, &decoded, &length);
-
-	if (is_text && gn_is_miminet(decoded, length)) {
-		r = gn_miminet_import(&m, decoded, length, ret, errors);
-	} else if (is_text) {
-		read_map(&m, decoded, length);
-		r = build_topology(&m, ret);
+	text = gn_map_decode(&m, text, &n);
+	if (text && gn_is_miminet(text, n)) {
+		r = gn_miminet_import(&m, text, n, ret, errors);
+	} else if (text) {
+		read_map(&m, text, n);
+		*ret = build_topology(&m);
 	}
-	if (!r)
-		r = gn_diag_format(&diag, errors);
-	free(m.sites);
-	free(m.links);
-	gn_arena_done(&m.arena);
-	gn_diag_done(&diag);
-	return r;
+	return r ? r : gn_diag_format(&diag, errors);
 }
 
 /* Return: 0 or -errno. The caller frees *@ret, which has *@ret_n bytes. */
 static int read_file(const char *file, char **ret, size_t *ret_n)
 {
-	FILE *f = fopen(file, "re");
-	int r = f ? gn_slurp(f, FILE_BYTES_MAX, ret, ret_n) : -errno;
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(file, "re");
 
-	if (f)
-		fclose(f);
-	return r;
+	return f ? gn_slurp(f, FILE_BYTES_MAX, ret, ret_n) : -errno;
 }
 
 int gn_import_file(const char *file, const struct gn_import_options *o, char **ret,
@@ -277,28 +255,27 @@ enum gn_file_kind gn_import_detect(const char *file, const char **ret_name)
 {
 	const struct gn_import_options none = { 0 };
 	struct gn_diagnostics diag = { 0 };
-	struct gn_diag_lines warnings = { 0 };
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines warnings = { 0 };
+	GN_CLEANUP(gn_map_done)
 	struct gn_map m = { .diag = &diag, .options = &none, .file = file, .warnings = &warnings };
 	GN_CLEANUP(gn_free_p) char *text = NULL;
-	GN_CLEANUP(gn_free_p) char *decoded = NULL;
 	const struct format *format = NULL, *extension = by_extension(file);
 	enum gn_file_kind kind = GN_FILE_UNKNOWN;
-	size_t n = 0, length;
+	size_t n = 0;
 
 	gn_diag_add_source(&diag, file);
-	if (!read_file(file, &text, &n) && gn_map_decode(&m, text, n, &decoded, &length)) {
+	const char *decoded = read_file(file, &text, &n) ? NULL : gn_map_decode(&m, text, &n);
+
+	if (decoded) {
 		format = by_content(decoded);
 		kind = is_study(decoded) ? GN_FILE_STUDY : is_topology(decoded) ? GN_FILE_TOPOLOGY : kind;
-		if (gn_is_compose(decoded, length, file)) {
+		if (gn_is_compose(decoded, n, file)) {
 			kind = GN_FILE_COMPOSE;
 			format = NULL;
 		}
 		if (extension == &table && !format && !kind)
 			format = &table;
 	}
-	gn_diag_lines_done(&warnings);
-	gn_arena_done(&m.arena);
-	gn_diag_done(&diag);
 	*ret_name = format ? format->name : NULL;
 	return format ? GN_FILE_FOREIGN : kind;
 }

@@ -2,9 +2,190 @@
 #include "link/netem.h"
 
 #include <linux/if_ether.h>
+#include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "util/heap.h"
 #include "util/util.h"
+
+/* RFC 8289, section 5.6. */
+static gn_time control_law(const struct gn_codel *c, const struct gn_discipline *q, gn_time t)
+{
+	return t + (gn_dur)((double)q->interval / sqrt(c->count));
+}
+
+/* The RFC's dodequeue(): return true if the sojourn time has been at or above the target for an interval. */
+static bool is_ok_to_drop(struct gn_codel *c, const struct gn_discipline *q, const struct gn_codel_packet *p)
+{
+	if (p->dequeued - p->entered < q->target || !p->backlogged)
+		c->first_above_time = 0;
+	else if (!c->first_above_time)
+		c->first_above_time = p->dequeued + q->interval;
+	return c->first_above_time && p->dequeued >= c->first_above_time;
+}
+
+/* If the last drop state ended recently, continue with the drop rate that controlled the queue then. */
+static void enter_drop_state(struct gn_codel *c, const struct gn_discipline *q, gn_time now)
+{
+	const uint32_t delta = c->count - c->last_count;
+
+	c->dropping = true;
+	c->count = c->last_count = delta > 1 && now < c->drop_next + 16 * q->interval ? delta : 1;
+	c->drop_next = control_law(c, q, now);
+}
+
+/* Return true if CoDel drops or marks the packet @p.
+ *
+ * RFC 8289, section 5.5. */
+static bool codel_signals(struct gn_codel *c, const struct gn_discipline *q, const struct gn_codel_packet *p)
+{
+	const bool ok_to_drop = is_ok_to_drop(c, q, p);
+	const bool must_schedule = c->must_schedule;
+
+	c->must_schedule = false;
+	if (!ok_to_drop) {
+		c->dropping = false;
+		return false;
+	}
+	if (!c->dropping) {
+		enter_drop_state(c, q, p->dequeued);
+		return true;
+	}
+	if (must_schedule)
+		c->drop_next = control_law(c, q, c->drop_next);
+	if (p->dequeued < c->drop_next)
+		return false;
+	c->count += c->count < UINT32_MAX;
+	if (p->markable)
+		c->drop_next = control_law(c, q, c->drop_next);
+	else
+		c->must_schedule = true;
+	return true;
+}
+
+/* A burst that has room. When it fills up, the entry moves on to the end of the next slot, so that finding
+ * room does not take longer with a long queue. */
+struct gn_burst {
+	gn_time at;
+	gn_time first;	  /* the time of the entry's first burst */
+	gn_time departed; /* the time of the entry's last burst that has packets */
+	uint64_t packets, bytes;
+};
+
+/* Forget all bursts and free their memory. The struct can be used again. */
+static void slots_done(struct gn_slots *s)
+{
+	free(s->bursts);
+	*s = (struct gn_slots){ .bursts = NULL };
+}
+
+/* Move the bursts with the backlog that they carry. */
+static void slots_retime(struct gn_slots *s, const struct gn_retiming *m)
+{
+	for (size_t i = s->first; i < s->end; i++) {
+		struct gn_burst *b = &s->bursts[i];
+
+		b->at = gn_retime(m, b->at);
+		b->first = gn_retime(m, b->first);
+		b->departed = gn_retime(m, b->departed);
+	}
+	s->latest_ready = gn_retime(m, s->latest_ready);
+}
+
+/* The kernel's get_slot_next(). A negative length counts as 0. */
+static gn_dur draw_length(const struct gn_slot *config, struct gn_rand *r)
+{
+	const gn_dur width = config->max_delay - config->min_delay;
+
+	if (config->distribution)
+		return gn_link_model_delay(&(struct gn_shape){ .delay = config->mean,
+							       .jitter = config->jitter,
+							       .distribution = config->distribution },
+					   r);
+	return config->min_delay +
+	       (width ? (gn_dur)((unsigned __int128)(gn_rand_next(r) >> 32) * width >> 32) : 0);
+}
+
+/* Forget the bursts before @now, and make room for one more. */
+static void advance(struct gn_slots *s, gn_time now)
+{
+	while (s->first < s->end && s->bursts[s->first].at < now)
+		s->first++;
+	if (s->first > s->end / 2) {
+		s->end -= s->first;
+		memmove(s->bursts, s->bursts + s->first, s->end * sizeof(*s->bursts));
+		s->first = 0;
+	}
+	gn_append_room(&s->bursts, s->end, &s->cap, sizeof(*s->bursts));
+}
+
+/* Return the first burst at or after @t, or the end of the array. */
+static struct gn_burst *find(const struct gn_slots *s, gn_time t)
+{
+	return &s->bursts[GN_BISECT(i, s->first, s->end, s->bursts[i].at < t)];
+}
+
+/* Return the burst for a packet that is ready at @ready, after all bursts before @next: a new one, or @next
+ * itself if a new one would be too close to it. */
+static struct gn_burst *add_burst(struct gn_slots *s, const struct gn_slot *config, struct gn_rand *r,
+				  struct gn_burst *next, gn_time now, gn_time ready)
+{
+	const size_t later = (size_t)(s->bursts + s->end - next);
+	struct gn_burst *previous = next > s->bursts + s->first ? next - 1 : NULL;
+	gn_time start = previous ? GN_MAX(now, previous->departed) : now;
+	gn_time at = start + draw_length(config, r);
+
+	if (at < ready) {
+		start = ready;
+		at = start + draw_length(config, r);
+	}
+	if (later && at + draw_length(config, r) > next->first)
+		return next;
+	if (previous && start < previous->at) { /* the new slot replaces one that is still empty */
+		previous->at = at;
+		return previous;
+	}
+	memmove(next + 1, next, later * sizeof(*next));
+	*next = (struct gn_burst){ .at = at, .first = at };
+	s->end++;
+	return next;
+}
+
+/* Move the full burst @b on by one slot. If it comes too close to the next entry, merge the two. */
+static void start_next_slot(struct gn_slots *s, struct gn_burst *b, gn_dur length)
+{
+	const size_t later = (size_t)(s->bursts + s->end - b) - 1;
+
+	b->at += length;
+	b->packets = b->bytes = 0;
+	if (!later || b->at + length <= b[1].first)
+		return;
+	b[1].first = b->first;
+	memmove(b, b + 1, later * sizeof(*b));
+	s->end--;
+}
+
+/**
+ * slots_schedule() - assign a packet of @size bytes that arrives at @now to a burst.
+ * @t: on entry, the time at which the packet is ready, not before @now; on return, its departure time.
+ */
+static void slots_schedule(struct gn_slots *s, const struct gn_slot *config, struct gn_rand *r, uint32_t size,
+			   gn_time now, gn_time *t)
+{
+	advance(s, now);
+	struct gn_burst *b = find(s, *t);
+
+	if (b == s->bursts + s->end || (*t < b->first && *t < s->latest_ready))
+		b = add_burst(s, config, r, b, now, *t);
+	s->latest_ready = GN_MAX(s->latest_ready, *t);
+	*t = b->departed = b->at;
+	b->packets++;
+	b->bytes += size;
+	/* As in netem, the packet that exceeds the byte limit is still part of the burst. */
+	if (b->packets == config->packets || (config->bytes && b->bytes >= config->bytes))
+		start_next_slot(s, b, draw_length(config, r));
+}
 
 #define TABLE_SCALE 8192 /* NETEM_DIST_SCALE: one standard deviation in a distribution table */
 
@@ -48,7 +229,7 @@ void gn_link_model_done(struct gn_link_model *e)
 	e->n = e->cap = 0;
 	free(e->trains.ring);
 	e->trains = (struct gn_link_trains){ .n = 0 };
-	gn_slots_done(&e->slots);
+	slots_done(&e->slots);
 }
 
 void gn_link_model_set(struct gn_link_model *e, const struct gn_shape *s, struct gn_rand *r)
@@ -62,7 +243,7 @@ void gn_link_model_set(struct gn_link_model *e, const struct gn_shape *s, struct
 	};
 
 	if (!gn_shape_equal(&e->shape, s, GN_SHAPE_SLOT))
-		gn_slots_done(&e->slots);
+		slots_done(&e->slots);
 	if (!gn_shape_equal(&e->shape, s, GN_SHAPE_QUEUE))
 		e->codel = (struct gn_codel){ .count = 0 };
 	e->shape = *s;
@@ -111,7 +292,7 @@ bool gn_link_model_retime(struct gn_link_model *e, const struct gn_shape *s, gn_
 			t->gap = (uint32_t)GN_MIN(gn_retime_duration(&m, t->gap), (gn_dur)UINT32_MAX);
 		t->last = gn_retime(&m, t->last);
 	}
-	gn_slots_retime(&e->slots, &m);
+	slots_retime(&e->slots, &m);
 	e->moved = m;
 	return true;
 }
@@ -314,37 +495,14 @@ static int apply_codel(struct gn_link_model *e, uint32_t size, gn_time ready, co
 						.backlogged = is_backlogged(e, p),
 						.markable = e->shape.ecn && e->ecn_capable };
 
-	if (!gn_codel_signals(&e->codel, &e->shape.queue, &packet))
+	if (!codel_signals(&e->codel, &e->shape.queue, &packet))
 		return 0;
 	return packet.markable ? GN_LINK_MARKED : GN_LINK_CONGESTED;
 }
 
 /* ---- the queue ---- */
 
-/* The heap must have room. */
-static void push(struct gn_link_model *e, gn_time t)
-{
-	size_t i = e->n++;
-
-	for (; i && e->departures[(i - 1) / 2] > t; i = (i - 1) / 2)
-		e->departures[i] = e->departures[(i - 1) / 2];
-	e->departures[i] = t;
-}
-
-static void pop(struct gn_link_model *e)
-{
-	gn_time *heap = e->departures;
-	const size_t n = --e->n;
-	size_t i = 0;
-
-	for (size_t child = 1; child < n; i = child, child = 2 * i + 1) {
-		child += heap[child + 1] < heap[child]; /* heap[n] is still valid, and ends the loop */
-		if (heap[child] >= heap[n])
-			break;
-		heap[i] = heap[child];
-	}
-	heap[i] = heap[n];
-}
+GN_DEFINE_HEAP(departures, gn_time *, gn_time, h[i], *a < *b, 0)
 
 /* Remove the trains that have departed. Return: the number of packets that the others still hold. */
 static uint32_t packets_in_trains(struct gn_link_trains *q, gn_time now)
@@ -364,7 +522,7 @@ static uint32_t packets_in_trains(struct gn_link_trains *q, gn_time now)
 static inline size_t packets_queued(struct gn_link_model *e, gn_time now)
 {
 	while (e->n && e->departures[0] <= now)
-		pop(e);
+		departures_pop(e->departures, e->n--);
 	return e->n + (e->trains.n ? packets_in_trains(&e->trains, now) : 0);
 }
 
@@ -383,8 +541,8 @@ int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t s
 		*ret = now;
 		return 0;
 	}
-	if (e->n == e->cap && gn_grow(&e->departures, e->n, &e->cap, sizeof(*e->departures)))
-		return -ENOMEM;
+	if (e->n == e->cap)
+		gn_append_room(&e->departures, e->n, &e->cap, sizeof(*e->departures));
 	const int64_t due = (int64_t)now + draw_delay(s, r, &e->last[GN_LINK_DRAW_DELAY]);
 	const gn_time ready = (gn_time)GN_MAX(due, (int64_t)now);
 	const struct passage p = s->trace ? pass_trace(e, size, ready) : pass_rate(e, size, now, due);
@@ -399,10 +557,10 @@ int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t s
 		e->latest = GN_MAX(e->latest, t);
 		e->trace_at = t;
 		e->trace_bytes = p.trace_bytes;
-		if (gn_shape_has_slots(s) && gn_slots_schedule(&e->slots, &s->slot, r, size, now, &t))
-			return -ENOMEM;
+		if (gn_shape_has_slots(s))
+			slots_schedule(&e->slots, &s->slot, r, size, now, &t);
 	}
-	push(e, t);
+	departures_up(e->departures, e->n++, t);
 	*ret = t;
 	return verdict;
 }
@@ -430,34 +588,32 @@ gn_dur gn_link_model_frame_time(const struct gn_link_model *e, uint32_t size)
 	return e->shape.rate_bps ? transmission_time(&e->shape, size) : 0;
 }
 
-static int grow_trains(struct gn_link_trains *q)
+static void grow_trains(struct gn_link_trains *q)
 {
 	const uint32_t cap = q->cap ? 2 * q->cap : 4;
-	struct gn_link_train *ring = malloc(cap * sizeof(*ring));
+	struct gn_link_train *ring = gn_resize(NULL, cap, sizeof(*ring));
 
-	if (!ring)
-		return -ENOMEM;
 	for (uint32_t i = 0; i < q->n; i++)
 		ring[i] = q->ring[(q->first + i) & (q->cap - 1)];
 	free(q->ring);
 	*q = (struct gn_link_trains){ .ring = ring, .n = q->n, .cap = cap, .packets = q->packets };
-	return 0;
 }
 
-int gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy, gn_time now,
-				gn_time *ret)
+gn_time gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy,
+				    gn_time now)
 {
 	const struct gn_shape *s = &e->shape;
 	struct gn_link_trains *q = &e->trains;
 
-	if (q->n == q->cap && grow_trains(q))
-		return -ENOMEM;
-	*ret = s->rate_bps || s->keep_order ? GN_MAX(now + s->delay, e->latest) : now + s->delay;
+	if (q->n == q->cap)
+		grow_trains(q);
+	const gn_time start =
+		s->rate_bps || s->keep_order ? GN_MAX(now + s->delay, e->latest) : now + s->delay;
 	e->last_ready = GN_MAX(e->last_ready, now + s->delay);
-	e->latest = GN_MAX(e->latest, *ret + busy);
+	e->latest = GN_MAX(e->latest, start + busy);
 	q->ring[(q->first + q->n++) & (q->cap - 1)] = (struct gn_link_train){
-		.last = *ret + busy, .gap = (uint32_t)GN_MIN(gap, (gn_dur)UINT32_MAX), .count = count
+		.last = start + busy, .gap = (uint32_t)GN_MIN(gap, (gn_dur)UINT32_MAX), .count = count
 	};
 	q->packets += count;
-	return 0;
+	return start;
 }

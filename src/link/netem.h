@@ -12,12 +12,12 @@
  * distribution table times the jitter, rounded. A negative delay counts as 0.
  * - Rate and `order: kept`: transmission starts when the packet's delay has elapsed and the previous
  * packet has departed.
- * - A change of the rate also applies to the backlog, as on a real link; see link/retiming.h.
+ * - A change of the rate also applies to the backlog, as on a real link; see below.
  * - Limit: counts both queued and delayed packets.
- * - Slots: see link/slots.h.
+ * - Slots: see below.
  * - Trace: as in Mahimahi, packets share opportunities, a packet departs with its last byte, and an
  * opportunity that finds the queue empty is forfeited.
- * - CoDel: see link/codel.h. RFC 8289 spares a packet that leaves at most one full-size packet waiting
+ * - CoDel: RFC 8289 spares a packet that leaves at most one full-size packet waiting
  * behind it. Later packets are unknown when the model decides, so it spares a packet if the link sends at
  * most one full-size packet during its wait; with a rate at most two, because one is already being
  * transmitted.
@@ -25,11 +25,85 @@
 #ifndef GN_LINK_NETEM_H
 #define GN_LINK_NETEM_H
 
+#include <stdint.h>
+
 #include "config/shape.h"
-#include "link/codel.h"
-#include "link/retiming.h"
-#include "link/slots.h"
 #include "util/rand.h"
+#include "util/time.h"
+
+/*
+ * The CoDel queue discipline (RFC 8289), as a state machine that judges one packet at a time. The caller
+ * presents the packets of a FIFO queue in order, each with the time at which it reaches the queue's head.
+ * That time may be in the future.
+ */
+
+/* A zeroed struct is an idle queue. The first five members are those of RFC 8289, section 5.2. */
+struct gn_codel {
+	gn_time first_above_time, drop_next;
+	uint32_t count, last_count;
+	bool dropping;
+	/* The RFC's dequeue() schedules the next drop only after it has examined the following packet. */
+	bool must_schedule;
+};
+
+struct gn_codel_packet {
+	gn_time entered, dequeued;
+	bool backlogged; /* the queue holds more than one full-size packet besides this one */
+	bool markable;	 /* as in Linux, the packet is marked and sent instead of being dropped */
+};
+
+/*
+ * How a change of a link's rate moves the departures of its backlog. The link model fixes a departure time
+ * when a packet arrives, and its caller holds the packet until then. A backlog is sent back to back, so at
+ * another rate its departures keep their proportions. netem itself does not move them.
+ */
+
+/* A zeroed struct moves nothing. */
+struct gn_retiming {
+	gn_time from, until;	   /* the departures of the backlog are after @from, up to @until */
+	uint64_t old_bps, new_bps; /* @new_bps is 0 for no limit */
+};
+
+/* Return how long the link now needs for what took it @time. */
+static inline gn_dur gn_retime_duration(const struct gn_retiming *m, gn_dur time)
+{
+	const unsigned __int128 scaled = m->new_bps ? (unsigned __int128)time * m->old_bps / m->new_bps : 0;
+
+	return scaled < INT64_MAX / 4 ? (gn_dur)scaled : INT64_MAX / 4;
+}
+
+/* Return the new value of the departure time @t. Times keep their order. */
+static inline gn_time gn_retime(const struct gn_retiming *m, gn_time t)
+{
+	if (!m->old_bps || t <= m->from)
+		return t;
+	const gn_dur later = t > m->until ? t - m->until : 0;
+
+	return m->from + gn_retime_duration(m, t - later - m->from) + later;
+}
+
+/*
+ * netem's slots, which hold packets whose delay has elapsed and release them in bursts.
+ *
+ * netem (netem_dequeue()) starts a new slot when a burst reaches its limit of packets or bytes, and whenever
+ * it finds that the first packet of its queue will not be ready by the end of the current slot. It looks
+ * when a packet arrives, when one leaves and when the first packet becomes ready. The link model must know
+ * the departure time when a packet arrives, and therefore differs in two ways:
+ *
+ * - Later arrivals start no slot for a packet that is already queued. This matters only if the packet is not
+ *   ready within one slot of reaching the head of the queue. It then leaves one slot after it is ready,
+ *   whereas in netem, a packet that arrives during the last slot length before that lets it leave earlier.
+ * - Bursts that have been scheduled do not move. A packet that overtakes others because of jitter gets a
+ *   burst of its own only if a whole slot fits between that burst and the next, and otherwise joins the next.
+ *   The packets of a burst are admitted and sent in order of arrival, not of readiness.
+ */
+
+/* The scheduled bursts in ascending order, from index @first to before @end. A zeroed struct has none. */
+struct gn_slots {
+	struct gn_burst *bursts;
+	size_t first, end, cap;
+	gn_time latest_ready; /* only a packet that is ready before this time may overtake others */
+};
 
 /* The random decisions for which netem supports correlation between consecutive packets. The link model
  * remembers the previous random value of each. */
@@ -117,7 +191,7 @@ bool gn_link_model_is_full(struct gn_link_model *e, gn_time now);
  * @ret: the departure time, not before @now. For GN_LINK_CONGESTED, it is the time of the drop, until which
  * the packet counts toward the limit.
  *
- * Return: 0, GN_LINK_MARKED, GN_LINK_CONGESTED or -ENOMEM.
+ * Return: 0, GN_LINK_MARKED or GN_LINK_CONGESTED.
  */
 int gn_link_model_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, gn_time now,
 			  gn_time *ret);
@@ -134,12 +208,11 @@ gn_dur gn_link_model_frame_time(const struct gn_link_model *e, uint32_t size);
  * @e: a link for which gn_link_model_keeps_trains() holds, and which has room for the packets.
  * @gap: gn_link_model_frame_time() of each packet but the last.
  * @busy: the same for all packets together.
- * @ret: when the link begins to transmit the first packet.
  *
- * Return: 0 or -ENOMEM.
+ * Return: when the link begins to transmit the first packet.
  */
-int gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy, gn_time now,
-				gn_time *ret);
+gn_time gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_dur gap, gn_dur busy,
+				    gn_time now);
 
 /* Draw an uncorrelated, non-negative delay in ns from the link parameters @s. */
 gn_dur gn_link_model_delay(const struct gn_shape *s, struct gn_rand *r);

@@ -14,6 +14,14 @@ bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t 
 	       (r->both_ways && gn_pair_rule_includes(r, 1, from) && gn_pair_rule_includes(r, 0, to));
 }
 
+void gn_pair_effect_add(struct gn_pair_effect *effect, const struct gn_pair_rule *r)
+{
+	if (r->sets_delay)
+		effect->delay = &r->shape;
+	if (r->sets_loss)
+		effect->loss_ppm = r->shape.loss_ppm;
+}
+
 struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to)
 {
 	struct gn_pair_effect effect = { .delay = NULL };
@@ -21,12 +29,8 @@ struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint
 	for (size_t i = 0; i < rules->n; i++) {
 		const struct gn_pair_rule *r = &rules->all[i];
 
-		if (!gn_pair_rule_applies(r, from, to))
-			continue;
-		if (r->sets_delay)
-			effect.delay = &r->shape;
-		if (r->sets_loss)
-			effect.loss_ppm = r->shape.loss_ppm;
+		if (!r->port && gn_pair_rule_applies(r, from, to))
+			gn_pair_effect_add(&effect, r);
 	}
 	return effect;
 }

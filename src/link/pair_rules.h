@@ -6,6 +6,9 @@
  * A pair's delay replaces the delays of the links on its path: the packet crosses each link without that
  * link's delay and jitter, and spends the pair's delay on the last link. Rates and queues still apply. A
  * pair's loss occurs on the last link, in addition to the loss of the links.
+ *
+ * A rule with a port replaces nothing. Its delay and loss come on top of everything else, on the last link or
+ * on the links that it names. Only the userspace shaper applies such rules.
  */
 #ifndef GN_LINK_PAIR_RULES_H
 #define GN_LINK_PAIR_RULES_H
@@ -21,7 +24,10 @@ struct gn_pair_rule {
 	 * plan, which the shaper's process inherits. */
 	const bool *only[2];
 	bool both_ways;
-	bool sets_delay; /* together with the jitter and the distribution */
+	uint16_t port; /* only TCP and UDP packets from or to this port; 0 for all packets */
+	bool on_links; /* with a port: the nodes are the ends of links, and not those of a packet's path */
+	const char *label; /* of these links, or NULL for all; part of the plan */
+	bool sets_delay;   /* together with the jitter and the distribution */
 	bool sets_loss;
 	struct gn_pair_shape shape;
 };
@@ -42,7 +48,16 @@ struct gn_pair_effect {
 bool gn_pair_rule_includes(const struct gn_pair_rule *r, int end, uint32_t node);
 bool gn_pair_rule_applies(const struct gn_pair_rule *r, uint32_t from, uint32_t to);
 
-/* The most recent rule that sets a value determines it. */
+/* Return whether the delay of @r, which may be NULL, replaces those of the links. */
+static inline bool gn_pair_rule_replaces_delay(const struct gn_pair_rule *r)
+{
+	return r && r->sets_delay && !r->port;
+}
+
+/* Let a rule override what earlier rules have set in @effect. */
+void gn_pair_effect_add(struct gn_pair_effect *effect, const struct gn_pair_rule *r);
+
+/* Combine the rules without a port. The most recent rule that sets a value determines it. */
 struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to);
 
 /* Like gn_link_model_enqueue(), for a packet whose pair has the delay @pair. @is_last tells whether the link

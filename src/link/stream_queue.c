@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-int gn_stream_queue_put(struct gn_stream_queue *q, const struct gn_stream_message *m, uint32_t length,
-			gn_time now)
+#include "util/alloc.h"
+
+void gn_stream_queue_put(struct gn_stream_queue *q, const struct gn_stream_message *m, uint32_t length,
+			 gn_time now)
 {
 	struct gn_queued_message *previous = m->urgent ? q->last_urgent : q->last;
 	struct gn_queued_message **at = previous ? &previous->next : &q->first;
-	struct gn_queued_message *copy = malloc(sizeof(*copy) + m->size);
+	struct gn_queued_message *copy = gn_resize(NULL, 1, sizeof(*copy) + m->size);
 
-	if (!copy)
-		return -ENOMEM;
 	*copy = (struct gn_queued_message){
 		.next = *at,
 		.queued = now,
@@ -31,7 +31,6 @@ int gn_stream_queue_put(struct gn_stream_queue *q, const struct gn_stream_messag
 		q->last = copy;
 	q->backlog.messages++;
 	q->backlog.bytes += gn_queued_bytes(copy);
-	return 0;
 }
 
 /* Remove and return the message after @previous, or the first message if @previous is NULL. */

@@ -42,9 +42,9 @@ static inline uint32_t gn_queued_bytes(const struct gn_queued_message *m)
 	return GN_STREAM_FRAME_HEADER + m->size + m->length;
 }
 
-/* Queue a copy of @m, whose event has a large payload of @length bytes. Return: 0 or -ENOMEM. */
-int gn_stream_queue_put(struct gn_stream_queue *q, const struct gn_stream_message *m, uint32_t length,
-			gn_time now);
+/* Queue a copy of @m, whose event has a large payload of @length bytes. */
+void gn_stream_queue_put(struct gn_stream_queue *q, const struct gn_stream_message *m, uint32_t length,
+			 gn_time now);
 
 /* Remove the first message. Return: the message, which the caller must free, or NULL if @q is empty. */
 struct gn_queued_message *gn_stream_queue_take(struct gn_stream_queue *q, gn_time now);

@@ -4,8 +4,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "util/loop.h"
-#include "util/signals.h"
+#include "util/reaper.h"
 #include "util/spawn.h"
 
 /* Forward interrupts to the child until it exits, and return its wait status. *@ret_killed is set if the
@@ -14,18 +13,11 @@ static int wait_for(pid_t child, struct gn_signals *signals, bool *ret_killed)
 {
 	int status;
 
-	while (waitpid(child, &status, WNOHANG) != child) {
-		gn_wait_for(signals->fd, POLLIN, GN_NEVER);
-		switch (gn_signals_read(signals)) {
-		case GN_SIGNALS_NO_REQUEST:
-			break;
-		case GN_SIGNALS_INTERRUPT:
-			kill(child, SIGTERM);
-			break;
-		case GN_SIGNALS_FORCE:
+	for (int r; (r = gn_reap_any(&child, 1, signals, GN_NEVER, &status)) < 0;) {
+		if (r == -ECANCELED)
 			*ret_killed = kill(child, SIGKILL) == 0;
-			break;
-		}
+		else if (r == -EINTR)
+			kill(child, SIGTERM);
 	}
 	return status;
 }

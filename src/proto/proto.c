@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "proto/core/send_message.h"
+#include "proto/membership/membership.h"
+
 /* Each protocol is defined in a file of its own. */
 extern const struct gn_protocol gn_push, gn_pull, gn_push_pull, gn_power_law, gn_median_counter,
 	gn_memberlist, gn_swim, gn_plumtree, gn_tree, gn_haeupler_malkhi, gn_flood, gn_gossipsub;
@@ -42,5 +45,33 @@ bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c,
 	ret->call[true] = GN_WIRE_HEADER + (pulls ? GN_WIRE_DIGEST_HEADER + 1 : 0) + (pushes ? record : 0);
 	ret->reply = pulls ? GN_WIRE_HEADER + record : 0;
 	ret->pushes = pushes;
+	return true;
+}
+
+/* Plugins cannot use the names of built-in protocols, except swim, which is therefore compared by address. */
+bool gn_piggyback(const struct gn_protocol *p, const struct gn_cluster *c, void *head, void *body,
+		  const struct gn_input *in, const struct gn_output *out)
+{
+	static const struct {
+		const char *name;
+		struct gn_exchange machine;
+	} exchanges[] = {
+		{ "push", { .directions = GN_EXCHANGE_PUSH } },
+		{ "pull", { .directions = GN_EXCHANGE_PULL } },
+		{ "push-pull", { .directions = GN_EXCHANGE_PUSH | GN_EXCHANGE_PULL } },
+	};
+
+	for (size_t i = 0; i < sizeof(exchanges) / sizeof(exchanges[0]); i++) {
+		if (strcmp(exchanges[i].name, p->name) != 0)
+			continue;
+		gn_exchange_piggyback(c, &exchanges[i].machine, head, body, in, out);
+		return true;
+	}
+	if (!strcmp(p->name, "memberlist"))
+		gn_memberlist_piggyback(c, head, body, in, out);
+	else if (p == &gn_swim)
+		gn_swim_piggyback(c, head, body, in, out);
+	else
+		return false;
 	return true;
 }

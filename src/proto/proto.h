@@ -30,4 +30,13 @@ struct gn_plain_calls {
 bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c, size_t payload,
 			struct gn_plain_calls *ret);
 
+/*
+ * Let the protocol @p send, through @out, the gossip that is to be piggybacked on another outgoing packet:
+ * the data that it would otherwise send to that member in a gossip round.
+ * @head and @body are the member's state. @in is filled in as for a timer input, except that .from is the
+ * packet's destination. Return: false if the protocol does not support piggybacking.
+ */
+bool gn_piggyback(const struct gn_protocol *p, const struct gn_cluster *c, void *head, void *body,
+		  const struct gn_input *in, const struct gn_output *out);
+
 #endif

@@ -23,28 +23,13 @@ static const char rows[] =
 
 enum column { ID, OUTCOME, NODES, WIDTH, BEGAN, TOOK, TRIES, TEXT, EXPECT, REASON, OUTPUT };
 
-static const char *text_at(sqlite3_stmt *q, enum column c)
-{
-	const char *text = (const char *)sqlite3_column_text(q, (int)c);
-
-	return text ? text : "";
-}
-
 static void put(FILE *f, const char *before, const char *text, size_t columns)
 {
 	GN_CLEANUP(gn_free_p) char *line = gn_escape(text, "");
-	GN_CLEANUP(gn_free_p) char *shown = line ? gn_printable(line, columns) : NULL;
+	GN_CLEANUP(gn_free_p) char *shown = gn_printable(line, columns);
 
-	if (shown && *shown)
+	if (*shown)
 		fprintf(f, "%s%s", before, shown);
-}
-
-static void put_time(FILE *f, sqlite3_stmt *q, enum column c)
-{
-	const bool known = sqlite3_column_type(q, (int)c) != SQLITE_NULL;
-	char text[GN_NUMBER_MAX];
-
-	fprintf(f, "  %9s", gn_duration(text, known ? sqlite3_column_int64(q, (int)c) : INT64_MAX));
 }
 
 static void put_tries(FILE *f, sqlite3_stmt *q)
@@ -55,87 +40,72 @@ static void put_tries(FILE *f, sqlite3_stmt *q)
 
 char *gn_commands_total(sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	static const char sql[] =
+		"SELECT printf('%d of %d command%s passed', sum(passed), count(*),"
+		" iif(count(*) = 1, '', 's')) FROM (SELECT min(outcome = 'passed') AS passed FROM command GROUP BY id)"
+		" GROUP BY NULL";
 
-	if (gn_run_query(db,
-			 "SELECT sum(passed), count(*) FROM"
-			 " (SELECT min(outcome = 'passed') AS passed FROM command GROUP BY id)",
-			 &q, NULL) ||
-	    sqlite3_step(q) != SQLITE_ROW)
-		return NULL;
-	const int n = sqlite3_column_int(q, 1);
-
-	return n ? gn_format("%d of %d command%s passed", sqlite3_column_int(q, 0), n, n == 1 ? "" : "s")
-		 : NULL;
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
+		return gn_strdup(gn_db_text(q, 0));
+	return NULL;
 }
 
 void gn_commands_print(sqlite3 *db, FILE *f)
 {
 	GN_CLEANUP(gn_free_p) char *total = gn_commands_total(db);
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	bool first = true;
 
-	if (!total || gn_run_query(db, rows, &q, NULL))
+	if (!total)
 		return;
-	for (bool first = true; sqlite3_step(q) == SQLITE_ROW; first = false) {
+	GN_EACH_OPTIONAL_ROW (q, db, rows, GN_NO_ARGS) {
 		const int width = GN_MAX(sqlite3_column_int(q, WIDTH), (int)strlen("node"));
 
 		if (first)
 			fprintf(f, "outcome  %9s  %9s  %-*s  command\n", "at", "took", width, "node");
-		fprintf(f, "%-7s", text_at(q, OUTCOME));
-		put_time(f, q, BEGAN);
-		put_time(f, q, TOOK);
-		fprintf(f, "  %-*s", width, text_at(q, NODES));
-		put(f, "  ", text_at(q, TEXT), TEXT_COLUMNS);
-		if (strcmp(text_at(q, EXPECT), "ok"))
-			put(f, "  # expect: ", text_at(q, EXPECT), TEXT_COLUMNS);
+		first = false;
+		fprintf(f, "%-7s  %9s  %9s  %-*s", gn_db_string(q, OUTCOME),
+			GN_DURATION(gn_db_time(q, BEGAN)), GN_DURATION(gn_db_time(q, TOOK)), width,
+			gn_db_string(q, NODES));
+		put(f, "  ", gn_db_string(q, TEXT), TEXT_COLUMNS);
+		if (strcmp(gn_db_string(q, EXPECT), "ok"))
+			put(f, "  # expect: ", gn_db_string(q, EXPECT), TEXT_COLUMNS);
 		put_tries(f, q);
 		fputc('\n', f);
 	}
 	fprintf(f, "%s\n", total);
 }
 
-/* Describe a failed command. Return: a string that the caller frees, or NULL if out of memory. */
+/* Describe a failed command. Return: a string that the caller frees. */
 static char *describe_failure(const struct gn_topology *t, sqlite3_stmt *q)
 {
 	const uint32_t i = (uint32_t)sqlite3_column_int(q, ID) - 1;
-	const char *output = text_at(q, OUTPUT), *last = strrchr(output, '\n');
-	char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	const char *output = gn_db_string(q, OUTPUT), *last = strrchr(output, '\n');
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
 
-	if (!f)
-		return NULL;
-	fprintf(f, "%s: in %s", i < t->n_commands ? t->commands[i].place : t->name, text_at(q, NODES));
-	put(f, ": ", text_at(q, TEXT), TEXT_COLUMNS);
-	put(f, ": ", text_at(q, REASON), REASON_COLUMNS);
+	fprintf(f, "%s: in %s", i < t->n_commands ? t->commands[i].place : t->name, gn_db_string(q, NODES));
+	put(f, ": ", gn_db_string(q, TEXT), TEXT_COLUMNS);
+	put(f, ": ", gn_db_string(q, REASON), REASON_COLUMNS);
 	put_tries(f, q);
 	put(f, "; last output: ", last ? last + 1 : output, REASON_COLUMNS);
-	fclose(f);
-	return text;
+	return gn_string_finish(&text);
 }
 
 int gn_commands_report_failures(const char *directory, const struct gn_topology *t,
 				void (*report)(void *context, const char *text), void *context,
 				struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", directory);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, n = 0, r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int n = 0, r = gn_result_open(directory, &db, err);
 
-	if (!r)
-		r = gn_run_query(db, rows, &q, err);
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (!strcmp(text_at(q, OUTCOME), "passed") || ++n > MAX_FAILURES_SHOWN)
+	GN_EACH_ROW (q, db, rows, GN_NO_ARGS, r, err) {
+		if (!strcmp(gn_db_string(q, OUTCOME), "passed") || ++n > MAX_FAILURES_SHOWN)
 			continue;
 		GN_CLEANUP(gn_free_p) char *text = describe_failure(t, q);
 
-		report(context, text ? text : "a command did not pass");
+		report(context, text);
 	}
 	if (n > MAX_FAILURES_SHOWN)
 		report(context, "more commands did not pass; see the table \"command\" in run.db");
-	r = gn_run_end(db, step, err);
 	return r ? r : n;
 }

@@ -8,7 +8,6 @@
 
 #include "util/err.h"
 
-struct gn_plot_script;
 struct gn_topology;
 
 /* Return a text such as "3 of 4 commands passed", which the caller frees, or NULL if the run has no
@@ -26,9 +25,5 @@ void gn_commands_print(sqlite3 *db, FILE *f);
 int gn_commands_report_failures(const char *directory, const struct gn_topology *t,
 				void (*report)(void *context, const char *text), void *context,
 				struct gn_err *err);
-
-/* Draw a timeline of the run in @db, with its injected faults and one bar per scheduled shell command. @g
- * is a plot from gn_plot_begin(), which this function completes and renders. */
-int gn_plot_commands(struct gn_plot_script *g, sqlite3 *db, struct gn_err *err);
 
 #endif

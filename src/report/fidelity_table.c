@@ -12,7 +12,7 @@ static const char *format_value(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int co
 {
 	const double value = sqlite3_column_double(q, column);
 
-	if (sqlite3_column_type(q, column) == SQLITE_NULL)
+	if (gn_db_is_null(q, column))
 		return "-";
 	if (!strcmp(unit, "ns"))
 		return gn_duration(out, (int64_t)value);
@@ -25,34 +25,27 @@ static const char *format_value(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int co
 
 static void print_metric(FILE *f, sqlite3_stmt *q)
 {
-	const char *unit = (const char *)sqlite3_column_text(q, 2);
-	const char *verdict = (const char *)sqlite3_column_text(q, 5);
-	const char *detail = (const char *)sqlite3_column_text(q, 6);
+	const char *unit = gn_db_text(q, 2);
+	const char *verdict = gn_db_text(q, 5);
+	const char *detail = gn_db_text(q, 6);
 	char value[GN_NUMBER_MAX], suspect[GN_NUMBER_MAX], invalid[GN_NUMBER_MAX];
 
-	if (sqlite3_column_type(q, 1) == SQLITE_NULL)
+	if (gn_db_is_null(q, 1))
 		verdict = "unknown";
-	fprintf(f, "%-22s  %10s  %10s  %10s  ", (const char *)sqlite3_column_text(q, 0),
-		format_value(value, q, 1, unit), format_value(suspect, q, 3, unit),
-		format_value(invalid, q, 4, unit));
+	fprintf(f, "%-22s  %10s  %10s  %10s  ", gn_db_text(q, 0), format_value(value, q, 1, unit),
+		format_value(suspect, q, 3, unit), format_value(invalid, q, 4, unit));
 	if (detail)
 		fprintf(f, "%-7s  %s\n", verdict, detail);
 	else
 		fprintf(f, "%s\n", verdict);
 }
 
-static bool is_simulated(sqlite3 *db)
-{
-	char backend[16];
-
-	return gn_run_meta(db, "backend", backend, sizeof(backend)) && !strcmp(backend, "sim");
-}
-
 static void print_verdict(FILE *f, sqlite3 *db, char ret_verdict[16])
 {
 	char reason[1024], ended_by[32];
 
-	if (!gn_run_meta(db, "verdict_reason", reason, sizeof(reason)) && is_simulated(db))
+	if (!gn_run_meta(db, "verdict_reason", reason, sizeof(reason)) &&
+	    gn_run_meta_is(db, "backend", "sim"))
 		snprintf(reason, sizeof(reason), "a simulation follows the topology file exactly");
 	if (gn_run_meta(db, "verdict", ret_verdict, 16))
 		fprintf(f, "verdict: %s%s%s\n", ret_verdict, *reason ? ": " : "", reason);
@@ -67,23 +60,16 @@ static void print_verdict(FILE *f, sqlite3 *db, char ret_verdict[16])
 int gn_fidelity_print(const char *path, FILE *f, char ret_verdict[16], struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_open(path, &db, err);
+	static const char sql[] =
+		"SELECT what, value, unit, threshold_suspect, threshold_invalid, verdict, detail"
+		" FROM fidelity ORDER BY rowid";
+	int r = gn_run_open(path, &db, err);
 
-	if (!r)
-		r = gn_run_query(
-			db,
-			"SELECT what, value, unit, threshold_suspect, threshold_invalid, verdict, detail"
-			" FROM fidelity ORDER BY rowid",
-			&q, err);
-	if (r)
-		return r;
-	if (!is_simulated(db))
+	if (!r && !gn_run_meta_is(db, "backend", "sim"))
 		fprintf(f, "%-22s  %10s  %10s  %10s  %s\n", "figure", "value", "suspect >", "invalid >",
 			"verdict");
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
 		print_metric(f, q);
-	r = gn_run_end(db, step, err);
 	if (r)
 		return r;
 	print_verdict(f, db, ret_verdict);

@@ -35,12 +35,9 @@ static int outcome_columns(const struct gn_grades *g)
 	return (int)strlen(g->unjudged ? "unjudged" : "outcome");
 }
 
-static int add(struct gn_grades *g, const char *title, double possible, const char *reason, const char *hint,
-	       struct gn_err *err)
+static void add(struct gn_grades *g, const char *title, double possible, const char *reason, const char *hint)
 {
-	if (gn_grow(&g->lines, g->n, &g->cap, sizeof(*g->lines)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	struct gn_grade_line *l = &g->lines[g->n++];
+	struct gn_grade_line *l = GN_APPEND(g->lines, g->n, g->cap);
 
 	*l = (struct gn_grade_line){ gn_strdup(title), gn_strdup(reason), gn_strdup(hint), possible };
 	g->passed += !reason;
@@ -48,39 +45,29 @@ static int add(struct gn_grades *g, const char *title, double possible, const ch
 	g->points = sum(g->points, points_of(l));
 	g->possible = sum(g->possible, possible);
 	g->has_points |= possible != 1;
-	return reason && !l->reason ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
 int gn_grades_read(sqlite3 *db, struct gn_grades *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE,
-	    r = gn_run_query(db, "SELECT title, possible, reason, hint FROM grade ORDER BY id", &q, err);
+	int r = 0;
 
-	while (r == 0 && (step = sqlite3_step(q)) == SQLITE_ROW)
-		r = add(ret, (const char *)sqlite3_column_text(q, 0), sqlite3_column_double(q, 1),
-			(const char *)sqlite3_column_text(q, 2), (const char *)sqlite3_column_text(q, 3),
-			err);
-	return r ? r : gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, "SELECT title, possible, reason, hint FROM grade ORDER BY id", GN_NO_ARGS, r, err)
+		add(ret, gn_db_text(q, 0), sqlite3_column_double(q, 1), gn_db_text(q, 2), gn_db_text(q, 3));
+	return r;
 }
 
 int gn_grades_read_directory(const char *directory, struct gn_grades *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", directory);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	const int r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
+	const int r = gn_result_open(directory, &db, err);
 
 	return r ? r : gn_grades_read(db, ret, err);
 }
 
-int gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret,
-		       struct gn_err *err)
+void gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret)
 {
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
-		r = add(ret, t->checks[i].title, t->checks[i].points, reason, t->checks[i].hint, err);
-	return r;
+	for (uint32_t i = 0; i < t->n_checks; i++)
+		add(ret, t->checks[i].title, t->checks[i].points, reason, t->checks[i].hint);
 }
 
 void gn_grades_done(struct gn_grades *g)
@@ -157,4 +144,14 @@ void gn_grades_write(const struct gn_grades *g, struct gn_json *j)
 		gn_json_close(j, '}');
 	}
 	gn_json_close(j, ']');
+}
+
+void gn_grades_add_cases(const struct gn_grades *g, struct gn_junit *suite)
+{
+	for (size_t i = 0; i < g->n; i++) {
+		const struct gn_grade_line *l = &g->lines[i];
+
+		gn_junit_add(suite, l->title, l->reason,
+			     gn_judgment_outcome(l->reason) == GN_CHECK_UNJUDGED ? l->reason : NULL, l->hint);
+	}
 }

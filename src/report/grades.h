@@ -8,6 +8,7 @@
 
 #include "topo/check.h"
 #include "report/json.h"
+#include "report/junit.h"
 
 /* The score of a run: the outcome and points of each check (an assertion such as "h1 reaches h2"), and the
  * totals. Start with a zeroed struct and release it with gn_grades_done(), even after a failure. */
@@ -18,16 +19,12 @@ struct gn_grades {
 	bool has_points; /* print the points; they only repeat the count if each check is worth one */
 };
 
-/* Read the outcome and points of each check (an assertion about the network) from the run's database @db.
- * Return: 0 or -Exxx. */
+/* Read the outcome and points of each check from a run's database or its result directory. Return: 0 or
+ * -Exxx. */
 int gn_grades_read(sqlite3 *db, struct gn_grades *ret, struct gn_err *err);
-/* Read the outcome and points of each check (an assertion about the network) from the run stored in
- * @directory. Return: 0 or -Exxx. */
 int gn_grades_read_directory(const char *directory, struct gn_grades *ret, struct gn_err *err);
-/* Fill @ret with a failed outcome, explained by @reason, for every check (an assertion about the network)
- * of the topology @t. Return: 0 or -Exxx. */
-int gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret,
-		       struct gn_err *err);
+/* Fill @ret with a failed outcome, explained by @reason, for every check of the topology @t. */
+void gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret);
 void gn_grades_done(struct gn_grades *g);
 
 /* Buffer size for gn_grades_total(). */
@@ -41,5 +38,8 @@ void gn_grades_print(const struct gn_grades *g, FILE *f);
 
 /* Write the total score and the checks as members of the JSON object that is open in @j. */
 void gn_grades_write(const struct gn_grades *g, struct gn_json *j);
+
+/* Add a test case for each check to @suite. */
+void gn_grades_add_cases(const struct gn_grades *g, struct gn_junit *suite);
 
 #endif

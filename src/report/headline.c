@@ -1,19 +1,169 @@
 /* SPDX-License-Identifier: MIT */
+#include "metrics/totals.h"
 #include "report/headline.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/messages.h"
-#include "store/reader.h"
-#include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
-#include "report/headline_service.h"
 #include "report/numbers.h"
-#include "report/programs.h"
 #include "report/remarks.h"
+#include "store/actions.h"
+#include "store/reader.h"
+#include "store/service/derive.h"
+#include "util/printable.h"
+
+/*
+ * Each query selects one sentence, or no row if it has nothing to say. ?1 is " so far" during the run, and
+ * empty afterwards. The worst facts come first. SQLite takes the bare columns from the row with the maximum.
+ */
+static const char *const alarms[] = {
+	"SELECT printf('%,d of %,d acknowledged writes were lost', sum(lost), sum(acknowledged))"
+	" || iif(sum(unverified) > 0, printf('; %,d could not be read back.', sum(unverified)), '.')"
+	" FROM durability WHERE lost IS NOT NULL HAVING sum(lost) > 0",
+
+	"SELECT printf(CASE property WHEN 'no_lost_writes' THEN 'Acknowledged writes were lost (%,d).'"
+	" WHEN 'no_invented_values' THEN 'Reads returned values that nobody had written (%,d).'"
+	" WHEN 'no_refused_writes_applied' THEN 'Writes were refused, but applied (%,d).'"
+	" WHEN 'no_duplicates' THEN 'Values were duplicated (%,d).' ELSE 'The replicas differed at the end.' END,"
+	" sum(count)) FROM consistency WHERE count > 0 AND property IN ('no_lost_writes', 'no_invented_values',"
+	" 'no_refused_writes_applied', 'no_duplicates', 'converged') GROUP BY property"
+	" ORDER BY property != 'no_lost_writes', min(rowid)",
+
+	"SELECT iif(key = 'failure_reason', 'The run failed: ', 'A program crashed: ') || value || '.' FROM meta"
+	" WHERE key IN ('failure_reason', 'restarted_crash') ORDER BY key LIMIT 1",
+
+	"SELECT printf('The program of %s crashed at %s%s.', target, duration(min(t_ns)),"
+	" iif(count(*) > 1, ', the first of ' || count(*) || ' crashes', '')) FROM action"
+	" WHERE " GN_ACTION_OUTCOME_SQL " = 'tolerated' HAVING count(*) > 0",
+
+	"SELECT 'Too many nodes claimed to be a leader for ' || duration(sum(until_ns - t_ns))"
+	" || iif(count(*) > 1, ' in total.', '.') FROM leadership WHERE leaders > expected AND certain"
+	" HAVING count(*) > 0",
+
+	"SELECT 'The service had not recovered by the end of the run for ' || count(DISTINCT client)"
+	" || iif(count(DISTINCT client) = 1, ' client', ' clients') || ', after an outage of at least '"
+	" || duration(max(until_ns - t_ns)) || '.' FROM outage WHERE NOT recovered AND ?1 = ''"
+	" AND NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value IN ('killed', 'interrupt'))"
+	" HAVING count(*) > 0",
+
+	"SELECT 'After \"' || title || '\", the nodes did not agree before '"
+	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
+	" JOIN fault ON id = fault WHERE outcome = 'never' ORDER BY t_ns LIMIT 1",
+
+	"SELECT 'The check \"' || title || '\" ' || iif(reason LIKE 'cannot be judged%', '', 'failed: ') || reason"
+	" || '.' FROM grade WHERE reason NOT NULL ORDER BY reason LIKE 'cannot be judged%', id LIMIT 1",
+
+	"SELECT 'The command \"' || text || '\" did not pass.' FROM command WHERE outcome <> 'passed'"
+	" AND EXISTS (SELECT 1 FROM client UNION ALL SELECT 1 FROM state) ORDER BY id LIMIT 1",
+
+	"SELECT 'Whether client ' || name || ' lost writes is unknown: ' || coalesce(reason, 'no reason given')"
+	" || '.' FROM durability JOIN client ON id = client WHERE lost IS NULL LIMIT 1",
+
+	"SELECT printf('%,d of %,d acknowledged writes could not be read back; none of the others was lost.',"
+	" sum(unverified), sum(acknowledged)) FROM durability WHERE lost IS NOT NULL"
+	" HAVING sum(lost) = 0 AND sum(unverified) > 0",
+};
+
+/* A fault is expected to cause an outage or, in many stores, stale reads, so these are not alarms. */
+static const char *const outages[] = {
+	"SELECT printf('%,d %s stale%s, by up to %s%s.', count(*), iif(count(*) = 1, 'read was', 'reads were'), ?1,"
+	" duration(max(staleness_ns)), ' after \"' || title || '\"') FROM anomaly LEFT JOIN fault AS f ON f.id = fault"
+	" WHERE kind = 'stale_read' HAVING count(*) > 0",
+
+	"SELECT 'The registers were not linearizable.' FROM consistency WHERE property = 'linearizable' AND count > 0",
+
+	"SELECT 'Client \"' || c.name || '\" saw an outage of ' || iif(recovered, '', 'at least ')"
+	" || duration(max(o.until_ns - o.t_ns)) || coalesce(' after \"' || f.title || '\"', ' without a fault')"
+	" || iif((o.client, o.t_ns) IN (SELECT client, t_ns FROM candidate), ' or another fault', '')"
+	" || iif(count(*) = 1, '', ', the longest of ' || count(*) || ?1) || '.'"
+	" FROM outage AS o JOIN client AS c ON c.id = o.client LEFT JOIN fault AS f ON f.id = o.fault"
+	" HAVING count(*) > 0",
+};
+
+static const char *const others[] = {
+	"SELECT iif(min(outcome = 'holds'), 'The registers were linearizable.', NULL) FROM consistency"
+	" WHERE property = 'linearizable'",
+
+	"SELECT iif(EXISTS (SELECT 1 FROM client_total WHERE requests > 0), 'No client saw an outage',"
+	" 'No request completed') || ?1 || '.'"
+	" WHERE EXISTS (SELECT 1 FROM client) AND NOT EXISTS (SELECT 1 FROM outage)",
+
+	"SELECT printf('%,d of %,d requests failed%s.', sum(errors), sum(requests), ?1) FROM client_total"
+	" HAVING sum(requests) > 0",
+
+	"SELECT printf('0 of %,d acknowledged writes were lost.', sum(acknowledged)) FROM durability"
+	" WHERE lost IS NOT NULL HAVING sum(lost) = 0 AND total(unverified) = 0",
+
+	"SELECT 'The nodes agreed again at most ' || duration(max(after_ns)) || ' after a fault.'"
+	" FROM (SELECT outcome, after_ns FROM agreement UNION ALL SELECT outcome, after_ns FROM convergence)"
+	" WHERE outcome = 'agreed' AND NOT EXISTS (SELECT 1 FROM agreement WHERE outcome IN ('never', 'unknown'))"
+	" HAVING count(*) > 0",
+
+	"SELECT printf('%,d changes of state were recorded in %,d nodes%s.', count(*), count(DISTINCT node), ?1)"
+	" FROM state WHERE NOT EXISTS (SELECT 1 FROM client) HAVING count(*) > 0",
+};
+
+static void sql_duration(sqlite3_context *context, int n GN_UNUSED, sqlite3_value **args)
+{
+	char text[GN_NUMBER_MAX];
+
+	sqlite3_result_text(context, gn_duration(text, sqlite3_value_int64(args[0])), -1, SQLITE_TRANSIENT);
+}
+
+/* Call @visit for each sentence, which contains untrusted text. The derived tables must exist. @live: the run
+ * is in progress. Return: the number of sentences, or -Exxx. */
+static int visit_facts(sqlite3 *db, enum gn_facts which, bool live,
+		       void (*visit)(void *context, const char *text), void *context, struct gn_err *err)
+{
+	static const struct {
+		const char *const *sql;
+		size_t n;
+	} lists[] = { [GN_FACTS_ALARMS] = { alarms, GN_ARRAY_LEN(alarms) },
+		      [GN_FACTS_OUTAGE] = { outages, GN_ARRAY_LEN(outages) },
+		      [GN_FACTS_OTHERS] = { others, GN_ARRAY_LEN(others) } };
+	int n = 0, r = 0;
+
+	if (sqlite3_create_function(db, "duration", 1, SQLITE_UTF8, NULL, sql_duration, NULL, NULL))
+		return gn_db_error(db, err);
+	for (size_t i = 0; i < lists[which].n; i++) {
+		GN_EACH_ROW (q, db, lists[which].sql[i], GN_ROW(gn_text(live ? " so far" : "")), r, err) {
+			if (!gn_db_is_null(q, 0)) {
+				visit(context, gn_db_text(q, 0));
+				n++;
+			}
+			break;
+		}
+	}
+	return r ? r : n;
+}
+
+static void keep_first(void *context, const char *text)
+{
+	char **first = context;
+
+	if (!*first)
+		*first = gn_strdup(text);
+}
+
+int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	enum { COLUMNS = 240 };
+	GN_CLEANUP(gn_free_p) char *worst = NULL;
+	int r = gn_run_derive_missing(db, err);
+
+	if (!r)
+		r = visit_facts(db, GN_FACTS_ALARMS, false, keep_first, &worst, err);
+	if (!r)
+		r = visit_facts(db, GN_FACTS_OUTAGE, false, keep_first, &worst, err);
+	GN_CLEANUP(gn_free_p) char *shown = worst ? gn_printable(worst, COLUMNS) : NULL;
+
+	if (shown)
+		fprintf(f, "%s\n", shown);
+	return GN_MIN(r, 0);
+}
 
 static void add_sentence(struct gn_json *j, char *sentence)
 {
@@ -88,29 +238,19 @@ static void times_done(struct times *t)
 	free(t->all);
 }
 
-static int64_t time_of(sqlite3_stmt *q, int column)
-{
-	return sqlite3_column_type(q, column) == SQLITE_NULL ? INT64_MAX : sqlite3_column_int64(q, column);
-}
-
 /* @query returns the number of nodes and the two latencies. */
 static int read_times(sqlite3 *db, const char *query, struct times *t, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, query, &q, err);
+	size_t n_some = 0;
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&t->some, t->n, &t->cap, sizeof(*t->some)) ||
-		    gn_grow(&t->all, t->n, &t->cap_all, sizeof(*t->all)))
-			return gn_fail(err, -ENOMEM, "out of memory");
+	GN_EACH_ROW (q, db, query, GN_NO_ARGS, r, err) {
 		t->nodes = sqlite3_column_int64(q, 0);
-		t->some[t->n] = time_of(q, 1);
-		t->all[t->n++] = time_of(q, 2);
-		t->complete += time_of(q, 2) != INT64_MAX;
+		*GN_APPEND(t->some, n_some, t->cap) = gn_db_time(q, 1);
+		*GN_APPEND(t->all, t->n, t->cap_all) = gn_db_time(q, 2);
+		t->complete += !gn_db_is_null(q, 2);
 	}
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 /* Write a sentence such as "Half of the 50 nodes received an event within 504 ms, all within 764 ms." */
@@ -165,14 +305,16 @@ static void sent(sqlite3 *db, struct gn_json *j)
 
 static void duplicates(sqlite3 *db, struct gn_json *j)
 {
+	struct gn_totals totals = gn_totals_none();
 	struct gn_message_totals t;
 
 	if (gn_run_messages(db, &t, NULL) || !t.n_kinds || !t.events || !t.members)
 		return;
-	const double unreceived = gn_messages_metric(&t, GN_MESSAGE_UNRECEIVED);
+	gn_totals_add_messages(&totals, &t);
+	const double unreceived = totals.of[GN_METRIC_UNRECEIVED];
 
 	add_sentence(j, gn_format("Each node received %.2f duplicates per event, on average.",
-				  gn_messages_metric(&t, GN_MESSAGE_DUPLICATES)));
+				  totals.of[GN_METRIC_DUPLICATES]));
 	if (unreceived >= 0.005)
 		add_sentence(
 			j, gn_format("Another %.2f copies per node and event were lost or still in transfer "
@@ -180,21 +322,33 @@ static void duplicates(sqlite3 *db, struct gn_json *j)
 				     unreceived));
 }
 
-/* Summarize the failure detection times and the false alarms. */
-static int outages(sqlite3 *db, struct gn_json *j, struct gn_err *err)
+static int64_t departure_time(const struct gn_detection *d, enum gn_metric_id id)
 {
-	GN_CLEANUP(times_done) struct times t = { 0 };
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = read_times(db,
-			   "SELECT beliefs, first_ns, t100_ns FROM detection WHERE what IN ('kill', 'leave')"
-			   " AND beliefs > 0",
-			   &t, err);
-	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX];
+	return (int64_t)GN_MIN(gn_departure_time(d, id), (gn_dur)INT64_MAX);
+}
 
-	if (!r)
-		r = gn_run_query(db, "SELECT count(*) FROM false_alarm WHERE believing > 0", &q, err);
+/* Summarize the failure detection times and the false alarms. */
+static int write_detection(sqlite3 *db, struct gn_json *j, struct gn_err *err)
+{
+	GN_CLEANUP(gn_detections_done) struct gn_detections d;
+	const int r = gn_detections_read(db, &d, err);
+	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX];
+	size_t deaths = 0;
+
 	if (r)
 		return r;
+	GN_CLEANUP(times_done)
+	struct times t = { .some = gn_alloc(d.n_outages, sizeof(*t.some)),
+			   .all = gn_alloc(d.n_outages, sizeof(*t.all)) };
+
+	for (size_t i = 0; i < d.n_outages; i++) {
+		if (!gn_is_departure(&d.outages[i]) || !d.outages[i].beliefs)
+			continue;
+		t.some[t.n] = departure_time(&d.outages[i], GN_METRIC_DETECTED);
+		t.all[t.n++] = departure_time(&d.outages[i], GN_METRIC_ALL_DETECTED);
+	}
+	for (size_t i = 0; i < d.n_alarms; i++)
+		deaths += d.alarms[i].believing > 0;
 	const int64_t first = t.n ? gn_median_time(t.some, t.n) : INT64_MAX;
 	const int64_t all = t.n ? gn_median_time(t.all, t.n) : INT64_MAX;
 
@@ -209,23 +363,19 @@ static int outages(sqlite3 *db, struct gn_json *j, struct gn_err *err)
 				  all == INT64_MAX ? "but never by all other members"
 						   : "and by all other members after ",
 				  all == INT64_MAX ? "" : gn_duration(b, all), t.n > 1 ? " (medians)" : ""));
-	if (sqlite3_step(q) == SQLITE_ROW && sqlite3_column_int64(q, 0))
-		add_sentence(j, gn_format("Live members were wrongly declared dead %lld times.",
-					  sqlite3_column_int64(q, 0)));
+	if (deaths)
+		add_sentence(j, gn_format("Live members were wrongly declared dead %zu times.", deaths));
 	return 0;
 }
 
 /* Add each line that @print writes as a sentence. */
 static void add_lines(sqlite3 *db, void (*print)(sqlite3 *db, FILE *f), struct gn_json *j)
 {
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	struct gn_string lines;
 
-	if (!f)
-		return;
-	print(db, f);
-	fclose(f);
+	print(db, gn_string_begin(&lines));
+	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&lines);
+
 	for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;)
 		gn_json_text(j, NULL, line);
 }
@@ -253,13 +403,13 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 
 	if (stopped)
 		ending(db, live, j);
-	const int alarms = gn_facts_visit(db, GN_FACTS_ALARMS, live, add_fact, j, err);
-	int r = GN_MIN(alarms, 0);
+	const int n_alarms = visit_facts(db, GN_FACTS_ALARMS, live, add_fact, j, err);
+	int r = GN_MIN(n_alarms, 0);
 
 	if (is_service && !stopped)
 		ending(db, live, j);
 	for (int which = GN_FACTS_OUTAGE; is_service && !r && which <= GN_FACTS_OTHERS; which++) {
-		const int n = gn_facts_visit(db, which, live, add_fact, j, err);
+		const int n = visit_facts(db, which, live, add_fact, j, err);
 
 		r = GN_MIN(n, 0);
 	}
@@ -273,12 +423,12 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 	if (!r)
 		r = spread(db, live, j, err);
 	if (!r)
-		r = outages(db, j, err);
+		r = write_detection(db, j, err);
 	add_lines(db, gn_program_remarks_print, j);
 	add_lines(db, gn_samples_print, j);
 	duplicates(db, j);
 	sent(db, j);
 	gn_json_close(j, ']');
-	gn_json_integer(j, "alarms", alarms + stopped);
+	gn_json_integer(j, "alarms", n_alarms + stopped);
 	return r;
 }

@@ -1,13 +1,28 @@
 /* SPDX-License-Identifier: MIT */
-/* The headline of the HTML report: a summary of a run in a few sentences. */
+/*
+ * The sentences that summarize a run: the headline of the HTML report, and the opening of the terminal
+ * summary.
+ */
 #ifndef GN_REPORT_HEADLINE_H
 #define GN_REPORT_HEADLINE_H
 
 #include <sqlite3.h>
 #include <stdbool.h>
+#include <stdio.h>
 
-#include "util/err.h"
 #include "report/json.h"
+#include "util/err.h"
+
+/* The sentences that open the summary and the HTML report of a run, the worst fact first. */
+
+enum gn_facts {
+	GN_FACTS_ALARMS, /* lost writes, crashes, failed checks and the like, in any kind of run */
+	GN_FACTS_OUTAGE, /* the longest outage */
+	GN_FACTS_OTHERS, /* the remaining results of a service */
+};
+
+/* Print the first alarm or else the longest outage as one line, if there is any. Return: 0 or -Exxx. */
+int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err);
 
 /*
  * Write the summary sentences at the top of a run's HTML report as the JSON array `headline`. They state

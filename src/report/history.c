@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/reader.h"
+#include "store/actions.h"
+#include "topo/load/load.h"
 #include "topo/schedule/selectors.h"
 
-void gn_history_done(struct gn_history *h)
+void gn_past_done(struct gn_past *h)
 {
 	for (size_t i = 0; i < h->n_interactive; i++)
 		gn_actions_done(&h->interactive[i]);
@@ -18,15 +19,15 @@ void gn_history_done(struct gn_history *h)
 	free(h->changes);
 	gn_paths_done(&h->ways);
 	gn_topology_free(h->topology);
-	*h = (struct gn_history){ 0 };
+	*h = (struct gn_past){ 0 };
 }
 
-int gn_history_topology(const char *directory, bool live, struct gn_topology **ret, struct gn_err *err)
+int gn_past_topology(const char *directory, bool live, struct gn_topology **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", directory);
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	const struct gn_load_options o = { .file = file, .network_only = true, .live = live };
-	const int r = file ? gn_topology_load(&o, ret, &errors) : -ENOMEM;
+	const int r = gn_topology_load(&o, ret, &errors);
 
 	return r ? gn_fail(err, r, "%s", errors.n ? errors.lines[0] : strerror(-r)) : 0;
 }
@@ -40,6 +41,7 @@ struct step {
 };
 
 struct steps {
+	struct gn_past *history;
 	struct step *of;
 	size_t n, cap;
 	uint32_t next_fault;
@@ -50,146 +52,54 @@ static void steps_done(struct steps *s)
 	free(s->of);
 }
 
-static int add_steps(struct steps *s, const struct gn_action *actions, uint32_t n)
+static void add_steps(struct steps *s, const struct gn_action *actions, uint32_t n)
 {
-	for (uint32_t i = 0; i < n; i++) {
-		if (actions[i].selection) /* the table `choice` has what really happened */
-			continue;
-		if (gn_grow(&s->of, s->n, &s->cap, sizeof(*s->of)))
-			return -ENOMEM;
-		s->of[s->n] = (struct step){ &actions[i], actions[i].after ? GN_NEVER : actions[i].at,
-					     s->next_fault + actions[i].fault, (uint32_t)s->n };
-		s->n++;
+	for (const struct gn_action *a = actions; a < actions + n; a++) {
+		const struct step step = { a, a->after ? GN_NEVER : a->at, s->next_fault + a->fault,
+					   (uint32_t)s->n };
+
+		if (!a->selection) /* otherwise, the table `choice` has what really happened */
+			*GN_APPEND(s->of, s->n, s->cap) = step;
 	}
 	s->next_fault += n;
-	return 0;
 }
 
 /* Compute the times of the scheduled steps that wait for a command. */
 static int resolve_step_times(struct steps *s, sqlite3 *db, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step,
-		r = gn_run_query(db,
-				 "SELECT id, max(coalesce(ready_ns, ended_ns)) AS t FROM command GROUP BY id"
-				 " HAVING t >= 0 ORDER BY id",
-				 &q, err);
 	size_t i = 0;
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+	GN_EACH_ROW (q, db,
+		     "SELECT id, max(coalesce(ready_ns, ended_ns)) AS t FROM command GROUP BY id"
+		     " HAVING t >= 0 ORDER BY id",
+		     GN_NO_ARGS, r, err)
 		for (; i < s->n && s->of[i].action->after <= sqlite3_column_int64(q, 0); i++)
 			if (s->of[i].action->after == sqlite3_column_int64(q, 0))
 				s->of[i].at = (gn_time)sqlite3_column_int64(q, 1) + s->of[i].action->at;
-	return gn_run_end(db, step, err);
+	return r;
 }
 
-/* Convert "delay 20ms, loss 5%; by hand" to ", delay: 20ms, loss: 5%". The detail can start with a direction,
- * such as "a_to_b: ", and a value can be a map. */
-static void put_values(FILE *f, const char *detail)
+/* Take over actions that were planned during the run. */
+static void add_planned(struct steps *s, struct gn_actions planned)
 {
-	const bool one_way = !strncmp(detail, "a_to_b: ", 8) || !strncmp(detail, "b_to_a: ", 8);
-	bool in_key = true;
-	int depth = 0;
+	struct gn_past *h = s->history;
 
-	fprintf(f, one_way ? ", %.8s{" : ", %.0s", detail);
-	for (const char *c = detail + (one_way ? 8 : 0); *c && *c != ';'; c++) {
-		depth += (*c == '{' || *c == '[') - (*c == '}' || *c == ']');
-		if (*c == ' ' && !depth && c > detail && (in_key || c[-1] == ',')) {
-			fputs(in_key ? ":" : "", f);
-			in_key = !in_key;
-		}
-		fputc(*c, f);
-	}
-	fputs(one_way ? "}" : "", f);
+	*GN_APPEND(h->interactive, h->n_interactive, h->cap_interactive) = planned;
+	add_steps(s, planned.actions, planned.n);
 }
 
-/* Rebuild the schedule entry for a row of the table "action", such as "set: [n1, lan], delay: 20ms". */
-static char *entry_of(const char *what, const char *target, const char *detail, long long duration)
+/* An entry that cannot be planned is assumed to have had no effect. */
+static void add_manual_entry(void *steps, const struct gn_manual_entry *entry)
 {
-	const char *middle = strstr(target, " - ");
-	char *text = NULL;
-	size_t n = 0;
-	FILE *f = open_memstream(&text, &n);
-
-	if (!f)
-		return NULL;
-	if (!strcmp(what, "partition"))
-		fprintf(f, "%s: %.*s", what, (int)strcspn(detail, ";"), detail);
-	else if (!strcmp(what, "cut") && strrchr(detail, ']'))
-		fprintf(f, "cut: %.*s], one_way: %s", (int)(strrchr(detail, ']') - detail), detail,
-			strstr(detail, GN_ONE_WAY_TEXT) ? "true" : "false");
-	else if (!strcmp(what, "heal"))
-		fputs("heal: true", f);
-	else if (middle)
-		fprintf(f, "%s: [%.*s, %s]", what, (int)(middle - target), target, middle + 3);
-	else
-		fprintf(f, "%s: %s", what, *target ? target : "network");
-	if (!strcmp(what, "set"))
-		put_values(f, detail);
-	if (duration)
-		fprintf(f, ", for: %lldns", duration);
-	if (fclose(f)) {
-		free(text);
-		return NULL;
-	}
-	return text;
-}
-
-/* An action that cannot be parsed is assumed to have had no effect. */
-static int add_interactive_action(struct gn_history *h, struct steps *s, sqlite3_stmt *q)
-{
-	GN_CLEANUP(gn_free_p)
-	char *entry =
-		entry_of((const char *)sqlite3_column_text(q, 1), (const char *)sqlite3_column_text(q, 2),
-			 (const char *)sqlite3_column_text(q, 3), sqlite3_column_int64(q, 4));
+	struct steps *s = steps;
 	struct gn_actions made;
 
-	if (!entry ||
-	    gn_grow(&h->interactive, h->n_interactive, &h->cap_interactive, sizeof(*h->interactive)))
-		return -ENOMEM;
-	if (gn_topology_plan_action(h->topology, entry, (gn_time)sqlite3_column_int64(q, 0), &made, NULL))
-		return 0;
-	h->interactive[h->n_interactive++] = made;
-	return add_steps(s, made.actions, made.n);
-}
-
-static int add_interactive_actions(struct gn_history *h, struct steps *s, sqlite3 *db, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	/* The table `fault` has the end of a cut, a partition or a "set". A "set" that others hid for a while
-	 * has a further row for each return, and in a result without that table, it ends at the next "reset".
-	 * Other faults are ended by their inverse action. A "heal" row that some cut or partition outlasts
-	 * only marks the end of one partition. */
-	int step,
-		r = gn_run_query(
-			db,
-			"WITH sets AS (SELECT t_ns, detail LIKE '%by hand' AS manual FROM action WHERE what = 'set'),"
-			" shown AS (SELECT t_ns, until_ns, title, max(iif(t_ns IN (SELECT t_ns FROM sets WHERE manual),"
-			"   t_ns, NULL)) OVER (PARTITION BY title ORDER BY t_ns) AS began FROM fault WHERE what = 'set'"
-			"   AND t_ns NOT IN (SELECT t_ns FROM sets WHERE NOT manual)),"
-			" lasted AS (SELECT began, iif(count(until_ns) = count(*), max(until_ns) - began, 0) AS ns"
-			"   FROM shown GROUP BY title, began)"
-			" SELECT t_ns, what, coalesce(target, ''), detail, CASE what WHEN 'set' THEN coalesce("
-			"  (SELECT ns FROM lasted WHERE began = a.t_ns),"
-			"  (SELECT min(b.t_ns) - a.t_ns FROM action AS b WHERE b.what = 'reset'"
-			"   AND b.target = a.target AND b.t_ns > a.t_ns AND b.detail LIKE '%by hand'"
-			"   AND b.detail NOT LIKE '%by selector%')) ELSE (SELECT until_ns - f.t_ns FROM fault AS f"
-			"   WHERE f.what = a.what AND f.t_ns = a.t_ns AND f.what IN ('cut', 'partition')) END"
-			" FROM action AS a WHERE t_ns >= 0 AND what NOT IN ('reset', 'uncut', 'publish')"
-			" AND NOT (what = 'heal' AND EXISTS (SELECT 1 FROM fault AS f WHERE f.t_ns <= a.t_ns"
-			"   AND f.what IN ('cut', 'partition') AND coalesce(until_ns > a.t_ns, 1)))"
-			" AND detail LIKE '%by hand' AND detail NOT LIKE '%no effect%'"
-			" AND detail NOT LIKE '%by selector%' ORDER BY t_ns, rowid",
-			&q, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_interactive_action(h, s, q))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	if (gn_topology_plan_action(s->history->topology, entry->text, (gn_time)entry->planned, &made, NULL))
+		return;
+	for (uint32_t i = 0; i < made.n; i++)
+		made.actions[i].at += (gn_dur)(entry->t - entry->planned);
+	add_planned(s, made);
 }
 
 /* ---- entries with selectors ---- */
@@ -204,7 +114,7 @@ static const struct gn_selection *find_selection(const struct gn_action *actions
 }
 
 /* Plan a row of the table `choice` again. A row that does not fit the topology is ignored. */
-static int add_choice(struct gn_history *h, struct steps *s, sqlite3_stmt *q)
+static void add_choice(struct gn_past *h, struct steps *s, sqlite3_stmt *q)
 {
 	const struct gn_topology *t = h->topology;
 	const gn_time at = (gn_time)sqlite3_column_int64(q, 0);
@@ -213,36 +123,14 @@ static int add_choice(struct gn_history *h, struct steps *s, sqlite3_stmt *q)
 	const struct gn_choice *choice;
 	struct gn_actions made;
 
-	if (!entry && gn_topology_plan_action(t, (const char *)sqlite3_column_text(q, 2), at, &manual, NULL))
-		return 0;
+	if (!entry && gn_topology_plan_action(t, gn_db_text(q, 2), at, &manual, NULL))
+		return;
 	const struct gn_selection *selection = entry ? find_selection(t->actions, t->n_actions, entry)
 						     : find_selection(manual.actions, manual.n, 1);
 
-	if (gn_grow(&h->interactive, h->n_interactive, &h->cap_interactive, sizeof(*h->interactive)))
-		return -ENOMEM;
-	if (!selection ||
-	    gn_selection_recall(t, selection, (const char *)sqlite3_column_text(q, 3), &h->choices,
-				&choice) ||
-	    gn_selection_plan(t, selection, choice, at, &made, NULL))
-		return 0;
-	h->interactive[h->n_interactive++] = made;
-	return add_steps(s, made.actions, made.n);
-}
-
-static int add_choices(struct gn_history *h, struct steps *s, sqlite3 *db, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db,
-				   "SELECT t_ns, entry, coalesce(text, ''), nodes FROM choice"
-				   " WHERE t_ns >= 0 AND nodes IS NOT NULL ORDER BY rowid",
-				   &q, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_choice(h, s, q))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	if (selection && !gn_selection_recall(t, selection, gn_db_text(q, 3), &h->choices, &choice) &&
+	    !gn_selection_plan(t, selection, choice, at, &made, NULL))
+		add_planned(s, made);
 }
 
 /* ---- replay ---- */
@@ -256,22 +144,19 @@ static int by_time(const void *a, const void *b)
 	return (x->index > y->index) - (x->index < y->index);
 }
 
-static int note_delay(struct gn_history *h, const struct gn_active_faults *f, const struct gn_action *a,
-		      uint32_t direction)
+static void note_delay(struct gn_past *h, const struct gn_active_faults *f, const struct gn_action *a,
+		       uint32_t direction)
 {
 	struct gn_shape shape;
 
-	if (gn_active_faults_shape(f, direction, a->fields, &shape, NULL))
-		return 0;
-	if (gn_grow(&h->changes, h->n_changes, &h->cap_changes, sizeof(*h->changes)))
-		return -ENOMEM;
-	h->changes[h->n_changes++] = (struct gn_delay_change){ a->at, shape.delay, direction };
-	return 0;
+	if (gn_active_faults_shape(f, direction, a->fields, &shape, NULL) == 0)
+		*GN_APPEND(h->changes, h->n_changes, h->cap_changes) =
+			(struct gn_delay_change){ a->at, shape.delay, direction };
 }
 
 /* Record whether the action @a started or ended a fault at @target. */
-static int note_fault(struct gn_history *h, const struct gn_active_faults *f, const struct gn_action *a,
-		      uint32_t target)
+static void note_fault(struct gn_past *h, const struct gn_active_faults *f, const struct gn_action *a,
+		       uint32_t target)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const struct gn_fault *now = gn_active_fault_at(f, kind, target);
@@ -281,24 +166,21 @@ static int note_fault(struct gn_history *h, const struct gn_active_faults *f, co
 		i--;
 	if (i > 0 && h->faults[i - 1].end == GN_NEVER) {
 		if (now && now->number == h->faults[i - 1].number)
-			return 0;
+			return;
 		h->faults[i - 1].end = a->at;
 	}
 	if (!now)
-		return 0;
-	if (gn_grow(&h->faults, h->n_faults, &h->cap_faults, sizeof(*h->faults)))
-		return -ENOMEM;
-	h->faults[h->n_faults++] = (struct gn_past_fault){ .begin = a->at,
-							   .end = GN_NEVER,
-							   .kind = kind,
-							   .target = target,
-							   .number = now->number,
-							   .sides = now->sides };
-	return 0;
+		return;
+	*GN_APPEND(h->faults, h->n_faults, h->cap_faults) = (struct gn_past_fault){ .begin = a->at,
+										    .end = GN_NEVER,
+										    .kind = kind,
+										    .target = target,
+										    .number = now->number,
+										    .sides = now->sides };
 }
 
 /* Record the start of a cut or pair rule, and the end of those that the action @a has ended. */
-static int note_additive(struct gn_history *h, const struct gn_active_faults *f, const struct gn_action *a)
+static void note_additive(struct gn_past *h, const struct gn_active_faults *f, const struct gn_action *a)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 
@@ -310,66 +192,55 @@ static int note_additive(struct gn_history *h, const struct gn_active_faults *f,
 			past->end = a->at;
 	}
 	if (a->ends || kind == GN_FAULT_PARTITION)
-		return 0;
-	if (gn_grow(&h->faults, h->n_faults, &h->cap_faults, sizeof(*h->faults)))
-		return -ENOMEM;
-	h->faults[h->n_faults++] = (struct gn_past_fault){ .begin = a->at,
-							   .end = GN_NEVER,
-							   .kind = kind,
-							   .number = a->fault,
-							   .sides = a->sides,
-							   .rule = a->rule };
-	return 0;
+		return;
+	*GN_APPEND(h->faults, h->n_faults, h->cap_faults) = (struct gn_past_fault){ .begin = a->at,
+										    .end = GN_NEVER,
+										    .kind = kind,
+										    .number = a->fault,
+										    .sides = a->sides,
+										    .rule = a->rule };
 }
 
-static int apply_step(struct gn_history *h, struct gn_active_faults *f, const struct gn_action *a)
+static void apply_step(struct gn_past *h, struct gn_active_faults *f, const struct gn_action *a)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
-	const bool of_nodes = kind >= GN_FAULT_STOPPED && kind < GN_FAULT_KINDS;
+	const bool of_nodes = gn_verb_is_on_nodes(a->what),
+		   adds = kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR;
 	const char *note;
-	int r = of_nodes || kind == GN_FAULT_KINDS ? 0 : gn_active_faults_apply(f, a, &note);
 
-	if (r == -E2BIG) { /* the action had no effect in the run either */
+	if (!of_nodes && gn_active_faults_apply(f, a, &note)) { /* it had no effect in the run either */
 		gn_active_faults_revert(f, a);
-		return 0;
+		return;
 	}
-	if (!r && (kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR))
-		return note_additive(h, f, a);
-	if (!r && a->what == GN_ACTION_HEAL)
-		r = note_additive(h, f, a);
-	for (uint32_t i = 0; r >= 0 && kind != GN_FAULT_KINDS && i < gn_action_places(a); i++) {
-		const uint32_t target = gn_action_place(a, i);
-
+	if (adds || a->what == GN_ACTION_HEAL)
+		note_additive(h, f, a);
+	for (uint32_t i = 0; !adds && kind != GN_FAULT_NONE && i < gn_action_places(a); i++) {
 		if (of_nodes)
-			r = gn_active_faults_apply_node(f, a, i, &note);
-		if (r >= 0)
-			r = kind == GN_FAULT_SET ? note_delay(h, f, a, target) : note_fault(h, f, a, target);
+			gn_active_faults_apply_node(f, a, i, &note);
+		(kind == GN_FAULT_SET ? note_delay : note_fault)(h, f, a, gn_action_place(a, i));
 	}
-	return GN_MIN(r, 0);
 }
 
-static int replay(struct gn_history *h, struct steps *s)
+static void replay(struct gn_past *h, struct steps *s)
 {
-	struct gn_active_faults *f = NULL;
-	int r = gn_active_faults_new(h->topology, &f);
+	struct gn_active_faults *f = gn_active_faults_new(h->topology);
 
 	if (s->n)
 		qsort(s->of, s->n, sizeof(*s->of), by_time);
-	for (size_t i = 0; !r && i < s->n && s->of[i].at != GN_NEVER; i++) {
+	for (size_t i = 0; i < s->n && s->of[i].at != GN_NEVER; i++) {
 		struct gn_action a = *s->of[i].action;
 
 		a.at = s->of[i].at;
 		a.fault = s->of[i].fault;
-		r = apply_step(h, f, &a);
+		apply_step(h, f, &a);
 	}
 	gn_active_faults_free(f);
-	return r;
 }
 
-int gn_history_load(const char *directory, sqlite3 *db, struct gn_history *ret, struct gn_err *err)
+int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct gn_err *err)
 {
-	GN_CLEANUP(steps_done) struct steps steps = { 0 };
-	int r = gn_history_topology(directory, gn_run_meta_int(db, "links", 0) > 0, &ret->topology, err);
+	GN_CLEANUP(steps_done) struct steps steps = { .history = ret };
+	int r = gn_past_topology(directory, gn_run_meta_int(db, "links", 0) > 0, &ret->topology, err);
 
 	if (r)
 		return r;
@@ -377,21 +248,25 @@ int gn_history_load(const char *directory, sqlite3 *db, struct gn_history *ret, 
 		ret->topology = gn_topology_free(ret->topology);
 		return gn_fail(err, -EINVAL, "%s/topology.yaml does not belong to this run", directory);
 	}
-	r = ret->topology->ideal ? 0 : gn_paths_init(&ret->ways, ret->topology);
+	if (!ret->topology->ideal)
+		gn_paths_init(&ret->ways, ret->topology);
+	add_steps(&steps, ret->topology->actions, ret->topology->n_actions);
+	r = resolve_step_times(&steps, db, err);
 	if (!r)
-		r = add_steps(&steps, ret->topology->actions, ret->topology->n_actions);
+		r = gn_run_manual_entries(db, add_manual_entry, &steps, err);
+	GN_EACH_ROW (q, db,
+		     "SELECT t_ns, entry, coalesce(text, ''), nodes FROM choice"
+		     " WHERE t_ns >= 0 AND nodes IS NOT NULL ORDER BY rowid",
+		     GN_NO_ARGS, r, err)
+		add_choice(ret, &steps, q);
 	if (!r)
-		r = resolve_step_times(&steps, db, err);
-	if (!r)
-		r = add_interactive_actions(ret, &steps, db, err);
-	if (!r)
-		r = add_choices(ret, &steps, db, err);
-	return r ? r : replay(ret, &steps);
+		replay(ret, &steps);
+	return r;
 }
 
 /* ---- queries ---- */
 
-static gn_dur delay_at(const struct gn_history *h, uint32_t direction, gn_time t)
+static gn_dur delay_at(const struct gn_past *h, uint32_t direction, gn_time t)
 {
 	const struct gn_topology *topology = h->topology;
 
@@ -403,18 +278,19 @@ static gn_dur delay_at(const struct gn_history *h, uint32_t direction, gn_time t
 }
 
 /* Return the delay that replaced those of the links from @from to @to at the time @t, or NULL. */
-static const struct gn_pair_shape *pair_delay_at(const struct gn_history *h, uint32_t from, uint32_t to,
+static const struct gn_pair_shape *pair_delay_at(const struct gn_past *h, uint32_t from, uint32_t to,
 						 gn_time t)
 {
 	const struct gn_pair_shape *latest = NULL;
 
 	for (const struct gn_past_fault *f = h->faults; f < h->faults + h->n_faults && f->begin <= t; f++)
-		if (f->rule && f->rule->sets_delay && t < f->end && gn_pair_rule_applies(f->rule, from, to))
+		if (gn_pair_rule_replaces_delay(f->rule) && t < f->end &&
+		    gn_pair_rule_applies(f->rule, from, to))
 			latest = &f->rule->shape;
 	return latest;
 }
 
-void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time sent, struct gn_past_path *ret)
+void gn_past_find_path(struct gn_past *h, uint32_t from, uint32_t to, gn_time sent, struct gn_past_path *ret)
 {
 	ret->n = 0;
 	ret->delay = ret->slowest_delay = 0;
@@ -423,8 +299,8 @@ void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time s
 		return;
 	if (gn_is_pairwise(h->topology))
 		ret->delay = ret->slowest_delay = delay_at(h, gn_pair_index(h->topology, from, to), sent);
-	else if (gn_paths_trace(&h->ways, from, to, ret->directions, GN_ARRAY_LEN(ret->directions), &ret->n))
-		ret->n = 0;
+	else
+		ret->n = gn_paths_trace(&h->ways, from, to, ret->directions, GN_ARRAY_LEN(ret->directions));
 	const struct gn_pair_shape *pair = pair_delay_at(h, from, to, sent);
 
 	if (pair)
@@ -443,33 +319,17 @@ void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time s
 static bool obstructs(const struct gn_past_fault *f, uint32_t from, uint32_t to,
 		      const struct gn_past_path *path)
 {
-	switch (f->kind) {
-	case GN_FAULT_PARTITION:
-	case GN_FAULT_CUT:
-		return gn_is_blocked(&f->sides->reach, from, to);
-	case GN_FAULT_DOWN:
-		for (uint32_t i = 0; i < path->n; i++)
-			if (path->directions[i] / 2 == f->target)
-				return true;
-		return false;
-	case GN_FAULT_STOPPED:
-	case GN_FAULT_PAUSE:
+	for (uint32_t i = 0; f->kind == GN_FAULT_DOWN && i < path->n; i++)
+		if (path->directions[i] / 2 == f->target)
+			return true;
+	if (f->kind == GN_FAULT_STOPPED || f->kind == GN_FAULT_PAUSE)
 		return f->target == from || f->target == to;
-	case GN_FAULT_SET:
-	case GN_FAULT_PAIR:
-	case GN_FAULT_CPU:
-	case GN_FAULT_MEMORY:
-	case GN_FAULT_CLOCK:
-	case GN_FAULT_DISK:
-	case GN_FAULT_KINDS:
-		break;
-	}
-	return false;
+	return f->sides && gn_is_blocked(&f->sides->reach, from, to);
 }
 
-const struct gn_past_fault *gn_history_longest_fault(const struct gn_history *h, uint32_t from, uint32_t to,
-						     const struct gn_past_path *path, gn_time begin,
-						     gn_time end, gn_dur *ret_duration)
+const struct gn_past_fault *gn_past_longest_fault(const struct gn_past *h, uint32_t from, uint32_t to,
+						  const struct gn_past_path *path, gn_time begin, gn_time end,
+						  gn_dur *ret_duration)
 {
 	const struct gn_past_fault *longest = NULL;
 

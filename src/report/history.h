@@ -7,7 +7,7 @@
 #include <sqlite3.h>
 
 #include "topo/schedule/active_faults.h"
-#include "topo/routing/paths.h"
+#include "topo/paths.h"
 #include "util/arena.h"
 
 /* A fault that was in effect from @begin to @end, in ns since the start of the run. */
@@ -19,7 +19,7 @@ struct gn_past_fault {
 	const struct gn_pair_rule *rule; /* for settings between hosts that have no link */
 };
 
-struct gn_history {
+struct gn_past {
 	struct gn_topology *topology; /* NULL if the topology file could not be reloaded */
 	struct gn_paths ways;
 	struct gn_delay_change { /* a change of a link direction's delay; sorted by time */
@@ -37,15 +37,15 @@ struct gn_history {
 };
 
 /**
- * gn_history_load() - reconstruct when faults were in effect and when link delays changed during a
+ * gn_past_load() - reconstruct when faults were in effect and when link delays changed during a
  * finished run.
  * @directory: the run's result directory; @db is its open database.
- * @ret: must be zeroed. Release it with gn_history_done(), even after a failure.
+ * @ret: must be zeroed. Release it with gn_past_done(), even after a failure.
  *
  * Return: 0, -EINVAL if the topology file or a file that it refers to is missing, or -ENOMEM.
  */
-int gn_history_load(const char *directory, sqlite3 *db, struct gn_history *ret, struct gn_err *err);
-void gn_history_done(struct gn_history *h);
+int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct gn_err *err);
+void gn_past_done(struct gn_past *h);
 
 /* The path of a datagram from one node to another. */
 struct gn_past_path {
@@ -60,20 +60,19 @@ struct gn_past_path {
 
 /* Find the path of a datagram that node @from sent to node @to at the time @sent, in ns since the start of
  * the run. */
-void gn_history_path(struct gn_history *h, uint32_t from, uint32_t to, gn_time sent,
-		     struct gn_past_path *ret);
+void gn_past_find_path(struct gn_past *h, uint32_t from, uint32_t to, gn_time sent, struct gn_past_path *ret);
 
 /*
  * Find the injected fault that blocked communication between the nodes @from and @to for the longest time
  * between @begin and @end, by separating the nodes or stopping one of them. @path is the route between the
  * nodes. Store that time in *@ret_duration and return the fault, or return NULL if there was none.
  */
-const struct gn_past_fault *gn_history_longest_fault(const struct gn_history *h, uint32_t from, uint32_t to,
-						     const struct gn_past_path *path, gn_time begin,
-						     gn_time end, gn_dur *ret_duration);
+const struct gn_past_fault *gn_past_longest_fault(const struct gn_past *h, uint32_t from, uint32_t to,
+						  const struct gn_past_path *path, gn_time begin, gn_time end,
+						  gn_dur *ret_duration);
 
 /* Load the topology of the finished run stored in @directory, without its gossip protocol settings. For
  * @live, see struct gn_load_options. Free *@ret with gn_topology_free(). Return: 0 or -Exxx. */
-int gn_history_topology(const char *directory, bool live, struct gn_topology **ret, struct gn_err *err);
+int gn_past_topology(const char *directory, bool live, struct gn_topology **ret, struct gn_err *err);
 
 #endif

@@ -5,17 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/messages.h"
-#include "store/reader.h"
-#include "store/service/derive.h"
-#include "util/text.h"
+#include "config/verbs.h"
 #include "report/headline.h"
-#include "report/html_requests.h"
 #include "report/html_timeline.h"
-#include "report/json_rows.h"
+#include "report/json.h"
 #include "report/machines.h"
 #include "report/paths.h"
 #include "report/streams.h"
+#include "store/actions.h"
+#include "store/messages.h"
+#include "store/reader.h"
+#include "store/service/derive.h"
+#include "util/arena.h"
+#include "util/text.h"
 
 /* Size limits for the data of a finished run. The JSON field `left_out` reports what exceeded them. */
 #define ARRIVALS_MAX "40000"
@@ -57,7 +59,7 @@ static const struct growing {
 	{ "arrival", "event, node, t_ns, via, sent_ns, hop",
 	  "first = 1 AND event IN (SELECT id FROM temp.page_event WHERE detailed)" },
 	{ "forgotten", "event, t_ns, nodes", "1" },
-	{ "action", "t_ns, what, target, detail", "1" },
+	{ "action", "t_ns, what, target, detail, " GN_ACTION_OUTCOME_SQL " AS outcome", "1" },
 	{ "belief", "observer, subject, t_ns, state", "subject IN " SUBJECTS },
 	{ "presence", "node, t_ns, state, part", "1" },
 	{ "output", "node, t_ns, stream, line", "rowid IN temp.page_output" },
@@ -100,6 +102,7 @@ static const struct whole {
 	{ ONCE, "container", "SELECT * FROM container WHERE node IN temp.page_node" },
 	{ ONCE, "parameter", "SELECT key, value, written FROM parameter" },
 	{ ALWAYS, "event", "SELECT id, node, t_ns, label, size FROM event" },
+	{ ALWAYS, "mark", "SELECT * FROM mark ORDER BY id" },
 	{ ALWAYS, "fault", "SELECT * FROM fault ORDER BY t_ns, id" },
 	{ COSTLY, "client", "SELECT * FROM client JOIN temp.page_client USING (id)" },
 	{ COSTLY, "spread",
@@ -151,44 +154,61 @@ struct data {
 
 /* The table "link" has a column for every link parameter. Write only the columns that are nonzero for some
  * link. */
-static int links(struct data *d, struct gn_err *err)
+static int write_links(struct data *d, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	sqlite3_str *text = sqlite3_str_new(d->db);
-	int r = gn_run_query(d->db, "SELECT * FROM link", &q, err);
+	struct gn_string text;
+	int r = 0;
 
-	sqlite3_str_appendall(text, "SELECT id");
-	for (int i = 1; !r && i < sqlite3_column_count(q); i++) {
-		bool used = false;
+	fputs("SELECT id", gn_string_begin(&text));
+	GN_EACH_ROW (q, d->db,
+		     "SELECT replace(name, '\"', '\"\"') FROM pragma_table_info('link') WHERE cid > 0",
+		     GN_NO_ARGS, r, err) {
+		const char *column = gn_db_text(q, 0);
+		GN_CLEANUP(gn_free_p) char *used = gn_format("SELECT 1 FROM link WHERE +\"%s\" <> 0", column);
 
-		while (!used && sqlite3_step(q) == SQLITE_ROW)
-			used = sqlite3_column_type(q, i) == SQLITE_TEXT || sqlite3_column_double(q, i) != 0;
-		sqlite3_reset(q);
-		if (used)
-			sqlite3_str_appendf(text, ", \"%w\"", sqlite3_column_name(q, i));
+		if (gn_db_number(d->db, used, GN_NO_ARGS))
+			fprintf(text.f, ", \"%s\"", column);
 	}
-	sqlite3_str_appendall(text, " FROM link WHERE src IN temp.page_node AND dst IN temp.page_node");
-	char *query = sqlite3_str_finish(text);
+	fputs(" FROM link WHERE src IN temp.page_node AND dst IN temp.page_node", text.f);
+	GN_CLEANUP(gn_free_p) char *query = gn_string_finish(&text);
 
-	if (!r)
-		r = query ? gn_json_query(&d->j, "link", d->db, query, err)
-			  : gn_fail(err, -ENOMEM, "out of memory");
-	sqlite3_free(query);
-	return r;
+	return r ? r : gn_json_query(&d->j, "link", d->db, query, err);
+}
+
+/* Describe the verbs of the actions and of the controls. */
+static void write_verbs(struct gn_json *j)
+{
+	gn_json_open_table(j, "verb", "name summary example needs lasts inverse state");
+	for (enum gn_action_what what = 0; what < GN_N_VERBS; what++) {
+		const struct gn_verb *v = &gn_verbs[what];
+
+		gn_json_open(j, NULL, '[');
+		gn_json_text(j, NULL, v->name);
+		gn_json_text(j, NULL, v->summary);
+		gn_json_text(j, NULL, v->preset ? v->preset : v->example);
+		gn_json_text(j, NULL,
+			     v->targets == GN_ACTS_ON_PROGRAMS ? "program"
+			     : gn_verb_needs_process(what)     ? "process"
+							       : NULL);
+		gn_json_bool(j, NULL, v->kind != GN_FAULT_NONE);
+		gn_json_text(j, NULL,
+			     gn_has_word(v->accepts, "for") && v->inverse != what ? gn_action_name(v->inverse)
+										  : NULL);
+		gn_json_text(j, NULL, v->state);
+		gn_json_close(j, ']');
+	}
+	gn_json_close_table(j);
 }
 
 /* ---- incremental updates ---- */
 
-/* Get the highest row ID of the table @name. */
-static int last_row(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
+/* Return the highest row ID of the table @name, which has the cursor @i, but at least the cursor. */
+static int64_t last_row(const struct data *d, size_t i, const char *name)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	GN_CLEANUP(gn_free_p) char *text = gn_format("SELECT max(rowid) FROM %s", name);
-	int r = text ? gn_run_query(db, text, &q, err) : gn_fail(err, -ENOMEM, "out of memory");
+	const int64_t last = gn_db_number(d->db, text, GN_NO_ARGS);
 
-	if (!r && sqlite3_step(q) == SQLITE_ROW)
-		*ret = sqlite3_column_int64(q, 0);
-	return r;
+	return GN_MAX(last, d->after[i]);
 }
 
 static int read_after(struct data *d, struct gn_err *err)
@@ -207,43 +227,32 @@ static int read_after(struct data *d, struct gn_err *err)
 	return 0;
 }
 
-static int growing_table(struct data *d, size_t i, struct gn_err *err)
+static int write_growing(struct data *d, size_t i, struct gn_err *err)
 {
 	const struct growing *g = &growing[i];
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	GN_CLEANUP(gn_free_p)
 	char *text = gn_format("SELECT %s FROM %s WHERE rowid > ?1 AND rowid <= ?2 AND %s", g->columns,
 			       g->table, d->o->live ? (i ? "1" : "first = 1") : g->filter);
-	int r = last_row(d->db, g->table, &d->until[i], err);
 
-	d->until[i] = GN_MAX(d->until[i], d->after[i]);
+	d->until[i] = last_row(d, i, g->table);
 	if (d->o->live && d->until[i] - d->after[i] > CHUNK)
 		d->until[i] = d->after[i] + CHUNK;
-	if (!r)
-		r = text ? gn_run_query(d->db, text, &q, err) : gn_fail(err, -ENOMEM, "out of memory");
-	if (r)
-		return r;
-	sqlite3_bind_int64(q, 1, d->after[i]);
-	sqlite3_bind_int64(q, 2, d->until[i]);
-	return gn_json_rows(&d->j, g->table, d->db, q, err);
+	return gn_json_select(&d->j, g->table, d->db, text,
+			      GN_ROW(gn_integer(d->after[i]), gn_integer(d->until[i])), err);
 }
 
-static int condensed_table(struct data *d, size_t i, struct gn_err *err)
+static int write_condensed(struct data *d, size_t i, struct gn_err *err)
 {
 	const struct condensed *c = &condensed[i - N_GROWING];
 
 	d->until[i] = d->after[i];
 	if (c->costly && d->brief)
 		return 0;
-	const int r = last_row(d->db, c->table, &d->until[i], err);
-
-	d->until[i] = GN_MAX(d->until[i], d->after[i]);
-	const struct gn_html_rows rows = { d->db, d->after[i], d->until[i], d->o->live };
-
-	return r ? r : c->write(&rows, &d->j, err);
+	d->until[i] = last_row(d, i, c->table);
+	return c->write(&(struct gn_html_rows){ d->db, d->after[i], d->until[i], d->o->live }, &d->j, err);
 }
 
-static void next(struct data *d)
+static void write_cursor(struct data *d)
 {
 	char text[N_CURSORS * 21 + 1];
 	size_t n = 0;
@@ -255,71 +264,45 @@ static void next(struct data *d)
 
 /* ---- counters: a row for each node, link or machine, a column for each key ---- */
 
-struct keys {
-	char **of;
-	size_t n, cap;
-};
-
-static void keys_done(struct keys *k)
+static void open_counters(struct gn_json *j, const char *name, const char *first, const char *const *keys,
+			  size_t n)
 {
-	for (size_t i = 0; i < k->n; i++)
-		free(k->of[i]);
-	free(k->of);
-}
-
-static int read_keys(sqlite3 *db, const char *name, struct keys *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	GN_CLEANUP(gn_free_p) char *text = gn_format("SELECT DISTINCT key FROM %s ORDER BY key", name);
-	int step, r = text ? gn_run_query(db, text, &q, err) : gn_fail(err, -ENOMEM, "out of memory");
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&ret->of, ret->n, &ret->cap, sizeof(*ret->of)) < 0 ||
-		    !(ret->of[ret->n] = gn_strdup((const char *)sqlite3_column_text(q, 0))))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->n++;
-	}
-	return gn_run_end(db, step, err);
-}
-
-static void columns(struct gn_json *j, const char *first, const char *const *keys, size_t n)
-{
+	gn_json_open(j, name, '{');
 	gn_json_open(j, "columns", '[');
 	gn_json_text(j, NULL, first);
 	for (size_t i = 0; i < n; i++)
 		gn_json_text(j, NULL, keys[i]);
 	gn_json_close(j, ']');
+	gn_json_open(j, "rows", '[');
 }
 
 /* Pivot the table @name, which has the columns @of, key and value. */
-static int counters(struct data *d, const char *name, const char *of, const char *which, struct gn_err *err)
+static int write_counters(struct data *d, const char *name, const char *of, const char *which,
+			  struct gn_err *err)
 {
-	GN_CLEANUP(keys_done) struct keys keys = { 0 };
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	GN_CLEANUP(gn_free_p) char *distinct = gn_format("SELECT DISTINCT key FROM %s ORDER BY key", name);
 	GN_CLEANUP(gn_free_p)
 	char *text = gn_format("SELECT %s, key, value FROM %s WHERE %s ORDER BY 1, 2", of, name, which);
-	int step = SQLITE_ROW, r = read_keys(d->db, name, &keys, err);
+	GN_CLEANUP(gn_arena_done) struct gn_arena texts = { 0 };
+	GN_CLEANUP(gn_free_p) const char **keys = NULL;
+	size_t n = 0, cap = 0;
+	int r = 0;
 
-	if (!r)
-		r = text ? gn_run_query(d->db, text, &q, err) : gn_fail(err, -ENOMEM, "out of memory");
-	if (r)
-		return r;
-	gn_json_open(&d->j, name, '{');
-	columns(&d->j, of, (const char *const *)keys.of, keys.n);
-	gn_json_open(&d->j, "rows", '[');
-	step = sqlite3_step(q);
-	while (step == SQLITE_ROW) {
+	GN_EACH_ROW (key, d->db, distinct, GN_NO_ARGS, r, err)
+		*GN_APPEND(keys, n, cap) = gn_arena_format(&texts, "%s", gn_db_string(key, 0));
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = gn_db_first(d->db, text, GN_NO_ARGS, &r, err);
+
+	open_counters(&d->j, name, of, keys, n);
+	for (bool more = gn_db_next(q, &r, err); more;) {
 		const int64_t id = sqlite3_column_int64(q, 0);
 
 		gn_json_open(&d->j, NULL, '[');
 		gn_json_integer(&d->j, NULL, id);
-		for (size_t i = 0; i < keys.n; i++) {
-			if (step == SQLITE_ROW && sqlite3_column_int64(q, 0) == id &&
-			    !strcmp((const char *)sqlite3_column_text(q, 1), keys.of[i])) {
+		for (size_t i = 0; i < n; i++) {
+			if (more && sqlite3_column_int64(q, 0) == id &&
+			    !strcmp(gn_db_string(q, 1), keys[i])) {
 				gn_json_column(&d->j, NULL, q, 2);
-				step = sqlite3_step(q);
+				more = gn_db_next(q, &r, err);
 			} else {
 				gn_json_null(&d->j, NULL);
 			}
@@ -327,25 +310,20 @@ static int counters(struct data *d, const char *name, const char *of, const char
 		gn_json_close(&d->j, ']');
 	}
 	gn_json_close_table(&d->j);
-	return gn_run_end(d->db, step, err);
+	return r;
 }
 
 /* Write the counters polled from a running network in the same format. */
-static void polled_counters(struct gn_json *j, const struct gn_html_counters *c)
+static void write_polled_counters(struct gn_json *j, const struct gn_html_counters *c)
 {
-	gn_json_open(j, "node_stat", '{');
-	columns(j, "node", c->keys, c->n_keys);
-	gn_json_open(j, "rows", '[');
+	open_counters(j, "node_stat", "node", c->keys, c->n_keys);
 	for (size_t i = 0; i < c->n; i++) {
 		gn_json_open(j, NULL, '[');
 		gn_json_integer(j, NULL, c->nodes[i]);
 		for (size_t k = 0; k < c->n_keys; k++) {
 			const int64_t known = c->values[i * c->n_keys + k];
 
-			if (known < 0)
-				gn_json_null(j, NULL);
-			else
-				gn_json_integer(j, NULL, known);
+			gn_json_value(j, NULL, known < 0 ? GN_NULL : gn_integer(known));
 		}
 		gn_json_close(j, ']');
 	}
@@ -354,49 +332,42 @@ static void polled_counters(struct gn_json *j, const struct gn_html_counters *c)
 
 /* ---- the complete object ---- */
 
-static int meta(struct data *d, struct gn_err *err)
+static int write_meta(struct data *d, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(d->db, "SELECT key, value FROM meta", &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
 	gn_json_open(&d->j, "meta", '{');
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		gn_json_column(&d->j, (const char *)sqlite3_column_text(q, 0), q, 1);
+	GN_EACH_ROW (q, d->db, "SELECT key, value FROM meta", GN_NO_ARGS, r, err)
+		gn_json_column(&d->j, gn_db_text(q, 0), q, 1);
 	gn_json_close(&d->j, '}');
-	return gn_run_end(d->db, step, err);
+	return r;
 }
 
 /* Write the topology file of the run. A missing file is not an error. */
-static void topology(struct data *d)
+static void write_topology(struct data *d)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/topology.yaml", d->o->directory);
 	GN_CLEANUP(gn_free_p) char *text = NULL;
-	GN_CLEANUP(gn_fclose_p) FILE *f = path ? fopen(path, "re") : NULL;
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
 	size_t n;
 
 	if (f && gn_text_slurp(f, TOPOLOGY_MAX, &text, &n) == 0) {
-		GN_CLEANUP(gn_free_p) char *copy = strndup(text, n);
+		GN_CLEANUP(gn_free_p) char *copy = gn_strndup(text, n);
 
 		gn_json_text(&d->j, "topology", copy);
 	}
 }
 
-static int omissions(struct data *d, const char *first, struct gn_err *err)
+static int write_omissions(struct data *d, const char *first, struct gn_err *err)
 {
 	int r = 0;
 
 	gn_json_open(&d->j, "left_out", '[');
 	if (first)
 		gn_json_text(&d->j, NULL, first);
-	for (size_t i = 0; !r && !d->o->live && i < GN_ARRAY_LEN(left_out); i++) {
-		GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-		r = gn_run_query(d->db, left_out[i], &q, err);
-		if (!r && sqlite3_step(q) == SQLITE_ROW)
-			gn_json_text(&d->j, NULL, (const char *)sqlite3_column_text(q, 0));
-	}
+	for (size_t i = 0; !d->o->live && i < GN_ARRAY_LEN(left_out); i++)
+		GN_EACH_ROW (q, d->db, left_out[i], GN_NO_ARGS, r, err)
+			gn_json_text(&d->j, NULL, gn_db_text(q, 0));
 	if (!r && !d->o->live)
 		r = gn_html_timeline_omissions(d->db, &d->j, err);
 	gn_json_close(&d->j, ']');
@@ -404,12 +375,12 @@ static int omissions(struct data *d, const char *first, struct gn_err *err)
 }
 
 /* Write the headline, the results of the service, the paths of the events and the notes on omitted data. */
-static int analysis(struct data *d, struct gn_err *err)
+static int write_analysis(struct data *d, struct gn_err *err)
 {
-	GN_CLEANUP(gn_history_done) struct gn_history history = { 0 };
+	GN_CLEANUP(gn_past_done) struct gn_past history = { 0 };
 	GN_CLEANUP(gn_free_p) char *unknown = NULL;
 	struct gn_err history_err;
-	int r = gn_history_load(d->o->directory, d->db, &history, &history_err);
+	int r = gn_past_load(d->o->directory, d->db, &history, &history_err);
 
 	if (r == -ENOMEM)
 		return gn_fail(err, r, "out of memory");
@@ -423,10 +394,10 @@ static int analysis(struct data *d, struct gn_err *err)
 		r = gn_paths_write(d->db, &history, PATHS_MAX, &d->j, err);
 	if (!r && gn_run_has_streams(d->db))
 		r = gn_streams_write(d->db, &d->j, err);
-	return r ? r : omissions(d, unknown, err);
+	return r ? r : write_omissions(d, unknown, err);
 }
 
-static int parts(struct data *d, struct gn_err *err)
+static int write_parts(struct data *d, struct gn_err *err)
 {
 	const bool first = !d->o->after;
 	int64_t observed = d->o->t_ns;
@@ -434,26 +405,28 @@ static int parts(struct data *d, struct gn_err *err)
 
 	gn_json_integer(&d->j, "t_ns", observed);
 	if (!r)
-		r = meta(d, err);
+		r = write_meta(d, err);
 	if (!r && !d->brief)
-		r = analysis(d, err);
+		r = write_analysis(d, err);
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(whole); i++)
 		if (whole[i].when == ALWAYS || (whole[i].when == ONCE ? first : !d->brief))
 			r = gn_json_query(&d->j, whole[i].name, d->db, whole[i].query, err);
 	for (size_t i = 0; !r && i < N_CURSORS; i++)
-		r = i < N_GROWING ? growing_table(d, i, err) : condensed_table(d, i, err);
+		r = i < N_GROWING ? write_growing(d, i, err) : write_condensed(d, i, err);
 	if (!r && d->o->counters)
-		polled_counters(&d->j, d->o->counters);
+		write_polled_counters(&d->j, d->o->counters);
 	else if (!r && !d->brief)
-		r = counters(d, "node_stat", "node", "node IN temp.page_node", err);
+		r = write_counters(d, "node_stat", "node", "node IN temp.page_node", err);
 	if (!r && !d->brief)
-		r = counters(d, "link_stat", "link", "1", err);
+		r = write_counters(d, "link_stat", "link", "1", err);
 	if (!r && !d->brief)
-		r = counters(d, "machine_stat", "machine", "1", err);
+		r = write_counters(d, "machine_stat", "machine", "1", err);
 	if (!r && first)
-		r = links(d, err);
-	if (!r && first)
-		topology(d);
+		r = write_links(d, err);
+	if (!r && first) {
+		write_verbs(&d->j);
+		write_topology(d);
+	}
 	return r;
 }
 
@@ -480,8 +453,8 @@ int gn_html_write_data(sqlite3 *db, const struct gn_html_options *o, FILE *f, st
 	gn_json_bool(&d.j, "live", o->live);
 	if (o->live)
 		gn_json_integer(&d.j, "wait_ms", o->wait_ms);
-	r = parts(&d, err);
-	next(&d);
+	r = write_parts(&d, err);
+	write_cursor(&d);
 	gn_json_close(&d.j, '}');
 	sqlite3_exec(db, "COMMIT", NULL, NULL, NULL);
 	return r;

@@ -12,10 +12,9 @@
 static int write_report(const void *directory, FILE *f, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", (const char *)directory);
 	const struct gn_html_options o = { .directory = directory };
 	char name[256];
-	int r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_result_open(directory, &db, err);
 
 	if (r)
 		return r;
@@ -42,11 +41,11 @@ int gn_html_report_save(const char *directory, const char *out, struct gn_err *e
 static bool make_report(const struct gn_result_dir *f)
 {
 	GN_CLEANUP(gn_free_p) char *out = gn_format("%s/report.html", f->path);
-	struct gn_err report_err = { "out of memory" };
+	struct gn_err report_err;
 
-	if (out && !access(out, F_OK)) /* restored from the cache */
+	if (!access(out, F_OK)) /* restored from the cache */
 		return true;
-	const int r = out ? gn_html_report_save(f->path, out, &report_err) : -ENOMEM;
+	const int r = gn_html_report_save(f->path, out, &report_err);
 
 	if (r)
 		gn_log(r == -ENOTSUP ? GN_LOG_DEBUG : GN_LOG_WARNING, "cannot write the HTML report: %s",
@@ -59,11 +58,11 @@ int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options
 {
 	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", f->path);
 	const bool has_report = !wanted->no_report && make_report(f);
-	int r = db ? 0 : gn_fail(err, -ENOMEM, "out of memory");
 
-	if (r || wanted->quiet)
-		return r;
-	r = gn_summary_print(db, stdout, err);
+	if (wanted->quiet)
+		return 0;
+	const int r = gn_summary_print(db, stdout, err);
+
 	if (!r && has_report)
 		printf("report: %s/report.html\n", f->shown);
 	if (!r)

@@ -1,8 +1,217 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/html_timeline.h"
 
-#include "report/json_rows.h"
+#include <math.h>
+#include <string.h>
+
+#include "report/json.h"
+#include "store/reader.h"
 #include "store/service/derive.h"
+
+/* A bucket is 100 ms wide times a power of two. A run in progress starts with wider buckets, because the
+ * browser keeps the rows of all responses. */
+#define FINEST_BUCKET	   (100 * GN_MSEC / 64)
+#define FINEST_LIVE_BUCKET (100 * GN_MSEC)
+#define WIDEST_BUCKET	   (FINEST_BUCKET << 32)
+
+enum {
+	LATENCY_ROWS = 60000,
+	FAILURE_ROWS = 20000,
+	BINS_PER_OCTAVE = 32, /* latencies in one bin differ by at most 2.2 % */
+	DETAILS_MAX = 2000,   /* further failures keep only their outcome */
+	CAUSES_MAX = DETAILS_MAX + 100,
+	CAUSE_SLOTS = 2 * CAUSES_MAX,
+};
+
+/* Requests of one client that were sent in the same bucket of time and had a similar result. */
+struct cell {
+	int64_t bucket, first, last; /* @first and @last are send times */
+	int64_t slowest, requests;
+	int32_t client, target;
+	int32_t kind; /* the bin of the latency, or the slot of the cause */
+};
+
+struct histogram {
+	struct cell *cells;
+	size_t n, cap;
+	size_t limit;  /* buckets are widened until there are no more cells than this */
+	size_t merged; /* number of cells after the last merge */
+	int64_t width;
+};
+
+struct cause {
+	char *outcome, *detail;
+};
+
+struct requests {
+	struct histogram latency, failure;
+	struct cause *causes; /* a hash table of CAUSE_SLOTS entries with linear probing */
+	size_t n_causes;
+};
+
+static void requests_done(struct requests *r)
+{
+	for (size_t i = 0; r->causes && i < CAUSE_SLOTS; i++) {
+		free(r->causes[i].outcome);
+		free(r->causes[i].detail);
+	}
+	free(r->causes);
+	free(r->latency.cells);
+	free(r->failure.cells);
+}
+
+/* ---- histograms ---- */
+
+static int by_key(const void *a, const void *b)
+{
+	const struct cell *x = a, *y = b;
+
+	if (x->bucket != y->bucket)
+		return x->bucket < y->bucket ? -1 : 1;
+	if (x->client != y->client)
+		return x->client < y->client ? -1 : 1;
+	if (x->kind != y->kind)
+		return x->kind < y->kind ? -1 : 1;
+	return (x->target > y->target) - (x->target < y->target);
+}
+
+static void merge_equal_cells(struct histogram *h)
+{
+	size_t n = 0;
+
+	if (h->n)
+		qsort(h->cells, h->n, sizeof(*h->cells), by_key);
+	for (size_t i = 0; i < h->n; i++) {
+		const struct cell *next = &h->cells[i];
+
+		if (!n || by_key(&h->cells[n - 1], next)) {
+			h->cells[n++] = *next;
+			continue;
+		}
+		struct cell *c = &h->cells[n - 1];
+
+		c->first = GN_MIN(c->first, next->first);
+		c->last = GN_MAX(c->last, next->last);
+		c->slowest = GN_MAX(c->slowest, next->slowest);
+		c->requests += next->requests;
+	}
+	h->merged = h->n = n;
+}
+
+static void condense(struct histogram *h)
+{
+	merge_equal_cells(h);
+	while (h->n > h->limit && h->cells[h->n - 1].bucket > 0 && h->width < (int64_t)WIDEST_BUCKET) {
+		h->width *= 2;
+		for (size_t i = 0; i < h->n; i++)
+			h->cells[i].bucket /= 2;
+		merge_equal_cells(h);
+	}
+}
+
+static void add_cell(struct histogram *h, struct cell c)
+{
+	if (h->n >= h->merged + GN_MAX(h->limit, h->merged))
+		condense(h);
+	c.bucket = GN_MAX(c.first, 0) / h->width;
+	*GN_APPEND(h->cells, h->n, h->cap) = c;
+}
+
+/* ---- causes of failures ---- */
+
+/* Return the slot that holds the cause, or the free slot where it belongs. */
+static struct cause *slot_of(const struct requests *r, const char *outcome, const char *detail)
+{
+	const uint64_t hash = gn_hash_bytes(GN_HASH_START, outcome, strlen(outcome));
+
+	for (size_t i = gn_hash_bytes(hash, detail, strlen(detail)) % CAUSE_SLOTS;;
+	     i = (i + 1) % CAUSE_SLOTS) {
+		struct cause *c = &r->causes[i];
+
+		if (!c->outcome || (!strcmp(c->outcome, outcome) && !strcmp(c->detail, detail)))
+			return c;
+	}
+}
+
+/* Return the slot number of a cause. */
+static int intern_cause(struct requests *r, const char *outcome, const char *detail)
+{
+	if (!r->causes)
+		r->causes = gn_alloc(CAUSE_SLOTS, sizeof(*r->causes));
+	struct cause *c = slot_of(r, outcome, detail);
+
+	if (!c->outcome && r->n_causes >= DETAILS_MAX)
+		c = slot_of(r, outcome, detail = "(omitted; see the table request in run.db)");
+	if (!c->outcome && r->n_causes >= CAUSES_MAX)
+		c = slot_of(r, outcome = "error", detail);
+	if (!c->outcome) {
+		*c = (struct cause){ gn_strdup(outcome), gn_strdup(detail) };
+		r->n_causes++;
+	}
+	return (int)(c - r->causes);
+}
+
+/* ---- reading and writing ---- */
+
+static void add_request(struct requests *r, sqlite3_stmt *q)
+{
+	const int64_t t = sqlite3_column_int64(q, 0);
+	const char *outcome = gn_db_string(q, 2);
+	struct cell c = { .first = t, .last = t, .slowest = sqlite3_column_int64(q, 1), .requests = 1 };
+
+	if (!strcmp(outcome, "ok")) {
+		c.client = sqlite3_column_int(q, 3);
+		c.kind = (int32_t)(BINS_PER_OCTAVE * log2((double)GN_MAX(c.slowest, 1)));
+		add_cell(&r->latency, c);
+	} else if (strcmp(outcome, "unfinished")) {
+		c.client = sqlite3_column_int(q, 4);
+		c.target = sqlite3_column_int(q, 5);
+		c.kind = intern_cause(r, outcome, gn_db_string(q, 6));
+		add_cell(&r->failure, c);
+	}
+}
+
+static void write_latencies(const struct histogram *h, struct gn_json *j)
+{
+	gn_json_integer(j, "latency_bucket_ns", h->width);
+	gn_json_open_table(j, "latency", "client t_ns latency_ns requests");
+	for (const struct cell *c = h->cells; h->n && c < h->cells + h->n; c++)
+		gn_json_row(j, GN_ROW(gn_integer(c->client), gn_integer(c->first), gn_integer(c->slowest),
+				      gn_integer(c->requests)));
+	gn_json_close_table(j);
+}
+
+static void write_failures(const struct histogram *h, const struct cause *causes, struct gn_json *j)
+{
+	gn_json_integer(j, "failure_bucket_ns", h->width);
+	gn_json_open_table(j, "failure", "client t_ns last_ns target outcome detail requests");
+	for (const struct cell *c = h->cells; h->n && c < h->cells + h->n; c++)
+		gn_json_row(j, GN_ROW(gn_integer(c->client), gn_integer(c->first), gn_integer(c->last),
+				      c->target ? gn_integer(c->target) : GN_NULL,
+				      gn_text(causes[c->kind].outcome), gn_text(causes[c->kind].detail),
+				      gn_integer(c->requests)));
+	gn_json_close_table(j);
+}
+
+int gn_html_write_requests(const struct gn_html_rows *rows, struct gn_json *j, struct gn_err *err)
+{
+	const int64_t width = rows->live ? FINEST_LIVE_BUCKET : FINEST_BUCKET;
+	GN_CLEANUP(requests_done)
+	struct requests all = { .latency = { .limit = LATENCY_ROWS, .width = width },
+				.failure = { .limit = FAILURE_ROWS, .width = width } };
+	static const char sql[] = "SELECT t_ns, latency_ns, outcome, lane, client, target, detail"
+				  " FROM request AS r CROSS JOIN temp.page_client AS c ON c.id = r.client"
+				  " WHERE r.rowid > ?1 AND r.rowid <= ?2";
+	int r = 0;
+
+	GN_EACH_ROW (q, rows->db, sql, GN_ROW(gn_integer(rows->after), gn_integer(rows->until)), r, err)
+		add_request(&all, q);
+	condense(&all.latency);
+	condense(&all.failure);
+	write_latencies(&all.latency, j);
+	write_failures(&all.failure, all.causes, j);
+	return r;
+}
 
 #define STRING(x) #x
 #define NUMBER(x) STRING(x)
@@ -14,6 +223,8 @@
 #define LAST_LINES     "20"	 /* per program; always included */
 #define CHARACTERS_MAX "3000000" /* of output; a line counts 40 more, for its other columns */
 #define SECOND	       "1000000000"
+#define WITNESSES_MAX  "200"
+#define OPERATIONS_MAX "16" /* per witness */
 #define IN_RANGE       "rowid > ?1 AND rowid <= ?2"
 
 enum { PAIRWISE_HOSTS_MAX = 32 };
@@ -50,10 +261,9 @@ static const char make_output[] =
 
 int gn_html_timeline_prepare(sqlite3 *db, bool live, struct gn_err *err)
 {
-	if (sqlite3_exec(db, make_clients, NULL, NULL, NULL) ||
-	    (!live && sqlite3_exec(db, make_output, NULL, NULL, NULL)))
-		return gn_run_end(db, SQLITE_ERROR, err);
-	return 0;
+	const int r = gn_db_script(db, make_clients, err);
+
+	return r || live ? r : gn_db_script(db, make_output, err);
 }
 
 /* ---- tables that grow during a run ---- */
@@ -68,23 +278,19 @@ struct sampled {
 static int write_sampled(const struct sampled *s, const struct gn_html_rows *rows, struct gn_json *j,
 			 struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *scale = NULL;
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	const struct gn_row range = GN_ROW(gn_integer(rows->after), gn_integer(rows->until));
-	const bool fits = rows->until - rows->after <= ROWS;
-	int r = gn_db_select(rows->db, fits ? s->all : s->reduced, range, &q, err);
+	const struct gn_value after = gn_integer(rows->after), until = gn_integer(rows->until);
+	int r = 0;
 
-	if (!r && !fits)
-		r = gn_db_select_one(rows->db, s->buckets, range, &scale, err);
-	if (r)
-		return r;
-	if (!fits) {
+	if (rows->until - rows->after <= ROWS)
+		return gn_json_select(j, s->name, rows->db, s->all, GN_ROW(after, until), err);
+	GN_EACH_ROW (scale, rows->db, s->buckets, GN_ROW(after, until), r, err) {
 		const int64_t buckets = GN_MAX(sqlite3_column_int64(scale, 0), 1);
+		const int64_t width = GN_MAX(sqlite3_column_int64(scale, 1), 0) / buckets + 1;
 
-		sqlite3_bind_int64(q, 3, buckets);
-		sqlite3_bind_int64(q, 4, GN_MAX(sqlite3_column_int64(scale, 1), 0) / buckets + 1);
+		r = gn_json_select(j, s->name, rows->db, s->reduced,
+				   GN_ROW(after, until, gn_integer(buckets), gn_integer(width)), err);
 	}
-	return gn_json_rows(j, s->name, rows->db, q, err);
+	return r;
 }
 
 /* Select the number of buckets and the last time for a table with one series per value of @key. */
@@ -148,6 +354,36 @@ int gn_html_write_traffic(const struct gn_html_rows *rows, struct gn_json *j, st
 
 /* ---- results ---- */
 
+/* The anomalies with a witness. Those that the table consistency quotes take precedence, then the stalest. */
+#define WITNESSED                                                                                        \
+	"WITH shown AS (SELECT *, row_number() OVER (ORDER BY text NOT IN (SELECT text FROM consistency" \
+	"  WHERE text NOT NULL), staleness_ns DESC, id) AS place FROM anomaly WHERE text NOT NULL"       \
+	"  ORDER BY place LIMIT " WITNESSES_MAX ") "
+
+/* A long witness keeps the operation that shows the anomaly, and the latest others. Of a read of a set, only
+ * the number of copies of the anomaly's value matters. */
+static const char witnesses[] = WITNESSED
+	", ranked AS (SELECT a.id AS anomaly, a.value AS concerned, a.key IS NULL AND function = 'read' AS of_set,"
+	"  o.*, o.client = a.client AND a.t_ns IN (o.t_ns, o.until_ns) AS shows FROM shown AS a"
+	"  JOIN witness AS w ON w.anomaly = a.id CROSS JOIN operation AS o ON o.rowid = w.operation)"
+	" SELECT anomaly, client, t_ns, until_ns, target, function, iif(of_set, NULL, value) AS value, expected,"
+	"  outcome, final, shows, total, iif(of_set AND json_valid(value), (SELECT count(*) FROM json_each(r.value)"
+	"   AS e WHERE iif(e.type = 'array', concerned BETWEEN json_extract(e.value, '$[0]')"
+	"   AND json_extract(e.value, '$[1]'), concerned = e.value)), NULL) AS copies"
+	" FROM (SELECT *, count(*) OVER (PARTITION BY anomaly) AS total,"
+	"  row_number() OVER (PARTITION BY anomaly ORDER BY shows DESC, t_ns DESC) AS i FROM ranked) AS r"
+	" WHERE i <= " OPERATIONS_MAX " ORDER BY anomaly, t_ns";
+
+/* The stalest read of each server and history in each bucket of time. The buckets divide the time from the
+ * first to the last stale read of that server. SQLite takes t_ns from the row with the maximum. */
+static const char staleness[] =
+	"WITH series AS (SELECT history, target, min(t_ns) AS first,"
+	"  (max(t_ns) - min(t_ns)) / max(" LISTED_MAX " / count(*) OVER (), 1) + 1 AS width"
+	"  FROM anomaly WHERE kind = 'stale_read' GROUP BY 1, 2)"
+	" SELECT a.history, a.target, t_ns, max(staleness_ns) AS staleness_ns, count(*) AS reads FROM anomaly AS a"
+	" JOIN series AS s ON s.history = a.history AND s.target IS a.target WHERE kind = 'stale_read'"
+	" GROUP BY 1, 2, (t_ns - first) / width";
+
 int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
 {
 	static const char *const tables[][2] = {
@@ -159,7 +395,9 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 		  " AS outage_ns, sum(requests) AS requests, sum(errors) AS errors,"
 		  " max(p99_before_ns) AS p99_before_ns, max(p99_after_ns) AS p99_after_ns,"
 		  " max(longest_ns) AS longest_ns, max(outages) AS outages, max(open) AS open,"
-		  " max(ambiguous) AS ambiguous FROM impact JOIN temp.page_client ON id = client"
+		  " max(ambiguous) AS ambiguous, sum(reads) AS reads, sum(stale_reads) AS stale_reads,"
+		  " max(staleness_ns) AS staleness_ns FROM impact JOIN temp.page_client ON id = client"
+		  " LEFT JOIN read_impact USING (fault, client)"
 		  " LEFT JOIN (" GN_CAUSED_SQL ") USING (fault, client) GROUP BY 1, 2" },
 		{ "candidate", "SELECT c.* FROM candidate AS c JOIN outage USING (client, t_ns)"
 			       " ORDER BY until_ns - t_ns DESC, client, t_ns, c.fault LIMIT " LISTED_MAX },
@@ -172,6 +410,10 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 				" count(*) OVER () AS total FROM lost_write)"
 				" WHERE (number - 1) % ((total - 1) / " LISTED_MAX
 				" + 1) = 0 OR number = total ORDER BY number" },
+		{ "consistency", "SELECT * FROM consistency" },
+		{ "anomaly", WITNESSED "SELECT * FROM shown ORDER BY history, kind, id" },
+		{ "witness", witnesses },
+		{ "staleness", staleness },
 	};
 	int r = 0;
 
@@ -188,33 +430,29 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 
 int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step,
-		r = gn_run_query(
-			db,
-			"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
-			"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
-			" lines of each program are included.' FROM output"
-			" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"
-			" UNION ALL SELECT 'States that change very often are shown at a lower resolution.'"
-			" WHERE (SELECT count(*) FROM state) > " ROWS_MAX
-			" UNION ALL SELECT 'Resources are shown at a lower resolution than they were sampled.'"
-			" WHERE (SELECT count(*) FROM resource) > " ROWS_MAX
-			" UNION ALL SELECT 'Only the " LISTED_MAX
-			" longest of ' || count(*) || ' outages are "
-			"shown.' FROM outage HAVING count(*) > " LISTED_MAX
-			" UNION ALL SELECT 'Only " LISTED_MAX
-			" of ' || count(*) || ' periods with too few or too many "
-			"leaders are shown.' FROM leadership HAVING count(*) > " LISTED_MAX
-			" UNION ALL SELECT 'Only an even sample of the ' || count(*) || ' lost writes is "
-			"shown.' FROM lost_write HAVING count(*) > " LISTED_MAX,
-			&q, err);
+	static const char sql[] =
+		"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
+		"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
+		" lines of each program are included.' FROM output"
+		" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"
+		" UNION ALL SELECT 'States that change very often are shown at a lower resolution.'"
+		" WHERE (SELECT count(*) FROM state) > " ROWS_MAX
+		" UNION ALL SELECT 'Resources are shown at a lower resolution than they were sampled.'"
+		" WHERE (SELECT count(*) FROM resource) > " ROWS_MAX " UNION ALL SELECT 'Only the " LISTED_MAX
+		" longest of ' || count(*) || ' outages are "
+		"shown.' FROM outage HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " LISTED_MAX
+		" of ' || count(*) || ' periods with too few or too many "
+		"leaders are shown.' FROM leadership HAVING count(*) > " LISTED_MAX
+		" UNION ALL SELECT 'Only an even sample of the ' || count(*) || ' lost writes is "
+		"shown.' FROM lost_write HAVING count(*) > " LISTED_MAX
+		" UNION ALL SELECT 'Only " WITNESSES_MAX
+		" of ' || count(text) || ' witnesses are shown.' FROM anomaly"
+		" HAVING count(text) > " WITNESSES_MAX;
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		gn_json_text(j, NULL, (const char *)sqlite3_column_text(q, 0));
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
+		gn_json_text(j, NULL, gn_db_text(q, 0));
+	return r;
 }
 
 /* ---- links over time ---- */
@@ -222,19 +460,11 @@ int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *er
 /* Write a row with two node IDs and two times or durations; GN_NEVER becomes null. */
 static void write_pair(struct gn_json *j, uint32_t src, uint32_t dst, gn_time a, gn_time b)
 {
-	gn_json_open(j, NULL, '[');
-	gn_json_integer(j, NULL, src + 1);
-	gn_json_integer(j, NULL, dst + 1);
-	gn_json_integer(j, NULL, (int64_t)a);
-	if (b == GN_NEVER)
-		gn_json_null(j, NULL);
-	else
-		gn_json_integer(j, NULL, (int64_t)b);
-	gn_json_close(j, ']');
+	gn_json_row(j, GN_ROW(gn_id(src), gn_id(dst), gn_ns(a), gn_ns(b)));
 }
 
 /* In a network without links, write the delay from @src to @dst at the start and after each change. */
-static void write_path_delays(struct gn_history *h, uint32_t src, uint32_t dst, struct gn_json *j)
+static void write_path_delays(struct gn_past *h, uint32_t src, uint32_t dst, struct gn_json *j)
 {
 	const uint32_t pair = gn_pair_index(h->topology, src, dst);
 
@@ -244,7 +474,7 @@ static void write_path_delays(struct gn_history *h, uint32_t src, uint32_t dst, 
 			write_pair(j, src, dst, h->changes[i].at, h->changes[i].delay);
 }
 
-static void write_delays(struct gn_history *h, struct gn_json *j)
+static void write_delays(struct gn_past *h, struct gn_json *j)
 {
 	const struct gn_topology *t = h->topology;
 	const uint32_t hosts = t->n_nodes - t->hidden_switch;
@@ -264,7 +494,7 @@ static void write_delays(struct gn_history *h, struct gn_json *j)
 	}
 }
 
-void gn_html_write_link_history(struct gn_history *h, struct gn_json *j)
+void gn_html_write_link_history(struct gn_past *h, struct gn_json *j)
 {
 	gn_json_open_table(j, "delay", "src dst t_ns delay_ns");
 	if (h->topology)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The data behind the timeline, the fault table and the traffic matrix of the HTML report. Each table has
- * a bounded size; gossipnet-view(7) specifies them. */
+/*
+ * The data behind the timeline, the requests, the fault table and the traffic matrix of the HTML report. Each
+ * table has a bounded size; gossipnet-view(7) specifies them.
+ */
 #ifndef GN_REPORT_HTML_TIMELINE_H
 #define GN_REPORT_HTML_TIMELINE_H
 
@@ -36,6 +38,13 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *err);
 
 /* Write the tables `delay` and `link_down`, with which the map shows the network at any time. */
-void gn_html_write_link_history(struct gn_history *h, struct gn_json *j);
+void gn_html_write_link_history(struct gn_past *h, struct gn_json *j);
+
+/*
+ * Write the requests in @rows as the tables `latency` and `failure`; see gossipnet-view(7). Both are
+ * histograms over time, so the browser can add the rows of later responses and merge adjacent buckets.
+ * Requires gn_html_timeline_prepare(). Return: 0 or -Exxx.
+ */
+int gn_html_write_requests(const struct gn_html_rows *rows, struct gn_json *j, struct gn_err *err);
 
 #endif

@@ -5,9 +5,10 @@
 #include <math.h>
 #include <string.h>
 
+#include "report/numbers.h"
+#include "store/reader.h"
 #include "util/utf8.h"
 #include "util/util.h"
-#include "report/numbers.h"
 
 /* Write one character of a JSON string, escaped if necessary. An @n of 0 means invalid UTF-8. */
 static void put_character(FILE *f, const char *at, size_t n, uint32_t c)
@@ -106,12 +107,30 @@ void gn_json_null(struct gn_json *j, const char *key)
 	fputs("null", j->f);
 }
 
+void gn_json_value(struct gn_json *j, const char *key, struct gn_value value)
+{
+	if (value.type == GN_VALUE_INTEGER)
+		gn_json_integer(j, key, value.integer);
+	else if (value.type == GN_VALUE_REAL)
+		gn_json_real(j, key, value.real);
+	else
+		gn_json_text(j, key, value.type == GN_VALUE_TEXT ? value.text : NULL);
+}
+
+void gn_json_row(struct gn_json *j, struct gn_row row)
+{
+	gn_json_open(j, NULL, '[');
+	for (size_t i = 0; i < row.n; i++)
+		gn_json_value(j, NULL, row.values[i]);
+	gn_json_close(j, ']');
+}
+
 void gn_json_open_table(struct gn_json *j, const char *key, const char *columns)
 {
 	gn_json_open(j, key, '{');
 	gn_json_open(j, "columns", '[');
 	for (const char *c = columns, *end; *c; c = *end ? end + 1 : end) {
-		GN_CLEANUP(gn_free_p) char *name = strndup(c, (size_t)((end = strchrnul(c, ' ')) - c));
+		GN_CLEANUP(gn_free_p) char *name = gn_strndup(c, (size_t)((end = strchrnul(c, ' ')) - c));
 
 		gn_json_text(j, NULL, name);
 	}
@@ -123,4 +142,44 @@ void gn_json_close_table(struct gn_json *j)
 {
 	gn_json_close(j, ']');
 	gn_json_close(j, '}');
+}
+
+void gn_json_column(struct gn_json *j, const char *key, sqlite3_stmt *q, int column)
+{
+	const int type = sqlite3_column_type(q, column);
+
+	if (type == SQLITE_INTEGER)
+		gn_json_integer(j, key, sqlite3_column_int64(q, column));
+	else if (type == SQLITE_FLOAT)
+		gn_json_real(j, key, sqlite3_column_double(q, column));
+	else
+		gn_json_text(j, key, gn_db_text(q, column));
+}
+
+int gn_json_select(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_row args,
+		   struct gn_err *err)
+{
+	int r = 0;
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = gn_db_first(db, query, args, &r, err);
+	const int n = sqlite3_column_count(q);
+
+	gn_json_open(j, key, '{');
+	gn_json_open(j, "columns", '[');
+	for (int i = 0; i < n; i++)
+		gn_json_text(j, NULL, sqlite3_column_name(q, i));
+	gn_json_close(j, ']');
+	gn_json_open(j, "rows", '[');
+	while (gn_db_next(q, &r, err)) {
+		gn_json_open(j, NULL, '[');
+		for (int i = 0; i < n; i++)
+			gn_json_column(j, NULL, q, i);
+		gn_json_close(j, ']');
+	}
+	gn_json_close_table(j);
+	return r;
+}
+
+int gn_json_query(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err)
+{
+	return gn_json_select(j, key, db, query, GN_NO_ARGS, err);
 }

@@ -8,57 +8,38 @@
 
 enum { NAME_COLUMNS = 24 };
 
-#define STAT(key) "(SELECT value FROM machine_stat WHERE machine = id AND key = '" key "')"
-
 /* The machines without measures come first, and then in turn the busiest and those with the worst clocks. */
-static const char worst_machines[] = "WITH loaded AS (SELECT *, " STAT("cpu_own") " AS own, " STAT(
-	"cpu_others") " AS others,"
-		      "  " STAT(
-			      "cpu_saturated") " AS saturated FROM (" GN_MACHINES_QUERY ")),"
-					       " ranked AS (SELECT *, count(*) OVER () AS total, min("
-					       "  row_number() OVER (ORDER BY saturated DESC, own + others DESC, id),"
-					       "  row_number() OVER (ORDER BY clock_error_ns DESC, id)) AS place FROM loaded)"
-					       " SELECT name, nodes, own, others, clock_error_ns, total - count(*) OVER () FROM"
-					       " (SELECT * FROM ranked ORDER BY saturated NOTNULL, place, id LIMIT " MACHINES_SHOWN
-					       ") ORDER BY id";
-
-static bool is_null(sqlite3_stmt *q, int column)
-{
-	return sqlite3_column_type(q, column) == SQLITE_NULL;
-}
+static const char worst_machines[] =
+	"WITH cpu AS (SELECT machine AS id, max(value) FILTER (WHERE key = 'cpu_own') AS own,"
+	"  max(value) FILTER (WHERE key = 'cpu_others') AS others,"
+	"  max(value) FILTER (WHERE key = 'cpu_saturated') AS saturated FROM machine_stat GROUP BY 1),"
+	" loaded AS (SELECT * FROM (" GN_MACHINES_QUERY ") LEFT JOIN cpu USING (id)),"
+	" ranked AS (SELECT *, count(*) OVER () AS total, min("
+	"  row_number() OVER (ORDER BY saturated DESC, own + others DESC, id),"
+	"  row_number() OVER (ORDER BY clock_error_ns DESC, id)) AS place FROM loaded)"
+	" SELECT name, nodes, own, others, clock_error_ns, total - count(*) OVER () FROM"
+	" (SELECT * FROM ranked ORDER BY saturated NOTNULL, place, id LIMIT " MACHINES_SHOWN ") ORDER BY id";
 
 static const char *percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
 {
 	snprintf(out, GN_NUMBER_MAX, "%.1f %%", 100 * sqlite3_column_double(q, column));
-	return is_null(q, column) ? "-" : out;
-}
-
-static const char *duration_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
-{
-	return is_null(q, column) ? "-" : gn_duration(out, sqlite3_column_int64(q, column));
+	return gn_db_is_null(q, column) ? "-" : out;
 }
 
 static void print_table(sqlite3 *db, FILE *f)
 {
 	static const char format[] = "%s%*s %5s %9s %12s %12s\n";
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	char own[GN_NUMBER_MAX], others[GN_NUMBER_MAX], error[GN_NUMBER_MAX];
-	int omitted = 0;
+	char own[GN_NUMBER_MAX], others[GN_NUMBER_MAX];
+	int row = 0, omitted = 0;
 
-	if (gn_run_query(db, worst_machines, &q, NULL))
-		return;
-	for (int row = 0; sqlite3_step(q) == SQLITE_ROW; row++) {
-		const char *text = (const char *)sqlite3_column_text(q, 0);
-		GN_CLEANUP(gn_free_p) char *name = gn_printable(text ? text : "", NAME_COLUMNS);
+	GN_EACH_OPTIONAL_ROW (q, db, worst_machines, GN_NO_ARGS) {
+		const char *name = GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS);
 
-		if (!name)
-			return;
-		if (!row)
+		if (!row++)
 			fprintf(f, format, "machine", NAME_COLUMNS - gn_text_columns("machine"), "", "nodes",
 				"CPU: run", "CPU: others", "clock error");
-		fprintf(f, format, name, NAME_COLUMNS - gn_text_columns(name), "",
-			(const char *)sqlite3_column_text(q, 1), percent_at(own, q, 2),
-			percent_at(others, q, 3), duration_at(error, q, 4));
+		fprintf(f, format, name, NAME_COLUMNS - gn_text_columns(name), "", gn_db_text(q, 1),
+			percent_at(own, q, 2), percent_at(others, q, 3), GN_DURATION(gn_db_time(q, 4)));
 		omitted = sqlite3_column_int(q, 5);
 	}
 	if (omitted)
@@ -67,32 +48,28 @@ static void print_table(sqlite3 *db, FILE *f)
 
 static void print_rejected(sqlite3 *db, FILE *f)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	static const char sql[] =
+		"SELECT sum(value), substr(key, length('datagrams_') + 1) FROM machine_stat WHERE key IN"
+		" ('datagrams_forged', 'datagrams_replayed', 'datagrams_truncated') AND value > 0"
+		" GROUP BY key ORDER BY key";
+	int row = 0;
 
-	if (gn_run_query(
-		    db,
-		    "SELECT sum(value), substr(key, length('datagrams_') + 1) FROM machine_stat WHERE key IN"
-		    " ('datagrams_forged', 'datagrams_replayed', 'datagrams_truncated') AND value > 0"
-		    " GROUP BY key ORDER BY key",
-		    &q, NULL))
-		return;
-	for (int row = 0; sqlite3_step(q) == SQLITE_ROW; row++)
-		fprintf(f, "%s%lld %s", row ? ", " : "; rejected datagrams: ", sqlite3_column_int64(q, 0),
-			(const char *)sqlite3_column_text(q, 1));
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
+		fprintf(f, "%s%lld %s", row++ ? ", " : "; rejected datagrams: ", sqlite3_column_int64(q, 0),
+			gn_db_text(q, 1));
 }
 
 static void print_tunnels(sqlite3 *db, FILE *f)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	char lateness[GN_NUMBER_MAX];
 
-	if (gn_run_query(
+	if (gn_db_select_one(
 		    db,
 		    "SELECT count(*), sum(frames), sum(lost), sum(late), max(lateness_max_ns) FROM tunnel",
-		    &q, NULL) ||
-	    sqlite3_step(q) != SQLITE_ROW || !sqlite3_column_int64(q, 0))
+		    GN_NO_ARGS, &q, NULL) ||
+	    !sqlite3_column_int64(q, 0))
 		return;
-	if (is_null(q, 1)) {
+	if (gn_db_is_null(q, 1)) {
 		fputs("tunnels: the frames are unknown, because not all machines reported their counters\n",
 		      f);
 		return;
@@ -100,7 +77,7 @@ static void print_tunnels(sqlite3 *db, FILE *f)
 	fprintf(f, "tunnels: %lld frames, %lld lost, %lld late", sqlite3_column_int64(q, 1),
 		sqlite3_column_int64(q, 2), sqlite3_column_int64(q, 3));
 	if (sqlite3_column_int64(q, 3))
-		fprintf(f, " (by at most %s)", duration_at(lateness, q, 4));
+		fprintf(f, " (by at most %s)", GN_DURATION(gn_db_time(q, 4)));
 	print_rejected(db, f);
 	fputc('\n', f);
 }

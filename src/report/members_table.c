@@ -7,7 +7,6 @@
 #include "store/membership/belief_rows.h"
 #include "store/reader.h"
 #include "store/membership/replay.h"
-#include "util/printable.h"
 #include "report/numbers.h"
 #include "report/report.h"
 
@@ -50,7 +49,7 @@ static int truth_width(const struct table *t)
 	return t->partitioned ? (int)sizeof("paused, part 1") - 1 : (int)sizeof("paused") - 1;
 }
 
-static void done(struct table *t)
+static void table_done(struct table *t)
 {
 	for (uint32_t m = 0; m < t->n_lines; m++)
 		free(t->lines[m].text);
@@ -156,12 +155,10 @@ static void print_beliefs(const struct table *t, FILE *f, uint32_t subject)
 
 static char *describe(const struct table *t, uint32_t member)
 {
-	char *text = NULL, truth[32];
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
+	char truth[32];
 
-	if (!f)
-		return NULL;
 	snprintf(truth, sizeof(truth), t->partitioned ? "%s, part %u" : "%s",
 		 gn_presence_name((enum gn_member_status)t->run.absence[member]), t->run.part[member]);
 	fprintf(f, "%-*s  ", truth_width(t), truth);
@@ -169,11 +166,7 @@ static char *describe(const struct table *t, uint32_t member)
 		print_beliefs(t, f, member);
 	else
 		fputs(belief_names[belief(t, t->of, member)], f);
-	if (fclose(f)) {
-		free(text);
-		return NULL;
-	}
-	return text;
+	return gn_string_finish(&text);
 }
 
 /* ---- all members ---- */
@@ -210,21 +203,14 @@ static void merge_identical(struct line *lines, uint32_t n)
 	qsort(lines, n, sizeof(*lines), by_place);
 }
 
-static int make_lines(struct table *t)
+static void make_lines(struct table *t)
 {
-	t->lines = calloc(t->run.n + 1, sizeof(*t->lines));
-	for (uint32_t m = 0; t->lines && m < t->run.n; m++) {
-		if (m == t->of)
-			continue;
-		struct line *line = &t->lines[t->n_lines++];
-
-		*line = (struct line){ .member = m, .text = describe(t, m), .n = 1 };
-		if (!line->text)
-			return -ENOMEM;
-	}
-	if (t->lines && !t->wanted->all)
+	t->lines = gn_alloc(t->run.n, sizeof(*t->lines));
+	for (uint32_t m = 0; m < t->run.n; m++)
+		if (m != t->of)
+			t->lines[t->n_lines++] = (struct line){ .member = m, .text = describe(t, m), .n = 1 };
+	if (!t->wanted->all)
 		merge_identical(t->lines, t->n_lines);
-	return t->lines ? 0 : -ENOMEM;
 }
 
 static const char *name_of(const struct table *t, const struct line *line, char many[32])
@@ -274,36 +260,19 @@ static void print_lines(const struct table *t, FILE *f)
 
 /* ---- reading run.db ---- */
 
-static int add_group(struct table *t, const char *name, uint32_t members)
-{
-	const uint32_t begin = t->n_groups ? t->groups[t->n_groups - 1].end : 0;
-
-	if (gn_grow(&t->groups, t->n_groups, &t->cap_groups, sizeof(*t->groups)))
-		return -ENOMEM;
-	struct group *g = &t->groups[t->n_groups++];
-
-	*g = (struct group){ .name = gn_strdup(name), .end = begin + GN_MIN(members, t->run.n - begin) };
-	if (!g->name)
-		return -ENOMEM;
-	gn_make_printable(g->name);
-	return 0;
-}
-
 static int read_groups(struct table *t, sqlite3 *db, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db,
-				   "SELECT coalesce(grp, '?'), count(*) FROM node WHERE member IS NOT NULL"
-				   " GROUP BY grp ORDER BY min(member)",
-				   &q, err);
+	static const char sql[] = "SELECT coalesce(grp, '?'), count(*) FROM node WHERE member IS NOT NULL"
+				  " GROUP BY grp ORDER BY min(member)";
+	uint32_t end = 0;
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_group(t, (const char *)sqlite3_column_text(q, 0),
-			      (uint32_t)sqlite3_column_int64(q, 1)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err) {
+		end += GN_MIN((uint32_t)sqlite3_column_int64(q, 1), t->run.n - end);
+		*GN_APPEND(t->groups, t->n_groups, t->cap_groups) =
+			(struct group){ gn_printable(gn_db_text(q, 0), SIZE_MAX), end };
+	}
+	return r;
 }
 
 static const char *member_name(const void *context, size_t i)
@@ -334,15 +303,10 @@ static int find_member(struct table *t, struct gn_err *err)
 /* Return the time of the last membership record in ns, for a run that has no end time. */
 static int64_t latest(sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	if (gn_run_query(db,
-			 "SELECT max(coalesce((SELECT max(t_ns) FROM presence), 0),"
-			 " coalesce((SELECT max(t_ns) FROM belief), 0))",
-			 &q, NULL) ||
-	    sqlite3_step(q) != SQLITE_ROW)
-		return 0;
-	return sqlite3_column_int64(q, 0);
+	return gn_db_number(db,
+			    "SELECT max(coalesce((SELECT max(t_ns) FROM presence), 0),"
+			    " coalesce((SELECT max(t_ns) FROM belief), 0))",
+			    GN_NO_ARGS);
 }
 
 /* Determine the time to display: the requested time, or the end of the run. A run that is in progress or
@@ -369,15 +333,15 @@ static int replay(struct table *t, sqlite3 *db, struct gn_err *err)
 
 	if (!r)
 		r = find_member(t, err);
-	while (!r && (r = gn_replay_step(&t->run, err)) > 0)
-		r = 0;
+	while (gn_replay_step(&t->run, &r, err))
+		continue;
 	return r ? r : find_time(t, db, err);
 }
 
 int gn_members_print(const char *path, const struct gn_members_options *wanted, FILE *f, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(done) struct table t = { .wanted = wanted };
+	GN_CLEANUP(table_done) struct table t = { .wanted = wanted };
 	int r = gn_run_open(path, &db, err);
 
 	if (r)
@@ -391,8 +355,7 @@ int gn_members_print(const char *path, const struct gn_members_options *wanted, 
 		return r;
 	for (uint32_t m = 0; m < t.run.n; m++)
 		t.partitioned |= t.run.part[m] != 0;
-	if (make_lines(&t))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	make_lines(&t);
 	print_lines(&t, f);
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/printable.h"
 
 /* Return the number of decimals for four significant digits: 1.234, 12.34, 123.4. */
@@ -74,14 +75,13 @@ const char *gn_format_exact(char out[GN_NUMBER_MAX], double value)
 	return out;
 }
 
-char *gn_printable(const char *text, size_t columns)
-{
-	static const char ellipsis[] = "\xe2\x80\xa6";
-	const char *p = text;
-	char *out = malloc(strlen(text) + sizeof(ellipsis)), *end = out, *last = out;
+static const char ellipsis[] = "\xe2\x80\xa6";
 
-	if (!out)
-		return NULL;
+char *gn_printable_in(char *out, const char *text, size_t columns)
+{
+	const char *p = text;
+	char *end = out, *last = out;
+
 	for (size_t used = 0; *p; used++) {
 		const size_t n = gn_printable_length(p);
 
@@ -100,6 +100,11 @@ char *gn_printable(const char *text, size_t columns)
 	}
 	*end = '\0';
 	return out;
+}
+
+char *gn_printable(const char *text, size_t columns)
+{
+	return gn_printable_in(gn_alloc(strlen(text) + sizeof(ellipsis), 1), text, columns);
 }
 
 static int compare(const void *a, const void *b)

@@ -18,6 +18,10 @@ const char *gn_duration_short(char out[GN_NUMBER_MAX], int64_t ns);
 /* Format a size with SI prefixes, such as "999 B", "12.3 kB" or "4.56 MB". Return: @out. */
 const char *gn_bytes(char out[GN_NUMBER_MAX], double bytes);
 
+/* These return a buffer that lasts until the end of the enclosing block. */
+#define GN_DURATION(ns) gn_duration((char[GN_NUMBER_MAX]){ 0 }, ns)
+#define GN_BYTES(bytes) gn_bytes((char[GN_NUMBER_MAX]){ 0 }, bytes)
+
 /* Format a bit rate, such as "1.5 Mbit/s". Return: @out. */
 const char *gn_bit_rate(char out[GN_NUMBER_MAX], double bps);
 
@@ -36,9 +40,14 @@ int64_t gn_median_time(int64_t *values, size_t n);
  * become "?".
  * @columns: the maximum number of characters; longer text is truncated and ends with an ellipsis.
  *
- * Return: a string that the caller frees, or NULL if out of memory.
+ * Return: a string that the caller frees.
  */
 char *gn_printable(const char *text, size_t columns);
+
+/* Like gn_printable() for a constant number of @columns, in a buffer that lasts until the end of the
+ * enclosing block. */
+#define GN_PRINTABLE(text, columns) gn_printable_in((char[4 *(columns) + 4]){ 0 }, text, columns)
+char *gn_printable_in(char *out, const char *text, size_t columns);
 
 /* Return the number of characters in the UTF-8 @text. */
 int gn_text_columns(const char *text);

@@ -34,7 +34,7 @@ static const struct {
 	{ "partition", "partition", "partitions" },
 };
 
-static void done(struct outages *a)
+static void outages_done(struct outages *a)
 {
 	for (size_t i = 0; i < a->n; i++)
 		free(a->all[i].name);
@@ -54,63 +54,42 @@ static int kind_of(const char *what)
 
 char *gn_outage_text(const char *what, const char *node, int64_t t)
 {
-	char at[GN_NUMBER_MAX];
 	char *text = gn_format("%s%s%s at %s", node ? node : "", node ? " " : "", kinds[kind_of(what)].done,
-			       gn_duration(at, t));
+			       GN_DURATION(t));
 
-	if (text)
-		gn_make_printable(text);
+	gn_make_printable(text);
 	return text;
 }
 
 static char *name_of(sqlite3_stmt *q, const char *what)
 {
 	const int64_t t = sqlite3_column_int64(q, 2);
-	GN_CLEANUP(gn_free_p) char *text = gn_outage_text(what, (const char *)sqlite3_column_text(q, 1), t);
-	char length[GN_NUMBER_MAX];
+	GN_CLEANUP(gn_free_p) char *text = gn_outage_text(what, gn_db_text(q, 1), t);
 
-	if (!text || sqlite3_column_type(q, 3) == SQLITE_NULL)
+	if (gn_db_is_null(q, 3))
 		return gn_steal_ptr(&text);
-	return gn_format("%s for %s", text, gn_duration(length, sqlite3_column_int64(q, 3)));
-}
-
-static int add(struct outages *a, sqlite3_stmt *q)
-{
-	const char *what = (const char *)sqlite3_column_text(q, 0);
-
-	if (gn_grow(&a->all, a->n, &a->cap, sizeof(*a->all)))
-		return -ENOMEM;
-	struct outage *new = &a->all[a->n++];
-
-	*new = (struct outage){ .name = name_of(q, what),
-				.kind = kind_of(what),
-				.changed = sqlite3_column_int64(q, 4),
-				.all = sqlite3_column_int64(q, 5) };
-	for (int i = 0; i < TIMES; i++)
-		new->times[i] = sqlite3_column_type(q, 6 + i) == SQLITE_NULL ? INT64_MAX
-									     : sqlite3_column_int64(q, 6 + i);
-	return new->name ? 0 : -ENOMEM;
+	return gn_format("%s for %s", text, GN_DURATION(sqlite3_column_int64(q, 3)));
 }
 
 static int read_outages(sqlite3 *db, struct outages *a, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step,
-		r = gn_run_query(
-			db,
-			/* If there are more than OUTAGES_SHOWN, those that were detected last come first. */
-			"SELECT coalesce(d.what, ''), n.name, d.t_ns, d.until_ns - d.t_ns, d.changed, d.beliefs,"
-			" d.suspected_ns, d.first_ns, d.t100_ns, d.back_ns"
-			" FROM detection AS d LEFT JOIN node AS n ON n.id = d.node"
-			" ORDER BY iif(count(*) OVER () > 10, coalesce(d.t100_ns, 9e18), 0) DESC, d.rowid",
-			&q, err);
+	/* If there are more than OUTAGES_SHOWN, those that were detected last come first. */
+	static const char sql[] =
+		"SELECT coalesce(d.what, ''), n.name, d.t_ns, d.until_ns - d.t_ns, d.changed, d.beliefs,"
+		" d.suspected_ns, d.first_ns, d.t100_ns, d.back_ns"
+		" FROM detection AS d LEFT JOIN node AS n ON n.id = d.node"
+		" ORDER BY iif(count(*) OVER () > 10, coalesce(d.t100_ns, 9e18), 0) DESC, d.rowid";
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add(a, q))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
+		*GN_APPEND(a->all, a->n, a->cap) = (struct outage){
+			.name = name_of(q, gn_db_text(q, 0)),
+			.kind = kind_of(gn_db_text(q, 0)),
+			.changed = sqlite3_column_int64(q, 4),
+			.all = sqlite3_column_int64(q, 5),
+			.times = { gn_db_time(q, 6), gn_db_time(q, 7), gn_db_time(q, 8), gn_db_time(q, 9) },
+		};
+	return r;
 }
 
 static void print_row(FILE *f, const char *name, int width, const char *changed, const int64_t times[TIMES])
@@ -123,37 +102,32 @@ static void print_row(FILE *f, const char *name, int width, const char *changed,
 	fputc('\n', f);
 }
 
-static int print_median(FILE *f, const struct outages *a, int kind, int width)
+static void print_median(FILE *f, const struct outages *a, int kind, int width)
 {
-	GN_CLEANUP(gn_free_p) int64_t *values = calloc(a->n, sizeof(*values));
+	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(a->n, sizeof(*values));
 	int64_t times[TIMES];
 	char name[48];
 	size_t n = 0;
 
-	if (!values)
-		return -ENOMEM;
 	for (int i = 0; i < TIMES; i++) {
 		n = 0;
 		for (size_t k = 0; k < a->n; k++)
 			if (a->all[k].kind == kind)
 				values[n++] = a->all[k].times[i];
 		if (!n)
-			return 0;
+			return;
 		times[i] = gn_median_time(values, n);
 	}
 	snprintf(name, sizeof(name), "median of %zu %s", n, n == 1 ? kinds[kind].what : kinds[kind].many);
 	print_row(f, name, width, "", times);
-	return 0;
 }
 
-static int print_outages(FILE *f, const struct outages *a)
+static void print_outages(FILE *f, const struct outages *a)
 {
 	const size_t shown = GN_MIN(a->n, (size_t)OUTAGES_SHOWN);
-	int width = (int)sizeof("median of 1000 partitions") - 1, r = 0;
+	int width = (int)sizeof("median of 1000 partitions") - 1;
 	char changed[48];
 
-	if (!a->n)
-		return 0;
 	for (size_t i = 0; i < shown; i++)
 		width = GN_MAX(width, (int)strlen(a->all[i].name));
 	fprintf(f, "%-*s  %13s  %9s  %9s  %9s  %9s\n", width, "absence", "believed gone", "suspected",
@@ -163,108 +137,82 @@ static int print_outages(FILE *f, const struct outages *a)
 		print_row(f, a->all[i].name, width, changed, a->all[i].times);
 	}
 	if (a->n == shown)
-		return 0;
+		return;
 	fprintf(f, "and %zu more\n", a->n - shown);
-	for (int kind = 0; !r && kind < (int)GN_ARRAY_LEN(kinds); kind++)
-		r = print_median(f, a, kind, width);
-	return r;
+	for (int kind = 0; kind < (int)GN_ARRAY_LEN(kinds); kind++)
+		print_median(f, a, kind, width);
 }
 
 /* With "until: informed", the run may have ended before the scheduled faults. */
 static void print_no_outage(FILE *f, sqlite3 *db)
 {
-	char ended_by[16], text[GN_NUMBER_MAX];
-
-	if (gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by)) && !strcmp(ended_by, "informed"))
+	if (gn_run_meta_is(db, "ended_by", "informed"))
 		fprintf(f,
 			"no outage occurred before the run ended after %s with all nodes "
 			"informed; set \"until: duration\" to run longer\n",
-			gn_duration(text, gn_run_meta_int(db, "ended_ns", 0)));
+			GN_DURATION(gn_run_meta_int(db, "ended_ns", 0)));
 }
 
 /* Failure detection takes time, and the run may have ended too early. */
-static int print_unfinished(FILE *f, sqlite3 *db, struct gn_err *err)
+static void print_unfinished(FILE *f, sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_run_query(db,
-			     "SELECT count(*) FROM detection WHERE until_ns IS NULL AND t100_ns IS NULL"
-			     " AND beliefs > 0",
-			     &q, err);
+	const int64_t n = gn_db_number(
+		db,
+		"SELECT count(*) FROM detection WHERE until_ns IS NULL AND t100_ns IS NULL AND beliefs > 0",
+		GN_NO_ARGS);
 
-	if (!r && sqlite3_step(q) == SQLITE_ROW && sqlite3_column_int64(q, 0))
+	if (n)
 		fprintf(f,
 			"outages that not all members had detected when the run ended: %" PRId64
 			"; increase the duration\n",
-			(int64_t)sqlite3_column_int64(q, 0));
-	return r;
+			n);
 }
 
 /* ---- false alarms ---- */
 
-/* Print the rows of @q, each a name and a remark, with @before in front of the first. Return: the number
- * of rows. */
-static size_t print_names(FILE *f, sqlite3_stmt *q, const char *before)
+/* Print the rows of the query @sql, each a name and a remark, with @before in front of the first. Return: the
+ * number of rows. */
+static size_t print_names(FILE *f, sqlite3 *db, const char *before, const char *sql)
 {
 	size_t n = 0;
 
-	for (; sqlite3_step(q) == SQLITE_ROW; n++) {
-		GN_CLEANUP(gn_free_p)
-		char *name = gn_printable((const char *)sqlite3_column_text(q, 0), NAME_COLUMNS);
-
-		if (n < NAMES_SHOWN)
-			fprintf(f, "%s%s %s", n ? ", " : before, name ? name : "?",
-				(const char *)sqlite3_column_text(q, 1));
-	}
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
+		if (n++ < NAMES_SHOWN)
+			fprintf(f, "%s%s %s", n > 1 ? ", " : before,
+				GN_PRINTABLE(gn_db_text(q, 0), NAME_COLUMNS), gn_db_text(q, 1));
 	if (n > NAMES_SHOWN)
 		fprintf(f, " and %zu more", n - NAMES_SHOWN);
 	return n;
 }
 
-static int print_false_alarms(FILE *f, sqlite3 *db, struct gn_err *err)
+static void print_false_alarms(FILE *f, sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *count = NULL, *whose = NULL, *worst = NULL;
-	int r = gn_run_query(db, "SELECT count(*) FROM false_alarm", &count, err);
-
-	if (!r)
-		r = gn_run_query(
-			db,
-			"SELECT coalesce(n.name, '?'), '(' || count(*) || ')' FROM false_alarm AS a"
-			" JOIN node AS n ON n.id = a.node GROUP BY a.node ORDER BY count(*) DESC, a.node",
-			&whose, err);
-	if (!r)
-		r = gn_run_query(
-			db,
-			"SELECT coalesce(n.name, '?'), '(by ' || max(a.believing) || ')' FROM false_alarm AS a"
-			" JOIN node AS n ON n.id = a.node WHERE a.believing > 0 GROUP BY a.node"
-			" ORDER BY max(a.believing) DESC, a.node",
-			&worst, err);
-	if (r || sqlite3_step(count) != SQLITE_ROW)
-		return r;
-	fprintf(f, "false alarms: %" PRId64, (int64_t)sqlite3_column_int64(count, 0));
-	print_names(f, whose, ", about ");
-	print_names(f, worst, "; declared dead: ");
+	fprintf(f, "false alarms: %" PRId64,
+		gn_db_number(db, "SELECT count(*) FROM false_alarm", GN_NO_ARGS));
+	print_names(f, db, ", about ",
+		    "SELECT coalesce(n.name, '?'), '(' || count(*) || ')' FROM false_alarm AS a"
+		    " JOIN node AS n ON n.id = a.node GROUP BY a.node ORDER BY count(*) DESC, a.node");
+	print_names(f, db, "; declared dead: ",
+		    "SELECT coalesce(n.name, '?'), '(by ' || max(a.believing) || ')' FROM false_alarm AS a"
+		    " JOIN node AS n ON n.id = a.node WHERE a.believing > 0 GROUP BY a.node"
+		    " ORDER BY max(a.believing) DESC, a.node");
 	fputc('\n', f);
-	return 0;
 }
 
 /* List the live members that some others do not consider alive, unless a partition is still in effect. */
-static int print_unknown(FILE *f, sqlite3 *db, struct gn_err *err)
+static void print_unknown(FILE *f, sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_run_query(
-		db,
+	static const char sql[] =
 		"WITH last AS (SELECT node, state, max(rowid) FROM presence GROUP BY node),"
 		" up AS (SELECT id, name FROM node LEFT JOIN last ON last.node = id"
 		"  WHERE member IS NOT NULL AND coalesce(state, 'up') = 'up')"
 		" SELECT coalesce(up.name, '?'), '(' || s.value || ' of ' || ((SELECT count(*) FROM up) - 1) || ')'"
 		" FROM up JOIN node_stat AS s ON s.node = up.id AND s.key = 'alive_to'"
 		" WHERE s.value < (SELECT count(*) FROM up) - 1 AND NOT EXISTS (SELECT 1 FROM detection"
-		"  WHERE what = 'partition' AND until_ns IS NULL) ORDER BY s.value, up.id",
-		&q, err);
+		"  WHERE what = 'partition' AND until_ns IS NULL) ORDER BY s.value, up.id";
 
-	if (!r && print_names(f, q, "alive at the end, but not considered alive by all: "))
+	if (print_names(f, db, "alive at the end, but not considered alive by all: ", sql))
 		fputc('\n', f);
-	return r;
 }
 
 /* Print the join time, for runs whose members start without knowing each other. */
@@ -282,21 +230,21 @@ static void print_join_time(FILE *f, sqlite3 *db)
 
 int gn_outages_print(sqlite3 *db, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(done) struct outages a = { 0 };
-	char kept[16];
+	GN_CLEANUP(outages_done) struct outages a = { 0 };
 
-	if (!gn_run_meta(db, "beliefs", kept, sizeof(kept)))
+	if (!gn_run_meta_is(db, "beliefs", NULL))
 		return 0;
 	print_join_time(f, db);
-	int r = read_outages(db, &a, err);
+	const int r = read_outages(db, &a, err);
 
-	if (!r && !a.n)
+	if (r)
+		return r;
+	if (a.n)
+		print_outages(f, &a);
+	else
 		print_no_outage(f, db);
-	if (!r && print_outages(f, &a))
-		r = gn_fail(err, -ENOMEM, "out of memory");
-	if (!r)
-		r = print_unfinished(f, db, err);
-	if (!r)
-		r = print_false_alarms(f, db, err);
-	return r ? r : print_unknown(f, db, err);
+	print_unfinished(f, db);
+	print_false_alarms(f, db);
+	print_unknown(f, db);
+	return 0;
 }

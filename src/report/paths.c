@@ -21,10 +21,10 @@ struct arrival {
 
 struct paths {
 	sqlite3 *db;
-	struct gn_history *history;
+	struct gn_past *history;
 	struct gn_json *j;
-	sqlite3_stmt *name, *arrivals, *queued, *include_node;
-	struct arrival *of; /* indexed by node ID */
+	struct gn_arena texts; /* node names and explanations */
+	struct arrival *of;    /* indexed by node ID */
 	int64_t n_nodes;
 	int64_t event, published;
 	int64_t median, last; /* node IDs; 0: none */
@@ -40,17 +40,11 @@ struct hop {
 	gn_dur held_up;
 };
 
-/* The returned name is valid until the next call. */
-static const char *name_of(const struct paths *p, int64_t node)
+static const char *name_of(struct paths *p, int64_t node)
 {
-	sqlite3_reset(p->name);
-	sqlite3_bind_int64(p->name, 1, node);
-	return sqlite3_step(p->name) == SQLITE_ROW ? (const char *)sqlite3_column_text(p->name, 0) : "?";
-}
-
-static char *copy_name(const struct paths *p, int64_t node)
-{
-	return gn_strdup(name_of(p, node));
+	GN_EACH_OPTIONAL_ROW (q, p->db, "SELECT name FROM node WHERE id = ?", GN_ROW(gn_integer(node)))
+		return gn_arena_format(&p->texts, "%s", gn_db_string(q, 0));
+	return "?";
 }
 
 /* ---- reading ---- */
@@ -63,38 +57,42 @@ static int64_t node_within(const struct paths *p, int64_t id)
 
 static int read_arrivals(struct paths *p, int64_t counted, struct gn_err *err)
 {
+	static const char sql[] =
+		"SELECT a.node, a.t_ns, a.via, a.sent_ns, n.counted IS NOT 0 FROM arrival AS a"
+		" JOIN node AS n ON n.id = a.node WHERE a.event = ? AND a.first = 1"
+		" ORDER BY a.t_ns, a.node";
 	const int64_t half = (counted + 1) / 2;
 	int64_t n = 0;
-	int step;
+	int r = 0;
 
 	memset(p->of, 0, (size_t)(p->n_nodes + 1) * sizeof(*p->of));
 	p->median = p->last = 0;
-	sqlite3_reset(p->arrivals);
-	sqlite3_bind_int64(p->arrivals, 1, p->event);
-	while ((step = sqlite3_step(p->arrivals)) == SQLITE_ROW) {
-		const int64_t node = node_within(p, sqlite3_column_int64(p->arrivals, 0));
+	GN_EACH_ROW (q, p->db, sql, GN_ROW(gn_integer(p->event)), r, err) {
+		const int64_t node = node_within(p, sqlite3_column_int64(q, 0));
 
 		if (!node)
 			continue;
-		p->of[node] = (struct arrival){ .t = sqlite3_column_int64(p->arrivals, 1),
-						.via = node_within(p, sqlite3_column_int64(p->arrivals, 2)),
-						.sent = sqlite3_column_int64(p->arrivals, 3),
+		p->of[node] = (struct arrival){ .t = sqlite3_column_int64(q, 1),
+						.via = node_within(p, sqlite3_column_int64(q, 2)),
+						.sent = sqlite3_column_int64(q, 3),
 						.informed = true };
-		if (!sqlite3_column_int(p->arrivals, 4))
+		if (!sqlite3_column_int(q, 4))
 			continue;
 		p->last = node;
 		if (++n == half)
 			p->median = node;
 	}
-	return gn_run_end(p->db, step, err);
+	return r;
 }
 
 /* Return how long the first copy for @node waited in the queue of a stream, or -1 if it used none. */
 static int64_t time_queued(const struct paths *p, int64_t node)
 {
-	sqlite3_reset(p->queued);
-	gn_db_bind(p->queued, GN_ROW(gn_integer(p->event), gn_integer(node)));
-	return sqlite3_step(p->queued) == SQLITE_ROW ? sqlite3_column_int64(p->queued, 0) : -1;
+	GN_EACH_OPTIONAL_ROW (q, p->db,
+			      "SELECT wait_ns FROM transfer WHERE event = ? AND node = ? AND first = 1",
+			      GN_ROW(gn_integer(p->event), gn_integer(node)))
+		return sqlite3_column_int64(q, 0);
+	return -1;
 }
 
 /* Return the hop that delivered the event to node @to. */
@@ -113,15 +111,14 @@ static struct hop hop_to(struct paths *p, int64_t to)
 	h.sent = GN_MIN(GN_MAX(a->sent, sender->t), a->t);
 	h.queued = time_queued(p, to);
 	h.queued = GN_MIN(h.queued, a->t - h.sent);
-	gn_history_path(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, (gn_time)GN_MAX(h.sent, 0),
-			&h.path);
+	gn_past_find_path(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, (gn_time)GN_MAX(h.sent, 0),
+			  &h.path);
 	/* paths through a real Ethernet are unknown */
 	if (p->history->topology && p->history->topology->ethernet)
 		h.path.delay = h.path.slowest_delay = (gn_dur)(a->t - h.sent);
 	h.delay = GN_MIN((int64_t)h.path.delay, a->t - h.sent);
-	h.fault =
-		gn_history_longest_fault(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, &h.path,
-					 (gn_time)GN_MAX(h.learned, 0), (gn_time)GN_MAX(a->t, 0), &h.held_up);
+	h.fault = gn_past_longest_fault(p->history, (uint32_t)a->via - 1, (uint32_t)to - 1, &h.path,
+					(gn_time)GN_MAX(h.learned, 0), (gn_time)GN_MAX(a->t, 0), &h.held_up);
 	if ((int64_t)h.held_up < (a->t - h.learned) / FAULT_THRESHOLD_DIVISOR)
 		h.fault = NULL;
 	return h;
@@ -135,48 +132,39 @@ static size_t find_hops(struct paths *p, int64_t node, struct hop **ret)
 
 	for (; node && p->of[node].informed && p->of[node].t > p->published && n < HOPS_MAX; n++)
 		node = p->of[node].via;
-	*ret = calloc(n + 1, sizeof(**ret));
+	*ret = gn_alloc(n, sizeof(**ret));
 	node = to;
-	for (size_t i = n; *ret && i-- > 0; node = (*ret)[i].from)
+	for (size_t i = n; i-- > 0; node = (*ret)[i].from)
 		(*ret)[i] = hop_to(p, node);
-	return *ret ? n : 0;
+	return n;
 }
 
 /* ---- explanations ---- */
 
-static char *link_name(const struct paths *p, uint32_t link)
+static const char *link_name(struct paths *p, uint32_t link)
 {
 	const struct gn_topology *t = p->history->topology;
 
-	return gn_format("%s - %s", t->nodes[t->links[link].node[0]].name,
-			 t->nodes[t->links[link].node[1]].name);
+	return gn_arena_format(&p->texts, "%s - %s", t->nodes[t->links[link].node[0]].name,
+			       t->nodes[t->links[link].node[1]].name);
 }
 
 /* Describe the fault @f that delayed the event between two nodes, such as "n3 was paused for 2 s". Return
  * NULL if @f is NULL. */
-static char *fault_text(const struct paths *p, const struct gn_past_fault *f, int64_t from, int64_t to,
-			int64_t lasted)
+static const char *fault_text(struct paths *p, const struct gn_past_fault *f, int64_t from, int64_t to,
+			      int64_t lasted)
 {
-	GN_CLEANUP(gn_free_p) char *a = NULL;
-	char duration[GN_NUMBER_MAX];
-
 	if (!f)
 		return NULL;
-	gn_duration(duration, lasted);
-	if (f->sides) {
-		a = copy_name(p, from);
-		return a ? gn_format("a %s separated %s and %s for %s",
-				     f->kind == GN_FAULT_CUT ? "cut" : "partition", a, name_of(p, to),
-				     duration)
-			 : NULL;
-	}
-	a = f->kind == GN_FAULT_DOWN ? link_name(p, f->target) : copy_name(p, (int64_t)f->target + 1);
-	return a ? gn_format("%s was %s for %s", a,
-			     f->kind == GN_FAULT_DOWN	 ? "down"
-			     : f->kind == GN_FAULT_PAUSE ? "paused"
-							 : "dead",
-			     duration)
-		 : NULL;
+	if (f->sides)
+		return gn_arena_format(&p->texts, "a %s separated %s and %s for %s",
+				       f->kind == GN_FAULT_CUT ? "cut" : "partition", name_of(p, from),
+				       name_of(p, to), GN_DURATION(lasted));
+	if (f->kind == GN_FAULT_DOWN)
+		return gn_arena_format(&p->texts, "%s was down for %s", link_name(p, f->target),
+				       GN_DURATION(lasted));
+	return gn_arena_format(&p->texts, "%s was %s for %s", name_of(p, (int64_t)f->target + 1),
+			       f->kind == GN_FAULT_PAUSE ? "paused" : "dead", GN_DURATION(lasted));
 }
 
 /* The largest contribution to the latency: a fault, a link's delay, waiting at the sender, or queuing.
@@ -203,9 +191,9 @@ static void consider_end_to_end(struct paths *p, struct cause *c, const struct h
 	struct gn_past_path path;
 	gn_dur lasted;
 
-	gn_history_path(p->history, from, to, begin, &path);
+	gn_past_find_path(p->history, from, to, begin, &path);
 	const struct gn_past_fault *fault =
-		gn_history_longest_fault(p->history, from, to, &path, begin, end, &lasted);
+		gn_past_longest_fault(p->history, from, to, &path, begin, end, &lasted);
 
 	consider(c, FAULT, (int64_t)lasted, fault, NULL);
 }
@@ -230,24 +218,18 @@ static struct cause find_cause(struct paths *p, const struct hop *hops, size_t n
 	return c;
 }
 
-static char *stream_text(const struct paths *p, const struct hop *h, bool transfer)
+static const char *stream_text(struct paths *p, const struct hop *h, bool transfer)
 {
-	GN_CLEANUP(gn_free_p) char *from = copy_name(p, h->from);
-	char duration[GN_NUMBER_MAX];
-
-	gn_duration(duration, transfer ? h->arrived - h->sent - h->queued : h->queued);
-	return from ? gn_format("the event spent %s in %s from %s to %s", duration,
-				transfer ? "transfer" : "the queue", from, name_of(p, h->to))
-		    : NULL;
+	return gn_arena_format(&p->texts, "the event spent %s in %s from %s to %s",
+			       GN_DURATION(transfer ? h->arrived - h->sent - h->queued : h->queued),
+			       transfer ? "transfer" : "the queue", name_of(p, h->from), name_of(p, h->to));
 }
 
-static char *cause_text(struct paths *p, const struct hop *hops, size_t n)
+static const char *cause_text(struct paths *p, const struct hop *hops, size_t n)
 {
 	const struct cause c = find_cause(p, hops, n);
-	char duration[GN_NUMBER_MAX];
-	GN_CLEANUP(gn_free_p) char *name = NULL;
+	const char *duration = GN_DURATION(c.lasted);
 
-	gn_duration(duration, c.lasted);
 	switch (c.what) {
 	case ORIGIN:
 		break;
@@ -256,24 +238,22 @@ static char *cause_text(struct paths *p, const struct hop *hops, size_t n)
 				  (c.hop ? c.hop : hops + n - 1)->to, c.lasted);
 	case LINK:
 		if (c.hop->path.slowest == GN_NONE)
-			return gn_format("the network delay was %s", duration);
-		name = link_name(p, c.hop->path.slowest / 2);
-		return name ? gn_format("the link %s added a delay of %s", name, duration) : NULL;
+			return gn_arena_format(&p->texts, "the network delay was %s", duration);
+		return gn_arena_format(&p->texts, "the link %s added a delay of %s",
+				       link_name(p, c.hop->path.slowest / 2), duration);
 	case WAIT:
 		if (!c.hop->from)
-			return gn_strdup("the path is unknown, because programs do not report the sender");
-		name = copy_name(p, c.hop->from);
-		return name ? gn_format("%s held the event for %s before sending it to %s", name, duration,
-					name_of(p, c.hop->to))
-			    : NULL;
+			return "the path is unknown, because programs do not report the sender";
+		return gn_arena_format(&p->texts, "%s held the event for %s before sending it to %s",
+				       name_of(p, c.hop->from), duration, name_of(p, c.hop->to));
 	case QUEUE:
-		return gn_format("queuing and transmission took %s on the path to %s", duration,
-				 name_of(p, c.hop->to));
+		return gn_arena_format(&p->texts, "queuing and transmission took %s on the path to %s",
+				       duration, name_of(p, c.hop->to));
 	case STREAM_QUEUE:
 	case TRANSFER:
 		return stream_text(p, c.hop, c.what == TRANSFER);
 	}
-	return gn_strdup("the event originated there");
+	return "the event originated there";
 }
 
 /* ---- writing ---- */
@@ -281,23 +261,18 @@ static char *cause_text(struct paths *p, const struct hop *hops, size_t n)
 /* Include @node in the data of the HTML report, even if the report omits other nodes. */
 static void include_node(const struct paths *p, int64_t node)
 {
-	sqlite3_reset(p->include_node);
-	sqlite3_bind_int64(p->include_node, 1, node);
-	sqlite3_step(p->include_node);
+	gn_db_execute(p->db, "INSERT OR IGNORE INTO temp.page_node VALUES(?)", GN_ROW(gn_integer(node)),
+		      NULL);
 }
 
-static void write_hop(const struct paths *p, const struct hop *h)
+static void write_hop(struct paths *p, const struct hop *h)
 {
 	struct gn_json *j = p->j;
-	GN_CLEANUP(gn_free_p) char *why = fault_text(p, h->fault, h->from, h->to, (int64_t)h->held_up);
 
 	include_node(p, h->from ? h->from : h->to);
 	include_node(p, h->to);
 	gn_json_open(j, NULL, '{');
-	if (h->from)
-		gn_json_integer(j, "from", h->from);
-	else
-		gn_json_null(j, "from");
+	gn_json_value(j, "from", h->from ? gn_integer(h->from) : GN_NULL);
 	gn_json_integer(j, "to", h->to);
 	gn_json_integer(j, "wait_ns", h->sent - h->learned);
 	gn_json_integer(j, "queue_ns", h->arrived - h->sent - h->delay);
@@ -306,117 +281,62 @@ static void write_hop(const struct paths *p, const struct hop *h)
 		gn_json_integer(j, "sender_queue_ns", h->queued);
 		gn_json_integer(j, "transfer_ns", h->arrived - h->sent - h->queued);
 	}
-	if (h->path.slowest == GN_NONE || !h->from)
-		gn_json_null(j, "link");
-	else
-		gn_json_integer(j, "link", (int64_t)h->path.slowest + 1);
-	gn_json_text(j, "why", why);
+	gn_json_value(j, "link", h->from ? gn_id(h->path.slowest) : GN_NULL);
+	gn_json_text(j, "why", fault_text(p, h->fault, h->from, h->to, (int64_t)h->held_up));
 	gn_json_close(j, '}');
 }
 
-/* Explain the latency to @node in one sentence. Return NULL if out of memory. */
-static char *path_text(struct paths *p, int64_t node, bool last, const struct hop *hops, size_t n)
+/* Explain the latency to @node in one sentence. */
+static const char *path_text(struct paths *p, int64_t node, bool last, const struct hop *hops, size_t n)
 {
-	char duration[GN_NUMBER_MAX];
-	GN_CLEANUP(gn_free_p) char *name = copy_name(p, node);
-
-	if (name && !n)
-		return gn_format("The event originated at %s%s.", name,
-				 last ? " and reached no other node" : "");
-	GN_CLEANUP(gn_free_p) char *why = name ? cause_text(p, hops, n) : NULL;
-
-	gn_duration(duration, p->of[node].t - p->published);
-	return why ? gn_format("%s was the %s node to receive the event, after %s: %s.", name,
-			       last ? "last" : "median", duration, why)
-		   : NULL;
+	if (!n)
+		return gn_arena_format(&p->texts, "The event originated at %s%s.", name_of(p, node),
+				       last ? " and reached no other node" : "");
+	return gn_arena_format(&p->texts, "%s was the %s node to receive the event, after %s: %s.",
+			       name_of(p, node), last ? "last" : "median",
+			       GN_DURATION(p->of[node].t - p->published), cause_text(p, hops, n));
 }
 
-static int write_path(struct paths *p, int64_t node, const char *which)
+static void write_path(struct paths *p, int64_t node, const char *which)
 {
 	GN_CLEANUP(gn_free_p) struct hop *hops = NULL;
 	const size_t n = find_hops(p, node, &hops);
-	const int64_t t = p->of[node].t - p->published;
-	GN_CLEANUP(gn_free_p)
-	char *explanation = hops ? path_text(p, node, !strcmp(which, "last"), hops, n) : NULL;
 
-	if (!explanation)
-		return -ENOMEM;
 	gn_json_open(p->j, NULL, '{');
 	gn_json_integer(p->j, "event", p->event);
 	gn_json_integer(p->j, "node", node);
 	gn_json_text(p->j, "which", which);
-	gn_json_integer(p->j, "t_ns", t);
-	gn_json_text(p->j, "say", explanation);
+	gn_json_integer(p->j, "t_ns", p->of[node].t - p->published);
+	gn_json_text(p->j, "say", path_text(p, node, !strcmp(which, "last"), hops, n));
 	gn_json_open(p->j, "hops", '[');
 	for (size_t i = 0; i < n; i++)
 		write_hop(p, &hops[i]);
 	gn_json_close(p->j, ']');
 	gn_json_close(p->j, '}');
-	return 0;
 }
 
-static int write_event(struct paths *p, int64_t counted, struct gn_err *err)
+int gn_paths_write(sqlite3 *db, struct gn_past *h, int events, struct gn_json *j, struct gn_err *err)
 {
-	int r = read_arrivals(p, counted, err);
-
-	if (!r && p->last)
-		r = write_path(p, p->last, "last");
-	if (!r && p->median)
-		r = write_path(p, p->median, "median");
-	return r == -ENOMEM ? gn_fail(err, r, "out of memory") : r;
-}
-
-static int prepare(struct paths *p, sqlite3_stmt **events, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_run_query(p->db, "SELECT count(*) FROM node", &q, err);
-
-	if (!r && sqlite3_step(q) == SQLITE_ROW)
-		p->n_nodes = sqlite3_column_int64(q, 0);
-	p->of = calloc((size_t)p->n_nodes + 1, sizeof(*p->of));
-	if (!r && !p->of)
-		r = gn_fail(err, -ENOMEM, "out of memory");
-	if (!r)
-		r = gn_run_query(p->db, "INSERT OR IGNORE INTO temp.page_node VALUES(?)", &p->include_node,
-				 err);
-	if (!r)
-		r = gn_run_query(p->db, "SELECT name FROM node WHERE id = ?", &p->name, err);
-	if (!r)
-		r = gn_run_query(p->db,
-				 "SELECT wait_ns FROM transfer WHERE event = ? AND node = ? AND first = 1",
-				 &p->queued, err);
-	if (!r)
-		r = gn_run_query(
-			p->db,
-			"SELECT a.node, a.t_ns, a.via, a.sent_ns, n.counted IS NOT 0 FROM arrival AS a"
-			" JOIN node AS n ON n.id = a.node WHERE a.event = ? AND a.first = 1"
-			" ORDER BY a.t_ns, a.node",
-			&p->arrivals, err);
-	return r ? r
-		 : gn_run_query(p->db,
-				"SELECT id, t_ns, nodes FROM temp.page_event WHERE place <= ? ORDER BY id",
-				events, err);
-}
-
-int gn_paths_write(sqlite3 *db, struct gn_history *h, int events, struct gn_json *j, struct gn_err *err)
-{
+	static const char sql[] = "SELECT id, t_ns, nodes FROM temp.page_event WHERE place <= ? ORDER BY id";
 	struct paths p = { .db = db, .history = h, .j = j };
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE, r = prepare(&p, &q, err);
+	int r = 0;
 
+	p.n_nodes = gn_db_number(db, "SELECT count(*) FROM node", GN_NO_ARGS);
+	p.of = calloc((size_t)p.n_nodes + 1, sizeof(*p.of));
+	if (!p.of)
+		return gn_fail(err, -ENOMEM, "out of memory");
 	gn_json_open(j, "paths", '[');
-	if (!r)
-		sqlite3_bind_int(q, 1, events);
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_integer(events)), r, err) {
 		p.event = sqlite3_column_int64(q, 0);
 		p.published = sqlite3_column_int64(q, 1);
-		r = write_event(&p, sqlite3_column_int64(q, 2), err);
+		r = read_arrivals(&p, sqlite3_column_int64(q, 2), err);
+		if (!r && p.last)
+			write_path(&p, p.last, "last");
+		if (!r && p.median)
+			write_path(&p, p.median, "median");
 	}
 	gn_json_close(j, ']');
-	sqlite3_finalize(p.name);
-	sqlite3_finalize(p.include_node);
-	sqlite3_finalize(p.arrivals);
-	sqlite3_finalize(p.queued);
+	gn_arena_done(&p.texts);
 	free(p.of);
-	return r ? r : gn_run_end(db, step, err);
+	return r;
 }

@@ -12,6 +12,6 @@
  * gossip events spread. @events is the number of events to describe, chosen from the SQL table
  * temp.page_event. The nodes on the paths are added to temp.page_node, so that the report includes them.
  */
-int gn_paths_write(sqlite3 *db, struct gn_history *h, int events, struct gn_json *j, struct gn_err *err);
+int gn_paths_write(sqlite3 *db, struct gn_past *h, int events, struct gn_json *j, struct gn_err *err);
 
 #endif

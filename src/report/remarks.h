@@ -7,9 +7,19 @@
 #include <stdint.h>
 #include <stdio.h>
 
+/* Print the start-up time of the publishing commands apart from the spreading, and warn about reports and
+ * Maelstrom messages that did not count. Each remark is one line. */
+void gn_program_remarks_print(sqlite3 *db, FILE *f);
+
+/* Print one line for each image, with its nodes and the command line of the first. */
+void gn_images_print(sqlite3 *db, FILE *f);
+
 /* Print statistics of the measurements that programs in the nodes recorded during the run in @db, with one
  * line per node group and metric. */
 void gn_samples_print(sqlite3 *db, FILE *f);
+
+/* Print one line for each kind of damage to the nodes' files. */
+void gn_disk_damage_print(sqlite3 *db, FILE *f);
 
 /* Print one line for each kind of action without effect, the faults that did not happen first. */
 void gn_no_effect_print(sqlite3 *db, FILE *f);

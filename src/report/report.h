@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The user-facing output of a run: the progress line, the final summary, plots, and the tables on failure
+/* The user-facing output of a run: the progress line, the final summary, and the tables on failure
  * detection and on the accuracy of the emulation. */
 #ifndef GN_REPORT_REPORT_H
 #define GN_REPORT_REPORT_H
@@ -94,33 +94,5 @@ int gn_members_print(const char *db, const struct gn_members_options *wanted, FI
  * @ret_verdict receives "valid", "suspect", "invalid", or "" if the run has no verdict.
  */
 int gn_fidelity_print(const char *db, FILE *f, char ret_verdict[16], struct gn_err *err);
-
-/**
- * gn_plot_coverage() - plot the number of nodes that have received each gossip event against time.
- * @db: the path of the run's database.
- * @out: a file name ending in .svg, .png or .pdf, or "-" for the terminal. The file is written atomically.
- *
- * Up to 8 events have one curve each. With more events, the plot shows their median and a 5-95 % band.
- */
-int gn_plot_coverage(const char *db, const char *out, struct gn_err *err);
-
-/* Plot the cumulative distribution of the arrival latency over all events, for all nodes and for each class
- * of nodes. @db and @out are as for gn_plot_coverage(). */
-int gn_plot_cdf(const char *db, const char *out, struct gn_err *err);
-
-/* Return whether that distribution is the default plot of a run, which it is if the run used streams. */
-bool gn_plot_prefers_cdf(const char *db);
-
-/* Plot how quickly the cluster members detected each outage (such as a killed node) in the run whose
- * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
-int gn_plot_members(const char *db, const char *out, struct gn_err *err);
-
-/* Plot the faults, requests, states and resources of a run on one time axis. @db and @out are as for
- * gn_plot_coverage(). */
-int gn_plot_timeline(const char *db, const char *out, struct gn_err *err);
-
-/* Return whether the timeline is the default plot of a run: it has no events, and either has clients or
- * states, or has only programs. */
-bool gn_plot_prefers_timeline(const char *db);
 
 #endif

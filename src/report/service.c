@@ -6,7 +6,7 @@
 
 #include "report/numbers.h"
 #include "store/service/derive.h"
-#include "store/service/metrics.h"
+#include "metrics/metrics.h"
 
 enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TEXT_COLUMNS = 160 };
 
@@ -18,11 +18,6 @@ enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TE
 	" ELSE ' (worst of ' || count(*) OVER same || ')' END"                                        \
 	" FROM client AS c LEFT JOIN node AS n ON n.id = c.node WINDOW same AS (PARTITION BY c.name)) "
 
-static bool is_null(sqlite3_stmt *q, int column)
-{
-	return sqlite3_column_type(q, column) == SQLITE_NULL;
-}
-
 static double seconds(sqlite3_stmt *q, int column)
 {
 	return sqlite3_column_double(q, column) / GN_SEC;
@@ -30,7 +25,7 @@ static double seconds(sqlite3_stmt *q, int column)
 
 static const char *duration(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
 {
-	const int64_t ns = is_null(q, column) ? INT64_MAX : sqlite3_column_int64(q, column);
+	const int64_t ns = gn_db_time(q, column);
 
 	return ns ? gn_duration(out, ns) : "0";
 }
@@ -38,29 +33,25 @@ static const char *duration(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column
 /* Print the untrusted text of a column in at most @columns characters. Return: their number. */
 static int print_text(FILE *f, sqlite3_stmt *q, int column, size_t columns)
 {
-	const char *text = (const char *)sqlite3_column_text(q, column);
-	GN_CLEANUP(gn_free_p) char *printable = gn_printable(text ? text : "", columns);
+	GN_CLEANUP(gn_free_p) char *printable = gn_printable(gn_db_string(q, column), columns);
 
-	fputs(printable ? printable : "", f);
-	return printable ? gn_text_columns(printable) : 0;
+	fputs(printable, f);
+	return gn_text_columns(printable);
 }
 
 /* Call @print for the first @limit rows of a query, and count the others. The query may use @limit as ?1. */
 static int print_rows(sqlite3 *db, FILE *f, const char *sql, size_t limit, const char *table,
 		      void (*print)(FILE *f, sqlite3_stmt *q), struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	size_t n = 0;
-	int step, r = gn_db_select(db, sql, GN_ROW(gn_integer((int64_t)limit)), &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_integer((int64_t)limit)), r, err)
 		if (n++ < limit)
 			print(f, q);
 	if (n > limit)
 		fprintf(f, "  and %zu more; see the table %s\n", n - limit, table);
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 /* ---- faults ---- */
@@ -81,11 +72,15 @@ enum {
 	AMBIGUOUS,
 	AGREED,
 	NEVER,
+	READS,
+	STALE,
+	STALENESS,
 	ROW,
 	TITLES,
 	CLIENTS,
 	SEVERAL,
 	STATES,
+	MODELS,
 	ROWS
 };
 
@@ -97,19 +92,22 @@ static const char faults[] = LABELED
 	" seen AS (SELECT fault, label, min(id) AS first, max(outage_ns) AS outage,"
 	"   max(outage_ns IS NULL AND requests > 0) AS ongoing, sum(errors) AS errors,"
 	"   max(p99_before_ns) AS before, max(p99_after_ns) AS after, max(longest_ns) AS longest,"
-	"   max(outages) AS outages, max(open) AS open, max(ambiguous) AS ambiguous"
-	"   FROM impact JOIN labeled ON id = client LEFT JOIN caused USING (fault, client) GROUP BY 1, 2),"
+	"   max(outages) AS outages, max(open) AS open, max(ambiguous) AS ambiguous,"
+	"   sum(reads) AS reads, sum(stale_reads) AS stale, max(staleness_ns) AS staleness"
+	"   FROM impact JOIN labeled ON id = client LEFT JOIN caused USING (fault, client)"
+	"   LEFT JOIN read_impact USING (fault, client) GROUP BY 1, 2),"
 	" agreed AS (SELECT fault, max(after_ns) FILTER (WHERE outcome = 'agreed') AS after_ns,"
 	"   min(outcome) FILTER (WHERE outcome IN ('never', 'unknown')) AS never"
 	"   FROM agreement GROUP BY fault),"
 	" joined AS (SELECT * FROM titled LEFT JOIN seen AS s ON s.fault = id LEFT JOIN agreed AS a ON a.fault = id),"
-	" worst AS (SELECT * FROM joined ORDER BY ifnull(open, 0) + (never NOT NULL) DESC, outage DESC,"
-	"   errors DESC, after_ns DESC, t_ns, id, first LIMIT ?1)"
+	" worst AS (SELECT * FROM joined ORDER BY ifnull(open, 0) + (never NOT NULL) DESC,"
+	"   ifnull(staleness, 0) DESC, outage DESC, errors DESC, after_ns DESC, t_ns, id, first LIMIT ?1)"
 	" SELECT t_ns, title, label, outage, ongoing, errors, before, after, longest, outages, open, ambiguous,"
-	"  after_ns, never, row_number() OVER (ORDER BY t_ns, id, first) AS row, max(length(title)) OVER (),"
+	"  after_ns, never, reads, stale, staleness,"
+	"  row_number() OVER (ORDER BY t_ns, id, first) AS row, max(length(title)) OVER (),"
 	"  max(length(label)) OVER (), max(outages + ongoing > 1) OVER (), EXISTS (SELECT 1 FROM state)"
 	"   AND EXISTS (SELECT 1 FROM state_source WHERE kind IS NOT 'healthcheck'),"
-	"  (SELECT count(*) FROM joined) FROM worst ORDER BY row";
+	"  count(reads) OVER () > 0, (SELECT count(*) FROM joined) FROM worst ORDER BY row";
 
 /* Format the length of an outage, with the marks for a lower bound and for an ambiguous cause. */
 static const char *outage_text(char out[GN_NUMBER_MAX + 2], sqlite3_stmt *q, int column)
@@ -136,11 +134,22 @@ static void print_impact(FILE *f, sqlite3_stmt *q, int width)
 		duration(before, q, BEFORE), duration(after, q, AFTER));
 }
 
+static void print_reads(FILE *f, sqlite3_stmt *q)
+{
+	char stale[48] = "-", staleness[GN_NUMBER_MAX];
+
+	if (sqlite3_column_int64(q, READS))
+		snprintf(stale, sizeof(stale), "%.0f of %.0f", sqlite3_column_double(q, STALE),
+			 sqlite3_column_double(q, READS));
+	fprintf(f, "  %12s  %9s", stale,
+		sqlite3_column_int64(q, READS) ? duration(staleness, q, STALENESS) : "-");
+}
+
 static void print_fault(FILE *f, sqlite3_stmt *q)
 {
 	const int titles = GN_MIN(sqlite3_column_int(q, TITLES), TITLE_COLUMNS);
 	const int clients = GN_MIN(GN_MAX(sqlite3_column_int(q, CLIENTS), 6), NAME_COLUMNS);
-	const bool has_clients = !is_null(q, CLIENTS), has_states = sqlite3_column_int(q, STATES);
+	const bool has_clients = !gn_db_is_null(q, CLIENTS), has_states = sqlite3_column_int(q, STATES);
 	const int row = sqlite3_column_int(q, ROW), omitted = sqlite3_column_int(q, ROWS) - FAULT_ROWS;
 	char text[GN_NUMBER_MAX];
 
@@ -149,16 +158,19 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 		if (has_clients)
 			fprintf(f, "  %-*s     outage%s  errors  p99 before  p99 after", clients, "client",
 				sqlite3_column_int(q, SEVERAL) ? "    longest  count" : "");
+		if (sqlite3_column_int(q, MODELS))
+			fputs("   stale reads  staleness", f);
 		fputs(has_states ? "  all agree after\n" : "\n", f);
 	}
 	fprintf(f, "%5.1f s  ", seconds(q, AT));
 	fprintf(f, "%*s", titles - print_text(f, q, TITLE, TITLE_COLUMNS), "");
 	if (has_clients)
 		print_impact(f, q, clients);
+	if (sqlite3_column_int(q, MODELS))
+		print_reads(f, q);
 	if (has_states)
 		fprintf(f, "  %15s",
-			is_null(q, NEVER) ? duration(text, q, AGREED)
-					  : (const char *)sqlite3_column_text(q, NEVER));
+			gn_db_is_null(q, NEVER) ? duration(text, q, AGREED) : gn_db_text(q, NEVER));
 	fputc('\n', f);
 	if (row == FAULT_ROWS && omitted > 0)
 		fprintf(f, "  and %d more that are no worse; see the table impact\n", omitted);
@@ -207,14 +219,13 @@ static void print_durability(FILE *f, sqlite3_stmt *q)
 {
 	const int64_t unverified = sqlite3_column_int64(q, 3);
 
-	fputs(is_null(q, 0) ? "acknowledged writes" : "acknowledged writes of ", f);
+	fputs(gn_db_is_null(q, 0) ? "acknowledged writes" : "acknowledged writes of ", f);
 	print_text(f, q, 0, NAME_COLUMNS);
-	fprintf(f, " lost: %s of %" PRId64,
-		is_null(q, 1) ? "unknown" : (const char *)sqlite3_column_text(q, 1),
+	fprintf(f, " lost: %s of %" PRId64, gn_db_is_null(q, 1) ? "unknown" : gn_db_text(q, 1),
 		(int64_t)sqlite3_column_int64(q, 2));
-	if (unverified && !is_null(q, 1))
+	if (unverified && !gn_db_is_null(q, 1))
 		fprintf(f, "; %" PRId64 " could not be read back", unverified);
-	fputs(is_null(q, 4) ? "" : ": ", f);
+	fputs(gn_db_is_null(q, 4) ? "" : ": ", f);
 	print_text(f, q, 4, TEXT_COLUMNS);
 	fputc('\n', f);
 }
@@ -235,12 +246,26 @@ static void print_lost_series(FILE *f, sqlite3_stmt *q)
 
 	fprintf(f, "  %" PRId64 " of ", n);
 	print_text(f, q, 0, NAME_COLUMNS);
-	fputs(is_null(q, 4) ? ", acknowledged" : ", acknowledged by ", f);
+	fputs(gn_db_is_null(q, 4) ? ", acknowledged" : ", acknowledged by ", f);
 	print_text(f, q, 4, NAME_COLUMNS);
 	if (n == 1)
 		fprintf(f, " at %.2f s\n", seconds(q, 2));
 	else
 		fprintf(f, " from %.2f s to %.2f s\n", seconds(q, 2), seconds(q, 3));
+}
+
+static const char lost_by_fault[] =
+	"SELECT count(*), title, f.t_ns FROM anomaly LEFT JOIN fault AS f ON f.id = fault WHERE kind = 'lost' AND history IS NULL"
+	" AND EXISTS (SELECT 1 FROM anomaly WHERE history IS NULL AND fault NOT NULL) GROUP BY fault ORDER BY 1 DESC, 3";
+
+static void print_lost_by_fault(FILE *f, sqlite3_stmt *q)
+{
+	fprintf(f, "  %.0f due to %s", sqlite3_column_double(q, 0),
+		gn_db_is_null(q, 1) ? "no known fault\n" : "");
+	if (gn_db_is_null(q, 1))
+		return;
+	print_text(f, q, 1, TEXT_COLUMNS);
+	fprintf(f, " at %.2f s\n", seconds(q, 2));
 }
 
 static const char late_agreement[] =
@@ -278,11 +303,12 @@ static void print_leaders(FILE *f, sqlite3_stmt *q)
 
 static int print_elections(sqlite3 *db, FILE *f, struct gn_err *err)
 {
-	struct gn_service_value v;
-	const int r = gn_service_measure(db, GN_SERVICE_NEEDLESS_ELECTIONS, NULL, &v, err);
+	struct gn_measurement v;
+	const int r = gn_metric_measure(db, GN_METRIC_NEEDLESS_ELECTIONS, NULL, &v, err);
 
 	if (!r && v.value > 0)
-		fprintf(f, "needless elections: %.0f; %s\n", v.value, v.detail);
+		fprintf(f, "%s: %.0f; %s\n", gn_metrics[GN_METRIC_NEEDLESS_ELECTIONS].title, v.value,
+			v.detail);
 	return r;
 }
 
@@ -300,16 +326,16 @@ static void print_client(FILE *f, sqlite3_stmt *q)
 	fputs("client ", f);
 	print_text(f, q, 0, NAME_COLUMNS);
 	fprintf(f, ": %.0f requests, %.0f failed", sqlite3_column_double(q, 1), sqlite3_column_double(q, 2));
-	if (!is_null(q, 3))
+	if (!gn_db_is_null(q, 3))
 		fprintf(f, "; latency p50 %s, p99 %s", duration(p50, q, 3), duration(p99, q, 4));
 	fputc('\n', f);
 }
 
 /* A client that mostly fails is probably misconfigured, so its most frequent error is shown. */
 static const char failing[] =
-	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, min(detail) AS detail, count(*) AS n"
+	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, detail, count(*) AS n"
 	"  FROM request JOIN client ON id = client WHERE outcome NOT IN ('ok', 'unfinished')"
-	"  AND id IN (SELECT client FROM client_total WHERE 2 * errors > requests) GROUP BY name, outcome)"
+	"  AND id IN (SELECT client FROM client_total WHERE 2 * errors > requests) GROUP BY name, outcome, detail)"
 	" GROUP BY name ORDER BY 4 DESC, name";
 
 static void print_failing(FILE *f, sqlite3_stmt *q)
@@ -318,7 +344,7 @@ static void print_failing(FILE *f, sqlite3_stmt *q)
 	print_text(f, q, 0, NAME_COLUMNS);
 	fputs(" failed: ", f);
 	print_text(f, q, 1, NAME_COLUMNS);
-	fputs(is_null(q, 2) ? "" : ": ", f);
+	fputs(gn_db_is_null(q, 2) ? "" : ": ", f);
 	print_text(f, q, 2, TEXT_COLUMNS);
 	fputc('\n', f);
 }
@@ -335,6 +361,8 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		{ other_outages, "outage", LIST_ROWS, print_outage },
 		{ durability, "durability", FAULT_ROWS, print_durability },
 		{ lost_series, "lost_write", LIST_ROWS, print_lost_series },
+		{ lost_by_fault, "anomaly", LIST_ROWS, print_lost_by_fault },
+		{ .sql = NULL }, /* the histories */
 		{ late_agreement, "convergence", LIST_ROWS, print_late_agreement },
 		{ leadership, "leadership", LIST_ROWS, print_leaders },
 		{ clients, "client_total", FAULT_ROWS, print_client },
@@ -346,6 +374,8 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 	int r = gn_run_derive_missing(db, err);
 
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(parts); i++)
-		r = print_rows(db, f, parts[i].sql, parts[i].limit, parts[i].table, parts[i].print, err);
+		r = parts[i].sql ? print_rows(db, f, parts[i].sql, parts[i].limit, parts[i].table,
+					      parts[i].print, err)
+				 : gn_consistency_print(db, f, err);
 	return r ? r : print_elections(db, f, err);
 }

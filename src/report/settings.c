@@ -39,11 +39,6 @@ static const struct setting {
 	{ "lost calls of the ideal network", "call_loss_ppm", PPM, "0 %" },
 };
 
-static int out_of_memory(struct gn_err *err)
-{
-	return gn_fail(err, -ENOMEM, "out of memory");
-}
-
 static char *value_of(sqlite3 *db, const struct setting *setting)
 {
 	char text[256], number[GN_NUMBER_MAX];
@@ -60,27 +55,16 @@ static char *value_of(sqlite3 *db, const struct setting *setting)
 	}
 }
 
-static bool has(const struct gn_setting_values *values, const char *value)
-{
-	for (size_t i = 0; i < values->n; i++)
-		if (!strcmp(values->v[i], value))
-			return true;
-	return false;
-}
-
 /* Takes ownership of @value. */
-static int add_value(struct gn_setting_values *values, char *value)
+static void add_value(struct gn_setting_values *values, char *value)
 {
-	GN_CLEANUP(gn_free_p) char *own = value;
-
-	if (!own)
-		return -ENOMEM;
-	if (has(values, own))
-		return 0;
-	if (gn_grow(&values->v, values->n, &values->cap, sizeof(*values->v)))
-		return -ENOMEM;
-	values->v[values->n++] = gn_steal_ptr(&own);
-	return 0;
+	for (size_t i = 0; i < values->n; i++) {
+		if (!strcmp(values->v[i], value)) {
+			free(value);
+			return;
+		}
+	}
+	*GN_APPEND(values->v, values->n, values->cap) = value;
 }
 
 static struct gn_parameter_values *find(const struct gn_settings *s, const char *key)
@@ -91,46 +75,28 @@ static struct gn_parameter_values *find(const struct gn_settings *s, const char 
 	return NULL;
 }
 
-static int add_parameter(struct gn_settings *s, const char *key, const char *value)
+static void add_parameter(struct gn_settings *s, const char *key, const char *value)
 {
 	struct gn_parameter_values *p = find(s, key);
 
 	if (!p) {
-		char *own = gn_strdup(key);
-
-		if (!own || gn_grow(&s->parameters, s->n, &s->cap, sizeof(*s->parameters))) {
-			free(own);
-			return -ENOMEM;
-		}
-		p = &s->parameters[s->n++];
-		*p = (struct gn_parameter_values){ .key = own };
+		p = GN_APPEND(s->parameters, s->n, s->cap);
+		p->key = gn_strdup(key);
 	}
-	return add_value(&p->values, gn_printable(value, VALUE_COLUMNS));
-}
-
-static int add_parameters(struct gn_settings *s, sqlite3 *db, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db,
-				   "SELECT key, value FROM parameter WHERE key NOT IN"
-				   " ('protocol', 'fanout', 'period', 'clock', 'overlay', 'degree')",
-				   &q, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_parameter(s, (const char *)sqlite3_column_text(q, 0),
-				  (const char *)sqlite3_column_text(q, 1)))
-			return out_of_memory(err);
-	return gn_run_end(db, step, err);
+	add_value(&p->values, gn_printable(value, VALUE_COLUMNS));
 }
 
 int gn_settings_add(struct gn_settings *s, sqlite3 *db, struct gn_err *err)
 {
+	static const char sql[] = "SELECT key, value FROM parameter WHERE key NOT IN"
+				  " ('protocol', 'fanout', 'period', 'clock', 'overlay', 'degree')";
+	int r = 0;
+
 	for (int i = 0; i < GN_SETTINGS; i++)
-		if (add_value(&s->of[i], value_of(db, &settings[i])))
-			return out_of_memory(err);
-	return add_parameters(s, db, err);
+		add_value(&s->of[i], value_of(db, &settings[i]));
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
+		add_parameter(s, gn_db_string(q, 0), gn_db_string(q, 1));
+	return r;
 }
 
 static void values_done(struct gn_setting_values *values)
@@ -187,7 +153,7 @@ void gn_settings_compare(const struct gn_settings *a, const struct gn_settings *
 		GN_CLEANUP(gn_free_p) char *name = gn_format("gossip.%s", p->key);
 
 		if (other)
-			compare_values(name ? name : p->key, &p->values, &other->values, each, context);
+			compare_values(name, &p->values, &other->values, each, context);
 	}
 }
 
@@ -212,15 +178,9 @@ static void print_difference(void *context, const char *name, const struct gn_se
 
 char *gn_settings_differences(const struct gn_settings *a, const struct gn_settings *b)
 {
-	char *out = NULL;
-	size_t size;
-	struct difference_printer u = { open_memstream(&out, &size), "" };
+	struct gn_string out;
 
-	if (!u.f)
-		return NULL;
-	gn_settings_compare(a, b, print_difference, &u);
-	if (!fclose(u.f))
-		return out;
-	free(out);
-	return NULL;
+	gn_settings_compare(a, b, print_difference,
+			    &(struct difference_printer){ gn_string_begin(&out), "" });
+	return gn_string_finish(&out);
 }

@@ -36,8 +36,7 @@ struct gn_settings {
 int gn_settings_add(struct gn_settings *s, sqlite3 *db, struct gn_err *err);
 void gn_settings_done(struct gn_settings *s);
 
-/* Join the values of a setting, such as "push and pull". Return: a string that the caller frees, or NULL
- * if out of memory. */
+/* Join the values of a setting, such as "push and pull". Return: a string that the caller frees. */
 char *gn_settings_list(const struct gn_setting_values *values);
 
 /* Callback for a setting that differs between runs. @name is the setting, and @a and @b are its values in
@@ -54,8 +53,7 @@ void gn_settings_compare(const struct gn_settings *a, const struct gn_settings *
 
 /*
  * Describe the settings that differ between two sets of runs, such as "nodes 60 and 400 in A, 100 in B;
- * period 1 s in A, 200 ms in B". Return: a possibly empty string that the caller frees, or NULL if out of
- * memory.
+ * period 1 s in A, 200 ms in B". Return: a possibly empty string that the caller frees.
  */
 char *gn_settings_differences(const struct gn_settings *a, const struct gn_settings *b);
 

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "report/json.h"
+#include "report/numbers.h"
 #include "store/latency.h"
 #include "store/messages.h"
-#include "report/json_rows.h"
-#include "report/numbers.h"
 #include "util/util.h"
 
 enum { HOPS_SHOWN = 12, HOP_PARTS = 3, NAME_COLUMNS = 24 };
@@ -32,72 +32,62 @@ static const char hops[] =
 
 static void print_hop(FILE *f, const char *name, const int64_t parts[HOP_PARTS])
 {
-	GN_CLEANUP(gn_free_p) char *printable = gn_printable(name ? name : "?", 2 * NAME_COLUMNS);
-	char text[GN_NUMBER_MAX];
-
 	for (int i = 0; i < HOP_PARTS; i++)
-		fprintf(f, "  %12s", gn_duration(text, parts[i]));
-	fprintf(f, "  %s\n", printable ? printable : "?");
+		fprintf(f, "  %12s", GN_DURATION(parts[i]));
+	fprintf(f, "  %s\n", GN_PRINTABLE(name ? name : "?", 2 * NAME_COLUMNS));
 }
 
 static int print_path(sqlite3 *db, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int64_t total[HOP_PARTS] = { 0 }, n = 0;
-	char text[GN_NUMBER_MAX], name[96];
-	int step, r = gn_run_query(db, hops, &q, err);
+	char name[96];
+	int r = 0;
 
-	if (r)
-		return r;
-	for (; (step = sqlite3_step(q)) == SQLITE_ROW; n++) {
+	GN_EACH_ROW (q, db, hops, GN_NO_ARGS, r, err) {
 		const int64_t left = sqlite3_column_int64(q, 3);
 		int64_t parts[HOP_PARTS];
 
 		if (!n)
 			fprintf(f, "path of event %lld to the last node:\n  %12s  %12s  %12s  hop\n",
 				sqlite3_column_int64(q, 4), "before queue", "in queue", "in transfer");
-		if (!n && left > HOPS_SHOWN)
+		if (!n++ && left > HOPS_SHOWN)
 			fprintf(f, "%44s(%" PRId64 " more)\n", "", left - HOPS_SHOWN);
 		for (int i = 0; i < HOP_PARTS; i++)
 			total[i] += parts[i] = sqlite3_column_int64(q, i);
 		if (left <= HOPS_SHOWN)
-			print_hop(f, (const char *)sqlite3_column_text(q, 5), parts);
+			print_hop(f, gn_db_text(q, 5), parts);
 	}
 	snprintf(name, sizeof(name), "total: %s in %" PRId64 " hops",
-		 gn_duration(text, total[0] + total[1] + total[2]), n);
+		 GN_DURATION(total[0] + total[1] + total[2]), n);
 	if (n > 1)
 		print_hop(f, name, total);
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 /* ---- messages and bytes ---- */
 
 static void print_kind(FILE *f, const char *name, const struct gn_message_counts *c, double members)
 {
-	GN_CLEANUP(gn_free_p) char *printable = gn_printable(name, NAME_COLUMNS);
-	char all[GN_NUMBER_MAX], each[GN_NUMBER_MAX];
-
-	fprintf(f, "%-14s  %13" PRIu64 "  %9.1f  %9s  %9s\n", printable ? printable : "?", c->sent,
-		(double)c->sent / members, gn_bytes(all, (double)c->sent_bytes),
-		gn_bytes(each, (double)c->sent_bytes / members));
+	fprintf(f, "%-14s  %13" PRIu64 "  %9.1f  %9s  %9s\n", GN_PRINTABLE(name, NAME_COLUMNS), c->sent,
+		(double)c->sent / members, GN_BYTES((double)c->sent_bytes),
+		GN_BYTES((double)c->sent_bytes / members));
 }
 
 static void print_received(FILE *f, const struct gn_message_totals *t)
 {
 	const struct gn_message_counts all = gn_messages_sum(t, 0), control = gn_messages_sum(t, 1);
 	const double duplicate = (double)t->kinds[0].duplicate_bytes, members = (double)t->members;
-	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX], c[GN_NUMBER_MAX];
 
 	if (all.received_bytes)
 		fprintf(f,
 			"received per node: %s useful, %s in duplicates (%.0f %%), %s in control messages\n",
-			gn_bytes(a, ((double)t->kinds[0].received_bytes - duplicate) / members),
-			gn_bytes(b, duplicate / members), 100 * duplicate / (double)all.received_bytes,
-			gn_bytes(c, (double)control.received_bytes / members));
+			GN_BYTES(((double)t->kinds[0].received_bytes - duplicate) / members),
+			GN_BYTES(duplicate / members), 100 * duplicate / (double)all.received_bytes,
+			GN_BYTES((double)control.received_bytes / members));
 	if (t->events)
 		fprintf(f, "per node and event: %.2f duplicates received, %.2f queued copies canceled\n",
-			gn_messages_metric(t, GN_MESSAGE_DUPLICATES),
-			gn_messages_metric(t, GN_MESSAGE_CANCELED));
+			gn_messages_per_delivery(t, all.duplicates),
+			gn_messages_per_delivery(t, all.canceled));
 	if (gn_messages_unreceived(t))
 		fprintf(f,
 			"not counted as received: %" PRIu64
@@ -136,17 +126,10 @@ static void write_curve(struct gn_json *j, const struct gn_latency_curve *c)
 	gn_json_integer(j, "nodes", c->nodes);
 	gn_json_integer(j, "expected", c->expected);
 	for (int i = 0; i < GN_SPREAD_TIMES; i++)
-		if (c->t[i] == INT64_MAX)
-			gn_json_null(j, keys[i]);
-		else
-			gn_json_integer(j, keys[i], c->t[i]);
+		gn_json_value(j, keys[i], c->t[i] == INT64_MAX ? GN_NULL : gn_integer(c->t[i]));
 	gn_json_open(j, "points", '[');
-	for (size_t i = 0; i < c->n; i++) {
-		gn_json_open(j, NULL, '[');
-		gn_json_integer(j, NULL, c->points[i].t);
-		gn_json_integer(j, NULL, c->points[i].informed);
-		gn_json_close(j, ']');
-	}
+	for (size_t i = 0; i < c->n; i++)
+		gn_json_row(j, GN_ROW(gn_integer(c->points[i].t), gn_integer(c->points[i].informed)));
 	gn_json_close(j, ']');
 	gn_json_close(j, '}');
 }

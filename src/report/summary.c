@@ -1,22 +1,139 @@
 /* SPDX-License-Identifier: MIT */
 /* The summary that is printed at the end of a run. */
 #include <inttypes.h>
+#include <sqlite3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "report/usage.h"
-#include "store/messages.h"
-#include "store/service/derive.h"
 #include "report/commands.h"
 #include "report/grades.h"
-#include "report/headline_service.h"
+#include "report/headline.h"
 #include "report/machines.h"
 #include "report/numbers.h"
-#include "report/programs.h"
 #include "report/remarks.h"
 #include "report/report.h"
 #include "report/service.h"
 #include "report/streams.h"
+#include "store/messages.h"
+#include "store/reader.h"
+#include "store/service/derive.h"
+
+/* ---- resources and traffic ---- */
+
+enum { GROUPS_SHOWN = 8, SERVICES_SHOWN = 5, NAME_COLUMNS = 24 };
+
+static const char *bytes_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
+{
+	return gn_db_is_null(q, column) ? "-" : gn_bytes(out, sqlite3_column_double(q, column));
+}
+
+static const char *percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
+{
+	snprintf(out, GN_NUMBER_MAX, "%.1f %%", 100 * sqlite3_column_double(q, column));
+	return gn_db_is_null(q, column) ? "-" : out;
+}
+
+/* Routers without a process are left out, because their bytes repeat those of the hosts. */
+static void print_groups(sqlite3 *db, FILE *f)
+{
+	static const char format[] = "%-*s %5s %9s %12s %9s %9s\n";
+	static const char sql[] =
+		"SELECT grp, count(*), avg(cpu), max(memory), avg(sent), avg(received), count(*) OVER ()"
+		" FROM (SELECT node, 1.0 * max(cpu_ns) / max(t_ns) AS cpu, max(memory_bytes) AS memory,"
+		"  max(sent_bytes) AS sent, max(received_bytes) AS received FROM resource GROUP BY node)"
+		" JOIN node ON id = node WHERE kind = 'host' OR cpu NOTNULL"
+		" GROUP BY grp ORDER BY sum(cpu) DESC, min(id)";
+	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX], c[GN_NUMBER_MAX], d[GN_NUMBER_MAX];
+	int row = 0;
+
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
+
+		if (row == GROUPS_SHOWN) {
+			fprintf(f, "(%d more in the table \"resource\")\n", sqlite3_column_int(q, 6) - row);
+			return;
+		}
+		if (!row++)
+			fprintf(f, format, NAME_COLUMNS, "resources per node", "nodes", "CPU", "peak memory",
+				"sent", "received");
+		fprintf(f, format, NAME_COLUMNS, GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
+			gn_db_text(q, 1), percent_at(a, q, 2), bytes_at(b, q, 3), bytes_at(c, q, 4),
+			bytes_at(d, q, 5));
+	}
+}
+
+static void print_services(sqlite3 *db, FILE *f)
+{
+	static const char sql[] =
+		"SELECT coalesce(service, port || '/' || protocol, protocol), sum(bytes) FROM traffic"
+		" GROUP BY 1 ORDER BY 2 DESC, 1";
+	char size[GN_NUMBER_MAX];
+	double rest = 0;
+	int row = 0;
+
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
+		if (row++ < SERVICES_SHOWN)
+			fprintf(f, "%s%s %s",
+				row > 1 ? ", " : "traffic: ", GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
+				bytes_at(size, q, 1));
+		else
+			rest += sqlite3_column_double(q, 1);
+	}
+	if (row > SERVICES_SHOWN)
+		fprintf(f, ", %d more with %s", row - SERVICES_SHOWN, gn_bytes(size, rest));
+	if (row)
+		fputc('\n', f);
+}
+
+/* Print the warning that the run stored under @key in the table `meta`, if any. */
+static void print_warning(FILE *f, sqlite3 *db, const char *key)
+{
+	char text[1024];
+
+	if (gn_run_meta(db, key, text, sizeof(text)))
+		fprintf(f, "warning: %s\n", text);
+}
+
+static void print_gaps(sqlite3 *db, FILE *f)
+{
+	const int64_t longest = gn_run_meta_int(db, "resource_interval_max_ns", 0);
+	const int64_t missed = gn_run_meta_int(db, "traffic_missed_packets", 0);
+	const int64_t merged = gn_run_meta_int(db, "traffic_merged_packets", 0);
+	char text[GN_NUMBER_MAX];
+
+	if (longest > gn_run_meta_int(db, "resource_interval_ns", 0))
+		fprintf(f,
+			"to save CPU time, samples of resources are up to %s apart; see resource_interval\n",
+			gn_duration_short(text, longest));
+	if (gn_run_meta_int(db, "traffic_estimated_packets", 0))
+		fputs("the traffic of bulk transfers is estimated from a random sample of their packets\n",
+		      f);
+	if (merged)
+		fprintf(f,
+			"to limit the rows of traffic, %" PRId64 " packets lack their port or destination\n",
+			merged);
+	if (missed)
+		fprintf(f,
+			"warning: the traffic lacks %" PRId64 " packets, which came too fast to be counted\n",
+			missed);
+	print_warning(f, db, "resource_warning");
+	print_warning(f, db, "traffic_warning");
+}
+
+/* Print the section, if the run has samples and any node has a program. */
+static void print_usage(sqlite3 *db, FILE *f)
+{
+	struct gn_run_counter programs = { 0 };
+
+	/* Only the nodes with a program have this counter. */
+	if (gn_run_counter(db, "packets_sent", &programs, NULL) || !programs.nodes)
+		return;
+	print_groups(db, f);
+	print_services(db, f);
+	print_gaps(db, f);
+}
+
+/* ---- events ---- */
 
 enum { EVENTS_SHOWN = 20, LABEL_COLUMNS = 24 };
 
@@ -29,8 +146,6 @@ static int read_events(sqlite3 *db, struct gn_spreads *t, struct gn_err *err)
 		GN_CLEANUP(gn_free_p) char *label = t->events[i].label;
 
 		t->events[i].label = label ? gn_printable(label, LABEL_COLUMNS) : NULL;
-		if (label && !t->events[i].label)
-			return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	return r;
 }
@@ -46,14 +161,12 @@ static void print_row(FILE *f, const char *name, int pad, const char *informed,
 	fputc('\n', f);
 }
 
-static int print_median(FILE *f, const struct gn_spreads *t, int width)
+static void print_median(FILE *f, const struct gn_spreads *t, int width)
 {
-	GN_CLEANUP(gn_free_p) int64_t *values = calloc(t->n, sizeof(*values));
+	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(t->n, sizeof(*values));
 	char name[48], informed[48];
 	int64_t times[GN_SPREAD_TIMES];
 
-	if (!values)
-		return -ENOMEM;
 	for (int i = 0; i < GN_SPREAD_TIMES; i++) {
 		for (size_t k = 0; k < t->n; k++)
 			values[k] = t->events[k].t[i];
@@ -64,7 +177,6 @@ static int print_median(FILE *f, const struct gn_spreads *t, int width)
 	snprintf(informed, sizeof(informed), "%.15g/%" PRId64, gn_median(values, t->n), t->events[0].nodes);
 	snprintf(name, sizeof(name), "median of %zu", t->n);
 	print_row(f, name, GN_MAX(0, width - (int)strlen(name)), informed, times);
-	return 0;
 }
 
 static const char *name_of(const struct gn_spread *row, char number[GN_NUMBER_MAX])
@@ -98,7 +210,7 @@ static int slowest_first(const void *a, const void *b)
 	return (x->event > y->event) - (x->event < y->event);
 }
 
-static int print_events(FILE *f, struct gn_spreads *t)
+static void print_events(FILE *f, struct gn_spreads *t)
 {
 	size_t shown = GN_MIN(t->n, (size_t)EVENTS_SHOWN);
 	int width = t->n > 1 ? (int)sizeof("median of 1000") - 1 : 5;
@@ -119,11 +231,12 @@ static int print_events(FILE *f, struct gn_spreads *t)
 	}
 	if (t->n > shown)
 		fprintf(f, "and %zu more\n", t->n - shown);
-	const int r = t->n > 1 ? print_median(f, t, width) : 0;
-
+	if (t->n > 1)
+		print_median(f, t, width);
 	print_forgotten(f, t);
-	return r;
 }
+
+/* ---- costs and warnings ---- */
 
 /* A counter that cannot be read is returned as empty and is not printed. */
 static struct gn_run_counter counter(sqlite3 *db, const char *key)
@@ -204,12 +317,8 @@ static void print_messages(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 /* Test whether the fidelity check found the metric @what consistent with the topology file. */
 static bool is_expected(sqlite3 *db, const char *what)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	if (gn_run_query(db, "SELECT 1 FROM fidelity WHERE what = ? AND verdict = 'valid'", &q, NULL))
-		return false;
-	sqlite3_bind_text(q, 1, what, -1, SQLITE_STATIC);
-	return sqlite3_step(q) == SQLITE_ROW;
+	return gn_db_number(db, "SELECT 1 FROM fidelity WHERE what = ? AND verdict = 'valid'",
+			    GN_ROW(gn_text(what)));
 }
 
 /* Warn about data that the emulator itself lost, and explain the effect on the results. */
@@ -240,68 +349,32 @@ static void print_losses(FILE *f, sqlite3 *db)
 		fprintf(f, "warning: %" PRId64 " log records were invalid and were discarded\n", refused);
 }
 
-/* Print the run's stored warnings about blocked links, events that came too fast for the protocol, and
- * a rate that netem could not restore. */
-static void print_limits(FILE *f, sqlite3 *db)
+/* Lines about how the run was set up. Older results lack the columns `region` and `written`. */
+static const char *const setup_lines[] = {
+	/* the hosts of each region */
+	"SELECT 'region ' || region || ': ' || group_concat(name, ', ') FILTER (WHERE i <= 10)"
+	" || iif(count(*) > 10, ' and ' || (count(*) - 10) || ' more', '') FROM"
+	" (SELECT *, row_number() OVER (PARTITION BY region ORDER BY id) AS i FROM node"
+	"  WHERE region NOT NULL AND kind = 'host') GROUP BY region ORDER BY count(*) DESC, min(id)",
+	/* the protocol parameters that the topology file did not set */
+	"SELECT 'by default: ' || group_concat(key || ' ' || value, ', ') FROM"
+	" (SELECT key, value FROM parameter WHERE written = 0 ORDER BY key)",
+	/* what shaped the links of a live run, unless netem had no link to shape */
+	"SELECT 'shaper: ' || s.value || ', kernel: ' || w.value || coalesce('; ' || nullif(r.value, ''), '')"
+	" FROM meta s, meta w, meta r WHERE s.key = 'shaper' AND w.key = 'where' AND r.key = 'shaper_reason'"
+	" AND (s.value <> 'netem' OR EXISTS (SELECT 1 FROM link_stat))",
+};
+
+static void print_setup(FILE *f, sqlite3 *db)
 {
-	static const char *const keys[] = { "blocked_links", "crowding", "netem_backlog" };
-	char text[1024];
+	for (size_t i = 0; i < GN_ARRAY_LEN(setup_lines); i++) {
+		GN_EACH_OPTIONAL_ROW (q, db, setup_lines[i], GN_NO_ARGS) {
+			GN_CLEANUP(gn_free_p) char *line = gn_printable(gn_db_string(q, 0), SIZE_MAX);
 
-	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
-		if (gn_run_meta(db, keys[i], text, sizeof(text)))
-			fprintf(f, "warning: %s\n", text);
-}
-
-/* If the single value that @query returns is not NULL, print it between @before and @after. */
-static void print_value(FILE *f, sqlite3 *db, const char *before, const char *query, const char *after)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	if (!gn_run_query(db, query, &q, NULL) && sqlite3_step(q) == SQLITE_ROW &&
-	    sqlite3_column_type(q, 0) != SQLITE_NULL)
-		fprintf(f, "%s%s%s\n", before, (const char *)sqlite3_column_text(q, 0), after);
-}
-
-/* Print the protocol parameters that the topology file did not set. Older results lack the
- * column "written". */
-static void print_defaults(FILE *f, sqlite3 *db)
-{
-	print_value(f, db, "by default: ",
-		    "SELECT group_concat(key || ' ' || value, ', ') FROM"
-		    " (SELECT key, value FROM parameter WHERE written = 0 ORDER BY key)",
-		    "");
-}
-
-/* Print the hosts of each region. Older results lack the column "region". */
-static void print_regions(FILE *f, sqlite3 *db)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	if (gn_run_query(
-		    db,
-		    "SELECT 'region ' || region || ': ' || group_concat(name, ', ') FILTER (WHERE i <= 10)"
-		    " || iif(count(*) > 10, ' and ' || (count(*) - 10) || ' more', '') FROM"
-		    " (SELECT *, row_number() OVER (PARTITION BY region ORDER BY id) AS i FROM node"
-		    "  WHERE region NOT NULL AND kind = 'host') GROUP BY region ORDER BY count(*) DESC, min(id)",
-		    &q, NULL))
-		return;
-	while (sqlite3_step(q) == SQLITE_ROW) {
-		GN_CLEANUP(gn_free_p)
-		char *line = gn_printable((const char *)sqlite3_column_text(q, 0), SIZE_MAX);
-
-		fprintf(f, "%s\n", line ? line : "");
+			if (*line)
+				fprintf(f, "%s\n", line);
+		}
 	}
-}
-
-/* Print what shaped the links of a live run, unless netem had no link to shape. */
-static void print_shaper(FILE *f, sqlite3 *db)
-{
-	print_value(f, db, "shaper: ",
-		    "SELECT s.value || ', kernel: ' || w.value || coalesce('; ' || nullif(r.value, ''), '')"
-		    " FROM meta s, meta w, meta r"
-		    " WHERE s.key = 'shaper' AND w.key = 'where' AND r.key = 'shaper_reason'"
-		    " AND (s.value <> 'netem' OR EXISTS (SELECT 1 FROM link_stat))",
-		    "");
 }
 
 /* Print the fidelity verdict unless it is "valid". */
@@ -363,8 +436,8 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		return r;
 	if (!t.n && gn_run_meta_int(db, "members", 1))
 		fputs("no event was published\n", f);
-	else if (t.n && print_events(f, &t))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	else if (t.n)
+		print_events(f, &t);
 	print_messages(f, db, &t);
 	gn_program_remarks_print(db, f);
 	r = gn_outages_print(db, f, err);
@@ -376,18 +449,19 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		return r;
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
+	gn_disk_damage_print(db, f);
 	gn_no_effect_print(db, f);
 	print_grades(f, db);
-	gn_usage_print(db, f);
+	print_usage(db, f);
 	gn_images_print(db, f);
 	if (gn_run_meta_int(db, "members", 1) || !gn_run_has_service(db))
 		print_costs(f, db);
-	print_regions(f, db);
-	print_defaults(f, db);
-	print_shaper(f, db);
+	print_setup(f, db);
 	gn_machines_print(db, f);
 	print_losses(f, db);
-	print_limits(f, db);
+	print_warning(f, db, "blocked_links");
+	print_warning(f, db, "crowding");
+	print_warning(f, db, "netem_backlog");
 	print_ending(f, db);
 	print_uninformed(f, db, &t);
 	return 0;

@@ -20,14 +20,14 @@ struct gn_sim_beliefs {
 	size_t n_deferred, cap;
 };
 
-static int on_member(void *context, gn_time t, uint32_t member, enum gn_member_status now)
+static void on_member(void *context, gn_time t, uint32_t member, enum gn_member_status now)
 {
-	return gn_beliefs_presence(context, t, member, now);
+	gn_beliefs_presence(context, t, member, now);
 }
 
-static int on_partition(void *context, gn_time t, const uint32_t *part)
+static void on_partition(void *context, gn_time t, const uint32_t *part)
 {
-	return gn_beliefs_partition(context, t, part);
+	gn_beliefs_partition(context, t, part);
 }
 
 static int out_of_memory(struct gn_simulation *s)
@@ -42,8 +42,8 @@ int gn_sim_beliefs_init(struct gn_simulation *s)
 
 	if (!gn_tracks_membership(s->protocol, &s->cluster))
 		return 0;
-	s->beliefs = b = calloc(1, sizeof(*b));
-	if (!b || gn_beliefs_new(s->cluster.members, s->cluster.n_seeds, &b->all))
+	s->beliefs = b = gn_alloc(1, sizeof(*b));
+	if (gn_beliefs_new(s->cluster.members, s->cluster.n_seeds, &b->all))
 		return out_of_memory(s);
 	b->logs = s->o->store && !s->logs_coverage;
 	b->presence = (struct gn_presence){
@@ -78,11 +78,11 @@ static void record(struct gn_simulation *s, const struct gn_belief *belief)
 		gn_sim_violation(s, violation);
 		return;
 	}
-	if (!s->failed && gn_beliefs_change(b->all, s->in.now, s->in.self, belief))
-		s->failed = out_of_memory(s);
+	if (!s->failed)
+		gn_beliefs_change(b->all, s->in.now, s->in.self, belief);
 	if (!s->failed && b->logs)
-		s->failed = gn_store_belief(s->o->store, gn_node_of(s->t, s->in.self),
-					    gn_node_of(s->t, belief->subject), s->in.now, belief, s->err);
+		gn_store_belief(s->o->store, gn_node_of(s->t, s->in.self), gn_node_of(s->t, belief->subject),
+				s->in.now, belief);
 }
 
 void gn_sim_believe(void *host, const struct gn_belief *belief)
@@ -95,10 +95,8 @@ void gn_sim_believe(void *host, const struct gn_belief *belief)
 		gn_sim_violation(s, violation);
 	else if (!b->defers)
 		record(s, belief);
-	else if (!gn_grow(&b->deferred, b->n_deferred, &b->cap, sizeof(*b->deferred)))
-		b->deferred[b->n_deferred++] = (struct report){ s->in.self, *belief };
-	else if (!s->failed)
-		s->failed = out_of_memory(s);
+	else
+		*GN_APPEND(b->deferred, b->n_deferred, b->cap) = (struct report){ s->in.self, *belief };
 }
 
 /* A member that restarts loses the beliefs that its previous process reported in the same instant. */
@@ -120,7 +118,7 @@ void gn_sim_beliefs_act(struct gn_simulation *s, const struct gn_active_faults *
 	s->beliefs->defers = true;
 	if (change == GN_NODE_STARTS)
 		drop_deferred(s->beliefs, gn_member_of(s->t, node));
-	s->failed = gn_presence_act(&s->beliefs->presence, f, a, node, change, s->in.now, s->err);
+	gn_presence_act(&s->beliefs->presence, f, a, node, change, s->in.now);
 }
 
 void gn_sim_beliefs_network(struct gn_simulation *s, const struct gn_action *a)
@@ -139,7 +137,7 @@ void gn_sim_beliefs_settle(struct gn_simulation *s, const struct gn_active_fault
 
 	if (!b || s->failed)
 		return;
-	s->failed = gn_presence_repartition(&b->presence, b->network_changed ? f : NULL, s->in.now, s->err);
+	gn_presence_repartition(&b->presence, b->network_changed ? f : NULL, s->in.now);
 	for (size_t i = 0; i < b->n_deferred; i++) {
 		s->in.self = b->deferred[i].observer;
 		record(s, &b->deferred[i].belief);
@@ -149,17 +147,15 @@ void gn_sim_beliefs_settle(struct gn_simulation *s, const struct gn_active_fault
 	b->defers = b->network_changed = false;
 }
 
-int gn_sim_beliefs_end(struct gn_simulation *s)
+void gn_sim_beliefs_end(struct gn_simulation *s)
 {
 	struct gn_sim_beliefs *b = s->beliefs;
 
 	if (!b)
-		return 0;
-	if (gn_beliefs_settle(b->all))
-		return out_of_memory(s);
-	const int r = s->o->store ? gn_store_detections(s->o->store, s->t, b->all, s->err) : 0;
-
+		return;
+	gn_beliefs_settle(b->all);
+	if (s->o->store)
+		gn_store_detections(s->o->store, s->t, b->all);
 	s->result->beliefs = b->all;
 	b->all = NULL;
-	return r;
 }

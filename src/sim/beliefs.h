@@ -27,7 +27,7 @@ void gn_sim_beliefs_network(struct gn_simulation *s, const struct gn_action *a);
 void gn_sim_beliefs_settle(struct gn_simulation *s, const struct gn_active_faults *f);
 
 /* At the end of the run, write the failure detection tables to run.db and hand the belief tracker over to
- * s->result. Return: 0 or -Exxx. */
-int gn_sim_beliefs_end(struct gn_simulation *s);
+ * s->result. */
+void gn_sim_beliefs_end(struct gn_simulation *s);
 
 #endif

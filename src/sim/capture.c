@@ -4,7 +4,8 @@
 #include <netinet/ip_icmp.h>
 #include <string.h>
 
-#include "proto/format.h"
+#include "proto/core/format.h"
+#include "util/ip.h"
 #include "util/log.h"
 
 enum { ETHERNET = GN_SIM_ETHERNET_BYTES, IPV4 = GN_SIM_IP_BYTES, UDP = GN_SIM_UDP_BYTES, ICMP = 8 };
@@ -21,18 +22,16 @@ struct gn_sim_capture {
 	struct gn_capture *file;
 	struct frame *frames; /* in the order of gn_sim_capture_sent() calls */
 	size_t n, cap;
-	bool no_memory;
+	bool no_memory;	   /* the frames of a long run can exhaust the memory */
 	uint32_t from, to; /* nodes of the current datagram */
 	const uint8_t *data;
 };
 
 int gn_sim_capture_new(const struct gn_topology *t, int fd, struct gn_sim_capture **ret, struct gn_err *err)
 {
-	struct gn_sim_capture *c = calloc(1, sizeof(*c));
+	struct gn_sim_capture *c = gn_alloc(1, sizeof(*c));
 	const struct gn_capture_options o = { .topology = t, .plan = t->capture, .fd = fd };
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory for captured packets");
 	c->t = t;
 	int r = gn_capture_begin(&o, &c->file, err);
 
@@ -67,16 +66,9 @@ void gn_sim_capture_datagram(struct gn_sim_capture *c, uint32_t from, uint32_t t
 
 /* ---- frames ---- */
 
-/* RFC 1071 */
 static uint16_t checksum(const uint8_t *at, size_t n)
 {
-	uint32_t sum = 0;
-
-	for (size_t i = 0; i < n; i += 2)
-		sum += i + 1 < n ? get16(at + i) : (uint32_t)at[i] << 8;
-	while (sum >> 16)
-		sum = (sum & 0xffff) + (sum >> 16);
-	return (uint16_t)~sum;
+	return (uint16_t)~gn_ip_fold(gn_ip_sum(0, at, n));
 }
 
 /* Write the IP header of the packet @ip, which has @size bytes of IP payload. */
@@ -152,13 +144,12 @@ uint32_t gn_sim_capture_sent(struct gn_sim_capture *c, uint32_t direction, const
 
 	if (!c->t->capture->links[direction / 2])
 		return 0;
-	uint8_t *data = calloc(1, size);
-
-	if (!data || gn_grow(&c->frames, c->n, &c->cap, sizeof(*c->frames))) {
-		free(data);
+	if (gn_grow(&c->frames, c->n, &c->cap, sizeof(*c->frames))) {
 		c->no_memory = true;
 		return 0;
 	}
+	uint8_t *data = gn_alloc(1, size);
+
 	write_packet(c, f, ip ? ip : &whole, data);
 	if (!gn_capture_accept(c->file, data, size, size)) {
 		free(data);
@@ -190,8 +181,8 @@ static int compare_frames(const void *a, const void *b)
 	return (x->number > y->number) - (x->number < y->number);
 }
 
-static int write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time now, struct gn_store *store,
-		       bool write_row, struct gn_err *err)
+static void write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time now, struct gn_store *store,
+			bool write_row)
 {
 	struct gn_packet_row row;
 	const struct gn_packet p = { .t = (int64_t)f->t,
@@ -207,7 +198,8 @@ static int write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time 
 				     .data = f->data };
 
 	gn_capture_write(c->file, &p, &row);
-	return store && write_row ? gn_store_packet(store, &row, err) : 0;
+	if (store && write_row)
+		gn_store_packet(store, &row);
 }
 
 int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *store, struct gn_err *err)
@@ -220,7 +212,7 @@ int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *s
 		qsort(c->frames, c->n, sizeof(*c->frames), compare_frames);
 	/* Paths are simulated ahead of time, so some frames lie after the end of the run. */
 	for (size_t i = 0; !r && i < c->n && c->frames[i].t <= now; i++)
-		r = write_frame(c, &c->frames[i], now, store, rows++ < GN_PACKET_ROWS, err);
+		write_frame(c, &c->frames[i], now, store, rows++ < GN_PACKET_ROWS);
 	int ended = gn_capture_end(gn_steal_ptr(&c->file), 0, &counts);
 	GN_CLEANUP(gn_free_p) char *warning = gn_capture_missing_warning(&counts);
 
@@ -229,5 +221,7 @@ int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *s
 
 	if (!r && ended)
 		r = gn_fail(err, ended, "cannot write the packet capture: %s", strerror(-ended));
-	return r || !store ? r : gn_store_capture(store, &counts, err);
+	if (!r && store)
+		gn_store_capture(store, &counts);
+	return r;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Evaluates the checks `eventually` at the end of a simulation. */
 #include "sim/faults.h"
+#include "store/membership/final_state.h"
 
 static bool member_runs(const void *context, uint32_t member)
 {
@@ -32,8 +33,7 @@ int gn_sim_evaluate_checks(struct gn_simulation *s)
 		struct gn_err why;
 
 		gn_sim_judge(s->t, s->result, &s->t->checks[i], &why);
-		r = gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(s->t, i, why.text, values),
-				 s->err);
+		gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(s->t, i, why.text, values));
 	}
 	return r;
 }
@@ -43,7 +43,7 @@ enum gn_check_outcome gn_sim_judge(const struct gn_topology *t, const struct gn_
 {
 	if (c->failure_reason)
 		gn_fail(why, 0, "%s", c->failure_reason);
-	else if (r->ending == GN_SIM_STOPPED || c->claim != GN_CLAIM_EVENTUALLY ||
+	else if (r->ending == GN_SIM_STOPPED || c->kind->claim != GN_CLAIM_EVENTUALLY ||
 		 !gn_checks_eventually(t, c->eventual))
 		gn_fail(why, 0, "cannot be judged: the simulation did not evaluate this check");
 	else {

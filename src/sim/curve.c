@@ -12,35 +12,27 @@ struct gn_sim_curve_state {
 	bool pending; /* the last arrival is not stored as a point yet */
 };
 
-int gn_sim_curves_init(struct gn_simulation *s)
+void gn_sim_curves_init(struct gn_simulation *s)
 {
 	struct gn_sim_result *r = s->result;
 	uint32_t n = s->t->n_events;
 
-	r->curves = calloc(n ? n : 1, sizeof(*r->curves));
-	s->curves = calloc(n ? n : 1, sizeof(*s->curves));
-	if (!r->curves || !s->curves)
-		return gn_fail(s->err, -ENOMEM, "out of memory for %u events", n);
+	r->curves = gn_alloc(n, sizeof(*r->curves));
+	s->curves = gn_alloc(n, sizeof(*s->curves));
 	r->n_curves = n;
 	for (uint32_t e = 0; e < n; e++) {
 		r->curves[e].event = e;
 		r->curves[e].round = s->t->gossip.clock == GN_CLOCK_ROUNDS ? s->t->gossip.period : 0;
 	}
-	return 0;
 }
 
 static void add_point(struct gn_simulation *s, struct gn_sim_curve *c, gn_time t)
 {
 	if (s->failed)
 		return;
-	if (gn_grow(&c->points, c->n, &c->cap, sizeof(*c->points))) {
-		s->failed = gn_fail(s->err, -ENOMEM, "out of memory for the coverage curve of event %u",
-				    c->event + 1);
-		return;
-	}
-	c->points[c->n++] = (struct gn_sim_point){ .t = t, .informed = c->informed };
+	*GN_APPEND(c->points, c->n, c->cap) = (struct gn_sim_point){ .t = t, .informed = c->informed };
 	if (s->logs_coverage)
-		s->failed = gn_store_coverage(s->o->store, c->event, c->informed, (int64_t)t, s->err);
+		gn_store_coverage(s->o->store, c->event, c->informed, (int64_t)t);
 }
 
 /* Return true if arrival @k of @n is kept as a point. The arrival just before each reported quantile is
@@ -98,10 +90,8 @@ void gn_sim_curve_forget(struct gn_simulation *s, uint32_t event, int32_t member
 		add_point(s, c, state->t);
 		state->pending = false;
 	}
-	if (!s->failed)
-		s->failed = gn_store_row(
-			s->o->store, GN_TABLE_FORGOTTEN,
-			GN_ROW(gn_id(event), gn_integer((int64_t)s->in.now), gn_integer(members)), s->err);
+	gn_store_row(s->o->store, GN_TABLE_FORGOTTEN,
+		     GN_ROW(gn_id(event), gn_integer((int64_t)s->in.now), gn_integer(members)));
 }
 
 void gn_sim_curves_flush(struct gn_simulation *s)
@@ -118,19 +108,11 @@ void gn_sim_curves_flush(struct gn_simulation *s)
 
 double gn_sim_crossing(const struct gn_sim_curve *c, double informed)
 {
-	size_t low = 0, high = c->n; /* points[low - 1].informed < informed <= points[high].informed */
+	const size_t first = GN_BISECT(i, 0, c->n, c->points[i].informed < informed);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (c->points[middle].informed < informed)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == c->n)
+	if (first == c->n)
 		return -1;
-	const struct gn_sim_point *a = &c->points[low], *b = a;
+	const struct gn_sim_point *a = &c->points[first], *b = a;
 
 	/* Several members may learn at the same instant, as in a round. Interpolate from the last point
 	 * before that instant to the last point at it. */

@@ -8,7 +8,7 @@
 #include "sim/faults.h"
 #include "proto/membership/transport.h"
 #include "sim/pool.h"
-#include "sim/stream/streams.h"
+#include "sim/streams.h"
 #include "sim/wheel.h"
 
 /* Queue entries processed between two checks of the wall clock. */
@@ -62,18 +62,11 @@ static inline struct tail *tail_of(const struct gn_simulation *s, uint32_t membe
 	return (void *)((uint8_t *)gn_sim_head(s, member) + s->tail_at);
 }
 
-void gn_sim_events_out_of_memory(struct gn_simulation *s)
-{
-	if (!s->failed)
-		s->failed = gn_fail(s->err, -ENOMEM, "out of memory for simulated datagrams and timers");
-}
-
 static void schedule(struct gn_simulation *s, gn_time t, enum kind kind, uint64_t what)
 {
 	struct events *e = s->state;
 
-	if (!gn_wheel_put(&e->wheel, t, what | kind))
-		gn_sim_events_out_of_memory(s);
+	gn_wheel_put(&e->wheel, t, what | kind);
 }
 
 /* ---- datagrams ---- */
@@ -91,10 +84,6 @@ static struct gn_sim_datagram *new_datagram(struct gn_simulation *s, const struc
 	struct events *e = s->state;
 	struct gn_sim_datagram *d = gn_pool_alloc(&e->pool, sizeof(*d) + prototype->size + e->trailer_bytes);
 
-	if (!d) {
-		gn_sim_events_out_of_memory(s);
-		return NULL;
-	}
 	*d = *prototype;
 	memcpy(d->data, data, prototype->size);
 	return d;
@@ -151,8 +140,6 @@ static void land(void *host, const struct gn_sim_flight *f, gn_time when)
 
 	if (e->landed)
 		d = new_datagram(s, d, d->data);
-	if (!d)
-		return;
 	e->landed = true;
 	d->flight = *f;
 	if (e->capture)
@@ -199,8 +186,7 @@ static void capture_partition_drop(struct gn_simulation *s, uint32_t to, const u
 	const struct gn_sim_flight f = begin_flight(s, to, size);
 
 	gn_sim_capture_datagram(e->capture, f.at, f.to, data);
-	if (gn_sim_network_stop(e->network, &f, s->in.now))
-		gn_sim_events_out_of_memory(s);
+	gn_sim_network_stop(e->network, &f, s->in.now);
 }
 
 static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
@@ -228,17 +214,13 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 		prototype.flight = begin_flight(s, to, size);
 		if (e->filters_tcp && gn_is_tcp_message(data, size))
 			prototype.flight.target = prototype.call ? GN_SIM_TCP_PORT : GN_SIM_NO_PORT;
-		struct gn_sim_datagram *d = new_datagram(s, &prototype, data);
-
-		if (d)
-			move(s, d);
+		move(s, new_datagram(s, &prototype, data));
 		return;
 	}
 	for (unsigned copies = gn_sim_copies(s, to); copies; copies--) {
 		struct gn_sim_datagram *d = new_datagram(s, &prototype, data);
 
-		if (d)
-			schedule_datagram(s, s->in.now + gn_pair_delay(gn_sim_pair(s, to), &s->rand), d);
+		schedule_datagram(s, s->in.now + gn_pair_delay(gn_sim_pair(s, to), &s->rand), d);
 	}
 }
 
@@ -304,7 +286,7 @@ static void run_timer(struct gn_simulation *s, uint32_t member)
 	feed(s);
 }
 
-/* ---- for faults.c and stream/ ---- */
+/* ---- for faults.c and the streams ---- */
 
 struct gn_sim_network *gn_sim_events_network(struct gn_simulation *s)
 {
@@ -399,21 +381,17 @@ void gn_sim_events_retime(struct gn_simulation *s)
 	struct events *e = s->state;
 	struct gn_wheel old = e->wheel;
 	struct gn_wheel_entry next;
-	int r;
 
 	e->wheel = (struct gn_wheel){ .approach = old.approach, .host = s };
-	while ((r = gn_wheel_take(&old, &next)) > 0) {
+	while (gn_wheel_take(&old, &next)) {
 		void *packet = (void *)(uintptr_t)(next.what & ~(uint64_t)KIND_MASK);
 
 		if ((next.what & KIND_MASK) == DATAGRAM)
 			next.t = retime_datagram(s, packet, next.t);
 		else if ((next.what & KIND_MASK) == TCP_PACKET)
 			next.t = gn_sim_streams_retime(s, packet, next.t);
-		if (!gn_wheel_put(&e->wheel, next.t, next.what))
-			gn_sim_events_out_of_memory(s);
+		gn_wheel_put(&e->wheel, next.t, next.what);
 	}
-	if (r < 0)
-		gn_sim_events_out_of_memory(s);
 	gn_wheel_done(&old);
 	gn_sim_network_end_retiming(e->network);
 }
@@ -458,17 +436,6 @@ static void lose(struct events *e, struct gn_sim_datagram *d)
 	free_datagram(e, d);
 }
 
-/* Return true if the packet @d, which has reached the end of its path, completes a datagram. */
-static bool completes_datagram(struct gn_simulation *s, const struct gn_sim_datagram *d)
-{
-	const struct events *e = s->state;
-	const int r = gn_sim_network_receive(e->network, &d->flight, s->in.now);
-
-	if (r < 0)
-		gn_sim_events_out_of_memory(s);
-	return r > 0;
-}
-
 static void dispatch(struct gn_simulation *s, uint64_t what)
 {
 	struct events *e = s->state;
@@ -483,7 +450,7 @@ static void dispatch(struct gn_simulation *s, uint64_t what)
 			lose(e, d);
 		else if (e->network && d->flight.at != d->flight.to)
 			move(s, d);
-		else if (e->ip && !d->arrived && !completes_datagram(s, d))
+		else if (e->ip && !d->arrived && !gn_sim_network_receive(e->network, &d->flight, s->in.now))
 			free_datagram(e, d);
 		else
 			gn_sim_events_arrive(s, d);
@@ -583,11 +550,7 @@ static void run_events(struct gn_simulation *s)
 	for (uint64_t n = 0; !(s->t->until_informed && gn_sim_is_informed(s)); n++) {
 		if ((n % TICK_EVENTS == 0 && gn_sim_tick(s)) || s->failed || s->violation)
 			return;
-		int r = gn_wheel_take(&e->wheel, &next);
-
-		if (r < 0)
-			gn_sim_events_out_of_memory(s);
-		if (r <= 0 || next.t > s->t->duration) {
+		if (!gn_wheel_take(&e->wheel, &next) || next.t > s->t->duration) {
 			s->in.now = s->t->duration;
 			return;
 		}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The operations that the discrete-event engine (event_engine.c) offers to fault injection (faults.c) and
- * to streams (stream/). Internal to src/sim. */
+ * to streams (streams.c). Internal to src/sim. */
 #ifndef GN_SIM_EVENT_ENGINE_H
 #define GN_SIM_EVENT_ENGINE_H
 
@@ -22,9 +22,6 @@ struct gn_connection;
 /* Schedule gn_sim_streams_packet() or gn_sim_streams_timer() for the time @t. */
 void gn_sim_events_schedule_packet(struct gn_simulation *s, gn_time t, struct gn_tcp_packet *p);
 void gn_sim_events_schedule_connection(struct gn_simulation *s, gn_time t, struct gn_connection *c);
-
-/* Stop the run because memory has run out. */
-void gn_sim_events_out_of_memory(struct gn_simulation *s);
 
 /* Deliver, or discard, a datagram that was held for a paused member. */
 void gn_sim_events_arrive(struct gn_simulation *s, struct gn_sim_datagram *d);

@@ -1,15 +1,138 @@
 /* SPDX-License-Identifier: MIT */
-#include "sim/beliefs.h"
+#include "sim/faults.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim/choices.h"
-#include "sim/recorder.h"
-#include "sim/stream/streams.h"
+#include "sim/beliefs.h"
+#include "sim/streams.h"
 #include "store/fault_log.h"
 #include "store/no_effect.h"
 #include "topo/schedule/active_faults.h"
+#include "topo/schedule/selectors.h"
+#include "util/alloc.h"
+
+/* Resolves the selectors of the schedule before a simulation starts. Only the schedule stops or pauses a
+ * simulated node, so each choice is known in advance. */
+
+struct gn_sim_schedule {
+	/* The actions in the order of execution. A stand-in with .chooses and .choice precedes the actions of
+	 * each entry with selectors; there are no other stand-ins. */
+	const struct gn_action *actions;
+	uint32_t n;
+	/* The memory of the actions, unless they are the topology's own. */
+	struct gn_action *resolved;
+	size_t cap;
+	struct gn_actions *planned;
+	size_t n_planned, cap_planned;
+	struct gn_arena choices;
+};
+
+struct resolver {
+	const struct gn_topology *t;
+	struct gn_sim_schedule *s;
+	struct gn_active_faults *active;
+	uint32_t next_fault;
+	const struct gn_action **later; /* actions of earlier choices that are not due yet, the last first */
+	size_t n_later, cap_later;
+};
+
+/* Append an action to the result, and follow its effect on the nodes and links. */
+static void emit(struct resolver *r, const struct gn_action *a)
+{
+	struct gn_sim_schedule *s = r->s;
+	const char *note;
+
+	*GN_APPEND(s->resolved, s->n, s->cap) = *a;
+	if (a->selection)
+		return;
+	if (!gn_verb_is_on_nodes(a->what))
+		gn_active_faults_apply(r->active, a, &note); /* the execution reports an exceeded limit */
+	else
+		for (uint32_t i = 0; i < a->n_targets; i++)
+			gn_active_faults_apply_node(r->active, a, i, &note);
+}
+
+/* At equal times, actions that end a fault come first. */
+static bool precedes(const struct gn_action *a, const struct gn_action *b)
+{
+	return a->at != b->at ? a->at < b->at : a->ends && !b->ends;
+}
+
+static void defer(struct resolver *r, const struct gn_action *a)
+{
+	*GN_APPEND(r->later, r->n_later, r->cap_later) = a;
+	size_t i = r->n_later - 1;
+
+	for (; i && !precedes(a, r->later[i - 1]); i--)
+		r->later[i] = r->later[i - 1];
+	r->later[i] = a;
+}
+
+static int choose(struct resolver *r, const struct gn_action *stand_in, struct gn_err *err)
+{
+	const struct gn_node_view view = { .active = r->active };
+	struct gn_sim_schedule *s = r->s;
+	struct gn_action trigger = *stand_in;
+	struct gn_actions *planned = GN_APPEND(s->planned, s->n_planned, s->cap_planned);
+	uint32_t due = 0;
+
+	if (gn_selection_choose(r->t, trigger.selection, &trigger, trigger.at, &view, &s->choices,
+				&trigger.choice, err) ||
+	    gn_selection_plan(r->t, trigger.selection, trigger.choice, trigger.at, planned, err))
+		return gn_wrap(err, -EINVAL, "%s: the entry at %.3f s cannot be executed",
+			       trigger.selection->place, (double)trigger.at / GN_SEC);
+	for (uint32_t i = 0; i < planned->n; i++)
+		planned->actions[i].fault += r->next_fault;
+	r->next_fault += planned->n;
+	emit(r, &trigger);
+	for (; due < planned->n && planned->actions[due].at == trigger.at; due++)
+		emit(r, &planned->actions[due]);
+	for (uint32_t i = planned->n; i-- > due;)
+		defer(r, &planned->actions[i]);
+	return 0;
+}
+
+/* Fill the zeroed @ret, which must be released even after a failure. Return: 0, or -EINVAL if the chosen
+ * nodes do not suit their entry. */
+static int sim_schedule_init(struct gn_sim_schedule *ret, const struct gn_topology *t, struct gn_err *err)
+{
+	struct resolver r = { .t = t, .s = ret, .next_fault = t->n_actions };
+	uint32_t plain = 0;
+	int e = 0;
+
+	while (plain < t->n_actions && !t->actions[plain].selection)
+		plain++;
+	if (plain == t->n_actions) {
+		ret->actions = t->actions;
+		ret->n = t->n_actions;
+		return 0;
+	}
+	r.active = gn_active_faults_new(t);
+	for (const struct gn_action *a = t->actions; e == 0 && a < t->actions + t->n_actions; a++) {
+		while (r.n_later && !precedes(a, r.later[r.n_later - 1]))
+			emit(&r, r.later[--r.n_later]);
+		if (a->chooses)
+			e = choose(&r, a, err);
+		else if (!a->selection)
+			emit(&r, a);
+	}
+	while (r.n_later)
+		emit(&r, r.later[--r.n_later]);
+	ret->actions = ret->resolved;
+	gn_active_faults_free(r.active);
+	free(r.later);
+	return e;
+}
+
+static void sim_schedule_done(struct gn_sim_schedule *s)
+{
+	for (size_t i = 0; i < s->n_planned; i++)
+		gn_actions_done(&s->planned[i]);
+	free(s->planned);
+	free(s->resolved);
+	gn_arena_done(&s->choices);
+}
 
 /* LEAVING: told to leave while paused; the member leaves when it resumes. */
 enum state { RUNNING, PAUSED, LEAVING, GONE };
@@ -311,17 +434,17 @@ static int shape(struct gn_simulation *s, uint32_t target, uint32_t fields)
 	if (r == 0 && s->t->ideal)
 		s->pairs[target] = gn_pair_shape_of(&now);
 	else if (r == 0)
-		r = gn_sim_network_shape(gn_sim_events_network(s), target, &now, s->in.now, s->err);
+		r = gn_sim_network_shape(gn_sim_events_network(s), target, &now, s->in.now);
 	return r;
 }
 
-static int log_no_effect(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *why,
-			 bool wholly)
+static void log_no_effect(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *why,
+			  bool wholly)
 {
 	const struct gn_timed_action e = { a, (int64_t)s->in.now, false };
 
-	return s->o->store && !s->failed ? gn_no_effect_add(&s->faults->futile, &e, node, why, wholly, s->err)
-					 : 0;
+	if (s->o->store && !s->failed)
+		gn_no_effect_add(&s->faults->futile, &e, node, why, wholly);
 }
 
 static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
@@ -334,10 +457,10 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	int r = gn_active_faults_apply(s->faults->in_force, a, &note);
 
 	if (r)
-		return gn_fail(s->err, r, "%s", r == -E2BIG ? note : "out of memory for the schedule");
+		return gn_fail(s->err, r, "%s", note);
 	gn_sim_write_action(s, a, GN_NONE, note);
 	if (futile)
-		r = log_no_effect(s, a, GN_NONE, futile, true);
+		log_no_effect(s, a, GN_NONE, futile, true);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++) {
 		r = shape(s, gn_action_place(a, i), a->fields);
 		moved |= r > 0;
@@ -354,6 +477,29 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 
 /* ---- actions ---- */
 
+static void drop_next(struct gn_simulation *s, uint32_t member, const struct gn_action *a)
+{
+	if (gn_sim_faults_runs(s, member))
+		s->faults->members[member].to_drop = a->value;
+}
+
+/* By verb: what it does to a member, other than starting, stopping, pausing or resuming it. */
+static void (*const operations[GN_N_VERBS])(struct gn_simulation *s, uint32_t member,
+					    const struct gn_action *a) = {
+	[GN_ACTION_DROP_NEXT] = drop_next,
+	[GN_ACTION_RESET_CONNECTIONS] = gn_sim_streams_reset,
+};
+
+/* Return whether the simulator models the action @a on nodes. Only streams have connections to reset. */
+static bool is_modeled(const struct gn_simulation *s, const struct gn_action *a)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	if (a->what == GN_ACTION_RESET_CONNECTIONS)
+		return s->streams;
+	return kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || operations[a->what];
+}
+
 /* Apply the change of a node's state to its member. */
 static void act_on_member(struct gn_simulation *s, const struct gn_action *a, uint32_t member,
 			  enum gn_node_change change)
@@ -362,10 +508,8 @@ static void act_on_member(struct gn_simulation *s, const struct gn_action *a, ui
 
 	switch (change) {
 	case GN_NODE_UNCHANGED:
-		if (a->what == GN_ACTION_DROP_NEXT && m->state == RUNNING)
-			m->to_drop = a->value;
-		if (a->what == GN_ACTION_RESET_CONNECTIONS && s->streams)
-			gn_sim_streams_reset(s, member, a);
+		if (operations[a->what] && is_modeled(s, a))
+			operations[a->what](s, member, a);
 		return;
 	case GN_NODE_STOPS:
 		leave_or_kill(s, member, a->what == GN_ACTION_LEAVE);
@@ -386,15 +530,6 @@ static void act_on_member(struct gn_simulation *s, const struct gn_action *a, ui
 	}
 }
 
-/* Simulated nodes use no CPU or memory and only streams have connections to reset. */
-static const char *note_of(const struct gn_simulation *s, const struct gn_action *a, const char *note)
-{
-	return a->what == GN_ACTION_CPU || a->what == GN_ACTION_MEMORY ||
-			       (a->what == GN_ACTION_RESET_CONNECTIONS && !s->streams)
-		       ? "no effect in virtual time"
-		       : note;
-}
-
 /* The links of a router are down while it has no power. For a host, a power loss is only a kill. */
 static void switch_router(struct gn_simulation *s, const struct gn_action *a, uint32_t node)
 {
@@ -410,33 +545,28 @@ static void switch_router(struct gn_simulation *s, const struct gn_action *a, ui
 }
 
 /* @hit receives the targets on which the action had an effect. */
-static int act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint32_t *hit, uint32_t *n_hit)
+static void act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uint32_t *hit, uint32_t *n_hit)
 {
-	GN_CLEANUP(gn_free_p) const char **reasons = malloc((a->n_targets + 1u) * sizeof(*reasons));
-	int r = 0;
+	GN_CLEANUP(gn_free_p) const char **reasons = gn_alloc(a->n_targets, sizeof(*reasons));
 
-	if (!reasons)
-		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const char *note;
-		int change = gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
+		const enum gn_node_change change =
+			gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
 
-		if (change < 0)
-			return gn_fail(s->err, change, "out of memory for the schedule");
-		gn_sim_write_action(s, a, a->targets[i], note_of(s, a, note));
-		reasons[i] = note_of(s, a, note) == note ? note : "the simulator does not model it";
+		gn_sim_write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
+		reasons[i] = is_modeled(s, a) ? note : "the simulator does not model it";
 		if (!*reasons[i])
 			hit[(*n_hit)++] = a->targets[i];
-		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], (enum gn_node_change)change);
+		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], change);
 		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)
-			act_on_member(s, a, gn_member_of(s->t, a->targets[i]), (enum gn_node_change)change);
+			act_on_member(s, a, gn_member_of(s->t, a->targets[i]), change);
 		if (gn_switches_power(a) && s->t->nodes && gn_forwards(s->t->nodes[a->targets[i]].kind))
 			switch_router(s, a, a->targets[i]);
 	}
-	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
+	for (uint32_t i = 0; i < a->n_targets; i++)
 		if (*reasons[i])
-			r = log_no_effect(s, a, a->targets[i], reasons[i], !*n_hit);
-	return r;
+			log_no_effect(s, a, a->targets[i], reasons[i], !*n_hit);
 }
 
 static gn_time time_of(const struct gn_simulation *s, uint32_t action)
@@ -449,38 +579,40 @@ static gn_time time_of(const struct gn_simulation *s, uint32_t action)
 
 static int execute(struct gn_simulation *s, const struct gn_action *a)
 {
-	GN_CLEANUP(gn_free_p) uint32_t *hit = malloc((a->n_targets + 1u) * sizeof(*hit));
+	GN_CLEANUP(gn_free_p) uint32_t *hit = gn_alloc(a->n_targets, sizeof(*hit));
 	struct gn_executed_action e = { .action = a, .t = (int64_t)s->in.now, .nodes = hit };
 
-	if (!hit)
-		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
-	if (a->chooses)
-		return s->o->store ? gn_store_choice(s->o->store, e.t, a->selection, NULL, a->choice, NULL,
-						     s->err)
-				   : 0;
+	if (a->chooses) {
+		if (s->o->store)
+			gn_store_choice(s->o->store, e.t, a->selection, NULL, a->choice, NULL);
+		return 0;
+	}
 	struct gn_sim_faults *f = s->faults;
-	int r = a->what <= GN_ACTION_HEAL ? act_on_network(s, a) : act_on_nodes(s, a, hit, &e.n_nodes);
+	int r = 0;
 
+	if (gn_verb_is_on_nodes(a->what))
+		act_on_nodes(s, a, hit, &e.n_nodes);
+	else
+		r = act_on_network(s, a);
 	if (r || s->failed || !f->log)
 		return r;
-	r = gn_no_effect_executed(&f->futile, &(struct gn_timed_action){ a, e.t, false }, s->err);
-	if (r == 0)
-		r = gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops, s->err);
-	return r ? r : gn_fault_log_add(f->log, &e, s->err);
+	gn_no_effect_executed(&f->futile, &(struct gn_timed_action){ a, e.t, false });
+	gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops);
+	gn_fault_log_add(f->log, &e);
+	return 0;
 }
 
-int gn_sim_faults_end(struct gn_simulation *s)
+void gn_sim_faults_end(struct gn_simulation *s)
 {
 	struct gn_sim_faults *f = s->faults;
-	int r = gn_no_effect_count_drops(&f->futile, NULL, s->result->partition_drops, s->err);
 
-	for (uint32_t i = f->n_executed; r == 0 && i < f->schedule.n; i++) {
+	gn_no_effect_count_drops(&f->futile, NULL, s->result->partition_drops);
+	for (uint32_t i = f->n_executed; i < f->schedule.n; i++) {
 		const struct gn_timed_action e = { &f->schedule.actions[i], (int64_t)time_of(s, i), false };
 
 		if (!e.action->chooses)
-			r = gn_no_effect_unreached(&f->futile, &e, s->err);
+			gn_no_effect_unreached(&f->futile, &e);
 	}
-	return r;
 }
 
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
@@ -507,21 +639,19 @@ const struct gn_active_faults *gn_sim_faults_in_force(const struct gn_simulation
 int gn_sim_faults_init(struct gn_simulation *s)
 {
 	const size_t members = s->cluster.members, events = s->t->n_events;
-	struct gn_sim_faults *f = calloc(1, sizeof(*f));
+	struct gn_sim_faults *f = s->faults = gn_alloc(1, sizeof(*f));
 
-	s->faults = f;
-	if (f) {
-		f->members = calloc(members, sizeof(*f->members));
-		f->events = calloc(events + 1, sizeof(*f->events));
-		f->ever = calloc(members * events / 64 + 1, sizeof(*f->ever));
-	}
-	if (!f || !f->members || !f->events || !f->ever || gn_active_faults_new(s->t, &f->in_force))
+	f->members = calloc(members, sizeof(*f->members));
+	f->events = gn_alloc(events, sizeof(*f->events));
+	f->ever = calloc(members * events / 64 + 1, sizeof(*f->ever));
+	f->in_force = gn_active_faults_new(s->t);
+	if (!f->members || !f->ever)
 		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	f->living = s->result->counted;
 	f->futile = (struct gn_no_effect_log){ .t = s->t, .store = s->o->store };
-	if (s->o->store && gn_fault_log_new(s->t, f->in_force, s->o->store, &f->log))
-		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
-	const int r = gn_sim_schedule_init(&f->schedule, s->t, s->err);
+	if (s->o->store)
+		f->log = gn_fault_log_new(s->t, f->in_force, s->o->store);
+	const int r = sim_schedule_init(&f->schedule, s->t, s->err);
 
 	for (uint32_t i = 0; r == 0 && i < f->schedule.n; i++)
 		gn_sim_events_schedule_action(s, time_of(s, i), i);
@@ -541,7 +671,7 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	free(f->ever);
 	gn_fault_log_free(f->log);
 	gn_no_effect_done(&f->futile);
-	gn_sim_schedule_done(&f->schedule);
+	sim_schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);
 	free(f);
 	s->faults = NULL;

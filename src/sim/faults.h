@@ -16,9 +16,8 @@
 int gn_sim_faults_init(struct gn_simulation *s);
 void gn_sim_faults_done(struct gn_simulation *s);
 
-/* At the end of a simulation with a store, record the remaining actions without effect. Return: 0 or -Exxx.
- */
-int gn_sim_faults_end(struct gn_simulation *s);
+/* At the end of a simulation with a store, record the remaining actions without effect. */
+void gn_sim_faults_end(struct gn_simulation *s);
 
 /* Execute entry number @action of the topology's fault schedule at the current simulated time. */
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action);

@@ -40,7 +40,7 @@ static int compare_pairs(const void *a, const void *b)
 	return (x->key > y->key) - (x->key < y->key);
 }
 
-/* Return NULL if the pair does not exist and either @create is false or memory has run out. */
+/* Return NULL if the pair does not exist and @create is false. */
 static struct pair *find_pair(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, bool create)
 {
 	const struct pair wanted = { .key = (uint64_t)ip->source << 32 | ip->destination };
@@ -48,15 +48,11 @@ static struct pair *find_pair(struct gn_sim_fragments *f, const struct gn_sim_ip
 
 	if (found || !create)
 		return found ? *found : NULL;
-	struct pair *p = malloc(sizeof(*p));
+	struct pair *p = gn_memdup(&wanted, sizeof(wanted));
 
-	if (!p)
-		return NULL;
-	*p = wanted;
-	if (tsearch(p, &f->pairs, compare_pairs))
-		return p;
-	free(p);
-	return NULL;
+	if (!tsearch(p, &f->pairs, compare_pairs))
+		gn_out_of_memory();
+	return p;
 }
 
 static void remove_queue(struct queue **link)
@@ -82,13 +78,13 @@ void gn_sim_fragments_done(struct gn_sim_fragments *f)
 	f->pairs = NULL;
 }
 
-int gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_time now, uint32_t *mtu)
+void gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_time now, uint32_t *mtu)
 {
 	const uint32_t size = GN_SIM_IP_BYTES + ip->total;
 	struct pair *p = find_pair(f, ip, size > *mtu);
 
 	if (!p)
-		return size > *mtu ? -ENOMEM : 0;
+		return;
 	const bool learned = now < p->mtu_expires;
 
 	if (learned)
@@ -96,7 +92,6 @@ int gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_t
 	ip->may_fragment = size > *mtu || (learned && p->locked);
 	if (ip->may_fragment)
 		ip->id = ++p->next_id;
-	return 0;
 }
 
 /* The kernel's __ip_rt_update_pmtu(). */
@@ -127,7 +122,7 @@ static struct queue **find_queue(struct pair *p, uint16_t id, gn_time now)
 }
 
 /* The kernel's ip_frag_queue(). Paths are fixed, so two fragments are either duplicates or disjoint. */
-static int reassemble(struct pair *p, const struct gn_sim_ip *ip, uint32_t size, gn_time now)
+static bool reassemble(struct pair *p, const struct gn_sim_ip *ip, uint32_t size, gn_time now)
 {
 	const uint32_t unit = ip->offset / 8u;
 	const uint64_t bit = UINT64_C(1) << unit % 64;
@@ -136,33 +131,29 @@ static int reassemble(struct pair *p, const struct gn_sim_ip *ip, uint32_t size,
 	struct queue **link = find_queue(p, ip->id, now), *q = *link;
 
 	if (!q) {
-		q = *link = malloc(sizeof(*q));
-		if (!q)
-			return -ENOMEM;
+		q = *link = gn_alloc(1, sizeof(*q));
 		*q = (struct queue){ .expires = now + IPFRAG_TIME, .id = ip->id };
 	}
 	q->last_fragment = p->fragments;
 	if (q->offsets[unit / 64] & bit)
-		return 0;
+		return false;
 	q->offsets[unit / 64] |= bit;
 	q->bytes = (uint16_t)(q->bytes + size);
 	if (q->bytes < ip->total)
-		return 0;
+		return false;
 	remove_queue(link);
-	return 1;
+	return true;
 }
 
-int gn_sim_fragments_receive(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, uint32_t size,
-			     gn_time now)
+bool gn_sim_fragments_receive(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, uint32_t size,
+			      gn_time now)
 {
 	if (!ip->mtu && size == ip->total)
-		return 1;
+		return true;
 	struct pair *p = find_pair(f, ip, true);
 
-	if (!p)
-		return -ENOMEM;
 	if (!ip->mtu)
 		return reassemble(p, ip, size, now);
 	learn_mtu(p, ip->mtu, now);
-	return 0;
+	return false;
 }

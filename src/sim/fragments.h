@@ -30,12 +30,12 @@ struct gn_sim_fragments {
 void gn_sim_fragments_done(struct gn_sim_fragments *f);
 
 /* Prepare the datagram @ip for sending at time @now: lower *@mtu, the MTU of the first link, to the path
- * MTU, and set the ID and the DF flag. Return: 0 or -ENOMEM. */
-int gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_time now, uint32_t *mtu);
+ * MTU, and set the ID and the DF flag. */
+void gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_time now, uint32_t *mtu);
 
-/* Process a packet with @size bytes of IP payload at the node that it is addressed to. Return: 1 if a
- * datagram is now complete, 0 if not, or -ENOMEM. */
-int gn_sim_fragments_receive(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, uint32_t size,
-			     gn_time now);
+/* Process a packet with @size bytes of IP payload at the node that it is addressed to. Return: whether a
+ * datagram is now complete. */
+bool gn_sim_fragments_receive(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, uint32_t size,
+			      gn_time now);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "link/netem.h"
 #include "sim/capture.h"
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 /* Index of the simulator's netem random stream; the links of a live network use the other indices. */
 #define RANDOM_INDEX UINT64_MAX
@@ -66,11 +66,6 @@ struct move {
 	unsigned copies;
 	struct gn_err *err;
 };
-
-static int no_memory(struct gn_err *err)
-{
-	return gn_fail(err, -ENOMEM, "out of memory for the simulated network");
-}
 
 /* ---- crossing a link ---- */
 
@@ -166,8 +161,6 @@ static int enqueue(struct move *m, struct gn_link_model *e, struct gn_sim_flight
 			? gn_pair_enqueue(e, &n->random, f->size, *t, n->pair.delay, f->at == f->to, t)
 			: gn_link_model_enqueue(e, &n->random, f->size, *t, t);
 
-	if (verdict < 0)
-		return no_memory(m->err);
 	if (verdict == GN_LINK_CONGESTED) {
 		n->counts.queue_drops++;
 		return LOST;
@@ -257,17 +250,7 @@ static int cross_link(struct move *m, uint32_t link, struct gn_sim_flight *f, gn
 
 static struct access *access_of(const struct gn_sim_network *n, uint32_t node)
 {
-	uint32_t low = 0, high = n->n_accesses - 1;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (n->accesses[middle].node < node)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return &n->accesses[low];
+	return &n->accesses[GN_BISECT(i, 0, n->n_accesses - 1, n->accesses[i].node < node)];
 }
 
 /* Pass through the shared queue of an access network. Toward the switch, the link's delay comes before
@@ -310,26 +293,22 @@ static int fragment(struct move *m, struct gn_sim_flight f, gn_time t, uint32_t 
 	return r;
 }
 
-/* Find the link on which the node @from sends a packet to @to. Return: 0 or -ENOMEM. */
-static int first_link(struct gn_sim_network *n, uint32_t from, uint32_t to, uint32_t *ret)
+/* Return the link on which the node @from sends a packet to @to, or GN_NONE. */
+static uint32_t first_link(struct gn_sim_network *n, uint32_t from, uint32_t to)
 {
 	struct gn_sim_flight f = gn_sim_flight(from, to, 0);
 
-	return gn_paths_next_link(&n->ways, from, to, &f.next, &f.ttl, ret);
+	return gn_paths_next_link(&n->ways, from, to, &f.next, &f.ttl);
 }
 
 /* Pass a datagram at its sender to @handle, in fragments if it exceeds the path MTU. */
 static int send_datagram(struct move *m, const struct gn_sim_flight *f, packet_handler *handle)
 {
 	struct gn_sim_network *n = m->network;
-	uint32_t link;
-
-	if (first_link(n, f->at, f->to, &link))
-		return no_memory(m->err);
+	const uint32_t link = first_link(n, f->at, f->to);
 	uint32_t mtu = link == GN_NONE ? ETH_DATA_LEN : mtu_of(n, link);
 
-	if (gn_sim_fragments_send(&n->fragments, &n->ip, m->now, &mtu))
-		return no_memory(m->err);
+	gn_sim_fragments_send(&n->fragments, &n->ip, m->now, &mtu);
 	return fragment(m, *f, m->now, mtu, handle);
 }
 
@@ -341,10 +320,8 @@ static int report_mtu(struct move *m, const struct gn_sim_flight *dropped, gn_ti
 	const struct gn_sim_ip datagram = n->ip;
 	struct gn_sim_flight icmp =
 		gn_sim_flight(dropped->at, datagram.source, dropped->size - GN_SIM_ETHERNET_BYTES);
-	uint32_t link;
+	const uint32_t link = first_link(n, icmp.at, icmp.to);
 
-	if (first_link(n, icmp.at, icmp.to, &link))
-		return no_memory(m->err);
 	if (link == GN_NONE)
 		return 0;
 	const uint32_t largest = GN_SIM_ETHERNET_BYTES + GN_MIN(mtu_of(n, link), (uint32_t)ICMP_ERROR_MAX);
@@ -384,7 +361,7 @@ struct gn_sim_ip *gn_sim_network_ip(struct gn_sim_network *n)
 	return n->has_small_mtu ? &n->ip : NULL;
 }
 
-int gn_sim_network_receive(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now)
+bool gn_sim_network_receive(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now)
 {
 	return gn_sim_fragments_receive(&n->fragments, &n->ip, f->size - IP_HEADERS, now);
 }
@@ -434,10 +411,7 @@ static int pass_stage(struct move *m, const struct stage *s, struct gn_sim_train
 					? gn_link_model_frame_time(s->queue, part.last_size)
 					: gap;
 	const gn_dur busy = (part.count - 1u) * gap + last_gap;
-	gn_time start = 0;
-
-	if (s->queue && gn_link_model_enqueue_train(s->queue, part.count, gap, busy, t, &start))
-		return no_memory(m->err);
+	const gn_time start = s->queue ? gn_link_model_enqueue_train(s->queue, part.count, gap, busy, t) : 0;
 	const gn_time first = GN_MAX(start, arrives + s->delay) + (part.count > 1 ? gap : last_gap);
 	const gn_time last = GN_MAX(start + busy, arrives + part.spread + s->delay + last_gap);
 
@@ -552,21 +526,21 @@ int gn_sim_network_move_train(struct gn_sim_network *n, const struct gn_sim_flig
 	return r;
 }
 
-int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to)
+uint32_t gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to)
 {
 	struct gn_sim_flight f = gn_sim_flight(from, to, 0);
-	uint32_t mtu = n->has_other_mtu ? UINT16_MAX - GN_SIM_ETHERNET_BYTES : ETH_DATA_LEN, link;
+	uint32_t mtu = n->has_other_mtu ? UINT16_MAX - GN_SIM_ETHERNET_BYTES : ETH_DATA_LEN;
 
 	while (n->has_other_mtu && f.at != to) {
-		if (gn_paths_next_link(&n->ways, f.at, to, &f.next, &f.ttl, &link))
-			return -ENOMEM;
+		const uint32_t link = gn_paths_next_link(&n->ways, f.at, to, &f.next, &f.ttl);
+
 		if (link == GN_NONE)
 			break;
 		if (!gn_bridges(n->t->nodes[f.at].kind) || gn_other_end(n->t, link, f.at) == to)
 			mtu = GN_MIN(mtu, mtu_of(n, link));
 		f.at = gn_other_end(n->t, link, f.at);
 	}
-	return (int)mtu;
+	return mtu;
 }
 
 void gn_sim_network_prefetch(const struct gn_sim_network *n, struct gn_sim_turn *turns, size_t n_turns)
@@ -690,12 +664,9 @@ static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 		if (n->t->ethernet && f.ttl < GN_TTL && is_blocked(n, &f))
 			return 0;
 		struct gn_sim_flight advanced = f;
-		uint32_t link;
-		int r = gn_paths_next_link(&n->ways, advanced.at, advanced.to, &advanced.next, &advanced.ttl,
-					   &link);
+		const uint32_t link =
+			gn_paths_next_link(&n->ways, advanced.at, advanced.to, &advanced.next, &advanced.ttl);
 
-		if (r)
-			return no_memory(m->err);
 		if (link == GN_NONE) {
 			n->counts.unreachable++;
 			return 0;
@@ -708,7 +679,8 @@ static int travel(struct move *m, struct gn_sim_flight f, gn_time t)
 			return cross_train(m, &f, &advanced, access, link, t);
 		if (m->train ? !admit_segment(m, &f, link) : n->has_small_mtu && is_too_big(n, &f, link))
 			return handle_too_big(m, &f, t, link);
-		r = access ? cross_access(m, access, &f, &t) : cross_link(m, link, &advanced, &t);
+		const int r = access ? cross_access(m, access, &f, &t) : cross_link(m, link, &advanced, &t);
+
 		if (r)
 			return r == LOST ? 0 : r;
 		if (!access)
@@ -752,23 +724,22 @@ void gn_sim_network_capture(struct gn_sim_network *n, struct gn_sim_capture *c)
 static int capture_stopped(struct move *m, struct gn_sim_flight f, gn_time t)
 {
 	struct gn_sim_network *n = m->network;
-	uint32_t link;
+	const uint32_t link = gn_paths_next_link(&n->ways, f.at, f.to, &f.next, &f.ttl);
 
-	if (gn_paths_next_link(&n->ways, f.at, f.to, &f.next, &f.ttl, &link))
-		return no_memory(m->err);
 	if (link != GN_NONE)
 		gn_sim_capture_sent(n->capture, 2 * link + (n->t->links[link].node[0] != f.at), &f,
 				    gn_sim_network_ip(n), t);
 	return 0;
 }
 
-int gn_sim_network_stop(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now)
+void gn_sim_network_stop(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now)
 {
 	struct move m = { .network = n, .now = now };
 
-	if (!n->capture)
-		return 0;
-	return n->has_small_mtu ? send_datagram(&m, f, capture_stopped) : capture_stopped(&m, *f, now);
+	if (n->capture && n->has_small_mtu)
+		send_datagram(&m, f, capture_stopped);
+	else if (n->capture)
+		capture_stopped(&m, *f, now);
 }
 
 uint32_t gn_sim_network_captured(const struct gn_sim_network *n)
@@ -793,21 +764,17 @@ static bool is_plain(const struct gn_shape *s)
 
 /* @always: use a netem model from the start, because the schedule changes this direction's parameters
  * later. */
-static int shape_direction(struct gn_sim_network *n, struct direction *d, const struct gn_shape *s,
-			   bool always)
+static void shape_direction(struct gn_sim_network *n, struct direction *d, const struct gn_shape *s,
+			    bool always)
 {
-	if (!d->netem && (always || !is_plain(s))) {
-		d->netem = calloc(1, sizeof(*d->netem));
-		if (!d->netem)
-			return -ENOMEM;
-	}
+	if (!d->netem && (always || !is_plain(s)))
+		d->netem = gn_alloc(1, sizeof(*d->netem));
 	if (d->netem)
 		gn_link_model_set(d->netem, s, &n->random);
 	d->delay = s->delay;
 	d->jitter = (uint32_t)s->jitter;
 	d->loss_ppm = s->loss_ppm;
 	d->duplicate_ppm = s->duplicate_ppm;
-	return 0;
 }
 
 /* Apply the rate, which all links of an access network share. The limit is computed lazily, because many
@@ -826,7 +793,7 @@ static void shape_access(struct gn_sim_network *n, struct access *a, struct gn_l
 	a->stale = true;
 }
 
-static int set_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, bool always)
+static void set_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, bool always)
 {
 	struct direction *d = &n->directions[direction];
 	const uint32_t from = n->t->links[direction / 2].node[direction % 2];
@@ -840,11 +807,10 @@ static int set_shape(struct gn_sim_network *n, uint32_t direction, const struct 
 		own.keep_order |= own.rate_bps > 0; /* a rate prevents reordering */
 		own.rate_bps = 0;
 	}
-	return shape_direction(n, d, &own, always);
+	shape_direction(n, d, &own, always);
 }
 
-int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, gn_time now,
-			 struct gn_err *err)
+bool gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, gn_time now)
 {
 	const struct direction *d = &n->directions[direction];
 	const uint32_t from = n->directions[direction ^ 1].to;
@@ -853,7 +819,8 @@ int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const str
 							      : d->netem;
 	const bool moved = e && gn_link_model_retime(e, s, now);
 
-	return set_shape(n, direction, s, true) ? no_memory(err) : moved;
+	set_shape(n, direction, s, true);
+	return moved;
 }
 
 /* Return the queue that a packet has entered last, or NULL. */
@@ -895,61 +862,56 @@ void gn_sim_network_down(struct gn_sim_network *n, uint32_t link, bool down)
 static int make_directions(struct gn_sim_network *n)
 {
 	const struct gn_topology *t = n->t;
-	int r = 0;
 
 	n->directions = calloc(2 * (size_t)t->n_links + 1, sizeof(*n->directions));
 	if (!n->directions)
 		return -ENOMEM;
-	for (uint32_t i = 0; !r && i < 2 * t->n_links; i++) {
+	for (uint32_t i = 0; i < 2 * t->n_links; i++) {
 		n->directions[i].to = t->links[i / 2].node[!(i % 2)];
 		n->has_small_mtu |= mtu_of(n, i / 2) < GN_SIM_IP_BYTES + GN_SIM_UDP_BYTES + GN_DATAGRAM_MAX;
 		n->has_other_mtu |= mtu_of(n, i / 2) != ETH_DATA_LEN;
-		r = set_shape(n, i, &t->links[i / 2].shape[i % 2], false);
+		set_shape(n, i, &t->links[i / 2].shape[i % 2], false);
 	}
-	for (uint32_t a = 0; !r && a < t->n_actions; a++) {
+	for (uint32_t a = 0; a < t->n_actions; a++) {
 		const struct gn_action *action = &t->actions[a];
 
 		n->stops_trains |= action->what == GN_ACTION_DOWN || action->what == GN_ACTION_POWER_OFF ||
 				   action->fields & (GN_SHAPE_RATE | GN_SHAPE_TRACE);
-		for (uint32_t i = 0; !r && action->what == GN_ACTION_SET && i < action->n_targets; i++)
-			r = set_shape(n, action->targets[i],
-				      &t->links[action->targets[i] / 2].shape[action->targets[i] % 2], true);
+		for (uint32_t i = 0; action->what == GN_ACTION_SET && i < action->n_targets; i++)
+			set_shape(n, action->targets[i],
+				  &t->links[action->targets[i] / 2].shape[action->targets[i] % 2], true);
 	}
-	return r;
+	return 0;
 }
 
-static int make_accesses(struct gn_sim_network *n)
+static void make_accesses(struct gn_sim_network *n)
 {
 	const struct gn_topology *t = n->t;
 
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		n->n_accesses += t->nodes[v].shared;
-	n->accesses = calloc(n->n_accesses + 1, sizeof(*n->accesses));
-	if (!n->accesses)
-		return -ENOMEM;
+	n->accesses = gn_alloc(n->n_accesses, sizeof(*n->accesses));
 	for (uint32_t v = 0, i = 0; v < t->n_nodes; v++) {
 		if (t->nodes[v].shared)
 			n->accesses[i++].node = v;
 	}
-	return 0;
 }
 
 int gn_sim_network_new(const struct gn_topology *t, struct gn_sim_network **ret, struct gn_err *err)
 {
-	struct gn_sim_network *n = calloc(1, sizeof(*n));
+	struct gn_sim_network *n = gn_alloc(1, sizeof(*n));
 
-	if (!n)
-		return no_memory(err);
 	n->t = t;
 	n->routed = *t;
 	if (t->ethernet)
 		n->routed.nodes = t->ethernet->direct_nodes;
 	gn_rand_init(&n->random, t->seed, GN_RAND_NETEM, RANDOM_INDEX);
 	n->changes = t->n_actions ? calloc(t->n_links + 1, sizeof(*n->changes)) : NULL;
-	if (gn_paths_init(&n->ways, &n->routed) || (t->n_actions && !n->changes) || make_accesses(n) ||
-	    make_directions(n)) {
+	make_accesses(n);
+	gn_paths_init(&n->ways, &n->routed);
+	if ((t->n_actions && !n->changes) || make_directions(n)) {
 		gn_sim_network_free(n);
-		return no_memory(err);
+		return gn_fail(err, -ENOMEM, "out of memory for the simulated network");
 	}
 	*ret = n;
 	return 0;
@@ -971,7 +933,7 @@ struct gn_sim_network *gn_sim_network_free(struct gn_sim_network *n)
 		return NULL;
 	gn_paths_done(&n->ways);
 	gn_sim_fragments_done(&n->fragments);
-	for (uint32_t i = 0; n->accesses && i < n->n_accesses; i++) {
+	for (uint32_t i = 0; i < n->n_accesses; i++) {
 		gn_link_model_done(&n->accesses[i].up);
 		gn_link_model_done(&n->accesses[i].down);
 	}

@@ -30,7 +30,7 @@
 
 #include "link/pair_rules.h"
 #include "sim/fragments.h"
-#include "topo/routing/paths.h"
+#include "topo/paths.h"
 
 /* The headers that count toward a link's rate. */
 #define GN_SIM_FRAME_BYTES (GN_SIM_ETHERNET_BYTES + GN_SIM_IP_BYTES + GN_SIM_UDP_BYTES)
@@ -155,7 +155,7 @@ typedef void gn_sim_hop_callback(void *host, const struct gn_sim_flight *f, gn_t
  * once per copy if it is duplicated.
  * @host: passed to @land.
  *
- * Return: 0, -ENOMEM, or -EOVERFLOW if there are more than GN_SIM_COPIES_MAX copies.
+ * Return: 0, or -EOVERFLOW if there are more than GN_SIM_COPIES_MAX copies.
  */
 int gn_sim_network_move(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now,
 			gn_sim_hop_callback *land, void *host, struct gn_err *err);
@@ -166,9 +166,9 @@ int gn_sim_network_move_train(struct gn_sim_network *n, const struct gn_sim_flig
 			      struct gn_sim_train *train, gn_time now, gn_sim_hop_callback *land, void *host,
 			      struct gn_err *err);
 
-/* Return the MTU that TCP uses from the node @from to the node @to, or -ENOMEM. It is the smallest that the
+/* Return the MTU that TCP uses from the node @from to the node @to. It is the smallest that the
  * two ends and the routers know; a switch reports none. */
-int gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to);
+uint32_t gn_sim_network_tcp_mtu(struct gn_sim_network *n, uint32_t from, uint32_t to);
 
 /* A packet that will soon cross the first link of @host: away from it if @sends, otherwise toward it. */
 struct gn_sim_turn {
@@ -192,17 +192,16 @@ void gn_sim_network_pair(struct gn_sim_network *n, struct gn_pair_effect effect)
 struct gn_sim_ip *gn_sim_network_ip(struct gn_sim_network *n);
 
 /* Pass the packet @f, whose header is in gn_sim_network_ip(), to the IP layer of the node that it is
- * addressed to. Return: 1 if a datagram is now complete, 0 if not, or -ENOMEM. */
-int gn_sim_network_receive(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now);
+ * addressed to. Return: whether a datagram is now complete. */
+bool gn_sim_network_receive(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now);
 
 struct gn_sim_capture;
 
 /* Make the network record every frame that crosses a link in the packet capture @c. Before moving a
  * datagram, the caller must then supply its addresses and payload with gn_sim_capture_datagram(). */
 void gn_sim_network_capture(struct gn_sim_network *n, struct gn_sim_capture *c);
-/* Record a datagram that a partition blocks: the packet capture shows it as lost on its first link.
- * Return: 0 or -ENOMEM. */
-int gn_sim_network_stop(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now);
+/* Record a datagram that a partition blocks: the packet capture shows it as lost on its first link. */
+void gn_sim_network_stop(struct gn_sim_network *n, const struct gn_sim_flight *f, gn_time now);
 /* Return the number under which the packet capture recorded the most recently forwarded datagram on its
  * latest link, for use with gn_sim_capture_arrives(). */
 uint32_t gn_sim_network_captured(const struct gn_sim_network *n);
@@ -216,11 +215,11 @@ bool gn_sim_network_train_arrives(struct gn_sim_network *n, const struct gn_sim_
 /*
  * Apply the new link parameters @s (delay, loss, rate and so on) to one direction of a link. @direction is
  * 2 * the link index, plus 0 or 1, and must be one that the fault schedule changes (GN_ACTION_SET).
- * Return: 0; 1 if a new rate has moved a backlog, so that the caller must pass all packets in flight to
- * gn_sim_network_retime(); or -ENOMEM.
+ * Return: true if a new rate has moved a backlog, so that the caller must pass all packets in flight to
+ * gn_sim_network_retime().
  */
-int gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s, gn_time now,
-			 struct gn_err *err);
+bool gn_sim_network_shape(struct gn_sim_network *n, uint32_t direction, const struct gn_shape *s,
+			  gn_time now);
 
 /* Return the new value of the time @t at which @f, with the settings @pair of its hosts, reaches its node.
  * After the last packet, call gn_sim_network_end_retiming(). */

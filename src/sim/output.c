@@ -1,9 +1,218 @@
 /* SPDX-License-Identifier: MIT */
-/* Handling of a protocol's inputs and outputs that is common to all simulation engines. */
-#include "sim/faults.h"
-#include "sim/recorder.h"
+/*
+ * The code that is common to all simulation engines for handling a protocol's inputs and outputs, and for
+ * writing the records of a simulation to run.db.
+ */
+#include "sim/simulation.h"
 
+#include "sim/faults.h"
+#include "sim/streams.h"
 #include "util/util.h"
+
+static void write_event_action(struct gn_simulation *s, uint32_t event, gn_time t, const char *what,
+			       const char *note)
+{
+	const struct gn_event_plan *plan = &s->t->events[event];
+	char name[GN_NODE_NAME_MAX + 1];
+	GN_CLEANUP(gn_free_p) char *detail = NULL;
+
+	if (!s->o->store || s->failed)
+		return;
+	detail = gn_format("event %u%s%s%s", event + 1, *plan->label ? ": " : "", plan->label, note);
+	gn_store_action(s->o->store, (int64_t)t, what, gn_node_name(s->t, plan->node, name), detail,
+			GN_ACTION_APPLIED);
+}
+
+/* Record in run.db that the current member (s->in.self) publishes @event at the current simulated time. */
+static void write_event(struct gn_simulation *s, uint32_t event)
+{
+	if (s->o->store && !s->failed)
+		gn_store_event(s->o->store, event, &s->t->events[event], (int64_t)s->in.now);
+	write_event_action(s, event, s->in.now, "publish", "");
+}
+
+void gn_sim_write_unpublished(struct gn_simulation *s, uint32_t event)
+{
+	write_event_action(s, event, s->t->events[event].at, "unpublished", "; its origin is dead");
+}
+
+/* @note is why the action had no effect, "" if it had one, or NULL if the simulator does not model it. */
+void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *note)
+{
+	char name[GN_NODE_NAME_MAX + 1];
+	GN_CLEANUP(gn_free_p) char *detail = NULL;
+
+	if (!s->o->store || s->failed)
+		return;
+	const char *lead = !note ? "no effect in virtual time" : *note ? "no effect: " : "";
+
+	detail = gn_format("%s%s%s%s%s%s", a->detail, *a->detail && *lead ? "; " : "", lead, note ? note : "",
+			   a->choice && (*a->detail || *lead) ? "; " : "", a->choice ? "by selector" : "");
+	gn_store_action(s->o->store, (int64_t)s->in.now, gn_action_name(a->what),
+			node == GN_NONE ? a->target : gn_node_name(s->t, node, name), detail,
+			*lead ? GN_ACTION_HAD_NO_EFFECT : GN_ACTION_APPLIED);
+}
+
+/* Return the stream message that caused the delivery @d, or NULL. */
+static const struct gn_queued_message *transfer_of(const struct gn_simulation *s, const struct gn_delivery *d)
+{
+	const struct gn_queued_message *message = s->stream_input;
+
+	return message && message->event == d->event && d->via != GN_NO_MEMBER ? message : NULL;
+}
+
+/* Record in run.db that a copy of an event has arrived at the current member. @first is true if the member
+ * has never had the event, not even before a restart. */
+static void write_arrival(struct gn_simulation *s, const struct gn_delivery *d, bool first)
+{
+	const struct gn_queued_message *message = transfer_of(s, d);
+	const bool origin = d->via == GN_NO_MEMBER;
+	const struct gn_arrival a = {
+		.event = d->event,
+		.node = gn_node_of(s->t, s->in.self),
+		.via = origin ? GN_NONE : gn_node_of(s->t, d->via),
+		.hop = d->hop,
+		.t = (int64_t)s->in.now,
+		.sent = (int64_t)(message ? message->queued : d->sent),
+		.first = first,
+	};
+
+	if (!s->failed)
+		gn_store_arrival(s->o->store, &a);
+	if (!s->failed && message)
+		gn_store_transfer(s->o->store, &a, message->wait);
+}
+
+/* If the first arrival @d came over a stream, add its wait in the queue to the result. */
+static void count_wait(struct gn_simulation *s, const struct gn_delivery *d)
+{
+	const struct gn_queued_message *message = transfer_of(s, d);
+
+	if (!message)
+		return;
+	s->result->messages.first_arrivals++;
+	s->result->messages.first_wait += message->wait;
+}
+
+static void write_call(struct gn_simulation *s, uint32_t round, uint32_t partner)
+{
+	if (!s->failed)
+		gn_store_call(s->o->store, gn_node_of(s->t, s->in.self), round, (int64_t)s->in.now,
+			      gn_node_of(s->t, partner));
+}
+
+static bool targets_router(const struct gn_topology *t, const struct gn_action *a)
+{
+	for (uint32_t i = 0; t->nodes && i < a->n_targets; i++)
+		if (gn_forwards(t->nodes[a->targets[i]].kind))
+			return true;
+	return false;
+}
+
+static bool was_cut(const struct gn_simulation *s)
+{
+	for (uint32_t i = 0; i < s->t->n_actions && s->t->actions[i].at <= s->in.now; i++) {
+		const enum gn_fault_kind kind = gn_verbs[s->t->actions[i].what].kind;
+
+		if (kind == GN_FAULT_DOWN || kind == GN_FAULT_PARTITION || kind == GN_FAULT_CUT)
+			return true;
+		if (s->t->actions[i].what == GN_ACTION_POWER_OFF && targets_router(s->t, &s->t->actions[i]))
+			return true;
+	}
+	return false;
+}
+
+static void write_meta(struct gn_simulation *s)
+{
+	static const char *const endings[] = {
+		[GN_SIM_DURATION] = "duration", [GN_SIM_INFORMED] = "informed", [GN_SIM_STOPPED] = "interrupt"
+	};
+	const struct gn_sim_result *r = s->result;
+	const bool cut = was_cut(s);
+	const struct {
+		const char *key;
+		uint64_t value;
+		bool omitted;
+	} rows[] = {
+		{ "datagrams", r->datagrams, false },
+		{ "bytes", r->bytes, false },
+		{ "lost", r->lost, false },
+		{ "queue_drops", r->queue_drops, false },
+		{ "calls", r->calls, false },
+		{ "largest_fan_out", r->largest_fan_out, false },
+		{ "largest_in_degree", r->largest_in_degree, false },
+		{ "steps", r->steps, false },
+		{ "ended_ns", r->ended, false },
+		{ "wall_ns", r->wall_ns, false },
+		{ "partition_drops", r->partition_drops, !cut },
+		{ "down_drops", r->down_drops, !cut },
+		{ "corrupted", r->corrupted, !r->corrupted },
+		{ "mtu_drops", r->mtu_drops, !r->mtu_drops },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		if (!rows[i].omitted)
+			gn_store_meta_int(s->o->store, rows[i].key, (int64_t)rows[i].value);
+	gn_store_meta(s->o->store, "ended_by", endings[r->ending]);
+}
+
+static void write_counters(struct gn_simulation *s, uint32_t member)
+{
+	const struct gn_sim_counters *c = &s->counters[member];
+	const struct {
+		const char *key;
+		uint64_t value;
+	} rows[] = {
+		{ "datagrams_sent", c->datagrams_sent },
+		{ "datagrams_received", c->datagrams_received },
+		{ "bytes_sent", c->bytes_sent },
+		{ "bytes_received", c->bytes_received },
+		{ "malformed", c->malformed },
+		{ "calls", c->calls },
+		{ "timers", c->timers },
+		{ "informed", c->informed },
+		{ "phase_ns", c->phase_ns },
+		{ "ignored", c->ignored },
+	};
+	const size_t n = GN_ARRAY_LEN(rows) - !s->t->n_actions;
+
+	for (size_t i = 0; i < n; i++)
+		gn_store_node_stat(s->o->store, gn_node_of(s->t, member), rows[i].key,
+				   (int64_t)rows[i].value);
+}
+
+/* Sum up the stream messages in the result, and store those of each member at every log level. */
+static void record_messages(struct gn_simulation *s)
+{
+	const char *const *kinds = s->protocol->message_kinds;
+	struct gn_message_totals *t = &s->result->messages;
+
+	t->members = s->cluster.members;
+	for (uint32_t e = 0; e < s->result->n_curves; e++)
+		t->events += s->result->curves[e].n > 0;
+	for (; kinds[t->n_kinds]; t->n_kinds++)
+		snprintf(t->names[t->n_kinds], sizeof(t->names[0]), "%s", kinds[t->n_kinds]);
+	for (uint32_t m = 0; m < s->cluster.members; m++) {
+		const struct gn_message_counts *counts = gn_sim_streams_counts(s, m);
+
+		for (uint32_t k = 0; k < t->n_kinds; k++)
+			gn_messages_add(&t->kinds[k], &counts[k]);
+		if (s->o->store)
+			gn_store_message_counts(s->o->store, gn_node_of(s->t, m), kinds, counts);
+	}
+}
+
+void gn_sim_write_totals(struct gn_simulation *s)
+{
+	if (s->o->store)
+		write_meta(s);
+	if (s->o->store && s->faults)
+		gn_sim_faults_end(s);
+	for (uint32_t m = 0; s->counters && m < s->cluster.members; m++)
+		write_counters(s, m);
+	if (s->streams)
+		record_messages(s);
+}
 
 void gn_sim_violation(struct gn_simulation *s, const char *what)
 {
@@ -50,12 +259,12 @@ void gn_sim_deliver(void *host, const struct gn_delivery *d)
 	if (first && gn_sim_is_counted(s, s->in.self))
 		gn_sim_curve_learn(s, d->event);
 	if (first && s->streams)
-		gn_sim_count_wait(s, d);
+		count_wait(s, d);
 	if (!s->logs_arrivals)
 		return;
 	s->counters[s->in.self].informed += d->first != 0;
 	if (d->first || s->t->log != GN_RECORDS_FIRST)
-		gn_sim_write_arrival(s, d, first);
+		write_arrival(s, d, first);
 }
 
 void gn_sim_count_call(void *host, uint32_t round GN_UNUSED, uint32_t partner)
@@ -79,7 +288,7 @@ void gn_sim_log_call(void *host, uint32_t round, uint32_t partner)
 	s->calls++;
 	s->counters[s->in.self].calls++;
 	if (s->t->log == GN_RECORDS_CALLS)
-		gn_sim_write_call(s, round, partner);
+		write_call(s, round, partner);
 }
 
 /* A call is lost as a whole, however many datagrams it has. The decision is a hash of the caller, the
@@ -151,7 +360,7 @@ void gn_sim_publish(struct gn_simulation *s, uint32_t event)
 	s->in.size = size;
 	s->in.length = length;
 	gn_sim_curve_publish(s, event);
-	gn_sim_write_event(s, event);
+	write_event(s, event);
 	s->engine->feed(s);
 	s->in.length = 0;
 }

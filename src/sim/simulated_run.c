@@ -14,9 +14,9 @@
 #include "store/cache.h"
 #include "store/capture/capture.h"
 #include "store/directory.h"
-#include "topo/inputs.h"
-#include "topo/load.h"
-#include "topo/warnings/unsupported_keys.h"
+#include "topo/load/inputs.h"
+#include "topo/load/load.h"
+#include "topo/load/warnings.h"
 #include "util/log.h"
 #include "util/signals.h"
 #include "util/version.h"
@@ -80,11 +80,10 @@ static int write_first_meta(struct gn_store *store, struct gn_err *err)
 		/* Overwritten at the end, so this value remains only if the process is killed. */
 		{ "ended_by", "killed" },
 	};
-	int r = 0;
 
-	for (size_t i = 0; !r && i < GN_ARRAY_LEN(rows); i++)
-		r = gn_store_meta(store, rows[i][0], rows[i][1], err);
-	return r ? r : gn_store_commit(store, err);
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		gn_store_meta(store, rows[i][0], rows[i][1]);
+	return gn_store_commit(store, err);
 }
 
 static int open_result(struct simulation *s, struct gn_err *err)
@@ -92,8 +91,6 @@ static int open_result(struct simulation *s, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", s->dir.path);
 	const struct gn_store_options so = { .path = path };
 
-	if (!path)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	int r = gn_store_create(&so, s->topology, &s->store, err);
 
 	return r ? r : write_first_meta(s->store, err);
@@ -105,7 +102,7 @@ static int open_capture(const struct simulation *s, int *ret, struct gn_err *err
 
 	if (!s->topology->capture)
 		return 0;
-	*ret = path ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644) : -1;
+	*ret = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	return *ret < 0 ? gn_fail(err, -errno, "cannot create %s/" GN_CAPTURE_FILE ": %m", s->dir.path) : 0;
 }
 
@@ -129,9 +126,9 @@ static int simulate(struct simulation *s, struct gn_err *err)
 		publish(s);
 	/* After an error the database may be unusable; keep the first error message. */
 	if (r)
-		gn_store_meta(s->store, "ended_by", "failure", NULL);
+		gn_store_meta(s->store, "ended_by", "failure");
 	else
-		r = gn_store_meta(s->store, "verdict", "valid", err);
+		gn_store_meta(s->store, "verdict", "valid");
 	int closed = gn_store_close(s->store, r ? NULL : err);
 
 	if (r || closed)
@@ -222,7 +219,7 @@ static int isolate(const struct gn_protocol *protocol, int *ret_status, struct g
 	if (gn_protocol_find(protocol->name) == protocol)
 		return 0;
 	what = gn_format("the protocol %s", protocol->name);
-	return gn_isolate(what ? what : "the protocol", ret_status, err);
+	return gn_isolate(what, ret_status, err);
 }
 
 int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
@@ -237,7 +234,7 @@ int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err)
 		gn_log(GN_LOG_WARNING,
 		       "the packet capture of a simulation omits the TCP segments of streams; "
 		       "use gossipnet run to capture them");
-	if (!r && !o->is_supervised)
+	if (!r && !o->is_isolated)
 		r = isolate(t->gossip.protocol, &status, err);
 	if (r)
 		return r < 0 ? r : status;

@@ -17,7 +17,7 @@ struct gn_simulated_options {
 	enum gn_cache_use cache;
 	/* a parent process already reports crashes of a protocol plugin, so no child is forked for that
 	 * purpose */
-	bool is_supervised;
+	bool is_isolated;
 };
 
 /* Simulate and write the result directory. SIGINT and SIGTERM stop the run early and keep the partial

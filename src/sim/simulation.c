@@ -8,10 +8,9 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-#include "sim/recorder.h"
 #include "sim/beliefs.h"
 #include "sim/faults.h"
-#include "sim/stream/streams.h"
+#include "sim/streams.h"
 
 #define TICK_EVERY (200 * GN_MSEC)
 /* Minimum array size for which huge pages are requested. */
@@ -148,10 +147,9 @@ static int init(struct gn_simulation *s)
 		return gn_fail(s->err, -ENOMEM, "out of memory for the matrix of the network");
 	s->engine = choose_engine(s);
 	s->result->counted = t->gossip.n_counted;
-	int r = gn_sim_curves_init(s);
+	gn_sim_curves_init(s);
+	int r = prepare_protocol(s);
 
-	if (!r)
-		r = prepare_protocol(s);
 	if (!r)
 		r = gn_sim_beliefs_init(s);
 	if (r)
@@ -274,9 +272,11 @@ static int finish(struct gn_simulation *s)
 	r->wall_ns = gn_now() - s->began;
 	if (s->violation)
 		return report_violation(s);
-	if (!s->failed)
-		s->failed = gn_sim_write_totals(s);
-	return s->failed ? s->failed : gn_sim_beliefs_end(s);
+	if (s->failed)
+		return s->failed;
+	gn_sim_write_totals(s);
+	gn_sim_beliefs_end(s);
+	return 0;
 }
 
 unsigned gn_sim_cpu_count(void)

@@ -115,7 +115,7 @@ struct gn_simulation {
 
 	/* Fault injection state (sim/faults.h); NULL if the topology injects no faults. */
 	struct gn_sim_faults *faults;
-	struct gn_sim_streams *streams; /* see sim/stream/streams.h; NULL without gn_cluster.streams */
+	struct gn_sim_streams *streams; /* see sim/streams.h; NULL without gn_cluster.streams */
 	const struct gn_queued_message
 		*stream_input;		/* what the protocol is receiving from a stream, or NULL */
 	struct gn_sim_beliefs *beliefs; /* see sim/beliefs.h; NULL without a membership protocol */
@@ -306,11 +306,22 @@ void gn_sim_publish(struct gn_simulation *s, uint32_t event);
 /* Pass GN_START to all members at time 0. */
 void gn_sim_start(struct gn_simulation *s);
 
+/* ---- records of run.db, if there is one: output.c ---- */
+
+/* Record in run.db that @event is not published because the node that should publish it is dead. */
+void gn_sim_write_unpublished(struct gn_simulation *s, uint32_t event);
+
+/* Record in run.db that the fault schedule entry @a is executed at the current simulated time. @node is
+ * the affected node, or GN_NONE for an action on the network. @note is additional detail, or "". */
+void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *note);
+
+/* At the end of the run, write the totals to the table meta and the members' counters to node_stat. */
+void gn_sim_write_totals(struct gn_simulation *s);
+
 /* ---- coverage curves: curve.c ---- */
 
-/* Allocate each event's coverage curve, which records how many members know the event over time. Return: 0
- * or -ENOMEM. */
-int gn_sim_curves_init(struct gn_simulation *s);
+/* Allocate each event's coverage curve, which records how many members know the event over time. */
+void gn_sim_curves_init(struct gn_simulation *s);
 /* Record the current simulated time as the publication time of the event. */
 void gn_sim_curve_publish(struct gn_simulation *s, uint32_t event);
 

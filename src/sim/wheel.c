@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
+
 enum { LEVEL_BITS = 6, CHUNK = 64, CHUNKS_AT_ONCE = 64 };
 /* Maximum number of entries sorted at once, which fit in the cache, and maximum size of a bucket for
  * insertion sort. */
@@ -30,19 +32,14 @@ static void give_chunk(struct gn_wheel *w, struct gn_wheel_chunk *c)
 	w->free = c;
 }
 
-static bool add_block(struct gn_wheel *w)
-{
-	struct gn_wheel_chunk *chunks = gn_arena_alloc(&w->arena, CHUNKS_AT_ONCE * sizeof(*chunks));
-
-	for (int i = 0; chunks && i < CHUNKS_AT_ONCE; i++)
-		give_chunk(w, &chunks[i]);
-	return chunks != NULL;
-}
-
 static struct gn_wheel_chunk *take_chunk(struct gn_wheel *w)
 {
-	if (!w->free && !add_block(w))
-		return NULL;
+	if (!w->free) {
+		struct gn_wheel_chunk *chunks = gn_arena_alloc(&w->arena, CHUNKS_AT_ONCE * sizeof(*chunks));
+
+		for (int i = 0; i < CHUNKS_AT_ONCE; i++)
+			give_chunk(w, &chunks[i]);
+	}
 	struct gn_wheel_chunk *c = w->free;
 
 	w->free = c->next;
@@ -52,14 +49,12 @@ static struct gn_wheel_chunk *take_chunk(struct gn_wheel *w)
 }
 
 /* Not inlined, so that put() needs no stack frame. */
-static __attribute__((noinline)) bool put_into_new_chunk(struct gn_wheel *w, unsigned level, unsigned slot,
+static __attribute__((noinline)) void put_into_new_chunk(struct gn_wheel *w, unsigned level, unsigned slot,
 							 struct gn_wheel_entry e)
 {
 	struct gn_wheel_list *l = &w->lists[level][slot];
 	struct gn_wheel_chunk *c = take_chunk(w);
 
-	if (!c)
-		return false;
 	if (l->last)
 		l->last->next = c;
 	else
@@ -71,25 +66,24 @@ static __attribute__((noinline)) bool put_into_new_chunk(struct gn_wheel *w, uns
 	l->n++;
 	c->entries[0] = e;
 	w->used[level] |= UINT64_C(1) << slot;
-	return true;
 }
 
-static inline bool put(struct gn_wheel *w, struct gn_wheel_entry e)
+static inline void put(struct gn_wheel *w, struct gn_wheel_entry e)
 {
 	const unsigned level = (63 - (unsigned)__builtin_clzll((e.t ^ w->now) | 1)) / LEVEL_BITS;
 	const unsigned slot = e.t >> level * LEVEL_BITS & (GN_WHEEL_SLOTS - 1);
 	struct gn_wheel_list *l = &w->lists[level][slot];
 
 	if (l->n % CHUNK == 0)
-		return put_into_new_chunk(w, level, slot, e);
-	l->last->entries[l->n++ % CHUNK] = e;
-	return true;
+		put_into_new_chunk(w, level, slot, e);
+	else
+		l->last->entries[l->n++ % CHUNK] = e;
 }
 
-bool gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what)
+void gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what)
 {
 	w->soonest = GN_MIN(w->soonest, t);
-	return put(w, (struct gn_wheel_entry){ .t = t, .what = what });
+	put(w, (struct gn_wheel_entry){ .t = t, .what = what });
 }
 
 /* ---- removing entries ---- */
@@ -139,13 +133,11 @@ static void drop_first_chunk(struct gn_wheel *w, const struct position *p)
 	give_chunk(w, c);
 }
 
-static bool move_down(struct gn_wheel *w, const struct position *p)
+static void move_down(struct gn_wheel *w, const struct position *p)
 {
 	for (const struct gn_wheel_chunk *c; (c = p->list->first); drop_first_chunk(w, p))
 		for (size_t i = 0, end = enter_chunk(p->list, c); i < end; i++)
-			if (!put(w, c->entries[i]))
-				return false;
-	return true;
+			put(w, c->entries[i]);
 }
 
 static void insertion_sort(struct gn_wheel_entry *entries, size_t n)
@@ -223,16 +215,16 @@ static bool sorted_precedes(const struct gn_wheel *w, gn_time t)
 	return w->next < w->n_sorted && w->sorted[w->next].t <= t;
 }
 
-static inline int take_sorted(struct gn_wheel *w, struct gn_wheel_entry *ret)
+static inline bool take_sorted(struct gn_wheel *w, struct gn_wheel_entry *ret)
 {
 	if (w->next % GN_WHEEL_APPROACH == 0 && w->approach)
 		w->approach(w->host, w->sorted + w->next,
 			    GN_MIN(w->n_sorted - w->next, (size_t)GN_WHEEL_APPROACH));
 	*ret = w->sorted[w->next++];
-	return 1;
+	return true;
 }
 
-static __attribute__((noinline)) int take_slowly(struct gn_wheel *w, struct gn_wheel_entry *ret)
+static __attribute__((noinline)) bool take_slowly(struct gn_wheel *w, struct gn_wheel_entry *ret)
 {
 	while (!sorted_precedes(w, w->soonest)) {
 		const struct position p = first_list(w);
@@ -241,23 +233,22 @@ static __attribute__((noinline)) int take_slowly(struct gn_wheel *w, struct gn_w
 		if (sorted_precedes(w, p.begins))
 			break;
 		if (!p.list)
-			return 0;
-		if (!w->sorted && !(w->sorted = malloc(SORTED_MAX * sizeof(*w->sorted))))
-			return -ENOMEM;
+			return false;
+		if (!w->sorted)
+			w->sorted = gn_resize(NULL, SORTED_MAX, sizeof(*w->sorted));
 		w->now = p.begins;
 		if (refill(w, &p))
 			continue;
 		if (!p.level || (p.list->n == 1 && !sorted_precedes(w, p.list->first->entries[0].t))) {
 			*ret = take_first(w, &p);
-			return 1;
+			return true;
 		}
-		if (!move_down(w, &p))
-			return -ENOMEM;
+		move_down(w, &p);
 	}
 	return take_sorted(w, ret);
 }
 
-int gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret)
+bool gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret)
 {
 	return sorted_precedes(w, w->soonest) ? take_sorted(w, ret) : take_slowly(w, ret);
 }

@@ -58,11 +58,11 @@ struct gn_wheel {
 void gn_wheel_done(struct gn_wheel *w);
 
 /* Queue the value @what in the timing wheel for the time @t, which must not be earlier than the time of
- * the last removed entry. Return: false if out of memory. */
-bool gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what);
+ * the last removed entry. */
+void gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what);
 
-/* Remove the earliest entry from the timing wheel and store it in @ret. Return: 1, 0 if the wheel is
- * empty, or -ENOMEM. */
-int gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret);
+/* Remove the earliest entry from the timing wheel and store it in @ret. Return: false if the wheel is empty.
+ */
+bool gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret);
 
 #endif

@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 
 #include "config/units.h"
-#include "store/capture/capture.h"
 #include "store/directory.h"
 #include "store/reader.h"
 #include "store/tree.h"
@@ -81,21 +80,18 @@ static int compare_use(const void *pa, const void *pb)
 }
 
 /* Incomplete entries are listed too, because the process that created them may have been killed. */
-static int add_entry(struct gn_cache *c, const char *name, uint64_t (*size_of)(const char *path))
+static void add_entry(struct gn_cache *c, const char *name, uint64_t (*size_of)(const char *path))
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", c->dir, name);
 	struct stat st;
 
-	if (!path || gn_grow(&c->entries, c->n, &c->cap, sizeof(*c->entries)))
-		return -ENOMEM;
 	if (strspn(name, "0123456789abcdef") != GN_SHA256_DIGITS || stat(path, &st))
-		return 0;
-	struct gn_cache_entry *e = &c->entries[c->n++];
+		return;
+	struct gn_cache_entry *e = GN_APPEND(c->entries, c->n, c->cap);
 
 	e->used = (gn_time)st.st_mtim.tv_sec * GN_SEC + (gn_time)st.st_mtim.tv_nsec;
 	c->bytes += e->bytes = size_of(path);
 	e->path = gn_steal_ptr(&path);
-	return 0;
 }
 
 int gn_cache_list(struct gn_cache *ret, struct gn_err *err)
@@ -114,16 +110,15 @@ int gn_cache_list(struct gn_cache *ret, struct gn_err *err)
 int gn_cache_scan(struct gn_cache *ret, uint64_t (*size_of)(const char *path), struct gn_err *err)
 {
 	DIR *d = opendir(ret->dir);
-	int r = 0;
 
 	if (!d)
 		return errno == ENOENT ? 0 : gn_fail(err, -errno, "cannot open %s: %m", ret->dir);
-	for (const struct dirent *e; !r && (e = readdir(d));)
-		r = add_entry(ret, e->d_name, size_of);
+	for (const struct dirent *e; (e = readdir(d));)
+		add_entry(ret, e->d_name, size_of);
 	closedir(d);
 	if (ret->n)
 		qsort(ret->entries, ret->n, sizeof(*ret->entries), compare_use);
-	return r ? gn_fail(err, r, "out of memory") : 0;
+	return 0;
 }
 
 void gn_cache_done(struct gn_cache *c)
@@ -138,8 +133,8 @@ void gn_cache_remove(const char *entry)
 {
 	GN_CLEANUP(gn_free_p) char *database = gn_format("%s/%s", entry, files[0]);
 
-	if (database) /* removed first: a reader that still finds run.db has already copied the other files */
-		unlink(database);
+	/* Removed first: a reader that still finds run.db has already copied the other files. */
+	unlink(database);
 	gn_tree_remove(entry);
 }
 
@@ -210,14 +205,14 @@ void gn_cache_store(const struct gn_sha256 *digest, const char *dir)
 	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/run.db-wal", dir);
 	const uint64_t bytes = bytes_in(dir);
 
-	if (!log || !access(log, F_OK) || gn_cache_list(&c, NULL) || bytes > c.limit / ENTRY_LIMIT_DIVISOR ||
+	if (!access(log, F_OK) || gn_cache_list(&c, NULL) || bytes > c.limit / ENTRY_LIMIT_DIVISOR ||
 	    gn_mkdir_parents(c.dir, NULL))
 		return;
 	GN_CLEANUP(gn_free_p) char *entry = gn_format("%s/%s", c.dir, digest->text);
-	GN_CLEANUP(gn_free_p) char *part = entry ? gn_format("%s-XXXXXX", entry) : NULL;
+	GN_CLEANUP(gn_free_p) char *part = gn_format("%s-XXXXXX", entry);
 
 	evict(&c, bytes);
-	if (!part || !mkdtemp(part))
+	if (!mkdtemp(part))
 		return;
 	gn_cache_remove(entry);
 	if (!copy_files(dir, part, GN_ARRAY_LEN(files)) || rename(part, entry))

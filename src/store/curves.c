@@ -15,61 +15,18 @@ void gn_curves_done(struct gn_curves *c)
 	*c = (struct gn_curves){ 0 };
 }
 
-/* @end is the time at which the observation of the run ended. */
-static int add_event(struct gn_curves *c, sqlite3_stmt *q, int64_t end)
-{
-	if (gn_grow(&c->curves, c->n, &c->cap, sizeof(*c->curves)))
-		return -ENOMEM;
-	struct gn_curve *curve = &c->curves[c->n++];
-	const char *label = (const char *)sqlite3_column_text(q, 1);
-
-	*curve = (struct gn_curve){
-		.event = sqlite3_column_int64(q, 0),
-		.label = gn_strdup(label),
-		.observed = GN_MAX(end - sqlite3_column_int64(q, 2), 0),
-	};
-	return label && !curve->label ? -ENOMEM : 0;
-}
-
 static int load_events(sqlite3 *db, struct gn_curves *c, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	int64_t end = 0;
-	int step, r = gn_run_observed(db, &end, err);
+	int r = gn_run_observed(db, &end, err);
 
-	if (!r)
-		r = gn_run_query(db, "SELECT id, nullif(label, ''), t_ns FROM event ORDER BY id", &q, err);
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_event(c, q, end))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
-}
-
-static int load_members(sqlite3 *db, struct gn_curves *c, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	/* Older results lack the meta key `counted`. */
-	int r = gn_db_select_one(db,
-				 "SELECT coalesce((SELECT value FROM meta WHERE key = 'counted'),"
-				 " (SELECT count(member) FROM node))",
-				 GN_NO_ARGS, &q, err);
-
-	if (!r)
-		c->members = sqlite3_column_int64(q, 0);
+	GN_EACH_ROW (q, db, "SELECT id, nullif(label, ''), t_ns FROM event ORDER BY id", GN_NO_ARGS, r, err)
+		*GN_APPEND(c->curves, c->n, c->cap) = (struct gn_curve){
+			.event = sqlite3_column_int64(q, 0),
+			.label = gn_strdup(gn_db_text(q, 1)),
+			.observed = GN_MAX(end - sqlite3_column_int64(q, 2), 0),
+		};
 	return r;
-}
-
-static int add_point(struct gn_curves *c, struct gn_curve *curve, int64_t informed, int64_t t)
-{
-	if (gn_grow(&curve->points, curve->n, &curve->cap, sizeof(*curve->points)))
-		return -ENOMEM;
-	curve->points[curve->n++] = (struct gn_curve_point){ .t = GN_MAX(t, 0), .informed = informed };
-	c->last = GN_MAX(c->last, t);
-	/* A last datagram may arrive while the run is shutting down. */
-	curve->observed = GN_MAX(curve->observed, t);
-	return 0;
 }
 
 static void find_complete(struct gn_curves *c)
@@ -84,22 +41,27 @@ static void find_complete(struct gn_curves *c)
 
 static int load_points(sqlite3 *db, const char *points, struct gn_curves *c, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, points, &q, err);
 	size_t i = 0;
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		int64_t event = sqlite3_column_int64(q, 0);
+	GN_EACH_ROW (q, db, points, GN_NO_ARGS, r, err) {
+		const int64_t event = sqlite3_column_int64(q, 0), t = sqlite3_column_int64(q, 2);
 
 		while (i < c->n && c->curves[i].event < event) /* both lists are sorted by event */
 			i++;
-		if (i < c->n && c->curves[i].event == event &&
-		    add_point(c, &c->curves[i], sqlite3_column_int64(q, 1), sqlite3_column_int64(q, 2)))
+		if (i == c->n || c->curves[i].event != event)
+			continue;
+		struct gn_curve *curve = &c->curves[i];
+
+		if (gn_grow(&curve->points, curve->n, &curve->cap, sizeof(*curve->points)))
 			return gn_fail(err, -ENOMEM, "out of memory");
+		curve->points[curve->n++] =
+			(struct gn_curve_point){ GN_MAX(t, 0), sqlite3_column_int64(q, 1) };
+		c->last = GN_MAX(c->last, t);
+		/* A last datagram may arrive while the run is shutting down. */
+		curve->observed = GN_MAX(curve->observed, t);
 	}
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 static int anything_to_draw(const struct gn_curves *c, struct gn_err *err)
@@ -117,10 +79,13 @@ static int load(sqlite3 *db, const char *points, struct gn_curves *c, struct gn_
 {
 	/* Use one transaction, to get a consistent snapshot of a run that is still in progress. */
 	sqlite3_exec(db, "BEGIN", NULL, NULL, NULL);
-	int r = load_members(db, c, err);
+	/* Older results lack the meta key `counted`. */
+	c->members = gn_db_number(db,
+				  "SELECT coalesce((SELECT value FROM meta WHERE key = 'counted'),"
+				  " (SELECT count(member) FROM node))",
+				  GN_NO_ARGS);
+	int r = load_events(db, c, err);
 
-	if (!r)
-		r = load_events(db, c, err);
 	if (!r)
 		r = load_points(db, points, c, err);
 	if (!r)
@@ -147,17 +112,9 @@ int64_t gn_curve_informed(const struct gn_curve *c)
 
 int64_t gn_curve_at(const struct gn_curve *c, int64_t t)
 {
-	size_t low = 0, high = c->n; /* points[low - 1].t <= t < points[high].t */
+	const size_t n = GN_BISECT(i, 0, c->n, c->points[i].t <= t);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (c->points[middle].t <= t)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low ? c->points[low - 1].informed : 0;
+	return n ? c->points[n - 1].informed : 0;
 }
 
 static int compare(const void *a, const void *b)
@@ -181,24 +138,27 @@ int64_t gn_half_observed(int64_t *observed, size_t n)
 	return observed[n / 2];
 }
 
-int64_t gn_curves_half_observed(const struct gn_curves *c, int64_t *scratch)
+int64_t gn_curves_half_observed(const struct gn_curves *c)
 {
+	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(c->n, sizeof(*values));
+
 	for (size_t i = 0; i < c->n; i++)
-		scratch[i] = c->curves[i].observed;
-	return gn_half_observed(scratch, c->n);
+		values[i] = c->curves[i].observed;
+	return gn_half_observed(values, c->n);
 }
 
-double gn_curves_quantile(const struct gn_curves *c, int64_t t, unsigned percent, int64_t *scratch)
+double gn_curves_quantile(const struct gn_curves *c, int64_t t, unsigned percent)
 {
+	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(c->n, sizeof(*values));
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->n; i++)
 		if (c->curves[i].observed >= t)
-			scratch[n++] = gn_curve_at(&c->curves[i], t);
-	qsort(scratch, n, sizeof(*scratch), compare);
+			values[n++] = gn_curve_at(&c->curves[i], t);
+	qsort(values, n, sizeof(*values), compare);
 	if (percent == 50)
-		return (double)(scratch[(n - 1) / 2] + scratch[n / 2]) / 2;
-	return (double)scratch[rank(n, percent)];
+		return (double)(values[(n - 1) / 2] + values[n / 2]) / 2;
+	return (double)values[rank(n, percent)];
 }
 
 int64_t gn_curve_complete(const struct gn_curves *all, const struct gn_curve *c)
@@ -212,35 +172,36 @@ int64_t gn_curve_complete(const struct gn_curves *all, const struct gn_curve *c)
 
 /* Return the median completion time of the events that were observed until @t. More than half of them must
  * be complete at @t. */
-static int64_t median_of_complete(const struct gn_curves *c, int64_t t, int64_t *scratch)
+static int64_t median_of_complete(const struct gn_curves *c, int64_t t)
 {
+	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(c->n, sizeof(*values));
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->n; i++)
 		if (c->curves[i].observed >= t)
-			scratch[n++] = gn_curve_complete(c, &c->curves[i]);
-	qsort(scratch, n, sizeof(*scratch), compare);
-	const int64_t below = scratch[(n - 1) / 2], above = scratch[n / 2];
+			values[n++] = gn_curve_complete(c, &c->curves[i]);
+	qsort(values, n, sizeof(*values), compare);
+	const int64_t below = values[(n - 1) / 2], above = values[n / 2];
 
 	return above == INT64_MAX ? t : below + (above - below) / 2;
 }
 
-int64_t gn_curves_median_complete(const struct gn_curves *c, int64_t *scratch)
+int64_t gn_curves_median_complete(const struct gn_curves *c)
 {
 	const double members = (double)c->members;
-	int64_t low = -1, high = GN_MIN(gn_curves_half_observed(c, scratch), c->last);
+	int64_t low = -1, high = GN_MIN(gn_curves_half_observed(c), c->last);
 
-	if (gn_curves_quantile(c, high, 50, scratch) < members)
+	if (gn_curves_quantile(c, high, 50) < members)
 		return INT64_MAX;
 	/* Binary search works because the median coverage stays at 100 % once it gets there, unless
 	 * informed nodes die. */
 	while (high - low > 1) {
 		int64_t middle = low + (high - low) / 2;
 
-		if (gn_curves_quantile(c, middle, 50, scratch) < members)
+		if (gn_curves_quantile(c, middle, 50) < members)
 			low = middle;
 		else
 			high = middle;
 	}
-	return median_of_complete(c, high, scratch);
+	return median_of_complete(c, high);
 }

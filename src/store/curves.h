@@ -66,16 +66,15 @@ int64_t gn_curve_informed(const struct gn_curve *c);
 int64_t gn_half_observed(int64_t *observed, size_t n);
 
 /* Return the longest time after publication for which at least half of the events in @c were observed
- * before the run ended. @scratch is a work array with one element per event. */
-int64_t gn_curves_half_observed(const struct gn_curves *c, int64_t *scratch);
+ * before the run ended. */
+int64_t gn_curves_half_observed(const struct gn_curves *c);
 
 /*
  * Count, for each event, the nodes that knew it @t ns after its publication, and return the @percent
  * percentile of those counts. Events whose observation ended before @t are left out; at least one must
- * remain. The percentile is the nearest rank, or the usual median for 50. @scratch is a work array with
- * one element per event.
+ * remain. The percentile is the nearest rank, or the usual median for 50.
  */
-double gn_curves_quantile(const struct gn_curves *c, int64_t t, unsigned percent, int64_t *scratch);
+double gn_curves_quantile(const struct gn_curves *c, int64_t t, unsigned percent);
 
 /* Return the time after publication from which all members know the event of the curve @c, or INT64_MAX if
  * some do not know it at the end of the run. @all supplies the number of members. */
@@ -83,9 +82,8 @@ int64_t gn_curve_complete(const struct gn_curves *all, const struct gn_curve *c)
 
 /*
  * Return the median, over all events, of the time that an event took to reach all members. Return
- * INT64_MAX if the run ended too early to determine that median. @scratch is a work array with one element
- * per event.
+ * INT64_MAX if the run ended too early to determine that median.
  */
-int64_t gn_curves_median_complete(const struct gn_curves *c, int64_t *scratch);
+int64_t gn_curves_median_complete(const struct gn_curves *c);
 
 #endif

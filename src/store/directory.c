@@ -11,9 +11,178 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "store/reader.h"
 #include "store/tree.h"
 #include "util/save.h"
 #include "util/spawn.h"
+
+/* ---- finding the result that a command-line argument names ---- */
+
+/* Return the absolute path of the directory @path if it contains the file @name, otherwise NULL. */
+static char *with_file(const char *path, const char *name)
+{
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/%s", path, name);
+
+	return access(db, F_OK) == 0 ? realpath(path, NULL) : NULL;
+}
+
+static char *with_database(const char *path)
+{
+	return with_file(path, "run.db");
+}
+
+struct entries {
+	struct dirent **of;
+	int n;
+};
+
+static const char *next_entry(const void *context, size_t i)
+{
+	const struct entries *e = context;
+
+	return i < (size_t)GN_MAX(e->n, 0) ? e->of[i]->d_name : NULL;
+}
+
+/* Return the existing name that is most similar to @run, or NULL. The caller frees it. */
+static char *nearest_run(const char *run)
+{
+	const char *slash = strrchr(run, '/');
+	GN_CLEANUP(gn_free_p)
+	char *dir = slash ? gn_strndup(run, (size_t)(slash - run) + 1) : gn_strdup("results");
+	struct entries e = { 0 };
+	char *found = NULL;
+
+	e.n = scandir(dir, &e.of, NULL, alphasort);
+	const char *name = e.n > 0 ? gn_nearest(slash ? slash + 1 : run, next_entry, &e) : NULL;
+
+	if (name && *name != '.')
+		found = gn_format("%s%s", slash ? dir : "", name);
+	for (int i = 0; i < e.n; i++)
+		free(e.of[i]);
+	free(e.of);
+	return found;
+}
+
+/* Return the directory of the latest run of the topology file @path, or NULL if it has no results here. */
+static char *latest_of_file(const char *path)
+{
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	GN_CLEANUP(gn_free_p) char *latest = NULL;
+
+	if (gn_ends_with(name, ".yaml") && strlen(name) > strlen(".yaml"))
+		latest = gn_format("results/%.*s/latest", (int)(strlen(name) - strlen(".yaml")), name);
+	return latest ? with_database(latest) : NULL;
+}
+
+/* Return the result directory for a run.db, a topology file, or any other file next to a run.db. */
+static char *dir_of_file(const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *dir = realpath(path, NULL);
+	char *slash = dir ? strrchr(dir, '/') : NULL;
+	char *found = slash && !strcmp(slash, "/run.db") ? NULL : latest_of_file(path);
+
+	if (found || !slash)
+		return found;
+	*slash = '\0';
+	return with_database(dir);
+}
+
+static bool strip_suffix(char *text, const char *suffix)
+{
+	if (!gn_ends_with(text, suffix))
+		return false;
+	text[strlen(text) - strlen(suffix)] = '\0';
+	return true;
+}
+
+/* Return the result directory of a study, given that directory, its study.db, its name or its file. */
+static char *dir_of_study(const char *study)
+{
+	char *path = realpath(study, NULL);
+
+	if (path && strip_suffix(path, "/study.db"))
+		return path;
+	free(path);
+	path = with_file(study, "study.db");
+	if (path)
+		return path;
+	const char *slash = strrchr(study, '/');
+	GN_CLEANUP(gn_free_p) char *named = gn_format("results/%s", slash ? slash + 1 : study);
+
+	if (!strip_suffix(named, ".study.yaml"))
+		strip_suffix(named, ".yaml");
+	return with_file(named, "study.db");
+}
+
+int gn_result_dir_find(const char *run, char **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *latest = gn_format("results/%s/latest", run);
+	struct stat st;
+	char *found = NULL;
+
+	if (stat(run, &st) == 0 && S_ISDIR(st.st_mode)) {
+		found = with_database(run);
+		if (!found) { /* the user may have given results/<name> */
+			free(latest);
+			latest = gn_format("%s/latest", run);
+		}
+	} else if (stat(run, &st) == 0) {
+		found = dir_of_file(run);
+		if (!found)
+			return gn_fail(err, -EINVAL,
+				       "%s is not a result; expected a run.db or a "
+				       "directory that contains one",
+				       run);
+	}
+	if (!found)
+		found = with_database(latest);
+	if (!found) {
+		GN_CLEANUP(gn_free_p) char *nearest = nearest_run(run);
+		GN_CLEANUP(gn_free_p) char *study = dir_of_study(run);
+		GN_CLEANUP(gn_free_p) char *failed = with_file(run, GN_START_FAILED);
+
+		if (study)
+			return gn_fail(err, -EINVAL,
+				       "%s is a study, not a single run; use \"gossipnet "
+				       "report %s\" to create its HTML report",
+				       run, run);
+		if (failed)
+			return gn_fail(err, -EINVAL,
+				       "%s has no result because the run did not start; see %s/log", run,
+				       run);
+		if (nearest && !strcmp(nearest, run))
+			return gn_fail(err, -EINVAL,
+				       "%s has no result yet; a run creates its run.db "
+				       "when its setup is complete",
+				       run);
+		return gn_fail(err, -EINVAL,
+			       "%s: no such run; expected a directory with a run.db, or the name "
+			       "of a topology with results in ./results/%s%s%s",
+			       run, nearest ? " (did you mean " : "", nearest ? nearest : "",
+			       nearest ? "?)" : "");
+	}
+	*ret = found;
+	return 0;
+}
+
+int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err)
+{
+	int r = gn_result_dir_find(result, ret, err);
+	char *study = r == -EINVAL ? dir_of_study(result) : NULL;
+
+	*ret_study = study;
+	if (!study && r == -EINVAL && gn_ends_with(result, ".study.yaml") && !access(result, F_OK))
+		return gn_fail(err, r,
+			       "%s: the study has no results in ./results/; run "
+			       "\"gossipnet study %s\" first",
+			       result, result);
+	if (!study)
+		return r;
+	*ret = study;
+	return 0;
+}
+
+/* ---- creating and completing a result directory ---- */
 
 /* SQLite limits paths to 512 bytes, including the names of its log and journal files. */
 #define DIR_PATH_MAX 490
@@ -38,7 +207,7 @@ static void chown_like_parent(const char *dir, const char *path)
 	GN_CLEANUP(gn_free_p) char *parent = gn_format("%s/..", dir);
 	struct stat st;
 
-	if (parent && path && needs_chown(parent, &st) && lchown(path, st.st_uid, st.st_gid) < 0)
+	if (needs_chown(parent, &st) && lchown(path, st.st_uid, st.st_gid) < 0)
 		return; /* some file systems have no owners */
 }
 
@@ -63,8 +232,6 @@ int gn_mkdir_above(const char *path, unsigned *ret_missing, struct gn_err *err)
 	struct stat st;
 
 	*ret_missing = 0;
-	if (!copy)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	char *parent = dirname(copy);
 
 	if (parent != copy || lstat(parent, &st) == 0 || errno != ENOENT)
@@ -88,7 +255,7 @@ void gn_rmdir_above(const char *path, unsigned missing)
 {
 	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(path);
 
-	for (char *dir = copy; dir && missing; missing--) {
+	for (char *dir = copy; missing; missing--) {
 		dir = dirname(dir);
 		rmdir(dir);
 	}
@@ -132,8 +299,8 @@ static void remove_files(const char *dir, const char *prefix)
 	for (size_t i = 0; i < GN_ARRAY_LEN(files); i++) {
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s", dir, files[i]);
 
-		if (file && !strncmp(files[i], prefix, strlen(prefix)))
-			remove(file); /* run.db-shm may be a directory; see src/store/guard.c */
+		if (!strncmp(files[i], prefix, strlen(prefix)))
+			remove(file); /* run.db-shm may be a directory; see src/store/store.c */
 	}
 }
 
@@ -142,8 +309,7 @@ static void remove_run(const char *dir)
 	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
 		GN_CLEANUP(gn_free_p) char *tree = gn_format("%s/%s", dir, trees[i]);
 
-		if (tree)
-			gn_tree_remove(tree);
+		gn_tree_remove(tree);
 	}
 	remove_files(dir, "");
 }
@@ -179,12 +345,8 @@ static void remove_failed_start(const char *dir)
 static int create_output(struct gn_result_dir *f, const char *output, struct gn_err *err)
 {
 	remove_failed_start(output);
-	int r = gn_mkdir_output(output, &f->created, err);
-
-	if (r < 0)
-		return r;
 	f->shown = gn_strdup(output);
-	return f->shown ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return gn_mkdir_output(output, &f->created, err);
 }
 
 /* Return the target of a symbolic link, or NULL. The caller frees it. */
@@ -193,7 +355,7 @@ static char *read_link(const char *path)
 	char target[PATH_MAX];
 	ssize_t n = readlink(path, target, sizeof(target) - 1);
 
-	return n < 0 ? NULL : strndup(target, (size_t)n);
+	return n < 0 ? NULL : gn_strndup(target, (size_t)n);
 }
 
 static int create_default(struct gn_result_dir *f, const struct gn_topology *t, struct gn_err *err)
@@ -202,9 +364,6 @@ static int create_default(struct gn_result_dir *f, const struct gn_topology *t, 
 	time_t now = time(NULL);
 	struct tm tm;
 	char when[32];
-
-	if (!parent)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	int r = gn_mkdir_parents(parent, err);
 
 	if (r < 0)
@@ -218,13 +377,11 @@ static int create_default(struct gn_result_dir *f, const struct gn_topology *t, 
 			snprintf(again, sizeof(again), "-%d", i);
 		free(f->shown);
 		f->shown = gn_format("%s/%s-%llu%s", parent, when, (unsigned long long)t->seed, again);
-		if (!f->shown)
-			return gn_fail(err, -ENOMEM, "out of memory");
 		f->created = mkdir(f->shown, 0777) == 0;
 		if (f->created) {
 			f->latest = gn_format("%s/latest", parent);
-			f->previous_latest = f->latest ? read_link(f->latest) : NULL;
-			return f->latest ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+			f->previous_latest = read_link(f->latest);
+			return 0;
 		}
 		if (errno != EEXIST)
 			break;
@@ -252,9 +409,6 @@ static int fill(struct gn_result_dir *f, const char *resolved, struct gn_err *er
 			       f->path, DIR_PATH_MAX);
 	GN_CLEANUP(gn_free_p) char *topology = gn_format("%s/topology.yaml", f->path);
 	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", f->path);
-
-	if (!topology || !log)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	int r = write_file(topology, resolved, err);
 
 	if (r < 0)
@@ -266,6 +420,17 @@ static int fill(struct gn_result_dir *f, const char *resolved, struct gn_err *er
 	return 0;
 }
 
+/* The store's handler has already recorded the failure if run.db was open. */
+static void abandon_out_of_memory(void *path)
+{
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/run.db", (const char *)path);
+	const struct gn_result_dir dir = { .path = path, .log_fd = -1 };
+
+	if (access(file, F_OK))
+		gn_result_dir_keep_logs(&dir, "out of memory");
+	gn_result_dir_chown(&dir);
+}
+
 int gn_result_dir_create(struct gn_result_dir *f, const struct gn_topology *t, const char *output,
 			 const char *resolved, struct gn_err *err)
 {
@@ -274,7 +439,9 @@ int gn_result_dir_create(struct gn_result_dir *f, const struct gn_topology *t, c
 
 	if (r == 0)
 		r = fill(f, resolved, err);
-	if (r < 0) {
+	if (r == 0) {
+		gn_on_out_of_memory(abandon_out_of_memory, f->path);
+	} else {
 		if (f->path)
 			gn_result_dir_remove(f);
 		gn_result_dir_done(f);
@@ -322,8 +489,7 @@ int gn_result_dir_reclaim(const char *path, struct gn_err *err)
 	sigprocmask(SIG_BLOCK, GN_SIGSET(SIGINT, SIGTERM, SIGHUP), &before);
 	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
 		GN_CLEANUP(gn_free_p) char *tree = gn_format("%s/%s", path, trees[i]);
-		const int r = tree ? gn_tree_reclaim(tree, first ? NULL : err)
-				   : gn_fail(err, -ENOMEM, "out of memory");
+		const int r = gn_tree_reclaim(tree, first ? NULL : err);
 
 		first = first ? first : r;
 	}
@@ -386,8 +552,7 @@ void gn_result_dir_keep_logs(const struct gn_result_dir *f, const char *reason)
 	GN_CLEANUP(gn_free_p) char *line = gn_format("%s\n", reason);
 
 	remove_files(f->path, "run.db");
-	if (marker && line)
-		write_file(marker, line, NULL);
+	write_file(marker, line, NULL);
 	gn_result_dir_chown(f);
 }
 
@@ -401,18 +566,64 @@ void gn_result_dir_remove(const struct gn_result_dir *f)
 	/* Also remove the topology's directory if this was its only run. */
 	GN_CLEANUP(gn_free_p) char *parent = gn_strdup(f->path);
 
-	if (parent) {
-		*strrchr(parent, '/') = '\0';
-		rmdir(parent);
-	}
+	*strrchr(parent, '/') = '\0';
+	rmdir(parent);
 }
 
 void gn_result_dir_done(struct gn_result_dir *f)
 {
+	gn_forget_on_out_of_memory(f->path);
 	gn_close_p(&f->log_fd);
 	free(f->path);
 	free(f->shown);
 	free(f->latest);
 	free(f->previous_latest);
 	*f = (struct gn_result_dir){ .log_fd = -1 };
+}
+
+enum { BUSY_MS = 3000 };
+
+/* The writer was killed together with its parent, and the transaction waits for its locks. Closing the
+ * database merges the write-ahead log. Without the key ended_ns, readers take the last measurement as the
+ * end. Return: 1; 0 if the writer had committed nothing; or -Exxx. */
+static int mark_failed(const char *file, const char *kind, const char *reason, struct gn_err *err)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+
+	if (access(file, F_OK) && errno == ENOENT)
+		return 0;
+	if (sqlite3_open_v2(file, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL))
+		return gn_fail(err, -EIO, "%s", sqlite3_errmsg(db));
+	sqlite3_busy_timeout(db, BUSY_MS);
+	int r = gn_db_execute(db, "BEGIN IMMEDIATE", GN_NO_ARGS, err);
+
+	if (r < 0 || !gn_db_number(db, "SELECT 1 FROM sqlite_master WHERE name = 'meta'", GN_NO_ARGS))
+		return r;
+	r = gn_db_execute(
+		db,
+		"INSERT OR REPLACE INTO meta (key, value) SELECT * FROM"
+		" (VALUES ('ended_by', 'failure'), ('failure', ?1), ('failure_reason', ?2))"
+		" WHERE NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value != 'killed')",
+		GN_ROW(gn_text(kind), gn_text(reason)), err);
+	if (r == 0)
+		r = gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
+	return r < 0 ? r : 1;
+}
+
+int gn_result_abandon(const char *path, const char *kind, const char *reason, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(path);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/run.db", path);
+	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", path);
+	const struct gn_result_dir dir = { .path = copy, .log_fd = -1 };
+	GN_CLEANUP(gn_close_p) int fd = open(log, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd >= 0)
+		dprintf(fd, "gossipnet: %s\n", reason);
+	const int r = mark_failed(file, kind, reason, err);
+
+	if (r == 0)
+		gn_result_dir_keep_logs(&dir, reason);
+	gn_result_dir_chown(&dir);
+	return r < 0 ? gn_wrap(err, r, "cannot record the failure in %s", file) : 0;
 }

@@ -1,11 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates and finds result directories: results/<name>/<UTC time>-<seed>/ and the symbolic link
- * results/<name>/latest. See gossipnet-results(5). */
+/*
+ * Creates and finds result directories: results/<name>/<UTC time>-<seed>/ and the symbolic link
+ * results/<name>/latest. See gossipnet-results(5). This module also completes the results of abandoned runs.
+ */
 #ifndef GN_STORE_DIRECTORY_H
 #define GN_STORE_DIRECTORY_H
 
 #include "topo/topology.h"
+#include "util/err.h"
 
+/* Append @reason to the log in the result directory @path, and record the run as failed with the key
+ * `failure` set to @kind. A run that has recorded its own end keeps it, and one that has recorded nothing
+ * counts as not started. */
+int gn_result_abandon(const char *path, const char *kind, const char *reason, struct gn_err *err);
+
+#define GN_CAPTURE_FILE "packets.pcapng"
 #define GN_START_FAILED "start-failed" /* the file that marks the directory of a run that did not start */
 
 struct gn_result_dir {
@@ -78,7 +87,7 @@ void gn_result_dir_done(struct gn_result_dir *f);
  * @run: a result directory, its run.db, or the name or file of a topology.
  * @ret: receives the absolute path, which the caller frees.
  *
- * Return: 0; -EINVAL with an error message; -ENOMEM.
+ * Return: 0; -EINVAL with an error message.
  */
 int gn_result_dir_find(const char *run, char **ret, struct gn_err *err);
 

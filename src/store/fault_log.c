@@ -43,7 +43,12 @@ struct gn_fault_log {
 
 static bool is_on_nodes(const struct gn_action *a)
 {
-	return a->what >= GN_ACTION_KILL;
+	return gn_verb_is_on_nodes(a->what);
+}
+
+static bool is_on_port(const struct gn_action *a)
+{
+	return a && a->rule && a->rule->port;
 }
 
 /* ---- titles ---- */
@@ -79,61 +84,52 @@ static void put_nodes(const struct gn_fault_log *log, const struct row *row, FIL
 			fprintf(f, "%s%s", i ? ", " : "", gn_node_name(log->t, row->places[i], name));
 }
 
-/* Format a title such as "kill etcd3 (leader)" or "set n1 - lan: loss 5%". Return NULL if out of memory. */
+/* Format a title such as "kill etcd3 (leader)" or "set n1 - lan: loss 5%".  */
 static char *title_of(const struct gn_fault_log *log, const struct row *row)
 {
 	const struct gn_action *a = row->action;
-	char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
 
-	if (!f)
-		return NULL;
 	fprintf(f, "%s ", gn_action_name(a->what));
 	if (is_on_nodes(a))
 		put_nodes(log, row, f);
 	else
 		put_list(f, *a->target ? a->target : a->detail);
-	if (a->choice)
+	if (a->choice && a->choice->n)
 		fprintf(f, " (%s)", a->choice->label);
 	if (*a->target && *a->detail)
 		fprintf(f, ": %s", a->detail);
-	if (fclose(f))
-		free(gn_steal_ptr(&text));
-	return text;
+	return gn_string_finish(&text);
 }
 
 /* ---- the table fault_node ---- */
 
-static int write_node(struct gn_fault_log *log, const struct row *row, uint32_t node, struct gn_value side,
-		      struct gn_err *err)
+static void write_node(struct gn_fault_log *log, const struct row *row, uint32_t node, struct gn_value side)
 {
-	return gn_store_row(
-		log->store, GN_TABLE_FAULT_NODE,
-		GN_ROW(gn_id(row->id), gn_id(node), side, gn_text(gn_chosen_as(row->action->choice, node))),
-		err);
+	gn_store_row(log->store, GN_TABLE_FAULT_NODE,
+		     GN_ROW(gn_id(row->id), gn_id(node), side,
+			    gn_text(gn_chosen_as(log->t, row->action->choice, node))));
 }
 
-static int write_sides(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
+static void write_sides(struct gn_fault_log *log, const struct row *row)
 {
 	const struct gn_sides *sides = row->action->sides;
-	int r = 0;
 
-	for (uint32_t v = 0; r == 0 && v < log->t->n_nodes; v++) {
+	for (uint32_t v = 0; v < log->t->n_nodes; v++) {
 		bool is_rest = row->action->what == GN_ACTION_PARTITION;
 
 		if (gn_bridges(gn_group_of(log->t, v)->kind))
 			continue;
-		for (uint32_t k = 0; r == 0 && k < sides->n; k++) {
+		for (uint32_t k = 0; k < sides->n; k++) {
 			if (!gn_side_lists(sides, k, v))
 				continue;
 			is_rest = false;
-			r = write_node(log, row, v, gn_integer(k + 1), err);
+			write_node(log, row, v, gn_integer(k + 1));
 		}
 		if (is_rest)
-			r = write_node(log, row, v, gn_integer(0), err);
+			write_node(log, row, v, gn_integer(0));
 	}
-	return r;
 }
 
 static void mark_class(const struct gn_matrix *m, uint32_t class, bool *hit)
@@ -142,15 +138,12 @@ static void mark_class(const struct gn_matrix *m, uint32_t class, bool *hit)
 }
 
 /* Write the nodes at the ends of the links or paths that an action changes. */
-static int write_ends(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
+static void write_ends(struct gn_fault_log *log, const struct row *row)
 {
 	const struct gn_topology *t = log->t;
 	const struct gn_action *a = row->action;
-	GN_CLEANUP(gn_free_p) bool *hit = calloc(t->n_nodes, sizeof(*hit));
-	int r = 0;
+	GN_CLEANUP(gn_free_p) bool *hit = gn_alloc(t->n_nodes, sizeof(*hit));
 
-	if (!hit)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const struct gn_link *l = &t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)];
 
@@ -162,23 +155,18 @@ static int write_ends(struct gn_fault_log *log, const struct row *row, struct gn
 	}
 	for (uint32_t v = 0; a->rule && v < t->n_nodes; v++)
 		hit[v] = gn_pair_rule_includes(a->rule, 0, v) || gn_pair_rule_includes(a->rule, 1, v);
-	for (uint32_t v = 0; r == 0 && v < t->n_nodes; v++)
+	for (uint32_t v = 0; v < t->n_nodes; v++)
 		if (hit[v] || (!a->n_targets && !a->n_pairs && !a->rule))
-			r = write_node(log, row, v, GN_NULL, err);
-	return r;
+			write_node(log, row, v, GN_NULL);
 }
 
-static int write_nodes(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
+static void write_nodes(struct gn_fault_log *log, const struct row *row)
 {
-	int r = 0;
-
-	if (!is_on_nodes(row->action) && log->t->n_nodes > NETWORK_NODES_MAX)
-		return 0;
-	if (!is_on_nodes(row->action))
-		return row->action->sides ? write_sides(log, row, err) : write_ends(log, row, err);
-	for (uint32_t i = 0; r == 0 && i < row->n_places; i++)
-		r = write_node(log, row, row->places[i], GN_NULL, err);
-	return r;
+	if (is_on_nodes(row->action))
+		for (uint32_t i = 0; i < row->n_places; i++)
+			write_node(log, row, row->places[i], GN_NULL);
+	else if (log->t->n_nodes <= NETWORK_NODES_MAX)
+		(row->action->sides ? write_sides : write_ends)(log, row);
 }
 
 /* ---- the table fault_delay ---- */
@@ -191,7 +179,7 @@ static gn_dur planned_delay(const struct gn_topology *t, const struct gn_action 
 	return a->n_pairs ? t->matrix->pairs[a->pairs[i]].delay : t->network.delay;
 }
 
-static int write_delay(struct gn_fault_log *log, const struct row *row, struct gn_err *err)
+static void write_delay(struct gn_fault_log *log, const struct row *row)
 {
 	const struct gn_action *a = row->action;
 	gn_dur delay = 0, jitter = 0;
@@ -205,21 +193,18 @@ static int write_delay(struct gn_fault_log *log, const struct row *row, struct g
 			jitter = GN_MAX(jitter, set->jitter);
 	}
 	if (!delay && !jitter)
-		return 0;
-	return gn_store_row(log->store, GN_TABLE_FAULT_DELAY,
-			    GN_ROW(gn_id(row->id), gn_integer((int64_t)delay), gn_integer((int64_t)jitter)),
-			    err);
+		return;
+	gn_store_row(log->store, GN_TABLE_FAULT_DELAY,
+		     GN_ROW(gn_id(row->id), gn_integer((int64_t)delay), gn_integer((int64_t)jitter)));
 }
 
 /* ---- the table fault ---- */
 
-static int write_row(struct gn_fault_log *log, const struct row *row, struct gn_value until,
-		     struct gn_err *err)
+static void write_row(struct gn_fault_log *log, const struct row *row, struct gn_value until)
 {
-	return gn_store_row(log->store, GN_TABLE_FAULT,
-			    GN_ROW(gn_id(row->id), gn_integer(row->t), until,
-				   gn_text(gn_action_name(row->action->what)), gn_text(row->title)),
-			    err);
+	gn_store_row(log->store, GN_TABLE_FAULT,
+		     GN_ROW(gn_id(row->id), gn_integer(row->t), until,
+			    gn_text(gn_action_name(row->action->what)), gn_text(row->title)));
 }
 
 static void free_row(struct row *row)
@@ -242,33 +227,25 @@ static void watch(struct gn_fault_log *log, struct row *row)
 }
 
 /* Write the row of a fault that starts. @lasts is false for an instantaneous fault. */
-static int begin_row(struct gn_fault_log *log, const struct gn_executed_action *e, bool lasts,
-		     struct gn_err *err)
+static void begin_row(struct gn_fault_log *log, const struct gn_executed_action *e, bool lasts)
 {
 	const struct gn_action *a = e->action;
 	const uint32_t n = is_on_nodes(a) ? e->n_nodes : gn_action_places(a);
-	struct row *row = malloc(sizeof(*row) + n * sizeof(*row->places));
+	struct row *row = gn_alloc(1, sizeof(*row) + n * sizeof(*row->places));
 
-	if (!row)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*row = (struct row){ .action = a, .id = log->n_rows++, .t = e->t, .n_places = n };
 	for (uint32_t i = 0; i < n; i++)
 		row->places[i] = is_on_nodes(a) ? e->nodes[i] : gn_action_place(a, i);
 	row->title = title_of(log, row);
-	int r = row->title ? write_row(log, row, lasts ? GN_NULL : gn_integer(e->t), err)
-			   : gn_fail(err, -ENOMEM, "out of memory");
-
-	if (r == 0)
-		r = write_nodes(log, row, err);
-	if (r == 0)
-		r = write_delay(log, row, err);
+	write_row(log, row, lasts ? GN_NULL : gn_integer(e->t));
+	write_nodes(log, row);
+	write_delay(log, row);
 	if (lasts) {
 		log->known[a->fault].open = true;
 		watch(log, row);
 	} else {
 		free_row(row);
 	}
-	return r;
 }
 
 /* ---- following the active faults ---- */
@@ -280,6 +257,8 @@ static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action 
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const struct gn_fault *f;
 
+	if (is_on_port(a))
+		return gn_active_faults_impairs_port(log->active, a->fault);
 	if (kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
 		return gn_active_faults_has_additive(log->active, a->fault);
 	for (uint32_t i = 0; (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
@@ -301,80 +280,71 @@ static bool still_lasts(const struct gn_fault_log *log, struct row *row)
 	return false;
 }
 
-static int end_rows(struct gn_fault_log *log, struct row **list, int64_t t, struct gn_err *err)
+static void end_rows(struct gn_fault_log *log, struct row **list, int64_t t)
 {
-	int r = 0;
-
 	for (struct row *row = gn_steal_ptr(list), *next; row; row = next) {
 		next = row->next;
 		if (still_lasts(log, row)) {
 			watch(log, row);
 			continue;
 		}
-		if (r == 0)
-			r = write_row(log, row, gn_integer(GN_MAX(t, row->t)), err);
+		write_row(log, row, gn_integer(GN_MAX(t, row->t)));
 		log->known[row->action->fault].open = false;
 		free_row(row);
 	}
-	return r;
 }
 
 /* Write a row for a fault that takes effect at @t because the fault that preceded or replaced it ended. */
-static int begin_uncovered(struct gn_fault_log *log, const struct gn_action *a, int64_t t, struct gn_err *err)
+static void begin_uncovered(struct gn_fault_log *log, const struct gn_action *a, int64_t t)
 {
-	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc((a->n_targets + 1u) * sizeof(*nodes));
+	GN_CLEANUP(gn_free_p) uint32_t *nodes = gn_alloc(a->n_targets, sizeof(*nodes));
 	struct gn_executed_action e = { .action = a, .t = t, .nodes = nodes };
 
-	if (!nodes)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; is_on_nodes(a) && i < a->n_targets; i++)
 		if (is_in_effect(log, a, a->targets[i]))
 			nodes[e.n_nodes++] = a->targets[i];
-	return begin_row(log, &e, true, err);
+	begin_row(log, &e, true);
 }
 
-static int find_uncovered(struct gn_fault_log *log, const struct gn_executed_action *e, uint32_t place,
-			  struct gn_err *err)
+static void find_uncovered(struct gn_fault_log *log, const struct gn_executed_action *e, uint32_t place)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(e->action);
 	const struct gn_fault *f;
-	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
+	for (uint32_t i = 0; (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
 		if (f->number < log->n_known && log->known[f->number].action && !log->known[f->number].open)
-			r = begin_uncovered(log, log->known[f->number].action, e->t, err);
-	return r;
-}
+			begin_uncovered(log, log->known[f->number].action, e->t);
+	for (size_t i = 0; is_on_port(e->action) && i < log->n_known; i++) {
+		const struct known_fault *k = &log->known[i];
 
-static int remember(struct gn_fault_log *log, const struct gn_action *a, struct gn_err *err)
-{
-	while (log->n_known <= a->fault) {
-		if (gn_grow(&log->known, log->n_known, &log->cap_known, sizeof(*log->known)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		log->known[log->n_known++] = (struct known_fault){ .action = NULL };
+		if (is_on_port(k->action) && !k->open && is_in_effect(log, k->action, place))
+			begin_uncovered(log, k->action, e->t);
 	}
-	log->known[a->fault].action = a;
-	return 0;
 }
 
-int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e, struct gn_err *err)
+static void remember(struct gn_fault_log *log, const struct gn_action *a)
+{
+	while (log->n_known <= a->fault)
+		GN_APPEND(log->known, log->n_known, log->cap_known)->action = NULL;
+	log->known[a->fault].action = a;
+}
+
+void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e)
 {
 	const struct gn_action *a = e->action;
 	const bool starts = !a->ends && a->entry; /* the limits under `nodes:` are not faults */
 	const bool lasts = starts && is_in_effect(log, a, gn_action_place(a, 0));
-	const bool instant = starts && (e->disrupts || gn_fault_kind_of(a) == GN_FAULT_KINDS);
+	const bool instant = starts && (e->disrupts || gn_fault_kind_of(a) == GN_FAULT_NONE);
 	const bool uncovers = a->ends || a->what == GN_ACTION_POWER_ON; /* a kill outlasts a power loss */
-	int r = lasts ? remember(log, a, err) : 0;
 
-	for (uint32_t i = 0; r == 0 && i < (is_on_nodes(a) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1);
-	     i++)
-		r = end_rows(log, list_of(log, a, a->n_targets > WATCH_LISTS ? i : gn_action_place(a, i)),
-			     e->t, err);
-	for (uint32_t i = 0; r == 0 && uncovers && i < gn_action_places(a); i++)
-		r = find_uncovered(log, e, gn_action_place(a, i), err);
-	if (r == 0 && (lasts || instant) && (e->n_nodes || !is_on_nodes(a)))
-		r = begin_row(log, e, lasts, err);
-	return r;
+	if (lasts)
+		remember(log, a);
+	for (uint32_t i = 0; i < (is_on_nodes(a) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1); i++)
+		end_rows(log, list_of(log, a, a->n_targets > WATCH_LISTS ? i : gn_action_place(a, i)), e->t);
+	for (uint32_t i = 0; uncovers && i < gn_action_places(a); i++)
+		find_uncovered(log, e, gn_action_place(a, i));
+	if ((lasts || instant) && (e->n_nodes || !is_on_nodes(a)))
+		begin_row(log, e, lasts);
 }
 
 static bool divides_network(const struct gn_fault_log *log, const struct row *row)
@@ -406,30 +376,26 @@ const char *gn_fault_log_dividing(const struct gn_fault_log *log)
 
 /* ---- the table choice ---- */
 
-int gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
-		    const struct gn_choice *choice, const char *failure, struct gn_err *err)
+void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
+		     const struct gn_choice *choice, const char *failure)
 {
-	return gn_store_row(store, GN_TABLE_CHOICE,
-			    GN_ROW(gn_integer(t), manual ? GN_NULL : gn_integer(s->entry),
-				   gn_text(manual ? manual : s->text), gn_text(choice ? choice->names : NULL),
-				   gn_text(failure)),
-			    err);
+	gn_store_row(store, GN_TABLE_CHOICE,
+		     GN_ROW(gn_integer(t), manual ? GN_NULL : gn_integer(s->entry),
+			    gn_text(manual ? manual : s->text), gn_text(choice ? choice->names : NULL),
+			    gn_text(failure)));
 }
 
 /* ---- creation and destruction ---- */
 
-int gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,
-		     struct gn_store *store, struct gn_fault_log **ret)
+struct gn_fault_log *gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,
+				      struct gn_store *store)
 {
-	struct gn_fault_log *log = calloc(1, sizeof(*log));
+	struct gn_fault_log *log = gn_alloc(1, sizeof(*log));
 
-	if (!log)
-		return -ENOMEM;
 	log->t = t;
 	log->active = active;
 	log->store = store;
-	*ret = log;
-	return 0;
+	return log;
 }
 
 static void free_list(struct row *row)

@@ -2,9 +2,9 @@
 /*
  * Fills the tables `fault`, `fault_node` and `fault_delay` from the actions that a run executes.
  *
- * The log knows few verbs. An action that leaves an active fault behind (see active_faults.h) opens a row,
- * and the row ends when that fault is no longer in effect at any of its targets. An action without a kind of
- * fault is an instantaneous fault.
+ * The log knows few verbs. An action that leaves an active fault behind (see topo/schedule/active_faults.h)
+ * opens a row, and the row ends when that fault is no longer in effect at any of its targets. An action
+ * without a kind of fault is an instantaneous fault.
  */
 #ifndef GN_STORE_FAULT_LOG_H
 #define GN_STORE_FAULT_LOG_H
@@ -23,20 +23,20 @@ struct gn_executed_action {
 	bool disrupts; /* a restart that does more than end a fault, such as one of a crashed node */
 };
 
-/* Create a log. All arguments are borrowed. Return: 0 or -ENOMEM. */
-int gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,
-		     struct gn_store *store, struct gn_fault_log **ret);
+/* Create a log. All arguments are borrowed. */
+struct gn_fault_log *gn_fault_log_new(const struct gn_topology *t, const struct gn_active_faults *active,
+				      struct gn_store *store);
 struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 
-/* Write the rows of the faults that an action starts, ends or brings back into effect. Return: 0 or -Exxx. */
-int gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e, struct gn_err *err);
+/* Write the rows of the faults that an action starts, ends or brings back into effect. */
+void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e);
 
 /* Return the title of a lasting partition, cut, link failure or power loss of a router, or NULL. */
 const char *gn_fault_log_dividing(const struct gn_fault_log *log);
 
 /* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
- * one. Either @choice or @failure is NULL. Return: as gn_store_row(). */
-int gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
-		    const struct gn_choice *choice, const char *failure, struct gn_err *err);
+ * one. Either @choice or @failure is NULL. */
+void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
+		     const struct gn_choice *choice, const char *failure);
 
 #endif

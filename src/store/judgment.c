@@ -4,16 +4,9 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "topo/schedule/components.h"
 #include "util/printable.h"
 
 #define UNJUDGED "cannot be judged: "
-
-/* The keys in the table `meta`. A value is "passed" or the reason. */
-static const char *const keys[] = {
-	[GN_EVENTUALLY_INFORMED] = "eventually_informed",
-	[GN_EVENTUALLY_AGREED] = "eventually_agreed",
-};
 
 void gn_judge(struct gn_judgment *j, enum gn_check_outcome outcome, const char *fmt, ...)
 {
@@ -33,17 +26,15 @@ void gn_judge(struct gn_judgment *j, enum gn_check_outcome outcome, const char *
 int gn_judge_doubt(sqlite3 *db, const char *sql, struct gn_row args, struct gn_judgment *j,
 		   struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	int r = 0;
 
 	if (j->outcome != GN_CHECK_PASSED)
 		return 0;
-	const int r = gn_db_select(db, sql, args, &q, err), step = r ? 0 : sqlite3_step(q);
-
-	if (step != SQLITE_ROW)
-		return r ? r : gn_run_end(db, step, err);
-	gn_judge(j, GN_CHECK_UNJUDGED, "%s",
-		 sqlite3_column_bytes(q, 0) ? (const char *)sqlite3_column_text(q, 0) : "");
-	return 0;
+	GN_EACH_ROW (q, db, sql, args, r, err) {
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
+		break;
+	}
+	return r;
 }
 
 const char *gn_judgment_cause(const char *why)
@@ -65,180 +56,6 @@ const char *gn_check_outcome_name(enum gn_check_outcome outcome)
 	};
 
 	return names[outcome];
-}
-
-static const char *name_of(const struct gn_topology *t, uint32_t member, char buf[GN_NODE_NAME_MAX + 1])
-{
-	return gn_node_name(t, gn_node_of(t, member), buf);
-}
-
-static bool is_judged(const struct gn_final_state *s, uint32_t member)
-{
-	const uint8_t *counted = s->topology->gossip.counted;
-
-	return (!counted || counted[member]) && s->runs(s->context, member);
-}
-
-/* ---- events ---- */
-
-/* Return whether the event could be judged. */
-static bool judge_event(const struct gn_final_state *s, uint32_t event, struct gn_judgment *j)
-{
-	const struct gn_topology *t = s->topology;
-	uint32_t holders = 0, n = 0, lacking[2] = { 0 };
-	char names[3][GN_NODE_NAME_MAX + 1], others[32] = "";
-
-	for (uint32_t m = 0; m < t->gossip.n_members; m++) {
-		const enum gn_holding h = is_judged(s, m) ? s->holding(s->context, event, m) : GN_MAY_HOLD;
-
-		holders += h == GN_HOLDS;
-		if (h == GN_LACKS && n++ < GN_ARRAY_LEN(lacking))
-			lacking[n - 1] = m;
-	}
-	if (!holders || !n)
-		return holders;
-	if (t->events[event].at > s->end - s->end / 10) /* it may still be spreading */
-		return false;
-	if (n > 2)
-		snprintf(others, sizeof(others), " and %u other%s", n - 2, n == 3 ? "" : "s");
-	gn_judge(j, GN_CHECK_FAILED, "event %u (from %s) did not reach %s%s%s%s", event + 1,
-		 gn_node_name(t, t->events[event].node, names[2]), name_of(t, lacking[0], names[0]),
-		 n > 2	  ? ", "
-		 : n == 2 ? " and "
-			  : "",
-		 n > 1 ? name_of(t, lacking[1], names[1]) : "", others);
-	return true;
-}
-
-static void judge_events(const struct gn_final_state *s, struct gn_judgment *j)
-{
-	bool any = false;
-
-	for (uint32_t e = 0; e < s->topology->n_events && j->outcome == GN_CHECK_PASSED; e++)
-		any |= judge_event(s, e, j);
-	if (!any)
-		gn_judge(j, GN_CHECK_UNJUDGED, "no running member holds an event that had time to spread");
-}
-
-/* ---- membership ---- */
-
-/* A member that was declared dead late in the run may or may not have been about to refute that. */
-static void judge_late_deaths(const struct gn_final_state *s, struct gn_judgment *j)
-{
-	const uint32_t n = s->topology->gossip.n_members;
-	char names[2][GN_NODE_NAME_MAX + 1];
-	uint32_t observer, subject;
-
-	if (!gn_beliefs_find_dispute(s->beliefs, s->end - GN_MIN(s->end, GN_SEC), &observer, &subject))
-		return;
-	for (; subject < n && j->outcome == GN_CHECK_PASSED; subject++)
-		for (observer = 0; observer < n; observer++)
-			if (gn_beliefs_of(s->beliefs, observer, subject) == GN_DEAD &&
-			    s->runs(s->context, observer) && s->runs(s->context, subject))
-				gn_judge(j, GN_CHECK_UNJUDGED,
-					 "%s considers %s dead, but only since late in the run",
-					 name_of(s->topology, observer, names[0]),
-					 name_of(s->topology, subject, names[1]));
-}
-
-static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
-{
-	const gn_time stretch = (gn_time)gn_final_stretch((int64_t)s->last_fault, (int64_t)s->end);
-	char names[2][GN_NODE_NAME_MAX + 1];
-	uint32_t observer, subject, m = 0;
-
-	while (m < s->topology->gossip.n_members && !s->runs(s->context, m))
-		m++;
-	if (m == s->topology->gossip.n_members)
-		gn_judge(j, GN_CHECK_UNJUDGED, "no member is running at the end");
-	if (!gn_beliefs_find_dispute(s->beliefs, stretch, &observer, &subject)) {
-		judge_late_deaths(s, j);
-		return;
-	}
-	const int state = gn_beliefs_of(s->beliefs, observer, subject);
-
-	gn_judge(j, GN_CHECK_FAILED, "%s %s %s%s", name_of(s->topology, observer, names[0]),
-		 state < 0		 ? "has not heard of"
-		 : state == GN_SUSPECTED ? "suspects"
-					 : "considers",
-		 name_of(s->topology, subject, names[1]),
-		 state == GN_ALIVE  ? " alive, although it has stopped"
-		 : state == GN_DEAD ? " dead, although it is running"
-		 : state == GN_LEFT ? " departed, although it is running"
-				    : ", which is running");
-}
-
-/* ---- both ---- */
-
-/* Return: 1 if some running members cannot communicate, 0 if all can, or -ENOMEM. */
-static int is_divided(const struct gn_final_state *s)
-{
-	if (s->faults && gn_active_faults_reach(s->faults)) /* components ignore a one-way cut */
-		return 1;
-	const uint32_t n = s->topology->gossip.n_members;
-	GN_CLEANUP(gn_free_p) uint8_t *absent = malloc(n);
-	GN_CLEANUP(gn_free_p) uint32_t *part = malloc(n * sizeof(*part));
-	struct gn_components *components;
-
-	if (!absent || !part || gn_components_new(s->topology, &components))
-		return -ENOMEM;
-	for (uint32_t m = 0; m < n; m++)
-		absent[m] = !is_judged(s, m);
-	gn_components_update(components, s->faults);
-	int r = gn_components_find(components, absent, part);
-
-	gn_components_free(components);
-	for (uint32_t m = 0, last = GN_NONE; !r && m < n; m++) {
-		r = !absent[m] && last != GN_NONE && part[m] != part[last];
-		last = absent[m] ? last : m;
-	}
-	return r;
-}
-
-/* Withdraw a failure that says nothing about the protocol. */
-static int excuse(const struct gn_final_state *s, struct gn_judgment *j, struct gn_err *err)
-{
-	const struct gn_judgment found = *j;
-	const int divided = is_divided(s);
-
-	if (divided < 0)
-		return gn_fail(err, divided, "out of memory");
-	if (!divided && !s->lost_records)
-		return 0;
-	*j = (struct gn_judgment){ 0 };
-	gn_judge(j, GN_CHECK_UNJUDGED, "%s, but %s", found.why,
-		 divided ? "the network is still divided at the end" : "the run lost records");
-	return 0;
-}
-
-int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
-		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err)
-{
-	int r = 0;
-
-	for (enum gn_eventual e = 0; !r && e < GN_ARRAY_LEN(keys); e++) {
-		struct gn_judgment *j = &ret[e];
-
-		*j = (struct gn_judgment){ 0 };
-		if (!gn_checks_eventually(s->topology, e) || (e == GN_EVENTUALLY_AGREED && !s->beliefs))
-			continue;
-		(e == GN_EVENTUALLY_INFORMED ? judge_events : judge_beliefs)(s, j);
-		if (j->outcome == GN_CHECK_FAILED)
-			r = excuse(s, j, err);
-		if (!r && store)
-			r = gn_store_meta(store, keys[e], *j->why ? j->why : "passed", err);
-	}
-	return r;
-}
-
-void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j)
-{
-	char text[sizeof(j->why)];
-
-	if (!gn_run_meta(db, keys[e], text, sizeof(text)))
-		gn_judge(j, GN_CHECK_UNJUDGED, "the run did not record the final state of the members");
-	else if (strcmp(text, "passed"))
-		gn_judge(j, gn_judgment_outcome(text), "%s", gn_judgment_cause(text));
 }
 
 struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *why,

@@ -1,22 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Judges the checks `eventually` that concern the gossip members; gossipnet-checks(5) has the definitions. A
- * simulation and a live run both call this module at their end, while they still know the state of each
- * member, so the outcome does not depend on how much the run logs.
- */
+/* The outcome of a check with its reason, and its row in the table `grade`. */
 #ifndef GN_STORE_JUDGMENT_H
 #define GN_STORE_JUDGMENT_H
 
-#include "store/membership/beliefs.h"
 #include "store/reader.h"
 #include "store/store.h"
 #include "topo/check.h"
 
-struct gn_active_faults;
-
 struct gn_judgment {
 	enum gn_check_outcome outcome;
-	char why[256]; /* "" if the check passed */
+	char why[512]; /* "" if the check passed */
 };
 
 /* Set the outcome and its reason, unless @j has already failed or already has this outcome. */
@@ -43,33 +36,13 @@ static inline int64_t gn_final_stretch(int64_t last_fault, int64_t end)
 	return end - GN_MAX(end - last_fault, (int64_t)0) / 2;
 }
 
+#define GN_BRIEF ((int64_t)GN_SEC)
+
 /* Return whether a disturbance from @begin to the @end of the observation is too brief to be a violation. */
 static inline bool gn_is_brief(int64_t begin, int64_t end, int64_t final_stretch)
 {
-	return begin > final_stretch && end - begin < (int64_t)GN_SEC;
+	return begin > final_stretch && end - begin < GN_BRIEF;
 }
-
-enum gn_holding { GN_LACKS, GN_HOLDS, GN_MAY_HOLD };
-
-/* The state of the members at the end of a run. */
-struct gn_final_state {
-	const struct gn_topology *topology;
-	const struct gn_active_faults *faults; /* may be NULL */
-	const struct gn_beliefs *beliefs;      /* NULL without a membership protocol */
-	gn_time last_fault, end;
-	bool lost_records;
-	const void *context;
-	bool (*runs)(const void *context, uint32_t member); /* neither stopped nor paused */
-	enum gn_holding (*holding)(const void *context, uint32_t event, uint32_t member);
-};
-
-/* Judge the properties that the topology checks, and record them in the table `meta` unless @store is NULL.
- * @ret is indexed by enum gn_eventual. Return: 0 or -Exxx. */
-int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
-		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err);
-
-/* Add to @j what gn_judge_members() recorded about the property @e. */
-void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j);
 
 enum { GN_CHECK_COLUMNS = 8 };
 

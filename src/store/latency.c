@@ -24,34 +24,19 @@ void gn_latency_done(struct gn_latency *l)
 	}
 }
 
-static int add_curve(struct gn_latency *l, const char *name, int64_t nodes)
+static void add_curve(struct gn_latency *l, const char *name, int64_t nodes)
 {
-	struct gn_latency_curve *c = &l->curves[l->n++];
-
-	*c = (struct gn_latency_curve){ .name = gn_strdup(name),
-					.nodes = nodes,
-					.expected = nodes * l->events,
-					.t = { INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX } };
-	return name && !c->name ? -ENOMEM : 0;
+	l->curves[l->n++] = (struct gn_latency_curve){ .name = gn_strdup(name),
+						       .nodes = nodes,
+						       .expected = nodes * l->events,
+						       .t = { INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX } };
 }
 
-static int add_classes(sqlite3 *db, struct gn_latency *l)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = 0;
-
-	/* The query fails for older results, which lack the column. */
-	if (gn_db_select(
-		    db,
-		    "SELECT class, nodes FROM (SELECT class, count(*) AS nodes,"
-		    " count(*) OVER () AS classes FROM node WHERE counted AND class IS NOT NULL GROUP BY class)"
-		    " WHERE classes BETWEEN 2 AND ? AND EXISTS (SELECT 1 FROM arrival) ORDER BY class",
-		    GN_ROW(gn_integer(GN_LATENCY_CLASSES_MAX)), &q, NULL))
-		return 0;
-	while (!r && sqlite3_step(q) == SQLITE_ROW)
-		r = add_curve(l, (const char *)sqlite3_column_text(q, 0), sqlite3_column_int64(q, 1));
-	return r;
-}
+/* Older results lack the column. */
+static const char classes[] =
+	"SELECT class, nodes FROM (SELECT class, count(*) AS nodes,"
+	" count(*) OVER () AS classes FROM node WHERE counted AND class IS NOT NULL GROUP BY class)"
+	" WHERE classes BETWEEN 2 AND ? AND EXISTS (SELECT 1 FROM arrival) ORDER BY class";
 
 /* Test whether @p can replace the last point of @c, because it is still close to the point before that. */
 static bool replaces_last(const struct gn_latency_curve *c, struct gn_curve_point p)
@@ -63,7 +48,7 @@ static bool replaces_last(const struct gn_latency_curve *c, struct gn_curve_poin
 	return (p.informed - kept->informed) * STEPS <= c->expected && p.t - kept->t <= kept->t / TIME_STEPS;
 }
 
-static int add_arrivals(struct gn_latency_curve *c, int64_t t, int64_t n)
+static void add_arrivals(struct gn_latency_curve *c, int64_t t, int64_t n)
 {
 	static const int percent[GN_SPREAD_TIMES] = { 50, 90, 99, 100 };
 	const struct gn_curve_point p = { t, n + (c->n ? c->points[c->n - 1].informed : 0) };
@@ -73,41 +58,27 @@ static int add_arrivals(struct gn_latency_curve *c, int64_t t, int64_t n)
 			c->t[i] = t;
 	if (replaces_last(c, p) || (c->n && c->points[c->n - 1].t == t))
 		c->n--;
-	if (gn_grow(&c->points, c->n, &c->cap, sizeof(*c->points)))
-		return -ENOMEM;
-	c->points[c->n++] = p;
-	return 0;
-}
-
-static int read_arrivals(sqlite3 *db, struct gn_latency *l, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, l->n > 1 ? ARRIVALS("n.class") : ARRIVALS("NULL"), &q, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		const char *class = (const char *)sqlite3_column_text(q, 2);
-
-		for (struct gn_latency_curve *c = l->curves; c < l->curves + l->n; c++)
-			if ((!c->name || (class && !strcmp(c->name, class))) &&
-			    add_arrivals(c, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1)))
-				return gn_fail(err, -ENOMEM, "out of memory");
-	}
-	return gn_run_end(db, step, err);
+	*GN_APPEND(c->points, c->n, c->cap) = p;
 }
 
 int gn_latency_load(sqlite3 *db, struct gn_latency *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	/* While @q is active, all queries see the same snapshot of a run that is in progress. */
-	const int r = gn_db_select_one(db, "SELECT count(*) FROM event", GN_NO_ARGS, &q, err);
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *events = NULL;
+	/* While @events is active, all queries see the same snapshot of a run that is in progress. */
+	int r = gn_db_select_one(db, "SELECT count(*) FROM event", GN_NO_ARGS, &events, err);
 
 	if (r)
 		return r;
-	ret->events = sqlite3_column_int64(q, 0);
-	if (add_curve(ret, NULL, gn_run_meta_int(db, "counted", gn_run_meta_int(db, "members", 0))) ||
-	    add_classes(db, ret))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return read_arrivals(db, ret, err);
+	ret->events = sqlite3_column_int64(events, 0);
+	add_curve(ret, NULL, gn_run_meta_int(db, "counted", gn_run_meta_int(db, "members", 0)));
+	GN_EACH_OPTIONAL_ROW (q, db, classes, GN_ROW(gn_integer(GN_LATENCY_CLASSES_MAX)))
+		add_curve(ret, gn_db_text(q, 0), sqlite3_column_int64(q, 1));
+	GN_EACH_ROW (q, db, ret->n > 1 ? ARRIVALS("n.class") : ARRIVALS("NULL"), GN_NO_ARGS, r, err) {
+		const char *class = gn_db_text(q, 2);
+
+		for (struct gn_latency_curve *c = ret->curves; c < ret->curves + ret->n; c++)
+			if (!c->name || (class && !strcmp(c->name, class)))
+				add_arrivals(c, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1));
+	}
+	return r;
 }

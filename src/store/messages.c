@@ -7,20 +7,9 @@
 #include "store/reader.h"
 #include "util/util.h"
 
-const struct gn_message_metric_name gn_message_metric_names[GN_MESSAGE_METRICS] = {
-	{ "duplicates", "duplicates" },
-	{ "unreceived", "unreceived copies" },
-	{ "canceled", "canceled copies" },
-	{ "queue_wait_ns", "queue wait" },
-	{ "control_per_node", "control messages" },
-	{ "control_bytes_per_node", "control bytes" },
-};
-
 bool gn_run_has_streams(sqlite3 *db)
 {
-	char kinds[1];
-
-	return gn_run_meta(db, "message_kinds", kinds, sizeof(kinds));
+	return gn_run_meta_is(db, "message_kinds", NULL);
 }
 
 static uint64_t count_at(sqlite3_stmt *q, int column)
@@ -30,13 +19,12 @@ static uint64_t count_at(sqlite3_stmt *q, int column)
 
 static int read_kinds(sqlite3 *db, struct gn_message_totals *t, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, GN_MESSAGES_BY_KIND, &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW && t->n_kinds < GN_MESSAGE_KINDS_MAX) {
-		snprintf(t->names[t->n_kinds], sizeof(t->names[0]), "%s", sqlite3_column_text(q, 0));
+	GN_EACH_ROW (q, db, GN_MESSAGES_BY_KIND, GN_NO_ARGS, r, err) {
+		if (t->n_kinds == GN_MESSAGE_KINDS_MAX)
+			return gn_fail(err, -EINVAL, "the table message_stat has too many kinds");
+		snprintf(t->names[t->n_kinds], sizeof(t->names[0]), "%s", gn_db_text(q, 0));
 		t->kinds[t->n_kinds++] = (struct gn_message_counts){
 			.sent = count_at(q, 1),
 			.sent_bytes = count_at(q, 2),
@@ -47,8 +35,7 @@ static int read_kinds(sqlite3 *db, struct gn_message_totals *t, struct gn_err *e
 			.canceled = count_at(q, 7),
 		};
 	}
-	return step == SQLITE_ROW ? gn_fail(err, -EINVAL, "the table message_stat has too many kinds")
-				  : gn_run_end(db, step, err);
+	return r;
 }
 
 int gn_run_messages(sqlite3 *db, struct gn_message_totals *ret, struct gn_err *err)
@@ -93,27 +80,7 @@ uint64_t gn_messages_unreceived(const struct gn_message_totals *t)
 	return t->kinds[0].sent - GN_MIN(t->kinds[0].received, t->kinds[0].sent);
 }
 
-static double ratio(uint64_t a, uint64_t b)
-{
-	return b ? (double)a / (double)b : NAN;
-}
-
 double gn_messages_per_delivery(const struct gn_message_totals *t, uint64_t n)
 {
-	return ratio(n, t->members * t->events);
-}
-
-double gn_messages_metric(const struct gn_message_totals *t, enum gn_message_metric metric)
-{
-	const struct gn_message_counts all = gn_messages_sum(t, 0), control = gn_messages_sum(t, 1);
-	const double values[GN_MESSAGE_METRICS] = {
-		[GN_MESSAGE_DUPLICATES] = gn_messages_per_delivery(t, all.duplicates),
-		[GN_MESSAGE_UNRECEIVED] = gn_messages_per_delivery(t, gn_messages_unreceived(t)),
-		[GN_MESSAGE_CANCELED] = gn_messages_per_delivery(t, all.canceled),
-		[GN_MESSAGE_QUEUE_WAIT] = ratio(t->first_wait, t->first_arrivals),
-		[GN_MESSAGE_CONTROL] = ratio(control.sent, t->members),
-		[GN_MESSAGE_CONTROL_BYTES] = ratio(control.sent_bytes, t->members),
-	};
-
-	return t->n_kinds ? values[metric] : NAN;
+	return t->members && t->events ? (double)n / (double)(t->members * t->events) : NAN;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The totals of the stream messages of a run, and the metrics that reports and studies derive from them. */
+/* The totals of the stream messages of a run. */
 #ifndef GN_STORE_MESSAGES_H
 #define GN_STORE_MESSAGES_H
 
@@ -46,23 +46,5 @@ uint64_t gn_messages_unreceived(const struct gn_message_totals *t);
 
 /* Return @n per member and event, or NAN if no event was published. */
 double gn_messages_per_delivery(const struct gn_message_totals *t, uint64_t n);
-
-enum gn_message_metric {
-	GN_MESSAGE_DUPLICATES, /* per member and event */
-	GN_MESSAGE_UNRECEIVED, /* per member and event */
-	GN_MESSAGE_CANCELED,   /* per member and event */
-	GN_MESSAGE_QUEUE_WAIT, /* mean of the first arrivals, ns */
-	GN_MESSAGE_CONTROL,    /* sent per member */
-	GN_MESSAGE_CONTROL_BYTES,
-	GN_MESSAGE_METRICS
-};
-
-/* For each metric, its key in a study and its title in a comparison. */
-extern const struct gn_message_metric_name {
-	const char *key, *title;
-} gn_message_metric_names[GN_MESSAGE_METRICS];
-
-/* Return the value of a metric, or NAN if the run has none. */
-double gn_messages_metric(const struct gn_message_totals *t, enum gn_message_metric metric);
 
 #endif

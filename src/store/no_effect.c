@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "topo/schedule/selectors.h"
-#include "topo/warnings/partitions.h"
+#include "topo/load/warnings.h"
 
 enum progress { NOT_DUE, EXECUTED, UNREACHED };
 
@@ -20,15 +20,8 @@ static bool is_requested(const struct gn_action *a)
 	return a->entry && !a->ends;
 }
 
-/* Return whether @a only asks for a condition, which holds if there was nothing to do. */
-static bool restores(const struct gn_action *a)
-{
-	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_RESUME ||
-	       a->what == GN_ACTION_POWER_ON || a->what == GN_ACTION_SET;
-}
-
-static int write_row(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
-		     const char *reason, bool missed, struct gn_err *err)
+static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
+		      const char *reason, bool missed)
 {
 	const struct gn_action *a = e->action;
 	char name[GN_NODE_NAME_MAX + 1];
@@ -37,58 +30,43 @@ static int write_row(struct gn_no_effect_log *log, const struct gn_timed_action 
 			     : *a->target    ? a->target
 					     : a->detail;
 
-	return gn_store_row(log->store, GN_TABLE_NO_EFFECT,
-			    GN_ROW(gn_integer(e->t), e->manual ? GN_NULL : gn_integer(a->entry),
-				   gn_text(gn_action_name(a->what)), gn_text(target), gn_text(reason),
-				   gn_integer(missed)),
-			    err);
+	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
+		     GN_ROW(gn_integer(e->t), e->manual ? GN_NULL : gn_integer(a->entry),
+			    gn_text(gn_action_name(a->what)), gn_text(target), gn_text(reason),
+			    gn_integer(missed)));
 }
 
-int gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
-		     const char *note, bool wholly, struct gn_err *err)
+void gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
+		      const char *reason, bool wholly)
 {
-	static const char prefix[] = "no effect: ";
-	const char *reason = strncmp(note, prefix, strlen(prefix)) ? note : note + strlen(prefix);
-
-	return is_requested(e->action) ? write_row(log, e, node, reason, wholly && !restores(e->action), err)
-				       : 0;
+	if (is_requested(e->action))
+		write_row(log, e, node, reason, wholly && !gn_verbs[e->action->what].is_idempotent);
 }
 
-/* Return the progress of an entry, or NULL if out of memory. */
 static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
 {
-	while (log->n_entries <= entry) {
-		if (gn_grow(&log->entries, log->n_entries, &log->cap_entries, sizeof(*log->entries)))
-			return NULL;
-		log->entries[log->n_entries++] = NOT_DUE;
-	}
+	while (log->n_entries <= entry)
+		*GN_APPEND(log->entries, log->n_entries, log->cap_entries) = NOT_DUE;
 	return &log->entries[entry];
 }
 
-int gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err)
+void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e)
 {
-	uint8_t *progress = progress_of(log, e->manual ? 0 : e->action->entry);
-
-	if (!progress || gn_grow(&log->cuts, log->n_cuts, &log->cap_cuts, sizeof(*log->cuts)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	*progress = EXECUTED;
+	*progress_of(log, e->manual ? 0 : e->action->entry) = EXECUTED;
 	if (e->action->sides && is_requested(e->action))
-		log->cuts[log->n_cuts++] = *e;
-	return 0;
+		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
 }
 
-int gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err)
+void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_action *e)
 {
 	uint8_t *progress = progress_of(log, e->action->entry);
 
-	if (!progress)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	if (e->manual || !is_requested(e->action) || *progress == UNREACHED)
-		return 0;
+		return;
 	const bool wholly = *progress == NOT_DUE;
 
 	*progress = UNREACHED;
-	return gn_no_effect_add(log, e, GN_NONE, "the run ended before it was due", wholly, err);
+	gn_no_effect_add(log, e, GN_NONE, "the run ended before it was due", wholly);
 }
 
 static bool lasts(const struct gn_active_faults *active, const struct gn_action *a)
@@ -99,23 +77,21 @@ static bool lasts(const struct gn_active_faults *active, const struct gn_action 
 					: partition && partition->number == a->fault;
 }
 
-int gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			     uint64_t drops, struct gn_err *err)
+void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+			      uint64_t drops)
 {
 	const size_t n = drops > log->drops ? 0 : log->n_cuts;
-	int r = 0;
 
 	log->drops = drops;
 	log->n_cuts = 0;
-	for (size_t i = 0; r == 0 && i < n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		const struct gn_timed_action e = log->cuts[i];
 
 		if (active && lasts(active, e.action))
 			log->cuts[log->n_cuts++] = e;
 		else if (gn_separates_nodes(log->t, &e.action->sides->reach, false))
-			r = write_row(log, &e, GN_NONE, "it dropped no packet", false, err);
+			write_row(log, &e, GN_NONE, "it dropped no packet", false);
 		else
-			r = write_row(log, &e, GN_NONE, "it separates no hosts", true, err);
+			write_row(log, &e, GN_NONE, "it separates no hosts", true);
 	}
-	return r;
 }

@@ -27,22 +27,22 @@ struct gn_no_effect_log {
 void gn_no_effect_done(struct gn_no_effect_log *log);
 
 /* Take note of an action that was due, whatever its effect. */
-int gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err);
+void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e);
 
-/* Record that an action did nothing to @node, or to its links or paths if @node is GN_NONE. @note is the
- * reason, with or without the prefix "no effect: ". @wholly: it did nothing anywhere else either. */
-int gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
-		     const char *note, bool wholly, struct gn_err *err);
+/* Record that an action did nothing to @node, or to its links or paths if @node is GN_NONE.
+ * @wholly: it did nothing anywhere else either. */
+void gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
+		      const char *reason, bool wholly);
 
 /* Record that the run ended before a scheduled action. Each entry gets one such row. */
-int gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_action *e, struct gn_err *err);
+void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_action *e);
 
 /*
  * Record the cuts and partitions that have ended without dropping a packet. @drops is the number that all of
  * them have dropped so far, so overlapping ones share the credit. Call this function after each action on
  * them, and with @active NULL at the end of the run.
  */
-int gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			     uint64_t drops, struct gn_err *err);
+void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+			      uint64_t drops);
 
 #endif

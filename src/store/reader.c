@@ -12,10 +12,7 @@
 /* Convert a path to an SQLite URI, escaping characters such as "?", "#" and "%". */
 static char *uri_of(const char *path, const char *parameters)
 {
-	char *uri = malloc(3 * strlen(path) + strlen(parameters) + sizeof("file:./?"));
-
-	if (!uri)
-		return NULL;
+	char *uri = gn_alloc(3 * strlen(path) + strlen(parameters) + sizeof("file:./?"), 1);
 	char *end = uri + sprintf(uri, "file:%s", path[0] == '/' ? "" : "./");
 
 	for (; *path; path++)
@@ -31,16 +28,7 @@ static long long size_of(const char *path, const char *suffix)
 	GN_CLEANUP(gn_free_p) char *name = gn_format("%s%s", path, suffix);
 	struct stat st;
 
-	return name && !stat(name, &st) && S_ISREG(st.st_mode) ? (long long)st.st_size : -1;
-}
-
-static int read_schema(sqlite3 *db)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	if (sqlite3_prepare_v2(db, "SELECT value FROM meta WHERE key = 'schema'", -1, &q, NULL))
-		return 0;
-	return sqlite3_step(q) == SQLITE_ROW ? sqlite3_column_int(q, 0) : 0;
+	return !stat(name, &st) && S_ISREG(st.st_mode) ? (long long)st.st_size : -1;
 }
 
 struct open_mode {
@@ -55,7 +43,7 @@ static int try_open(const char *path, const struct open_mode *open_mode, sqlite3
 	GN_CLEANUP(gn_free_p) char *uri = uri_of(path, open_mode->parameters);
 	const int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX;
 
-	if (!uri || sqlite3_open_v2(uri, ret, flags, NULL))
+	if (sqlite3_open_v2(uri, ret, flags, NULL))
 		return 0;
 	sqlite3_busy_timeout(*ret, 5000);
 	/* The file is untrusted; see sqlite.org/security.html. */
@@ -65,7 +53,7 @@ static int try_open(const char *path, const struct open_mode *open_mode, sqlite3
 		sqlite3_db_config(*ret, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 		sqlite3_exec(*ret, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL);
 	}
-	return read_schema(*ret);
+	return (int)gn_db_number(*ret, "SELECT value FROM meta WHERE key = 'schema'", GN_NO_ARGS);
 }
 
 static int open_failed(const char *path, sqlite3 *db, struct gn_err *err)
@@ -105,7 +93,7 @@ int gn_database_open(const char *path, int newest, sqlite3 **ret, struct gn_err 
 		schema = try_open(path, modes[i], &db);
 	}
 	if (!db)
-		return gn_fail(err, -ENOMEM, "out of memory");
+		gn_out_of_memory();
 	if (!schema)
 		return open_failed(path, db, err);
 	if (schema > newest)
@@ -130,9 +118,21 @@ int gn_run_open(const char *path, sqlite3 **ret, struct gn_err *err)
 	return 0;
 }
 
+int gn_result_open(const char *directory, sqlite3 **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", directory);
+
+	return gn_run_open(path, ret, err);
+}
+
+int gn_db_error(sqlite3 *db, struct gn_err *err)
+{
+	return gn_fail(err, -EIO, "%s: %s", sqlite3_db_filename(db, "main"), sqlite3_errmsg(db));
+}
+
 int gn_run_query(sqlite3 *db, const char *text, sqlite3_stmt **ret, struct gn_err *err)
 {
-	return sqlite3_prepare_v2(db, text, -1, ret, NULL) ? gn_run_end(db, SQLITE_ERROR, err) : 0;
+	return sqlite3_prepare_v2(db, text, -1, ret, NULL) ? gn_db_error(db, err) : 0;
 }
 
 void gn_db_bind(sqlite3_stmt *q, struct gn_row values)
@@ -153,18 +153,17 @@ void gn_db_bind(sqlite3_stmt *q, struct gn_row values)
 
 int gn_db_select(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_stmt **ret, struct gn_err *err)
 {
-	int r = gn_run_query(db, sql, ret, err);
-
-	if (!r)
-		gn_db_bind(*ret, args);
-	return r;
+	if (sqlite3_prepare_v2(db, sql, -1, ret, NULL))
+		return gn_db_error(db, err);
+	gn_db_bind(*ret, args);
+	return 0;
 }
 
 int gn_db_select_one(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_stmt **ret, struct gn_err *err)
 {
 	int r = gn_db_select(db, sql, args, ret, err);
 
-	return r || sqlite3_step(*ret) == SQLITE_ROW ? r : gn_run_end(db, SQLITE_ERROR, err);
+	return r || sqlite3_step(*ret) == SQLITE_ROW ? r : gn_db_error(db, err);
 }
 
 int gn_db_execute(sqlite3 *db, const char *sql, struct gn_row args, struct gn_err *err)
@@ -172,27 +171,67 @@ int gn_db_execute(sqlite3 *db, const char *sql, struct gn_row args, struct gn_er
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	const int r = gn_db_select(db, sql, args, &q, err);
 
-	return r ? r : gn_run_end(db, sqlite3_step(q), err);
+	return r || sqlite3_step(q) == SQLITE_DONE ? r : gn_db_error(db, err);
+}
+
+int gn_db_insert(sqlite3_stmt *q, struct gn_row args, struct gn_err *err)
+{
+	sqlite3_reset(q);
+	gn_db_bind(q, args);
+	return gn_run_end(sqlite3_db_handle(q), sqlite3_step(q), err);
+}
+
+int gn_db_script(sqlite3 *db, const char *sql, struct gn_err *err)
+{
+	return sqlite3_exec(db, sql, NULL, NULL, NULL) ? gn_db_error(db, err) : 0;
+}
+
+int64_t gn_db_number(sqlite3 *db, const char *sql, struct gn_row args)
+{
+	GN_EACH_OPTIONAL_ROW (q, db, sql, args)
+		return sqlite3_column_int64(q, 0);
+	return 0;
 }
 
 int gn_run_end(sqlite3 *db, int step, struct gn_err *err)
 {
-	if (step == SQLITE_DONE)
-		return 0;
-	return gn_fail(err, -EIO, "%s: %s", sqlite3_db_filename(db, "main"), sqlite3_errmsg(db));
+	return step == SQLITE_DONE ? 0 : gn_db_error(db, err);
+}
+
+sqlite3_stmt *gn_db_first(sqlite3 *db, const char *sql, struct gn_row args, int *r, struct gn_err *err)
+{
+	sqlite3_stmt *q = NULL;
+
+	if (*r == 0)
+		*r = gn_db_select(db, sql, args, &q, err);
+	return q;
+}
+
+bool gn_db_next(sqlite3_stmt *q, int *r, struct gn_err *err)
+{
+	if (*r)
+		return false;
+	const int step = sqlite3_step(q);
+
+	if (step != SQLITE_ROW && step != SQLITE_DONE)
+		*r = gn_db_error(sqlite3_db_handle(q), err);
+	return step == SQLITE_ROW;
 }
 
 bool gn_run_meta(sqlite3 *db, const char *key, char *out, size_t size)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
+	GN_EACH_OPTIONAL_ROW (q, db, "SELECT value FROM meta WHERE key = ?", GN_ROW(gn_text(key))) {
+		snprintf(out, size, "%s", gn_db_string(q, 0));
+		return true;
+	}
 	out[0] = '\0';
-	if (gn_db_select_one(db, "SELECT value FROM meta WHERE key = ?", GN_ROW(gn_text(key)), &q, NULL))
-		return false;
-	const char *text = (const char *)sqlite3_column_text(q, 0);
+	return false;
+}
 
-	snprintf(out, size, "%s", text ? text : "");
-	return true;
+bool gn_run_meta_is(sqlite3 *db, const char *key, const char *value)
+{
+	return gn_db_number(db, "SELECT ?2 IS NULL OR value = ?2 FROM meta WHERE key = ?1",
+			    GN_ROW(gn_text(key), gn_text(value)));
 }
 
 int64_t gn_run_meta_int(sqlite3 *db, const char *key, int64_t otherwise)
@@ -211,6 +250,7 @@ int gn_run_observed(sqlite3 *db, int64_t *ret, struct gn_err *err)
 		" (SELECT max(t_ns) FROM (SELECT t_ns FROM event UNION ALL SELECT t_ns FROM arrival"
 		" UNION ALL SELECT t_ns + coalesce(latency_ns, 0) FROM request UNION ALL SELECT t_ns FROM state"
 		" UNION ALL SELECT t_ns FROM fault UNION ALL SELECT t_ns FROM resource"
+		" UNION ALL SELECT value FROM meta WHERE key = 'inspected_ns'"
 		" UNION ALL SELECT e.t_ns + p.t_ns FROM coverage_point AS p JOIN event AS e"
 		" ON e.id = p.event)))",
 		GN_NO_ARGS, &q, err);
@@ -258,41 +298,24 @@ void gn_run_spreads_done(struct gn_spreads *s)
 	free(s->events);
 }
 
-static int add_spread(struct gn_spreads *s, sqlite3_stmt *q)
-{
-	const char *label = (const char *)sqlite3_column_text(q, 1);
-
-	if (gn_grow(&s->events, s->n, &s->cap, sizeof(*s->events)))
-		return -ENOMEM;
-	struct gn_spread *event = &s->events[s->n++];
-
-	*event = (struct gn_spread){ .event = sqlite3_column_int64(q, 0),
-				     .label = gn_strdup(label),
-				     .published = sqlite3_column_int64(q, 2),
-				     .nodes = sqlite3_column_int64(q, 3),
-				     .informed = sqlite3_column_int64(q, 4),
-				     .forgotten = sqlite3_column_int64(q, 5) };
-	for (int i = 0; i < GN_SPREAD_TIMES; i++)
-		event->t[i] = sqlite3_column_type(q, 6 + i) == SQLITE_NULL ? INT64_MAX
-									   : sqlite3_column_int64(q, 6 + i);
-	return label && !event->label ? -ENOMEM : 0;
-}
-
 int gn_run_spreads(sqlite3 *db, struct gn_spreads *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db,
-				   "SELECT e.id, nullif(e.label, ''), e.t_ns, s.nodes, s.informed, f.nodes,"
-				   " s.t50_ns, s.t90_ns, s.t99_ns, s.t100_ns"
-				   " FROM spread AS s JOIN event AS e ON e.id = s.event LEFT JOIN"
-				   " (SELECT event, sum(nodes) AS nodes FROM forgotten GROUP BY event) AS f"
-				   " ON f.event = e.id ORDER BY s.event",
-				   &q, err);
+	static const char sql[] = "SELECT e.id, nullif(e.label, ''), e.t_ns, s.nodes, s.informed, f.nodes,"
+				  " s.t50_ns, s.t90_ns, s.t99_ns, s.t100_ns"
+				  " FROM spread AS s JOIN event AS e ON e.id = s.event LEFT JOIN"
+				  " (SELECT event, sum(nodes) AS nodes FROM forgotten GROUP BY event) AS f"
+				  " ON f.event = e.id ORDER BY s.event";
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_spread(ret, q))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
+		*GN_APPEND(ret->events, ret->n, ret->cap) = (struct gn_spread){
+			.event = sqlite3_column_int64(q, 0),
+			.label = gn_strdup(gn_db_text(q, 1)),
+			.published = sqlite3_column_int64(q, 2),
+			.nodes = sqlite3_column_int64(q, 3),
+			.informed = sqlite3_column_int64(q, 4),
+			.forgotten = sqlite3_column_int64(q, 5),
+			.t = { gn_db_time(q, 6), gn_db_time(q, 7), gn_db_time(q, 8), gn_db_time(q, 9) },
+		};
+	return r;
 }

@@ -21,6 +21,9 @@
  */
 int gn_run_open(const char *path, sqlite3 **ret, struct gn_err *err);
 
+/* Like gn_run_open(), for the run.db in the result directory @directory. */
+int gn_result_open(const char *directory, sqlite3 **ret, struct gn_err *err);
+
 /* Open any gossipnet database, such as study.db, for reading. Its schema version must be at most @newest.
  * Unlike gn_run_open(), this does not substitute empty tables for missing ones. */
 int gn_database_open(const char *path, int newest, sqlite3 **ret, struct gn_err *err);
@@ -41,9 +44,71 @@ int gn_db_select_one(sqlite3 *db, const char *sql, struct gn_row args, sqlite3_s
 /* Execute the statement @sql, which returns no rows, with the parameters @args. Return: 0 or -EIO. */
 int gn_db_execute(sqlite3 *db, const char *sql, struct gn_row args, struct gn_err *err);
 
+/* Like gn_db_execute(), for a prepared statement that is used for many rows. */
+int gn_db_insert(sqlite3_stmt *q, struct gn_row args, struct gn_err *err);
+
+/* Execute the statements @sql, which are separated by semicolons. Return: 0 or -EIO. */
+int gn_db_script(sqlite3 *db, const char *sql, struct gn_err *err);
+
+/* Return the first value of the query @sql as an integer, or 0 if it has no row or fails. */
+int64_t gn_db_number(sqlite3 *db, const char *sql, struct gn_row args);
+
+/* Report the last error of @db. Return: -EIO. */
+int gn_db_error(sqlite3 *db, struct gn_err *err);
+
 /* Check that a query ran to completion; @step is the last result of sqlite3_step(). Return: 0 for
  * SQLITE_DONE, otherwise -EIO with an error message. */
 int gn_run_end(sqlite3 *db, int step, struct gn_err *err);
+
+/**
+ * GN_EACH_ROW() - run the following statement for each row of the query @sql.
+ * @q: the name of the loop's sqlite3_stmt, which is finalized however the loop is left.
+ * @args: GN_ROW() with the query's parameters, or GN_NO_ARGS.
+ * @r: an int variable. The loop runs only while @r is 0, so its body may store a failure there, and several
+ * loops may follow each other without a test in between. If the query fails, @r becomes -EIO.
+ */
+#define GN_EACH_ROW(q, db, sql, args, r, err)                                                     \
+	for (GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = gn_db_first(db, sql, args, &(r), err); \
+	     gn_db_next(q, &(r), err);)
+
+/* Like GN_EACH_ROW(), but a query that fails has no rows. This suits optional output, whose query may name a
+ * column that older results lack. */
+#define GN_EACH_OPTIONAL_ROW(q, db, sql, args)                                                            \
+	for (GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = gn_db_first(db, sql, args, &(int){ 0 }, NULL); \
+	     q && sqlite3_step(q) == SQLITE_ROW;)
+
+/* The two halves of GN_EACH_ROW(), for code that needs the statement outside the loop. Both do nothing once
+ * *@r is nonzero. */
+sqlite3_stmt *gn_db_first(sqlite3 *db, const char *sql, struct gn_row args, int *r, struct gn_err *err);
+bool gn_db_next(sqlite3_stmt *q, int *r, struct gn_err *err);
+
+static inline bool gn_db_is_null(sqlite3_stmt *q, int column)
+{
+	return sqlite3_column_type(q, column) == SQLITE_NULL;
+}
+
+/* Return the text of a column, which is valid until the next row, or NULL for SQL NULL. */
+static inline const char *gn_db_text(sqlite3_stmt *q, int column)
+{
+	return (const char *)sqlite3_column_text(q, column);
+}
+
+/* Like gn_db_text(), but return "" for SQL NULL. */
+static inline const char *gn_db_string(sqlite3_stmt *q, int column)
+{
+	const char *text = gn_db_text(q, column);
+
+	return text ? text : "";
+}
+
+/* Return a time or duration in ns; SQL NULL, which means never, becomes INT64_MAX. */
+static inline int64_t gn_db_time(sqlite3_stmt *q, int column)
+{
+	return gn_db_is_null(q, column) ? INT64_MAX : sqlite3_column_int64(q, column);
+}
+
+/* Return whether the table `meta` has @key, with the text @value unless that is NULL. */
+bool gn_run_meta_is(sqlite3 *db, const char *key, const char *value);
 
 /* Copy the value of @key in the table `meta` to @out, or "" if it is missing. Return: whether the key
  * exists. */

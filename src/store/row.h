@@ -32,6 +32,12 @@ static inline struct gn_value gn_integer(int64_t value)
 	return (struct gn_value){ .type = GN_VALUE_INTEGER, .integer = value };
 }
 
+/* Make the value of a time or a duration; GN_NEVER becomes NULL. */
+static inline struct gn_value gn_ns(gn_time t)
+{
+	return t == GN_NEVER ? GN_NULL : gn_integer((int64_t)t);
+}
+
 /* Make a REAL value; infinity and NAN become NULL. */
 static inline struct gn_value gn_real(double value)
 {

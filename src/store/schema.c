@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/schema.h"
 
-#include <assert.h>
-#include <string.h>
-
 #include "config/keys.h"
 
 #define STRING(x)  #x
@@ -11,9 +8,22 @@
 #define SCHEMA	   NUMBER(GN_SCHEMA_VERSION)
 #define SQLITE_MIN 3030000 /* window functions: 3.25; FILTER on plain aggregates: 3.30 */
 
-#define DESCRIPTION(constant, name, on_conflict, definition) { name, on_conflict, definition },
+/* clang-format off */
+#define ANY(name)	   { #name, GN_COLUMN_ANY, "" }
+#define INTEGER(name, ...) { #name, GN_COLUMN_INTEGER, #__VA_ARGS__ }
+#define REAL(name)	   { #name, GN_COLUMN_REAL, "" }
+#define TEXT(name, ...)	   { #name, GN_COLUMN_TEXT, #__VA_ARGS__ }
+#define TIME(name)	   { #name, GN_COLUMN_TIME, "" }
+#define DURATION(name)	   { #name, GN_COLUMN_DURATION, "" }
+/* clang-format on */
+
+#define DESCRIPTION(constant, name, on_conflict, key, ...)                    \
+	{ name, #on_conflict, key, (const struct gn_column[]){ __VA_ARGS__ }, \
+	  GN_ARRAY_LEN(((const struct gn_column[]){ __VA_ARGS__ })) },
 static const struct {
-	const char *name, *on_conflict, *definition;
+	const char *name, *on_conflict, *key;
+	const struct gn_column *columns;
+	size_t n;
 } tables[GN_N_TABLES] = { GN_TABLES(DESCRIPTION) };
 
 /*
@@ -53,16 +63,6 @@ static const char views[] =
 	"PRAGMA user_version = " SCHEMA ";"
 	"INSERT INTO meta VALUES('schema', " SCHEMA ");";
 
-enum { SQL_MAX = 2048 };
-
-static int create_table(sqlite3 *db, const char *create, enum gn_db_table table)
-{
-	char sql[SQL_MAX];
-
-	snprintf(sql, sizeof(sql), "%s %s%s", create, tables[table].name, tables[table].definition);
-	return sqlite3_exec(db, sql, NULL, NULL, NULL);
-}
-
 /* Return the link key that is stored in @column of the table `link`, searching nested maps too. */
 static const struct gn_key *key_of_column(const struct gn_schema *keys, uint16_t column)
 {
@@ -79,20 +79,53 @@ static const struct gn_key *key_of_column(const struct gn_schema *keys, uint16_t
 	return found;
 }
 
-static int add_columns_of_keys(sqlite3 *db)
+struct gn_column gn_schema_column(enum gn_db_table table, size_t index)
 {
-	const struct gn_key *k;
-	int code = SQLITE_OK;
-	char sql[SQL_MAX];
+	if (index < tables[table].n)
+		return tables[table].columns[index];
+	const struct gn_key *k =
+		table == GN_TABLE_LINK ? key_of_column(&gn_shape_schema, (uint16_t)(index + 1)) : NULL;
 
-	for (uint16_t i = GN_LINK_COLUMNS + 1; (k = key_of_column(gn_schema_shape(), i)) && !code; i++) {
-		snprintf(sql, sizeof(sql), "ALTER TABLE link ADD COLUMN %s %s", k->new_column,
-			 k->type == GN_TYPE_PERCENT		  ? "REAL"
-			 : k->choices || k->type == GN_TYPE_TRACE ? "TEXT"
-								  : "INTEGER");
-		code = sqlite3_exec(db, sql, NULL, NULL, NULL);
-	}
-	return code;
+	if (!k)
+		return (struct gn_column){ .name = NULL };
+	return (struct gn_column){ k->new_column,
+				   k->type == GN_TYPE_PERCENT		    ? GN_COLUMN_REAL
+				   : k->choices || k->type == GN_TYPE_TRACE ? GN_COLUMN_TEXT
+				   : gn_ends_with(k->new_column, "_ns")	    ? GN_COLUMN_DURATION
+									    : GN_COLUMN_INTEGER,
+				   "" };
+}
+
+size_t gn_schema_width(enum gn_db_table table)
+{
+	size_t n = tables[table].n;
+
+	while (gn_schema_column(table, n).name)
+		n++;
+	return n;
+}
+
+static int create_table(sqlite3 *db, const char *create, enum gn_db_table table)
+{
+	static const char *const types[] = {
+		[GN_COLUMN_ANY] = "",	       [GN_COLUMN_INTEGER] = " INTEGER",
+		[GN_COLUMN_REAL] = " REAL",    [GN_COLUMN_TEXT] = " TEXT",
+		[GN_COLUMN_TIME] = " INTEGER", [GN_COLUMN_DURATION] = " INTEGER"
+	};
+	struct gn_string text;
+	struct gn_column c;
+
+	fprintf(gn_string_begin(&text), "%s %s(", create, tables[table].name);
+	for (size_t i = 0; (c = gn_schema_column(table, i)).name; i++)
+		fprintf(text.f, "%s%s%s%s%s", i ? ", " : "", c.name, types[c.kind], *c.constraint ? " " : "",
+			c.constraint);
+	if (tables[table].key)
+		fprintf(text.f, ", PRIMARY KEY (%s)) WITHOUT ROWID", tables[table].key);
+	else
+		fputc(')', text.f);
+	GN_CLEANUP(gn_free_p) char *sql = gn_string_finish(&text);
+
+	return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 
 int gn_schema_create(sqlite3 *db)
@@ -101,21 +134,21 @@ int gn_schema_create(sqlite3 *db)
 
 	for (int i = 0; i < GN_N_TABLES && code == SQLITE_OK; i++)
 		code = create_table(db, "CREATE TABLE", i);
-	if (code == SQLITE_OK)
-		code = add_columns_of_keys(db);
 	return code == SQLITE_OK ? sqlite3_exec(db, views, NULL, NULL, NULL) : code;
 }
 
-int gn_schema_insert(sqlite3 *db, enum gn_db_table table, size_t columns, size_t rows, sqlite3_stmt **ret)
+int gn_schema_insert(sqlite3 *db, enum gn_db_table table, size_t rows, sqlite3_stmt **ret)
 {
-	char sql[SQL_MAX];
-	char *at = sql + sprintf(sql, "INSERT OR %s INTO %s VALUES(?", tables[table].on_conflict,
-				 tables[table].name);
+	const size_t columns = gn_schema_width(table);
+	struct gn_string text;
 
-	assert(at + 2 * (columns + 1) * rows < sql + sizeof(sql));
+	fprintf(gn_string_begin(&text), "INSERT OR %s INTO %s VALUES(?", tables[table].on_conflict,
+		tables[table].name);
 	for (size_t i = 1; i < columns * rows; i++)
-		at = stpcpy(at, i % columns ? ",?" : "),(?");
-	strcpy(at, ")");
+		fputs(i % columns ? ",?" : "),(?", text.f);
+	fputc(')', text.f);
+	GN_CLEANUP(gn_free_p) char *sql = gn_string_finish(&text);
+
 	return sqlite3_prepare_v3(db, sql, -1, SQLITE_PREPARE_PERSISTENT, ret, NULL);
 }
 

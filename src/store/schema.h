@@ -10,12 +10,18 @@
 
 #define GN_SCHEMA_VERSION 1 /* raised when a change would break existing readers */
 
+/* Return the column at @index, from 0, of @table. Its name is NULL if there is no such column. */
+struct gn_column gn_schema_column(enum gn_db_table table, size_t index);
+
+/* Return the number of columns of @table, which is the number of values in each of its rows. */
+size_t gn_schema_width(enum gn_db_table table);
+
 /* Create all tables and views within the open transaction. Return: an SQLite result code. */
 int gn_schema_create(sqlite3 *db);
 
 /* Prepare a statement that inserts @rows rows into @table, with one parameter per value. Return: an SQLite
  * result code. */
-int gn_schema_insert(sqlite3 *db, enum gn_db_table table, size_t columns, size_t rows, sqlite3_stmt **ret);
+int gn_schema_insert(sqlite3 *db, enum gn_db_table table, size_t rows, sqlite3_stmt **ret);
 
 /* Create those indexes of run.db that do not exist yet. Indexes slow down any later inserts. Return: an
  * SQLite result code. */

@@ -28,6 +28,10 @@ struct gn_store_options {
 	 * are kept. Borrowed until the store is closed.
 	 */
 	const struct gn_cancel_check *cancel;
+	/* SQLite's busy handler for a store that lasts long, or NULL. Such a store also creates its indexes
+	 * first, so that a long run ends as quickly as a short one. */
+	int (*on_locked)(void *context, int times);
+	void *context;
 };
 
 /* Create run.db with its tables, and store the description of the topology @t: its nodes, its links, and
@@ -42,8 +46,8 @@ struct gn_store_sink {
 	bool (*has_backlog)(const struct gn_store_sink *s);
 };
 
-/* Create a store that passes its rows to @sink, which is borrowed. Return: 0 or -ENOMEM. */
-int gn_store_create_forwarding(struct gn_store_sink *sink, struct gn_store **ret, struct gn_err *err);
+/* Create a store that passes its rows to @sink, which is borrowed. */
+struct gn_store *gn_store_create_forwarding(struct gn_store_sink *sink);
 
 /* Commit the pending rows, merge the write-ahead log into run.db and close it. @s may be NULL. */
 int gn_store_close(struct gn_store *s, struct gn_err *err);
@@ -52,18 +56,18 @@ int gn_store_close(struct gn_store *s, struct gn_err *err);
  * gn_store_row() - insert a row into a table of run.db.
  * @row: one value per column, in order, such as GN_ROW(gn_id(node), gn_integer(round), ...).
  *
- * A write error may be reported as late as the next commit. After a failure, the store rejects every
- * further row with the same error.
- *
- * Return: 0 or -Exxx.
+ * The store remembers a write error. Every later commit and gn_store_close() report it.
  */
-int gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row, struct gn_err *err);
+void gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row);
 
 /* ---- functions that insert a row into a particular table ---- */
 
-/* Set a key in the table `meta`, replacing any previous value. Return: as gn_store_row(). */
-int gn_store_meta(struct gn_store *s, const char *key, const char *text, struct gn_err *err);
-int gn_store_meta_int(struct gn_store *s, const char *key, int64_t value, struct gn_err *err);
+/* Store the description of the topology @t, as gn_store_create() does. */
+void gn_store_describe(struct gn_store *s, const struct gn_topology *t);
+
+/* Set a key in the table `meta`, replacing any previous value. */
+void gn_store_meta(struct gn_store *s, const char *key, const char *text);
+void gn_store_meta_int(struct gn_store *s, const char *key, int64_t value);
 
 /* The arrival of an event at a node. Times are in ns since the start of the run. IDs count from 0 here and
  * from 1 in the table. */
@@ -75,26 +79,27 @@ struct gn_arrival {
 	int64_t t, sent; /* arrival and send time; at the origin, t is stored for both */
 	bool first;
 };
-int gn_store_arrival(struct gn_store *s, const struct gn_arrival *a, struct gn_err *err);
+void gn_store_arrival(struct gn_store *s, const struct gn_arrival *a);
 /* Record that the arrival @a came over a stream, after @wait ns in the sender's queue. */
-int gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait, struct gn_err *err);
+void gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait);
 /* Record the stream messages of @node. @counts has an entry for each of the NULL-terminated @kinds. */
-int gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
-			    const struct gn_message_counts *counts, struct gn_err *err);
-int gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t,
-		   struct gn_err *err);
-int gn_store_action(struct gn_store *s, int64_t t, const char *what, const char *target, const char *detail,
-		    struct gn_err *err);
-int gn_store_call(struct gn_store *s, uint32_t node, uint32_t round, int64_t t, uint32_t partner,
-		  struct gn_err *err);
+void gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
+			     const struct gn_message_counts *counts);
+void gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t);
+/* What became of an action. The last two are for the action "crash". */
+enum gn_action_outcome { GN_ACTION_APPLIED, GN_ACTION_HAD_NO_EFFECT, GN_CRASH_EXPECTED, GN_CRASH_TOLERATED };
+/* Add a row to the table `action`, and one with the same row ID to `action_outcome`. @detail is for people.
+ */
+void gn_store_action(struct gn_store *s, int64_t t, const char *what, const char *target, const char *detail,
+		     enum gn_action_outcome outcome);
+void gn_store_call(struct gn_store *s, uint32_t node, uint32_t round, int64_t t, uint32_t partner);
 /* Record that @informed members knew @event @t ns after its publication. With `log: coverage`, run.db
  * stores these samples instead of every single arrival. */
-int gn_store_coverage(struct gn_store *s, uint32_t event, uint32_t informed, int64_t t, struct gn_err *err);
-int gn_store_node_stat(struct gn_store *s, uint32_t node, const char *key, int64_t value, struct gn_err *err);
+void gn_store_coverage(struct gn_store *s, uint32_t event, uint32_t informed, int64_t t);
+void gn_store_node_stat(struct gn_store *s, uint32_t node, const char *key, int64_t value);
 /* Store the counter @key of one direction of a link in the table `link_stat`. @direction is 2 * the link
  * index, plus 0 or 1. */
-int gn_store_link_stat(struct gn_store *s, uint32_t direction, const char *key, int64_t value,
-		       struct gn_err *err);
+void gn_store_link_stat(struct gn_store *s, uint32_t direction, const char *key, int64_t value);
 
 /* The result of one fidelity check: a measure of how far the live emulation deviated from what the
  * topology specifies, and the verdict on it (valid, suspect or invalid). */
@@ -105,7 +110,7 @@ struct gn_store_fidelity {
 	/* thresholds of the value for the verdicts "suspect" and "invalid"; INFINITY if there is none */
 	double suspect, invalid;
 };
-int gn_store_fidelity(struct gn_store *s, const struct gn_store_fidelity *f, struct gn_err *err);
+void gn_store_fidelity(struct gn_store *s, const struct gn_store_fidelity *f);
 
 /*
  * Commit all rows added so far to run.db, so that they survive kill -9. Call this about four times a
@@ -125,7 +130,7 @@ int gn_store_drain(struct gn_store *s, struct gn_err *err);
 /*
  * Protection of run.db while a guest kernel (User-Mode Linux) writes it; these functions run on the host.
  * Other programs may read the file at any time, but are prevented from writing to it, deleting its
- * write-ahead log or rolling back the guest's journal. See guard.c.
+ * write-ahead log or rolling back the guest's journal. See store.c.
  */
 
 /**
@@ -142,11 +147,15 @@ int gn_store_guard(const char *path, int *ret_fd, struct gn_err *err);
  * exited for any reason. A nonempty write-ahead log is kept, because it holds committed rows. */
 void gn_store_unprotect(const char *path);
 
+/* After gn_store_unprotect(), record in the run.db at the absolute @path that the run has failed because the
+ * host ran out of memory. */
+void gn_store_record_out_of_memory(const char *path);
+
 struct gn_interface;
 struct gn_ip;
 
 /* Store an IP address of an interface in the table `address`. @source is "fixed" or "dhcp". */
-int gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
-		     const char *source, struct gn_err *err);
+void gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
+		      const char *source);
 
 #endif

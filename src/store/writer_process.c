@@ -16,8 +16,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "store/schema.h"
-#include "store/writer.h"
+#include "util/log.h"
 #include "util/priority.h"
 #include "util/spawn.h"
 #include "util/time.h"
@@ -61,6 +60,8 @@ struct gn_writer_process {
 	pid_t pid;			      /* 0 after the process has been reaped */
 	int status;
 	bool stopped; /* stopped by a signal */
+	int dropped;  /* the error with which a row was first dropped because the queue stayed full, or 0 */
+	struct gn_err why_dropped;
 };
 
 /* Tracks how long the writer has made no progress. */
@@ -103,15 +104,13 @@ static int on_locked(void *context, int times GN_UNUSED)
 	return 1;
 }
 
-static int write_row(struct shared *s, struct gn_store *store, uint64_t at, struct gn_err *err)
+static void write_row(struct shared *s, struct gn_store *store, uint64_t at)
 {
 	const struct queued_row *g = (const void *)(s->ring + at % RING);
-	int r = 0;
 
 	if (g->table < GN_N_TABLES)
-		r = gn_store_row(store, g->table, (struct gn_row){ g->values, g->n }, err);
+		gn_store_row(store, g->table, (struct gn_row){ g->values, g->n });
 	atomic_store_explicit(&s->consumed, at + g->size, memory_order_release);
-	return r;
 }
 
 /* The writer runs at normal priority, below the nodes, until its backlog grows too large. */
@@ -137,9 +136,9 @@ static int write_rows(struct shared *s, struct gn_store *store, struct gn_err *e
 		const uint64_t produced = atomic_load_explicit(&s->produced, memory_order_acquire);
 
 		set_urgent(over || queued(s) > RING / 8, &urgent);
-		for (uint64_t at; r == 0 && (at = atomic_load(&s->consumed)) < produced;)
-			r = write_row(s, store, at, err);
-		if (r == 0 && (over || gn_now() - committed > COMMIT_INTERVAL)) {
+		for (uint64_t at; (at = atomic_load(&s->consumed)) < produced;)
+			write_row(s, store, at);
+		if (over || gn_now() - committed > COMMIT_INTERVAL) {
 			r = gn_store_commit(store, err);
 			committed = gn_now();
 			atomic_store(&s->locked, 0);
@@ -157,10 +156,7 @@ static int run_writer(struct shared *s, const struct gn_store_options *o, const 
 
 	if (r < 0)
 		return r;
-	sqlite3_busy_handler(store->db, on_locked, s);
-	/* Create the index now, so that a long run ends as quickly as a short one. */
-	r = gn_schema_index(store->db) == SQLITE_OK ? write_rows(s, store, err)
-						    : gn_store_sql_failed(store, err);
+	r = write_rows(s, store, err);
 	if (r == 0)
 		set_stage(s, COMMITTED);
 	int closed = gn_store_close(store, &closing);
@@ -189,7 +185,10 @@ static int spawn_writer(struct gn_writer_process *a, const struct gn_store_optio
 	if (pid)
 		return GN_MIN(pid, 0);
 	prctl(PR_SET_NAME, "run.db writer", 0, 0, 0);
+	gn_log_set_file(-1); /* closed above, and run.db may get its number */
 	direct.cancel = NULL;
+	direct.on_locked = on_locked;
+	direct.context = a->shared;
 	a->shared->failed = run_writer(a->shared, &direct, t, &a->shared->reason);
 	set_stage(a->shared, a->shared->failed ? FAILED : CLOSED);
 	_exit(0);
@@ -208,7 +207,7 @@ static bool has_ended(struct gn_writer_process *a)
 	return !a->pid;
 }
 
-int gn_writer_process_check(struct gn_writer_process *a, struct gn_err *err)
+static int check_writer(struct gn_writer_process *a, struct gn_err *err)
 {
 	const struct shared *s = a->shared;
 	const bool ended = has_ended(a); /* check this first, so that the final status is not missed */
@@ -220,10 +219,17 @@ int gn_writer_process_check(struct gn_writer_process *a, struct gn_err *err)
 	}
 	if (!ended || atomic_load(&s->stage) == CLOSED)
 		return 0;
+	if (WIFEXITED(a->status) && WEXITSTATUS(a->status)) /* see gn_out_of_memory() */
+		return gn_fail(err, -ENOMEM, "%s: the database writer process ran out of memory", a->path);
 	return gn_fail(err, -EIO, "%s: the database writer process was killed by signal %d (%s)%s", a->path,
 		       WTERMSIG(a->status), strsignal(WTERMSIG(a->status)),
 		       atomic_load(&s->stage) == CREATING ? ""
 							  : "; the results up to the last commit are kept");
+}
+
+int gn_writer_process_check(struct gn_writer_process *a, struct gn_err *err)
+{
+	return a->dropped ? gn_fail(err, a->dropped, "%s", a->why_dropped.text) : check_writer(a, err);
 }
 
 /* Return a number that changes whenever the writer makes progress. */
@@ -247,7 +253,7 @@ static int wait_for(struct gn_writer_process *a, struct waiting *w, struct gn_er
 	if (!gn_keep_waiting(a->cancel) &&
 	    gn_now() - w->since > (a->stopped || atomic_load(&a->shared->locked) ? BLOCKED_MAX : SLOW_MAX))
 		return gn_fail(err, -EINTR, "interrupted before all results were written to %s", a->path);
-	return gn_writer_process_check(a, err);
+	return check_writer(a, err);
 }
 
 static size_t size_of(struct gn_row row)
@@ -274,21 +280,18 @@ static void copy_row(struct queued_row *g, size_t size, enum gn_db_table table, 
 	}
 }
 
-int gn_writer_process_enqueue(struct gn_writer_process *a, enum gn_db_table table, struct gn_row row,
-			      struct gn_err *err)
+void gn_writer_process_enqueue(struct gn_writer_process *a, enum gn_db_table table, struct gn_row row)
 {
 	struct shared *s = a->shared;
 	const size_t size = size_of(row);
 	struct waiting w = { 0 };
-	int r = 0;
 
 	if (has_failed(s))
-		return gn_writer_process_check(a, err);
+		return;
 	/* Leave room for padding at the end of the ring too. */
-	while (r == 0 && RING - queued(s) < 2 * size)
-		r = wait_for(a, &w, err);
-	if (r < 0)
-		return r;
+	while (RING - queued(s) < 2 * size)
+		if (a->dropped || (a->dropped = wait_for(a, &w, &a->why_dropped)))
+			return;
 	uint64_t at = atomic_load_explicit(&s->produced, memory_order_relaxed);
 	const uint64_t left = RING - at % RING;
 
@@ -299,7 +302,6 @@ int gn_writer_process_enqueue(struct gn_writer_process *a, enum gn_db_table tabl
 	}
 	copy_row((void *)(s->ring + at % RING), size, table, row);
 	atomic_store_explicit(&s->produced, at + size, memory_order_release);
-	return 0;
 }
 
 bool gn_writer_process_has_backlog(const struct gn_writer_process *a)
@@ -348,16 +350,13 @@ static int wait_until_created(struct gn_writer_process *a, struct gn_err *err)
 int gn_writer_process_start(const struct gn_store_options *o, const struct gn_topology *t,
 			    struct gn_writer_process **ret, struct gn_err *err)
 {
-	struct gn_writer_process *a = calloc(1, sizeof(*a));
 	void *shared = mmap(NULL, sizeof(struct shared), PROT_READ | PROT_WRITE,
 			    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
-	if (!a || shared == MAP_FAILED) {
-		if (shared != MAP_FAILED)
-			munmap(shared, sizeof(struct shared));
-		free(a);
+	if (shared == MAP_FAILED)
 		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	struct gn_writer_process *a = gn_alloc(1, sizeof(*a));
+
 	*a = (struct gn_writer_process){ .shared = shared, .path = gn_strdup(o->path), .cancel = o->cancel };
 	int r = spawn_writer(a, o, t, err);
 
@@ -368,6 +367,18 @@ int gn_writer_process_start(const struct gn_store_options *o, const struct gn_to
 	else
 		release(a);
 	return r;
+}
+
+static bool pause_and_cancel(void *context GN_UNUSED)
+{
+	return !gn_keep_waiting(NULL);
+}
+
+void gn_writer_process_hurry(struct gn_writer_process *a)
+{
+	static const struct gn_cancel_check canceled = { .wait = pause_and_cancel };
+
+	a->cancel = &canceled;
 }
 
 int gn_writer_process_close(struct gn_writer_process *a, struct gn_err *err)
@@ -382,7 +393,7 @@ int gn_writer_process_close(struct gn_writer_process *a, struct gn_err *err)
 	while (r == 0 && !has_ended(a))
 		r = wait_for(a, &w, err);
 	/* All rows are committed, so the file is complete together with its log. */
-	if (r == -EINTR && atomic_load(&s->stage) == COMMITTED)
+	if (r == -EINTR && atomic_load(&s->stage) == COMMITTED && !a->dropped)
 		r = 0;
 	else if (r == 0)
 		r = gn_writer_process_check(a, err);

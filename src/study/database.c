@@ -102,7 +102,7 @@ static int read_text(struct gn_study_database *d, const char *sql, struct gn_row
 	const char *text = code == SQLITE_ROW ? (const char *)sqlite3_column_text(s, 0) : NULL;
 
 	*ret = gn_strdup(text ? text : "");
-	return *ret ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
 /* ---- creating a study ---- */
@@ -144,7 +144,7 @@ static int write_meta(struct gn_study_database *d, struct gn_err *err)
 		{ gn_text("runs"), gn_integer(p->n_runs) },
 		{ gn_text("complete"), gn_integer(0) },
 	};
-	int r = files && origin ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = 0;
 
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(rows); i++)
 		r = insert(d, ADD_META, (struct gn_row){ rows[i], 2 }, err);
@@ -237,8 +237,6 @@ static int check_same_study(struct gn_study_database *d, struct gn_err *err)
 		const struct gn_study_file *f = &d->plan->files[i];
 		GN_CLEANUP(gn_free_p) char *line = gn_format("%016" PRIx64 " %s\n", f->hash, f->path);
 
-		if (!line)
-			return gn_fail(err, -ENOMEM, "out of memory");
 		if (!strstr(files, line))
 			return refuse(d, "a different version of ", f->path, err);
 	}
@@ -397,19 +395,14 @@ static int open_file(struct gn_study_database *d, struct gn_err *err)
 int gn_study_database_open(const char *path, const struct gn_study_plan *plan, struct gn_study_database **ret,
 			   struct gn_err *err)
 {
-	struct gn_study_database *d = calloc(1, sizeof(*d));
-	int r = -ENOMEM;
+	struct gn_study_database *d = gn_alloc(1, sizeof(*d));
 
-	if (d) {
-		d->plan = plan;
-		snprintf(d->topologies, sizeof(d->topologies), "%016" PRIx64, plan->topologies);
-		d->path = gn_strdup(path);
-		d->has = calloc(plan->n_runs, 1);
-	}
-	if (d && d->path && d->has)
-		r = open_file(d, err);
-	else
-		gn_fail(err, r, "out of memory");
+	*d = (struct gn_study_database){ .plan = plan,
+					 .path = gn_strdup(path),
+					 .has = gn_alloc(plan->n_runs, 1) };
+	snprintf(d->topologies, sizeof(d->topologies), "%016" PRIx64, plan->topologies);
+	const int r = open_file(d, err);
+
 	if (r)
 		gn_study_database_close(d, NULL);
 	else

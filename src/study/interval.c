@@ -149,13 +149,11 @@ double gn_ratio(double a, double b)
 	return a == b ? 1 : isinf(a) ? 0 : b / a;
 }
 
-int gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b, struct gn_interval *ret)
+struct gn_interval gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b)
 {
 	const size_t n = n_a * n_b;
-	GN_CLEANUP(gn_free_p) double *pairs = malloc(n * sizeof(*pairs));
+	GN_CLEANUP(gn_free_p) double *pairs = gn_alloc(n, sizeof(*pairs));
 
-	if (!pairs)
-		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
 		pairs[i] = gn_ratio(a[i / n_b], b[i % n_b]);
 	gn_sort(pairs, n);
@@ -165,10 +163,9 @@ int gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b, 
 	const double outside = rint((double)n / 2 - 1.96 * deviation);
 	const size_t low = outside > 1 ? (size_t)outside - 1 : 0;
 
-	*ret = (struct gn_interval){ .value = gn_sorted_median(pairs, n),
+	return (struct gn_interval){ .value = gn_sorted_median(pairs, n),
 				     .low = pairs[low],
 				     .high = pairs[n - 1 - low] };
-	return 0;
 }
 
 static int ascending(const void *a, const void *b)
@@ -178,14 +175,12 @@ static int ascending(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-int gn_holm(double *p, size_t n)
+void gn_holm(double *p, size_t n)
 {
-	GN_CLEANUP(gn_free_p) double **order = malloc((n + 1) * sizeof(*order));
+	GN_CLEANUP(gn_free_p) double **order = gn_alloc(n, sizeof(*order));
 	size_t n_tests = 0;
 	double least = 0;
 
-	if (!order)
-		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
 		if (!isnan(p[i]))
 			order[n_tests++] = &p[i];
@@ -194,5 +189,4 @@ int gn_holm(double *p, size_t n)
 		least = GN_MAX(least, *order[i] * (double)(n_tests - i));
 		*order[i] = GN_MIN(least, 1);
 	}
-	return 0;
 }

@@ -40,16 +40,13 @@ double gn_ratio(double a, double b);
  * Annals of Mathematical Statistics 34, 1963). INFINITY is a valid value and stands for a time that was
  * never reached. A 95 % confidence interval needs four values per sample. With fewer, the interval runs
  * from the smallest to the largest ratio, and its confidence level is lower.
- *
- * Return: 0 or -ENOMEM.
  */
-int gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b, struct gn_interval *ret);
+struct gn_interval gn_ratio_interval(const double *a, size_t n_a, const double *b, size_t n_b);
 
 /*
  * Adjust @n p-values in place for multiple comparisons (Holm, Scandinavian Journal of Statistics 6, 1979),
- * so that a threshold of 0.05 limits the family-wise error rate to 5 %. NAN entries are ignored. Return: 0
- * or -ENOMEM.
+ * so that a threshold of 0.05 limits the family-wise error rate to 5 %. NAN entries are ignored.
  */
-int gn_holm(double *p, size_t n);
+void gn_holm(double *p, size_t n);
 
 #endif

@@ -3,16 +3,14 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <time.h>
 
 #include "live/node/container/container.h"
-#include "live/start.h"
+#include "live/run/start.h"
 #include "store/curves.h"
 #include "store/service/derive.h"
-#include "store/service/metrics.h"
+#include "metrics/metrics.h"
 #include "store/tree.h"
-#include "study/analysis/metrics.h"
 #include "study/outcome.h"
 #include "util/spawn.h"
 
@@ -20,53 +18,26 @@ enum { TRIES = 3, EXIT_INVALID = 3 };
 
 /* ---- the child process ---- */
 
-/* The result of the child process, in shared memory. */
-struct child_result {
-	int status; /* return value of gn_live_run() */
-	struct gn_err why;
-};
-
-static int run_process(const struct gn_live_options *o, struct child_result *shared, struct gn_err *err)
+static int run_unblocked(const void *options, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	const struct gn_spawn_options options = { .name = "a live run",
-						  .death_signal = SIGKILL,
-						  .stdio = (const int[]){ null, null, null },
-						  .keep = GN_FDS(0, 1, 2) };
-	const pid_t child = gn_spawn(&options, err);
-	sigset_t none;
-
-	if (child < 0)
-		return child;
-	if (!child) {
-		sigemptyset(&none);
-		sigprocmask(SIG_SETMASK, &none, NULL);
-		shared->status = gn_live_run(o, &shared->why);
-		_exit(0);
-	}
-	const int status = gn_reap(child);
-
-	if (status < 0)
-		return gn_fail(err, status, "cannot wait for a live run of the study to finish: %s",
-			       strerror(-status));
-	if (status)
-		return gn_wrap(err, gn_fail_wait_status(status, err), "the live run failed");
-	if (shared->status)
-		*err = shared->why;
-	return shared->status;
+	sigprocmask(SIG_SETMASK, GN_SIGSET(0), NULL);
+	return gn_live_run(options, err);
 }
 
-int gn_study_run_live(const struct gn_live_options *o, struct gn_err *err)
+int gn_study_run_live(const struct gn_live_options *o, void (*poll)(void *context, pid_t child),
+		      struct gn_err *err)
 {
-	struct child_result *shared =
-		mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct gn_child_call c = { .spawn = { .name = "a live run",
+					      .death_signal = SIGKILL,
+					      .stdio = GN_STDIO_ALL_NULL,
+					      .keep = GN_FDS(0, 1, 2) },
+				   .function = run_unblocked,
+				   .context = o,
+				   .poll = poll,
+				   .poll_context = o->context };
+	const int r = gn_call_in_child(&c, err);
 
-	if (shared == MAP_FAILED)
-		return gn_fail(err, -errno, "cannot start a live run: %m");
-	const int r = run_process(o, shared, err);
-
-	munmap(shared, sizeof(*shared));
-	return r;
+	return c.has_died ? gn_wrap(err, r, "the live run failed") : r;
 }
 
 /* Retry an invalid run, up to TRIES attempts in all, because the machine may have been busy only briefly. */
@@ -77,7 +48,7 @@ static int run_until_valid(const struct gn_live_options *o, struct gn_study_outc
 	for (int i = 0; r == EXIT_INVALID && i < TRIES; i++) {
 		gn_tree_remove(o->output);
 		ret->started = time(NULL);
-		r = gn_study_run_live(o, err);
+		r = gn_study_run_live(o, NULL, err);
 	}
 	if (r == EXIT_INVALID)
 		return gn_wrap(
@@ -88,104 +59,58 @@ static int run_until_valid(const struct gn_live_options *o, struct gn_study_outc
 
 /* ---- reading the result ---- */
 
-static int add_per_node_metric(sqlite3 *db, const char *counter, const char *name, double members,
-			       struct gn_study_outcome *ret, struct gn_err *err)
+static bool has_metric(const struct gn_study_outcome *o, const char *key)
 {
-	struct gn_run_counter sent;
-	int r = gn_run_counter(db, counter, &sent, err);
-
-	if (!r && members)
-		gn_study_add_metric(ret, name, sent.sum / members);
-	return r;
-}
-
-/* Failure detection metrics, one per column. They must match those of src/study/simulate.c. */
-static const char beliefs[] =
-	"SELECT departures, returns,"
-	" CASE WHEN suspected = departures THEN suspected_ns END AS suspected_ns,"
-	" CASE WHEN first = departures THEN first_ns END AS detected_ns,"
-	" CASE WHEN everybody = departures THEN t100_ns END AS all_detected_ns,"
-	" CASE WHEN back = returns THEN back_ns END AS back_ns,"
-	" (SELECT count(*) FROM false_alarm) AS false_alarms,"
-	" (SELECT total(believing) FROM false_alarm) AS false_deaths,"
-	" (SELECT total(believing) FROM false_alarm WHERE node NOT IN"
-	"   (SELECT node FROM detection WHERE node IS NOT NULL)) AS false_deaths_healthy"
-	" FROM (SELECT count(*) AS departures, count(until_ns) AS returns,"
-	"   count(suspected_ns) AS suspected, avg(suspected_ns) AS suspected_ns,"
-	"   count(first_ns) AS first, avg(first_ns) AS first_ns,"
-	"   count(t100_ns) AS everybody, avg(t100_ns) AS t100_ns, count(back_ns) AS back, avg(back_ns) AS back_ns"
-	"   FROM detection WHERE what IN ('kill', 'leave'))";
-
-static const char partitions[] =
-	"SELECT nullif(count(*), 0) AS partitions, avg(1.0 * changed / beliefs) AS gone_across,"
-	" CASE WHEN count(back_ns) = count(*) THEN avg(back_ns) END AS healed_ns"
-	" FROM detection WHERE what = 'partition' AND beliefs > 0";
-
-static int add_metrics_of_row(sqlite3 *db, const char *sql, struct gn_study_outcome *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, sql, &q, err);
-
-	if (r)
-		return r;
-	step = sqlite3_step(q);
-	for (int i = 0; i < sqlite3_column_count(q) && step == SQLITE_ROW; i++)
-		if (sqlite3_column_type(q, i) != SQLITE_NULL)
-			gn_study_add_metric(ret, sqlite3_column_name(q, i), sqlite3_column_double(q, i));
-	return step == SQLITE_ROW ? 0 : gn_run_end(db, step, err);
+	for (uint32_t i = 0; i < o->n_metrics; i++)
+		if (!strcmp(o->metrics[i].key, key))
+			return true;
+	return false;
 }
 
 /* A value that is only a lower bound has another key, and the absence of its own marks it as censored. */
 static int add_service_metrics(sqlite3 *db, struct gn_study_outcome *ret, struct gn_err *err)
 {
-	const char *recorded = "";
 	int r = gn_run_derive_missing(db, err);
 
-	for (int i = 0; !r && i < GN_SERVICE_METRICS; i++) {
-		const struct gn_service_metric_kind *kind = &gn_service_metric_kinds[i];
-		struct gn_service_value v;
-		char key[GN_METRIC_KEY];
+	for (int id = 0; !r && id < GN_METRICS; id++) {
+		const struct gn_metric *m = &gn_metrics[id];
+		struct gn_measurement v = { .value = NAN };
+		char key[sizeof(ret->metrics[0].key)];
 
-		r = gn_service_measure(db, i, NULL, &v, err);
+		if (m->source == GN_FROM_SERVICE && m->uses & GN_FOR_STUDY)
+			r = gn_metric_measure(db, id, NULL, &v, err);
+		if (m->of_history && *v.unknown)
+			v.value = fmax(v.value, 0);
 		if (r || isnan(v.value))
 			continue;
-		if (strcmp(recorded, kind->applies))
-			gn_study_add_metric(ret, recorded = kind->applies, 1);
-		snprintf(key, sizeof(key), "%s%s", *v.unknown ? GN_METRIC_AT_LEAST : "", kind->key);
+		if (!has_metric(ret, m->expected_if))
+			gn_study_add_metric(ret, m->expected_if, 1);
+		snprintf(key, sizeof(key), "%s%s", *v.unknown ? GN_METRIC_AT_LEAST : "", m->key);
 		gn_study_add_metric(ret, key, v.value);
 	}
 	return r;
 }
 
-static int copy_curve(const struct gn_curve *from, struct gn_sim_curve *ret)
+static void convert_curves(const struct gn_curves *stored, uint32_t n_events, struct gn_study_outcome *ret)
 {
-	ret->points = calloc(from->n + 1, sizeof(*ret->points));
-	if (!ret->points)
-		return -ENOMEM;
-	for (; ret->n < from->n; ret->n++)
-		ret->points[ret->n] = (struct gn_sim_point){
-			.t = (gn_time)from->points[ret->n].t,
-			.informed = (uint32_t)from->points[ret->n].informed,
-		};
-	return 0;
-}
+	GN_CLEANUP(gn_free_p) struct gn_sim_curve *curves = gn_alloc(n_events, sizeof(*curves));
 
-static int convert_curves(const struct gn_curves *stored, uint32_t n_events, struct gn_study_outcome *ret,
-			  struct gn_err *err)
-{
-	struct gn_sim_curve *curves = calloc(GN_MAX(n_events, 1u), sizeof(*curves));
-	int r = curves ? 0 : -ENOMEM;
+	for (size_t i = 0; i < stored->n; i++) {
+		const struct gn_curve *from = &stored->curves[i];
 
-	for (uint32_t i = 0; !r && i < n_events; i++)
-		curves[i].event = i;
-	for (size_t i = 0; !r && i < stored->n; i++)
-		if (stored->curves[i].event <= n_events)
-			r = copy_curve(&stored->curves[i], &curves[stored->curves[i].event - 1]);
-	r = r ? gn_fail(err, r, "out of memory") : gn_study_outcome_set_curves(ret, curves, n_events, err);
-	for (uint32_t i = 0; curves && i < n_events; i++)
+		if (from->event > n_events)
+			continue;
+		struct gn_sim_curve *to = &curves[from->event - 1];
+
+		to->event = (uint32_t)(from->event - 1);
+		to->points = gn_alloc(from->n, sizeof(*to->points));
+		for (; to->n < from->n; to->n++)
+			to->points[to->n] = (struct gn_sim_point){ (gn_time)from->points[to->n].t,
+								   (uint32_t)from->points[to->n].informed };
+	}
+	gn_study_outcome_set_curves(ret, curves, n_events);
+	for (uint32_t i = 0; i < n_events; i++)
 		free(curves[i].points);
-	free(curves);
-	return r;
 }
 
 int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
@@ -193,37 +118,26 @@ int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", dir);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	const struct gn_cluster cluster = gn_cluster_of(t);
-	struct gn_curves curves = { 0 };
+	GN_CLEANUP(gn_curves_done) struct gn_curves curves = { 0 };
 	struct gn_message_totals messages;
-	char verdict[16];
-	int r = path ? gn_run_open(path, &db, err) : gn_fail(err, -ENOMEM, "out of memory");
+	struct gn_totals totals;
+	int r = gn_run_open(path, &db, err);
 
-	if (!r && !t->gossip.by_programs && !cluster.streams)
-		r = add_per_node_metric(db, "datagrams_sent", "datagrams_per_node", t->gossip.n_members, ret,
-					err);
-	if (!r && !t->gossip.by_programs)
-		r = add_per_node_metric(db, "bytes_sent", "bytes_per_node", t->gossip.n_members, ret, err);
-	if (!r && !t->gossip.by_programs && gn_tracks_membership(t->gossip.protocol, &cluster))
-		r = add_metrics_of_row(db, beliefs, ret, err);
-	if (!r) /* only membership protocols record partitions */
-		r = add_metrics_of_row(db, partitions, ret, err);
+	if (!r)
+		r = gn_totals_read(db, &totals, &messages, err);
 	if (!r)
 		r = add_service_metrics(db, ret, err);
-	if (!r)
-		r = gn_run_messages(db, &messages, err);
 	if (r)
 		return r;
-	gn_study_add_message_metrics(ret, &messages);
+	if (t->gossip.by_programs) /* their traffic is not counted */
+		totals.of[GN_METRIC_DATAGRAMS] = totals.of[GN_METRIC_BYTES] = NAN;
+	gn_study_add_totals(ret, &totals, &messages);
 	gn_run_meta(db, "ended_by", ret->ended_by, sizeof(ret->ended_by));
-	gn_study_add_metric(ret, "ended_ns", (double)gn_run_meta_int(db, "ended_ns", 0));
-	gn_run_meta(db, "verdict", verdict, sizeof(verdict));
-	gn_study_add_metric(ret, "suspect", !strcmp(verdict, "suspect"));
 	r = gn_curves_load_learned(db, &curves, err);
-	if (!r || r == -ENODATA) /* ENODATA: no event reached any node */
-		r = convert_curves(&curves, t->n_events, ret, err);
-	gn_curves_done(&curves);
-	return r;
+	if (r && r != -ENODATA) /* ENODATA: no event reached any node */
+		return r;
+	convert_curves(&curves, t->n_events, ret);
+	return 0;
 }
 
 /* ---- the run ---- */
@@ -240,9 +154,11 @@ int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char
 	gn_time start = gn_now();
 
 	gn_study_outcome_begin(ret, t);
-	/* All runs of the study inherit the images, even if a name refers to another image later. */
-	int r = files ? gn_containers_load(t, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_live_check_trust(t, err);
 
+	/* All runs of the study inherit the images, even if a name refers to another image later. */
+	if (!r)
+		r = gn_containers_load(t, err);
 	if (!r)
 		r = run_until_valid(&o, ret, err);
 	if (!r)

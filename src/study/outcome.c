@@ -3,8 +3,6 @@
 
 #include <math.h>
 
-#include "study/analysis/metrics.h"
-
 void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology *t)
 {
 	o->counted = t->gossip.n_counted;
@@ -30,12 +28,9 @@ static void downsample_curve(struct gn_study_outcome *o, const struct gn_sim_cur
 	}
 }
 
-int gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n,
-				struct gn_err *err)
+void gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n)
 {
-	o->times = malloc(GN_MAX(n, 1u) * sizeof(*o->times));
-	if (!o->times)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	o->times = gn_alloc(n, sizeof(*o->times));
 	o->n_events = n;
 	for (uint32_t i = 0; i < n; i++) {
 		const struct gn_sim_curve *c = &curves[i];
@@ -46,18 +41,18 @@ int gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_
 		if (c->n && !o->n_curve)
 			downsample_curve(o, c);
 	}
-	return 0;
 }
 
-void gn_study_add_message_metrics(struct gn_study_outcome *o, const struct gn_message_totals *t)
+void gn_study_add_totals(struct gn_study_outcome *o, const struct gn_totals *t,
+			 const struct gn_message_totals *m)
 {
 	char key[sizeof(o->metrics[0].key)];
 
-	for (int i = 0; i < GN_MESSAGE_METRICS; i++)
-		if (!isnan(gn_messages_metric(t, i)))
-			gn_study_add_metric(o, gn_message_metric_names[i].key, gn_messages_metric(t, i));
-	for (uint32_t i = 0; i < t->n_kinds && t->events; i++) {
-		snprintf(key, sizeof(key), GN_METRIC_OF_KIND "%s", t->names[i]);
-		gn_study_add_metric(o, key, gn_messages_per_delivery(t, t->kinds[i].sent));
+	for (int id = 0; id < GN_METRICS; id++)
+		if (gn_metrics[id].uses & GN_FOR_STUDY && isfinite(t->of[id]))
+			gn_study_add_metric(o, gn_metrics[id].key, t->of[id]);
+	for (uint32_t i = 0; i < m->n_kinds && m->events; i++) {
+		snprintf(key, sizeof(key), GN_METRIC_OF_KIND "%s", m->names[i]);
+		gn_study_add_metric(o, key, gn_messages_per_delivery(m, m->kinds[i].sent));
 	}
 }

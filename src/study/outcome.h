@@ -3,12 +3,12 @@
 #ifndef GN_STUDY_OUTCOME_H
 #define GN_STUDY_OUTCOME_H
 
+#include "metrics/totals.h"
 #include "sim/sim.h"
-#include "store/messages.h"
 #include "study/plan.h"
 #include "study/tables.h"
 
-enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 56 };
+enum { GN_STUDY_CURVE_MAX = 64, GN_STUDY_METRICS_MAX = 72 };
 
 struct gn_study_outcome {
 	char ended_by[16];
@@ -57,25 +57,27 @@ int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char
 struct gn_live_options;
 
 /* Call gn_live_run() in a child that dies with this process and inherits none of its file descriptors.
+ * Unless @poll is NULL, it is called with @o->context about ten times a second.
  * Return: the result of gn_live_run(), or -Exxx if the child could not start or died. */
-int gn_study_run_live(const struct gn_live_options *o, struct gn_err *err);
+int gn_study_run_live(const struct gn_live_options *o, void (*poll)(void *context, pid_t child),
+		      struct gn_err *err);
 
 /* Add the measurements of the simulation @s, or of the live run in the result directory @dir, to @ret. Call
  * gn_study_outcome_begin() first. */
-int gn_study_measure_simulation(const struct gn_topology *t, const struct gn_sim_result *s,
-				struct gn_study_outcome *ret, struct gn_err *err);
+void gn_study_measure_simulation(const struct gn_topology *t, const struct gn_sim_result *s,
+				 struct gn_study_outcome *ret);
 int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
 			    struct gn_err *err);
 
 /* Start filling in a run's outcome @o: copy the member count and the gossip period from the topology @t. */
 void gn_study_outcome_begin(struct gn_study_outcome *o, const struct gn_topology *t);
 /* Fill in the dissemination times of the outcome @o from @curves, which give the number of informed
- * members over time for each of @n events. Return: 0 or -ENOMEM. */
-int gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n,
-				struct gn_err *err);
+ * members over time for each of @n events. */
+void gn_study_outcome_set_curves(struct gn_study_outcome *o, const struct gn_sim_curve *curves, uint32_t n);
 
-/* Add the metrics of the stream messages @t, if there are any, to the outcome @o. */
-void gn_study_add_message_metrics(struct gn_study_outcome *o, const struct gn_message_totals *t);
+/* Add the totals @t that studies record, and the count of each kind of the stream messages @m. */
+void gn_study_add_totals(struct gn_study_outcome *o, const struct gn_totals *t,
+			 const struct gn_message_totals *m);
 
 static inline void gn_study_add_metric(struct gn_study_outcome *o, const char *key, double value)
 {

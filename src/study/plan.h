@@ -7,7 +7,7 @@
 #ifndef GN_STUDY_PLAN_H
 #define GN_STUDY_PLAN_H
 
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 /* A series of a study: a set of parameter combinations (points) that differ only in the number of members. */
 struct gn_study_series {
@@ -98,10 +98,7 @@ static inline uint64_t gn_study_seed_of(const struct gn_study_plan *p, uint32_t 
 int gn_study_load_run(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,
 		      struct gn_diag_lines *diags);
 
-/* Check that the topology @t of @run and its input files are unchanged since the plan was loaded. Return:
- * 0; -EINVAL if something has changed; -Exxx. */
-int gn_study_check_run(const struct gn_study_plan *p, uint32_t run, const struct gn_topology *t,
-		       struct gn_err *err);
+/* Report in @err that @what has changed since the study started. Return: -EINVAL. */
 int gn_study_fail_changed(const char *what, struct gn_err *err);
 
 /* Load the topology of @run and check that it is unchanged. The caller frees *@ret even if the check

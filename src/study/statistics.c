@@ -160,24 +160,20 @@ static double asymptotic_p(double z)
 	return GN_MIN(sum, 1);
 }
 
-int gn_ks_test(const double *a, size_t n, const double *b, size_t m, struct gn_ks *ret)
+struct gn_ks gn_ks_test(const double *a, size_t n, const double *b, size_t m)
 {
-	GN_CLEANUP(gn_free_p) double *row = calloc(m + 1, sizeof(*row));
-	GN_CLEANUP(gn_free_p) unsigned char *evaluated = calloc(n + m + 1, 1);
+	GN_CLEANUP(gn_free_p) double *row = gn_alloc(m + 1, sizeof(*row));
+	GN_CLEANUP(gn_free_p) unsigned char *evaluated = gn_alloc(n + m + 1, 1);
 	struct paths p = { .n = n, .m = m, .evaluated = evaluated };
 	const double sizes = (double)n * (double)m;
 
-	if (!row || !evaluated)
-		return -ENOMEM;
 	measure(&p, a, b);
-	ret->d = p.distance / sizes;
-	if (p.distance == 0)
-		ret->p = 1;
-	else if (sizes <= KS_EXACT_MAX)
-		ret->p = fraction_of_paths(&p, row);
-	else
-		ret->p = asymptotic_p(ret->d * sqrt(sizes / (double)(n + m)));
-	return 0;
+	struct gn_ks ks = { .d = p.distance / sizes, .p = 1 };
+
+	if (p.distance != 0)
+		ks.p = sizes <= KS_EXACT_MAX ? fraction_of_paths(&p, row)
+					     : asymptotic_p(ks.d * sqrt(sizes / (double)(n + m)));
+	return ks;
 }
 
 double gn_ks_min_p(size_t n, size_t m)

@@ -52,10 +52,8 @@ struct gn_ks {
  * If the product of the sample sizes is at most 10^7, the p-value is exact, ties included (Hodges, Arkiv
  * for Matematik 3, 1958; Schroeer and Trenkler, Computational Statistics & Data Analysis 20, 1995).
  * Otherwise it comes from Kolmogorov's asymptotic distribution, which is conservative if there are ties.
- *
- * Return: 0 or -ENOMEM.
  */
-int gn_ks_test(const double *a, size_t n_a, const double *b, size_t n_b, struct gn_ks *ret);
+struct gn_ks gn_ks_test(const double *a, size_t n_a, const double *b, size_t n_b);
 
 /* Return the smallest p-value that the Kolmogorov-Smirnov test can give for sample sizes @n and @m, which
  * is 2 / binomial(n + m, n). */

@@ -18,6 +18,12 @@ extern const char gn_study_tables[];
 #define GN_STUDY_N_QUANTILES 4
 extern const int gn_study_quantiles[GN_STUDY_N_QUANTILES]; /* the quantiles in percent: 50, 90, 99, 100 */
 
+/* The start of the keys that count one kind of stream message, such as "sent_iwant". */
+#define GN_METRIC_OF_KIND "sent_"
+
+/* The start of the key of a censored metric's lower bound, such as "at_least_outage_ns". */
+#define GN_METRIC_AT_LEAST "at_least_"
+
 /* Remove the YAML quotes from @value, a value in the table `setting`, in place. Line breaks stay escaped,
  * except that the final ones are removed. Return: @value, which may be NULL. */
 char *gn_study_unquote(char *value);

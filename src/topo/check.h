@@ -4,6 +4,7 @@
 #ifndef GN_TOPO_CHECK_H
 #define GN_TOPO_CHECK_H
 
+#include "config/check_keys.h"
 #include "topo/topology.h"
 #include "util/ip.h"
 
@@ -15,7 +16,7 @@ enum gn_eventual { GN_EVENTUALLY_INFORMED, GN_EVENTUALLY_AGREED, GN_EVENTUALLY_S
 enum { GN_EVENTUALS = GN_EVENTUALLY_SERVED + 1 };
 
 struct gn_check {
-	enum gn_claim claim;
+	const struct gn_check_kind *kind;
 	const char *title, *hint; /* hint may be NULL */
 	bool has_title;		  /* the file sets the title */
 	double points;
@@ -29,7 +30,7 @@ struct gn_check {
 	const uint32_t *path; /* expected intermediate nodes; NULL accepts any path */
 	uint32_t n_path;
 	gn_dur timeout;
-	/* A check that bounds a figure of the service uses only these fields. */
+	/* A check that bounds a metric of the service uses only these fields. */
 	const char *subject;	   /* name of the client or state; NULL for all */
 	double bound;		   /* ns, a fraction or a count */
 	uint32_t percentile;	   /* in millionths */
@@ -39,12 +40,14 @@ struct gn_check {
 /* Return whether the check is evaluated from the recorded results, after the run. */
 static inline bool gn_check_is_bound(const struct gn_check *c)
 {
-	return !c->failure_reason && c->claim >= GN_CLAIM_MAX_OUTAGE;
+	return !c->failure_reason &&
+	       (c->kind->claim == GN_CLAIM_BOUND || c->kind->claim == GN_CLAIM_EVENTUALLY);
 }
 
 static inline bool gn_check_pings(const struct gn_check *c)
 {
-	return !c->failure_reason && c->claim <= GN_CLAIM_DOES_NOT_REACH;
+	return !c->failure_reason &&
+	       (c->kind->claim == GN_CLAIM_REACHES || c->kind->claim == GN_CLAIM_DOES_NOT_REACH);
 }
 
 static inline bool gn_any_check_pings(const struct gn_topology *t)
@@ -62,10 +65,7 @@ bool gn_eventual_applies(const struct gn_topology *t, enum gn_eventual e);
 /* Return whether the topology has a check of the property @e. */
 bool gn_checks_eventually(const struct gn_topology *t, enum gn_eventual e);
 
-/* Return whether a node has the state @name, or any state if @name is NULL. */
-bool gn_has_state(const struct gn_topology *t, const char *name);
-
-/* Return whether the members run a membership protocol. */
-bool gn_has_membership(const struct gn_topology *t);
+/* Return whether the topology has @what. A client or state must be called @name, unless that is NULL. */
+bool gn_topology_has(const struct gn_topology *t, enum gn_prerequisite what, const char *name);
 
 #endif

@@ -4,10 +4,12 @@
 #ifndef GN_TOPO_CONTAINER_H
 #define GN_TOPO_CONTAINER_H
 
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/types.h>
 
 #include "topo/program.h"
+#include "util/util.h"
 
 enum gn_image_transport {
 	GN_IMAGE_NAME, /* a name that the cache, Docker, Podman or a registry knows */
@@ -18,7 +20,19 @@ enum gn_image_transport {
 };
 
 /* Return the transport that the prefix of @text selects. Such a prefix ends at the first colon. */
-enum gn_image_transport gn_image_transport_of(const char *text);
+static inline enum gn_image_transport gn_image_transport_of(const char *text)
+{
+	static const char *const prefixes[] = {
+		[GN_IMAGE_DOCKER_ARCHIVE] = "docker-archive:",
+		[GN_IMAGE_OCI_ARCHIVE] = "oci-archive:",
+		[GN_IMAGE_OCI_LAYOUT] = "oci:",
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(prefixes); i++)
+		if (prefixes[i] && !strncmp(text, prefixes[i], strlen(prefixes[i])))
+			return (enum gn_image_transport)i;
+	return GN_IMAGE_NAME;
+}
 
 enum gn_image_pull { GN_PULL_MISSING, GN_PULL_ALWAYS, GN_PULL_NEVER };
 
@@ -48,10 +62,11 @@ struct gn_volume {
 	bool in_project;     /* the source of a bind mount is in the directory of the topology file */
 	bool of_machine;     /* the bind mount requires --trust, and no copy can replace its source */
 	bool read_only;
-	bool copy;     /* an empty managed volume receives the image's files at the target */
-	bool create;   /* a missing source of a bind mount is created as a directory */
-	uint64_t size; /* of a tmpfs, in bytes; 0 for the kernel's default */
-	mode_t mode;   /* of a tmpfs or a text file */
+	bool copy;	   /* an empty managed volume receives the image's files at the target */
+	bool create;	   /* a missing source of a bind mount is created as a directory */
+	uint64_t size;	   /* of a tmpfs, in bytes; 0 for the kernel's default */
+	mode_t mode;	   /* of a tmpfs or a text file */
+	uint32_t uid, gid; /* of a tmpfs */
 };
 
 struct gn_ulimit {

@@ -12,18 +12,24 @@ enum gn_default_property {
 	GN_PROPERTY_INFORMED = 1 << 1,
 	GN_PROPERTY_AGREED = 1 << 2,
 	GN_PROPERTY_SERVED = 1 << 3,
+	GN_PROPERTY_INVENTED = 1 << 4,
+	GN_PROPERTY_REFUSED = 1 << 5,
+	GN_PROPERTY_LOST = 1 << 6,
 };
 
 #define GN_HUNT_MINORITY UINT32_MAX
 
-/* A member is 0 if the file does not set its key, except for @max_faults and @after. */
+/* A member is 0 if the file does not set its key, except for @max_faults, @openings and @after. */
 struct gn_hunt_plan {
 	uint32_t kinds, except;	       /* masks with the bit 1 << kind; see config/hunt_keys.h */
 	bool all_kinds;		       /* `kinds: all` */
+	uint32_t triggers;	       /* mask by enum gn_trigger_kind */
+	bool has_triggers;	       /* the file sets that key */
 	uint32_t ignored;	       /* mask of enum gn_default_property */
 	const struct gn_name *targets; /* ranges of hosts and routers, which may overlap */
 	uint32_t n_targets;
 	uint32_t max_faults;
+	bool openings;
 	uint32_t max_broken; /* or GN_HUNT_MINORITY */
 	gn_dur shortest, longest, quiet;
 	gn_time after;	       /* GN_NEVER if not set */
@@ -31,10 +37,5 @@ struct gn_hunt_plan {
 	bool has_seeded_links; /* another seed may give the topology other links or classes */
 	const char *place;     /* of the block, or else of the file, as "FILE:LINE:COL" */
 };
-
-struct gn_planning;
-
-/* The planning step for `hunt:`. Return: 0 or -ENOMEM. */
-int gn_planning_hunt(struct gn_planning *p);
 
 #endif

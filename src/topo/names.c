@@ -26,36 +26,28 @@ static uint32_t *slot_of(const struct gn_names *t, const char *text)
 	return &t->slots[i];
 }
 
-static int grow_slots(struct gn_names *t)
+static void grow_slots(struct gn_names *t)
 {
 	size_t n = t->n_slots ? t->n_slots * 2 : 64;
-	uint32_t *slots = calloc(n, sizeof(*slots));
 
-	if (!slots)
-		return -ENOMEM;
 	free(t->slots);
-	t->slots = slots;
+	t->slots = gn_alloc(n, sizeof(*t->slots));
 	t->n_slots = n;
 	for (size_t i = 0; i < t->n; i++)
 		*slot_of(t, t->names[i].text) = (uint32_t)i + 1;
-	return 0;
 }
 
-int gn_names_add(struct gn_names *t, const struct gn_name *name, const struct gn_name **ret_taken)
+const struct gn_name *gn_names_add(struct gn_names *t, const struct gn_name *name)
 {
-	if (t->n * 2 >= t->n_slots && grow_slots(t))
-		return -ENOMEM;
-	if (gn_grow(&t->names, t->n, &t->cap, sizeof(*t->names)))
-		return -ENOMEM;
+	if (t->n * 2 >= t->n_slots)
+		grow_slots(t);
 	uint32_t *slot = slot_of(t, name->text);
 
-	if (*slot) {
-		*ret_taken = &t->names[*slot - 1];
-		return -EEXIST;
-	}
-	t->names[t->n++] = *name;
+	if (*slot)
+		return &t->names[*slot - 1];
+	*GN_APPEND(t->names, t->n, t->cap) = *name;
 	*slot = (uint32_t)t->n;
-	return 0;
+	return NULL;
 }
 
 const struct gn_name *gn_names_find(const struct gn_names *t, const char *text)

@@ -26,14 +26,13 @@ struct gn_names {
 
 /**
  * gn_names_add() - add a node or group name to the name table of a topology.
- * @ret_taken: receives the existing entry if the result is -EEXIST.
  *
  * Only identical names are detected as duplicates. The caller must check that a name such as "n3" does not
  * clash with the third node of a group "n".
  *
- * Return: 0, -EEXIST or -ENOMEM.
+ * Return: NULL, or the entry that already has the name.
  */
-int gn_names_add(struct gn_names *t, const struct gn_name *name, const struct gn_name **ret_taken);
+const struct gn_name *gn_names_add(struct gn_names *t, const struct gn_name *name);
 
 /* Return the node or group entry named @text, or NULL. */
 const struct gn_name *gn_names_find(const struct gn_names *t, const char *text);

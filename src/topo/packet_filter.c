@@ -30,7 +30,7 @@ static int compile(const char *text, struct bpf_program *ret, struct gn_err *err
 	pcap_t *ethernet = lib.pcap_open_dead(DLT_EN10MB, LONGEST_FRAME);
 
 	if (!ethernet)
-		return gn_fail(err, -ENOMEM, "out of memory");
+		gn_out_of_memory();
 	/* libpcap resolves host names in the filter. Allow /etc/hosts, but not DNS. */
 	__nss_configure_lookup("hosts", "files");
 	int r = lib.pcap_compile(ethernet, ret, text, 1, PCAP_NETMASK_UNKNOWN);
@@ -43,8 +43,8 @@ static int compile(const char *text, struct bpf_program *ret, struct gn_err *err
 
 int gn_packet_filter_new(const char *text, struct gn_packet_filter **ret, struct gn_err *err)
 {
-	struct gn_packet_filter *f = calloc(1, sizeof(*f));
-	int r = f ? compile(text, &f->program, err) : gn_fail(err, -ENOMEM, "out of memory");
+	struct gn_packet_filter *f = gn_alloc(1, sizeof(*f));
+	int r = compile(text, &f->program, err);
 
 	if (r)
 		free(f);

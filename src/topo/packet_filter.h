@@ -10,7 +10,7 @@
 
 struct gn_packet_filter;
 
-/* Compile a packet filter, without querying DNS for host names. Return 0, -ENOMEM, or -EINVAL if libpcap
+/* Compile a packet filter, without querying DNS for host names. Return 0, or -EINVAL if libpcap
  * rejects the filter or is not available. */
 int gn_packet_filter_new(const char *text, struct gn_packet_filter **ret, struct gn_err *err);
 struct gn_packet_filter *gn_packet_filter_free(struct gn_packet_filter *f);

@@ -23,12 +23,14 @@ struct gn_healthcheck;
 struct gn_state_plan;
 
 struct gn_program {
+	const struct gn_program *original;    /* that of the topology file after a roll; otherwise NULL */
 	const struct gn_container *container; /* NULL for a program of this machine */
 	gn_strv command;		      /* NULL for a container; see topo/container.h */
 	const char *command_text;	      /* the command as display text */
 	const char *directory;		      /* absolute path of the working directory */
 	const char *user;		      /* user to run as; for NULL, see gn_program_user() */
-	gn_strv writable;		      /* absolute host paths that the program may write to */
+	gn_strv expendable; /* the paths below which faults may damage files that are not the node's own */
+	gn_strv writable;   /* absolute host paths that the program may write to */
 	const struct gn_named_text *environment,
 		/* Each entry of files maps a path in the node (name) to the host file to copy there
 		 * (text). */
@@ -53,7 +55,7 @@ struct gn_program {
 		gn_dur timeout;
 		bool has_timeout; /* the timeout is not the default */
 	} ready;
-	/* NULL if there is certainly none; see topo/lifecycle.h */
+	/* NULL if there is certainly none */
 	const struct gn_healthcheck *healthcheck;
 	const struct gn_dependency *dependencies;
 	uint32_t n_dependencies;
@@ -70,5 +72,82 @@ struct gn_program {
 	gn_dur monotonic_offset; /* of the node's time namespace; 0 for none */
 	uint8_t prepared;	 /* from the key `faults:`; see gn_node.prepared */
 };
+
+/* Return whether `environment:` of @program, which may be NULL, defines the variable @name. */
+bool gn_program_defines(const struct gn_program *program, const char *name);
+
+/* ---- when programs start and whether they are healthy: `depends_on` and `healthcheck` ---- */
+
+enum gn_condition { GN_STARTED, GN_HEALTHY, GN_COMPLETED, GN_CONDITIONS };
+
+/* A program waits until each of the nodes first .. first + count - 1 has met the condition. */
+struct gn_dependency {
+	const char *name;
+	uint32_t first, count;
+	enum gn_condition condition;
+	bool required; /* if false, a node that cannot meet the condition only causes a warning */
+};
+
+/* A member that is NULL or zero stands for the value of the image, or else for Docker's default. */
+struct gn_healthcheck {
+	gn_strv command;
+	gn_dur interval, timeout, start_period, start_interval;
+	uint32_t retries;
+};
+
+/* A health check is recorded as the state of this name, whose values are those of gn_health_name(). */
+#define GN_HEALTH_STATE "health"
+
+enum gn_health_status { GN_HEALTH_STARTING, GN_HEALTH_HEALTHY, GN_HEALTH_UNHEALTHY, GN_HEALTH_STATUSES };
+
+const char *gn_health_name(enum gn_health_status status);
+
+/* Return whether @value is the name of an enum gn_health_status. */
+bool gn_is_health_name(const char *value);
+
+static inline bool gn_program_has_ready_condition(const struct gn_program *p)
+{
+	return p->ready.output || p->ready.port || p->ready.command || p->speaks;
+}
+
+/* What other programs wait for in one node. */
+struct gn_awaited {
+	unsigned conditions; /* bit n: the enum gn_condition n */
+	bool is_optional;    /* the node is awaited, but never required */
+};
+
+struct gn_topology;
+struct gn_awaited gn_awaited_in(const struct gn_topology *t, uint32_t node);
+
+/* The printf format of the error for a dependency that cannot be healthy. Its arguments are the names of the
+ * waiting node and of the dependency. */
+#define GN_NO_HEALTH_FORMAT \
+	"%s waits for %s to be healthy, which has no health check; give it \"healthcheck\" or \"ready\", or wait for \"started\""
+
+/* ---- the kernel settings that a node's key `sysctl:` changes ---- */
+
+#define GN_SYSCTL_CONGESTION_CONTROL "net/ipv4/tcp_congestion_control"
+/* The simulator applies these two to streams. */
+#define GN_SYSCTL_SLOW_START_AFTER_IDLE "net/ipv4/tcp_slow_start_after_idle"
+#define GN_SYSCTL_TCP_WMEM		"net/ipv4/tcp_wmem"
+
+/* One entry of a node's list, which ends with an entry whose name is NULL. */
+struct gn_sysctl {
+	const char *name; /* as written in the topology file */
+	const char *path; /* relative to /proc/sys */
+	const char *value;
+	bool is_ipc; /* belongs to the IPC namespace, and not to the network namespace */
+};
+
+/* Return the value that @list, which may be NULL, sets for @path; or NULL. */
+const char *gn_sysctl_value(const struct gn_sysctl *list, const char *path);
+/* Return the number at @index in that value, or @otherwise if there is none. */
+uint64_t gn_sysctl_number(const struct gn_sysctl *list, const char *path, uint32_t index, uint64_t otherwise);
+
+/* Return whether @text is a list of unsigned integers, in any base that the kernel accepts. If the list has
+ * one at @index, store it in @ret. */
+bool gn_sysctl_read_numbers(const char *text, uint32_t index, uint64_t *ret);
+
+bool gn_sysctl_is_simulated(const struct gn_sysctl *s);
 
 #endif

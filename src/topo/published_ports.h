@@ -23,15 +23,4 @@ struct gn_published_ports {
 	struct gn_published_port all[GN_PUBLISHED_PORTS_MAX];
 };
 
-struct gn_planning;
-struct gn_raw_node;
-
-/* Plan the key `ports:` of the entry @n, whose nodes are those from @first on. Return: 0 or -ENOMEM. */
-int gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
-
-/* Print a line such as "127.0.0.1:8080 -> web:80/tcp" after @prefix for each port or range of ports. @ports
- * may be NULL. */
-void gn_published_ports_print(const struct gn_topology *t, const struct gn_published_ports *ports,
-			      const char *prefix, FILE *f);
-
 #endif

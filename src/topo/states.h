@@ -4,7 +4,7 @@
 #ifndef GN_TOPO_STATES_H
 #define GN_TOPO_STATES_H
 
-#include "topo/clients/exchange.h"
+#include "topo/exchange.h"
 
 enum {
 	GN_STATES_MAX = 16,	  /* states per node */
@@ -30,10 +30,5 @@ static inline bool gn_state_is_polled(const struct gn_state_plan *s)
 {
 	return s->poll.kind != GN_EXCHANGE_NONE;
 }
-
-struct gn_planning;
-
-/* The planning step for the key `state:` of all node entries. It follows the choice of the LAN's kind. */
-int gn_planning_states(struct gn_planning *p);
 
 #endif

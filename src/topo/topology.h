@@ -2,11 +2,12 @@
 /*
  * The complete description of a network, also called its plan: the content of a topology file with all
  * defaults applied, all generated graphs expanded, and all addresses and routes computed.
- * gn_topology_load() in load.h creates it. The topology owns all its data, which is read-only after
+ * gn_topology_load() in load/load.h creates it. The topology owns all its data, which is read-only after
  * loading.
  *
- * This header has only data types and inline accessors. Other modules of src/topo compute derived
- * information, such as packet paths (routing/paths.h) and active faults (schedule/active_faults.h).
+ * The files of this directory are the model that the engines read; its subdirectories compute the model from
+ * a file. Other modules derive information from it, such as packet paths (paths.h) and active faults
+ * (schedule/active_faults.h).
  *
  * Nodes and links are numbered consecutively from 0, in file order.
  */
@@ -23,9 +24,8 @@
 #include "gossipnet/protocol.h"
 #include "plugin/plugin.h"
 #include "link/pair.h"
-#include "topo/schedule/command.h"
+#include "topo/command.h"
 #include "topo/program.h"
-#include "topo/sysctls.h"
 #include "util/err.h"
 #include "util/time.h"
 
@@ -84,15 +84,17 @@ struct gn_port {
 struct gn_node {
 	const char *name;
 	const char *group;	/* name of the node's entry in the topology file */
-	const char *class_name; /* see classes.h; may be NULL */
+	const char *class_name; /* see gn_name.only; may be NULL */
 	const char *pinned_to;	/* from the key `machine:`, or NULL */
 	enum gn_kind kind;
 	/* first IPv4 address, host byte order; 0 without a static address */
 	uint32_t ip;
-	uint32_t member;		  /* gossip member number, or GN_NONE */
-	const struct gn_program *program; /* user program that runs in the node, or NULL */
-	const struct gn_sysctl *sysctls;  /* from the key `sysctl:`, or NULL */
-	const struct gn_region *region;	  /* see regions/regions.h; may be NULL */
+	uint32_t member;		    /* gossip member number, or GN_NONE */
+	const struct gn_program *program;   /* user program that runs in the node, or NULL */
+	const struct gn_program *variables; /* without a program: holds only `environment:`; or NULL */
+	const struct gn_sysctl *sysctls;    /* from the key `sysctl:`, or NULL */
+	const struct gn_region *region;	    /* see regions.h; may be NULL */
+	uint32_t sidecar_of;		    /* 1 + the node whose network this one uses, or 0 */
 	/* Slices of the topology's ports and routes arrays. A node's k-th port is eth<k>. */
 	uint32_t first_port, n_ports;
 	uint32_t first_route, n_routes;
@@ -175,36 +177,6 @@ struct gn_event_plan {
 	gn_strv command;    /* command that publishes the event; NULL if it needs none */
 };
 
-/* The fault injection actions that can be applied to the links and nodes of a running network. */
-enum gn_action_what {
-	GN_ACTION_SET,	 /* change the shaping of link directions, or of an ideal network */
-	GN_ACTION_RESET, /* undo GN_ACTION_SET */
-	/* Drop all packets on links in both directions, including packets in flight. If @value is 1, both
-	 * ends also lose carrier. */
-	GN_ACTION_DOWN,
-	GN_ACTION_UP,	     /* undo GN_ACTION_DOWN */
-	GN_ACTION_PARTITION, /* block packets between the parts; overrides the current partition */
-	GN_ACTION_CUT,	     /* block packets between two sets, in addition to other cuts and the partition */
-	GN_ACTION_UNCUT,     /* end one cut */
-	GN_ACTION_HEAL,	     /* end one partition with @ends; otherwise all partitions and cuts */
-	GN_ACTION_KILL,	     /* kill a node's process, which loses its state */
-	GN_ACTION_LEAVE,     /* the process contacts its peers one last time, then exits */
-	GN_ACTION_RESTART,   /* start the process with empty state; no effect if it is running */
-	GN_ACTION_PAUSE,     /* suspend the process; incoming datagrams queue in its socket buffer */
-	GN_ACTION_RESUME,    /* undo GN_ACTION_PAUSE */
-	GN_ACTION_POWER_OFF, /* like GN_ACTION_KILL, but the node also goes silent and loses its connections
-			      */
-	GN_ACTION_POWER_ON,  /* undo GN_ACTION_POWER_OFF */
-	/* Reset the TCP connections with @peers on the port @value; without these, all connections. */
-	GN_ACTION_RESET_CONNECTIONS,
-	GN_ACTION_SIGNAL,    /* send the signal @value to the program */
-	GN_ACTION_DROP_NEXT, /* the process ignores the next @value incoming datagrams */
-	GN_ACTION_CPU,	     /* limit the process to @value millionths of a CPU; 0 removes the limit */
-	GN_ACTION_MEMORY,    /* limit the process to @value bytes of memory; 0 removes the limit */
-	GN_ACTION_CLOCK,     /* step the clocks of a program or change their rate; see @clock_disk */
-	GN_ACTION_DISK,	     /* make the disk of a program full or slow; see @clock_disk */
-};
-
 /*
  * One fault injection action, such as taking links down or restarting nodes, which is applied to all its
  * @targets at the same time. One entry of a topology's schedule can produce several actions, for example
@@ -214,7 +186,8 @@ struct gn_action {
 	gn_time at;	/* ns after the start of the run, or after the command .after */
 	uint32_t after; /* if not 0, the number of the command that must complete first */
 	enum gn_action_what what;
-	uint32_t fault; /* ID of the fault that the action starts or, with .ends, ends; see active_faults.h */
+	/* ID of the fault that the action starts or, with .ends, ends; see schedule/active_faults.h. */
+	uint32_t fault;
 	bool ends;
 	bool optional; /* the limit of a container, which runs without it if there are no cgroups, as in
 			  Docker */
@@ -222,16 +195,17 @@ struct gn_action {
 	 * and delayed starts under `nodes:`. */
 	uint32_t entry;
 	/*
-	 * If the entry has selectors (see schedule/selectors.h), the topology's actions are stand-ins that
-	 * point to @selection. They tell the code that prepares a run what may happen, and are never
-	 * executed. When the stand-in with @chooses is due, the nodes are chosen and the real actions are
-	 * planned, which point to @choice.
+	 * If the entry has selectors or a trigger (see schedule/selectors.h), the topology's actions are
+	 * stand-ins that point to @selection. They tell the code that prepares a run what may happen, and are
+	 * never executed. When the stand-in with @chooses is due, the nodes are chosen and the real actions
+	 * are planned, which point to @choice.
 	 */
 	bool chooses;
 	const struct gn_selection *selection;
 	const struct gn_choice *choice;
-	bool wipes;	    /* the program's next start begins with empty private directories */
-	bool expects_crash; /* the program must exit abnormally after this action */
+	enum gn_data_loss loses; /* for POWER_OFF */
+	bool wipes;		 /* the program's next start begins with empty private directories */
+	bool expects_crash;	 /* the program must exit abnormally after this action */
 	/*
 	 * The targets depend on the action. SET and RESET have link directions (2 * link + direction), or
 	 * no targets in an ideal network. DOWN and UP have links. PARTITION, CUT, UNCUT, HEAL and an action
@@ -248,20 +222,24 @@ struct gn_action {
 	uint32_t fields; /* enum gn_shape_field bits */
 	/* For SET and RESET between hosts that have no link in a topology with links; see pair_rules.h. */
 	const struct gn_pair_rule *rule;
-	const struct gn_sides *sides; /* for PARTITION and CUT; see schedule/reachability.h */
+	const struct gn_sides *sides; /* for PARTITION and CUT; see schedule/active_faults.h */
 	const uint32_t *peers;	      /* node IDs, for RESET_CONNECTIONS */
 	uint32_t n_peers;
-	uint64_t value;
-	/* For CLOCK and DISK, the fault (topo/clock_disk.h); NULL if the action ends all faults of its kind.
+	/* The number of datagrams to drop, the signal, the port of the connections to reset, or the limit in
+	 * millionths of a CPU or in bytes, where 0 removes the limit. For DOWN, 1 also removes the carrier.
 	 */
+	uint64_t value;
+	/* For CLOCK, DISK, FLIP_BIT and TRUNCATE, the fault (topo/clock_disk.h); NULL if the action ends all
+	 * faults of its kind. */
 	const struct gn_clock_disk_fault *clock_disk;
+	const char *process; /* for SIGNAL, the pattern of the processes; NULL for the program */
+	/* For ROLL, the image, command and variables that change; the other members are zero. @value is the
+	 * time to settle. */
+	const struct gn_program *upgrade;
 	/* Text for the `action` table of run.db, such as "n1 - lan" and "loss 5%". An action on nodes gets
 	 * one row per node, with the node's name as the target. */
 	const char *target, *detail;
 };
-
-/* Ends the detail text of a one-way cut. */
-#define GN_ONE_WAY_TEXT ", one way"
 
 /* Return the number of places at which an action takes effect: its targets, its paths, or else the whole
  * network. */
@@ -276,37 +254,6 @@ static inline uint32_t gn_action_place(const struct gn_action *a, uint32_t i)
 	return a->n_targets ? a->targets[i] : a->n_pairs ? a->pairs[i] : 0;
 }
 
-/* Return the name under which an action type is stored in the `action` table of run.db. */
-static inline const char *gn_action_name(enum gn_action_what what)
-{
-	static const char *const names[] = {
-		[GN_ACTION_SET] = "set",
-		[GN_ACTION_RESET] = "reset",
-		[GN_ACTION_DOWN] = "down",
-		[GN_ACTION_UP] = "up",
-		[GN_ACTION_PARTITION] = "partition",
-		[GN_ACTION_CUT] = "cut",
-		[GN_ACTION_UNCUT] = "uncut",
-		[GN_ACTION_HEAL] = "heal",
-		[GN_ACTION_KILL] = "kill",
-		[GN_ACTION_LEAVE] = "leave",
-		[GN_ACTION_RESTART] = "restart",
-		[GN_ACTION_PAUSE] = "pause",
-		[GN_ACTION_RESUME] = "resume",
-		[GN_ACTION_POWER_OFF] = "power-off",
-		[GN_ACTION_POWER_ON] = "power-on",
-		[GN_ACTION_RESET_CONNECTIONS] = "reset-connections",
-		[GN_ACTION_SIGNAL] = "signal",
-		[GN_ACTION_DROP_NEXT] = "drop-next",
-		[GN_ACTION_CPU] = "cpu",
-		[GN_ACTION_MEMORY] = "memory",
-		[GN_ACTION_CLOCK] = "clock",
-		[GN_ACTION_DISK] = "disk",
-	};
-
-	return (size_t)what < sizeof(names) / sizeof(*names) ? names[what] : "";
-}
-
 /* The nodes first .. first + count - 1, which one entry of `nodes:` or `generate:` creates. They are named
  * name1, name2 and so on, or just name if .single is set. */
 struct gn_group {
@@ -316,7 +263,7 @@ struct gn_group {
 	bool single;
 	bool from_zero;			/* the names start with name0 */
 	const char *names, *ips;	/* space-separated, or NULL; see gn_group_variables() */
-	const struct gn_naming *naming; /* further names, or NULL; see networks/hosts.h */
+	const struct gn_naming *naming; /* further names, or NULL; see hosts.h */
 };
 
 /* The settings of a packet capture, from `capture:` or from a request during the run. */
@@ -368,6 +315,7 @@ struct gn_topology {
 	gn_dur duration;
 	bool until_informed; /* end when every event has reached every member */
 	bool until_done;     /* end when the schedule is complete */
+	bool until_command;  /* end when the test command exits */
 	bool stays_up;	     /* with until_done: also wait for all programs, unless the user ends the run */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */
@@ -389,6 +337,7 @@ struct gn_topology {
 	const struct gn_matrix *matrix;
 	/* ideal network: probability of losing a whole exchange; not applied to replies */
 	uint32_t call_loss_ppm;
+	const struct gn_names *names;  /* of the nodes, groups and classes; see names.h */
 	const struct gn_group *groups; /* sorted by .first */
 	uint32_t n_groups;
 
@@ -401,11 +350,11 @@ struct gn_topology {
 	const struct gn_route *routes;
 	uint32_t n_routes;
 	uint32_t n_lans;
-	const struct gn_regions *regions; /* see regions/regions.h; NULL without `regions:` */
+	const struct gn_regions *regions; /* see regions.h; NULL without `regions:` */
 	/* NULL with `lan: direct`. Otherwise the routes above are unused and no link is blocked; see
 	 * ethernet.h. */
 	const struct gn_ethernet *ethernet;
-	const struct gn_nets *nets;  /* from `networks:`, or NULL; see networks/networks.h */
+	const struct gn_nets *nets;  /* from `networks:`, or NULL; see networks.h */
 	const char *lan_reason;	     /* why `lan: direct` or `lan: ethernet` was chosen */
 	const char *const *warnings; /* each formatted as "FILE:LINE:COL: message" */
 	uint32_t n_warnings;
@@ -417,9 +366,11 @@ struct gn_topology {
 	uint32_t n_actions;
 	const struct gn_command_plan *commands;
 	uint32_t n_commands;
+	const struct gn_trigger *triggers; /* see trigger.h */
+	uint32_t n_triggers;
 	const struct gn_check *checks; /* see check.h */
 	uint32_t n_checks;
-	const struct gn_client_plan *clients; /* see clients/client.h */
+	const struct gn_client_plan *clients; /* see client.h */
 	uint32_t n_clients;
 	/* time from the start of the run to the end of the entries before any command */
 	gn_dur tail;
@@ -428,6 +379,27 @@ struct gn_topology {
 	const struct gn_capture_plan *capture;	  /* NULL if no packets are captured */
 	const struct gn_placement *placement;	  /* NULL unless the run is distributed */
 };
+
+/* Return the ID of the node named @name, or GN_NONE. */
+uint32_t gn_topology_find(const struct gn_topology *t, const char *name);
+
+static inline bool gn_is_sidecar(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes && t->nodes[node].sidecar_of;
+}
+
+/* Return the node whose network namespace, addresses and host name @node uses. That is @node itself unless it
+ * is a sidecar. A sidecar is planned and built as an unconnected host, whose own namespace stays unused. */
+static inline uint32_t gn_network_owner(const struct gn_topology *t, uint32_t node)
+{
+	return gn_is_sidecar(t, node) ? t->nodes[node].sidecar_of - 1 : node;
+}
+
+/* Return the node at the other end of a port's link. */
+static inline uint32_t gn_peer_of(const struct gn_topology *t, const struct gn_port *port)
+{
+	return t->links[port->link].node[!port->end];
+}
 
 /* Return whether this process builds and runs @node. The coordinator of a distributed run has no nodes. */
 static inline bool gn_is_local(const struct gn_topology *t, uint32_t node)
@@ -481,6 +453,13 @@ static inline bool gn_pair_is_used(const struct gn_matrix *m, uint32_t pair)
 	return c != pair % m->n_classes || m->first[c + 1] - m->first[c] > 1;
 }
 
+struct gn_name;
+
+/* List the indexes of the paths from the hosts @from to the hosts @to in @ret, which may be NULL, and return
+ * their number. Both sets of hosts must consist of whole classes. */
+uint32_t gn_matrix_select(const struct gn_matrix *m, const struct gn_name *from, const struct gn_name *to,
+			  uint32_t *ret);
+
 /* Return the shaping that the file gives to a path of an ideal network. */
 static inline struct gn_shape gn_pair_shape_at(const struct gn_topology *t, uint32_t pair)
 {
@@ -497,37 +476,26 @@ static inline uint32_t gn_node_of(const struct gn_topology *t, uint32_t member)
 static inline uint32_t gn_member_of(const struct gn_topology *t, uint32_t node)
 {
 	const struct gn_gossip *g = &t->gossip;
-	uint32_t low = 0, high = g->n_members;
 
 	if (t->nodes)
 		return t->nodes[node].member;
 	if (!g->members)
 		return node;
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
+	const uint32_t m = GN_BISECT(i, 0, g->n_members, g->members[i] < node);
 
-		if (g->members[middle] < node)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low < g->n_members && g->members[low] == node ? low : GN_NONE;
+	return m < g->n_members && g->members[m] == node ? m : GN_NONE;
 }
 
 /* Return the group (the entry of `nodes:` or `generate:`) that a node belongs to. */
 static inline const struct gn_group *gn_group_of(const struct gn_topology *t, uint32_t node)
 {
-	uint32_t low = 0, high = t->n_groups;
+	return &t->groups[GN_BISECT(i, 1, t->n_groups, t->groups[i].first <= node) - 1];
+}
 
-	while (high - low > 1) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (t->groups[middle].first <= node)
-			low = middle;
-		else
-			high = middle;
-	}
-	return &t->groups[low];
+/* Return the program of the nodes of @g, or NULL. An ideal network has no data by node. */
+static inline const struct gn_program *gn_group_program(const struct gn_topology *t, const struct gn_group *g)
+{
+	return t->nodes && g->count ? t->nodes[g->first].program : NULL;
 }
 
 /* Return the time at which the user program of @node starts, if the topology file delays its start. The
@@ -558,6 +526,10 @@ static inline const char *gn_node_name(const struct gn_topology *t, uint32_t nod
 	snprintf(buf, GN_NODE_NAME_MAX + 1, "%s%u", g->name, gn_number_in_group(g, node));
 	return buf;
 }
+
+/* Placeholder for the gossip protocol in topologies that do not run gossipnet's own gossip process, for
+ * example because the user's programs spread the events. */
+extern const struct gn_protocol gn_programs_protocol;
 
 /* Return when the protocol @p, which may be NULL, uses streams. */
 static inline enum gn_stream_use gn_stream_use_of(const struct gn_protocol *p)
@@ -698,5 +670,26 @@ static inline void gn_mac_of(uint32_t ip, uint8_t mac[6])
  * first switch replaces it with the destination's real MAC address.
  */
 #define GN_LAN_MAC_IP UINT32_C(0xffffffff)
+
+/* The programs that a run may start are numbered: first those of the nodes, and then the upgrades of the
+ * actions. */
+static inline uint32_t gn_program_slots(const struct gn_topology *t)
+{
+	return t->nodes ? t->n_nodes + t->n_actions : 0;
+}
+
+/* Return the program or the upgrade with the number @slot, or NULL. */
+static inline const struct gn_program *gn_program_in_slot(const struct gn_topology *t, uint32_t slot)
+{
+	return slot >= gn_program_slots(t) ? NULL
+	       : slot < t->n_nodes	   ? t->nodes[slot].program
+					   : t->actions[slot - t->n_nodes].upgrade;
+}
+
+/* Return the node that runs the program or the upgrade in @slot. */
+static inline uint32_t gn_node_of_slot(const struct gn_topology *t, uint32_t slot)
+{
+	return slot < t->n_nodes ? slot : t->actions[slot - t->n_nodes].targets[0];
+}
 
 #endif

@@ -26,7 +26,4 @@ const struct gn_port_name *gn_port_name_at(const struct gn_topology *t, size_t i
 /* Return the name of the service on @port of the IP @protocol, or NULL. */
 const char *gn_port_service(const struct gn_topology *t, unsigned protocol, unsigned port);
 
-struct gn_planning;
-int gn_planning_usage(struct gn_planning *p);
-
 #endif

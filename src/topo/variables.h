@@ -29,13 +29,4 @@ void gn_node_variables_expand(const struct gn_topology *t, uint32_t node, const 
 void gn_group_variables(const struct gn_topology *t, uint32_t node,
 			void (*take)(void *context, const char *name, const char *value), void *context);
 
-struct gn_planning;
-struct gn_yaml;
-
-/* Warn about ${NAME}, ${IP} and ${INDEX} in the texts of @y, where only the plain forms are replaced. */
-void gn_planning_warn_of_braces(struct gn_planning *p, const struct gn_yaml *y);
-
-/* The planning step that computes the group variables. It needs the nodes' addresses. */
-int gn_planning_variables(struct gn_planning *p);
-
 #endif

@@ -59,12 +59,10 @@ int gn_observed_run_open(struct gn_observed_run *l, bool wait, struct gn_err *er
 	struct stat st;
 	int r;
 
-	if (!path)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	/* A run.db that is still being created cannot be opened yet. */
 	while ((r = gn_run_open(path, &l->db, err)) < 0 && wait && is_running(l))
 		nanosleep(&(struct timespec){ .tv_nsec = 50 * GN_MSEC }, NULL);
-	l->guest = index && stat(index, &st) == 0 && S_ISDIR(st.st_mode); /* see src/store/guard.c */
+	l->guest = stat(index, &st) == 0 && S_ISDIR(st.st_mode); /* see src/store/store.c */
 	return r;
 }
 

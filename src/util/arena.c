@@ -13,22 +13,21 @@ struct gn_arena_chunk {
 	size_t bytes; /* size including this header */
 };
 
-/* Allocate a zeroed chunk; NULL if out of memory. Page faults dominate the cost of a tree with millions of
+/* Allocate a zeroed chunk. Page faults dominate the cost of a tree with millions of
  * nodes, so the largest chunks ask for huge pages. */
 static struct gn_arena_chunk *new_chunk(size_t bytes)
 {
 	struct gn_arena_chunk *c;
 
 	if (bytes < CHUNK_MAX) {
-		c = calloc(1, bytes);
+		c = gn_alloc(1, bytes);
 	} else {
 		c = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-		c = c == MAP_FAILED ? NULL : c;
-		if (c)
-			madvise(c, bytes, MADV_HUGEPAGE);
+		if (c == MAP_FAILED)
+			gn_out_of_memory();
+		madvise(c, bytes, MADV_HUGEPAGE);
 	}
-	if (c)
-		c->bytes = bytes;
+	c->bytes = bytes;
 	return c;
 }
 
@@ -48,14 +47,12 @@ static void free_chunks(struct gn_arena_chunk *c)
 void *gn_arena_alloc(struct gn_arena *a, size_t size)
 {
 	if (size > SIZE_MAX / 2)
-		return NULL;
+		gn_out_of_memory();
 	size = (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
 	if (size > a->left || !a->chunks) {
 		const size_t usual = a->chunks ? GN_MIN(2 * a->chunks->bytes, (size_t)CHUNK_MAX) : CHUNK_MIN;
 		struct gn_arena_chunk *c = new_chunk(GN_MAX(size + sizeof(*c), usual));
 
-		if (!c)
-			return NULL;
 		c->older = a->chunks;
 		a->chunks = c;
 		a->next = (char *)(c + 1);
@@ -72,7 +69,7 @@ char *gn_arena_copy(struct gn_arena *a, const char *s, size_t n)
 {
 	char *p = gn_arena_alloc(a, n + 1);
 
-	if (p && n)
+	if (n)
 		memcpy(p, s, n);
 	return p;
 }
@@ -85,11 +82,11 @@ char *gn_arena_format(struct gn_arena *a, const char *fmt, ...)
 	va_start(ap, fmt);
 	va_copy(again, ap);
 	int n = vsnprintf(small, sizeof(small), fmt, ap);
-	char *p = n < 0 ? NULL : gn_arena_alloc(a, (size_t)n + 1);
+	char *p = gn_arena_alloc(a, n < 0 ? SIZE_MAX : (size_t)n + 1);
 
-	if (p && (size_t)n < sizeof(small))
+	if ((size_t)n < sizeof(small))
 		memcpy(p, small, (size_t)n);
-	else if (p)
+	else
 		vsnprintf(p, (size_t)n + 1, fmt, again);
 	va_end(again);
 	va_end(ap);

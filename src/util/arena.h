@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Arena allocator: many small allocations, such as the nodes of a parse tree, that are all freed together. */
+/* Arena allocator: many small allocations, such as the nodes of a parse tree, that are all freed together.
+ * As in util/alloc.h, they cannot fail. */
 #ifndef GN_UTIL_ARENA_H
 #define GN_UTIL_ARENA_H
 
@@ -11,14 +12,13 @@ struct gn_arena {
 	size_t left;
 };
 
-/* Return @size zeroed bytes, aligned for any type, or NULL if out of memory. A zeroed arena is ready for
- * use. */
+/* Return @size zeroed bytes, aligned for any type. A zeroed arena is ready for use. */
 void *gn_arena_alloc(struct gn_arena *a, size_t size);
 
-/* Return a NUL-terminated copy of the first @n bytes of @s, or NULL if out of memory. */
+/* Return a NUL-terminated copy of the first @n bytes of @s. */
 char *gn_arena_copy(struct gn_arena *a, const char *s, size_t n);
 
-/* Format a string like sprintf() into arena memory. Return: the string, or NULL if out of memory. */
+/* Format a string like sprintf() into arena memory. */
 char *gn_arena_format(struct gn_arena *a, const char *fmt, ...) GN_PRINTF(2, 3);
 
 /* Discard all allocations, but keep the newest chunk of memory for reuse. */

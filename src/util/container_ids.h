@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The user and group IDs of containers. All containers of one user share a mapping, so that they can share
+ * The user and group IDs of containers. All containers of one run share a mapping, so that they can share
  * unpacked layers and volumes. Root in a container is never root on the machine.
  */
 #ifndef GN_UTIL_CONTAINER_IDS_H
 #define GN_UTIL_CONTAINER_IDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -13,10 +14,36 @@
 
 #define GN_CONTAINER_IDS UINT32_C(65535) /* the largest number of IDs besides root */
 
-/* The ID 0 in a container is @root on the machine, and each ID i from 1 to @count is @first + i - 1. */
+enum { GN_MOVED_IDS_MAX = 64 }; /* a map must fit into one page */
+
+/* The slot 0 is the ID @root of the machine, and each slot i from 1 to @count is @first + i - 1. In a
+ * container, a slot has its own number as its ID, unless @moved, which is sorted by slot, assigns another. */
 struct gn_id_range {
 	uint32_t root, first, count;
+	uint32_t n_moved;
+	struct gn_moved_id {
+		uint32_t id, slot;
+	} moved[GN_MOVED_IDS_MAX];
 };
+
+#define GN_NO_ID UINT32_MAX
+
+/* Return the ID on the machine of the containers' @id, or GN_NO_ID. */
+uint32_t gn_id_on_machine(const struct gn_id_range *range, uint32_t id);
+
+/* Return the containers' ID for @slot. */
+uint32_t gn_id_in_slot(const struct gn_id_range *range, uint32_t slot);
+
+/* Return the slot that @id has or would borrow, apart from any moves; or GN_NO_ID if the range is too small.
+ */
+uint32_t gn_id_usual_slot(const struct gn_id_range *range, uint32_t id);
+
+/* If containers lack @id, let it borrow a slot. Return: whether they have the ID now. */
+bool gn_id_add(struct gn_id_range *range, uint32_t id);
+
+/* Let the machine's ID @range->root keep its number in containers, and give its usual slot to their root.
+ * @range must have no moved ID yet. Return: false if the range is too small. */
+bool gn_id_keep_own(struct gn_id_range *range);
 
 /*
  * If an ordinary user starts the run, root is that user, and the other IDs come from /etc/subuid and
@@ -48,5 +75,14 @@ int gn_container_namespace_new(const struct gn_container_ids *ids, struct gn_err
 int gn_run_as_container_root(const struct gn_container_ids *ids,
 			     int (*function)(const void *context, struct gn_err *err), const void *context,
 			     struct gn_err *err);
+
+/* Give the new user namespace of the process @pid the IDs @ids, numbered from 0 as in a container, or with
+ * their present numbers if @keep_numbers is set. A caller without the privilege uses newuidmap(1). */
+int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool keep_numbers,
+			  struct gn_err *err);
+
+/* Create a user namespace whose maps @map writes for the process @pid. Return: its descriptor, or -Exxx. */
+int gn_user_namespace_new(int (*map)(pid_t pid, const void *context, struct gn_err *err), const void *context,
+			  struct gn_err *err);
 
 #endif

@@ -5,7 +5,7 @@
  * That code tests the capability that it needs, not the user ID or the kind of kernel.
  *
  * Network features such as netem and eBPF are not stored here. A probe costs a namespace and may load a
- * kernel module, so only the features that the topology uses are probed (live/environment.h).
+ * kernel module, so only the features that the topology uses are probed (live/environment/environment.h).
  */
 #ifndef GN_UTIL_ENVIRONMENT_H
 #define GN_UTIL_ENVIRONMENT_H

@@ -58,9 +58,7 @@ static enum MHD_Result on_access(void *context, struct MHD_Connection *c, const 
 	struct gn_http_request *r = *state;
 
 	if (!r) {
-		r = *state = calloc(1, sizeof(*r));
-		if (!r)
-			return MHD_NO;
+		r = *state = gn_alloc(1, sizeof(*r));
 		r->method = method;
 		r->path = path;
 		r->connection = c;

@@ -127,3 +127,12 @@ const char *gn_mac_text(const uint8_t mac[6], char buf[GN_MAC_TEXT])
 		 mac[5]);
 	return buf;
 }
+
+uint64_t gn_ip_sum(uint64_t sum, const void *data, size_t size)
+{
+	const uint8_t *p = data;
+
+	for (size_t i = 0; i < size; i += 2)
+		sum += (uint32_t)p[i] << 8 | (i + 1 < size ? p[i + 1] : 0);
+	return sum;
+}

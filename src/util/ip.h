@@ -70,4 +70,15 @@ struct gn_ip gn_ip_add(const struct gn_ip *ip, uint32_t n);
 bool gn_mac_parse(const char *text, uint8_t ret[6]);
 const char *gn_mac_text(const uint8_t mac[6], char buf[GN_MAC_TEXT]);
 
+/* Add @size bytes to the sum of an Internet checksum (RFC 1071). Only the last part may have an odd size. */
+uint64_t gn_ip_sum(uint64_t sum, const void *data, size_t size);
+
+/* Reduce @sum to 16 bits in ones' complement arithmetic. The checksum is the complement of the result. */
+static inline uint16_t gn_ip_fold(uint64_t sum)
+{
+	while (sum >> 16)
+		sum = (sum & 0xffff) + (sum >> 16);
+	return (uint16_t)sum;
+}
+
 #endif

@@ -29,24 +29,17 @@ struct gn_pattern {
 	size_t wanted;			       /* offset of the number in the wanted name */
 };
 
-/* Replace each @placeholder, which may be NULL, with its expansion. Return: a string to free(), or NULL
- * if out of memory. */
+/* Replace each @placeholder, which may be NULL, with its expansion. Return: a string to free(). */
 static char *expand(const char *text, const struct placeholder *placeholder)
 {
-	char *all = gn_strdup("");
-	const char *place;
+	struct gn_string s;
+	FILE *f = gn_string_begin(&s);
 
-	while (all && placeholder && (place = strstr(text, placeholder->text))) {
-		char *more = gn_format("%s%.*s%s", all, (int)(place - text), text, placeholder->expansion);
-
-		free(all);
-		all = more;
-		text = place + strlen(placeholder->text);
-	}
-	char *whole = all ? gn_format("%s%s", all, text) : NULL;
-
-	free(all);
-	return whole;
+	for (const char *place; placeholder && (place = strstr(text, placeholder->text));
+	     text = place + strlen(placeholder->text))
+		fprintf(f, "%.*s%s", (int)(place - text), text, placeholder->expansion);
+	fputs(text, f);
+	return gn_string_finish(&s);
 }
 
 /* The error offset is omitted because it refers to the expanded pattern, which the user never sees. */
@@ -113,21 +106,18 @@ int gn_pattern_new(const char *text, struct gn_pattern **ret, struct gn_err *err
 
 	if (named && numbered)
 		return gn_fail(err, -EINVAL, "it contains both $EVENT and $NUMBER; use only one of them");
-	struct gn_pattern *p = calloc(1, sizeof(*p));
+	struct gn_pattern *p = gn_alloc(1, sizeof(*p));
 	int code = PCRE2_ERROR_NOMEMORY;
 
-	if (p)
-		p->code = compile_expanded(text, placeholder, &code);
-	if (!p || !p->code) {
+	p->code = compile_expanded(text, placeholder, &code);
+	if (!p->code) {
 		gn_pattern_free(p);
 		return compile_error(code, err);
 	}
 	p->match_data = pcre2_match_data_create_from_pattern(p->code, NULL);
 	p->limits = pcre2_match_context_create(NULL);
-	if (!p->match_data || !p->limits) {
-		gn_pattern_free(p);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	if (!p->match_data || !p->limits)
+		gn_out_of_memory();
 	pcre2_set_callout(p->limits, on_callout, p);
 	p->placeholder = placeholder;
 	*ret = p;

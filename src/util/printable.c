@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/utf8.h"
 
 size_t gn_printable_length(const char *text)
@@ -46,10 +47,8 @@ bool gn_join_lines(char *text)
 
 char *gn_escape(const char *text, const char *also)
 {
-	char *escaped = malloc(strlen(text) * strlen("\\x00") + 1), *to = escaped;
+	char *escaped = gn_alloc(1, strlen(text) * strlen("\\x00") + 1), *to = escaped;
 
-	if (!escaped)
-		return NULL;
 	for (*to = '\0'; *text;) {
 		uint32_t c = (unsigned char)*text;
 		const size_t n = gn_utf8_read((const unsigned char *)text, 4, &c);

@@ -2,6 +2,8 @@
 #include "util/privileges.h"
 
 #include <grp.h>
+#include <limits.h>
+#include <pwd.h>
 #include <linux/capability.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -13,14 +15,20 @@
 #include "util/log.h"
 #include "util/spawn.h"
 
-int gn_clear_bounding_set(struct gn_err *err)
+int gn_limit_bounding_set(uint64_t kept, struct gn_err *err)
 {
-	for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++) {
-		if (prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0 && errno != EPERM)
+	for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
+		if (!(kept >> cap & 1) && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
 			return gn_fail(err, -errno, "cannot drop capability %lu from the bounding set: %m",
 				       cap);
-	}
 	return 0;
+}
+
+int gn_clear_bounding_set(struct gn_err *err)
+{
+	const int r = gn_limit_bounding_set(0, err);
+
+	return r == -EPERM ? 0 : r;
 }
 
 /*
@@ -33,60 +41,77 @@ static bool is_harmless_failure(int code)
 	return code == EINVAL || (code == EPERM && geteuid() != 0);
 }
 
-int gn_switch_to_node_user(uint32_t member, struct gn_err *err)
+static bool may_keep_id(const struct gn_user *u, int code)
 {
-	uid_t id = GN_NODE_UID + member;
+	return !u->is_required && (code == EINVAL || (u->uid >= GN_NODE_UID && is_harmless_failure(code)));
+}
 
+int gn_switch_user(const struct gn_user *u, struct gn_err *err)
+{
 	/* A user namespace may deny setgroups() to its root with EPERM. If the capability itself is
 	 * missing, the next call fails. */
-	if (setgroups(0, NULL) < 0 && errno != EPERM)
+	if (setgroups(u->n_groups, u->groups) < 0 && (errno != EPERM || u->n_groups))
 		return gn_fail(err, -errno, "cannot drop the supplementary groups: %m");
-	if (setresgid(id, id, id) < 0 && !is_harmless_failure(errno))
-		return gn_fail(err, -errno, "cannot switch to group %u (requires CAP_SETGID): %m", id);
-	if (setresuid(id, id, id) < 0 && !is_harmless_failure(errno))
-		return gn_fail(err, -errno, "cannot switch to user %u (requires CAP_SETUID): %m", id);
+	if (setresgid(u->gid, u->gid, u->gid) < 0 && !may_keep_id(u, errno))
+		return gn_fail(err, -errno, "cannot switch to group %u (requires CAP_SETGID): %m", u->gid);
+	if (setresuid(u->uid, u->uid, u->uid) < 0 && !may_keep_id(u, errno))
+		return gn_fail(err, -errno, "cannot switch to user %u (requires CAP_SETUID): %m", u->uid);
 	return 0;
 }
 
-static int set_permitted(uint64_t kept, struct gn_err *err)
+#define CAP_HEADER (&(struct __user_cap_header_struct){ .version = _LINUX_CAPABILITY_VERSION_3 })
+
+uint64_t gn_capabilities_held(void)
 {
-	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { { 0, 0, 0 }, { 0, 0, 0 } };
+
+	syscall(SYS_capget, CAP_HEADER, sets);
+	return (uint64_t)sets[1].permitted << 32 | sets[0].permitted;
+}
+
+/* The kernel removes from the ambient set what is no longer inheritable. Return: 0 or -errno. */
+static int set_capabilities(uint64_t permitted, uint64_t effective, uint64_t ambient)
+{
 	const struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {
-		{ .permitted = (uint32_t)kept }, { .permitted = (uint32_t)(kept >> 32) }
+		{ (uint32_t)effective, (uint32_t)permitted, (uint32_t)ambient },
+		{ (uint32_t)(effective >> 32), (uint32_t)(permitted >> 32), (uint32_t)(ambient >> 32) },
 	};
 
-	/* EINVAL: kernels before 4.3 have no ambient set. */
-	if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0 && errno != EINVAL)
-		return gn_fail(err, -errno, "cannot clear the ambient capabilities: %m");
-	if (syscall(SYS_capset, &header, sets) < 0)
-		return gn_fail(err, -errno, "cannot drop capabilities: %m");
+	if (syscall(SYS_capset, CAP_HEADER, sets) < 0)
+		return -errno;
+	for (unsigned long cap = 0; cap < 64; cap++)
+		if (ambient >> cap & 1 && prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, cap, 0, 0) < 0)
+			return -errno;
 	return 0;
 }
 
-int gn_capabilities_drop(struct gn_err *err)
+int gn_confine_process(const struct gn_confinement *c, struct gn_err *err)
 {
-	return set_permitted(0, err);
-}
+	const uint64_t kept = c->capabilities;
 
-/* The kernel honors CAP_WAKE_ALARM only in the initial user namespace. */
-int gn_capabilities_drop_but_token(struct gn_err *err)
-{
-	return set_permitted(UINT64_C(1) << CAP_WAKE_ALARM, err);
+	if (c->user && kept && prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) < 0)
+		return gn_fail(err, -errno, "cannot keep capabilities across a change of the user: %m");
+	int r = c->user ? gn_switch_user(c->user, err) : 0;
+
+	if (r)
+		return r;
+	r = set_capabilities(kept, c->capability_use == GN_CAPS_PERMITTED ? 0 : kept,
+			     c->capability_use == GN_CAPS_AMBIENT ? kept : 0);
+	if (r)
+		return gn_fail(err, r, "cannot drop capabilities: %m");
+	if (!c->may_regain && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+		return gn_fail(err, -errno, "cannot set no_new_privs on the process: %m");
+	if (prctl(PR_SET_DUMPABLE, c->is_dumpable, 0, 0, 0) < 0)
+		return gn_fail(err, -errno, "cannot make the process non-dumpable: %m");
+	return c->parent ? gn_die_with_parent(c->parent, err) : 0;
 }
 
 int gn_capabilities_keep_across_exec(struct gn_err *err)
 {
-	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { { 0, 0, 0 }, { 0, 0, 0 } };
-	long r = syscall(SYS_capget, &header, sets);
+	const uint64_t all = gn_capabilities_held();
+	const int r = set_capabilities(all, all, all);
 
-	for (size_t i = 0; i < GN_ARRAY_LEN(sets); i++)
-		sets[i].inheritable = sets[i].permitted;
-	if (!r)
-		r = syscall(SYS_capset, &header, sets);
-	for (unsigned long cap = 0; !r && prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
-		r = prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, cap, 0, 0);
-	return r ? gn_fail(err, -errno, "cannot pass the capabilities on to the command: %m") : 0;
+	return r ? gn_fail(err, r, "cannot pass the capabilities on to the command: %m") : 0;
 }
 
 void gn_set_effective_user(uid_t uid, gid_t gid)
@@ -140,17 +165,44 @@ static int limit_resources(unsigned descriptors, struct gn_err *err)
 
 int gn_privileges_drop(uint32_t member, unsigned descriptors, int parent_pid, struct gn_err *err)
 {
-	int r = limit_resources(descriptors, err);
+	const struct gn_confinement c = { .user = GN_NODE_USER(member), .parent = parent_pid };
+	const int r = limit_resources(descriptors, err);
 
-	if (!r)
-		r = gn_switch_to_node_user(member, err);
-	if (!r)
-		r = gn_capabilities_drop(err);
-	if (r)
-		return r;
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
-		return gn_fail(err, -errno, "cannot set no_new_privs on the process: %m");
-	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
-		return gn_fail(err, -errno, "cannot make the process non-dumpable: %m");
-	return gn_die_with_parent(parent_pid, err);
+	return r ? r : gn_confine_process(&c, err);
+}
+
+/* Restore the environment variables of the user's desktop session, which sudo has removed. */
+static void restore_session_environment(const struct passwd *p)
+{
+	GN_CLEANUP(gn_free_p) char *run = gn_format("/run/user/%u", p->pw_uid);
+	GN_CLEANUP(gn_free_p) char *bus = gn_format("unix:path=/run/user/%u/bus", p->pw_uid);
+
+	setenv("HOME", p->pw_dir, 1);
+	setenv("USER", p->pw_name, 1);
+	setenv("LOGNAME", p->pw_name, 1);
+	setenv("XDG_RUNTIME_DIR", run, 1);
+	setenv("DBUS_SESSION_BUS_ADDRESS", bus, 0);
+}
+
+uid_t gn_sudo_uid(void)
+{
+	const char *text = geteuid() ? NULL : getenv("SUDO_UID");
+
+	return text ? (uid_t)strtoul(text, NULL, 10) : 0;
+}
+
+int gn_switch_to_sudo_user(struct gn_err *err)
+{
+	if (!gn_sudo_uid())
+		return 0;
+	const struct passwd *p = getpwuid(gn_sudo_uid());
+	GN_CLEANUP(gn_free_p) gid_t *groups = gn_alloc(NGROUPS_MAX, sizeof(*groups));
+	int n = NGROUPS_MAX;
+
+	if (!p || getgrouplist(p->pw_name, p->pw_gid, groups, &n) < 0)
+		return gn_fail(err, -ENOENT, "SUDO_UID names the unknown user %u; unset it to stay root",
+			       gn_sudo_uid());
+	restore_session_environment(p);
+	return gn_switch_user(
+		&(struct gn_user){ p->pw_uid, p->pw_gid, groups, (size_t)n, .is_required = true }, err);
 }

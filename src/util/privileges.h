@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Dropping privileges in a node process before it uses the network, and temporarily switching the
- * effective user. */
+/* The one place where a process gives up its user ID and its capabilities, for good or for a while. */
 #ifndef GN_UTIL_PRIVILEGES_H
 #define GN_UTIL_PRIVILEGES_H
 
@@ -17,34 +16,63 @@
  */
 #define GN_NODE_UID UINT32_C(0x70000000)
 
-/* Clear the capability bounding set, so that no set-user-ID program can restore capabilities. The process
- * keeps its current capabilities. */
+struct gn_user {
+	uid_t uid;
+	gid_t gid;
+	const gid_t *groups; /* the supplementary groups */
+	size_t n_groups;
+	/* Fail if the user namespace does not map the IDs. Otherwise, the process then keeps its own. */
+	bool is_required;
+};
+
+#define GN_NODE_USER(number) \
+	(&(struct gn_user){ .uid = GN_NODE_UID + (number), .gid = GN_NODE_UID + (number) })
+
+/* What a process keeps in gn_confine_process(). With all fields zero, it keeps nothing but its IDs. */
+struct gn_confinement {
+	const struct gn_user *user; /* NULL: the IDs stay */
+	uint64_t capabilities;	    /* bit n is capability n */
+	/* The kept capabilities are only permitted; also effective; or also survive exec for any user. */
+	enum { GN_CAPS_PERMITTED, GN_CAPS_EFFECTIVE, GN_CAPS_AMBIENT } capability_use;
+	bool may_regain;  /* omit no_new_privs, so that set-user-ID programs work */
+	bool is_dumpable; /* processes with the same IDs and capabilities may inspect the process */
+	pid_t parent;	  /* unless 0, the process dies with this parent, even after a change of its user */
+};
+
+/* Drop all privileges that @c does not keep, permanently. The function fails closed: any step that the kernel
+ * refuses is an error, after which the caller must exit without doing its work. */
+int gn_confine_process(const struct gn_confinement *c, struct gn_err *err);
+
+/* Switch permanently to the user @u. The process keeps its capabilities only if @u is root. An ordinary user
+ * cannot take an ID from GN_NODE_USER(), which is no error. */
+int gn_switch_user(const struct gn_user *u, struct gn_err *err);
+
+/* Return the user who has started this process as root with sudo, or 0. */
+uid_t gn_sudo_uid(void);
+
+/* Switch permanently to that user, if there is one, with the user's groups and variables such as HOME.
+ * Set-user-ID programs keep working. */
+int gn_switch_to_sudo_user(struct gn_err *err);
+
+/* Return the permitted capabilities of the calling process. */
+uint64_t gn_capabilities_held(void);
+
+/* Reduce the capability bounding set to @kept. Return: 0 or -Exxx, which is -EPERM without CAP_SETPCAP. */
+int gn_limit_bounding_set(uint64_t kept, struct gn_err *err);
+
+/* Clear the bounding set if the process may. Otherwise no_new_privs alone keeps exec from using the set. This
+ * step is separate because it is slow, so that a parent takes it once for all of its children. */
 int gn_clear_bounding_set(struct gn_err *err);
 
 /**
- * gn_privileges_drop() - drop all privileges of a node process permanently.
- * @member: the node's member number. If permitted, the process switches to the user and group ID
- * GN_NODE_UID + @member.
+ * gn_privileges_drop() - confine a process of gossipnet that parses what the nodes send.
+ * @member: selects the user, GN_NODE_USER(@member).
  * @descriptors: the new RLIMIT_NOFILE.
  * @parent_pid: the PID of the parent; the process is killed when the parent exits.
  *
- * Call gn_clear_bounding_set() first. The process loses all capabilities and cannot regain them
- * (no_new_privs). It can no longer fork, dump core or be traced. Lacking a privilege in the first place is
- * not an error.
+ * Call gn_clear_bounding_set() first. The process keeps no privilege, and can no longer fork or dump core.
  */
 int gn_privileges_drop(uint32_t member, unsigned descriptors, int parent_pid, struct gn_err *err);
-
-/* Switch permanently to the unprivileged user and group ID GN_NODE_UID + @member. */
-int gn_switch_to_node_user(uint32_t member, struct gn_err *err);
-
-/* Drop all capabilities of the calling process. */
-int gn_capabilities_drop(struct gn_err *err);
-
-/*
- * In a user namespace, drop all capabilities except one that has no effect there and is lost on exec. The
- * programs that the caller starts then cannot trace it, although it is dumpable and has their user ID.
- */
-int gn_capabilities_drop_but_token(struct gn_err *err);
 
 /* Make the full set of capabilities of the calling process ambient, so that it survives exec for any user. */
 int gn_capabilities_keep_across_exec(struct gn_err *err);

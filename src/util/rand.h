@@ -29,6 +29,8 @@ enum gn_rand_stream {
 	GN_RAND_CLASS = 12,    /* division of a group into classes; one per entry of `nodes:` */
 	GN_RAND_HUNT = 20,     /* the faults of a hunt; one per run */
 	GN_RAND_MUTATION = 21, /* the search for a worst case; one per run */
+	GN_RAND_WORKLOAD = 22, /* the operation and key of a client's request; one per request */
+	GN_RAND_DISK = 23,     /* the errors of a disk, and the damage to its files */
 };
 
 /* Initialize the generator for (@seed, @stream, @index). Different triples give unrelated sequences. */

@@ -14,10 +14,10 @@ static void chown_to_directory_owner(int fd, const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	GN_CLEANUP(gn_free_p)
-	char *directory = slash ? strndup(path, (size_t)(slash - path) + 1) : gn_strdup(".");
+	char *directory = slash ? gn_strndup(path, (size_t)(slash - path) + 1) : gn_strdup(".");
 	struct stat st;
 
-	if (geteuid() || !directory || stat(directory, &st) || !st.st_uid)
+	if (geteuid() || stat(directory, &st) || !st.st_uid)
 		return;
 	if (fchown(fd, st.st_uid, st.st_gid) < 0)
 		return; /* the file system may not support ownership */
@@ -29,8 +29,6 @@ static int open_temporary(const char *path, struct gn_save *s)
 	for (int i = 0; i < MAX_ATTEMPTS; i++) {
 		GN_CLEANUP(gn_free_p) char *part = gn_format("%s.%ld-%d.tmp", path, (long)getpid(), i);
 
-		if (!part)
-			return -ENOMEM;
 		s->fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 		if (s->fd < 0 && errno != EEXIST)
 			return -errno;
@@ -140,7 +138,7 @@ int gn_save(const char *path, int (*write)(const void *context, FILE *f, struct 
 void gn_save_remove_temporaries(const char *directory, pid_t pid)
 {
 	GN_CLEANUP(gn_free_p) char *pattern = gn_format("*.%ld-*.tmp", (long)pid);
-	DIR *d = pattern ? opendir(directory) : NULL;
+	DIR *d = opendir(directory);
 
 	if (!d)
 		return;
@@ -164,4 +162,12 @@ int gn_write_all(int fd, const void *bytes, size_t n)
 		n -= (size_t)GN_MAX(w, 0);
 	}
 	return 0;
+}
+
+int gn_save_bytes(const char *path, const void *bytes, size_t n)
+{
+	struct gn_save s;
+	const int r = gn_save_begin(path, &s);
+
+	return r ? r : gn_save_end(&s, gn_write_all(s.fd, bytes, n));
 }

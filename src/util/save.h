@@ -44,6 +44,9 @@ int gn_save_begin(const char *path, struct gn_save *ret);
  */
 int gn_save_end(struct gn_save *s, int r);
 
+/* Atomically replace the file @path with @n @bytes. Return: 0 or -errno. */
+int gn_save_bytes(const char *path, const void *bytes, size_t n);
+
 /*
  * Open or create @path for writing in place rather than atomically, so that users can read the file while
  * it grows. The file is not truncated; the caller does that with ftruncate(). Return: a file descriptor or

@@ -7,19 +7,26 @@
 
 #include "util/util.h"
 
-int gn_signals_open(struct gn_signals *s, struct gn_err *err)
+sigset_t gn_interrupt_signals(void)
 {
 	static const int terminating[] = { SIGINT, SIGTERM, SIGHUP };
 	sigset_t set;
 
 	sigemptyset(&set);
-	sigaddset(&set, SIGCHLD);
 	for (size_t i = 0; i < GN_ARRAY_LEN(terminating); i++) {
 		struct sigaction now;
 
 		if (sigaction(terminating[i], NULL, &now) == 0 && now.sa_handler != SIG_IGN)
 			sigaddset(&set, terminating[i]);
 	}
+	return set;
+}
+
+int gn_signals_open(struct gn_signals *s, struct gn_err *err)
+{
+	sigset_t set = gn_interrupt_signals();
+
+	sigaddset(&set, SIGCHLD);
 	s->first = GN_NEVER;
 	sigprocmask(SIG_BLOCK, &set, &s->old_mask);
 	s->fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -46,6 +53,8 @@ enum gn_signals_request gn_signals_read(struct gn_signals *s)
 		if (s->first == GN_NEVER)
 			s->first = now;
 		s->last = now;
+		s->number = (int)info.ssi_signo;
+		s->is_from_terminal = info.ssi_code == SI_KERNEL && s->number == SIGINT;
 		answer = now - s->first > GN_SEC ? GN_SIGNALS_FORCE : GN_SIGNALS_INTERRUPT;
 	}
 	return answer;

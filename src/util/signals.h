@@ -12,9 +12,11 @@
 struct gn_signals {
 	int fd;
 	sigset_t old_mask;
-	gn_time first; /* time of the first interrupt; GN_NEVER: none yet */
-	gn_time last;  /* time of the latest interrupt */
-	bool child;    /* SIGCHLD was received; the caller clears this flag */
+	gn_time first;	       /* time of the first interrupt; GN_NEVER: none yet */
+	gn_time last;	       /* time of the latest interrupt */
+	int number;	       /* of the latest interrupt */
+	bool is_from_terminal; /* it has reached the whole foreground process group */
+	bool child;	       /* SIGCHLD was received; the caller clears this flag */
 };
 
 /* Initializer for struct gn_signals that makes gn_signals_close() safe even if gn_signals_open() was never
@@ -24,8 +26,11 @@ struct gn_signals {
 		.fd = -1, .first = GN_NEVER \
 	}
 
-/* Block SIGINT, SIGTERM, SIGHUP and SIGCHLD, and make them readable from the signalfd @s->fd. If the
- * process inherited SIGINT, SIGTERM or SIGHUP as ignored (from nohup or `&`), that signal stays ignored. */
+/* Return SIGINT, SIGTERM and SIGHUP, except those that the process inherited as ignored (from nohup or `&`).
+ */
+sigset_t gn_interrupt_signals(void);
+
+/* Block gn_interrupt_signals() and SIGCHLD, and make them readable from the signalfd @s->fd. */
 int gn_signals_open(struct gn_signals *s, struct gn_err *err);
 
 enum gn_signals_request { GN_SIGNALS_NO_REQUEST, GN_SIGNALS_INTERRUPT, GN_SIGNALS_FORCE };

@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "util/compat.h"
@@ -25,9 +26,7 @@ int gn_hide_from_children(void *address, size_t size)
 {
 	if (madvise(address, size, MADV_DONTFORK) < 0)
 		return -errno;
-	if (gn_grow(&hidden, n_hidden, &cap_hidden, sizeof(*hidden)))
-		return -ENOMEM;
-	hidden[n_hidden++] = (struct hidden_range){ address, size };
+	*GN_APPEND(hidden, n_hidden, cap_hidden) = (struct hidden_range){ address, size };
 	return 0;
 }
 
@@ -49,10 +48,10 @@ static void close_fd_range(unsigned first, unsigned last)
 		close((int)fd);
 }
 
-void gn_close_all_but(struct gn_fd_list keep)
+static void close_others(struct gn_fd_list keep, int extra)
 {
 	for (int first = 0;;) {
-		int next = INT_MAX;
+		int next = extra >= first ? extra : INT_MAX;
 
 		for (size_t i = 0; i < keep.n; i++)
 			if (keep.fds[i] >= first)
@@ -63,6 +62,11 @@ void gn_close_all_but(struct gn_fd_list keep)
 			return;
 		first = next + 1;
 	}
+}
+
+void gn_close_all_but(struct gn_fd_list keep)
+{
+	close_others(keep, -1);
 }
 
 int gn_die_with_parent(pid_t parent, struct gn_err *err)
@@ -121,21 +125,29 @@ static void prepare_child(const struct gn_spawn_options *o, pid_t parent, int pa
 	if (o->stdio && !redirect_stdio(o->stdio))
 		_exit(EXIT_SETUP_FAILED);
 	if (o->keep.n)
-		gn_close_all_but(o->keep);
+		close_others(o->keep, o->ret_socket ? *o->ret_socket : -1);
 }
 
 static pid_t spawn(const struct gn_spawn_options *o, struct gn_err *err)
 {
 	const pid_t parent = o->clone_flags & CLONE_PARENT ? getppid() : getpid();
 	int parent_pidfd = o->death_signal && (o->clone_flags & CLONE_NEWPID) ? pidfd_open(parent, 0) : -1;
+	int ends[2] = { -1, -1 };
+	const bool is_connected =
+		!o->ret_socket || !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
 	sigset_t all, before;
 
 	sigfillset(&all);
 	if (o->block_signals)
 		sigprocmask(SIG_SETMASK, &all, &before);
-	const pid_t pid =
-		o->clone_flags ? (pid_t)syscall(SYS_clone, o->clone_flags | SIGCHLD, 0L, 0L, 0L, 0L) : fork();
+	const pid_t pid = !is_connected ? -1
+			  : o->clone_flags
+				  ? (pid_t)syscall(SYS_clone, o->clone_flags | SIGCHLD, 0L, 0L, 0L, 0L)
+				  : fork();
 
+	gn_close_p(&ends[pid != 0]);
+	if (o->ret_socket)
+		*o->ret_socket = ends[pid == 0];
 	if (pid == 0) {
 		prepare_child(o, parent, parent_pidfd);
 		return 0;
@@ -149,6 +161,8 @@ static pid_t spawn(const struct gn_spawn_options *o, struct gn_err *err)
 	if (!failed)
 		return pid;
 	gn_kill_and_reap(pid);
+	if (o->ret_socket)
+		close(gn_steal_fd(o->ret_socket));
 	return gn_fail(err, -code, "cannot start %s: %s%s", o->name, strerror(code),
 		       code == EAGAIN ? "; raise the process limit (ulimit -u, kernel.pid_max)" : "");
 }
@@ -266,31 +280,53 @@ int gn_fail_wait_status(int status, struct gn_err *err)
 	return gn_fail(err, -EIO, "the process exited with status %d", WEXITSTATUS(status));
 }
 
+/* The reply is in shared memory, so it arrives even if the child closes its descriptors or may not write. */
+int gn_call_in_child(struct gn_child_call *c, struct gn_err *err)
+{
+	struct reply {
+		bool has_returned;
+		int code;
+		struct gn_err err;
+		char result[];
+	} *reply = mmap(NULL, sizeof(*reply) + c->size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+			-1, 0);
+
+	if (reply == MAP_FAILED)
+		return gn_fail(err, -errno, "cannot start %s: %m", c->spawn.name);
+	int r = gn_spawn(&c->spawn, err);
+
+	if (r == 0) {
+		struct gn_err why = { "" };
+
+		reply->code = c->function(c->context, &why);
+		reply->err = why;
+		if (c->result)
+			memcpy(reply->result, c->result, c->size);
+		reply->has_returned = true;
+		_exit(EXIT_SUCCESS);
+	}
+	GN_CLEANUP(gn_close_p) int pidfd = r > 0 && c->poll ? pidfd_open(r, 0) : -1;
+
+	while (pidfd >= 0 && poll(&(struct pollfd){ .fd = pidfd, .events = POLLIN }, 1, 100) <= 0)
+		c->poll(c->poll_context, r);
+	c->status = r > 0 ? gn_reap(r) : 0;
+	c->has_died = r > 0 && !reply->has_returned;
+	if (c->has_died)
+		r = gn_fail_wait_status(c->status, err);
+	else if (r > 0 && (r = reply->code) && (r < 0 || *reply->err.text))
+		gn_fail(err, r, "%.*s", (int)sizeof(reply->err.text) - 1, reply->err.text);
+	if (reply->has_returned && c->result)
+		memcpy(c->result, reply->result, c->size);
+	munmap(reply, sizeof(*reply) + c->size);
+	return r;
+}
+
 int gn_run_in_child(int (*function)(const void *context, struct gn_err *err), const void *context,
 		    struct gn_err *err)
 {
-	struct {
-		int code;
-		struct gn_err err;
-	} result = { 0 };
-	int ends[2];
+	struct gn_child_call c = { .spawn.name = "a child process",
+				   .function = function,
+				   .context = context };
 
-	if (pipe2(ends, O_CLOEXEC))
-		return gn_fail(err, -errno, "cannot create a pipe: %m");
-	GN_CLEANUP(gn_close_p) int reader = ends[0];
-	const pid_t child = gn_spawn(&(struct gn_spawn_options){ .name = "a child process" }, err);
-
-	if (child == 0) {
-		result.code = function(context, &result.err);
-		_exit(write(ends[1], &result, sizeof(result)) != sizeof(result));
-	}
-	close(ends[1]);
-	if (child < 0)
-		return child;
-	const ssize_t got = TEMP_FAILURE_RETRY(read(reader, &result, sizeof(result)));
-	const int status = gn_reap(child);
-
-	if (got != sizeof(result))
-		return gn_fail_wait_status(status, err);
-	return result.code ? gn_fail(err, result.code, "%s", result.err.text) : 0;
+	return gn_call_in_child(&c, err);
 }

@@ -38,6 +38,9 @@ struct gn_spawn_options {
 	struct gn_fd_list keep; /* if not empty, the child closes all other descriptors, 0 to 2 included */
 	int *ret_pidfd;		/* if not NULL, receives a pidfd of the child, owned by the caller */
 	int *ret_pipes;		/* three entries: the parent's end of each GN_STDIO_PIPE, otherwise -1 */
+	/* If not NULL, the parent and the child each receive their end of a SOCK_SEQPACKET socket pair, which
+	 * @keep need not list. */
+	int *ret_socket;
 };
 
 /**
@@ -72,8 +75,26 @@ int gn_exit_status(int status);
 /* Describe in @err how a child ended unexpectedly; @status is from waitpid(). Return: -EIO. */
 int gn_fail_wait_status(int status, struct gn_err *err);
 
-/* Call @function in a child process, so that its side effects on the process are discarded. Return: the
- * result of @function, with its error message; or -Exxx if the child could not start or died. */
+/* A call of a function in a child process, whose side effects on the process are discarded. */
+struct gn_child_call {
+	struct gn_spawn_options spawn;
+	int (*function)(const void *context, struct gn_err *err);
+	const void *context;
+	void *result; /* if not NULL, the child's copy of these @size bytes replaces them when it returns */
+	size_t size;
+	/* If not NULL, the parent calls this about ten times a second while it waits. */
+	void (*poll)(void *poll_context, pid_t child);
+	void *poll_context;
+
+	bool has_died; /* the child started, but did not return from the function */
+	int status;    /* in that case, the result of gn_reap() */
+};
+
+/* Make the call @c and wait for it. Return: the result of the function, with its error message; or -Exxx if
+ * the child could not start or died. */
+int gn_call_in_child(struct gn_child_call *c, struct gn_err *err);
+
+/* gn_call_in_child() with a plain fork(). */
 int gn_run_in_child(int (*function)(const void *context, struct gn_err *err), const void *context,
 		    struct gn_err *err);
 

@@ -31,6 +31,15 @@ static inline gn_time gn_now(void)
  */
 gn_dur gn_realtime_offset(void);
 
+/* Return the time of CLOCK_REALTIME, which is the same in all time namespaces. */
+static inline gn_time gn_wall_now(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	return (gn_time)t.tv_sec * GN_SEC + (gn_time)t.tv_nsec;
+}
+
 static inline struct timespec gn_timespec(gn_dur d)
 {
 	return (struct timespec){ .tv_sec = (time_t)(d / GN_SEC), .tv_nsec = (long)(d % GN_SEC) };

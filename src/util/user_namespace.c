@@ -6,9 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include "util/privileges.h"
 #include "util/spawn.h"
@@ -24,16 +22,22 @@ static int map_id(const char *path, unsigned inside, unsigned outside)
 	return gn_sysctl_write(path, line);
 }
 
+int gn_user_namespace_map_own(uid_t uid, gid_t gid, uid_t outer_uid, gid_t outer_gid)
+{
+	int r = gn_sysctl_write("/proc/self/setgroups", "deny");
+
+	if (!r)
+		r = map_id("/proc/self/uid_map", uid, outer_uid);
+	return r ? r : map_id("/proc/self/gid_map", gid, outer_gid);
+}
+
 /* Return: 0 or -errno. */
 static int unshare_as(uid_t uid, gid_t gid)
 {
 	const uid_t own_uid = geteuid();
 	const gid_t own_gid = getegid();
-	int r = unshare(CLONE_NEWUSER) ? -errno : gn_sysctl_write("/proc/self/setgroups", "deny");
 
-	if (!r)
-		r = map_id("/proc/self/uid_map", uid, own_uid);
-	return r ? r : map_id("/proc/self/gid_map", gid, own_gid);
+	return unshare(CLONE_NEWUSER) ? -errno : gn_user_namespace_map_own(uid, gid, own_uid, own_gid);
 }
 
 int gn_user_namespace_rename(uid_t uid, gid_t gid, struct gn_err *err)
@@ -43,74 +47,6 @@ int gn_user_namespace_rename(uid_t uid, gid_t gid, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot create a user namespace for user %u: %s%s", uid, strerror(-r),
 			   r == -ENOSPC ? "; raise the sysctl user.max_user_namespaces" : "")
 		 : 0;
-}
-
-/* ---- the users of containers ---- */
-
-/* Run newuidmap or newgidmap, which take the fields of the map as arguments. */
-static int map_with_program(const char *program, pid_t pid, const char *map, struct gn_err *err)
-{
-	char words[96], message[160] = "", *rest = words;
-	const char *argv[9] = { program };
-	int pipes[3] = { -1, -1, -1 };
-	const struct gn_spawn_options o = { .name = program,
-					    .stdio = (const int[]){ GN_STDIO_NULL, GN_STDIO_NULL,
-								    GN_STDIO_PIPE },
-					    .ret_pipes = pipes };
-
-	snprintf(words, sizeof(words), "%d %s", (int)pid, map);
-	for (size_t i = 1; rest && i < GN_ARRAY_LEN(argv) - 1; i++)
-		argv[i] = strsep(&rest, " \n");
-	const pid_t child = gn_spawn_program(&o, argv, NULL);
-
-	if (child < 0)
-		return gn_fail(err, child, "cannot start %s (%s); install the package uidmap", program,
-			       strerror(-child));
-	GN_CLEANUP(gn_close_p) int errors = pipes[STDERR_FILENO];
-
-	if (!gn_reap(child))
-		return 0;
-	if (prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) > 0)
-		return gn_fail(err, -EPERM,
-			       "%s cannot work under no_new_privs; start gossipnet without that restriction",
-			       program);
-	const bool explained = read(errors, message, sizeof(message) - 1) > 0;
-
-	return gn_fail(err, -EPERM, "%s failed (%.*s); see subuid(5)", program, (int)strcspn(message, "\n"),
-		       explained ? message : "no message");
-}
-
-/* @kind is "uid" or "gid". */
-static int map_range(pid_t pid, const char *kind, struct gn_id_range ids, bool keep_numbers,
-		     struct gn_err *err)
-{
-	char path[48], program[16], map[80];
-	const int n = snprintf(map, sizeof(map), "%u %u 1", keep_numbers ? ids.root : 0, ids.root);
-
-	if (ids.count)
-		snprintf(map + n, sizeof(map) - (size_t)n, "\n%u %u %u", keep_numbers ? ids.first : 1,
-			 ids.first, ids.count);
-	snprintf(path, sizeof(path), "/proc/%d/%s_map", (int)pid, kind);
-	snprintf(program, sizeof(program), "new%smap", kind);
-	const int r = gn_sysctl_write(path, map);
-
-	if (r == -EPERM && ids.count && geteuid())
-		return map_with_program(program, pid, map, err);
-	return r ? gn_fail(err, r, "cannot map the IDs of containers (%s_map): %s", kind, strerror(-r)) : 0;
-}
-
-int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool keep_numbers,
-			  struct gn_err *err)
-{
-	char path[48];
-
-	/* Without this, the kernel does not let an ordinary user map even the user's own group. */
-	snprintf(path, sizeof(path), "/proc/%d/setgroups", (int)pid);
-	if (!ids->groups.count)
-		gn_sysctl_write(path, "deny");
-	const int r = map_range(pid, "uid", ids->users, keep_numbers, err);
-
-	return r ? r : map_range(pid, "gid", ids->groups, keep_numbers, err);
 }
 
 /* ---- all users ---- */

@@ -23,11 +23,6 @@ int gn_user_namespace_enter(struct gn_err *err);
 /* Like gn_user_namespace_enter(), but the namespace also has the IDs @ids, unless @ids is NULL. */
 int gn_user_namespace_enter_with(const struct gn_container_ids *ids, struct gn_err *err);
 
-/* Give the new user namespace of the process @pid the IDs @ids, numbered from 0 as in a container, or with
- * their present numbers if @keep_numbers is set. A caller without the privilege uses newuidmap(1). */
-int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool keep_numbers,
-			  struct gn_err *err);
-
 /* Try gn_user_namespace_enter() in a child process. */
 int gn_user_namespace_probe(struct gn_err *err);
 
@@ -38,5 +33,8 @@ int gn_user_namespace_rename(uid_t uid, gid_t gid, struct gn_err *err);
 /* Join the user namespace that owns the namespace @fd, if that is not the caller's own. The capabilities that
  * the caller gains survive exec, like those of root. */
 int gn_user_namespace_join_owner(int fd, struct gn_err *err);
+
+/* In a new user namespace, give the caller's former IDs the numbers @uid and @gid. Return: 0 or -errno. */
+int gn_user_namespace_map_own(uid_t uid, gid_t gid, uid_t outer_uid, gid_t outer_gid);
 
 #endif

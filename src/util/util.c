@@ -2,7 +2,6 @@
 #include "util/util.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 #include <string.h>
 
 int gn_grow(void *array, size_t n, size_t *cap, size_t size)
@@ -19,23 +18,6 @@ int gn_grow(void *array, size_t n, size_t *cap, size_t size)
 	*pp = p;
 	*cap = more;
 	return 0;
-}
-
-char *gn_strdup(const char *s)
-{
-	return s ? strdup(s) : NULL;
-}
-
-char *gn_format(const char *fmt, ...)
-{
-	va_list ap;
-	char *s = NULL;
-
-	va_start(ap, fmt);
-	if (vasprintf(&s, fmt, ap) < 0)
-		s = NULL;
-	va_end(ap);
-	return s;
 }
 
 enum { WORD_MAX = 64 };
@@ -91,10 +73,7 @@ const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, si
 
 char *gn_path_in_root(const char *root, const char *path)
 {
-	char *all = malloc(strlen(root) + strlen(path) + 2);
-
-	if (!all)
-		return NULL;
+	char *all = gn_alloc(strlen(root) + strlen(path) + 2, 1);
 	char *const top = stpcpy(all, root), *end = top;
 
 	for (size_t n; *(path += strspn(path, "/")); path += n) {

@@ -12,12 +12,31 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "util/alloc.h"
+
 #define GN_ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
 #define GN_MIN(a, b)	((a) < (b) ? (a) : (b))
 #define GN_MAX(a, b)	((a) > (b) ? (a) : (b))
 #define GN_UNUSED	__attribute__((unused))
 #define GN_PRINTF(f, a) __attribute__((format(printf, f, a)))
 #define GN_CLEANUP(fn)	__attribute__((cleanup(fn)))
+
+/*
+ * Binary search: return the first index in [@from, @to) for which the condition @is_before is false, or @to.
+ * @is_before is an expression of the index @i. It must be true up to some index, and false from there on.
+ */
+#define GN_BISECT(i, from, to, is_before)                                     \
+	({                                                                    \
+		__typeof__((to) + 0) low_ = (from), high_ = (to);             \
+		while (low_ < high_) {                                        \
+			const __typeof__(low_) i = low_ + (high_ - low_) / 2; \
+			if (is_before)                                        \
+				low_ = i + 1;                                 \
+			else                                                  \
+				high_ = i;                                    \
+		}                                                             \
+		low_;                                                         \
+	})
 
 /* Handlers for GN_CLEANUP. They preserve errno, so that a cleanup does not change the error that the
  * caller reports. */
@@ -63,7 +82,7 @@ static inline void *gn_steal_ptr(void *p)
 }
 
 /**
- * gn_grow() - make room for one more element at the end of an array.
+ * gn_grow() - make room for one more element in an array that may become huge; see util/alloc.h.
  * @array: address of the array pointer; the caller releases the array with free().
  * @n: number of elements in use.
  * @cap: number of elements allocated; updated.
@@ -72,12 +91,6 @@ static inline void *gn_steal_ptr(void *p)
  * Return: 0, or -ENOMEM with the array unchanged.
  */
 int gn_grow(void *array, size_t n, size_t *cap, size_t size);
-
-/* Like strdup(), but return NULL if @s is NULL. */
-char *gn_strdup(const char *s);
-
-/* Return a newly allocated formatted string, like asprintf(), or NULL if out of memory. */
-char *gn_format(const char *fmt, ...) GN_PRINTF(1, 2);
 
 /* Read the rest of the file @f into a buffer @ret of *@ret_n bytes, which the caller frees. Return: 0,
  * -EFBIG if there are more than @max bytes, or another -Exxx. */
@@ -95,8 +108,7 @@ static inline uint64_t gn_hash_bytes(uint64_t h, const void *bytes, size_t n)
 
 /*
  * Append @path to the directory @root, resolving "." and ".." textually as if @root were the root
- * directory, so that the result never leaves @root. @root may be "". Return: a string to free(), or NULL
- * if out of memory.
+ * directory, so that the result never leaves @root. @root may be "". Return: a string to free().
  */
 char *gn_path_in_root(const char *root, const char *path);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Replaces the files in sharing/ in a build without libmicrohttpd or libcurl. */
-#include "workload/workload.h"
+#include "workload/common/app.h"
 
 int gn_app_node(const struct gn_app_options *o GN_UNUSED, struct gn_err *err)
 {

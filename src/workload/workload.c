@@ -1,111 +1,81 @@
 /* SPDX-License-Identifier: MIT */
+/* The table of the built-in workloads, and the parser of their command lines. */
 #include "workload/workload.h"
 
-#include <arpa/inet.h>
-#include <netdb.h>
-#include <poll.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/time.h>
-#include <sys/un.h>
 
 #include "config/diagnostics.h"
 #include "config/scalar.h"
 #include "config/units.h"
 #include "util/log.h"
-#include "util/printable.h"
-
-/* ---- command line ---- */
+#include "workload/common/app.h"
 
 #define FIELD(name) offsetof(struct gn_app_options, name)
-
-enum {
-	PORT = 1 << 0,
-	INTERVAL = 1 << 1,
-	TIMEOUT = 1 << 2,
-	SIZE = 1 << 3,
-	RATE = 1 << 4,
-	BURST = 1 << 5,
-	LOAD = 1 << 6,
-	DURATION = 1 << 7,
-	ANY_SIZE = 1 << 8,
-	ADDRESS = 1 << 9,
-	SENDERS = 1 << 10,
-	NAME = 1 << 11,
-	DIRECTORY = 1 << 12,
-	TO = 1 << 13,
-	/* Positional arguments. They precede the KEY=VALUE options, in this order. */
-	TRANSPORT = 1 << 20,
-	SERVER = 1 << 21,
-	HASH = 1 << 22,
-};
 
 static const struct app {
 	const char *name, *help;
 	gn_app *run;
-	unsigned accepted;
+	const char *accepted;	 /* the ids of its arguments and keys */
 	const char *defaults[3]; /* overrides of the common defaults */
 } apps[] = {
-	{ "echo", "run a UDP and TCP echo server", gn_app_echo, .accepted = PORT | DURATION },
+	{ "echo", "run a UDP and TCP echo server", gn_app_echo, .accepted = "port duration" },
 	{ "reader", "send periodic requests to an echo server over TCP", gn_app_reader,
-	  .accepted = SERVER | PORT | INTERVAL | TIMEOUT | SIZE | DURATION },
+	  .accepted = "server port interval timeout size duration" },
 	{ "caller", "send UDP requests to echo servers at random times", gn_app_caller,
-	  .accepted = SERVER | PORT | INTERVAL | TIMEOUT | SIZE | DURATION },
+	  .accepted = "server port interval timeout size duration" },
 	{ "stream", "send datagrams at a constant rate, singly or in bursts", gn_app_stream,
-	  .accepted = SERVER | PORT | SIZE | RATE | BURST | DURATION },
+	  .accepted = "server port size rate burst duration" },
 	{ "sink", "receive the datagrams of streams and count losses", gn_app_sink,
-	  .accepted = PORT | DURATION },
-	{ "cpu", "use a fraction of a CPU", gn_app_cpu, .accepted = LOAD | DURATION },
+	  .accepted = "port duration" },
+	{ "cpu", "use a fraction of a CPU", gn_app_cpu, .accepted = "load duration" },
 	{ "send", "send a given number of bytes, then exit", gn_app_send,
-	  .accepted = TRANSPORT | SERVER | PORT | TIMEOUT | ANY_SIZE, .defaults = { "timeout=5s" } },
+	  .accepted = "transport server port timeout any_size", .defaults = { "timeout=5s" } },
 	{ "listen", "print the sender and the size of each transfer", gn_app_listen,
-	  .accepted = TRANSPORT | PORT | ADDRESS | SENDERS | DURATION, .defaults = { "senders=all" } },
+	  .accepted = "transport port address senders duration", .defaults = { "senders=all" } },
 	{ "supernode", "index the files of nodes and query other supernodes", gn_app_supernode,
-	  .accepted = PORT | ADDRESS | NAME | INTERVAL | TIMEOUT | DURATION,
+	  .accepted = "port address name interval timeout duration",
 	  .defaults = { "interval=5s", "timeout=2s" } },
 	{ "node", "share the files of a directory through a supernode", gn_app_node,
-	  .accepted = SERVER | PORT | DIRECTORY | INTERVAL | TIMEOUT | DURATION,
-	  .defaults = { "timeout=10s" } },
+	  .accepted = "server port folder interval timeout duration", .defaults = { "timeout=10s" } },
 	{ "fetch", "find a shared file by its SHA-256, download and verify it", gn_app_fetch,
-	  .accepted = SERVER | HASH | TO | TIMEOUT | ANY_SIZE, .defaults = { "timeout=10s", "size=16384m" } },
+	  .accepted = "server hash to timeout any_size", .defaults = { "timeout=10s", "size=16384m" } },
 };
 
+/* The positional arguments. They precede the KEY=VALUE options, in this order. */
 static const struct argument {
-	const char *name, *what, *example;
-	unsigned bit;
+	const char *name, *what, *example, *id;
 	size_t at;
 	const char *words; /* allowed values; NULL: any */
 } arguments[] = {
-	{ "udp|tcp", "udp or tcp", "udp", TRANSPORT, FIELD(transport), "udp tcp" },
-	{ "SERVER", "a server", "n1", SERVER, FIELD(server), NULL },
-	{ "HASH", "a file's SHA-256", "HASH", HASH, FIELD(hash), NULL },
+	{ "udp|tcp", "udp or tcp", "udp", "transport", FIELD(transport), "udp tcp" },
+	{ "SERVER", "a server", "n1", "server", FIELD(server), NULL },
+	{ "HASH", "a file's SHA-256", "HASH", "hash", FIELD(hash), NULL },
 };
 
 enum { INTEGER = -1, TEXT = -2 };
 
 static const struct {
-	const char *name;
-	unsigned key;
+	const char *name, *id;
 	int quantity; /* enum gn_quantity, INTEGER or TEXT */
 	size_t at;
 	uint64_t min, max;
 } keys[] = {
-	{ "port", PORT, INTEGER, FIELD(port), 1, 65535 },
-	{ "address", ADDRESS, TEXT, .at = FIELD(address) },
-	{ "senders", SENDERS, TEXT, .at = FIELD(senders) },
-	{ "name", NAME, TEXT, .at = FIELD(name) },
-	{ "folder", DIRECTORY, TEXT, .at = FIELD(dir) },
-	{ "to", TO, TEXT, .at = FIELD(to) },
-	{ "interval", INTERVAL, GN_QUANTITY_DURATION, FIELD(interval), GN_USEC, 3600 * GN_SEC },
-	{ "timeout", TIMEOUT, GN_QUANTITY_DURATION, FIELD(timeout), GN_USEC, 3600 * GN_SEC },
-	{ "size", SIZE, GN_QUANTITY_SIZE, FIELD(size), sizeof(struct gn_app_header), 65000 },
-	{ "size", ANY_SIZE, GN_QUANTITY_SIZE, FIELD(size), 0, UINT64_C(1) << 40 },
-	{ "rate", RATE, GN_QUANTITY_RATE, FIELD(rate), 1, UINT64_C(100) * 1000 * 1000 * 1000 },
-	{ "burst", BURST, INTEGER, FIELD(burst), 1, 10000 },
-	{ "duration", DURATION, GN_QUANTITY_DURATION, FIELD(duration), GN_USEC, 24 * 3600 * GN_SEC },
-	{ "load", LOAD, GN_QUANTITY_PERCENT, FIELD(load), 1, 1000000 },
+	{ "port", "port", INTEGER, FIELD(port), 1, 65535 },
+	{ "address", "address", TEXT, .at = FIELD(address) },
+	{ "senders", "senders", TEXT, .at = FIELD(senders) },
+	{ "name", "name", TEXT, .at = FIELD(name) },
+	{ "folder", "folder", TEXT, .at = FIELD(dir) },
+	{ "to", "to", TEXT, .at = FIELD(to) },
+	{ "interval", "interval", GN_QUANTITY_DURATION, FIELD(interval), GN_USEC, 3600 * GN_SEC },
+	{ "timeout", "timeout", GN_QUANTITY_DURATION, FIELD(timeout), GN_USEC, 3600 * GN_SEC },
+	{ "size", "size", GN_QUANTITY_SIZE, FIELD(size), sizeof(struct gn_app_header), 65000 },
+	{ "size", "any_size", GN_QUANTITY_SIZE, FIELD(size), 0, UINT64_C(1) << 40 },
+	{ "rate", "rate", GN_QUANTITY_RATE, FIELD(rate), 1, UINT64_C(100) * 1000 * 1000 * 1000 },
+	{ "burst", "burst", INTEGER, FIELD(burst), 1, 10000 },
+	{ "duration", "duration", GN_QUANTITY_DURATION, FIELD(duration), GN_USEC, 24 * 3600 * GN_SEC },
+	{ "load", "load", GN_QUANTITY_PERCENT, FIELD(load), 1, 1000000 },
 };
 
 enum { USAGE_TEXT = 64 };
@@ -116,7 +86,7 @@ static const char *usage(const struct app *app, bool example, char buf[USAGE_TEX
 	char *end = stpcpy(buf, app->name);
 
 	for (const struct argument *a = arguments; a < arguments + GN_ARRAY_LEN(arguments); a++)
-		if (app->accepted & a->bit)
+		if (gn_has_word(app->accepted, a->id))
 			end = stpcpy(stpcpy(end, " "), example ? a->example : a->name);
 	return buf;
 }
@@ -129,7 +99,7 @@ void gn_app_print_help(FILE *f)
 	for (size_t i = 0; i < GN_ARRAY_LEN(apps); i++) {
 		fprintf(f, "  %-19s %s", usage(&apps[i], false, text), apps[i].help);
 		for (size_t k = 0, n = 0; k < GN_ARRAY_LEN(keys); k++)
-			if (apps[i].accepted & keys[k].key)
+			if (gn_has_word(apps[i].accepted, keys[k].id))
 				fprintf(f, "%s%s=", n++ ? " " : ": ", keys[k].name);
 		fputc('\n', f);
 	}
@@ -180,7 +150,7 @@ static int parse_key(const struct app *app, const char *word, struct gn_app_opti
 	const size_t n = strcspn(word, "=");
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
-		if (app->accepted & keys[i].key && strlen(keys[i].name) == n &&
+		if (gn_has_word(app->accepted, keys[i].id) && strlen(keys[i].name) == n &&
 		    !strncmp(keys[i].name, word, n))
 			return parse_value(app->name, i, word[n] ? word + n + 1 : "", ret, err);
 	return gn_fail(err, -EINVAL, "app %s: unknown key %.*s; see gossipnet app --help", app->name, (int)n,
@@ -195,7 +165,7 @@ static int parse_arguments(const struct app *app, char **words, int n, struct gn
 	int r = 0, next = 0;
 
 	for (const struct argument *a = arguments; a < arguments + GN_ARRAY_LEN(arguments); a++) {
-		if (!(app->accepted & a->bit))
+		if (!gn_has_word(app->accepted, a->id))
 			continue;
 		if (next == n || strchr(words[next], '=') ||
 		    (a->words && !gn_has_word(a->words, words[next])))
@@ -256,82 +226,4 @@ int gn_app_run(char **words, int n, struct gn_err *err)
 		return r;
 	exit_after(o.duration);
 	return apps[i].run(&o, err);
-}
-
-/* ---- results ---- */
-
-void gn_app_log(const char *fmt, ...)
-{
-	char line[2048];
-	va_list args;
-
-	va_start(args, fmt);
-	vsnprintf(line, sizeof(line), fmt, args);
-	va_end(args);
-	gn_make_printable(line);
-	dprintf(STDOUT_FILENO, "%s\n", line);
-}
-
-static int open_node(void)
-{
-	const char *path = getenv("GOSSIPNET_SOCKET");
-	struct sockaddr_un node = { .sun_family = AF_UNIX };
-	const int fd = path ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;
-
-	snprintf(node.sun_path, sizeof(node.sun_path), "%s", path ? path : "");
-	if (fd >= 0 && connect(fd, (const struct sockaddr *)&node, sizeof(node)) < 0) {
-		close(fd);
-		return -1;
-	}
-	return fd;
-}
-
-/* Values that are recorded before the run has started are discarded on purpose. */
-void gn_app_record(const char *name, double value)
-{
-	static int node = -2;
-	char answers[4096];
-
-	if (node == -2)
-		node = open_node();
-	if (node < 0) {
-		printf("%s %g\n", name, value);
-		fflush(stdout);
-		return;
-	}
-	if (dprintf(node, "{\"record\": \"%s\", \"value\": %.9g}\n", name, value) < 0) {
-		gn_close_p(&node); /* a node's API socket accepts at most 16 clients */
-		node = -1;
-	}
-	while (node >= 0 && recv(node, answers, sizeof(answers), MSG_DONTWAIT) > 0)
-		;
-}
-
-/* ---- time and sockets ---- */
-
-bool gn_app_wait(int fd, gn_time until)
-{
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	const gn_time now = gn_now();
-	const struct timespec left = gn_timespec(until > now ? until - now : 0);
-
-	return ppoll(&p, 1, until == GN_NEVER ? NULL : &left, NULL) > 0;
-}
-
-int gn_app_resolve_servers(const struct gn_app_options *o, struct sockaddr_in ret[GN_APP_SERVERS_MAX],
-			   struct gn_err *err)
-{
-	const struct addrinfo hints = { .ai_family = AF_INET, .ai_socktype = SOCK_DGRAM };
-	struct addrinfo *found = NULL;
-	const int code = getaddrinfo(o->server, NULL, &hints, &found);
-	int n = 0;
-
-	if (code)
-		return gn_fail(err, -ENOENT, "cannot resolve %s: %s", o->server, gai_strerror(code));
-	for (const struct addrinfo *a = found; a && n < GN_APP_SERVERS_MAX; a = a->ai_next) {
-		memcpy(&ret[n], a->ai_addr, sizeof(*ret));
-		ret[n++].sin_port = htons((uint16_t)o->port);
-	}
-	freeaddrinfo(found);
-	return n;
 }

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Measure what the preparation for clock and disk faults costs a program while no fault is active, and how
-# closely etcd's write latency follows sync_delay. This takes about 20 seconds.
+# Measure what the preparation for clock and disk faults costs a program while no fault is active, what a
+# drift adds, and how closely etcd's write latency follows sync_delay. This takes about 20 seconds.
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1
 chmod 777 .
 
 cat >calls.py <<'P'
-import os, time
+import os, select, time
 def cost(function):
     batches = []
     for _ in range(50):
@@ -18,7 +18,8 @@ def cost(function):
         batches.append((time.perf_counter() - start) / 200 * 1e6)
     return sorted(batches)[25]
 null = os.open("/dev/null", os.O_WRONLY)
-print(f"clock {cost(time.time):.2f} us, write {cost(lambda: os.write(null, b'x')):.2f} us")
+print(f"clock {cost(time.time):.2f} us, write {cost(lambda: os.write(null, b'x')):.2f} us, "
+      f"wait {cost(lambda: select.select([], [null], [], 1)):.2f} us")
 P
 cat >puts.py <<'P'
 import http.client, time
@@ -42,6 +43,8 @@ network: {delay: 0ms}
 schedule:
   - {node: plain, run: python3 calls.py}
   - {node: prepared, run: python3 calls.py}
+  - {clock: 0s, drift: 0.1%, node: prepared}
+  - {node: prepared, run: "echo -n 'with a drift: '; python3 calls.py"}
   - {node: etcd-plain, run: python3 puts.py}
   - {node: etcd-prepared, run: python3 puts.py}
   - {disk: slow, sync_delay: 50ms, node: etcd-prepared}

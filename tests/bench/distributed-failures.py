@@ -35,7 +35,7 @@ links: [{between: [n, lan], delay: 20ms}, {between: [p, lan], delay: 20ms}]
 events: [{at: 100ms, from: n1, repeat: 4, every: 200ms}]
 """
 # "agent" is all processes of an agent. "stop" is SIGSTOP, and "freeze" is the cgroup freezer.
-PARTS = ["coordinator", "watchdog", "guard", "supervisor", "worker", "agent"]
+PARTS = ["coordinator", "watchdog", "guard", "monitor", "worker", "agent"]
 CASES = [f"{action}:{part}" for action in ("kill", "stop", "freeze") for part in PARTS]
 CASES += ["cut:coordinator", "cut:agent"]
 
@@ -113,7 +113,7 @@ class Run:
         for member in family:
             family += [pid for pid in names if table[pid][0] == member]
         return {"coordinator": [table[pid][0] for pid in first("watchdog")], "watchdog": first("watchdog"),
-                "guard": guard, "supervisor": first("agent-super"), "worker": first("agent-worker"),
+                "guard": guard, "monitor": first("agent-super"), "worker": first("agent-worker"),
                 "agent": family}[self.part]
 
     def are_admitted(self):

@@ -3,7 +3,7 @@
 # disturb.sh [NAME...]: interfere with a live run by stopping, starving, freezing or renicing its processes,
 # locking its database or filling its disk. Either the result must still be correct, or the run must not be
 # called valid and must name the cause. No cgroup may be left behind. Without arguments, all cases run, which
-# takes a few minutes. tests/net/disturbed.sh runs the most important ones.
+# takes a few minutes. tests/net/disturbed*.sh run the most important ones.
 . "$(dirname "$0")/../lib.sh"
 need_root
 need_guest
@@ -53,9 +53,9 @@ cgroup_cleaner() {
 		if [ "$session" = "$child" ]; then echo "$child"; fi
 	done
 }
-# Print the PIDs of the guest's supervisor, which is a child of the run, and of the guest kernel below it.
-guest_supervisor() { children "$pid" | cut -d ' ' -f 1; }
-guest() { children "$(guest_supervisor)" | cut -d ' ' -f 1; }
+# Print the PIDs of the guest's guard, which is a child of the run, and of the guest kernel below it.
+guest_guard() { children "$pid" | cut -d ' ' -f 1; }
+guest() { children "$(guest_guard)" | cut -d ' ' -f 1; }
 # stop_for SECONDS PID...: stop the processes for that long. An argument may contain several PIDs.
 stop_for() {
 	local seconds=$1
@@ -185,8 +185,8 @@ cgroup_cleaner_stopped() { kill -STOP "$(cgroup_cleaner)"; }
 
 guest_stopped() { stop_for 1.5 "$(guest)"; }
 guest_killed() { kill -KILL "$(guest)"; }
-guest_supervisor_killed() { kill -KILL "$(guest_supervisor)"; }
-guest_supervisor_stopped() { stop_for 1.5 "$(guest_supervisor)"; }
+guest_guard_killed() { kill -KILL "$(guest_guard)"; }
+guest_guard_stopped() { stop_for 1.5 "$(guest_guard)"; }
 guest_host_side_stopped() { stop_for 1.5 "$pid"; }
 
 # ---- the result ----
@@ -232,8 +232,8 @@ try cgroup_cleaner_killed limited nothing
 try cgroup_cleaner_stopped limited nothing
 try guest_stopped uml "$stalled"
 try guest_killed uml 'status 1: .*guest'
-try guest_supervisor_killed uml 'status 1: .*guest'
-try guest_supervisor_stopped uml nothing
+try guest_guard_killed uml 'status 1: .*guest'
+try guest_guard_stopped uml nothing
 try guest_host_side_stopped uml nothing
 try database_read host nothing
 try database_locked host nothing

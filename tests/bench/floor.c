@@ -32,11 +32,10 @@ static void must(bool holds, const char *what)
 	exit(1);
 }
 
-static void ask(struct nlmsghdr *m)
+static void ask(void)
 {
 	struct gn_err err = { "" };
 
-	gn_nl_end(&batch, m);
 	must(!gn_nl_flush(&batch, &err), err.text);
 }
 
@@ -47,7 +46,7 @@ static void make_bridge(uint32_t index)
 
 	snprintf(name, sizeof(name), "br%u", index);
 	gn_msg_bridge(m, name, index, (const uint8_t[6]){ 2 }, "");
-	ask(m);
+	ask();
 }
 
 static void make_link(uint32_t index, uint32_t bridge, pid_t node)
@@ -70,7 +69,7 @@ static void make_link(uint32_t index, uint32_t bridge, pid_t node)
 	mnl_attr_nest_end(m, peer);
 	mnl_attr_nest_end(m, data);
 	mnl_attr_nest_end(m, info);
-	ask(m);
+	ask();
 }
 
 static void start_nodes(pid_t *nodes, uint32_t n)

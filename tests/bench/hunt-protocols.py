@@ -38,7 +38,7 @@ RESTARTS = {"kill", "leave"}
 LOSSES = {"partition", "cut", "one-way", "down", "flap", "loss", "drop-next"}
 DELAYS = {"pause", "delay", "reorder", "rate"}
 
-# The kinds of fault after which a protocol may lose an event; see PROTOCOLS in gossipnet-topology(5).
+# The kinds of fault after which a protocol may lose an event; see PROTOCOLS in gossipnet-gossip(5).
 LIMITS = {
     "plumtree": RESTARTS,
     "flood": RESTARTS | LOSSES,

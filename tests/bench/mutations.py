@@ -20,7 +20,7 @@ OUTAGES, MODEL = "build/plain/tests/unit/store/service/outages_test", "build/pla
 AREAS = {
     "outages": ("store/service/outages store/service/causes store/service/impact",
                 [f"{OUTAGES} {MODEL}", "tests/net/outages.sh tests/net/service.sh"]),
-    "checks": ("store/service/agreement store/service/elections store/service/recovery store/service/metrics"
+    "checks": ("store/service/agreement metrics/elections metrics/evidence metrics/metrics"
                " store/service/largest_part store/judgment live/checks/bounds",
                [f"{OUTAGES} tests/cli/checks.py tests/cli/elections.py tests/cli/agreement.py",
                 "tests/cli/eventually.py tests/net/eventually.sh tests/net/service.sh"]),
@@ -28,8 +28,9 @@ AREAS = {
                " live/faults/programs live/faults/power store/no_effect store/fault_log",
                ["tests/cli/no-effect.sh tests/net/restarts.sh tests/net/fault-table.sh tests/cli/faults.py",
                 "tests/net/schedule.sh tests/net/cuts.sh tests/net/power-loss.sh tests/net/crashes.sh",
+                "tests/net/schedule-netem.sh",
                 "tests/net/selectors.sh tests/net/change.sh tests/net/lifecycle.sh tests/net/outages.sh"]),
-    "gate": ("study/compare/changes study/compare/costs study/compare/estimate",
+    "gate": ("study/compare/changes study/compare/costs",
              ["build/plain/tests/unit/study/compare/costs_test",
               "tests/cli/worse-than-service.py tests/cli/worse-than.sh tests/cli/compare.sh"]),
 }

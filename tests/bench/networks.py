@@ -15,7 +15,6 @@ import time
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-SHARED = TOP.parent / "shared"
 GOSSIPNET = os.environ.get("GN", str(TOP / "gossipnet"))
 TOOLS = Path(os.environ.get("GN_TOOLS", TOP / "build/plain/tests/tools"))
 SHAPERS = {"netem": ["--kernel", "uml"], "user": ["--kernel", "host", "--shaper", "user"]}

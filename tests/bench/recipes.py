@@ -2,17 +2,24 @@
 # SPDX-License-Identifier: MIT
 """Compare what gossipnet measures of a service with what is known about the service, as an ordinary user.
 
-  stalls  a server that stalls or refuses for known periods of 50 ms to 10 s
-  etcd    topo/etcd.yaml, repeatedly: latency against the quorum's round trip, outages and lost writes
-  redis   topo/redis.yaml with 30 nodes: lost writes against a count with redis-cli
+  stalls     a server that stalls or refuses for known periods of 50 ms to 10 s
+  etcd       topo/etcd.yaml, repeatedly: latency against the quorum's round trip, outages and lost writes
+  redis      topo/redis.yaml with 30 nodes: lost writes against a count with redis-cli
+  patroni    topo/patroni.yaml in both modes: lost commits against table dumps with psql
+  reads      topo/etcd-reads.yaml under random faults, half of the runs beside a busy loop: default reads
+  stale      topo/etcd-reads.yaml with cuts of several lengths: the staleness of serializable reads
+  zookeeper  topo/zookeeper.yaml with and without a sync before each read
 
 `make deps-bench` installs the services. The exit status is 1 if a row fails.
 """
 import collections
 import contextlib
+import json
 import os
+import random
 import shutil
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -23,7 +30,15 @@ from networks import TOOLS, TOP, Report, Run, argument_parser, run_parts  # noqa
 
 def recipe(name, *settings):
     return Run((TOP / f"topo/{name}.yaml").read_text(), [word for s in settings for word in ("--set", s)],
-               ordinary=True)
+               {file.name: file.read_text() for file in TOP.glob(f"topo/{name}.py")}, ordinary=True)
+
+
+def measure_all(measure, name, all_settings, together):
+    """Run a recipe once with each list of settings, several at a time, and yield the measurements."""
+    for first in range(0, len(all_settings), together):
+        with contextlib.ExitStack() as stack:
+            runs = [stack.enter_context(recipe(name, *s)) for s in all_settings[first:first + together]]
+            yield from map(measure, runs)
 
 
 def stalls(report, _):
@@ -85,12 +100,8 @@ def measure_etcd(run):
 
 
 def etcd(report, arguments):
-    runs = []
-    for first in range(0, arguments.runs, arguments.together):
-        with contextlib.ExitStack() as stack:
-            started = [stack.enter_context(recipe("etcd", f"seed={seed + 1}"))
-                       for seed in range(first, min(first + arguments.together, arguments.runs))]
-            runs += map(measure_etcd, started)
+    seeds = [[f"seed={seed + 1}"] for seed in range(arguments.runs)]
+    runs = list(measure_all(measure_etcd, "etcd", seeds, arguments.together))
     verdicts, disk = collections.Counter(run["verdict"] for run in runs), sync_ms()
     report.row(f"etcd: {len(runs)} runs", str(dict(verdicts)), "all valid", verdicts["valid"] == len(runs))
     for network in sorted({run["network"] for run in runs}):
@@ -128,10 +139,127 @@ def redis(report, arguments):
                lost and lost == before - after)
 
 
+def dump_table(servers, condition, file):
+    """Return a schedule entry that saves the table of the first of the servers to meet the SQL condition."""
+    return {"node": "app", "timeout": "3m", "run": f"""
+        while sleep 1; do for server in {servers}; do
+            psql -XAt -h $server -U postgres -c "SELECT v FROM t WHERE {condition}" >/tmp/{file}
+            [ ! -s /tmp/{file} ] || exit 0
+        done; done"""}
+
+
+def measure_patroni(report, mode, synchronous):
+    # The cut lasts until both sides have changed their roles, because db1 drops its extra rows afterward.
+    schedule = [{"at": "10s", "cut": ["db1", ["db", "etcd"]]},
+                dump_table("db1", "pg_is_in_recovery()", "old"),
+                dump_table("db2 db3", "NOT pg_is_in_recovery()", "promoted"),
+                {"heal": True},
+                {"at": "52s", **dump_table("db2 db3", "NOT pg_is_in_recovery()", "new")}]
+    with recipe("patroni", f"nodes.db.environment.SYNCHRONOUS={json.dumps(synchronous)}",
+                "clients.write.until=50s", "clients.read.until=50s", "duration=5m", "until=done",
+                f"schedule={json.dumps(schedule)}", "checks=[{converged: true}]") as run:
+        run.wait()
+        meta = run.meta()
+        old, new = (set((run.directory / f"result/nodes/app/tmp/{file}").read_text().split())
+                    for file in ("old", "new"))
+        adds = dict(run.query("SELECT value, outcome FROM operation WHERE function = 'add'"))
+        lost = {value for value, in run.query("SELECT value FROM anomaly WHERE kind = 'lost'")}
+        (outcome, count), = run.query(
+            "SELECT outcome, count FROM consistency WHERE property = 'no_lost_writes'")
+    if meta["verdict"] != "valid":
+        print("#", meta["verdict_reason"])
+    acknowledged = {value for value in adds if adds[value] == "ok"}
+    # The old primary can also have commits that it never acknowledged, which are no loss.
+    unknown = {value for value in old - new if adds[value] == "unknown"}
+    report.row(f"Patroni, {mode}, {meta['verdict']}",
+               f"{len(adds) / 50:.1f} writes/s, {len(acknowledged)} acknowledged, {count} lost",
+               "none lost" if synchronous else "some lost",
+               outcome == ("holds" if synchronous else "violated") and count == len(lost))
+    report.row(f"Patroni, {mode}: table dumps",
+               f"{len(old - new)} rows only on the old primary, {len(unknown)} of them unacknowledged",
+               "the others are the lost values", lost == old - new - unknown == acknowledged - new)
+
+
+def patroni(report, _):
+    measure_patroni(report, "asynchronous", False)
+    measure_patroni(report, "strictly synchronous", True)
+
+
+def random_faults(seed):
+    """Return the settings for three faults in a row, after which etcd has time to recover."""
+    draw, schedule = random.Random(seed), []
+    for at in 2, 6, 10:
+        target = draw.choice([{"random": "etcd"}, {"state": "leader", "within": "5s"}])
+        fault = draw.choice([{"cut": [target, "etcd"]}, {"partition": target}, {"kill": target},
+                             {"pause": target}, {"power-off": target}])
+        schedule.append({"at": f"{at}s", "for": f"{draw.randint(500, 3500)}ms", **fault})
+    return [f"seed={seed}", f"schedule={json.dumps(schedule)}", "checks=[]", "clients.serializable.rate=1",
+            "clients.writer.rate=1"]
+
+
+def measure_reads(run):
+    run.wait()
+    (outcome, text), = run.query(
+        "SELECT outcome, text FROM consistency WHERE history = 'default' AND property = 'linearizable'")
+    if outcome != "holds":
+        print("#", *run.options, text)
+    (unknown,), = run.query("SELECT count(*) FROM operation WHERE outcome = 'unknown'")
+    return outcome, run.meta()["verdict"], unknown
+
+
+@contextlib.contextmanager
+def busy_loop():
+    with subprocess.Popen(["timeout", "1h", "sh", "-c", "while :; do :; done"]) as loop:
+        try:
+            yield
+        finally:
+            loop.terminate()
+
+
+def reads(report, arguments):
+    for first, machine, load in (1, "idle", contextlib.nullcontext), (26, "busy", busy_loop):
+        faults = [random_faults(seed) for seed in range(first, first + 25)]
+        with load():
+            runs = list(measure_all(measure_reads, "etcd-reads", faults, arguments.together))
+        outcomes, verdicts, unknown = zip(*runs)
+        report.row(f"etcd, default reads, {machine} machine",
+                   f"{outcomes.count('holds')} of 25 are linearizable", "all", set(outcomes) == {"holds"})
+        print(f"# {sum(unknown)} unknown outcomes; {dict(collections.Counter(verdicts))}")
+
+
+def measure_staleness(run):
+    run.wait()
+    return run.query("""SELECT (f.until_ns - f.t_ns) / 1e9,
+        ifnull(max(staleness_ns) FILTER (WHERE a.t_ns < f.until_ns), 0) / 1e9,
+        ifnull(max(staleness_ns), 0) / 1e9
+        FROM fault AS f LEFT JOIN anomaly AS a ON a.fault = f.id AND kind = 'stale_read'""")[0]
+
+
+def stale(report, arguments):
+    cuts = [[f"seed={n}", f"schedule.0.for={2 + n % 10}s", f"duration={12 + n % 10}s", "checks=[]"]
+            for n in range(arguments.runs)]
+    runs = list(measure_all(measure_staleness, "etcd-reads", cuts, arguments.together))
+    during, overall = (sorted(run[i] - run[0] for run in runs) for i in (1, 2))
+    report.row(f"etcd, serializable reads, {len(runs)} cuts of a follower",
+               f"staleness - length: {during[0]:+.2f} to {during[-1]:+.2f} s", "-0.5 to +0.1 s",
+               -0.5 <= during[0] and during[-1] <= 0.1)
+    report.row("the same, until the follower has caught up", f"{overall[0]:+.2f} to {overall[-1]:+.2f} s")
+
+
+def zookeeper(report, _):
+    for option, expected in ("", "holds"), ("--no-sync", "violated"):
+        with recipe("zookeeper", f"clients.reader.driver=/usr/bin/python3 zookeeper.py {option}",
+                    "checks=[]") as run:
+            run.wait()
+            (outcome, count), = run.query(
+                "SELECT outcome, count FROM consistency WHERE property = 'no_stale_reads'")
+        report.row(f"ZooKeeper {option}", f"{outcome}: {count} stale reads", expected, outcome == expected)
+
+
 def main():
-    parts = {"stalls": stalls, "etcd": etcd, "redis": redis}
+    parts = {part.__name__: part for part in (stalls, etcd, redis, patroni, reads, stale, zookeeper)}
     parser, report = argument_parser(__doc__, parts), Report()
-    parser.add_argument("--runs", type=int, default=20, help="of etcd (default: %(default)s)")
+    parser.add_argument("--runs", type=int, default=20, help="of etcd and stale (default: %(default)s)")
     parser.add_argument("--together", type=int, default=2, metavar="RUNS", help="(default: %(default)s)")
     parser.add_argument("--redis", type=int, default=30, metavar="NODES", help="(default: %(default)s)")
     run_parts(parser, parts, report)

@@ -4,8 +4,8 @@
 
   serf    every Serf agent must receive every event
   busy    the links must keep their delays while the nodes saturate the CPUs
-  etcd    ../shared/cases/etcd.yaml: five members, a killed leader and a partition
-  redis   ../shared/cases/redis.yaml: a cluster forms and detects the failure of a master
+  etcd    services/etcd.yaml: five members, a killed leader and a partition
+  redis   services/redis.yaml: a cluster forms and detects the failure of a master
 
 Each service also runs without shaping, to compare the verdicts. Root runs everything as the user nobody.
 `make deps-bench` installs the services. The exit status is 1 if a row fails.
@@ -17,20 +17,20 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from networks import (SHARED, Failed, Network, Report, Run, argument_parser, machine_cpu,  # noqa: E402
+from networks import (TOP, Failed, Network, Report, Run, argument_parser, machine_cpu,  # noqa: E402
                       quantile, run_parts, settle)
 
 SHAPE = {"delay": "20ms", "loss": "1%"}
 ROUND_TRIP_MS = 80
 HOST = ["--kernel", "host"]
 EVENTS = 5
+FILES = TOP / "tests/bench/services"
 
 
-def available(program, *files):
-    missing = [str(path) for path in files if not path.exists()] + [program] * (not shutil.which(program))
-    if missing:
-        print(f"# skipped: needs {', '.join(missing)}")
-    return not missing
+def available(program):
+    if not shutil.which(program):
+        print(f"# skipped: needs {program}")
+    return shutil.which(program)
 
 
 def lan(group, shaped, **keys):
@@ -112,8 +112,8 @@ def etcd(report, arguments):
     def start(options):
         return Run(topology.read_text(), HOST + options, {writer.name: writer.read_text()}, ordinary=True)
 
-    topology, writer = SHARED / "cases/etcd.yaml", SHARED / "cases/writer.py"
-    if not available("etcd", topology, writer):
+    topology, writer = FILES / "etcd.yaml", FILES / "writer.py"
+    if not available("etcd"):
         return
     # These runs hardly load the machine, so they can share it.
     with start(shaping(0, 1)) as run, start(no_shaping(2, 3, 4)) as plain:
@@ -133,8 +133,8 @@ def redis(report, arguments):
         return Run(topology.read_text(), HOST + settings(**{"nodes.r.count": arguments.redis}) + options,
                    ordinary=True)
 
-    topology = SHARED / "cases/redis.yaml"
-    if not available("redis-server", topology):
+    topology = FILES / "redis.yaml"
+    if not available("redis-server"):
         return
     what = f"{arguments.redis} Redis nodes"
     with start(shaping(0)) as run:

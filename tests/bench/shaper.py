@@ -9,22 +9,21 @@
   idle      the CPU time of links without traffic
   scale     the setup time and the verdict of large gossip networks, shaped and unshaped
 
-The baseline for tcp and packets is ../shared/bench/delayline.c, a minimal userspace switch with one constant
-delay. Without that file, the ratios are skipped. The exit status is 1 if a row fails.
+The baseline for tcp and packets is delayline.c, a minimal userspace switch with one constant delay. The exit
+status is 1 if a row fails.
 """
 import contextlib
 import os
 import subprocess
 import sys
-import tempfile
 import time
 from statistics import median
 
 sys.dont_write_bytecode = True
-from networks import (SHAPERS, SHARED, Failed, Network, Nodes, Report, Run, argument_parser,  # noqa: E402
+from networks import (SHAPERS, TOOLS, Failed, Network, Nodes, Report, Run, argument_parser,  # noqa: E402
                       machine_cpu, output_of, quiet_topology, run_parts, settle)
 
-DELAYLINE = SHARED / "bench/delayline.c"
+DELAYLINE = TOOLS.parent / "bench/delayline"
 ROUNDS = 3
 # The hosts a and b around delayline, in a user namespace. The arguments are the program and its delay in ms.
 DELAYLINE_NETWORK = """
@@ -59,20 +58,17 @@ class DelayLine(Nodes):
 
 @contextlib.contextmanager
 def delayline(milliseconds):
-    with tempfile.TemporaryDirectory() as directory:
-        program = f"{directory}/delayline"
-        output_of(["cc", "-O2", "-o", program, DELAYLINE])
-        with subprocess.Popen(["unshare", "-Urnm", "sh", "-c", DELAYLINE_NETWORK, program, str(milliseconds)],
-                              stdout=subprocess.PIPE, text=True) as process:
-            try:
-                if process.stdout.readline() != "ready\n":
-                    raise Failed("the network around delayline cannot be built")
-                line = DelayLine(process)
-                # The switch does not flood, so it must first learn b's address.
-                subprocess.run(line.command("b", "ping", "-c1", "-W.1", "10.0.0.1"), capture_output=True)
-                yield line
-            finally:
-                process.terminate()
+    with subprocess.Popen(["unshare", "-Urnm", "sh", "-c", DELAYLINE_NETWORK, DELAYLINE, str(milliseconds)],
+                          stdout=subprocess.PIPE, text=True) as process:
+        try:
+            if process.stdout.readline() != "ready\n":
+                raise Failed("the network around delayline cannot be built")
+            line = DelayLine(process)
+            # The switch does not flood, so it must first learn b's address.
+            subprocess.run(line.command("b", "ping", "-c1", "-W.1", "10.0.0.1"), capture_output=True)
+            yield line
+        finally:
+            process.terminate()
 
 
 def path(name, kind, hops, **shape):
@@ -137,11 +133,8 @@ def contenders():
         net = stack.enter_context(network(path("direct", "switch", 1, delay="1ms"),
                                           path("switched", "switch", 2, delay="500us")))
         paths = {name: (net, f"{name}-a", f"{name}-b", shaper_pid(net)) for name in ("direct", "switched")}
-        if DELAYLINE.exists():
-            line = stack.enter_context(delayline(1))
-            paths["delayline"] = (line, "a", "b", line.process.pid)
-        else:
-            print(f"# skipped: the ratios need {DELAYLINE}")
+        line = stack.enter_context(delayline(1))
+        paths["delayline"] = (line, "a", "b", line.process.pid)
         yield paths
 
 
@@ -158,7 +151,7 @@ def measure_tcp(report, _):
     with contenders() as paths:
         results = in_turns(paths, throughput)
     for name, (gbps,) in results.items():
-        if name == "delayline" or "delayline" not in results:
+        if name == "delayline":
             report.row(f"one TCP stream, {name}", f"{gbps:.2f} Gbit/s")
         else:
             ratio = gbps / results["delayline"][0]
@@ -181,7 +174,7 @@ def measure_packets(report, _):
             for name, (own, machine, lost) in results.items():
                 what = f"CPU per packet, {pps} per second, {name}"
                 text = f"{own:.2f} us, machine {machine:.1f} us, {lost:.1f} % lost"
-                if name == "delayline" or "delayline" not in results:
+                if name == "delayline":
                     report.row(what, text)
                     continue
                 ratios = own / results["delayline"][0], machine / results["delayline"][1]

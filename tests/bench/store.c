@@ -56,8 +56,6 @@ static struct gn_store *create(const char *path)
 /* Store @rows arrivals. Each node receives @copies copies of each event. */
 static void give_arrivals(struct gn_store *s, uint32_t rows, uint32_t copies)
 {
-	struct gn_err err;
-
 	for (uint32_t i = 0; i < rows; i++) {
 		const struct gn_arrival a = { .event = i / (NODES * copies) + i / copies % AT_ONCE,
 					      .node = node_of(i),
@@ -69,8 +67,7 @@ static void give_arrivals(struct gn_store *s, uint32_t rows, uint32_t copies)
 
 		while (i % 1024 == 0 && gn_store_has_backlog(s) && !gn_store_commit(s, NULL))
 			wait_a_moment(NULL);
-		if (gn_store_arrival(s, &a, &err))
-			die(err.text);
+		gn_store_arrival(s, &a);
 	}
 }
 
@@ -81,8 +78,7 @@ static void end_run(struct gn_store *s)
 
 	for (uint32_t i = 0; i < NODES * COUNTERS; i++) {
 		snprintf(key, sizeof(key), "counter_%u", i % COUNTERS);
-		if (gn_store_node_stat(s, i / COUNTERS, key, i, &err))
-			die(err.text);
+		gn_store_node_stat(s, i / COUNTERS, key, i);
 	}
 	if (gn_store_close(s, &err))
 		die(err.text);

@@ -44,6 +44,7 @@ def fault(t, until=None, what="pause", nodes=((OTHER, None),)):
     return t, until, what, nodes
 
 
+PROPOSED = "INSERT INTO meta VALUES('end_is_proposed', 1)"  # a hunt asks whether it may end the run
 ROLES = [(N1, -1, "leader"), (N2, -1, "follower"), (N3, -1, "follower")]
 SILENT = [(n, -1, "starting") for n in (N1, N2, N3)]
 KILL = dict(faults=[fault(2, None, "kill", [(N1, None)])])
@@ -165,9 +166,27 @@ CASES = {
         (PASSED, "", dict(states=DEPOSED)),
         (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N2, 6.2, "follower"), (N3, 6.3, "leader")])),
         (UNJUDGED, "n3 never showed", dict(states=DEPOSED[:2] + DEPOSED[3:] + SILENT[2:]))],
+    "max_split_brain: 0s": [
+        (PASSED, "", dict(states=DEPOSED)),
+        (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], **KILL)),
+        (FAILED, "1.600 s", dict(states=ROLES + [(N2, 2.5, "leader"), (N1, 4.1, "follower")], **SPLIT))],
+    "max_split_brain: 1s": [
+        (PASSED, "", dict(states=ROLES + [(N2, 2, "leader"), (N1, 2.9, "follower"), (N3, 5, "leader"),
+                                          (N2, 5.9, "follower")])),
+        (FAILED, "1.200 s", dict(states=ROLES + [(N2, 2, "leader"), (N3, 2.5, "leader"),
+                                                 (N1, 2.8, "follower"), (N2, 3.2, "follower")])),
+        (FAILED, "at least 4.000 s", dict(states=ROLES + [(N2, 6, "leader")])),
+        (UNJUDGED, "too many leaders at the end", dict(states=ROLES + [(N2, 9.5, "leader")])),
+        (PASSED, "", dict(states=DEPOSED + [(N1, 5.5, "no reply")])),
+        (UNJUDGED, "n1 stopped replying", dict(states=ROLES + [(N1, 2, "no reply"), (N2, 3, "leader")])),
+        (UNJUDGED, "n3 never showed", dict(states=ROLES[:2] + SILENT[2:])),
+        (UNJUDGED, "never showed a leader", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
+        (UNJUDGED, "no state was a role", dict(states=[(n, -1, "up") for n in (N1, N2, N3)]))],
     "eventually: agreed": [
         (PASSED, "", dict(states=DEPOSED)),
         (PASSED, "", dict(states=ROLES + [(N2, 9.1, "candidate")])),
+        (FAILED, "candidate", dict(states=ROLES + [(N2, 9.1, "candidate")], sql=PROPOSED)),
+        (PASSED, "", dict(states=ROLES + [(N2, 9.6, "candidate")], sql=PROPOSED)),
         (FAILED, "is 2 instead of 1", dict(states=ROLES + [(N2, 9, "leader")])),
         (FAILED, "is 0 instead of 1", dict(states=ROLES + [(N1, 9.4, "follower")], faults=[fault(9)])),
         (FAILED, "is 0 instead of 1", dict(states=[(n, -1, "Follower") for n in (N1, N2, N3)])),
@@ -186,6 +205,7 @@ CASES = {
     "eventually: served": [
         (PASSED, "", dict(clients=[client(down=(2, 9))])),
         (PASSED, "", dict(clients=[client(down=(9.1, 10))])),
+        (FAILED, "succeeded after 9.1", dict(clients=[client(down=(9.1, 10))], sql=PROPOSED)),
         (PASSED, "", dict(clients=[client(until=1), client()])),
         (FAILED, "succeeded after 8.9", dict(clients=[client(down=(8.9, 10))])),
         (FAILED, "succeeded after", dict(clients=[client(down=(9.3, 10))], faults=[fault(9)])),

@@ -16,14 +16,13 @@ refused() {
 	has "refused: $2" "$? $(wc -l <<<"$said") $said" "^2 1 .*t.yaml:4:[0-9]+: .*$2"
 }
 k='name: k, node: c'
-refused "$k" 'needs one of the keys http, tcp, udp, command and api'
+refused "$k" 'needs one of the keys http, tcp, udp, command, driver, sql and api'
 refused "$k, http: 'http://s1', command: date" '"http" and "command" exclude each other'
 refused "$k, http: 'file:///a'" 'must begin with http:// or https://'
 refused "$k, http: 'http://s1/a b'" 'contains white space'
 refused "$k, http: 'http:///a'" 'no valid host'
 refused "$k, http: 'http://s1:65536/'" 'port must be a number'
 refused "$k, http: 'http://s3/'" 'unknown host "s3"'
-refused "$k, http: 'http://s/'" 's is a group'
 refused "$k, http: 'http://lan/'" 'lan has no address'
 refused "$k, "'http: "http://$SERVER/"' 'unknown variable "\$SERVER"'
 refused "$k, "'http: "http://$TARGET/"' 'add the key "target"'
@@ -57,6 +56,64 @@ refused "$w, verify: {tcp: {host: s1, port: 1, send: a}, expect: b}" 'add "end: 
 refused "$w, verify: {udp: {host: s1, port: 1, send: a}}" 'give verify the key "expect"'
 refused "$w, "'verify: {command: date, expect: $VALUE}' 'use "found"'
 refused "$w, verify: {http: 'http://s1', found: a}" 'applies only if each value'
+r='read: {http: "http://s1/$KEY", value: {json: /v}}' w='write: {http: "http://s1/$KEY/$VALUE"}' m="$k, model: register"
+refused "$k, $r, $w" 'needs a model'
+refused "$k, command: date, keys: 2" '"keys" applies only to a workload'
+refused "$m" 'has no operation'
+refused "$m, $r" 'no client of the history "register" has the operation "write"'
+refused "$m, $w" 'has the operation "read"'
+refused "$m, $r, $w, command: date" '"command" belongs to an operation'
+refused "$m, $r, $w, verify: {command: date}" '"verify" is not needed'
+refused "$m, $r, $w, add: {}" '"add" needs "model: set"'
+refused "$k, model: set, $r, $w" '"write" needs "model: register"'
+refused "$m, $r, write: {}" 'an operation needs one of the keys'
+refused "$m, $r, ${w/\$KEY/a}" 'write must name its register'
+refused "$m, $r, ${w/\$VALUE/a}" 'write must send the new value'
+refused "$m, $r, ${w/KEY/KEY\$OLD}" 'write has no \$OLD'
+refused "$m, ${r/KEY/KEY\$VALUE}, $w" 'read has no \$VALUE'
+refused "$m, $r, "'write: {command: "put ${KEY} $VALUE"}' 'without braces'
+refused "$m, $r, $w, ${w/write/cas}" 'put \$OLD into the request'
+refused "$m, $r, $w, "'cas: {command: cas $KEY $OLD $VALUE}' 'must recognize a failed comparison'
+refused "$m, "'cas: {command: cas $KEY $OLD $VALUE, rejected: no}' 'add the key "read" or "write"'
+refused "$m, $r, "'write: {udp: {host: s1, port: 1, send: $KEY $VALUE}}' 'would take an error message for a success'
+refused "$m, $w, "'read: {command: get $KEY}' 'would take an error message for a value'
+refused "$m, $w, "'read: {tcp: {host: s1, port: 1, send: $KEY}, expect: a}' 'when a TCP reply is complete'
+refused "$m, ${r/\/v/v}, $w" 'begins with a slash'
+refused "$m, ${r/\/v/\/*}, $w" 'a register has one value'
+refused "$k, model: set, $r, ${w/write/add}" 'a set has many values'
+refused "$m, ${r/json/pattern: a, json}, $w" '"json" and "pattern" exclude each other'
+refused "$m, $r, $w, final: {replicas: s}" 'read cannot address these replicas'
+topology "$m, $r}"$'\n'"  - {name: l, node: c, model: register, keys: 2, $w"
+has "refused: a history whose clients disagree" "$(gn validate t.yaml 2>&1)" 't.yaml:5:[0-9]+: the clients k and l share .* differ in "keys"'
+topology "$m, $r}"$'\n'"  - {name: l, node: c, model: register, final: {}, $w"
+has "refused: final without read" "$(gn validate t.yaml 2>&1)" 't.yaml:5:[0-9]+: only one client of a history has "final"'
+topology "$m, $r, $w, spread: true"
+has "spread with one node draws a warning" "$(gn validate t.yaml 2>&1)" '"spread" has no effect'
+topology "$k, model: set, rate: 50, ${w/write/add}}"$'\n'"  - {name: l, node: idle, target: [s2, c], spread: true, model: set, rate: 50,
+    "'add: {http: "http://$TARGET/$VALUE", failed: 503}, read: {command: get $TARGET, value: {pattern: (.+), decode: base64}}'
+same "the plan of a workload" "$(gn plan t.yaml 2>&1 | grep -E '^(client l|read|add|final)')" \
+	'add k weight 1: http "http://s1/$KEY/$VALUE"
+client l in idle1,idle2 to s2,c spread every 20ms timeout 1s: set history set keys 1
+read l weight 1: command "get $TARGET" pattern "(.+)" decode base64
+add l weight 49: http "http://$TARGET/$VALUE" failed 503
+final l in idle1 reads s1,s2,c timeout 10s'
+refused "$k, command: echo \$VALUE, verify: {driver: all}" 'the client has no driver'
+refused "$k, target: s, driver: ./d \$TARGET" 'a driver starts once'
+refused "$k, driver: ./d, sql: SELECT 1" '"driver" and "sql" exclude each other'
+refused "$k, sql: SELECT 1" 'has no target'
+q="$k, target: s, sql:"
+refused "$q ' ;'" 'sql is empty'
+refused "$q SELECT '\$VALUE'" 'cannot stand within quotes'
+refused "$q DO \$x\$ \$VALUE \$x\$" 'cannot stand within quotes'
+refused "$q SELECT \$1" 'unknown variable "\$1"'
+refused "$q SELECT \$KEY" 'unknown variable "\$KEY"'
+refused "$q SELECT $(printf '$IP %.0s' {1..33})" 'too many variables'
+refused "$q SELECT 1, postgres: {host: nowhere}" 'unknown host "nowhere"'
+refused "$q SELECT 1, postgres: {connect: {dbname: a}}" 'connect cannot set dbname'
+topology "$k, command: date, postgres: {port: 1}"
+has "postgres without SQL draws a warning" "$(gn validate t.yaml 2>&1)" 't.yaml:4:[0-9]+: .*"postgres" has no effect'
+topology "name: k, node: [c, idle], target: s, sql: SELECT 1"
+has "the nodes share the server's connections" "$(gn plan t.yaml)" 'sql "SELECT 1" at \$TARGET:5432 connections 26$'
 has "refused: the address of a DHCP client" \
 	"$(gn validate "$top/topo/lab-dhcp.yaml" --set 'clients=[{name: k, node: pc1, target: pc2, command: ping $TARGET_IP}]' 2>&1)" \
 	'pc2 has no static address'

@@ -18,7 +18,7 @@ simulate() {
 	shift 3
 	mkdir -p "$directory"
 	for ((i = seed; i < seed + runs; i++)); do
-		gn sim t.yaml --seed "$i" -o "$directory/$i" -q "$@" || not_ok "simulation $directory/$i"
+		gn sim t.yaml --seed "$i" -o "$directory/$i" -q --no-report "$@" || not_ok "simulation $directory/$i"
 	done
 }
 row() { grep -E "^$1 " | tr -s ' '; }
@@ -215,9 +215,9 @@ schedule: [{at: 2s, kill: n3}, {at: 5s, leave: n5}, {at: 8s, pause: n7, for: 1s}
 Y
 for seed in {1..10}; do
 	mkdir -p patient hasty kept
-	gn sim dead.yaml -q --seed "$seed" -o patient/"$seed"
-	gn sim dead.yaml -q --seed "$seed" -o hasty/"$seed" --set gossip.suspicion_mult=2
-	gn sim dead.yaml -q --seed "$seed" -o kept/"$seed" --set log=coverage
+	gn sim dead.yaml -q --no-report --seed "$seed" -o patient/"$seed"
+	gn sim dead.yaml -q --no-report --seed "$seed" -o hasty/"$seed" --set gossip.suspicion_mult=2
+	gn sim dead.yaml -q --no-report --seed "$seed" -o kept/"$seed" --set log=coverage
 done
 text=$(gn compare patient hasty -o dead.svg)
 same "different suspicion timeouts: exit status" $? 3

@@ -21,7 +21,7 @@ SEEDS, PHASES = int(os.environ.get("GN_SCHEDULES", 6)), 40
 def simulate(topology):
     (WORK / "t.yaml").write_text(topology)
     shutil.rmtree(WORK / "result", ignore_errors=True)
-    done = gn("sim", "t.yaml", "-q", "-o", "result")
+    done = gn("sim", "t.yaml", "-q", "--no-report", "-o", "result")
     assert done.returncode == 0, done.stderr + topology
     return WORK / "result/run.db"
 

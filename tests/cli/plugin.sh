@@ -103,7 +103,8 @@ print(len(sample), statistics.mean(sample), mean - 4 * error, mean + 4 * error)
 P
 for k in 1 2 3; do
 	for seed in $(seq 20); do
-		gn sim t.yaml -q --seed "$seed" -o "c$k-$seed" --set "gossip.counter=$k" || echo "sim failed" >&2
+		gn sim t.yaml -q --no-report --seed "$seed" -o "c$k-$seed" --set "gossip.counter=$k" ||
+			echo "sim failed" >&2
 		sql "c$k-$seed/run.db" 'SELECT 1 - informed / 1000.0 FROM spread'
 	done >residues
 	read -r number mean low high < <(python3 loop.py "$k" <residues)

@@ -70,6 +70,14 @@ same "the repeat waits for the other tests" \
 	"$(outcome "lasts 'late, ms' \$([ -e $work/over ]; echo \$?) 0 0" "sleep 1; touch $work/over; ok other")" \
 	"0 2 passed, 0 failed, 0 skipped"
 
+same "a light test waits for the other tests" \
+	"$(outcome $'# tests/run: light\n'"check later test -e $work/done" "sleep 0.3; touch $work/done; ok other")" \
+	"0 2 passed, 0 failed, 0 skipped"
+same "a part in the background that crashes" "$(outcome 'in_background exit 5; ok one')" \
+	"1 1 passed, 1 failed, 0 skipped"
+same "its bounds are repeated too" "$(outcome "in_background $late_once; lasts 'other, ms' 1 0 1") $(attempts)" \
+	"0 2 passed, 0 failed, 0 skipped 2"
+
 # With GN_TEST_RUN=1, every process belongs to the test run. Only a hypervisor can then excuse a bound.
 start_loops
 same "outside load excuses a bound, even in CI" "$(CI=true outcome "sleep 0.5; $late") $(attempts)" \

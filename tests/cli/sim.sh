@@ -62,7 +62,7 @@ for file in ideal rounds; do
 done
 has "one row of the curve for each round" "$(db rounds-c "SELECT count(*) = count(DISTINCT t_ns) AND count(*) BETWEEN 8 AND 16 FROM coverage WHERE event = 1")" 1
 
-# The same seed gives the same rows. tests/packaging/compilers.sh compares two compilers.
+# The same seed gives the same rows. tests/compilers.sh compares two compilers.
 for args in "ideal.yaml" "rounds.yaml --set gossip.protocol=power-law" "ideal.yaml --set gossip.clock=poisson --set log=coverage" \
 	"$top/topo/cloud-regions.yaml" "ideal.yaml --set network.duplicate=10% --set network.call_loss=20% --set log=calls"; do
 	rm -rf one two other

@@ -109,8 +109,12 @@ for i, (what, *entries) in enumerate([
     simulate(run, LINK + "schedule:\n" + "".join(f"- {{set: [a, b], at: {entry}}}\n" for entry in entries))
     planned = report(run)["paths"]
     (WORK / run / "topology.yaml").write_text(LINK)
-    change(run, "UPDATE action SET detail = detail || '; by hand' WHERE what IN ('set', 'reset')")
-    manual = report(run)["paths"]
-    case(f"reconstructed: {what}", manual == planned and "300000000" in str(manual),
-         f"{manual} instead of {planned}")
+    rows = ", ".join(f"({entry[0]}e9, {entry[0]}e9, 'set: [a, b]{entry[2:]}')" for entry in entries)
+    for form, sql in (("entries", f"INSERT INTO manual_entry VALUES {rows}"),
+                      ("the details of version 0.13", "DROP TABLE manual_entry; DROP TABLE action_outcome;"
+                       " UPDATE action SET detail = detail || '; by hand' WHERE what IN ('set', 'reset')")):
+        change(run, sql)
+        manual = report(run)["paths"]
+        case(f"reconstructed from {form}: {what}", manual == planned and "300000000" in str(manual),
+             f"{manual} instead of {planned}")
 finish()

@@ -4,9 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "topo/load.h"
-#include "topo/load_text.h"
-#include "topo/networks/dns.h"
+#include "topo/load/load.h"
+#include "topo/dns.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -23,10 +22,12 @@ static struct gn_dns_zone *zone(void)
 	struct gn_diag_lines errors = { 0 };
 	struct gn_topology *t;
 
-	if (!z.t && (gn_topology_load_text(&(struct gn_load_options){ .file = "fuzz.yaml" }, topology,
-					   strlen(topology), gn_limits_default(), &t, &errors) ||
-		     gn_dns_zone_init(&z, t)))
+	if (z.t)
+		return &z;
+	if (gn_topology_load_text(&(struct gn_load_options){ .file = "fuzz.yaml" }, topology,
+				  strlen(topology), gn_limits_default(), &t, &errors))
 		abort();
+	gn_dns_zone_init(&z, t);
 	return &z;
 }
 

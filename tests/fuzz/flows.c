@@ -8,8 +8,7 @@
 #include <string.h>
 
 #include "live/usage/flows.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 enum { HEADER = 4, PACKET_BYTES = 100 };
 enum { ROUTER = 3 }; /* the last node; it is the only one whose packets may be left out */

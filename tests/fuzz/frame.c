@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "live/shaper/user/frame.h"
+#include "live/shaper/frame.h"
 
 enum { HEADER = 4, FRAMES_MAX = 16 };
 enum { UNFINISHED = 1, TAGGED = 2, CORRUPTED = 4, MARKED = 8 };
@@ -34,6 +34,7 @@ static void cross_link(struct gn_frame *f, uint8_t flags)
 		gn_frame_mark_congestion(f);
 	if (flags & CORRUPTED)
 		gn_frame_corrupt(f, fingerprint);
+	gn_frame_ports(f, &(struct gn_fragment_ports){ .of = { 0 } });
 	free(gn_frame_copy(f));
 }
 

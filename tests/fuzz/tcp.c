@@ -4,7 +4,7 @@
  * stream is cut. The first byte of the input selects the size of the first piece, and the rest is the
  * stream. A message that starts with an odd byte is echoed.
  */
-#include "live/node/gossip/addresses.c"
+#include "live/node/addresses.c"
 #include "live/node/gossip/tcp.c"
 #include "live/node/gossip/tcp_socket.c"
 

@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "proto/proto.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -75,7 +75,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	is_loaded = is_loaded || !gn_aead_init(NULL);
 	peers[0].uses_aes = gn_aes_gcm_is_fast();
 	peers[1].uses_aes = false;
-	require(is_loaded && !gn_unpacker_init(&u, &receiver, counters));
+	require(is_loaded);
+	gn_unpacker_init(&u, &receiver, counters);
 	gn_sealer_init(&lanes[0], &sender, 1, 0, GN_SEC);
 	peers[1].uses_aes = gn_aes_gcm_is_fast();
 	gn_sealer_init(&lanes[1], &sender, 1, GN_FRAME_LANES - 1, GN_SEC);

@@ -140,11 +140,14 @@ links: [{between: [a, lan]}]
 gossip: {on: a, period: 60m}
 events: []
 Y
-for protocol in push-pull swim; do
-	gn run -q --kernel host -o $protocol carry.yaml --set gossip.protocol=$protocol
+carries() {
+	local protocol=$1
+	gn run -q --kernel host -o "$protocol" carry.yaml --set gossip.protocol="$protocol"
 	completed "data carries events, $protocol" $?
-	same "only the recipient of the data is informed" "$(sql $protocol/run.db 'SELECT group_concat(name) FROM (SELECT name FROM arrival JOIN node ON node = id ORDER BY name)')" a1,a2
-done
+	same "only the recipient of the data is informed" "$(sql "$protocol/run.db" 'SELECT group_concat(name) FROM (SELECT name FROM arrival JOIN node ON node = id ORDER BY name)')" a1,a2
+}
+in_background carries push-pull
+in_background carries swim
 
 # Restart a node whose program has already exited. Its gossip process loses its state and is counted once.
 cat >again.yaml <<'Y'

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: alone (hundreds of nodes use all CPUs)
 # Resource limits of the machine. Before it builds the network, a run raises the limits that it can and
 # reports all other shortages in one message. Each node needs one file descriptor. A failed startup must leave
 # no process behind.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Tests that `gossipnet capture` writes a valid capture of a running network to a file or a pipe, however the
 # capture ends.
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Tests the `capture:` key: Wireshark can read the delivered and the lost packets of a run, and their numbers
 # match the shaper's counters.
 . "$(dirname "$0")/../lib.sh"

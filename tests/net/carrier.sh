@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Tests the fault `down` with `carrier: true`: both ends of the link lose the carrier, and their configuration
 # is intact when the link comes back up.
 . "$(dirname "$0")/../lib.sh"

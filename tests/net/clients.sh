@@ -55,7 +55,7 @@ clients:
   - {name: reused, node: empty, every: 500ms, until: 2s, timeout: 60s, http: "http://single/connections", expect: ^0*1$}
   - {name: wrong, node: empty, target: plain, until: 1ms, timeout: 60s, tcp: {port: 80, send: "other\n"}, expect: ^ok}
   - {name: status, node: empty, until: 1ms, timeout: 60s, http: "http://plain/other"}
-  - {name: drop, node: empty, every: 300ms, until: 1s, timeout: 60s, http: {url: "http://plain/drop", method: PUT}}
+  - {name: drop, node: empty, every: 300ms, until: 2s, timeout: 60s, http: {url: "http://plain/drop", method: PUT}}
   - {name: fails, node: empty, until: 1ms, timeout: 60s, command: 'printf "no\033[31m\n" >&2; exit 3'}
   - {name: hangs, node: empty, until: 1ms, timeout: 2s, command: sleep 999}
   - {name: failover, node: empty, target: [first, second], rate: 20, until: 2s, timeout: 60s, http: "http://$TARGET_IP/all"}
@@ -80,7 +80,8 @@ for kind in http tcp udp; do
 done
 same "commands have the node's variables and no root; the nodes take turns" \
 	"$(of group 'id - 3, t_ns / 1000000, outcome' 'ORDER BY t_ns')" "1|100|ok 2|200|ok 1|300|ok 2|400|ok"
-same "HTTP keeps its connection" "$(outcomes reused)" ok
+same "HTTP keeps its connection, unless requests overlap" "$(of reused "min(outcome = 'ok') OR max(latency_ns) >= 5e8")" 1
+timing within "they do not overlap; largest latency in ms" "$(of reused 'max(latency_ns) / 1e6')" 0 499
 same "a wrong TCP reply fails without a timeout" "$(of wrong 'outcome, detail')" "unexpected|error"
 same "a wrong status fails" "$(of status 'outcome, detail')" "unexpected|HTTP 500: error"
 same "a request on a broken connection is not sent again" "$(of drop "sum(outcome = 'reset')")" "$(said plain dropped 'count(*)')"
@@ -126,7 +127,8 @@ clients:
   - {name: class, node: c, until: 1ms, timeout: 60s, command: 'ps -o cls= -p 1', expect: TS}
 schedule:
   - {at: 500ms, node: c, run: "redis-cli -h redis SPOP a 3", expect: {output: gn}, within: 60s}
-  - {at: 1200ms, kill: dead}
+  - {node: c, run: "busybox wget -qO- http://dead/all | grep -c gn | grep -qx 50", within: 60s}
+  - {kill: dead}
 Y
 } | sed '/name: cli/s/rate: 20, //' >verify.yaml
 setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent ./gossipnet run verify.yaml -q --no-report \
@@ -160,7 +162,7 @@ same "clients do not have the nodes' idle priority" "$(outcomes class)" ok
 
 {
 	printf '%s\n' 'duration: 60s' 'network: {}' 'nodes:'
-	server s stall:0:99000
+	server s hang
 	server plain
 	cat <<Y
   - {name: c}
@@ -181,7 +183,7 @@ kill -STOP "${pids[@]}" && sleep 0.1 && kill -CONT "${pids[@]}"
 await rows 1 "outcome = 'ok' AND latency_ns > 7e7"
 kill -TERM $run
 wait $run
-same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' "AND outcome != 'ok' ORDER BY 2")" \
+same "an interrupt leaves the requests in flight unfinished" "$(of waits 'DISTINCT outcome, detail' 'ORDER BY 2')" \
 	"unfinished|not sent: the limit of $((300 - 64)) requests in flight was reached unfinished|the run ended first"
 has "a client at its limit invalidates the run" "$(measure unsent)" '^invalid\|client waits in c, not sent'
 has "a stalled client is reported" "$(measure lateness_max)" '^(suspect|invalid)\|client'
@@ -201,6 +203,6 @@ db=guest/run.db
 gn run long.yaml -q --no-report --kernel uml -o guest --set duration=500ms --set clients.waits.timeout=2s \
 	--set clients.waits.rate=10 --set 'schedule=[{at: 300ms, partition: [[s]]}]' 2>/dev/null
 completed guest $?
-same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)' 'AND t_ns > 0')" "4|timeout|timeout"
+same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)')" "5|timeout|timeout"
 has "guest: no read-back across a partition" "$(durability writes 'acknowledged, lost, reason')" '^25\|\|the fault "partition s" still'
 finish

@@ -183,7 +183,7 @@ inside 'echo x >/tmp/x; touch /dev/shm/go'
 check "by hand: exec and the program share write_rate across time namespaces" await prints x inside 'cat /tmp/own'
 has "by hand: an unprepared node is refused" "$(user fault clock-disk-by-hand disk full b 2>&1)" 'add "faults: \[disk\]"'
 has "the verbs are completed" "$(gn complete -- fault run '')" '^clock$'
-same "and their keywords" "$(gn complete -- fault run disk '' | xargs)" "normal full slow"
+same "and their keywords" "$(gn complete -- fault run disk '' | xargs)" "normal full slow read-errors write-errors sync-errors"
 kill $run
 wait $run
 
@@ -197,20 +197,20 @@ refused() {
 	has "$1" "$?: ${printed//$'\n'/ }" "^[12]: .*$4"
 }
 idle="command: exec sleep 999"
-refused "a Go program" "command: exec etcd" "clock: +5s" "node n: .*etcd: it is a Go program"
+refused "a Go program" "faults: preload, command: exec etcd" "clock: +5s" "node n: .*etcd: it is a Go program"
 check "before anything is built" test ! -e bad/nodes
-refused "a Go program behind a shell" "command: cd /tmp; etcd, ready: {port: 2379, timeout: 60s}" "at: 20s, clock: +5s" "is a Go program"
+refused "a Go program behind a shell" "faults: preload, command: cd /tmp; etcd, ready: {port: 2379, timeout: 60s}" "at: 20s, clock: +5s" "is a Go program"
 check "before time zero" test ! -e bad/run.db
-refused "a Go program that starts during the fault" "command: cd /tmp; etcd, start: 100ms" "clock: +5s" "is a Go program"
-refused "a static program" "command: [/sbin/ldconfig, -p]" "clock: +5s" "statically linked"
-refused "a program that drops the library" "command: env -i sh -c 'echo up; sleep 999', ready: {output: up, timeout: 60s}" \
+refused "a Go program that starts during the fault" "faults: preload, command: cd /tmp; etcd, start: 100ms" "clock: +5s" "is a Go program"
+refused "a static program" "faults: preload, command: [/sbin/ldconfig, -p]" "clock: +5s" "statically linked"
+refused "a program that drops the library" "faults: preload, command: env -i sh -c 'echo up; sleep 999', ready: {output: up, timeout: 60s}" \
 	"clock: +5s" "without the variable LD_PRELOAD"
 refused "a time namespace in the guest" "$idle, monotonic_offset: 1h" "clock: +5s" "guest kernel lacks" --kernel uml
 refused "a gossip process" "count: 2" "disk: full" "bad.yaml:4:.*works only on programs"
 refused "a step without a unit" "$idle" "clock: +5" "bad.yaml:4:.*such as \+5s"
 refused "a step of zero" "$idle" "clock: 0s" "has no effect"
 refused "a clock that stands still" "$idle" "clock: 0s, drift: -100%" "from -90% to 900%"
-refused "a slow disk without a value" "$idle" "disk: slow" "needs the key \"sync_delay\""
+refused "a slow disk without a value" "$idle" "disk: slow" "needs one of the keys \"sync_delay\""
 refused "a full disk with a rate" "$idle" "disk: full, write_rate: 1MB/s" "does not accept the key \"write_rate\""
-refused "an unknown preparation" "$idle, faults: kill" "disk: full" "accepts clock and disk"
+refused "an unknown preparation" "$idle, faults: kill" "disk: full" "accepts clock, disk"
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Tests scheduled commands (`run:`): their environment in a node, order, outcomes and cleanup.
 . "$(dirname "$0")/../lib.sh"
 need_root

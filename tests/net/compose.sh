@@ -49,6 +49,36 @@ as_user 65536 gossipnet run --no-report jobs.yaml -o user >log 2>&1
 completed "an ordinary user" $?
 has "runs without cgroups, with a warning" "$(cat log)" 'run without their memory limits'
 
+cat >failing.yaml <<'EOF'
+services:
+  db: {image: $IMAGE, command: sleep 999}
+  extra: {image: $IMAGE, command: "false", healthcheck: {test: "false", interval: 1m}}
+  tolerated: {extends: extra, x-gossipnet: {expect: any}}
+  loop: {image: $IMAGE, command: "false", restart: always, healthcheck: {test: "false", interval: 300ms}}
+x-gossipnet: {until: done, duration: 10m, schedule: [{node: db, run: "true"}]}
+EOF
+gn run --no-report failing.yaml -o failing >log 2>&1
+same "a service that fails during the startup fails the run at its end" \
+	"$? $(sql failing/run.db 'SELECT outcome FROM command')" "1 passed"
+has "... and is named" "$(cat log)" '^The run failed: node extra: the program terminated with status 1'
+has "a crash loop does not hold up time zero" "$(cat log)" 'node loop: the program (keeps restarting|is unhealthy)'
+
+cat >data.yaml <<'EOF'
+services:
+  job:
+    image: $IMAGE
+    command: [sh, -c, "echo ran; touch /own; fallocate -l 60000000 /data/file; exit $$CODE"]
+    environment: [CODE=0]
+    volumes: ["data:/data"]
+volumes: {data: {}}
+EOF
+has "a failed run keeps its data, and gives the size" \
+	"$(gn run --no-report data.yaml -o kept --keep-data failed --set nodes.job.environment.CODE=1 2>&1)" \
+	'^node data: 6[0-9] MB in kept$'
+as_user 65536 gossipnet run -q --no-report data.yaml -o gone --keep-data never
+same "without its data, a result still has the output" "$(echo gone/[nv]*/* gone/nodes/job/*)" \
+	"gone/nodes/job gone/nodes/job/output"
+
 cat >dns.yaml <<'EOF'
 services:
   names:

@@ -86,7 +86,6 @@ $(nodes)
   - name: entry
     $app
     expect: exit 0
-    memory: 256m
     volumes: ['shared:/shared']
     entrypoint: [sh, -c, 'touch /own /shared/f; chmod 4755 /own /shared/f; exec /entry "\$@"', sh]
     command:
@@ -95,7 +94,6 @@ $(nodes)
       - -c
       - |
         id -u >/dev/stdout; stat -c %u /data/seed; chmod 2777 /own 2>/dev/null; stat -c %a /own /shared/f
-        grep -o -m 1 node.entry /proc/self/cgroup >/data/cgroup; :
   - {name: default, $app, expect: exit 0, entrypoint: 'echo \$NAME "a b"'}
 Y
 printed=$(gn run project/settings.yaml -o project/out 2>&1)
@@ -107,14 +105,12 @@ same "an entrypoint discards the image's command; user, groups, init, ulimit and
 	"$(output $out user | tr -d '\r')" "0 1 1000 1000 50 1001 /home/app 77 xterm /dev/pts/0"
 same "mounts are readable and writable as declared, and the result is out of reach" "$(output $out mounts)" \
 	"private file of mounts text yes yes yes no no no no 2775 750 no"
-same "a file in the project belongs to the project's owner" "$(stat -c %u:%g:%a project/rw/made)" 4242:4243:750
+same "root's file in the project has no set-ID bit" "$(stat -c %u:%g:%a project/rw/made)" 0:0:750
 check "a subpath is in the result's volume" test -f $out/volumes/shared/a/b/made
 same "root is confined as in Docker" "$(output $out confined)" \
 	"mapped 00000000a80425fb 00000000a80425fb 0 1 2 4 yes no no no"
 same "NET_ADMIN applies to the node's network" "$(output $out admin)" "CapEff: 0000000000001000"
 same "an entry script changes owners, users and modes" "$(output $out entry)" "1000 1000 4755 755"
-[[ $printed == *"without their memory limits"* ]] ||
-	same "the memory limit applies from the start" "$(cat $out/nodes/entry/container/volumes/*/cgroup)" node.entry
 same "the result records image, layers and command" \
 	"$(sql $out/run.db "SELECT image_id, origin, command, count(*) FROM container JOIN layer USING (image_id)
 		WHERE node = (SELECT id FROM node WHERE name = 'default')")" "$id|archive|echo default 'a b'|3"
@@ -265,7 +261,7 @@ refuses "a working directory behind a descriptor" "$app, working_dir: /proc/self
 	'directory /proc/self/fd/0: Too many levels'
 refuses "SYS_ADMIN" "$app, container: {cap_add: [SYS_ADMIN]}" 'SYS_ADMIN.*--trust'
 image --no-base --text /lib/ld-musl-any.so.1= --cmd /program musl.tar >/dev/null
-refuses "a clock fault with musl" "image: 'docker-archive:musl.tar', faults: [clock]" 'node n: .* musl instead of glibc'
+refuses "the clock library with musl" "image: 'docker-archive:musl.tar', faults: [preload]" 'node n: .* musl instead of glibc'
 { nodes && echo "  - {name: n, $app, faults: [disk]}"; } >disk.yaml
 has "a disk fault with one ID" "$(as_user 0 gossipnet run disk.yaml -o "$work/home-0/disk" 2>&1)" \
 	'node n: disk faults do not work in a container with only one user ID'

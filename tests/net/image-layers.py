@@ -202,7 +202,7 @@ same("set-user-ID bits and capabilities count only for root of a container, in a
      (True, struct.pack("<I", owner), 0o700))
 OWNERS = "stat -c '%n %a %u:%g' su mail far; ls d closed; find . -type b -o -type c -o -type p"
 REST = "closed:\nx\n\nd:\nx\n./pipe\n"
-WITH_IDS = "su 4755 0:0\nmail 6755 8:8\nfar 755 65534:0\n" + REST
+WITH_IDS = "su 4755 0:0\nmail 6755 8:8\nfar 755 61504:0\n" + REST
 same("owners, set-user-ID files and devices", in_overlay(usual, OWNERS), WITH_IDS)
 
 for name, ranges, wanted in (("with", "nobody:200000:65536\n", WITH_IDS),

@@ -97,6 +97,17 @@ Path("linked.tar").write_bytes(make.layer([make.file("x/layer.tar", files.pop(me
     member, "../x/layer.tar"), *(make.file(*item) for item in files.items())]))
 found("a layer that the archive has as a link", get("docker-archive:linked.tar"), "linked", "archive")
 
+for hint in ({}, {"artifactType": "application/spdx+json"}):
+    for is_nested in (False, True):
+        files, text = {}, f"signed-{len(hint)}-{is_nested}"
+        signed = manifest(files, text)
+        referrer = make.add_blob(files, "manifest.v1+json", make.to_json({"subject": signed, "layers": []}))
+        entries = [{**referrer, **hint}, signed]
+        make.add_index(files, [make.add_blob(files, "index.v1+json", make.to_json({"manifests": entries}))]
+                       if is_nested else entries)
+        make.write_files(text, files, False)
+        found(f"an index with a referrer: {text}", get(f"oci:{text}"), text, "layout")
+
 index_digest = write_platforms("platforms")
 for words, text in (((), "native"), (("-p", "linux/arm"), "v7"), (("-p", "linux/arm/v6"), "v6")):
     found(f"the platform {words}", get(*words, "oci:platforms"), text, "layout")
@@ -111,7 +122,7 @@ same("the configuration", get(archive(config={
     "entrypoint": ["/e"], "command": ["a b", ""], "environment": ["A=b=c"], "volumes": ["/v"],
     "user": "app:5", "working_dir": "/w", "stop_signal": 3,
     "health": [["/bash", "-ec", "a | b"], 1, 2, 3, 4, 5]})
-for field, value in (("Cmd", [1]), ("Env", ["A"]), ("Volumes", {"..": {}}), ("StopSignal", "X"), ("User", 0)):
+for field, value in (("Cmd", [1]), ("Env", ["="]), ("Volumes", {"..": {}}), ("StopSignal", "X"), ("User", 0)):
     refused(f"an invalid {field}", get(archive(config={field: value})), f"field {field}")
 
 config = make.image_config([layer("true")])

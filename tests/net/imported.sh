@@ -55,14 +55,20 @@ for file in "$@"; do
 	"$GN" run "$name.yaml" -q -o "run-$name" --set duration=10m --set until=duration 2>err &
 	pid=$!
 	wait_for_node "run-$name" "$(cut -d' ' -f1 pairs | head -1)"
+	pings=()
+	while read -r from to _; do
+		gn exec "run-$name" "$from" -- ping -c 9 -i 0.2 "$to" </dev/null >"pings-$from-$to" &
+		pings+=($!)
+	done <pairs
+	wait "${pings[@]}"
 	while read -r from to rtt; do
-		gn exec "run-$name" "$from" -- ping -c 9 -i 0.2 "$to" </dev/null >pings
 		# Use the fastest of nine pings, because machine load can only add delay, at each of up to ten
 		# nodes on the path.
-		measured=$(sed -n 's/^.* time=\([0-9.]*\) ms$/\1/p' pings | sort -n | head -1)
+		measured=$(sed -n 's/^.* time=\([0-9.]*\) ms$/\1/p' "pings-$from-$to" | sort -n | head -1)
 		lasts "$name: from $from to $to and back, ms" "$measured" "$(awk "BEGIN { print $rtt - 1 - $rtt / 50 }")" \
 			"$(awk "BEGIN { print $rtt + 1 + $rtt / 50 }")"
 	done <pairs
+	await prints 0 peek "run-$name/run.db" 'SELECT nodes - informed FROM spread'
 	kill -TERM $pid
 	wait $pid
 	same "$name: uninformed nodes" "$(sql "run-$name/run.db" 'SELECT nodes - informed FROM spread')" 0

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Tests that Ctrl-C ends a run early and keeps the result: on the host kernel, in the guest kernel, and for an
 # unprivileged user.
 . "$(dirname "$0")/../lib.sh"

@@ -81,6 +81,8 @@ add("host", "nodes.", NODE + "ip link show eth0 | grep -o 'mtu [0-9]*'", mtu=128
 add("host", "nodes.", NODE + "cat /proc/sys/net/ipv4/ip_default_ttl", sysctl="{net.ipv4.ip_default_ttl: 9}")
 add("host", "nodes.", NODE + "hostname -f; getent hosts ~x | wc -l", hostname="~h", aliases="[~x]",
     domainname="example", hosts="{~x: 192.0.2.1}")
+add("alone", "nodes.", "nodes: {name: ~a}, {name: ~c}, {@ name: ~b, command: sleep 999}\n"
+    "links: {between: [~a, ~c]}\nschedule: {node: ~b, run: hostname}", sidecar_of="~a")
 ON_NETWORKS = "nodes: {@ name: ~a}, {name: ~b}\nlook: " + LINKS
 add("alone", "nodes.", ON_NETWORKS + "\nlinks: {between: [~a, ~b]}", networks="[default]")
 add("alone", "", ON_NETWORKS.replace("@ ", "") + "\nlinks: {between: [~a, ~b]}\nnetworks: @",
@@ -205,7 +207,7 @@ add("host", "schedule.", IDLE + "schedule: {kill: [~a, ~b]}, {@}", restart=("~a"
 add("host", "schedule.", IDLE + "schedule: {pause: [~a, ~b]}, {@}", resume=("~a", "~b"))
 add("host", "schedule.", IN_CGROUP.replace("@", "") + "\nschedule: {@ node: ~a}", cpu=("run: exit", "90%"),
     memory=("run: exit", "500m"))
-add("host", "nodes.", PROGRAM % "echo $LD_PRELOAD", faults="clock")
+add("host", "nodes.", PROGRAM % "ls /run/gossipnet-faults; true", faults="clock")
 add("host", "nodes.", PROGRAM % "cut -d . -f 1 /proc/uptime | grep -c .........", monotonic_offset="2000d")
 FAULTY = IDLE + "schedule: {@ node: ~a%s}\nlook: "
 add("host", "schedule.", FAULTY % "" + "touch /tmp/a; "
@@ -216,10 +218,34 @@ SLOWED = IDLE + "schedule: {@ node: ~a, %s}, {node: ~a, run: '%s', timeout: 3s}"
 add("host", "schedule.", SLOWED % ("clock: +1s", "sleep 0.4"), drift="-90%")
 add("host", "schedule.", SLOWED % ("disk: slow", "sync /tmp"), sync_delay=("1ms", "9s"))
 add("host", "schedule.", SLOWED % ("disk: slow", "echo 12345678 >/tmp/a"), write_rate=("1mbps", "1bps"))
+add("host", "schedule.", SLOWED % ("disk: slow, path: hosts", "cat /etc/hosts"), read_delay=("1ms", "9s"))
+WRITING = "/bin/echo a 2>&1 >/tmp/a; true"
+add("host", "schedule.", FAULTY % ", disk: write-errors" + WRITING, probability="0.0001%", path="b")
+STORED = IDLE + "look: cksum /tmp/a\nschedule: {node: ~a, run: 'seq 99 | tee /tmp/b >/tmp/a'}, {@ %s}"
+add("host", "schedule.", STORED % "node: ~a", truncate=("b", "a"), **{"flip-bit": ("b", "a")})
+add("host", "schedule.", STORED % "node: ~a, flip-bit: a", offset=(999, 0))
+add("host", "schedule.", STORED % "node: ~a, truncate: a", bytes=(1, 2))
+add("host", "schedule.", STORED % "power-off: ~a, for: 1ms" + ", {sleep: 2ms}", lose="writes")
+add("host", "nodes.", PROGRAM.replace("@", f"@ writable: [{WORK}/open],") % "true"
+    + f"\nschedule: {{node: ~a, run: 'echo a >{WORK}/open/~a'}}, {{truncate: open/~a, node: ~a}},"
+    f" {{node: ~a, run: 'grep -c \"\" {WORK}/open/~a; wc -c <{WORK}/open/~a'}}", expendable=f"{WORK}/open")
 add("host", "schedule.", IDLE + "schedule: {@}", **{"power-off": ("~a", "~b")})
 add("host", "schedule.", IDLE + "schedule: {power-off: [~a, ~b]}, {@}", **{"power-on": ("~a", "~b")})
 add("host", "schedule.", IDLE + "look: ls /tmp/x\nschedule: {node: ~a, run: touch /tmp/x}, {@ restart: ~a}",
     wipe="true")
+add("host", "schedule.", IDLE + "schedule: {@ settle: 0s}", roll=("~a", "~b"))
+add("host", "schedule.", IDLE + "schedule: {@ signal: WINCH, node: ~a}"
+    "\nsql: SELECT detail LIKE '%no effect%' FROM action WHERE target GLOB :names", process="absent")
+UP = PROGRAM.replace("@", "") % "echo $A >/tmp/x" + "\n"
+add("host", "schedule.", UP + "look: cat /tmp/x\nschedule: {@ roll: ~a, settle: 0s}", environment="{A: b}",
+    command="'echo c >/tmp/x; echo up; sleep 999'")
+add("host", "schedule.", UP + "schedule: {@ node: ~a, run: 'pgrep -f \"^/bin/sh -c echo\" >/dev/null'}",
+    isolated="true")
+add("containers", "schedule.", "nodes: {name: ~b, expect: any, command: exit}, "
+    "{name: ~a, expect: any, image: 'docker-archive:a.tar', ready: {output: .}}"
+    "\nschedule: {@ roll: ~a, settle: 0s}", image="'docker-archive:b.tar'")
+add("alone", "schedule.", "nodes: {name: n, count: 2, command: sleep 999}, {name: s, kind: switch}"
+    "\nduration: 3s\nschedule: {@ roll: n}\nsql: SELECT count(*) FROM fault", settle=("0s", "1h"))
 TRAPS = 'for s in HUP INT; do trap "echo $s >/tmp/x; sleep 999" $s; done'
 add("host", "schedule.", PROGRAM.replace("@", "") % TRAPS
     + "\nschedule: {@ node: ~a}, {node: ~a, run: grep . /tmp/x, within: 60s}", signal=("HUP", "INT"))
@@ -228,6 +254,8 @@ CONNECTED = ("nodes: {name: ~a}, {name: ~b}, {name: ~c}\nlook: ss -Htn state est
              "{node: ~b, run: './tcp-peer.py hold ~a:7000', background: true, ready: {output: connected}}, ")
 add("host", "schedule.", CONNECTED + "{@}", **{"reset-connections": ("~c", "~a")})
 add("host", "schedule.", CONNECTED + "{@ reset-connections: ~a}", peer=("~c", "~b"), port=(9, 7000))
+add("ethernet", "schedule.", "schedule: {node: ~a, run: ping -c 1 -w 60 10.#.0.2}, {@}\n"
+    "look: ip -4 neigh | wc -l", **{"flush-arp": ("~b", "~a")})
 # Actions are executed in the order of their times, however late they are.
 ORDER = IDLE + "schedule: {at: 50ms, pause: ~b, for: 1ms}, "
 add("host", "schedule.", ORDER + "{@ kill: ~a}", at=("10ms", "90ms"))
@@ -248,8 +276,28 @@ SELECTOR = ("nodes: {name: ~a, state: {output: (x|y)}, "
 CHOSEN = "nodes: {name: ~a, count: 3}, {name: ~b, count: 3}\nschedule: {node: {@ %s}, run: hostname}"
 add("host", "selector.", CHOSEN % "", **dict.fromkeys(("random", "minority", "majority"), ("~a", "~b")))
 add("host", "selector.", CHOSEN % "random: ~a", count=2)
+add("alone", "selector.", "regions: [paris, london]\nlinks: \n" + CHOSEN % "random: ~a", scope="region")
 add("host", "selector.", SELECTOR % "random: ~a", state="z")
 add("host", "selector.", SELECTOR % "random: ~a, state: y", within="60s")
+# Only ~a has events, and it has them again and again.
+TRIGGER = ("nodes: {name: ~b, command: sleep 999}, {name: ~a, state: {output: (x|y)}, "
+           "command: 'while sleep 0.2; do echo x; echo y; echo >/tmp/x; sync /tmp/x; done'}\n"
+           "sql: SELECT DISTINCT what, name FROM action JOIN node ON name = target WHERE name GLOB :names\n"
+           "schedule: {at: 0s, %s}")
+WHEN = TRIGGER % "when: {@ %s}, flush-arp: ~b"
+add("polled", "schedule.", TRIGGER % "@ flush-arp: ~b", when="{output: z, within: 1ms}")
+add("polled", "schedule.when.", WHEN % "node: ~a, within: 3s",
+    **dict.fromkeys(("output", "state", "write", "sync"), ("z", "x")))
+add("polled", "schedule.when.", WHEN % "output: x, within: 3s", node=("~b", "~a"))
+add("polled", "schedule.when.", WHEN % "output: x, node: ~a, within: 3s", count=1000)
+add("polled", "schedule.when.", WHEN % "output: x, node: ~a, count: 3", within=("1ms", "60s"))
+add("polled", "selector.", TRIGGER % "when: {output: x, node: ~a}, flush-arp: {@}",
+    triggered=("false, random: ~b", "true"))
+add("clients", "schedule.when.",
+    "clients: {name: ~x, node: ~a, target: ~b, tcp: {port: 80}}, "
+    "{name: ~y, node: ~a, target: ~b, tcp: {port: 9}}\n"
+    "sql: SELECT what FROM action WHERE target GLOB :names\nschedule: {at: 0s, when: {@}, flush-arp: ~b}",
+    acknowledged=("~y", "~x"))
 add("host", "schedule.", "schedule: {@ node: ~a}", run=("echo a", "echo b"))
 add("host", "schedule.", "schedule: {@ run: hostname}", node=("~a", "~b"))
 RUN = "schedule: {%s at: 0s, node: ~a, run: '%s'}"
@@ -305,6 +353,20 @@ add("alone", "checks.", "nodes: {name: ~a, command: 'echo leader; sleep 2; echo 
     "ready: {output: .}, state: {output: .+}}, {name: ~b, command: 'echo follower; sleep 999', "
     "ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\nduration: 3s\n"
     "sql: SELECT passed FROM grade\nchecks: {@ points: 1}", max_needless_elections=(0, 1))
+add("alone", "checks.", "nodes: {name: ~a, command: 'echo leader; sleep 2; echo follower; sleep 999', "
+    "ready: {output: .}, state: {output: .+}}, {name: ~b, command: 'echo leader; sleep 999', "
+    "ready: {output: .}, state: {output: .+}}\nlinks: {between: [~a, ~b]}\nduration: 3s\n"
+    "sql: SELECT passed FROM grade\nchecks: {@ points: 1}", max_split_brain=("0s", "10m"))
+# Every read returns the first value that was written.
+HISTORY = ("nodes: {name: ~a}, {name: ~b}\nlinks: {between: [~a, ~b]}\nduration: 2s\n"
+           "sql: SELECT outcome FROM grade\nclients: {name: ~k, node: ~a, target: [~a, ~b], rate: 20, "
+           "timeout: 60s, model: register, keys: 1, final: {timeout: 1ms}, "
+           "read: {command: 'head -n 1 /tmp/f || : $TARGET', expect: ^}, "
+           "write: {command: 'echo $VALUE >>/tmp/f # $TARGET'}}\nchecks: ")
+add("alone", "checks.", HISTORY + "@ {max_outage: 10m}", linearizable="true", read_your_writes="true",
+    monotonic_reads="true", converged="true")
+add("alone", "checks.", HISTORY + "{@ points: 1}", max_staleness=("0s", "10m"), max_anomalies=(0, 999))
+add("alone", "checks.", HISTORY + "{@ max_anomalies: 0}", kind="invented")
 
 # ---- clients ----
 REQUESTS = ("sql: SELECT name, node & 1, kind, stall_ns, t_ns, target & 1, outcome, lost FROM client "
@@ -316,11 +378,19 @@ add("clients", "clients.", REQUESTS + "{@ node: ~a, every: 1s, timeout: 60s, %s}
 add("clients", "clients.", REQUESTS + "{@ name: ~k, every: 1s, timeout: 60s, %s}" % GET, node=("~a", "~b"))
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, timeout: 60s, tcp: {port: 80}}",
     target=("~a", "~b"))
+TARGET = REQUESTS + "{name: ~k, node: ~a, every: 1s, timeout: 60s, tcp: {port: 80}, target: {@}}"
+add("clients", "clients.target.", TARGET, among=("~a", "~b"), nearest=("~b", "[~b, ~a]"))
+add("clients", "clients.target.", "nodes: {name: ~a, command: echo x; sleep 999, state: {output: (x)}, "
+    "ready: {output: x}}, {name: ~b, command: echo y; sleep 999, state: {output: (y)}, ready: {output: y}}\n"
+    + TARGET.replace("@", "@ among: [~a, ~b]"), state=("x", "y"))
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, timeout: 60s, %s}" % GET, rate=(1, 2),
     every=("1s", "500ms"), start="800ms", until="200ms", stall="1s", expect="other")
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, command: sleep 1}",
     timeout=("60s", "1ms"))
 add("clients", "clients.", CLIENT % "@", command=("exit 0", "exit 1"))
+add("clients", "clients.", CLIENT % "@", driver=("sh driver ok", "sh driver fail"))
+add("clients", "clients.verify.", CLIENT % "driver: sh driver ok, verify: {@ timeout: 2s},",
+    driver=("all", "each"))
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~b, every: 1s}", api=("command: exit", "true"))
 # If the exchange succeeds, its constant reply is that of an empty store. Otherwise the losses are unknown.
 VERIFY = CLIENT % "http: 'http://~b/put/$VALUE', verify: {%s},"
@@ -343,6 +413,47 @@ add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, expect: a", command=(
 add("clients", "clients.verify.", VERIFY % "@ timeout: 2s, http: 'http://~b/get/$VALUE'", expect="other",
     found="other")
 add("clients", "clients.verify.", VERIFY % "@ command: sleep 0.1; echo a, expect: a", timeout=("60s", "1ms"))
+add("clients", "clients.", "sql: SELECT DISTINCT target & 1 FROM request JOIN client ON id = client "
+    "WHERE name GLOB :names AND t_ns < 6e8\nclients: {@ name: ~k, node: [~a, ~b], target: [~a, ~b], "
+    "every: 1s, timeout: 60s, tcp: {port: 80}}", spread="true")
+
+# ---- workloads ----
+# The client's number enters its values and its random draws, so the queries depend on neither.
+OPERATIONS = ("sql: SELECT DISTINCT %s FROM client JOIN operation ON id = client WHERE name GLOB :names "
+              "ORDER BY 1\nclients: {name: ~k, node: ~a, target: ~b, rate: 60, timeout: 60s, %s}")
+OUTCOMES = "function || outcome || iif(value GLOB 'gn*' OR value IS NULL, '', value)"
+ECHO = "http: 'http://$TARGET/echo/$KEY$VALUE'"
+READ = "read: {http: 'http://$TARGET/echo/$KEY', value: {pattern: ^key}, weight: 20}"
+WRITE = "write: {%s, weight: 20}" % ECHO
+CAS, ADD = "http: 'http://$TARGET/echo/$KEY$VALUE$OLD'", "add: {%s}" % ECHO
+# The first operation reads a value for $OLD. A command answers in time even if the server gets no CPU.
+WITH_OLD = "keys: 1, read: {command: echo gn0001x000000000, expect: .}, " + WRITE
+REGISTER, SET = "history: ~k, model: register, ", "history: ~k, model: set, final: {timeout: 1ms}, "
+add("clients", "clients.", OPERATIONS % ("model", "@ history: ~k, final: {timeout: 1ms}, " + READ),
+    model=("register, " + WRITE, "set, " + ADD))
+add("clients", "clients.", OPERATIONS % ("history GLOB '*l'", f"@ model: register, {READ}, {WRITE}"),
+    history=("~k", "~l"))
+add("clients", "clients.", OPERATIONS % ("key", f"@ {REGISTER}{READ}, {WRITE}"), keys=(1, 2))
+FINAL = OPERATIONS % ("max(final) > 9, count(DISTINCT target)", f"{REGISTER}{READ}, {WRITE}, final: {{@ %s}}")
+add("clients", "clients.final.", FINAL % "timeout: 1ms", replicas="[~a, ~b]")
+add("clients", "clients.final.", FINAL.replace("> 9", "> 2") % "replicas: ~a", timeout=("1ms", "1s"))
+for name, others, request in (("read", REGISTER + WRITE, "http: 'http://$TARGET/echo/$KEY'"),
+                              ("write", REGISTER + READ, ECHO), ("add", SET + READ, ECHO),
+                              ("cas", REGISTER + WITH_OLD, CAS)):
+    own = {"read": "value: {pattern: ^key}", "cas": "rejected: other"}.get(name, "")
+    template = f"{others}, {name}: {{@ {request}, {own}}}"
+    frequent = template.replace("@", "@ weight: 40,")
+    add("clients", f"clients.{name}.", OPERATIONS % (OUTCOMES, frequent), expect="nothing",
+        **({} if name == "read" else {"failed": "^key"}))
+    share = f"avg(function = '{name}') FILTER (WHERE NOT final AND t_ns > 7e8) > 0.5"
+    add("clients", f"clients.{name}.", OPERATIONS % (share, template), weight=(1, 1000000))
+add("clients", "clients.cas.",
+    OPERATIONS % (OUTCOMES, f"{REGISTER}{WITH_OLD}, cas: {{@ {CAS}, weight: 40}}"),
+    rejected=("other", "^key"))
+VALUE = OPERATIONS % (OUTCOMES, f"{REGISTER}keys: 1, {WRITE}, "
+                      "read: {http: 'http://$TARGET/echo/[1234,5678]', weight: 20, value: {@ %s}}")
+add("clients", "clients.read.value.", VALUE % "", json=("/0", "/1"), pattern=("1.", "5."))
+add("clients", "clients.read.value.", VALUE % "json: /0", decode="base64")
 
 # ---- shaping ----
 # The kernel does not report its delay table. With ./early, a packet leaves at once instead of after 6 s.
@@ -360,6 +471,13 @@ for name, template in list(SHAPED.items()):
 # These keys need a registry or Docker; image-sources.py tests them.
 UNTRIED = {"nodes.container.pull", "nodes.container.platform"}
 UNTRIED |= {"nodes.build." + key for key in ("context", "dockerfile", "args", "target")}
+# An operation's request has the keys and the code of a plain client's request.
+UNTRIED |= {f"clients.{name}{c[1][len('clients.verify'):]}" for name in ("read", "write", "cas", "add")
+            for c in CASES if re.match(r"clients.verify.(http|tcp|udp|command|sql)", c[1])}
+# These keys need a server; postgres.sh tests them.
+UNTRIED |= {f"clients.{name}sql" for name in ("", "verify.", "read.", "write.", "cas.", "add.")}
+UNTRIED |= {"clients.postgres." + key for key in ("host", "port", "user", "database", "password", "connect",
+                                                  "connections", "setup", "setup_timeout")}
 UNTRIED.add("compose")  # compose-clusters.sh runs a topology with this key
 for name, template in SHAPED.items():
     for key, text, before, after in SHAPING:
@@ -584,6 +702,8 @@ add("alone", "capture.", PINGS, nodes="n1", links="[[n1, s]]", filter="src n1", 
 add("alone", "capture.", PINGS.replace("-c 1", "-c 1 -s 9000") + "\nsql: SELECT captured > 20000", bytes=20)
 
 FILES = {
+    # This driver answers with the type $1, lists no value, and cannot find one.
+    "driver": """exec sed -u '/find/s/,.*/,"type":"fail"}/; t; s/,.*/,"type":"'$1'","value":null}/'""",
     "echo_server.py": """from http.server import BaseHTTPRequestHandler, HTTPServer
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):

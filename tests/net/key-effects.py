@@ -159,7 +159,13 @@ CASES += [
 IN_PROGRAM = PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY
 CASES += [("schedule." + key, IN_PROGRAM % ("node: n1" + rest), a, b) for key, rest, a, b in (
     ("clock", "", "+1s", "+2s"), ("drift", ", clock: +1s", None, "1%"), ("disk", "", "normal", "full"),
-    ("sync_delay", ", disk: slow", "1ms", "2ms"), ("write_rate", ", disk: slow", "1mbps", "2mbps"))]
+    ("sync_delay", ", disk: slow", "1ms", "2ms"), ("write_rate", ", disk: slow", "1mbps", "2mbps"),
+    ("read_delay", ", disk: slow", "1ms", "2ms"), ("probability", ", disk: sync-errors", None, "5%"),
+    ("path", ", disk: full", None, "a"), ("flip-bit", "", "a", "b"), ("truncate", "", "a", "b"),
+    ("offset", ", flip-bit: a", None, 1), ("bytes", ", truncate: a", None, 1))]
+CASES += [("schedule.lose", IN_PROGRAM % "power-off: n1", None, "writes"),
+          ("nodes.expendable", PROGRAM.replace("@", "@ writable: [/tmp],") + "\ngossip: {}\nevents: []", None,
+           "/tmp")]
 CASES += [("nodes." + key, PROGRAM + "\ngossip: {}\nevents: []", None, value)
           for key, value in (("faults", "clock"), ("monotonic_offset", "1h"))]
 CASES += [("schedule." + key, ENTRY % "for: 1s", "n2", "n3") for key in ("kill", "leave", "pause")]
@@ -168,16 +174,23 @@ STATEFUL = NODE.replace("@", "command: date, state: {output: (a|b)},") + "\ngoss
 CASES += [("selector." + key, SELECTOR % "", "[n1, n2, n3]", "[n4, n5, n6]")
           for key in ("random", "minority", "majority")]
 CASES += [("selector.count", SELECTOR % "random: n", None, 3),
+          ("selector.scope", IDEAL + "regions: [paris, tokyo]\n" + SELECTOR % "random: n", None, "region"),
           ("selector.state", STATEFUL + SELECTOR % "random: n", None, "a"),
-          ("selector.within", STATEFUL + SELECTOR % "state: a", None, "1s")]
+          ("selector.within", STATEFUL + SELECTOR % "state: a", None, "1s"),
+          ("selector.triggered", STATEFUL + "schedule: [{when: {state: a}, kill: {@}}]", None, "true"),
+          ("schedule.when", STATEFUL + ENTRY % "kill: n2", None, "{state: a}")]
 CASES += [
     ("schedule.power-off", ENTRY % "for: 1s", "n2", "n3"),
     ("schedule.power-on", AFTER % "power-off: [n2, n3]", "n2", "n3"),
     ("schedule.reset-connections", "schedule: [{@ at: 100ms}]", "n2", "n3"),
+    ("schedule.flush-arp", "schedule: [{@ at: 100ms}]", "n2", "n3"),
     ("schedule.peer", ENTRY % "reset-connections: n2", None, "n3"),
     ("schedule.port", ENTRY % "reset-connections: n2", None, 80),
     ("schedule.signal", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "node: n2",
      "HUP", "INT"),
+    ("schedule.roll", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\nschedule: [{@}]", "n2", "n3"),
+    ("schedule.process", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "kill: n2",
+     None, "a"),
     ("schedule.wipe", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
      None, "true"),
 ]
@@ -203,8 +216,12 @@ for prefix, template, values in (
           informed="{socket: true}", speaks="maelstrom", ready="{port: 80}", start="10ms", restart="always",
           stop="{signal: INT}", expect="exit 0", state="{output: a}")),
     ("nodes", PROGRAM + "\ngossip: {}\nevents: []", dict(healthcheck="{command: date}", depends_on="[]")),
+    ("nodes", "nodes: [{name: a}, {name: c}, {@ name: b, command: date}]\nlinks: [{between: [a, c]}]\n"
+     "gossip: {}\nevents: []", dict(sidecar_of="a")),
     ("nodes", PROGRAM.replace("@", "@ restart: always,") + "\ngossip: {}\nevents: []", dict(max_restarts=1)),
-    ("schedule", RUN, dict(expect="fail", timeout="10ms", within="10ms", background="true")),
+    ("schedule", RUN, dict(expect="fail", timeout="10ms", within="10ms", background="true", isolated="true")),
+    ("schedule", NODE.replace("@", "image: a,") + "\ngossip: {}\nevents: []\n" + ENTRY % "roll: n2",
+     dict(image="b", command="b", environment="{A: b}", settle="2s")),
     ("schedule", RUN.replace("@", "@ background: true,"), dict(ready="{port: 80}")),
     ("gossip", GOSSIP, dict(on="[n1, n2]", protocol="flood", fanout=2, clock="poisson", port=5000,
                             spare_events=5, overlay="ring", memory="true")),

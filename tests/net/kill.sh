@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: alone (it counts the machine's network namespaces and cgroups)
 # Sends SIGKILL to the main process of 50 runs at random times from setup to shutdown, on the host and
 # guest kernels. Two seconds later nothing may be left, and every run.db must pass an integrity check.
 

@@ -27,11 +27,14 @@ has "--shaper netem is refused" "$? $said" '^2 .*netem does not support the link
 gn sim -q --no-report -o simulated times.yaml
 gn run -q --no-report -o live times.yaml
 completed "the comparison" $?
+# A gossip process that is late sends its newest event first, so arrivals are paired by their order.
+ranked='node, t_ns, row_number() OVER (PARTITION BY node ORDER BY t_ns) AS place'
 for node in traced slotted changed; do
 	IFS='|' read -r arrivals earliest difference <<<"$(sql live/run.db "ATTACH 'simulated/run.db' AS sim;
 		SELECT count(*), min(l.t_ns - s.t_ns) / 1e6, max(abs(l.t_ns - s.t_ns)) / 1e6
-		FROM arrival l JOIN sim.arrival s USING (event, node)
-		JOIN node ON id = node WHERE name = '$node' AND l.first AND s.first")"
+		FROM (SELECT $ranked FROM main.arrival WHERE first) l
+		JOIN (SELECT $ranked FROM sim.arrival WHERE first) s USING (place, node)
+		JOIN node ON id = node WHERE name = '$node'")"
 	same "$node: arrivals" "$arrivals" 6
 	within "$node: none is earlier than in the simulator, ms" "$earliest" -25 3500
 	timing within "$node: largest difference from the simulator, ms" "$difference" 0 25

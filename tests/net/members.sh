@@ -30,13 +30,37 @@ schedule:
   - {at: 17s, partition: [[n1, n2, n3], [n4, n5, n6, n7, n8, n9, app]], for: 6s}
   - {at: 30s, leave: n4}
 Y
+
+# All members join through n1 and discover each other. No member leaves before the run ends.
+cat >join.yaml <<'Y'
+duration: 8s
+nodes: [{name: n, count: 10}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {on: n, protocol: memberlist, membership: true, join: [n1]}
+events: []
+schedule: [{at: 5s, kill: n2}, {at: 5s, restart: n2}]
+Y
+joining() {
+	gn run -q --kernel host -o join join.yaml
+	completed "join" $?
+	same "every member discovers all others" "$(sql join/run.db "SELECT state, count(*) FROM belief WHERE t_ns < 5e9 GROUP BY state")" "alive|90"
+	same "all are alive after a kill and a restart at the same time" "$(gn members join | awk 'NR > 2 { print $2, $3 }' | sort | uniq -c | xargs)" "10 up alive"
+}
+in_background joining
+
+# The result of a killed run contains the beliefs that were recorded until then.
+killed() {
+	"$GN" run -q --kernel host -o killed ten.yaml &
+	main=$!
+	await prints 1 peek killed/run.db "SELECT count(*) > 8 FROM belief WHERE state = 'dead'"
+	{ kill -9 "$main" && wait "$main"; } 2>/dev/null
+	same "gossipnet members reads the result of a killed run" "$(gn members killed | grep n2 | xargs)" "n2 killed dead"
+}
+in_background killed
+
 "$GN" run -q --kernel host -o ten ten.yaml &
 main=$!
-wait_for_node ten n3
-for _ in $(seq 300); do
-	[ "$(sqlite3 -readonly ten/run.db "SELECT count(*) FROM presence WHERE state = 'up'" 2>/dev/null)" = 1 ] && break
-	sleep 0.1
-done
+await prints 1 peek ten/run.db "SELECT count(*) FROM presence WHERE state = 'up'"
 gn fault ten pause n3 >/dev/null
 sleep 6
 gn fault ten resume n3 >/dev/null
@@ -71,28 +95,4 @@ same "the program receives every belief of its gossip process" "$(grep '^{"membe
 		JOIN node observer ON observer = observer.id WHERE observer.name = 'app' ORDER BY belief.rowid")"
 same "the program receives the whole member table" "$(grep -o '"n[1-9]","state":"[a-z]*"' <<<"$(tail -n 1 ten/nodes/app/output)" | cut -d'"' -f6 | sort | uniq -c | xargs)" \
 	"8 alive 1 left"
-
-# All members join through n1 and discover each other. No member leaves before the run ends.
-cat >join.yaml <<'Y'
-duration: 8s
-nodes: [{name: n, count: 10}, {name: lan, kind: switch}]
-links: [{between: [n, lan]}]
-gossip: {on: n, protocol: memberlist, membership: true, join: [n1]}
-events: []
-schedule: [{at: 5s, kill: n2}, {at: 5s, restart: n2}]
-Y
-gn run -q --kernel host -o join join.yaml
-completed "join" $?
-same "every member discovers all others" "$(sql join/run.db "SELECT state, count(*) FROM belief WHERE t_ns < 5e9 GROUP BY state")" "alive|90"
-same "all are alive after a kill and a restart at the same time" "$(gn members join | awk 'NR > 2 { print $2, $3 }' | sort | uniq -c | xargs)" "10 up alive"
-
-# The result of a killed run contains the beliefs that were recorded until then.
-"$GN" run -q --kernel host -o killed ten.yaml &
-main=$!
-for _ in $(seq 300); do
-	[ "$(sqlite3 -readonly killed/run.db "SELECT count(*) > 8 FROM belief WHERE state = 'dead'" 2>/dev/null)" = 1 ] && break
-	sleep 0.1
-done
-{ kill -9 $main && wait $main; } 2>/dev/null
-same "gossipnet members reads the result of a killed run" "$(gn members killed | grep n2 | xargs)" "n2 killed dead"
 finish

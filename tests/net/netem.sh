@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Test every netem parameter: `tc -s qdisc show` in each node must match the topology file, `order: kept` must
 # preserve the packet order, and delays must follow the distribution table.
 . "$(dirname "$0")/../lib.sh"

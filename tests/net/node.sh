@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # Black-box tests of gossip processes: their privileges, their termination when the parent dies, their logs,
 # and their handling of malformed datagrams. The test uses the loopback interface of a new network namespace.
 . "$(dirname "$0")/../lib.sh"

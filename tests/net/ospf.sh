@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # OSPF cases that topo/lab-ospf.yaml does not cover: IPv6, routers that share a LAN, NAT, and missing FRR.
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

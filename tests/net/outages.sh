@@ -46,6 +46,8 @@ wait
 
 same "the route of a client" "$(sql rise/run.db 'SELECT name FROM route JOIN node ON id = node ORDER BY hop' | xargs)" \
 	"c r1 r2 s"
+same "and the links that it takes" "$(sql rise/run.db 'SELECT l.src = node, l.delay_ns FROM route
+	LEFT JOIN link AS l ON l.id = link ORDER BY hop' | xargs)" "1|0 1|1000000 1|0 |"
 same "the delay of a fault" "$(sql rise/run.db 'SELECT * FROM fault_delay')" "1|400000000|1000000"
 same "a longer delay is no outage" "$(sql rise/run.db 'SELECT outage_ns FROM impact')" 0
 same "only the link on the route causes an outage" \

@@ -110,7 +110,7 @@ same "a study says once that it publishes nothing, and does not collide" \
 { kill -KILL $run && wait $run; } 2>/dev/null
 check "the ports close after SIGKILL" await prints "" listeners
 has "a privileged port" "$(as_user 0 gossipnet run short.yaml --set nodes.n.ports=80-81:80 -o low 2>&1)" \
-	'TCP port 80: Permission denied; choose a host port from 1024 on'
+	"only root may listen on this machine's port 80, so port 80 is published on port [0-9]{4,} instead"
 
 # ---- addresses that are not in the plan ----
 

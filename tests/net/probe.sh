@@ -1,10 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
+# tests/run: light
 # `gossipnet probe` must measure the link parameters of the topology file, with each shaper.
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1
+# The path of a copy tells this test's probe processes from those of other tests.
+cp "$GN" gossipnet && GN=$work/gossipnet
 
 value() { python3 -c 'import json, sys; print(eval(sys.argv[2], {}, json.load(open(sys.argv[1]))))' "$1.json" "$2"; }
 # probe NAME RUN A B [OPTIONS]: write the measurements to NAME.json.

@@ -72,14 +72,21 @@ with open("rounds", "w") as file:
 same("informed nodes at the end", *both("SELECT event, informed FROM spread ORDER BY event"))
 PY
 
-for seed; do
-	python3 schedule.py "$seed" >"$seed.yaml"
+compare() {
+	local seed=$1
+	mkdir "seed$seed" && cd "seed$seed" || exit 1
+	python3 ../schedule.py "$seed" >"$seed.yaml"
 	gn sim "$seed.yaml" -q --seed "$seed" -o "sim$seed"
 	gn run "$seed.yaml" -q --seed "$seed" -o "live$seed" 2>stderr
 	completed "seed $seed, live" $?
-	python3 agree.py "live$seed" "sim$seed" >agreed || not_ok "seed $seed: the comparison failed"
+	python3 ../agree.py "live$seed" "sim$seed" >agreed || not_ok "seed $seed: the comparison failed"
 	while IFS='|' read -r what live simulated; do same "seed $seed: $what" "$live" "$simulated"; done <agreed
 	within "seed $seed: largest difference in a generation's exchanges" "$(<rounds)" 0 8
 	timing within "seed $seed: that difference, in rounds of 100 ms" "$(<rounds)" 0 2
+}
+# Three seeds run at a time.
+for seed; do
+	while [ "$(jobs -pr | wc -l)" -ge 3 ]; do wait -n; done
+	in_background compare "$seed"
 done
 finish

@@ -30,7 +30,9 @@ failover() {
 	recipe redis "${until_done[@]}" --set "schedule=[
 		{node: r1, run: redis-cli config set cluster-allow-reads-when-down yes},
 		{node: r1, run: redis-cli scard 06S | grep -qx '...*', within: 1m},
+		{node: r1, run: redis-cli info replication | grep -q state=online, within: 1m},
 		{partition: [[r1, client]]},
+		{node: r2, run: redis-cli cluster nodes | grep -q 'master.fail ', within: 1m},
 		{node: r2, run: redis-cli cluster nodes | grep -v fail | grep -q ' 0-', within: 1m},
 		{node: r1, run: redis-cli cluster info | grep -q state:fail, within: 1m},
 		{node: r1, run: redis-cli smembers 06S >/tmp/set},
@@ -56,8 +58,11 @@ for name in etcd redis nats iot; do
 	has "$name: exit status 0 or 3: $(tail -1 $name.said)" "$(cat $name.status)" '^[03]$'
 	check "$name: the timeline" gn plot -q $name
 done
-# The outage in seconds that the first fault caused.
-outage() { sql "$1/run.db" 'SELECT outage_ns / 1e9 FROM impact ORDER BY fault LIMIT 1'; }
+# The longest outage after the first fault, in seconds. On a busy machine, the client may already be waiting
+# when the fault begins, and the table `impact` then has no figure for the fault.
+outage() {
+	sql "$1/run.db" 'SELECT max(o.until_ns - max(o.t_ns, f.t_ns)) / 1e9 FROM outage AS o, fault AS f WHERE f.id = 1'
+}
 
 has "etcd: the leader is killed" "$(cat etcd.said)" '^ +[0-9.]+ s  kill etcd[1-5] \(leader\).* write '
 within "etcd: the outage is an election" "$(outage etcd)" 0.5 120

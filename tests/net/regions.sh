@@ -30,8 +30,8 @@ EOF
 gn run t.yaml -q --no-report -o out &
 run=$!
 await test -e out/nodes/n2/tmp/waiting
-check "gossipnet fault accepts a region" gn fault t kill c
-check "gossipnet set accepts two regions" gn set t b-c delay=1ms
+check "gossipnet fault accepts a region" gn fault out kill c
+check "gossipnet set accepts two regions" gn set out b-c delay=1ms
 touch out/nodes/n2/tmp/end
 wait $run
 completed "all pings have the expected outcome" $?

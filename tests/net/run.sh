@@ -26,6 +26,26 @@ same "a period that is too short: exit status" $? 3
 same "a period that is too short: verdict" "$(meta bad verdict)" invalid
 has "a period that is too short: message" "$printed" 'this run is invalid: '
 
+# Unusual state inherited from the caller: ignored signals and closed descriptors.
+unusual_state() {
+	(trap '' CHLD && exec timeout 30 "$GN" run lan.yaml -q -o nochild)
+	completed "an ignored SIGCHLD" $?
+	same "an ignored SIGCHLD: informed" "$(sql nochild/run.db 'SELECT informed FROM spread')" 5
+	gn run lan.yaml -o closed >&- 2>&- <&-
+	same "closed standard descriptors: informed" "$(sql closed/run.db 'SELECT informed FROM spread')" 5
+	same "closed standard descriptors: the log contains only messages" "$(grep -vc '^gossipnet: ' closed/log)" 0
+	nohup "$GN" run lan.yaml -q -o hup >/dev/null 2>&1 &
+	pid=$!
+	wait_for_node hup n1
+	kill -HUP "$pid"
+	wait "$pid"
+	completed "nohup" $?
+	same "nohup: ended_by" "$(meta hup ended_by)" informed
+	timeout 3 "$GN" run lan.yaml -q -o timeout --set until=duration
+	same "timeout(1): ended_by" "$(meta timeout ended_by)" interrupt
+}
+in_background unusual_state
+
 # A protocol without timers has no periods, and its idle time is not a stall.
 gn run lan.yaml -q -o flood --set gossip.protocol=flood --set duration=3s --set until=duration
 within "flood: longest stall of a node, ms" \
@@ -51,23 +71,6 @@ pkill -STOP -P "$pid" -x n4
 wait "$pid"
 same "a node that was frozen: exit status" $? 1
 has "a node that was frozen: message" "$(cat output)" 'node n4: its process did not respond'
-
-# Unusual state inherited from the caller: ignored signals and closed descriptors.
-(trap '' CHLD && exec timeout 30 "$GN" run lan.yaml -q -o nochild)
-completed "an ignored SIGCHLD" $?
-same "an ignored SIGCHLD: informed" "$(sql nochild/run.db 'SELECT informed FROM spread')" 5
-gn run lan.yaml -o closed >&- 2>&- <&-
-same "closed standard descriptors: informed" "$(sql closed/run.db 'SELECT informed FROM spread')" 5
-same "closed standard descriptors: the log contains only messages" "$(grep -vc '^gossipnet: ' closed/log)" 0
-nohup "$GN" run lan.yaml -q -o hup >/dev/null 2>&1 &
-pid=$!
-wait_for_node hup n1
-kill -HUP "$pid"
-wait "$pid"
-completed "nohup" $?
-same "nohup: ended_by" "$(meta hup ended_by)" informed
-timeout 3 "$GN" run lan.yaml -q -o timeout --set until=duration
-same "timeout(1): ended_by" "$(meta timeout ended_by)" interrupt
 
 # A result directory that the user created is kept even if the run fails to start.
 mkdir keep

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone
-# Scheduled and manual faults and changes. Link faults are tested with each shaper.
+# tests/run: light
+# Scheduled and manual faults and changes. With the argument "netem", test the link faults with that shaper.
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1
@@ -29,112 +29,7 @@ ghosts() {
 		(SELECT up FROM life WHERE life.node = r.node AND life.t <= r.t_ns ORDER BY life.t DESC LIMIT 1) = 0"
 }
 
-# ---- node faults, on the host kernel ----
-
-cat >nodes.yaml <<'Y'
-name: nodes
-duration: 5s
-log: calls
-nodes: [{name: n, count: 8}, {name: lan, kind: switch}]
-links: [{between: [n, lan]}]
-gossip: {period: 40ms}
-events:
-  - {at: 200ms, from: n1, repeat: 8, every: 500ms}
-  - {at: 1200ms, from: n3, label: of the dead}
-  - {at: 4205ms, from: n6, label: of one that died in its sleep}
-schedule:
-  - {at: 1s, kill: [n2, n3], for: 1500ms}
-  - {at: 1100ms, pause: n4, for: 900ms}
-  - {at: 1500ms, restart: n8}
-  - {at: 2s, drop-next: 7, node: n6}
-  - {at: 2200ms, leave: n5}
-  - {at: 2600ms, churn: [n7, n8], every: 150ms, down_for: 200ms, until: 4s}
-  - {at: 100ms, cpu: 50%, node: n7, for: 1s}
-  - {at: 4200ms, pause: n6}
-  - {at: 4500ms, kill: n6}
-  - {at: 4510ms, restart: n6}
-Y
-"$GN" run -q -o nodes nodes.yaml >nodes.log 2>&1
-completed "nodes" $?
-db=nodes/run.db
-lasts "kill, pause, resume, restart, leave: late by ms" "$(lateness $db kill:n2=1000000000 kill:n3=1000000000 \
-	pause:n4=1100000000 resume:n4=2000000000 leave:n5=2200000000 restart:n2=2500000000)" 0 20
-same "arrivals at nodes that are dead or paused" "$(ghosts $db)" 0
-for node in n2 n3 n4; do
-	within "$node is back: arrivals after 3 s" "$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
-		WHERE n.name = '$node' AND t_ns > 3e9")" 5 100000
-done
-within "arrivals at n5 before it left" "$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
-	WHERE n.name = 'n5'")" 5 100000
-same "a node has only one first arrival per event, even across restarts" \
-	"$(sql $db "SELECT count(*) FROM (SELECT 1 FROM arrival WHERE first GROUP BY event, node HAVING count(*) > 1)")" 0
-within "n2 receives event 1 again after its restart: arrivals" \
-	"$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
-	WHERE n.name = 'n2' AND event = 1 AND t_ns > 2.5e9")" 1 100000
-lasts "n5 starts a last exchange when it leaves, ms" "$(sql $db "SELECT max(t_ns) / 1e6 FROM call c
-	JOIN node n ON n.id = c.node WHERE n.name = 'n5'")" 2200 2220
-same "events of dead nodes are recorded as unpublished" "$(sql $db "SELECT what, target, detail FROM action WHERE what = 'unpublished'
-	ORDER BY t_ns")" "unpublished|n3|event 4: of the dead; its origin is dead
-unpublished|n6|event 10: of one that died in its sleep; its origin is dead"
-same "unpublished events are not in the event table" "$(sql $db "SELECT count(*) FROM event WHERE label LIKE 'of %'")" 0
-same "restart of a running node" "$(sql $db "SELECT detail FROM action WHERE what = 'restart' AND t_ns < 1.9e9")" \
-	"no effect: it runs"
-same "restart of a node that was killed while paused" "$(sql $db "SELECT detail FROM action
-	WHERE what = 'restart' AND target = 'n6'")" ""
-same "datagrams that n6 ignored" "$(sql $db "SELECT value FROM node_stat s JOIN node n ON n.id = s.node
-	WHERE n.name = 'n6' AND key = 'ignored'")" 7
-within "churn: nodes killed" "$(sql $db "SELECT count(*) FROM action WHERE what = 'kill' AND detail = 'churn'")" 2 30
-same "churn matches the plan" "$(gn plan nodes.yaml | grep -c 'kill n[78]: churn')" \
-	"$(sql $db "SELECT count(*) FROM action WHERE what = 'kill' AND detail LIKE 'churn%'")"
-same "no cgroup is left" "$(find /sys/fs/cgroup -name 'gossipnet-*' 2>/dev/null | wc -l)" 0
-
-# ---- until: informed counts only running nodes, in their current generation ----
-
-cat >informed.yaml <<'Y'
-duration: 20s
-until: informed
-nodes: [{name: n, count: 5}, {name: lan, kind: switch}]
-links: [{between: [n, lan]}]
-gossip: {period: 40ms}
-events: [{at: 1s, from: n1}, {at: 1s, from: n2}]
-schedule:
-  - {at: 500ms, kill: [n2, n3]}
-Y
-"$GN" run -q -o informed informed.yaml >/dev/null 2>&1
-completed "informed" $?
-same "until: informed ignores dead nodes" "$(sql informed/run.db "SELECT value FROM meta WHERE key = 'ended_by'")" informed
-
-# ---- kill -9 of the run ----
-
-cat >killed.yaml <<'Y'
-name: killed
-duration: 1m
-nodes: [{name: victim, count: 4}, {name: lan, kind: switch}]
-links: [{between: [victim, lan]}]
-schedule:
-  - {at: 0s, memory: 64m, node: victim1}
-  - {at: 0s, cpu: 3%, node: [victim1, victim2]}
-  - {at: 100ms, pause: [victim2, victim3]}
-  - {at: 100ms, kill: victim1}
-  - {at: 200ms, restart: victim1}
-Y
-"$GN" run -q -o killed killed.yaml >/dev/null 2>&1 &
-main=$!
-await prints 1 peek killed/run.db "SELECT count(*) FROM action WHERE what = 'restart'"
-await prints 1 pgrep -c -P $main -x victim1
 groups() { find /sys/fs/cgroup -name "gossipnet-$main-*" 2>/dev/null | wc -l; }
-within "cgroups during the run" "$(groups)" 1 2
-# The kernel charges a cgroup only for memory that is allocated inside it. A process that joined the cgroup
-# after its initialization would show no usage.
-taken() {
-	find /sys/fs/cgroup -path "*/gossipnet-$main-*/node.victim1/*" \
-		\( -name memory.current -o -name memory.usage_in_bytes \) -exec cat {} +
-}
-within "memory of a process that was started after its limit was set" "$(taken)" 4096 67108864
-kill -9 $main
-wait $main 2>/dev/null
-for _ in $(seq 100); do [ "$(groups)$(pgrep -x 'victim[1-4]')" != 0 ] || break; sleep 0.05; done
-same "after kill -9: no cgroup or paused node is left" "$(groups)$(pgrep -x 'victim[1-4]')" 0
 
 # ---- link faults ----
 
@@ -205,20 +100,135 @@ link_faults() { # SHAPER
 		'^kill\|b7\|by hand$'
 	same "manual actions with for= are undone automatically" "$(sql $db "SELECT count(*) FROM action WHERE detail LIKE '%by hand' AND what IN ('reset', 'restart')")" 2
 }
+if [ "${1:-}" = netem ]; then
+	need_netem
+	link_faults netem
+	finish
+fi
+
+# The manual's example schedule must perform the same actions live and in the simulator.
+manual_example() {
+	awk '/^\.Ed/ { inside = 0 } inside { print > sprintf("example%d", n) } /^\.Bd -literal/ { inside = 1; n++ }' \
+		"$top/man/gossipnet-schedule.5"
+	example=$(grep -l '^  - {.*flap:' example*) # only the schedule example has a flap entry
+	actions() { sql "$1/run.db" "SELECT what || count(*) FROM action GROUP BY what" | xargs; }
+	gn run -q -o manual-live "$example"
+	completed "the manual's example" $?
+	gn sim -q -o manual-sim "$example"
+	same "the manual's example: live and simulated actions match" "$(actions manual-live)" "$(actions manual-sim)"
+}
+in_background manual_example
+
 link_faults user
+
+# ---- node faults, on the host kernel ----
+
+cat >nodes.yaml <<'Y'
+name: nodes
+duration: 5s
+log: calls
+nodes: [{name: n, count: 8}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {period: 40ms}
+events:
+  - {at: 200ms, from: n1, repeat: 8, every: 500ms}
+  - {at: 1200ms, from: n3, label: of the dead}
+  - {at: 4205ms, from: n6, label: of one that died in its sleep}
+schedule:
+  - {at: 1s, kill: [n2, n3], for: 1500ms}
+  - {at: 1100ms, pause: n4, for: 900ms}
+  - {at: 1500ms, restart: n8}
+  - {at: 2s, drop-next: 7, node: n6}
+  - {at: 2200ms, leave: n5}
+  - {at: 2600ms, churn: [n7, n8], every: 150ms, down_for: 200ms, until: 4s}
+  - {at: 100ms, cpu: 50%, node: n7, for: 1s}
+  - {at: 4200ms, pause: n6}
+  - {at: 4500ms, kill: n6}
+  - {at: 4510ms, restart: n6}
+Y
+"$GN" run -q -o nodes nodes.yaml >nodes.log 2>&1 &
+main=$!
+wait $main
+completed "nodes" $?
+db=nodes/run.db
+lasts "kill, pause, resume, restart, leave: late by ms" "$(lateness $db kill:n2=1000000000 kill:n3=1000000000 \
+	pause:n4=1100000000 resume:n4=2000000000 leave:n5=2200000000 restart:n2=2500000000)" 0 20
+same "arrivals at nodes that are dead or paused" "$(ghosts $db)" 0
+for node in n2 n3 n4; do
+	within "$node is back: arrivals after 3 s" "$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
+		WHERE n.name = '$node' AND t_ns > 3e9")" 5 100000
+done
+within "arrivals at n5 before it left" "$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
+	WHERE n.name = 'n5'")" 5 100000
+same "a node has only one first arrival per event, even across restarts" \
+	"$(sql $db "SELECT count(*) FROM (SELECT 1 FROM arrival WHERE first GROUP BY event, node HAVING count(*) > 1)")" 0
+within "n2 receives event 1 again after its restart: arrivals" \
+	"$(sql $db "SELECT count(*) FROM arrival a JOIN node n ON n.id = a.node
+	WHERE n.name = 'n2' AND event = 1 AND t_ns > 2.5e9")" 1 100000
+lasts "n5 starts a last exchange when it leaves, ms" "$(sql $db "SELECT max(t_ns) / 1e6 FROM call c
+	JOIN node n ON n.id = c.node WHERE n.name = 'n5'")" 2200 2220
+same "events of dead nodes are recorded as unpublished" "$(sql $db "SELECT what, target, detail FROM action WHERE what = 'unpublished'
+	ORDER BY t_ns")" "unpublished|n3|event 4: of the dead; its origin is dead
+unpublished|n6|event 10: of one that died in its sleep; its origin is dead"
+same "unpublished events are not in the event table" "$(sql $db "SELECT count(*) FROM event WHERE label LIKE 'of %'")" 0
+same "restart of a running node" "$(sql $db "SELECT detail FROM action WHERE what = 'restart' AND t_ns < 1.9e9")" \
+	"no effect: it runs"
+same "restart of a node that was killed while paused" "$(sql $db "SELECT detail FROM action
+	WHERE what = 'restart' AND target = 'n6'")" ""
+same "datagrams that n6 ignored" "$(sql $db "SELECT value FROM node_stat s JOIN node n ON n.id = s.node
+	WHERE n.name = 'n6' AND key = 'ignored'")" 7
+within "churn: nodes killed" "$(sql $db "SELECT count(*) FROM action WHERE what = 'kill' AND detail = 'churn'")" 2 30
+same "churn matches the plan" "$(gn plan nodes.yaml | grep -c 'kill n[78]: churn')" \
+	"$(sql $db "SELECT count(*) FROM action WHERE what = 'kill' AND detail LIKE 'churn%'")"
+same "no cgroup is left" "$(groups)" 0
+
+# ---- until: informed counts only running nodes, in their current generation ----
+
+cat >informed.yaml <<'Y'
+duration: 20s
+until: informed
+nodes: [{name: n, count: 5}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+gossip: {period: 40ms}
+events: [{at: 1s, from: n1}, {at: 1s, from: n2}]
+schedule:
+  - {at: 500ms, kill: [n2, n3]}
+Y
+"$GN" run -q -o informed informed.yaml >/dev/null 2>&1
+completed "informed" $?
+same "until: informed ignores dead nodes" "$(sql informed/run.db "SELECT value FROM meta WHERE key = 'ended_by'")" informed
+
+# ---- kill -9 of the run ----
+
+cat >killed.yaml <<'Y'
+name: killed
+duration: 1m
+nodes: [{name: victim, count: 4}, {name: lan, kind: switch}]
+links: [{between: [victim, lan]}]
+schedule:
+  - {at: 0s, memory: 64m, node: victim1}
+  - {at: 0s, cpu: 3%, node: [victim1, victim2]}
+  - {at: 100ms, pause: [victim2, victim3]}
+  - {at: 100ms, kill: victim1}
+  - {at: 200ms, restart: victim1}
+Y
+"$GN" run -q -o killed killed.yaml >/dev/null 2>&1 &
+main=$!
+await prints 1 peek killed/run.db "SELECT count(*) FROM action WHERE what = 'restart'"
+await prints 1 pgrep -c -P $main -x victim1
+within "cgroups during the run" "$(groups)" 1 2
+# The kernel charges a cgroup only for memory that is allocated inside it. A process that joined the cgroup
+# after its initialization would show no usage.
+taken() {
+	find /sys/fs/cgroup -path "*/gossipnet-$main-*/node.victim1/*" \
+		\( -name memory.current -o -name memory.usage_in_bytes \) -exec cat {} + 2>/dev/null
+}
+within "memory of a process that was started after its limit was set" "$(taken)" 4096 67108864
+kill -9 $main
+wait $main 2>/dev/null
+for _ in $(seq 100); do [ "$(groups)$(pgrep -x 'victim[1-4]')" != 0 ] || break; sleep 0.05; done
+same "after kill -9: no cgroup or paused node is left" "$(groups)$(pgrep -x 'victim[1-4]')" 0
 
 # Check which nodes are informed at the end, under random kills, leaves and restarts.
 "$top/tests/cli/informed.py" --live -n 4 || bad=1
-# The manual's example schedule must perform the same actions live and in the simulator.
-awk '/^\.Ed/ { inside = 0 } inside { print > sprintf("example%d", n) } /^\.Bd -literal/ { inside = 1; n++ }' \
-	"$top/man/gossipnet-topology.5"
-example=$(grep -l '^  - {.*flap:' example*) # only the schedule example has a flap entry
-actions() { sql "$1/run.db" "SELECT what || count(*) FROM action GROUP BY what" | xargs; }
-gn run -q -o manual-live "$example"
-completed "the manual's example" $?
-gn sim -q -o manual-sim "$example"
-same "the manual's example: live and simulated actions match" "$(actions manual-live)" "$(actions manual-sim)"
-
-need_netem
-link_faults netem
 finish

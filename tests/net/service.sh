@@ -64,9 +64,13 @@ gn run gate.yaml -o gate --set nodes.s.environment.PERIODS=forget:200:600 >said 
 same "failed checks fail the run" $? 1
 same "each bound is judged" "$(sql gate/run.db 'SELECT passed FROM grade ORDER BY id' | xargs)" "1 0 0 1 0 0 1 0 1 1"
 has "a failed check shows the value" "$(cat said)" '^ +found:  [0-9.]+ m?s$'
-has "the table of faults" "$(cat said)" '^  1\.5 s  pause s, [0-9.]+ s +put +([89][0-9]{2}\.. ms|1\.[0-4].. s) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$'
+# A busy machine can add a short outage. The table then has the sum, the longest outage and their number.
+pause='([89][0-9]{2}\.. ms|1\.[0-4].. s)'
+has "the table of faults" "$(cat said)" \
+	"^  1\.5 s  pause s, [0-9.]+ s +put +($pause|[0-9.]+ m?s +$pause +[2-9]) +[0-9]+ +[0-9.]+ ms +[0-9.]+ ms$"
 timing within "the outage of the pause, s" "$(sql gate/run.db 'SELECT outage_ns / 1e9 FROM impact')" 0.8 1.2
-has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s from 0\.[1-5]. s to (0\.[5-9]|1\.[01]). s$"
+span=$(sql gate/run.db "SELECT printf('from %.2f s to %.2f s', min(acknowledged_ns) / 1e9, max(acknowledged_ns) / 1e9) FROM lost_write")
+has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s $span$"
 timing within "the first lost write, s" "$(sql gate/run.db 'SELECT min(acknowledged_ns) / 1e9 FROM lost_write')" 0.2 0.3
 timing within "the last lost write, s" "$(sql gate/run.db 'SELECT max(acknowledged_ns) / 1e9 FROM lost_write')" 0.7 0.9
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# In a copy of the sources with nothing built: the installed program works elsewhere, uninstall removes it,
-# and the demo runs. After sudo, the user owns everything that was built, even after a failure.
+# In a copy of the sources: the installed program works elsewhere, uninstall removes it, and the demo runs.
+# After sudo, the user owns everything that was built, even after a failure.
 . "$(dirname "$0")/../lib.sh"
 unset MAKEFLAGS MFLAGS MAKELEVEL DESTDIR PREFIX CC SAN V SUDO_UID SUDO_GID
 export CFLAGS='-O0 -g0' # compiles much faster
@@ -18,13 +18,16 @@ given_back() {
 	same "$1: not given back" "$(find build gossipnet results ! \( -uid 65534 -gid 65533 \) 2>/dev/null | head -3)" ""
 }
 
-cp src/cmd/act.c "$work/act.c"
-echo '#error' >>src/cmd/act.c
+cp src/cmd/control.c "$work/act.c"
+echo '#error' >>src/cmd/control.c
 "${person[@]}" make -s demo >"$work/said" 2>&1
 same "a demo that does not compile: exit status" $? 2
 given_back "a demo that does not compile"
-cp "$work/act.c" src/cmd/act.c
+cp "$work/act.c" src/cmd/control.c
 rm -rf build
+# package.sh builds from nothing. This test saves that time.
+mkdir -p build/plain
+cp -a "$top/build/plain/src" build/plain
 
 "${person[@]}" make -s -j2 install DESTDIR="$work/root" PREFIX=/opt/gn >"$work/said" 2>&1
 same "install: exit status" $? 0
@@ -46,13 +49,16 @@ done
 printf 'nodes:\n  - {name: n, count: 2}\n  - {name: lan, kind: switch}\nlinks:\n  - {between: [n, lan], profile: dsl}\n' >"$work/dsl.yaml"
 has "the profiles are found" "$(cd / && "$there/bin/gossipnet" plan "$work/dsl.yaml" 2>&1)" '^link .* rate 16mbit'
 same "examples" "$examples" "$(find topo-moved -maxdepth 1 -name '*.yaml' ! -name '*.study.yaml' | wc -l)"
-check "the Compose examples" diff -r topo-moved/compose "$share/gossipnet/topo/compose"
+check "the Compose examples" diff -r -I yaml-language-server topo-moved/compose "$share/gossipnet/topo/compose"
+for example in "$share"/gossipnet/topo/{quickstart,compose/etcd/outage}.yaml; do
+	check "the schema that ${example##*/} names" test -f "${example%/*}/$(sed -n '1s/.*schema=//p' "$example")"
+done
 has "the schema is JSON" "$(python3 -m json.tool "$share/gossipnet/topology.schema.json" 2>&1)" 'json-schema.org/draft/2020-12/schema'
 for page in man/*.[1-8]; do
 	check "page $page" cmp -s "$page" "$share/man/man${page##*.}/${page##*/}"
 done
 check "the header of protocols" cmp -s include/gossipnet/protocol.h "$there/include/gossipnet/protocol.h"
-same "files" "$(find "$there" -type f | wc -l)" "$((1 + $(find topo-moved netem-moved -name '*.yaml' -o -name '*.py' -o -name '*.trace' | wc -l) + 1 + $(find man -name '*.[1-8]' | wc -l) + 1 + 3 + 1 + 1 + 1))"
+same "files" "$(find "$there" -type f | wc -l)" "$((1 + $(find topo-moved netem-moved -name '*.yaml' -o -name '*.py' -o -name '*.go' -o -name go.mod -o -name '*.trace' | grep -vc /gallery/) + 1 + $(find man -name '*.[1-8]' | wc -l) + 1 + 3 + 1 + 1 + 1))"
 has "the worker's unit" "$(cat "$there/lib/systemd/system/gossipnet-worker.service")" '^ExecStart=/opt/gn/bin/gossipnet '
 check "the dissector for Wireshark" cmp -s wireshark/gossipnet.lua "$share/gossipnet/gossipnet.lua"
 mv gossipnet-moved gossipnet

@@ -12,12 +12,12 @@ ln -s /usr/bin/* bin
 rm bin/esbuild bin/pkg-config bin/apt-get
 cat >bin/pkg-config <<-'EOF'
 	#!/bin/sh
-	case "$*" in *libmicrohttpd* | *libpcap* | *librabbitmq* | *libarchive* | *libsodium* | *libcrypto*) exit 1 ;; esac
+	case "$*" in *libmicrohttpd* | *libpcap* | *libpq* | *librabbitmq* | *libarchive* | *libsodium* | *libcrypto*) exit 1 ;; esac
 	exec /usr/bin/pkg-config "$@"
 EOF
 chmod +x bin/pkg-config
 has "make says what is missing" "$(PATH=$work/bin make -C copy 2>&1 | grep -o 'without .*' | tr '\n' ';')" \
-	'without the HTML report.*without libmicrohttpd libpcap librabbitmq libarchive libsodium libcrypto'
+	'without the HTML report.*without libmicrohttpd libpcap libpq librabbitmq libarchive libsodium libcrypto'
 
 # On a system without apt, make names a required library that is missing.
 sed 's/\*libpcap\*/*libmnl*/' bin/pkg-config >bin/pkg-config-without-mnl
@@ -42,6 +42,7 @@ has "sharing files" "$(gn app supernode 2>&1)" 'built without one of libmicrohtt
 has "a worker" "$(gn worker 2>&1)" 'built without librabbitmq'
 has "an image" "$(gn cache add docker-archive:small.yaml 2>&1)" 'built without libarchive'
 has "doctor" "$(gn doctor)" '^  librabbitmq +NO '
+has "doctor on PostgreSQL" "$(gn doctor)" '^  libpq +NO '
 has "doctor on distributed runs" "$(gn doctor)" '^  libsodium +NO '
 # shellcheck disable=SC2016
 hidden='for p in ssh sbatch rabbitmq-server; do

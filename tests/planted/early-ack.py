@@ -3,6 +3,8 @@
 
 Bug: the primary acknowledges a write before it is replicated, so a crash of the primary loses the write.
 """
+import os
+
 from planted import FIXED, NAME, send, serve
 
 BATCH_MAX = 50
@@ -33,6 +35,7 @@ def replica(sender, kind, *values):
     if new := set(values) - stored:
         # The leading separator isolates a record that a crash has truncated.
         print("", *new, file=log, flush=True)
+        os.fsync(log.fileno())
         stored.update(new)
     send(sender, "stored", *values)
 
@@ -41,6 +44,7 @@ if NAME == "n1":
     serve(primary, replicate)
 else:
     log = open("/var/lib/values", "a+")
+    os.fsync(os.open("/var/lib", os.O_RDONLY))
     log.seek(0)
     stored = set(log.read().split())
     serve(replica)

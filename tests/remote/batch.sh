@@ -77,6 +77,17 @@ topology:
   nodes: [{name: n, count: 2, command: echo no database; exit 3, ready: {output: never}}]
   links: [{between: [n1, n2]}]
 EOF
+# The container ends before it is ready, so the outcome does not depend on a fidelity verdict.
+"$top/tests/tools/make-image.py" --text /mark=image box.tar >/dev/null
+mkdir conf && echo mounted >conf/text
+cat >box.yaml <<'EOF'
+duration: 20s
+network: {}
+nodes:
+  - {name: n, count: 2, image: "docker-archive:box.tar", volumes: ["./conf:/conf"], ready: {output: never, timeout: 5m},
+     command: [sh, -c, "echo $(cat /mark) $(cat /conf/text); exit 3"]}
+EOF
+printf '%s\n' 'backend: live' 'seeds: 1' 'topology: box.yaml' >box.study.yaml
 for name in big small; do gn study -q $name.study.yaml -o $name || exit 1; done
 
 # machine KEY=VALUE...: define the machine m with these overrides, and remove the previous study. With
@@ -276,6 +287,12 @@ study unready
 has "a run that fails to start returns its logs" "$said $(cat out/failed/1/nodes/*/output | xargs)" \
 	'logs of run 1 are in out/failed/1\|.*\|1 no database( no database)?$'
 
+machine scheduler=none "setup=export TMPDIR=$TMPDIR XDG_CACHE_HOME=$work/task-cache GOSSIPNET_IMAGE_CACHE_SIZE=1m"
+study box
+has "an image that exceeds the machine's cache" "$said" 'raise GOSSIPNET_IMAGE_CACHE_SIZE on that machine'
+machine scheduler=none "setup=export TMPDIR=$TMPDIR XDG_CACHE_HOME=$work/task-cache"
+has "a hunt brings its image and its bind mount" "$(gn hunt box.yaml --runs 1 -o out --machine m 2>&1)" 'image mounted'
+
 # ---- another cluster, which allows arrays of two tasks and has a job with the number of a local one
 
 bystander=$(sbatch --parsable --hold -o /dev/null --wrap true)
@@ -414,6 +431,9 @@ machine scheduler=none tasks=1
 study unready "${queue[@]}"
 has "a worker's run that fails to start returns its logs" "$said $(cat out/failed/1/nodes/*/output | xargs)" \
 	'logs of run 1 are in out/failed/1\|.*\|1 no database( no database)?$'
+machine scheduler=none tasks=1 "setup=export TMPDIR=$TMPDIR XDG_CACHE_HOME=$work/worker-cache"
+study box "${queue[@]}"
+has "a worker gets an image through the broker" "$(cat out/failed/1/nodes/*/output)" '^image mounted$'
 # The cleanup takes longer than it may after Ctrl-C, but nobody has interrupted this study.
 machine 'setup=rm() { [ "$1" != -rf ] || sleep 2; command rm "$@"; };
     test -z "$SLURM_JOB_ID" || { echo broken node; exit 1; }'

@@ -121,7 +121,7 @@ export GOSSIPNET_QUEUE=$url GOSSIPNET_PASSWORD_FILE=broker/password
 echo '{topology: {nodes: [{name: n, count: 9}]}, vary: {nodes.n.count: [10, 20]}}' >study.yaml
 echo 'machines: {a: {type: dummy}}' >proxy.yaml
 echo '{network: {delay: 1ms}, nodes: [{name: n, image: "oci:."}]}' >container.yaml
-has "a job with a container is refused" "$(gn submit --live container.yaml 2>&1)" "node n runs a container"
+has "a single run with a container is refused" "$(gn submit --live container.yaml 2>&1)" "node n runs a container"
 run=$(gn submit "$top/topo/quickstart.yaml" --fresh 2>/dev/null)
 # start GROUP COMMAND...: start gossipnet so that it receives SIGINT, and add its PID to the array GROUP.
 start() {

@@ -22,6 +22,7 @@ start() {
 }
 # linger NODE: start a command that stays, as $client.
 linger() {
+	: >"$1.out" # or the wait below could see the output of an earlier command
 	"${coordinator[@]}" "${user[@]}" "$work/bin/gossipnet" exec control "$1" -- \
 		sh -c 'trap "exit 9" TERM; echo up; while :; do sleep 0.1; done' >"$1.out" 2>&1 &
 	client=$!
@@ -109,7 +110,6 @@ check "the machines are clean" await prints "" machines left
 # ---- as an ordinary user, who loses a machine
 
 user=(--user)
-rm ./*.out
 sed -i 's/machine: m/machine: u/' control.yaml
 start rootless --on u1,u2
 check "a command may configure its node" inside b ip link add name extra type veth

@@ -99,7 +99,15 @@ is_clean
 # ---- Slurm
 
 refused "outside an allocation" 'needs an allocation.*salloc' --on slurm
-runs "salloc" salloc -Q -N3 "$GN" run --on slurm
+runs "salloc, with defaults for srun" salloc -Q -N3 env SLURM_LABELIO=1 SLURM_UNBUFFEREDIO=1 SLURM_DEBUG=1 \
+	SLURM_STDINMODE=none SLURM_STDOUTMODE=none SLURM_EXCLUSIVE= SLURM_HINT=nomultithread "$GN" run --on slurm
+
+array=$(machines coordinator sbatch --parsable -a 1-2 -N2 --mem=400 -D / -o /dev/null --wrap 'exec sleep 999')
+await prints $'RUNNING\nRUNNING' machines coordinator squeue -h -j "$array" -o %T
+runs "the last task of a job array" env SLURM_JOB_ID="$array" SLURM_ARRAY_JOB_ID="$array" SLURM_ARRAY_TASK_ID=2 \
+	"SLURM_JOB_CPUS_PER_NODE=1(x2)" "$GN" run --on slurm
+machines coordinator scancel "$array"
+await prints "" machines coordinator squeue -h
 
 job=$(machines coordinator salloc -N3 -n4 --no-shell 2>&1 | grep -o '[0-9]*$')
 allocation=(SLURM_JOB_ID="$job" "SLURM_JOB_CPUS_PER_NODE=2,1(x2)")

@@ -5,4 +5,4 @@
 . "$(dirname "$0")/../lib.sh"
 need_root
 "$top/tests/bench/distributed-failures.py" --wait 0 --jobs 6 \
-	stop:coordinator kill:watchdog kill:supervisor stop:worker kill:agent cut:agent
+	stop:coordinator kill:watchdog kill:monitor stop:worker kill:agent cut:agent

@@ -42,6 +42,17 @@ said=$(run "${centres[@]}" --on swarm --agent-image missing:1 -o missing)
 same "a missing image: exit status" $? 1
 has "a missing image: cause and remedy" "$said" 'cannot find the image missing:1; build it'
 
+# The engines of the test have no AppArmor, so a wrapper adds it to the manager's answer.
+mkdir confined
+cat >confined/docker <<-EOF
+	#!/bin/sh
+	[ "\$1" = info ] || exec $(command -v docker) "\$@"
+	$(command -v docker) "\$@" | sed 's/name=seccomp/name=apparmor &/'
+EOF
+chmod +x confined/docker
+has "AppArmor is found before the start" "$(PATH=$work/confined:$PATH run "${centres[@]}" --on swarm -o no)" \
+	'm1: .*AppArmor.*over ssh'
+
 # Only the labeled machines take part in this run.
 for m in m1 m3; do manager node update --label-add gossipnet=true $m >/dev/null; done
 "$top/tests/swarm" coordinator "$work/m" "$GN" run "${centres[@]}" --set until=duration --set duration=5m \

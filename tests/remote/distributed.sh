@@ -144,8 +144,18 @@ checks:
   - {node: b, reaches: c, timeout: 1s}
   - {node: b, has_address: 10.0.0.0/8}
 EOF
+# The read returns so many scattered values that its row needs several messages.
+cat >set.yaml <<'EOF'
+duration: 300ms
+nodes: [{name: a, machine: m1}, {name: b, machine: m2}]
+links: [{between: [a, b], delay: 10ms}]
+clients:
+  - {name: reads, node: b, model: set, every: 1s, timeout: 60s, final: {timeout: 1ms},
+     read: {command: seq -f gn0009x%09g 0 2 19998, expect: gn}}
+  - {name: adds, node: a, model: set, every: 1s, timeout: 2s, add: {command: "sleep 9 # $VALUE"}}
+EOF
 runs=()
-for name in clock streams service broken crash packets; do
+for name in clock streams service broken crash packets set; do
 	coordinate good $name --on m1,m2,m3 --trust &
 	runs+=($!)
 done
@@ -176,6 +186,13 @@ same "captured packets are in order, and only those of the lossy link are lost" 
 		WHERE t_ns < 1e9 ORDER BY 1")" $'6|1\n0.0|0\n1.0|1'
 has "checks follow pings across machines" "$(sql packets/run.db "SELECT passed, reason FROM grade" | tr '\n' ' ')" \
 	"^1\| 0\|.*travels via r 0\|.*gets only as far as r 1\| $"
+
+same "a workload: each machine completes its part of the history" \
+	"$(sql set/run.db 'SELECT sum(complete), max(instances), count(unread) FROM workload')" "2|2|0"
+same "a workload: long values arrive whole" "$(sql set/run.db "SELECT DISTINCT json_array_length(value),
+	value ->> 9999 FROM operation WHERE function = 'read'")" "10000|gn0009x000019998"
+within "a workload: the final reads wait for the timeout of the other machine's client, s" \
+	"$(sql set/run.db 'SELECT min(t_ns) / 1e9 FROM operation WHERE final')" 2.2 60
 
 # ---- a disk that stalls
 

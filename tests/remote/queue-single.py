@@ -117,6 +117,9 @@ for name, change, pattern in [
     ("a file for outside", lambda h: {"files": {f"{'../' * 9}{WORK}/escaped": v for v in h["files"].values()}},
      "^failed.*mongering.so"),
     ("a file from outside", lambda h: {"topology": f"include: {'../' * 9}{WORK}/secret"}, "^failed.*No such file"),
+    ("an image that the worker would have to find itself",
+     lambda h: {"live": True, "plugin": "", "images": {}, "architecture": os.uname().machine, "runs": [{"run": 1, "seed": 1}],
+                "topology": "{network: {}, nodes: [{name: n, image: 'oci:/absent'}]}"}, "^failed.*does not bring the image"),
     ("a job that is too large", lambda h: {"more": "x" * (65 << 20)}, "^failed.*size is 65 MiB, above the limit of 64"),
 ]:
     run = altered(change, "--fresh")

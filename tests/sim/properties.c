@@ -19,10 +19,10 @@
 
 #include "plugin/plugin.h"
 #include "proto/proto.h"
-#include "topo/schedule/reachability.h"
+#include "topo/schedule/active_faults.h"
 #include "scenario.h"
 #include "sim/sim.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 #define SCENARIOS   10500 /* includes some that their protocol rejects */
 #define RUNS_WANTED 10000
@@ -247,7 +247,7 @@ static void act(struct gn_store *s, gn_time t, const char *target)
 			return fail(s, SAME, "out of memory");
 		s->partings[s->n_partings++] = (struct parting){ t, l ? l->part : NULL };
 	}
-	if (a->what <= GN_ACTION_HEAL) {
+	if (!gn_verb_is_on_nodes(a->what)) {
 		s->action++;
 		return;
 	}
@@ -292,28 +292,22 @@ static void check_faults(struct gn_store *s, const struct gn_arrival *a)
 
 /* ---- mock of the result store ---- */
 
-int gn_store_meta(struct gn_store *s, const char *key, const char *text, struct gn_err *err)
+void gn_store_meta(struct gn_store *s, const char *key, const char *text)
 {
-	(void)err;
 	add_text(s, key);
 	add_text(s, text);
-	return 0;
 }
 
-int gn_store_meta_int(struct gn_store *s, const char *key, int64_t value, struct gn_err *err)
+void gn_store_meta_int(struct gn_store *s, const char *key, int64_t value)
 {
-	(void)err;
 	if (!strcmp(key, "wall_ns")) /* wall-clock time, the only row that may differ */
-		return 0;
+		return;
 	add_text(s, key);
 	add_number(s, (uint64_t)value);
-	return 0;
 }
 
-int gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t,
-		   struct gn_err *err)
+void gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_plan *plan, int64_t t)
 {
-	(void)err;
 	add_number(s, event);
 	add_number(s, (uint64_t)t);
 	if ((s->t->n_actions ? (gn_time)t < plan->at || !was_up(s, plan->node, (gn_time)t)
@@ -321,7 +315,6 @@ int gn_store_event(struct gn_store *s, uint32_t event, const struct gn_event_pla
 	    plan != &s->t->events[event])
 		fail(s, ONCE, "event %u is published at %" PRId64 " ns, not as planned", event, t);
 	s->published[event] = (gn_time)t;
-	return 0;
 }
 
 /* Check the arrival of a first or duplicate copy that another node forwarded. */
@@ -348,13 +341,12 @@ static void check_passed_on(struct gn_store *s, const struct gn_arrival *a)
 		     a->event, a->via, a->sent, a->node, a->t, distance);
 }
 
-int gn_store_arrival(struct gn_store *s, const struct gn_arrival *a, struct gn_err *err)
+void gn_store_arrival(struct gn_store *s, const struct gn_arrival *a)
 {
 	const uint64_t row[] = { a->event,	 a->node,	    a->via,  a->hop,
 				 (uint64_t)a->t, (uint64_t)a->sent, a->first };
 	const size_t at = (size_t)a->event * s->t->n_nodes + a->node;
 
-	(void)err;
 	for (size_t i = 0; i < GN_ARRAY_LEN(row); i++)
 		add_number(s, row[i]);
 	s->checked[ONCE]++;
@@ -376,55 +368,44 @@ int gn_store_arrival(struct gn_store *s, const struct gn_arrival *a, struct gn_e
 	}
 	if (s->ever[at] == GN_NEVER)
 		s->ever[at] = (gn_time)a->t;
-	return 0;
 }
 
-int gn_store_action(struct gn_store *s, int64_t t, const char *what, const char *target, const char *detail,
-		    struct gn_err *err)
+void gn_store_action(struct gn_store *s, int64_t t, const char *what, const char *target, const char *detail,
+		     enum gn_action_outcome outcome GN_UNUSED)
 {
-	(void)err;
 	add_number(s, (uint64_t)t);
 	add_text(s, what);
 	add_text(s, target ? target : "");
 	add_text(s, detail ? detail : "");
 	if (strcmp(what, "publish") && strcmp(what, "unpublished"))
 		act(s, (gn_time)t, target);
-	return 0;
 }
 
-int gn_store_call(struct gn_store *s, uint32_t node, uint32_t round, int64_t t, uint32_t partner,
-		  struct gn_err *err)
+void gn_store_call(struct gn_store *s, uint32_t node, uint32_t round, int64_t t, uint32_t partner)
 {
-	(void)err;
 	add_number(s, node);
 	add_number(s, round);
 	add_number(s, (uint64_t)t);
 	add_number(s, partner);
 	s->calls++;
-	return 0;
 }
 
-int gn_store_coverage(struct gn_store *s, uint32_t event, uint32_t informed, int64_t t, struct gn_err *err)
+void gn_store_coverage(struct gn_store *s, uint32_t event, uint32_t informed, int64_t t)
 {
-	(void)err;
 	(void)informed;
 	fail(s, COUNTS, "event %u: a curve at %" PRId64 " ns, where arrivals are asked for", event, t);
-	return 0;
 }
 
-int gn_store_node_stat(struct gn_store *s, uint32_t node, const char *key, int64_t value, struct gn_err *err)
+void gn_store_node_stat(struct gn_store *s, uint32_t node, const char *key, int64_t value)
 {
-	(void)err;
 	add_number(s, node);
 	add_text(s, key);
 	add_number(s, (uint64_t)value);
-	return 0;
 }
 
 /* Add a row of any other table to the hash. */
-int gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row, struct gn_err *err)
+void gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row)
 {
-	(void)err;
 	add_number(s, table);
 	for (size_t i = 0; i < row.n; i++) {
 		if (row.values[i].type == GN_VALUE_TEXT)
@@ -432,32 +413,26 @@ int gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row, 
 		else
 			add_number(s, (uint64_t)row.values[i].integer);
 	}
-	return 0;
 }
 
 /* The scenarios have no streams. */
-int gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait, struct gn_err *err)
+void gn_store_transfer(struct gn_store *s, const struct gn_arrival *a, gn_dur wait)
 {
-	(void)err;
 	(void)wait;
 	fail(s, COUNTS, "event %u: a transfer to node %u without streams", a->event, a->node);
-	return 0;
 }
 
-int gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
-			    const struct gn_message_counts *counts, struct gn_err *err)
+void gn_store_message_counts(struct gn_store *s, uint32_t node, const char *const *kinds,
+			     const struct gn_message_counts *counts)
 {
-	(void)err;
 	(void)kinds;
 	(void)counts;
 	fail(s, COUNTS, "node %u: counts of stream messages without streams", node);
-	return 0;
 }
 
-int gn_store_commit(struct gn_store *s, struct gn_err *err)
+int gn_store_commit(struct gn_store *s, struct gn_err *err GN_UNUSED)
 {
 	(void)s;
-	(void)err;
 	return 0;
 }
 

@@ -245,7 +245,8 @@ static void write_fault(const struct scenario *s, const struct fault *f, sqlite3
 
 static void write_run(struct scenario *s, sqlite3 *db)
 {
-	execute(db, "INSERT INTO client VALUES(1, 'w', 1, ?, ?, ?, NULL)",
+	execute(db,
+		"INSERT INTO client(id, name, node, kind, interval_ns, timeout_ns) VALUES(1, 'w', 1, ?, ?, ?)",
 		GN_ROW(gn_text(s->client == PROGRAM ? "api" : "tcp"), gn_integer(s->interval),
 		       gn_integer(s->timeout)));
 	execute(db, "INSERT INTO meta VALUES('ended_ns', ?)", GN_ROW(gn_integer(s->duration)));
@@ -358,12 +359,15 @@ static void compare(struct scenario *s, uint64_t seed, sqlite3 *db, struct tally
 		sum[0] += length < invisible(s, f) ? 0 : length - error;
 		sum[1] += length + error;
 	}
-	compare_check(&(struct gn_check){ GN_CLAIM_MAX_OUTAGE, "max_outage", .bound = (double)limit },
+	compare_check(&(struct gn_check){ &(struct gn_check_kind){ GN_CLAIM_BOUND, .metric = "outage_ns" },
+					  "max_outage", .bound = (double)limit },
 		      longest[0] > limit || !recovers, longest[1] <= limit && recovers, seed, db, t);
-	compare_check(&(struct gn_check){ GN_CLAIM_MAX_DOWNTIME, "max_downtime", .bound = (double)limit },
+	compare_check(&(struct gn_check){ &(struct gn_check_kind){ GN_CLAIM_BOUND, .metric = "downtime_ns" },
+					  "max_downtime", .bound = (double)limit },
 		      sum[0] > limit || !recovers, GN_MAX(sum[1], longest[1]) <= limit && recovers, seed, db,
 		      t);
-	compare_check(&(struct gn_check){ GN_CLAIM_EVENTUALLY, "served", .eventual = GN_EVENTUALLY_SERVED },
+	compare_check(&(struct gn_check){ &(struct gn_check_kind){ .claim = GN_CLAIM_EVENTUALLY }, "served",
+					  .eventual = GN_EVENTUALLY_SERVED },
 		      !recovers, recovers, seed, db, t);
 }
 

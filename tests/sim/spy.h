@@ -10,8 +10,7 @@
 
 #include "proto/proto.h"
 #include "sim/sim.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 struct spy {
 	void *context;

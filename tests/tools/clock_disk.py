@@ -19,12 +19,15 @@ import sys
 import threading
 import time
 
-libc = ctypes.CDLL("libc.so.6")  # lookups in this handle bypass preloaded libraries
+libc = ctypes.CDLL("libc.so.6")
+MARK = 0x676e636b00000000  # GN_CLOCK_MARK, with which a system call bypasses the tracer
 
 
 def true(clock=time.CLOCK_MONOTONIC):
     value = (ctypes.c_long * 2)()
-    libc.clock_gettime(clock, value)
+    number = 228 if platform.machine() == "x86_64" else 113
+    libc.syscall(number, clock, value, 0, 0, 0, ctypes.c_long(MARK))
+    libc.syscall(-1, 0, 0, 0, 0, 0, ctypes.c_long(0))  # clears the register
     return value[0] + value[1] / 1e9
 
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* conclude TOPOLOGY DIRECTORY...: derive the tables and judge the checks of runs whose rows a test has
  * written. */
-#include "live/conclude.h"
-#include "topo/load.h"
+#include "live/run/start.h"
+#include "topo/load/load.h"
 
 int main(int argc, char **argv)
 {

@@ -136,7 +136,7 @@ GN_UNUSED static bool live_start(struct live *l, const struct gn_topology *t)
 	int r;
 
 	*l = (struct live){ .t = t };
-	r = gn_network_build(t, NULL, tested_shaper(), NULL, NULL, &l->net, &err);
+	r = gn_network_build(t, &(struct gn_build_options){ .shaper = tested_shaper() }, &l->net, &err);
 	if (r) {
 		check(false, "building: %s", err.text);
 		return false;

@@ -395,7 +395,9 @@ static void case_faults(void)
 		struct gn_steps steps = { .fail_at = ++k };
 		struct gn_network *net = NULL;
 		struct gn_err err = { "" };
-		int r = gn_network_build_steps(t, NULL, tested_shaper(), NULL, NULL, &steps, &net, &err);
+		int r = gn_network_build(
+			t, &(struct gn_build_options){ .shaper = tested_shaper(), .steps = &steps }, &net,
+			&err);
 
 		strays += present_netns() != netns;
 		if (r == 0) {
@@ -427,7 +429,9 @@ static void case_interrupt(void)
 	const uint32_t files = open_files();
 	struct gn_network *net = NULL;
 	struct gn_err err = { "" };
-	int r = gn_network_build(t, NULL, tested_shaper(), stop_at_nodes, NULL, &net, &err);
+	int r = gn_network_build(
+		t, &(struct gn_build_options){ .shaper = tested_shaper(), .progress = stop_at_nodes }, &net,
+		&err);
 
 	check(r == -EINTR && !net && open_files() == files, "interrupt: the build stops, nothing is left: %s",
 	      err.text);
@@ -749,7 +753,9 @@ static void case_shaped_faults(void)
 		struct gn_steps steps = { .fail_at = ++k };
 		struct gn_network *net = NULL;
 
-		r = gn_network_build_steps(t, NULL, tested_shaper(), NULL, NULL, &steps, &net, NULL);
+		r = gn_network_build(t,
+				     &(struct gn_build_options){ .shaper = tested_shaper(), .steps = &steps },
+				     &net, NULL);
 		gn_network_free(net);
 		leaks += open_files() != files;
 	} while (r);
@@ -768,7 +774,7 @@ static void case_refused(void)
 
 	/* The kernel caps jitter at 2^31 - 1 ns. */
 	m.links[0].shape[1].jitter = 3 * GN_SEC;
-	int r = gn_network_build(t, NULL, tested_shaper(), NULL, NULL, &net, &err);
+	int r = gn_network_build(t, &(struct gn_build_options){ .shaper = tested_shaper() }, &net, &err);
 
 	check(r == -EIO && !net &&
 		      strstr(err.text, "link n1 - sw0, sw0 to n1: jitter: expected 3000000000 ns"),

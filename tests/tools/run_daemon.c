@@ -5,7 +5,7 @@
 #include <sched.h>
 #include <string.h>
 
-#include "live/net/services/daemon.h"
+#include "live/net/daemons/daemon.h"
 
 int main(int argc, char **argv)
 {

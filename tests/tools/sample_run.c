@@ -31,7 +31,6 @@ static double uniform(struct gn_rand *r)
 static void spread(struct gn_store *s, struct gn_rand *r, uint32_t event, uint32_t nodes, uint32_t informed)
 {
 	double t = (double)event * 5e8;
-	struct gn_err err;
 
 	for (uint32_t k = 0; k < informed; k++) {
 		struct gn_arrival a = {
@@ -42,23 +41,21 @@ static void spread(struct gn_store *s, struct gn_rand *r, uint32_t event, uint32
 			t += -log(uniform(r)) * 2e8 * (nodes - 1.0) / (2.0 * k * (nodes - k));
 		a.t = (int64_t)t;
 		a.sent = a.t;
-		must(gn_store_arrival(s, &a, &err), &err);
+		gn_store_arrival(s, &a);
 	}
 }
 
 static void stats(struct gn_store *s, uint32_t nodes)
 {
-	struct gn_err err;
-
 	for (uint32_t i = 0; i < nodes; i++) {
-		must(gn_store_node_stat(s, i, "datagrams_sent", 50 + i % 3, &err), &err);
-		must(gn_store_node_stat(s, i, "bytes_sent", 4000 + i % 3 * 500, &err), &err);
-		must(gn_store_node_stat(s, i, "timer_lateness_p99_ns", 250000 + i, &err), &err);
-		must(gn_store_node_stat(s, i, "log_dropped", 0, &err), &err);
+		gn_store_node_stat(s, i, "datagrams_sent", 50 + i % 3);
+		gn_store_node_stat(s, i, "bytes_sent", 4000 + i % 3 * 500);
+		gn_store_node_stat(s, i, "timer_lateness_p99_ns", 250000 + i);
+		gn_store_node_stat(s, i, "log_dropped", 0);
 	}
-	must(gn_store_meta_int(s, "timer_lateness_p99_ns", 240000, &err), &err);
-	must(gn_store_meta_int(s, "ended_ns", 10 * (int64_t)GN_SEC, &err), &err);
-	must(gn_store_meta(s, "ended_by", "duration", &err), &err);
+	gn_store_meta_int(s, "timer_lateness_p99_ns", 240000);
+	gn_store_meta_int(s, "ended_ns", 10 * (int64_t)GN_SEC);
+	gn_store_meta(s, "ended_by", "duration");
 }
 
 int main(int argc, char **argv)
@@ -103,7 +100,7 @@ int main(int argc, char **argv)
 	for (uint32_t e = 0; e < (uint32_t)atoi(argv[3]); e++) {
 		struct gn_event_plan plan = { .label = argc > 5 && e == 0 ? argv[5] : "" };
 
-		must(gn_store_event(s, e, &plan, (int64_t)e * 500000000, &err), &err);
+		gn_store_event(s, e, &plan, (int64_t)e * 500000000);
 		spread(s, &r, e, n, n - missing);
 	}
 	stats(s, n);

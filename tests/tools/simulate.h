@@ -11,7 +11,7 @@
 #include "plugin/plugin.h"
 #include "proto/proto.h"
 #include "sim/sim.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 #include "util/util.h"
 
 struct simulated {

@@ -3,12 +3,14 @@
  * A fast server that misbehaves at known times, for testing clients.
  *
  *	stalling_server PORT [stall:FROM:LENGTH | refuse:FROM:LENGTH | forget:FROM:LENGTH]...
+ *	stalling_server PORT hang
  *
  * Times are in milliseconds since the first request, and the periods must be in order. During `stall`, the
  * server reads nothing. During `refuse`, its sockets are closed. During `forget`, it acknowledges writes
  * without storing them, and prints "forgot VALUE". It prints "stall begins NS" and "stall ends NS", with the
  * true times, for each period. It listens on IPv4, or on IPv6 if the variable ONLY_IPV6 is set.
- * With the variable FORGETFUL, it forgets every seventh write.
+ * With the variable FORGETFUL, it forgets every seventh write. With `hang`, it listens but never reads.
+ * A period that begins late still has its full length.
  *
  * It serves lines over TCP and UDP, and HTTP on the same TCP port, where "GET /put/x" and "POST /put" with
  * the body x stand for the line "put x":
@@ -253,6 +255,8 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	signal(SIGPIPE, SIG_IGN);
 	open_sockets(atoi(argv[1]));
+	while (argc == 3 && !strcmp(argv[2], "hang"))
+		pause();
 	while (!first_request)
 		gn_event_loop_run_once(&loop, GN_NEVER);
 	for (int i = 2; i < argc; i++) {
@@ -263,7 +267,7 @@ int main(int argc, char **argv)
 		    !gn_has_word("stall refuse forget", how))
 			return 2;
 		serve_until(first_request + from * GN_MSEC);
-		misbehave(how, first_request + (from + length) * GN_MSEC, atoi(argv[1]));
+		misbehave(how, gn_now() + length * GN_MSEC, atoi(argv[1]));
 	}
 	serve_until(GN_NEVER);
 }

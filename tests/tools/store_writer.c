@@ -32,10 +32,8 @@ static int write_batch(struct gn_store *s, int64_t first, int64_t rows, struct g
 		struct gn_arrival a = {
 			.node = (uint32_t)i, .via = 1, .t = time_of_day(), .sent = i, .first = true
 		};
-		int r = gn_store_arrival(s, &a, err);
 
-		if (r)
-			return r;
+		gn_store_arrival(s, &a);
 	}
 	return gn_store_commit(s, err);
 }
@@ -90,10 +88,10 @@ int main(int argc, char **argv)
 	struct gn_store_options o = { .path = argv[1], .own_page_cache = !strcmp(argv[2], "guest") };
 	int r = gn_store_create(&o, &t, &s, &err);
 
-	if (!r)
-		r = gn_store_event(s, 0, &plan, 0, &err);
-	if (!r)
+	if (!r) {
+		gn_store_event(s, 0, &plan, 0);
 		r = write_all(s, atoll(argv[3]) / BATCHES, atoll(argv[4]) * BATCHES, &err);
+	}
 	if (gn_store_close(s, &closing) && !r) {
 		r = -EIO;
 		err = closing;

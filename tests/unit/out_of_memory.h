@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 struct counter {
 	bool on;
@@ -76,5 +78,54 @@ void free(void *p)
 	__libc_free(p);
 }
 #endif
+
+enum { CHILD_COMPLETED = 10, CHILD_REFUSED, CHILD_WRONG };
+
+/*
+ * Call @attempt in a child process in which only the first @n allocations succeed. It must return @wanted or
+ * -ENOMEM without a leak, or end the process with one line. Include cmocka.h before this header.
+ *
+ * Return: whether @attempt returned @wanted.
+ */
+static bool completes_with(long n, int (*attempt)(size_t input), size_t input, int wanted)
+{
+	char said[256] = "";
+	int fds[2], status;
+
+	assert_int_equal(pipe(fds), 0);
+	const pid_t pid = fork();
+
+	if (pid == 0) {
+		dup2(fds[1], STDERR_FILENO);
+		counter = (struct counter){ .on = true, .left = n };
+		const int r = attempt(input);
+
+		if (counter.live || (r != wanted && r != -ENOMEM))
+			_exit(CHILD_WRONG);
+		_exit(r == wanted ? CHILD_COMPLETED : CHILD_REFUSED);
+	}
+	close(fds[1]);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_true(read(fds[0], said, sizeof(said) - 1) >= 0);
+	close(fds[0]);
+	assert_true(WIFEXITED(status));
+	if (WEXITSTATUS(status) == EXIT_FAILURE)
+		assert_string_equal(said, "gossipnet: out of memory\n");
+	else
+		assert_in_range(WEXITSTATUS(status), CHILD_COMPLETED, CHILD_REFUSED);
+	return WEXITSTATUS(status) == CHILD_COMPLETED;
+}
+
+/* Let memory run out at each allocation of @attempt in turn; there must be more than @at_least. */
+static void fail_each_allocation(int (*attempt)(size_t input), size_t input, int wanted, long at_least)
+{
+	long n = 0;
+
+	assert_int_equal(attempt(input), wanted);
+	while (CAN_FAIL && !completes_with(n, attempt, input, wanted))
+		n++;
+	print_message("# %ld allocations\n", n);
+	assert_true(n > at_least || !CAN_FAIL);
+}
 
 #endif

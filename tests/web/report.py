@@ -80,48 +80,48 @@ def printed(page):
         "return [...document.querySelectorAll('.rows')].filter(r => r.scrollWidth > r.clientWidth).length"), 0)
 
 
-def cut_off(folder):
+def cut_off(page, folder):
     gossipnet("sim", "-q", f"{TOP}/topo/quickstart.yaml", "--set", "schedule=[{at: 0s, partition: [[n7, n9]]}]",
               "-o", f"{folder}/cut")
-    with Page(f"file://{folder}/cut/report.html") as page:
-        same("who never learned of it is named", page.one("#paths .why").text, "Never received by: n7, n9")
+    page.get(f"file://{folder}/cut/report.html")
+    same("who never learned of it is named", page.one("#paths .why").text, "Never received by: n7, n9")
 
 
-def beside_members(folder):
+def beside_members(page, folder):
     """What was done to a node that is no member, such as a program, is not in the table presence."""
     gossipnet("sim", "-q", f"{TOP}/topo/failures.yaml", "-o", f"{folder}/members")
     with sqlite3.connect(f"{folder}/members/run.db") as db:
         db.executemany("INSERT INTO action VALUES(?, ?, 'lan', ?)", [
             (60000000000, "pause", ""), (61000000000, "resume", "no effect: it does not run")])
     gossipnet("report", f"{folder}/members")
-    with Page(f"file://{folder}/members/report.html") as page:
-        same("a program that was paused is", page.texts("#nodes tbody tr:nth-last-child(2) td:nth-child(2)"), ["paused"])
+    page.get(f"file://{folder}/members/report.html")
+    same("a program that was paused is", page.texts("#nodes tbody tr:nth-last-child(2) td:nth-child(2)"), ["paused"])
 
 
-def thousand(folder):
+def thousand(page, folder):
     gossipnet("sim", "-q", f"{TOP}/topo/quickstart.yaml", "--set", "nodes.n.count=1000", "-o", f"{folder}/many")
-    with Page(f"file://{folder}/many/report.html") as page:
-        same("of 1000 nodes few are elements", len(page.all("#nodes td:first-child button")) < 80, True)
-        page.execute_script("document.querySelector('#nodes .rows').scrollTop = 1e6")
-        page.until(lambda: "n1000" in page.texts("#nodes td:first-child button"))
-        page.check_quiet("1000 nodes")
+    page.get(f"file://{folder}/many/report.html")
+    same("of 1000 nodes few are elements", len(page.all("#nodes td:first-child button")) < 80, True)
+    page.execute_script("document.querySelector('#nodes .rows').scrollTop = 1e6")
+    page.until(lambda: "n1000" in page.texts("#nodes td:first-child button"))
+    page.check_quiet("1000 nodes")
 
 
-def busy(folder):
+def busy(page, folder):
     """More events than there is room for: 200 with their arrivals, and 300 without."""
     with open(f"{folder}/busy.yaml", "w", encoding="utf-8") as f:
         f.write("{duration: 30s, nodes: [{name: n, count: 200}], network: {delay: 5ms}, log: first,"
                 " events: [{at: 1s, repeat: 500, every: 50ms}]}")
     gossipnet("sim", "-q", f"{folder}/busy.yaml", "-o", f"{folder}/busy")
-    with Page(f"file://{folder}/busy/report.html") as page:
-        has("the median is of the events that are there", page.one("#coverage .legend").text, "median of 200 events")
-        has("and it is said that others are not", page.one("#headline").text, "The spread of 300 of 500 events is omitted.")
-        page.one("#coverage svg").send_keys(Keys.PAGE_DOWN * 10)
-        page.until(lambda: page.texts("#coverage .legend b"))
-        same("in the end all nodes know them", page.texts("#coverage .legend b")[0], "200")
+    page.get(f"file://{folder}/busy/report.html")
+    has("the median is of the events that are there", page.one("#coverage .legend").text, "median of 200 events")
+    has("and it is said that others are not", page.one("#headline").text, "The spread of 300 of 500 events is omitted.")
+    page.one("#coverage svg").send_keys(Keys.PAGE_DOWN * 10)
+    page.until(lambda: page.texts("#coverage .legend b"))
+    same("in the end all nodes know them", page.texts("#coverage .legend b")[0], "200")
 
 
-def faulty(folder):
+def faulty(page, folder):
     """What was done to nodes and links, where members keep no table of each other."""
     with open(f"{folder}/faulty.yaml", "w", encoding="utf-8") as f:
         f.write("""
@@ -133,17 +133,17 @@ capture: true
 schedule: [{at: 2s, kill: n3}, {at: 3s, pause: n4, for: 1s}, {at: 5s, down: [n5, lan], for: 2s}]
 """)
     gossipnet("sim", "-q", f"{folder}/faulty.yaml", "-o", f"{folder}/faulty")
-    with Page(f"file://{folder}/faulty/report.html") as page:
-        same("faults are on the curves", page.texts("#coverage .marks text"), ["kill n3", "pause n4", "down n5 - lan"])
-        lasted = page.execute_script("return [...document.querySelectorAll('#coverage .spans rect')]"
-                                     ".map(r => parseFloat(r.getAttribute('width')))")
-        same("as long as they lasted", [round(w / lasted[1]) for w in lasted], [6, 1, 2])
-        packets, arrived = sqlite3.connect(f"{folder}/faulty/run.db").execute(
-            "SELECT count(*), count(arrived_ns) FROM packet").fetchone()
-        page.one("#packets input").send_keys("lost")
-        same("those that were lost are found among the packets", page.one("#packets output").text,
-             f"{packets - arrived:,} of {packets:,} packets")
-        same("and in the table", page.texts("#nodes td:nth-child(2)")[1:5], ["up", "killed", "up", "up"])
+    page.get(f"file://{folder}/faulty/report.html")
+    same("faults are on the curves", page.texts("#coverage .marks text"), ["kill n3", "pause n4", "down n5 - lan"])
+    lasted = page.execute_script("return [...document.querySelectorAll('#coverage .spans rect')]"
+                                 ".map(r => parseFloat(r.getAttribute('width')))")
+    same("as long as they lasted", [round(w / lasted[1]) for w in lasted], [6, 1, 2])
+    packets, arrived = sqlite3.connect(f"{folder}/faulty/run.db").execute(
+        "SELECT count(*), count(arrived_ns) FROM packet").fetchone()
+    page.one("#packets input").send_keys("lost")
+    same("those that were lost are found among the packets", page.one("#packets output").text,
+         f"{packets - arrived:,} of {packets:,} packets")
+    same("and in the table", page.texts("#nodes td:nth-child(2)")[1:5], ["up", "killed", "up", "up"])
 
 
 def doubted(page, run):
@@ -209,9 +209,7 @@ with tempfile.TemporaryDirectory() as work:
         streamed(shown, f"{work}/streams")
         shown.get(f"file://{work}/run/report.html")
         printed(shown)
-    cut_off(work)
-    beside_members(work)
-    thousand(work)
-    busy(work)
-    faulty(work)
+    with Page("about:blank") as shown:
+        for test in cut_off, beside_members, thousand, busy, faulty:
+            test(shown, work)
 finish()

@@ -199,8 +199,10 @@ def other_cuts(page, run):
            "UPDATE fault SET what = 'cut', title = 'cut db1 | db2, db3, one way' WHERE id = 4",
            "INSERT INTO fault_node(fault, node, side) VALUES (2, 1, 1), (2, 2, 1), (2, 2, 2), (2, 3, 2),"
            " (4, 1, 1), (4, 2, 2), (4, 3, 2)",
-           "INSERT INTO action VALUES(43000000000, 'power-off', 'db5', '')")
+           "INSERT INTO action VALUES(43000000000, 'power-off', 'db5', '')",
+           "INSERT INTO mark VALUES(1, 1000000000, NULL, 'test_<cut>')")
     show(page, run)
+    same("a mark is on the timeline", page.texts("#timeline .faults .title")[-1], "test_<cut>")
     same("a node in two parts is cut from neither", map_at(page, 1)["dashed"], 1)
     same("a one-way cut has arrows", map_at(page, 3)["arrows"], 2)
     same("a node without power is shown as such", page.texts("#nodes td:nth-child(2)")[4], "powered off")
@@ -273,6 +275,69 @@ def condensed(page, run):
     same("and the leader can be found", tooltip(page, "states", 20)["leader"], "db2")
 
 
+def operation_widths(page):
+    return page.execute_script("return [...document.querySelectorAll('.operation')]"
+                               ".map(bar => Math.round(bar.getBBox().width))")
+
+
+def wrong_data(page, run):
+    """db3 is frozen during its partition, and serves 20,000 stale reads. A set loses one value."""
+    def value(n):
+        return f"gn0002x{n:09}"
+
+    service_fixture.write(run)
+    operations = [(1, 29 * S, 29 * S + 2 * MS, 2, "write", "a", "unknown", 0),
+                  (1, 29500 * MS, 29502 * MS, 2, "read", "a", "ok", 0),
+                  (1, 30100 * MS, 30102 * MS, 1, "write", HOSTILE, "ok", 0),
+                  *((1, t, t + MS // 4, 3, "read", "a", "ok", 0)
+                    for t in range(31 * S, 39 * S, 4 * MS // 10)),
+                  *((2, n * S, n * S + MS, 1, "add", value(n), "ok", 0) for n in range(1, 13)),
+                  (2, 51 * S, 51 * S + MS, 1, "read", json.dumps([[value(2), value(12)], value(5)]), "ok", 1)]
+    with sqlite3.connect(f"{run}/run.db") as db:
+        db.executemany("INSERT INTO operation(client, t_ns, until_ns, target, function, value, outcome,"
+                       " final, key) VALUES(?, ?, ?, ?, ?, ?, ?, ?, 0)", operations)
+    db.close()
+    change(run, "UPDATE client SET history = 'kv', model = 'register'",
+           "INSERT INTO client(id, name, node, history, model) VALUES(2, 'bag', 6, ?1, 'set')",
+           "INSERT INTO workload VALUES(1, 1, 1, 1, NULL, 0, NULL), (2, 1, 1, 1, NULL, 1, NULL)")
+    show(page, run)
+    same("the table of faults has the stale reads",
+         [row[7:9] for row in rows(page, "#impact") if row[1].startswith("partition")],
+         [["20,000 of 20,000", "8.898 s"]])
+    has("and counts those without a cause", page.one("#blameless").text, "omits 1 stale read that")
+    stale = next(row for row in rows(page, "#consistency") if row[:2] == ["kv", "no stale reads"])
+    same("a property has its outcome", stale[2], "violated: 20,000 reads")
+    has("and its witness", stale[3], "client read key 0 from db3 at 39.00")
+    data = json.loads(page.execute_script("return document.getElementById('data').textContent"))
+    reads = [row["reads"] for row in table_of(data, "staleness") if row["history"] == "kv"]
+    same("the staleness is condensed, and keeps its total", (len(reads) <= 5000, sum(reads)), (True, 20000))
+    has("it is drawn by server", tooltip(page, "staleness ~ .staleness", 35.5)["db3"],
+        "stale reads, by up to 5.")
+    witnesses = Select(page.one("#witness select"))
+    same("the stalest read is shown at first", witnesses.first_selected_option.text[-23:],
+         "at 51.000 s, by 50.00 s")
+    witnesses.select_by_visible_text("kv: stale read at 39.000 s, by 8.898 s")
+    same("a witness has labeled operations", page.texts(".witness .label"),
+         ["write key 0 at db2: “a”, outcome unknown", "read key 0 from db2: “a”, the value of operation 1",
+          f"write key 0 at db1: “<img src…{'w' * 15}”", "read key 0 from db3: “a”, the value of operation 1"])
+    same("an unknown outcome has an open end", len(page.all(".witness .open")), 1)
+    same("choosing it zooms to its time", page.texts(".faults .title"),
+         ["partition db2, db3", "set us - ap: delay 150ms"])
+    page.button("3", "#witness").click()
+    same("and then to an operation of 2 ms", [width > 100 for width in operation_widths(page)], [True])
+    next(b for b in page.all("#consistency td button")
+         if "more than once" in b.find_element("xpath", "..").text).click()
+    same("a final read of a set is shown after the end of the run",
+         (page.texts(".witness .label")[-1], len(operation_widths(page)) > 0),
+         (f"final read from db1: 2 copies of “{value(5)}”", True))
+    same("hostile values and histories stay text",
+         page.execute_script("return window.bad || document.images.length"), 0)
+    page.look(400)
+    same("and make nothing wider than the page", page.execute_script(
+        "const e = document.documentElement; return e.scrollWidth - e.clientWidth"), 0)
+    page.look()
+
+
 with tempfile.TemporaryDirectory() as work:
     result = f"{work}/run"
     service_fixture.write(result)
@@ -287,6 +352,7 @@ with tempfile.TemporaryDirectory() as work:
         browser.check_looks("the report of a service")
         other_cuts(browser, result)
         hostile(browser, result)
+        wrong_data(browser, f"{work}/wrong")
         distributed(browser, f"{work}/distributed")
         condensed(browser, f"{work}/large")
         browser.check_quiet("the report of a service")

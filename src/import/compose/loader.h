@@ -5,8 +5,8 @@
  * then completed and checked.
  *
  * All memory is in the reader's arena. Like Compose, the reader stops at the first malformed value:
- * gn_model_fail() jumps back to gn_compose_read(), and so does every function here that exceeds a limit or
- * runs out of memory. Callers therefore hold no other resource, and never see NULL for a new node or string.
+ * gn_model_fail() jumps back to gn_compose_read(), and so does every function here that exceeds a limit.
+ * Callers therefore hold no other resource.
  */
 #ifndef GN_IMPORT_COMPOSE_LOADER_H
 #define GN_IMPORT_COMPOSE_LOADER_H
@@ -40,14 +40,7 @@ struct gn_model_scope {
 	const struct gn_yaml *file_variables;	 /* the earlier lines, while a file of variables is read */
 };
 
-/* ---- tree.c ---- */
-
-#define GN_MODEL_EACH(y, parent) for (struct gn_yaml *y = gn_model_first(parent); y; y = y->next)
-
-static inline struct gn_yaml *gn_model_first(const struct gn_yaml *parent)
-{
-	return parent ? parent->first : NULL;
-}
+/* ---- tree.c: the model's tree ---- */
 
 __attribute__((noreturn)) void gn_model_fail(struct gn_model_loader *l, struct gn_location at,
 					     const char *fmt, ...) GN_PRINTF(3, 4);
@@ -80,7 +73,7 @@ struct gn_yaml *gn_model_become(struct gn_model_loader *l, struct gn_yaml *y, en
 struct gn_yaml *gn_model_copy(struct gn_model_loader *l, const struct gn_yaml *y);
 bool gn_model_equal(struct gn_model_loader *l, const struct gn_yaml *a, const struct gn_yaml *b);
 
-/* ---- files.c ---- */
+/* ---- tree.c: paths and files ---- */
 
 /* Return the absolute form of @path, with ~ expanded. Only a relative path is simplified. */
 const char *gn_model_path(const struct gn_model_scope *s, struct gn_location at, const char *path);
@@ -96,7 +89,7 @@ int gn_model_read_regular(const char *path, size_t max, char **ret, size_t *ret_
 const char *gn_model_read(struct gn_model_loader *l, struct gn_location at, const char *path,
 			  uint32_t *ret_source);
 
-/* ---- variables.c, dotenv.c, expand.c ---- */
+/* ---- variables.c ---- */
 
 /* Return the value of the variable @name, or NULL if it is not set. */
 const char *gn_model_lookup(const struct gn_model_scope *s, const char *name);
@@ -112,7 +105,7 @@ void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at,
  * resolved. */
 struct gn_yaml *gn_model_expand(const struct gn_model_scope *s, const struct gn_yaml *document);
 
-/* ---- schema.c, short_syntax.c, values.c, merge.c ---- */
+/* ---- schema.c ---- */
 
 enum gn_model_type {
 	GN_MODEL_STRING,
@@ -158,20 +151,8 @@ extern const struct gn_model_rule gn_model_project;
 
 /* Return the rule for the child @key (NULL in a list) of a value with the rule @rule, or NULL. */
 const struct gn_model_rule *gn_model_rule_of(const struct gn_model_rule *rule, const char *key);
-/* Convert @y to the long syntax and check the types of its values. @name is the key for messages. */
-void gn_model_convert(const struct gn_model_scope *s, const struct gn_model_rule *rule, struct gn_yaml *y,
-		      const char *name);
-/* Merge the map @over into the map @base. @over is consumed. */
-void gn_model_merge(struct gn_model_loader *l, const struct gn_model_rule *rule, struct gn_yaml *base,
-		    struct gn_yaml *over);
-/* Remove nulls, duplicates and tags from a merged value, and add the defaults. */
-void gn_model_complete(const struct gn_model_scope *s, const struct gn_model_rule *rule, struct gn_yaml *y);
 
-gn_model_rewrite gn_rewrite_list, gn_rewrite_assignments, gn_rewrite_labels, gn_rewrite_names,
-	gn_rewrite_dependencies, gn_rewrite_command, gn_rewrite_test, gn_rewrite_hosts, gn_rewrite_ports,
-	gn_rewrite_mount, gn_rewrite_device, gn_rewrite_secret, gn_rewrite_resource, gn_rewrite_servers;
-
-/* ---- project.c, services.c ---- */
+/* ---- project.c ---- */
 
 /* Return the list of the documents of a Compose file. */
 struct gn_yaml *gn_model_parse(struct gn_model_loader *l, const char *text, size_t n, uint32_t source);
@@ -181,7 +162,5 @@ struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const 
 					  struct gn_location at);
 /* Merge the list of parsed @files into a complete project. @depth counts the projects that include it. */
 struct gn_yaml *gn_model_load(const struct gn_model_scope *s, const struct gn_yaml *files, unsigned depth);
-/* Apply the @profiles (a list), read the services' files, add what is implied, and report inconsistencies. */
-void gn_model_resolve(const struct gn_model_scope *s, struct gn_yaml *root, const struct gn_yaml *profiles);
 
 #endif

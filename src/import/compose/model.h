@@ -44,6 +44,18 @@
 
 #include "config/yaml.h"
 
+static inline struct gn_yaml *gn_model_first(const struct gn_yaml *parent)
+{
+	return parent ? parent->first : NULL;
+}
+
+/* Iterate over the children of the list or map @parent, which may be NULL. */
+#define GN_EACH(y, parent) for (struct gn_yaml *y = gn_model_first(parent); y; y = y->next)
+/* Likewise, but the loop may move @y to another parent. */
+#define GN_EACH_SAFE(y, parent)                                                                      \
+	for (struct gn_yaml *y = gn_model_first(parent), *y##_next; y && (y##_next = y->next, true); \
+	     y = y##_next)
+
 /* The lists are YAML lists of scalars or single scalars, and may be NULL. Paths in them are resolved with
  * gn_yaml_path(), and errors about an entry are reported at its location. */
 struct gn_compose_options {

@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on the model's tree that are charged to the loader's budgets. */
+/*
+ * The basic operations of the Compose loader: resolving paths, reading files and building the model's tree.
+ */
+#include <fcntl.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "import/compose/loader.h"
+#include "util/text.h"
+
+/* Operations on the model's tree that are charged to the loader's budgets. */
 
 void gn_model_fail(struct gn_model_loader *l, struct gn_location at, const char *fmt, ...)
 {
@@ -29,11 +36,7 @@ void gn_model_spend(struct gn_model_loader *l, struct gn_location at, size_t byt
 void *gn_model_alloc(struct gn_model_loader *l, struct gn_location at, size_t size)
 {
 	gn_model_spend(l, at, size, 0);
-	void *p = gn_arena_alloc(l->reader->arena, size);
-
-	if (gn_diag_oom(l->reader->diag, p))
-		longjmp(l->abort, 1);
-	return p;
+	return gn_arena_alloc(l->reader->arena, size);
 }
 
 char *gn_model_format(struct gn_model_loader *l, struct gn_location at, const char *fmt, ...)
@@ -59,10 +62,8 @@ char *gn_model_slice(struct gn_model_loader *l, struct gn_location at, const cha
 
 struct gn_yaml *gn_model_node(struct gn_model_loader *l, enum gn_yaml_kind kind, struct gn_location at)
 {
-	struct gn_yaml *y = gn_model_alloc(l, at, sizeof(*y));
-
-	*y = (struct gn_yaml){ .kind = kind, .loc = at, .key_loc = at };
-	return y;
+	gn_model_spend(l, at, sizeof(struct gn_yaml), 0);
+	return gn_yaml_new(l->reader->arena, kind, NULL, at);
 }
 
 struct gn_yaml *gn_model_get(struct gn_model_loader *l, const struct gn_yaml *map, const char *key)
@@ -95,11 +96,7 @@ struct gn_yaml *gn_model_put(struct gn_model_loader *l, struct gn_yaml *parent, 
 {
 	y->key = key;
 	gn_model_spend(l, y->loc, 0, key ? parent->n : 0);
-	if (key)
-		gn_yaml_put(parent, y);
-	else
-		gn_yaml_append(parent, y);
-	return y;
+	return gn_yaml_add(parent, y);
 }
 
 struct gn_yaml *gn_model_set(struct gn_model_loader *l, struct gn_yaml *parent, const char *key,
@@ -146,7 +143,7 @@ struct gn_yaml *gn_model_copy(struct gn_model_loader *l, const struct gn_yaml *y
 	copy->text = y->text;
 	copy->quoted = y->quoted;
 	copy->block = y->block;
-	GN_MODEL_EACH (child, y) {
+	GN_EACH (child, y) {
 		if (child->tag != GN_YAML_RESET)
 			gn_yaml_append(copy, gn_model_copy(l, child));
 	}
@@ -164,4 +161,96 @@ bool gn_model_equal(struct gn_model_loader *l, const struct gn_yaml *a, const st
 			return false;
 	}
 	return true;
+}
+
+/* Resolves the paths in Compose files, and reads the files that they name. */
+
+/* Move the heap-allocated @text into the arena. */
+static const char *keep(struct gn_model_loader *l, struct gn_location at, char *text, size_t n)
+{
+	const char *copy = gn_arena_copy(l->reader->arena, text, n);
+
+	free(text);
+	gn_model_spend(l, at, n, 0);
+	return copy;
+}
+
+const char *gn_model_clean(struct gn_model_loader *l, struct gn_location at, const char *path)
+{
+	char *clean = gn_path_in_root("", path);
+
+	return keep(l, at, clean, strlen(clean));
+}
+
+const char *gn_model_directory(struct gn_model_loader *l, struct gn_location at, const char *path)
+{
+	return gn_model_clean(l, at, gn_model_format(l, at, "%s/..", path));
+}
+
+const char *gn_model_path(const struct gn_model_scope *s, struct gn_location at, const char *path)
+{
+	struct gn_model_loader *l = s->loader;
+	const bool in_home = *path == '~';
+
+	if (in_home && !l->home)
+		gn_model_fail(l, at, "cannot expand the ~ in \"%.200s\", because HOME is not set", path);
+	if (*path == '/' || !*path)
+		return path;
+	return gn_model_clean(
+		l, at, gn_model_format(l, at, "%s/%s", in_home ? l->home : s->directory, path + in_home));
+}
+
+/* A file that cannot be examined counts as existing, so that reading it reports the reason. */
+bool gn_model_exists(const struct gn_model_loader *l, const char *path)
+{
+	struct stat st;
+
+	return l->reads_files &&
+	       (stat(path, &st) ? errno != ENOENT && errno != ENOTDIR : !S_ISDIR(st.st_mode));
+}
+
+int gn_model_read_regular(const char *path, size_t max, char **ret, size_t *ret_n)
+{
+	struct stat st;
+
+	if (stat(path, &st))
+		return errno;
+	if (!S_ISREG(st.st_mode) && strcmp(path, "/dev/null"))
+		return EINVAL;
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fd < 0 ? NULL : fdopen(fd, "r");
+
+	if (!f)
+		return errno;
+	gn_steal_fd(&fd);
+	return -gn_text_slurp(f, max, ret, ret_n);
+}
+
+const char *gn_model_read(struct gn_model_loader *l, struct gn_location at, const char *path,
+			  uint32_t *ret_source)
+{
+	char *contents = NULL;
+	size_t n = 0;
+
+	if (!l->reads_files)
+		gn_model_fail(l, at, "cannot read \"%s\" because file access is disabled", path);
+	if (++l->n_files > GN_MODEL_FILES)
+		gn_model_fail(l, at, "the project reads more than %d files", GN_MODEL_FILES);
+	const int error = gn_model_read_regular(path, l->file_bytes, &contents, &n);
+
+	if (error)
+		free(contents); /* it remains if the conversion from UTF-16 fails */
+	if (error == EFBIG)
+		gn_model_fail(l, at, "file \"%s\" is larger than the limit of %zu bytes", path,
+			      l->file_bytes);
+	if (error)
+		gn_model_fail(l, at, "cannot read \"%s\": %s%s", path,
+			      error == EINVAL ? "not a regular file" : strerror(error),
+			      error == EACCES && l->under_sudo ? "; pass --trust to read it as root" : "");
+	const char *text = keep(l, at, contents, n);
+
+	if (strlen(text) != n)
+		gn_model_fail(l, at, "cannot read \"%s\": not a text file", path);
+	*ret_source = gn_diag_add_source(l->reader->diag, path);
+	return text;
 }

@@ -4,8 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "import/map.h"
-#include "import/quantity.h"
+#include "import/graphs/graphs.h"
 
 /* A default label is copied for every node, so its length is limited. */
 enum { LABEL_MAX = 255 };
@@ -53,8 +52,6 @@ static void set_label(const struct attribute *s, struct gn_map_site *site, bool 
 	const char *text = gn_map_strndup(s->m, s->value, strnlen(s->value, LABEL_MAX));
 	const bool has_both = *site->label && site->label_is_name != is_name;
 
-	if (!text)
-		return;
 	if (has_both && strcmp(text, site->label) != 0)
 		gn_map_ignore(s->m, GN_IGNORED_OF_NODE, "name");
 	if (has_both && is_name)

@@ -4,8 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "import/map.h"
-#include "topo/names.h"
+#include "import/graphs/graphs.h"
 
 /* WORK_MAX bounds the expansion of a small file, in which edges between subgraphs and default attributes
  * multiply. */
@@ -25,8 +24,7 @@ struct attributes {
 
 struct dot {
 	struct gn_map *m;
-	const char *s, *end;
-	uint32_t line, col;
+	struct gn_scanner in;
 	uint32_t work;
 	bool stop, directed;
 
@@ -67,34 +65,28 @@ static bool charge_attribute(struct dot *d, const struct attribute *a)
 	return charge_work(d);
 }
 
-static void step(struct dot *d)
-{
-	d->col = *d->s == '\n' ? 1 : d->col + 1;
-	d->line += *d->s++ == '\n';
-}
-
 static bool starts_with(const struct dot *d, const char *text)
 {
 	size_t n = strlen(text);
 
-	return (size_t)(d->end - d->s) >= n && !memcmp(d->s, text, n);
+	return (size_t)(d->in.end - d->in.s) >= n && !memcmp(d->in.s, text, n);
 }
 
 /* Skip whitespace, comments and C preprocessor lines. */
 static void skip_blanks(struct dot *d)
 {
-	while (d->s < d->end) {
-		const char *until = starts_with(d, "//") || (*d->s == '#' && d->col == 1) ? "\n"
-				    : starts_with(d, "/*")				  ? "*/"
-											  : NULL;
+	while (d->in.s < d->in.end) {
+		const char *until = starts_with(d, "//") || (*d->in.s == '#' && d->in.at.col == 1) ? "\n"
+				    : starts_with(d, "/*")					   ? "*/"
+												   : NULL;
 
-		if (!until && !strchr(" \t\n", *d->s))
+		if (!until && !strchr(" \t\n", *d->in.s))
 			return;
 		do
-			step(d);
-		while (until && d->s < d->end && !starts_with(d, until));
-		for (size_t i = 0; until && i < strlen(until) && d->s < d->end; i++)
-			step(d);
+			gn_scanner_step(&d->in);
+		while (until && d->in.s < d->in.end && !starts_with(d, until));
+		for (size_t i = 0; until && i < strlen(until) && d->in.s < d->in.end; i++)
+			gn_scanner_step(&d->in);
 	}
 }
 
@@ -104,64 +96,62 @@ static const char *read_string(struct dot *d, char open)
 	char text[TEXT_MAX];
 	size_t n = 0, depth = 1;
 
-	for (step(d); d->s < d->end; step(d)) {
-		char c = *d->s;
+	for (gn_scanner_step(&d->in); d->in.s < d->in.end; gn_scanner_step(&d->in)) {
+		char c = *d->in.s;
 
 		depth += open == '<' && c == '<';
 		depth -= c == (open == '<' ? '>' : '"');
 		if (!depth)
 			break;
-		if (open == '"' && c == '\\' && d->s + 1 < d->end) {
-			step(d);
+		if (open == '"' && c == '\\' && d->in.s + 1 < d->in.end) {
+			gn_scanner_step(&d->in);
 			/* \n, \l and \r are line breaks in a label; other escaped characters are kept. */
-			c = strchr("nlr\n", *d->s) ? ' ' : *d->s;
+			c = strchr("nlr\n", *d->in.s) ? ' ' : *d->in.s;
 		}
 		if (n < sizeof(text) && depth == 1 && (open == '"' || c != '>'))
 			text[n++] = c;
 	}
-	if (d->s >= d->end) {
+	if (d->in.s >= d->in.end) {
 		stop(d, d->at, "unterminated string");
 		return NULL;
 	}
-	step(d);
+	gn_scanner_step(&d->in);
 	return gn_map_strndup(d->m, text, n);
 }
 
 static const char *word(struct dot *d)
 {
-	const char *from = d->s;
+	const char *from = d->in.s;
 
-	while (d->s < d->end && !strchr(" \t\n{}[]=;,:\"<>", *d->s) && !starts_with(d, "--") &&
+	while (d->in.s < d->in.end && !strchr(" \t\n{}[]=;,:\"<>", *d->in.s) && !starts_with(d, "--") &&
 	       !starts_with(d, "->"))
-		step(d);
-	return gn_map_strndup(d->m, from, (size_t)(d->s - from));
+		gn_scanner_step(&d->in);
+	return gn_map_strndup(d->m, from, (size_t)(d->in.s - from));
 }
 
 static void next(struct dot *d)
 {
 	skip_blanks(d);
-	d->at = (struct gn_location){ .line = d->line, .col = d->col };
+	d->at = d->in.at;
 	d->type = TOKEN_END;
 	d->sign = '\0';
-	if (d->s >= d->end || d->stop)
+	if (d->in.s >= d->in.end || d->stop)
 		return;
 	if (starts_with(d, "--") || starts_with(d, "->")) {
 		d->type = TOKEN_EDGE;
-		step(d);
-		step(d);
+		gn_scanner_step(&d->in);
+		gn_scanner_step(&d->in);
 		return;
 	}
-	if (strchr("{}[]=;,:>", *d->s)) {
+	if (strchr("{}[]=;,:>", *d->in.s)) {
 		d->type = TOKEN_SIGN;
-		d->sign = *d->s;
-		step(d);
+		d->sign = *d->in.s;
+		gn_scanner_step(&d->in);
 		return;
 	}
-	d->quoted = *d->s == '"' || *d->s == '<';
-	d->text = d->quoted ? read_string(d, *d->s) : word(d);
+	d->quoted = *d->in.s == '"' || *d->in.s == '<';
+	d->text = d->quoted ? read_string(d, *d->in.s) : word(d);
 	d->type = d->text ? TOKEN_TEXT : TOKEN_END;
-	if (!d->text && !d->stop)
-		stop(d, d->at, "out of memory");
 }
 
 static bool is_word(const struct dot *d, const char *text)
@@ -230,17 +220,15 @@ static void set_edge_attributes(struct dot *d, size_t first, const struct attrib
 static void mention(struct dot *d)
 {
 	const struct gn_name *found = gn_names_find(&d->names, d->text);
-	const struct gn_name new = { .text = d->text, .first = (uint32_t)d->m->n_sites };
-	uint32_t site = found ? found->first : new.first;
+	const uint32_t site = found ? found->first : (uint32_t)d->m->n_sites;
 
 	if (!found) {
 		struct gn_map_site *s = gn_map_add_site(d->m, d->at);
 
-		if (!s || gn_names_add(&d->names, &new, &found)) {
-			d->m->diag->no_memory = true;
+		if (!s)
 			return;
-		}
 		s->id = d->text;
+		gn_map_add_name(&d->names, s->id, site);
 		set_node_attributes(d, site, &d->node_defaults);
 	}
 	if (gn_grow(&d->mentioned, d->n_mentioned, &d->cap_mentioned, sizeof(*d->mentioned)))
@@ -394,7 +382,7 @@ static void read_statements(struct dot *d, unsigned depth)
 
 void gn_dot_read(struct gn_map *m, const char *text, size_t n)
 {
-	struct dot d = { .m = m, .s = text, .end = text + n, .line = 1, .col = 1 };
+	struct dot d = { .m = m, .in = { text, text + n, GN_FILE_START } };
 
 	next(&d);
 	if (is_word(&d, "strict"))
@@ -410,8 +398,8 @@ void gn_dot_read(struct gn_map *m, const char *text, size_t n)
 	next(&d);
 	read_statements(&d, 0);
 	skip_blanks(&d);
-	if (!d.stop && d.s < d.end)
-		gn_map_warn(m, "ignored the text after the first graph, from line %u on", d.line);
+	if (!d.stop && d.in.s < d.in.end)
+		gn_map_warn(m, "ignored the text after the first graph, from line %u on", d.in.at.line);
 	if (!d.stop && !m->n_sites)
 		gn_diag_error(m->diag, GN_FILE_START,
 			      "the DOT graph has no nodes; expected, for example, graph { a -- b }");

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "import/map.h"
+#include "import/graphs/graphs.h"
 #include "util/utf8.h"
 
 enum { DEPTH_MAX = 64 };
@@ -13,8 +13,7 @@ enum token_type { TOKEN_END, TOKEN_WORD, TOKEN_TEXT, TOKEN_OPEN, TOKEN_CLOSE };
 
 struct gml {
 	struct gn_map *m;
-	const char *s, *end;
-	uint32_t line, col;
+	struct gn_scanner in;
 	bool stop; /* a fatal error has occurred */
 
 	enum token_type type;
@@ -22,26 +21,16 @@ struct gml {
 	struct gn_location at;
 };
 
-static void step(struct gml *g)
-{
-	if (*g->s++ == '\n') {
-		g->line++;
-		g->col = 1;
-	} else {
-		g->col++;
-	}
-}
-
 static void skip_blanks(struct gml *g)
 {
-	while (g->s < g->end) {
-		const bool comment = *g->s == '#';
+	while (g->in.s < g->in.end) {
+		const bool comment = *g->in.s == '#';
 
-		if (!comment && !strchr(" \t\r\n", *g->s))
+		if (!comment && !strchr(" \t\r\n", *g->in.s))
 			return;
 		do
-			step(g);
-		while (comment && g->s < g->end && *g->s != '\n');
+			gn_scanner_step(&g->in);
+		while (comment && g->in.s < g->in.end && *g->in.s != '\n');
 	}
 }
 
@@ -85,17 +74,14 @@ static size_t entity(const char *s, const char *end, char ret[5])
 	return from + (size_t)(rest - number) + 1;
 }
 
-/* Return the text from @from to g->s with its character entities decoded. */
+/* Return the text from @from to g->in.s with its character entities decoded. */
 static const char *decode(struct gml *g, const char *from)
 {
-	size_t n = 0, room = (size_t)(g->s - from);
-	GN_CLEANUP(gn_free_p) char *out = malloc(room + 1);
-	char one[5];
+	char *out = gn_arena_alloc(&g->m->arena, (size_t)(g->in.s - from)), one[5];
+	size_t n = 0;
 
-	if (gn_diag_oom(g->m->diag, out != NULL))
-		return NULL;
-	while (from < g->s) {
-		size_t taken = *from == '&' ? entity(from, g->s, one) : 0;
+	while (from < g->in.s) {
+		size_t taken = *from == '&' ? entity(from, g->in.s, one) : 0;
 
 		if (!taken) {
 			out[n++] = *from++;
@@ -110,46 +96,42 @@ static const char *decode(struct gml *g, const char *from)
 
 static void next_text(struct gml *g)
 {
-	const char *from = g->s + 1;
+	const char *from = g->in.s + 1;
 
 	do
-		step(g);
-	while (g->s < g->end && *g->s != '"');
-	if (g->s >= g->end) {
+		gn_scanner_step(&g->in);
+	while (g->in.s < g->in.end && *g->in.s != '"');
+	if (g->in.s >= g->in.end) {
 		stop(g, g->at, "unterminated string");
 		return;
 	}
 	g->text = decode(g, from);
 	g->type = TOKEN_TEXT;
-	step(g);
-	if (!g->text)
-		stop(g, g->at, "out of memory");
+	gn_scanner_step(&g->in);
 }
 
 static void next_token(struct gml *g)
 {
 	skip_blanks(g);
-	g->at = (struct gn_location){ .line = g->line, .col = g->col };
+	g->at = g->in.at;
 	g->type = TOKEN_END;
-	if (g->s >= g->end || g->stop)
+	if (g->in.s >= g->in.end || g->stop)
 		return;
-	if (*g->s == '"') {
+	if (*g->in.s == '"') {
 		next_text(g);
 		return;
 	}
-	if (*g->s == '[' || *g->s == ']') {
-		g->type = *g->s == '[' ? TOKEN_OPEN : TOKEN_CLOSE;
-		step(g);
+	if (*g->in.s == '[' || *g->in.s == ']') {
+		g->type = *g->in.s == '[' ? TOKEN_OPEN : TOKEN_CLOSE;
+		gn_scanner_step(&g->in);
 		return;
 	}
-	const char *from = g->s;
+	const char *from = g->in.s;
 
-	while (g->s < g->end && !strchr(" \t\r\n[]\"#", *g->s))
-		step(g);
-	g->text = gn_map_strndup(g->m, from, (size_t)(g->s - from));
+	while (g->in.s < g->in.end && !strchr(" \t\r\n[]\"#", *g->in.s))
+		gn_scanner_step(&g->in);
+	g->text = gn_map_strndup(g->m, from, (size_t)(g->in.s - from));
 	g->type = TOKEN_WORD;
-	if (!g->text)
-		stop(g, g->at, "out of memory");
 }
 
 /* Accept more characters in keys than the GML specification does, as other parsers do. */
@@ -257,7 +239,7 @@ static void read_list(struct gml *g, enum list list, struct gn_location from, un
 
 void gn_gml_read_at(struct gn_map *m, const char *text, size_t n, uint32_t line)
 {
-	struct gml g = { .m = m, .s = text, .end = text + n, .line = line + 1, .col = 1 };
+	struct gml g = { .m = m, .in = { text, text + n, { .line = line + 1, .col = 1 } } };
 
 	read_list(&g, LIST_FILE, g.at, 0);
 	if (!g.stop && !m->n_sites)

@@ -66,13 +66,11 @@ bool gn_mimi_mask(struct mimi *m, const struct gn_yaml *y, uint32_t *ret); /* ac
 const char *gn_mimi_interface_name(struct mimi *m, const struct gn_yaml *y);
 
 /*
- * ---- tree.c: building the topology's YAML tree ----
+ * ---- values.c: building the topology's YAML tree ----
  *
- * @key is NULL for a list item. If memory runs out, these functions record that in the diagnostics and
- * return NULL. They do nothing if the parent is NULL.
+ * @key is NULL for a list item.
  */
 
-void *gn_mimi_alloc(struct mimi *m, size_t size);
 /* Return the YAML list or map at @key of @parent. If there is none, create an empty one of the given
  * @kind. */
 struct gn_yaml *gn_mimi_open(struct mimi *m, struct gn_yaml *parent, const char *key, enum gn_yaml_kind kind);
@@ -86,7 +84,7 @@ void gn_mimi_put(struct mimi *m, struct gn_yaml *parent, const char *key, const 
 void gn_mimi_add(struct mimi *m, struct gn_yaml *map, const char *key, const char *text);
 const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key); /* "" if absent or not a scalar */
 
-/* ---- node.c: tracking the state of a node during its configuration ---- */
+/* ---- network.c: tracking the state of a node during its configuration ---- */
 
 /* Return the node of the imported Miminet network whose ID is the JSON value @id, or NULL after reporting
  * an error. */
@@ -108,7 +106,7 @@ const struct mimi_prefix *gn_mimi_find_subnet(const struct mimi_node *n, const s
 void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *to, const struct gn_ip *via);
 void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface *i);
 
-/* ---- unread.c: reporting the input that has no effect ---- */
+/* ---- values.c: reporting the input that has no effect ---- */
 
 /* Record that the JSON value @y, with everything in it, is accounted for. gn_mimi_text() calls this. */
 void gn_mimi_mark_read(struct mimi *m, const struct gn_yaml *y);
@@ -118,11 +116,6 @@ void gn_mimi_warn_unread(struct mimi *m, const struct gn_yaml *root);
 /* ---- the translation passes ---- */
 
 void gn_mimi_network(struct mimi *m, const struct gn_yaml *root);
-void gn_mimi_switch(struct mimi *m, struct mimi_node *n);
-void gn_mimi_vxlan(struct mimi *m, struct mimi_node *n);
 void gn_mimi_jobs(struct mimi *m, const struct gn_yaml *jobs);
-
-/* Validate the ping or traceroute options in @y and append them to @words, the argument list of @program. */
-void gn_mimi_options(struct mimi *m, const char *program, const struct gn_yaml *y, struct gn_yaml *words);
 
 #endif

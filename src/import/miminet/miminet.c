@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "import/miminet/internal.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 /* Return true if @word, which includes its quotes, is a key of the top-level JSON object. */
 static bool has_top_key(const char *s, const char *end, const char *word)
@@ -72,10 +71,7 @@ static struct gn_yaml *translate(struct mimi *m, const struct gn_yaml *root)
 	};
 
 	m->at = root->loc;
-	m->out = gn_mimi_alloc(m, sizeof(*m->out));
-	if (!m->out)
-		return NULL;
-	*m->out = (struct gn_yaml){ .kind = GN_YAML_MAP, .loc = m->at };
+	m->out = gn_yaml_new(m->reader->arena, GN_YAML_MAP, NULL, m->at);
 	put_name(m);
 	for (size_t i = 0; i < GN_ARRAY_LEN(always); i++)
 		gn_mimi_put(m, m->out, always[i][0], "%s", always[i][1]);
@@ -93,13 +89,11 @@ bool gn_miminet_translate(struct gn_yaml_reader *r, const char *text, size_t n, 
 	if (!gn_is_miminet(text, n))
 		return false;
 	struct mimi m = { .reader = r };
-	char *copy = gn_mimi_alloc(&m, n + 1);
-	const struct gn_yaml *root = NULL;
+	char *copy = gn_arena_copy(r->arena, text, n);
 
-	if (copy) {
-		hide_escapes(memcpy(copy, text, n));
-		root = gn_yaml_parse(r, copy, n, source, false);
-	}
+	hide_escapes(copy);
+	const struct gn_yaml *root = gn_yaml_parse(r, copy, n, source, false);
+
 	*ret = root ? translate(&m, root) : NULL;
 	free(m.read);
 	return true;
@@ -118,7 +112,7 @@ int gn_miminet_import(struct gn_map *map, const char *text, size_t n, char **ret
 		return r;
 	for (uint32_t i = 0; i < t->n_warnings; i++) /* strip the file name from each warning */
 		gn_map_warn(map, "line %s", t->warnings[i] + strnlen(t->warnings[i], strlen(map->file) + 1));
-	const char *yaml = map->diag->no_memory ? NULL : gn_topology_resolved(t);
+	const char *yaml = gn_topology_resolved(t);
 
 	if (!yaml)
 		return -ENOMEM;
@@ -127,5 +121,5 @@ int gn_miminet_import(struct gn_map *map, const char *text, size_t n, char **ret
 	const char *folder = strstr(yaml, "\nfolder: ");
 
 	*ret = gn_format("%s\n%.*s", head, folder ? (int)(folder + 1 - yaml) : (int)strlen(yaml), yaml);
-	return *ret ? 0 : -ENOMEM;
+	return 0;
 }

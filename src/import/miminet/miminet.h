@@ -10,7 +10,7 @@
 #define GN_IMPORT_MIMINET_MIMINET_H
 
 #include "config/yaml.h"
-#include "import/map.h"
+#include "import/map/map.h"
 
 bool gn_is_miminet(const char *text, size_t n);
 

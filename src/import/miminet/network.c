@@ -1,9 +1,310 @@
 /* SPDX-License-Identifier: MIT */
-/* Translates Miminet's nodes and edges, which define the network before any job runs. */
+/*
+ * Translates Miminet's nodes and edges, which define the network before any job runs. This includes VLANs,
+ * spanning tree and VXLAN, and the tracking of each node's addresses and routes.
+ */
 #include <string.h>
 
 #include "config/keys.h"
+#include "config/network_keys.h"
 #include "import/miminet/internal.h"
+#include "topo/ethernet.h"
+
+/* Tracks the addresses and routes of each node. Miminet configures a node one command at a time and
+ * continues after a failure, whereas a topology describes only the final state. */
+
+static const char *id_at(const void *context, size_t i)
+{
+	const struct mimi *m = context;
+
+	return i < m->n_nodes ? m->nodes[i].id : NULL;
+}
+
+struct mimi_node *gn_mimi_node(struct mimi *m, const struct gn_yaml *id)
+{
+	const char *text = gn_mimi_text(m, id);
+
+	if (!text)
+		return NULL;
+	for (uint32_t v = 0; v < m->n_nodes; v++) {
+		if (!strcmp(m->nodes[v].id, text))
+			return &m->nodes[v];
+	}
+	MIMI_ERROR(m, "%s is \"%.60s\"; expected the id of a node%s", id->key, text,
+		   gn_diag_suggest(m->reader->diag, text, id_at, m, m->n_nodes));
+	return NULL;
+}
+
+struct mimi_interface *gn_mimi_interface(const struct mimi_node *n, const char *name)
+{
+	struct mimi_interface *i = n->interfaces;
+
+	while (i && strcmp(i->name, name) != 0)
+		i = i->next;
+	return i;
+}
+
+struct mimi_interface *gn_mimi_add_interface(struct mimi *m, struct mimi_node *n, const char *name,
+					     struct gn_yaml *out)
+{
+	struct mimi_interface **end = &n->interfaces, *i = gn_arena_alloc(m->reader->arena, sizeof(*i));
+
+	i->name = gn_arena_copy(m->reader->arena, name, strlen(name));
+	i->out = out ? out : gn_mimi_entry(m, n->out, "interfaces");
+	if (!gn_bridges(n->kind)) {
+		gn_mimi_put(m, i->out, "name", "%s", name);
+		gn_mimi_put(m, i->out, "ip", "none");
+	}
+	while (*end)
+		end = &(*end)->next;
+	return *end = i;
+}
+
+static void add_prefix(struct mimi *m, struct mimi_node *n, const struct gn_ip *ip,
+		       const struct mimi_interface *i)
+{
+	struct mimi_prefix *p = gn_arena_alloc(m->reader->arena, sizeof(*p));
+
+	*p = (struct mimi_prefix){ .next = n->prefixes, .ip = *ip, .interface = i };
+	n->prefixes = p;
+}
+
+void gn_mimi_add_address(struct mimi *m, struct mimi_node *n, const struct mimi_interface *i, struct gn_ip ip,
+			 uint32_t bits)
+{
+	char text[GN_IP_TEXT];
+
+	ip.bits = (uint8_t)bits;
+	gn_mimi_add(m, i->out, "ip", gn_ip_prefix_text(&ip, text));
+	add_prefix(m, n, &ip, i);
+}
+
+const struct mimi_prefix *gn_mimi_find_subnet(const struct mimi_node *n, const struct gn_ip *ip)
+{
+	const struct mimi_prefix *found = NULL;
+
+	for (const struct mimi_prefix *p = n->prefixes; p; p = p->next) {
+		if (p->interface && !gn_ip_compare(ip, &p->ip))
+			return p;
+		if (p->interface && gn_ip_within(ip, &p->ip))
+			found = p;
+	}
+	return found;
+}
+
+/* Return the reason why `ip route add` would fail, or NULL. */
+static const char *route_error(const struct mimi_node *n, const struct gn_ip *to, const struct gn_ip *via)
+{
+	const struct gn_ip network = gn_ip_network(to);
+
+	if (gn_ip_compare(&network, to))
+		return "the destination has host bits set; use the network address";
+	for (const struct mimi_prefix *p = n->prefixes; p; p = p->next) {
+		if (gn_ip_same_network(&p->ip, to))
+			return "the node already has a route to that network";
+	}
+	return gn_mimi_find_subnet(n, via) ? NULL : "the node has no static address in the gateway's subnet";
+}
+
+void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *to, const struct gn_ip *via)
+{
+	const struct mimi_prefix *near = gn_mimi_find_subnet(n, via);
+	/* Linux treats this as an on-link route */
+	const bool on_link = near && !gn_ip_compare(&near->ip, via);
+	const char *why = route_error(n, to, via);
+	char network[GN_IP_TEXT], gateway[GN_IP_TEXT];
+
+	gn_ip_prefix_text(to, network);
+	gn_ip_text(via, gateway);
+	if (why) {
+		MIMI_WARNING(m, "%s gets no route to %s via %s: %s", n->id, network, gateway, why);
+		return;
+	}
+	add_prefix(m, n, to, NULL);
+	if (!to->bits && !on_link) {
+		gn_mimi_put(m, n->out, "gateway", "%s", gateway);
+		return;
+	}
+	struct gn_yaml *route = gn_mimi_entry(m, n->out, "routes");
+
+	gn_mimi_put(m, route, "to", "%s", network);
+	gn_mimi_put(m, route, on_link ? "interface" : "via", "%s", on_link ? near->interface->name : gateway);
+}
+
+/* Remove the interface's addresses, and the node's gateway if it is no longer reachable. */
+void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface *i)
+{
+	char text[GN_IP_TEXT];
+	struct gn_ip gateway;
+
+	for (struct mimi_prefix **p = &n->prefixes; *p;) {
+		if ((*p)->interface != i) {
+			p = &(*p)->next;
+			continue;
+		}
+		MIMI_WARNING(m, "the DHCP client of %s removes the address %s from %s", n->id,
+			     gn_ip_prefix_text(&(*p)->ip, text), i->name);
+		*p = (*p)->next;
+	}
+	if (gn_ip_parse(gn_mimi_get_text(n->out, "gateway"), &gateway) && !gn_mimi_find_subnet(n, &gateway)) {
+		MIMI_WARNING(m, "the DHCP client of %s removes the default gateway %s", n->id,
+			     gn_ip_text(&gateway, text));
+		gn_yaml_remove(n->out, gn_yaml_get(n->out, "gateway"));
+	}
+	gn_mimi_put(m, i->out, "ip", "dhcp");
+}
+
+/* Translates Miminet's layer 2 features: VLANs and spanning tree on switches, and VXLAN endpoints on
+ * routers. */
+
+enum { VNI_MAX = (1 << 24) - 1, RSTP_PRIORITY_STEP = 4096 };
+enum { ACCESS, TRUNK };	      /* type_connection */
+enum { TO_HOSTS, TO_TUNNEL }; /* vxlan_connection_type */
+enum { NO_TREE, STP, RSTP };  /* stp */
+
+/* Return: true if the port belongs to a VLAN. */
+static bool put_vlans(struct mimi *m, const struct mimi_interface *i, bool used[GN_VLAN_MAX + 1])
+{
+	const struct gn_yaml *vlans = gn_mimi_get(i->json, "vlan");
+	uint32_t type, vlan = 0;
+
+	if (!vlans || !gn_mimi_number(m, gn_mimi_get(i->json, "type_connection"), ACCESS, TRUNK, &type))
+		return false;
+	const bool list = vlans->kind == GN_YAML_LIST && (type == TRUNK || vlans->n == 1);
+
+	for (const struct gn_yaml *y = list ? vlans->first : vlans; y; y = list ? y->next : NULL) {
+		if (!gn_mimi_number(m, y, 1, GN_VLAN_MAX, &vlan))
+			continue;
+		used[vlan] = true;
+		if (type == TRUNK)
+			gn_mimi_put(m, gn_mimi_open(m, i->out, "trunk", GN_YAML_LIST), NULL, "%u", vlan);
+		else
+			gn_mimi_put(m, i->out, "vlan", "%u", vlan);
+	}
+	return vlan;
+}
+
+/* In Miminet, ports without a VLAN reach each other but not VLAN 1, so move them to an unused VLAN. */
+static void isolate_untagged_ports(struct mimi *m, const struct mimi_node *n,
+				   const bool used[GN_VLAN_MAX + 1])
+{
+	uint32_t spare = GN_VLAN_MAX;
+
+	while (spare > GN_VLAN_DEFAULT && used[spare])
+		spare--;
+	for (const struct mimi_interface *i = n->interfaces; i; i = i->next) {
+		if (!i->out->n)
+			gn_mimi_put(m, i->out, "vlan", "%u", spare);
+	}
+}
+
+static void set_up_switch(struct mimi *m, struct mimi_node *n)
+{
+	static const char *const words[] = { [NO_TREE] = "false", [STP] = "true", [RSTP] = "rstp" };
+	const struct gn_yaml *config = gn_mimi_get(n->json, "config");
+	bool used[GN_VLAN_MAX + 1] = { false }, all_in_vlans = n->interfaces;
+	uint32_t stp = NO_TREE, priority;
+
+	for (const struct mimi_interface *i = n->interfaces; i; i = i->next)
+		all_in_vlans &= put_vlans(m, i, used);
+	if (used[GN_VLAN_DEFAULT])
+		isolate_untagged_ports(m, n, used);
+	if (gn_mimi_number(m, gn_mimi_get(config, "stp"), NO_TREE, RSTP, &stp) && stp && all_in_vlans) {
+		MIMI_WARNING(m,
+			     "spanning tree is disabled on %s, because Miminet does "
+			     "not run it on ports with VLANs",
+			     n->id);
+		stp = NO_TREE;
+	}
+	gn_mimi_put(m, n->out, "stp", "%s", words[stp]);
+	if (stp && gn_mimi_number(m, gn_mimi_get(config, "priority"), 0, UINT16_MAX, &priority))
+		gn_mimi_put(m, n->out, "priority", "%u",
+			    priority - (stp == RSTP ? priority % RSTP_PRIORITY_STEP : 0));
+}
+
+/* ---- VXLAN: each VNI gets a tunnel, bridged with the ports that face its hosts ---- */
+
+static const char *name_for(const char *what, uint32_t vni, char buf[GN_INTERFACE_NAME_MAX + 1])
+{
+	snprintf(buf, GN_INTERFACE_NAME_MAX + 1, "%s%u", what, vni);
+	return buf;
+}
+
+static void add_bridge_port(struct mimi *m, const struct mimi_interface *bridge,
+			    const struct mimi_interface *port)
+{
+	gn_mimi_put(m, gn_mimi_open(m, bridge->out, "bridge", GN_YAML_LIST), NULL, "%s", port->name);
+}
+
+/* Return the tunnel for @vni, creating it if necessary. Its parent is the first @port that uses the VNI. */
+static struct gn_yaml *tunnel_for(struct mimi *m, struct mimi_node *n, const struct mimi_interface *port,
+				  uint32_t vni)
+{
+	char name[GN_INTERFACE_NAME_MAX + 1];
+	const struct mimi_interface *tunnel = gn_mimi_interface(n, name_for("vxlan", vni, name));
+
+	if (tunnel)
+		return tunnel->out;
+	tunnel = gn_mimi_add_interface(m, n, name, NULL);
+	const struct mimi_interface *bridge = gn_mimi_add_interface(m, n, name_for("br", vni, name), NULL);
+
+	gn_mimi_put(m, tunnel->out, "tunnel", "vxlan");
+	gn_mimi_put(m, tunnel->out, "vni", "%u", vni);
+	gn_mimi_put(m, tunnel->out, "parent", "%s", port->name);
+	if (gn_mimi_get(port->json, "ip"))
+		gn_mimi_put(m, tunnel->out, "local", "%s", gn_mimi_get_text(port->json, "ip"));
+	add_bridge_port(m, bridge, tunnel);
+	return tunnel->out;
+}
+
+static void add_remotes(struct mimi *m, struct mimi_node *n, const struct mimi_interface *port)
+{
+	const struct gn_yaml *pairs = gn_mimi_get(port->json, "vxlan_vni_to_target_ip");
+	struct gn_ip remote;
+	uint32_t vni;
+
+	for (const struct gn_yaml *y = gn_mimi_first(m, pairs); y; y = y->next) {
+		m->at = y->loc;
+		if (y->kind != GN_YAML_LIST || y->n != 2)
+			MIMI_ERROR(m, "expected a VNI and an IP address, such as "
+				      "[\"100\", \"10.0.0.2\"]");
+		else if (gn_mimi_number(m, y->first, 0, VNI_MAX, &vni) &&
+			 gn_mimi_address(m, y->last, &remote))
+			gn_mimi_add(m, tunnel_for(m, n, port, vni), "remote", y->last->text);
+	}
+}
+
+static void add_to_bridge(struct mimi *m, const struct mimi_node *n, const struct mimi_interface *port)
+{
+	char name[GN_INTERFACE_NAME_MAX + 1];
+	uint32_t vni;
+
+	if (!gn_mimi_number(m, gn_mimi_get(port->json, "vxlan_vni"), 0, VNI_MAX, &vni))
+		return;
+	const struct mimi_interface *bridge = gn_mimi_interface(n, name_for("br", vni, name));
+
+	if (bridge)
+		add_bridge_port(m, bridge, port);
+	else
+		MIMI_WARNING(m, "VNI %u has no remote endpoint; configure one on another interface of %s",
+			     vni, n->id);
+}
+
+static void set_up_vxlan(struct mimi *m, struct mimi_node *n)
+{
+	uint32_t side;
+
+	for (const struct mimi_interface *i = n->interfaces; i; i = i->next) {
+		if (gn_mimi_number(m, gn_mimi_get(i->json, "vxlan_connection_type"), TO_HOSTS, TO_TUNNEL,
+				   &side) &&
+		    side == TO_TUNNEL)
+			add_remotes(m, n, i);
+	}
+	for (const struct mimi_interface *i = n->interfaces; i; i = i->next) {
+		if (!strcmp(gn_mimi_get_text(i->json, "vxlan_connection_type"), "0"))
+			add_to_bridge(m, n, i);
+	}
+}
 
 static const struct type {
 	const char *miminet_name, *kind_name;
@@ -175,11 +476,11 @@ static void set_up(struct mimi *m, struct mimi_node *n)
 	if (!gn_bridges(n->kind) && gn_mimi_address(m, default_gw, &gateway))
 		gn_mimi_add_route(m, n, &all, &gateway);
 	if (n->kind == GN_ROUTER)
-		gn_mimi_vxlan(m, n);
+		set_up_vxlan(m, n);
 	if (n->kind == GN_SWITCH)
-		gn_mimi_switch(m, n);
+		set_up_switch(m, n);
 	for (struct mimi_interface *i = n->interfaces; i; i = i->next) {
-		if (i->link && i->out && !i->out->n) /* the port has no settings */
+		if (i->link && !i->out->n) /* the port has no settings */
 			gn_yaml_remove(i->link, i->out);
 	}
 }
@@ -188,8 +489,8 @@ void gn_mimi_network(struct mimi *m, const struct gn_yaml *root)
 {
 	const struct gn_yaml *nodes = gn_mimi_require(m, root, "nodes"), *first = gn_mimi_first(m, nodes);
 
-	m->nodes = first ? gn_mimi_alloc(m, nodes->n * sizeof(*m->nodes)) : NULL;
-	for (const struct gn_yaml *y = first; m->nodes && y; y = y->next)
+	m->nodes = first ? gn_arena_alloc(m->reader->arena, nodes->n * sizeof(*m->nodes)) : NULL;
+	for (const struct gn_yaml *y = first; y; y = y->next)
 		add_node(m, y);
 	if (!m->n_nodes && !gn_diag_has_errors(m->reader->diag))
 		MIMI_ERROR(m, "the Miminet network has no nodes; add at least one host");

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include "config/units.h"
-#include "import/map.h"
-#include "topo/names.h"
+#include "import/tables/table.h"
 
 enum { FILE_BYTES_MAX = 64 << 20 };
 
@@ -25,8 +24,7 @@ static struct gn_yaml *new_map(const struct conversion *c, const char *key)
 {
 	struct gn_yaml *y = gn_yaml_scalar(c->reader, key, "", c->at);
 
-	if (y)
-		y->kind = GN_YAML_MAP;
+	y->kind = GN_YAML_MAP;
 	return y;
 }
 
@@ -45,8 +43,9 @@ static void add_row(struct conversion *c, size_t site)
 	    gn_names_resolve(c->names, c->map.sites[site].label, &hosts))
 		snprintf(text, sizeof(text), "%s", hosts.text);
 	if (c->map.sites[site].external || !gn_names_resolve(c->names, text, &hosts) ||
-	    gn_yaml_get(c->matrix, text) || !(c->rows[site] = new_map(c, text)))
+	    gn_yaml_get(c->matrix, text))
 		return;
+	c->rows[site] = new_map(c, text);
 	const struct gn_name *entry = gn_names_find(c->names, text);
 
 	c->named[(entry ? entry : gn_names_group_of(c->names, text, &number)) - c->names->names] = true;
@@ -66,10 +65,7 @@ static size_t add_delays(const struct conversion *c)
 		if (!from || !to)
 			continue;
 		gn_unit_format(GN_QUANTITY_DURATION, l->dir[i % 2].delay, text);
-		struct gn_yaml *delay = gn_yaml_scalar(c->reader, to->key, text, c->at);
-
-		if (delay)
-			gn_yaml_append(from, delay);
+		gn_yaml_append(from, gn_yaml_scalar(c->reader, to->key, text, c->at));
 		n++;
 	}
 	return n / 2;
@@ -95,13 +91,12 @@ static void warn_gaps(const struct conversion *c, size_t pairs)
 
 static struct gn_yaml *convert(struct conversion *c)
 {
-	GN_CLEANUP(gn_free_p) struct gn_yaml **rows = c->rows = calloc(c->map.n_sites + 1, sizeof(*rows));
-	GN_CLEANUP(gn_free_p) bool *named = c->named = calloc(c->names->n + 1, sizeof(*named));
+	GN_CLEANUP(gn_free_p) struct gn_yaml **rows = c->rows = gn_alloc(c->map.n_sites, sizeof(*rows));
+	GN_CLEANUP(gn_free_p) bool *named = c->named = gn_alloc(c->names->n, sizeof(*named));
 	struct gn_word_list sites = { .n = 0 };
 
 	c->matrix = new_map(c, "matrix");
-	if (gn_diag_oom(c->reader->diag, rows && named && c->matrix && !gn_map_assign_names(&c->map)))
-		return NULL;
+	gn_map_assign_names(&c->map);
 	for (size_t i = 0; i < c->map.n_sites; i++) {
 		add_row(c, i);
 		gn_word_list_add(&sites, c->map.sites[i].name);
@@ -124,7 +119,6 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines warnings = { 0 };
 	GN_CLEANUP(gn_free_p) char *text = NULL;
-	GN_CLEANUP(gn_free_p) char *decoded = NULL;
 	const char *path = gn_yaml_path(r, named);
 	GN_CLEANUP(gn_fclose_p)
 	FILE *f = path ? gn_yaml_open_named(r, named, path, FILE_BYTES_MAX, &text) : NULL;
@@ -141,15 +135,14 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 			 .warnings = &warnings,
 			 .own_hosts = true },
 	};
-	size_t n;
 
 	if (!f)
 		return NULL;
-	const size_t size = fseek(f, 0, SEEK_END) ? 0 : (size_t)ftell(f);
+	size_t n = fseek(f, 0, SEEK_END) ? 0 : (size_t)ftell(f);
 
 	gn_diag_add_source(&diag, path);
-	if (gn_map_decode(&c.map, text, size, &decoded, &n))
-		gn_table_read(&c.map, decoded, n);
+	if (gn_map_decode(&c.map, text, &n))
+		gn_table_read(&c.map, c.map.text, n);
 	const int result = gn_diag_format(&diag, &errors);
 
 	r->diag->no_memory |= result == -ENOMEM;
@@ -159,9 +152,6 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 		gn_yaml_warn(r, c.at, "%s", warnings.lines[i]);
 	struct gn_yaml *matrix = result ? NULL : convert(&c);
 
-	free(c.map.sites);
-	free(c.map.links);
-	gn_arena_done(&c.map.arena);
-	gn_diag_done(&diag);
+	gn_map_done(&c.map);
 	return matrix;
 }

@@ -3,7 +3,7 @@
 #ifndef GN_IMPORT_TABLES_NETWORK_MATRIX_H
 #define GN_IMPORT_TABLES_NETWORK_MATRIX_H
 
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 /* For gn_load_options.read_table. A site of the table stands for the host or group of the same name, or of
  * that name in lowercase. Other sites are left out. */

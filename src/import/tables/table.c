@@ -1,14 +1,249 @@
 /* SPDX-License-Identifier: MIT */
+/* Finds a latency table in plain text or Markdown, splits it into cells, and tells it from other files. */
+#include "import/tables/table.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool is_letter(char c)
+{
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c & 0x80;
+}
+
+/* Find a time unit in brackets, after "in", or at the end of @words, as in "RTT [s]", "times in us" or
+ * "rtt_ms". Return: the unit in ns, or 0. */
+static double unit_in(const char *words)
+{
+	const char *before = "";
+	size_t n_before = 0;
+
+	for (const char *s = words; *s;) {
+		const char *from = s;
+
+		while (is_letter(*s))
+			s++;
+		const size_t n = (size_t)(s - from);
+		const bool bracketed = from > words && strchr("[(", from[-1]) && *s && strchr("])", *s);
+		const bool after_in = n_before == 2 && !strncasecmp(before, "in", 2);
+		const bool last = !*s && (from == words || !strchr("'0123456789", from[-1]));
+		const double ns = bracketed || after_in || last ? gn_time_unit(from, n) : 0;
+
+		if (ns > 0)
+			return ns;
+		if (n) {
+			before = from;
+			n_before = n;
+		}
+		s += !n;
+	}
+	return 0;
+}
+
+void gn_table_scan_hints(struct gn_table *t, const char *words)
+{
+	const double unit = unit_in(words);
+
+	if (unit > 0 && !t->m->options->unit) {
+		t->unit = unit;
+		t->unit_known = true;
+	}
+	t->one_way |= gn_contains_any(words, "one-way|one way|oneway|owd");
+	t->one_way_known |= t->one_way || gn_contains_any(words, "rtt|round trip|round-trip|round_trip|ping");
+}
+
+/* Finds the latency table in a Markdown page and removes the inline markup of its cells (GitHub Flavored
+ * Markdown, sections 4.10 and 6). */
+
+/* The longest link target or HTML tag that is recognized. */
+enum { MARKUP_MAX = 512 };
+
+/* A range of whole lines of a file. */
+struct lines {
+	const char *from, *end;
+	uint32_t line; /* number of the first line */
+};
+
+static const char *end_of_line(const char *s, const char *end)
+{
+	const char *stop = memchr(s, '\n', (size_t)(end - s));
+
+	return stop ? stop : end;
+}
+
+static struct lines take_line(struct lines *rest)
+{
+	const struct lines line = { rest->from, end_of_line(rest->from, rest->end), rest->line++ };
+
+	rest->from = line.end + (line.end < rest->end);
+	return line;
+}
+
+static bool contains(struct lines text, char c)
+{
+	return memchr(text.from, c, (size_t)(text.end - text.from));
+}
+
+static bool consists_of(struct lines text, const char *characters)
+{
+	while (text.from < text.end && strchr(characters, *text.from))
+		text.from++;
+	return text.from == text.end;
+}
+
+/* Find the next run of lines that contain a bar and include a delimiter row, and advance @rest past it. */
+static bool next_table(struct lines *rest, struct lines *ret)
+{
+	struct lines run = { 0 };
+	bool delimited = false;
+
+	while (rest->from < rest->end) {
+		const struct lines line = take_line(rest);
+
+		if (contains(line, '|')) {
+			run = run.from ? run : line;
+			run.end = line.end;
+			delimited |= contains(line, '-') && consists_of(line, "|:- \t");
+		} else if (delimited) {
+			break;
+		} else {
+			run.from = NULL;
+		}
+	}
+	*ret = run;
+	return delimited;
+}
+
+bool gn_has_markdown_table(const char *text, size_t n)
+{
+	struct lines page = { text, text + n, 1 }, table;
+
+	return next_table(&page, &table);
+}
+
+/* Count the cells that start with a digit. */
+static size_t count_numbers(struct lines table)
+{
+	bool at_start = false;
+	size_t n = 0;
+
+	for (const char *s = table.from; s < table.end; s++) {
+		n += at_start && gn_is_digit(*s);
+		at_start = *s == '|' || (at_start && strchr(" \t*_`<", *s));
+	}
+	return n;
+}
+
+/* Scan the last heading and the last line of @before, the text above the table. Other prose is too likely to
+ * mention a unit by chance. */
+static void scan_caption(struct gn_table *t, struct lines before)
+{
+	struct lines hints[2] = { 0 };
+
+	while (before.from < before.end) {
+		const struct lines line = take_line(&before);
+
+		if (contains(line, '|'))
+			hints[0].from = hints[1].from = NULL; /* they belong to another table */
+		else if (!consists_of(line, " \t`"))
+			hints[*line.from != '#'] = line;
+		if (*line.from == '#')
+			hints[1].from = NULL;
+	}
+	for (int i = 0; i < 2; i++)
+		if (hints[i].from)
+			gn_table_scan_hints(t, gn_map_strndup(t->m, hints[i].from,
+							      (size_t)(hints[i].end - hints[i].from)));
+}
+
+/* If @page contains Markdown tables, narrow it to the one with the most numbers, scan that table's heading
+ * and caption for hints, and warn about the rest. Return: false if there is no table. */
+static bool select_markdown_table(struct gn_table *t, struct lines *page)
+{
+	struct lines rest = *page, table, best = { 0 };
+	size_t tables = 0, most = 0;
+
+	for (; next_table(&rest, &table); tables++) {
+		const size_t numbers = count_numbers(table);
+
+		if (!tables || numbers > most) {
+			best = table;
+			most = numbers;
+		}
+	}
+	if (!tables)
+		return false;
+	const struct lines before = { page->from, best.from, 1 }, after = { best.end, page->end, 1 };
+
+	scan_caption(t, before);
+	if (tables > 1)
+		gn_map_warn(
+			t->m,
+			"reading the table on line %u, which has the most numbers; ignored the rest of the page, with %zu other %s",
+			best.line, tables - 1, tables == 2 ? "table" : "tables");
+	else if (!consists_of(before, " \t\n") || !consists_of(after, " \t\n"))
+		gn_map_warn(t->m, "reading the table on line %u; ignored the rest of the page", best.line);
+	*page = best;
+	return true;
+}
+
+/* Return the length of the text from @s up to and including @close, or 0 if @close does not follow soon. */
+static size_t length_through(const char *s, char close)
+{
+	const char *end = memchr(s, close, strnlen(s, MARKUP_MAX));
+
+	return end ? (size_t)(end - s) + 1 : 0;
+}
+
+static bool is_word_character(char c)
+{
+	return isalnum((unsigned char)c) || c & 0x80;
+}
+
+/* Return the length of the markup at @s, or 0 if there is none. @previous is the last character kept. */
+static size_t markup_length(const char *s, char previous)
+{
+	const size_t bracket = *s == '[' ? length_through(s, ']') : 0;
+
+	if (*s == '*' || *s == '`')
+		return 1;
+	if (*s == '_') /* an underscore within a word is not emphasis */
+		return !is_word_character(previous) || !is_word_character(s[1]);
+	if (bracket)
+		return s[1] == '^' ? bracket : s[bracket] == '(';
+	if (*s == ']' && s[1] == '(')
+		return length_through(s, ')');
+	return *s == '<' && (s[1] == '/' || isalpha((unsigned char)s[1])) ? length_through(s, '>') : 0;
+}
+
+/* Remove emphasis, code marks, link targets, footnote marks and HTML tags from a Markdown cell, in place. */
+static void strip_markdown(char *text)
+{
+	char *to = text;
+
+	for (const char *s = text; *s;) {
+		const size_t n = markup_length(s, to > text ? to[-1] : ' ');
+
+		if ((n && !strncasecmp(s, "<br", 3)) || !strncmp(s, "&nbsp;", 6)) {
+			s += n ? n : 6;
+			*to++ = ' ';
+		} else if (n) {
+			s += n;
+		} else {
+			s += *s == '\\' && ispunct((unsigned char)s[1]);
+			*to++ = *s++;
+		}
+	}
+	while (to > text && to[-1] == ' ')
+		to--;
+	*to = '\0';
+}
+
 /*
  * Splits a text table into cells. The field and decimal separators are those that best fit the whole text.
  * Lines that start with # are comments, and the empty rows and columns that spreadsheets export are
  * dropped.
  */
-#include "import/tables/table.h"
-
-#include <string.h>
-
-#include "import/quantity.h"
 
 enum { CELLS_MAX = 10000000, SAMPLE_LINES = 200, QUOTED_MAX = 4096 };
 
@@ -19,13 +254,6 @@ struct split {
 	const char *line_start;
 	char separator; /* ' ' means any run of whitespace */
 };
-
-static const char *end_of_line(const char *s, const char *end)
-{
-	const char *stop = memchr(s, '\n', (size_t)(end - s));
-
-	return stop ? stop : end;
-}
 
 /* Return the position after the closing quote of the string at @s, or NULL if the quote is not closed and
  * so is an ordinary character. */
@@ -132,6 +360,14 @@ static void unescape_quotes(char *text)
 	*to = '\0';
 }
 
+bool gn_table_add_cell(struct gn_table *t, struct gn_cell cell)
+{
+	if (gn_diag_oom(t->m->diag, !gn_grow(&t->cells, t->n_cells, &t->cap_cells, sizeof(cell))))
+		return false;
+	t->cells[t->n_cells++] = cell;
+	return true;
+}
+
 static void add_cell(struct split *x, const char *from, const char *stop)
 {
 	struct gn_table *t = x->t;
@@ -139,18 +375,12 @@ static void add_cell(struct split *x, const char *from, const char *stop)
 	const bool quoted = stop - from >= 2 && *from == '"' && stop[-1] == '"';
 	char *text = gn_map_strndup(t->m, from + quoted, (size_t)(stop - from) - 2 * quoted);
 
-	if (!text || gn_grow(&t->cells, t->n_cells, &t->cap_cells, sizeof(*t->cells))) {
-		t->m->diag->no_memory = true;
-		return;
-	}
 	if (quoted)
 		unescape_quotes(text);
 	if (x->separator == '|')
-		gn_markdown_strip(text);
+		strip_markdown(text);
 	text += strspn(text, " ");
-	t->cells[t->n_cells++] =
-		(struct gn_cell){ .text = text, .col = (uint32_t)(from - x->line_start) + 1 };
-	if (*text)
+	if (gn_table_add_cell(t, (struct gn_cell){ text, (uint32_t)(from - x->line_start) + 1 }) && *text)
 		row->n = (uint32_t)(t->n_cells - row->first);
 }
 
@@ -192,11 +422,8 @@ static void read_line(struct split *x)
 	while (first < stop && (*first == ' ' || *first == '\t'))
 		first++;
 	if (first == stop || *first == '#' || (stop - first >= 3 && !memcmp(first, "```", 3))) {
-		const char *comment =
-			first < stop ? gn_map_strndup(t->m, first, (size_t)(stop - first)) : NULL;
-
-		if (comment && !t->n_rows)
-			gn_table_scan_hints(t, comment);
+		if (first < stop && !t->n_rows)
+			gn_table_scan_hints(t, gn_map_strndup(t->m, first, (size_t)(stop - first)));
 		x->s = stop;
 		return;
 	}
@@ -224,16 +451,11 @@ static void read_line(struct split *x)
 }
 
 /* Remove empty columns. */
-static void drop_columns(struct gn_table *t)
+static void drop_columns(struct gn_table *t, uint32_t widest)
 {
-	uint32_t widest = 0, kept = 0;
+	GN_CLEANUP(gn_free_p) uint32_t *to = gn_alloc(widest, sizeof(*to));
+	uint32_t kept = 0;
 
-	for (size_t r = 0; r < t->n_rows; r++)
-		widest = GN_MAX(widest, t->rows[r].n);
-	GN_CLEANUP(gn_free_p) uint32_t *to = calloc(widest + 1u, sizeof(*to));
-
-	if (gn_diag_oom(t->m->diag, to))
-		return;
 	for (size_t r = 0; r < t->n_rows; r++) {
 		for (uint32_t c = 0; c < t->rows[r].n; c++)
 			to[c] |= *t->cells[t->rows[r].first + c].text != '\0';
@@ -255,20 +477,15 @@ static void drop_columns(struct gn_table *t)
 }
 
 /* Find the most common row width; the largest width wins a tie. */
-static void find_width(struct gn_table *t)
+static void find_width(struct gn_table *t, uint32_t widest)
 {
-	uint32_t widest = 0, most = 0;
+	GN_CLEANUP(gn_free_p) uint32_t *rows = gn_alloc(widest + 1u, sizeof(*rows));
+	uint32_t most = 0;
 
-	for (size_t r = 0; r < t->n_rows; r++)
-		widest = GN_MAX(widest, t->rows[r].n);
-	GN_CLEANUP(gn_free_p) uint32_t *rows = calloc(widest + 1u, sizeof(*rows));
-
-	if (gn_diag_oom(t->m->diag, rows))
-		return;
 	for (size_t r = 0; r < t->n_rows; r++)
 		rows[t->rows[r].n]++;
 	for (uint32_t w = 1; w <= widest; w++) {
-		if (rows[w] < most)
+		if (!rows[w] || rows[w] < most)
 			continue;
 		most = rows[w];
 		t->width = w;
@@ -321,10 +538,9 @@ static void skip_titles(struct gn_table *t)
 	for (; t->header + 1 < t->n_rows; t->header++) {
 		const struct gn_table_row *row = &t->rows[t->header];
 		uint32_t filled = 0, texts = 0;
-		double ns;
 
 		for (uint32_t c = 0; c < row->n; c++) {
-			enum gn_cell_kind kind = gn_cell_read(t, &t->cells[row->first + c], &ns);
+			enum gn_cell_kind kind = gn_cell_kind_at(t, t->header, c);
 
 			filled += kind != GN_CELL_EMPTY;
 			texts += kind == GN_CELL_TEXT;
@@ -341,10 +557,9 @@ static void read_unit_row(struct gn_table *t)
 {
 	const size_t at = t->header + 1;
 	const char *unit = "";
-	double ns;
 
 	if (at >= t->n_rows || *gn_cell_at(t, at, 0)->text ||
-	    gn_cell_read(t, gn_cell_at(t, t->header, 1), &ns) != GN_CELL_TEXT)
+	    gn_cell_kind_at(t, t->header, 1) != GN_CELL_TEXT)
 		return;
 	for (uint32_t c = 1; c < t->rows[at].n; c++) {
 		const char *text = gn_cell_at(t, at, c)->text;
@@ -358,43 +573,6 @@ static void read_unit_row(struct gn_table *t)
 	gn_table_scan_hints(t, unit);
 	memmove(&t->rows[at], &t->rows[at + 1], (t->n_rows - at - 1) * sizeof(*t->rows));
 	t->n_rows--;
-}
-
-bool gn_table_split(struct gn_table *t, const char *text, size_t n)
-{
-	struct split x = { .t = t, .s = text, .end = text + n, .line = 1 };
-	struct gn_line_range page = { text, x.end, 1 };
-	const char *first = end_of_line(text, x.end);
-
-	if (gn_markdown_select(t, &page)) {
-		x = (struct split){
-			.t = t, .s = page.from, .end = page.end, .line = page.line, .separator = '|'
-		};
-	} else if (first - text >= 5 && !memcmp(text, "sep=", 4)) { /* Excel's separator declaration */
-		x.separator = text[4];
-		x.s = first;
-	} else {
-		x.separator = find_separator(text, x.end);
-	}
-	while (x.s < x.end && !t->m->diag->no_memory && t->n_cells < CELLS_MAX) {
-		if (*x.s == '\n') {
-			x.s++;
-			x.line++;
-		} else {
-			read_line(&x);
-		}
-	}
-	if (t->n_cells >= CELLS_MAX)
-		gn_diag_error(t->m->diag, (struct gn_location){ .line = x.line, .col = 1 },
-			      "the table has more than %d cells", CELLS_MAX);
-	if (gn_diag_has_errors(t->m->diag))
-		return false;
-	drop_columns(t);
-	find_width(t);
-	find_decimal(t);
-	skip_titles(t);
-	read_unit_row(t);
-	return !gn_diag_has_errors(t->m->diag);
 }
 
 const struct gn_cell *gn_cell_at(const struct gn_table *t, size_t row, uint32_t col)
@@ -419,4 +597,111 @@ enum gn_cell_kind gn_cell_read(const struct gn_table *t, const struct gn_cell *c
 	if (gn_is_missing_value(c->text))
 		return GN_CELL_EMPTY;
 	return gn_time_read(text, t->decimal, t->unit, ret_ns) ? GN_CELL_TIME : GN_CELL_TEXT;
+}
+
+/* Any text can be split into cells. These checks tell a latency table from other files. */
+
+void gn_table_reject(const struct gn_table *t, const char *why)
+{
+	gn_diag_error(t->m->diag, gn_cell_location(t, t->header, 0),
+		      "the file is not a table of latencies between sites: %s", why);
+}
+
+bool gn_table_states_times(const struct gn_table *t)
+{
+	bool stated = t->unit_known || t->one_way_known;
+	double ns;
+
+	for (size_t i = 0; i < t->n_cells && !stated; i++)
+		stated = gn_time_read(t->cells[i].text, t->decimal, 0, &ns);
+	return stated;
+}
+
+/* Each line of a Mahimahi trace is a time in ms at which one packet of 1500 bytes can be delivered
+ * (R. Netravali et al., USENIX ATC 2015). Return: the mean rate in bit/s, or 0 if @t is no such trace. */
+static double mahimahi_rate(const struct gn_table *t)
+{
+	double last = 0;
+
+	for (size_t r = 0; r < t->n_rows; r++) {
+		const char *text = gn_cell_at(t, r, 0)->text;
+		const size_t digits = strspn(text, "0123456789");
+
+		if (t->rows[r].n != 1 || text[digits] || digits > 15 || strtod(text, NULL) < last)
+			return 0;
+		last = strtod(text, NULL);
+	}
+	return last > 0 ? (double)t->n_rows * 1500 * 8 / (last / 1e3) : 0;
+}
+
+/* Return true if about half of the rows have a time. */
+static bool contains_times(const struct gn_table *t)
+{
+	size_t matches = 0;
+
+	for (size_t r = 0; r < t->n_rows; r++) {
+		bool time = false;
+
+		for (uint32_t c = 0; c < t->rows[r].n && !time; c++)
+			time = gn_cell_kind_at(t, r, c) == GN_CELL_TIME;
+		matches += time;
+	}
+	return 2 * matches + 1 >= t->n_rows;
+}
+
+static bool check_contents(const struct gn_table *t)
+{
+	const double bps = mahimahi_rate(t);
+
+	if (bps > 0)
+		gn_diag_error(
+			t->m->diag, GN_FILE_START,
+			"the file is a Mahimahi trace of one link, not a network, and cannot be imported; "
+			"replay it with the link key \"trace\", or for its mean rate, give a link \"rate: %.0fkbit\"",
+			GN_MAX(bps / 1e3, 1.0));
+	else if (!contains_times(t))
+		gn_diag_error(t->m->diag, GN_FILE_START,
+			      "unrecognized file format: expected a latency table or a supported "
+			      "network format; see IMPORTING NETWORKS in gossipnet(1)");
+	return !gn_diag_has_errors(t->m->diag);
+}
+
+bool gn_table_split(struct gn_table *t, const char *text, size_t n)
+{
+	struct split x = { .t = t, .s = text, .end = text + n, .line = 1 };
+	struct lines page = { text, x.end, 1 };
+	const char *first = end_of_line(text, x.end);
+	uint32_t widest = 0;
+
+	if (select_markdown_table(t, &page)) {
+		x = (struct split){
+			.t = t, .s = page.from, .end = page.end, .line = page.line, .separator = '|'
+		};
+	} else if (first - text >= 5 && !memcmp(text, "sep=", 4)) { /* Excel's separator declaration */
+		x.separator = text[4];
+		x.s = first;
+	} else {
+		x.separator = find_separator(text, x.end);
+	}
+	while (x.s < x.end && !t->m->diag->no_memory && t->n_cells < CELLS_MAX) {
+		if (*x.s == '\n') {
+			x.s++;
+			x.line++;
+		} else {
+			read_line(&x);
+		}
+	}
+	if (t->n_cells >= CELLS_MAX)
+		gn_diag_error(t->m->diag, (struct gn_location){ .line = x.line, .col = 1 },
+			      "the table has more than %d cells", CELLS_MAX);
+	if (gn_diag_has_errors(t->m->diag))
+		return false;
+	for (size_t r = 0; r < t->n_rows; r++)
+		widest = GN_MAX(widest, t->rows[r].n);
+	drop_columns(t, widest);
+	find_width(t, widest);
+	find_decimal(t);
+	skip_titles(t);
+	read_unit_row(t);
+	return check_contents(t);
 }

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 
 #include "live/capture/in_flight.h"
+#include "store/directory.h"
 #include "util/priority.h"
 #include "util/spawn.h"
 
@@ -70,9 +71,8 @@ static int capture(struct shared *s, const struct gn_topology *t, int file, stru
 		r = gn_capture_begin(&o, &f.capture, err);
 	if (r)
 		return r;
-	r = gn_in_flight_begin(&f, t->capture);
-	if (!r)
-		r = read_all(s, &reader, &f);
+	gn_in_flight_begin(&f, t->capture);
+	r = read_all(s, &reader, &f);
 	gn_in_flight_end(&f, s->drained);
 	s->n_rows = f.n_rows;
 	int ended = gn_capture_end(f.capture, reader.control->missed, &s->counts);
@@ -105,31 +105,20 @@ int gn_live_capture_new(struct gn_network *net, const struct gn_topology *t, con
 			struct gn_live_capture **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_CAPTURE_FILE, dir);
-	struct gn_live_capture *c = calloc(1, sizeof(*c));
-	void *shared =
-		mmap(NULL, sizeof(struct shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	GN_CLEANUP(gn_close_p) int file = -1;
-	int r = 0;
+	GN_CLEANUP(gn_close_p) int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
-	if (!path || !c || shared == MAP_FAILED)
-		r = gn_fail(err, -ENOMEM, "out of memory for the packet capture");
-	if (c)
-		c->shared = shared == MAP_FAILED ? NULL : shared;
-	if (!r) {
-		file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-		r = file < 0 ? gn_fail(err, -errno, "cannot create %s: %m", path) : 0;
-	}
+	if (file < 0)
+		return gn_fail(err, -errno, "cannot create %s: %m", path);
+	struct gn_live_capture *c = *ret = gn_alloc(1, sizeof(*c));
+
+	c->shared = mmap(NULL, sizeof(*c->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (c->shared == MAP_FAILED)
+		gn_out_of_memory();
 	/* A filter may inspect bytes beyond the snapshot length. */
-	if (!r)
-		r = gn_network_capture(net, t->capture->links,
-				       t->capture->filter ? UINT16_MAX : t->capture->bytes, 0, &c->tap, err);
-	if (!r)
-		r = start_process(c, t, file, err);
-	if (r)
-		gn_live_capture_free(c);
-	else
-		*ret = c;
-	return r;
+	const int r = gn_network_capture(
+		net, t->capture->links, t->capture->filter ? UINT16_MAX : t->capture->bytes, 0, &c->tap, err);
+
+	return r ? r : start_process(c, t, file, err);
 }
 
 void gn_live_capture_begin(struct gn_live_capture *c, gn_time start)
@@ -145,15 +134,6 @@ void gn_live_capture_stop(struct gn_live_capture *c, bool drained)
 	c->tap = gn_tap_free(c->tap);
 	c->shared->drained = drained;
 	atomic_store(&c->shared->over, 1);
-}
-
-static int write_rows(const struct shared *s, struct gn_store *store, struct gn_err *err)
-{
-	int r = gn_store_capture(store, &s->counts, err);
-
-	for (uint32_t i = 0; !r && i < s->n_rows; i++)
-		r = gn_store_packet(store, &s->rows[i], err);
-	return r;
 }
 
 int gn_live_capture_end(struct gn_live_capture *c, const struct gn_cancel_check *cancel,
@@ -175,7 +155,10 @@ int gn_live_capture_end(struct gn_live_capture *c, const struct gn_cancel_check 
 	if (c->shared->failed)
 		return gn_fail(err, c->shared->failed, "%s", c->shared->reason.text);
 	*ret_warning = gn_capture_missing_warning(&c->shared->counts);
-	return write_rows(c->shared, store, err);
+	gn_store_capture(store, &c->shared->counts);
+	for (uint32_t i = 0; i < c->shared->n_rows; i++)
+		gn_store_packet(store, &c->shared->rows[i]);
+	return 0;
 }
 
 struct gn_live_capture *gn_live_capture_free(struct gn_live_capture *c)
@@ -184,8 +167,7 @@ struct gn_live_capture *gn_live_capture_free(struct gn_live_capture *c)
 		return NULL;
 	gn_tap_free(c->tap);
 	gn_kill_and_reap(c->pid);
-	if (c->shared)
-		munmap(c->shared, sizeof(*c->shared));
+	munmap(c->shared, sizeof(*c->shared));
 	free(c);
 	return NULL;
 }

@@ -15,7 +15,8 @@
 struct gn_live_capture;
 
 /* Start the capture that the topology's `capture:` key describes, writing to the result directory @dir.
- * Call it after the network is built and before the run starts. The caller owns @ret. */
+ * Call it after the network is built and before the run starts. The caller frees *@ret, even after a failure.
+ */
 int gn_live_capture_new(struct gn_network *net, const struct gn_topology *t, const char *dir,
 			struct gn_live_capture **ret, struct gn_err *err);
 

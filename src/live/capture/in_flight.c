@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/shape.h"
+#include "link/pair_rules.h"
 
 enum { WINDOW_MIN = 1 << 12, WINDOW_MAX = 1 << 20 };
 /* Records from different CPUs may be reordered by up to this many packets. */
@@ -22,9 +23,10 @@ static void allow_for(struct gn_in_flight *f, const struct gn_shape *s)
 	f->longest_queued = GN_MAX(f->longest_queued, GN_MIN(gn_shape_max_delay(s, true), LONGEST_MAX));
 }
 
-int gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *plan)
+void gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *plan)
 {
 	const struct gn_topology *t = f->topology;
+	gn_dur added = 0; /* by the settings of a port */
 
 	for (uint32_t d = 0; d < 2 * t->n_links; d++)
 		if (plan->links[d / 2])
@@ -37,16 +39,17 @@ int gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *pla
 	for (uint32_t i = 0; i < t->n_actions; i++) {
 		const struct gn_action *a = &t->actions[i];
 
-		if (a->what == GN_ACTION_SET && (a->n_pairs || a->rule))
+		if (a->what == GN_ACTION_SET && a->rule && a->rule->port)
+			added = GN_MAX(added, GN_MIN(gn_shape_max_delay(a->values, false), LONGEST_MAX));
+		else if (a->what == GN_ACTION_SET && (a->n_pairs || a->rule))
 			allow_for(f, a->values);
 		for (uint32_t k = 0; a->what == GN_ACTION_SET && k < a->n_targets; k++)
 			if (plan->links[a->targets[k] / 2])
 				allow_for(f, &a->values[k]);
 	}
-	f->longest += SCHEDULING_MARGIN;
-	f->longest_queued += SCHEDULING_MARGIN;
-	f->reached = calloc(2 * (size_t)t->n_links + 1, sizeof(*f->reached));
-	return f->reached ? 0 : -ENOMEM;
+	f->longest += added + SCHEDULING_MARGIN;
+	f->longest_queued += added + SCHEDULING_MARGIN;
+	f->reached = gn_alloc(2 * (size_t)t->n_links, sizeof(*f->reached));
 }
 
 static struct gn_pending_packet *at(const struct gn_in_flight *f, uint32_t number)
@@ -79,35 +82,29 @@ static void release(struct gn_in_flight *f, uint32_t number)
 	f->first = number + 1;
 }
 
-static int grow(struct gn_in_flight *f)
+static void grow(struct gn_in_flight *f)
 {
 	const uint32_t size = f->size ? 2 * f->size : WINDOW_MIN;
-	struct gn_pending_packet *held = calloc(size, sizeof(*held));
+	struct gn_pending_packet *held = gn_alloc(size, sizeof(*held));
 
-	if (!held)
-		return -ENOMEM;
 	for (uint32_t n = f->first; n != f->next; n++)
 		held[n & (size - 1)] = *at(f, n);
 	free(f->held);
 	f->held = held;
 	f->size = size;
-	return 0;
 }
 
 /* Extend the window to include @number. */
-static int extend_window(struct gn_in_flight *f, uint32_t number)
+static void extend_window(struct gn_in_flight *f, uint32_t number)
 {
-	int r = 0;
-
 	if (f->first == f->next) /* the window is empty, so move it here */
 		f->first = f->next = number - SLACK;
-	while (r == 0 && number - f->first >= f->size && f->size < WINDOW_MAX)
-		r = grow(f);
-	while (r == 0 && number - f->first >= f->size)
+	while (number - f->first >= f->size && f->size < WINDOW_MAX)
+		grow(f);
+	while (number - f->first >= f->size)
 		release(f, f->first);
-	if (r == 0 && number - f->next < INT32_MAX)
+	if (number - f->next < INT32_MAX)
 		f->next = number + 1;
-	return r;
 }
 
 /* Return whether a packet number is far outside the window. Numbers arrive nearly in order, so such a
@@ -134,15 +131,8 @@ static int handle_sent(struct gn_in_flight *f, const struct gn_tap_record *r)
 		write_packet(f, &p);
 		return 0;
 	}
-	uint8_t *copy = malloc(r->captured + 1);
-	int e = copy ? extend_window(f, r->number) : -ENOMEM;
-
-	if (e) {
-		free(copy);
-		return e;
-	}
-	memcpy(copy, r->data, r->captured);
-	p.data = copy;
+	extend_window(f, r->number);
+	p.data = gn_memdup(r->data, r->captured);
 	*at(f, r->number) = (struct gn_pending_packet){ .present = true, .packet = p };
 	return 0;
 }

@@ -25,11 +25,11 @@ struct gn_in_flight {
 };
 
 /* Initialize the packet buffer @f for the capture that @plan describes. The caller must have set the
- * borrowed fields of @f, and must call gn_in_flight_end() even after a failure. Return: 0 or -ENOMEM. */
-int gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *plan);
+ * borrowed fields of @f, and must call gn_in_flight_end(). */
+void gn_in_flight_begin(struct gn_in_flight *f, const struct gn_capture_plan *plan);
 
 /* Read new capture records from @reader, and write to the capture file the packets that are now known to
- * have arrived or to be lost. Return: 0, -ENOMEM, or the error from writing the file. */
+ * have arrived or to be lost. Return: 0, or the error from writing the file. */
 int gn_in_flight_poll(struct gn_in_flight *f, struct gn_tap_reader *reader);
 
 /*

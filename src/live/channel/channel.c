@@ -41,6 +41,14 @@ struct gn_channel {
 	size_t in_start, in_end;
 };
 
+int gn_message_copy(const struct gn_channel_message *m, void *ret, size_t size)
+{
+	if (m->len != size)
+		return -EBADMSG;
+	memcpy(ret, m->data, size);
+	return 0;
+}
+
 static void close_passed(struct gn_channel *c)
 {
 	for (int i = 0; i < GN_CHANNEL_FDS; i++) {
@@ -52,20 +60,14 @@ static void close_passed(struct gn_channel *c)
 int gn_channel_new(int fd, size_t queue_max, struct gn_channel **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int owned = fd;
-	struct gn_channel *c = calloc(1, sizeof(*c));
 	int flags = fcntl(fd, F_GETFL), kind;
 	socklen_t size = sizeof(kind);
 
-	if (flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0) {
-		free(c);
+	if (flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0)
 		return gn_fail(err, -errno, "cannot make the control channel non-blocking: %m");
-	}
-	if (c)
-		c->in = malloc(INPUT_SIZE);
-	if (!c || !c->in) {
-		free(c);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	struct gn_channel *c = gn_alloc(1, sizeof(*c));
+
+	c->in = gn_resize(NULL, INPUT_SIZE, 1);
 	c->fd = gn_steal_fd(&owned);
 	c->socket = getsockopt(fd, SOL_SOCKET, SO_TYPE, &kind, &size) == 0;
 	c->queue_max = queue_max;
@@ -152,13 +154,8 @@ static int reserve(struct gn_channel *c, size_t len, struct gn_err *err)
 	}
 	if (c->out_end + len <= c->out_size)
 		return 0;
-	size_t size = GN_MAX(c->out_size * 2, c->out_end + len);
-	uint8_t *more = realloc(c->out, size);
-
-	if (!more)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	c->out = more;
-	c->out_size = size;
+	c->out_size = GN_MAX(c->out_size * 2, c->out_end + len);
+	c->out = gn_resize(c->out, c->out_size, 1);
 	return 0;
 }
 
@@ -243,6 +240,9 @@ void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, con
 	gn_pack_u32(&p, session);
 	gn_pack_u64(&p, (uint64_t)acted->t);
 	gn_pack_string(&p, acted->chosen);
+	gn_pack_string(&p, acted->no_effect);
+	gn_pack_u32(&p, acted->is_futile);
+	gn_pack_u32(&p, acted->pending);
 	gn_channel_send_pack(c, GN_MESSAGE_ACTED, &p, NULL);
 }
 

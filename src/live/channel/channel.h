@@ -32,6 +32,9 @@ static inline struct gn_unpack gn_message_payload(const struct gn_channel_messag
 	return (struct gn_unpack){ .at = m->data, .left = m->len };
 }
 
+/* Copy a payload of exactly @size bytes. Return: 0 or -EBADMSG. */
+int gn_message_copy(const struct gn_channel_message *m, void *ret, size_t size);
+
 /**
  * gn_channel_new() - create a channel on a connected file descriptor.
  * @fd: the channel takes ownership, even on failure, and makes it non-blocking.

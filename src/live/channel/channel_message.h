@@ -18,15 +18,18 @@
  * count followed by that many strings.
  */
 enum gn_message_type {
+	GN_MESSAGE_OTHER, /* not a message; see gn_dispatcher_on() */
+
 	/* From the guest, always its first message: string version, string kernel release. */
-	GN_MESSAGE_HELLO = 1,
-	/* To the guest: the settings of the run to execute, as pairs of strings (key and value). */
+	GN_MESSAGE_HELLO,
+	/* To the guest: the run to execute, as a struct gn_guest_job (live/run/roles.h). */
 	GN_MESSAGE_JOB,
 	/* From the guest: the bytes of a struct gn_status. */
 	GN_MESSAGE_STATUS,
 	/* From the guest: u32 log level, string line. */
 	GN_MESSAGE_LOG,
-	/* To the guest: stop the run and keep the result. */
+	/* To the guest: stop the run and keep the result. If the test command has exited, one byte says
+	   whether it was interrupted. */
 	GN_MESSAGE_INTERRUPT,
 	/* From the guest, before it powers off: u32 exit status, u32 gn_outcome.failed_node. */
 	GN_MESSAGE_DONE,
@@ -101,7 +104,7 @@ enum gn_message_type {
 	GN_MESSAGE_FILES,
 	GN_MESSAGE_IMAGES,
 	GN_MESSAGE_PLACEMENT,
-	/* live/distributed: the stages of a run. */
+	/* live/run: the stages of a run. */
 	GN_MESSAGE_TUNNELS,
 	GN_MESSAGE_BARRIER,
 	GN_MESSAGE_READY,
@@ -127,11 +130,12 @@ enum gn_message_type {
 	GN_MESSAGE_COMMAND_REPORT,
 	GN_MESSAGE_RELEASE,
 	GN_MESSAGE_EVENT,
+	GN_MESSAGE_TARGETS, /* live/emulation/targets.c */
 	/* live/capture and live/checks. */
 	GN_MESSAGE_TAP,
 	GN_MESSAGE_TAP_RECORDS,
 	GN_MESSAGE_CHECK,
-	/* live/distributed/network_changes.c: a struct gn_network_change. */
+	/* From an agent through the coordinator to the other agents: a struct gn_network_change. */
 	GN_MESSAGE_NETWORK_CHANGE,
 	/* From an agent: u32 0, string line that describes a published port. */
 	GN_MESSAGE_PORT,
@@ -148,8 +152,11 @@ enum { GN_EXEC_SESSIONS = 64 };
 
 /* The payload of GN_MESSAGE_ACTED. */
 struct gn_acted {
-	int64_t t;	  /* when the request took effect, in ns after the start of the run */
-	char chosen[512]; /* the nodes that its selectors chose, such as "etcd3 (leader)", or "" */
+	int64_t t;	     /* when the request took effect, in ns after the start of the run */
+	char chosen[512];    /* the nodes that its selectors chose, such as "etcd3 (leader)", or "" */
+	char no_effect[256]; /* the first target on which it had no effect, with the reason; or "" */
+	bool is_futile;	     /* it had no effect on any target */
+	uint32_t pending;    /* if its effect is not complete, the argument for GN_SETTLE_VERB; otherwise 0 */
 };
 
 #endif

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 
 #include "util/loop.h"
+#include "util/printable.h"
 
 #define REPLY_TIMEOUT	 (8 * GN_SEC)
 #define WATCHDOG_SILENCE (3 * GN_SEC) /* less than the time after which the agents give up */
@@ -28,6 +29,13 @@ struct gn_dispatcher {
 	uint32_t n;
 	struct connection of[];
 };
+
+void gn_heartbeat_lose(struct gn_heartbeat *h, const char *cause)
+{
+	if (!h->is_lost)
+		gn_fail(&h->cause, 0, "%s", cause);
+	h->is_lost = true;
+}
 
 static void watch(struct gn_dispatcher *d, struct connection *c)
 {
@@ -91,6 +99,30 @@ void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_messa
 				   GN_MESSAGE_MAX);
 }
 
+void gn_dispatcher_send_text(struct gn_dispatcher *d, uint32_t to, enum gn_message_type type, uint32_t number,
+			     const char *text)
+{
+	struct gn_pack p;
+
+	gn_pack_init(&p);
+	gn_pack_u32(&p, number);
+	gn_pack_string(&p, text);
+	gn_dispatcher_send_pack(d, to, type, &p);
+}
+
+int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret)
+{
+	struct gn_unpack u = gn_message_payload(m);
+
+	*ret_number = gn_unpack_u32(&u);
+	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
+
+	if (!text)
+		return -EBADMSG;
+	gn_make_printable(text);
+	return gn_fail(ret, 0, "%s", text);
+}
+
 void gn_dispatcher_watch(struct gn_dispatcher *d, uint32_t i)
 {
 	watch(d, &d->of[i]);
@@ -98,11 +130,12 @@ void gn_dispatcher_watch(struct gn_dispatcher *d, uint32_t i)
 
 static void dispatch(struct gn_dispatcher *d, uint32_t i, const struct gn_channel_message *m)
 {
+	const enum gn_message_type type = d->handlers[m->type].call ? m->type : GN_MESSAGE_OTHER;
 	struct gn_err why = { "invalid message" };
 
-	if (m->type >= GN_MESSAGE_END || !d->handlers[m->type].call)
+	if (!d->handlers[type].call)
 		return;
-	const int r = d->handlers[m->type].call(d->handlers[m->type].context, i, m, &why);
+	const int r = d->handlers[type].call(d->handlers[type].context, i, m, &why);
 
 	if (r < 0 && !d->error)
 		d->error = gn_fail(&d->why, r, "%s: %s", d->of[i].c.name, why.text);
@@ -233,11 +266,9 @@ int gn_dispatcher_fd(const struct gn_dispatcher *d)
 int gn_dispatcher_new(const struct gn_run_connection *connections, uint32_t n, struct gn_dispatcher **ret,
 		      struct gn_err *err)
 {
-	struct gn_dispatcher *d = calloc(1, sizeof(*d) + n * sizeof(*d->of));
+	struct gn_dispatcher *d = gn_alloc(1, sizeof(*d) + n * sizeof(*d->of));
 	struct epoll_event readable = { .events = EPOLLIN };
 
-	if (!d)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	d->epoll = epoll_create1(EPOLL_CLOEXEC);
 	d->pending = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (d->epoll < 0 || d->pending < 0 || epoll_ctl(d->epoll, EPOLL_CTL_ADD, d->pending, &readable)) {

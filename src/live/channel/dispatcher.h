@@ -26,6 +26,9 @@ struct gn_run_connection {
 	const struct gn_heartbeat *heartbeat; /* borrowed */
 };
 
+/* Declare the other end lost, unless it is already. */
+void gn_heartbeat_lose(struct gn_heartbeat *h, const char *cause);
+
 /* The send queue that the channel of a connection needs, in bytes. */
 enum { GN_CONNECTION_QUEUE = 64 << 20 };
 
@@ -47,7 +50,8 @@ struct gn_channel *gn_dispatcher_channel(const struct gn_dispatcher *d, uint32_t
 /* Return the current estimate of the clock of the agent on the connection @i. */
 struct gn_clock_estimate gn_dispatcher_clock(const struct gn_dispatcher *d, uint32_t i);
 
-/* Set the handler of a type of message, or remove it with NULL. A message without a handler is dropped. */
+/* Set the handler of a type of message, or remove it with NULL. The handler of GN_MESSAGE_OTHER gets the
+ * messages that have none of their own; without it, they are dropped. */
 void gn_dispatcher_on(struct gn_dispatcher *d, enum gn_message_type type, gn_message_handler *handler,
 		      void *context);
 
@@ -57,6 +61,13 @@ void gn_dispatcher_send(struct gn_dispatcher *d, uint32_t to, enum gn_message_ty
 			size_t len);
 void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_message_type type,
 			     const struct gn_pack *p);
+
+/* Send a message whose payload is the 32-bit @number followed by the string @text. */
+void gn_dispatcher_send_text(struct gn_dispatcher *d, uint32_t to, enum gn_message_type type, uint32_t number,
+			     const char *text);
+
+/* Read the payload of gn_dispatcher_send_text(), and make the text printable. Return: 0 or -EBADMSG. */
+int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret);
 
 /* Return whether so much waits to be sent on the connection @i that all but urgent messages should wait. */
 bool gn_dispatcher_has_backlog(const struct gn_dispatcher *d, uint32_t i);

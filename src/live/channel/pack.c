@@ -92,13 +92,9 @@ char *gn_unpack_string(struct gn_unpack *u)
 {
 	uint32_t len = gn_unpack_u32(u);
 	const uint8_t *bytes = take(u, len);
-	char *s = NULL;
 
-	if (bytes && !memchr(bytes, 0, len))
-		s = strndup((const char *)bytes, len);
-	if (!s)
-		u->bad = true;
-	return s;
+	u->bad |= bytes && memchr(bytes, 0, len);
+	return u->bad ? NULL : gn_strndup((const char *)bytes, len);
 }
 
 void gn_pack_strings(struct gn_pack *p, char *const *list)
@@ -116,7 +112,7 @@ char **gn_unpack_strings(struct gn_unpack *u)
 {
 	uint32_t n = gn_unpack_u32(u);
 	/* Each string takes at least four bytes, so a forged count cannot cause a large allocation. */
-	char **list = u->bad || n > u->left / 4 ? NULL : calloc((size_t)n + 1, sizeof(*list));
+	char **list = u->bad || n > u->left / 4 ? NULL : gn_alloc((size_t)n + 1, sizeof(*list));
 
 	for (uint32_t i = 0; list && i < n; i++)
 		list[i] = gn_unpack_string(u);

@@ -40,11 +40,11 @@ uint64_t gn_unpack_u64(struct gn_unpack *u);
 /* Copy @len bytes to @ret, or zeros if the payload is too short. */
 void gn_unpack_bytes(struct gn_unpack *u, void *ret, size_t len);
 /* Read a string, which the caller frees. Return: NULL, with @u->bad set, if the string is truncated or
- * contains a NUL byte, or if memory runs out. */
+ * contains a NUL byte. */
 char *gn_unpack_string(struct gn_unpack *u);
 
 /* Read a list of strings from the payload. Return: a NULL-terminated array, which the caller frees with
- * gn_strings_free(); or NULL, with @u->bad set, if the payload is malformed or memory runs out. */
+ * gn_strings_free(); or NULL, with @u->bad set, if the payload is malformed. */
 char **gn_unpack_strings(struct gn_unpack *u);
 void gn_strings_free(char **list);
 

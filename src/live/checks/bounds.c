@@ -2,24 +2,15 @@
 #include "live/checks/bounds.h"
 
 #include "report/numbers.h"
-#include "store/service/metrics.h"
-#include "store/service/recovery.h"
+#include "store/membership/final_state.h"
+#include "metrics/metrics.h"
+#include "metrics/evidence.h"
 
-static const enum gn_service_metric metrics[GN_CLAIMS] = {
-	[GN_CLAIM_MAX_OUTAGE] = GN_SERVICE_OUTAGE,
-	[GN_CLAIM_MAX_DOWNTIME] = GN_SERVICE_DOWNTIME,
-	[GN_CLAIM_MAX_ERROR_RATE] = GN_SERVICE_ERROR_RATE,
-	[GN_CLAIM_MAX_LATENCY] = GN_SERVICE_P99,
-	[GN_CLAIM_MAX_LOST_WRITES] = GN_SERVICE_LOST_WRITES,
-	[GN_CLAIM_AGREE_WITHIN] = GN_SERVICE_AGREEMENT,
-	[GN_CLAIM_MAX_NEEDLESS_ELECTIONS] = GN_SERVICE_NEEDLESS_ELECTIONS,
-};
-
-static const char *format(char out[GN_NUMBER_MAX], enum gn_service_metric metric, double value)
+static const char *format(char out[GN_NUMBER_MAX], enum gn_metric_id metric, double value)
 {
-	if (gn_service_metric_kinds[metric].is_time)
+	if (gn_metrics[metric].unit == GN_IN_NS)
 		return gn_duration(out, (int64_t)value);
-	if (metric == GN_SERVICE_ERROR_RATE)
+	if (gn_metrics[metric].unit == GN_IN_FRACTION)
 		snprintf(out, GN_NUMBER_MAX, "%.4g %%", 100 * value);
 	else
 		snprintf(out, GN_NUMBER_MAX, "%.0f", value);
@@ -28,15 +19,17 @@ static const char *format(char out[GN_NUMBER_MAX], enum gn_service_metric metric
 
 static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
 {
-	const enum gn_service_metric metric = metrics[c->claim];
-	struct gn_service_value v;
+	const enum gn_metric_id metric = gn_metric_find(c->kind->metric);
+	struct gn_measurement v;
 	char text[GN_NUMBER_MAX];
-	const int r = metric == GN_SERVICE_P99 ? gn_service_latency(db, c->subject, c->percentile, &v, err)
-					       : gn_service_measure(db, metric, c->subject, &v, err);
+	const int r = c->percentile ? gn_metric_measure_latency(db, c->subject, c->percentile, &v, err)
+				    : gn_metric_measure(db, metric, c->subject, &v, err);
 
 	if (r)
 		return r;
-	if (v.value > c->bound)
+	if (v.value > c->bound && !c->kind->phrase)
+		gn_judge(j, GN_CHECK_FAILED, "%s", v.detail);
+	else if (v.value > c->bound)
 		gn_judge(j, GN_CHECK_FAILED, "%s%s%s%s", *v.unknown ? "at least " : "",
 			 format(text, metric, v.value), *v.unknown || *v.detail ? "; " : "",
 			 *v.detail ? v.detail : v.unknown);
@@ -44,10 +37,8 @@ static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment
 		gn_judge(j, GN_CHECK_UNJUDGED, "%s", v.unknown);
 	else if (isnan(v.value))
 		gn_judge(j, GN_CHECK_UNJUDGED, "%s",
-			 metric == GN_SERVICE_AGREEMENT ? "no fault happened to nodes that had a state"
-			 : metric == GN_SERVICE_NEEDLESS_ELECTIONS
-				 ? "no state was a role with a single leader"
-				 : "the client recorded nothing");
+			 gn_metrics[metric].absent ? gn_metrics[metric].absent
+						   : "the client recorded nothing");
 	return gn_judge_evidence(db, metric, c, j, err);
 }
 
@@ -58,16 +49,18 @@ static int judge_eventual(const struct gn_topology *t, const struct gn_check *c,
 
 	if (c->eventual == GN_EVENTUALLY_SERVED)
 		return gn_judge_clients(db, c->subject, j, err);
-	if (!agreed || (!c->subject && gn_has_membership(t)))
+	if (!agreed || (!c->subject && gn_topology_has(t, GN_WITH_MEMBERSHIP, NULL)))
 		gn_judge_recorded(db, c->eventual, j);
-	return agreed && gn_has_state(t, c->subject) ? gn_judge_states(db, c->subject, j, err) : 0;
+	return agreed && gn_topology_has(t, GN_WITH_STATE, c->subject)
+		       ? gn_judge_states(db, c->subject, j, err)
+		       : 0;
 }
 
 static int judge(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db, struct gn_judgment *j,
 		 struct gn_err *err)
 {
-	const int r = c->claim == GN_CLAIM_EVENTUALLY ? judge_eventual(t, c, db, j, err)
-						      : judge_bound(c, db, j, err);
+	const int r = c->kind->claim == GN_CLAIM_EVENTUALLY ? judge_eventual(t, c, db, j, err)
+							    : judge_bound(c, db, j, err);
 
 	return r ? r
 		 : gn_judge_doubt(
@@ -91,7 +84,8 @@ int gn_check_judge_record(const struct gn_topology *t, const struct gn_check *c,
 /* A run proves nothing unless it went as the file says. A hunt has its own rules for that. */
 static const char deviation[] =
 	"SELECT 'the run failed' FROM meta WHERE key = 'ended_by' AND value = 'failure' UNION ALL"
-	" SELECT printf('%s %s at %.2f s had no effect: %s', what, target, t_ns / 1e9, reason) FROM no_effect"
+	" SELECT printf('%s at %.2f s had no effect: %s', iif(instr(target, what || ': '), target, what || ' ' || target),"
+	"  t_ns / 1e9, reason) FROM no_effect"
 	" WHERE missed AND entry IS NOT NULL";
 
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)

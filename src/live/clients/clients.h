@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The main process's side of `clients:`. It starts and ends the client processes (live/node/client), and
- * stores their records in the tables `client`, `request`, `durability` and `lost_write`. */
+ * stores their records in the tables `client`, `request`, `durability`, `lost_write`, `operation` and
+ * `workload`. */
 #ifndef GN_LIVE_CLIENTS_CLIENTS_H
 #define GN_LIVE_CLIENTS_CLIENTS_H
 
@@ -9,6 +10,7 @@
 #include "store/store.h"
 
 struct gn_clients;
+struct gn_target_set;
 
 struct gn_clients_options {
 	const struct gn_topology *topology; /* all borrowed */
@@ -30,11 +32,15 @@ int gn_clients_new(const struct gn_clients_options *o, struct gn_clients **ret, 
 struct gn_clients *gn_clients_free(struct gn_clients *c);
 
 /* Let the clients send their requests in a run that starts at @start (CLOCK_MONOTONIC). */
-int gn_clients_begin(struct gn_clients *c, struct gn_store *store, gn_time start, struct gn_err *err);
+void gn_clients_begin(struct gn_clients *c, struct gn_store *store, gn_time start);
+
+/* Tell the instances of the topology's client number @client which targets are in the state that it follows.
+ */
+void gn_clients_follow(struct gn_clients *c, uint32_t client, const struct gn_target_set *in_state);
 
 /* Store the records that have arrived. Unless the clients were aborted, this stops at the time @until, and
  * when the store has a backlog. */
-int gn_clients_collect(struct gn_clients *c, gn_time until, struct gn_err *err);
+void gn_clients_collect(struct gn_clients *c, gn_time until);
 
 /**
  * gn_clients_finish() - end the requests at @ended, and have the clients read their values back.
@@ -48,9 +54,9 @@ bool gn_clients_are_done(const struct gn_clients *c);
 
 /* Abort the clients that are not done, store the remaining rows and set the clients' fidelity measures, which
  * borrow texts from @c. */
-int gn_clients_end(struct gn_clients *c, struct gn_measures *measures, struct gn_err *err);
+void gn_clients_end(struct gn_clients *c, struct gn_measures *measures);
 
-/* Return whether a client process died or stopped responding. */
-bool gn_clients_failed(const struct gn_clients *c);
+/* Return why the run has failed if a client process or its driver has failed, and otherwise NULL. */
+const char *gn_clients_failure(const struct gn_clients *c);
 
 #endif

@@ -1,12 +1,53 @@
 /* SPDX-License-Identifier: MIT */
-/* Lists the running networks and connects to their control sockets. */
+/*
+ * Lists the running networks, finds one by its name or path, connects to its control socket, and decodes its
+ * replies.
+ */
+#include "live/control/client.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "live/control/client.h"
+#include "live/control/entry.h"
 #include "live/control/privileged_helper.h"
+#include "store/directory.h"
+#include "store/reader.h"
 #include "util/printable.h"
+
+/* Receives and decodes the replies of a running network on its control socket. */
+
+#define REPLY_TIMEOUT (10 * GN_SEC)
+
+int gn_control_parse_error(struct gn_unpack *u, struct gn_err *err)
+{
+	int code = (int)gn_unpack_u32(u);
+	GN_CLEANUP(gn_free_p) char *message = gn_unpack_string(u);
+
+	if (message)
+		gn_make_printable(message);
+	return gn_fail(err, code > 0 ? -code : -EIO, "%s",
+		       message ? message : "the running network refused the request");
+}
+
+int gn_control_wait_reply(struct gn_channel *c, enum gn_message_type wanted, struct gn_unpack *ret,
+			  struct gn_err *err)
+{
+	struct gn_channel_message m;
+	int r = gn_channel_wait(c, REPLY_TIMEOUT, &m, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "no reply from the running network");
+	gn_unpack_init(ret, m.data, m.len);
+	gn_unpack_u32(ret);
+	if (m.type == GN_MESSAGE_EXEC_FAILED)
+		return gn_control_parse_error(ret, err);
+	if (m.type != wanted)
+		return gn_fail(err, -EBADMSG,
+			       "unexpected reply from the running network; it may be "
+			       "run by another version of gossipnet");
+	return 0;
+}
 
 enum { QUEUE_MAX = 2 * GN_EXEC_WINDOW + GN_MESSAGE_MAX };
 
@@ -25,7 +66,9 @@ int gn_running_connect(const char *name, struct gn_channel **ret, struct gn_runn
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0)
 		return gn_fail(err, -errno, "cannot identify the owner of the control socket @%s: %m", name);
 	/* A server of another user would reject this client, and cannot be trusted either. */
-	const bool ours = peer.uid == geteuid() || (via_helper && peer.uid == 0);
+	const char *own = getenv(GN_CONTROL_VARIABLE);
+	const bool is_under_sudo = own && !strcmp(own, name) && !peer.uid && geteuid();
+	const bool ours = peer.uid == geteuid() || is_under_sudo || (via_helper && peer.uid == 0);
 
 	if (!ours && geteuid() != 0 && !via_helper)
 		return gn_fail(err, -EPERM, "the network with the control socket @%s belongs to %s", name,
@@ -34,7 +77,7 @@ int gn_running_connect(const char *name, struct gn_channel **ret, struct gn_runn
 	int r = gn_channel_new(gn_steal_fd(&fd), QUEUE_MAX, ret, err);
 
 	if (r == 0)
-		*ret_server = (struct gn_running_server){ peer.pid, !ours };
+		*ret_server = (struct gn_running_server){ peer.pid, !ours, is_under_sudo };
 	return r;
 }
 
@@ -68,10 +111,7 @@ static int describe(struct gn_running *r, const char *phase)
 	r->name = gn_strdup("?");
 	r->dir = gn_strdup("?");
 	r->phase = gn_strdup(phase);
-	if (r->name && r->dir && r->phase)
-		return 0;
-	free_strings(r);
-	return -ENOMEM;
+	return 0;
 }
 
 static int query(struct gn_channel *c, gn_dur timeout, struct gn_running *r)
@@ -106,7 +146,7 @@ static int query_untrusted(struct gn_channel *c, gn_dur *timeout, struct gn_runn
 
 /* Fill in the remaining fields of @r. Return: 0, or a negative errno if the socket is gone or is not
  * gossipnet's. */
-static int inquire(struct gn_running *r, gn_dur *untrusted_timeout)
+static int inquire(struct gn_running *r, gn_dur timeout, gn_dur *untrusted_timeout)
 {
 	struct gn_running_server server;
 	struct gn_channel *c;
@@ -119,7 +159,7 @@ static int inquire(struct gn_running *r, gn_dur *untrusted_timeout)
 	if (result < 0)
 		return result;
 	r->untrusted = server.untrusted;
-	result = r->untrusted ? query_untrusted(c, untrusted_timeout, r) : query(c, INFO_TIMEOUT, r);
+	result = r->untrusted ? query_untrusted(c, untrusted_timeout, r) : query(c, timeout, r);
 	gn_channel_free(c);
 	return result == -ETIMEDOUT ? describe(r, "busy") : result;
 }
@@ -161,14 +201,8 @@ int gn_running_list(struct gn_running **ret, size_t *ret_n, struct gn_err *err)
 	while (fgets(line, sizeof(line), f)) {
 		struct gn_running r;
 
-		if (!parse_listener(line, &r))
-			continue;
-		if (gn_grow(&runs, n, &cap, sizeof(*runs)) < 0) {
-			gn_running_free(runs, n);
-			return gn_fail(err, -ENOMEM, "out of memory");
-		}
-		if (inquire(&r, &untrusted_timeout) == 0)
-			runs[n++] = r;
+		if (parse_listener(line, &r) && inquire(&r, INFO_TIMEOUT, &untrusted_timeout) == 0)
+			*GN_APPEND(runs, n, cap) = r;
 	}
 	if (n)
 		qsort(runs, n, sizeof(*runs), by_age);
@@ -182,4 +216,188 @@ void gn_running_free(struct gn_running *runs, size_t n)
 	for (size_t i = 0; i < n; i++)
 		free_strings(&runs[i]);
 	free(runs);
+}
+
+/* Resolves a name or path from the command line to a running network. */
+
+struct names {
+	const struct gn_running *runs;
+	size_t n;
+};
+
+static const char *run_name(const void *context, size_t i)
+{
+	const struct names *names = context;
+
+	return i < names->n ? names->runs[i].name : NULL;
+}
+
+/* Return the canonical result directory if @run is the path of a directory or of its run.db, or NULL. */
+static char *directory_of(const char *run)
+{
+	static const char file[] = "/run.db";
+	char *path = realpath(run, NULL);
+	size_t len = path ? strlen(path) : 0, tail = strlen(file);
+
+	if (len > tail && strcmp(path + len - tail, file) == 0)
+		path[len - tail] = 0;
+	return path;
+}
+
+/* A finished run has a verdict. */
+static bool has_ended(const char *dir)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", dir);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	char verdict[16];
+
+	return gn_run_open(path, &db, NULL) == 0 && gn_run_meta(db, "verdict", verdict, sizeof(verdict));
+}
+
+static int no_such_run(const char *run, const struct names *names, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *dir = NULL;
+	const bool is_result = gn_result_dir_find(run, &dir, NULL) == 0;
+	const char *near;
+
+	for (size_t i = 0; geteuid() != 0 && i < names->n; i++)
+		if (!strcmp(names->runs[i].phase, "foreign") && !(is_result && has_ended(dir)))
+			return gn_fail(err, is_result ? -ESRCH : -ENOENT,
+				       "you have no running network called \"%s\", but another user has a "
+				       "running network; use sudo if that user is root",
+				       run);
+	if (is_result)
+		return gn_fail(err, -ESRCH,
+			       "network %s is not running; start it with gossipnet run "
+			       "%s/topology.yaml, or list the running networks with gossipnet ls",
+			       run, dir);
+	near = gn_nearest(run, run_name, names);
+	return gn_fail(err, -ENOENT, "no network called \"%s\" is running%s%s%s; see gossipnet ls", run,
+		       near ? " (did you mean " : "", near ? near : "", near ? "?)" : "");
+}
+
+/* Match by result directory first, then choose the newest run with that name. */
+static const struct gn_running *choose(const struct names *names, const char *run, const char *dir,
+				       bool untrusted)
+{
+	const struct gn_running *runs = names->runs;
+
+	for (size_t i = 0; dir && i < names->n; i++)
+		if (runs[i].untrusted == untrusted && strcmp(runs[i].dir, dir) == 0)
+			return &runs[i];
+	for (size_t i = names->n; i-- > 0;)
+		if (runs[i].untrusted == untrusted && strcmp(runs[i].name, run) == 0)
+			return &runs[i];
+	return NULL;
+}
+
+/* List only the run of this test command, if @run names it, so that other runs cannot delay the test. */
+static bool list_own_run(const char *run, struct gn_running **ret, size_t *ret_n)
+{
+	const char *dir = getenv(GN_RUN_VARIABLE), *socket = getenv(GN_CONTROL_VARIABLE);
+	struct gn_running own = { 0 };
+
+	if (!dir || !socket || strcmp(run, dir))
+		return false;
+	snprintf(own.socket, sizeof(own.socket), "%s", socket);
+	if (inquire(&own, REPLY_TIMEOUT, &(gn_dur){ INFO_TIMEOUT }) < 0 || strcmp(own.dir, dir)) {
+		free_strings(&own);
+		return false;
+	}
+	*ret = gn_memdup(&own, sizeof(own));
+	*ret_n = 1;
+	return true;
+}
+
+/* Networks of other users come last, because they can claim any name. */
+int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *dir = directory_of(run);
+	const struct gn_running *found;
+	struct gn_running *runs;
+	size_t n;
+	int r = list_own_run(run, &runs, &n) ? 0 : gn_running_list(&runs, &n, err);
+
+	if (r < 0)
+		return r;
+	const struct names names = { runs, n };
+
+	found = choose(&names, run, dir, false);
+	if (!found)
+		found = choose(&names, run, dir, true);
+	if (found) {
+		ret->guest = found->guest;
+		ret->distributed = found->machines;
+		ret->untrusted = found->untrusted;
+		memcpy(ret->socket, found->socket, sizeof(ret->socket));
+		snprintf(ret->dir, sizeof(ret->dir), "%s", found->dir);
+	} else {
+		r = no_such_run(run, &names, err);
+	}
+	gn_running_free(runs, n);
+	return r;
+}
+
+/* ---- executing a schedule entry ---- */
+
+int gn_act_over(struct gn_channel *c, const char *entry, struct gn_acted *ret, struct gn_err *err)
+{
+	struct gn_unpack u;
+	int r = gn_channel_send_text(c, GN_MESSAGE_ACT, GN_CLIENT_SESSION, entry, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "cannot send the request to the running network");
+	r = gn_control_wait_reply(c, GN_MESSAGE_ACTED, &u, err);
+	if (r < 0)
+		return r;
+	ret->t = (int64_t)gn_unpack_u64(&u);
+	GN_CLEANUP(gn_free_p) char *chosen = gn_unpack_string(&u); /* NULL from an older version */
+	GN_CLEANUP(gn_free_p) char *no_effect = gn_unpack_string(&u);
+
+	ret->is_futile = no_effect && gn_unpack_u32(&u);
+	ret->pending = u.left ? gn_unpack_u32(&u) : 0;
+	snprintf(ret->no_effect, sizeof(ret->no_effect), "%s", no_effect ? no_effect : "");
+	gn_make_printable(ret->no_effect);
+	snprintf(ret->chosen, sizeof(ret->chosen), "%s", chosen ? chosen : "");
+	gn_make_printable(ret->chosen);
+	return 0;
+}
+
+/* The client waits for processes to exit or start, because the run must keep to its schedule. */
+static void await_effect(struct gn_channel *c, struct gn_acted acted)
+{
+	GN_CLEANUP(gn_free_p) char *request = gn_format(GN_SETTLE_VERB "%u", acted.pending);
+
+	for (unsigned tries = 0; acted.pending; tries++) {
+		nanosleep(&(struct timespec){ .tv_nsec = tries < 100 ? GN_MSEC : 20 * GN_MSEC }, NULL);
+		if (gn_act_over(c, request, &acted, NULL) < 0) /* the run is ending */
+			return;
+	}
+}
+
+int gn_act_entry(const char *run, const char *entry, struct gn_acted *ret, struct gn_err *err)
+{
+	struct gn_running_found found;
+	struct gn_running_server server;
+	struct gn_channel *c;
+	int r = gn_running_find(run, &found, err);
+
+	if (r == 0)
+		r = gn_running_connect(found.socket, &c, &server, err);
+	if (r < 0)
+		return r;
+	while ((r = gn_act_over(c, entry, ret, err)) == -EINPROGRESS)
+		nanosleep(&(struct timespec){ .tv_nsec = 20 * GN_MSEC }, NULL);
+	if (r == 0)
+		await_effect(c, *ret);
+	gn_channel_free(c);
+	return r;
+}
+
+int gn_act(const char *run, char **words, int n, struct gn_acted *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *entry = NULL;
+	int r = gn_entry_from_args(words, n, &entry, err);
+
+	return r < 0 ? r : gn_act_entry(run, entry, ret, err);
 }

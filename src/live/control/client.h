@@ -22,6 +22,7 @@ int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err
 struct gn_running_server {
 	pid_t pid; /* 0 if it is in another PID namespace */
 	bool untrusted;
+	bool is_under_sudo; /* it is root, and the caller is its unprivileged test command */
 };
 
 /* Connect to a running network by the name of its control socket. Return: 0; -ECONNREFUSED or -ENOENT if
@@ -37,6 +38,10 @@ int gn_running_connect(const char *name, struct gn_channel **ret, struct gn_runn
  */
 pid_t gn_exec_spawn(const char *run, const char *node, char *const *command, int input, int ret_pipes[3],
 		    struct gn_err *err);
+
+/* Choose whether this process's later commands see the processes of a node's program, and so end with them.
+ * By default, they do not. */
+void gn_exec_share_pids(bool shares);
 
 /* Requests on the control socket carry a session number. A client has only one session and uses this
  * number. */

@@ -9,6 +9,8 @@
  * and its own user. A client connects to the servers of its own user, and root connects to all. Root
  * treats another user's server as untrusted: it is chosen last, gets a short timeout and a minimal
  * environment, and root never enters a namespace that it passes.
+ *
+ * The processes of a test command are accepted too, even under sudo or from inside a node.
  */
 #ifndef GN_LIVE_CONTROL_CONTROL_H
 #define GN_LIVE_CONTROL_CONTROL_H
@@ -27,6 +29,7 @@ struct gn_control_options {
 	const char *dir;   /* result directory, an absolute path */
 	const char *ports; /* lines that describe the published ports, or NULL */
 	uint32_t nodes;
+	pid_t test_guard; /* the ancestor of all processes of the test command, or 0 */
 	/* The borrowed connections of a coordinator, or NULL. Commands are relayed to the agents. */
 	struct gn_dispatcher *agents;
 	/* Where the network runs. If it runs in the guest kernel, client requests are relayed to the
@@ -38,6 +41,9 @@ struct gn_control_options {
  * starts as "booting" if the run uses the guest kernel and as "wiring" (building the network) otherwise. */
 int gn_control_open(const struct gn_control_options *o, struct gn_control_server **ret, struct gn_err *err);
 struct gn_control_server *gn_control_free(struct gn_control_server *s);
+
+/* Also listen in the network namespace @netns, but only to the test command. */
+int gn_control_listen_in(struct gn_control_server *s, int netns, struct gn_err *err);
 
 /* Return the abstract name of the control socket, without the leading NUL byte. */
 const char *gn_control_name(const struct gn_control_server *s);

@@ -6,25 +6,6 @@
 #include "config/keys.h"
 #include "live/control/client.h"
 
-static int reserve(struct gn_counts *c, size_t rows)
-{
-	const size_t cap = c->n + rows;
-
-	if (cap <= c->cap)
-		return 0;
-	uint32_t *nodes = realloc(c->nodes, cap * sizeof(*nodes));
-
-	if (nodes)
-		c->nodes = nodes;
-	int64_t *values = realloc(c->values, cap * c->n_keys * sizeof(*values));
-
-	if (values)
-		c->values = values;
-	if (nodes && values)
-		c->cap = cap;
-	return nodes && values ? 0 : -ENOMEM;
-}
-
 static int set_keys(struct gn_counts *c, char **keys)
 {
 	size_t n = 0;
@@ -47,8 +28,11 @@ static int parse_chunk(struct gn_counts *c, struct gn_unpack *u, uint32_t *ret_n
 	int r = set_keys(c, gn_unpack_strings(u));
 	const size_t rows = r ? 0 : u->left / (sizeof(uint32_t) + c->n_keys * sizeof(uint64_t));
 
-	if (r == 0)
-		r = reserve(c, rows);
+	if (c->n + rows > c->cap) {
+		c->cap = c->n + rows;
+		c->nodes = gn_resize(c->nodes, c->cap, sizeof(*c->nodes));
+		c->values = gn_resize(c->values, c->cap, c->n_keys * sizeof(*c->values));
+	}
 	for (size_t i = 0; r == 0 && i < rows; i++, c->n++) {
 		c->nodes[c->n] = gn_unpack_u32(u);
 		for (size_t k = 0; k < c->n_keys; k++)

@@ -7,69 +7,47 @@
 #include <string.h>
 
 #include "config/keys.h"
+#include "util/alloc.h"
 
-/* The arguments that a verb takes. */
-enum form { LINK, PARTS, SETS, NOTHING, NODES, AMOUNT, SIGNAL };
-
-static const struct verb {
-	const char *name;
-	enum form form;
-	const char *example, *help;
-} verbs[] = {
-	{ "down", LINK, "n1-lan for=2s", "take a link down; carrier=true unplugs it" },
-	{ "up", LINK, "n1-lan", "bring a link back up" },
-	{ "flap", LINK, "n1-lan every=1s down_for=200ms", "take a link down repeatedly" },
-	{ "partition", PARTS, "n1,n2 n3,n4 for=5s", "block traffic between groups, which may overlap" },
-	{ "cut", SETS, "n1 n2,n3 one_way=true", "also block traffic between two sets of nodes" },
-	{ "heal", NOTHING, "", "remove all partitions and cuts" },
-	{ "kill", NODES, "n1 n2 for=3s", "kill the processes of nodes" },
-	{ "leave", NODES, "n1", "make nodes leave gracefully" },
-	{ "restart", NODES, "n1 wipe=true", "restart nodes; wipe deletes their files" },
-	{ "pause", NODES, "n1 for=500ms", "suspend the processes of nodes" },
-	{ "resume", NODES, "n1", "resume paused nodes" },
-	{ "power-off", NODES, "n1 for=3s", "cut the power of nodes: no FIN, no RST" },
-	{ "power-on", NODES, "n1", "restore the power of nodes" },
-	{ "reset-connections", NODES, "n1 peer=n2 port=80", "reset the TCP connections of nodes" },
-	{ "signal", SIGNAL, "HUP n1", "send a signal to the programs of nodes" },
-	{ "churn", NODES, "n every=1s down_for=5s", "kill and restart nodes one at a time" },
-	{ "drop-next", AMOUNT, "3 n1", "make nodes drop their next datagrams" },
-	{ "cpu", AMOUNT, "10% n1", "limit the CPU time of nodes" },
-	{ "memory", AMOUNT, "64m n1", "limit the memory of nodes" },
-	{ "clock", AMOUNT, "+5s n1 drift=10% for=5s", "step the clock of nodes, or let it drift" },
-	{ "disk", AMOUNT, "full n1 for=5s", "make the disk of nodes full, slow or normal" },
-};
+const char *const gn_node_status_names[GN_NODE_STATUSES] = { "ready", "unready", "paused", "stopped",
+							     "completed" };
 
 void gn_entry_print_verbs(FILE *f)
 {
-	for (size_t i = 0; i < GN_ARRAY_LEN(verbs); i++)
-		fprintf(f, "  %-9s %-*s %s\n", verbs[i].name, 40 - GN_MAX((int)strlen(verbs[i].name), 9),
-			verbs[i].example, verbs[i].help);
+	for (const struct gn_verb *v = gn_verbs; v < gn_verbs + GN_N_VERBS; v++)
+		if (v->summary)
+			fprintf(f, "  %-9s %-*s %s\n", v->name, 45 - GN_MAX((int)strlen(v->name), 9),
+				v->example, v->summary);
 	fputs("\nA selector can stand for a node: state:leader, random:n, random:n+count:2, majority:n or\n"
-	      "minority:n+state:follower.\n",
+	      "minority:n+state:follower. With +scope:region, it stands for the region of that node.\n",
 	      f);
+}
+
+/* Return the name of the @i-th verb of `gossipnet fault`, or NULL after the last. */
+static const char *verb_name(const void *context GN_UNUSED, size_t i)
+{
+	for (const struct gn_verb *v = gn_verbs; v < gn_verbs + GN_N_VERBS; v++)
+		if (v->summary && !i--)
+			return v->name;
+	return NULL;
 }
 
 void gn_entry_print_words(FILE *f, const char *verb)
 {
-	for (size_t i = 0; !verb && i < GN_ARRAY_LEN(verbs); i++)
-		fprintf(f, "%s\n", verbs[i].name);
-	const struct gn_key *k = verb ? gn_key_find(gn_schema_action(), verb) : NULL;
+	for (size_t i = 0; !verb && verb_name(NULL, i); i++)
+		fprintf(f, "%s\n", verb_name(NULL, i));
+	const struct gn_key *k = verb ? gn_key_find(&gn_action_schema, verb) : NULL;
 
 	for (size_t i = 0; k && k->choices && k->choices[i]; i++)
 		fprintf(f, "%s\n", k->choices[i]);
 }
 
-static const char *verb_name(const void *context, size_t i)
+static const struct gn_verb *find_verb(const char *name, struct gn_err *err)
 {
-	(void)context;
-	return i < GN_ARRAY_LEN(verbs) ? verbs[i].name : NULL;
-}
+	const enum gn_action_what what = gn_verb_named(name);
 
-static const struct verb *find_verb(const char *name, struct gn_err *err)
-{
-	for (size_t i = 0; i < GN_ARRAY_LEN(verbs); i++)
-		if (!strcmp(verbs[i].name, name))
-			return &verbs[i];
+	if (what < GN_N_VERBS && gn_verbs[what].summary)
+		return &gn_verbs[what];
 	const char *near = gn_nearest(name, verb_name, NULL);
 
 	gn_fail(err, -EINVAL, "fault: unknown verb \"%s\"%s%s%s; see gossipnet fault --help", name,
@@ -148,41 +126,27 @@ static void write_lists(FILE *f, char **arguments, int n, bool brackets)
 	}
 }
 
-static int write_arguments(FILE *f, const struct verb *v, char **arguments, int n, struct gn_err *err)
+static int write_arguments(FILE *f, const struct gn_verb *v, char **arguments, int n, struct gn_err *err)
 {
-	const int needed = v->form == NOTHING					       ? 0
-			   : v->form == AMOUNT || v->form == SIGNAL || v->form == SETS ? 2
-										       : 1;
+	const bool nothing = v->targets == GN_ACTS_ON_NOTHING, link = v->targets == GN_ACTS_ON_LINKS;
+	const bool sets = v->targets == GN_ACTS_ON_SETS;
+	const int needed = nothing ? 0 : v->operand || sets ? 2 : 1, skipped = v->operand != NULL;
 
-	if (n < needed || (n > needed && (v->form == NOTHING || v->form == LINK || v->form == SETS)))
-		return gn_fail(err, -EINVAL, "fault: %s takes %s; see gossipnet fault --help", v->name,
-			       v->form == NOTHING  ? "no arguments"
-			       : v->form == LINK   ? "one link"
-			       : v->form == SETS   ? "two comma-separated sets of nodes"
-			       : v->form == SIGNAL ? "a signal and at least one node"
-			       : v->form == AMOUNT ? "an amount and at least one node"
-						   : "at least one node");
-	fprintf(f, "%s: ", v->name);
-	switch (v->form) {
-	case LINK:
-		return gn_entry_write_link(f, arguments[0], err);
-	case NOTHING:
-		fprintf(f, "true");
-		return 0;
-	case AMOUNT:
-	case SIGNAL:
+	if (n < needed || (n > needed && (nothing || link || sets)))
+		return gn_fail(err, -EINVAL, "fault: %s takes %s%s%s; see gossipnet fault --help", v->name,
+			       v->operand ? v->operand : "", v->operand ? " and " : "",
+			       nothing ? "no arguments"
+			       : link  ? "one link"
+			       : sets  ? "two comma-separated sets of nodes"
+				       : "at least one node");
+	fprintf(f, "%s: %s", v->name, nothing ? "true" : "");
+	if (nothing || link)
+		return link ? gn_entry_write_link(f, arguments[0], err) : 0;
+	if (v->operand)
 		fprintf(f, "%s, node: ", arguments[0]);
-		arguments++;
-		n--;
-		break;
-	case PARTS:
-	case SETS:
-	case NODES:
-		break;
-	}
-	fprintf(f, "[");
-	write_lists(f, arguments, n, v->form == PARTS || v->form == SETS);
-	fprintf(f, "]");
+	fputc('[', f);
+	write_lists(f, arguments + skipped, n - skipped, sets || v->targets == GN_ACTS_ON_PARTS);
+	fputc(']', f);
 	return 0;
 }
 
@@ -204,14 +168,20 @@ static int write_values(FILE *f, char **arguments, int n, struct gn_err *err)
 		if (!equals || equals == arguments[i])
 			return gn_fail(err, -EINVAL, "expected KEY=VALUE, such as loss=5%%, found \"%s\"",
 				       arguments[i]);
-		fprintf(f, ", %.*s: %s", (int)(equals - arguments[i]), arguments[i], equals + 1);
+		GN_CLEANUP(gn_free_p) char *key = gn_strndup(arguments[i], (size_t)(equals - arguments[i]));
+		const bool is_text = gn_has_word("process command image", key) && !strchr("[\"'", equals[1]);
+
+		fprintf(f, ", %s: %s", key, is_text ? "'" : "");
+		for (const char *c = equals + 1; *c; c++)
+			fprintf(f, "%s%c", is_text && *c == '\'' ? "'" : "", *c);
+		fputs(is_text ? "'" : "", f);
 	}
 	return 0;
 }
 
 static int write_fault(FILE *f, char **args, int n, struct gn_err *err)
 {
-	const struct verb *v = find_verb(args[0], err);
+	const struct gn_verb *v = find_verb(args[0], err);
 	const int plain = count_plain(args + 1, n - 1);
 
 	if (!v)
@@ -266,16 +236,13 @@ static const struct command *find_command(char **args, int n, struct gn_err *err
 int gn_entry_from_args(char **args, int n, char **ret, struct gn_err *err)
 {
 	const struct command *c = find_command(args, n, err);
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size;
-	FILE *f = c ? open_memstream(&text, &size) : NULL;
+	struct gn_string string;
 
-	if (!f)
-		return c ? gn_fail(err, -ENOMEM, "out of memory") : -EINVAL;
-	int r = c->write(f, args + 1, n - 1, err);
+	if (!c)
+		return -EINVAL;
+	const int r = c->write(gn_string_begin(&string), args + 1, n - 1, err);
+	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&string);
 
-	if (fclose(f) && r == 0)
-		r = gn_fail(err, -ENOMEM, "out of memory");
 	if (r == 0)
 		*ret = gn_steal_ptr(&text);
 	return r;

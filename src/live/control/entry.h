@@ -12,6 +12,30 @@
  * the prefix. */
 #define GN_PUBLISH_VERB "publish "
 
+/* Prefix of the request for the result of a roll. The time of the reply that began the roll follows it. */
+#define GN_AWAIT_ROLL_VERB "await-roll "
+
+/* The requests of test suites, with their arguments. The answer is in gn_acted.chosen. */
+#define GN_MARK_VERB   "mark "	 /* NAME: begin a period */
+#define GN_UNMARK_VERB "unmark " /* NAME: end it */
+#define GN_SETTLE_VERB "settle " /* gn_acted.pending: update that field */
+/* COUNT NODES CONDITION, with -1 for the default count: answer with the nodes that meet the condition. If
+ * their number is wrong, gn_acted.no_effect explains that. */
+#define GN_AWAIT_VERB "await "
+/* FIRST: answer with a digit, the enum gn_node_status, for each node from that ID on, as far as they fit.
+ * Also store the time as `inspected_ns` in the table `meta`, after all earlier rows. */
+#define GN_INSPECT_VERB "inspect "
+
+enum gn_node_status {
+	GN_STATUS_READY,
+	GN_STATUS_UNREADY,
+	GN_STATUS_PAUSED,
+	GN_STATUS_STOPPED,
+	GN_STATUS_COMPLETED,
+	GN_NODE_STATUSES
+};
+extern const char *const gn_node_status_names[GN_NODE_STATUSES];
+
 /**
  * gn_entry_from_args() - convert a command for a running network into a schedule entry.
  * @args: "fault" VERB ARGS... [KEY=VALUE...], "set" LINK KEY=VALUE..., or "publish" NODE TEXT.
@@ -19,7 +43,7 @@
  *
  * Node names and keys are not validated here, but by the running network.
  *
- * Return: 0, -EINVAL or -ENOMEM.
+ * Return: 0 or -EINVAL.
  */
 int gn_entry_from_args(char **args, int n, char **ret, struct gn_err *err);
 

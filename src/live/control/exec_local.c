@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/control/exec_local.h"
 
-#include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <termios.h>
 
+#include "live/node/clock_disk/tracer.h"
 #include "live/node/container/container.h"
+#include "live/node/sandbox/sandbox.h"
 #include "util/log.h"
-#include "util/loop.h"
+#include "util/proc.h"
+#include "util/reaper.h"
 #include "util/spawn.h"
 #include "util/time.h"
 #include "util/user_namespace.h"
@@ -28,25 +29,20 @@
 /* Send @signal to each process in the network namespace @ns. Return: their number. */
 static unsigned signal_all_in(const struct stat *ns, int signal)
 {
-	DIR *proc = opendir("/proc");
 	unsigned n = 0;
 
-	if (!proc)
-		return 0;
-	for (struct dirent *e; (e = readdir(proc));) {
-		char path[300];
+	GN_EACH_PID (it, "/proc") {
+		char path[32];
 		struct stat its;
-		int pid = atoi(e->d_name);
 
-		snprintf(path, sizeof(path), "/proc/%s/ns/net", e->d_name);
-		if (pid <= 0 || stat(path, &its) < 0 || its.st_ino != ns->st_ino || its.st_dev != ns->st_dev)
+		snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)it.pid);
+		if (stat(path, &its) < 0 || its.st_ino != ns->st_ino || its.st_dev != ns->st_dev)
 			continue;
-		kill(pid, signal);
+		kill(it.pid, signal);
 		if (signal == SIGHUP)
-			kill(pid, SIGCONT); /* a stopped process would not handle SIGHUP */
+			kill(it.pid, SIGCONT); /* a stopped process would not handle SIGHUP */
 		n++;
 	}
-	closedir(proc);
 	return n;
 }
 
@@ -98,8 +94,9 @@ static _Noreturn void run_command(const struct gn_exec_local *x)
 
 	if (geteuid()) /* the lock of iptables-legacy is in /run by default, where only root can open it */
 		setenv("XTABLES_LOCKFILE", "/proc/self/ns/net", 0);
-	if (gn_user_namespace_join_owner(x->node.netns, &err) == 0 && gn_enter(&x->node, &err) == 0)
-		status = gn_enter_exec(x->command, &err);
+	if (gn_user_namespace_join_owner(x->node.netns, &err) == 0 && gn_sandbox_join(&x->node, &err) == 0 &&
+	    (!x->prepare || x->prepare(x->context, &err) == 0))
+		status = gn_enter_exec(x->command, gn_clock_execvp, &err);
 	gn_log(GN_LOG_ERROR, "%s", err.text);
 	_exit(status);
 }
@@ -110,7 +107,8 @@ struct client {
 	const struct gn_exec_local *x;
 	pid_t guard, command;
 	pid_t relay; /* see gn_container_exec() */
-	int signals;
+	struct gn_event_loop loop;
+	struct gn_reaper reaper;
 	sigset_t old_mask;
 	bool has_terminal;
 	struct termios terminal; /* original terminal settings */
@@ -129,37 +127,34 @@ static void stop_with_command(const struct client *c, int signal)
 	kill(c->command, SIGCONT);
 }
 
-/* This process is a subreaper, so orphaned descendants are reaped here too. */
-static void reap(struct client *c)
+static pid_t wait_for_change(void *context GN_UNUSED, int *ret_status)
 {
-	int status;
-	pid_t pid;
+	return waitpid(-1, ret_status, WNOHANG | WUNTRACED);
+}
 
-	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
-		if (pid == c->relay && !WIFSTOPPED(status))
-			c->relay = 0;
-		if (pid != c->command)
-			continue;
-		if (WIFSTOPPED(status)) {
-			stop_with_command(c, WSTOPSIG(status));
-			continue;
-		}
-		c->command_is_over = true;
-		c->status = status;
-	}
+/* This process is a subreaper, so orphaned descendants are reaped here too. */
+static void on_child_change(void *context, pid_t pid, int status)
+{
+	struct client *c = context;
+
+	if (pid == c->relay && !WIFSTOPPED(status))
+		c->relay = 0;
+	if (pid != c->command)
+		return;
+	c->command_is_over = !WIFSTOPPED(status);
+	c->status = status;
+	if (WIFSTOPPED(status))
+		stop_with_command(c, WSTOPSIG(status));
 }
 
 /* Forward signals to the command. Signals from the terminal reach it directly, because it is in the same
  * process group, unless it runs in a container. */
-static void forward_signals(struct client *c)
+static void forward_signal(void *context, const struct signalfd_siginfo *info)
 {
-	struct signalfd_siginfo info;
+	const struct client *c = context;
 
-	while (read(c->signals, &info, sizeof(info)) == sizeof(info))
-		if (info.ssi_signo != SIGCHLD && (info.ssi_code != SI_KERNEL || c->x->is_container) &&
-		    !c->command_is_over)
-			kill(c->command, (int)info.ssi_signo);
-	reap(c);
+	if ((info->ssi_code != SI_KERNEL || c->x->is_container) && !c->command_is_over)
+		kill(c->command, (int)info->ssi_signo);
 }
 
 /* The guard does the same, but misses a command that has not entered the node yet. */
@@ -167,7 +162,8 @@ static void end_command(struct client *c)
 {
 	kill(c->command, SIGHUP);
 	gn_exec_clear_node(c->x->node.netns);
-	for (gn_time end = gn_now() + KILL_TIMEOUT; reap(c), !c->command_is_over && gn_now() < end;) {
+	for (gn_time end = gn_now() + KILL_TIMEOUT;
+	     gn_reaper_reap(&c->reaper), !c->command_is_over && gn_now() < end;) {
 		kill(c->command, SIGKILL);
 		usleep(SCAN_US);
 	}
@@ -175,21 +171,16 @@ static void end_command(struct client *c)
 
 static int wait_for_command(struct client *c, struct gn_err *err)
 {
-	struct gn_descriptor signalled = { .fd = c->signals }, run = { .fd = c->x->run };
-	struct gn_event_loop loop;
-	int r = gn_event_loop_open(&loop, err);
+	struct gn_descriptor run = { .fd = c->x->run };
 
-	if (r == 0 && (gn_descriptor_watch(&loop, &signalled, EPOLLIN) < 0 ||
-		       gn_descriptor_watch(&loop, &run, EPOLLIN) < 0))
-		r = gn_fail(err, -ENOMEM, "cannot wait for the command in the node to exit: %m");
-	while (r == 0 && !c->command_is_over && !c->run_is_over) {
-		gn_event_loop_run_once(&loop, GN_NEVER);
-		forward_signals(c);
+	if (gn_descriptor_watch(&c->loop, &run, EPOLLIN) < 0)
+		return gn_fail(err, -ENOMEM, "cannot wait for the command in the node to exit: %m");
+	while (!c->command_is_over && !c->run_is_over) {
+		gn_event_loop_run_once(&c->loop, GN_NEVER);
+		gn_reaper_reap(&c->reaper);
 		c->run_is_over = run.ready && !c->command_is_over;
 	}
-	gn_event_loop_close(&loop);
-	if (r < 0)
-		return r;
+	gn_descriptor_watch(&c->loop, &run, 0);
 	/* The guard may already have killed the command because the run ended. */
 	if (c->command_is_over && WIFSIGNALED(c->status))
 		c->run_is_over = gn_wait_for(c->x->run, POLLIN, 0);
@@ -211,8 +202,11 @@ static int prepare(struct client *c, struct gn_err *err)
 	sigprocmask(SIG_BLOCK, set, &c->old_mask);
 	c->has_terminal = tcgetattr(STDIN_FILENO, &c->terminal) == 0;
 	prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
-	c->signals = signalfd(-1, set, SFD_CLOEXEC | SFD_NONBLOCK);
-	return c->signals < 0 ? gn_fail(err, -errno, "cannot create a signalfd to receive signals: %m") : 0;
+	c->reaper =
+		(struct gn_reaper){ on_child_change, forward_signal, c, wait_for_change, .signals.fd = -1 };
+	const int r = gn_event_loop_open(&c->loop, err);
+
+	return r < 0 ? r : gn_reaper_open(&c->reaper, &c->loop, set, err);
 }
 
 static int run_to_end(struct client *c, struct gn_err *err)
@@ -236,14 +230,13 @@ static void dismiss_guard(struct client *c)
 	if (c->guard <= 0 || c->run_is_over)
 		return;
 	gn_kill_and_reap(c->guard);
-	reap(c);
-	if (waitpid(-1, NULL, WNOHANG) == 0)
+	if (gn_reaper_reap(&c->reaper))
 		start_guard(c->x, NULL);
 }
 
 int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err)
 {
-	struct client c = { .x = x, .signals = -1 };
+	struct client c = { .x = x };
 	int r = prepare(&c, err);
 
 	if (r == 0)
@@ -251,7 +244,8 @@ int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err)
 	if (c.relay && kill(c.relay, SIGTERM) == 0)
 		gn_reap(c.relay);
 	dismiss_guard(&c);
-	gn_close_p(&c.signals);
+	gn_close_p(&c.reaper.signals.fd);
+	gn_event_loop_close(&c.loop);
 	sigprocmask(SIG_SETMASK, &c.old_mask, NULL);
 	if (r < 0)
 		return r;

@@ -17,6 +17,9 @@ struct gn_exec_local {
 	bool is_container;    /* .node.hosts is the stage of a container */
 	char *const *command;
 	int run; /* file descriptor that becomes readable when the run ends; borrowed */
+	/* Called in the node before a command outside a container is executed; or NULL. */
+	int (*prepare)(const void *context, struct gn_err *err);
+	const void *context;
 };
 
 /*

@@ -11,7 +11,9 @@
 
 #include "live/control/exec_local.h"
 #include "live/control/path_probe.h"
+#include "live/node/clock_disk/tracer.h"
 #include "live/node/container/container.h"
+#include "live/node/sandbox/sandbox.h"
 #include "topo/variables.h"
 #include "util/compat.h"
 #include "util/log.h"
@@ -55,7 +57,7 @@ struct gn_exec_server {
 
 struct start {
 	char *node, *dir, **command, **environment;
-	bool terminal, is_probe, in_container;
+	bool terminal, is_probe, in_container, shares_pids;
 	struct winsize size;
 };
 
@@ -78,6 +80,7 @@ static bool start_parse(struct start *s, const struct gn_topology *t, struct gn_
 	s->dir = gn_unpack_string(u);
 	s->command = gn_unpack_strings(u);
 	s->environment = gn_unpack_strings(u);
+	s->shares_pids = u->left && gn_unpack_u32(u);
 	if (u->bad || !s->command[0])
 		return false;
 	s->is_probe = !strcmp(s->command[0], GN_PROBE_BUILT_IN) && s->command[1];
@@ -183,11 +186,9 @@ static void adopt_environment(const struct gn_exec_server_options *o, const stru
 }
 
 /* The three ways to run a command return its exit status or a negative errno, if they return at all. */
-static int run_program(const struct gn_exec_server_options *o, const struct start *start,
-		       const struct gn_enter *e, struct gn_err *err)
+static int run_program(const struct start *start, const struct gn_enter *e, struct gn_err *err)
 {
-	uint32_t node;
-	int r = gn_enter(e, err);
+	int r = gn_sandbox_join(e, err);
 
 	if (r == 0 && geteuid()) { /* see run_command() in exec_local.c */
 		setenv("XTABLES_LOCKFILE", "/proc/self/ns/net", 0);
@@ -198,17 +199,33 @@ static int run_program(const struct gn_exec_server_options *o, const struct star
 	/* The directory may exist only on the caller's machine, which is no error. */
 	if (chdir(start->dir) < 0 && chdir("/") < 0)
 		return gn_fail(err, -errno, "cannot change to the directory /: %m");
-	if (o->topology && gn_node_find(o->topology, start->node, &node, NULL) == 0)
-		gn_group_variables(o->topology, node, set_default_variable, NULL);
 	gn_close_all_but(GN_FDS(0, 1, 2));
-	return gn_enter_exec(start->command, err);
+	return gn_enter_exec(start->command, gn_clock_execvp, err);
 }
 
-static int run_in_container(const struct start *start, const struct gn_enter *e, struct gn_err *err)
+/* The client's variables and directory apply only after root's privileges are gone. */
+static int become_sudo_user(const void *context, struct gn_err *err)
 {
-	const struct gn_exec_local x = {
-		.node = *e, .is_container = true, .command = start->command, .run = pidfd_open(getppid(), 0)
-	};
+	const struct start *start = context;
+	const int r = gn_switch_to_sudo_user(err);
+
+	if (r < 0)
+		return r;
+	for (char **variable = start->environment; *variable; variable++)
+		putenv(*variable);
+	return chdir(start->dir) && chdir("/") ? gn_fail(err, -errno, "cannot change to the directory /: %m")
+					       : 0;
+}
+
+/* Run a command in a container, or for the user who ran sudo. */
+static int run_guarded(const struct start *start, const struct gn_enter *e, struct gn_err *err)
+{
+	const struct gn_exec_local x = { .node = *e,
+					 .is_container = start->in_container,
+					 .prepare = become_sudo_user,
+					 .context = start,
+					 .command = start->command,
+					 .run = pidfd_open(getppid(), 0) };
 
 	gn_reset_signals();
 	return x.run < 0 ? gn_fail(err, -errno, "cannot monitor the running network: %m")
@@ -234,17 +251,23 @@ static int run_probe(const struct gn_exec_server_options *o, const struct start 
 static _Noreturn void run_child(const struct gn_exec_server_options *o, const struct start *start, int netns,
 				int hosts)
 {
-	const struct gn_enter e = { .netns = netns, .node = start->node, .hosts = hosts };
+	const struct gn_enter e = {
+		.netns = netns, .node = start->node, .hosts = hosts, .shares_pids = start->shares_pids
+	};
 	struct gn_err err = { "" };
+	uint32_t node;
 
 	gn_log_set_file(-1);
 	gn_close_all_but(GN_FDS(0, 1, 2, netns, hosts));
 	if (start->terminal)
 		ioctl(STDIN_FILENO, TIOCSCTTY, 0);
-	adopt_environment(o, start);
-	const int status = start->is_probe	 ? run_probe(o, start, netns, &err)
-			   : start->in_container ? run_in_container(start, &e, &err)
-						 : run_program(o, start, &e, &err);
+	if (!o->as_sudo_user)
+		adopt_environment(o, start);
+	if (o->topology && gn_node_find(o->topology, start->node, &node, NULL) == 0)
+		gn_group_variables(o->topology, node, set_default_variable, NULL);
+	const int status = start->in_container || o->as_sudo_user ? run_guarded(start, &e, &err)
+			   : start->is_probe			  ? run_probe(o, start, netns, &err)
+								  : run_program(start, &e, &err);
 
 	if (status && *err.text)
 		dprintf(STDERR_FILENO, "gossipnet: %s\n", err.text);
@@ -395,8 +418,7 @@ static void note_background(struct gn_exec_server *x, const struct session *s)
 	for (size_t i = 0; i < x->n_occupied; i++)
 		if (x->occupied[i] == s->netns)
 			return;
-	if (gn_grow(&x->occupied, x->n_occupied, &x->cap_occupied, sizeof(*x->occupied)) == 0)
-		x->occupied[x->n_occupied++] = s->netns;
+	*GN_APPEND(x->occupied, x->n_occupied, x->cap_occupied) = s->netns;
 }
 
 static void handle_exit(struct gn_exec_server *x, struct session *s)
@@ -442,8 +464,8 @@ static int start_session(struct gn_exec_server *x, struct session *s, const stru
 	int fds[N_STREAMS] = { -1, -1, -1, -1 };
 	int netns = x->o.netns(x->o.context, start->node, err);
 
-	s->pending = malloc(GN_EXEC_WINDOW);
-	s->pid = netns < 0 ? netns : s->pending ? spawn(x, start, netns, fds) : -ENOMEM;
+	s->pending = gn_alloc(1, GN_EXEC_WINDOW);
+	s->pid = netns < 0 ? netns : spawn(x, start, netns, fds);
 	for (int i = 0; i < N_STREAMS; i++)
 		s->stream[i] = (struct gn_descriptor){ .fd = fds[i], .on_ready = on_stream, .context = s };
 	if (netns < 0)
@@ -548,10 +570,8 @@ bool gn_exec_server_message(struct gn_exec_server *x, const struct gn_channel_me
 int gn_exec_server_new(const struct gn_exec_server_options *o, struct gn_exec_server **ret,
 		       struct gn_err *err)
 {
-	struct gn_exec_server *x = calloc(1, sizeof(*x));
+	struct gn_exec_server *x = gn_alloc(1, sizeof(*x));
 
-	if (!x)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	/* A command that closes its input must not kill this process with SIGPIPE. */
 	signal(SIGPIPE, SIG_IGN);
 	x->o = *o;

@@ -1,17 +1,225 @@
 /* SPDX-License-Identifier: MIT */
-/* Both ends of a probe are gossipnet processes started inside the nodes. probe_end.c describes their
- * protocol. */
+/*
+ * Runs a path probe and prints its result. Both ends of a probe are gossipnet processes started inside the
+ * nodes. Their protocol is described below.
+ */
 #include "live/control/path_probe.h"
 
+#include <arpa/inet.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
+#include "config/units.h"
 #include "live/control/client.h"
+#include "report/numbers.h"
 #include "util/printable.h"
 #include "util/spawn.h"
+
+/*
+ * One end of a path probe. The client starts it inside a node, and communicates with it over its
+ * standard streams:
+ *
+ *	probe-node receive ID
+ *		writes "ADDRESS PORT\n" when it is ready; shortly after the end of its input, it
+ *		writes "N REFUSED\n" followed by N struct gn_probe_arrival
+ *	probe-node send ADDRESS PORT ID COUNT INTERVAL DURATION SIZE
+ *		sends the flow, then writes "START FIRST LAST N UNSENT\n"
+ */
+
+static int receive(uint64_t id, const struct gn_machine_clock *clock, struct gn_probe_arrivals *a,
+		   struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = -1;
+	struct sockaddr_in bound;
+	struct in_addr local;
+	char text[INET_ADDRSTRLEN];
+	int r = gn_probe_own_address(&local, err);
+
+	if (r == 0)
+		r = gn_probe_open(&local, &bound, &fd, err);
+	if (r < 0)
+		return r;
+	printf("%s %u\n", inet_ntop(AF_INET, &bound.sin_addr, text, sizeof(text)), ntohs(bound.sin_port));
+	fflush(stdout);
+	r = gn_probe_receive(fd, STDIN_FILENO, id, clock, a, err);
+	if (r < 0)
+		return r;
+	printf("%zu %" PRIu64 "\n", a->n, a->refused);
+	fwrite(a->list, sizeof(*a->list), a->n, stdout);
+	return 0;
+}
+
+static int send_flow(const char *address, const uint64_t numbers[6], const struct gn_machine_clock *clock,
+		     struct gn_err *err)
+{
+	const struct gn_probe_flow flow = {
+		.id = numbers[1],
+		.count = numbers[2],
+		.interval = numbers[3],
+		.duration = numbers[4],
+		.size = (uint32_t)GN_MIN(numbers[5], (uint64_t)GN_PROBE_SIZE_MAX),
+	};
+	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons((uint16_t)numbers[0]) };
+	struct gn_probe_sent sent;
+	struct in_addr local;
+	int r = gn_probe_own_address(&local, err);
+
+	if (r == 0 && inet_pton(AF_INET, address, &to.sin_addr) != 1)
+		r = gn_fail(err, -EINVAL, "expected an IPv4 address, found %s", address);
+	if (r == 0)
+		r = gn_probe_send(&to, &flow, clock, &sent, err);
+	if (r == 0)
+		printf("%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", sent.start,
+		       sent.first, sent.last, sent.n, sent.n_refused);
+	return r;
+}
+
+int gn_probe_end(int n, char **args, const struct gn_machine_clock *clock, struct gn_err *err)
+{
+	struct gn_probe_arrivals arrivals = { 0 };
+	uint64_t numbers[6] = { 0 };
+	const bool sends = n > 0 && !strcmp(args[0], "send");
+	const int first = sends ? 2 : 1;
+
+	if (n - first != (sends ? 6 : 1))
+		return gn_fail(err, -EINVAL,
+			       "probe-node: wrong number of arguments (%d); this "
+			       "command is internal to gossipnet probe",
+			       n);
+	for (int i = first; i < n; i++)
+		if (!gn_parse_u64(args[i], &numbers[i - first]))
+			return gn_fail(err, -EINVAL, "probe-node: expected a number, found %s", args[i]);
+	if (sends)
+		return send_flow(args[1], numbers, clock, err);
+	int r = receive(numbers[0], clock, &arrivals, err);
+
+	free(arrivals.list);
+	return r;
+}
+
+/* Prints the result of `gossipnet probe` as text or JSON. */
+
+static const char *percent(char out[GN_NUMBER_MAX], double part)
+{
+	snprintf(out, GN_NUMBER_MAX, "%.3g %%", 100 * part);
+	return out;
+}
+
+static void print_delay(FILE *f, const struct gn_path_delays *d)
+{
+	const struct {
+		const char *name;
+		gn_dur value;
+	} quantiles[] = { { "min", d->min },
+			  { "median", d->median },
+			  { "p90", d->p90 },
+			  { "p99", d->p99 },
+			  { "max", d->max } };
+
+	fprintf(f, "one-way delay  ms");
+	for (size_t i = 0; i < GN_ARRAY_LEN(quantiles); i++)
+		fprintf(f, "  %s %.3f", quantiles[i].name, (double)quantiles[i].value / 1e6);
+	fprintf(f, "\n               ms  mean %.3f +- %.3f  standard deviation %.3f\n", d->mean / 1e6,
+		1.96 * d->mean_error / 1e6, d->deviation / 1e6);
+}
+
+static void print_loss(FILE *f, const struct gn_path *p)
+{
+	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX], c[GN_NUMBER_MAX];
+
+	fprintf(f, "lost           %" PRIu64 " of %" PRIu64 ", %s (95 %%: %s to %s)\n", p->sent - p->received,
+		p->sent, percent(a, p->loss), percent(b, p->loss_low), percent(c, p->loss_high));
+	if (p->bursts)
+		fprintf(f, "lost in a row  %.3g on average, at most %" PRIu64 "\n", p->burst_mean,
+			p->burst_longest);
+}
+
+void gn_probe_print(FILE *f, const struct gn_probe_report *r)
+{
+	const struct gn_path *p = &r->path;
+	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX];
+
+	fprintf(f, "%s to %s: %" PRIu64 " datagrams of %u bytes, ", r->from, r->to, p->sent, r->size);
+	if (r->interval)
+		fprintf(f, "one every %s\n", gn_duration_short(a, (int64_t)r->interval));
+	else
+		fprintf(f, "as fast as possible\n");
+	if (p->received)
+		print_delay(f, &p->delay);
+	print_loss(f, p);
+	if (p->received) {
+		fprintf(f, "reordered      %" PRIu64 " of %" PRIu64 ", %s\n", p->reordered, p->received,
+			percent(a, p->reordering));
+		fprintf(f, "duplicates     %" PRIu64 " of %" PRIu64 ", %s\n", p->duplicates, p->received,
+			percent(a, p->duplication));
+	}
+	fprintf(f, "rate           %s sent, %s received, in whole Ethernet frames\n",
+		gn_bit_rate(a, p->sent_bps), gn_bit_rate(b, p->received_bps));
+	if (r->interval && p->received)
+		fprintf(f, "the sender     sent 99 %% of the datagrams at most %s late, all at most %s\n",
+			gn_duration_short(a, (int64_t)p->late_p99),
+			gn_duration_short(b, (int64_t)p->late_max));
+}
+
+static void print_burst_lengths(FILE *f, const struct gn_path *p)
+{
+	const char *separator = "";
+
+	fprintf(f, "\"lengths\": {");
+	for (int k = 1; k <= GN_LOSS_BURST_MAX; k++) {
+		if (!p->burst_lengths[k])
+			continue;
+		fprintf(f, "%s\"%d\": %" PRIu64, separator, k, p->burst_lengths[k]);
+		separator = ", ";
+	}
+	fprintf(f, "}");
+}
+
+static void print_json_delay(FILE *f, const struct gn_path_delays *d)
+{
+	if (!d) {
+		fprintf(f, "  \"delay_ns\": null,\n");
+		return;
+	}
+	fprintf(f, "  \"delay_ns\": {\"min\": %" PRIu64 ", \"median\": %" PRIu64 ", \"p90\": %" PRIu64,
+		d->min, d->median, d->p90);
+	fprintf(f, ", \"p99\": %" PRIu64 ", \"max\": %" PRIu64 ",\n", d->p99, d->max);
+	fprintf(f,
+		"    \"median_interval\": [%" PRIu64 ", %" PRIu64 "], \"p99_interval\": [%" PRIu64
+		", %" PRIu64 "],\n",
+		d->median_interval.low, d->median_interval.high, d->p99_interval.low, d->p99_interval.high);
+	fprintf(f, "    \"mean\": %.1f, \"mean_error\": %.1f, \"deviation\": %.1f},\n", d->mean,
+		d->mean_error, d->deviation);
+}
+
+/* Node names need no escaping: they contain only letters, digits, '.', '_' and '-'. */
+void gn_probe_print_json(FILE *f, const struct gn_probe_report *r)
+{
+	const struct gn_path *p = &r->path;
+
+	fprintf(f, "{\n  \"from\": \"%s\", \"to\": \"%s\", \"size\": %u, \"interval_ns\": %" PRIu64 ",\n",
+		r->from, r->to, r->size, r->interval);
+	fprintf(f, "  \"sent\": %" PRIu64 ", \"unsent\": %" PRIu64 ", \"received\": %" PRIu64, p->sent,
+		r->unsent, p->received);
+	fprintf(f, ", \"refused\": %" PRIu64 ",\n", r->refused);
+	print_json_delay(f, p->received ? &p->delay : NULL);
+	fprintf(f, "  \"loss\": %.9g, \"loss_error\": %.9g, \"loss_interval\": [%.9g, %.9g],\n", p->loss,
+		p->loss_error, p->loss_low, p->loss_high);
+	fprintf(f,
+		"  \"bursts\": {\"n\": %" PRIu64
+		", \"mean\": %.9g, \"mean_error\": %.9g, \"longest\": %" PRIu64 ", ",
+		p->bursts, p->burst_mean, p->burst_error, p->burst_longest);
+	print_burst_lengths(f, p);
+	fprintf(f, "},\n  \"reordered\": %" PRIu64 ", \"reordering\": %.9g,\n", p->reordered, p->reordering);
+	fprintf(f, "  \"duplicates\": %" PRIu64 ", \"duplication\": %.9g,\n", p->duplicates, p->duplication);
+	fprintf(f, "  \"sent_bps\": %.9g, \"received_bps\": %.9g,\n", p->sent_bps, p->received_bps);
+	fprintf(f, "  \"late_ns\": {\"p99\": %" PRIu64 ", \"max\": %" PRIu64 "}\n}\n", p->late_p99,
+		p->late_max);
+}
 
 enum { ARGUMENTS_MAX = 16, NUMBER = 24 };
 

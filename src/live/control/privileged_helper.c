@@ -39,24 +39,17 @@ static void serve(int fd)
 
 int gn_privileged_helper_start(struct gn_err *err)
 {
-	int ends[2];
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
-		return gn_fail(err, -errno, "cannot create a socket for the privileged helper: %m");
 	const struct gn_spawn_options o = { .name = "the privileged helper",
 					    .death_signal = SIGKILL,
-					    .keep = GN_FDS(ends[1]) };
+					    .keep = GN_FDS(-1),
+					    .ret_socket = &helper };
 	const pid_t child = gn_spawn(&o, err);
 
-	if (child < 0)
-		return child;
 	if (!child) {
-		serve(ends[1]);
+		serve(helper);
 		_exit(0);
 	}
-	close(ends[1]);
-	helper = ends[0];
-	return 0;
+	return GN_MIN(child, 0);
 }
 
 bool gn_privileged_helper_running(void)

@@ -6,6 +6,10 @@
 
 #include "live/channel/channel.h"
 
+/* The variables that give a test command the result directory and the control socket of its run. */
+#define GN_RUN_VARIABLE	    "GOSSIPNET_RUN"
+#define GN_CONTROL_VARIABLE "GOSSIPNET_CONTROL"
+
 struct gn_running {
 	char socket[32]; /* abstract socket name, without the leading NUL byte */
 	int pid;	 /* from the socket name; may belong to another PID namespace */

@@ -1,22 +1,95 @@
 /* SPDX-License-Identifier: MIT */
-/* The server side of a run's control socket. */
-#include "live/control/control.h"
-
+/*
+ * The server side of a run's control socket: accepts the connections of trusted users, and serves their
+ * requests.
+ */
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/types.h>
 #include <sys/un.h>
 
 #include "live/channel/dispatcher.h"
-#include "live/control/acceptor.h"
+#include "live/control/control.h"
+#include "live/control/exec_server.h"
+#include "live/netlink/namespace.h"
 #include "live/node/container/container.h"
 #include "live/node/enter.h"
 #include "topo/variables.h"
+#include "util/compat.h"
+#include "util/err.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
-#include "util/spawn.h"
 #include "util/loop.h"
-#include "util/compat.h"
+#include "util/privileges.h"
+#include "util/proc.h"
+#include "util/spawn.h"
+
+/*
+ * Accepting the connections of trusted users on the control socket.
+ *
+ * Inside a user namespace, all users that are not mapped have the same ID, that of nobody. A rootless run
+ * therefore leaves a process outside, the acceptor, which checks each peer and passes the connection on.
+ */
+
+/* Return the peer of the connection @fd, which is no user and no process after an error. */
+static struct ucred peer_of(int fd)
+{
+	struct ucred peer = { .uid = (uid_t)-1 };
+
+	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
+	return peer;
+}
+
+/* Accept a connection without blocking. Return: the connection if the peer belongs to the test command or,
+ * unless the listener is @in_node, is root or the same user as this process; otherwise -1. */
+static int accept_trusted(int listener, pid_t test_guard, bool in_node)
+{
+	GN_CLEANUP(gn_close_p) int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	const struct ucred peer = peer_of(fd);
+	const bool is_owner = peer.uid == 0 || peer.uid == geteuid();
+
+	if (!is_owner && peer.uid != gn_sudo_uid())
+		return -1;
+	return (is_owner && !in_node) || (test_guard && gn_proc_descends_from(peer.pid, test_guard))
+		       ? gn_steal_fd(&fd)
+		       : -1;
+}
+
+static _Noreturn void pass_connections(int listener, pid_t test_guard, int server)
+{
+	prctl(PR_SET_NAME, "control socket", 0, 0, 0);
+	for (;;) {
+		gn_wait_for(listener, POLLIN, GN_NEVER);
+		GN_CLEANUP(gn_close_p) int fd = accept_trusted(listener, test_guard, false);
+
+		if (fd >= 0)
+			gn_send_with_fd(server, "", 1, fd);
+	}
+}
+
+/*
+ * Start the acceptor for the listening socket *@listener, and replace that socket by one from which
+ * gn_receive_with_fd() reads one byte with each connection. Return: the acceptor's PID, or -Exxx.
+ */
+static pid_t acceptor_start(int *listener, pid_t test_guard, struct gn_err *err)
+{
+	int end = -1;
+	const struct gn_spawn_options o = { .name = "the control socket's process",
+					    .death_signal = SIGKILL,
+					    .block_signals = true,
+					    .keep = GN_FDS(*listener),
+					    .ret_socket = &end };
+	const pid_t pid = gn_spawn(&o, err);
+
+	if (pid == 0)
+		pass_connections(*listener, test_guard, end);
+	close(*listener);
+	*listener = end;
+	return pid;
+}
 
 enum {
 	/* The extra slots remain when all guest sessions are in use: for gossipnet ls, and for one more
@@ -35,6 +108,8 @@ struct client {
 	uint32_t machine;		    /* of that agent */
 	uint32_t name;			    /* session number that the client uses */
 	size_t input_credit;		    /* bytes of input that the client may send */
+	struct gn_exec_server *exec; /* runs the command of a client that cannot enter the nodes; or NULL */
+	struct gn_descriptor exec_ready;
 };
 
 struct gn_control_server {
@@ -46,6 +121,7 @@ struct gn_control_server {
 	pid_t acceptor; /* only in a rootless run */
 	struct gn_event_loop loop;
 	struct gn_descriptor listener_ready; /* watches @listener */
+	struct gn_descriptor in_node;	     /* the listener in the node of the test command */
 	struct gn_control_network network;
 	bool has_network;
 	gn_control_act *act;
@@ -88,6 +164,8 @@ static void drop(struct gn_control_server *s, struct client *c)
 	if (c->session)
 		relay(s, c,
 		      &(struct gn_channel_message){ GN_MESSAGE_EXEC_CLOSE, (const uint8_t[4]){ 0 }, 4 });
+	gn_descriptor_watch(&s->loop, &c->exec_ready, 0);
+	gn_exec_server_free(c->exec);
 	gn_descriptor_watch(&s->loop, &c->channel_ready, 0);
 	c->channel = gn_channel_free(c->channel);
 	*c = (struct client){ 0 };
@@ -261,12 +339,48 @@ static void refuse_now(struct gn_control_server *s, struct client *c, uint32_t n
 	GN_CLEANUP(gn_free_p)
 	char *message = gn_format("network %s is in the phase \"%s\"; %s", s->o.name, s->phase, what);
 
-	gn_channel_send_failure(c->channel, name, -EAGAIN, message ? message : "out of memory");
+	gn_channel_send_failure(c->channel, name, -EAGAIN, message);
 }
 
 static bool guest_has_nodes(const struct gn_control_server *s)
 {
 	return s->guest && gn_has_word("starting running", s->phase);
+}
+
+static void on_exec(struct gn_descriptor *d)
+{
+	struct client *c = d->context;
+
+	gn_exec_server_handle(c->exec);
+	rewatch(c->server, c);
+}
+
+/* Under sudo, the test command cannot enter root's namespaces, so its commands are started here. The guest
+ * kernel and the agents would run them as root. */
+static int exec_for_sudo_user(struct gn_control_server *s, struct client *c,
+			      const struct gn_channel_message *m, uint32_t name)
+{
+	const struct gn_control_network *n = &s->network;
+	const struct gn_exec_server_options o = { .channel = c->channel,
+						  .netns = n->netns,
+						  .program = n->program,
+						  .context = n->context,
+						  .topology = n->topology,
+						  .hosts = n->hosts,
+						  .as_sudo_user = true };
+	struct gn_err err = {
+		"under sudo, a test command can use exec only while the nodes run in this machine's kernel; run gossipnet without sudo"
+	};
+	const int r = !s->has_network || s->o.agents ? -EPERM : gn_exec_server_new(&o, &c->exec, &err);
+
+	if (r < 0) {
+		gn_channel_send_failure(c->channel, name, r, err.text);
+		return 0;
+	}
+	c->exec_ready =
+		(struct gn_descriptor){ .fd = gn_exec_server_fd(c->exec), .on_ready = on_exec, .context = c };
+	gn_exec_server_message(c->exec, m);
+	return gn_descriptor_watch(&s->loop, &c->exec_ready, EPOLLIN);
 }
 
 static int handle_start(struct gn_control_server *s, struct client *c, const struct gn_channel_message *m)
@@ -277,6 +391,8 @@ static int handle_start(struct gn_control_server *s, struct client *c, const str
 
 	if (u.bad || c->session)
 		return -EBADMSG;
+	if (gn_sudo_uid() && peer_of(gn_channel_fd(c->channel)).uid)
+		return exec_for_sudo_user(s, c, m, name);
 	if (guest_has_nodes(s))
 		return open_session(s, c, m, name);
 	if (s->has_network && s->o.agents)
@@ -351,6 +467,8 @@ static int handle_message(struct gn_control_server *s, struct client *c, const s
 		send_info(s, c);
 		return 0;
 	}
+	if (c->exec)
+		return gn_exec_server_message(c->exec, m) ? 0 : -EBADMSG;
 	if (m->type == GN_MESSAGE_EXEC_START)
 		return handle_start(s, c, m);
 	if (m->type == GN_MESSAGE_ACT)
@@ -394,7 +512,7 @@ static int next_connection(struct gn_control_server *s)
 	int fd = -1;
 
 	if (!s->acceptor)
-		return gn_accept_trusted(s->listener);
+		return accept_trusted(s->listener, s->o.test_guard, false);
 	if (!gn_receive_with_fd(s->listener, &(char){ 0 }, 1, &fd)) {
 		gn_descriptor_watch(&s->loop, &s->listener_ready, 0);
 		gn_log(GN_LOG_WARNING, "the control socket's process died; the run continues, but commands "
@@ -406,7 +524,8 @@ static int next_connection(struct gn_control_server *s)
 static void on_connection(struct gn_descriptor *d)
 {
 	struct gn_control_server *s = d->context;
-	GN_CLEANUP(gn_close_p) int fd = next_connection(s);
+	GN_CLEANUP(gn_close_p)
+	int fd = d == &s->in_node ? accept_trusted(d->fd, s->o.test_guard, true) : next_connection(s);
 	struct client *c = NULL;
 
 	if (fd < 0)
@@ -430,20 +549,23 @@ void gn_control_handle(struct gn_control_server *s)
 
 /* ---- creation and destruction ---- */
 
+/* An abstract name starts with a NUL byte and is not NUL-terminated. */
+static int bind_abstract(int fd, const char *name)
+{
+	struct sockaddr_un a = { .sun_family = AF_UNIX };
+
+	memcpy(a.sun_path + 1, name, strlen(name));
+	return bind(fd, (struct sockaddr *)&a,
+		    (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + strlen(name)));
+}
+
 /* Bind to a random name, which is returned in @name. The random part avoids collisions with other users
  * and with other PID namespaces in this network namespace. */
 static int bind_random(int fd, char name[32])
 {
 	for (int tries = 0; tries < 10; tries++) {
-		struct sockaddr_un a = { .sun_family = AF_UNIX };
-
-		/* An abstract name starts with a NUL byte and is not NUL-terminated. */
-		const int n = snprintf(name, 32, "gossipnet-%d-%08x", (int)getpid(), arc4random());
-
-		memcpy(a.sun_path + 1, name, (size_t)n);
-		socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)n);
-
-		if (bind(fd, (struct sockaddr *)&a, len) == 0)
+		snprintf(name, 32, "gossipnet-%d-%08x", (int)getpid(), arc4random());
+		if (bind_abstract(fd, name) == 0)
 			return 0;
 		if (errno != EADDRINUSE)
 			return -1;
@@ -460,28 +582,45 @@ static int start_listening(struct gn_control_server *s)
 	s->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->listener < 0 || bind_random(s->listener, s->name) < 0 || listen(s->listener, CLIENTS) < 0)
 		return -errno;
-	if (s->o.environment.is_rootless && (s->acceptor = gn_acceptor_start(&s->listener, NULL)) < 0)
+	if (s->o.environment.is_rootless &&
+	    (s->acceptor = acceptor_start(&s->listener, s->o.test_guard, NULL)) < 0)
 		return s->acceptor;
 	s->listener_ready =
 		(struct gn_descriptor){ .fd = s->listener, .on_ready = on_connection, .context = s };
 	return gn_descriptor_watch(&s->loop, &s->listener_ready, EPOLLIN);
 }
 
+int gn_control_listen_in(struct gn_control_server *s, int netns, struct gn_err *err)
+{
+	GN_NETNS_GUARD home = { -1 };
+	const int r = gn_netns_guard_open(&home, err);
+
+	if (r < 0)
+		return r;
+	const int fd = setns(netns, CLONE_NEWNET)
+			       ? -1
+			       : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	s->in_node = (struct gn_descriptor){ .fd = fd, .on_ready = on_connection, .context = s };
+	if (fd < 0 || bind_abstract(fd, s->name) || listen(fd, CLIENTS) ||
+	    gn_descriptor_watch(&s->loop, &s->in_node, EPOLLIN))
+		return gn_fail(err, -errno, "cannot create a control socket for the test command: %m");
+	return 0;
+}
+
 int gn_control_open(const struct gn_control_options *o, struct gn_control_server **ret, struct gn_err *err)
 {
-	struct gn_control_server *s = calloc(1, sizeof(*s));
+	struct gn_control_server *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->o = *o;
 	s->o.name = gn_strdup(o->name);
 	s->o.dir = gn_strdup(o->dir);
 	s->o.ports = gn_strdup(o->ports ? o->ports : "");
 	s->start = gn_now();
-	s->listener = -1;
+	s->listener = s->in_node.fd = -1;
 	s->loop = (struct gn_event_loop)GN_EVENT_LOOP_NONE;
 	gn_control_set_phase(s, o->environment.is_guest ? "booting" : "wiring");
-	int r = s->o.name && s->o.dir && s->o.ports ? start_listening(s) : -ENOMEM;
+	int r = start_listening(s);
 
 	if (r < 0) {
 		gn_control_free(s);
@@ -500,6 +639,7 @@ struct gn_control_server *gn_control_free(struct gn_control_server *s)
 			drop(s, &s->clients[i]);
 	gn_kill_and_reap(s->acceptor);
 	gn_close_p(&s->listener);
+	gn_close_p(&s->in_node.fd);
 	gn_event_loop_close(&s->loop);
 	free((void *)(uintptr_t)s->o.name);
 	free((void *)(uintptr_t)s->o.dir);
@@ -527,8 +667,6 @@ void gn_control_add_port(struct gn_control_server *s, const char *line)
 {
 	char *longer = gn_format("%s%s\n", s->o.ports, line);
 
-	if (!longer)
-		return;
 	free((void *)(uintptr_t)s->o.ports);
 	s->o.ports = longer;
 }
@@ -538,6 +676,9 @@ void gn_control_set_network(struct gn_control_server *s, const struct gn_control
 	s->has_network = network != NULL;
 	if (network)
 		s->network = *network;
+	for (struct client *c = s->clients; !network && c < s->clients + CLIENTS; c++)
+		if (c->exec)
+			drop(s, c);
 	if (s->o.agents)
 		listen_to_agents(s, network ? on_agent : NULL);
 	if (s->o.agents && !network)

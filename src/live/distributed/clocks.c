@@ -16,25 +16,20 @@ static void follow(struct gn_agent_clocks *c, uint32_t machine, gn_time now)
 		return;
 	e.at = now;
 	e.offset = (int64_t)(there - now);
-	if (!gn_grow(&k->history, k->n, &k->cap, sizeof(e)))
-		k->history[k->n++] = e;
+	*GN_APPEND(k->history, k->n, k->cap) = e;
 }
 
-int gn_agent_clocks_init(struct gn_agent_clocks *c, struct gn_dispatcher *agents)
+void gn_agent_clocks_init(struct gn_agent_clocks *c, struct gn_dispatcher *agents)
 {
 	*c = (struct gn_agent_clocks){ .agents = agents,
-				       .of = calloc(gn_dispatcher_count(agents), sizeof(*c->of)) };
-	for (uint32_t i = 0; c->of && i < gn_dispatcher_count(agents); i++) {
+				       .of = gn_alloc(gn_dispatcher_count(agents), sizeof(*c->of)) };
+	for (uint32_t i = 0; i < gn_dispatcher_count(agents); i++)
 		follow(c, i, gn_now());
-		if (!c->of[i].n)
-			return -ENOMEM;
-	}
-	return c->of ? 0 : -ENOMEM;
 }
 
 void gn_agent_clocks_done(struct gn_agent_clocks *c)
 {
-	for (uint32_t i = 0; c->of && i < gn_dispatcher_count(c->agents); i++)
+	for (uint32_t i = 0; i < gn_dispatcher_count(c->agents); i++)
 		free(c->of[i].history);
 	free(gn_steal_ptr(&c->of));
 }
@@ -51,50 +46,37 @@ void gn_agent_clocks_begin(struct gn_agent_clocks *c, gn_time start)
 	}
 }
 
-static int write_row(const struct gn_agent_clocks *c, uint32_t machine, gn_time now, struct gn_store *store,
-		     struct gn_err *err)
+static void write_row(const struct gn_agent_clocks *c, uint32_t machine, gn_time now, struct gn_store *store)
 {
 	const struct gn_clock_estimate e = gn_dispatcher_clock(c->agents, machine);
 
-	return gn_store_row(store, GN_TABLE_CLOCK,
-			    GN_ROW(gn_id(machine), gn_integer((int64_t)(now - c->start)),
-				   gn_integer((int64_t)(gn_clock_to_agent(&e, now) - now)),
-				   gn_integer(e.drift_ppb), gn_integer((int64_t)e.error)),
-			    err);
+	gn_store_row(store, GN_TABLE_CLOCK,
+		     GN_ROW(gn_id(machine), gn_integer((int64_t)(now - c->start)),
+			    gn_integer((int64_t)(gn_clock_to_agent(&e, now) - now)), gn_integer(e.drift_ppb),
+			    gn_integer((int64_t)e.error)));
 }
 
-int gn_agent_clocks_poll(struct gn_agent_clocks *c, bool is_forced, struct gn_store *store,
-			 struct gn_err *err)
+void gn_agent_clocks_poll(struct gn_agent_clocks *c, bool is_forced, struct gn_store *store)
 {
 	const gn_time now = gn_now();
 	const bool writes = c->start && (is_forced || now >= c->recorded + ROW_INTERVAL);
-	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && i < gn_dispatcher_count(c->agents); i++) {
+	for (uint32_t i = 0; i < gn_dispatcher_count(c->agents); i++) {
 		if (!gn_dispatcher_is_open(c->agents, i))
 			continue;
 		follow(c, i, now);
-		r = writes ? write_row(c, i, now, store, err) : 0;
+		if (writes)
+			write_row(c, i, now, store);
 	}
 	if (writes)
 		c->recorded = now;
-	return r;
 }
 
 static const struct gn_clock_estimate *estimate_for(const struct gn_agent_clock *k, gn_time t)
 {
-	size_t low = 0, high = k->n;
+	const struct gn_clock_estimate *e = k->history;
 
-	while (high - low > 1) {
-		const size_t middle = low + (high - low) / 2;
-		const struct gn_clock_estimate *e = &k->history[middle];
-
-		if (e->at + (gn_dur)e->offset <= t)
-			low = middle;
-		else
-			high = middle;
-	}
-	return &k->history[low];
+	return &e[GN_BISECT(i, 1, k->n, e[i].at + (gn_dur)e[i].offset <= t) - 1];
 }
 
 gn_time gn_agent_clocks_convert(const struct gn_agent_clocks *c, uint32_t machine, gn_time t)

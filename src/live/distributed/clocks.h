@@ -21,16 +21,14 @@ struct gn_agent_clocks {
 	} * of;
 };
 
-/* Call gn_agent_clocks_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_agent_clocks_init(struct gn_agent_clocks *c, struct gn_dispatcher *agents);
+void gn_agent_clocks_init(struct gn_agent_clocks *c, struct gn_dispatcher *agents);
 void gn_agent_clocks_done(struct gn_agent_clocks *c);
 
 /* Set the start of the run, and compute it for each machine. */
 void gn_agent_clocks_begin(struct gn_agent_clocks *c, gn_time start);
 
 /* Follow the estimates, and write a row for each machine if the last ones are old or @is_forced is set. */
-int gn_agent_clocks_poll(struct gn_agent_clocks *c, bool is_forced, struct gn_store *store,
-			 struct gn_err *err);
+void gn_agent_clocks_poll(struct gn_agent_clocks *c, bool is_forced, struct gn_store *store);
 
 /* Convert the time @t of @machine. The result lies on the same side of the start as @t, and the error of the
  * conversion never moves it into the future. */

@@ -4,8 +4,6 @@
 #ifndef GN_LIVE_DISTRIBUTED_MESSAGES_H
 #define GN_LIVE_DISTRIBUTED_MESSAGES_H
 
-#include <string.h>
-
 #include "live/channel/dispatcher.h"
 
 /* GN_MESSAGE_READY: the agent's nodes wait for the start. */
@@ -40,14 +38,5 @@ struct gn_summary_message {
 
 /* The other payloads are simpler. GN_MESSAGE_START has the start time, and GN_MESSAGE_THROTTLED the index of
  * a process. GN_MESSAGE_FAILURE, which aborts the run, is like GN_MESSAGE_LOG. */
-
-/* Copy a payload of exactly @size bytes. Return: 0 or -EBADMSG. */
-static inline int gn_message_copy(const struct gn_channel_message *m, void *ret, size_t size)
-{
-	if (m->len != size)
-		return -EBADMSG;
-	memcpy(ret, m->data, size);
-	return 0;
-}
 
 #endif

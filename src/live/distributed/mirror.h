@@ -1,15 +1,52 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The coordinator's copy of the nodes that run on its agents; see reporter.h. The mirror updates an ordinary
- * struct gn_nodes, with all times converted, so that the code which reads the processes, counters and ring
- * buffers of a local run also serves a distributed one.
+ * The coordinator's copy of the nodes that run on its agents, and the reporter through which each agent keeps
+ * that copy current. The mirror updates an ordinary struct gn_nodes, with all times converted, so that the
+ * code which reads the processes, counters and ring buffers of a local run also serves a distributed one.
  */
 #ifndef GN_LIVE_DISTRIBUTED_MIRROR_H
 #define GN_LIVE_DISTRIBUTED_MIRROR_H
 
-#include "live/collector.h"
+#include "live/channel/dispatcher.h"
+#include "live/collector/collector.h"
 #include "live/distributed/clocks.h"
 #include "live/process/processes.h"
+
+/* Sends to the coordinator what the nodes of an agent do: their log records, their output, and the state and
+ * the counters of their processes. The coordinator keeps a copy of each. */
+
+/* The state of a process. GN_MESSAGE_PROCESSES holds a series of these. Each is followed by the words of its
+ * struct gn_counters that are not zero. */
+struct gn_process_report {
+	uint32_t runner; /* index into gossip.members */
+	uint32_t generation, done;
+	bool is_running, ending, absent, paused;
+	uint64_t progress;
+	gn_time resumed;
+	uint8_t has_word[(sizeof(struct gn_counters) / sizeof(uint64_t) + 63) / 64 * 8]; /* a bitmap */
+};
+
+/* GN_MESSAGE_RECORDS holds a series of u32 runner, u32 count, and that many struct gn_record. */
+
+struct gn_reporter;
+
+/* The arguments are borrowed. @dir has the nodes' directories. */
+struct gn_reporter *gn_reporter_new(const struct gn_nodes *nodes, const char *dir,
+				    struct gn_dispatcher *coordinator);
+void gn_reporter_free(struct gn_reporter *r);
+
+/* Begin to send records, which stay in the ring buffers until the coordinator has its collector. */
+void gn_reporter_begin(struct gn_reporter *r);
+
+/* Send all records that the nodes have logged so far, and all changes of their processes. @r may be NULL. */
+void gn_reporter_flush(struct gn_reporter *r);
+
+/* Like gn_reporter_flush(), and also send the counters of all processes. */
+void gn_reporter_flush_counters(struct gn_reporter *r);
+
+/* Like gn_reporter_flush(), unless the connection has a backlog. Return: whether a ring buffer was filling
+ * up, so that the caller should return soon. */
+bool gn_reporter_poll(struct gn_reporter *r);
 
 struct gn_mirror {
 	struct gn_nodes *nodes; /* all borrowed */
@@ -22,8 +59,7 @@ int gn_mirror_processes(const struct gn_mirror *m, uint32_t machine,
 			const struct gn_channel_message *message);
 
 /* Append the records of a GN_MESSAGE_RECORDS to the ring buffers, and drain those that are full. */
-int gn_mirror_records(const struct gn_mirror *m, uint32_t machine, const struct gn_channel_message *message,
-		      struct gn_err *err);
+int gn_mirror_records(const struct gn_mirror *m, uint32_t machine, const struct gn_channel_message *message);
 
 /* Have all agents report their counters, and wait for them. */
 void gn_mirror_refresh_counters(struct gn_dispatcher *agents);

@@ -4,13 +4,13 @@
 #include "live/distributed/node_files.h"
 
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "util/loop.h"
 #include "util/printable.h"
+#include "util/walk.h"
 
 enum { PIECE = GN_MESSAGE_MAX - 2 * PATH_MAX }; /* bytes */
 
@@ -62,7 +62,7 @@ void gn_node_files_send_output(struct gn_dispatcher *coordinator, const char *di
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/nodes/%s/output", dir, node);
 	GN_CLEANUP(gn_close_p)
-	int fd = path ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	struct file f = { .fd = fd };
 
 	if (fd < 0 || fstat(fd, &f.st) || !S_ISREG(f.st.st_mode))
@@ -77,24 +77,26 @@ static bool has_backlog(void *dispatcher, uint32_t i)
 	return gn_dispatcher_has_backlog(dispatcher, i);
 }
 
-static int send_entry(struct gn_dispatcher *d, const FTSENT *entry, size_t skipped)
+static int send_entry(struct gn_dispatcher *d, const struct gn_walk *w, const char *path)
 {
-	struct file f = { .path = entry->fts_path + skipped };
+	struct file f = { .path = path };
 
-	if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR || entry->fts_info == FTS_NS)
-		return entry->fts_errno == ENOENT ? 0 : -entry->fts_errno;
-	if (entry->fts_info == FTS_SL || entry->fts_info == FTS_SLNONE) {
+	if (strlen(path) >= PATH_MAX)
+		return -ENAMETOOLONG;
+	if (w->error || w->is_leaving)
+		return w->error == -ENOENT ? 0 : w->error;
+	if (S_ISLNK(w->st.st_mode)) {
 		char target[PATH_MAX];
-		const ssize_t n = readlink(entry->fts_path, target, sizeof(target));
+		const ssize_t n = readlinkat(w->fd, "", target, sizeof(target));
 
 		if (n < 0)
 			return -errno;
 		f.st.st_mode = S_IFLNK;
 		send_piece(d, &f, 0, target, (size_t)n);
 	}
-	if (entry->fts_info != FTS_F && entry->fts_info != FTS_D)
+	if (!S_ISREG(w->st.st_mode) && !S_ISDIR(w->st.st_mode))
 		return 0;
-	GN_CLEANUP(gn_close_p) int fd = f.fd = open(entry->fts_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = f.fd = gn_walk_open(w);
 
 	if (fd < 0 || fstat(fd, &f.st))
 		return -errno;
@@ -107,24 +109,23 @@ static int send_entry(struct gn_dispatcher *d, const FTSENT *entry, size_t skipp
 
 int gn_node_files_send_all(struct gn_dispatcher *coordinator, const char *dir, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/%s", dir, trees[0]);
-	GN_CLEANUP(gn_free_p) char *volumes = gn_format("%s/%s", dir, trees[1]);
-	FTS *walk = nodes && volumes
-			    ? fts_open((char *[]){ nodes, volumes, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL)
-			    : NULL;
-	const size_t skipped = strlen(dir) + 1;
 	int first = 0;
 
-	if (!walk)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (const FTSENT *entry; gn_dispatcher_is_open(coordinator, 0) && (entry = fts_read(walk));) {
-		const int r = send_entry(coordinator, entry, skipped);
+	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
+		GN_CLEANUP(gn_free_p) char *top = gn_format("%s/%s", dir, trees[i]);
 
-		if (r < 0 && !first)
-			first = gn_fail(err, r, "%.200s is missing from the result: %s",
-					entry->fts_path + skipped, strerror(-r));
+		GN_WALK (w, AT_FDCWD, top, false) {
+			if (!gn_dispatcher_is_open(coordinator, 0))
+				break;
+			GN_CLEANUP(gn_free_p) char *path = gn_format("%s%s", trees[i], w.path);
+			const int r = send_entry(coordinator, &w, path);
+
+			w.skip = r == -ENAMETOOLONG;
+			if (r < 0 && !first)
+				first = gn_fail(err, r, "%.200s is missing from the result: %s", path,
+						strerror(-r));
+		}
 	}
-	fts_close(walk);
 	if (first)
 		gn_make_printable(err->text);
 	return first;
@@ -200,8 +201,8 @@ int gn_node_files_receive(const char *dir, const struct gn_channel_message *m, s
 	if (u.bad || !is_in_tree(path))
 		return -EBADMSG;
 	GN_CLEANUP(gn_free_p) char *names = gn_strdup(path);
-	GN_CLEANUP(gn_free_p) char *target = strndup((const char *)u.at, S_ISLNK(mode) ? u.left : 0);
-	GN_CLEANUP(gn_close_p) int fd = names && target ? create(dir, names, mode, target) : -ENOMEM;
+	GN_CLEANUP(gn_free_p) char *target = gn_strndup((const char *)u.at, S_ISLNK(mode) ? u.left : 0);
+	GN_CLEANUP(gn_close_p) int fd = create(dir, names, mode, target);
 	int r = GN_MIN(fd, 0);
 
 	errno = ENOSPC; /* explains a short write */

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "live/distributed/messages.h"
 #include "report/numbers.h"
 
 static uint32_t machines(const struct gn_machine_paths *p)
@@ -60,15 +59,13 @@ static uint32_t worst_by(const struct gn_machine_paths *p,
 	return worst;
 }
 
-int gn_machine_paths_init(struct gn_machine_paths *p, const struct gn_topology *t, struct gn_err *err)
+void gn_machine_paths_init(struct gn_machine_paths *p, const struct gn_topology *t)
 {
 	*p = (struct gn_machine_paths){ .t = t };
-	p->crossings = calloc(pairs(p), sizeof(*p->crossings));
-	p->measured = calloc(pairs(p), sizeof(*p->measured));
-	p->counters = calloc(pairs(p), sizeof(*p->counters));
-	if (!p->crossings || !p->measured || !p->counters)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_placement_crossings(t, p->crossings, err);
+	p->crossings = gn_alloc(pairs(p), sizeof(*p->crossings));
+	p->measured = gn_alloc(pairs(p), sizeof(*p->measured));
+	p->counters = gn_alloc(pairs(p), sizeof(*p->counters));
+	gn_placement_crossings(t, p->crossings);
 }
 
 void gn_machine_paths_done(struct gn_machine_paths *p)
@@ -155,28 +152,23 @@ static struct gn_value known(bool is_known, uint64_t value)
 	return is_known ? gn_integer((int64_t)value) : GN_NULL;
 }
 
-static int write_pair(const struct gn_machine_paths *p, uint32_t pair, struct gn_store *store,
-		      struct gn_err *err)
+static void write_pair(const struct gn_machine_paths *p, uint32_t pair, struct gn_store *store)
 {
 	const struct gn_tunnel_path *path = &p->measured[pair];
 	const bool counted = is_counted(p), works = path->transit != GN_NEVER;
 
-	return gn_store_row(
-		store, GN_TABLE_TUNNEL,
-		GN_ROW(gn_id(pair / machines(p)), gn_id(pair % machines(p)), known(works, path->transit),
-		       known(p->crossings[pair].links, p->crossings[pair].allowed),
-		       known(works, path->datagram_bytes), known(counted, p->counters[pair].sent),
-		       known(counted, lost_frames(p, pair)), known(counted, at_receiver(p, pair)->late),
-		       known(counted, at_receiver(p, pair)->lateness_max)),
-		err);
+	gn_store_row(store, GN_TABLE_TUNNEL,
+		     GN_ROW(gn_id(pair / machines(p)), gn_id(pair % machines(p)), known(works, path->transit),
+			    known(p->crossings[pair].links, p->crossings[pair].allowed),
+			    known(works, path->datagram_bytes), known(counted, p->counters[pair].sent),
+			    known(counted, lost_frames(p, pair)), known(counted, at_receiver(p, pair)->late),
+			    known(counted, at_receiver(p, pair)->lateness_max)));
 }
 
-static int write_rejected(const struct gn_machine_paths *p, uint32_t machine, struct gn_store *store,
-			  struct gn_err *err)
+static void write_rejected(const struct gn_machine_paths *p, uint32_t machine, struct gn_store *store)
 {
 	static const char *const keys[] = { "datagrams_forged", "datagrams_replayed", "datagrams_truncated" };
 	uint64_t sums[GN_ARRAY_LEN(keys)] = { 0 };
-	int r = 0;
 
 	for (uint32_t other = 0; other < machines(p); other++) {
 		const struct gn_tunnel_counters *c = &p->counters[machine * machines(p) + other];
@@ -185,19 +177,16 @@ static int write_rejected(const struct gn_machine_paths *p, uint32_t machine, st
 		sums[1] += c->replayed;
 		sums[2] += c->truncated;
 	}
-	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(keys); i++)
-		r = gn_store_row(store, GN_TABLE_MACHINE_STAT,
-				 GN_ROW(gn_id(machine), gn_text(keys[i]), gn_integer((int64_t)sums[i])), err);
-	return r;
+	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
+		gn_store_row(store, GN_TABLE_MACHINE_STAT,
+			     GN_ROW(gn_id(machine), gn_text(keys[i]), gn_integer((int64_t)sums[i])));
 }
 
-int gn_machine_paths_write(const struct gn_machine_paths *p, struct gn_store *store, struct gn_err *err)
+void gn_machine_paths_write(const struct gn_machine_paths *p, struct gn_store *store)
 {
-	int r = 0;
-
-	for (uint32_t pair = 0; r == 0 && pair < pairs(p); pair++)
-		r = pair / machines(p) == pair % machines(p) ? 0 : write_pair(p, pair, store, err);
-	for (uint32_t machine = 0; r == 0 && is_counted(p) && machine < machines(p); machine++)
-		r = write_rejected(p, machine, store, err);
-	return r;
+	for (uint32_t pair = 0; pair < pairs(p); pair++)
+		if (pair / machines(p) != pair % machines(p))
+			write_pair(p, pair, store);
+	for (uint32_t machine = 0; is_counted(p) && machine < machines(p); machine++)
+		write_rejected(p, machine, store);
 }

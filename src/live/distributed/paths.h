@@ -19,8 +19,7 @@ struct gn_machine_paths {
 	struct gn_err slowest, lossiest; /* the details of the measures */
 };
 
-/* Call gn_machine_paths_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_machine_paths_init(struct gn_machine_paths *p, const struct gn_topology *t, struct gn_err *err);
+void gn_machine_paths_init(struct gn_machine_paths *p, const struct gn_topology *t);
 void gn_machine_paths_done(struct gn_machine_paths *p);
 
 /* Take an array of struct gn_tunnel_path or struct gn_tunnel_counters from the message @m of @machine. */
@@ -38,6 +37,6 @@ int gn_machine_paths_check(struct gn_machine_paths *p, void (*warn)(void *contex
 void gn_machine_paths_measure(struct gn_machine_paths *p, struct gn_measures *measures);
 
 /* Write the table `tunnel`, and the numbers of rejected datagrams in `machine_stat`. */
-int gn_machine_paths_write(const struct gn_machine_paths *p, struct gn_store *store, struct gn_err *err);
+void gn_machine_paths_write(const struct gn_machine_paths *p, struct gn_store *store);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "live/distributed/merged_taps.h"
+#include "live/distributed/taps.h"
 
 /* An answer is a series of these entries, in as many messages as it takes. */
 struct counters_entry {
@@ -34,10 +34,10 @@ static void add_entry(struct gn_dispatcher *coordinator, struct gn_pack *p, stru
 int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinator, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
-	struct gn_qdisc_counters *queues = calloc(gn_shapes_queues(s->t), sizeof(*queues));
+	struct gn_qdisc_counters *queues = gn_alloc(gn_shapes_queues(s->t), sizeof(*queues));
 	struct counters_entry last = { .kind = CUTS };
 	struct gn_pack p;
-	int r = queues ? s->ops->counters(s, queues, err) : gn_fail(err, -ENOMEM, "out of memory");
+	int r = s->ops->counters(s, queues, err);
 
 	if (r == 0)
 		r = s->ops->cut_drops(s, &last.cuts.partition, &last.cuts.down, err);
@@ -169,29 +169,22 @@ static void free_shaper(struct gn_shaper *base)
 	free(s);
 }
 
-int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents, struct gn_shaper **ret,
-			 struct gn_err *err)
+struct gn_shaper *gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents)
 {
 	static const struct gn_shaper_ops ops = { .begin = begin,
 						  .capture = capture,
 						  .counters = counters,
 						  .cut_drops = cut_drops,
 						  .free = free_shaper };
-	struct remote_shaper *s = calloc(1, sizeof(*s) + gn_dispatcher_count(agents));
+	struct remote_shaper *s = gn_alloc(1, sizeof(*s) + gn_dispatcher_count(agents));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->base = (struct gn_shaper){ .ops = &ops, .t = t };
 	s->agents = agents;
 	s->taps = (struct gn_merged_taps){ .t = t, .agents = agents };
-	s->queues = calloc(gn_shapes_queues(t), sizeof(*s->queues));
+	s->queues = gn_alloc(gn_shapes_queues(t), sizeof(*s->queues));
 	if (t->hidden_switch)
-		s->base.paths = calloc(gn_pair_count(t), sizeof(*s->base.paths));
-	if (!s->queues || (t->hidden_switch && !s->base.paths) || gn_shapes_init(&s->base.shapes, t, err)) {
-		free_shaper(&s->base);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+		s->base.paths = gn_alloc(gn_pair_count(t), sizeof(*s->base.paths));
+	gn_shapes_init(&s->base.shapes, t);
 	gn_dispatcher_on(agents, GN_MESSAGE_LINK_COUNTERS, on_answer, s);
-	*ret = &s->base;
-	return 0;
+	return &s->base;
 }

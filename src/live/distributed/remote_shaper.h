@@ -7,9 +7,8 @@
 #include "live/channel/dispatcher.h"
 #include "live/shaper/shaper.h"
 
-/* The arguments are borrowed. Return: 0 or -ENOMEM. */
-int gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents, struct gn_shaper **ret,
-			 struct gn_err *err);
+/* The arguments are borrowed. */
+struct gn_shaper *gn_remote_shaper_new(const struct gn_topology *t, struct gn_dispatcher *agents);
 
 /* In an agent, answer a GN_MESSAGE_LINK_COUNTERS with the counters of the local shaper @s. */
 int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinator, struct gn_err *err);

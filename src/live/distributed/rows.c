@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* A message holds a series of rows: u32 table, u32 columns, and for each a u32 type and a u64 or a string. */
+/* Encodes and decodes the rows and the fidelity measures that agents send to the coordinator. */
 #include "live/distributed/rows.h"
 
 #include <string.h>
 
-enum { COLUMNS_MAX = 16 };
+#include "store/schema.h"
+
+/* A message holds a series of rows: u32 table, u32 columns, and for each a u32 type and a u64 or a string.
+ * A row may have one text that is too long for a message. Its beginning then precedes the row in pieces, each
+ * the u32 PIECE and a string, and its type is CONTINUED. */
+
+enum { COLUMNS_MAX = 16, PIECE = GN_N_TABLES, CONTINUED = GN_VALUE_TEXT + 1 };
+enum { PIECE_SIZE = GN_MESSAGE_MAX / 4, TEXT_MAX = 8 << 20 };
 
 /* ---- the agent ---- */
 
@@ -17,18 +24,41 @@ static void commit(struct gn_store_sink *sink)
 	gn_pack_init(&s->pack);
 }
 
+/* Return how many bytes of @v are sent in pieces. */
+static size_t in_pieces(const struct gn_value *v)
+{
+	return v->type == GN_VALUE_TEXT ? strlen(v->text) / PIECE_SIZE * PIECE_SIZE : 0;
+}
+
+static void send_pieces(struct gn_row_sender *s, const char *text, size_t n)
+{
+	for (size_t at = 0; at < n; at += PIECE_SIZE) {
+		gn_pack_u32(&s->pack, PIECE);
+		gn_pack_u32(&s->pack, PIECE_SIZE);
+		gn_pack_bytes(&s->pack, text + at, PIECE_SIZE);
+		commit(&s->sink);
+	}
+}
+
 static void add(struct gn_store_sink *sink, enum gn_db_table table, struct gn_row row)
 {
 	struct gn_row_sender *s = (struct gn_row_sender *)sink;
 
 	if (s->pack.len > GN_MESSAGE_MAX / 2)
 		commit(sink);
+	const struct gn_value *longest = row.values;
+
+	for (const struct gn_value *v = row.values; v < row.values + row.n; v++)
+		longest = in_pieces(v) > in_pieces(longest) ? v : longest;
+	const size_t sent = in_pieces(longest);
+
+	send_pieces(s, longest->text, sent);
 	gn_pack_u32(&s->pack, table);
 	gn_pack_u32(&s->pack, (uint32_t)row.n);
 	for (const struct gn_value *v = row.values; v < row.values + row.n; v++) {
-		gn_pack_u32(&s->pack, v->type);
+		gn_pack_u32(&s->pack, sent && v == longest ? CONTINUED : v->type);
 		if (v->type == GN_VALUE_TEXT)
-			gn_pack_string(&s->pack, v->text);
+			gn_pack_string(&s->pack, v->text + (v == longest ? sent : 0));
 		else if (v->type != GN_VALUE_NULL)
 			gn_pack_u64(&s->pack, (uint64_t)v->integer); /* also the bits of a real number */
 	}
@@ -50,12 +80,6 @@ void gn_row_sender_init(struct gn_row_sender *s, struct gn_dispatcher *coordinat
 
 /* ---- the coordinator ---- */
 
-/* By table: a mask of the columns that hold a time since the start of the run. */
-static const uint8_t time_columns[GN_N_TABLES] = {
-	[GN_TABLE_ACTION] = 1 << 0,   [GN_TABLE_REQUEST] = 1 << 1, [GN_TABLE_LOST_WRITE] = 1 << 1 | 1 << 2,
-	[GN_TABLE_RESOURCE] = 1 << 1, [GN_TABLE_TRAFFIC] = 1 << 0,
-};
-
 struct received_row {
 	uint32_t table, n;
 	struct gn_value values[COLUMNS_MAX];
@@ -68,20 +92,39 @@ static void received_row_done(struct received_row *row)
 		free(row->texts[i]);
 }
 
-static bool unpack_row(struct gn_unpack *u, struct received_row *row)
+/* Append a string to @pieces, and a NUL that the length does not count. */
+static bool unpack_piece(struct gn_unpack *u, struct gn_buffer *pieces)
+{
+	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(u);
+
+	if (!text || !gn_buffer_add(pieces, text, strlen(text) + 1, TEXT_MAX))
+		return false;
+	pieces->n--;
+	return true;
+}
+
+static bool unpack_row(struct gn_unpack *u, struct gn_buffer *pieces, struct received_row *row)
 {
 	row->table = gn_unpack_u32(u);
+	if (row->table == PIECE)
+		return unpack_piece(u, pieces);
 	row->n = gn_unpack_u32(u);
-	if (row->table >= GN_N_TABLES || row->n > COLUMNS_MAX)
+	if (row->table >= GN_N_TABLES || row->n > COLUMNS_MAX || row->n != gn_schema_width(row->table))
 		return false;
 	for (uint32_t i = 0; i < row->n; i++) {
 		const uint32_t type = gn_unpack_u32(u);
 
-		if (type == GN_VALUE_TEXT)
+		if (type == CONTINUED) {
+			if (!unpack_piece(u, pieces))
+				return false;
+			row->values[i] = gn_text(row->texts[i] = pieces->text);
+			*pieces = (struct gn_buffer){ 0 };
+		} else if (type == GN_VALUE_TEXT) {
 			row->values[i] = gn_text(row->texts[i] = gn_unpack_string(u));
-		else if (type == GN_VALUE_INTEGER || type == GN_VALUE_REAL)
+		} else if (type == GN_VALUE_INTEGER || type == GN_VALUE_REAL) {
 			row->values[i] =
 				(struct gn_value){ .type = type, .integer = (int64_t)gn_unpack_u64(u) };
+		}
 	}
 	return !u->bad;
 }
@@ -107,27 +150,73 @@ static void convert_times(struct received_row *row, const struct gn_agent_clocks
 		struct gn_value *v = &row->values[i];
 		const gn_time there = clocks->of[machine].start + (gn_dur)v->integer;
 
-		if (time_columns[row->table] >> i & 1 && v->type == GN_VALUE_INTEGER)
+		if (gn_schema_column(row->table, i).kind == GN_COLUMN_TIME && v->type == GN_VALUE_INTEGER)
 			v->integer =
 				(int64_t)(gn_agent_clocks_convert(clocks, machine, there) - clocks->start);
 	}
 }
 
 int gn_rows_receive(struct gn_row_receiver *receiver, const struct gn_agent_clocks *clocks, uint32_t machine,
-		    const struct gn_channel_message *m, struct gn_store *store, struct gn_err *err)
+		    const struct gn_channel_message *m, struct gn_store *store)
 {
 	struct gn_unpack u = gn_message_payload(m);
-	int r = store ? 0 : -EBADMSG;
 
-	while (r == 0 && u.left) {
+	if (!store)
+		return -EBADMSG;
+	while (u.left) {
 		GN_CLEANUP(received_row_done) struct received_row row = { 0 };
 
-		if (!unpack_row(&u, &row))
+		if (!unpack_row(&u, &receiver->pieces[machine], &row))
 			return -EBADMSG;
+		if (row.table == PIECE)
+			continue;
 		convert_times(&row, clocks, machine);
 		if (row.table == GN_TABLE_META && row.texts[0] && row.values[1].type == GN_VALUE_INTEGER)
 			combine(receiver, row.texts[0], &row.values[1].integer);
-		r = gn_store_row(store, row.table, (struct gn_row){ row.values, row.n }, err);
+		gn_store_row(store, row.table, (struct gn_row){ row.values, row.n });
 	}
-	return r;
+	return 0;
+}
+
+void gn_measures_pack(const struct gn_measures *measures, struct gn_pack *p)
+{
+	for (uint32_t i = 0; i < GN_N_MEASURES; i++) {
+		const struct gn_measure *m = &measures->of[i];
+
+		if (isnan(m->value))
+			continue;
+		gn_pack_u32(p, i);
+		gn_pack_bytes(p, (double[]){ m->value, m->allowance }, 2 * sizeof(double));
+		gn_pack_string(p, m->detail);
+		gn_pack_string(p, m->remedy);
+	}
+}
+
+int gn_measures_merge(struct gn_measures *worst, struct gn_unpack *u, const struct gn_topology *t,
+		      uint32_t machine, struct gn_arena *texts, struct gn_store *store)
+{
+	if (!store)
+		return -EBADMSG;
+	while (u->left) {
+		const uint32_t i = gn_unpack_u32(u);
+		double values[2];
+
+		gn_unpack_bytes(u, values, sizeof(values));
+		GN_CLEANUP(gn_free_p) char *detail = gn_unpack_string(u);
+		GN_CLEANUP(gn_free_p) char *remedy = gn_unpack_string(u);
+
+		if (u->bad || i >= GN_N_MEASURES)
+			return -EBADMSG;
+		struct gn_measure *m = &worst->of[i];
+
+		if (gn_measure_keep_worst(m, values[0], values[1], NULL)) {
+			m->detail =
+				gn_arena_format(texts, "machine %s%s%s", t->placement->machines[machine].name,
+						*detail ? ": " : "", detail);
+			m->remedy = *remedy ? gn_arena_format(texts, "%s", remedy) : NULL;
+		}
+		gn_store_row(store, GN_TABLE_MACHINE_STAT,
+			     GN_ROW(gn_id(machine), gn_text(gn_measure_name(i)), gn_real(values[0])));
+	}
+	return 0;
 }

@@ -3,34 +3,36 @@
  */
 #include "live/faults/clock_disk.h"
 #include "live/faults/injector.h"
+#include "util/alloc.h"
 
 /* ---- recording ---- */
 
 /* Write the rows of an action. This is slow, so it happens after the action has reached all targets. */
-static int write_rows(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
-		      struct gn_err *err)
+static void write_rows(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows)
 {
 	const struct gn_topology *t = c->o.topology;
 	const struct gn_action *a = q->action;
-	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++) {
+	for (uint32_t i = 0; i < rows_of(a); i++) {
+		const bool has_note = *rows[i].note;
 		const char *parts[] = { a->detail, rows[i].outcome, rows[i].note,
-					a->choice ? "by selector" : "", q->manual ? "by hand" : "" };
-		GN_CLEANUP(gn_free_p) char *detail = gn_strdup("");
+					!a->choice     ? ""
+					: a->choice->n ? "by selector"
+						       : "by trigger",
+					q->manual ? "by hand" : "" };
+		struct gn_string text;
+		FILE *f = gn_string_begin(&text);
 
-		for (size_t k = 0; k < GN_ARRAY_LEN(parts) && detail; k++) {
-			char *more = gn_format("%s%s%s", detail, *detail && *parts[k] ? "; " : "", parts[k]);
+		for (size_t k = 0, n = 0; k < GN_ARRAY_LEN(parts); k++)
+			if (*parts[k])
+				fprintf(f, "%s%s%s", n++ ? "; " : "",
+					parts[k] == rows[i].note ? "no effect: " : "", parts[k]);
+		GN_CLEANUP(gn_free_p) char *detail = gn_string_finish(&text);
 
-			free(detail);
-			detail = more;
-		}
-		if (!detail)
-			return gn_fail(err, -ENOMEM, "out of memory");
-		r = gn_store_action(c->o.store, rows[i].t, gn_action_name(a->what),
-				    targets_nodes(a) ? t->nodes[a->targets[i]].name : a->target, detail, err);
+		gn_store_action(c->o.store, rows[i].t, gn_action_name(a->what),
+				targets_nodes(a) ? t->nodes[a->targets[i]].name : a->target, detail,
+				has_note ? GN_ACTION_HAD_NO_EFFECT : GN_ACTION_APPLIED);
 	}
-	return r;
 }
 
 /* Return the time @t of @a, but not before the last action on its kind of fault. One machine can end a short
@@ -44,22 +46,34 @@ static int64_t in_sequence(struct gn_live_faults *c, const struct gn_action *a, 
 }
 
 /* Record an action in the tables `fault` and `fault_node`. */
-static int log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows,
-		     struct gn_err *err)
+static void log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows)
 {
-	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc((a->n_targets + 1u) * sizeof(*nodes));
+	GN_CLEANUP(gn_free_p) uint32_t *nodes = gn_alloc(a->n_targets, sizeof(*nodes));
 	struct gn_executed_action e = { .action = a,
 					.t = in_sequence(c, a, rows[0].t),
 					.nodes = nodes,
 					.disrupts = a->what == GN_ACTION_RESTART };
 
-	if (!nodes)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
 		if (!*rows[i].note && !(e.disrupts && rows[i].was_stopped && !a->wipes))
 			nodes[e.n_nodes++] = a->targets[i];
 	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
-	return gn_fault_log_add(c->log, &e, err);
+	gn_fault_log_add(c->log, &e);
+}
+
+/* Tell the user who waits for the manual action @a where it had no effect. */
+static void add_to_reply(struct gn_live_faults *c, const struct gn_action *a,
+			 const struct action_result *rows)
+{
+	for (uint32_t i = 0; i < rows_of(a); i++) {
+		const char *reason = *rows[i].note ? rows[i].note : rows[i].futile;
+		const char *target = targets_nodes(a) ? c->o.topology->nodes[a->targets[i]].name : a->target;
+
+		c->reply_has_effect |= !reason;
+		if (reason && !*c->reply->no_effect)
+			snprintf(c->reply->no_effect, sizeof(c->reply->no_effect), "%.100s: %s",
+				 target && *target ? target : "the network", reason);
+	}
 }
 
 /* A coordinator cannot wait for its agents' counters here, and reads them only at the end of the run. */
@@ -70,54 +84,57 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 	const struct gn_timed_action e = { a, rows[0].t, q->manual != NULL };
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	uint64_t drops = 0, down;
+	const bool is_cleanup = q->manual && a->what == GN_ACTION_HEAL; /* as after each test of a suite */
 	bool wholly = true;
-	int r = gn_no_effect_executed(&c->futile, &e, err);
 
+	if (c->reply && q->manual && q->plan == c->n_manual)
+		add_to_reply(c, a, rows);
+	gn_no_effect_executed(&c->futile, &e);
 	for (uint32_t i = 0; i < rows_of(a); i++)
 		wholly &= *rows[i].note || rows[i].futile;
-	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++)
-		if (*rows[i].note || rows[i].futile)
-			r = gn_no_effect_add(&c->futile, &e, targets_nodes(a) ? a->targets[i] : GN_NONE,
-					     *rows[i].note ? rows[i].note : rows[i].futile, wholly, err);
-	if (r < 0 || c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION))
-		return r;
-	r = gn_network_cut_drops(c->o.network, &drops, &down, err);
-	return r < 0 ? r : gn_no_effect_count_drops(&c->futile, c->in_force, drops, err);
+	for (uint32_t i = 0; i < rows_of(a); i++)
+		if ((*rows[i].note || rows[i].futile) && !is_cleanup)
+			gn_no_effect_add(&c->futile, &e, targets_nodes(a) ? a->targets[i] : GN_NONE,
+					 *rows[i].note ? rows[i].note : rows[i].futile, wholly);
+	if (c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION))
+		return 0;
+	const int r = gn_network_cut_drops(c->o.network, &drops, &down, err);
+
+	if (r == 0)
+		gn_no_effect_count_drops(&c->futile, c->in_force, drops);
+	return r;
 }
 
 /* Record the true state, with which membership beliefs are compared. A restart counts from its planned
  * time. All changes that are planned for one instant count from the time of the first. Several
  * machines have no common first change, so there all changes count from their planned time. */
-static int record_true_state(struct gn_live_faults *c, const struct gn_action *a,
-			     const struct action_result *rows, struct gn_err *err)
+static void record_true_state(struct gn_live_faults *c, const struct gn_action *a,
+			      const struct action_result *rows)
 {
 	struct gn_belief_log *o = c->o.collector->beliefs;
-	int r = 0;
 
 	if (!o)
-		return 0;
-	for (uint32_t i = 0; r == 0 && i < rows_of(a); i++)
+		return;
+	for (uint32_t i = 0; i < rows_of(a); i++)
 		if (rows[i].replaces)
-			r = gn_belief_log_exited(o, a->at, gn_member_of(c->o.topology, a->targets[i]), err);
+			gn_belief_log_exited(o, a->at, gn_member_of(c->o.topology, a->targets[i]));
 	if (c->instant_planned != a->at) {
 		c->instant_planned = a->at;
-		c->instant_recorded = c->issuer || starts_processes(a) ? a->at : (gn_time)rows[0].t;
+		c->instant_recorded =
+			c->issuer || gn_verb_starts_processes(a->what) ? a->at : (gn_time)rows[0].t;
 	}
 	const gn_time t = c->instant_recorded;
 
-	for (uint32_t i = 0; r == 0 && targets_nodes(a) && i < a->n_targets; i++)
-		r = gn_presence_act(&o->presence, c->in_force, a, a->targets[i], rows[i].change, t, err);
-	return r ? r
-		 : gn_presence_repartition(&o->presence,
-					   targets_nodes(a) && !gn_switches_power(a) ? NULL : c->in_force, t,
-					   err);
+	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
+		gn_presence_act(&o->presence, c->in_force, a, a->targets[i], rows[i].change, t);
+	gn_presence_repartition(&o->presence, targets_nodes(a) && !gn_switches_power(a) ? NULL : c->in_force,
+				t);
 }
 
 void gn_faults_stop_counting(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
 			     const struct action_result *row)
 {
-	if ((a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE || a->what == GN_ACTION_POWER_OFF) &&
-	    !*row->note)
+	if (gn_verb_stops_processes(a->what) && !*row->note)
 		gn_collector_ended(c->o.collector, gn_member_of(c->o.topology, a->targets[i]), row->t, false);
 }
 
@@ -136,14 +153,14 @@ void gn_faults_record_lateness(struct gn_live_faults *c, const struct queued *q,
 		c->lateness = (struct gn_measure){ .value = late, .detail = gn_action_name(q->action->what) };
 }
 
-int gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
-			     const struct action_result *row, struct gn_err *err)
+void gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
+			      const struct action_result *row)
 {
 	const uint32_t member = gn_member_of(c->o.topology, node);
 
 	if (row->replaces)
 		gn_collector_ended(c->o.collector, member, row->t, false);
-	return gn_collector_restarted(c->o.collector, member, c->o.start + at, err);
+	gn_collector_restarted(c->o.collector, member, c->o.start + at);
 }
 
 static int record(struct gn_live_faults *c, const struct queued *q, const struct action_result *rows,
@@ -152,13 +169,13 @@ static int record(struct gn_live_faults *c, const struct queued *q, const struct
 	struct gn_action timed = *q->action;
 
 	timed.at = q->at;
-	int r = record_true_state(c, &timed, rows, err);
+	record_true_state(c, &timed, rows);
+	write_rows(c, q, rows);
+	const int r = log_no_effect(c, q, rows, err);
 
 	if (r == 0)
-		r = write_rows(c, q, rows, err);
-	if (r == 0)
-		r = log_no_effect(c, q, rows, err);
-	return r < 0 ? r : log_fault(c, q->action, rows, err);
+		log_fault(c, q->action, rows);
+	return r;
 }
 
 int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, struct action_result *rows,
@@ -192,26 +209,24 @@ int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint3
 {
 	*row = (struct action_result){ .t = elapsed(c), .note = "" };
 	int r = a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK
-			? gn_clock_disk_act(c->o.clock_disk, a, i, err)
+			? gn_clock_disk_act(c->o.clock_disk, a, i, row->t, c->o.store, err)
 			: 0;
 
 	if (r == 0)
 		r = targets_nodes(a) ? gn_faults_act_on_node(c, a, i, row, err)
 				     : gn_faults_act_on_network(c, a, row, err);
-	if (!is_stamped_before(a))
+	if (!gn_verbs[a->what].is_stamped_before)
 		row->t = elapsed(c);
 	return r;
 }
 
 int gn_faults_act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
+	GN_CLEANUP(gn_free_p) struct action_result *rows = gn_alloc(q->action->n_targets + 1u, sizeof(*rows));
 	struct gn_action timed = *q->action;
 	const uint32_t n = rows_of(&timed);
 	int r = 0;
 
-	if (!rows)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	timed.at = q->at;
 	for (uint32_t i = 0; r == 0 && i < n; i++)
 		r = gn_faults_execute(c, &timed, i, &rows[i], err);
@@ -223,6 +238,6 @@ int gn_faults_act(struct gn_live_faults *c, const struct queued *q, int64_t *ret
 		*ret_t = rows[0].t;
 	else
 		gn_faults_record_lateness(c, q, rows[n - 1].t);
-	r = gn_collector_forget(c->o.collector, rows[n - 1].t, err);
-	return r < 0 ? r : record(c, q, rows, err);
+	gn_collector_forget(c->o.collector, rows[n - 1].t);
+	return record(c, q, rows, err);
 }

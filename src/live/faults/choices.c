@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the nodes for the selectors of an entry that is due, and records the choice. */
-#include <string.h>
-
 #include "live/faults/orders.h"
-#include "live/states.h"
+#include "live/collector/states.h"
 #include "util/log.h"
 #include "util/printable.h"
 
@@ -24,14 +22,15 @@ static bool has_exited(const void *context, uint32_t node)
 	return (n->program || n->member != GN_NONE) && gn_nodes_lacks_process(c->o.nodes, node);
 }
 
-int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
+int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct queued *stand_in,
 		     gn_time planned, const struct gn_choice **ret, struct gn_err *err)
 {
-	const struct gn_node_view view = { trigger ? c->planned : c->in_force, has_state, has_exited, c };
-	const int r = gn_live_states_refresh(c->o.collector->states, err);
+	const struct gn_node_view view = { stand_in ? c->planned : c->in_force, has_state, has_exited, c,
+					   stand_in ? stand_in->triggering : GN_NONE };
 
-	return r < 0 ? r
-		     : gn_selection_choose(c->o.topology, s, trigger, planned, &view, &c->choices, ret, err);
+	gn_live_states_refresh(c->o.collector->states);
+	return gn_selection_choose(c->o.topology, s, stand_in ? stand_in->action : NULL, planned, &view,
+				   &c->choices, ret, err);
 }
 
 gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
@@ -42,14 +41,14 @@ gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_sel
 	return now < due + s->within && next < c->o.topology->duration ? next : GN_NEVER;
 }
 
-int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
-			  const char *manual, gn_time t, const char *why, struct gn_err *err)
+void gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
+			   const char *manual, gn_time t, int code, const char *why)
 {
 	struct gn_err message;
 
 	gn_fail(&message, 0, "%s%sthe entry at %.3f s was not executed: %s%s", manual ? "" : s->place,
 		manual ? "" : ": ", (double)t / GN_SEC, why,
-		manual || s->within || !strstr(why, " match")
+		manual || s->within || code != -ENOENT
 			? ""
 			: "; to wait for the state, add \"within\" to the selector");
 	gn_make_printable(message.text);
@@ -57,12 +56,10 @@ int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s
 		gn_log(GN_LOG_WARNING, "%s", message.text);
 	else
 		c->o.on_missed(c->o.context, message.text);
-	const int r = gn_store_row(c->o.store, GN_TABLE_NO_EFFECT,
-				   GN_ROW(gn_integer((int64_t)t), manual ? GN_NULL : gn_integer(s->entry),
-					  gn_text(what), gn_text(s->text), gn_text(why), gn_integer(1)),
-				   err);
-
-	return r < 0 ? r : gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why, err);
+	gn_store_row(c->o.store, GN_TABLE_NO_EFFECT,
+		     GN_ROW(gn_integer((int64_t)t), manual ? GN_NULL : gn_integer(s->entry), gn_text(what),
+			    gn_text(s->text), gn_text(why), gn_integer(1)));
+	gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why);
 }
 
 int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
@@ -73,12 +70,15 @@ int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan
 	struct gn_err why;
 	const int r = gn_faults_choose(c, s, NULL, command->at, ret, &why);
 
-	if (r == 0)
-		return gn_store_choice(c->o.store, (int64_t)now, s, NULL, *ret, NULL, err);
+	if (r == 0) {
+		gn_store_choice(c->o.store, (int64_t)now, s, NULL, *ret, NULL);
+		return 0;
+	}
 	if (r != -ENOENT)
 		return gn_fail(err, r, "%s", why.text);
 	*ret = NULL;
 	if (gn_faults_retry_time(c, s, due - c->o.start, now) != GN_NEVER)
 		return -EAGAIN;
-	return gn_faults_record_miss(c, s, "run", NULL, now, why.text, err);
+	gn_faults_record_miss(c, s, "run", NULL, now, r, why.text);
+	return 0;
 }

@@ -10,18 +10,27 @@
 #include "live/node/clock_disk/disk.h"
 #include "live/node/clock_disk/reach.h"
 #include "live/node/clock_disk/setup.h"
+#include "live/node/clock_disk/tracer.h"
+#include "store/disk_damage.h"
 #include "topo/clock_disk.h"
+#include "util/alloc.h"
 #include "util/printable.h"
+#include "util/rand.h"
 #include "util/save.h"
 #include "util/spawn.h"
 
-/* The preloaded library tells deadlines on the wall clock from monotonic ones by their size. */
+/* The deadlines of timers on the wall clock are told from monotonic ones by their size. */
 #define STEPS_MAX (INT64_C(2 * 3650 * 24 * 3600) * (int64_t)GN_SEC)
 
 struct active {
 	uint32_t number; /* gn_action.fault */
 	enum gn_action_what what;
 	struct gn_clock_disk_fault fault; /* .step includes what the fault's drift has added so far */
+	/* For a disk fault: its rule, and the calls that the rule had matched and failed before it began. */
+	struct gn_disk_rule *rule;
+	uint64_t matched, failed;
+	int64_t t;
+	uint32_t entry; /* in the schedule, or 0 for a manual fault */
 };
 
 struct node {
@@ -41,26 +50,26 @@ struct gn_clock_disk {
 
 /* ---- checks ---- */
 
-/* The child cannot write its result through a filter that nobody serves, so it only exits. */
+static int try_filter(const void *context GN_UNUSED, struct gn_err *err)
+{
+	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	return gn_call_filter_install(GN_PREPARED_DISK, err);
+}
+
 static int probe_filter(struct gn_err *err)
 {
-	const pid_t pid = gn_spawn(&(struct gn_spawn_options){ .name = "a child process" }, err);
+	const int r = gn_run_in_child(try_filter, NULL, NULL);
 
-	if (pid == 0) {
-		prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-		const int listener = gn_disk_filter_install(NULL);
+	return r < 0 ? gn_fail(err, -ENOTSUP,
+			       "disk faults need seccomp user notification on x86-64, ARM64 or RISC-V, which "
+			       "this kernel or container refuses (%s); try --kernel uml",
+			       strerror(-r))
+		     : 0;
+}
 
-		_exit(listener < 0 ? -listener : 0);
-	}
-	if (pid < 0)
-		return pid;
-	const int code = gn_exit_status(gn_reap(pid));
-
-	return code ? gn_fail(err, -ENOTSUP,
-			      "disk faults need seccomp user notification on x86-64, ARM64 or RISC-V, which "
-			      "this kernel or container refuses (%s); try --kernel uml",
-			      strerror(code))
-		    : 0;
+static bool uses_library(const struct gn_node *n)
+{
+	return n->prepared & GN_PREPARED_CLOCK && !gn_clock_is_traced(n->prepared);
 }
 
 static int check_node(const struct gn_node *n, const struct gn_environment *environment, struct gn_err *err)
@@ -74,7 +83,7 @@ static int check_node(const struct gn_node *n, const struct gn_environment *envi
 		return gn_fail(err, -ENOTSUP,
 			       "\"monotonic_offset\" needs a time namespace, which this kernel lacks; use a "
 			       "kernel with CONFIG_TIME_NS, or the action \"clock\"");
-	return n->prepared & GN_PREPARED_CLOCK ? gn_clock_reaches_command(n->program, err) : 0;
+	return uses_library(n) ? gn_clock_reaches_command(n->program, err) : 0;
 }
 
 int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment *environment,
@@ -118,7 +127,8 @@ static int check_processes(const struct gn_clock_disk *c, uint32_t node, struct 
 	struct gn_err why;
 
 	snprintf(proc, sizeof(proc), "/proc/%d/root/proc", (int)gn_nodes_program(c->nodes, node)->pid);
-	if (!has_own_proc(proc) || gn_clock_reaches_processes(proc, &why) != -ENOTSUP)
+	if (!has_own_proc(proc) ||
+	    gn_clock_reaches_processes(proc, !uses_library(&c->t->nodes[node]), &why) != -ENOTSUP)
 		return 0;
 	gn_make_printable(why.text);
 	return gn_fail(err, -EINVAL, "node %s: %s", c->t->nodes[node].name, why.text);
@@ -150,21 +160,24 @@ int gn_clock_disk_poll(const struct gn_clock_disk *c, struct gn_err *err)
 
 /* ---- the active faults of a node ---- */
 
-static int update_faults(struct node *n, const struct gn_action *a)
+static bool is_ended_by(const struct active *f, const struct gn_action *a)
+{
+	return f->what == a->what && (a->ends ? f->number == a->fault : !a->clock_disk);
+}
+
+static void update_faults(struct node *n, const struct gn_action *a)
 {
 	size_t kept = 0;
 
 	if (a->clock_disk && !a->ends) {
-		if (gn_grow(&n->faults, n->n, &n->cap, sizeof(*n->faults)))
-			return -ENOMEM;
-		n->faults[n->n++] = (struct active){ a->fault, a->what, *a->clock_disk };
-		return 0;
+		*GN_APPEND(n->faults, n->n, n->cap) =
+			(struct active){ .number = a->fault, .what = a->what, .fault = *a->clock_disk };
+		return;
 	}
 	for (size_t i = 0; i < n->n; i++)
-		if (n->faults[i].what != a->what || (a->ends && n->faults[i].number != a->fault))
+		if (!is_ended_by(&n->faults[i], a))
 			n->faults[kept++] = n->faults[i];
 	n->n = kept;
-	return 0;
 }
 
 /* Return the fault that determines the rate of the clocks, or NULL. */
@@ -226,7 +239,7 @@ static void publish_clocks(const struct node *n, gn_dur shift, int64_t old_drift
 	s->has_clock_fault = has_clock_fault(n);
 }
 
-static int change_clock(struct node *n, const struct gn_action *a, gn_dur shift)
+static void change_clock(struct node *n, const struct gn_action *a, gn_dur shift)
 {
 	struct gn_clock_disk_fault *before = drifting(n);
 	const int64_t drift_ppm = before ? before->drift_ppm : 0;
@@ -237,46 +250,160 @@ static int change_clock(struct node *n, const struct gn_action *a, gn_dur shift)
 	if (before)
 		before->step += gn_clock_gain((int64_t)(now - n->changed), drift_ppm);
 	n->changed = now;
-	const int r = update_faults(n, a);
-
+	update_faults(n, a);
 	publish_clocks(n, shift, drift_ppm);
 	n->settings->sequence++;
-	return r;
+}
+
+/* ---- disk faults ---- */
+
+static bool affects(const struct gn_clock_disk_fault *f, enum gn_disk_access access)
+{
+	return f->error_ppm[access] || f->delay[access] ||
+	       (access == GN_DISK_WRITE && (f->is_full || f->write_rate_bps));
+}
+
+/* Sum the @counters of the kinds of access that @f affects. */
+static uint64_t count_calls(const struct gn_clock_disk_fault *f, const _Atomic uint64_t *counters)
+{
+	uint64_t n = 0;
+
+	for (enum gn_disk_access access = 0; access < GN_DISK_ACCESSES; access++)
+		n += affects(f, access) ? counters[access] : 0;
+	return n;
+}
+
+/* Record what the disk fault @f has done. A full or slow disk is a condition, even if nothing uses it. */
+static void record_effect(const struct gn_clock_disk *c, uint32_t node, const struct active *f,
+			  struct gn_store *store)
+{
+	static const enum gn_damage_kind kinds[] = { [GN_DISK_READ] = GN_DAMAGE_READS_FAILED,
+						     [GN_DISK_WRITE] = GN_DAMAGE_WRITES_FAILED,
+						     [GN_DISK_SYNC] = GN_DAMAGE_SYNCS_FAILED };
+	const uint64_t failed = count_calls(&f->fault, f->rule->failed) - f->failed;
+	const bool is_unused = count_calls(&f->fault, f->rule->matched) == f->matched;
+	bool has_errors = false;
+
+	for (enum gn_disk_access access = 0; access < GN_DISK_ACCESSES; access++) {
+		has_errors |= f->fault.error_ppm[access] != 0;
+		if (f->fault.error_ppm[access] && failed)
+			gn_store_damage(store, f->t, node, kinds[access], f->fault.path, failed);
+	}
+	if (has_errors ? failed : !is_unused || (!*f->fault.path && !f->fault.delay[GN_DISK_READ]))
+		return;
+	gn_store_row(store, GN_TABLE_NO_EFFECT,
+		     GN_ROW(gn_integer(f->t), f->entry ? gn_integer(f->entry) : GN_NULL, gn_text("disk"),
+			    gn_text(c->t->nodes[node].name),
+			    gn_text(!is_unused ? "by chance, no call failed"
+				    : *f->fault.path
+					    ? "the program made no such call on a file that matches \"path\""
+					    : "the program made no such call"),
+			    gn_integer(false)));
+}
+
+/* Return the rule for @path, or else one that is not active, or NULL. */
+static struct gn_disk_rule *find_rule(const struct node *n, const char *path)
+{
+	for (const struct active *f = n->faults; f < n->faults + n->n; f++)
+		if (f->rule && !strcmp(f->fault.path, path))
+			return f->rule;
+	for (struct gn_disk_rule *r = n->settings->rules; r < n->settings->rules + GN_DISK_RULES; r++)
+		if (!r->is_active)
+			return r;
+	return NULL;
 }
 
 /* Each setting comes from the most recent fault that has it. */
-static int change_disk(struct node *n, const struct gn_action *a)
+static void publish_rule(const struct node *n, struct gn_disk_rule *r)
 {
-	struct gn_clock_disk_settings *s = n->settings;
-	uint64_t delay = 0, rate_bps = 0;
-	bool is_full = false;
-	const int r = update_faults(n, a);
+	struct gn_clock_disk_fault all = { 0 };
 
-	for (size_t i = 0; i < n->n; i++) {
-		const struct gn_clock_disk_fault *f = &n->faults[i].fault;
-
-		is_full |= f->disk == GN_DISK_FULL;
-		delay = f->sync_delay ? f->sync_delay : delay;
-		rate_bps = f->write_rate_bps ? f->write_rate_bps : rate_bps;
+	for (const struct active *a = n->faults; a < n->faults + n->n; a++) {
+		if (a->rule != r)
+			continue;
+		all.path = a->fault.path;
+		all.is_full |= a->fault.is_full;
+		all.write_rate_bps = a->fault.write_rate_bps ?: all.write_rate_bps;
+		for (size_t i = 0; i < GN_DISK_ACCESSES; i++) {
+			all.error_ppm[i] = a->fault.error_ppm[i] ?: all.error_ppm[i];
+			all.delay[i] = a->fault.delay[i] ?: all.delay[i];
+		}
 	}
-	s->is_full = is_full;
-	s->sync_delay = delay;
-	s->write_rate_bps = rate_bps;
+	if (all.path && !r->is_active)
+		snprintf(r->path, sizeof(r->path), "%s", all.path);
+	r->is_full = all.is_full;
+	r->write_rate_bps = all.write_rate_bps;
+	for (size_t i = 0; i < GN_DISK_ACCESSES; i++) {
+		r->error_ppm[i] = all.error_ppm[i];
+		r->delay[i] = all.delay[i];
+	}
+	r->is_active = all.path != NULL;
+}
+
+static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_action *a, int64_t t,
+			struct gn_store *store)
+{
+	struct node *n = &c->of[node];
+	struct gn_clock_disk_settings *s = n->settings;
+	struct gn_disk_rule *rule = a->clock_disk && !a->ends ? find_rule(n, a->clock_disk->path) : NULL;
+	bool has_fault = false;
+
+	for (const struct active *f = n->faults; f < n->faults + n->n; f++)
+		if (is_ended_by(f, a))
+			record_effect(c, node, f, store);
+	update_faults(n, a);
+	if (rule) {
+		struct active *f = &n->faults[n->n - 1];
+
+		f->rule = rule;
+		f->matched = count_calls(&f->fault, rule->matched);
+		f->failed = count_calls(&f->fault, rule->failed);
+		f->t = t;
+		f->entry = a->fault >= c->t->n_actions && !a->choice ? 0 : a->entry;
+	}
+	for (struct gn_disk_rule *r = s->rules; r < s->rules + GN_DISK_RULES; r++) {
+		publish_rule(n, r);
+		has_fault |= r->is_active;
+	}
+	s->has_disk_fault = has_fault;
 	s->busy_until = 0;
 	s->disk_changes++;
-	return r;
 }
+
+void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_store *store)
+{
+	for (uint32_t v = 0; c && v < c->t->n_nodes; v++)
+		for (size_t i = 0; i < c->of[v].n; i++)
+			if (c->of[v].faults[i].rule)
+				record_effect(c, v, &c->of[v].faults[i], store);
+}
+
+void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node)
+{
+	if (c && c->of[node].settings)
+		gn_undo_log_clear(c->of[node].settings);
+}
+
+/* ---- actions ---- */
 
 int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_action *a, struct gn_err *err)
 {
 	int r = 0;
 
-	if (!c || a->what != GN_ACTION_CLOCK || !a->clock_disk || a->ends)
+	if (!c || (a->what != GN_ACTION_CLOCK && a->what != GN_ACTION_DISK) || !a->clock_disk || a->ends)
 		return 0;
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++) {
 		const uint32_t v = a->targets[i];
 
 		if (!gn_is_local(c->t, v))
+			continue;
+		if (a->what == GN_ACTION_DISK && !find_rule(&c->of[v], a->clock_disk->path))
+			return gn_fail(
+				err, -EINVAL,
+				"node %s: its disk faults have more than %d paths at once; end some with "
+				"\"for\" or \"disk: normal\"",
+				c->t->nodes[v].name, GN_DISK_RULES);
+		if (a->what == GN_ACTION_DISK)
 			continue;
 		if (llabs(wall_offset(&c->of[v]) + a->clock_disk->step) > STEPS_MAX)
 			return gn_fail(err, -EINVAL,
@@ -288,7 +415,8 @@ int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_ac
 	return r;
 }
 
-int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, struct gn_err *err)
+int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, int64_t t,
+		      struct gn_store *store, struct gn_err *err)
 {
 	const uint32_t v = a->targets[i];
 	const bool is_clock = a->what == GN_ACTION_CLOCK;
@@ -300,19 +428,34 @@ int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32
 
 	if (r < 0)
 		return r;
-	r = is_clock ? change_clock(&c->of[v], a, c->t->nodes[v].program->monotonic_offset)
-		     : change_disk(&c->of[v], a);
-	return r < 0 ? gn_fail(err, r, "out of memory") : 0;
+	if (is_clock)
+		change_clock(&c->of[v], a, c->t->nodes[v].program->monotonic_offset);
+	else
+		change_disk(c, v, a, t, store);
+	return 0;
 }
 
 /* ---- creation and destruction ---- */
 
+static int open_files(const struct gn_clock_disk *c, uint32_t node)
+{
+	return openat(c->dir, c->t->nodes[node].name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
 /* The file is written instead of extended, so that a change cannot fail for lack of space. */
 static int create_settings(struct gn_clock_disk *c, uint32_t node)
 {
-	static const struct gn_clock_disk_settings none;
-	GN_CLEANUP(gn_close_p)
-	int fd = openat(c->dir, c->t->nodes[node].name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	const struct gn_node *n = &c->t->nodes[node];
+	const struct gn_clock_disk_settings none = { .prepared = n->prepared |
+								 (uses_library(n) ? GN_PREPARED_PRELOAD : 0u),
+						     .seed = gn_rand_seed(c->t->seed, GN_RAND_DISK, node) };
+	GN_CLEANUP(gn_close_p) int dir = mkdirat(c->dir, n->name, 0755) < 0 ? -1 : open_files(c, node);
+
+	if (dir < 0 || fchmod(dir, 0755) < 0)
+		return -errno;
+	const int flags = O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC;
+	GN_CLEANUP(gn_close_p) int log = openat(dir, GN_UNDO_LOG_FILE, flags, 0600);
+	GN_CLEANUP(gn_close_p) int fd = log < 0 ? -1 : openat(dir, GN_SETTINGS_FILE, flags, 0644);
 	const int r = fd < 0 || fchmod(fd, 0644) < 0 ? -errno : gn_write_all(fd, &none, sizeof(none));
 
 	if (r < 0)
@@ -357,10 +500,8 @@ int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct
 		first++;
 	if (first == t->n_nodes)
 		return 0;
-	struct gn_clock_disk *c = calloc(1, sizeof(*c) + t->n_nodes * sizeof(*c->of));
+	struct gn_clock_disk *c = gn_alloc(1, sizeof(*c) + t->n_nodes * sizeof(*c->of));
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*c = (struct gn_clock_disk){ .t = t, .nodes = nodes, .result = dir, .dir = -1 };
 	const int r = create_all(c);
 
@@ -377,8 +518,7 @@ static void remove_dir(const struct gn_clock_disk *c, const char *parent, const 
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s%s%s", c->result, parent, node, rest);
 
-	if (path)
-		rmdir(path);
+	rmdir(path);
 }
 
 struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c)
@@ -391,7 +531,11 @@ struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c)
 		if (c->of[v].settings)
 			munmap(c->of[v].settings, sizeof(*c->of[v].settings));
 		free(c->of[v].faults);
-		unlinkat(c->dir, c->t->nodes[v].name, 0);
+		GN_CLEANUP(gn_close_p) int dir = open_files(c, v);
+
+		unlinkat(dir, GN_SETTINGS_FILE, 0);
+		unlinkat(dir, GN_UNDO_LOG_FILE, 0);
+		unlinkat(c->dir, c->t->nodes[v].name, AT_REMOVEDIR);
 		remove_dir(c, "nodes/", c->t->nodes[v].name, GN_CLOCK_DISK_DIR); /* the mount point */
 	}
 	gn_close_p(&c->dir);

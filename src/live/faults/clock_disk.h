@@ -7,6 +7,7 @@
 #include "live/process/processes.h"
 
 struct gn_clock_disk;
+struct gn_store;
 
 /* Check what can be known before anything is built: the programs' executables and the kernel's features.
  * Return: 0, or a negative errno with the reason. */
@@ -26,9 +27,16 @@ int gn_clock_disk_check_programs(const struct gn_clock_disk *c, struct gn_err *e
 /* Return -EINVAL if @a is a clock fault that would not reach a process of one of its local targets. */
 int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_action *a, struct gn_err *err);
 
-/* Execute a clock or disk action on its local target @i. Return: 0; -ENOMEM; or, for the first such target,
+/* Execute a clock or disk action on its local target @i. Return: 0 or, for the first such target,
  * as gn_clock_disk_check_action(), so that the fault hits all targets or none. */
-int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, struct gn_err *err);
+int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, int64_t t,
+		      struct gn_store *store, struct gn_err *err);
+
+/* At the end of the run, record what the disk faults that are still active have done. */
+void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_store *store);
+
+/* Let no later power loss undo what has been done to the files of @node, whose processes have ended. */
+void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node);
 
 /* Return: 0, or -ENOTSUP with the reason if a supervisor has found that an active fault misses a process. */
 int gn_clock_disk_poll(const struct gn_clock_disk *c, struct gn_err *err);

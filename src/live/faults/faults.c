@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "live/control/entry.h"
+#include "live/faults/files.h"
 #include "live/faults/orders.h"
-#include "live/publish.h"
+#include "live/faults/publish.h"
+#include "live/node/triggers.h"
+#include "util/alloc.h"
 #include "util/log.h"
 
 /* Processes for scheduled restarts are forked up to PREPARE_AHEAD in advance, in batches of PREPARE_BATCH,
@@ -32,50 +35,52 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c)
 
 /* ---- unpublished events ---- */
 
-static int record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time now, struct gn_err *err)
+static void record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time now)
 {
 	char text[GN_PAYLOAD_MAX + 1];
 	struct gn_event_plan plan;
 
 	if (!gn_collector_event(c->o.collector, e, &plan, text))
-		return 0;
+		return;
 	const bool lost = gn_collector_is_lost(c->o.collector, e, now);
 
 	if (!lost && (!plan.scripted || plan.at > now || c->o.collector->published_events[e]))
-		return 0;
+		return;
 	GN_CLEANUP(gn_free_p)
 	char *detail = gn_format("event %u%s%s; %s", e + 1, *plan.label ? ": " : "", plan.label,
 				 lost ? "its origin is dead" : "its origin did not report it");
 
-	return gn_store_action(c->o.store, (int64_t)plan.at, "unpublished",
-			       c->o.topology->nodes[plan.node].name, detail ? detail : "", err);
+	gn_store_action(c->o.store, (int64_t)plan.at, "unpublished", c->o.topology->nodes[plan.node].name,
+			detail, GN_ACTION_APPLIED);
 }
 
 /* Record the unpublished events. This must wait for the end of the run, because a paused origin may
  * resume. */
-static int record_unpublished(struct gn_live_faults *c, struct gn_err *err)
+static void record_unpublished(struct gn_live_faults *c)
 {
 	const int64_t now = elapsed(c);
 	struct gn_event_plan plan;
-	int r = 0;
 
-	for (uint32_t e = 0; r == 0 && e < gn_collector_end_of_events(c->o.collector); e++)
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c->o.collector); e++)
 		if (gn_collector_event(c->o.collector, e, &plan, NULL) && (int64_t)plan.at <= now)
-			r = record_if_unpublished(c, e, (gn_time)now, err);
-	return r;
+			record_if_unpublished(c, e, (gn_time)now);
 }
 
 /* Record the packets dropped by partitions and downed links, if the run had such faults. */
 static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 {
 	uint64_t partition = 0, down = 0;
-	int r = c->has_cut ? gn_network_cut_drops(c->o.network, &partition, &down, err) : 0;
 
-	if (r == 0 && c->has_cut)
-		r = gn_store_meta_int(c->o.store, "partition_drops", (int64_t)partition, err);
-	if (r == 0 && c->has_cut)
-		r = gn_store_meta_int(c->o.store, "down_drops", (int64_t)down, err);
-	return r < 0 ? r : gn_no_effect_count_drops(&c->futile, NULL, partition, err);
+	if (c->has_cut) {
+		const int r = gn_network_cut_drops(c->o.network, &partition, &down, err);
+
+		if (r < 0)
+			return r;
+		gn_store_meta_int(c->o.store, "partition_drops", (int64_t)partition);
+		gn_store_meta_int(c->o.store, "down_drops", (int64_t)down);
+	}
+	gn_no_effect_count_drops(&c->futile, NULL, partition);
+	return 0;
 }
 
 static bool is_executed(const struct gn_action *a)
@@ -84,31 +89,31 @@ static bool is_executed(const struct gn_action *a)
 }
 
 /* Record the actions that are still queued, and those that wait for a command. */
-static int record_unreached(struct gn_live_faults *c, struct gn_err *err)
+static void record_unreached(struct gn_live_faults *c)
 {
 	const struct gn_topology *t = c->o.topology;
-	int r = 0;
 
-	for (size_t i = c->next; r == 0 && i < c->n; i++) {
+	for (size_t i = c->next; i < c->n; i++) {
 		const struct queued *q = &c->queue[i];
 
-		r = gn_no_effect_unreached(
-			&c->futile, &(struct gn_timed_action){ q->action, (int64_t)q->at, q->manual != NULL },
-			err);
+		if (q->roll)
+			gn_rolls_abandon(c, q->roll);
+		else if (!q->is_armed)
+			gn_no_effect_unreached(
+				&c->futile,
+				&(struct gn_timed_action){ q->action, (int64_t)q->at, q->manual != NULL });
 	}
-	for (uint32_t i = 0; r == 0 && i < t->n_actions; i++)
+	for (uint32_t i = 0; i < t->n_actions; i++)
 		if (!c->has_finished[t->actions[i].after] && is_executed(&t->actions[i]))
-			r = gn_no_effect_unreached(
-				&c->futile, &(struct gn_timed_action){ &t->actions[i], elapsed(c), false },
-				err);
-	return r;
+			gn_no_effect_unreached(
+				&c->futile, &(struct gn_timed_action){ &t->actions[i], elapsed(c), false });
 }
 
 /* A slow command or a selector that waits can move later faults past the end of the run. */
 static void warn_of_late_faults(const struct gn_live_faults *c)
 {
-	for (const struct queued *q = c->queue + c->next; c->queue && q < c->queue + c->n; q++)
-		if (q->at >= c->o.topology->duration && !q->manual && !q->action->ends) {
+	for (const struct queued *q = c->queue + c->next; c->queue && !c->n_armed && q < c->queue + c->n; q++)
+		if (q->at >= c->o.topology->duration && !q->manual && !q->action->ends && !q->roll) {
 			gn_log(GN_LOG_WARNING,
 			       "the schedule was not completed: earlier entries delayed a fault until %.3f s, "
 			       "after the end of the run; increase the duration",
@@ -119,47 +124,41 @@ static void warn_of_late_faults(const struct gn_live_faults *c)
 
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 {
-	int r = record_unpublished(c, err);
-
+	record_unpublished(c);
 	warn_of_late_faults(c);
-	if (r == 0)
-		r = record_unreached(c, err);
-	return r == 0 ? write_drops(c, err) : r;
+	record_unreached(c);
+	return write_drops(c, err);
 }
 
 /* ---- the queue ---- */
 
 /* Insert an action by time, after pending actions with the same time. The end of a fault on chosen nodes goes
  * before the faults that start at its time, as it would in a sorted schedule. */
-int gn_faults_enqueue(struct gn_live_faults *c, struct queued q)
+void gn_faults_enqueue(struct gn_live_faults *c, struct queued q)
 {
 	const bool overtakes = q.action->choice && q.action->ends;
 
-	if (gn_grow(&c->queue, c->n, &c->cap, sizeof(*c->queue)))
-		return -ENOMEM;
-	size_t i = c->n++;
+	*GN_APPEND(c->queue, c->n, c->cap) = q;
+	size_t i = c->n - 1;
 
 	for (; i > c->next && c->queue[i - 1].at + (overtakes && !c->queue[i - 1].action->ends) > q.at; i--)
 		c->queue[i] = c->queue[i - 1];
 	c->queue[i] = q;
-	return 0;
 }
 
 /* Queue the actions that wait for @command, which finished at @t. */
-static int enqueue_followers(struct gn_live_faults *c, uint32_t command, gn_time t, struct gn_err *err)
+static void enqueue_followers(struct gn_live_faults *c, uint32_t command, gn_time t)
 {
 	c->has_finished[command] = true;
 	for (uint32_t i = 0; i < c->o.topology->n_actions; i++) {
 		const struct gn_action *a = &c->o.topology->actions[i];
 
-		if (a->after == command && is_executed(a) &&
-		    gn_faults_enqueue(c, (struct queued){ .action = a, .at = t + a->at }))
-			return gn_fail(err, -ENOMEM, "out of memory for the schedule");
+		if (a->after == command && is_executed(a))
+			gn_faults_enqueue(c, (struct queued){ .action = a, .at = t + a->at });
 	}
-	return 0;
 }
 
-int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished, struct gn_err *err)
+void gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished)
 {
 	for (uint32_t i = 0; c->issuer && i < c->o.topology->n_actions; i++) {
 		if (c->o.topology->actions[i].after == command) {
@@ -167,7 +166,7 @@ int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *f
 			break;
 		}
 	}
-	return enqueue_followers(c, command, *finished - c->o.start, err);
+	enqueue_followers(c, command, *finished - c->o.start);
 }
 
 static bool selects_by_state(const struct gn_action *a)
@@ -192,6 +191,8 @@ gn_time gn_live_faults_next(const struct gn_live_faults *c)
 		return GN_NEVER;
 	const struct queued *q = &c->queue[c->next];
 
+	if (q->is_armed && q->at >= c->o.topology->duration)
+		return GN_NEVER;
 	/* The effect of an earlier order on the state of a program cannot be anticipated. */
 	if (c->issuer && (c->is_settling || q->at > c->o.topology->duration ||
 			  (selects_by_state(q->action) && gn_issuer_changes_nodes(c))))
@@ -223,10 +224,11 @@ static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t,
 		GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action)) + GN_CHOICE_RETRY;
 	later.waited += later.at - q->at;
 	c->longest_wait = GN_MAX(c->longest_wait, q->manual ? 0 : later.waited);
-	return gn_faults_enqueue(c, later) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
+	gn_faults_enqueue(c, later);
+	return 0;
 }
 
-static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err);
+static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_err *err);
 
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 {
@@ -234,13 +236,15 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 		return gn_order_runner_due(c, err);
 	int r = c->issuer ? gn_issuer_check(c, err) : 0;
 
+	gn_faults_advance_fired(c);
 	while (r == 0 && gn_live_faults_next(c) <= gn_now()) {
-		const struct queued q = c->queue[c->next++];
+		struct queued q = c->queue[c->next++];
 
 		r = q.action->chooses ? choose_or_wait(c, &q, err) : act(c, &q, NULL, err);
 		if (r < 0)
 			return gn_wrap(err, r, "%s", gn_action_name(q.action->what));
 	}
+	gn_triggers_release();
 	return r;
 }
 
@@ -250,7 +254,7 @@ static void announce(struct gn_live_faults *c, gn_time until)
 	for (size_t i = c->next; i < c->n && c->o.start + c->queue[i].at < until; i++) {
 		const struct gn_action *a = c->queue[i].action;
 
-		if (!c->queue[i].is_announced && (starts_processes(a) || selects_by_state(a)))
+		if (!c->queue[i].is_announced && (gn_verb_starts_processes(a->what) || selects_by_state(a)))
 			gn_issuer_announce(c, &c->queue[i]);
 		c->queue[i].is_announced = true;
 	}
@@ -265,7 +269,7 @@ static int prepare_one(struct gn_live_faults *c, gn_time until, struct gn_err *e
 	for (size_t i = c->next; r == 0 && i < c->n && c->o.start + c->queue[i].at < until; i++) {
 		const struct gn_action *a = c->queue[i].action;
 
-		for (uint32_t k = 0; r == 0 && starts_processes(a) && k < a->n_targets; k++)
+		for (uint32_t k = 0; r == 0 && gn_verb_starts_processes(a->what) && k < a->n_targets; k++)
 			if (gn_is_local(c->o.topology, a->targets[k]))
 				r = gn_nodes_prepare(c->o.nodes, a->targets[k], c->o.network, err);
 	}
@@ -302,14 +306,13 @@ static int check_shapes(struct gn_live_faults *c, const struct gn_actions *parse
 
 	for (; r == 0 && n < parsed->n && parsed->actions[n].at <= now; n++) {
 		const struct gn_action *a = &parsed->actions[n];
-		GN_CLEANUP(gn_free_p) struct gn_shape *shapes = malloc(gn_action_places(a) * sizeof(*shapes));
+		GN_CLEANUP(gn_free_p)
+		struct gn_shape *shapes = gn_alloc(gn_action_places(a), sizeof(*shapes));
 
 		if (!changes_shaping(a))
 			continue;
-		if (!shapes || gn_active_faults_apply(c->planned, a, &note) < 0)
-			r = gn_fail(err, -ENOMEM, "out of memory");
-		else
-			r = gn_faults_find_shapes(c->planned, a, shapes, err);
+		gn_active_faults_apply(c->planned, a, &note);
+		r = gn_faults_find_shapes(c->planned, a, shapes, err);
 	}
 	for (uint32_t i = 0; i < n; i++)
 		if (changes_shaping(&parsed->actions[i]))
@@ -325,17 +328,13 @@ struct gn_actions gn_faults_plan(const struct gn_live_faults *c, uint32_t plan)
 		    : (struct gn_actions){ .actions = (struct gn_action *)t->actions, .n = t->n_actions };
 }
 
-int gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err)
+void gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed)
 {
-	if (gn_grow(&c->manual_actions, c->n_manual, &c->cap_manual, sizeof(*c->manual_actions))) {
-		gn_actions_done(parsed);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
 	for (uint32_t i = 0; i < parsed->n; i++)
 		parsed->actions[i].fault += c->next_fault;
 	c->next_fault += parsed->n;
-	c->manual_actions[c->n_manual++] = *parsed; /* the queue points into these actions */
-	return 0;
+	/* The queue points into these actions. */
+	*GN_APPEND(c->manual_actions, c->n_manual, c->cap_manual) = *parsed;
 }
 
 /*
@@ -364,8 +363,7 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 					  .manual = when->manual };
 
 		if (a->at > planned) {
-			if (gn_faults_enqueue(c, q))
-				r = gn_fail(err, -ENOMEM, "out of memory");
+			gn_faults_enqueue(c, q);
 		} else if (r == 0) {
 			r = act(c, &q, ret_t, err);
 			done |= r == 0;
@@ -379,32 +377,34 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 
 /* Choose the nodes for the stand-in @q and execute its entry. @reply is NULL unless a user waits for it.
  * -ENOENT and -EINVAL mean that nothing was done. */
-static int act_on_chosen(struct gn_live_faults *c, const struct queued *q, struct gn_acted *reply,
+static int act_on_chosen(struct gn_live_faults *c, struct queued *q, struct gn_acted *reply,
 			 struct gn_err *err)
 {
-	const struct gn_action *trigger = q->action;
+	const struct gn_action *stand_in = q->action;
 	const struct gn_choice *choice;
 	struct gn_actions parsed;
-	int r = gn_faults_choose(c, trigger->selection, trigger, trigger->at, &choice, err);
+	int r = gn_faults_choose(c, stand_in->selection, q, stand_in->at, &choice, err);
 
 	if (r == 0)
-		r = gn_selection_plan(c->o.topology, trigger->selection, choice, trigger->at, &parsed, err);
+		r = gn_selection_plan(c->o.topology, stand_in->selection, choice, stand_in->at, &parsed, err);
 	if (r == 0)
-		r = gn_faults_adopt(c, &parsed, err);
+		gn_faults_adopt(c, &parsed);
 	if (r < 0)
 		return r;
 	if (c->issuer)
 		gn_issuer_share_choice(c, q, choice);
 	for (uint32_t i = 0; i < parsed.n; i++)
-		parsed.actions[i].after = trigger->after;
+		parsed.actions[i].after = stand_in->after;
 	const struct queued when = { .at = q->at, .plan = (uint32_t)c->n_manual, .manual = q->manual };
 
-	r = act_now(c, &parsed, trigger->at, &when, reply ? &reply->t : NULL, err);
+	r = stand_in->upgrade ? gn_rolls_begin(c, q, err)
+			      : act_now(c, &parsed, stand_in->at, &when, reply ? &reply->t : NULL, err);
 	if (r < 0)
 		return r == -ENOENT ? -EIO : r;
-	if (reply)
+	if (reply && choice->n)
 		snprintf(reply->chosen, sizeof(reply->chosen), "%s (%s)", choice->names, choice->label);
-	return gn_store_choice(c->o.store, (int64_t)q->at, trigger->selection, q->manual, choice, NULL, err);
+	gn_store_choice(c->o.store, (int64_t)q->at, stand_in->selection, q->manual, choice, NULL);
+	return 0;
 }
 
 static bool follows(const struct gn_selection *s, uint32_t entry)
@@ -412,17 +412,14 @@ static bool follows(const struct gn_selection *s, uint32_t entry)
 	return entry > s->entry && entry <= s->last_follower;
 }
 
-/* Queue the stand-in @q again @step later, and with it the entries that follow it in sequence. */
-static int postpone(struct gn_live_faults *c, const struct queued *q, gn_dur step, struct gn_err *err)
+void gn_faults_postpone(struct gn_live_faults *c, const struct queued *q, gn_dur step)
 {
 	const struct gn_topology *t = c->o.topology;
 	const struct gn_selection *s = q->action->selection;
 	const bool is_first = q->action->at == s->first_at;
-	GN_CLEANUP(gn_free_p) struct queued *moved = malloc((c->n - c->next + 1) * sizeof(*moved));
+	GN_CLEANUP(gn_free_p) struct queued *moved = gn_alloc(c->n - c->next + 1, sizeof(*moved));
 	size_t n = 0, kept = --c->next; /* the slot of @q is free */
 
-	if (!moved)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	moved[n] = *q;
 	moved[n++].waited += step;
 	for (size_t i = c->next + 1; i < c->n; i++) {
@@ -434,28 +431,47 @@ static int postpone(struct gn_live_faults *c, const struct queued *q, gn_dur ste
 	c->n = kept;
 	for (size_t i = 0; i < n; i++) {
 		moved[i].at += step;
-		gn_faults_enqueue(c, moved[i]); /* cannot fail, because the queue had this length before */
+		gn_faults_enqueue(c, moved[i]);
 	}
 	for (uint32_t i = 0; is_first && i < t->n_commands; i++)
 		c->command_delays[i] += follows(s, t->commands[i].entry) ? step : 0;
-	c->delay += step;
+}
+
+static int continue_roll(struct gn_live_faults *c, const struct queued *q, struct gn_err *err)
+{
+	const gn_time now = GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action));
+	const int r = gn_rolls_advance(c, q->roll, now, err);
+
+	if (r <= 0)
+		return r;
+	c->delay += q->manual ? 0 : now + GN_CHOICE_RETRY - q->at;
+	gn_faults_postpone(c, q, now + GN_CHOICE_RETRY - q->at);
 	return 0;
 }
 
-static int choose_or_wait(struct gn_live_faults *c, const struct queued *q, struct gn_err *err)
+static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_err *err)
 {
 	const struct gn_selection *s = q->action->selection;
 	struct gn_err why;
-	const int r = act_on_chosen(c, q, NULL, &why);
 
+	if (s->trigger && !q->has_fired && !gn_faults_await_trigger(c, q))
+		return 0;
+	const int r = q->roll ? 0 : act_on_chosen(c, q, NULL, &why);
+
+	if (q->roll)
+		return continue_roll(c, q, err);
 	if (r != -ENOENT && r != -EINVAL)
 		return r < 0 ? gn_fail(err, r, "%s", why.text) : 0;
 	const gn_time now = (gn_time)elapsed(c) + lead_of(c, q->action);
 	const gn_time retry = r == -ENOENT ? gn_faults_retry_time(c, s, q->at - q->waited, now) : GN_NEVER;
 
-	return retry != GN_NEVER ? postpone(c, q, retry - q->at, err)
-				 : gn_faults_record_miss(c, s, gn_action_name(q->action->what), q->manual,
-							 q->at, why.text, err);
+	if (retry == GN_NEVER) {
+		gn_faults_record_miss(c, s, gn_action_name(q->action->what), q->manual, q->at, r, why.text);
+		return 0;
+	}
+	c->delay += retry - q->at;
+	gn_faults_postpone(c, q, retry - q->at);
+	return 0;
 }
 
 gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command)
@@ -477,8 +493,8 @@ static int choose_now(struct gn_live_faults *c, const struct gn_actions *stand_i
 		q.at = q.action->at - planned + now;
 		if (q.action->chooses && q.at == now)
 			r = act_on_chosen(c, &q, ret, err);
-		else if (q.action->chooses && gn_faults_enqueue(c, q))
-			r = gn_fail(err, -ENOMEM, "out of memory");
+		if (q.action->chooses && (q.at != now || q.roll))
+			gn_faults_enqueue(c, q);
 	}
 	return r;
 }
@@ -489,11 +505,10 @@ static int act_on_manual(struct gn_live_faults *c, const char *text, gn_time now
 {
 	struct queued when = { .at = now, .manual = gn_arena_format(&c->choices, "%s", text) };
 	struct gn_actions parsed;
-	int r = when.manual ? gn_topology_plan_action(c->o.topology, text, now, &parsed, err)
-			    : gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_topology_plan_action(c->o.topology, text, now, &parsed, err);
 
 	if (r == 0)
-		r = gn_faults_adopt(c, &parsed, err);
+		gn_faults_adopt(c, &parsed);
 	when.plan = (uint32_t)c->n_manual;
 	if (r == 0 && c->issuer) {
 		r = gn_issuer_share_manual(c, text, now, parsed.n, err);
@@ -505,7 +520,11 @@ static int act_on_manual(struct gn_live_faults *c, const char *text, gn_time now
 						  : act_now(c, &parsed, now, &when, &ret->t, err);
 	const int reported = c->issuer ? gn_issuer_await_manual(c, r < 0 ? NULL : err) : 0;
 
-	return r < 0 ? r : reported;
+	if (r < 0 || reported < 0 || (parsed.n && parsed.actions->selection))
+		return r < 0 ? r : reported;
+	gn_store_row(c->o.store, GN_TABLE_MANUAL_ENTRY,
+		     GN_ROW(gn_integer(ret->t), gn_integer((int64_t)now), gn_text(text)));
+	return 0;
 }
 
 int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
@@ -522,19 +541,30 @@ int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_
 	if (!strncmp(text, GN_CAPTURE_VERB, captures))
 		return gn_manual_taps_add(&c->taps, c->o.network, c->o.topology, text + captures, c->o.start,
 					  (uint64_t *)&ret->t, err);
-	return act_on_manual(c, text, (gn_time)now, ret, err);
+	if (!strncmp(text, GN_AWAIT_ROLL_VERB, strlen(GN_AWAIT_ROLL_VERB)))
+		return gn_rolls_result(c, strtoull(text + strlen(GN_AWAIT_ROLL_VERB), NULL, 10), ret, err);
+	int r = gn_faults_answer(c, text, ret, err);
+
+	if (r <= 0)
+		return r;
+	const struct gn_roll *last_roll = c->rolls; /* a new one is awaited by a request of its own */
+
+	c->reply = ret;
+	c->reply_has_effect = false;
+	r = act_on_manual(c, text, (gn_time)now, ret, err);
+	if (r == 0 && c->rolls == last_roll && gn_faults_is_pending(c, (uint32_t)c->n_manual))
+		ret->pending = (uint32_t)c->n_manual;
+	ret->is_futile = *ret->no_effect && !c->reply_has_effect;
+	c->reply = NULL;
+	return r;
 }
 
 /* ---- creation and destruction ---- */
 
-int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_faults **ret,
-		       struct gn_err *err)
+struct gn_live_faults *gn_live_faults_new(const struct gn_live_faults_options *o)
 {
-	struct gn_live_faults *c = calloc(1, sizeof(*c));
-	int r = 0;
+	struct gn_live_faults *c = gn_alloc(1, sizeof(*c));
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	c->o = *o;
 	c->lateness.value = NAN;
 	c->instant_planned = GN_NEVER;
@@ -544,24 +574,16 @@ int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_fa
 
 		c->longest_path = GN_MAX(c->longest_path, path->delay + path->jitter);
 	}
-	c->command_delays = calloc(o->topology->n_commands + 1u, sizeof(*c->command_delays));
-	c->has_finished = calloc(o->topology->n_commands + 1u, sizeof(*c->has_finished));
+	c->command_delays = gn_alloc(o->topology->n_commands + 1u, sizeof(*c->command_delays));
+	c->has_finished = gn_alloc(o->topology->n_commands + 1u, sizeof(*c->has_finished));
 	c->futile = (struct gn_no_effect_log){ .t = o->topology, .store = o->store };
-	r = c->command_delays && c->has_finished ? gn_active_faults_new(o->topology, &c->in_force) : -ENOMEM;
-	if (r == 0)
-		r = gn_fault_log_new(o->topology, c->in_force, o->store, &c->log);
-	if (r == 0 && o->dispatcher)
-		r = (gn_is_agent(o->topology) ? gn_order_runner_new : gn_issuer_new)(c, err);
-	else
-		c->planned = c->in_force;
-	if (r == 0 && !c->runner)
-		r = enqueue_followers(c, 0, 0, err);
-	if (r) {
-		gn_live_faults_free(c);
-		return gn_fail(err, r, "out of memory for the schedule");
-	}
-	*ret = c;
-	return 0;
+	c->in_force = c->planned = gn_active_faults_new(o->topology);
+	c->log = gn_fault_log_new(o->topology, c->in_force, o->store);
+	if (o->distribute)
+		o->distribute(c);
+	if (!c->runner)
+		enqueue_followers(c, 0, 0);
+	return c;
 }
 
 struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
@@ -570,11 +592,14 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 		return NULL;
 	gn_issuer_free(c);
 	gn_order_runner_free(c);
+	gn_faults_files_done(c);
+	gn_rolls_done(c);
 	gn_manual_taps_done(&c->taps);
 	for (size_t i = 0; i < c->n_manual; i++)
 		gn_actions_done(&c->manual_actions[i]);
 	free(c->manual_actions);
 	free(c->queue);
+	free(c->marks);
 	free(c->command_delays);
 	free(c->has_finished);
 	gn_no_effect_done(&c->futile);

@@ -5,12 +5,12 @@
 #define GN_LIVE_FAULTS_FAULTS_H
 
 #include "live/process/cgroups.h"
-#include "live/process/command_supervisors.h"
-#include "live/collector.h"
+#include "live/process/command_runners.h"
+#include "live/collector/collector.h"
 #include "live/fidelity/verdict.h"
 #include "live/process/processes.h"
 #include "live/channel/channel_message.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 #include "util/environment.h"
 
 struct gn_live_faults;
@@ -26,11 +26,14 @@ struct gn_live_faults_options {
 	struct gn_clock_disk *clock_disk;
 	struct gn_collector *collector;
 	struct gn_store *store;
-	gn_time start; /* start of the run, CLOCK_MONOTONIC */
+	const char *dir; /* of the result */
+	gn_time began;	 /* when the setup began, CLOCK_MONOTONIC */
+	gn_time start;	 /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
-	struct gn_supervisors *supervisors; /* of the scheduled commands */
+	struct gn_command_runners *runners; /* of the scheduled commands */
 	/* The connections of a distributed run, or NULL. An agent has a reporter instead of a collector. */
 	struct gn_dispatcher *dispatcher;
+	void (*distribute)(struct gn_live_faults *c); /* sets up its end of them; see orders.h */
 	struct gn_reporter *reporter;
 	struct gn_event_relay *events;
 	/* Called if a scheduled entry is not executed because its selectors find no suitable nodes. */
@@ -39,9 +42,8 @@ struct gn_live_faults_options {
 };
 
 /* Create the fault injector. The caller releases it with gn_live_faults_free(), which accepts NULL and
- * returns NULL. Return: 0 or -ENOMEM. */
-int gn_live_faults_new(const struct gn_live_faults_options *o, struct gn_live_faults **ret,
-		       struct gn_err *err);
+ * returns NULL. */
+struct gn_live_faults *gn_live_faults_new(const struct gn_live_faults_options *o);
 struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c);
 
 /* Return the CLOCK_MONOTONIC time at which gn_live_faults_due() has work to do, or GN_NEVER. In a distributed
@@ -57,15 +59,15 @@ gn_time gn_live_faults_pending(const struct gn_live_faults *c);
  * Each action is recorded in the database table `action`. A scheduled link change that conflicts with a
  * user's earlier manual change is not applied, and is recorded as having had no effect.
  *
- * Return: 0, or a negative errno if an action could not be executed or recorded; @err names the action and
+ * Return: 0, or a negative errno if an action could not be executed; @err names the action and
  * the cause.
  */
 int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err);
 
 /* Schedule the actions that were waiting for a shell command of the schedule to finish. @command is the
  * index of that command, which finished at *@finished (CLOCK_MONOTONIC). That time is advanced if
- * the actions need longer to reach other machines. Return: 0 or -ENOMEM. */
-int gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished, struct gn_err *err);
+ * the actions need longer to reach other machines. */
+void gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *finished);
 
 /**
  * gn_live_faults_choose() - choose the nodes for a command with selectors, and record the choice.
@@ -81,6 +83,13 @@ int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan
  * GN_NONE, return by how much they and waiting restarts have prolonged the schedule. */
 gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command);
 
+/* Return the CLOCK_MONOTONIC time at which the entries end that have waited for a trigger, or GN_NEVER if one
+ * is still waiting. */
+gn_time gn_live_faults_triggers_end(const struct gn_live_faults *c);
+
+/* After the last gn_live_faults_due(), record the triggers that have not fired, and hold no more calls. */
+void gn_live_faults_end_triggers(struct gn_live_faults *c);
+
 /* Fork processes in advance for the nodes that the schedule will restart, so that the restarts are on
  * time. Fork only as many as there is time for before the next scheduled action. */
 int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err);
@@ -92,6 +101,11 @@ int gn_live_faults_settle(struct gn_live_faults *c, struct gn_err *err);
 /* Record in the result database how many packets the faults dropped, and which events were not published
  * because their node was dead. Call this function after the run, once the nodes' ring buffers are empty. */
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err);
+
+/* Once the local nodes have stopped, wait for the rollbacks of their files, and record what the disk faults
+ * did.
+ * @c may be NULL. */
+int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err);
 
 /* Return the longest time, in ns, by which a scheduled action ran late, with the name of that action. The
  * value is NAN if no action ran. */

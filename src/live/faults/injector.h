@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_FAULTS_INJECTOR_H
 #define GN_LIVE_FAULTS_INJECTOR_H
 
-#include "live/capture/manual_taps.h"
+#include "live/capture/manual_capture.h"
 #include "live/faults/faults.h"
 #include "store/fault_log.h"
 #include "store/no_effect.h"
@@ -11,11 +11,15 @@
 
 struct queued {
 	const struct gn_action *action;
-	gn_time at;	    /* ns after the start of the run */
-	uint32_t plan;	    /* the owner of the action; see gn_faults_plan() */
-	bool is_announced;  /* the agents know that this action is coming */
-	const char *manual; /* the text of a manual entry, or NULL */
-	gn_dur waited;	    /* how long the action has waited for a state, or for a program to exit */
+	gn_time at;	      /* ns after the start of the run */
+	uint32_t plan;	      /* the owner of the action; see gn_faults_plan() */
+	bool is_announced;    /* the agents know that this action is coming */
+	const char *manual;   /* the text of a manual entry, or NULL */
+	gn_dur waited;	      /* how long the action has waited for a state, or for a program to exit */
+	struct gn_roll *roll; /* for the stand-in of a roll that has begun */
+	/* For the stand-in of an entry with a trigger. */
+	bool is_armed, has_fired;
+	uint32_t triggering; /* the node that has fired it, or GN_NONE */
 };
 
 struct gn_live_faults {
@@ -30,16 +34,21 @@ struct gn_live_faults {
 	/* The faults by which further actions are decided. The coordinator has sent orders that are not in
 	 * force yet; in a local run, this is @in_force; an agent has NULL. */
 	struct gn_active_faults *planned;
-	struct gn_issuer *issuer;	/* in the coordinator of a distributed run */
-	struct gn_order_runner *runner; /* in an agent, whose queue has only the announced actions */
-	bool is_settling;		/* the coordinator sends no more orders */
-	int64_t last_of_kind[GN_FAULT_KINDS + 1]; /* the time of the last action on each kind of fault */
+	struct gn_issuer *issuer;	      /* in the coordinator of a distributed run */
+	struct gn_order_runner *runner;	      /* in an agent, whose queue has only the announced actions */
+	bool is_settling;		      /* the coordinator sends no more orders */
+	int64_t last_of_kind[GN_FAULT_KINDS]; /* the time of the last action on each kind of fault */
 	struct gn_fault_log *log;
 	struct gn_no_effect_log futile;
+	struct gn_acted *reply; /* to the manual entry that is being executed, or NULL */
+	bool reply_has_effect;
 	bool *has_finished;	 /* by command, from 1: the actions that follow it have been queued */
 	struct gn_arena choices; /* the choices of selectors, and the texts of manual entries */
 	gn_dur *command_delays;	 /* by command: how long it was held back by waiting selectors */
 	gn_dur delay;		 /* the time that all selectors have waited */
+	uint32_t n_armed,
+		n_awaited;	 /* the triggers that wait, and those of them that `until: done` waits for */
+	gn_time triggers_end;	 /* of the entries that have waited for a trigger */
 	gn_time last_retry;	 /* when the last restart that had to wait is due again */
 	gn_dur longest_wait;	 /* of a scheduled restart for a program that was leaving */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
@@ -54,7 +63,11 @@ struct gn_live_faults {
 	gn_time instant_planned, instant_recorded;
 	struct gn_measure lateness;
 	struct gn_manual_taps taps;
+	struct gn_mark *marks; /* the periods of `gossipnet mark` */
+	size_t n_marks, cap_marks;
+	struct gn_roll *rolls;		   /* the latest roll, or NULL */
 	struct gn_expected_crash *crashes; /* by node; NULL until an action expects a crash */
+	struct gn_file_job *file_jobs;	   /* by node; NULL until a fault damages files */
 };
 
 /* The result of an action on one node, or on the network. */
@@ -77,28 +90,13 @@ static inline int64_t elapsed(const struct gn_live_faults *c)
 
 static inline bool targets_nodes(const struct gn_action *a)
 {
-	return a->what >= GN_ACTION_KILL;
+	return gn_verb_is_on_nodes(a->what);
 }
 
 /* Return the number of results of an action. */
 static inline uint32_t rows_of(const struct gn_action *a)
 {
 	return targets_nodes(a) ? a->n_targets : 1;
-}
-
-static inline bool starts_processes(const struct gn_action *a)
-{
-	return a->what == GN_ACTION_RESTART || a->what == GN_ACTION_POWER_ON;
-}
-
-/* Return whether an action is timestamped before its execution: it clears a fault, or other nodes notice
- * it immediately. */
-static inline bool is_stamped_before(const struct gn_action *a)
-{
-	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_UNCUT ||
-	       a->what == GN_ACTION_RESTART || a->what == GN_ACTION_RESUME || a->what == GN_ACTION_LEAVE ||
-	       a->what == GN_ACTION_POWER_ON || a->what == GN_ACTION_RESET_CONNECTIONS ||
-	       a->what == GN_ACTION_SIGNAL;
 }
 
 static inline bool changes_shaping(const struct gn_action *a)
@@ -111,10 +109,27 @@ static inline bool changes_shaping(const struct gn_action *a)
 struct gn_actions gn_faults_plan(const struct gn_live_faults *c, uint32_t plan);
 
 /* Take over @parsed as the plan c->n_manual, and give its faults numbers of their own. */
-int gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed, struct gn_err *err);
+void gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed);
 
-/* Insert an action into the queue. Return: 0 or -ENOMEM. */
-int gn_faults_enqueue(struct gn_live_faults *c, struct queued q);
+/* Answer @text if it is a request of a test suite; see live/control/entry.h. Return: 1 if it is none. */
+int gn_faults_answer(struct gn_live_faults *c, const char *text, struct gn_acted *ret, struct gn_err *err);
+
+/* Return whether a process has yet to exit, pause or start because of the manual entry @plan. */
+bool gn_faults_is_pending(const struct gn_live_faults *c, uint32_t plan);
+
+/* Insert an action into the queue. */
+void gn_faults_enqueue(struct gn_live_faults *c, struct queued q);
+
+/* Queue the stand-in @q, which has just left the queue, again @step later, and with it the entries that
+ * follow it in sequence. A @step that has wrapped around takes back a part of an earlier one. */
+void gn_faults_postpone(struct gn_live_faults *c, const struct queued *q, gn_dur step);
+
+/* Handle the stand-in @q, which is due and whose trigger has not fired before: arm the trigger, or end the
+ * wait. Return: whether the entry is to be executed now. */
+bool gn_faults_await_trigger(struct gn_live_faults *c, struct queued *q);
+
+/* Make the entries due whose triggers have fired. */
+void gn_faults_advance_fired(struct gn_live_faults *c);
 
 /* Execute and record an action of a local run. @ret_t: non-NULL for a manual action, which has no planned
  * time. */
@@ -133,8 +148,8 @@ void gn_faults_stop_counting(struct gn_live_faults *c, const struct gn_action *a
 			     const struct action_result *row);
 
 /* Tell the collector that @node restarts as of the planned time @at. */
-int gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
-			     const struct action_result *row, struct gn_err *err);
+void gn_faults_record_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
+			      const struct action_result *row);
 
 /* Take note that a part of the scheduled action @q was executed at @t. */
 void gn_faults_record_lateness(struct gn_live_faults *c, const struct queued *q, int64_t t);
@@ -157,6 +172,9 @@ int gn_faults_apply_to_network(struct gn_live_faults *c, struct gn_active_faults
 int gn_faults_act_on_network(struct gn_live_faults *c, const struct gn_action *a, struct action_result *row,
 			     struct gn_err *err);
 
+/* Take the links of @node down with its power, or bring those up that no other fault holds down. */
+int gn_faults_switch_links(struct gn_live_faults *c, uint32_t node, bool down, struct gn_err *err);
+
 /* Follow an action on a target node that another machine runs: apply it, and switch the local ends of the
  * node's links with its power. */
 int gn_faults_follow_node(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
@@ -170,7 +188,7 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 			  struct action_result *row, struct gn_err *err);
 
 /* Choose the nodes of an entry; see gn_selection_choose(). The choice lives as long as @c. */
-int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct gn_action *trigger,
+int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, const struct queued *stand_in,
 		     gn_time planned, const struct gn_choice **ret, struct gn_err *err);
 
 /* Return when to try again to choose for an entry that was first due at @due and has failed at @now, or
@@ -178,8 +196,29 @@ int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, con
 gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
 			     gn_time now);
 
-/* Record and report that an entry with selectors was not executed at @t. @what is its verb. */
-int gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
-			  const char *manual, gn_time t, const char *why, struct gn_err *err);
+/* Record and report that an entry with selectors was not executed at @t. @what is its verb.
+ * @code is -ENOENT if too few nodes were in a state. */
+void gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
+			   const char *manual, gn_time t, int code, const char *why);
+
+/* ---- rolls.c ---- */
+
+/* Begin the roll of the stand-in @q, whose actions have just been adopted. Return: 0, or -EINVAL. */
+int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *err);
+
+/* Advance @roll as of the time @at. Return: 1 if it goes on, 0 if it is over, or a negative errno. */
+int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, struct gn_err *err);
+
+/* Return the result of the manual roll that began at @t: 0, -EINPROGRESS, or another error. */
+int gn_rolls_result(const struct gn_live_faults *c, gn_time t, struct gn_acted *ret, struct gn_err *err);
+
+/* Let all later starts of the program of @node have the changes of @upgrade. */
+void gn_rolls_upgrade(struct gn_live_faults *c, uint32_t node, const struct gn_program *upgrade);
+
+/* Report that the run has ended before @roll. */
+void gn_rolls_abandon(struct gn_live_faults *c, struct gn_roll *roll);
+
+/* Give the nodes their original programs back. */
+void gn_rolls_done(struct gn_live_faults *c);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
+#include "util/alloc.h"
 #include "util/log.h"
 
 /* These two are in addition to the round trip. The lead exceeds the time for which an agent may be busy with
@@ -107,9 +108,8 @@ static int anticipate(struct gn_live_faults *c, const struct gn_action *a, struc
 		return GN_MIN(r, 0);
 	}
 	for (uint32_t i = 0; i < a->n_targets; i++) {
-		if (gn_active_faults_apply_node(c->planned, a, i, &note) < 0)
-			return gn_fail(err, -ENOMEM, "out of memory");
-		c->issuer->restarts[a->targets[i]] += starts_processes(a);
+		gn_active_faults_apply_node(c->planned, a, i, &note);
+		c->issuer->restarts[a->targets[i]] += gn_verb_starts_processes(a->what);
 	}
 	return 0;
 }
@@ -117,19 +117,17 @@ static int anticipate(struct gn_live_faults *c, const struct gn_action *a, struc
 int gn_issuer_send(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
 	struct gn_issuer *s = c->issuer;
-	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(q->action->n_targets + 1u, sizeof(*rows));
 	struct gn_action timed = *q->action;
 	struct gn_pack p;
 
-	if (!rows || gn_grow(&s->orders, s->n, &s->cap, sizeof(*s->orders)))
-		return gn_fail(err, -ENOMEM, "out of memory");
 	timed.at = q->at;
 	const int r = anticipate(c, &timed, err);
 
 	if (r < 0)
-		/* cppcheck-suppress memleak */
 		return r;
-	s->orders[s->n++] = (struct issued_order){ .q = *q, .ret_t = ret_t, .rows = gn_steal_ptr(&rows) };
+	*GN_APPEND(s->orders, s->n, s->cap) = (struct issued_order){
+		.q = *q, .ret_t = ret_t, .rows = gn_alloc(rows_of(&timed), sizeof(struct action_result))
+	};
 	s->last_on_nodes = targets_nodes(&timed) ? s->n : s->last_on_nodes;
 	s->last_manual = ret_t ? s->n : s->last_manual;
 	s->last_due = earliest(c, q->at, one_way(c));
@@ -198,7 +196,7 @@ static int record(struct gn_live_faults *c, const struct issued_order *o, struct
 {
 	const struct gn_action *a = o->q.action;
 
-	for (uint32_t i = 0; starts_processes(a) && i < a->n_targets; i++)
+	for (uint32_t i = 0; gn_verb_starts_processes(a->what) && i < a->n_targets; i++)
 		c->issuer->restarts[a->targets[i]]--;
 	if (o->error && !o->q.manual)
 		return gn_fail(err, o->error, "%s", o->why);
@@ -241,14 +239,14 @@ static void merge(const struct gn_action *a, struct action_result *row, struct a
 		  bool is_authoritative)
 {
 	if (row->note)
-		new.t = is_stamped_before(a) ? GN_MIN(new.t, row->t) : GN_MAX(new.t, row->t);
+		new.t = gn_verbs[a->what].is_stamped_before ? GN_MIN(new.t, row->t) : GN_MAX(new.t, row->t);
 	if (!row->note || is_authoritative)
 		*row = new;
 	row->t = new.t;
 }
 
 /* The collector learns of stopped members at once, because a report of their restart may follow. */
-static int take_results(struct gn_live_faults *c, uint32_t from, struct gn_unpack *u, struct gn_err *err)
+static int take_results(struct gn_live_faults *c, uint32_t from, struct gn_unpack *u)
 {
 	const struct issued_order *o = unpack_order(c->issuer, u);
 	struct action_result row = { .t = 0 };
@@ -266,8 +264,6 @@ static int take_results(struct gn_live_faults *c, uint32_t from, struct gn_unpac
 		if (u->bad || i >= rows_of(a))
 			return -EBADMSG;
 		row.note = *note ? gn_arena_copy(&c->choices, note, strlen(note)) : "";
-		if (!row.note)
-			return gn_fail(err, -ENOMEM, "out of memory");
 		snprintf(row.outcome, sizeof(row.outcome), "%s", outcome);
 		const bool is_owner =
 			targets_nodes(a) && c->o.topology->placement->machine_of[a->targets[i]] == from;
@@ -278,7 +274,10 @@ static int take_results(struct gn_live_faults *c, uint32_t from, struct gn_unpac
 		if (!o->ret_t)
 			gn_faults_record_lateness(c, &o->q, row.t);
 	}
-	return o ? gn_collector_forget(c->o.collector, row.t, err) : -EBADMSG;
+	if (!o)
+		return -EBADMSG;
+	gn_collector_forget(c->o.collector, row.t);
+	return 0;
 }
 
 /* Read an errno and its message. Return: the negative errno. */
@@ -301,8 +300,6 @@ static int take_failure(struct gn_live_faults *c, uint32_t from, struct gn_unpac
 		return -EBADMSG;
 	o->error = unpack_error(c, from, u, &why);
 	o->why = gn_arena_copy(&c->choices, why.text, strlen(why.text));
-	if (!o->why)
-		o->why = "out of memory";
 	return 0;
 }
 
@@ -317,18 +314,20 @@ static int take_check(struct gn_live_faults *c, uint32_t from, struct gn_unpack 
 	return 0;
 }
 
-static int take_restart(struct gn_live_faults *c, struct gn_unpack *u, struct gn_err *err)
+static int take_restart(struct gn_live_faults *c, struct gn_unpack *u)
 {
 	const uint32_t node = gn_unpack_u32(u);
 	const gn_time at = gn_unpack_u64(u);
 	struct action_result row = { .replaces = gn_unpack_u32(u) };
 
 	row.t = (int64_t)gn_unpack_u64(u);
-	return u->bad || node >= c->o.topology->n_nodes ? -EBADMSG
-							: gn_faults_record_restart(c, node, at, &row, err);
+	if (u->bad || node >= c->o.topology->n_nodes)
+		return -EBADMSG;
+	gn_faults_record_restart(c, node, at, &row);
+	return 0;
 }
 
-static int take_duties(struct gn_live_faults *c, struct gn_unpack *u, struct gn_err *err)
+static int take_duties(struct gn_live_faults *c, struct gn_unpack *u)
 {
 	const uint32_t node = gn_unpack_u32(u);
 	struct gn_program_duties duties;
@@ -336,10 +335,12 @@ static int take_duties(struct gn_live_faults *c, struct gn_unpack *u, struct gn_
 	if (u->left != sizeof(duties) || node >= c->o.topology->n_nodes)
 		return -EBADMSG;
 	memcpy(&duties, u->at, sizeof(duties));
-	return gn_faults_mirror_duties(c, node, &duties, err);
+	gn_faults_mirror_duties(c, node, &duties);
+	return 0;
 }
 
-static int on_report(void *context, uint32_t from, const struct gn_channel_message *m, struct gn_err *err)
+static int on_report(void *context, uint32_t from, const struct gn_channel_message *m,
+		     struct gn_err *err GN_UNUSED)
 {
 	struct gn_live_faults *c = context;
 	struct gn_unpack u = gn_message_payload(m);
@@ -348,13 +349,13 @@ static int on_report(void *context, uint32_t from, const struct gn_channel_messa
 	case GN_ORDER_CHECKED:
 		return take_check(c, from, &u);
 	case GN_ORDER_RESTARTS:
-		return take_restart(c, &u, err);
+		return take_restart(c, &u);
 	case GN_ORDER_RESULTS:
-		return take_results(c, from, &u, err);
+		return take_results(c, from, &u);
 	case GN_ORDER_FAILED:
 		return take_failure(c, from, &u);
 	case GN_ORDER_DUTIES:
-		return take_duties(c, &u, err);
+		return take_duties(c, &u);
 	case GN_ORDER_FINISHED:
 		c->issuer->finished[from] = gn_unpack_u64(&u);
 		record_reported(c);
@@ -430,18 +431,14 @@ int gn_live_faults_settle(struct gn_live_faults *c, struct gn_err *err)
 
 /* ---- creation and destruction ---- */
 
-int gn_issuer_new(struct gn_live_faults *c, struct gn_err *err)
+void gn_issuer_new(struct gn_live_faults *c)
 {
-	struct gn_issuer *s = c->issuer = calloc(1, sizeof(*s));
+	struct gn_issuer *s = c->issuer = gn_alloc(1, sizeof(*s));
 
-	if (s) {
-		s->finished = calloc(gn_dispatcher_count(c->o.dispatcher), sizeof(*s->finished));
-		s->restarts = calloc(c->o.topology->n_nodes + 1u, sizeof(*s->restarts));
-	}
-	if (!s || !s->finished || !s->restarts || gn_active_faults_new(c->o.topology, &c->planned) < 0)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	s->finished = gn_alloc(gn_dispatcher_count(c->o.dispatcher), sizeof(*s->finished));
+	s->restarts = gn_alloc(c->o.topology->n_nodes, sizeof(*s->restarts));
+	c->planned = gn_active_faults_new(c->o.topology);
 	gn_dispatcher_on(c->o.dispatcher, GN_MESSAGE_ORDER_DONE, on_report, c);
-	return 0;
 }
 
 void gn_issuer_free(struct gn_live_faults *c)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions that change the shaping of links and paths, or cut them. */
 #include "live/faults/injector.h"
-#include "live/faults/power.h"
-#include "live/shaping.h"
-#include "topo/warnings/replaced_partitions.h"
+#include "live/fidelity/shaping.h"
+#include "topo/load/warnings.h"
+#include "util/alloc.h"
 #include "util/log.h"
 
 static uint32_t directions(const struct gn_topology *t)
@@ -11,16 +11,13 @@ static uint32_t directions(const struct gn_topology *t)
 	return 2 * t->n_links;
 }
 
-static int copy_shapes(struct gn_live_faults *c, struct gn_err *err)
+static void copy_shapes(struct gn_live_faults *c)
 {
 	const struct gn_topology *t = c->o.topology;
 
-	c->shapes = malloc((directions(t) + 1) * sizeof(*c->shapes));
-	if (!c->shapes)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	c->shapes = gn_alloc((directions(t) + 1), sizeof(*c->shapes));
 	for (uint32_t d = 0; d < directions(t); d++)
 		c->shapes[d] = t->links[d / 2].shape[d % 2];
-	return 0;
 }
 
 const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction)
@@ -44,8 +41,8 @@ int gn_faults_find_shapes(const struct gn_active_faults *active, const struct gn
 }
 
 /* netem fixes the departure time of a packet on its arrival, and queues later packets behind it. */
-static int warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
-			   struct gn_err *err)
+static void warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a,
+			    const struct gn_shape *shapes)
 {
 	struct gn_err text;
 
@@ -60,24 +57,24 @@ static int warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a, 
 			"any congestion; use --shaper user",
 			a->target, (double)a->at / GN_SEC);
 		gn_log(GN_LOG_WARNING, "%s", text.text);
-		return gn_store_meta(c->o.store, "netem_backlog", text.text, err);
+		gn_store_meta(c->o.store, "netem_backlog", text.text);
+		return;
 	}
-	return 0;
 }
 
 /* Apply the new settings to all targets or to none. */
 static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes,
 		      struct gn_err *err)
 {
-	int r = c->shapes ? 0 : copy_shapes(c, err);
-
+	if (!c->shapes)
+		copy_shapes(c);
 	for (uint32_t i = 0; i < a->n_pairs; i++)
 		c->longest_path = GN_MAX(c->longest_path, shapes[i].delay + shapes[i].jitter);
+	int r = a->n_pairs ? gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err)
+			   : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
+
 	if (r == 0)
-		r = a->n_pairs ? gn_network_shape_paths(c->o.network, a->pairs, a->n_pairs, shapes, err)
-			       : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
-	if (r == 0)
-		r = warn_of_backlog(c, a, shapes, err);
+		warn_of_backlog(c, a, shapes);
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		c->shapes[a->targets[i]] = shapes[i];
 	return r;
@@ -106,17 +103,41 @@ static void tell_collector(struct gn_collector *collector, const struct gn_actio
 	collector->fields_set |= a->fields;
 }
 
+/* Return whether the active faults require @link to be down, including the power loss of either end. */
+static bool is_down(const struct gn_live_faults *c, uint32_t link)
+{
+	const uint32_t *ends = c->o.topology->links[link].node;
+
+	return gn_active_faults_link_down(c->in_force, link) ||
+	       gn_active_faults_powered_off(c->in_force, ends[0]) ||
+	       gn_active_faults_powered_off(c->in_force, ends[1]);
+}
+
+int gn_faults_switch_links(struct gn_live_faults *c, uint32_t node, bool down, struct gn_err *err)
+{
+	const struct gn_node *v = &c->o.topology->nodes[node];
+	GN_CLEANUP(gn_free_p) uint32_t *links = gn_alloc(v->n_ports + 1u, sizeof(*links));
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < v->n_ports; i++) {
+		links[n] = c->o.topology->ports[v->first_port + i].link;
+		n += is_down(c, links[n]) == down;
+	}
+	c->has_cut |= n > 0;
+	return n ? gn_network_down(c->o.network, links, n, down, err) : 0;
+}
+
 /* Execute a down or up action: set each target link to the state that its active faults require. */
 static int cut_links(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) uint32_t *links = malloc((a->n_targets + 1) * sizeof(*links));
-	int r = links ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(gn_free_p) uint32_t *links = gn_alloc(a->n_targets, sizeof(*links));
+	int r = 0;
 
 	for (int down = 0; r == 0 && down < 2; down++) {
 		uint32_t n = 0;
 
 		for (uint32_t i = 0; i < a->n_targets; i++)
-			if (down == gn_faults_link_is_down(c, a->targets[i]))
+			if (down == is_down(c, a->targets[i]))
 				links[n++] = a->targets[i];
 		if (n)
 			r = gn_network_down(c->o.network, links, n, down, err);
@@ -158,18 +179,18 @@ int gn_faults_apply_to_network(struct gn_live_faults *c, struct gn_active_faults
 	if (r == -E2BIG)
 		gn_fail(&why, r, "%s", *ret_note);
 	if (r == 0 && changes_shaping(a)) {
-		*ret_shapes = malloc(gn_action_places(a) * sizeof(**ret_shapes));
-		r = *ret_shapes ? gn_faults_find_shapes(active, a, *ret_shapes, &why) : -ENOMEM;
+		*ret_shapes = gn_alloc(gn_action_places(a), sizeof(**ret_shapes));
+		r = gn_faults_find_shapes(active, a, *ret_shapes, &why);
 	}
-	if (r == 0 || r == -ENOMEM)
-		return r ? gn_fail(err, r, "out of memory") : 1;
+	if (r == 0)
+		return 1;
 	if (r == -E2BIG ? a->ends : !c->set_manually)
 		return gn_fail(err, r, "%s", why.text);
 	if (r == -E2BIG && active == c->planned)
 		gn_log(GN_LOG_WARNING, "the action \"%s\" at %.3f s has no effect: %s",
 		       gn_action_name(a->what), (double)a->at / GN_SEC, why.text);
 	gn_active_faults_revert(active, a);
-	gn_fail(&c->no_effect, -EINVAL, "no effect: %s", why.text);
+	c->no_effect = why;
 	*ret_note = c->no_effect.text;
 	return 0;
 }

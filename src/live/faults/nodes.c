@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on the processes of a node. */
+#include "live/faults/clock_disk.h"
+#include "live/faults/files.h"
 #include "live/faults/orders.h"
-#include "live/faults/power.h"
 #include "live/faults/programs.h"
 #include "live/net/connections.h"
+#include "live/node/triggers.h"
 
 static const char *name_of(const struct gn_live_faults *c, uint32_t node)
 {
@@ -31,14 +33,13 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 		return 0;
 	gn_nodes_finish(c->o.nodes, node);
 	gn_faults_prepare_start(c, a, node);
-	int r = gn_faults_expect_crash(c, a, node, err);
-
-	if (r == 0 && c->runner)
+	gn_faults_expect_crash(c, a, node);
+	if (c->runner)
 		gn_order_runner_report_restart(c, node, a->at, row);
-	else if (r == 0)
-		r = gn_faults_record_restart(c, node, a->at, row, err);
-	if (r == 0)
-		r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
+	else
+		gn_faults_record_restart(c, node, a->at, row);
+	int r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
+
 	if (r == 0)
 		r = join_limits(c, node, err);
 	if (r == 0 && gn_active_fault_at(c->in_force, GN_FAULT_PAUSE, node))
@@ -46,15 +47,30 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 	return r;
 }
 
-static int limit(struct gn_live_faults *c, enum gn_fault_kind kind, uint32_t node, struct gn_err *err)
+static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		 struct action_result *row, struct gn_err *err)
 {
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const struct gn_fault *f = gn_active_fault_at(c->in_force, kind, node);
 	const enum gn_cgroup_kind of = kind == GN_FAULT_CPU ? GN_CGROUP_CPU : GN_CGROUP_MEMORY;
 	int r = 0;
 
+	if (gn_cgroups_skips(c->o.cgroups, a)) {
+		row->note = "this user cannot create cgroups";
+		return 0;
+	}
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
-		r = gn_cgroups_limit(c->o.cgroups, of, name_of(c, node), p->pid, f ? f->value : 0, err);
+		r = gn_cgroups_limit(c->o.cgroups, of, name_of(c, node), p->pid, f ? f->value : 0,
+				     a->optional, err);
 	return r;
+}
+
+/* A held call fails when the supervisor dies, and the program must not get to see that. */
+static bool kill_node(struct gn_nodes *n, uint32_t node)
+{
+	if (gn_triggers_hold(node))
+		gn_nodes_pause(n, node);
+	return gn_nodes_kill(n, node);
 }
 
 /* Start a node again whose processes no fault has stopped. */
@@ -65,7 +81,7 @@ static int replace_processes(struct gn_live_faults *c, const struct gn_action *a
 	row->replaces = true;
 	row->change = GN_NODE_STARTS;
 	gn_faults_end_expectation(c, node);
-	gn_nodes_kill(c->o.nodes, node);
+	kill_node(c->o.nodes, node);
 	return restart(c, a, node, row, err);
 }
 
@@ -84,9 +100,57 @@ static int reset_connections(struct gn_live_faults *c, const struct gn_action *a
 	else if (n.reset)
 		snprintf(row->outcome, sizeof(row->outcome), "%u reset", n.reset);
 	else
-		row->note = "no effect: it has no such connection";
+		row->note = "it has no such connection";
 	return 0;
 }
+
+static int flush_arp(struct gn_live_faults *c, const struct gn_action *a GN_UNUSED, uint32_t node,
+		     struct action_result *row, struct gn_err *err)
+{
+	const int n = gn_network_flush_neighbors(c->o.network, node, err);
+
+	if (n < 0)
+		return gn_wrap(err, n, "node %s", name_of(c, node));
+	if (n)
+		snprintf(row->outcome, sizeof(row->outcome), "%d removed", n);
+	else
+		row->note = "it has learned no neighbor";
+	return 0;
+}
+
+static int drop_next(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		     struct action_result *row, struct gn_err *err GN_UNUSED)
+{
+	if (!gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value))
+		row->note = "it does not run";
+	return 0;
+}
+
+static int send_signal(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		       struct action_result *row, struct gn_err *err GN_UNUSED)
+{
+	const int n = gn_faults_signal(c, node, (int)a->value, a->process);
+
+	if (n <= 0)
+		row->note = n ? "it does not run" : "no process matches the pattern";
+	else if (a->process)
+		snprintf(row->outcome, sizeof(row->outcome), "%d process%s", n, n == 1 ? "" : "es");
+	return 0;
+}
+
+/* By verb: what it does to a local node, other than starting, stopping, pausing or resuming it. An operation
+ * may set the note or the outcome of @row. */
+static int (*const operations[GN_N_VERBS])(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+					   struct action_result *row, struct gn_err *err) = {
+	[GN_ACTION_RESET_CONNECTIONS] = reset_connections,
+	[GN_ACTION_SIGNAL] = send_signal,
+	[GN_ACTION_FLUSH_ARP] = flush_arp,
+	[GN_ACTION_DROP_NEXT] = drop_next,
+	[GN_ACTION_FLIP_BIT] = gn_faults_corrupt,
+	[GN_ACTION_TRUNCATE] = gn_faults_corrupt,
+	[GN_ACTION_CPU] = limit,
+	[GN_ACTION_MEMORY] = limit,
+};
 
 /* A restart of a group in which some nodes are stopped is meant for those, and spares the others. The end of
  * a fault does not kill a program that another action has already started. */
@@ -110,7 +174,7 @@ bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action 
 		const uint32_t node = a->targets[i];
 		const struct gn_fault *f = gn_active_fault_at(c->planned, GN_FAULT_STOPPED, node);
 
-		if (f && f->what == GN_ACTION_LEAVE && !f->paused &&
+		if (f && gn_verb_stops_gracefully(f->what) && !f->paused &&
 		    gn_nodes_has_supervisor(c->o.nodes, node))
 			return true;
 	}
@@ -121,7 +185,6 @@ bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action 
 static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			    struct action_result *row, struct gn_err *err)
 {
-	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	const bool is_stopped = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, node);
 
 	if (a->what == GN_ACTION_RESTART && !is_stopped &&
@@ -133,39 +196,59 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 	}
 	if (a->wipes && is_stopped) /* the wipe happens when the other fault ends */
 		gn_faults_prepare_start(c, a, node);
-	const int r = gn_faults_expect_crash(c, a, node, err);
+	gn_faults_expect_crash(c, a, node);
+	return operations[a->what] ? operations[a->what](c, a, node, row, err) : 0;
+}
 
+/* Silence @node, whose power loss has just become active, and kill its processes and commands.
+ * The processes are paused first, so that they cannot react to the removal of their connections. */
+static int power_off(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
+{
+	struct gn_nodes *nodes = c->o.nodes;
+	int r = gn_faults_switch_links(c, node, true, err);
+
+	if (r == 0)
+		r = gn_command_runners_switch_power(c->o.runners, node, false, err);
 	if (r < 0)
 		return r;
-	if (gn_cgroups_skips(c->o.cgroups, a))
-		row->note = "no effect: this user cannot create cgroups";
-	else if (kind == GN_FAULT_CPU || kind == GN_FAULT_MEMORY)
-		return limit(c, kind, node, err);
-	if (a->what == GN_ACTION_RESET_CONNECTIONS)
-		return reset_connections(c, a, node, row, err);
-	if ((a->what == GN_ACTION_DROP_NEXT && !gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value)) ||
-	    (a->what == GN_ACTION_SIGNAL && !gn_faults_signal(c, node, (int)a->value)))
-		row->note = "no effect: it does not run";
+	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++)
+		if (gn_network_owner(c->o.topology, v) == node)
+			gn_nodes_pause(nodes, v);
+	gn_connections_forget(c->o.network, node, false, NULL); /* power-on removes what is left */
+	gn_nodes_kill_leaving(nodes, node);
+	gn_nodes_kill(nodes, node);
 	return 0;
 }
 
-/* Apply @a to the active faults of its target @i. Return: whether that switches the node's power, or -ENOMEM.
- */
-static int apply(struct gn_live_faults *c, const struct gn_action *a, uint32_t i, struct action_result *row,
-		 struct gn_err *err)
+/* Reconnect @node, whose last power loss has just ended. The caller starts its processes. */
+static int power_on(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
+{
+	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++)
+		if (gn_network_owner(c->o.topology, v) == node)
+			gn_nodes_finish(c->o.nodes, v);
+	int r = gn_faults_await_files(c, node, err);
+
+	gn_clock_disk_keep_files(c->o.clock_disk, node);
+	if (r == 0)
+		r = gn_connections_forget(c->o.network, node, true, err);
+	if (r == 0)
+		r = gn_faults_switch_links(c, node, false, err);
+	return r < 0 ? r : gn_command_runners_switch_power(c->o.runners, node, true, err);
+}
+
+/* Apply @a to the active faults of its target @i. Return: whether that switches the node's power. */
+static bool apply(struct gn_live_faults *c, const struct gn_action *a, uint32_t i, struct action_result *row)
 {
 	const bool was_off = gn_active_faults_powered_off(c->in_force, a->targets[i]);
 	const struct gn_fault *stop = gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, a->targets[i]);
 
 	if (a->what == GN_ACTION_RESTART && i == 0)
 		c->revives = names_stopped_node(c, a);
+	if (a->upgrade)
+		gn_rolls_upgrade(c, a->targets[i], a->upgrade);
 	row->was_stopped = stop;
-	row->was_leaving = stop && stop->what == GN_ACTION_LEAVE;
-	const int change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
-
-	if (change < 0)
-		return gn_fail(err, change, "out of memory");
-	row->change = (enum gn_node_change)change;
+	row->was_leaving = stop && gn_verb_stops_gracefully(stop->what);
+	row->change = gn_active_faults_apply_node(c->in_force, a, i, &row->note);
 	return was_off != gn_active_faults_powered_off(c->in_force, a->targets[i]);
 }
 
@@ -173,11 +256,11 @@ int gn_faults_follow_node(struct gn_live_faults *c, const struct gn_action *a, u
 			  struct action_result *row, struct gn_err *err)
 {
 	row->t = elapsed(c);
-	int r = apply(c, a, i, row, err);
+	const int r = apply(c, a, i, row)
+			      ? gn_faults_switch_links(c, a->targets[i], a->what == GN_ACTION_POWER_OFF, err)
+			      : 0;
 
-	if (r > 0)
-		r = gn_faults_switch_links(c, a->targets[i], a->what == GN_ACTION_POWER_OFF, err);
-	if (!is_stamped_before(a))
+	if (!gn_verbs[a->what].is_stamped_before)
 		row->t = elapsed(c);
 	return r;
 }
@@ -188,15 +271,14 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 	struct gn_nodes *n = c->o.nodes;
 	const uint32_t node = a->targets[i];
 	const bool was_off = gn_active_faults_powered_off(c->in_force, node);
-	const int switches_power = apply(c, a, i, row, err);
+	const bool switches_power = apply(c, a, i, row);
 	bool done = true;
 
-	if (switches_power < 0)
-		return switches_power;
 	if (row->change == GN_NODE_STOPS)
 		gn_faults_end_expectation(c, node);
 	if (switches_power) {
-		const int r = (was_off ? gn_faults_power_on : gn_faults_power_off)(c, node, err);
+		const int r = was_off ? power_on(c, node, err)
+				      : power_off(c, node, err) ?: gn_faults_lose_data(c, a, node, err);
 
 		if (r < 0 || !was_off)
 			return r < 0 ? gn_wrap(err, r, "node %s", name_of(c, node)) : 0;
@@ -205,7 +287,7 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 	case GN_NODE_UNCHANGED:
 		return act_on_unchanged(c, a, node, row, err);
 	case GN_NODE_STOPS:
-		done = a->what == GN_ACTION_LEAVE ? gn_nodes_leave(n, node) : gn_nodes_kill(n, node);
+		done = gn_verb_stops_gracefully(a->what) ? gn_nodes_leave(n, node) : kill_node(n, node);
 		break;
 	case GN_NODE_STARTS:
 		return restart(c, a, node, row, err);
@@ -216,7 +298,7 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 		done = gn_nodes_resume(n, node);
 		break;
 	}
-	if (!done) /* the process has already died */
-		*row = (struct action_result){ .t = row->t, .note = "no effect: it does not run" };
+	if (!done && !a->upgrade) /* the process has already died */
+		*row = (struct action_result){ .t = row->t, .note = "it does not run" };
 	return 0;
 }

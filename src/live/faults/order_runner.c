@@ -2,10 +2,11 @@
 /* An agent's side of orders.h: executes the orders on its own nodes and link ends, and reports. */
 #include <string.h>
 
-#include "live/distributed/reporter.h"
+#include "live/distributed/mirror.h"
 #include "live/faults/clock_disk.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
+#include "util/alloc.h"
 
 enum { RESULT_MAX = 2 * sizeof(struct gn_err) }; /* bytes of one result in a message */
 
@@ -125,7 +126,7 @@ static int run_part(struct gn_live_faults *c, const struct gn_action *a, uint32_
 	if (!is_local && !gn_switches_power(a)) {
 		row->note = NULL;
 	} else if (failed || r < 0) {
-		row->note = "no effect: it failed";
+		row->note = "it failed";
 		row->change = GN_NODE_UNCHANGED;
 	}
 	return r;
@@ -135,15 +136,13 @@ static int run_order(struct gn_live_faults *c, size_t number, struct gn_err *err
 {
 	struct gn_order_runner *s = c->runner;
 	struct gn_action a = *s->orders[number].q.action;
-	GN_CLEANUP(gn_free_p) struct action_result *rows = calloc(a.n_targets + 1u, sizeof(*rows));
+	GN_CLEANUP(gn_free_p) struct action_result *rows = gn_alloc(a.n_targets + 1u, sizeof(*rows));
 	struct gn_err why;
 	struct gn_pack p;
 	int failure = 0;
 
 	if ((a.wipes || a.expects_crash) && !s->duties)
-		s->duties = calloc(c->o.topology->n_nodes, sizeof(*s->duties));
-	if (!rows || ((a.wipes || a.expects_crash) && !s->duties))
-		return gn_fail(err, -ENOMEM, "out of memory");
+		s->duties = gn_alloc(c->o.topology->n_nodes, sizeof(*s->duties));
 	a.at = s->orders[number].q.at;
 	for (uint32_t i = 0; i < rows_of(&a); i++) {
 		const int r = run_part(c, &a, i, failure, &rows[i], failure ? NULL : &why);
@@ -215,17 +214,16 @@ static bool unpack_action(const struct gn_live_faults *c, struct gn_unpack *u, s
 }
 
 static int on_order(void *context, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
-		    struct gn_err *err)
+		    struct gn_err *err GN_UNUSED)
 {
 	struct gn_live_faults *c = context;
 	struct gn_order_runner *s = c->runner;
 	struct gn_unpack u = gn_message_payload(m);
+	struct queued q;
 
-	if (gn_grow(&s->orders, s->n, &s->cap, sizeof(*s->orders)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	if (!unpack_action(c, &u, &s->orders[s->n].q))
+	if (!unpack_action(c, &u, &q))
 		return -EBADMSG;
-	s->orders[s->n++].due = gn_unpack_u64(&u);
+	*GN_APPEND(s->orders, s->n, s->cap) = (struct received_order){ q, gn_unpack_u64(&u) };
 	s->start = gn_unpack_u64(&u);
 	return 0;
 }
@@ -246,7 +244,7 @@ static int check_manual(struct gn_live_faults *c, const struct gn_actions *parse
 }
 
 /* Planning fails if the entry names a file that this machine lacks. The plan still takes its numbers. */
-static int plan_manual(struct gn_live_faults *c, const char *text, struct gn_unpack *u, struct gn_err *err)
+static void plan_manual(struct gn_live_faults *c, const char *text, struct gn_unpack *u)
 {
 	const gn_time at = gn_unpack_u64(u);
 	const uint32_t n = gn_unpack_u32(u);
@@ -260,7 +258,7 @@ static int plan_manual(struct gn_live_faults *c, const char *text, struct gn_unp
 	begin_report(&p, GN_ORDER_CHECKED);
 	send_with_error(c, &p, r, &why);
 	c->next_fault += n - parsed.n;
-	return gn_faults_adopt(c, &parsed, err);
+	gn_faults_adopt(c, &parsed);
 }
 
 static int plan_chosen(struct gn_live_faults *c, const char *names, struct gn_unpack *u, struct gn_err *err)
@@ -275,7 +273,9 @@ static int plan_chosen(struct gn_live_faults *c, const char *names, struct gn_un
 	const int r =
 		gn_selection_plan(c->o.topology, q.action->selection, choice, q.action->at, &parsed, err);
 
-	return r < 0 ? r : gn_faults_adopt(c, &parsed, err);
+	if (r == 0)
+		gn_faults_adopt(c, &parsed);
+	return r;
 }
 
 static int on_prepare(void *context, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
@@ -291,27 +291,27 @@ static int on_prepare(void *context, uint32_t from GN_UNUSED, const struct gn_ch
 	case GN_PREPARE_ACTION:
 		if (!unpack_action(c, &u, &q))
 			break;
-		return gn_faults_enqueue(c, q) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
+		gn_faults_enqueue(c, q);
+		return 0;
 	case GN_PREPARE_TEXT:
 		c->runner->text = gn_format("%s%.*s", text, (int)u.left, (const char *)u.at);
-		return c->runner->text ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+		return 0;
 	case GN_PREPARE_MANUAL:
-		return plan_manual(c, text, &u, err);
+		plan_manual(c, text, &u);
+		return 0;
 	case GN_PREPARE_CHOSEN:
 		return plan_chosen(c, text, &u, err);
 	}
 	return -EBADMSG;
 }
 
-int gn_order_runner_new(struct gn_live_faults *c, struct gn_err *err)
+void gn_order_runner_new(struct gn_live_faults *c)
 {
-	c->runner = calloc(1, sizeof(*c->runner));
-	if (!c->runner)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	c->runner = gn_alloc(1, sizeof(*c->runner));
+	c->planned = NULL;
 	c->set_manually = true; /* the coordinator sends no order whose conflict would be an error */
 	gn_dispatcher_on(c->o.dispatcher, GN_MESSAGE_ORDER, on_order, c);
 	gn_dispatcher_on(c->o.dispatcher, GN_MESSAGE_PREPARE, on_prepare, c);
-	return 0;
 }
 
 void gn_order_runner_free(struct gn_live_faults *c)

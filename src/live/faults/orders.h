@@ -61,7 +61,7 @@ static inline bool gn_order_involves(const struct gn_topology *t, const struct g
 
 /* ---- in the coordinator (issuer.c) ---- */
 
-int gn_issuer_new(struct gn_live_faults *c, struct gn_err *err);
+void gn_issuer_new(struct gn_live_faults *c);
 void gn_issuer_free(struct gn_live_faults *c);
 
 /* Return how long before its time an action is normally sent, and how long it must be sent at least. */
@@ -100,7 +100,7 @@ int gn_issuer_check(const struct gn_live_faults *c, struct gn_err *err);
 
 /* ---- in an agent (order_runner.c) ---- */
 
-int gn_order_runner_new(struct gn_live_faults *c, struct gn_err *err);
+void gn_order_runner_new(struct gn_live_faults *c);
 void gn_order_runner_free(struct gn_live_faults *c);
 
 /* Like gn_live_faults_next() and gn_live_faults_due(). Errors of actions go to the coordinator. */

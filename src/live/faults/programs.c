@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/faults/programs.h"
 
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
 #include <signal.h>
+#include <string.h>
 
+#include "live/faults/clock_disk.h"
 #include "live/faults/injector.h"
 #include "live/node/program/process.h"
+#include "util/alloc.h"
+#include "util/proc.h"
+#include "util/text.h"
 
 #define CRASH_TIMEOUT (10 * GN_SEC) /* how long `until: done` waits for an expected crash */
 
@@ -37,12 +45,66 @@ static bool has_supervisor(const struct gn_live_faults *c, uint32_t node)
 	return p->pid && !p->ending;
 }
 
-bool gn_faults_signal(struct gn_live_faults *c, uint32_t node, int signal)
+/* ---- signals ---- */
+
+enum { WORDS_MAX = 32 << 10 }; /* bytes of a command line that are compared */
+
+/* The second word may be the script of an interpreter. The text after `sh -c` names other processes. */
+static bool matches(pid_t pid, const char *pattern)
+{
+	char name[32], words[WORDS_MAX + 1] = "";
+	const char *second =
+		words + strlen(gn_proc_read(words, WORDS_MAX, AT_FDCWD, "/proc/%d/cmdline", (int)pid)) + 1;
+	size_t n = WORDS_MAX;
+
+	if (!*words || !strcmp(words, program_invocation_name)) /* a zombie, or a helper of the supervisor */
+		return false;
+	*strchrnul(gn_proc_read(name, sizeof(name), AT_FDCWD, "/proc/%d/comm", (int)pid), '\n') = '\0';
+	if (!fnmatch(pattern, name, 0) || !fnmatch(pattern, basename(words), 0) ||
+	    (*second != '-' && !fnmatch(pattern, basename(second), 0)))
+		return true;
+	if (gn_ends_with(words, "sh") && !strcmp(second, "-c"))
+		return false;
+	while (n && (!words[n] || words[n] == ' '))
+		words[n--] = '\0';
+	while (n--)
+		words[n] = words[n] ?: ' ';
+	return !fnmatch(pattern, words, 0);
+}
+
+/* All receivers are found first, so that the successor of a killed process is not among them. */
+static int signal_matching(pid_t supervisor, int signal, const char *pattern)
+{
+	GN_CLEANUP(gn_free_p) pid_t *found = NULL;
+	size_t n = 0, cap = 0;
+	int sent = 0;
+
+	GN_EACH_PID (it, "/proc")
+		if (gn_proc_descends_from(it.pid, supervisor) && matches(it.pid, pattern))
+			*GN_APPEND(found, n, cap) = it.pid;
+	for (size_t i = 0; i < n; i++)
+		sent += kill(found[i], signal) == 0;
+	return sent;
+}
+
+int gn_faults_signal(struct gn_live_faults *c, uint32_t node, int signal, const char *pattern)
 {
 	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
 
-	return has_supervisor(c, node) && !p->type->is_done(p->common, node) &&
-	       sigqueue(p->pid, GN_SIGNAL_FORWARD, (union sigval){ .sival_int = signal }) == 0;
+	if (pattern) /* a program that is draining, or has left a daemon behind, still has processes */
+		return p->pid ? signal_matching(p->pid, signal, pattern) : -ESRCH;
+	if (!has_supervisor(c, node) || p->type->is_done(p->common, node))
+		return -ESRCH;
+	return sigqueue(p->pid, GN_SIGNAL_FORWARD, (union sigval){ .sival_int = signal }) < 0 ? -ESRCH : 1;
+}
+
+/* ---- starts and crashes ---- */
+
+int gn_faults_progress(const struct gn_live_faults *c, uint32_t node)
+{
+	const uint64_t word = atomic_load(&slice_of(c, node)->counters.progress);
+
+	return word >> 32 == gn_nodes_program(c->o.nodes, node)->generation ? (int)(word & INT_MAX) : -EAGAIN;
 }
 
 void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
@@ -51,32 +113,30 @@ void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a
 
 	if (!slice)
 		return;
-	if (a->wipes)
+	if (a->wipes) {
 		atomic_store(&slice->orders.wipe, 1);
+		gn_clock_disk_keep_files(c->o.clock_disk, node);
+	}
 	/* The new supervisor needs time to start, and the program must not count as finished meanwhile. */
 	atomic_store(&slice->counters.done, 0);
 }
 
-static int allocate_crashes(struct gn_live_faults *c, struct gn_err *err)
+static void allocate_crashes(struct gn_live_faults *c)
 {
 	if (!c->crashes)
-		c->crashes = calloc(c->o.topology->n_nodes, sizeof(*c->crashes));
-	return c->crashes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+		c->crashes = gn_alloc(c->o.topology->n_nodes, sizeof(*c->crashes));
 }
 
-int gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
-			   struct gn_err *err)
+void gn_faults_expect_crash(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
 {
 	struct gn_orders *orders = orders_of(c, node);
 
 	if (!a->expects_crash || !orders)
-		return 0;
-	if (allocate_crashes(c, err) < 0)
-		return -ENOMEM;
+		return;
+	allocate_crashes(c);
 	if (!c->crashes[node].missed)
 		c->crashes[node] = (struct gn_expected_crash){ .what = a->what, .at = a->at };
 	atomic_store(&orders->expect_crash, 1);
-	return 0;
 }
 
 void gn_faults_end_expectation(struct gn_live_faults *c, uint32_t node)
@@ -96,17 +156,16 @@ struct gn_program_duties gn_faults_duties(const struct gn_live_faults *c, uint32
 					   .crash_since = c->crashes ? c->crashes[node].at : 0 };
 }
 
-int gn_faults_mirror_duties(struct gn_live_faults *c, uint32_t node, const struct gn_program_duties *duties,
-			    struct gn_err *err)
+void gn_faults_mirror_duties(struct gn_live_faults *c, uint32_t node, const struct gn_program_duties *duties)
 {
 	struct gn_orders *orders = orders_of(c, node);
 
-	if (!orders || allocate_crashes(c, err) < 0)
-		return orders ? -ENOMEM : 0;
+	if (!orders)
+		return;
+	allocate_crashes(c);
 	atomic_store(&orders->wipe, duties->wipe);
 	atomic_store(&orders->expect_crash, duties->crash);
 	c->crashes[node].at = duties->crash_since;
-	return 0;
 }
 
 bool gn_faults_is_wiping(const struct gn_live_faults *c, uint32_t node)
@@ -114,6 +173,13 @@ bool gn_faults_is_wiping(const struct gn_live_faults *c, uint32_t node)
 	struct gn_orders *orders = orders_of(c, node);
 
 	return orders && atomic_load(&orders->wipe) && has_supervisor(c, node);
+}
+
+bool gn_faults_is_setting_up(const struct gn_live_faults *c, uint32_t node)
+{
+	return gn_faults_is_wiping(c, node) ||
+	       (slice_of(c, node) && has_supervisor(c, node) && gn_faults_progress(c, node) < 0 &&
+		!gn_nodes_program(c->o.nodes, node)->paused);
 }
 
 bool gn_faults_await_crash(const struct gn_live_faults *c)

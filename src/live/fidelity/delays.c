@@ -4,8 +4,8 @@
 #include <math.h>
 
 #include "link/netem.h"
-#include "live/shaping.h"
-#include "topo/routing/paths.h"
+#include "live/fidelity/shaping.h"
+#include "topo/paths.h"
 
 enum {
 	PATH_MAX_LINKS = 256, /* longer paths are ignored */
@@ -20,11 +20,10 @@ enum {
 /* Allows for the gap between two clock readings. */
 #define EARLY_TOLERANCE (50 * GN_USEC)
 
-int gn_delays_init(struct gn_delays *d, const struct gn_topology *t)
+void gn_delays_init(struct gn_delays *d, const struct gn_topology *t)
 {
-	*d = (struct gn_delays){ .topology = t, .samples = malloc(GN_DELAYS_MAX * sizeof(*d->samples)) };
+	*d = (struct gn_delays){ .topology = t, .samples = gn_alloc(GN_DELAYS_MAX, sizeof(*d->samples)) };
 	gn_rand_init(&d->random, t->seed, GN_RAND_RESAMPLE, 0);
-	return d->samples ? 0 : -ENOMEM;
 }
 
 void gn_delays_done(struct gn_delays *d)
@@ -61,28 +60,22 @@ void gn_delays_change(struct gn_delays *d, uint32_t direction, gn_time when)
 	const uint32_t n = gn_shaping_count(d->topology);
 
 	if (!d->changed) {
-		d->changed = malloc(n * sizeof(*d->changed));
-		for (uint32_t i = 0; d->changed && i < n; i++)
+		d->changed = gn_alloc(n, sizeof(*d->changed));
+		for (uint32_t i = 0; i < n; i++)
 			d->changed[i] = GN_NEVER;
 	}
-	if (d->changed)
-		d->changed[direction] = GN_MIN(d->changed[direction], when);
-	else
-		d->n = 0; /* out of memory: the affected samples are unknown, so drop all */
+	d->changed[direction] = GN_MIN(d->changed[direction], when);
 }
 
 void gn_delays_change_pair(struct gn_delays *d, const struct gn_pair_rule *rule, gn_time when)
 {
-	if (gn_grow(&d->pairs, d->n_pairs, &d->cap_pairs, sizeof(*d->pairs)))
-		d->n = 0; /* as above */
-	else
-		d->pairs[d->n_pairs++] = (struct gn_pair_change){ *rule, when };
+	*GN_APPEND(d->pairs, d->n_pairs, d->cap_pairs) = (struct gn_pair_change){ *rule, when };
 }
 
 /* ---- expected delay of a path ---- */
 
 struct path {
-	uint32_t directions[PATH_MAX_LINKS]; /* numbered as in live/shaping.h */
+	uint32_t directions[PATH_MAX_LINKS]; /* numbered as in live/fidelity/shaping.h */
 	uint32_t n;
 };
 
@@ -115,13 +108,23 @@ struct comparison {
 	uint64_t known, early; /* samples with a known minimum delay, and those that arrived before it */
 };
 
+static bool meets_rule(const struct gn_topology *t, const struct gn_pair_rule *rule, const struct path *p,
+		       const struct gn_delay_sample *s)
+{
+	for (const uint32_t *d = p->directions; rule->on_links && d < p->directions + p->n; d++)
+		if (gn_pair_rule_applies(rule, t->links[*d / 2].node[*d % 2],
+					 t->links[*d / 2].node[!(*d % 2)]))
+			return true;
+	return gn_pair_rule_applies(rule, s->from, s->to);
+}
+
 static bool is_changed(const struct gn_delays *d, const struct path *p, const struct gn_delay_sample *s)
 {
 	for (uint32_t i = 0; d->changed && i < p->n; i++)
 		if (d->changed[p->directions[i]] <= s->sent + s->delay)
 			return true;
 	for (size_t i = 0; i < d->n_pairs && d->pairs[i].when <= s->sent + s->delay; i++)
-		if (gn_pair_rule_applies(&d->pairs[i].rule, s->from, s->to))
+		if (meets_rule(d->topology, &d->pairs[i].rule, p, s))
 			return true;
 	return false;
 }
@@ -199,27 +202,25 @@ static void store_measures(struct comparison *c, struct gn_measures *measures)
 			 &measures->of[GN_MEASURE_DELAY_ERROR_P99]);
 }
 
-int gn_delays_compare(const struct gn_delays *d, struct gn_measures *measures, struct gn_err *err)
+void gn_delays_compare(const struct gn_delays *d, struct gn_measures *measures)
 {
-	GN_CLEANUP(gn_free_p) double *measured = malloc((d->n + 1u) * sizeof(*measured));
-	GN_CLEANUP(gn_free_p) double *expected = malloc((DRAWS * (size_t)d->n + 1) * sizeof(*expected));
+	GN_CLEANUP(gn_free_p) double *measured = gn_alloc(d->n, sizeof(*measured));
+	GN_CLEANUP(gn_free_p) double *expected = gn_alloc(DRAWS * (size_t)d->n, sizeof(*expected));
 	struct comparison c = { .random = d->random, .measured = measured, .expected = expected };
 	const struct gn_topology *t = d->topology;
 	struct gn_paths ways = { 0 };
 	struct path p;
-	int r = measured && expected ? gn_paths_init(&ways, t) : -ENOMEM;
 
-	for (uint32_t i = 0; r == 0 && i < d->n; i++) {
+	gn_paths_init(&ways, t);
+	for (uint32_t i = 0; i < d->n; i++) {
 		const struct gn_delay_sample *s = &d->samples[i];
 
-		r = gn_paths_trace(&ways, s->from, s->to, p.directions, PATH_MAX_LINKS, &p.n);
-		if (r == 0 && p.n && t->hidden_switch)
+		p.n = gn_paths_trace(&ways, s->from, s->to, p.directions, PATH_MAX_LINKS);
+		if (p.n && t->hidden_switch)
 			p.directions[p.n++] = gn_shaping_of_pair(t, gn_pair_index(t, s->from, s->to));
-		if (r == 0 && p.n && !is_changed(d, &p, s))
+		if (p.n && !is_changed(d, &p, s))
 			compare_one(&c, d, &p, s);
 	}
-	if (r == 0)
-		store_measures(&c, measures);
+	store_measures(&c, measures);
 	gn_paths_done(&ways);
-	return r ? gn_fail(err, r, "out of memory while comparing measured and configured delays") : 0;
 }

@@ -32,7 +32,8 @@ struct gn_delays {
 	uint32_t n;
 	uint64_t seen;		     /* number of datagrams from which the samples are drawn uniformly */
 	struct gn_delay_sample last; /* last datagram seen */
-	gn_time *changed; /* by number in live/shaping.h: when its settings first changed; NULL if none has */
+	gn_time *changed; /* by number in live/fidelity/shaping.h: when its settings first changed; NULL if
+			     none has */
 	struct gn_pair_change { /* since when hosts without a link have a delay of their own */
 		struct gn_pair_rule rule;
 		gn_time when;
@@ -41,8 +42,8 @@ struct gn_delays {
 	struct gn_rand random;
 };
 
-/* Initialize an empty set of one-way delay samples for the topology @t. Return: 0 or -ENOMEM. */
-int gn_delays_init(struct gn_delays *d, const struct gn_topology *t);
+/* Initialize an empty set of one-way delay samples for the topology @t. */
+void gn_delays_init(struct gn_delays *d, const struct gn_topology *t);
 void gn_delays_done(struct gn_delays *d);
 
 /* Offer the measured delay @s of a datagram to the random sample. A datagram that carries several events
@@ -50,17 +51,16 @@ void gn_delays_done(struct gn_delays *d);
 void gn_delays_add(struct gn_delays *d, const struct gn_delay_sample *s);
 
 /*
- * Record that the settings of a link direction or a path, numbered as in live/shaping.h, were changed @when
- * ns after the start of the run. Datagrams that cross it later are left out of the comparison with the
- * configured delays.
+ * Record that the settings of a link direction or a path, numbered as in live/fidelity/shaping.h, were
+ * changed @when ns after the start of the run. Datagrams that cross it later are left out of the comparison
+ * with the configured delays.
  */
 void gn_delays_change(struct gn_delays *d, uint32_t direction, gn_time when);
 
 /* Like gn_delays_change(), for the hosts to which @rule gives a delay. */
 void gn_delays_change_pair(struct gn_delays *d, const struct gn_pair_rule *rule, gn_time when);
 
-/* Compare the sampled datagram delays with the configured link delays, and store the errors in @measures.
- * Return: 0 or -ENOMEM. */
-int gn_delays_compare(const struct gn_delays *d, struct gn_measures *measures, struct gn_err *err);
+/* Compare the sampled datagram delays with the configured link delays, and store the errors in @measures. */
+void gn_delays_compare(const struct gn_delays *d, struct gn_measures *measures);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "config/shape.h"
-#include "live/shaping.h"
+#include "live/fidelity/shaping.h"
 
 /* Probability of a false alarm: once in 100,000 runs. */
 #define RARE 1e-5
@@ -22,11 +22,9 @@ int gn_losses_read(struct gn_losses *l, const struct gn_topology *t, const struc
 	uint64_t partitioned = 0, down = 0;
 
 	*l = (struct gn_losses){ .topology = t,
-				 .directions = calloc(2 * (size_t)t->n_links + 1, sizeof(*l->directions)) };
+				 .directions = gn_alloc(2 * (size_t)t->n_links, sizeof(*l->directions)) };
 	if (t->hidden_switch)
-		l->paths = calloc(gn_pair_count(t), sizeof(*l->paths));
-	if (!l->directions || (t->hidden_switch && !l->paths))
-		return gn_fail(err, -ENOMEM, "out of memory for the link counters");
+		l->paths = gn_alloc(gn_pair_count(t), sizeof(*l->paths));
 	if (gn_network_cut_drops(net, &partitioned, &down, NULL) == 0)
 		l->cut = partitioned + down;
 	if (l->paths)
@@ -210,11 +208,9 @@ void gn_losses_explain(struct gn_losses *l, double sent, double missing, struct 
 		f->detail = name_mtu(l);
 }
 
-int gn_losses_write(const struct gn_losses *l, struct gn_store *store, struct gn_err *err)
+void gn_losses_write(const struct gn_losses *l, struct gn_store *store)
 {
-	int r = 0;
-
-	for (uint32_t d = 0; r == 0 && d < 2 * l->topology->n_links; d++) {
+	for (uint32_t d = 0; d < 2 * l->topology->n_links; d++) {
 		const struct gn_qdisc_counters *c = &l->directions[d];
 		const struct {
 			const char *key;
@@ -224,8 +220,7 @@ int gn_losses_write(const struct gn_losses *l, struct gn_store *store, struct gn
 			{ "overlimits", c->overlimits }, { "requeues", c->requeues },
 		};
 
-		for (size_t i = 0; c->present && r == 0 && i < GN_ARRAY_LEN(rows); i++)
-			r = gn_store_link_stat(store, d, rows[i].key, (int64_t)rows[i].value, err);
+		for (size_t i = 0; c->present && i < GN_ARRAY_LEN(rows); i++)
+			gn_store_link_stat(store, d, rows[i].key, (int64_t)rows[i].value);
 	}
-	return r;
 }

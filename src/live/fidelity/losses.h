@@ -9,7 +9,7 @@
 
 #include "live/fidelity/verdict.h"
 #include "live/net/network.h"
-#include "live/shaper/counters.h"
+#include "live/shaper/readback.h"
 #include "store/store.h"
 
 struct gn_losses {
@@ -33,7 +33,7 @@ void gn_losses_done(struct gn_losses *l);
 /*
  * Compare the total packet loss of all links with the configured loss, and store the result in @measures.
  * Link directions and paths whose settings changed during the run are left out: @changed gives the time of
- * the first change or GN_NEVER for each number in live/shaping.h, and is NULL if none changed.
+ * the first change or GN_NEVER for each number in live/fidelity/shaping.h, and is NULL if none changed.
  */
 void gn_losses_compare(const struct gn_losses *l, const gn_time *changed, struct gn_measures *measures);
 
@@ -45,6 +45,6 @@ void gn_losses_compare(const struct gn_losses *l, const gn_time *changed, struct
 void gn_losses_explain(struct gn_losses *l, double sent, double missing, struct gn_measures *measures);
 
 /* Write the link counters to table `link_stat`. */
-int gn_losses_write(const struct gn_losses *l, struct gn_store *store, struct gn_err *err);
+void gn_losses_write(const struct gn_losses *l, struct gn_store *store);
 
 #endif

@@ -1,26 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/fidelity/threads.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "live/node/program/probe_usage.h"
+#include "util/proc.h"
 #include "util/sysctl.h"
 #include "util/util.h"
-
-/* Fields of /proc/PID/stat, numbered as in proc(5). */
-enum {
-	STAT_NAME = 2,
-	STAT_CUTIME = 16,
-	STAT_CSTIME = 17,
-	STAT_THREADS = 20,
-	STAT_STARTTIME = 22,
-	STAT_RSS = 24,
-	STAT_RSSLIM = 25,
-	STAT_FIELDS
-};
 
 /* A walk over a tree of processes. */
 struct walk {
@@ -63,9 +51,9 @@ static ssize_t read_file(struct gn_proc_files *files, pid_t pid, pid_t tid, enum
 	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const ssize_t n = fd < 0 ? -1 : pread(fd, text, size, offset);
 
-	if (n >= 0 && files && fd < files->fd_limit && files->n < FILES_KEPT &&
-	    gn_grow(&files->open, files->n, &files->cap, sizeof(*files->open)) == 0)
-		files->open[files->n++] = (struct gn_proc_file){ tid, which, gn_steal_fd(&fd), true };
+	if (n >= 0 && files && fd < files->fd_limit && files->n < FILES_KEPT)
+		*GN_APPEND(files->open, files->n, files->cap) =
+			(struct gn_proc_file){ tid, which, gn_steal_fd(&fd), true };
 	return n;
 }
 
@@ -107,17 +95,8 @@ static void each_child(const struct walk *w, pid_t pid, pid_t tid, int depth, pr
 
 static void each_thread(const struct walk *w, pid_t pid, int depth, thread_visitor *visit)
 {
-	char path[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/task", pid);
-	DIR *tasks = opendir(path);
-
-	if (!tasks)
-		return;
-	for (const struct dirent *e; (e = readdir(tasks));)
-		if (*e->d_name != '.')
-			visit(w, pid, atoi(e->d_name), depth);
-	closedir(tasks);
+	GN_EACH_PID (thread, "/proc/%d/task", pid)
+		visit(w, pid, thread.pid, depth);
 }
 
 static process_visitor visit_process;
@@ -150,20 +129,13 @@ void gn_threads_visit(pid_t pid, int depth, void (*visit)(void *context, const s
 	visit_process(&(struct walk){ .visit = visit, .context = context }, pid, depth);
 }
 
-/* Read the numeric fields of a thread's file stat. Return: false, with all fields 0, if it has exited. */
-static bool read_stat(struct gn_proc_files *files, pid_t pid, pid_t tid, uint64_t fields[STAT_FIELDS])
+/* Return: false, with all fields 0, if the thread has exited. */
+static bool read_stat(struct gn_proc_files *files, pid_t pid, pid_t tid, struct gn_proc_stat *ret)
 {
 	char text[512] = "";
-	/* The name is in parentheses, and may contain any character. */
-	const char *at = read_file(files, pid, tid, FILE_STAT, text, sizeof(text) - 1, 0) > 0
-				 ? strrchr(text, ')')
-				 : NULL;
 
-	memset(fields, 0, STAT_FIELDS * sizeof(*fields));
-	for (int field = STAT_NAME + 1; at && field < STAT_FIELDS && (at = strchr(at + 1, ' ')); field++)
-		if (field >= STAT_CUTIME)
-			fields[field] = strtoull(at, NULL, 10);
-	return at;
+	read_file(files, pid, tid, FILE_STAT, text, sizeof(text) - 1, 0);
+	return gn_proc_stat_parse(text, ret);
 }
 
 static gn_dur from_ticks(uint64_t ticks)
@@ -180,10 +152,10 @@ static gn_dur read_clock(clockid_t clock)
 
 gn_dur gn_thread_age(const struct gn_thread *t)
 {
-	uint64_t stat[STAT_FIELDS];
+	struct gn_proc_stat stat;
 
-	read_stat(NULL, t->pid, t->tid, stat);
-	const gn_dur born = from_ticks(stat[STAT_STARTTIME]);
+	read_stat(NULL, t->pid, t->tid, &stat);
+	const gn_dur born = from_ticks(stat.started);
 	const gn_dur now = read_clock(CLOCK_BOOTTIME);
 
 	return born && now > born ? now - born : 0;
@@ -203,10 +175,10 @@ gn_dur gn_process_cpu(pid_t pid)
 
 gn_dur gn_process_reaped_cpu(pid_t pid)
 {
-	uint64_t stat[STAT_FIELDS];
+	struct gn_proc_stat stat;
 
-	read_stat(NULL, pid, pid, stat);
-	return from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
+	read_stat(NULL, pid, pid, &stat);
+	return from_ticks(stat.reaped_cpu);
 }
 
 static process_visitor add_process;
@@ -220,13 +192,13 @@ static void add_children(const struct walk *w, pid_t pid, pid_t tid, int depth)
 static void add_process(const struct walk *w, pid_t pid, int depth)
 {
 	struct gn_process_usage *sum = w->context;
-	uint64_t stat[STAT_FIELDS];
+	struct gn_proc_stat stat;
 
-	if (!read_stat(w->files, pid, pid, stat) || gn_is_probe_limit(stat[STAT_RSSLIM]))
+	if (!read_stat(w->files, pid, pid, &stat) || gn_is_probe_limit(stat.rss_limit))
 		return;
-	sum->cpu += gn_process_cpu(pid) + from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]);
-	sum->resident += stat[STAT_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
-	if (depth && stat[STAT_THREADS] > 1)
+	sum->cpu += gn_process_cpu(pid) + from_ticks(stat.reaped_cpu);
+	sum->resident += stat.rss * (uint64_t)sysconf(_SC_PAGESIZE);
+	if (depth && stat.threads > 1)
 		each_thread(w, pid, depth, add_children);
 	else if (depth)
 		add_children(w, pid, pid, depth);
@@ -236,19 +208,19 @@ bool gn_process_usage(pid_t pid, const _Atomic uint64_t *reaped_cpu, struct gn_p
 		      struct gn_process_usage *ret)
 {
 	const struct walk w = { .context = ret, .files = files };
-	uint64_t stat[STAT_FIELDS];
+	struct gn_proc_stat stat;
 	bool is_alive;
 
 	*ret = (struct gn_process_usage){ 0 };
 	if (!reaped_cpu) {
 		add_process(&w, pid, 0);
 		is_alive = ret->cpu || ret->resident;
-	} else if ((is_alive = read_stat(files, pid, pid, stat) && stat[STAT_RSS])) {
+	} else if ((is_alive = read_stat(files, pid, pid, &stat) && stat.rss)) {
 		const gn_dur reaped = *reaped_cpu;
 
 		ret->cpu_unknown = reaped == GN_REAPING;
 		/* A new supervisor may not have reset its predecessor's counter yet. */
-		ret->cpu = GN_MIN(reaped, from_ticks(stat[STAT_CUTIME] + stat[STAT_CSTIME]));
+		ret->cpu = GN_MIN(reaped, from_ticks(stat.reaped_cpu));
 		add_children(&w, pid, pid, GN_ALL_GENERATIONS);
 	}
 	end_walk(files);

@@ -145,6 +145,14 @@ void gn_measures_init(struct gn_measures *f, gn_dur period)
 		f->of[i].value = NAN;
 }
 
+bool gn_measure_keep_worst(struct gn_measure *m, double value, double allowance, const char *detail)
+{
+	if (value - allowance <= m->value - m->allowance) /* false for NAN */
+		return false;
+	*m = (struct gn_measure){ .value = value, .allowance = allowance, .detail = detail };
+	return true;
+}
+
 const char *gn_measure_name(enum gn_measure_id id)
 {
 	return checks[id].what;

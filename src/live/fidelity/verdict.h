@@ -76,6 +76,10 @@ struct gn_measures {
 /* Initialize all measures of emulation accuracy in @f as unknown. @period is the gossip period. */
 void gn_measures_init(struct gn_measures *f, gn_dur period);
 
+/* Replace @m if it is unknown, or if @value exceeds its @allowance by more. Return: whether it was replaced.
+ */
+bool gn_measure_keep_worst(struct gn_measure *m, double value, double allowance, const char *detail);
+
 /* Return the name of a measure in the table `fidelity`. */
 const char *gn_measure_name(enum gn_measure_id id);
 

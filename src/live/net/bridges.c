@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "live/net/rstp.h"
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 static uint32_t leaves_of(const struct gn_topology *t, const struct gn_node *n)
 {
@@ -90,14 +90,6 @@ static int join_tree(struct gn_bridge_plan *p, const struct gn_topology *t, stru
 	return 0;
 }
 
-static int add_entry(struct gn_bridge_plan *p, uint32_t index, uint32_t ip, struct gn_err *err)
-{
-	if (gn_grow(&p->entries, p->n_entries, &p->entries_cap, sizeof(*p->entries)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	p->entries[p->n_entries++] = (struct gn_fdb_entry){ .index = index, .ip = ip };
-	return 0;
-}
-
 /* Add a forwarding entry for @ip at the port @index of the bridge @b, and in all bridges above it. */
 static int add_path(struct gn_bridge_plan *p, const struct gn_topology *t, uint32_t b, uint32_t index,
 		    uint32_t ip, struct gn_err *err)
@@ -105,9 +97,9 @@ static int add_path(struct gn_bridge_plan *p, const struct gn_topology *t, uint3
 	for (uint32_t steps = 0; b != GN_NONE; steps++) {
 		if (steps > p->n_bridges)
 			return gn_fail(err, -EINVAL, "the uplinks of the switches form a loop");
-		int r = gn_is_local(t, p->bridges[b].node) ? add_entry(p, index, ip, err) : 0;
-		if (r)
-			return r;
+		if (gn_is_local(t, p->bridges[b].node))
+			*GN_APPEND(p->entries, p->n_entries, p->entries_cap) =
+				(struct gn_fdb_entry){ index, ip };
 		index = p->bridges[b].down;
 		b = p->bridges[b].parent;
 	}
@@ -161,10 +153,8 @@ static int fill(struct gn_bridge_plan *p, const struct gn_topology *t, struct gn
 
 	if (r)
 		return r;
-	p->bridges = calloc(n_bridges ? n_bridges : 1, sizeof(*p->bridges));
-	p->bridge_of = malloc((2 * (size_t)t->n_links + 1) * sizeof(*p->bridge_of));
-	if (!p->bridges || !p->bridge_of)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	p->bridges = gn_alloc(n_bridges, sizeof(*p->bridges));
+	p->bridge_of = gn_alloc(2 * (size_t)t->n_links, sizeof(*p->bridge_of));
 	memset(p->bridge_of, 0xff, 2 * (size_t)t->n_links * sizeof(*p->bridge_of));
 
 	for (uint32_t i = 0; i < t->n_nodes; i++) {

@@ -27,7 +27,7 @@
 /*
  * A switch with more ports than this is split into several Linux bridges. Small bridges are faster to set
  * up, because every change to a port makes the kernel scan all ports of the bridge. Small switches stay
- * whole, because splitting lengthens the path of frames that cannot use the eBPF fast path (shortcut.h).
+ * whole, because splitting lengthens the path of frames that cannot use the eBPF fast path (build_filters.c).
  */
 #define GN_UNSPLIT_PORTS 320
 
@@ -61,7 +61,7 @@ struct gn_bridge_plan {
 };
 
 /* Compute the bridges and forwarding entries of a topology. Return: 0; -EINVAL if the uplinks of the
- * switches do not form a tree; -ENOMEM. On failure @p is empty. */
+ * switches do not form a tree. On failure @p is empty. */
 int gn_bridge_plan_init(struct gn_bridge_plan *p, const struct gn_topology *t, struct gn_err *err);
 void gn_bridge_plan_done(struct gn_bridge_plan *p);
 

@@ -15,10 +15,127 @@
  *
  * An agent of a distributed run skips the nodes of other machines, and their ends of the links.
  */
+#include <inttypes.h>
+
 #include "live/net/builder.h"
 #include "live/net/firewall.h"
 #include "live/net/kernel_features.h"
 #include "live/net/rstp.h"
+#include "live/netlink/request.h"
+
+/* Configuring the interfaces, neighbor entries and routes of hosts and routers with `lan: direct`. */
+
+#define MULTICAST UINT32_C(0xe0000000) /* 224.0.0.0 */
+
+static int queue_interface(struct builder *b, const struct gn_node *n, uint32_t k, struct gn_err *err)
+{
+	const struct gn_port *port = &b->t->ports[n->first_port + k];
+	const uint32_t index = gn_link_ifindex(port->link, port->end);
+	int r = gn_build_queue_end(b, port->link, port->end, err);
+
+	if (r)
+		return r;
+	gn_msg_settings(gn_nl_request(b->batch, "node %s: cannot configure eth%" PRIu32, n->name, k), index,
+			gn_forwards(n->kind), b->ipv6 && gn_link_mtu(b->t, port->link) >= GN_IPV6_MTU_MIN);
+	gn_msg_up(gn_nl_request(b->batch, "node %s: cannot bring up eth%" PRIu32, n->name, k), index);
+	gn_msg_address(gn_nl_request(b->batch, "node %s: cannot add the address to eth%" PRIu32, n->name, k),
+		       index, n->ip, port->prefix_bits);
+	return 0;
+}
+
+struct next_hop {
+	uint32_t index; /* outgoing interface */
+	uint32_t ip;
+	uint32_t mac_ip; /* the MAC address is gn_mac_of(mac_ip) */
+};
+
+static struct next_hop next_hop_of(const struct gn_topology *t, const struct gn_node *n,
+				   const struct gn_route *r)
+{
+	const struct gn_port *port = &t->ports[n->first_port + r->port];
+	const uint32_t index = gn_link_ifindex(port->link, port->end);
+
+	if (r->via == GN_NONE)
+		return (struct next_hop){ index, GN_LAN_NEXT_HOP, GN_LAN_MAC_IP };
+	return (struct next_hop){ index, t->nodes[r->via].ip, t->nodes[r->via].ip };
+}
+
+static int compare_next_hops(const void *a, const void *b)
+{
+	const struct next_hop *x = a, *y = b;
+
+	if (x->index != y->index)
+		return x->index < y->index ? -1 : 1;
+	return x->ip == y->ip ? 0 : x->ip < y->ip ? -1 : 1;
+}
+
+/* Add one permanent neighbor entry per next hop, however many routes use it. */
+static void queue_neighbors(struct builder *b, const struct gn_node *n)
+{
+	GN_CLEANUP(gn_free_p) struct next_hop *hops = gn_alloc(n->n_routes, sizeof(*hops));
+	uint8_t mac[6];
+
+	for (uint32_t i = 0; i < n->n_routes; i++)
+		hops[i] = next_hop_of(b->t, n, &b->t->routes[n->first_route + i]);
+	qsort(hops, n->n_routes, sizeof(*hops), compare_next_hops);
+	for (uint32_t i = 0; i < n->n_routes; i++) {
+		if (i && !compare_next_hops(&hops[i], &hops[i - 1]))
+			continue;
+
+		gn_mac_of(hops[i].mac_ip, mac);
+		gn_msg_neighbor(gn_nl_request(b->batch, "node %s: cannot add a neighbor entry", n->name),
+				hops[i].index, hops[i].ip, mac);
+	}
+}
+
+static void queue_routes(struct builder *b, const struct gn_node *n)
+{
+	for (uint32_t i = 0; i < n->n_routes; i++) {
+		const struct gn_route *r = &b->t->routes[n->first_route + i];
+		const struct next_hop hop = next_hop_of(b->t, n, r);
+		gn_msg_route(gn_nl_request(b->batch, "node %s: cannot add the route to %u.%u.%u.%u/%u",
+					   n->name, r->prefix >> 24, r->prefix >> 16 & 255,
+					   r->prefix >> 8 & 255, r->prefix & 255, r->bits),
+			     &(struct gn_msg_route){ .prefix = r->prefix,
+						     .bits = r->bits,
+						     .index = hop.index,
+						     .gateway = hop.ip,
+						     .source = n->ip });
+	}
+}
+
+/* Multicast leaves through the first interface, as on a host with a default route. */
+static void queue_multicast(struct builder *b, const struct gn_node *n)
+{
+	const struct gn_port *port = &b->t->ports[n->first_port];
+
+	if (!n->n_ports)
+		return;
+	gn_msg_route(gn_nl_request(b->batch, "node %s: cannot add the multicast route", n->name),
+		     &(struct gn_msg_route){ .prefix = MULTICAST,
+					     .bits = 4,
+					     .index = gn_link_ifindex(port->link, port->end),
+					     .source = n->ip });
+}
+
+/* Configure the interfaces and routes of the host or router @node. @socket is an rtnetlink socket in the
+ * node's namespace. */
+static int configure_node(struct builder *b, uint32_t node, int socket, struct gn_err *err)
+{
+	const struct gn_node *n = &b->t->nodes[node];
+	int r = 0;
+
+	gn_nl_use(b->batch, socket);
+	for (uint32_t k = 0; !r && k < n->n_ports; k++)
+		r = queue_interface(b, n, k, err);
+	if (r)
+		return r;
+	queue_neighbors(b, n);
+	gn_msg_up(gn_nl_request(b->batch, "node %s: cannot bring up lo", n->name), GN_LOOPBACK);
+	queue_routes(b, n);
+	queue_multicast(b, n);
+	return gn_nl_flush(b->batch, err);
+}
 
 static void builder_done(struct builder *b)
 {
@@ -40,7 +157,7 @@ static void account_time(struct builder *b, enum gn_build_phase phase)
 
 static int begin_namespaces(struct builder *b, struct gn_err *err)
 {
-	return gn_netns_pool_new(b->t, b->given, b->net->netns.nodes, &b->pool, err);
+	return gn_netns_pool_new(b->t, b->o.given, b->net->netns.nodes, &b->pool, err);
 }
 
 static int await_namespace(struct builder *b, uint32_t node, struct gn_err *err)
@@ -56,7 +173,7 @@ static int await_namespace(struct builder *b, uint32_t node, struct gn_err *err)
 static int await_namespaces(struct builder *b, uint32_t node, struct gn_err *err)
 {
 	const struct gn_node *n = &b->t->nodes[node];
-	int r = gn_step(b->steps, err);
+	int r = gn_step(b->o.steps, err);
 
 	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
 		const struct gn_port *port = &b->t->ports[n->first_port + k];
@@ -84,7 +201,7 @@ static int wire_node(struct builder *b, uint32_t node, struct gn_err *err)
 	if (!r)
 		r = gn_build_ports(b, node, err);
 	if (!r)
-		r = (b->t->ethernet ? gn_build_ethernet_ports : gn_build_node)(b, node, socket, err);
+		r = (b->t->ethernet ? gn_build_ethernet_ports : configure_node)(b, node, socket, err);
 	account_time(b, GN_BUILD_SETTINGS);
 	return r ? r : gn_build_report(b, err);
 }
@@ -112,14 +229,16 @@ static int wire_nodes(struct builder *b, struct gn_err *err)
 
 static int create_shaper(struct builder *b, struct gn_err *err)
 {
-	const bool user = b->shaper == GN_SHAPER_USER;
+	if (b->o.shaper != GN_SHAPER_USER) {
+		b->netem = gn_netem_shaper_new(b->t, &b->net->netns);
+		b->net->shaper = &b->netem->base;
+		return 0;
+	}
+	b->shaper_addresses_frames = gn_network_needs_shaper_for_switches(b->t);
+	const int r = gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, b->o.tunnels,
+					 &b->user, err);
 
-	b->shaper_addresses_frames = user && gn_network_needs_shaper_for_switches(b->t);
-	const int r = user ? gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, b->tunnels,
-						&b->user, err)
-			   : gn_netem_shaper_new(b->t, &b->net->netns, &b->netem, err);
-
-	b->net->shaper = user ? (struct gn_shaper *)b->user : (struct gn_shaper *)b->netem;
+	b->net->shaper = &b->user->base;
 	return r;
 }
 
@@ -128,7 +247,7 @@ static int create_shaper(struct builder *b, struct gn_err *err)
 static int load_cut(struct builder *b, struct gn_err *err)
 {
 	const bool needed = gn_network_needs_ebpf(b->t);
-	int r = gn_step(b->steps, err);
+	int r = gn_step(b->o.steps, err);
 
 	if (r || !b->netem || !b->t->n_links)
 		return r;
@@ -154,12 +273,12 @@ static int load_firewalls(struct builder *b, struct gn_err *err)
 /* Wait until the links are up, then verify the shaping. */
 static int check(struct builder *b, struct gn_err *err)
 {
-	int r = gn_step(b->steps, err);
+	int r = gn_step(b->o.steps, err);
 
 	if (!r)
 		r = gn_build_wait_up(b, err);
 	if (!r)
-		r = gn_step(b->steps, err);
+		r = gn_step(b->o.steps, err);
 	if (!r)
 		r = gn_network_verify(b->net, err);
 	return r;
@@ -187,10 +306,8 @@ static int build(struct builder *b, struct gn_err *err)
 	};
 	int r = gn_bridge_plan_init(&b->plan, b->t, err);
 
-	if (!r)
-		r = gn_network_new(b->t, &b->net, err);
-	if (!r && b->barrier)
-		b->net->barrier = *b->barrier;
+	b->net = gn_network_new(b->t);
+	b->net->barrier = b->o.barrier;
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(stages); i++) {
 		r = stages[i].run(b, err);
 		account_time(b, stages[i].phase);
@@ -198,22 +315,20 @@ static int build(struct builder *b, struct gn_err *err)
 	return r;
 }
 
-/* @inputs has the fields that the caller of the build chooses. */
-static int build_from(const struct builder *inputs, struct gn_network **ret, struct gn_err *err)
+int gn_network_build(const struct gn_topology *t, const struct gn_build_options *o, struct gn_network **ret,
+		     struct gn_err *err)
 {
 	GN_NETNS_GUARD home = { .fd = -1 };
-	GN_CLEANUP(builder_done) struct builder b = *inputs;
-
-	b.switches = -1;
-	b.pins_neighbors = gn_build_needs_permanent_neighbors(b.t);
+	GN_CLEANUP(builder_done)
+	struct builder b = {
+		.t = t, .o = *o, .switches = -1, .pins_neighbors = gn_build_needs_permanent_neighbors(t)
+	};
 	int r = gn_netns_guard_open(&home, err);
 
 	if (r)
 		return r;
-	b.batch = calloc(1, sizeof(*b.batch));
-	if (!b.batch)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	b.batch->steps = b.steps;
+	b.batch = gn_alloc(1, sizeof(*b.batch));
+	b.batch->steps = o->steps;
 	b.ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
 	b.counted = gn_now();
 	r = build(&b, err);
@@ -221,40 +336,4 @@ static int build_from(const struct builder *inputs, struct gn_network **ret, str
 		return r;
 	*ret = gn_steal_ptr(&b.net);
 	return 0;
-}
-
-int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
-			   gn_network_progress *progress, void *context, struct gn_steps *steps,
-			   struct gn_network **ret, struct gn_err *err)
-{
-	const struct builder b = { .t = t,
-				   .given = given,
-				   .shaper = shaper,
-				   .steps = steps,
-				   .progress = progress,
-				   .context = context };
-
-	return build_from(&b, ret, err);
-}
-
-int gn_network_build_local(const struct gn_topology *t, const int *given, const struct gn_tunnels *tunnels,
-			   const struct gn_barrier *barrier, gn_network_progress *progress, void *context,
-			   struct gn_network **ret, struct gn_err *err)
-{
-	const struct builder b = { .t = t,
-				   .given = given,
-				   .shaper = GN_SHAPER_USER,
-				   .tunnels = tunnels,
-				   .barrier = barrier,
-				   .progress = progress,
-				   .context = context };
-
-	return build_from(&b, ret, err);
-}
-
-int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
-		     gn_network_progress *progress, void *context, struct gn_network **ret,
-		     struct gn_err *err)
-{
-	return gn_network_build_steps(t, given, shaper, progress, context, NULL, ret, err);
 }

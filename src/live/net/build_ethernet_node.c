@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "live/net/builder.h"
-#include "live/netlink/request_ethernet.h"
+#include "live/netlink/request.h"
 #include "util/log.h"
 #include "util/sysctl.h"
 
@@ -22,18 +22,11 @@ static void queue_up(struct builder *b, const struct gn_interface *i)
 	const bool has_ipv6 = b->ipv6 && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
 	const bool link_local =
 		i->on_network ? gn_interface_ip(i, AF_INET6) != NULL : gn_ipv6_enabled(b->t->ethernet);
-	struct nlmsghdr *m = request(b, i, "configure");
-
-	gn_msg_settings(m, i->index, b->t->ethernet->setups[i->node].forwards, has_ipv6 && !link_local);
-	gn_nl_end(b->batch, m);
-	if (i->proxy_arp) {
-		m = request(b, i, "enable proxy ARP on");
-		gn_msg_proxy_arp(m, i->index);
-		gn_nl_end(b->batch, m);
-	}
-	m = request(b, i, "bring up");
-	gn_msg_up(m, i->index);
-	gn_nl_end(b->batch, m);
+	gn_msg_settings(request(b, i, "configure"), i->index, b->t->ethernet->setups[i->node].forwards,
+			has_ipv6 && !link_local);
+	if (i->proxy_arp)
+		gn_msg_proxy_arp(request(b, i, "enable proxy ARP on"), i->index);
+	gn_msg_up(request(b, i, "bring up"), i->index);
 }
 
 int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct gn_err *err)
@@ -49,29 +42,19 @@ int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct
 			return r;
 		queue_up(b, gn_interface_at(b->t, port->link, port->end));
 	}
-	struct nlmsghdr *m = gn_nl_request(b->batch, "node %s: cannot bring up lo", n->name);
-
-	gn_msg_up(m, GN_LOOPBACK);
-	gn_nl_end(b->batch, m);
+	gn_msg_up(gn_nl_request(b->batch, "node %s: cannot bring up lo", n->name), GN_LOOPBACK);
 	return gn_nl_flush(b->batch, err);
 }
 
 /* Connect the new device @i to its remote endpoints or ports, and bring it up. */
 static void queue_connections(struct builder *b, const struct gn_interface *i)
 {
-	struct nlmsghdr *m;
-
-	for (uint32_t k = 0; i->type == GN_INTERFACE_VXLAN && k < i->n_remotes; k++) {
-		m = request(b, i, "add a remote endpoint to");
-		gn_msg_vxlan_remote(m, i->index, &i->remotes[k]);
-		gn_nl_end(b->batch, m);
-	}
+	for (uint32_t k = 0; i->type == GN_INTERFACE_VXLAN && k < i->n_remotes; k++)
+		gn_msg_vxlan_remote(request(b, i, "add a remote endpoint to"), i->index, &i->remotes[k]);
 	for (const struct gn_interface *port = b->t->ethernet->setups[i->node].interfaces; port < i; port++) {
 		if (port->bridge != i || (b->lacks_vxlan && port->type == GN_INTERFACE_VXLAN))
 			continue;
-		m = request(b, port, "attach to its bridge the interface");
-		gn_msg_enslave(m, port->index, i->index);
-		gn_nl_end(b->batch, m);
+		gn_msg_enslave(request(b, port, "attach to its bridge the interface"), port->index, i->index);
 	}
 	queue_up(b, i);
 }
@@ -85,19 +68,16 @@ static void queue_bridge_substitute(struct builder *b, const struct gn_interface
 		{ .name = "unused%d", .index = INT32_MAX - bridge->index, .mac = { 2, 2 }, .netns = -1 },
 	};
 	const struct gn_interface *ports = b->t->ethernet->setups[bridge->node].interfaces;
-	struct nlmsghdr *m = request(b, bridge, "create");
 
 	memcpy(end[0].name, bridge->name, sizeof(bridge->name));
 	memcpy(end[0].mac, bridge->mac, sizeof(bridge->mac));
-	gn_msg_veth(m, end, 0);
-	gn_nl_end(b->batch, m);
+	gn_msg_veth(request(b, bridge, "create"), end, 0);
 	for (const struct gn_interface *i = ports; i < ports + b->t->nodes[bridge->node].n_ports; i++) {
 		if (i->bridge != bridge)
 			continue;
-		m = request(b, i, "set the MAC address of");
+		struct nlmsghdr *m = request(b, i, "set the MAC address of");
 		gn_msg_up(m, i->index);
 		mnl_attr_put(m, IFLA_ADDRESS, sizeof(bridge->mac), bridge->mac);
-		gn_nl_end(b->batch, m);
 	}
 	queue_up(b, bridge);
 }
@@ -125,10 +105,7 @@ static int create_device(struct builder *b, const struct gn_interface *i, struct
 
 	if (r)
 		return r;
-	struct nlmsghdr *m = request(b, i, "create");
-
-	gn_msg_device(m, i);
-	gn_nl_end(b->batch, m);
+	gn_msg_device(request(b, i, "create"), i);
 	r = gn_nl_flush(b->batch, err);
 	if (r == -EOPNOTSUPP && i->on_network) {
 		do_without(b, i);
@@ -142,12 +119,9 @@ static int create_device(struct builder *b, const struct gn_interface *i, struct
 static void queue_route(struct builder *b, const struct gn_ip_route *r)
 {
 	char to[GN_IP_TEXT];
-	struct nlmsghdr *m =
-		gn_nl_request(b->batch, "node %s: cannot add the route to %s",
-			      b->t->nodes[r->interface->node].name, gn_ip_prefix_text(&r->to, to));
-
-	gn_msg_ip_route(m, r);
-	gn_nl_end(b->batch, m);
+	gn_msg_ip_route(gn_nl_request(b->batch, "node %s: cannot add the route to %s",
+				      b->t->nodes[r->interface->node].name, gn_ip_prefix_text(&r->to, to)),
+			r);
 }
 
 /* Multicast leaves through the first IPv4 interface, even on a LAN without a gateway. */
@@ -220,11 +194,9 @@ static void queue_permanent_neighbors(struct builder *b, const struct gn_interfa
 
 			if (!gn_interface_ip_near(i, &n.ip))
 				continue;
-			struct nlmsghdr *m = request(b, i, "add a neighbor entry to");
 
 			memcpy(n.mac, o->mac, sizeof(n.mac));
-			gn_msg_ip_neighbor(m, &n);
-			gn_nl_end(b->batch, m);
+			gn_msg_ip_neighbor(request(b, i, "add a neighbor entry to"), &n);
 		}
 	}
 }
@@ -232,21 +204,15 @@ static void queue_permanent_neighbors(struct builder *b, const struct gn_interfa
 static void queue_addressing(struct builder *b, const struct gn_interface *i)
 {
 	const struct gn_setup *s = &b->t->ethernet->setups[i->node];
-	struct nlmsghdr *m;
 
-	for (uint32_t k = 0; k < i->n_ips; k++) {
-		m = request(b, i, "add an address to");
-		gn_msg_ip_address(m, i->index, &i->ips[k]);
-		gn_nl_end(b->batch, m);
-	}
+	for (uint32_t k = 0; k < i->n_ips; k++)
+		gn_msg_ip_address(request(b, i, "add an address to"), i->index, &i->ips[k]);
 	if (b->pins_neighbors && i->n_ips && !i->on_network && gn_carries_frames(i))
 		queue_permanent_neighbors(b, i);
 	for (uint32_t k = 0; k < s->n_neighbors; k++) {
 		if (s->neighbors[k].interface != i)
 			continue;
-		m = request(b, i, "add a neighbor entry to");
-		gn_msg_ip_neighbor(m, &s->neighbors[k]);
-		gn_nl_end(b->batch, m);
+		gn_msg_ip_neighbor(request(b, i, "add a neighbor entry to"), &s->neighbors[k]);
 	}
 	if (!b->t->ethernet->untuned && takes_multicast(s, i))
 		queue_route(b, &(struct gn_ip_route){ .to = { AF_INET, { 224 }, 4 }, .interface = i });

@@ -30,10 +30,8 @@ static struct gn_veth_end end_of(const struct builder *b, uint32_t link, int end
 
 void gn_build_queue_enslave(struct builder *b, const char *element, uint32_t index, uint32_t bridge)
 {
-	struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot add the port to its bridge", element);
-
-	gn_msg_enslave(m, index, b->plan.bridges[bridge].index);
-	gn_nl_end(b->batch, m);
+	gn_msg_enslave(gn_nl_request(b->batch, "%s: cannot add the port to its bridge", element), index,
+		       b->plan.bridges[bridge].index);
 }
 
 /* Connect the local ends of a link to the wire of the userspace shaper. */
@@ -46,7 +44,7 @@ static int connect_to_wire(struct builder *b, uint32_t link, struct gn_err *err)
 			continue;
 		struct gn_veth_end outer = end_of(b, link, end, false);
 
-		outer.netns = gn_network_netns(b->net, b->t->links[link].node[end]);
+		outer.netns = gn_network_link_netns(b->net, b->t->links[link].node[end]);
 		gn_wire_queue_end(&b->user->wire, link_end, &outer,
 				  gn_user_shaper_bypasses(b->user, link_end));
 	}
@@ -70,10 +68,8 @@ int gn_build_queue_link(struct builder *b, uint32_t link, int near, struct gn_er
 		if (bridge != GN_NONE)
 			gn_build_queue_enslave(b, element, end[0].index, bridge);
 	} else {
-		struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot create the veth pair", element);
-
-		gn_msg_veth(m, end, bridge == GN_NONE ? 0 : b->plan.bridges[bridge].index);
-		gn_nl_end(b->batch, m);
+		gn_msg_veth(gn_nl_request(b->batch, "%s: cannot create the veth pair", element), end,
+			    bridge == GN_NONE ? 0 : b->plan.bridges[bridge].index);
 	}
 	if (far_bridge != GN_NONE)
 		gn_build_queue_enslave(b, element, end[1].index, far_bridge);
@@ -84,11 +80,9 @@ int gn_build_queue_link(struct builder *b, uint32_t link, int near, struct gn_er
  * lowest ID. Giving each new node a lower ID than all earlier nodes makes that search end at once. */
 static void queue_netns_id(struct builder *b, uint32_t node)
 {
-	struct nlmsghdr *m = gn_nl_request(b->batch, "node %s: cannot assign an ID to its network namespace",
-					   b->t->nodes[node].name);
-
-	gn_msg_netns_id(m, b->net->netns.nodes[node], b->t->n_nodes - node);
-	gn_nl_end(b->batch, m);
+	gn_msg_netns_id(gn_nl_request(b->batch, "node %s: cannot assign an ID to its network namespace",
+				      b->t->nodes[node].name),
+			b->net->netns.nodes[node], b->t->n_nodes - node);
 }
 
 int gn_build_links_to_switches(struct builder *b, uint32_t node, struct gn_err *err)
@@ -134,7 +128,7 @@ int gn_build_links(struct builder *b, uint32_t node, int socket, struct gn_err *
 static int disable_offloads(struct builder *b, uint32_t link, int end, struct gn_err *err)
 {
 	char interface[IFNAMSIZ], name[GN_LINK_NAME_MAX];
-	int r = gn_step(b->steps, err);
+	int r = gn_step(b->o.steps, err);
 
 	gn_link_ifname(b->t, link, end, interface);
 	if (!r && !b->offload.n_blocks)

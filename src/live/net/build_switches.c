@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Creating the bridges of switches, with their ports, trunks, shared queues and forwarding entries. */
+/*
+ * Creating the bridges of switches, with their ports, trunks, shared queues and forwarding entries. This
+ * includes the switches and hubs of a topology with `lan: ethernet`.
+ */
 #include <linux/netlink.h>
 
 #include "live/net/builder.h"
@@ -7,27 +10,48 @@
 #include "live/netlink/nft.h"
 #include "live/netlink/request.h"
 
+static void queue_vlan(struct builder *b, const char *element, uint32_t index, uint16_t vlan, bool tagged)
+{
+	gn_msg_port_vlan(gn_nl_request(b->batch, "%s: cannot add the port to VLAN %u", element, vlan), index,
+			 vlan, tagged);
+}
+
+/* Queue the netlink requests that configure the port @i for `lan: ethernet` and bring it up. @element
+ * names the port's link in error messages. */
+static void queue_ethernet_port(struct builder *b, const char *element, const struct gn_interface *i)
+{
+	const bool vlans = b->t->ethernet->setups[i->node].vlans && !gn_rstp_uses_ovs(b->t, i->node);
+
+	if (vlans && i->vlan)
+		queue_vlan(b, element, i->index, i->vlan, false);
+	for (uint32_t k = 0; vlans && k < i->n_trunk; k++)
+		queue_vlan(b, element, i->index, i->trunk[k], true);
+	struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot bring up the bridge port", element);
+
+	if (b->t->nodes[i->node].kind == GN_HUB) /* a bridge without MAC learning */
+		gn_msg_port_up(m, i->index, true);
+	else
+		gn_msg_up(m, i->index);
+}
+
 static void queue_bridge(struct builder *b, const struct gn_bridge *bridge)
 {
 	const char *name = b->t->nodes[bridge->node].name;
-	struct nlmsghdr *m = gn_nl_request(b->batch, "switch %s: cannot create its bridge", name);
 	char interface[IFNAMSIZ];
 	uint8_t mac[6];
 
 	gn_bridge_ifname(bridge, interface);
 	gn_switch_mac(bridge->index, mac);
-	gn_msg_bridge(m, interface, bridge->index, mac, name);
-	gn_nl_end(b->batch, m);
+	gn_msg_bridge(gn_nl_request(b->batch, "switch %s: cannot create its bridge", name), interface,
+		      bridge->index, mac, name);
 	if (b->t->ethernet)
-		gn_build_queue_ethernet_switch(b, bridge);
+		gn_msg_switch(gn_nl_request(b->batch, "switch %s: cannot configure its bridge", name),
+			      bridge->index, &b->t->ethernet->setups[bridge->node]);
 }
 
 static void queue_port_up(struct builder *b, const char *element, uint32_t index, bool flood)
 {
-	struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot bring up the bridge port", element);
-
-	gn_msg_port_up(m, index, flood);
-	gn_nl_end(b->batch, m);
+	gn_msg_port_up(gn_nl_request(b->batch, "%s: cannot bring up the bridge port", element), index, flood);
 }
 
 /* The trunks of a split switch need the largest MTU of its links. */
@@ -56,10 +80,8 @@ static void queue_trunk(struct builder *b, uint32_t leaf)
 		gn_switch_mac(bridge->trunk[e], end[e].mac);
 		gn_trunk_ifname(bridge, e, end[e].name);
 	}
-	struct nlmsghdr *m = gn_nl_request(b->batch, "%s: cannot create the veth pair", element);
-
-	gn_msg_veth(m, end, b->plan.bridges[bridge->parent].index);
-	gn_nl_end(b->batch, m);
+	gn_msg_veth(gn_nl_request(b->batch, "%s: cannot create the veth pair", element), end,
+		    b->plan.bridges[bridge->parent].index);
 	gn_build_queue_enslave(b, element, bridge->trunk[1], leaf);
 	queue_port_up(b, element, bridge->trunk[0], false);
 	queue_port_up(b, element, bridge->trunk[1], true);
@@ -85,18 +107,18 @@ static int queue_shared(struct builder *b, uint32_t node, struct gn_err *err)
 
 	for (enum gn_shared_dir way = GN_TO_SWITCH; !r && way <= GN_FROM_SWITCH; way++) {
 		const uint32_t index = gn_shared_ifindex(node, way);
-		struct nlmsghdr *m = gn_nl_request(
-			b->batch, "switch %s: cannot create the ifb device for its shared rate", name);
 		char interface[IFNAMSIZ];
 
 		gn_shared_ifname(node, way, interface);
-		gn_msg_ifb(m, interface, index, name);
-		gn_nl_end(b->batch, m);
-		r = gn_shapes_queue_shared(&b->netem->base.shapes, b->batch, node, way, false, err);
-		m = gn_nl_request(b->batch, "switch %s: cannot bring up the ifb device for its shared rate",
-				  name);
-		gn_msg_up(m, index);
-		gn_nl_end(b->batch, m);
+		gn_msg_ifb(gn_nl_request(b->batch,
+					 "switch %s: cannot create the ifb device for its shared rate", name),
+			   interface, index, name);
+		r = gn_shapes_queue(&b->netem->base.shapes, b->batch, gn_shapes_shared_queue(b->t, node, way),
+				    false, err);
+		gn_msg_up(gn_nl_request(b->batch,
+					"switch %s: cannot bring up the ifb device for its shared rate",
+					name),
+			  index);
 	}
 	return r;
 }
@@ -113,7 +135,7 @@ static int queue_port(struct builder *b, uint32_t link, int end, struct gn_err *
 		return r;
 	gn_build_link_name(b, link, element);
 	if (b->t->ethernet)
-		gn_build_queue_ethernet_port(b, element, gn_interface_at(b->t, link, end));
+		queue_ethernet_port(b, element, gn_interface_at(b->t, link, end));
 	else
 		queue_port_up(b, element, gn_link_ifindex(link, end), gn_link_is_uplink(b->t, link, end));
 	return 0;
@@ -189,14 +211,13 @@ int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err)
 
 static void queue_entry(struct builder *b, const struct gn_fdb_entry *entry)
 {
-	struct nlmsghdr *m =
-		gn_nl_request(b->batch, "switches: cannot add the forwarding entry for %u.%u.%u.%u",
-			      entry->ip >> 24, entry->ip >> 16 & 255, entry->ip >> 8 & 255, entry->ip & 255);
 	uint8_t mac[6];
 
 	gn_mac_of(entry->ip, mac);
-	gn_msg_fdb(m, entry->index, mac);
-	gn_nl_end(b->batch, m);
+	gn_msg_fdb(gn_nl_request(b->batch, "switches: cannot add the forwarding entry for %u.%u.%u.%u",
+				 entry->ip >> 24, entry->ip >> 16 & 255, entry->ip >> 8 & 255,
+				 entry->ip & 255),
+		   entry->index, mac);
 }
 
 int gn_build_entries(struct builder *b, struct gn_err *err)

@@ -4,58 +4,48 @@
 #ifndef GN_LIVE_NET_BUILDER_H
 #define GN_LIVE_NET_BUILDER_H
 
+#include <stdio.h>
+
 #include "live/net/bridges.h"
 #include "live/net/namespace_pool.h"
 #include "live/net/state.h"
 #include "live/netlink/offload.h"
 #include "live/shaper/netem_shaper.h"
 #include "live/shaper/user/user_shaper.h"
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 #define GN_PROGRESS_INTERVAL (20 * GN_MSEC)
 
 struct builder {
 	const struct gn_topology *t;
 	struct gn_network *net;
-	const int *given; /* see gn_network_build() */
-	enum gn_shaper_kind shaper;
-	const struct gn_tunnels *tunnels; /* NULL unless this is an agent, like @barrier */
-	const struct gn_barrier *barrier;
+	struct gn_build_options o;
 	bool shaper_addresses_frames;  /* see gn_network_needs_shaper_for_switches() */
 	bool pins_neighbors;	       /* see gn_build_needs_permanent_neighbors() */
 	struct gn_netem_shaper *netem; /* net->shaper is one of these two, and the other is NULL */
 	struct gn_user_shaper *user;
 	struct gn_bridge_plan plan;
 	struct gn_nl_batch *batch;
-	struct gn_steps *steps;
 	struct gn_netns_pool *pool;
 	int switches;			/* rtnetlink socket in the namespace of the switches, or -1 */
 	bool ipv6;			/* whether the kernel supports IPv6 */
 	bool lacks_vxlan, lacks_bridge; /* found out while creating the devices of `networks:` */
 	struct gn_offload offload;
-	uint32_t wired; /* number of nodes configured so far */
-	gn_network_progress *progress;
+	uint32_t wired;	      /* number of nodes configured so far */
 	gn_time reported;     /* time of the last progress callback */
 	gn_time counted;      /* time up to which net->phase_time has been updated */
 	gn_time rstp_changed; /* time of the last port change in Open vSwitch */
-	void *context;
 };
 
 /* Return whether the Ethernet of @t could overflow the kernel's neighbor table, and warn if so. */
 bool gn_build_needs_permanent_neighbors(const struct gn_topology *t);
-
-/* Build a network like gn_network_build(), with failure injection for tests: @steps counts the requests to
- * the kernel and selects one that fails. @steps may be NULL. */
-int gn_network_build_steps(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
-			   gn_network_progress *progress, void *context, struct gn_steps *steps,
-			   struct gn_network **ret, struct gn_err *err);
 
 /* Create the switches: their bridges, the nf_tables rule that replaces ARP, the queues for links that
  * share one rate limit, and the links between switches. */
 int gn_build_switches(struct builder *b, struct gn_err *err);
 
 /* Create the veth pairs of the host or router @node that do not exist yet. @socket is an rtnetlink socket
- * in the node's namespace. Call gn_build_ports() and gn_build_node() next. */
+ * in the node's namespace. Call gn_build_ports() next. */
 int gn_build_links(struct builder *b, uint32_t node, int socket, struct gn_err *err);
 
 /* Create the local switch ports to which the links of the host or router @node lead. gn_build_links()
@@ -64,10 +54,6 @@ int gn_build_links_to_switches(struct builder *b, uint32_t node, struct gn_err *
 
 /* Configure the switch ports to which the links of the host or router @node lead. */
 int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err);
-
-/* Configure the interfaces and routes of the host or router @node. @socket is an rtnetlink socket in the
- * node's namespace. */
-int gn_build_node(struct builder *b, uint32_t node, int socket, struct gn_err *err);
 
 /* Add the static forwarding entries to the bridges, after all nodes are built. */
 int gn_build_entries(struct builder *b, struct gn_err *err);
@@ -102,26 +88,35 @@ int gn_build_ethernet_nodes(struct builder *b, struct gn_err *err);
  * any default. */
 int gn_build_sysctls(struct builder *b, struct gn_err *err);
 
-/* Queue the netlink requests that configure @bridge for `lan: ethernet`. The bridge must have no ports
- * yet. */
-void gn_build_queue_ethernet_switch(struct builder *b, const struct gn_bridge *bridge);
-
-/* Queue the netlink requests that configure the port @i for `lan: ethernet` and bring it up. @element
- * names the port's link in error messages. */
-void gn_build_queue_ethernet_port(struct builder *b, const char *element, const struct gn_interface *i);
-
 /* Call the network build's progress callback if the next report is due. Return: the callback's result, or
  * 0 if it was not called. */
-int gn_build_report(struct builder *b, struct gn_err *err);
+static inline int gn_build_report(struct builder *b, struct gn_err *err)
+{
+	const gn_time now = gn_now();
+
+	if (!b->o.progress || now < b->reported + GN_PROGRESS_INTERVAL)
+		return 0;
+	b->reported = now;
+	return b->o.progress(b->o.context, b->net, b->t->ethernet ? 0 : b->wired, err);
+}
 
 /* Return whether the node at the end @end (0 or 1) of @link is a switch. */
-bool gn_build_is_switch(const struct builder *b, uint32_t link, int end);
+static inline bool gn_build_is_switch(const struct builder *b, uint32_t link, int end)
+{
+	return gn_bridges(b->t->nodes[b->t->links[link].node[end]].kind);
+}
 
 /* Size of a buffer for gn_build_link_name(), in bytes. */
 #define GN_LINK_NAME_MAX 192
 
 /* Format the name of a link for error messages: "link A - B". */
-void gn_build_link_name(const struct builder *b, uint32_t link, char name[GN_LINK_NAME_MAX]);
+static inline void gn_build_link_name(const struct builder *b, uint32_t link, char name[GN_LINK_NAME_MAX])
+{
+	const uint32_t *ends = b->t->links[link].node;
+
+	snprintf(name, GN_LINK_NAME_MAX, "link %s - %s", b->t->nodes[ends[0]].name,
+		 b->t->nodes[ends[1]].name);
+}
 
 /* Queue a netlink request that makes the interface @index a port of the bridge b->plan.bridges[@bridge].
  * @element names the link in error messages. */

@@ -1,26 +1,78 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on a running emulated network, which its shaper carries out. The shaper of a coordinator has no
- * links to change, and lacks those operations. */
+/* The state of an emulated network, the changes that its shaper carries out, and what the parts of a network
+ * on different machines need from each other. */
+#include "live/net/state.h"
+
 #include <string.h>
 
-#include <stdatomic.h>
+#include "live/net/daemons/ovs.h"
+#include "live/net/tree_watch.h"
+#include "topo/ethernet.h"
 
-#include "live/net/state.h"
+struct gn_network *gn_network_new(const struct gn_topology *t)
+{
+	struct gn_network *net = gn_alloc(1, sizeof(*net));
+
+	*net = (struct gn_network){ .topology = t, .netns.switches = -1 };
+	net->netns.nodes = gn_alloc(t->n_nodes, sizeof(*net->netns.nodes));
+	for (uint32_t i = 0; i < t->n_nodes; i++)
+		net->netns.nodes[i] = -1;
+	return net;
+}
+
+struct gn_network *gn_network_free(struct gn_network *net)
+{
+	if (!net)
+		return NULL;
+	gn_daemons_done(&net->daemons);
+	/* These namespaces go first, or the kernel searches them once for each other namespace. */
+	if (net->shaper)
+		net->shaper->ops->free(net->shaper);
+	gn_close_p(&net->netns.switches);
+	for (uint32_t i = 0; i < net->topology->n_nodes; i++)
+		gn_close_p(&net->netns.nodes[i]);
+	gn_ovs_free(net->ovs);
+	for (uint32_t i = 0; net->cables && i < net->topology->n_links; i++)
+		gn_buffer_done(&net->cables[i].lost);
+	free(net->cables);
+	free(net->netns.nodes);
+	free(net);
+	return NULL;
+}
+
+int gn_network_link_netns(const struct gn_network *net, uint32_t node)
+{
+	if (!gn_is_local(net->topology, node))
+		return -1;
+	return gn_bridges(net->topology->nodes[node].kind) ? net->netns.switches : net->netns.nodes[node];
+}
+
+int gn_network_netns(const struct gn_network *net, uint32_t node)
+{
+	return gn_network_link_netns(net, gn_network_owner(net->topology, node));
+}
+
+struct gn_daemons *gn_network_daemons(struct gn_network *net)
+{
+	return &net->daemons;
+}
+
+gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase phase)
+{
+	return net->phase_time[phase];
+}
+
+/* ---- operations of the shaper; that of a coordinator has no links, and lacks those that change them ---- */
 
 /* Check the settings of the queues that the link directions use. */
 static int check_queues(const struct gn_shapes *s, const uint32_t *directions, uint32_t n, struct gn_err *err)
 {
-	uint32_t checked = GN_NONE; /* the latest shared queue */
+	GN_CLEANUP(gn_free_p) uint32_t *queues = gn_shapes_queues_of(s->t, directions, n, &n);
 	struct gn_shape shape;
 	int r = 0;
 
-	for (uint32_t i = 0; !r && i < n; i++) {
-		const uint32_t shared = gn_shapes_shared_queue_at(s->t, directions[i]);
-
-		r = gn_shapes_of_queue(s, directions[i], &shape, err);
-		if (!r && shared != GN_NONE && shared != checked)
-			r = gn_shapes_of_queue(s, checked = shared, &shape, err);
-	}
+	for (uint32_t i = 0; !r && i < n; i++)
+		r = gn_shapes_of_queue(s, queues[i], &shape, err);
 	return r;
 }
 
@@ -28,13 +80,12 @@ int gn_network_shape(struct gn_network *net, const uint32_t *directions, uint32_
 		     const struct gn_shape *shapes, struct gn_err *err)
 {
 	struct gn_shaper *s = net->shaper;
-	GN_CLEANUP(gn_shapes_done) struct gn_shapes next = { 0 };
-	int r = gn_shapes_copy(&next, &s->shapes, err);
+	GN_CLEANUP(gn_shapes_done) struct gn_shapes next = gn_shapes_copy(&s->shapes);
 
-	for (uint32_t i = 0; !r && i < n; i++)
+	for (uint32_t i = 0; i < n; i++)
 		gn_shapes_set(&next, directions[i], &shapes[i]);
-	if (!r)
-		r = check_queues(&next, directions, n, err);
+	const int r = check_queues(&next, directions, n, err);
+
 	if (r)
 		return r;
 	const struct gn_shapes before = s->shapes;
@@ -98,9 +149,9 @@ int gn_network_counters(const struct gn_network *net, struct gn_qdisc_counters *
 			struct gn_qdisc_counters *ret_all, struct gn_err *err)
 {
 	const struct gn_topology *t = net->topology;
-	GN_CLEANUP(gn_free_p) struct gn_qdisc_counters *queues = calloc(gn_shapes_queues(t), sizeof(*queues));
-	const int r = queues ? net->shaper->ops->counters(net->shaper, queues, err)
-			     : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(gn_free_p)
+	struct gn_qdisc_counters *queues = gn_alloc(gn_shapes_queues(t), sizeof(*queues));
+	const int r = net->shaper->ops->counters(net->shaper, queues, err);
 
 	if (r)
 		return gn_wrap(err, r, "cannot read the link counters");
@@ -160,4 +211,69 @@ void gn_network_expose_switches(const struct gn_network *net)
 {
 	if (net->shaper->ops->expose_switches)
 		net->shaper->ops->expose_switches(net->shaper);
+}
+
+/* ---- several machines ---- */
+
+static bool spans_machines(const struct gn_topology *t)
+{
+	for (uint32_t v = 1; t->placement && v < t->n_nodes; v++)
+		if (t->placement->machine_of[v] != t->placement->machine_of[0])
+			return true;
+	return false;
+}
+
+/* An agent takes the DHCP addresses of other machines' nodes from the plan, for its DNS servers and for the
+ * peers of a reset. */
+int gn_network_check_placement(const struct gn_topology *t, struct gn_err *err)
+{
+	if (!t->ethernet || !t->ethernet->untuned || !spans_machines(t))
+		return 0;
+	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));)
+		if (i->dhcp_client)
+			return gn_fail(
+				err, -EINVAL,
+				"node %s: with `tuned: false`, the other machines cannot know its DHCP "
+				"address; remove `tuned: false`, or run on one machine",
+				t->nodes[i->node].name);
+	return 0;
+}
+
+struct gn_network *gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper)
+{
+	struct gn_network *net = gn_network_new(t);
+
+	shaper->netns = &net->netns;
+	net->shaper = shaper;
+	return net;
+}
+
+int gn_network_await_agents(const struct gn_network *net, struct gn_err *err)
+{
+	return net->barrier.wait ? net->barrier.wait(net->barrier.context, err) : 0;
+}
+
+static void on_end_changed(void *net, uint32_t link_end, bool up)
+{
+	gn_network_tell_agents(
+		net, (struct gn_network_change){ up ? GN_CHANGE_END_UP : GN_CHANGE_END_DOWN, link_end });
+}
+
+void gn_network_on_change(struct gn_network *net, gn_network_notify *notify, void *context)
+{
+	net->notify = notify;
+	net->notify_context = context;
+	gn_network_wire(net)->on_end_changed = on_end_changed;
+	gn_network_wire(net)->context = net;
+}
+
+void gn_network_follow(struct gn_network *net, const struct gn_network_change *n)
+{
+	const struct gn_topology *t = net->topology;
+
+	if (n->what == GN_CHANGE_TREE && net->trees)
+		gn_tree_watch_flush(net->trees);
+	if (n->what != GN_CHANGE_TREE && n->link_end < 2 * t->n_links &&
+	    gn_end_is_local(t, n->link_end ^ 1) && !gn_end_is_local(t, n->link_end))
+		gn_wire_note_end(gn_network_wire(net), n->link_end, n->what == GN_CHANGE_END_UP);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Ending the TCP connections of a node from outside: with a reset (connections_reset.c), or without a trace
- * (connections_forget.c). Listening sockets and the nodes of other machines are not affected. */
+/*
+ * Ends the TCP connections of a node from outside, either with a reset or without a trace. Listening sockets
+ * and the nodes of other machines are not affected.
+ */
 #ifndef GN_LIVE_NET_CONNECTIONS_H
 #define GN_LIVE_NET_CONNECTIONS_H
 

@@ -2,7 +2,7 @@
 #include "live/net/far_ends.h"
 
 #include "live/net/state.h"
-#include "topo/networks/networks.h"
+#include "topo/networks.h"
 
 /* A node whose namespace has far ends. The ID after the last node stands for the shared namespace. */
 struct place {
@@ -31,22 +31,20 @@ static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool h
 	return has_wire || gn_bridges(t->nodes[receiver].kind) ? t->n_nodes : receiver;
 }
 
-int gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum gn_shaper_kind shaper)
+void gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum gn_shaper_kind shaper)
 {
 	const struct gn_topology *t = net->topology;
 	const bool has_wire = shaper == GN_SHAPER_USER;
 	const int shared =
 		has_wire && !gn_is_coordinator(t) ? gn_network_wire(net)->netns : net->netns.switches;
-	GN_CLEANUP(gn_free_p) struct place *places = calloc(t->n_nodes + 1, sizeof(*places));
-	GN_CLEANUP(gn_free_p) uint32_t *rank = calloc(t->n_nodes + 1, sizeof(*rank));
+	GN_CLEANUP(gn_free_p) struct place *places = gn_alloc(t->n_nodes + 1, sizeof(*places));
+	GN_CLEANUP(gn_free_p) uint32_t *rank = gn_alloc(t->n_nodes + 1, sizeof(*rank));
 
-	*f = (struct gn_far_ends){ .netns = calloc(t->n_nodes + 1, sizeof(*f->netns)),
-				   .netns_of = calloc(2 * (size_t)t->n_links + 1, sizeof(*f->netns_of)),
+	*f = (struct gn_far_ends){ .netns = gn_alloc(t->n_nodes + 1, sizeof(*f->netns)),
+				   .netns_of = gn_alloc(2 * (size_t)t->n_links + 1, sizeof(*f->netns_of)),
 				   .n_directions = 2 * t->n_links,
 				   .first_ifindex = has_wire ? gn_wire_ifindex(0) : gn_link_ifindex(0, 0),
 				   .flip = !has_wire };
-	if (!places || !rank || !f->netns || !f->netns_of)
-		return -ENOMEM;
 	for (uint32_t d = 0; d < f->n_directions; d++) {
 		const uint32_t node = f->netns_of[d] = place_of(t, d, has_wire);
 
@@ -61,7 +59,6 @@ int gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum g
 	for (uint32_t d = 0; d < f->n_directions; d++)
 		if (f->netns_of[d] != GN_NONE)
 			f->netns_of[d] = rank[f->netns_of[d]];
-	return 0;
 }
 
 void gn_far_ends_done(struct gn_far_ends *f)

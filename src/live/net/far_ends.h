@@ -19,8 +19,7 @@ struct gn_far_ends {
 	uint32_t first_ifindex, flip; /* direction d arrives at the interface first_ifindex + (d ^ flip) */
 };
 
-/* Call gn_far_ends_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum gn_shaper_kind shaper);
+void gn_far_ends_init(struct gn_far_ends *f, const struct gn_network *net, enum gn_shaper_kind shaper);
 void gn_far_ends_done(struct gn_far_ends *f);
 
 /* Return the link direction that arrives at an interface of f->netns[@netns], or GN_NONE if the interface is

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/firewall.h"
 
-#include "live/net/services/daemon.h"
+#include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
 #include "util/text.h"
 

@@ -4,7 +4,7 @@
 #ifndef GN_LIVE_NET_FIREWALL_H
 #define GN_LIVE_NET_FIREWALL_H
 
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 #include "topo/topology.h"
 
 /* Return whether any node of the topology uses NAT. */

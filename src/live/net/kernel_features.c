@@ -13,7 +13,7 @@
 #include "live/net/rstp.h"
 #include "live/netlink/netlink.h"
 #include "live/netlink/nft.h"
-#include "live/netlink/request_ethernet.h"
+#include "live/netlink/request.h"
 #include "live/netlink/tcp_sockets.h"
 #include "live/shaper/cut.h"
 #include "live/shaper/qdisc.h"
@@ -29,10 +29,7 @@ static void queue_veth(struct gn_nl_batch *b)
 		{ .name = "p0", .index = PROBE_INDEX, .mac = { 2, 1 }, .netns = -1 },
 		{ .name = "p1", .index = PROBE_INDEX + 1, .mac = { 2, 2 }, .netns = -1 },
 	};
-	struct nlmsghdr *m = gn_nl_request(b, "cannot create a veth pair");
-
-	gn_msg_veth(m, end, 0);
-	gn_nl_end(b, m);
+	gn_msg_veth(gn_nl_request(b, "cannot create a veth pair"), end, 0);
 }
 
 static int probe_veth(struct gn_nl_batch *b, struct gn_err *err)
@@ -44,10 +41,7 @@ static int probe_veth(struct gn_nl_batch *b, struct gn_err *err)
 static int probe_bridge(struct gn_nl_batch *b, struct gn_err *err)
 {
 	const uint8_t mac[6] = { 2, 3 };
-	struct nlmsghdr *m = gn_nl_request(b, "cannot create a bridge");
-
-	gn_msg_bridge(m, "br", PROBE_BRIDGE, mac, "probe");
-	gn_nl_end(b, m);
+	gn_msg_bridge(gn_nl_request(b, "cannot create a bridge"), "br", PROBE_BRIDGE, mac, "probe");
 	return gn_nl_flush(b, err);
 }
 
@@ -77,16 +71,9 @@ static int probe_netem(struct gn_nl_batch *b, struct gn_err *err)
 static int probe_shared(struct gn_nl_batch *b, struct gn_err *err)
 {
 	queue_veth(b);
-	struct nlmsghdr *m = gn_nl_request(b, "cannot create an ifb device");
-
-	gn_msg_ifb(m, "p2", PROBE_INDEX + 2, "probe");
-	gn_nl_end(b, m);
-	m = gn_nl_request(b, "cannot add a clsact qdisc");
-	gn_msg_clsact(m, PROBE_INDEX);
-	gn_nl_end(b, m);
-	m = gn_nl_request(b, "cannot add a mirred redirect");
-	gn_msg_redirect(m, PROBE_INDEX, true, PROBE_INDEX + 2);
-	gn_nl_end(b, m);
+	gn_msg_ifb(gn_nl_request(b, "cannot create an ifb device"), "p2", PROBE_INDEX + 2, "probe");
+	gn_msg_clsact(gn_nl_request(b, "cannot add a clsact qdisc"), PROBE_INDEX);
+	gn_msg_redirect(gn_nl_request(b, "cannot add a mirred redirect"), PROBE_INDEX, true, PROBE_INDEX + 2);
 	return gn_nl_flush(b, err);
 }
 
@@ -102,10 +89,7 @@ static int probe_cut(struct gn_nl_batch *b, struct gn_err *err)
 	if (r)
 		return r;
 	queue_veth(b);
-	struct nlmsghdr *m = gn_nl_request(b, "cannot add a clsact qdisc");
-
-	gn_msg_clsact(m, PROBE_INDEX);
-	gn_nl_end(b, m);
+	gn_msg_clsact(gn_nl_request(b, "cannot add a clsact qdisc"), PROBE_INDEX);
 	gn_cut_queue(b, cut, PROBE_INDEX, false, "cannot attach an eBPF program to an interface");
 	r = gn_nl_flush(b, err);
 	gn_cut_free(cut);
@@ -121,10 +105,7 @@ static int probe_device(struct gn_nl_batch *b, enum gn_interface_type type, stru
 	};
 
 	queue_veth(b);
-	struct nlmsghdr *m = gn_nl_request(b, "cannot create an interface of this type");
-
-	gn_msg_device(m, &i);
-	gn_nl_end(b, m);
+	gn_msg_device(gn_nl_request(b, "cannot create an interface of this type"), &i);
 	return gn_nl_flush(b, err);
 }
 
@@ -136,10 +117,8 @@ static int probe_vlans(struct gn_nl_batch *b, struct gn_err *err)
 		r = probe_bridge(b, err);
 	if (r)
 		return r;
-	struct nlmsghdr *m = gn_nl_request(b, "cannot enable VLAN filtering on a bridge");
-
-	gn_msg_switch(m, PROBE_BRIDGE, &(struct gn_setup){ .vlans = true });
-	gn_nl_end(b, m);
+	gn_msg_switch(gn_nl_request(b, "cannot enable VLAN filtering on a bridge"), PROBE_BRIDGE,
+		      &(struct gn_setup){ .vlans = true });
 	return gn_nl_flush(b, err);
 }
 
@@ -168,10 +147,7 @@ static int probe_rstp(struct gn_nl_batch *b, struct gn_err *err)
 	if (tun < 0)
 		return gn_fail(err, -ENOENT, "cannot open /dev/net/tun: %m");
 	queue_veth(b);
-	struct nlmsghdr *m = gn_nl_request(b, "cannot create a macvlan");
-
-	gn_msg_passthru(m, "p2", PROBE_INDEX + 2, PROBE_INDEX);
-	gn_nl_end(b, m);
+	gn_msg_passthru(gn_nl_request(b, "cannot create a macvlan"), "p2", PROBE_INDEX + 2, PROBE_INDEX);
 	return gn_nl_flush(b, err);
 }
 
@@ -259,8 +235,8 @@ static int try_feature(const void *feature, struct gn_err *err)
 		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "cannot create a network namespace");
 	if (!f->probe)
 		return 0;
-	GN_CLEANUP(gn_free_p) struct gn_nl_batch *b = calloc(1, sizeof(*b));
-	const int r = b ? gn_nl_open(NETLINK_ROUTE, &b->fd, err) : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(gn_free_p) struct gn_nl_batch *b = gn_alloc(1, sizeof(*b));
+	const int r = gn_nl_open(NETLINK_ROUTE, &b->fd, err);
 
 	return r ? r : f->probe(b, err); /* the child's exit closes the socket */
 }

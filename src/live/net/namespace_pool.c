@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 
 #include "live/netlink/namespace.h"
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 struct gn_netns_pool {
 	const struct gn_topology *t;
@@ -83,10 +83,8 @@ static uint32_t first_node(const struct gn_topology *t)
 int gn_netns_pool_new(const struct gn_topology *t, const int *given, int *namespaces,
 		      struct gn_netns_pool **ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_netns_pool *s = malloc(sizeof(*s));
+	GN_CLEANUP(gn_free_p) struct gn_netns_pool *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*s = (struct gn_netns_pool){ .t = t,
 				     .given = given,
 				     .namespaces = namespaces,

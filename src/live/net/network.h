@@ -21,6 +21,7 @@ struct gn_path_counters;
 struct gn_qdisc_counters;
 struct gn_shaper;
 struct gn_shaper_load;
+struct gn_steps;
 struct gn_tap;
 struct gn_tunnel_counters;
 struct gn_tunnels;
@@ -62,9 +63,32 @@ int gn_network_probe(const struct gn_feature *f, struct gn_err *err);
 typedef int gn_network_progress(void *context, const struct gn_network *net, uint32_t wired,
 				struct gn_err *err);
 
+/* A point in the setup of a distributed run that all agents must reach before any continues. Every agent must
+ * wait the same number of times. */
+struct gn_barrier {
+	int (*wait)(void *context, struct gn_err *err);
+	void *context;
+};
+
+struct gn_build_options {
+	enum gn_shaper_kind shaper;
+	/* By node, an unused network namespace to set up instead of a new one, or -1; or NULL. Borrowed. */
+	const int *given;
+	gn_network_progress *progress;
+	void *context;
+	/*
+	 * An agent, which needs the userspace shaper, creates only the nodes for which gn_is_local() is true,
+	 * and their ends of the links. Frames for other machines go through @tunnels, which is borrowed. The
+	 * network's services also wait at @barrier while they start. The operations of such a network accept
+	 * all nodes and links, and act only on the local ones.
+	 */
+	const struct gn_tunnels *tunnels;
+	struct gn_barrier barrier;
+	struct gn_steps *steps; /* for tests: counts the requests to the kernel, and selects one that fails */
+};
+
 /**
  * gn_network_build() - create the namespaces, links, addresses, routes and shaping of a topology.
- * @given: by node, an unused network namespace to set up instead of a new one, or -1; or NULL. Borrowed.
  * @t: borrowed until gn_network_free().
  * @ret: on success, owned by the caller; it holds one file descriptor per node. A failure leaves nothing
  * behind.
@@ -74,38 +98,17 @@ typedef int gn_network_progress(void *context, const struct gn_network *net, uin
  *
  * Return: 0, or -Exxx with the name of the failed node or link and the kernel's message in @err.
  */
-int gn_network_build(const struct gn_topology *t, const int *given, enum gn_shaper_kind shaper,
-		     gn_network_progress *progress, void *context, struct gn_network **ret,
+int gn_network_build(const struct gn_topology *t, const struct gn_build_options *o, struct gn_network **ret,
 		     struct gn_err *err);
-
-/* A point in the setup of a distributed run that all agents must reach before any continues. Every agent must
- * wait the same number of times. */
-struct gn_barrier {
-	int (*wait)(void *context, struct gn_err *err);
-	void *context;
-};
 
 /* Check that the network of @t can work with its placement. Return: 0, or -EINVAL with the remedy. */
 int gn_network_check_placement(const struct gn_topology *t, struct gn_err *err);
 
-/*
- * Like gn_network_build() with the userspace shaper, but create only the nodes for which gn_is_local() is
- * true, and their ends of the links. Frames for other machines go through @tunnels, which is borrowed.
- * @barrier is copied, and the network's services also wait at it while they start.
- *
- * The operations of such a network accept all nodes and links, and act only on the local ones.
- */
-int gn_network_build_local(const struct gn_topology *t, const int *given, const struct gn_tunnels *tunnels,
-			   const struct gn_barrier *barrier, gn_network_progress *progress, void *context,
-			   struct gn_network **ret, struct gn_err *err);
-
-/* Create the network of a coordinator, which has no kernel objects. The network takes over @shaper, even on
- * failure. */
-int gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper, struct gn_network **ret,
-			      struct gn_err *err);
+/* Create the network of a coordinator, which has no kernel objects. The network takes over @shaper. */
+struct gn_network *gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper);
 struct gn_network *gn_network_free(struct gn_network *net);
 
-/* Wait at the barrier of gn_network_build_local(). Other networks have none, and return at once. */
+/* Wait at gn_build_options.barrier. A network without one returns at once. */
 int gn_network_await_agents(const struct gn_network *net, struct gn_err *err);
 
 /* A change that one agent observes and the others must follow. */
@@ -138,7 +141,7 @@ int gn_network_netns(const struct gn_network *net, uint32_t node);
 
 struct gn_shaper *gn_network_shaper(const struct gn_network *net);
 
-/* Return the network's service daemons (live/net/services/daemon.h), which gn_network_free() kills. */
+/* Return the network's service daemons (live/net/daemons/daemon.h), which gn_network_free() kills. */
 struct gn_daemons *gn_network_daemons(struct gn_network *net);
 
 /**
@@ -182,6 +185,10 @@ int gn_network_down(struct gn_network *net, const uint32_t *links, uint32_t n, b
  * entries and routes back. A link that is blocked or already in the requested state is unaffected.
  */
 int gn_network_unplug(struct gn_network *net, uint32_t link, bool pulled, struct gn_err *err);
+
+/* Remove the entries that the local host or router @node has learned by ARP or neighbor discovery. Return:
+ * their number, or a negative errno. */
+int gn_network_flush_neighbors(const struct gn_network *net, uint32_t node, struct gn_err *err);
 
 /**
  * gn_network_partition() - drop the packets that partitions and cuts block.

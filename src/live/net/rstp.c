@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/rstp.h"
 
-#include "live/net/services/daemon.h"
+#include "live/net/daemons/daemon.h"
 
 static bool wants_rstp(const struct gn_topology *t, uint32_t node)
 {

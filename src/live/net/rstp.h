@@ -12,7 +12,7 @@
 
 #include <net/if.h>
 
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 /* Return whether the switch @node runs on Open vSwitch. Always false if Open vSwitch is not installed, or if
  * the switch is on another machine. */

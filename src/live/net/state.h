@@ -5,7 +5,7 @@
 #define GN_LIVE_NET_STATE_H
 
 #include "live/net/network.h"
-#include "live/net/services/daemon.h"
+#include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
 #include "live/shaper/user/user_shaper.h"
 #include "util/buffer.h"
@@ -32,7 +32,11 @@ struct gn_network {
 };
 
 /* Report a change to the other agents of a distributed run, if there are any. */
-void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n);
+static inline void gn_network_tell_agents(const struct gn_network *net, struct gn_network_change n)
+{
+	if (net->notify)
+		net->notify(net->notify_context, &n);
+}
 
 /* Return the wire of a network that has the userspace shaper. */
 static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
@@ -40,7 +44,11 @@ static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
 	return &((struct gn_user_shaper *)net->shaper)->wire;
 }
 
-/* Allocate a network without a shaper or any kernel objects. The caller frees *@ret, even after a failure. */
-int gn_network_new(const struct gn_topology *t, struct gn_network **ret, struct gn_err *err);
+/* Allocate a network without a shaper or any kernel objects. */
+struct gn_network *gn_network_new(const struct gn_topology *t);
+
+/* Return the namespace that has the ends of the links of @node. For a sidecar, it is not gn_network_netns().
+ */
+int gn_network_link_netns(const struct gn_network *net, uint32_t node);
 
 #endif

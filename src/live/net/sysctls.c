@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "live/net/builder.h"
-#include "topo/clients/client.h"
+#include "topo/client.h"
 #include "util/sysctl.h"
 #include "util/user_namespace.h"
 
@@ -29,7 +29,7 @@ static bool lists(const char *path, const char *word)
 static int write_whole(const struct gn_sysctl *s)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("/proc/sys/%s", s->path);
-	GN_CLEANUP(gn_close_p) int fd = path ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CLOEXEC);
 	const ssize_t n = fd < 0 ? -1 : write(fd, s->value, strlen(s->value));
 
 	if (fd >= 0 && n < 0 && errno == ENOENT) /* the value is the name of something unknown */
@@ -109,21 +109,21 @@ void gn_sysctls_allow_unprivileged(const struct gn_node *n)
 		write_whole(&ports);
 }
 
-/* Return, by node, whether it is local and has a program, a command, a client or sysctls; or NULL. The caller
- * frees the array. */
+/* Return, by node, whether it is local and has a program, a command, a client or sysctls. The caller frees
+ * the array. */
 static bool *customized_nodes(const struct gn_topology *t)
 {
-	bool *customized = calloc(t->n_nodes, sizeof(*customized));
+	bool *customized = gn_alloc(t->n_nodes, sizeof(*customized));
 
-	for (uint32_t v = 0; customized && v < t->n_nodes; v++)
+	for (uint32_t v = 0; v < t->n_nodes; v++)
 		customized[v] = t->nodes[v].program || t->nodes[v].sysctls;
-	for (uint32_t c = 0; customized && c < t->n_commands; c++)
+	for (uint32_t c = 0; c < t->n_commands; c++)
 		for (uint32_t i = 0; i < t->commands[c].n_nodes; i++)
 			customized[t->commands[c].nodes[i]] = true;
-	for (uint32_t c = 0; customized && c < t->n_clients; c++)
+	for (uint32_t c = 0; c < t->n_clients; c++)
 		for (uint32_t i = 0; i < t->clients[c].n_nodes; i++)
 			customized[t->clients[c].nodes[i]] = true;
-	for (uint32_t v = 0; customized && v < t->n_nodes; v++)
+	for (uint32_t v = 0; v < t->n_nodes; v++)
 		customized[v] &= gn_is_local(t, v);
 	return customized;
 }
@@ -131,17 +131,17 @@ static bool *customized_nodes(const struct gn_topology *t)
 int gn_build_sysctls(struct builder *b, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) bool *customized = customized_nodes(b->t);
-	int r = customized ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = 0;
 
 	for (uint32_t v = 0; !r && v < b->t->n_nodes; v++) {
 		const struct gn_node *n = &b->t->nodes[v];
 
 		if (!customized[v] || gn_bridges(n->kind)) /* switches and hubs share one namespace */
 			continue;
-		if (setns(b->net->netns.nodes[v], CLONE_NEWNET))
+		if (setns(gn_network_netns(b->net, v), CLONE_NEWNET))
 			return gn_fail(err, -errno, "node %s: cannot enter its namespace: %m", n->name);
 		/* A host's interfaces do not forward, but the machine's 1 would hide the topology's 1. */
-		if (!b->t->ethernet && !gn_forwards(n->kind))
+		if (!b->t->ethernet && !n->sidecar_of && !gn_forwards(n->kind))
 			gn_sysctl_write("/proc/sys/net/ipv4/ip_forward", "0");
 		r = gn_sysctls_apply(n, false, err);
 		r = r ? gn_wrap(err, r, "node %s", n->name) : gn_build_report(b, err);
@@ -176,7 +176,7 @@ bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_wa
 	GN_CLEANUP(gn_free_p) bool *customized = customized_nodes(t);
 	GN_NETNS_GUARD home = { .fd = -1 };
 
-	if (!customized || gn_netns_guard_open(&home, NULL))
+	if (gn_netns_guard_open(&home, NULL))
 		return false;
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		if (!customized[v] || gn_sysctl_value(t->nodes[v].sysctls, GN_SYSCTL_CONGESTION_CONTROL) ||

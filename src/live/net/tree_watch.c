@@ -6,9 +6,9 @@
 
 #include "live/net/bridges.h"
 #include "live/net/rstp.h"
-#include "live/net/services/ovs.h"
+#include "live/net/daemons/ovs.h"
 #include "live/net/state.h"
-#include "live/netlink/request_ethernet.h"
+#include "live/netlink/request.h"
 
 struct gn_tree_watch {
 	struct gn_network *net;
@@ -29,13 +29,11 @@ void gn_tree_watch_flush(struct gn_tree_watch *w)
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		if (!t->ethernet->setups[v].stp || !gn_is_local(t, v) || gn_rstp_uses_ovs(t, v))
 			continue;
-		struct nlmsghdr *m =
-			gn_nl_request(&w->batch, "cannot flush the forwarding table of a bridge");
 		char name[IFNAMSIZ];
 
 		gn_bridge_ifname(&(struct gn_bridge){ .node = v, .leaf = GN_NONE }, name);
-		gn_msg_flush_fdb(m, name);
-		gn_nl_end(&w->batch, m);
+		gn_msg_flush_fdb(gn_nl_request(&w->batch, "cannot flush the forwarding table of a bridge"),
+				 name);
 	}
 	gn_nl_flush(&w->batch, &ignored);
 }
@@ -82,13 +80,10 @@ static void on_ovs(struct gn_descriptor *d)
 static int subscribe(struct gn_tree_watch *w, struct gn_err *err)
 {
 	const struct sockaddr_nl links = { .nl_family = AF_NETLINK, .nl_groups = RTMGRP_LINK };
-	GN_NETNS_GUARD home = { .fd = -1 };
-	int r = gn_netns_guard_open(&home, err);
+	int r = gn_netns_socket(w->net->netns.switches, &w->socket, err);
 
 	if (!r)
-		r = gn_netns_open(w->net->netns.switches, &w->socket, err);
-	if (!r)
-		r = gn_netns_open(w->net->netns.switches, &w->kernel.fd, err);
+		r = gn_netns_socket(w->net->netns.switches, &w->kernel.fd, err);
 	if (r)
 		return r;
 	r = bind(w->kernel.fd, (const struct sockaddr *)&links, sizeof(links)) ? -errno : 0;
@@ -112,10 +107,8 @@ int gn_tree_watch_new(struct gn_network *net, struct gn_event_loop *loop, struct
 {
 	if (net->netns.switches < 0 || !gn_any_switch_runs_stp(net->topology))
 		return 0;
-	struct gn_tree_watch *w = calloc(1, sizeof(*w));
+	struct gn_tree_watch *w = gn_alloc(1, sizeof(*w));
 
-	if (!w)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	w->net = net;
 	w->loop = loop;
 	w->socket = -1;

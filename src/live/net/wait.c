@@ -77,10 +77,7 @@ struct wait {
  * querying a link makes the kernel handle that link at once. */
 static void query_link(struct wait *w, uint32_t index)
 {
-	struct nlmsghdr *m = gn_nl_request(w->b->batch, "cannot query an interface");
-
-	gn_msg_get_link(m, index);
-	gn_nl_end(w->b->batch, m);
+	gn_msg_get_link(gn_nl_request(w->b->batch, "cannot query an interface"), index);
 }
 
 /* On older kernels the worker resumes when another link comes up, so create a temporary one. */
@@ -93,18 +90,10 @@ static void wake_link_worker(struct wait *w)
 		{ .name = "spare1", .index = index + 1, .mac = { 2, 3 }, .netns = -1, .mtu = ETH_MIN_MTU },
 	};
 	struct gn_nl_batch *b = w->b->batch;
-	struct nlmsghdr *m = gn_nl_request(b, what);
-
-	gn_msg_veth(m, end, 0);
-	gn_nl_end(b, m);
-	for (int e = 0; e < 2; e++) {
-		m = gn_nl_request(b, what);
-		gn_msg_up(m, end[e].index);
-		gn_nl_end(b, m);
-	}
-	m = gn_nl_request(b, what);
-	gn_msg_remove_link(m, end[0].index);
-	gn_nl_end(b, m);
+	gn_msg_veth(gn_nl_request(b, what), end, 0);
+	for (int e = 0; e < 2; e++)
+		gn_msg_up(gn_nl_request(b, what), end[e].index);
+	gn_msg_remove_link(gn_nl_request(b, what), end[0].index);
 }
 
 static bool must_forward(const struct wait *w, uint32_t link_end)
@@ -296,9 +285,9 @@ static uint32_t query_bypasses(struct wait *w)
 static int wait_for_bypasses(struct builder *b, struct gn_err *err)
 {
 	const int socket = b->user->wire.socket;
-	GN_CLEANUP(gn_free_p) bool *is_up = calloc(2 * (size_t)b->t->n_links + 1, sizeof(*is_up));
+	GN_CLEANUP(gn_free_p) bool *is_up = gn_alloc(2 * (size_t)b->t->n_links, sizeof(*is_up));
 	struct wait w = { b, { is_up, gn_wire_ifindex(0), 2 * b->t->n_links, 0 }, gn_now() + TIMEOUT };
-	int r = is_up ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = 0;
 
 	gn_nl_use(b->batch, socket);
 	for (uint32_t attempt = 0; !r && query_bypasses(&w); attempt++) {
@@ -317,12 +306,10 @@ int gn_build_wait_up(struct builder *b, struct gn_err *err)
 {
 	const struct gn_topology *t = b->t;
 	const uint32_t n = gn_link_ifindex(t->n_links, 0) + 3 * b->plan.n_bridges;
-	GN_CLEANUP(gn_free_p) bool *is_up = calloc(n, sizeof(*is_up));
+	GN_CLEANUP(gn_free_p) bool *is_up = gn_alloc(n, sizeof(*is_up));
 	struct wait w = { .b = b, .working = { .is_up = is_up, .n = n } };
 	int r = 0;
 
-	if (!is_up)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	if (b->user)
 		r = wait_for_bypasses(b, err);
 	if (!r && b->switches >= 0)

@@ -212,3 +212,11 @@ int gn_netns_open(int netns, int *ret, struct gn_err *err)
 		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "cannot enter a network namespace");
 	return gn_nl_open(NETLINK_ROUTE, ret, err);
 }
+
+int gn_netns_socket(int netns, int *ret, struct gn_err *err)
+{
+	GN_NETNS_GUARD home = { .fd = -1 };
+	const int r = gn_netns_guard_open(&home, err);
+
+	return r ? r : gn_netns_open(netns, ret, err);
+}

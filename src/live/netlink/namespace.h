@@ -22,7 +22,7 @@ enum gn_netns_use {
 	GN_NETNS_USES
 };
 
-/* Defaults of all nodes, in the form in which the kernel prints them. See gossipnet-topology(5). */
+/* Defaults of all nodes, in the form in which the kernel prints them. See gossipnet-nodes(5). */
 #define GN_TCP_RMEM	      "4096\t131072\t33554432"
 #define GN_TCP_WMEM	      "4096\t16384\t4194304"
 #define GN_OPTMEM_MAX	      "131072"
@@ -76,5 +76,8 @@ void gn_netns_guard_p(struct gn_netns_guard *home);
 
 /* Move the calling thread into the namespace @netns and open an rtnetlink socket, owned by the caller. */
 int gn_netns_open(int netns, int *ret, struct gn_err *err);
+
+/* Like gn_netns_open(), but stay in the current namespace. */
+int gn_netns_socket(int netns, int *ret, struct gn_err *err);
 
 #endif

@@ -63,7 +63,7 @@ int gn_nl_open(int protocol, int *ret, struct gn_err *err)
 
 void gn_nl_use(struct gn_nl_batch *b, int fd)
 {
-	assert(b->n == 0);
+	assert(b->n == 0 && !b->open);
 	b->fd = fd;
 }
 
@@ -157,9 +157,29 @@ static void clear(struct gn_nl_batch *b)
 	b->used = 0;
 }
 
+void gn_nl_end_no_ack(struct gn_nl_batch *b)
+{
+	struct nlmsghdr *request = gn_steal_ptr(&b->open);
+
+	assert(request->nlmsg_len <= b->capacity);
+	request->nlmsg_flags |= NLM_F_REQUEST;
+	request->nlmsg_seq = b->seq + b->n++;
+	b->used += MNL_ALIGN(request->nlmsg_len);
+}
+
+static void end_request(struct gn_nl_batch *b)
+{
+	if (!b->open)
+		return;
+	b->last = b->n;
+	b->last_request = b->open;
+	gn_nl_end_no_ack(b);
+}
+
 static struct nlmsghdr *begin(struct gn_nl_batch *b, size_t capacity, const char *what, va_list ap)
 {
 	assert(capacity <= sizeof(b->buffer));
+	end_request(b);
 	if (b->n == GN_NL_BATCH || sizeof(b->buffer) - b->used < capacity) {
 		if (!b->failed)
 			send_batch(b);
@@ -168,7 +188,7 @@ static struct nlmsghdr *begin(struct gn_nl_batch *b, size_t capacity, const char
 	vsnprintf(b->what[b->n], sizeof(b->what[b->n]), what, ap);
 	memset(b->buffer + b->used, 0, capacity);
 	b->capacity = capacity;
-	return mnl_nlmsg_put_header(b->buffer + b->used);
+	return b->open = mnl_nlmsg_put_header(b->buffer + b->used);
 }
 
 struct nlmsghdr *gn_nl_request(struct gn_nl_batch *b, const char *what, ...)
@@ -193,25 +213,11 @@ struct nlmsghdr *gn_nl_request_large(struct gn_nl_batch *b, size_t capacity, con
 	return m;
 }
 
-void gn_nl_end_no_ack(struct gn_nl_batch *b, struct nlmsghdr *request)
-{
-	assert((char *)request == b->buffer + b->used && request->nlmsg_len <= b->capacity);
-	request->nlmsg_flags |= NLM_F_REQUEST;
-	request->nlmsg_seq = b->seq + b->n++;
-	b->used += MNL_ALIGN(request->nlmsg_len);
-}
-
-void gn_nl_end(struct gn_nl_batch *b, struct nlmsghdr *request)
-{
-	b->last = b->n;
-	b->last_request = request;
-	gn_nl_end_no_ack(b, request);
-}
-
 int gn_nl_flush(struct gn_nl_batch *b, struct gn_err *err)
 {
 	int r;
 
+	end_request(b);
 	if (b->n && !b->failed)
 		send_batch(b);
 	clear(b);

@@ -6,15 +6,35 @@
  * send(), so all replies are available when send() returns. Only the last request of a batch asks for an
  * acknowledgment; errors are reported for every request regardless, and an overflow of the receive buffer
  * is an error too. So no failure goes unnoticed, and a batch costs two system calls.
+ *
+ * For tests, this module can also make any request to the kernel fail.
  */
 #ifndef GN_LIVE_NETLINK_NETLINK_H
 #define GN_LIVE_NETLINK_NETLINK_H
 
+#include <inttypes.h>
 #include <libmnl/libmnl.h>
 #include <stdbool.h>
 
-#include "live/netlink/steps.h"
 #include "util/err.h"
+
+/* Failure injection for tests of the network builder. Each request to the kernel counts as one step, and a
+ * test can make any step fail and then check for leaked resources. */
+
+struct gn_steps {
+	uint64_t count;
+	uint64_t fail_at; /* number of the step that fails, counted from 1; 0: none */
+};
+
+/* Failure injection for tests: count one step of building a network, and return -EIO if it is step number
+ * s->fail_at, otherwise 0. @s may be NULL. */
+static inline int gn_step(struct gn_steps *s, struct gn_err *err)
+{
+	if (!s || ++s->count != s->fail_at)
+		return 0;
+	return gn_fail(err, -EIO, "fault injection for testing: setup step %" PRIu64 " was made to fail",
+		       s->count);
+}
 
 /* Maximum number of netlink requests in one batch. The replies to a larger batch might be lost. */
 #define GN_NL_BATCH 128
@@ -29,8 +49,9 @@
 struct gn_nl_batch {
 	int fd; /* socket, borrowed */
 	struct gn_steps *steps;
-	uint32_t seq; /* sequence number of the first queued request */
-	uint32_t n;   /* number of queued requests */
+	uint32_t seq;	       /* sequence number of the first queued request */
+	uint32_t n;	       /* number of queued requests */
+	struct nlmsghdr *open; /* the request being built, which @n and @used do not count yet */
 	/* The request that asks for an acknowledgment, and its index in the batch. */
 	struct nlmsghdr *last_request;
 	uint32_t last;
@@ -54,8 +75,8 @@ void gn_nl_use(struct gn_nl_batch *b, int fd);
  * gn_nl_request() - begin a netlink request; if the batch is full, send it first.
  * @what: the start of the error message if the request fails, such as "link a - b: cannot create it".
  *
- * Return: an empty header with space for GN_NL_REQUEST_MAX bytes. gn_nl_end() adds the request to the
- * batch.
+ * Return: an empty header with space for GN_NL_REQUEST_MAX bytes. The caller fills it before the next request
+ * or flush.
  */
 struct nlmsghdr *gn_nl_request(struct gn_nl_batch *b, const char *what, ...) GN_PRINTF(2, 3);
 
@@ -63,11 +84,10 @@ struct nlmsghdr *gn_nl_request(struct gn_nl_batch *b, const char *what, ...) GN_
  * distribution table needs 8 KB, for example. */
 struct nlmsghdr *gn_nl_request_large(struct gn_nl_batch *b, size_t capacity, const char *what, ...)
 	GN_PRINTF(3, 4);
-void gn_nl_end(struct gn_nl_batch *b, struct nlmsghdr *request);
 
-/* Add a finished netlink request to the batch, like gn_nl_end(), but expect no acknowledgment. Use this
- * function for the begin and end markers of an nf_tables transaction, which the kernel never acknowledges. */
-void gn_nl_end_no_ack(struct gn_nl_batch *b, struct nlmsghdr *request);
+/* Expect no acknowledgment for the request that has just been filled. The kernel never acknowledges the begin
+ * and end markers of an nf_tables transaction. */
+void gn_nl_end_no_ack(struct gn_nl_batch *b);
 
 /* Send the queued netlink requests and read all replies. Return: 0 or the first error since the last
  * flush. */

@@ -92,7 +92,7 @@ static void queue_marker(struct gn_nl_batch *b, const struct chain *c, uint16_t 
 	struct nlmsghdr *m = gn_nl_request(b, "%s", c->error);
 
 	put_header(m, type, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-	gn_nl_end_no_ack(b, m);
+	gn_nl_end_no_ack(b);
 }
 
 /* Begin a transaction that creates the chain and its table. */
@@ -102,7 +102,6 @@ static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
 	struct nlmsghdr *m = begin(b, c, NFT_MSG_NEWTABLE);
 
 	mnl_attr_put_strz(m, NFTA_TABLE_NAME, TABLE);
-	gn_nl_end(b, m);
 	m = begin(b, c, NFT_MSG_NEWCHAIN);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TABLE, TABLE);
 	mnl_attr_put_strz(m, NFTA_CHAIN_NAME, c->name);
@@ -112,7 +111,6 @@ static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
 	put_be32(m, NFTA_HOOK_HOOKNUM, c->hook);
 	put_be32(m, NFTA_HOOK_PRIORITY, (uint32_t)PRIORITY);
 	mnl_attr_nest_end(m, hook);
-	gn_nl_end(b, m);
 }
 
 static struct nlmsghdr *begin_rule(struct gn_nl_batch *b, const struct chain *c)
@@ -141,7 +139,6 @@ void gn_nft_queue(struct gn_nl_batch *b)
 	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_NETWORK_HEADER, 16, 4);
 	put_payload(m, NFTA_PAYLOAD_SREG, NFT_PAYLOAD_LL_HEADER, 2, 4);
 	mnl_attr_nest_end(m, list);
-	gn_nl_end(b, m);
 	queue_marker(b, &switch_chain, NFNL_MSG_BATCH_END);
 }
 
@@ -184,7 +181,6 @@ static void queue_rewrite(struct gn_nl_batch *b, uint8_t protocol, bool destinat
 	put_equals(m, &(uint16_t){ htons(from) }, sizeof(from));
 	put_set_port(m, protocol, port_offset, to);
 	mnl_attr_nest_end(m, list);
-	gn_nl_end(b, m);
 }
 
 void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to)

@@ -2,11 +2,13 @@
 #include "live/netlink/request.h"
 
 #include <arpa/inet.h>
+
 #include <linux/if_addr.h>
 #include <linux/if_bridge.h>
-#include <linux/if_link.h>
-#include <linux/ip.h>
 #include <linux/if_ether.h>
+#include <linux/if_link.h>
+#include <linux/if_tunnel.h>
+#include <linux/ip.h>
 #include <linux/neighbour.h>
 #include <linux/net_namespace.h>
 #include <linux/pkt_cls.h>
@@ -18,7 +20,7 @@
 /* The order of the tc filters at a clsact hook. */
 enum { PRIORITY_SENT = 1, PRIORITY_PROGRAM, PRIORITY_ARRIVED, PRIORITY_REDIRECT, PRIORITY_SHORTCUT };
 
-static void put_link_header(struct nlmsghdr *m, uint32_t index, uint32_t flags)
+static struct ifinfomsg *put_link_header(struct nlmsghdr *m, uint32_t index, uint32_t flags)
 {
 	struct ifinfomsg *i = mnl_nlmsg_put_extra_header(m, sizeof(*i));
 
@@ -26,6 +28,7 @@ static void put_link_header(struct nlmsghdr *m, uint32_t index, uint32_t flags)
 	i->ifi_index = (int)index;
 	i->ifi_flags = flags;
 	i->ifi_change = flags;
+	return i;
 }
 
 static void new_link(struct nlmsghdr *m, uint32_t index, uint32_t flags)
@@ -34,7 +37,9 @@ static void new_link(struct nlmsghdr *m, uint32_t index, uint32_t flags)
 	put_link_header(m, index, flags);
 }
 
-struct gn_msg_nests gn_msg_begin_kind(struct nlmsghdr *m, const char *kind)
+/* Begin the nested netlink attributes that are specific to interfaces of type @kind, such as "bridge".
+ * Pass the result to gn_msg_end_nests() to end them. */
+static struct gn_msg_nests msg_begin_kind(struct nlmsghdr *m, const char *kind)
 {
 	struct nlattr *info = mnl_attr_nest_start(m, IFLA_LINKINFO);
 
@@ -51,7 +56,7 @@ void gn_msg_bridge(struct nlmsghdr *m, const char *name, uint32_t index, const u
 	/* With a fixed address, the kernel does not search all ports for the lowest one at each new port. */
 	mnl_attr_put(m, IFLA_ADDRESS, 6, mac);
 	mnl_attr_put_strz(m, IFLA_IFALIAS, alias);
-	const struct gn_msg_nests info = gn_msg_begin_kind(m, "bridge");
+	const struct gn_msg_nests info = msg_begin_kind(m, "bridge");
 
 	mnl_attr_put_u32(m, IFLA_BR_STP_STATE, 0);
 	mnl_attr_put_u8(m, IFLA_BR_MCAST_SNOOPING, 0);
@@ -78,7 +83,7 @@ void gn_msg_veth(struct nlmsghdr *m, const struct gn_veth_end end[2], uint32_t m
 	put_end(m, &end[0]);
 	if (master)
 		mnl_attr_put_u32(m, IFLA_MASTER, master);
-	const struct gn_msg_nests info = gn_msg_begin_kind(m, "veth");
+	const struct gn_msg_nests info = msg_begin_kind(m, "veth");
 	struct nlattr *peer = mnl_attr_nest_start(m, VETH_INFO_PEER);
 	put_link_header(m, end[1].index, 0);
 	put_end(m, &end[1]);
@@ -168,7 +173,8 @@ void gn_msg_port_up(struct nlmsghdr *m, uint32_t index, bool flood)
 	mnl_attr_nest_end(m, info);
 }
 
-static void new_neighbor(struct nlmsghdr *m, uint8_t family, uint32_t index, uint16_t state, uint8_t flags)
+static void new_neighbor(struct nlmsghdr *m, uint8_t family, uint32_t index, uint16_t state, uint8_t flags,
+			 const uint8_t mac[6])
 {
 	m->nlmsg_type = RTM_NEWNEIGH;
 	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
@@ -177,30 +183,33 @@ static void new_neighbor(struct nlmsghdr *m, uint8_t family, uint32_t index, uin
 	n->ndm_ifindex = (int)index;
 	n->ndm_state = state;
 	n->ndm_flags = flags;
+	mnl_attr_put(m, NDA_LLADDR, 6, mac);
 }
 
 void gn_msg_fdb(struct nlmsghdr *m, uint32_t index, const uint8_t mac[6])
 {
-	new_neighbor(m, AF_BRIDGE, index, NUD_NOARP, NTF_MASTER);
-	mnl_attr_put(m, NDA_LLADDR, 6, mac);
+	new_neighbor(m, AF_BRIDGE, index, NUD_NOARP, NTF_MASTER, mac);
 }
 
 void gn_msg_neighbor(struct nlmsghdr *m, uint32_t index, uint32_t ip, const uint8_t mac[6])
 {
-	new_neighbor(m, AF_INET, index, NUD_PERMANENT, 0);
+	new_neighbor(m, AF_INET, index, NUD_PERMANENT, 0, mac);
 	mnl_attr_put_u32(m, NDA_DST, htonl(ip));
-	mnl_attr_put(m, NDA_LLADDR, 6, mac);
+}
+
+static void new_tc(struct nlmsghdr *m, uint16_t type, struct tcmsg header)
+{
+	m->nlmsg_type = type;
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
+	*(struct tcmsg *)mnl_nlmsg_put_extra_header(m, sizeof(header)) = header;
 }
 
 void gn_msg_clsact(struct nlmsghdr *m, uint32_t index)
 {
-	m->nlmsg_type = RTM_NEWQDISC;
-	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
-	struct tcmsg *t = mnl_nlmsg_put_extra_header(m, sizeof(*t));
-	t->tcm_family = AF_UNSPEC;
-	t->tcm_ifindex = (int)index;
-	t->tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0);
-	t->tcm_parent = TC_H_CLSACT;
+	new_tc(m, RTM_NEWQDISC,
+	       (struct tcmsg){ .tcm_ifindex = (int)index,
+			       .tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
+			       .tcm_parent = TC_H_CLSACT });
 	mnl_attr_put_strz(m, TCA_KIND, "clsact");
 }
 
@@ -213,13 +222,11 @@ void gn_msg_remove_clsact(struct nlmsghdr *m, uint32_t index)
 
 static void new_filter(struct nlmsghdr *m, uint32_t index, bool ingress, uint32_t priority)
 {
-	m->nlmsg_type = RTM_NEWTFILTER;
-	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
-	struct tcmsg *t = mnl_nlmsg_put_extra_header(m, sizeof(*t));
-	t->tcm_family = AF_UNSPEC;
-	t->tcm_ifindex = (int)index;
-	t->tcm_parent = TC_H_MAKE(TC_H_CLSACT, ingress ? TC_H_MIN_INGRESS : TC_H_MIN_EGRESS);
-	t->tcm_info = TC_H_MAKE(priority << 16, htons(ETH_P_ALL));
+	new_tc(m, RTM_NEWTFILTER,
+	       (struct tcmsg){ .tcm_ifindex = (int)index,
+			       .tcm_parent =
+				       TC_H_MAKE(TC_H_CLSACT, ingress ? TC_H_MIN_INGRESS : TC_H_MIN_EGRESS),
+			       .tcm_info = TC_H_MAKE(priority << 16, htons(ETH_P_ALL)) });
 }
 
 static void put_program(struct nlmsghdr *m, int program)
@@ -344,4 +351,176 @@ void gn_msg_route(struct nlmsghdr *m, const struct gn_msg_route *r)
 		return;
 	t->rtm_flags = RTNH_F_ONLINK;
 	mnl_attr_put_u32(m, RTA_GATEWAY, htonl(r->gateway));
+}
+
+enum { TUNNEL_TTL = 64 }; /* traceroute fails if the tunnel inherits the inner packet's TTL */
+
+static void put_ip(struct nlmsghdr *m, uint16_t type, const struct gn_ip *ip)
+{
+	if (ip->family)
+		mnl_attr_put(m, type, gn_ip_size(ip), ip->bytes);
+}
+
+void gn_msg_switch(struct nlmsghdr *m, uint32_t index, const struct gn_setup *s)
+{
+	new_link(m, index, 0);
+	const struct gn_msg_nests info = msg_begin_kind(m, "bridge");
+
+	mnl_attr_put_u32(m, IFLA_BR_FORWARD_DELAY, 200); /* hundredths of a second */
+	mnl_attr_put_u32(m, IFLA_BR_HELLO_TIME, 100);
+	mnl_attr_put_u32(m, IFLA_BR_MAX_AGE, 600);
+	mnl_attr_put_u16(m, IFLA_BR_PRIORITY, s->priority);
+	mnl_attr_put_u32(m, IFLA_BR_STP_STATE, s->stp != GN_STP_OFF);
+	if (s->vlans) {
+		mnl_attr_put_u8(m, IFLA_BR_VLAN_FILTERING, 1);
+		mnl_attr_put_u16(m, IFLA_BR_VLAN_DEFAULT_PVID, 0);
+	}
+	gn_msg_end_nests(m, info);
+}
+
+void gn_msg_flush_fdb(struct nlmsghdr *m, const char *bridge)
+{
+	new_link(m, 0, 0);
+	mnl_attr_put_strz(m, IFLA_IFNAME, bridge);
+	const struct gn_msg_nests info = msg_begin_kind(m, "bridge");
+
+	mnl_attr_put(m, IFLA_BR_FDB_FLUSH, 0, "");
+	gn_msg_end_nests(m, info);
+}
+
+void gn_msg_port_vlan(struct nlmsghdr *m, uint32_t index, uint16_t vlan, bool tagged)
+{
+	const struct bridge_vlan_info info = {
+		.flags = tagged ? 0 : BRIDGE_VLAN_INFO_PVID | BRIDGE_VLAN_INFO_UNTAGGED, .vid = vlan
+	};
+
+	m->nlmsg_type = RTM_SETLINK;
+	put_link_header(m, index, 0)->ifi_family = AF_BRIDGE;
+	struct nlattr *spec = mnl_attr_nest_start(m, IFLA_AF_SPEC);
+	mnl_attr_put(m, IFLA_BRIDGE_VLAN_INFO, sizeof(info), &info);
+	mnl_attr_nest_end(m, spec);
+}
+
+static void put_device_data(struct nlmsghdr *m, const struct gn_interface *i)
+{
+	const uint32_t parent = i->parent ? i->parent->index : 0;
+	const bool gre = i->type == GN_INTERFACE_GRE;
+
+	switch (i->type) {
+	case GN_INTERFACE_VXLAN:
+		mnl_attr_put_u32(m, IFLA_VXLAN_ID, i->vni);
+		mnl_attr_put_u16(m, IFLA_VXLAN_PORT, htons(GN_VXLAN_PORT));
+		mnl_attr_put_u32(m, IFLA_VXLAN_LINK, parent);
+		put_ip(m, IFLA_VXLAN_LOCAL, &i->local);
+		break;
+	case GN_INTERFACE_IPIP:
+	case GN_INTERFACE_GRE:
+		mnl_attr_put_u32(m, gre ? IFLA_GRE_LINK : IFLA_IPTUN_LINK, parent);
+		mnl_attr_put_u8(m, gre ? IFLA_GRE_TTL : IFLA_IPTUN_TTL, i->inherits_ttl ? 0 : TUNNEL_TTL);
+		put_ip(m, gre ? IFLA_GRE_LOCAL : IFLA_IPTUN_LOCAL, &i->local);
+		put_ip(m, gre ? IFLA_GRE_REMOTE : IFLA_IPTUN_REMOTE, i->remotes);
+		break;
+	case GN_INTERFACE_VLAN:
+		mnl_attr_put_u16(m, IFLA_VLAN_ID, i->vlan);
+		break;
+	case GN_INTERFACE_BRIDGE:
+		mnl_attr_put_u8(m, IFLA_BR_MCAST_SNOOPING, 0);
+		break;
+	case GN_INTERFACE_PORT:
+		break;
+	}
+}
+
+void gn_msg_device(struct nlmsghdr *m, const struct gn_interface *i)
+{
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
+	new_link(m, i->index, 0);
+	mnl_attr_put_strz(m, IFLA_IFNAME, i->name);
+	mnl_attr_put_u32(m, IFLA_GSO_MAX_SEGS, 1); /* as gn_msg_one_segment() */
+	if (gn_carries_frames(i))
+		mnl_attr_put(m, IFLA_ADDRESS, sizeof(i->mac), i->mac);
+	if (i->mtu)
+		mnl_attr_put_u32(m, IFLA_MTU, i->mtu);
+	if (i->type == GN_INTERFACE_VLAN)
+		mnl_attr_put_u32(m, IFLA_LINK, i->parent->index);
+	const struct gn_msg_nests info = msg_begin_kind(m, gn_interface_type_name(i->type));
+
+	put_device_data(m, i);
+	gn_msg_end_nests(m, info);
+}
+
+void gn_msg_passthru(struct nlmsghdr *m, const char *name, uint32_t index, uint32_t lower)
+{
+	gn_msg_up(m, index);
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
+	mnl_attr_put_strz(m, IFLA_IFNAME, name);
+	mnl_attr_put_u32(m, IFLA_LINK, lower);
+	const struct gn_msg_nests info = msg_begin_kind(m, "macvlan");
+
+	mnl_attr_put_u32(m, IFLA_MACVLAN_MODE, MACVLAN_MODE_PASSTHRU);
+	gn_msg_end_nests(m, info);
+}
+
+void gn_msg_vxlan_remote(struct nlmsghdr *m, uint32_t index, const struct gn_ip *remote)
+{
+	const uint8_t unknown[6] = { 0 };
+
+	new_neighbor(m, AF_BRIDGE, index, NUD_PERMANENT, NTF_SELF, unknown);
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_APPEND;
+	put_ip(m, NDA_DST, remote);
+}
+
+void gn_msg_ip_neighbor(struct nlmsghdr *m, const struct gn_neighbor *n)
+{
+	new_neighbor(m, n->ip.family, n->interface->index, NUD_PERMANENT, 0, n->mac);
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
+	put_ip(m, NDA_DST, &n->ip);
+}
+
+void gn_msg_proxy_arp(struct nlmsghdr *m, uint32_t index)
+{
+	new_link(m, index, 0);
+	struct nlattr *spec = mnl_attr_nest_start(m, IFLA_AF_SPEC);
+	struct nlattr *family = mnl_attr_nest_start(m, AF_INET);
+	struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
+	mnl_attr_put_u32(m, IPV4_DEVCONF_PROXY_ARP, 1);
+	mnl_attr_nest_end(m, settings);
+	mnl_attr_nest_end(m, family);
+	mnl_attr_nest_end(m, spec);
+}
+
+void gn_msg_ip_address(struct nlmsghdr *m, uint32_t index, const struct gn_ip *ip)
+{
+	const struct gn_ip broadcast = gn_ip_last(ip);
+	struct ifaddrmsg *a = mnl_nlmsg_put_extra_header(m, sizeof(*a));
+
+	m->nlmsg_type = RTM_NEWADDR;
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
+	*a = (struct ifaddrmsg){ .ifa_family = ip->family,
+				 .ifa_prefixlen = ip->bits,
+				 .ifa_flags = ip->family == AF_INET6 ? IFA_F_NODAD : 0,
+				 .ifa_index = index };
+	put_ip(m, IFA_LOCAL, ip);
+	if (ip->family == AF_INET && ip->bits < 31)
+		put_ip(m, IFA_BROADCAST, &broadcast);
+}
+
+void gn_msg_ip_route(struct nlmsghdr *m, const struct gn_ip_route *r)
+{
+	struct rtmsg *t = mnl_nlmsg_put_extra_header(m, sizeof(*t));
+
+	m->nlmsg_type = RTM_NEWROUTE;
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
+	*t = (struct rtmsg){ .rtm_family = r->to.family,
+			     .rtm_dst_len = r->to.bits,
+			     .rtm_table = RT_TABLE_MAIN,
+			     .rtm_protocol = RTPROT_STATIC,
+			     .rtm_scope = r->via.family ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK,
+			     .rtm_type = r->unreachable ? RTN_UNREACHABLE : RTN_UNICAST };
+	if (r->via.family && !gn_interface_ip_near(r->interface, &r->via))
+		t->rtm_flags = RTNH_F_ONLINK;
+	put_ip(m, RTA_DST, &r->to);
+	put_ip(m, RTA_GATEWAY, &r->via);
+	if (!r->unreachable)
+		mnl_attr_put_u32(m, RTA_OIF, r->interface->index);
 }

@@ -29,10 +29,9 @@ static int add_socket(const struct nlmsghdr *m, void *context)
 
 	if (mnl_nlmsg_get_payload_len(m) < sizeof(*d))
 		return 0;
-	if (gn_grow(&s->all, s->n, &s->cap, sizeof(*s->all)))
-		return -ENOMEM;
-	s->all[s->n++] = (struct gn_tcp_socket){ address_of(d->idiag_family, d->id.idiag_src),
-						 address_of(d->idiag_family, d->id.idiag_dst), *d };
+	*GN_APPEND(s->all, s->n, s->cap) =
+		(struct gn_tcp_socket){ address_of(d->idiag_family, d->id.idiag_src),
+					address_of(d->idiag_family, d->id.idiag_dst), *d };
 	return 0;
 }
 
@@ -50,8 +49,6 @@ int gn_tcp_sockets_read(struct gn_tcp_sockets *s, uint32_t states, struct gn_err
 
 		r = gn_nl_dump(s->fd, &q.header, add_socket, s, err);
 	}
-	if (r == -ENOMEM)
-		return gn_fail(err, r, "out of memory");
 	return r < 0 ? gn_wrap(err, r, "cannot list the TCP sockets") : 0;
 }
 

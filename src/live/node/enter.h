@@ -38,9 +38,10 @@ int gn_node_find(const struct gn_topology *t, const char *name, uint32_t *ret, s
 struct gn_enter {
 	int netns;	  /* borrowed */
 	const char *node; /* the name of the node */
-	/* Borrowed descriptor: the memfd from gn_hosts_open(), or the mount namespace of the node's
-	 * program, in which name resolution is already set up. -1 for no name resolution. */
+	/* Borrowed descriptor: the memfd from gn_hosts_open(), or -1 for no name resolution. For
+	 * gn_sandbox_join(), it may also be the mount namespace of the node's program. */
 	int hosts;
+	bool shares_pids; /* a command of `gossipnet exec` joins the PID namespace of the node's program */
 };
 
 /**
@@ -51,14 +52,17 @@ struct gn_enter {
  */
 int gn_enter(const struct gn_enter *e, struct gn_err *err);
 
+/* Like gn_enter(), but keep the host name and the files in /etc. */
+int gn_enter_namespaces(const struct gn_enter *e, struct gn_err *err);
+
 /*
  * Set the host name of the node named @node, and mount its files from gn_name_files_read() in this mount
  * namespace. gn_enter() calls this; call it again after mounting over /etc.
  */
 int gn_hosts_mount(int hosts, const char *node, struct gn_err *err);
 
-/* Execute @command with PATH lookup and default signal handling. Return (only on failure, with a message
- * in @err): the shell's exit status, 127 if the command was not found and 126 otherwise. */
-int gn_enter_exec(char *const command[], struct gn_err *err);
+/* Execute @command with default signal handling, by execvp() or a function like it. Return (only on failure,
+ * with a message in @err): the shell's exit status, 127 if the command was not found and 126 otherwise. */
+int gn_enter_exec(char *const command[], int (*execute)(const char *, char *const[]), struct gn_err *err);
 
 #endif

@@ -55,7 +55,8 @@ static inline int gn_event_table_add(struct gn_event_table *b, uint32_t node, co
 }
 
 /* Like gn_event_table_add(), on a machine of a distributed run: wake the agent through the eventfd @doorbell,
- * and wait until the tables of all machines have the event (live/event_relay.h), or fail with -ETIMEDOUT. */
+ * and wait until the tables of all machines have the event (live/faults/publish.h), or fail with -ETIMEDOUT.
+ */
 int gn_event_table_ask(struct gn_event_table *b, const struct gn_topology *t, int doorbell, uint32_t node,
 		       const char *text, size_t size, uint32_t *ret, struct gn_err *err);
 

@@ -1,12 +1,34 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/ipc_socket.h"
 
+#include <linux/sock_diag.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "live/node/gossip/addresses.h"
-#include "live/node/socket.h"
+#include "live/node/addresses.h"
+
+static void enlarge(int fd, int force, int option)
+{
+	const int size = 4 << 20;
+
+	if (setsockopt(fd, SOL_SOCKET, force, &size, sizeof(size)) < 0)
+		setsockopt(fd, SOL_SOCKET, option, &size, sizeof(size));
+}
+
+void gn_socket_enlarge(int fd)
+{
+	enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF);
+	enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF);
+}
+
+uint32_t gn_socket_drops(int fd)
+{
+	uint32_t info[SK_MEMINFO_VARS] = { 0 };
+	socklen_t size = sizeof(info);
+
+	return getsockopt(fd, SOL_SOCKET, SO_MEMINFO, info, &size) == 0 ? info[SK_MEMINFO_DROPS] : 0;
+}
 
 static const uint8_t magic[4] = { 'G', 'n', 'd', 1 };
 
@@ -29,22 +51,24 @@ static struct sockaddr_in address(uint32_t ip, uint16_t port)
 				     .sin_addr.s_addr = htonl(ip) };
 }
 
+int gn_socket_bind(uint32_t ip, uint16_t port)
+{
+	const struct sockaddr_in here = address(ip, port);
+	GN_CLEANUP(gn_close_p) int fd = open_socket();
+
+	return fd >= 0 && bind(fd, (const struct sockaddr *)&here, sizeof(here)) < 0 ? -errno
+										     : gn_steal_fd(&fd);
+}
+
 /* ---- the program supervisor's end ---- */
 
 int gn_ipc_connect(const struct gn_topology *t, uint32_t node)
 {
-	const struct sockaddr_in to = address(t->nodes[node].ip, gn_ipc_port(t)),
-				 here = address(t->nodes[node].ip, 0);
-	const int fd = open_socket();
+	const struct sockaddr_in to = address(t->nodes[node].ip, gn_ipc_port(t));
+	GN_CLEANUP(gn_close_p) int fd = gn_socket_bind(t->nodes[node].ip, 0);
 
-	if (fd >= 0 && (bind(fd, (const struct sockaddr *)&here, sizeof(here)) < 0 ||
-			connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0)) {
-		const int r = -errno;
-
-		close(fd);
-		return r;
-	}
-	return fd;
+	return fd >= 0 && connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 ? -errno
+										    : gn_steal_fd(&fd);
 }
 
 int gn_ipc_request(int fd, const struct gn_ipc_message *m, const void *data, size_t size)

@@ -10,19 +10,34 @@
  *
  * The IPC sockets of other nodes send their programs' data, with a gossip datagram piggybacked on it:
  *
- *	'G' 'n' 'd' 1 | gossip length (2 bytes, big endian) | gossip datagram | data
+ * 	'G' 'n' 'd' 1 | gossip length (2 bytes, big endian) | gossip datagram | data
+ *
+ * This module also sizes the buffers and counts the drops of the UDP sockets of node processes.
  */
 #ifndef GN_LIVE_NODE_IPC_SOCKET_H
 #define GN_LIVE_NODE_IPC_SOCKET_H
 
 #include <netinet/in.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/socket.h>
 
 #include "topo/topology.h"
 #include "util/buffer.h"
 #include "util/err.h"
 #include "util/time.h"
+
+/* Buffer sizing and drop counting for the UDP sockets of node processes. */
+
+/* Enlarge the socket's buffers to hold a burst of a few thousand datagrams while the process waits for a
+ * CPU. Exceed the system limit if privileged, otherwise use that limit. */
+void gn_socket_enlarge(int fd);
+
+/* Open an enlarged, non-blocking UDP socket at @ip and @port. Return: the socket, or -errno. */
+int gn_socket_bind(uint32_t ip, uint16_t port);
+
+/* Return the number of datagrams that the socket has dropped. */
+uint32_t gn_socket_drops(int fd);
 
 enum gn_ipc_kind {
 	GN_IPC_HELLO = 1, /* from the supervisor: deliver events and data to this address */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The interface between a live run and the kinds of process that can run in a node: gossip processes and
- * programs. Each kind has a struct gn_process_type, listed in process.c. The life cycle that all kinds
- * share, from fork to SIGKILL, is in live/process.
+ * programs. Each kind has a struct gn_process_type, listed in live/process/processes.c, which has the life
+ * cycle that all kinds share, from fork to SIGKILL.
  */
 #ifndef GN_LIVE_NODE_PROCESS_H
 #define GN_LIVE_NODE_PROCESS_H
@@ -68,7 +68,7 @@ struct gn_process_type {
 	 * exit status. */
 	int (*run)(void *common, const struct gn_node_job *job);
 
-	/* Wake all processes of this type once they are ready, and wait until they respond. */
+	/* Optional. Wake all processes of this type once they are ready, and wait until they respond. */
 	void (*wake)(void *common, const struct gn_cancel_check *cancel);
 	/* Give all processes of this type the start time of the run (CLOCK_MONOTONIC), after wake(). */
 	void (*go)(void *common, gn_time start);
@@ -107,6 +107,5 @@ struct gn_process_type {
 };
 
 enum { GN_PROCESS_TYPES_MAX = 8 };
-extern const struct gn_process_type *const gn_process_types[GN_PROCESS_TYPES_MAX]; /* NULL-terminated */
 
 #endif

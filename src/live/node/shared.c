@@ -6,20 +6,15 @@
 
 #include "util/util.h"
 
-static size_t page_size(void)
-{
-	return (size_t)sysconf(_SC_PAGESIZE);
-}
-
 static size_t total_size(const struct gn_shared *s)
 {
-	return page_size() + s->n * s->slice_size;
+	return s->page_size + s->n * s->slice_size;
 }
 
 int gn_shared_init(struct gn_shared *s, uint32_t n, uint64_t capacity, struct gn_err *err)
 {
-	size_t page = page_size();
-	struct gn_shared made = { .fd = -1, .n = n, .capacity = capacity };
+	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	struct gn_shared made = { .fd = -1, .n = n, .page_size = page, .capacity = capacity };
 	GN_CLEANUP(gn_close_p) int fd = -1;
 
 	if (!capacity || capacity & (capacity - 1) ||
@@ -63,13 +58,22 @@ void gn_shared_done(struct gn_shared *s)
 
 struct gn_slice *gn_shared_slice(const struct gn_shared *s, uint32_t member)
 {
-	return (struct gn_slice *)(void *)(s->base + page_size() + member * s->slice_size);
+	return (struct gn_slice *)(void *)(s->base + s->page_size + member * s->slice_size);
+}
+
+uint32_t gn_runner_of(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_gossip *g = &t->gossip;
+
+	if (g->by_programs && t->nodes[node].member != GN_NONE)
+		return t->nodes[node].member;
+	return GN_BISECT(i, g->n_members, g->n_runners, g->members[i] < node);
 }
 
 int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s, uint32_t member,
 			 struct gn_err *err)
 {
-	size_t page = page_size();
+	const size_t page = s->page_size;
 	off_t at = (off_t)(page + member * s->slice_size);
 	void *control = mmap(NULL, page, PROT_READ, MAP_SHARED, s->fd, 0);
 
@@ -88,6 +92,7 @@ int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s,
 		.control = control,
 		.slice = slice,
 		.capacity = s->capacity,
+		.page_size = page,
 		.slice_size = s->slice_size,
 	};
 	return 0;
@@ -96,7 +101,7 @@ int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s,
 void gn_node_mapping_done(struct gn_node_mapping *own)
 {
 	if (own->control)
-		munmap((void *)own->control, page_size());
+		munmap((void *)own->control, own->page_size);
 	if (own->slice)
 		munmap(own->slice, own->slice_size);
 	*own = (struct gn_node_mapping){ .control = NULL };

@@ -224,6 +224,7 @@ struct gn_control {
 struct gn_shared {
 	int fd; /* memfd: the control page, then the slices */
 	uint32_t n;
+	size_t page_size;
 	size_t slice_size; /* bytes, a multiple of the page size */
 	uint64_t capacity;
 	uint8_t *base; /* the parent's mapping of everything */
@@ -243,13 +244,17 @@ static inline struct gn_control *gn_shared_control(const struct gn_shared *s)
 /* Return the shared memory region (counters and ring buffer) of @member, as mapped in the main process. */
 struct gn_slice *gn_shared_slice(const struct gn_shared *s, uint32_t member);
 
+/* Return the index of the shared memory region (struct gn_slice) that holds the counters and log records
+ * of the program in @node. */
+uint32_t gn_runner_of(const struct gn_topology *t, uint32_t node);
+
 /* A node process's view of the memory that it shares with the main process: the read-only control page,
  * and the node's own writable region with its counters and ring buffer. */
 struct gn_node_mapping {
 	const struct gn_control *control;
 	struct gn_slice *slice;
 	uint64_t capacity;
-	size_t slice_size;
+	size_t page_size, slice_size;
 };
 
 /*

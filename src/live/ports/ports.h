@@ -8,13 +8,48 @@
 #define GN_LIVE_PORTS_PORTS_H
 
 #include "live/net/network.h"
+#include "util/loop.h"
+
+/* Relays TCP connections and UDP datagrams between listening sockets and their targets, in an event loop. */
+
+struct gn_port_listener {
+	struct gn_descriptor socket; /* must be first; the caller sets only .fd, bound and non-blocking */
+	uint32_t target;
+	bool udp;
+};
+
+struct gn_port_forwarder {
+	/* Return a new non-blocking socket that is connected or connecting to @target, or a negative number.
+	 */
+	int (*connect)(void *context, uint32_t target);
+	void *context;
+	unsigned max_connections; /* further TCP connections are reset */
+	unsigned max_sessions;	  /* a further UDP client replaces the one that has been idle longest */
+	gn_dur session_timeout;	  /* a UDP client that is idle for this time is forgotten */
+
+	/* The remaining fields are private, and zero at first. */
+	struct gn_event_loop loop;
+	struct gn_timer expiry;
+	struct gn_udp_session **sessions;
+	unsigned n_connections, n_sessions;
+	bool has_warned;
+	char buffer[1 << 16];
+};
+
+/* Serve the @n @listeners for the rest of the life of the process. Return: -Exxx if that is impossible. */
+int gn_port_forwarder_run(struct gn_port_forwarder *f, struct gn_port_listener *listeners, size_t n,
+			  struct gn_err *err);
 
 struct gn_ports;
 
 /* Open the listening sockets for the published ports of @t, which must have some; an agent opens
  * only those of its own nodes. Call this function before the run leaves the machine's network namespace. The
- * other functions accept NULL for a run without ports. */
-int gn_ports_open(const struct gn_topology *t, struct gn_ports **ret, struct gn_err *err);
+ * other functions accept NULL for a run without ports. With @any_free, the host ports of the plan are
+ * ignored. */
+int gn_ports_open(const struct gn_topology *t, bool any_free, struct gn_ports **ret, struct gn_err *err);
+
+/* Return the ports with the numbers that were chosen, or NULL. */
+const struct gn_published_ports *gn_ports_bound(const struct gn_ports *p);
 
 /* Return the mapping, with a line for each port or range of ports, or "". */
 const char *gn_ports_text(const struct gn_ports *p);

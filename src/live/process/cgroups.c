@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 
 #include "util/log.h"
+#include "util/proc.h"
 #include "util/sysctl.h"
 #include "util/time.h"
 #include "util/util.h"
@@ -25,6 +26,7 @@ enum {
 	ONE_CPU_PPM = 1000000,
 	QUOTA_MIN_US = 1000, /* the kernel's minimum */
 	PERIOD_MIN_US = 10000,
+	PERIOD_DOCKER_US = 100000,
 };
 
 /* The controller for each kind of limit. */
@@ -48,6 +50,11 @@ struct gn_cgroups {
 	char name[48]; /* name of the run's directories */
 	pid_t cleaner; /* removes the directories after the run exits; 0 if not started */
 	int lifeline;  /* pipe whose closing triggers the cleanup */
+	struct throttled {
+		const char *node;
+		gn_dur time;
+	} * at_zero; /* how long containers were throttled during their start */
+	size_t n_at_zero, at_zero_cap;
 };
 
 /* ---- files ---- */
@@ -56,7 +63,7 @@ static int write_file(const char *dir, const char *file, const char *text)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);
 
-	return path ? gn_sysctl_write(path, text) : -ENOMEM;
+	return gn_sysctl_write(path, text);
 }
 
 /* Like gn_sysctl_read(), for a file in @dir. */
@@ -64,7 +71,7 @@ static uint64_t read_number(const char *dir, const char *file, const char *key, 
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);
 
-	return path ? gn_sysctl_read(path, key, fallback) : fallback;
+	return gn_sysctl_read(path, key, fallback);
 }
 
 static char *node_dir(const struct hierarchy *h, const char *node)
@@ -78,7 +85,7 @@ static char *node_dir(const struct hierarchy *h, const char *node)
 static bool has_word(const char *dir, const char *file, const char *word)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);
-	GN_CLEANUP(gn_fclose_p) FILE *f = path ? fopen(path, "re") : NULL;
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
 	char one[64];
 	bool found = false;
 
@@ -271,21 +278,19 @@ static char *highest_writable(const char *mount, const char *controller)
 	GN_CLEANUP(gn_free_p) char *own = own_dir(mount, controller);
 
 	for (char *end = own ? own + strlen(mount) : NULL; end && *end; end = strchr(end + 1, '/')) {
-		GN_CLEANUP(gn_free_p) char *dir = strndup(own, (size_t)(end - own));
-		GN_CLEANUP(gn_free_p) char *procs = dir ? gn_format("%s/cgroup.procs", dir) : NULL;
+		GN_CLEANUP(gn_free_p) char *dir = gn_strndup(own, (size_t)(end - own));
+		GN_CLEANUP(gn_free_p) char *procs = gn_format("%s/cgroup.procs", dir);
 
-		if (procs && !access(dir, W_OK) && !access(procs, W_OK))
+		if (!access(dir, W_OK) && !access(procs, W_OK))
 			return gn_steal_ptr(&dir);
 	}
 	return gn_strdup(mount);
 }
 
-int gn_cgroups_new(struct gn_cgroups **ret, struct gn_err *err)
+struct gn_cgroups *gn_cgroups_new(void)
 {
-	struct gn_cgroups *c = calloc(1, sizeof(*c));
+	struct gn_cgroups *c = gn_alloc(1, sizeof(*c));
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	snprintf(c->name, sizeof(c->name), "gossipnet-%d-%08" PRIx32, (int)getpid(), arc4random());
 	c->lifeline = -1;
 	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
@@ -298,31 +303,78 @@ int gn_cgroups_new(struct gn_cgroups **ret, struct gn_err *err)
 		if (parent)
 			h->base = gn_format("%s/%s", parent, c->name);
 	}
-	*ret = c;
-	return 0;
+	return c;
+}
+
+/* Move the processes of the cgroup @dir into its child "init". Return: how many there were, or -Exxx. */
+static int move_to_leaf(const char *dir)
+{
+	GN_CLEANUP(gn_free_p)
+	char *leaf = gn_format("%s/init", dir), *path = gn_format("%s/cgroup.procs", dir);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	char pid[16];
+	int n = 0;
+
+	for (; f && fscanf(f, "%15s", pid) == 1; n++) {
+		if (mkdir(leaf, 0755) < 0 && errno != EEXIST)
+			return -errno;
+		write_file(leaf, "cgroup.procs", pid); /* it may have exited */
+	}
+	return n;
+}
+
+/*
+ * In version 2, only the machine's root cgroup, which has no type, may have both processes and children with
+ * limits. The top cgroup of a container looks like the root, but is none. It is emptied if it has process 1
+ * and no process of another PID namespace (listed as 0), so that it cannot belong to the machine's service
+ * manager.
+ */
+static int vacate(const char *dir)
+{
+	int n = 1;
+
+	if (!has_word(dir, "cgroup.type", "domain") ||
+	    read_number(dir, "cgroup.procs", "", UINT64_MAX) == UINT64_MAX)
+		return 0;
+	if (has_word(dir, "cgroup.procs", "0") ||
+	    !(has_word(dir, "cgroup.procs", "1") || has_word(dir, "init/cgroup.procs", "1")))
+		return -EBUSY;
+	for (int tries = 0; n > 0 && tries < REMOVE_TRIES;
+	     tries++) { /* processes may be forking or exiting */
+		poll(NULL, 0, tries > 1 ? 20 : 0);
+		n = move_to_leaf(dir);
+	}
+	return n > 0 ? -EBUSY : n;
 }
 
 /* In version 2, every ancestor must enable the controller for its children. */
 static int enable(const struct hierarchy *h, const struct kind *kind)
 {
-	GN_CLEANUP(gn_free_p) char *mount = gn_strdup(h->base);
+	GN_CLEANUP(gn_free_p) char *parent = gn_strdup(h->base);
 
 	if (h->version == 1)
 		return 0;
-	if (!mount)
-		return -ENOMEM;
-	*strrchr(mount, '/') = '\0';
-	write_file(mount, "cgroup.subtree_control", kind->enable); /* it may already be enabled */
+	*strrchr(parent, '/') = '\0';
+	const int r = vacate(parent);
+
+	if (r < 0)
+		return r;
+	write_file(parent, "cgroup.subtree_control", kind->enable); /* it may already be enabled */
 	return write_file(h->base, "cgroup.subtree_control", kind->enable);
 }
 
 static const char *remedy_for(int code)
 {
+	if (code == -EBUSY)
+		return "; the cgroup above it has processes that gossipnet must not move, so move them into a child "
+		       "cgroup, or start the container with --cgroupns=host";
 	if (code != -EACCES && code != -EPERM && code != -EROFS && code != -ENOENT)
 		return "";
-	return geteuid() ? "; run as root, or in a cgroup to which this controller is delegated "
-			   "(`systemd-run --user --scope gossipnet ...`), or start the run with --kernel uml"
-			 : "; run as root on a system that allows root to create cgroups";
+	return geteuid()
+		       ? "; run as root, or in a cgroup to which this controller is delegated "
+			 "(`systemd-run --user --scope gossipnet ...`), or start the run with --kernel uml"
+		       : "; make the cgroups writable, in a container with `docker run --privileged`, or start "
+			 "the run with --kernel uml";
 }
 
 /* Create the run's cgroup for a kind of limit. */
@@ -374,12 +426,12 @@ int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, st
 
 		if (r < 0 && !a->optional)
 			return r;
-		/* A JVM chooses the size of its heap when it starts. The action reports a failure later. */
-		for (uint32_t i = 0; r == 0 && a->optional && a->what == GN_ACTION_MEMORY && i < a->n_targets;
-		     i++)
+		/* A JVM sizes its heap and thread pools when it starts. The action reports a failure later.
+		 */
+		for (uint32_t i = 0; r == 0 && a->optional && i < a->n_targets; i++)
 			if (gn_is_local(t, a->targets[i]))
-				gn_cgroups_limit(c, GN_CGROUP_MEMORY, t->nodes[a->targets[i]].name, 0,
-						 a->value, NULL);
+				gn_cgroups_limit(c, kind_of(a), t->nodes[a->targets[i]].name, 0, a->value,
+						 true, NULL);
 	}
 	return 0;
 }
@@ -408,17 +460,16 @@ struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
 		end_cleaner(c);
 	for (int k = 0; k < GN_CGROUP_KINDS; k++)
 		free(c->of[k].base);
+	free(c->at_zero);
 	free(c);
 	return NULL;
 }
 
 int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err)
 {
-	struct gn_cgroups *probe = NULL;
-	int r = gn_cgroups_new(&probe, err);
+	struct gn_cgroups *probe = gn_cgroups_new();
+	const int r = gn_cgroups_prepare_for(probe, t, err);
 
-	if (r == 0)
-		r = gn_cgroups_prepare_for(probe, t, err);
 	for (int k = 0; r == 0 && k < GN_CGROUP_KINDS; k++)
 		if (*probe->of[k].failure.text)
 			gn_log(GN_LOG_WARNING, "the containers run without their %s limits: %s",
@@ -429,11 +480,12 @@ int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err)
 
 /* ---- limits ---- */
 
-/* Use the shortest period that the minimum quota allows, so that the process is slowed down rather than
- * frozen. */
-static int limit_cpu(const struct hierarchy *h, const char *dir, uint64_t cpu_ppm)
+/* A fault uses the shortest period that the minimum quota allows, so that the process is slowed down rather
+ * than frozen. */
+static int limit_cpu(const struct hierarchy *h, const char *dir, uint64_t cpu_ppm, bool of_container)
 {
-	const uint64_t quota = GN_MAX((uint64_t)QUOTA_MIN_US, PERIOD_MIN_US * cpu_ppm / ONE_CPU_PPM);
+	const uint64_t shortest = of_container ? PERIOD_DOCKER_US : PERIOD_MIN_US;
+	const uint64_t quota = GN_MAX((uint64_t)QUOTA_MIN_US, shortest * cpu_ppm / ONE_CPU_PPM);
 	const uint64_t period = cpu_ppm ? quota * ONE_CPU_PPM / cpu_ppm : 0;
 	char text[2][48];
 
@@ -466,40 +518,19 @@ static int limit_memory(const struct hierarchy *h, const char *dir, uint64_t byt
 	return r;
 }
 
-static int join(const char *dir, pid_t pid);
-
-/* Move the child processes of one thread into the cgroup. */
-static void join_children(const char *dir, pid_t pid, const char *thread)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("/proc/%d/task/%s/children", (int)pid, thread);
-	GN_CLEANUP(gn_fclose_p) FILE *f = path ? fopen(path, "re") : NULL;
-	int child;
-
-	while (f && fscanf(f, "%d", &child) == 1)
-		join(dir, child);
-}
-
 /* Move a process and its descendants into the cgroup. Later children inherit the cgroup. */
-static int join(const char *dir, pid_t pid)
+static int join(void *dir, pid_t pid)
 {
-	GN_CLEANUP(gn_free_p) char *threads = gn_format("/proc/%d/task", (int)pid);
-	char text[16];
-
-	snprintf(text, sizeof(text), "%d", (int)pid);
+	GN_CLEANUP(gn_free_p) char *text = gn_format("%d", (int)pid);
 	const int r = write_file(dir, "cgroup.procs", text);
-	DIR *d = r == 0 && threads ? opendir(threads) : NULL;
-	const struct dirent *e;
 
-	while (d && (e = readdir(d)))
-		if (*e->d_name != '.')
-			join_children(dir, pid, e->d_name);
-	if (d)
-		closedir(d);
-	return r;
+	if (r >= 0)
+		gn_proc_visit_children(pid, join, dir);
+	return GN_MIN(r, 0);
 }
 
 int gn_cgroups_limit(struct gn_cgroups *c, enum gn_cgroup_kind kind, const char *node, pid_t pid,
-		     uint64_t value, struct gn_err *err)
+		     uint64_t value, bool of_container, struct gn_err *err)
 {
 	const struct hierarchy *h = &c->of[kind];
 	int r = prepare(c, kind, err);
@@ -508,12 +539,14 @@ int gn_cgroups_limit(struct gn_cgroups *c, enum gn_cgroup_kind kind, const char 
 		return r;
 	GN_CLEANUP(gn_free_p) char *dir = node_dir(h, node);
 
-	if (!dir)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	if (mkdir(dir, 0755) < 0 && errno != EEXIST)
 		r = -errno;
 	if (r == 0)
-		r = kind == GN_CGROUP_CPU ? limit_cpu(h, dir, value) : limit_memory(h, dir, value);
+		r = kind == GN_CGROUP_CPU ? limit_cpu(h, dir, value, of_container)
+					  : limit_memory(h, dir, value);
+	if (r == 0 && of_container && kind == GN_CGROUP_CPU)
+		*GN_APPEND(c->at_zero, c->n_at_zero, c->at_zero_cap) =
+			(struct throttled){ node, read_throttled(dir, h->version) };
 	if (r == 0 && pid)
 		r = join(dir, pid);
 	return r < 0 && r != -ESRCH ? gn_fail(err, r, "node %s: cannot set the %s limit in %s: %s", node,
@@ -535,13 +568,14 @@ int gn_cgroups_join(struct gn_cgroups *c, const char *node, pid_t pid, struct gn
 	return 0;
 }
 
-void gn_cgroups_join_early(const struct gn_cgroups *c, const char *node)
+void gn_cgroups_join_early(const struct gn_cgroups *c, const struct gn_node *node)
 {
-	const struct hierarchy *h = &c->of[GN_CGROUP_MEMORY];
-	GN_CLEANUP(gn_free_p) char *dir = h->ready ? node_dir(h, node) : NULL;
+	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
+		GN_CLEANUP(gn_free_p) char *dir = c->of[k].ready ? node_dir(&c->of[k], node->name) : NULL;
 
-	if (dir)
-		write_file(dir, "cgroup.procs", "0"); /* "0" means the writer, in any PID namespace */
+		if (dir && (k == GN_CGROUP_MEMORY || (node->program && node->program->container)))
+			write_file(dir, "cgroup.procs", "0"); /* "0" means the writer, in any PID namespace */
+	}
 }
 
 gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node)
@@ -550,8 +584,11 @@ gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node)
 	GN_CLEANUP(gn_free_p) char *dir = h->ready ? node_dir(h, node) : NULL;
 
 	/* The kernel accounts throttled time only when it unthrottles the process. */
-	if (!dir || limit_cpu(h, dir, 0) < 0)
+	if (!dir || limit_cpu(h, dir, 0, false) < 0)
 		return 0;
+	for (size_t i = c->n_at_zero; i--;)
+		if (!strcmp(c->at_zero[i].node, node))
+			return read_throttled(dir, h->version) - c->at_zero[i].time;
 	return read_throttled(dir, h->version);
 }
 

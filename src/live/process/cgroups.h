@@ -15,12 +15,12 @@ struct gn_cgroups;
 enum gn_cgroup_kind { GN_CGROUP_CPU, GN_CGROUP_MEMORY, GN_CGROUP_KINDS };
 
 /* Find the cgroup mounts. No cgroup is created yet. */
-int gn_cgroups_new(struct gn_cgroups **ret, struct gn_err *err);
+struct gn_cgroups *gn_cgroups_new(void);
 /* Remove all cgroups of the run. Their processes must have exited. */
 struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c);
 
 /* Create the cgroups for the CPU and memory limits that the topology's schedule will set on nodes, and set
- * the memory limits of containers at once. Return: 0, or a negative errno with the reason in @err if the
+ * the limits of containers at once. Return: 0, or a negative errno with the reason in @err if the
  * system does not allow it. */
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err);
 
@@ -35,9 +35,10 @@ int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err);
  * @node: name of the node.
  * @pid: process of the node, or 0 if it has none.
  * @value: millionths of one CPU, or bytes, as in struct gn_action; 0 removes the limit.
+ * @of_container: this is a container's own limit, which has Docker's period, and not a fault.
  */
 int gn_cgroups_limit(struct gn_cgroups *c, enum gn_cgroup_kind kind, const char *node, pid_t pid,
-		     uint64_t value, struct gn_err *err);
+		     uint64_t value, bool of_container, struct gn_err *err);
 
 /* Move @pid, the new process of @node, into the node's cgroups, so that the node's existing limits apply
  * to it. */
@@ -46,12 +47,12 @@ int gn_cgroups_join(struct gn_cgroups *c, const char *node, pid_t pid, struct gn
 /*
  * Move the calling process, a newly forked node process, into the memory cgroup of @node. Call this
  * function before allocating memory, because the kernel does not charge earlier allocations to the cgroup.
- * The CPU limit does not apply yet, so that the process starts quickly. Errors are ignored, because the
+ * Only a container gets its CPU limit now; other processes start quickly. Errors are ignored, because the
  * later call of gn_cgroups_join() repeats the move and reports them.
  */
-void gn_cgroups_join_early(const struct gn_cgroups *c, const char *node);
+void gn_cgroups_join_early(const struct gn_cgroups *c, const struct gn_node *node);
 
-/* Remove a node's CPU limit, if it has one. Return: the total time for which the node was throttled. */
+/* Remove a node's CPU limit, if it has one. Return: how long the node was throttled after time zero. */
 gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node);
 
 /* Return whether the kernel killed a process of the node for exceeding its memory limit. */

@@ -119,9 +119,6 @@ static void release(struct gn_dependencies *d, uint32_t node)
 
 	d->of[node].phase = RELEASED;
 	d->last_release = gn_now();
-	/* All agents are told, because their time limits for the startup count from the last release. */
-	if (gn_is_coordinator(d->t))
-		gn_dispatcher_send(d->o.dispatcher, GN_DISPATCH_ALL, GN_MESSAGE_RELEASE, &node, sizeof(node));
 	if (!gn_is_local(d->t, node))
 		return;
 	atomic_store(&slice_of(d, node)->orders.released, 1);
@@ -149,6 +146,11 @@ static bool update_once(struct gn_dependencies *d)
 		for (uint32_t i = 0; d->of[v].phase == WAITING && i < d->t->nodes[v].program->n_dependencies;
 		     i++)
 			all_met &= advance(d, v, i, any_missed);
+		/* All agents are told, because their time limits for the startup count from the last release.
+		 */
+		if (all_met && d->o.dispatcher)
+			gn_dispatcher_send(d->o.dispatcher, GN_DISPATCH_ALL, GN_MESSAGE_RELEASE, &v,
+					   sizeof(v));
 		if (all_met)
 			release(d, v);
 		any_abandoned |= d->of[v].phase == ABANDONED;
@@ -169,7 +171,7 @@ static void on_woken(struct gn_descriptor *woken)
 
 	if (read(woken->fd, bytes, sizeof(bytes)) <= 0)
 		return;
-	gn_reporter_flush(d->o.reporter);
+	d->o.on_progress(d->o.context);
 	gn_dependencies_update(d);
 }
 
@@ -190,7 +192,7 @@ static int on_release(void *context, uint32_t from GN_UNUSED, const struct gn_ch
 
 void gn_dependencies_lose(struct gn_dependencies *d, uint32_t node, struct gn_err *why)
 {
-	if (!d || gn_is_agent(d->t) || !d->t->nodes[node].program || gn_nodes_program(d->o.nodes, node)->pid)
+	if (!d || !d->t->nodes[node].program || gn_nodes_program(d->o.nodes, node)->pid)
 		return;
 	d->of[node].lost = gn_nodes_program(d->o.nodes, node)->generation + 1;
 	const unsigned progress = read_progress(d, node);
@@ -288,20 +290,16 @@ void gn_dependencies_end(struct gn_dependencies *d, bool is_complete)
 	}
 }
 
-int gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start,
-			  struct gn_err *err)
+void gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start)
 {
-	int r = 0;
-
-	for (uint32_t v = 0; d && r == 0 && v < d->t->n_nodes; v++) {
+	for (uint32_t v = 0; d && v < d->t->n_nodes; v++) {
 		const struct gn_counters *c = d->t->nodes[v].program ? &slice_of(d, v)->counters : NULL;
 
 		if (c && c->started_at)
-			r = gn_store_node_stat(store, v, "started_ns", (int64_t)(c->started_at - start), err);
-		if (c && c->ready_at && r == 0)
-			r = gn_store_node_stat(store, v, "ready_ns", (int64_t)(c->ready_at - start), err);
+			gn_store_node_stat(store, v, "started_ns", (int64_t)(c->started_at - start));
+		if (c && c->ready_at)
+			gn_store_node_stat(store, v, "ready_ns", (int64_t)(c->ready_at - start));
 	}
-	return r;
 }
 
 /* ---- creation and destruction ---- */
@@ -336,18 +334,15 @@ static int add_group(struct gn_dependencies *d, const struct gn_group *g, struct
 	const uint32_t n = d->t->nodes[g->first].program->n_dependencies;
 
 	d->decides |= n > 0;
-	for (uint32_t v = g->first; n && v < g->first + g->count; v++) {
-		d->of[v] = (struct member){ .phase = WAITING, .met = calloc(n, sizeof(uint32_t)) };
-		if (!d->of[v].met)
-			return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	for (uint32_t v = g->first; n && v < g->first + g->count; v++)
+		d->of[v] = (struct member){ .phase = WAITING, .met = gn_alloc(n, sizeof(uint32_t)) };
 	return check_images(d, g, err);
 }
 
-/* Wait for the progress of the local programs, if other programs can depend on it. */
+/* Wait for the progress of the local programs. */
 static int watch_progress(struct gn_dependencies *d, struct gn_err *err)
 {
-	for (uint32_t v = 0; (d->decides || gn_is_agent(d->t)) && v < d->t->n_nodes; v++) {
+	for (uint32_t v = 0; v < d->t->n_nodes; v++) {
 		if (!d->t->nodes[v].program || !gn_is_local(d->t, v))
 			continue;
 		const struct gn_program_common *common = gn_nodes_program(d->o.nodes, v)->common;
@@ -361,27 +356,30 @@ static int watch_progress(struct gn_dependencies *d, struct gn_err *err)
 	return 0;
 }
 
-int gn_dependencies_new(const struct gn_dependencies_options *o, struct gn_dependencies **ret,
-			struct gn_err *err)
+struct gn_dependencies *gn_dependencies_new(const struct gn_dependencies_options *o)
 {
-	const struct gn_topology *t = o->nodes->topology;
+	struct gn_dependencies *d = gn_alloc(1, sizeof(*d) + o->nodes->topology->n_nodes * sizeof(*d->of));
+
+	d->o = *o;
+	d->t = o->nodes->topology;
+	d->woken = (struct gn_descriptor){ .fd = -1, .on_ready = on_woken, .context = d };
+	return d;
+}
+
+int gn_dependencies_decide(struct gn_dependencies *d, struct gn_err *err)
+{
 	int r = 0;
 
-	if (!gn_has_programs(t))
-		return 0;
-	struct gn_dependencies *d = *ret = calloc(1, sizeof(*d) + t->n_nodes * sizeof(*d->of));
-
-	if (!d)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	d->o = *o;
-	d->t = t;
-	d->woken = (struct gn_descriptor){ .fd = -1, .on_ready = on_woken, .context = d };
-	for (const struct gn_group *g = t->groups; r == 0 && g < t->groups + t->n_groups; g++)
-		if (g->count && t->nodes[g->first].program && !gn_is_agent(t))
+	for (const struct gn_group *g = d->t->groups; r == 0 && g < d->t->groups + d->t->n_groups; g++)
+		if (g->count && d->t->nodes[g->first].program)
 			r = add_group(d, g, err);
-	if (gn_is_agent(t))
-		gn_dispatcher_on(o->dispatcher, GN_MESSAGE_RELEASE, on_release, d);
-	return r < 0 ? r : watch_progress(d, err);
+	return r < 0 || !d->decides ? r : watch_progress(d, err);
+}
+
+int gn_dependencies_obey(struct gn_dependencies *d, struct gn_err *err)
+{
+	gn_dispatcher_on(d->o.dispatcher, GN_MESSAGE_RELEASE, on_release, d);
+	return watch_progress(d, err);
 }
 
 void gn_dependencies_free(struct gn_dependencies *d)

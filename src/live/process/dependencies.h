@@ -8,7 +8,6 @@
 #define GN_LIVE_PROCESS_DEPENDENCIES_H
 
 #include "live/channel/dispatcher.h"
-#include "live/distributed/reporter.h"
 #include "live/process/processes.h"
 #include "store/store.h"
 
@@ -22,15 +21,22 @@ struct gn_dependencies_options {
 	/* The connections of a distributed run, or NULL. The coordinator decides from its mirror of the
 	 * nodes, and an agent reports the progress of its programs and releases them. */
 	struct gn_dispatcher *dispatcher;
-	struct gn_reporter *reporter; /* in an agent */
+	void (*on_progress)(void *context);
 };
 
 struct gn_dependencies;
 
-/* Call this before the first program starts. *@ret stays NULL if there are no programs; all functions accept
- * that. Return: 0, -ENOMEM, or -EINVAL if an image lacks a health check that the topology needs. */
-int gn_dependencies_new(const struct gn_dependencies_options *o, struct gn_dependencies **ret,
-			struct gn_err *err);
+/* Call this before the first program starts. Then call one of the next two functions. All others accept NULL,
+ * for a run without programs. */
+struct gn_dependencies *gn_dependencies_new(const struct gn_dependencies_options *o);
+
+/* Decide in this process when the programs start. Return: 0; -EINVAL if an image lacks a health check that
+ * the topology needs; or another -Exxx. */
+int gn_dependencies_decide(struct gn_dependencies *d, struct gn_err *err);
+
+/* In an agent, release the programs that the coordinator names. */
+int gn_dependencies_obey(struct gn_dependencies *d, struct gn_err *err);
+
 void gn_dependencies_free(struct gn_dependencies *d);
 
 /* Take note that a process of @node has died unexpectedly, as @why describes. If that keeps a program from
@@ -54,7 +60,6 @@ bool gn_dependencies_are_pending(const struct gn_dependencies *d);
 void gn_dependencies_end(struct gn_dependencies *d, bool is_complete);
 
 /* Write the times at which the programs started and became ready, relative to @start. */
-int gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start,
-			  struct gn_err *err);
+void gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start);
 
 #endif

@@ -1,15 +1,453 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on all node processes together: startup, reaping and shutdown. */
+/* The life cycle of the node processes: startup through fork servers, faults, reaping and shutdown. */
 #include "live/process/processes.h"
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "live/node/enter.h"
+#include "live/node/gossip/process.h"
+#include "live/node/program/process.h"
+#include "util/fd_passing.h"
 #include "util/printable.h"
+#include "util/priority.h"
+#include "util/spawn.h"
+
+/* The kinds of process that can run in a node, followed by NULL. */
+static const struct gn_process_type *const process_types[GN_PROCESS_TYPES_MAX] = { &gn_gossip_process,
+										   &gn_program_process };
+
+/* The first process leads the group. If all members have exited, a new group is created. */
+static void join_group(struct gn_nodes *n, pid_t pid)
+{
+	if (!n->group || setpgid(pid, n->group) < 0)
+		setpgid(pid, pid);
+	n->group = getpgid(pid);
+}
+
+/* The init process of a PID namespace receives only signals that it handles or blocks, so block them from
+ * the start. */
+static pid_t clone_process(const struct gn_nodes *n, const struct gn_process_type *type, unsigned long flags)
+{
+	const struct gn_spawn_options o = { .name = "a node process",
+					    .clone_flags = flags | (type->own_pids ? CLONE_NEWPID : 0),
+					    .block_signals = type->own_pids };
+	const pid_t pid = gn_spawn(&o, NULL);
+
+	if (pid == 0 && n->lowers_priority)
+		gn_priority_set_idle();
+	return pid;
+}
+
+static int cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err)
+{
+	return gn_fail(err, code, "node %s: cannot fork its process: %s%s", n->topology->nodes[node].name,
+		       strerror(-code),
+		       code == -EAGAIN ? "; raise the process limit (ulimit -u, kernel.pid_max)" : "");
+}
+
+/* Fork a process for a restart. Return: its PID, or a negative errno. */
+static pid_t fork_process(struct gn_nodes *n, uint32_t node, const struct gn_node_process *p, bool standby,
+			  const struct gn_network *net, struct gn_err *err)
+{
+	const struct gn_node_job job = {
+		.topology = n->topology,
+		.node = node,
+		.netns = gn_network_netns(net, node),
+		.ready_fd = -1,
+		.parent_pid = getpid(),
+		.generation = p->generation + standby,
+		.standby = standby,
+		.restarted_at = p->restarted,
+	};
+	const pid_t pid = clone_process(n, p->type, 0);
+
+	if (pid < 0)
+		return cannot_fork(n, node, pid, err);
+	if (pid == 0) {
+		gn_cgroups_join_early(n->cgroups, &n->topology->nodes[node]);
+		_exit(p->type->run(p->common, &job));
+	}
+	join_group(n, pid);
+	return pid;
+}
+
+static bool count_exit(struct gn_nodes *n, struct gn_node_process *p)
+{
+	p->absent = p->ending;
+	p->pid = 0;
+	p->ending = p->paused = false;
+	n->alive--;
+	n->absent += p->absent;
+	return p->absent;
+}
+
+/* A supervisor must not become a real-time process. While it reaps a program, the kernel spins until the
+ * program's exiting threads have released their entries in /proc, and those threads would get no CPU time. */
+static void hasten_exit(const struct gn_node_process *p)
+{
+	gn_priority_set(p->pid, p->type->own_pids ? GN_PRIORITY_HIGH : GN_PRIORITY_REALTIME);
+}
+
+/* ---- fault injection ---- */
+
+static bool runs(const struct gn_node_process *p)
+{
+	return p->pid && !p->ending;
+}
+
+static void send_signal(const struct gn_node_process *p, uint32_t node, int signal)
+{
+	p->type->signal(p->common, node, p->pid, signal);
+	if (signal == SIGKILL)
+		hasten_exit(p);
+}
+
+/* Send a terminating signal to a node's processes. Return: whether any was running. */
+static bool end(struct gn_nodes *n, uint32_t node, int signal)
+{
+	bool any = false;
+
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
+		if (!runs(p))
+			continue;
+		send_signal(p, node, signal);
+		any = p->ending = true;
+		p->paused &= signal != SIGKILL; /* SIGKILL also ends a pause */
+	}
+	return any;
+}
+
+bool gn_nodes_kill(struct gn_nodes *n, uint32_t node)
+{
+	return end(n, node, SIGKILL);
+}
+
+void gn_nodes_kill_leaving(struct gn_nodes *n, uint32_t node)
+{
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
+		if (!p->pid || !p->ending)
+			continue;
+		send_signal(p, node, SIGKILL);
+		p->paused = false;
+	}
+}
+
+bool gn_nodes_leave(struct gn_nodes *n, uint32_t node)
+{
+	return end(n, node, SIGTERM);
+}
+
+bool gn_nodes_pause(struct gn_nodes *n, uint32_t node)
+{
+	bool any = false;
+
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
+		if (!runs(p) || p->paused)
+			continue;
+		send_signal(p, node, SIGSTOP);
+		any = p->paused = true;
+	}
+	return any;
+}
+
+bool gn_nodes_resume(struct gn_nodes *n, uint32_t node)
+{
+	bool any = false;
+
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
+		if (!p->pid || !p->paused)
+			continue;
+		send_signal(p, node, SIGCONT);
+		p->paused = false;
+		any = true;
+	}
+	return any;
+}
+
+bool gn_nodes_drop_next(struct gn_nodes *n, uint32_t node, uint32_t datagrams)
+{
+	const struct gn_node_process *p = &n->processes[node];
+
+	if (!runs(p) || !p->type->drop_next)
+		return false;
+	p->type->drop_next(p->common, node, datagrams);
+	return true;
+}
+
+bool gn_nodes_lacks_process(const struct gn_nodes *n, uint32_t node)
+{
+	for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside)
+		if (!p->pid || (runs(p) && p->type->is_done && p->type->is_done(p->common, node)))
+			return true;
+	return false;
+}
+
+/* Processes are reaped only once per tick. In a coordinator, they are no children and waitid() fails. */
+bool gn_nodes_has_supervisor(const struct gn_nodes *n, uint32_t node)
+{
+	const pid_t pid = n->topology->nodes[node].program ? gn_nodes_program(n, node)->pid : 0;
+	siginfo_t exited = { .si_pid = 0 };
+
+	return pid && (waitid(P_PID, (id_t)pid, &exited, WEXITED | WNOHANG | WNOWAIT) || !exited.si_pid);
+}
+
+static void finish(struct gn_nodes *n, uint32_t node, struct gn_node_process *p)
+{
+	const gn_time deadline = gn_now() + 20 * GN_MSEC;
+	bool killed = false;
+
+	while (p->pid && waitpid(p->pid, NULL, WNOHANG) != p->pid) {
+		if (!killed && (p->paused || gn_now() > deadline)) {
+			send_signal(p, node, SIGKILL);
+			killed = true;
+		}
+		poll(NULL, 0, 1);
+	}
+	if (p->pid)
+		count_exit(n, p);
+}
+
+void gn_nodes_finish(struct gn_nodes *n, uint32_t node)
+{
+	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside)
+		finish(n, node, p);
+}
+
+int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network *net, struct gn_err *err)
+{
+	struct gn_node_process *p = &n->processes[node]; /* programs have no standby process */
+
+	if (!p->type || p->pid || p->standby || !p->type->begin)
+		return 0;
+	pid_t pid = fork_process(n, node, p, true, net, err);
+
+	if (pid < 0)
+		return pid;
+	p->standby = pid;
+	n->standbys++;
+	return 1;
+}
+
+static int restart(struct gn_nodes *n, uint32_t node, struct gn_node_process *p, gn_time born,
+		   const struct gn_network *net, struct gn_err *err)
+{
+	p->generation++;
+	p->restarted = born;
+	if (p->type->begin)
+		p->type->begin(p->common, node, p->generation, born);
+	const pid_t pid = p->standby ? p->standby : fork_process(n, node, p, false, net, err);
+
+	if (pid < 0)
+		return pid;
+	n->alive++;
+	n->standbys -= p->standby != 0;
+	n->absent -= p->absent;
+	p->pid = pid;
+	p->standby = 0;
+	p->absent = false;
+	return 0;
+}
+
+int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const struct gn_network *net,
+		     struct gn_err *err)
+{
+	int r = 0;
+
+	for (struct gn_node_process *p = &n->processes[node]; r == 0 && p; p = p->beside)
+		r = restart(n, node, p, born, net, err);
+	return r;
+}
+
+/*
+ * Fork servers create the initial node processes, one server per process type, as children of the main
+ * process (CLONE_PARENT). The main process holds a file descriptor per node, which each direct child would
+ * have to copy and close. A fork server has none of these descriptors, does the common setup of its type
+ * only once, and works while the network is being built.
+ */
+
+enum { PENDING_MAX = 128 }; /* this many requests or replies fit into the socket buffer */
+
+/* The reply to a fork request. A request consists of a node ID and the node's network namespace. */
+struct reply {
+	uint32_t node;
+	pid_t pid; /* or -errno */
+};
+
+/* Return the process of this type that runs in @node from the start, or NULL. */
+static struct gn_node_process *process_in(const struct gn_nodes *n, uint32_t node, size_t type)
+{
+	struct gn_node_process *p = &n->processes[node];
+
+	while (p && p->type != process_types[type])
+		p = p->beside;
+	return p && !p->absent ? p : NULL;
+}
+
+/* ---- in the fork server ---- */
+
+static pid_t start(const struct gn_nodes *n, size_t type, struct gn_node_job job)
+{
+	const struct gn_node_process *p = process_in(n, job.node, type);
+
+	if (p->beside) /* the node's program waits for the gossip process and reports readiness for both */
+		job.ready_fd = -1;
+	const pid_t pid = job.netns < 0 ? -EMFILE : clone_process(n, p->type, CLONE_PARENT);
+
+	if (pid == 0) {
+		gn_cgroups_join_early(n->cgroups, &n->topology->nodes[job.node]);
+		_exit(p->type->run(p->common, &job));
+	}
+	return pid;
+}
+
+static _Noreturn void serve(const struct gn_nodes *n, size_t type, int socket, struct gn_node_job job)
+{
+	prctl(PR_SET_NAME, "starter", 0, 0, 0);
+	gn_priority_set(0, GN_PRIORITY_HIGH);
+	if (process_types[type]->prepare)
+		process_types[type]->prepare(n->common[type]);
+	while (gn_receive_with_fd(socket, &job.node, sizeof(job.node), &job.netns)) {
+		const struct reply a = { job.node, start(n, type, job) };
+
+		gn_close_p(&job.netns);
+		if (gn_send_with_fd(socket, &a, sizeof(a), -1))
+			continue;
+		if (a.pid > 0) /* the main process will never learn this PID */
+			kill(a.pid, SIGKILL);
+		break;
+	}
+	_exit(0);
+}
+
+/* ---- in the main process ---- */
+
+static void find_next(struct gn_nodes *n, size_t type, uint32_t from)
+{
+	while (from < n->topology->n_nodes && !process_in(n, from, type))
+		from++;
+	n->fork_servers[type].next = from;
+}
+
+static int open_server(struct gn_nodes *n, size_t type, int ready, struct gn_err *err)
+{
+	const struct gn_node_job job = { .topology = n->topology, .ready_fd = ready, .parent_pid = getpid() };
+	struct gn_fork_server *s = &n->fork_servers[type];
+	const struct gn_spawn_options o = { .name = "the fork server",
+					    .death_signal = SIGKILL,
+					    .ret_socket = &s->socket };
+	const pid_t pid = gn_spawn(&o, err);
+
+	if (pid == 0)
+		serve(n, type, s->socket, job);
+	if (pid < 0)
+		return pid;
+	join_group(n, pid); /* the processes that it forks inherit the group */
+	s->pid = pid;
+	return 0;
+}
+
+int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err)
+{
+	int ready[2], r = 0;
+
+	if (pipe2(ready, O_CLOEXEC | O_NONBLOCK) < 0)
+		return gn_fail(err, -errno, "cannot create a pipe: %m");
+	n->ready_fd = ready[0];
+	for (size_t type = 0; r == 0 && process_types[type]; type++) {
+		find_next(n, type, 0);
+		if (n->fork_servers[type].next < n->topology->n_nodes)
+			r = open_server(n, type, ready[1], err);
+	}
+	close(ready[1]);
+	return r;
+}
+
+/* Read the replies, and keep the first error. @flags: for recv(); 0 waits for all replies. */
+static void read_replies(struct gn_nodes *n, size_t type, int flags)
+{
+	struct gn_fork_server *s = &n->fork_servers[type];
+	struct reply a;
+
+	for (; s->pending; s->pending--) {
+		const ssize_t got = TEMP_FAILURE_RETRY(recv(s->socket, &a, sizeof(a), flags));
+
+		if (got < 0 && errno == EAGAIN)
+			return;
+		if (got == sizeof(a) && a.pid > 0) {
+			process_in(n, a.node, type)->pid = a.pid;
+			n->alive++;
+		} else if (!s->failure) {
+			s->failure =
+				got == sizeof(a)
+					? cannot_fork(n, a.node, a.pid, &s->why)
+					: gn_fail(&s->why, -ECHILD,
+						  "the fork server, which starts the node processes, died");
+		}
+	}
+}
+
+static int request_forks(struct gn_nodes *n, size_t type, const struct gn_network *net, uint32_t end,
+			 struct gn_err *err)
+{
+	struct gn_fork_server *s = &n->fork_servers[type];
+
+	read_replies(n, type, MSG_DONTWAIT);
+	if (s->failure)
+		return gn_fail(err, s->failure, "%s", s->why.text);
+	for (; s->next < end && s->pending < PENDING_MAX; s->pending++) {
+		if (!gn_send_with_fd(s->socket, &s->next, sizeof(s->next), gn_network_netns(net, s->next)))
+			return gn_fail(err, -errno,
+				       "cannot send a request to the fork server, which "
+				       "starts the node processes: %m");
+		find_next(n, type, s->next + 1);
+	}
+	return 0;
+}
+
+static void fork_servers_close(struct gn_nodes *n)
+{
+	for (size_t type = 0; process_types[type]; type++) {
+		struct gn_fork_server *s = &n->fork_servers[type];
+
+		if (!s->pid)
+			continue;
+		shutdown(s->socket, SHUT_RDWR);
+		read_replies(n, type, 0);
+		close(s->socket);
+		if (!waitpid(s->pid, NULL, WNOHANG)) {
+			kill(s->pid, SIGCONT); /* it may have been stopped from outside */
+			gn_reap(s->pid);
+		}
+		s->pid = 0;
+	}
+}
+
+int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, uint32_t wired, struct gn_err *err)
+{
+	const uint32_t end = GN_MIN(wired, n->topology->n_nodes);
+	int r = 0;
+
+	for (size_t type = 0; r == 0 && process_types[type]; type++)
+		if (wired == GN_NONE || process_types[type]->waits_for_go)
+			r = request_forks(n, type, net, end, err);
+	gn_nodes_count_ready(n); /* the pipe must not fill up */
+	if (n->alive == n->n_initial)
+		fork_servers_close(n);
+	return r;
+}
+
+void gn_fork_servers_sync(struct gn_nodes *n)
+{
+	for (size_t type = 0; process_types[type]; type++)
+		read_replies(n, type, 0);
+}
 
 #define STOP_TIMEOUT GN_SEC /* kill the remaining processes if none exits for this long */
 
@@ -67,8 +505,8 @@ static int assign(struct gn_nodes *n, const char *dir, const struct gn_environme
 	const struct gn_process_setting setting = { n->topology, &n->shared, dir, *environment };
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && gn_process_types[i]; i++) {
-		const struct gn_process_type *type = gn_process_types[i];
+	for (size_t i = 0; r == 0 && process_types[i]; i++) {
+		const struct gn_process_type *type = process_types[i];
 
 		r = type->open(&setting, &n->common[i], err);
 		for (uint32_t node = 0; r == 0 && node < n->topology->n_nodes; node++)
@@ -89,16 +527,12 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 				.lowers_priority = environment->lowers_nodes,
 				.shared.fd = -1,
 				.ready_fd = -1 };
-	n->processes = calloc(t->n_nodes + runners, sizeof(*n->processes));
-	if (!n->processes)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	n->processes = gn_alloc(t->n_nodes + runners, sizeof(*n->processes));
 	int r = gn_shared_init(&n->shared, runners, ring_capacity(t), err);
 
 	if (r == 0 && t->gossip.spare_events)
 		r = gn_event_table_new(t, &n->shared.event_table, err);
-	if (r == 0)
-		r = assign(n, dir, environment, err);
-	return r < 0 || gn_is_coordinator(t) ? r : gn_fork_servers_open(n, err);
+	return r < 0 ? r : assign(n, dir, environment, err);
 }
 
 void gn_nodes_count_ready(struct gn_nodes *n)
@@ -112,14 +546,15 @@ void gn_nodes_count_ready(struct gn_nodes *n)
 
 void gn_nodes_wake(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 {
-	for (size_t i = 0; gn_process_types[i]; i++)
-		gn_process_types[i]->wake(n->common[i], cancel);
+	for (size_t i = 0; process_types[i]; i++)
+		if (process_types[i]->wake)
+			process_types[i]->wake(n->common[i], cancel);
 }
 
 void gn_nodes_go(struct gn_nodes *n, gn_time start)
 {
-	for (size_t i = 0; gn_process_types[i]; i++)
-		gn_process_types[i]->go(n->common[i], start);
+	for (size_t i = 0; process_types[i]; i++)
+		process_types[i]->go(n->common[i], start);
 }
 
 int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name)
@@ -133,7 +568,7 @@ int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name)
 	GN_CLEANUP(gn_free_p)
 	char *path = gn_format("/proc/%d/ns/mnt", (int)gn_nodes_program(n, node)->pid);
 
-	return path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	return open(path, O_RDONLY | O_CLOEXEC);
 }
 
 /* ---- reaping ---- */
@@ -188,7 +623,7 @@ static bool record_exit(struct gn_nodes *n, uint32_t node, struct gn_node_proces
 {
 	if (!p->ending && p->type->accepts_exit)
 		p->ending = p->type->accepts_exit(p->common, node, status);
-	return gn_nodes_record_exit(n, p);
+	return count_exit(n, p);
 }
 
 int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
@@ -229,8 +664,8 @@ uint64_t gn_nodes_stop_sending(const struct gn_nodes *n)
 {
 	uint64_t received = 0;
 
-	for (size_t i = 0; gn_process_types[i]; i++)
-		received += gn_process_types[i]->quiet(n->common[i]);
+	for (size_t i = 0; process_types[i]; i++)
+		received += process_types[i]->quiet(n->common[i]);
 	return received;
 }
 
@@ -260,7 +695,7 @@ static void signal_all(const struct gn_nodes *n, int signal)
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 			if (p->pid) {
 				p->type->signal(p->common, node, p->pid, signal);
-				gn_nodes_hasten_exit(p);
+				hasten_exit(p);
 			}
 			if (p->standby)
 				kill(p->standby, signal);
@@ -306,7 +741,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 
 	if (!n->group)
 		return GN_NONE;
-	gn_fork_servers_close(n);
+	fork_servers_close(n);
 	signal_all(n, SIGTERM);
 	resume_all(n); /* a stopped process would not handle SIGTERM */
 	for (gn_time last_end = gn_now();;) {
@@ -331,8 +766,8 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 void gn_nodes_done(struct gn_nodes *n)
 {
 	gn_nodes_stop(n, NULL);
-	for (size_t i = 0; gn_process_types[i]; i++)
-		gn_process_types[i]->close(n->common[i]);
+	for (size_t i = 0; process_types[i]; i++)
+		process_types[i]->close(n->common[i]);
 	gn_shared_done(&n->shared);
 	gn_close_p(&n->ready_fd);
 	free(n->processes);

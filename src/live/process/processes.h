@@ -6,10 +6,10 @@
 
 #include <sys/types.h>
 
-#include "live/process/cgroups.h"
+#include "live/net/network.h"
 #include "live/node/process.h"
 #include "live/node/shared.h"
-#include "live/net/network.h"
+#include "live/process/cgroups.h"
 #include "topo/topology.h"
 #include "util/loop.h"
 
@@ -29,8 +29,7 @@ struct gn_node_process {
 	pid_t standby; /* process forked in advance for the next restart, or 0 */
 };
 
-/* A fork server: a helper process that forks the initial node processes of one type on request
- * (fork_server.c). */
+/* A fork server: a helper process that forks the initial node processes of one type on request. */
 struct gn_fork_server {
 	pid_t pid; /* 0 if it is not running */
 	int socket;
@@ -65,13 +64,15 @@ struct gn_nodes {
 };
 
 /*
- * Determine which processes run in which nodes, and start the helper processes (fork servers) that will
- * fork them. Call this function before the network is built. @dir is the absolute path of the result
- * directory. An agent has only the processes of its own nodes. A coordinator has all, but starts none; see
+ * Determine which processes run in which nodes. @dir is the absolute path of the result directory. An agent
+ * has only the processes of its own nodes. A coordinator has all, but starts none; see
  * live/distributed/mirror.h. Call gn_nodes_done() even after a failure.
  */
 int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct gn_cgroups *cgroups,
 		  const char *dir, const struct gn_environment *environment, struct gn_err *err);
+
+/* Start the helper processes that will fork the nodes' processes. Call this before the network is built. */
+int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err);
 
 /*
  * Start more of the node processes, without blocking. Call this function repeatedly until n->alive equals
@@ -184,30 +185,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 /* Stop the node processes if necessary, and release their shared resources. */
 void gn_nodes_done(struct gn_nodes *n);
 
-/* ---- internal to node_process.c, processes.c and fork_server.c ---- */
-
-int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err);
-
 /* Wait until the fork servers have answered all pending requests to fork node processes. */
 void gn_fork_servers_sync(struct gn_nodes *n);
-void gn_fork_servers_close(struct gn_nodes *n);
-
-/* Fork a node process of the given @type, with additional clone() @flags. Return: the child's PID in the
- * parent, 0 in the child, or a negative errno. */
-pid_t gn_nodes_clone(const struct gn_nodes *n, const struct gn_process_type *type, unsigned long flags);
-
-/* Set @err to a message that forking the process of @node failed with the negative errno @code. Return:
- * @code. */
-int gn_nodes_cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err);
-
-/* Move the child process @pid into the process group that all node processes share. */
-void gn_nodes_join_group(struct gn_nodes *n, pid_t pid);
-
-/* Raise the priority of a process that is about to exit, because others wait for it. */
-void gn_nodes_hasten_exit(const struct gn_node_process *p);
-
-/* Update the process counts in @n after the node process @p has been reaped. Return: whether the exit was
- * expected, because a scheduled fault had stopped the process. */
-bool gn_nodes_record_exit(struct gn_nodes *n, struct gn_node_process *p);
 
 #endif

@@ -20,11 +20,29 @@ struct gn_address_keys {
 	uint32_t n;
 };
 
-/* List the keys of all nodes. Call gn_address_keys_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t, struct gn_err *err);
+/* List the keys of all nodes. */
+void gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t);
 void gn_address_keys_done(struct gn_address_keys *a);
 
 /* Return whether a node of @t translates addresses. */
 bool gn_has_nat(const struct gn_topology *t);
+
+/* A hash table of fixed capacity from addresses to numbers, for the lookups that each packet needs. */
+struct gn_address_map {
+	struct gn_address_entry *entries;
+	uint32_t mask; /* the number of entries, a power of two, minus 1 */
+};
+
+/* Create an empty table for up to @n keys. */
+void gn_address_map_init(struct gn_address_map *m, uint32_t n);
+/* Create the table from each key of gn_address_keys_list() to its node. */
+void gn_address_map_of_nodes(struct gn_address_map *m, const struct gn_topology *t);
+void gn_address_map_done(struct gn_address_map *m);
+
+/* Add a key, or replace its value. @value must not be GN_NONE. */
+void gn_address_map_put(struct gn_address_map *m, struct gn_address_key key, uint32_t value);
+
+/* Return the value of @key, or GN_NONE. */
+uint32_t gn_address_map_get(const struct gn_address_map *m, struct gn_address_key key);
 
 #endif

@@ -7,12 +7,7 @@
 
 #include "live/netlink/netlink.h"
 
-/* The kernel requires all unused bytes to be 0, and a union initializer clears only one member. */
-static void clear(union bpf_attr *attr)
-{
-	memset(attr, 0, sizeof(*attr));
-}
-
+/* The kernel requires all unused bytes of @attr to be 0, and a union initializer clears only one member. */
 static int bpf(int command, union bpf_attr *attr)
 {
 	const long r = syscall(__NR_bpf, command, attr, sizeof(*attr));
@@ -62,7 +57,7 @@ int gn_bpf_load(struct gn_bpf_program *p, const char *name, int *ret, struct gn_
 	union bpf_attr attr;
 
 	link_jumps(p);
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.prog_type = BPF_PROG_TYPE_SCHED_CLS;
 	attr.insns = pointer(p->code);
 	attr.insn_cnt = p->n;
@@ -77,7 +72,7 @@ static int create_map(enum bpf_map_type type, uint32_t flags, size_t key_size, s
 {
 	union bpf_attr attr;
 
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.map_type = type;
 	attr.map_flags = flags;
 	attr.key_size = (uint32_t)key_size;
@@ -117,7 +112,7 @@ static int access_array(int command, int map, const void *value, struct gn_err *
 	const uint32_t key = 0;
 	union bpf_attr attr;
 
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.map_fd = (uint32_t)map;
 	attr.key = pointer(&key);
 	attr.value = pointer(value);
@@ -141,7 +136,7 @@ int gn_bpf_fill(int map, const void *keys, const void *values, uint32_t n, struc
 {
 	union bpf_attr attr;
 
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.batch.keys = pointer(keys);
 	attr.batch.values = pointer(values);
 	attr.batch.count = n;
@@ -157,7 +152,7 @@ int gn_bpf_map_id(int map, uint32_t *ret, struct gn_err *err)
 	struct bpf_map_info info = { .id = 0 };
 	union bpf_attr attr;
 
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.info.bpf_fd = (uint32_t)map;
 	attr.info.info_len = sizeof(info);
 	attr.info.info = pointer(&info);
@@ -172,7 +167,7 @@ int gn_bpf_map_by_id(uint32_t id, int *ret, struct gn_err *err)
 {
 	union bpf_attr attr;
 
-	clear(&attr);
+	memset(&attr, 0, sizeof(attr));
 	attr.map_id = id;
 
 	return open_object(BPF_MAP_GET_FD_BY_ID, &attr, "cannot find an eBPF map", ret, err);

@@ -303,9 +303,7 @@ static int load_program(const struct gn_cut *c, enum hook hook, int *ret, struct
 static int create_tables(struct gn_cut *c, struct gn_err *err)
 {
 	c->tables_size = c->n_links * sizeof(*c->changes) + 2 * (size_t)c->n_nodes;
-	c->changes = calloc(1, c->tables_size);
-	if (!c->changes)
-		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", c->n_links);
+	c->changes = gn_alloc(1, c->tables_size);
 	c->class_of = (uint8_t *)(c->changes + c->n_links);
 	return gn_bpf_array(c->tables_size, &c->tables, err);
 }
@@ -313,11 +311,11 @@ static int create_tables(struct gn_cut *c, struct gn_err *err)
 /* Create the map from address to node. */
 static int create_address_map(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)
 {
-	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys all = { .n = 0 };
-	int r = gn_address_keys_list(&all, t, err);
+	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys all;
 
-	if (!r)
-		r = gn_bpf_hash(sizeof(*all.keys), all.n + 1, &c->addresses, err);
+	gn_address_keys_list(&all, t);
+	const int r = gn_bpf_hash(sizeof(*all.keys), all.n + 1, &c->addresses, err);
+
 	return r ? r : gn_bpf_fill(c->addresses, all.keys, all.nodes, all.n, err);
 }
 
@@ -351,11 +349,9 @@ static int count_bits_of(const struct gn_topology *t)
 
 int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, struct gn_err *err)
 {
-	struct gn_cut *c = malloc(sizeof(*c));
+	struct gn_cut *c = gn_alloc(1, sizeof(*c));
 	int r;
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*c = (struct gn_cut){ .n_links = t->n_links,
 			      .n_nodes = t->n_nodes,
 			      .count_bits = count_bits_of(t),
@@ -400,10 +396,10 @@ void gn_cut_queue(struct gn_nl_batch *b, const struct gn_cut *c, uint32_t index,
 	struct nlmsghdr *m = gn_nl_request(b, "%s", what);
 
 	gn_msg_program(m, index, true, c->ingress);
-	gn_hooks_end(b, c->n_links, m);
+	gn_hooks_address(c->n_links, m);
 	m = gn_nl_request(b, "%s", what);
 	gn_msg_program(m, index, false, relays ? c->relay : c->egress);
-	gn_hooks_end(b, c->n_links, m);
+	gn_hooks_address(c->n_links, m);
 }
 
 int gn_cut_links(struct gn_cut *c, const uint32_t *links, uint32_t n, bool down, struct gn_err *err)

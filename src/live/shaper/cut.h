@@ -13,7 +13,7 @@
 #define GN_LIVE_SHAPER_CUT_H
 
 #include "live/netlink/netlink.h"
-#include "topo/schedule/reachability.h"
+#include "topo/schedule/active_faults.h"
 #include "topo/topology.h"
 
 struct gn_cut;

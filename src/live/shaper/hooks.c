@@ -28,7 +28,6 @@ static void queue_clsact(struct gn_nl_batch *b, uint32_t at, uint32_t of, const 
 		mnl_attr_put_u32(m, TCA_INGRESS_BLOCK, block_of(of, true));
 		mnl_attr_put_u32(m, TCA_EGRESS_BLOCK, block_of(of, false));
 	}
-	gn_nl_end(b, m);
 }
 
 void gn_hooks_queue(struct gn_nl_batch *b, uint32_t links, uint32_t index, const char *what)
@@ -37,13 +36,10 @@ void gn_hooks_queue(struct gn_nl_batch *b, uint32_t links, uint32_t index, const
 	if (!is_large(links))
 		return;
 	queue_clsact(b, GN_LOOPBACK, index, what);
-	struct nlmsghdr *m = gn_nl_request(b, "%s", what);
-
-	gn_msg_remove_clsact(m, GN_LOOPBACK);
-	gn_nl_end(b, m);
+	gn_msg_remove_clsact(gn_nl_request(b, "%s", what), GN_LOOPBACK);
 }
 
-void gn_hooks_end(struct gn_nl_batch *b, uint32_t links, struct nlmsghdr *filter)
+void gn_hooks_address(uint32_t links, struct nlmsghdr *filter)
 {
 	struct tcmsg *t = mnl_nlmsg_get_payload(filter);
 
@@ -52,5 +48,4 @@ void gn_hooks_end(struct gn_nl_batch *b, uint32_t links, struct nlmsghdr *filter
 			block_of((uint32_t)t->tcm_ifindex, TC_H_MIN(t->tcm_parent) == TC_H_MIN_INGRESS);
 		t->tcm_ifindex = (int)TCM_IFINDEX_MAGIC_BLOCK;
 	}
-	gn_nl_end(b, filter);
 }

@@ -21,11 +21,8 @@
  */
 void gn_hooks_queue(struct gn_nl_batch *b, uint32_t links, uint32_t index, const char *what);
 
-/*
- * Add the finished tc @filter request to the netlink batch @b, like gn_nl_end(). If the network's number
- * of @links is large, its interfaces use numbered filter blocks, and the request is first readdressed from
- * the interface to its block.
- */
-void gn_hooks_end(struct gn_nl_batch *b, uint32_t links, struct nlmsghdr *filter);
+/* Readdress the tc @filter request from its interface to the numbered filter block, if the number of @links
+ * in the network is large enough for those. */
+void gn_hooks_address(uint32_t links, struct nlmsghdr *filter);
 
 #endif

@@ -14,9 +14,8 @@ struct gn_netem_shaper {
 	uint32_t taps;	    /* number of packet captures started so far */
 };
 
-/* Create a shaper that cannot cut or capture yet. The caller frees *@ret, even after a failure. */
-int gn_netem_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns,
-			struct gn_netem_shaper **ret, struct gn_err *err);
+/* Create a shaper that cannot cut or capture yet. */
+struct gn_netem_shaper *gn_netem_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns);
 
 /* Load the eBPF programs for cuts and captures. @relays is as for gn_cut_new(). */
 int gn_netem_shaper_load_ebpf(struct gn_netem_shaper *s, bool relays, struct gn_err *err);

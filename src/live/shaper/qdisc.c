@@ -239,7 +239,6 @@ int gn_netem_queue(struct gn_nl_batch *b, uint32_t index, const struct gn_netem 
 	t->tcm_handle = ROOT_HANDLE;
 	mnl_attr_put_strz(m, TCA_KIND, "netem");
 	put_options(m, n, mode);
-	gn_nl_end(b, m);
 	return 0;
 }
 

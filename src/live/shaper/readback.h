@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Verification of link shaping: reads the netem qdiscs back from the kernel and compares their parameters
- * with the requested ones. */
+/*
+ * Reads the netem qdiscs back from the kernel, both to compare their parameters with the requested ones and
+ * to get their packet counters.
+ */
 #ifndef GN_LIVE_SHAPER_READBACK_H
 #define GN_LIVE_SHAPER_READBACK_H
 
@@ -18,35 +20,43 @@ struct gn_readback {
 };
 
 /* Prepare to read the netem qdiscs back from the kernel and compare them with the expected link settings
- * @s, which are borrowed. Return: 0 or -ENOMEM. */
-int gn_readback_init(struct gn_readback *r, const struct gn_shapes *s, struct gn_err *err);
+ * @s, which are borrowed. */
+void gn_readback_init(struct gn_readback *r, const struct gn_shapes *s);
 void gn_readback_done(struct gn_readback *r);
-
-/* Return the queue (gn_shapes_queues()) that the netem qdisc on the interface @index is, or GN_NONE. */
-uint32_t gn_readback_slot(const struct gn_topology *t, uint32_t index);
-
-/* A callback that receives the netlink dump message @m of one qdisc. A nonzero result stops the dump. */
-typedef int gn_readback_qdisc(const struct nlmsghdr *m, void *context);
-
-/* Call @each for every qdisc in every network namespace that contains an end of a link. */
-int gn_readback_each(const struct gn_topology *t, const struct gn_namespaces *netns, gn_readback_qdisc *each,
-		     void *context, struct gn_err *err);
 
 /* Read the netem qdiscs of the network namespace @netns into @r. The calling thread enters that namespace
  * and stays there. */
 int gn_readback_read(struct gn_readback *r, int netns, struct gn_err *err);
 
-/* Compare the netem parameters that the kernel reported for a link direction with the expected ones.
+/* Compare the netem parameters that the kernel reported for @queue with the expected ones.
  * Return: 0, or -EIO if they differ. */
-int gn_readback_check(const struct gn_readback *r, uint32_t direction, struct gn_err *err);
-
-/* Compare the netem that limits the combined rate to or from the switch @node, as the kernel reported it,
- * with the expected one. Return: 0, or -EIO if they differ. */
-int gn_readback_check_shared(const struct gn_readback *r, uint32_t node, enum gn_shared_dir way,
-			     struct gn_err *err);
+int gn_readback_check(const struct gn_readback *r, uint32_t queue, struct gn_err *err);
 
 /* Read the netem qdiscs of all namespaces from the kernel, and compare them with the expected link
  * settings @s. Return: 0; -EIO if they differ; or another negative errno. */
 int gn_readback_verify(const struct gn_shapes *s, const struct gn_namespaces *netns, struct gn_err *err);
+
+/* Packet counters of the netem qdiscs in a running emulated network. */
+
+/* Packet counts of one netem qdisc, or of one queue of the userspace shaper, since its creation; or a sum of
+ * such counts. */
+struct gn_qdisc_counters {
+	bool present;	       /* whether the queue exists */
+	uint64_t sent;	       /* packets that left the qdisc */
+	uint64_t dropped;      /* packets dropped by random loss or at a full queue */
+	uint64_t queued;       /* packets in the queue now */
+	uint64_t overlimits;   /* the kernel's generic counter; netem never increments it */
+	uint64_t requeues;     /* packets that the interface did not accept */
+	uint64_t pair_dropped; /* packets dropped before the queue by the loss of their pair of hosts */
+};
+
+/* Packet counts of a path between two hosts (see gn_pair_index()). A duplicated packet counts once. */
+struct gn_path_counters {
+	_Atomic uint64_t passed, lost;
+};
+
+/* Read the counters of all netem qdiscs into @queues, which has gn_shapes_queues() zeroed entries. */
+int gn_counters_read(const struct gn_shapes *s, const struct gn_namespaces *netns,
+		     struct gn_qdisc_counters *queues, struct gn_err *err);
 
 #endif

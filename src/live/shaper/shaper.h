@@ -9,12 +9,13 @@
 
 #include "link/pair_rules.h"
 #include "live/netlink/namespace.h"
-#include "live/shaper/counters.h"
+#include "live/shaper/readback.h"
 #include "live/shaper/shapes.h"
 #include "live/shaper/tap.h"
-#include "live/shaper/tunnel/tunnels.h"
-#include "topo/schedule/reachability.h"
+#include "topo/schedule/active_faults.h"
 #include "util/loop.h"
+
+struct gn_tunnel_counters;
 
 /* How well the userspace shaper has kept up with the traffic since the start of the run. */
 struct gn_shaper_load {

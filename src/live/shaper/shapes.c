@@ -6,21 +6,6 @@
 
 #include "live/netlink/request.h"
 
-static int allocate(struct gn_shapes *s, const struct gn_topology *t, struct gn_err *err)
-{
-	const size_t n = 2 * (size_t)t->n_links + 1;
-
-	*s = (struct gn_shapes){ .t = t,
-				 .current = calloc(n, sizeof(*s->current)),
-				 .has_netem = calloc(n, sizeof(*s->has_netem)),
-				 .had_table = calloc(n, sizeof(*s->had_table)),
-				 .changes = calloc(n, sizeof(*s->changes)) };
-	if (s->current && s->has_netem && s->had_table && s->changes)
-		return 0;
-	gn_shapes_done(s);
-	return gn_fail(err, -ENOMEM, "out of memory for the shaping of %" PRIu32 " links", t->n_links);
-}
-
 static void put(struct gn_shapes *s, uint32_t direction, const struct gn_shape *shape)
 {
 	s->current[direction] = *shape;
@@ -34,12 +19,15 @@ void gn_shapes_set(struct gn_shapes *s, uint32_t direction, const struct gn_shap
 	s->changes[direction]++;
 }
 
-int gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t, struct gn_err *err)
+void gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t)
 {
-	int r = allocate(s, t, err);
+	const size_t n = 2 * (size_t)t->n_links;
 
-	if (r)
-		return r;
+	*s = (struct gn_shapes){ .t = t,
+				 .current = gn_alloc(n, sizeof(*s->current)),
+				 .has_netem = gn_alloc(n, sizeof(*s->has_netem)),
+				 .had_table = gn_alloc(n, sizeof(*s->had_table)),
+				 .changes = gn_alloc(n, sizeof(*s->changes)) };
 	for (uint32_t i = 0; i < 2 * t->n_links; i++)
 		if (gn_shape_is_set(&t->links[i / 2].shape[i % 2]))
 			put(s, i, &t->links[i / 2].shape[i % 2]);
@@ -52,21 +40,17 @@ int gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t, struct gn_e
 		for (uint32_t k = 0; a->what == GN_ACTION_SET && k < a->n_targets; k++)
 			s->has_netem[a->targets[k]] = true;
 	}
-	return 0;
 }
 
-int gn_shapes_copy(struct gn_shapes *s, const struct gn_shapes *from, struct gn_err *err)
+struct gn_shapes gn_shapes_copy(const struct gn_shapes *s)
 {
-	const size_t n = 2 * (size_t)from->t->n_links;
-	int r = allocate(s, from->t, err);
+	const size_t n = 2 * (size_t)s->t->n_links;
 
-	if (r)
-		return r;
-	memcpy(s->current, from->current, n * sizeof(*s->current));
-	memcpy(s->has_netem, from->has_netem, n * sizeof(*s->has_netem));
-	memcpy(s->had_table, from->had_table, n * sizeof(*s->had_table));
-	memcpy(s->changes, from->changes, n * sizeof(*s->changes));
-	return 0;
+	return (struct gn_shapes){ .t = s->t,
+				   .current = gn_memdup(s->current, n * sizeof(*s->current)),
+				   .has_netem = gn_memdup(s->has_netem, n * sizeof(*s->has_netem)),
+				   .had_table = gn_memdup(s->had_table, n * sizeof(*s->had_table)),
+				   .changes = gn_memdup(s->changes, n * sizeof(*s->changes)) };
 }
 
 void gn_shapes_done(struct gn_shapes *s)
@@ -86,28 +70,35 @@ bool gn_shapes_any(const struct gn_shapes *s)
 	return false;
 }
 
-uint32_t gn_shapes_shared_at(const struct gn_topology *t, uint32_t direction, enum gn_shared_dir *ret_way)
+uint32_t gn_shapes_shared_queue_at(const struct gn_topology *t, uint32_t direction)
 {
 	const struct gn_link *l = &t->links[direction / 2];
 	const uint32_t from = l->node[direction % 2], to = l->node[!(direction % 2)];
 
-	if (t->nodes[to].shared && !gn_bridges(t->nodes[from].kind)) {
-		*ret_way = GN_TO_SWITCH;
-		return to;
-	}
-	if (t->nodes[from].shared && !gn_bridges(t->nodes[to].kind)) {
-		*ret_way = GN_FROM_SWITCH;
-		return from;
-	}
+	if (t->nodes[to].shared && !gn_bridges(t->nodes[from].kind))
+		return gn_shapes_shared_queue(t, to, GN_TO_SWITCH);
+	if (t->nodes[from].shared && !gn_bridges(t->nodes[to].kind))
+		return gn_shapes_shared_queue(t, from, GN_FROM_SWITCH);
 	return GN_NONE;
 }
 
-uint32_t gn_shapes_shared_queue_at(const struct gn_topology *t, uint32_t direction)
+uint32_t *gn_shapes_queues_of(const struct gn_topology *t, const uint32_t *directions, uint32_t n,
+			      uint32_t *ret_n)
 {
-	enum gn_shared_dir way;
-	const uint32_t node = gn_shapes_shared_at(t, direction, &way);
+	GN_CLEANUP(gn_free_p) bool *listed = gn_alloc(gn_shapes_queues(t), sizeof(*listed));
+	uint32_t *queues = gn_alloc(2 * (size_t)n, sizeof(*queues));
 
-	return node == GN_NONE ? GN_NONE : gn_shapes_shared_queue(t, node, way);
+	*ret_n = 0;
+	for (uint32_t i = 0; i < n; i++) {
+		const uint32_t shared = gn_shapes_shared_queue_at(t, directions[i]);
+
+		queues[(*ret_n)++] = directions[i];
+		if (shared == GN_NONE || listed[shared])
+			continue;
+		listed[shared] = true;
+		queues[(*ret_n)++] = shared;
+	}
+	return queues;
 }
 
 bool gn_shapes_has_queue(const struct gn_shapes *s, uint32_t queue)
@@ -170,25 +161,15 @@ int gn_shapes_of_queue(const struct gn_shapes *s, uint32_t queue, struct gn_shap
 					 : shared_shape(s, queue, ret, &first, err);
 }
 
-int gn_shapes_netem(const struct gn_shapes *s, uint32_t direction, struct gn_netem *ret, struct gn_err *err)
+int gn_shapes_netem(const struct gn_shapes *s, uint32_t queue, struct gn_netem *ret, struct gn_err *err)
 {
 	struct gn_shape shape;
-	const int r = own_shape(s, direction, &shape, err);
+	uint32_t direction = queue;
+	const int r = queue < 2 * s->t->n_links ? own_shape(s, queue, &shape, err)
+						: shared_shape(s, queue, &shape, &direction, err);
 
 	if (!r)
 		gn_netem_of(&shape, s->t->seed, direction, s->changes[direction], ret);
-	return r;
-}
-
-int gn_shapes_shared_netem(const struct gn_shapes *s, uint32_t node, enum gn_shared_dir way,
-			   struct gn_netem *ret, struct gn_err *err)
-{
-	struct gn_shape shape;
-	uint32_t first;
-	const int r = shared_shape(s, gn_shapes_shared_queue(s->t, node, way), &shape, &first, err);
-
-	if (!r)
-		gn_netem_of(&shape, s->t->seed, first, s->changes[first], ret);
 	return r;
 }
 
@@ -202,42 +183,30 @@ void gn_shapes_direction_name(const struct gn_topology *t, uint32_t direction,
 	snprintf(name, GN_DIRECTION_NAME_MAX, "link %s - %s, %s to %s", a, b, back ? b : a, back ? a : b);
 }
 
-int gn_shapes_queue(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t direction, bool built,
+int gn_shapes_queue(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t queue, bool built,
 		    struct gn_err *err)
 {
-	const uint32_t index = gn_link_ifindex(direction / 2, (int)(direction % 2));
-	enum gn_netem_mode mode = GN_NETEM_NEW;
+	const struct gn_topology *t = s->t;
+	enum gn_netem_mode mode = built ? GN_NETEM_CHANGE : GN_NETEM_NEW;
 	char name[GN_DIRECTION_NAME_MAX], what[GN_NL_WHAT_MAX];
 	struct gn_netem netem;
-	int r;
+	const int r = gn_shapes_netem(s, queue, &netem, err);
 
-	if (built)
-		mode = s->had_table[direction] ? GN_NETEM_REPLACE : GN_NETEM_CHANGE;
-	gn_shapes_direction_name(s->t, direction, name);
-	r = gn_shapes_netem(s, direction, &netem, err);
+	if (queue >= 2 * t->n_links) {
+		const uint32_t node = queue / 2 - t->n_links;
+
+		snprintf(what, sizeof(what), "switch %s: cannot limit the shared rate", t->nodes[node].name);
+		return r ? r : gn_netem_queue(b, gn_shared_ifindex(node, queue % 2), &netem, mode, what, err);
+	}
+	const uint32_t index = gn_link_ifindex(queue / 2, (int)(queue % 2));
+
+	gn_shapes_direction_name(t, queue, name);
 	if (r)
 		return gn_wrap(err, r, "%s", name);
 	snprintf(what, sizeof(what), "%.255s: cannot configure netem", name);
 	/* A switch forwards only frames that are already segmented. */
-	if (!gn_bridges(s->t->nodes[s->t->links[direction / 2].node[direction % 2]].kind)) {
-		struct nlmsghdr *m = gn_nl_request(b, "%s", what);
-
-		gn_msg_one_segment(m, index);
-		gn_nl_end(b, m);
-	}
-	return gn_netem_queue(b, index, &netem, mode, what, err);
-}
-
-int gn_shapes_queue_shared(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t node,
-			   enum gn_shared_dir way, bool built, struct gn_err *err)
-{
-	char what[GN_NL_WHAT_MAX];
-	struct gn_netem netem;
-	int r = gn_shapes_shared_netem(s, node, way, &netem, err);
-
-	if (r)
-		return r;
-	snprintf(what, sizeof(what), "switch %s: cannot limit the shared rate", s->t->nodes[node].name);
-	return gn_netem_queue(b, gn_shared_ifindex(node, way), &netem, built ? GN_NETEM_CHANGE : GN_NETEM_NEW,
-			      what, err);
+	if (!gn_bridges(t->nodes[t->links[queue / 2].node[queue % 2]].kind))
+		gn_msg_one_segment(gn_nl_request(b, "%s", what), index);
+	return gn_netem_queue(b, index, &netem, built && s->had_table[queue] ? GN_NETEM_REPLACE : mode, what,
+			      err);
 }

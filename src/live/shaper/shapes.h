@@ -41,12 +41,10 @@ struct gn_shapes {
 	uint32_t *changes;	     /* number of changes since the network was built */
 };
 
-/* Initialize @s with the shaping parameters of all links of the topology @t. Return: 0, or -ENOMEM with @s
- * empty. */
-int gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t, struct gn_err *err);
+/* Initialize @s with the shaping parameters of all links of the topology @t. */
+void gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t);
 
-/* Initialize @s as a copy of the link shaping state @from. Return: 0, or -ENOMEM with @s empty. */
-int gn_shapes_copy(struct gn_shapes *s, const struct gn_shapes *from, struct gn_err *err);
+struct gn_shapes gn_shapes_copy(const struct gn_shapes *s);
 void gn_shapes_done(struct gn_shapes *s);
 
 /* Record new shaping parameters for a link direction, without changing the kernel. */
@@ -54,10 +52,6 @@ void gn_shapes_set(struct gn_shapes *s, uint32_t direction, const struct gn_shap
 
 /* Return whether any link direction has a netem qdisc. */
 bool gn_shapes_any(const struct gn_shapes *s);
-
-/* If the link @direction shares one rate limit with the other links of a switch, return that switch, and
- * store in @ret_way whether the direction leads to or from it. Otherwise return GN_NONE. */
-uint32_t gn_shapes_shared_at(const struct gn_topology *t, uint32_t direction, enum gn_shared_dir *ret_way);
 
 /* Return the number of queues that a network can have. The first are those of the link directions. Two per
  * node follow, which only a switch with a shared rate uses. */
@@ -76,32 +70,24 @@ static inline uint32_t gn_shapes_shared_queue(const struct gn_topology *t, uint3
 /* Return the queue of the rate that a link direction shares with others, or GN_NONE. */
 uint32_t gn_shapes_shared_queue_at(const struct gn_topology *t, uint32_t direction);
 
+/* Return the queues of @n distinct link @directions and of the rates that they share, as an array to free().
+ */
+uint32_t *gn_shapes_queues_of(const struct gn_topology *t, const uint32_t *directions, uint32_t n,
+			      uint32_t *ret_n);
+
 bool gn_shapes_has_queue(const struct gn_shapes *s, uint32_t queue);
 
 /* Compute the settings of a queue. Return: 0; or -EINVAL if its limit is 0, or if the links that share it are
  * configured with different rates. */
 int gn_shapes_of_queue(const struct gn_shapes *s, uint32_t queue, struct gn_shape *ret, struct gn_err *err);
 
-/* Compute the netem parameters of a link direction. Return: 0, or -EINVAL if its queue limit is 0. */
-int gn_shapes_netem(const struct gn_shapes *s, uint32_t direction, struct gn_netem *ret, struct gn_err *err);
+/* Like gn_shapes_of_queue(), in the units of netem. */
+int gn_shapes_netem(const struct gn_shapes *s, uint32_t queue, struct gn_netem *ret, struct gn_err *err);
 
-/* Compute the parameters of the netem that limits the combined rate of the links of the switch @node in
- * the direction @way. Return: 0, or -EINVAL if these links are configured with different rates. */
-int gn_shapes_shared_netem(const struct gn_shapes *s, uint32_t node, enum gn_shared_dir way,
-			   struct gn_netem *ret, struct gn_err *err);
-
-/* Queue the netlink requests that install the netem qdisc of a link direction. The socket of @b must be in
+/* Queue the netlink requests that install the netem qdisc of @queue. The socket of @b must be in
  * the namespace of the sending interface. Set @built if the qdisc may exist already. */
-int gn_shapes_queue(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t direction, bool built,
+int gn_shapes_queue(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t queue, bool built,
 		    struct gn_err *err);
-
-/*
- * Queue the netlink requests that install the netem qdisc that limits the combined rate to or from the
- * switch @node. The socket of @b must be in the switch's namespace. Set @built if the qdisc may exist
- * already.
- */
-int gn_shapes_queue_shared(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t node,
-			   enum gn_shared_dir way, bool built, struct gn_err *err);
 
 /* Size of a buffer for gn_shapes_direction_name(), in bytes. */
 #define GN_DIRECTION_NAME_MAX 288

@@ -150,7 +150,7 @@ static void queue_end(struct tap *t, uint32_t link, int end, bool on)
 			gn_msg_tap(m, index, arrived, arrived ? t->arrived : t->sent, t->at.handle);
 		else
 			gn_msg_untap(m, index, arrived, t->at.handle);
-		gn_hooks_end(t->batch, topology->n_links, m);
+		gn_hooks_address(topology->n_links, m);
 	}
 }
 
@@ -225,10 +225,8 @@ static int set_up(struct tap *t, struct gn_err *err)
 {
 	const struct gn_topology *topology = t->at.topology;
 
-	t->links = calloc(topology->n_links + 1, sizeof(*t->links));
-	t->batch = calloc(1, sizeof(*t->batch));
-	if (!t->links || !t->batch)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	t->links = gn_alloc(topology->n_links, sizeof(*t->links));
+	t->batch = gn_alloc(1, sizeof(*t->batch));
 	for (uint32_t i = 0; i < topology->n_links; i++) /* a blocked link carries nothing */
 		t->links[i] = t->o.links[i] && !topology->links[i].blocked;
 	int r = create_maps(t, err);
@@ -245,7 +243,7 @@ static void detach(struct gn_tap *base)
 {
 	struct tap *t = (struct tap *)base;
 
-	if (t->links && t->batch && t->arrived >= 0)
+	if (t->arrived >= 0)
 		attach(t, false, NULL);
 	gn_close_p(&t->scratch);
 	gn_close_p(&t->sent);
@@ -257,10 +255,8 @@ static void detach(struct gn_tap *base)
 int gn_tap_attach(const struct gn_tap_attachment *at, const struct gn_tap_options *o, struct gn_tap **ret,
 		  struct gn_err *err)
 {
-	struct tap *t = malloc(sizeof(*t));
+	struct tap *t = gn_alloc(1, sizeof(*t));
 
-	if (!t)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*t = (struct tap){ .base = { .maps = { .ring = -1, .control = -1 }, .detach = detach },
 			   .o = *o,
 			   .at = *at,

@@ -2,6 +2,7 @@
 #include "live/uml/guest_init.h"
 
 #include <fcntl.h>
+#include <libkmod.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,10 +14,111 @@
 #include <sys/wait.h>
 #include <termios.h>
 
-#include "util/sysctl.h"
+#include "live/net/firewall.h"
+#include "live/net/rstp.h"
 #include "live/netlink/namespace.h"
-#include "live/uml/guest_modules.h"
+#include "topo/ethernet.h"
+#include "util/library.h"
+#include "util/reaper.h"
 #include "util/spawn.h"
+#include "util/sysctl.h"
+
+#define MODULES "/usr/lib/uml/modules"
+#define ALWAYS	"veth bridge nf_tables sch_netem sch_ingress cls_bpf ifb cls_u32 act_mirred overlay"
+
+#define KMOD(F)                            \
+	F(kmod_module_new_from_name)       \
+	F(kmod_module_probe_insert_module) \
+	F(kmod_module_unref)               \
+	F(kmod_new)                        \
+	F(kmod_unref)
+static struct {
+	KMOD(GN_FUNCTION)
+} lib;
+
+static int load_module(struct kmod_ctx *ctx, const char *name, struct gn_err *err)
+{
+	struct kmod_module *module = NULL;
+	int r = lib.kmod_module_new_from_name(ctx, name, &module);
+
+	if (r == 0)
+		r = lib.kmod_module_probe_insert_module(module, 0, NULL, NULL, NULL, NULL);
+	if (module)
+		lib.kmod_module_unref(module);
+	return r < 0 ? gn_fail(err, r, "cannot load the module %s in the guest kernel: %s", name,
+			       strerror(-r))
+		     : 0;
+}
+
+/* Load the modules in the space-separated list @names. Call this in a child: libkmod's dependencies cannot
+ * be unloaded, and every node would inherit them. */
+static int load_modules(const void *names, struct gn_err *err)
+{
+	/* Ignore the host's /etc/modprobe.d, which configures a different kernel. */
+	const char *const no_configuration[] = { NULL };
+	struct utsname u;
+	int r = gn_library_load(GN_FILE_libkmod, KMOD(GN_FUNCTION_NAME), &lib, err);
+
+	if (r < 0)
+		return r;
+	uname(&u);
+	GN_CLEANUP(gn_free_p) char *dir = gn_format(MODULES "/%s", u.release);
+	struct kmod_ctx *ctx = lib.kmod_new(dir, no_configuration);
+
+	if (!ctx)
+		return gn_fail(err, -ENOMEM, "out of memory while loading the guest kernel's modules");
+	for (char *rest = strdupa(names); r == 0 && rest;)
+		r = load_module(ctx, strsep(&rest, " "), err);
+	lib.kmod_unref(ctx);
+	return r;
+}
+
+/* Load the congestion control algorithms that nodes choose, and allow them in namespaces. Building the node
+ * reports a name that has no module. */
+static void offer_congestion_control(const struct gn_topology *t)
+{
+	const char *loaded = NULL;
+	char text[256] = "";
+
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const char *name = gn_sysctl_value(t->nodes[v].sysctls, GN_SYSCTL_CONGESTION_CONTROL);
+		struct gn_err ignored;
+
+		if (!name || name == loaded)
+			continue;
+		snprintf(text, sizeof(text), "tcp_%s", name);
+		gn_run_in_child(load_modules, text, &ignored);
+		loaded = name;
+	}
+	GN_CLEANUP(gn_fclose_p)
+	FILE *f = loaded ? fopen("/proc/sys/net/ipv4/tcp_available_congestion_control", "re") : NULL;
+
+	if (f && fgets(text, sizeof(text), f))
+		gn_sysctl_write("/proc/sys/net/ipv4/tcp_allowed_congestion_control", text);
+}
+
+int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
+{
+	const struct {
+		bool needed;
+		const char *names;
+	} groups[] = {
+		{ gn_ethernet_has(t, GN_INTERFACE_VLAN), "8021q" },
+		{ gn_ethernet_has(t, GN_INTERFACE_VXLAN), "vxlan" },
+		{ gn_ethernet_has(t, GN_INTERFACE_IPIP), "ipip" },
+		{ gn_ethernet_has(t, GN_INTERFACE_GRE), "ip_gre" },
+		{ gn_firewall_has_nat(t), "iptable_nat xt_addrtype xt_nat xt_MASQUERADE xt_tcpudp" },
+		{ gn_firewall_has_drops(t), "iptable_raw ip6table_raw xt_tcpudp" },
+		{ gn_rstp_any_uses_ovs(t), "macvlan tun" },
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(groups); i++)
+		if (groups[i].needed)
+			r = gn_run_in_child(load_modules, groups[i].names, err);
+	offer_congestion_control(t);
+	return r;
+}
 
 #define CHANNEL "/dev/ttyS0" /* ssl0 on the kernel command line */
 
@@ -67,6 +169,7 @@ static void raise_limits(void)
 	} settings[] = {
 		{ "kernel/printk", "3 4 1 7" },
 		{ "kernel/panic_on_oops", "1" }, /* results after an oops are worthless, so fail visibly */
+		{ "kernel/hotplug", "\n" },	 /* or each new device and queue would start a process */
 		{ "kernel/pid_max", "4194304" },
 		{ "kernel/threads-max", "500000" },
 		{ "fs/file-max", "10000000" },
@@ -153,12 +256,8 @@ static _Noreturn void power_off(void)
 /* Act as init: reap all children until @program exits, then power off. */
 static _Noreturn void run_init(pid_t program)
 {
-	int status = 0;
-	pid_t pid;
+	const int status = gn_reap_as_init(program, false);
 
-	do
-		pid = waitpid(-1, &status, 0);
-	while (pid != program && (pid > 0 || errno == EINTR));
 	if (WIFSIGNALED(status))
 		dprintf(STDERR_FILENO, "gossipnet in the guest was killed by signal %d (%s)%s\n",
 			WTERMSIG(status), strsignal(WTERMSIG(status)),
@@ -183,7 +282,7 @@ int gn_guest_start(struct gn_channel **ret, struct gn_err *err)
 		return r;
 	raise_limits();
 	raise_socket_memory();
-	r = gn_guest_load_modules(err);
+	r = gn_run_in_child(load_modules, ALWAYS, err);
 	if (r < 0)
 		return r;
 	const pid_t program = gn_spawn(

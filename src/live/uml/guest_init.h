@@ -1,9 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* Startup of gossipnet as the init process of the User-Mode Linux guest kernel. */
+/*
+ * Startup of gossipnet as the init process of the User-Mode Linux guest kernel. This includes loading the
+ * network kernel modules.
+ */
 #ifndef GN_LIVE_UML_GUEST_INIT_H
 #define GN_LIVE_UML_GUEST_INIT_H
 
 #include "live/channel/channel.h"
+#include "topo/topology.h"
+
+/* Loading of the network kernel modules in the User-Mode Linux guest kernel. */
+
+/* Load the additional modules that the topology @t needs into the guest kernel. */
+int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err);
 
 /**
  * gn_guest_start() - initialize the guest: mounts, kernel modules, limits and the channel to the host.

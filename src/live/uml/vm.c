@@ -2,19 +2,124 @@
 #include "live/uml/vm.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "live/uml/guard.h"
 #include "util/printable.h"
-#include "live/uml/disk.h"
-#include "live/uml/supervisor.h"
 #include "util/spawn.h"
+#include "util/walk.h"
+
+#define DEVICE	 "/dev/ubda" /* ubd0 on the kernel command line */
+#define MIB	 (UINT64_C(1) << 20)
+#define DISK_MAX (UINT64_C(64) << 30) /* formatting and mounting take longer as the size grows */
+
+/* ---- on the host ---- */
+
+static uint64_t choose_size(int image)
+{
+	struct rlimit limit;
+	struct statvfs fs;
+	struct stat st;
+
+	if (getrlimit(RLIMIT_FSIZE, &limit) < 0 || limit.rlim_cur < MIB || fstatvfs(image, &fs) < 0)
+		return 0;
+	if (ftruncate(image, MIB) < 0 || fstat(image, &st) < 0 || (uint64_t)st.st_blocks * 512 >= MIB)
+		return 0; /* this file system has no sparse files */
+	const uint64_t half = (uint64_t)fs.f_bavail * fs.f_frsize / 2;
+
+	return GN_MIN(half, GN_MIN((uint64_t)limit.rlim_cur, DISK_MAX)) / MIB * MIB;
+}
+
+/* The image does not outlive the run, so it needs no journal and no backup of its superblock. */
+static bool format(int image)
+{
+	/* Name all features, because the guest kernel may be older than the defaults in mke2fs.conf. */
+	static const char features[] = "none,extent,flex_bg,uninit_bg,sparse_super,sparse_super2,large_file,"
+				       "huge_file,dir_index,dir_nlink,filetype,ext_attr";
+	const struct gn_spawn_options o = { .name = "mke2fs",
+					    .new_session = true,
+					    .stdio = (const int[]){ image, GN_STDIO_NULL, GN_STDIO_NULL } };
+	const char *const command[] = { "/sbin/mke2fs",
+					"-qF",
+					"-b4096",
+					"-I256",
+					"-m0",
+					"-O",
+					features,
+					"-Elazy_itable_init=1,nodiscard,num_backup_sb=0,root_owner=0:0",
+					"/proc/self/fd/0",
+					NULL };
+	const pid_t pid = gn_spawn_program(&o, command, NULL);
+
+	return pid > 0 && gn_reap(pid) == 0;
+}
+
+/*
+ * On the host, create the image in the directory @dir. It may grow to half of the free space, which leaves
+ * room for the copy that gn_guest_disk_save() makes. Return: its descriptor, owned by the caller; or -1 if
+ * mke2fs is missing or the file system cannot hold the image.
+ */
+static int vm_disk_create(const char *dir)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/disk.XXXXXX", dir);
+	GN_CLEANUP(gn_close_p) int image = mkostemp(path, O_CLOEXEC); /* NFS lacks O_TMPFILE */
+
+	if (image < 0 || unlink(path) < 0)
+		return -1;
+	const uint64_t size = choose_size(image);
+
+	return size && ftruncate(image, (off_t)size) == 0 && format(image) ? gn_steal_fd(&image) : -1;
+}
+
+/* ---- in the guest ---- */
+
+int gn_guest_disk_mount(const char *path, struct gn_err *err)
+{
+	const bool has_disk = access(DEVICE, F_OK) == 0;
+	GN_CLEANUP(gn_free_p) char *lost = gn_format("%s/lost+found", path);
+
+	if (mkdir(path, 0755) < 0 && errno != EEXIST)
+		return gn_fail(err, -errno, "cannot create %s: %m", path);
+	if (mount(DEVICE, path, has_disk ? "ext4" : "tmpfs", MS_NOSUID | MS_NODEV,
+		  has_disk ? "nobarrier,noinit_itable,no_prefetch_block_bitmaps" : "mode=755") < 0)
+		return gn_fail(err, -errno, "cannot mount the disk for the nodes' files in the guest: %m");
+	rmdir(lost);
+	return 0;
+}
+
+int gn_guest_disk_save(const char *path, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int from = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p)
+	int to = from < 0 || umount2(path, MNT_DETACH) < 0 ? -1
+							   : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char lost[256] = "";
+	const int r = to < 0 ? -errno : gn_copy_directory(from, to, false, lost);
+
+	gn_make_printable(lost);
+	if (r < 0)
+		return gn_fail(
+			err, r,
+			"the nodes' files are cut short or missing: cannot save %s%s: %s; free some space, or choose another directory with -o",
+			path, lost, strerror(-r));
+	/* The image is sparse, so a write to it fails if others have filled the host's disk. */
+	if (syncfs(from) < 0)
+		return gn_fail(
+			err, -errno,
+			"the nodes' files in %s may be cut short, because the disk failed or was full during the run (%m); free some space, or choose another directory with -o",
+			path);
+	return 0;
+}
 
 #define MODULES "/usr/lib/uml/modules"
-#define MIB	(UINT64_C(1) << 20)
 
 enum {
 	/* Bytes of messages that may be queued while the guest boots or is busy. */
@@ -23,7 +128,7 @@ enum {
 };
 
 struct gn_vm {
-	struct gn_vm_supervisor supervisor;
+	struct gn_vm_guard guard;
 	struct gn_channel *channel;
 	int console; /* memfd that receives the kernel's console output */
 	gn_time started;
@@ -36,10 +141,10 @@ static int find_kernel(char **ret, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *dirs = gn_format("%s:/usr/bin:/usr/local/bin", path ? path : "");
 	char *rest = dirs, *dir;
 
-	while (dirs && (dir = strsep(&rest, ":"))) {
+	while ((dir = strsep(&rest, ":"))) {
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/linux.uml", dir);
 
-		if (*dir == '/' && file && access(file, X_OK) == 0) {
+		if (*dir == '/' && access(file, X_OK) == 0) {
 			*ret = gn_steal_ptr(&file);
 			return 0;
 		}
@@ -87,7 +192,7 @@ int gn_vm_available(struct gn_err *err)
 			       kernel);
 	GN_CLEANUP(gn_free_p) char *modules = gn_format(MODULES "/%s", release);
 
-	if (!modules || access(modules, R_OK | X_OK) < 0)
+	if (access(modules, R_OK | X_OK) < 0)
 		return gn_fail(err, -ENOENT,
 			       "the guest kernel's modules are missing in " MODULES
 			       "/%s; reinstall the package user-mode-linux",
@@ -101,21 +206,18 @@ static const char *guest_private_dir(const char *path)
 	/* The kernel and gn_guest_start() mount these directories. */
 	static const char *const dirs[] = { "/dev", "/proc", "/sys" };
 
-	for (size_t i = 0; i < GN_ARRAY_LEN(dirs); i++) {
-		size_t n = strlen(dirs[i]);
-
-		if (strncmp(path, dirs[i], n) == 0 && (path[n] == '/' || !path[n]))
+	for (size_t i = 0; i < GN_ARRAY_LEN(dirs); i++)
+		if (gn_is_below(path, dirs[i]))
 			return dirs[i];
-	}
 	return NULL;
 }
 
-/* Return the real path of the longest existing prefix of @path, or NULL if memory runs out. */
+/* Return the real path of the longest existing prefix of @path. */
 static char *resolve(const char *path)
 {
 	GN_CLEANUP(gn_free_p) char *part = gn_strdup(path);
 
-	for (char *slash; part; *slash = '\0') {
+	for (char *slash;; *slash = '\0') {
 		char *real = realpath(*part ? part : "/", NULL);
 
 		if (real)
@@ -131,8 +233,6 @@ int gn_vm_check_path(const char *absolute_path, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *real = resolve(absolute_path);
 
-	if (!real)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	const char *own = guest_private_dir(real);
 
 	/* The guest resolves symbolic links itself, and those in /proc have other targets there. */
@@ -223,10 +323,10 @@ static int program_path(const char *program, char **ret, struct gn_err *err)
 	if (r < 0)
 		return gn_wrap(err, r, "gossipnet executable");
 	*ret = gn_format("init=\"%s\"", path);
-	return *ret ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
-static int start_kernel(const struct gn_vm_options *o, int channel, int console, struct gn_vm_supervisor *ret,
+static int start_kernel(const struct gn_vm_options *o, int channel, int console, struct gn_vm_guard *ret,
 			struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *kernel = NULL;
@@ -241,12 +341,14 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 		return r;
 	GN_CLEANUP(gn_free_p) char *memory = gn_format("mem=%lluM", (unsigned long long)mib);
 	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", dir);
-	GN_CLEANUP(gn_close_p) int disk = o->disk_dir ? gn_vm_disk_create(o->disk_dir) : -1;
+	GN_CLEANUP(gn_close_p) int disk = o->disk_dir ? vm_disk_create(o->disk_dir) : -1;
 	const char *const command[] = {
 		kernel, memory, init, "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "rw", "quiet",
 		/* Keep UML from creating files in ~/.uml; nothing can be created in /proc. */
 		"uml_dir=/proc/",
-		/* Descriptors 1, 3 and 4, see struct gn_vm_supervisor_job. */
+		/* Skip the slowest steps of the boot: 512 BSD terminals, and a benchmark for Btrfs. */
+		"pty.legacy_count=0", "initcall_blacklist=raid6_select_algo,init_btrfs_fs",
+		/* Descriptors 1, 3 and 4, see struct gn_vm_guard_job. */
 		"con=null", "con0=null,fd:1", "console=tty0", "ssl=null", "ssl0=fd:3",
 		disk < 0 ? "rw" : "ubd0=/proc/self/fd/4", /* a repeated "rw" has no effect */
 		/* Init's arguments follow "--". UML itself interprets noreboot, at any position. */
@@ -254,29 +356,25 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 	};
 	char *environment[] = { tmpdir, NULL };
 
-	if (!memory || !tmpdir)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	const struct gn_vm_supervisor_job job = { .command = (char *const *)command,
-						  .environment = environment,
-						  .channel = channel,
-						  .console = console,
-						  .disk = disk,
-						  .uid = o->uid,
-						  .gid = o->gid,
-						  .plain = o->plain };
+	const struct gn_vm_guard_job job = { .command = (char *const *)command,
+					     .environment = environment,
+					     .channel = channel,
+					     .console = console,
+					     .disk = disk,
+					     .uid = o->uid,
+					     .gid = o->gid,
+					     .plain = o->plain };
 
-	return gn_vm_supervisor_start(&job, ret, err);
+	return gn_vm_guard_start(&job, ret, err);
 }
 
 int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int console = memfd_create("gossipnet-console", MFD_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int guest_end = -1;
-	struct gn_vm *vm = calloc(1, sizeof(*vm));
+	struct gn_vm *vm = gn_alloc(1, sizeof(*vm));
 	int ends[2], r;
 
-	if (!vm)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	if (console < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
 		free(vm);
 		return gn_fail(err, -errno, "cannot create the guest kernel's console and channel: %m");
@@ -285,7 +383,7 @@ int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err
 	r = gn_channel_new(ends[0], QUEUE_MAX, &vm->channel, err);
 	if (r == 0) {
 		gn_channel_set_serial(vm->channel, GN_SERIAL_HOST);
-		r = start_kernel(o, guest_end, console, &vm->supervisor, err);
+		r = start_kernel(o, guest_end, console, &vm->guard, err);
 	}
 	if (r < 0) {
 		gn_channel_free(vm->channel);
@@ -345,13 +443,13 @@ static void console_summary(int console, char *text, size_t size)
 
 int gn_vm_fail(struct gn_vm *vm, struct gn_err *err)
 {
-	/* A dying kernel closes its serial line shortly before its supervisor exits. */
+	/* A dying kernel closes its serial line shortly before its guard exits. */
 	enum { DYING_MS = 500 };
 	unsigned seconds = (unsigned)((gn_now() - vm->started) / GN_SEC);
-	bool alive = vm->supervisor.pid > 0 && !gn_vm_supervisor_wait(&vm->supervisor, DYING_MS);
+	bool alive = vm->guard.pid > 0 && !gn_vm_guard_wait(&vm->guard, DYING_MS);
 	char text[512], what[64] = "died";
 
-	gn_vm_supervisor_stop(&vm->supervisor);
+	gn_vm_guard_stop(&vm->guard);
 	console_summary(vm->console, text, sizeof(text));
 	gn_make_printable(text);
 	if (alive && gn_channel_guest_started(vm->channel))
@@ -366,7 +464,7 @@ struct gn_vm *gn_vm_free(struct gn_vm *vm)
 {
 	if (!vm)
 		return NULL;
-	gn_vm_supervisor_stop(&vm->supervisor);
+	gn_vm_guard_stop(&vm->guard);
 	gn_channel_free(vm->channel);
 	gn_close_p(&vm->console);
 	free(vm);

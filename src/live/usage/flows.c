@@ -6,8 +6,8 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-#include "live/shaper/user/address_map.h"
-#include "topo/ethernet/ethernet.h"
+#include "live/shaper/address_keys.h"
+#include "topo/ethernet.h"
 #include "topo/usage.h"
 
 enum { EPHEMERAL_FIRST = 32768, EPHEMERAL_LAST = 60999 }; /* the default of net.ipv4.ip_local_port_range */
@@ -144,15 +144,16 @@ static int evidence(const struct gn_flows *f, uint32_t node, uint16_t protocol, 
 	return score;
 }
 
-/* Remember that @node serves @port. Without memory for that, the other evidence has to do. */
+/* Remember that @node serves @port. */
 static uint16_t learn(struct gn_flows *f, uint32_t node, uint16_t protocol, uint16_t port)
 {
 	if (node == GN_NONE || evidence(f, node, protocol, port) >= SERVES)
 		return port;
 	struct sender *s = &f->senders[node];
 
-	if (s->serves || (s->serves = calloc(1, sizeof(*s->serves))))
-		add_port(s->serves, protocol, port);
+	if (!s->serves)
+		s->serves = gn_alloc(1, sizeof(*s->serves));
+	add_port(s->serves, protocol, port);
 	return port;
 }
 
@@ -319,16 +320,12 @@ static bool forwards(const struct gn_topology *t, uint32_t node)
 	return s ? s->forwards : gn_forwards(t->nodes[node].kind);
 }
 
-static int index_topology(struct gn_flows *f)
+static void index_topology(struct gn_flows *f)
 {
-	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys a = { 0 };
 	const struct gn_port_name *n;
 	struct gn_port_name buf;
 
-	if (gn_address_keys_list(&a, f->t, NULL) || gn_address_map_init(&f->nodes, a.n))
-		return -ENOMEM;
-	for (uint32_t i = 0; i < a.n; i++)
-		gn_address_map_put(&f->nodes, a.keys[i], a.nodes[i]);
+	gn_address_map_of_nodes(&f->nodes, f->t);
 	for (uint32_t node = 0; node < f->t->n_nodes; node++)
 		f->senders[node].forwards = forwards(f->t, node);
 	for (size_t i = 0; (n = gn_port_name_at(f->t, i, &buf)); i++) {
@@ -337,34 +334,29 @@ static int index_topology(struct gn_flows *f)
 		if (n->protocol != IPPROTO_TCP)
 			add_port(&f->named, IPPROTO_UDP, n->port);
 	}
-	return 0;
 }
 
 struct gn_flows *gn_flows_new(const struct gn_topology *t)
 {
 	/* A detailed flow may come with an empty one that counts the ports of its pair. */
 	const uint32_t entries = gn_flows_max(t) + GN_FLOWS_DETAILED;
-	struct gn_flows *f = calloc(1, sizeof(*f));
+	struct gn_flows *f = gn_alloc(1, sizeof(*f));
 
-	if (!f)
-		return NULL;
 	f->t = t;
 	while (f->mask < entries + entries / 2)
 		f->mask = 2 * f->mask + 1;
-	f->senders = calloc(t->n_nodes, sizeof(*f->senders));
-	f->flows = calloc(entries, sizeof(*f->flows));
-	f->slots = calloc((size_t)f->mask + 1, sizeof(*f->slots));
-	if (f->senders && f->flows && f->slots && index_topology(f) == 0)
-		return f;
-	gn_flows_free(f);
-	return NULL;
+	f->senders = gn_alloc(t->n_nodes, sizeof(*f->senders));
+	f->flows = gn_alloc(entries, sizeof(*f->flows));
+	f->slots = gn_alloc((size_t)f->mask + 1, sizeof(*f->slots));
+	index_topology(f);
+	return f;
 }
 
 void gn_flows_free(struct gn_flows *f)
 {
 	if (!f)
 		return;
-	for (uint32_t node = 0; f->senders && node < f->t->n_nodes; node++)
+	for (uint32_t node = 0; node < f->t->n_nodes; node++)
 		free(f->senders[node].serves);
 	gn_address_map_done(&f->nodes);
 	free(f->senders);

@@ -36,7 +36,7 @@ struct gn_sent_packet {
 
 struct gn_flows;
 
-/* Return an empty table that borrows @t, or NULL if out of memory. */
+/* Return an empty table that borrows @t. */
 struct gn_flows *gn_flows_new(const struct gn_topology *t);
 void gn_flows_free(struct gn_flows *f);
 

@@ -68,11 +68,11 @@ static int map_memory(struct gn_usage *u, struct gn_err *err)
 static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, bool in_guest,
 			 struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) int *keep = calloc(ends->n_netns + 2, sizeof(*keep));
+	GN_CLEANUP(gn_free_p) int *keep = gn_alloc(ends->n_netns + 2, sizeof(*keep));
 	const pid_t parent = getpid();
 	int pair[2];
 
-	if (!keep || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return gn_fail(err, -errno, "cannot create a socket for the sampler of resources: %m");
 	for (uint32_t i = 0; i < ends->n_netns; i++)
 		keep[i] = ends->netns[i];
@@ -100,10 +100,9 @@ int gn_usage_new(const struct gn_nodes *nodes, const struct gn_network *net,
 
 	if (!t->usage || !t->usage->interval)
 		return 0;
-	struct gn_usage *u = gn_far_ends_init(&ends, net, environment->shaper) ? NULL : malloc(sizeof(*u));
+	gn_far_ends_init(&ends, net, environment->shaper);
+	struct gn_usage *u = gn_alloc(1, sizeof(*u));
 
-	if (!u)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*u = (struct gn_usage){ .t = t, .nodes = nodes, .cancel = cancel, .socket = -1 };
 	*ret = u;
 	int r = map_memory(u, err);
@@ -155,55 +154,51 @@ static struct gn_value known(bool is_known, uint64_t value)
 	return is_known ? gn_integer((int64_t)value) : GN_NULL;
 }
 
-static int store_row(const struct gn_usage *u, const struct gn_usage_row *row, struct gn_store *store,
-		     struct gn_err *err)
+static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, struct gn_store *store)
 {
 	const struct gn_flow *f = &row->flow;
 	char protocol[8];
 
 	if (!row->interval)
-		return gn_store_row(store, GN_TABLE_RESOURCE,
-				    GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
-					   known(row->resource.has_process, row->resource.cpu),
-					   known(row->resource.has_process, row->resource.memory),
-					   known(row->resource.has_bytes, row->resource.sent),
-					   known(row->resource.has_bytes, row->resource.received)),
-				    err);
-	return gn_store_row(store, GN_TABLE_TRAFFIC,
-			    GN_ROW(gn_integer((int64_t)row->t), gn_id(f->src), gn_id(f->dst),
-				   gn_text(gn_flow_protocol_name(f->protocol, protocol)),
-				   known(f->port, f->port),
-				   gn_text(f->port ? gn_port_service(u->t, f->protocol, f->port) : NULL),
-				   gn_integer((int64_t)f->packets), gn_integer((int64_t)f->bytes),
-				   gn_integer((int64_t)row->interval)),
-			    err);
+		gn_store_row(store, GN_TABLE_RESOURCE,
+			     GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
+				    known(row->resource.has_process, row->resource.cpu),
+				    known(row->resource.has_process, row->resource.memory),
+				    known(row->resource.has_bytes, row->resource.sent),
+				    known(row->resource.has_bytes, row->resource.received)));
+	else
+		gn_store_row(store, GN_TABLE_TRAFFIC,
+			     GN_ROW(gn_integer((int64_t)row->t), gn_id(f->src), gn_id(f->dst),
+				    gn_text(gn_flow_protocol_name(f->protocol, protocol)),
+				    known(f->port, f->port),
+				    gn_text(f->port ? gn_port_service(u->t, f->protocol, f->port) : NULL),
+				    gn_integer((int64_t)f->packets), gn_integer((int64_t)f->bytes),
+				    gn_integer((int64_t)row->interval)));
 }
 
 /* With @until set to GN_NEVER, store all queued rows. */
-static int store_rows(struct gn_usage *u, gn_time until, struct gn_store *store, struct gn_err *err)
+static void store_rows(struct gn_usage *u, gn_time until, struct gn_store *store)
 {
 	const uint32_t capacity = gn_sampler_capacity(u->t);
 	const uint64_t head = u->memory->head;
 	uint64_t tail = u->memory->tail;
-	int r = 0;
 
-	for (; r == 0 && tail != head && head - tail <= capacity; tail++) {
+	for (; tail != head && head - tail <= capacity; tail++) {
 		if (until != GN_NEVER && tail % 16 == 0 && (gn_now() >= until || gn_store_has_backlog(store)))
 			break;
-		r = store_row(u, &u->memory->rows[tail % capacity], store, err);
+		store_row(u, &u->memory->rows[tail % capacity], store);
 	}
 	u->memory->tail = tail;
-	return r;
 }
 
-int gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store, struct gn_err *err)
+void gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store)
 {
 	if (!u)
-		return 0;
+		return;
 	publish_pids(u);
 	if (atomic_exchange(&u->memory->next_fault, next_fault) != next_fault)
 		call_sampler(u);
-	return store_rows(u, GN_MIN(gn_now() + STORE_BUDGET, next_fault), store, err);
+	store_rows(u, GN_MIN(gn_now() + STORE_BUDGET, next_fault), store);
 }
 
 void gn_usage_end(struct gn_usage *u, gn_time end)
@@ -231,9 +226,10 @@ static struct gn_err copy_warning(const struct gn_err *shared)
 	return copy;
 }
 
-static int store_warning(struct gn_store *store, const char *key, struct gn_err warning, struct gn_err *err)
+static void store_warning(struct gn_store *store, const char *key, struct gn_err warning)
 {
-	return *warning.text ? gn_store_meta(store, key, warning.text, err) : 0;
+	if (*warning.text)
+		gn_store_meta(store, key, warning.text);
 }
 
 /* Wait for the sampler's last row, and set u->warning. A sampler that could not start has given its reason.
@@ -249,13 +245,13 @@ static void await_last_row(struct gn_usage *u)
 			u->socket < 0 ? "died or did not respond" : "was interrupted");
 }
 
-int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *err)
+void gn_usage_write(struct gn_usage *u, struct gn_store *store)
 {
 	if (!u)
-		return 0;
+		return;
 	struct gn_sampler_memory *m = u->memory;
-	int r = store_rows(u, GN_NEVER, store, err);
 
+	store_rows(u, GN_NEVER, store);
 	await_last_row(u);
 	const struct {
 		const char *key;
@@ -268,13 +264,11 @@ int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *er
 		{ "traffic_merged_packets", m->merged },
 	};
 
-	if (r == 0)
-		r = store_rows(u, GN_NEVER, store, err);
-	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(rows); i++)
-		r = gn_store_meta_int(store, rows[i].key, (int64_t)rows[i].value, err);
-	if (r == 0)
-		r = store_warning(store, "resource_warning", u->warning, err);
-	return r < 0 ? r : store_warning(store, "traffic_warning", copy_warning(&m->traffic_warning), err);
+	store_rows(u, GN_NEVER, store);
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		gn_store_meta_int(store, rows[i].key, (int64_t)rows[i].value);
+	store_warning(store, "resource_warning", u->warning);
+	store_warning(store, "traffic_warning", copy_warning(&m->traffic_warning));
 }
 
 const char *gn_usage_failure(const struct gn_usage *u)

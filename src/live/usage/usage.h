@@ -26,7 +26,7 @@ void gn_usage_begin(struct gn_usage *u, gn_time start);
 
 /* Tell the sampler which processes run, and store its rows for at most a millisecond, but not beyond the time
  * of the next scheduled fault. Call it about twenty times per second. */
-int gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store, struct gn_err *err);
+void gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store);
 
 /* Request the last sample, without waiting for it. */
 void gn_usage_end(struct gn_usage *u, gn_time end);
@@ -35,7 +35,7 @@ void gn_usage_end(struct gn_usage *u, gn_time end);
 void gn_usage_await_last_sample(struct gn_usage *u);
 
 /* Store the remaining rows, and in the table `meta` what was merged or missed. */
-int gn_usage_write(struct gn_usage *u, struct gn_store *store, struct gn_err *err);
+void gn_usage_write(struct gn_usage *u, struct gn_store *store);
 
 /* After gn_usage_write(), return a warning if the sampler failed to start, died or hung; otherwise NULL. */
 const char *gn_usage_failure(const struct gn_usage *u);

@@ -9,9 +9,8 @@
  * only with high probability. A push-pull with one random member repairs the rest. It runs every
  * push_pull_interval, multiplied by ceil(log2 n) - 4 in clusters of more than 32 members.
  *
- * gossipnet-topology(5) lists the differences from the library.
+ * gossipnet-gossip(5) lists the differences from the library.
  */
-#include "proto/membership/piggyback.h"
 #include "proto/membership/membership.h"
 
 enum {

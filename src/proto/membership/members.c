@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The member table and its update rules. A higher incarnation number wins; within one incarnation, left
- * overrides dead, dead overrides suspected, and suspected overrides alive. Members that have received the
- * same updates, in any order, therefore have the same table.
+ * What a member believes about the others: the member table, the suspicion timeouts, and the updates that it
+ * piggybacks on its messages.
+ *
+ * In the member table, a higher incarnation number wins; within one incarnation, left overrides dead, dead
+ * overrides suspected, and suspected overrides alive. Members that have received the same updates, in any
+ * order, therefore have the same table.
  *
  * Two rules differ from SWIM, in which "dead" is final. A member that was wrongly declared dead, or that
  * restarts, returns with a higher incarnation. A death learned through an anti-entropy sync starts as a
@@ -11,8 +14,272 @@
  * memberlist makes one exception to the order: a suspicion changes only a member that is believed alive,
  * whatever its incarnation.
  */
-#include "proto/format.h"
+#include "proto/core/format.h"
 #include "proto/membership/membership.h"
+#include "util/heap.h"
+
+/* Suspicion timeouts, kept in a min-heap by expiry time. Each subject's table entry stores its heap index. */
+
+GN_DEFINE_HEAP(suspicions, struct gn_member *, struct gn_suspicion, *gn_suspicion_at(h, (uint32_t)i),
+	       a->expires < b->expires,
+	       gn_entry_of(h, suspicions_at(h, i)->subject)->suspicion = (uint32_t)i + 1)
+
+/* Store @s at heap index @index and sift it up or down. */
+static void sift(struct gn_member *m, uint32_t index, struct gn_suspicion s)
+{
+	if (index && gn_suspicion_at(m, (index - 1) / 2)->expires > s.expires)
+		suspicions_up(m, index, s);
+	else
+		suspicions_down(m, m->own->n_suspicions, index, s);
+}
+
+static uint64_t multiply_q32(uint64_t value, uint64_t q32)
+{
+	return (uint64_t)((unsigned __int128)value * q32 >> 32);
+}
+
+static uint32_t cluster_size(const struct gn_member *m)
+{
+	return m->own->living + m->own->lingering;
+}
+
+/* Return the minimum timeout: suspicion_mult * max(1, log10 n) periods, for a cluster of size n. */
+static uint64_t min_timeout(const struct gn_member *m)
+{
+	const uint64_t log10_of_2 = 1292913986; /* Q32 */
+	const uint64_t scale = multiply_q32(gn_log2_q32(cluster_size(m) ? cluster_size(m) : 1), log10_of_2);
+
+	return multiply_q32(m->config->suspicion_mult * m->config->clock.period,
+			    scale > UINT64_C(1) << 32 ? scale : UINT64_C(1) << 32);
+}
+
+/* Return the number of confirmations to wait for; 0 if the cluster is too small to provide them. */
+static uint32_t expected(const struct gn_member *m)
+{
+	return cluster_size(m) < m->config->confirmations + 2 ? 0 : m->config->confirmations;
+}
+
+/* The timeout shrinks logarithmically with the number of independent confirmations. */
+static uint64_t timeout(const struct gn_member *m, const struct gn_suspicion *s)
+{
+	const uint32_t confirmations = s->n_accusers - 1, k = s->expected;
+	const uint64_t longest = s->min_timeout * m->config->suspicion_max_mult;
+
+	if (confirmations >= k)
+		return s->min_timeout;
+	const uint64_t fraction = (gn_log2_q32(confirmations + 1) << 16) / (gn_log2_q32(k + 1) >> 16);
+
+	return longest - multiply_q32(longest - s->min_timeout, fraction);
+}
+
+static void suspicion_begin(struct gn_member *m, uint32_t subject, uint32_t from)
+{
+	struct gn_suspicion s = { .since = m->in->now,
+				  .min_timeout = min_timeout(m),
+				  .subject = subject,
+				  .expected = expected(m),
+				  .n_accusers = 1,
+				  .accusers = { from } };
+
+	s.expires = s.since + timeout(m, &s);
+	sift(m, m->own->n_suspicions++, s);
+}
+
+/* Record that the member @from also suspects @subject, which shortens the time until @subject is declared
+ * dead. Return: false if @from was already recorded or the timeout is already at its minimum. */
+static bool suspicion_confirm(struct gn_member *m, uint32_t subject, uint32_t from)
+{
+	const uint32_t index = gn_entry_of(m, subject)->suspicion - 1;
+	struct gn_suspicion s = *gn_suspicion_at(m, index);
+
+	if (s.n_accusers > s.expected)
+		return false;
+	for (uint32_t i = 0; i < s.n_accusers; i++) {
+		if (s.accusers[i] == from)
+			return false;
+	}
+	s.accusers[s.n_accusers++] = from;
+	s.expires = s.since + timeout(m, &s);
+	sift(m, index, s);
+	return true;
+}
+
+static void suspicion_end(struct gn_member *m, uint32_t subject)
+{
+	const uint32_t index = gn_entry_of(m, subject)->suspicion - 1;
+
+	gn_entry_of(m, subject)->suspicion = 0;
+	if (index != --m->own->n_suspicions)
+		sift(m, index, *gn_suspicion_at(m, m->own->n_suspicions));
+}
+
+/* Membership updates, which are piggybacked on every datagram. Each update is sent a limited number of
+ * times: those with the fewest transmissions first, and among equals the newest. */
+
+enum { ARGUMENT_SIZE = 8, UPDATES_MAX = (GN_DATAGRAM_MAX - GN_WIRE_HEADER - ARGUMENT_SIZE) / GN_UPDATE_SIZE };
+
+/* ---- lists of pending updates ---- */
+
+static void link_first(struct gn_member *m, struct gn_member_entry *e)
+{
+	uint32_t *first = &m->updates[e->transmits];
+
+	e->next = *first;
+	e->previous = 0;
+	if (*first)
+		gn_entry_of(m, *first - 1)->previous = e->subject + 1;
+	*first = e->subject + 1;
+	e->queued = true;
+	m->own->n_updates++;
+}
+
+static void unlink_update(struct gn_member *m, struct gn_member_entry *e)
+{
+	if (e->previous)
+		gn_entry_of(m, e->previous - 1)->next = e->next;
+	else
+		m->updates[e->transmits] = e->next;
+	if (e->next)
+		gn_entry_of(m, e->next - 1)->previous = e->previous;
+	e->queued = false;
+	m->own->n_updates--;
+}
+
+/* Queue the changed member table entry @e as an update to be piggybacked on outgoing datagrams. */
+static void queue_update(struct gn_member *m, struct gn_member_entry *e)
+{
+	if (e->queued)
+		unlink_update(m, e);
+	e->transmits = 0;
+	link_first(m, e);
+}
+
+/* ---- encoding ---- */
+
+struct gn_member_update gn_read_update(const uint8_t *at)
+{
+	return (struct gn_member_update){
+		.subject = get32(at),
+		.incarnation = get32(at + 4),
+		.from = get32(at + 8),
+		.state = (enum gn_state)at[12],
+	};
+}
+
+/* Return true if the @size bytes at @at are a sequence of valid membership updates. */
+static bool updates_are_valid(const struct gn_cluster *c, const uint8_t *at, size_t size)
+{
+	if (size % GN_UPDATE_SIZE)
+		return false;
+	for (size_t i = 0; i < size; i += GN_UPDATE_SIZE) {
+		const struct gn_member_update u = gn_read_update(at + i);
+
+		if (u.subject >= c->members || u.from >= c->members || u.incarnation >= GN_INCARNATION_MAX ||
+		    u.state > GN_LEFT)
+			return false;
+	}
+	return true;
+}
+
+static size_t put_update(const struct gn_member *m, uint8_t *at, uint32_t subject)
+{
+	const struct gn_member_entry *e = gn_entry_of(m, subject);
+	const struct gn_suspicion *s = e && e->suspicion ? gn_suspicion_at(m, e->suspicion - 1) : NULL;
+
+	put32(at, subject);
+	put32(at + 4, gn_incarnation_of(m, subject));
+	put32(at + 8, s ? s->accusers[s->n_accusers - 1] : m->in->self);
+	at[12] = (uint8_t)gn_state_of(m, subject);
+	return GN_UPDATE_SIZE;
+}
+
+/* Encode up to @size bytes of pending updates, except those learned at this instant. Return: the bytes
+ * written. */
+static size_t take_updates(struct gn_member *m, uint8_t *at, size_t size)
+{
+	struct gn_member_entry *taken[UPDATES_MAX];
+	uint32_t n = 0;
+	size_t used = 0;
+
+	for (uint32_t t = 0; m->own->n_updates > 0 && t < m->config->limit; t++) {
+		for (uint32_t next, id = m->updates[t]; id && used + GN_UPDATE_SIZE <= size; id = next) {
+			struct gn_member_entry *e = gn_entry_of(m, id - 1);
+
+			next = e->next;
+			if (e->changed == m->in->now)
+				continue;
+			used += put_update(m, at + used, id - 1);
+			unlink_update(m, e);
+			taken[n++] = e;
+		}
+	}
+	while (n-- > 0) {
+		if (++taken[n]->transmits < m->config->limit)
+			link_first(m, taken[n]);
+	}
+	return used;
+}
+
+/* ---- datagrams ---- */
+
+/* Reserve half of the space for events. Otherwise a mass join would fill every datagram with updates, as
+ * it does in memberlist. */
+static size_t room_for_updates(const struct gn_member *m, size_t room)
+{
+	return m->broadcast.head->queue && !m->config->memberlist ? room / 2 : room;
+}
+
+bool gn_swim_send(struct gn_member *m, const struct gn_swim_msg *l)
+{
+	const uint8_t first_bare =
+		m->config->tcp_mode == GN_TCP_AS_UDP ? GN_MEMBER_COMPARE : GN_MEMBER_CONNECT;
+	const bool full = l->kind < first_bare && l->note != GN_NOTE_TCP;
+	uint8_t own[GN_DATAGRAM_MAX];
+	struct gn_wire_writer w;
+	size_t size = ARGUMENT_SIZE;
+
+	put64(own, l->argument);
+	if (l->about != GN_NO_MEMBER)
+		size += put_update(m, own + size, l->about);
+	gn_wire_begin(&w, l->kind, l->note, l->number, m->in->now);
+	if (full) {
+		size += take_updates(m, own + size, room_for_updates(m, sizeof(w.data) - w.size - size));
+		gn_broadcast_fill(m->broadcast, &w, sizeof(w.data) - size);
+	}
+	if (l->kind == GN_MSG_GOSSIP && size == ARGUMENT_SIZE && !w.n_records)
+		return false;
+	gn_wire_put_own(&w, own, size);
+	m->out->send(m->out->host, l->to, w.data, w.size);
+	return true;
+}
+
+bool gn_send_gossip(struct gn_member *m, uint32_t to)
+{
+	return gn_swim_send(m,
+			    &(struct gn_swim_msg){ .to = to, .kind = GN_MSG_GOSSIP, .about = GN_NO_MEMBER });
+}
+
+void gn_send_table(struct gn_member *m, uint32_t to, uint8_t note)
+{
+	uint8_t own[ARGUMENT_SIZE + UPDATES_MAX * GN_UPDATE_SIZE];
+	struct gn_wire_writer w;
+	size_t size = ARGUMENT_SIZE;
+
+	put64(own, m->own->hash);
+	for (uint32_t i = 0; i <= m->own->n_entries; i++) {
+		const bool last = i == m->own->n_entries;
+		const struct gn_member_entry *e = last ? NULL : gn_entry_at(m, i);
+
+		if (last || size == sizeof(own)) {
+			gn_wire_begin(&w, GN_MEMBER_TABLE, last ? note : 0, 0, m->in->now);
+			gn_wire_put_own(&w, own, size);
+			m->out->send(m->out->host, to, w.data, w.size);
+			size = ARGUMENT_SIZE;
+		}
+		if (!last && e->changed < m->in->now)
+			size += put_update(m, own + size, e->subject);
+	}
+}
 
 const char *gn_membership_check(const struct gn_cluster *c, const struct gn_swim_config *w)
 {
@@ -119,7 +386,7 @@ static void change(struct gn_member *m, const struct gn_member_update *u, enum g
 	count(m, (int)u->state, 1);
 	if (m->config->memberlist && (before == GN_ALIVE || before == GN_SUSPECTED || u->state < GN_DEAD))
 		set_lingering(m, e, u->state >= GN_DEAD);
-	gn_queue_update(m, e);
+	queue_update(m, e);
 	if (before != (int)u->state && u->subject != m->in->self)
 		m->out->believe(m->out->host, &b);
 }
@@ -152,10 +419,10 @@ static void confirm(struct gn_member *m, const struct gn_member_update *u)
 {
 	struct gn_member_entry *e = gn_entry_of(m, u->subject);
 
-	if (!gn_suspicion_confirm(m, u->subject, u->from))
+	if (!suspicion_confirm(m, u->subject, u->from))
 		return;
 	e->changed = m->in->now;
-	gn_queue_update(m, e);
+	queue_update(m, e);
 }
 
 void gn_apply_update(struct gn_member *m, const struct gn_member_update *received, enum gn_reason why)
@@ -187,10 +454,10 @@ void gn_apply_update(struct gn_member *m, const struct gn_member_update *receive
 		return;
 	}
 	if (current == GN_SUSPECTED)
-		gn_suspicion_end(m, u.subject);
+		suspicion_end(m, u.subject);
 	change(m, &u, why);
 	if (u.state == GN_SUSPECTED)
-		gn_suspicion_begin(m, u.subject, u.from);
+		suspicion_begin(m, u.subject, u.from);
 }
 
 static void declare_dead(struct gn_member *m, uint32_t subject)
@@ -335,7 +602,7 @@ int gn_member_receive(struct gn_member *m)
 		return 0;
 	}
 	if (!is_valid(&d) || size < sizeof(argument) ||
-	    !gn_updates_are_valid(m->cluster, own + sizeof(argument), size - sizeof(argument)))
+	    !updates_are_valid(m->cluster, own + sizeof(argument), size - sizeof(argument)))
 		return -1;
 	argument = get64(own);
 	for (size_t at = sizeof(argument); at < size; at += GN_UPDATE_SIZE) {

@@ -3,8 +3,8 @@
  * Failure detection and membership, shared by SWIM (Das, Gupta, Motivala, DSN 2002), Lifeguard (Dadgar,
  * Phillips, Currey, DSN 2018) and hashicorp/memberlist; struct gn_swim_config holds their differences.
  *
- * members.c has the member table and its update rules, suspicions.c the suspicion timeouts, updates.c the
- * piggybacked updates and their encoding, probe.c the pings, and sync.c the anti-entropy sync and joining.
+ * members.c has the member table and its update rules, the suspicion timeouts, and the piggybacked updates
+ * and their encoding. probe.c has the pings, and sync.c the anti-entropy sync and joining.
  */
 #ifndef GN_PROTO_MEMBERSHIP_MEMBERSHIP_H
 #define GN_PROTO_MEMBERSHIP_MEMBERSHIP_H
@@ -217,13 +217,7 @@ struct gn_member_iterator {
 struct gn_member_iterator gn_draw_members(const struct gn_member *m);
 uint32_t gn_draw_next(const struct gn_member *m, struct gn_member_iterator *d, unsigned wanted);
 
-/* ---- suspicions.c ---- */
-
-void gn_suspicion_begin(struct gn_member *m, uint32_t subject, uint32_t from);
-/* Record that the member @from also suspects @subject, which shortens the time until @subject is declared
- * dead. Return: false if @from was already recorded or the timeout is already at its minimum. */
-bool gn_suspicion_confirm(struct gn_member *m, uint32_t subject, uint32_t from);
-void gn_suspicion_end(struct gn_member *m, uint32_t subject);
+/* ---- members.c: suspicion timeouts ---- */
 
 static inline struct gn_suspicion *gn_suspicion_at(const struct gn_member *m, uint32_t place)
 {
@@ -231,7 +225,7 @@ static inline struct gn_suspicion *gn_suspicion_at(const struct gn_member *m, ui
 					 : &m->suspicions[place - GN_INLINE_ENTRIES];
 }
 
-/* ---- updates.c ---- */
+/* ---- members.c: messages and piggybacked updates ---- */
 
 enum gn_member_kind {
 	GN_MEMBER_PING = GN_BROADCAST_KINDS,
@@ -258,9 +252,6 @@ struct gn_swim_msg {
 	uint64_t argument;
 	uint32_t about; /* a member whose state is always piggybacked on this message, or GN_NO_MEMBER */
 };
-
-/* Queue the changed member table entry @e as an update to be piggybacked on outgoing datagrams. */
-void gn_queue_update(struct gn_member *m, struct gn_member_entry *e);
 /* Send the SWIM message @l. Unless it travels over TCP (see enum gn_tcp_mode), piggyback as many
  * queued membership updates and events as fit. A pure gossip message is not sent if nothing is queued.
  * Return: true if the message was sent. */
@@ -274,8 +265,6 @@ void gn_send_table(struct gn_member *m, uint32_t to, uint8_t note);
  * and state (1). In a datagram, the updates follow the event records and an 8-byte message argument. */
 #define GN_UPDATE_SIZE 13
 struct gn_member_update gn_read_update(const uint8_t *at);
-/* Return true if the @size bytes at @at are a sequence of valid membership updates. */
-bool gn_updates_are_valid(const struct gn_cluster *c, const uint8_t *at, size_t size);
 
 /* ---- probe.c ---- */
 
@@ -299,5 +288,12 @@ void gn_join(struct gn_member *m);
 /* Return how many anti-entropy syncs a member performs after it starts, in order to join the cluster. */
 uint8_t gn_join_sync_count(const struct gn_member *m);
 void gn_sync_receive(struct gn_member *m, const struct gn_wire_datagram *d, uint64_t argument);
+
+/* Implement gn_piggyback() for the protocol memberlist. */
+void gn_memberlist_piggyback(const struct gn_cluster *c, void *head, void *body, const struct gn_input *in,
+			     const struct gn_output *out);
+/* Implement gn_piggyback() for the SWIM protocol. */
+void gn_swim_piggyback(const struct gn_cluster *c, void *head, void *body, const struct gn_input *in,
+		       const struct gn_output *out);
 
 #endif

@@ -7,7 +7,6 @@
  * piggybacked on all datagrams. Details that the papers leave open follow hashicorp/memberlist: the
  * retransmission limit, the suspicion timeout and the periodic anti-entropy sync.
  */
-#include "proto/membership/piggyback.h"
 #include "proto/membership/membership.h"
 
 enum {

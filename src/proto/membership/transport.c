@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "proto/format.h"
+#include "proto/core/format.h"
 #include "proto/membership/membership.h"
 
 extern const struct gn_protocol gn_memberlist;

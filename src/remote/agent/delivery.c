@@ -6,9 +6,117 @@
 #include <sys/mman.h>
 
 #include "live/node/container/container.h"
+#include "live/run/start.h"
+#include "plugin/plugin.h"
+#include "remote/job/job.h"
+#include "topo/container.h"
+#include "topo/load/load.h"
 #include "topo/machines/placement.h"
 #include "util/log.h"
-#include "util/printable.h"
+
+#define HASH(h, ...) gn_hash_bytes(h, (uint64_t[]){ __VA_ARGS__ }, sizeof((uint64_t[]){ __VA_ARGS__ }))
+
+/* The processes of a run refer to nodes, links, events and actions by their indexes, so all plans must agree.
+ * Paths are left out, because they differ. */
+static json_int_t plan_hash(const struct gn_topology *t)
+{
+	const struct gn_gossip *g = &t->gossip;
+	uint64_t h = HASH(GN_HASH_START, t->seed, t->duration, t->n_routes, t->n_commands, t->n_checks,
+			  t->n_clients, g->n_runners, gn_pair_count(t));
+
+	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++)
+		h = HASH(gn_hash_bytes(h, n->name, strlen(n->name)), n->kind, n->ip, n->member);
+	for (uint32_t i = 0; i < t->n_links; i++)
+		h = HASH(h, t->links[i].node[0], t->links[i].node[1]);
+	for (uint32_t i = 0; i < t->n_events; i++)
+		h = HASH(h, t->events[i].at, t->events[i].node);
+	for (uint32_t i = 0; i < t->n_actions; i++) {
+		const struct gn_action *a = &t->actions[i];
+
+		h = gn_hash_bytes(HASH(h, a->at, a->what), a->targets, a->n_targets * sizeof(*a->targets));
+	}
+	if (g->first_peer)
+		h = gn_hash_bytes(h, g->peers, g->first_peer[g->n_members] * sizeof(*g->peers));
+	return (json_int_t)(h >> 1);
+}
+
+/* ---- the coordinator ---- */
+
+int gn_agent_job_pack(const struct gn_topology *t, gn_strv with, bool trust, struct gn_buffer *ret,
+		      struct gn_err *err)
+{
+	GN_CLEANUP(gn_envelope_writer_done) struct gn_envelope_writer envelope = { 0 };
+	json_auto_t *description = NULL;
+	int r = gn_job_describe(t, true, NULL, with, &description, err);
+
+	if (r)
+		return r;
+	gn_job_add_mounts(t, "machine", trust, description);
+	gn_json_add(json_object_get(description, "head"), "plan", json_integer(plan_hash(t)));
+	gn_json_add(description, "max", json_integer(GN_ANSWER_MAX));
+	r = gn_job_pack(description, &envelope, err);
+	return r ? r : gn_envelope_finish(&envelope, ret, err);
+}
+
+/* ---- the agent ---- */
+
+/* Loading a plugin executes its code. */
+static int find_untrusted_protocol(const char *name, const struct gn_protocol **ret, struct gn_err *err)
+{
+	if (strchr(name, '/') && geteuid() == 0)
+		return gn_fail(
+			err, -EPERM,
+			"the agent would load the protocol plugin as root; add --trust, or start the agent as "
+			"an ordinary user");
+	return gn_plugin_find(name, ret, err);
+}
+
+/* With the topology in @root, every file that was sent belongs to the project. */
+static int load(json_t *head, const char *root, bool trust, struct gn_topology **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	json_t *unsent = json_object_get(head, "machine_paths");
+	GN_CLEANUP(gn_free_p) const char **paths = gn_alloc(json_object_size(unsent) + 1, sizeof(*paths));
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", root);
+	const char *text = gn_json_get_str(head, "topology");
+	size_t n = 0;
+
+	for (void *i = json_object_iter(unsent); i; i = json_object_iter_next(unsent, i))
+		paths[n++] = json_object_iter_key(i);
+	const struct gn_load_options o = { .file = file,
+					   .root = root,
+					   .machine_paths = paths,
+					   .live = true,
+					   .find_protocol = trust ? NULL : find_untrusted_protocol };
+	int r = gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), ret, &errors);
+
+	if (r)
+		gn_fail(err, r, "%s", errors.n ? errors.lines[0] : strerror(-r));
+	else if (!trust)
+		r = gn_live_check_trust(*ret, err);
+	/* The user has never seen the text to which a position refers. */
+	const char *cause =
+		r && !strncmp(err->text, file, strlen(file)) ? strstr(err->text + strlen(file), ": ") : NULL;
+
+	if (cause)
+		memmove(err->text, cause + 2, strlen(cause + 2) + 1);
+	return r;
+}
+
+int gn_agent_job_load(const struct gn_buffer *job, const char *root, bool trust, struct gn_topology **ret,
+		      struct gn_err *err)
+{
+	GN_CLEANUP(gn_envelope_done) struct gn_envelope envelope = { 0 };
+	int r = gn_envelope_open(job->text, job->n, &envelope, err);
+
+	r = r ? r : gn_envelope_unpack(&envelope, root, err);
+	r = r ? r : load(envelope.head, root, trust, ret, err);
+	if (!r && plan_hash(*ret) != gn_json_get_int(envelope.head, "plan"))
+		return gn_fail(err, -EPROTO,
+			       "the agent and the coordinator derive different networks from the topology; "
+			       "please report this bug");
+	return r;
+}
 
 #define CHECK_INTERVAL (50 * GN_MSEC)
 
@@ -59,8 +167,7 @@ static FILE *open_item(const struct delivery *d, uint32_t i)
 {
 	const struct recipient *a = &d->agents[i];
 	const struct gn_topology *t = d->o->topology;
-	const struct gn_image *image =
-		a->request.node < t->n_nodes ? gn_container_image(t->nodes[a->request.node].program) : NULL;
+	const struct gn_image *image = gn_container_image(gn_program_in_slot(t, a->request.node));
 	const bool is_layer = a->request.layer != GN_NONE;
 
 	if (a->type == GN_MESSAGE_FILES)
@@ -112,17 +219,14 @@ static int serve(struct delivery *d, uint32_t i, struct gn_err *err)
 static int take_text(const struct delivery *d, uint32_t from, const struct gn_channel_message *m,
 		     struct gn_err *err)
 {
-	struct gn_unpack u = gn_message_payload(m);
+	struct gn_err text;
+	uint32_t level;
 
-	gn_unpack_u32(&u);
-	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
-
-	if (!text)
+	if (gn_message_text(m, &level, &text) < 0)
 		return -EBADMSG;
-	gn_make_printable(text);
 	if (m->type == GN_MESSAGE_FAILURE)
-		return gn_fail(err, -EIO, "%s", text);
-	gn_log(GN_LOG_WARNING, "machine %s: %s", d->o->engine->machines[from].name, text);
+		return gn_fail(err, -EIO, "%s", text.text);
+	gn_log(GN_LOG_WARNING, "machine %s: %s", d->o->engine->machines[from].name, text.text);
 	return 0;
 }
 
@@ -135,32 +239,20 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 		return take_text(d, from, m, err);
 	if (a->type || a->is_ready || (m->type == GN_MESSAGE_HELLO) != !a->hello.cores)
 		return -EBADMSG;
-	if (m->type == GN_MESSAGE_HELLO && m->len == sizeof(a->hello)) {
-		memcpy(&a->hello, m->data, m->len);
+	if (m->type == GN_MESSAGE_HELLO && !gn_message_copy(m, &a->hello, sizeof(a->hello))) {
 		d->n_greeted += a->hello.cores > 0;
 	} else if (m->type == GN_MESSAGE_JOB) {
 		gn_log(GN_LOG_DEBUG, "machine %s is ready, and has received %.1f MB of layers",
 		       d->o->engine->machines[from].name, (double)a->layer_bytes / 1e6);
 		a->is_ready = true;
 		d->n_ready++;
-	} else if (m->len == sizeof(a->request)) {
-		memcpy(&a->request, m->data, m->len);
+	} else if (m->type >= GN_MESSAGE_FILES && m->type <= GN_MESSAGE_PLACEMENT &&
+		   !gn_message_copy(m, &a->request, sizeof(a->request))) {
 		a->type = m->type;
 	} else {
 		return -EBADMSG;
 	}
 	return 0;
-}
-
-static void set_handler(struct delivery *d, gn_message_handler *handler)
-{
-	static const enum gn_message_type types[] = { GN_MESSAGE_HELLO,	 GN_MESSAGE_FILES,
-						      GN_MESSAGE_IMAGES, GN_MESSAGE_PLACEMENT,
-						      GN_MESSAGE_JOB,	 GN_MESSAGE_LOG,
-						      GN_MESSAGE_FAILURE };
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(types); i++)
-		gn_dispatcher_on(d->o->agents, types[i], handler, d);
 }
 
 /* Handle messages until @count has reached the number of agents. Requests wait until the nodes are placed. */
@@ -207,10 +299,8 @@ static void log_placement(const struct gn_topology *t)
 
 static int place(struct delivery *d, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_placed_machine *machines = calloc(d->n, sizeof(*machines));
+	GN_CLEANUP(gn_free_p) struct gn_placed_machine *machines = gn_alloc(d->n, sizeof(*machines));
 
-	if (!machines)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct gn_agent_hello *h = &d->agents[i].hello;
 		const struct gn_placed_machine *known = &d->o->engine->machines[i];
@@ -228,19 +318,17 @@ static int place(struct delivery *d, struct gn_err *err)
 
 int gn_deliver(const struct gn_delivery_options *o, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct recipient *agents = calloc(o->engine->n_machines, sizeof(*agents));
+	GN_CLEANUP(gn_free_p) struct recipient *agents = gn_alloc(o->engine->n_machines, sizeof(*agents));
 	struct delivery d = {
 		.o = o, .tunnel_key = gn_aead_random_key(), .agents = agents, .n = o->engine->n_machines
 	};
 
-	if (!agents)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	set_handler(&d, on_message);
+	gn_dispatcher_on(o->agents, GN_MESSAGE_OTHER, on_message, &d);
 	int r = serve_until(&d, &d.n_greeted, err);
 
 	r = r ? r : place(&d, err);
 	r = r ? r : serve_until(&d, &d.n_ready, err);
-	set_handler(&d, NULL);
+	gn_dispatcher_on(o->agents, GN_MESSAGE_OTHER, NULL, NULL);
 	for (uint32_t i = 0; i < d.n; i++)
 		gn_fclose_p(&agents[i].item);
 	if (r == 0)

@@ -11,7 +11,20 @@
 #define GN_REMOTE_AGENT_DELIVERY_H
 
 #include "remote/agent/fleet.h"
+#include "topo/topology.h"
 #include "util/buffer.h"
+
+/* The job of a distributed run: that of a worker (remote/job/job.h), with the sources of bind mounts. */
+
+/* Serialize @t with its files and the paths @with, and warn about writes that stay on the agents' machines.
+ * The caller releases @ret. */
+int gn_agent_job_pack(const struct gn_topology *t, gn_strv with, bool trust, struct gn_buffer *ret,
+		      struct gn_err *err);
+
+/* Unpack @job below @root, which then stands for "/", and load its topology. The caller frees *@ret even
+ * after a failure. */
+int gn_agent_job_load(const struct gn_buffer *job, const char *root, bool trust, struct gn_topology **ret,
+		      struct gn_err *err);
 
 /* GN_MESSAGE_HELLO */
 struct gn_agent_hello {
@@ -20,7 +33,7 @@ struct gn_agent_hello {
 };
 
 /*
- * A request has the type GN_MESSAGE_FILES for the job (agent_job.h), GN_MESSAGE_PLACEMENT, or
+ * A request has the type GN_MESSAGE_FILES for the job, GN_MESSAGE_PLACEMENT, or
  * GN_MESSAGE_IMAGES. The item follows in messages of the same type, of which the last is empty.
  */
 struct gn_delivery_request {

@@ -27,8 +27,7 @@ struct gn_engine_options {
 struct gn_engine {
 	const struct gn_engine_ops *ops;
 	struct gn_aead_key secret; /* admits the coordinator to the agents */
-	/* The machines. gn_engine_open() fills in the names, and the capacities as far as the engine knows.
-	 */
+	/* The machines. An open engine has their names, and their capacities as far as it knows. */
 	struct gn_placed_machine *machines;
 	struct gn_agent_address *agents; /* by machine; valid after start() */
 	uint32_t n_machines;
@@ -45,18 +44,9 @@ struct gn_engine_ops {
 	void (*free)(struct gn_engine *e);
 };
 
-/* Choose the engine that @o->on names, and list its machines without starting anything. */
-int gn_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
-
+/* Open an engine, which lists its machines without starting anything. */
 int gn_ssh_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
-
-/* A secret is stored and passed as 64 hexadecimal digits and a newline. */
-enum { GN_SECRET_TEXT = 2 * GN_AEAD_KEY_BYTES + 2 };
-void gn_secret_format(const struct gn_aead_key *secret, char ret[GN_SECRET_TEXT]);
-
-/* Read a secret from the first line of the file @path, or of standard input if @path is "-". */
-int gn_secret_read(const char *path, struct gn_aead_key *ret, struct gn_err *err);
 
 #endif

@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: MIT */
-/* The first process of an agent, which owns the work directory and watches the supervisor. It defines
- * gn_agent_supervise(); this header has what it shares with the supervisor. */
+/*
+ * The processes of `gossipnet agent`. The monitor admits one coordinator, and forks a worker that serves
+ * the connection. It answers the coordinator's clock probes, which are also heartbeats. If the coordinator
+ * falls silent or the worker ends or is frozen, the monitor kills the worker and removes its directory.
+ *
+ * The monitor is a child of the agent's first process, the guard. Either of the two cleans up if the other
+ * is killed or frozen.
+ */
 #ifndef GN_REMOTE_AGENT_GUARD_H
 #define GN_REMOTE_AGENT_GUARD_H
 
-#include "remote/agent/supervisor.h"
-#include "util/signals.h"
+#include "live/channel/dispatcher.h"
+#include "util/aead.h"
 
-/* What the processes of an agent share in memory. */
-struct gn_agent_state {
-	struct gn_heartbeat heartbeat;
-	const struct gn_agent_state *read_only; /* a second mapping, for the worker's children */
-	pid_t guard;
-	/* The errors of the two processes, which are valid if they exit with a nonzero status. */
-	struct gn_agent_error {
-		int code;
-		struct gn_err err;
-	} supervisor, worker;
+/* The line that an agent prints on standard output once it listens, followed by the port. */
+#define GN_AGENT_ANNOUNCEMENT "gossipnet agent: listening on port "
+
+struct gn_agent_monitor_options {
+	struct gn_aead_key secret; /* the worker erases its copy */
+	uint16_t port;		   /* for TCP and UDP; 0 for any */
+	/* The worker's main function. @directory is empty and private. Return: 0 or a negative errno. */
+	int (*work)(void *context, const struct gn_run_connection *coordinator, const char *directory,
+		    struct gn_err *err);
+	void *context;
 };
 
-/* The main function of the supervisor. It removes @directory before it returns. */
-int gn_supervisor_run(struct gn_agent_supervisor_options *o, struct gn_agent_state *state,
-		      const char *directory, struct gn_signals *signals, struct gn_err *err);
-
-/* Wait until all descendants of the caller, which must be a subreaper, have ended, and remove @directory. */
-void gn_agent_clean_up(const char *directory);
+/* Serve one run. Return: 0 if the worker has succeeded, or a negative errno. */
+int gn_agent_serve(struct gn_agent_monitor_options *o, struct gn_err *err);
 
 #endif

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "remote/agent/handshake.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/utsname.h>
 
 #include "live/channel/dispatcher.h"
+#include "util/log.h"
 #include "util/version.h"
 
 /* These sizes must never change, so that different builds can name each other. */
@@ -152,4 +155,236 @@ int gn_handshake_channel(struct gn_handshake *h, struct gn_channel **ret, struct
 	if (r == 0)
 		gn_channel_encrypt(*ret, &keys.send, &keys.receive);
 	return r;
+}
+
+enum { PORT_TRIES = 100 };
+
+/* Return a socket that accepts both IPv4 and IPv6, or only IPv4 if the kernel has no IPv6; or -Exxx. */
+static int bind_any(int type, uint16_t port)
+{
+	union gn_inet_address any = { .v6 = { .sin6_family = AF_INET6, .sin6_port = htons(port) } };
+	GN_CLEANUP(gn_close_p) int fd = socket(AF_INET6, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0) {
+		any.v4 = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(port) };
+		fd = socket(AF_INET, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	}
+	if (fd < 0)
+		return -errno;
+	setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 }, sizeof(int));
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ type == SOCK_STREAM }, sizeof(int));
+	return bind(fd, &any.any, sizeof(any)) ? -errno : gn_steal_fd(&fd);
+}
+
+static int bind_both(struct gn_admission *a, uint16_t port)
+{
+	union gn_inet_address bound = { .v6 = { 0 } };
+
+	gn_admission_close(a);
+	a->listener = bind_any(SOCK_STREAM, port);
+	if (a->listener < 0)
+		return a->listener;
+	if (listen(a->listener, SOMAXCONN) ||
+	    getsockname(a->listener, &bound.any, &(socklen_t){ sizeof(bound) }))
+		return -errno;
+	a->port = ntohs(bound.v4.sin_port);
+	a->reserved = bind_any(SOCK_DGRAM, a->port);
+	return GN_MIN(a->reserved, 0);
+}
+
+int gn_admission_open(struct gn_admission *a, uint16_t port, const struct gn_aead_key *secret,
+		      struct gn_err *err)
+{
+	int r = -EADDRINUSE;
+
+	*a = (struct gn_admission){ .listener = -1, .reserved = -1, .secret = secret };
+	for (size_t i = 0; i < GN_CANDIDATES; i++)
+		a->candidates[i].fd = -1;
+	for (int i = 0; r == -EADDRINUSE && i < (port ? 1 : PORT_TRIES); i++)
+		r = bind_both(a, port);
+	errno = -r;
+	return r ? gn_fail(err, r,
+			   "cannot listen on TCP and UDP port %u: %m; choose a different port with --port, or with agent_port in machines.yaml",
+			   port)
+		 : 0;
+}
+
+static void drop(int *fd)
+{
+	gn_close_p(fd);
+	*fd = -1;
+}
+
+void gn_admission_close(struct gn_admission *a)
+{
+	drop(&a->listener);
+	drop(&a->reserved);
+	for (size_t i = 0; i < GN_CANDIDATES; i++)
+		drop(&a->candidates[i].fd);
+}
+
+static void accept_one(struct gn_admission *a)
+{
+	const int fd = accept4(a->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+	if (fd < 0 && errno != EMFILE)
+		return;
+	struct gn_handshake *oldest = &a->candidates[a->n_accepted++ % GN_CANDIDATES];
+
+	gn_close_p(&oldest->fd);
+	gn_handshake_init(oldest, fd, true, a->secret);
+}
+
+bool gn_admission_wait(struct gn_admission *a, gn_dur timeout, struct gn_handshake *ret)
+{
+	struct pollfd fds[GN_CANDIDATES + 1] = { [GN_CANDIDATES] = { a->listener, POLLIN, 0 } };
+	struct gn_err why;
+
+	for (size_t i = 0; i < GN_CANDIDATES; i++)
+		fds[i] = (struct pollfd){ a->candidates[i].fd, POLLIN, 0 };
+	poll(fds, GN_ARRAY_LEN(fds), (int)(timeout / GN_MSEC));
+	for (size_t i = 0; i < GN_CANDIDATES; i++) {
+		const int r = fds[i].revents ? gn_handshake_step(&a->candidates[i], &why) : 0;
+
+		if (r == -ENOEXEC) /* only a holder of the secret can cause this message */
+			gn_log(GN_LOG_WARNING, "refused a coordinator: %s", why.text);
+		if (r < 0)
+			drop(&a->candidates[i].fd);
+		if (r > 0) {
+			*ret = a->candidates[i];
+			a->candidates[i].fd = -1;
+			return true;
+		}
+	}
+	if (fds[GN_CANDIDATES].revents)
+		accept_one(a);
+	return false;
+}
+
+#define RETRY_INTERVAL (50 * GN_MSEC)
+#define CHECK_INTERVAL GN_SEC
+#define CONNECT_LIMIT  (2500 * GN_MSEC) /* for one address; it allows for a retransmitted SYN */
+
+/* An agent may still be starting while its machine refuses connections, but silence means trouble. */
+enum { REFUSED_SECONDS = 30, SILENT_SECONDS = 8 };
+
+static int resolve(struct gn_dial *d, const struct gn_agent_address *agent)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
+	char port[8];
+
+	snprintf(port, sizeof(port), "%u", agent->port);
+	const int r = d->addresses ? 0 : getaddrinfo(agent->host, port, &hints, &d->addresses);
+
+	return r ? gn_fail(&d->why, -EHOSTUNREACH, "%s; use a host name that all machines know",
+			   gai_strerror(r))
+		 : 0;
+}
+
+static int fail_to_connect(struct gn_dial *d, int error)
+{
+	return gn_fail(&d->why, -error,
+		       "%s; check the address, and that the firewall allows TCP and UDP to this port",
+		       strerror(error));
+}
+
+static int begin_attempt(struct gn_dial *d, const struct gn_engine *engine, uint32_t machine)
+{
+	const int r = resolve(d, &engine->agents[machine]);
+
+	d->attempted = gn_now();
+	if (r < 0)
+		return r;
+	const struct addrinfo *a = d->untried ? d->untried : d->addresses;
+	const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	d->untried = a->ai_next;
+	if (fd < 0)
+		return fail_to_connect(d, errno);
+	memcpy(&d->address, a->ai_addr, GN_MIN(a->ai_addrlen, sizeof(d->address)));
+	gn_handshake_init(&d->tcp, fd, false, &engine->secret);
+	return connect(fd, a->ai_addr, a->ai_addrlen) && errno != EINPROGRESS ? fail_to_connect(d, errno) : 0;
+}
+
+static int continue_attempt(struct gn_dial *d)
+{
+	int error = 0;
+
+	if (!d->is_connected) {
+		if (!gn_wait_for(d->tcp.fd, POLLOUT, 0))
+			return gn_now() > d->attempted + CONNECT_LIMIT ? fail_to_connect(d, ETIMEDOUT) : 0;
+		getsockopt(d->tcp.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof(error) });
+		if (error)
+			return fail_to_connect(d, error);
+		d->is_connected = true;
+		gn_fail(&d->why, 0, "it accepts the connection but does not answer, so it may be frozen");
+	}
+	return gn_handshake_step(&d->tcp, &d->why);
+}
+
+int gn_dial_step(struct gn_dial *d, struct gn_engine *engine, uint32_t machine, struct gn_err *err)
+{
+	const gn_time now = gn_now();
+	const int r = d->tcp.fd >= 0			     ? continue_attempt(d)
+		      : now >= d->attempted + RETRY_INTERVAL ? begin_attempt(d, engine, machine)
+							     : 0;
+
+	if (r > 0 || r == -EPROTO || r == -EACCES || r == -ENOEXEC)
+		return r > 0 ? r : gn_fail(err, r, "%s", d->why.text);
+	if (r < 0) {
+		gn_close_p(&d->tcp.fd);
+		d->tcp.fd = -1;
+		d->is_connected = false;
+	}
+	if (r == -ECONNREFUSED || r == -ECONNRESET)
+		d->silence = (struct gn_stopwatch){ 0 };
+	if (gn_stopwatch_read(&d->total) > REFUSED_SECONDS * GN_SEC ||
+	    gn_stopwatch_read(&d->silence) > SILENT_SECONDS * GN_SEC)
+		return gn_fail(err, -ETIMEDOUT, "%s", d->why.text);
+	if (!*d->why.text || d->is_connected || now < d->checked + CHECK_INTERVAL)
+		return 0;
+	d->checked = now;
+	return engine->ops->check(engine, machine, err);
+}
+
+void gn_dial_done(struct gn_dial *d)
+{
+	gn_close_p(&d->tcp.fd);
+	if (d->addresses)
+		freeaddrinfo(d->addresses);
+}
+
+/* ---- the text form of the secret ---- */
+
+enum { DIGITS = 2 * GN_AEAD_KEY_BYTES };
+
+void gn_secret_format(const struct gn_aead_key *secret, char ret[GN_SECRET_TEXT])
+{
+	for (size_t i = 0; i < GN_AEAD_KEY_BYTES; i++)
+		snprintf(ret + 2 * i, 3, "%02x", secret->bytes[i]);
+	strcpy(ret + DIGITS, "\n");
+}
+
+int gn_secret_read(const char *path, struct gn_aead_key *ret, struct gn_err *err)
+{
+	const bool is_stdin = !strcmp(path, "-");
+	const char *name = is_stdin ? "standard input" : path;
+	GN_CLEANUP(gn_close_p) int fd = is_stdin ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+	char line[GN_SECRET_TEXT] = "";
+	ssize_t got = fd < 0 ? -1 : 1;
+
+	/* Standard input may stay open, so nothing beyond the line is read. */
+	for (size_t n = 0; got == 1 && n <= DIGITS && !strchr(line, '\n'); n++)
+		got = TEMP_FAILURE_RETRY(read(fd, &line[n], 1));
+	if (got < 0)
+		return gn_fail(err, -errno, "cannot read the secret from %s: %m", name);
+	if (strspn(line, "0123456789abcdefABCDEF") != DIGITS || strcspn(line, "\r\n") != DIGITS)
+		return gn_fail(err, -EINVAL,
+			       "%s does not contain a secret of %d hexadecimal digits; "
+			       "create one with `openssl rand -hex %d`",
+			       name, DIGITS, GN_AEAD_KEY_BYTES);
+	for (size_t i = 0; i < GN_AEAD_KEY_BYTES; i++)
+		ret->bytes[i] = (uint8_t)strtoul((char[]){ line[2 * i], line[2 * i + 1], 0 }, NULL, 16);
+	explicit_bzero(line, sizeof(line));
+	return 0;
 }

@@ -6,8 +6,92 @@
 #include <signal.h>
 #include <string.h>
 
+#include "util/proc.h"
 #include "util/sysctl.h"
 #include "util/util.h"
+
+#define CLOCK_STEP_MIN (10 * GN_USEC)
+
+enum {
+	FIXED = offsetof(struct gn_clock_probe, cause),
+	DROPS_MAX = 64, /* per call, so that a flood cannot keep the caller from its other duties */
+};
+
+struct probe_datagram {
+	uint64_t sequence;
+	uint8_t sealed[sizeof(struct gn_clock_probe) + GN_AEAD_TAG_BYTES];
+};
+
+int gn_probe_socket_open(struct gn_probe_socket *s, const union gn_inet_address *address, bool is_monitor,
+			 struct gn_err *err)
+{
+	s->realtime_offset = gn_realtime_offset();
+	s->fd = socket(address->any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	setsockopt(s->fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 }, sizeof(int));
+	setsockopt(s->fd, SOL_SOCKET, SO_TIMESTAMPNS, &(int){ 1 }, sizeof(int));
+	if (s->fd < 0 || (is_monitor ? bind(s->fd, &address->any, sizeof(*address))
+				     : connect(s->fd, &address->any, sizeof(*address))))
+		return gn_fail(err, -errno, "cannot open a UDP socket for port %u: %m",
+			       ntohs(address->v4.sin_port));
+	return 0;
+}
+
+void gn_clock_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe *probe)
+{
+	const size_t n = FIXED + strnlen(probe->cause, sizeof(probe->cause) - 1);
+	const bool has_peer = s->peer.any.sa_family;
+	struct probe_datagram d = { .sequence = ++s->sent };
+
+	memcpy(d.sealed, probe, n);
+	gn_aead_seal(&s->keys.send, d.sequence, d.sealed, n);
+	sendto(s->fd, &d, sizeof(d.sequence) + n + GN_AEAD_TAG_BYTES, 0, has_peer ? &s->peer.any : NULL,
+	       has_peer ? sizeof(s->peer) : 0);
+}
+
+/* The kernel's timestamp does not include the wait for a CPU. It is on the real-time clock, which no time
+ * namespace shifts, and is useless if that clock has been set since the datagram arrived. */
+static gn_time arrival_of(const struct gn_probe_socket *s, struct msghdr *m)
+{
+	const gn_dur offset = gn_realtime_offset();
+	const struct cmsghdr *c = CMSG_FIRSTHDR(m);
+	struct timespec stamp;
+
+	if (!c || c->cmsg_type != SCM_TIMESTAMPNS ||
+	    offset - s->realtime_offset + CLOCK_STEP_MIN > 2 * CLOCK_STEP_MIN)
+		return gn_now();
+	memcpy(&stamp, CMSG_DATA(c), sizeof(stamp));
+	return (gn_time)stamp.tv_sec * GN_SEC + (gn_time)stamp.tv_nsec - offset;
+}
+
+gn_time gn_clock_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret)
+{
+	for (int i = 0; i < DROPS_MAX; i++) {
+		_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct timespec))];
+		union gn_inet_address from = { .v6 = { 0 } };
+		struct probe_datagram d;
+		struct msghdr m = { .msg_name = &from,
+				    .msg_namelen = sizeof(from),
+				    .msg_iov = &(struct iovec){ &d, sizeof(d) },
+				    .msg_iovlen = 1,
+				    .msg_control = control,
+				    .msg_controllen = sizeof(control) };
+		const ssize_t got = recvmsg(s->fd, &m, 0);
+		const ssize_t n = got - (ssize_t)sizeof(d.sequence) - GN_AEAD_TAG_BYTES;
+
+		if (got < 0 && errno == EAGAIN) {
+			s->realtime_offset = gn_realtime_offset();
+			break;
+		}
+		if (n < FIXED || (size_t)n >= FIXED + sizeof(ret->cause) || d.sequence <= s->received ||
+		    !gn_aead_open(&s->keys.receive, d.sequence, d.sealed, (size_t)n + GN_AEAD_TAG_BYTES))
+			continue;
+		s->received = d.sequence;
+		s->peer = from;
+		memcpy(memset(ret, 0, sizeof(*ret)), d.sealed, (size_t)n);
+		return arrival_of(s, &m);
+	}
+	return 0;
+}
 
 #define STEP_MAX (500 * GN_MSEC)
 
@@ -31,21 +115,12 @@ gn_dur gn_stopwatch_read(struct gn_stopwatch *w)
 	return w->elapsed;
 }
 
-/* Return @ret, which is empty if the file cannot be read. */
-static char *read_text(const char *path, char ret[PATH_MAX])
-{
-	GN_CLEANUP(gn_close_p) int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	const ssize_t n = fd < 0 ? 0 : read(fd, ret, PATH_MAX - 1);
-
-	ret[GN_MAX(n, 0)] = '\0';
-	return ret;
-}
-
 /* Return the path of @file in the cgroup of @pid, which the caller frees, or NULL. */
 static char *cgroup_file(pid_t pid, const struct freezer *f, const char *file)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("/proc/%d/cgroup", (int)pid);
-	char text[PATH_MAX], *found = strstr(read_text(path, text), f->line);
+	char text[PATH_MAX];
+	char *found =
+		strstr(gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/cgroup", (int)pid), f->line);
 
 	if (!found)
 		return NULL;
@@ -60,7 +135,7 @@ static const struct freezer *freezer_of(pid_t pid)
 	for (const struct freezer *f = freezers; f < freezers + GN_ARRAY_LEN(freezers); f++) {
 		GN_CLEANUP(gn_free_p) char *path = cgroup_file(pid, f, f->file);
 
-		if (strstr(read_text(path, text), f->frozen))
+		if (path && strstr(gn_proc_read(text, sizeof(text), AT_FDCWD, "%s", path), f->frozen))
 			return f;
 	}
 	return NULL;
@@ -68,11 +143,9 @@ static const struct freezer *freezer_of(pid_t pid)
 
 gn_dur gn_frozen_for(pid_t pid, struct gn_stopwatch *w)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("/proc/%d/stat", (int)pid);
-	char text[PATH_MAX];
-	const char *name_end = strrchr(read_text(path, text), ')');
+	struct gn_proc_stat st;
 
-	if (!name_end || (strncmp(name_end, ") T", 3) && !freezer_of(pid)))
+	if (!gn_proc_stat(pid, &st) || (st.state != 'T' && !freezer_of(pid)))
 		*w = (struct gn_stopwatch){ 0 };
 	return gn_stopwatch_read(w);
 }

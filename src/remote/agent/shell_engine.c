@@ -1,21 +1,160 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Each machine has a connector: a local process that installs gossipnet there, and then holds the connection
- * in which the agent runs. Connectors are controlled through shared memory, so that a process that was forked
- * before them can remove the agents without knowing a PID or a descriptor. They also end their agents when
- * the coordinator dies.
+ * The ssh and Slurm engines and their common part. Both install gossipnet on each machine and run the agent
+ * in a shell there.
  */
-#include "remote/agent/shell_engine.h"
-
+#include <limits.h>
 #include <netdb.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/mman.h>
 
-#include "remote/agent/agent_shell.h"
-#include "remote/agent/supervisor.h"
+#include "remote/agent/engine.h"
+#include "remote/agent/guard.h"
+#include "remote/agent/handshake.h"
+#include "remote/batch/cluster.h"
+#include "remote/batch/self.h"
+#include "remote/machine/shell.h"
 #include "util/compat.h"
 #include "util/spawn.h"
+#include "util/version.h"
+
+/* Installing and running an agent on a machine that executes shell scripts, through ssh, srun or locally. */
+
+/* The lines that find_program() reads from the machine. PROGRAM is empty if there is no matching build. */
+enum { PROGRAM, ARCHITECTURE, DIRECTORY, FACTS };
+
+/* Root's home directory is private, but the nodes of root's runs execute gossipnet under other user IDs. */
+static const char default_folder[] =
+	"$([ $(id -u) = 0 ] && echo /var/cache || echo \"${XDG_CACHE_HOME:-$HOME/.cache}\")";
+
+static int check_version(struct gn_hpc_cluster *c, const char *program, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
+
+	gn_script_add(&call.script, GN_BATCH_PRINT_VERSION, gn_script_path(&call.script, program));
+	const int r = gn_shell_run_checked(&c->machine, &call, "cannot start gossipnet on the machine", err);
+
+	return r < 0 ? r : gn_check_remote_version(c, call.output.text, err);
+}
+
+/* The coordinator's own path is tried first, because clusters have shared file systems. It is skipped if a
+ * part of it belongs to a third user, who could have put any program there. The strings in @ret point into
+ * the output of @call. */
+static int find_program(struct gn_hpc_cluster *c, struct gn_shell_call *call, char *ret[FACTS],
+			struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *self = realpath("/proc/self/exe", NULL);
+	struct gn_script *s = &call->script;
+
+	gn_script_add(
+		s,
+		"v=%s d=%s; case $d in /*) ;; *) d=$HOME/$d; esac; d=$d/gossipnet-agents/$v-$(uname -m)\n"
+		"own=%s; p=$own\n"
+		"while [ -n \"$p\" ] && find \"$p\" -prune \\( -user 0 -o -user $(id -u) \\) | grep -q .; do\n"
+		"	p=${p%%/*}\n"
+		"done 2>/dev/null; [ -z \"$p\" ] || own=\n"
+		"for p in \"$own\" gossipnet \"$d/" GN_BATCH_PROGRAM "\" ''; do\n"
+		"	[ \"$(\"$p\" batch version 2>/dev/null)\" != \"$v\" ] || break\n"
+		"done\n"
+		"touch -c \"$d\" 2>/dev/null; printf '%%s\\n' \"$p\" \"$(uname -m)\" \"$d\"",
+		gn_script_word(s, gn_exact_version),
+		c->machine.directory ? gn_script_path(s, c->machine.directory) : default_folder,
+		gn_script_word(s, self ? self : ""));
+	const int r = gn_shell_run_checked(&c->machine, call, "cannot look for gossipnet", err);
+	char *rest = call->output.text;
+
+	if (r < 0)
+		return r;
+	for (int i = 0; i < FACTS; i++)
+		ret[i] = strsep(&rest, "\n");
+	if (!rest || *rest || strlen(ret[DIRECTORY]) > PATH_MAX / 2)
+		return gn_fail(err, -EINVAL,
+			       "%s: the path of the remote directory is too long or contains a newline",
+			       c->machine.name);
+	return 0;
+}
+
+/* The build gets its name by a rename, because machines that share a home directory upload at the same time.
+ * Builds that no run has used for 30 days are removed. */
+static int upload(struct gn_hpc_cluster *c, char *const facts[FACTS], struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
+	GN_CLEANUP(gn_upload_done) struct gn_upload u = { 0 };
+	const int r = gn_upload_add_program(&u, c, facts[DIRECTORY], facts[ARCHITECTURE], true, err);
+
+	if (r < 0)
+		return r;
+	gn_script_add(&call.script,
+		      "d=%s; umask 022; mkdir -p \"${d%%/*}\" && t=$(mktemp -d \"$d.XXXXXX\") || exit\n"
+		      "trap 'rm -rf \"$t\" \"$d/${t##*/}\"' EXIT\n"
+		      "find \"${d%%/*}/\" -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -rf {} +\n"
+		      "cd \"$t\" && chmod 755 . && mkdir bin lib || exit\n",
+		      gn_script_word(&call.script, facts[DIRECTORY]));
+	gn_upload_attach(&u, &call);
+	gn_script_add(&call.script,
+		      "%s\n[ ! -e \"$d\" ] || \"$d/" GN_BATCH_PROGRAM
+		      "\" --version || rm -rf \"$d\"\nmv \"$t\" \"$d\"",
+		      gn_upload_unpack_program(c));
+	return gn_shell_run_checked(&c->machine, &call, "cannot copy gossipnet to the machine", err);
+}
+
+/* Find this build of gossipnet on the machine, or upload it to the machine's cache. Store its path in @ret.
+ */
+static int agent_install(struct gn_hpc_cluster *c, char ret[PATH_MAX], struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
+	char *facts[FACTS];
+
+	if (c->installed) {
+		snprintf(ret, PATH_MAX, "%s", c->installed);
+		return check_version(c, ret, err);
+	}
+	int r = find_program(c, &call, facts, err);
+
+	if (r < 0)
+		return r;
+	if (*facts[PROGRAM]) {
+		snprintf(ret, PATH_MAX, "%s", facts[PROGRAM]);
+		return 0;
+	}
+	snprintf(ret, PATH_MAX, "%s/" GN_BATCH_PROGRAM, facts[DIRECTORY]);
+	r = upload(c, facts, err);
+	return r < 0 ? r : check_version(c, ret, err);
+}
+
+/* Write the script that runs the agent @program. The script reads the secret from its first line of input,
+ * and ends the agent when the input ends. Its exit status is that of the agent.
+ *
+ * The secret passes only through commands that are built into the shell. SIGCONT lets a stopped agent clean
+ * up after itself, and SIGKILL follows after ten seconds. If all its processes were killed, its work
+ * directory is no longer locked. A directory that is not locked yet is still empty. */
+static void agent_script(const struct gn_hpc_cluster *c, const char *program, struct gn_script *s)
+{
+	gn_script_add(s,
+		      "set +a; read -r gn_secret || exit; echo \"$gn_secret\" | %s agent --secret-file -%s",
+		      gn_script_path(s, program), c->trust ? " --trust" : "");
+	if (c->agent.port)
+		gn_script_add(s, " --port %u", c->agent.port);
+	gn_script_add(
+		s,
+		" &\n"
+		"agent=$!; exec 3<&0\n"
+		"{ read -r _ <&3; kill $agent; kill -CONT $agent\n"
+		"  i=100; while [ $((i -= 1)) != 0 ]; do sleep 0.1; done; kill -KILL $agent\n"
+		"} >/dev/null 2>&1 &\n"
+		"wait $agent 2>/dev/null; status=$?; kill -KILL $! 2>/dev/null; wait 2>/dev/null\n"
+		"[ $status -le 128 ] || for d in \"${TMPDIR:-/tmp}/gossipnet-job-$(uname -n)-\"??????; do\n"
+		"	[ -O \"$d\" ] && [ ! -L \"$d\" ] && [ -n \"$(ls \"$d\")\" ] && flock -w 1 \"$d\" rm -rf \"$d\"\n"
+		"done 2>/dev/null; exit $status");
+}
+
+/*
+ * Each machine has a connector: a local process that installs gossipnet there, and then holds the connection
+ * in which the agent runs. Connectors are controlled through shared memory, so that a process that was forked
+ * before them can remove the agents without knowing a PID or a descriptor. They also end their agents when
+ * the coordinator dies.
+ */
 
 #define LISTEN_TIMEOUT (60 * GN_SEC)
 #define EXIT_TIMEOUT   (3 * GN_SEC) /* for an agent, before its connection is closed */
@@ -78,7 +217,7 @@ static int run_agent(struct connector *k, struct gn_hpc_cluster *c, const struct
 		     struct gn_err *err)
 {
 	char program[PATH_MAX], text[GN_SECRET_TEXT];
-	int r = gn_agent_install(c, program, err);
+	int r = agent_install(c, program, err);
 
 	if (r < 0)
 		return r;
@@ -90,7 +229,7 @@ static int run_agent(struct connector *k, struct gn_hpc_cluster *c, const struct
 	k->agent = (struct gn_shell_call){ .input = text,
 					   .n_input = strlen(text),
 					   .ret_lifeline = &k->lifeline };
-	gn_agent_script(c, program, &k->agent.script);
+	agent_script(c, program, &k->agent.script);
 	r = gn_shell_run(&c->machine, &k->agent, err);
 	if (r < 0)
 		return r;
@@ -199,22 +338,19 @@ static bool is_loopback(const char *host, char ret_source[NI_MAXHOST])
 
 /* Other machines cannot reach an agent on the coordinator's machine at a loopback address. Many systems
  * resolve even their own host name to one. */
-static int replace_loopback(struct shell_engine *e, struct gn_err *err)
+static void replace_loopback(struct shell_engine *e)
 {
 	struct gn_agent_address *agents = e->engine.agents;
 	const char *outside = NULL;
 	char source[NI_MAXHOST];
 
-	for (uint32_t i = 0; !outside && i < e->engine.n_machines; i++) {
-		if (!is_loopback(agents[i].host, source) && *source &&
-		    !(outside = gn_arena_format(&e->arena, "%s", source)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	for (uint32_t i = 0; !outside && i < e->engine.n_machines; i++)
+		if (!is_loopback(agents[i].host, source) && *source)
+			outside = gn_arena_format(&e->arena, "%s", source);
 	for (uint32_t i = 0; outside && i < e->engine.n_machines; i++) {
 		if (is_loopback(agents[i].host, source))
 			agents[i].host = outside;
 	}
-	return 0;
 }
 
 /* No agent starts before all uploads are done, because an agent does not wait long for its coordinator. */
@@ -225,8 +361,10 @@ static int start(struct gn_engine *engine, struct gn_err *err)
 	e->coordinator = getpid();
 	int r = advance(e, INSTALLING, err);
 
-	r = r < 0 ? r : replace_loopback(e, err);
-	r = r < 0 ? r : advance(e, LAUNCHING, err);
+	if (r < 0)
+		return r;
+	replace_loopback(e);
+	r = advance(e, LAUNCHING, err);
 	for (uint32_t i = 0; i < engine->n_machines; i++)
 		engine->agents[i].port = e->slots[i].port;
 	return r;
@@ -253,7 +391,7 @@ static void remove_agents(struct gn_engine *engine)
 	}
 }
 
-void gn_shell_hosts_free(struct gn_hpc_cluster *hosts, uint32_t n)
+static void shell_hosts_free(struct gn_hpc_cluster *hosts, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++)
 		gn_hpc_cluster_done(&hosts[i]);
@@ -266,27 +404,31 @@ static void free_engine(struct gn_engine *engine)
 	struct gn_arena arena = e->arena;
 
 	munmap(e->slots, engine->n_machines * sizeof(*e->slots));
-	gn_shell_hosts_free(e->hosts, engine->n_machines);
+	shell_hosts_free(e->hosts, engine->n_machines);
 	gn_arena_done(&arena);
 }
 
-int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster *hosts, uint32_t n,
-			struct gn_engine **ret, struct gn_err *err)
+/* Create an engine for the @n machines at @hosts, which it takes over, unless reading them has failed with
+ * the error
+ * @r. Each machine needs the field agent.address. Return: @r. */
+static int shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster *hosts, uint32_t n,
+			    int r, struct gn_engine **ret)
 {
 	static const struct gn_engine_ops ops = { start, check, remove_agents, free_engine };
+
+	if (r < 0) {
+		shell_hosts_free(hosts, n);
+		return r;
+	}
 	struct gn_arena arena = { 0 };
 	struct shell_engine *e = gn_arena_alloc(&arena, sizeof(*e));
 	struct gn_placed_machine *machines = gn_arena_alloc(&arena, n * sizeof(*machines));
 	struct gn_agent_address *agents = gn_arena_alloc(&arena, n * sizeof(*agents));
-	struct slot *slots = e && machines && agents ? mmap(NULL, n * sizeof(*slots), PROT_READ | PROT_WRITE,
-							    MAP_SHARED | MAP_ANONYMOUS, -1, 0)
-						     : MAP_FAILED;
+	struct slot *slots = mmap(NULL, GN_MAX(n, 1) * sizeof(*slots), PROT_READ | PROT_WRITE,
+				  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
-	if (slots == MAP_FAILED) {
-		gn_arena_done(&arena);
-		gn_shell_hosts_free(hosts, n);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	if (slots == MAP_FAILED)
+		gn_out_of_memory();
 	*e = (struct shell_engine){ { .ops = &ops, .machines = machines, .agents = agents, .n_machines = n },
 				    .hosts = hosts,
 				    .slots = slots,
@@ -304,4 +446,205 @@ int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster
 	arc4random_buf(&e->engine.secret, sizeof(e->engine.secret));
 	*ret = &e->engine;
 	return 0;
+}
+
+/* The engine for the nodes of the Slurm allocation in which gossipnet runs. Each agent is a job step of its
+ * own, so that nodes may differ in size, and each failure names its node. */
+
+/* Print the line of each allocated node, and append the job's memory there. The details of a job have a line
+ * such as "Nodes=m[2-3] CPU_IDs=0 Mem=400" for each range of equal nodes. The last task of a job array has
+ * the ID of the array, for which scontrol shows all tasks. */
+static const char list_nodes[] =
+	"job=$(scontrol --details show job \"$SLURM_JOB_ID\") || exit\n"
+	"echo \"$job\" | sed -n \"/^JobId=$SLURM_JOB_ID /,/^\\$/p\" |\n"
+	"sed -n 's/^ *Nodes=\\([^ ]*\\) CPU_IDs=.* Mem=\\([0-9]*\\).*/\\1 \\2/p' |\n"
+	"while read -r nodes memory; do\n"
+	"	scontrol --all --oneliner show node \"$nodes\" | sed -n \"/^NodeName=/s/\\$/ JobMemory=$memory/p\"\n"
+	"done | grep . || { echo \"job $SLURM_JOB_ID is not running\" >&2; exit 1; }";
+
+/* Return the number of CPUs of the node at @index from a list such as "72(x2),36", or 0. */
+static uint32_t allocated_cpus(const char *list, unsigned long index)
+{
+	for (char *end; list; list = strchr(end, ',') ? strchr(end, ',') + 1 : NULL) {
+		const unsigned long cpus = strtoul(list, &end, 10),
+				    repeats = strncmp(end, "(x", 2) ? 1 : strtoul(end + 2, &end, 10);
+
+		if (index < repeats)
+			return (uint32_t)cpus;
+		index -= repeats;
+	}
+	return 0;
+}
+
+static uint64_t megabytes(const char *text)
+{
+	return text ? strtoull(text, NULL, 10) << 20 : 0;
+}
+
+/* Return the value of @key, such as "NodeAddr=", in a line of scontrol; NULL if it is missing. */
+static const char *field(struct gn_arena *arena, const char *line, const char *key)
+{
+	const char *at = strstr(line, key);
+
+	return at ? gn_arena_copy(arena, at + strlen(key), strcspn(at + strlen(key), " ")) : NULL;
+}
+
+/* The options override what the allocation's environment says about tasks. With --overlap, the step does not
+ * wait for the user's other steps, and --mem=0 gives it all of the job's memory on the node. */
+static const char *const *srun_command(struct gn_hpc_cluster *c)
+{
+	const char *words[] = { "srun",
+				"--job-name=gossipnet",
+				"--nodes=1",
+				"--ntasks=1",
+				"--ntasks-per-node=1",
+				"--overlap",
+				"--mem=0",
+				"--cpu-bind=none",
+				"--mpi=none",
+				"--chdir=/",
+				"--export=ALL",
+				"--quiet",
+				gn_arena_format(&c->arena, "--nodelist=%s", c->machine.name),
+				gn_arena_format(&c->arena, "--cpus-per-task=%u", c->agent.cores),
+				NULL };
+
+	return memcpy(gn_arena_alloc(&c->arena, sizeof(words)), words, sizeof(words));
+}
+
+/* Remove the user's defaults for srun that redirect or decorate the agent's streams, replace its command, or
+ * contradict the options above. Most of them have no option that turns them off. */
+static void forget_srun_defaults(void)
+{
+	static const char *const names[] = {
+		"SLURM_LABELIO",    "SLURM_UNBUFFEREDIO", "SLURM_STDINMODE",  "SLURM_STDOUTMODE",
+		"SLURM_STDERRMODE", "SRUN_INPUT",	  "SRUN_OUTPUT",      "SRUN_ERROR",
+		"SLURM_DEBUG",	    "SLURMD_DEBUG",	  "SLURM_SRUN_MULTI", "SLURM_BCAST",
+		"SLURM_EXCLUSIVE",  "SLURM_HINT",	  "SLURM_HOSTFILE",   "SLURM_DISTRIBUTION",
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++)
+		unsetenv(names[i]);
+}
+
+static int read_node(struct gn_hpc_cluster *c, const char *line, uint32_t index, struct gn_err *err)
+{
+	c->machine.name = field(&c->arena, line, "NodeName=");
+	c->agent.address = field(&c->arena, line, " NodeAddr=");
+	c->agent.cores = allocated_cpus(getenv("SLURM_JOB_CPUS_PER_NODE"), index);
+	if (!c->machine.name || !c->agent.address || !c->agent.cores)
+		return gn_fail(
+			err, -EPROTO,
+			"scontrol and SLURM_JOB_CPUS_PER_NODE do not describe node %u of the allocation",
+			index + 1);
+	c->agent.memory = megabytes(field(&c->arena, line, " JobMemory="));
+	if (!c->agent.memory) /* the cluster does not allocate memory */
+		c->agent.memory = megabytes(field(&c->arena, line, " RealMemory="));
+	c->machine.launcher = srun_command(c);
+	return 0;
+}
+
+int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
+	struct gn_machine here = { .name = "Slurm", .cancel = o->cancel };
+	uint32_t n = 0;
+
+	if (!getenv("SLURM_JOB_ID"))
+		return gn_fail(
+			err, -EINVAL,
+			"--on slurm needs an allocation; start gossipnet in a script for sbatch, or as in "
+			"\"salloc -N 3 --exclusive gossipnet run ...\"");
+	if (getenv("SLURM_HET_SIZE"))
+		return gn_fail(
+			err, -EINVAL,
+			"--on slurm cannot use a heterogeneous job; request all nodes in one component");
+	forget_srun_defaults();
+	gn_script_add(&call.script, "%s", list_nodes);
+	int r = gn_shell_run_checked(&here, &call, "cannot list the allocated nodes", err);
+
+	if (r < 0)
+		return r;
+	char *rest = call.output.text;
+
+	for (const char *at = rest; *at; at++)
+		n += *at == '\n';
+	struct gn_hpc_cluster *hosts = gn_alloc(n, sizeof(*hosts));
+
+	for (uint32_t i = 0; r == 0 && i < n; i++)
+		r = read_node(&hosts[i], strsep(&rest, "\n"), i, err);
+	return shell_engine_new(o, hosts, n, r, ret);
+}
+
+/* The engine for the machines of machines.yaml. */
+
+/* The key `host` may be an alias, which only ssh can resolve. `ssh -G` makes no connection. */
+static int find_address(struct gn_hpc_cluster *c, const struct gn_cancel_check *cancel, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
+	struct gn_machine here = { .name = c->machine.name, .cancel = cancel };
+	const char *argv[GN_SSH_ARGUMENTS];
+	int r = gn_ssh_arguments(&c->machine, "true", &c->arena, argv, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "%s", c->machine.name);
+	gn_script_add(
+		&call.script,
+		"echo; command -v ssh >/dev/null || { echo install the package openssh-client >&2; exit 1; }; ssh -G");
+	for (const char **word = argv + 1; *word; word++)
+		gn_script_add(&call.script, " %s", gn_script_word(&call.script, *word));
+	r = gn_shell_run_checked(&here, &call, "cannot run ssh", err);
+	if (r < 0)
+		return r;
+	const char *line = strstr(call.output.text, "\nhostname "),
+		   *name = line ? line + strlen("\nhostname ") : c->machine.host;
+
+	c->agent.address = gn_arena_copy(&c->arena, name, strcspn(name, "\n"));
+	return 0;
+}
+
+static int load_host(const struct gn_engine_options *o, const char *name, struct gn_hpc_cluster *c,
+		     struct gn_err *err)
+{
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	const int r = gn_hpc_cluster_load(c, name, o->machines_file, o->topology_file ? o->topology_file : "",
+					  &errors, err);
+
+	if (r < 0)
+		return errors.n ? gn_fail(err, r, "%s", errors.lines[0]) : r;
+	if (c->machine.scheduler != GN_SCHEDULER_NONE)
+		return gn_fail(
+			err, -EINVAL,
+			"%s has a batch scheduler, so the agent would run on its login node; log in there "
+			"and use --on slurm inside an allocation, or set \"scheduler: none\"",
+			name);
+	if (!c->agent.address && c->machine.type == GN_MACHINE_LOCAL)
+		c->agent.address = "127.0.0.1";
+	return c->agent.address ? 0 : find_address(c, o->cancel, err);
+}
+
+int gn_ssh_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *list = gn_strdup(o->on + (strncmp(o->on, "ssh:", 4) ? 0 : 4));
+	uint32_t n = 1;
+
+	for (const char *at = o->on; *at; at++)
+		n += *at == ',';
+	struct gn_hpc_cluster *hosts = gn_alloc(n, sizeof(*hosts));
+	char *rest = list;
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < n; i++) {
+		const char *name = strsep(&rest, ",");
+
+		if (!*name)
+			r = gn_fail(err, -EINVAL,
+				    "--on has an empty machine name; write it as in --on a,b,c");
+		for (uint32_t j = 0; j < i; j++) {
+			if (!strcmp(name, hosts[j].machine.name))
+				r = gn_fail(err, -EINVAL, "--on names the machine %s twice", name);
+		}
+		r = r < 0 ? r : load_host(o, name, &hosts[i], err);
+	}
+	return shell_engine_new(o, hosts, n, r, ret);
 }

@@ -1,15 +1,122 @@
 /* SPDX-License-Identifier: MIT */
-/* The engine for Docker Swarm. It uses the docker command, which knows the user's contexts and logins. */
+/*
+ * The engine for Docker Swarm, and the stack file of its agents. The engine uses the docker command, which
+ * knows the user's contexts and logins.
+ */
+#include "remote/agent/swarm.h"
+
+#include <ctype.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
 
 #include "image/tool.h"
+#include "live/environment/task_mounts.h"
 #include "remote/agent/engine.h"
-#include "remote/agent/swarm_stack.h"
+#include "remote/agent/handshake.h"
+#include "topo/container.h"
 #include "util/arena.h"
 #include "util/log.h"
 #include "util/text.h"
+
+#define VOLUME "/var/lib/gossipnet"
+
+int gn_swarm_check_image(const char *image, struct gn_err *err)
+{
+	const char *c = image;
+
+	while (c && *c && (isalnum((unsigned char)*c) || strchr("._-/:@[]", *c)))
+		c++;
+	return c && (*c || c == image)
+		       ? gn_fail(err, -EINVAL,
+				 "--agent-image: \"%s\" is not the name of an image, such as " GN_SWARM_IMAGE,
+				 image)
+		       : 0;
+}
+
+/* List the capabilities that agents can need beyond Docker's defaults, and mark those that @t needs. */
+static void swarm_capabilities(const struct gn_topology *t,
+			       struct gn_swarm_capability ret[GN_SWARM_CAPABILITIES])
+{
+	bool programs = t->n_commands || t->n_clients, offsets = false, ulimits = false;
+
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *p = t->nodes[v].program;
+
+		programs |= p != NULL;
+		offsets |= p && p->monotonic_offset;
+		ulimits |= p && p->container && p->container->n_ulimits;
+	}
+	ret[0] = (struct gn_swarm_capability){ "SYS_ADMIN", "namespaces and mounts", true };
+	ret[1] = (struct gn_swarm_capability){ "NET_ADMIN", "interfaces and routes", true };
+	ret[2] = (struct gn_swarm_capability){ "SYS_NICE", "the shaper's priority", true };
+	ret[3] = (struct gn_swarm_capability){ "SYS_PTRACE", "the programs' namespaces and sockets",
+					       programs };
+	ret[4] = (struct gn_swarm_capability){ "SYS_TIME", "monotonic_offset", offsets };
+	ret[5] = (struct gn_swarm_capability){ "SYS_RESOURCE", "the containers' ulimits", ulimits };
+}
+
+static void print_capabilities(const struct gn_topology *t, FILE *f)
+{
+	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
+
+	swarm_capabilities(t, all);
+	fputs("    cap_add:\n", f);
+	for (size_t i = 0; i < GN_ARRAY_LEN(all); i++)
+		if (all[i].is_needed)
+			fprintf(f, "      - %s  # for %s\n", all[i].name, all[i].purpose);
+}
+
+static void print_deploy(const struct gn_swarm_stack *s, FILE *f)
+{
+	fprintf(f,
+		"    deploy:\n"
+		"      mode: global\n"
+		"      placement:\n"
+		"        constraints:\n"
+		"          - node.platform.os == linux\n"
+		"          %s- node.labels." GN_SWARM_NODE_LABEL " == true\n",
+		s->labeled_only ? "" : "# ");
+	if (s->run)
+		fprintf(f,
+			"      restart_policy: {condition: none}\n"
+			"      labels: {" GN_SWARM_RUN_LABEL ": \"%s\"}\n",
+			s->run);
+	else
+		fputs("      restart_policy: {condition: any, delay: 1s}  # an agent serves one run\n", f);
+}
+
+void gn_swarm_stack_print(const void *stack, FILE *f)
+{
+	const struct gn_swarm_stack *s = stack;
+
+	fprintf(f,
+		"version: \"3.8\"\n"
+		"services:\n"
+		"  " GN_SWARM_SERVICE ":\n"
+		"    image: \"%s\"\n"
+		"    entrypoint: [gossipnet, agent]\n"
+		"    command: [--port, \"%u\", --secret-file, /run/secrets/gossipnet%s]\n"
+		"    init: true\n"
+		"    stop_grace_period: 2s\n"
+		"    networks: [host]  # TCP port %u, UDP ports %u and %u\n"
+		"    secrets: [{source: secret, target: gossipnet, mode: 0400}]\n"
+		"    volumes: [" VOLUME "]  # overlay mounts need a real file system\n"
+		"    environment:\n"
+		"      TMPDIR: " VOLUME "\n"
+		"      XDG_CACHE_HOME: " VOLUME "\n"
+		"      " GN_REMOUNT_VARIABLE ": \"1\"  # make sysctls and the task's cgroups writable\n",
+		s->image ? s->image : GN_SWARM_IMAGE, s->port, s->trust ? ", --trust" : "", s->port, s->port,
+		s->port + 1u);
+	print_capabilities(s->topology, f);
+	print_deploy(s, f);
+	fprintf(f,
+		"networks:\n"
+		"  host: {external: true, name: host}\n"
+		"secrets:\n"
+		"  secret: {external: true, name: %s}\n",
+		s->name);
+}
 
 /* The ports of runs lie below those that Swarm publishes and those that Linux assigns. */
 enum { FIRST_PORT = 20000, PORT_PAIRS = 5000, PORT_ATTEMPTS = 10, WORDS_MAX = 16 };
@@ -39,12 +146,10 @@ static int docker(const char *const argv[], const char *more, gn_dur timeout, ch
 {
 	GN_CLEANUP(gn_free_p) char *lines = gn_strdup(more ? more : "");
 	GN_CLEANUP(gn_free_p)
-	const char **all = lines ? calloc(WORDS_MAX + strlen(lines), sizeof(*all)) : NULL;
+	const char **all = gn_alloc(WORDS_MAX + strlen(lines), sizeof(*all));
 	struct gn_tool tool = { .timeout = timeout };
 	size_t n = 0;
 
-	if (!all)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (; argv[n]; n++)
 		all[n] = argv[n];
 	for (char *rest, *line = strtok_r(lines, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
@@ -59,7 +164,7 @@ static int docker(const char *const argv[], const char *more, gn_dur timeout, ch
 static int docker_with_input(const char *const argv[], const char *input, struct gn_err *err)
 {
 	struct gn_tool tool = { .timeout = DOCKER_TIMEOUT, .input = input };
-	const int r = input ? gn_tool_run(&tool, argv, err) : gn_fail(err, -ENOMEM, "out of memory");
+	const int r = gn_tool_run(&tool, argv, err);
 
 	free(tool.output);
 	return r;
@@ -96,7 +201,7 @@ static bool is_in_state(char *const task[], const char *states)
 /* Return whether the deployed stack has an agent on @node, or is about to restart one. */
 static bool has_task(const struct swarm *s, const char *node)
 {
-	GN_CLEANUP(gn_free_p) char *copy = strdup(s->older_tasks);
+	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(s->older_tasks);
 	char *rest = copy, *task[TASK_FIELDS];
 
 	while (next_row(&rest, task, TASK_FIELDS))
@@ -180,9 +285,27 @@ static int reserve_port(struct swarm *s, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot create the secret of the run: %s", why.text) : 0;
 }
 
+/* Only the manager's own engine can be asked. The agents of other nodes fail in gn_task_remount(). */
+static int check_apparmor(const struct swarm *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *info = NULL;
+
+	if (docker(WORDS("info", "--format={{.Swarm.NodeID}} {{.SecurityOptions}}"), NULL, DOCKER_TIMEOUT,
+		   &info, NULL) ||
+	    !strstr(info, "name=apparmor"))
+		return 0;
+	for (uint32_t i = 0; i < s->engine.n_machines; i++)
+		if (gn_has_word(info, s->nodes[i]))
+			return gn_fail(
+				err, -EPERM,
+				"%s: Docker's AppArmor profile forbids the mounts that an agent needs; " GN_APPARMOR_REMEDY,
+				s->engine.machines[i].name);
+	return 0;
+}
+
 static int deploy(struct swarm *s, struct gn_err *err)
 {
-	int r = reserve_port(s, err);
+	int r = check_apparmor(s, err) ?: reserve_port(s, err);
 
 	if (r)
 		return r;
@@ -194,7 +317,7 @@ static int deploy(struct swarm *s, struct gn_err *err)
 	if (r)
 		return gn_wrap(err, r, "cannot deploy the agents");
 	s->service = gn_arena_format(&s->arena, "%s_" GN_SWARM_SERVICE, s->name);
-	return s->service ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	return 0;
 }
 
 /* Return whether a task is in one of @states. */
@@ -373,8 +496,6 @@ static int list_machines(struct swarm *s, struct gn_err *err)
 	s->engine.machines = gn_arena_alloc(&s->arena, GN_MACHINES_MAX * sizeof(*s->engine.machines));
 	s->engine.agents = gn_arena_alloc(&s->arena, GN_MACHINES_MAX * sizeof(*s->engine.agents));
 	s->nodes = gn_arena_alloc(&s->arena, GN_MACHINES_MAX * sizeof(*s->nodes));
-	if (!rest || !s->engine.machines || !s->engine.agents || !s->nodes)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->stack.labeled_only = s->stack.run && strstr(rows, "\ttrue\n");
 	while (!r && next_row(&rest, node, NODE_FIELDS))
 		if (!strcmp(node[NODE_STATE], "ready active linux") &&
@@ -397,7 +518,7 @@ static int check_capabilities(const struct gn_topology *t, const char *spec, str
 	const char *added = strrchr(spec, '[');
 	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
 
-	gn_swarm_capabilities(t, all);
+	swarm_capabilities(t, all);
 	for (size_t i = 0; added && !strstr(added, "ALL") && i < GN_ARRAY_LEN(all); i++)
 		if (all[i].is_needed && !strstr(added, all[i].name))
 			return gn_fail(
@@ -417,8 +538,7 @@ static int open_deployed(struct swarm *s, const char *stack, const struct gn_eng
 			err, -EINVAL,
 			"--on swarm:STACK needs the name of a deployed stack and its --secret-file, and "
 			"takes no --agent-image; see `gossipnet stack`");
-	if (!(s->service = gn_arena_format(&s->arena, "%s_" GN_SWARM_SERVICE, stack)))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	s->service = gn_arena_format(&s->arena, "%s_" GN_SWARM_SERVICE, stack);
 	int r = gn_secret_read(o->secret_file, &s->engine.secret, err);
 
 	if (r)
@@ -438,8 +558,7 @@ static int open_deployed(struct swarm *s, const char *stack, const struct gn_eng
 			"the command of the service %s has no --port; compare it with `gossipnet stack`",
 			s->service);
 	s->stack.image = gn_arena_copy(&s->arena, spec, strcspn(spec, " "));
-	return s->stack.image ? check_capabilities(o->topology, spec, err)
-			      : gn_fail(err, -ENOMEM, "out of memory");
+	return check_capabilities(o->topology, spec, err);
 }
 
 static int open_own(struct swarm *s, const struct gn_engine_options *o, struct gn_err *err)
@@ -467,10 +586,8 @@ int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **r
 
 	if (r)
 		return r;
-	struct swarm *s = calloc(1, sizeof(*s));
+	struct swarm *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->engine.ops = &ops;
 	s->cancel = o->cancel;
 	r = stack ? open_deployed(s, stack + 1, o, err) : open_own(s, o, err);

@@ -3,8 +3,59 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <sys/auxv.h>
 
-#include "remote/amqp/password.h"
+#include "util/text.h"
+
+#define FILE_MAX 3000 /* bytes; the password must fit into AMQP's initial frame size of 4096 */
+
+/* Overwrite the @n bytes of @password if they are part of the process's arguments or environment, which
+ * ps(1) shows.
+ *
+ * The kernel places the arguments, the environment and the executable's path consecutively in memory. */
+static void hide_password(const char *password, size_t n)
+{
+	const uintptr_t at = (uintptr_t)password;
+
+	if (at >= (uintptr_t)program_invocation_name && at < getauxval(AT_EXECFN))
+		memset((char *)at, '*', n);
+}
+
+static int read_file(const char *path, char **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t n = 0;
+	const int r = f ? gn_text_slurp(f, FILE_MAX, &text, &n) : -errno;
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot read the password file %s: %s", path, strerror(-r));
+	while (n && text[n - 1] == '\n')
+		n--;
+	if (!n || memchr(text, '\n', n) || memchr(text, 0, n))
+		return gn_fail(err, -EINVAL, "the password file %s is %s; it must contain only the password",
+			       path, n ? "not one line of text" : "empty");
+	*ret = gn_strndup(text, n);
+	return 0;
+}
+
+int gn_password_read(const char *file, const char *given, char **ret, struct gn_err *err)
+{
+	const char *inherited = getenv("GOSSIPNET_PASSWORD"), *text = given ?: inherited;
+	int r = 0;
+
+	*ret = NULL;
+	if (!file && !given)
+		file = getenv("GOSSIPNET_PASSWORD_FILE");
+	if (file && *file)
+		r = read_file(file, ret, err);
+	else if (text && *text)
+		*ret = gn_strdup(text);
+	if (inherited)
+		hide_password(inherited, strlen(inherited));
+	unsetenv("GOSSIPNET_PASSWORD");
+	return r;
+}
 
 #define BLANKS	   " \t\r\n"
 #define SEPARATORS "," BLANKS
@@ -117,7 +168,7 @@ static void remove_password(char *name, const char *original)
 
 	if (!at)
 		return;
-	gn_password_hide(original + (colon + 1 - name), (size_t)(at - colon - 1));
+	hide_password(original + (colon + 1 - name), (size_t)(at - colon - 1));
 	memmove(colon, at, strlen(at) + 1);
 }
 
@@ -130,8 +181,6 @@ int gn_amqp_addresses_read(struct gn_arena *arena, const char *text, struct gn_a
 		struct gn_amqp_address *a = gn_arena_alloc(arena, sizeof(*a));
 		char *name = gn_arena_copy(arena, text, n), *parts = gn_arena_copy(arena, text, n);
 
-		if (!a || !name || !parts)
-			return gn_fail(err, -ENOMEM, "out of memory");
 		remove_password(name, text);
 		text += n + strspn(text + n, SEPARATORS);
 

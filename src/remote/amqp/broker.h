@@ -64,7 +64,7 @@ struct gn_broker_login {
 	const char *password, *ca_file; /* for the current address; NULL if absent */
 };
 
-int gn_broker_get_login(struct gn_broker *b, struct gn_broker_login *ret, struct gn_err *err);
+struct gn_broker_login gn_broker_get_login(struct gn_broker *b);
 
 /* ---- queues ---- */
 

@@ -2,7 +2,7 @@
 /*
  * Internals of the AMQP client behind broker.h. The client uses librabbitmq only to log in and to encode
  * and decode frames. The library's blocking calls mishandle interleaved frames or lack a timeout, so every
- * frame passes through frames.c instead.
+ * frame passes through gn_amqp_read() or gn_amqp_write() instead.
  */
 #ifndef GN_REMOTE_AMQP_CONNECTION_H
 #define GN_REMOTE_AMQP_CONNECTION_H
@@ -118,20 +118,7 @@ static inline amqp_bytes_t gn_amqp_bytes(const char *text)
 	F(content_type, AMQP_BASIC_CONTENT_TYPE_FLAG)     \
 	F(content_encoding, AMQP_BASIC_CONTENT_ENCODING_FLAG)
 
-/* Connect and log in to the broker at b->address (login.c). Return: 0, -EACCES, -ENOTCONN or -ECANCELED. */
-int gn_amqp_log_in(struct gn_broker *b, struct gn_err *err);
-
-/* ---- interrupt.c ---- */
-
-enum gn_signals_request gn_amqp_interrupt_request(struct gn_broker *b);
-/* Check whether to keep waiting for a broker that has not responded since the time @since. Return: 0, or
- * -ECANCELED after dropping the connection. */
-int gn_amqp_check_interrupt(struct gn_broker *b, gn_time since, struct gn_err *err);
-/* Run @call(@argument), which blocks inside librabbitmq, and abort it on an interrupt. Return: 0, or
- * -ECANCELED or -ENOTCONN after dropping the connection. */
-int gn_amqp_run_blocking(struct gn_broker *b, void *(*call)(void *), void *argument, struct gn_err *err);
-
-/* ---- frames.c ---- */
+/* ---- broker.c: frames ---- */
 
 /* Read one AMQP frame and update the connection state b->c. Return: 0; -EAGAIN if no frame arrives by
  * @until; -Exxx. */
@@ -146,7 +133,7 @@ int gn_amqp_send(struct gn_broker *b, enum gn_amqp_channel channel, amqp_method_
 int gn_amqp_call(struct gn_broker *b, enum gn_amqp_channel channel, amqp_method_number_t method,
 		 void *arguments, struct gn_err *err);
 
-/* ---- incoming.c ---- */
+/* ---- queues.c: incoming messages ---- */
 
 /* Add a method, header or body frame to the incoming message on its channel. Return: 0, -EPROTO or
  * -ENOMEM. */
@@ -154,21 +141,13 @@ int gn_amqp_assemble(struct gn_broker *b, const amqp_frame_t *frame);
 /* Free a linked list of incoming messages. */
 void gn_amqp_incoming_free(struct gn_amqp_incoming *in);
 
-/* ---- failure.c ---- */
+/* ---- broker.c: failures ---- */
 
-/* Drop the connection to the broker, without setting an error message. */
-void gn_amqp_drop(struct gn_broker *b);
 /* Drop the connection to the broker, and store a formatted error message that begins with the broker's
  * address in @err. @code is the negative errno value to return. */
 int gn_amqp_fail(struct gn_broker *b, struct gn_err *err, int code, const char *fmt, ...) GN_PRINTF(4, 5);
 /* Drop the connection and report the librabbitmq error code @status. Return: -ENOTCONN. */
 int gn_amqp_lost(struct gn_broker *b, int status, struct gn_err *err);
-/* Drop the connection, and report the broker's reason for @close, which is the method connection.close or
- * channel.close. Return: a negative errno value. */
-int gn_amqp_refused(struct gn_broker *b, const amqp_method_t *close, struct gn_err *err);
-/* If @why says only that a queue or exchange is missing, down or different, return -ENOENT, -EHOSTDOWN or
- * -EEXIST. Otherwise return 0. */
-int gn_amqp_queue_error(const amqp_channel_close_t *why);
 
 static inline bool gn_amqp_contains(amqp_bytes_t reply, const char *part)
 {

@@ -1,6 +1,231 @@
 /* SPDX-License-Identifier: MIT */
-/* Declaring, inspecting and deleting queues and exchanges. */
+/* The operations on a broker's queues and exchanges: managing them, and publishing and consuming messages. */
 #include "remote/amqp/connection.h"
+
+/* Publishing messages and waiting for the broker's confirmations. */
+
+#define FRAGMENT_MAX 8192 /* bytes that a writable socket accepts without blocking */
+#define FRAMING	     8
+
+static int write_header(struct gn_broker *b, const struct gn_amqp_message *m, struct gn_err *err)
+{
+	amqp_table_entry_t success = GN_AMQP_FIELD("success", UTF8, bytes, gn_amqp_bytes(m->success));
+	amqp_basic_properties_t p = {
+		._flags = AMQP_BASIC_DELIVERY_MODE_FLAG | (m->success ? AMQP_BASIC_HEADERS_FLAG : 0),
+		.delivery_mode = m->persistent ? AMQP_DELIVERY_PERSISTENT : AMQP_DELIVERY_NONPERSISTENT,
+		.headers = { 1, &success },
+	};
+	const amqp_frame_t frame = {
+		.frame_type = AMQP_FRAME_HEADER,
+		.channel = GN_AMQP_MAIN,
+		.payload.properties = { .class_id = AMQP_BASIC_CLASS, .body_size = m->n, .decoded = &p },
+	};
+
+#define PUT(name, flag)                  \
+	p.name = gn_amqp_bytes(m->name); \
+	p._flags |= m->name ? (flag) : 0;
+	GN_AMQP_STRING_PROPERTIES(PUT)
+	return gn_amqp_write(b, &frame, err);
+}
+
+static int write_body(struct gn_broker *b, const struct gn_amqp_message *m, struct gn_err *err)
+{
+	const int agreed = gn_rabbit.amqp_get_frame_max(b->c.state);
+	const size_t fragment_size =
+		(size_t)GN_MIN(GN_MAX(agreed, AMQP_FRAME_MIN_SIZE) - FRAMING, FRAGMENT_MAX);
+	amqp_frame_t frame = { .frame_type = AMQP_FRAME_BODY, .channel = GN_AMQP_MAIN };
+	int r = 0;
+
+	for (size_t at = 0; !r && at < m->n; at += fragment_size) {
+		frame.payload.body_fragment =
+			(amqp_bytes_t){ GN_MIN(fragment_size, m->n - at), (char *)m->body + at };
+		r = gn_amqp_write(b, &frame, err);
+	}
+	return r;
+}
+
+int gn_broker_publish(struct gn_broker *b, const struct gn_amqp_message *m, struct gn_err *err)
+{
+	struct gn_amqp_connection *c = &b->c;
+	amqp_basic_publish_t request = {
+		.exchange = gn_amqp_bytes(m->exchange),
+		.routing_key = gn_amqp_bytes(m->routing_key),
+		.mandatory = m->mandatory,
+	};
+
+	c->n_published++;
+	if (!m->optional)
+		*GN_APPEND(c->unconfirmed, c->n_unconfirmed, c->cap_unconfirmed) = c->n_published;
+
+	int r = gn_broker_keep_alive(b, err);
+
+	r = r ?: gn_amqp_send(b, GN_AMQP_MAIN, AMQP_BASIC_PUBLISH_METHOD, &request, err);
+	r = r ?: write_header(b, m, err);
+	return r ?: write_body(b, m, err);
+}
+
+static bool all_confirmed(const struct gn_amqp_connection *c)
+{
+	return !c->n_unconfirmed;
+}
+
+/* The broker returns an unroutable message before it confirms that message. */
+int gn_broker_confirm(struct gn_broker *b, struct gn_err *err)
+{
+	const int r = gn_amqp_read_until(b, all_confirmed, err);
+
+	if (r < 0 || !b->c.returned)
+		return r;
+	b->c.returned = false;
+	return gn_fail(err, -ENOENT, "%s: the destination queue of a message does not exist",
+		       gn_broker_name(b));
+}
+
+/* Assembly of incoming messages, each of which arrives as a method frame, a header frame and body frames
+ * (AMQP 0-9-1, section 4.2.6). */
+
+#define BODY_MAX (512u << 20) /* upper bound of RabbitMQ's max_message_size */
+
+void gn_amqp_delivery_done(struct gn_amqp_delivery *d)
+{
+	const struct gn_amqp_message *m = &d->message;
+	const char *owned[] = { m->exchange,	     m->routing_key,	m->type,
+				m->reply_to,	     m->correlation_id, m->content_type,
+				m->content_encoding, m->success,	m->body };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(owned); i++)
+		free((char *)owned[i]);
+	*d = (struct gn_amqp_delivery){ 0 };
+}
+
+void gn_amqp_incoming_free(struct gn_amqp_incoming *in)
+{
+	for (struct gn_amqp_incoming *next; in; in = next) {
+		next = in->next;
+		gn_amqp_delivery_done(&in->delivery);
+		free(in);
+	}
+}
+
+static const char *copy(amqp_bytes_t text)
+{
+	return gn_strndup(text.len ? text.bytes : "", text.len);
+}
+
+static void copy_routing(struct gn_amqp_delivery *d, uint64_t tag, bool redelivered, amqp_bytes_t exchange,
+			 amqp_bytes_t key)
+{
+	d->tag = tag;
+	d->redeliveries = redelivered;
+	d->message.exchange = copy(exchange);
+	d->message.routing_key = copy(key);
+}
+
+static int begin(struct gn_broker *b, amqp_channel_t channel, const amqp_method_t *method)
+{
+	struct gn_amqp_incoming *in = b->c.partial[channel] = gn_alloc(1, sizeof(*in));
+	const amqp_basic_deliver_t *sent = method->decoded;
+	const amqp_basic_get_ok_t *got = method->decoded;
+
+	in->method = method->id;
+	in->delivery.connection = b->n_connections;
+	in->delivery.channel = channel;
+	if (method->id == AMQP_BASIC_DELIVER_METHOD)
+		copy_routing(&in->delivery, sent->delivery_tag, sent->redelivered, sent->exchange,
+			     sent->routing_key);
+	if (method->id == AMQP_BASIC_GET_OK_METHOD)
+		copy_routing(&in->delivery, got->delivery_tag, got->redelivered, got->exchange,
+			     got->routing_key);
+	return 0;
+}
+
+/* Return the header @name if it has the type @kind, or NULL. */
+static const amqp_field_value_t *field(const amqp_basic_properties_t *p, const char *name, uint8_t kind)
+{
+	for (int i = 0; p->_flags & AMQP_BASIC_HEADERS_FLAG && i < p->headers.num_entries; i++) {
+		const amqp_table_entry_t *e = &p->headers.entries[i];
+
+		if (e->value.kind == kind && e->key.len == strlen(name) && gn_amqp_contains(e->key, name))
+			return &e->value;
+	}
+	return NULL;
+}
+
+static void copy_properties(struct gn_amqp_delivery *d, const amqp_basic_properties_t *p)
+{
+	const amqp_field_value_t *count = field(p, "x-delivery-count", AMQP_FIELD_KIND_I64);
+	const amqp_field_value_t *success = field(p, "success", AMQP_FIELD_KIND_UTF8);
+	struct gn_amqp_message *m = &d->message;
+
+	if (d->redeliveries && count && count->value.i64 > 0)
+		d->redeliveries = (uint32_t)GN_MIN(count->value.i64, INT32_MAX);
+	m->persistent =
+		p->_flags & AMQP_BASIC_DELIVERY_MODE_FLAG && p->delivery_mode == AMQP_DELIVERY_PERSISTENT;
+#define TAKE(name, flag) m->name = p->_flags & (flag) ? copy(p->name) : NULL;
+	GN_AMQP_STRING_PROPERTIES(TAKE)
+	m->success = success ? copy(success->value.bytes) : NULL;
+}
+
+static int read_header(struct gn_amqp_delivery *d, const amqp_frame_t *frame)
+{
+	if (d->message.body || frame->payload.properties.class_id != AMQP_BASIC_CLASS ||
+	    frame->payload.properties.body_size > BODY_MAX)
+		return -EPROTO;
+	d->message.n = (size_t)frame->payload.properties.body_size;
+	d->message.body = calloc(d->message.n + 1, 1);
+	copy_properties(d, frame->payload.properties.decoded);
+	return d->message.body ? 0 : -ENOMEM;
+}
+
+static int append_fragment(struct gn_amqp_incoming *in, const amqp_frame_t *frame)
+{
+	const struct gn_amqp_message *m = &in->delivery.message;
+	const amqp_bytes_t fragment = frame->payload.body_fragment;
+
+	if (frame->frame_type != AMQP_FRAME_BODY || !m->body || fragment.len > m->n - in->filled)
+		return -EPROTO;
+	memcpy((char *)m->body + in->filled, fragment.bytes, fragment.len);
+	in->filled += fragment.len;
+	return 0;
+}
+
+static void finish(struct gn_amqp_connection *c, struct gn_amqp_incoming *in)
+{
+	if (in->method == AMQP_BASIC_DELIVER_METHOD) {
+		*(c->first ? &c->last->next : &c->first) = in;
+		c->last = in;
+	} else if (in->method == AMQP_BASIC_GET_OK_METHOD) {
+		in->next = c->got;
+		c->got = in;
+		c->n_held++;
+		c->answer = (amqp_method_t){ .id = in->method };
+	} else {
+		c->returned = true;
+		gn_amqp_incoming_free(in);
+	}
+}
+
+int gn_amqp_assemble(struct gn_broker *b, const amqp_frame_t *frame)
+{
+	struct gn_amqp_incoming *in = b->c.partial[frame->channel];
+
+	if (frame->frame_type == AMQP_FRAME_METHOD)
+		return in ? -EPROTO : begin(b, frame->channel, &frame->payload.method);
+	if (!in)
+		return -EPROTO;
+
+	const int r = frame->frame_type == AMQP_FRAME_HEADER ? read_header(&in->delivery, frame)
+							     : append_fragment(in, frame);
+
+	b->c.progress = gn_now();
+	if (!r && in->filled == in->delivery.message.n) {
+		b->c.partial[frame->channel] = NULL;
+		finish(&b->c, in);
+	}
+	return r;
+}
+
+/* Declaring, inspecting and deleting queues and exchanges. */
 
 #define ACKNOWLEDGE_MS (INT64_C(21) * 24 * 3600 * 1000)
 
@@ -88,4 +313,115 @@ int gn_broker_bind(struct gn_broker *b, const char *queue, const char *exchange,
 	};
 
 	return gn_amqp_call(b, GN_AMQP_MAIN, AMQP_QUEUE_BIND_METHOD, &request, err);
+}
+
+/* Receiving and acknowledging messages. */
+
+static void pop_first(struct gn_amqp_incoming **list, struct gn_amqp_delivery *ret)
+{
+	struct gn_amqp_incoming *in = *list;
+
+	*list = in->next;
+	gn_amqp_delivery_done(ret);
+	*ret = in->delivery;
+	free(in);
+}
+
+int gn_broker_consume(struct gn_broker *b, const char *queue, uint16_t prefetch, struct gn_err *err)
+{
+	char tag[16];
+
+	snprintf(tag, sizeof(tag), "%u", b->c.next_consumer++);
+
+	amqp_basic_qos_t limit = { .prefetch_count = prefetch };
+	amqp_basic_consume_t request = { .queue = gn_amqp_bytes(queue), .consumer_tag = gn_amqp_bytes(tag) };
+	const int r = gn_amqp_call(b, GN_AMQP_MAIN, AMQP_BASIC_QOS_METHOD, &limit, err);
+
+	if (r < 0)
+		return r;
+	b->c.n_consumers++;
+	return gn_amqp_call(b, GN_AMQP_MAIN, AMQP_BASIC_CONSUME_METHOD, &request, err);
+}
+
+int gn_broker_cancel(struct gn_broker *b, struct gn_err *err)
+{
+	GN_CLEANUP(gn_amqp_delivery_done) struct gn_amqp_delivery unseen = { 0 };
+	int r = b->c.state ? 0 : gn_amqp_lost(b, AMQP_STATUS_CONNECTION_CLOSED, err);
+
+	while (!r && b->c.n_consumers) {
+		char tag[16];
+
+		snprintf(tag, sizeof(tag), "%u", b->c.next_consumer - b->c.n_consumers--);
+
+		amqp_basic_cancel_t request = { .consumer_tag = gn_amqp_bytes(tag) };
+
+		r = gn_amqp_call(b, GN_AMQP_MAIN, AMQP_BASIC_CANCEL_METHOD, &request, err);
+	}
+	while (!r && b->c.first) {
+		pop_first(&b->c.first, &unseen);
+		r = gn_broker_requeue(b, &unseen, err);
+	}
+	return r;
+}
+
+int gn_broker_receive(struct gn_broker *b, gn_time until, struct gn_amqp_delivery *ret, struct gn_err *err)
+{
+	int r = 0;
+
+	while (!r && !b->c.first)
+		r = gn_amqp_read(b, until, err);
+	if (!r)
+		pop_first(&b->c.first, ret);
+	return r;
+}
+
+int gn_broker_get(struct gn_broker *b, const char *queue, struct gn_amqp_delivery *ret, struct gn_err *err)
+{
+	amqp_basic_get_t request = { .queue = gn_amqp_bytes(queue) };
+	int r = b->c.n_held ? gn_broker_inspect(b, queue, NULL, err) : 0;
+
+	r = r ?: gn_amqp_call(b, GN_AMQP_GET, AMQP_BASIC_GET_METHOD, &request, err);
+	if (r == -ENOENT)
+		return gn_fail(err, r, "%s: queue %s does not exist", gn_broker_name(b), queue);
+	if (r < 0 || !b->c.got)
+		return r ?: -EAGAIN;
+	pop_first(&b->c.got, ret);
+	return 0;
+}
+
+int gn_broker_requeue_fetched(struct gn_broker *b, struct gn_err *err)
+{
+	amqp_channel_close_t request = { .reply_code = AMQP_REPLY_SUCCESS, .reply_text = gn_amqp_bytes("") };
+
+	if (!b->c.n_held)
+		return 0;
+	const int r = gn_amqp_call(b, GN_AMQP_GET, AMQP_CHANNEL_CLOSE_METHOD, &request, err);
+
+	b->c.open[GN_AMQP_GET] = false;
+	b->c.n_held = 0;
+	return r;
+}
+
+static int settle(struct gn_broker *b, const struct gn_amqp_delivery *d, amqp_method_number_t method,
+		  void *arguments, struct gn_err *err)
+{
+	if (d->connection != b->n_connections)
+		return 0;
+	if (d->channel == GN_AMQP_GET && b->c.n_held)
+		b->c.n_held--;
+	return gn_amqp_send(b, d->channel, method, arguments, err);
+}
+
+int gn_broker_acknowledge(struct gn_broker *b, const struct gn_amqp_delivery *d, struct gn_err *err)
+{
+	amqp_basic_ack_t request = { .delivery_tag = d->tag };
+
+	return settle(b, d, AMQP_BASIC_ACK_METHOD, &request, err);
+}
+
+int gn_broker_requeue(struct gn_broker *b, const struct gn_amqp_delivery *d, struct gn_err *err)
+{
+	amqp_basic_reject_t request = { .delivery_tag = d->tag, .requeue = true };
+
+	return settle(b, d, AMQP_BASIC_REJECT_METHOD, &request, err);
 }

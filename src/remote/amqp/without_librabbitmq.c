@@ -27,6 +27,11 @@ const char *gn_broker_name(const struct gn_broker *b GN_UNUSED)
 	return "";
 }
 
+struct gn_broker_login gn_broker_get_login(struct gn_broker *b GN_UNUSED)
+{
+	return (struct gn_broker_login){ 0 };
+}
+
 void gn_amqp_delivery_done(struct gn_amqp_delivery *d GN_UNUSED)
 {
 }
@@ -41,7 +46,6 @@ void gn_amqp_delivery_done(struct gn_amqp_delivery *d GN_UNUSED)
 UNAVAILABLE(gn_broker_new, const struct gn_broker_options *o, struct gn_broker **ret)
 UNAVAILABLE(gn_broker_connect, struct gn_broker *b)
 UNAVAILABLE(gn_broker_reconnect, struct gn_broker *b, const struct gn_cancel_check *p)
-UNAVAILABLE(gn_broker_get_login, struct gn_broker *b, struct gn_broker_login *ret)
 UNAVAILABLE(gn_broker_declare, struct gn_broker *b, const struct gn_queue *q)
 UNAVAILABLE(gn_broker_inspect, struct gn_broker *b, const char *queue, struct gn_queue_counts *ret)
 UNAVAILABLE(gn_broker_delete, struct gn_broker *b, const char *queue)

@@ -6,7 +6,7 @@
 
 #include "remote/amqp/broker.h"
 #include "remote/batch/cluster.h"
-#include "study/work.h"
+#include "study/execution/work.h"
 #include "util/json_fields.h"
 
 /* The options for executing a study (a parameter sweep) on an HPC cluster. Pass this struct as the context

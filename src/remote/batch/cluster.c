@@ -5,8 +5,7 @@
 
 #include "config/keys.h"
 #include "remote/machine/scheduler.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 #define FIELD(member) .offset = offsetof(struct raw_machine, member)
 #define EXAMPLE	      "{host: login.example.org, scheduler: slurm}"
@@ -117,8 +116,7 @@ static const char *const *read_strings(struct gn_yaml_reader *r, const struct gn
 {
 	const char **words = gn_arena_alloc(r->arena, (f->n + 1) * sizeof(*words));
 
-	r->diag->no_memory |= !words;
-	for (uint32_t i = 0; words && i < f->n; i++)
+	for (uint32_t i = 0; i < f->n; i++)
 		words[i] = ((const struct gn_field *)f->items)[i].text;
 	return words;
 }

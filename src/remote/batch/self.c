@@ -1,15 +1,57 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * A static executable could not load protocol plugins. An executable that is started through the dynamic
- * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to
- * refer to the loader and the libraries that are uploaded with it.
- */
+/* Uploads files to a remote machine, in particular the running executable with its libraries. */
 #include "remote/batch/self.h"
 
 #include <dlfcn.h>
 #include <limits.h>
 #include <link.h>
 #include <string.h>
+#include <sys/utsname.h>
+
+#include "util/version.h"
+
+void gn_upload_add(struct gn_upload *u, const char *name, unsigned mode, const char *bytes, size_t n)
+{
+	gn_script_add(&u->unpack, "take %zu %zu %o %s\n", u->bytes.n + 1, n, mode,
+		      gn_script_path(&u->unpack, name));
+	if (!gn_buffer_add(&u->bytes, bytes, n, SIZE_MAX))
+		gn_out_of_memory();
+}
+
+int gn_upload_add_file(struct gn_upload *u, const char *name, unsigned mode, const char *path,
+		       struct gn_err *err)
+{
+	GN_CLEANUP(gn_buffer_done) struct gn_buffer file = { 0 };
+	const int r = gn_job_read_file(path, &file, err);
+
+	if (r == 0)
+		gn_upload_add(u, name, mode, file.text, file.n);
+	return r;
+}
+
+/* The data goes through a temporary file, because head(1) may consume more of a pipe than it prints. */
+void gn_upload_attach(const struct gn_upload *u, struct gn_shell_call *c)
+{
+	gn_script_add(
+		&c->script,
+		"take() { tail -c +$1 all.$$ | head -c $2 >one.$$ && chmod $3 one.$$ && mv one.$$ \"$4\" || exit; }\n"
+		"umask 077; cat >all.$$ && [ $(wc -c <all.$$) = %zu ] || exit\n%srm all.$$\n",
+		u->bytes.n, u->unpack.text.n ? u->unpack.text.text : "");
+	c->input = u->bytes.text;
+	c->n_input = u->bytes.n;
+}
+
+void gn_upload_done(struct gn_upload *u)
+{
+	gn_buffer_done(&u->bytes);
+	gn_script_done(&u->unpack);
+}
+
+/*
+ * A static executable could not load protocol plugins. An executable that is started through the dynamic
+ * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to
+ * refer to the loader and the libraries that are uploaded with it.
+ */
 
 /* Space that is reserved for the patched paths, so that nothing in the ELF file has to move. */
 static const struct paths {
@@ -101,7 +143,7 @@ static void load(char *names)
 		dlopen(strsep(&names, " "), RTLD_LAZY);
 }
 
-int gn_upload_add_self(struct gn_upload *u, const char *directory, bool live, struct gn_err *err)
+static int add_self(struct gn_upload *u, const char *directory, bool live, struct gn_err *err)
 {
 	/* The remote machine's NSS modules may load these libraries, and its own copies do not match the
 	 * uploaded libc. */
@@ -117,4 +159,51 @@ int gn_upload_add_self(struct gn_upload *u, const char *directory, bool live, st
 	if (live)
 		load(optional);
 	return dl_iterate_phdr(add_object, &(struct packing){ u, directory, err });
+}
+
+/* Few clusters have dpkg, so fall back to ar and tar. */
+static const char unpack_package[] =
+	"mkdir -p package || exit\n"
+	"if command -v dpkg-deb >/dev/null; then dpkg-deb -x package.deb package\n"
+	"else (cd package && ar x ../package.deb && tar -xf data.tar*); fi || exit\n"
+	"chmod 755 package && ln -sf ../package/usr/bin/gossipnet " GN_BATCH_PROGRAM;
+
+static bool is_package(const struct gn_hpc_cluster *c)
+{
+	return c->send && gn_ends_with(c->send, ".deb");
+}
+
+const char *gn_upload_unpack_program(const struct gn_hpc_cluster *c)
+{
+	return is_package(c) ? unpack_package : ":";
+}
+
+int gn_upload_add_program(struct gn_upload *u, const struct gn_hpc_cluster *c, const char *directory,
+			  const char *architecture, bool live, struct gn_err *err)
+{
+	struct utsname local;
+
+	if (c->send)
+		return gn_upload_add_file(u, is_package(c) ? "package.deb" : GN_BATCH_PROGRAM, 0755, c->send,
+					  err);
+	uname(&local);
+	if (strcmp(local.machine, architecture))
+		return gn_fail(err, -ENOEXEC,
+			       "%s: the machine's architecture is %s, but this gossipnet is built "
+			       "for %s; set the key \"send\" or \"installed\" to a matching build",
+			       c->machine.name, architecture, local.machine);
+	return add_self(u, directory, live, err);
+}
+
+int gn_check_remote_version(const struct gn_hpc_cluster *c, char *output, struct gn_err *err)
+{
+	const char *version = gn_shell_one_line(output);
+
+	if (strcmp(version, gn_exact_version))
+		return gn_fail(err, -ENOEXEC,
+			       "%s: the remote gossipnet is version %s, but the local "
+			       "one is %s; set the key \"send\" or \"installed\" to a "
+			       "build of the same version, or remove the key",
+			       c->machine.name, version, gn_exact_version);
+	return 0;
 }

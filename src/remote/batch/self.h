@@ -5,19 +5,37 @@
 #define GN_REMOTE_BATCH_SELF_H
 
 #include "remote/batch/cluster.h"
-#include "remote/batch/upload.h"
+#include "remote/job/envelope.h"
+#include "remote/machine/shell.h"
+
+/* Upload of several files to a remote machine over a single ssh connection. */
+
+/* The files of an upload and the shell commands that unpack them. Zero-initialize the struct. */
+struct gn_upload {
+	struct gn_buffer bytes;
+	struct gn_script unpack;
+};
+
+/* Add a file to the upload. @name is relative to the remote directory, and @mode is as for chmod(2). */
+void gn_upload_add(struct gn_upload *u, const char *name, unsigned mode, const char *bytes, size_t n);
+int gn_upload_add_file(struct gn_upload *u, const char *name, unsigned mode, const char *path,
+		       struct gn_err *err);
+
+/*
+ * Make the remote shell call @c perform the upload @u. The file contents become the call's standard input,
+ * and commands that create each file atomically in the current directory are appended to its script. @u
+ * must outlive @c.
+ */
+void gn_upload_attach(const struct gn_upload *u, struct gn_shell_call *c);
+void gn_upload_done(struct gn_upload *u);
 
 #define GN_BATCH_PROGRAM "bin/gossipnet"
 
 /*
- * Add the running gossipnet executable and its shared libraries to @u, the set of files to upload to a
- * remote machine. @directory is the absolute remote path where they will be unpacked; the executable works
- * only there. If @live is true, also add the libraries that live (not simulated) runs load on demand.
+ * Add the file of the key `send` if @c has one, or else the running executable and its shared libraries,
+ * which work only in the absolute remote @directory. @architecture is the output of `uname -m` on the
+ * machine. @live adds the libraries that live runs load on demand.
  */
-int gn_upload_add_self(struct gn_upload *u, const char *directory, bool live, struct gn_err *err);
-
-/* Like gn_upload_add_self(), but add the file of the key `send` if @c has one. @architecture is the output of
- * `uname -m` on the machine. */
 int gn_upload_add_program(struct gn_upload *u, const struct gn_hpc_cluster *c, const char *directory,
 			  const char *architecture, bool live, struct gn_err *err);
 /* Return the shell commands that turn the files of gn_upload_add_program() into GN_BATCH_PROGRAM. */

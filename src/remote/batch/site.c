@@ -3,15 +3,417 @@
 
 #include <fnmatch.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "remote/batch/self.h"
 #include "remote/batch/spool.h"
 #include "remote/job/dispatch.h"
 #include "remote/queue/messages.h"
 #include "util/log.h"
 #include "util/save.h"
 #include "util/version.h"
+
+/* Running commands on a cluster, with retries and backoff during outages. */
+
+#define GRACE_PERIOD (120 * GN_SEC)
+#define HANG_TIMEOUT (1500 * GN_MSEC) /* short enough for Ctrl-C to take effect within 3 s */
+
+const char *gn_site_enter(const struct gn_site *s, struct gn_script *script)
+{
+	const char *installed = s->cluster->installed;
+
+	gn_script_add(script, "cd %s || exit\n", gn_script_word(script, s->directory));
+	return gn_script_path(script, installed ? installed : GN_BATCH_PROGRAM);
+}
+
+int gn_site_backoff(const struct gn_site *s, gn_time since)
+{
+	const gn_dur pause = GN_MAX((gn_now() - since) / 4, GN_SEC);
+
+	for (const gn_time until = gn_now() + GN_MIN(pause, s->cluster->poll); gn_now() < until;) {
+		if (!gn_keep_waiting(s->machine.cancel))
+			return -ECANCELED;
+		poll(NULL, 0, 50);
+	}
+	return 0;
+}
+
+/* The study has blocked SIGINT and SIGTERM, and has stopped reading them after the first interrupt. */
+static bool is_signal_pending(void)
+{
+	sigset_t pending;
+
+	sigpending(&pending);
+	return sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM);
+}
+
+/* Check whether the user has interrupted the study. Without a cancel callback, a pending SIGINT or SIGTERM
+ * counts as an interrupt. */
+static bool is_interrupted(struct gn_site *s)
+{
+	if (!s->interrupted && (s->cancel ? !gn_keep_waiting(s->cancel) : is_signal_pending()))
+		s->interrupted = gn_now();
+	return s->interrupted;
+}
+
+/*
+ * Decide whether to retry an operation on the HPC cluster that returned *@r. If the connection failed
+ * although the cluster was reachable earlier, sleep with backoff and return true. If the user cancels the
+ * sleep, set *@r to -ECANCELED and return false.
+ *
+ * -EPROTO also counts as an outage: logins may be disabled during maintenance. */
+static bool should_retry(struct gn_site *s, int *r, const struct gn_err *err)
+{
+	if (*r == 0 && s->down_since)
+		gn_log(GN_LOG_INFO, "%s is reachable again", s->machine.name);
+	if (*r == 0) {
+		s->reached = true;
+		s->down_since = 0;
+	}
+	if (!s->reached || (*r != -ENOTCONN && *r != -EPROTO))
+		return false;
+	if (is_interrupted(s)) {
+		*r = -ECANCELED;
+		return false;
+	}
+	if (!s->down_since) {
+		gn_log(GN_LOG_WARNING, "%s; trying again", err->text);
+		s->down_since = gn_now();
+	}
+	*r = gn_site_backoff(s, s->down_since);
+	return *r == 0;
+}
+
+int gn_site_call(struct gn_site *s, struct gn_shell_call *c, const char *failure, struct gn_err *err)
+{
+	int r;
+
+	do
+		r = gn_shell_run_checked(&s->machine, c, failure, err);
+	while (should_retry(s, &r, err));
+	return r;
+}
+
+/* A machine whose logins are slow gets more time, or an interrupt could never cancel its job. */
+static bool command_hangs(const struct gn_site *s, gn_time now)
+{
+	const struct gn_machine *m = &s->machine;
+
+	return m->busy_since &&
+	       now - GN_MAX(m->busy_since, s->interrupted) > GN_MAX(HANG_TIMEOUT, 3 * m->login_time);
+}
+
+/*
+ * The cancel callback for commands on the HPC cluster; @site is a struct gn_site. It returns false once the
+ * user has interrupted the study, except in a grace period, which protects operations that should not stop
+ * halfway, such as a submission or the cleanup. A grace period lasts two minutes. After an interrupt, it
+ * ends as soon as one command hangs or the user interrupts again.
+ */
+static bool keep_waiting(void *site)
+{
+	struct gn_site *s = site;
+	const bool interrupted = is_interrupted(s);
+
+	if (!s->grace_since)
+		return !interrupted;
+	const gn_time now = gn_now();
+
+	if (interrupted)
+		s->gave_up |=
+			command_hangs(s, now) || (now - s->interrupted > HANG_TIMEOUT && is_signal_pending());
+	return !s->gave_up && now - s->grace_since < GRACE_PERIOD;
+}
+
+/* Installation of the gossipnet executable and the task script in a study's remote directory. */
+
+static int add_task(const struct gn_site *s, bool live, const struct gn_broker_login *login,
+		    struct gn_upload *u, struct gn_err *err)
+{
+	GN_CLEANUP(gn_script_done) struct gn_script task = { 0 };
+
+	gn_script_add(&task, "#!/bin/sh\ncd\n%s\n", s->machine.setup ? s->machine.setup : "");
+	const char *program = gn_site_enter(s, &task);
+
+	if (login) {
+		gn_script_add(&task, "set -- %s%s%s\n", gn_script_word(&task, login->addresses),
+			      login->password ? " --password-file password" : "",
+			      login->ca_file ? " --ca-file authority" : "");
+		/* Test the connection first: a worker would wait forever on a node that cannot reach the
+		 * broker. */
+		gn_script_add(&task, "%s queue \"$@\" >/dev/null || exit\n", program);
+		gn_script_add(&task, "exec %s worker \"$@\" --cores 1%s", program, live ? "" : " --no-live");
+	} else {
+		gn_script_add(&task, "exec %s batch task", program);
+	}
+	gn_script_add(&task, "%s\n", s->cluster->trust ? " --trust" : "");
+	if (login && login->password)
+		gn_upload_add(u, "password", 0600, login->password, strlen(login->password));
+	gn_upload_add(u, "task", 0700, task.text.text, task.text.n);
+	return login && login->ca_file ? gn_upload_add_file(u, "authority", 0600, login->ca_file, err) : 0;
+}
+
+static int check_program(struct gn_site *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+	const char *program = gn_site_enter(s, &c.script);
+
+	gn_script_add(&c.script, GN_BATCH_PRINT_VERSION, program);
+	const int r = gn_site_call(s, &c, "cannot start gossipnet on the machine", err);
+
+	return r < 0 ? r : gn_check_remote_version(s->cluster, c.output.text, err);
+}
+
+/*
+ * Upload gossipnet and the job script to the study's working directory on the HPC cluster. @architecture
+ * is the output of `uname -m` there. @live is true for live (not simulated) runs. @login holds the
+ * credentials of the AMQP broker that supplies the work, or is NULL.
+ *
+ * The executable is accessible to other users, because the nodes of live runs have their own user IDs. It
+ * is not replaced while an array job uses it. */
+static int install(struct gn_site *s, const char *architecture, bool live,
+		   const struct gn_broker_login *login, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+	GN_CLEANUP(gn_upload_done) struct gn_upload u = { 0 };
+	const bool sends = !s->cluster->installed && !gn_scheduler_is_active(s->state);
+	int r = sends ? gn_upload_add_program(&u, s->cluster, s->directory, architecture, live, err) : 0;
+
+	r = r < 0 ? r : add_task(s, live, login, &u, err);
+	if (r < 0)
+		return r;
+	gn_script_add(&c.script, "mkdir -p -m 711 %s || exit\n", gn_script_word(&c.script, s->directory));
+	gn_site_enter(s, &c.script);
+	gn_script_add(&c.script,
+		      "mkdir -p -m 755 bin lib && mkdir -p -m 700 logs " GN_SPOOL_DIRECTORIES " || exit\n");
+	gn_upload_attach(&u, &c);
+	if (sends)
+		gn_script_add(&c.script, "%s", gn_upload_unpack_program(s->cluster));
+	r = gn_site_call(s, &c, "cannot copy gossipnet to the remote directory", err);
+	return r < 0 ? r : check_program(s, err);
+}
+
+/* Submitting, polling and canceling the array jobs of a study. Only one is active at a time, unless the
+ * reply to a submission was lost. */
+
+enum { FAILED_SUBMISSIONS_MAX = 3 };
+
+/* A new job counts as queued until the scheduler reports otherwise. */
+static void add_id(struct gn_site *s, const char *id)
+{
+	for (size_t i = 0; i < GN_SITE_ARRAYS; i++) {
+		if (!strcmp(s->ids[i], id))
+			return;
+	}
+	memmove(s->ids + 1, s->ids, sizeof(s->ids) - sizeof(s->ids[0]));
+	snprintf(s->ids[0], sizeof(s->ids[0]), "%s", id);
+	s->state = GN_SCHEDULED_QUEUED;
+}
+
+static int query_states(struct gn_site *s, struct gn_scheduler_job ret[GN_SITE_ARRAYS], struct gn_err *err)
+{
+	int r;
+
+	for (size_t i = 0; i < GN_SITE_ARRAYS; i++)
+		ret[i] = (struct gn_scheduler_job){ .id = s->ids[i] };
+	if (!*s->ids[0])
+		return 0;
+	do {
+		r = gn_scheduler_status(&s->machine, ret, GN_SITE_ARRAYS, err);
+		/* treat as an outage: a restarted scheduler keeps its jobs */
+		r = r == -EREMOTEIO ? -ENOTCONN : r;
+	} while (should_retry(s, &r, err));
+	if (r < 0)
+		return r;
+	s->state = ret[0].state;
+	for (size_t i = GN_SITE_ARRAYS; i--;) {
+		if (gn_scheduler_is_active(ret[i].state))
+			s->state = ret[i].state;
+	}
+	return 0;
+}
+
+int gn_site_poll(struct gn_site *s, struct gn_err *err)
+{
+	const enum gn_scheduler_state before = s->state;
+	struct gn_scheduler_job arrays[GN_SITE_ARRAYS];
+	const int r = query_states(s, arrays, err);
+
+	if (r == 0 && s->state != before)
+		gn_log(s->state == GN_SCHEDULED_HELD ? GN_LOG_WARNING : GN_LOG_DEBUG, "%s: job %s is %s",
+		       s->machine.name, s->ids[0], gn_scheduler_state_name(s->state));
+	if (r == 0 && *arrays->reason && strcmp(arrays->reason, "None") &&
+	    strcmp(arrays->reason, s->logged.reason)) {
+		gn_log(GN_LOG_INFO, "%s: job %s is pending; the scheduler's reason: %s", s->machine.name,
+		       s->ids[0], arrays->reason);
+		s->logged = *arrays;
+	}
+	return r;
+}
+
+static int read_ids(struct gn_site *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+
+	gn_script_add(&c.script, "ids=%s/ids; [ ! -e \"$ids\" ] || tail -n %d \"$ids\"",
+		      gn_script_word(&c.script, s->directory), GN_SITE_ARRAYS);
+	const int r = gn_site_call(s, &c, "cannot read the IDs of the study's jobs", err);
+
+	for (char *rest = c.output.text; r == 0 && rest && *rest;)
+		add_id(s, gn_shell_one_line(strsep(&rest, "\n")));
+	return r;
+}
+
+/* Find the array jobs that an earlier gossipnet invocation submitted to the HPC cluster: read their IDs
+ * from the remote working directory, and query the scheduler for their state. */
+static int reattach(struct gn_site *s, struct gn_err *err)
+{
+	const int r = read_ids(s, err);
+
+	return r < 0 ? r : gn_site_poll(s, err);
+}
+
+static int write_logs(const void *buffer, FILE *f, struct gn_err *err GN_UNUSED)
+{
+	const struct gn_buffer *logs = buffer;
+
+	fwrite(logs->text, 1, logs->n, f);
+	return 0;
+}
+
+/* Copy the ends of the newest task logs into the study directory, because the remote directory is about to
+ * be removed. A failure only causes a warning, so that it does not hide why the study stops. */
+static void fetch_task_logs(struct gn_site *s)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+	char path[PATH_MAX];
+	struct gn_err why;
+
+	snprintf(path, sizeof(path), "%s/tasks-%s.log", s->study_directory, s->machine.name);
+	gn_site_enter(s, &c.script);
+	gn_script_add(
+		&c.script,
+		"ls -t logs | head -n 20 | while read -r log; do\n"
+		"	[ ! -s \"logs/$log\" ] || { echo \"==> $log <==\"; tail -c 65536 \"logs/$log\"; }\n"
+		"done");
+	int r = gn_site_call(s, &c, "cannot read the logs of the tasks", &why);
+
+	if (r == 0 && !c.output.n)
+		return;
+	r = r < 0 ? r : gn_save(path, write_logs, &c.output, &why);
+	if (r < 0)
+		gn_log(GN_LOG_WARNING, "%s", why.text);
+	else
+		gn_log(GN_LOG_INFO, "%s: the logs of the tasks are in %s", s->machine.name, path);
+}
+
+/* Test first that the directory is writable, because tasks cannot log an error on a full disk. */
+static int fail_no_progress(struct gn_site *s, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+
+	gn_site_enter(s, &c.script);
+	gn_script_add(&c.script,
+		      "head -c 100000 /dev/urandom >probe || exit\n"
+		      "ls -t logs | while read -r log; do tail -n 1 \"logs/$log\"; done | head -n 1");
+	const int r = gn_site_call(s, &c, "cannot write to the remote directory", err);
+
+	if (r < 0)
+		return r;
+	fetch_task_logs(s);
+	const char *log_line = gn_shell_one_line(c.output.text);
+
+	return gn_fail(err, -EIO, "%s: %d consecutive array jobs made no progress; the last one is %s: %s",
+		       s->machine.name, FAILED_SUBMISSIONS_MAX, gn_scheduler_state_name(s->state),
+		       *log_line ? log_line
+				 : "the job wrote no log; check that the compute nodes "
+				   "can access the remote directory");
+}
+
+/* Reduce *@tasks to the size that the scheduler allows for an array job, which is 0 if it allows none. */
+static int limit_tasks(struct gn_site *s, uint32_t *tasks, struct gn_err *err)
+{
+	uint32_t limit;
+	int r;
+
+	do
+		r = gn_scheduler_array_limit(&s->machine, &limit, err);
+	while (should_retry(s, &r, err));
+	if (r < 0)
+		return r;
+	if (*tasks > GN_MAX(limit, 1u) && !s->tasks_reduced) {
+		gn_log(GN_LOG_WARNING,
+		       "%s: the scheduler limits the size of array jobs, so the number of tasks is %u instead of %u",
+		       s->machine.name, GN_MAX(limit, 1u), *tasks);
+		s->tasks_reduced = true;
+	}
+	*tasks = GN_MIN(*tasks, limit);
+	return 0;
+}
+
+int gn_site_submit(struct gn_site *s, uint32_t jobs, bool live, struct gn_err *err)
+{
+	char logs[PATH_MAX + 8], id[GN_SCHEDULER_ID];
+	struct gn_scheduler_request q = {
+		.directory = logs,
+		.executable = "../task",
+		.id_file = "../ids",
+		.name = "gossipnet",
+		.tasks = GN_MIN(s->tasks, jobs),
+		.exclusive = live,
+	};
+	int r = s->failed_submissions == FAILED_SUBMISSIONS_MAX ? fail_no_progress(s, err)
+								: limit_tasks(s, &q.tasks, err);
+
+	if (r < 0)
+		return r;
+	snprintf(logs, sizeof(logs), "%s/logs", s->directory);
+	s->grace_since = s->submitted = gn_now();
+	r = gn_scheduler_submit(&s->machine, &q, id, err);
+	s->grace_since = 0;
+	if (r == -EREMOTEIO && *s->ids[0] &&
+	    gn_scheduler_status(&s->machine, &(struct gn_scheduler_job){ .id = s->ids[0] }, 1, NULL))
+		r = -ENOTCONN; /* not a rejection: the scheduler is not responding at all */
+	if (should_retry(s, &r, err) || r == -ECANCELED)
+		return s->interrupted ? -ECANCELED : reattach(s, err);
+	if (r < 0)
+		return r;
+	gn_log(GN_LOG_INFO, "%s: submitted job %s with %u task%s", s->machine.name, id, GN_MAX(q.tasks, 1u),
+	       q.tasks <= 1 ? "" : "s");
+	add_id(s, id);
+	s->state = GN_SCHEDULED_QUEUED; /* a scheduler that has lost its state reuses IDs */
+	s->failed_submissions++;
+	return 0;
+}
+
+void gn_site_cancel_newest(struct gn_site *s)
+{
+	if (gn_scheduler_is_active(s->state) && s->state != GN_SCHEDULED_ENDING &&
+	    gn_scheduler_cancel(&s->machine, s->ids[0], NULL) == 0)
+		s->state = GN_SCHEDULED_ENDING;
+}
+
+/* Cancel all array jobs of the study and wait until they have ended.
+ *
+ * Canceling a job that has just ended fails, so only the job's state decides when to stop. */
+static int cancel_arrays(struct gn_site *s, struct gn_err *err)
+{
+	const gn_time since = gn_now();
+	struct gn_scheduler_job arrays[GN_SITE_ARRAYS];
+	int r = read_ids(s, err);
+
+	if (r == 0 && is_interrupted(s)) /* the query may hang */
+		gn_site_cancel_newest(s);
+	while (r == 0 && (r = query_states(s, arrays, err)) == 0 && gn_scheduler_is_active(s->state)) {
+		for (size_t i = 0; i < GN_SITE_ARRAYS; i++) {
+			if (gn_scheduler_is_active(arrays[i].state) && arrays[i].state != GN_SCHEDULED_ENDING)
+				gn_scheduler_cancel(&s->machine, arrays[i].id, NULL);
+		}
+		r = gn_site_backoff(s, since);
+	}
+	return r;
+}
 
 enum { SCHEDULED_TASKS = 16 };
 
@@ -25,7 +427,7 @@ void gn_site_init(struct gn_site *s, const struct gn_hpc_cluster *c, const char 
 	*s = (struct gn_site){ .cluster = c,
 			       .machine = c->machine,
 			       .cancel = cancel,
-			       .keep_waiting = { gn_site_keep_waiting, s },
+			       .keep_waiting = { keep_waiting, s },
 			       .study_directory = study_directory,
 			       .submitted = gn_now() };
 	s->machine.cancel = &s->keep_waiting;
@@ -87,7 +489,7 @@ static int clean_up(struct gn_site *s, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
 	const char *directory = gn_script_word(&c.script, s->directory);
-	int r = gn_site_cancel(s, err);
+	int r = cancel_arrays(s, err);
 
 	if (r < 0 || s->keep)
 		return r;
@@ -114,7 +516,7 @@ static int start_fresh(struct gn_site *s, const char *parent, const char *study,
 
 static int resume(struct gn_site *s, struct gn_err *err)
 {
-	const int r = gn_site_reattach(s, err);
+	const int r = reattach(s, err);
 
 	if (r == 0 && *s->ids[0])
 		gn_log(GN_LOG_INFO, "%s: reattached to job %s", s->machine.name, s->ids[0]);
@@ -125,7 +527,7 @@ static int resume(struct gn_site *s, struct gn_err *err)
 static int empty_spool(struct gn_site *s, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
-	const int r = gn_site_cancel(s, err);
+	const int r = cancel_arrays(s, err);
 
 	memset(s->ids, 0, sizeof(s->ids));
 	gn_site_enter(s, &c.script);
@@ -135,7 +537,7 @@ static int empty_spool(struct gn_site *s, struct gn_err *err)
 
 static int unpark(struct gn_site *s, bool has_broker, struct gn_err *err)
 {
-	const int r = has_broker ? gn_site_reattach(s, err) : empty_spool(s, err);
+	const int r = has_broker ? reattach(s, err) : empty_spool(s, err);
 
 	return r < 0 ? r : gn_save(s->state_file, write_state_file, s, err);
 }
@@ -173,11 +575,13 @@ int gn_site_open(struct gn_site *s, const struct gn_batch *b, const struct gn_st
 	r = found ? resume(s, err) : start_fresh(s, facts[PARENT], w->plan->name, err);
 	if (r < 0)
 		return r;
-	return gn_site_install(s, gn_shell_one_line(facts[ARCHITECTURE]), w->order.n_simulated < w->order.n,
-			       login, err);
+	return install(s, gn_shell_one_line(facts[ARCHITECTURE]), w->order.n_simulated < w->order.n, login,
+		       err);
 }
 
-void gn_site_close(struct gn_site *s)
+/* Cancel the study's array jobs on the HPC cluster and remove its working directory there, in a grace
+ * period; see keep_waiting(). Anything that cannot be cleaned up is logged. */
+static void close_site(struct gn_site *s)
 {
 	struct gn_err why;
 
@@ -204,7 +608,7 @@ void gn_site_leave(struct gn_site *s, const struct gn_batch *b, const struct gn_
 			*b->parked = gn_strdup(w->dir);
 	}
 	if (!*b->parked)
-		gn_site_close(s);
+		close_site(s);
 }
 
 void gn_batch_clean_up(const struct gn_hpc_cluster *c, const char *study_directory)
@@ -212,5 +616,5 @@ void gn_batch_clean_up(const struct gn_hpc_cluster *c, const char *study_directo
 	struct gn_site s;
 
 	gn_site_init(&s, c, study_directory, NULL);
-	gn_site_close(&s);
+	close_site(&s);
 }

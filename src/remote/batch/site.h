@@ -43,7 +43,7 @@ struct gn_site {
 	unsigned failed_submissions; /* array jobs submitted since the caller last saw progress */
 };
 
-/* ---- site.c ---- */
+/* ---- the study's working directory ---- */
 
 /*
  * Initialize @s, the state of a study (a parameter sweep) on the HPC cluster @c. If an earlier invocation
@@ -59,22 +59,11 @@ void gn_site_init(struct gn_site *s, const struct gn_hpc_cluster *c, const char 
  */
 int gn_site_open(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w,
 		 const struct gn_broker_login *login, struct gn_err *err);
-/* Cancel the study's array jobs on the HPC cluster and remove its working directory there, in a grace
- * period; see gn_site_keep_waiting(). Anything that cannot be cleaned up is logged. */
-void gn_site_close(struct gn_site *s);
-/* Call gn_site_close(), unless @w is a complete batch of a hunt. The next batch then reuses the remote
- * directory with its executable, and the workers of a broker. */
+/* Cancel the study's array jobs and remove its remote directory, unless @w is a complete batch of a hunt. The
+ * next batch then reuses the remote directory with its executable, and the workers of a broker. */
 void gn_site_leave(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w);
 
-/*
- * Upload gossipnet and the job script to the study's working directory on the HPC cluster. @architecture
- * is the output of `uname -m` there. @live is true for live (not simulated) runs. @login holds the
- * credentials of the AMQP broker that supplies the work, or is NULL.
- */
-int gn_site_install(struct gn_site *s, const char *architecture, bool live,
-		    const struct gn_broker_login *login, struct gn_err *err);
-
-/* ---- retry.c ---- */
+/* ---- remote commands with retries ---- */
 
 /* Append a `cd` into the study's working directory on the HPC cluster to the shell script @script. Return:
  * the path of the gossipnet executable on the cluster, quoted for use in @script. */
@@ -83,33 +72,15 @@ const char *gn_site_enter(const struct gn_site *s, struct gn_script *script);
  * script's exit status is not 0, return -EREMOTEIO with an error message that contains the text @failure. */
 int gn_site_call(struct gn_site *s, struct gn_shell_call *c, const char *failure, struct gn_err *err);
 /*
- * Decide whether to retry an operation on the HPC cluster that returned *@r. If the connection failed
- * although the cluster was reachable earlier, sleep with backoff and return true. If the user cancels the
- * sleep, set *@r to -ECANCELED and return false.
- */
-bool gn_site_should_retry(struct gn_site *s, int *r, const struct gn_err *err);
-/*
  * Sleep before contacting the HPC cluster again. The pause is a quarter of the time elapsed since @since,
  * at least one second but no more than the cluster's polling interval. Return: 0, or -ECANCELED if the
  * user cancels.
  */
 int gn_site_backoff(const struct gn_site *s, gn_time since);
-/* Check whether the user has interrupted the study. Without a cancel callback, a pending SIGINT or SIGTERM
- * counts as an interrupt. */
-bool gn_site_is_interrupted(struct gn_site *s);
-/*
- * The cancel callback for commands on the HPC cluster; @site is a struct gn_site. It returns false once the
- * user has interrupted the study, except in a grace period, which protects operations that should not stop
- * halfway, such as a submission or the cleanup. A grace period lasts two minutes. After an interrupt, it
- * ends as soon as one command hangs or the user interrupts again.
- */
-bool gn_site_keep_waiting(void *site);
 
-/* ---- arrays.c ---- */
+/* ---- array jobs ---- */
 
-/* Find the array jobs that an earlier gossipnet invocation submitted to the HPC cluster: read their IDs
- * from the remote working directory, and query the scheduler for their state. */
-int gn_site_reattach(struct gn_site *s, struct gn_err *err);
+/* Query the scheduler for the state of the study's array jobs, and log changes. */
 int gn_site_poll(struct gn_site *s, struct gn_err *err);
 /*
  * Submit an array job with at most @jobs tasks to the HPC cluster's scheduler. If @live is true (the runs
@@ -119,7 +90,5 @@ int gn_site_poll(struct gn_site *s, struct gn_err *err);
 int gn_site_submit(struct gn_site *s, uint32_t jobs, bool live, struct gn_err *err);
 /* Cancel the newest array job if it was active when last seen, without querying the scheduler first. */
 void gn_site_cancel_newest(struct gn_site *s);
-/* Cancel all array jobs of the study and wait until they have ended. */
-int gn_site_cancel(struct gn_site *s, struct gn_err *err);
 
 #endif

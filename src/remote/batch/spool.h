@@ -12,8 +12,9 @@
 #include "util/err.h"
 
 #define GN_SPOOL_DIRECTORIES "todo taken done failed"
+#define GN_SPOOL_LAYERS	     "layers" /* the archives of image layers, named by their digests */
 enum gn_spool_stage { GN_SPOOL_TODO, GN_SPOOL_TAKEN, GN_SPOOL_DONE, GN_SPOOL_FAILED, GN_SPOOL_STAGES };
-enum { GN_SPOOL_PATH = 64, GN_SPOOL_SYNC_MAX = 32 << 20 /* soft limit of bytes per sync */ };
+enum { GN_SPOOL_SYNC_MAX = 32 << 20 /* soft limit of bytes per sync */ };
 
 /* A file in the spool directory, the file-based job queue on an HPC cluster. All fields are encoded in the
  * file's path, so gossipnet can recover the state of the queue from a directory listing after a crash. */
@@ -23,15 +24,6 @@ struct gn_spool_file {
 	uint32_t first, n; /* range of runs, of which the job contains the missing ones */
 	uint32_t task;	   /* ID of the task that took the job */
 };
-
-/* Format the path of the job queue file @f, relative to the working directory on the HPC cluster. Return:
- * @buf. */
-const char *gn_spool_path(const struct gn_spool_file *f, char buf[GN_SPOOL_PATH]);
-/* List the files of the job queue that are in the state @stage (todo, taken, done or failed), in execution
- * order. The caller frees the array *@ret. Return: the number of files, or -Exxx. */
-int gn_spool_list(enum gn_spool_stage stage, struct gn_spool_file **ret, struct gn_err *err);
-/* Atomically write the @n @bytes to the job queue file that @f identifies. */
-int gn_spool_save(const struct gn_spool_file *f, const char *bytes, size_t n, struct gn_err *err);
 
 /*
  * One record of the protocol that synchronizes the file-based job queue on an HPC cluster with the local

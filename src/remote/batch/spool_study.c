@@ -1,16 +1,122 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The spool directory transport of the study dispatcher. Tasks exit when no job is left, which ends the
- * array job; a job that is still in taken/ at that time was lost. Live runs follow in a separate array job
- * with exclusive nodes.
+ * Runs a study in the array jobs of an HPC cluster. The tasks receive their work from a broker or from a
+ * spool directory.
  */
+#include <fcntl.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
 
 #include "remote/batch/site.h"
 #include "remote/batch/spool.h"
 #include "remote/job/dispatch.h"
+#include "remote/queue/queued_study.h"
 #include "util/log.h"
 #include "util/printable.h"
+#include "util/save.h"
+#include "util/spawn.h"
+
+/* A study over a broker whose workers are the tasks of an array job. A child process, the resubmitter,
+ * submits a new array job whenever the previous one has ended. */
+
+#define HEALTHY_AFTER (120 * GN_SEC) /* workers that run this long have reached their broker */
+
+static bool study_is_running(void *fd)
+{
+	return !gn_wait_for(*(int *)fd, POLLIN, 0);
+}
+
+static int submit_if_ended(struct gn_site *s, const struct gn_study_order *order, struct gn_err *err)
+{
+	return gn_scheduler_is_active(s->state)
+		       ? 0
+		       : gn_site_submit(s, order->n, order->n_simulated < order->n, err);
+}
+
+/* Return: -ECANCELED or -Exxx. */
+static int keep_submitting(struct gn_site *s, const struct gn_study_order *order, struct gn_err *err)
+{
+	gn_time running = GN_NEVER;
+	int r = 0;
+
+	while (!r && !(r = gn_site_backoff(s, s->submitted)) && !(r = gn_site_poll(s, err))) {
+		running = s->state == GN_SCHEDULED_RUNNING ? GN_MIN(running, gn_now()) : GN_NEVER;
+		if (s->state == GN_SCHEDULED_TIMEOUT ||
+		    (running != GN_NEVER && gn_now() - running > HEALTHY_AFTER))
+			s->failed_submissions = 0;
+		r = submit_if_ended(s, order, err);
+	}
+	return r;
+}
+
+/* Run until @fd reaches end of file. On failure, write the error to @fd and interrupt the study. The exit
+ * status is 1 if a submission was left hanging. */
+static _Noreturn void resubmitter_main(struct gn_site *s, const struct gn_study_order *order, int fd,
+				       pid_t study)
+{
+	struct gn_err why = { "" };
+
+	s->cancel = &(struct gn_cancel_check){ study_is_running, &fd };
+	if (keep_submitting(s, order, &why) != -ECANCELED && !gn_write_all(fd, &why, sizeof(why)) &&
+	    study_is_running(&fd))
+		kill(study, SIGTERM);
+	_exit(s->gave_up);
+}
+
+static int run_with_resubmitter(const struct gn_batch *b, struct gn_site *s, struct gn_study_work *w,
+				struct gn_err *err)
+{
+	const pid_t study = getpid();
+	GN_CLEANUP(gn_close_p) int fd = -1;
+	const struct gn_spawn_options o = { .name = "the supervisor of the workers",
+					    .keep = GN_FDS(0, 1, 2),
+					    .ret_socket = &fd };
+	const pid_t resubmitter = gn_spawn(&o, err);
+
+	if (resubmitter == 0)
+		resubmitter_main(s, &w->order, fd, study);
+	if (resubmitter < 0)
+		return resubmitter;
+	const int r = gn_queue_study(&(struct gn_queue_study_options){ .broker = b->broker,
+								       .with = b->with,
+								       .verified = b->verified },
+				     w, err);
+
+	shutdown(fd, SHUT_WR);
+	s->gave_up = gn_reap(resubmitter) && r == GN_STUDY_STOPPED;
+	if (r != GN_STUDY_STOPPED || read(fd, err, sizeof(*err)) <= 0)
+		return r;
+	s->cancel = NULL; /* the resubmitter stopped the study, so the cleanup need not hurry */
+	return -EIO;
+}
+
+int gn_batch_workers(const void *context, struct gn_study_work *w, struct gn_err *err)
+{
+	const struct gn_batch *b = context;
+	const struct gn_cancel_check cancel = { gn_study_should_continue, w };
+	struct gn_site site;
+	/* detect a wrong password before waiting for compute nodes */
+	int r = gn_broker_connect(b->broker, err);
+	const struct gn_broker_login login = gn_broker_get_login(b->broker);
+
+	gn_broker_disconnect(b->broker);
+	if (r < 0)
+		return r == -ECANCELED ? GN_STUDY_STOPPED : r;
+	gn_site_init(&site, b->cluster, w->dir, &cancel);
+	r = gn_site_open(&site, b, w, &login, err);
+	r = r < 0 ? r : submit_if_ended(&site, &w->order, err);
+	r = r < 0 ? r : run_with_resubmitter(b, &site, w, err);
+	gn_site_leave(&site, b, w);
+	return r == -ECANCELED || (r >= 0 && site.gave_up) ? GN_STUDY_STOPPED : r;
+}
+
+/*
+ * The spool directory transport of the study dispatcher. Tasks exit when no job is left, which ends the
+ * array job; a job that is still in taken/ at that time was lost. Live runs follow in a separate array job
+ * with exclusive nodes.
+ */
 
 enum {
 	JOBS_PER_TASK = 8,	/* so that the tasks finish at about the same time */
@@ -138,6 +244,41 @@ static void final_sync(struct study *s)
 
 /* ---- adding jobs ---- */
 
+static int upload_layer(struct gn_site *site, const char *digest, const char *path, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
+	char *bytes = size > 0 ? mmap(NULL, (size_t)size, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { .input = bytes, .n_input = (size_t)size };
+
+	if (bytes == MAP_FAILED) /* no task reads an empty archive */
+		return size ? gn_fail(err, -errno, "cannot read %s: %m", path) : 0;
+	gn_log(GN_LOG_INFO, "%s: sending a layer of %.1f MB", site->machine.name, (double)size / 1e6);
+	gn_site_enter(site, &c.script);
+	gn_script_add(&c.script, "cd " GN_SPOOL_LAYERS " && cat >$$ && [ $(wc -c <$$) = %zu ] && mv $$ %s",
+		      c.n_input, gn_script_word(&c.script, digest));
+	const int r = gn_site_call(site, &c, "cannot copy an image to the remote directory", err);
+
+	munmap(bytes, (size_t)size);
+	return r;
+}
+
+/* The remote directory keeps the @layers for the next batch of a hunt. */
+static int upload_layers(struct gn_site *site, json_t *layers, struct gn_err *err)
+{
+	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
+
+	gn_site_enter(site, &c.script);
+	gn_script_add(&c.script, "mkdir -p -m 700 " GN_SPOOL_LAYERS " && ls -a " GN_SPOOL_LAYERS);
+	int r = gn_site_call(site, &c, "cannot access the remote directory", err);
+
+	for (void *i = json_object_iter(layers); !r && i; i = json_object_iter_next(layers, i))
+		if (!strstr(c.output.text, json_object_iter_key(i)))
+			r = upload_layer(site, json_object_iter_key(i),
+					 json_string_value(json_object_iter_value(i)), err);
+	return r;
+}
+
 static int add_job(struct study *s, uint32_t run, struct gn_err *err)
 {
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer job = { 0 };
@@ -218,6 +359,8 @@ static int run_study(struct study *s, const struct gn_batch *b, struct gn_study_
 {
 	int r = gn_site_open(&s->site, b, w, NULL, err);
 
+	if (r == 0 && json_object_size(s->dispatcher.layers))
+		r = upload_layers(&s->site, s->dispatcher.layers, err);
 	if (r == 0)
 		s->job_work =
 			GN_MIN(s->dispatcher.pending_work / s->site.tasks / JOBS_PER_TASK, JOB_WORK_MAX);

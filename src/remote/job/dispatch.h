@@ -10,7 +10,7 @@
 
 #include "remote/job/envelope.h"
 #include "remote/job/execute.h"
-#include "study/work.h"
+#include "study/execution/work.h"
 #include "util/json_fields.h"
 
 enum { GN_JOB_RUNS_MAX = 1000 };
@@ -25,21 +25,6 @@ struct gn_run_range {
  * simulations (from gn_study_work_of()). The ratio predicts the duration of further simulations. */
 struct gn_dispatch_cost {
 	double ns, work;
-};
-
-struct gn_job_dispatcher;
-
-/* How the runs of a study, or the trials of a hunt, appear in jobs and answers. */
-struct gn_job_format {
-	/* Call gn_job_describe() for the topology of @run. */
-	int (*describe)(const struct gn_job_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err);
-	/* Return a new element of a job's "runs", or NULL if out of memory. */
-	json_t *(*request)(const struct gn_study_work *w, uint32_t run);
-	uint64_t (*seed_of)(const struct gn_study_work *w, uint32_t run);
-	bool (*is_valid)(const struct gn_study_work *w, json_t *outcome);
-	/* Store a valid @outcome, which is part of @answer. */
-	int (*store)(struct gn_study_work *w, uint32_t run, json_t *outcome, const struct gn_envelope *answer,
-		     struct gn_err *err);
 };
 
 /*
@@ -59,6 +44,7 @@ struct gn_job_dispatcher {
 	uint64_t pending_work; /* sum of gn_study_work_of() over the pending simulations */
 	uint32_t n_abandoned;
 	json_t *files;			   /* size and hash of each input file when it was first sent */
+	json_t *layers;			   /* path of each layer of the images, by digest */
 	json_t *verified;		   /* per worker name: whether a local rerun reproduced its result */
 	struct gn_dispatch_cost simulated; /* total of all simulations so far */
 };

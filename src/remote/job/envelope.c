@@ -2,13 +2,13 @@
 #include "remote/job/envelope.h"
 
 #include <fcntl.h>
-#include <fts.h>
+#include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "store/directory.h"
 #include "util/save.h"
 #include "util/sha256.h"
+#include "util/walk.h"
 
 int gn_job_read_file(const char *path, struct gn_buffer *ret, struct gn_err *err)
 {
@@ -56,7 +56,7 @@ int gn_envelope_add(struct gn_envelope_writer *p, const char *path, const char *
 	GN_CLEANUP(gn_free_p) char *normalized = gn_path_in_root("", path);
 	json_t *files = json_object_get(p->head, "files"), *entry = json_null();
 
-	if (!normalized || (!files && json_object_set_new(p->head, "files", files = json_object())))
+	if (!files && json_object_set_new(p->head, "files", files = json_object()))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	if (json_object_get(files, normalized))
 		return 0;
@@ -71,32 +71,36 @@ int gn_envelope_add(struct gn_envelope_writer *p, const char *path, const char *
 
 int gn_envelope_add_tree(struct gn_envelope_writer *p, const char *path, const char *from, struct gn_err *err)
 {
-	FTS *tree =
-		fts_open((char *[]){ (char *)from, NULL }, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
-	int r = 0;
+	struct stat st;
 
-	if (!tree)
+	if (lstat(from, &st))
 		return gn_fail(err, -errno, "cannot read %s: %m", from);
-	for (const FTSENT *e; !r && (e = fts_read(tree));) {
-		GN_CLEANUP(gn_free_p)
-		char *destination = gn_format("%s/%s", path, e->fts_path + strlen(from));
+	const int n_from = (int)strlen(from) - gn_ends_with(from, "/");
+	const bool excludes = p->excluded && !gn_is_below(from, p->excluded);
 
-		if (!destination)
-			r = gn_fail(err, -ENOMEM, "out of memory");
-		else if (e->fts_info == FTS_D)
+	GN_WALK (w, AT_FDCWD, from, !stat(from, &st)) { /* a broken link is omitted like any other */
+		GN_CLEANUP(gn_free_p)
+		char *source = gn_format("%.*s%s", w.depth ? n_from : INT_MAX, from, w.path);
+		GN_CLEANUP(gn_free_p) char *destination = gn_format("%s%s", path, w.path);
+		int r = 0;
+
+		if ((w.is_leaving && !w.error) || (excludes && gn_is_below(source, p->excluded)))
+			continue;
+		/* If an entry is out of reach, the attempt to read it reports why. */
+		if (S_ISREG(w.st.st_mode) || !w.st.st_mode || strlen(source) >= PATH_MAX)
+			r = gn_envelope_add(p, destination, source, err);
+		else if (w.error == -ESTALE)
+			r = gn_fail(err, w.error, "cannot read %s: it was moved", source);
+		else if (S_ISDIR(w.st.st_mode) && !w.error)
 			r = gn_envelope_add(p, destination, NULL, err);
-		/* for FTS_NS, reading the file reports the error */
-		else if (e->fts_info == FTS_F || e->fts_info == FTS_NS)
-			r = gn_envelope_add(p, destination, e->fts_path, err);
-		else if (e->fts_info != FTS_DP && !S_ISSOCK(e->fts_statp->st_mode))
-			snprintf(p->omitted, sizeof(p->omitted), "%s", e->fts_path);
-		if (r == -EFBIG && p->skip_large_files) {
+		else if (!S_ISSOCK(w.st.st_mode))
+			snprintf(p->omitted, sizeof(p->omitted), "%.*s", (int)sizeof(p->omitted) - 1, source);
+		if (r == -EFBIG && p->skip_large_files)
 			p->n_skipped++;
-			r = 0;
-		}
+		else if (r)
+			return r;
 	}
-	fts_close(tree);
-	return r;
+	return 0;
 }
 
 int gn_envelope_finish(const struct gn_envelope_writer *p, struct gn_buffer *ret, struct gn_err *err)
@@ -161,9 +165,7 @@ int gn_envelope_unpack(const struct gn_envelope *p, const char *root, struct gn_
 		const json_t *entry = json_object_iter_value(i);
 		const size_t n = (size_t)gn_json_get_int(entry, "size");
 
-		if (!path)
-			r = gn_fail(err, -ENOMEM, "out of memory");
-		else if (json_is_null(entry))
+		if (json_is_null(entry))
 			r = gn_mkdir_parents(path, err);
 		else if (n > p->n - at ||
 			 strcmp(gn_sha256_of(p->contents + at, n).text, gn_json_get_str(entry, "sha256")))

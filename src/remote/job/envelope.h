@@ -27,7 +27,8 @@ struct gn_envelope_writer {
 	struct gn_buffer contents;
 	bool skip_large_files; /* gn_envelope_add_tree() leaves out the files that exceed @max */
 	size_t n_skipped;
-	char omitted[256]; /* an entry of a tree that is no regular file or readable directory, or "" */
+	const char *excluded; /* a directory that gn_envelope_add_tree() leaves out, or NULL */
+	char omitted[256];    /* an entry of a tree that is no regular file or readable directory, or "" */
 };
 
 /*

@@ -2,19 +2,467 @@
 #include "remote/job/execute.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
+#include <time.h>
 
-#include "remote/job/work_directory.h"
-#include "remote/job/runs.h"
-#include "remote/job/machine_lock.h"
-#include "util/spawn.h"
+#include "live/node/container/container.h"
+#include "live/run/start.h"
+#include "plugin/plugin.h"
+#include "remote/job/envelope.h"
+#include "remote/job/job.h"
+#include "remote/job/outcome_json.h"
+#include "report/grades.h"
+#include "sim/simulated_run.h"
+#include "store/tree.h"
+#include "topo/load/load.h"
 #include "util/printable.h"
+#include "util/privileges.h"
 #include "util/save.h"
+#include "util/spawn.h"
 #include "util/version.h"
+
+enum { RETRY_INTERVAL_US = 20000 };
+
+/* All users share the lock, and it is never removed. It is a directory because the kernel may refuse
+ * O_CREAT on another user's file in a sticky directory. */
+static int open_lock(const char *name, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p)
+	char *path = gn_format("%s/%s", access("/run/lock", W_OK) ? "/tmp" : "/run/lock", name);
+	const mode_t mask = umask(0);
+	const bool exists = !mkdir(path, 0555) || errno == EEXIST;
+	const int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+
+	umask(mask);
+	return fd < 0 ? gn_fail(err, -errno, "cannot lock %s: %m", path) : fd;
+}
+
+/* Return: the file descriptor that holds the lock, or -Exxx. */
+static int lock(const char *name, int how, const struct gn_cancel_check *cancel, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open_lock(name, err);
+
+	while (fd >= 0 && flock(fd, how | LOCK_NB)) {
+		if (errno != EWOULDBLOCK)
+			return gn_fail(err, -errno, "cannot lock %s: %m", name);
+		if (!gn_keep_waiting(cancel))
+			return -ECANCELED;
+		usleep(RETRY_INTERVAL_US);
+	}
+	return gn_steal_fd(&fd);
+}
+
+/* A process that waits for the machine lock holds a turnstile lock. Otherwise, overlapping simulations
+ * would starve live runs. */
+int gn_machine_lock(bool exclusive, const struct gn_cancel_check *cancel, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int turnstile = lock("gossipnet-turnstile", LOCK_EX, cancel, err);
+
+	return turnstile < 0 ? turnstile
+			     : lock("gossipnet-machine", exclusive ? LOCK_EX : LOCK_SH, cancel, err);
+}
+
+enum { MIN_STALE_AGE_S = 10 };
+
+/* Remove the directories that killed workers left behind. No process holds a lock on such a directory. */
+static void remove_stale(const char *prefix)
+{
+	GN_CLEANUP(gn_free_p) char *pattern = gn_format("%s??????", prefix);
+	glob_t found;
+
+	if (glob(pattern, GLOB_NOSORT, NULL, &found))
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		GN_CLEANUP(gn_close_p)
+		int fd = open(found.gl_pathv[i], O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		struct stat st;
+
+		if (fd >= 0 && !fstat(fd, &st) && st.st_uid == geteuid() &&
+		    st.st_mtime + MIN_STALE_AGE_S < time(NULL) && !flock(fd, LOCK_EX | LOCK_NB))
+			gn_tree_remove(found.gl_pathv[i]);
+	}
+	globfree(&found);
+}
+
+int gn_job_workdir_create(struct gn_job_workdir *p, struct gn_err *err)
+{
+	const char *given = getenv("TMPDIR"), *parent = given && *given ? given : "/tmp";
+	char host[256] = ""; /* part of the name, because machines may share TMPDIR but not their locks */
+
+	gethostname(host, sizeof(host) - 1);
+	GN_CLEANUP(gn_free_p) char *prefix = gn_format("%s/gossipnet-job-%s-", parent, host);
+	GN_CLEANUP(gn_free_p) char *directory = gn_format("%sXXXXXX", prefix);
+
+	remove_stale(prefix);
+	if (!mkdtemp(directory))
+		return gn_fail(err, -errno,
+			       "cannot create a job directory in %s: %m; set TMPDIR to another directory",
+			       parent);
+	p->directory = gn_steal_ptr(&directory);
+	p->lock = open(p->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	flock(p->lock, LOCK_EX); /* if locking is unsupported, remove_stale() removes nothing either */
+	if (geteuid() == 0)	 /* the job runs under other user IDs */
+		fchmod(p->lock, 0711);
+	return 0;
+}
+
+void gn_job_workdir_remove(struct gn_job_workdir *p)
+{
+	if (p->directory)
+		gn_tree_remove(p->directory);
+	free(p->directory);
+	gn_close_p(&p->lock);
+}
+
+/* Execution of a job's simulations or live runs, inside the child process that gn_job_run() creates. */
+
+enum { JOB_UID_OFFSET = 0x0f000000, MIN_FREE_SPACE = 1 << 20 /* bytes */ };
+
+struct runs {
+	const struct gn_job_options *o;
+	const json_t *head;
+	const char *root, *result; /* directories of the input files and of the result */
+	const char *file;	   /* name of the topology; containers may write to its directory */
+	int parent;		   /* socket for gn_job_receive_images() */
+	bool live;
+	const char *shaper;
+	struct gn_subject *subject; /* of the trials, if the job belongs to a hunt */
+	bool machine_unsuitable;    /* the failure is due to this machine, not to the job */
+};
+
+/* Each job runs under its own user ID, which owns only the result directory. */
+static int drop_privileges(struct runs *j, struct gn_err *err)
+{
+	const uint32_t number = JOB_UID_OFFSET + (uint32_t)getpid();
+	const struct gn_confinement c = { .user = GN_NODE_USER(number), .parent = getppid() };
+	int r = 0;
+
+	if (chown(j->result, GN_NODE_UID + number, GN_NODE_UID + number) && errno != EINVAL)
+		r = gn_fail(err, -errno,
+			    "cannot change the owner of the job's result directory: %m; "
+			    "start the worker as an ordinary user");
+	r = r ? r : gn_confine_process(&c, err);
+	if (!r && access(j->result, W_OK))
+		r = gn_fail(err, -errno,
+			    "only root can access the worker's TMPDIR; set TMPDIR to another directory");
+	j->machine_unsuitable = r;
+	return r;
+}
+
+/* A job that declares no plugin has skipped the architecture and trust checks, so it must not load one. */
+static int find_built_in(const char *name, const struct gn_protocol **ret, struct gn_err *err)
+{
+	return strchr(name, '/') ? gn_fail(err, -EINVAL,
+					   "the job uses a protocol plugin that its header does "
+					   "not declare, so the worker refuses to load the plugin")
+				 : gn_plugin_find(name, ret, err);
+}
+
+/* The submitter could load the plugin, so this machine lacks a library or has mounted the directory
+ * noexec. */
+static bool plugin_is_unloadable;
+
+static int find_plugin(const char *name, const struct gn_protocol **ret, struct gn_err *err)
+{
+	const int r = gn_plugin_find(name, ret, err);
+
+	plugin_is_unloadable = r && !access(name, F_OK);
+	return r;
+}
+
+static struct gn_load_options load_options(const struct runs *j, const uint64_t *seed)
+{
+	return (struct gn_load_options){ .file = j->file,
+					 .root = j->root,
+					 .seed = seed,
+					 .live = j->live,
+					 .find_protocol = *gn_json_get_str(j->head, "plugin")
+								  ? find_plugin
+								  : find_built_in };
+}
+
+static int load(struct runs *j, const uint64_t *seed, struct gn_topology **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	const struct gn_load_options o = load_options(j, seed);
+	const char *text = gn_json_get_str(j->head, "topology");
+	const int r = gn_topology_load_text(&o, text, strlen(text), gn_limits_default(), ret, &errors);
+
+	j->machine_unsuitable = plugin_is_unloadable;
+	return r ? gn_fail(err, r, "%s", errors.n ? errors.lines[0] : strerror(-r)) : 0;
+}
+
+static int check_trust(struct runs *j, const struct gn_topology *t, struct gn_err *err)
+{
+	j->machine_unsuitable = !j->o->trust && gn_live_check_trust(t, NULL);
+	if (j->machine_unsuitable)
+		return gn_fail(
+			err, -EPERM,
+			"the job's topology sets the user of a program or gives a container access to the machine; "
+			"start the worker with --trust to allow this");
+	return 0;
+}
+
+static bool has_images(const json_t *head)
+{
+	return gn_json_get_bool(head, "live") && json_object_get(head, "images");
+}
+
+/* A second run would load the job's files after a container could replace them with symbolic links. */
+static int receive_images(struct runs *j, const struct gn_topology *t, struct gn_err *err)
+{
+	if (json_array_size(json_object_get(j->head, "runs")) != 1)
+		return gn_fail(err, -EBADMSG, "a job with containers must have exactly one run");
+	int r = check_trust(j, t, err);
+
+	r = r ? r : gn_job_receive_images(t, j->head, j->parent, err);
+	shutdown(j->parent, SHUT_RDWR);
+	j->machine_unsuitable = r && r != -EBADMSG;
+	return r;
+}
+
+static int prepare(struct runs *j, const uint64_t *seed, struct gn_topology **ret, struct gn_err *err)
+{
+	int r = load(j, seed, ret, err);
+	struct gn_environment environment;
+
+	if (r || !j->live)
+		return r;
+	r = gn_live_prepare(*ret, j->o->kernel, j->shaper, &environment, err);
+	j->machine_unsuitable = r;
+	return r || !has_images(j->head) ? r : receive_images(j, *ret, err);
+}
+
+static bool is_full(const char *directory)
+{
+	struct statvfs fs;
+
+	return !statvfs(directory, &fs) && fs.f_blocks && fs.f_bavail * fs.f_frsize < MIN_FREE_SPACE;
+}
+
+/* Append the @outcome of @request to @answer, which takes ownership of it. The run began at @start. */
+static int add_outcome(struct gn_envelope_writer *answer, const json_t *request, uint64_t seed, gn_time start,
+		       json_t *outcome, struct gn_err *err)
+{
+	json_t *item =
+		json_pack("{sI sI sI so}", "run", gn_json_get_int(request, "run"), "seed", (json_int_t)seed,
+			  "took_ns", (json_int_t)(gn_now() - start), "outcome", outcome);
+
+	return json_array_append_new(json_object_get(answer->head, "runs"), item)
+		       ? gn_fail(err, -ENOMEM, "out of memory")
+		       : 0;
+}
+
+static int prepare_subject(struct runs *j, struct gn_topology **ret, struct gn_err *err)
+{
+	const struct gn_subject_options o = { .live = j->live,
+					      .metric = json_string_value(json_object_get(
+						      json_object_get(j->head, "hunt"), "metric")),
+					      .kernel = j->o->kernel,
+					      .shaper = j->shaper,
+					      .trust = j->o->trust,
+					      .load = load_options(j, NULL) };
+	int r = prepare(j, NULL, ret, err);
+
+	if (!r && j->live)
+		r = check_trust(j, *ret, err);
+	return r ? r : gn_subject_new(*ret, &o, &j->subject, err);
+}
+
+/* The files of containers are not sent back, because a message cannot hold their owners and whiteouts. */
+static void remove_container_files(const struct runs *j, const char *result)
+{
+	GN_CLEANUP(gn_free_p) char *pattern = gn_format("%s/nodes/*/container", result);
+	glob_t found;
+
+	if (!has_images(j->head) || glob(pattern, GLOB_NOSORT, NULL, &found))
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		gn_tree_remove(found.gl_pathv[i]);
+	globfree(&found);
+}
+
+static int make_trial(struct runs *j, json_t *request, struct gn_envelope_writer *answer, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *scratch = gn_format("%s/live", j->result);
+	GN_CLEANUP(gn_free_p) char *kept = gn_format("%s/kept", j->result);
+	const gn_time start = gn_now();
+	struct gn_trial_outcome outcome = { 0 };
+	struct gn_trial trial;
+
+	if (!gn_trial_from_json(request, kept, &trial))
+		return gn_fail(err, -EBADMSG, "the job contains a malformed run");
+	int r = gn_trial_run(j->subject, &trial, scratch, &outcome, err);
+
+	if (!r && outcome.status == GN_TRIAL_REFUSED && is_full(j->result))
+		r = -ENOSPC;
+	if (!r && trial.keep && outcome.status != GN_TRIAL_REFUSED) {
+		answer->max = GN_ANSWER_MAX;
+		remove_container_files(j, kept);
+		r = gn_job_add_result(answer, kept, err);
+	}
+	gn_job_strip_root(j->root, outcome.reasons);
+	return r ? r
+		 : add_outcome(answer, request, trial.seed, start, gn_trial_outcome_to_json(&outcome), err);
+}
+
+static int make_study_run(struct runs *j, const json_t *request, struct gn_envelope_writer *answer,
+			  struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const uint64_t seed = (uint64_t)gn_json_get_int(request, "seed");
+	const gn_time start = gn_now();
+	struct gn_study_outcome outcome = { 0 };
+	int r = prepare(j, &seed, &t, err);
+
+	if (!r)
+		r = j->live ? gn_study_emulate(t, j->o->kernel, j->shaper, j->result, &outcome, err)
+			    : gn_study_simulate(t, &outcome, err);
+	if (!r)
+		r = add_outcome(answer, request, t->seed, start, gn_outcome_to_json(&outcome), err);
+	free(outcome.times);
+	return r;
+}
+
+static int make_study_runs(struct runs *j, const json_t *request, struct gn_buffer *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_envelope_writer_done)
+	struct gn_envelope_writer answer = {
+		.head = json_pack("{ss ss ss s[]}", "version", gn_exact_version, "worker", j->o->worker,
+				  "study", gn_json_get_str(j->head, "study"), "runs"),
+		.max = GN_JOB_MAX,
+	};
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	int r = json_object_get(j->head, "hunt") ? prepare_subject(j, &t, err) : 0;
+
+	for (size_t i = 0; !r && i < json_array_size(request); i++)
+		r = j->subject ? make_trial(j, json_array_get(request, i), &answer, err)
+			       : make_study_run(j, json_array_get(request, i), &answer, err);
+	if (j->subject)
+		j->subject = gn_subject_free(j->subject);
+	return r ? r : gn_envelope_finish(&answer, ret, err);
+}
+
+static int run_live(struct runs *j, struct gn_live_options o, struct gn_err *err)
+{
+	struct gn_err last_line = { "" };
+
+	if (check_trust(j, o.topology, err))
+		return -EPERM;
+	o.last_line = &last_line;
+	const int r = gn_live_run(&o, err);
+	const struct gn_err why = *err;
+
+	return *last_line.text ? gn_fail(err, -EIO, "%s; last output: %s", why.text, last_line.text) : r;
+}
+
+/* An interrupted simulation evaluates no checks. */
+static bool has_grades(const char *directory)
+{
+	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
+
+	return !gn_grades_read_directory(directory, &g, NULL) && g.n;
+}
+
+/* A run still has a result if one of its checks or commands fails, or if its fidelity verdict is invalid. */
+static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	GN_CLEANUP(gn_free_p) char *database = gn_format("%s/run.db", j->result);
+	const struct gn_result_options wanted = { .quiet = true, .no_report = true };
+	int r = prepare(j, NULL, &t, err);
+
+	if (r)
+		return r;
+	if (j->live)
+		r = run_live(j,
+			     (struct gn_live_options){ .topology = t,
+						       .output = j->result,
+						       .kernel = j->o->kernel,
+						       .shaper = j->shaper,
+						       .wanted = wanted,
+						       .trust = j->o->trust },
+			     err);
+	else
+		r = gn_simulated_run(
+			&(struct gn_simulated_options){
+				.topology = t, .output = j->result, .wanted = wanted, .is_isolated = true },
+			err);
+	if (r < 0 ||
+	    (r > 0 && ((j->live ? access(database, F_OK) : !has_grades(j->result)) || is_full(j->result))))
+		return r;
+	return gn_job_pack_result(j->result, r, r ? err->text : "", ret, err);
+}
+
+/* A study puts its live runs into a subdirectory; see gn_study_emulate(). */
+static void pack_logs(const struct runs *j, bool of_study, struct gn_buffer *ret)
+{
+	GN_CLEANUP(gn_free_p) char *directory = gn_format("%s%s", j->result, of_study ? "/live" : "");
+
+	remove_container_files(j, directory);
+	gn_job_pack_logs(directory, ret);
+}
+
+/* The submitter's choice takes precedence over the worker's. */
+static const char *shaper_of(const struct gn_job_options *o, const json_t *head)
+{
+	const char *requested = gn_json_get_str(head, "shaper");
+
+	return *requested && strcmp(requested, "auto") ? requested : o->shaper;
+}
+
+/*
+ * Unpack the files of @job, received from another machine, into the empty @directory and execute the job's
+ * runs. Root privileges are dropped first if the runs are simulations. @ret receives the serialized
+ * results to send back, or the logs of a live run that failed.
+ */
+static enum gn_job_result execute_runs(const struct gn_job_options *o, const struct gn_envelope *job,
+				       const char *directory, int parent, struct gn_buffer *ret,
+				       struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *root = gn_format("%s/files", directory);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", root);
+	GN_CLEANUP(gn_free_p) char *result = gn_format("%s/result", directory);
+	struct runs j = { .o = o,
+			  .head = job->head,
+			  .root = root,
+			  .result = result,
+			  .file = has_images(job->head) ? file : "topology.yaml",
+			  .parent = parent,
+			  .shaper = shaper_of(o, job->head),
+			  .live = gn_json_get_bool(job->head, "live") };
+	const json_t *request = json_object_get(job->head, "runs");
+	int r = gn_mkdir_parents(result, err);
+
+	gn_containers_set_use(GN_IMAGES_RECEIVED);
+	if (!r)
+		r = gn_mkdir_parents(root, err);
+	if (!r)
+		r = gn_envelope_unpack(job, root, err);
+	if (!r && !j.live && geteuid() == 0)
+		r = drop_privileges(&j, err);
+	if (!r)
+		r = request ? make_study_runs(&j, request, ret, err) : make_single_run(&j, ret, err);
+	if (!r)
+		return GN_JOB_DONE;
+	gn_job_strip_root(root, err->text);
+	if (j.live)
+		pack_logs(&j, request, ret);
+	if (r != -ENOSPC && r != -EDQUOT && !is_full(directory))
+		return j.machine_unsuitable ? GN_JOB_REFUSED : GN_JOB_FAILED;
+	gn_fail(err, r, "the worker's disk is full; free space in %.*s, or set TMPDIR to another directory",
+		(int)(strrchr(directory, '/') - directory), directory);
+	return GN_JOB_REFUSED;
+}
 
 #define CANCEL_POLL_INTERVAL (200 * GN_MSEC)
 
@@ -38,6 +486,11 @@ static int check_compatible(const struct gn_job_options *o, const json_t *head, 
 			       "the worker's architecture is %s, but the job's protocol plugin is "
 			       "compiled for %.40s; start a worker on that architecture",
 			       machine.machine, plugin);
+	if (has_images(head) && strcmp(gn_json_get_str(head, "architecture"), machine.machine))
+		return gn_fail(err, -ENOTSUP,
+			       "the worker's architecture is %s, but the job's images were chosen on %.40s; "
+			       "start a worker on that architecture",
+			       machine.machine, gn_json_get_str(head, "architecture"));
 	if (*plugin && gn_json_get_bool(head, "live") && geteuid() == 0 && !o->trust)
 		return gn_fail(err, -EPERM,
 			       "the job's protocol plugin would be loaded as root; start the "
@@ -46,7 +499,7 @@ static int check_compatible(const struct gn_job_options *o, const json_t *head, 
 }
 
 static _Noreturn void job_process_main(const struct gn_job_options *o, const struct gn_envelope *job,
-				       const char *directory, int out)
+				       const char *directory, int parent, int out)
 {
 	struct gn_buffer answer = { 0 };
 	struct gn_err why = { "the job was interrupted" };
@@ -55,7 +508,9 @@ static _Noreturn void job_process_main(const struct gn_job_options *o, const str
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	umask(022);
-	const enum gn_job_result ending = gn_job_execute_runs(o, job, directory, &answer, &why);
+	const enum gn_job_result ending = execute_runs(o, job, directory, parent, &answer, &why);
+
+	shutdown(parent, SHUT_RDWR);
 	const bool lost = (ending != GN_JOB_DONE && gn_write_all(out, why.text, strlen(why.text) + 1)) ||
 			  gn_write_all(out, answer.text, answer.n);
 
@@ -101,24 +556,29 @@ static enum gn_job_result decode_status(int status, struct gn_buffer *output, st
 static enum gn_job_result run_in_child(const struct gn_job_options *o, const struct gn_envelope *job,
 				       const char *directory, struct gn_buffer *ret, struct gn_err *err)
 {
-	int ends[2];
+	int ends[2], layers = -1;
 
 	if (pipe2(ends, O_CLOEXEC)) {
 		gn_fail(err, -errno, "cannot create a pipe: %m");
 		return GN_JOB_REFUSED;
 	}
-	GN_CLEANUP(gn_close_p) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	const struct gn_spawn_options options = { .name = "the job's process",
 						  .death_signal = SIGKILL,
 						  .new_session = true,
-						  .stdio = (int[]){ null, null, null },
-						  .keep = GN_FDS(0, 1, 2, ends[1]) };
+						  .stdio = GN_STDIO_ALL_NULL,
+						  .keep = GN_FDS(0, 1, 2, ends[1]),
+						  .ret_socket = &layers };
 	const pid_t child = gn_spawn(&options, err);
 
 	if (child == 0)
-		job_process_main(o, job, directory, ends[1]);
+		job_process_main(o, job, directory, layers, ends[1]);
 	close(ends[1]);
-	const bool ended = child > 0 && read_answer(ends[0], o->cancel, ret);
+	const int r = child > 0 && has_images(job->head) && o->layers.read
+			      ? gn_job_serve_layers(&o->layers, layers, o->cancel, err)
+			      : 0;
+
+	gn_close_p(&layers);
+	const bool ended = child > 0 && !r && read_answer(ends[0], o->cancel, ret);
 
 	close(ends[0]);
 	if (child < 0)
@@ -128,6 +588,8 @@ static enum gn_job_result run_in_child(const struct gn_job_options *o, const str
 	kill(-child, SIGKILL);
 	const int status = gn_reap(child);
 
+	if (r && r != -ECANCELED)
+		return GN_JOB_REFUSED;
 	return ended ? decode_status(GN_MAX(status, 0), ret, err) : GN_JOB_STOPPED;
 }
 

@@ -1,10 +1,36 @@
 /* SPDX-License-Identifier: MIT */
-/* Execution of a job (a topology and its input files) that was received from another machine. */
+/*
+ * Execution of a job (a topology and its input files) that was received from another machine. This includes
+ * the job's working directory, and the machine-wide lock that protects the timing of live runs.
+ */
 #ifndef GN_REMOTE_JOB_EXECUTE_H
 #define GN_REMOTE_JOB_EXECUTE_H
 
+#include "remote/job/images.h"
 #include "util/buffer.h"
+#include "util/err.h"
 #include "util/loop.h"
+
+/* A machine-wide lock that keeps other jobs from disturbing the timing of a live (real-time) run. A worker
+ * holds the lock exclusively for a live run, and in shared mode for a simulation. */
+
+/*
+ * Acquire the machine-wide lock that keeps other jobs from running during a live (real-time) run:
+ * @exclusive for a live run, shared for a simulation. Block until the lock is free or @cancel ends the
+ * wait. Return: a file descriptor that holds the lock until it is closed; -ECANCELED; another -Exxx.
+ */
+int gn_machine_lock(bool exclusive, const struct gn_cancel_check *cancel, struct gn_err *err);
+
+/* The temporary working directory of a job, below $TMPDIR. It is locked while in use, so that directories
+ * of killed workers can be recognized and removed. */
+
+struct gn_job_workdir {
+	char *directory;
+	int lock; /* file descriptor that holds the lock; initialize to -1 */
+};
+
+int gn_job_workdir_create(struct gn_job_workdir *p, struct gn_err *err);
+void gn_job_workdir_remove(struct gn_job_workdir *p);
 
 enum { GN_JOB_ATTEMPTS = 3 };
 
@@ -15,6 +41,7 @@ struct gn_job_options {
 	const char *shaper; /* the value of --shaper for live jobs that do not choose one, or NULL */
 	bool skip_lock;	    /* do not wait for the machine lock */
 	const struct gn_cancel_check *cancel; /* optional cancel callback, polled five times per second */
+	struct gn_layer_source layers;	      /* without it, a job can use only the layers in the cache */
 };
 
 enum gn_job_result {

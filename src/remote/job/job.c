@@ -4,11 +4,14 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "live/node/container/container.h"
+#include "live/node/mounts.h"
 #include "store/capture/capture.h"
-#include "topo/inputs.h"
-#include "topo/load.h"
+#include "store/directory.h"
+#include "topo/container.h"
+#include "topo/load/inputs.h"
+#include "topo/load/load.h"
 #include "util/log.h"
+#include "util/privileges.h"
 #include "util/version.h"
 
 enum { LOGS_MAX = 4 << 20 /* bytes */ };
@@ -30,8 +33,8 @@ static int record_extra_input(json_t *inputs, const char *given)
 	return path ? record_input(inputs, path, given) : -ENOMEM;
 }
 
-int gn_job_describe_files(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
-			  json_t **ret, struct gn_err *err)
+int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
+		    json_t **ret, struct gn_err *err)
 {
 	const bool plugin = gn_topology_has_plugin(t);
 	json_auto_t *inputs = json_object();
@@ -49,34 +52,84 @@ int gn_job_describe_files(const struct gn_topology *t, bool live, const char *sh
 	return *ret ? 0 : gn_fail(err, -ENOMEM, "out of memory");
 }
 
-int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
-		    json_t **ret, struct gn_err *err)
+/* A study describes a job for each point, and a hunt for each batch. */
+static bool is_first_warning(const char *path)
 {
-	const struct gn_node *container = live ? gn_first_container(t) : NULL;
+	static json_t *warned;
 
-	*ret = NULL;
-	if (container)
-		return gn_fail(
-			err, -EINVAL,
-			"node %s runs a container, and a job cannot carry images and volumes to another machine; start gossipnet on that machine instead",
-			container->name);
-	return gn_job_describe_files(t, live, shaper, with, ret, err);
+	warned = warned ? warned : json_object();
+	return !json_object_get(warned, path) && !json_object_set_new_nocheck(warned, path, json_true());
 }
 
+static void warn_about_machine_path(const char *node, const char *path)
+{
+	if (is_first_warning(path))
+		gn_log(GN_LOG_WARNING,
+		       "node %s: %s is not sent, so the node uses that path of the machine on which it runs",
+		       node, path);
+}
+
+static int add_bind_mount(json_t *description, const char *recipient, const char *node,
+			  const struct gn_volume *v)
+{
+	if (v->of_machine) {
+		warn_about_machine_path(node, v->source);
+		return record_input(json_object_get(json_object_get(description, "head"), "machine_paths"),
+				    v->source, NULL);
+	}
+	if (!v->read_only && is_first_warning(v->source))
+		gn_log(GN_LOG_WARNING,
+		       "node %s: each %s gets a copy of %s, and changes to it are discarded; mount it "
+		       "read-only, or use a volume",
+		       node, recipient, v->source);
+	return record_input(json_object_get(description, "inputs"), v->source,
+			    v->create && access(v->source, F_OK) ? NULL : v->source);
+}
+
+void gn_job_add_mounts(const struct gn_topology *t, const char *recipient, bool trust, json_t *description)
+{
+	gn_json_add(json_object_get(description, "head"), "machine_paths", json_object());
+	gn_json_add(description, "untrusted", json_boolean(!trust));
+	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++) {
+		const struct gn_container *c = n->program ? n->program->container : NULL;
+
+		for (gn_strv path = n->program ? n->program->writable : NULL; path && *path; path++)
+			warn_about_machine_path(n->name, *path);
+		for (uint32_t i = 0; c && i < c->n_volumes; i++)
+			if (c->volumes[i].type == GN_VOLUME_BIND &&
+			    add_bind_mount(description, recipient, n->name, &c->volumes[i]))
+				gn_out_of_memory();
+	}
+}
+
+/* The nodes can read all copies, so under sudo an untrusted file gets only what the invoking user may read.
+ */
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err)
 {
 	json_t *inputs = json_object_get(description, "inputs");
 	const size_t max = (size_t)gn_json_get_int(description, "max");
+	const struct gn_program_user user = gn_invoking_user();
+	const bool is_restricted = gn_json_get_bool(description, "untrusted") && user.uid != geteuid();
 	int r = 0;
 
 	*ret = (struct gn_envelope_writer){ .head = json_copy(json_object_get(description, "head")),
-					    .max = max ? max : GN_JOB_MAX };
+					    .max = max ? max : GN_JOB_MAX,
+					    .excluded = json_string_value(
+						    json_object_get(description, "excluded")) };
+	if (is_restricted)
+		gn_set_effective_user(user.uid, user.gid);
 	for (void *i = json_object_iter(inputs); !r && i; i = json_object_iter_next(inputs, i)) {
 		const char *path = json_object_iter_key(i),
 			   *from = json_string_value(json_object_iter_value(i));
 
 		r = from ? gn_envelope_add_tree(ret, path, from, err) : gn_envelope_add(ret, path, NULL, err);
 	}
+	if (is_restricted)
+		gn_restore_root();
+	if (!r && *ret->omitted && is_first_warning(ret->omitted))
+		gn_log(GN_LOG_WARNING,
+		       "%s is not sent, because only regular files and readable directories are copied to other machines",
+		       ret->omitted);
 	return r == -EFBIG || r == -ENOENT ? -EINVAL : r;
 }
 
@@ -88,7 +141,8 @@ void gn_job_strip_root(const char *root, char *text)
 
 /* The files of a result directory that are sent back. The receiver has the topology and generates the HTML
  * report itself. */
-static const char *const result_files[] = { "run.db", "run.db-wal", "log", GN_CAPTURE_FILE, "nodes" };
+static const char *const result_files[] = { "run.db",	     "run.db-wal", "log",
+					    GN_CAPTURE_FILE, "nodes",	   "SHA256SUMS" };
 
 int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struct gn_err *err)
 {
@@ -97,9 +151,7 @@ int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struc
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(result_files); i++) {
 		GN_CLEANUP(gn_free_p) char *from = gn_format("%s/%s", directory, result_files[i]);
 
-		if (!from)
-			r = gn_fail(err, -ENOMEM, "out of memory");
-		else if (i == 0 || !access(from, F_OK))
+		if (i == 0 || !access(from, F_OK))
 			r = gn_envelope_add_tree(p, result_files[i], from, err);
 	}
 	if (!r && strlen(p->omitted) > strlen(directory))
@@ -124,10 +176,10 @@ static bool add_logs(struct gn_envelope_writer *p, const char *directory)
 {
 	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", directory);
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", directory);
-	const bool has_log = log && !gn_envelope_add(p, "log", log, NULL);
+	const bool has_log = !gn_envelope_add(p, "log", log, NULL);
 
 	p->skip_large_files = true;
-	return nodes && (access(nodes, F_OK) || !gn_envelope_add_tree(p, "nodes", nodes, NULL)) && has_log &&
+	return (access(nodes, F_OK) || !gn_envelope_add_tree(p, "nodes", nodes, NULL)) && has_log &&
 	       !p->n_skipped;
 }
 
@@ -147,10 +199,10 @@ static bool is_result_file(const char *path)
 {
 	GN_CLEANUP(gn_free_p) char *normalized = gn_path_in_root("", path);
 
-	for (size_t i = 0; normalized && i < GN_ARRAY_LEN(result_files); i++)
+	for (size_t i = 0; i < GN_ARRAY_LEN(result_files); i++)
 		if (!strcmp(normalized + 1, result_files[i]))
 			return true;
-	return normalized && !strncmp(normalized, "/nodes/", strlen("/nodes/"));
+	return !strncmp(normalized, "/nodes/", strlen("/nodes/"));
 }
 
 int gn_job_unpack_result(const struct gn_envelope *answer, const char *directory, struct gn_err *err)
@@ -176,7 +228,7 @@ int gn_job_unpack_into(const struct gn_envelope *answer, const struct gn_result_
 {
 	GN_CLEANUP(gn_free_p) char *log = gn_format("%s/log", f->path);
 
-	if (log && json_object_get(json_object_get(answer->head, "files"), "/log"))
+	if (json_object_get(json_object_get(answer->head, "files"), "/log"))
 		unlink(log);
 	const int r = gn_job_unpack_result(answer, f->path, err);
 

@@ -16,13 +16,15 @@
 int gn_job_describe(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
 		    json_t **ret, struct gn_err *err);
 
-/* Likewise, but accept containers, whose images and bind mounts the caller sends. */
-int gn_job_describe_files(const struct gn_topology *t, bool live, const char *shaper, const char *const *with,
-			  json_t **ret, struct gn_err *err);
+/* Add the sources of the bind mounts of @t to @description, and warn about writes that stay on other
+ * machines.
+ * @recipient says what gets a copy of its own. The sources that cannot be sent become "machine_paths". */
+void gn_job_add_mounts(const struct gn_topology *t, const char *recipient, bool trust, json_t *description);
 
 /*
  * Read the input files that a job @description from gn_job_describe() lists, and add them to @ret, the
- * message for the remote worker. The caller releases @ret even after a failure. Return: 0; -EINVAL if a
+ * message for the remote worker, without the directory that the member "excluded" names.
+ * The caller releases @ret even after a failure. Return: 0; -EINVAL if a
  * file is missing or the job exceeds the member "max" of @description or else GN_JOB_MAX; another -Exxx.
  */
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err);

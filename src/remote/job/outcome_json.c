@@ -107,15 +107,16 @@ bool gn_outcome_from_json(json_t *json, struct gn_study_outcome *ret)
 
 bool gn_trial_from_json(json_t *request, const char *result, struct gn_trial *ret)
 {
-	json_int_t seed, duration;
+	json_int_t seed, duration, extension = 0;
 	const char *faults;
 	int keep;
 
-	if (json_unpack(request, "{sI sI ss sb}", "seed", &seed, "duration_ns", &duration, "faults", &faults,
-			"keep", &keep) ||
-	    duration <= 0)
+	if (json_unpack(request, "{sI sI ss sb s?I}", "seed", &seed, "duration_ns", &duration, "faults",
+			&faults, "keep", &keep, "extension_ns", &extension) ||
+	    duration <= 0 || extension < 0)
 		return false;
-	*ret = (struct gn_trial){ (uint64_t)seed, (gn_dur)duration, faults, keep ? result : NULL };
+	*ret = (struct gn_trial){ (uint64_t)seed, (gn_dur)duration, faults, keep ? result : NULL,
+				  .extension = (gn_dur)extension };
 	return true;
 }
 
@@ -132,20 +133,22 @@ static json_t *text_to_json(const struct gn_trial_outcome *o)
 
 json_t *gn_trial_outcome_to_json(const struct gn_trial_outcome *o)
 {
-	return json_pack("{si sI sI so* sb so}", "status", (int)o->status, "held", (json_int_t)o->held,
+	return json_pack("{si sI sI so* sb so sI}", "status", (int)o->status, "held", (json_int_t)o->held,
 			 "broken", (json_int_t)o->broken, "value", json_real(o->value), "censored",
-			 o->censored, "reasons", text_to_json(o));
+			 o->censored, "reasons", text_to_json(o), "extended_ns", (json_int_t)o->extended);
 }
 
 bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_trial_outcome *ret)
 {
-	json_int_t status, held, broken;
+	json_int_t status, held, broken, extended = 0;
 	const char *reasons;
 	double value = NAN;
 	int censored;
 
-	if (json_unpack(json, "{sI sI sI s?F sb ss}", "status", &status, "held", &held, "broken", &broken,
-			"value", &value, "censored", &censored, "reasons", &reasons))
+	if (json_unpack(json, "{sI sI sI s?F sb ss s?I}", "status", &status, "held", &held, "broken", &broken,
+			"value", &value, "censored", &censored, "reasons", &reasons, "extended_ns",
+			&extended) ||
+	    extended < 0)
 		return false;
 	if (status < GN_TRIAL_COMPLETE || status > GN_TRIAL_REFUSED || (held & broken) ||
 	    (status != GN_TRIAL_COMPLETE && (held | broken)) || value < 0 || value >= 0x1p63 ||
@@ -156,7 +159,8 @@ bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_t
 					  .held = (uint64_t)held,
 					  .broken = (uint64_t)broken,
 					  .value = value,
-					  .censored = censored };
+					  .censored = censored,
+					  .extended = (gn_dur)extended };
 	strcpy(ret->reasons, reasons);
 	return true;
 }

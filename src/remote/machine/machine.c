@@ -3,6 +3,25 @@
 
 #include <string.h>
 
+#include "util/util.h"
+
+gn_dur gn_throttle_take(struct gn_throttle *t, gn_time now)
+{
+	const gn_dur min_interval = t->min_interval ? t->min_interval : GN_THROTTLE_MIN_INTERVAL;
+	const gn_dur max_interval = t->max_interval ? t->max_interval : GN_THROTTLE_MAX_INTERVAL;
+
+	if (now < t->last + t->interval) {
+		t->last += t->interval;
+		t->interval = GN_MAX(GN_MIN(2 * t->interval, max_interval), min_interval);
+		return t->last - now;
+	}
+	for (; t->interval > min_interval && t->last + t->interval <= now; t->interval /= 2)
+		t->last += t->interval;
+	t->interval = GN_MAX(t->interval, min_interval);
+	t->last = now;
+	return 0;
+}
+
 const char *const gn_machine_types[] = { "local", "ssh", NULL };
 const char *const gn_scheduler_names[] = { "none", "slurm", "pbs", NULL };
 
@@ -24,12 +43,8 @@ const char *gn_machine_file(struct gn_yaml_reader *r, const struct gn_field *f)
 
 	if (!f->text)
 		return NULL;
-	const char *path = home && !strncmp(f->text, "~/", 2)
-				   ? gn_arena_format(r->arena, "%s%s", home, f->text + 1)
-				   : gn_yaml_path(r, f->at);
-
-	r->diag->no_memory |= !path;
-	return path;
+	return home && !strncmp(f->text, "~/", 2) ? gn_arena_format(r->arena, "%s%s", home, f->text + 1)
+						  : gn_yaml_path(r, f->at);
 }
 
 static const char *read_name(struct gn_yaml_reader *r, const struct gn_field *f)

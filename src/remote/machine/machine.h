@@ -1,15 +1,35 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Description of a machine on which the user can run shell commands, locally or through ssh, and of its
- * batch scheduler. The description is read from machines.yaml or from the configuration file of
- * gossipnet's RPC proxy.
+ * Description of a machine on which the user can run shell commands, locally or through ssh, and of its batch
+ * scheduler. The description is read from machines.yaml or from the configuration file of gossipnet's RPC
+ * proxy. This module also limits the rate of ssh connections to a machine.
  */
 #ifndef GN_REMOTE_MACHINE_MACHINE_H
 #define GN_REMOTE_MACHINE_MACHINE_H
 
 #include "config/keys.h"
-#include "remote/machine/throttle.h"
 #include "util/loop.h"
+#include "util/time.h"
+
+/* Adaptive rate limit for ssh connections, because login nodes lock out clients that connect too often. */
+
+#define GN_THROTTLE_MIN_INTERVAL GN_MSEC
+#define GN_THROTTLE_MAX_INTERVAL (32768 * GN_MSEC)
+
+/* The state of the adaptive rate limit for ssh connections to one machine. A zeroed struct is valid, and
+ * keeps the interval between connections within GN_THROTTLE_MIN_INTERVAL and GN_THROTTLE_MAX_INTERVAL. */
+struct gn_throttle {
+	gn_dur min_interval, max_interval;
+	gn_dur interval; /* minimum time after @last; 0 before the first connection */
+	gn_time last;
+};
+
+/*
+ * Apply the rate limit to an ssh connection that the caller wants to open at the time @now, and return how
+ * long the caller must wait first. The required interval between connections doubles whenever a request
+ * comes before it has passed, and halves for each interval without a request.
+ */
+gn_dur gn_throttle_take(struct gn_throttle *t, gn_time now);
 
 /* How commands reach a machine: it is the local machine, or a host that is accessed through ssh. */
 enum gn_machine_type { GN_MACHINE_LOCAL, GN_MACHINE_SSH };

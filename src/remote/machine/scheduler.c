@@ -1,14 +1,301 @@
 /* SPDX-License-Identifier: MIT */
+#include "remote/machine/scheduler.h"
+
+#include <inttypes.h>
 #include <regex.h>
 #include <string.h>
 
 #include "config/units.h"
-#include "remote/machine/dialect.h"
 
-static const struct gn_dialect *const dialects[] = {
-	[GN_SCHEDULER_NONE] = &gn_dialect_none,
-	[GN_SCHEDULER_SLURM] = &gn_dialect_slurm,
-	[GN_SCHEDULER_PBS] = &gn_dialect_pbs,
+/* Parsing and formatting of scheduler walltimes; see scheduler.h. */
+
+/* Consume a number that is followed by the character @end. Return: the number, or -1. */
+static int64_t read_number(const char **text, char end)
+{
+	const char *digits = *text;
+	const size_t n = strspn(digits, "0123456789");
+
+	if (!n || n > 6 || digits[n] != end)
+		return -1;
+	*text += n + 1;
+	return strtol(digits, NULL, 10);
+}
+
+int64_t gn_walltime_parse(const char *text)
+{
+	const bool has_hours = strchr(text, ':') != strrchr(text, ':');
+	const int64_t days = has_hours && strchr(text, '-') ? read_number(&text, '-') : 0;
+	const int64_t hours = has_hours ? read_number(&text, ':') : 0;
+	const int64_t minutes = read_number(&text, ':'), seconds = read_number(&text, '\0');
+
+	if (days < 0 || days > 9999 || hours < 0 || minutes < 0 || seconds < 0)
+		return -1;
+	return ((days * 24 + hours) * 60 + minutes) * 60 + seconds;
+}
+
+const char *gn_walltime_text(int64_t seconds, char buf[GN_WALLTIME_TEXT])
+{
+	snprintf(buf, GN_WALLTIME_TEXT, "%02" PRId64 ":%02d:%02d", seconds / 3600, (int)(seconds / 60 % 60),
+		 (int)(seconds % 60));
+	return buf;
+}
+
+/*
+ * Scheduler dialects: the shell fragments that differ between Slurm, PBS and running without a scheduler.
+ * Every dialect reports jobs in the same format, one line per job or task:
+ *
+ *	ID|STATE|LIMIT|SUBMITTED|STARTED|USED|NODES|REASON
+ *
+ * States use Slurm's names, durations use the walltime format, and timestamps are Unix time or in the
+ * format of ctime(3). Any other value means that the field is unknown.
+ */
+
+struct dialect {
+	const char *program; /* command that must be in $PATH for this scheduler */
+	const char *id;	     /* extended regular expression that matches a job ID */
+	/* Runs before each fragment below. $folder is the machine's base directory, and $cluster is the name
+	 * that follows the semicolon of a job ID, if any. IDs are passed to the fragments without that name.
+	 */
+	const char *prelude;
+	/* Append commands that submit $script with the user's options in "$@" and print the job ID last. */
+	void (*submit)(struct gn_script *s, const struct gn_machine *m, const struct gn_scheduler_request *q);
+	const char *status;  /* prints the current time, then a line for each job in "$@" */
+	const char *all;     /* prints the current time, then a line for each job of every user */
+	const char *history; /* like @all, for the jobs between the times $1 and $2 */
+	/* prints each limit on the tasks of an array job that is submitted with the options "$@"; or NULL */
+	const char *array_limits;
+	const char *cancel; /* cancels the job $1 */
+};
+
+/* Append the command-line @option, followed by the shell-quoted @value, to the shell script @s. Do nothing
+ * if @value is NULL. */
+static void add_option(struct gn_script *s, const char *option, const char *value)
+{
+	if (value)
+		gn_script_add(s, " %s%s", option, gn_script_word(s, value));
+}
+
+/* Format the request's walltime as HH:MM:SS. Return: @buf, or NULL if the request has no walltime. */
+static const char *walltime_of(const struct gn_scheduler_request *q, char buf[GN_WALLTIME_TEXT])
+{
+	return q->walltime ? gn_walltime_text((int64_t)((q->walltime + GN_SEC - 1) / GN_SEC), buf) : NULL;
+}
+
+/* The dialect for machines without a scheduler. A job is a process group whose leader appends shell
+ * variable assignments to a state file; the name of that file is the job ID. */
+
+/* A PID may have been reused, so check that the process has the job ID in its arguments. */
+static const char plain_prelude[] =
+	"case $folder in /*) ;; *) folder=$PWD/$folder ;; esac; notes=$folder/.gossipnet-jobs\n"
+	"load() { pid= start= end= limit= state= why=; [ -f \"$notes/$1\" ] && . \"$notes/$1\"; }\n"
+	"lives() { load \"$1\" && [ -z \"$end\" ] && tr '\\0' ' ' <\"/proc/$pid/cmdline\" | grep -q \"/$1 \"; }\n"
+	"line() {\n"
+	"	if lives \"$1\"; then\n"
+	"		state=RUNNING; [ -z \"$why\" ] || state=COMPLETING\n"
+	"	else\n"
+	"		load \"$1\" || return 0; state=${why:-${state:-FAILED}}\n"
+	"	fi\n"
+	"	used=$((${end:-0} - ${start:-0}))\n"
+	"	say \"$1|$state|$limit|$start|$start|${end:+$((used / 60)):$((used % 60))}|1\"\n"
+	"}";
+
+/* Arguments: the state file as $0, the number of tasks, the walltime in seconds, and the command. */
+static const char leader[] =
+	"trap '(trap \"\" TERM; sleep 30; kill -KILL 0) &' TERM\n"
+	"tasks=$1 seconds=$2 pids= state=COMPLETED; shift 2\n"
+	"echo \"pid=$$ start=$(date +%s)\" >>\"$0\" && exec 3>&1 >>\"job-${0##*/}.out\" 2>&1 || exit\n"
+	"while [ $((tasks -= 1)) -ge 0 ]; do \"$@\" 3>&- & pids=\"$pids $!\"; done\n"
+	"echo \"${0##*/}\" >&3; exec 3>&-\n"
+	"[ $seconds = 0 ] || { sleep $seconds && { echo why=TIMEOUT >>\"$0\"; kill -TERM 0; } & }\n"
+	"for p in $pids; do\n"
+	"	until wait $p; do state=FAILED; kill -0 $p 2>/dev/null || break; done\n"
+	"done\n"
+	"echo \"state=$state end=$(date +%s)\" >>\"$0\"; kill -KILL 0";
+
+static void plain_submit(struct gn_script *s, const struct gn_machine *m GN_UNUSED,
+			 const struct gn_scheduler_request *q)
+{
+	char buf[GN_WALLTIME_TEXT];
+
+	gn_script_add(
+		s,
+		"[ -f \"$script\" ] || fail \"$script: no such file\"\n"
+		"[ \"${script#/}\" != \"$script\" ] || script=./$script\n"
+		"shell=sh; [ ! -x \"$script\" ] || shell=\n"
+		"mkdir -p \"$folder\" && mkdir -p -m 700 \"$notes\" && note=$(mktemp \"$notes/XXXXXXXX\") || exit\n"
+		"find \"$notes\" -type f -mtime +30 -exec grep -q end= {} \\; -exec rm {} \\;\n"
+		"echo limit=%s >\"$note\" || exit\n"
+		"setsid sh -c %s \"$note\" %u %" PRIu64 " $shell \"$script\" </dev/null &",
+		q->walltime ? walltime_of(q, buf) : "", gn_script_word(s, leader), GN_MAX(q->tasks, 1),
+		(q->walltime + GN_SEC - 1) / GN_SEC);
+}
+
+static const struct dialect no_scheduler = {
+	.program = "setsid",
+	.id = "^[A-Za-z0-9]{8}$",
+	.prelude = plain_prelude,
+	.submit = plain_submit,
+	.status = "date +%s; for id; do line \"$id\"; done",
+	.all = "date +%s; for note in \"$notes\"/*; do line \"${note##*/}\"; done",
+	.history = "date +%s", /* no job has ever waited in a queue */
+	.cancel = "load \"$1\" || fail 'there is no such job'\n"
+		  "if lives \"$1\"; then echo why=CANCELLED >>\"$notes/$1\"; kill -TERM \"-$pid\" || :; fi",
+};
+
+/* The dialect for OpenPBS and PBS Professional ($pro), Torque ($torque), and compatible wrappers. */
+
+/* A job that exceeds its walltime has exit status -29, or -11 with Torque. A job deleted by qdel has exit
+ * status 256 + SIGTERM or substate 91. */
+static const char pbs_prelude[] =
+	"pro= torque=\n"
+	"case $(qstat --version 2>&1) in *pbs_version*) pro=1 ;; [Vv]ersion:*) torque=1 ;; esac\n"
+	"lines() { awk -v late=\"${pro:+-29}${torque:+-11}\" '\n"
+	"function state(s, e) {\n"
+	"	if (s ~ /[RB]/) return \"RUNNING\"\n"
+	"	if (s ~ /[HSU]/) return \"SUSPENDED\"\n"
+	"	if (s == \"E\") return \"COMPLETING\"\n"
+	"	if (s !~ /[CFX]/) return \"PENDING\"\n"
+	"	if (late != \"\" && e == late) return \"TIMEOUT\"\n"
+	"	if (e == 271 || v[\"substate\"] == 91) return \"CANCELLED\"\n"
+	"	return e + 0 ? \"FAILED\" : \"COMPLETED\"\n"
+	"}\n"
+	"function put() {\n"
+	"	if (id != \"\") print id, state(v[\"job_state\"], v[\"exit_status\"]),\n"
+	"		v[\"resource_list.walltime\"], v[\"qtime\"], v[\"stime\"] v[\"start_time\"],\n"
+	"		v[\"resources_used.walltime\"], v[\"resource_list.nodect\"]\n"
+	"	split(\"\", v)\n"
+	"}\n"
+	"BEGIN { OFS = \"|\" }\n"
+	"/^Job Id:/ { put(); id = $3 }\n"
+	"$2 == \"=\" { v[tolower($1)] = substr($0, index($0, \"=\") + 2) }\n"
+	"END { put() }'; }\n"
+	"now() { LC_ALL=C date '+%a %b %e %T %Y'; }\n"
+	/* Exit status of qstat: 153 if the job is unknown, 35 if it has finished. */
+	"ask() {\n"
+	"	said=$(qstat -f \"$@\" 2>&1)\n"
+	"	case $? in 0) say \"$said\" | lines ;; 153 | 35) return 1 ;; *) fail \"$said\" ;; esac\n"
+	"}";
+
+static void pbs_submit(struct gn_script *s, const struct gn_machine *m, const struct gn_scheduler_request *q)
+{
+	char buf[GN_WALLTIME_TEXT];
+
+	gn_script_add(s, "array=-t nodes=nodes; [ -z \"$pro\" ] || array=-J nodes=select; list=");
+	if (q->nodes)
+		gn_script_add(s, ",$nodes=%u", q->nodes);
+	if (q->walltime)
+		gn_script_add(s, ",walltime=%s", walltime_of(q, buf));
+	gn_script_add(s, "\nqsub ${list:+-l \"${list#,}\"}");
+	add_option(s, "-N ", q->name);
+	add_option(s, "-A ", m->account);
+	add_option(s, "-q ", m->partition);
+	if (q->tasks > 1) /* OpenPBS rejects arrays that have one task or are not rerunnable */
+		gn_script_add(s, " -r y $array 1-%u", q->tasks);
+	if (q->exclusive)
+		gn_script_add(s, " ${pro:+-l place=excl} ${torque:+-n}");
+	gn_script_add(s, " \"$@\" \"$script\"");
+}
+
+static const struct dialect pbs = {
+	.program = "qsub",
+	.id = "^[0-9]+(\\[[0-9]*\\])?([.@][A-Za-z0-9_.:@-]+)?$",
+	.prelude = pbs_prelude,
+	.submit = pbs_submit,
+	/* qstat -x shows the job history, if one is kept; with Torque the option selects XML output
+	 * instead. */
+	.status =
+		"now\n"
+		"for id; do ask ${torque:+-t} \"$id\" || [ -z \"$pro\" ] || qstat -x -f \"$id\" | lines; done",
+	.all = "now; all=$(ask ${pro:+-t} ${torque:+-t} || :) && say \"$all\" | sed '/\\[]/d'",
+	.history = "fail 'the history of jobs is available only with Slurm'",
+	.array_limits = "qstat -Bf | awk '$1 ~ /^max_(job_)?array_size$/ { print $3 }'",
+	.cancel = "qdel \"$1\" >&2",
+};
+
+/* The scheduler dialect for Slurm. */
+
+static void slurm_submit(struct gn_script *s, const struct gn_machine *m,
+			 const struct gn_scheduler_request *q)
+{
+	char buf[GN_WALLTIME_TEXT];
+
+	gn_script_add(s, "sbatch --parsable%s", q->exclusive ? " --exclusive" : "");
+	add_option(s, "--job-name=", q->name);
+	add_option(s, "--account=", m->account);
+	add_option(s, "--partition=", m->partition);
+	add_option(s, "--time=", walltime_of(q, buf));
+	if (q->tasks)
+		gn_script_add(s, " --array=1-%u", q->tasks);
+	if (q->nodes)
+		gn_script_add(s, " --nodes=%u", q->nodes);
+	gn_script_add(s, " \"$@\" \"$script\"");
+}
+
+/* These environment variables are filters, which would hide a job from squeue or scancel. */
+static const char slurm_prelude[] =
+	"export SLURM_TIME_FORMAT=%s; format='%i|%T|%l|%V|%S|%M|%D|%r'\n"
+	"unset SQUEUE_ACCOUNT SQUEUE_NAMES SQUEUE_PARTITION SQUEUE_QOS SQUEUE_STATES SQUEUE_USERS\n"
+	"unset SCANCEL_ACCOUNT SCANCEL_NAME SCANCEL_PARTITION SCANCEL_QOS SCANCEL_STATE SCANCEL_USER\n"
+	"unset SCANCEL_WCKEY SCANCEL_INTERACTIVE\n"
+	"on_cluster() { tool=$1; shift; \"$tool\" ${cluster:+\"--clusters=$cluster\"} \"$@\"; }\n"
+	"accounted() { on_cluster sacct -nXP --noconvert \"$@\" -o JobID,State,Timelimit,Submit,Start,Elapsed,ReqNodes; }";
+
+/* squeue drops a job minutes after it ends, and not every cluster has the accounting database of sacct. */
+static const char slurm_status[] =
+	"said=$(IFS=,; on_cluster squeue -ahr -t all -j \"$*\" -o \"$format\" 2>&1) ||\n"
+	"	case $said in *'Invalid job id'*) ;; *) fail \"$said\" ;; esac\n"
+	"date +%s; say \"$said\"; old=\n"
+	"for id; do say \"$said\" | grep -q \"^$id[|_+]\" || old=$old,$id; done\n"
+	"[ -z \"$old\" ] || accounted -j \"${old#,}\" || :";
+
+/*
+ * VESTEC's status manager sends times of day, so a period that spans midnight seems to end before it starts.
+ * Without an accounting database, only the jobs that squeue still lists are known.
+ */
+static const char slurm_history[] =
+	"case $1$2 in [0-9][0-9]:[0-9][0-9][0-9][0-9]:[0-9][0-9])\n"
+	"	[ \"1${1%:*}${1#*:}\" -le \"1${2%:*}${2#*:}\" ] || set -- \"$(date -d yesterday +%F)T$1\" \"$2\"\n"
+	"esac\n"
+	"date +%s\n"
+	"scontrol show config | grep -Eq '^AccountingStorageType *= *(.*/none|\\(null\\))' ||\n"
+	"	{ accounted -a -S \"$1\" -E \"$2\"; exit; }\n"
+	"from=$(date -d \"$1\" +%s) && to=$(date -d \"$2\" +%s) &&\n"
+	"	said=$(squeue -hr --noconvert -t all -o \"%e|$format\") || exit\n"
+	"say \"$said\" | awk -F'|' -v from=$from -v to=$to '$5 <= to && !($1 + 0 && $1 < from)' | cut -d'|' -f2-";
+
+/* sbatch chooses among the requested clusters, so the limits of each apply. Task indices start at 1 and must
+ * be less than MaxArraySize. */
+static const char slurm_array_limits[] =
+	"clusters=${SBATCH_CLUSTERS:-$SLURM_CLUSTERS}\n"
+	"while [ $# != 0 ]; do\n"
+	"	case $1 in\n"
+	"	-M | --cluster | --clusters) clusters=$2 ;;\n"
+	"	--cluster=* | --clusters=*) clusters=${1#*=} ;;\n"
+	"	-M*) clusters=${1#-M} ;;\n"
+	"	esac; shift\n"
+	"done\n"
+	"[ \"$clusters\" != all ] || clusters=$(sacctmgr -nP list clusters format=cluster)\n"
+	"say \"$clusters\" | tr , '\\n' | while read -r cluster; do on_cluster scontrol show config </dev/null; done |\n"
+	"	awk '$1 == \"MaxArraySize\" { print ($3 ? $3 - 1 : 0) }\n"
+	"		sub(/.*max_array_tasks=/, \"\") { print $0 + 0 }'";
+
+static const struct dialect slurm = {
+	.program = "sbatch",
+	/* `sbatch --parsable` appends the cluster's name if the job was submitted with --clusters. */
+	.id = "^[1-9][0-9]{0,9}(_[0-9]{1,7})?(;[A-Za-z0-9_.+-]+)?$",
+	.prelude = slurm_prelude,
+	.submit = slurm_submit,
+	.status = slurm_status,
+	.all = "date +%s; squeue -hr --noconvert -o \"$format\"",
+	.history = slurm_history,
+	.array_limits = slurm_array_limits,
+	.cancel = "on_cluster scancel \"$1\"",
+};
+
+static const struct dialect *const dialects[] = {
+	[GN_SCHEDULER_NONE] = &no_scheduler,
+	[GN_SCHEDULER_SLURM] = &slurm,
+	[GN_SCHEDULER_PBS] = &pbs,
 };
 
 static const struct {
@@ -34,18 +321,7 @@ const char *gn_scheduler_state_name(enum gn_scheduler_state state)
 
 /* ---- building scripts ---- */
 
-void gn_dialect_option(struct gn_script *s, const char *option, const char *value)
-{
-	if (value)
-		gn_script_add(s, " %s%s", option, gn_script_word(s, value));
-}
-
-const char *gn_dialect_walltime(const struct gn_scheduler_request *q, char buf[GN_WALLTIME_TEXT])
-{
-	return q->walltime ? gn_walltime_text((int64_t)((q->walltime + GN_SEC - 1) / GN_SEC), buf) : NULL;
-}
-
-static bool is_id(const struct gn_dialect *d, const char *text)
+static bool is_id(const struct dialect *d, const char *text)
 {
 	regex_t pattern;
 
@@ -71,20 +347,20 @@ static void add_id(struct gn_script *s, const char *id)
 	char local[GN_SCHEDULER_ID];
 
 	snprintf(local, sizeof(local), "%.*s", (int)strcspn(id, ";"), id);
-	gn_dialect_option(s, "", local);
+	add_option(s, "", local);
 }
 
 static void add_user_options(struct gn_script *s, const struct gn_machine *m)
 {
 	for (const char *const *option = m->options; option && *option; option++)
-		gn_dialect_option(s, "", *option);
+		add_option(s, "", *option);
 }
 
 /* Start a scheduler script for @cluster, or for the default cluster if the name is empty. The words that the
  * caller appends next become "$@". */
-static const struct gn_dialect *begin(const struct gn_machine *m, const char *cluster, struct gn_script *s)
+static const struct dialect *begin(const struct gn_machine *m, const char *cluster, struct gn_script *s)
 {
-	const struct gn_dialect *d = dialects[m->scheduler];
+	const struct dialect *d = dialects[m->scheduler];
 
 	gn_script_add(s,
 		      "say() { printf '%%s\\n' \"$1\"; }; fail() { say \"$1\" >&2; exit 1; }\n"
@@ -164,7 +440,7 @@ static bool belongs_to(const char *task, const char *id)
 int gn_scheduler_array_limit(struct gn_machine *m, uint32_t *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
-	const struct gn_dialect *d = begin(m, "", &c.script);
+	const struct dialect *d = begin(m, "", &c.script);
 	uint64_t smallest = UINT32_MAX, limit;
 	int r = 0;
 
@@ -188,7 +464,7 @@ int gn_scheduler_submit(struct gn_machine *m, const struct gn_scheduler_request 
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
 	struct gn_script *s = &c.script;
-	const struct gn_dialect *d = begin(m, "", s);
+	const struct dialect *d = begin(m, "", s);
 	struct gn_scheduler_request request = *q;
 
 	request.walltime = q->walltime ? q->walltime : m->walltime;
@@ -219,7 +495,7 @@ static int query_cluster(struct gn_machine *m, const char *cluster, struct gn_sc
 			 bool *pending, size_t n, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
-	const struct gn_dialect *d = begin(m, cluster, &c.script);
+	const struct dialect *d = begin(m, cluster, &c.script);
 
 	for (size_t i = 0; i < n; i++) {
 		if (pending[i] && !strcmp(cluster_of(jobs[i].id), cluster))
@@ -251,11 +527,9 @@ static int query_cluster(struct gn_machine *m, const char *cluster, struct gn_sc
 
 int gn_scheduler_status(struct gn_machine *m, struct gn_scheduler_job *jobs, size_t n, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) bool *pending = calloc(n + 1, sizeof(*pending));
+	GN_CLEANUP(gn_free_p) bool *pending = gn_alloc(n, sizeof(*pending));
 	int r = 0;
 
-	if (!pending)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < n; i++) {
 		jobs[i] = (struct gn_scheduler_job){ jobs[i].id, GN_SCHEDULED_UNKNOWN, -1, -1, -1, 0, "" };
 		pending[i] = is_id(dialects[m->scheduler], jobs[i].id);
@@ -270,7 +544,7 @@ int gn_scheduler_status(struct gn_machine *m, struct gn_scheduler_job *jobs, siz
 int gn_scheduler_cancel(struct gn_machine *m, const char *id, struct gn_err *err)
 {
 	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call c = { 0 };
-	const struct gn_dialect *d = begin(m, cluster_of(id), &c.script);
+	const struct dialect *d = begin(m, cluster_of(id), &c.script);
 
 	if (!is_id(d, id))
 		return gn_fail(err, -EINVAL, "%s: invalid job ID", m->name);
@@ -294,10 +568,10 @@ static int read_list(struct gn_machine *m, const char *fragment, struct gn_sched
 	char *rest = list->call.output.text;
 
 	for (const int64_t now = parse_timestamp(strsep(&rest, "\n")); rest;) {
-		if (gn_grow(&list->jobs, list->n, &list->cap, sizeof(*list->jobs)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		list->jobs[list->n] = read_line(strsep(&rest, "\n"), now);
-		list->n += list->jobs[list->n].state != GN_SCHEDULED_UNKNOWN;
+		const struct gn_scheduler_job job = read_line(strsep(&rest, "\n"), now);
+
+		if (job.state != GN_SCHEDULED_UNKNOWN)
+			*GN_APPEND(list->jobs, list->n, list->cap) = job;
 	}
 	return 0;
 }
@@ -310,10 +584,10 @@ int gn_scheduler_list_current(struct gn_machine *m, struct gn_scheduler_list *li
 int gn_scheduler_list_history(struct gn_machine *m, const char *from, const char *to,
 			      struct gn_scheduler_list *list, struct gn_err *err)
 {
-	const struct gn_dialect *d = begin(m, "", &list->call.script);
+	const struct dialect *d = begin(m, "", &list->call.script);
 
-	gn_dialect_option(&list->call.script, "", from);
-	gn_dialect_option(&list->call.script, "", to);
+	add_option(&list->call.script, "", from);
+	add_option(&list->call.script, "", to);
 	return read_list(m, d->history, list, err);
 }
 

@@ -1,24 +1,160 @@
 /* SPDX-License-Identifier: MIT */
+/* Builds shell scripts and ssh command lines, and runs the scripts on a machine. */
+#include "remote/machine/shell.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+
+#include "util/compat.h"
+#include "util/printable.h"
+#include "util/save.h"
+#include "util/spawn.h"
+
+/* Building shell scripts with safely quoted words; see shell.h. */
+
+void gn_script_add(struct gn_script *s, const char *fmt, ...)
+{
+	char *text;
+	va_list ap;
+
+	va_start(ap, fmt);
+	const int n = vasprintf(&text, fmt, ap);
+
+	va_end(ap);
+	if (n < 0 || !gn_buffer_add(&s->text, text, (size_t)n + 1, SIZE_MAX))
+		gn_out_of_memory();
+	s->text.n--;
+	free(text);
+}
+
+static const char *quote(struct gn_script *s, const char *before, const char *text)
+{
+	char *word = gn_arena_alloc(&s->words, strlen(before) + 4 * strlen(text) + 3);
+	char *to = stpcpy(word, before);
+
+	for (*to++ = '\''; *text; *to++ = *text++) {
+		if (*text == '\'')
+			to = stpcpy(to, "'\\'");
+	}
+	*to = '\'';
+	return word;
+}
+
+const char *gn_script_word(struct gn_script *s, const char *text)
+{
+	return quote(s, "", text);
+}
+
+const char *gn_script_path(struct gn_script *s, const char *path)
+{
+	if (path[0] == '~' && (!path[1] || path[1] == '/'))
+		return quote(s, "\"$HOME\"", path + 1);
+	return quote(s, *path == '-' ? "./" : "", path);
+}
+
+void gn_script_done(struct gn_script *s)
+{
+	gn_buffer_done(&s->text);
+	gn_arena_done(&s->words);
+}
+
+/* ssh parses an -o option as a line of ssh_config(5), so the path must be quoted and escaped. */
+static const char *file_option(struct gn_arena *arena, const char *name, const char *path)
+{
+	char *escaped = gn_arena_alloc(arena, 2 * strlen(path) + 1);
+
+	for (char *to = escaped; *path; *to++ = *path++) {
+		if (strchr("%\"\\", *path))
+			*to++ = *path == '%' ? '%' : '\\';
+	}
+	return gn_arena_format(arena, "-o%s=\"%s\"", name, escaped);
+}
+
+static int check_word(const char *what, const char *word, struct gn_err *err)
+{
+	const char *error = gn_machine_name_error(word);
+
+	return error ? gn_fail(err, -EINVAL, "the ssh %s name %s", what, error) : 0;
+}
+
+int gn_ssh_arguments(const struct gn_machine *m, const char *command, struct gn_arena *arena,
+		     const char *ret[GN_SSH_ARGUMENTS], struct gn_err *err)
+{
+	static const char *const always[] = {
+		"ssh",
+		"-Tx",
+		"-oBatchMode=yes",
+		"-oStrictHostKeyChecking=yes",
+		"-oClearAllForwardings=yes",
+		"-oRemoteCommand=none",
+		"-oLogLevel=ERROR",
+		"-oConnectTimeout=30",
+		"-oServerAliveInterval=20",
+	};
+	const char **next = mempcpy(ret, always, sizeof(always));
+
+	if (check_word("host", m->host ? m->host : "", err) < 0 ||
+	    (m->user && check_word("user", m->user, err) < 0))
+		return -EINVAL;
+	if (m->key && *m->key != '~' && access(m->key, R_OK) < 0)
+		return gn_fail(err, -EACCES, "cannot read the ssh key %s: %m", m->key);
+	if (m->ssh_config)
+		*next++ = gn_arena_format(arena, "-F%s", m->ssh_config);
+	if (m->port)
+		*next++ = gn_arena_format(arena, "-p%u", m->port);
+	if (m->user)
+		*next++ = gn_arena_format(arena, "-l%s", m->user);
+	if (m->key) {
+		*next++ = file_option(arena, "IdentityFile", m->key);
+		*next++ = "-oIdentitiesOnly=yes";
+	}
+	if (m->known_hosts)
+		*next++ = file_option(arena, "UserKnownHostsFile", m->known_hosts);
+	memcpy(next, (const char *[]){ "--", m->host, command, NULL }, 4 * sizeof(*next));
+	return 0;
+}
+
+/* Derive an error message from @errors, the standard error of a failed ssh, which is modified in place.
+ * Return: -EACCES or -ENOTCONN. */
+static int ssh_failure(const struct gn_machine *m, char *errors, struct gn_err *err)
+{
+	static const struct {
+		const char *pattern, *meaning;
+	} refusals[] = {
+		{ "IDENTIFICATION HAS CHANGED",
+		  "has a different host key than the known one; ask its administrator why "
+		  "before you remove the old key with ssh-keygen -R" },
+		{ "Host key verification failed",
+		  "has an unknown host key; log in once with ssh and verify the fingerprint" },
+		{ "UNPROTECTED PRIVATE KEY", "was not offered your private key because other users can "
+					     "read the file; run chmod 600 on it" },
+		{ "Permission denied (", "refused the login; check the user and the key, and load a "
+					 "key that has a passphrase with ssh-add" },
+		{ "Too many authentication failures",
+		  "refused the login after too many keys were tried; specify "
+		  "the right key in the machine's settings" },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(refusals); i++) {
+		if (strstr(errors, refusals[i].pattern))
+			return gn_fail(err, -EACCES, "%s %s", m->host, refusals[i].meaning);
+	}
+	const char *line = gn_shell_one_line(errors);
+
+	return gn_fail(err, -ENOTCONN, "%s", *line ? line : "the connection was lost");
+}
+
 /*
  * The login shell sees only the command READER, which sh, csh and fish all parse alike. The script is the
  * first line of standard input, so it appears in no process list. The script's output is enclosed in two
  * random markers, and its exit status follows the second one. This separates the output from login
  * banners, and the status from a failure of ssh itself.
  */
-#include "remote/machine/shell.h"
-
-#include <fcntl.h>
-#include <inttypes.h>
-#include <signal.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
-
-#include "remote/machine/ssh.h"
-#include "util/compat.h"
-#include "util/printable.h"
-#include "util/save.h"
-#include "util/spawn.h"
 
 #define READER "IFS= read -r gn_line && eval \"$gn_line\""
 /* limit for ssh to exit, since it waits for the script's background processes */
@@ -96,20 +232,17 @@ static int open_input(const struct gn_machine *m, const struct gn_shell_call *c,
 	gn_script_add(&line, "gn_mark() { printf %s%%03d $1; printf %s000 >&2; }; gn_mark 0; (", mark, mark);
 	add_eval(&line, c->script.text.text);
 	gn_script_add(&line, "); gn_mark $?\n");
-	return line.no_memory || c->script.no_memory ? -ENOMEM : store_input(&line.text, c);
+	return store_input(&line.text, c);
 }
 
-/* Return: the write end of the stream's pipe, or -errno. */
-static int open_stream(struct stream *t)
+/* The text of a stream is always terminated. */
+static struct stream empty_stream(struct gn_buffer *bytes)
 {
-	int ends[2];
-
-	t->bytes->n = 0;
-	if (!gn_buffer_add(t->bytes, "", 1, 1) || pipe2(ends, O_CLOEXEC) < 0)
-		return -errno;
-	t->bytes->n = 0;
-	t->fd = ends[0];
-	return ends[1];
+	bytes->n = 0;
+	if (!gn_buffer_add(bytes, "", 1, 1))
+		gn_out_of_memory();
+	bytes->n = 0;
+	return (struct stream){ .fd = -1, .bytes = bytes };
 }
 
 static int start(const struct gn_machine *m, const struct gn_shell_call *c, struct session *s,
@@ -127,18 +260,20 @@ static int start(const struct gn_machine *m, const struct gn_shell_call *c, stru
 	if (r < 0)
 		return r;
 	GN_CLEANUP(gn_close_p) int input = open_input(m, c, s->mark);
-	GN_CLEANUP(gn_close_p) int output = input < 0 ? input : open_stream(&s->streams[0]);
-	GN_CLEANUP(gn_close_p) int errors = output < 0 ? output : open_stream(&s->streams[1]);
+	int pipes[] = { -1, -1, -1 };
 
-	if (errors < 0)
-		return gn_fail(err, errors, "cannot start %s: %s", argv[0], strerror(-errors));
+	if (input < 0)
+		return gn_fail(err, input, "cannot start %s: %s", argv[0], strerror(-input));
 	const struct gn_spawn_options o = { .name = argv[0],
 					    .death_signal = c->ret_lifeline ? SIGKILL : 0,
 					    .new_session = true,
-					    .stdio = (int[]){ input, output, errors } };
+					    .stdio = (int[]){ input, GN_STDIO_PIPE, GN_STDIO_PIPE },
+					    .ret_pipes = pipes };
 
 	r = gn_spawn_program(&o, argv, err);
 	s->pid = GN_MAX(r, 0);
+	s->streams[0].fd = pipes[STDOUT_FILENO];
+	s->streams[1].fd = pipes[STDERR_FILENO];
 	if (r == -ENOENT && ssh)
 		return gn_fail(err, r,
 			       "ssh is not installed on this machine; install the package openssh-client");
@@ -228,7 +363,7 @@ static int evaluate_result(const struct gn_machine *m, const struct session *s, 
 {
 	const struct stream *output = &s->streams[0];
 
-	c->status = WIFEXITED(s->status) ? WEXITSTATUS(s->status) : 128 + WTERMSIG(s->status);
+	c->status = gn_exit_status(s->status);
 	const bool ended = output->n_marks == 2 &&
 			   sscanf(c->output.text + output->marks[1] + MARK, "%3d", &c->status) == 1;
 
@@ -242,7 +377,7 @@ static int evaluate_result(const struct gn_machine *m, const struct session *s, 
 	if (output->n_marks)
 		return gn_fail(err, -ENOTCONN, "the connection was lost");
 	if (m->type == GN_MACHINE_SSH && (c->status == GN_SSH_FAILED || WIFSIGNALED(s->status)))
-		return gn_ssh_failure(m, c->errors.text, err);
+		return ssh_failure(m, c->errors.text, err);
 	return gn_fail(err, -EPROTO, "%s exited with status %d before running any command%s%s",
 		       m->setup ? "the login shell or the setup commands" : "the login shell", c->status,
 		       c->errors.n || c->output.n ? ": " : "",
@@ -268,8 +403,8 @@ int gn_shell_run(struct gn_machine *m, struct gn_shell_call *c, struct gn_err *e
 	m->busy_since = gn_now();
 	int r = m->type == GN_MACHINE_SSH ? wait_for_throttle(m, err) : 0;
 
-	s.streams[0] = (struct stream){ .fd = -1, .bytes = &c->output };
-	s.streams[1] = (struct stream){ .fd = -1, .bytes = &c->errors };
+	s.streams[0] = empty_stream(&c->output);
+	s.streams[1] = empty_stream(&c->errors);
 	snprintf(s.mark, sizeof(s.mark), "MARK%08" PRIx32 "%08" PRIx32, arc4random(), arc4random());
 	r = r < 0 ? r : start(m, c, &s, err);
 	r = r < 0 ? r : collect(m, &s, err);

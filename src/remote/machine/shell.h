@@ -8,12 +8,19 @@
 #include "util/arena.h"
 #include "util/buffer.h"
 
-/* A shell script under construction. Zero-initialize the struct. An allocation failure is recorded here
- * and reported by gn_shell_run(). */
+/* Building the ssh command line for a machine, and translating ssh's failures into error messages. */
+
+enum { GN_SSH_ARGUMENTS = 24, GN_SSH_FAILED = 255 };
+
+/* Build the NULL-terminated argument vector that runs @command on @m through ssh. The strings are borrowed
+ * or allocated in @arena. Return: 0, -EINVAL or -Exxx. */
+int gn_ssh_arguments(const struct gn_machine *m, const char *command, struct gn_arena *arena,
+		     const char *ret[GN_SSH_ARGUMENTS], struct gn_err *err);
+
+/* A shell script under construction. Zero-initialize the struct. */
 struct gn_script {
 	struct gn_buffer text; /* NUL-terminated */
 	struct gn_arena words;
-	bool no_memory;
 };
 
 /*
@@ -22,7 +29,7 @@ struct gn_script {
  *	gn_script_add(&s, "mv -- %s %s", gn_script_path(&s, from), gn_script_path(&s, to));
  */
 void gn_script_add(struct gn_script *s, const char *fmt, ...) GN_PRINTF(2, 3);
-/* Return @text quoted as one shell word. The result is never NULL and lives as long as @s. */
+/* Return @text quoted as one shell word. The result lives as long as @s. */
 const char *gn_script_word(struct gn_script *s, const char *text);
 /* Return @path quoted as one shell word. A leading ~ or ~/ expands to the remote home directory, and a
  * leading - is protected from being read as an option. */

@@ -1,16 +1,34 @@
 /* SPDX-License-Identifier: MIT */
-/* The RPC client that sends one request through the broker to a proxy, which executes it on a remote
- * machine. */
+/*
+ * The RPC client that sends one request through the broker to a proxy, which executes it on a remote machine.
+ * It also builds the request from command-line arguments.
+ */
 #ifndef GN_REMOTE_PROXY_CLIENT_H
 #define GN_REMOTE_PROXY_CLIENT_H
 
 #include <jansson.h>
 
 #include "remote/amqp/broker.h"
+#include "remote/proxy/methods.h"
+
+/* Conversion of the command-line arguments of `gossipnet rpc` into the JSON body of a proxy request. */
+
+/*
+ * Build the JSON body of a request for the RPC method @m from @n command-line @words, which are either one
+ * JSON object or KEY=VALUE pairs. The arguments are validated here, because the server's error reply gives
+ * no reason. The caller frees *@ret. Return: 0, -EINVAL or -ENOMEM.
+ */
+int gn_rpc_body_from_args(const struct gn_rpc_method *m, char *const *words, size_t n, char **ret,
+			  struct gn_err *err);
 
 /* Prefix of the name of this client's reply queue. It tells the proxy that the client can read chunks, which
  * earlier versions with the prefix "gossipnet.rpc." cannot. */
 #define GN_RPC_REPLY_QUEUE "gossipnet.rpc.v2."
+
+/* Publish the request or reply @m with the JSON text @body, and wait for the broker's confirmation. With
+ * @in_chunks, a large body is sent in chunks. */
+int gn_rpc_publish(struct gn_broker *b, struct gn_amqp_message m, const char *body, bool in_chunks,
+		   struct gn_err *err);
 
 struct gn_rpc_request {
 	const char *machine, *method, *body;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "remote/proxy/config.h"
+/* Reads the configuration file of the proxy. */
+#include "remote/proxy/proxy.h"
 
 #include <ctype.h>
 #include <string.h>
 
 #include "config/keys.h"
 #include "remote/proxy/methods.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 #define FIELD(type, member) .offset = offsetof(struct type, member)
 #define DAY_MS		    86400000
@@ -95,12 +95,6 @@ static void drop_unknown_keys(struct gn_yaml_reader *r, const struct gn_schema *
 	}
 }
 
-static const char *check_allocated(struct gn_yaml_reader *r, const char *text)
-{
-	r->diag->no_memory |= !text;
-	return text;
-}
-
 /* ---- the broker ---- */
 
 static const char *address_of(struct gn_yaml_reader *r, const struct raw_amqp *a)
@@ -117,8 +111,8 @@ static const char *address_of(struct gn_yaml_reader *r, const struct raw_amqp *a
 		snprintf(port, sizeof(port), ":%u", (uint16_t)a->port.number);
 	for (const unsigned char *c = (const unsigned char *)a->vhost.text; c && *c; c++)
 		to += sprintf(to, isalnum(*c) ? "%c" : "%%%02X", *c);
-	return check_allocated(r, gn_arena_format(r->arena, ipv6 ? "%s://[%s]%s/%s" : "%s://%s%s/%s",
-						  a->tls.number ? "amqps" : "amqp", host, port, vhost));
+	return gn_arena_format(r->arena, ipv6 ? "%s://[%s]%s/%s" : "%s://%s%s/%s",
+			       a->tls.number ? "amqps" : "amqp", host, port, vhost);
 }
 
 static void read_broker(struct gn_yaml_reader *r, const struct raw_amqp *a, struct gn_broker_options *o)
@@ -147,10 +141,9 @@ static const char *prefer_private_key(struct gn_yaml_reader *r, const char *name
 {
 	if (!named || !gn_ends_with(named, ".pub"))
 		return named;
-	const char *other =
-		check_allocated(r, gn_arena_copy(r->arena, named, strlen(named) - strlen(".pub")));
+	const char *other = gn_arena_copy(r->arena, named, strlen(named) - strlen(".pub"));
 
-	return other && access(other, R_OK) == 0 ? other : named;
+	return access(other, R_OK) == 0 ? other : named;
 }
 
 static void read_machine(struct gn_yaml_reader *r, struct gn_yaml *y, struct gn_proxy_machine *ret)
@@ -183,8 +176,7 @@ static void read_machines(struct gn_yaml_reader *r, const struct gn_yaml *map, s
 		return;
 	}
 	c->machines = gn_arena_alloc(r->arena, (map->n + 1) * sizeof(*c->machines));
-	r->diag->no_memory |= !c->machines;
-	for (struct gn_yaml *y = map->first; y && c->machines; y = y->next) {
+	for (struct gn_yaml *y = map->first; y; y = y->next) {
 		const char *error = gn_rpc_machine_error(y->key);
 
 		if (error)

@@ -1,14 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The RPC protocol through which clients run commands, transfer files and submit batch jobs on remote
- * machines: its methods, their arguments and their results. It is compatible with mproxy, the machine
- * proxy of the VESTEC project.
+ * machines: its methods, their arguments and their results. It is compatible with mproxy, the machine proxy
+ * of the VESTEC project. This module also encodes arbitrary bytes as JSON strings.
  */
 #ifndef GN_REMOTE_PROXY_METHODS_H
 #define GN_REMOTE_PROXY_METHODS_H
 
+#include <jansson.h>
+#include <limits.h>
+#include <sys/types.h>
+
 #include "remote/machine/scheduler.h"
 #include "util/json_fields.h"
+
+/* Encoding of arbitrary bytes as JSON strings, either in base64 or as UTF-8 text. */
+
+/* Return the bytes as a base64 JSON string (RFC 4648, section 4), or NULL if out of memory. */
+json_t *gn_bytes_as_base64(const char *bytes, size_t n);
+
+/* Return the bytes as a JSON string in which U+FFFD replaces each byte that is not valid UTF-8, or NULL if
+ * out of memory. */
+json_t *gn_bytes_as_text(const char *bytes, size_t n);
 
 #define GN_RPC_EXCHANGE		"mproxy"
 #define GN_RPC_CONTENT_TYPE	"application/json"
@@ -24,30 +37,6 @@ enum {
 	GN_RPC_REQUEST_MAX = 64 << 10, /* body of any other request */
 };
 
-enum gn_rpc_method_id {
-	GN_RPC_RUN,
-	GN_RPC_PUT,
-	GN_RPC_GET,
-	GN_RPC_CD,
-	GN_RPC_GETCWD,
-	GN_RPC_LS,
-	GN_RPC_MKDIR,
-	GN_RPC_RM,
-	GN_RPC_RMDIR,
-	GN_RPC_MV,
-	GN_RPC_CP,
-	GN_RPC_SUBMIT_JOB,
-	GN_RPC_GET_JOB_STATUS,
-	GN_RPC_CANCEL_JOB,
-	GN_RPC_GETSTATUS,
-	GN_RPC_GET_DETAILED_STATUS,
-	GN_RPC_GET_HISTORICAL_STATUS,
-	GN_RPC_UPLOAD,
-	GN_RPC_DOWNLOAD,
-	GN_RPC_REMOTE_COPY,
-	GN_RPC_METHODS
-};
-
 enum gn_rpc_type { GN_RPC_STRING, GN_RPC_PATH, GN_RPC_BYTES, GN_RPC_COUNT, GN_RPC_STRINGS, GN_RPC_VARIABLES };
 
 struct gn_rpc_parameter {
@@ -56,10 +45,17 @@ struct gn_rpc_parameter {
 	bool optional;
 };
 
+struct gn_rpc_execution;
+
 struct gn_rpc_method {
-	enum gn_rpc_method_id id;
 	const char *name;
 	struct gn_rpc_parameter parameters[5]; /* terminated by an entry without a name */
+	int (*execute)(struct gn_rpc_execution *c);
+	bool in_working_directory;
+	/* The dummy machine replies with the JSON text @canned, or calls @pretend, or else replies with null.
+	 */
+	const char *canned;
+	json_t *(*pretend)(struct gn_rpc_execution *c);
 };
 
 /* Return the RPC method called @name, or NULL with a message in @err that lists the valid names. */
@@ -74,24 +70,27 @@ const struct gn_rpc_parameter *gn_rpc_parameter_find(const struct gn_rpc_method 
 int gn_rpc_arguments_read(const struct gn_rpc_method *m, const char *body, size_t n, json_t **ret,
 			  struct gn_err *err);
 
-/*
- * Build the JSON reply to the RPC method "run", which executes a shell command. The reply contains the
- * command from the request's @arguments, the @shell that ran it, its exit @status, and its standard output
- * and standard error. This function takes ownership of the last two, @output and @errors. Return: NULL if
- * out of memory.
- */
-json_t *gn_rpc_run_result(const json_t *arguments, const char *shell, json_t *output, json_t *errors,
-			  int status);
-/* Build the entry for one job in the result of the RPC method "getJobStatus". Return: NULL if out of
- * memory. */
-json_t *gn_rpc_job_result(const struct gn_scheduler_job *job);
+/* A machine on which the proxy executes methods. */
+struct gn_remote {
+	struct gn_machine machine;
+	bool lists_long;	     /* ls returns the lines of `ls -l` instead of names */
+	const char *local_directory; /* as in struct gn_proxy_machine */
+	char directory[PATH_MAX];    /* working directory set by cd; empty: the machine's base directory */
+	/* A dummy machine executes nothing, and gives the replies of mproxy's dummy machine. */
+	bool is_dummy;
+	uint8_t dummy_jobs[100000]; /* enum gn_scheduler_state of the IDs Q00000 to Q99999, used round-robin
+				     */
+	unsigned last_dummy_job;
+};
 
-/* Build the result of the RPC method "getDetailedStatus", a line for each active job. Return: NULL if out of
- * memory. */
-json_t *gn_rpc_detailed_result(const struct gn_scheduler_list *list);
-/* Build the result of the RPC method "getHistoricalStatus", a line for each job that has started and has a
- * time limit. Return: NULL if out of memory. */
-json_t *gn_rpc_historical_result(const struct gn_scheduler_list *list);
+/*
+ * Execute the RPC @method with one ssh connection, or one for each Slurm cluster that it queries.
+ * @arguments must have been validated by
+ * gn_rpc_arguments_read(). *@ret receives the JSON result, which the caller owns, or NULL if out of
+ * memory. @err must not be NULL. Return: 0, or an error code of gn_shell_run_checked().
+ */
+int gn_remote_call(struct gn_remote *remote, const struct gn_rpc_method *method, const json_t *arguments,
+		   json_t **ret, struct gn_err *err);
 
 /* Check that a machine's @name can be used in the AMQP routing key MACHINE.METHOD of an RPC request.
  * Return: NULL if it can, otherwise a phrase that describes the problem, for an error message. */

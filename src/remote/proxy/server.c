@@ -1,26 +1,30 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A request is acknowledged only after its reply is sent. If this process dies earlier, the broker
- * delivers the request again and marks it as redelivered. Such a request gets a failure reply, so it is
- * never executed twice and its client does not wait forever.
+ * The proxy daemon, and the server loop that executes one machine's RPC requests one at a time.
  */
-#include "remote/proxy/server.h"
+#include "remote/proxy/proxy.h"
 
+#include <fcntl.h>
 #include <string.h>
 
 #include "config/units.h"
 #include "remote/proxy/client.h"
-#include "remote/proxy/dummy.h"
-#include "remote/proxy/remote.h"
-#include "remote/queue/chunks.h"
+#include "remote/proxy/methods.h"
+#include "remote/queue/messages.h"
 #include "util/log.h"
 #include "util/printable.h"
+#include "util/reaper.h"
+#include "util/spawn.h"
+
+/*
+ * A request is acknowledged only after its reply is sent. If this process dies earlier, the broker
+ * delivers the request again and marks it as redelivered. Such a request gets a failure reply, so it is
+ * never executed twice and its client does not wait forever.
+ */
 
 #define STOP_POLL_INTERVAL (250 * GN_MSEC)
 #define RETRY_AFTER	   (2 * GN_SEC)
-#define QUEUE_EXPIRY                                                                          \
-	(3600 * GN_SEC) /* expiry of an unused queue; requests survive a restart of the proxy \
-			 */
+#define QUEUE_EXPIRY	   (3600 * GN_SEC) /* of an unused queue; requests survive a restart of the proxy */
 
 struct server {
 	const struct gn_proxy_machine *config;
@@ -31,7 +35,6 @@ struct server {
 	gn_time next_try;  /* earliest time to reconnect during a request */
 	uint64_t answered; /* fingerprint() of the last answered request */
 	struct gn_remote remote;
-	struct gn_dummy dummy;
 };
 
 /* ---- the connection ---- */
@@ -135,10 +138,6 @@ static int call(struct server *s, const struct gn_rpc_method *method, const json
 {
 	char limit[GN_UNIT_TEXT];
 
-	if (s->config->type == GN_PROXY_DUMMY) {
-		*ret = gn_dummy_call(&s->dummy, method->id, arguments);
-		return 0;
-	}
 	s->deadline = gn_now() + s->config->timeout;
 	int r = gn_remote_call(&s->remote, method, arguments, ret, err);
 
@@ -173,26 +172,6 @@ static char *execute_request(struct server *s, const struct gn_amqp_delivery *d,
 	return text;
 }
 
-/* @result is NULL for a failure reply. With @in_chunks, a large result is sent in chunks. */
-static int send_answer(struct server *s, const struct gn_amqp_message *request, const char *result,
-		       bool in_chunks, struct gn_err *err)
-{
-	const char *body = result ? result : GN_RPC_FAILURE;
-	const struct gn_amqp_message m = {
-		.routing_key = request->reply_to,
-		.correlation_id = request->correlation_id,
-		.content_type = GN_RPC_CONTENT_TYPE,
-		.content_encoding = GN_RPC_CONTENT_ENCODING,
-		.success = result ? "true" : "false",
-		.body = body,
-		.n = strlen(body),
-	};
-	int r = in_chunks ? gn_chunks_publish(s->broker, m, GN_CHUNKS_SHORT_EXPIRY, err)
-			  : gn_broker_publish(s->broker, &m, err);
-
-	return r < 0 ? r : gn_broker_confirm(s->broker, err);
-}
-
 static void name_request(const struct gn_amqp_message *request, const char *what, struct gn_err *err)
 {
 	gn_wrap(err, 0, "%s %s", request->routing_key, what);
@@ -209,7 +188,12 @@ static int answer(struct server *s, const struct gn_amqp_message *request, const
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(tries); i++) {
-		if (send_answer(s, request, tries[i], i && reads_chunks, err) == 0)
+		const struct gn_amqp_message m = { .routing_key = request->reply_to,
+						   .correlation_id = request->correlation_id,
+						   .success = tries[i] ? "true" : "false" };
+
+		if (!gn_rpc_publish(s->broker, m, tries[i] ? tries[i] : GN_RPC_FAILURE, i && reads_chunks,
+				    err))
 			break;
 		name_request(request, "could not be answered", err);
 		r = reconnect(s, err);
@@ -258,8 +242,10 @@ static int serve_next(struct server *s, struct gn_err *err)
 	return r == -EAGAIN ? 0 : r;
 }
 
-int gn_proxy_serve(struct gn_broker *broker, const struct gn_proxy_machine *m, int stop_fd,
-		   struct gn_err *err)
+/* Connect @broker and serve the requests for machine @m until @stop_fd becomes readable or is closed.
+ * Failed requests are logged. Return: 0, or -Exxx if the broker refuses the connection or a request. */
+static int serve_machine(struct gn_broker *broker, const struct gn_proxy_machine *m, int stop_fd,
+			 struct gn_err *err)
 {
 	struct server s = {
 		.config = m,
@@ -267,6 +253,7 @@ int gn_proxy_serve(struct gn_broker *broker, const struct gn_proxy_machine *m, i
 		.broker = broker,
 		.stop_fd = stop_fd,
 		.remote = { .machine = m->machine,
+			    .is_dummy = m->type == GN_PROXY_DUMMY,
 			    .lists_long = m->type == GN_PROXY_OPENSSH,
 			    .local_directory = m->local_directory },
 	};
@@ -283,4 +270,62 @@ int gn_proxy_serve(struct gn_broker *broker, const struct gn_proxy_machine *m, i
 	gn_broker_disconnect(broker);
 	gn_broker_set_interrupt(broker, NULL, NULL);
 	return r == -ECANCELED ? 0 : r;
+}
+
+/* The servers run while this process holds @lifeline[1] open, so they shut down cleanly however this
+ * process ends. */
+static pid_t start_server(struct gn_broker *broker, const struct gn_proxy_machine *m, const int lifeline[2],
+			  struct gn_err *err)
+{
+	const pid_t pid = gn_spawn(&(struct gn_spawn_options){ .name = "a proxy server process" }, err);
+
+	if (pid)
+		return pid;
+	close(lifeline[1]);
+	int r = serve_machine(broker, m, lifeline[0], err);
+
+	if (r < 0)
+		gn_log(GN_LOG_ERROR, "%s: %s", m->machine.name, err->text);
+	exit(r < 0);
+}
+
+static int run_servers(const struct gn_proxy_config *c, struct gn_broker *broker, struct gn_err *err)
+{
+	GN_CLEANUP(gn_signals_close) struct gn_signals signals = GN_SIGNALS_NONE;
+	GN_CLEANUP(gn_free_p) pid_t *servers = gn_alloc(c->n, sizeof(*servers));
+	int lifeline[2], status;
+
+	if (pipe2(lifeline, O_CLOEXEC) < 0)
+		return gn_fail(err, -errno, "cannot start the proxy: %m");
+	int r = gn_signals_open(&signals, err);
+
+	for (size_t i = 0; r == 0 && i < c->n; i++) {
+		servers[i] = start_server(broker, &c->machines[i], lifeline, err);
+		r = GN_MIN(servers[i], 0);
+	}
+	const int ended = r ? r : gn_reap_any(servers, c->n, &signals, GN_NEVER, &status);
+
+	if (ended >= 0)
+		r = gn_fail(err, -ECHILD, "the server process for machine %s has exited; stopping the proxy",
+			    c->machines[ended].machine.name);
+	close(lifeline[0]);
+	close(lifeline[1]);
+	gn_reap_all(servers, c->n, &signals, GN_NEVER);
+	for (size_t i = 0; i < c->n; i++) /* some remain if the user has asked a second time */
+		gn_kill_and_reap(servers[i]);
+	return r;
+}
+
+int gn_proxy_run(const struct gn_proxy_config *c, struct gn_err *err)
+{
+	GN_CLEANUP(gn_broker_free_p) struct gn_broker *broker = NULL;
+	int r = gn_broker_new(&c->broker, &broker, err);
+
+	/* Test the connection first, so that a wrong address or password is reported once and not by every
+	 * server. */
+	r = r ? r : gn_broker_connect(broker, err);
+	if (r < 0)
+		return r;
+	gn_broker_disconnect(broker);
+	return run_servers(c, broker, err);
 }

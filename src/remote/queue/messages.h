@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The AMQP queues and messages through which clients submit jobs to workers on other machines and receive
- * status updates. See MESSAGES in gossipnet-queue(7). */
+/*
+ * The AMQP queues and messages through which clients submit jobs to workers on other machines and receive
+ * status updates. See MESSAGES in gossipnet-queue(7). Large data travels in chunks.
+ */
 #ifndef GN_REMOTE_QUEUE_MESSAGES_H
 #define GN_REMOTE_QUEUE_MESSAGES_H
 
@@ -10,10 +12,53 @@
 #include "util/buffer.h"
 #include "util/json_fields.h"
 
+/*
+ * Data that is too large for one AMQP message, which RabbitMQ 4 limits to 16 MiB by default. Such data
+ * travels as a series of chunks of 1 MiB. The chunks of a large message wait in a queue of their own, and
+ * the message carries only a reference to that queue (the claim check pattern).
+ */
+
+enum { GN_CHUNK_SIZE = 1 << 20 };
+
+#define GN_CHUNKS_SHORT_EXPIRY (3600 * GN_SEC) /* for a recipient that is already waiting */
+
+/* A series of chunks in a queue. */
+struct gn_chunks {
+	const char *queue;
+	const char *id; /* distinguishes the series from other messages in the queue */
+	size_t n;	/* total bytes */
+};
+
+/* Publish @bytes as the series @c, and wait until the broker has confirmed it. */
+int gn_chunks_write(struct gn_broker *b, const struct gn_chunks *c, const char *bytes, struct gn_err *err);
+
+/* Fetch the series @c into @ret, skipping other messages, and acknowledge nothing. Return: 0; -EAGAIN if
+ * chunks are missing, as when another client holds them; otherwise as gn_broker_get(). */
+int gn_chunks_read(struct gn_broker *b, const struct gn_chunks *c, struct gn_buffer *ret, struct gn_err *err);
+
+/* Like gn_broker_publish(), but replace a large body with a reference to its chunks. The broker deletes
+ * chunks that nobody has read for the time @expiry. */
+int gn_chunks_publish(struct gn_broker *b, struct gn_amqp_message m, gn_dur expiry, struct gn_err *err);
+
+/* If the body of the received message @m is a reference, load the real body into @storage and make @m point
+ * to it. The chunks stay at the broker. Return: as gn_chunks_read(). */
+int gn_chunks_load(struct gn_broker *b, struct gn_amqp_message *m, struct gn_buffer *storage,
+		   struct gn_err *err);
+
+/* If the body of the received message @m is a reference, delete its chunks. */
+int gn_chunks_delete(struct gn_broker *b, const struct gn_amqp_message *m, struct gn_err *err);
+
+/* gn_chunks_load() and gn_chunks_delete() in one step, for a message that is read only once. */
+int gn_chunks_take(struct gn_broker *b, struct gn_amqp_message *m, struct gn_buffer *storage,
+		   struct gn_err *err);
+
 /* The AMQP message type of a job that contains several runs of a study (a parameter sweep). */
 #define GN_JOB_OF_STUDY "runs"
 /* The AMQP message type of a job that contains one standalone run. */
 #define GN_JOB_SINGLE "run"
+
+/* Followed by an ID, the queue in which a worker receives the pieces of image layers. */
+#define GN_LAYERS_QUEUE "gossipnet.layers."
 
 #define GN_STATUS_INTERVAL (5 * GN_SEC) /* interval between status messages while a job runs */
 #define GN_STATUS_TIMEOUT  (6 * GN_STATUS_INTERVAL)
@@ -36,6 +81,21 @@ const struct gn_queue *gn_jobs_queue(bool live);
  * of simulations. */
 const struct gn_queue *gn_times_queue(bool live);
 int gn_jobs_declare(struct gn_broker *b, struct gn_err *err);
+
+/* The backlog of a job queue. */
+struct gn_backlog {
+	struct gn_queue_counts counts;
+	gn_dur job;  /* mean duration of recent jobs; GN_NEVER if there were none */
+	gn_dur wait; /* time until all waiting jobs have started; GN_NEVER if unknown */
+};
+
+/*
+ * Query the broker for the number of waiting jobs and the estimated waiting time, for live runs if @live
+ * is true and otherwise for simulations. The estimate reads messages with recent job durations, which the
+ * broker does not deliver again until the connection closes. Therefore call this only once per connection
+ * for each value of @live.
+ */
+int gn_backlog_read(struct gn_broker *b, bool live, struct gn_backlog *ret, struct gn_err *err);
 
 /* Create the queue @q. If it exists with other properties, for example because an earlier version declared
  * it, replace it with an empty one. */

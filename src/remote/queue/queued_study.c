@@ -9,7 +9,6 @@
 #include <inttypes.h>
 
 #include "remote/job/dispatch.h"
-#include "remote/queue/chunks.h"
 #include "remote/queue/messages.h"
 #include "util/log.h"
 
@@ -69,10 +68,7 @@ static uint64_t max_runs_per_job(const struct study *s, uint32_t run)
 static int send_job(struct study *s, uint32_t first, struct gn_err *err)
 {
 	GN_CLEANUP(gn_buffer_done) struct gn_buffer bytes = { 0 };
-
-	if (gn_grow(&s->out, s->n_out, &s->cap_out, sizeof(*s->out)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	struct job *j = &s->out[s->n_out++];
+	struct job *j = GN_APPEND(s->out, s->n_out, s->cap_out);
 
 	*j = (struct job){ .live = gn_study_is_live(s->work->plan, first) };
 	snprintf(j->id, sizeof(j->id), "%" PRIu64, ++s->n_sent);
@@ -177,6 +173,28 @@ static void handle_logs(struct study *s, const struct job *j, struct gn_amqp_mes
 		gn_dispatch_store_logs(&s->dispatcher, j->runs.first, m.body, m.n);
 }
 
+/* Send the piece of a layer that a worker requests in @m. The piece is empty if the study has no such one. */
+static int send_piece(const struct study *s, const struct gn_amqp_message *m, struct gn_err *err)
+{
+	json_auto_t *request = json_loadb(m->body, m->n, 0, NULL);
+	const char *path = gn_json_get_str(s->dispatcher.layers, gn_json_get_str(request, "digest"));
+	GN_CLEANUP(gn_free_p)
+	char *queue = gn_format(GN_LAYERS_QUEUE "%.16s", gn_json_get_str(request, "queue"));
+	GN_CLEANUP(gn_buffer_done) struct gn_buffer piece = { 0 };
+	struct gn_err why;
+
+	if (*path && gn_job_read_layer(path, (uint64_t)gn_json_get_int(request, "at"), &piece, &why))
+		gn_log(GN_LOG_WARNING, "%s", why.text);
+	const struct gn_amqp_message reply = { .routing_key = queue,
+					       .type = "piece",
+					       .correlation_id = m->correlation_id,
+					       .optional = true,
+					       .body = piece.n ? piece.text : "",
+					       .n = piece.n };
+
+	return gn_broker_publish(s->broker, &reply, err);
+}
+
 /* Return: 0; -EAGAIN if no message arrives by @until; -Exxx. */
 static int receive(struct study *s, gn_time until, struct gn_err *err)
 {
@@ -194,6 +212,8 @@ static int receive(struct study *s, gn_time until, struct gn_err *err)
 		r = handle_answer(s, j, d.message, err);
 	else if (gn_has_type(&d.message, "logs"))
 		handle_logs(s, j, d.message);
+	else if (gn_has_type(&d.message, "layer"))
+		r = send_piece(s, &d.message, err);
 	else if (j && gn_job_status_parse(&d.message, &status))
 		handle_status(s, j, &status);
 	return r ? r : gn_broker_acknowledge(s->broker, &d, err);

@@ -5,7 +5,7 @@
 #define GN_REMOTE_QUEUE_QUEUED_STUDY_H
 
 #include "remote/amqp/broker.h"
-#include "study/work.h"
+#include "study/execution/work.h"
 #include "util/json_fields.h"
 
 struct gn_queue_study_options {

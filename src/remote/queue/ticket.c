@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "remote/queue/chunks.h"
+#include "remote/queue/messages.h"
 
 /* ID of the chunks of a topology that is too large for the run's description. */
 #define TOPOLOGY_CHUNKS "topology"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The worker daemon, which executes jobs from a broker. It supervises one consumer process per core for
+/* The worker daemon, which executes jobs from a broker. It runs one consumer process per core for
  * simulations and one for live runs. */
 #ifndef GN_REMOTE_QUEUE_WORKER_H
 #define GN_REMOTE_QUEUE_WORKER_H
@@ -18,13 +18,5 @@ struct gn_worker_options {
 
 /* Run the worker until it receives a termination signal. Return: the exit status, or -Exxx. */
 int gn_worker_run(const struct gn_worker_options *o, struct gn_err *err);
-
-/*
- * Run one worker process, identified by @name: take jobs from the broker and execute them one at a time,
- * until the callback @cancel ends the loop. The jobs are live runs if @live is true, and otherwise
- * simulations.
- */
-int gn_worker_consume(const struct gn_worker_options *o, const char *name, bool live,
-		      const struct gn_cancel_check *cancel, struct gn_err *err);
 
 #endif

@@ -2,29 +2,175 @@
 #include "report/export/export.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdio_ext.h>
 #include <string.h>
 
+#include "report/json.h"
+#include "report/numbers.h"
 #include "store/reader.h"
 #include "util/save.h"
-#include "report/export/csv.h"
-#include "report/json_rows.h"
-#include "report/numbers.h"
+
+static bool needs_apostrophe(const char *text, size_t n)
+{
+	return n && ((unsigned char)*text < ' ' || strchr("=+-@'", *text));
+}
+
+static bool needs_quotes(const char *text, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (text[i] == ',' || text[i] == '"' || text[i] == '\r' || text[i] == '\n')
+			return true;
+	return !n;
+}
+
+void gn_csv_text(FILE *f, const char *text, size_t n)
+{
+	const bool quotes = needs_quotes(text, n);
+	const char *quote;
+
+	if (quotes)
+		putc('"', f);
+	if (needs_apostrophe(text, n))
+		putc('\'', f);
+	while (quotes && (quote = memchr(text, '"', n))) {
+		const size_t until = (size_t)(quote - text) + 1;
+
+		fwrite(text, 1, until, f);
+		putc('"', f);
+		text += until;
+		n -= until;
+	}
+	fwrite(text, 1, n, f);
+	if (quotes)
+		putc('"', f);
+}
+
+/*
+ * Export of the spread of events as a JSON Lines trace for netviz (https://github.com/ethp2p/netviz,
+ * decoder "gossipsub"). The first line is an object that describes the network. Each further line is an
+ * array of the time in microseconds, the node's index in `nodes`, a record type and its arguments:
+ *
+ *	pb	published: topic, message, bytes
+ *	ms	sent: receiver, topic, message, bytes
+ *	dl, du	delivered for the first time, or duplicate: sender, topic, message
+ *
+ * netviz counts informed nodes and draws messages along links. The trace therefore lists only nodes that
+ * can be informed, and has a link for each pair of nodes with a first delivery, whatever switches lie
+ * between them.
+ */
+
+static const char peers[] = "BEGIN; CREATE TEMP TABLE peer(id INTEGER PRIMARY KEY, place INTEGER, name TEXT);"
+			    "INSERT INTO peer SELECT id, row_number() OVER (ORDER BY id) - 1, name FROM node"
+			    "  WHERE member IS NOT NULL OR id IN (SELECT node FROM arrival)";
+
+/* NULL columns are omitted from a row's array. */
+static const char steps[] =
+	"WITH step(t_ns, node, kind, peer, event, size) AS"
+	"  (SELECT t_ns, node, 'pb', NULL, id, size FROM event"
+	"   UNION ALL SELECT a.sent_ns, a.via, 'ms', a.node, a.event, e.size"
+	"     FROM arrival AS a JOIN event AS e ON e.id = a.event WHERE a.via IS NOT NULL"
+	"   UNION ALL SELECT t_ns, node, CASE first WHEN 1 THEN 'dl' ELSE 'du' END, via, event, NULL"
+	"     FROM arrival WHERE hop IS NOT 0)"
+	" SELECT s.t_ns / 1000, p.place, s.kind, CASE WHEN s.kind <> 'pb' THEN coalesce(o.name, '') END,"
+	"   (SELECT value FROM meta WHERE key = 'name'), e.id || coalesce(' ' || nullif(e.label, ''), ''), s.size"
+	" FROM step AS s JOIN peer AS p ON p.id = s.node JOIN event AS e ON e.id = s.event"
+	"   LEFT JOIN peer AS o ON o.id = s.peer ORDER BY s.t_ns, s.kind <> 'pb'";
+
+static void write_object(struct gn_json *j, sqlite3_stmt *q)
+{
+	gn_json_open(j, NULL, '{');
+	for (int i = 0; i < sqlite3_column_count(q); i++)
+		gn_json_column(j, sqlite3_column_name(q, i), q, i);
+	gn_json_close(j, '}');
+}
+
+/* Write the rows of @query as an array of objects, or of plain values if the query has one column. */
+static int write_list(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err)
+{
+	int r = 0;
+
+	gn_json_open(j, key, '[');
+	GN_EACH_ROW (q, db, query, GN_NO_ARGS, r, err) {
+		if (sqlite3_column_count(q) > 1)
+			write_object(j, q);
+		else
+			gn_json_column(j, NULL, q, 0);
+	}
+	gn_json_close(j, ']');
+	return r;
+}
+
+static int write_network(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	struct gn_json j = { .f = f };
+	char started[32];
+
+	gn_json_open(&j, NULL, '{');
+	gn_json_integer(&j, "v", 1);
+	gn_json_text(&j, "decoderName", "gossipsub");
+	if (gn_run_meta(db, "started_utc", started, sizeof(started)))
+		gn_json_text(&j, "t0", started);
+	int r = write_list(&j, "nodes", db, "SELECT name FROM peer ORDER BY place", err);
+
+	if (!r)
+		r = write_list(&j, "peer_ids", db, "SELECT name FROM peer ORDER BY place", err);
+	gn_json_open(&j, "topology", '{');
+	if (!r)
+		r = write_list(
+			&j, "nodes", db,
+			"SELECT place AS num, total(o.rate_bps) / 1e6 AS upload_bw_mbps,"
+			" (SELECT total(rate_bps) / 1e6 FROM link WHERE dst = p.id) AS download_bw_mbps"
+			" FROM peer AS p LEFT JOIN link AS o ON o.src = p.id GROUP BY place",
+			err);
+	if (!r)
+		r = write_list(&j, "edges", db,
+			       "SELECT min(a.place, b.place) AS source, max(a.place, b.place) AS target,"
+			       " min(x.t_ns - x.sent_ns) / 1e6 AS latency_ms FROM arrival AS x"
+			       " JOIN peer AS a ON a.id = x.via JOIN peer AS b ON b.id = x.node"
+			       " WHERE x.first = 1 GROUP BY 1, 2",
+			       err);
+	gn_json_close(&j, '}');
+	gn_json_close(&j, '}');
+	putc('\n', f);
+	return r;
+}
+
+static int write_trace(const void *context, FILE *f, struct gn_err *err)
+{
+	sqlite3 *db = (sqlite3 *)context;
+	int r = write_network(db, f, err);
+
+	__fsetlocking(f, FSETLOCKING_BYCALLER);
+	GN_EACH_ROW (q, db, steps, GN_NO_ARGS, r, err) {
+		struct gn_json j = { .f = f };
+
+		gn_json_open(&j, NULL, '[');
+		for (int i = 0; i < sqlite3_column_count(q); i++)
+			if (!gn_db_is_null(q, i))
+				gn_json_column(&j, NULL, q, i);
+		gn_json_close(&j, ']');
+		putc('\n', f);
+	}
+	return r;
+}
+
+int gn_export_netviz(sqlite3 *db, const char *path, struct gn_err *err)
+{
+	int r = gn_db_script(db, peers, err);
+
+	if (!r && !gn_db_number(db, "SELECT 1 FROM arrival", GN_NO_ARGS))
+		r = gn_fail(err, -ENODATA,
+			    "nothing to export: the run recorded no event arrivals, because "
+			    "it has no gossip or uses \"log: coverage\"");
+	return r ? r : gn_save(path, write_trace, db, err);
+}
 
 struct table {
 	sqlite3 *db;
-	const char *name;
+	const char *select; /* the query for all its rows */
 };
-
-static int select_all(const struct table *t, sqlite3_stmt **ret, struct gn_err *err)
-{
-	char *text = sqlite3_mprintf("SELECT * FROM \"%w\"", t->name);
-	int r = text ? gn_run_query(t->db, text, ret, err) : gn_fail(err, -ENOMEM, "out of memory");
-
-	sqlite3_free(text);
-	return r;
-}
 
 /* ---- CSV ---- */
 
@@ -42,7 +188,7 @@ static void csv_value(FILE *f, sqlite3_stmt *q, int column)
 		fputs(gn_format_exact(number, sqlite3_column_double(q, column)), f);
 		break;
 	default: {
-		const char *text = (const char *)sqlite3_column_text(q, column);
+		const char *text = gn_db_text(q, column);
 
 		gn_csv_text(f, text, (size_t)sqlite3_column_bytes(q, column));
 	}
@@ -51,13 +197,11 @@ static void csv_value(FILE *f, sqlite3_stmt *q, int column)
 
 static int write_csv(const void *context, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	const struct table *t = context;
-	int step, r = select_all(t, &q, err);
+	int r = 0;
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = gn_db_first(t->db, t->select, GN_NO_ARGS, &r, err);
 	const int n = sqlite3_column_count(q);
 
-	if (r)
-		return r;
 	__fsetlocking(f, FSETLOCKING_BYCALLER); /* no other thread uses the stream */
 	for (int i = 0; i < n; i++) {
 		const char *name = sqlite3_column_name(q, i);
@@ -67,7 +211,7 @@ static int write_csv(const void *context, FILE *f, struct gn_err *err)
 		gn_csv_text(f, name, strlen(name));
 	}
 	fputs(GN_CSV_END, f);
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+	while (gn_db_next(q, &r, err)) {
 		for (int i = 0; i < n; i++) {
 			if (i)
 				putc(',', f);
@@ -75,71 +219,44 @@ static int write_csv(const void *context, FILE *f, struct gn_err *err)
 		}
 		fputs(GN_CSV_END, f);
 	}
-	return gn_run_end(t->db, step, err);
+	return r;
 }
 
 /* ---- JSON Lines ---- */
 
 static int write_json(const void *context, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	const struct table *t = context;
-	int step, r = select_all(t, &q, err);
-	const int n = sqlite3_column_count(q);
+	int r = 0;
 
-	if (r)
-		return r;
 	__fsetlocking(f, FSETLOCKING_BYCALLER);
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		struct gn_json j = { .f = f };
-
-		gn_json_open(&j, NULL, '{');
-		for (int i = 0; i < n; i++)
-			gn_json_column(&j, sqlite3_column_name(q, i), q, i);
-		gn_json_close(&j, '}');
+	GN_EACH_ROW (q, t->db, t->select, GN_NO_ARGS, r, err) {
+		write_object(&(struct gn_json){ .f = f }, q);
 		putc('\n', f);
 	}
-	return gn_run_end(t->db, step, err);
+	return r;
 }
 
 /* ---- all tables ---- */
 
-static int write_tables(sqlite3 *db, const char *directory, bool json, size_t *ret_n, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *names = NULL;
-	/* Replace slashes, so that a user-defined table name cannot escape from the directory. */
-	int step, r = gn_run_query(
-			  db,
-			  "SELECT name, replace(name, '/', '_') FROM (SELECT * FROM sqlite_master UNION ALL"
-			  " SELECT * FROM sqlite_temp_master)"
-			  " WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'",
-			  &names, err);
-
-	if (r)
-		return r;
-	while ((step = sqlite3_step(names)) == SQLITE_ROW) {
-		const struct table t = { db, (const char *)sqlite3_column_text(names, 0) };
-		GN_CLEANUP(gn_free_p)
-		char *path = gn_format("%s/%s.%s", directory, (const char *)sqlite3_column_text(names, 1),
-				       json ? "jsonl" : "csv");
-
-		if (!path)
-			return gn_fail(err, -ENOMEM, "out of memory");
-		r = gn_save(path, json ? write_json : write_csv, &t, err);
-		if (r)
-			return r;
-		++*ret_n;
-	}
-	return gn_run_end(db, step, err);
-}
-
 int gn_export_tables(sqlite3 *db, const char *directory, bool json, size_t *ret_n, struct gn_err *err)
 {
-	*ret_n = 0;
-	if (sqlite3_exec(db, "BEGIN", NULL, NULL, NULL))
-		return gn_run_end(db, SQLITE_ERROR, err);
-	int r = write_tables(db, directory, json, ret_n, err);
+	/* Replace slashes, so that a user-defined table name cannot escape from the directory. */
+	static const char tables[] =
+		"SELECT printf('SELECT * FROM \"%w\"', name), replace(name, '/', '_')"
+		" FROM (SELECT * FROM sqlite_master UNION ALL SELECT * FROM sqlite_temp_master)"
+		" WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'";
+	int r = gn_db_script(db, "BEGIN", err);
 
-	sqlite3_exec(db, "COMMIT", NULL, NULL, NULL);
+	*ret_n = 0;
+	GN_EACH_ROW (q, db, tables, GN_NO_ARGS, r, err) {
+		GN_CLEANUP(gn_free_p)
+		char *path = gn_format("%s/%s.%s", directory, gn_db_text(q, 1), json ? "jsonl" : "csv");
+
+		r = gn_save(path, json ? write_json : write_csv, &(struct table){ db, gn_db_text(q, 0) },
+			    err);
+		++*ret_n;
+	}
+	gn_db_script(db, "COMMIT", NULL);
 	return r;
 }

@@ -1,13 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* Exporting results in the formats of other tools: CSV, JSON Lines, netviz and Miminet. */
+/* Exporting results in the formats of other tools: CSV, JSON Lines, netviz, Miminet and Jepsen. */
 #ifndef GN_REPORT_EXPORT_EXPORT_H
 #define GN_REPORT_EXPORT_EXPORT_H
 
 #include <sqlite3.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include "util/err.h"
+
+/* Writing CSV fields (RFC 4180). The caller writes "," between fields and GN_CSV_END after each record. */
+
+#define GN_CSV_END "\r\n"
+
+/*
+ * Write untrusted text as a CSV field. To prevent formula injection in spreadsheets, an apostrophe is
+ * prepended if the text starts with =, +, -, @, a control character or an apostrophe; removing it restores
+ * the text. An empty string is written as "" to distinguish it from NULL, as sqlite3 does.
+ */
+void gn_csv_text(FILE *f, const char *text, size_t n);
 
 /**
  * gn_export_tables() - export each table and view of a run.db or study.db to a file, from one consistent
@@ -30,5 +42,9 @@ int gn_export_netviz(sqlite3 *db, const char *path, struct gn_err *err);
 /* Export the packet capture of the run in @directory in the animation format of the Miminet emulator. A
  * @path of "-" means standard output. Return: 0, -ENODATA if the run has no capture, or another -Exxx. */
 int gn_export_miminet(const char *directory, const char *path, struct gn_err *err);
+
+/* Export the history @name of a run in the @form "edn", "json" or "elle". A @path of "-" means standard
+ * output. Return: 0 or -Exxx. */
+int gn_export_history(sqlite3 *db, const char *name, const char *form, const char *path, struct gn_err *err);
 
 #endif

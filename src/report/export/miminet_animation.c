@@ -6,7 +6,8 @@
 
 #include "store/capture/capture.h"
 #include "store/capture/pcapng.h"
-#include "topo/load.h"
+#include "store/directory.h"
+#include "topo/load/load.h"
 #include "util/save.h"
 #include "report/export/export.h"
 #include "report/history.h"
@@ -47,7 +48,7 @@ static int add_packet(void *context, const struct gn_pcapng_packet *p)
 		return 0;
 	const char *kept = gn_arena_copy(&a->arena, label, strlen(label));
 
-	if (!kept || gn_grow(&a->packets, a->n, &a->cap, sizeof(*a->packets)))
+	if (gn_grow(&a->packets, a->n, &a->cap, sizeof(*a->packets)))
 		return -ENOMEM;
 	a->packets[a->n] = (struct packet){ p->t, a->directions[p->interface], (uint32_t)a->n, kept };
 	a->n++;
@@ -66,8 +67,6 @@ static int read_packets(struct animation *a, const char *path)
 	const struct gn_topology *t = a->topology;
 
 	a->directions = gn_arena_alloc(&a->arena, (2 * (size_t)t->n_links + 1) * sizeof(*a->directions));
-	if (!a->directions)
-		return -ENOMEM;
 	for (uint32_t d = 0; d < 2 * t->n_links; d++) {
 		if (t->capture->links[d / 2])
 			a->directions[a->n_directions++] = d;
@@ -131,8 +130,7 @@ int gn_export_miminet(const char *directory, const char *path, struct gn_err *er
 {
 	GN_CLEANUP(animation_done) struct animation a = { .n = 0 };
 	GN_CLEANUP(gn_free_p) char *capture = gn_format("%s/" GN_CAPTURE_FILE, directory);
-	int r = capture ? gn_history_topology(directory, true, &a.topology, err)
-			: gn_fail(err, -ENOMEM, "out of memory");
+	int r = gn_past_topology(directory, true, &a.topology, err);
 
 	if (r)
 		return r;

@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 enum {
 	IPV4 = 20,

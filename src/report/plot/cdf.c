@@ -6,7 +6,6 @@
 #include "store/messages.h"
 #include "report/numbers.h"
 #include "report/plot/plot.h"
-#include "report/report.h"
 
 static double percent_at(const struct gn_latency_curve *c, size_t i)
 {
@@ -16,20 +15,14 @@ static double percent_at(const struct gn_latency_curve *c, size_t i)
 /* Write a legend entry such as "slow: p50 1.204 s, p90 2.310 s, p99 3.002 s, last 3.511 s". */
 static void title(const struct gn_plot_script *figure, const struct gn_latency_curve *c)
 {
-	GN_CLEANUP(gn_free_p) char *name = gn_printable(c->name ? c->name : "all nodes", 16);
-	char t[GN_SPREAD_TIMES][GN_NUMBER_MAX];
+	char buffers[GN_SPREAD_TIMES][GN_NUMBER_MAX];
+	const char *t[GN_SPREAD_TIMES];
 
 	for (int i = 0; i < GN_SPREAD_TIMES; i++)
-		if (c->t[i] == INT64_MAX)
-			snprintf(t[i], sizeof(t[i]), "never");
-		else
-			gn_duration(t[i], c->t[i]);
-	GN_CLEANUP(gn_free_p)
-	char *text = gn_format("%s: p50 %s, p90 %s, p99 %s, last %s", name ? name : "", t[GN_T50], t[GN_T90],
-			       t[GN_T99], t[GN_T100]);
-
-	fputs(" title ", figure->script);
-	gn_plot_string(figure, text ? text : "", SIZE_MAX);
+		t[i] = c->t[i] == INT64_MAX ? "never" : gn_duration(buffers[i], c->t[i]);
+	gn_plot_legend(figure, "%s: p50 %s, p90 %s, p99 %s, last %s",
+		       GN_PRINTABLE(c->name ? c->name : "all nodes", 16), t[GN_T50], t[GN_T90], t[GN_T99],
+		       t[GN_T100]);
 }
 
 static void write_script(const struct gn_plot_script *figure, const struct gn_latency *l)
@@ -47,8 +40,7 @@ static void write_script(const struct gn_plot_script *figure, const struct gn_la
 		fprintf(f, "%.7g %.7g\nend_of_curve\n", end, c->n ? percent_at(c, c->n - 1) : 0);
 	}
 	fputs("set tics nomirror\n", f);
-	if (figure->format)
-		gn_plot_style(figure);
+	gn_plot_style(figure);
 	fprintf(f,
 		"set xrange [0:%.7g]\nset yrange [0:100]\nset key below maxcols 1%s\n"
 		"set xlabel 'time since publication (%s)'\nset ylabel 'nodes that have the event (%%)'\nplot ",
@@ -78,8 +70,7 @@ int gn_plot_cdf(const char *path, const char *out, struct gn_err *err)
 		r = gn_plot_begin(&figure, out, 900, 500 + 20 * (unsigned)latency.n, err);
 	if (r)
 		return r;
-	if (gn_plot_titles(&figure, db, latency.curves[0].nodes))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	gn_plot_titles(&figure, db, latency.curves[0].nodes);
 	write_script(&figure, &latency);
 	return gn_plot_end(&figure, err);
 }

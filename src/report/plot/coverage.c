@@ -1,17 +1,148 @@
 /* SPDX-License-Identifier: MIT */
-/* The coverage plot: the number of informed nodes over time. */
+/* Plots a run over time: the spread of its events with markers for the faults, or its executed commands. */
 #include <inttypes.h>
 #include <math.h>
+#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/curves.h"
 #include "report/commands.h"
-#include "report/plot/fault_marks.h"
-#include "report/plot/plot.h"
-#include "store/reader.h"
 #include "report/numbers.h"
-#include "report/report.h"
+#include "report/plot/plot.h"
+#include "store/curves.h"
+#include "store/reader.h"
+#include "util/err.h"
+
+/* ---- the executed schedule, for a run that has commands but no events ---- */
+
+enum { COMMAND_COLUMNS = 36 };
+
+/* Select as many rows as fit, preferring commands that did not pass, and sort them by time. */
+static const char command_rows[] =
+	"WITH steps(label, began, ended, kind) AS ("
+	"  SELECT min(name) || iif(count(*) > 1, ' +' || (count(*) - 1), '') || ': ' ||"
+	"   text, min(t_ns), max(ended_ns), min(outcome = 'passed')"
+	"  FROM command JOIN node ON node.id = node WHERE t_ns NOT NULL GROUP BY command.id"
+	"  UNION ALL SELECT what || ' ' || coalesce(target, ''), t_ns, t_ns, 2 FROM action)"
+	" SELECT label, began / 1e9, ended / 1e9, kind, (SELECT count(*) FROM steps)"
+	" FROM (SELECT * FROM steps ORDER BY kind, began LIMIT 24) ORDER BY began";
+
+/* Indexed by the column "kind" of the query. */
+static const struct {
+	const char *title, *color, *character;
+	int point;
+} kinds[] = {
+	{ "did not pass", "#d55e00", "X", 5 },
+	{ "passed", "#009e73", "o", 7 },
+	{ "fault", "#404040", "!", 9 },
+};
+
+static void command_frame(const struct gn_plot_script *g, int shown, int all)
+{
+	gn_plot_style(g);
+	fprintf(g->script, "set xrange [0:*]\nset yrange [%d:0]\nset key below height 1.2\n", shown + 1);
+	fputs("set xlabel 'time since the start (s)", g->script);
+	if (shown < all)
+		fprintf(g->script, "; %d of %d entries", shown, all);
+	fputs("'\n", g->script);
+}
+
+/* Plot a point at the end of each command. Those of other kinds lie outside the plot, because gnuplot crashes
+ * on a series of characters without a defined point. */
+static void command_ends(const struct gn_plot_script *g, sqlite3 *db)
+{
+	FILE *f = g->script;
+	int y = 0;
+
+	fputs("$ends << END\n", f);
+	GN_EACH_OPTIONAL_ROW (q, db, command_rows, GN_NO_ARGS)
+		fprintf(f, "%g %d %d\n", sqlite3_column_double(q, 2), ++y, sqlite3_column_int(q, 3));
+	fputs("END\nplot", f);
+	for (size_t k = 0; k < GN_ARRAY_LEN(kinds); k++) {
+		fprintf(f, "%s $ends using 1:($3 == %zu ? $2 : -1) title '%s' with points", k ? "," : "", k,
+			kinds[k].title);
+		if (g->format)
+			fprintf(f, " pointtype %d linecolor rgb '%s'", kinds[k].point, kinds[k].color);
+		else
+			fprintf(f, " pointtype '%s'", kinds[k].character);
+	}
+	fputc('\n', f);
+}
+
+/* Draw a timeline of the run in @db, with its injected faults and one bar per scheduled shell command. @g
+ * is a plot from gn_plot_begin(), which this function completes and renders. */
+static int plot_commands(struct gn_plot_script *g, sqlite3 *db, struct gn_err *err)
+{
+	int n = 0, all = 0, r = 0;
+
+	GN_EACH_ROW (q, db, command_rows, GN_NO_ARGS, r, err) {
+		fputs(n++ ? "set ytics add (" : "set ytics (", g->script);
+		gn_plot_tic_label(g, gn_db_string(q, 0), COMMAND_COLUMNS);
+		fprintf(g->script,
+			" %d)\nset arrow from %g, %d to %g, %d nohead linewidth 4 linecolor rgb '%s'\n", n,
+			sqlite3_column_double(q, 1), n, sqlite3_column_double(q, 2), n,
+			kinds[sqlite3_column_int(q, 3)].color);
+		all = sqlite3_column_int(q, 4);
+	}
+	if (r || !n)
+		return r ? r : gn_fail(err, -ENODATA, "nothing to plot: no command was started in this run");
+	command_frame(g, n, all);
+	gn_plot_titles(g, db, gn_run_meta_int(db, "nodes", 0));
+	command_ends(g, db);
+	return gn_plot_end(g, err);
+}
+
+/* ---- markers, such as "kill n7", for the faults that were injected while an event was spreading ---- */
+
+struct fault_mark {
+	int64_t event, t; /* event ID; time in ns since the event was published */
+	char *text;	  /* label such as "kill n7" */
+	size_t others;	  /* number of further faults merged into this marker */
+};
+
+struct fault_marks {
+	struct fault_mark *marks; /* sorted by event, then by time */
+	size_t n, cap;
+};
+
+static void fault_marks_done(struct fault_marks *m)
+{
+	for (size_t i = 0; i < m->n; i++)
+		free(m->marks[i].text);
+	free(m->marks);
+}
+
+/*
+ * Load plot markers for the faults that were injected within @until ns after the publication of each
+ * gossip event of the run in @db. Faults less than @min_gap ns apart share one marker. @ret must be
+ * zeroed; release it with fault_marks_done(), even after a failure.
+ */
+static int load_fault_marks(sqlite3 *db, int64_t until, int64_t min_gap, struct fault_marks *ret,
+			    struct gn_err *err)
+{
+	static const char sql[] =
+		"SELECT e.id, a.t_ns - e.t_ns, a.what || coalesce(' ' || a.target, '') FROM event AS e"
+		" JOIN action AS a ON a.t_ns BETWEEN e.t_ns AND e.t_ns + ?"
+		" WHERE a.what NOT IN ('publish', 'unpublished') ORDER BY e.id, a.t_ns, a.rowid";
+	struct fault_mark *last = NULL;
+	int r = 0;
+
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_integer(until)), r, err) {
+		const int64_t event = sqlite3_column_int64(q, 0), t = sqlite3_column_int64(q, 1);
+
+		if (last && last->event == event && t - last->t < min_gap) {
+			last->others++;
+		} else {
+			last = GN_APPEND(ret->marks, ret->n, ret->cap);
+			*last = (struct fault_mark){ .event = event,
+						     .t = t,
+						     .text = gn_strdup(gn_db_string(q, 2)) };
+		}
+	}
+	return r;
+}
+
+/* ---- the number of informed nodes over time ---- */
 
 enum {
 	LABEL_COLUMNS = 20,
@@ -26,7 +157,7 @@ struct figure {
 	const struct gn_plot_script *figure;
 	FILE *f; /* the gnuplot script */
 	const struct gn_curves *curves;
-	struct gn_fault_marks faults;	     /* only with up to CURVES_MAX events */
+	struct fault_marks faults;	     /* only with up to CURVES_MAX events */
 	const struct gn_plot_format *format; /* NULL for text output to the terminal */
 	double unit_ns;			     /* unit of the x axis */
 	const char *unit;
@@ -51,14 +182,12 @@ static bool is_summary(const struct gn_curves *c)
 static char *title_text(const struct figure *g, const char *name, int64_t complete_at, double informed,
 			int64_t observed)
 {
-	GN_CLEANUP(gn_free_p) char *printable = gn_printable(name, LABEL_COLUMNS);
-	char at[GN_NUMBER_MAX];
+	const char *printable = GN_PRINTABLE(name, LABEL_COLUMNS);
 
 	if (complete_at != INT64_MAX)
-		return gn_format("%s: all after %s", printable ? printable : "",
-				 gn_duration(at, complete_at));
-	return gn_format("%s: %.15g of %" PRId64 " in %s", printable ? printable : "", informed,
-			 g->curves->members, gn_duration(at, observed));
+		return gn_format("%s: all after %s", printable, GN_DURATION(complete_at));
+	return gn_format("%s: %.15g of %" PRId64 " in %s", printable, informed, g->curves->members,
+			 GN_DURATION(observed));
 }
 
 /* Return the time since which all nodes are informed or, if some have died since, the time at which all
@@ -83,7 +212,7 @@ static char *event_title(const struct figure *g, const struct gn_curve *c)
 	GN_CLEANUP(gn_free_p)
 	char *title = title_text(g, c->label ? c->label : number, known, (double)left, c->observed);
 
-	return title && known != INT64_MAX && left < g->curves->members
+	return known != INT64_MAX && left < g->curves->members
 		       ? gn_format("%s, %" PRId64 " at the end", title, left)
 		       : gn_steal_ptr(&title);
 }
@@ -106,8 +235,7 @@ static char *incomplete_title(const struct figure *g)
 /* Frees @text. */
 static void print_title(const struct figure *g, char *text)
 {
-	fputs(" title ", g->f);
-	gn_plot_string(g->figure, text ? text : "", SIZE_MAX);
+	gn_plot_legend(g->figure, "%s", text);
 	free(text);
 }
 
@@ -149,18 +277,18 @@ static void mark_complete(const struct figure *g, int64_t at, const char *color)
 }
 
 /* Write a label such as "kill n7 and 3 more". The label is empty if there are many faults. */
-static void fault_label(const struct figure *g, const struct gn_fault_mark *m)
+static void fault_label(const struct figure *g, const struct fault_mark *m)
 {
-	GN_CLEANUP(gn_free_p) char *more = m->others ? gn_format(" and %zu more", m->others) : NULL;
-	GN_CLEANUP(gn_free_p) char *text = gn_format("%s%s", m->text, more ? more : "");
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_format(m->others ? "%s and %zu more" : "%s", m->text, m->others);
 
 	fputs("set label ", g->f);
-	gn_plot_string(g->figure, text && g->faults.n <= FAULTS_NAMED ? text : "", LABEL_COLUMNS);
+	gn_plot_string(g->figure, g->faults.n <= FAULTS_NAMED ? text : "", LABEL_COLUMNS);
 	fprintf(g->f, " font ',%d' textcolor rgb '#606060'", g->format->text_size);
 }
 
 /* With a single event, a fault is a vertical line. */
-static void fault_line(const struct figure *g, const struct gn_fault_mark *m)
+static void fault_line(const struct figure *g, const struct fault_mark *m)
 {
 	const double x = (double)m->t / g->unit_ns;
 
@@ -173,7 +301,7 @@ static void fault_line(const struct figure *g, const struct gn_fault_mark *m)
 }
 
 /* With several events, a fault is a cross on each curve. */
-static void fault_cross(const struct figure *g, const struct gn_fault_mark *m)
+static void fault_cross(const struct figure *g, const struct fault_mark *m)
 {
 	const struct gn_curve *c = g->curves->curves;
 
@@ -220,38 +348,32 @@ static void curves_by_event(const struct figure *g)
 
 /* Write the quantiles at @x. They are held constant after the last arrival, instead of being recomputed
  * from ever fewer events. */
-static void band_row(const struct figure *g, double x, int64_t *scratch)
+static void band_row(const struct figure *g, double x)
 {
 	static const unsigned percent[] = { 5, 50, 95 };
 	int64_t t = GN_MIN((int64_t)(x * g->unit_ns), GN_MIN(g->summary.end, g->curves->last));
 
 	fprintf(g->f, "%.7g", x);
 	for (size_t k = 0; k < GN_ARRAY_LEN(percent); k++)
-		fprintf(g->f, " %.15g", gn_curves_quantile(g->curves, t, percent[k], scratch));
+		fprintf(g->f, " %.15g", gn_curves_quantile(g->curves, t, percent[k]));
 	fputc('\n', g->f);
 }
 
-static int band_data(const struct figure *g)
+static void band_data(const struct figure *g)
 {
-	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(g->curves->n, sizeof(*scratch));
-
-	if (!scratch)
-		return -ENOMEM;
 	fputs("$band << end_of_band\n", g->f);
 	const double end = (double)g->summary.end / g->unit_ns;
 
 	for (int i = 0; i <= GRID && g->x_max * i / GRID < end; i++)
-		band_row(g, g->x_max * i / GRID, scratch);
+		band_row(g, g->x_max * i / GRID);
 	if (end <= g->x_max)
-		band_row(g, end, scratch);
+		band_row(g, end);
 	fputs("end_of_band\n", g->f);
-	return 0;
 }
 
-static int median_and_band(const struct figure *g)
+static void median_and_band(const struct figure *g)
 {
-	if (band_data(g))
-		return -ENOMEM;
+	band_data(g);
 	if (!g->format)
 		fputs("plot $band using 1:2 with steps title '5 %', $band using 1:4 with steps title '95 %'",
 		      g->f);
@@ -270,7 +392,6 @@ static int median_and_band(const struct figure *g)
 		print_title(g, incomplete_title(g));
 	}
 	fputc('\n', g->f);
-	return 0;
 }
 
 /* ---- frame ---- */
@@ -298,7 +419,7 @@ static void y_tics(const struct figure *g)
 /* Frees @text. */
 static size_t length_of(char *text)
 {
-	size_t n = text ? strlen(text) : 0;
+	size_t n = strlen(text);
 
 	free(text);
 	return n;
@@ -359,7 +480,7 @@ static const char *key_place(const struct figure *g)
 	return "below height 1.2";
 }
 
-static void frame(const struct figure *g)
+static void coverage_frame(const struct figure *g)
 {
 	fprintf(g->f, "set xrange [0:%.7g]\nset yrange [0:%" PRId64 "]\n", g->x_max, g->curves->members);
 	fprintf(g->f, "set xlabel 'time since the event was published (%s)'\n", g->unit);
@@ -387,39 +508,34 @@ static void choose_axis(struct figure *g, sqlite3 *db)
 	g->x_max = (double)last / g->unit_ns * 1.06;
 }
 
-static int summarize(struct figure *g)
+static void summarize(struct figure *g)
 {
 	const struct gn_curves *c = g->curves;
-	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(c->n, sizeof(*scratch));
 
-	if (!scratch)
-		return -ENOMEM;
-	g->summary.end = gn_curves_half_observed(c, scratch);
-	g->summary.complete_at = gn_curves_median_complete(c, scratch);
-	g->summary.informed = gn_curves_quantile(c, GN_MIN(g->summary.end, c->last), 50, scratch);
-	return 0;
+	g->summary.end = gn_curves_half_observed(c);
+	g->summary.complete_at = gn_curves_median_complete(c);
+	g->summary.informed = gn_curves_quantile(c, GN_MIN(g->summary.end, c->last), 50);
 }
 
 static int write_script(struct figure *g, sqlite3 *db, struct gn_err *err)
 {
 	g->summary.end = INT64_MAX;
-	if (is_summary(g->curves) && summarize(g))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (is_summary(g->curves))
+		summarize(g);
 	choose_axis(g, db);
 	const int64_t length = (int64_t)(g->x_max * g->unit_ns);
 	int r = is_summary(g->curves) ? 0
-				      : gn_fault_marks_load(db, length, length / FAULTS_MAX, &g->faults, err);
+				      : load_fault_marks(db, length, length / FAULTS_MAX, &g->faults, err);
 
 	if (r)
 		return r;
-	frame(g);
-	if (gn_plot_titles(g->figure, db, g->curves->members))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	coverage_frame(g);
+	gn_plot_titles(g->figure, db, g->curves->members);
 	mark_faults(g);
 	if (!is_summary(g->curves))
 		curves_by_event(g);
-	else if (median_and_band(g))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	else
+		median_and_band(g);
 	return 0;
 }
 
@@ -430,21 +546,20 @@ int gn_plot_coverage(const char *path, const char *out, struct gn_err *err)
 	GN_CLEANUP(gn_plot_done) struct gn_plot_script figure = { 0 };
 	GN_CLEANUP(gn_curves_done) struct gn_curves curves = { 0 };
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	char kept[16];
 	int r = gn_plot_begin(&figure, out, 800, 500, err);
 
 	if (!r)
 		r = gn_run_open(path, &db, err);
 	if (!r)
 		r = gn_curves_load(db, &curves, err);
-	if (r == -ENODATA && gn_run_meta(db, "beliefs", kept, sizeof(kept)))
+	if (r == -ENODATA && gn_run_meta_is(db, "beliefs", NULL))
 		return gn_fail(err, r,
 			       "nothing to plot: no event was published in this run; use "
 			       "--members to plot failure detection");
 	GN_CLEANUP(gn_free_p) char *commands = r == -ENODATA ? gn_commands_total(db) : NULL;
 
 	if (commands)
-		return gn_plot_commands(&figure, db, err);
+		return plot_commands(&figure, db, err);
 	if (r)
 		return r;
 	struct figure g = {
@@ -452,6 +567,6 @@ int gn_plot_coverage(const char *path, const char *out, struct gn_err *err)
 	};
 
 	r = write_script(&g, db, err);
-	gn_fault_marks_done(&g.faults);
+	fault_marks_done(&g.faults);
 	return r ? r : gn_plot_end(&figure, err);
 }

@@ -70,8 +70,7 @@ static void frame(const struct figure *g)
 	fprintf(g->f, "set xrange [0:%.7g]\nset yrange [0:100]\n", g->x_max);
 	fprintf(g->f, "set xlabel 'time since the outage or partition began (%s)'\n", g->unit);
 	fputs("set ylabel 'members that declared it dead (%)'\n", g->f);
-	if (g->figure->format)
-		gn_plot_style(g->figure);
+	gn_plot_style(g->figure);
 	fputs(g->figure->format ? "set key below height 1.2 maxcols 2\n"
 				: "set key below maxcols 1\nset tics nomirror\n",
 	      g->f);
@@ -101,20 +100,16 @@ static void data(const struct figure *g, const char *name, size_t i, const struc
  * others". */
 static void print_title(const struct figure *g, const struct gn_detection *d)
 {
-	char at[GN_NUMBER_MAX];
 	GN_CLEANUP(gn_free_p)
 	char *name =
 		gn_outage_text(gn_outage_name(d->what),
 			       d->subject == GN_NO_MEMBER ? NULL : g->curves.run.names[d->subject], d->t);
-	GN_CLEANUP(gn_free_p)
-	char *text = d->dead.all == GN_NEVER
-			     ? gn_format("%s: %" PRIu64 " of %" PRIu64 " %s", name ? name : "", d->changed,
-					 d->beliefs, d->subject == GN_NO_MEMBER ? "beliefs" : "others")
-			     : gn_format("%s: all after %s", name ? name : "",
-					 gn_duration(at, (int64_t)d->dead.all));
 
-	fputs(" title ", g->f);
-	gn_plot_string(g->figure, text ? text : "", SIZE_MAX);
+	if (d->dead.all == GN_NEVER)
+		gn_plot_legend(g->figure, "%s: %" PRIu64 " of %" PRIu64 " %s", name, d->changed, d->beliefs,
+			       d->subject == GN_NO_MEMBER ? "beliefs" : "others");
+	else
+		gn_plot_legend(g->figure, "%s: all after %s", name, GN_DURATION((int64_t)d->dead.all));
 }
 
 static void print_line(const struct figure *g, const char *data_name, int column, const char *color,
@@ -184,22 +179,15 @@ static size_t choose_kind(const struct figure *g, const struct gn_curves *from, 
  * number. */
 static int kind_data(const struct figure *g, enum gn_member_status kind)
 {
-	GN_CLEANUP(gn_free_p) struct gn_curve *gone = calloc(g->curves.gone.n, sizeof(*gone));
-	GN_CLEANUP(gn_free_p) struct gn_curve *doubted = calloc(g->curves.gone.n, sizeof(*doubted));
-
-	if (!gone || !doubted)
-		return -ENOMEM;
+	GN_CLEANUP(gn_free_p) struct gn_curve *gone = gn_alloc(g->curves.gone.n, sizeof(*gone));
+	GN_CLEANUP(gn_free_p) struct gn_curve *doubted = gn_alloc(g->curves.gone.n, sizeof(*doubted));
 	const struct gn_curves g_all = { .curves = gone, .n = choose_kind(g, &g->curves.gone, kind, gone) };
 	const struct gn_curves d_all = { .curves = doubted,
 					 .n = choose_kind(g, &g->curves.doubted, kind, doubted) };
 
 	if (!g_all.n)
 		return 0;
-	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(g_all.n, sizeof(*scratch));
-
-	if (!scratch)
-		return -ENOMEM;
-	const int64_t end = gn_curves_half_observed(&g_all, scratch);
+	const int64_t end = gn_curves_half_observed(&g_all);
 
 	fprintf(g->f, "$kind%d << end\n", kind);
 	for (int i = 0; i <= GRID; i++) {
@@ -209,26 +197,23 @@ static int kind_data(const struct figure *g, enum gn_member_status kind)
 		if (t > end)
 			break;
 		fprintf(g->f, "%.7g %.4g %.4g %.4g %.4g\n", (double)t / g->unit_ns,
-			gn_curves_quantile(&g_all, t, 5, scratch) * percent,
-			gn_curves_quantile(&g_all, t, 50, scratch) * percent,
-			gn_curves_quantile(&g_all, t, 95, scratch) * percent,
-			gn_curves_quantile(&d_all, t, 50, scratch) * percent);
+			gn_curves_quantile(&g_all, t, 5) * percent,
+			gn_curves_quantile(&g_all, t, 50) * percent,
+			gn_curves_quantile(&g_all, t, 95) * percent,
+			gn_curves_quantile(&d_all, t, 50) * percent);
 	}
 	fputs("end\n", g->f);
 	return (int)g_all.n;
 }
 
-static int medians_and_bands(const struct figure *g)
+static void medians_and_bands(const struct figure *g)
 {
 	int n[KINDS] = { 0 };
 	const char *comma = "plot ";
 	char name[32];
 
-	for (int kind = GN_PAUSED; kind < KINDS; kind++) {
+	for (int kind = GN_PAUSED; kind < KINDS; kind++)
 		n[kind] = kind_data(g, (enum gn_member_status)kind);
-		if (n[kind] < 0)
-			return n[kind];
-	}
 	for (int kind = GN_PAUSED; kind < KINDS; kind++) {
 		const char *color = gn_plot_palette[kind - GN_PAUSED];
 
@@ -249,7 +234,6 @@ static int medians_and_bands(const struct figure *g)
 			gn_outage_name((enum gn_member_status)kind), n[kind]);
 		comma = ", ";
 	}
-	return 0;
 }
 
 /* ---- the plot ---- */
@@ -272,20 +256,17 @@ static void finish_legend(const struct figure *g)
 	fputc('\n', g->f);
 }
 
-static int draw(struct figure *g, sqlite3 *db)
+static void draw(struct figure *g, sqlite3 *db)
 {
-	int r = 0;
-
+	g->f = g->figure->script;
 	choose_axis(g);
 	frame(g);
-	if (gn_plot_titles(g->figure, db, g->curves.run.n))
-		return -ENOMEM;
+	gn_plot_titles(g->figure, db, g->curves.run.n);
 	if (g->curves.gone.n <= EACH_MAX)
 		plot_each_outage(g);
 	else
-		r = medians_and_bands(g);
+		medians_and_bands(g);
 	finish_legend(g);
-	return r;
 }
 
 int gn_plot_members(const char *path, const char *out, struct gn_err *err)
@@ -301,11 +282,10 @@ int gn_plot_members(const char *path, const char *out, struct gn_err *err)
 		r = gn_plot_begin(&figure, out, 800,
 				  500 + (g.curves.gone.n <= EACH_MAX ? 20 * (unsigned)g.curves.gone.n : 0),
 				  err);
-	g.f = figure.script;
-	if (!r && draw(&g, db))
-		r = gn_fail(err, -ENOMEM, "out of memory");
-	if (!r)
+	if (!r) {
+		draw(&g, db);
 		r = gn_plot_end(&figure, err);
+	}
 	gn_outage_curves_done(&g.curves);
 	return r;
 }

@@ -3,24 +3,12 @@
 
 #include "store/reader.h"
 
-static int add_point(struct gn_curve *c, int64_t t, uint64_t n, uint64_t of)
+static void add_point(struct gn_curve *c, int64_t t, uint64_t n, uint64_t of)
 {
 	const int64_t fraction = of ? (int64_t)(n * GN_OUTAGE_SCALE / of) : 0;
 
-	if (c->n && c->points[c->n - 1].informed == fraction)
-		return 0;
-	if (gn_grow(&c->points, c->n, &c->cap, sizeof(*c->points)))
-		return -ENOMEM;
-	c->points[c->n++] = (struct gn_curve_point){ .t = t, .informed = fraction };
-	return 0;
-}
-
-static int add_curve(struct gn_curves *c)
-{
-	if (gn_grow(&c->curves, c->n, &c->cap, sizeof(*c->curves)))
-		return -ENOMEM;
-	c->curves[c->n++] = (struct gn_curve){ .observed = INT64_MAX };
-	return 0;
+	if (!c->n || c->points[c->n - 1].informed != fraction)
+		*GN_APPEND(c->points, c->n, c->cap) = (struct gn_curve_point){ .t = t, .informed = fraction };
 }
 
 /* End the observation of the same member's previous outage, if there is one. */
@@ -49,14 +37,14 @@ static bool is_over(const struct gn_outage_curves *c, size_t i, int64_t t)
 }
 
 /* Extend the curves after one step of the replay. */
-static int record(struct gn_outage_curves *c)
+static void record(struct gn_outage_curves *c)
 {
 	size_t n;
 
 	c->outages = gn_beliefs_detections(c->run.beliefs, &n);
 	while (c->gone.n < n) {
-		if (add_curve(&c->gone) || add_curve(&c->doubted))
-			return -ENOMEM;
+		GN_APPEND(c->gone.curves, c->gone.n, c->gone.cap)->observed = INT64_MAX;
+		GN_APPEND(c->doubted.curves, c->doubted.n, c->doubted.cap)->observed = INT64_MAX;
 		end_previous(c, c->gone.n - 1);
 	}
 	for (size_t i = 0; i < n; i++) {
@@ -65,11 +53,11 @@ static int record(struct gn_outage_curves *c)
 		const uint64_t heard = h.alive + h.suspected + h.gone;
 		const int64_t t = (int64_t)(c->run.t - d->t);
 
-		if (!is_over(c, i, t) && (add_point(&c->gone.curves[i], t, h.gone, heard) ||
-					  add_point(&c->doubted.curves[i], t, h.suspected + h.gone, heard)))
-			return -ENOMEM;
+		if (is_over(c, i, t))
+			continue;
+		add_point(&c->gone.curves[i], t, h.gone, heard);
+		add_point(&c->doubted.curves[i], t, h.suspected + h.gone, heard);
 	}
-	return 0;
 }
 
 int gn_outage_curves_load(sqlite3 *db, struct gn_outage_curves *c, struct gn_err *err)
@@ -77,8 +65,8 @@ int gn_outage_curves_load(sqlite3 *db, struct gn_outage_curves *c, struct gn_err
 	int64_t end = 0;
 	int r = gn_replay_begin(db, GN_NEVER, &c->run, err);
 
-	while (!r && (r = gn_replay_step(&c->run, err)) > 0)
-		r = record(c) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
+	while (gn_replay_step(&c->run, &r, err))
+		record(c);
 	if (!r)
 		r = gn_run_observed(db, &end, err);
 	for (size_t i = 0; !r && i < c->gone.n; i++) {

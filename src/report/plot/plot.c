@@ -1,19 +1,173 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * gnuplot writes to a memory file, so that only a complete plot reaches the destination. User-supplied
- * text is encoded by gn_gnuplot_string(), and gnuplot's enhanced text mode is off, so that no character
- * has a special meaning.
- */
+/* Builds gnuplot scripts, checks that the fonts cover their text, and runs gnuplot. */
 #include "report/plot/plot.h"
 
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 
-#include "util/save.h"
-#include "report/plot/fonts.h"
-#include "report/plot/gnuplot.h"
 #include "report/numbers.h"
+#include "util/log.h"
+#include "util/save.h"
+#include "util/spawn.h"
+#include "util/utf8.h"
+
+/* Font coverage check for the text in PNG and PDF plots. The fonts' character sets come from fontconfig's
+ * fc-list, which is installed with gnuplot's graphics libraries. */
+
+enum { CHARACTERS = 0x110000, END_OF_LATIN = 0x250 };
+
+/* A bitmap of the code points that some font covers; NULL if unknown. */
+static uint8_t *characters;
+
+/* Parse a list of hexadecimal ranges, such as "20-7e a0-17f 192". */
+static void add_ranges(const char *line)
+{
+	char *end;
+
+	for (unsigned long from, to;; line = end) {
+		from = to = strtoul(line, &end, 16);
+		if (end == line)
+			return;
+		if (*end == '-')
+			to = strtoul(end + 1, &end, 16);
+		for (; from <= to && from < CHARACTERS; from++)
+			characters[from / 8] |= (uint8_t)(1 << from % 8);
+	}
+}
+
+static void load_charsets(void)
+{
+	GN_CLEANUP(gn_close_p) int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	GN_CLEANUP(gn_fclose_p) FILE *list = fdopen(memfd_create("fc-list", MFD_CLOEXEC), "r");
+	GN_CLEANUP(gn_free_p) char *line = NULL;
+	size_t cap = 0;
+
+	if (!list)
+		return;
+	const struct gn_spawn_options o = { .name = "fc-list", .stdio = (int[]){ -1, fileno(list), null } };
+	const pid_t child =
+		gn_spawn_program(&o, (const char *[]){ "fc-list", "--format", "%{charset}\\n", NULL }, NULL);
+
+	if (child > 0)
+		gn_reap(child);
+	rewind(list);
+	while (getline(&line, &cap, list) > 0 && (characters || (characters = gn_alloc(CHARACTERS / 8, 1))))
+		add_ranges(line);
+}
+
+static bool has_glyph(uint32_t c)
+{
+	static bool loaded;
+
+	if (c < END_OF_LATIN)
+		return true;
+	if (!loaded)
+		load_charsets();
+	loaded = true;
+	return !characters || characters[c / 8] >> c % 8 & 1;
+}
+
+/* In @text, a label for a plot, replace each character that no installed font can display with '?'.
+ * gnuplot would otherwise draw black shapes all over the plot. */
+static void replace_missing_glyphs(char *text)
+{
+	static bool warned;
+	char *to = text;
+
+	for (size_t n; *text; text += n) {
+		uint32_t c = 0;
+
+		n = GN_MAX(gn_utf8_read((const unsigned char *)text, 4, &c), 1u);
+		if (has_glyph(c)) {
+			memmove(to, text, n);
+			to += n;
+			continue;
+		}
+		if (!warned)
+			gn_log(GN_LOG_WARNING,
+			       "no installed font has the character %.*s; install "
+			       "such a font or plot to an SVG file",
+			       (int)n, text);
+		warned = true;
+		*to++ = '?';
+	}
+	*to = '\0';
+}
+
+/* Running gnuplot as a child process, and quoting strings for its scripts. */
+
+/* Report the last non-empty line of gnuplot's standard error. The lines before it only quote the script. */
+static int report_failure(int fd, int status, struct gn_err *err)
+{
+	char text[4096];
+	const off_t end = lseek(fd, 0, SEEK_END), room = sizeof(text) - 1;
+	ssize_t n = pread(fd, text, sizeof(text) - 1, GN_MAX(end - room, 0));
+
+	text[n > 0 ? n : 0] = '\0';
+	while (n > 0 && strchr(" \n", text[n - 1]))
+		text[--n] = '\0';
+	const char *line = strrchr(text, '\n');
+
+	if (WIFSIGNALED(status))
+		return gn_fail(err, -EIO, "gnuplot was killed by signal %d", WTERMSIG(status));
+	return gn_fail(err, -EIO, "gnuplot failed: %s", line ? line + 1 : *text ? text : "no error message");
+}
+
+/**
+ * run_gnuplot() - run gnuplot without a shell and without the user's configuration files.
+ * @script: a file that becomes gnuplot's standard input; it is read from the start.
+ * @out: a file that becomes gnuplot's standard output.
+ *
+ * Return: 0, -ENOENT if gnuplot is not installed, or -EIO with gnuplot's error message.
+ */
+static int run_gnuplot(int script, int out, struct gn_err *err)
+{
+	/* Use a file instead of a pipe, so that gnuplot never blocks on its standard error. */
+	GN_CLEANUP(gn_close_p) int errors = memfd_create("gnuplot-stderr", MFD_CLOEXEC);
+	const struct gn_spawn_options o = { .name = "gnuplot", .stdio = (int[]){ script, out, errors } };
+
+	if (errors < 0 || lseek(script, 0, SEEK_SET) < 0)
+		return gn_fail(err, -errno, "cannot start gnuplot: %m");
+	const pid_t child = gn_spawn_program(&o, (const char *[]){ "gnuplot", "-d", NULL }, err);
+
+	if (child == -ENOENT)
+		return gn_fail(err, child, "gnuplot is not installed: install the package gnuplot-nox");
+	if (child < 0)
+		return child;
+	const int status = gn_reap(child);
+
+	if (status < 0)
+		return gn_fail(err, status, "cannot wait for gnuplot: %s", strerror(-status));
+	return status ? report_failure(errors, status, err) : 0;
+}
+
+/* Write untrusted @text as a gnuplot string. Unless the text is plain words and numbers, it is written
+ * entirely as octal escapes, so that gnuplot's parser never sees a quote, backquote or macro in it. */
+static void write_string(FILE *f, const char *text)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 .,:-";
+
+	if (!text[strspn(text, plain)]) {
+		fprintf(f, "'%s'", text);
+		return;
+	}
+	/* Escape every byte, because gnuplot would read a plain digit as part of the escape before it. */
+	fputc('"', f);
+	for (; *text; text++)
+		fprintf(f, "\\%03o", (unsigned char)*text);
+	fputc('"', f);
+}
+
+/*
+ * gnuplot writes to a memory file, so that only a complete plot reaches the destination. User-supplied
+ * text is encoded by write_string(), and gnuplot's enhanced text mode is off, so that no character
+ * has a special meaning.
+ */
 
 enum { SVG, PNG, PDF, FORMATS };
 
@@ -100,10 +254,8 @@ void gn_plot_done(struct gn_plot_script *f)
 /* gnuplot escapes text for XML, but leaves "&#x" and "]]>" as they are, which makes the file invalid. */
 static char *escape_for_svg(const char *text)
 {
-	char *escaped = malloc(strlen(text) * strlen("&#x26;") + 1), *to = escaped;
+	char *escaped = gn_alloc(strlen(text) + 1, strlen("&#x26;")), *to = escaped;
 
-	if (!escaped)
-		return NULL;
 	for (const char *c = text; *c; c++)
 		if (!strncmp(c, "&#x", 3) || (c - text >= 2 && !strncmp(c - 2, "]]>", 3)))
 			to += sprintf(to, "&#x%02x;", (unsigned char)*c);
@@ -118,10 +270,10 @@ static char *drawable(const struct gn_plot_script *f, const char *text, size_t c
 	GN_CLEANUP(gn_free_p) char *printable = gn_printable(text, columns);
 
 	/* An SVG file is rendered with the fonts of the viewer's machine. */
-	if (printable && f->format == &formats[SVG])
+	if (f->format == &formats[SVG])
 		return escape_for_svg(printable);
-	if (printable && f->format)
-		gn_fonts_replace(printable);
+	if (f->format)
+		replace_missing_glyphs(printable);
 	return gn_steal_ptr(&printable);
 }
 
@@ -129,7 +281,21 @@ void gn_plot_string(const struct gn_plot_script *f, const char *text, size_t col
 {
 	GN_CLEANUP(gn_free_p) char *printable = drawable(f, text, columns);
 
-	gn_gnuplot_string(f->script, printable ? printable : "?");
+	write_string(f->script, printable);
+}
+
+void gn_plot_legend(const struct gn_plot_script *f, const char *fmt, ...)
+{
+	struct gn_string s;
+	va_list args;
+
+	va_start(args, fmt);
+	vfprintf(gn_string_begin(&s), fmt, args);
+	va_end(args);
+	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&s);
+
+	fputs(" title ", f->script);
+	gn_plot_string(f, text, SIZE_MAX);
 }
 
 void gn_plot_tic_label(const struct gn_plot_script *f, const char *text, size_t columns)
@@ -139,13 +305,13 @@ void gn_plot_tic_label(const struct gn_plot_script *f, const char *text, size_t 
 	GN_CLEANUP(gn_free_p) char *label = drawable(f, text, columns);
 	char format[2 * EXPANDED_MAX + 1], *to = format;
 
-	while (label && strchr(label, '%') && strlen(label) > EXPANDED_MAX) {
+	while (strchr(label, '%') && strlen(label) > EXPANDED_MAX) {
 		free(label);
 		columns = GN_MIN(columns - 1, (size_t)EXPANDED_MAX);
 		label = drawable(f, text, columns);
 	}
-	if (!label || !strchr(label, '%')) {
-		gn_gnuplot_string(f->script, label ? label : "?");
+	if (!strchr(label, '%')) {
+		write_string(f->script, label);
 		return;
 	}
 	for (const char *c = label; *c; c++) {
@@ -154,11 +320,13 @@ void gn_plot_tic_label(const struct gn_plot_script *f, const char *text, size_t 
 		*to++ = *c;
 	}
 	*to = '\0';
-	gn_gnuplot_string(f->script, format);
+	write_string(f->script, format);
 }
 
 void gn_plot_style(const struct gn_plot_script *f)
 {
+	if (!f->format)
+		return;
 	fputs("set tics nomirror out scale 0.6\n"
 	      "set border 3 linewidth 0.8 linecolor rgb '#404040'\n"
 	      "set grid linetype 1 linewidth 0.5 linecolor rgb '#e0e0e0'\n"
@@ -215,7 +383,7 @@ int gn_plot_end(struct gn_plot_script *f, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot create a memory file for the plot: %m");
 	if (fflush(f->script))
 		return gn_fail(err, -errno, "cannot write the gnuplot script: %m");
-	int r = gn_gnuplot(fileno(f->script), figure, err);
+	int r = run_gnuplot(fileno(f->script), figure, err);
 
 	if (r)
 		return r;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Common code for all plots: builds a gnuplot script and renders it to an SVG, PNG or PDF file or to the
- * terminal. */
+/* The plots of a run, and the code that all plots share: it builds a gnuplot script and renders it to an SVG,
+ * PNG or PDF file or to the terminal. */
 #ifndef GN_REPORT_PLOT_PLOT_H
 #define GN_REPORT_PLOT_PLOT_H
 
@@ -54,18 +54,50 @@ void gn_plot_done(struct gn_plot_script *f);
  * @columns characters long. */
 void gn_plot_string(const struct gn_plot_script *f, const char *text, size_t columns);
 
+/* Append the legend entry of a curve, whose formatted text is untrusted. */
+void gn_plot_legend(const struct gn_plot_script *f, const char *fmt, ...) GN_PRINTF(2, 3);
+
 /* Like gn_plot_string(), for a label in `set xtics (...)`, which gnuplot reads as a format string. */
 void gn_plot_tic_label(const struct gn_plot_script *f, const char *text, size_t columns);
 
 /*
  * Set the plot's title to the name of the run in @db, and its subtitle to the run's parameters, such as
  * "50 nodes, push-pull, ...". @members is the node count to show. The two texts occupy gnuplot's labels 1
- * and 2. Return: 0 or -ENOMEM.
+ * and 2.
  */
-int gn_plot_titles(const struct gn_plot_script *f, sqlite3 *db, int64_t members);
+void gn_plot_titles(const struct gn_plot_script *f, sqlite3 *db, int64_t members);
 
-/* Apply the common style for axes, ticks, grid and legend. Do not call this for text output to the
- * terminal. */
+/* Apply the common style for axes, ticks, grid and legend. Text output to the terminal has none. */
 void gn_plot_style(const struct gn_plot_script *f);
+
+/* ---- the plots of a run ---- */
+
+/**
+ * gn_plot_coverage() - plot the number of nodes that have received each gossip event against time.
+ * @db: the path of the run's database.
+ * @out: a file name ending in .svg, .png or .pdf, or "-" for the terminal. The file is written atomically.
+ *
+ * Up to 8 events have one curve each. With more events, the plot shows their median and a 5-95 % band.
+ */
+int gn_plot_coverage(const char *db, const char *out, struct gn_err *err);
+
+/* Plot the cumulative distribution of the arrival latency over all events, for all nodes and for each class
+ * of nodes. @db and @out are as for gn_plot_coverage(). */
+int gn_plot_cdf(const char *db, const char *out, struct gn_err *err);
+
+/* Return whether that distribution is the default plot of a run, which it is if the run used streams. */
+bool gn_plot_prefers_cdf(const char *db);
+
+/* Plot how quickly the cluster members detected each outage (such as a killed node) in the run whose
+ * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
+int gn_plot_members(const char *db, const char *out, struct gn_err *err);
+
+/* Plot the faults, requests, states and resources of a run on one time axis. @db and @out are as for
+ * gn_plot_coverage(). */
+int gn_plot_timeline(const char *db, const char *out, struct gn_err *err);
+
+/* Return whether the timeline is the default plot of a run: it has no events, and either has clients or
+ * states, or has only programs. */
+bool gn_plot_prefers_timeline(const char *db);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The timeline plot: faults as bands over panels of request latency, states, CPU and memory. */
+/* The timeline plot: faults as bands over panels of request latency, staleness, states, CPU and memory. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "report/plot/plot.h"
-#include "report/report.h"
 #include "store/service/derive.h"
 
 enum { LANES = 24, FAULT_TITLES = 12, LABEL_COLUMNS = 28 };
@@ -18,6 +17,7 @@ enum {
 	GAP = 16,
 	LINE = 15,
 	CURVES = 90,
+	STALENESS = 120,
 	LATENCY = 160
 };
 
@@ -27,32 +27,21 @@ struct timeline {
 	struct gn_plot_script plot;
 	FILE *f; /* the script */
 	sqlite3 *db;
+	int failed; /* the first error, after which queries have no rows */
 	struct gn_err *err;
 	int64_t end;	 /* ns */
 	int height, top; /* of the plot, and the distance of the next panel from the upper edge */
-	int64_t clients, lanes, samples, faults;
+	int64_t clients, stale, lanes, samples, faults, marks;
 };
 
-static const char *text_of(sqlite3_stmt *q, int column)
-{
-	const char *text = (const char *)sqlite3_column_text(q, column);
-
-	return text ? text : "";
-}
-
-/* Call @row for each row of a query, whose parameter ?1 is the end of the run. Return: the number of rows, or
- * a negative errno. */
+/* Call @row for each row of a query, whose parameter ?1 is the end of the run. Return: the number of rows. */
 static int each(struct timeline *t, const char *sql, void (*row)(struct timeline *t, sqlite3_stmt *q, int i))
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, n = 0, r = gn_db_select(t->db, sql, GN_ROW(gn_integer(t->end)), &q, t->err);
+	int n = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+	GN_EACH_ROW (q, t->db, sql, GN_ROW(gn_integer(t->end)), t->failed, t->err)
 		row(t, q, n++);
-	r = gn_run_end(t->db, step, t->err);
-	return r ? r : n;
+	return n;
 }
 
 static void print_numbers(struct timeline *t, sqlite3_stmt *q, int i GN_UNUSED)
@@ -121,9 +110,31 @@ static void band(struct timeline *t, sqlite3_stmt *q, int i)
 	if (i >= title_rows(t))
 		return;
 	fprintf(t->f, "set label %d ", 10 + i);
-	gn_plot_string(&t->plot, text_of(q, 2), 2 * LABEL_COLUMNS);
+	gn_plot_string(&t->plot, gn_db_string(q, 2), 2 * LABEL_COLUMNS);
 	fprintf(t->f, " at first %g, screen %g %s font ',%d' textcolor rgb '#805800'\n", from,
 		1 - (TOP + LINE * (i + 0.3)) / t->height, left ? "left" : "right", t->plot.format->text_size);
+}
+
+/* The longest marked periods each have a row below the titles of the faults. */
+static const char marks[] =
+	"SELECT * FROM (SELECT t_ns / 1e9 AS a, coalesce(until_ns, ?1) / 1e9 AS b, name FROM mark"
+	" ORDER BY b - a DESC LIMIT 12) ORDER BY a";
+
+static void mark(struct timeline *t, sqlite3_stmt *q, int i)
+{
+	const double from = sqlite3_column_double(q, 0), to = sqlite3_column_double(q, 1);
+	const double y = TOP + LINE * (title_rows(t) + i + 0.3);
+	const bool left = from * GN_SEC < 0.6 * (double)t->end;
+
+	if (!t->plot.format)
+		return;
+	fprintf(t->f,
+		"set arrow from first %g, screen %g rto first %g, screen 0 nohead linewidth 2 linecolor rgb '#808080'\n"
+		"set label %d ",
+		from, 1 - (y + LINE / 2.0) / t->height, to - from, 10 + FAULT_TITLES + i);
+	gn_plot_string(&t->plot, gn_db_string(q, 2), 2 * LABEL_COLUMNS);
+	fprintf(t->f, " at first %g, screen %g %s font ',%d'\n", left ? from : to, 1 - y / t->height,
+		left ? "left" : "right", t->plot.format->text_size);
 }
 
 /* ---- requests ---- */
@@ -142,29 +153,22 @@ static void client_series(struct timeline *t, sqlite3_stmt *q, int i)
 	else
 		fputs("pointtype '*'", t->f);
 	fputs(" title ", t->f);
-	gn_plot_string(&t->plot, text_of(q, 0), LABEL_COLUMNS / 2);
+	gn_plot_string(&t->plot, gn_db_string(q, 0), LABEL_COLUMNS / 2);
 	fputs(", ", t->f);
 }
 
-static int draw_requests(struct timeline *t)
+static void draw_requests(struct timeline *t)
 {
-	int r = block(t, "latency",
-		      "SELECT series, avg(t_ns) / 1e9, max(max(latency_ns), 1000) / 1e6 FROM request"
-		      " JOIN " SERIES " ON id = client WHERE outcome = 'ok' GROUP BY series, " BUCKET);
-
-	if (r >= 0)
-		r = block(t, "errors",
-			  "SELECT avg(t_ns) / 1e9 FROM request WHERE outcome NOT IN ('ok', 'unfinished')"
-			  " GROUP BY " BUCKET);
-	if (r >= 0)
-		r = block(t, "outages",
-			  "SELECT t_ns / 1e9, (min(until_ns, ?1) - t_ns) / 1e9 FROM outage"
-			  " ORDER BY until_ns - t_ns DESC LIMIT 2000");
-	if (r >= 0)
-		r = block(t, "lost", "SELECT avg(t_ns) / 1e9 FROM lost_write GROUP BY " BUCKET);
-	if (r < 0)
-		return r;
-	const bool lost = r > 0;
+	block(t, "latency",
+	      "SELECT series, avg(t_ns) / 1e9, max(max(latency_ns), 1000) / 1e6 FROM request"
+	      " JOIN " SERIES " ON id = client WHERE outcome = 'ok' GROUP BY series, " BUCKET);
+	block(t, "errors",
+	      "SELECT avg(t_ns) / 1e9 FROM request WHERE outcome NOT IN ('ok', 'unfinished')"
+	      " GROUP BY " BUCKET);
+	block(t, "outages",
+	      "SELECT t_ns / 1e9, (min(until_ns, ?1) - t_ns) / 1e9 FROM outage"
+	      " ORDER BY until_ns - t_ns DESC LIMIT 2000");
+	const bool lost = block(t, "lost", "SELECT avg(t_ns) / 1e9 FROM lost_write GROUP BY " BUCKET);
 
 	panel(t, LATENCY, "latency (ms)");
 	fputs("low = 1; high = 10\nstats [*:*] [*:*] $latency using 3 name 'L' nooutput\n"
@@ -172,7 +176,7 @@ static int draw_requests(struct timeline *t)
 	      "set yrange [0:high * 1.4]\nif (high > 30 * low) { set logscale y; set yrange [low / 2:high * (high / low) ** 0.4] }\n"
 	      "set y2range [0:1]\nplot ",
 	      t->f);
-	r = each(t, "SELECT DISTINCT name FROM client WHERE ?1 ORDER BY name", client_series);
+	each(t, "SELECT DISTINCT name FROM client WHERE ?1 ORDER BY name", client_series);
 	if (t->plot.format)
 		fputs("$errors using 1:(0.87) axes x1y2 with points pointtype 2 pointsize 0.9 linewidth 0.6"
 		      " linecolor rgb '" ERROR_COLOR "' title 'error',"
@@ -186,7 +190,38 @@ static int draw_requests(struct timeline *t)
 		      " linecolor rgb 'black' title 'lost write'",
 		      t->f);
 	end_panel(t);
-	return GN_MIN(r, 0);
+}
+
+/* ---- staleness ---- */
+
+/* One series for each server, from the stalest on. The eighth also stands for all further ones. */
+#define SERVERS                                                                                                     \
+	"WITH stale AS (SELECT * FROM anomaly WHERE kind = 'stale_read' AND t_ns <= ?1),"                           \
+	" servers AS (SELECT target AS id, min(row_number() OVER (ORDER BY max(staleness_ns) DESC, target) - 1, 7)" \
+	"  AS series FROM stale GROUP BY target) "
+
+static void server_series(struct timeline *t, sqlite3_stmt *q, int i)
+{
+	fprintf(t->f,
+		"$stale using ($1 == %d ? $2 : -1):3 with points pointtype 7 pointsize 0.35 linecolor rgb '%s' title ",
+		i, gn_plot_palette[i]);
+	gn_plot_string(&t->plot, gn_db_string(q, 0), LABEL_COLUMNS * 2 / 3);
+	fputs(", ", t->f);
+}
+
+static void draw_staleness(struct timeline *t)
+{
+	block(t, "stale",
+	      SERVERS "SELECT series, t_ns / 1e9, max(staleness_ns) / 1e9 FROM stale"
+		      " JOIN servers AS s ON s.id IS target GROUP BY series, " BUCKET);
+	panel(t, STALENESS, "staleness (s)");
+	fputs("set yrange [0:0.001 < *]\nplot ", t->f);
+	each(t,
+	     SERVERS "SELECT iif(count(*) > 1, 'others', ifnull(name, 'unknown')) FROM servers"
+		     " LEFT JOIN node USING (id) GROUP BY series ORDER BY series",
+	     server_series);
+	fputs("NaN notitle", t->f);
+	end_panel(t);
 }
 
 /* ---- states ---- */
@@ -202,7 +237,7 @@ static int draw_requests(struct timeline *t)
 static void lane_label(struct timeline *t, sqlite3_stmt *q, int i)
 {
 	fputs(i ? "set ytics add (" : "set ytics (", t->f);
-	gn_plot_tic_label(&t->plot, text_of(q, 0), LABEL_COLUMNS / 2);
+	gn_plot_tic_label(&t->plot, gn_db_string(q, 0), LABEL_COLUMNS / 2);
 	fprintf(t->f, " %d)\n", i + 1);
 }
 
@@ -215,7 +250,7 @@ static void state_series(struct timeline *t, sqlite3_stmt *q, int i)
 		"$states using 2:($1 == %d ? $4 : NaN):2:3:($4 - 0.36):($4 + 0.36) with boxxyerror"
 		" fillstyle solid noborder linecolor rgb '%s' title ",
 		i, colors[i]);
-	gn_plot_string(&t->plot, text_of(q, 0), LABEL_COLUMNS * 2 / 3);
+	gn_plot_string(&t->plot, gn_db_string(q, 0), LABEL_COLUMNS * 2 / 3);
 	fputs(", ", t->f);
 }
 
@@ -224,34 +259,32 @@ static int states_height(const struct timeline *t)
 	return GN_MAX(LINE * (int)GN_MIN(t->lanes, (int64_t)LANES), CURVES);
 }
 
-static int draw_states(struct timeline *t)
+static void draw_states(struct timeline *t)
 {
 	char title[64] = "";
-	int r = block(t, "states",
-		      STATES
-		      "SELECT min(rank, 7), max(t_ns, 0) / 1e9, max(until_ns, 0) / 1e9, lane FROM"
-		      " (SELECT *, lead(t_ns, 1, ?1) OVER (PARTITION BY node, name ORDER BY t_ns, rowid)"
-		      "  AS until_ns FROM state) JOIN lanes USING (node, name) JOIN ranked USING (value)");
+
+	block(t, "states",
+	      STATES "SELECT min(rank, 7), max(t_ns, 0) / 1e9, max(until_ns, 0) / 1e9, lane FROM"
+		     " (SELECT *, lead(t_ns, 1, ?1) OVER (PARTITION BY node, name ORDER BY t_ns, rowid)"
+		     "  AS until_ns FROM state) JOIN lanes USING (node, name) JOIN ranked USING (value)");
 
 	if (t->lanes > LANES)
 		snprintf(title, sizeof(title), "%d of %" PRId64 " states", LANES, t->lanes);
 	panel(t, states_height(t), title);
-	if (r >= 0)
-		r = each(t,
-			 STATES
-			 "SELECT n.name || CASE WHEN (SELECT count(DISTINCT name) FROM state) > 1"
-			 " THEN ' ' || l.name ELSE '' END FROM lanes AS l JOIN node AS n ON n.id = node"
-			 " WHERE ?1 ORDER BY lane",
-			 lane_label);
-	fprintf(t->f, "set yrange [%g:0.4]\nplot ", r + 0.6);
-	if (r >= 0)
-		r = each(t,
-			 STATES "SELECT CASE WHEN count(*) > 1 THEN 'other' ELSE value END FROM ranked"
-				" GROUP BY min(rank, 7) ORDER BY min(rank, 7)",
-			 state_series);
+	const int lanes =
+		each(t,
+		     STATES "SELECT n.name || CASE WHEN (SELECT count(DISTINCT name) FROM state) > 1"
+			    " THEN ' ' || l.name ELSE '' END FROM lanes AS l JOIN node AS n ON n.id = node"
+			    " WHERE ?1 ORDER BY lane",
+		     lane_label);
+
+	fprintf(t->f, "set yrange [%g:0.4]\nplot ", lanes + 0.6);
+	each(t,
+	     STATES "SELECT CASE WHEN count(*) > 1 THEN 'other' ELSE value END FROM ranked"
+		    " GROUP BY min(rank, 7) ORDER BY min(rank, 7)",
+	     state_series);
 	fputs("NaN notitle", t->f);
 	end_panel(t);
-	return GN_MIN(r, 0);
 }
 
 /* ---- resources ---- */
@@ -278,31 +311,29 @@ static void resource_series(struct timeline *t, sqlite3_stmt *q, int i)
 {
 	fprintf(t->f, "$used using 2:($1 == %d ? column(c) : NaN) with lines linecolor rgb '%s' title ", i,
 		gn_plot_palette[i]);
-	gn_plot_string(&t->plot, text_of(q, 0), LABEL_COLUMNS * 2 / 3);
+	gn_plot_string(&t->plot, gn_db_string(q, 0), LABEL_COLUMNS * 2 / 3);
 	fputs(", ", t->f);
 }
 
-static int draw_resources(struct timeline *t)
+static void draw_resources(struct timeline *t)
 {
-	int r = block(
-		t, "used",
-		USERS
-		"SELECT series, avg(t_ns) / 1e9, avg(cpu), avg(memory) / 1e6 FROM"
-		" (SELECT node, sample, avg(t_ns) AS t_ns, avg(cpu) AS cpu, avg(memory_bytes) AS memory FROM"
-		" (SELECT *, 100.0 * (cpu_ns - lag(cpu_ns) OVER own) / (t_ns - lag(t_ns) OVER own) AS cpu,"
-		"  coalesce(" SLOT ", row_number() OVER own) AS sample FROM resource"
-		"  WINDOW own AS (PARTITION BY node ORDER BY t_ns)) WHERE cpu NOT NULL GROUP BY node, sample)"
-		" JOIN users ON id = node GROUP BY series, sample ORDER BY series, sample");
+	block(t, "used",
+	      USERS
+	      "SELECT series, avg(t_ns) / 1e9, avg(cpu), avg(memory) / 1e6 FROM"
+	      " (SELECT node, sample, avg(t_ns) AS t_ns, avg(cpu) AS cpu, avg(memory_bytes) AS memory FROM"
+	      " (SELECT *, 100.0 * (cpu_ns - lag(cpu_ns) OVER own) / (t_ns - lag(t_ns) OVER own) AS cpu,"
+	      "  coalesce(" SLOT ", row_number() OVER own) AS sample FROM resource"
+	      "  WINDOW own AS (PARTITION BY node ORDER BY t_ns)) WHERE cpu NOT NULL GROUP BY node, sample)"
+	      " JOIN users ON id = node GROUP BY series, sample ORDER BY series, sample");
 
-	for (int i = 0; r >= 0 && i < 2; i++) {
+	for (int i = 0; i < 2; i++) {
 		panel(t, CURVES, i ? "memory (MB)" : "CPU (%)");
 		/* The two panels have the same series, and so share one legend. */
 		fprintf(t->f, "%sc = %d\nset yrange [0:1 < *]\nplot ", i ? "unset key\n" : "", 3 + i);
-		r = each(t, USERS "SELECT DISTINCT label FROM users ORDER BY series", resource_series);
+		each(t, USERS "SELECT DISTINCT label FROM users ORDER BY series", resource_series);
 		fputs("0 linecolor rgb '#404040' notitle", t->f);
 		end_panel(t);
 	}
-	return GN_MIN(r, 0);
 }
 
 /* ---- the plot ---- */
@@ -313,30 +344,34 @@ static int measure(struct timeline *t)
 	int r = gn_run_observed(t->db, &t->end, t->err);
 
 	if (!r)
-		r = gn_db_select_one(t->db,
-				     "SELECT (SELECT count(*) FROM client), (SELECT count(*) FROM fault),"
-				     " (SELECT count(*) FROM (SELECT DISTINCT node, name FROM state)),"
-				     " EXISTS (SELECT 1 FROM resource WHERE memory_bytes > 0)",
-				     GN_NO_ARGS, &q, t->err);
+		r = gn_db_select_one(
+			t->db,
+			"SELECT (SELECT count(*) FROM client), (SELECT count(*) FROM fault),"
+			" (SELECT count(*) FROM (SELECT DISTINCT node, name FROM state)),"
+			" EXISTS (SELECT 1 FROM resource WHERE memory_bytes > 0),"
+			" EXISTS (SELECT 1 FROM anomaly WHERE kind = 'stale_read' AND t_ns <= ?)",
+			GN_ROW(gn_integer(t->end)), &q, t->err);
 	if (r)
 		return r;
 	t->clients = sqlite3_column_int64(q, 0);
 	t->faults = sqlite3_column_int64(q, 1);
 	t->lanes = sqlite3_column_int64(q, 2);
 	t->samples = sqlite3_column_int64(q, 3);
-	t->top = TOP + LINE * title_rows(t);
+	t->stale = sqlite3_column_int64(q, 4);
+	t->marks = gn_db_number(t->db, "SELECT min(count(*), 12) FROM mark", GN_NO_ARGS);
+	t->top = TOP + LINE * (title_rows(t) + (int)t->marks);
 	t->height = t->top + BOTTOM - GAP + (t->clients ? LATENCY + GAP : 0) +
-		    (t->lanes ? states_height(t) + GAP : 0) + (t->samples ? 2 * (CURVES + GAP) : 0);
+		    (t->stale ? STALENESS + GAP : 0) + (t->lanes ? states_height(t) + GAP : 0) +
+		    (t->samples ? 2 * (CURVES + GAP) : 0);
 	if (t->end <= 0 || !(t->clients || t->lanes || t->samples))
 		return gn_fail(t->err, -ENODATA,
 			       "nothing to plot: this run recorded no requests, states or resources");
 	return 0;
 }
 
-static int frame(struct timeline *t)
+static void frame(struct timeline *t)
 {
-	if (gn_plot_titles(&t->plot, t->db, gn_run_meta_int(t->db, "nodes", 0)))
-		return gn_fail(t->err, -ENOMEM, "out of memory");
+	gn_plot_titles(&t->plot, t->db, gn_run_meta_int(t->db, "nodes", 0));
 	if (t->plot.format) {
 		gn_plot_style(&t->plot);
 		fprintf(t->f,
@@ -350,9 +385,8 @@ static int frame(struct timeline *t)
 			t->plot.format->text_size);
 	}
 	fprintf(t->f, "set xrange [0:%g]\n", (double)t->end / GN_SEC);
-	const int r = each(t, faults, band);
-
-	return GN_MIN(r, 0);
+	each(t, faults, band);
+	each(t, marks, mark);
 }
 
 int gn_plot_timeline(const char *path, const char *out, struct gn_err *err)
@@ -370,17 +404,19 @@ int gn_plot_timeline(const char *path, const char *out, struct gn_err *err)
 			       "the terminal shows only the requests of clients; plot to a file");
 	if (!r)
 		r = gn_plot_begin(&t.plot, out, WIDTH, (unsigned)t.height, err);
+	if (r)
+		return r;
 	t.f = t.plot.script;
-	if (!r)
-		r = frame(&t);
-	if (!r && t.clients)
-		r = draw_requests(&t);
-	if (!r && t.lanes && t.plot.format)
-		r = draw_states(&t);
-	if (!r && t.samples && t.plot.format)
-		r = draw_resources(&t);
-	if (!r)
-		r = gn_plot_end(&t.plot, err);
+	frame(&t);
+	if (t.clients)
+		draw_requests(&t);
+	if (t.stale && t.plot.format)
+		draw_staleness(&t);
+	if (t.lanes && t.plot.format)
+		draw_states(&t);
+	if (t.samples && t.plot.format)
+		draw_resources(&t);
+	r = t.failed ? t.failed : gn_plot_end(&t.plot, err);
 	gn_plot_done(&t.plot);
 	return r;
 }
@@ -388,13 +424,9 @@ int gn_plot_timeline(const char *path, const char *out, struct gn_err *err)
 bool gn_plot_prefers_timeline(const char *path)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 
-	if (gn_run_open(path, &db, NULL) ||
-	    gn_db_select_one(db, "SELECT EXISTS (SELECT 1 FROM event), EXISTS (SELECT 1 FROM command)",
-			     GN_NO_ARGS, &q, NULL))
+	if (gn_run_open(path, &db, NULL) || gn_db_number(db, "SELECT 1 FROM event", GN_NO_ARGS))
 		return false;
-	if (sqlite3_column_int(q, 0))
-		return false;
-	return gn_run_has_service(db) || (!sqlite3_column_int(q, 1) && !gn_run_meta_int(db, "members", 1));
+	return gn_run_has_service(db) ||
+	       (!gn_db_number(db, "SELECT 1 FROM command", GN_NO_ARGS) && !gn_run_meta_int(db, "members", 1));
 }

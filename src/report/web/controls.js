@@ -5,32 +5,24 @@ import { h, put, section, userText } from "./dom.js";
 import { duration } from "./format.js";
 import { act } from "./live.js";
 
-/** @type {[command: string, example: string, help: string][]} NODE, LINK and GROUP become real names */
-const COMMANDS = [
-	["publish", "NODE news", "Publish an event"],
-	["set", "LINK delay=50ms loss=5%", "Change link parameters"],
-	["fault partition", "NODE,NODE for=5s", "Partition the network"],
-	["fault cut", "NODE NODE one_way=true for=5s", "Cut two sets of nodes from each other"],
-	["fault heal", "", "Heal all partitions and cuts"],
-	["fault pause", "NODE for=2s", "Pause nodes"],
-	["fault resume", "NODE", "Resume paused nodes"],
-	["fault kill", "NODE NODE for=3s", "Kill nodes"],
-	["fault leave", "NODE", "Make nodes leave gracefully"],
-	["fault restart", "NODE", "Restart nodes with empty state"],
-	["fault power-off", "NODE for=3s", "Cut the power of nodes"],
-	["fault power-on", "NODE", "Restore the power of nodes"],
-	["fault reset-connections", "NODE", "Reset the TCP connections of nodes"],
-	["fault signal", "HUP NODE", "Send a signal to the programs of nodes"],
-	["fault down", "LINK for=2s", "Take a link down"],
-	["fault up", "LINK", "Bring a link up"],
-	["fault flap", "LINK every=1s down_for=200ms repeat=5", "Flap a link"],
-	["fault churn", "GROUP every=1s down_for=5s", "Kill and restart nodes in turn (churn)"],
-	["fault drop-next", "3 NODE", "Drop the next datagrams at nodes"],
-	["fault cpu", "10% NODE", "Limit the CPU of nodes"],
-	["fault memory", "64m NODE", "Limit the memory of nodes"],
-	["fault clock", "+5s NODE drift=10% for=5s", "Step the clock of nodes, or let it drift"],
-	["fault disk", "full NODE for=5s", "Make the disk of nodes full or slow"],
-];
+/**
+ * Return the commands that apply to a run. Most faults on nodes need a process, and some need a program.
+ * @param {import("./model.js").Run} run @returns {string[][]} each command with an example and its help
+ */
+const commands = run => {
+	const { protocol } = run.data.meta;
+	/** @type {Record<string, boolean>} */
+	const has = {
+		process: protocol !== "none", program: protocol === "programs" || protocol !== "none" && run.isService(),
+	};
+
+	return [
+		...has.process ? [["publish", "n1 news", "Publish an event"]] : [],
+		["set", "n1-lan delay=50ms loss=5%", "Change link parameters"],
+		...run.data.verb.filter(v => v.summary && (!v.needs || has[v.needs])).map(({ name, example, summary }) =>
+			[`fault ${name}`, example, summary[0].toUpperCase() + summary.slice(1).split(";")[0]]),
+	];
+};
 
 /** Return a function that executes a command, and the element that displays its result. */
 const outcome = () => {
@@ -41,10 +33,12 @@ const outcome = () => {
 		put(status, "…");
 		status.classList.remove("error");
 		try {
-			const { t_ns: t, chosen } = await act(words);
+			const { t_ns: t, chosen, nothing_done: futile, no_effect: partly } = await act(words);
+			const verdict = futile ? "nothing done" : words[1] === "roll" ? "begun" : "done";
 
-			put(status, userText(words.join(" ")), `: done at ${duration(t)} of the run`,
-				chosen ? userText(`; chosen: ${chosen}`) : "");
+			put(status, userText(words.join(" ")), `: ${verdict} at ${duration(t)} of the run`,
+				chosen ? userText(`; chosen: ${chosen}`) : "",
+				futile || partly ? userText(`; no effect on ${futile ?? partly}`) : "");
 		} catch (error) {
 			status.classList.add("error");
 			put(status, error instanceof Error ? error.message : String(error));
@@ -69,35 +63,24 @@ const words = (command, text) => {
 const quoted = word => /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
 
 /**
- * @param {string} text an example
+ * @param {string} text an example, in which n1-lan is a link, n1 and n2 are hosts and n is their group
  * @param {import("./model.js").Run} run
  */
 const withNames = (text, run) => {
 	const hosts = run.data.node.filter(n => n.kind === "host"), [link] = run.data.link;
-	let used = 0;
 
-	return text.replace(/NODE/g, () => hosts.length ? hosts[used++ % hosts.length].name : "")
-		.replace("LINK", link ? `${run.name(link.src)}-${run.name(link.dst)}` : "")
-		.replace("GROUP", hosts.length ? hosts[0].grp : "");
-};
-
-/**
- * Test whether a command applies to a run. Most faults on nodes need a process, and some need a program.
- * @param {import("./model.js").Run} run @param {string} name @param {string} example
- */
-const isPossible = (run, name, example) => {
-	const { protocol } = run.data.meta;
-
-	if (/^fault (signal|clock|disk)$/.test(name))
-		return protocol === "programs" || protocol !== "none" && run.isService();
-	return protocol !== "none" || /^fault (partition|cut)$/.test(name) || !/NODE|GROUP/.test(example);
+	return text.replace(/\bn(\d?)(-lan)?\b/g, (_, number, isLink) => {
+		if (isLink)
+			return link ? `${run.name(link.src)}-${run.name(link.dst)}` : "";
+		return !hosts.length ? "" : number ? hosts[(number - 1) % hosts.length].name : hosts[0].grp;
+	});
 };
 
 /** @param {import("./model.js").Run} run */
 export const actions = run => {
 	const { status, execute } = outcome();
 	const text = h("input", { type: "text", "aria-label": "Arguments", autocomplete: "off", spellcheck: "false" });
-	const possible = COMMANDS.filter(([name, example]) => isPossible(run, name, example));
+	const possible = commands(run);
 	/** @type {HTMLSelectElement} */
 	const what = h("select", { "aria-label": "Action", change: () => offer() },
 		...possible.map(([command, , help]) => h("option", { value: command }, help)));
@@ -113,7 +96,7 @@ export const actions = run => {
 
 	/** Fill in an example of the selected command, with names from this network. */
 	const offer = () => {
-		const [, example] = COMMANDS.find(([name]) => name === what.value) || COMMANDS[0];
+		const [, example] = possible.find(([name]) => name === what.value) || possible[0];
 
 		text.value = withNames(example, run);
 		text.disabled = !example;

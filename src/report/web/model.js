@@ -29,7 +29,8 @@ const GROWING = /** @type {const} */ (["arrival", "forgotten", "action", "belief
 const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "event", "spread", "coverage",
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
 	"candidate", "agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down",
-	"container", "message_kind", "message_node", "machine", "machine_stat", "tunnel"]);
+	"container", "message_kind", "message_node", "machine", "machine_stat", "tunnel", "verb",
+	"consistency", "anomaly", "witness", "staleness", "mark"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);
@@ -86,6 +87,8 @@ export class Run {
 		this.userSelected = false;
 		/** @type {{from: number, to: number, at: number} | undefined} a period, and the time that the map shows */
 		this.selection = undefined;
+		/** @type {Row | undefined} a copy of the chosen anomaly; choosing it again is a change too */
+		this.witnessChoice = undefined;
 		/** @type {Set<number> | undefined} the nodes that the timeline shows, unless it shows all */
 		this.shown = undefined;
 		/** @type {Map<number, Row>} */
@@ -154,6 +157,25 @@ export class Run {
 		this.userSelected = true;
 		this.event = event;
 		this.changed();
+	}
+
+	/** @param {number} id of an anomaly */
+	chooseWitness(id) {
+		this.witnessChoice = { ...this.data.anomaly.find(a => a.id === id) };
+		this.changed();
+	}
+
+	/** @returns {Row | undefined} the anomaly whose witness the timeline shows; at first, the stalest read */
+	witness() {
+		const { anomaly } = this.data;
+
+		// The IDs change while a run is in progress.
+		return anomaly.find(a => ["history", "kind", "text"].every(key => a[key] === this.witnessChoice?.[key])) ||
+			anomaly.find(a => a.place === 1);
+	}
+
+	hasSeveralHistories() {
+		return groups(this.data.consistency, "history").size > 1;
 	}
 
 	/** @param {Run["selection"]} period */

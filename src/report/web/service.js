@@ -2,8 +2,9 @@
 // The main result of a run with clients or states: what each fault did to the service, and which writes were lost.
 
 import { clientNames, lanes, sum } from "./clients.js";
+import { consistencyTable } from "./consistency.js";
 import { h, put, section, userText } from "./dom.js";
-import { count, duration, moment, shortDuration } from "./format.js";
+import { count, duration, moment, plural, shortDuration } from "./format.js";
 import { groups } from "./model.js";
 import { shortTable } from "./simple-table.js";
 import { outageLength } from "./timeline-clients.js";
@@ -17,7 +18,7 @@ import { leaders } from "./timeline-states.js";
 
 /** The time that is selected before and after an event, so that its cause and its end are included. */
 const CONTEXT = 5e8;
-/** A longer table of faults is cut, so it begins with the longest outages. */
+/** A longer table of faults is cut, so it begins with the longest outages and the stalest reads. */
 const FAULT_ROWS = 24;
 
 /**
@@ -69,6 +70,14 @@ const impactCells = (impact, several) => !impact ? Array(several ? 6 : 4).fill("
 	...several ? [outageCell(impact, impact.longest_ns), count(impact.outages || 0)] : [],
 	count(impact.errors), duration(impact.p99_before_ns), duration(impact.p99_after_ns)];
 
+/** @param {Run} run */
+const hasReads = ({ data }) => data.impact.some(i => i.reads !== null);
+
+/** @param {Row | undefined} impact */
+const readCells = impact => !impact || impact.reads === null ? ["–", "–"] : [
+	marked(`${count(impact.stale_reads)} of ${count(impact.reads)}`, impact.stale_reads),
+	impact.reads ? marked(duration(impact.staleness_ns), impact.stale_reads) : "–"];
+
 /** @param {import("./clients.js").Lane} lane */
 const laneName = ({ name, clients }) => userText(clients.size > 1 ? `${name} (worst times)` : name);
 
@@ -78,8 +87,9 @@ const faultRows = run => {
 	const [impacts, agreements, outages] = [run.data.impact, run.data.agreement, run.data.outage]
 		.map(rows => groups(rows, "fault"));
 	/** @param {Row} fault */
-	const harm = ({ id }) => (impacts.get(id) || []).reduce((worst, i) => Math.max(worst, i.longest_ns || 0), 0);
-	const fits = faults.length * Math.max(all.length, 1) <= FAULT_ROWS;
+	const harm = ({ id }) => (impacts.get(id) || [])
+		.reduce((worst, i) => Math.max(worst, i.longest_ns || 0, i.staleness_ns || 0), 0);
+	const reads = hasReads(run), fits = faults.length * Math.max(all.length, 1) <= FAULT_ROWS;
 	const ordered = fits ? faults : faults.map(fault => ({ fault, harm: harm(fault) }))
 		.sort((a, b) => b.harm - a.harm).map(({ fault }) => fault);
 
@@ -90,10 +100,12 @@ const faultRows = run => {
 		const head = [moment(from), jump(run, from, end, userText(title),
 			to > from && `, ${shortDuration(to - from)}`)];
 		const agreement = state.length ? [agreedAfter(agreed, live)] : [];
+		/** @param {Row | undefined} impact */
+		const cells = impact => [...impactCells(impact, several), ...reads ? readCells(impact) : []];
 
 		return !all.length ? [[...head, ...agreement]]
 			: all.map((lane, i) => [...i ? ["", ""] : head, laneName(lane),
-				...impactCells((impacts.get(id) || []).find(row => row.client === lane.id), several),
+				...cells((impacts.get(id) || []).find(row => row.client === lane.id)),
 				...i ? agreement.map(() => "") : agreement]);
 	});
 };
@@ -102,6 +114,7 @@ const faultRows = run => {
 const faultHeads = run => ["At", "Fault",
 	...run.data.client.length ? ["Client", "Outage", ...hasSeveralOutages(run) ? ["Longest", "Count"] : [],
 		"Errors", "p99 before", "p99 after"] : [],
+	...hasReads(run) ? ["Stale reads", "Staleness"] : [],
 	...run.data.state.length ? ["All agree after"] : []];
 
 /** @param {Run} run @returns {Child[][]} one row for each outage that has several possible causes */
@@ -137,8 +150,9 @@ export const service = run => {
 	const unexplained = shortTable(["At", "Client", "Outage", "Errors"], 5, "Outages without a fault");
 	const split = shortTable(["At", "State", "Finding", "For", "Nodes"], 5, "Too many leaders");
 	const lost = shortTable(["Sent", "Acknowledged", "Client", "By", "Value"], 5);
+	const properties = consistencyTable(run), blameless = h("p", { class: "note", id: "blameless" });
 	const element = section("service", "Effect on the service", writes, lost.element, split.element,
-		impact.element, ambiguous.element, unexplained.element);
+		impact.element, blameless, ambiguous.element, unexplained.element, properties.element);
 
 	[impact.element.id, ambiguous.element.id, unexplained.element.id, split.element.id, lost.element.id] =
 		["impact", "ambiguous", "unexplained", "leaders", "lost-writes"];
@@ -147,6 +161,11 @@ export const service = run => {
 
 		if (run.isService())
 			impact.draw(faultRows(run), faultHeads(run));
+		const stale = sum(run.data.staleness, "reads") - sum(run.data.impact, "stale_reads");
+
+		impact.element.classList.toggle("wide", hasReads(run));
+		blameless.hidden = stale <= 0 || impact.element.hidden;
+		put(blameless, `The table omits ${plural(stale, "stale read")} that no fault is known to have caused.`);
 		ambiguous.draw(ambiguousRows(run));
 		unexplained.draw(outage.filter(o => o.fault === null).sort(longestFirst)
 			.map(o => [jump(run, o.t_ns, o.until_ns, moment(o.t_ns)),
@@ -158,7 +177,8 @@ export const service = run => {
 		put(writes, ...durability(run));
 		lost.draw(lostWrites.map(w => [moment(w.t_ns), moment(w.acknowledged_ns), userText(name(w.client)),
 			userText(w.target ? run.name(w.target) : "–"), userText(w.value)]));
-		element.hidden = !writes.children.length && [impact, unexplained, split].every(table => table.element.hidden);
+		element.hidden = !writes.children.length &&
+			[impact, unexplained, split, properties].every(table => table.element.hidden);
 	}, "impact");
 	return element;
 };

@@ -9,21 +9,16 @@ import { by } from "./model.js";
  * @typedef {import("./model.js").Row} Row
  */
 
-/** @type {Record<string, string>} the state of a node after each action */
-const AFTER = {
-	kill: "killed", leave: "left", restart: "up", pause: "paused", resume: "up", "power-off": "powered off",
-	"power-on": "up",
-};
-
 /**
  * Return the state changes of all nodes: from the table `presence`, or from the actions for nodes that are not members.
  * @param {Run} run @returns {Row[]}
  */
 export const presences = ({ data }) => {
 	const names = by(data.node, "name"), present = new Set(data.presence.map(p => p.node));
-	const acted = data.action.filter(a => AFTER[a.what] && names.has(a.target) && hadEffect(a))
+	const after = new Map(data.verb.map(v => [v.name, v.state]));
+	const acted = data.action.filter(a => after.get(a.what) && names.has(a.target) && hadEffect(a))
 		.map(({ what, target, t_ns: t }) =>
-			({ node: /** @type {Row} */ (names.get(target)).id, t_ns: t, state: AFTER[what] }));
+			({ node: /** @type {Row} */ (names.get(target)).id, t_ns: t, state: after.get(what) }));
 
 	return [...data.presence, ...acted.filter(a => !present.has(a.node))];
 };

@@ -42,29 +42,49 @@ export const backdrop = (run, scale) => {
 	];
 };
 
-/** @param {Run} run @param {Scale} scale @returns {import("./timeline-frame.js").Panel} */
-export const faultPanel = (run, scale) => {
+/**
+ * Return the periods of `gossipnet mark`.
+ * @param {Run} run
+ */
+export const marks = run => run.data.mark.map(m => ({ from: m.t_ns, to: m.until_ns ?? run.data.t_ns, text: m.name }));
+
+/**
+ * Lay out periods as labeled bars of the CSS class `kind`, from `top` downwards.
+ * @param {Scale} scale @param {{from: number, to: number, text: string}[]} periods
+ * @param {string} kind @param {string} title @param {number} top
+ */
+const labeledBars = (scale, periods, kind, title, top) => {
 	/** @type {number[]} */
 	const ends = [];
-	const placed = visibleFaults(run, scale).map(fault => {
-		const text = clipped(fault.text, Math.min(scale.right - scale.left - 8, 340));
-		const width = text.length * CHAR_WIDTH + 8, x = Math.min(scale.x(fault.from), scale.right - width);
+	const placed = periods.map(period => {
+		const text = clipped(period.text, Math.min(scale.right - scale.left - 8, 340));
+		const width = text.length * CHAR_WIDTH + 8, x = Math.min(scale.x(period.from), scale.right - width);
 		const free = ends.findIndex(end => end <= x), row = free < 0 ? Math.min(ends.length, ROWS) : free;
 
-		ends[row] = row < ROWS ? Math.max(x + width, scale.x(fault.to) + 2) : Infinity;
-		return { fault, text, x, y: AXIS + row * ROW, labeled: row < ROWS };
+		ends[row] = row < ROWS ? Math.max(x + width, scale.x(period.to) + 2) : Infinity;
+		return { period, text, x, y: top + row * ROW, labeled: row < ROWS };
 	});
 
 	return {
-		kind: "faults", title: "", legend: [], height: AXIS + ends.length * ROW + 2, read: () => [],
+		bottom: top + ends.length * ROW,
 		shapes: [
-			...timeLabels(scale, 13),
-			ends.length > 0 && margin(scale, AXIS + 9, "faults"),
-			ends.length > ROWS && margin(scale, AXIS + ROWS * ROW + 9, "more"),
-			path("fault", placed.map(({ fault, y }) => bar(scale, fault.from, fault.to, y, ROW - 2))),
+			ends.length > 0 && margin(scale, top + 9, title),
+			ends.length > ROWS && margin(scale, top + ROWS * ROW + 9, "more"),
+			path(kind, placed.map(({ period, y }) => bar(scale, period.from, period.to, y, ROW - 2))),
 			...placed.map(({ text, x, y, labeled }) =>
 				labeled && svg("text", { x: x + 5, y: y + 13, class: "ink title" }, text)),
 		],
+	};
+};
+
+/** @param {Run} run @param {Scale} scale @returns {import("./timeline-frame.js").Panel} */
+export const faultPanel = (run, scale) => {
+	const above = labeledBars(scale, marks(run).filter(m => isVisible(scale, m.from, m.to)), "period", "marks", AXIS);
+	const below = labeledBars(scale, visibleFaults(run, scale), "fault", "faults", above.bottom);
+
+	return {
+		kind: "faults", title: "", legend: [], height: below.bottom + 2, read: () => [],
+		shapes: [...timeLabels(scale, 13), ...below.shapes, ...above.shapes],
 	};
 };
 

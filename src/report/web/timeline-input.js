@@ -13,10 +13,10 @@ const between = (a, b) => ({ from: Math.min(a, b), to: Math.max(a, b) });
  * Select a short period around a time.
  * @param {Plot} plot @param {number} t
  */
-const selectAround = ({ run, scale }, t) => {
-	const step = (scale.to - scale.from) / STEPS;
+const selectAround = (plot, t) => {
+	const { run, scale } = plot, step = (scale.to - scale.from) / STEPS;
 
-	run.select({ from: Math.max(t - step, 0), to: Math.min(t + step, run.data.t_ns), at: t });
+	run.select({ from: Math.max(t - step, 0), to: Math.min(t + step, plot.end()), at: t });
 };
 
 /** @param {Plot} plot @param {number} t the time that stays in place @param {number} factor */
@@ -84,7 +84,7 @@ const listenToKeys = plot => {
 	/** @param {number} steps @param {boolean} selects */
 	const move = (steps, selects) => {
 		const { from, to } = plot.scale, { t: before, panel } = plot.cursor || { t: from, panel: 1 };
-		const t = Math.min(Math.max(before + steps * (to - from) / STEPS, 0), plot.run.data.t_ns);
+		const t = Math.min(Math.max(before + steps * (to - from) / STEPS, 0), plot.end());
 		const pan = Math.min(t - from, 0) + Math.max(t - to, 0);
 
 		if (pan)

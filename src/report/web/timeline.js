@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The timeline: faults, clients, states and resources on one time axis, with a shared cursor and a selection.
+// The timeline: faults, anomalies, clients, states and resources on one time axis, with a cursor and a selection.
 
+import { witnessControls } from "./consistency.js";
 import { h, put, section, svg, userText } from "./dom.js";
 import { activeFaults } from "./faults.js";
 import { moment } from "./format.js";
 import { selectionDetails } from "./selection.js";
 import { clientPanels } from "./timeline-clients.js";
-import { axisPanel, backdrop, faultPanel } from "./timeline-faults.js";
+import { stalenessPanels, witnessPanels } from "./timeline-consistency.js";
+import { axisPanel, backdrop, faultPanel, marks } from "./timeline-faults.js";
 import { clipped, swatch, timeScale } from "./timeline-frame.js";
 import { timelineInput } from "./timeline-input.js";
 import { resourcePanels } from "./timeline-resources.js";
@@ -37,6 +39,8 @@ const tooltipContent = (run, scale, panel, { t, y }) => {
 		h("b", {}, moment(t)),
 		...active.slice(-FAULTS_LISTED).map(f => h("p", {}, swatch("--fault"), userText(clipped(f.text, 500)))),
 		active.length > FAULTS_LISTED && h("p", {}, `and ${active.length - FAULTS_LISTED} more faults`),
+		...marks(run).filter(m => m.from <= t && t <= m.to).slice(-FAULTS_LISTED)
+			.map(m => h("p", {}, swatch("--soft"), userText(clipped(m.text, 500)))),
 		panel.title !== "" && h("p", { class: "of" }, userText(clipped(panel.title, 400))),
 		h("dl", {}, ...panel.read(t, y).flatMap(([name, value, color]) => [
 			h("dt", {}, color && swatch(color), userText(clipped(name, 280))),
@@ -70,15 +74,26 @@ export class Plot {
 		this.scale = timeScale(0, 1, 0);
 	}
 
+	/** Return the end of the time axis. The final reads of a workload follow the end of the run. */
+	end() {
+		const { t_ns: end, witness, staleness } = this.run.data;
+
+		return [...witness, ...staleness].reduce((last, row) => Math.max(last, row.until_ns ?? row.t_ns), end);
+	}
+
 	draw() {
-		const { run } = this, { from, to } = this.zoomed || { from: 0, to: Math.max(run.data.t_ns, 1) };
+		const { run } = this, { from, to } = this.zoomed || { from: 0, to: Math.max(this.end(), 1) };
 
 		this.width = this.element.clientWidth;
 		if (!this.width)
 			return;
 		const scale = this.scale = timeScale(from, to, this.width), behind = backdrop(run, scale);
+		const wrong = [...witnessPanels(run, scale), ...stalenessPanels(run, scale)];
+		const clients = clientPanels(run, scale), states = statePanels(run, scale);
 
-		this.panels = [faultPanel(run, scale), ...clientPanels(run, scale), ...statePanels(run, scale),
+		// The roles of the nodes explain wrong data, so they stay close to it.
+		this.panels = [faultPanel(run, scale),
+			...wrong.length ? [...wrong, ...states, ...clients] : [...clients, ...states],
 			...resourcePanels(run, scale), axisPanel(scale)];
 		put(this.stack, ...this.panels.map(p => panelElement(p, this.width, p.title ? behind(p.height) : [])));
 		this.drawSelection();
@@ -130,7 +145,7 @@ export class Plot {
 	 * @param {number} from @param {number} to
 	 */
 	zoom(from, to) {
-		const end = this.run.data.t_ns, length = Math.max(to - from, 1e7);
+		const end = this.end(), length = Math.max(to - from, 1e7);
 		const begin = Math.max(Math.min(from, end - length), 0);
 
 		this.zoomed = length < end ? { from: begin, to: begin + length } : undefined;
@@ -159,7 +174,8 @@ export const timeline = run => {
 		},
 	});
 	const element = section("timeline", "Timeline", h("p", { class: "note", id: "timeline-help" }, HELP),
-		h("div", { class: "controls" }, filter, zoomIn, zoomOut), plot.element, selectionDetails(run));
+		h("div", { class: "controls" }, filter, zoomIn, zoomOut), witnessControls(plot), plot.element,
+		selectionDetails(run));
 	const update = () => {
 		zoomIn.disabled = !run.selection;
 		zoomOut.disabled = !plot.zoomed;
@@ -170,9 +186,9 @@ export const timeline = run => {
 	new ResizeObserver(() => plot.element.clientWidth !== plot.width && requestAnimationFrame(() => plot.draw()))
 		.observe(plot.element);
 	run.watch(() => {
-		element.hidden = !run.isService() && !run.data.resource.length && !run.data.output.length;
+		element.hidden = !run.isService() && ![run.data.resource, run.data.output, run.data.mark].some(t => t.length);
 		plot.draw();
-	}, "t_ns", "fault", "latency", "failure", "outage", "state", "resource");
+	}, "t_ns", "fault", "mark", "latency", "failure", "outage", "state", "resource", "witness");
 	run.watch(update);
 	return element;
 };

@@ -64,7 +64,7 @@ static int describe(struct gn_capture *c)
 
 	c->interfaces = calloc(2 * (size_t)t->n_links + 1, sizeof(*c->interfaces));
 	c->addresses = gn_owners_list(t, &c->n_addresses);
-	if (!c->interfaces || !c->addresses)
+	if (!c->interfaces)
 		return -ENOMEM;
 	describe_run(c);
 	for (uint32_t d = 0; d < 2 * t->n_links; d++) {
@@ -87,10 +87,8 @@ static void release(struct gn_capture *c)
 
 int gn_capture_begin(const struct gn_capture_options *o, struct gn_capture **ret, struct gn_err *err)
 {
-	struct gn_capture *c = calloc(1, sizeof(*c));
+	struct gn_capture *c = gn_alloc(1, sizeof(*c));
 
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory for the packet capture");
 	c->o = *o;
 	c->file.fd = o->fd;
 	int r = o->plan->filter ? gn_packet_filter_new(o->plan->filter, &c->filter, err) : 0;
@@ -171,14 +169,12 @@ void gn_capture_write(struct gn_capture *c, const struct gn_packet *p, struct gn
 	memcpy(row->what, text.what, sizeof(row->what));
 }
 
-int gn_store_packet(struct gn_store *s, const struct gn_packet_row *row, struct gn_err *err)
+void gn_store_packet(struct gn_store *s, const struct gn_packet_row *row)
 {
-	return gn_store_row(s, GN_TABLE_PACKET,
-			    GN_ROW(gn_id(row->direction), gn_integer(row->t),
-				   row->fate == GN_PACKET_ARRIVED ? gn_integer(row->arrived) : GN_NULL,
-				   gn_integer(row->size), gn_id(row->src), gn_id(row->dst),
-				   gn_text(row->what)),
-			    err);
+	gn_store_row(s, GN_TABLE_PACKET,
+		     GN_ROW(gn_id(row->direction), gn_integer(row->t),
+			    row->fate == GN_PACKET_ARRIVED ? gn_integer(row->arrived) : GN_NULL,
+			    gn_integer(row->size), gn_id(row->src), gn_id(row->dst), gn_text(row->what)));
 }
 
 int gn_capture_flush(struct gn_capture *c)
@@ -209,11 +205,8 @@ char *gn_capture_missing_warning(const struct gn_capture_counts *counts)
 		       : NULL;
 }
 
-int gn_store_capture(struct gn_store *s, const struct gn_capture_counts *counts, struct gn_err *err)
+void gn_store_capture(struct gn_store *s, const struct gn_capture_counts *counts)
 {
-	int r = gn_store_meta_int(s, "packets_captured", (int64_t)counts->written, err);
-
-	return r ? r
-		 : gn_store_meta_int(s, "packets_left_out", (int64_t)(counts->over_limit + counts->missed),
-				     err);
+	gn_store_meta_int(s, "packets_captured", (int64_t)counts->written);
+	gn_store_meta_int(s, "packets_left_out", (int64_t)(counts->over_limit + counts->missed));
 }

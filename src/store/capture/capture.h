@@ -11,9 +11,6 @@
 #include "store/capture/packet_text.h"
 #include "store/store.h"
 
-/* File name of the packet capture in the result directory. */
-#define GN_CAPTURE_FILE "packets.pcapng"
-
 /* Maximum number of rows in the table `packet`, which is as many as the HTML report can show. */
 #define GN_PACKET_ROWS 20000
 
@@ -62,7 +59,7 @@ struct gn_packet_row {
 /* Append a packet to the capture. If @row is not NULL, it receives the packet's row for the table
  * `packet`. */
 void gn_capture_write(struct gn_capture *c, const struct gn_packet *p, struct gn_packet_row *row);
-int gn_store_packet(struct gn_store *s, const struct gn_packet_row *row, struct gn_err *err);
+void gn_store_packet(struct gn_store *s, const struct gn_packet_row *row);
 
 /* Write all buffered packets to the capture file. Return: 0; -EPIPE if the reader closed the pipe; -Exxx. */
 int gn_capture_flush(struct gn_capture *c);
@@ -82,6 +79,6 @@ int gn_capture_end(struct gn_capture *c, uint64_t missed, struct gn_capture_coun
 char *gn_capture_missing_warning(const struct gn_capture_counts *counts);
 
 /* Store the capture's packet counts in the table `meta`. */
-int gn_store_capture(struct gn_store *s, const struct gn_capture_counts *counts, struct gn_err *err);
+void gn_store_capture(struct gn_store *s, const struct gn_capture_counts *counts);
 
 #endif

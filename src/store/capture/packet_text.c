@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/format.h"
+#include "proto/core/format.h"
 #include "proto/membership/membership.h"
 #include "util/printable.h"
 

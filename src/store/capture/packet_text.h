@@ -3,7 +3,7 @@
 #ifndef GN_STORE_CAPTURE_PACKET_TEXT_H
 #define GN_STORE_CAPTURE_PACKET_TEXT_H
 
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 #define GN_PACKET_TEXT 120
 

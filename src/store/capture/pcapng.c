@@ -212,10 +212,7 @@ static bool read_block(FILE *f, struct read_block *b)
 
 int gn_pcapng_read(FILE *f, int (*on_packet)(void *context, const struct gn_pcapng_packet *p), void *context)
 {
-	GN_CLEANUP(gn_free_p) struct read_block *b = calloc(1, sizeof(*b));
-
-	if (!b)
-		return -ENOMEM;
+	GN_CLEANUP(gn_free_p) struct read_block *b = gn_alloc(1, sizeof(*b));
 	int r = read_block(f, b) && b->type == SECTION ? 0 : -EBADMSG;
 
 	while (!r && ungetc(getc(f), f) != EOF) {

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "topo/routing/owners.h"
+#include "topo/addresses.h"
 
 enum { GN_PCAPNG_BUFFER = 1 << 18 };
 
@@ -51,7 +51,7 @@ int gn_pcapng_flush(struct gn_pcapng *p);
 /*
  * Read a pcapng file that gossipnet wrote, and call @take for each packet. Only the packet's time,
  * interface, sizes and data are set, and the data is valid only during the call. Return: 0; -EBADMSG if
- * the file is truncated or was written by another program; -ENOMEM; or the first nonzero result of @take.
+ * the file is truncated or was written by another program; or the first nonzero result of @take.
  */
 int gn_pcapng_read(FILE *f, int (*take)(void *context, const struct gn_pcapng_packet *p), void *context);
 

@@ -18,16 +18,15 @@ const char *gn_outage_name(enum gn_member_status what);
 
 /* Record in the table `belief` that, from time @t on, the node @observer considers the node @subject to be
  * in a different state (alive, suspected, dead or left). */
-int gn_store_belief(struct gn_store *s, uint32_t observer, uint32_t subject, gn_time t,
-		    const struct gn_belief *belief, struct gn_err *err);
+void gn_store_belief(struct gn_store *s, uint32_t observer, uint32_t subject, gn_time t,
+		     const struct gn_belief *belief);
 
 /* Record in the table `presence` that the true state of @node, or its side of a partition, has changed. */
-int gn_store_presence(struct gn_store *s, uint32_t node, gn_time t, enum gn_member_status now, uint32_t part,
-		      struct gn_err *err);
+void gn_store_presence(struct gn_store *s, uint32_t node, gn_time t, enum gn_member_status now,
+		       uint32_t part);
 
 /* At the end of a run, write the tables `detection` and `false_alarm`, and the membership totals in
  * `node_stat` and `meta`. */
-int gn_store_detections(struct gn_store *s, const struct gn_topology *t, const struct gn_beliefs *b,
-			struct gn_err *err);
+void gn_store_detections(struct gn_store *s, const struct gn_topology *t, const struct gn_beliefs *b);
 
 #endif

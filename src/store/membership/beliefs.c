@@ -105,7 +105,7 @@ static bool update_detection(struct gn_detection *d, gn_time t, const struct tal
 	const int64_t alive = held->of[GN_ALIVE], gone = held->of[GN_DEAD] + held->of[GN_LEFT];
 	const int64_t heard = alive + held->of[GN_SUSPECTED] + gone;
 
-	if (d->until == GN_NEVER || (d->t == t && !d->beliefs)) { /* an outage may have no duration */
+	if (d->until == GN_NEVER || (d->t == t && !d->beliefs)) { /* a member may be back at once */
 		d->beliefs = (uint64_t)heard;
 		d->changed = (uint64_t)gone;
 		if (heard > alive)
@@ -155,14 +155,10 @@ static void update_all(struct gn_beliefs *b, gn_time t)
 	update_cluster(b, t);
 }
 
-static int begin_detection(struct gn_beliefs *b, gn_time t, enum gn_member_status what, uint32_t subject,
-			   size_t *ret)
+/* Return the index + 1 of the new detection. */
+static size_t begin_detection(struct gn_beliefs *b, gn_time t, enum gn_member_status what, uint32_t subject)
 {
-	int r = gn_grow(&b->detections, b->n_detections, &b->detections_cap, sizeof(*b->detections));
-
-	if (r)
-		return r;
-	b->detections[b->n_detections++] = (struct gn_detection){
+	*GN_APPEND(b->detections, b->n_detections, b->detections_cap) = (struct gn_detection){
 		.what = what,
 		.subject = subject,
 		.t = t,
@@ -171,27 +167,25 @@ static int begin_detection(struct gn_beliefs *b, gn_time t, enum gn_member_statu
 		.dead = never,
 		.back = GN_NEVER,
 	};
-	*ret = b->n_detections;
-	return 0;
+	return b->n_detections;
 }
 
 /* ---- false alarms ---- */
 
 /* Record that the observer falsely doubts the subject. */
-static int add_false_doubt(struct gn_beliefs *b, gn_time t, uint32_t observer, uint32_t subject)
+static void add_false_doubt(struct gn_beliefs *b, gn_time t, uint32_t observer, uint32_t subject)
 {
 	struct member *m = &b->members[subject];
 	uint8_t *held = belief_byte(b, observer, subject);
 	const bool dead = (*held & STATE) == GN_DEAD;
 
 	if (!m->alarm) {
-		if (gn_grow(&b->alarms, b->n_alarms, &b->alarms_cap, sizeof(*b->alarms)))
-			return -ENOMEM;
-		b->alarms[b->n_alarms++] = (struct gn_false_alarm){ .subject = subject,
-								    .t = t,
-								    .until = GN_NEVER,
-								    .dead = never,
-								    .healthy = !m->was_absent };
+		*GN_APPEND(b->alarms, b->n_alarms, b->alarms_cap) =
+			(struct gn_false_alarm){ .subject = subject,
+						 .t = t,
+						 .until = GN_NEVER,
+						 .dead = never,
+						 .healthy = !m->was_absent };
 		m->alarm = b->n_alarms;
 	}
 	struct gn_false_alarm *a = &b->alarms[m->alarm - 1];
@@ -201,7 +195,6 @@ static int add_false_doubt(struct gn_beliefs *b, gn_time t, uint32_t observer, u
 	m->doubted++;
 	m->declared_dead += dead;
 	*held |= FALSELY | (dead ? BELIEVED : SUSPECTED);
-	return 0;
 }
 
 /* Record that the observer's doubt has ended or has become justified. */
@@ -258,13 +251,11 @@ static void mark_unhealthy(struct gn_beliefs *b, uint32_t member)
 	m->was_absent = true;
 }
 
-static int begin_outage(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
+static void begin_outage(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
 {
 	struct member *m = &b->members[member];
-	int r = begin_detection(b, t, how, member, &m->detection);
 
-	if (r)
-		return r;
+	m->detection = begin_detection(b, t, how, member);
 	count_beliefs(b, member, -1);
 	for (uint32_t other = 0; other < b->n; other++) {
 		clear_false_doubt(b, member, other);
@@ -275,7 +266,6 @@ static int begin_outage(struct gn_beliefs *b, gn_time t, uint32_t member, enum g
 	m->absence = how;
 	mark_unhealthy(b, member);
 	b->present--;
-	return 0;
 }
 
 static void end_outage(struct gn_beliefs *b, gn_time t, uint32_t member)
@@ -297,7 +287,7 @@ static void reset_beliefs(struct gn_beliefs *b, uint32_t member)
 }
 
 /* A paused member that is killed or leaves has a new outage, which is measured from that time. */
-static int end_while_paused(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
+static void end_while_paused(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
 {
 	struct member *m = &b->members[member];
 	struct gn_detection *d = &b->detections[m->detection - 1];
@@ -305,40 +295,37 @@ static int end_while_paused(struct gn_beliefs *b, gn_time t, uint32_t member, en
 	m->absence = how;
 	if (d->t == t) {
 		d->what = how;
-		return 0;
+		return;
 	}
 	d->until = t;
-	return begin_detection(b, t, how, member, &m->detection);
+	m->detection = begin_detection(b, t, how, member);
 }
 
 /* Prepare for a change of the ground truth at time @t. */
-static int begin_change(struct gn_beliefs *b, gn_time t)
+static void begin_change(struct gn_beliefs *b, gn_time t)
 {
-	const int r = b->changed == t ? 0 : gn_beliefs_settle(b);
-
+	if (b->changed != t)
+		gn_beliefs_settle(b);
 	b->changed = t;
-	return r;
 }
 
-int gn_beliefs_presence(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status now)
+void gn_beliefs_presence(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status now)
 {
 	const enum gn_member_status before = b->members[member].absence;
 
 	if (now == before)
-		return 0;
-	if (begin_change(b, t))
-		return -ENOMEM;
+		return;
+	begin_change(b, t);
 	if (has_ended(before) && !has_ended(now))
 		reset_beliefs(b, member);
 	if (before == GN_PRESENT)
-		return begin_outage(b, t, member, now);
-	if (now == GN_PRESENT)
+		begin_outage(b, t, member, now);
+	else if (now == GN_PRESENT)
 		end_outage(b, t, member);
 	else if (before == GN_PAUSED)
-		return end_while_paused(b, t, member, now);
+		end_while_paused(b, t, member, now);
 	else
 		b->members[member].absence = now;
-	return 0;
 }
 
 static void count_across_partition(struct gn_beliefs *b, gn_time t)
@@ -373,49 +360,41 @@ static bool is_same_division(const uint32_t *a, const uint32_t *b, uint32_t n)
 }
 
 /* End the current partition and begin the next one, unless the two are the same. */
-static int settle_partition(struct gn_beliefs *b, gn_time t)
+static void settle_partition(struct gn_beliefs *b, gn_time t)
 {
 	const bool parted = memcmp(b->next_part, b->next_part + 1, (b->n - 1) * sizeof(*b->part));
-	size_t partition = b->partition;
 
 	if (parted ? b->parted && is_same_division(b->next_part, b->part, b->n) : !b->parted)
-		return 0;
-	if (parted && begin_detection(b, t, GN_PARTITIONED, GN_NO_MEMBER, &partition))
-		return -ENOMEM;
+		return;
 	if (b->parted) {
 		b->detections[b->partition - 1].until = t;
 		for (uint32_t m = 0; m < b->n; m++)
 			b->members[m].max_explained = b->members[m].max_doubted;
 	}
-	b->partition = partition;
 	b->parted = parted;
 	if (parted) {
+		b->partition = begin_detection(b, t, GN_PARTITIONED, GN_NO_MEMBER);
 		memcpy(b->part, b->next_part, b->n * sizeof(*b->part));
 		count_across_partition(b, t);
 	}
-	return 0;
 }
 
-int gn_beliefs_partition(struct gn_beliefs *b, gn_time t, const uint32_t *parts)
+void gn_beliefs_partition(struct gn_beliefs *b, gn_time t, const uint32_t *parts)
 {
-	if (begin_change(b, t))
-		return -ENOMEM;
+	begin_change(b, t);
 	for (uint32_t m = 0; m < b->n; m++)
 		b->next_part[m] = parts ? parts[m] : 0;
-	return 0;
 }
 
-int gn_beliefs_settle(struct gn_beliefs *b)
+void gn_beliefs_settle(struct gn_beliefs *b)
 {
 	const gn_time t = b->changed;
 
 	if (t == GN_NEVER)
-		return 0;
-	if (settle_partition(b, t))
-		return -ENOMEM;
+		return;
+	settle_partition(b, t);
 	b->changed = GN_NEVER;
 	update_all(b, t);
-	return 0;
 }
 
 /* ---- beliefs ---- */
@@ -439,10 +418,9 @@ static bool is_finding(const struct gn_belief *belief, unsigned before)
 	return before == GN_ALIVE && (belief->why == GN_BY_PROBE || belief->why == GN_BY_TIMEOUT);
 }
 
-int gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const struct gn_belief *belief)
+void gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const struct gn_belief *belief)
 {
-	if (gn_beliefs_settle(b))
-		return -ENOMEM;
+	gn_beliefs_settle(b);
 	const uint32_t subject = belief->subject;
 	const uint64_t incarnation = (uint64_t)belief->incarnation + 1;
 	const bool doubts = belief->state == GN_SUSPECTED || belief->state == GN_DEAD;
@@ -454,7 +432,6 @@ int gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const 
 		note_finding(m, incarnation);
 	const bool falsely = doubts && (*held & FALSELY || (can_communicate(b, observer, subject) &&
 							    incarnation > m->max_explained));
-	int r = 0;
 
 	b->has_incarnations |= belief->incarnation > 0;
 	if (doubts)
@@ -468,11 +445,10 @@ int gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const 
 	}
 	set_state(held, belief->state);
 	if (falsely)
-		r = add_false_doubt(b, t, observer, subject);
+		add_false_doubt(b, t, observer, subject);
 	update_member(b, t, subject);
 	update_cluster(b, t);
 	end_alarm(b, t, subject);
-	return r;
 }
 
 int gn_beliefs_of(const struct gn_beliefs *b, uint32_t observer, uint32_t subject)
@@ -517,10 +493,8 @@ gn_time gn_beliefs_converged(const struct gn_beliefs *b)
 
 int gn_beliefs_new(uint32_t members, bool start_unknown, struct gn_beliefs **ret)
 {
-	struct gn_beliefs *b = calloc(1, sizeof(*b));
+	struct gn_beliefs *b = gn_alloc(1, sizeof(*b));
 
-	if (!b)
-		return -ENOMEM;
 	b->n = b->present = members;
 	b->start_unknown = start_unknown;
 	b->held = calloc(members, members); /* GN_ALIVE is 0, so pages without doubts are never touched */

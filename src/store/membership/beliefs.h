@@ -89,16 +89,15 @@ struct gn_beliefs *gn_beliefs_free(struct gn_beliefs *b);
  * Record that the true state of @member changed to @now at time @t; @now must not be GN_PARTITIONED. A
  * member that returns after GN_KILLED or GN_DEPARTED starts again with its initial view of the other
  * members. If a paused member is killed or leaves, that ends the pause and begins a new outage. All changes
- * must be reported to the tracker in time order. Return: 0 or -ENOMEM.
+ * must be reported to the tracker in time order.
  */
-int gn_beliefs_presence(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status now);
+void gn_beliefs_presence(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status now);
 /* Record that a network partition began, changed or ended at time @t. @parts gives the side that each
  * member is on, and is copied; NULL means that there is no partition. */
-int gn_beliefs_partition(struct gn_beliefs *b, gn_time t, const uint32_t *parts);
-/* Count the changes of the ground truth that were recorded last. Call this before reading any result.
- * Return: 0 or -ENOMEM. */
-int gn_beliefs_settle(struct gn_beliefs *b);
-int gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const struct gn_belief *belief);
+void gn_beliefs_partition(struct gn_beliefs *b, gn_time t, const uint32_t *parts);
+/* Count the changes of the ground truth that were recorded last. Call this before reading any result. */
+void gn_beliefs_settle(struct gn_beliefs *b);
+void gn_beliefs_change(struct gn_beliefs *b, gn_time t, uint32_t observer, const struct gn_belief *belief);
 
 /* Return the state (enum gn_state) that the member @observer currently believes the member @subject to be
  * in, or -1 if it has not heard of @subject. */

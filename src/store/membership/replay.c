@@ -10,26 +10,6 @@
 
 /* ---- members ---- */
 
-static int add_members(struct gn_replay *r, sqlite3_stmt *nodes)
-{
-	int step;
-
-	while ((step = sqlite3_step(nodes)) == SQLITE_ROW) {
-		const int64_t id = sqlite3_column_int64(nodes, 0), member = sqlite3_column_int64(nodes, 1);
-
-		if (id < 1 || id > r->n_nodes || member < 0 || member >= r->n || r->names[member])
-			continue;
-		r->members[id - 1] = (uint32_t)member;
-		r->names[member] = gn_strdup((const char *)sqlite3_column_text(nodes, 2));
-		if (r->names[member])
-			gn_make_printable(r->names[member]);
-	}
-	for (uint32_t m = 0; m < r->n; m++)
-		if (!r->names[m])
-			return -EINVAL;
-	return step;
-}
-
 /* Count the members and allocate the arrays. Return: 0; -EINVAL if there are no members; -Exxx. */
 static int count_members(struct gn_replay *r, struct gn_err *err)
 {
@@ -57,36 +37,38 @@ static int count_members(struct gn_replay *r, struct gn_err *err)
 
 static int read_members(struct gn_replay *r, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *nodes = NULL;
-	char join[8];
+	uint32_t found = 0;
 	int e = count_members(r, err);
 
-	if (!e && gn_beliefs_new(r->n, gn_run_meta(r->db, "join", join, sizeof(join)), &r->beliefs))
+	if (!e && gn_beliefs_new(r->n, gn_run_meta_is(r->db, "join", NULL), &r->beliefs))
 		e = gn_fail(err, -ENOMEM, "out of memory for the beliefs of %u members", r->n);
-	if (!e)
-		e = gn_run_query(r->db, "SELECT id, member, name FROM node WHERE member IS NOT NULL", &nodes,
-				 err);
-	if (e)
-		return e;
-	e = add_members(r, nodes);
-	return e == -EINVAL
-		       ? gn_fail(err, e,
-				 "run.db is corrupt: some gossip members are missing from the table \"node\"")
-		       : gn_run_end(r->db, e, err);
+	GN_EACH_ROW (q, r->db, "SELECT id, member, name FROM node WHERE member NOT NULL AND name NOT NULL",
+		     GN_NO_ARGS, e, err) {
+		const int64_t id = sqlite3_column_int64(q, 0), member = sqlite3_column_int64(q, 1);
+
+		if (id < 1 || id > r->n_nodes || member < 0 || member >= r->n || r->names[member])
+			continue;
+		r->members[id - 1] = (uint32_t)member;
+		r->names[member] = gn_strdup(gn_db_text(q, 2));
+		gn_make_printable(r->names[member]);
+		found++;
+	}
+	return e || found == r->n
+		       ? e
+		       : gn_fail(err, -EINVAL,
+				 "run.db is corrupt: some gossip members are missing from the table \"node\"");
 }
 
 /* ---- replaying rows ---- */
 
 /* Step to the next row. After the last row, finalize *@q and set it to NULL. */
-static int advance(struct gn_replay *r, sqlite3_stmt **q, struct gn_err *err)
+static int advance(sqlite3_stmt **q, struct gn_err *err)
 {
-	const int step = sqlite3_step(*q);
+	int e = 0;
 
-	if (step == SQLITE_ROW)
-		return 0;
-	sqlite3_finalize(*q);
-	*q = NULL;
-	return gn_run_end(r->db, step, err);
+	if (!gn_db_next(*q, &e, err))
+		sqlite3_finalize(gn_steal_ptr(q));
+	return e;
 }
 
 static int begin_table(struct gn_replay *r, const char *query, gn_time until, sqlite3_stmt **ret,
@@ -94,7 +76,7 @@ static int begin_table(struct gn_replay *r, const char *query, gn_time until, sq
 {
 	int e = gn_db_select(r->db, query, GN_ROW(gn_integer((int64_t)GN_MIN(until, INT64_MAX))), ret, err);
 
-	return e ? e : advance(r, ret, err);
+	return e ? e : advance(ret, err);
 }
 
 static gn_time time_of(sqlite3_stmt *q)
@@ -136,62 +118,55 @@ static enum gn_reason reason_of(const char *text)
 	return (enum gn_reason)why;
 }
 
-/* Return the text of a column, or "" for NULL. */
-static const char *column_text(sqlite3_stmt *q, int column)
-{
-	const unsigned char *text = sqlite3_column_text(q, column);
-
-	return text ? (const char *)text : "";
-}
-
 static int replay_presence(struct gn_replay *r, struct gn_err *err)
 {
 	const uint32_t member = member_of(r, r->presence, 1);
-	const int now = presence_of(column_text(r->presence, 2));
+	const int now = presence_of(gn_db_string(r->presence, 2));
 
 	if (member == GN_NO_MEMBER || now < 0)
 		return gn_fail(err, -EINVAL, "run.db is corrupt: the table \"presence\" has an invalid row");
 	r->absence[member] = (uint8_t)now;
 	r->part[member] = (uint32_t)sqlite3_column_int(r->presence, 3);
-	if (gn_beliefs_presence(r->beliefs, r->t, member, (enum gn_member_status)now))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return advance(r, &r->presence, err);
+	gn_beliefs_presence(r->beliefs, r->t, member, (enum gn_member_status)now);
+	return advance(&r->presence, err);
 }
 
 static int replay_belief(struct gn_replay *r, struct gn_err *err)
 {
 	const uint32_t observer = member_of(r, r->belief, 1), subject = member_of(r, r->belief, 2);
-	const int state = state_of(column_text(r->belief, 3));
+	const int state = state_of(gn_db_string(r->belief, 3));
 	const struct gn_belief belief = {
 		.subject = subject,
 		.state = (enum gn_state)state,
-		.why = reason_of(column_text(r->belief, 5)),
+		.why = reason_of(gn_db_string(r->belief, 5)),
 		.incarnation = (uint32_t)sqlite3_column_int64(r->belief, 4),
 	};
 
 	if (observer == GN_NO_MEMBER || subject == GN_NO_MEMBER || subject == observer || state < 0)
 		return gn_fail(err, -EINVAL, "run.db is corrupt: the table \"belief\" has an invalid row");
-	if (gn_beliefs_change(r->beliefs, r->t, observer, &belief))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return advance(r, &r->belief, err);
+	gn_beliefs_change(r->beliefs, r->t, observer, &belief);
+	return advance(&r->belief, err);
 }
 
-int gn_replay_step(struct gn_replay *r, struct gn_err *err)
+bool gn_replay_step(struct gn_replay *r, int *failed, struct gn_err *err)
 {
 	const gn_time t = GN_MIN(time_of(r->presence), time_of(r->belief));
 	const bool changes = time_of(r->presence) == t;
 	int e = 0;
 
-	if (t == GN_NEVER)
-		return 0;
+	if (*failed || t == GN_NEVER)
+		return false;
 	r->t = t;
 	while (!e && time_of(r->presence) == t)
 		e = replay_presence(r, err);
-	if (!e && changes && (gn_beliefs_partition(r->beliefs, t, r->part) || gn_beliefs_settle(r->beliefs)))
-		e = gn_fail(err, -ENOMEM, "out of memory");
+	if (changes) {
+		gn_beliefs_partition(r->beliefs, t, r->part);
+		gn_beliefs_settle(r->beliefs);
+	}
 	while (!e && time_of(r->belief) == t)
 		e = replay_belief(r, err);
-	return e ? e : 1;
+	*failed = e;
+	return !e;
 }
 
 /* ---- setup and cleanup ---- */
@@ -218,7 +193,6 @@ static int check_has_beliefs(sqlite3 *db, struct gn_err *err)
 
 int gn_replay_begin(sqlite3 *db, gn_time until, struct gn_replay *ret, struct gn_err *err)
 {
-	char backend[8];
 	int r = check_has_beliefs(db, err);
 
 	if (r)
@@ -231,7 +205,7 @@ int gn_replay_begin(sqlite3 *db, gn_time until, struct gn_replay *ret, struct gn
 				" ORDER BY t_ns, rowid",
 				until, &ret->presence, err);
 	/* A simulation writes its beliefs in time order. */
-	const bool sorted = gn_run_meta(db, "backend", backend, sizeof(backend)) && !strcmp(backend, "sim");
+	const bool sorted = gn_run_meta_is(db, "backend", "sim");
 
 	if (!r)
 		r = begin_table(ret,

@@ -33,8 +33,9 @@ struct gn_replay {
  */
 int gn_replay_begin(sqlite3 *db, gn_time until, struct gn_replay *ret, struct gn_err *err);
 
-/* Apply all changes that have the next timestamp. Return: 1; 0 at the end of the replay; or -Exxx. */
-int gn_replay_step(struct gn_replay *r, struct gn_err *err);
+/* Apply all changes that have the next timestamp, unless *@failed is nonzero; a failure stores -Exxx there.
+ * Return: whether there were changes, and no failure. */
+bool gn_replay_step(struct gn_replay *r, int *failed, struct gn_err *err);
 
 void gn_replay_done(struct gn_replay *r);
 

@@ -171,8 +171,8 @@ static bool watch(struct judge *j, int64_t t)
 	return has_news;
 }
 
-/* Examine the period from @t to @next, in which nothing changes. Return: 0 or -ENOMEM. */
-static int step(struct judge *j, int64_t t, int64_t next)
+/* Examine the period from @t to @next, in which nothing changes. */
+static void step(struct judge *j, int64_t t, int64_t next)
 {
 	const bool has_news = watch(j, t),
 		   is_open = j->n_episodes && j->episodes[j->n_episodes - 1].end == NEVER;
@@ -180,11 +180,10 @@ static int step(struct judge *j, int64_t t, int64_t next)
 	j->last = (struct gn_judgment){ 0 };
 	examine(j, t + 1, &j->last);
 	if (!is_open && !has_news && j->last.outcome == GN_CHECK_PASSED)
-		return 0;
-	if (gn_grow(&j->episodes, j->n_episodes, &j->cap_episodes, sizeof(*j->episodes)))
-		return -ENOMEM;
+		return;
 	if (!is_open)
-		j->episodes[j->n_episodes++] = (struct episode){ t, NEVER, INT64_MIN, false };
+		*GN_APPEND(j->episodes, j->n_episodes, j->cap_episodes) =
+			(struct episode){ t, NEVER, INT64_MIN, false };
 	struct episode *e = &j->episodes[j->n_episodes - 1];
 
 	e->has_news |= has_news;
@@ -192,7 +191,6 @@ static int step(struct judge *j, int64_t t, int64_t next)
 		e->end = t;
 	if (j->last.outcome == GN_CHECK_FAILED)
 		e->proven = next;
-	return 0;
 }
 
 /* The file is untrusted, so times are limited to a range in which differences cannot overflow. */
@@ -200,25 +198,15 @@ static int step(struct judge *j, int64_t t, int64_t next)
 
 static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_db_select(
-		db,
-		"SELECT t FROM (SELECT t_ns AS t FROM state WHERE name = ?1 UNION SELECT t_ns FROM fault"
-		" UNION SELECT until_ns FROM fault UNION SELECT 0) WHERE " IN_RUN("t") " ORDER BY t",
-		GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), &q, err);
+	static const char sql[] =
+		"SELECT t, lead(t, 1, ?2) OVER (ORDER BY t) FROM (SELECT t_ns AS t FROM state WHERE name = ?1"
+		" UNION SELECT t_ns FROM fault UNION SELECT until_ns FROM fault UNION SELECT 0) WHERE " IN_RUN(
+			"t") " ORDER BY t";
+	int r = 0;
 
-	if (r)
-		return r;
-	int status = sqlite3_step(q);
-
-	while (status == SQLITE_ROW) {
-		const int64_t t = sqlite3_column_int64(q, 0);
-
-		status = sqlite3_step(q);
-		if (step(j, t, status == SQLITE_ROW ? sqlite3_column_int64(q, 0) : j->h->end))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	}
-	return gn_run_end(db, status, err);
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), r, err)
+		step(j, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1));
+	return r;
 }
 
 static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
@@ -227,9 +215,7 @@ static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
 
 	if (r)
 		return r;
-	j->nodes = calloc(j->h->n, sizeof(*j->nodes));
-	if (!j->nodes)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	j->nodes = gn_alloc(j->h->n, sizeof(*j->nodes));
 	for (size_t i = 0; i < j->h->n; i++)
 		j->nodes[i].lost = INT64_MIN;
 	return sweep(db, j, err);
@@ -354,20 +340,14 @@ static const char moments_sql[] =
 
 static int read_moments(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int status, r = gn_db_select(db, moments_sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), &q,
-				     err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((status = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&j->moments, j->n_moments, &j->cap_moments, sizeof(*j->moments)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		j->moments[j->n_moments++] =
+	GN_EACH_ROW (q, db, moments_sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), r, err) {
+		*GN_APPEND(j->moments, j->n_moments, j->cap_moments) =
 			(struct moment){ sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1),
 					 sqlite3_column_int(q, 2), sqlite3_column_int(q, 3) };
 	}
-	return gn_run_end(db, status, err);
+	return r;
 }
 
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)

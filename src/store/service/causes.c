@@ -18,35 +18,21 @@ enum { ANY_PART = -1, NO_PART = -2 };
 
 static int read_rows(sqlite3 *db, const char *sql, struct gn_sorted_rows *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db, sql, &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	for (; (step = sqlite3_step(q)) == SQLITE_ROW; ret->n++) {
-		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
-			return gn_fail(err, -ENOMEM, "out of memory");
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err) {
+		int64_t *row = *GN_APPEND(ret->all, ret->n, ret->cap);
+
 		for (int i = 0; i < 3; i++)
-			ret->all[ret->n][i] = sqlite3_column_int64(q, i);
+			row[i] = sqlite3_column_int64(q, i);
 	}
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 /* Return the index of the first row that does not sort before (@a, @b). */
 static size_t seek(const struct gn_sorted_rows *rows, int64_t a, int64_t b)
 {
-	size_t low = 0, high = rows->n;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-		const int64_t *row = rows->all[middle];
-
-		if (row[0] < a || (row[0] == a && row[1] < b))
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return GN_BISECT(i, 0, rows->n, rows->all[i][0] < a || (rows->all[i][0] == a && rows->all[i][1] < b));
 }
 
 /* Return the third column of the row (@a, @b), or @otherwise if there is no such row. */
@@ -109,26 +95,20 @@ static int read_parts(sqlite3 *db, struct gn_recorded_faults *f, struct gn_err *
 
 static enum gn_action_what action_named(const char *name)
 {
-	for (enum gn_action_what what = 0; name && *gn_action_name(what); what++)
-		if (!strcmp(name, gn_action_name(what)))
-			return what;
-	return GN_ACTION_SIGNAL; /* which may have any effect on its nodes */
+	const enum gn_action_what what = gn_verb_named(name ? name : "");
+
+	return what < GN_N_VERBS ? what : GN_ACTION_SIGNAL; /* which may have any effect on its nodes */
 }
 
 int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(db,
-				   "SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what FROM fault"
-				   " LEFT JOIN fault_delay ON fault = id ORDER BY t_ns, id",
-				   &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->all[ret->n++] = (struct gn_recorded_fault){
+	GN_EACH_ROW (q, db,
+		     "SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what FROM fault"
+		     " LEFT JOIN fault_delay ON fault = id ORDER BY t_ns, id",
+		     GN_NO_ARGS, r, err) {
+		*GN_APPEND(ret->all, ret->n, ret->cap) = (struct gn_recorded_fault){
 			.id = sqlite3_column_int64(q, 0),
 			.begin = gn_time_column(q, 1),
 			.end = sqlite3_column_type(q, 2) == SQLITE_NULL ? INT64_MAX : gn_time_column(q, 2),
@@ -138,7 +118,6 @@ int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct 
 		};
 	}
 	ret->part = NO_PART;
-	r = gn_run_end(db, step, err);
 	if (r || !ret->n)
 		return r;
 	/* The third column has one bit for each side of a partition or cut that lists the node. */
@@ -162,17 +141,7 @@ void gn_recorded_faults_done(struct gn_recorded_faults *f)
 
 size_t gn_faults_begun(const struct gn_recorded_faults *f, int64_t t)
 {
-	size_t low = 0, high = f->n;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (f->all[middle].begin <= t)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return GN_BISECT(i, 0, f->n, f->all[i].begin <= t);
 }
 
 /* ---- places ---- */
@@ -201,6 +170,15 @@ static bool is_involved(const struct gn_recorded_faults *f, const struct gn_reco
 	if (x->what == GN_ACTION_CUT)
 		return any_sides == CUT_SIDES;
 	return involved > (x->what == GN_ACTION_SET || x->what == GN_ACTION_DOWN);
+}
+
+static void mark_involved(struct gn_recorded_faults *f, int64_t node)
+{
+	const int64_t part = part_of(f, node);
+
+	for (size_t i = 0; part != f->part && i < f->n; i++)
+		f->all[i].involved = is_involved(f, &f->all[i], part);
+	f->part = part;
 }
 
 /* Return whether the fault @x acts on @length consecutive nodes of the route, or else @otherwise if the route
@@ -237,6 +215,7 @@ static bool blocks(const struct gn_recorded_faults *f, const struct gn_recorded_
 		return is_on_route(f, x, c->node, target, 1, here || there);
 	case GN_ACTION_KILL:
 	case GN_ACTION_LEAVE:
+	case GN_ACTION_ROLL:
 	case GN_ACTION_RESTART:
 	case GN_ACTION_PAUSE:
 		return there || (here && c->reported);
@@ -331,14 +310,72 @@ static void add_older(const struct gn_recorded_faults *f, size_t after, const st
 void gn_causes_find(struct gn_recorded_faults *f, const struct gn_past_client *c, const struct gn_symptom *s,
 		    struct gn_causes *ret)
 {
-	const int64_t part = part_of(f, c->node);
 	const size_t begun = gn_faults_begun(f, s->noticed + GN_RECORDING_DELAY);
 
-	for (size_t i = 0; part != f->part && i < f->n; i++)
-		f->all[i].involved = is_involved(f, &f->all[i], part);
-	f->part = part;
+	mark_involved(f, c->node);
 	ret->n = 0;
 	add_new(f, begun, c, s, ret);
 	if (!ret->direct)
 		add_older(f, begun, s, ret);
+}
+
+/* ---- wrong data ---- */
+
+/* A fault is suspect if it acts on the target, or if it began at about the right time. One that does both is
+ * preferred. Return: 0 for a fault that is no suspect. */
+static int rank_of(struct gn_recorded_faults *f, const struct gn_recorded_fault *x,
+		   const struct gn_suspects *s)
+{
+	const int signs = (find(&f->places, x->id, s->target, 0) != 0) + (x->begin >= s->from - GN_SHORTLY);
+
+	mark_involved(f, s->target);
+	if (!x->involved || !signs || x->end < s->from - GN_SHORTLY || x->begin > s->to + GN_RECORDING_DELAY)
+		return 0;
+	/* A replica takes a while to catch up after a fault, but any fault in effect is likelier. */
+	return signs + 2 * (x->end >= s->from);
+}
+
+struct gn_suspects gn_suspects_find(struct gn_recorded_faults *f, int64_t target, int64_t from, int64_t to)
+{
+	struct gn_suspects s = { .target = target, .from = from, .to = to };
+
+	for (size_t i = gn_faults_begun(f, to + GN_RECORDING_DELAY); i--;) {
+		const int rank = rank_of(f, &f->all[i], &s);
+
+		if (rank < s.rank)
+			continue;
+		s.only = rank > s.rank ? &f->all[i] : NULL;
+		s.rank = rank;
+	}
+	return s;
+}
+
+bool gn_is_suspect(struct gn_recorded_faults *f, const struct gn_suspects *s,
+		   const struct gn_recorded_fault *x)
+{
+	return s->only ? x == s->only : s->rank && rank_of(f, x, s) == s->rank;
+}
+
+static bool stops(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t node)
+{
+	return (gn_verb_stops_processes(x->what) || x->what == GN_ACTION_RESTART) &&
+	       find(&f->places, x->id, node, 0);
+}
+
+/* A series of losses ends where its cause does: just before a kill, or during a partition. */
+const struct gn_recorded_fault *gn_cause_of_loss(struct gn_recorded_faults *f, int64_t target, int64_t sent,
+						 int64_t last)
+{
+	const struct gn_recorded_fault *stop = NULL;
+	size_t stopped = 0;
+
+	for (size_t i = f->n, first = gn_faults_begun(f, sent - GN_RECORDING_DELAY); i-- > first;) {
+		if (stops(f, &f->all[i], target)) {
+			stop = &f->all[i];
+			stopped++;
+		}
+	}
+	if (stop && stop->begin <= last + GN_SHORTLY)
+		return stop;
+	return gn_suspects_find(f, target, last, last + GN_SHORTLY).only ?: stopped == 1 ? stop : NULL;
 }

@@ -3,8 +3,9 @@
 
 #include "store/schema.h"
 
-static const char *const tables[] = { "client_total", "outage",	     "candidate", "impact",
-				      "agreement",    "convergence", "leadership" };
+static const char *const tables[] = { "client_total", "outage",	     "candidate",  "impact",
+				      "agreement",    "convergence", "leadership", "consistency",
+				      "anomaly",      "witness",     "read_impact" };
 
 bool gn_run_has_service(sqlite3 *db)
 {
@@ -16,8 +17,10 @@ bool gn_run_has_service(sqlite3 *db)
 
 static int derive(sqlite3 *db, struct gn_err *err)
 {
-	const int r = gn_derive_outages(db, err);
+	int r = gn_derive_outages(db, err);
 
+	if (!r)
+		r = gn_derive_consistency(db, err);
 	return r ? r : gn_derive_states(db, err);
 }
 
@@ -40,7 +43,7 @@ static int shadow(sqlite3 *db, const char *table, bool hide, struct gn_err *err)
 			table, table, table);
 	else
 		snprintf(sql, sizeof(sql), "DROP TABLE IF EXISTS temp.%s", table);
-	return sqlite3_exec(db, sql, NULL, NULL, NULL) ? gn_run_end(db, SQLITE_ERROR, err) : 0;
+	return sqlite3_exec(db, sql, NULL, NULL, NULL) ? gn_db_error(db, err) : 0;
 }
 
 int gn_run_derive_missing(sqlite3 *db, struct gn_err *err)
@@ -54,7 +57,7 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err)
 		r = shadow(db, tables[i], missing, err);
 	/* A table that an older file lacks was a temporary one too. */
 	if (!r && !missing && gn_schema_add_missing(db))
-		r = gn_run_end(db, SQLITE_ERROR, err);
+		r = gn_db_error(db, err);
 	if (r || !missing)
 		return r;
 	/* Otherwise each row would be a transaction. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The tables of run.db that are computed from its other tables: client_total, outage, candidate, impact,
- * agreement and leadership. gossipnet-service(7) defines their contents. */
+/* The tables of run.db that are computed from its other tables: outage, agreement, anomaly and others.
+ * gossipnet-service(7) and gossipnet-consistency(7) define their contents. */
 #ifndef GN_STORE_SERVICE_DERIVE_H
 #define GN_STORE_SERVICE_DERIVE_H
 
@@ -24,6 +24,9 @@ bool gn_run_has_service(sqlite3 *db);
 
 /* Insert the rows of the tables client_total, outage, candidate and impact. */
 int gn_derive_outages(sqlite3 *db, struct gn_err *err);
+
+/* Insert the rows of the tables consistency, anomaly, witness and read_impact. */
+int gn_derive_consistency(sqlite3 *db, struct gn_err *err);
 
 /* Insert the rows of the tables agreement and leadership. */
 int gn_derive_states(sqlite3 *db, struct gn_err *err);

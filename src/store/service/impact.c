@@ -27,13 +27,6 @@ struct writer {
 	struct impact *impacts; /* by fault, for the current client */
 };
 
-static int insert(const struct writer *w, sqlite3_stmt *q, struct gn_row row, struct gn_err *err)
-{
-	sqlite3_reset(q);
-	gn_db_bind(q, row);
-	return gn_run_end(w->db, sqlite3_step(q), err);
-}
-
 static bool is_cause(const struct gn_causes *causes, size_t fault)
 {
 	for (size_t i = 0; i < causes->n; i++)
@@ -48,11 +41,11 @@ static int write_outage(struct writer *w, const struct gn_past_client *c, const 
 {
 	const struct gn_recorded_faults *f = &w->faults;
 	const struct gn_causes *causes = &w->causes;
-	int r = insert(w, w->outage,
-		       GN_ROW(gn_integer(c->id), gn_integer(p->begin), gn_integer(p->end),
-			      gn_integer(p->recovered), gn_integer(p->errors),
-			      causes->n ? gn_integer(f->all[causes->all[0]].id) : GN_NULL),
-		       err);
+	int r = gn_db_insert(w->outage,
+			     GN_ROW(gn_integer(c->id), gn_integer(p->begin), gn_integer(p->end),
+				    gn_integer(p->recovered), gn_integer(p->errors),
+				    causes->n ? gn_integer(f->all[causes->all[0]].id) : GN_NULL),
+			     err);
 
 	for (size_t i = gn_faults_begun(f, p->begin); i < f->n && f->all[i].begin < p->end; i++)
 		w->impacts[i].ongoing |= !is_cause(causes, i);
@@ -60,10 +53,10 @@ static int write_outage(struct writer *w, const struct gn_past_client *c, const 
 		w->impacts[causes->all[i]].outage += p->end - p->begin;
 		w->impacts[causes->all[i]].errors += p->errors;
 		if (causes->n > 1)
-			r = insert(w, w->candidate,
-				   GN_ROW(gn_integer(c->id), gn_integer(p->begin),
-					  gn_integer(f->all[causes->all[i]].id)),
-				   err);
+			r = gn_db_insert(w->candidate,
+					 GN_ROW(gn_integer(c->id), gn_integer(p->begin),
+						gn_integer(f->all[causes->all[i]].id)),
+					 err);
 	}
 	return r;
 }
@@ -153,9 +146,9 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 static int write_impacts(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
 {
 	const struct gn_recorded_faults *f = &w->faults;
-	GN_CLEANUP(gn_free_p) struct period *periods = calloc(f->n + 1, sizeof(*periods));
+	GN_CLEANUP(gn_free_p) struct period *periods = gn_alloc(f->n + 1, sizeof(*periods));
 
-	if (!periods || measure_periods(c, f, periods))
+	if (measure_periods(c, f, periods))
 		return gn_fail(err, -ENOMEM, "out of memory");
 	memset(w->impacts, 0, f->n * sizeof(*w->impacts));
 	struct gn_value before = periods[0].p99;
@@ -170,12 +163,12 @@ static int write_impacts(struct writer *w, const struct gn_past_client *c, struc
 			const struct impact *own = &w->impacts[i];
 			const bool known = !own->ongoing && (own->outage || after->n);
 
-			r = insert(w, w->impact,
-				   GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id),
-					  known ? gn_integer(own->outage) : GN_NULL,
-					  gn_integer((int64_t)after->n), gn_integer(own->errors), before,
-					  after->p99),
-				   err);
+			r = gn_db_insert(w->impact,
+					 GN_ROW(gn_integer(f->all[i].id), gn_integer(c->id),
+						known ? gn_integer(own->outage) : GN_NULL,
+						gn_integer((int64_t)after->n), gn_integer(own->errors),
+						before, after->p99),
+					 err);
 		}
 		if (after->n)
 			before = after->p99;
@@ -187,10 +180,8 @@ static int open_writer(struct writer *w, struct gn_err *err)
 {
 	int r = gn_recorded_faults_read(w->db, &w->faults, err);
 
-	w->impacts = calloc(w->faults.n + 1, sizeof(*w->impacts));
-	w->causes.all = calloc(w->faults.n + 1, sizeof(*w->causes.all));
-	if (!w->impacts || !w->causes.all)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	w->impacts = gn_alloc(w->faults.n, sizeof(*w->impacts));
+	w->causes.all = gn_alloc(w->faults.n, sizeof(*w->causes.all));
 	if (!r)
 		r = gn_run_query(w->db, "INSERT INTO outage VALUES(?, ?, ?, ?, ?, ?)", &w->outage, err);
 	if (!r)

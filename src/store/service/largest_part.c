@@ -109,8 +109,10 @@ static void separate(struct gn_largest_part *p)
 	for (const struct network_fault *f = p->faults; f < p->faults + p->n; f++) {
 		if (!f->is_active)
 			continue;
-		any_down |= f->kind >= LINK_DOWN;
-		(f->kind >= LINK_DOWN ? mark_links : apply_sides)(p, f);
+		const bool of_links = f->kind == LINK_DOWN || f->kind == POWER_OFF;
+
+		any_down |= of_links;
+		(of_links ? mark_links : apply_sides)(p, f);
 	}
 	if (any_down)
 		apply_links(p);
@@ -180,12 +182,10 @@ const bool *gn_largest_part_before(struct gn_largest_part *p, int64_t t)
 
 /* ---- reading ---- */
 
-static int add_pair(struct pair_list *l, int64_t a, int64_t b, struct gn_err *err)
+static void add_pair(struct pair_list *l, sqlite3_stmt *q, int column)
 {
-	if (gn_grow(&l->items, l->n, &l->cap, sizeof(*l->items)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	l->items[l->n++] = (struct pair){ a, b };
-	return 0;
+	*GN_APPEND(l->items, l->n, l->cap) =
+		(struct pair){ sqlite3_column_int64(q, column), sqlite3_column_int64(q, column + 1) };
 }
 
 /* The fourth column is an enum network_fault_kind. A link that loses every packet is down. A power loss
@@ -201,37 +201,25 @@ static const char faults_sql[] =
 
 static int read_faults(sqlite3 *db, struct gn_largest_part *p, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE;
-	int r = gn_db_select(db, faults_sql, GN_ROW(gn_integer((int64_t)p->n_ids - 1), gn_integer(INT64_MAX)),
-			     &q, err);
-
-	for (int64_t id = 0; !r && (step = sqlite3_step(q)) == SQLITE_ROW; id = sqlite3_column_int64(q, 0)) {
-		if (gn_grow(&p->faults, p->n, &p->cap, sizeof(*p->faults)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		if (!p->n || id != sqlite3_column_int64(q, 0))
-			p->faults[p->n++] = (struct network_fault){ .t = sqlite3_column_int64(q, 1),
-								    .until = sqlite3_column_int64(q, 2),
-								    .kind = sqlite3_column_int(q, 3) };
-		r = add_pair(&p->faults[p->n - 1].nodes, sqlite3_column_int64(q, 4),
-			     sqlite3_column_int64(q, 5), err);
-	}
-	return r ? r : gn_run_end(db, step, err);
-}
-
-static int read_links(sqlite3 *db, struct gn_largest_part *p, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE;
-	int r = gn_db_select(
-		db,
+	static const char links_sql[] =
 		"SELECT src, dst FROM link WHERE 1 <= src AND src < dst AND dst <= ? AND blocked IS NOT 1"
-		" AND EXISTS (SELECT 1 FROM fault WHERE what IN ('down', 'power-off', 'set'))",
-		GN_ROW(gn_integer((int64_t)p->n_ids - 1)), &q, err);
+		" AND EXISTS (SELECT 1 FROM fault WHERE what IN ('down', 'power-off', 'set'))";
+	const struct gn_value last = gn_integer((int64_t)p->n_ids - 1);
+	int64_t id = 0;
+	int r = 0;
 
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW)
-		r = add_pair(&p->links, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1), err);
-	return r ? r : gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db, faults_sql, GN_ROW(last, gn_integer(INT64_MAX)), r, err) {
+		if (!p->n || id != sqlite3_column_int64(q, 0))
+			*GN_APPEND(p->faults, p->n, p->cap) =
+				(struct network_fault){ .t = sqlite3_column_int64(q, 1),
+							.until = sqlite3_column_int64(q, 2),
+							.kind = sqlite3_column_int(q, 3) };
+		id = sqlite3_column_int64(q, 0);
+		add_pair(&p->faults[p->n - 1].nodes, q, 4);
+	}
+	GN_EACH_ROW (q, db, links_sql, GN_ROW(last), r, err)
+		add_pair(&p->links, q, 0);
+	return r;
 }
 
 static int count_ids(sqlite3 *db, size_t *ret, struct gn_err *err)
@@ -252,28 +240,23 @@ static int count_ids(sqlite3 *db, size_t *ret, struct gn_err *err)
 int gn_largest_part_new(sqlite3 *db, const struct gn_state_history *h, struct gn_largest_part **ret,
 			struct gn_err *err)
 {
-	struct gn_largest_part *p = *ret = calloc(1, sizeof(*p));
-	int r = p ? count_ids(db, &p->n_ids, err) : gn_fail(err, -ENOMEM, "out of memory");
+	struct gn_largest_part *p = *ret = gn_alloc(1, sizeof(*p));
+	int r = count_ids(db, &p->n_ids, err);
 
 	if (!r)
 		r = read_faults(db, p, err);
-	if (!r)
-		r = read_links(db, p, err);
 	if (r)
 		return r;
 	p->h = h;
 	p->apart = p->n ? calloc(h->n, h->n) : NULL;
-	p->standing = calloc(h->n, sizeof(*p->standing));
-	p->chosen = calloc(h->n, sizeof(*p->chosen));
-	p->undecided = calloc(h->n, sizeof(*p->undecided));
-	p->conflicts = calloc(h->n, sizeof(*p->conflicts));
-	p->link_is_down = calloc(p->links.n + 1, sizeof(*p->link_is_down));
-	p->marked = calloc(p->n_ids, sizeof(*p->marked));
-	p->parent = calloc(p->n_ids, sizeof(*p->parent));
-	if ((p->n && !p->apart) || !p->standing || !p->chosen || !p->undecided || !p->conflicts ||
-	    !p->link_is_down || !p->marked || !p->parent)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return 0;
+	p->standing = gn_alloc(h->n, sizeof(*p->standing));
+	p->chosen = gn_alloc(h->n, sizeof(*p->chosen));
+	p->undecided = gn_alloc(h->n, sizeof(*p->undecided));
+	p->conflicts = gn_alloc(h->n, sizeof(*p->conflicts));
+	p->link_is_down = gn_alloc(p->links.n + 1, sizeof(*p->link_is_down));
+	p->marked = gn_alloc(p->n_ids, sizeof(*p->marked));
+	p->parent = gn_alloc(p->n_ids, sizeof(*p->parent));
+	return p->n && !p->apart ? gn_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
 struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p)

@@ -50,30 +50,17 @@ static int compare_replies(const void *a, const void *b)
 /* Return the number of requests that were sent before @t. */
 static size_t sent_before(const struct gn_past_client *c, int64_t t)
 {
-	size_t low = 0, high = c->n;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (c->requests[middle].sent < t)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return GN_BISECT(i, 0, c->n, c->requests[i].sent < t);
 }
 
-/* Take the medians over short periods, so that neither a freeze nor a lasting change passes for jitter.
- * Return: 0 or -ENOMEM. */
-static int measure_usual_latency(struct search *s)
+/* Take the medians over short periods, so that neither a freeze nor a lasting change passes for jitter. */
+static void measure_usual_latency(struct search *s)
 {
 	const struct gn_past_client *c = s->c;
 	const size_t most = c->n / PERIOD_REQUESTS + 1;
-	GN_CLEANUP(gn_free_p) int64_t *usual = malloc(2 * most * sizeof(*usual));
+	GN_CLEANUP(gn_free_p) int64_t *usual = gn_alloc(2 * most, sizeof(*usual));
 	size_t periods = 0;
 
-	if (!usual)
-		return -ENOMEM;
 	int64_t *spread = usual + most, changed = INT64_MAX;
 
 	for (size_t i = s->faults->n; i--;)
@@ -96,7 +83,6 @@ static int measure_usual_latency(struct search *s)
 	if (c->stall <= 0)
 		s->jitter =
 			GN_MAX(GN_MIN(2 * gn_lower_median(spread, periods), JITTER_MAX) - SHORTEST_STALL, 0);
-	return 0;
 }
 
 /* Return the usual latency of the requests that were sent after the fault @x began, or after it @ended. The
@@ -151,12 +137,13 @@ static int64_t due(const struct search *s)
 }
 
 /* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
-static int add_pause(struct search *s, int64_t end, size_t after, bool recovered)
+static void add_pause(struct search *s, int64_t end, size_t after, bool recovered)
 {
 	const struct gn_past_request *const requests = s->c->requests;
 	const int64_t stall = s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
 	struct gn_pause p = { .begin = due(s), .end = end, .recovered = recovered };
 	int64_t delay = 0;
+	bool driver_failed = false;
 
 	p.symptom = (struct gn_symptom){ .first = s->next,
 					 .after = GN_MAX(after, s->next),
@@ -164,6 +151,7 @@ static int add_pause(struct search *s, int64_t end, size_t after, bool recovered
 					 .replied = s->next ? s->last_reply - s->fastest : 0,
 					 .noticed = GN_MIN(p.begin + stall + 2 * s->jitter + s->usual, end) };
 	for (size_t i = s->next; i < after; i++) {
+		driver_failed |= requests[i].outcome == GN_PAST_DRIVER_FAILED;
 		if (requests[i].outcome != GN_PAST_FAILED)
 			continue;
 		p.errors++;
@@ -172,8 +160,8 @@ static int add_pause(struct search *s, int64_t end, size_t after, bool recovered
 	const int64_t length = end - p.begin,
 		      shortest = GN_MIN(stall, stall - s->stall + s->c->interval + SHORTEST_STALL);
 
-	if (length < (p.errors ? 1 : shortest))
-		return 0;
+	if (length < (p.errors ? 1 : shortest) || (driver_failed && !p.errors))
+		return;
 	for (size_t i = 0; !p.errors && i < 2 * s->faults->n; i++)
 		delay = GN_MAX(delay, delay_allowance(s, &s->faults->all[i / 2], i % 2, p.begin));
 	if (!p.errors && length < stall + delay + s->jitter)
@@ -181,30 +169,29 @@ static int add_pause(struct search *s, int64_t end, size_t after, bool recovered
 			   : length < stall + delay ? GN_PAUSE_DELAY
 						    : GN_PAUSE_JITTER;
 	if (p.excuse == GN_PAUSE_SHORT && length < shortest + delay)
-		return 0;
-	if (gn_grow(&s->found->all, s->found->n, &s->found->cap, sizeof(p)))
-		return -ENOMEM;
-	s->found->all[s->found->n++] = p;
-	return 0;
+		return;
+	*GN_APPEND(s->found->all, s->found->n, s->found->cap) = p;
 }
 
 /* Consider the period after the last successful reply. */
-static int add_last_pause(struct search *s)
+static void add_last_pause(struct search *s)
 {
 	const struct gn_past_client *c = s->c;
 	const struct gn_past_request *last = &c->requests[c->n - 1];
 
-	if (c->reported && c->interval && c->run_end > last->ended)
-		return add_pause(s, c->run_end, c->n, false);
+	if (c->reported && c->interval && c->run_end > last->ended) {
+		add_pause(s, c->run_end, c->n, false);
+		return;
+	}
 	if (s->next == c->n)
-		return 0;
+		return;
 	/* The observation ends when one more request would have been answered, or have failed like the last.
 	 */
 	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
 	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
 				   last->ended + (last->outcome == GN_PAST_FAILED ? step : 0));
 
-	return add_pause(s, end, c->n, false);
+	add_pause(s, end, c->n, false);
 }
 
 int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, struct gn_pauses *ret)
@@ -216,19 +203,21 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 	if (!replies || !scratch)
 		return -ENOMEM;
 	struct search s = { c, f, ret, .latencies = scratch, .after_change = scratch + c->n };
-	int r = measure_usual_latency(&s);
 
+	measure_usual_latency(&s);
 	for (size_t i = 0; i < c->n; i++)
 		if (c->requests[i].outcome == GN_PAST_OK)
 			replies[n++] = (struct reply){ c->requests[i].ended, i };
 	qsort(replies, n, sizeof(*replies), compare_replies);
-	for (size_t i = 0; !r && i < n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		if (s.next < c->n)
-			r = add_pause(&s, replies[i].t, replies[i].request, true);
+			add_pause(&s, replies[i].t, replies[i].request, true);
 		s.last_reply = replies[i].t;
 		s.next = GN_MAX(s.next, replies[i].request + 1);
 	}
-	return r || !c->n ? r : add_last_pause(&s);
+	if (c->n)
+		add_last_pause(&s);
+	return 0;
 }
 
 int gn_longest_tolerated_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)

@@ -5,26 +5,22 @@
 
 static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_db_select(db,
-				   "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
-				   " (SELECT value FROM meta WHERE key = 'ended_ns') FROM client"
-				   " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
-				   GN_ROW(gn_text(name)), &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		if (gn_grow(&ret->all, ret->n, &ret->cap, sizeof(*ret->all)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		ret->all[ret->n++] = (struct gn_past_client){ .id = sqlite3_column_int64(q, 0),
-							      .interval = gn_time_column(q, 1),
-							      .stall = gn_time_column(q, 2),
-							      .node = sqlite3_column_int64(q, 3),
-							      .reported = sqlite3_column_int(q, 4),
-							      .run_end = gn_time_column(q, 5) };
+	GN_EACH_ROW (q, db,
+		     "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
+		     " (SELECT value FROM meta WHERE key = 'ended_ns') FROM client"
+		     " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
+		     GN_ROW(gn_text(name)), r, err) {
+		*GN_APPEND(ret->all, ret->n, ret->cap) =
+			(struct gn_past_client){ .id = sqlite3_column_int64(q, 0),
+						 .interval = gn_time_column(q, 1),
+						 .stall = gn_time_column(q, 2),
+						 .node = sqlite3_column_int64(q, 3),
+						 .reported = sqlite3_column_int(q, 4),
+						 .run_end = gn_time_column(q, 5) };
 	}
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 /* Compare two int64_t values, or two structs by their first member, which has that type. */
@@ -49,20 +45,21 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
 		     : !strcmp(outcome, "ok")			? GN_PAST_OK
 								: GN_PAST_FAILED;
+	if (r->outcome == GN_PAST_UNFINISHED && sqlite3_column_int(q, 5))
+		r->outcome = GN_PAST_DRIVER_FAILED;
 	return 0;
 }
 
 int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = read_clients(db, name, ret, err);
+	int r = read_clients(db, name, ret, err);
 
-	if (!r && ret->n)
-		r = gn_run_query(db, "SELECT client, t_ns, latency_ns, outcome, target FROM request", &q,
-				 err);
-	if (r || !ret->n)
+	if (!ret->n)
 		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (
+		q, db,
+		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver ') FROM request",
+		GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
 		struct gn_past_client *c = bsearch(&id, ret->all, ret->n, sizeof(*ret->all), compare_first);
 
@@ -72,7 +69,7 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++)
 		if (c->n)
 			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 void gn_past_clients_done(struct gn_past_clients *c)

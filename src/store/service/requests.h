@@ -7,7 +7,7 @@
 
 struct gn_past_request {
 	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
-	enum { GN_PAST_OK, GN_PAST_FAILED, GN_PAST_UNFINISHED } outcome;
+	enum { GN_PAST_OK, GN_PAST_FAILED, GN_PAST_UNFINISHED, GN_PAST_DRIVER_FAILED } outcome;
 	int32_t target; /* the ID of a node, or 0 */
 };
 

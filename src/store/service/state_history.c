@@ -6,75 +6,170 @@
 #include "store/service/derive.h"
 #include "util/arena.h"
 
+/*
+ * Finds the periods in which a cluster had more or fewer leaders than expected.
+ *
+ * A poll dates a change only to an interval, so the sweep keeps three counts: the nodes that were observed as
+ * leaders, those that were leaders wherever in its interval each change fell, and those that may have been.
+ * A surplus is certain if the second count shows it at some time, and a shortage if the third does.
+ */
+
+enum count { OBSERVED, SURE, POSSIBLE, COUNTS };
+
+struct step {
+	int64_t t;
+	enum count count;
+	int delta;
+};
+
+struct sweep {
+	const struct gn_state_history *h;
+	struct step *steps;
+	size_t n, cap;
+	int64_t counts[COUNTS];
+	/* The current period, in which the set of observed leaders is constant. */
+	int64_t since;
+	bool certain;
+};
+
+/* Count a node from @from to @until, as far as that lies within the observation. */
+static void add_interval(struct sweep *s, enum count count, int64_t from, int64_t until)
+{
+	from = GN_MAX(from, 0);
+	until = GN_MIN(until, s->h->end);
+	if (from >= until)
+		return;
+	*GN_APPEND(s->steps, s->n, s->cap) = (struct step){ from, count, 1 };
+	*GN_APPEND(s->steps, s->n, s->cap) = (struct step){ until, count, -1 };
+}
+
+static void add_node(struct sweep *s, const struct gn_state_holder *node)
+{
+	const struct gn_state_change last = { .earliest = s->h->end, .t = s->h->end };
+	int64_t counted = INT64_MIN; /* as a possible leader; those intervals can overlap */
+
+	for (size_t i = 0; i < node->n; i++) {
+		const struct gn_state_change *c = &node->changes[i], *next = i + 1 < node->n ? c + 1 : &last;
+
+		if (c->is_leader) {
+			add_interval(s, OBSERVED, c->t, next->t);
+			add_interval(s, SURE, c->t, next->earliest);
+		}
+		if (!c->may_be_leader)
+			continue;
+		add_interval(s, POSSIBLE, GN_MAX(c->earliest, counted), next->t);
+		counted = next->t;
+	}
+}
+
+static int compare_steps(const void *pa, const void *pb)
+{
+	const struct step *a = pa, *b = pb;
+
+	return (a->t > b->t) - (a->t < b->t);
+}
+
+static int end_period(sqlite3 *db, struct sweep *s, int64_t t, struct gn_err *err)
+{
+	const int64_t since = s->since, leaders = s->counts[OBSERVED];
+	const bool certain = s->certain;
+
+	s->since = t;
+	s->certain = false;
+	if (t <= since || leaders == s->h->leaders)
+		return 0;
+	GN_CLEANUP(gn_free_p) char *names = gn_state_leaders(s->h, NULL, t);
+
+	return gn_db_execute(db, "INSERT INTO leadership VALUES(?, ?, ?, ?, ?, ?, ?)",
+			     GN_ROW(gn_text(s->h->name), gn_integer(since), gn_integer(t),
+				    gn_integer(leaders), gn_text(leaders ? names : NULL), gn_integer(certain),
+				    gn_integer(s->h->leaders)),
+			     err);
+}
+
+static int sweep(sqlite3 *db, struct sweep *s, struct gn_err *err)
+{
+	int64_t now = 0;
+	int r = 0;
+
+	for (size_t i = 0; !r && i <= s->n; i++) {
+		const struct step step = i < s->n ? s->steps[i] : (struct step){ s->h->end, OBSERVED, 0 };
+
+		if (step.t > now) /* the counts have held since @now */
+			s->certain |= s->counts[SURE] > s->h->leaders || s->counts[POSSIBLE] < s->h->leaders;
+		now = step.t;
+		if (step.count == OBSERVED)
+			r = end_period(db, s, now, err);
+		s->counts[step.count] += step.delta;
+	}
+	return r;
+}
+
+/* Insert the rows of the table `leadership` for the role @h. */
+static int derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
+{
+	struct sweep s = { .h = h };
+
+	for (size_t i = 0; i < h->n; i++)
+		add_node(&s, &h->nodes[i]);
+	if (s.n)
+		qsort(s.steps, s.n, sizeof(*s.steps), compare_steps);
+	const int r = sweep(db, &s, err);
+
+	free(s.steps);
+	return r;
+}
+
 /* Nodes need not agree on their health, and it has no leaders. */
 #define IS_COMPARED "kind IS NOT 'healthcheck'"
 
 const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t)
 {
 	static const struct gn_state_change none = { .earliest = INT64_MIN, .t = INT64_MIN };
-	size_t low = 0, high = node->n;
+	const size_t n = GN_BISECT(i, 0, node->n, node->changes[i].t < t);
 
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (node->changes[middle].t < t)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low ? &node->changes[low - 1] : &none;
+	return n ? &node->changes[n - 1] : &none;
 }
 
 char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int64_t t)
 {
 	const char *separator = "";
-	char *text = NULL;
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
 
-	for (size_t i = 0; f && i < h->n; i++) {
+	for (size_t i = 0; i < h->n; i++) {
 		if ((among && !among[i]) || !gn_state_before(&h->nodes[i], t)->is_leader)
 			continue;
 		fprintf(f, "%s%s", separator, h->nodes[i].name);
 		separator = ", ";
 	}
-	if (f && fclose(f))
-		free(gn_steal_ptr(&text));
-	return text;
+	return gn_string_finish(&text);
 }
 
 /* ---- reading ---- */
 
-/* Copy the text of a column, which may be NULL. Return: false if out of memory. */
-static bool copy_column(struct gn_arena *arena, sqlite3_stmt *q, int column, const char **ret)
+/* Copy the text of a column, which may be NULL. */
+static const char *copy_column(struct gn_arena *arena, sqlite3_stmt *q, int column)
 {
 	const char *text = (const char *)sqlite3_column_text(q, column);
 
-	*ret = text ? gn_arena_copy(arena, text, strlen(text)) : NULL;
-	return !text || *ret;
+	return text ? gn_arena_copy(arena, text, strlen(text)) : NULL;
 }
 
 static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step,
-		r = gn_db_select(db,
-				 "SELECT id, ifnull(name, ''), ip FROM node"
-				 " WHERE id IN (SELECT node FROM state_source WHERE name = ? AND " IS_COMPARED
-				 ") ORDER BY id",
-				 GN_ROW(gn_text(h->name)), &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
-		struct gn_state_holder node = { .id = sqlite3_column_int64(q, 0) };
-
-		if (!copy_column(arena, q, 1, &node.name) || !copy_column(arena, q, 2, &node.ip) ||
-		    gn_grow(&h->nodes, h->n, &h->cap, sizeof(*h->nodes)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		h->nodes[h->n++] = node;
-	}
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (q, db,
+		     "SELECT id, ifnull(name, ''), ip FROM node"
+		     " WHERE id IN (SELECT node FROM state_source WHERE name = ? AND " IS_COMPARED
+		     ") ORDER BY id",
+		     GN_ROW(gn_text(h->name)), r, err)
+		*GN_APPEND(h->nodes, h->n, h->cap) =
+			(struct gn_state_holder){ .id = sqlite3_column_int64(q, 0),
+						  .name = copy_column(arena, q, 1),
+						  .ip = copy_column(arena, q, 2) };
+	return r;
 }
 
 /* A program that has printed no role yet is not a leader, but one that has not been polled yet may be.
@@ -88,13 +183,10 @@ static const char changes_sql[] =
 
 static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_db_select(db, changes_sql, GN_ROW(gn_text(h->name)), &q, err);
+	int r = 0;
 	size_t i = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (q, db, changes_sql, GN_ROW(gn_text(h->name)), r, err) {
 		struct gn_state_change c = { .earliest = sqlite3_column_int64(q, 1),
 					     .t = sqlite3_column_int64(q, 2),
 					     .is_running = sqlite3_column_int(q, 4),
@@ -108,15 +200,13 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 		struct gn_state_holder *node = &h->nodes[i];
 
 		c.may_be_leader = c.is_leader || sqlite3_column_int(q, 6);
-		if (!copy_column(arena, q, 3, &c.value) ||
-		    gn_grow(&node->changes, node->n, &node->cap, sizeof(*node->changes)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		node->changes[node->n++] = c;
+		c.value = copy_column(arena, q, 3);
+		*GN_APPEND(node->changes, node->n, node->cap) = c;
 		node->had_value |= c.value != NULL;
 		if (sqlite3_column_int(q, 8) && !h->leaders)
 			h->leaders = 1;
 	}
-	return gn_run_end(db, step, err);
+	return r;
 }
 
 static int analyze(sqlite3 *db, struct gn_state_history *h, gn_state_visitor *visit, void *context,
@@ -138,23 +228,19 @@ static int analyze(sqlite3 *db, struct gn_state_history *h, gn_state_visitor *vi
 
 int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void *context, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	static const char sql[] = "SELECT name, max(leaders) FROM state_source WHERE ?1 IS NULL OR name = ?1"
+				  " GROUP BY name ORDER BY min(rowid)";
 	int64_t end;
-	int step = SQLITE_DONE, r = gn_run_observed(db, &end, err);
+	int r = gn_run_observed(db, &end, err);
 
-	if (!r)
-		r = gn_db_select(db,
-				 "SELECT name, max(leaders) FROM state_source WHERE ?1 IS NULL OR name = ?1"
-				 " GROUP BY name ORDER BY min(rowid)",
-				 GN_ROW(gn_text(name)), &q, err);
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(name)), r, err) {
 		struct gn_state_history h = { .name = (const char *)sqlite3_column_text(q, 0),
 					      .leaders = sqlite3_column_int64(q, 1),
 					      .end = end };
 
 		r = analyze(db, &h, visit, context, err);
 	}
-	return r ? r : gn_run_end(db, step, err);
+	return r;
 }
 
 static int derive(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
@@ -162,7 +248,7 @@ static int derive(sqlite3 *db, const struct gn_state_history *h, void *context, 
 	const int r = gn_derive_agreement(db, h, err);
 
 	(void)context;
-	return r || !h->leaders ? r : gn_derive_leadership(db, h, err);
+	return r || !h->leaders ? r : derive_leadership(db, h, err);
 }
 
 int gn_derive_states(sqlite3 *db, struct gn_err *err)

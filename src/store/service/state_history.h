@@ -34,15 +34,12 @@ struct gn_state_history {
 /* Return the last change of @node before the time @t. */
 const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t);
 
-/* Return the names of the nodes that are leaders just before @t, separated by ", ", as a string to free(); or
- * NULL if out of memory. @among selects nodes by their position in @h, and may be NULL for all. */
+/* Return the names of the nodes that are leaders just before @t, separated by ", ", as a string to free().
+ * @among selects nodes by their position in @h, and may be NULL for all. */
 char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int64_t t);
 
 /* Insert the rows of the tables `agreement` and `convergence` for the state @h. */
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
-
-/* Insert the rows of the table `leadership` for the role @h. */
-int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
 
 /* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,

@@ -2,16 +2,157 @@
 #include "study/analysis/analysis.h"
 
 #include <math.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "study/analysis/estimates.h"
-#include "study/analysis/html_report.h"
-#include "study/tables.h"
-#include "study/analysis/verdict.h"
 #include "store/reader.h"
+#include "study/analysis/estimates.h"
+#include "study/analysis/reports.h"
+#include "study/analysis/verdict.h"
+#include "study/statistics.h"
+#include "study/tables.h"
 #include "util/save.h"
+
+/* Tests whether the live and simulated runs of the same point have the same distribution. */
+
+/* One cluster size of a series that was run on both backends. */
+struct size {
+	int64_t live, simulated; /* series IDs */
+	int64_t n;
+};
+
+/* A quantity to compare. The query returns one value per run, NULL if it is censored; ?1 is the series, ?2
+ * the number of members, and ?3 the quantile. */
+struct quantity {
+	char name[16];
+	const char *values;
+	int quantile;
+};
+
+static const char times[] =
+	"SELECT CASE WHEN count(x.rounds) = count(*) THEN avg(x.rounds) END AS value"
+	" FROM point AS p JOIN run AS r ON r.point = p.id JOIN result AS x ON x.run = r.id"
+	" WHERE p.series = ?1 AND p.n = ?2 AND x.quantile = ?3 GROUP BY r.id ORDER BY value NULLS LAST";
+
+/* Datagrams per round, because a live run continues briefly until it notices that all nodes are informed. */
+static const char datagrams[] =
+	"SELECT d.value * r.period_ns / e.value AS value FROM point AS p JOIN run AS r ON r.point = p.id"
+	" JOIN metric AS d ON d.run = r.id AND d.key = 'datagrams_per_node'"
+	" JOIN metric AS e ON e.run = r.id AND e.key = 'ended_ns'"
+	" WHERE p.series = ?1 AND p.n = ?2 AND e.value > 0 ORDER BY value";
+
+/* A metric of the runs with streams, which are those that count control messages. */
+#define OF_STREAMS(key)                                                    \
+	"SELECT m.value FROM point AS p JOIN run AS r ON r.point = p.id"   \
+	" JOIN metric AS c ON c.run = r.id AND c.key = 'control_per_node'" \
+	" JOIN metric AS m ON m.run = r.id AND m.key = '" key "'"          \
+	" WHERE p.series = ?1 AND p.n = ?2 ORDER BY m.value"
+
+/* Rounds until one other member, or all members, detected that a member died or left. */
+#define DETECTION(key)                                                                                  \
+	"SELECT m.value / r.period_ns AS value FROM point AS p JOIN run AS r ON r.point = p.id"         \
+	" JOIN metric AS c ON c.run = r.id AND c.key = 'departures' AND c.value > 0"                    \
+	" LEFT JOIN metric AS m ON m.run = r.id AND m.key = '" key "' WHERE p.series = ?1 AND p.n = ?2" \
+	" ORDER BY value NULLS LAST"
+
+struct sample {
+	double *values; /* ascending */
+	size_t n, cap;
+};
+
+static void sample_done(struct sample *s)
+{
+	free(s->values);
+}
+
+static int load(sqlite3 *db, const struct quantity *what, int64_t series, int64_t n, struct sample *ret,
+		struct gn_err *err)
+{
+	int r = 0;
+
+	GN_EACH_ROW (q, db, what->values,
+		     GN_ROW(gn_integer(series), gn_integer(n), gn_integer(what->quantile)), r, err) {
+		*GN_APPEND(ret->values, ret->n, ret->cap) =
+			sqlite3_column_type(q, 0) == SQLITE_NULL ? INFINITY : sqlite3_column_double(q, 0);
+	}
+	return r;
+}
+
+/* Return the mean, or NAN (stored as NULL) if any value is censored. */
+static double mean_of(const struct sample *s)
+{
+	const double mean = gn_mean(s->values, s->n).mean;
+
+	return isfinite(mean) ? mean : NAN;
+}
+
+static int compare(sqlite3 *db, const struct size *size, const struct quantity *what, struct gn_err *err)
+{
+	GN_CLEANUP(sample_done) struct sample live = { .n = 0 };
+	GN_CLEANUP(sample_done) struct sample simulated = { .n = 0 };
+	int r = load(db, what, size->live, size->n, &live, err);
+
+	if (!r)
+		r = load(db, what, size->simulated, size->n, &simulated, err);
+	if (r || !live.n || !simulated.n)
+		return r;
+	const struct gn_ks ks = gn_ks_test(live.values, live.n, simulated.values, simulated.n);
+
+	return gn_db_execute(db, "INSERT INTO agreement VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			     GN_ROW(gn_integer(size->live), gn_integer(size->n), gn_text(what->name),
+				    gn_integer(size->simulated), gn_integer((int64_t)live.n),
+				    gn_integer((int64_t)simulated.n), gn_rounded(mean_of(&live)),
+				    gn_rounded(mean_of(&simulated)), gn_rounded(ks.d), gn_rounded(ks.p),
+				    gn_text(gn_ks_verdict(ks.p, live.n, simulated.n))),
+			     err);
+}
+
+static int compare_size(sqlite3 *db, const struct size *size, struct gn_err *err)
+{
+	struct quantity what = { .values = times };
+	int r = 0;
+
+	for (int i = 0; i < GN_STUDY_N_QUANTILES && !r; i++) {
+		what.quantile = gn_study_quantiles[i];
+		snprintf(what.name, sizeof(what.name), "T%d", what.quantile);
+		r = compare(db, size, &what, err);
+	}
+	static const struct quantity others[] = {
+		{ .name = "datagrams", .values = datagrams },
+		{ .name = "duplicates", .values = OF_STREAMS("duplicates") },
+		{ .name = "bytes", .values = OF_STREAMS("bytes_per_node") },
+		{ .name = "detected", .values = DETECTION("detected_ns") },
+		{ .name = "detected by all", .values = DETECTION("all_detected_ns") },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(others) && !r; i++)
+		r = compare(db, size, &others[i], err);
+	return r;
+}
+
+/* Compare live and simulated runs wherever the study has both for the same parameters, and store the
+ * results in the table `agreement`.
+ *
+ * Two series may share a label, and two points of a series may have the same number of members. */
+static int compare_backends(sqlite3 *db, struct gn_err *err)
+{
+	int r = 0;
+
+	GN_EACH_ROW (q, db,
+		     "WITH place AS (SELECT id, backend, label, row_number() OVER (PARTITION BY backend,"
+		     " label ORDER BY id) AS number FROM series)"
+		     " SELECT DISTINCT l.id, s.id, p.n FROM place AS l JOIN place AS s USING (label, number)"
+		     " JOIN point AS p ON p.series = l.id"
+		     " WHERE l.backend = 'live' AND s.backend = 'sim' ORDER BY l.id, p.n",
+		     GN_NO_ARGS, r, err) {
+		const struct size size = { .live = sqlite3_column_int64(q, 0),
+					   .simulated = sqlite3_column_int64(q, 1),
+					   .n = sqlite3_column_int64(q, 2) };
+
+		r = compare_size(db, &size, err);
+	}
+	return r;
+}
 
 static const char tables[] =
 	"DROP TABLE IF EXISTS growth; DROP TABLE IF EXISTS fit; DROP TABLE IF EXISTS boxcox;"
@@ -41,7 +182,7 @@ static const char tables[] =
 /* ---- reading ---- */
 
 /* All runs of one cluster size. */
-struct size {
+struct analysis_size {
 	int64_t n;
 	size_t first; /* index into growth.values */
 	size_t runs;  /* uncensored runs */
@@ -55,7 +196,7 @@ struct size {
 struct growth {
 	int64_t series;
 	int quantile;
-	struct size *sizes; /* ascending */
+	struct analysis_size *sizes; /* ascending */
 	size_t n, cap;
 	double *values; /* rounds of the uncensored runs, grouped by size */
 	size_t n_values, cap_values;
@@ -67,47 +208,37 @@ static void growth_done(struct growth *g)
 	free(g->values);
 }
 
-static int add_run(struct growth *g, sqlite3_stmt *q)
+static void add_run(struct growth *g, sqlite3_stmt *q)
 {
 	const int64_t n = sqlite3_column_int64(q, 0);
 
 	if (!g->n || g->sizes[g->n - 1].n != n) {
-		if (gn_grow(&g->sizes, g->n, &g->cap, sizeof(*g->sizes)))
-			return -ENOMEM;
-		g->sizes[g->n++] = (struct size){ .n = n, .first = g->n_values };
+		*GN_APPEND(g->sizes, g->n, g->cap) = (struct analysis_size){ .n = n, .first = g->n_values };
 	}
-	struct size *s = &g->sizes[g->n - 1];
+	struct analysis_size *s = &g->sizes[g->n - 1];
 
 	s->counted += sqlite3_column_double(q, 3);
 	if (sqlite3_column_type(q, 1) == SQLITE_NULL) {
 		s->censored++;
-		return 0;
+		return;
 	}
-	if (gn_grow(&g->values, g->n_values, &g->cap_values, sizeof(*g->values)))
-		return -ENOMEM;
-	g->values[g->n_values++] = sqlite3_column_double(q, 1);
+	*GN_APPEND(g->values, g->n_values, g->cap_values) = sqlite3_column_double(q, 1);
 	s->t_ns += sqlite3_column_double(q, 2);
 	s->runs++;
-	return 0;
 }
 
 static int load_growth(sqlite3 *db, struct growth *g, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step,
-		r = gn_db_select(
-			db,
-			"SELECT p.n, CASE WHEN count(x.rounds) = count(*) THEN avg(x.rounds) END, avg(x.t_ns), r.counted"
-			" FROM point AS p JOIN run AS r ON r.point = p.id JOIN result AS x ON x.run = r.id"
-			" WHERE p.series = ? AND x.quantile = ? GROUP BY p.n, r.id ORDER BY p.n, r.id",
-			GN_ROW(gn_integer(g->series), gn_integer(g->quantile)), &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
-		if (add_run(g, q))
-			return gn_fail(err, -ENOMEM, "out of memory");
-	return gn_run_end(db, step, err);
+	GN_EACH_ROW (
+		q, db,
+		"SELECT p.n, CASE WHEN count(x.rounds) = count(*) THEN avg(x.rounds) END, avg(x.t_ns), r.counted"
+		" FROM point AS p JOIN run AS r ON r.point = p.id JOIN result AS x ON x.run = r.id"
+		" WHERE p.series = ? AND x.quantile = ? GROUP BY p.n, r.id ORDER BY p.n, r.id",
+		GN_ROW(gn_integer(g->series), gn_integer(g->quantile)), r, err)
+		add_run(g, q);
+	return r;
 }
 
 /* ---- choosing the sizes to fit ---- */
@@ -119,7 +250,7 @@ static int load_growth(sqlite3 *db, struct growth *g, struct gn_err *err)
  * a mean without them is too low by an unknown amount. With only a few nodes beyond the quantile, the time
  * measures the last node instead: from N = 10 to 1000, T99 changes from T100 to its true value.
  */
-static const char *why_excluded(const struct size *s, int quantile)
+static const char *why_excluded(const struct analysis_size *s, int quantile)
 {
 	if (s->censored)
 		return "censored";
@@ -150,7 +281,7 @@ static size_t points_of(const struct growth *g, struct gn_point *points)
 	size_t n = 0;
 
 	for (size_t i = 0; i < g->n; i++) {
-		const struct size *s = &g->sizes[i];
+		const struct analysis_size *s = &g->sizes[i];
 
 		if (s->why)
 			continue;
@@ -164,66 +295,12 @@ static size_t points_of(const struct growth *g, struct gn_point *points)
 
 /* ---- writing ---- */
 
-/* Round to nine digits, so that the result does not depend on the math library. */
-static double rounded(double x)
-{
-	char text[32];
-
-	snprintf(text, sizeof(text), "%.9g", x);
-	return strtod(text, NULL);
-}
-
-int gn_study_insert(sqlite3 *db, struct gn_err *err, const char *sql, const char *types, ...)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int r = gn_run_query(db, sql, &q, err);
-	va_list args;
-
-	if (r)
-		return r;
-	va_start(args, types);
-	for (int i = 0; types[i]; i++)
-		if (types[i] == 'i')
-			sqlite3_bind_int64(q, i + 1, va_arg(args, int64_t));
-		else if (types[i] == 'd')
-			sqlite3_bind_double(q, i + 1, rounded(va_arg(args, double)));
-		else
-			sqlite3_bind_text(q, i + 1, va_arg(args, const char *), -1, SQLITE_STATIC);
-	va_end(args);
-	return gn_run_end(db, sqlite3_step(q), err);
-}
-
-/* The file is replaced atomically. */
-int gn_study_save(sqlite3 *db, const char *dir, const char *name,
-		  int (*write)(sqlite3 *db, FILE *f, struct gn_err *err), struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, name);
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	struct gn_save file;
-	size_t n;
-	FILE *f = path ? open_memstream(&text, &n) : NULL;
-
-	if (!f)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	int r = write(db, f, err);
-	const bool lost = ferror(f);
-
-	if ((fclose(f) || lost) && !r)
-		r = gn_fail(err, -ENOMEM, "out of memory");
-	if (r)
-		return r;
-	r = gn_save_begin(path, &file);
-	if (!r)
-		r = gn_save_end(&file, gn_write_all(file.fd, text, n));
-	return r ? gn_fail(err, r, "cannot write %s: %s", path, strerror(-r)) : 0;
-}
-
 static int write_sizes(sqlite3 *db, const struct growth *g, struct gn_err *err)
 {
 	int r = 0;
 
 	for (size_t i = 0; i < g->n && !r; i++) {
-		const struct size *s = &g->sizes[i];
+		const struct analysis_size *s = &g->sizes[i];
 		struct gn_point p = { .values = g->values + s->first, .n_values = s->runs };
 		double mean = NAN, error = NAN;
 
@@ -232,10 +309,14 @@ static int write_sizes(sqlite3 *db, const struct growth *g, struct gn_err *err)
 			mean = p.mean;
 			error = s->runs > 1 ? p.error : NAN;
 		}
-		r = gn_study_insert(db, err, "INSERT INTO growth VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				    "iiiiidddis", g->series, (int64_t)g->quantile, s->n,
-				    (int64_t)(s->runs + s->censored), (int64_t)s->censored, mean, error,
-				    s->runs ? s->t_ns / (double)s->runs : NAN, (int64_t)!s->why, s->why);
+		r = gn_db_execute(db, "INSERT INTO growth VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				  GN_ROW(gn_integer(g->series), gn_integer(g->quantile), gn_integer(s->n),
+					 gn_integer((int64_t)(s->runs + s->censored)),
+					 gn_integer((int64_t)s->censored), gn_rounded(mean),
+					 gn_rounded(error),
+					 gn_rounded(s->runs ? s->t_ns / (double)s->runs : NAN),
+					 gn_integer(!s->why), gn_text(s->why)),
+				  err);
 	}
 	return r;
 }
@@ -251,10 +332,13 @@ static int write_laws(sqlite3 *db, const struct growth *g, const struct gn_range
 	for (int law = 0; law < GN_N_LAWS && !r; law++) {
 		const struct gn_line *l = &whole->laws[law];
 
-		r = gn_study_insert(db, err, "INSERT INTO fit VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				    "iisdddddiddd", g->series, (int64_t)g->quantile, gn_law_names[law], l->a,
-				    l->a_error, l->b, l->b_error, l->chi2, dof, l->chi2 + 4, l->chi2 - best,
-				    gn_chi2_probability(l->chi2, (unsigned)dof));
+		r = gn_db_execute(db, "INSERT INTO fit VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				  GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
+					 gn_text(gn_law_names[law]), gn_rounded(l->a), gn_rounded(l->a_error),
+					 gn_rounded(l->b), gn_rounded(l->b_error), gn_rounded(l->chi2),
+					 gn_integer(dof), gn_rounded(l->chi2 + 4), gn_rounded(l->chi2 - best),
+					 gn_rounded(gn_chi2_probability(l->chi2, (unsigned)dof))),
+				  err);
 	}
 	return r;
 }
@@ -264,10 +348,14 @@ static int write_window(sqlite3 *db, const struct growth *g, const struct gn_poi
 {
 	const struct gn_line *l = &w->laws[GN_LAW_LOG];
 
-	return gn_study_insert(db, err, "INSERT INTO window VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", "iiiiddddd",
-			       g->series, (int64_t)g->quantile, (int64_t)points[w->first].n,
-			       (int64_t)points[w->first + w->n - 1].n, w->lambda.value, w->lambda.low,
-			       w->lambda.high, l->b * log(10), l->b_error * log(10));
+	return gn_db_execute(db, "INSERT INTO window VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			     GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
+				    gn_integer((int64_t)points[w->first].n),
+				    gn_integer((int64_t)points[w->first + w->n - 1].n),
+				    gn_rounded(w->lambda.value), gn_rounded(w->lambda.low),
+				    gn_rounded(w->lambda.high), gn_rounded(l->b * log(10)),
+				    gn_rounded(l->b_error * log(10))),
+			     err);
 }
 
 static int write_fit(sqlite3 *db, const struct growth *g, const struct gn_point *points,
@@ -277,10 +365,14 @@ static int write_fit(sqlite3 *db, const struct growth *g, const struct gn_point 
 	int r = write_laws(db, g, w, err);
 
 	if (!r)
-		r = gn_study_insert(db, err, "INSERT INTO boxcox VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				    "iiddddddidd", g->series, (int64_t)g->quantile, w->lambda.value,
-				    w->lambda.low, w->lambda.high, w->curve.a, w->curve.b, w->curve.chi2,
-				    (int64_t)w->n - 3, f->scatter, w->lambda_two_terms);
+		r = gn_db_execute(db, "INSERT INTO boxcox VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				  GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
+					 gn_rounded(w->lambda.value), gn_rounded(w->lambda.low),
+					 gn_rounded(w->lambda.high), gn_rounded(w->curve.a),
+					 gn_rounded(w->curve.b), gn_rounded(w->curve.chi2),
+					 gn_integer((int64_t)w->n - 3), gn_rounded(f->scatter),
+					 gn_rounded(w->lambda_two_terms)),
+				  err);
 	for (size_t i = 0; i < f->n_windows && !r; i++)
 		r = write_window(db, g, points, &f->windows[i], err);
 	return r;
@@ -290,26 +382,26 @@ static int write_fit(sqlite3 *db, const struct growth *g, const struct gn_point 
 
 static int analyze_growth(sqlite3 *db, const struct growth *g, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) struct gn_point *points = calloc(g->n, sizeof(*points));
+	GN_CLEANUP(gn_free_p) struct gn_point *points = gn_alloc(g->n, sizeof(*points));
 	GN_CLEANUP(gn_fit_done) struct gn_fit fit = { .windows = NULL };
 	struct gn_verdict verdict;
 
-	if (!points)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	size_t n = points_of(g, points);
 	const bool enough = n >= GN_FIT_POINTS;
 	uint64_t index = (uint64_t)g->series * 128 + (uint64_t)g->quantile;
 
-	if (enough && gn_fit(points, n, index, &fit))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (enough)
+		gn_fit(points, n, index, &fit);
 	gn_growth_verdict(points, n, enough ? &fit : NULL, &verdict);
 	int r = write_sizes(db, g, err);
 
 	if (!r && enough)
 		r = write_fit(db, g, points, &fit, err);
 	if (!r)
-		r = gn_study_insert(db, err, "INSERT INTO verdict VALUES(?, ?, ?, ?)", "iiss", g->series,
-				    (int64_t)g->quantile, gn_verdict_name(&verdict), verdict.sentence);
+		r = gn_db_execute(db, "INSERT INTO verdict VALUES(?, ?, ?, ?)",
+				  GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
+					 gn_text(gn_verdict_name(&verdict)), gn_text(verdict.sentence)),
+				  err);
 	return r;
 }
 
@@ -330,63 +422,76 @@ static int analyze_series(sqlite3 *db, int64_t series, struct gn_err *err)
 	return r;
 }
 
-static int analyze_all_series(sqlite3 *db, struct gn_err *err)
+static int analyze_runs(sqlite3 *db, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE, r = gn_run_query(db, "SELECT id FROM series ORDER BY id", &q, err);
-
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW)
-		r = analyze_series(db, sqlite3_column_int64(q, 0), err);
-	return r ? r : gn_run_end(db, step, err);
-}
-
-static int execute(sqlite3 *db, const char *sql, struct gn_err *err)
-{
-	int code = sqlite3_exec(db, sql, NULL, NULL, NULL);
-
-	return gn_run_end(db, code == SQLITE_OK ? SQLITE_DONE : code, err);
-}
-
-int gn_study_analyze_runs(sqlite3 *db, struct gn_err *err)
-{
-	int r = execute(db, "BEGIN IMMEDIATE", err);
+	int r = gn_db_execute(db, "BEGIN IMMEDIATE", GN_NO_ARGS, err);
 
 	if (r)
 		return r;
-	r = execute(db, tables, err);
-	if (!r)
-		r = execute(db, gn_estimate_tables, err);
-	if (!r)
-		r = analyze_all_series(db, err);
-	if (!r)
-		r = gn_study_compare_backends(db, err);
-	if (!r)
-		r = gn_study_estimate(db, err);
-	if (!r)
-		r = execute(db, "COMMIT", err);
+	if (sqlite3_exec(db, tables, NULL, NULL, NULL) ||
+	    sqlite3_exec(db, gn_estimate_tables, NULL, NULL, NULL))
+		r = gn_db_error(db, err);
+	GN_EACH_ROW (q, db, "SELECT id FROM series ORDER BY id", GN_NO_ARGS, r, err)
+		r = analyze_series(db, sqlite3_column_int64(q, 0), err);
+	r = r ? r : compare_backends(db, err);
+	r = r ? r : gn_study_estimate(db, err);
+	r = r ? r : gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
 	if (r)
 		sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL);
 	return r;
 }
 
-/* A build without HTML support skips the HTML report. */
-static int write_html_report(sqlite3 *db, const char *dir, struct gn_err *err)
+static int write_report(const void *study, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/report.html", dir);
-	int r = path ? gn_study_html(db, path, err) : gn_fail(err, -ENOMEM, "out of memory");
-
-	return r == -ENOTSUP ? 0 : r;
+	return gn_study_write_report(study, f, err);
 }
 
 int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err)
 {
-	int r = gn_study_analyze_runs(db, err);
+	GN_CLEANUP(gn_analyzed_study_done) struct gn_analyzed_study s = { 0 };
+	GN_CLEANUP(gn_free_p)
+	char *report = gn_format("%s/report.md", dir), *html = gn_format("%s/report.html", dir);
+	int r = analyze_runs(db, err);
 
-	if (!r)
-		r = gn_study_save(db, dir, "report.md", gn_study_write_report, err);
-	if (!r)
-		r = gn_study_estimates_save(db, dir, err);
-	if (!r)
-		r = write_html_report(db, dir, err);
-	return r ? r : gn_study_draw(db, dir, err);
+	r = r ? r : gn_analyzed_study_load(db, &s, err);
+	r = r ? r : gn_save(report, write_report, &s, err);
+	r = r ? r : gn_study_estimates_save(&s, dir, err);
+	r = r ? r : gn_study_html(&s, html, err);
+	return r && r != -ENOTSUP ? r : gn_study_draw(&s, dir, err); /* a build may lack HTML reports */
+}
+
+/* ---- reporting on a stored study ---- */
+
+/* Check whether the database already has all the analysis tables of this version. */
+static bool is_analyzed(sqlite3 *db)
+{
+	return gn_run_meta_int(db, "complete", 0) &&
+	       sqlite3_exec(db, "SELECT at_least FROM estimate, difference LIMIT 0", NULL, NULL, NULL) ==
+		       SQLITE_OK;
+}
+
+static int analyzed_copy(sqlite3 *db, sqlite3 **ret, struct gn_err *err)
+{
+	if (sqlite3_open(":memory:", ret))
+		return gn_fail(err, -ENOMEM, "out of memory");
+	sqlite3_backup *copy = sqlite3_backup_init(*ret, "main", db, "main");
+
+	sqlite3_backup_step(copy, -1);
+	if (sqlite3_backup_finish(copy))
+		return gn_db_error(*ret, err);
+	return analyze_runs(*ret, err);
+}
+
+int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/study.db", dir);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	GN_CLEANUP(gn_db_close_p) sqlite3 *copy = NULL;
+	GN_CLEANUP(gn_analyzed_study_done) struct gn_analyzed_study s = { 0 };
+	int r = gn_database_open(path, GN_STUDY_SCHEMA_VERSION, &db, err);
+
+	if (!r && !is_analyzed(db))
+		r = analyzed_copy(db, &copy, err);
+	r = r ? r : gn_analyzed_study_load(copy ? copy : db, &s, err);
+	return r ? r : gn_study_html(&s, out, err);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Analyzes the runs of a study: fits models of how dissemination time grows with the cluster size, decides
- * which model holds, and writes the plots and reports. */
+/*
+ * Analyzes the runs of a study: fits models of how dissemination time grows with the cluster size, decides
+ * which model holds, and writes the plots and reports. It also tests whether live and simulated runs agree.
+ */
 #ifndef GN_STUDY_ANALYSIS_ANALYSIS_H
 #define GN_STUDY_ANALYSIS_ANALYSIS_H
 
 #include <sqlite3.h>
-#include <stdio.h>
 
 #include "util/err.h"
 
@@ -22,31 +23,9 @@
  */
 int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err);
 
-/* Recreate the analysis tables in @db from its runs, without writing any report or plot. */
-int gn_study_analyze_runs(sqlite3 *db, struct gn_err *err);
-
-/* ---- internal to src/study ---- */
-
-/* Compare live and simulated runs wherever the study has both for the same parameters, and store the
- * results in the table `agreement`. */
-int gn_study_compare_backends(sqlite3 *db, struct gn_err *err);
-
-/* Insert a row with the statement @sql. @types has one letter per argument: i for int64_t, d for double
- * (NAN is stored as NULL), s for a string. */
-int gn_study_insert(sqlite3 *db, struct gn_err *err, const char *sql, const char *types, ...);
-
-/* Draw the study's plots into @dir/figures. Return: 0; -ENOENT if gnuplot is missing; or another -Exxx. */
-int gn_study_draw(sqlite3 *db, const char *dir, struct gn_err *err);
-
-/* Write the text of report.md to @f, from the analysis tables. Return: 0 or -Exxx. */
-int gn_study_write_report(sqlite3 *db, FILE *f, struct gn_err *err);
-
-/* Create or atomically replace the file @name in @dir with the text that the callback @write produces from
- * the study database @db. */
-int gn_study_save(sqlite3 *db, const char *dir, const char *name,
-		  int (*write)(sqlite3 *db, FILE *f, struct gn_err *err), struct gn_err *err);
-
-/* Write user-supplied text to a Markdown report, escaping all Markdown and HTML markup characters. */
-void gn_study_report_text(FILE *f, const char *text);
+/* Write the HTML report of the study in the directory @dir to @out, or to standard output for "-", without
+ * modifying study.db. A study that is incomplete or lacks the current analysis tables is analyzed in memory.
+ * Return: 0; -ENOTSUP if gossipnet was built without HTML reports; or another -Exxx. */
+int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err);
 
 #endif

@@ -55,19 +55,15 @@ static void coverage_end_size(struct coverage *c)
 int gn_study_coverage(sqlite3 *db, int64_t series, gn_coverage_of_size *each, void *context,
 		      struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 	struct coverage c = { .each = each, .context = context };
-	int step,
-		r = gn_db_select(
-			db,
-			"SELECT p.n, r.id, 1.0 * c.t_ns / r.period_ns, 1.0 * c.informed / r.counted,"
-			" max(1.0 * c.t_ns / r.period_ns) OVER () FROM point AS p JOIN run AS r ON r.point = p.id"
-			" JOIN curve AS c ON c.run = r.id WHERE p.series = ? ORDER BY p.n, r.id, c.t_ns, c.informed",
-			GN_ROW(gn_integer(series)), &q, err);
+	int r = 0;
 
-	if (r)
-		return r;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (
+		q, db,
+		"SELECT p.n, r.id, 1.0 * c.t_ns / r.period_ns, 1.0 * c.informed / r.counted,"
+		" max(1.0 * c.t_ns / r.period_ns) OVER () FROM point AS p JOIN run AS r ON r.point = p.id"
+		" JOIN curve AS c ON c.run = r.id WHERE p.series = ? ORDER BY p.n, r.id, c.t_ns, c.informed",
+		GN_ROW(gn_integer(series)), r, err) {
 		c.end = sqlite3_column_double(q, 4);
 		if (c.n != sqlite3_column_int64(q, 0))
 			coverage_end_size(&c);
@@ -79,5 +75,5 @@ int gn_study_coverage(sqlite3 *db, int64_t series, gn_coverage_of_size *each, vo
 		coverage_to(&c, sqlite3_column_double(q, 2), sqlite3_column_double(q, 3));
 	}
 	coverage_end_size(&c);
-	return gn_run_end(db, step, err);
+	return r;
 }

@@ -4,7 +4,6 @@
 #include <math.h>
 
 #include "store/reader.h"
-#include "study/analysis/analysis.h"
 #include "study/analysis/grid.h"
 #include "study/interval.h"
 #include "study/analysis/metrics.h"
@@ -18,6 +17,14 @@ const char gn_estimate_tables[] =
 	"CREATE TABLE difference(point INTEGER NOT NULL, other INTEGER NOT NULL, quantity TEXT NOT NULL,"
 	"  difference REAL, low REAL, high REAL, p REAL, p_holm REAL, verdict TEXT NOT NULL,"
 	"  PRIMARY KEY(point, other, quantity)) WITHOUT ROWID;";
+
+struct gn_value gn_rounded(double x)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "%.9g", x);
+	return (struct gn_value){ .type = GN_VALUE_REAL, .real = strtod(text, NULL) };
+}
 
 /* ---- reading ---- */
 
@@ -43,7 +50,7 @@ static void samples_done(struct samples *s)
 
 /* Return a query for (point, value, lower bound). ?1 is the metric key or the quantile, and ?2 the key in
  * expected_if. */
-static const char *query_of(const struct gn_metric *q)
+static const char *query_of(const struct gn_study_metric *q)
 {
 	if (q->quantile)
 		return "SELECT r.point, CASE WHEN count(x.t_ns) = count(*) THEN avg(x.t_ns) END, 0"
@@ -58,53 +65,41 @@ static const char *query_of(const struct gn_metric *q)
 	       " ORDER BY r.point, r.id";
 }
 
-static int add_run(struct samples *s, struct sample *to, const double *value, double bound)
+static void add_run(struct samples *s, struct sample *to, sqlite3_stmt *q)
 {
+	const double bound = sqlite3_column_double(q, 2);
+
 	if (!to->n && !to->censored)
 		to->first = s->n;
-	if (!value) {
+	if (sqlite3_column_type(q, 1) == SQLITE_NULL) {
 		to->least_bound = to->censored++ ? fmin(to->least_bound, bound) : bound;
 		to->bounds += bound;
-		return 0;
+		return;
 	}
-	if (gn_grow(&s->values, s->n, &s->cap, sizeof(*s->values)))
-		return -ENOMEM;
-	s->values[s->n++] = *value;
+	*GN_APPEND(s->values, s->n, s->cap) = sqlite3_column_double(q, 1);
 	to->n++;
-	return 0;
 }
 
-static int load(sqlite3 *db, const struct gn_grid *g, const struct gn_metric *what, struct samples *ret,
+static int load(sqlite3 *db, const struct gn_grid *g, const struct gn_study_metric *what, struct samples *ret,
 		struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE, r = gn_run_query(db, query_of(what), &q, err);
+	const struct gn_value key = what->quantile ? gn_integer(what->quantile) : gn_text(what->key);
+	int r = 0;
 
-	if (r)
-		return r;
-	if (what->quantile)
-		sqlite3_bind_int(q, 1, what->quantile);
-	else
-		sqlite3_bind_text(q, 1, what->key, -1, SQLITE_STATIC);
-	if (what->expected_if)
-		sqlite3_bind_text(q, 2, what->expected_if, -1, SQLITE_STATIC);
-	ret->points = calloc(g->n + 1, sizeof(*ret->points));
-	while (ret->points && (step = sqlite3_step(q)) == SQLITE_ROW) {
+	ret->points = gn_alloc(g->n, sizeof(*ret->points));
+	GN_EACH_ROW (q, db, query_of(what), GN_ROW(key, gn_text(what->expected_if)), r, err) {
 		const struct gn_grid_point *p = gn_grid_find(g, sqlite3_column_int64(q, 0));
-		const double value = sqlite3_column_double(q, 1);
-		const bool censored = sqlite3_column_type(q, 1) == SQLITE_NULL;
 
-		if (p && add_run(ret, &ret->points[p - g->points], censored ? NULL : &value,
-				 sqlite3_column_double(q, 2)))
-			return gn_fail(err, -ENOMEM, "out of memory");
+		if (p)
+			add_run(ret, &ret->points[p - g->points], q);
 	}
-	return ret->points ? gn_run_end(db, step, err) : gn_fail(err, -ENOMEM, "out of memory");
+	return r;
 }
 
 /* ---- points ---- */
 
-static int write_estimate(sqlite3 *db, int64_t point, const struct gn_metric *what, const double *values,
-			  const struct sample *s, struct gn_err *err)
+static int write_estimate(sqlite3 *db, int64_t point, const struct gn_study_metric *what,
+			  const double *values, const struct sample *s, struct gn_err *err)
 {
 	struct gn_interval i = { NAN, NAN, NAN };
 	int64_t zeros = 0;
@@ -118,10 +113,15 @@ static int write_estimate(sqlite3 *db, int64_t point, const struct gn_metric *wh
 		i = gn_mean_interval(values + s->first, s->n);
 	if (s->censored) /* the mean covers only the faster runs, so an interval would mislead */
 		i.low = i.high = NAN;
-	return gn_study_insert(
-		db, err, "INSERT INTO estimate VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", "isiiidddd", point,
-		what->key, (int64_t)(s->n + s->censored), (int64_t)s->censored, zeros, i.value, i.low, i.high,
-		s->censored && what->of_service && sum > 0 ? sum / (double)(s->n + s->censored) : NAN);
+	return gn_db_execute(db, "INSERT INTO estimate VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			     GN_ROW(gn_integer(point), gn_text(what->key),
+				    gn_integer((int64_t)(s->n + s->censored)),
+				    gn_integer((int64_t)s->censored), gn_integer(zeros), gn_rounded(i.value),
+				    gn_rounded(i.low), gn_rounded(i.high),
+				    gn_rounded(s->censored && what->of_service && sum > 0
+						       ? sum / (double)(s->n + s->censored)
+						       : NAN)),
+			     err);
 }
 
 /* ---- pairs ---- */
@@ -131,7 +131,7 @@ struct pair {
 };
 
 struct compared {
-	const struct gn_metric *what;
+	const struct gn_study_metric *what;
 	struct pair pair;
 	struct gn_difference d;
 };
@@ -149,54 +149,45 @@ static void differences_done(struct differences *d)
 	free(d->items);
 }
 
-/* Find the pairs of points to compare, or none if there are too many. Return: 0 or -ENOMEM. */
-static int find_pairs(const struct gn_grid *g, struct differences *d)
+/* Find the pairs of points to compare, or none if there are too many. */
+static void find_pairs(const struct gn_grid *g, struct differences *d)
 {
 	if (g->n > GN_COMPARED_POINTS)
-		return 0;
+		return;
 	for (uint32_t a = 0; a < g->n; a++)
 		for (uint32_t b = a + 1; b < g->n; b++) {
 			if (!gn_grid_compares(g, &g->points[a], &g->points[b]))
 				continue;
 			if (d->n_pairs == GN_COMPARED_PAIRS) {
 				d->n_pairs = 0;
-				return 0;
+				return;
 			}
-			if (gn_grow(&d->pairs, d->n_pairs, &d->cap_pairs, sizeof(*d->pairs)))
-				return -ENOMEM;
-			d->pairs[d->n_pairs++] = (struct pair){ a, b };
+			*GN_APPEND(d->pairs, d->n_pairs, d->cap_pairs) = (struct pair){ a, b };
 		}
-	return 0;
 }
 
-/* Return the sorted values with INFINITY for each censored run, or NULL if out of memory. The caller frees
+/* Return the sorted values with INFINITY for each censored run. The caller frees
  * them. */
 static double *with_censored(const struct samples *s, const struct sample *of)
 {
-	double *all = malloc((of->n + of->censored) * sizeof(*all));
+	double *all = gn_alloc(of->n + of->censored, sizeof(*all));
 
-	for (size_t i = 0; all && i < of->n + of->censored; i++)
+	for (size_t i = 0; i < of->n + of->censored; i++)
 		all[i] = i < of->n ? s->values[of->first + i] : INFINITY;
-	if (all)
-		gn_sort(all, of->n);
+	gn_sort(all, of->n);
 	return all;
 }
 
-/* Censored runs have no mean, but they rank after all others, so a rank test applies. Return: 0 or
- * -ENOMEM. */
-static int compare_censored(const struct samples *s, const struct sample *a, const struct sample *b,
-			    struct gn_difference *ret)
+/* Censored runs have no mean, but they rank after all others, so a rank test applies. */
+static void compare_censored(const struct samples *s, const struct sample *a, const struct sample *b,
+			     struct gn_difference *ret)
 {
 	GN_CLEANUP(gn_free_p) double *x = with_censored(s, a);
 	GN_CLEANUP(gn_free_p) double *y = with_censored(s, b);
-	struct gn_ks ks;
-
-	if (!x || !y || gn_ks_test(x, a->n + a->censored, y, b->n + b->censored, &ks))
-		return -ENOMEM;
+	const struct gn_ks ks = gn_ks_test(x, a->n + a->censored, y, b->n + b->censored);
 	const bool enough_runs = gn_ks_min_p(a->n + a->censored, b->n + b->censored) < 0.05;
 
 	*ret = (struct gn_difference){ .of = { NAN, NAN, NAN }, .p = enough_runs ? ks.p : NAN };
-	return 0;
 }
 
 /* Test whether the censored runs of @a are known to be worse than all runs of @b. */
@@ -208,7 +199,7 @@ static bool ranks_last(const struct samples *s, const struct sample *a, const st
 	return !a->censored || !b->censored;
 }
 
-static int compare_points(const struct samples *s, const struct gn_metric *what, struct differences *d)
+static void compare_points(const struct samples *s, const struct gn_study_metric *what, struct differences *d)
 {
 	for (size_t i = 0; i < d->n_pairs && !what->constant; i++) {
 		const struct sample *a = &s->points[d->pairs[i].a], *b = &s->points[d->pairs[i].b];
@@ -220,13 +211,10 @@ static int compare_points(const struct samples *s, const struct gn_metric *what,
 			c.d = gn_mean_difference(s->values + a->first, a->n, s->values + b->first, b->n);
 		else if (what->of_service && !(ranks_last(s, a, b) && ranks_last(s, b, a)))
 			c.d = (struct gn_difference){ .of = { NAN, NAN, NAN }, .p = NAN };
-		else if (compare_censored(s, a, b, &c.d))
-			return -ENOMEM;
-		if (gn_grow(&d->items, d->n, &d->cap, sizeof(*d->items)))
-			return -ENOMEM;
-		d->items[d->n++] = c;
+		else
+			compare_censored(s, a, b, &c.d);
+		*GN_APPEND(d->items, d->n, d->cap) = c;
 	}
-	return 0;
 }
 
 static const char *verdict(const struct compared *c, double p_holm)
@@ -241,27 +229,29 @@ static const char *verdict(const struct compared *c, double p_holm)
 static int write_differences(sqlite3 *db, const struct gn_grid *g, const struct differences *d,
 			     struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) double *p = malloc((d->n + 1) * sizeof(*p));
+	GN_CLEANUP(gn_free_p) double *p = gn_alloc(d->n, sizeof(*p));
 	int r = 0;
 
-	for (size_t i = 0; p && i < d->n; i++)
+	for (size_t i = 0; i < d->n; i++)
 		p[i] = d->items[i].d.p;
-	if (!p || gn_holm(p, d->n))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	gn_holm(p, d->n);
 	for (size_t i = 0; i < d->n && !r; i++) {
 		const struct compared *c = &d->items[i];
 
-		r = gn_study_insert(db, err, "INSERT INTO difference VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				    "iisddddds", g->points[c->pair.a].id, g->points[c->pair.b].id,
-				    c->what->key, c->d.of.value, c->d.of.low, c->d.of.high, c->d.p, p[i],
-				    verdict(c, p[i]));
+		r = gn_db_execute(db, "INSERT INTO difference VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				  GN_ROW(gn_integer(g->points[c->pair.a].id),
+					 gn_integer(g->points[c->pair.b].id), gn_text(c->what->key),
+					 gn_rounded(c->d.of.value), gn_rounded(c->d.of.low),
+					 gn_rounded(c->d.of.high), gn_rounded(c->d.p), gn_rounded(p[i]),
+					 gn_text(verdict(c, p[i]))),
+				  err);
 	}
 	return r;
 }
 
 /* ---- all metrics ---- */
 
-static int estimate_metric(sqlite3 *db, const struct gn_grid *g, const struct gn_metric *what,
+static int estimate_metric(sqlite3 *db, const struct gn_grid *g, const struct gn_study_metric *what,
 			   struct differences *d, struct gn_err *err)
 {
 	GN_CLEANUP(samples_done) struct samples s = { .n = 0 };
@@ -270,23 +260,23 @@ static int estimate_metric(sqlite3 *db, const struct gn_grid *g, const struct gn
 	for (size_t i = 0; i < g->n && !r; i++)
 		if (s.points[i].n + s.points[i].censored)
 			r = write_estimate(db, g->points[i].id, what, s.values, &s.points[i], err);
-	if (!r && compare_points(&s, what, d))
-		r = gn_fail(err, -ENOMEM, "out of memory");
+	if (!r)
+		compare_points(&s, what, d);
 	return r;
 }
 
 int gn_study_estimate(sqlite3 *db, struct gn_err *err)
 {
 	GN_CLEANUP(gn_grid_done) struct gn_grid g = { .n = 0 };
-	GN_CLEANUP(gn_free_p) struct gn_metric *metrics = NULL;
+	GN_CLEANUP(gn_free_p) struct gn_study_metric *metrics = NULL;
 	GN_CLEANUP(differences_done) struct differences d = { .n = 0 };
 	size_t n = 0;
 	int r = gn_grid_load(db, &g, err);
 
 	if (!r)
 		r = gn_metrics_load(db, &metrics, &n, err);
-	if (!r && find_pairs(&g, &d))
-		r = gn_fail(err, -ENOMEM, "out of memory");
+	if (!r)
+		find_pairs(&g, &d);
 	for (size_t i = 0; i < n && !r; i++)
 		r = estimate_metric(db, &g, &metrics[i], &d, err);
 	return r ? r : write_differences(db, &g, &d, err);

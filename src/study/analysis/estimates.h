@@ -4,10 +4,7 @@
 #ifndef GN_STUDY_ANALYSIS_ESTIMATES_H
 #define GN_STUDY_ANALYSIS_ESTIMATES_H
 
-#include <sqlite3.h>
-#include <stdio.h>
-
-#include "util/err.h"
+#include "store/reader.h"
 
 /* SQL that recreates the tables `estimate` and `difference`. */
 extern const char gn_estimate_tables[];
@@ -20,14 +17,7 @@ enum { GN_COMPARED_POINTS = 500, GN_COMPARED_PAIRS = 5000 };
  * parameter combination, and `difference`, with the pairwise comparisons. */
 int gn_study_estimate(sqlite3 *db, struct gn_err *err);
 
-/* Export the tables `estimate` and `difference` as estimates.csv and differences.csv in @dir. */
-int gn_study_estimates_save(sqlite3 *db, const char *dir, struct gn_err *err);
-
-/* Write the sections "Estimates" and "Differences" of the Markdown report to @f. */
-int gn_study_estimates_report(sqlite3 *db, FILE *f, struct gn_err *err);
-
-/* Plot the estimated mean of each metric against each topology key that the study varies, as SVG files in
- * @dir/figures. */
-int gn_study_estimates_draw(sqlite3 *db, const char *dir, struct gn_err *err);
+/* Round @x to nine digits, so that study.db does not depend on the math library. NAN is stored as NULL. */
+struct gn_value gn_rounded(double x);
 
 #endif

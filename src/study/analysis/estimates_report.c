@@ -1,14 +1,121 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the report sections with the estimates for each point and the differences between points. */
+/*
+ * Writes the estimates for each point and the differences between points, as report sections and CSV files.
+ */
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
+#include "report/export/export.h"
+#include "report/numbers.h"
+#include "study/analysis/reports.h"
 #include "store/reader.h"
-#include "study/analysis/analysis.h"
-#include "study/analysis/estimates.h"
-#include "study/analysis/lines.h"
-#include "study/analysis/metrics.h"
+#include "util/save.h"
+
+/* ---- CSV files ---- */
+
+/* Write a CSV field; an empty string gives an empty field. */
+static void text(FILE *f, const char *s)
+{
+	if (*s)
+		gn_csv_text(f, s, strlen(s));
+}
+
+/* Write a comma and a number, or only the comma if the value is NULL. */
+static void number(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q, int column)
+{
+	fputc(',', f);
+	if (sqlite3_column_type(q, column) != SQLITE_NULL)
+		fprintf(f, "%.9g", gn_metric_display_value(what, sqlite3_column_double(q, column)));
+}
+
+static void point(FILE *f, const struct gn_grid_point *p)
+{
+	text(f, p->name);
+	fprintf(f, ",%" PRId64 ",", p->n);
+}
+
+/* The columns of @q are point, runs, censored, zeros, mean, low, high and at_least. */
+static void estimate_row(FILE *f, const struct gn_grid *g, const struct gn_study_metric *what,
+			 sqlite3_stmt *q)
+{
+	const struct gn_grid_point *p = gn_grid_find(g, sqlite3_column_int64(q, 0));
+
+	point(f, p);
+	for (size_t i = 0; i < g->n_axes; i++) {
+		if (p->values[i])
+			text(f, g->axes[i].values[p->values[i]]);
+		fputc(',', f);
+	}
+	fprintf(f, "%s,%s", what->title, what->is_time ? "s" : "");
+	for (int i = 1; i < 4; i++)
+		fprintf(f, ",%" PRId64, (int64_t)sqlite3_column_int64(q, i));
+	for (int i = 4; i < 8; i++)
+		number(f, what, q, i);
+	fputc('\n', f);
+}
+
+static void difference_row(FILE *f, const struct gn_grid *g, const struct gn_study_metric *what,
+			   sqlite3_stmt *q)
+{
+	point(f, gn_grid_find(g, sqlite3_column_int64(q, 0)));
+	point(f, gn_grid_find(g, sqlite3_column_int64(q, 1)));
+	fprintf(f, "%s,%s", what->title, what->is_time ? "s" : "");
+	for (int i = 2; i < 5; i++)
+		number(f, what, q, i);
+	for (int i = 5; i < 7; i++)
+		if (sqlite3_column_type(q, i) == SQLITE_NULL)
+			fputc(',', f);
+		else
+			fprintf(f, ",%.4g", sqlite3_column_double(q, i));
+	fprintf(f, ",%s\n", (const char *)sqlite3_column_text(q, 7));
+}
+
+static int write_estimates(const void *study, FILE *f, struct gn_err *err)
+{
+	static const char sql[] =
+		"SELECT point, runs, censored, zeros, mean, low, high, at_least FROM estimate"
+		" WHERE quantity = ? ORDER BY point";
+	const struct gn_analyzed_study *s = study;
+	int r = 0;
+
+	fputs("series,n,", f);
+	for (size_t i = 0; i < s->grid.n_axes; i++) {
+		text(f, s->grid.axes[i].key);
+		fputc(',', f);
+	}
+	fputs("quantity,unit,runs,censored,zeros,mean,low,high,at_least\n", f);
+	for (size_t i = 0; i < s->n_metrics; i++)
+		GN_EACH_ROW (q, s->db, sql, GN_ROW(gn_text(s->metrics[i].key)), r, err)
+			estimate_row(f, &s->grid, &s->metrics[i], q);
+	return r;
+}
+
+static int write_differences(const void *study, FILE *f, struct gn_err *err)
+{
+	static const char sql[] =
+		"SELECT point, other, difference, low, high, p, p_holm, verdict FROM difference"
+		" WHERE quantity = ? ORDER BY point, other";
+	const struct gn_analyzed_study *s = study;
+	int r = 0;
+
+	fputs("series,n,other_series,other_n,quantity,unit,difference,low,high,p,p_holm,verdict\n", f);
+	for (size_t i = 0; i < s->n_metrics; i++)
+		GN_EACH_ROW (q, s->db, sql, GN_ROW(gn_text(s->metrics[i].key)), r, err)
+			difference_row(f, &s->grid, &s->metrics[i], q);
+	return r;
+}
+
+int gn_study_estimates_save(const struct gn_analyzed_study *s, const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *estimates = gn_format("%s/estimates.csv", dir);
+	GN_CLEANUP(gn_free_p) char *differences = gn_format("%s/differences.csv", dir);
+	const int r = gn_save(estimates, write_estimates, s, err);
+
+	return r ? r : gn_save(differences, write_differences, s, err);
+}
+
+/* ---- sections of the report ---- */
 
 /* Longer tables are left out of the report; the CSV files have them. */
 enum { ROWS_MAX = 200 };
@@ -17,8 +124,8 @@ struct section {
 	FILE *f;
 	sqlite3 *db;
 	struct gn_err *err;
-	struct gn_grid grid;
-	struct gn_metric *metrics; /* only the metrics that are not constant */
+	const struct gn_grid *grid;
+	struct gn_study_metric *metrics; /* only the metrics that are not constant */
 	size_t n;
 	int64_t pairs;
 };
@@ -27,7 +134,7 @@ struct section {
 
 /* Print @value with two significant digits of its uncertainty @width. If the uncertainty is unknown, print
  * an integer or three digits. */
-static void number(FILE *f, double value, double width)
+static void print_value(FILE *f, double value, double width)
 {
 	if (!(width > 0))
 		width = value == floor(value) ? 10 : fabs(value) / 20;
@@ -40,13 +147,13 @@ static void interval(FILE *f, double low, double high)
 	if (isnan(low))
 		return;
 	fputs(" (", f);
-	number(f, low, (high - low) / 2);
+	print_value(f, low, (high - low) / 2);
 	fputs(" to ", f);
-	number(f, high, (high - low) / 2);
+	print_value(f, high, (high - low) / 2);
 	fputc(')', f);
 }
 
-static double shown(const struct gn_metric *what, sqlite3_stmt *q, int column)
+static double shown(const struct gn_study_metric *what, sqlite3_stmt *q, int column)
 {
 	return sqlite3_column_type(q, column) == SQLITE_NULL
 		       ? NAN
@@ -80,24 +187,22 @@ static void head(const struct section *p, unsigned group, const char *first, uns
 
 /* Print the cells of one row. @sql selects each cell's data by two points (?1, ?2) and a metric (?3). */
 static int cells(const struct section *p, unsigned group, const char *sql, int64_t point, int64_t other,
-		 void (*cell)(FILE *f, const struct gn_metric *what, sqlite3_stmt *q))
+		 void (*cell)(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q))
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, r = gn_run_query(p->db, sql, &q, p->err);
+	int r = 0;
 
-	for (size_t i = 0; i < p->n && !r; i++) {
-		if (p->metrics[i].group != group)
+	for (const struct gn_study_metric *m = p->metrics; m < p->metrics + p->n; m++) {
+		const char *end = "- |"; /* without a row */
+
+		if (m->group != group)
 			continue;
-		gn_db_bind(q, GN_ROW(gn_integer(point), gn_integer(other), gn_text(p->metrics[i].key)));
-		step = sqlite3_step(q);
 		fputc(' ', p->f);
-		if (step == SQLITE_ROW)
-			cell(p->f, &p->metrics[i], q);
-		else
-			fputc('-', p->f);
-		fputs(" |", p->f);
-		r = step == SQLITE_ROW ? 0 : gn_run_end(p->db, step, p->err);
-		sqlite3_reset(q);
+		GN_EACH_ROW (q, p->db, sql, GN_ROW(gn_integer(point), gn_integer(other), gn_text(m->key)), r,
+			     p->err) {
+			cell(p->f, m, q);
+			end = " |";
+		}
+		fputs(end, p->f);
 	}
 	fputc('\n', p->f);
 	return r;
@@ -106,7 +211,7 @@ static int cells(const struct section *p, unsigned group, const char *sql, int64
 /* ---- points ---- */
 
 /* The columns of @q are mean, low, high, runs, censored, zeros and at_least. */
-static void estimate_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt *q)
+static void estimate_cell(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q)
 {
 	const double mean = shown(what, q, 0), low = shown(what, q, 1), high = shown(what, q, 2);
 	const int64_t runs = sqlite3_column_int64(q, 3), censored = sqlite3_column_int64(q, 4),
@@ -117,7 +222,7 @@ static void estimate_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt *q
 
 		fputs(isnan(at_least) ? "unknown" : "at least ", f);
 		if (!isnan(at_least))
-			number(f, at_least, NAN);
+			print_value(f, at_least, NAN);
 		else if (censored < runs)
 			fprintf(f, " in %" PRId64 ", otherwise 0", censored);
 		return;
@@ -126,7 +231,7 @@ static void estimate_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt *q
 		fprintf(f, "never in %" PRId64, runs);
 		return;
 	}
-	number(f, mean, (high - low) / 2);
+	print_value(f, mean, (high - low) / 2);
 	interval(f, low, high);
 	if (censored)
 		fprintf(f, " without %" PRId64, censored);
@@ -138,9 +243,9 @@ static int estimate_table(const struct section *p, unsigned group)
 {
 	int r = 0;
 
-	head(p, group, p->grid.has_sizes ? "| | N | runs |" : "| | runs |", p->grid.has_sizes ? 2 : 1);
-	for (size_t i = 0; i < p->grid.n && !r; i++) {
-		const struct gn_grid_point *point = &p->grid.points[i];
+	head(p, group, p->grid->has_sizes ? "| | N | runs |" : "| | runs |", p->grid->has_sizes ? 2 : 1);
+	for (size_t i = 0; i < p->grid->n && !r; i++) {
+		const struct gn_grid_point *point = &p->grid->points[i];
 		GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 
 		r = gn_db_select_one(p->db, "SELECT count(*) FROM run WHERE point = ?",
@@ -149,7 +254,7 @@ static int estimate_table(const struct section *p, unsigned group)
 			return r;
 		fputs("| ", p->f);
 		gn_study_report_text(p->f, point->name);
-		if (p->grid.has_sizes)
+		if (p->grid->has_sizes)
 			fprintf(p->f, " | %" PRId64, point->n);
 		fprintf(p->f, " | %" PRId64 " |", (int64_t)sqlite3_column_int64(q, 0));
 		r = cells(p, group,
@@ -164,7 +269,7 @@ static int estimate_table(const struct section *p, unsigned group)
 /* ---- pairs ---- */
 
 /* The columns of @q are difference, low, high and verdict. */
-static void difference_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt *q)
+static void difference_cell(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q)
 {
 	const double value = shown(what, q, 0), low = shown(what, q, 1), high = shown(what, q, 2);
 	const char *verdict = (const char *)sqlite3_column_text(q, 3);
@@ -180,18 +285,18 @@ static void difference_cell(FILE *f, const struct gn_metric *what, sqlite3_stmt 
 		return;
 	}
 	fputs(differ ? "**" : "perhaps ", f);
-	number(f, fabs(value), (high - low) / 2);
+	print_value(f, fabs(value), (high - low) / 2);
 	fprintf(f, value < 0 ? " less%s" : " more%s", differ ? "**" : "");
 	interval(f, value < 0 ? -high : low, value < 0 ? -low : high);
 }
 
-/* Return a name such as "push, loss 5%, N = 100", or NULL if out of memory. The caller frees it. */
+/* Return a name such as "push, loss 5%, N = 100". The caller frees it. */
 static char *point_text(const struct section *p, int64_t id)
 {
-	const struct gn_grid_point *point = gn_grid_find(&p->grid, id);
+	const struct gn_grid_point *point = gn_grid_find(p->grid, id);
 
-	return p->grid.has_sizes ? gn_format("%s, N = %" PRId64, point->name, point->n)
-				 : gn_strdup(point->name);
+	return p->grid->has_sizes ? gn_format("%s, N = %" PRId64, point->name, point->n)
+				  : gn_strdup(point->name);
 }
 
 static void piece(const struct section *p, const char *before, const char *text, size_t n)
@@ -199,7 +304,7 @@ static void piece(const struct section *p, const char *before, const char *text,
 	GN_CLEANUP(gn_free_p) char *copy = gn_format("%.*s", (int)n, text);
 
 	fputs(before, p->f);
-	gn_study_report_text(p->f, copy ? copy : "?");
+	gn_study_report_text(p->f, copy);
 }
 
 /* Print "loss 5% instead of loss 0% (push, N = 100)": first the differing settings, then the common ones. */
@@ -225,18 +330,14 @@ static void pair_text(const struct section *p, const char *old, const char *new)
 
 static int difference_table(const struct section *p, unsigned group)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE;
-	int r = gn_run_query(p->db, "SELECT DISTINCT point, other FROM difference ORDER BY point, other", &q,
-			     p->err);
+	int r = 0;
 
 	head(p, group, "| |", 0);
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
+	GN_EACH_ROW (q, p->db, "SELECT DISTINCT point, other FROM difference ORDER BY point, other",
+		     GN_NO_ARGS, r, p->err) {
 		const int64_t point = sqlite3_column_int64(q, 0), other = sqlite3_column_int64(q, 1);
 		GN_CLEANUP(gn_free_p) char *old = point_text(p, point), *new = point_text(p, other);
 
-		if (!old || !new)
-			return gn_fail(p->err, -ENOMEM, "out of memory");
 		pair_text(p, old, new);
 		r = cells(p, group,
 			  "SELECT difference, low, high, verdict FROM difference"
@@ -244,49 +345,32 @@ static int difference_table(const struct section *p, unsigned group)
 			  point, other, difference_cell);
 	}
 	fputc('\n', p->f);
-	return r ? r : gn_run_end(p->db, step, p->err);
+	return r;
 }
 
 /* ---- sections ---- */
 
-/* List the constant metrics in the report and remove them from @p->metrics. */
-static void name_constants(struct section *p)
+/* List the constant metrics in the report and put the others into @p->metrics. */
+static void name_constants(struct section *p, const struct gn_analyzed_study *s)
 {
 	const char *before = "Constant in all runs: ";
-	size_t kept = 0;
 
-	for (size_t i = 0; i < p->n; i++) {
-		const struct gn_metric what = p->metrics[i];
+	for (size_t i = 0; i < s->n_metrics; i++) {
+		const struct gn_study_metric what = s->metrics[i];
 
 		if (!what.constant) {
-			p->metrics[kept++] = what;
+			p->metrics[p->n++] = what;
 			continue;
 		}
 		fprintf(p->f, "%s%s %.6g%s", before, what.title, gn_metric_display_value(&what, what.value),
 			what.is_time ? " s" : "");
 		before = ", ";
 	}
-	if (kept < p->n)
+	if (p->n < s->n_metrics)
 		fputs(".\n\n", p->f);
-	p->n = kept;
 }
 
-static int images(struct section *p)
-{
-	GN_CLEANUP(gn_free_p) struct gn_lines *lines = NULL;
-	size_t n = 0;
-
-	if (gn_lines_find(&p->grid, &lines, &n))
-		return gn_fail(p->err, -ENOMEM, "out of memory");
-	for (size_t i = 0; i < n; i++) {
-		fputs("![", p->f);
-		gn_study_report_text(p->f, *lines[i].title ? lines[i].title : "estimates");
-		fprintf(p->f, "](figures/%s)\n\n", lines[i].file);
-	}
-	return 0;
-}
-
-static int points(struct section *p)
+static int points(struct section *p, const struct gn_analyzed_study *s)
 {
 	int r = 0;
 
@@ -295,11 +379,15 @@ static int points(struct section *p)
 	      "measured, so the mean of the remaining runs is too low. \"At least\" and \"unknown\" mean that a run has only a lower bound, such as that of an outage that did not end. \"Of 3\" means that only 3 runs "
 	      "have a value above 0, which is too few for a reliable mean.\n\n",
 	      p->f);
-	r = images(p);
-	name_constants(p);
-	if (p->grid.n > ROWS_MAX) {
+	for (size_t i = 0; i < s->n_plots; i++) {
+		fputs("![", p->f);
+		gn_study_report_text(p->f, *s->plots[i].title ? s->plots[i].title : "estimates");
+		fprintf(p->f, "](figures/%s)\n\n", s->plots[i].file);
+	}
+	name_constants(p, s);
+	if (p->grid->n > ROWS_MAX) {
 		fprintf(p->f, "The estimates for the %zu points are in [estimates.csv](estimates.csv).\n\n",
-			p->grid.n);
+			p->grid->n);
 		return r;
 	}
 	for (unsigned group = 0; group < GN_METRIC_GROUPS && !r; group++)
@@ -325,7 +413,7 @@ static int summary(struct section *p)
 		return r;
 	p->pairs = sqlite3_column_int64(q, 4);
 	if (!p->pairs) {
-		if (p->grid.n > 100) /* probably the limit on pairs was exceeded */
+		if (p->grid->n > 100) /* probably the limit on pairs was exceeded */
 			fputs("No points were compared; gossipnet-study(5) explains which pairs "
 			      "qualify.\n\n",
 			      p->f);
@@ -367,18 +455,19 @@ static int pairs(struct section *p)
 	return r;
 }
 
-int gn_study_estimates_report(sqlite3 *db, FILE *f, struct gn_err *err)
+int gn_study_estimates_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err)
 {
-	struct section p = { .f = f, .db = db, .err = err };
-	int r = gn_grid_load(db, &p.grid, err);
+	GN_CLEANUP(gn_free_p) struct gn_study_metric *varying = gn_alloc(s->n_metrics, sizeof(*varying));
+	struct section p = { f, s->db, err, &s->grid, .metrics = varying };
+	const int r = points(&p, s);
 
-	if (!r)
-		r = gn_metrics_load(db, &p.metrics, &p.n, err);
-	if (!r)
-		r = points(&p);
-	if (!r)
-		r = pairs(&p);
-	free(p.metrics);
-	gn_grid_done(&p.grid);
-	return r;
+	return r ? r : pairs(&p);
+}
+
+void gn_study_report_text(FILE *f, const char *text)
+{
+	GN_CLEANUP(gn_free_p) char *line = gn_printable(text, 200);
+
+	for (const char *c = line; *c; c++)
+		fprintf(f, strchr("\\`*_{}[]()<>#+!|~&", *c) ? "\\%c" : "%c", *c);
 }

@@ -131,14 +131,11 @@ static double best_lambda(const struct directions *d, const double *y)
 	return lambda_of((double)best + (curvature > 0 ? (after - before) / (2 * curvature) : 0));
 }
 
-static int find_directions(const struct gn_point *points, size_t n, struct directions *ret)
+static void find_directions(const struct gn_point *points, size_t n, struct directions *ret)
 {
-	*ret = (struct directions){ .n = n, .weighted = calloc(N_LAMBDAS * n, sizeof(*ret->weighted)) };
-	if (!ret->weighted)
-		return -ENOMEM;
+	*ret = (struct directions){ .n = n, .weighted = gn_alloc(N_LAMBDAS * n, sizeof(*ret->weighted)) };
 	for (size_t i = 0; i < N_LAMBDAS; i++)
 		compute_direction(points, n, lambda_of((double)i), ret->weighted + i * n);
-	return 0;
 }
 
 /* ---- one range ---- */
@@ -171,17 +168,15 @@ static void fit_laws(const struct gn_point *points, double *x, double *y, double
 	r->curve = gn_line_fit(x, y, error, r->n);
 }
 
-static int fit_range(const struct gn_point *points, struct work *w)
+static void fit_range(const struct gn_point *points, struct work *w)
 {
 	const size_t n = w->range->n;
-	GN_CLEANUP(gn_free_p) double *x = calloc(3 * n, sizeof(*x));
+	GN_CLEANUP(gn_free_p) double *x = gn_alloc(3 * n, sizeof(*x));
 
 	points += w->range->first;
-	w->lambdas = calloc(GN_RESAMPLES, sizeof(*w->lambdas));
-	if (!x || !w->lambdas || find_directions(points, n, &w->directions))
-		return -ENOMEM;
+	w->lambdas = gn_alloc(GN_RESAMPLES, sizeof(*w->lambdas));
+	find_directions(points, n, &w->directions);
 	fit_laws(points, x, x + n, x + 2 * n, w);
-	return 0;
 }
 
 /* ---- resamples ---- */
@@ -231,14 +226,12 @@ static double resampled_mean(const struct gn_point *p, double scatter, struct gn
 	       sqrt(scatter * scatter + p->assumed_error * p->assumed_error) * noise(r);
 }
 
-static int resample(const struct gn_point *points, size_t n, uint64_t index, double scatter,
-		    struct work *work, size_t n_work)
+static void resample(const struct gn_point *points, size_t n, uint64_t index, double scatter,
+		     struct work *work, size_t n_work)
 {
-	GN_CLEANUP(gn_free_p) double *y = calloc(n, sizeof(*y));
+	GN_CLEANUP(gn_free_p) double *y = gn_alloc(n, sizeof(*y));
 	struct gn_rand r;
 
-	if (!y)
-		return -ENOMEM;
 	gn_rand_init(&r, 1, GN_RAND_RESAMPLE, index);
 	for (size_t k = 0; k < GN_RESAMPLES; k++) {
 		for (size_t i = 0; i < n; i++)
@@ -251,36 +244,28 @@ static int resample(const struct gn_point *points, size_t n, uint64_t index, dou
 		work[i].range->lambda.low = work[i].lambdas[GN_RESAMPLES / 40 - 1];
 		work[i].range->lambda.high = work[i].lambdas[GN_RESAMPLES - GN_RESAMPLES / 40];
 	}
-	return 0;
 }
 
-int gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_fit *f)
+void gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_fit *f)
 {
 	const size_t wide = GN_MAX(GN_WINDOW_MIN_POINTS, (n + 1) / 2),
 		     n_windows = n > wide ? n - wide + 1 : 0;
-	GN_CLEANUP(gn_free_p) struct work *work = calloc(n_windows + 1, sizeof(*work));
+	GN_CLEANUP(gn_free_p) struct work *work = gn_alloc(n_windows + 1, sizeof(*work));
 
 	*f = (struct gn_fit){ .whole.n = n, .n_windows = n_windows };
-	f->windows = calloc(n_windows + 1, sizeof(*f->windows));
-	int r = work && f->windows ? 0 : -ENOMEM;
-
-	for (size_t i = 0; i <= n_windows && !r; i++) {
+	f->windows = gn_alloc(n_windows + 1, sizeof(*f->windows));
+	for (size_t i = 0; i <= n_windows; i++) {
 		work[i].range = i < n_windows ? &f->windows[i] : &f->whole;
 		if (i < n_windows)
 			f->windows[i] = (struct gn_range){ .first = i, .n = wide };
-		r = fit_range(points, &work[i]);
+		fit_range(points, &work[i]);
 	}
-	if (!r) {
-		f->scatter = find_scatter(points, &f->whole);
-		r = resample(points, n, index, f->scatter, work, n_windows + 1);
-	}
-	for (size_t i = 0; i <= n_windows && work; i++) {
+	f->scatter = find_scatter(points, &f->whole);
+	resample(points, n, index, f->scatter, work, n_windows + 1);
+	for (size_t i = 0; i <= n_windows; i++) {
 		free(work[i].directions.weighted);
 		free(work[i].lambdas);
 	}
-	if (r)
-		gn_fit_done(f);
-	return r;
 }
 
 void gn_fit_done(struct gn_fit *f)

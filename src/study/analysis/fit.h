@@ -79,10 +79,8 @@ struct gn_fit {
  * The confidence intervals of the Box-Cox exponent lambda are percentiles of GN_RESAMPLES bootstrap
  * samples. Each sample redraws the runs of every size with replacement and adds noise with the standard
  * deviation gn_fit.scatter.
- *
- * Return: 0 or -ENOMEM.
  */
-int gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_fit *ret);
+void gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_fit *ret);
 void gn_fit_done(struct gn_fit *f);
 
 /*

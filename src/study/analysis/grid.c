@@ -14,92 +14,30 @@
 
 /* ---- reading ---- */
 
-static int load_axes(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
+static const char *copy_text(struct gn_grid *g, sqlite3_stmt *q, int column)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE,
-	    r = gn_run_query(db, "SELECT key, id IN (" RESIZING ") FROM axis ORDER BY id", &q, err);
+	const char *text = (const char *)sqlite3_column_text(q, column);
 
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
-		const char *key = (const char *)sqlite3_column_text(q, 0);
-		struct gn_grid_axis a = {
-			.key = gn_arena_copy(&g->arena, key, strlen(key)),
-			.resizes = sqlite3_column_int(q, 1),
-			.n = 1, /* index 0 means "not set" */
-		};
-
-		if (!a.key || gn_grow(&g->axes, g->n_axes, &g->cap_axes, sizeof(*g->axes)) ||
-		    gn_grow(&a.values, 0, &a.cap, sizeof(*a.values)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		a.values[0] = NULL;
-		g->axes[g->n_axes++] = a;
-	}
-	return r ? r : gn_run_end(db, step, err);
+	return text ? gn_arena_copy(&g->arena, text, strlen(text)) : "";
 }
 
-static int load_points(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
+static const char points_sql[] =
+	"SELECT p.id, p.series, p.n, s.backend = 'live', " GN_SERIES_NAME
+	" || CASE WHEN count(*) OVER (PARTITION BY p.series, p.n) = 1 THEN '' ELSE"
+	" (SELECT group_concat(', ' || a.key || ' ' || trim(t.value, '''\"'), '') FROM setting AS t"
+	" JOIN axis AS a ON a.id = t.axis WHERE t.point = p.id AND a.id IN (" RESIZING
+	")) END FROM point AS p JOIN series AS s ON s.id = p.series ORDER BY p.id";
+
+/* Return the index of the setting @quoted on the axis, adding the value if it is new. */
+static uint32_t value_index(struct gn_grid *g, struct gn_grid_axis *a, const char *quoted)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE,
-	    r = gn_run_query(db,
-			     "SELECT p.id, p.series, p.n, s.backend = 'live', " GN_SERIES_NAME
-			     " || CASE WHEN count(*) OVER (PARTITION BY p.series, p.n) = 1 THEN '' ELSE"
-			     " (SELECT group_concat(', ' || a.key || ' ' || trim(t.value, '''\"'), '')"
-			     " FROM setting AS t"
-			     " JOIN axis AS a ON a.id = t.axis WHERE t.point = p.id AND a.id IN (" RESIZING
-			     ")) END FROM point AS p JOIN series AS s ON s.id = p.series ORDER BY p.id",
-			     &q, err);
+	GN_CLEANUP(gn_free_p) char *value = gn_study_unquote(gn_strdup(quoted ? quoted : ""));
 
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
-		const char *name = (const char *)sqlite3_column_text(q, 4);
-		const struct gn_grid_point p = {
-			.id = sqlite3_column_int64(q, 0),
-			.series = sqlite3_column_int64(q, 1),
-			.n = sqlite3_column_int64(q, 2),
-			.live = sqlite3_column_int(q, 3),
-			.name = name ? gn_arena_copy(&g->arena, name, strlen(name)) : "",
-			.values = gn_arena_alloc(&g->arena, (g->n_axes + 1) * sizeof(*p.values)),
-		};
-
-		if (!p.name || !p.values || gn_grow(&g->points, g->n, &g->cap, sizeof(*g->points)))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		g->points[g->n++] = p;
-	}
-	return r ? r : gn_run_end(db, step, err);
-}
-
-/* Return the index of @value on the axis, adding the value if it is new. Return 0 if out of memory. */
-static uint32_t value_index(struct gn_grid *g, struct gn_grid_axis *a, const char *value)
-{
 	for (size_t i = 1; i < a->n; i++)
 		if (!strcmp(a->values[i], value))
 			return (uint32_t)i;
-	if (gn_grow(&a->values, a->n, &a->cap, sizeof(*a->values)))
-		return 0;
-	a->values[a->n] = gn_arena_copy(&g->arena, value, strlen(value));
-	return a->values[a->n] ? (uint32_t)a->n++ : 0;
-}
-
-static int load_settings(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
-{
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step = SQLITE_DONE,
-	    r = gn_run_query(db, "SELECT point, axis, value FROM setting ORDER BY point, axis", &q, err);
-
-	while (!r && (step = sqlite3_step(q)) == SQLITE_ROW) {
-		const struct gn_grid_point *p = gn_grid_find(g, sqlite3_column_int64(q, 0));
-		const size_t axis = (size_t)sqlite3_column_int64(q, 1) - 1;
-
-		if (!p || axis >= g->n_axes)
-			continue;
-		GN_CLEANUP(gn_free_p)
-		char *value = gn_study_unquote(gn_strdup((const char *)sqlite3_column_text(q, 2)));
-
-		p->values[axis] = value ? value_index(g, &g->axes[axis], value) : 0;
-		if (!p->values[axis])
-			return gn_fail(err, -ENOMEM, "out of memory");
-	}
-	return r ? r : gn_run_end(db, step, err);
+	*GN_APPEND(a->values, a->n, a->cap) = gn_arena_copy(&g->arena, value, strlen(value));
+	return (uint32_t)a->n - 1;
 }
 
 static int load_sizes(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
@@ -123,12 +61,32 @@ static int load_sizes(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
 
 int gn_grid_load(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
 {
-	int r = load_axes(db, g, err);
+	int r = 0;
 
-	if (!r)
-		r = load_points(db, g, err);
-	if (!r)
-		r = load_settings(db, g, err);
+	GN_EACH_ROW (q, db, "SELECT key, id IN (" RESIZING ") FROM axis ORDER BY id", GN_NO_ARGS, r, err) {
+		struct gn_grid_axis *a = GN_APPEND(g->axes, g->n_axes, g->cap_axes);
+
+		*a = (struct gn_grid_axis){ .key = copy_text(g, q, 0), .resizes = sqlite3_column_int(q, 1) };
+		*GN_APPEND(a->values, a->n, a->cap) = NULL;
+	}
+	GN_EACH_ROW (q, db, points_sql, GN_NO_ARGS, r, err)
+		*GN_APPEND(g->points, g->n, g->cap) = (struct gn_grid_point){
+			.id = sqlite3_column_int64(q, 0),
+			.series = sqlite3_column_int64(q, 1),
+			.n = sqlite3_column_int64(q, 2),
+			.live = sqlite3_column_int(q, 3),
+			.name = copy_text(g, q, 4),
+			.values = gn_arena_alloc(&g->arena, (g->n_axes + 1) * sizeof(uint32_t)),
+		};
+	GN_EACH_ROW (q, db, "SELECT point, axis, value FROM setting ORDER BY point, axis", GN_NO_ARGS, r,
+		     err) {
+		const struct gn_grid_point *p = gn_grid_find(g, sqlite3_column_int64(q, 0));
+		const size_t axis = (size_t)sqlite3_column_int64(q, 1) - 1;
+
+		if (p && axis < g->n_axes)
+			p->values[axis] =
+				value_index(g, &g->axes[axis], (const char *)sqlite3_column_text(q, 2));
+	}
 	return r ? r : load_sizes(db, g, err);
 }
 
@@ -143,17 +101,9 @@ void gn_grid_done(struct gn_grid *g)
 
 struct gn_grid_point *gn_grid_find(const struct gn_grid *g, int64_t id)
 {
-	size_t low = 0, high = g->n;
+	const size_t at = GN_BISECT(i, 0, g->n, g->points[i].id < id);
 
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (g->points[middle].id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low < g->n && g->points[low].id == id ? &g->points[low] : NULL;
+	return at < g->n && g->points[at].id == id ? &g->points[at] : NULL;
 }
 
 /* ---- comparing ---- */

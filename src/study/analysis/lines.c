@@ -6,7 +6,6 @@
 
 #include "config/scalar.h"
 #include "config/units.h"
-#include "study/plan.h"
 
 enum { LONG_LINE = 3, SHORT_WORDS = 26, POINTS_MAX = 2000 };
 
@@ -152,7 +151,7 @@ static const char *common(struct gn_arena *arena, const char *a, const char *b)
 {
 	const char *shared = "";
 
-	while (shared && *a) {
+	while (*a) {
 		const char *end = strstr(a, ", ");
 		const size_t n = end ? (size_t)(end - a) : strlen(a);
 
@@ -163,33 +162,33 @@ static const char *common(struct gn_arena *arena, const char *a, const char *b)
 	return shared;
 }
 
+static const char *name_of(struct gn_grid *g, const struct gn_grid_point *p, bool with_n)
+{
+	return with_n ? gn_arena_format(&g->arena, "%s, N = %lld", p->name, (long long)p->n) : p->name;
+}
+
 /* Name each line after what its points have in common, including N if that varies between lines. */
-static int name_lines(struct gn_grid *g, size_t axis, struct gn_lines *l)
+static void name_lines(struct gn_grid *g, size_t axis, struct gn_lines *l)
 {
 	const bool include_n = g->has_sizes && axis < g->n_axes;
 
 	l->names = gn_arena_alloc(&g->arena, (l->n + 1) * sizeof(*l->names));
-	for (size_t i = 0; l->names && i < g->n; i++) {
+	for (size_t i = 0; i < g->n; i++) {
 		const struct gn_grid_point *p = &g->points[i];
 		const char **name = l->places[i].line == GN_LINE_NONE ? NULL : &l->names[l->places[i].line];
 
 		if (!name)
 			continue;
-		const char *own =
-			include_n ? gn_arena_format(&g->arena, "%s, N = %lld", p->name, (long long)p->n)
-				  : p->name;
+		const char *own = name_of(g, p, include_n);
 
-		*name = own && *name ? common(&g->arena, *name, own) : own;
-		if (!*name)
-			return -ENOMEM;
+		*name = *name ? common(&g->arena, *name, own) : own;
 	}
-	return l->names ? 0 : -ENOMEM;
 }
 
 /* ---- axes ---- */
 
 /* Compute the x coordinates: categories, or numbers in the largest suitable unit. */
-static int place_values(struct gn_grid *g, size_t axis, struct gn_lines *l)
+static void place_values(struct gn_grid *g, size_t axis, struct gn_lines *l)
 {
 	const struct gn_grid_axis *a = &g->axes[axis];
 	const struct unit *u = find_unit(a);
@@ -208,7 +207,6 @@ static int place_values(struct gn_grid *g, size_t axis, struct gn_lines *l)
 		if (u && value)
 			parse(u, a->key, a->values[value], &l->places[i].x);
 	}
-	return l->title ? 0 : -ENOMEM;
 }
 
 /* Check whether the x range is wide enough for a logarithmic axis, such as 1 to 32. */
@@ -225,27 +223,24 @@ static bool is_wide(const struct gn_grid *g, const struct gn_lines *l)
 	return !l->categories && low > 0 && high >= 20 * low;
 }
 
-/* Lay out a plot against @axis. Return: 1 if the plot is useful, 0 if it is not, or -ENOMEM. */
-static int lay_out_axis(struct gn_grid *g, size_t axis, struct gn_lines *l)
+/* Lay out a plot against @axis. Return: whether the plot is useful. */
+static bool lay_out_axis(struct gn_grid *g, size_t axis, struct gn_lines *l)
 {
-	GN_CLEANUP(gn_free_p) struct first *firsts = calloc(g->n, sizeof(*firsts));
-	GN_CLEANUP(gn_free_p) bool *together = calloc(g->n_axes + 1, sizeof(*together));
-	GN_CLEANUP(gn_free_p) uint32_t *scratch = calloc(g->n + 1, sizeof(*scratch));
+	GN_CLEANUP(gn_free_p) struct first *firsts = gn_alloc(g->n, sizeof(*firsts));
+	GN_CLEANUP(gn_free_p) bool *together = gn_alloc(g->n_axes + 1, sizeof(*together));
+	GN_CLEANUP(gn_free_p) uint32_t *scratch = gn_alloc(g->n + 1, sizeof(*scratch));
 
 	*l = (struct gn_lines){ .places = gn_arena_alloc(&g->arena, g->n * sizeof(*l->places)) };
-	if (!firsts || !together || !scratch || !l->places)
-		return -ENOMEM;
 	for (size_t k = 0; k < g->n_axes && axis < g->n_axes; k++) {
 		together[k] = k == axis || change_together(g, axis, k, scratch);
 		if (k < axis && together[k]) /* the earlier axis already has this plot */
-			return 0;
+			return false;
 	}
 	if (trace(g, axis, together, l, firsts) < LONG_LINE || l->n > GN_LINES_MAX)
-		return 0;
+		return false;
 	if (axis < g->n_axes) {
 		snprintf(l->file, sizeof(l->file), "estimates-%zu.svg", axis + 1);
-		if (place_values(g, axis, l))
-			return -ENOMEM;
+		place_values(g, axis, l);
 	} else {
 		snprintf(l->file, sizeof(l->file), "estimates-n.svg");
 		l->title = "N";
@@ -253,11 +248,12 @@ static int lay_out_axis(struct gn_grid *g, size_t axis, struct gn_lines *l)
 			l->places[i].x = (double)g->points[i].n;
 	}
 	l->logarithmic = is_wide(g, l);
-	return name_lines(g, axis, l) ? -ENOMEM : !l->categories || !g->has_curves;
+	name_lines(g, axis, l);
+	return !l->categories || !g->has_curves;
 }
 
 /* Lay out all points side by side, each as its own line, identified by the legend. */
-static int lay_out_by_name(struct gn_grid *g, struct gn_lines *l)
+static void lay_out_by_name(struct gn_grid *g, struct gn_lines *l)
 {
 	const char **categories = gn_arena_alloc(&g->arena, g->n * sizeof(*categories));
 
@@ -266,45 +262,24 @@ static int lay_out_by_name(struct gn_grid *g, struct gn_lines *l)
 	};
 	l->names = gn_arena_alloc(&g->arena, g->n * sizeof(*l->names));
 	l->places = gn_arena_alloc(&g->arena, g->n * sizeof(*l->places));
-	if (!categories || !l->names || !l->places)
-		return -ENOMEM;
 	for (size_t i = 0; i < g->n; i++) {
-		const struct gn_grid_point *p = &g->points[i];
-
 		categories[i] = "";
 		l->places[i] = (struct gn_line_place){ .line = (uint32_t)i, .x = (double)i };
-		l->names[i] = g->has_sizes
-				      ? gn_arena_format(&g->arena, "%s, N = %lld", p->name, (long long)p->n)
-				      : p->name;
-		if (!l->names[i])
-			return -ENOMEM;
+		l->names[i] = name_of(g, &g->points[i], g->has_sizes);
 	}
 	l->n = g->n;
-	return 0;
 }
 
-int gn_lines_find(struct gn_grid *g, struct gn_lines **ret, size_t *ret_n)
+struct gn_lines *gn_lines_find(struct gn_grid *g, size_t *ret_n)
 {
-	GN_CLEANUP(gn_free_p) struct gn_lines *all = calloc(g->n_axes + 1, sizeof(*all));
+	struct gn_lines *all = gn_arena_alloc(&g->arena, (g->n_axes + 1) * sizeof(*all));
 	size_t n = 0;
 
-	if (!all)
-		return -ENOMEM;
-	for (size_t axis = 0; axis <= g->n_axes && g->n <= POINTS_MAX; axis++) {
-		if (axis < g->n_axes && g->axes[axis].resizes) /* covered by the plot against N */
-			continue;
-		const int r = lay_out_axis(g, axis, &all[n]);
-
-		if (r < 0)
-			return r;
-		n += (size_t)r;
-	}
-	if (!n && g->n <= GN_LINES_MAX) {
-		if (lay_out_by_name(g, &all[n]))
-			return -ENOMEM;
-		n = 1;
-	}
-	*ret = gn_steal_ptr(&all);
+	for (size_t axis = 0; axis <= g->n_axes && g->n <= POINTS_MAX; axis++)
+		if (axis == g->n_axes || !g->axes[axis].resizes) /* the plot against N covers the others */
+			n += lay_out_axis(g, axis, &all[n]);
+	if (!n && g->n <= GN_LINES_MAX)
+		lay_out_by_name(g, &all[n++]);
 	*ret_n = n;
-	return 0;
+	return all;
 }

@@ -30,13 +30,8 @@ struct gn_lines {
 
 enum { GN_LINES_MAX = 24 }; /* maximum number of lines in a plot */
 
-/**
- * gn_lines_find() - choose the line plots for a study's parameter grid @g, normally one per varied key.
- * @ret: receives an array of *@ret_n plot layouts, which the caller frees. The layouts point into the
- * memory of @g.
- *
- * Return: 0 or -ENOMEM.
- */
-int gn_lines_find(struct gn_grid *g, struct gn_lines **ret, size_t *ret_n);
+/* Choose the line plots for a study's parameter grid @g, normally one per varied key. Return: an array of
+ * *@ret_n layouts, which @g owns. */
+struct gn_lines *gn_lines_find(struct gn_grid *g, size_t *ret_n);
 
 #endif

@@ -4,19 +4,87 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "study/analysis/analysis.h"
-#include "study/analysis/builds.h"
-#include "study/analysis/estimates.h"
-#include "study/analysis/grid.h"
-#include "study/statistics.h"
-#include "study/analysis/verdict.h"
-#include "store/reader.h"
 #include "report/numbers.h"
+#include "store/reader.h"
+#include "study/analysis/verdict.h"
+#include "study/statistics.h"
+#include "study/analysis/reports.h"
+#include "study/tables.h"
+
+/* The part of a study's report that states which gossipnet builds made the runs. */
+
+enum { POINTS_LISTED = 8 };
+
+/* A run without a row in `build` was made by the version that created the study. */
+#define RUNS                                                                                                    \
+	"(SELECT run.point, coalesce(build.version, (SELECT value FROM meta WHERE key = 'version'), 'unknown')" \
+	" AS version FROM run LEFT JOIN build ON build.run = run.id)"
+
+/* Escaping would hide a build from grep, so only characters that are harmless in Markdown are written. */
+static void write_version(FILE *f, const char *version)
+{
+	fprintf(f, "gossipnet %.*s%s", (int)strspn(version, "0123456789abcdefghijklmnopqrstuvwxyz.+-"),
+		version, strchr(version, '+') ? "" : " (exact build unknown)");
+}
+
+/* List the points at which the build @version made runs, each with its number of runs. */
+static int write_points(sqlite3 *db, const struct gn_grid *g, const char *version, FILE *f,
+			struct gn_err *err)
+{
+	static const char sql[] = "SELECT point, count(*) FROM " RUNS
+				  " WHERE version = ? GROUP BY point ORDER BY point LIMIT ?";
+	int r = 0, n = 0;
+
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(version), gn_integer(POINTS_LISTED)), r, err) {
+		const struct gn_grid_point *p = gn_grid_find(g, sqlite3_column_int64(q, 0));
+
+		fputs(n++ ? "; " : ": ", f);
+		gn_study_report_text(f, p ? p->name : "?");
+		fprintf(f, ", N = %lld (%d)", p ? (long long)p->n : 0, sqlite3_column_int(q, 1));
+	}
+	return r;
+}
+
+/* Write to @f, as Markdown, which builds of gossipnet made the runs of the study in @db. @db may be
+ * read-only. Return: 0 or -Exxx. */
+static int write_builds(sqlite3 *db, const struct gn_grid *g, FILE *f, struct gn_err *err)
+{
+	int r = 0, builds = 0;
+
+	if (sqlite3_table_column_metadata(db, NULL, "build", NULL, NULL, NULL, NULL, NULL, NULL))
+		sqlite3_exec(db, "CREATE TEMP TABLE " GN_STUDY_BUILD_TABLE, NULL, NULL, NULL);
+	GN_EACH_ROW (q, db,
+		     "SELECT version, count(*), count(DISTINCT point), count(*) OVER () FROM " RUNS
+		     " GROUP BY version ORDER BY version",
+		     GN_NO_ARGS, r, err) {
+		const char *version = (const char *)sqlite3_column_text(q, 0);
+		const int runs = sqlite3_column_int(q, 1), points = sqlite3_column_int(q, 2);
+		const bool mixed = sqlite3_column_int(q, 3) > 1;
+
+		if (!builds++ && mixed)
+			fputs("**Different builds made the runs of this study, and their results may differ.** The number"
+			      " after a point counts the runs that the build made there. The table build in study.db has"
+			      " the build of every run.\n\n",
+			      f);
+		fputs(mixed ? "- " : "All runs were made by ", f);
+		write_version(f, version);
+		if (mixed) {
+			fprintf(f, " made %d run%s at %d of %zu points", runs, runs == 1 ? "" : "s", points,
+				g->n);
+			r = write_points(db, g, version, f, err);
+		}
+		if (mixed && points > POINTS_LISTED)
+			fprintf(f, "; and %d more", points - POINTS_LISTED);
+		fputs(".\n", f);
+	}
+	fputs(builds ? "\n" : "", f);
+	return r;
+}
 
 struct report {
 	sqlite3 *db;
 	FILE *f;
-	int failed; /* -Exxx of the first nested query that failed */
+	int failed; /* -Exxx of the first query that failed */
 	struct gn_err *err;
 };
 
@@ -24,34 +92,11 @@ struct report {
 
 /* ---- helpers ---- */
 
-/* Call @row for each row of @sql, with ?1 bound to @id. */
-static int each(struct report *r, const char *sql, int64_t id, void (*row)(struct report *, sqlite3_stmt *),
-		struct gn_err *err)
+/* Call @row for each row of @sql, with ?1 bound to @id. Nothing happens after a query has failed. */
+static void each(struct report *r, const char *sql, int64_t id, void (*row)(struct report *, sqlite3_stmt *))
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int step, e = gn_db_select(r->db, sql, GN_ROW(gn_integer(id)), &q, err);
-
-	if (e)
-		return e;
-	while ((step = sqlite3_step(q)) == SQLITE_ROW)
+	GN_EACH_ROW (q, r->db, sql, GN_ROW(gn_integer(id)), r->failed, r->err)
 		row(r, q);
-	return gn_run_end(r->db, step, err);
-}
-
-/* Like each(), for use inside a row callback; an error is stored in @r->failed. */
-static void each_nested(struct report *r, const char *sql, int64_t id,
-			void (*row)(struct report *, sqlite3_stmt *))
-{
-	if (!r->failed)
-		r->failed = each(r, sql, id, row, r->err);
-}
-
-void gn_study_report_text(FILE *f, const char *text)
-{
-	GN_CLEANUP(gn_free_p) char *line = gn_printable(text, 200);
-
-	for (const char *c = line ? line : "?"; *c; c++)
-		fprintf(f, strchr("\\`*_{}[]()<>#+!|~&", *c) ? "\\%c" : "%c", *c);
 }
 
 static void column_text(struct report *r, sqlite3_stmt *q, int column)
@@ -116,11 +161,10 @@ static void verdict_row(struct report *r, sqlite3_stmt *q)
 {
 	fputs("| ", r->f);
 	column_text(r, q, 1);
-	each_nested(
-		r,
-		"SELECT v.verdict, b.low, b.high FROM verdict AS v LEFT JOIN boxcox AS b USING(series, quantile)"
-		" WHERE v.series = ? ORDER BY v.quantile",
-		sqlite3_column_int64(q, 0), verdict_cell);
+	each(r,
+	     "SELECT v.verdict, b.low, b.high FROM verdict AS v LEFT JOIN boxcox AS b USING(series, quantile)"
+	     " WHERE v.series = ? ORDER BY v.quantile",
+	     sqlite3_column_int64(q, 0), verdict_cell);
 	fputs(" |\n", r->f);
 }
 
@@ -135,11 +179,11 @@ static void sentences(struct report *r, sqlite3_stmt *q)
 	column_text(r, q, 1);
 	fprintf(r->f, ", N = %lld to %lld\n", (long long)sqlite3_column_int64(q, 2),
 		(long long)sqlite3_column_int64(q, 3));
-	each_nested(r, "SELECT quantile, sentence FROM verdict WHERE series = ? ORDER BY quantile",
-		    sqlite3_column_int64(q, 0), sentence);
+	each(r, "SELECT quantile, sentence FROM verdict WHERE series = ? ORDER BY quantile",
+	     sqlite3_column_int64(q, 0), sentence);
 }
 
-static int verdicts(struct report *r, struct gn_err *err)
+static void verdicts(struct report *r)
 {
 	fputs("## Verdicts\n\nThe table shows how the number of rounds until 50, 90, 99 and 100 % of the "
 	      "nodes are informed grows with the cluster size N. The parentheses give the 95 % confidence "
@@ -148,19 +192,13 @@ static int verdicts(struct report *r, struct gn_err *err)
 	      "| | T50 | T90 | T99 | T100 |\n"
 	      "|---|---|---|---|---|\n",
 	      r->f);
-	int e = each(r,
-		     "SELECT s.id, " NAME
-		     " FROM series AS s WHERE id IN (SELECT series FROM verdict) ORDER BY id",
-		     0, verdict_row, err);
-
-	if (e)
-		return e;
+	each(r, "SELECT s.id, " NAME " FROM series AS s WHERE id IN (SELECT series FROM verdict) ORDER BY id",
+	     0, verdict_row);
 	fputs("\nThe evidence for each verdict:\n\n", r->f);
-	e = each(r,
-		 "SELECT s.id, " NAME
-		 ", min(g.n), max(g.n) FROM series AS s JOIN growth AS g ON g.series = s.id"
-		 " GROUP BY s.id ORDER BY s.id",
-		 0, sentences, err);
+	each(r,
+	     "SELECT s.id, " NAME ", min(g.n), max(g.n) FROM series AS s JOIN growth AS g ON g.series = s.id"
+	     " GROUP BY s.id ORDER BY s.id",
+	     0, sentences);
 	fprintf(r->f,
 		"\nA verdict applies only to the measured sizes. No finite range can rule out that another "
 		"law takes over beyond it, or that the true law is none of these, such as log N / log log "
@@ -171,7 +209,6 @@ static int verdicts(struct report *r, struct gn_err *err)
 		"log log N term of the known laws. Undecided means that several laws fit, that none fits, "
 		"or that there is too little data.\n\n",
 		GN_REFUTED);
-	return e;
 }
 
 /* ---- cost ---- */
@@ -193,10 +230,19 @@ static void cost_row(struct report *r, sqlite3_stmt *q)
 #define METRIC(function, name)                                                                             \
 	"(SELECT " function "(m.value) FROM metric AS m JOIN run ON run.id = m.run WHERE run.point = p.id" \
 	" AND m.key = '" name "')"
-#define ROUNDS(q) \
-	"(SELECT g.rounds FROM growth AS g WHERE g.series = s.id AND g.n = p.n AND g.quantile = " #q ")"
+#define GROWTH(value, q) \
+	"(SELECT " value " FROM growth AS g WHERE g.series = s.id AND g.n = p.n AND g.quantile = " #q ")"
 
-static int costs(struct report *r, struct gn_err *err)
+/* clang-format off */
+static const char costs_sql[] =
+	"SELECT " NAME ", p.n, " METRIC("avg", "datagrams_per_node") ", " METRIC("avg", "bytes_per_node") ", "
+	METRIC("max", "largest_fan_out") ", " METRIC("max", "largest_in_degree") ", "
+	GROWTH("g.rounds", 50) ", " GROWTH("g.rounds", 99) ", " GROWTH("g.rounds", 100) ", "
+	GROWTH("g.t_ns / 1e9", 100) ", " GROWTH("g.censored", 100) " FROM series AS s JOIN point AS p ON p.series = s.id"
+	" WHERE p.n = (SELECT max(n) FROM growth WHERE series = s.id) ORDER BY s.id";
+/* clang-format on */
+
+static void costs(struct report *r)
 {
 	fputs("## Cost\n\nThe table shows the largest N of each series. Datagrams and bytes are the mean "
 	      "that a node sends during a run. Fan-out is the most datagrams that any node sent unprompted "
@@ -207,20 +253,9 @@ static int costs(struct report *r, struct gn_err *err)
 	      "(rounds) | T100 (rounds) | T100 (s) | censored |\n"
 	      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n",
 	      r->f);
-	int e = each(
-		r,
-		"SELECT " NAME
-		", p.n, " METRIC("avg", "datagrams_per_node") ", " METRIC("avg", "bytes_per_node") ", " METRIC("max", "largest_fan_out") ", " METRIC(
-			"max",
-			"largest_in_degree") ", " ROUNDS(50) ", " ROUNDS(99) ", " ROUNDS(100) ","
-											      " (SELECT g.t_ns / 1e9 FROM growth AS g WHERE g.series = s.id AND g.n = p.n AND g.quantile = 100),"
-											      " (SELECT g.censored FROM growth AS g WHERE g.series = s.id AND g.n = p.n AND g.quantile = 100)"
-											      " FROM series AS s JOIN point AS p ON p.series = s.id"
-											      " WHERE p.n = (SELECT max(n) FROM growth WHERE series = s.id) ORDER BY s.id",
-		0, cost_row, err);
+	each(r, costs_sql, 0, cost_row);
 
 	fputc('\n', r->f);
-	return e;
 }
 
 /* ---- live and simulated ---- */
@@ -281,29 +316,25 @@ static void agreement_head(struct report *r, sqlite3_stmt *q)
 	" (5, 'datagrams'), (6, 'duplicates'), (7, 'bytes'), (8, 'detected'), (9, 'detected by all'))," \
 	" shown AS (SELECT * FROM known WHERE quantity IN (SELECT quantity FROM agreement) ORDER BY place)"
 
-static int agreement(struct report *r, struct gn_err *err)
+static void agreement(struct report *r)
 {
-	int e = each(r,
-		     SHOWN " SELECT * FROM (SELECT group_concat(quantity, ' | ') AS titles,"
-			   " group_concat('--:|', '') FROM shown) WHERE titles IS NOT NULL",
-		     0, agreement_head, err);
-
-	if (!e)
-		e = each(r,
-			 SHOWN
-			 " SELECT s.label, n, x.runs_live, x.runs_simulated, mean_live, mean_simulated, p,"
-			 " verdict = 'differ', place = (SELECT min(place) FROM shown),"
-			 " place = (SELECT max(place) FROM shown)"
-			 " FROM (SELECT live, n, max(runs_live) AS runs_live,"
-			 " max(runs_simulated) AS runs_simulated FROM agreement GROUP BY live, n) AS x"
-			 " JOIN series AS s ON s.id = x.live JOIN shown"
-			 " LEFT JOIN agreement USING (live, n, quantity) ORDER BY live, n, place",
-			 0, agreement_row, err);
-	return e ? e
-		 : each(r,
-			"SELECT * FROM (SELECT count(*) AS n, sum(verdict = 'agree'), sum(verdict = 'differ'),"
-			" sum(verdict = 'too few to tell') FROM agreement) WHERE n",
-			0, agreement_summary, err);
+	each(r,
+	     SHOWN " SELECT * FROM (SELECT group_concat(quantity, ' | ') AS titles,"
+		   " group_concat('--:|', '') FROM shown) WHERE titles IS NOT NULL",
+	     0, agreement_head);
+	each(r,
+	     SHOWN " SELECT s.label, n, x.runs_live, x.runs_simulated, mean_live, mean_simulated, p,"
+		   " verdict = 'differ', place = (SELECT min(place) FROM shown),"
+		   " place = (SELECT max(place) FROM shown)"
+		   " FROM (SELECT live, n, max(runs_live) AS runs_live,"
+		   " max(runs_simulated) AS runs_simulated FROM agreement GROUP BY live, n) AS x"
+		   " JOIN series AS s ON s.id = x.live JOIN shown"
+		   " LEFT JOIN agreement USING (live, n, quantity) ORDER BY live, n, place",
+	     0, agreement_row);
+	each(r,
+	     "SELECT * FROM (SELECT count(*) AS n, sum(verdict = 'agree'), sum(verdict = 'differ'),"
+	     " sum(verdict = 'too few to tell') FROM agreement) WHERE n",
+	     0, agreement_summary);
 }
 
 /* ---- one series ---- */
@@ -332,19 +363,18 @@ static void sizes(struct report *r, int64_t series)
 	      "| N | runs | T50 | T90 | T99 | T100 | not fitted |\n"
 	      "|--:|--:|--:|--:|--:|--:|---|\n",
 	      r->f);
-	each_nested(
-		r,
-		"SELECT n, max(runs),"
-		" max(rounds) FILTER (WHERE quantile = 50), max(rounds_se) FILTER (WHERE quantile = 50),"
-		" max(rounds) FILTER (WHERE quantile = 90), max(rounds_se) FILTER (WHERE quantile = 90),"
-		" max(rounds) FILTER (WHERE quantile = 99), max(rounds_se) FILTER (WHERE quantile = 99),"
-		" max(rounds) FILTER (WHERE quantile = 100), max(rounds_se) FILTER (WHERE quantile = 100),"
-		" group_concat('T' || quantile || ': ' || CASE WHEN censored THEN censored || ' ' ELSE '' END || why,"
-		"   ', ') FILTER (WHERE NOT fitted),"
-		" (SELECT avg(counted) FROM run JOIN point AS p ON p.id = run.point"
-		"   WHERE p.series = growth.series AND p.n = growth.n)"
-		" FROM (SELECT * FROM growth WHERE series = ? ORDER BY n, quantile) AS growth GROUP BY n ORDER BY n",
-		series, size_row);
+	each(r,
+	     "SELECT n, max(runs),"
+	     " max(rounds) FILTER (WHERE quantile = 50), max(rounds_se) FILTER (WHERE quantile = 50),"
+	     " max(rounds) FILTER (WHERE quantile = 90), max(rounds_se) FILTER (WHERE quantile = 90),"
+	     " max(rounds) FILTER (WHERE quantile = 99), max(rounds_se) FILTER (WHERE quantile = 99),"
+	     " max(rounds) FILTER (WHERE quantile = 100), max(rounds_se) FILTER (WHERE quantile = 100),"
+	     " group_concat('T' || quantile || ': ' || CASE WHEN censored THEN censored || ' ' ELSE '' END || why,"
+	     "   ', ') FILTER (WHERE NOT fitted),"
+	     " (SELECT avg(counted) FROM run JOIN point AS p ON p.id = run.point"
+	     "   WHERE p.series = growth.series AND p.n = growth.n)"
+	     " FROM (SELECT * FROM growth WHERE series = ? ORDER BY n, quantile) AS growth GROUP BY n ORDER BY n",
+	     series, size_row);
 	fputc('\n', r->f);
 }
 
@@ -366,11 +396,10 @@ static void laws(struct report *r, int64_t series)
 	      "\n"
 	      "| | x | a | b | chi² / dof | p | ΔAIC |\n|---|---|--:|--:|--:|--:|--:|\n",
 	      r->f);
-	each_nested(
-		r,
-		"SELECT quantile, law, a, a_se, b, b_se, chi2, dof, p, delta_aic FROM fit WHERE series = ?"
-		" ORDER BY quantile, delta_aic, law",
-		series, law_row);
+	each(r,
+	     "SELECT quantile, law, a, a_se, b, b_se, chi2, dof, p, delta_aic FROM fit WHERE series = ?"
+	     " ORDER BY quantile, delta_aic, law",
+	     series, law_row);
 	fputc('\n', r->f);
 }
 
@@ -399,11 +428,10 @@ static void windows(struct report *r, int64_t series)
 	      "tenfold |\n"
 	      "|---|--:|--:|--:|--:|--:|--:|--:|--:|\n",
 	      r->f);
-	each_nested(
-		r,
-		"SELECT n_low, n_high, " WINDOW(50) ", " WINDOW(90) ", " WINDOW(99) ", " WINDOW(
-			100) " FROM window WHERE series = ? GROUP BY n_low, n_high ORDER BY n_low, n_high",
-		series, window_row);
+	each(r,
+	     "SELECT n_low, n_high, " WINDOW(50) ", " WINDOW(90) ", " WINDOW(99) ", " WINDOW(
+		     100) " FROM window WHERE series = ? GROUP BY n_low, n_high ORDER BY n_low, n_high",
+	     series, window_row);
 	fputc('\n', r->f);
 }
 
@@ -419,15 +447,13 @@ static void one_series(struct report *r, sqlite3_stmt *q)
 	windows(r, id);
 }
 
-static int all_series(struct report *r, struct gn_err *err)
+static void all_series(struct report *r)
 {
 	fputs("## Growth\n\n![T50 and T100 against log N and log log N](figures/growth.svg)\n\n"
 	      "Sizes with censored runs are not shown here.\n\n",
 	      r->f);
-	return each(r,
-		    "SELECT s.id, " NAME
-		    " FROM series AS s WHERE id IN (SELECT series FROM growth) ORDER BY id",
-		    0, one_series, err);
+	each(r, "SELECT s.id, " NAME " FROM series AS s WHERE id IN (SELECT series FROM growth) ORDER BY id",
+	     0, one_series);
 }
 
 /* ---- the complete report ---- */
@@ -464,54 +490,54 @@ static void origin(struct report *r)
 	fputs("\n\n", r->f);
 }
 
-/* Write the growth laws if there are any, and the estimates if there are none or if the study has several
- * series. */
-static int write_parts(struct report *r, const struct gn_grid *g, struct gn_err *err)
+int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err)
 {
-	int e = 0;
-
-	if (g->has_laws)
-		e = verdicts(r, err);
-	if (!e && g->has_laws)
-		e = costs(r, err);
-	if (!e && !g->has_laws)
-		e = gn_study_estimates_report(r->db, r->f, err);
-	if (!e)
-		e = agreement(r, err);
-	if (!e && g->has_laws)
-		e = all_series(r, err);
-	if (!e && g->has_laws && g->has_settings)
-		e = gn_study_estimates_report(r->db, r->f, err);
-	return e ? e : r->failed;
-}
-
-int gn_study_write_report(sqlite3 *db, FILE *f, struct gn_err *err)
-{
-	struct report report = { .db = db, .f = f, .err = err }, *r = &report;
-	GN_CLEANUP(gn_grid_done) struct gn_grid g = { .n = 0 };
+	const struct gn_grid *g = &s->grid;
+	struct report r = { .db = s->db, .f = f, .err = err };
 	char name[256];
-	int e = gn_grid_load(r->db, &g, err);
 
-	if (e)
-		return e;
-	gn_run_meta(r->db, "name", name, sizeof(name));
-	fputs("# ", r->f);
-	gn_study_report_text(r->f, name);
-	fputs("\n\n", r->f);
-	e = each(r,
-		 "SELECT * FROM (SELECT sum(value) AS n, count(*) FROM metric WHERE key = 'suspect') WHERE n",
-		 0, doubt, err);
-	if (g.has_laws)
+	gn_run_meta(s->db, "name", name, sizeof(name));
+	fputs("# ", f);
+	gn_study_report_text(f, name);
+	fputs("\n\n", f);
+	each(&r, "SELECT * FROM (SELECT sum(value) AS n, count(*) FROM metric WHERE key = 'suspect') WHERE n",
+	     0, doubt);
+	if (g->has_laws)
 		fputs("This report shows how long an event takes to reach a cluster of N nodes, "
 		      "which growth law that time follows, and how much traffic it costs. ",
-		      r->f);
-	if (!e)
-		e = each(
-			r,
-			"SELECT count(*), count(DISTINCT point), count(DISTINCT period_ns) * (max(counted) > 0), max(period_ns) FROM run",
-			0, runs, err);
-	origin(r);
-	if (!e)
-		e = gn_study_builds_report(db, &g, f, err);
-	return e ? e : write_parts(r, &g, err);
+		      f);
+	each(&r,
+	     "SELECT count(*), count(DISTINCT point), count(DISTINCT period_ns) * (max(counted) > 0), max(period_ns) FROM run",
+	     0, runs);
+	origin(&r);
+	if (!r.failed)
+		r.failed = write_builds(s->db, g, f, err);
+	if (g->has_laws) {
+		verdicts(&r);
+		costs(&r);
+	} else if (!r.failed) {
+		r.failed = gn_study_estimates_report(s, f, err);
+	}
+	agreement(&r);
+	if (g->has_laws)
+		all_series(&r);
+	/* With growth laws, the estimates are of interest only if the study has several series. */
+	return r.failed || !g->has_laws || !g->has_settings ? r.failed : gn_study_estimates_report(s, f, err);
+}
+
+int gn_analyzed_study_load(sqlite3 *db, struct gn_analyzed_study *ret, struct gn_err *err)
+{
+	const int r = gn_grid_load(db, &ret->grid, err);
+
+	if (r)
+		return r;
+	ret->db = db;
+	ret->plots = gn_lines_find(&ret->grid, &ret->n_plots);
+	return gn_metrics_load(db, &ret->metrics, &ret->n_metrics, err);
+}
+
+void gn_analyzed_study_done(struct gn_analyzed_study *s)
+{
+	free(s->metrics);
+	gn_grid_done(&s->grid);
 }

@@ -54,105 +54,100 @@ static bool rises(const struct gn_fit *f)
 
 /* ---- the verdict sentence ---- */
 
-struct sentence_buffer {
-	char *text;
-	size_t size;
-};
-
-static void GN_PRINTF(2, 3) append(struct sentence_buffer *w, const char *format, ...)
+static void GN_PRINTF(2, 3) append(struct gn_verdict *v, const char *format, ...)
 {
-	size_t used = strlen(w->text);
+	size_t used = strlen(v->sentence);
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(w->text + used, w->size - used, format, args);
+	vsnprintf(v->sentence + used, sizeof(v->sentence) - used, format, args);
 	va_end(args);
 }
 
 /* Append the laws that are refuted, or those that are not, as in "log N and sqrt(log N)". */
-static void append_laws(struct sentence_buffer *w, const struct gn_verdict *v, bool refuted)
+static void append_laws(struct gn_verdict *v, bool refuted)
 {
 	const char *separator = "";
 
 	for (int law = GN_LAW_LOG; law <= GN_LAW_LOG_LOG; law++) {
 		if (v->refuted[law] != refuted)
 			continue;
-		append(w, "%s%s", separator, gn_law_names[law]);
+		append(v, "%s%s", separator, gn_law_names[law]);
 		separator = " and ";
 	}
 }
 
-static void append_undecided(struct sentence_buffer *w, const struct gn_range *r, const struct gn_verdict *v)
+static void append_undecided(struct gn_verdict *v, const struct gn_range *r)
 {
 	int refuted = v->refuted[GN_LAW_LOG] + v->refuted[GN_LAW_SQRT_LOG] + v->refuted[GN_LAW_LOG_LOG];
 
 	if (!grows(r)) {
-		append(w, "the time does not grow significantly with N");
+		append(v, "the time does not grow significantly with N");
 	} else if (refuted == 0) {
-		append(w, "log N, sqrt(log N) and log log N all fit");
+		append(v, "log N, sqrt(log N) and log log N all fit");
 	} else if (refuted < 3) {
-		append_laws(w, v, false);
-		append(w, refuted == 1 ? " both fit, " : " fits, ");
-		append_laws(w, v, true);
-		append(w, refuted == 1 ? " does not" : " do not");
+		append_laws(v, false);
+		append(v, refuted == 1 ? " both fit, " : " fits, ");
+		append_laws(v, true);
+		append(v, refuted == 1 ? " does not" : " do not");
 	} else if (r->lambda.low > 1) {
-		append(w, "grows faster than log N");
+		append(v, "grows faster than log N");
 	} else if (r->lambda.value > 0.5) {
-		append(w, "none of the laws fits: grows more slowly than log N, faster than sqrt(log N)");
+		append(v, "none of the laws fits: grows more slowly than log N, faster than sqrt(log N)");
 	} else if (r->lambda.value > 0) {
-		append(w, "not log N; between log log N and sqrt(log N), and consistent "
+		append(v, "not log N; between log log N and sqrt(log N), and consistent "
 			  "with either given correction terms for small N");
 	} else {
-		append(w,
+		append(v,
 		       "not log N; grows more slowly than log log N, or not at all among the largest sizes");
 	}
 }
 
-static void append_law(struct sentence_buffer *w, const struct gn_range *r, const struct gn_verdict *v)
+static void append_law(struct gn_verdict *v, const struct gn_range *r)
 {
 	switch (v->law) {
 	case GN_LAW_LOG:
-		append(w,
+		append(v,
 		       v->refuted[GN_LAW_SQRT_LOG]
 			       ? "log N fits, sqrt(log N) and log log N do not"
 			       : "log N fits, log log N does not, and sqrt(log N) is outside the interval of lambda");
 		break;
 	case GN_LAW_SQRT_LOG:
-		append(w, "not log N; consistent with sqrt(log N), and with log log N given correction "
+		append(v, "not log N; consistent with sqrt(log N), and with log log N given correction "
 			  "terms for small N; these sizes cannot distinguish the two");
 		break;
 	case GN_LAW_LOG_LOG:
-		append(w, "not log N; consistent with log log N");
-		append(w, v->refuted[GN_LAW_SQRT_LOG]
+		append(v, "not log N; consistent with log log N");
+		append(v, v->refuted[GN_LAW_SQRT_LOG]
 				  ? ", and with sqrt(log N) only given correction terms for small N"
 				  : "; sqrt(log N) cannot be excluded");
 		break;
 	case GN_LAW_TWO_TERMS:
 	case GN_N_LAWS:
-		append_undecided(w, r, v);
+		append_undecided(v, r);
 		break;
 	}
 }
 
 /* Append the rounds that a tenfold increase of N adds, at both ends of the range. */
-static void append_increments(struct sentence_buffer *w, const struct gn_fit *f)
+static void append_increments(struct gn_verdict *v, const struct gn_fit *f)
 {
 	const double decade = log(10);
 
 	if (!f->n_windows) {
-		append(w, "; a tenfold N adds %.2f rounds", decade * f->whole.laws[GN_LAW_LOG].b);
+		append(v, "; a tenfold N adds %.2f rounds", decade * f->whole.laws[GN_LAW_LOG].b);
 		return;
 	}
-	append(w, "; a tenfold N adds %.2f rounds among the smallest sizes, %.2f among the largest",
+	append(v, "; a tenfold N adds %.2f rounds among the smallest sizes, %.2f among the largest",
 	       decade * f->windows[0].laws[GN_LAW_LOG].b,
 	       decade * f->windows[f->n_windows - 1].laws[GN_LAW_LOG].b);
 }
 
 /* A law "fits" only relative to the others, so mention any significant scatter around the best curve. */
-static void append_scatter(struct sentence_buffer *w, const struct gn_fit *f)
+static void append_scatter(struct gn_verdict *v, const struct gn_fit *f)
 {
 	if (f->scatter > 0 && gn_chi2_probability(f->whole.curve.chi2, (unsigned)(f->whole.n - 3)) < 0.001)
-		append(w,
+		append(v,
 		       "; the means scatter by %.3g rounds around the best "
 		       "curve, beyond their standard errors",
 		       f->scatter);
@@ -200,22 +195,21 @@ void gn_growth_verdict(const struct gn_point *points, size_t n, const struct gn_
 		       struct gn_verdict *v)
 {
 	const char *missing = why_insufficient(points, n);
-	struct sentence_buffer w = { v->sentence, sizeof(v->sentence) };
 
 	*v = (struct gn_verdict){ .law = GN_N_LAWS };
 	if (missing || !fit) {
-		append(&w, "%s", missing ? missing : "too few usable cluster sizes");
+		append(v, "%s", missing ? missing : "too few usable cluster sizes");
 		return;
 	}
 	refute(&fit->whole, v->refuted);
 	v->law = decide(fit, v);
-	append_law(&w, &fit->whole, v);
+	append_law(v, &fit->whole);
 	if (v->law == GN_N_LAWS && falls(fit))
-		append(&w, "; lambda falls with N");
+		append(v, "; lambda falls with N");
 	if (v->law == GN_N_LAWS && rises(fit))
-		append(&w, "; lambda rises with N");
-	append_increments(&w, fit);
-	append_scatter(&w, fit);
+		append(v, "; lambda rises with N");
+	append_increments(v, fit);
+	append_scatter(v, fit);
 }
 
 const char *gn_verdict_name(const struct gn_verdict *v)

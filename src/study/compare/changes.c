@@ -1,46 +1,147 @@
 /* SPDX-License-Identifier: MIT */
-/* Measures the metrics of the regression check in each run, and their changes from result A to result B. */
-#include "study/compare/costs.h"
-
+/*
+ * Measures the metrics of the regression check in each run, and estimates their changes from result A to
+ * result B.
+ */
 #include <math.h>
 #include <string.h>
 
 #include "store/curves.h"
 #include "store/reader.h"
+#include "study/compare/costs.h"
 #include "util/printable.h"
+
+/* ---- the change of one metric ---- */
+
+/* The scheduling of a live run moves a time by this much. A smaller difference counts only if it is
+ * significant. */
+#define RESOLUTION (2.0 * GN_MSEC)
+
+static double mean(const struct gn_cost_sample *s)
+{
+	return gn_mean(s->low, s->n).mean;
+}
+
+/* Return the largest ratio of two values at the same quantile of the sorted samples @a and @b. With @falls,
+ * return 2 minus the smallest. */
+static double by_rank(const double *a, size_t n_a, const double *b, size_t n_b, bool falls)
+{
+	double worst = 0;
+
+	for (size_t i = 0; i < n_b; i++) {
+		const double ratio = gn_ratio(a[(2 * i + 1) * n_a / (2 * n_b)], b[i]);
+
+		worst = fmax(worst, falls ? 2 - ratio : ratio);
+	}
+	return worst;
+}
+
+static size_t count_zeros(const struct gn_cost_sample *s)
+{
+	size_t n = 0;
+
+	while (n < s->n && s->low[n] == 0)
+		n++;
+	return n;
+}
+
+static double log_choose(size_t n, size_t k)
+{
+	return lgamma((double)n + 1) - lgamma((double)k + 1) - lgamma((double)(n - k) + 1);
+}
+
+/* Return the probability that B has so few of the zeros by chance (Fisher's exact test, one-sided). */
+static double p_of_zeros(const struct gn_cost_sample *a, const struct gn_cost_sample *b)
+{
+	const size_t in_b = count_zeros(b), all = count_zeros(a) + in_b;
+	double p = 0;
+
+	for (size_t k = all > a->n ? all - a->n : 0; k <= in_b; k++)
+		p += exp(log_choose(b->n, k) + log_choose(a->n, all - k) - log_choose(a->n + b->n, all));
+	return p;
+}
+
+/* What happens in only some runs moves no median, so the means are compared, and the number of those runs is
+ * tested. If A never crashed, lost a write or failed a check, once is too often. */
+static void estimate_occasional(struct gn_cost_change *c, const struct gn_cost_sample *a,
+				const struct gn_cost_sample *b)
+{
+
+	c->a = mean(a);
+	c->b = mean(b);
+	if (isinf(a->high[a->n - 1])) /* the mean of A may be much larger */
+		return;
+	c->ratio.value = gn_ratio(c->a, c->b);
+	c->ratio.high = fmax(c->ratio.high, c->ratio.value);
+	c->ratio.low = fmin(c->ratio.low, c->ratio.value);
+	if (isfinite(b->high[b->n - 1]))
+		c->most = c->ratio;
+	c->significant |= (gn_metrics[c->cost].intolerable && c->a == 0) || p_of_zeros(a, b) < 0.025;
+}
+
+/* Find how much worse B may be. */
+static void find_doubts(struct gn_cost_change *c, const struct gn_cost_sample *a,
+			const struct gn_cost_sample *b)
+{
+	const bool falls = gn_cost_falls(c->cost);
+
+	for (size_t i = 0; c->is_time && gn_metrics[c->cost].source == GN_FROM_SERVICE && i < b->n; i++) {
+		b->low[i] = fmax(b->low[i] - RESOLUTION, 0);
+		b->high[i] = fmax(b->high[i] - RESOLUTION, 0);
+	}
+	const struct gn_interval ratio = gn_ratio_interval(a->low, a->n, b->high, b->n);
+	const double of_means = gn_ratio(mean(a), mean(b));
+
+	c->estimate = falls ? 2 - fmin(ratio.value, of_means) : fmax(ratio.value, of_means);
+	c->possible = falls ? 2 - ratio.low : ratio.high;
+	c->by_rank = fmax(by_rank(a->low, a->n, b->low, b->n, falls),
+			  by_rank(a->high, a->n, b->high, b->n, falls));
+	c->separation = gn_ratio(a->high[a->n - 1], b->low[0]);
+}
+
+void gn_cost_estimate(struct gn_cost_change *c, const struct gn_cost_sample *a,
+		      const struct gn_cost_sample *b)
+{
+	const enum gn_metric_source source = gn_metrics[c->cost].source;
+	const bool falls = gn_cost_falls(c->cost);
+
+	c->n_a = a->n;
+	c->n_b = b->n;
+	if (!a->n || !b->n)
+		return;
+	gn_sort(a->low, a->n);
+	gn_sort(a->high, a->n);
+	gn_sort(b->low, b->n);
+	gn_sort(b->high, b->n);
+	c->a = falls ? mean(a) : gn_sorted_median(a->low, a->n);
+	c->b = falls ? mean(b) : gn_sorted_median(b->low, b->n);
+	c->a_censored = !falls && gn_sorted_median(a->high, a->n) > c->a;
+	c->b_censored = !falls && gn_sorted_median(b->high, b->n) > c->b;
+	c->ratio = gn_ratio_interval(a->high, a->n, b->low, b->n);
+	c->most = gn_ratio_interval(a->low, a->n, b->high, b->n);
+	c->significant = falls ? c->ratio.high < 1 : c->ratio.low > 1;
+	if ((source == GN_FROM_SERVICE || source == GN_FROM_MISHAPS) && (a->low[0] == 0 || b->low[0] == 0))
+		estimate_occasional(c, a, b);
+	c->bounded = c->ratio.value != c->most.value || c->ratio.low != c->most.low ||
+		     c->ratio.high != c->most.high;
+	find_doubts(c, a, b);
+}
 
 #define SAME_LENGTH 1.02  /* the ends of live runs with the same duration differ slightly */
 #define SETTLED	    0.005 /* a smaller gain in coverage counts as none */
 #define LONG_ENOUGH 3	  /* times T50; gossip that has not finished by then has stalled */
 
-static const char *const titles[GN_COSTS] = {
-	"T50",
-	"T99",
-	"T100",
-	"datagrams per node",
-	"bytes per node",
-	"duplicates",
-	"mean T50",
-	"mean T99",
-	"mean T100",
-	"detected",
-	"detected by all",
-	[GN_COST_CRASHES] = "crashes",
-	"failed checks",
-	"coverage",
-	"events published",
-};
-static const enum gn_spread_time times[] = { GN_T50, GN_T99, GN_T100 };
+/* Each time is judged by its median over the events of a run, and by its mean. */
+static const enum gn_metric_id times[][2] = { { GN_METRIC_T50, GN_METRIC_MEAN_T50 },
+					      { GN_METRIC_T99, GN_METRIC_MEAN_T99 },
+					      { GN_METRIC_T100, GN_METRIC_MEAN_T100 } };
 
 struct run {
 	int side;
 	size_t index; /* in the side's list of runs */
-	struct gn_spreads spreads;
-	int64_t end;
-	bool informed; /* it ended because nothing was left to spread */
-	bool complete; /* it ended because its work was done, not at a set time */
+	const struct gn_compared_run *of;
 	/* The bounds of each metric, which are equal unless it is censored; NAN if the run lacks it. */
-	double low[GN_COSTS], high[GN_COSTS];
+	double low[GN_METRICS], high[GN_METRICS];
 };
 
 struct runs {
@@ -57,8 +158,6 @@ struct runs {
 
 static void runs_done(struct runs *s)
 {
-	for (size_t i = 0; i < s->n; i++)
-		gn_run_spreads_done(&s->all[i].spreads);
 	free(s->all);
 	free(s->horizons);
 	for (size_t i = 0; i < GN_ARRAY_LEN(s->scratch); i++)
@@ -71,14 +170,9 @@ static double median(double *values, size_t n)
 	return gn_sorted_median(values, n);
 }
 
-static double time_of(const struct gn_spread *e, size_t i)
-{
-	return e->t[times[i]] == INT64_MAX ? INFINITY : (double)e->t[times[i]];
-}
-
 static int64_t observed(const struct run *run, size_t event)
 {
-	return GN_MAX(run->end - run->spreads.events[event].published, 0);
+	return GN_MAX(run->of->end - run->of->spreads.events[event].published, 0);
 }
 
 static void set_exact(struct run *run, size_t cost, double value)
@@ -88,82 +182,34 @@ static void set_exact(struct run *run, size_t cost, double value)
 
 /* ---- loading ---- */
 
-static int count_failed_checks(sqlite3 *db, struct run *run, struct gn_err *err)
+static void add_run(struct runs *s, int side, size_t index)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	const int r = gn_db_select_one(
-		db,
-		"SELECT count(DISTINCT id) + (SELECT count(*) FROM grade WHERE passed IS NOT 1)"
-		" FROM command WHERE outcome IS NOT 'passed'",
-		GN_NO_ARGS, &q, err);
+	struct run *run = &s->all[s->n++];
 
-	if (!r)
-		set_exact(run, GN_COST_FAILED_CHECKS, sqlite3_column_double(q, 0));
-	return r;
+	*run = (struct run){ side, index, .of = &s->sides[side].runs[index] };
+	for (int id = 0; id < GN_METRICS; id++)
+		set_exact(run, id, run->of->totals.of[id]);
+	if (run->of->informed) /* most duplicates may still have been in transfer */
+		set_exact(run, GN_METRIC_DUPLICATES, NAN);
+	s->most_events = GN_MAX(s->most_events, run->of->spreads.n);
 }
 
-static int load_run(const char *path, struct run *run, struct gn_err *err)
-{
-	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	struct gn_message_totals messages;
-	char ended_by[16];
-	int r = gn_run_open(path, &db, err);
-
-	if (r)
-		return r;
-	for (size_t i = 0; i < GN_COSTS; i++)
-		set_exact(run, i, NAN);
-	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
-	run->informed = !strcmp(ended_by, "informed");
-	run->complete = run->informed || !strcmp(ended_by, "done");
-	r = gn_run_observed(db, &run->end, err);
-	if (!r)
-		r = count_failed_checks(db, run, err);
-	if (!r)
-		r = gn_run_spreads(db, &run->spreads, err);
-	if (!r)
-		r = gn_run_messages(db, &messages, err);
-	if (!r && !run->informed) /* otherwise most duplicates may still have been in transfer */
-		set_exact(run, GN_COST_DUPLICATES, gn_messages_metric(&messages, GN_MESSAGE_DUPLICATES));
-	if (!r && !gn_run_has_streams(db))
-		r = gn_run_per_member(db, "datagrams_sent", "datagrams", &run->low[GN_COST_DATAGRAMS], err);
-	if (!r)
-		r = gn_run_per_member(db, "bytes_sent", "bytes", &run->low[GN_COST_BYTES], err);
-	run->high[GN_COST_DATAGRAMS] = run->low[GN_COST_DATAGRAMS];
-	run->high[GN_COST_BYTES] = run->low[GN_COST_BYTES];
-	return r;
-}
-
-static int load_runs(struct runs *s, struct gn_err *err)
+static void add_usable_runs(struct runs *s)
 {
 	size_t room = 1;
-	int r = 0;
 
-	s->all = calloc(s->sides[0].n + s->sides[1].n, sizeof(*s->all));
-	if (!s->all)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	s->all = gn_alloc(s->sides[0].n + s->sides[1].n, sizeof(*s->all));
 	for (int k = 0; k < 2; k++) {
 		const struct gn_compared_side *side = &s->sides[k];
 
-		room += side->n + side->events[GN_COMPARE_DEPARTURES].n;
-		for (size_t i = 0; i < side->n && gn_compared_side_usable(side) && !r; i++) {
-			if (side->flaws[i])
-				continue;
-			struct run *run = &s->all[s->n++];
-
-			*run = (struct run){ .side = k, .index = i };
-			r = load_run(side->databases[i], run, err);
-			s->most_events = GN_MAX(s->most_events, run->spreads.n);
-		}
+		room += side->n + side->events[GN_METRIC_DETECTED].n;
+		for (size_t i = 0; i < side->n && gn_compared_side_usable(side); i++)
+			if (!side->flaws[i])
+				add_run(s, k, i);
 	}
-	s->horizons = calloc(s->most_events + 1, sizeof(*s->horizons));
-	bool allocated = s->horizons;
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(s->scratch); i++) {
-		s->scratch[i] = calloc(room + s->most_events, sizeof(double));
-		allocated = allocated && s->scratch[i];
-	}
-	return r || allocated ? r : gn_fail(err, -ENOMEM, "out of memory");
+	s->horizons = gn_alloc(s->most_events, sizeof(*s->horizons));
+	for (size_t i = 0; i < GN_ARRAY_LEN(s->scratch); i++)
+		s->scratch[i] = gn_alloc(room + s->most_events, sizeof(double));
 }
 
 static void find_horizons(struct runs *s)
@@ -172,10 +218,10 @@ static void find_horizons(struct runs *s)
 	for (size_t e = 0; e < s->most_events; e++)
 		s->horizons[e] = INT64_MAX;
 	for (const struct run *run = s->all; run < s->all + s->n; run++) {
-		if (run->informed)
+		if (run->of->informed)
 			continue;
-		s->common_end = GN_MIN(s->common_end, run->end);
-		for (size_t e = 0; e < run->spreads.n; e++)
+		s->common_end = GN_MIN(s->common_end, run->of->end);
+		for (size_t e = 0; e < run->of->spreads.n; e++)
 			s->horizons[e] = GN_MIN(s->horizons[e], observed(run, e));
 	}
 }
@@ -184,55 +230,53 @@ static void find_horizons(struct runs *s)
 
 static void measure_spreading(const struct runs *s, struct run *run)
 {
-	const size_t n = run->spreads.n;
+	const size_t n = run->of->spreads.n;
 	size_t published = 0;
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(times) && n; i++) {
 		double sum = 0;
 
 		for (size_t e = 0; e < n; e++) {
-			const double t = time_of(&run->spreads.events[e], i);
+			const int64_t ns = run->of->spreads.events[e].t[gn_metrics[times[i][0]].stage];
+			const double t = ns == INT64_MAX ? INFINITY : (double)ns;
 
 			s->scratch[0][e] = isfinite(t) ? t : (double)observed(run, e);
 			s->scratch[1][e] = t;
 			sum += s->horizons[e] == INT64_MAX ? t : fmin(t, (double)s->horizons[e]);
 		}
-		run->low[GN_COST_T50 + i] = median(s->scratch[0], n);
-		run->high[GN_COST_T50 + i] = median(s->scratch[1], n);
+		run->low[times[i][0]] = median(s->scratch[0], n);
+		run->high[times[i][0]] = median(s->scratch[1], n);
 		if (s->most_events > 1) /* the restricted mean of survival analysis */
-			set_exact(run, GN_COST_MEAN_T50 + i, sum / (double)n);
+			set_exact(run, times[i][1], sum / (double)n);
 	}
 	for (size_t e = 0; e < n; e++)
-		published += run->spreads.events[e].published <= s->common_end;
+		published += run->of->spreads.events[e].published <= s->common_end;
 	if (s->most_events)
-		set_exact(run, GN_COST_PUBLISHED, (double)published);
+		set_exact(run, GN_METRIC_PUBLISHED, (double)published);
 }
 
-static void measure_detection(const struct runs *s, struct run *run)
+/* A time of detection is judged by its median over the members that died or left. */
+static void measure_detection(const struct runs *s, struct run *run, enum gn_metric_id id)
 {
-	const struct gn_compared_events *departures = &s->sides[run->side].events[GN_COMPARE_DEPARTURES];
+	const struct gn_compared_events *departures = &s->sides[run->side].events[id];
+	size_t n = 0;
 
-	for (size_t i = 0; i < 2; i++) {
-		size_t n = 0;
+	for (size_t k = 0; k < departures->n; k++) {
+		const struct gn_compared_event *e = &departures->all[k];
 
-		for (size_t k = 0; k < departures->n; k++) {
-			const struct gn_compared_event *e = &departures->all[k];
-			const double t = e->t[GN_COMPARE_DETECTED % GN_COMPARE_TIMES_PER_ORIGIN + i];
-
-			if (e->run != run->index)
-				continue;
-			s->scratch[0][n] = isfinite(t) ? t : (double)e->observed;
-			s->scratch[1][n++] = t;
-		}
-		run->low[GN_COST_DETECTED + i] = median(s->scratch[0], n);
-		run->high[GN_COST_DETECTED + i] = median(s->scratch[1], n);
+		if (e->run != run->index)
+			continue;
+		s->scratch[0][n] = isfinite(e->t) ? e->t : (double)e->observed;
+		s->scratch[1][n++] = e->t;
 	}
+	run->low[id] = median(s->scratch[0], n);
+	run->high[id] = median(s->scratch[1], n);
 }
 
 /* Check whether the number of nodes that knew an event at its horizon is the number at the end. */
 static bool is_final(const struct runs *s, const struct run *run, size_t event)
 {
-	const struct gn_spread *e = &run->spreads.events[event];
+	const struct gn_spread *e = &run->of->spreads.events[event];
 
 	return s->horizons[event] >= observed(run, event) ||
 	       (!e->forgotten && e->t[GN_T100] <= s->horizons[event]);
@@ -255,8 +299,8 @@ static int measure_coverage(struct runs *s, struct run *run, struct gn_err *err)
 	double sum = 0, later = 0;
 	size_t k = 0;
 
-	for (size_t i = 0; i < run->spreads.n; i++) {
-		const struct gn_spread *e = &run->spreads.events[i];
+	for (size_t i = 0; i < run->of->spreads.n; i++) {
+		const struct gn_spread *e = &run->of->spreads.events[i];
 		const double nodes = (double)GN_MAX(e->nodes, 1);
 		int64_t informed = e->informed;
 
@@ -273,9 +317,9 @@ static int measure_coverage(struct runs *s, struct run *run, struct gn_err *err)
 		sum += (double)informed / nodes;
 		later += (double)(e->informed - informed) / nodes;
 	}
-	if (run->spreads.n)
-		set_exact(run, GN_COST_COVERAGE, sum / (double)run->spreads.n);
-	s->unsettled |= later > SETTLED * (double)run->spreads.n;
+	if (run->of->spreads.n)
+		set_exact(run, GN_METRIC_COVERAGE, sum / (double)run->of->spreads.n);
+	s->unsettled |= later > SETTLED * (double)run->of->spreads.n;
 	return 0;
 }
 
@@ -289,7 +333,7 @@ static size_t collect(const struct runs *s, int side, size_t cost, enum reading 
 	size_t n = 0;
 
 	for (const struct run *run = s->all; run < s->all + s->n; run++) {
-		const double length = (double)GN_MAX(run->end, 1);
+		const double length = (double)GN_MAX(run->of->end, 1);
 		const double values[] = { run->low[cost], run->high[cost], run->low[cost] / length, length };
 
 		if (run->side == side && !isnan(run->low[cost]))
@@ -320,7 +364,7 @@ static int compare_lengths(const struct runs *s, size_t cost)
 
 	for (const struct run *run = s->all; run < s->all + s->n; run++) {
 		runs[run->side]++;
-		complete[run->side] += run->complete;
+		complete[run->side] += run->of->complete;
 	}
 	if (2 * complete[0] >= runs[0] && 2 * complete[1] >= runs[1])
 		return 0;
@@ -331,7 +375,7 @@ static int compare_lengths(const struct runs *s, size_t cost)
  * A run stores only its total traffic. If B is longer, it may have sent any part of that total after the
  * end of A. If B is shorter, it might have sent nothing more, or have continued at its mean rate.
  */
-static int bound_traffic(const struct runs *s, size_t cost, struct gn_cost_change *c)
+static void bound_traffic(const struct runs *s, size_t cost, struct gn_cost_change *c)
 {
 	const int longer = compare_lengths(s, cost);
 
@@ -341,26 +385,25 @@ static int bound_traffic(const struct runs *s, size_t cost, struct gn_cost_chang
 		c->significant = false;
 	}
 	if (longer >= 0)
-		return 0;
+		return;
 	struct gn_cost_change rate = { .cost = c->cost };
 	const struct gn_cost_sample a = { s->scratch[0], s->scratch[0], collect(s, 0, cost, RATE) },
 				    b = { s->scratch[1], s->scratch[1], collect(s, 1, cost, RATE) };
-	const int r = gn_cost_estimate(&rate, &a, &b);
 
+	gn_cost_estimate(&rate, &a, &b);
 	c->most = rate.ratio;
 	c->estimate = rate.estimate;
 	c->possible = rate.possible;
 	c->by_rank = rate.by_rank;
-	return r;
 }
 
 /* Check whether neither result reaches a time, although both were observed long enough. */
 static bool is_unreached(const struct runs *s, size_t cost)
 {
-	const bool detection = cost == GN_COST_ALL_DETECTED;
-	const size_t earliest = detection ? GN_COST_DETECTED : GN_COST_T50;
+	const bool detection = cost == GN_METRIC_ALL_DETECTED;
+	const size_t earliest = detection ? GN_METRIC_DETECTED : GN_METRIC_T50;
 
-	if (!detection && cost != GN_COST_T99 && cost != GN_COST_T100)
+	if (!detection && cost != GN_METRIC_T99 && cost != GN_METRIC_T100)
 		return false;
 	for (int k = 0; k < 2; k++)
 		if (!isinf(median_of(s, k, cost, HIGH)) ||
@@ -371,36 +414,30 @@ static bool is_unreached(const struct runs *s, size_t cost)
 
 static struct gn_cost_change *new_change(struct gn_cost_changes *changes, size_t cost)
 {
-	if (gn_grow(&changes->all, changes->n, &changes->cap, sizeof(*changes->all)))
-		return NULL;
-	changes->all[changes->n] = (struct gn_cost_change){ .cost = cost };
-	return &changes->all[changes->n++];
+	struct gn_cost_change *c = GN_APPEND(changes->all, changes->n, changes->cap);
+
+	*c = (struct gn_cost_change){ .cost = cost, .is_time = gn_metrics[cost].unit == GN_IN_NS };
+	snprintf(c->title, sizeof(c->title), "%s", gn_metrics[cost].title);
+	return c;
 }
 
-/* Add a metric that each run has at most once. Return: 0 or -ENOMEM. */
-static int add_change(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
+/* Add a metric that each run has at most once. */
+static void add_change(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
 {
-	const bool traffic = cost == GN_COST_DATAGRAMS || cost == GN_COST_BYTES;
 	struct gn_cost_change *c = new_change(changes, cost);
-	struct gn_cost_sample of[2];
+	struct gn_cost_sample of[2] = { sample_of(s, 0, cost), sample_of(s, 1, cost) };
 
-	if (!c)
-		return -ENOMEM;
-	snprintf(c->title, sizeof(c->title), "%s", titles[cost]);
-	c->is_time = !traffic && cost != GN_COST_DUPLICATES && cost < GN_COST_SERVICE;
-	for (int k = 0; k < 2; k++) {
-		of[k] = sample_of(s, k, cost);
-		if (cost != GN_COST_CRASHES)
-			continue;
+	for (int k = 0; k < 2 && gn_metrics[cost].grave; k++) {
 		of[k].n = s->sides[k].n;
-		of[k].high = memcpy(of[k].low, s->sides[k].crashes, of[k].n * sizeof(double));
+		for (size_t i = 0; i < of[k].n; i++)
+			of[k].low[i] = of[k].high[i] = s->sides[k].runs[i].totals.of[cost];
 	}
-	const int r = gn_cost_estimate(c, &of[0], &of[1]);
-
-	if (r || !c->n_a || !c->n_b)
-		return r;
+	gn_cost_estimate(c, &of[0], &of[1]);
+	if (!c->n_a || !c->n_b)
+		return;
 	c->unreached = is_unreached(s, cost);
-	return traffic ? bound_traffic(s, cost, c) : 0;
+	if (cost == GN_METRIC_DATAGRAMS || cost == GN_METRIC_BYTES)
+		bound_traffic(s, cost, c);
 }
 
 /* ---- clients and states ---- */
@@ -412,14 +449,13 @@ static size_t collect_subject(const struct runs *s, int k, const char *name, str
 {
 	const struct gn_compared_side *side = &s->sides[k];
 	const struct gn_compared_subject *subject = gn_compared_subject(side, name);
-	const size_t metric = c->cost - GN_COST_SERVICE;
 	size_t runs = 0;
 
 	*ret = (struct gn_cost_sample){ s->scratch[k], s->scratch[2 + k], 0 };
 	for (size_t i = 0; subject && i < side->n; i++) {
-		const struct gn_service_value *v = &subject->of_run[i][metric];
+		const struct gn_measurement *v = &subject->of_run[i][c->cost];
 
-		if (side->flaws[i] && !(metric == GN_SERVICE_LOST_WRITES && v->value > 0))
+		if (side->flaws[i] && !(gn_metrics[c->cost].grave && v->value > 0))
 			continue;
 		runs++;
 		if (isnan(v->value))
@@ -433,8 +469,7 @@ static size_t collect_subject(const struct runs *s, int k, const char *name, str
 	return runs;
 }
 
-/* Return: 0 or -ENOMEM. */
-static int estimate_subject(const struct runs *s, const char *name, struct gn_cost_change *c)
+static void estimate_subject(const struct runs *s, const char *name, struct gn_cost_change *c)
 {
 	struct gn_cost_sample a, b;
 	const size_t in_a = collect_subject(s, 0, name, c, &a), in_b = collect_subject(s, 1, name, c, &b);
@@ -442,13 +477,13 @@ static int estimate_subject(const struct runs *s, const char *name, struct gn_co
 	if (b.n * in_a < a.n * in_b)
 		snprintf(c->unknown, sizeof(c->unknown),
 			 "%zu of %zu runs of B have no value for it; check them", in_b - b.n, in_b);
-	return gn_cost_estimate(c, &a, &b);
+	gn_cost_estimate(c, &a, &b);
 }
 
 /* Add a metric of the service for each client or state that has it, so that none hides behind a worse one. */
-static int add_service_changes(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
+static void add_service_changes(const struct runs *s, size_t cost, struct gn_cost_changes *changes)
 {
-	const struct gn_service_metric_kind *kind = &gn_service_metric_kinds[cost - GN_COST_SERVICE];
+	const char *title = gn_metrics[cost].title;
 	const struct gn_compared_side *a = &s->sides[0], *b = &s->sides[1];
 	const size_t first = changes->n;
 
@@ -460,20 +495,15 @@ static int add_service_changes(const struct runs *s, size_t cost, struct gn_cost
 			continue;
 		struct gn_cost_change *c = new_change(changes, cost);
 
-		if (!c)
-			return -ENOMEM;
-		c->is_time = kind->is_time;
-		snprintf(c->title, sizeof(c->title), "%s of %s", kind->title, name);
+		snprintf(c->title, sizeof(c->title), "%s of %s", title, name);
 		gn_make_printable(c->title);
-		if (estimate_subject(s, name, c))
-			return -ENOMEM;
+		estimate_subject(s, name, c);
 		changes->n -= !c->n_a && !c->n_b;
 	}
-	if (changes->n == first && !new_change(changes, cost))
-		return -ENOMEM;
+	if (changes->n == first)
+		new_change(changes, cost);
 	if (changes->n == first + 1)
-		snprintf(changes->all[first].title, sizeof(changes->all->title), "%s", kind->title);
-	return 0;
+		snprintf(changes->all[first].title, sizeof(changes->all->title), "%s", title);
 }
 
 /* ---- all metrics ---- */
@@ -494,23 +524,33 @@ static void check_runs(const struct gn_compared_side sides[2], struct gn_err *wh
 		s->given, s->flawed, s->n, s->databases[last], s->flaws[last]);
 }
 
+/* The table has the spreading of events and its cost first, then the failure detector, then the rest. */
+static int part_of_table(const struct gn_metric *m)
+{
+	return m->source == GN_FROM_DEPARTURES							  ? 1
+	       : m->source == GN_FROM_SERVICE || m->source == GN_FROM_MISHAPS || m->less_is_worse ? 2
+												  : 0;
+}
+
 int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_changes *ret, struct gn_err *err)
 {
 	GN_CLEANUP(runs_done) struct runs s = { .sides = sides };
-	int r = load_runs(&s, err);
+	int r = 0;
 
-	if (r)
-		return r;
+	add_usable_runs(&s);
 	check_runs(sides, &ret->unusable);
 	find_horizons(&s);
 	for (size_t i = 0; i < s.n && !r; i++) {
 		measure_spreading(&s, &s.all[i]);
-		measure_detection(&s, &s.all[i]);
+		for (int id = 0; id < GN_METRICS; id++)
+			if (gn_metrics[id].source == GN_FROM_DEPARTURES)
+				measure_detection(&s, &s.all[i], id);
 		r = measure_coverage(&s, &s.all[i], err);
 	}
-	for (size_t i = 0; i < GN_COSTS && !r; i++)
-		if (i >= GN_COST_SERVICE && i < GN_COST_CRASHES ? add_service_changes(&s, i, ret)
-								: add_change(&s, i, ret))
-			r = gn_fail(err, -ENOMEM, "out of memory");
+	for (int part = 0; part < 3 && !r; part++)
+		for (const struct gn_metric *m = gn_metrics; m < gn_metrics + GN_METRICS; m++)
+			if (m->uses & GN_FOR_GATE && part_of_table(m) == part)
+				(m->source == GN_FROM_SERVICE ? add_service_changes
+							      : add_change)(&s, m - gn_metrics, ret);
 	return r;
 }

@@ -7,64 +7,42 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "store/messages.h"
-#include "store/service/metrics.h"
-#include "study/statistics.h"
+#include "metrics/totals.h"
 #include "report/numbers.h"
-#include "report/plot/comparison_curves.h"
+#include "report/plot/comparison.h"
 #include "report/settings.h"
-
-enum {
-	/* Times from the publication of an event until 50, 90 and 100 % of the members knew it. */
-	GN_COMPARE_T50,
-	GN_COMPARE_T90,
-	GN_COMPARE_T100,
-	/* Times from a member's death or departure until the others noticed; only for membership
-	 * protocols. */
-	GN_COMPARE_SUSPECTED,
-	GN_COMPARE_DETECTED,
-	GN_COMPARE_ALL_DETECTED,
-	GN_COMPARE_TIMES,
-	/* Metrics with one value per run. */
-	GN_COMPARE_GONE_ACROSS =
-		GN_COMPARE_TIMES, /* fraction of members believed dead across a partition at its end */
-	GN_COMPARE_HEALED,	  /* time from the end of a partition until all members recover, ns */
-	GN_COMPARE_FALSE_ALARMS,
-	GN_COMPARE_DATAGRAMS,
-	GN_COMPARE_BYTES,    /* only for runs with streams */
-	GN_COMPARE_MESSAGES, /* the first of enum gn_message_metric */
-	GN_COMPARE_SERVICE =
-		GN_COMPARE_MESSAGES + GN_MESSAGE_METRICS, /* the first of enum gn_service_metric */
-	GN_COMPARE_QUANTITIES = GN_COMPARE_SERVICE + GN_SERVICE_METRICS
-};
-
-/* The two starting points from which compared times are measured: the publication of an event, and the
- * death or departure of a member. GN_COMPARE_TIMES_PER_ORIGIN time metrics are measured from each. */
-enum { GN_COMPARE_EVENTS, GN_COMPARE_DEPARTURES, GN_COMPARE_ORIGINS };
-enum { GN_COMPARE_TIMES_PER_ORIGIN = GN_COMPARE_TIMES / GN_COMPARE_ORIGINS };
+#include "study/statistics.h"
 
 struct gn_compared_values {
 	double *v;
 	size_t n, cap;
 };
 
+/* A published event, or the death or departure of a member. */
 struct gn_compared_event {
 	size_t run;
 	int64_t observed; /* how long the event was observed, ns; INT64_MAX if it reached all members */
-	double t[GN_COMPARE_TIMES_PER_ORIGIN]; /* ns; INFINITY if not reached during the observation */
+	double t;	  /* ns; INFINITY if not reached during the observation */
 };
 
 struct gn_compared_events {
 	struct gn_compared_event *all;
 	size_t n, cap;
-	int64_t half_observed; /* time for which at least half of the events were observed, ns */
 };
 
 /* A client or a state, which the regression check judges on its own. */
 struct gn_compared_subject {
 	char *name;   /* such as "write", or "write in n3" for one of several nodes that run the client */
 	bool of_many; /* one of so many nodes that some would look worse by chance */
-	struct gn_service_value (*of_run)[GN_SERVICE_METRICS];
+	struct gn_measurement (*of_run)[GN_METRICS];
+};
+
+struct gn_compared_run {
+	struct gn_totals totals; /* with the counts of mishaps */
+	struct gn_spreads spreads;
+	int64_t end;
+	bool informed; /* it ended because nothing was left to spread */
+	bool complete; /* it ended because its work was done, not at a set time */
 };
 
 struct gn_compared_side {
@@ -75,15 +53,16 @@ struct gn_compared_side {
 	/* For each run, NULL or why the regression check excludes it, such as "was interrupted". */
 	const char **flaws;
 	size_t flawed, interrupted; /* the first includes the second */
-	double *crashes;	    /* for each run, the crashes that its topology did not ask for */
+	struct gn_compared_run *runs;
 	struct gn_compared_subject *subjects;
 	size_t n_subjects, cap_subjects;
 	bool has_service; /* some run has clients or states */
 	struct gn_settings settings;
 	int64_t fewest_members, most_members;
-	struct gn_compared_events events[GN_COMPARE_ORIGINS];
-	size_t left_out[GN_COMPARE_TIMES]; /* events dropped because they were observed too briefly */
-	struct gn_compared_values values[GN_COMPARE_QUANTITIES];
+	/* By metric: */
+	struct gn_compared_events events[GN_METRICS];
+	size_t left_out[GN_METRICS]; /* events dropped because they were observed too briefly */
+	struct gn_compared_values values[GN_METRICS];
 };
 
 /* Return the client or state @name of the side @s, or NULL. */
@@ -95,22 +74,14 @@ static inline bool gn_compared_side_usable(const struct gn_compared_side *s)
 	return 2 * s->flawed < s->n;
 }
 
-/* Return the samples of the compared side @s that contain the time metric @time: published events for
- * GN_COMPARE_T50 and the like, or member departures for GN_COMPARE_DETECTED and the like. */
-static inline const struct gn_compared_events *gn_compared_events_of(const struct gn_compared_side *s,
-								     int time)
-{
-	return &s->events[time / GN_COMPARE_TIMES_PER_ORIGIN];
-}
-
 struct gn_comparison {
 	struct gn_compared_side sides[2];
 	bool per_run; /* true: one value per run; false: one value per event */
 	/* For each time metric, the cutoff in ns: longer times are compared as "never reached". INT64_MAX
 	 * if there is no cutoff. */
-	int64_t until[GN_COMPARE_TIMES];
+	int64_t until[GN_METRICS];
 	/* the test result for each metric; valid only if both sides have values for it */
-	struct gn_ks tests[GN_COMPARE_QUANTITIES];
+	struct gn_ks tests[GN_METRICS];
 	bool differ;
 };
 
@@ -143,8 +114,8 @@ struct gn_comparison_row {
 	double a, b, d, p; /* medians, test statistic and p-value; NAN unless both sides have values */
 };
 
-/* Fill in the row of the comparison table for the metric @quantity (GN_COMPARE_T50 and so on). Return:
- * false if neither of the compared results has values for that metric. */
+/* Fill in the row of the comparison table for the metric @quantity. Return: false if neither of the compared
+ * results has values for that metric. */
 bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_comparison_row *ret);
 
 /* Format a compared value as a duration (@value in ns) or as a plain number. Return: @out. */

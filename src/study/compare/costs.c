@@ -11,13 +11,6 @@
 #define MARGIN 0.1
 #define EXACT  1e-9 /* an exact hit is within the limit */
 
-/* The names in --worse-than. A name applies to all metrics that have it. */
-static const char *const names[GN_COSTS] = {
-	"t50",	     "t99",	 "t100",      "datagrams", "bytes",    "duplicates", "t50",	 "t99",
-	"t100",	     "detected", "detected",  "outage",	   "downtime", "errors",     "p50",	 "p99",
-	"agreement", "lost",	 "elections", "crashes",   "checks",   "coverage",   "coverage",
-};
-
 /* ---- limits ---- */
 
 /* Convert a percentage such as "10%" to the ratio 1.1. Return 0 if the text is invalid. */
@@ -33,8 +26,9 @@ static double read_limit(const char *text, size_t n)
 
 static double *find_limit(struct gn_cost_limits *l, const char *name, size_t n)
 {
-	for (size_t i = 0; i < GN_COSTS; i++)
-		if (strlen(names[i]) == n && !strncasecmp(names[i], name, n))
+	for (size_t i = 0; i < GN_METRICS; i++)
+		if (gn_metrics[i].uses & GN_FOR_GATE && strlen(gn_metrics[i].option) == n &&
+		    !strncasecmp(gn_metrics[i].option, name, n))
 			return &l->of[i];
 	return NULL;
 }
@@ -54,7 +48,7 @@ int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err
 				"--worse-than %s: expected a percentage such as 10%%, or a list "
 				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
 				"duplicates=10%%,coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
-				"errors, p50, p99, agreement, lost, elections, crashes and checks",
+				"errors, p50, p99, agreement, lost, elections, crashes and checks; for those of a workload, see gossipnet-consistency(7)",
 				text);
 		*place = limit;
 	}
@@ -66,25 +60,25 @@ static size_t namesake(size_t cost)
 {
 	size_t i = 0;
 
-	while (strcmp(names[i], names[cost]))
+	while (!(gn_metrics[i].uses & GN_FOR_GATE) || strcmp(gn_metrics[i].option, gn_metrics[cost].option))
 		i++;
 	return i;
 }
 
-double gn_cost_limit(const struct gn_cost_limits *l, enum gn_cost cost)
+double gn_cost_limit(const struct gn_cost_limits *l, enum gn_metric_id cost)
 {
 	const size_t first = namesake(cost);
 	double limit = l->of[first] ? l->of[first] : l->all;
 
 	/* A run that crashed has no other metric, so no choice of metrics may hide it. */
-	if (cost == GN_COST_CRASHES && !l->of[cost])
+	if (cost == GN_METRIC_CRASHES && !l->of[cost])
 		return gn_cost_limits_given(l);
-	if (limit || first != GN_COST_COVERAGE)
+	if (limit || first != GN_METRIC_COVERAGE)
 		return limit;
 	/* Times say nothing about events that were never published or delivered, so the strictest limit
 	 * on a time also applies to the coverage. */
-	for (size_t i = GN_COST_T50; i <= GN_COST_T100; i++)
-		if (l->of[i] && (!limit || l->of[i] < limit))
+	for (size_t i = 0; i < GN_METRICS; i++)
+		if (gn_metrics[i].source == GN_FROM_EVENTS && l->of[i] && (!limit || l->of[i] < limit))
 			limit = l->of[i];
 	return limit;
 }
@@ -93,7 +87,7 @@ bool gn_cost_limits_given(const struct gn_cost_limits *l)
 {
 	bool given = l->all != 0;
 
-	for (size_t i = 0; i < GN_COSTS; i++)
+	for (size_t i = 0; i < GN_METRICS; i++)
 		given |= l->of[i] != 0;
 	return given;
 }
@@ -236,7 +230,7 @@ static int cannot_judge(const struct gn_cost_change *c, double limit, struct gn_
 	const char *why = "the runs differ in length; give both results the same duration";
 	char text[GN_NUMBER_MAX];
 
-	if ((!c->n_a || !c->n_b) && c->cost == GN_COST_DUPLICATES)
+	if ((!c->n_a || !c->n_b) && c->cost == GN_METRIC_DUPLICATES)
 		return gn_fail(err, -ENODATA,
 			       "--worse-than cannot judge duplicates: only runs with streams, events and "
 			       "'until: duration' count them; repeat the runs, or name other metrics");
@@ -263,17 +257,15 @@ static int cannot_judge(const struct gn_cost_change *c, double limit, struct gn_
 static const struct gn_cost_change *gravest_first(const struct gn_cost_changes *changes, size_t i)
 {
 	const struct gn_cost_change *c = &changes->all[i % changes->n];
-	const bool is_grave =
-		c->cost == GN_COST_CRASHES || c->cost == GN_COST_SERVICE + GN_SERVICE_LOST_WRITES;
 
-	return is_grave == (i < changes->n) ? c : NULL;
+	return gn_metrics[c->cost].grave == (i < changes->n) ? c : NULL;
 }
 
 /* Of the median and the mean of a time, only one is named. */
 static void list_worse(const struct gn_cost_changes *changes, const struct gn_cost_limits *l,
 		       char worse[GN_COSTS_WORSE])
 {
-	bool named[GN_COSTS] = { false };
+	bool named[GN_METRICS] = { false };
 
 	*worse = '\0';
 	for (size_t i = 0; i < 2 * changes->n; i++) {

@@ -20,32 +20,8 @@
 #include "study/compare/comparison.h"
 #include "study/interval.h"
 
-enum gn_cost {
-	/* medians over the events of a run */
-	GN_COST_T50,
-	GN_COST_T99,
-	GN_COST_T100,
-	GN_COST_DATAGRAMS,
-	GN_COST_BYTES,
-	GN_COST_DUPLICATES,
-	/* means over the events of a run, which reveal a minority of slow events */
-	GN_COST_MEAN_T50,
-	GN_COST_MEAN_T99,
-	GN_COST_MEAN_T100,
-	/* medians over the members that died or left */
-	GN_COST_DETECTED,
-	GN_COST_ALL_DETECTED,
-	GN_COST_SERVICE, /* the first of enum gn_service_metric */
-	GN_COST_CRASHES = GN_COST_SERVICE + GN_SERVICE_METRICS,
-	GN_COST_FAILED_CHECKS,
-	/* metrics for which less is worse */
-	GN_COST_COVERAGE,
-	GN_COST_PUBLISHED,
-	GN_COSTS
-};
-
 struct gn_cost_change {
-	enum gn_cost cost;
+	enum gn_metric_id cost;
 	char title[128];
 	bool is_time;		     /* the values are in ns */
 	bool of_many;		     /* as in struct gn_compared_subject; only @separation is judged */
@@ -68,16 +44,15 @@ struct gn_cost_change {
 	char unknown[200]; /* "", or why the runs of B do not show how bad the metric is */
 };
 
-static inline bool gn_cost_falls(enum gn_cost cost)
+static inline bool gn_cost_falls(enum gn_metric_id cost)
 {
-	return cost >= GN_COST_COVERAGE;
+	return gn_metrics[cost].less_is_worse;
 }
 
 /* Test whether no run has the metric; or, for crashes and failed checks, whether no run has any. */
 static inline bool gn_cost_is_absent(const struct gn_cost_change *c)
 {
-	return c->cost == GN_COST_CRASHES || c->cost == GN_COST_FAILED_CHECKS ? !c->a && !c->b
-									      : !c->n_a && !c->n_b;
+	return gn_metrics[c->cost].source == GN_FROM_MISHAPS ? !c->a && !c->b : !c->n_a && !c->n_b;
 }
 
 /* The bounds of a metric in each of @n runs. They are equal unless the value is censored. */
@@ -87,12 +62,12 @@ struct gn_cost_sample {
 };
 
 /* Fill in the figures of @c, whose @cost and @is_time are set, from the runs of A and B. This sorts and
- * overwrites their values. Return: 0 or -ENOMEM. */
-int gn_cost_estimate(struct gn_cost_change *c, const struct gn_cost_sample *a,
-		     const struct gn_cost_sample *b);
+ * overwrites their values. */
+void gn_cost_estimate(struct gn_cost_change *c, const struct gn_cost_sample *a,
+		      const struct gn_cost_sample *b);
 
 struct gn_cost_changes {
-	struct gn_cost_change *all; /* in the order of enum gn_cost */
+	struct gn_cost_change *all; /* in the order of the table */
 	size_t n, cap;
 	struct gn_err unusable; /* "", or why the excluded runs prevent a pass */
 };
@@ -103,20 +78,19 @@ static inline void gn_cost_changes_done(struct gn_cost_changes *c)
 }
 
 /* Measure every metric in the runs of both results. The runs that have a flaw count only for crashes and lost
- * writes. Zero
- * @ret first, and release it even after a failure. Return: 0 or -Exxx. */
+ * writes. Zero @ret first, and release it even after a failure. Return: 0 or -Exxx. */
 int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_changes *ret, struct gn_err *err);
 
 /* The regression limits of `gossipnet compare --worse-than`, as 1 plus the largest allowed relative
  * change. @all is the default, and @of has a limit per metric; 0 means no limit. */
 struct gn_cost_limits {
-	double all, of[GN_COSTS];
+	double all, of[GN_METRICS];
 };
 
 /* Parse a --worse-than argument into @l: a default limit such as "10%", or a list such as
  * "t99=10%,bytes=5%". Return: 0 or -EINVAL. */
 int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err *err);
-double gn_cost_limit(const struct gn_cost_limits *l, enum gn_cost cost);
+double gn_cost_limit(const struct gn_cost_limits *l, enum gn_metric_id cost);
 bool gn_cost_limits_given(const struct gn_cost_limits *l);
 
 enum gn_cost_verdict {

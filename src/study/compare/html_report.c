@@ -26,7 +26,7 @@ static bool list_metrics_with(struct gn_json *j, const struct gn_comparison *c, 
 	char text[256];
 	size_t n = (size_t)snprintf(text, sizeof(text), "%s", begin), found = 0;
 
-	for (int i = 0; i < GN_COMPARE_QUANTITIES; i++)
+	for (int i = 0; i < GN_METRICS; i++)
 		if (gn_comparison_row(c, i, &row) && !strcmp(row.verdict, verdict) && n < sizeof(text))
 			n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%s", found++ ? ", " : " ",
 					      row.title);
@@ -154,7 +154,7 @@ static void tests(struct gn_json *j, const struct gn_comparison *c)
 	struct gn_comparison_row row;
 
 	gn_json_open_table(j, "test", "quantity is_time values_a values_b a b d p verdict");
-	for (int i = 0; i < GN_COMPARE_QUANTITIES; i++) {
+	for (int i = 0; i < GN_METRICS; i++) {
 		if (!gn_comparison_row(c, i, &row))
 			continue;
 		gn_json_open(j, NULL, '[');
@@ -197,13 +197,11 @@ static void curves(struct gn_json *j, const struct gn_compared_curves *of)
 
 /* ---- the complete report ---- */
 
-static int write_data(const struct report_data *p, bool members, FILE *f, struct gn_err *err)
+static void write_data(const struct report_data *p, bool members, FILE *f)
 {
 	GN_CLEANUP(gn_free_p) char *notes = gn_write_to_string(print_notes, p->c);
 	struct gn_json j = { .f = f };
 
-	if (!notes)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	gn_json_open(&j, NULL, '{');
 	gn_json_text(&j, "kind", "comparison");
 	gn_json_integer(&j, "format", 1);
@@ -218,7 +216,6 @@ static int write_data(const struct report_data *p, bool members, FILE *f, struct
 	curves(&j, p->curves);
 	gn_json_text(&j, "notes", notes);
 	gn_json_close(&j, '}');
-	return 0;
 }
 
 static int write_html(const void *context, FILE *f, struct gn_err *err)
@@ -237,12 +234,12 @@ static int write_html(const void *context, FILE *f, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *title = gn_format("%s and %s", s[0].given, s[1].given);
 
 	if (!r)
-		r = title ? gn_html_begin(f, title, err) : gn_fail(err, -ENOMEM, "out of memory");
-	if (!r)
-		r = write_data(&p, drawn->members, f, err);
-	if (!r)
-		gn_html_end(f);
-	return r;
+		r = gn_html_begin(f, title, err);
+	if (r)
+		return r;
+	write_data(&p, drawn->members, f);
+	gn_html_end(f);
+	return 0;
 }
 
 int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_changes *of,

@@ -10,19 +10,13 @@
 
 #define MAY_DIFFER 0.05 /* p-value below which the verdict is "may differ" */
 
-static const char *const names[GN_COMPARE_MESSAGES] = {
-	"T50",		 "T90",	   "T100",	   "suspected",		 "detected",	   "detected by all",
-	"believed gone", "healed", "false alarms", "datagrams per node", "bytes per node",
-};
-
 static void print_side(FILE *f, const struct gn_compared_side *s, char letter)
 {
 	GN_CLEANUP(gn_free_p) char *name = gn_printable(s->given, 60);
 
 	GN_CLEANUP(gn_free_p) char *backend = gn_settings_list(&s->settings.of[GN_SETTING_BACKEND]);
 
-	fprintf(f, "%c  %s: %zu run%s, %s, ", letter, name ? name : "?", s->n, s->n == 1 ? "" : "s",
-		backend ? backend : "?");
+	fprintf(f, "%c  %s: %zu run%s, %s, ", letter, name, s->n, s->n == 1 ? "" : "s", backend);
 	if (s->fewest_members < s->most_members)
 		fprintf(f, "%" PRId64 " to ", s->fewest_members);
 	fprintf(f, "%" PRId64 " nodes", s->most_members);
@@ -39,9 +33,8 @@ static void warn_different_settings(FILE *f, const struct gn_compared_side sides
 	GN_CLEANUP(gn_free_p)
 	char *text = gn_settings_differences(&sides[0].settings, &sides[1].settings);
 
-	if (!text || *text)
-		fprintf(f, "warning: these runs have different settings: %s\n",
-			text ? text : "out of memory");
+	if (*text)
+		fprintf(f, "warning: these runs have different settings: %s\n", text);
 }
 
 /* A test that finds no difference does not prove that the samples agree. */
@@ -60,23 +53,15 @@ bool gn_comparison_row(const struct gn_comparison *c, int quantity, struct gn_co
 	const struct gn_compared_values *a = &c->sides[0].values[quantity],
 					*b = &c->sides[1].values[quantity];
 
-	*ret = (struct gn_comparison_row){ .title = quantity < GN_COMPARE_MESSAGES ? names[quantity] : NULL,
+	*ret = (struct gn_comparison_row){ .title = gn_metrics[quantity].title,
 					   .verdict = "nothing to compare",
-					   .is_time = quantity < GN_COMPARE_TIMES ||
-						      quantity == GN_COMPARE_HEALED,
+					   .is_time = gn_metrics[quantity].unit == GN_IN_NS,
 					   .n_a = a->n,
 					   .n_b = b->n,
 					   .a = NAN,
 					   .b = NAN,
 					   .d = NAN,
 					   .p = NAN };
-	if (quantity >= GN_COMPARE_SERVICE) {
-		ret->title = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].title;
-		ret->is_time = gn_service_metric_kinds[quantity - GN_COMPARE_SERVICE].is_time;
-	} else if (quantity >= GN_COMPARE_MESSAGES) {
-		ret->title = gn_message_metric_names[quantity - GN_COMPARE_MESSAGES].title;
-		ret->is_time = quantity == GN_COMPARE_MESSAGES + GN_MESSAGE_QUEUE_WAIT;
-	}
 	if (a->n && b->n) {
 		ret->verdict = verdict(ks->p, a->n, b->n);
 		ret->a = gn_sorted_median(a->v, a->n);
@@ -112,20 +97,20 @@ static void print_row(FILE *f, const struct gn_comparison *c, int quantity)
 
 static void print_horizon(FILE *f, const struct gn_comparison *c, int quantity)
 {
-	static const char *const origins[GN_COMPARE_ORIGINS][2] = { { "publication", "events" },
-								    { "departure", "departures" } };
+	static const char *const origins[][2] = { { "publication", "events" },
+						  { "departure", "departures" } };
 	const struct gn_compared_side *a = &c->sides[0], *b = &c->sides[1];
-	const char *const *origin = origins[quantity / GN_COMPARE_TIMES_PER_ORIGIN];
+	const char *const *origin = origins[gn_metrics[quantity].source == GN_FROM_DEPARTURES];
 	const int64_t until = c->until[quantity];
 	char text[GN_NUMBER_MAX];
 
-	if (until != INT64_MAX)
+	if (gn_metrics[quantity].uses & GN_FOR_COMPARE && until != INT64_MAX)
 		fprintf(f,
 			"%s: compared up to %s after the %s; later times count as never. Excluded "
 			"because they were observed for less time: %zu of %zu %s of A, %zu of %zu of B.\n",
-			names[quantity], gn_duration(text, until), origin[0], a->left_out[quantity],
-			gn_compared_events_of(a, quantity)->n, origin[1], b->left_out[quantity],
-			gn_compared_events_of(b, quantity)->n);
+			gn_metrics[quantity].title, gn_duration(text, until), origin[0],
+			a->left_out[quantity], a->events[quantity].n, origin[1], b->left_out[quantity],
+			b->events[quantity].n);
 }
 
 static void print_flaws(FILE *f, const struct gn_compared_side *s)
@@ -134,8 +119,8 @@ static void print_flaws(FILE *f, const struct gn_compared_side *s)
 		GN_CLEANUP(gn_free_p)
 		char *name = s->flaws[i] ? gn_printable(s->databases[i], SIZE_MAX) : NULL;
 
-		if (s->flaws[i])
-			fprintf(f, "The run %s %s.\n", name ? name : "?", s->flaws[i]);
+		if (name)
+			fprintf(f, "The run %s %s.\n", name, s->flaws[i]);
 	}
 }
 
@@ -143,9 +128,9 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 {
 	print_flaws(f, &c->sides[0]);
 	print_flaws(f, &c->sides[1]);
-	for (int i = 0; i < GN_COMPARE_TIMES; i++)
+	for (int i = 0; i < GN_METRICS; i++)
 		print_horizon(f, c, i);
-	if (c->sides[0].values[GN_COMPARE_BYTES].n || c->sides[1].values[GN_COMPARE_BYTES].n)
+	if (c->sides[0].values[GN_METRIC_STREAM_BYTES].n || c->sides[1].values[GN_METRIC_STREAM_BYTES].n)
 		fputs("Duplicates and copies are per node and event, and control traffic is per node. Unreceived copies\n"
 		      "were lost or still in transfer at the end, and are missing from the duplicates.\n",
 		      f);
@@ -171,7 +156,7 @@ void gn_comparison_print(const struct gn_comparison *c, FILE *f)
 	print_side(f, &c->sides[1], 'B');
 	warn_different_settings(f, c->sides);
 	fprintf(f, "\n%-18s  %12s  %9s  %9s  %5s  %8s\n", "", "values", "median A", "median B", "D", "p");
-	for (int i = 0; i < GN_COMPARE_QUANTITIES; i++)
+	for (int i = 0; i < GN_METRICS; i++)
 		print_row(f, c, i);
 	fputc('\n', f);
 	gn_comparison_print_notes(c, f);

@@ -4,8 +4,11 @@
 #ifndef GN_TOPO_ETHERNET_PLANNING_H
 #define GN_TOPO_ETHERNET_PLANNING_H
 
-#include "config/ethernet_keys.h"
-#include "topo/planning.h"
+#include "config/network_keys.h"
+#include "topo/plan/planning.h"
+
+/* The planning step, which runs all steps below. */
+int gn_planning_ethernet(struct gn_planning *p);
 
 /* The settings that the topology file gives for one interface. */
 struct gn_eth_settings {
@@ -42,7 +45,6 @@ void gn_eth_devices(struct gn_eth_planner *ep);	 /* VLANs, tunnels, bridges */
 void gn_eth_segments(struct gn_eth_planner *ep); /* broadcast domains, and where STP is needed */
 void gn_eth_dhcp_ranges(struct gn_eth_planner *ep);
 void gn_eth_assign_addresses(struct gn_eth_planner *ep); /* assign the addresses that the file omits */
-void gn_eth_check_addresses(struct gn_eth_planner *ep);
 void gn_eth_check_realms(struct gn_eth_planner *ep);
 void gn_eth_explicit_routes(struct gn_eth_planner *ep);
 void gn_eth_static_routes(struct gn_eth_planner *ep);
@@ -53,9 +55,6 @@ void gn_eth_dhcp_options(struct gn_eth_planner *ep);
 void gn_eth_net_sites(struct gn_eth_planner *ep);      /* before the interfaces are counted */
 void gn_eth_net_interfaces(struct gn_eth_planner *ep); /* before gn_eth_devices() */
 void gn_eth_net_routes(struct gn_eth_planner *ep);     /* after all other routes */
-
-/* Allocate zeroed memory that lives as long as the topology. On failure, record the error and return NULL. */
-void *gn_eth_alloc(struct gn_eth_planner *ep, size_t n, size_t size);
 
 #define gn_eth_error(ep, ...) gn_diag_error((ep)->p->diag, __VA_ARGS__)
 #define gn_eth_warn(ep, ...)  gn_yaml_warn((ep)->p->reader, __VA_ARGS__)
@@ -105,7 +104,7 @@ struct gn_eth_address {
 	const struct gn_interface *of;
 };
 /* Return the IP addresses of all interfaces in ascending order, and their number in *@ret_n. If @networks
- * is true, return the subnets instead, each once per broadcast domain. Return NULL if out of memory. */
+ * is true, return the subnets instead, each once per broadcast domain. */
 struct gn_eth_address *gn_eth_addresses(struct gn_eth_planner *ep, bool networks, size_t *ret_n);
 
 /* Make room for @more routes in a node's routing table. Return false after reporting an error. */

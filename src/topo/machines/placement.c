@@ -1,18 +1,360 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The nodes are merged into clusters, beginning with the shortest delays. A level says how many of these
- * merges are done. A binary search finds the highest level whose clusters fit on the machines within a
- * tolerance, which makes the shortest delay between machines as long as possible. The packing ignores which
- * clusters are neighbors, so a last step deals them out again in the order of order.h.
- */
+/* Orders the nodes of a distributed run by their distance, assigns them to machines and prints the result. */
 #include "topo/machines/placement.h"
 
 #include <math.h>
 #include <string.h>
 
-#include "topo/clients/client.h"
-#include "topo/machines/order.h"
-#include "topo/planning.h"
+#include "config/units.h"
+#include "link/pair_rules.h"
+#include "topo/client.h"
+#include "topo/container.h"
+#include "topo/ethernet.h"
+#include "topo/load/load.h"
+#include "topo/plan/planning.h"
+#include "util/heap.h"
+
+/*
+ * How much real transit the emulated delays can absorb.
+ *
+ * A frame is sent to the next machine at once, together with its departure time, so the transit must fit into
+ * the shortest delay of its link direction. A frame that bypasses a switch goes from the machine before the
+ * switch straight to that of the receiving host or router, within the delays of both links.
+ */
+struct transit {
+	/* The shortest delay at any time of the schedule, by link direction (2 * link + the sender's end). */
+	gn_dur *links;
+	gn_dur *paths; /* likewise by gn_pair_index(), if the topology has a hidden switch */
+	bool *is_hop;  /* by link direction: frames travel between the machines of the link's two nodes */
+};
+
+/* Return whether unicast frames bypass @node; see live/shaper/user/switches.h. */
+static bool is_bypassed_switch(const struct gn_topology *t, uint32_t node)
+{
+	return !t->ethernet && gn_bridges(t->nodes[node].kind) && !t->nodes[node].shared;
+}
+
+/* Return the link direction that leaves through @port. Its lowest bit inverted gives the other direction. */
+static uint32_t outgoing(const struct gn_port *port)
+{
+	return 2 * port->link + port->end;
+}
+
+enum { TABLE_SCALE = 8192 }; /* see struct gn_distribution */
+
+/* Return the shortest delay of @s. A distribution has long tails, so its first percentile counts. */
+static gn_dur transit_of_path(const struct gn_pair_shape *s)
+{
+	const struct gn_distribution *table = s->distribution;
+	const int64_t deviation = table ? table->values[table->n / 100] : -TABLE_SCALE;
+
+	return (gn_dur)GN_MAX((int64_t)s->delay + (int64_t)s->jitter * deviation / TABLE_SCALE, 0);
+}
+
+/* Change the @fields of @now to those of @to, and lower @least to the result. */
+static void change(struct gn_pair_shape *now, const struct gn_shape *to, uint32_t fields, gn_dur *least)
+{
+	struct gn_shape s = gn_shape_of_pair(now);
+
+	gn_shape_copy(&s, to, fields);
+	*now = gn_pair_shape_of(&s);
+	*least = s.reorder_ppm ? 0 : GN_MIN(*least, transit_of_path(now));
+}
+
+static struct gn_shape written_shape(const struct gn_topology *t, uint32_t place)
+{
+	return t->hidden_switch ? gn_pair_shape_at(t, place) : t->links[place / 2].shape[place % 2];
+}
+
+/* Replay the schedule, because one entry may shorten a delay while another has widened its jitter. */
+static void find_shortest(const struct gn_topology *t, gn_dur *least, uint32_t n)
+{
+	GN_CLEANUP(gn_free_p) struct gn_pair_shape *now = gn_alloc(n, sizeof(*now));
+
+	for (uint32_t i = 0; i < n; i++) {
+		const struct gn_shape s = written_shape(t, i);
+
+		least[i] = GN_NEVER;
+		change(&now[i], &s, GN_SHAPE_ALL, &least[i]);
+	}
+	for (uint32_t k = 0; k < t->n_actions; k++) {
+		const struct gn_action *a = &t->actions[k];
+
+		if ((a->what != GN_ACTION_SET && a->what != GN_ACTION_RESET) || a->rule)
+			continue;
+		for (uint32_t i = 0; i < a->n_targets + a->n_pairs; i++) {
+			const uint32_t place = gn_action_place(a, i);
+			const struct gn_shape s = a->what == GN_ACTION_SET ? a->values[a->n_targets ? i : 0]
+									   : written_shape(t, place);
+
+			change(&now[place], &s, a->fields, &least[place]);
+		}
+	}
+}
+
+/* Mark the directions that lead to @node. A bypassed switch receives only the frames for other switches. */
+static void mark_hops(const struct gn_topology *t, uint32_t node, bool *is_hop)
+{
+	const struct gn_node *n = &t->nodes[node];
+	uint32_t trunks = 0;
+
+	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++)
+		trunks += !t->links[t->ports[k].link].blocked &&
+			  gn_bridges(t->nodes[gn_peer_of(t, &t->ports[k])].kind);
+	for (uint32_t k = n->first_port; k < n->first_port + n->n_ports; k++) {
+		const uint32_t peer = gn_peer_of(t, &t->ports[k]);
+		const bool bypasses = is_bypassed_switch(t, node)
+					      ? trunks <= gn_bridges(t->nodes[peer].kind)
+					      : !gn_bridges(n->kind) && is_bypassed_switch(t, peer);
+
+		is_hop[outgoing(&t->ports[k]) ^ 1] = !bypasses && !t->links[t->ports[k].link].blocked;
+	}
+}
+
+static void transit_init(struct transit *x, const struct gn_topology *t)
+{
+	*x = (struct transit){ .links = gn_alloc(2 * t->n_links + 1, sizeof(*x->links)),
+			       .paths = gn_alloc(gn_pair_count(t), sizeof(*x->paths)),
+			       .is_hop = gn_alloc(2 * t->n_links + 1, sizeof(*x->is_hop)) };
+
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		mark_hops(t, v, x->is_hop);
+	if (t->hidden_switch)
+		find_shortest(t, x->paths, gn_pair_count(t));
+	else
+		find_shortest(t, x->links, 2 * t->n_links);
+}
+
+static void transit_done(struct transit *x)
+{
+	free(x->links);
+	free(x->paths);
+	free(x->is_hop);
+}
+
+/* Orders the nodes by their distance from each other. */
+
+/* The gap between nodes that must be on one machine. It is less than any delay. */
+enum { GN_GAP_INSEPARABLE = -1 };
+
+struct gn_ordered_node {
+	uint32_t node;
+	int64_t gap; /* the shortest delay to any earlier node; INT64_MAX if there is no link */
+};
+
+struct order_edge {
+	uint32_t to, next; /* edges are numbered from 1, and 0 ends a list */
+	int64_t delay;
+};
+
+struct order_vertex {
+	uint32_t edges;
+	uint32_t slot; /* in the heap, from 1; 0 before the vertex is reached, and GN_NONE once it is ordered
+			*/
+	int64_t gap;
+	uint64_t priority; /* the higher one wins among equal gaps */
+};
+
+struct order_graph {
+	const struct gn_topology *t;
+	struct transit transit;
+	struct order_vertex *vertices;
+	struct order_edge *edges;
+	size_t n_edges, cap_edges;
+	uint32_t *heap, n_heap;
+	uint64_t offers;
+};
+
+/* ---- the graph, whose edges connect the nodes that exchange frames directly ---- */
+
+static void join(struct order_graph *g, uint32_t a, uint32_t b, int64_t delay)
+{
+	for (int end = 0; end < 2 && a != b; end++) {
+		uint32_t *first = &g->vertices[end ? b : a].edges;
+
+		*GN_APPEND(g->edges, g->n_edges, g->cap_edges) =
+			(struct order_edge){ end ? a : b, *first, delay };
+		*first = (uint32_t)g->n_edges;
+	}
+}
+
+/* Instead of all pairs of ports, join each port with the nearest sender and the nearest receiver. Those edges
+ * connect every pair without a longer delay than the pair's own, so they give the same clusters. */
+static void join_across(struct order_graph *g, uint32_t node)
+{
+	const struct gn_topology *t = g->t;
+	const struct gn_port *first = &t->ports[t->nodes[node].first_port], *in = NULL, *out = NULL;
+	const struct gn_port *end = first + t->nodes[node].n_ports;
+	const gn_dur *delay = g->transit.links;
+	bool has_trunk = false;
+
+	for (const struct gn_port *p = first; p < end; p++) {
+		if (t->links[p->link].blocked)
+			continue;
+		if (!in || delay[outgoing(p) ^ 1] < delay[outgoing(in) ^ 1])
+			in = p;
+		if (gn_bridges(t->nodes[gn_peer_of(t, p)].kind))
+			has_trunk = true;
+		else if (!out || delay[outgoing(p)] < delay[outgoing(out)])
+			out = p;
+	}
+	for (const struct gn_port *p = first; out && !t->hidden_switch && p < end; p++) {
+		const uint32_t peer = gn_peer_of(t, p);
+
+		if (!t->links[p->link].blocked)
+			join(g, peer, gn_peer_of(t, out), delay[outgoing(p) ^ 1] + delay[outgoing(out)]);
+		if (!gn_bridges(t->nodes[peer].kind))
+			join(g, gn_peer_of(t, in), peer, delay[outgoing(in) ^ 1] + delay[outgoing(p)]);
+	}
+	/* Such a switch receives only broadcasts, which should stay on one machine if the whole LAN does. */
+	if (in && !has_trunk && !t->nodes[node].pinned_to)
+		join(g, node, gn_peer_of(t, in), GN_GAP_INSEPARABLE);
+}
+
+/* The hosts of a class are as close to each other as to any class. See offer_classes() for the rest. */
+static void join_class(struct order_graph *g, uint32_t c)
+{
+	const struct gn_matrix *m = g->t->matrix;
+	const gn_dur *paths = g->transit.paths;
+	gn_dur least = GN_NEVER;
+
+	for (uint32_t d = 0; d < m->n_classes; d++)
+		least = GN_MIN(least, GN_MIN(paths[c * m->n_classes + d], paths[d * m->n_classes + c]));
+	for (uint32_t v = m->first[c] + 1; v < m->first[c + 1]; v++)
+		join(g, v - 1, v, least);
+}
+
+static void join_rule(struct order_graph *g, const struct gn_pair_rule *r)
+{
+	uint32_t first = GN_NONE;
+
+	for (int end = 0; end < 2; end++)
+		for (uint32_t v = r->first[end]; v < r->first[end] + r->count[end]; v++)
+			if (gn_pair_rule_includes(r, end, v))
+				join(g, first = first == GN_NONE ? v : first, v, transit_of_path(&r->shape));
+}
+
+/* A named volume is a directory on one machine, so all containers that mount it must run there. */
+static void join_volumes(struct order_graph *g)
+{
+	GN_CLEANUP(gn_names_done) struct gn_names names = { 0 };
+
+	for (uint32_t v = 0; v < g->t->n_nodes; v++) {
+		const struct gn_program *program = g->t->nodes[v].program;
+
+		for (uint32_t i = 0; program && program->container && i < program->container->n_volumes;
+		     i++) {
+			const struct gn_volume *volume = &program->container->volumes[i];
+			const struct gn_name name = { .text = volume->source, .first = v, .count = 1 };
+
+			if (volume->type != GN_VOLUME_MANAGED || !volume->source)
+				continue;
+			const struct gn_name *first = gn_names_add(&names, &name);
+
+			if (first)
+				join(g, first->first, v, GN_GAP_INSEPARABLE);
+		}
+	}
+}
+
+static void add_edges(struct order_graph *g)
+{
+	const struct gn_topology *t = g->t;
+
+	for (uint32_t d = 0; d < 2 * t->n_links; d++)
+		if (g->transit.is_hop[d])
+			join(g, t->links[d / 2].node[0], t->links[d / 2].node[1], g->transit.links[d]);
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (is_bypassed_switch(t, v) && t->nodes[v].n_ports)
+			join_across(g, v);
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		join(g, v, gn_network_owner(t, v), GN_GAP_INSEPARABLE);
+	for (uint32_t c = 0; t->hidden_switch && c < t->matrix->n_classes; c++)
+		join_class(g, c);
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].what == GN_ACTION_SET && gn_pair_rule_replaces_delay(t->actions[i].rule))
+			join_rule(g, t->actions[i].rule);
+	join_volumes(g);
+}
+
+/* ---- Prim's algorithm ---- */
+
+static bool precedes(const struct order_graph *g, uint32_t a, uint32_t b)
+{
+	const struct order_vertex *x = &g->vertices[a], *y = &g->vertices[b];
+
+	return x->gap != y->gap ? x->gap < y->gap : x->priority > y->priority;
+}
+
+GN_DEFINE_HEAP(heap, struct order_graph *, uint32_t, h->heap[i], precedes(h, *a, *b),
+	       h->vertices[h->heap[i]].slot = (uint32_t)i + 1)
+
+/* Offer an edge to @v. Leaves come first, so that a router's hosts precede the next router. */
+static void offer(struct order_graph *g, uint32_t v, int64_t delay)
+{
+	struct order_vertex *x = &g->vertices[v];
+
+	if (x->slot == GN_NONE || (x->slot && delay > x->gap))
+		return;
+	x->gap = delay;
+	x->priority = ++g->offers | (uint64_t)(g->t->nodes[v].n_ports == 1) << 63;
+	heap_up(g, x->slot ? x->slot - 1 : g->n_heap++, v);
+}
+
+static uint32_t take_nearest(struct order_graph *g)
+{
+	const uint32_t nearest = heap_pop(g, g->n_heap--);
+
+	g->vertices[nearest].slot = GN_NONE;
+	return nearest;
+}
+
+/* The edges between the first hosts of the classes are not stored, because there can be millions. */
+static void offer_classes(struct order_graph *g, uint32_t host)
+{
+	const struct gn_matrix *m = g->t->matrix;
+	const uint32_t c = gn_class_of(m, host), n = m->n_classes;
+
+	for (uint32_t d = n; host == m->first[c] && d--;)
+		offer(g, m->first[d], GN_MIN(g->transit.paths[c * n + d], g->transit.paths[d * n + c]));
+}
+
+/*
+ * Store all nodes in @ret in the order in which Prim's algorithm adds them to a minimum spanning tree. For
+ * any delay, the nodes that shorter delays connect (a single-linkage cluster) are then consecutive. Among
+ * equal delays the order is depth-first, which keeps neighbors close.
+ */
+static void order_nodes(const struct gn_topology *t, struct gn_ordered_node *ret)
+{
+	struct order_graph g = { .t = t,
+				 .vertices = gn_alloc(t->n_nodes, sizeof(*g.vertices)),
+				 .heap = gn_alloc(t->n_nodes, sizeof(*g.heap)) };
+
+	transit_init(&g.transit, t);
+	add_edges(&g);
+	for (uint32_t i = 0, start = 0; i < t->n_nodes; i++) {
+		while (!g.n_heap)
+			offer(&g, start++, INT64_MAX);
+		const uint32_t v = take_nearest(&g);
+
+		ret[i] = (struct gn_ordered_node){ v, g.vertices[v].gap };
+		if (t->hidden_switch && v != t->n_nodes - 1)
+			offer_classes(&g, v);
+		for (uint32_t e = g.vertices[v].edges; e; e = g.edges[e - 1].next)
+			offer(&g, g.edges[e - 1].to, g.edges[e - 1].delay);
+	}
+	transit_done(&g.transit);
+	free(g.vertices);
+	free(g.edges);
+	free(g.heap);
+}
+
+/*
+ * The nodes are merged into clusters, beginning with the shortest delays. A level says how many of these
+ * merges are done. A binary search finds the highest level whose clusters fit on the machines within a
+ * tolerance, which makes the shortest delay between machines as long as possible. The packing ignores which
+ * clusters are neighbors, so a last step deals them out again in the order by distance.
+ */
 
 #define TOLERANCE	1.1	      /* of a machine's load, relative to the best balance */
 #define SHORT_DELAY	(5 * GN_MSEC) /* a real path may be too slow for a shorter delay */
@@ -171,15 +513,13 @@ static int compare_merges(const void *a, const void *b)
 
 /* Each level completes one cluster, which extends to the next longer gap on either side. Of the clusters with
  * the same gap, the smallest comes first. Level 0 merges only the inseparable nodes. */
-static int find_levels(struct placer *p)
+static void find_levels(struct placer *p)
 {
 	const uint32_t n = p->t->n_nodes;
 	struct place_merge *merges = gn_arena_alloc(&p->arena, n * sizeof(*merges));
 	double *before = gn_arena_alloc(&p->arena, (n + 1) * sizeof(*before));
 	uint32_t *ends = gn_arena_alloc(&p->arena, n * sizeof(*ends));
 
-	if (!merges || !before || !ends)
-		return -ENOMEM;
 	for (uint32_t i = 0; i < n; i++)
 		before[i + 1] = before[i] + utilization(&p->all, p->loads[p->order[i].node]);
 	for (uint32_t i = n; --i;)
@@ -201,7 +541,6 @@ static int find_levels(struct placer *p)
 		p->levels[merges[i].position] = p->top;
 	}
 	p->cut[p->top] = INT64_MAX;
-	return 0;
 }
 
 /* Return false if a cluster has nodes that are pinned to different machines. */
@@ -429,12 +768,12 @@ static int place(struct placer *p, const struct gn_placed_machine *machines, uin
 		return r;
 	weigh_nodes(p);
 	set_capacities(p, machines);
-	if (gn_order_nodes(p->t, p->order) || find_levels(p))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	order_nodes(p->t, p->order);
+	find_levels(p);
 	if (!pack(p, 0))
 		return gn_fail(
 			err, -EINVAL,
-			"%s and %s are pinned to different machines, but are connected by shared volumes; use the same \"machine\" for both",
+			"%s and %s are pinned to different machines, but are connected by shared volumes or sidecars; use the same \"machine\" for both",
 			p->t->nodes[p->conflict[0]].name, p->t->nodes[p->conflict[1]].name);
 	pack_highest_level(p);
 	for (uint32_t i = 0; i < p->n_clusters; i++)
@@ -460,35 +799,231 @@ int gn_topology_place(struct gn_topology *t, const struct gn_placed_machine *mac
 	p.cut = gn_arena_alloc(&p.arena, t->n_nodes * sizeof(*p.cut));
 	p.clusters = gn_arena_alloc(&p.arena, t->n_nodes * sizeof(*p.clusters));
 	p.sorted = gn_arena_alloc(&p.arena, t->n_nodes * sizeof(*p.sorted));
-	int r = machine_of && p.bins && p.loads && p.pins && p.order && p.levels && p.cut && p.clusters &&
-				p.sorted
-			? place(&p, machines, machine_of, err)
-			: gn_fail(err, -ENOMEM, "out of memory");
+	const int r = place(&p, machines, machine_of, err);
 
 	if (!r)
-		r = gn_topology_set_placement(t, &(struct gn_placement){ machines, n, machine_of, GN_NONE },
-					      err);
+		gn_topology_set_placement(t, &(struct gn_placement){ machines, n, machine_of, GN_NONE });
 	gn_arena_done(&p.arena);
 	return r;
 }
 
-int gn_topology_set_placement(struct gn_topology *t, const struct gn_placement *p, struct gn_err *err)
+void gn_topology_set_placement(struct gn_topology *t, const struct gn_placement *p)
 {
 	struct gn_arena *arena = &((struct gn_planning *)t)->arena; /* t is the first member */
 	struct gn_placement *copy = gn_arena_alloc(arena, sizeof(*copy));
 	struct gn_placed_machine *machines = gn_arena_alloc(arena, p->n_machines * sizeof(*machines));
 	uint16_t *machine_of = gn_arena_alloc(arena, t->n_nodes * sizeof(*machine_of));
 
-	if (!copy || !machines || !machine_of)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t m = 0; m < p->n_machines; m++) {
 		machines[m] = p->machines[m];
 		machines[m].name = gn_arena_format(arena, "%s", p->machines[m].name);
-		if (!machines[m].name)
-			return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	memcpy(machine_of, p->machine_of, t->n_nodes * sizeof(*machine_of));
 	*copy = (struct gn_placement){ machines, p->n_machines, machine_of, p->here };
 	t->placement = copy;
-	return 0;
+}
+
+enum { RANGES_PRINTED = 12, CROSSINGS_PRINTED = 20 };
+
+/* Senders or receivers, summarized by machine, so that the work does not grow with their pairs. */
+struct crossing_side {
+	uint32_t n;
+	uint16_t machines[GN_MACHINES_MAX]; /* the @n machines that have a node */
+	struct crossing_end {
+		uint32_t count, node; /* the node with the shortest delay */
+		gn_dur delay;
+	} of[GN_MACHINES_MAX];
+};
+
+struct crossing_search {
+	const struct gn_topology *t;
+	struct transit transit;
+	struct crossing_side from, to;
+	struct gn_crossing *all;
+};
+
+static void add_end(struct crossing_search *s, struct crossing_side *side, uint32_t node, gn_dur delay)
+{
+	const uint16_t machine = s->t->placement->machine_of[node];
+	struct crossing_end *e = &side->of[machine];
+
+	if (!e->count)
+		side->machines[side->n++] = machine;
+	if (!e->count++ || delay < e->delay)
+		*e = (struct crossing_end){ e->count, node, delay };
+}
+
+static void clear(struct crossing_side *side)
+{
+	while (side->n)
+		side->of[side->machines[--side->n]].count = 0;
+}
+
+/* Record the traffic from all senders to all receivers, and forget both. */
+static void combine(struct crossing_search *s, const char *what)
+{
+	for (uint32_t i = 0; i < s->from.n * s->to.n; i++) {
+		const uint32_t a = s->from.machines[i / s->to.n], b = s->to.machines[i % s->to.n];
+		const struct crossing_end *from = &s->from.of[a], *to = &s->to.of[b];
+		struct gn_crossing *c = &s->all[a * s->t->placement->n_machines + b];
+
+		if (a == b)
+			continue;
+		if (from->delay + to->delay < c->allowed) {
+			c->allowed = from->delay + to->delay;
+			snprintf(c->name, sizeof(c->name), "%s %s - %s", what, s->t->nodes[from->node].name,
+				 s->t->nodes[to->node].name);
+		}
+		c->links = (uint32_t)GN_MIN(c->links + (uint64_t)from->count * to->count, UINT32_MAX);
+	}
+	clear(&s->from);
+	clear(&s->to);
+}
+
+/* On an Ethernet LAN, ARP goes link by link, but the later frames may bypass the switch. */
+static bool has_fast_path(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_setup *setup = t->ethernet ? &t->ethernet->setups[node] : NULL;
+
+	return t->nodes[node].kind == GN_SWITCH && !t->nodes[node].shared &&
+	       !(setup && (setup->stp || setup->vlans));
+}
+
+static void cross_switch(struct crossing_search *s, const struct gn_node *node)
+{
+	for (uint32_t k = 0; k < node->n_ports; k++) {
+		const struct gn_port *port = &s->t->ports[node->first_port + k];
+		const uint32_t peer = gn_peer_of(s->t, port);
+
+		if (!s->t->links[port->link].blocked)
+			add_end(s, &s->from, peer, s->transit.links[outgoing(port) ^ 1]);
+		if (!gn_bridges(s->t->nodes[peer].kind))
+			add_end(s, &s->to, peer, s->transit.links[outgoing(port)]);
+	}
+	combine(s, "path");
+}
+
+static void cross_class(struct crossing_search *s, uint32_t c)
+{
+	const struct gn_matrix *m = s->t->matrix;
+
+	for (uint32_t v = m->first[c]; v < m->first[c + 1]; v++)
+		add_end(s, &s->from, v, 0);
+	for (uint32_t v = 0; v < m->first[m->n_classes]; v++)
+		add_end(s, &s->to, v, s->transit.paths[c * m->n_classes + gn_class_of(m, v)]);
+	combine(s, "path");
+}
+
+static void cross_rule(struct crossing_search *s, const struct gn_pair_rule *r)
+{
+	for (int sender = 0; sender < (r->both_ways ? 2 : 1); sender++) {
+		for (int end = 0; end < 2; end++)
+			for (uint32_t v = r->first[end]; v < r->first[end] + r->count[end]; v++)
+				if (gn_pair_rule_includes(r, end, v))
+					add_end(s, end == sender ? &s->from : &s->to, v,
+						end ? transit_of_path(&r->shape) : 0);
+		combine(s, "path");
+	}
+}
+
+void gn_placement_crossings(const struct gn_topology *t, struct gn_crossing *ret)
+{
+	GN_CLEANUP(transit_done) struct transit transit;
+
+	transit_init(&transit, t);
+	struct crossing_search s = { .t = t, .transit = transit, .all = ret };
+
+	for (uint32_t i = 0; i < t->placement->n_machines * t->placement->n_machines; i++)
+		ret[i] = (struct gn_crossing){ .allowed = GN_NEVER };
+	for (uint32_t d = 0; d < 2 * t->n_links; d++) {
+		if (!transit.is_hop[d])
+			continue;
+		add_end(&s, &s.from, t->links[d / 2].node[d % 2], transit.links[d]);
+		add_end(&s, &s.to, t->links[d / 2].node[!(d % 2)], 0);
+		combine(&s, "link");
+	}
+	for (uint32_t c = 0; t->hidden_switch && c < t->matrix->n_classes; c++)
+		cross_class(&s, c);
+	for (uint32_t v = 0; !t->hidden_switch && v < t->n_nodes; v++)
+		if (has_fast_path(t, v))
+			cross_switch(&s, &t->nodes[v]);
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].what == GN_ACTION_SET && gn_pair_rule_replaces_delay(t->actions[i].rule))
+			cross_rule(&s, t->actions[i].rule);
+}
+
+/* ---- printing ---- */
+
+static void print_machine(const struct gn_topology *t, uint32_t machine, FILE *out)
+{
+	const struct gn_placed_machine *m = &t->placement->machines[machine];
+	const uint16_t *machine_of = t->placement->machine_of;
+	const uint32_t n = t->n_nodes - t->hidden_switch;
+	uint32_t ranges = 0, more = 0;
+
+	fprintf(out, "machine %s", m->name);
+	if (m->cores)
+		fprintf(out, ", %u core%s", m->cores, m->cores == 1 ? "" : "s");
+	if (m->memory)
+		fprintf(out, ", %.1f GiB", (double)m->memory / (1 << 30));
+	fputc(':', out);
+	for (uint32_t v = 0, last; v < n; v = last + 1) {
+		last = v;
+		if (machine_of[v] != machine)
+			continue;
+		while (last + 1 < n && machine_of[last + 1] == machine &&
+		       t->nodes[last + 1].group == t->nodes[v].group)
+			last++;
+		if (ranges++ >= RANGES_PRINTED)
+			more += last - v + 1;
+		else if (last > v)
+			fprintf(out, " %s..%s", t->nodes[v].name, t->nodes[last].name);
+		else
+			fprintf(out, " %s", t->nodes[v].name);
+	}
+	if (more)
+		fprintf(out, " and %u more", more);
+	fputs(ranges ? "\n" : " no nodes\n", out);
+}
+
+/* Print one line for each pair of machines, beginning with the shortest delay. Consumes @all. */
+static void print_crossings(const struct gn_placement *p, struct gn_crossing *all, FILE *out)
+{
+	const uint32_t n = p->n_machines;
+	char text[GN_UNIT_TEXT];
+
+	for (uint32_t lines = 0;; lines++) {
+		uint32_t best = 0, left = 0; /* nothing crosses from machine 0 to itself */
+
+		for (uint32_t i = 0; i < n * n; i++) {
+			left += i / n < i % n && (all[i].links || all[i % n * n + i / n].links);
+			best = all[i].allowed < all[best].allowed ? i : best;
+		}
+		if (left && lines == CROSSINGS_PRINTED)
+			fprintf(out, "crossing between %u more pairs of machines, with at least %s\n", left,
+				gn_unit_format(GN_QUANTITY_DURATION, all[best].allowed, text));
+		if (!left || lines == CROSSINGS_PRINTED)
+			return;
+		struct gn_crossing *c = &all[best], *back = &all[best % n * n + best / n];
+		const uint32_t others = GN_MAX(c->links, back->links) - 1;
+
+		fprintf(out, "crossing %s - %s: %s, %s", p->machines[best / n].name,
+			p->machines[best % n].name, c->name,
+			gn_unit_format(GN_QUANTITY_DURATION, c->allowed, text));
+		if (others)
+			fprintf(out, ", and %u more with at least this delay", others);
+		fputc('\n', out);
+		*c = *back = (struct gn_crossing){ .allowed = GN_NEVER };
+	}
+}
+
+void gn_placement_print(const struct gn_topology *t, FILE *out)
+{
+	const struct gn_placement *p = t->placement;
+	GN_CLEANUP(gn_free_p) struct gn_crossing *all = gn_alloc(p->n_machines * p->n_machines, sizeof(*all));
+
+	for (uint32_t m = 0; m < p->n_machines; m++)
+		print_machine(t, m, out);
+	gn_placement_crossings(t, all);
+	print_crossings(p, all, out);
 }

@@ -13,14 +13,14 @@
  * The load follows the machines' cores and memory, and the links between machines are those with the longest
  * delays. The result depends only on the arguments.
  *
- * Return: 0, -ENOMEM, or -EINVAL if the key `machine:` names none of @machines or separates the
+ * Return: 0, or -EINVAL if the key `machine:` names none of @machines or separates the
  * containers that share a volume.
  */
 int gn_topology_place(struct gn_topology *t, const struct gn_placed_machine *machines, uint32_t n,
 		      struct gn_err *err);
 
-/* Give @t a copy of the placement @p, which has been made for the same topology. Return: 0 or -ENOMEM. */
-int gn_topology_set_placement(struct gn_topology *t, const struct gn_placement *p, struct gn_err *err);
+/* Give @t a copy of the placement @p, which has been made for the same topology. */
+void gn_topology_set_placement(struct gn_topology *t, const struct gn_placement *p);
 
 /* What the traffic from one machine to another requires of the real path between them. */
 struct gn_crossing {
@@ -29,8 +29,8 @@ struct gn_crossing {
 	char name[2 * GN_NODE_NAME_MAX + 16]; /* the one that allows the least, such as "link a - b" */
 };
 
-/* Describe the traffic from machine a to machine b in @ret[a * n_machines + b]. Return: 0 or -ENOMEM. */
-int gn_placement_crossings(const struct gn_topology *t, struct gn_crossing *ret, struct gn_err *err);
+/* Describe the traffic from machine a to machine b in @ret[a * n_machines + b]. */
+void gn_placement_crossings(const struct gn_topology *t, struct gn_crossing *ret);
 
 /* Print the nodes of each machine and the links that cross. */
 void gn_placement_print(const struct gn_topology *t, FILE *out);

@@ -4,8 +4,8 @@
  * LAN gets an aligned block. So do the stub hosts of each router (hosts whose only link goes to that
  * router), together with the router if it is not on a LAN. All other nodes get single addresses.
  */
-#include "topo/planning.h"
-#include "topo/routing/paths.h"
+#include "topo/paths.h"
+#include "topo/routing/routing.h"
 
 struct allocation {
 	struct gn_planning *p;
@@ -133,9 +133,7 @@ int gn_planning_addresses(struct gn_planning *p)
 
 	if (!gn_planning_one_ip_per_node(p))
 		return 0;
-	p->by_address = malloc((p->t.n_nodes + 1u) * sizeof(*p->by_address));
-	if (!p->by_address)
-		return -ENOMEM;
+	p->by_address = gn_alloc(p->t.n_nodes, sizeof(*p->by_address));
 	for (uint32_t i = 0; i < p->t.n_lans && !a.exhausted; i++)
 		address_lan(&a, i);
 	a.next = GN_MAX(a.next, 1u); /* never assign 10.0.0.0 */

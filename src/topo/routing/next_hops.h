@@ -3,8 +3,74 @@
 #ifndef GN_TOPO_ROUTING_NEXT_HOPS_H
 #define GN_TOPO_ROUTING_NEXT_HOPS_H
 
-#include "topo/planning.h"
-#include "topo/routing/search.h"
+#include "topo/plan/planning.h"
+#include "topo/topology.h"
+
+/*
+ * Splits a network into blocks at its cut routers, the routers whose removal would disconnect it. A block
+ * is a biconnected component, or several of them that meet at hosts or switches. A shortest path between
+ * two nodes of a block stays within the block.
+ *
+ * The blocks form a rooted forest. Each node is a member of exactly one block. A block is attached to a
+ * router, its gateway, which is a member of the parent block. Each link belongs to one block.
+ */
+
+struct gn_block {
+	uint32_t gateway; /* GN_NONE for a root block */
+	uint32_t sibling; /* the next block with the same gateway, or GN_NONE */
+};
+
+struct gn_blocks {
+	struct gn_block *blocks;
+	uint32_t n_blocks;
+	uint32_t *block_of;    /* by node */
+	uint32_t *first_child; /* by node: the first block whose gateway it is, or GN_NONE */
+	uint32_t *order;       /* all nodes, each after the gateway of its block */
+};
+
+/* Return the block of a link between the nodes @u and @v. */
+static inline uint32_t gn_block_of_link(const struct gn_blocks *b, uint32_t u, uint32_t v)
+{
+	return b->blocks[b->block_of[v]].gateway == u ? b->block_of[v] : b->block_of[u];
+}
+
+/*
+ * Finds the shortest paths from one node within one block of the network. Paths are compared by hop count
+ * (hosts and routers entered; switches are free), then by delay, then by the node ID of the first hop.
+ * `routes: delay` swaps the first two criteria. Only routers forward.
+ */
+
+/* The best path found so far from the source to a node. */
+struct gn_search_label {
+	gn_dur delay;
+	uint32_t hops;
+	uint32_t first; /* the first host or router entered; 0 while only switches have been crossed */
+	uint16_t port;	/* outgoing port of the source */
+	bool on_lan;	/* the path crosses no router and stays in the LAN behind the port */
+	bool reached;
+	bool settled; /* the node has been popped from the heap and expanded */
+};
+
+struct gn_search {
+	const struct gn_topology *t;	/* borrowed */
+	const struct gn_blocks *blocks; /* borrowed */
+	bool by_delay;
+	/* The result of the last search. */
+	struct gn_search_label *labels; /* by node */
+	uint32_t *touched; /* labeled nodes, the source first; in a search by hops, ordered by hop count */
+	uint32_t n_touched;
+	uint64_t steps; /* edges examined by all searches */
+	/* Private. */
+	struct gn_search_edge *edges;
+	struct gn_search_edges *of_member;  /* by node: its edges in its own block */
+	struct gn_search_edges *of_gateway; /* by block: the edges of its gateway */
+	uint32_t *n_inner;		    /* by block: number of routers and switches, with the gateway */
+	uint32_t block;			    /* the block being searched */
+	uint32_t inner_left;		    /* number of its routers and switches that have no label yet */
+	gn_dur bound; /* by delay: no unexpanded router or switch is farther than this */
+	struct gn_search_item *heap;
+	size_t n_heap, cap_heap;
+};
 
 /* The destinations with the ranks first .. end - 1, and their next hop. A rank is the index of an address
  * among all addresses in use. */
@@ -32,12 +98,12 @@ struct gn_next_hops {
 	size_t n_spans, cap_spans;
 };
 
-/* Return 0, -ENOMEM, or -E2BIG if the topology needs more routes than its limit. Call gn_next_hops_done()
+/* Return 0, or -E2BIG if the topology needs more routes than its limit. Call gn_next_hops_done()
  * even after a failure. */
 int gn_next_hops_init(struct gn_next_hops *h, const struct gn_planning *p, bool by_delay);
 void gn_next_hops_done(struct gn_next_hops *h);
 
-/* List the next hops of @source; see gn_search_block() for a switch. Return 0 or -ENOMEM. */
-int gn_next_hops_list(struct gn_next_hops *h, uint32_t source);
+/* List the next hops of @source; see search_block() for a switch. */
+void gn_next_hops_list(struct gn_next_hops *h, uint32_t source);
 
 #endif

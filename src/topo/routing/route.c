@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Computes static routes along shortest paths; search.h defines their order.
+ * Computes static routes along shortest paths; next_hops.h defines their order.
  *
  * A host with a single link has no choice, and gets its routes without a search. The next hops of every
  * other node are aggregated into the fewest prefixes that cover the addresses in use.
  */
 #include "topo/routing/next_hops.h"
-#include "topo/routing/paths.h"
+#include "topo/paths.h"
+#include "topo/routing/routing.h"
 
 #define SAMPLE 16u
 /* Fewer searches than this are fast enough without an estimate. */
@@ -90,28 +91,12 @@ static int emit_route(struct router_search *s, const struct trie_node *n)
 /* Return the first of the ranges @low .. @high - 1 that has a rank of at least @rank, or @high. */
 static uint32_t first_range_from(const struct router_search *s, uint32_t low, uint32_t high, uint32_t rank)
 {
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-
-		if (s->hops.ranges[mid].end <= rank)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return GN_BISECT(i, low, high, s->hops.ranges[i].end <= rank);
 }
 
 static uint32_t first_rank_from(const struct router_search *s, uint32_t low, uint32_t high, uint32_t ip)
 {
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-
-		if (address_at(s, mid) < ip)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return GN_BISECT(i, low, high, address_at(s, i) < ip);
 }
 
 /* Emit the routes for the trie node @n, except those via @fallback, which the default route covers. */
@@ -166,17 +151,15 @@ static int search_routes(struct router_search *s, uint32_t source)
 {
 	struct trie_node root = { .prefix = GN_ADDRESS_POOL, .bits = 8, .end = s->p->n_addresses };
 	struct gn_route fallback = { .via = GN_NONE };
-	int r = gn_next_hops_list(&s->hops, source);
 
-	if (r)
-		return r;
+	gn_next_hops_list(&s->hops, source);
 	if (s->hops.search.steps > s->p->limits->steps)
 		return too_many_steps(s->p);
 	s->source = source;
 	root.high = s->hops.n_ranges;
 	if (!gn_forwards(s->p->nodes[source].kind))
 		fallback.via = choose_fallback(s, &fallback.port);
-	r = aggregate(s, root, fallback.via);
+	int r = aggregate(s, root, fallback.via);
 	if (!r && fallback.via != GN_NONE)
 		r = add_route(s->p, &fallback);
 	return r;
@@ -308,16 +291,14 @@ int gn_planning_routes(struct gn_planning *p)
 {
 	if (!gn_planning_one_ip_per_node(p))
 		return 0;
-	GN_CLEANUP(gn_free_p) uint32_t *counts = calloc(p->t.n_nodes + 1u, sizeof(*counts));
+	GN_CLEANUP(gn_free_p) uint32_t *counts = gn_alloc(p->t.n_nodes, sizeof(*counts));
 	struct router_search s = { .p = p, .counts = counts };
 
-	if (!counts)
-		return -ENOMEM;
 	int r = gn_next_hops_init(&s.hops, p, p->raw->routes.number == 1);
 
 	if (r == -E2BIG)
 		r = too_many_routes(p);
-	else if (!r)
+	else
 		r = all_routes(&s);
 	gn_next_hops_done(&s.hops);
 	return r;

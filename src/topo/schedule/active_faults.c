@@ -1,11 +1,197 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/schedule/active_faults.h"
 
+#include <errno.h>
 #include <search.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config/shape.h"
-#include "topo/schedule/additive_faults.h"
+#include "util/alloc.h"
+#include "util/util.h"
+
+bool gn_is_division(const struct gn_reachability *r)
+{
+	for (uint32_t a = 0; a < r->n_classes; a++)
+		for (uint32_t b = 0; b < r->n_classes; b++)
+			if (r->blocked[a * r->n_classes + b] != (a != b))
+				return false;
+	return true;
+}
+
+void gn_reach_copy_init(struct gn_reach_copy *c, uint32_t n_nodes)
+{
+	*c = (struct gn_reach_copy){ .n_nodes = n_nodes,
+				     .class_of = gn_alloc(n_nodes, 1),
+				     .blocked = gn_alloc(GN_REACH_CLASSES, GN_REACH_CLASSES) };
+	c->reach = (struct gn_reachability){ 1, c->class_of, c->blocked };
+}
+
+void gn_reach_copy_done(struct gn_reach_copy *c)
+{
+	free(c->class_of);
+	free(c->blocked);
+	*c = (struct gn_reach_copy){ .n_nodes = 0 };
+}
+
+static bool clear(struct gn_reach_copy *c)
+{
+	if (c->reach.n_classes == 1 && !c->blocked[0])
+		return false;
+	memset(c->class_of, 0, c->n_nodes);
+	c->reach.n_classes = 1;
+	c->blocked[0] = 0;
+	return true;
+}
+
+bool gn_reach_copy_set(struct gn_reach_copy *c, const struct gn_reachability *r)
+{
+	if (!r)
+		return clear(c);
+	const size_t size = (size_t)r->n_classes * r->n_classes;
+
+	if (c->reach.n_classes == r->n_classes && !memcmp(c->blocked, r->blocked, size) &&
+	    !memcmp(c->class_of, r->class_of, c->n_nodes))
+		return false;
+	c->reach.n_classes = r->n_classes;
+	memcpy(c->class_of, r->class_of, c->n_nodes);
+	memcpy(c->blocked, r->blocked, size);
+	return true;
+}
+
+/* Also block what @r blocks. Return: 0; or, with the copy unchanged, -E2BIG if the result would
+ * have more than GN_REACH_CLASSES classes.
+ *
+ * Each class of the result is a pair of one class of each operand that some node has. */
+static int reach_copy_add(struct gn_reach_copy *c, const struct gn_reachability *r)
+{
+	const uint32_t n_own = c->reach.n_classes, n_other = r->n_classes;
+	GN_CLEANUP(gn_free_p)
+	uint16_t *number = gn_alloc((size_t)n_own * n_other, sizeof(*number)); /* from 1 */
+	GN_CLEANUP(gn_free_p) uint8_t *before = gn_memdup(c->blocked, (size_t)n_own * n_own);
+	uint8_t own[GN_REACH_CLASSES], other[GN_REACH_CLASSES];
+	uint32_t n = 0;
+
+	for (uint32_t v = 0; v < c->n_nodes; v++) {
+		uint16_t *at = &number[c->class_of[v] * n_other + r->class_of[v]];
+
+		if (*at)
+			continue;
+		if (n == GN_REACH_CLASSES)
+			return -E2BIG;
+		own[n] = c->class_of[v];
+		other[n] = r->class_of[v];
+		*at = (uint16_t)++n;
+	}
+	for (uint32_t v = 0; v < c->n_nodes; v++)
+		c->class_of[v] = (uint8_t)(number[c->class_of[v] * n_other + r->class_of[v]] - 1);
+	for (uint32_t a = 0; a < n; a++)
+		for (uint32_t b = 0; b < n; b++)
+			c->blocked[a * n + b] =
+				before[own[a] * n_own + own[b]] | r->blocked[other[a] * n_other + other[b]];
+	c->reach.n_classes = n;
+	return 0;
+}
+
+_Static_assert(GN_ADDITIVE_FAULTS_MAX == 1024 && GN_REACH_CLASSES == 256, "the messages state the limits");
+
+/* The active faults that apply together instead of replacing each other: cuts, and the settings between hosts
+ * without a link. */
+struct additive_faults {
+	struct active_cut {
+		uint32_t number; /* gn_action.fault */
+		const struct gn_reachability *reach;
+	} * cuts;
+	size_t n_cuts, cap_cuts;
+	struct gn_reach_copy combined; /* the cuts and the partition; valid if there is a cut */
+	struct gn_pair_rules rules;
+	uint32_t rule_numbers[GN_ADDITIVE_FAULTS_MAX];
+};
+
+static int exceed(const char *limit, const char **ret_note)
+{
+	*ret_note = limit;
+	return -E2BIG;
+}
+
+static void remove_at(void *array, size_t i, size_t n, size_t size)
+{
+	char *at = (char *)array + i * size;
+
+	memmove(at, at + size, (n - i - 1) * size);
+}
+
+/* Bring the combination up to date, given that it already has the first @known cuts. */
+static int combine(struct additive_faults *f, size_t known, uint32_t n_nodes,
+		   const struct gn_reachability *partition)
+{
+	int r = 0;
+
+	if (!f->n_cuts)
+		return 0;
+	if (!f->combined.class_of)
+		gn_reach_copy_init(&f->combined, n_nodes);
+	if (!known)
+		gn_reach_copy_set(&f->combined, partition);
+	for (size_t i = known; !r && i < f->n_cuts; i++)
+		r = reach_copy_add(&f->combined, f->cuts[i].reach);
+	return r;
+}
+
+/*
+ * Apply an action on cuts or on the partition. @partition is the partition that is in effect after the
+ * action, or NULL. Return: 0, or -E2BIG with the exceeded limit in @ret_note.
+ */
+static int additive_faults_cut(struct additive_faults *f, const struct gn_action *a, uint32_t n_nodes,
+			       const struct gn_reachability *partition, const char **ret_note)
+{
+	size_t known = 0;
+
+	if (a->what == GN_ACTION_HEAL && !a->ends)
+		f->n_cuts = 0;
+	for (size_t i = f->n_cuts; a->ends && i-- > 0;)
+		if (f->cuts[i].number == a->fault)
+			remove_at(f->cuts, i, f->n_cuts--, sizeof(*f->cuts));
+	if (a->what == GN_ACTION_CUT && !a->ends) {
+		if (f->n_cuts == GN_ADDITIVE_FAULTS_MAX)
+			return exceed(
+				"more than 1024 cuts would be active; end some with \"for\" or \"heal\"",
+				ret_note);
+		known = f->n_cuts;
+		*GN_APPEND(f->cuts, f->n_cuts, f->cap_cuts) =
+			(struct active_cut){ a->fault, &a->sides->reach };
+	}
+	if (combine(f, known, n_nodes, partition) == 0)
+		return 0;
+	return exceed("the active cuts and the partition would divide the nodes into more than 256 "
+		      "groups that they treat differently; use fewer at a time",
+		      ret_note);
+}
+
+/* Apply an action that has a pair rule. Return: as above. */
+static int additive_faults_set(struct additive_faults *f, const struct gn_action *a, const char **ret_note)
+{
+	struct gn_pair_rules *rules = &f->rules;
+
+	for (size_t i = rules->n; a->ends && i-- > 0;) {
+		if (f->rule_numbers[i] != a->fault)
+			continue;
+		remove_at(f->rule_numbers, i, rules->n, sizeof(*f->rule_numbers));
+		remove_at(rules->all, i, rules->n--, sizeof(*rules->all));
+	}
+	if (a->ends)
+		return 0;
+	if (rules->n == GN_ADDITIVE_FAULTS_MAX)
+		return exceed(
+			"more than 1024 settings of ports or between hosts without a link would be active; name groups, "
+			"or end some with \"for\"",
+			ret_note);
+	if (!rules->all)
+		rules->all = gn_alloc(GN_ADDITIVE_FAULTS_MAX, sizeof(*rules->all));
+	f->rule_numbers[rules->n] = a->fault;
+	rules->all[rules->n++] = *a->rule;
+	return 0;
+}
 
 #define NO_FAULT UINT32_MAX
 
@@ -36,7 +222,7 @@ struct gn_active_faults {
 	uint32_t free; /* head of the free list, or NO_FAULT */
 	uint64_t n_begun;
 	void *hidden; /* tsearch(3) tree of all hidden faults */
-	struct gn_additive_faults additive;
+	struct additive_faults additive;
 	const struct gn_reachability *reach; /* see gn_active_faults_reach() */
 };
 
@@ -47,58 +233,19 @@ struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f)
 	if (f) {
 		tdestroy(f->hidden, free);
 		free(f->all);
-		gn_additive_faults_done(&f->additive);
+		free(f->additive.cuts);
+		free(f->additive.rules.all);
+		gn_reach_copy_done(&f->additive.combined);
 	}
 	free(f);
 	return NULL;
-}
-
-enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
-{
-	switch (a->what) {
-	case GN_ACTION_SET:
-	case GN_ACTION_RESET:
-		return a->rule ? GN_FAULT_PAIR : GN_FAULT_SET;
-	case GN_ACTION_DOWN:
-	case GN_ACTION_UP:
-		return GN_FAULT_DOWN;
-	case GN_ACTION_PARTITION:
-	case GN_ACTION_HEAL:
-		return GN_FAULT_PARTITION;
-	case GN_ACTION_CUT:
-	case GN_ACTION_UNCUT:
-		return GN_FAULT_CUT;
-	case GN_ACTION_KILL:
-	case GN_ACTION_LEAVE:
-	case GN_ACTION_RESTART:
-	case GN_ACTION_POWER_OFF:
-	case GN_ACTION_POWER_ON:
-		return GN_FAULT_STOPPED;
-	case GN_ACTION_PAUSE:
-	case GN_ACTION_RESUME:
-		return GN_FAULT_PAUSE;
-	case GN_ACTION_CPU:
-		return GN_FAULT_CPU;
-	case GN_ACTION_MEMORY:
-		return GN_FAULT_MEMORY;
-	case GN_ACTION_CLOCK:
-		return GN_FAULT_CLOCK;
-	case GN_ACTION_DISK:
-		return GN_FAULT_DISK;
-	case GN_ACTION_DROP_NEXT:
-	case GN_ACTION_RESET_CONNECTIONS:
-	case GN_ACTION_SIGNAL:
-		break;
-	}
-	return GN_FAULT_KINDS;
 }
 
 static bool ends_all(const struct gn_action *a)
 {
 	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK)
 		return !a->clock_disk;
-	return a->what == GN_ACTION_UP || a->what == GN_ACTION_HEAL || a->what == GN_ACTION_RESTART ||
-	       a->what == GN_ACTION_RESUME || a->what == GN_ACTION_POWER_ON;
+	return gn_verbs[a->what].clears;
 }
 
 /* A power loss stops a node as a kill does, but neither overrides or ends the other. */
@@ -124,17 +271,17 @@ static size_t count_targets(const struct gn_topology *t, enum gn_fault_kind kind
 				       : t->n_nodes;
 }
 
-/* Return the head of the list of faults of @kind at a target, or NULL if out of memory. */
+/* Return the head of the list of faults of @kind at a target. */
 static uint32_t *find_latest(struct gn_active_faults *f, enum gn_fault_kind kind, uint32_t target)
 {
 	const size_t n = count_targets(f->t, kind);
 
 	if (!f->latest[kind]) {
-		f->latest[kind] = malloc(n * sizeof(*f->latest[kind]));
-		for (size_t i = 0; f->latest[kind] && i < n; i++)
+		f->latest[kind] = gn_alloc(n, sizeof(*f->latest[kind]));
+		for (size_t i = 0; i < n; i++)
 			f->latest[kind][i] = NO_FAULT;
 	}
-	return f->latest[kind] ? &f->latest[kind][target] : NULL;
+	return &f->latest[kind][target];
 }
 
 /* A search key with the order 0 matches any fault that has the same list and number. */
@@ -164,21 +311,16 @@ static uint32_t *find_similar(struct gn_active_faults *f, uint32_t *link, const 
 }
 
 /* Move the fault in @entry to the faults that the entry hides, so that a later fault can take its place. */
-static int hide(struct gn_active_faults *f, const uint32_t *list, struct fault_entry *entry)
+static void hide(struct gn_active_faults *f, const uint32_t *list, struct fault_entry *entry)
 {
-	struct hidden_fault *h = malloc(sizeof(*h));
+	struct hidden_fault *h = gn_alloc(1, sizeof(*h));
 
-	if (!h)
-		return -ENOMEM;
 	*h = (struct hidden_fault){ entry->fault, entry->order, list, NULL, entry->hides };
-	if (!tsearch(h, &f->hidden, compare_hidden)) {
-		free(h);
-		return -ENOMEM;
-	}
+	if (!tsearch(h, &f->hidden, compare_hidden))
+		gn_out_of_memory();
 	if (h->older)
 		h->older->newer = h;
 	entry->hides = h;
-	return 0;
 }
 
 static void free_hidden(struct gn_active_faults *f, struct fault_entry *entry, struct hidden_fault *h)
@@ -190,19 +332,20 @@ static void free_hidden(struct gn_active_faults *f, struct fault_entry *entry, s
 	free(h);
 }
 
-/* Return the index of an entry that is in no list and hides nothing, or NO_FAULT if out of memory. */
+/* Return the index of an entry that is in no list and hides nothing. */
 static uint32_t new_entry(struct gn_active_faults *f)
 {
-	uint32_t k = f->free;
+	const uint32_t k = f->free;
 
-	if (k != NO_FAULT)
-		f->free = f->all[k].before;
-	else if (gn_grow(&f->all, f->n, &f->cap, sizeof(*f->all)) == 0)
-		f->all[k = (uint32_t)f->n++].hides = NULL;
+	if (k == NO_FAULT) {
+		GN_APPEND(f->all, f->n, f->cap)->hides = NULL;
+		return (uint32_t)f->n - 1;
+	}
+	f->free = f->all[k].before;
 	return k;
 }
 
-static int begin(struct gn_active_faults *f, uint32_t *latest, const struct gn_action *a, uint32_t i)
+static void begin(struct gn_active_faults *f, uint32_t *latest, const struct gn_action *a, uint32_t i)
 {
 	const struct gn_fault fault = { .number = a->fault,
 					.what = a->what,
@@ -212,19 +355,16 @@ static int begin(struct gn_active_faults *f, uint32_t *latest, const struct gn_a
 					.fields = a->fields };
 	uint32_t *similar = find_similar(f, latest, &fault), k = *similar;
 
-	if (k == NO_FAULT)
+	if (k == NO_FAULT) {
 		k = new_entry(f);
-	else if (hide(f, latest, &f->all[k]) == 0)
+	} else {
+		hide(f, latest, &f->all[k]);
 		*similar = f->all[k].before;
-	else
-		k = NO_FAULT;
-	if (k == NO_FAULT)
-		return -ENOMEM;
+	}
 	f->all[k].fault = fault;
 	f->all[k].order = ++f->n_begun;
 	f->all[k].before = *latest;
 	*latest = k;
-	return 0;
 }
 
 /* End the listed fault at @link. The most recent fault that it hid returns to the list. */
@@ -277,31 +417,26 @@ static void end_all(struct gn_active_faults *f, uint32_t *link, bool power_losse
 }
 
 /* Apply an action to its @i-th target, or to the whole network if the action has no targets. */
-static int apply(struct gn_active_faults *f, const struct gn_action *a, uint32_t i)
+static void apply(struct gn_active_faults *f, const struct gn_action *a, uint32_t i)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 
-	if (kind == GN_FAULT_KINDS || kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
-		return 0;
+	if (kind == GN_FAULT_NONE || kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
+		return;
 	uint32_t *latest = find_latest(f, kind, gn_action_place(a, i));
 
-	if (!latest)
-		return -ENOMEM;
 	if (a->ends)
 		end_one(f, latest, a->fault);
 	else if (!ends_all(a))
-		return begin(f, latest, a, i);
+		begin(f, latest, a, i);
 	else
 		end_all(f, latest, a->what == GN_ACTION_POWER_ON);
-	return 0;
 }
 
-int gn_active_faults_new(const struct gn_topology *t, struct gn_active_faults **ret)
+struct gn_active_faults *gn_active_faults_new(const struct gn_topology *t)
 {
-	struct gn_active_faults *f = calloc(1, sizeof(*f));
+	struct gn_active_faults *f = gn_alloc(1, sizeof(*f));
 
-	if (!f)
-		return -ENOMEM;
 	f->t = t;
 	f->free = NO_FAULT;
 	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
@@ -309,13 +444,10 @@ int gn_active_faults_new(const struct gn_topology *t, struct gn_active_faults **
 			.what = GN_ACTION_KILL, .fault = GN_FAULT_NOT_STARTED, .targets = &v, .n_targets = 1
 		};
 
-		if (!t->nodes[v].program || !t->nodes[v].program->delayed_start || apply(f, &gone, 0) == 0)
-			continue;
-		gn_active_faults_free(f);
-		return -ENOMEM;
+		if (t->nodes[v].program && t->nodes[v].program->delayed_start)
+			apply(f, &gone, 0);
 	}
-	*ret = f;
-	return 0;
+	return f;
 }
 
 /* Return whether other faults still cover everything that the action would end at a target. */
@@ -337,12 +469,12 @@ static int apply_additive(struct gn_active_faults *f, const struct gn_action *a,
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 
 	if (kind == GN_FAULT_PAIR)
-		return gn_additive_faults_set(&f->additive, a, ret_note);
+		return additive_faults_set(&f->additive, a, ret_note);
 	if (kind != GN_FAULT_PARTITION && kind != GN_FAULT_CUT)
 		return 0;
 	const struct gn_fault *partition = gn_active_fault_at(f, GN_FAULT_PARTITION, 0);
 	const struct gn_reachability *alone = partition ? &partition->sides->reach : NULL;
-	const int r = gn_additive_faults_cut(&f->additive, a, f->t->n_nodes, alone, ret_note);
+	const int r = additive_faults_cut(&f->additive, a, f->t->n_nodes, alone, ret_note);
 
 	f->reach = f->additive.n_cuts && f->additive.combined.class_of ? &f->additive.combined.reach : alone;
 	return r;
@@ -369,17 +501,55 @@ bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t nu
 	return false;
 }
 
+/* Return whether end @i of @outer has all nodes of end @k of @inner. */
+static bool has_end(const struct gn_pair_rule *outer, int i, const struct gn_pair_rule *inner, int k)
+{
+	for (uint32_t v = inner->first[k]; v < inner->first[k] + inner->count[k]; v++)
+		if (gn_pair_rule_includes(inner, k, v) && !gn_pair_rule_includes(outer, i, v))
+			return false;
+	return true;
+}
+
+static bool covers_rule(const struct gn_pair_rule *outer, const struct gn_pair_rule *inner)
+{
+	if (outer->port != inner->port || outer->on_links != inner->on_links ||
+	    (inner->both_ways && !outer->both_ways) ||
+	    (outer->label && (!inner->label || strcmp(outer->label, inner->label))))
+		return false;
+	return (has_end(outer, 0, inner, 0) && has_end(outer, 1, inner, 1)) ||
+	       (outer->both_ways && has_end(outer, 1, inner, 0) && has_end(outer, 0, inner, 1));
+}
+
+bool gn_active_faults_impairs_port(const struct gn_active_faults *f, uint32_t number)
+{
+	const struct gn_pair_rule *own = NULL;
+	bool delays = false, loses = false;
+
+	for (size_t i = 0; i < f->additive.rules.n; i++) {
+		const struct gn_pair_rule *rule = &f->additive.rules.all[i];
+
+		if (f->additive.rule_numbers[i] == number) {
+			own = rule;
+			delays = own->sets_delay && (own->shape.delay || own->shape.jitter);
+			loses = own->sets_loss && own->shape.loss_ppm;
+		} else if ((delays || loses) && covers_rule(rule, own)) {
+			delays &= !rule->sets_delay;
+			loses &= !rule->sets_loss;
+		}
+	}
+	return delays || loses;
+}
+
 int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a, const char **ret_note)
 {
 	bool held = a->ends;
-	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && i < gn_action_places(a); i++) {
-		r = apply(f, a, i);
-		held &= r == 0 && is_held(f, a, gn_action_place(a, i));
+	for (uint32_t i = 0; i < gn_action_places(a); i++) {
+		apply(f, a, i);
+		held &= is_held(f, a, gn_action_place(a, i));
 	}
-	*ret_note = held ? "no effect: another fault lasts" : "";
-	return r ? r : apply_additive(f, a, ret_note);
+	*ret_note = held ? "another fault lasts" : "";
+	return apply_additive(f, a, ret_note);
 }
 
 bool gn_active_faults_powered_off(const struct gn_active_faults *f, uint32_t node)
@@ -408,50 +578,41 @@ static const char *power_note(const struct gn_action *a, bool was_off, bool is_o
 	if (was_off != is_off)
 		return "";
 	if (a->what == GN_ACTION_POWER_OFF)
-		return "no effect: it has no power";
-	return is_off ? "no effect: another fault lasts" : "no effect: it has power";
+		return "it has no power";
+	return is_off ? "another fault lasts" : "it has power";
 }
 
 /* Return the note that explains why an action did not change a node. The notes are stored in the `action`
  * table. */
 static const char *no_effect_note(const struct gn_action *a, bool gone, bool sleeps)
 {
-	switch (a->what) {
-	case GN_ACTION_KILL:
-	case GN_ACTION_LEAVE:
-		return "no effect: it does not run";
-	case GN_ACTION_DROP_NEXT:
-	case GN_ACTION_SIGNAL:
-		return gone ? "no effect: it does not run" : "";
-	case GN_ACTION_RESTART:
-		return gone ? "no effect: another fault lasts" : "no effect: it runs";
-	case GN_ACTION_PAUSE:
-		return "no effect: it does not run, or sleeps";
-	case GN_ACTION_RESUME:
-		return sleeps ? "no effect: another fault lasts" : "no effect: it does not sleep";
-	default:
-		return "";
-	}
+	const struct gn_verb *verb = &gn_verbs[a->what];
+
+	if (verb->kind == GN_FAULT_STOPPED)
+		return !verb->clears ? "it does not run" : gone ? "another fault lasts" : "it runs";
+	if (verb->kind == GN_FAULT_PAUSE)
+		return !verb->clears ? "it does not run, or sleeps"
+		       : sleeps	     ? "another fault lasts"
+				     : "it does not sleep";
+	return verb->kind == GN_FAULT_NONE && gn_verb_needs_process(a->what) && gone ? "it does not run" : "";
 }
 
-int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a, uint32_t i,
-				const char **ret_note)
+enum gn_node_change gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a,
+						uint32_t i, const char **ret_note)
 {
 	const uint32_t node = a->targets[i];
 	const struct gn_fault *before = gn_active_fault_at(f, GN_FAULT_STOPPED, node);
 	const bool was_gone = before, leaves = before && before->paused;
 	const bool was_paused = gn_active_fault_at(f, GN_FAULT_PAUSE, node);
 	const bool was_off = gn_active_faults_powered_off(f, node);
-	int r = apply(f, a, i);
 
-	if (r < 0)
-		return r;
+	apply(f, a, i);
 	struct gn_fault *gone = (struct gn_fault *)gn_active_fault_at(f, GN_FAULT_STOPPED, node);
 	const bool sleeps = gn_active_fault_at(f, GN_FAULT_PAUSE, node);
 
 	*ret_note = "";
 	if (gone && !was_gone) {
-		gone->paused = sleeps && gone->what == GN_ACTION_LEAVE;
+		gone->paused = sleeps && gn_verb_stops_gracefully(gone->what);
 		return GN_NODE_STOPS;
 	}
 	if (gone) /* the process state is unchanged, except that a kill cancels a pending leave */
@@ -492,7 +653,7 @@ const struct gn_fault *gn_active_fault_at(const struct gn_active_faults *f, enum
 const struct gn_fault *gn_active_fault_nth(const struct gn_active_faults *f, enum gn_fault_kind kind,
 					   uint32_t target, uint32_t i)
 {
-	uint32_t k = kind == GN_FAULT_KINDS ? NO_FAULT : latest_at(f, kind, target);
+	uint32_t k = latest_at(f, kind, target);
 
 	for (; i && k != NO_FAULT; i--)
 		k = f->all[k].before;

@@ -17,24 +17,67 @@
 #ifndef GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 #define GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
 #include "link/pair_rules.h"
-#include "topo/schedule/reachability.h"
 #include "topo/topology.h"
 
-enum gn_fault_kind {
-	GN_FAULT_SET,	    /* target: link direction, 2 * link + direction, or gn_pair_index() */
-	GN_FAULT_DOWN,	    /* target: link */
-	GN_FAULT_PARTITION, /* target: always 0 */
-	GN_FAULT_CUT,	    /* no target; see gn_active_faults_reach() */
-	GN_FAULT_PAIR,	    /* no target; see gn_active_faults_pair_rules() */
-	GN_FAULT_STOPPED,   /* killed, left or powered off; this kind and the following ones target a node */
-	GN_FAULT_PAUSE,
-	GN_FAULT_CPU,
-	GN_FAULT_MEMORY,
-	GN_FAULT_CLOCK,
-	GN_FAULT_DISK,
-	GN_FAULT_KINDS, /* also the kind of drop-next, which has no duration */
+/*
+ * Which nodes partitions and cuts allow to send to which. Nodes that these faults treat alike form a class,
+ * and a directed matrix of classes says where packets are dropped. The shapers, the simulator and the ground
+ * truth of membership protocols all consult this one structure.
+ */
+
+enum { GN_REACH_CLASSES = UINT8_MAX + 1 };
+
+struct gn_reachability {
+	uint32_t n_classes;	 /* at most GN_REACH_CLASSES */
+	const uint8_t *class_of; /* by node; meaningless for switches and hubs */
+	const uint8_t *blocked;	 /* at a * n_classes + b: 1 if packets from class a to class b are dropped */
 };
+
+/* Return whether the packets from the node @from to another node @to are dropped. @r may be NULL. */
+static inline bool gn_is_blocked(const struct gn_reachability *r, uint32_t from, uint32_t to)
+{
+	return r && r->blocked[r->class_of[from] * r->n_classes + r->class_of[to]];
+}
+
+/* The parts of a partition, or the two sets of a cut. If no parts overlap, a node's class is its part. */
+struct gn_sides {
+	struct gn_reachability reach; /* the effect of this fault alone */
+	uint32_t n;		      /* the number of sides that are listed */
+	const uint8_t *listed;	      /* at class * n + side: 1 if that side lists the class */
+	bool one_way;		      /* a cut drops only the packets from its first set to its second */
+};
+
+/* Return whether a host or router is listed on the side @side, counted from 0. The nodes that no part of a
+ * partition lists form one more part. */
+static inline bool gn_side_lists(const struct gn_sides *s, uint32_t side, uint32_t node)
+{
+	return s->listed[s->reach.class_of[node] * s->n + side];
+}
+
+/* Return whether the classes are disjoint parts: nodes reach each other exactly if they share a class. */
+bool gn_is_division(const struct gn_reachability *r);
+
+/* A reachability that owns its arrays. */
+struct gn_reach_copy {
+	struct gn_reachability reach;
+	uint32_t n_nodes;
+	uint8_t *class_of, *blocked;
+};
+
+/* Create a copy in which nothing is blocked. */
+void gn_reach_copy_init(struct gn_reach_copy *c, uint32_t n_nodes);
+void gn_reach_copy_done(struct gn_reach_copy *c);
+
+/* Overwrite the copy with @r; NULL blocks nothing. Return: whether the copy has changed. */
+bool gn_reach_copy_set(struct gn_reach_copy *c, const struct gn_reachability *r);
+
+/* The maximum number of active cuts, and of active pair rules. */
+#define GN_ADDITIVE_FAULTS_MAX 1024
 
 /* A reserved fault ID for a node whose program has a delayed start. Until the program starts, the node is
  * treated as if a fault with this ID had stopped it. */
@@ -65,24 +108,27 @@ enum gn_node_change {
 
 struct gn_active_faults;
 
-/* Create a fault tracker for the topology @t, which must outlive the tracker. Return 0 or -ENOMEM. */
-int gn_active_faults_new(const struct gn_topology *t, struct gn_active_faults **ret);
+/* Create a fault tracker for the topology @t, which must outlive the tracker. */
+struct gn_active_faults *gn_active_faults_new(const struct gn_topology *t);
 struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f);
 
 static inline bool gn_switches_power(const struct gn_action *a)
 {
-	return a->what == GN_ACTION_POWER_OFF || a->what == GN_ACTION_POWER_ON;
+	return gn_verbs[a->what].switches_power;
 }
 
 /* Return the kind of fault that an action starts or ends. */
-enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a);
+static inline enum gn_fault_kind gn_fault_kind_of(const struct gn_action *a)
+{
+	return a->rule ? GN_FAULT_PAIR : gn_verbs[a->what].kind;
+}
 
 /**
  * gn_active_faults_apply() - update the set of active faults with the action @a, which starts or ends a
  * fault on links or on the whole network.
  * @ret_note: receives a static string that explains why the action had no effect, or "" if it had one.
  *
- * Return: 0; -ENOMEM; or -E2BIG if too many cuts or pair rules would be active. @ret_note then states the
+ * Return: 0, or -E2BIG if too many cuts or pair rules would be active. @ret_note then states the
  * limit, and gn_active_faults_revert() undoes an action that starts a fault.
  */
 int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a, const char **ret_note);
@@ -92,10 +138,10 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
  * pause) for one node, @a->targets[@i].
  * @ret_note: receives a static string that explains why the action had no effect, or "" if it had one.
  *
- * Return: the resulting change to the node's process (enum gn_node_change), or -ENOMEM.
+ * Return: the resulting change to the node's process.
  */
-int gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a, uint32_t i,
-				const char **ret_note);
+enum gn_node_change gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a,
+						uint32_t i, const char **ret_note);
 
 /* Return why applying @a, an action on links or paths, would change nothing, or NULL. */
 const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const struct gn_action *a);
@@ -112,7 +158,7 @@ const struct gn_fault *gn_active_fault_at(const struct gn_active_faults *f, enum
 					  uint32_t target);
 
 /* Like gn_active_fault_at(), for the @i-th most recent of the faults that no later fault overrides
- * completely. @kind may be GN_FAULT_KINDS, which has no active faults. */
+ * completely. @kind may be GN_FAULT_NONE, which has no active faults. */
 const struct gn_fault *gn_active_fault_nth(const struct gn_active_faults *f, enum gn_fault_kind kind,
 					   uint32_t target, uint32_t i);
 
@@ -129,6 +175,9 @@ const struct gn_pair_rules *gn_active_faults_pair_rules(const struct gn_active_f
 
 /* Return whether the cut or pair rule with the fault number @number is active. */
 bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t number);
+
+/* Return whether the setting @number of a port is active, with a delay or loss that no later one replaces. */
+bool gn_active_faults_impairs_port(const struct gn_active_faults *f, uint32_t number);
 
 bool gn_active_faults_powered_off(const struct gn_active_faults *f, uint32_t node);
 

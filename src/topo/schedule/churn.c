@@ -3,6 +3,7 @@
  * loaded, so every run with the same seed has the same churn. */
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/schedule.h"
+#include "util/alloc.h"
 
 struct churn {
 	struct gn_schedule *s;
@@ -38,27 +39,25 @@ static void mark_down(struct churn *c, uint32_t place)
 		c->at[c->up[gap]] = gap;
 }
 
-/* Apply an action to the set of running nodes. Return 0 or -ENOMEM. */
-static int replay(struct churn *c, const struct gn_action *a)
+/* Apply an action to the set of running nodes. */
+static void replay(struct churn *c, const struct gn_action *a)
 {
 	const char *note;
-	int r = 0;
 
 	if (a->selection) /* its nodes are not known yet */
-		return 0;
-	for (uint32_t i = 0; r >= 0 && gn_fault_kind_of(a) == GN_FAULT_STOPPED && i < a->n_targets; i++) {
+		return;
+	for (uint32_t i = 0; gn_fault_kind_of(a) == GN_FAULT_STOPPED && i < a->n_targets; i++) {
 		const uint32_t *node =
 			bsearch(&a->targets[i], c->nodes, c->n, sizeof(*c->nodes), gn_compare_ids);
 
-		r = gn_active_faults_apply_node(c->faults, a, i, &note);
-		if (r < 0 || !node)
+		gn_active_faults_apply_node(c->faults, a, i, &note);
+		if (!node)
 			continue;
 		if (gn_active_fault_at(c->faults, GN_FAULT_STOPPED, *node))
 			mark_down(c, (uint32_t)(node - c->nodes));
 		else
 			mark_up(c, (uint32_t)(node - c->nodes));
 	}
-	return GN_MIN(r, 0);
 }
 
 /* Return the next action to replay, or NULL. This entry's kills were replayed when they were drawn, and
@@ -77,22 +76,20 @@ static const struct gn_action *next_action(struct churn *c, bool *ret_own)
 }
 
 /* Replay all actions up to time @t, in order. */
-static int replay_until(struct churn *c, gn_time t)
+static void replay_until(struct churn *c, gn_time t)
 {
 	const struct gn_action *next;
 	bool own;
-	int r = 0;
 
-	while (r == 0 && (next = next_action(c, &own)) && next->at <= t) {
-		r = replay(c, next);
+	while ((next = next_action(c, &own)) && next->at <= t) {
+		replay(c, next);
 		c->next_own += own;
 		c->next_other += !own;
 	}
-	return r;
 }
 
 /* Kill a random running node at time @t. */
-static int draw_one(struct churn *c, gn_time t, struct gn_random *random)
+static void draw_one(struct churn *c, gn_time t, struct gn_random *random)
 {
 	struct gn_schedule *s = c->s;
 	uint32_t place = c->up[gn_random_below(random, c->n_up)];
@@ -105,33 +102,32 @@ static int draw_one(struct churn *c, gn_time t, struct gn_random *random)
 			       .n_targets = 1,
 			       .target = target,
 			       .detail = "churn" };
-	int r = gn_schedule_add(s, &a);
 
-	if (r == 0)
-		r = replay(c, &s->drafts[s->n - 1].action);
+	gn_schedule_add(s, &a);
+	if (s->is_full)
+		return;
+	replay(c, &s->drafts[s->n - 1].action);
 	a.what = GN_ACTION_RESTART;
 	a.at = t + s->raw->down_for.number;
-	if (r || !s->raw->down_for.at || a.at >= s->p->t.duration)
-		return r;
-	return gn_schedule_add_end(s, a);
+	if (s->raw->down_for.at && a.at < s->p->t.duration)
+		gn_schedule_add_end(s, a);
 }
 
 /* Advance *t until a candidate runs again; this is valid because a Poisson process is memoryless. Return
- * 0, 1 if no candidate ever runs again, or -ENOMEM. */
-static int wait_for_one(struct churn *c, gn_time *t)
+ * false if no candidate ever runs again. */
+static bool wait_for_one(struct churn *c, gn_time *t)
 {
 	const struct gn_action *next;
 	bool own;
-	int r = 0;
 
-	while (r == 0 && !c->n_up && (next = next_action(c, &own))) {
+	while (!c->n_up && (next = next_action(c, &own))) {
 		*t = next->at;
-		r = replay_until(c, *t);
+		replay_until(c, *t);
 	}
-	return r ? r : !c->n_up;
+	return c->n_up;
 }
 
-static int draw_all(struct churn *c)
+static void draw_all(struct churn *c)
 {
 	const struct gn_raw_action *raw = c->s->raw;
 	const uint64_t seed = raw->seed.at ? raw->seed.number : c->s->p->t.seed;
@@ -139,27 +135,27 @@ static int draw_all(struct churn *c)
 		raw->until.at ? GN_MIN(raw->until.number, c->s->p->t.duration) : c->s->p->t.duration;
 	struct gn_random random = { gn_rand_seed(seed, GN_RAND_SCHEDULE, raw->seed.at ? 0 : c->s->index) };
 	gn_time t = raw->at.number;
-	int r = 0;
 
-	while (r == 0 && (t += gn_random_exponential(&random, raw->every.number)) < end) {
-		r = replay_until(c, t);
-		if (r == 0)
-			r = c->n_up ? draw_one(c, t, &random) : wait_for_one(c, &t);
+	while (!c->s->is_full && (t += gn_random_exponential(&random, raw->every.number)) < end) {
+		replay_until(c, t);
+		if (c->n_up)
+			draw_one(c, t, &random);
+		else if (!wait_for_one(c, &t))
+			break;
 	}
-	return GN_MIN(r, 0);
 }
 
-int gn_schedule_churn(struct gn_schedule *s)
+void gn_schedule_churn(struct gn_schedule *s)
 {
 	struct churn c = { .s = s };
-	int r = gn_schedule_nodes(s, &s->raw->verb[GN_VERB_CHURN], &c.nodes, &c.n);
 
-	if (r || !c.n)
-		return r;
+	c.n = gn_schedule_nodes(s, &s->raw->verb[GN_ACTION_CHURN], &c.nodes);
+	if (!c.n)
+		return;
 	if (s->raw->until.at && s->raw->until.number <= s->raw->at.number) {
 		gn_diag_error(s->p->diag, s->raw->until.at->loc,
 			      "churn would end before it begins; \"until\" must be later than \"at\"");
-		return 0;
+		return;
 	}
 	gn_schedule_sort(s);
 	c.next_own = s->n;
@@ -168,17 +164,14 @@ int gn_schedule_churn(struct gn_schedule *s)
 		c.next_other += s->drafts[i].action.after < s->after;
 		c.n_others += s->drafts[i].action.after <= s->after;
 	}
-	GN_CLEANUP(gn_free_p) uint32_t *up = c.up = calloc(c.n, sizeof(*up));
-	GN_CLEANUP(gn_free_p) uint32_t *at = c.at = malloc(c.n * sizeof(*at));
+	GN_CLEANUP(gn_free_p) uint32_t *up = c.up = gn_alloc(c.n, sizeof(*up));
+	GN_CLEANUP(gn_free_p) uint32_t *at = c.at = gn_alloc(c.n, sizeof(*at));
 
-	r = up && at ? gn_active_faults_new(&s->p->t, &c.faults) : -ENOMEM;
-	for (uint32_t i = 0; !r && i < c.n; i++) {
+	c.faults = gn_active_faults_new(&s->p->t);
+	for (uint32_t i = 0; i < c.n; i++) {
 		c.at[i] = GN_NONE;
 		mark_up(&c, i);
 	}
-	if (!r)
-		r = draw_all(&c);
+	draw_all(&c);
 	gn_active_faults_free(c.faults);
-
-	return r;
 }

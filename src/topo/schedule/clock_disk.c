@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the actions `clock` and `disk`, and the node keys that belong to them. */
+/* Plans the faults of clocks, disks and files, and the node keys that belong to them. */
 #include "topo/clock_disk.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
+#include "topo/container.h"
 #include "topo/schedule/schedule.h"
 
 #define OFFSET_MAX (3650 * 86400 * GN_SEC)
@@ -40,7 +42,77 @@ static bool parse_drift(const char *text, int64_t *ret)
 	return true;
 }
 
+bool gn_disk_path_matches(const char *pattern, const char *path)
+{
+	if (!*pattern || *pattern == '/')
+		return !*pattern || !fnmatch(pattern, path, FNM_LEADING_DIR);
+	for (const char *slash = path; (slash = strchr(slash, '/')); slash++)
+		if (!fnmatch(pattern, slash + 1, FNM_LEADING_DIR))
+			return true;
+	return false;
+}
+
+const char *gn_trim_path(struct gn_planning *p, const char *text)
+{
+	text += strncmp(text, "./", 2) ? 0 : 2;
+	size_t n = strlen(text);
+
+	while (n && text[n - 1] == '/')
+		n--;
+	return gn_arena_copy(&p->arena, text, n);
+}
+
 /* ---- node keys ---- */
+
+/* The values of the key `faults`. */
+static const struct preparation {
+	const char *name;
+	unsigned mask;
+} preparations[] = {
+	{ "clock", GN_PREPARED_CLOCK },
+	{ "preload", GN_PREPARED_CLOCK | GN_PREPARED_PRELOAD },
+	{ "disk", GN_PREPARED_DISK },
+	{ "reads", GN_PREPARED_DISK | GN_PREPARED_READS },
+	{ "power", GN_PREPARED_DISK | GN_PREPARED_POWER },
+};
+
+static const struct preparation *preparation_named(const char *name)
+{
+	for (const struct preparation *k = preparations; k < preparations + GN_ARRAY_LEN(preparations); k++)
+		if (!strcmp(name, k->name))
+			return k;
+	return NULL;
+}
+
+static bool is_mounted(const struct gn_program *program, const char *path)
+{
+	const struct gn_container *c = program->container;
+
+	for (gn_strv dir = program->writable; *dir; dir++)
+		if (gn_is_below(path, *dir))
+			return true;
+	for (uint32_t i = 0; c && i < c->n_volumes; i++)
+		if (!c->volumes[i].read_only && gn_is_below(path, c->volumes[i].target))
+			return true;
+	return false;
+}
+
+static void plan_expendable(struct gn_planning *p, const struct gn_field *written, struct gn_program *ret)
+{
+	const struct gn_field *items = written->items;
+	const char **paths = gn_arena_alloc(&p->arena, (written->n + 1) * sizeof(*paths));
+
+	for (uint32_t i = 0; i < written->n && !written->bad; i++) {
+		paths[i] = gn_trim_path(p, items[i].text);
+		if (!is_mounted(ret, items[i].text) || strstr(paths[i], "/.."))
+			gn_diag_error(
+				p->diag, items[i].at->loc,
+				"expendable: %s is not in a path of \"writable\" or a writable volume; the "
+				"node's own files need no entry",
+				items[i].text);
+	}
+	ret->expendable = paths;
+}
 
 void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret)
 {
@@ -48,15 +120,16 @@ void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, 
 	int64_t offset = 0;
 
 	for (uint32_t i = 0; i < n->faults.n; i++) {
-		if (!strcmp(faults[i].text, "clock"))
-			ret->prepared |= GN_PREPARED_CLOCK;
-		else if (!strcmp(faults[i].text, "disk"))
-			ret->prepared |= GN_PREPARED_DISK;
+		const struct preparation *k = preparation_named(faults[i].text);
+
+		if (k)
+			ret->prepared |= k->mask;
 		else
-			gn_diag_error(p->diag, faults[i].at->loc,
-				      "\"faults\" accepts clock and disk, not \"%s\"; other faults need no "
-				      "preparation",
-				      faults[i].text);
+			gn_diag_error(
+				p->diag, faults[i].at->loc,
+				"\"faults\" accepts clock, disk, reads, power and preload, not \"%s\"; other faults need no "
+				"preparation",
+				faults[i].text);
 	}
 	if (shift->at && (!parse_offset(shift->text, &offset) || offset < 0))
 		gn_diag_error(
@@ -64,6 +137,35 @@ void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, 
 			"monotonic_offset must be a time from 0s to 3650d, such as 90m or 49d, not \"%s\"",
 			shift->text);
 	ret->monotonic_offset = (gn_dur)offset;
+	plan_expendable(p, &n->expendable, ret);
+}
+
+static bool names_debugger(gn_strv words)
+{
+	static const char *const debuggers[] = { "strace", "ltrace", "gdb", "lldb" };
+
+	for (; words && *words; words++)
+		for (size_t i = 0; i < GN_ARRAY_LEN(debuggers); i++)
+			for (const char *at = *words; (at = strstr(at, debuggers[i])); at++)
+				if ((at == *words || strchr(" \t\n;&|(/", at[-1])) &&
+				    strchr(" \t\n", at[strlen(debuggers[i])]))
+					return true;
+	return false;
+}
+
+int gn_planning_debuggers(struct gn_planning *p)
+{
+	for (uint32_t v = 0; p->nodes && v < p->t.n_nodes; v++)
+		if (p->nodes[v].prepared & GN_PREPARED_CLOCK && names_debugger(p->nodes[v].program->command))
+			p->nodes[v].prepared |= GN_PREPARED_PRELOAD;
+	for (uint32_t k = 0; p->nodes && k < p->t.n_commands; k++) {
+		const struct gn_command_plan *c = &p->t.commands[k];
+
+		for (uint32_t i = 0; i < c->n_nodes; i++)
+			if (p->nodes[c->nodes[i]].prepared & GN_PREPARED_CLOCK && names_debugger(c->argv))
+				p->nodes[c->nodes[i]].prepared |= GN_PREPARED_PRELOAD;
+	}
+	return 0;
 }
 
 /* ---- schedule entries ---- */
@@ -81,7 +183,7 @@ static void refuse_key(struct gn_schedule *s, const struct gn_field *f)
 
 static void read_clock(struct gn_schedule *s, struct gn_clock_disk_fault *ret)
 {
-	const struct gn_field *step = &s->raw->verb[GN_VERB_CLOCK], *drift = &s->raw->drift;
+	const struct gn_field *step = &s->raw->verb[GN_ACTION_CLOCK], *drift = &s->raw->drift;
 
 	ret->sets_drift = drift->at != NULL;
 	if (!parse_offset(step->text, &ret->step))
@@ -105,25 +207,37 @@ static void read_clock(struct gn_schedule *s, struct gn_clock_disk_fault *ret)
 static void read_disk(struct gn_schedule *s, struct gn_clock_disk_fault *ret)
 {
 	const struct gn_raw_action *raw = s->raw;
+	const enum gn_disk_mode mode = (enum gn_disk_mode)raw->verb[GN_ACTION_DISK].number;
+	const uint32_t ppm = (uint32_t)raw->probability.number;
 
-	ret->disk = (enum gn_disk_mode)raw->verb[GN_VERB_DISK].number;
-	ret->sync_delay = raw->sync_delay.number;
-	ret->write_rate_bps = raw->write_rate.number;
-	if (ret->disk != GN_DISK_SLOW) {
+	*ret = (struct gn_clock_disk_fault){
+		.path = raw->path.at ? gn_trim_path(s->p, raw->path.text) : "",
+		.is_full = mode == GN_DISK_FULL,
+		.error_ppm = { [GN_DISK_READ] = mode == GN_DISK_READ_ERRORS ? ppm : 0,
+			       [GN_DISK_WRITE] = mode == GN_DISK_WRITE_ERRORS ? ppm : 0,
+			       [GN_DISK_SYNC] = mode == GN_DISK_SYNC_ERRORS ? ppm : 0 },
+		.delay = { [GN_DISK_READ] = raw->read_delay.number, [GN_DISK_SYNC] = raw->sync_delay.number },
+		.write_rate_bps = raw->write_rate.number,
+	};
+	if (mode == GN_DISK_NORMAL)
+		refuse_key(s, &raw->path);
+	if (mode == GN_DISK_NORMAL || mode == GN_DISK_FULL || mode == GN_DISK_SLOW)
+		refuse_key(s, &raw->probability);
+	if (mode != GN_DISK_SLOW) {
 		refuse_key(s, &raw->sync_delay);
+		refuse_key(s, &raw->read_delay);
 		refuse_key(s, &raw->write_rate);
-	} else if (!raw->sync_delay.at && !raw->write_rate.at) {
-		gn_diag_error(s->p->diag, raw->verb[GN_VERB_DISK].at->loc,
-			      "a slow disk needs the key \"sync_delay\", the key \"write_rate\" or both");
+	} else if (!raw->sync_delay.at && !raw->read_delay.at && !raw->write_rate.at) {
+		gn_diag_error(
+			s->p->diag, raw->verb[GN_ACTION_DISK].at->loc,
+			"a slow disk needs one of the keys \"sync_delay\", \"read_delay\" and \"write_rate\"");
 	}
 }
 
-/* Mark the targets, so that their programs start with what the fault needs. During a run, it is too late
- * for that. */
-static void prepare_targets(struct gn_schedule *s, const struct gn_action *a)
+void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const char *faults)
 {
-	const enum gn_preparation needed = a->what == GN_ACTION_CLOCK ? GN_PREPARED_CLOCK : GN_PREPARED_DISK;
-	const char *verb = gn_action_name(a->what);
+	const unsigned needed = preparation_named(faults)->mask;
+	const struct gn_location place = gn_schedule_targets(s)->at->loc;
 	struct gn_planning *p = s->p;
 	char text[GN_NODE_NAME_MAX + 1];
 
@@ -131,20 +245,20 @@ static void prepare_targets(struct gn_schedule *s, const struct gn_action *a)
 		const uint32_t v = a->targets[i];
 
 		if (!p->t.nodes || !p->t.nodes[v].program) {
-			gn_diag_error(p->diag, s->raw->node.at->loc,
+			gn_diag_error(p->diag, place,
 				      "the action \"%s\" works only on programs, but %s runs only a gossip "
 				      "process; slow that down with \"pause\" or \"cpu\"",
-				      verb, gn_node_name(&p->t, v, text));
+				      gn_action_name(a->what), gn_node_name(&p->t, v, text));
 			return;
 		}
 		if (p->nodes) {
 			p->nodes[v].prepared |= needed;
-		} else if (!(p->t.nodes[v].prepared & needed)) {
+		} else if (needed & ~p->t.nodes[v].prepared) {
 			gn_diag_error(
-				p->diag, s->raw->node.at->loc,
+				p->diag, place,
 				"the program of %s was not started for %s faults; add \"faults: [%s]\" to "
 				"the node, and start the run again",
-				p->t.nodes[v].name, verb, verb);
+				p->t.nodes[v].name, needed & GN_PREPARED_READS ? "read" : faults, faults);
 			return;
 		}
 	}
@@ -153,23 +267,19 @@ static void prepare_targets(struct gn_schedule *s, const struct gn_action *a)
 /* Return @text followed by the key and value of @f, if the entry has that key. */
 static const char *describe(struct gn_schedule *s, const char *text, const struct gn_field *f)
 {
-	return text && f->at ? gn_arena_format(&s->p->arena, "%s, %s %s", text, f->at->key, f->at->text)
-			     : text;
+	return f->at ? gn_arena_format(&s->p->arena, "%s, %s %s", text, f->at->key, f->at->text) : text;
 }
 
-int gn_schedule_clock_disk(struct gn_schedule *s)
+void gn_schedule_clock_disk(struct gn_schedule *s)
 {
 	const struct gn_raw_action *raw = s->raw;
 	const char *value = raw->verb[s->verb].text;
 	const bool is_normal = !strcmp(value, "normal");
-	const size_t errors = gn_planning_errors(s->p);
+	const size_t errors = gn_diag_count(s->p->diag);
 	struct gn_clock_disk_fault *fault = gn_arena_alloc(&s->p->arena, sizeof(*fault));
-	struct gn_action a = { .what = s->verb == GN_VERB_CLOCK ? GN_ACTION_CLOCK : GN_ACTION_DISK,
-			       .clock_disk = is_normal ? NULL : fault };
-	const int r = fault ? gn_schedule_nodes(s, &raw->node, &a.targets, &a.n_targets) : -ENOMEM;
+	struct gn_action a = { .what = s->verb, .clock_disk = is_normal ? NULL : fault };
 
-	if (r)
-		return r;
+	a.n_targets = gn_schedule_nodes(s, &raw->node, &a.targets);
 	if (is_normal) {
 		refuse_key(s, &raw->lasting);
 		refuse_key(s, &raw->drift);
@@ -178,14 +288,37 @@ int gn_schedule_clock_disk(struct gn_schedule *s)
 		read_disk(s, fault);
 	else if (!is_normal)
 		read_clock(s, fault);
-	prepare_targets(s, &a);
-	if (!a.n_targets || gn_planning_errors(s->p) != errors)
-		return 0;
+	gn_schedule_prepare(s, &a,
+			    fault->error_ppm[GN_DISK_READ] || fault->delay[GN_DISK_READ]
+				    ? "reads"
+				    : gn_action_name(a.what));
+	if (!a.n_targets || gn_diag_count(s->p->diag) != errors)
+		return;
 	a.target = gn_schedule_text(s, raw->node.at);
-	a.detail =
-		describe(s, describe(s, describe(s, value, &raw->drift), &raw->sync_delay), &raw->write_rate);
+	const struct gn_field *options[] = { &raw->drift,      &raw->sync_delay,  &raw->read_delay,
+					     &raw->write_rate, &raw->probability, &raw->path };
+
+	a.detail = value;
+	for (size_t i = 0; i < GN_ARRAY_LEN(options); i++)
+		a.detail = describe(s, a.detail, options[i]);
 	struct gn_action end = a;
 
-	end.detail = a.detail ? gn_arena_format(&s->p->arena, "end of %s", a.detail) : NULL;
-	return gn_schedule_add_fault(s, a, end);
+	end.detail = gn_arena_format(&s->p->arena, "end of %s", a.detail);
+	gn_schedule_add_fault(s, a, end);
+}
+
+void gn_schedule_set_corruption(struct gn_schedule *s, struct gn_action *a)
+{
+	const struct gn_raw_action *raw = s->raw;
+	const struct gn_field *amount = a->what == GN_ACTION_FLIP_BIT ? &raw->offset : &raw->bytes;
+	struct gn_clock_disk_fault *fault = gn_arena_alloc(&s->p->arena, sizeof(*fault));
+
+	if (!*raw->verb[s->verb].text)
+		gn_diag_error(s->p->diag, raw->verb[s->verb].at->loc,
+			      "the pattern is empty; name a file, or write \"*\" for any");
+	fault->path = gn_trim_path(s->p, raw->verb[s->verb].text);
+	fault->has_offset = amount->at != NULL;
+	fault->offset = amount->number - (amount == &raw->bytes);
+	a->clock_disk = fault;
+	a->detail = describe(s, raw->verb[s->verb].text, amount);
 }

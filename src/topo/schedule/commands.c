@@ -2,10 +2,10 @@
 /* Plans the schedule's `run:` commands, and the end of a run that waits for them. */
 #include "topo/schedule/schedule.h"
 
-#include "topo/clients/client.h"
+#include "topo/client.h"
 
 #define TIMEOUT		(60 * GN_SEC)		 /* default of the key timeout */
-#define DONE_DURATION	(3600 * GN_SEC)		 /* default duration with `until: done` */
+#define DONE_DURATION	(3600 * GN_SEC)		 /* default duration with `until: done` or `command` */
 #define EXITED_DURATION (7 * 24 * 3600 * GN_SEC) /* default duration with `until: exited` */
 
 /* ---- end of the run ---- */
@@ -15,7 +15,7 @@ bool gn_planning_has_commands(const struct gn_planning *p)
 	const struct gn_raw_action *entries = p->raw->schedule.items;
 
 	for (uint32_t i = 0; i < p->raw->schedule.n; i++)
-		if (entries[i].verb[GN_VERB_RUN].at)
+		if (entries[i].verb[GN_ACTION_RUN].at)
 			return true;
 	return false;
 }
@@ -29,7 +29,9 @@ void gn_planning_until(struct gn_planning *p)
 
 	p->t.until_informed = raw->until.number == GN_UNTIL_INFORMED;
 	p->t.until_done = raw->until.at ? raw->until.number == GN_UNTIL_DONE : is_test;
-	p->t.duration = p->t.until_done && !raw->duration.at ? DONE_DURATION : raw->duration.number;
+	p->t.until_command = raw->until.number == GN_UNTIL_COMMAND;
+	p->t.duration = (p->t.until_done || p->t.until_command) && !raw->duration.at ? DONE_DURATION
+										     : raw->duration.number;
 	p->t.stays_up = raw->until.number == GN_UNTIL_EXITED;
 	p->t.until_done |= p->t.stays_up;
 	if (p->t.stays_up && !raw->duration.at)
@@ -41,6 +43,7 @@ void gn_schedule_extend(struct gn_schedule *s, gn_time at)
 	gn_dur *tail = s->after ? &s->p->commands[s->after - 1].tail : &s->p->t.tail;
 
 	*tail = GN_MAX(*tail, at);
+	gn_schedule_extend_triggers(s, at);
 }
 
 void gn_schedule_settle_end(struct gn_schedule *s)
@@ -61,19 +64,18 @@ void gn_schedule_settle_end(struct gn_schedule *s)
 
 /* ---- commands ---- */
 
-int gn_schedule_begin_commands(struct gn_schedule *s)
+void gn_schedule_begin_commands(struct gn_schedule *s)
 {
 	static const char *const nothing[] = { NULL };
 	struct gn_planning *p = s->p;
 
-	if (!gn_planning_has_commands(p) && !gn_clients_use(&p->t, GN_EXCHANGE_COMMAND))
-		return 0;
+	if (!gn_planning_has_commands(p) && !gn_clients_use(&p->t, GN_EXCHANGE_COMMAND) &&
+	    !gn_clients_use(&p->t, GN_EXCHANGE_DRIVER))
+		return;
 	struct gn_program *none = gn_arena_alloc(&p->arena, sizeof(*none));
 
 	p->t.commands = p->commands =
 		gn_arena_alloc(&p->arena, (p->raw->schedule.n + 1) * sizeof(*p->commands));
-	if (!none || !p->commands)
-		return -ENOMEM;
 	none->writable = nothing;
 	/* A stored result may be opened on another machine, where the directory does not exist. */
 	none->directory = p->options->network_only || p->raw->folder.bad
@@ -82,7 +84,6 @@ int gn_schedule_begin_commands(struct gn_schedule *s)
 							  gn_planning_has_commands(p) ? p->raw->schedule.at
 										      : p->raw->clients.at);
 	p->t.default_program = none;
-	return none->directory || gn_diag_has_errors(p->diag) ? 0 : -ENOMEM;
 }
 
 /* Return the expected output text, or NULL if none is set. */
@@ -149,17 +150,17 @@ static bool can_run(struct gn_schedule *s)
 	else if (s->n_targets > s->p->limits->events)
 		error = "too many commands (each counts once per node); run them in fewer nodes";
 	if (error)
-		gn_diag_error(s->p->diag, s->raw->verb[GN_VERB_RUN].at->key_loc, "%s", error);
+		gn_diag_error(s->p->diag, s->raw->verb[GN_ACTION_RUN].at->key_loc, "%s", error);
 	return !error;
 }
 
-int gn_schedule_run(struct gn_schedule *s)
+void gn_schedule_run(struct gn_schedule *s)
 {
 	const struct gn_raw_action *raw = s->raw;
 	struct gn_planning *p = s->p;
 
 	if (!can_run(s))
-		return 0;
+		return;
 	struct gn_command_plan *c = &p->commands[p->t.n_commands++];
 
 	*c = (struct gn_command_plan){
@@ -171,16 +172,49 @@ int gn_schedule_run(struct gn_schedule *s)
 		.timeout = raw->timeout.at || raw->background.number ? raw->timeout.number : TIMEOUT,
 		.within = raw->within.number,
 		.background = raw->background.number,
+		.is_isolated = raw->isolated.at ? raw->isolated.number : raw->background.number,
+		.has_isolated_key = raw->isolated.at,
 	};
 	plan_expect(s, c);
 	plan_background(s, c);
-	int r = gn_schedule_nodes(s, &raw->node, &c->nodes, &c->n_nodes);
-
+	c->n_nodes = gn_schedule_nodes(s, &raw->node, &c->nodes);
 	s->n_targets += c->n_nodes;
-	if (!r)
-		r = gn_planning_command(p, &raw->verb[GN_VERB_RUN], &c->argv);
-	if (r || !c->argv)
-		return r;
-	c->command_text = gn_planning_command_text(p, &raw->verb[GN_VERB_RUN]);
-	return c->command_text && c->target && c->place && c->expectation ? 0 : -ENOMEM;
+	gn_planning_command(p, &raw->verb[GN_ACTION_RUN], &c->argv);
+	if (c->argv)
+		c->command_text = gn_planning_command_text(p, &raw->verb[GN_ACTION_RUN]);
+}
+
+/* Return the time before which a command that starts may suffer from @a. @base is the earliest time at which
+ * the command before @a completes. */
+static gn_time threat_of(const struct gn_action *a, gn_time base)
+{
+	if (!a->entry || a->ends)
+		return 0;
+	if (a->what == GN_ACTION_CPU || a->what == GN_ACTION_MEMORY)
+		return GN_NEVER;
+	return a->what == GN_ACTION_KILL || a->what == GN_ACTION_LEAVE ? base + a->at : 0;
+}
+
+void gn_schedule_isolate_commands(struct gn_planning *p)
+{
+	const struct gn_topology *t = &p->t;
+	GN_CLEANUP(gn_free_p) gn_time *until = gn_alloc(t->n_commands ? t->n_nodes : 0, sizeof(*until));
+	gn_time time = 0;
+
+	for (uint32_t i = 0, next = 0; i < t->n_commands; i++) {
+		struct gn_command_plan *c = &p->commands[i];
+
+		for (; next < t->n_actions && t->actions[next].after <= c->after; next++) {
+			const struct gn_action *a = &t->actions[next];
+			const gn_time threat = threat_of(a, time);
+
+			for (uint32_t k = 0; threat && k < a->n_targets; k++)
+				until[a->targets[k]] = GN_MAX(until[a->targets[k]], threat);
+		}
+		time += c->at;
+		for (uint32_t k = 0; !c->has_isolated_key && k < c->n_nodes; k++)
+			c->is_isolated |= time < until[c->nodes[k]];
+		for (uint32_t k = 0; c->background && !c->has_isolated_key && k < c->n_nodes; k++)
+			until[c->nodes[k]] = GN_NEVER;
+	}
 }

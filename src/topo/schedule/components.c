@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "topo/generate/graph.h"
-#include "topo/routing/owners.h"
-#include "topo/routing/paths.h"
-#include "topo/schedule/additive_faults.h"
+#include "topo/graph.h"
+#include "topo/addresses.h"
+#include "topo/paths.h"
+#include "topo/schedule/active_faults.h"
 
 enum { ALL_PPM = 1000000 };
 
@@ -74,7 +74,7 @@ static void copy_rules(struct gn_components *c, const struct gn_pair_rules *rule
 	bool any = false;
 
 	for (size_t i = 0; rules && i < rules->n; i++)
-		any |= rules->all[i].shape.loss_ppm == ALL_PPM;
+		any |= !rules->all[i].port && rules->all[i].shape.loss_ppm == ALL_PPM;
 	c->whole_known &= !any && !c->rules.n;
 	c->rules.n = any ? rules->n : 0;
 	if (any)
@@ -183,8 +183,8 @@ static bool meets_failure(struct gn_components *c, uint32_t from, uint32_t to)
 	return false;
 }
 
-/* Follow a packet between two nodes. Return: 1 if it arrives, 0 if not, or -ENOMEM. */
-static int arrives(struct gn_components *c, uint32_t from, uint32_t to)
+/* Follow a packet between two nodes. Return whether it arrives. */
+static bool arrives(struct gn_components *c, uint32_t from, uint32_t to)
 {
 	const struct gn_topology *t = c->t;
 	uint32_t next = from, link;
@@ -192,26 +192,24 @@ static int arrives(struct gn_components *c, uint32_t from, uint32_t to)
 
 	if (gn_is_blocked(&c->cuts.reach, from, to) ||
 	    gn_pair_rules_find(&c->rules, from, to).loss_ppm == ALL_PPM)
-		return 0;
+		return false;
 	if (t->matrix || !t->n_links)
 		return !c->failed[gn_pair_index(t, from, to)];
 	if (t->ethernet)
 		return !c->any_failed || !c->static_routes || !meets_failure(c, from, to);
 	for (uint32_t at = from; at != to; at = gn_other_end(t, link, at)) {
-		if (gn_paths_next_link(&c->paths, at, to, &next, &ttl, &link))
-			return -ENOMEM;
+		link = gn_paths_next_link(&c->paths, at, to, &next, &ttl);
 		if (link == GN_NONE || fails_from(c, link, at))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Return: 1 if two members of one island are adjacent, 0 if not, or -ENOMEM. */
-static int are_adjacent(struct gn_components *c, uint32_t a, uint32_t b)
+/* Return whether two members of one island are adjacent. */
+static bool are_adjacent(struct gn_components *c, uint32_t a, uint32_t b)
 {
-	const int r = arrives(c, gn_node_of(c->t, a), gn_node_of(c->t, b));
-
-	return r ? r : arrives(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
+	return arrives(c, gn_node_of(c->t, a), gn_node_of(c->t, b)) ||
+	       arrives(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
 }
 
 /* ---- components ---- */
@@ -251,7 +249,7 @@ static void list_islands(struct gn_components *c)
 
 /* Search breadth first from @start, and label with @start each unlabeled member that is found. An absent
  * member leads only to other absent members. */
-static int search(struct gn_components *c, uint32_t start, const uint8_t *absent, uint32_t *label)
+static void search(struct gn_components *c, uint32_t start, const uint8_t *absent, uint32_t *label)
 {
 	uint32_t n = 0;
 
@@ -260,11 +258,8 @@ static int search(struct gn_components *c, uint32_t start, const uint8_t *absent
 		for (uint32_t *link = first_on_island(c, start); *link != GN_NONE;) {
 			const uint32_t m = *link;
 			const bool relays = !absent || !absent[c->queue[i]] || absent[m];
-			const int r = m == start ? 1 : relays ? are_adjacent(c, c->queue[i], m) : 0;
 
-			if (r < 0)
-				return r;
-			if (!r) {
+			if (m != start && !(relays && are_adjacent(c, c->queue[i], m))) {
 				link = &c->next[m];
 				continue;
 			}
@@ -274,24 +269,21 @@ static int search(struct gn_components *c, uint32_t start, const uint8_t *absent
 				c->queue[n++] = m;
 		}
 	}
-	return 0;
 }
 
-static int label_members(struct gn_components *c, const uint8_t *absent, uint32_t *ret)
+static void label_members(struct gn_components *c, const uint8_t *absent, uint32_t *ret)
 {
 	const uint32_t members = c->t->gossip.n_members;
-	int r = 0;
 
 	list_islands(c);
 	memset(ret, 0xff, members * sizeof(*ret));
 	/* Running members go first, so that an absent member joins one of them if it can. */
-	for (uint32_t m = 0; !r && absent && m < members; m++)
+	for (uint32_t m = 0; absent && m < members; m++)
 		if (ret[m] == GN_NONE && !absent[m])
-			r = search(c, m, absent, ret);
-	for (uint32_t m = 0; !r && m < members; m++)
+			search(c, m, absent, ret);
+	for (uint32_t m = 0; m < members; m++)
 		if (ret[m] == GN_NONE)
-			r = search(c, m, NULL, ret);
-	return r;
+			search(c, m, NULL, ret);
 }
 
 /* Replace the labels with the sides of the partition if nothing else divides the members, and otherwise
@@ -314,27 +306,24 @@ static void number_components(struct gn_components *c, uint32_t *label)
 		label[m] = side_of(c, m);
 }
 
-int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret)
+void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret)
 {
 	const uint32_t members = c->t->gossip.n_members;
-	int r = 0;
 
 	if (c->t->matrix ? c->is_division && !c->any_failed
 			 : !c->t->n_links && (c->is_division || c->any_failed)) {
 		for (uint32_t m = 0; m < members; m++)
 			ret[m] = c->any_failed ? m : side_of(c, m);
-		return 0;
+		return;
 	}
 	if (!c->whole_known)
-		r = label_members(c, NULL, c->whole);
-	c->whole_known = !r;
-	if (!r && absent && gn_components_need_relays(c))
-		r = label_members(c, absent, ret);
+		label_members(c, NULL, c->whole);
+	c->whole_known = true;
+	if (absent && gn_components_need_relays(c))
+		label_members(c, absent, ret);
 	else
 		memcpy(ret, c->whole, members * sizeof(*ret));
-	if (!r)
-		number_components(c, ret);
-	return r;
+	number_components(c, ret);
 }
 
 /* ---- creation and destruction ---- */
@@ -342,16 +331,14 @@ int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t 
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 {
 	const size_t members = t->gossip.n_members + 1u, nodes = t->n_nodes + 1u;
-	struct gn_components *c = malloc(sizeof(*c));
+	struct gn_components *c = gn_alloc(1, sizeof(*c));
 
-	if (!c)
-		return -ENOMEM;
 	*c = (struct gn_components){
 		.t = t,
 		.static_routes = (t->n_links || t->matrix) &&
 				 !(t->ethernet && t->ethernet->routing == GN_ROUTING_OSPF),
 		.failed = calloc(count_directions(t) + 1u, sizeof(*c->failed)),
-		.rules.all = malloc(GN_ADDITIVE_FAULTS_MAX * sizeof(*c->rules.all)),
+		.rules.all = gn_alloc(GN_ADDITIVE_FAULTS_MAX, sizeof(*c->rules.all)),
 		.island = calloc(nodes, sizeof(*c->island)),
 		.first = calloc(nodes, sizeof(*c->first)),
 		.lan = calloc(nodes, sizeof(*c->lan)),
@@ -362,9 +349,11 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 	};
 	if (t->ethernet)
 		c->owners = gn_owners_list(t, &c->n_owners);
-	if (gn_reach_copy_init(&c->cuts, t->n_nodes) || !c->failed || !c->rules.all || !c->island ||
-	    !c->first || !c->lan || !c->next || !c->queue || !c->number || !c->whole ||
-	    (t->ethernet ? !c->owners : t->n_links && gn_paths_init(&c->paths, t))) {
+	else if (t->n_links)
+		gn_paths_init(&c->paths, t);
+	gn_reach_copy_init(&c->cuts, t->n_nodes);
+	if (!c->failed || !c->island || !c->first || !c->lan || !c->next || !c->queue || !c->number ||
+	    !c->whole) {
 		gn_components_free(c);
 		return -ENOMEM;
 	}

@@ -32,9 +32,7 @@ bool gn_components_need_relays(const struct gn_components *c);
  * @absent: for each member, nonzero if it is not running and therefore relays nothing.
  * @ret: receives the component number of each member. Components are numbered in member order; if only a
  * partition with disjoint parts divides the members, the number is that of the member's side.
- *
- * Return: 0 or -ENOMEM.
  */
-int gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret);
+void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret);
 
 #endif

@@ -2,9 +2,68 @@
 /* Plans the schedule's actions on links: set, down, up and flap. */
 #include <string.h>
 
+#include "config/shape.h"
+#include "link/pair_rules.h"
+#include "topo/ethernet.h"
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/schedule.h"
-#include "config/shape.h"
+#include "util/alloc.h"
+
+/* Checks that a live run can recognize the packets of the hosts that a `set` without a link names. The shaper
+ * follows a packet through NAT, but not into a tunnel. */
+
+static bool has_tunnel(const struct gn_ethernet *e)
+{
+	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
+		if (i->n_remotes && !i->on_network)
+			return true;
+	return false;
+}
+
+/* Return why the hosts of @rule cannot be recognized, or NULL. */
+static const char *find_problem(const struct gn_ethernet *e, const struct gn_pair_rule *rule)
+{
+	const bool tunnels = has_tunnel(e);
+	const struct gn_interface *first = NULL;
+
+	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++) {
+		if (!gn_pair_rule_includes(rule, 0, i->node) && !gn_pair_rule_includes(rule, 1, i->node))
+			continue;
+		if (i->dhcp_client && (e->untuned || !i->reserved.family))
+			return "one of them has no address that is known in advance; give it a static address";
+		first = first ? first : i;
+		if (tunnels && i->segment != first->segment)
+			return "a tunnel may hide their addresses, because they are not all on one LAN; "
+			       "name the two ends of a link";
+	}
+	return NULL;
+}
+
+/* Report an error at the verb of @entry, and return false, if the addresses of an Ethernet do not identify
+ * the hosts of @rule. A file's Ethernet is planned after its schedule, so gn_planning_pairs() repeats the
+ * check. */
+static bool schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
+				const struct gn_raw_action *entry)
+{
+	const struct gn_field *verb = entry->verb;
+	const char *problem = p->t.ethernet && !rule->on_links ? find_problem(p->t.ethernet, rule) : NULL;
+
+	while (!verb->at)
+		verb++;
+	if (problem)
+		gn_diag_error(p->diag, verb->at->loc, "these hosts have no link, and %s", problem);
+	return !problem;
+}
+
+int gn_planning_pairs(struct gn_planning *p)
+{
+	const struct gn_raw_action *entries = p->raw->schedule.items;
+
+	for (const struct gn_action *a = p->t.actions; a < p->t.actions + p->t.n_actions; a++)
+		if (a->rule && !schedule_check_pair(p, a->rule, &entries[a->entry - 1]))
+			break;
+	return 0;
+}
 
 /* ---- link selection ---- */
 
@@ -25,13 +84,19 @@ static bool has_label(const struct gn_schedule *s, const struct gn_link *l)
 	return !s->raw->label.text || (l->label && !strcmp(l->label, s->raw->label.text));
 }
 
+/* With a port, `down` and `up` set its loss. */
+static bool is_set(const struct gn_schedule *s)
+{
+	return s->verb == GN_ACTION_SET || s->raw->port.at;
+}
+
 /* Return whether the entry is a `set` that names at least two hosts and no label. If they have no link, the
  * entry applies to the paths between them. */
 static bool may_set_paths(const struct gn_schedule *s, const struct gn_name ends[2])
 {
 	const struct gn_topology *t = &s->p->t;
 
-	return s->verb == GN_VERB_SET && !s->raw->label.at && ends[0].count && ends[1].count &&
+	return is_set(s) && !s->raw->label.at && ends[0].count && ends[1].count &&
 	       (ends[0].first != ends[1].first || ends[0].count > 1 || ends[1].count > 1) &&
 	       gn_is_end_host(gn_group_of(t, ends[0].first)->kind) &&
 	       gn_is_end_host(gn_group_of(t, ends[1].first)->kind);
@@ -60,32 +125,29 @@ struct selection {
 	bool has_paths;
 };
 
-/* Find what @f names in a topology with links. Return 0 or -ENOMEM. After reporting an error, return 0 and
- * leave the zeroed @ret without links or paths. */
-static int find_links(struct gn_schedule *s, const struct gn_field *f, struct selection *ret)
+/* Find what @f names in a topology with links. After reporting an error, leave the zeroed @ret without
+ * links or paths. */
+static void find_links(struct gn_schedule *s, const struct gn_field *f, struct selection *ret)
 {
 	const struct gn_topology *t = &s->p->t;
 	const struct gn_field *names = f->items;
 	struct gn_name *ends = ret->hosts;
 	uint32_t n = 0, ab;
-	bool found = gn_planning_resolve_any(s->p, &names[0], &ends[0]);
+	bool found = gn_planning_resolve_ends(s->p, &names[0], &ends[0]);
 
-	found &= gn_planning_resolve_any(s->p, &names[1], &ends[1]);
+	found &= gn_planning_resolve_ends(s->p, &names[1], &ends[1]);
 	for (uint32_t l = 0; found && l < t->n_links; l++)
 		n += is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]);
 	ret->has_paths = found && !n && may_set_paths(s, ends);
 	if (found && !n && !ret->has_paths)
 		report_no_link(s, f);
 	if (!n)
-		return 0;
+		return;
 	ret->links = gn_arena_alloc(&s->p->arena, n * sizeof(*ret->links));
-	if (!ret->links)
-		return -ENOMEM;
 	for (uint32_t l = 0; l < t->n_links; l++) {
 		if (is_between(&t->links[l], ends, &ab) && has_label(s, &t->links[l]))
 			ret->links[ret->n_links++] = 2 * l + ab;
 	}
-	return 0;
 }
 
 /* Return whether @hosts consists of whole classes, which only a fault injected into a large network can
@@ -108,7 +170,7 @@ static bool find_hosts(struct gn_schedule *s, const struct gn_field *f, struct g
 
 	for (int i = 0; i < 2; i++) {
 		ends[i] = (struct gn_name){ .count = t->n_nodes - t->hidden_switch };
-		found &= !names || gn_planning_resolve(s->p, &names[i], &ends[i]);
+		found &= !names || gn_planning_resolve_ends(s->p, &names[i], &ends[i]);
 	}
 	if (!found || !names)
 		return found;
@@ -129,15 +191,14 @@ static bool find_hosts(struct gn_schedule *s, const struct gn_field *f, struct g
 	return false;
 }
 
-int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f)
+void gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f)
 {
 	struct selection of = { 0 };
 
-	if (s->verb == GN_VERB_SET && gn_is_pairwise(&s->p->t)) {
+	if (is_set(s) && gn_is_pairwise(&s->p->t))
 		find_hosts(s, f, of.hosts);
-		return 0;
-	}
-	return find_links(s, f, &of);
+	else
+		find_links(s, f, &of);
 }
 
 static const char *target_text(struct gn_schedule *s, const struct gn_field *f)
@@ -153,10 +214,10 @@ static const char *target_text(struct gn_schedule *s, const struct gn_field *f)
  * the names. */
 static const char *shape_text(struct gn_schedule *s, const struct gn_raw_shape *shape, bool values)
 {
-	const struct gn_schema *keys = gn_schema_shape();
+	const struct gn_schema *keys = &gn_shape_schema;
 	const char *text = "";
 
-	for (size_t i = 0; text && i < keys->n; i++) {
+	for (size_t i = 0; i < keys->n; i++) {
 		const struct gn_key *k = &keys->keys[i];
 		const struct gn_field *f = gn_field_of(shape, k);
 
@@ -164,9 +225,8 @@ static const char *shape_text(struct gn_schedule *s, const struct gn_raw_shape *
 			continue;
 		const char *value = values ? gn_schedule_text(s, f->at) : "";
 
-		text = value ? gn_arena_format(&s->p->arena, "%s%s%s%s%s", text, *text ? ", " : "", k->name,
-					       *value ? " " : "", value)
-			     : NULL;
+		text = gn_arena_format(&s->p->arena, "%s%s%s%s%s", text, *text ? ", " : "", k->name,
+				       *value ? " " : "", value);
 	}
 	return text;
 }
@@ -179,19 +239,19 @@ static const char *set_text(struct gn_schedule *s, const struct gn_field *own, c
 	const char *both = shape_text(s, &s->raw->shape, values);
 	const char *one = own && own->items ? shape_text(s, own->items, values) : "";
 
-	if (!both || !one || !*direction)
-		return both && one ? both : NULL;
+	if (s->verb != GN_ACTION_SET)
+		return !values ? "loss" : s->verb == GN_ACTION_DOWN ? "loss 100%" : "loss 0%";
+	if (!*direction)
+		return both;
 	return gn_arena_format(&s->p->arena, "%s: %s%s%s", direction, both, *both && *one ? ", " : "", one);
 }
 
 /* Set the action's targets to direction @d of the links, or to both directions if @d is 2. */
-static int set_targets(struct gn_schedule *s, struct gn_action *a, const uint32_t *links, uint32_t n, int d)
+static void set_targets(struct gn_schedule *s, struct gn_action *a, const uint32_t *links, uint32_t n, int d)
 {
 	uint32_t each = d == 2 ? 2 : 1;
 	uint32_t *targets = gn_arena_alloc(&s->p->arena, (size_t)n * each * sizeof(*targets));
 
-	if (!targets)
-		return -ENOMEM;
 	for (uint32_t i = 0; i < n; i++) {
 		targets[i * each] = d == 1 ? links[i] ^ 1 : links[i];
 		if (d == 2)
@@ -199,89 +259,95 @@ static int set_targets(struct gn_schedule *s, struct gn_action *a, const uint32_
 	}
 	a->targets = targets;
 	a->n_targets = n * each;
-	return 0;
 }
 
 /* Like set_targets(), for the paths between two sets of hosts. */
-static int set_pairs(struct gn_schedule *s, struct gn_action *a, const struct gn_name ends[2], int d)
+static void set_pairs(struct gn_schedule *s, struct gn_action *a, const struct gn_name ends[2], int d)
 {
 	const struct gn_matrix *m = s->p->t.matrix;
 	const bool both = d == 2 && (ends[0].first != ends[1].first || ends[0].count != ends[1].count);
 
 	if (!m)
-		return 0;
+		return;
 	const uint32_t n = gn_matrix_select(m, &ends[0], &ends[1], NULL);
 	uint32_t *pairs = gn_arena_alloc(&s->p->arena, (2 * (size_t)n + 1) * sizeof(*pairs));
 
-	if (!pairs)
-		return -ENOMEM;
 	a->pairs = pairs;
 	a->n_pairs = gn_matrix_select(m, &ends[d == 1], &ends[d != 1], pairs);
 	if (both)
 		a->n_pairs += gn_matrix_select(m, &ends[1], &ends[0], pairs + n);
-	return 0;
 }
 
-/* Like set_pairs(), in a topology with links. */
-static int set_rule(struct gn_schedule *s, struct gn_action *a, const struct gn_name ends[2], int d)
+/* Like set_pairs(), in a topology with links or for one port. */
+static void set_rule(struct gn_schedule *s, struct gn_action *a, const struct selection *of, int d)
 {
-	const struct gn_name *from = &ends[d == 1], *to = &ends[d != 1];
+	const struct gn_name *from = &of->hosts[d == 1], *to = &of->hosts[d != 1];
 	struct gn_pair_rule *rule = gn_arena_alloc(&s->p->arena, sizeof(*rule));
 
-	if (!rule)
-		return -ENOMEM;
 	*rule = (struct gn_pair_rule){ .first = { from->first, to->first },
 				       .count = { from->count, to->count },
 				       .only = { from->only, to->only },
 				       .both_ways = d == 2,
+				       .port = (uint16_t)s->raw->port.number,
+				       .on_links = of->n_links > 0,
+				       .label = of->n_links && s->raw->label.at
+							? s->p->t.links[*of->links / 2].label
+							: NULL,
 				       .sets_delay = a->fields & GN_SHAPE_DELAY,
 				       .sets_loss = a->fields & GN_SHAPE_LOSS,
 				       .shape = gn_pair_shape_of(a->values) };
 	a->rule = rule;
-	gn_schedule_check_pair(s->p, rule, &s->raw->verb[GN_VERB_SET]);
-	return 0;
+	schedule_check_pair(s->p, rule, s->raw);
+}
+
+static bool needs_rule(const struct gn_schedule *s, const struct selection *of)
+{
+	return s->raw->port.at || (of->has_paths && !gn_is_pairwise(&s->p->t));
+}
+
+static const char *with_port(struct gn_schedule *s, const char *detail)
+{
+	return s->raw->port.at
+		       ? gn_arena_format(&s->p->arena, "%s on port %u", detail, (unsigned)s->raw->port.number)
+		       : detail;
 }
 
 /* Give each target the values for its direction. */
-static int set_values(struct gn_schedule *s, struct gn_action *a, const struct gn_shape shape[2], int d)
+static void set_values(struct gn_schedule *s, struct gn_action *a, const struct gn_shape shape[2], int d)
 {
 	struct gn_shape *values = gn_arena_alloc(&s->p->arena, (a->n_targets + 1) * sizeof(*values));
 
-	if (!values)
-		return -ENOMEM;
 	for (uint32_t i = 0; i < GN_MAX(a->n_targets, 1u); i++)
 		values[i] = shape[d == 2 ? i % 2 : (uint32_t)d];
 	a->values = values;
-	return 0;
 }
 
 /* Add a `set` action for direction @d, or for both directions if @d is 2. */
-static int set_direction(struct gn_schedule *s, const struct selection *of, const struct gn_shape shape[2],
-			 const uint32_t fields[2], int d)
+static void set_direction(struct gn_schedule *s, const struct selection *of, const struct gn_shape shape[2],
+			  const uint32_t fields[2], int d)
 {
 	static const char *const names[] = { "a_to_b", "b_to_a", "" };
 	const struct gn_field *own = d == 0 ? &s->raw->a_to_b : d == 1 ? &s->raw->b_to_a : NULL;
-	const struct gn_field *f = &s->raw->verb[GN_VERB_SET];
+	const struct gn_field *f = &s->raw->verb[s->verb];
 	struct gn_action a = {
 		.what = GN_ACTION_SET,
 		.fields = fields[d == 1],
 		.target = f->items ? target_text(s, f) : f->text,
-		.detail = set_text(s, own, names[d], true),
+		.detail = with_port(s, set_text(s, own, names[d], true)),
 	};
-	int r = of->n_links ? set_targets(s, &a, of->links, of->n_links, d) : set_pairs(s, &a, of->hosts, d);
 
-	if (!r)
-		r = set_values(s, &a, shape, d);
-	if (!r && of->has_paths && !gn_is_pairwise(&s->p->t))
-		r = set_rule(s, &a, of->hosts, d);
-	if (r)
-		return r;
+	if (!needs_rule(s, of) && of->n_links)
+		set_targets(s, &a, of->links, of->n_links, d);
+	else if (!needs_rule(s, of))
+		set_pairs(s, &a, of->hosts, d);
+	set_values(s, &a, shape, d);
+	if (needs_rule(s, of))
+		set_rule(s, &a, of, d);
 	struct gn_action end = a;
 
-	end.what = GN_ACTION_RESET;
 	end.values = NULL;
-	end.detail = set_text(s, own, names[d], false);
-	return gn_schedule_add_fault(s, a, end);
+	end.detail = with_port(s, set_text(s, own, names[d], false));
+	gn_schedule_add_fault(s, a, end);
 }
 
 static bool are_links(struct gn_schedule *s, const struct gn_field *f)
@@ -305,7 +371,7 @@ static bool is_supported(struct gn_schedule *s, const struct gn_shape *shape, ui
 	if (s->raw->profile.at)
 		error = "the key \"profile\" is allowed only in a topology "
 			"file's schedule; give the values directly";
-	else if (ideal && directed && !s->raw->verb[GN_VERB_SET].items)
+	else if (ideal && directed && !s->raw->verb[GN_ACTION_SET].items)
 		error = "the per-direction settings \"a_to_b\" and \"b_to_a\" require two ends, as in \"set: [a, b]\"";
 	else if (ideal && fields & ~GN_PAIR_FIELDS)
 		error = "a topology without links supports only delay, jitter, "
@@ -321,10 +387,10 @@ static bool is_supported(struct gn_schedule *s, const struct gn_shape *shape, ui
 	return !error;
 }
 
-/* Check one direction of a `set` between hosts that have no link. Return false after reporting an error. */
+/* Check one direction of a `set` that needs a rule. Return false after reporting an error. */
 static bool check_rule(struct gn_schedule *s, struct gn_shape *shape, uint32_t fields)
 {
-	const struct gn_field *f = &s->raw->verb[GN_VERB_SET], *ends = f->items;
+	const struct gn_field *f = &s->raw->verb[s->verb], *ends = f->items;
 	const char *problem = NULL;
 	struct gn_err err;
 
@@ -334,7 +400,11 @@ static bool check_rule(struct gn_schedule *s, struct gn_shape *shape, uint32_t f
 			  "name the two ends of a link";
 	else if (fields & (GN_SHAPE_JITTER | GN_SHAPE_DISTRIBUTION) && !(fields & GN_SHAPE_DELAY))
 		problem = "jitter needs a delay of their own to vary; add the key \"delay\"";
-	if (problem)
+	if (problem && s->raw->port.at)
+		gn_diag_error(
+			s->p->diag, s->raw->port.at->key_loc,
+			"one port can get only random loss, and a delay with its jitter and distribution; set other keys for the whole link");
+	else if (problem)
 		gn_diag_error(s->p->diag, f->at->loc, "there is no link between %s and %s, and %s",
 			      ends[0].text, ends[1].text, problem);
 	else if (gn_pair_revalidate(shape, fields, &err))
@@ -344,39 +414,46 @@ static bool check_rule(struct gn_schedule *s, struct gn_shape *shape, uint32_t f
 	return false;
 }
 
-int gn_schedule_set(struct gn_schedule *s)
+static void plan_set(struct gn_schedule *s, struct gn_shape shape[2], const uint32_t fields[2])
 {
-	const struct gn_field *f = &s->raw->verb[GN_VERB_SET];
+	const struct gn_field *f = &s->raw->verb[s->verb];
+	struct selection of = { 0 };
+
+	if (gn_is_pairwise(&s->p->t))
+		of.has_paths = find_hosts(s, f, of.hosts);
+	else if (are_links(s, f))
+		find_links(s, f, &of);
+	for (int d = 0; d < 2 && needs_rule(s, &of); d++)
+		if (!check_rule(s, &shape[d], fields[d]))
+			return;
+	if (!of.has_paths && !of.n_links)
+		return;
+	if (fields[0] == fields[1] && !s->raw->a_to_b.at && !s->raw->b_to_a.at)
+		set_direction(s, &of, shape, fields, 2);
+	else
+		for (int d = 0; d < 2; d++)
+			if (fields[d])
+				set_direction(s, &of, shape, fields, d);
+}
+
+void gn_schedule_set(struct gn_schedule *s)
+{
 	const struct gn_field *own[2] = { &s->raw->a_to_b, &s->raw->b_to_a };
 	struct gn_shape shape[2] = { 0 };
-	struct selection of = { 0 };
 	uint32_t fields[2] = { 0 };
-	int r = 0;
 
 	for (int d = 0; d < 2; d++) {
 		if (!gn_shape_decode_change(s->p->reader, &s->raw->shape, own[d]->items, &shape[d],
 					    &fields[d]) ||
 		    !is_supported(s, &shape[d], fields[d]))
-			return 0;
+			return;
 	}
 	if (!fields[0] && !fields[1]) {
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc,
 			      "the action \"set\" needs link settings to change, such as \"loss: 5%%\"");
-		return 0;
+		return;
 	}
-	if (gn_is_pairwise(&s->p->t))
-		of.has_paths = find_hosts(s, f, of.hosts);
-	else if (are_links(s, f))
-		r = find_links(s, f, &of);
-	for (int d = 0; d < 2 && of.has_paths && !gn_is_pairwise(&s->p->t); d++)
-		of.has_paths = check_rule(s, &shape[d], fields[d]);
-	if (r || !(of.has_paths || of.n_links))
-		return r;
-	if (fields[0] == fields[1] && !own[0]->at && !own[1]->at)
-		return set_direction(s, &of, shape, fields, 2);
-	for (int d = 0; !r && d < 2; d++)
-		r = fields[d] ? set_direction(s, &of, shape, fields, d) : 0;
-	return r;
+	plan_set(s, shape, fields);
 }
 
 /* ---- down, up, flap ---- */
@@ -411,49 +488,61 @@ static bool check_flap(struct gn_schedule *s, gn_time *ret_last)
 	return false;
 }
 
-static int plan_flap(struct gn_schedule *s, struct gn_action a)
+static void plan_flap(struct gn_schedule *s, struct gn_action a)
 {
 	const struct gn_raw_action *raw = s->raw;
 	gn_time last;
-	int r = 0;
 
 	if (!check_flap(s, &last))
-		return 0;
-	for (a.at = raw->at.number; !r && a.at <= last; a.at += raw->every.number) {
+		return;
+	for (a.at = raw->at.number; !s->is_full && a.at <= last; a.at += raw->every.number) {
 		struct gn_action up = a;
 
 		up.what = GN_ACTION_UP;
 		up.at += raw->down_for.number;
-		r = gn_schedule_add(s, &a);
-		if (!r && up.at < s->p->t.duration)
-			r = gn_schedule_add_end(s, up);
+		gn_schedule_add(s, &a);
+		if (up.at < s->p->t.duration)
+			gn_schedule_add_end(s, up);
 	}
-	return r;
 }
 
-int gn_schedule_links(struct gn_schedule *s)
+static void switch_port(struct gn_schedule *s)
+{
+	const struct gn_shape shape = { .loss_ppm = s->verb == GN_ACTION_DOWN ? 1000000 : 0 };
+
+	if (s->raw->carrier.number)
+		gn_diag_error(s->p->diag, s->raw->carrier.at->key_loc,
+			      "a link loses its carrier for all traffic; remove \"carrier\" or \"port\"");
+	else
+		plan_set(s, (struct gn_shape[]){ shape, shape },
+			 (const uint32_t[]){ GN_SHAPE_LOSS, GN_SHAPE_LOSS });
+}
+
+void gn_schedule_links(struct gn_schedule *s)
 {
 	static const char *const details[2][2] = { { "", "carrier" }, { "flap", "flap, carrier" } };
 	const struct gn_field *f = &s->raw->verb[s->verb];
 	struct selection of = { 0 };
-	struct gn_action a = { .what = s->verb == GN_VERB_UP ? GN_ACTION_UP : GN_ACTION_DOWN,
+	struct gn_action a = { .what = s->verb == GN_ACTION_UP ? GN_ACTION_UP : GN_ACTION_DOWN,
 			       .target = target_text(s, f),
 			       .value = s->raw->carrier.number,
-			       .detail = details[s->verb == GN_VERB_FLAP][s->raw->carrier.number] };
-	int r = find_links(s, f, &of);
+			       .detail = details[s->verb == GN_ACTION_FLAP][s->raw->carrier.number] };
 
-	if (r || !of.n_links)
-		return r;
+	if (s->raw->port.at) {
+		switch_port(s);
+		return;
+	}
+	find_links(s, f, &of);
+	if (!of.n_links)
+		return;
 	for (uint32_t i = 0; i < of.n_links; i++)
 		of.links[i] /= 2;
 	a.targets = of.links;
 	a.n_targets = of.n_links;
-	if (s->verb == GN_VERB_FLAP)
-		return plan_flap(s, a);
-	struct gn_action end = a;
-
-	end.what = GN_ACTION_UP;
-	return gn_schedule_add_fault(s, a, end);
+	if (s->verb == GN_ACTION_FLAP)
+		plan_flap(s, a);
+	else
+		gn_schedule_add_fault(s, a, a);
 }
 
 /* ---- validation of successive `set` actions ---- */
@@ -530,10 +619,8 @@ static int check_shared(const struct gn_topology *t, const struct gn_action *a, 
 {
 	if (!is_rate_shared(t, a))
 		return 0;
-	GN_CLEANUP(gn_free_p) struct touched *touched = calloc(t->n_nodes, sizeof(*touched));
+	GN_CLEANUP(gn_free_p) struct touched *touched = gn_alloc(t->n_nodes, sizeof(*touched));
 
-	if (!touched)
-		return -ENOMEM;
 	find_mismatches(t, a, now, touched);
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const uint32_t d = from_shared(t, a->targets[i] / 2);
@@ -547,7 +634,7 @@ static int check_shared(const struct gn_topology *t, const struct gn_action *a, 
 	return 0;
 }
 
-/* Apply a `set` or `reset` action to @now. Return 0, -EINVAL with a message in @err, or -ENOMEM. */
+/* Apply a `set` or `reset` action to @now. Return 0, or -EINVAL with a message in @err. */
 static int change(struct gn_schedule *s, struct gn_active_faults *f, const struct gn_action *a,
 		  struct gn_shape **now, struct gn_err *err)
 {
@@ -562,31 +649,27 @@ static int change(struct gn_schedule *s, struct gn_active_faults *f, const struc
 			now[target] = gn_arena_alloc(&s->p->arena, sizeof(**now));
 		struct gn_shape *shape = a->n_targets ? now[target] : &of_path;
 
-		r = shape ? gn_active_faults_shape(f, target, a->fields, shape, err) : -ENOMEM;
+		r = gn_active_faults_shape(f, target, a->fields, shape, err);
 	}
 	return r ? r : check_shared(&s->p->t, a, now, err);
 }
 
-int gn_schedule_check_values(struct gn_schedule *s)
+void gn_schedule_check_values(struct gn_schedule *s)
 {
-	GN_CLEANUP(gn_free_p) struct gn_shape **now = calloc(2 * (size_t)s->p->t.n_links + 1, sizeof(*now));
-	struct gn_active_faults *f = NULL;
+	GN_CLEANUP(gn_free_p) struct gn_shape **now = gn_alloc(2 * (size_t)s->p->t.n_links + 1, sizeof(*now));
+	struct gn_active_faults *f = gn_active_faults_new(&s->p->t);
 	char at[GN_UNIT_TEXT];
 	struct gn_err err;
-	int r = now ? gn_active_faults_new(&s->p->t, &f) : -ENOMEM;
 
-	for (size_t i = 0; r == 0 && i < s->n; i++) {
+	for (size_t i = 0; i < s->n; i++) {
 		const struct gn_action *a = &s->drafts[i].action;
 
-		r = gn_fault_kind_of(a) == GN_FAULT_SET ? change(s, f, a, now, &err) : 0;
-		if (r != -EINVAL)
+		if (gn_fault_kind_of(a) != GN_FAULT_SET || change(s, f, a, now, &err) == 0)
 			continue;
 		gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s %s: %s",
 			      gn_unit_format(GN_QUANTITY_DURATION, a->at, at), gn_action_name(a->what),
 			      a->detail, err.text);
 		gn_active_faults_revert(f, a); /* report each conflict only once */
-		r = 0;
 	}
 	gn_active_faults_free(f);
-	return r;
 }

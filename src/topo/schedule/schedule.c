@@ -5,22 +5,17 @@
 #include <string.h>
 
 #include "topo/schedule/active_faults.h"
-#include "topo/schedule/crashes.h"
+#include "topo/schedule/partitions.h"
 #include "topo/schedule/selectors.h"
-#include "topo/load_text.h"
-#include "topo/warnings/replaced_partitions.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
-/* Return whether an entry repeats until the end of the run. */
-static bool is_endless(const struct gn_raw_action *raw)
-{
-	return raw->every.at && !raw->repeat.at && !raw->until.at;
-}
-
-int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
+void gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 {
 	const struct gn_limits *limits = s->p->limits;
 
+	if (s->is_full)
+		return;
 	s->n_targets += a->n_targets + a->n_pairs;
 	if (a->sides) { /* count its memory in targets */
 		const uint32_t classes = a->sides->reach.n_classes;
@@ -31,41 +26,40 @@ int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc,
 			      "the schedule has more than %u actions or %" PRIu64 " targets", limits->events,
 			      limits->peers);
-		return -E2BIG;
+		s->is_full = true;
+		return;
 	}
-	if (!a->target || !a->detail || gn_grow(&s->drafts, s->n, &s->cap, sizeof(*s->drafts)))
-		return -ENOMEM;
-	s->drafts[s->n] = (struct gn_draft_action){ .action = *a,
-						    .place = s->raw->shape.raw.loc,
-						    .number = (uint32_t)s->n };
+	struct gn_draft_action *d = GN_APPEND(s->drafts, s->n, s->cap);
+
+	*d = (struct gn_draft_action){ .action = *a,
+				       .place = s->raw->shape.raw.loc,
+				       .number = (uint32_t)s->n - 1 };
 	if (!a->ends)
-		s->drafts[s->n].action.fault = (uint32_t)s->n;
-	s->drafts[s->n].action.entry = s->entry;
-	gn_schedule_set_crash_options(s, &s->drafts[s->n].action);
-	s->drafts[s->n++].action.after = s->after;
-	if (!is_endless(s->raw))
+		d->action.fault = d->number;
+	d->action.entry = s->entry;
+	d->action.after = s->after;
+	gn_schedule_set_crash_options(s, &d->action);
+	if (!gn_entry_is_endless(s->raw))
 		gn_schedule_extend(s, a->at);
-	return 0;
 }
 
-int gn_schedule_add_end(struct gn_schedule *s, struct gn_action end)
+void gn_schedule_add_end(struct gn_schedule *s, struct gn_action end)
 {
 	end.ends = true;
-	end.fault = s->drafts[s->n - 1].action.fault;
-	return gn_schedule_add(s, &end);
+	end.fault = s->is_full ? 0 : s->drafts[s->n - 1].action.fault;
+	gn_schedule_add(s, &end);
 }
 
-int gn_schedule_add_fault(struct gn_schedule *s, struct gn_action a, struct gn_action end)
+void gn_schedule_add_fault(struct gn_schedule *s, struct gn_action a, struct gn_action end)
 {
 	const struct gn_field *lasting = &s->raw->lasting;
 
 	a.at = s->raw->at.number;
-	int r = gn_schedule_add(s, &a);
-
+	gn_schedule_add(s, &a);
 	end.at = a.at + lasting->number;
-	if (r || !lasting->at || end.at >= s->p->t.duration)
-		return r;
-	return gn_schedule_add_end(s, end);
+	end.what = gn_verbs[a.what].inverse;
+	if (lasting->at && end.at < s->p->t.duration)
+		gn_schedule_add_end(s, end);
 }
 
 static int compare_drafts(const void *pa, const void *pb)
@@ -110,138 +104,7 @@ const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y)
 		return y->text;
 	GN_CLEANUP(gn_free_p) char *text = gn_write_to_string(put_yaml, y);
 
-	return text ? gn_arena_copy(&s->p->arena, text, strlen(text)) : NULL;
-}
-
-/* ---- nodes ---- */
-
-static bool needs_process(enum gn_verb verb)
-{
-	return verb != GN_VERB_RUN && verb != GN_VERB_POWER_OFF && verb != GN_VERB_POWER_ON &&
-	       verb != GN_VERB_RESET_CONNECTIONS;
-}
-
-enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s)
-{
-	return needs_process(s->verb) ? GN_REGION_PROCESSES : GN_REGION_HOSTS;
-}
-
-/* Append the nodes that @written names to @list. Each must have a process if the action needs one. Return 0,
- * -ENOMEM, or -EINVAL after reporting an error. */
-static int resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name_list *list)
-{
-	struct gn_planning *p = s->p;
-	char text[GN_NODE_NAME_MAX + 1];
-	const int r = gn_planning_expand(p, written, gn_schedule_region_part(s), list);
-
-	if (r)
-		return r;
-	const struct gn_name *name = &list->of[list->n - 1];
-
-	for (uint32_t v = name->first; needs_process(s->verb) && gn_name_includes(name, v); v++) {
-		if (gn_member_of(&p->t, v) != GN_NONE || (p->t.nodes && p->t.nodes[v].program))
-			continue;
-		if (!p->members_invalid)
-			gn_diag_error(p->diag, written->at->loc,
-				      "%s has no gossip process or program to act on",
-				      gn_node_name(&p->t, v, text));
-		return -EINVAL;
-	}
-	return name->count ? 0 : -EINVAL;
-}
-
-int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret,
-		      uint32_t *ret_n)
-{
-	const struct gn_field *names = written->items;
-	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
-	uint64_t n = 0;
-	bool good = true;
-
-	*ret_n = 0;
-	if (!written->n)
-		gn_diag_error(s->p->diag, written->at->loc,
-			      "the list of nodes is empty; name at least one node for this action");
-	for (uint32_t i = 0; i < written->n; i++) {
-		const int r = resolve_running(s, &names[i], &list);
-
-		if (r == -ENOMEM)
-			return r;
-		good &= !r;
-	}
-	for (size_t i = 0; i < list.n; i++)
-		n += list.of[i].count;
-	if (!n || !good || n > UINT32_MAX)
-		return 0;
-	uint32_t *ids = gn_arena_alloc(&s->p->arena, (n + 1) * sizeof(*ids)), k = 0;
-
-	if (!ids)
-		return -ENOMEM;
-	for (size_t i = 0; i < list.n; i++)
-		for (uint32_t j = 0; j < list.of[i].count; j++)
-			ids[k++] = list.of[i].first + j;
-	*ret = ids;
-	*ret_n = gn_sort_unique_ids(ids, k);
-	return 0;
-}
-
-/* Plan kill, leave, pause, restart or resume, and the action that ends the fault after `for:`. */
-static int plan_process(struct gn_schedule *s)
-{
-	static const struct {
-		enum gn_action_what what, end;
-	} of[GN_VERBS] = {
-		[GN_VERB_KILL] = { GN_ACTION_KILL, GN_ACTION_RESTART },
-		[GN_VERB_LEAVE] = { GN_ACTION_LEAVE, GN_ACTION_RESTART },
-		[GN_VERB_PAUSE] = { GN_ACTION_PAUSE, GN_ACTION_RESUME },
-		[GN_VERB_RESTART] = { GN_ACTION_RESTART, GN_ACTION_RESTART },
-		[GN_VERB_RESUME] = { GN_ACTION_RESUME, GN_ACTION_RESUME },
-	};
-	const struct gn_field *f = &s->raw->verb[s->verb];
-	struct gn_action a = { .what = of[s->verb].what, .detail = "" };
-	int r = gn_schedule_nodes(s, f, &a.targets, &a.n_targets);
-
-	if (r || !a.n_targets)
-		return r;
-	a.target = gn_schedule_text(s, f->at);
-	struct gn_action end = a;
-
-	end.what = of[s->verb].end;
-	return gn_schedule_add_fault(s, a, end);
-}
-
-/* Plan drop-next, cpu or memory, which apply a number to the nodes of `node:`. */
-static int plan_amount(struct gn_schedule *s)
-{
-	static const enum gn_action_what of[GN_VERBS] = {
-		[GN_VERB_DROP_NEXT] = GN_ACTION_DROP_NEXT,
-		[GN_VERB_CPU] = GN_ACTION_CPU,
-		[GN_VERB_MEMORY] = GN_ACTION_MEMORY,
-	};
-	const struct gn_field *f = &s->raw->verb[s->verb];
-	char text[GN_NODE_NAME_MAX + 1];
-	struct gn_action a = { .what = of[s->verb],
-			       .value = f->number,
-			       .detail = gn_schedule_text(s, f->at) };
-	int r = gn_schedule_nodes(s, &s->raw->node, &a.targets, &a.n_targets);
-
-	if (r || !a.n_targets)
-		return r;
-	for (uint32_t i = 0; a.what == GN_ACTION_DROP_NEXT && i < a.n_targets && s->p->t.nodes; i++) {
-		if (gn_gossips(&s->p->t, a.targets[i]))
-			continue;
-		gn_diag_error(s->p->diag, s->raw->node.at->loc,
-			      "the action \"drop-next\" works only on "
-			      "gossip processes, but %s runs a program",
-			      gn_node_name(&s->p->t, a.targets[i], text));
-		return 0;
-	}
-	a.target = gn_schedule_text(s, s->raw->node.at);
-	struct gn_action end = a;
-
-	end.value = 0;
-	end.detail = "no limit";
-	return gn_schedule_add_fault(s, a, end);
+	return gn_arena_copy(&s->p->arena, text, strlen(text));
 }
 
 /* ---- entries ---- */
@@ -249,20 +112,20 @@ static int plan_amount(struct gn_schedule *s)
 /* Determine the entry's action type. Return false unless the entry has exactly one. */
 static bool find_verb(struct gn_schedule *s)
 {
-	const struct gn_schema *schema = gn_schema_action();
 	struct gn_word_list verbs = { .n = 0 };
 	size_t n = 0;
 
-	for (size_t i = 0; i < GN_VERBS; i++) {
-		gn_word_list_add(&verbs, schema->keys[i].name);
+	for (size_t i = 0; i < GN_N_VERBS; i++) {
+		if (gn_verbs[i].has_key)
+			gn_word_list_add(&verbs, gn_verbs[i].name);
 		if (!s->raw->verb[i].at)
 			continue;
 		if (n++)
 			gn_diag_error(s->p->diag, s->raw->verb[i].at->key_loc,
 				      "%s and %s are separate actions; put each in its own schedule entry",
-				      schema->keys[s->verb].name, schema->keys[i].name);
+				      gn_verbs[s->verb].name, gn_verbs[i].name);
 		else
-			s->verb = (enum gn_verb)i;
+			s->verb = (enum gn_action_what)i;
 	}
 	if (!n && !s->raw->shape.raw.bad)
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc,
@@ -270,30 +133,35 @@ static bool find_verb(struct gn_schedule *s)
 	return n == 1;
 }
 
-static bool belongs(const struct gn_key *k, enum gn_verb verb)
+static bool belongs(const struct gn_key *k, enum gn_action_what verb)
 {
 	/* All shaping keys belong to `set`. */
 	if (k->offset < sizeof(struct gn_raw_shape))
-		return verb == GN_VERB_SET;
-	return !k->verbs || k->verbs & 1u << verb;
+		return verb == GN_ACTION_SET;
+	return gn_has_word("at when", k->name) || !strcmp(k->name, gn_verbs[verb].name) ||
+	       gn_has_word(gn_verbs[verb].accepts, k->name) || gn_has_word(gn_verbs[verb].needs, k->name);
 }
 
 /* Report keys that the action does not accept, and required keys that are missing. Return false after an
  * error. */
 static bool check_keys(struct gn_schedule *s)
 {
-	const struct gn_schema *schema = gn_schema_action();
-	const char *verb = schema->keys[s->verb].name;
+	const struct gn_schema *schema = &gn_action_schema;
+	const char *verb = gn_action_name(s->verb);
 	bool good = true;
 
-	for (size_t i = GN_VERBS; i < schema->n; i++) {
+	for (size_t i = 0; i < schema->n; i++) {
 		const struct gn_key *k = &schema->keys[i];
 		const struct gn_field *f = gn_field_of(s->raw, k);
 
 		if (f->at && !belongs(k, s->verb))
-			gn_diag_error(s->p->diag, f->at->key_loc,
-				      "the action \"%s\" does not accept the key \"%s\"", verb, k->name);
-		else if (!f->at && k->needed & 1u << s->verb)
+			gn_diag_error(
+				s->p->diag, f->at->key_loc,
+				"the action \"%s\" does not accept the key \"%s\"%s", verb, k->name,
+				f == &s->raw->port
+					? "; to drop the traffic of one port, use \"down\" with two hosts or groups"
+					: "");
+		else if (!f->at && gn_has_word(gn_verbs[s->verb].needs, k->name))
 			gn_diag_error(s->p->diag, s->raw->shape.raw.loc,
 				      "the action \"%s\" needs the key \"%s\"", verb, k->name);
 		else
@@ -329,150 +197,139 @@ static bool check_time(struct gn_schedule *s)
 	return false;
 }
 
-static int plan_heal(struct gn_schedule *s)
+static void plan_heal(struct gn_schedule *s)
 {
-	const struct gn_field *f = &s->raw->verb[GN_VERB_HEAL];
+	const struct gn_field *f = &s->raw->verb[GN_ACTION_HEAL];
 	const struct gn_action a = {
 		.at = s->raw->at.number, .what = GN_ACTION_HEAL, .target = "", .detail = ""
 	};
 
 	if (f->number)
-		return gn_schedule_add(s, &a);
-	gn_diag_error(s->p->diag, f->at->loc, "the key \"heal\" accepts only the value true");
-	return 0;
+		gn_schedule_add(s, &a);
+	else
+		gn_diag_error(s->p->diag, f->at->loc, "the key \"heal\" accepts only the value true");
 }
 
-int gn_schedule_verb(struct gn_schedule *s)
+/* A sleep is no action, but it needs a stand-in to wait for a trigger. */
+static void plan_sleep(struct gn_schedule *s)
 {
-	switch (s->verb) {
-	case GN_VERB_SET:
-		return gn_schedule_set(s);
-	case GN_VERB_DOWN:
-	case GN_VERB_UP:
-	case GN_VERB_FLAP:
-		return gn_schedule_links(s);
-	case GN_VERB_PARTITION:
-	case GN_VERB_CUT:
-		return gn_schedule_sides(s);
-	case GN_VERB_HEAL:
-		return plan_heal(s);
-	case GN_VERB_KILL:
-	case GN_VERB_LEAVE:
-	case GN_VERB_RESTART:
-	case GN_VERB_PAUSE:
-	case GN_VERB_RESUME:
-		return plan_process(s);
-	case GN_VERB_POWER_OFF:
-	case GN_VERB_POWER_ON:
-		return gn_schedule_power(s);
-	case GN_VERB_RESET_CONNECTIONS:
-		return gn_schedule_reset_connections(s);
-	case GN_VERB_SIGNAL:
-		return gn_schedule_signal(s);
-	case GN_VERB_DROP_NEXT:
-	case GN_VERB_CPU:
-	case GN_VERB_MEMORY:
-		return plan_amount(s);
-	case GN_VERB_CLOCK:
-	case GN_VERB_DISK:
-		return gn_schedule_clock_disk(s);
-	case GN_VERB_CHURN:
-		return gn_schedule_churn(s);
-	case GN_VERB_RUN:
-		return gn_schedule_run(s);
-	case GN_VERB_SLEEP:
-		gn_schedule_extend(s, s->raw->at.number + s->raw->verb[GN_VERB_SLEEP].number);
-		break;
-	case GN_VERBS:
-		break;
-	}
-	return 0;
+	if (s->selection)
+		gn_schedule_add(s, &(struct gn_action){ .at = s->raw->at.number,
+							.what = GN_ACTION_SLEEP,
+							.target = "",
+							.detail = "" });
+	gn_schedule_extend(s, s->raw->at.number + s->raw->verb[GN_ACTION_SLEEP].number);
 }
 
-static int plan_verb(struct gn_schedule *s)
+/* By verb: the function that expands its entry into actions, unless that is gn_schedule_on_nodes(). */
+static void (*const planners[GN_N_VERBS])(struct gn_schedule *s) = {
+	[GN_ACTION_SET] = gn_schedule_set,
+	[GN_ACTION_DOWN] = gn_schedule_links,
+	[GN_ACTION_UP] = gn_schedule_links,
+	[GN_ACTION_FLAP] = gn_schedule_links,
+	[GN_ACTION_PARTITION] = gn_schedule_sides,
+	[GN_ACTION_CUT] = gn_schedule_sides,
+	[GN_ACTION_HEAL] = plan_heal,
+	[GN_ACTION_KILL] = gn_schedule_kill,
+	[GN_ACTION_ROLL] = gn_schedule_roll,
+	[GN_ACTION_POWER_OFF] = gn_schedule_power_off,
+	[GN_ACTION_RESET_CONNECTIONS] = gn_schedule_reset_connections,
+	[GN_ACTION_SIGNAL] = gn_schedule_signal,
+	[GN_ACTION_CLOCK] = gn_schedule_clock_disk,
+	[GN_ACTION_DISK] = gn_schedule_clock_disk,
+	[GN_ACTION_FLIP_BIT] = gn_schedule_corruption,
+	[GN_ACTION_TRUNCATE] = gn_schedule_corruption,
+	[GN_ACTION_CHURN] = gn_schedule_churn,
+	[GN_ACTION_RUN] = gn_schedule_run,
+	[GN_ACTION_SLEEP] = plan_sleep,
+};
+
+void gn_schedule_verb(struct gn_schedule *s)
 {
-	return s->selection ? gn_schedule_stand_ins(s) : gn_schedule_verb(s);
+	(planners[s->verb] ? planners[s->verb] : gn_schedule_on_nodes)(s);
+}
+
+static void plan_verb(struct gn_schedule *s)
+{
+	(s->selection ? gn_schedule_stand_ins : gn_schedule_verb)(s);
 }
 
 /* Validate the node names of an entry that cannot be planned because of other errors. */
-static int check_names(struct gn_schedule *s)
+static void check_names(struct gn_schedule *s)
 {
-	const struct gn_field *f = &s->raw->verb[s->verb];
-	const enum gn_verb verb = s->verb;
+	const struct gn_field *f = gn_schedule_targets(s);
+	const enum gn_verb_targets targets = gn_verbs[s->verb].targets;
 	const uint32_t *nodes;
-	uint32_t n;
 
-	if (verb == GN_VERB_DROP_NEXT || verb == GN_VERB_CPU || verb == GN_VERB_MEMORY ||
-	    verb == GN_VERB_RUN || verb == GN_VERB_CLOCK || verb == GN_VERB_DISK || verb == GN_VERB_SIGNAL)
-		f = &s->raw->node;
-	if (gn_has_selectors(s->raw))
-		return 0;
-	if (!f->at || f->bad || !f->items || verb == GN_VERB_SLEEP || verb == GN_VERB_HEAL)
-		return 0;
-	if (verb == GN_VERB_SET || verb == GN_VERB_DOWN || verb == GN_VERB_UP || verb == GN_VERB_FLAP)
-		return gn_schedule_check_links(s, f);
-	if (verb == GN_VERB_PARTITION || verb == GN_VERB_CUT)
-		return gn_schedule_sides(s);
-	return gn_schedule_nodes(s, f, &nodes, &n);
+	if (gn_has_selectors(s->raw) || !f->at || f->bad || !f->items || targets == GN_ACTS_ON_NOTHING)
+		return;
+	if (targets == GN_ACTS_ON_LINKS)
+		gn_schedule_check_links(s, f);
+	else if (gn_verb_is_on_nodes(s->verb))
+		gn_schedule_nodes(s, f, &nodes);
+	else
+		gn_schedule_sides(s);
 }
 
 /* Plan an entry once, or repeatedly with `every`. flap and churn handle their own repetition. */
-static int plan_times(struct gn_schedule *s)
+static void plan_times(struct gn_schedule *s)
 {
 	const struct gn_raw_action *raw = s->raw;
 	const uint64_t every = raw->every.at ? raw->every.number : GN_NEVER;
 	const uint64_t times = raw->repeat.at ? raw->repeat.number : raw->every.at ? GN_NEVER : 1;
 	struct gn_raw_action again = *raw;
-	int r = 0;
 
 	s->selection = NULL;
-	if (gn_has_selectors(raw) && ((r = gn_schedule_read_selectors(s)) || !s->selection))
-		return r;
-	if (s->verb == GN_VERB_FLAP || s->verb == GN_VERB_CHURN)
-		return plan_verb(s);
+	if ((raw->when.at || s->verb == GN_ACTION_ROLL || gn_has_selectors(raw)) &&
+	    !gn_schedule_read_selectors(s))
+		return;
+	if (gn_verbs[s->verb].repeats_itself) {
+		plan_verb(s);
+		return;
+	}
 	if (raw->repeat.at && !raw->every.at) {
 		gn_diag_error(s->p->diag, raw->repeat.at->key_loc,
 			      "the key \"repeat\" requires the key \"every\", the interval between actions");
-		return 0;
+		return;
 	}
-	const size_t errors = gn_planning_errors(s->p);
+	const size_t errors = gn_diag_count(s->p->diag);
 
 	s->raw = &again; /* cppcheck-suppress autoVariables ; until the end of this function */
-	for (uint64_t i = 0; !r && i < times && again.at.number < gn_schedule_end(&s->p->t); i++) {
-		r = plan_verb(s);
-		if (gn_planning_errors(s->p) != errors)
+	for (uint64_t i = 0; !s->is_full && i < times && again.at.number < gn_schedule_end(&s->p->t); i++) {
+		plan_verb(s);
+		if (gn_diag_count(s->p->diag) != errors)
 			break;
 		again.at.number += every < GN_NEVER - again.at.number ? every : GN_NEVER - again.at.number;
 	}
 	s->raw = raw;
-	return r;
 }
 
 /* Plan an entry if it belongs to this pass. churn has a second pass, because it must know which nodes the
  * other entries stop. */
-static int plan_entry(struct gn_schedule *s, const struct gn_raw_action *raw, bool churn)
+static void plan_entry(struct gn_schedule *s, const struct gn_raw_action *raw, bool churn)
 {
 	s->raw = raw;
-	if (churn != (raw->verb[GN_VERB_CHURN].at != NULL) || !find_verb(s))
-		return 0;
+	if (churn != (raw->verb[GN_ACTION_CHURN].at != NULL) || !find_verb(s))
+		return;
 	bool good = check_keys(s);
 
 	/* Times cannot be validated if the run's duration is invalid. */
 	good &= !raw->at.bad && !(s->p->raw && s->p->raw->duration.bad) && check_time(s);
-	if (!good || raw->shape.raw.bad)
-		return check_names(s);
 	const size_t first = s->n;
-	const int r = plan_times(s);
 
-	if (r == 0)
+	if (!good || raw->shape.raw.bad) {
+		check_names(s);
+		return;
+	}
+	plan_times(s);
+	if (!s->is_full)
 		gn_schedule_check_crash_options(s, first);
-	return r;
 }
 
 /* Plan an entry in sequence. @next is the start time of an entry without `at`, and is advanced past this
  * entry. Injecting a fault takes no time. */
-static int plan_in_sequence(struct gn_schedule *s, const struct gn_raw_action *raw, bool churn,
-			    struct gn_schedule_time *next)
+static void plan_in_sequence(struct gn_schedule *s, const struct gn_raw_action *raw, bool churn,
+			     struct gn_schedule_time *next)
 {
 	struct gn_raw_action timed = *raw;
 
@@ -480,56 +337,51 @@ static int plan_in_sequence(struct gn_schedule *s, const struct gn_raw_action *r
 		*next = (struct gn_schedule_time){ .at = raw->at.number };
 	timed.at.number = next->at;
 	s->after = next->after;
-	next->at += raw->verb[GN_VERB_SLEEP].number;
-	const int r = plan_entry(s, &timed, churn);
-
+	next->at += raw->verb[GN_ACTION_SLEEP].number;
+	plan_entry(s, &timed, churn);
 	s->raw = raw;
-	return r;
 }
 
 /* Return the position, from 1, of the last entry whose time is counted from that of @raw[@i]. */
 static uint32_t last_follower(const struct gn_raw_action *raw, uint32_t n, uint32_t i)
 {
-	while (i + 1 < n && !raw[i].verb[GN_VERB_RUN].at && !raw[i + 1].at.at)
+	while (i + 1 < n && !raw[i].verb[GN_ACTION_RUN].at && !raw[i + 1].at.at)
 		i++;
 	return i + 1;
 }
 
-static int plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
-			uint64_t first_index)
+static void plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
+			 uint64_t first_index)
 {
-	int r = 0;
-
 	for (int churn = 0; churn < 2; churn++) {
 		struct gn_schedule_time next = { 0 };
 		uint32_t commands = 0;
 
-		for (uint32_t i = 0; !r && i < n; i++) {
+		for (uint32_t i = 0; !s->is_full && i < n; i++) {
 			s->index = first_index + i;
 			s->entry = i + 1;
 			if (!i || s->last_follower <= i)
 				s->last_follower = last_follower(raw, n, i);
-			r = plan_in_sequence(s, &raw[i], churn, &next);
-			if (raw[i].verb[GN_VERB_RUN].at)
+			plan_in_sequence(s, &raw[i], churn, &next);
+			if (raw[i].verb[GN_ACTION_RUN].at)
 				next = (struct gn_schedule_time){ .after = ++commands };
 		}
 	}
 	gn_schedule_sort(s);
-	return r;
 }
 
 static struct gn_action *actions_of(const struct gn_schedule *s)
 {
-	struct gn_action *actions = malloc((s->n + 1) * sizeof(*actions));
+	struct gn_action *actions = gn_alloc(s->n, sizeof(*actions));
 
-	for (size_t i = 0; actions && i < s->n; i++)
+	for (size_t i = 0; i < s->n; i++)
 		actions[i] = s->drafts[i].action;
 	return actions;
 }
 
 /* Plan the delayed start of a program as a restart; gn_active_faults_new() marks the node as stopped until
  * then. */
-static int plan_start(struct gn_schedule *s, uint32_t node)
+static void plan_start(struct gn_schedule *s, uint32_t node)
 {
 	uint32_t *target = gn_arena_alloc(&s->p->arena, sizeof(*target));
 	const struct gn_action start = { .at = gn_program_start_time(&s->p->t, node),
@@ -541,33 +393,29 @@ static int plan_start(struct gn_schedule *s, uint32_t node)
 					 .target = s->p->nodes[node].name,
 					 .detail = "start" };
 
-	if (!target)
-		return -ENOMEM;
 	*target = node;
-	return gn_schedule_add(s, &start);
+	gn_schedule_add(s, &start);
 }
 
-static int plan_starts(struct gn_schedule *s)
+static void plan_starts(struct gn_schedule *s)
 {
 	static const struct gn_raw_action nowhere;
-	int r = 0;
 
 	s->raw = &nowhere;
-	for (uint32_t v = 0; !r && s->p->nodes && v < s->p->t.n_nodes; v++)
+	for (uint32_t v = 0; s->p->nodes && v < s->p->t.n_nodes; v++)
 		if (s->p->nodes[v].program && s->p->nodes[v].program->delayed_start)
-			r = plan_start(s, v);
-	return r;
+			plan_start(s, v);
 }
 
 /* Plan the CPU or memory limit of a `nodes:` entry as an action at time 0. */
-static int plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const struct gn_field *f,
-		      enum gn_action_what what)
+static void plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const struct gn_field *f,
+		       enum gn_action_what what)
 {
 	const struct gn_name *name = n->name.text ? gn_names_find(&s->p->names, n->name.text) : NULL;
 	const uint32_t count = name ? name->count : 0;
 
 	if (!f->at || f->bad || n->raw.bad || !count)
-		return 0;
+		return;
 	uint32_t *targets = gn_arena_alloc(&s->p->arena, (count + 1) * sizeof(*targets));
 	const struct gn_action a = { .what = what,
 				     .optional = n->image.at || n->build.at,
@@ -577,8 +425,6 @@ static int plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const 
 				     .target = n->name.text,
 				     .detail = f->at->text };
 
-	if (!targets)
-		return -ENOMEM;
 	for (uint32_t i = 0; i < count; i++) {
 		const uint32_t v = targets[i] = name->first + i;
 
@@ -587,22 +433,19 @@ static int plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const 
 		gn_diag_error(s->p->diag, f->at->key_loc,
 			      "cannot apply a resource limit to %s: it has no gossip process or program",
 			      n->name.text);
-		return 0;
+		return;
 	}
-	return gn_schedule_add(s, &a);
+	gn_schedule_add(s, &a);
 }
 
-static int plan_limits(struct gn_schedule *s)
+static void plan_limits(struct gn_schedule *s)
 {
 	const struct gn_raw_node *nodes = s->p->raw->nodes.items;
-	int r = 0;
 
-	for (uint32_t i = 0; !r && i < s->p->raw->nodes.n; i++) {
-		r = plan_limit(s, &nodes[i], &nodes[i].cpu, GN_ACTION_CPU);
-		if (!r)
-			r = plan_limit(s, &nodes[i], &nodes[i].memory, GN_ACTION_MEMORY);
+	for (uint32_t i = 0; i < s->p->raw->nodes.n; i++) {
+		plan_limit(s, &nodes[i], &nodes[i].cpu, GN_ACTION_CPU);
+		plan_limit(s, &nodes[i], &nodes[i].memory, GN_ACTION_MEMORY);
 	}
-	return r;
 }
 
 int gn_planning_schedule(struct gn_planning *p)
@@ -610,29 +453,26 @@ int gn_planning_schedule(struct gn_planning *p)
 	struct gn_schedule s = { .p = p };
 	/* Skip the schedule if nodes are missing because of earlier errors. */
 	uint32_t n = p->nodes_missing ? 0 : p->raw->schedule.n;
-	const size_t before = gn_planning_errors(p);
-	int r = plan_starts(&s);
+	const size_t before = gn_diag_count(p->diag);
 
-	if (!r && !p->nodes_missing && !p->members_invalid)
-		r = plan_limits(&s);
-	if (!r)
-		r = gn_schedule_begin_commands(&s);
-	if (!r)
-		r = plan_entries(&s, p->raw->schedule.items, n, 0);
-	if (!r && gn_planning_errors(p) == before)
-		r = gn_schedule_check_values(&s);
-	if (!r && !gn_planning_errors(p))
-		r = gn_schedule_check_overlaps(&s);
-	if (!r && !gn_planning_errors(p))
-		r = gn_warn_replaced_partitions(&s);
-	if (!r) {
-		gn_schedule_settle_end(&s);
-		p->t.actions = p->actions = actions_of(&s);
-		p->t.n_actions = (uint32_t)s.n;
-		r = p->actions ? 0 : -ENOMEM;
-	}
+	plan_starts(&s);
+	if (!p->nodes_missing && !p->members_invalid)
+		plan_limits(&s);
+	gn_schedule_begin_commands(&s);
+	plan_entries(&s, p->raw->schedule.items, n, 0);
+	if (gn_diag_count(p->diag) == before)
+		gn_schedule_check_values(&s);
+	if (!gn_diag_count(p->diag))
+		gn_schedule_check_overlaps(&s);
+	if (!gn_diag_count(p->diag))
+		gn_warn_replaced_partitions(&s);
+	gn_schedule_settle_end(&s);
+	p->t.actions = p->actions = actions_of(&s);
+	p->t.n_actions = (uint32_t)s.n;
+	if (!gn_diag_count(p->diag))
+		gn_schedule_isolate_commands(p);
 	free(s.drafts);
-	return r;
+	return s.is_full ? -E2BIG : 0;
 }
 
 /* ---- manual fault injection ---- */
@@ -642,21 +482,19 @@ struct manual_entry {
 	gn_time now;
 };
 
-static int plan_manual(struct gn_schedule *s, const void *context)
+static void plan_manual(struct gn_schedule *s, const void *context)
 {
 	const struct manual_entry *m = context;
 	struct gn_planning *p = s->p;
 	const char *entry = gn_arena_format(&p->arena, "{at: %" PRIu64 "ns, %s}", m->now, m->text);
 	struct gn_raw_action *raw = gn_arena_alloc(&p->arena, sizeof(*raw));
 
-	if (!entry || !raw)
-		return -ENOMEM;
 	const struct gn_yaml *y = gn_yaml_parse(p->reader, entry, strlen(entry), 0, true);
 
 	if (!y || y->kind != GN_YAML_MAP)
-		return 0;
-	gn_schema_walk_as(gn_schema_action(), y, raw, &p->arena, p->diag);
-	return plan_entries(s, raw, 1, m->now);
+		return;
+	gn_schema_walk_as(&gn_action_schema, y, raw, &p->arena, p->diag);
+	plan_entries(s, raw, 1, m->now);
 }
 
 int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_time now,
@@ -666,7 +504,7 @@ int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_ti
 }
 
 int gn_schedule_plan_late(const struct gn_topology *t,
-			  int (*plan)(struct gn_schedule *s, const void *context), const void *context,
+			  void (*plan)(struct gn_schedule *s, const void *context), const void *context,
 			  struct gn_actions *ret, struct gn_err *err)
 {
 	const struct gn_planning *loaded = (const struct gn_planning *)t;
@@ -679,19 +517,13 @@ int gn_schedule_plan_late(const struct gn_topology *t,
 
 	p.reader = &reader;
 	gn_diag_add_source(&diag, "action");
-	int r = plan(&s, context);
-	struct gn_actions result = { .actions = r ? NULL : actions_of(&s), .n = (uint32_t)s.n };
+	plan(&s, context);
+	struct gn_actions result = { .actions = actions_of(&s), .n = (uint32_t)s.n, .arena = p.arena };
+	const int r =
+		s.is_full ? gn_fail(err, -E2BIG, "the request expands to too many actions for the schedule")
+			  : gn_diag_first_error(&diag, err);
 
 	free(s.drafts);
-	if (!r && !result.actions)
-		r = -ENOMEM;
-	if (!r)
-		r = gn_diag_first_error(&diag, err);
-	if (r == -ENOMEM || r == -E2BIG)
-		gn_fail(err, r,
-			r == -ENOMEM ? "out of memory"
-				     : "the request expands to too many actions for the schedule");
-	result.arena = p.arena;
 	gn_diag_done(&diag);
 	if (r)
 		gn_actions_done(&result);
@@ -706,7 +538,8 @@ const char *gn_actions_beyond_netem(const struct gn_action *actions, uint32_t n)
 
 	for (const struct gn_action *a = actions; !key && n--; a++) {
 		if (a->rule)
-			return "\"set\" between hosts that have no link";
+			return a->rule->port ? "faults on one port"
+					     : "\"set\" between hosts that have no link";
 		for (uint32_t i = 0; !key && a->what == GN_ACTION_SET && i < a->n_targets; i++)
 			key = gn_shape_beyond_netem(&a->values[i]);
 	}

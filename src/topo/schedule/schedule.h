@@ -4,8 +4,8 @@
 #ifndef GN_TOPO_SCHEDULE_SCHEDULE_H
 #define GN_TOPO_SCHEDULE_SCHEDULE_H
 
-#include "topo/planning.h"
-#include "topo/regions/regions.h"
+#include "topo/plan/planning.h"
+#include "topo/schedule/actions.h"
 
 struct gn_draft_action {
 	struct gn_action action;
@@ -25,32 +25,35 @@ struct gn_schedule {
 	struct gn_draft_action *drafts; /* owned */
 	size_t n, cap;
 	uint64_t n_targets; /* total over all actions */
+	bool is_full;	    /* a limit was exceeded, so no more actions are added */
 	/* The schedule entry that is being planned. */
 	const struct gn_raw_action *raw;
-	enum gn_verb verb;
+	enum gn_action_what verb;
 	uint64_t index; /* entry number; combined with the run's seed for random choices */
 	uint32_t entry; /* see struct gn_action */
 	uint32_t after; /* number of the command that raw->at is relative to */
 	/* If the entry has selectors: see struct gn_selection, and the drafts of its first repetition. */
 	const struct gn_selection *selection;
+	const struct gn_program *upgrade; /* of a roll, once it is planned */
 	uint32_t last_follower;
 	size_t first_stand_in, end_of_stand_ins;
+	struct gn_trigger *triggers; /* those of the topology, or NULL */
 };
 
-/* Append the timed action @a, such as taking a link down, to the schedule that is being built. Return 0,
- * -ENOMEM, or -E2BIG after reporting that the schedule is too large. */
-int gn_schedule_add(struct gn_schedule *s, const struct gn_action *a);
+/* Append the timed action @a, such as taking a link down, to the schedule that is being built. If the
+ * schedule is too large, report that once and set @s->is_full. */
+void gn_schedule_add(struct gn_schedule *s, const struct gn_action *a);
 
 /* Append the action @end to the schedule, as the end of the fault that was added last (for example, "up"
- * after "down"). Other faults on the same link or node stay active. Return 0, -ENOMEM or -E2BIG. */
-int gn_schedule_add_end(struct gn_schedule *s, struct gn_action end);
+ * after "down"). Other faults on the same link or node stay active. */
+void gn_schedule_add_end(struct gn_schedule *s, struct gn_action end);
 
 /*
  * Append the action @a, which starts a fault, at the time of the schedule entry being processed. If the
- * entry has a duration (`for:`) that expires before the run ends, also append @end, which undoes the fault
- * at that time. Return 0, -ENOMEM or -E2BIG.
+ * entry has a duration (`for:`) that expires before the run ends, also append @end as the verb's
+ * inverse at that time.
  */
-int gn_schedule_add_fault(struct gn_schedule *s, struct gn_action a, struct gn_action end);
+void gn_schedule_add_fault(struct gn_schedule *s, struct gn_action a, struct gn_action end);
 
 /* Return the time from which scheduled actions are too late to be executed. This is the end of the run or,
  * if gossip proceeds in synchronous rounds (`clock: rounds`), 1 ns after the last round. */
@@ -66,36 +69,65 @@ void gn_schedule_sort(struct gn_schedule *s);
 /*
  * Resolve the node and group names @written of a schedule entry to a sorted array of unique node IDs,
  * which the topology owns. Unless the entry only runs a command (`run:`), each node must have a process
- * for the action to affect. Return 0 or -ENOMEM. After reporting invalid input, return 0 and set *@ret_n
- * to 0.
+ * for the action to affect. Return their number, or 0 after reporting invalid input.
  */
-int gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret,
-		      uint32_t *ret_n);
+uint32_t gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written, const uint32_t **ret);
+/* Return the key of the entry that names the verb's targets. */
+const struct gn_field *gn_schedule_targets(const struct gn_schedule *s);
 /* Return the nodes of a region that the entry's action on nodes affects. */
 enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s);
 
 /*
  * Expand the schedule entry @s->raw, a `set` entry that changes link shaping, into timed actions. The
- * functions below do the same for other types of entry. Each returns 0 (even after reporting invalid
- * input), -ENOMEM or -E2BIG.
+ * functions below do the same for other types of entry. Each reports invalid input as a diagnostic.
  */
-int gn_schedule_set(struct gn_schedule *s);
-int gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
-int gn_schedule_sides(struct gn_schedule *s); /* partition, cut */
-int gn_schedule_clock_disk(struct gn_schedule *s);
+void gn_schedule_set(struct gn_schedule *s);
+void gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
+void gn_schedule_sides(struct gn_schedule *s); /* partition, cut */
+void gn_schedule_clock_disk(struct gn_schedule *s);
+void gn_schedule_power_off(struct gn_schedule *s);
+void gn_schedule_reset_connections(struct gn_schedule *s);
+void gn_schedule_roll(struct gn_schedule *s);
+void gn_schedule_kill(struct gn_schedule *s);
+void gn_schedule_signal(struct gn_schedule *s);
+void gn_schedule_corruption(struct gn_schedule *s); /* flip-bit, truncate */
+void gn_schedule_on_nodes(struct gn_schedule *s);   /* all other verbs on nodes */
+
+/* Mark the targets of @a, so that their programs start as with this value of the node key `faults`. During a
+ * run, it is too late for that. */
+void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const char *faults);
+/* Return the pattern @text without "./" at its start and slashes at its end, so "/" becomes the empty text.
+ */
+const char *gn_trim_path(struct gn_planning *p, const char *text);
+/* Copy the pattern and the options of a `flip-bit` or a `truncate` from the entry @s->raw to @a. */
+void gn_schedule_set_corruption(struct gn_schedule *s, struct gn_action *a);
+
+/* Copy `wipe` and `expect: crash` from the entry @s->raw to its action @a, if they apply to that action. */
+void gn_schedule_set_crash_options(const struct gn_schedule *s, struct gn_action *a);
+/* Report a `wipe` or `expect` that does not suit the entry, whose actions begin at @s->drafts[@first]. */
+void gn_schedule_check_crash_options(struct gn_schedule *s, size_t first);
+/* A planning step after gn_planning_ethernet(): refuse to power off nodes whose services would survive it. */
+int gn_planning_power(struct gn_planning *p);
+/* A planning step: select the preloaded library of clock faults for the nodes that run a debugger, because a
+ * process can have only one tracer. */
+int gn_planning_debuggers(struct gn_planning *p);
+
 /* Check that the links that the value @f of a schedule entry names exist in the topology, and report an
  * error otherwise. No action is added. */
-int gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f);
+void gn_schedule_check_links(struct gn_schedule *s, const struct gn_field *f);
 /* Expand a `churn` schedule entry, which stops and restarts nodes at random, into timed actions. Call this
  * after all other entries have been expanded. */
-int gn_schedule_churn(struct gn_schedule *s);
+void gn_schedule_churn(struct gn_schedule *s);
 
 /* Allocate the topology's list of scheduled commands (the `run:` entries of `schedule:`). Call this once,
- * before processing the first entry. Return 0 (even after reporting invalid input) or -ENOMEM. */
-int gn_schedule_begin_commands(struct gn_schedule *s);
-/* Add the command of the `run:` schedule entry @s->raw to the topology. Return 0 (even after reporting
- * invalid input) or -ENOMEM. */
-int gn_schedule_run(struct gn_schedule *s);
+ * before processing the first entry. */
+void gn_schedule_begin_commands(struct gn_schedule *s);
+/* Add the command of the `run:` schedule entry @s->raw to the topology. */
+void gn_schedule_run(struct gn_schedule *s);
+
+/* Isolate the commands that a fault on their node's program could hit, or that may look for a background
+ * command. Files from before the key `isolated` rely on that. */
+void gn_schedule_isolate_commands(struct gn_planning *p);
 
 /*
  * Record that the schedule lasts at least until the time @at, so that a run that ends with its schedule
@@ -103,6 +135,18 @@ int gn_schedule_run(struct gn_schedule *s);
  * start of the run if there is none.
  */
 void gn_schedule_extend(struct gn_schedule *s, gn_time at);
+
+/* Return whether an entry repeats until the end of the run. */
+static inline bool gn_entry_is_endless(const struct gn_raw_action *raw)
+{
+	return raw->every.at && !raw->repeat.at && !raw->until.at;
+}
+
+/* Add the trigger of the entry @s->raw to the topology. Return NULL after reporting an error. */
+const struct gn_trigger *gn_schedule_read_trigger(struct gn_schedule *s,
+						  const struct gn_selection *selection);
+/* Like gn_schedule_extend(), for the triggers that the entry @s->raw waits for. */
+void gn_schedule_extend_triggers(struct gn_schedule *s, gn_time at);
 
 /* Compute the duration of a run that ends when its schedule is complete (`until: done`). Call this after
  * all schedule entries have been processed. */
@@ -113,25 +157,32 @@ void gn_schedule_settle_end(struct gn_schedule *s);
  * the link has at that time, by replaying the changes in time order. Conflicts are reported as errors in
  * the topology file.
  */
-int gn_schedule_check_values(struct gn_schedule *s);
-
-/* Report an error at @set, and return false, if the addresses of an Ethernet do not identify the hosts of
- * @rule. A file's Ethernet is planned after its schedule, so gn_planning_pairs() repeats the check. */
-bool gn_schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
-			    const struct gn_field *set);
+void gn_schedule_check_values(struct gn_schedule *s);
 
 /* Report an error if the schedule exceeds a limit on the cuts and pair rules that are active together. */
-int gn_schedule_check_overlaps(struct gn_schedule *s);
-/* Plan the entry @s->raw, which has no selectors, once. Return like gn_schedule_set(). */
-int gn_schedule_verb(struct gn_schedule *s);
+void gn_schedule_check_overlaps(struct gn_schedule *s);
+/* Plan the entry @s->raw, which has no selectors, once. */
+void gn_schedule_verb(struct gn_schedule *s);
 
 /* Call @plan with an empty schedule for the loaded topology @t, and return the actions that it adds.
  * Otherwise like gn_topology_plan_action(). */
 int gn_schedule_plan_late(const struct gn_topology *t,
-			  int (*plan)(struct gn_schedule *s, const void *context), const void *context,
+			  void (*plan)(struct gn_schedule *s, const void *context), const void *context,
 			  struct gn_actions *ret, struct gn_err *err);
 
-/* Format a YAML value as one line of text in the topology's arena. Return NULL if out of memory. */
+/* Format a YAML value as one line of text in the topology's arena. */
 const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y);
+
+/* ---- the planning steps; see plan/planning.h ---- */
+
+int gn_planning_schedule(struct gn_planning *p); /* `schedule:` */
+int gn_planning_pairs(struct gn_planning *p);	 /* the addresses of the hosts in a `set` without a link */
+
+/* Return whether the `schedule:` of the topology file has any `run:` entry, which executes a command in a
+ * node. */
+bool gn_planning_has_commands(const struct gn_planning *p);
+/* Set the duration of the run and the condition that ends it early, from the topology keys `duration:` and
+ * `until:`. */
+void gn_planning_until(struct gn_planning *p);
 
 #endif

@@ -5,14 +5,48 @@
  * The code that plans a verb never sees a selector. When the topology is loaded, the entry is planned with
  * the candidates in place of the selectors, which validates it and gives the stand-in actions that struct
  * gn_action describes. When the entry is due, gn_selection_choose() picks the nodes, and gn_selection_plan()
- * plans the entry again with their names.
+ * plans the entry again with their names. An entry with a trigger is planned in the same way when the trigger
+ * has fired, even if it has no selector.
  */
 #ifndef GN_TOPO_SCHEDULE_SELECTORS_H
 #define GN_TOPO_SCHEDULE_SELECTORS_H
 
-#include "topo/load.h"
+#include "config/yaml.h"
+#include "topo/regions.h"
+#include "topo/schedule/actions.h"
 #include "topo/schedule/active_faults.h"
-#include "topo/schedule/choice.h"
+
+/* The nodes that the selectors of a schedule entry, such as {state: leader}, have chosen during a run. */
+
+struct gn_chosen {
+	const char *label;     /* the selector in words, such as "leader" or "random follower" */
+	const uint32_t *nodes; /* in ascending order */
+	uint32_t n;
+	bool are_regions; /* the nodes are the routers of regions, and stand for all their nodes */
+};
+
+static inline bool gn_chosen_has(const struct gn_topology *t, const struct gn_chosen *c, uint32_t node)
+{
+	if (c->are_regions && t->nodes[node].region)
+		node = t->nodes[node].region->router;
+	return c->n && bsearch(&node, c->nodes, c->n, sizeof(node), gn_compare_ids);
+}
+
+struct gn_choice {
+	const char *label;	    /* the labels of all selectors */
+	const char *names;	    /* the nodes of all selectors, such as "n1, n4; n2" */
+	const struct gn_chosen *of; /* by selector, in the order of the entry */
+	uint32_t n;
+};
+
+/* Return the label of the first selector that chose @node, or NULL. @c may be NULL. */
+static inline const char *gn_chosen_as(const struct gn_topology *t, const struct gn_choice *c, uint32_t node)
+{
+	for (uint32_t i = 0; c && i < c->n; i++)
+		if (gn_chosen_has(t, &c->of[i], node))
+			return c->of[i].label;
+	return NULL;
+}
 
 enum {
 	GN_SELECTORS_MAX = 64,	     /* in one entry */
@@ -32,16 +66,22 @@ struct gn_selector {
 	enum gn_selector_role role;
 	const char *label, *text;     /* in words and as written */
 	const char *state;	      /* or NULL */
+	bool is_triggered;	      /* it stands for the node that has fired the entry's trigger */
 	const struct gn_name *groups; /* the candidates as nodes and groups */
 	uint32_t n_groups;
 	const uint32_t *candidates; /* in ascending order */
 	uint32_t n_candidates;
+	/* With `scope: region`, the candidates are the routers of the regions that hold these nodes. */
+	const uint32_t *residents;
+	uint32_t n_residents;
 	uint32_t count; /* number of nodes to choose; 0 for all in the state */
 };
 
-/* A schedule entry that has selectors. */
+/* A schedule entry that has selectors or a trigger, or that is a roll. */
 struct gn_selection {
-	const struct gn_yaml **values; /* the values of the entry's keys, except those that time it */
+	const struct gn_program *upgrade; /* see struct gn_action */
+	const struct gn_trigger *trigger; /* or NULL */
+	const struct gn_yaml **values;	  /* the values of the entry's keys, except those that time it */
 	uint32_t n_values;
 	struct gn_selector *selectors;
 	uint32_t n;
@@ -71,24 +111,25 @@ struct gn_node_view {
 	bool (*has_state)(const void *context, uint32_t node, const char *state); /* NULL: none has a state */
 	bool (*has_exited)(const void *context, uint32_t node); /* NULL: only faults stop nodes */
 	const void *context;
+	uint32_t triggering; /* the node that has fired the entry's trigger, if it has one */
 };
 
 /**
  * gn_selection_choose() - choose the nodes for the selectors of an entry.
- * @trigger: the stand-in action that is due, or NULL for a command.
+ * @stand_in: the stand-in action that is due, or NULL for a command.
  * @at: the planned time of this repetition, which is combined with the seed.
  * @arena: holds *@ret.
  *
  * Nodes that the verb can affect and that the entry does not use yet are preferred. Among equals, the choice
  * is uniformly random and depends only on the seed, the entry and @at.
  *
- * Return: 0, -ENOENT with a message in @err if too few nodes are in a state, or -ENOMEM.
+ * Return: 0, or -ENOENT with a message in @err if too few nodes are in a state.
  */
 int gn_selection_choose(const struct gn_topology *t, const struct gn_selection *s,
-			const struct gn_action *trigger, gn_time at, const struct gn_node_view *view,
+			const struct gn_action *stand_in, gn_time at, const struct gn_node_view *view,
 			struct gn_arena *arena, const struct gn_choice **ret, struct gn_err *err);
 
-/* Rebuild a choice from its gn_choice.names. Return: 0, -EINVAL or -ENOMEM. */
+/* Rebuild a choice from its gn_choice.names. Return: 0 or -EINVAL. */
 int gn_selection_recall(const struct gn_topology *t, const struct gn_selection *s, const char *names,
 			struct gn_arena *arena, const struct gn_choice **ret);
 
@@ -105,12 +146,16 @@ struct gn_schedule;
 struct gn_raw_action;
 bool gn_has_selectors(const struct gn_raw_action *raw);
 
-/* Validate the selectors of the entry @s->raw, and set @s->selection unless an error was reported. Return: 0
- * or -ENOMEM. */
-int gn_schedule_read_selectors(struct gn_schedule *s);
+/* List the nodes of @groups in ascending order. *@ret_n is 0 if there are more than GN_CANDIDATES_MAX. */
+struct gn_planning;
+void gn_list_nodes(struct gn_planning *p, const struct gn_name *groups, uint32_t n_groups,
+		   const uint32_t **ret, uint32_t *ret_n);
 
-/* Add the stand-in actions, or the command, for one repetition of the entry @s->raw. Return: 0 (even after
- * reporting invalid input), -ENOMEM or -E2BIG. */
-int gn_schedule_stand_ins(struct gn_schedule *s);
+/* Validate the selectors and the trigger of the entry @s->raw, and set @s->selection. Return false after
+ * reporting an error. */
+bool gn_schedule_read_selectors(struct gn_schedule *s);
+
+/* Add the stand-in actions, or the command, for one repetition of the entry @s->raw. */
+void gn_schedule_stand_ins(struct gn_schedule *s);
 
 #endif

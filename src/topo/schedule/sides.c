@@ -3,8 +3,9 @@
 #include <string.h>
 
 #include "topo/schedule/active_faults.h"
+#include "topo/schedule/partitions.h"
 #include "topo/schedule/schedule.h"
-#include "topo/warnings/partitions.h"
+#include "util/alloc.h"
 
 enum { PARTS_MAX = UINT8_MAX - 1, UNLISTED = UINT16_MAX };
 
@@ -38,7 +39,7 @@ static bool has(const struct set *set, uint32_t side)
 
 static bool is_cut(const struct draft *d)
 {
-	return d->s->verb == GN_VERB_CUT;
+	return d->s->verb == GN_ACTION_CUT;
 }
 
 /* ---- reading the names; -EINVAL means that an error has been reported ---- */
@@ -53,15 +54,15 @@ static int report_too_many(const struct draft *d)
 }
 
 /* Append the set that has the sides of @set and @side. */
-static int add_set(struct draft *d, struct set set, uint32_t side)
+static void add_set(struct draft *d, struct set set, uint32_t side)
 {
-	if (d->n_sets == UNLISTED)
-		return report_too_many(d);
-	if (gn_grow(&d->sets, d->n_sets, &d->cap, sizeof(*d->sets)))
-		return -ENOMEM;
 	set.bits[side / 64] |= UINT64_C(1) << side % 64;
-	d->sets[d->n_sets++] = set;
-	return 0;
+	*GN_APPEND(d->sets, d->n_sets, d->cap) = set;
+}
+
+static bool is_listed(const struct draft *d, uint32_t node, uint32_t side)
+{
+	return d->set_of[node] != UNLISTED && has(&d->sets[d->set_of[node]], side);
 }
 
 static bool is_listed_by_region(const struct draft *d, uint32_t node, uint32_t side)
@@ -69,8 +70,7 @@ static bool is_listed_by_region(const struct draft *d, uint32_t node, uint32_t s
 	const struct gn_topology *t = &d->s->p->t;
 	const struct gn_region *region = t->regions ? t->nodes[node].region : NULL;
 
-	return region && region->router != node && d->set_of[region->router] != UNLISTED &&
-	       has(&d->sets[d->set_of[region->router]], side);
+	return region && region->router != node && is_listed(d, region->router, side);
 }
 
 static int put_node(struct draft *d, const struct gn_field *written, uint32_t node, uint32_t side)
@@ -91,10 +91,9 @@ static int put_node(struct draft *d, const struct gn_field *written, uint32_t no
 		return -EINVAL;
 	}
 	if (!d->sets[before].extended) {
-		const int r = add_set(d, d->sets[before], side);
-
-		if (r)
-			return r;
+		if (d->n_sets == UNLISTED)
+			return report_too_many(d);
+		add_set(d, d->sets[before], side);
 		d->sets[before].extended = (uint16_t)(d->n_sets - 1);
 	}
 	d->set_of[node] = d->sets[before].extended;
@@ -127,6 +126,18 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 	return r;
 }
 
+/* Add the host of each sidecar that @side lists. */
+static bool put_owners(struct draft *d, uint32_t side)
+{
+	const struct gn_topology *t = &d->s->p->t;
+
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
+		if (is_listed(d, v, side) && !is_listed(d, gn_network_owner(t, v), side) &&
+		    put_node(d, d->written, gn_network_owner(t, v), side))
+			return false;
+	return true;
+}
+
 /* Continue after invalid input, so that all wrong names are reported. */
 static int read_sides(struct draft *d)
 {
@@ -134,8 +145,7 @@ static int read_sides(struct draft *d)
 	bool good = true;
 
 	for (uint32_t k = 0; k < d->written->n; k++)
-		if (add_set(d, (struct set){ .used = false }, k))
-			return -ENOMEM;
+		add_set(d, (struct set){ .used = false }, k);
 	for (uint32_t k = 0; k < d->written->n; k++) {
 		const struct gn_field *names = sides[k].items;
 
@@ -145,46 +155,39 @@ static int read_sides(struct draft *d)
 		good &= sides[k].n > 0;
 		for (size_t i = 0; i < d->n_sets; i++)
 			d->sets[i].extended = 0;
-		for (uint32_t i = 0; i < sides[k].n; i++) {
-			const int r = put_name(d, &names[i], k);
-
-			if (r == -ENOMEM)
-				return r;
-			good &= !r;
-		}
+		for (uint32_t i = 0; i < sides[k].n; i++)
+			good &= put_name(d, &names[i], k) == 0;
+		good &= put_owners(d, k);
 	}
+	for (uint32_t v = 0; d->s->p->t.nodes && v < d->s->p->t.n_nodes; v++)
+		d->set_of[v] = d->set_of[gn_network_owner(&d->s->p->t, v)];
 	return good ? 0 : -EINVAL;
 }
 
 /* ---- classes ---- */
 
 /* Give the unlisted hosts and routers the empty set, and mark the sets that have nodes. */
-static int put_rest(struct draft *d)
+static void put_rest(struct draft *d)
 {
 	const struct gn_topology *t = &d->s->p->t;
+	const uint16_t empty = (uint16_t)d->n_sets;
 
-	if (gn_grow(&d->sets, d->n_sets, &d->cap, sizeof(*d->sets)))
-		return -ENOMEM;
-	d->sets[d->n_sets] = (struct set){ .used = false };
+	GN_APPEND(d->sets, d->n_sets, d->cap)->used = false;
 	for (const struct gn_group *g = t->groups; g < t->groups + t->n_groups; g++) {
 		for (uint32_t v = g->first; !gn_bridges(g->kind) && v < g->first + g->count; v++) {
 			if (d->set_of[v] == UNLISTED)
-				d->set_of[v] = (uint16_t)d->n_sets;
+				d->set_of[v] = empty;
 			d->sets[d->set_of[v]].used = true;
 		}
 	}
-	d->n_sets++;
-	return 0;
 }
 
 /* Keep only the sets that have nodes, in their order. They are the classes. */
 static int number_classes(struct draft *d, uint8_t *class_of)
 {
-	GN_CLEANUP(gn_free_p) uint8_t *number = calloc(d->n_sets, 1);
+	GN_CLEANUP(gn_free_p) uint8_t *number = gn_alloc(d->n_sets, 1);
 	size_t n = 0;
 
-	if (!number)
-		return -ENOMEM;
 	for (size_t i = 0; i < d->n_sets; i++) {
 		if (!d->sets[i].used)
 			continue;
@@ -215,19 +218,15 @@ static int make_sides(struct draft *d, const struct gn_sides **ret)
 {
 	struct gn_arena *arena = &d->s->p->arena;
 	uint8_t *class_of = gn_arena_alloc(arena, d->s->p->t.n_nodes + 1u);
-	int r = class_of ? put_rest(d) : -ENOMEM;
 
-	if (!r)
-		r = number_classes(d, class_of);
-	if (r)
-		return r;
+	put_rest(d);
+	if (number_classes(d, class_of))
+		return -EINVAL;
 	const uint32_t classes = (uint32_t)d->n_sets, n = d->written->n;
 	uint8_t *blocked = gn_arena_alloc(arena, classes * classes + 1);
 	uint8_t *listed = gn_arena_alloc(arena, classes * n + 1);
 	struct gn_sides *sides = gn_arena_alloc(arena, sizeof(*sides));
 
-	if (!blocked || !listed || !sides)
-		return -ENOMEM;
 	for (uint32_t a = 0; a < classes; a++) {
 		for (uint32_t b = 0; b < classes; b++)
 			blocked[a * classes + b] = blocks(d, a, b);
@@ -316,48 +315,40 @@ static bool check_count(const struct draft *d)
 
 /* ---- actions ---- */
 
-static int add_actions(struct gn_schedule *s, struct gn_action a)
+static void add_actions(struct gn_schedule *s, struct gn_action a)
 {
-	struct gn_action end = { .what = GN_ACTION_HEAL, .target = "", .detail = "" };
+	struct gn_action end = { .target = "", .detail = "" };
 
 	a.detail = gn_schedule_text(s, s->raw->verb[s->verb].at);
-	if (a.detail && a.sides->one_way)
-		a.detail = gn_arena_format(&s->p->arena, "%s" GN_ONE_WAY_TEXT, a.detail);
+	if (a.sides->one_way)
+		a.detail = gn_arena_format(&s->p->arena, "%s, one way", a.detail);
 	if (a.what == GN_ACTION_CUT)
-		end = (struct gn_action){ .what = GN_ACTION_UNCUT, .target = "", .detail = a.detail };
-	return gn_schedule_add_fault(s, a, end);
+		end.detail = a.detail;
+	gn_schedule_add_fault(s, a, end);
 }
 
-int gn_schedule_sides(struct gn_schedule *s)
+void gn_schedule_sides(struct gn_schedule *s)
 {
 	const size_t size = (s->p->t.n_nodes + 1u) * sizeof(uint16_t);
-	struct gn_action a = { .what = s->verb == GN_VERB_CUT ? GN_ACTION_CUT : GN_ACTION_PARTITION,
-			       .target = "" };
+	struct gn_action a = { .what = s->verb, .target = "" };
 	GN_CLEANUP(draft_done)
 	struct draft d = { .s = s,
 			   .written = &s->raw->verb[s->verb],
 			   .verb = gn_action_name(a.what),
-			   .set_of = malloc(size) };
+			   .set_of = gn_alloc(size, 1) };
 
-	if (!d.set_of)
-		return -ENOMEM;
 	if (!check_count(&d))
-		return 0;
+		return;
 	memset(d.set_of, 0xff, size);
-	int r = read_sides(&d);
-
-	if (!r)
-		r = make_sides(&d, &a.sides);
-	if (r)
-		return r == -EINVAL ? 0 : r;
-	return check_effect(&d, &a) ? add_actions(s, a) : 0;
+	if (read_sides(&d) == 0 && make_sides(&d, &a.sides) == 0 && check_effect(&d, &a))
+		add_actions(s, a);
 }
 
-int gn_schedule_check_overlaps(struct gn_schedule *s)
+void gn_schedule_check_overlaps(struct gn_schedule *s)
 {
-	struct gn_active_faults *f = NULL;
+	struct gn_active_faults *f = gn_active_faults_new(&s->p->t);
 	char at[GN_UNIT_TEXT];
-	int r = gn_active_faults_new(&s->p->t, &f);
+	int r = 0;
 
 	for (size_t i = 0; !r && i < s->n; i++) {
 		const struct gn_action *a = &s->drafts[i].action;
@@ -371,5 +362,4 @@ int gn_schedule_check_overlaps(struct gn_schedule *s)
 				      gn_unit_format(GN_QUANTITY_DURATION, a->at, at), note);
 	}
 	gn_active_faults_free(f);
-	return r == -E2BIG ? 0 : r;
 }

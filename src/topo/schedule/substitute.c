@@ -5,6 +5,7 @@
 
 #include "topo/schedule/schedule.h"
 #include "topo/schedule/selectors.h"
+#include "util/alloc.h"
 
 enum { CHECKED_ENDS_MAX = 256 }; /* up to this many candidates for an end of links are checked one by one */
 
@@ -30,19 +31,16 @@ static void substitution_done(struct substitution *b)
 }
 
 /* Replace a selector with the names of @nodes. */
-static int name_nodes(struct substitution *b, uint32_t selector, const uint32_t *nodes, uint32_t n)
+static void name_nodes(struct substitution *b, uint32_t selector, const uint32_t *nodes, uint32_t n)
 {
 	struct gn_name *of = gn_arena_alloc(&b->scratch, n * sizeof(*of));
 	char name[GN_NODE_NAME_MAX + 1];
 
-	for (uint32_t i = 0; of && i < n; i++) {
+	for (uint32_t i = 0; i < n; i++) {
 		of[i] = (struct gn_name){ .first = nodes[i], .count = 1 };
 		of[i].text = gn_arena_format(&b->scratch, "%s", gn_node_name(&b->s->p->t, nodes[i], name));
-		if (!of[i].text)
-			return -ENOMEM;
 	}
 	b->names[selector] = (struct names){ .of = of, .n = n };
-	return of ? 0 : -ENOMEM;
 }
 
 /* ---- the YAML of the entry ---- */
@@ -56,13 +54,11 @@ static uint32_t selector_at(const struct substitution *b, const struct gn_yaml *
 	return GN_NONE;
 }
 
-/* Append a childless copy of @like to @parent. Return NULL if @parent is NULL or memory has run out. */
+/* Append a childless copy of @like to @parent. */
 static struct gn_yaml *add_node(struct substitution *b, struct gn_yaml *parent, struct gn_yaml like)
 {
-	struct gn_yaml *y = parent ? gn_arena_alloc(&b->scratch, sizeof(*y)) : NULL;
+	struct gn_yaml *y = gn_arena_alloc(&b->scratch, sizeof(*y));
 
-	if (gn_diag_oom(b->s->p->diag, y))
-		return NULL;
 	*y = like;
 	y->next = y->first = y->last = NULL;
 	y->n = 0;
@@ -139,7 +135,7 @@ static void add_copy(struct substitution *b, struct gn_yaml *to, const struct gn
 }
 
 /* Decode and plan the entry once with the current names, at the time of @b->s->raw. */
-static int plan_once(struct substitution *b)
+static void plan_once(struct substitution *b)
 {
 	struct gn_schedule *s = b->s;
 	const struct gn_raw_action *timed = s->raw;
@@ -148,18 +144,16 @@ static int plan_once(struct substitution *b)
 
 	for (uint32_t i = 0; i < b->selection->n_values; i++)
 		add_copy(b, &entry, NULL, 0, b->selection->values[i]);
-	if (!s->p->diag->no_memory)
-		gn_schema_walk_as(gn_schema_action(), &entry, &raw, &b->scratch, s->p->diag);
+	gn_schema_walk_as(&gn_action_schema, &entry, &raw, &b->scratch, s->p->diag);
 	raw.at = timed->at;
 	if (!raw.every.at) {
 		raw.every = timed->every;
 		raw.repeat = timed->repeat;
 	}
 	s->raw = &raw; /* cppcheck-suppress autoVariables ; until the end of this function */
-	const int r = s->p->diag->no_memory ? -ENOMEM : raw.shape.raw.bad ? 0 : gn_schedule_verb(s);
-
+	if (!raw.shape.raw.bad)
+		gn_schedule_verb(s);
 	s->raw = timed;
-	return r;
 }
 
 /* ---- several nodes at an end of links ---- */
@@ -168,9 +162,9 @@ static void *concatenate(struct gn_planning *p, const void *a, size_t n_a, const
 {
 	char *both = gn_arena_alloc(&p->arena, n_a + n_b + 1);
 
-	if (!gn_diag_oom(p->diag, both) && n_a)
+	if (n_a)
 		memcpy(both, a, n_a);
-	if (both && n_b)
+	if (n_b)
 		memcpy(both + n_a, b, n_b);
 	return both;
 }
@@ -222,27 +216,26 @@ static bool is_loop(const struct substitution *b)
 
 /* Plan the combinations @from to @to - 1 of the names at the two ends, as one fault. Merging halves keeps
  * the copying within n log n. */
-static int plan_ends(struct substitution *b, uint32_t from, uint32_t to)
+static void plan_ends(struct substitution *b, uint32_t from, uint32_t to)
 {
 	struct gn_schedule *s = b->s;
-	const size_t first = s->n, errors = gn_planning_errors(s->p);
+	const size_t first = s->n, errors = gn_diag_count(s->p->diag);
 
 	if (to - from == 1) {
 		b->names[0].current = from % b->names[0].n;
 		b->names[1].current = from / b->names[0].n;
-		const int r = is_loop(b) ? 0 : plan_once(b);
-
+		if (!is_loop(b))
+			plan_once(b);
 		b->per_pair = GN_MAX(b->per_pair, s->n - first);
-		return r;
+		return;
 	}
-	int r = plan_ends(b, from, (from + to) / 2);
+	plan_ends(b, from, (from + to) / 2);
 	const size_t second = s->n;
 
-	if (!r && gn_planning_errors(s->p) == errors)
-		r = plan_ends(b, (from + to) / 2, to);
-	if (!r && can_merge(s, first, second))
+	if (gn_diag_count(s->p->diag) == errors)
+		plan_ends(b, (from + to) / 2, to);
+	if (can_merge(s, first, second))
 		merge(s, second, second - first);
-	return s->p->diag->no_memory ? -ENOMEM : r;
 }
 
 /* Format one end of the entry's links with all its names. */
@@ -257,93 +250,90 @@ static const char *end_text(struct substitution *b, const struct gn_yaml *end)
 		add_node(b, &list, (struct gn_yaml){ .text = b->names[selector].of[i].text });
 	const char *text = gn_schedule_text(b->s, &list);
 
-	return text ? gn_arena_copy(&b->s->p->arena, text + 1, strlen(text) - 2) : NULL;
+	return gn_arena_copy(&b->s->p->arena, text + 1, strlen(text) - 2);
 }
 
-static int plan_all(struct substitution *b)
+static void plan_all(struct substitution *b)
 {
 	const struct gn_selection *selection = b->selection;
 	struct gn_schedule *s = b->s;
-	const size_t first = s->n, errors = gn_planning_errors(s->p);
+	const size_t first = s->n, errors = gn_diag_count(s->p->diag);
 
-	if (selection->selectors[0].role != GN_SELECTS_END)
-		return plan_once(b);
-	const int r = plan_ends(b, 0, b->names[0].n * (selection->n == 2 ? b->names[1].n : 1));
+	if (!selection->n || selection->selectors[0].role != GN_SELECTS_END) {
+		plan_once(b);
+		return;
+	}
+	plan_ends(b, 0, b->names[0].n * (selection->n == 2 ? b->names[1].n : 1));
 	const struct gn_yaml *ends = selection->values[0]; /* the verb is the first key */
 	const char *one = end_text(b, ends->first), *other = end_text(b, ends->last);
-	const char *target = one && other ? gn_arena_format(&s->p->arena, "%s - %s", one, other) : NULL;
+	const char *target = gn_arena_format(&s->p->arena, "%s - %s", one, other);
 
-	if (r || !target)
-		return r ? r : -ENOMEM;
-	if (s->n == first && gn_planning_errors(s->p) == errors)
+	if (s->n == first && gn_diag_count(s->p->diag) == errors)
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc, "both ends are the node %s", one);
 	for (size_t i = first; s->n - first == b->per_pair && i < s->n; i++)
 		s->drafts[i].action.target = target;
-	return 0;
 }
 
 /* ---- when the topology is loaded ---- */
 
+/* A region and its nodes overlap. */
 static bool is_taken(const struct substitution *b, uint32_t node)
 {
+	const struct gn_region *region = b->s->p->t.regions ? b->s->p->t.nodes[node].region : NULL;
+
 	for (uint32_t i = 0; i < b->selection->n; i++)
-		if (has_node(&b->names[i], node))
+		if (has_node(&b->names[i], node) || (region && has_node(&b->names[i], region->router)))
+			return true;
+	for (uint32_t i = 0; region && region->router == node && i < region->n_nodes; i++)
+		if (is_taken(b, region->nodes[i]))
 			return true;
 	return gn_selection_names(b->selection, node);
 }
 
 /* Replace a selector with a possible choice that overlaps with the rest of the entry as little as it can. */
-static int name_sample(struct substitution *b, uint32_t selector)
+static void name_sample(struct substitution *b, uint32_t selector)
 {
 	const struct gn_selector *s = &b->selection->selectors[selector];
 	const uint32_t count = s->count ? s->count : 1;
-	GN_CLEANUP(gn_free_p) uint32_t *nodes = malloc(count * sizeof(*nodes));
+	GN_CLEANUP(gn_free_p) uint32_t *nodes = gn_alloc(count, sizeof(*nodes));
 	uint32_t n = 0;
 
-	if (!nodes)
-		return -ENOMEM;
 	for (int taken = 0; taken < 2; taken++)
 		for (uint32_t i = 0; i < s->n_candidates && n < count; i++)
 			if (is_taken(b, s->candidates[i]) == taken)
 				nodes[n++] = s->candidates[i];
-	return name_nodes(b, selector, nodes, gn_sort_unique_ids(nodes, n));
+	name_nodes(b, selector, nodes, gn_sort_unique_ids(nodes, n));
 }
 
 /* Let all candidates stand in for a selector. In a part, they could leave nothing to separate, so a possible
  * choice stands in there. */
-static int name_stand_ins(struct substitution *b)
+static void name_stand_ins(struct substitution *b)
 {
-	int r = 0;
-
-	for (uint32_t k = 0; !r && k < b->selection->n; k++) {
+	for (uint32_t k = 0; k < b->selection->n; k++) {
 		const uint32_t i = b->selection->order[k];
 		const struct gn_selector *s = &b->selection->selectors[i];
 
 		if (s->role == GN_SELECTS_PART)
-			r = name_sample(b, i);
+			name_sample(b, i);
 		else
 			b->names[i] = (struct names){ .of = s->groups, .n = s->n_groups };
 	}
-	return r;
 }
 
 /* Check that each candidate for one end has a link to the other end; their group has one if any has. */
-static int check_each_end(struct substitution *b)
+static void check_each_end(struct substitution *b)
 {
 	const struct gn_selector *only = b->selection->selectors;
 	struct gn_schedule *s = b->s;
 	const size_t n = s->n;
 	const uint64_t n_targets = s->n_targets;
 
-	if (only->role != GN_SELECTS_END || b->selection->n > 1 || only->n_candidates > CHECKED_ENDS_MAX)
-		return 0;
-	int r = name_nodes(b, 0, only->candidates, only->n_candidates);
-
-	if (!r)
-		r = plan_all(b);
+	if (b->selection->n != 1 || only->role != GN_SELECTS_END || only->n_candidates > CHECKED_ENDS_MAX)
+		return;
+	name_nodes(b, 0, only->candidates, only->n_candidates);
+	plan_all(b);
 	s->n = n;
 	s->n_targets = n_targets;
-	return r;
 }
 
 /* A shared rate changes for all members of its switch or for none. */
@@ -365,50 +355,47 @@ static void check_shared_rate(struct gn_schedule *s, const struct gn_action *a)
 	}
 }
 
-static int plan_stand_ins(struct gn_schedule *s)
+static void plan_stand_ins(struct gn_schedule *s)
 {
 	GN_CLEANUP(substitution_done) struct substitution b = { .s = s, .selection = s->selection };
-	const size_t first = s->n, errors = gn_planning_errors(s->p);
+	const size_t first = s->n, errors = gn_diag_count(s->p->diag);
 	const uint32_t commands = s->p->t.n_commands;
-	int r = check_each_end(&b);
 
-	if (!r && gn_planning_errors(s->p) == errors)
-		r = name_stand_ins(&b);
-	if (!r && gn_planning_errors(s->p) == errors)
-		r = plan_all(&b);
-	if (r)
-		return r;
+	check_each_end(&b);
+	if (gn_diag_count(s->p->diag) == errors)
+		name_stand_ins(&b);
+	if (gn_diag_count(s->p->diag) == errors)
+		plan_all(&b);
 	if (s->p->t.n_commands > commands)
 		s->p->commands[commands].selection = s->selection;
 	for (size_t i = first; i < s->n; i++)
 		s->drafts[i].action.selection = s->selection;
-	if (s->n == first)
-		return 0;
+	if (s->n == first || s->is_full)
+		return;
 	check_shared_rate(s, &s->drafts[first].action);
 	s->drafts[first].action.chooses = true;
 	s->drafts[first].action.at = s->raw->at.number; /* the first action of churn is later */
-	return 0;
 }
 
 /* The stand-ins of a later repetition are those of the first, shifted in time. */
-int gn_schedule_stand_ins(struct gn_schedule *s)
+void gn_schedule_stand_ins(struct gn_schedule *s)
 {
 	const gn_dur shift = s->raw->at.number - s->selection->first_at;
-	int r = 0;
 
 	if (!shift) {
 		s->first_stand_in = s->n;
-		r = plan_stand_ins(s);
+		plan_stand_ins(s);
 		s->end_of_stand_ins = s->n;
 	}
-	for (size_t i = s->first_stand_in; shift && !r && i < s->end_of_stand_ins; i++) {
+	for (size_t i = s->first_stand_in; shift && i < s->end_of_stand_ins; i++) {
 		struct gn_action a = s->drafts[i].action;
 
 		a.at += shift;
-		if (a.at < s->p->t.duration)
-			r = a.ends ? gn_schedule_add_end(s, a) : gn_schedule_add(s, &a);
+		if (a.at < s->p->t.duration && a.ends)
+			gn_schedule_add_end(s, a);
+		else if (a.at < s->p->t.duration)
+			gn_schedule_add(s, &a);
 	}
-	return r;
 }
 
 /* ---- during the run ---- */
@@ -419,28 +406,25 @@ struct chosen_entry {
 	gn_time at;
 };
 
-static int plan_chosen(struct gn_schedule *s, const void *context)
+static void plan_chosen(struct gn_schedule *s, const void *context)
 {
 	const struct chosen_entry *e = context;
 	const struct gn_raw_action timed = { .shape.raw.loc = GN_FILE_START, .at.number = e->at };
-	const struct gn_schema *schema = gn_schema_action();
 	GN_CLEANUP(substitution_done)
 	struct substitution b = { .s = s, .selection = e->selection, .anonymous = true };
-	int r = 0;
 
 	s->raw = &timed; /* cppcheck-suppress autoVariables ; until the end of this function */
-	s->verb = (enum gn_verb)(gn_key_find(schema, e->selection->values[0]->key) - schema->keys);
+	s->verb = gn_verb_named(e->selection->values[0]->key);
 	s->index = e->selection->index;
 	s->entry = e->selection->entry;
-	for (uint32_t i = 0; !r && i < e->choice->n; i++)
-		r = name_nodes(&b, i, e->choice->of[i].nodes, e->choice->of[i].n);
-	if (!r)
-		r = plan_all(&b);
+	s->upgrade = e->selection->upgrade;
+	for (uint32_t i = 0; i < e->choice->n; i++)
+		name_nodes(&b, i, e->choice->of[i].nodes, e->choice->of[i].n);
+	plan_all(&b);
 	s->raw = NULL;
 	for (size_t i = 0; i < s->n; i++)
 		s->drafts[i].action.choice = e->choice;
 	gn_schedule_sort(s);
-	return r;
 }
 
 int gn_selection_plan(const struct gn_topology *t, const struct gn_selection *s,

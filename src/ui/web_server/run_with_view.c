@@ -32,9 +32,7 @@ static int wait_for_exit_status(pid_t pid)
 {
 	const int status = gn_reap(pid);
 
-	if (status < 0)
-		return 1;
-	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+	return status < 0 ? 1 : gn_exit_status(status);
 }
 
 int gn_fork_run_and_view(const struct gn_view_options *o, FILE **ret_pipe, int *ret_status,

@@ -1,27 +1,349 @@
 /* SPDX-License-Identifier: MIT */
 #include "ui/web_server/server.h"
 
+#include <fcntl.h>
+#include <glob.h>
+#include <jansson.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <time.h>
 
+#include "live/control/entry.h"
 #include "live/control/privileged_helper.h"
-#include "ui/web_server/browser.h"
-#include "ui/web_server/run_list.h"
-#include "ui/web_server/run_routes.h"
-#include "live/node/program/mounts.h"
+#include "live/control/running.h"
+#include "report/html_data.h"
+#include "report/html_template.h"
+#include "report/json.h"
+#include "report/report.h"
 #include "store/reader.h"
+#include "ui/observed_run.h"
+#include "ui/web_server/http.h"
 #include "util/log.h"
 #include "util/privileges.h"
-#include "report/report.h"
 #include "util/spawn.h"
+
+/* ---- opening a URL in the web browser of the desktop user, also under sudo ---- */
+
+/* Read a URL from standard input and open it with xdg-open. If the server fails to start, no URL arrives. */
+static void open_url(void)
+{
+	const struct gn_spawn_options o = { .name = "xdg-open",
+					    .new_session = true,
+					    .stdio = GN_STDIO_ALL_NULL };
+	char url[512] = "";
+
+	if (read(STDIN_FILENO, url, sizeof(url) - 1) > 0 && !gn_switch_to_sudo_user(NULL) && geteuid())
+		gn_spawn_program(&o, (const char *[]){ "xdg-open", url, NULL }, NULL);
+}
+
+/*
+ * Start a helper process that waits for a URL and opens it in the user's web browser, never as root. Call
+ * this before dropping privileges. Return: the pipe to write the URL to, or -1 if there is no graphical
+ * display.
+ */
+static int start_browser_launcher(void)
+{
+	int pipes[] = { -1, -1, -1 };
+	const struct gn_spawn_options o = { .name = "the browser launcher",
+					    .stdio = (int[]){ GN_STDIO_PIPE, GN_STDIO_INHERIT,
+							      GN_STDIO_INHERIT },
+					    .ret_pipes = pipes };
+
+	/* a text-mode browser would take over the terminal */
+	if (!getenv("DISPLAY") && !getenv("WAYLAND_DISPLAY"))
+		return -1;
+	const pid_t child = gn_spawn(&o, NULL);
+
+	if (!child) {
+		/* a double fork, so that the server has no child to reap */
+		if (!gn_spawn(&(struct gn_spawn_options){ .name = o.name }, NULL))
+			open_url();
+		_exit(0);
+	}
+	if (child > 0)
+		gn_reap(child);
+	return pipes[STDIN_FILENO];
+}
+
+/* ---- the index of runs ---- */
+
+/*
+ * The web UI's index of running networks and of the results below results/. Each entry has an address that
+ * identifies it in URLs. The address is NAME/RUN for the directory results/NAME/RUN. For a running network
+ * that writes its results elsewhere, it is the name of the control socket.
+ */
+
+#define RESULTS "results"
+
+enum { RESULTS_MAX = 1000, WAIT_MS = 2000 };
+
+/* The names of run directories start with a timestamp. */
+static int newest_first(const void *a, const void *b)
+{
+	return strverscmp(basename(*(char *const *)b), basename(*(char *const *)a));
+}
+
+static void list_results(struct gn_json *j)
+{
+	GN_CLEANUP(globfree) glob_t found = { 0 };
+
+	if (glob(RESULTS "/*/*", GLOB_NOSORT, NULL, &found) == 0)
+		qsort(found.gl_pathv, found.gl_pathc, sizeof(*found.gl_pathv), newest_first);
+	gn_json_open_table(j, "result", "address");
+	for (size_t i = 0, n = 0; i < found.gl_pathc && n < RESULTS_MAX; i++) {
+		const char *path = found.gl_pathv[i];
+		GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", path);
+
+		if (gn_ends_with(path, "/latest") || access(db, R_OK))
+			continue;
+		gn_json_row(j, GN_ROW(gn_text(path + strlen(RESULTS "/"))));
+		n++;
+	}
+	gn_json_close_table(j);
+}
+
+/* Return the NAME/RUN part of @directory, or NULL if @directory is not below results/. */
+static const char *address_of(const char *directory)
+{
+	GN_CLEANUP(gn_free_p) char *results = realpath(RESULTS, NULL);
+	const size_t n = results ? strlen(results) : 0;
+
+	return n && !strncmp(directory, results, n) && directory[n] == '/' ? directory + n + 1 : NULL;
+}
+
+static void list_running(struct gn_json *j)
+{
+	struct gn_running *runs = NULL;
+	size_t n = 0;
+
+	gn_running_list(&runs, &n, NULL);
+	gn_json_open_table(j, "running", "address name folder phase nodes elapsed_ns");
+	for (size_t i = 0; i < n; i++) {
+		const char *address = address_of(runs[i].dir);
+
+		gn_json_row(j, GN_ROW(gn_text(address ? address : runs[i].socket), gn_text(runs[i].name),
+				      gn_text(runs[i].dir), gn_text(runs[i].phase), gn_integer(runs[i].nodes),
+				      gn_integer((int64_t)runs[i].elapsed)));
+	}
+	gn_json_close_table(j);
+	gn_running_free(runs, n);
+}
+
+/* Write the index of runs as JSON; see gossipnet-view(7) for the format. */
+static void serve_index(struct gn_web_response *a)
+{
+	struct gn_json j = { .f = a->f };
+
+	gn_json_open(&j, NULL, '{');
+	gn_json_text(&j, "kind", "list");
+	gn_json_integer(&j, "format", 1);
+	gn_json_integer(&j, "wait_ms", WAIT_MS);
+	list_running(&j);
+	list_results(&j);
+	gn_json_close(&j, '}');
+}
+
+/* ---- addresses ---- */
+
+/* Return the absolute path of the result directory results/@address, where @address has the form NAME/RUN;
+ * or NULL if the address is invalid or the directory does not exist. The caller frees the path. */
+static char *index_directory(const char *address)
+{
+	const char *slash = strchr(address, '/');
+	GN_CLEANUP(gn_free_p) char *path = gn_format(RESULTS "/%s", address);
+
+	/* Accept exactly two path components, neither of which may escape from results/. */
+	if (!slash || *address == '.' || slash[1] == '.' || strchr(slash + 1, '/'))
+		return NULL;
+	return realpath(path, NULL);
+}
+
+/* Connect to the run that the web UI's URLs identify as @address, and open its result database. Return: 0
+ * or a negative errno. */
+static int index_open_run(const char *address, struct gn_observed_run *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *directory = index_directory(address);
+	struct gn_running *runs = NULL;
+	size_t n = 0;
+	int r = -ENOENT;
+
+	if (directory)
+		r = gn_observed_run_find(directory, ret, err);
+	else if (gn_running_list(&runs, &n, NULL) == 0)
+		for (size_t i = 0; r == -ENOENT && i < n; i++)
+			if (!strcmp(runs[i].socket, address))
+				r = gn_observed_run_connect(runs[i].socket, runs[i].dir, ret, err);
+	gn_running_free(runs, n);
+	if (r == -ENOENT)
+		return gn_fail(err, r, "no run exists at this URL");
+	if (r == 0)
+		r = gn_observed_run_open(ret, false, err);
+	if (r < 0)
+		gn_observed_run_done(ret);
+	return r;
+}
+
+/* ---- the routes of a single run; see gossipnet-view(7) ---- */
+
+struct served_run {
+	struct gn_observed_run observed;
+	/* Rate limiting of the server's CPU use: the earliest times for the next brief and the next full
+	 * data response. */
+	gn_time brief_due, full_due;
+	gn_dur used; /* CPU time of this process at the previous response */
+};
+
+/*
+ * Rate limiting. The browser polls every MIN_POLL_INTERVAL, or less often if the responses would use more
+ * than 1/BRIEF_CPU_DIVISOR of a CPU. The expensive parts of a response are limited to 1/FULL_CPU_DIVISOR
+ * of a CPU.
+ */
+#define MIN_POLL_INTERVAL (300 * GN_MSEC)
+#define BRIEF_CPU_DIVISOR 100
+#define FULL_CPU_DIVISOR  200
+
+/* Replace the response written so far with the HTTP status @status and the message in @err. */
+static void serve_error(struct gn_web_response *a, unsigned status, const struct gn_err *err)
+{
+	rewind(a->f);
+	fprintf(a->f, "%s\n", err->text);
+	a->status = status;
+	a->type = "text/plain; charset=utf-8";
+}
+
+/* Respond with the HTML report without embedded data; the browser then fetches the data separately. */
+static void serve_report(const char *title, struct gn_web_response *a)
+{
+	struct gn_err err;
+
+	a->type = "text/html; charset=utf-8";
+	if (gn_html_begin(a->f, title, &err) < 0) {
+		serve_error(a, 500, &err);
+		return;
+	}
+	fputs("null", a->f);
+	gn_html_end(a->f);
+}
+
+/* ---- data ---- */
+
+static gn_dur cpu_time(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
+	return (gn_dur)t.tv_sec * GN_SEC + (gn_dur)t.tv_nsec;
+}
+
+static unsigned wait_ms(const struct served_run *s)
+{
+	const gn_time now = gn_now();
+
+	return (unsigned)(GN_MAX(MIN_POLL_INTERVAL, s->brief_due > now ? s->brief_due - now : 0) / GN_MSEC);
+}
+
+/* Charge the CPU time used since the previous response, including the time to send it, to a budget that
+ * all clients share. */
+static void charge_cpu_time(struct served_run *s, bool brief)
+{
+	const gn_dur used = cpu_time(), cost = s->used ? used - s->used : 0;
+	gn_time *brief_due = brief ? &s->brief_due : &s->full_due;
+
+	*brief_due = GN_MAX(*brief_due, gn_now()) + (brief ? BRIEF_CPU_DIVISOR : FULL_CPU_DIVISOR) * cost;
+	s->used = used;
+}
+
+/* Respond with the run's data as JSON. To get only new data, pass as @after the `next` field of an earlier
+ * response; NULL requests all data. */
+static void serve_data(struct served_run *s, const char *after, struct gn_web_response *a)
+{
+	struct gn_observed_run *l = &s->observed;
+
+	gn_observed_run_refresh(l);
+	const struct gn_html_counters counters = { .keys = (const char *const *)l->counts.keys,
+						   .n_keys = l->counts.n_keys,
+						   .nodes = l->counts.nodes,
+						   .values = l->counts.values,
+						   .n = l->counts.n };
+	const struct gn_html_options o = { .directory = l->directory,
+					   .after = after,
+					   .live = l->run != NULL,
+					   .wait_ms = wait_ms(s),
+					   .t_ns = l->run ? l->counts.t_ns : 0,
+					   .brief = after && l->run && gn_now() < s->full_due,
+					   /* If the run is just ending, these counters are from the
+					    * previous poll. */
+					   .counters = l->run && l->counts.n ? &counters : NULL };
+	struct gn_err err;
+	const int r = gn_html_write_data(l->db, &o, a->f, &err);
+
+	if (r < 0)
+		serve_error(a, r == -EINVAL ? 400 : 500, &err);
+	charge_cpu_time(s, o.brief);
+}
+
+/* ---- control requests ---- */
+
+/* Convert the words in the JSON request @body to a schedule entry. The caller frees *@ret. */
+static int read_entry(const char *body, char **ret, struct gn_err *err)
+{
+	json_error_t parse_error = { .text = "" };
+	json_t *request = json_loads(body, 0, &parse_error);
+	const json_t *words = json_object_get(request, "words");
+	const size_t n = json_array_size(words);
+	GN_CLEANUP(gn_free_p) char **list = gn_alloc(n + 1, sizeof(*list));
+	size_t texts = 0;
+
+	while (texts < n && json_is_string(json_array_get(words, texts))) {
+		list[texts] = (char *)(uintptr_t)json_string_value(json_array_get(words, texts));
+		texts++;
+	}
+	const int r = n && texts == n ? gn_entry_from_args(list, (int)n, ret, err)
+				      : gn_fail(err, -EINVAL,
+						"expected a request body such as {\"words\": "
+						"[\"fault\", \"pause\", \"n1\"]}%s%s",
+						request ? "" : ": ", parse_error.text);
+
+	json_decref(request);
+	return r;
+}
+
+/* Execute a control command on the running network. @body is JSON such as {"words": ["fault", "pause",
+ * "n1"]}. */
+static void serve_command(struct served_run *s, const char *body, struct gn_web_response *a)
+{
+	GN_CLEANUP(gn_free_p) char *entry = NULL;
+	struct gn_json j = { .f = a->f };
+	struct gn_err err;
+	struct gn_acted acted;
+	int r = read_entry(body, &entry, &err);
+
+	if (r == 0)
+		r = s->observed.run ? gn_act_over(s->observed.run, entry, &acted, &err)
+				    : gn_fail(&err, -ESRCH, "the run has ended and accepts no more commands");
+	if (r < 0) {
+		serve_error(a, r == -EINVAL ? 400 : 409, &err);
+		return;
+	}
+	gn_json_open(&j, NULL, '{');
+	gn_json_integer(&j, "t_ns", acted.t);
+	if (*acted.chosen)
+		gn_json_text(&j, "chosen", acted.chosen);
+	if (*acted.no_effect)
+		gn_json_text(&j, acted.is_futile ? "nothing_done" : "no_effect", acted.no_effect);
+	gn_json_close(&j, '}');
+}
+
+/* ---- cache of open runs ---- */
 
 #define CACHE_TIMEOUT (60 * GN_SEC) /* a run that is not requested for this long is closed */
 
 /* A run that the server has opened for a client. */
 struct cached {
 	char *address; /* address in the index; "" if the server serves only this run */
-	struct gn_served_run served;
+	struct served_run served;
 	gn_time last_used;
 };
 
@@ -30,8 +352,6 @@ struct view {
 	struct cached *cached;
 	size_t n, cap;
 };
-
-/* ---- cache of open runs ---- */
 
 static void evict(struct view *v, size_t i)
 {
@@ -43,28 +363,23 @@ static void evict(struct view *v, size_t i)
 /* Test whether the address now resolves to another directory, as happens with the symlink "latest". */
 static bool is_moved(const struct cached *s)
 {
-	GN_CLEANUP(gn_free_p) char *directory = *s->address ? gn_index_directory(s->address) : NULL;
+	GN_CLEANUP(gn_free_p) char *directory = *s->address ? index_directory(s->address) : NULL;
 
 	return directory && strcmp(directory, s->served.observed.directory) != 0;
 }
 
-static struct cached *add(struct view *v, const char *address, struct gn_err *err)
+static struct cached *add(struct view *v, const char *address)
 {
-	struct cached s = { .address = gn_strdup(address) };
+	struct cached *s = GN_APPEND(v->cached, v->n, v->cap);
 
-	if (!s.address || gn_grow(&v->cached, v->n, &v->cap, sizeof(*v->cached)) < 0)
-		gn_fail(err, -ENOMEM, "out of memory");
-	else if (gn_index_open_run(address, &s.served.observed, err) == 0) {
-		v->cached[v->n] = s;
-		return &v->cached[v->n++];
-	}
-	free(s.address);
-	return NULL;
+	s->address = gn_strdup(address);
+	return s;
 }
 
-static struct gn_served_run *find(struct view *v, const char *address, struct gn_err *err)
+static struct served_run *find(struct view *v, const char *address, struct gn_err *err)
 {
 	const gn_time now = gn_now();
+	struct gn_observed_run opened = { .run = NULL };
 	struct cached *found = NULL;
 
 	for (size_t i = v->n; v->has_index && i-- > 0;)
@@ -72,10 +387,12 @@ static struct gn_served_run *find(struct view *v, const char *address, struct gn
 			evict(v, i);
 	for (size_t i = 0; i < v->n && !found; i++)
 		found = strcmp(v->cached[i].address, address) ? NULL : &v->cached[i];
-	if (!found)
-		found = v->has_index ? add(v, address, err) : NULL;
-	if (!found)
-		return NULL;
+	if (!found) {
+		if (!v->has_index || index_open_run(address, &opened, err))
+			return NULL;
+		found = add(v, address);
+		found->served.observed = opened;
+	}
 	found->last_used = now;
 	return &found->served;
 }
@@ -86,18 +403,18 @@ static void serve_run(struct view *v, const struct gn_web_request *r, const char
 		      struct gn_web_response *a)
 {
 	struct gn_err err = { "not found" };
-	struct gn_served_run *s = find(v, address, &err);
+	struct served_run *s = find(v, address, &err);
 	char name[256];
 
 	if (s && !*route && !r->post) {
 		gn_run_meta(s->observed.db, "name", name, sizeof(name));
-		gn_serve_report(name, a);
+		serve_report(name, a);
 	} else if (s && !strcmp(route, "data") && !r->post) {
-		gn_serve_data(s, r->after, a);
+		serve_data(s, r->after, a);
 	} else if (s && !strcmp(route, "act") && r->post) {
-		gn_serve_command(s, r->body, a);
+		serve_command(s, r->body, a);
 	} else {
-		gn_serve_error(a, 404, &err);
+		serve_error(a, 404, &err);
 	}
 }
 
@@ -106,15 +423,13 @@ static void route_request(void *context, const struct gn_web_request *r, struct 
 {
 	struct view *v = context;
 	const char *slash = strrchr(r->path, '/');
-	GN_CLEANUP(gn_free_p) char *address = strndup(r->path, slash ? (size_t)(slash - r->path) : 0);
+	GN_CLEANUP(gn_free_p) char *address = gn_strndup(r->path, slash ? (size_t)(slash - r->path) : 0);
 	const char *route = slash ? slash + 1 : r->path;
 
-	if (!address)
-		return;
 	if (v->has_index && !slash && !r->post && !*route)
-		gn_serve_report("gossipnet", a);
+		serve_report("gossipnet", a);
 	else if (v->has_index && !slash && !r->post && !strcmp(route, "data"))
-		gn_serve_index(a);
+		serve_index(a);
 	else
 		serve_run(v, r, address, route, a);
 }
@@ -131,19 +446,17 @@ static int drop_privileges(const struct view *v, struct gn_err *err)
 		return 0;
 	if (stat(v->has_index && !stat("results", &st) ? "results" : directory, &st) < 0)
 		return gn_fail(err, -errno, "cannot stat %s: %m", directory);
-	const struct gn_program_user owner = { st.st_uid, st.st_gid };
+	const struct gn_user owner = { .uid = st.st_uid, .gid = st.st_gid };
 	/* Networks that run as root accept control connections only from root, so keep a privileged
 	 * helper. */
 	int r = v->has_index && owner.uid ? gn_privileged_helper_start(err) : 0;
 
-	if (r == 0)
-		r = gn_program_switch_user(&owner, err);
-	return r < 0 || owner.uid ? r : gn_capabilities_drop(err);
+	return r < 0 ? r : gn_confine_process(&(struct gn_confinement){ .user = &owner }, err);
 }
 
 /* ---- the command ---- */
 
-/* @browser is the pipe from gn_browser_prepare(), or -1. */
+/* @browser is the pipe from start_browser_launcher(), or -1. */
 static void announce_url(const struct gn_web *w, int browser)
 {
 	gn_progress_clear(stdout); /* the status line of `run --view` */
@@ -160,14 +473,10 @@ static void announce_url(const struct gn_web *w, int browser)
 /* Open the run for a server that serves a single run. */
 static int find_run(struct view *v, const struct gn_view_options *o, struct gn_err *err)
 {
-	if (gn_grow(&v->cached, 0, &v->cap, sizeof(*v->cached)) < 0)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	v->cached[0] = (struct cached){ .address = gn_strdup("") };
-	v->n = 1;
-	if (!v->cached[0].address)
-		return gn_fail(err, -ENOMEM, "out of memory");
-	return o->socket ? gn_observed_run_connect(o->socket, o->run, &v->cached[0].served.observed, err)
-			 : gn_observed_run_find(o->run, &v->cached[0].served.observed, err);
+	struct gn_observed_run *run = &add(v, "")->served.observed;
+
+	return o->socket ? gn_observed_run_connect(o->socket, o->run, run, err)
+			 : gn_observed_run_find(o->run, run, err);
 }
 
 /* Start the browser helper, then drop privileges. The listening socket, which may need root, is open
@@ -175,7 +484,7 @@ static int find_run(struct view *v, const struct gn_view_options *o, struct gn_e
 static int open_and_serve(struct view *v, struct gn_web *w, const struct gn_view_options *o,
 			  struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int browser = o->no_open ? -1 : gn_browser_prepare();
+	GN_CLEANUP(gn_close_p) int browser = o->no_open ? -1 : start_browser_launcher();
 	int r = drop_privileges(v, err);
 
 	if (r == 0 && o->parent)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet view`: a web server that displays running and finished runs in a browser. */
+/*
+ * `gossipnet view`: a web server that displays running and finished runs in a browser. This module also opens
+ * the server's URL in the user's browser.
+ */
 #ifndef GN_UI_WEB_SERVER_SERVER_H
 #define GN_UI_WEB_SERVER_SERVER_H
 
@@ -10,7 +13,7 @@
 struct gn_view_options {
 	const char *run;    /* NULL: serve an index of all running networks and of results/ */
 	const char *socket; /* control socket of the run, or NULL; if set, @run is the result directory */
-	const char *listen; /* address to listen on; see gn_listen() */
+	const char *listen; /* address to listen on; see gn_web_open() */
 	bool no_open;	    /* do not open a browser */
 	int parent;	    /* PID of the parent if the server must exit with it; otherwise 0 */
 };

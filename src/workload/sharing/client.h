@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The thread-safe HTTP client of the file-sharing workload, based on libcurl. It uses plain HTTP, without
- * proxies or redirects. */
+/*
+ * The thread-safe HTTP client of the file-sharing workload, based on libcurl. It uses plain HTTP, without
+ * proxies or redirects. The workload "fetch" uses it to download a shared file.
+ */
 #ifndef GN_WORKLOAD_SHARING_CLIENT_H
 #define GN_WORKLOAD_SHARING_CLIENT_H
 
@@ -42,12 +44,5 @@ struct gn_share_client_request {
  * Return: 0, -ENOENT for status 404, -EPROTO for another error status, or -EIO if there was no response.
  */
 int gn_share_request_json(const struct gn_share_client_request *call, json_t **ret, struct gn_err *err);
-
-/*
- * Send the HTTP request @call and write the response body, of at most @max bytes, to @f. The download may
- * take any time, but fails if it stalls for @call->timeout. Return: 0, -EFBIG if the body is too large,
- * -errno if writing fails, or an error of gn_share_request_json().
- */
-int gn_share_download(const struct gn_share_client_request *call, FILE *f, uint64_t max, struct gn_err *err);
 
 #endif

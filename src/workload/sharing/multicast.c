@@ -5,7 +5,6 @@
 #include <net/if.h>
 #include <string.h>
 
-#include "workload/endpoint.h"
 #include "util/printable.h"
 
 #define GROUP UINT32_C(0xe6000000) /* 230.0.0.0 */

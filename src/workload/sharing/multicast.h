@@ -7,9 +7,8 @@
 #ifndef GN_WORKLOAD_SHARING_MULTICAST_H
 #define GN_WORKLOAD_SHARING_MULTICAST_H
 
-#include "workload/workload.h"
+#include "workload/common/app.h"
 #include "workload/sharing/hash.h"
-#include "workload/sharing/lock.h"
 
 enum gn_share_code { GN_SHARE_QUERY = 20, GN_SHARE_FOUND = 21, GN_SHARE_NOT_FOUND = 22 };
 enum { GN_SUPERNODE_TEXT = 128, GN_SHARE_DATAGRAM_MAX = 1024 };

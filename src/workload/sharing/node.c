@@ -1,13 +1,132 @@
 /* SPDX-License-Identifier: MIT */
-/* The workload "node": serves the files of a directory over HTTP and keeps them registered with a
- * supernode. */
+/*
+ * The workload "node": indexes the files of a directory, serves them over HTTP, and keeps them registered
+ * with a supernode.
+ */
+#include <fcntl.h>
+#include <limits.h>
 #include <stdatomic.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
-#include "workload/sharing/client.h"
-#include "workload/sharing/directory.h"
-#include "workload/sharing/lock.h"
-#include "workload/sharing/server.h"
 #include "util/printable.h"
+#include "util/walk.h"
+#include "workload/sharing/client.h"
+#include "workload/sharing/hash.h"
+#include "workload/sharing/server.h"
+
+/* The index of the files that a file-sharing node offers: all regular files in its directory tree, except
+ * hidden files. Symbolic links are not followed. */
+
+struct resource {
+	char *name; /* path relative to the shared directory */
+	struct gn_sha256 hash;
+	struct stat seen; /* file status at the time of hashing */
+	/* hashed in the second of its last change, so the timestamp may miss another change */
+	bool fresh;
+};
+
+struct resources {
+	struct resource *all; /* sorted by name */
+	size_t n, cap;
+};
+
+/* If a file was replaced after the scan, opening it with these flags neither blocks nor follows a symlink. */
+#define OPEN_FLAGS (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct resource *)a)->name, ((const struct resource *)b)->name);
+}
+
+static bool is_same(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+static bool is_unchanged(int fd, const struct stat *seen)
+{
+	struct stat now;
+
+	return fstat(fd, &now) == 0 && is_same(&now, seen);
+}
+
+static bool find_hash(const struct resources *before, int dir, const char *entry, struct resource *r)
+{
+	const struct resource *old =
+		before->n ? bsearch(r, before->all, before->n, sizeof(*r), by_name) : NULL;
+
+	if (old && !old->fresh && is_same(&old->seen, &r->seen)) {
+		r->hash = old->hash;
+		return true;
+	}
+	GN_CLEANUP(gn_close_p) int fd = openat(dir, entry, OPEN_FLAGS);
+
+	r->fresh = time(NULL) == r->seen.st_ctime;
+	return fd >= 0 && gn_sha256_of_file(fd, r->seen.st_size, &r->hash) == 0 && is_unchanged(fd, &r->seen);
+}
+
+static int scan(int directory, const struct resources *before, struct resources *now)
+{
+	GN_WALK (w, directory, ".", false) {
+		struct resource r = { .name = w.path + 1, .seen = w.st };
+
+		if (w.error == -ESTALE)
+			return w.error;
+		w.skip = w.depth && (*w.name == '.' || strlen(r.name) >= PATH_MAX);
+		if (w.skip || !S_ISREG(w.st.st_mode) || !find_hash(before, w.dir, w.name, &r))
+			continue;
+		if (now->n == GN_SHARED_MAX)
+			return -E2BIG;
+		r.name = gn_strdup(r.name);
+		*GN_APPEND(now->all, now->n, now->cap) = r;
+	}
+	return 0;
+}
+
+static void resources_done(struct resources *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		free(r->all[i].name);
+	free(r->all);
+	*r = (struct resources){ .n = 0 };
+}
+
+/**
+ * resources_scan() - list and hash the files of a shared directory.
+ * @before: the result of the previous scan; only files that have changed since are hashed again.
+ * @ret: must be zeroed. Release it with resources_done(), even after a failure.
+ *
+ * Files that are unreadable or are being written are skipped.
+ *
+ * Return: 0, -E2BIG if there are more than GN_SHARED_MAX files, or another -Exxx.
+ */
+static int resources_scan(const char *directory, const struct resources *before, struct resources *ret,
+			  struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int r = fd < 0 ? -errno : 0;
+
+	while (fd >= 0 && (r = scan(fd, before, ret)) == -ESTALE) /* a subdirectory was moved meanwhile */
+		resources_done(ret);
+	if (ret->n)
+		qsort(ret->all, ret->n, sizeof(*ret->all), by_name);
+	if (r == -E2BIG)
+		return gn_fail(err, r, "directory %s has too many files; a node shares at most %d", directory,
+			       GN_SHARED_MAX);
+	return r < 0 ? gn_fail(err, r, "cannot read directory %s: %s", directory, strerror(-r)) : 0;
+}
+
+/* Open a shared file for reading. Return: a file descriptor, or -1 if the file has changed since the scan. */
+static int resource_open(const char *directory, const struct resource *r)
+{
+	GN_CLEANUP(gn_close_p) int dir = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = openat(dir, r->name, OPEN_FLAGS);
+
+	return fd >= 0 && is_unchanged(fd, &r->seen) ? gn_steal_fd(&fd) : -1;
+}
 
 struct node {
 	const struct gn_app_options *o;
@@ -16,19 +135,18 @@ struct node {
 	atomic_int current; /* index into @supernodes */
 
 	pthread_mutex_t lock;
-	struct gn_resources resources; /* modified only by the main thread */
+	struct resources resources; /* modified only by the main thread */
 
 	json_t *registered, *receipt; /* the last registration and the supernode's response to it */
 };
 
 /* ---- routes ---- */
 
-static json_t *describe(const struct gn_resource *r)
+static json_t *describe(const struct resource *r)
 {
 	GN_CLEANUP(gn_free_p) char *name = gn_strdup(r->name);
 
-	if (name)
-		gn_make_printable(name);
+	gn_make_printable(name);
 	return json_pack("{sssssI}", "hash", r->hash.text, "name", name, "size", (json_int_t)r->seen.st_size);
 }
 
@@ -49,8 +167,8 @@ static struct gn_share_response respond_with_file(struct node *n, const struct g
 	GN_LOCK_GUARD(&n->lock);
 
 	for (size_t i = 0; i < n->resources.n; i++) {
-		const struct gn_resource *r = &n->resources.all[i];
-		const int fd = gn_sha256_compare(&r->hash, hash) ? -1 : gn_resource_open(n->o->dir, r);
+		const struct resource *r = &n->resources.all[i];
+		const int fd = gn_sha256_compare(&r->hash, hash) ? -1 : resource_open(n->o->dir, r);
 
 		if (fd < 0)
 			continue;
@@ -81,7 +199,7 @@ static struct gn_share_response find(void *context, const struct gn_share_reques
 	struct gn_err failure = { "the supernode's response is not JSON" };
 	json_t *found = NULL;
 
-	for (int i = 0, first = n->current; path && !found && i < n->n_supernodes; i++) {
+	for (int i = 0, first = n->current; !found && i < n->n_supernodes; i++) {
 		const struct gn_share_client_request call = { &n->supernodes[(first + i) % n->n_supernodes],
 							      path, .timeout = n->o->timeout };
 
@@ -109,11 +227,11 @@ static const struct gn_share_route routes[] = {
 
 static int rescan(struct node *n, struct gn_err *err)
 {
-	struct gn_resources now = { .n = 0 };
-	const int r = gn_resources_scan(n->o->dir, &n->resources, &now, err);
+	struct resources now = { .n = 0 };
+	const int r = resources_scan(n->o->dir, &n->resources, &now, err);
 	GN_LOCK_GUARD(&n->lock);
 
-	gn_resources_done(&n->resources);
+	resources_done(&n->resources);
 	n->resources = now;
 	return r;
 }
@@ -201,6 +319,6 @@ int gn_app_node(const struct gn_app_options *o, struct gn_err *err)
 		gn_app_wait(-1, gn_now() + o->interval);
 		report_new_failure(rescan(&n, &failure), &failure, &unreadable);
 	}
-	gn_resources_done(&n.resources);
+	resources_done(&n.resources);
 	return r;
 }

@@ -4,8 +4,6 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "workload/endpoint.h"
-
 enum { MAX_BODY = 8 << 20 }; /* enough for GN_SHARED_MAX hashes */
 
 static void respond(struct gn_http_request *r, const struct gn_share_route *route, struct gn_share_response a)

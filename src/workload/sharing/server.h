@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "workload/workload.h"
+#include "workload/common/app.h"
 #include "workload/sharing/hash.h"
 #include "util/http_server.h"
 #include "util/ip.h"

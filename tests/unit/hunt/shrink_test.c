@@ -48,8 +48,8 @@ static bool n2_pauses_with_bad_luck(const struct gn_candidate *c)
 	return n2_pauses_for_long(c) && (gn_hash_bytes(GN_HASH_START, inputs, sizeof(inputs)) >> 40) % 3;
 }
 
-static int first_failing(void *context, const struct gn_candidate *c, uint32_t n, bool is_removal GN_UNUSED,
-			 struct gn_err *err GN_UNUSED)
+static int first_failing(void *context, const struct gn_candidate *c, uint32_t n,
+			 const bool *is_removal GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
 	struct oracle *o = context;
 

@@ -6,9 +6,9 @@
 #include <glob.h>
 
 #include "hunt/space.h"
+#include "hunt/shrink.h"
 #include "topo/hunt.h"
-#include "topo/warnings/partitions.h"
-#include "topo/warnings/unsupported_keys.h"
+#include "topo/load/warnings.h"
 
 #define KIND(name) (1u << GN_DRAWN_##name)
 #define IDEAL5	   "duration: 30s\nnodes: [{name: n, count: 5}]\n"
@@ -275,19 +275,41 @@ static void limits_hold(void **state)
 static void faults_read_like_a_schedule(void **state)
 {
 	SPACE(f, CLUSTER("{output: 'became (leader|follower)'}"));
-	struct gn_faults faults = {
-		4,
-		{
-			{ GN_DRAWN_KILL, 1500 * GN_MSEC, GN_SEC, { 1, { GN_TARGET_LEADER } }, { .n = 0 }, 0 },
-			{ GN_DRAWN_PARTITION, 2 * GN_SEC, 6 * GN_SEC, { 2, { 0, 5 } }, { .n = 0 }, 0 },
-			{ GN_DRAWN_POWER_OFF, 9 * GN_SEC, GN_SEC, { 5, { 0, 1, 2, 3, 4 } }, { .n = 0 }, 0 },
-			{ GN_DRAWN_ONE_WAY, 11 * GN_SEC, GN_SEC, { 1, { 2 } }, { .n = 0 }, 1 },
-		}
-	};
+	struct gn_faults faults = { 4,
+				    {
+					    { GN_DRAWN_KILL,
+					      1500 * GN_MSEC,
+					      GN_SEC,
+					      { 1, { GN_TARGET_LEADER } },
+					      { .n = 0 },
+					      0,
+					      { .count = 0 } },
+					    { GN_DRAWN_PARTITION,
+					      2 * GN_SEC,
+					      6 * GN_SEC,
+					      { 2, { 0, 5 } },
+					      { .n = 0 },
+					      0,
+					      { .count = 0 } },
+					    { GN_DRAWN_POWER_OFF,
+					      9 * GN_SEC,
+					      GN_SEC,
+					      { 5, { 0, 1, 2, 3, 4 } },
+					      { .n = 0 },
+					      0,
+					      { .count = 0 } },
+					    { GN_DRAWN_ONE_WAY,
+					      11 * GN_SEC,
+					      GN_SEC,
+					      { 1, { 2 } },
+					      { .n = 0 },
+					      1,
+					      { .count = 0 } },
+				    } };
 
 	(void)state;
-	assert_true(gn_space_simplify(f.s, &faults.all[2]));
-	assert_false(gn_space_simplify(f.s, &faults.all[2]));
+	assert_true(gn_fault_simplify(&faults.all[2]));
+	assert_false(gn_fault_simplify(&faults.all[2]));
 	assert_loads(&f, &faults);
 	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f.s, &faults);
 
@@ -297,24 +319,171 @@ static void faults_read_like_a_schedule(void **state)
 				  "  - {at: 11s, cut: [[r, client], r3], one_way: true, for: 1s}\n");
 }
 
-/* A live hunt has few runs, so the classic cause of lost writes must be common. */
-static void a_client_is_often_isolated_with_its_server(void **state)
+static uint32_t drawn_triggers(struct fixture *f)
 {
-	SPACE(f, CLUSTER("{output: '(leader|follower)'}"));
 	struct gn_faults faults;
-	int hits = 0;
+	uint32_t kinds = 0;
+
+	for (int run = 0; run < 100; run++) {
+		gn_space_draw(f->s, &f->random, &faults);
+		assert_true(gn_space_contains(f->s, &faults));
+		for (const struct gn_drawn_fault *a = faults.all; a < faults.all + faults.n; a++)
+			kinds |= a->when.count ? 1u << a->when.kind : 0;
+	}
+	return kinds;
+}
+
+/* Only a kill at the fourth or a later sync fails, unless *@context says that every kill does. */
+static int first_late_sync(void *context, const struct gn_candidate *c, uint32_t n,
+			   const bool *is_removal GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	uint32_t i = 0;
+
+	while (i < n && !(c[i].faults.n && (*(bool *)context || c[i].faults.all->when.count >= 4)))
+		i++;
+	return (int)i;
+}
+
+#define ROLES(hunt) CLUSTER("{output: '(leader|follower)'}") "\nhunt: {" hunt "}"
+
+static void triggers_are_drawn_and_shrunk(void **state)
+{
+	SPACE(all, ROLES(""));
+	SPACE(listed, ROLES("kinds: kill"));
+	SPACE(none, ROLES("triggers: none"));
+	SPACE(syncs, ROLES("kinds: kill, triggers: sync"));
+	GN_CLEANUP(fixture_done)
+	struct fixture bad =
+		open_space("t.yaml", "nodes: [{name: n, count: 3}]\nhunt: {triggers: sync}", false);
 
 	(void)state;
-	for (int run = 0; run < 2000; run++) {
-		bool hit = false;
+	assert_non_null(strstr(bad.error, "remove sync from \"triggers\""));
+	assert_int_equal(drawn_triggers(&all), (1u << GN_ON_OUTPUT) - 1);
+	assert_int_equal(drawn_triggers(&listed) | drawn_triggers(&none), 0);
+	assert_int_equal(drawn_triggers(&syncs), 1u << GN_ON_SYNC);
+	assert_draws_load(&all, 30);
+	for (int i = 0; i < 2; i++) {
+		bool any_time = i;
+		const struct gn_shrinker s = { .space = syncs.s,
+					       .live = true,
+					       .width = 1,
+					       .context = &any_time,
+					       .test = first_late_sync };
+		struct gn_candidate c = { .faults.n = 1 };
 
-		gn_space_draw(f.s, &f.random, &faults);
-		for (const struct gn_drawn_fault *a = faults.all; a < faults.all + faults.n; a++)
-			hit |= a->kind == GN_DRAWN_PARTITION && a->duration >= 5 * GN_SEC &&
-			       a->targets.all[0] == 0 && a->targets.all[a->targets.n - 1] == 5;
-		hits += hit;
+		c.faults.all[0] = (struct gn_drawn_fault){ .kind = GN_DRAWN_KILL,
+							   .at = GN_SEC,
+							   .duration = 100 * GN_MSEC,
+							   .targets = { 1, { 0 } },
+							   .when = { .kind = GN_ON_SYNC, .count = 20 } };
+		for (int stage = 0; stage < GN_SHRINK_STAGES; stage++)
+			assert_int_equal(gn_shrink(&s, stage, &c, NULL), 0);
+		GN_CLEANUP(gn_free_p) char *text = gn_space_format(syncs.s, &c.faults);
+
+		assert_string_equal(
+			text,
+			any_time
+				? "  - {at: 1s, kill: r1, for: 100ms}\n"
+				: "  - {at: 1s, when: {sync: /, node: r1, count: 5, within: 3s}, kill: r1, for: 100ms}\n");
 	}
-	assert_in_range(hits, 100, 2000);
+}
+
+static void assert_opening(const struct fixture *f, size_t i, const char *expected)
+{
+	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f->s, &f->s->openings[i]);
+
+	assert_string_equal(text, expected);
+}
+
+static void a_live_hunt_opens_with_the_classic_scenarios(void **state GN_UNUSED)
+{
+	SPACE(roles, ROLES(""));
+	SPACE(names, CLUSTER("{output: '(up|down)'}"));
+	SPACE(kills, ROLES("kinds: kill, max_faults: 2, max_broken: 1"));
+	SPACE(none, ROLES("openings: false"));
+	SPACE(simulated, SWITCHED("{name: n, count: 3}"));
+
+	assert_opening(
+		&roles, 1,
+		"  - {at: 3300ms, partition: [[client, {state: leader, within: 3s}]], for: 13700ms}\n");
+	assert_opening(
+		&roles, 2,
+		"  - {at: 3300ms, disk: slow, sync_delay: 60s, node: {state: leader, within: 3s}, for: 13700ms}\n");
+	assert_opening(&roles, 6, "  - {at: 6600ms, power-off: r, lose: writes, for: 1600ms}\n");
+	assert_opening(&roles, 17,
+		       "  - {at: 3300ms, cut: [{state: leader, within: 3s}, r], for: 6800ms}\n"
+		       "  - {at: 3350ms, clock: -60s, node: {state: leader, within: 3s}, for: 6800ms}\n");
+	assert_opening(&roles, 20,
+		       "  - {at: 3300ms, disk: slow, sync_delay: 500ms, node: r, for: 8300ms}\n"
+		       "  - {at: 11550ms, power-off: r, lose: writes, for: 2s}\n");
+	assert_opening(&names, 1, "  - {at: 3300ms, partition: [[r1, client]], for: 16700ms}\n");
+	assert_opening(&kills, 0,
+		       "  - {at: 6600ms, kill: r1, for: 800ms}\n  - {at: 13300ms, kill: r2, for: 800ms}\n");
+	assert_int_equal(kills.s->n_openings, 2);
+	assert_int_equal(none.s->n_openings + simulated.s->n_openings, 0);
+	for (size_t i = 0; i < roles.s->n_openings; i++)
+		assert_loads(&roles, &roles.s->openings[i]);
+	for (size_t i = 0; i < names.s->n_openings; i++)
+		assert_loads(&names, &names.s->openings[i]);
+}
+
+static void an_opening_cuts_the_power_when_a_write_is_acknowledged(void **state GN_UNUSED)
+{
+	SPACE(f, "duration: 30s\nnetwork: {delay: 1ms}\nnodes: [{name: db, command: x}, {name: c}]\n"
+		 "clients: [{name: get, node: c, http: 'http://db/'},\n"
+		 "  {name: put, node: c, http: 'http://db/$VALUE', verify: {http: 'http://db/all'}}]\n");
+
+	assert_opening(
+		&f, f.s->n_openings - 1,
+		"  - {at: 3300ms, disk: slow, sync_delay: 500ms, node: db, for: 8300ms}\n"
+		"  - {at: 7400ms, when: {acknowledged: put, within: 3s}, power-off: db, lose: writes, for: 2s}\n");
+}
+
+static void a_live_hunt_draws_the_kinds_evenly(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	unsigned runs[GN_DRAWN_KINDS] = { 0 };
+	struct gn_faults faults;
+
+	for (int run = 0; run < 2000; run++) {
+		gn_space_draw(f.s, &f.random, &faults);
+		for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
+			runs[kind] += gn_faults_kinds(&faults) >> kind & 1;
+	}
+	for (int kind = 0; kind < GN_DRAWN_KINDS; kind++)
+		if (f.s->kinds >> kind & 1)
+			assert_in_range(runs[kind], runs[GN_DRAWN_KILL] * 3 / 4, runs[GN_DRAWN_KILL] * 4 / 3);
+}
+
+/* Only a pause of the leader for at least 2 s fails reliably. */
+static int first_paused_leader(void *context GN_UNUSED, const struct gn_candidate *c, uint32_t n,
+			       const bool *is_removal GN_UNUSED, struct gn_err *err GN_UNUSED)
+{
+	for (uint32_t i = 0; i < n; i++)
+		for (const struct gn_drawn_fault *f = c[i].faults.all; f < c[i].faults.all + c[i].faults.n;
+		     f++)
+			if (f->kind == GN_DRAWN_PAUSE && f->targets.all[0] == GN_TARGET_LEADER &&
+			    f->duration >= 2 * GN_SEC)
+				return (int)i;
+	return (int)n;
+}
+
+static void a_flaky_schedule_gets_a_role_and_a_shorter_run(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	const struct gn_shrinker s = { f.s, .live = true, .is_flaky = true, .width = 4,
+				       .test = first_paused_leader };
+	struct gn_candidate c = { .faults.n = 2 };
+
+	c.faults.all[0] = (struct gn_drawn_fault){ GN_DRAWN_KILL, GN_SEC, GN_SEC, .targets = { 1, { 0 } } };
+	c.faults.all[1] =
+		(struct gn_drawn_fault){ GN_DRAWN_PAUSE, 8 * GN_SEC, 12 * GN_SEC, .targets = { 1, { 2 } } };
+	for (int stage = 0; stage < GN_SHRINK_STAGES; stage++)
+		assert_int_equal(gn_shrink(&s, stage, &c, NULL), 0);
+	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f.s, &c.faults);
+
+	assert_string_equal(text, "  - {at: 1s, pause: {state: leader, within: 3s}, for: 2s}\n");
+	assert_int_equal(c.cut, 14 * GN_SEC);
 }
 
 int main(void)
@@ -326,7 +495,11 @@ int main(void)
 		cmocka_unit_test(kinds_and_times_follow_the_topology),
 		cmocka_unit_test(limits_hold),
 		cmocka_unit_test(faults_read_like_a_schedule),
-		cmocka_unit_test(a_client_is_often_isolated_with_its_server),
+		cmocka_unit_test(triggers_are_drawn_and_shrunk),
+		cmocka_unit_test(a_live_hunt_opens_with_the_classic_scenarios),
+		cmocka_unit_test(an_opening_cuts_the_power_when_a_write_is_acknowledged),
+		cmocka_unit_test(a_live_hunt_draws_the_kinds_evenly),
+		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,7 +8,7 @@
 #include <sys/time.h>
 
 #include "hunt/trial.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 #define NODES  "nodes: [{name: n, count: 5}]\nnetwork: {delay: 1ms}\n"
 #define PUSH   NODES "gossip: {protocol: push, period: 100ms}\nevents: [{at: 1s, from: n1}]\n"
@@ -90,8 +90,8 @@ static struct gn_subject *subject(const char *text, const char *metric)
 static struct gn_trial_outcome run(const struct gn_subject *s, const char *faults, const char *keep)
 {
 	struct gn_trial_outcome o;
-	const int r =
-		gn_trial_run(s, &(struct gn_trial){ 7, 10 * GN_SEC, faults, keep }, "/nonexistent", &o, &err);
+	const int r = gn_trial_run(s, &(struct gn_trial){ 7, 10 * GN_SEC, faults, .keep = keep },
+				   "/nonexistent", &o, &err);
 
 	assert_string_equal(r ? err.text : "", "");
 	return o;
@@ -159,7 +159,7 @@ static void the_text_ends_with_the_faults(void **state GN_UNUSED)
 	struct gn_subject *s =
 		subject("schedule: [{at: 1s, kill: n2}]\nseed: 3\nhunt: {quiet: 1s}\n" PUSH, NULL);
 	GN_CLEANUP(gn_free_p)
-	char *text = gn_trial_text(s, &(struct gn_trial){ 7, 2 * GN_SEC, ISOLATE, NULL });
+	char *text = gn_trial_text(s, &(struct gn_trial){ 7, 2 * GN_SEC, .faults = ISOLATE });
 
 	assert_string_equal(strstr(text, "seed:"),
 			    "seed: 7\nduration: 2s\nschedule:\n  - {at: 1s, kill: n2}\n" ISOLATE);

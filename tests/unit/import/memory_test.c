@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Fails each allocation of an import in turn, and checks for -ENOMEM without a crash or a leak. */
+/* Fails each allocation of an import in turn, and expects a clear failure without a crash or a leak. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,21 +65,8 @@ static int import_once(size_t i)
 static void every_allocation_may_fail(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
-		int r = -ENOMEM;
-		long k;
-
-		assert_int_equal(import_once(i), cases[i].want);
-		for (k = 0; r == -ENOMEM && CAN_FAIL; k++) {
-			counter = (struct counter){ .on = true, .left = k };
-			r = import_once(i);
-			counter.on = false;
-			assert_true(r == cases[i].want || r == -ENOMEM);
-			assert_int_equal(counter.live, 0);
-		}
-		print_message("# %ld allocations\n", k);
-		assert_true(k > 10 || !CAN_FAIL);
-	}
+	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++)
+		fail_each_allocation(import_once, i, cases[i].want, 10);
 }
 
 int main(void)

@@ -11,7 +11,7 @@
 #include "plugin/plugin.h"
 #include "proto/proto.h"
 #include "link/netem.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 #include "config/shape.h"
 #include "util/util.h"
 
@@ -475,7 +475,6 @@ static void a_new_rate_frees_the_queue_sooner(void **state)
 	const struct gn_shape slow = { .rate_bps = 8000000, .limit = 10 },
 			      fast = { .rate_bps = 16000000, .limit = 4 };
 	struct bench b;
-	gn_time begins;
 
 	(void)state;
 	for (int is_train = 0; is_train < 2; is_train++) {
@@ -483,8 +482,7 @@ static void a_new_rate_frees_the_queue_sooner(void **state)
 		for (int i = 0; !is_train && i < 10; i++)
 			enqueue(&b, 0, 1000);
 		if (is_train)
-			assert_int_equal(gn_link_model_enqueue_train(&b.netem, 10, MS, 10 * MS, 0, &begins),
-					 0);
+			assert_int_equal(gn_link_model_enqueue_train(&b.netem, 10, MS, 10 * MS, 0), 0);
 		assert_false(gn_link_model_retime(&b.netem, &slow, 2 * MS));
 		assert_true(gn_link_model_retime(&b.netem, &fast, 2 * MS));
 		gn_link_model_set(&b.netem, &fast, &b.rand);

@@ -50,7 +50,7 @@ static void put(struct queue_model *q)
 	new->m.urgent = gn_random_below(&q->random, 2);
 	new->length = new->m.event < 2 ? GN_LARGE_PAYLOAD_MAX : 0;
 	memset(data, (uint8_t)q->now, sizeof(data));
-	assert_int_equal(gn_stream_queue_put(&q->real, &new->m, new->length, q->now), 0);
+	gn_stream_queue_put(&q->real, &new->m, new->length, q->now);
 	new->m.data = NULL;
 }
 

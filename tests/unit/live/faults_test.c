@@ -14,7 +14,6 @@
 #include "live/faults/faults.c"
 #include "live/faults/network.c"
 #include "live/faults/nodes.c"
-#include "live/faults/power.c"
 #include "live/faults/programs.c"
 #include "live/fidelity/delays.c"
 #include "live/fidelity/verdict.c"
@@ -79,14 +78,20 @@ int gn_connections_reset(const struct gn_network *net GN_UNUSED, uint32_t node G
 	return 0;
 }
 
+int gn_network_flush_neighbors(const struct gn_network *net GN_UNUSED, uint32_t node GN_UNUSED,
+			       struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
 int gn_connections_forget(const struct gn_network *net GN_UNUSED, uint32_t node GN_UNUSED,
 			  bool time_wait GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
 	return 0;
 }
 
-int gn_supervisors_switch_power(struct gn_supervisors *k GN_UNUSED, uint32_t node GN_UNUSED,
-				bool on GN_UNUSED, struct gn_err *err GN_UNUSED)
+int gn_command_runners_switch_power(struct gn_command_runners *k GN_UNUSED, uint32_t node GN_UNUSED,
+				    bool on GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
 	return 0;
 }
@@ -100,49 +105,40 @@ uint32_t gn_runner_of(const struct gn_topology *t GN_UNUSED, uint32_t node)
 	return node;
 }
 
-int gn_store_action(struct gn_store *s GN_UNUSED, int64_t t GN_UNUSED, const char *what, const char *target,
-		    const char *detail, struct gn_err *err GN_UNUSED)
+void gn_store_action(struct gn_store *s GN_UNUSED, int64_t t GN_UNUSED, const char *what, const char *target,
+		     const char *detail, enum gn_action_outcome outcome GN_UNUSED)
 {
 	const size_t at = strlen(rows);
 
 	snprintf(rows + at, sizeof(rows) - at, "%s %s: %s\n", what, target, detail);
-	return 0;
 }
 
-int gn_store_row(struct gn_store *s GN_UNUSED, enum gn_db_table table GN_UNUSED, struct gn_row row GN_UNUSED,
-		 struct gn_err *err GN_UNUSED)
+void gn_store_row(struct gn_store *s GN_UNUSED, enum gn_db_table table GN_UNUSED, struct gn_row row GN_UNUSED)
 {
-	return 0;
 }
 
-int gn_store_meta_int(struct gn_store *s GN_UNUSED, const char *key GN_UNUSED, int64_t value GN_UNUSED,
-		      struct gn_err *err GN_UNUSED)
+void gn_store_meta_int(struct gn_store *s GN_UNUSED, const char *key GN_UNUSED, int64_t value GN_UNUSED)
 {
-	return 0;
 }
 
-int gn_store_meta(struct gn_store *s GN_UNUSED, const char *key, const char *value, struct gn_err *err)
+void gn_store_meta(struct gn_store *s GN_UNUSED, const char *key, const char *value)
 {
-	return gn_store_action(s, 0, "meta", key, value, err);
+	gn_store_action(s, 0, "meta", key, value, GN_ACTION_APPLIED);
 }
 
-int gn_presence_act(struct gn_presence *p GN_UNUSED, const struct gn_active_faults *f GN_UNUSED,
-		    const struct gn_action *a GN_UNUSED, uint32_t node GN_UNUSED,
-		    enum gn_node_change change GN_UNUSED, gn_time t GN_UNUSED, struct gn_err *err GN_UNUSED)
+void gn_presence_act(struct gn_presence *p GN_UNUSED, const struct gn_active_faults *f GN_UNUSED,
+		     const struct gn_action *a GN_UNUSED, uint32_t node GN_UNUSED,
+		     enum gn_node_change change GN_UNUSED, gn_time t GN_UNUSED)
 {
-	return 0;
 }
 
-int gn_presence_repartition(struct gn_presence *p GN_UNUSED, const struct gn_active_faults *f GN_UNUSED,
-			    gn_time t GN_UNUSED, struct gn_err *err GN_UNUSED)
+void gn_presence_repartition(struct gn_presence *p GN_UNUSED, const struct gn_active_faults *f GN_UNUSED,
+			     gn_time t GN_UNUSED)
 {
-	return 0;
 }
 
-int gn_belief_log_exited(struct gn_belief_log *o GN_UNUSED, gn_time t GN_UNUSED, uint32_t member GN_UNUSED,
-			 struct gn_err *err GN_UNUSED)
+void gn_belief_log_exited(struct gn_belief_log *o GN_UNUSED, gn_time t GN_UNUSED, uint32_t member GN_UNUSED)
 {
-	return 0;
 }
 
 bool gn_nodes_kill(struct gn_nodes *n GN_UNUSED, uint32_t member GN_UNUSED)
@@ -210,7 +206,7 @@ int gn_cgroups_join(struct gn_cgroups *c GN_UNUSED, const char *node GN_UNUSED, 
 
 int gn_cgroups_limit(struct gn_cgroups *c GN_UNUSED, enum gn_cgroup_kind kind GN_UNUSED,
 		     const char *node GN_UNUSED, pid_t pid GN_UNUSED, uint64_t value GN_UNUSED,
-		     struct gn_err *err GN_UNUSED)
+		     bool of_container GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
 	return 0;
 }
@@ -220,15 +216,13 @@ void gn_collector_ended(struct gn_collector *c GN_UNUSED, uint32_t member GN_UNU
 {
 }
 
-int gn_collector_forget(struct gn_collector *c GN_UNUSED, int64_t t GN_UNUSED, struct gn_err *err GN_UNUSED)
+void gn_collector_forget(struct gn_collector *c GN_UNUSED, int64_t t GN_UNUSED)
 {
-	return 0;
 }
 
-int gn_collector_restarted(struct gn_collector *c GN_UNUSED, uint32_t member GN_UNUSED,
-			   gn_time born GN_UNUSED, struct gn_err *err GN_UNUSED)
+void gn_collector_restarted(struct gn_collector *c GN_UNUSED, uint32_t member GN_UNUSED,
+			    gn_time born GN_UNUSED)
 {
-	return 0;
 }
 
 uint32_t gn_collector_end_of_events(const struct gn_collector *c GN_UNUSED)
@@ -248,9 +242,8 @@ bool gn_collector_is_lost(const struct gn_collector *c GN_UNUSED, uint32_t event
 	return false;
 }
 
-int gn_live_states_refresh(struct gn_live_states *s GN_UNUSED, struct gn_err *err GN_UNUSED)
+void gn_live_states_refresh(struct gn_live_states *s GN_UNUSED)
 {
-	return 0;
 }
 
 bool gn_live_states_has(const struct gn_live_states *s GN_UNUSED, uint32_t node GN_UNUSED,
@@ -275,7 +268,6 @@ static void begin(struct run *r, const char *shape, const char *schedule)
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines mistakes = { 0 };
 	char path[] = "/tmp/gossipnet-faults-XXXXXX";
 	int fd = mkstemp(path);
-	struct gn_err err;
 
 	assert_true(fd >= 0);
 	dprintf(fd,
@@ -291,12 +283,12 @@ static void begin(struct run *r, const char *shape, const char *schedule)
 	assert_int_equal(gn_topology_load(&o, &r->t, &mistakes), 0);
 	unlink(path);
 	r->nodes = (struct gn_nodes){ .topology = r->t, .processes = r->processes };
-	assert_int_equal(gn_delays_init(&r->collector.delays, r->t), 0);
+	gn_delays_init(&r->collector.delays, r->t);
 	const struct gn_live_faults_options co = {
 		.topology = r->t, .nodes = &r->nodes, .collector = &r->collector, .start = gn_now() - GN_SEC
 	};
 
-	assert_int_equal(gn_live_faults_new(&co, &r->faults, &err), 0);
+	r->faults = gn_live_faults_new(&co);
 	n_shaped = n_killed = 0;
 	*rows = '\0';
 }

@@ -44,8 +44,7 @@ static void on_stream(void *host, const struct gn_stream_message *m)
 	assert_int_equal(m->kind + 1, m->data[3]);
 	assert_int_equal(m->urgent, m->kind != MESSAGE);
 	assert_int_equal(m->event == GN_NO_EVENT, m->kind != MESSAGE);
-	assert_int_equal(
-		gn_stream_queue_put(&stream_of(host, m->to)->queue, m, length_of(m->event), net.c.now), 0);
+	gn_stream_queue_put(&stream_of(host, m->to)->queue, m, length_of(m->event), net.c.now);
 }
 
 static struct gn_stream_backlog on_backlog(void *host, uint32_t to)

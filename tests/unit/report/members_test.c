@@ -10,19 +10,19 @@ static void add_belief(struct gn_store *s, gn_time t, uint32_t observer, uint32_
 {
 	struct gn_belief belief = { .subject = subject, .state = state };
 
-	assert_int_equal(gn_store_belief(s, observer, subject, t * GN_SEC, &belief, NULL), 0);
+	gn_store_belief(s, observer, subject, t * GN_SEC, &belief);
 }
 
 static void add_presence(struct gn_store *s, gn_time t, uint32_t node, enum gn_member_status now,
 			 uint32_t part)
 {
-	assert_int_equal(gn_store_presence(s, node, t * GN_SEC, now, part, NULL), 0);
+	gn_store_presence(s, node, t * GN_SEC, now, part);
 }
 
 static void end(struct gn_store *s, gn_time t)
 {
-	assert_int_equal(gn_store_meta(s, "beliefs", "all", NULL), 0);
-	assert_int_equal(gn_store_meta_int(s, "ended_ns", (int64_t)(t * GN_SEC), NULL), 0);
+	gn_store_meta(s, "beliefs", "all");
+	gn_store_meta_int(s, "ended_ns", (int64_t)(t * GN_SEC));
 	finish(s);
 }
 

@@ -41,28 +41,23 @@ static struct gn_value ms(int64_t t)
 static void outage(struct gn_store *s, const char *what, uint32_t node, int64_t t, int64_t until, int changed,
 		   int64_t suspected, int64_t first, int64_t all, int64_t back)
 {
-	assert_int_equal(gn_store_row(s, GN_TABLE_DETECTION,
-				      GN_ROW(gn_text(what), gn_id(node), ms(t), ms(until), gn_integer(4),
-					     gn_integer(changed), ms(suspected), ms(first), ms(first),
-					     ms(all), ms(all), ms(back)),
-				      NULL),
-			 0);
+	gn_store_row(s, GN_TABLE_DETECTION,
+		     GN_ROW(gn_text(what), gn_id(node), ms(t), ms(until), gn_integer(4), gn_integer(changed),
+			    ms(suspected), ms(first), ms(first), ms(all), ms(all), ms(back)));
 }
 
 static void false_alarm(struct gn_store *s, uint32_t node, int believing)
 {
-	assert_int_equal(gn_store_row(s, GN_TABLE_FALSE_ALARM,
-				      GN_ROW(gn_id(node), ms(1), ms(2), gn_integer(3), gn_integer(believing),
-					     GN_NULL, GN_NULL, GN_NULL, GN_NULL),
-				      NULL),
-			 0);
+	gn_store_row(s, GN_TABLE_FALSE_ALARM,
+		     GN_ROW(gn_id(node), ms(1), ms(2), gn_integer(3), gn_integer(believing), GN_NULL, GN_NULL,
+			    GN_NULL, GN_NULL));
 }
 
 static struct gn_store *members(const struct place *p, uint32_t n)
 {
 	struct gn_store *s = create(p, n, false);
 
-	assert_int_equal(gn_store_meta(s, "beliefs", "all", NULL), 0);
+	gn_store_meta(s, "beliefs", "all");
 	return s;
 }
 
@@ -78,9 +73,9 @@ static void each_outage(void **state)
 	false_alarm(s, 0, 2);
 	false_alarm(s, 0, 1);
 	false_alarm(s, 4, 3);
-	assert_int_equal(gn_store_presence(s, 3, 5 * GN_SEC, GN_KILLED, 0, NULL), 0);
+	gn_store_presence(s, 3, 5 * GN_SEC, GN_KILLED, 0);
 	for (uint32_t m = 0; m < 5; m++)
-		assert_int_equal(gn_store_node_stat(s, m, "alive_to", m == 1 ? 2 : m == 3 ? 0 : 3, NULL), 0);
+		gn_store_node_stat(s, m, "alive_to", m == 1 ? 2 : m == 3 ? 0 : 3);
 	finish(s);
 	expect(p,
 	       "absence                           believed gone  suspected      first        all       back\n"

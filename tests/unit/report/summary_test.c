@@ -28,7 +28,7 @@ static void expect(const struct place *p, const char *want)
 
 static void stat_of(struct gn_store *s, uint32_t node, const char *key, int64_t value)
 {
-	assert_int_equal(gn_store_node_stat(s, node, key, value, NULL), 0);
+	gn_store_node_stat(s, node, key, value);
 }
 
 static void one_event(void **state)
@@ -44,7 +44,7 @@ static void one_event(void **state)
 		stat_of(s, i, "log_dropped", 0);
 		stat_of(s, i, "malformed", 0);
 	}
-	assert_int_equal(gn_store_meta_int(s, "timer_lateness_p99_ns", 250000, NULL), 0);
+	gn_store_meta_int(s, "timer_lateness_p99_ns", 250000);
 	finish(s);
 	expect(p, "event       informed        t50        t90        t99       t100\n"
 		  "1                4/4   612.3 ms    1.837 s    1.837 s    1.837 s\n"
@@ -77,9 +77,7 @@ static void the_median_of_two_is_their_mean(void **state)
 
 	publish(s, 0, 1000, "", 4, 10000000);
 	publish(s, 1, 2000, "", 3, 20000000);
-	assert_int_equal(gn_store_row(s, GN_TABLE_FORGOTTEN,
-				      GN_ROW(gn_id(0), gn_integer(GN_SEC), gn_integer(2)), NULL),
-			 0);
+	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(GN_SEC), gn_integer(2)));
 	finish(s);
 	char *text = summary(p);
 
@@ -121,7 +119,7 @@ static void losses_are_warnings(void **state)
 	stat_of(s, 0, "socket_drops", 1);
 	stat_of(s, 0, "send_errors", 2);
 	stat_of(s, 0, "malformed", 3);
-	assert_int_equal(gn_store_meta_int(s, "records_refused", 4, NULL), 0);
+	gn_store_meta_int(s, "records_refused", 4);
 	finish(s);
 	char *text = summary(p);
 
@@ -145,7 +143,7 @@ static void expected_drops_cause_no_warning(void **state)
 	struct gn_store *s = create(p, 3, false);
 
 	stat_of(s, 0, "socket_drops", 1);
-	assert_int_equal(gn_store_fidelity(s, &asked_for, NULL), 0);
+	gn_store_fidelity(s, &asked_for);
 	finish(s);
 	expect(p, "no event was published\n");
 }
@@ -164,10 +162,9 @@ static void verdict_has_its_reason(void **state)
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
 		struct gn_store *s = create(p, 3, false);
 
-		assert_int_equal(gn_store_meta(s, "verdict", cases[i].verdict, NULL), 0);
+		gn_store_meta(s, "verdict", cases[i].verdict);
 		if (i)
-			assert_int_equal(gn_store_meta(s, "verdict_reason", "2 datagrams were refused", NULL),
-					 0);
+			gn_store_meta(s, "verdict_reason", "2 datagrams were refused");
 		finish(s);
 		expect(p, cases[i].expected);
 		unlink(p->db);
@@ -180,7 +177,7 @@ static void killed_run_has_a_warning(void **state)
 	struct gn_store *s = create(p, 3, false);
 
 	publish(s, 0, 1000, "", 2, 1000000);
-	assert_int_equal(gn_store_meta(s, "ended_by", "killed", NULL), 0);
+	gn_store_meta(s, "ended_by", "killed");
 	assert_int_equal(gn_store_commit(s, NULL), 0);
 	expect(p, "event       informed        t50        t90        t99       t100\n"
 		  "1                2/3     1.0 ms          -          -          -\n"

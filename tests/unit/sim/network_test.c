@@ -12,7 +12,7 @@
 #include "plugin/plugin.h"
 #include "proto/proto.h"
 #include "sim/network.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 #define US GN_USEC
 #define MS GN_MSEC
@@ -865,7 +865,7 @@ static size_t n_passing(uint32_t direction, uint32_t first, bool later)
 		struct gn_shape shape = m.links[i].shape[direction];
 
 		shape.limit = i ? 2 : first;
-		assert_int_equal(gn_sim_network_shape(e.network, 2 * i + direction, &shape, 0, NULL), 0);
+		assert_false(gn_sim_network_shape(e.network, 2 * i + direction, &shape, 0));
 	}
 	for (int i = 0; i < 50; i++)
 		send_at(&e, 0, direction ? 2 : 3, direction ? 3 : 2, 158);
@@ -1031,12 +1031,12 @@ static void a_shape_is_replaced_while_packets_are_under_way(void **state)
 	start(&e, made_changing(&m, &action));
 	send_one(&e, 0, 58);
 	assert_int_equal(arrival(&e, 0), 10 * MS);
-	assert_int_equal(gn_sim_network_shape(e.network, 0, &rated, 0, NULL), 0);
+	assert_false(gn_sim_network_shape(e.network, 0, &rated, 0));
 	send_one(&e, MS, 58);
 	assert_int_equal(arrival(&e, 0), 10100 * US);
-	assert_int_equal(gn_sim_network_shape(e.network, 0, &(struct gn_shape){ .delay = MS, .limit = 9 },
-					      2 * MS, NULL),
-			 1); /* the queued packet has moved */
+	assert_int_equal(
+		gn_sim_network_shape(e.network, 0, &(struct gn_shape){ .delay = MS, .limit = 9 }, 2 * MS),
+		1); /* the queued packet has moved */
 	send_one(&e, 2 * MS, 58);
 	assert_int_equal(arrival(&e, 0), 3 * MS);
 	stop(&e);

@@ -35,7 +35,7 @@ static struct gn_wheel_entry take_reference(struct reference *h)
 static void put(struct gn_wheel *w, struct reference *h, gn_time t, uint64_t what)
 {
 	h->entries[h->n++] = (struct gn_wheel_entry){ .t = t, .what = what };
-	assert_true(gn_wheel_put(w, t, what));
+	gn_wheel_put(w, t, what);
 }
 
 /* @bits: entries are added up to 2^bits ns ahead, for 0 to 63. */
@@ -84,11 +84,11 @@ static void crowds_keep_their_order(void **state GN_UNUSED)
 		uint64_t what = 0, taken = 0;
 
 		for (; what < N; what++)
-			assert_true(gn_wheel_put(&w, GN_SEC + what * 7919 % moments, what));
+			gn_wheel_put(&w, GN_SEC + what * 7919 % moments, what);
 		for (; gn_wheel_take(&w, &e) == 1; last = e) {
 			assert_true(e.t > last.t || (e.t == last.t && e.what > last.what));
 			if (++taken % 3 == 0)
-				assert_true(gn_wheel_put(&w, e.t + taken % 2, what++));
+				gn_wheel_put(&w, e.t + taken % 2, what++);
 		}
 		assert_int_equal(taken, what);
 	}
@@ -102,7 +102,7 @@ static void the_end_of_time(void **state GN_UNUSED)
 	struct gn_wheel_entry e;
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(times); i++)
-		assert_true(gn_wheel_put(&w, times[i], i));
+		gn_wheel_put(&w, times[i], i);
 	for (size_t i = 0; i < GN_ARRAY_LEN(ordered); i++) {
 		assert_int_equal(gn_wheel_take(&w, &e), 1);
 		assert_true(e.t == ordered[i]);

@@ -58,7 +58,7 @@ static void observation_ends_with_the_run(void **state)
 		publish(s, 1, 5000, "", 4, 10);
 		publish(s, 2, 9000, "", 2, 500);
 		if (ended)
-			assert_int_equal(gn_store_meta_int(s, "ended_ns", 20000, NULL), 0);
+			gn_store_meta_int(s, "ended_ns", 20000);
 		finish(s);
 		assert_int_equal(load(p, &c, &err), 0);
 		assert_int_equal(c.curves[0].observed, ended ? 19000 : 8500);
@@ -87,7 +87,6 @@ static void coverage_at_a_time(GN_UNUSED void **state)
 static void quantiles_are_nearest_ranks(GN_UNUSED void **state)
 {
 	struct gn_curve_point points[20];
-	int64_t scratch[20];
 	struct gn_curve curves[20];
 
 	for (int i = 0; i < 20; i++) {
@@ -96,16 +95,16 @@ static void quantiles_are_nearest_ranks(GN_UNUSED void **state)
 	}
 	const struct gn_curves c = { .curves = curves, .n = 20, .members = 20 };
 
-	assert_int_equal(gn_curves_quantile(&c, 0, 5, scratch), 1);
-	assert_true(gn_curves_quantile(&c, 0, 50, scratch) == 10.5);
-	assert_int_equal(gn_curves_quantile(&c, 0, 95, scratch), 19);
-	assert_int_equal(gn_curves_quantile(&c, -1, 95, scratch), 0);
+	assert_int_equal(gn_curves_quantile(&c, 0, 5), 1);
+	assert_true(gn_curves_quantile(&c, 0, 50) == 10.5);
+	assert_int_equal(gn_curves_quantile(&c, 0, 95), 19);
+	assert_int_equal(gn_curves_quantile(&c, -1, 95), 0);
 	/* The events observed until time 10 have 10 to 1 nodes. Events observed for less are not counted
 	 * at all. */
-	assert_int_equal(gn_curves_quantile(&c, 10, 5, scratch), 1);
-	assert_true(gn_curves_quantile(&c, 10, 50, scratch) == 5.5);
-	assert_int_equal(gn_curves_quantile(&c, 10, 95, scratch), 10);
-	assert_int_equal(gn_curves_half_observed(&c, scratch), 10);
+	assert_int_equal(gn_curves_quantile(&c, 10, 5), 1);
+	assert_true(gn_curves_quantile(&c, 10, 50) == 5.5);
+	assert_int_equal(gn_curves_quantile(&c, 10, 95), 10);
+	assert_int_equal(gn_curves_half_observed(&c), 10);
 }
 
 static void half_of_the_events_are_observed(GN_UNUSED void **state)
@@ -122,7 +121,6 @@ static void the_median_counts_those_that_never_came(GN_UNUSED void **state)
 	struct gn_curve_point p[3][2] = { { { 0, 1 }, { 30, 2 } },
 					  { { 0, 1 }, { 10, 2 } },
 					  { { 0, 1 }, { 20, 2 } } };
-	int64_t scratch[5];
 	struct gn_curve curves[5] = { { .points = p[0], .n = 2, .observed = INT64_MAX },
 				      { .points = p[1], .n = 2, .observed = INT64_MAX },
 				      { .points = p[2], .n = 2, .observed = INT64_MAX },
@@ -130,25 +128,25 @@ static void the_median_counts_those_that_never_came(GN_UNUSED void **state)
 				      { .points = p[0], .n = 1, .observed = 100 } };
 	struct gn_curves c = { .curves = curves, .n = 3, .members = 2, .last = 30 };
 
-	assert_int_equal(gn_curves_median_complete(&c, scratch), 20);
+	assert_int_equal(gn_curves_median_complete(&c), 20);
 	c.n = 5;
-	assert_int_equal(gn_curves_median_complete(&c, scratch), 30);
+	assert_int_equal(gn_curves_median_complete(&c), 30);
 	curves[0] = curves[3];
-	assert_true(gn_curves_median_complete(&c, scratch) == INT64_MAX);
+	assert_true(gn_curves_median_complete(&c) == INT64_MAX);
 	/* Exactly half is not a majority, so the median curve stays below 100 % too. */
 	c.n = 4;
-	assert_true(gn_curves_median_complete(&c, scratch) == INT64_MAX);
-	assert_true(gn_curves_quantile(&c, 100, 50, scratch) == 1.5);
+	assert_true(gn_curves_median_complete(&c) == INT64_MAX);
+	assert_true(gn_curves_quantile(&c, 100, 50) == 1.5);
 	/* An event that was observed for less time than the others needed is ignored. */
 	curves[3].observed = 15;
-	assert_int_equal(gn_curves_median_complete(&c, scratch), 20);
+	assert_int_equal(gn_curves_median_complete(&c), 20);
 	/* Two of three events were no longer observed when the first completed, so there is no meaningful
 	 * median. */
 	struct gn_curve few[3] = { curves[2], curves[3], curves[3] };
 	const struct gn_curves end = { .curves = few, .n = 3, .members = 2, .last = 20 };
 
-	assert_int_equal(gn_curves_half_observed(&end, scratch), 15);
-	assert_true(gn_curves_median_complete(&end, scratch) == INT64_MAX);
+	assert_int_equal(gn_curves_half_observed(&end), 15);
+	assert_true(gn_curves_median_complete(&end) == INT64_MAX);
 }
 
 static void nothing_to_draw(void **state)

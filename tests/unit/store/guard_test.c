@@ -110,7 +110,7 @@ static void write_and_die(const struct place *p)
 		const struct gn_arrival a = { .hop = 1 };
 
 		for (int i = 0; i < 1000; i++)
-			gn_store_arrival(s, &a, NULL);
+			gn_store_arrival(s, &a);
 		gn_store_commit(s, NULL);
 		raise(SIGKILL);
 	}

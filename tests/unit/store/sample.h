@@ -80,19 +80,19 @@ static inline void publish(struct gn_store *s, uint32_t event, int64_t t, const 
 {
 	struct gn_event_plan plan = { .label = label };
 
-	assert_int_equal(gn_store_event(s, event, &plan, t, NULL), 0);
+	gn_store_event(s, event, &plan, t);
 	for (uint32_t k = 0; k < informed; k++) {
 		struct gn_arrival a = {
 			.event = event, .node = k, .via = k ? 0 : GN_NONE, .t = t + step * k, .first = true
 		};
 
-		assert_int_equal(gn_store_arrival(s, &a, NULL), 0);
+		gn_store_arrival(s, &a);
 	}
 }
 
 static inline void finish(struct gn_store *s)
 {
-	assert_int_equal(gn_store_meta(s, "ended_by", "duration", NULL), 0);
+	gn_store_meta(s, "ended_by", "duration");
 	assert_int_equal(gn_store_close(s, NULL), 0);
 }
 

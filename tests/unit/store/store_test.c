@@ -108,7 +108,7 @@ static void arrive(struct gn_store *s, uint32_t event, uint32_t node, int64_t t,
 		.event = event, .node = node, .via = 0, .hop = 1, .t = t, .sent = t - 3, .first = first
 	};
 
-	assert_int_equal(gn_store_arrival(s, &a, NULL), 0);
+	gn_store_arrival(s, &a);
 }
 
 /* Return the rows of a query, with "|" between columns and "\n" between rows, or the error message. */
@@ -302,16 +302,16 @@ static void rows_are_what_was_given(void **state)
 	};
 	struct gn_arrival copy = { .event = 0, .node = 0, .via = 2, .hop = 3, .t = 1200, .sent = 1100 };
 
-	assert_int_equal(gn_store_event(s, 0, &plan, 1000, NULL), 0);
-	assert_int_equal(gn_store_event(s, 1, &plain, -5, NULL), 0);
-	assert_int_equal(gn_store_arrival(s, &origin, NULL), 0);
-	assert_int_equal(gn_store_arrival(s, &copy, NULL), 0);
-	assert_int_equal(gn_store_action(s, 9, "publish", "a2", NULL, NULL), 0);
-	assert_int_equal(gn_store_call(s, 0, 4, 77, 2, NULL), 0);
-	assert_int_equal(gn_store_node_stat(s, 2, "calls", 3, NULL), 0);
-	assert_int_equal(gn_store_node_stat(s, 2, "calls", 4, NULL), 0);
-	assert_int_equal(gn_store_meta(s, "kernel", "6.1", NULL), 0);
-	assert_int_equal(gn_store_meta_int(s, "nodes", 4, NULL), 0);
+	gn_store_event(s, 0, &plan, 1000);
+	gn_store_event(s, 1, &plain, -5);
+	gn_store_arrival(s, &origin);
+	gn_store_arrival(s, &copy);
+	gn_store_action(s, 9, "publish", "a2", NULL, GN_ACTION_APPLIED);
+	gn_store_call(s, 0, 4, 77, 2);
+	gn_store_node_stat(s, 2, "calls", 3);
+	gn_store_node_stat(s, 2, "calls", 4);
+	gn_store_meta(s, "kernel", "6.1");
+	gn_store_meta_int(s, "nodes", 4);
 	close_well(s);
 	assert_string_equal(query(p->db, "SELECT * FROM event"), "1|3|1000|it''s \"x\"|64\n2|1|-5|NULL|0");
 	assert_string_equal(query(p->db, "SELECT * FROM arrival"),
@@ -331,7 +331,7 @@ static void coverage_counts_first_arrivals(void **state)
 	struct gn_event_plan plan = { .node = 0, .label = "" };
 
 	for (uint32_t e = 0; e < 2; e++)
-		gn_store_event(s, e, &plan, 100 * (e + 1), NULL);
+		gn_store_event(s, e, &plan, 100 * (e + 1));
 	arrive(s, 1, 0, 200, true);
 	arrive(s, 0, 1, 175, true); /* rows come in any order */
 	arrive(s, 0, 0, 100, true);
@@ -350,15 +350,15 @@ static void coverage_falls_when_nodes_forget(void **state)
 	struct gn_store *s = create(p, &small);
 	struct gn_event_plan plan = { .node = 0, .label = "" };
 
-	gn_store_event(s, 0, &plan, 100, NULL);
+	gn_store_event(s, 0, &plan, 100);
 	arrive(s, 0, 0, 100, true);
 	arrive(s, 0, 1, 150, true);
 	arrive(s, 0, 2, 200, true);
 	arrive(s, 0, 1, 300, false);
-	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(200), gn_integer(1)), NULL);
-	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(300), gn_integer(-1)), NULL);
-	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(400), gn_integer(1)), NULL);
-	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(400), gn_integer(1)), NULL);
+	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(200), gn_integer(1)));
+	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(300), gn_integer(-1)));
+	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(400), gn_integer(1)));
+	gn_store_row(s, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(0), gn_integer(400), gn_integer(1)));
 	close_well(s);
 	assert_string_equal(query(p->db, "SELECT * FROM coverage ORDER BY event, t_ns, informed"),
 			    "1|1|0\n1|2|50\n1|1|100\n1|2|100\n1|3|200\n1|1|300");
@@ -407,7 +407,7 @@ static void spread_is_exact_for_every_size(void **state)
 		struct gn_event_plan plan = { .node = 0, .label = "" };
 		uint32_t informed = n % 7 == 3 ? n - n / 10 : n;
 
-		assert_int_equal(gn_store_event(s, 0, &plan, 50, NULL), 0);
+		gn_store_event(s, 0, &plan, 50);
 		for (uint32_t k = 1; k <= informed; k++)
 			arrive(s, 0, k - 1, 50 + k * k, true);
 		assert_int_equal(gn_store_commit(s, NULL), 0);
@@ -425,7 +425,7 @@ static void an_event_without_arrivals_has_a_row(void **state)
 	struct gn_store *s = create(p, &small);
 	struct gn_event_plan plan = { .node = 0, .label = "" };
 
-	gn_store_event(s, 0, &plan, 50, NULL);
+	gn_store_event(s, 0, &plan, 50);
 	close_well(s);
 	assert_string_equal(query(p->db, "SELECT * FROM spread"), "1|2|0|NULL|NULL|NULL|NULL");
 }
@@ -454,8 +454,8 @@ static void many_rows_keep_order_and_texts(void **state)
 	assert_int_equal(gn_store_create(&o, &small, &s, NULL), 0);
 	for (int i = 1; i <= 1000; i++) {
 		snprintf(text, sizeof(text), "n%d", i);
-		assert_int_equal(gn_store_action(s, i, "kill", text, NULL, NULL), 0);
-		assert_int_equal(gn_store_node_stat(s, 0, "last", i, NULL), 0);
+		gn_store_action(s, i, "kill", text, NULL, GN_ACTION_APPLIED);
+		gn_store_node_stat(s, 0, "last", i);
 		if (i % 300 == 0)
 			assert_int_equal(gn_store_commit(s, NULL), 0);
 	}
@@ -517,7 +517,8 @@ static void write_and_die(const struct place *p, bool own_page_cache)
 	for (int i = 0; i < 100000; i++) {
 		struct gn_arrival a = { .t = i };
 
-		if (gn_store_arrival(s, &a, NULL) || (i == 999 && gn_store_commit(s, NULL)))
+		gn_store_arrival(s, &a);
+		if (i == 999 && gn_store_commit(s, NULL))
 			_exit(1);
 	}
 	raise(SIGKILL);
@@ -648,8 +649,8 @@ static void a_failed_write_keeps_what_was_committed(void **state)
 	for (int i = 0; i < 200000 && !r; i++) {
 		struct gn_arrival a = { .t = i };
 
-		r = gn_store_arrival(s, &a, &err);
-		if (!r && i % 1000 == 0)
+		gn_store_arrival(s, &a);
+		if (i % 1000 == 0)
 			r = gn_store_commit(s, &err);
 	}
 	assert_int_equal(r, -EFBIG);
@@ -657,7 +658,7 @@ static void a_failed_write_keeps_what_was_committed(void **state)
 	/* The store remains failed with the first error, and writes no later row after the gap. */
 	limit_file_size(RLIM_INFINITY);
 	err.text[0] = '\0';
-	assert_int_equal(gn_store_meta(s, "late", "row", &err), -EFBIG);
+	gn_store_meta(s, "late", "row");
 	assert_int_equal(gn_store_commit(s, NULL), -EFBIG);
 	assert_int_equal(gn_store_close(s, &err), -EFBIG);
 	assert_non_null(strstr(err.text, "File too large"));

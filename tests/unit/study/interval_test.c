@@ -119,13 +119,13 @@ static void ratios_need_no_distribution(void **state)
 		early[k] = exp(early[k]);
 	for (size_t k = 0; k < GN_ARRAY_LEN(term); k++)
 		term[k] = exp(term[k]);
-	assert_int_equal(gn_ratio_interval(early, 5, term, 10, &i), 0);
+	i = gn_ratio_interval(early, 5, term, 10);
 	near(log(i.low), -0.15, 1e-9);
 	near(log(i.value), 0.305, 1e-3); /* the two middle values are averaged as ratios, not as logarithms */
 	near(log(i.high), 0.76, 1e-9);
-	assert_int_equal(gn_ratio_interval(once, 1, never, 3, &i), 0);
+	i = gn_ratio_interval(once, 1, never, 3);
 	assert_true(isinf(i.value) && i.low == 0.5);
-	assert_int_equal(gn_ratio_interval(never, 3, never, 3, &i), 0);
+	i = gn_ratio_interval(never, 3, never, 3);
 	assert_true(i.value == 1);
 }
 
@@ -136,7 +136,7 @@ static void many_questions_are_harder(void **state)
 	static const double want[] = { 0.05, 0.08, NAN, 0.09, 0.09, 0.09 };
 
 	(void)state;
-	assert_int_equal(gn_holm(p, GN_ARRAY_LEN(p)), 0);
+	gn_holm(p, GN_ARRAY_LEN(p));
 	for (size_t i = 0; i < GN_ARRAY_LEN(p); i++)
 		if (isnan(want[i]))
 			assert_true(isnan(p[i]));

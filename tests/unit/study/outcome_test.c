@@ -23,7 +23,7 @@ static void times_lie_between_points(void **state)
 	struct gn_study_outcome o = { .counted = 80 };
 
 	(void)state;
-	assert_int_equal(gn_study_outcome_set_curves(&o, curves, 2, NULL), 0);
+	gn_study_outcome_set_curves(&o, curves, 2);
 	assert_int_equal(o.n_events, 2);
 	for (int q = 0; q < GN_STUDY_N_QUANTILES; q++)
 		assert_true(isnan(o.times[0][q]));
@@ -48,7 +48,7 @@ static void long_curves_are_thinned(void **state)
 		struct gn_sim_curve c = curve_make(0, lengths[i], 3);
 		struct gn_study_outcome o = { .counted = c.points[c.n - 1].informed };
 
-		assert_int_equal(gn_study_outcome_set_curves(&o, &c, 1, NULL), 0);
+		gn_study_outcome_set_curves(&o, &c, 1);
 		assert_int_equal(o.n_curve, GN_MIN(lengths[i], 64u));
 		assert_int_equal(o.curve[0].informed, 1);
 		assert_int_equal(o.curve[o.n_curve - 1].informed, o.counted);

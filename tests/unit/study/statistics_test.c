@@ -175,7 +175,7 @@ static void the_test_is_exact_with_and_without_ties(void **state)
 				pool[i] = (double)gn_rand_below(&r, different);
 			qsort(pool, n, sizeof(*pool), ascending);
 			qsort(pool + n, m, sizeof(*pool), ascending);
-			assert_int_equal(gn_ks_test(pool, n, pool + n, m, &ks), 0);
+			ks = gn_ks_test(pool, n, pool + n, m);
 			near(ks.d, distance(pool, n, pool + n, m), 1e-12);
 			near(ks.p, counted(pool, n, m, ks.d), 1e-12);
 		}
@@ -188,13 +188,13 @@ static void apart_is_as_far_as_it_goes(void **state)
 	struct gn_ks ks;
 
 	(void)state;
-	assert_int_equal(gn_ks_test(a, 5, b, 5, &ks), 0);
+	ks = gn_ks_test(a, 5, b, 5);
 	near(ks.d, 1, 0);
 	near(ks.p, 2.0 / 252, 1e-15);
-	assert_int_equal(gn_ks_test(a, 5, a, 5, &ks), 0);
+	ks = gn_ks_test(a, 5, a, 5);
 	near(ks.d, 0, 0);
 	near(ks.p, 1, 0);
-	assert_int_equal(gn_ks_test(never, 2, never, 2, &ks), 0);
+	ks = gn_ks_test(never, 2, never, 2);
 	near(ks.p, 1, 0);
 }
 
@@ -220,7 +220,7 @@ static void large_samples_have_the_limit(void **state)
 			a[i] = (double)i;
 			b[i] = (double)i + floor(cases[c].z * sqrt(2.0 * (double)n)) - 0.5;
 		}
-		assert_int_equal(gn_ks_test(a, n, b, n, &ks), 0);
+		ks = gn_ks_test(a, n, b, n);
 		near(ks.p, cases[c].p, cases[c].within);
 		free(a);
 	}
@@ -245,7 +245,7 @@ static void p_is_the_rate_of_false_alarms(void **state)
 			b[i] = (double)gn_rand_below(&r, 1u << 30);
 		qsort(a, GN_ARRAY_LEN(a), sizeof(*a), ascending);
 		qsort(b, GN_ARRAY_LEN(b), sizeof(*b), ascending);
-		assert_int_equal(gn_ks_test(a, GN_ARRAY_LEN(a), b, GN_ARRAY_LEN(b), &ks), 0);
+		ks = gn_ks_test(a, GN_ARRAY_LEN(a), b, GN_ARRAY_LEN(b));
 		alarms += ks.p <= 0.05;
 	}
 	/* p is discrete, and its largest value up to 0.05 is 0.046. */

@@ -13,8 +13,7 @@
 #include <cmocka.h>
 
 #include "config/keys.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 /* Stub protocols, so that the tests do not depend on the built-in ones. */
 static const char *const topo_directions[] = { "both", "push", "pull", NULL };

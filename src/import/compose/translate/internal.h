@@ -5,9 +5,6 @@
 
 #include "import/compose/model.h"
 
-/* Iterate over the children of the list or map @parent, which may be NULL. */
-#define GN_EACH(y, parent) for (struct gn_yaml *y = gn_tree_first(parent); y; y = y->next)
-
 /* The lists of a node to which the user's own keys add entries; other lists are replaced. */
 #define GN_JOINED_NODE_KEYS "volumes ports aliases"
 
@@ -30,16 +27,15 @@ struct gn_translation {
 	struct gn_yaml *warned; /* a map whose keys identify the warnings given so far */
 };
 
-/* tree.c. A path is a sequence of keys, separated by dots. All functions accept NULL for a tree, and
- * return NULL if the value is missing or memory has run out. */
-struct gn_yaml *gn_tree_first(const struct gn_yaml *parent);
+/* support.c: access to trees. A path is a sequence of keys, separated by dots. All functions accept NULL for
+ * a tree, and return NULL if the value is missing. */
 struct gn_yaml *gn_tree_child(const struct gn_yaml *map, const char *key);
 struct gn_yaml *gn_tree_get(const struct gn_yaml *map, const char *path);
 /* Return the scalar at @path, or "". */
 const char *gn_tree_text(const struct gn_yaml *map, const char *path);
 bool gn_tree_is(const struct gn_yaml *map, const char *path, const char *text);
-/* Format a string in the reader's arena. Return: "" if memory has run out. */
-const char *gn_tree_format(struct gn_translation *t, const char *fmt, ...) GN_PRINTF(2, 3);
+/* Format a string in the reader's arena. */
+#define GN_TREE_FORMAT(t, ...) gn_arena_format((t)->reader->arena, __VA_ARGS__)
 /* Create a value that has the location of @from. */
 struct gn_yaml *gn_tree_new(struct gn_translation *t, enum gn_yaml_kind kind, const struct gn_yaml *from);
 struct gn_yaml *gn_tree_scalar(struct gn_translation *t, const char *text, const struct gn_yaml *from);
@@ -66,7 +62,7 @@ void gn_compose_check_keys(struct gn_translation *t, const char *scope, const st
 /* Warn at @at, unless the same text has already been reported for that file. */
 void gn_compose_warn(struct gn_translation *t, struct gn_location at, const char *text);
 
-/* names.c */
+/* support.c: the names of services and nodes. */
 /* Return the service with the name of the first @n bytes of @name, or NULL. */
 struct gn_compose_service *gn_compose_find(const struct gn_translation *t, const char *name, size_t n);
 /* Give the node of @s a name that differs from those of the other services and of the regions. */

@@ -68,6 +68,38 @@ void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology)
 	}
 }
 
+/* Return the running service that the mode "service:NAME" or "container:NAME" names, or NULL. */
+static const struct gn_compose_service *owner_of(struct gn_translation *t, const char *mode)
+{
+	const char *name = strchr(mode, ':') + 1;
+
+	for (const struct gn_compose_service *s = t->services; s < t->services + t->n_services; s++)
+		if (s->replicas &&
+		    (strncmp(mode, "service:", strlen("service:")) ? gn_tree_is(s->in, "container_name", name)
+								   : !strcmp(s->in->key, name)))
+			return s;
+	return NULL;
+}
+
+/* As in Compose, all replicas of a sidecar join the first replica of the other service. */
+static void put_sidecar(struct gn_translation *t, struct gn_compose_service *s, const struct gn_yaml *mode)
+{
+	const struct gn_compose_service *owner = owner_of(t, mode->text);
+
+	if (owner)
+		gn_tree_set(t, s->out, "sidecar_of",
+			    GN_TREE_FORMAT(t, "%s%s", owner->node,
+					   !owner->is_group			    ? ""
+					   : gn_tree_is(owner->added, "first", "0") ? "0"
+										    : "1"),
+			    mode);
+	else
+		gn_diag_error(
+			t->reader->diag, mode->loc,
+			"\"network_mode: %s\" names no running service of the project; write \"service:NAME\"",
+			mode->text);
+}
+
 static void put_mode(struct gn_translation *t, struct gn_compose_service *s, const struct gn_yaml *mode)
 {
 	if (network_of(t, mode))
@@ -79,10 +111,7 @@ static void put_mode(struct gn_translation *t, struct gn_compose_service *s, con
 			      "\"network_mode: host\" is not supported, because the service would bypass the "
 			      "emulated network; remove the key, and publish its ports with \"ports\"");
 	else
-		gn_diag_error(t->reader->diag, mode->loc,
-			      "\"network_mode: %s\" is not supported, because every service has its own "
-			      "network stack; remove the key, and address other services by name",
-			      mode->text);
+		put_sidecar(t, s, mode);
 }
 
 static void put_attachments(struct gn_translation *t, struct gn_compose_service *s)
@@ -108,7 +137,7 @@ static void put_attachments(struct gn_translation *t, struct gn_compose_service 
 static void add_alias(struct gn_translation *t, struct gn_compose_service *s, const char *name,
 		      const struct gn_yaml *from)
 {
-	if (strcmp(name, s->node) != 0)
+	if (strcmp(name, s->node) != 0 && !gn_tree_get(s->out, "sidecar_of"))
 		gn_tree_add(t, s->out, "aliases", name, from);
 }
 
@@ -134,7 +163,7 @@ static void put_names(struct gn_translation *t, struct gn_compose_service *s)
 		add_alias(t, s, container->text, container);
 	else
 		add_alias(t, s,
-			  gn_tree_format(t, "%s-%s-%s", t->project, s->in->key, s->is_group ? "$INDEX" : "1"),
+			  GN_TREE_FORMAT(t, "%s-%s-%s", t->project, s->in->key, s->is_group ? "$INDEX" : "1"),
 			  s->out);
 	if (host && *host->text)
 		gn_tree_put(t, s->out, "hostname", gn_tree_copy(t, host));
@@ -153,7 +182,7 @@ static void put_hosts(struct gn_translation *t, struct gn_compose_service *s)
 {
 	GN_EACH (y, gn_tree_get(s->in, "extra_hosts")) {
 		const size_t n = strcspn(y->text, "=");
-		const char *name = gn_tree_format(t, "%.*s", (int)n, y->text),
+		const char *name = GN_TREE_FORMAT(t, "%.*s", (int)n, y->text),
 			   *address = y->text + n + !!y->text[n];
 
 		if (strcmp(address, "host-gateway") != 0)
@@ -181,7 +210,7 @@ static void put_resolver(struct gn_translation *t, struct gn_compose_service *s)
 
 	GN_EACH (y, gn_tree_get(s->in, "dns")) {
 		if (!strncmp(y->text, "127.", 4) || (*y->text && is_fixed_address(t, y->text)))
-			gn_tree_add(t, s->out, "resolv_conf", gn_tree_format(t, "nameserver %s", y->text), y);
+			gn_tree_add(t, s->out, "resolv_conf", GN_TREE_FORMAT(t, "nameserver %s", y->text), y);
 		else
 			gn_compose_warn(
 				t, y->loc,
@@ -189,11 +218,11 @@ static void put_resolver(struct gn_translation *t, struct gn_compose_service *s)
 	}
 	GN_EACH (y, domains)
 		if (*y->text && strcmp(y->text, ".") != 0 && strlen(search) < SEARCH_MAX)
-			search = gn_tree_format(t, "%s %s", search, y->text);
+			search = GN_TREE_FORMAT(t, "%s %s", search, y->text);
 	if (strchr(search, ' '))
 		gn_tree_add(t, s->out, "resolv_conf", search, domains);
 	GN_EACH (y, gn_tree_get(s->in, "dns_opt"))
-		gn_tree_add(t, s->out, "resolv_conf", gn_tree_format(t, "options %s", y->text), y);
+		gn_tree_add(t, s->out, "resolv_conf", GN_TREE_FORMAT(t, "options %s", y->text), y);
 }
 
 static void put_ports(struct gn_translation *t, struct gn_compose_service *s)
@@ -208,7 +237,7 @@ static void put_ports(struct gn_translation *t, struct gn_compose_service *s)
 					"the port is not published: the protocol must be TCP or UDP");
 		else
 			gn_tree_add(t, s->out, "ports",
-				    gn_tree_format(t, "%s%s%s%s", is_fixed ? published : "",
+				    GN_TREE_FORMAT(t, "%s%s%s%s", is_fixed ? published : "",
 						   is_fixed ? ":" : "", gn_tree_text(y, "target"),
 						   is_tcp ? "" : "/udp"),
 				    y);

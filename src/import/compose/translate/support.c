@@ -1,8 +1,203 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of all keys of the Compose specification, with what gossipnet does about each. */
+/*
+ * The shared parts of the translation of a Compose project: access to the trees, the names of the nodes, and
+ * the check of which keys gossipnet supports.
+ */
 #include <string.h>
 
+#include "config/keys.h"
 #include "import/compose/translate/internal.h"
+#include "topo/load/load.h"
+
+/* Helpers that read the Compose model and build the YAML tree of a topology. */
+
+struct gn_yaml *gn_tree_child(const struct gn_yaml *map, const char *key)
+{
+	return map && map->kind == GN_YAML_MAP ? gn_yaml_get(map, key) : NULL;
+}
+
+struct gn_yaml *gn_tree_get(const struct gn_yaml *map, const char *path)
+{
+	const size_t n = strcspn(path, ".");
+
+	GN_EACH (y, map)
+		if (y->key && !strncmp(y->key, path, n) && !y->key[n])
+			return path[n] ? gn_tree_get(y, path + n + 1) : y;
+	return NULL;
+}
+
+const char *gn_tree_text(const struct gn_yaml *map, const char *path)
+{
+	const struct gn_yaml *y = gn_tree_get(map, path);
+
+	return y && y->kind == GN_YAML_SCALAR ? y->text : "";
+}
+
+bool gn_tree_is(const struct gn_yaml *map, const char *path, const char *text)
+{
+	return !strcmp(gn_tree_text(map, path), text);
+}
+
+struct gn_yaml *gn_tree_new(struct gn_translation *t, enum gn_yaml_kind kind, const struct gn_yaml *from)
+{
+	if (!from)
+		return NULL;
+	struct gn_yaml *y = gn_yaml_new(t->reader->arena, kind, NULL, from->loc);
+
+	if (from->key)
+		y->key_loc = from->key_loc;
+	return y;
+}
+
+struct gn_yaml *gn_tree_scalar(struct gn_translation *t, const char *text, const struct gn_yaml *from)
+{
+	struct gn_yaml *y = gn_tree_new(t, GN_YAML_SCALAR, from);
+
+	if (y) {
+		y->text = text;
+		y->quoted = gn_yaml_is_null(y) || strchr(text, ':');
+	}
+	return y;
+}
+
+struct gn_yaml *gn_tree_copy(struct gn_translation *t, const struct gn_yaml *from)
+{
+	if (!from || from->kind == GN_YAML_SCALAR)
+		return from ? gn_tree_scalar(t, from->text, from) : NULL;
+	struct gn_yaml *y = gn_tree_new(t, from->kind, from);
+
+	GN_EACH (child, from) {
+		if (gn_yaml_is_null(child))
+			continue;
+		gn_yaml_append(y, gn_tree_copy(t, child));
+		y->last->key = child->key;
+	}
+	return y;
+}
+
+struct gn_yaml *gn_tree_attach(struct gn_yaml *parent, const char *key, struct gn_yaml *value)
+{
+	if (!parent || !value)
+		return NULL;
+	value->key = key;
+	return gn_yaml_add(parent, value);
+}
+
+struct gn_yaml *gn_tree_put(struct gn_translation *t, struct gn_yaml *map, const char *path,
+			    struct gn_yaml *value)
+{
+	const char *dot = strrchr(path, '.');
+
+	if (dot && value)
+		map = gn_tree_open(t, map, GN_TREE_FORMAT(t, "%.*s", (int)(dot - path), path), GN_YAML_MAP,
+				   value);
+	return gn_tree_attach(map, dot ? dot + 1 : path, value);
+}
+
+void gn_tree_set(struct gn_translation *t, struct gn_yaml *map, const char *path, const char *text,
+		 const struct gn_yaml *from)
+{
+	gn_tree_put(t, map, path, gn_tree_scalar(t, text, from));
+}
+
+struct gn_yaml *gn_tree_open(struct gn_translation *t, struct gn_yaml *map, const char *path,
+			     enum gn_yaml_kind kind, const struct gn_yaml *from)
+{
+	struct gn_yaml *y = gn_tree_get(map, path);
+
+	return y && y->kind == kind ? y : gn_tree_put(t, map, path, gn_tree_new(t, kind, from));
+}
+
+void gn_tree_add(struct gn_translation *t, struct gn_yaml *map, const char *path, const char *text,
+		 const struct gn_yaml *from)
+{
+	struct gn_yaml *list = gn_tree_open(t, map, path, GN_YAML_LIST, from);
+
+	GN_EACH (y, list)
+		if (y->text && !strcmp(y->text, text))
+			return;
+	gn_tree_attach(list, NULL, gn_tree_scalar(t, text, from));
+}
+
+/* Chooses the names of the services' nodes. A node has the name of its service unless a topology does not
+ * allow that name; the service's own name then remains as an alias. */
+
+enum { SHORTENED = 48 }; /* leaves room for a suffix and for the number of a replica */
+
+struct gn_compose_service *gn_compose_find(const struct gn_translation *t, const char *name, size_t n)
+{
+	for (struct gn_compose_service *s = t->services; s < t->services + t->n_services; s++)
+		if (!strncmp(s->in->key, name, n) && !s->in->key[n])
+			return s;
+	return NULL;
+}
+
+/* Return whether @name may be that of a member of the group @group. */
+static bool is_member(const char *name, const char *group, uint64_t count)
+{
+	const size_t n = strlen(group);
+	uint64_t number;
+
+	return !strncmp(name, group, n) && name[n] != '0' && gn_parse_u64(name + n, &number) &&
+	       number <= count;
+}
+
+static bool clashes(const struct gn_compose_service *s, const char *name, const char *other)
+{
+	return !strcmp(name, other) || (s->is_group && is_member(other, name, s->replicas));
+}
+
+/* Return whether the node of @s cannot have @name. Of a group and a service that is named like one of its
+ * members, the group gives way, because the service's name must not resolve to that member. */
+static bool is_taken(const struct gn_translation *t, const struct gn_compose_service *s, const char *name)
+{
+	const struct gn_yaml *regions = gn_tree_get(t->out, "regions"),
+			     *names = gn_tree_get(regions, "names");
+
+	if (gn_has_word("all localhost", name))
+		return true;
+	GN_EACH (y, names ? names : regions)
+		if (clashes(s, name, y->text ? y->text : gn_tree_text(y, "name")))
+			return true;
+	for (const struct gn_compose_service *o = t->services; o < t->services + t->n_services; o++) {
+		if (o == s || !o->replicas)
+			continue;
+		if (clashes(s, name, o->in->key) || (o->node && clashes(s, name, o->node)) ||
+		    (o->node && o->is_group && is_member(name, o->node, o->replicas)))
+			return true;
+	}
+	return false;
+}
+
+static bool fits(const struct gn_compose_service *s, const char *name)
+{
+	const int digits = s->is_group ? snprintf(NULL, 0, "%llu", (unsigned long long)s->replicas) : 0;
+
+	return !gn_name_error(name) && strlen(name) + (size_t)digits <= GN_NODE_NAME_MAX;
+}
+
+void gn_compose_name_node(struct gn_translation *t, struct gn_compose_service *s)
+{
+	const char *name = s->in->key;
+	char base[GN_NODE_NAME_MAX + 1];
+
+	if (!fits(s, name) || is_taken(t, s, name)) {
+		gn_name_of_file(name, base);
+		base[SHORTENED] = '\0';
+		name = GN_TREE_FORMAT(t, "%s%s", base, s->is_group ? "-" : "-1");
+		for (unsigned i = 2; is_taken(t, s, name); i++)
+			name = GN_TREE_FORMAT(t, "%s-%u%s", base, i, s->is_group ? "-" : "");
+		gn_yaml_warn(t->reader, s->in->key_loc,
+			     "the %s of this service is called \"%s\", because the service's name is %s; "
+			     "programs can still use that name",
+			     s->is_group ? "group" : "node", name,
+			     fits(s, s->in->key) ? "in conflict with another" : "not valid for a node");
+	}
+	s->node = name;
+	gn_tree_set(t, s->out, "name", name, &(struct gn_yaml){ .loc = s->in->key_loc });
+}
+
+/* The table of all keys of the Compose specification, with what gossipnet does about each. */
 
 enum support {
 	READ,	/* another file translates the key, or the key changes nothing under Docker either */
@@ -130,7 +325,7 @@ static const struct rule *find_rule(const char *scope, const char *key)
 
 void gn_compose_warn(struct gn_translation *t, struct gn_location at, const char *text)
 {
-	const char *key = gn_tree_format(t, "%u %s", at.source, text);
+	const char *key = GN_TREE_FORMAT(t, "%u %s", at.source, text);
 
 	if (gn_tree_child(t->warned, key) || t->warned->n > 100)
 		return;
@@ -180,11 +375,11 @@ static void apply_rule(struct gn_translation *t, const struct rule *r, const str
 		/* An empty list replaces the image's value, but an empty string means the default. */
 		if (y->kind != GN_YAML_SCALAR || *y->text)
 			gn_tree_put(t, out,
-				    gn_tree_format(t, "%s%s", r->text, r->support == COPY ? y->key : ""),
+				    GN_TREE_FORMAT(t, "%s%s", r->text, r->support == COPY ? y->key : ""),
 				    gn_tree_copy(t, y));
 	} else if (r->support == WARN && has_effect(r, y)) {
 		gn_compose_warn(t, y->key_loc,
-				gn_tree_format(t, "the key \"%s%s%s\" is ignored: %s", parent,
+				GN_TREE_FORMAT(t, "the key \"%s%s%s\" is ignored: %s", parent,
 					       *parent ? "." : "", y->key, r->text));
 	} else if (r->support == REFUSE && has_effect(r, y)) {
 		gn_diag_error(t->reader->diag, y->key_loc, "the key \"%s%s%s\" is not supported: %s", parent,

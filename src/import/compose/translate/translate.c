@@ -5,7 +5,7 @@
 
 #include "config/units.h"
 #include "import/compose/translate/internal.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 enum { SERVICES_MAX = 2000 };
 
@@ -22,11 +22,7 @@ bool gn_compose_translate(struct gn_yaml_reader *r, const char *text, size_t n, 
 	    !gn_is_compose(text, n, r->limits->include && !r->diag->root ? r->diag->sources[source] : NULL))
 		return false;
 	*ret = gn_tree_new(&t, GN_YAML_MAP, &start);
-	struct gn_yaml *key = gn_tree_open(&t, *ret, "compose", GN_YAML_MAP, &start);
-
-	if (key)
-		key->text = gn_arena_copy(r->arena, text, n);
-	gn_diag_oom(r->diag, key && key->text);
+	gn_tree_open(&t, *ret, "compose", GN_YAML_MAP, &start)->text = gn_arena_copy(r->arena, text, n);
 	return true;
 }
 
@@ -108,7 +104,7 @@ static bool read_project(struct gn_translation *t, const struct gn_yaml *key,
 		.trust = c->trust,
 	};
 
-	return !t->reader->diag->no_memory && gn_compose_read(t->reader, &o, &t->model);
+	return gn_compose_read(t->reader, &o, &t->model);
 }
 
 char *gn_compose_model_text(struct gn_yaml_reader *r, const struct gn_yaml *tree,
@@ -134,18 +130,15 @@ char *gn_compose_model_text(struct gn_yaml_reader *r, const struct gn_yaml *tree
  */
 static void merge(struct gn_yaml *base, struct gn_yaml *over, const char *joined)
 {
-	for (struct gn_yaml *y = gn_tree_first(over), *next; base && y; y = next) {
+	GN_EACH_SAFE (y, over) {
 		struct gn_yaml *old = gn_yaml_get(base, y->key);
 		const bool same_kind = old && old->kind == y->kind;
 
-		next = y->next;
 		if (same_kind && y->kind == GN_YAML_MAP) {
 			merge(old, y, joined);
 		} else if (same_kind && y->kind == GN_YAML_LIST && gn_has_word(joined, y->key)) {
-			for (struct gn_yaml *item = y->first, *after; item; item = after) {
-				after = item->next;
+			GN_EACH_SAFE (item, y)
 				gn_yaml_append(old, item);
-			}
 		} else {
 			gn_yaml_put(base, y);
 		}
@@ -216,7 +209,7 @@ static void merge_networks(struct gn_translation *t, const struct gn_load_option
 	const bool has_own =
 		has_any(t, o, "network generate") || (has_any(t, o, "links") && !has_any(t, o, "regions"));
 
-	if (base && !(has_own && only && all->n == 1 && only->n == !!gn_tree_get(only, "domain")))
+	if (!(has_own && only && all->n == 1 && only->n == !!gn_tree_get(only, "domain")))
 		put_below(t, base);
 }
 
@@ -267,8 +260,6 @@ static bool list_services(struct gn_translation *t)
 		return false;
 	}
 	t->services = gn_arena_alloc(t->reader->arena, (all->n + 1) * sizeof(*t->services));
-	if (gn_diag_oom(t->reader->diag, t->services))
-		return false;
 	GN_EACH (y, all) {
 		struct gn_compose_service *s = &t->services[t->n_services++];
 		const struct gn_yaml at = { .loc = y->key_loc };
@@ -278,7 +269,7 @@ static bool list_services(struct gn_translation *t)
 						  .added = extension_of(t, y, "name") };
 		gn_tree_set(t, s->out, "name", y->key, &at);
 	}
-	return !t->reader->diag->no_memory;
+	return true;
 }
 
 static void translate_service(struct gn_translation *t, struct gn_compose_service *s)
@@ -324,11 +315,9 @@ static void translate_services(struct gn_translation *t, const struct gn_yaml *k
 		merge(s->out, s->added, GN_JOINED_NODE_KEYS);
 		gn_tree_attach(s->replicas ? nodes : NULL, NULL, s->out);
 	}
-	for (struct gn_yaml *y = gn_tree_first(own), *next; y; y = next) {
-		next = y->next;
+	GN_EACH_SAFE (y, own)
 		gn_tree_attach(nodes, NULL, y);
-	}
-	if (!gn_tree_first(nodes))
+	if (!gn_model_first(nodes))
 		gn_diag_error(
 			t->reader->diag, key->loc,
 			"the project has no service to run; if all have \"profiles\", choose one with --profile");
@@ -341,7 +330,7 @@ static void put_defaults(struct gn_translation *t, const struct gn_yaml *key, co
 
 	gn_name_of_file(t->project, name);
 	if (has_text(key) && !has_any(t, o, "name"))
-		gn_tree_set(t, t->out, "name", gn_tree_format(t, "%s", name), key);
+		gn_tree_set(t, t->out, "name", GN_TREE_FORMAT(t, "%s", name), key);
 	if (o->compose.stays_up && !has_any(t, o, "until schedule clients checks gossip events"))
 		gn_tree_set(t, t->out, "until", "exited", key);
 }

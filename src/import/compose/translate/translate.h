@@ -7,7 +7,7 @@
 #ifndef GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
 #define GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
 
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 /* Recognize a Compose file; a callback for gn_load_options.translate. */
 gn_translator gn_compose_translate;

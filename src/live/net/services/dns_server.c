@@ -10,8 +10,8 @@
 
 #include "live/net/state.h"
 #include "live/netlink/nft.h"
-#include "topo/networks/dns.h"
-#include "topo/networks/hosts.h"
+#include "topo/dns.h"
+#include "topo/hosts.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
 
@@ -188,10 +188,9 @@ static int set_up(struct server *s, const struct gn_network *net, pid_t parent, 
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		n_local += gn_is_local(t, v);
 	s->n_connections = n_local + SPARE_CONNECTIONS;
-	s->connections = calloc(s->n_connections, sizeof(*s->connections));
-	s->sockets = calloc(2 * (size_t)t->n_nodes, sizeof(*s->sockets));
-	if (!r && (!s->connections || !s->sockets || gn_dns_zone_init(&s->zone, t)))
-		r = gn_fail(err, -ENOMEM, "out of memory for the name server");
+	s->connections = gn_alloc(s->n_connections, sizeof(*s->connections));
+	s->sockets = gn_alloc(2 * (size_t)t->n_nodes, sizeof(*s->sockets));
+	gn_dns_zone_init(&s->zone, t);
 	for (uint32_t v = 0; !r && v < t->n_nodes; v++) {
 		if (gn_is_end_host(t->nodes[v].kind) && gn_is_local(t, v))
 			r = listen_in(s, v, net->netns.nodes[v], err);
@@ -209,12 +208,11 @@ static int set_up(struct server *s, const struct gn_network *net, pid_t parent, 
 /* Report the outcome of the start on @status, as an error message that is empty on success. */
 static _Noreturn void serve(const struct gn_network *net, pid_t parent, int status)
 {
-	struct server *s = calloc(1, sizeof(*s));
+	struct server *s = gn_alloc(1, sizeof(*s));
 	struct gn_err err = { "" };
 
 	prctl(PR_SET_NAME, "gossipnet-dns", 0, 0, 0);
-	const int r = s ? set_up(s, net, parent, &err)
-			: gn_fail(&err, -ENOMEM, "out of memory for the name server");
+	const int r = set_up(s, net, parent, &err);
 
 	if (write(status, &err, sizeof(err)) < 0 || r)
 		_exit(1);
@@ -225,12 +223,12 @@ static _Noreturn void serve(const struct gn_network *net, pid_t parent, int stat
 pid_t gn_dns_server_start(const struct gn_network *net, int *ret_fd, struct gn_err *err)
 {
 	const uint32_t n = net->topology->n_nodes;
-	GN_CLEANUP(gn_free_p) int *keep = calloc(n + 4, sizeof(*keep));
+	GN_CLEANUP(gn_free_p) int *keep = gn_alloc(n + 4, sizeof(*keep));
 	const pid_t parent = getpid();
 	struct gn_err outcome;
 	int status[2];
 
-	if (!keep || pipe2(status, O_CLOEXEC) < 0)
+	if (pipe2(status, O_CLOEXEC) < 0)
 		return gn_fail(err, -errno, "cannot start the name server: %m");
 	GN_CLEANUP(gn_close_p) int reader = status[0];
 

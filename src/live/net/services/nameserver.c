@@ -16,7 +16,6 @@ void gn_nameserver_store(struct gn_nl_batch *b, const struct gn_ip *server)
 	snprintf(alias, sizeof(alias), ALIAS_PREFIX "%s", server->family ? GN_IP(server) : "none");
 	gn_msg_up(m, GN_LOOPBACK);
 	mnl_attr_put_strz(m, IFLA_IFALIAS, alias);
-	gn_nl_end(b, m);
 }
 
 static int parse_alias(const struct nlmsghdr *m, void *context)

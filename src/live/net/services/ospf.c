@@ -4,8 +4,145 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 
-#include "live/net/services/ospf_area.h"
 #include "live/net/state.h"
+#include "topo/ethernet.h"
+#include "topo/graph.h"
+#include "util/text.h"
+
+/* The OSPF adjacencies and FRR configuration of a topology, for one address family. All routers are in
+ * area 0. */
+
+struct gn_ospf_area {
+	const struct gn_topology *t;
+	uint8_t family;
+	uint32_t *routers; /* per network segment: number of OSPF interfaces attached to it */
+	/* The connected component of the OSPF graph that each node belongs to, followed by that of each
+	 * network segment. */
+	uint32_t *components;
+};
+
+enum {
+	HELLO_S = 1,
+	DEAD_S = 4, /* with less, a busy machine or a lossy link breaks adjacencies */
+	COST = 10,
+	TUNNEL_COST = 10000, /* the route to a tunnel's endpoint must not use the tunnel */
+};
+
+/* Only IPv4 is masqueraded. */
+static bool is_masqueraded(const struct gn_interface *i, uint8_t family)
+{
+	return i->masquerade && family == AF_INET;
+}
+
+/* Return whether OSPF announces the networks of the interface @i for the address @family. */
+static bool ospf_announces(const struct gn_topology *t, const struct gn_interface *i, uint8_t family)
+{
+	if (!t->ethernet->setups[i->node].forwards || is_masqueraded(i, family))
+		return false;
+	for (uint32_t k = 0; k < i->n_ips; k++)
+		if (i->ips[k].family == family)
+			return true;
+	return i->reserved.family == family;
+}
+
+/* Return whether OSPF announces the networks of any interface of @node for the address @family. */
+static bool ospf_runs_in(const struct gn_topology *t, uint32_t node, uint8_t family)
+{
+	const struct gn_setup *s = &t->ethernet->setups[node];
+
+	for (uint32_t i = 0; i < s->n_interfaces; i++)
+		if (ospf_announces(t, &s->interfaces[i], family))
+			return true;
+	return false;
+}
+
+/* Compute which routers and network segments of @t take part in OSPF for the address @family, and how they
+ * are connected. */
+static void ospf_area_init(struct gn_ospf_area *a, const struct gn_topology *t, uint8_t family)
+{
+	const uint32_t n = t->n_nodes + t->ethernet->n_segments;
+
+	*a = (struct gn_ospf_area){ t, family, gn_alloc(n, sizeof(*a->routers)),
+				    gn_alloc(n, sizeof(*a->components)) };
+	for (uint32_t v = 0; v < n; v++)
+		a->components[v] = v;
+	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));) {
+		if (!ospf_announces(t, i, family))
+			continue;
+		a->routers[i->segment]++;
+		a->components[gn_find_root(a->components, i->node)] =
+			gn_find_root(a->components, t->n_nodes + i->segment);
+	}
+	for (uint32_t v = 0; v < n; v++)
+		a->components[v] = gn_find_root(a->components, v);
+}
+
+static void ospf_area_done(struct gn_ospf_area *a)
+{
+	free(a->routers);
+	free(a->components);
+}
+
+/* Return the minimum number of OSPF adjacencies that the router @node forms.
+ *
+ * RFC 2328, 10.4: on a broadcast segment, a router is adjacent to the designated router and its backup. */
+static uint32_t ospf_adjacencies(const struct gn_ospf_area *a, uint32_t node)
+{
+	const struct gn_setup *s = &a->t->ethernet->setups[node];
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < s->n_interfaces; i++)
+		if (ospf_announces(a->t, &s->interfaces[i], a->family))
+			n += GN_MIN(a->routers[s->interfaces[i].segment] - 1, 2U);
+	return n;
+}
+
+/* ---- FRR configuration ---- */
+
+struct router {
+	const struct gn_ospf_area *area;
+	uint32_t node;
+};
+
+/* A segment with two routers needs no election, and a segment with one router needs no hello packets. */
+static void write_interface(FILE *f, const struct gn_ospf_area *a, const struct gn_interface *i)
+{
+	const char *ospf = a->family == AF_INET ? "ip ospf" : "ipv6 ospf6";
+
+	fprintf(f, "interface %s\n", i->name);
+	if (a->routers[i->segment] == 1)
+		fprintf(f, " %s passive\n", ospf);
+	fprintf(f, " %s network %s\n", ospf, a->routers[i->segment] == 2 ? "point-to-point" : "broadcast");
+	fprintf(f, " %s hello-interval %d\n", ospf, HELLO_S);
+	fprintf(f, " %s dead-interval %d\n", ospf, DEAD_S);
+	fprintf(f, " %s retransmit-interval %d\n", ospf, HELLO_S);
+	fprintf(f, " %s cost %d\n", ospf, gn_is_tunnel(i) ? TUNNEL_COST : COST);
+	fprintf(f, " %s mtu-ignore\n %s area 0.0.0.0\nexit\n", ospf, ospf);
+}
+
+static void write_router(const void *context, FILE *f)
+{
+	const struct router *r = context;
+	const struct gn_ospf_area *a = r->area;
+	const struct gn_setup *s = &a->t->ethernet->setups[r->node];
+	/* a node's addresses may be duplicated or missing */
+	const struct gn_ip id = gn_ip_from_u32(r->node + 1, 32);
+	const char *ospf = a->family == AF_INET ? "ospf" : "ospf6";
+	bool originates_default = false;
+
+	for (uint32_t i = 0; i < s->n_interfaces; i++) {
+		if (ospf_announces(a->t, &s->interfaces[i], a->family))
+			write_interface(f, a, &s->interfaces[i]);
+		originates_default |= is_masqueraded(&s->interfaces[i], a->family);
+	}
+	fprintf(f, "router %s\n %s router-id %s\n", ospf, ospf, GN_IP(&id));
+	fputs(" timers throttle spf 0 50 200\n timers lsa min-arrival 0\n", f);
+	if (a->family == AF_INET)
+		fputs(" timers throttle lsa all 0\n", f);
+	if (originates_default)
+		fputs(" default-information originate always\n", f);
+	fputs("exit\n", f);
+}
 
 #define POLL_INTERVAL (100 * GN_MSEC)
 #define SETTLE_TIME   (1200 * GN_MSEC) /* without a route change; longer than the retransmit interval */
@@ -33,7 +170,7 @@ static uint32_t versions_in(const struct gn_topology *t, uint32_t node)
 {
 	if (!gn_is_local(t, node))
 		return 0;
-	return (uint32_t)gn_ospf_runs_in(t, node, AF_INET) + gn_ospf_runs_in(t, node, AF_INET6);
+	return (uint32_t)ospf_runs_in(t, node, AF_INET) + ospf_runs_in(t, node, AF_INET6);
 }
 
 uint32_t gn_ospf_daemons(const struct gn_topology *t)
@@ -75,9 +212,10 @@ static int start_router(struct ospf *o, uint32_t node, struct gn_err *err)
 	if (r == 0)
 		r = gn_daemon_await(o->zebras[node], "frr/zebra.vty", o->waiter, err);
 	for (size_t v = 0; r == 0 && v < VERSIONS; v++) {
-		if (!gn_ospf_runs_in(o->t, node, versions[v].family))
+		if (!ospf_runs_in(o->t, node, versions[v].family))
 			continue;
-		GN_CLEANUP(gn_free_p) char *text = gn_ospf_configuration(&o->areas[v], node);
+		GN_CLEANUP(gn_free_p)
+		char *text = gn_write_to_string(write_router, &(struct router){ &o->areas[v], node });
 
 		r = start_frr(o, node, versions[v].program, (struct gn_daemon_file){ versions[v].file, text },
 			      NULL, err);
@@ -129,21 +267,16 @@ static int store_route(const struct nlmsghdr *m, void *context)
 		if (mnl_attr_get_type(a) != RTA_CACHEINFO)
 			all->hash = gn_hash_bytes(all->hash, a, a->nla_len);
 	}
-	if (gn_grow(&all->to, all->n, &all->cap, sizeof(*all->to)) < 0)
-		return -ENOMEM;
-	all->to[all->n++] = to;
+	*GN_APPEND(all->to, all->n, all->cap) = to;
 	return 0;
 }
 
 static int read_routes(int netns, uint8_t family, struct routes *all, struct gn_err *err)
 {
-	GN_NETNS_GUARD home = { -1 };
 	GN_CLEANUP(gn_close_p) int fd = -1;
-	int r = gn_netns_guard_open(&home, err);
+	const int r = gn_netns_socket(netns, &fd, err);
 
 	all->n = 0;
-	if (r == 0)
-		r = gn_netns_open(netns, &fd, err);
 	return r < 0 ? r
 		     : gn_nl_dump_all(fd, RTM_GETROUTE, family, sizeof(struct rtmsg), store_route, all, err);
 }
@@ -161,7 +294,7 @@ static int check_router(const struct ospf *o, uint32_t node, size_t version, str
 			struct gn_err *err)
 {
 	const struct gn_ospf_area *a = &o->areas[version];
-	const uint32_t expected = gn_ospf_adjacencies(a, node);
+	const uint32_t expected = ospf_adjacencies(a, node);
 	const uint32_t full = expected ? full_neighbors(o->zebras[node], &versions[version]) : 0;
 	const char *name = o->t->nodes[node].name;
 
@@ -170,7 +303,7 @@ static int check_router(const struct ospf *o, uint32_t node, size_t version, str
 	const int r = read_routes(o->net->netns.nodes[node], a->family, routes, err);
 
 	for (const struct gn_interface *i = NULL; r == 0 && (i = gn_next_interface(o->t, i));) {
-		if (a->components[i->node] != a->components[node] || !gn_ospf_announces(o->t, i, a->family))
+		if (a->components[i->node] != a->components[node] || !ospf_announces(o->t, i, a->family))
 			continue;
 		for (uint32_t k = 0; k < i->n_ips; k++)
 			if (i->ips[k].family == a->family && !has_route_to(routes, &i->ips[k]))
@@ -188,7 +321,7 @@ static uint32_t first_unconverged(const struct ospf *o, uint64_t *ret_hash, stru
 
 	for (uint32_t node = 0; unconverged == GN_NONE && node < o->t->n_nodes; node++)
 		for (size_t v = 0; gn_is_local(o->t, node) && v < VERSIONS; v++)
-			if (gn_ospf_runs_in(o->t, node, versions[v].family) &&
+			if (ospf_runs_in(o->t, node, versions[v].family) &&
 			    check_router(o, node, v, &routes, err) < 0)
 				unconverged = node;
 	free(routes.to);
@@ -228,13 +361,12 @@ static int converge(const struct ospf *o, struct gn_err *err)
 int gn_ospf_start(struct gn_network *net, const struct gn_cancel_check *waiter, struct gn_err *err)
 {
 	const struct gn_topology *t = net->topology;
-	GN_CLEANUP(gn_free_p) struct gn_daemon **zebras = calloc(t->n_nodes, sizeof(*zebras));
+	GN_CLEANUP(gn_free_p) struct gn_daemon **zebras = gn_alloc(t->n_nodes, sizeof(*zebras));
 	struct ospf o = { .net = net, .t = t, .waiter = waiter, .zebras = zebras };
 	int r = 0;
 
 	for (size_t v = 0; v < VERSIONS; v++)
-		if (!zebras || gn_ospf_area_init(&o.areas[v], t, versions[v].family) < 0)
-			r = gn_fail(err, -ENOMEM, "out of memory");
+		ospf_area_init(&o.areas[v], t, versions[v].family);
 	for (uint32_t node = 0; r == 0 && node < t->n_nodes; node++)
 		if (versions_in(t, node))
 			r = start_router(&o, node, err);
@@ -244,6 +376,6 @@ int gn_ospf_start(struct gn_network *net, const struct gn_cancel_check *waiter, 
 	if (r == 0 && gn_ospf_daemons(t))
 		r = converge(&o, err);
 	for (size_t v = 0; v < VERSIONS; v++)
-		gn_ospf_area_done(&o.areas[v]);
+		ospf_area_done(&o.areas[v]);
 	return r;
 }

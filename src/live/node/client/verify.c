@@ -21,8 +21,6 @@
 #define DIGITS	      "0123456789"
 
 enum {
-	READS_MAX = 32, /* concurrent reads of single values */
-	COMMAND_READS_MAX = 8,
 	REPLY_MAX = 256 << 20,
 	NEVER_WRITTEN = 999999999, /* more than a client can send */
 	CONTROL_WRITES = 4,	   /* before a pass */
@@ -45,7 +43,7 @@ struct gn_read_back {
 	struct read {
 		uint32_t index;
 		bool is_due;
-	} open[READS_MAX]; /* the reads that have no valid reply yet */
+	} open[GN_READS_MAX]; /* the reads that have no valid reply yet */
 	uint32_t n_open;
 	uint64_t listing_from; /* the targets that are being asked for the listing; see target_bit() */
 	uint32_t write_attempts, control_errors;
@@ -103,19 +101,19 @@ static bool mark_found(struct gn_read_back *b, const struct gn_exchange_result *
 static int has_value(const struct gn_read_back *b, uint32_t number, const struct gn_exchange_result *reply)
 {
 	struct gn_request_variables v;
-	struct gn_pattern *pattern;
 
 	gn_client_variables(b->c, number, &v);
 	if (!b->plan->found)
 		return memmem(reply->reply, reply->n, v.value, strlen(v.value)) != NULL;
-	GN_CLEANUP(gn_free_p) char *text = gn_template_expand(b->plan->found, v.all);
-	int r = text ? gn_pattern_new(text, &pattern, NULL) : -ENOMEM;
+	struct gn_pattern *pattern = gn_reply_pattern(b->plan->found, v.all);
 
-	if (r < 0)
-		return r;
-	r = gn_pattern_find(pattern, &(struct gn_pattern_subject){ .text = reply->reply, .n = reply->n });
+	if (!pattern)
+		return -ENOMEM;
+	const bool found =
+		gn_pattern_find(pattern, &(struct gn_pattern_subject){ .text = reply->reply, .n = reply->n });
+
 	gn_pattern_free(pattern);
-	return r;
+	return found;
 }
 
 /* Some commands, such as redis-cli, print an error and exit with status 0. */
@@ -134,7 +132,8 @@ static void note_empty(struct gn_read_back *b, const struct gn_exchange_result *
 
 	b->differ |= b->hash && hash != b->hash && !b->plan->found;
 	b->hash = hash;
-	b->unrecognized |= !b->plan->exchange.expect && !b->plan->exchange.resp && !is_empty_json;
+	b->unrecognized |= !b->plan->exchange.expect && !b->plan->exchange.resp && !is_empty_json &&
+			   (reply->n || b->plan->exchange.kind < GN_EXCHANGE_DRIVER);
 	snprintf(b->sample, sizeof(b->sample), "%.*s", (int)strcspn(reply->reply, "\r\n"), reply->reply);
 }
 
@@ -256,12 +255,9 @@ static void conclude(struct gn_read_back *b, bool is_proven)
 
 /* ---- passes ---- */
 
-static bool add_control(struct gn_client *c, uint32_t number)
+static void add_control(struct gn_client *c, uint32_t number)
 {
-	c->out_of_memory |= gn_grow(&c->writes, c->n_writes, &c->cap_writes, sizeof(*c->writes)) != 0;
-	if (!c->out_of_memory)
-		c->writes[c->n_writes++] = (struct gn_acknowledgment){ .number = number };
-	return !c->out_of_memory;
+	GN_APPEND(c->writes, c->n_writes, c->cap_writes)->number = number;
 }
 
 static void begin_pass(struct gn_read_back *b, gn_dur delay)
@@ -289,8 +285,8 @@ static void write_controls(struct gn_read_back *b)
 		const size_t n = c->n_writes - b->n_acknowledged;
 		const uint32_t number = c->sent + (uint32_t)n;
 
-		c->out_of_memory |=
-			!add_control(c, number) || gn_client_start(c, b->writer, number, 0, deadline);
+		add_control(c, number);
+		gn_client_start(c, b->writer, number, 0, deadline);
 	}
 }
 
@@ -377,14 +373,13 @@ static void start_read(struct gn_read_back *b, struct read *r)
 	if (b->listing_from & bit)
 		return;
 	b->listing_from |= bit;
-	c->out_of_memory |= gn_client_start(c, b->reader, c->writes[r->index].number, r->index,
-					    gn_now() + b->plan->timeout) < 0;
+	gn_client_start(c, b->reader, c->writes[r->index].number, r->index, gn_now() + b->plan->timeout);
 }
 
 /* Start the reads that are due, or end the pass. A listing that is in flight gets its whole timeout. */
 static void advance(struct gn_read_back *b)
 {
-	const uint32_t most = b->plan->exchange.kind == GN_EXCHANGE_COMMAND ? COMMAND_READS_MAX : READS_MAX;
+	const uint32_t most = gn_exchange_limits(b->plan->exchange.kind).reads;
 	const gn_time now = gn_now(), hedge = now + b->hedge_delay;
 
 	for (; b->n_open < most && b->next < b->end; b->next++)
@@ -477,25 +472,13 @@ bool gn_read_back_is_over(const struct gn_read_back *b)
 	return b->over;
 }
 
-void gn_read_back_reaped(struct gn_read_back *b, pid_t pid, int status)
-{
-	if (b && !gn_exchanger_reaped(b->reader, pid, status))
-		gn_exchanger_reaped(b->writer, pid, status);
-}
-
 int gn_read_back_open(struct gn_client *c, struct gn_err *err)
 {
-	struct gn_read_back *b = c->read_back = malloc(sizeof(*b));
-	struct gn_exchanger_options o = { .loop = &c->loop,
-					  .topology = c->o->topology,
-					  .node = c->o->node,
-					  .plan = &c->plan->verify.exchange,
-					  .reply_max = REPLY_MAX,
-					  .on_done = on_read,
-					  .context = b };
+	struct gn_read_back *b = c->read_back = gn_alloc(1, sizeof(*b));
+	struct gn_exchanger_options o = {
+		.plan = &c->plan->verify.exchange, .reply_max = REPLY_MAX, .on_done = on_read, .context = b
+	};
 
-	if (!b)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*b = (struct gn_read_back){ .c = c,
 				    .plan = &c->plan->verify,
 				    .pause = { .on_expire = on_pause_over, .context = b },
@@ -503,9 +486,9 @@ int gn_read_back_open(struct gn_client *c, struct gn_err *err)
 				    .hedge_delay = GN_MIN(GN_MAX(c->plan->timeout, GN_SEC),
 							  c->plan->verify.timeout /
 								  GN_MAX(c->plan->n_targets, 2u)) };
-	const int r = gn_exchanger_new(&o, &b->reader, err);
+	const int r = gn_client_exchanger(c, o, &b->reader, err);
 
 	o.plan = &c->plan->exchange;
 	o.on_done = on_written;
-	return r < 0 ? r : gn_exchanger_new(&o, &b->writer, err);
+	return r < 0 ? r : gn_client_exchanger(c, o, &b->writer, err);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The library that is preloaded into the programs of a node with clock faults. It is not part of the
- * executable's code; embedded.c carries its image.
+ * The library that is preloaded into the programs of a node with clock faults where tracer.h does not apply.
+ * It is not part of the executable's code; embedded.c carries its image.
  *
  * The library adds the node's clock error to each reading of a clock, and converts each timeout and deadline
  * back to true time. Reading a clock takes no lock and allocates nothing, because allocators such as
@@ -23,6 +23,7 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -31,12 +32,7 @@
 #include <threads.h>
 #include <unistd.h>
 
-#include "live/node/clock_disk/settings.h"
-
-#define SECOND	    INT64_C(1000000000)
-#define MILLION	    INT64_C(1000000)
-#define SECONDS_MAX (INT64_MAX / SECOND / 2) /* later deadlines mean "never" */
-#define TIMEOUT_MAX (INT64_MAX / 16)	     /* ns; can be scaled without overflow */
+#include "live/node/clock_disk/clock.h"
 
 /* Before glibc 2.36, dlsym() finds the oldest version of a symbol, so a later @version must be named. */
 static void *find_next(const char *name, const char *version)
@@ -57,6 +53,7 @@ static void *find_next(const char *name, const char *version)
 	})
 
 static const struct gn_clock_disk_settings *_Atomic mapped;
+static void *_Atomic own_handle;
 static int (*_Atomic next_clock_gettime)(clockid_t, struct timespec *);
 
 /* A program must not run with the true clock unnoticed, so it ends if the settings are missing. */
@@ -82,46 +79,45 @@ __attribute__((constructor)) static void initialize(void)
 {
 	settings();
 	next_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
+	own_handle = dlopen(GN_CLOCK_LIBRARY, RTLD_LAZY | RTLD_NOLOAD);
+}
+
+/* ---- looking up symbols ---- */
+
+static void *(*_Atomic next_dlsym)(void *, const char *);
+
+/* A lookup in the handle of a library skips preloaded ones. Java 11 finds clock_gettime() in that way. */
+__attribute__((noinline)) static void *find_in_library(void *handle, const char *name)
+{
+	void *own = next_dlsym(own_handle, name);
+	Dl_info place;
+	const bool is_own = own && dladdr(own, &place) && !strcmp(place.dli_fname, GN_CLOCK_LIBRARY);
+	const void *hidden = is_own ? next_dlsym(RTLD_NEXT, name) : NULL;
+	void *found = next_dlsym(handle, name); /* last, for dlerror() */
+
+	return found && found == hidden ? own : found;
+}
+
+/* RTLD_NEXT and RTLD_DEFAULT depend on the return address, so the last call must be compiled as a jump. */
+void *dlsym(void *restrict handle, const char *restrict name)
+{
+	static const char *const versions[] = { "GLIBC_2.34", "GLIBC_2.2.5", "GLIBC_2.17",
+						"GLIBC_2.27", "GLIBC_2.0",   "GLIBC_2.2",
+						"GLIBC_2.3",  "GLIBC_2.4",   "GLIBC_2.36" };
+
+	for (size_t i = 0; !next_dlsym && i < sizeof(versions) / sizeof(*versions); i++)
+		next_dlsym = dlvsym(RTLD_NEXT, "dlsym", versions[i]);
+	if (own_handle && handle != RTLD_NEXT && handle != RTLD_DEFAULT)
+		return find_in_library(handle, name);
+	return next_dlsym(handle, name);
 }
 
 /* ---- reading clocks ---- */
-
-static int64_t to_ns(const struct timespec *t)
-{
-	return t->tv_sec * SECOND + t->tv_nsec;
-}
-
-static struct timespec from_ns(int64_t ns)
-{
-	return gn_timespec(ns > 0 ? (gn_dur)ns : 0);
-}
 
 /* Other libraries' constructors may run before ours, when dlsym() is not safe yet. */
 static int true_time(clockid_t id, struct timespec *ret)
 {
 	return next_clock_gettime ? next_clock_gettime(id, ret) : (int)syscall(SYS_clock_gettime, id, ret);
-}
-
-/* Return the clock whose error @id shares, or -1 for a clock of CPU time or of a device. */
-static clockid_t base_of(clockid_t id)
-{
-	switch (id) {
-	case CLOCK_REALTIME_COARSE:
-	case CLOCK_REALTIME_ALARM:
-		return CLOCK_REALTIME;
-	case CLOCK_MONOTONIC_COARSE:
-		return CLOCK_MONOTONIC;
-	case CLOCK_BOOTTIME_ALARM:
-		return CLOCK_BOOTTIME;
-	case CLOCK_REALTIME:
-	case CLOCK_MONOTONIC:
-	case CLOCK_MONOTONIC_RAW:
-	case CLOCK_BOOTTIME:
-	case CLOCK_TAI:
-		return id;
-	default:
-		return -1;
-	}
 }
 
 struct reading {
@@ -132,15 +128,13 @@ struct reading {
 static struct reading read_clock(clockid_t base)
 {
 	const struct gn_clock_disk_settings *s = settings();
-	const struct gn_clock_error *e = &s->clocks[base];
 	struct timespec t = { 0 };
 
 	for (;; sched_yield()) {
 		const uint32_t sequence = s->sequence;
 
 		true_time(base, &t);
-		const int64_t now = to_ns(&t),
-			      shown = now + e->offset + gn_clock_gain(now - e->since, s->drift_ppm);
+		const int64_t now = to_ns(&t), shown = now + gn_clock_lead(s, base, now);
 
 		if (!(sequence & 1) && sequence == s->sequence)
 			return (struct reading){ now, shown };
@@ -154,9 +148,9 @@ static struct timespec shown_time(clockid_t base)
 
 int clock_gettime(clockid_t id, struct timespec *ret)
 {
-	if (base_of(id) < 0)
+	if (gn_clock_base(id) < 0)
 		return true_time(id, ret);
-	*ret = shown_time(base_of(id));
+	*ret = shown_time(gn_clock_base(id));
 	return 0;
 }
 
@@ -189,43 +183,27 @@ int timespec_get(struct timespec *ret, int base)
 
 /* ---- converting timeouts and deadlines to true time ---- */
 
-/* Return how long the node's clock takes to advance by @shown, rounded up. */
-static int64_t true_length(int64_t shown)
-{
-	const int64_t rate = MILLION + settings()->drift_ppm;
-
-	if (shown <= 0 || shown > TIMEOUT_MAX)
-		return shown;
-	return shown / rate * MILLION + (shown % rate * MILLION + rate - 1) / rate;
-}
-
 static int true_ms(int shown)
 {
-	const int64_t ms = true_length(shown);
+	const int64_t ms = gn_clock_true_length(settings(), shown);
 
 	return ms < INT_MAX ? (int)ms : INT_MAX;
-}
-
-/* Other values are passed on unchanged, so that the C library reports the invalid ones. */
-static bool is_convertible(const struct timespec *t)
-{
-	return t && t->tv_sec >= 0 && t->tv_sec < SECONDS_MAX && t->tv_nsec >= 0 && t->tv_nsec < SECOND;
 }
 
 static const struct timespec *true_timeout(const struct timespec *t, struct timespec *buffer)
 {
 	if (!is_convertible(t))
 		return t;
-	*buffer = from_ns(true_length(to_ns(t)));
+	*buffer = from_ns(gn_clock_true_length(settings(), to_ns(t)));
 	return buffer;
 }
 
 static const struct timespec *true_deadline(clockid_t id, const struct timespec *t, struct timespec *buffer)
 {
-	if (!is_convertible(t) || base_of(id) < 0)
+	if (!is_convertible(t) || gn_clock_base(id) < 0)
 		return t;
-	const struct reading now = read_clock(base_of(id));
-	const int64_t at = now.actual + true_length(to_ns(t) - now.shown);
+	const struct reading now = read_clock(gn_clock_base(id));
+	const int64_t at = now.actual + gn_clock_true_length(settings(), to_ns(t) - now.shown);
 
 	*buffer = from_ns(at > 0 ? at : 1); /* 0 would disarm a timer */
 	return buffer;
@@ -253,7 +231,7 @@ static struct timespec shown_length(const struct timespec *actual)
 
 int clock_nanosleep(clockid_t id, int flags, const struct timespec *t, struct timespec *left)
 {
-	if (base_of(id) < 0)
+	if (gn_clock_base(id) < 0)
 		return NEXT(clock_nanosleep)(id, flags, t, left);
 	if (flags & TIMER_ABSTIME)
 		return NEXT(clock_nanosleep)(id, flags, DEADLINE(id, t), left);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/clock_disk/reach.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <link.h>
@@ -9,9 +8,9 @@
 #include <sys/stat.h>
 
 #include "live/node/clock_disk/settings.h"
-#include "util/util.h"
+#include "util/proc.h"
 
-#define GO_REASON     "is a Go program, which reads the clock without the C library"
+#define GO_REASON     "is a Go program, which no preloaded library reaches"
 #define STATIC_REASON "is statically linked, so no library can be preloaded into it"
 
 enum { HEADERS_MAX = 256, NAME_SIZE = 32 };
@@ -94,7 +93,7 @@ static char *executable_of(gn_strv words)
 		text += strlen("exec ");
 	else if (strpbrk(text, ";&|\n"))
 		return NULL;
-	return strndup(text, strcspn(text, " \t\n"));
+	return gn_strndup(text, strcspn(text, " \t\n"));
 }
 
 static int open_executable(const struct gn_program *program, const char *name)
@@ -114,7 +113,7 @@ static int open_executable(const struct gn_program *program, const char *name)
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s%s%s", entry, *entry ? "/" : "", name);
 		struct stat st;
 
-		if (file && !fstatat(dir, file, &st, 0) && S_ISREG(st.st_mode) && st.st_mode & 0111)
+		if (!fstatat(dir, file, &st, 0) && S_ISREG(st.st_mode) && st.st_mode & 0111)
 			fd = openat(dir, file, flags);
 	}
 	return fd;
@@ -131,16 +130,17 @@ int gn_clock_reaches_command(const struct gn_program *program, struct gn_err *er
 
 /* ---- processes ---- */
 
-/* The loader maps preloaded libraries first, so a process that is still starting has no C library yet. */
-static bool lacks_library(int process)
+/* Return whether the process has not mapped the file @wanted. The loader maps preloaded libraries first, so a
+ * process that is still starting has no C library yet. */
+static bool lacks(int process, const char *wanted, bool needs_libc)
 {
 	GN_CLEANUP(gn_close_p) int fd = openat(process, "maps", O_RDONLY | O_CLOEXEC);
 	GN_CLEANUP(gn_fclose_p) FILE *f = fd < 0 ? NULL : fdopen(gn_steal_fd(&fd), "r");
 	char line[PATH_MAX];
-	bool has_libc = false, is_complete = false;
+	bool has_libc = !needs_libc, is_complete = false;
 
 	while (f && fgets(line, sizeof(line), f)) {
-		if (strstr(line, strrchr(GN_CLOCK_LIBRARY, '/')))
+		if (strstr(line, strrchr(wanted, '/')))
 			return false;
 		has_libc |= strstr(line, "/libc.so") || strstr(line, "/libc-2.");
 		is_complete |= strstr(line, "[stack]") != NULL; /* the list ends early if the process exits */
@@ -150,11 +150,7 @@ static bool lacks_library(int process)
 
 static void read_line(int dir, const char *path, char ret[NAME_SIZE])
 {
-	GN_CLEANUP(gn_close_p) int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
-
-	memset(ret, 0, NAME_SIZE);
-	if (fd >= 0 && read(fd, ret, NAME_SIZE - 1) > 0)
-		ret[strcspn(ret, "\n")] = '\0';
+	ret[strcspn(gn_proc_read(ret, NAME_SIZE, dir, "%s", path), "\n")] = '\0';
 }
 
 static bool is_gossipnet(int exe)
@@ -163,6 +159,16 @@ static bool is_gossipnet(int exe)
 
 	return !fstat(exe, &its) && !stat("/proc/self/exe", &own) && its.st_dev == own.st_dev &&
 	       its.st_ino == own.st_ino;
+}
+
+/* Each program starts as the vDSO's image, whose execve() nobody traces. Early in that call, it is not mapped
+ * yet. */
+static bool is_vdso_image(int exe)
+{
+	char link[NAME_SIZE], path[PATH_MAX] = "";
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", exe);
+	return readlink(link, path, sizeof(path) - 1) > 0 && !strcmp(basename(path), basename(GN_CLOCK_VDSO));
 }
 
 /* The kernel also denies access to a process that has released its memory. */
@@ -174,8 +180,19 @@ static bool has_exited(int process)
 	return atol(sizes) == 0;
 }
 
+/* Return whether a thread of gossipnet traces the process, which may be about to get the vDSO. */
+static bool is_starting(int process, const char *supervisor)
+{
+	char status[512], name[NAME_SIZE], path[NAME_SIZE];
+	const char *field = strstr(gn_proc_read(status, sizeof(status), process, "status"), "\nTracerPid:");
+
+	snprintf(path, sizeof(path), "../%d/comm", field ? atoi(field + strlen("\nTracerPid:")) : 0);
+	read_line(process, path, name);
+	return !strcmp(name, supervisor);
+}
+
 /* @supervisor: the name of the supervisor, which its children keep until they execute a program. */
-static int check_process(int process, const char *supervisor, struct gn_err *err)
+static int check_process(int process, const char *supervisor, bool is_traced, struct gn_err *err)
 {
 	char name[NAME_SIZE];
 
@@ -187,56 +204,53 @@ static int check_process(int process, const char *supervisor, struct gn_err *err
 		return 0;
 	if (is_hidden && !has_exited(process))
 		return refuse(name, "cannot be inspected, because it is not readable or not dumpable", err);
-	if (exe < 0)
+	if (exe < 0 || is_vdso_image(exe))
 		return 0;
+	for (int i = 0; is_traced && i < 3; i++)
+		if (!lacks(process, GN_CLOCK_VDSO, false) || is_starting(process, supervisor))
+			return 0;
+	if (is_traced)
+		return refuse(
+			name,
+			"is a 32-bit program, or was started under a debugger or in another root directory",
+			err);
 	const char *reason = obstacle_in(exe);
 
 	/* The list of mappings is not a snapshot, so read it twice. */
 	for (int i = 0; !reason && i < 2; i++)
-		if (!lacks_library(process))
+		if (!lacks(process, GN_CLOCK_LIBRARY, true))
 			return 0;
 	return refuse(name, reason ? reason : "was started without the variable LD_PRELOAD", err);
 }
 
-/* Read the parent and the session of the process @pid. Return: false if it has exited. */
-static bool read_family(int proc, int pid, int *ret_parent, int *ret_session)
-{
-	char path[32], text[256] = "";
-
-	snprintf(path, sizeof(path), "%d/stat", pid);
-	GN_CLEANUP(gn_close_p) int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
-	const char *rest = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
-
-	return rest && sscanf(rest, ") %*c %d %*d %d", ret_parent, ret_session) == 2;
-}
-
 /* A command of `gossipnet exec` in a container leads a session, and its parent is outside the PID namespace.
- * Such a command must not fail the run. */
+ * Beside a program of the machine, its session is outside too. Such a command must not fail the run. */
 static bool belongs_to_node(int proc, int pid)
 {
-	int parent, session;
+	struct gn_proc_stat st;
 
-	if (!read_family(proc, pid, &parent, &session) || !parent)
+	if (!gn_proc_stat_at(proc, pid, &st) || !st.parent)
 		return false;
-	return session <= 1 || !read_family(proc, session, &parent, &session) || parent;
+	if (!st.session && (!st.group || (st.parent > 1 && !belongs_to_node(proc, st.parent))))
+		return false;
+	return st.session <= 1 || !gn_proc_stat_at(proc, st.session, &st) || st.parent;
 }
 
-int gn_clock_reaches_processes(const char *proc, struct gn_err *err)
+int gn_clock_reaches_processes(const char *proc, bool is_traced, struct gn_err *err)
 {
-	DIR *all = opendir(proc);
+	GN_CLEANUP(gn_close_p) int all = open(proc, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	char supervisor[NAME_SIZE];
-	int r = 0;
 
-	if (!all)
+	if (all < 0)
 		return gn_fail(err, -errno, "cannot list the node's processes: %m");
-	read_line(dirfd(all), "1/comm", supervisor);
-	for (const struct dirent *e; r == 0 && (e = readdir(all));) {
-		GN_CLEANUP(gn_close_p)
-		int process = atoi(e->d_name) > 1 ? openat(dirfd(all), e->d_name, O_PATH | O_CLOEXEC) : -1;
+	read_line(all, "1/comm", supervisor);
+	GN_EACH_PID (it, "%s", proc) {
+		GN_CLEANUP(gn_free_p) char *name = gn_format("%d", (int)it.pid);
+		GN_CLEANUP(gn_close_p) int process = it.pid > 1 ? openat(all, name, O_PATH | O_CLOEXEC) : -1;
 
-		if (process >= 0 && belongs_to_node(dirfd(all), atoi(e->d_name)))
-			r = check_process(process, supervisor, err);
+		if (process >= 0 && belongs_to_node(all, it.pid) &&
+		    check_process(process, supervisor, is_traced, err) < 0)
+			return -ENOTSUP;
 	}
-	closedir(all);
-	return r;
+	return 0;
 }

@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The current clock and disk faults of one node. The main process keeps them in a file, which the node's
- * supervisors and the preloaded library map. The file outlives the node's processes, so a fault survives a
- * restart.
+ * supervisors and programs map. The file outlives the node's processes, so a fault survives a restart.
  */
 #ifndef GN_LIVE_NODE_CLOCK_DISK_SETTINGS_H
 #define GN_LIVE_NODE_CLOCK_DISK_SETTINGS_H
 
 #include <stdatomic.h>
 
+#include "topo/disk_access.h"
 #include "util/time.h"
 
-/* The directory of these files in the result directory during a run. No node name starts with a dot. */
+/* During a run, this directory in the result has a subdirectory with two files for each prepared node. No
+ * node name starts with a dot. */
 #define GN_SETTINGS_IN_RESULT "nodes/.faults"
+#define GN_SETTINGS_FILE      "settings"
+#define GN_UNDO_LOG_FILE      "undo-log" /* only the user of the run may read it */
 
 /* Read-only paths in a node. */
 #define GN_CLOCK_DISK_DIR      "/run/gossipnet-faults"
-#define GN_CLOCK_DISK_SETTINGS GN_CLOCK_DISK_DIR "/settings"
+#define GN_CLOCK_DISK_FILES    GN_CLOCK_DISK_DIR "/node"
+#define GN_CLOCK_DISK_SETTINGS GN_CLOCK_DISK_FILES "/" GN_SETTINGS_FILE
+#define GN_CLOCK_VDSO	       GN_CLOCK_DISK_DIR "/gossipnet-vdso"
 #define GN_CLOCK_LIBRARY       GN_CLOCK_DISK_DIR "/libgossipnet-clock.so"
 
 enum { GN_CLOCK_IDS = CLOCK_TAI + 1 };
@@ -26,6 +31,16 @@ struct gn_clock_error {
 	_Atomic int64_t since, offset;
 };
 
+enum { GN_DISK_RULES = 16 };
+
+/* The combined disk faults for one pattern of paths. The supervisors count the calls. */
+struct gn_disk_rule {
+	_Atomic uint32_t is_active, is_full, error_ppm[GN_DISK_ACCESSES];
+	_Atomic uint64_t delay[GN_DISK_ACCESSES], write_rate_bps;
+	_Atomic uint64_t matched[GN_DISK_ACCESSES], failed[GN_DISK_ACCESSES];
+	char path[GN_DISK_PATTERN_MAX + 1]; /* changes only while the rule is not active */
+};
+
 struct gn_clock_disk_settings {
 	/* A sequence lock for the clock settings: odd while the main process changes them. */
 	_Atomic uint32_t sequence;
@@ -33,20 +48,31 @@ struct gn_clock_disk_settings {
 	_Atomic int64_t drift_ppm;
 	struct gn_clock_error clocks[GN_CLOCK_IDS]; /* by clockid_t */
 
-	_Atomic uint32_t disk_changes; /* incremented after each change of the next three fields */
-	_Atomic uint32_t is_full;
-	_Atomic uint64_t sync_delay, write_rate_bps;
-	_Atomic uint64_t busy_until; /* when the disk has completed the writes so far, CLOCK_REALTIME */
+	uint32_t prepared;	       /* mask of enum gn_preparation */
+	_Atomic uint32_t disk_changes; /* incremented after each change of the rules */
+	_Atomic uint32_t has_disk_fault;
+	struct gn_disk_rule rules[GN_DISK_RULES];
+	_Atomic uint64_t seed, draws; /* for the probabilities of errors */
+	_Atomic uint64_t busy_until;  /* when the disk has completed the writes so far, CLOCK_REALTIME */
+	_Atomic uint64_t log_end, log_compacted; /* see undo_log.c */
 
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;
 	char failure[256];
 };
 
+/* Let all changes of the node's files so far be durable. */
+static inline void gn_undo_log_clear(struct gn_clock_disk_settings *s)
+{
+	s->log_end = s->log_compacted = 0;
+}
+
 /* Return how many ns a clock gains in @elapsed ns. */
 static inline int64_t gn_clock_gain(int64_t elapsed, int64_t drift_ppm)
 {
-	return elapsed / 1000000 * drift_ppm + elapsed % 1000000 * drift_ppm / 1000000;
+	const int64_t ppm_q56 = 72057594038; /* 2^56 / 10^6; a division would slow down each reading */
+
+	return (int64_t)(__extension__(__int128) elapsed * (drift_ppm * ppm_q56) >> 56);
 }
 
 #endif

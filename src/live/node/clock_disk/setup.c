@@ -11,9 +11,10 @@
 
 #include "live/node/clock_disk/disk.h"
 #include "live/node/clock_disk/reach.h"
+#include "live/node/clock_disk/tracer.h"
 #include "topo/clock_disk.h"
-#include "util/compat.h"
 #include "util/fd_passing.h"
+#include "util/mount.h"
 #include "util/privileges.h"
 #include "util/save.h"
 #include "util/spawn.h"
@@ -26,52 +27,53 @@
 #define SCAN_INTERVAL (100 * GN_MSEC) /* between checks of the processes during a clock fault */
 #define TIME_OFFSETS  "/proc/self/timens_offsets"
 
-/* These files exist in a node that has a time namespace or a disk filter, to tell `gossipnet exec`. */
+/* These files exist in a node that has a time namespace or a filter, to tell `gossipnet exec`. */
 #define SHIFTED	 GN_CLOCK_DISK_DIR "/time-namespace"
-#define FILTERED GN_CLOCK_DISK_DIR "/disk-filter"
+#define FILTERED GN_CLOCK_DISK_DIR "/filter"
 
-extern const char gn_clock_library[], gn_clock_library_end[];
+extern const char gn_clock_library[], gn_clock_library_end[], gn_clock_vdso[], gn_clock_vdso_end[];
 
 static struct {
 	unsigned prepared; /* enum gn_preparation */
-	struct gn_clock_disk_settings *settings;
+	struct gn_undo_log log;
 	int socket; /* on which children send their listeners to the monitor */
-	bool is_monitored;
+	bool is_monitored, is_traced, is_filtered;
 	/* The remaining fields belong to the monitor. */
 	struct gn_event_loop loop;
 	struct gn_descriptor listeners;
 	struct gn_timer scan;
-} sandbox = { .socket = -1 };
+} sandbox = { .log.fd = -1, .socket = -1 };
 
 /* ---- files and namespaces ---- */
 
-static int clone_file(const char *path)
+static int clone_dir(const char *path)
 {
 	return open_tree(AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
 }
 
-/* Open @path through a private mount, because the node's mounts are or become read-only. */
-static int open_writable(const char *path)
+/* These two functions return false with errno set. The files in @dir are opened through a private mount,
+ * because the node's mounts are or become read-only. */
+static bool map_settings(const char *dir, bool reports)
 {
 	struct mount_attr writable = { .attr_clr = MOUNT_ATTR_RDONLY };
-	GN_CLEANUP(gn_close_p) int tree = clone_file(path);
-	char link[32];
+	struct gn_undo_log *log = &sandbox.log;
+	GN_CLEANUP(gn_close_p) int tree = clone_dir(dir);
 
 	if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH, &writable, sizeof(writable)) < 0)
-		return -1;
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", tree);
-	return open(link, O_RDWR | O_CLOEXEC);
-}
+		return false;
+	GN_CLEANUP(gn_close_p) int fd = openat(tree, GN_SETTINGS_FILE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 
-/* These two functions return false with errno set. */
-static bool map_settings(const char *path)
-{
-	GN_CLEANUP(gn_close_p) int fd = open_writable(path);
-
-	if (fd >= 0)
-		sandbox.settings =
-			mmap(NULL, sizeof(*sandbox.settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	return fd >= 0 && sandbox.settings != MAP_FAILED;
+	log->fd = fd < 0 ? -1 : openat(tree, GN_UNDO_LOG_FILE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	if (log->fd >= 0)
+		log->settings = mmap(NULL, sizeof(*log->settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (log->fd < 0 || log->settings == MAP_FAILED)
+		return false;
+	sandbox.prepared = log->settings->prepared;
+	sandbox.is_traced =
+		(sandbox.prepared & (GN_PREPARED_CLOCK | GN_PREPARED_PRELOAD)) == GN_PREPARED_CLOCK;
+	if (sandbox.is_traced)
+		gn_clock_tracer_init(log->settings, reports);
+	return true;
 }
 
 static bool open_socket(void)
@@ -89,27 +91,35 @@ static bool open_socket(void)
 
 int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, struct gn_err *err)
 {
-	sandbox.prepared = n->prepared;
 	if (!n->prepared)
 		return 0;
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_SETTINGS_IN_RESULT "/%s", result, n->name);
 
-	if (!path || !map_settings(path) || (*ret = clone_file(path)) < 0)
+	if (!map_settings(path, true) || (*ret = clone_dir(path)) < 0)
 		return gn_fail(err, -errno, "cannot open the settings of the node's clock and disk: %m");
 	return 0;
 }
 
+bool gn_clock_uses_library(void)
+{
+	return sandbox.prepared & GN_PREPARED_PRELOAD;
+}
+
+const struct gn_undo_log *gn_clock_disk_log(void)
+{
+	return &sandbox.log;
+}
+
 static int create_file(const char *path, const char *content, size_t size)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0444);
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0555);
 
-	return fd < 0 || fchmod(fd, 0444) < 0 ? -errno : gn_write_all(fd, content, size);
+	return fd < 0 || fchmod(fd, 0555) < 0 ? -errno : gn_write_all(fd, content, size);
 }
 
 /* The files are in a tmpfs, because the result's file system may forbid executing a library. */
 static int mount_files(const struct gn_node *n, int settings, const struct gn_program_user *u)
 {
-	struct mount_attr read_only = { .attr_set = MOUNT_ATTR_RDONLY };
 	int r = 0;
 
 	gn_set_effective_user(u->uid, u->gid);
@@ -119,19 +129,18 @@ static int mount_files(const struct gn_node *n, int settings, const struct gn_pr
 		return -errno;
 	if (n->program->monotonic_offset)
 		r = create_file(SHIFTED, "", 0);
-	if (r == 0 && n->prepared & GN_PREPARED_DISK)
+	if (r == 0 && (n->prepared & GN_PREPARED_DISK || sandbox.is_traced))
 		r = create_file(FILTERED, "", 0);
-	if (r == 0 && n->prepared & GN_PREPARED_CLOCK)
+	if (r == 0 && sandbox.is_traced)
+		r = create_file(GN_CLOCK_VDSO, gn_clock_vdso,
+				(uintptr_t)gn_clock_vdso_end - (uintptr_t)gn_clock_vdso);
+	if (r == 0 && gn_clock_uses_library())
 		r = create_file(GN_CLOCK_LIBRARY, gn_clock_library,
 				(uintptr_t)gn_clock_library_end - (uintptr_t)gn_clock_library);
 	if (r == 0 && n->prepared)
-		r = create_file(GN_CLOCK_DISK_SETTINGS, "", 0);
-	if (r == 0 && n->prepared)
-		r = gn_mount_attach(settings, GN_CLOCK_DISK_SETTINGS);
-	if (r == 0 &&
-	    mount_setattr(AT_FDCWD, GN_CLOCK_DISK_DIR, AT_RECURSIVE, &read_only, sizeof(read_only)) < 0)
-		r = -errno;
-	return r;
+		r = mkdir(GN_CLOCK_DISK_FILES, 0755) < 0 ? -errno
+							 : gn_mount_attach(settings, GN_CLOCK_DISK_FILES);
+	return r < 0 ? r : gn_mount_read_only(AT_FDCWD, GN_CLOCK_DISK_DIR);
 }
 
 /* The caller stays in its namespace, so its timestamps remain true. The new namespace starts with the
@@ -178,15 +187,16 @@ static void on_listener(struct gn_descriptor *d)
 	int listener;
 
 	if (gn_receive_with_fd(d->fd, &byte, 1, &listener) && listener >= 0)
-		gn_disk_serve(&sandbox.loop, listener, sandbox.settings);
+		gn_disk_serve(&sandbox.loop, listener, &sandbox.log);
 }
 
 static void on_scan(struct gn_timer *timer)
 {
 	struct gn_err why;
 
-	if (sandbox.settings->has_clock_fault && gn_clock_reaches_processes("/proc", &why) < 0)
-		gn_clock_disk_report(sandbox.settings, &why);
+	if (sandbox.log.settings->has_clock_fault &&
+	    gn_clock_reaches_processes("/proc", sandbox.is_traced, &why) < 0)
+		gn_clock_disk_report(sandbox.log.settings, &why);
 	gn_timer_set(&sandbox.loop, timer, gn_now() + SCAN_INTERVAL);
 }
 
@@ -230,15 +240,18 @@ static void *idle(void *argument)
 	return argument;
 }
 
-bool gn_clock_disk_can_monitor_shifted(void)
+static int try_thread(const void *context GN_UNUSED, struct gn_err *err GN_UNUSED)
 {
-	const pid_t pid = gn_spawn(&(struct gn_spawn_options){ .name = "a child process" }, NULL);
 	pthread_t thread;
 
-	if (pid == 0)
-		_exit((unshare(CLONE_NEWTIME) == 0 || unshare(CLONE_NEWUSER | CLONE_NEWTIME) == 0) &&
-		      pthread_create(&thread, NULL, idle, NULL) == EINVAL);
-	return pid < 0 || gn_exit_status(gn_reap(pid)) != 1;
+	if (unshare(CLONE_NEWTIME) && unshare(CLONE_NEWUSER | CLONE_NEWTIME))
+		return 0;
+	return -pthread_create(&thread, NULL, idle, NULL);
+}
+
+bool gn_clock_disk_can_monitor_shifted(void)
+{
+	return gn_run_in_child(try_thread, NULL, NULL) != -EINVAL;
 }
 
 /* ---- programs ---- */
@@ -254,33 +267,32 @@ static int preload(struct gn_err *err)
 	const char *own = getenv("LD_PRELOAD");
 	GN_CLEANUP(gn_free_p) char *all = gn_format("%s%s" GN_CLOCK_LIBRARY, own ? own : "", own ? " " : "");
 
-	if (access(GN_CLOCK_LIBRARY, R_OK) < 0 || !all || setenv("LD_PRELOAD", all, 1) < 0)
+	if (access(GN_CLOCK_LIBRARY, R_OK) < 0 || setenv("LD_PRELOAD", all, 1) < 0)
 		return gn_fail(err, -errno, "cannot preload %s: %m", GN_CLOCK_LIBRARY);
 	return 0;
 }
 
-static int filter_disk(struct gn_err *err)
+static int install_filter(struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int listener = gn_disk_filter_install(err);
+	GN_CLEANUP(gn_close_p) int listener = gn_call_filter_install(sandbox.prepared, err);
 
+	sandbox.is_filtered = true;
 	if (listener >= 0 && !gn_send_with_fd(sandbox.socket, "", 1, listener))
-		return gn_fail(err, -errno, "cannot pass the disk filter to the supervisor: %m");
+		return gn_fail(err, -errno, "cannot pass the seccomp filter to the supervisor: %m");
 	return GN_MIN(listener, 0);
 }
 
-int gn_clock_disk_apply(struct gn_err *err)
+/* The command of `gossipnet exec` has the settings only if it needs a filter. */
+int gn_clock_disk_apply(bool has_other_listener, struct gn_err *err)
 {
-	const int r = sandbox.prepared & GN_PREPARED_CLOCK ? preload(err) : 0;
+	const bool is_needed =
+		sandbox.prepared & GN_PREPARED_DISK || (sandbox.is_traced && !has_other_listener);
+	const int r = gn_clock_uses_library() || access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
 
-	return r == 0 && sandbox.prepared & GN_PREPARED_DISK ? filter_disk(err) : r;
+	return r == 0 && is_needed && !sandbox.is_filtered ? install_filter(err) : r;
 }
 
 /* ---- gossipnet exec ---- */
-
-int gn_clock_preload(struct gn_err *err)
-{
-	return access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
-}
 
 /* In the program's /proc, process 1 is its supervisor. */
 int gn_clock_join(struct gn_err *err)
@@ -291,7 +303,7 @@ int gn_clock_join(struct gn_err *err)
 		if (ns < 0 || setns(ns, CLONE_NEWTIME) < 0)
 			return gn_fail(err, -errno, "cannot enter the node's time namespace: %m");
 	}
-	return gn_clock_preload(err);
+	return 0;
 }
 
 /* Serve one filter until its last process has exited. */
@@ -304,7 +316,7 @@ static _Noreturn void serve_command(void)
 		_exit(EXIT_FAILURE);
 	const int watched = dup(listener);
 
-	gn_disk_serve(&sandbox.loop, listener, sandbox.settings);
+	gn_disk_serve(&sandbox.loop, listener, &sandbox.log);
 	while (!gn_wait_for(watched, 0, 0)) /* until POLLHUP */
 		gn_event_loop_run_once(&sandbox.loop, GN_NEVER);
 	_exit(EXIT_SUCCESS);
@@ -315,13 +327,13 @@ int gn_disk_join(struct gn_err *err)
 {
 	if (access(FILTERED, F_OK) < 0)
 		return 0;
-	if (!map_settings(GN_CLOCK_DISK_SETTINGS) || !open_socket())
-		return gn_fail(err, -errno, "cannot open the settings of the node's disk: %m");
+	if (!map_settings(GN_CLOCK_DISK_FILES, false) || !open_socket())
+		return gn_fail(err, -errno, "cannot open the settings of the node's clock and disk: %m");
 	gn_disk_exempt_output(); /* the user may have redirected it to a file outside the node */
-	const struct gn_spawn_options o = { .name = "the process for the command's disk faults",
+	const struct gn_spawn_options o = { .name = "the process for the command's clock and disk faults",
 					    .new_session = true,
 					    .stdio = GN_STDIO_ALL_NULL,
-					    .keep = GN_FDS(0, 1, 2, sandbox.listeners.fd) };
+					    .keep = GN_FDS(0, 1, 2, sandbox.listeners.fd, sandbox.log.fd) };
 	const pid_t pid = gn_spawn(&o, err);
 
 	if (pid == 0 && gn_spawn(&o, NULL) == 0)
@@ -332,5 +344,5 @@ int gn_disk_join(struct gn_err *err)
 	if (pid < 0)
 		return pid;
 	gn_reap(pid);
-	return filter_disk(err);
+	return sandbox.prepared & GN_PREPARED_DISK ? install_filter(err) : 0;
 }

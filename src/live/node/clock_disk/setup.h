@@ -6,11 +6,18 @@
 #ifndef GN_LIVE_NODE_CLOCK_DISK_SETUP_H
 #define GN_LIVE_NODE_CLOCK_DISK_SETUP_H
 
-#include "live/node/program/mounts.h"
+#include "live/node/clock_disk/undo_log.h"
+#include "live/node/mounts.h"
 
 /* Map the node's settings while the result directory @result is still visible. @ret receives a detached
- * mount of their file, which the caller closes, or is left alone if the node has none. */
+ * mount of their directory, which the caller closes, or is left alone if the node has none. */
 int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, struct gn_err *err);
+
+/* Return whether the node's clock faults use the preloaded library instead of the tracer. */
+bool gn_clock_uses_library(void);
+
+/* Return the node's undo log, whose descriptor must stay open. It is -1 if the node is not prepared. */
+const struct gn_undo_log *gn_clock_disk_log(void);
 
 /* Mount the @settings from gn_clock_disk_open() and the clock library in the node, and create the time
  * namespace for the caller's children. Call this with privileges, after gn_node_mounts_setup(). */
@@ -31,16 +38,16 @@ bool gn_clock_disk_can_monitor_shifted(void);
 /* Return the descriptor that a child needs for gn_clock_disk_apply(), or -1. */
 int gn_clock_disk_socket(void);
 
-/* In a child that is about to execute a program: preload the clock library and install the disk filter. */
-int gn_clock_disk_apply(struct gn_err *err);
+/* In a child that is about to call gn_clock_execvp(): install the filter, and preload the library if the node
+ * uses it. A process can have only one listener. With @has_other_listener, the caller's own filter must
+ * include gn_clock_filter(), and this function installs one only for disk faults. */
+int gn_clock_disk_apply(bool has_other_listener, struct gn_err *err);
 
-/* Add the clock library to LD_PRELOAD if the caller's mount namespace has it. */
-int gn_clock_preload(struct gn_err *err);
-
-/* Give the clocks of a node's program to a process that has joined the program's mount namespace. */
+/* Give the time namespace of a node's program to a process that has joined the program's mount namespace. */
 int gn_clock_join(struct gn_err *err);
 
-/* Likewise for the disk. Call this with privileges, once /proc shows the caller again. */
+/* Prepare such a process for gn_clock_disk_apply(). Call this with privileges, once /proc shows the caller
+ * again. */
 int gn_disk_join(struct gn_err *err);
 
 #endif

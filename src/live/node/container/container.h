@@ -18,6 +18,12 @@ static inline const struct gn_container *gn_container_of(const struct gn_topolog
 
 /* ---- images ---- */
 
+/* Return the image that a program or an upgrade names, or NULL. @p may be NULL. */
+static inline const struct gn_image_source *gn_image_source_of(const struct gn_program *p)
+{
+	return p && p->container && p->container->image.text ? &p->container->image : NULL;
+}
+
 /* Return the first node of @t that runs a container, or NULL. */
 const struct gn_node *gn_first_container(const struct gn_topology *t);
 
@@ -25,10 +31,17 @@ const struct gn_node *gn_first_container(const struct gn_topology *t);
  * stay loaded until the process exits. Call this function before entering a user namespace. */
 int gn_containers_load(const struct gn_topology *t, struct gn_err *err);
 
-/* Likewise, in a process that only sends the images to other machines; see gn_image_as_archives. */
-int gn_containers_load_archives(const struct gn_topology *t, struct gn_err *err);
+enum gn_image_use {
+	GN_IMAGES_LOCAL,
+	GN_IMAGES_TO_SEND,  /* the process runs no container; see gn_image_as_archives */
+	GN_IMAGES_RECEIVED, /* gn_containers_load() refuses to open, fetch or build an image */
+};
 
-/* Load the image of the container @program from another machine. */
+/* Call this function before the process loads its first image. */
+void gn_containers_set_use(enum gn_image_use use);
+
+/* Load the image of the container @program unless it is loaded: from another machine, or from this one if
+ * @sender is NULL. */
 int gn_containers_receive(const struct gn_program *program, const struct gn_image_sender *sender,
 			  struct gn_err *err);
 
@@ -39,9 +52,9 @@ const struct gn_container_ids *gn_containers_ids(void);
  * run creates its first process, so every process of the run can call this function. */
 const struct gn_image *gn_container_image(const struct gn_program *program);
 
-/* Call @write with each word of the command line of the container in @node. Return: 0 or -ENOMEM. */
-int gn_container_write_command(const struct gn_topology *t, uint32_t node,
-			       void (*write)(const char *word, FILE *f), FILE *f);
+/* Call @write with each word of the command line of the container in @node. */
+void gn_container_write_command(const struct gn_topology *t, uint32_t node,
+				void (*write)(const char *word, FILE *f), FILE *f);
 
 /* ---- the main process ---- */
 
@@ -60,9 +73,17 @@ int gn_container_open_stage(uint32_t node, struct gn_err *err);
 
 /* ---- supervisors ---- */
 
+struct gn_volume;
+
+/* Return whether @volume of the container in @node is a managed volume that another node also has. */
+bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume);
+
 /* Reset the root of the container in @node, and empty the volumes that no other node has. Call this function
  * before gn_container_enter(). */
 int gn_container_wipe(const struct gn_topology *t, uint32_t node, struct gn_err *err);
+
+/* Adapt the container in @node to the program that a roll has given it, before gn_container_wipe(). */
+int gn_container_upgrade(const struct gn_topology *t, uint32_t node, struct gn_err *err);
 
 /* Implement gn_sandbox_enter(). Afterwards, the caller is in the containers' user namespace and must switch
  * to its user 0. */
@@ -75,6 +96,11 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 
 /* Return the descriptor that gn_container_spawn() needs, or -1 if the caller has entered no container. */
 int gn_container_fd(void);
+
+/* Keep the root of the container that the caller has entered, if any, from being rebuilt until the caller
+ * exits.
+ */
+void gn_container_hold_root(void);
 
 /* Like open(), but in the container that the caller has entered, if any. */
 int gn_container_open(const char *path, int flags);

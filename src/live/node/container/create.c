@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates the stages and the network namespaces of a run's containers, and holds them in the main process. */
+/*
+ * Creates the stages and the network namespaces of a run's containers, and holds them in the main process. It
+ * also opens the sources of the containers' mounts.
+ */
 #include <glob.h>
 #include <linux/nsfs.h>
+#include <linux/openat2.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -12,11 +16,206 @@
 #include "live/node/clock_disk/reach.h"
 #include "live/node/clock_disk/setup.h"
 #include "live/node/container/stage.h"
+#include "live/node/mounts.h"
+#include "store/directory.h"
 #include "topo/clock_disk.h"
-#include "topo/sysctls.h"
+#include "topo/topology.h"
 #include "util/fd_passing.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"
+
+/* The sources of a container's mounts: volumes in the result directory, paths of the machine, and texts. */
+
+#ifndef MOUNT_ATTR_IDMAP /* Linux 5.12 */
+#define MOUNT_ATTR_IDMAP 0x00100000
+#endif
+
+/* ---- directories in the result ---- */
+
+static int open_dir(int parent, const char *name, mode_t mode)
+{
+	if (parent < 0)
+		return parent;
+	const int fd = mkdirat(parent, name, mode) < 0 && errno != EEXIST
+			       ? -1
+			       : openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	return fd < 0 ? -errno : fd;
+}
+
+/* Return a detached mount of the directory @name, which belongs to the container's root user if it is new. */
+static int clone_own_dir(int parent, const char *name)
+{
+	const struct gn_container_ids *ids = gn_containers_ids();
+	const bool is_new = parent >= 0 && faccessat(parent, name, F_OK, 0) < 0;
+	GN_CLEANUP(gn_close_p) int dir = open_dir(parent, name, 0755);
+
+	/* On NFS, root may not give a directory away. Its parent protects it then. */
+	if (dir >= 0 && is_new &&
+	    fchmod(dir, fchown(dir, gn_id_on_machine(&ids->users, 0), gn_id_on_machine(&ids->groups, 0))
+				? 0777
+				: 0755) < 0)
+		return -errno;
+	return gn_mount_clone_fd(dir);
+}
+
+/* A container can create set-user-ID files, so only the user of the run may enter the directories that hold
+ * its files. No container sees these directories themselves. */
+static int open_volume(int result, int own, const struct gn_volume *v, uint32_t index)
+{
+	GN_CLEANUP(gn_close_p) int volumes = open_dir(v->source ? result : own, "volumes", 0700);
+	char number[16];
+
+	snprintf(number, sizeof(number), "%u", index);
+	return clone_own_dir(volumes, v->source ? v->source : number);
+}
+
+/* ---- opening the sources ---- */
+
+/* The IDs of root's containers own nothing on the machine. Through this mount, every owner has the same
+ * number in the container as on the disk, as in Docker. */
+static void map_owners(struct gn_stage *s, const struct gn_container_mount *m, int userns)
+{
+	struct mount_attr a = { .attr_set = MOUNT_ATTR_IDMAP, .userns_fd = (uint64_t)userns };
+	const int r =
+		mount_setattr(m->tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &a, sizeof(a)) < 0 ? -errno : 0;
+	struct gn_err why;
+
+	if (r == 0)
+		return;
+	gn_fail(&why, r,
+		"the container has only the permissions of \"others\" in %s, because an ID-mapped mount is not "
+		"possible there (%s); grant access with chmod, or run gossipnet as the owner",
+		m->v.source, strerror(-r));
+	gn_stage_warn(s, GN_WARNED_ID_MAP, why.text);
+}
+
+/* Planning has checked the real path, so a symbolic link in it is a later change. */
+static int open_bind(struct gn_stage *s, struct gn_container_mount *m, int userns, struct gn_err *err)
+{
+	const struct gn_volume *v = &m->v;
+	const bool is_granted = m->role == GN_MOUNT_VOLUME && (v->in_project || !v->read_only);
+	const struct open_how how = { .flags = O_PATH | O_CLOEXEC,
+				      .resolve = m->role == GN_MOUNT_DEVICE ? 0 : RESOLVE_NO_SYMLINKS };
+	long fd = syscall(SYS_openat2, AT_FDCWD, v->source, &how, sizeof(how));
+
+	if (fd < 0 && errno == ENOENT && v->create) {
+		GN_CLEANUP(gn_free_p) char *path = gn_strdup(v->source);
+		const int r = gn_mkdir_parents(path, err);
+
+		if (r < 0)
+			return r;
+		fd = syscall(SYS_openat2, AT_FDCWD, v->source, &how, sizeof(how));
+	}
+	GN_CLEANUP(gn_close_p) int source = fd < 0 ? -errno : (int)fd;
+
+	m->tree = gn_mount_clone_fd(source);
+	if (m->tree < 0)
+		return gn_fail(err, m->tree, "cannot mount %s at %s: %s; correct the source of the volume",
+			       v->source, v->target, strerror(-m->tree));
+	if (is_granted && !geteuid())
+		map_owners(s, m, userns);
+	return 0;
+}
+
+static int read_file(const struct gn_stage *s, struct gn_container_mount *m, struct gn_err *err)
+{
+	struct gn_program_user u;
+	int r = gn_program_user(s->t->nodes[s->node].program, 0, &u, err);
+
+	if (r == 0 && (r = gn_program_file_read(s->t, s->node, m->v.source, &u, &m->text, &m->size)) < 0)
+		gn_fail(err, r, "cannot read %s as user %u: %s", m->v.source, u.uid, strerror(-r));
+	return r;
+}
+
+/* With the privileges of the run: create the node's directories, and open the source of each mount. @userns
+ * is the containers' user namespace. Return: a detached mount for /state, or -Exxx. */
+static int sources_open(struct gn_stage *s, const char *result, int userns, struct gn_err *err)
+{
+	const char *name = s->t->nodes[s->node].name;
+	GN_CLEANUP(gn_close_p) int top = open(result, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int nodes = open_dir(top < 0 ? -errno : top, "nodes", 0755);
+	GN_CLEANUP(gn_close_p) int node = open_dir(nodes, name, 0755);
+	GN_CLEANUP(gn_close_p) int own = open_dir(node, "container", 0700);
+	GN_CLEANUP(gn_close_p) int state = clone_own_dir(own, "overlay");
+	int r = 0;
+
+	if (state < 0)
+		return gn_fail(err, state, "cannot create %s/nodes/%s/container: %s", result, name,
+			       strerror(-state));
+	for (uint32_t i = 0; r >= 0 && i < s->n_mounts; i++) {
+		struct gn_container_mount *m = &s->mounts[i];
+
+		if (m->role == GN_MOUNT_FILE)
+			r = read_file(s, m, err);
+		else if (m->v.type == GN_VOLUME_BIND)
+			r = open_bind(s, m, userns, err);
+		else if (m->v.type == GN_VOLUME_MANAGED &&
+			 (r = m->tree = open_volume(top, own, &m->v, i)) < 0)
+			gn_fail(err, r, "cannot create the volume for %s: %s", m->v.target, strerror(-r));
+	}
+	return r < 0 ? r : gn_steal_fd(&state);
+}
+
+/* ---- attaching the sources ---- */
+
+/* Hide the result directory in the bind mount at @at, because the run writes there with its own privileges.
+ * The directories above it become mount points, which the container cannot rename. */
+static int hide_result(struct gn_stage *s, const char *at, const char *source, const char *result)
+{
+	const size_t n = strcmp(source, "/") ? strlen(source) : 0;
+
+	if (n && !gn_is_below(result, source))
+		return 0;
+	char *path = gn_arena_format(&s->arena, "%s%s", at, result + n);
+	int r = 0;
+
+	for (char *slash = path + strlen(at); r == 0 && *slash && (slash = strchr(slash + 1, '/'));) {
+		*slash = '\0';
+		r = mount(path, path, NULL, MS_BIND | MS_REC, NULL) < 0 ? -errno : 0;
+		*slash = '/';
+	}
+	if (r == 0 && mount("tmpfs", path, "tmpfs", MS_RDONLY, "mode=755") < 0)
+		r = -errno;
+	return r == -EACCES ? 0 : r; /* the container cannot reach the directory either */
+}
+
+static int attach(struct gn_stage *s, uint32_t i, const char *result, uid_t user)
+{
+	const struct gn_container_mount *m = &s->mounts[i];
+	GN_CLEANUP(gn_close_p) int stage = open("/", O_PATH | O_CLOEXEC);
+	char at[32];
+
+	snprintf(at, sizeof(at), "/sources/%u", i);
+	if (m->role == GN_MOUNT_FILE) {
+		const int r = gn_stage_write(at, m->text, m->size, m->v.mode);
+
+		return r == 0 && chown(at, user, (gid_t)-1) < 0 && errno != EINVAL ? -errno : r;
+	}
+	if (m->role == GN_MOUNT_NAMES || m->v.type == GN_VOLUME_TMPFS)
+		return 0;
+	if (m->v.type == GN_VOLUME_TEXT)
+		return gn_stage_write(at, m->v.source, strlen(m->v.source), m->v.mode);
+	const int r = gn_root_attach(
+		gn_mount_restrict(m->tree, m->role == GN_MOUNT_DEVICE ? 0 : MOUNT_ATTR_NODEV), stage, at);
+
+	return r == 0 && m->v.type == GN_VOLUME_BIND ? hide_result(s, at, m->v.source, result) : r;
+}
+
+/* Put the sources into the current stage. This needs /overlay. */
+static int sources_attach(struct gn_stage *s, const char *result, struct gn_err *err)
+{
+	const uid_t user = gn_settings_guess_user(s);
+
+	for (uint32_t i = 0; i < s->n_mounts; i++) {
+		const int r = attach(s, i, result, user);
+
+		if (r < 0)
+			return gn_fail(err, r, "cannot prepare the mount at %s: %s", s->mounts[i].v.target,
+				       strerror(-r));
+	}
+	return 0;
+}
 
 #define CHECK_INTERVAL (100 * GN_MSEC) /* between checks for an interrupt, which sleep */
 #define SYS_ATTRIBUTES (MOUNT_ATTR_RDONLY | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC)
@@ -48,8 +247,6 @@ struct parts {
 static int open_layers(struct gn_stage *s, struct parts *p, struct gn_err *err)
 {
 	p->layers = gn_arena_alloc(&s->arena, s->image->n_layers * sizeof(*p->layers));
-	if (!p->layers)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t i = 0; i < s->image->n_layers; i++) {
 		const char *path = s->image->layers[i].path;
 
@@ -75,7 +272,7 @@ static int open_parts(struct gn_stage *s, const struct task *task, struct parts 
 	}
 	if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		return gn_fail(err, -errno, "cannot create a mount namespace for the container: %m");
-	p->state = gn_sources_open(s, task->result, task->userns, err);
+	p->state = sources_open(s, task->result, task->userns, err);
 	const int r = p->state < 0 ? p->state : open_layers(s, p, err);
 
 	return r < 0 ? r : gn_clock_disk_open(&s->t->nodes[s->node], task->result, &p->faults, err);
@@ -84,13 +281,15 @@ static int open_parts(struct gn_stage *s, const struct task *task, struct parts 
 /* ---- as the root user of the container ---- */
 
 /* The network namespace belongs to the containers' user namespace, so that capabilities such as NET_RAW apply
- * to it. */
-static int enter_namespaces(const struct gn_node *n, int userns, struct gn_err *err)
+ * to it. Of a host and its sidecars, the first container creates it, and the others get it as @netns. */
+static int enter_namespaces(const struct gn_node *n, int userns, int netns, struct gn_err *err)
 {
 	const char *const ping = "net/ipv4/ping_group_range";
+	const struct gn_id_range *ids = &gn_containers_ids()->groups;
 	char groups[24];
 
-	if (setns(userns, CLONE_NEWUSER) < 0 || unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS) < 0)
+	if (setns(userns, CLONE_NEWUSER) < 0 || unshare(CLONE_NEWNS | CLONE_NEWUTS) < 0 ||
+	    (netns < 0 ? unshare(CLONE_NEWNET) : setns(netns, CLONE_NEWNET)) < 0)
 		return gn_fail(err, -errno, "cannot create the namespaces of the container: %m%s",
 			       errno == ENOSPC ? "; raise the sysctls user.max_*_namespaces" : "");
 	const int r = gn_stage_become_root(err);
@@ -98,7 +297,7 @@ static int enter_namespaces(const struct gn_node *n, int userns, struct gn_err *
 	prctl(PR_SET_DUMPABLE, 1, 0, 0, 0); /* gives the files in /proc/self to the new user */
 	umask(0);
 	gn_sysctls_allow_unprivileged(n);
-	snprintf(groups, sizeof(groups), "0 %u", gn_containers_ids()->groups.count);
+	snprintf(groups, sizeof(groups), "%u %u", gn_id_in_slot(ids, 0), ids->count);
 	if (!gn_sysctl_value(n->sysctls, ping))
 		gn_sysctl_write("/proc/sys/net/ipv4/ping_group_range", groups);
 	return r;
@@ -121,7 +320,7 @@ static int attach_sys(int stage)
 
 static int fill_stage(const struct gn_stage *s, const struct parts *p, int stage)
 {
-	static const char *const dirs[] = { "etc", "ns", "overlay", "root", "run", "sources" };
+	static const char *const dirs[] = { "etc", "ns", "overlay", "root.0", "root.1", "run", "sources" };
 	static const char *const shared[] = { "/dev/null",    "/dev/zero", "/dev/full", "/dev/random",
 					      "/dev/urandom", "/dev/tty",  "/proc" };
 	char path[32];
@@ -207,7 +406,7 @@ static int furnish(struct gn_stage *s, const struct task *task, int faults, stru
 	if (r == 0)
 		r = gn_root_mount_overlay(s, err);
 	if (r == 0)
-		r = gn_sources_attach(s, task->result, err);
+		r = sources_attach(s, task->result, err);
 	if (r == 0)
 		r = gn_root_fill_volumes(s, err);
 	if (r == 0)
@@ -236,7 +435,8 @@ static int create_in_child(const void *context, struct gn_err *err)
 	if (r == 0)
 		r = open_parts(&s, task, &p, err);
 	if (r == 0)
-		r = enter_namespaces(n, task->userns, err);
+		r = enter_namespaces(n, task->userns,
+				     containers.networks[gn_network_owner(task->t, task->node)], err);
 	if (r == 0)
 		r = enter_stage(&s, &p, err);
 	if (r == 0)
@@ -245,7 +445,7 @@ static int create_in_child(const void *context, struct gn_err *err)
 		r = send_namespace(task, s.warned, "/proc/self/ns/mnt", err);
 	if (r == 0)
 		r = send_namespace(task, s.warned, "/proc/self/ns/net", err);
-	return r == 0 && n->prepared & GN_PREPARED_CLOCK ? check_clock(&s, err) : r;
+	return r == 0 && gn_clock_uses_library() ? check_clock(&s, err) : r;
 }
 
 /* ---- the main process ---- */
@@ -272,13 +472,15 @@ static int create_all(struct task *task, int socket, const struct gn_cancel_chec
 			checked = gn_now();
 		}
 		task->node = v;
+		int *netns = &containers.networks[gn_network_owner(task->t, v)];
 		int r = gn_run_in_child(create_in_child, task, err);
 
-		if (r == 0 && !(gn_receive_with_fd(socket, &task->warned, sizeof(task->warned),
-						   &containers.stages[v]) &&
-				gn_receive_with_fd(socket, &task->warned, sizeof(task->warned),
-						   &containers.networks[v]) &&
-				containers.networks[v] >= 0))
+		if (*netns >= 0) /* the child has sent the same namespace again */
+			close(gn_steal_fd(netns));
+		if (r == 0 &&
+		    !(gn_receive_with_fd(socket, &task->warned, sizeof(task->warned),
+					 &containers.stages[v]) &&
+		      gn_receive_with_fd(socket, &task->warned, sizeof(task->warned), netns) && *netns >= 0))
 			r = gn_fail(
 				err, -EMFILE,
 				"cannot keep the container open; raise the limit of open files (ulimit -n)");
@@ -295,9 +497,8 @@ int gn_containers_create(const struct gn_topology *t, const char *result,
 
 	if (!has_local_container(t))
 		return 0;
-	containers.stages = calloc(2 * (size_t)t->n_nodes, sizeof(*containers.stages));
-	if (!containers.stages ||
-	    readlink("/proc/self", containers.holder, sizeof(containers.holder) - 1) < 0 ||
+	containers.stages = gn_alloc(2 * (size_t)t->n_nodes, sizeof(*containers.stages));
+	if (readlink("/proc/self", containers.holder, sizeof(containers.holder) - 1) < 0 ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return gn_fail(err, -errno, "cannot create the containers: %m");
 	containers.networks = containers.stages + t->n_nodes;
@@ -306,7 +507,7 @@ int gn_containers_create(const struct gn_topology *t, const char *result,
 	GN_CLEANUP(gn_close_p) int ours = ends[0];
 	GN_CLEANUP(gn_close_p) int theirs = ends[1];
 	GN_CLEANUP(gn_close_p) int hosts = -1;
-	GN_CLEANUP(gn_close_p) int userns = gn_container_namespace_new(gn_containers_ids(), err);
+	GN_CLEANUP(gn_close_p) int userns = gn_container_namespace_new(gn_containers_complete_ids(t), err);
 	const int r = userns < 0 ? userns : gn_hosts_open(t, &hosts, err);
 	struct task task = { .t = t, .result = result, .userns = userns, .hosts = hosts, .socket = theirs };
 

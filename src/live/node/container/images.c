@@ -2,7 +2,7 @@
 /* The images that this process has loaded. The processes of a run, and the runs of a study, inherit them. */
 #include <string.h>
 
-#include "live/node/container/container.h"
+#include "live/node/container/stage.h"
 #include "util/log.h"
 #include "util/text.h"
 
@@ -12,21 +12,22 @@ static struct {
 		const struct gn_image *image;
 	} * all;
 	size_t n, cap;
-	struct gn_container_ids ids;
-	bool has_ids, as_archives;
+	struct gn_container_ids ids, of_run; /* only the latter has the large IDs of the current run */
+	bool has_ids, has_warned;
+	enum gn_image_use use;
 } images;
 
 static void write_key(const void *source, FILE *f)
 {
-	fprintf(f, "%d ", ((const struct gn_image_source *)source)->pull);
+	fprintf(f, "%d %u ", ((const struct gn_image_source *)source)->pull, images.ids.users.n_moved);
 	gn_image_describe(source, f);
 }
 
 const struct gn_image *gn_container_image(const struct gn_program *program)
 {
 	GN_CLEANUP(gn_free_p)
-	char *key = program && program->container ? gn_write_to_string(write_key, &program->container->image)
-						  : NULL;
+	char *key = gn_image_source_of(program) ? gn_write_to_string(write_key, &program->container->image)
+						: NULL;
 
 	for (size_t i = 0; key && i < images.n; i++)
 		if (!strcmp(images.all[i].key, key))
@@ -36,7 +37,16 @@ const struct gn_image *gn_container_image(const struct gn_program *program)
 
 const struct gn_container_ids *gn_containers_ids(void)
 {
-	return images.has_ids ? &images.ids : NULL;
+	return images.has_ids ? &images.of_run : NULL;
+}
+
+const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topology *t)
+{
+	images.of_run = images.ids;
+	for (uint32_t v = 0; v < gn_program_slots(t); v++)
+		if (gn_container_image(gn_program_in_slot(t, v)))
+			gn_ids_add_used(gn_program_in_slot(t, v), &images.of_run);
+	return &images.of_run;
 }
 
 const struct gn_node *gn_first_container(const struct gn_topology *t)
@@ -51,10 +61,13 @@ static void find_ids(void)
 {
 	struct gn_err why;
 
-	if (!images.has_ids && gn_container_ids_find(&images.ids, &why) < 0)
+	if (images.has_ids)
+		return;
+	if (gn_container_ids_find(&images.ids, &why) < 0)
 		gn_log(GN_LOG_WARNING,
 		       "containers have only one user ID, so changes of users and file owners are only emulated: %s",
 		       why.text);
+	images.of_run = images.ids;
 	images.has_ids = true;
 }
 
@@ -78,52 +91,56 @@ static int load(const struct gn_image_source *source, const struct gn_image *bui
 		const struct gn_image_sender *sender, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *key = gn_write_to_string(write_key, source);
-	const struct gn_container_ids *ids = images.as_archives ? &gn_image_as_archives : &images.ids;
+	const struct gn_container_ids *ids =
+		images.use == GN_IMAGES_TO_SEND ? &gn_image_as_archives : &images.ids;
 	struct gn_image *image = NULL;
 
-	if (!key || gn_grow(&images.all, images.n, &images.cap, sizeof(*images.all)))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	if (!images.as_archives)
+	if (images.use == GN_IMAGES_RECEIVED && !sender)
+		return gn_fail(err, -EBADMSG, "the job does not bring the image %s", source->text);
+	if (images.use != GN_IMAGES_TO_SEND)
 		find_ids();
 	const int r = built    ? 0
 		      : sender ? gn_image_receive(sender, ids, &image, err)
 			       : gn_image_get(source, ids, &image, err);
 
 	if (r == 0)
-		images.all[images.n++] = (struct loaded){ gn_steal_ptr(&key), built ? built : image };
+		*GN_APPEND(images.all, images.n, images.cap) =
+			(struct loaded){ gn_steal_ptr(&key), built ? built : image };
 	return r;
 }
 
-/* Return the source of the image of the node @v, or NULL if the node needs no further image. */
+/* Return the source of the image in the slot @v, or NULL if the slot needs no further image. */
 static const struct gn_image_source *missing_image(const struct gn_topology *t, uint32_t v)
 {
-	const struct gn_container *c = gn_is_agent(t) && !gn_is_local(t, v) ? NULL : gn_container_of(t, v);
+	const struct gn_program *p = gn_program_in_slot(t, v);
 
-	return c && !gn_container_image(t->nodes[v].program) ? &c->image : NULL;
+	return !p || (gn_is_agent(t) && !gn_is_local(t, gn_node_of_slot(t, v))) || gn_container_image(p)
+		       ? NULL
+		       : gn_image_source_of(p);
 }
 
 static int load_missing(const struct gn_topology *t, bool only_builds, struct gn_err *err)
 {
-	for (uint32_t v = 0; v < t->n_nodes; v++) {
+	for (uint32_t v = 0; v < gn_program_slots(t); v++) {
 		const struct gn_image_source *s = missing_image(t, v);
 		const int r = s && (!only_builds || s->transport == GN_IMAGE_BUILD)
 				      ? load(s, find_built(t, s), NULL, err)
 				      : 0;
 
 		if (r < 0)
-			return gn_wrap(err, r, "node %s", t->nodes[v].name);
+			return gn_wrap(err, r, "node %s", t->nodes[gn_node_of_slot(t, v)].name);
 	}
 	return 0;
 }
 
 /* Builds come first, because other nodes may use the names that the builds assign. */
-int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
+static int load_all(const struct gn_topology *t, struct gn_err *err)
 {
 	const int r = load_missing(t, true, err);
 
 	if (r < 0)
 		return r;
-	for (uint32_t v = 0; v < t->n_nodes; v++) {
+	for (uint32_t v = 0; v < gn_program_slots(t); v++) {
 		const struct gn_image_source *s = missing_image(t, v);
 
 		if (s && !find_built(t, s))
@@ -132,14 +149,53 @@ int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
 	return load_missing(t, false, err);
 }
 
-int gn_containers_load_archives(const struct gn_topology *t, struct gn_err *err)
+/* An ordinary user cannot create ID-mapped mounts. For the user's files to keep their owner in a bind mount,
+ * the containers need another mapping, and so their own copy of the layers. */
+static int keep_own_id(const struct gn_topology *t, struct gn_err *err)
 {
-	images.as_archives = true;
-	return gn_containers_load(t, err);
+	const struct gn_container_ids usual = images.ids;
+
+	if (images.use == GN_IMAGES_RECEIVED)
+		return gn_fail(err, -ENOTSUP, "the image came from another machine");
+	const int r = gn_id_keep_own(&images.ids.users) && gn_id_keep_own(&images.ids.groups)
+			      ? load_all(t, err)
+			      : gn_fail(err, -ERANGE, "the user has too few subordinate IDs");
+
+	if (r < 0)
+		images.ids = usual;
+	return r;
+}
+
+int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
+{
+	images.ids.users.n_moved = images.ids.groups.n_moved = 0;
+	int r = load_all(t, err);
+	uint32_t v = 0;
+
+	if (r < 0 || !geteuid() || !images.ids.users.count)
+		return r;
+	while (v < t->n_nodes &&
+	       !(gn_container_image(t->nodes[v].program) && gn_ids_needs_own(t->nodes[v].program)))
+		v++;
+	r = v < t->n_nodes ? keep_own_id(t, err) : 0;
+	if (r == 0 || r == -EINTR)
+		return r;
+	if (!images.has_warned)
+		gn_log(GN_LOG_WARNING,
+		       "node %s: your files in bind mounts belong to root in the container, not to the user %u (%s); "
+		       "grant access with chmod, or use a named volume",
+		       t->nodes[v].name, geteuid(), err->text);
+	images.has_warned = true;
+	return 0;
+}
+
+void gn_containers_set_use(enum gn_image_use use)
+{
+	images.use = use;
 }
 
 int gn_containers_receive(const struct gn_program *program, const struct gn_image_sender *sender,
 			  struct gn_err *err)
 {
-	return load(&program->container->image, NULL, sender, err);
+	return gn_container_image(program) ? 0 : load(&program->container->image, NULL, sender, err);
 }

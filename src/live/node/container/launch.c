@@ -1,25 +1,179 @@
 /* SPDX-License-Identifier: MIT */
 /*
+ * Starts a container's program or a command of `gossipnet exec`, with a pseudoterminal if it needs one.
+ *
  * A process cannot leave a PID namespace that it has chosen for its children, so each start goes through a
  * short-lived launcher. The launcher enters the stage, and creates the container's process and its helpers as
  * children of its own parent.
  */
 #include "live/node/container/launch.h"
 
+#include <link.h>
 #include <linux/magic.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
+#include <termios.h>
 
+#include "live/node/clock_disk/setup.h"
+#include "live/node/clock_disk/tracer.h"
 #include "util/printable.h"
 #include "util/priority.h"
+#include "util/reaper.h"
+#include "util/save.h"
 #include "util/spawn.h"
+
+/*
+ * An image can name /proc/self/exe as its program, and so run gossipnet's executable with its own libraries
+ * (CVE-2019-5736). That matters if the executable belongs to a user of the container, who could then modify
+ * it. So the process first lets the link point to an empty file, which requires that it unmaps the
+ * executable.
+ */
+
+/* Replace the segments of the first object, the executable, by copies. Return: 1 or -errno. */
+static int copy_segments(struct dl_phdr_info *info, size_t size GN_UNUSED, void *context GN_UNUSED)
+{
+	const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+
+	for (const ElfW(Phdr) *s = info->dlpi_phdr; s < info->dlpi_phdr + info->dlpi_phnum; s++) {
+		const uintptr_t start = (info->dlpi_addr + s->p_vaddr) / page * page;
+		const size_t n =
+			(info->dlpi_addr + s->p_vaddr + s->p_filesz - start + page - 1) / page * page;
+
+		if (s->p_type != PT_LOAD || !s->p_filesz)
+			continue;
+		void *copy = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+		if (copy == MAP_FAILED)
+			return -errno;
+		memcpy(copy, (void *)start, n);
+		if ((s->p_flags & PF_X && mprotect(copy, n, PROT_READ | PROT_EXEC) < 0) ||
+		    mremap(copy, n, n, MREMAP_MAYMOVE | MREMAP_FIXED, start) == MAP_FAILED)
+			return -errno;
+	}
+	return 1;
+}
+
+/* If the executable belongs to an ID of the container, which is when O_NOATIME is permitted, make it
+ * unreachable through /proc/self/exe. */
+static int executable_hide(struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int executable = open("/proc/self/exe", O_RDONLY | O_NOATIME | O_CLOEXEC);
+
+	if (executable < 0 && errno != EACCES)
+		return 0;
+	GN_CLEANUP(gn_close_p) int empty = memfd_create("gossipnet", MFD_CLOEXEC);
+	char link[32];
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", empty);
+	GN_CLEANUP(gn_close_p) int read_only = open(link, O_RDONLY | O_CLOEXEC);
+	/* The addresses only have to be valid, because the process is about to execute a program. */
+	const uintptr_t name = (uintptr_t)program_invocation_name,
+			end = name + strlen(program_invocation_name) + 1;
+	const uintptr_t heap = (uintptr_t)sbrk(0);
+	struct prctl_mm_map map = { name, end, name, name, heap, heap, name,
+				    name, end, end,  end,  NULL, 0,    (uint32_t)read_only };
+
+	close(gn_steal_fd(&empty));
+	if (dl_iterate_phdr(copy_segments, NULL) < 0 ||
+	    prctl(PR_SET_MM, PR_SET_MM_MAP, &map, sizeof(map), 0) < 0)
+		return gn_fail(err, -errno,
+			       "cannot hide the executable of gossipnet from the container: %m; use one that "
+			       "belongs to root, as after `sudo make install`");
+	return 0;
+}
+
+/* The pseudoterminal of a process in a container. A container never gets the user's own terminal. */
+
+/* Create a pseudoterminal in the container of the current stage. Return: its master, or -Exxx. */
+static int terminal_open(int *ret_slave, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p)
+	int master = gn_root_open(root, "/dev/pts/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK);
+	struct winsize size;
+
+	if (master < 0 || ioctl(master, TIOCSPTLCK, &(int){ 0 }) < 0 ||
+	    (*ret_slave = ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC)) < 0)
+		return gn_fail(err, -errno, "cannot create a terminal in the container: %m");
+	if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) == 0)
+		ioctl(master, TIOCSWINSZ, &size);
+	return gn_steal_fd(&master);
+}
+
+/* Return: as read(). */
+static ssize_t copy_output(int master)
+{
+	char bytes[4096];
+	const ssize_t n = read(master, bytes, sizeof(bytes));
+
+	return n > 0 && gn_write_all(STDOUT_FILENO, bytes, (size_t)n) < 0 ? 0 : n;
+}
+
+/* Return: whether the relay goes on. */
+static bool handle_signal(int signals, int master)
+{
+	enum { READS_MAX = 64 }; /* more than a terminal holds; a background process may never stop writing */
+	struct signalfd_siginfo info;
+	struct winsize size;
+
+	if (read(signals, &info, sizeof(info)) == sizeof(info) && info.ssi_signo == SIGTERM) {
+		for (int i = 0; i < READS_MAX && copy_output(master) > 0; i++)
+			;
+		return false;
+	}
+	if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) == 0)
+		ioctl(master, TIOCSWINSZ, &size);
+	return true;
+}
+
+static void relay(int master, bool is_interactive)
+{
+	struct pollfd fds[] = { { .fd = master },
+				{ .fd = signalfd(-1, GN_SIGSET(SIGTERM, SIGWINCH), 0), .events = POLLIN },
+				{ .events = POLLIN } };
+	char key;
+	bool has_key = false; /* the terminal has no room for @key yet */
+
+	for (;;) {
+		fds[0].events = has_key ? POLLIN | POLLOUT : POLLIN;
+		fds[2].fd = is_interactive && !has_key ? STDIN_FILENO : -1;
+		if (TEMP_FAILURE_RETRY(poll(fds, GN_ARRAY_LEN(fds), -1)) < 0)
+			return;
+		if (fds[1].revents && !handle_signal(fds[1].fd, master))
+			return;
+		const ssize_t n = fds[0].revents & ~POLLOUT ? copy_output(master) : 1;
+
+		if (n == 0 || (n < 0 && errno != EAGAIN) ||
+		    (fds[2].revents && read(STDIN_FILENO, &key, 1) != 1))
+			return;
+		has_key = (has_key || fds[2].revents) && write(master, &key, 1) != 1;
+	}
+}
+
+/* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
+ * terminal is closed or SIGTERM arrives. All signals must be blocked. */
+static _Noreturn void terminal_relay(int master, bool is_interactive)
+{
+	struct termios before, raw;
+
+	is_interactive = is_interactive && tcgetattr(STDIN_FILENO, &before) == 0;
+	if (is_interactive) {
+		raw = before;
+		cfmakeraw(&raw);
+		tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
+	}
+	relay(master, is_interactive);
+	if (is_interactive)
+		tcsetattr(STDIN_FILENO, TCSADRAIN, &before);
+	_exit(EXIT_SUCCESS);
+}
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127 }; /* POSIX, Shell Command Language, 2.8.2 */
 
@@ -30,10 +184,7 @@ struct launcher {
 	int proc; /* the caller's /proc; a detached mount if the process keeps the PID namespace */
 	int terminal, emulator; /* the slave of the pseudoterminal and the socket for gn_confine(), or -1 */
 	bool has_init;
-	struct {
-		pid_t pid, relay; /* .pid may be -Exxx */
-		struct gn_err err;
-	} reply;
+	pid_t relay;
 };
 
 /* ---- the container's process ---- */
@@ -118,29 +269,11 @@ static void set_environment(const struct launcher *x)
 		setenv(x->l->variable.name, x->l->variable.text, 1);
 }
 
-/* Pass signals on to @child and reap orphans. Exit when @child does. All signals are blocked. */
-static _Noreturn void run_init(pid_t child)
-{
-	sigset_t all;
-	int status;
-
-	sigfillset(&all);
-	for (;;) {
-		const int signal = sigwaitinfo(&all, NULL);
-
-		if (signal > 0 && signal != SIGCHLD)
-			kill(child, signal);
-		for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
-			if (pid == child)
-				_exit(gn_exit_status(status));
-	}
-}
-
 static int execute(char **words, struct gn_err *err)
 {
 	gn_reset_signals();
 	umask(022);
-	execvp(words[0], words);
+	gn_clock_execvp(words[0], words);
 	if (errno != ENOENT) {
 		gn_fail(err, -errno, "%s: %m", words[0]);
 		return NOT_EXECUTABLE;
@@ -159,13 +292,16 @@ static int execute(char **words, struct gn_err *err)
 static _Noreturn void run(const struct launcher *x)
 {
 	struct gn_err err;
+	const int userns = open("/ns/user", O_RDONLY | O_CLOEXEC);
 	int r = take_terminal(x, &err);
 
 	if (r == 0)
 		r = enter_root(x, &err);
 	set_environment(x);
-	if (r == 0 && x->l->before_exec)
-		r = x->l->before_exec(&err);
+	if (r == 0)
+		r = gn_clock_disk_apply(x->emulator >= 0, &err);
+	if (r == 0 && userns >= 0 && setns(userns, CLONE_NEWUSER) < 0)
+		r = gn_fail(&err, -errno, "cannot switch to the container's user: %m");
 	if (r == 0)
 		r = gn_confine(&x->p, x->emulator, &err);
 	gn_close_all_but(GN_FDS(0, 1, 2));
@@ -174,7 +310,7 @@ static _Noreturn void run(const struct launcher *x)
 	if (r == 0 && x->has_init)
 		r = gn_spawn(&(struct gn_spawn_options){ .name = "the container's program" }, &err);
 	if (r > 0)
-		run_init(r);
+		_exit(gn_exit_status(gn_reap_as_init(r, true)));
 	const int status = r < 0 ? NOT_EXECUTABLE : execute(x->words, &err);
 
 	gn_make_printable(err.text);
@@ -200,7 +336,7 @@ static int read_settings(struct launcher *x, struct gn_err *err)
 	x->environment = gn_settings_read_list(x->l->words ? "/variables" : "/environment");
 	if (fd < 0 || read(fd, &x->p, sizeof(x->p)) != sizeof(x->p) || !x->words || !x->environment)
 		return gn_fail(err, -EIO, "cannot read the settings of the container");
-	if (join("/ns/uts") < 0 || join("/ns/ipc") < 0 || join("/ns/time") < 0)
+	if (join("/ns/uts") < 0 || join("/ns/ipc") < 0 || join("/ns/time") < 0 || join("/ns/cgroup") < 0)
 		return gn_fail(err, -errno, "cannot enter the namespaces of the container: %m");
 	return 0;
 }
@@ -209,29 +345,25 @@ static int read_settings(struct launcher *x, struct gn_err *err)
 static int start_helpers(struct launcher *x, struct gn_err *err)
 {
 	struct gn_spawn_options o = { .name = "a helper of the container", .clone_flags = CLONE_PARENT };
-	int ends[2];
 
 	if (x->l->terminal) {
-		GN_CLEANUP(gn_close_p) int master = gn_terminal_open(&x->terminal, err);
+		GN_CLEANUP(gn_close_p) int master = terminal_open(&x->terminal, err);
 
 		o.keep = GN_FDS(0, 1, 2, master);
-		x->reply.relay = master < 0 ? master : gn_spawn(&o, err);
-		if (x->reply.relay == 0)
-			gn_terminal_relay(master, x->l->terminal == GN_TERMINAL_INTERACTIVE);
-		if (x->reply.relay < 0)
-			return x->reply.relay;
+		x->relay = master < 0 ? master : gn_spawn(&o, err);
+		if (x->relay == 0)
+			terminal_relay(master, x->l->terminal == GN_TERMINAL_INTERACTIVE);
+		if (x->relay < 0)
+			return x->relay;
 	}
 	if (!x->p.has_one_id && !x->p.guards_machine)
 		return 0;
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
-		return gn_fail(err, -errno, "cannot create a socket for the container: %m");
-	o.keep = GN_FDS(ends[0], x->proc);
+	o.keep = GN_FDS(x->proc);
+	o.ret_socket = &x->emulator;
 	const pid_t server = gn_spawn(&o, err);
 
 	if (server == 0)
-		gn_emulator_serve(ends[0], x->proc);
-	close(ends[0]);
-	x->emulator = ends[1];
+		gn_emulator_serve(x->emulator, x->proc);
 	return GN_MIN(server, 0);
 }
 
@@ -274,9 +406,12 @@ static void share_pipes(void)
 			fchmod(fd, 0666);
 }
 
-static pid_t launch(struct launcher *x, struct gn_err *err)
+static pid_t launch(const void *context, struct gn_err *err)
 {
+	struct launcher *x = (struct launcher *)context;
 	const struct gn_launch *l = x->l;
+
+	share_pipes();
 	int r = l->before_stage ? l->before_stage(l->context, err) : 0;
 
 	x->proc = l->keeps_pid_namespace ? gn_mount_clone("/proc") : open("/proc", O_PATH | O_CLOEXEC);
@@ -297,57 +432,74 @@ static pid_t launch(struct launcher *x, struct gn_err *err)
 	if (r == 0)
 		r = start_helpers(x, err);
 	if (r == 0)
-		r = gn_executable_hide(err);
+		r = executable_hide(err);
 	if (r == 0)
 		r = start_process(x, err);
 	flock(lock, LOCK_UN); /* the children have inherited the descriptor */
 	return r;
 }
 
-/* Run a launcher, and wait for its reply. */
-static void run_launcher(struct launcher *x)
-{
-	struct gn_err *err = &x->reply.err;
-	int ends[2];
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) {
-		x->reply.pid = gn_fail(err, -errno, "cannot create a socket for the container: %m");
-		return;
-	}
-	GN_CLEANUP(gn_close_p) int reader = ends[0];
-	const struct gn_spawn_options o = { .name = "a process for the container",
-					    .new_group = x->l->terminal != GN_TERMINAL_INTERACTIVE,
-					    .block_signals = true,
-					    .stdio = x->l->stdio,
-					    .keep = GN_FDS(0, 1, 2, ends[1], x->l->stage, x->l->keep) };
-	const pid_t launcher = gn_spawn(&o, err);
-
-	if (launcher == 0) {
-		share_pipes();
-		x->reply.pid = launch(x, err);
-		_exit(send(ends[1], &x->reply, sizeof(x->reply), MSG_NOSIGNAL) < 0);
-	}
-	close(ends[1]);
-	const int status = launcher < 0 ? launcher : gn_reap(launcher);
-
-	if (status < 0)
-		x->reply.pid = status;
-	else if (recv(reader, &x->reply, sizeof(x->reply), MSG_DONTWAIT) != sizeof(x->reply))
-		x->reply.pid = gn_fail_wait_status(status, err);
-}
-
 pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
 {
-	struct launcher x = { .l = l, .terminal = -1, .emulator = -1 };
+	struct launcher x = { .l = l, .terminal = -1, .emulator = -1, .has_init = l->is_isolated };
+	struct gn_child_call c = { .spawn = { .name = "a process for the container",
+					      .new_group = l->terminal != GN_TERMINAL_INTERACTIVE,
+					      .block_signals = true,
+					      .stdio = l->stdio,
+					      .keep = GN_FDS(0, 1, 2, l->stage, l->keep) },
+				   .function = launch,
+				   .context = &x,
+				   .result = &x.relay,
+				   .size = sizeof(x.relay) };
+	pid_t pid = gn_call_in_child(&c, err);
 
-	run_launcher(&x);
 	/* A PID namespace whose init has exited accepts no more processes. */
-	if (x.reply.pid == -ENOMEM && l->words && !l->keeps_pid_namespace) {
-		gn_kill_and_reap(x.reply.relay);
+	if (pid == -ENOMEM && l->words && !l->keeps_pid_namespace) {
+		gn_kill_and_reap(x.relay);
 		x.has_init = true;
-		run_launcher(&x);
+		pid = gn_call_in_child(&c, err);
 	}
 	if (ret_relay)
-		*ret_relay = GN_MAX(x.reply.relay, 0);
-	return x.reply.pid < 0 ? gn_fail(err, x.reply.pid, "%s", x.reply.err.text) : x.reply.pid;
+		*ret_relay = GN_MAX(x.relay, 0);
+	return pid;
+}
+
+/* The command of `gossipnet exec` in a container, which runs as the container's user and in its environment.
+ */
+
+static int enter_node(const void *context, struct gn_err *err)
+{
+	const struct gn_enter *e = context;
+	const int r = gn_stage_join_owner(e->hosts, err);
+
+	return r == 0 && setns(e->netns, CLONE_NEWNET) < 0
+		       ? gn_fail(err, -errno, "cannot enter the network namespace of %s: %m", e->node)
+		       : r;
+}
+
+/* Only the user of the run may write the settings of the disk. */
+static int join_disk(const void *context GN_UNUSED, struct gn_err *err)
+{
+	const int r = gn_disk_join(err);
+
+	return r < 0 ? r : gn_stage_become_root(err);
+}
+
+pid_t gn_container_exec(const struct gn_enter *e, gn_strv command, pid_t *ret_relay, struct gn_err *err)
+{
+	const bool is_interactive = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+	const struct gn_launch l = {
+		.stage = e->hosts,
+		.keep = e->netns,
+		.words = command,
+		.is_isolated = !e->shares_pids,
+		.dies_with_caller = true,
+		.terminal = is_interactive ? GN_TERMINAL_INTERACTIVE : GN_NO_TERMINAL,
+		.variable = { "TERM", is_interactive ? getenv("TERM") : NULL },
+		.before_stage = enter_node,
+		.in_stage = join_disk,
+		.context = e,
+	};
+
+	return gn_launch(&l, ret_relay, err);
 }

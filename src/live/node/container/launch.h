@@ -17,13 +17,13 @@ struct gn_launch {
 	 * command joins that of the program; if the program is not running, the command gets a new one with
 	 * an init. */
 	bool keeps_pid_namespace;
+	bool is_isolated; /* a command gets a new PID namespace even if the program is running */
 	bool dies_with_caller;
 	enum { GN_NO_TERMINAL, GN_TERMINAL_OUTPUT, GN_TERMINAL_INTERACTIVE } terminal;
 	struct gn_named_text variable; /* a further variable, unless its name or text is NULL */
 	/* Each step may be NULL. The first must leave its process in the containers' user namespace. */
 	int (*before_stage)(const void *context, struct gn_err *err);
 	int (*in_stage)(const void *context, struct gn_err *err);
-	int (*before_exec)(struct gn_err *err);
 	const void *context;
 };
 
@@ -40,38 +40,5 @@ int gn_confine(const struct gn_container_process *p, int emulator, struct gn_err
 /* Receive a listener on @socket, and answer its calls until the filter's last process has exited. @proc is
  * the /proc of the caller's PID namespace. */
 _Noreturn void gn_emulator_serve(int socket, int proc);
-
-/* ---- chmod.c ---- */
-
-/* Return the ID of the mount that contains @path, or 0. */
-uint64_t gn_mount_id(int dir, const char *path);
-
-/* Perform the call @n, a variant of chmod(). This changes the caller's root. Return: 0 or -errno. */
-int gn_chmod_emulate(const struct seccomp_notif *n, int proc, uint64_t root_mount);
-
-/* ---- executable.c ---- */
-
-/* If the caller's executable belongs to the caller, make it unreachable through /proc/self/exe. */
-int gn_executable_hide(struct gn_err *err);
-
-/* ---- identity.c ---- */
-
-/* Return the number of the @i-th system call that concerns IDs, or -1 after the last. */
-int gn_identity_call(size_t i);
-
-/* Make the process @pid, or the caller if @pid is 0, appear to have these IDs. Return: 0 or -errno. */
-int gn_identity_set(pid_t pid, uid_t uid, gid_t gid);
-
-/* Return the result of the call @n or -errno, which is -ENOSYS if the call does not concern IDs. */
-int64_t gn_identity_emulate(const struct seccomp_notif *n);
-
-/* ---- terminal.c ---- */
-
-/* Create a pseudoterminal in the container of the current stage. Return: its master, or -Exxx. */
-int gn_terminal_open(int *ret_slave, struct gn_err *err);
-
-/* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
- * terminal is closed or SIGTERM arrives. All signals must be blocked. */
-_Noreturn void gn_terminal_relay(int master, bool is_interactive);
 
 #endif

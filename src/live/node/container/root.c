@@ -1,14 +1,29 @@
 /* SPDX-License-Identifier: MIT */
-/* The root file system of a container: the overlay, and the mounts on top of it. */
+/*
+ * The root file system of a container: the overlay, and the mounts on top of it. Empty volumes are filled
+ * with the image's files.
+ */
 #include <inttypes.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 #include "live/net/sysctls.h"
 #include "live/node/clock_disk/settings.h"
 #include "live/node/container/stage.h"
 #include "util/text.h"
+#include "util/walk.h"
+
+/* If the directory @to is empty, give it the contents, the owner and the mode of the directory @from. */
+static int copy_if_empty(int from, int to)
+{
+	GN_WALK (w, to, ".", false)
+		if (w.depth || w.error)
+			return w.error;
+	return gn_copy_directory(from, to, true, NULL);
+}
 
 #define INERT (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC)
 
@@ -62,9 +77,9 @@ static void add_host_conf(void)
 int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *options = gn_write_to_string(write_options, s->image);
-	int r = options ? mount_overlay(options) : -ENOMEM;
+	int r = mount_overlay(options);
 
-	if (r < 0 && options) {
+	if (r < 0) {
 		umount2("/overlay", MNT_DETACH);
 		r = mount("tmpfs", "/state", "tmpfs", 0, "mode=755") < 0 ? -errno : mount_overlay(options);
 		if (r == 0)
@@ -80,7 +95,8 @@ int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 			"cannot mount the image as an overlay: %s; containers need Linux 5.12 or later "
 			"with overlayfs, and an image cache on a local file system",
 			strerror(-r));
-	if (!s->t->nets) /* on networks, the name server resolves groups */
+	mknod("/overlay/.dockerenv", S_IFREG | 0755, 0); /* tells programs that they are in a container */
+	if (!s->t->nets)				 /* on networks, the name server resolves groups */
 		add_host_conf();
 	return 0;
 }
@@ -111,7 +127,7 @@ int gn_root_fill_volumes(struct gn_stage *s, struct gn_err *err)
 			continue;
 		GN_CLEANUP(gn_close_p) int from = gn_root_open(root, v->target, O_PATH | O_DIRECTORY);
 		GN_CLEANUP(gn_close_p) int to = open_source(s, i);
-		const int r = from < 0 ? 0 : to < 0 ? to : gn_copy_if_empty(from, to);
+		const int r = from < 0 ? 0 : to < 0 ? to : copy_if_empty(from, to);
 
 		if (r < 0)
 			return gn_fail(err, r, "cannot copy the image's %s into its volume: %s", v->target,
@@ -130,6 +146,17 @@ static int new_tmpfs(unsigned attributes, mode_t mode, uint64_t size)
 			    (const char *[]){ "mode", octal, size ? "size" : NULL, bytes, NULL });
 }
 
+/* With only one ID, every user has access anyway. */
+static int new_tmpfs_volume(const struct gn_volume *v)
+{
+	GN_CLEANUP(gn_close_p) int tree = new_tmpfs(MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV, v->mode, v->size);
+
+	if (tree >= 0 && gn_containers_ids()->users.count &&
+	    fchownat(tree, "", v->uid, v->gid, AT_EMPTY_PATH) < 0)
+		return -errno;
+	return gn_steal_fd(&tree);
+}
+
 /* Return a detached mount for the mount number @i. */
 static int clone_source(const struct gn_stage *s, uint32_t i)
 {
@@ -137,7 +164,7 @@ static int clone_source(const struct gn_stage *s, uint32_t i)
 	const unsigned attributes = v->read_only ? MOUNT_ATTR_RDONLY : 0;
 
 	if (v->type == GN_VOLUME_TMPFS)
-		return new_tmpfs(attributes | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV, v->mode, v->size);
+		return gn_mount_restrict(new_tmpfs_volume(v), attributes);
 	GN_CLEANUP(gn_close_p) int source = open_source(s, i);
 
 	return gn_mount_restrict(gn_mount_clone_fd(source), attributes);
@@ -223,15 +250,15 @@ static int mount_all(struct gn_stage *s, int root, struct gn_err *err)
 int gn_root_assemble(struct gn_stage *s, struct gn_err *err)
 {
 	struct mount_attr read_only = { .attr_set = MOUNT_ATTR_RDONLY };
+	char at[GN_STAGE_PATH_MAX];
 	int r = gn_sysctls_new_ipc_namespace(&s->t->nodes[s->node], err);
 
 	if (r < 0)
 		return r;
-	while (umount2("/root", MNT_DETACH) == 0) /* a link in the image can lead a mount to the root */
-		;
-	if (gn_stage_keep_namespace("ipc", "ipc") < 0 || mount("/overlay", "/root", NULL, MS_BIND, NULL) < 0)
+	gn_stage_clear_spare("/root", at);
+	if (gn_stage_keep_namespace("ipc", "ipc") < 0 || mount("/overlay", at, NULL, MS_BIND, NULL) < 0)
 		return gn_fail(err, -errno, "cannot mount the container's root: %m");
-	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int root = open(at, O_PATH | O_CLOEXEC);
 
 	r = mount_all(s, root, err);
 	if (r < 0)
@@ -244,5 +271,61 @@ int gn_root_assemble(struct gn_stage *s, struct gn_err *err)
 	if (s->container->read_only &&
 	    mount_setattr(root, "", AT_EMPTY_PATH, &read_only, sizeof(read_only)) < 0)
 		return gn_fail(err, -errno, "cannot make the container's root read-only: %m");
-	return 0;
+	r = gn_stage_switch("/root", at);
+	return r < 0 ? gn_fail(err, r, "cannot replace the container's root: %s", strerror(-r)) : 0;
+}
+
+/* ---- /sys/fs/cgroup ---- */
+
+#define CGROUPS "/sys/fs/cgroup"
+
+/* Mount the hierarchy of cgroup v1 with the comma-separated @controllers in @top, under each of their names.
+ */
+static void mount_hierarchy(int top, const char *controllers)
+{
+	GN_CLEANUP(gn_free_p) char *names = gn_strdup(controllers);
+	const char *options[33] = { NULL };
+	char *rest = names;
+
+	for (size_t n = 0; rest && n + 2 < GN_ARRAY_LEN(options); n += 2) {
+		options[n] = strsep(&rest, ",");
+		options[n + 1] = "";
+		if (strchr(controllers, ',') && symlinkat(controllers, top, options[n]) < 0)
+			return;
+	}
+	gn_root_attach(gn_mount_new("cgroup", INERT | MOUNT_ATTR_RDONLY, options), top, controllers);
+}
+
+/* Runtimes append their path in /proc/self/cgroup to the mount point, and scripts read the files at the mount
+ * point itself. A cgroup namespace serves both. Where it is forbidden, the machine's cgroups stay visible. */
+void gn_root_show_limits(const struct gn_stage *s)
+{
+	GN_CLEANUP(gn_free_p) char **own = gn_settings_read_list("/proc/self/cgroup");
+	GN_CLEANUP(gn_free_p) char *name = gn_format("/node.%s\n", s->t->nodes[s->node].name);
+	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int old = gn_root_open(root, CGROUPS, O_PATH);
+	char controllers[256];
+	struct statfs fs;
+
+	for (uint32_t i = 0; i < s->n_mounts; i++)
+		if (gn_has_word("/sys /sys/fs " CGROUPS, s->mounts[i].v.target))
+			return;
+	if (!own || !*own || !strstr(*own, name) || fstatfs(old, &fs) < 0 || fchdir(old) < 0 ||
+	    unshare(CLONE_NEWCGROUP) < 0)
+		return;
+	const bool is_unified = fs.f_type == CGROUP2_SUPER_MAGIC;
+	GN_CLEANUP(gn_close_p)
+	int top = is_unified ? gn_mount_new("cgroup2", INERT | MOUNT_ATTR_RDONLY, NULL)
+			     : new_tmpfs(INERT, 0755, 0);
+
+	gn_stage_keep_namespace("cgroup", "cgroup");
+	umount2(".", MNT_DETACH);
+	if (gn_root_attach(dup(top), root, CGROUPS) < 0 || is_unified)
+		return;
+	for (char *rest = *own; rest;)
+		if (sscanf(strsep(&rest, "\n"), "%*u:%255[^:]", controllers) == 1 &&
+		    !strchr(controllers, '='))
+			mount_hierarchy(top, controllers);
+	gn_root_attach(gn_mount_new("cgroup2", INERT | MOUNT_ATTR_RDONLY, NULL), top, "unified");
+	gn_mount_read_only(top, "");
 }

@@ -11,7 +11,7 @@
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-enum { LIST_MAX = 64 << 20, ACCOUNTS_MAX = 16 << 20 }; /* bytes */
+enum { LIST_MAX = 64 << 20 }; /* bytes */
 
 /* ---- the command line ---- */
 
@@ -20,8 +20,8 @@ static void write_string(const char *text, FILE *f)
 	fwrite(text, 1, strlen(text) + 1, f);
 }
 
-int gn_container_write_command(const struct gn_topology *t, uint32_t node,
-			       void (*write)(const char *word, FILE *f), FILE *f)
+void gn_container_write_command(const struct gn_topology *t, uint32_t node,
+				void (*write)(const char *word, FILE *f), FILE *f)
 {
 	const struct gn_container *c = gn_container_of(t, node);
 	const struct gn_image_config *image = &gn_container_image(t->nodes[node].program)->config;
@@ -37,27 +37,25 @@ int gn_container_write_command(const struct gn_topology *t, uint32_t node,
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++) {
 		for (gn_strv word = parts[i].words; word && *word; word++) {
-			GN_CLEANUP(gn_free_p) char *expanded = NULL;
-			size_t size;
-			FILE *text = open_memstream(&expanded, &size);
+			struct gn_string text;
 
-			if (text)
-				gn_node_variables_expand(t, node, *word, strlen(*word), text);
-			if (!text || fclose(text))
-				return -ENOMEM;
+			gn_node_variables_expand(t, node, *word, strlen(*word), gn_string_begin(&text));
+			GN_CLEANUP(gn_free_p) char *expanded = gn_string_finish(&text);
+
 			write(parts[i].expands ? expanded : *word, f);
 		}
 	}
-	return 0;
 }
 
 static int write_command(const struct gn_stage *s, struct gn_err *err)
 {
 	FILE *f = fopen("/command", "we");
-	const int r = f ? gn_container_write_command(s->t, s->node, write_string, f) : 0;
+
+	if (f)
+		gn_container_write_command(s->t, s->node, write_string, f);
 	const bool is_empty = f && ftell(f) == 0;
 
-	if (!f || fclose(f) || r < 0)
+	if (!f || fclose(f))
 		return gn_fail(err, -errno, "cannot store the container's command: %m");
 	return is_empty ? gn_fail(err, -EINVAL, "the image %s has no command; add the key \"command\"",
 				  s->container->image.text)
@@ -74,35 +72,13 @@ const char *gn_stage_working_dir(const struct gn_stage *s)
 
 /* ---- the user ---- */
 
-/* Open the container's file @path, which a volume may replace; or return NULL. */
-static FILE *open_accounts(const char *top, const char *path)
-{
-	GN_CLEANUP(gn_close_p) int root = open(top, O_PATH | O_CLOEXEC);
-	GN_CLEANUP(gn_close_p) int fd = gn_root_open(root, path, O_RDONLY | O_NONBLOCK);
-	struct stat st;
-
-	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size < ACCOUNTS_MAX
-		       ? fdopen(gn_steal_fd(&fd), "r")
-		       : NULL;
-}
-
-static bool parse_id(const char *text, uint32_t *ret)
-{
-	const size_t digits = strspn(text, "0123456789");
-	const bool is_number = digits && digits < 10 && !text[digits];
-
-	if (is_number)
-		*ret = (uint32_t)strtoul(text, NULL, 10);
-	return is_number;
-}
-
 /* Return the entry of @user, which stays valid until the next call; or NULL. */
 static const struct passwd *find_user(const char *top, const char *user)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/passwd");
+	GN_CLEANUP(gn_fclose_p) FILE *f = gn_ids_open_accounts(top, "/etc/passwd");
 	const struct passwd *entry;
 	uint32_t id = 0;
-	const bool is_number = parse_id(user, &id);
+	const bool is_number = gn_ids_parse(user, &id);
 
 	while (f && (entry = fgetpwent(f)))
 		if (is_number ? entry->pw_uid == id : !strcmp(entry->pw_name, user))
@@ -112,9 +88,9 @@ static const struct passwd *find_user(const char *top, const char *user)
 
 static int find_group(const char *top, const char *group, gid_t *ret, struct gn_err *err)
 {
-	if (parse_id(group, ret))
+	if (gn_ids_parse(group, ret))
 		return 0;
-	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/group");
+	GN_CLEANUP(gn_fclose_p) FILE *f = gn_ids_open_accounts(top, "/etc/group");
 
 	for (const struct group *entry; f && (entry = fgetgrent(f));) {
 		*ret = entry->gr_gid;
@@ -135,7 +111,7 @@ static void add_group(struct gn_container_process *p, gid_t gid)
 
 static void add_memberships(const char *top, const char *user, struct gn_container_process *p)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = open_accounts(top, "/etc/group");
+	GN_CLEANUP(gn_fclose_p) FILE *f = gn_ids_open_accounts(top, "/etc/group");
 
 	for (const struct group *entry; f && (entry = fgetgrent(f));)
 		for (char **member = entry->gr_mem; *member; member++)
@@ -146,20 +122,21 @@ static void add_memberships(const char *top, const char *user, struct gn_contain
 static int check_ids(const struct gn_container_process *p, struct gn_err *err)
 {
 	const struct gn_container_ids *ids = gn_containers_ids();
-	uint32_t gid = 0;
+	uint32_t missing = gn_id_on_machine(&ids->users, p->uid) == GN_NO_ID ? p->uid : 0;
 
 	for (uint32_t i = 0; i < p->n_groups; i++)
-		gid = GN_MAX(gid, p->groups[i]);
+		if (gn_id_on_machine(&ids->groups, p->groups[i]) == GN_NO_ID)
+			missing = p->groups[i];
 	if (p->n_groups == GN_CONTAINER_GROUPS_MAX)
 		return gn_fail(err, -EINVAL, "the container's user must have fewer than %d groups",
 			       GN_CONTAINER_GROUPS_MAX);
-	if (p->has_one_id || (p->uid <= ids->users.count && gid <= ids->groups.count))
+	if (p->has_one_id || !missing)
 		return 0;
 	return gn_fail(
 		err, -EINVAL,
-		"the container needs the user ID %u and the group ID %u, but its IDs end at %u; choose "
-		"lower ones with the key \"user\"",
-		p->uid, gid, GN_MIN(ids->users.count, ids->groups.count));
+		"the container needs the user or group ID %u, but its IDs end at %u; choose a lower one with the "
+		"key \"user\"",
+		missing, GN_MIN(ids->users.count, ids->groups.count));
 }
 
 /* Resolve the container's user in the tree at @top. @ret_home receives its home directory. */
@@ -168,16 +145,14 @@ static int resolve_user(struct gn_stage *s, const char *top, struct gn_container
 {
 	char *rest = gn_arena_format(&s->arena, "%s",
 				     s->container->user ? s->container->user : s->image->config.user);
-	const char *written = strsep(&rest, ":"), *user = written && *written ? written : "0";
+	const char *written = strsep(&rest, ":"), *user = *written ? written : "0";
 	const struct passwd *entry = find_user(top, user);
 	const bool has_group = rest && *rest;
 
-	if (!written)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	p->uid = entry ? entry->pw_uid : 0;
 	p->gid = entry ? entry->pw_gid : 0;
 	*ret_home = entry && *entry->pw_dir ? entry->pw_dir : "/";
-	if (!entry && !parse_id(user, &p->uid))
+	if (!entry && !gn_ids_parse(user, &p->uid))
 		return gn_fail(err, -EINVAL, "the image has no user \"%s\"; use a number instead", user);
 	int r = has_group ? find_group(top, rest, &p->gid, err) : 0;
 
@@ -248,10 +223,10 @@ char **gn_settings_read_list(const char *path)
 		return NULL;
 	for (size_t i = 0; i < size; i++)
 		n += !text[i];
-	char **list = calloc(1, (n + 2) * sizeof(*list) + size + 1);
-	char *strings = list ? memcpy(list + n + 2, text, size) : NULL;
+	char **list = gn_alloc(1, (n + 2) * sizeof(*list) + size + 1);
+	char *strings = memcpy(list + n + 2, text, size);
 
-	for (size_t i = 0, at = 0; list && at < size; at += strlen(strings + at) + 1)
+	for (size_t i = 0, at = 0; at < size; at += strlen(strings + at) + 1)
 		list[i++] = strings + at;
 	return list;
 }
@@ -315,6 +290,26 @@ static void describe_process(const struct gn_stage *s, struct gn_container_proce
 	ret->guards_machine = ret->seccomp && reaches_machine(s);
 }
 
+static int map_only_user(pid_t pid, const void *context, struct gn_err *err)
+{
+	const struct gn_container_process *p = context;
+	const struct gn_container_ids ids = { .users = { .n_moved = 1, .moved[0].id = p->uid },
+					      .groups = { .n_moved = 1, .moved[0].id = p->gid } };
+
+	return gn_user_namespace_map(pid, &ids, false, err);
+}
+
+/* In a nested user namespace, the only ID has the number of the container's user, who thus owns all files.
+ * Without that namespace, the user is merely emulated. */
+static void rename_only_id(const struct gn_container_process *p)
+{
+	GN_CLEANUP(gn_close_p) int userns = gn_user_namespace_new(map_only_user, p, NULL);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("../fd/%d", userns);
+
+	if (userns >= 0)
+		gn_stage_keep_namespace(file, "user");
+}
+
 int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err)
 {
 	const struct gn_container *c = s->container;
@@ -328,6 +323,9 @@ int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *
 		gn_make_printable(err->text);
 		return r;
 	}
+	unlink("/ns/user");
+	if (p.has_one_id && p.uid)
+		rename_only_id(&p);
 	r = gn_stage_write("/process", &p, sizeof(p), 0644);
 	if (r == 0)
 		r = write_environment(s, "/environment", c->has_variables, c->tty, host_name, home);

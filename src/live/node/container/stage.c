@@ -2,9 +2,7 @@
 /* The list of a container's mounts, and the operations on files and mounts from which its stage is built. */
 #include "live/node/container/stage.h"
 
-#include <grp.h>
 #include <linux/nsfs.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/file.h>
@@ -12,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "util/log.h"
+#include "util/privileges.h"
 #include "util/save.h"
 
 enum { MAKE_DEPTH_MAX = 256 }; /* missing directories and dangling symbolic links on the way to one path */
@@ -24,7 +23,7 @@ static void add_mount(struct gn_stage *s, struct gn_container_mount m)
 	for (uint32_t i = 0; i < s->n_mounts; i++)
 		if (!strcmp(s->mounts[i].v.target, m.v.target))
 			return;
-	m.tree = m.tree_for_owner = -1;
+	m.tree = -1;
 	s->mounts[s->n_mounts++] = m;
 }
 
@@ -51,14 +50,15 @@ int gn_stage_init(struct gn_stage *s, const struct gn_topology *t, uint32_t node
 						      { "/etc/resolv.conf", NULL } };
 	const struct gn_program *p = t->nodes[node].program;
 	const struct gn_container *c = p->container;
+	const struct gn_image *first = gn_container_image(p->original ?: p); /* a roll keeps the volumes */
 	size_t n = c->n_volumes + c->n_devices + p->n_files + GN_ARRAY_LEN(names);
 
 	*s = (struct gn_stage){ .t = t, .node = node, .container = c, .image = gn_container_image(p) };
-	for (size_t i = 0; s->image && s->image->config.volumes[i]; i++)
+	for (size_t i = 0; s->image && first->config.volumes[i]; i++)
 		n++;
 	s->mounts = gn_arena_alloc(&s->arena, n * sizeof(*s->mounts));
-	if (!s->image || !s->mounts)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (!s->image)
+		return gn_fail(err, -ENOENT, "the container's image is not loaded");
 	for (uint32_t i = 0; i < c->n_volumes; i++)
 		add_mount(s, (struct gn_container_mount){ .v = c->volumes[i] });
 	add_named(s, p->files, p->n_files,
@@ -69,10 +69,10 @@ int gn_stage_init(struct gn_stage *s, const struct gn_topology *t, uint32_t node
 	add_named(s, names, GN_ARRAY_LEN(names),
 		  (struct gn_container_mount){ .v = { .type = GN_VOLUME_TEXT, .read_only = c->read_only },
 					       .role = GN_MOUNT_NAMES });
-	for (gn_strv path = s->image->config.volumes; *path; path++) {
+	for (gn_strv path = first->config.volumes; *path; path++) {
 		const char *target = gn_path_in_root("", *path);
 
-		if (!target || strlen(target) < 2)
+		if (strlen(target) < 2)
 			return gn_fail(err, -EINVAL, "the image declares its root as a volume; rebuild it");
 		add_mount(s, (struct gn_container_mount){ .v = { .target = target, .copy = true } });
 	}
@@ -100,10 +100,7 @@ int gn_stage_join_owner(int fd, struct gn_err *err)
 
 int gn_stage_become_root(struct gn_err *err)
 {
-	/* A namespace with a single ID denies setgroups(). */
-	return (setgroups(0, NULL) < 0 && errno != EPERM) || setresgid(0, 0, 0) < 0 || setresuid(0, 0, 0) < 0
-		       ? gn_fail(err, -errno, "cannot become root in the container: %m")
-		       : 0;
+	return gn_switch_user(&(struct gn_user){ .is_required = true }, err);
 }
 
 int gn_stage_lock(int operation)
@@ -113,11 +110,24 @@ int gn_stage_lock(int operation)
 	return fd < 0 || TEMP_FAILURE_RETRY(flock(fd, operation)) < 0 ? -errno : gn_steal_fd(&fd);
 }
 
+int gn_stage_reenter(struct gn_stage *s, int fd, struct gn_err *err)
+{
+	const int r = gn_stage_join_owner(fd, err) ?: gn_stage_become_root(err);
+
+	if (r == 0 && (setns(fd, CLONE_NEWNS) < 0 || gn_stage_lock(LOCK_EX) < 0))
+		return gn_fail(err, -errno, "cannot enter the container: %m");
+	umask(0);
+	s->warned = ~0u; /* the log belongs to the main process */
+	return r;
+}
+
+/* With O_TRUNC, a command could find /etc/hosts empty during a restart, or after an interrupted one. */
 int gn_stage_write(const char *path, const void *bytes, size_t n, mode_t mode)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, mode);
+	const int r = fd < 0 ? -errno : gn_write_all(fd, bytes, n);
 
-	return fd < 0 ? -errno : gn_write_all(fd, bytes, n);
+	return r == 0 && ftruncate(fd, (off_t)n) < 0 ? -errno : r;
 }
 
 int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err)
@@ -137,15 +147,36 @@ int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err)
 	return 0;
 }
 
+void gn_stage_clear_spare(const char *link, char ret[GN_STAGE_PATH_MAX])
+{
+	const ssize_t n = readlink(link, ret, GN_STAGE_PATH_MAX);
+	const int spare = n > 0 && ret[n - 1] == '0';
+
+	snprintf(ret, GN_STAGE_PATH_MAX, "%s.%d", link, spare);
+	while (umount2(ret, MNT_DETACH) == 0) /* a link in the image can lead a mount to the root */
+		;
+}
+
+int gn_stage_switch(const char *link, const char *spare)
+{
+	char previous[GN_STAGE_PATH_MAX];
+
+	unlink("/link");
+	if (symlink(basename(spare), "/link") < 0 || rename("/link", link) < 0)
+		return -errno;
+	gn_stage_clear_spare(link, previous);
+	return 0;
+}
+
 int gn_stage_keep_namespace(const char *file, const char *name)
 {
-	char from[48], to[32];
+	char from[48], link[16], to[GN_STAGE_PATH_MAX];
 
 	snprintf(from, sizeof(from), "/proc/self/ns/%s", file);
-	snprintf(to, sizeof(to), "/ns/%s", name);
-	if (mknod(to, S_IFREG | 0444, 0) < 0)
-		umount2(to, MNT_DETACH);
-	return mount(from, to, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
+	snprintf(link, sizeof(link), "/ns/%s", name);
+	gn_stage_clear_spare(link, to);
+	mknod(to, S_IFREG | 0444, 0);
+	return mount(from, to, NULL, MS_BIND, NULL) < 0 ? -errno : gn_stage_switch(link, to);
 }
 
 int gn_pivot_root(void)
@@ -164,35 +195,23 @@ int gn_pivot_root(void)
 
 /* ---- paths in an untrusted tree ---- */
 
-int gn_root_open(int root, const char *path, int flags)
-{
-	const struct open_how how = { .flags = (unsigned)flags | O_CLOEXEC,
-				      .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS };
-	long fd;
-
-	do /* any mount or rename on the machine interrupts the lookup of ".." */
-		fd = syscall(SYS_openat2, root, path, &how, sizeof(how));
-	while (fd < 0 && errno == EAGAIN && flags & O_PATH);
-	return fd < 0 ? -errno : (int)fd;
-}
-
 static int make(int root, const char *path, bool is_dir, unsigned depth);
 
 /* Create the entry @name of the directory @parent, or its target if it is a dangling symbolic link. */
 static int make_entry(int root, const char *parent, const char *name, bool is_dir, unsigned depth)
 {
 	GN_CLEANUP(gn_close_p) int dir = make(root, parent, true, depth + 1);
-	GN_CLEANUP(gn_free_p) char *link = calloc(1, PATH_MAX);
+	GN_CLEANUP(gn_free_p) char *link = gn_alloc(1, PATH_MAX);
 
-	if (dir < 0 || !link)
-		return dir < 0 ? dir : -ENOMEM;
+	if (dir < 0)
+		return dir;
 	if (readlinkat(dir, name, link, PATH_MAX - 1) < 0) {
 		const int r = is_dir ? mkdirat(dir, name, 0755) : mknodat(dir, name, S_IFREG | 0644, 0);
 
 		return r < 0 && *name && errno != EEXIST ? -errno : 0;
 	}
 	GN_CLEANUP(gn_free_p) char *target = gn_format("%s/%s", *link == '/' ? "" : parent, link);
-	GN_CLEANUP(gn_close_p) int made = target ? make(root, target, is_dir, depth + 1) : -ENOMEM;
+	GN_CLEANUP(gn_close_p) int made = make(root, target, is_dir, depth + 1);
 
 	return GN_MIN(made, 0);
 }
@@ -204,9 +223,9 @@ static int make(int root, const char *path, bool is_dir, unsigned depth)
 
 	if (r != -ENOENT)
 		return r;
-	GN_CLEANUP(gn_free_p) char *parent = strndup(path, slash ? (size_t)(slash - path) : 0);
+	GN_CLEANUP(gn_free_p) char *parent = gn_strndup(path, slash ? (size_t)(slash - path) : 0);
 
-	r = parent ? make_entry(root, parent, slash ? slash + 1 : path, is_dir, depth) : -ENOMEM;
+	r = make_entry(root, parent, slash ? slash + 1 : path, is_dir, depth);
 	return r < 0 ? r : gn_root_open(root, path, O_PATH);
 }
 
@@ -230,41 +249,4 @@ int gn_root_attach(int tree, int root, const char *path)
 		return S_ISDIR(target.st_mode) ? -EISDIR : -ENOTDIR;
 	return move_mount(tree, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0 ? -errno
 												   : 0;
-}
-
-/* ---- detached mounts ---- */
-
-int gn_mount_new(const char *type, unsigned attributes, gn_strv options)
-{
-	GN_CLEANUP(gn_close_p) int fs = fsopen(type, FSOPEN_CLOEXEC);
-	int r = fs < 0 ? -1 : fsconfig(fs, FSCONFIG_SET_STRING, "source", type, 0);
-
-	for (; r == 0 && options && *options; options += 2)
-		r = fsconfig(fs, *options[1] ? FSCONFIG_SET_STRING : FSCONFIG_SET_FLAG, options[0],
-			     *options[1] ? options[1] : NULL, 0);
-	if (r == 0)
-		r = fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0);
-	if (r == 0)
-		r = fsmount(fs, FSMOUNT_CLOEXEC, attributes);
-	return r < 0 ? -errno : r;
-}
-
-int gn_mount_clone_fd(int fd)
-{
-	if (fd < 0)
-		return fd;
-	const int tree =
-		open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE);
-
-	return tree < 0 ? -errno : tree;
-}
-
-int gn_mount_restrict(int tree, unsigned attributes)
-{
-	struct mount_attr a = { .attr_set = attributes };
-
-	if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &a, sizeof(a)) == 0)
-		return tree;
-	gn_close_p(&tree);
-	return -errno;
 }

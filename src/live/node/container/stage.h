@@ -13,20 +13,24 @@
  *
  * Each process of the container gets a copy of the stage, mounts /proc, and makes /root its root. All sources
  * are mounted before any container runs, so no container can replace one with a symbolic link.
+ *
+ * A fault can kill a restart at any point, and commands and the damage of files still need the stage then. So
+ * /root and the files in /ns are symbolic links, which alternate between two mount points, and always lead to
+ * a complete one.
  */
 #ifndef GN_LIVE_NODE_CONTAINER_STAGE_H
 #define GN_LIVE_NODE_CONTAINER_STAGE_H
 
 #include "live/node/container/container.h"
-#include "live/node/program/mounts.h"
+#include "live/node/mounts.h"
 #include "util/arena.h"
-#include "util/compat.h"
+#include "util/mount.h"
 
 /* The paths of the stage's /run and of GN_API_SOCKET in the container. */
 #define GN_CONTAINER_RUN	"/dev/gossipnet"
 #define GN_CONTAINER_API_SOCKET GN_CONTAINER_RUN "/gossipnet.sock"
 
-enum { GN_CONTAINER_GROUPS_MAX = 256 };
+enum { GN_CONTAINER_GROUPS_MAX = 256, GN_STAGE_PATH_MAX = 32 };
 
 /* The attributes that all processes of a container start with. */
 struct gn_container_process {
@@ -51,12 +55,10 @@ struct gn_container_mount {
 		GN_MOUNT_FILE,	 /* a text from `files:`; .v.source is its path on the machine */
 		GN_MOUNT_DEVICE, /* a bind mount of a device */
 	} role;
-	/* Only while the stage is created: the contents of a text; a detached mount, or -1; and a variant of
-	 * that mount for a container whose user has the ID @owner, or -1. */
+	/* Only while the stage is created: the contents of a text; and a detached mount, or -1. */
 	char *text;
 	size_t size;
-	int tree, tree_for_owner;
-	uid_t owner;
+	int tree;
 };
 
 /* Warnings that a run prints only once. */
@@ -91,11 +93,20 @@ int gn_stage_become_root(struct gn_err *err);
 /* Lock the current stage with the flock() @operation, until the returned descriptor is closed. */
 int gn_stage_lock(int operation);
 
+/* Enter the existing stage @fd as its root user in order to change it, and lock it until the caller exits. */
+int gn_stage_reenter(struct gn_stage *s, int fd, struct gn_err *err);
+
 /* Replace the contents of the file @path, or create it with @mode. */
 int gn_stage_write(const char *path, const void *bytes, size_t n, mode_t mode);
 
 /* Write the files @f to the directory /etc of the current stage. */
 int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err);
+
+/* Unmount the mount point to which @link does not lead, and write its path. It may not exist yet. */
+void gn_stage_clear_spare(const char *link, char ret[GN_STAGE_PATH_MAX]);
+
+/* Let @link lead to its mount point @spare, and unmount the other one. */
+int gn_stage_switch(const char *link, const char *spare);
 
 /* Mount the namespace /proc/self/ns/@file as /ns/@name, in place of the previous one. */
 int gn_stage_keep_namespace(const char *file, const char *name);
@@ -103,33 +114,11 @@ int gn_stage_keep_namespace(const char *file, const char *name);
 /* Make the working directory the root, and make the previous root unreachable. */
 int gn_pivot_root(void);
 
-/* Open @path as if the directory @root were the root. */
-int gn_root_open(int root, const char *path, int flags);
-
 /* Like gn_root_open() with O_PATH, but create a missing directory or empty file, and its parents. */
 int gn_root_make(int root, const char *path, bool is_dir);
 
 /* Attach the detached mount @tree at @path in @root, and close @tree. If @tree is negative, return it. */
 int gn_root_attach(int tree, int root, const char *path);
-
-/* Create a detached mount of a new file system with the MOUNT_ATTR_* @attributes. @options lists names and
- * values in turn, or is NULL; an empty value makes a flag. */
-int gn_mount_new(const char *type, unsigned attributes, gn_strv options);
-
-/* Like gn_mount_clone(), for the descriptor @fd. If @fd is negative, return it. */
-int gn_mount_clone_fd(int fd);
-
-/* Add the MOUNT_ATTR_* @attributes to the detached mount @tree and its submounts. Return: @tree or -errno. */
-int gn_mount_restrict(int tree, unsigned attributes);
-
-/* ---- sources.c ---- */
-
-/* With the privileges of the run: create the node's directories, and open the source of each mount. @userns
- * is the containers' user namespace. Return: a detached mount for /state, or -Exxx. */
-int gn_sources_open(struct gn_stage *s, const char *result, int userns, struct gn_err *err);
-
-/* Put the sources into the current stage. This needs /overlay. */
-int gn_sources_attach(struct gn_stage *s, const char *result, struct gn_err *err);
 
 /* ---- root.c; the caller is in the stage ---- */
 
@@ -142,10 +131,26 @@ int gn_root_fill_volumes(struct gn_stage *s, struct gn_err *err);
 /* Mount /root anew, with empty tmpfs mounts and a new IPC namespace. */
 int gn_root_assemble(struct gn_stage *s, struct gn_err *err);
 
-/* ---- copy.c ---- */
+/* If the caller is in a cgroup of the node, make that the root of the container's cgroups. This needs /root.
+ */
+void gn_root_show_limits(const struct gn_stage *s);
 
-/* If the directory @to is empty, give it the contents, the owner and the mode of the directory @from. */
-int gn_copy_if_empty(int from, int to);
+/* ---- images.c and ids.c ---- */
+
+/* Add the large IDs that the containers of @t need to gn_containers_ids(), and return the latter. */
+const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topology *t);
+
+/* Add the IDs that the container @p is known to use to @ids, as far as there is room. */
+void gn_ids_add_used(const struct gn_program *p, struct gn_container_ids *ids);
+
+/* Return whether the container @p may use a bind mount under the number of the caller's user ID. */
+bool gn_ids_needs_own(const struct gn_program *p);
+
+/* Open the file @path, such as /etc/passwd, in the untrusted tree @top; or return NULL. */
+FILE *gn_ids_open_accounts(const char *top, const char *path);
+
+/* Return whether @text, up to its end or a colon, is a numeric ID. */
+bool gn_ids_parse(const char *text, uint32_t *ret);
 
 /* ---- settings.c ---- */
 

@@ -12,8 +12,8 @@
 
 #include "live/node/clock_disk/setup.h"
 #include "live/node/container/launch.h"
-#include "live/node/program/wipe.h"
 #include "util/spawn.h"
+#include "util/walk.h"
 
 static struct {
 	int stage, top; /* the mount namespace and its root directory */
@@ -29,14 +29,14 @@ struct place {
 
 /* ---- wiping ---- */
 
-static bool is_shared(const struct gn_stage *s, const char *volume)
+bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume)
 {
-	for (uint32_t v = 0; volume && v < s->t->n_nodes; v++) {
-		const struct gn_container *c = v == s->node ? NULL : gn_container_of(s->t, v);
+	for (uint32_t v = 0; volume->type == GN_VOLUME_MANAGED && volume->source && v < t->n_nodes; v++) {
+		const struct gn_container *c = v == node ? NULL : gn_container_of(t, v);
 
 		for (uint32_t i = 0; c && i < c->n_volumes; i++)
 			if (c->volumes[i].type == GN_VOLUME_MANAGED && c->volumes[i].source &&
-			    !strcmp(c->volumes[i].source, volume))
+			    !strcmp(c->volumes[i].source, volume->source))
 				return true;
 	}
 	return false;
@@ -44,16 +44,16 @@ static bool is_shared(const struct gn_stage *s, const char *volume)
 
 static int wipe_stage(struct gn_stage *s, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int lock = gn_stage_lock(LOCK_EX);
 	char path[32];
 
 	umount2("/overlay", MNT_DETACH);
-	int r = lock < 0 ? lock : gn_wipe_directory("/state");
+	int r = gn_empty_directory(AT_FDCWD, "/state", NULL, NULL);
 
 	for (uint32_t i = 0; r == 0 && i < s->n_mounts; i++) {
 		snprintf(path, sizeof(path), "/sources/%u", i);
-		if (s->mounts[i].v.type == GN_VOLUME_MANAGED && !is_shared(s, s->mounts[i].v.source))
-			r = gn_wipe_directory(path);
+		if (s->mounts[i].v.type == GN_VOLUME_MANAGED &&
+		    !gn_volume_is_shared(s->t, s->node, &s->mounts[i].v))
+			r = gn_empty_directory(AT_FDCWD, path, NULL, NULL);
 	}
 	if (r < 0)
 		return gn_fail(err, r, "cannot wipe the container: %s", strerror(-r));
@@ -71,13 +71,7 @@ static int wipe_in_child(const void *context, struct gn_err *err)
 	int r = stage < 0 ? stage : gn_stage_init(&s, at->t, at->node, err);
 
 	if (r == 0)
-		r = gn_stage_join_owner(stage, err);
-	if (r == 0)
-		r = gn_stage_become_root(err);
-	if (r == 0 && setns(stage, CLONE_NEWNS) < 0)
-		r = gn_fail(err, -errno, "cannot enter the container: %m");
-	umask(0);
-	s.warned = ~0u; /* the log belongs to the main process */
+		r = gn_stage_reenter(&s, stage, err);
 	return r < 0 ? r : wipe_stage(&s, err);
 }
 
@@ -107,9 +101,7 @@ static int visit_stage(struct gn_err *err)
 
 static int restrict_view(struct gn_err *err)
 {
-	struct mount_attr read_only = { .attr_set = MOUNT_ATTR_RDONLY };
-
-	if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof(read_only)) < 0 ||
+	if (gn_mount_read_only(AT_FDCWD, "/") < 0 ||
 	    mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
 		return gn_fail(err, -errno, "cannot set up the mounts of the container's supervisor: %m");
 	const int r = gn_stage_join_owner(own.stage, err);
@@ -133,7 +125,7 @@ int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct 
 		r = gn_name_files_read(e->hosts, e->node, &own.names, err);
 	if (r == 0)
 		r = gn_clock_disk_open(&t->nodes[node], result, &settings, err);
-	if (r == 0 && (*ret_dir = dir ? gn_mount_clone(dir) : -ENOMEM) < 0)
+	if (r == 0 && (*ret_dir = gn_mount_clone(dir)) < 0)
 		r = gn_fail(err, *ret_dir, "cannot open the node's directory: %s", strerror(-*ret_dir));
 	if (r == 0)
 		r = restrict_view(err);
@@ -146,6 +138,12 @@ int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct 
 int gn_container_fd(void)
 {
 	return own.stage;
+}
+
+void gn_container_hold_root(void)
+{
+	if (own.top >= 0)
+		flock(openat(own.top, ".", O_RDONLY | O_CLOEXEC), LOCK_SH);
 }
 
 int gn_container_open(const char *path, int flags)
@@ -167,10 +165,13 @@ static int prepare_program(const void *context, struct gn_err *err)
 	struct gn_stage s;
 	int r = gn_stage_write_names(&own.names, err);
 
-	if (r < 0 || mknod("/started", S_IFREG, 0) == 0)
-		return r;
-	r = gn_stage_init(&s, at->t, at->node, err);
-	return r < 0 ? r : gn_root_assemble(&s, err);
+	if (r == 0)
+		r = gn_stage_init(&s, at->t, at->node, err);
+	if (r == 0 && mknod("/started", S_IFREG, 0) < 0)
+		r = gn_root_assemble(&s, err);
+	if (r == 0)
+		gn_root_show_limits(&s);
+	return r;
 }
 
 static int endless_input(void)
@@ -198,7 +199,6 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 		.terminal = !words && c->tty ? GN_TERMINAL_OUTPUT : GN_NO_TERMINAL,
 		.variable = { "EVENT", event },
 		.in_stage = words ? NULL : prepare_program,
-		.before_exec = gn_clock_disk_apply,
 		.context = &(struct place){ t, node },
 	};
 	struct gn_err err;

@@ -5,7 +5,8 @@
 #include <sys/ioctl.h>
 
 #include "live/node/exchange/transport.h"
-#include "live/node/sandbox.h"
+#include "live/node/mounts.h"
+#include "live/node/sandbox/sandbox.h"
 
 struct command_exchange {
 	struct gn_transfer e;
@@ -71,20 +72,18 @@ static int open_pipe(struct command_exchange *c, struct gn_descriptor *d)
 static pid_t spawn(const struct gn_exchanger_options *o, const struct gn_named_text *variables,
 		   const int stdio[3])
 {
-	size_t n = 0, expanded = 0;
+	size_t n = 0;
 
 	while (o->plan->command[n])
 		n++;
-	GN_CLEANUP(gn_free_p) char **words = calloc(n + 1, sizeof(*words));
+	GN_CLEANUP(gn_free_p) char **words = gn_alloc(n + 1, sizeof(*words));
 
-	while (words && expanded < n &&
-	       (words[expanded] = gn_template_expand(o->plan->command[expanded], variables)))
-		expanded++;
-	const pid_t pid =
-		expanded < n ? -ENOMEM : gn_sandbox_spawn(o->topology, o->node, (gn_strv)words, stdio, NULL);
+	for (size_t i = 0; i < n; i++)
+		words[i] = gn_template_expand(o->plan->command[i], variables);
+	const pid_t pid = gn_sandbox_spawn(o->topology, o->node, (gn_strv)words, stdio, NULL);
 
-	while (expanded)
-		free(words[--expanded]);
+	while (n)
+		free(words[--n]);
 	return pid;
 }
 
@@ -97,6 +96,7 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	c->pid = GN_MIN(output, errors);
 	if (c->pid >= 0)
 		c->pid = spawn(&e->x->o, variables, (int[]){ GN_STDIO_NULL, output, errors });
+	e->sent = c->pid >= 0;
 	if (c->pid < 0)
 		gn_exchange_fail_errno(e, -c->pid);
 }
@@ -113,16 +113,12 @@ static void stop(struct gn_transfer *e)
 	close_pipe(c, &c->pipes[1]);
 }
 
-bool gn_exchanger_reaped(struct gn_exchanger *x, pid_t pid, int status)
+static bool reaped(struct gn_transfer *e, pid_t pid, int status)
 {
-	struct gn_transfer *e = x->transport == &gn_command_transport ? x->first : NULL;
-
-	while (e && ((struct command_exchange *)e)->pid != pid)
-		e = e->next;
-	if (!e)
-		return false;
 	struct command_exchange *c = (struct command_exchange *)e;
 
+	if (c->pid != pid)
+		return false;
 	c->pid = 0;
 	kill(-pid, SIGKILL); /* children that it left behind would accumulate with each request */
 	drain(c, &c->pipes[0]);
@@ -138,6 +134,9 @@ bool gn_exchanger_reaped(struct gn_exchanger *x, pid_t pid, int status)
 
 const struct gn_transport gn_command_transport = {
 	.size = sizeof(struct command_exchange),
+	.limits = { .requests = 256, .reads = 8, .files = 2 },
+	.has_environment = true,
+	.reaped = reaped,
 	.start = start,
 	.stop = stop,
 };

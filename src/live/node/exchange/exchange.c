@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: MIT */
+#include "live/node/exchange/exchange.h"
+
 #include <stdarg.h>
 #include <string.h>
 
 #include "live/node/exchange/transport.h"
-#include "live/node/program/mounts.h"
+#include "topo/variables.h"
 #include "util/printable.h"
 
 /* A connection is surplus if it has not been needed for this long before the previous request. */
 #define SURPLUS_AGE GN_SEC
 
-enum { VARIABLES_MAX = 4 };
+enum { VARIABLES_MAX = 8 };
+
+static const struct gn_transport *const transports[] = {
+	[GN_EXCHANGE_HTTP] = &gn_http_transport,     [GN_EXCHANGE_TCP] = &gn_socket_transport,
+	[GN_EXCHANGE_UDP] = &gn_socket_transport,    [GN_EXCHANGE_COMMAND] = &gn_command_transport,
+	[GN_EXCHANGE_DRIVER] = &gn_driver_transport, [GN_EXCHANGE_SQL] = &gn_postgres_transport,
+};
 
 const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
 {
@@ -36,6 +44,13 @@ void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n)
 		gn_exchange_fail_errno(e, ENOMEM);
 }
 
+void gn_exchange_receive_value(struct gn_transfer *e, const char *bytes, size_t n)
+{
+	if (e->reply.n)
+		gn_exchange_receive(e, "\n", 1);
+	gn_exchange_receive(e, bytes, n);
+}
+
 struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e)
 {
 	return (struct gn_pattern_subject){ .text = e->reply.n ? e->reply.text : "", .n = e->reply.n };
@@ -57,6 +72,24 @@ void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, c
 	for (size_t n = strlen(detail); n && detail[n - 1] == ' ';)
 		detail[--n] = '\0';
 	gn_make_printable(detail);
+}
+
+void gn_exchange_fail_locally(struct gn_transfer *e, const char *why)
+{
+	e->result.local |= !e->result.outcome;
+	gn_exchange_fail(e, GN_REPLY_ERROR, "%s", why);
+}
+
+void gn_session_fail(struct gn_session *s, const char *fmt, ...)
+{
+	va_list args;
+
+	if (*s->failure)
+		return;
+	va_start(args, fmt);
+	vsnprintf(s->failure, sizeof(s->failure), fmt, args);
+	va_end(args);
+	gn_make_printable(s->failure);
 }
 
 void gn_exchange_fail_errno(struct gn_transfer *e, int error)
@@ -103,16 +136,6 @@ static void release(struct gn_transfer *e)
 	x->transport->stop(e);
 }
 
-static void free_exchange(struct gn_transfer *e)
-{
-	if (e->expect != e->x->expect)
-		gn_pattern_free(e->expect);
-	if (e->end != e->x->end)
-		gn_pattern_free(e->end);
-	gn_buffer_done(&e->reply);
-	free(e);
-}
-
 void gn_exchange_finish(struct gn_transfer *e)
 {
 	const struct gn_pattern_subject reply = gn_exchange_subject(e);
@@ -123,11 +146,18 @@ void gn_exchange_finish(struct gn_transfer *e)
 	/* What broke this connection has probably broken the idle ones too, and each would cost a request. */
 	if (e->reused && e->result.outcome && e->result.outcome != GN_REPLY_UNEXPECTED)
 		e->x->stale = GN_MAX(e->x->stale, e->started);
+	e->result.rejected &= !e->result.outcome;
+	e->result.no_effect |= e->result.outcome && !e->sent;
 	release(e);
 	e->result.reply = reply.text;
 	e->result.n = reply.n;
 	e->x->o.on_done(e->x->o.context, e->tag, &e->result);
-	free_exchange(e);
+	if (e->expect != e->x->expect)
+		gn_pattern_free(e->expect);
+	if (e->end != e->x->end)
+		gn_pattern_free(e->end);
+	gn_buffer_done(&e->reply);
+	free(e);
 }
 
 static void on_deadline(struct gn_timer *timer)
@@ -139,6 +169,8 @@ static void on_deadline(struct gn_timer *timer)
 	for (uint32_t left = x->in_flight; left && x->first && x->first->deadline <= now; left--) {
 		struct gn_transfer *e = x->first;
 
+		if (!e->result.outcome && x->transport->on_timeout)
+			x->transport->on_timeout(e);
 		gn_exchange_fail(e, GN_REPLY_TIMEOUT, "%s%.*s",
 				 e->reply.n	? "incomplete reply: "
 				 : e->resolving ? "no reply from the name server"
@@ -156,28 +188,26 @@ static struct gn_pattern *pattern_for(struct gn_transfer *e, const char *text,
 				      const struct gn_named_text *variables, struct gn_pattern **shared)
 {
 	struct gn_pattern *pattern = *shared;
-	struct gn_err err = { "out of memory" };
+	struct gn_err err;
 
 	if (!text || pattern)
 		return pattern;
 	GN_CLEANUP(gn_free_p) char *expanded = gn_template_expand(text, variables);
 
-	if (!expanded || gn_pattern_new(expanded, &pattern, &err) < 0)
+	if (gn_pattern_new(expanded, &pattern, &err) < 0)
 		gn_exchange_fail(e, GN_REPLY_ERROR, "cannot compile the pattern: %s", err.text);
 	else if (!strcmp(expanded, text))
 		*shared = pattern;
 	return pattern;
 }
 
-int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variables, gn_time deadline,
-		      uint64_t tag)
+void gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variables, gn_time deadline,
+		       uint64_t tag)
 {
 	struct gn_named_text all[GN_ARRAY_LEN(x->own) + VARIABLES_MAX + 1] = { { NULL, NULL } };
 	struct gn_named_text *given = mempcpy(all, x->own, sizeof(x->own));
-	struct gn_transfer *e = calloc(1, x->transport->size);
+	struct gn_transfer *e = gn_alloc(1, x->transport->size);
 
-	if (!e)
-		return -ENOMEM;
 	for (size_t i = 0; variables && i < VARIABLES_MAX && variables[i].name; i++)
 		given[i] = variables[i];
 	e->x = x;
@@ -185,12 +215,13 @@ int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variab
 	if (x->last_start > x->stale + SURPLUS_AGE)
 		x->stale = x->last_start - SURPLUS_AGE;
 	e->started = x->last_start = gn_now();
+	e->deadline = deadline;
 	e->expect = pattern_for(e, x->o.plan->expect, all, &x->expect);
 	e->end = pattern_for(e, x->o.plan->end, all, &x->end);
-	x->transport->start(e, x->o.plan->kind == GN_EXCHANGE_COMMAND ? given : all);
-	e->deadline = e->result.outcome ? 0 : deadline;
+	x->transport->start(e, x->transport->has_environment ? given : all);
+	if (e->result.outcome)
+		e->deadline = 0;
 	insert(x, e);
-	return 0;
 }
 
 uint32_t gn_exchanger_in_flight(const struct gn_exchanger *x)
@@ -211,69 +242,42 @@ void gn_exchanger_cancel(struct gn_exchanger *x)
 	}
 }
 
-/* ---- creation and destruction ---- */
+bool gn_exchanger_reaped(struct gn_exchanger *x, pid_t pid, int status)
+{
+	for (struct gn_transfer *e = x->first; e && x->transport->reaped; e = e->next)
+		if (x->transport->reaped(e, pid, status))
+			return true;
+	return false;
+}
+
+/* ---- creation ---- */
+
+struct gn_exchange_limits gn_exchange_limits(enum gn_transport_kind kind)
+{
+	return transports[kind]->limits;
+}
 
 int gn_exchange_load(enum gn_transport_kind kind, struct gn_err *err)
 {
-	return kind == GN_EXCHANGE_HTTP ? gn_http_transport_load(err) : 0;
-}
-
-static int copy_variables(struct gn_exchanger *x, struct gn_err *err)
-{
-	struct gn_node_variables v;
-
-	gn_node_variables(x->o.topology, x->o.node, &v);
-	for (size_t i = 0; i < GN_ARRAY_LEN(x->own); i++) {
-		x->own[i] = (struct gn_named_text){ v.all[i].name, gn_strdup(v.all[i].text) };
-		if (!x->own[i].text)
-			return gn_fail(err, -ENOMEM, "out of memory");
-	}
-	return 0;
+	return kind && transports[kind]->load ? transports[kind]->load(err) : 0;
 }
 
 int gn_exchanger_new(const struct gn_exchanger_options *o, struct gn_exchanger **ret, struct gn_err *err)
 {
-	static const struct gn_transport *const transports[] = {
-		[GN_EXCHANGE_HTTP] = &gn_http_transport,
-		[GN_EXCHANGE_TCP] = &gn_socket_transport,
-		[GN_EXCHANGE_UDP] = &gn_socket_transport,
-		[GN_EXCHANGE_COMMAND] = &gn_command_transport,
-	};
-	struct gn_exchanger *x = malloc(sizeof(*x));
+	const int r = gn_exchange_load(o->plan->kind, err);
+	struct gn_node_variables v;
 
-	if (!x)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	if (r < 0)
+		return r;
+	struct gn_exchanger *x = *ret = gn_alloc(1, sizeof(*x));
+
 	*x = (struct gn_exchanger){ .o = *o,
 				    .transport = transports[o->plan->kind],
 				    .timer = { .on_expire = on_deadline, .context = x } };
-	int r = copy_variables(x, err);
-
-	if (r == 0 && x->transport->open)
-		r = x->transport->open(x, err);
-	if (r < 0)
-		gn_exchanger_free(x);
-	else
-		*ret = x;
-	return r;
-}
-
-struct gn_exchanger *gn_exchanger_free(struct gn_exchanger *x)
-{
-	if (!x)
-		return NULL;
-	for (struct gn_transfer *e = x->first, *next; e; e = next) {
-		next = e->next;
-		e->result.outcome = GN_REPLY_UNFINISHED;
-		release(e);
-		free_exchange(e);
-	}
-	if (x->state)
-		x->transport->close(x);
-	gn_timer_set(x->o.loop, &x->timer, GN_NEVER);
-	gn_pattern_free(x->expect);
-	gn_pattern_free(x->end);
+	gn_node_variables(o->topology, o->node, &v);
 	for (size_t i = 0; i < GN_ARRAY_LEN(x->own); i++)
-		free((char *)x->own[i].text);
-	free(x);
-	return NULL;
+		x->own[i] = (struct gn_named_text){ v.all[i].name, gn_strdup(v.all[i].text) };
+	if (x->transport->open)
+		x->transport->open(x);
+	return 0;
 }

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Asynchronous exchanges on an event loop: send a request over HTTP, TCP or UDP, or run a command, and get
- * an outcome and the text of the reply. An exchanger executes one plan any number of times, concurrently,
- * and keeps HTTP and TCP connections open between exchanges. It never repeats a request, because the server
- * may have executed it.
+ * Asynchronous exchanges on an event loop: send a request over HTTP, TCP or UDP, to a driver or to
+ * PostgreSQL, or run a command, and get an outcome and the text of the reply. An exchanger executes one plan
+ * any number of times, concurrently, and keeps HTTP and TCP connections open between exchanges. It never
+ * repeats a request, because the server may have executed it.
  *
- * The process must be in the node's sandbox (live/node/sandbox.h), and must block or ignore SIGPIPE.
+ * The process must be in the node's sandbox (live/node/sandbox/sandbox.h), and must block or ignore SIGPIPE.
  */
 #ifndef GN_LIVE_NODE_EXCHANGE_EXCHANGE_H
 #define GN_LIVE_NODE_EXCHANGE_EXCHANGE_H
 
 #include <sys/types.h>
 
-#include "topo/clients/exchange.h"
+#include "topo/exchange.h"
 #include "util/loop.h"
 
 enum gn_exchange_outcome {
@@ -34,8 +34,10 @@ enum { GN_DETAIL_TEXT = 104 };
 
 struct gn_exchange_result {
 	enum gn_exchange_outcome outcome;
-	bool local;	/* this process, not the service, failed: it lacked descriptors, ports or memory */
+	bool local;	/* the client, not the service, failed: its driver, or for lack of ports or memory */
 	bool truncated; /* the reply was longer than reply_max */
+	bool no_effect; /* the request failed and certainly changed nothing, as when it was never sent */
+	bool rejected;	/* with GN_REPLY_OK: the comparison of a compare-and-set failed (driver and SQL) */
 	int status;	/* the HTTP status, or 0 */
 	/* The untrusted HTTP body, TCP or UDP reply, or standard output: @n bytes, followed by a NUL. */
 	const char *reply;
@@ -43,14 +45,31 @@ struct gn_exchange_result {
 	char detail[GN_DETAIL_TEXT]; /* the cause of a failure as one printable line; empty on success */
 };
 
+/* What the exchangers of one client share. The owner sets the first two members, and zeroes the others. */
+struct gn_session {
+	gn_dur timeout; /* of the client's requests */
+	int log;	/* receives the driver's standard error */
+	/* Why the client cannot go on, as one printable line that begins like "its driver"; or empty. */
+	char failure[GN_DETAIL_TEXT + 56];
+	bool is_waiting; /* for the driver to show that it works; it does so or fails within a time limit */
+	gn_dur lateness; /* the longest time that the driver took for that, after its start */
+	uint32_t connecting; /* connections to PostgreSQL that are not ready yet */
+	struct gn_driver *driver;
+	struct gn_postgres_pool *pool;
+};
+
+/* The owner of a session reaps all children, and passes each with its wait() @status. */
+void gn_session_reaped(struct gn_session *s, pid_t pid, int status);
+
 struct gn_exchanger_options {
 	struct gn_event_loop *loop;
-	const struct gn_topology *topology; /* all pointers are borrowed until gn_exchanger_free() */
+	const struct gn_topology *topology; /* all pointers are borrowed as long as the process runs */
 	uint32_t node;
 	const struct gn_exchange_plan *plan;
-	size_t reply_max; /* bytes of a reply that are kept */
-	/* Called once per exchange, never from gn_exchange_start(). It may start exchanges, but must not
-	 * free the exchanger. @result is borrowed for the call. */
+	struct gn_session *session; /* needed for a driver and for SQL */
+	size_t reply_max;	    /* bytes of a reply that are kept */
+	/* Called once per exchange, never from gn_exchange_start(). It may start exchanges.
+	 * @result is borrowed for the call. */
 	void (*on_done)(void *context, uint64_t tag, const struct gn_exchange_result *result);
 	void *context;
 };
@@ -58,26 +77,30 @@ struct gn_exchanger_options {
 struct gn_exchanger;
 
 /* Load the library that exchanges of @kind need. Call this before the process enters the sandbox, which may
- * hide the library. Return: 0, -ELIBACC, or -ENOTSUP in a build without libcurl. */
+ * hide the library. Return: 0, -ELIBACC, or -ENOTSUP in a build without the library. */
 int gn_exchange_load(enum gn_transport_kind kind, struct gn_err *err);
+
+enum { GN_READS_MAX = 32 }; /* the largest value of gn_exchange_limits.reads */
+
+struct gn_exchange_limits {
+	uint32_t requests, reads; /* the most exchanges in flight for a client, and for its read-back */
+	uint32_t files;		  /* descriptors that each exchange needs */
+};
+
+struct gn_exchange_limits gn_exchange_limits(enum gn_transport_kind kind);
 
 int gn_exchanger_new(const struct gn_exchanger_options *o, struct gn_exchanger **ret, struct gn_err *err);
 
-/* Abandon the exchanges in flight without calling on_done(), and kill their commands. Return: NULL. */
-struct gn_exchanger *gn_exchanger_free(struct gn_exchanger *x);
-
 /**
  * gn_exchange_start() - begin an exchange.
- * @variables: at most 4 variables for the plan's templates, ended by a NULL name; or NULL. They are borrowed
+ * @variables: at most 8 variables for the plan's templates, ended by a NULL name; or NULL. They are borrowed
  * for the call. $NAME, $IP and $INDEX are always replaced, except in a command, which has them in its
  * environment.
  * @deadline: when the exchange ends as GN_REPLY_TIMEOUT, in CLOCK_MONOTONIC.
  * @tag: passed to on_done().
- *
- * Return: 0, or -ENOMEM, in which case on_done() is not called.
  */
-int gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variables, gn_time deadline,
-		      uint64_t tag);
+void gn_exchange_start(struct gn_exchanger *x, const struct gn_named_text *variables, gn_time deadline,
+		       uint64_t tag);
 
 /* Return the number of exchanges for which on_done() is still to be called. */
 uint32_t gn_exchanger_in_flight(const struct gn_exchanger *x);

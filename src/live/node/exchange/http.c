@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Exchanges over HTTP/1.1, with libcurl's multi interface. Redirections are not followed. */
-#define CURL_DISABLE_TYPECHECK /* libcurl's type-checking macros do not work with function pointers */
+#define CURL_DISABLE_TYPECHECK	 /* libcurl's type-checking macros do not work with function pointers */
+#define CURL_DISABLE_DEPRECATION /* for curl_multi_socket_all() */
 #include <curl/curl.h>
 #include <string.h>
 
@@ -13,9 +14,9 @@ enum { POOL_SIZE = 64, HANDLES_KEPT = 256 };
 /* clang-format off */
 #define CURL_FUNCTIONS(F) \
 	F(curl_easy_cleanup) F(curl_easy_getinfo) F(curl_easy_init) F(curl_easy_setopt) F(curl_easy_strerror) \
-	F(curl_global_init) F(curl_multi_add_handle) F(curl_multi_assign) F(curl_multi_cleanup) \
+	F(curl_global_init) F(curl_multi_add_handle) F(curl_multi_assign) \
 	F(curl_multi_info_read) F(curl_multi_init) F(curl_multi_remove_handle) F(curl_multi_setopt) \
-	F(curl_multi_socket_action) F(curl_share_cleanup) F(curl_share_init) F(curl_share_setopt) \
+	F(curl_multi_socket_action) F(curl_multi_socket_all) F(curl_share_init) F(curl_share_setopt) \
 	F(curl_slist_append) F(curl_slist_free_all)
 /* clang-format on */
 static struct {
@@ -37,8 +38,9 @@ struct http {
 	CURLSH *names;		   /* the pools' common cache of resolved names */
 	CURL *spare[HANDLES_KEPT]; /* configured handles of finished exchanges */
 	uint32_t n_spare;
-	char host[GN_URL_HOST_SIZE]; /* of the latest request */
-	bool host_is_static;
+	char host[GN_URL_HOST_SIZE];	    /* of the latest request */
+	struct gn_host_addresses fixed;	    /* of that host; none if it needs a DNS lookup */
+	unsigned first;			    /* the one that new connections try first */
 	gn_time idle_since[UINT16_MAX + 1]; /* of the connections, by local port */
 };
 
@@ -50,12 +52,13 @@ struct http_exchange {
 	char *body;
 	bool sent;
 	int socket_error;
-	uint16_t port; /* the local port of the connection */
-	bool opened;   /* a socket */
-	bool declined; /* libcurl offered a stale connection */
+	unsigned first; /* http.first when the request began */
+	uint16_t port;	/* the local port of the connection */
+	bool opened;	/* a socket */
+	bool declined;	/* libcurl offered a stale connection */
 };
 
-int gn_http_transport_load(struct gn_err *err)
+static int load(struct gn_err *err)
 {
 	if (curl.curl_slist_free_all)
 		return 0;
@@ -64,6 +67,14 @@ int gn_http_transport_load(struct gn_err *err)
 	if (r == 0 && curl.curl_global_init(CURL_GLOBAL_DEFAULT))
 		return gn_fail(err, -ELIBACC, "cannot initialize libcurl");
 	return r;
+}
+
+/* Return @object, a small allocation of libcurl. */
+static void *allocated(void *object)
+{
+	if (!object)
+		gn_out_of_memory();
+	return object;
 }
 
 /* ---- results ---- */
@@ -129,6 +140,8 @@ static void act(struct pool *pool, curl_socket_t fd, int events)
 	int n;
 
 	curl.curl_multi_socket_action(pool->multi, fd, events, &n);
+	if (events & CURL_CSELECT_ERR) /* libcurl 7.88 would wait 200 ms before it tries the next address */
+		curl.curl_multi_socket_all(pool->multi, &n);
 	for (const CURLMsg *m; (m = curl.curl_multi_info_read(pool->multi, &n));)
 		finish(m->easy_handle, m->data.result);
 }
@@ -152,7 +165,8 @@ static int on_socket(CURL *easy GN_UNUSED, curl_socket_t fd, int what, void *con
 	struct pool *pool = context;
 	struct gn_descriptor *d = assigned;
 
-	if (!d && what != CURL_POLL_REMOVE && (d = malloc(sizeof(*d)))) {
+	if (!d && what != CURL_POLL_REMOVE) {
+		d = gn_alloc(1, sizeof(*d));
 		*d = (struct gn_descriptor){ .fd = fd, .on_ready = on_ready, .context = pool };
 		curl.curl_multi_assign(pool->multi, fd, d);
 	}
@@ -175,12 +189,9 @@ static int on_timeout_change(CURLM *multi GN_UNUSED, long ms, void *context)
 
 static struct pool *new_pool(struct gn_event_loop *loop)
 {
-	struct pool *pool = calloc(1, sizeof(*pool));
+	struct pool *pool = gn_alloc(1, sizeof(*pool));
 
-	if (!pool || !(pool->multi = curl.curl_multi_init())) {
-		free(pool);
-		return NULL;
-	}
+	pool->multi = allocated(curl.curl_multi_init());
 	pool->loop = loop;
 	pool->timer = (struct gn_timer){ .on_expire = on_timer, .context = pool };
 	curl.curl_multi_setopt(pool->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
@@ -192,7 +203,7 @@ static struct pool *new_pool(struct gn_event_loop *loop)
 	return pool;
 }
 
-/* Return the first pool with room, whose connections were used most recently; or NULL if out of memory. */
+/* Return the first pool with room, whose connections were used most recently. */
 static struct pool *choose_pool(struct gn_exchanger *x)
 {
 	struct pool **pool = &((struct http *)x->state)->pools;
@@ -218,12 +229,35 @@ static int on_resolve(void *resolver GN_UNUSED, void *reserved GN_UNUSED, void *
 	return 0;
 }
 
+/* libcurl always begins with a name's first address, even if that is silent. Shift the address @a by @first.
+ */
+static void rotate(const struct gn_host_addresses *all, unsigned first, struct curl_sockaddr *a)
+{
+	union gn_host_address given = { .v6 = { 0 } };
+	const size_t size = GN_MIN((size_t)a->addrlen, sizeof(given));
+	void *address = (char *)a + offsetof(struct curl_sockaddr, addr); /* longer than its type */
+
+	memcpy(&given, address, size);
+	const in_port_t port = given.v4.sin_port; /* at the same place in both families */
+
+	given.v4.sin_port = 0;
+	for (unsigned i = 0; i < all->n; i++) {
+		if (memcmp(&given, &all->of[i], size))
+			continue;
+		given = all->of[gn_host_address_index(all, first, i)];
+		given.v4.sin_port = port;
+		memcpy(address, &given, size);
+		return;
+	}
+}
+
 /* libcurl does not say why it could not create a socket. */
 static curl_socket_t on_open(void *context, curlsocktype purpose GN_UNUSED, struct curl_sockaddr *a)
 {
 	struct http_exchange *h = context;
 	const int fd = socket(a->family, a->socktype | SOCK_CLOEXEC, a->protocol);
 
+	rotate(&((struct http *)h->e.x->state)->fixed, h->first, a);
 	h->opened = true;
 	h->e.resolving = false;
 	h->socket_error = fd < 0 && errno != EAFNOSUPPORT ? errno : 0;
@@ -246,17 +280,15 @@ static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int
 	if (h->declined)
 		return CURL_PREREQFUNC_ABORT;
 	h->e.reused = !h->opened;
-	h->sent = true;
+	h->sent = h->e.sent = true;
 	return CURL_PREREQFUNC_OK;
 }
 #endif
 
 static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *plan)
 {
-	CURL *c = curl.curl_easy_init();
+	CURL *c = allocated(curl.curl_easy_init());
 
-	if (!c)
-		return NULL;
 	curl.curl_easy_setopt(c, CURLOPT_SHARE, http->names);
 	curl.curl_easy_setopt(c, CURLOPT_PROXY, "");
 	curl.curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
@@ -279,14 +311,11 @@ static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *
 	return c;
 }
 
-static bool add_header(struct http_exchange *h, const char *text, const struct gn_named_text *variables)
+static void add_header(struct http_exchange *h, const char *text, const struct gn_named_text *variables)
 {
 	GN_CLEANUP(gn_free_p) char *line = gn_template_expand(text, variables);
-	struct curl_slist *longer = line ? curl.curl_slist_append(h->headers, line) : NULL;
 
-	if (longer)
-		h->headers = longer;
-	return longer;
+	h->headers = allocated(curl.curl_slist_append(h->headers, line));
 }
 
 /* These methods need a length even without content (RFC 9110, 8.6). */
@@ -299,35 +328,35 @@ static bool lacks_length(const struct gn_exchange_plan *plan)
 	return !plan->send && plan->method && gn_has_word("POST PUT PATCH", plan->method);
 }
 
-/* Return: false if out of memory. */
+/* Return: false if libcurl refuses the URL. */
 static bool set_url(struct http_exchange *h, const struct gn_named_text *variables)
 {
 	struct http *http = h->e.x->state;
 	GN_CLEANUP(gn_free_p) char *url = gn_url_expand(h->e.x->o.plan->url, variables);
 	char host[GN_URL_HOST_SIZE];
 
-	if (url && !gn_url_parse(url, host) && strcmp(host, http->host)) {
+	if (!gn_url_parse(url, host) && strcmp(host, http->host)) {
 		strcpy(http->host, host);
-		http->host_is_static = gn_host_is_static(host);
+		http->fixed.n = 0;
+		if (gn_host_is_static(host))
+			gn_host_lookup(host, 0, &http->fixed);
 	}
-	curl.curl_easy_setopt(h->easy, CURLOPT_DNS_CACHE_TIMEOUT, http->host_is_static ? -1L : 0L);
-	return url && !curl.curl_easy_setopt(h->easy, CURLOPT_URL, url);
+	curl.curl_easy_setopt(h->easy, CURLOPT_DNS_CACHE_TIMEOUT, http->fixed.n ? -1L : 0L);
+	return !curl.curl_easy_setopt(h->easy, CURLOPT_URL, url);
 }
 
-/* Return: false if out of memory. */
+/* Return: false if libcurl refuses the URL. */
 static bool set_request(struct http_exchange *h, const struct gn_named_text *variables)
 {
 	const struct gn_exchange_plan *plan = h->e.x->o.plan;
 
-	if (lacks_length(plan) && !add_header(h, "Content-Length: 0", variables))
-		return false;
+	if (lacks_length(plan))
+		add_header(h, "Content-Length: 0", variables);
 	for (gn_strv header = plan->headers; *header; header++)
-		if (!add_header(h, *header, variables))
-			return false;
+		add_header(h, *header, variables);
 	if (plan->send) {
 		h->body = gn_template_expand(plan->send, variables);
-		if (!h->body || !add_header(h, "Expect:", variables)) /* 100-continue costs a round trip */
-			return false;
+		add_header(h, "Expect:", variables); /* 100-continue costs a round trip */
 		curl.curl_easy_setopt(h->easy, CURLOPT_POSTFIELDS, h->body);
 	}
 	curl.curl_easy_setopt(h->easy, CURLOPT_HTTPHEADER, h->headers);
@@ -346,14 +375,12 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	struct http_exchange *h = (struct http_exchange *)e;
 	struct http *http = e->x->state;
 
+	h->first = http->first;
 	h->pool = choose_pool(e->x);
-	if (!h->pool) {
-		gn_exchange_fail_errno(e, ENOMEM);
-		return;
-	}
 	h->pool->in_flight++;
+	e->sent = !CURL_AT_LEAST_VERSION(7, 80, 0); /* an older libcurl does not call on_send() */
 	h->easy = http->n_spare ? http->spare[--http->n_spare] : new_handle(http, e->x->o.plan);
-	if (!h->easy || !set_request(h, variables) || curl.curl_multi_add_handle(h->pool->multi, h->easy))
+	if (!set_request(h, variables) || curl.curl_multi_add_handle(h->pool->multi, h->easy))
 		gn_exchange_fail_errno(e, ENOMEM);
 }
 
@@ -362,11 +389,10 @@ static void stop(struct gn_transfer *e)
 	struct http_exchange *h = (struct http_exchange *)e;
 	struct http *http = e->x->state;
 
-	if (h->pool)
-		h->pool->in_flight--;
-	if (h->easy)
-		curl.curl_multi_remove_handle(h->pool->multi, h->easy);
-	if (h->easy && !e->result.outcome && http->n_spare < HANDLES_KEPT)
+	h->pool->in_flight--;
+	http->first += e->result.outcome == GN_REPLY_TIMEOUT && h->first == http->first;
+	curl.curl_multi_remove_handle(h->pool->multi, h->easy);
+	if (!e->result.outcome && http->n_spare < HANDLES_KEPT)
 		http->spare[http->n_spare++] = h->easy;
 	else
 		curl.curl_easy_cleanup(h->easy);
@@ -374,43 +400,19 @@ static void stop(struct gn_transfer *e)
 	free(h->body);
 }
 
-static int open_http(struct gn_exchanger *x, struct gn_err *err)
+static void open_http(struct gn_exchanger *x)
 {
-	const int r = gn_http_transport_load(err);
+	struct http *http = x->state = gn_alloc(1, sizeof(*http));
 
-	if (r < 0)
-		return r;
-	struct http *http = calloc(1, sizeof(*http));
-
-	if (!http || !(http->names = curl.curl_share_init())) {
-		free(http);
-		return gn_fail(err, -ENOMEM, "out of memory");
-	}
+	http->names = allocated(curl.curl_share_init());
 	curl.curl_share_setopt(http->names, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
-	x->state = http;
-	return 0;
-}
-
-static void close_http(struct gn_exchanger *x)
-{
-	struct http *http = x->state;
-
-	while (http->n_spare)
-		curl.curl_easy_cleanup(http->spare[--http->n_spare]);
-	for (struct pool *pool = http->pools, *next; pool; pool = next) {
-		next = pool->next;
-		curl.curl_multi_cleanup(pool->multi);
-		gn_timer_set(pool->loop, &pool->timer, GN_NEVER);
-		free(pool);
-	}
-	curl.curl_share_cleanup(http->names);
-	free(http);
 }
 
 const struct gn_transport gn_http_transport = {
 	.size = sizeof(struct http_exchange),
+	.limits = GN_SOCKET_LIMITS,
+	.load = load,
 	.open = open_http,
-	.close = close_http,
 	.start = start,
 	.stop = stop,
 };

@@ -52,6 +52,15 @@ void gn_host_lookup(const char *host, uint16_t port, struct gn_host_addresses *r
 	freeaddrinfo(found);
 }
 
+unsigned gn_host_address_index(const struct gn_host_addresses *all, unsigned first, unsigned i)
+{
+	unsigned n = 0;
+
+	while (n < all->n && all->of[n].any.sa_family == all->of[0].any.sa_family)
+		n++;
+	return i < n ? (first + i) % n : i;
+}
+
 struct query {
 	int socket;
 	uint16_t port;
@@ -72,15 +81,14 @@ static void *answer(void *argument)
 
 int gn_host_lookup_start(const char *host, uint16_t port)
 {
-	struct query *q = malloc(sizeof(*q) + strlen(host) + 1);
 	pthread_attr_t attributes;
 	pthread_t thread;
 	int ends[2];
 
-	if (!q || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) {
-		free(q);
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return -errno;
-	}
+	struct query *q = gn_alloc(1, sizeof(*q) + strlen(host) + 1);
+
 	q->socket = ends[1];
 	q->port = port;
 	strcpy(q->host, host);

@@ -16,6 +16,10 @@ struct gn_host_addresses {
 	} of[8]; /* IPv4 first */
 };
 
+/* Return the index of the @i-th address to try, beginning at @first. Only those of the first family rotate,
+ * because the others usually belong to the same servers. */
+unsigned gn_host_address_index(const struct gn_host_addresses *all, unsigned first, unsigned i);
+
 /* Return whether @host is an address or is listed in /etc/hosts, so that its lookup neither blocks nor
  * expires. */
 bool gn_host_is_static(const char *host);

@@ -22,6 +22,7 @@ struct connection {
 	struct connection *next, **link;  /* in the server's list while idle */
 	struct socket_exchange *exchange; /* NULL while idle */
 	gn_time idle_since;
+	unsigned address; /* its index among those of the server */
 };
 
 /* A DNS lookup in flight. It ends with the last exchange that waits for it. */
@@ -38,6 +39,7 @@ struct server {
 	struct lookup *lookup;		/* the latest one, or NULL */
 	struct connection *idle;	/* the most recently used one first */
 	uint32_t n_idle;
+	unsigned first; /* the address that new connections try first */
 	char host[];
 };
 
@@ -47,8 +49,8 @@ struct socket_exchange {
 	struct lookup *lookup;
 	struct socket_exchange *next, **link; /* among those that wait for the lookup */
 	struct gn_host_addresses addresses;
-	unsigned tried;	 /* number of addresses */
-	int first_error; /* of connecting */
+	unsigned first, tried; /* index and number of addresses */
+	int first_error;       /* of connecting */
 	struct connection *c;
 	char *request;
 	size_t length, sent;
@@ -91,31 +93,21 @@ static void close_connection(struct connection *c)
 	free(c);
 }
 
-/* Return: NULL if out of memory. */
 static struct server *find_server(struct gn_exchanger *x, const char *host)
 {
 	struct server *s = x->state;
 
 	while (s && strcmp(s->host, host))
 		s = s->next;
-	if (s || !(s = calloc(1, sizeof(*s) + strlen(host) + 1)))
+	if (s)
 		return s;
+	s = gn_alloc(1, sizeof(*s) + strlen(host) + 1);
 	if (gn_host_is_static(host))
 		gn_host_lookup(host, x->o.plan->port, &s->fixed);
 	strcpy(s->host, host);
 	s->loop = x->o.loop;
 	s->next = x->state;
 	return x->state = s;
-}
-
-static void close_servers(struct gn_exchanger *x)
-{
-	for (struct server *s = x->state, *next; s; s = next) {
-		next = s->next;
-		while (s->idle)
-			close_connection(take_idle(s->idle));
-		free(s);
-	}
 }
 
 /* ---- sending and receiving ---- */
@@ -127,6 +119,7 @@ static int send_request(struct socket_exchange *s)
 
 	if (n < 0 && errno != EAGAIN)
 		return -errno;
+	s->e.sent |= n >= 0;
 	s->sent += n < 0 ? 0 : (size_t)n;
 	return gn_descriptor_watch(s->c->server->loop, &s->c->d,
 				   n < 0 || s->sent < s->length ? EPOLLIN | EPOLLOUT : EPOLLIN);
@@ -206,18 +199,18 @@ static void on_ready(struct gn_descriptor *d)
 /* ---- connecting ---- */
 
 /* Return: 0 or -errno. */
-static int open_connection(struct socket_exchange *s, const union gn_host_address *a)
+static int open_connection(struct socket_exchange *s, unsigned address)
 {
+	const union gn_host_address *a = &s->addresses.of[address];
 	const int type = is_tcp(s->e.x) ? SOCK_STREAM : SOCK_DGRAM;
 
-	s->c = malloc(sizeof(*s->c));
-	if (!s->c)
-		return -ENOMEM;
+	s->c = gn_alloc(1, sizeof(*s->c));
 	const int fd = socket(a->any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	*s->c = (struct connection){ .d = { .fd = fd, .on_ready = on_ready, .context = s->c },
 				     .server = s->server,
-				     .exchange = s };
+				     .exchange = s,
+				     .address = address };
 	if (fd < 0 || (connect(fd, &a->any, sizeof(*a)) < 0 && errno != EINPROGRESS))
 		return -errno;
 	if (type == SOCK_DGRAM)
@@ -236,7 +229,7 @@ static int connect_next(struct socket_exchange *s, int error)
 			close_connection(gn_steal_ptr(&s->c));
 		if (s->sent || s->tried == s->addresses.n)
 			return s->first_error;
-	} while ((error = open_connection(s, &s->addresses.of[s->tried++])));
+	} while ((error = open_connection(s, gn_host_address_index(&s->addresses, s->first, s->tried++))));
 	return 0;
 }
 
@@ -284,8 +277,7 @@ static int join_lookup(struct socket_exchange *s)
 	struct lookup *l = server->lookup;
 
 	if (!l || s->e.started > l->started + LOOKUP_SHARED) {
-		if (!(l = server->lookup = malloc(sizeof(*l))))
-			return -ENOMEM;
+		l = server->lookup = gn_alloc(1, sizeof(*l));
 		*l = (struct lookup){ .d = { .fd = gn_host_lookup_start(server->host, s->e.x->o.plan->port),
 					     .on_ready = on_lookup,
 					     .context = l },
@@ -325,6 +317,7 @@ static int connect_and_send(struct socket_exchange *s)
 		return send_request(s);
 	}
 	s->addresses = s->server->fixed;
+	s->first = s->addresses.n ? s->server->first : 0; /* a name server rotates them itself */
 	return s->addresses.n ? connect_next(s, 0) : join_lookup(s);
 }
 
@@ -335,8 +328,8 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
 
 	s->request = gn_template_expand(plan->send ? plan->send : "", variables);
-	s->server = host && s->request ? find_server(e->x, host) : NULL;
-	const int r = s->server ? connect_and_send(s) : -ENOMEM;
+	s->server = find_server(e->x, host);
+	const int r = connect_and_send(s);
 
 	if (r < 0)
 		gn_exchange_fail_errno(e, -r);
@@ -351,6 +344,8 @@ static void stop(struct gn_transfer *e)
 		leave_lookup(s);
 	if (!s->c)
 		return;
+	if (e->result.outcome && e->result.outcome != GN_REPLY_UNEXPECTED)
+		s->server->first = s->c->address + 1;
 	if (is_tcp(e->x) && !e->result.outcome && !s->closed && s->length && s->sent == s->length &&
 	    s->c->server->n_idle < IDLE_MAX)
 		put_idle(s->c);
@@ -360,7 +355,7 @@ static void stop(struct gn_transfer *e)
 
 const struct gn_transport gn_socket_transport = {
 	.size = sizeof(struct socket_exchange),
-	.close = close_servers,
+	.limits = GN_SOCKET_LIMITS,
 	.start = start,
 	.stop = stop,
 };

@@ -13,6 +13,7 @@ struct gn_transfer {
 	struct gn_transfer *previous, *next; /* in order of deadline */
 	gn_time started, deadline;
 	bool resolving; /* it waits for a DNS lookup */
+	bool sent;	/* a part of the request may have reached the server */
 	bool reused;	/* the request went out on a connection that had been idle */
 	uint64_t tag;
 	struct gn_pattern *expect, *end; /* the exchanger's, unless they contain variables; or NULL */
@@ -20,18 +21,33 @@ struct gn_transfer {
 	struct gn_exchange_result result;
 };
 
+/* All that differs between the kinds of exchange. exchange.c has the table of them. */
 struct gn_transport {
 	size_t size; /* of the struct for an exchange */
-	/* open() is optional. close() destroys x->state, and is called only if that is not NULL. */
-	int (*open)(struct gn_exchanger *x, struct gn_err *err);
-	void (*close)(struct gn_exchanger *x);
+	struct gn_exchange_limits limits;
+	bool has_environment; /* $NAME, $IP and $INDEX are environment variables, and are not replaced */
+	/* Optional: load a library; see gn_exchange_load(). */
+	int (*load)(struct gn_err *err);
+	/* Optional: create x->state, which lasts as long as the process. */
+	void (*open)(struct gn_exchanger *x);
+	/* Optional: finish @e if it was waiting for the child @pid, and return true in that case. */
+	bool (*reaped)(struct gn_transfer *e, pid_t pid, int status);
 	/* Send the request. To fail at once, call gn_exchange_fail() and return. */
 	void (*start)(struct gn_transfer *e, const struct gn_named_text *variables);
+	/* Optional: record a more precise failure than that the deadline has passed. */
+	void (*on_timeout)(struct gn_transfer *e);
 	/* Release what start() acquired. e->result has the outcome. */
 	void (*stop)(struct gn_transfer *e);
 };
 
-extern const struct gn_transport gn_http_transport, gn_socket_transport, gn_command_transport;
+/* The limits of a transport that needs one socket for each exchange. */
+#define GN_SOCKET_LIMITS                                             \
+	{                                                            \
+		.requests = 16384, .reads = GN_READS_MAX, .files = 1 \
+	}
+
+extern const struct gn_transport gn_http_transport, gn_socket_transport, gn_command_transport,
+	gn_driver_transport, gn_postgres_transport;
 
 struct gn_exchanger {
 	struct gn_exchanger_options o;
@@ -49,6 +65,9 @@ struct gn_exchanger {
 /* Append to the reply as much as reply_max allows. */
 void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n);
 
+/* Append a value to a reply that has one on each line. */
+void gn_exchange_receive_value(struct gn_transfer *e, const char *bytes, size_t n);
+
 /* Return the reply so far, for matching. */
 struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e);
 
@@ -56,13 +75,16 @@ struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e);
 void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)
 	GN_PRINTF(3, 4);
 
+/* Record a failure of the client itself, unless a failure is recorded already. */
+void gn_exchange_fail_locally(struct gn_transfer *e, const char *why);
+
+/* Set s->failure, unless it is set already. */
+void gn_session_fail(struct gn_session *s, const char *fmt, ...) GN_PRINTF(2, 3);
+
 /* Record the failure that the positive errno @error stands for. */
 void gn_exchange_fail_errno(struct gn_transfer *e, int error);
 
 /* Compare the reply with `expect` unless a failure is recorded, free @e and report the result. */
 void gn_exchange_finish(struct gn_transfer *e);
-
-/* Load libcurl; see gn_exchange_load(). */
-int gn_http_transport_load(struct gn_err *err);
 
 #endif

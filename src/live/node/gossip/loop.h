@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_NODE_GOSSIP_LOOP_H
 #define GN_LIVE_NODE_GOSSIP_LOOP_H
 
-#include "live/node/gossip/addresses.h"
+#include "live/node/addresses.h"
 #include "live/node/gossip/streams.h"
 #include "live/node/gossip/tcp.h"
 #include "live/node/ipc_socket.h"
@@ -12,8 +12,8 @@
 
 struct gn_loop;
 
+/* What distinguishes one gossip process from the others. The pointers are borrowed. */
 struct gn_loop_config {
-	const struct gn_topology *topology; /* borrowed, like all pointers here */
 	/* The node's index among the gossip members, and the number of times that it has been restarted. */
 	uint32_t member, generation;
 	const struct gn_addresses *addresses;
@@ -26,9 +26,13 @@ struct gn_loop_config {
 	struct gn_streams *streams;
 };
 
-/* Create the event loop of a gossip process, and allocate all the memory that it needs. Return: 0; -EINVAL
- * if the gossip protocol rejects its configuration; -ENOMEM. */
-int gn_loop_new(const struct gn_loop_config *config, struct gn_loop **ret, struct gn_err *err);
+/* Create the event loop for the gossip processes of @t, and allocate all the memory that it needs. Each
+ * process can inherit a copy across fork(). Return: 0; -EINVAL if the gossip protocol rejects its
+ * configuration; -ENOMEM. */
+int gn_loop_new(const struct gn_topology *t, struct gn_loop **ret, struct gn_err *err);
+
+/* Make @l the event loop of one member. Call this once, before gn_loop_run(). */
+void gn_loop_attach(struct gn_loop *l, const struct gn_loop_config *config);
 struct gn_loop *gn_loop_free(struct gn_loop *l);
 
 static inline void gn_loop_free_p(struct gn_loop **l)

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The gossip process: runs one protocol instance in its node's network namespace. */
+/*
+ * The gossip process: runs one protocol instance in its node's network namespace. This module also has the
+ * main process's side, which controls the gossip processes.
+ */
 #ifndef GN_LIVE_NODE_GOSSIP_PROCESS_H
 #define GN_LIVE_NODE_GOSSIP_PROCESS_H
 
-#include "live/node/gossip/addresses.h"
+#include "live/node/addresses.h"
 #include "live/node/process.h"
 #include "live/node/shared.h"
 
@@ -15,15 +18,13 @@ struct gn_gossip_common {
 	/* Shared memory, owned by the caller. The gossip members' regions come first in it. */
 	struct gn_shared shared;
 	gn_dur realtime_ahead; /* offset of CLOCK_REALTIME from CLOCK_MONOTONIC */
-	bool prepared;	       /* gn_gossip_prepare() ran here or before the fork; .addresses is valid */
+	/* The fork server sets the next four members, or a restarted process does so itself. The loop is
+	 * set last, and is never freed, because exiting is faster. */
+	bool uses_tcp, has_streams;
 	struct gn_addresses addresses;
-	struct gn_loop *loop; /* only in a gossip process; never freed, because exiting is faster */
-	struct gn_tcp *tcp;   /* likewise; NULL if the protocol uses only UDP */
+	struct gn_loop *loop;
+	struct gn_tcp *tcp; /* only in a gossip process; NULL if the protocol uses only UDP */
 };
-
-/* Do the setup that all gossip processes can inherit across fork(), such as building the address lookup
- * table. @common is a struct gn_gossip_common. */
-void gn_gossip_prepare(void *common);
 
 /**
  * gn_gossip_main() - main function of a gossip process, called in the child right after fork().

@@ -112,9 +112,7 @@ static int add_outgoing(struct gn_streams *s, uint32_t peer, struct gn_err *err)
 
 	if (fd < 0)
 		return fd;
-	s->peers[peer].out = malloc(sizeof(struct outgoing_stream));
-	if (!s->peers[peer].out)
-		return gn_fail(err, -ENOMEM, "out of memory for a stream");
+	s->peers[peer].out = gn_alloc(1, sizeof(struct outgoing_stream));
 	*s->peers[peer].out = (struct outgoing_stream){ .fd = gn_steal_fd(&fd), .peer = peer };
 	return 0;
 }
@@ -216,8 +214,7 @@ int gn_streams_put(struct gn_streams *s, const struct gn_stream_message *m, gn_t
 		*s->due_end = o;
 		s->due_end = &o->next_due;
 	}
-	if (gn_stream_queue_put(&o->queue, m, gn_large_payload_of(s->topology, m->event), now))
-		return gn_fail(err, -ENOMEM, "out of memory for the queue of a stream");
+	gn_stream_queue_put(&o->queue, m, gn_large_payload_of(s->topology, m->event), now);
 	return 0;
 }
 
@@ -305,9 +302,9 @@ static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbac
 	for (unsigned i = 0; i < EVENT_BATCH && s->peers[peer].in && read_piece(s, cb, peer, start); i++)
 		;
 	close_incoming(s, peer);
-	GN_CLEANUP(gn_free_p) struct incoming_stream *in = calloc(1, sizeof(*in));
+	GN_CLEANUP(gn_free_p) struct incoming_stream *in = gn_alloc(1, sizeof(*in));
 
-	if (!in || watch(s, EPOLL_CTL_ADD, fd, INCOMING, peer) < 0) {
+	if (watch(s, EPOLL_CTL_ADD, fd, INCOMING, peer) < 0) {
 		gn_counter_add(&s->counters->send_errors, 1);
 		return;
 	}
@@ -411,10 +408,8 @@ int gn_streams_new(const struct gn_addresses *addresses, uint32_t member, struct
 		   struct gn_streams **ret, struct gn_err *err)
 {
 	const struct gn_cluster c = gn_live_cluster_of(addresses->topology);
-	struct gn_streams *s = calloc(1, sizeof(*s) + c.members * sizeof(s->peers[0]));
+	struct gn_streams *s = gn_alloc(1, sizeof(*s) + c.members * sizeof(s->peers[0]));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory for streams");
 	*s = (struct gn_streams){ .addresses = addresses,
 				  .topology = addresses->topology,
 				  .counters = counters,

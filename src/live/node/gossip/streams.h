@@ -7,7 +7,7 @@
 #ifndef GN_LIVE_NODE_GOSSIP_STREAMS_H
 #define GN_LIVE_NODE_GOSSIP_STREAMS_H
 
-#include "live/node/gossip/addresses.h"
+#include "live/node/addresses.h"
 #include "live/node/gossip/stream_frame.h"
 #include "live/node/shared.h"
 

@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 
 #include "live/node/gossip/tcp_socket.h"
-#include "proto/format.h"
+#include "proto/core/format.h"
 #include "util/util.h"
 
 #define TIMEOUT (10 * GN_SEC) /* lifetime of a connection: TCPTimeout of hashicorp/memberlist */
@@ -47,10 +47,8 @@ int gn_tcp_new(const struct gn_addresses *addresses, uint32_t member, struct gn_
 
 	if (fd < 0)
 		return gn_fail(err, fd, "cannot create the gossip process's TCP socket: %s", strerror(-fd));
-	struct gn_tcp *t = malloc(sizeof(*t));
+	struct gn_tcp *t = gn_alloc(1, sizeof(*t));
 
-	if (!t)
-		return gn_fail(err, -ENOMEM, "out of memory for TCP connections");
 	*t = (struct gn_tcp){ .addresses = addresses, .member = member, .listener = gn_steal_fd(&fd) };
 	*ret = t;
 	return 0;
@@ -61,13 +59,11 @@ int gn_tcp_listen(struct gn_tcp *t, struct gn_err *err)
 	return gn_tcp_socket_listen(t->listener, t->addresses->topology, t->member, err);
 }
 
-/* Add a connection, which takes over *@fd. Return: NULL if there is no memory. */
+/* Add a connection, which takes over *@fd. */
 static struct connection *add(struct gn_tcp *t, int *fd, uint32_t peer, bool accepted, gn_time now)
 {
-	struct connection *c = calloc(1, sizeof(*c));
+	struct connection *c = gn_alloc(1, sizeof(*c));
 
-	if (!c)
-		return NULL;
 	c->fd = gn_steal_fd(fd);
 	c->peer = peer;
 	c->accepted = accepted;
@@ -137,8 +133,8 @@ static void accept_some(struct gn_tcp *t, const struct gn_tcp_callbacks *cb, gn_
 			cb->malformed(cb->context);
 		else if (fd < 0)
 			return;
-		else if (!add(t, &fd, peer, true, now))
-			cb->failed(cb->context);
+		else
+			add(t, &fd, peer, true, now);
 	}
 }
 
@@ -152,11 +148,7 @@ static bool queue_message(struct connection *c, const uint8_t *data, size_t size
 	if (needed > TURN_MAX)
 		return false;
 	if (needed > c->out_capacity) {
-		uint8_t *larger = realloc(c->out, 2 * needed);
-
-		if (!larger)
-			return false;
-		c->out = larger;
+		c->out = gn_resize(c->out, 2, needed);
 		c->out_capacity = 2 * needed;
 	}
 	put16(c->out + c->out_size, (uint32_t)size);

@@ -10,7 +10,7 @@
 
 #include <poll.h>
 
-#include "live/node/gossip/addresses.h"
+#include "live/node/addresses.h"
 #include "util/err.h"
 #include "util/time.h"
 

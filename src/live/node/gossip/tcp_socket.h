@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_NODE_GOSSIP_TCP_SOCKET_H
 #define GN_LIVE_NODE_GOSSIP_TCP_SOCKET_H
 
-#include "live/node/gossip/addresses.h"
+#include "live/node/addresses.h"
 #include "util/err.h"
 
 /* Create a socket with TCP_NODELAY, which is Go's default. Return: the socket, or -errno. */

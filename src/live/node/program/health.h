@@ -7,7 +7,7 @@
 #ifndef GN_LIVE_NODE_PROGRAM_HEALTH_H
 #define GN_LIVE_NODE_PROGRAM_HEALTH_H
 
-#include "topo/lifecycle.h"
+#include "topo/topology.h"
 
 struct gn_health {
 	struct gn_healthcheck check; /* from gn_healthcheck_of() */

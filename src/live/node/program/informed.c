@@ -5,10 +5,250 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 
+#include "live/node/container/container.h"
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/state_watcher.h"
+#include "live/node/triggers.h"
+#include "util/util.h"
+
+/* Bytes that stay in the buffer when a line is split, so that a report across the split is seen whole. */
+enum { OVERLAP = 4096 };
+
+static void pass(struct gn_line_buffer *l, size_t n, enum gn_line_state state)
+{
+	l->take(l, &(struct gn_buffered_line){ l->text, n, l->previewed, l->t, state, l->continued });
+	l->previewed = n;
+}
+
+static void end_line(struct gn_line_buffer *l)
+{
+	pass(l, l->n, GN_LINE_COMPLETE);
+	l->n = l->previewed = 0;
+	l->continued = false;
+}
+
+static void split(struct gn_line_buffer *l)
+{
+	pass(l, l->n, GN_LINE_UNFINISHED);
+	pass(l, l->n - OVERLAP, GN_LINE_PIECE);
+	memmove(l->text, l->text + l->n - OVERLAP, OVERLAP);
+	l->n = l->previewed = OVERLAP;
+	l->continued = true;
+}
+
+/* Add @n bytes that have just been read. Pass each complete line to l->take, and then a preview of the rest.
+ */
+static void line_buffer_add(struct gn_line_buffer *l, const char *data, size_t n)
+{
+	l->t = gn_now();
+	for (const char *end = data + n; data < end;) {
+		const size_t room = GN_MIN((size_t)(end - data), sizeof(l->text) - l->n);
+		const char *newline = memchr(data, '\n', room);
+		const size_t length = newline ? (size_t)(newline - data) : room;
+
+		memcpy(l->text + l->n, data, length);
+		l->n += length;
+		data += length + (newline != NULL);
+		if (newline)
+			end_line(l);
+		else if (l->n == sizeof(l->text))
+			split(l);
+	}
+	if (l->n)
+		pass(l, l->n, GN_LINE_UNFINISHED);
+}
+
+/* End the stream: pass an unterminated last line to l->take. The buffer can then take another stream. */
+static void line_buffer_finish(struct gn_line_buffer *l)
+{
+	if (l->n)
+		end_line(l);
+}
+
+/* inotify misses changes through a symbolic link, a memory mapping or a recreated directory. The slow poll
+ * discovers such a change, and the fast poll then takes over. */
+#define SLOW_POLL (100 * GN_MSEC)
+#define FAST_POLL (5 * GN_MSEC)
+
+/* File timestamps are coarse, so an unchanged status proves nothing for this long after a change. */
+#define TIMESTAMP_RESOLUTION (20 * GN_MSEC)
+
+enum { CHUNK = 64 * 1024 };
+
+static void rewind_file(struct gn_follower *f)
+{
+	line_buffer_finish(f->lines);
+	f->offset = f->recent = 0;
+	f->hash = f->hash_before_recent = GN_HASH_START;
+}
+
+/* Return whether the file still has the contents that were read from it. Unless @thorough, compare only the
+ * most recent part of a large file, so that following a growing log takes linear time. */
+static bool is_intact(const struct gn_follower *f, bool thorough)
+{
+	off_t at = thorough || f->offset <= CHUNK ? 0 : f->recent;
+	uint64_t hash = at ? f->hash_before_recent : GN_HASH_START;
+	char data[CHUNK];
+
+	for (ssize_t n; at < f->offset; at += n) {
+		n = pread(f->fd, data, (size_t)GN_MIN(f->offset - at, (off_t)CHUNK), at);
+		if (n <= 0)
+			return false;
+		hash = gn_hash_bytes(hash, data, (size_t)n);
+	}
+	return hash == f->hash;
+}
+
+/* Read up to the offset @end. With @skip, discard the data. */
+static void advance(struct gn_follower *f, off_t end, bool skip)
+{
+	char data[CHUNK];
+	ssize_t n;
+
+	while (f->offset < end && (n = pread(f->fd, data, sizeof(data), f->offset)) > 0) {
+		f->recent = f->offset;
+		f->hash_before_recent = f->hash;
+		f->offset += n;
+		f->hash = gn_hash_bytes(f->hash, data, (size_t)n);
+		if (!skip)
+			line_buffer_add(f->lines, data, (size_t)n);
+	}
+}
+
+/* Open the file if necessary, and get its status. Return: whether it is a regular file. */
+static bool get_status(struct gn_follower *f, struct stat *ret)
+{
+	if (f->fd < 0)
+		f->fd = gn_container_open(f->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return f->fd >= 0 && fstat(f->fd, ret) == 0 && S_ISREG(ret->st_mode);
+}
+
+/* Read what has changed in the open file. Return: whether its status has changed. */
+static bool read_changes(struct gn_follower *f, bool thorough)
+{
+	const gn_time now = gn_now();
+	struct stat st;
+
+	if (!get_status(f, &st))
+		return false;
+	const bool resized = st.st_size != f->seen.st_size;
+	const bool changed = resized || st.st_ino != f->seen.st_ino ||
+			     st.st_ctim.tv_sec != f->seen.st_ctim.tv_sec ||
+			     st.st_ctim.tv_nsec != f->seen.st_ctim.tv_nsec;
+
+	if (changed)
+		f->changed_at = now;
+	else if (!thorough && f->read_at > f->changed_at + TIMESTAMP_RESOLUTION)
+		return false;
+	f->seen = st;
+	f->read_at = now;
+	if (!is_intact(f, thorough || (changed && !resized)))
+		rewind_file(f);
+	advance(f, st.st_size, false);
+	return changed;
+}
+
+/* Read what has changed, and continue with the new file after a rotation. Return: whether anything changed.
+ */
+static bool check(struct gn_follower *f, bool thorough)
+{
+	struct stat named, opened;
+	GN_CLEANUP(gn_close_p) int now = f->fd < 0 ? -1 : gn_container_open(f->path, O_PATH | O_CLOEXEC);
+	const bool replaced = now >= 0 && fstat(now, &named) == 0 && fstat(f->fd, &opened) == 0 &&
+			      (named.st_ino != opened.st_ino || named.st_dev != opened.st_dev);
+	const bool changed = read_changes(f, thorough);
+
+	if (!replaced)
+		return changed;
+	gn_close_p(&f->fd);
+	f->fd = -1;
+	rewind_file(f);
+	read_changes(f, true);
+	return true;
+}
+
+/* Return: whether there were any notifications. */
+static bool discard_notifications(const struct gn_follower *f)
+{
+	char events[4096];
+	bool any = false;
+
+	while (f->inotify.fd >= 0 && read(f->inotify.fd, events, sizeof(events)) > 0)
+		any = true;
+	return any;
+}
+
+static void on_notification(struct gn_descriptor *d)
+{
+	discard_notifications(d->context);
+	check(d->context, false);
+}
+
+static void on_poll(struct gn_timer *timer)
+{
+	struct gn_follower *f = timer->context;
+	const bool changed = check(f, false);
+
+	if (changed && discard_notifications(f))
+		check(f, false);
+	else if (changed)
+		f->poll_interval = FAST_POLL;
+	gn_timer_set(f->loop, timer, gn_now() + f->poll_interval);
+}
+
+/* Read all pending changes of the file now, including an unterminated last line. */
+static void follower_flush(struct gn_follower *f)
+{
+	check(f, true);
+	line_buffer_finish(f->lines);
+}
+
+/* The file may not exist yet or may be replaced, so the watch is on its directory. */
+static int watch_directory(struct gn_follower *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_strdup(f->path);
+	const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+
+	f->inotify = (struct gn_descriptor){ .fd = fd, .on_ready = on_notification, .context = f };
+	*strrchr(dir, '/') = '\0';
+	const bool in_container = gn_container_fd() >= 0; /* its program creates the directory */
+	char link[32];
+
+	if (!in_container)
+		mkdir(dir, 0755);
+	GN_CLEANUP(gn_close_p) int opened = gn_container_open(*dir ? dir : "/", O_PATH | O_CLOEXEC);
+
+	if (fd < 0 || (opened < 0 && in_container)) /* a user has only 128 inotify instances by default */
+		return 0;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", opened);
+	f->poll_interval = SLOW_POLL;
+	if (opened < 0 ||
+	    inotify_add_watch(fd, link, IN_CREATE | IN_MODIFY | IN_CLOSE_WRITE | IN_MOVED_TO) < 0 ||
+	    gn_descriptor_watch(f->loop, &f->inotify, EPOLLIN) < 0)
+		return gn_fail(err, -errno, "cannot watch %s: %m", dir);
+	return 0;
+}
+
+/* Pass everything that is written to the file @path from now on to @lines. The file need not exist yet. All
+ * pointers are borrowed. */
+static int follower_open(struct gn_follower *f, const char *path, struct gn_event_loop *loop,
+			 struct gn_line_buffer *lines, struct gn_err *err)
+{
+	*f = (struct gn_follower){ .path = path,
+				   .loop = loop,
+				   .lines = lines,
+				   .poll = { .on_expire = on_poll, .context = f },
+				   .poll_interval = FAST_POLL,
+				   .fd = -1 };
+	rewind_file(f);
+	if (get_status(f, &f->seen))
+		advance(f, f->seen.st_size, true);
+	gn_timer_set(loop, &f->poll, gn_now());
+	return watch_directory(f, err);
+}
 
 enum {
 	FILE_LINES = 2,	       /* index of the line buffer for "informed.file" */
@@ -205,6 +445,7 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 		gn_supervisor_notify_ready(k);
 	if (line->state == GN_LINE_UNFINISHED)
 		return;
+	gn_triggers_count_line(&s, line->t);
 	if (k->maelstrom && stream == GN_STREAM_STDOUT && !line->continued)
 		gn_maelstrom_handle_line(k->maelstrom, line->text, line->n);
 	gn_program_output_add(&k->output, stream, line->text, line->n, line->t);
@@ -218,7 +459,7 @@ static bool read_output(struct gn_supervisor *k, ptrdiff_t i)
 	const ssize_t n = read(k->inputs[i].fd, data, sizeof(data));
 
 	if (n > 0)
-		gn_line_buffer_add(&k->lines[i], data, (size_t)n);
+		line_buffer_add(&k->lines[i], data, (size_t)n);
 	return n > 0;
 }
 
@@ -232,12 +473,12 @@ static void on_output(struct gn_descriptor *d)
 void gn_supervisor_flush_output(struct gn_supervisor *k)
 {
 	if (k->program->informed_file)
-		gn_follower_flush(&k->file);
+		follower_flush(&k->file);
 	for (int i = 0; i < 2; i++) {
 		/* Bound the loop, because another process may still be writing. */
 		for (int reads = 0; reads < PIPE_READS_MAX && read_output(k, i); reads++)
 			;
-		gn_line_buffer_finish(&k->lines[i]);
+		line_buffer_finish(&k->lines[i]);
 	}
 }
 
@@ -246,7 +487,8 @@ void gn_supervisor_flush_output(struct gn_supervisor *k)
 /* Traffic before the start of the run, such as joining the cluster, does not count. */
 void gn_supervisor_count_packets(struct gn_supervisor *k)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/proc/net/dev", "re");
+	GN_CLEANUP(gn_fclose_p)
+	FILE *f = gn_is_sidecar(k->t, k->job->node) ? NULL : fopen("/proc/net/dev", "re");
 	uint64_t bytes = 0, packets = 0, b, p;
 	char line[512];
 
@@ -331,6 +573,7 @@ static void on_begun(struct gn_descriptor *d)
 
 	gn_supervisor_count_packets(k);
 	gn_descriptor_watch(&k->loop, d, 0);
+	k->over |= k->result && !k->pid; /* the program has failed during the startup */
 	set_next_event(k);
 }
 
@@ -342,7 +585,7 @@ static int open_pipes(struct gn_supervisor *k, struct gn_err *err)
 
 	k->lines = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (k->lines == MAP_FAILED)
-		return gn_fail(err, -ENOMEM, "out of memory");
+		gn_out_of_memory();
 	/* Short lines touch only a few pages, but a transparent huge page would cost 2 MiB in every node. */
 	madvise(k->lines, size, MADV_NOHUGEPAGE);
 	for (int i = 0; i <= FILE_LINES; i++) {
@@ -372,10 +615,10 @@ static int open_patterns(struct gn_supervisor *k, struct gn_err *err)
 	if (r == 0 && k->program->ready.output)
 		r = gn_pattern_new(k->program->ready.output, &k->ready, err);
 	k->max_events = k->t->n_events + k->t->gossip.spare_events;
-	k->known = calloc(k->max_events / 64 + 1, sizeof(*k->known));
-	k->publishers = calloc(k->t->n_events + 1, sizeof(*k->publishers));
-	k->noticed = calloc(k->max_events + 1, sizeof(*k->noticed));
-	return k->known && k->noticed && k->publishers ? r : gn_fail(err, -ENOMEM, "out of memory");
+	k->known = gn_alloc(k->max_events / 64 + 1, sizeof(*k->known));
+	k->publishers = gn_alloc(k->t->n_events + 1, sizeof(*k->publishers));
+	k->noticed = gn_alloc(k->max_events + 1, sizeof(*k->noticed));
+	return r;
 }
 
 int gn_supervisor_open_output(struct gn_supervisor *k, struct gn_err *err)
@@ -386,8 +629,7 @@ int gn_supervisor_open_output(struct gn_supervisor *k, struct gn_err *err)
 	if (r == 0)
 		r = open_patterns(k, err);
 	if (r == 0 && k->program->informed_file)
-		r = gn_follower_open(&k->file, k->program->informed_file, &k->loop, &k->lines[FILE_LINES],
-				     err);
+		r = follower_open(&k->file, k->program->informed_file, &k->loop, &k->lines[FILE_LINES], err);
 	if (r == 0 && gn_supervisor_watch(k, &k->begun, k->common->begun[0], on_begun) < 0)
 		r = gn_fail(err, -ENOMEM, "cannot add the start notification pipe to the event loop");
 	return r;

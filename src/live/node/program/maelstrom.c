@@ -2,15 +2,14 @@
 #include "live/node/program/maelstrom.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "live/node/gossip/addresses.h"
-#include "live/node/socket.h"
+#include "live/node/addresses.h"
+#include "live/node/ipc_socket.h"
 #include "util/buffer.h"
 
 #define READ_INTERVAL (100 * GN_MSEC) /* interval of read requests while no messages arrive */
@@ -118,23 +117,20 @@ static void queue_line(struct gn_maelstrom *m, const char *text, size_t n)
 	write_input(m);
 }
 
-/* Queue the message @text, which is NULL if memory ran out, and free it. */
+/* Queue the message @text and free it. */
 static void queue_message(struct gn_maelstrom *m, char *text)
 {
-	if (text)
-		queue_line(m, text, strlen(text));
+	queue_line(m, text, strlen(text));
 	free(text);
 }
 
-/* Return a request from the client with the members of @body and the message ID @msg_id, or NULL. */
+/* Return a request from the client with the members of @body and the message ID @msg_id. */
 static char *format_request(const struct gn_maelstrom *m, struct gn_json_span body, uint64_t msg_id)
 {
-	char *text = NULL, id[ID_SIZE];
-	size_t size;
-	FILE *f = open_memstream(&text, &size);
+	char id[ID_SIZE];
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
 
-	if (!f)
-		return NULL;
 	fprintf(f, "{\"src\":\"%s\",\"dest\":\"%s\",\"body\":{", m->client, id_of(m, own_member(m), id));
 	for (struct gn_json_span item = { 0 }; gn_json_span_next(body, &item);) {
 		const struct gn_json_span name = item;
@@ -147,8 +143,7 @@ static char *format_request(const struct gn_maelstrom *m, struct gn_json_span bo
 		fputc(',', f);
 	}
 	fprintf(f, "\"msg_id\":%" PRIu64 "}}", msg_id);
-	fclose(f);
-	return text;
+	return gn_string_finish(&text);
 }
 
 static void complete_request(struct pending *a, struct gn_json_span body)
@@ -442,24 +437,6 @@ static void on_message(struct gn_descriptor *d)
 	}
 }
 
-int gn_maelstrom_socket(const struct gn_topology *t, uint32_t node)
-{
-	const struct sockaddr_in here = { .sin_family = AF_INET,
-					  .sin_port = htons(t->gossip.port),
-					  .sin_addr.s_addr = htonl(t->nodes[node].ip) };
-	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-	if (fd < 0)
-		return -errno;
-	gn_socket_enlarge(fd);
-	if (bind(fd, (const struct sockaddr *)&here, sizeof(here)) == 0)
-		return fd;
-	const int r = -errno;
-
-	close(fd);
-	return r;
-}
-
 /* Choose a client name. Maelstrom names its clients c1, c2 and so on, and programs may rely on that. */
 static void name_client(struct gn_maelstrom *m)
 {
@@ -472,10 +449,8 @@ static void name_client(struct gn_maelstrom *m)
 
 int gn_maelstrom_open(struct gn_supervisor *k, struct gn_maelstrom **ret, struct gn_err *err)
 {
-	struct gn_maelstrom *m = *ret = calloc(1, sizeof(*m));
+	struct gn_maelstrom *m = *ret = gn_alloc(1, sizeof(*m));
 
-	if (!m)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	m->k = k;
 	m->peer_socket = (struct gn_descriptor){ .fd = k->messages, .on_ready = on_message, .context = m };
 	m->input = (struct gn_descriptor){ .fd = -1, .on_ready = on_input, .context = m };

@@ -12,10 +12,6 @@
 
 struct gn_maelstrom;
 
-/* Open the UDP socket on which @node receives Maelstrom protocol messages from other nodes, in the current
- * network namespace. Return: the socket, or a negative errno. */
-int gn_maelstrom_socket(const struct gn_topology *t, uint32_t node);
-
 int gn_maelstrom_open(struct gn_supervisor *k, struct gn_maelstrom **ret, struct gn_err *err);
 
 /*

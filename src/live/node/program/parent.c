@@ -11,31 +11,13 @@
 #include <sys/wait.h>
 
 #include "live/node/enter.h"
-#include "live/node/program/mounts.h"
+#include "live/node/mounts.h"
 #include "live/node/program/process.h"
 #include "topo/check.h"
 #include "util/compat.h"
 
 /* Maximum wait for a supervisor to confirm that it has paused or resumed its node's processes. */
 #define PAUSE_TIMEOUT (50 * GN_MSEC)
-
-uint32_t gn_runner_of(const struct gn_topology *t, uint32_t node)
-{
-	const struct gn_gossip *g = &t->gossip;
-	uint32_t low = g->n_members, high = g->n_runners;
-
-	if (g->by_programs && t->nodes[node].member != GN_NONE)
-		return t->nodes[node].member;
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (g->members[middle] < node)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
 
 static bool runs_in(const struct gn_topology *t, uint32_t node)
 {
@@ -53,7 +35,7 @@ int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_er
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", result_dir);
 	struct statfs fs;
 
-	if (!nodes || statfs(nodes, &fs) < 0 || !fs.f_blocks)
+	if (statfs(nodes, &fs) < 0 || !fs.f_blocks)
 		return 0;
 	const uint64_t reserve = GN_MIN(RESERVE / (uint64_t)fs.f_bsize, (uint64_t)fs.f_blocks / 16);
 
@@ -116,7 +98,7 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 
 	if (r < 0)
 		return r;
-	if (!nodes || (mkdir(nodes, 0755) < 0 && errno != EEXIST))
+	if (mkdir(nodes, 0755) < 0 && errno != EEXIST)
 		return gn_fail(err, -errno, "cannot create %s/nodes: %m", c->setting.result_dir);
 	if (pipe2(c->begun, O_CLOEXEC) < 0 || pipe2(c->progress, O_CLOEXEC | O_NONBLOCK) < 0)
 		return gn_fail(err, -errno, "cannot create a pipe: %m");
@@ -134,9 +116,7 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 
 	if (!gn_needs_node_dirs(s->topology))
 		return 0;
-	c = malloc(sizeof(*c));
-	if (!c)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	c = gn_alloc(1, sizeof(*c));
 	*c = (struct gn_program_common){ .setting = *s,
 					 .hosts = -1,
 					 .begun = { -1, -1 },
@@ -149,11 +129,6 @@ static int open_common(const struct gn_process_setting *s, void **ret, struct gn
 	else
 		close_common(c);
 	return r;
-}
-
-static void wake(void *common GN_UNUSED, const struct gn_cancel_check *cancel GN_UNUSED)
-{
-	/* Programs are already running; they do not wait for the start. */
 }
 
 static void go(void *common, gn_time start)
@@ -251,7 +226,7 @@ const struct gn_process_type gn_program_process = {
 	.close = close_common,
 	.runs_in = runs_in,
 	.run = gn_supervisor_main,
-	.wake = wake,
+
 	.go = go,
 	.signal = send_signal,
 	.is_done = is_done,

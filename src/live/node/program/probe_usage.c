@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
+#include "util/reaper.h"
 #include "util/time.h"
 
 enum { KIB = 1024, MARK = 1001 }; /* ulimit(1) sets multiples of KIB */
@@ -36,17 +37,15 @@ static gn_dur children_cpu(void)
 
 pid_t gn_reap_and_account(int *ret_status, _Atomic uint64_t *reaped_cpu)
 {
-	siginfo_t child = { .si_pid = 0 };
+	const pid_t child = gn_exited_child();
 	struct rlimit limit;
 
-	if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0)
-		return -1;
-	if (!child.si_pid)
-		return 0;
-	if (prlimit(child.si_pid, RLIMIT_RSS, NULL, &limit) == 0 && gn_is_probe_limit(limit.rlim_cur))
-		return waitpid(child.si_pid, ret_status, WNOHANG);
+	if (child <= 0)
+		return child;
+	if (prlimit(child, RLIMIT_RSS, NULL, &limit) == 0 && gn_is_probe_limit(limit.rlim_cur))
+		return waitpid(child, ret_status, WNOHANG);
 	const gn_dur total = atomic_exchange(reaped_cpu, GN_REAPING), before = children_cpu();
-	const pid_t pid = waitpid(child.si_pid, ret_status, WNOHANG);
+	const pid_t pid = waitpid(child, ret_status, WNOHANG);
 
 	*reaped_cpu = total + children_cpu() - before;
 	return pid;

@@ -1,26 +1,241 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/program/process.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "live/node/container/container.h"
+#include "live/node/enter.h"
 #include "live/node/exchange/exchange.h"
 #include "live/node/ipc_socket.h"
-#include "live/node/enter.h"
-#include "live/node/container/container.h"
 #include "live/node/program/maelstrom.h"
-#include "live/node/program/api.h"
 #include "live/node/program/probe_usage.h"
 #include "live/node/program/state_watcher.h"
-#include "live/node/program/wipe.h"
-#include "live/node/sandbox.h"
+#include "live/node/program/supervisor.h"
+#include "live/node/sandbox/sandbox.h"
+#include "live/node/triggers.h"
+#include "topo/container.h"
+#include "util/proc.h"
 #include "util/spawn.h"
+
+/*
+ * The part of the program supervisor that delivers the fault `signal`. Only the program's first process gets
+ * the signal, because a server's workers may react differently. If that process is a shell without a trap for
+ * the signal, it would die in place of the program, so the processes that it started get the signal instead.
+ */
+
+enum { SUBSHELLS_MAX = 16 }; /* depth of nested subshells that are searched for the program */
+
+/* Return the number in the field @name of /proc/@pid/status, or 0. */
+static uint64_t read_status(pid_t pid, const char *name, int base)
+{
+	char text[4096];
+
+	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/status", (int)pid);
+	const char *field = strstr(text, name);
+
+	return field ? strtoull(field + strlen(name), NULL, base) : 0;
+}
+
+/* Return whether @pid still is the shell of a @command of the form `sh -c TEXT`, or one of its subshells. */
+static bool is_shell(pid_t pid, gn_strv command)
+{
+	const size_t n = strlen(command[0]);
+	char words[256];
+
+	if (n < 2 || strcmp(command[0] + n - 2, "sh") || !command[1] || strcmp(command[1], "-c") ||
+	    !command[2])
+		return false;
+	gn_proc_read(words, sizeof(words), AT_FDCWD, "/proc/%d/cmdline", (int)pid);
+	return !strcmp(words, command[0]) && !strcmp(words + n + 1, "-c");
+}
+
+/* Return whether @script contains "trap" as a word, unlike in --bootstrap. */
+static bool mentions_trap(const char *script)
+{
+	for (const char *p = script; (p = strstr(p, "trap")); p++)
+		if ((p == script || strchr(" \t\n;&|({\"'", p[-1])) &&
+		    isblank((unsigned char)p[strlen("trap")]))
+			return true;
+	return false;
+}
+
+/* A shell catches some signals, such as SIGINT, even without a trap. */
+static bool has_trap(pid_t pid, gn_strv command, int signal)
+{
+	return mentions_trap(command[2]) && read_status(pid, "\nSigCgt:", 16) >> (signal - 1) & 1;
+}
+
+static void deliver(pid_t pid, gn_strv command, int signal, unsigned depth)
+{
+	bool passed_on = false;
+	struct gn_proc_stat st;
+
+	if (depth < SUBSHELLS_MAX && is_shell(pid, command) && !has_trap(pid, command, signal)) {
+		GN_EACH_PID (other, "/proc") {
+			if (!gn_proc_stat(other.pid, &st) || st.parent != pid)
+				continue;
+			deliver(other.pid, command, signal, depth + 1);
+			passed_on = true;
+		}
+	}
+	if (!passed_on)
+		kill(pid, signal);
+}
+
+/* A process that waits in sigwait() shows its signals as unblocked. */
+static bool awaits_signals(pid_t pid)
+{
+	char call[32];
+
+	gn_proc_read(call, sizeof(call), AT_FDCWD, "/proc/%d/syscall", (int)pid);
+	return !*call || atol(call) == SYS_rt_sigtimedwait;
+}
+
+static bool handles(pid_t pid, int signal)
+{
+	return (read_status(pid, "\nSigCgt:", 16) | read_status(pid, "\nSigBlk:", 16)) >> (signal - 1) & 1;
+}
+
+/* Return whether the running program is process 1 of a container, and @signal would have no effect on it.
+ *
+ * The kernel discards the signals for which the init process of a PID namespace is not prepared. The masks
+ * are read twice, because the process may enter or leave sigwait() meanwhile. */
+static bool supervisor_program_ignores(const struct gn_supervisor *k, int signal)
+{
+	return k->program->container && !k->program->container->init && signal != SIGKILL &&
+	       signal != SIGSTOP && signal != SIGCONT && !handles(k->pid, signal) &&
+	       !awaits_signals(k->pid) && !handles(k->pid, signal);
+}
+
+/* Send @signal to the program, rather than to a shell that only waits for the program. */
+static void supervisor_signal_program(struct gn_supervisor *k, int signal)
+{
+	if (signal <= 0 || signal >= SIGRTMIN)
+		return;
+	if (k->pid && supervisor_program_ignores(k, signal))
+		gn_supervisor_log(
+			k,
+			"the signal %d (%s) has no effect on a process 1 without a handler; set \"container.init\"",
+			signal, strsignal(signal));
+	else if (k->pid && k->program->container)
+		kill(k->pid, signal);
+	else if (k->pid)
+		deliver(k->pid, k->program->command, signal, 0);
+	else
+		gn_supervisor_log(k, "the signal %d (%s) was not sent, because the program is not running",
+				  signal, strsignal(signal));
+}
+
+/* The part of the program supervisor that starts processes and detects when the program is ready. */
+
+#define PROBE_INTERVAL (20 * GN_MSEC) /* interval of readiness probes */
+
+static pid_t spawn(struct gn_supervisor *k, gn_strv argv, const int stdio[3], const char *event)
+{
+	const pid_t pid = gn_sandbox_spawn(k->t, k->job->node, argv, stdio, event);
+
+	if (pid < 0)
+		gn_supervisor_log(k, "cannot start a process: %s", strerror(-pid));
+	return GN_MAX(pid, 0);
+}
+
+/* Start a process whose resources count as the program's. */
+static pid_t spawn_counted(struct gn_supervisor *k, gn_strv argv, int input, const char *event)
+{
+	gn_mark_probes(false);
+	const pid_t pid = spawn(k, argv, (const int[]){ input, k->ends[0], k->ends[1] }, event);
+
+	gn_mark_probes(true);
+	return pid;
+}
+
+/* Start the node's program with the standard input @input. Return: the PID, or 0 on failure. */
+static pid_t supervisor_spawn_program(struct gn_supervisor *k, int input)
+{
+	return spawn_counted(k, k->program->command, input, NULL);
+}
+
+pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *event)
+{
+	return spawn_counted(k, words, GN_STDIO_NULL, event);
+}
+
+/* ---- readiness ---- */
+
+static void on_probe(struct gn_timer *timer)
+{
+	struct gn_supervisor *k = timer->context;
+	const unsigned port = k->program->ready.port;
+
+	if (!k->probing || k->stopping || gn_supervisor_defer_if_paused(k, timer))
+		return;
+	if (port && gn_port_is_open(port)) {
+		gn_supervisor_notify_ready(k);
+		return;
+	}
+	if (k->prober && !gn_exchanger_in_flight(k->prober))
+		gn_exchange_start(k->prober, NULL, GN_NEVER, 0);
+	gn_timer_set(&k->loop, timer, gn_now() + PROBE_INTERVAL);
+}
+
+static void on_probe_exit(void *context, uint64_t tag GN_UNUSED, const struct gn_exchange_result *result)
+{
+	struct gn_supervisor *k = context;
+
+	snprintf(k->probe_failure, sizeof(k->probe_failure), "%s", result->detail);
+	if (!result->outcome)
+		gn_supervisor_notify_ready(k);
+}
+
+/* Prepare the readiness command, if the program has one. */
+static int supervisor_open_probe(struct gn_supervisor *k, struct gn_err *err)
+{
+	static struct gn_exchange_plan plan; /* a process has one supervisor */
+	const struct gn_exchanger_options o = { .loop = &k->loop,
+						.topology = k->t,
+						.node = k->job->node,
+						.plan = &plan,
+						.reply_max = GN_DETAIL_TEXT,
+						.on_done = on_probe_exit,
+						.context = k };
+
+	plan = (struct gn_exchange_plan){ .kind = GN_EXCHANGE_COMMAND, .command = k->program->ready.command };
+	return plan.command ? gn_exchanger_new(&o, &k->prober, err) : 0;
+}
+
+void gn_supervisor_explain_probe(const struct gn_supervisor *k, struct gn_err *ret)
+{
+	const struct gn_program *p = k->program;
+
+	*ret->text = '\0';
+	if (k->probing && p->ready.port)
+		gn_fail(ret, 0, ": nothing listens on port %u", p->ready.port);
+	else if (k->probing && p->ready.output)
+		gn_fail(ret, 0, ": no line of its output matches \"%.60s\"", p->ready.output);
+	else if (k->probing && !p->ready.command)
+		gn_fail(ret, 0, ": it has not answered the message init");
+	else if (k->probing && *k->probe_failure)
+		gn_fail(ret, 0, ": the readiness command failed (%s)", k->probe_failure);
+	else if (k->probing)
+		gn_fail(ret, 0, ": the readiness command has not exited");
+	else if (*k->health_failure)
+		gn_fail(ret, 0, ": the health check failed (%s)", k->health_failure);
+}
+
+void gn_supervisor_probe(struct gn_supervisor *k)
+{
+	k->probe = (struct gn_timer){ .on_expire = on_probe, .context = k };
+	if (k->program->ready.port || k->program->ready.command)
+		gn_timer_set(&k->loop, &k->probe, gn_now());
+}
 
 #define SAMPLE_INTERVAL	    (500 * GN_MSEC) /* interval for sampling the supervisor's own timer lateness */
 #define RESTART_DELAY	    (100 * GN_MSEC) /* delay before restarting a program that has exited */
@@ -83,7 +298,7 @@ static void start_program(struct gn_supervisor *k)
 	if (!k->own.slice->counters.started_at)
 		k->own.slice->counters.started_at = k->started_at;
 	gn_state_watchers_start(k);
-	k->pid = gn_supervisor_spawn_program(k, ends[0] < 0 ? GN_STDIO_NULL : ends[0]);
+	k->pid = supervisor_spawn_program(k, ends[0] < 0 ? GN_STDIO_NULL : ends[0]);
 	gn_close_p(&ends[0]);
 	if (k->pid && k->maelstrom)
 		gn_maelstrom_begin(k->maelstrom, ends[1]);
@@ -138,6 +353,26 @@ static void restart_later(struct gn_supervisor *k, int status, bool expected)
 	gn_timer_set(&k->loop, &k->restart, restarted.t + k->restart_delay);
 }
 
+/* Return whether the run begins although the program has just failed for good, as a Compose project stays up
+ * without a service for which no other one waits. The supervisor then exits at time zero. */
+static bool begins_without(const struct gn_supervisor *k)
+{
+	const struct gn_program *p = k->program;
+
+	return !gn_supervisor_start_time(k) && !(k->awaited.conditions & ~k->progress) &&
+	       (p->expect == GN_EXPECT_NO_FAILURE || (p->expect == GN_EXPECT_ANY && p->container));
+}
+
+/* A project in /tmp cannot reach its own files outside the working directory. */
+static const char *hint_at_private_tmp(const struct gn_program *p, int status)
+{
+	enum { NOT_FOUND = 127 };
+
+	return gn_exit_status(status) == NOT_FOUND && !p->container && gn_is_below(p->directory, "/tmp")
+		       ? "; of this machine's /tmp, a node sees only its \"folder\""
+		       : "";
+}
+
 static void on_end(struct gn_supervisor *k, int status)
 {
 	const struct gn_program *p = k->program;
@@ -151,7 +386,8 @@ static void on_end(struct gn_supervisor *k, int status)
 		kill(-1, SIGKILL);
 	if (k->stopping)
 		return; /* the program's children may need time to exit too */
-	const bool accepted = !succeeded && gn_supervisor_run_started(k) &&
+	const bool tolerates = !restarts && p->container && !(k->awaited.conditions & ~k->progress);
+	const bool accepted = !succeeded && (gn_supervisor_run_started(k) || tolerates) &&
 			      gn_program_accept_crash(p, k->own.slice, k->own.capacity, status, restarts);
 	const bool is_dispensable = !succeeded && k->starting && k->awaited.is_optional;
 
@@ -164,43 +400,59 @@ static void on_end(struct gn_supervisor *k, int status)
 		/* A restart may be due before the main process has noticed the supervisor's exit. */
 		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 		k->result = GN_EXIT_CRASH_ACCEPTED;
-		k->over = true;
+		k->over = !begins_without(k);
 	} else if ((p->expect != GN_EXPECT_RUNNING && succeeded) || is_dispensable) {
 		k->done = true;
 		atomic_store_explicit(&k->own.slice->counters.done, 1, memory_order_release);
 	} else {
-		gn_supervisor_fail(k, "the program terminated %s%s%s%s", text,
+		gn_supervisor_fail(k, "the program terminated %s%s%s%s%s", text,
 				   k->restarts && k->restarts == p->max_restarts
 					   ? " after its last restart (\"max_restarts\")"
 					   : "",
-				   *k->output.last ? "; last output: " : "", k->output.last);
-		k->over = true;
-		return;
+				   *k->output.last ? "; last output: " : "", k->output.last,
+				   hint_at_private_tmp(p, status));
+		k->over = !begins_without(k);
+		if (k->over)
+			return;
 	}
 	gn_supervisor_report_exit(k, status, restarts);
 }
 
-static void on_child(struct gn_supervisor *k)
+/* What `sudo gossipnet exec` has left behind does not count, because only the end of the namespace can kill
+ * it. */
+static bool has_children(void)
 {
-	int status;
-	pid_t pid;
+	struct gn_proc_stat st;
 
-	while ((pid = gn_reap_and_account(&status, &k->own.slice->counters.reaped_cpu)) > 0) {
-		if (gn_state_watchers_reaped(k, pid, status))
-			continue;
-		if (k->prober && gn_exchanger_reaped(k->prober, pid, status))
-			continue;
-		if (pid != k->pid) {
-			gn_supervisor_publisher_exited(k, pid, status);
-			continue;
-		}
-		/* The last output may explain the exit. */
-		gn_supervisor_flush_output(k);
-		on_end(k, status);
-		gn_state_watchers_stop(k, k->done && !status && !k->program->container);
+	GN_EACH_PID (it, "/proc")
+		if (gn_proc_stat(it.pid, &st) && st.parent == 1 && kill(it.pid, 0) == 0)
+			return true;
+	return false;
+}
+
+static pid_t reap_one(void *context, int *ret_status)
+{
+	struct gn_supervisor *k = context;
+	const pid_t pid = gn_reap_and_account(ret_status, &k->own.slice->counters.reaped_cpu);
+
+	k->over |= pid <= 0 && k->stopping && !has_children();
+	return pid;
+}
+
+static void on_child_exit(void *context, pid_t pid, int status)
+{
+	struct gn_supervisor *k = context;
+
+	if (gn_state_watchers_reaped(k, pid, status) || gn_hosted_commands_reaped(k, pid, status) ||
+	    (k->prober && gn_exchanger_reaped(k->prober, pid, status)))
+		return;
+	if (pid != k->pid) {
+		gn_supervisor_publisher_exited(k, pid, status);
+		return;
 	}
-	if (pid < 0 && errno == ECHILD && k->stopping)
-		k->over = true;
+	gn_supervisor_flush_output(k); /* the last output may explain the exit */
+	on_end(k, status);
+	gn_state_watchers_stop(k, k->done && !status && !k->program->container);
 }
 
 static void on_stop_timeout(struct gn_timer *timer)
@@ -228,8 +480,8 @@ static bool ask_to_exit(const struct gn_supervisor *k)
 
 	/* A program of this machine may be the child of a shell, so all processes get the signal. */
 	if (!k->program->container)
-		return kill(-1, signal) == 0;
-	return k->pid && kill(k->pid, gn_supervisor_program_ignores(k, signal) ? SIGKILL : signal) == 0;
+		return kill(-1, signal) == 0 && has_children();
+	return k->pid && kill(k->pid, supervisor_program_ignores(k, signal) ? SIGKILL : signal) == 0;
 }
 
 /* Stop the node, on behalf of the schedule or at the end of the run. A paused node stops when it is
@@ -262,6 +514,7 @@ static void pause_all(struct gn_supervisor *k, bool pause)
 		k->resumed_at = gn_now();
 	k->paused = pause;
 	kill(-1, pause ? SIGSTOP : SIGCONT);
+	gn_hosted_commands_resume(k);
 	atomic_store_explicit(&k->own.slice->counters.awake, !pause, memory_order_release);
 	if (!pause)
 		gn_supervisor_publish(k);
@@ -269,25 +522,20 @@ static void pause_all(struct gn_supervisor *k, bool pause)
 		stop(k);
 }
 
-static void on_signal(struct gn_descriptor *d)
+static void on_signal(void *context, const struct signalfd_siginfo *s)
 {
-	struct gn_supervisor *k = d->context;
-	struct signalfd_siginfo s;
+	struct gn_supervisor *k = context;
 
-	while (read(d->fd, &s, sizeof(s)) == sizeof(s)) {
-		if (s.ssi_signo == SIGCHLD)
-			on_child(k);
-		else if (s.ssi_pid) /* ignore senders inside the PID namespace; outside ones have PID 0 */
-			continue;
-		else if (s.ssi_signo == SIGTERM)
-			stop(k);
-		else if (s.ssi_signo == (uint32_t)GN_SIGNAL_FORWARD)
-			gn_supervisor_signal_program(k, s.ssi_int);
-		else if (s.ssi_signo == SIGUSR1 || s.ssi_signo == SIGUSR2)
-			pause_all(k, s.ssi_signo == SIGUSR1);
-		else if (k->waiting)
-			begin(k);
-	}
+	if (s->ssi_pid) /* ignore senders inside the PID namespace; outside ones have PID 0 */
+		return;
+	if (s->ssi_signo == SIGTERM)
+		stop(k);
+	else if (s->ssi_signo == (uint32_t)GN_SIGNAL_FORWARD)
+		supervisor_signal_program(k, s->ssi_int);
+	else if (s->ssi_signo == SIGUSR1 || s->ssi_signo == SIGUSR2)
+		pause_all(k, s->ssi_signo == SIGUSR1);
+	else if (k->waiting)
+		begin(k);
 }
 
 /* ---- timer lateness ---- */
@@ -315,17 +563,16 @@ static void on_sample(struct gn_timer *timer)
 /* All signals have been blocked since the process was created. */
 static int open_loop(struct gn_supervisor *k, struct gn_err *err)
 {
-	const int signals = signalfd(
-		-1, GN_SIGSET(SIGCHLD, SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE),
-		SFD_CLOEXEC | SFD_NONBLOCK);
+	const sigset_t *signals = GN_SIGSET(SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE);
 	const int r = gn_event_loop_open(&k->loop, err);
 
 	k->sample = (struct gn_timer){ .on_expire = on_sample, .context = k };
 	k->restart = (struct gn_timer){ .on_expire = on_start, .context = k };
 	k->kill_timer = (struct gn_timer){ .on_expire = on_stop_timeout, .context = k };
-	if (r == 0 && gn_supervisor_watch(k, &k->signalled, signals, on_signal) < 0)
-		return gn_fail(err, -ENOMEM, "cannot add the supervisor's signalfd to the event loop");
-	return r;
+	k->reaper = (struct gn_reaper){
+		.on_exit = on_child_exit, .on_signal = on_signal, .context = k, .wait = reap_one
+	};
+	return r < 0 ? r : gn_reaper_open(&k->reaper, &k->loop, signals, err);
 }
 
 /* Open the sockets while still privileged, so that their buffers may exceed the system limit. */
@@ -336,7 +583,7 @@ static int open_sockets(struct gn_supervisor *k, struct gn_err *err)
 	if (gn_gossips(k->t, k->job->node))
 		r = k->ipc = gn_ipc_connect(k->t, k->job->node);
 	if (r >= 0 && k->program->speaks == GN_SPEAKS_MAELSTROM)
-		r = k->messages = gn_maelstrom_socket(k->t, k->job->node);
+		r = k->messages = gn_socket_bind(k->t->nodes[k->job->node].ip, k->t->gossip.port);
 	return r < 0 ? gn_fail(err, r, "cannot open a socket for the program's messages: %s", strerror(-r))
 		     : 0;
 }
@@ -350,8 +597,11 @@ static int enter(struct gn_supervisor *k, struct gn_err *err)
 	GN_CLEANUP(gn_close_p) int own = -1;
 	_Atomic uint32_t *wipe = &k->own.slice->orders.wipe;
 	const bool wipes = atomic_load(wipe);
-	int r = wipes ? gn_wipe_node(k->t, k->job->node, k->common->setting.result_dir, err) : 0;
+	int r = k->program->container && k->program->original ? gn_container_upgrade(k->t, k->job->node, err)
+							      : 0;
 
+	if (r == 0 && wipes)
+		r = gn_wipe_node(k->t, k->job->node, k->common->setting.result_dir, err);
 	if (r == 0)
 		r = gn_sandbox_enter(k->t, k->job->node, &e, k->common->setting.result_dir, &user, &own, err);
 	if (r == 0 && wipes) /* the copies of `files:` exist again */
@@ -378,12 +628,14 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 		dup2(null, fd);
 	gn_close_all_but(GN_FDS(0, 1, 2, k->job->netns, k->job->ready_fd, k->common->hosts,
 				k->common->begun[0], k->common->progress[1], k->common->doorbell,
-				k->common->parent, all.fd));
+				k->common->parent, all.fd, gn_triggers_fd()));
 	all.event_table = NULL;
 	gn_shared_done(&all);
 	r = gn_die_with_parent_fd(k->common->parent, err);
 	if (r == 0)
 		r = gn_state_watchers_load(k->program, err);
+	if (r == 0)
+		r = gn_triggers_watch(k->job->node, err);
 	if (r == 0)
 		r = enter(k, err);
 	if (r == 0)
@@ -405,15 +657,18 @@ static int supervise(struct gn_supervisor *k, struct gn_err *err)
 	if (r == 0)
 		r = gn_state_watchers_open(k, err);
 	if (r == 0)
-		r = gn_supervisor_open_probe(k, err);
+		r = supervisor_open_probe(k, err);
+	if (r == 0)
+		r = gn_hosted_commands_open(k, err);
 	if (r == 0)
 		r = gn_program_api_open(k, begin, &k->api, err);
 
 	while (r == 0 && !k->over)
 		gn_event_loop_run_once(&k->loop, GN_NEVER);
+	gn_hosted_commands_finish(k);
 	kill(-1, SIGKILL);
 	gn_supervisor_flush_output(k);
-	gn_program_api_free(k->api);
+	unlink(GN_API_SOCKET);
 	return r;
 }
 

@@ -6,7 +6,7 @@
 
 #include "live/node/process.h"
 #include "live/node/shared.h"
-#include "topo/lifecycle.h"
+#include "topo/topology.h"
 
 extern const struct gn_process_type gn_program_process;
 
@@ -24,6 +24,8 @@ enum { GN_EXIT_CRASH_ACCEPTED = 3 };
 #define GN_MISSED(condition)  (GN_REACHED(condition) << GN_CONDITIONS)
 #define GN_MISSED_ALL	      (GN_MISSED(GN_STARTED) | GN_MISSED(GN_HEALTHY) | GN_MISSED(GN_COMPLETED))
 #define GN_PROGRAM_ENDED      (1u << 2 * GN_CONDITIONS) /* it has exited by itself, and is not restarted */
+#define GN_PROGRAM_READY      (GN_PROGRAM_ENDED << 8)	/* its startup is over */
+#define GN_PROGRAM_UNREADY    (GN_PROGRAM_READY << 1)	/* it has had a setback, before or after that */
 
 /* Return how long @program may take from its start until it is ready, and until it exits if it @completes. */
 gn_dur gn_program_start_limit(const struct gn_program *program, bool completes);
@@ -37,10 +39,6 @@ struct gn_program_common {
 	int progress[2]; /* pipe through which supervisors wake the main process */
 	int parent;	 /* pidfd of the main process */
 };
-
-/* Return the index of the shared memory region (struct gn_slice) that holds the counters and log records
- * of the program in @node. */
-uint32_t gn_runner_of(const struct gn_topology *t, uint32_t node);
 
 /**
  * gn_supervisor_main() - main function of the process that supervises a user's program in a node.

@@ -9,6 +9,8 @@
 #include "live/node/program/supervisor.h"
 
 #define COMPLETION_TIMEOUT (300 * GN_SEC) /* default of ready.timeout for a program that must complete */
+#define CRASH_LOOP_WAIT	   (10 * GN_SEC)  /* for a restarting container whose health no program awaits */
+enum { CRASH_LOOP_EXITS = 3 };
 
 gn_dur gn_program_start_limit(const struct gn_program *program, bool completes)
 {
@@ -45,6 +47,7 @@ static void update(struct gn_supervisor *k)
 	/* Take the time first, because a dependent may start at once. */
 	if (ends && !c->ready_at && (goals ? k->progress & goals : !(k->progress & GN_MISSED_ALL)))
 		c->ready_at = gn_now();
+	k->progress |= ends ? GN_PROGRAM_READY : 0;
 	gn_supervisor_publish(k);
 	if (!ends)
 		return;
@@ -74,6 +77,7 @@ void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char
 	snprintf(c->setback, sizeof(c->setback), "%s%s%.140s", text, *k->output.last ? "; last output: " : "",
 		 k->output.last);
 	k->progress = (k->progress & ~conditions) | conditions << GN_CONDITIONS;
+	k->progress |= k->done && k->progress & GN_PROGRAM_READY ? 0 : GN_PROGRAM_UNREADY;
 	update(k);
 }
 
@@ -85,6 +89,23 @@ void gn_supervisor_notify_ready(struct gn_supervisor *k)
 	if (!k->has_health)
 		k->progress |= GN_REACHED(GN_HEALTHY);
 	update(k);
+}
+
+/* Each restart begins the health check anew, so a container that keeps exiting never becomes unhealthy.
+ * Return whether its next start is later than a container that kept running would have been given up. */
+static bool is_crash_loop(const struct gn_supervisor *k)
+{
+	const struct gn_counters *c = &k->own.slice->counters;
+	const struct gn_healthcheck check = gn_healthcheck_of(k->program);
+	const gn_dur age = gn_now() + k->restart_delay - c->started_at;
+
+	if (!k->program->container || !k->has_health || k->program->ready.has_timeout || c->ready_at ||
+	    gn_supervisor_run_started(k) || (k->starting && k->restarts < CRASH_LOOP_EXITS) ||
+	    age < check.start_period)
+		return false;
+	return (age - check.start_period) / check.interval >= check.retries ||
+	       (age - check.start_period > CRASH_LOOP_WAIT &&
+		!(k->awaited.conditions & GN_REACHED(GN_HEALTHY)));
 }
 
 void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restarts)
@@ -100,11 +121,16 @@ void gn_supervisor_report_exit(struct gn_supervisor *k, int status, bool restart
 	/* A program that exits with status 0 may have left a daemon behind, which can still become ready. */
 	if (status ? !restarts : must_complete(k))
 		k->probing = false;
-	if (status && !restarts)
+	if (status && restarts && k->program->original && !k->starting) /* a roll must not go on */
+		gn_supervisor_miss(k, 0, "the program terminated %s", gn_status_text(status, text));
+	else if (status && !restarts)
 		gn_supervisor_miss(k, healthy | completed, "the program terminated %s",
 				   gn_status_text(status, text));
 	else if (!restarts && !(k->progress & healthy) && (k->has_health || !k->probing))
 		gn_supervisor_miss(k, healthy, "the program exited before it became healthy%s", probe.text);
+	else if (restarts && is_crash_loop(k))
+		gn_supervisor_miss(k, healthy, "the program keeps restarting, and last terminated %s",
+				   gn_status_text(status, text));
 	else
 		update(k);
 }
@@ -141,10 +167,10 @@ static void on_timeout(struct gn_timer *timer)
 
 void gn_supervisor_report_start(struct gn_supervisor *k)
 {
-	const bool means_healthy = k->awaited.conditions & GN_REACHED(GN_HEALTHY) && !k->has_health;
+	const bool is_watched = k->ready_fd >= 0 || k->program->original; /* by time zero, or by a roll */
 
-	k->probing = gn_program_has_ready_condition(k->program) && (k->ready_fd >= 0 || means_healthy);
-	k->starting = k->probing || k->ready_fd >= 0 || k->has_health || must_complete(k);
+	k->probing = gn_program_has_ready_condition(k->program);
+	k->starting = k->probing || is_watched || k->has_health || must_complete(k);
 	k->timeout = (struct gn_timer){ .on_expire = on_timeout, .context = k };
 	if (k->starting)
 		gn_timer_set(&k->loop, &k->timeout,

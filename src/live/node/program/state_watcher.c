@@ -8,6 +8,7 @@
 #include "live/node/exchange/exchange.h"
 #include "live/node/program/health.h"
 #include "live/node/program/supervisor.h"
+#include "live/node/triggers.h"
 #include "topo/states.h"
 
 #define FIRST_POLL     (100 * GN_MSEC) /* after the program's start, if the interval is longer */
@@ -93,6 +94,8 @@ static void observe(struct gn_state_watcher *w, enum gn_state_status status, con
 	w->t = t;
 	snprintf(w->text, sizeof(w->text), "%s", text);
 	log_change(&w->retry);
+	if (status == GN_STATE_KNOWN)
+		gn_triggers_count(GN_ON_STATE, text);
 }
 
 /* ---- extracting values ---- */
@@ -262,10 +265,8 @@ static void on_poll(struct gn_timer *timer)
 		if (!w->health)
 			observe(w, GN_STATE_PAUSED, "", now, now);
 		w->polled = now;
-	} else if (gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now) < 0) {
-		on_reply(
-			w, now,
-			&(struct gn_exchange_result){ .outcome = GN_REPLY_ERROR, .detail = "out of memory" });
+	} else {
+		gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now);
 	}
 }
 
@@ -351,10 +352,8 @@ static int open_health(struct gn_supervisor *k, struct gn_state_watcher *w, stru
 
 	if (!health.check.command)
 		return 0;
-	struct health_state *s = malloc(sizeof(*s));
+	struct health_state *s = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->health = health;
 	s->plan = (struct gn_state_plan){
 		.poll = { .kind = GN_EXCHANGE_COMMAND, .command = health.check.command },
@@ -371,9 +370,7 @@ int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err)
 {
 	int r = 0;
 
-	k->states = calloc(k->program->n_states + 1, sizeof(*k->states));
-	if (!k->states)
-		return gn_fail(err, -ENOMEM, "out of memory");
+	k->states = gn_alloc(k->program->n_states + 1, sizeof(*k->states));
 	for (uint32_t i = 0; r == 0 && i < k->program->n_states; i++)
 		r = open_watcher(k, &k->program->states[i], &k->states[i], err);
 	return r < 0 ? r : open_health(k, &k->states[k->program->n_states], err);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The part of the program supervisor that observes the program's states (`state:`), in its output or by
- * polling, and logs each change in the node's ring buffer. live/states.h reads those records. A health check
- * is one more polled state, which follows the others.
+ * polling, and logs each change in the node's ring buffer. live/collector/states.h reads those records. A
+ * health check is one more polled state, which follows the others.
  */
 #ifndef GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
 #define GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H

@@ -1,17 +1,66 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Internal state of the program supervisor, the init process of a node that runs a user's program. The
- * supervisor starts the program (start.c), reports its progress (progress.c), searches its output for the
- * events that it has received (informed.c), and stops it (process.c).
+ * supervisor starts and stops the program (process.c), reports its progress (progress.c), and searches its
+ * output for the events that it has received (informed.c).
  */
 #ifndef GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
 #define GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
 
-#include "live/node/program/follower.h"
+#include <sys/stat.h>
+
 #include "live/node/program/output.h"
 #include "live/node/program/process.h"
 #include "util/loop.h"
 #include "util/pattern.h"
+#include "util/reaper.h"
+
+/* Splits the contents of a pipe or a file into lines. */
+
+enum { GN_LINE_MAX = 1 << 20 }; /* bytes; a longer line is split into pieces */
+
+enum gn_line_state {
+	GN_LINE_COMPLETE,   /* a newline or the end of the stream follows */
+	GN_LINE_UNFINISHED, /* a preview: the text will be passed again, possibly extended */
+	GN_LINE_PIECE,	    /* a piece of an overlong line, which has already been previewed */
+};
+
+struct gn_buffered_line {
+	const char *text; /* without the newline; may contain NUL bytes */
+	size_t n;
+	size_t previewed; /* bytes at the start that an earlier preview contained */
+	gn_time t;	  /* when the last byte was read */
+	enum gn_line_state state;
+	bool continued; /* the text follows a piece, so it is not the start of a line */
+};
+
+/* The owner sets the first two fields and zeroes the others. */
+struct gn_line_buffer {
+	void (*take)(const struct gn_line_buffer *l, const struct gn_buffered_line *line);
+	void *context;
+	size_t n, previewed;
+	gn_time t;
+	bool continued;
+	char text[GN_LINE_MAX];
+};
+
+/* Follows a file by its name, like `tail -F`, but also notices when the file is overwritten in place. */
+
+struct gn_follower {
+	const char *path;
+	struct gn_event_loop *loop;
+	struct gn_line_buffer *lines;
+	struct gn_descriptor inotify;
+	struct gn_timer poll;
+	gn_dur poll_interval;
+	int fd;			     /* -1 while the file does not exist */
+	struct stat seen;	     /* the file's status at the last check */
+	gn_time changed_at, read_at; /* when that status was first seen; when the file was last read */
+	off_t offset;		     /* bytes read so far */
+	uint64_t hash;		     /* of all those bytes */
+	off_t recent;		     /* the offset at which the most recent read began */
+	uint64_t hash_before_recent;
+};
 
 struct gn_exchanger;
 struct gn_maelstrom;
@@ -26,8 +75,9 @@ struct gn_supervisor {
 	struct gn_node_mapping own;
 	int ready_fd; /* -1 once readiness has been reported */
 	struct gn_event_loop loop;
-	/* Watched descriptors: signals, the start of the run, and the program's stdout and stderr. */
-	struct gn_descriptor signalled, begun, inputs[2];
+	struct gn_reaper reaper;
+	/* Watched descriptors: the start of the run, and the program's stdout and stderr. */
+	struct gn_descriptor begun, inputs[2];
 	struct gn_timer event, sample, probe, restart, kill_timer, timeout;
 	struct gn_follower file;      /* the file in which the program reports received events */
 	struct gn_line_buffer *lines; /* for stdout, stderr and that file */
@@ -35,6 +85,8 @@ struct gn_supervisor {
 	struct gn_program_output output;
 	struct gn_pattern *informed, *ready;
 	struct gn_program_api *api;
+	struct gn_descriptor command_listener;
+	struct gn_hosted_command *commands;
 	struct gn_state_watcher *states; /* one for each state of the program */
 	struct gn_maelstrom *maelstrom;	 /* NULL unless the program uses the Maelstrom protocol */
 	int ipc, messages;		 /* sockets to the gossip process and for Maelstrom messages, or -1 */
@@ -86,10 +138,7 @@ const char *gn_status_text(int status, char buf[GN_STATUS_TEXT]);
  * the node is paused, in which case the caller should skip the timer's work. */
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *k, struct gn_timer *timer);
 
-/* ---- start.c ---- */
-
-/* Start the node's program with the standard input @input. Return: the PID, or 0 on failure. */
-pid_t gn_supervisor_spawn_program(struct gn_supervisor *k, int input);
+/* ---- process.c: starting processes and probing for readiness ---- */
 
 /*
  * Start the command line @words in the node, with the node's environment variables. If the command's
@@ -97,12 +146,6 @@ pid_t gn_supervisor_spawn_program(struct gn_supervisor *k, int input);
  * on failure.
  */
 pid_t gn_supervisor_spawn(struct gn_supervisor *k, gn_strv words, const char *event);
-
-/* Return whether a TCP or UDP socket in this network namespace listens on @port. */
-bool gn_program_port_is_open(unsigned port);
-
-/* Prepare the readiness command, if the program has one. */
-int gn_supervisor_open_probe(struct gn_supervisor *k, struct gn_err *err);
 
 /* Describe, in @ret, which probe the program has yet to pass and what it showed. The text may be empty. */
 void gn_supervisor_explain_probe(const struct gn_supervisor *k, struct gn_err *ret);
@@ -128,14 +171,6 @@ void gn_supervisor_reach(struct gn_supervisor *k, enum gn_condition condition);
 
 /* Report why the program does not meet the @conditions, a mask of GN_REACHED() bits. */
 void gn_supervisor_miss(struct gn_supervisor *k, unsigned conditions, const char *fmt, ...) GN_PRINTF(3, 4);
-
-/* ---- signal.c ---- */
-
-/* Return whether the running program is process 1 of a container, and @signal would have no effect on it. */
-bool gn_supervisor_program_ignores(const struct gn_supervisor *k, int signal);
-
-/* Send @signal to the program, rather than to a shell that only waits for the program. */
-void gn_supervisor_signal_program(struct gn_supervisor *k, int signal);
 
 /* ---- informed.c ---- */
 
@@ -176,5 +211,39 @@ void gn_supervisor_flush_output(struct gn_supervisor *k);
 
 /* Update the counters of the packets and bytes that the node has sent since the start of the run. */
 void gn_supervisor_count_packets(struct gn_supervisor *k);
+
+/* ---- api.c: the server of the node API, gossipnet-api(7) ---- */
+
+/*
+ * Start the server of the node API, the Unix socket through which a user's program talks to its node. Call
+ * this function inside the node, as the program's user. The callback @on_ready should start the program.
+ * It is called as soon as the node's gossip process is listening, or at once if the node has none.
+ */
+int gn_program_api_open(struct gn_supervisor *k, void (*on_ready)(struct gn_supervisor *k),
+			struct gn_program_api **ret, struct gn_err *err);
+
+/* ---- wipe.c ---- */
+
+/*
+ * Delete the contents of the private directories of @node, which are stored below the result directory
+ * @result. Call this function before entering the node, so that the working directory and the `writable`
+ * paths are not mounted there. Symbolic links are deleted and never followed, even if the node's commands
+ * change the tree meanwhile.
+ */
+int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err);
+
+/* ---- hosted_commands.c ---- */
+
+/* Accept the requests of the node's command runner, if the schedule has commands. */
+int gn_hosted_commands_open(struct gn_supervisor *k, struct gn_err *err);
+
+/* Return whether the child @pid, which has exited with the wait() @status, was a scheduled command. */
+bool gn_hosted_commands_reaped(struct gn_supervisor *k, pid_t pid, int status);
+
+/* Exempt the commands from a pause of the node. */
+void gn_hosted_commands_resume(const struct gn_supervisor *k);
+
+/* After the program has ended by itself, wait for the commands, one of which may have stopped it. */
+void gn_hosted_commands_finish(struct gn_supervisor *k);
 
 #endif

@@ -65,17 +65,14 @@ void gn_datagram_seal(struct gn_sealer *s, uint8_t *datagram, size_t size)
 	s->nonce += 1 << SEQUENCE_SHIFT;
 }
 
-int gn_opener_init(struct gn_opener *o, const struct gn_tunnels *t, struct gn_tunnel_counters *counters)
+void gn_opener_init(struct gn_opener *o, const struct gn_tunnels *t, struct gn_tunnel_counters *counters)
 {
-	*o = (struct gn_opener){ t, counters, calloc(t->n_machines, sizeof(*o->peers)) };
-	if (!o->peers)
-		return -ENOMEM;
+	*o = (struct gn_opener){ t, counters, gn_alloc(t->n_machines, sizeof(*o->peers)) };
 	for (uint32_t m = 0; m < t->n_machines; m++) {
 		o->peers[m].key = key_between(t, m, t->here, "tunnel");
 		if (t->peers[m].uses_aes && !(o->peers[m].aes = aes_between(t, m, t->here)))
-			return -ENOMEM;
+			gn_out_of_memory();
 	}
-	return 0;
 }
 
 void gn_opener_done(struct gn_opener *o)

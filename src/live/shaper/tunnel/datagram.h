@@ -39,8 +39,7 @@ struct gn_opener {
 	struct gn_opener_peer *peers;
 };
 
-/* Call gn_opener_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_opener_init(struct gn_opener *o, const struct gn_tunnels *t, struct gn_tunnel_counters *counters);
+void gn_opener_init(struct gn_opener *o, const struct gn_tunnels *t, struct gn_tunnel_counters *counters);
 void gn_opener_done(struct gn_opener *o);
 
 struct gn_tunnel_payload {

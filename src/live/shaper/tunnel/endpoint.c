@@ -19,19 +19,16 @@ static gn_time keep_order(struct gn_converted_time *latest, gn_time from, gn_tim
 
 /* ---- sending ---- */
 
-int gn_tunnel_sender_init(struct gn_tunnel_sender *s, const struct gn_tunnels *t, uint32_t directions,
-			  uint32_t lane)
+void gn_tunnel_sender_init(struct gn_tunnel_sender *s, const struct gn_tunnels *t, uint32_t directions,
+			   uint32_t lane)
 {
 	*s = (struct gn_tunnel_sender){ .tunnels = t,
-					.packers = calloc(t->n_machines, sizeof(*s->packers)),
-					.pending = calloc(t->n_machines, sizeof(*s->pending)),
-					.latest = calloc(directions + 1, sizeof(*s->latest)),
+					.packers = gn_alloc(t->n_machines, sizeof(*s->packers)),
+					.pending = gn_alloc(t->n_machines, sizeof(*s->pending)),
+					.latest = gn_alloc(directions, sizeof(*s->latest)),
 					.offloads = gn_tunnel_socket_offloads(t) };
-	if (!s->packers || !s->pending || !s->latest)
-		return -ENOMEM;
 	for (uint32_t m = 0; m < t->n_machines; m++)
 		gn_packer_init(&s->packers[m], t, m, lane, gn_now());
-	return 0;
 }
 
 static struct gn_datagram_train finish_train(struct gn_tunnel_sender *s, uint32_t to)
@@ -97,15 +94,15 @@ static void take_datagram(void *receiver, uint8_t *data, size_t size, gn_time ar
 	gn_unpack(&r->unpacker, data, size);
 }
 
-int gn_tunnel_receiver_init(struct gn_tunnel_receiver *r, const struct gn_tunnels *t, uint32_t directions,
-			    struct gn_tunnel_counters *counters)
+void gn_tunnel_receiver_init(struct gn_tunnel_receiver *r, const struct gn_tunnels *t, uint32_t directions,
+			     struct gn_tunnel_counters *counters)
 {
 	r->unpacker = (struct gn_unpacker){ .take = take_frame, .context = r };
 	r->reader.handle = take_datagram;
 	r->reader.context = r;
 	r->directions = directions;
-	r->latest = calloc(directions + 1, sizeof(*r->latest));
-	return r->latest ? gn_unpacker_init(&r->unpacker, t, counters) : -ENOMEM;
+	r->latest = gn_alloc(directions, sizeof(*r->latest));
+	gn_unpacker_init(&r->unpacker, t, counters);
 }
 
 void gn_tunnel_receive(struct gn_tunnel_receiver *r)

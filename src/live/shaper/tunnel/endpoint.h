@@ -17,9 +17,8 @@ struct gn_tunnel_sender {
 	bool offloads;
 };
 
-/* Return: 0 or -ENOMEM. */
-int gn_tunnel_sender_init(struct gn_tunnel_sender *s, const struct gn_tunnels *t, uint32_t directions,
-			  uint32_t lane);
+void gn_tunnel_sender_init(struct gn_tunnel_sender *s, const struct gn_tunnels *t, uint32_t directions,
+			   uint32_t lane);
 
 /* Copy a frame whose next step is due at @time. It leaves at the latest with gn_tunnel_sender_flush(). */
 void gn_tunnel_sender_add(struct gn_tunnel_sender *s, uint32_t to, const struct gn_frame *f, gn_time time);
@@ -38,9 +37,9 @@ struct gn_tunnel_receiver {
 	struct gn_tunnel_reader reader;
 };
 
-/* @counters, by machine, are borrowed. Return: 0 or -ENOMEM. */
-int gn_tunnel_receiver_init(struct gn_tunnel_receiver *r, const struct gn_tunnels *t, uint32_t directions,
-			    struct gn_tunnel_counters *counters);
+/* @counters, by machine, are borrowed. */
+void gn_tunnel_receiver_init(struct gn_tunnel_receiver *r, const struct gn_tunnels *t, uint32_t directions,
+			     struct gn_tunnel_counters *counters);
 
 /* Take the frames that have arrived, but stop early in a flood. */
 void gn_tunnel_receive(struct gn_tunnel_receiver *r);

@@ -220,14 +220,13 @@ static void begin_survey(struct path_survey *s, struct gn_tunnels *t)
 int gn_tunnels_measure(struct gn_tunnels *t, const struct gn_cancel_check *cancel, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
-	struct path_survey *s = calloc(1, sizeof(*s) + t->n_machines * sizeof(*s->peers));
+	struct path_survey *s = gn_alloc(1, sizeof(*s) + t->n_machines * sizeof(*s->peers));
 	GN_CLEANUP(gn_free_p)
-	struct gn_tunnel_counters *before_run = calloc(t->n_machines, sizeof(*before_run));
+	struct gn_tunnel_counters *before_run = gn_alloc(t->n_machines, sizeof(*before_run));
 
 	for (uint32_t m = 0; m < t->n_machines; m++)
 		t->peers[m].uses_aes = false;
-	if (!s || !before_run || gn_opener_init(&s->opener, t, before_run))
-		return gn_fail(err, -ENOMEM, "out of memory");
+	gn_opener_init(&s->opener, t, before_run);
 	begin_survey(s, t);
 	const int r = survey(s, cancel, err);
 

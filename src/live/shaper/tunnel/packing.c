@@ -117,10 +117,10 @@ static size_t count_partial(const struct gn_tunnels *t)
 	return (size_t)t->n_machines * GN_FRAME_LANES * PARTIAL_PER_LANE;
 }
 
-int gn_unpacker_init(struct gn_unpacker *u, const struct gn_tunnels *t, struct gn_tunnel_counters *counters)
+void gn_unpacker_init(struct gn_unpacker *u, const struct gn_tunnels *t, struct gn_tunnel_counters *counters)
 {
-	u->partial = calloc(count_partial(t), sizeof(*u->partial));
-	return gn_opener_init(&u->opener, t, counters) || !u->partial ? -ENOMEM : 0;
+	u->partial = gn_alloc(count_partial(t), sizeof(*u->partial));
+	gn_opener_init(&u->opener, t, counters);
 }
 
 void gn_unpacker_done(struct gn_unpacker *u)

@@ -11,7 +11,7 @@
 #define GN_LIVE_SHAPER_TUNNEL_PACKING_H
 
 #include "live/shaper/tunnel/datagram.h"
-#include "live/shaper/user/frame.h"
+#include "live/shaper/frame.h"
 
 /* The kernel's limits for UDP_SEGMENT. */
 enum { GN_TRAIN_BYTES = 65000, GN_TRAIN_DATAGRAMS = 64 };
@@ -43,8 +43,8 @@ struct gn_unpacker {
 	void *context;
 };
 
-/* The caller sets @take and @context. Call gn_unpacker_done() even after a failure. Return: 0 or -ENOMEM. */
-int gn_unpacker_init(struct gn_unpacker *u, const struct gn_tunnels *t, struct gn_tunnel_counters *counters);
+/* The caller sets @take and @context. */
+void gn_unpacker_init(struct gn_unpacker *u, const struct gn_tunnels *t, struct gn_tunnel_counters *counters);
 void gn_unpacker_done(struct gn_unpacker *u);
 
 /* Handle any @size bytes from the network, which are overwritten. */

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/user/departures.h"
 
+#include "util/heap.h"
+
 #define BYTES_MAX ((size_t)1 << 30)
 
 static bool precedes(const struct gn_departure *a, const struct gn_departure *b)
 {
 	return a->due != b->due ? a->due < b->due : a->serial < b->serial;
 }
+
+GN_DEFINE_HEAP(heap, struct gn_departure *, struct gn_departure, h[i], precedes(a, b), 0)
 
 static size_t memory_of(const struct gn_frame *f)
 {
@@ -16,31 +20,18 @@ static size_t memory_of(const struct gn_frame *f)
 int gn_departures_add(struct gn_departures *d, struct gn_frame *f, gn_time due)
 {
 	const struct gn_departure added = { due, d->added++, f };
-	size_t i = d->n;
 
 	if (d->bytes > BYTES_MAX || gn_grow(&d->heap, d->n, &d->cap, sizeof(*d->heap)))
 		return -ENOMEM;
-	for (; i && precedes(&added, &d->heap[(i - 1) / 2]); i = (i - 1) / 2)
-		d->heap[i] = d->heap[(i - 1) / 2];
-	d->heap[i] = added;
-	d->n++;
+	heap_up(d->heap, d->n++, added);
 	d->bytes += memory_of(f);
 	return 0;
 }
 
 struct gn_frame *gn_departures_take(struct gn_departures *d)
 {
-	struct gn_frame *f = d->heap[0].frame;
-	const struct gn_departure last = d->heap[--d->n];
-	size_t i = 0;
+	struct gn_frame *f = heap_pop(d->heap, d->n--).frame;
 
-	for (size_t child; (child = 2 * i + 1) < d->n; i = child) {
-		child += child + 1 < d->n && precedes(&d->heap[child + 1], &d->heap[child]);
-		if (!precedes(&d->heap[child], &last))
-			break;
-		d->heap[i] = d->heap[child];
-	}
-	d->heap[i] = last;
 	d->bytes -= memory_of(f);
 	return f;
 }

@@ -4,7 +4,7 @@
 #ifndef GN_LIVE_SHAPER_USER_DEPARTURES_H
 #define GN_LIVE_SHAPER_USER_DEPARTURES_H
 
-#include "live/shaper/user/frame.h"
+#include "live/shaper/frame.h"
 
 struct gn_departures {
 	struct gn_departure {

@@ -1,10 +1,161 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/user/links.h"
 
-#include "live/shaper/user/crossings.h"
-#include "live/shaper/user/senders.h"
-#include "topo/ethernet/ethernet.h"
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "live/shaper/frame.h"
+#include "topo/ethernet.h"
 #include "topo/machines/protocol_clock.h"
+
+/* Remembers the first sender of the packets that the userspace shaper hands to a switch or router, so that it
+ * recognizes them when they return, even with the addresses that NAT has given them. */
+
+enum { BUCKETS = 4096, WAYS = 8 };
+
+struct gn_senders {
+	pthread_mutex_t lock;
+	struct entry {
+		uint64_t identity;
+		struct gn_frame_history history;
+	} buckets[BUCKETS][WAYS]; /* the newest first */
+};
+
+static struct entry *bucket_of(struct gn_senders *s, uint64_t identity)
+{
+	return s->buckets[(identity ^ identity >> 32) % BUCKETS];
+}
+
+/* Store f->history, in place of that of a packet from long ago. */
+static void senders_remember(struct gn_senders *s, const struct gn_frame *f)
+{
+	const uint64_t identity = gn_frame_identity(f);
+	struct entry *bucket = bucket_of(s, identity);
+
+	if (!identity)
+		return;
+	pthread_mutex_lock(&s->lock);
+	memmove(bucket + 1, bucket, (WAYS - 1) * sizeof(*bucket));
+	*bucket = (struct entry){ identity, f->history };
+	pthread_mutex_unlock(&s->lock);
+}
+
+/* Restore f->history if the packet has been remembered. */
+static void senders_recall(struct gn_senders *s, struct gn_frame *f)
+{
+	const uint64_t identity = gn_frame_identity(f);
+	const struct entry *bucket = bucket_of(s, identity);
+
+	pthread_mutex_lock(&s->lock);
+	for (size_t i = WAYS; identity && i--;)
+		if (bucket[i].identity == identity)
+			f->history = bucket[i].history;
+	pthread_mutex_unlock(&s->lock);
+}
+
+/* A table of a distribution has no value beyond this many standard deviations. */
+enum { DEVIATIONS_MAX = 4 };
+
+/* Return whether a frame's departure time depends on the frames that entered the queue before it. */
+static bool depends_on_order(const struct gn_shape *s)
+{
+	return s->rate_bps || s->trace || (s->keep_order && s->jitter) || gn_shape_has_slots(s);
+}
+
+static gn_dur least_delay(gn_dur delay, gn_dur jitter, const struct gn_distribution *table)
+{
+	return delay - GN_MIN(delay, table ? DEVIATIONS_MAX * jitter : jitter);
+}
+
+/* Return for how long the admission of frames to a link direction with the shaping @s can be put off, so that
+ * frames from other machines take their places in the order of their times. */
+static gn_dur admission_delay(const struct gn_links *l, uint32_t direction, const struct gn_shape *s)
+{
+	if (!depends_on_order(s) || s->reorder_ppm || !gn_is_modelled_at_receiver(l->t, direction))
+		return 0;
+	gn_dur least = least_delay(s->delay, s->jitter, s->distribution);
+
+	for (size_t i = 0; i < l->rules.n; i++) {
+		const struct gn_pair_shape *pair = &l->rules.all[i].shape;
+
+		if (!gn_pair_rule_replaces_delay(&l->rules.all[i]))
+			continue;
+		if (!gn_is_end_host(l->t->nodes[gn_sender_of(l->t, direction ^ 1)].kind))
+			return 0;
+		least = GN_MIN(least, least_delay(pair->delay, pair->jitter, pair->distribution));
+	}
+	/* A capture learns of a frame on its admission, and should not lag by a long delay. */
+	return l->taps.first ? GN_MIN(least, l->transit_bound) : least;
+}
+
+/* Send a copy of @f to @machine, where it continues in @stage at the time @t. */
+static void forwarder_export(struct gn_forwarder *fw, uint32_t machine, struct gn_frame *f,
+			     enum gn_frame_stage stage, gn_time t)
+{
+	f->stage = stage;
+	fw->tunnels[machine].sent++;
+	fw->export(fw, machine, f, t);
+}
+
+/* Tell the other machines whether a local switch has learned the host of @link. */
+static void forwarder_announce_port(struct gn_forwarder *fw, uint32_t link, gn_time t)
+{
+	const struct gn_placement *p = fw->links->t->placement;
+	const uint8_t learned = gn_user_switches_has_learned(&fw->links->switches, link);
+	struct gn_frame *f = gn_frame_new(&(struct virtio_net_hdr){ .flags = 0 }, &learned, 1, NULL);
+
+	if (!f)
+		return;
+	f->direction = 2 * link;
+	for (uint32_t m = 0; m < p->n_machines; m++)
+		if (m != p->here)
+			forwarder_export(fw, m, f, GN_PORT_STATE, t);
+	free(f);
+}
+
+/* Count a frame from another machine as late, unless it has been counted before. */
+static void forwarder_count_late(struct gn_forwarder *fw, struct gn_frame *f, gn_dur lateness)
+{
+	if (!f->origin)
+		return;
+	struct gn_tunnel_counters *c = &fw->tunnels[f->origin - 1];
+
+	c->late++;
+	c->lateness_max = GN_MAX(c->lateness_max, lateness);
+	f->origin = 0;
+}
+
+/* Return whether the node that receives a frame will pass it back to the shaper, which then recognizes the
+ * frame and shortens the next delay; see forwarding.c. */
+static bool returns_to_shaper(const struct gn_links *l, const struct gn_frame *f)
+{
+	const uint32_t id = gn_sender_of(l->t, f->direction ^ 1);
+	const struct gn_node *node = &l->t->nodes[id];
+	struct gn_address_key source, destination;
+
+	if (node->kind == GN_HOST || !gn_frame_addresses(f, &source, &destination))
+		return false;
+	const uint32_t receiver = gn_address_map_get(&l->nodes, destination);
+
+	if (!gn_bridges(node->kind) && (receiver == GN_NONE || receiver == id))
+		return false;
+	for (uint32_t i = 0; i < node->n_ports; i++) {
+		const struct gn_port *port = &l->t->ports[node->first_port + i];
+
+		if (l->diversions->since[2 * port->link + port->end] == GN_BYPASSED)
+			return false;
+	}
+	return true;
+}
+
+/* Count a frame that reached this machine after the time @due of its delivery, unless the next link can make
+ * up for that. */
+static void forwarder_judge_late(struct gn_forwarder *fw, struct gn_frame *f, gn_time due)
+{
+	if (!returns_to_shaper(fw->links, f))
+		forwarder_count_late(fw, f, f->received - due);
+}
 
 /* What a netem qdisc is in the kernel: the queue of a link direction, or of a switch's shared rate. */
 struct gn_link_queue {
@@ -45,8 +196,21 @@ static void find_ends(const struct gn_links *l, const struct gn_frame *f, bool a
 	ret[!arriving] = gn_address_map_get(&l->nodes, addresses[!arriving]);
 }
 
-/* Return the delay and loss of a frame's pair of hosts. @ret_is_last: whether the frame's link ends at the
- * receiver. A broadcast has a receiver only on such a link. */
+/* Find the first sender and the receiver of a frame. Return whether the frame's link ends at the receiver. A
+ * broadcast has a receiver only on such a link. */
+static bool find_hosts(const struct gn_links *l, const struct gn_frame *f, uint32_t ret[2])
+{
+	const uint32_t next = gn_sender_of(l->t, f->direction ^ 1);
+
+	find_ends(l, f, true, ret);
+	if (f->history.sender)
+		ret[0] = f->history.sender - 1;
+	if (ret[1] == GN_NONE && gn_is_end_host(l->t->nodes[next].kind))
+		ret[1] = next;
+	return ret[1] == next;
+}
+
+/* Return the delay and loss of a frame's pair of hosts. @ret_is_last receives the result of find_hosts(). */
 static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn_frame *f, bool *ret_is_last)
 {
 	uint32_t ends[2];
@@ -54,13 +218,42 @@ static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn
 	*ret_is_last = false;
 	if (!l->rules.n || f->stage == GN_BEFORE_LINK || f->stage == GN_AFTER_LINK)
 		return (struct gn_pair_effect){ .delay = NULL };
-	const uint32_t next = gn_sender_of(l->t, f->direction ^ 1);
+	*ret_is_last = find_hosts(l, f, ends);
+	return gn_pair_rules_find(&l->rules, ends[0], ends[1]);
+}
 
-	find_ends(l, f, true, ends);
-	if (ends[1] == GN_NONE && gn_is_end_host(l->t->nodes[next].kind))
-		ends[1] = next;
-	*ret_is_last = ends[1] == next;
-	return gn_pair_rules_find(&l->rules, f->history.sender ? f->history.sender - 1 : ends[0], ends[1]);
+static bool names_link(const struct gn_topology *t, const struct gn_pair_rule *r, uint32_t direction)
+{
+	const char *label = t->links[direction / 2].label;
+
+	return r->on_links &&
+	       gn_pair_rule_applies(r, gn_sender_of(t, direction), gn_sender_of(t, direction ^ 1)) &&
+	       (!r->label || (label && !strcmp(label, r->label)));
+}
+
+/* Draw f->port_delay for a frame that enters a queue. Return false if the settings of its port lose it. */
+static bool apply_port_rules(struct gn_links *l, struct gn_frame *f, struct gn_rand *random)
+{
+	const uint32_t ports =
+		l->has_port_rules && f->stage == GN_ON_LINK ? gn_frame_ports(f, &l->fragments) : 0;
+
+	f->port_delay = 0;
+	if (!ports)
+		return true;
+	struct gn_pair_effect effects[2] = { { .delay = NULL } }; /* of its hosts, and of its link */
+	uint32_t ends[2];
+	const bool is_last = find_hosts(l, f, ends);
+
+	for (const struct gn_pair_rule *r = l->rules.all; r < l->rules.all + l->rules.n; r++) {
+		if (!r->port || (r->port != ports >> 16 && r->port != (uint16_t)ports))
+			continue;
+		if (r->on_links ? names_link(l->t, r, f->direction)
+				: is_last && gn_pair_rule_applies(r, ends[0], ends[1]))
+			gn_pair_effect_add(&effects[r->on_links], r);
+	}
+	for (int i = 0; i < 2; i++)
+		f->port_delay += effects[i].delay ? gn_pair_delay(effects[i].delay, random) : 0;
+	return !gn_rand_chance(random, effects[0].loss_ppm) && !gn_rand_chance(random, effects[1].loss_ppm);
 }
 
 static bool may_forward(const struct gn_topology *t, uint32_t node)
@@ -115,7 +308,7 @@ static int export_early(struct gn_forwarder *fw, uint32_t machine, struct gn_fra
 		return -ENOMEM;
 	}
 	headers->stage = GN_EXPORTED;
-	gn_forwarder_export(fw, machine, f, GN_ARRIVING, due);
+	forwarder_export(fw, machine, f, GN_ARRIVING, due);
 	free(f);
 	return 0;
 }
@@ -171,7 +364,7 @@ static void admit(struct gn_forwarder *fw, struct gn_link_queue *q, struct gn_fr
 		gn_frame_mark_congestion(f);
 	if (r == GN_LINK_CONGESTED) {
 		drop(q, f);
-	} else if (r < 0 || schedule(fw, q, f, due - q->behind)) {
+	} else if (schedule(fw, q, f, due - q->behind + f->port_delay)) {
 		fw->missed++;
 		free(f);
 	} else {
@@ -191,22 +384,27 @@ static void admit_copy(struct gn_forwarder *fw, struct gn_link_queue *q, const s
 		admit(fw, q, copy);
 }
 
-static bool is_lost_by_pair(const struct gn_links *l, struct gn_link_queue *q, const struct gn_frame *f)
+/* Return false after dropping a frame that the settings of its hosts or of its port lose. */
+static bool passes_rules(struct gn_links *l, struct gn_link_queue *q, struct gn_frame *f)
 {
 	bool is_last;
 	const struct gn_pair_effect pair = find_pair(l, f, &is_last);
 
-	return is_last && gn_rand_chance(&q->random, pair.loss_ppm);
+	if (!(is_last && gn_rand_chance(&q->random, pair.loss_ppm)) && apply_port_rules(l, f, &q->random))
+		return true;
+	q->counters.pair_dropped++;
+	free(f);
+	return false;
 }
 
 /* Handle a frame that enters a queue at the time @t, after a frame with a later time. Return: by how much its
  * departure can be moved forward. */
 static gn_dur catch_up(struct gn_forwarder *fw, const struct gn_link_queue *q, struct gn_frame *f, gn_time t)
 {
-	if (!gn_depends_on_order(&q->model.shape))
+	if (!depends_on_order(&q->model.shape))
 		return q->latest - t;
-	if (f->received > t + gn_admission_delay(fw->links, f->direction, &q->model.shape))
-		gn_forwarder_count_late(fw, f, q->latest - t);
+	if (f->received > t + admission_delay(fw->links, f->direction, &q->model.shape))
+		forwarder_count_late(fw, f, q->latest - t);
 	return 0;
 }
 
@@ -217,10 +415,8 @@ static void enqueue(struct gn_forwarder *fw, struct gn_frame *f, enum gn_frame_s
 	struct gn_link_queue *q = queue_of(fw->links, f);
 
 	pthread_mutex_lock(&q->lock);
-	if (is_lost_by_pair(fw->links, q, f)) {
-		q->counters.pair_dropped++;
+	if (!passes_rules(fw->links, q, f)) {
 		pthread_mutex_unlock(&q->lock);
-		free(f);
 		return;
 	}
 	q->behind = t < q->latest && fw->links->t->placement ? catch_up(fw, q, f, t) : 0;
@@ -244,6 +440,10 @@ static void enqueue_on_path(struct gn_forwarder *fw, struct gn_frame *f, gn_time
 
 	f->stage = GN_ON_LINK;
 	pthread_mutex_lock(&q->lock);
+	if (!passes_rules(fw->links, q, f)) {
+		pthread_mutex_unlock(&q->lock);
+		return;
+	}
 	unsigned copies = gn_user_paths_draw(&fw->links->paths, f, &q->random, delays);
 
 	if (!copies)
@@ -251,7 +451,7 @@ static void enqueue_on_path(struct gn_forwarder *fw, struct gn_frame *f, gn_time
 	while (copies--) {
 		struct gn_frame *copy = copies ? gn_frame_copy(f) : f;
 
-		if (copy && !gn_departures_add(&fw->waiting, copy, t + delays[copies])) {
+		if (copy && !gn_departures_add(&fw->waiting, copy, t + delays[copies] + copy->port_delay)) {
 			q->counters.queued++;
 		} else {
 			fw->missed++;
@@ -311,7 +511,7 @@ static bool exports_on_arrival(struct gn_forwarder *fw, struct gn_frame *f, gn_t
 
 	if (gn_is_local(topology, gn_sender_of(topology, f->direction ^ 1)))
 		return false;
-	gn_forwarder_export(fw, gn_receiving_machine(topology, f->direction), f, GN_ARRIVING, t);
+	forwarder_export(fw, gn_receiving_machine(topology, f->direction), f, GN_ARRIVING, t);
 	free(f);
 	return true;
 }
@@ -323,7 +523,7 @@ static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 	const uint32_t next = gn_user_switches_forward(&fw->links->switches, f, t, &changed);
 
 	if (changed != GN_NONE && fw->links->t->placement)
-		gn_forwarder_announce_port(fw, changed, t);
+		forwarder_announce_port(fw, changed, t);
 	if (f->stage == GN_ON_LINK)
 		gn_user_taps_arrived(&fw->links->taps, f, next == GN_NONE ? GN_MAX(fw->now, t) : t);
 	if (next != GN_NONE) {
@@ -331,10 +531,10 @@ static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 		enter(fw, f, t);
 	} else if (!exports_on_arrival(fw, f, t)) {
 		if (f->received > t)
-			gn_forwarder_judge_late(fw, f, t);
+			forwarder_judge_late(fw, f, t);
 		if (fw->links->senders &&
 		    may_forward(fw->links->t, gn_sender_of(fw->links->t, f->direction ^ 1)))
-			gn_senders_remember(fw->links->senders, f);
+			senders_remember(fw->links->senders, f);
 		fw->transmit(fw, f, t);
 	}
 }
@@ -390,11 +590,11 @@ static void enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 	const uint32_t machine = gn_modelling_machine(l->t, f->direction);
 
 	if (machine != l->t->placement->here) {
-		gn_forwarder_export(fw, machine, f, GN_ENTERING, t);
+		forwarder_export(fw, machine, f, GN_ENTERING, t);
 		free(f);
 		return;
 	}
-	const gn_dur delay = gn_admission_delay(l, f->direction, &l->queues[f->direction].model.shape);
+	const gn_dur delay = admission_delay(l, f->direction, &l->queues[f->direction].model.shape);
 
 	if (!delay || gn_departures_add(&fw->held, f, t + delay))
 		enter_here(fw, f, t);
@@ -409,7 +609,7 @@ static gn_time keep_sending_order(struct gn_forwarder *fw, struct gn_frame *f, g
 	if (fw->links->paths.shapes && f->direction % 2)
 		return sent;
 	if (sent < q->last_sent)
-		gn_forwarder_count_late(fw, f, q->last_sent - sent);
+		forwarder_count_late(fw, f, q->last_sent - sent);
 	return q->last_sent = GN_MAX(q->last_sent, sent);
 }
 
@@ -419,7 +619,7 @@ void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sen
 	const struct gn_node *sender = &t->nodes[gn_sender_of(t, f->direction)];
 
 	if (fw->links->senders && may_forward(t, gn_sender_of(t, f->direction)))
-		gn_senders_recall(fw->links->senders, f);
+		senders_recall(fw->links->senders, f);
 	if (fw->links->senders)
 		find_sender(fw->links, f);
 	if (!gn_bridges(sender->kind))
@@ -560,8 +760,9 @@ static void retime_all(const struct gn_links *l, struct gn_departures *all, gn_t
 		if (!e->moved.old_bps || d->frame->stage == GN_ENTERING)
 			continue;
 		const struct gn_pair_effect pair = find_pair(l, d->frame, &is_last);
+		const gn_dur added = d->frame->port_delay;
 
-		d->due = gn_pair_retime(e, pair.delay, is_last, d->due, now);
+		d->due = gn_pair_retime(e, pair.delay, is_last, d->due - added, now) + added;
 	}
 	gn_departures_sort(all);
 }
@@ -580,13 +781,23 @@ void gn_links_end_retiming(struct gn_links *l)
 }
 
 /* A frame waits for its pair's delay in the queue of its last link, so that link needs a queue. */
+static bool needs_queue(const struct gn_links *l, uint32_t direction)
+{
+	for (size_t i = 0; l->has_port_rules && i < l->rules.n; i++)
+		if (names_link(l->t, &l->rules.all[i], direction))
+			return true;
+	return gn_is_end_host(l->t->nodes[gn_sender_of(l->t, direction ^ 1)].kind);
+}
+
 void gn_links_set_pair_rules(struct gn_links *l, struct gn_pair_rules rules)
 {
 	free(l->rules.all);
 	l->rules = rules;
+	l->has_port_rules = false;
+	for (size_t i = 0; i < rules.n; i++)
+		l->has_port_rules |= rules.all[i].port != 0;
 	for (uint32_t d = 0; d < 2 * l->t->n_links; d++)
-		if (!l->queues[d].counters.present &&
-		    gn_is_end_host(l->t->nodes[gn_sender_of(l->t, d ^ 1)].kind))
+		if (!l->queues[d].counters.present && needs_queue(l, d))
 			gn_links_shape(l, d, &(struct gn_shape){ .delay = 0 }, 0);
 }
 
@@ -616,7 +827,7 @@ gn_dur gn_links_min_delay(const struct gn_links *l)
 	if (l->paths.shapes)
 		return l->paths.min_delay;
 	for (size_t i = 0; i < l->rules.n; i++)
-		if (l->rules.all[i].sets_delay)
+		if (gn_pair_rule_replaces_delay(&l->rules.all[i]))
 			return 0;
 	for (uint32_t d = 0; d < 2 * l->t->n_links; d++) {
 		const struct gn_shape *s = &l->queues[d].model.shape;
@@ -628,20 +839,6 @@ gn_dur gn_links_min_delay(const struct gn_links *l)
 			least = GN_MIN(least, unbounded ? 0 : s->delay - s->jitter);
 	}
 	return least;
-}
-
-static int map_nodes(struct gn_links *l, struct gn_err *err)
-{
-	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys all = { .n = 0 };
-	const int r = gn_address_keys_list(&all, l->t, err);
-
-	if (r)
-		return r;
-	if (gn_address_map_init(&l->nodes, all.n))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	for (uint32_t i = 0; i < all.n; i++)
-		gn_address_map_put(&l->nodes, all.keys[i], all.nodes[i]);
-	return 0;
 }
 
 static int shape_queues(struct gn_links *l, const struct gn_shapes *shapes, struct gn_err *err)
@@ -660,12 +857,11 @@ static int shape_queues(struct gn_links *l, const struct gn_shapes *shapes, stru
 		gn_links_shape(l, i, &shape, 0);
 	}
 	for (uint32_t d = 0; d < 2 * l->t->n_links; d++) {
-		enum gn_shared_dir way;
-		const uint32_t node = gn_shapes_shared_at(l->t, d, &way);
+		const uint32_t shared = gn_shapes_shared_queue_at(l->t, d);
 
-		if (node != GN_NONE)
-			*(way == GN_TO_SWITCH ? &l->queues[d].after : &l->queues[d].before) =
-				&l->queues[gn_shapes_shared_queue(l->t, node, way)];
+		if (shared != GN_NONE)
+			*(shared % 2 == GN_TO_SWITCH ? &l->queues[d].after : &l->queues[d].before) =
+				&l->queues[shared];
 	}
 	return 0;
 }
@@ -677,18 +873,18 @@ int gn_links_init(struct gn_links *l, const struct gn_shapes *shapes, const stru
 
 	*l = (struct gn_links){ .t = t,
 				.diversions = diversions,
-				.queues = calloc(gn_shapes_queues(t), sizeof(*l->queues)),
-				.changes = calloc(t->n_links + 1, sizeof(*l->changes)),
-				.changed = calloc(t->n_links + 1, sizeof(*l->changed)),
+				.queues = gn_alloc(gn_shapes_queues(t), sizeof(*l->queues)),
+				.changes = gn_alloc(t->n_links, sizeof(*l->changes)),
+				.changed = gn_alloc(t->n_links, sizeof(*l->changed)),
 				.taps.lock = PTHREAD_MUTEX_INITIALIZER };
-	if (!l->queues || !l->changes || !l->changed || gn_reach_copy_init(&l->cuts, t->n_nodes) ||
-	    gn_user_switches_init(&l->switches, t, diversions))
-		return gn_fail(err, -ENOMEM, "out of memory for the state of %u links", t->n_links);
-	if (gn_has_nat(t) && !(l->senders = gn_senders_new()))
-		return gn_fail(err, -ENOMEM, "out of memory");
-	const int r = map_nodes(l, err);
-
-	return r ? r : shape_queues(l, shapes, err);
+	gn_reach_copy_init(&l->cuts, t->n_nodes);
+	gn_user_switches_init(&l->switches, t, diversions);
+	if (gn_has_nat(t)) {
+		l->senders = gn_alloc(1, sizeof(*l->senders));
+		pthread_mutex_init(&l->senders->lock, NULL);
+	}
+	gn_address_map_of_nodes(&l->nodes, t);
+	return shape_queues(l, shapes, err);
 }
 
 void gn_links_done(struct gn_links *l)

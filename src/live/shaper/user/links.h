@@ -9,7 +9,89 @@
 #ifndef GN_LIVE_SHAPER_USER_LINKS_H
 #define GN_LIVE_SHAPER_USER_LINKS_H
 
-#include "live/shaper/user/links_state.h"
+#include "link/pair_rules.h"
+#include "live/shaper/readback.h"
+#include "live/shaper/tunnel/tunnels.h"
+#include "live/shaper/address_keys.h"
+#include "live/shaper/user/departures.h"
+#include "live/shaper/user/paths.h"
+#include "live/shaper/user/switches.h"
+#include "live/shaper/user/taps.h"
+#include "topo/schedule/active_faults.h"
+
+/* The state of the links inside the userspace shaper, and of a thread that passes frames through them. */
+
+struct gn_links {
+	const struct gn_topology *t; /* borrowed, like @diversions */
+	const struct gn_diversions *diversions;
+	struct gn_link_queue *queues; /* see gn_shapes_queues() */
+	uint32_t *changes;	      /* by link: how often it went down or up; odd while it is down */
+	struct gn_reach_copy cuts;    /* what the partition and the cuts block, if @partitioned */
+	bool partitioned;
+	struct gn_pair_rules rules;
+	bool has_port_rules;
+	struct gn_fragment_ports fragments;
+	struct gn_address_map nodes; /* from an address to its node */
+	struct gn_senders *senders;  /* NULL without NAT */
+	struct gn_user_switches switches;
+	struct gn_user_paths paths; /* with a hidden switch, the caller initializes them */
+	struct gn_user_taps taps;
+	_Atomic uint64_t down_drops, partition_drops;
+	/* Only in a distributed run; see crossings.h. */
+	gn_time *changed;     /* by link: when it last went down or up */
+	gn_dur transit_bound; /* a time within which frames from other machines normally arrive */
+};
+
+/* The state of one thread that passes frames through the links. */
+struct gn_forwarder {
+	struct gn_links *links;
+	/* The waiting frames. Those in @passing will continue on another link, so their departure can be
+	 * handled late without making them late. */
+	struct gn_departures waiting, passing;
+	gn_time now; /* the real time, at which frames are handed to @transmit */
+	/* Takes over a frame that has crossed the link direction f->direction at the time @due. */
+	void (*transmit)(struct gn_forwarder *fw, struct gn_frame *f, gn_time due);
+	uint64_t missed; /* frames dropped for lack of memory */
+
+	/* Only in a distributed run. The frames in @held wait for their admission to a link. Those in
+	 * @exported only remain to be counted, so no deadline depends on them. */
+	struct gn_departures held, exported;
+	/* Sends a copy of a frame to @machine, which passes it to gn_forwarder_import() with the time @t. */
+	void (*export)(struct gn_forwarder *fw, uint32_t machine, const struct gn_frame *f, gn_time t);
+	struct gn_tunnel_counters *tunnels; /* by machine */
+};
+
+/*
+ * How the machines of a distributed run divide the links among their shapers.
+ *
+ * Each queue is modelled on one machine, which also counts and captures its frames. As a rule, that is the
+ * machine of the sender. It exports a frame as soon as the departure time is known, and the frame waits for
+ * that time on the next machine, so the link's delay absorbs the transit.
+ *
+ * The direction from a switch to a host or router is modelled on the receiver's machine instead. A frame on
+ * the fast path (switches.h) therefore never visits the switch's machine, and the delays of both links can
+ * absorb its transit. A switch with a shared rate is the exception, because all its frames meet in one queue.
+ */
+
+/* Return whether a link direction is modelled on the receiver's machine. */
+static inline bool gn_is_modelled_at_receiver(const struct gn_topology *t, uint32_t direction)
+{
+	const struct gn_node *from = &t->nodes[gn_sender_of(t, direction)];
+
+	return gn_bridges(from->kind) && !from->shared &&
+	       !gn_bridges(t->nodes[gn_sender_of(t, direction ^ 1)].kind);
+}
+
+/* Return the machine of the node that receives from a link direction. */
+static inline uint32_t gn_receiving_machine(const struct gn_topology *t, uint32_t direction)
+{
+	return t->placement->machine_of[gn_sender_of(t, direction ^ 1)];
+}
+
+static inline uint32_t gn_modelling_machine(const struct gn_topology *t, uint32_t direction)
+{
+	return gn_receiving_machine(t, direction ^ !gn_is_modelled_at_receiver(t, direction));
+}
 
 /* Create the links with the shaping @shapes. Call gn_links_done() even after a failure. */
 int gn_links_init(struct gn_links *l, const struct gn_shapes *shapes, const struct gn_diversions *diversions,

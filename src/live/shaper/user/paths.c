@@ -23,8 +23,9 @@ int gn_user_paths_init(struct gn_user_paths *p, const struct gn_topology *t,
 	const size_t size = gn_pair_count(t) * sizeof(*p->shapes);
 
 	*p = (struct gn_user_paths){ .t = t, .counters = counters, .shapes = malloc(size) };
-	if (!p->shapes || gn_address_map_init(&p->hosts, t->n_links))
+	if (!p->shapes)
 		return -ENOMEM;
+	gn_address_map_init(&p->hosts, t->n_links);
 	memcpy(p->shapes, t->matrix->pairs, size);
 	for (uint32_t host = 0; host < t->n_links; host++)
 		gn_address_map_put(&p->hosts, (struct gn_address_key){ .ipv4 = htonl(t->nodes[host].ip) },

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 
-#include "live/shaper/user/worker.h"
+#include "live/shaper/user/forwarding.h"
 #include "util/fd_passing.h"
 #include "util/priority.h"
 #include "util/privileges.h"
@@ -39,12 +39,10 @@ struct request {
 
 /* ---- requests ---- */
 
-static int add_table(struct shaper *s, struct request *r)
+static void add_table(struct shaper *s, struct request *r)
 {
-	struct table *t = malloc(sizeof(*t));
+	struct table *t = gn_alloc(1, sizeof(*t));
 
-	if (!t)
-		return -ENOMEM;
 	*t = (struct table){ .next = s->tables,
 			     .original = r->header.value,
 			     .distribution = { "", r->data,
@@ -52,7 +50,6 @@ static int add_table(struct shaper *s, struct request *r)
 			     .trace = { "", r->data, r->header.size / sizeof(*t->trace.values) } };
 	r->data = NULL;
 	s->tables = t;
-	return 0;
 }
 
 static const struct table *copy_of(const struct shaper *s, const void *original)
@@ -137,7 +134,8 @@ static int handle(struct shaper *s, struct request *r)
 	case GN_SHAPER_SELECT:
 		return gn_workers_select(&s->workers);
 	case GN_SHAPER_TABLE:
-		return add_table(s, r);
+		add_table(s, r);
+		break;
 	case GN_SHAPER_SHAPE:
 		change_queues(s, r->data, size / sizeof(struct gn_queue_change));
 		break;
@@ -247,15 +245,10 @@ static void outrank_nodes(void)
 /* The shaper parses whatever the nodes send. Unlike a gossip process, it must be able to create threads. */
 static int drop_privileges(pid_t parent, struct gn_err *err)
 {
-	int r = gn_clear_bounding_set(err);
+	const struct gn_confinement c = { .user = GN_NODE_USER(SHAPER_USER), .parent = parent };
+	const int r = gn_clear_bounding_set(err);
 
-	if (!r)
-		r = gn_switch_to_node_user(SHAPER_USER, err);
-	if (!r)
-		r = gn_capabilities_drop(err);
-	if (!r && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
-		r = gn_fail(err, -errno, "cannot set no_new_privs on the process: %m");
-	return r ? r : gn_die_with_parent(parent, err);
+	return r ? r : gn_confine_process(&c, err);
 }
 
 static int start(struct shaper *s, struct gn_err *err)

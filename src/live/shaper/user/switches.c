@@ -4,7 +4,7 @@
 #include <linux/if_ether.h>
 #include <string.h>
 
-#include "topo/ethernet/ethernet.h"
+#include "topo/ethernet.h"
 
 /* A link at a switch. */
 struct gn_switch_port {
@@ -144,14 +144,13 @@ static void add_port(struct gn_user_switches *s, uint32_t d)
 		s->ports[other / 2].max_frame = 0;
 }
 
-int gn_user_switches_init(struct gn_user_switches *s, const struct gn_topology *t,
-			  const struct gn_diversions *diversions)
+void gn_user_switches_init(struct gn_user_switches *s, const struct gn_topology *t,
+			   const struct gn_diversions *diversions)
 {
 	*s = (struct gn_user_switches){ .t = t,
 					.diversions = diversions,
-					.ports = calloc(t->n_links + 1, sizeof(*s->ports)) };
-	if (!s->ports || gn_address_map_init(&s->directions, t->n_links))
-		return -ENOMEM;
+					.ports = gn_alloc(t->n_links, sizeof(*s->ports)) };
+	gn_address_map_init(&s->directions, t->n_links);
 	for (uint32_t link = 0; link < t->n_links; link++) {
 		s->ports[link].max_frame = ETH_HLEN + GN_MIN(mtu_at(t, link, 0), mtu_at(t, link, 1));
 		s->ports[link].learned = !t->ethernet;
@@ -160,7 +159,6 @@ int gn_user_switches_init(struct gn_user_switches *s, const struct gn_topology *
 		if (gn_bridges(t->nodes[gn_sender_of(t, d)].kind) &&
 		    !gn_bridges(t->nodes[gn_sender_of(t, d ^ 1)].kind))
 			add_port(s, d);
-	return 0;
 }
 
 void gn_user_switches_done(struct gn_user_switches *s)

@@ -10,17 +10,15 @@ struct gn_user_tap {
 
 int gn_user_taps_add(struct gn_user_taps *all, uint32_t id, int fd, bool *links, uint32_t bytes)
 {
-	struct gn_user_tap *t = malloc(sizeof(*t));
 	struct gn_tap_writer ring;
-	const int r = t ? gn_tap_writer_open(&ring, fd) : -ENOMEM;
+	const int r = gn_tap_writer_open(&ring, fd);
 
 	if (r) {
-		free(t);
 		free(links);
 		return r;
 	}
-	*t = (struct gn_user_tap){ all->first, id, bytes, links, ring };
-	all->first = t;
+	all->first =
+		gn_memdup(&(struct gn_user_tap){ all->first, id, bytes, links, ring }, sizeof(*all->first));
 	return 0;
 }
 

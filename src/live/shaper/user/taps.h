@@ -7,7 +7,7 @@
 #include <pthread.h>
 
 #include "live/shaper/tap.h"
-#include "live/shaper/user/frame.h"
+#include "live/shaper/frame.h"
 
 struct gn_user_taps {
 	pthread_mutex_t lock; /* held while a record is written */

@@ -130,7 +130,6 @@ static void mark_planned(struct gn_user_shaper *s)
 {
 	const struct gn_topology *t = s->base.t;
 	bool all = t->hidden_switch || gn_any_check_pings(t) || !gn_wire_can_bypass(&s->wire);
-	enum gn_shared_dir way;
 
 	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++) {
 		all |= a->sides || a->rule;
@@ -140,7 +139,7 @@ static void mark_planned(struct gn_user_shaper *s)
 			mark_node(s, &t->nodes[a->targets[i]]);
 	}
 	for (uint32_t d = 0; d < 2 * t->n_links; d++)
-		if (all || s->base.shapes.has_netem[d] || gn_shapes_shared_at(t, d, &way) != GN_NONE ||
+		if (all || s->base.shapes.has_netem[d] || gn_shapes_shared_queue_at(t, d) != GN_NONE ||
 		    (t->capture && t->capture->links[d / 2]) || !gn_is_local(t, gn_sender_of(t, d)) ||
 		    !gn_is_local(t, gn_sender_of(t, d ^ 1)))
 			mark(s, d);
@@ -155,12 +154,10 @@ static int send_table(struct gn_user_shaper *s, const void *table, const void *v
 	for (size_t i = 0; i < s->n_tables; i++)
 		if (s->tables[i] == table)
 			return 0;
-	if (gn_grow(&s->tables, s->n_tables, &s->tables_cap, sizeof(*s->tables)))
-		return gn_fail(err, -ENOMEM, "out of memory");
 	const int r = ask(s, GN_SHAPER_TABLE, (uintptr_t)table, values, size, err);
 
 	if (!r)
-		s->tables[s->n_tables++] = table;
+		*GN_APPEND(s->tables, s->n_tables, s->tables_cap) = table;
 	return r;
 }
 
@@ -189,9 +186,9 @@ static int describe_change(struct gn_user_shaper *s, uint32_t queue, uint32_t di
 static int change(struct gn_shaper *base, const uint32_t *directions, uint32_t n, struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
-	GN_CLEANUP(gn_free_p) struct gn_queue_change *changes = calloc(2 * (size_t)n + 1, sizeof(*changes));
+	GN_CLEANUP(gn_free_p) struct gn_queue_change *changes = gn_alloc(2 * (size_t)n, sizeof(*changes));
 	uint32_t used = 0, last_shared = GN_NONE;
-	int r = changes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	int r = 0;
 
 	for (uint32_t i = 0; !r && i < n; i++) {
 		const uint32_t shared = gn_shapes_shared_queue_at(base->t, directions[i]);
@@ -210,8 +207,8 @@ static int change_paths(struct gn_shaper *base, const uint32_t *pairs, uint32_t 
 			const struct gn_shape *shapes, struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
-	GN_CLEANUP(gn_free_p) struct gn_path_change *changes = calloc(n, sizeof(*changes));
-	int r = changes ? 0 : gn_fail(err, -ENOMEM, "out of memory");
+	GN_CLEANUP(gn_free_p) struct gn_path_change *changes = gn_alloc(n, sizeof(*changes));
+	int r = 0;
 
 	for (uint32_t i = 0; !r && i < n; i++) {
 		struct gn_shape shape = shapes[i];
@@ -248,10 +245,8 @@ static int partition(struct gn_shaper *base, const struct gn_reachability *reach
 	if (!reach)
 		return ask(s, GN_SHAPER_PARTITION, 0, NULL, 0, err);
 	const size_t nodes = base->t->n_nodes, matrix = (size_t)reach->n_classes * reach->n_classes;
-	GN_CLEANUP(gn_free_p) uint8_t *data = malloc(nodes + matrix);
+	GN_CLEANUP(gn_free_p) uint8_t *data = gn_alloc(nodes + matrix, 1);
 
-	if (!data)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	memcpy(data, reach->class_of, nodes);
 	memcpy(data + nodes, reach->blocked, matrix);
 	const int r = divert_all(s, err);
@@ -289,10 +284,8 @@ static int capture(struct gn_shaper *base, const struct gn_tap_options *o, struc
 		   struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
-	struct user_tap *t = malloc(sizeof(*t));
+	struct user_tap *t = gn_alloc(1, sizeof(*t));
 
-	if (!t)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	*t = (struct user_tap){ .base.detach = detach, .shaper = s, .id = ++s->taps };
 	int r = gn_tap_create_memory(&t->base, o->start, err);
 
@@ -485,20 +478,17 @@ static int start_process(struct gn_user_shaper *s, struct gn_err *err)
 int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns, bool addresses_frames,
 		       const struct gn_tunnels *tunnels, struct gn_user_shaper **ret, struct gn_err *err)
 {
-	struct gn_user_shaper *s = *ret = calloc(1, sizeof(*s));
+	struct gn_user_shaper *s = *ret = gn_alloc(1, sizeof(*s));
 
-	if (!s)
-		return gn_fail(err, -ENOMEM, "out of memory");
 	s->base = (struct gn_shaper){ .ops = &operations, .t = t, .netns = netns };
 	s->tunnels = tunnels;
 	s->socket = -1;
 	s->diversions = share(diversions_size(t));
 	s->report = share(report_size(t));
 	s->base.paths = t->hidden_switch ? share(paths_size(t)) : NULL;
-	int r = gn_wire_open(&s->wire, t, err);
+	gn_shapes_init(&s->base.shapes, t);
+	const int r = gn_wire_open(&s->wire, t, err);
 
-	if (!r)
-		r = gn_shapes_init(&s->base.shapes, t, err);
 	if (r || !s->diversions || !s->report || (t->hidden_switch && !s->base.paths))
 		return r ? r : gn_fail(err, -ENOMEM, "out of memory");
 	for (uint32_t d = 0; d < 2 * t->n_links; d++)

@@ -8,6 +8,7 @@
 #define GN_LIVE_SHAPER_USER_USER_SHAPER_H
 
 #include "live/shaper/shaper.h"
+#include "live/shaper/tunnel/tunnels.h"
 #include "live/shaper/user/wire.h"
 
 struct gn_user_shaper {

@@ -34,10 +34,9 @@ int gn_wire_open(struct gn_wire *w, const struct gn_topology *t, struct gn_err *
 
 	w->t = t;
 	w->netns = w->socket = w->changes.fd = -1;
-	w->has_id = calloc(t->n_nodes + 1, sizeof(*w->has_id));
-	w->end_is_down = calloc(2 * (size_t)t->n_links + 1, sizeof(*w->end_is_down));
-	int r = w->has_id && w->end_is_down ? gn_netns_guard_open(&home, err)
-					    : gn_fail(err, -ENOMEM, "out of memory");
+	w->has_id = gn_alloc(t->n_nodes + 1, sizeof(*w->has_id));
+	w->end_is_down = gn_alloc(2 * (size_t)t->n_links + 1, sizeof(*w->end_is_down));
+	int r = gn_netns_guard_open(&home, err);
 
 	if (!r)
 		r = gn_netns_new(GN_NETNS_SWITCHES, &settings, &w->netns, err);
@@ -71,19 +70,13 @@ static void queue_netns_id(struct gn_wire *w, uint32_t link_end, int netns, cons
 
 	if (w->has_id[owner])
 		return;
-	struct nlmsghdr *m = gn_nl_request(&w->batch, "%s", what);
-
-	gn_msg_netns_id(m, netns, w->t->n_nodes - owner);
-	gn_nl_end(&w->batch, m);
+	gn_msg_netns_id(gn_nl_request(&w->batch, "%s", what), netns, w->t->n_nodes - owner);
 	w->has_id[owner] = true;
 }
 
 static void queue_state(struct gn_wire *w, uint32_t link_end, bool up, const char *what)
 {
-	struct nlmsghdr *m = gn_nl_request(&w->batch, "%s", what);
-
-	(up ? gn_msg_up : gn_msg_down)(m, gn_wire_ifindex(link_end));
-	gn_nl_end(&w->batch, m);
+	(up ? gn_msg_up : gn_msg_down)(gn_nl_request(&w->batch, "%s", what), gn_wire_ifindex(link_end));
 }
 
 void gn_wire_queue_end(struct gn_wire *w, uint32_t link_end, const struct gn_veth_end *outer, bool bypassed)
@@ -98,10 +91,7 @@ void gn_wire_queue_end(struct gn_wire *w, uint32_t link_end, const struct gn_vet
 	name_of(link_end, ends[0].name);
 	describe(w, link_end, "cannot connect the link to the shaper", what);
 	queue_netns_id(w, link_end, outer->netns, what);
-	struct nlmsghdr *m = gn_nl_request(&w->batch, "%s", what);
-
-	gn_msg_veth(m, ends, 0);
-	gn_nl_end(&w->batch, m);
+	gn_msg_veth(gn_nl_request(&w->batch, "%s", what), ends, 0);
 	if (bypassed)
 		gn_hooks_queue(&w->batch, w->t->n_links, ends[0].index, what);
 	queue_state(w, link_end, true, what);
@@ -111,16 +101,9 @@ bool gn_wire_can_bypass(struct gn_wire *w)
 {
 	struct gn_nl_batch *b = &w->batch;
 	struct gn_err ignored;
-	struct nlmsghdr *m = gn_nl_request(b, "cannot add a clsact qdisc");
-
-	gn_msg_clsact(m, GN_LOOPBACK);
-	gn_nl_end(b, m);
-	m = gn_nl_request(b, "cannot add a mirred redirect");
-	gn_msg_redirect(m, GN_LOOPBACK, true, GN_LOOPBACK);
-	gn_nl_end(b, m);
-	m = gn_nl_request(b, "cannot remove a clsact qdisc");
-	gn_msg_remove_clsact(m, GN_LOOPBACK);
-	gn_nl_end(b, m);
+	gn_msg_clsact(gn_nl_request(b, "cannot add a clsact qdisc"), GN_LOOPBACK);
+	gn_msg_redirect(gn_nl_request(b, "cannot add a mirred redirect"), GN_LOOPBACK, true, GN_LOOPBACK);
+	gn_msg_remove_clsact(gn_nl_request(b, "cannot remove a clsact qdisc"), GN_LOOPBACK);
 	return !gn_nl_flush(b, &ignored);
 }
 
@@ -136,7 +119,7 @@ void gn_wire_queue_bypass(struct gn_wire *w, uint32_t direction, bool add)
 		gn_msg_redirect(m, gn_wire_ifindex(direction), true, gn_wire_ifindex(direction ^ 1));
 	else
 		gn_msg_remove_redirect(m, gn_wire_ifindex(direction), true);
-	gn_hooks_end(&w->batch, w->t->n_links, m);
+	gn_hooks_address(w->t->n_links, m);
 }
 
 /* ---- carrier ---- */

@@ -51,7 +51,7 @@ static void outlying_numbers_are_fast(void **state GN_UNUSED)
 	struct gn_err err;
 
 	assert_int_equal(gn_capture_begin(&o, &f.capture, &err), 0);
-	assert_int_equal(gn_in_flight_begin(&f, &plan), 0);
+	gn_in_flight_begin(&f, &plan);
 	send_one(&f, 5000, 1);
 	send_one(&f, 5000 - SLACK - 1, 2);
 	send_one(&f, UINT32_C(5000) + INT32_MAX, 3);

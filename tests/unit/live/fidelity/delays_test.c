@@ -14,7 +14,7 @@
 #include "live/fidelity/verdict.c"
 #include "plugin/plugin.h"
 #include "proto/proto.h"
-#include "topo/load.h"
+#include "topo/load/load.h"
 
 enum { SAMPLES = 2000, MEMBERS = 4 };
 
@@ -52,7 +52,7 @@ static struct gn_judgement judge_some(const struct gn_topology *t, double more, 
 
 	gn_rand_init(&random, seed, GN_RAND_NETEM, 0);
 	gn_measures_init(&f, 200 * GN_MSEC);
-	assert_int_equal(gn_delays_init(&d, t), 0);
+	gn_delays_init(&d, t);
 	if (change)
 		gn_delays_change(&d, 0, GN_SEC / 2);
 	for (uint32_t i = 0; i < samples; i++) {
@@ -71,7 +71,7 @@ static struct gn_judgement judge_some(const struct gn_topology *t, double more, 
 		gn_delays_add(&d, &s);
 		gn_delays_add(&d, &s); /* the same datagram carried a second event */
 	}
-	assert_int_equal(gn_delays_compare(&d, &f, NULL), 0);
+	gn_delays_compare(&d, &f);
 	gn_delays_done(&d);
 	gn_fidelity_judge(&f, &j);
 	return j;
@@ -147,10 +147,10 @@ static void streams_have_only_a_minimum(void **state GN_UNUSED)
 	struct gn_measures f;
 
 	gn_measures_init(&f, 200 * GN_MSEC);
-	assert_int_equal(gn_delays_init(&d, t), 0);
+	gn_delays_init(&d, t);
 	for (gn_dur delay = 15 * GN_MSEC; delay < 1000 * GN_MSEC; delay += 10 * GN_MSEC)
 		gn_delays_add(&d, &(struct gn_delay_sample){ .to = 4, .delay = delay, .over_stream = true });
-	assert_int_equal(gn_delays_compare(&d, &f, NULL), 0);
+	gn_delays_compare(&d, &f);
 	assert_true(isnan(f.of[GN_MEASURE_DELAY_ERROR_MEDIAN].value));
 	assert_true(fabs(f.of[GN_MEASURE_DELAY_EARLY].value - 1.0 / 99) < 1e-9);
 	gn_delays_done(&d);
@@ -183,7 +183,7 @@ static void sample_is_uniform(void **state GN_UNUSED)
 	struct gn_delays d;
 	double sum = 0;
 
-	assert_int_equal(gn_delays_init(&d, t), 0);
+	gn_delays_init(&d, t);
 	for (uint32_t i = 0; i < 100000; i++) {
 		const struct gn_delay_sample s = { .to = 4, .sent = i };
 

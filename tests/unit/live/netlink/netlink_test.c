@@ -44,8 +44,8 @@ static struct gn_nl_batch *sent_batch(void)
 
 	assert_non_null(b);
 	b->seq = 100;
-	for (int i = 0; i < 3; i++)
-		gn_nl_end(b, gn_nl_request(b, "request %d", i));
+	for (int i = 0; i < 4; i++) /* the last one only ends its predecessor */
+		gn_nl_request(b, "request %d", i);
 	return b;
 }
 
@@ -163,10 +163,7 @@ static void errors_include_a_remedy(void **state)
 /* These tests only query the real kernel, so they need neither root nor a namespace. */
 static void ask(struct gn_nl_batch *b, uint32_t index, uint32_t number)
 {
-	struct nlmsghdr *m = gn_nl_request(b, "question %u", number);
-
-	gn_msg_get_link(m, index);
-	gn_nl_end(b, m);
+	gn_msg_get_link(gn_nl_request(b, "question %u", number), index);
 }
 
 static void batches_of_any_size_find_the_bad_request(void **state)

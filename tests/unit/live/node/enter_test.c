@@ -63,7 +63,7 @@ static int status_of(char *const command[], const char *message)
 
 	assert_true(pid >= 0);
 	if (pid == 0) {
-		int r = gn_enter_exec(command, &err);
+		int r = gn_enter_exec(command, execvp, &err);
 
 		_exit(strstr(err.text, message) ? r : 99);
 	}

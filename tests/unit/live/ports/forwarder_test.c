@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "live/ports/forwarder.h"
+#include "live/ports/ports.h"
 #include "util/spawn.h"
 
 struct fixture {

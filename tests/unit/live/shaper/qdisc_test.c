@@ -168,6 +168,7 @@ static void a_request_reads_back(void **state)
 		uint32_t index = 0;
 
 		assert_int_equal(gn_netem_queue(b, 77, n, mode, "link a - b", &err), 0);
+		gn_nl_end_no_ack(b);
 		assert_int_equal(b->n, 1);
 		assert_string_equal(b->what[0], "link a - b");
 		const struct nlmsghdr *m = (const void *)b->buffer;
@@ -236,6 +237,7 @@ static void models_of_loss_are_the_kernels(void **state)
 	assert_int_equal(gn_netem_queue(b, 1, &two, GN_NETEM_NEW, "two", &err), 0);
 	take_model(b->buffer, NETEM_LOSS_GE, &ge, sizeof(ge));
 	assert_true(ge.p == UINT32_C(1) << 30 && ge.r == UINT32_C(1) << 31 && ge.h == 0 && ge.k1 == 0);
+	gn_nl_end_no_ack(b);
 	b->n = 0;
 	b->used = 0;
 	assert_int_equal(gn_netem_queue(b, 1, &four, GN_NETEM_NEW, "four", &err), 0);

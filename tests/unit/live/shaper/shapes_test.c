@@ -28,11 +28,10 @@ static void a_link_has_its_own_rate(void **state)
 	struct made m = { 0 };
 	struct gn_shapes s;
 	struct gn_netem n;
-	enum gn_shared_dir way;
 
 	(void)state;
-	assert_int_equal(gn_shapes_init(&s, make(&m, false, 8000), NULL), 0);
-	assert_int_equal(gn_shapes_shared_at(&m.t, 0, &way), GN_NONE);
+	gn_shapes_init(&s, make(&m, false, 8000));
+	assert_int_equal(gn_shapes_shared_queue_at(&m.t, 0), GN_NONE);
 	assert_int_equal(gn_shapes_netem(&s, 0, &n, NULL), 0);
 	assert_int_equal(n.rate, 1000);
 	assert_int_equal(n.latency, GN_MSEC);
@@ -48,14 +47,11 @@ static void a_shared_rate_is_at_the_switch(void **state)
 	struct made m = { 0 };
 	struct gn_shapes s;
 	struct gn_netem n;
-	enum gn_shared_dir way;
 
 	(void)state;
-	assert_int_equal(gn_shapes_init(&s, make(&m, true, 8000), NULL), 0);
-	assert_int_equal(gn_shapes_shared_at(&m.t, 0, &way), 0);
-	assert_int_equal(way, GN_TO_SWITCH);
-	assert_int_equal(gn_shapes_shared_at(&m.t, 3, &way), 0);
-	assert_int_equal(way, GN_FROM_SWITCH);
+	gn_shapes_init(&s, make(&m, true, 8000));
+	assert_int_equal(gn_shapes_shared_queue_at(&m.t, 0), gn_shapes_shared_queue(&m.t, 0, GN_TO_SWITCH));
+	assert_int_equal(gn_shapes_shared_queue_at(&m.t, 3), gn_shapes_shared_queue(&m.t, 0, GN_FROM_SWITCH));
 
 	/* The link keeps all other parameters, and keeps the packet order as a rate would. */
 	assert_int_equal(gn_shapes_netem(&s, 0, &n, NULL), 0);
@@ -63,12 +59,12 @@ static void a_shared_rate_is_at_the_switch(void **state)
 	assert_int_equal(n.packet_overhead, 0);
 	assert_int_equal(n.latency, GN_MSEC);
 
-	assert_int_equal(gn_shapes_shared_netem(&s, 0, GN_TO_SWITCH, &n, NULL), 0);
+	assert_int_equal(gn_shapes_netem(&s, gn_shapes_shared_queue(&m.t, 0, GN_TO_SWITCH), &n, NULL), 0);
 	assert_int_equal(n.rate, 1000);
 	assert_int_equal(n.packet_overhead, 8);
 	assert_int_equal(n.latency, 0);
 	assert_int_equal(n.limit, 1001);
-	assert_int_equal(gn_shapes_shared_netem(&s, 0, GN_FROM_SWITCH, &n, NULL), 0);
+	assert_int_equal(gn_shapes_netem(&s, gn_shapes_shared_queue(&m.t, 0, GN_FROM_SWITCH), &n, NULL), 0);
 	assert_int_equal(n.rate, 0);
 	assert_true(n.limit > 0);
 	gn_shapes_done(&s);
@@ -83,9 +79,10 @@ static void members_have_one_rate(void **state)
 	struct gn_netem n;
 
 	(void)state;
-	assert_int_equal(gn_shapes_init(&s, make(&m, true, 8000), NULL), 0);
+	gn_shapes_init(&s, make(&m, true, 8000));
 	s.current[2].rate_bps = 16000;
-	assert_int_equal(gn_shapes_shared_netem(&s, 0, GN_TO_SWITCH, &n, &err), -EINVAL);
+	assert_int_equal(gn_shapes_netem(&s, gn_shapes_shared_queue(&m.t, 0, GN_TO_SWITCH), &n, &err),
+			 -EINVAL);
 	assert_string_equal(err.text, "switch sw0: its members share one rate, so all of "
 				      "their links must have the same rate");
 	gn_shapes_done(&s);
@@ -107,7 +104,7 @@ static void scheduled_directions_have_a_netem(void **state)
 	make(&m, false, 0);
 	m.t.actions = actions;
 	m.t.n_actions = 2;
-	assert_int_equal(gn_shapes_init(&s, &m.t, NULL), 0);
+	gn_shapes_init(&s, &m.t);
 	assert_true(s.has_netem[0] && s.has_netem[1] && s.has_netem[2] && !s.has_netem[3]);
 	assert_int_equal(gn_shapes_netem(&s, 1, &n, NULL), 0);
 	assert_true(n.limit > 0 && !n.latency && !n.rate);
@@ -142,11 +139,11 @@ static void each_change_has_a_seed_of_its_own(void **state)
 	(void)state;
 	make(&m, false, 0);
 	for (int run = 0; run < 2; run++) {
-		assert_int_equal(gn_shapes_init(&s[run], &m.t, NULL), 0);
+		gn_shapes_init(&s[run], &m.t);
 		seeds[run][0] = seed_sent(&s[run], 0, false);
 		seeds[run][1] = seed_sent(&s[run], 2, false);
 		for (int change = 2; change < 4; change++) { /* to the same shape */
-			assert_int_equal(gn_shapes_copy(&copy, &s[run], NULL), 0);
+			copy = gn_shapes_copy(&s[run]);
 			gn_shapes_done(&s[run]);
 			s[run] = copy;
 			gn_shapes_set(&s[run], 0, &m.links[0].shape[0]);
@@ -172,11 +169,11 @@ static void a_table_is_remembered(void **state)
 	struct gn_shapes s, copy;
 
 	(void)state;
-	assert_int_equal(gn_shapes_init(&s, make(&m, false, 0), NULL), 0);
+	gn_shapes_init(&s, make(&m, false, 0));
 	assert_false(s.had_table[3]);
 	gn_shapes_set(&s, 3, &with);
 	assert_true(s.had_table[3] && s.has_netem[3]);
-	assert_int_equal(gn_shapes_copy(&copy, &s, NULL), 0);
+	copy = gn_shapes_copy(&s);
 	gn_shapes_set(&copy, 3, &none);
 	assert_true(copy.had_table[3] && copy.has_netem[3] && !copy.had_table[2]);
 	gn_shapes_set(&copy, 2, &(struct gn_shape){ .slot.max_delay = (UINT64_C(1) << 31) + 1, .limit = 1 });
@@ -193,7 +190,7 @@ static void a_zero_queue_limit_is_rejected(void **state)
 	struct gn_netem n;
 
 	(void)state;
-	assert_int_equal(gn_shapes_init(&s, make(&m, false, 0), NULL), 0);
+	gn_shapes_init(&s, make(&m, false, 0));
 	s.current[0].limit = 0;
 	assert_int_equal(gn_shapes_netem(&s, 0, &n, NULL), -EINVAL);
 	gn_shapes_done(&s);

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "util/util.h"
-#include "live/uml/supervisor.h"
+#include "live/uml/guard.h"
 #include "live/uml/vm.h"
 
 static void assert_reaches(const char *path, const char *own)
@@ -91,23 +91,22 @@ static const char *console_without(long denied, uid_t uid)
 			BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EACCES),
 			BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
 		};
-		const struct gn_vm_supervisor_job job = {
-			.command = (char *const[]){ (char *)"/bin/sh", (char *)"-c", (char *)"echo started",
-						    NULL },
-			.environment = (char *const[]){ NULL },
-			.channel = console,
-			.console = console,
-			.disk = -1,
-			.uid = uid,
-			.gid = uid,
-			.plain = true
-		};
-		struct gn_vm_supervisor s;
+		const struct gn_vm_guard_job job = { .command =
+							     (char *const[]){ (char *)"/bin/sh", (char *)"-c",
+									      (char *)"echo started", NULL },
+						     .environment = (char *const[]){ NULL },
+						     .channel = console,
+						     .console = console,
+						     .disk = -1,
+						     .uid = uid,
+						     .gid = uid,
+						     .plain = true };
+		struct gn_vm_guard s;
 
 		_exit(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) ||
 		      prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER,
 			    &(struct sock_fprog){ GN_ARRAY_LEN(code), code }) ||
-		      gn_vm_supervisor_start(&job, &s, NULL) || !gn_vm_supervisor_wait(&s, 60000));
+		      gn_vm_guard_start(&job, &s, NULL) || !gn_vm_guard_wait(&s, 60000));
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);

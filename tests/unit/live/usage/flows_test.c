@@ -9,8 +9,7 @@
 #include <string.h>
 
 #include "live/usage/flows.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/load/load.h"
 
 #include <cmocka.h>
 

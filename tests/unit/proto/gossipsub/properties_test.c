@@ -88,7 +88,7 @@ static void on_stream(void *host, const struct gn_stream_message *s)
 		n->to[s->to].pruned = net.now;
 	n->grafted += s->kind == GRAFT;
 	n_sent[s->kind]++;
-	CHECK(!gn_stream_queue_put(&n->to[s->to].queue, s, s->event == GN_NO_EVENT ? 0 : 5000, net.now));
+	gn_stream_queue_put(&n->to[s->to].queue, s, s->event == GN_NO_EVENT ? 0 : 5000, net.now);
 }
 
 static struct gn_stream_backlog on_backlog(void *host, uint32_t to)

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "remote/agent/admission.h"
 #include "remote/agent/fleet.h"
-#include "remote/agent/supervisor.h"
+#include "remote/agent/handshake.h"
+#include "remote/agent/guard.h"
 #include "util/spawn.h"
 
 enum { AGENTS_MAX = 100, MESSAGES = 200, IDLERS = GN_CANDIDATES + 20 };
@@ -19,7 +19,7 @@ static struct local_engine {
 	struct gn_agent_address agents[AGENTS_MAX];
 	pid_t pids[AGENTS_MAX];
 	int statuses[AGENTS_MAX];
-	struct gn_agent_supervisor_options options;
+	struct gn_agent_monitor_options options;
 	int idlers[IDLERS], n_idlers; /* connections that stall in the handshake */
 	struct gn_fleet *fleet;
 	struct gn_dispatcher *dispatcher;
@@ -39,7 +39,7 @@ static void start_agent(uint32_t i)
 							     .ret_pipes = pipes },
 				 NULL);
 	if (!local.pids[i])
-		_exit(gn_agent_supervise(&local.options, NULL) != 0);
+		_exit(gn_agent_serve(&local.options, NULL) != 0);
 	assert_true(read(pipes[1], line, sizeof(line) - 1) > 0);
 	close(pipes[1]);
 	local.machines[i].name = "m";

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "remote/agent/probes.h"
+#include "remote/agent/handshake.h"
 
 enum { COORDINATOR, AGENT, TRANSCRIPT = 2 * (48 + 128) + 16 };
 

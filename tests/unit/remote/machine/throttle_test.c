@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "remote/machine/throttle.h"
+#include "remote/machine/machine.h"
 #include "util/util.h"
 
 /* Make twenty connections, each as early as the throttle allows. Return: the time of the last one. */

@@ -6,7 +6,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "remote/proxy/bytes.h"
+#include "remote/proxy/methods.h"
+#include "util/base64.h"
 #include "util/util.h"
 
 /* Test vectors from RFC 4648, section 10. */

@@ -19,14 +19,14 @@ static struct gn_beliefs *cluster(uint32_t members, bool start_unknown)
 
 static void is(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status now)
 {
-	assert_int_equal(gn_beliefs_presence(b, t, member, now), 0);
-	assert_int_equal(gn_beliefs_settle(b), 0);
+	gn_beliefs_presence(b, t, member, now);
+	gn_beliefs_settle(b);
 }
 
 static void split(struct gn_beliefs *b, gn_time t, const uint32_t *parts)
 {
-	assert_int_equal(gn_beliefs_partition(b, t, parts), 0);
-	assert_int_equal(gn_beliefs_settle(b), 0);
+	gn_beliefs_partition(b, t, parts);
+	gn_beliefs_settle(b);
 }
 
 static void holds(struct gn_beliefs *b, gn_time t, uint32_t observer, uint32_t subject, enum gn_state state,
@@ -34,7 +34,7 @@ static void holds(struct gn_beliefs *b, gn_time t, uint32_t observer, uint32_t s
 {
 	struct gn_belief belief = { .subject = subject, .state = state, .incarnation = incarnation };
 
-	assert_int_equal(gn_beliefs_change(b, t, observer, &belief), 0);
+	gn_beliefs_change(b, t, observer, &belief);
 	assert_int_equal(gn_beliefs_of(b, observer, subject), state);
 }
 
@@ -214,10 +214,10 @@ static void faults_of_one_moment(void **state)
 	static const uint32_t one[] = { 0, 1, 1, 1 }, two[] = { 0, 1, 2, 1 };
 
 	(void)state;
-	assert_int_equal(gn_beliefs_partition(b, 10, one), 0);
+	gn_beliefs_partition(b, 10, one);
 	split(b, 10, two);
 	split(b, 20, NULL);
-	assert_int_equal(gn_beliefs_partition(b, 30, one), 0);
+	gn_beliefs_partition(b, 30, one);
 	split(b, 30, NULL);
 	ABSENCE(detection(b, 0, 1), GN_PARTITIONED, 10, 20, 0, 10, 0);
 	gn_beliefs_free(b);
@@ -441,7 +441,7 @@ static void one_random_run(uint64_t seed)
 				.incarnation = gn_random_below(&random, incarnations),
 			};
 
-			assert_int_equal(gn_beliefs_change(b, t, m, &belief), 0);
+			gn_beliefs_change(b, t, m, &belief);
 			recount_change(r, t, m, &belief);
 		}
 		same(b, r);

@@ -10,9 +10,9 @@
 
 #include "store/schema.h"
 #include "store/service/derive.h"
-#include "store/service/metrics.h"
+#include "metrics/metrics.h"
 #include "store/service/outages.h"
-#include "store/service/recovery.h"
+#include "metrics/evidence.h"
 #include "util/rand.h"
 
 #define MS ((int64_t)GN_MSEC)
@@ -102,7 +102,7 @@ static sqlite3 *derive(struct run r)
 		"INSERT INTO client(id, name, node, interval_ns) VALUES(1, 'c', 1, 1e8);"
 		"INSERT INTO meta VALUES('ended_ns', 60000000000);"
 		"INSERT INTO node(kind) VALUES('host'), ('host'), ('host'), ('host'), ('router'), ('router'), ('router');"
-		"INSERT INTO route VALUES(1, 2, 0, 1), (1, 2, 1, 5), (1, 2, 2, 6), (1, 2, 3, 2);"
+		"INSERT INTO route(src, dst, hop, node) VALUES(1, 2, 0, 1), (1, 2, 1, 5), (1, 2, 2, 6), (1, 2, 3, 2);"
 		"INSERT INTO traffic(src, dst, protocol) VALUES(1, 2, 'tcp'), (3, 2, 'udp'), (4, NULL, 'arp');"
 		"WITH RECURSIVE times(t) AS (VALUES(0) UNION ALL SELECT t + 100 FROM times WHERE t < 59900)"
 		" INSERT INTO request(client, t_ns, latency_ns, target, outcome) SELECT 1, t * 1e6, (%s) * 1e6, %s,"
@@ -370,7 +370,7 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 }
 
 /* Return the outcome of the evidence for a bound in ms. */
-static enum gn_check_outcome evidence(enum gn_service_metric metric, double bound, struct run r)
+static enum gn_check_outcome evidence(enum gn_metric_id metric, double bound, struct run r)
 {
 	sqlite3 *db = derive(r);
 	struct gn_judgment j = { 0 };
@@ -393,14 +393,14 @@ static void a_tolerated_pause_does_not_pass_a_check(void **state GN_UNUSED)
 
 	assert_rows(db, "'%d', n", "(SELECT count(*) AS n FROM outage)", "59");
 	sqlite3_close(db);
-	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 200, batches), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 199, batches), GN_CHECK_UNJUDGED);
+	assert_int_equal(evidence(GN_METRIC_OUTAGE, 200, batches), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_OUTAGE, 199, batches), GN_CHECK_UNJUDGED);
 	assert_outages("", stall);
-	assert_int_equal(evidence(GN_SERVICE_DOWNTIME, 400, stall), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_SERVICE_DOWNTIME, 399, stall), GN_CHECK_UNJUDGED);
+	assert_int_equal(evidence(GN_METRIC_DOWNTIME, 400, stall), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_DOWNTIME, 399, stall), GN_CHECK_UNJUDGED);
 	/* Requests every 100 ms can miss all but 40 ms of this fault. */
-	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 39, brief), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_SERVICE_OUTAGE, 50, brief), GN_CHECK_UNJUDGED);
+	assert_int_equal(evidence(GN_METRIC_OUTAGE, 39, brief), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_OUTAGE, 50, brief), GN_CHECK_UNJUDGED);
 }
 
 static void timeouts_without_a_fault_leave_the_latency_open(void **state GN_UNUSED)
@@ -409,13 +409,13 @@ static void timeouts_without_a_fault_leave_the_latency_open(void **state GN_UNUS
 			 .latency = "iif(t BETWEEN 20000 AND 20600, 1000, 1)",
 			 .more = "UPDATE request SET outcome = 'timeout' WHERE outcome != 'ok'" };
 
-	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_UNJUDGED);
-	assert_int_equal(evidence(GN_SERVICE_P99, 1500, r), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_UNJUDGED);
+	assert_int_equal(evidence(GN_METRIC_P99, 1500, r), GN_CHECK_PASSED);
 	r.faults = "(19000, 19500, 'kill')";
-	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_PASSED);
 	r.faults = NULL;
 	r.failing = "t BETWEEN 20000 AND 20400";
-	assert_int_equal(evidence(GN_SERVICE_P99, 500, r), GN_CHECK_PASSED);
+	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_PASSED);
 }
 
 static void a_service_that_answers_now_and_then_has_not_recovered(void **state GN_UNUSED)
@@ -453,25 +453,25 @@ static void a_silent_program_is_in_an_outage(void **state GN_UNUSED)
 static void metrics_say_when_they_are_lower_bounds(void **state GN_UNUSED)
 {
 	sqlite3 *db = make_run("t BETWEEN 1000 AND 2900 OR t >= 59500", "(900, NULL, '')");
-	struct gn_service_value v;
+	struct gn_measurement v;
 
-	assert_int_equal(gn_service_measure(db, GN_SERVICE_OUTAGE, NULL, &v, NULL), 0);
+	assert_int_equal(gn_metric_measure(db, GN_METRIC_OUTAGE, NULL, &v, NULL), 0);
 	assert_true(v.value == 2000 * MS && *v.unknown);
-	assert_int_equal(gn_service_measure(db, GN_SERVICE_DOWNTIME, "c", &v, NULL), 0);
+	assert_int_equal(gn_metric_measure(db, GN_METRIC_DOWNTIME, "c", &v, NULL), 0);
 	assert_true(v.value == 2500 * MS && *v.unknown);
-	assert_int_equal(gn_service_measure(db, GN_SERVICE_ERROR_RATE, NULL, &v, NULL), 0);
+	assert_int_equal(gn_metric_measure(db, GN_METRIC_ERROR_RATE, NULL, &v, NULL), 0);
 	assert_true(v.value == 25.0 / 600 && !*v.unknown);
-	assert_int_equal(gn_service_latency(db, NULL, 250000, &v, NULL), 0);
+	assert_int_equal(gn_metric_measure_latency(db, NULL, 250000, &v, NULL), 0);
 	assert_true(v.value == 2 * MS && *v.unknown);
-	assert_int_equal(gn_service_measure(db, GN_SERVICE_P99, "other", &v, NULL), 0);
+	assert_int_equal(gn_metric_measure(db, GN_METRIC_P99, "other", &v, NULL), 0);
 	assert_true(isnan(v.value));
-	assert_int_equal(gn_service_measure(db, GN_SERVICE_LOST_WRITES, NULL, &v, NULL), 0);
+	assert_int_equal(gn_metric_measure(db, GN_METRIC_LOST_WRITES, NULL, &v, NULL), 0);
 	assert_true(isnan(v.value));
 	sqlite3_close(db);
 
 	db = make_run("1", "(900, NULL, '')");
 	assert_rows(db, OUTAGE, "outage", "0-60000 r0 e600 f");
-	assert_int_equal(gn_service_latency(db, NULL, GN_P50, &v, NULL), 0);
+	assert_int_equal(gn_metric_measure_latency(db, NULL, GN_P50, &v, NULL), 0);
 	assert_true(*v.unknown);
 	sqlite3_close(db);
 }

@@ -33,9 +33,9 @@ static void limits(void **state)
 
 		assert_int_equal(gn_cost_limits_add(&l, cases[i].text, NULL), 0);
 		assert_true(gn_cost_limits_given(&l));
-		assert_true(gn_cost_limit(&l, GN_COST_T50) == cases[i].t50);
-		assert_true(gn_cost_limit(&l, GN_COST_T99) == cases[i].t99);
-		assert_true(gn_cost_limit(&l, GN_COST_BYTES) == cases[i].bytes);
+		assert_true(gn_cost_limit(&l, GN_METRIC_T50) == cases[i].t50);
+		assert_true(gn_cost_limit(&l, GN_METRIC_T99) == cases[i].t99);
+		assert_true(gn_cost_limit(&l, GN_METRIC_BYTES) == cases[i].bytes);
 	}
 	for (size_t i = 0; i < GN_ARRAY_LEN(refused); i++) {
 		struct gn_cost_limits l = { 0 };
@@ -45,11 +45,7 @@ static void limits(void **state)
 }
 
 enum { TRIALS = 2000, RUNS_MAX = 20 };
-enum {
-	OUTAGE = GN_COST_SERVICE + GN_SERVICE_OUTAGE,
-	P99 = GN_COST_SERVICE + GN_SERVICE_P99,
-	LOST = GN_COST_SERVICE + GN_SERVICE_LOST_WRITES
-};
+enum { OUTAGE = GN_METRIC_OUTAGE, P99 = GN_METRIC_P99, LOST = GN_METRIC_LOST_WRITES };
 enum { PASS = GN_COST_WITHIN, OPEN = GN_COST_UNJUDGED, WORSE = GN_COST_WORSE };
 
 struct runs {
@@ -60,7 +56,7 @@ struct runs {
 /* Times are in ms, and a negative value stands for a lower bound. */
 static void add(struct runs *r, int cost, double value)
 {
-	r->low[r->n] = fabs(value) * (cost <= P99 ? 1e6 : 1);
+	r->low[r->n] = fabs(value) * (gn_metrics[cost].unit == GN_IN_NS ? 1e6 : 1);
 	r->high[r->n] = value < 0 ? INFINITY : r->low[r->n];
 	r->n++;
 }
@@ -68,12 +64,11 @@ static void add(struct runs *r, int cost, double value)
 static int judge(int cost, struct runs r[2], const char *limit)
 {
 	struct gn_cost_limits l = { 0 };
-	struct gn_cost_change c = { .cost = cost, .is_time = cost <= P99 };
+	struct gn_cost_change c = { .cost = cost, .is_time = gn_metrics[cost].unit == GN_IN_NS };
 
 	assert_int_equal(gn_cost_limits_add(&l, limit, NULL), 0);
-	assert_int_equal(gn_cost_estimate(&c, &(struct gn_cost_sample){ r[0].low, r[0].high, r[0].n },
-					  &(struct gn_cost_sample){ r[1].low, r[1].high, r[1].n }),
-			 0);
+	gn_cost_estimate(&c, &(struct gn_cost_sample){ r[0].low, r[0].high, r[0].n },
+			 &(struct gn_cost_sample){ r[1].low, r[1].high, r[1].n });
 	if (c.bounded)
 		assert_true(isinf(r[0].high[r[0].n - 1]) || isinf(r[1].high[r[1].n - 1]));
 	return gn_cost_verdict(&c, &l);
@@ -83,11 +78,9 @@ static int judge(int cost, struct runs r[2], const char *limit)
 static void a_lower_bound_in_one_run_marks_the_interval(void **state GN_UNUSED)
 {
 	double a[] = { 1, 1, 1 }, a_high[] = { 1, 1, INFINITY }, b[] = { 2, 2, 2 };
-	struct gn_cost_change c = { .cost = GN_COST_T99 };
+	struct gn_cost_change c = { .cost = GN_METRIC_T99 };
 
-	assert_int_equal(gn_cost_estimate(&c, &(struct gn_cost_sample){ a, a_high, 3 },
-					  &(struct gn_cost_sample){ b, b, 3 }),
-			 0);
+	gn_cost_estimate(&c, &(struct gn_cost_sample){ a, a_high, 3 }, &(struct gn_cost_sample){ b, b, 3 });
 	assert_true(c.bounded && c.ratio.value == 2 && c.ratio.low == 0 && c.most.low == 2);
 }
 
@@ -101,24 +94,24 @@ static void each_rule_decides_a_case(void **state)
 		{ "equal, however wide", PASS, OUTAGE, "0%", { "10 900 100 0", "0 100 900 10" } },
 		{ "within the limit at each rank", PASS, OUTAGE, "10%", { "100 300 900", "110 330 990" } },
 		{ "beyond it at one rank", OPEN, OUTAGE, "10%", { "100 300 900", "120 300 900" } },
-		{ "one run is held to the median", OPEN, GN_COST_T99, "10%", { "80 100 150", "130" } },
-		{ "one run at the median", PASS, GN_COST_T99, "10%", { "80 100 150", "100" } },
-		{ "an exact hit", PASS, GN_COST_T99, "10%", { "100 100", "110 110" } },
-		{ "just beyond", WORSE, GN_COST_T99, "10%", { "100 100", "111 111" } },
+		{ "one run is held to the median", OPEN, GN_METRIC_T99, "10%", { "80 100 150", "130" } },
+		{ "one run at the median", PASS, GN_METRIC_T99, "10%", { "80 100 150", "100" } },
+		{ "an exact hit", PASS, GN_METRIC_T99, "10%", { "100 100", "110 110" } },
+		{ "just beyond", WORSE, GN_METRIC_T99, "10%", { "100 100", "111 111" } },
 		{ "the interval ends below twice the limit",
 		  PASS,
-		  GN_COST_T99,
+		  GN_METRIC_T99,
 		  "10%",
 		  { "100 100 100", "90 100 119" } },
-		{ "it ends above", OPEN, GN_COST_T99, "10%", { "100 100 100", "90 100 121" } },
+		{ "it ends above", OPEN, GN_METRIC_T99, "10%", { "100 100 100", "90 100 121" } },
 		{ "a small limit has a small margin",
 		  OPEN,
-		  GN_COST_T99,
+		  GN_METRIC_T99,
 		  "2%",
 		  { "100 100 100", "90 100 105" } },
-		{ "a large one has 10 points", OPEN, GN_COST_T99, "50%", { "100 100 100", "90 100 161" } },
-		{ "and no less", PASS, GN_COST_T99, "50%", { "100 100 100", "90 100 159" } },
-		{ "the median alone is beyond", OPEN, GN_COST_T99, "10%", { "100 100 100", "90 115 115" } },
+		{ "a large one has 10 points", OPEN, GN_METRIC_T99, "50%", { "100 100 100", "90 100 161" } },
+		{ "and no less", PASS, GN_METRIC_T99, "50%", { "100 100 100", "90 100 159" } },
+		{ "the median alone is beyond", OPEN, GN_METRIC_T99, "10%", { "100 100 100", "90 115 115" } },
 		{ "the mean alone is beyond",
 		  OPEN,
 		  P99,
@@ -127,7 +120,7 @@ static void each_rule_decides_a_case(void **state)
 		{ "a difference below the resolution", PASS, P99, "10%", { "3 3 4", "2.5 4.9 5.9" } },
 		{ "above it", OPEN, P99, "10%", { "3 3 4", "2.5 4.9 7" } },
 		{ "below it, but significant", WORSE, P99, "10%", { "1 1 1 1", "2 2 2 2" } },
-		{ "gossip has no such resolution", OPEN, GN_COST_T99, "10%", { "3 3 4", "2.5 4.9 5.9" } },
+		{ "gossip has no such resolution", OPEN, GN_METRIC_T99, "10%", { "3 3 4", "2.5 4.9 5.9" } },
 		{ "an outage in 7 of 10",
 		  WORSE,
 		  OUTAGE,
@@ -155,9 +148,9 @@ static void each_rule_decides_a_case(void **state)
 		{ "an outage that did not end", WORSE, OUTAGE, "10%", { "90 90", "-500 -500" } },
 		{ "nor did that of A", OPEN, OUTAGE, "10%", { "-90 -90", "500 500" } },
 		{ "B ends it", PASS, OUTAGE, "10%", { "-500 -500", "90 90" } },
-		{ "a short bound proves nothing", OPEN, GN_COST_T99, "10%", { "90 90", "-50 -50" } },
-		{ "equal, but mostly censored", OPEN, GN_COST_T99, "10%", { "50 -50 -50", "50 -50 -50" } },
-		{ "equal, and rarely censored", PASS, GN_COST_T99, "10%", { "10 100 -10", "10 100 -10" } },
+		{ "a short bound proves nothing", OPEN, GN_METRIC_T99, "10%", { "90 90", "-50 -50" } },
+		{ "equal, but mostly censored", OPEN, GN_METRIC_T99, "10%", { "50 -50 -50", "50 -50 -50" } },
+		{ "equal, and rarely censored", PASS, GN_METRIC_T99, "10%", { "10 100 -10", "10 100 -10" } },
 		{ "longer, but not in every run",
 		  OPEN,
 		  OUTAGE,
@@ -165,29 +158,29 @@ static void each_rule_decides_a_case(void **state)
 		  { "80 80 80 80 80 80 80 80 80 80", "0 92 92 92 92 92 92 92 92 92" } },
 		{ "less coverage, but not significantly",
 		  OPEN,
-		  GN_COST_COVERAGE,
+		  GN_METRIC_COVERAGE,
 		  "10%",
 		  { "1 1 1", "0.8 0.8 1" } },
 		{ "the first lost write", WORSE, LOST, "900%", { "0 0 0 0 0", "0 0 0 0 1" } },
 		{ "unless A was not read back", OPEN, LOST, "10%", { "0 0 0 0 -0.1", "0 0 0 0 1" } },
 		{ "losses in 4 of 5 against 1", OPEN, LOST, "10%", { "0 0 0 0 9", "0 9 9 9 9" } },
-		{ "a crash, under any limit", WORSE, GN_COST_CRASHES, "t99=900%", { "0 0 0", "0 0 1" } },
-		{ "more crashes", OPEN, GN_COST_CRASHES, "900%", { "0 0 1", "0 1 1" } },
-		{ "as many crashes", PASS, GN_COST_CRASHES, "10%", { "0 0 1", "0 1 0" } },
-		{ "crashes with their own limit", PASS, GN_COST_CRASHES, "crashes=50%", { "2 2", "3 3" } },
-		{ "no crash is no evidence", GN_COST_UNUSED, GN_COST_CRASHES, "10%", { "0 0", "0 0" } },
-		{ "the first failed check", WORSE, GN_COST_FAILED_CHECKS, "10%", { "0 0 0", "0 0 1" } },
+		{ "a crash, under any limit", WORSE, GN_METRIC_CRASHES, "t99=900%", { "0 0 0", "0 0 1" } },
+		{ "more crashes", OPEN, GN_METRIC_CRASHES, "900%", { "0 0 1", "0 1 1" } },
+		{ "as many crashes", PASS, GN_METRIC_CRASHES, "10%", { "0 0 1", "0 1 0" } },
+		{ "crashes with their own limit", PASS, GN_METRIC_CRASHES, "crashes=50%", { "2 2", "3 3" } },
+		{ "no crash is no evidence", GN_COST_UNUSED, GN_METRIC_CRASHES, "10%", { "0 0", "0 0" } },
+		{ "the first failed check", WORSE, GN_METRIC_FAILED_CHECKS, "10%", { "0 0 0", "0 0 1" } },
 		{ "B lacks the metric", OPEN, P99, "10%", { "5 5", "" } },
-		{ "less coverage", WORSE, GN_COST_COVERAGE, "10%", { "1 1 1", "0.8 0.8 0.89" } },
-		{ "exactly the limit less", PASS, GN_COST_COVERAGE, "10%", { "1 1 1", "0.9 0.9 0.9" } },
+		{ "less coverage", WORSE, GN_METRIC_COVERAGE, "10%", { "1 1 1", "0.8 0.8 0.89" } },
+		{ "exactly the limit less", PASS, GN_METRIC_COVERAGE, "10%", { "1 1 1", "0.9 0.9 0.9" } },
 		{ "much less in one run",
 		  OPEN,
-		  GN_COST_COVERAGE,
+		  GN_METRIC_COVERAGE,
 		  "10%",
 		  { "1 1 1 1 1 1 1 1", "1 1 1 1 1 1 1 0.1" } },
-		{ "perhaps much less", OPEN, GN_COST_COVERAGE, "10%", { "1 1 1", "1 1 0.75" } },
-		{ "slightly less in one run", PASS, GN_COST_COVERAGE, "10%", { "1 1 1", "1 1 0.85" } },
-		{ "more coverage", PASS, GN_COST_COVERAGE, "10%", { "0.5 0.5", "1 1" } },
+		{ "perhaps much less", OPEN, GN_METRIC_COVERAGE, "10%", { "1 1 1", "1 1 0.75" } },
+		{ "slightly less in one run", PASS, GN_METRIC_COVERAGE, "10%", { "1 1 1", "1 1 0.85" } },
+		{ "more coverage", PASS, GN_METRIC_COVERAGE, "10%", { "0.5 0.5", "1 1" } },
 	};
 	int wrong = 0;
 
@@ -237,7 +230,7 @@ static void thresholds_are_right_in_so_many_cases(void **state)
 		struct system of[2];
 		double passed[2], worse[2]; /* the allowed ranges, in percent */
 	} rows[] = {
-#define T99(name, runs, factor) name, GN_COST_T99, runs, { { 1, 900, 0.13 }, { 1, 900 * (factor), 0.13 } }
+#define T99(name, runs, factor) name, GN_METRIC_T99, runs, { { 1, 900, 0.13 }, { 1, 900 * (factor), 0.13 } }
 		{ T99("equal", 1, 1), { 65, 100 }, { 0, 33 } },
 		{ T99("equal", 3, 1), { 55, 100 }, { 0, 6 } },
 		{ T99("equal", 10, 1), { 79, 100 }, { 0, 3 } },

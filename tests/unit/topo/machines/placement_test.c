@@ -3,7 +3,7 @@
 #include "topo/machines/placement.h"
 
 #include "../topo.h"
-#include "topo/warnings/unsupported_keys.h"
+#include "topo/load/warnings.h"
 #include "util/rand.h"
 
 #define GIB (UINT64_C(1) << 30)
@@ -68,7 +68,7 @@ static gn_dur shortest_crossing(const struct gn_topology *t)
 	struct gn_crossing all[16];
 	gn_dur least = GN_NEVER;
 
-	assert_int_equal(gn_placement_crossings(t, all, NULL), 0);
+	gn_placement_crossings(t, all);
 	for (uint32_t i = 0; i < t->placement->n_machines * t->placement->n_machines; i++)
 		least = GN_MIN(least, all[i].allowed);
 	return least;
@@ -258,7 +258,7 @@ static void switches_are_bypassed(void **state GN_UNUSED)
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
 		struct gn_topology *t = placed(load(TWO_SWITCHES, cases[i].key, cases[i].section), equal, 4);
 
-		assert_int_equal(gn_placement_crossings(t, all, NULL), 0);
+		gn_placement_crossings(t, all);
 		for (uint32_t k = 0; k < 16; k++)
 			assert_int_equal(all[k].links ? all[k].allowed : 0, cases[i].ms[k] * GN_MSEC);
 		gn_topology_free(t);

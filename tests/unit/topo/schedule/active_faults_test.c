@@ -99,7 +99,7 @@ static void the_latest_active_fault_decides_each_setting(void **state)
 		const char *note;
 
 		gn_rand_init(&r, seed, 0, 0);
-		assert_int_equal(gn_active_faults_new(&t, &f), 0);
+		f = gn_active_faults_new(&t);
 		for (m.n = 0; m.n < FAULTS;) {
 			const struct gn_action a = step(&m, &r);
 
@@ -155,7 +155,7 @@ static void a_node_runs_when_it_is_neither_killed_nor_powered_off(void **state)
 		const char *note;
 
 		gn_rand_init(&r, seed, 0, 0);
-		assert_int_equal(gn_active_faults_new(&t, &f), 0);
+		f = gn_active_faults_new(&t);
 		m.n = 0;
 		for (bool ran = true, runs; m.n < FAULTS; ran = runs) {
 			const struct gn_action a = node_step(&m, &r);

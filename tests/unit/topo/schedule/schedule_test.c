@@ -2,7 +2,7 @@
 /* Tests how schedule entries expand into actions, with their times, targets and values. */
 #include "unit/topo/topo.h"
 
-#include "topo/schedule/reachability.h"
+#include "topo/schedule/active_faults.h"
 
 #define LAN                                                                                               \
 	"duration: 20s\nnodes: [{name: n, count: 3}, {name: r, kind: router}, {name: s, kind: switch}]\n" \

@@ -69,19 +69,19 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 	assert_int_equal(bind(p->socket, (const struct sockaddr *)&here, sizeof(here)), 0);
 	assert_int_equal(gn_shared_init(&p->shared, 2, CAPACITY, &err), 0);
 	assert_int_equal(gn_node_mapping_init(&p->own, &p->shared, 0, &err), 0);
-	assert_int_equal(gn_addresses_init(&p->addresses, t), 0);
+	gn_addresses_init(&p->addresses, t);
 	if (gn_has_streams(t) && gn_streams_new(&p->addresses, 0, &p->own.slice->counters, &streams, &err))
 		fail_msg("%s", err.text);
-	const struct gn_loop_config config = { .topology = t,
-					       .streams = streams,
+	const struct gn_loop_config config = { .streams = streams,
 					       .addresses = &p->addresses,
 					       .own = &p->own,
 					       .socket = p->socket,
 					       .stop_fd = p->stop,
 					       .generation = life };
 
-	if (gn_loop_new(&config, &p->loop, &err))
+	if (gn_loop_new(t, &p->loop, &err))
 		fail_msg("%s", err.text);
+	gn_loop_attach(p->loop, &config);
 	assert_int_equal(timerfd_settime(p->stop, 0, &end, NULL), 0);
 }
 

@@ -92,7 +92,7 @@ static int set_up(void **state)
 					    .events = events,
 					    .n_events = GN_ARRAY_LEN(events) };
 	f->start = gn_now();
-	assert_int_equal(gn_addresses_init(&f->addresses, &f->topology), 0);
+	gn_addresses_init(&f->addresses, &f->topology);
 	start(f, SENDER);
 	start(f, RECEIVER);
 	return 0;

@@ -54,7 +54,7 @@ static struct bench *start(uint32_t datagram_bytes)
 	b->receiver.here = 1;
 	b->unpacker = (struct gn_unpacker){ .take = check_frame, .context = b };
 	gn_packer_init(&b->packer, &b->sender, 1, 0, GN_SEC);
-	assert_int_equal(gn_unpacker_init(&b->unpacker, &b->receiver, b->counters), 0);
+	gn_unpacker_init(&b->unpacker, &b->receiver, b->counters);
 	return b;
 }
 

@@ -179,8 +179,8 @@ static void send_between_clocks(bool offloads)
 
 	all[0].peers[1].path.datagram_bytes = 1252;
 	gn_machine_clock_set(&all[1].clock, &(struct gn_clock_estimate){ .offset = -(int64_t)(2 * hour) });
-	assert_int_equal(gn_tunnel_sender_init(s, &all[0].tunnels, 2, 0), 0);
-	assert_int_equal(gn_tunnel_receiver_init(r, &all[1].tunnels, 2, counters), 0);
+	gn_tunnel_sender_init(s, &all[0].tunnels, 2, 0);
+	gn_tunnel_receiver_init(r, &all[1].tunnels, 2, counters);
 	s->offloads &= offloads;
 	r->take = take;
 	r->context = &arrivals;

@@ -9,11 +9,9 @@
 #include <string.h>
 
 #include "live/shaper/tunnel/packing.h"
-#include "live/shaper/user/crossings.h"
 #include "live/shaper/user/links.h"
-#include "topo/ethernet/ethernet.h"
-#include "topo/load.h"
-#include "topo/load_text.h"
+#include "topo/ethernet.h"
+#include "topo/load/load.h"
 
 /* The hosts are the first nodes. Host h has the link h, whose direction 0 leads to the switch. */
 enum { HOSTS = 6, SWITCH = HOSTS, MACHINES_MAX = 4, FRAMES = 1500, SEEDS = 6, ID_AT = 40 };
@@ -174,8 +172,8 @@ static void start_machine(struct world *w, uint32_t here, const struct gn_topolo
 		w->peers[to].path.datagram_bytes = 548;
 		gn_packer_init(&m->packers[to], &m->tunnels, to, 0, 1);
 	}
-	assert_int_equal(gn_unpacker_init(&m->unpacker, &m->tunnels, m->counters), 0);
-	assert_int_equal(gn_shapes_init(&m->shapes, &m->t, NULL), 0);
+	gn_unpacker_init(&m->unpacker, &m->tunnels, m->counters);
+	gn_shapes_init(&m->shapes, &m->t);
 	assert_int_equal(gn_links_init(&m->links, &m->shapes, w->diversions, NULL), 0);
 	m->links.transit_bound = 2 * TRANSIT;
 	if (t->hidden_switch)

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
+#include "live/shaper/user/forwarding.h"
 #include "live/shaper/user/links.h"
-#include "live/shaper/user/load.h"
 #include "tools/made_topology.h"
 
 /* Hosts 1 to HOSTS at switch 0. The link of host h is h - 1, and its direction 0 leads to the switch. */
@@ -91,7 +91,7 @@ static struct bench *start(struct gn_shape up, struct gn_shape down, bool shared
 		b->made.links[i].shape[1] = down;
 	}
 	b->diversions = calloc(1, sizeof(*b->diversions) + 2 * HOSTS * sizeof(gn_time));
-	assert_int_equal(gn_shapes_init(&b->shapes, t, NULL), 0);
+	gn_shapes_init(&b->shapes, t);
 	assert_int_equal(gn_links_init(&b->links, &b->shapes, b->diversions, NULL), 0);
 	b->forwarder = (struct gn_forwarder){ .links = &b->links, .transmit = on_transmit };
 	return b;

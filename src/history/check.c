@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+#include "history/checker.h"
+
+const struct gn_guarantee_info gn_guarantees[GN_N_GUARANTEES] = {
+#define X(id, name, anomaly, registers, sets) { name, anomaly, { registers, sets } },
+	GN_GUARANTEES(X)
+#undef X
+};
+
+/* Return why no property of @h can hold, or NULL. */
+static const char *lack_of_evidence(const struct gn_history *h)
+{
+	enum { READ = 1, WRITTEN = 2 };
+	GN_CLEANUP(gn_free_p) uint8_t *by_key = gn_alloc(h->n_texts + 1, sizeof(*by_key));
+	bool any_both = false;
+	uint8_t any = 0;
+
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
+		if (op->outcome != GN_OP_OK)
+			continue;
+		any |= by_key[op->key] |= op->function == GN_OP_READ ? READ : WRITTEN;
+		any_both |= by_key[op->key] == (READ | WRITTEN);
+	}
+	if (!(any & READ))
+		return "no read succeeded";
+	if (!(any & WRITTEN))
+		return "no write was acknowledged";
+	if (!any_both)
+		return "no key was both written and read";
+	return h->incomplete ? "some operations were not recorded" : NULL;
+}
+
+static void survey_final_reads(struct gn_checker *c)
+{
+	GN_CLEANUP(gn_free_p) bool *asked = gn_alloc(c->h->n_texts + 1, sizeof(*asked));
+
+	for (size_t i = 0; i < c->h->n_ops; i++) {
+		const struct gn_op *op = &c->h->ops[i];
+
+		if (!op->final)
+			continue;
+		c->last_round = GN_MAX(c->last_round, op->final);
+		c->n_replicas += !asked[gn_op_replica(op)];
+		asked[gn_op_replica(op)] = true;
+	}
+}
+
+static void choose_examples(const struct gn_history *h, struct gn_findings *f)
+{
+	for (size_t i = 0; i < f->n_anomalies; i++) {
+		const struct gn_anomaly *a = &f->anomalies[i];
+		struct gn_finding *of = &f->of[a->property];
+		const struct gn_anomaly *best = &f->anomalies[of->example];
+
+		if (!of->count++ || a->staleness > best->staleness ||
+		    (a->staleness == best->staleness && h->ops[a->op].start < h->ops[best->op].start))
+			of->example = i;
+	}
+}
+
+void gn_history_check(const struct gn_history *h, uint64_t budget, struct gn_findings *ret)
+{
+	struct gn_checker c = { .h = h, .f = ret, .budget = budget };
+	const char *lack = lack_of_evidence(h);
+
+	*ret = (struct gn_findings){ 0 };
+	survey_final_reads(&c);
+	if (h->model == GN_HISTORY_SET)
+		gn_check_set(&c);
+	else
+		gn_check_registers(&c);
+	choose_examples(h, ret);
+	for (size_t p = 0; p < GN_N_GUARANTEES; p++) {
+		struct gn_finding *of = &ret->of[p];
+
+		if (of->count) {
+			of->outcome = GN_FINDING_VIOLATED;
+			of->text = gn_anomaly_text(h, ret, &ret->anomalies[of->example]);
+		} else if (gn_guarantees[p].applies[h->model]) {
+			of->text = gn_strdup(lack ?: c.doubts[p]);
+			of->outcome = of->text ? GN_FINDING_UNJUDGED : GN_FINDING_HOLDS;
+		}
+	}
+}
+
+void gn_findings_done(struct gn_findings *f)
+{
+	for (size_t p = 0; p < GN_N_GUARANTEES; p++)
+		free(f->of[p].text);
+	free(f->anomalies);
+	free(f->witnesses);
+	*f = (struct gn_findings){ 0 };
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads the histories that Jepsen and other tools record; see gossipnet-history(5). */
+#ifndef GN_HISTORY_FILES_JEPSEN_H
+#define GN_HISTORY_FILES_JEPSEN_H
+
+#include "history/history.h"
+#include "util/err.h"
+
+#define GN_HISTORY_FILE_MAX ((size_t)1 << 30)
+
+/* All registers of a file are one history. Each set is a history of its own. */
+struct gn_history_file {
+	struct gn_file_history {
+		struct gn_history h;
+		char *set; /* the key of the set, or NULL */
+	} * histories;
+	size_t n, cap;
+};
+
+/*
+ * Read the @n bytes at @text, at most GN_HISTORY_FILE_MAX. The caller releases @ret with
+ * gn_history_file_done(), even after a failure.
+ * Return: 0 or -Exxx, with a message that begins with the number of a line and a colon.
+ */
+int gn_history_file_read(const char *text, size_t n, struct gn_history_file *ret, struct gn_err *err);
+void gn_history_file_done(struct gn_history_file *f);
+
+#endif

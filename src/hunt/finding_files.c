@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+/* Names the findings of a hunt, and keeps or removes their files. */
+#include <string.h>
+
+#include "hunt/hunter.h"
+#include "hunt/output.h"
+#include "report/html_template.h"
+#include "store/tree.h"
+#include "util/log.h"
+
+void gn_hunter_choose_name(const struct gn_hunter *h, uint32_t property, uint32_t skipped,
+			   struct gn_finding *ret)
+{
+	const struct gn_subject *s = h->o->subject;
+	const struct gn_hunt_result *r = h->result;
+	const char *name = property == GN_NONE ? NULL : s->properties[property].name;
+	uint32_t number = 1 + skipped;
+
+	for (const struct gn_finding *f = r->findings; name && f < r->findings + r->n_findings; f++)
+		number += !f->is_unfinished && !strcmp(s->properties[f->property].name, name);
+	if (!name)
+		snprintf(ret->name, sizeof(ret->name), "worst-%s", s->options.metric);
+	else
+		snprintf(ret->name, sizeof(ret->name), number > 1 ? "%s-%u" : "%s", name, number);
+}
+
+bool gn_hunter_remove_finding(const struct gn_hunter *h, const char *name)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", h->o->dir, name);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s.yaml", dir);
+
+	if (unlink(file))
+		return false;
+	gn_tree_remove(dir);
+	return true;
+}
+
+static bool remove_next_finding(const struct gn_hunter *h, uint32_t property, uint32_t skipped)
+{
+	struct gn_finding f;
+
+	gn_hunter_choose_name(h, property, skipped, &f);
+	return gn_hunter_remove_finding(h, f.name);
+}
+
+static const char *name_unconfirmed(struct gn_finding *f, uint32_t index)
+{
+	snprintf(f->name, sizeof(f->name), index ? "unconfirmed-%u" : "unconfirmed", index + 1);
+	return f->name;
+}
+
+void gn_hunter_remove_stale_findings(const struct gn_hunter *h)
+{
+	const struct gn_subject *s = h->o->subject;
+	struct gn_finding f = { 0 };
+
+	for (uint32_t i = h->result->n_unconfirmed; gn_hunter_remove_finding(h, name_unconfirmed(&f, i));)
+		i++;
+	if (s->options.metric && (!h->result->n_findings || h->result->findings[0].is_unfinished))
+		remove_next_finding(h, GN_NONE, 0);
+	for (uint32_t p = 0; !s->options.metric && p < s->n_properties; p++)
+		for (uint32_t skipped = 0; remove_next_finding(h, p, skipped);)
+			skipped++;
+}
+
+void gn_hunter_keep_result(const struct gn_hunter *h, const char *dir, struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", h->o->dir, f->name);
+	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", path);
+	struct gn_err why;
+
+	if (!access(dir, F_OK)) {
+		gn_tree_remove(path);
+		if (rename(dir, path))
+			gn_log(GN_LOG_WARNING, "cannot rename %s: %m", dir);
+	}
+	if (access(report, F_OK) && !access(path, F_OK) && gn_html_report_save(path, report, &why))
+		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
+	f->has_report = !access(report, F_OK);
+}
+
+/* Before the hunt was resumed, the name of @f may have belonged to another run. */
+static void remove_foreign_result(const struct gn_hunter *h, const struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s/run.db", h->o->dir, f->name);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	char seed[32] = "";
+
+	if (!gn_run_open(path, &db, NULL) && gn_run_meta(db, "seed", seed, sizeof(seed)) &&
+	    strtoull(seed, NULL, 10) != f->shrunk.seed)
+		gn_hunter_remove_finding(h, f->name);
+}
+
+int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, const char *dir,
+			      struct gn_err *err)
+{
+	struct gn_hunt_result *r = h->result;
+	struct gn_finding *f = &r->unconfirmed[r->n_unconfirmed];
+
+	*f = *seen;
+	f->is_unconfirmed = true;
+	name_unconfirmed(f, r->n_unconfirmed++);
+	remove_foreign_result(h, f);
+	if (dir)
+		gn_hunter_keep_result(h, dir, f);
+	return gn_finding_save(h->o, f, err);
+}

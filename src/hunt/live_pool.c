@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: MIT */
+#include "hunt/live_pool.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/statvfs.h>
+
+#include "live/fidelity/cpu_load.h"
+#include "live/process/cgroups.h"
+#include "store/tree.h"
+#include "util/log.h"
+#include "util/spawn.h"
+#include "util/sysctl.h"
+
+/* No trial starts while less than this fraction of the CPU time is idle. Faults cause bursts of load. */
+#define IDLE_MIN 0.3
+/* The weight of the latest sample in the moving average of the idle time. */
+#define SMOOTHING 0.2
+enum { FIRST_LIMIT_PER_CPU = 4, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
+
+struct job {
+	struct gn_trial trial; /* owns .faults, and has no .keep */
+	uint32_t attempt;
+	bool is_search;
+	uint64_t number;
+	pid_t pid;
+	int socket;
+};
+
+struct reply {
+	int error;
+	struct gn_err why;
+	struct gn_trial_outcome outcome;
+};
+
+struct gn_live_pool {
+	const struct gn_hunt_options *o;
+	struct gn_journal *journal;
+	char *scratch; /* holds one directory for each job */
+	struct job jobs[GN_HUNT_PARALLEL_MAX];
+	uint32_t n, peak;
+	uint32_t limit;	    /* grows with each valid run, and shrinks by a factor after an invalid one */
+	uint64_t started;   /* the number of jobs so far */
+	uint64_t shrunk_at; /* the value of @started when @limit last shrank */
+	struct gn_cpu_load load;
+	gn_time sampled;
+	double idle;	       /* moving average */
+	uint32_t starts;       /* the trials that may start before the next sample */
+	uint64_t memory, disk; /* the bytes that were available when the pool was last empty */
+};
+
+/* ---- admission ---- */
+
+/* Return whether the trials have taken less than half of the memory and of the disk space. */
+static bool has_space(struct gn_live_pool *p)
+{
+	const uint64_t memory = gn_sysctl_read("/proc/meminfo", "MemAvailable:", 0) * 1024;
+	struct statvfs fs;
+	const uint64_t disk = statvfs(p->o->dir, &fs) ? 0 : (uint64_t)fs.f_bavail * fs.f_frsize;
+
+	if (!p->n) {
+		p->memory = memory;
+		p->disk = disk;
+	}
+	return disk >= p->disk / 2 && memory + GN_MIN(p->memory, gn_cgroups_own_memory()) / 2 >= p->memory;
+}
+
+/* A trial needs the most CPU time while it starts, so trials start a few at a time. */
+static void sample(struct gn_live_pool *p)
+{
+	const struct gn_cpu_stats s = gn_cpu_load_end(&p->load);
+	const double idle = s.throttled ? 0 : (double)s.idle / (double)(s.idle + s.busy + s.steal + 1);
+
+	gn_cpu_load_begin(&p->load, GN_CPU_NO_PROCESSES);
+	p->sampled = gn_now();
+	p->idle += SMOOTHING * (idle - p->idle);
+	const double spare = GN_MIN(idle, p->idle) - IDLE_MIN;
+
+	p->starts = !has_space(p) ? 0 : spare > 0 ? 1 + (uint32_t)(spare * s.cpus / 2) : p->n < p->o->cores;
+}
+
+bool gn_live_pool_has_room(const struct gn_live_pool *p)
+{
+	return p->n < p->limit && (!p->n || p->starts || p->o->has_cores);
+}
+
+uint32_t gn_live_pool_capacity(const struct gn_live_pool *p)
+{
+	return GN_MIN(p->peak, p->limit);
+}
+
+/* One overload spoils all runs in progress, and counts only once. */
+static void adapt_limit(struct gn_live_pool *p, const struct job *j, enum gn_trial_status status)
+{
+	if (j->number < p->shrunk_at)
+		return;
+	if (status == GN_TRIAL_INVALID) {
+		if (!p->shrunk_at && p->peak > 1)
+			gn_log(GN_LOG_INFO, "a run was invalid, so fewer runs now execute at a time");
+		p->limit = GN_MAX(gn_live_pool_capacity(p) * 2 / 3, 1u);
+		p->shrunk_at = p->started;
+	} else if (!p->shrunk_at || p->limit < p->o->cores || j->number % 4 == 0) {
+		p->limit = GN_MIN(p->limit + 1, p->o->has_cores ? p->o->cores : GN_HUNT_PARALLEL_MAX);
+	}
+}
+
+/* ---- jobs ---- */
+
+static char *directory_of(const struct gn_live_pool *p, const struct job *j)
+{
+	return gn_format("%s/%" PRIu64, p->scratch, j->number);
+}
+
+/* The processes of a killed trial may still create files for a moment. */
+static void remove_scratch(const char *path)
+{
+	gn_tree_remove(path);
+	for (int i = 0; i < REMOVE_TRIES && !access(path, F_OK); i++) {
+		usleep(REMOVE_WAIT_US);
+		gn_tree_remove(path);
+	}
+}
+
+static void execute_job(const struct gn_live_pool *p, const struct job *j, const char *keep)
+{
+	GN_CLEANUP(gn_free_p) char *dir = directory_of(p, j);
+	struct gn_trial trial = j->trial;
+	struct reply a = { 0 };
+
+	trial.keep = keep ? dir : NULL;
+	a.error = gn_mkdir_parents(p->scratch, &a.why);
+	if (!a.error)
+		a.error = gn_trial_run(p->o->subject, &trial, dir, &a.outcome, &a.why);
+	if (keep && !a.error && gn_outcome_is_notable(&a.outcome)) {
+		gn_tree_remove(keep);
+		if (rename(dir, keep))
+			a.error = gn_fail(&a.why, -errno, "cannot create %s: %m", keep);
+	}
+	gn_tree_remove(dir);
+	send(j->socket, &a, sizeof(a), MSG_NOSIGNAL);
+}
+
+int gn_live_pool_offer(struct gn_live_pool *p, const struct gn_trial *trial, uint32_t attempt, bool is_search,
+		       struct gn_err *err)
+{
+	struct job *j = p->jobs;
+
+	if (!gn_live_pool_has_room(p))
+		return 0;
+	for (const uint64_t key = gn_trial_key(trial, attempt); j < p->jobs + p->n; j++)
+		if (gn_trial_key(&j->trial, j->attempt) == key)
+			return 0;
+	has_space(p);
+	*j = (struct job){ *trial, attempt, is_search, .number = p->started++ };
+	j->pid = gn_spawn(&(struct gn_spawn_options){ .name = "a hunt worker",
+						      .death_signal = SIGKILL,
+						      .new_session = true,
+						      .keep = GN_FDS(0, 1, 2),
+						      .ret_socket = &j->socket },
+			  err);
+	if (j->pid < 0)
+		return j->pid;
+	if (!j->pid) {
+		execute_job(p, j, trial->keep);
+		_exit(EXIT_SUCCESS);
+	}
+	j->trial.faults = gn_strdup(trial->faults);
+	j->trial.keep = NULL;
+	p->starts -= p->starts > 0;
+	p->n++;
+	p->peak = GN_MAX(p->peak, p->n);
+	return 0;
+}
+
+static void end_job(struct gn_live_pool *p, struct job *j)
+{
+	GN_CLEANUP(gn_free_p) char *dir = directory_of(p, j);
+
+	gn_kill_and_reap(j->pid);
+	remove_scratch(dir);
+	close(j->socket);
+	free((char *)j->trial.faults);
+	*j = p->jobs[--p->n];
+}
+
+static int collect(struct gn_live_pool *p, struct job *j, struct gn_err *err)
+{
+	struct reply a = { -EIO, .why = { "its worker process died" } };
+
+	recv(j->socket, &a, sizeof(a), 0);
+	const int r = a.error ? gn_trial_fail(&j->trial, a.error, a.why.text, err)
+			      : gn_journal_add(p->journal, &j->trial, j->attempt, &a.outcome, err);
+
+	adapt_limit(p, j, a.outcome.status);
+	end_job(p, j);
+	return r;
+}
+
+int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err)
+{
+	struct pollfd sockets[GN_HUNT_PARALLEL_MAX] = { { 0 } };
+	int r = 0;
+
+	for (uint32_t i = 0; i < p->n; i++)
+		sockets[i] = (struct pollfd){ .fd = p->jobs[i].socket, .events = POLLIN };
+	poll(sockets, p->n, GN_STUDY_PROGRESS / GN_MSEC);
+	for (uint32_t i = p->n; !r && i--;)
+		if (sockets[i].revents)
+			r = collect(p, &p->jobs[i], err);
+	if (gn_now() - p->sampled >= GN_STUDY_PROGRESS)
+		sample(p);
+	return r;
+}
+
+void gn_live_pool_cancel(struct gn_live_pool *p)
+{
+	for (uint32_t i = p->n; i--;)
+		if (!p->jobs[i].is_search)
+			end_job(p, &p->jobs[i]);
+}
+
+struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal)
+{
+	struct gn_live_pool *p = gn_alloc(1, sizeof(*p));
+
+	p->o = o;
+	p->journal = journal;
+	p->scratch = gn_format("%s/scratch", o->dir);
+	p->limit = o->has_cores ? o->cores : GN_MIN(FIRST_LIMIT_PER_CPU * o->cores, GN_HUNT_PARALLEL_MAX);
+	p->idle = IDLE_MIN;
+	gn_cpu_load_begin(&p->load, GN_CPU_NO_PROCESSES);
+	remove_scratch(p->scratch);
+	return p;
+}
+
+void gn_live_pool_free(struct gn_live_pool *p)
+{
+	if (!p)
+		return;
+	while (p->n)
+		end_job(p, p->jobs);
+	remove_scratch(p->scratch);
+	free(p->scratch);
+	free(p);
+}

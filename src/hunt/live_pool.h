@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/* The live trials in progress on this machine. They mostly wait, so the pool admits as many as the idle CPU
+ * time, the memory and the disk allow, and fewer after invalid runs. Their outcomes go to the journal. */
+#ifndef GN_HUNT_LIVE_POOL_H
+#define GN_HUNT_LIVE_POOL_H
+
+#include "hunt/journal.h"
+
+struct gn_live_pool;
+
+struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal);
+/* Kill all trials, and remove their files. @p may be NULL. */
+void gn_live_pool_free(struct gn_live_pool *p);
+
+/* Return the number of trials that the machine has been able to run at once. */
+uint32_t gn_live_pool_capacity(const struct gn_live_pool *p);
+bool gn_live_pool_has_room(const struct gn_live_pool *p);
+
+/* Start @trial unless it is in progress or the pool has no room. Its result directory is kept only if the
+ * trial breaks a property or measures a metric. */
+int gn_live_pool_offer(struct gn_live_pool *p, const struct gn_trial *trial, uint32_t attempt, bool is_search,
+		       struct gn_err *err);
+
+/* Wait until a trial ends, but at most for GN_STUDY_PROGRESS. */
+int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err);
+
+/* Kill the trials that are not part of the search. */
+void gn_live_pool_cancel(struct gn_live_pool *p);
+
+#endif

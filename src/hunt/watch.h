@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/* Executes the live run of a trial, and watches it: ends the run once its outcome is decided, and notes which
+ * executables it uses. */
+#ifndef GN_HUNT_WATCH_H
+#define GN_HUNT_WATCH_H
+
+#include "hunt/subject.h"
+
+struct gn_watch {
+	const struct gn_subject *subject;
+	const struct gn_topology *topology;
+	const char *dir;   /* the result directory */
+	gn_dur duration;   /* from this time on, the run ends as soon as the cluster has recovered */
+	uint64_t decisive; /* as in struct gn_trial */
+	bool notes_executables;
+
+	bool has_waited;      /* the cluster had not recovered after @duration */
+	uint32_t broken;      /* the decisive property for which the run was interrupted, or GN_NONE */
+	struct gn_err reason; /* why that property is broken */
+
+	/* The remaining members are private. */
+	struct gn_run_control *control;
+	gn_time next_check, next_scan;
+	char **files;
+	size_t n_files, cap_files;
+};
+
+/* Return: as gn_study_run_live(). */
+int gn_watch_run(struct gn_watch *w, struct gn_err *err);
+
+/* Write the digests of the executables and of the topology's files to SHA256SUMS in the result directory. */
+int gn_watch_save_digests(struct gn_watch *w, struct gn_err *err);
+
+void gn_watch_done(struct gn_watch *w);
+
+#endif

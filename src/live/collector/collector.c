@@ -1,0 +1,964 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/collector/collector.h"
+
+#include <fcntl.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "gossipnet/protocol.h"
+#include "live/node/exchange/exchange.h"
+#include "live/node/gossip/streams.h"
+#include "live/node/program/output.h"
+#include "live/node/program/supervisor.h"
+#include "live/collector/states.h"
+#include "topo/client.h"
+#include "topo/machines/protocol_clock.h"
+#include "util/printable.h"
+#include "util/util.h"
+
+enum { ARRIVED = 1 << GN_N_NOTICES }; /* a further bit in .mentions */
+
+/* Make room for @n_events events. Return: 0 or -ENOMEM. */
+static int notices_init(struct gn_notices *n, const struct gn_topology *t, uint32_t n_events)
+{
+	*n = (struct gn_notices){ .t = t };
+	if (!t->gossip.by_programs)
+		return 0;
+	n->publications = calloc(n_events + 1, sizeof(*n->publications));
+	n->mentions = calloc((size_t)n_events * t->gossip.n_members + 1, sizeof(*n->mentions));
+	if (!n->publications || !n->mentions)
+		return -ENOMEM;
+	n->n_events = n_events;
+	for (uint32_t e = 0; e < n_events; e++)
+		n->publications[e] = (struct gn_publication){ INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX };
+	return 0;
+}
+
+static uint8_t *mentions_of(const struct gn_notices *n, uint32_t event, uint32_t member)
+{
+	return &n->mentions[(size_t)event * n->t->gossip.n_members + member];
+}
+
+/* Add the record @r of type GN_RECORD_NOTICE, which @member logged @t ns after the start of the run. Return:
+ * false if the record is invalid. */
+static bool notices_add(struct gn_notices *n, uint32_t member, const struct gn_record *r, int64_t t)
+{
+	if (r->notice.event >= n->n_events || member >= n->t->gossip.n_members ||
+	    r->notice.what >= GN_N_NOTICES)
+		return false;
+	struct gn_publication *p = &n->publications[r->notice.event];
+
+	if (r->notice.what == GN_NOTICE_PUBLISHER_EXITED)
+		p->exited = GN_MIN(p->exited, t);
+	else if (r->notice.what == GN_NOTICE_ORIGIN_REPORTED)
+		p->reported = GN_MIN(p->reported, t);
+	else
+		*mentions_of(n, r->notice.event, member) |= (uint8_t)(1 << r->notice.what);
+	return true;
+}
+
+/* Account for the valid arrival @a at @member. */
+static void notices_arrival(struct gn_notices *n, uint32_t member, const struct gn_arrival *a)
+{
+	if (a->event >= n->n_events)
+		return;
+	struct gn_publication *p = &n->publications[a->event];
+
+	*mentions_of(n, a->event, member) |= ARRIVED;
+	if (a->hop == 0)
+		p->began = GN_MIN(p->began, a->t);
+	else
+		p->first_arrival = GN_MIN(p->first_arrival, a->t);
+}
+
+/* Return the most telling reason in the mask @mentions, or NULL if there is nothing to explain. */
+static const char *reason_of(uint8_t mentions)
+{
+	static const char *const reasons[] = {
+		[GN_NOTICE_LATE] = "late",
+		[GN_NOTICE_EARLY] = "early",
+		[GN_NOTICE_ELSEWHERE] = "elsewhere",
+		[GN_NOTICE_UNMATCHED] = "unmatched",
+	};
+
+	if (mentions & ARRIVED)
+		return mentions >> GN_NOTICE_FLUSHED & 1 ? "flushed" : NULL;
+	for (size_t i = 0; i < GN_ARRAY_LEN(reasons); i++)
+		if (mentions >> i & 1)
+			return reasons[i];
+	return NULL;
+}
+
+static struct gn_value time_since(int64_t t, int64_t began)
+{
+	return t == INT64_MAX ? GN_NULL : gn_integer(GN_MAX(t, began) - began);
+}
+
+/* The start-up of a publishing command ends with the first sign that the command has handed the event over.
+ */
+static void write_publication(const struct gn_publication *p, uint32_t event, struct gn_store *store)
+{
+	const int64_t by_origin = GN_MIN(p->exited, p->reported), first = GN_MIN(by_origin, p->first_arrival);
+
+	gn_store_row(store, GN_TABLE_PUBLICATION,
+		     GN_ROW(gn_id(event), time_since(p->exited, p->began), time_since(p->reported, p->began),
+			    time_since(first, p->began)));
+}
+
+/* Write both tables at the end of the run. */
+static void notices_write(const struct gn_notices *n, struct gn_store *store)
+{
+	for (uint32_t e = 0; e < n->n_events; e++) {
+		if (n->publications[e].began == INT64_MAX)
+			continue;
+		if (e < n->t->n_events && n->t->events[e].command)
+			write_publication(&n->publications[e], e, store);
+		for (uint32_t m = 0; m < n->t->gossip.n_members; m++) {
+			const char *reason = reason_of(*mentions_of(n, e, m));
+
+			if (reason)
+				gn_store_row(
+					store, GN_TABLE_MENTION,
+					GN_ROW(gn_id(e), gn_id(n->t->gossip.members[m]), gn_text(reason)));
+		}
+	}
+}
+
+/* Records to drain between two clock readings: about 1 ms of work. */
+enum { RECORDS_PER_CLOCK_READ = 1000 };
+
+/* Even an idle machine may stall a process for this long, regardless of the gossip period. */
+#define STALL_ALLOWANCE (50.0 * GN_MSEC)
+
+/* Return the number of events in the topology file plus the capacity for events published at run time. */
+static uint32_t max_events(const struct gn_topology *t, const struct gn_shared *shared)
+{
+	return t->n_events + (shared->event_table ? shared->event_table->capacity : 0);
+}
+
+uint32_t gn_collector_end_of_events(const struct gn_collector *c)
+{
+	return c->shared->event_table ? gn_event_table_end(c->shared->event_table) : c->topology->n_events;
+}
+
+bool gn_collector_event(const struct gn_collector *c, uint32_t event, struct gn_event_plan *ret,
+			char text[GN_PAYLOAD_MAX + 1])
+{
+	if (event >= c->topology->n_events)
+		return c->shared->event_table &&
+		       gn_event_table_get(c->shared->event_table, event, c->start, ret, text);
+	*ret = c->topology->events[event];
+	return true;
+}
+
+static int open_belief_log(struct gn_collector *c)
+{
+	const struct gn_cluster cluster = gn_live_cluster_of(c->topology);
+
+	return gn_tracks_membership(c->topology->gossip.protocol, &cluster)
+		       ? gn_belief_log_new(c->topology, c->store, &c->beliefs)
+		       : 0;
+}
+
+int gn_collector_init(struct gn_collector *c, const struct gn_topology *t, const struct gn_shared *shared,
+		      struct gn_store *store, const char *dir, gn_time start, struct gn_err *err)
+{
+	const uint32_t events = max_events(t, shared);
+	size_t bits = (size_t)events * t->gossip.n_members;
+
+	*c = (struct gn_collector){
+		.topology = t, .shared = shared, .store = store, .dir = dir, .start = start, .output = -1
+	};
+	c->informed = calloc(events + 1, sizeof(*c->informed));
+	c->forgotten = calloc(events + 1, sizeof(*c->forgotten));
+	c->seen = calloc(bits / 64 + 1, sizeof(*c->seen));
+	c->lifetimes = calloc(shared->n + 1, sizeof(*c->lifetimes));
+	c->published_events = calloc(events + 1, sizeof(*c->published_events));
+	c->living = t->gossip.n_members;
+	gn_delays_init(&c->delays, t);
+	if (!c->informed || !c->forgotten || !c->seen || !c->lifetimes || !c->published_events ||
+	    open_belief_log(c) || notices_init(&c->notices, t, events)) {
+		gn_collector_done(c);
+		return gn_fail(err, -ENOMEM, "out of memory while tracking %u events at %u nodes", events,
+			       t->gossip.n_members);
+	}
+	for (uint32_t m = t->gossip.n_members; m < shared->n; m++)
+		c->lifetimes[m].uncounted = true;
+	/* Members that no event can reach are not counted. */
+	for (uint32_t m = 0; t->gossip.counted && m < t->gossip.n_members; m++) {
+		if (t->gossip.counted[m])
+			continue;
+		c->lifetimes[m].uncounted = true;
+		c->living--;
+	}
+	return 0;
+}
+
+void gn_collector_done(struct gn_collector *c)
+{
+	free(c->informed);
+	free(c->forgotten);
+	free(c->seen);
+	free(c->before);
+	free(c->lifetimes);
+	free(c->published_events);
+	gn_delays_done(&c->delays);
+	free(c->notices.publications);
+	free(c->notices.mentions);
+	gn_belief_log_free(c->beliefs);
+	gn_close_p(&c->output);
+	*c = (struct gn_collector){ .output = -1 };
+}
+
+static size_t bit_of(const struct gn_collector *c, uint32_t event, uint32_t member)
+{
+	return (size_t)event * c->topology->gossip.n_members + member;
+}
+
+static bool is_set(const uint64_t *bits, size_t bit)
+{
+	return bits[bit / 64] >> (bit % 64) & 1;
+}
+
+enum gn_holding gn_collector_holding(const struct gn_collector *c, uint32_t event, uint32_t member)
+{
+	const size_t bit = bit_of(c, event, member);
+
+	if (is_set(c->seen, bit))
+		return GN_HOLDS;
+	return c->topology->gossip.by_programs && c->before && is_set(c->before, bit) ? GN_MAY_HOLD
+										      : GN_LACKS;
+}
+
+static bool counts(const struct gn_collector *c, uint32_t member)
+{
+	return !c->lifetimes[member].gone && !c->lifetimes[member].uncounted;
+}
+
+/* Write a row of table `forgotten`. @members: number of counted members that lost the event; negative if
+ * they learned it again. */
+static void write_forgotten(const struct gn_collector *c, uint32_t event, int64_t t, int64_t members)
+{
+	gn_store_row(c->store, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(event), gn_integer(t), gn_integer(members)));
+}
+
+/*
+ * Account for a member that learned an event for the first time since its last start. @again: the member
+ * knew the event before a restart. The member may already be dead, because its records can be read after
+ * its exit.
+ */
+static void learn(struct gn_collector *c, uint32_t event, uint32_t member, int64_t t, bool again)
+{
+	const struct gn_member_lifetime *state = &c->lifetimes[member];
+
+	if (state->uncounted)
+		return;
+	c->informed[event] += !state->gone;
+	if (again)
+		write_forgotten(c, event, t, -1);
+	if (state->gone)
+		write_forgotten(c, event, GN_MAX(t, state->ended), 1);
+}
+
+/* Mark an arrival as first at most once per event and node, across restarts, whatever the node logged. */
+static void mark_first(struct gn_collector *c, uint32_t member, struct gn_arrival *a)
+{
+	size_t bit = bit_of(c, a->event, member);
+
+	if (is_set(c->seen, bit))
+		return;
+	c->seen[bit / 64] |= UINT64_C(1) << (bit % 64);
+	a->first = !c->before || !is_set(c->before, bit);
+	c->first_arrivals += a->first;
+	learn(c, a->event, member, a->t, !a->first);
+}
+
+static void record_publish(struct gn_collector *c, uint32_t event, int64_t t)
+{
+	char text[GN_PAYLOAD_MAX + 1];
+	struct gn_event_plan plan;
+
+	if (!gn_collector_event(c, event, &plan, text))
+		return;
+	GN_CLEANUP(gn_free_p)
+	char *detail = gn_format("event %u%s%s", event + 1, *plan.label ? ": " : "", plan.label);
+
+	gn_store_event(c->store, event, &plan, t);
+	c->published++;
+	c->published_events[event] = 1;
+	gn_store_action(c->store, t, "publish", c->topology->nodes[plan.node].name, detail,
+			GN_ACTION_APPLIED);
+}
+
+/* Return whether a node's timestamp lies between the start of the run and now. The clock is read only when
+ * necessary, because that is a system call in the guest kernel. */
+static bool is_plausible(struct gn_collector *c, gn_time t)
+{
+	if (t > c->now)
+		c->now = gn_now();
+	return t >= c->start && t <= c->now;
+}
+
+/* Validate an arrival record. Nodes are untrusted, so impossible values must not reach the tables. */
+static bool is_valid_arrival(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const struct gn_topology *t = c->topology;
+	struct gn_event_plan plan;
+
+	if (member >= t->gossip.n_members || !gn_collector_event(c, r->arrival.event, &plan, NULL) ||
+	    r->t < c->start + gn_earliest_publication(t, plan.at) || !is_plausible(c, r->t))
+		return false;
+	if (t->gossip.by_programs && r->arrival.hop == GN_HOP_UNKNOWN)
+		return r->arrival.via == GN_NO_MEMBER;
+	if (r->arrival.via == GN_NO_MEMBER)
+		return t->gossip.members[member] == plan.node && r->arrival.hop == 0;
+	return r->arrival.via < t->gossip.n_members && r->arrival.hop > 0 &&
+	       is_plausible(c, r->arrival.sent) && r->arrival.sent <= r->t;
+}
+
+static uint32_t origin_of(const struct gn_collector *c, const struct gn_event_plan *event)
+{
+	return c->topology->nodes[event->node].member;
+}
+
+/*
+ * Return whether the origin of an event has published it. The origin logs the event before sending it, so
+ * its record has either been read or is still in its ring. Otherwise the event is forged, and the real one
+ * may still follow. In a distributed run, the record may also be on its way from another machine.
+ */
+static bool is_published(struct gn_collector *c, uint32_t event)
+{
+	const struct gn_record *run[2];
+	struct gn_event_plan plan;
+	size_t len[2];
+
+	if (c->published_events[event] || c->topology->placement)
+		return true;
+	if (!gn_collector_event(c, event, &plan, NULL))
+		return false;
+	const uint32_t origin = origin_of(c, &plan);
+
+	gn_ring_peek(gn_shared_slice(c->shared, origin), c->shared->capacity, run, len);
+	for (int i = 0; i < 2; i++) {
+		for (size_t k = 0; k < len[i] && !c->published_events[event]; k++) {
+			const struct gn_record r = run[i][k];
+
+			c->published_events[event] =
+				r.type == GN_RECORD_ARRIVAL && r.arrival.event == event &&
+				r.arrival.via == GN_NO_MEMBER && is_valid_arrival(c, origin, &r);
+		}
+	}
+	return c->published_events[event];
+}
+
+/* Record a one-way delay, unless the datagram may have waited for a paused node to resume. */
+static void record_delay(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const uint32_t *members = c->topology->gossip.members;
+	const struct gn_orders *orders = &gn_shared_slice(c->shared, member)->orders;
+	const struct gn_delay_sample s = {
+		.from = members[r->arrival.via],
+		.to = members[member],
+		.sent = r->arrival.sent - c->start,
+		.delay = r->t - r->arrival.sent,
+		.over_stream = r->arrival.transport == GN_BY_STREAM,
+	};
+
+	if (r->t > atomic_load_explicit(&orders->resumed, memory_order_relaxed))
+		gn_delays_add(&c->delays, &s);
+}
+
+static void handle_arrival(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const uint32_t *members = c->topology->gossip.members;
+	const bool observed = r->arrival.hop == GN_HOP_UNKNOWN,
+		   origin = r->arrival.via == GN_NO_MEMBER && !observed;
+
+	if (!is_valid_arrival(c, member, r) || (!origin && !is_published(c, r->arrival.event))) {
+		c->refused++;
+		return;
+	}
+	struct gn_arrival a = {
+		.event = r->arrival.event,
+		.node = members[member],
+		.via = origin || observed ? GN_NONE : members[r->arrival.via],
+		.hop = r->arrival.hop,
+		.t = (int64_t)(r->t - c->start),
+		.sent = origin || observed ? 0 : (int64_t)(r->arrival.sent - c->start),
+	};
+
+	mark_first(c, member, &a);
+	notices_arrival(&c->notices, member, &a);
+	if (!origin && !observed && r->arrival.transport != GN_BY_TCP)
+		record_delay(c, member, r);
+	if (origin && a.first)
+		record_publish(c, r->arrival.event, a.t);
+	if (a.via != GN_NONE && r->arrival.transport == GN_BY_STREAM)
+		gn_store_transfer(c->store, &a, c->lifetimes[member].wait);
+	gn_store_arrival(c->store, &a);
+}
+
+static void handle_belief(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const struct gn_belief b = r->belief;
+
+	if (!c->beliefs || member >= c->topology->gossip.n_members || b.subject == member ||
+	    b.subject >= c->topology->gossip.n_members || (unsigned)b.state > GN_LEFT ||
+	    (unsigned)b.why > GN_BY_EXCHANGE || !is_plausible(c, r->t)) {
+		c->refused++;
+		return;
+	}
+	gn_belief_log_add(c->beliefs, r->t - c->start, member, &b);
+}
+
+/* Move the events that a member knows from the `seen` bitmap to the `before` bitmap. */
+static void forget(struct gn_collector *c, uint32_t member)
+{
+	size_t words = (size_t)max_events(c->topology, c->shared) * c->topology->gossip.n_members / 64 + 1;
+
+	if (!c->before)
+		c->before = gn_alloc(words, sizeof(*c->before));
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c); e++) {
+		size_t bit = bit_of(c, e, member);
+
+		c->before[bit / 64] |= c->seen[bit / 64] & UINT64_C(1) << (bit % 64);
+		c->seen[bit / 64] &= ~(UINT64_C(1) << (bit % 64));
+	}
+}
+
+static void begin_generation(struct gn_collector *c, uint32_t member, gn_time born)
+{
+	struct gn_member_lifetime *state = &c->lifetimes[member];
+
+	if (member < c->topology->gossip.n_members)
+		forget(c, member);
+	*state = (struct gn_member_lifetime){ .began = born - c->start, .uncounted = state->uncounted };
+	c->living += !state->uncounted;
+}
+
+/* ---- records from programs ---- */
+
+/* Return a cached file descriptor for the node's output file, or -1. */
+static int open_output(struct gn_collector *c, uint32_t node)
+{
+	GN_CLEANUP(gn_free_p)
+	char *path = gn_format("%s/nodes/%s/output", c->dir, c->topology->nodes[node].name);
+
+	if (c->output >= 0 && c->output_of == node)
+		return c->output;
+	gn_close_p(&c->output);
+	c->output_of = node;
+	return c->output = open(path, O_RDONLY | O_CLOEXEC);
+}
+
+/* Store a line of a program's output. Lines written during startup have a negative time. */
+static void handle_output(struct gn_collector *c, uint32_t node, const struct gn_record *r)
+{
+	static const char *const streams[] = { "stdout", "stderr", "gossipnet" };
+	const size_t n = GN_MIN(r->output.length, (uint32_t)GN_OUTPUT_TEXT_MAX);
+	char line[GN_OUTPUT_TEXT_MAX + 1];
+	const ssize_t got = pread(open_output(c, node), line, n, (off_t)r->output.offset);
+
+	if (got < 0 || r->output.stream >= GN_ARRAY_LEN(streams))
+		return;
+	line[got] = '\0';
+	gn_make_printable(line);
+	gn_store_row(c->store, GN_TABLE_OUTPUT,
+		     GN_ROW(gn_id(node), gn_integer((int64_t)(r->t - c->start)),
+			    gn_text(streams[r->output.stream]), gn_text(line)));
+}
+
+/* Handle a program that exited and was restarted automatically. It has lost all events. */
+static void handle_restart(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const gn_time born = GN_MAX(r->t, c->start);
+	const int64_t t = (int64_t)(born - c->start);
+	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
+	char status[GN_STATUS_TEXT];
+
+	gn_store_action(c->store, t, "restart", name, "it ended by itself", GN_ACTION_APPLIED);
+
+	if (r->crash.status && !r->crash.expected && !*c->restarted_crash.text)
+		gn_fail(&c->restarted_crash, 0,
+			"node %s: the program terminated %s at %.3f s and was restarted", name,
+			gn_status_text(r->crash.status, status), (double)t / GN_SEC);
+	if (c->lifetimes[member].gone) /* the schedule has stopped it in the meantime */
+		return;
+	gn_collector_ended(c, member, t, false);
+	gn_collector_forget(c, t);
+	begin_generation(c, member, born);
+}
+
+/* Handle the abnormal exit of a program that the topology expects or tolerates. */
+static void handle_crash(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const int64_t t = (int64_t)(GN_MAX(r->t, c->start) - c->start);
+	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
+	char status[GN_STATUS_TEXT], detail[2 * GN_STATUS_TEXT];
+
+	snprintf(detail, sizeof(detail), "terminated %s; %s", gn_status_text(r->crash.status, status),
+		 r->crash.expected ? "expected" : "tolerated");
+	gn_store_action(c->store, t, "crash", name, detail,
+			r->crash.expected ? GN_CRASH_EXPECTED : GN_CRASH_TOLERATED);
+
+	if (r->crash.restarts || member >= c->topology->gossip.n_members)
+		return;
+	gn_collector_ended(c, member, t, false);
+	gn_collector_forget(c, t);
+}
+
+/* Store a metric sample that a program reported. */
+static void handle_sample(struct gn_collector *c, uint32_t node, const struct gn_record *r)
+{
+	char name[GN_SAMPLE_NAME_MAX + 1] = "";
+
+	memcpy(name, r->sample.name, sizeof(r->sample.name));
+	gn_make_printable(name);
+	gn_store_row(c->store, GN_TABLE_SAMPLE,
+		     GN_ROW(gn_id(node), gn_integer((int64_t)(r->t - c->start)), gn_text(name),
+			    gn_real(r->sample.value)));
+}
+
+/* Store a request that a program reported through the node API, for a client with `api: true`. */
+static void handle_request(struct gn_collector *c, uint32_t node, const struct gn_record *r)
+{
+	const struct gn_topology *t = c->topology;
+	const struct gn_client_plan *plan =
+		r->request.client < t->n_clients ? &t->clients[r->request.client] : NULL;
+	const uint32_t instance = plan && !plan->exchange.kind ? gn_client_instance(plan, node) : GN_NONE;
+	const gn_dur latency = r->request.latency;
+
+	if (instance == GN_NONE || r->t < c->start || r->t > gn_now() || latency > r->t - c->start ||
+	    r->request.outcome >= GN_REPLY_UNFINISHED ||
+	    (r->request.target != GN_NONE && r->request.target >= t->n_nodes)) {
+		c->refused++;
+		return;
+	}
+	gn_store_row(c->store, GN_TABLE_REQUEST,
+		     GN_ROW(gn_id(instance), gn_integer((int64_t)(r->t - c->start - latency)),
+			    gn_integer((int64_t)latency), gn_id(r->request.target),
+			    gn_text(gn_exchange_outcome_name(r->request.outcome)),
+			    gn_text(r->request.outcome ? "reported by the program" : NULL)));
+}
+
+static void handle_record(struct gn_collector *c, uint32_t member, const struct gn_record *r)
+{
+	const uint32_t *members = c->topology->gossip.members;
+
+	switch ((enum gn_record_type)r->type) {
+	case GN_RECORD_OUTPUT:
+		handle_output(c, members[member], r);
+		return;
+	case GN_RECORD_SAMPLE:
+		handle_sample(c, members[member], r);
+		return;
+	case GN_RECORD_STATE_TEXT:
+	case GN_RECORD_STATE:
+		gn_live_states_record(c->states, members[member], r, &c->refused);
+		return;
+	case GN_RECORD_REQUEST:
+		handle_request(c, members[member], r);
+		return;
+	case GN_RECORD_RESTART:
+		handle_restart(c, member, r);
+		return;
+	case GN_RECORD_CRASH:
+		handle_crash(c, member, r);
+		return;
+	case GN_RECORD_ARRIVAL:
+		handle_arrival(c, member, r);
+		return;
+	case GN_RECORD_WAIT:
+		if (!is_plausible(c, r->t) || r->wait > r->t - c->start)
+			break;
+		c->lifetimes[member].wait = r->wait;
+		return;
+	case GN_RECORD_BELIEF:
+		handle_belief(c, member, r);
+		return;
+	case GN_RECORD_NOTICE:
+		c->refused += !notices_add(&c->notices, member, r, (int64_t)(r->t - c->start));
+		return;
+	case GN_RECORD_CALL:
+		if (r->call.peer >= c->topology->gossip.n_members || !is_plausible(c, r->t))
+			break;
+		gn_store_call(c->store, members[member], r->call.round, (int64_t)(r->t - c->start),
+			      members[r->call.peer]);
+		return;
+	}
+	c->refused++;
+}
+
+size_t gn_collector_drain_one(struct gn_collector *c, uint32_t member)
+{
+	struct gn_slice *slice = gn_shared_slice(c->shared, member);
+	const struct gn_record *run[2];
+	size_t len[2], n = gn_ring_peek(slice, c->shared->capacity, run, len);
+
+	for (int i = 0; i < 2; i++) {
+		for (size_t k = 0; k < len[i]; k++) {
+			/* Copy the record, because the node could change it between check and use. */
+			struct gn_record r = run[i][k];
+
+			handle_record(c, member, &r);
+		}
+	}
+	gn_ring_release(slice, n);
+	return n;
+}
+
+bool gn_collector_drain(struct gn_collector *c, gn_time until)
+{
+	for (size_t m = 0, moved = 0, fullest = 0; m < c->shared->n; m++) {
+		if (gn_store_has_backlog(c->store))
+			return false;
+		const size_t n = gn_collector_drain_one(c, c->next_drain);
+
+		c->next_drain = (c->next_drain + 1) % c->shared->n;
+		fullest = GN_MAX(fullest, n);
+		if (fullest)
+			c->under_pressure = fullest >= c->shared->capacity / 4;
+		moved += n;
+		if (moved < RECORDS_PER_CLOCK_READ)
+			continue;
+		if (gn_now() >= until)
+			return false;
+		moved = 0;
+	}
+	return true;
+}
+
+void gn_collector_ended(struct gn_collector *c, uint32_t member, int64_t t, bool permanent)
+{
+	if (member == GN_NONE)
+		return;
+	const bool counted = counts(c, member);
+
+	if (!c->lifetimes[member].gone)
+		c->lifetimes[member].ended = t;
+	c->lifetimes[member].gone = true;
+	c->lifetimes[member].permanent = permanent;
+	if (!counted)
+		return;
+	c->living--;
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c) && member < c->topology->gossip.n_members;
+	     e++) {
+		const bool knew = is_set(c->seen, bit_of(c, e, member));
+
+		c->informed[e] -= knew;
+		c->forgotten[e] += knew;
+	}
+}
+
+/* A throttled node's links are excluded from the delay check, because a datagram may have waited after it was
+ * timestamped. */
+void gn_collector_throttled(struct gn_collector *c, uint32_t runner)
+{
+	const struct gn_topology *t = c->topology;
+	const uint32_t node = t->gossip.members[runner];
+	const struct gn_node *n = &t->nodes[node];
+
+	c->lifetimes[runner].limited = true;
+	if (n->program) /* it may run beside the gossip process */
+		c->lifetimes[gn_runner_of(t, node)].limited = true;
+	for (uint32_t i = 0; i < n->n_ports; i++) {
+		const struct gn_port *port = &t->ports[n->first_port + i];
+
+		gn_delays_change(&c->delays, 2 * port->link + port->end, 0);
+	}
+}
+
+void gn_collector_forget(struct gn_collector *c, int64_t t)
+{
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c); e++) {
+		if (c->forgotten[e])
+			write_forgotten(c, e, t, c->forgotten[e]);
+		c->forgotten[e] = 0;
+	}
+}
+
+void gn_collector_restarted(struct gn_collector *c, uint32_t member, gn_time born)
+{
+	if (member == GN_NONE)
+		return;
+	gn_collector_drain_one(c, member);
+
+	begin_generation(c, member, born);
+}
+
+/* Return whether a dead member's ring holds unread records. A restart drains the ring first. */
+static bool has_unread_records(const struct gn_collector *c, uint32_t member)
+{
+	const struct gn_record *run[2];
+	size_t len[2];
+
+	return c->lifetimes[member].gone &&
+	       gn_ring_peek(gn_shared_slice(c->shared, member), c->shared->capacity, run, len) > 0;
+}
+
+bool gn_collector_is_lost(const struct gn_collector *c, uint32_t event, gn_time now)
+{
+	struct gn_event_plan plan;
+
+	if (c->published_events[event] || !gn_collector_event(c, event, &plan, NULL) ||
+	    has_unread_records(c, origin_of(c, &plan)))
+		return false;
+	const struct gn_member_lifetime *state = &c->lifetimes[origin_of(c, &plan)];
+
+	return state->permanent || (plan.at <= now && (state->gone || state->began > plan.at));
+}
+
+bool gn_collector_all_informed(const struct gn_collector *c)
+{
+	const gn_time now = gn_now() - c->start;
+
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c); e++) {
+		const bool all = c->published_events[e] && c->informed[e] >= c->living;
+		struct gn_event_plan plan;
+
+		/* Skip an event whose number is still being allocated. */
+		if (!all && gn_collector_event(c, e, &plan, NULL) && !gn_collector_is_lost(c, e, now))
+			return false;
+	}
+	return true;
+}
+
+enum { OF_GOSSIP = 1, OF_PROGRAM = 2, OF_ALL = 3, OF_MAELSTROM = 4 };
+
+#define COUNTER(field, of)                                           \
+	{                                                            \
+#field, offsetof(struct gn_counters, field), OF_##of \
+	}
+
+static const struct {
+	const char *key;
+	size_t offset;
+	int of; /* kinds of process to which the counter applies */
+} counters[] = {
+	COUNTER(datagrams_sent, GOSSIP),
+	COUNTER(datagrams_received, GOSSIP),
+	COUNTER(bytes_sent, GOSSIP),
+	COUNTER(bytes_received, GOSSIP),
+	COUNTER(malformed, GOSSIP),
+	COUNTER(send_errors, GOSSIP),
+	COUNTER(socket_drops, GOSSIP),
+	COUNTER(log_dropped, ALL),
+	COUNTER(calls, GOSSIP),
+	COUNTER(timers, GOSSIP),
+	COUNTER(informed, ALL),
+	COUNTER(ignored, GOSSIP),
+	COUNTER(packets_sent, PROGRAM),
+	COUNTER(packet_bytes_sent, PROGRAM),
+	COUNTER(lines_left_out, PROGRAM),
+	COUNTER(messages_sent, MAELSTROM),
+	COUNTER(messages_received, MAELSTROM),
+	COUNTER(messages_lost, MAELSTROM),
+	COUNTER(messages_misaddressed, MAELSTROM),
+	COUNTER(messages_invalid, MAELSTROM),
+	{ "phase_ns", offsetof(struct gn_counters, phase), OF_GOSSIP },
+	{ "timer_lateness_max_ns", offsetof(struct gn_counters, lateness_max), OF_ALL },
+};
+
+static uint64_t counter(const struct gn_counters *c, size_t i)
+{
+	const void *at = (const char *)c + counters[i].offset;
+
+	return atomic_load_explicit((const _Atomic uint64_t *)at, memory_order_relaxed);
+}
+
+/* Add a node's timer lateness to the fidelity measures. The caller skips CPU-limited nodes, whose lateness
+ * is intended. */
+static void measure_lateness(const struct gn_collector *c, uint32_t member, uint64_t own[GN_LATENESS_BUCKETS],
+			     struct gn_measures *measures)
+{
+	const struct gn_counters *n = &gn_shared_slice(c->shared, member)->counters;
+	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
+
+	gn_measure_keep_worst(&measures->of[GN_MEASURE_STALLED],
+			      (double)atomic_load_explicit(&n->stalled, memory_order_relaxed),
+			      STALL_ALLOWANCE, name);
+	if (gn_lateness_quantile(own, 50) < 0)
+		return;
+	gn_measure_keep_worst(&measures->of[GN_MEASURE_TIMER_LATENESS_NODE],
+			      (double)gn_lateness_quantile(own, 50), 0, name);
+	gn_measure_keep_worst(&measures->of[GN_MEASURE_TIMER_LATENESS_MAX],
+			      (double)atomic_load_explicit(&n->lateness_max, memory_order_relaxed), 0, name);
+}
+
+static void write_node_stats(struct gn_collector *c, uint32_t member, uint64_t all[GN_LATENESS_BUCKETS],
+			     struct gn_measures *measures)
+{
+	struct gn_counters *n = &gn_shared_slice(c->shared, member)->counters;
+	const uint32_t node = c->topology->gossip.members[member];
+	uint64_t own[GN_LATENESS_BUCKETS];
+
+	if (c->lifetimes[member].gone) /* a dead member knows no events */
+		atomic_store_explicit(&n->informed, 0, memory_order_relaxed);
+	const bool both = gn_gossips(c->topology, node) && c->topology->nodes[node].program;
+	const bool gossip = member < c->topology->gossip.n_members && gn_gossips(c->topology, node);
+	const int of = gossip			       ? OF_GOSSIP
+		       : c->topology->gossip.maelstrom ? OF_PROGRAM | OF_MAELSTROM
+						       : OF_PROGRAM;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(counters); i++) {
+		/* `informed` is unknown for a program that does not report its events. */
+		if (!(counters[i].of & of) || (both && !gossip && counters[i].of == OF_ALL) ||
+		    (member >= c->topology->gossip.n_members && !strcmp(counters[i].key, "informed")))
+			continue;
+		gn_store_node_stat(c->store, node, counters[i].key, (int64_t)counter(n, i));
+	}
+	for (unsigned b = 0; b < GN_LATENESS_BUCKETS; b++) {
+		own[b] = atomic_load_explicit(&n->lateness[b], memory_order_relaxed);
+		all[b] += c->lifetimes[member].limited ? 0 : own[b];
+	}
+	if (!c->lifetimes[member].limited)
+		measure_lateness(c, member, own, measures);
+	const int64_t p99 = gn_lateness_quantile(own, 99);
+	const int64_t max = (int64_t)atomic_load_explicit(&n->lateness_max, memory_order_relaxed);
+
+	if (p99 < 0 || (both && !gossip))
+		return;
+	/* The upper bound of a histogram bucket may exceed the true maximum. */
+	gn_store_node_stat(c->store, node, "timer_lateness_p99_ns", GN_MIN(p99, max));
+}
+
+/* Return the sum of a counter over all nodes. */
+static double total(const struct gn_collector *c, const char *key)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(counters); i++) {
+		if (strcmp(counters[i].key, key))
+			continue;
+		for (uint32_t m = 0; m < c->shared->n; m++)
+			sum += counter(&gn_shared_slice(c->shared, m)->counters, i);
+	}
+	return (double)sum;
+}
+
+static bool corrupts(const struct gn_collector *c)
+{
+	const struct gn_topology *t = c->topology;
+
+	for (uint32_t d = 0; d < 2 * t->n_links; d++)
+		if (t->links[d / 2].shape[d % 2].corrupt_ppm)
+			return true;
+	return c->fields_set & GN_SHAPE_CORRUPT;
+}
+
+/* Count unintended socket drops. Sockets also drop corrupted datagrams, and a paused node's receive buffer
+ * eventually overflows; the user asked for both. */
+static void measure_socket_drops(const struct gn_collector *c, struct gn_measure *ret)
+{
+	ret->value = 0;
+	for (uint32_t m = 0; m < c->shared->n; m++) {
+		struct gn_slice *s = gn_shared_slice(c->shared, m);
+
+		if (!atomic_load_explicit(&s->orders.resumed, memory_order_relaxed))
+			ret->value +=
+				(double)atomic_load_explicit(&s->counters.socket_drops, memory_order_relaxed);
+	}
+	if (corrupts(c)) {
+		ret->allowance = INFINITY;
+		ret->detail = "links corrupt datagrams";
+	}
+}
+
+double gn_collector_missing(const struct gn_collector *c, double *ret_sent)
+{
+	bool ended = c->before != NULL; /* a member was restarted */
+	double received = total(c, "datagrams_received");
+
+	*ret_sent = total(c, "datagrams_sent");
+	for (uint32_t m = 0; m < c->topology->gossip.n_members; m++) {
+		const struct gn_counters *n = &gn_shared_slice(c->shared, m)->counters;
+
+		ended |= c->lifetimes[m].gone;
+		*ret_sent -= (double)atomic_load_explicit(&n->tcp_sent, memory_order_relaxed);
+		received -= (double)atomic_load_explicit(&n->tcp_received, memory_order_relaxed);
+	}
+	return ended || c->topology->gossip.by_programs ? NAN
+							: *ret_sent - received - total(c, "socket_drops");
+}
+
+/* Store an example of a Maelstrom message to an unknown node, if there was one. */
+static void write_misaddressed(const struct gn_collector *c)
+{
+	const struct gn_gossip *g = &c->topology->gossip;
+	char text[128];
+
+	for (uint32_t m = 0; g->maelstrom && m < g->n_members; m++) {
+		const struct gn_counters *n = &gn_shared_slice(c->shared, m)->counters;
+
+		if (!*n->unknown_destination)
+			continue;
+		snprintf(text, sizeof(text), "from node %.32s to %.*s (the IDs are n0 to n%u)",
+			 c->topology->nodes[g->members[m]].name, (int)sizeof(n->unknown_destination),
+			 n->unknown_destination, g->n_members - 1);
+		gn_make_printable(text);
+		gn_store_meta(c->store, "misaddressed", text);
+		return;
+	}
+}
+
+static void write_message_counts(const struct gn_collector *c)
+{
+	const struct gn_gossip *g = &c->topology->gossip;
+	const uint32_t n = gn_has_streams(c->topology) ? g->n_members : 0;
+
+	for (uint32_t m = 0; m < n; m++)
+		gn_store_message_counts(c->store, g->members[m], g->protocol->message_kinds,
+					gn_shared_slice(c->shared, m)->counters.messages);
+}
+
+void gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measures)
+{
+	uint64_t all[GN_LATENESS_BUCKETS] = { 0 };
+
+	for (uint32_t m = 0; m < c->shared->n; m++)
+		write_node_stats(c, m, all, measures);
+	measures->of[GN_MEASURE_RECORDS_LOST].value =
+		total(c, "log_dropped") + (double)(c->refused + c->dropped);
+	measure_socket_drops(c, &measures->of[GN_MEASURE_SOCKET_DROPS]);
+	measures->of[GN_MEASURE_SEND_ERRORS].value = total(c, "send_errors");
+	if (c->nodes_drop)
+		measures->of[GN_MEASURE_SEND_ERRORS].allowance = total(c, "send_errors");
+	const double max = measures->of[GN_MEASURE_TIMER_LATENESS_MAX].value;
+	int64_t p99 = gn_lateness_quantile(all, 99);
+
+	if (p99 > max)
+		p99 = (int64_t)max;
+	if (p99 >= 0)
+		measures->of[GN_MEASURE_TIMER_LATENESS_P99].value = (double)p99;
+	write_message_counts(c);
+	write_misaddressed(c);
+	notices_write(&c->notices, c->store);
+	if (p99 >= 0)
+		gn_store_meta_int(c->store, "timer_lateness_p99_ns", p99);
+
+	if (c->refused)
+		gn_store_meta_int(c->store, "records_refused", (int64_t)c->refused);
+	gn_delays_compare(&c->delays, measures);
+}
+
+void gn_collector_status(const struct gn_collector *c, struct gn_status *s)
+{
+	s->n_events = gn_collector_end_of_events(c);
+	s->published = c->published;
+	s->first_arrivals = c->first_arrivals;
+	s->members = c->living;
+	s->complete = 0;
+	s->event = 0;
+	s->informed = 0;
+	for (uint32_t e = 0; e < s->n_events; e++) {
+		if (!c->informed[e])
+			continue;
+		if (c->informed[e] >= c->living) {
+			s->complete++;
+			continue;
+		}
+		s->event = e + 1;
+		s->informed = c->informed[e];
+	}
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Choosing the execution environment of a live run: the host kernel or the User-Mode Linux guest, the shaper,
+ * and whether the run needs a user namespace. The choice depends on what a run in a user namespace can do on
+ * this machine.
+ */
+#ifndef GN_LIVE_ENVIRONMENT_ENVIRONMENT_H
+#define GN_LIVE_ENVIRONMENT_ENVIRONMENT_H
+
+#include "topo/topology.h"
+#include "util/environment.h"
+#include "util/err.h"
+
+struct gn_feature;
+
+/**
+ * gn_environment_plan() - decide how the topology would run, without any effect on this process.
+ * @kernel: "host", "uml", or "auto" (also NULL), which chooses the guest only if the host cannot run @t.
+ * @shaper: "netem", "user", or "auto" (also NULL), which prefers netem on the host kernel, then the
+ *	userspace shaper on the host kernel.
+ * @ret_reason: why the run does not use netem on the host kernel; empty if it does, or if the options say so.
+ *
+ * Return: 0, or -Exxx if no combination that the options allow can run the topology.
+ */
+int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
+			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err);
+
+/* Like gn_environment_plan(), but log the reason. */
+int gn_environment_choose(const struct gn_topology *t, const char *kernel, const char *shaper,
+			  struct gn_environment *ret, struct gn_err *err);
+
+/* Like gn_network_probe(), but inside a user namespace if a run of this process would need one. */
+int gn_environment_probe(const struct gn_feature *f, struct gn_err *err);
+
+#endif

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Docker mounts /proc/sys and the cgroups read-only, and hides parts of /proc and /sys, even in a container
+ * with CAP_SYS_ADMIN. A Swarm task has no setting that changes this. Nodes need their sysctls and limits, and
+ * the kernel refuses a container its own /proc and /sys unless unmasked ones exist.
+ */
+#ifndef GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H
+#define GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H
+
+#include "util/err.h"
+
+#define GN_REMOUNT_VARIABLE "GOSSIPNET_REMOUNT"
+#define GN_APPARMOR_REMEDY                                                                          \
+	"start the agents over ssh with --on HOST,HOST, or disable the profile as DOCKER SWARM in " \
+	"gossipnet-distributed(7) describes"
+
+/* If GN_REMOUNT_VARIABLE is 1, enter a new mount namespace with a new /proc and /sys, in which the task's own
+ * cgroups are writable. Call this function before creating any thread or child. */
+int gn_task_remount(struct gn_err *err);
+
+#endif

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: MIT */
+/* A child process does the damage, in the node's sandbox and with the rights of its program. */
+#include "live/faults/files.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+
+#include "live/faults/clock_disk.h"
+#include "live/faults/programs.h"
+#include "live/node/clock_disk/damage.h"
+#include "live/node/clock_disk/setup.h"
+#include "live/node/container/container.h"
+#include "live/node/sandbox/sandbox.h"
+#include "topo/container.h"
+#include "util/mount.h"
+#include "util/printable.h"
+#include "util/spawn.h"
+
+#define JOB_TIMEOUT (60 * GN_SEC)
+
+/* The child writes reports of the form "KIND AMOUNT PATH" with a NUL byte. The last one has this kind, and an
+ * error message or nothing as its path. */
+enum { END = GN_N_DAMAGE_KINDS };
+
+struct gn_file_job {
+	pid_t pid; /* or 0 */
+	int pidfd, reports;
+	int64_t t;
+	uint64_t count; /* of the node's jobs so far */
+};
+
+struct task {
+	const struct gn_live_faults *c;
+	const struct gn_action *a;
+	uint32_t node;
+	gn_time when; /* CLOCK_REALTIME */
+	int hosts, parent, supervisor, reports;
+};
+
+/* ---- in the child ---- */
+
+struct paths {
+	const char **of; /* ends with NULL; not freed, because the child exits */
+	size_t n, cap;
+};
+
+static gn_strv add_path(struct paths *p, const char *path)
+{
+	*GN_APPEND(p->of, p->n, p->cap) = path;
+	return p->of;
+}
+
+/* A mount point is at the real path, such as /run/x for /var/run/x. */
+static const char *real_path(int root, const char *path)
+{
+	GN_CLEANUP(gn_close_p) int fd = gn_root_open(root, path, O_PATH);
+	GN_CLEANUP(gn_free_p) char *link = gn_format("/proc/self/fd/%d", fd);
+	GN_CLEANUP(gn_free_p) char *top = gn_format("/proc/self/fd/%d", root);
+	char real[PATH_MAX] = "", prefix[PATH_MAX] = "";
+
+	if (readlink(link, real, sizeof(real) - 1) < 0 || readlink(top, prefix, sizeof(prefix) - 1) < 0)
+		return path;
+	const char *inside = real + (prefix[1] && gn_is_below(real, prefix) ? strlen(prefix) : 0);
+
+	return gn_strdup(*inside ? inside : "/");
+}
+
+static gn_strv real_paths(int root, gn_strv paths)
+{
+	struct paths p = { 0 };
+
+	for (; *paths; paths++)
+		add_path(&p, real_path(root, *paths));
+	return add_path(&p, NULL);
+}
+
+/* Return the directories with the node's own and expendable files. */
+static gn_strv directories(const struct gn_program *program, gn_strv expendable)
+{
+	struct paths p = { 0 };
+	const char *at = "/";
+
+	if (program->container)
+		add_path(&p, at);
+	for (size_t i = 0; !program->container && gn_private_dir(i, &at); i++)
+		add_path(&p, at);
+	for (; !program->container && *expendable; expendable++)
+		add_path(&p, *expendable);
+	return add_path(&p, NULL);
+}
+
+static gn_strv foreign_paths(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_container *c = gn_container_of(t, node);
+	struct paths p = { 0 };
+
+	for (uint32_t i = 0; c && i < c->n_volumes; i++)
+		if (c->volumes[i].type == GN_VOLUME_BIND || gn_volume_is_shared(t, node, &c->volumes[i]))
+			add_path(&p, c->volumes[i].target);
+	return c ? add_path(&p, NULL) : t->nodes[node].program->writable;
+}
+
+static void send_report(void *context, enum gn_damage_kind what, const char *path, uint64_t amount)
+{
+	dprintf(*(const int *)context, "%d %llu %s%c", (int)what, (unsigned long long)amount, path, '\0');
+}
+
+static int damage(struct task *k, struct gn_err *err)
+{
+	const struct gn_topology *t = k->c->o.topology;
+	const struct gn_node *n = &t->nodes[k->node];
+	const struct gn_enter e = { .netns = gn_network_netns(k->c->o.network, k->node),
+				    .node = n->name,
+				    .hosts = k->hosts };
+	struct gn_damage d = { .report = send_report, .context = &k->reports };
+	struct gn_program_user user = { 0 };
+	struct rlimit files;
+	int dir, r = gn_sandbox_enter(t, k->node, &e, k->c->o.dir, &user, &dir, err);
+
+	r = r ?: gn_program_switch_user(&user, err) ?: gn_die_with_parent_fd(k->parent, err);
+	if (r < 0)
+		return r;
+	if (!getrlimit(RLIMIT_NOFILE, &files))
+		setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
+	if (k->supervisor >= 0) /* it exits after all other processes of its namespace */
+		gn_wait_for(k->supervisor, POLLIN, GN_NEVER);
+	gn_container_hold_root();
+	d.root = gn_container_open("/", O_PATH | O_CLOEXEC);
+	if (d.root < 0)
+		return gn_fail(err, -errno, "cannot open its root directory: %m");
+	d.spared = real_paths(d.root, foreign_paths(t, k->node));
+	d.expendable = real_paths(d.root, n->program->expendable);
+	/* Not by the time of the action, which varies between runs if it follows a command. */
+	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
+		     gn_rand_generation_index(k->node, k->a->entry));
+	if (k->a->what == GN_ACTION_POWER_OFF)
+		return gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
+	return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,
+			  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began), err);
+}
+
+/* ---- in the main process ---- */
+
+static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, struct gn_err *err)
+{
+	const pid_t dying = a->what == GN_ACTION_POWER_OFF ? gn_nodes_program(c->o.nodes, node)->pid : 0;
+	GN_CLEANUP(gn_close_p) int supervisor = dying ? pidfd_open(dying, 0) : -1;
+	GN_CLEANUP(gn_close_p) int parent = pidfd_open(getpid(), 0);
+	GN_CLEANUP(gn_close_p) int reports = memfd_create("damage", MFD_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int hosts = -1;
+	const int r = parent < 0 || reports < 0
+			      ? gn_fail(err, -errno, "cannot prepare the damage of its files: %m")
+			      : gn_hosts_open(c->o.topology, &hosts, err);
+	struct task k = { c, a, node, gn_wall_now(), hosts, parent, supervisor, reports };
+
+	if (r < 0)
+		return r;
+	c->file_jobs = c->file_jobs ?: gn_alloc(c->o.topology->n_nodes, sizeof(*c->file_jobs));
+	struct gn_file_job *j = &c->file_jobs[node];
+	const struct gn_spawn_options o = {
+		.name = "the process that damages its files",
+		.clone_flags = CLONE_NEWPID,
+		.block_signals = true,
+		.stdio = GN_STDIO_ALL_NULL,
+		.keep = GN_FDS(0, 1, 2, hosts, parent, supervisor, reports,
+			       gn_network_netns(c->o.network, node)),
+		.ret_pidfd = &j->pidfd,
+	};
+	const pid_t pid = gn_spawn(&o, err);
+
+	if (pid == 0) {
+		struct gn_err why;
+
+		send_report(&k.reports, (enum gn_damage_kind)END, damage(&k, &why) < 0 ? why.text : "", 0);
+		_exit(EXIT_SUCCESS);
+	}
+	if (pid > 0)
+		*j = (struct gn_file_job){ pid, j->pidfd, dup(reports), elapsed(c), j->count + 1 };
+	return GN_MIN(pid, 0);
+}
+
+static void end_job(struct gn_file_job *j)
+{
+	gn_kill_and_reap(j->pid);
+	close(j->pidfd);
+	j->pid = 0;
+}
+
+/* Store the reports of the job of @node, and set the outcome or the note of @row from the last one. Return: 0
+ * or -Exxx. */
+static int collect(struct gn_live_faults *c, uint32_t node, struct action_result *row, struct gn_err *err)
+{
+	struct gn_file_job *j = &c->file_jobs[node];
+	GN_CLEANUP(gn_fclose_p) FILE *f = fdopen(j->reports, "r");
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	unsigned long long amount;
+	unsigned what, n = 0;
+	size_t cap = 0;
+
+	gn_wait_for(j->pidfd, POLLIN, gn_now() + JOB_TIMEOUT);
+	end_job(j);
+	if (!f)
+		return gn_fail(err, -EIO, "cannot read what was done to its files: too many open files");
+	rewind(f);
+	while (fscanf(f, "%u %llu", &what, &amount) == 2 && getdelim(&text, &cap, '\0', f) > 0 &&
+	       what <= END) {
+		char *path = text + (*text == ' ');
+
+		gn_make_printable(path);
+		if (what == END && !n && !row)
+			gn_store_damage(c->o.store, j->t, node, GN_DAMAGE_NOTHING_LOST, "", 0);
+		if (what == END)
+			return *path ? gn_fail(err, -EIO, "%s", path) : 0;
+		gn_store_damage(c->o.store, j->t, node, (enum gn_damage_kind)what, path, amount);
+		n += what <= GN_DAMAGE_DELETION_LOST;
+		if (row && what == GN_DAMAGE_SPARED) {
+			row->note =
+				"the file is not the node's own, and \"expendable\" does not cover all its names";
+		} else if (row) {
+			row->note = "";
+			snprintf(row->outcome, sizeof(row->outcome), "%s", basename(path));
+		}
+	}
+	return gn_fail(err, -EIO,
+		       "the process that damages its files was killed, or took more than a minute");
+}
+
+int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			struct gn_err *err)
+{
+	if (!c->o.topology->nodes[node].program)
+		return 0;
+	if (!a->loses)
+		gn_store_damage(c->o.store, elapsed(c), node, GN_DAMAGE_ALL_KEPT, "", 0);
+	return a->loses ? start(c, a, node, err) : 0;
+}
+
+int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
+{
+	return c->file_jobs && c->file_jobs[node].pid ? collect(c, node, NULL, err) : 0;
+}
+
+int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		      struct action_result *row, struct gn_err *err)
+{
+	for (const gn_time limit = gn_now() + JOB_TIMEOUT; gn_faults_is_wiping(c, node) && gn_now() < limit;)
+		poll(NULL, 0, 1);
+	row->note = a->clock_disk->has_offset
+			    ? "none of its own or expendable files matches and is large enough"
+			    : "none of its own or expendable files matches and has data";
+	const int r = gn_faults_await_files(c, node, err) ?: start(c, a, node, err) ?: collect(c, node, row, err);
+
+	return r < 0 ? gn_wrap(err, r, "node %s", c->o.topology->nodes[node].name) : 0;
+}
+
+int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err)
+{
+	if (!c)
+		return 0;
+	gn_clock_disk_end(c->o.clock_disk, c->o.store);
+	for (uint32_t v = 0; c->file_jobs && v < c->o.topology->n_nodes; v++)
+		if (gn_faults_await_files(c, v, err) < 0)
+			return gn_wrap(err, -EIO, "node %s", c->o.topology->nodes[v].name);
+	return gn_clock_disk_poll(c->o.clock_disk, err);
+}
+
+void gn_faults_files_done(struct gn_live_faults *c)
+{
+	for (uint32_t v = 0; c->file_jobs && v < c->o.topology->n_nodes; v++) {
+		if (!c->file_jobs[v].pid)
+			continue;
+		end_job(&c->file_jobs[v]);
+		close(c->file_jobs[v].reports);
+	}
+	free(c->file_jobs);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* The faults that damage a node's files: a power loss with `lose`, `flip-bit` and `truncate`. */
+#ifndef GN_LIVE_FAULTS_FILES_H
+#define GN_LIVE_FAULTS_FILES_H
+
+#include "live/faults/injector.h"
+
+/* Start the rollback for the `power-off` @a, whose processes in @node have just been killed. */
+int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			struct gn_err *err);
+
+/* Wait for the rollback of @node, if it has one, and record what was lost. */
+int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
+
+/* Execute a `flip-bit` or a `truncate`. */
+int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+		      struct action_result *row, struct gn_err *err);
+
+/* Kill the rollbacks that are still running. */
+void gn_faults_files_done(struct gn_live_faults *c);
+
+#endif

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: MIT */
+/* Answers the requests of test suites, which inject no fault: marks, conditions and the status of nodes. */
+#include <string.h>
+
+#include "live/collector/states.h"
+#include "live/control/entry.h"
+#include "live/faults/injector.h"
+#include "live/faults/programs.h"
+#include "live/node/program/health.h"
+#include "live/node/program/process.h"
+#include "topo/regions.h"
+#include "topo/states.h"
+
+#define STATE_PREFIX "state:"
+
+/* ---- marks ---- */
+
+struct gn_mark {
+	const char *name; /* NULL once the period has ended */
+	int64_t t;
+};
+
+static void store_mark(struct gn_live_faults *c, size_t i, struct gn_value until)
+{
+	gn_store_row(c->o.store, GN_TABLE_MARK,
+		     GN_ROW(gn_id((uint32_t)i), gn_integer(c->marks[i].t), until, gn_text(c->marks[i].name)));
+}
+
+static int begin_mark(struct gn_live_faults *c, const char *name, struct gn_acted *ret,
+		      struct gn_err *err GN_UNUSED)
+{
+	*GN_APPEND(c->marks, c->n_marks, c->cap_marks) =
+		(struct gn_mark){ gn_arena_format(&c->choices, "%s", name), ret->t };
+	store_mark(c, c->n_marks - 1, GN_NULL);
+	return 0;
+}
+
+static int end_mark(struct gn_live_faults *c, const char *name, struct gn_acted *ret, struct gn_err *err)
+{
+	for (size_t i = c->n_marks; i-- > 0;) {
+		if (!c->marks[i].name || strcmp(c->marks[i].name, name))
+			continue;
+		store_mark(c, i, gn_integer(ret->t));
+		c->marks[i].name = NULL;
+		return 0;
+	}
+	return gn_fail(err, -EINVAL, "mark: no period \"%s\" is open; begin it without --end", name);
+}
+
+/* ---- the status of nodes ---- */
+
+static const struct gn_counters *counters_of(const struct gn_live_faults *c, uint32_t node)
+{
+	return &gn_shared_slice(&c->o.nodes->shared, gn_runner_of(c->o.topology, node))->counters;
+}
+
+static enum gn_node_status status_of(const struct gn_live_faults *c, uint32_t node)
+{
+	const struct gn_program *program = c->o.topology->nodes[node].program;
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+
+	if (gn_active_faults_powered_off(c->in_force, node) || (p->type && !p->pid) ||
+	    (p->ending && !gn_nodes_has_supervisor(c->o.nodes, node)))
+		return GN_STATUS_STOPPED;
+	if (p->paused || p->ending || !program)
+		return p->paused ? GN_STATUS_PAUSED : p->ending ? GN_STATUS_UNREADY : GN_STATUS_READY;
+	const unsigned progress = (unsigned)GN_MAX(gn_faults_progress(c, node), 0);
+	const bool is_probed = gn_healthcheck_of(program).command || gn_program_has_ready_condition(program);
+
+	if (progress & GN_PROGRAM_ENDED)
+		return progress & GN_REACHED(GN_COMPLETED) ? GN_STATUS_COMPLETED : GN_STATUS_STOPPED;
+	return progress & GN_REACHED(is_probed ? GN_HEALTHY : GN_STARTED) ? GN_STATUS_READY
+									  : GN_STATUS_UNREADY;
+}
+
+static int inspect(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+		   struct gn_err *err GN_UNUSED)
+{
+	const size_t first = strtoul(text, NULL, 10);
+
+	gn_live_states_refresh(c->o.collector->states);
+	gn_store_meta_int(c->o.store, "inspected_ns", ret->t);
+	for (size_t i = 0; i < sizeof(ret->chosen) - 1 && first + i < c->o.topology->n_nodes; i++)
+		ret->chosen[i] = (char)('0' + status_of(c, (uint32_t)(first + i)));
+	return 0;
+}
+
+/* ---- the effect of a manual entry ---- */
+
+/* A graceful stop takes as long as the program likes, so only a restart waits for it. */
+static bool is_changing(const struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+{
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+
+	if (!gn_nodes_has_supervisor(c->o.nodes, node))
+		return false;
+	if (gn_verb_stops_processes(a->what))
+		return p->ending && a->what != GN_ACTION_LEAVE;
+	if (gn_verb_starts_processes(a->what))
+		return !p->paused && counters_of(c, node)->progress >> 32 != p->generation;
+	return gn_fault_kind_of(a) == GN_FAULT_PAUSE && !c->issuer && !p->ending &&
+	       counters_of(c, node)->awake == p->paused;
+}
+
+bool gn_faults_is_pending(const struct gn_live_faults *c, uint32_t plan)
+{
+	const struct gn_actions entry = gn_faults_plan(c, plan);
+
+	for (size_t i = c->next; i < c->n; i++)
+		if (c->queue[i].action == entry.actions && c->queue[i].waited)
+			return true;
+	for (uint32_t i = 0; entry.n && targets_nodes(entry.actions) && i < entry.actions->n_targets; i++)
+		if (is_changing(c, entry.actions, entry.actions->targets[i]))
+			return true;
+	return false;
+}
+
+static int settle(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+		  struct gn_err *err GN_UNUSED)
+{
+	const uint32_t plan = (uint32_t)strtoul(text, NULL, 10);
+
+	ret->pending = plan <= c->n_manual && gn_faults_is_pending(c, plan) ? plan : 0;
+	return 0;
+}
+
+/* ---- conditions ---- */
+
+/* Set the entries of @chosen for the node, group or region @name. Return: whether it exists. */
+static bool choose_named(const struct gn_topology *t, const char *name, bool *chosen)
+{
+	bool found = false;
+
+	for (uint32_t i = 0; t->regions && i < t->regions->n; i++)
+		for (uint32_t k = 0; !strcmp(t->regions->all[i].name, name) && k < t->regions->all[i].n_nodes;
+		     k++)
+			found = chosen[t->regions->all[i].nodes[k]] = true;
+	if (found) /* the region's router has the same name */
+		return true;
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_node *n = &t->nodes[v];
+
+		if (!strcmp(name, n->name) || (n->group && !strcmp(name, n->group)) ||
+		    (!strcmp(name, "all") && (n->program || gn_is_end_host(n->kind))))
+			found = chosen[v] = true;
+	}
+	return found;
+}
+
+static bool meets(const struct gn_live_faults *c, uint32_t node, const char *condition)
+{
+	const struct gn_program *program = c->o.topology->nodes[node].program;
+	const struct gn_live_states *states = c->o.collector->states;
+	const enum gn_node_status status = status_of(c, node);
+
+	if (!strncmp(condition, STATE_PREFIX, strlen(STATE_PREFIX)))
+		return gn_live_states_has(states, node, condition + strlen(STATE_PREFIX));
+	for (uint32_t i = 0; !strcmp(condition, "leader") && program && i < program->n_states; i++)
+		if (program->states[i].leader && gn_live_states_has(states, node, program->states[i].leader))
+			return true;
+	return !strcmp(condition, gn_node_status_names[status]) ||
+	       (status == GN_STATUS_COMPLETED && !strcmp(condition, "ready"));
+}
+
+/* Return: 1 for a condition on states, 0 for one on the status, or -EINVAL. */
+static int check_condition(const struct gn_topology *t, const bool *chosen, const char *condition,
+			   struct gn_err *err)
+{
+	const bool is_role = !strcmp(condition, "leader");
+
+	for (int i = 0; i < GN_NODE_STATUSES; i++)
+		if (!strcmp(condition, gn_node_status_names[i]))
+			return 0;
+	if (!is_role && strncmp(condition, STATE_PREFIX, strlen(STATE_PREFIX)))
+		return gn_fail(
+			err, -EINVAL,
+			"await: unknown condition \"%s\"; use ready, unready, paused, stopped, completed, leader or state:VALUE",
+			condition);
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_program *program = chosen[v] ? t->nodes[v].program : NULL;
+
+		if (program && (program->n_states || (!is_role && gn_healthcheck_of(program).command)))
+			return 1;
+	}
+	return gn_fail(err, -EINVAL, "await: none of these nodes has a state; give them the key \"state\"");
+}
+
+/* Append @word to the space-separated @list, or "..." if there is no more room. */
+static void append_word(char *list, size_t size, const char *word)
+{
+	const size_t n = strlen(list);
+
+	if (!gn_ends_with(list, "..."))
+		snprintf(list + n, size - n, "%s%s", n ? " " : "",
+			 n + strlen(word) + sizeof("  ...") > size ? "..." : word);
+}
+
+static int test_condition(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+			  struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(text);
+	GN_CLEANUP(gn_free_p) bool *chosen = gn_alloc(t->n_nodes, sizeof(*chosen));
+	char *condition = copy, others[180] = "";
+	const long count = strtol(strsep(&condition, " "), NULL, 10);
+	long n = 0, met = 0;
+
+	for (char *names = strsep(&condition, " "), *name; (name = strsep(&names, ","));)
+		if (!choose_named(t, name, chosen))
+			return gn_fail(err, -EINVAL, "await: unknown node, group or region \"%s\"", name);
+	const int is_state = check_condition(t, chosen, condition ? condition : "", err);
+
+	if (is_state < 0)
+		return is_state;
+	gn_live_states_refresh(c->o.collector->states);
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		n += chosen[v];
+		if (chosen[v] && meets(c, v, condition)) {
+			met++;
+			append_word(ret->chosen, sizeof(ret->chosen), t->nodes[v].name);
+		} else if (chosen[v]) {
+			append_word(others, sizeof(others), t->nodes[v].name);
+		}
+	}
+	if (count >= 0 ? met != count : is_state ? !met : met < n)
+		snprintf(ret->no_effect, sizeof(ret->no_effect), "it holds for %ld of %ld nodes%s%s", met, n,
+			 *others ? ", and not for " : "", others);
+	return 0;
+}
+
+int gn_faults_answer(struct gn_live_faults *c, const char *text, struct gn_acted *ret, struct gn_err *err)
+{
+	static const struct {
+		const char *verb;
+		int (*answer)(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
+			      struct gn_err *err);
+	} requests[] = { { GN_MARK_VERB, begin_mark },
+			 { GN_UNMARK_VERB, end_mark },
+			 { GN_SETTLE_VERB, settle },
+			 { GN_AWAIT_VERB, test_condition },
+			 { GN_INSPECT_VERB, inspect } };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(requests); i++)
+		if (!strncmp(text, requests[i].verb, strlen(requests[i].verb)))
+			return requests[i].answer(c, text + strlen(requests[i].verb), ret, err);
+	return 1;
+}

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/net/services/dhcp.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+
+#include "live/net/services/nameserver.h"
+#include "live/net/state.h"
+#include "live/netlink/request.h"
+#include "topo/hosts.h"
+#include "util/text.h"
+
+#define CLIENT_VARIABLE "GOSSIPNET_CLIENT"
+#define HOOK		"#!/proc/self/fd/6 dhcp-hook\n" /* descriptor 6 follows HOOK_SOCKET */
+enum { HOOK_SOCKET = GN_DAEMON_FIRST_FD };
+
+/* Open this executable, or a copy if the DHCP client's user may not execute it. Return: a descriptor or
+ * -1. */
+static int open_self(void)
+{
+	GN_CLEANUP(gn_close_p) int self = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+	struct stat st;
+
+	if (self < 0 || fstat(self, &st) < 0)
+		return -1;
+	if (st.st_mode & S_IXOTH)
+		return gn_steal_fd(&self);
+	GN_CLEANUP(gn_close_p) int copy = memfd_create("gossipnet", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+	if (copy < 0 || sendfile(copy, self, NULL, (size_t)st.st_size) != st.st_size ||
+	    fcntl(copy, F_ADD_SEALS, F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW) < 0)
+		return -1;
+	return gn_steal_fd(&copy);
+}
+
+int gn_udhcpc_open(struct gn_udhcpc *u, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int self = open_self();
+	int ends[2];
+
+	if (self < 0 || socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return gn_fail(err, -errno,
+			       "cannot prepare the hook for DHCP clients to report their leases: %m");
+	*u = (struct gn_udhcpc){ .leases = ends[0], .hooks = ends[1], .self = gn_steal_fd(&self) };
+	return 0;
+}
+
+void gn_udhcpc_close(struct gn_udhcpc *u)
+{
+	gn_close_p(&u->leases);
+	gn_close_p(&u->hooks);
+	gn_close_p(&u->self);
+}
+
+int gn_udhcpc_start(const struct gn_udhcpc *u, struct gn_network *net, const struct gn_interface *i,
+		    uint32_t client, struct gn_err *err)
+{
+	char number[sizeof(CLIENT_VARIABLE) + 12];
+	/* udhcpc tries ten times, a second apart, and starts over after 5 s. A server that pings first
+	 * needs 3 s. */
+	const char *retry_interval = net->topology->ethernet->untuned ? "-T6" : "-T1";
+	const char *const words[] = { "busybox",     "udhcpc", "-f",	       "-i",  i->name,
+				      "-s/run/hook", "-t10",   retry_interval, "-A5", NULL };
+	const struct gn_daemon_options o = {
+		.argv = words,
+		.environment = (const char *const[]){ number, NULL },
+		.node = net->topology->nodes[i->node].name,
+		.netns = net->netns.nodes[i->node],
+		.capabilities = GN_CAP(NET_RAW) | GN_CAP(NET_BIND_SERVICE),
+		.files = (const struct gn_daemon_file[]){ { "hook", HOOK }, { NULL, NULL } },
+		.fds = { u->hooks, u->self },
+	};
+
+	snprintf(number, sizeof(number), CLIENT_VARIABLE "=%u", client);
+	return gn_daemon_start(&net->daemons, &o, NULL, err);
+}
+
+bool gn_udhcpc_next(const struct gn_udhcpc *u, struct gn_lease *ret)
+{
+	return recv(u->leases, ret, sizeof(*ret), MSG_DONTWAIT) == sizeof(*ret) && ret->bits <= 32;
+}
+
+/* ---- the hook ---- */
+
+/* Return the first IPv4 address listed in an environment variable, or 0. */
+static uint32_t address_in(const char *variable)
+{
+	const char *list = getenv(variable);
+	char first[16];
+	struct gn_ip ip;
+
+	return list && sscanf(list, "%15[0-9.]", first) == 1 && gn_ip_parse(first, &ip) ? gn_ip_to_u32(&ip)
+											: 0;
+}
+
+int gn_udhcpc_hook(const char *event, struct gn_err *err)
+{
+	const char *client = getenv(CLIENT_VARIABLE);
+
+	if (!client)
+		return gn_fail(err, -EINVAL,
+			       "this command is internal: only the DHCP clients of a run call it");
+	struct gn_lease lease = { .client = (uint32_t)strtoul(client, NULL, 10) };
+
+	if (gn_has_word("bound renew", event)) {
+		const uint32_t mask = address_in("subnet");
+
+		lease.ip = address_in("ip");
+		lease.bits = mask ? (uint32_t)__builtin_popcount(mask) : 32;
+		lease.gateway = address_in("router");
+		lease.dns = address_in("dns");
+	} else if (strcmp(event, "deconfig")) {
+		return 0;
+	}
+	return send(HOOK_SOCKET, &lease, sizeof(lease), 0) < 0
+		       ? gn_fail(err, -errno, "cannot send the DHCP lease to the main gossipnet process: %m")
+		       : 0;
+}
+
+/* A static gateway has metric 0 and takes precedence; DHCP gateways follow in interface order. */
+enum { FIRST_METRIC = 100 };
+
+static void close_batch(struct gn_nl_batch **b)
+{
+	gn_close_p(&(*b)->fd);
+	free(*b);
+}
+
+/* The caller closes *@ret, even after a failure. */
+static int open_batch(int netns, struct gn_nl_batch **ret, struct gn_err *err)
+{
+
+	*ret = gn_alloc(1, sizeof(**ret));
+	(*ret)->fd = -1;
+	return gn_netns_socket(netns, &(*ret)->fd, err);
+}
+
+static struct nlmsghdr *address_request(struct gn_nl_batch *b, const struct gn_interface *i,
+					const struct gn_lease *l)
+{
+	const struct gn_ip ip = gn_ip_from_u32(l->ip, (uint8_t)l->bits);
+	struct nlmsghdr *m = gn_nl_request(b, "cannot assign the leased address %s", GN_PREFIX(&ip));
+
+	gn_msg_ip_address(m, i->index, &ip);
+	return m;
+}
+
+/* The leased address is the route's source, so the kernel deletes the route with the address. */
+static void add_gateway(struct gn_nl_batch *b, const struct gn_interface *i, const struct gn_lease *l,
+			uint32_t metric)
+{
+	const struct gn_ip_route route = { .to.family = AF_INET,
+					   .via = gn_ip_from_u32(l->gateway, 32),
+					   .interface = i };
+	struct nlmsghdr *m =
+		gn_nl_request(b, "cannot add the default route via the DHCP gateway %s", GN_IP(&route.via));
+
+	gn_msg_ip_route(m, &route);
+	struct rtmsg *header = mnl_nlmsg_get_payload(m);
+
+	header->rtm_protocol = RTPROT_DHCP;
+	header->rtm_flags = 0;
+	mnl_attr_put_u32(m, RTA_PREFSRC, htonl(l->ip));
+	mnl_attr_put_u32(m, RTA_PRIORITY, metric);
+}
+
+int gn_network_lease(const struct gn_network *net, const struct gn_interface *i,
+		     const struct gn_lease *before, const struct gn_lease *now, struct gn_err *err)
+{
+	const struct gn_interface *first = net->topology->ethernet->setups[i->node].interfaces;
+	GN_CLEANUP(close_batch) struct gn_nl_batch *b = NULL;
+	const int r = open_batch(net->netns.nodes[i->node], &b, err);
+
+	if (r < 0)
+		return r;
+	if (before->ip &&
+	    (before->ip != now->ip || before->bits != now->bits || before->gateway != now->gateway)) {
+		struct nlmsghdr *m = address_request(b, i, before);
+
+		m->nlmsg_type = RTM_DELADDR;
+		m->nlmsg_flags = 0;
+		gn_nl_flush(b, err); /* the user may have removed the address already */
+	}
+	if (now->ip)
+		address_request(b, i, now);
+	if (now->ip && now->gateway)
+		add_gateway(b, i, now, FIRST_METRIC + (uint32_t)(i - first));
+	return gn_nl_flush(b, err);
+}
+
+int gn_network_nameserver(const struct gn_network *net, uint32_t node, const struct gn_ip *server,
+			  struct gn_err *err)
+{
+	GN_CLEANUP(close_batch) struct gn_nl_batch *b = NULL;
+	const int r = open_batch(net->netns.nodes[node], &b, err);
+
+	if (r < 0)
+		return r;
+	gn_nameserver_store(b, server);
+	return gn_nl_flush(b, err);
+}
+
+/* ---- the server ---- */
+
+struct server {
+	const struct gn_topology *t;
+	const struct gn_setup *setup;
+};
+
+/* dnsmasq does not send an option with an empty value; an omitted option would default to the server
+ * itself. */
+static void write_option(FILE *f, const struct gn_interface *i, const char *name, const struct gn_ip *ip)
+{
+	fprintf(f, "dhcp-option=tag:%s,option:%s%s%s\n", i->name, name, ip->family ? "," : "",
+		ip->family ? GN_IP(ip) : "");
+}
+
+/* dnsmasq tags each request with the name of the receiving interface. */
+static void write_range(FILE *f, const struct gn_interface *i)
+{
+	const struct gn_dhcp_server *d = i->dhcp;
+	const struct gn_ip ones = gn_ip_from_u32(UINT32_MAX, d->first.bits), mask = gn_ip_network(&ones);
+
+	fprintf(f, "dhcp-range=tag:%s,%s,%s,%" PRIu64 "\n", i->name, GN_IP(&d->first), GN_IP(&d->last),
+		d->lease / GN_SEC);
+	write_option(f, i, "netmask", &mask);
+	write_option(f, i, "router", &d->gateway);
+	write_option(f, i, "dns-server", &d->dns);
+}
+
+static void write_configuration(const void *context, FILE *f)
+{
+	const struct server *server = context;
+	const struct gn_setup *s = server->setup;
+
+	fputs("keep-in-foreground\nlog-facility=-\npid-file=/run/" GN_DNSMASQ_READY "\nno-resolv\nno-hosts\n",
+	      f);
+	/* Treat all domains as local, so that unknown names do not exist. */
+	fputs(s->dns ? "local=/#/\nhostsdir=/run/hosts\nlocalise-queries\n" : "port=0\n", f);
+	/* The addresses in use are listed, because pinging each address before an offer would take 3 s. */
+	if (!server->t->ethernet->untuned)
+		fputs("no-ping\ndhcp-hostsfile=/run/reserved\n", f);
+	fputs("leasefile-ro\ndhcp-lease-max=1000000\ndhcp-ignore-names\nquiet-dhcp\n", f);
+	for (uint32_t i = 0; i < s->n_interfaces; i++) {
+		if (s->interfaces[i].dhcp)
+			write_range(f, &s->interfaces[i]);
+		else
+			fprintf(f, "no-dhcp-interface=%s\n", s->interfaces[i].name);
+	}
+}
+
+static void reserve(FILE *f, const struct gn_dhcp_server *d, const struct gn_interface *i,
+		    const struct gn_ip *ip)
+{
+	char mac[GN_MAC_TEXT];
+
+	if (gn_ip_compare(&d->first, ip) <= 0 && gn_ip_compare(ip, &d->last) <= 0)
+		fprintf(f, "%s,%s\n", ip == &i->reserved ? gn_mac_text(i->mac, mac) : "id:fixed", GN_IP(ip));
+}
+
+static void write_reserved(const void *context, FILE *f)
+{
+	const struct server *s = context;
+
+	for (uint32_t n = 0; n < s->setup->n_interfaces; n++) {
+		const struct gn_interface *own = &s->setup->interfaces[n];
+
+		for (const struct gn_interface *i = NULL; own->dhcp && (i = gn_next_interface(s->t, i));) {
+			if (i->segment != own->segment)
+				continue;
+			reserve(f, own->dhcp, i, &i->reserved);
+			for (uint32_t k = 0; k < i->n_ips; k++)
+				reserve(f, own->dhcp, i, &i->ips[k]);
+		}
+	}
+}
+
+int gn_dnsmasq_start(struct gn_network *net, uint32_t node, struct gn_daemon **ret, struct gn_err *err)
+{
+	const struct server s = { net->topology, &net->topology->ethernet->setups[node] };
+	GN_CLEANUP(gn_free_p) char *configuration = gn_write_to_string(write_configuration, &s);
+	GN_CLEANUP(gn_free_p) char *reserved = gn_write_to_string(write_reserved, &s);
+	GN_CLEANUP(gn_free_p) char *hosts = s.setup->dns ? gn_hosts_text(s.t, true) : gn_strdup("");
+	const struct gn_daemon_file files[] = { { "dnsmasq.conf", configuration },
+						{ "reserved", reserved },
+						{ "hosts/fixed", hosts },
+						{ NULL, NULL } };
+	const uint64_t to_ping = s.t->ethernet->untuned ? GN_CAP(NET_RAW) : 0;
+	const struct gn_daemon_options o = {
+		.argv = (const char *const[]){ "dnsmasq", "--conf-file=/run/dnsmasq.conf", NULL },
+		.node = s.t->nodes[node].name,
+		.netns = net->netns.nodes[node],
+		/* To answer a client that has no address yet, dnsmasq adds an ARP entry. */
+		.capabilities = GN_CAP(NET_BIND_SERVICE) |
+				(gn_serves_dhcp(s.setup) ? GN_CAP(NET_ADMIN) | to_ping : 0),
+		.files = files,
+	};
+
+	return gn_daemon_start(&net->daemons, &o, ret, err);
+}
+
+/* dnsmasq watches the hosts directory for changes. */
+int gn_dnsmasq_update_host(const struct gn_daemon *d, const struct gn_topology *t,
+			   const struct gn_interface *client, const struct gn_ip *ip, struct gn_err *err)
+{
+	struct gn_string text;
+	FILE *f = gn_string_begin(&text);
+	char name[32];
+
+	if (ip->family)
+		gn_hosts_write_line(t, client->node, ip, f);
+	GN_CLEANUP(gn_free_p) char *line = gn_string_finish(&text);
+
+	snprintf(name, sizeof(name), "hosts/%u-%u", client->node, client->index);
+	return gn_daemon_write(d, &(struct gn_daemon_file){ name, line }, err);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/* Lookup of a cluster member by its IPv4 address. */
+#ifndef GN_LIVE_NODE_ADDRESSES_H
+#define GN_LIVE_NODE_ADDRESSES_H
+
+#include "topo/topology.h"
+
+struct gn_addresses {
+	const struct gn_topology *topology; /* borrowed */
+	/* member indexes sorted by IP address; NULL if they are already in that order */
+	uint32_t *by_ip;
+};
+
+/* Build the table that maps IPv4 addresses to the gossip members of @t. */
+void gn_addresses_init(struct gn_addresses *a, const struct gn_topology *t);
+void gn_addresses_done(struct gn_addresses *a);
+
+/* Return the member with the IPv4 address @ip (host byte order), or GN_NONE. */
+uint32_t gn_addresses_find(const struct gn_addresses *a, uint32_t ip);
+
+/* Return the IPv4 address of @member in host byte order. */
+static inline uint32_t gn_address_of(const struct gn_topology *t, uint32_t member)
+{
+	return t->nodes[t->gossip.members[member]].ip;
+}
+
+#endif

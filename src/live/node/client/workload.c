@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The operations of a client with a model. Each request of the timetable becomes an operation and a key that
+ * are drawn from the run's seed. A change is recorded as failed only with proof that it had no effect, and
+ * otherwise as unknown.
+ *
+ * At the end, one instance of each history reads every key from every replica, in rounds.
+ */
+#include <stdarg.h>
+#include <string.h>
+
+#include "live/node/client/client.h"
+#include "util/pattern.h"
+#include "util/rand.h"
+
+#define FIRST_PAUSE (100 * GN_MSEC) /* between rounds; it doubles up to SETTLE_TIME */
+#define SETTLE_TIME GN_SEC	    /* for which the replicas of a set must agree unchanged */
+
+enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404, KEY_TEXT_SIZE = 13 };
+
+/* An operation in flight. Its address is the tag of its exchange. */
+struct operation {
+	enum gn_workload_function function;
+	uint32_t key, target;
+	uint64_t request; /* the tag for gn_client_complete(), or for a final read the index of the replica */
+	gn_time started;
+	char key_text[KEY_TEXT_SIZE], old[GN_VALUE_TEXT_SIZE];
+	struct gn_request_variables variables;
+};
+
+struct final_reads {
+	struct gn_exchanger *reader;
+	struct gn_timer pause;
+	uint32_t round;
+	uint64_t next; /* the next read of the round: key * replicas + replica */
+	struct replica {
+		uint64_t hash;
+		bool failed, lags;
+	} * replicas;
+	uint64_t latest_add; /* of the other instances, or 0 */
+	uint64_t agreed_on;  /* the hash of all replicas since .agreed_since */
+	gn_time began, agreed_since, give_up;
+	gn_dur delay;
+	bool over;
+};
+
+struct gn_workload {
+	struct gn_client *c;
+	const struct gn_workload_plan *plan;
+	struct gn_exchanger *exchangers[GN_WORKLOAD_FUNCTIONS];
+	uint32_t total_weight;
+	uint32_t n_values; /* that this instance has sent */
+	/* For each register, the $VALUE that was last read or acknowledged, or "". For a set, the last add.
+	 */
+	char (*latest)[GN_VALUE_TEXT_SIZE];
+	bool is_proven, has_doubted; /* see struct gn_reading_options, and GN_CLIENT_DOUBT */
+	struct final_reads final;
+};
+
+/* ---- operations ---- */
+
+static void start(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
+		  gn_time deadline)
+{
+	struct operation *op = gn_memdup(drawn, sizeof(*drawn));
+	struct gn_named_text *v = op->variables.all;
+
+	gn_client_variables_for(w->c, w->n_values, op->target, &op->variables);
+	w->n_values += op->function != GN_WORKLOAD_READ;
+	snprintf(op->key_text, sizeof(op->key_text), "key%04uk%04u", w->plan->history_id % 10000,
+		 op->key % 10000);
+	strcpy(op->old, op->function == GN_WORKLOAD_CAS ? w->latest[op->key] : "");
+	if (op->function == GN_WORKLOAD_READ)
+		*op->variables.value = '\0';
+	while (v->name)
+		v++;
+	*v++ = (struct gn_named_text){ "OPERATION", gn_workload_function_name(op->function) };
+	*v++ = (struct gn_named_text){ "KEY", op->key_text };
+	*v = (struct gn_named_text){ "OLD", op->old };
+	op->started = gn_now();
+	gn_exchange_start(x, op->variables.all, deadline, (uintptr_t)op);
+}
+
+/* Races show on keys that are written often. A lost write shows only on a key that is read before its next
+ * write, so half of the operations are spread over all keys. */
+static uint32_t draw_key(struct gn_rand *rand, uint32_t keys)
+{
+	enum { HOT_KEYS = 5 };
+
+	return (uint32_t)gn_rand_below(rand, keys > HOT_KEYS && gn_rand_below(rand, 2) ? HOT_KEYS : keys);
+}
+
+void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_time deadline)
+{
+	const struct gn_operation_plan *plans = w->plan->operations;
+	const uint32_t number = (uint32_t)tag;
+	struct operation op = { .target = target, .request = tag };
+	struct gn_rand rand;
+
+	gn_rand_init(&rand, w->c->o->topology->seed, GN_RAND_WORKLOAD,
+		     (uint64_t)w->c->o->instance << 32 | number);
+	op.key = draw_key(&rand, w->plan->keys);
+	for (uint64_t left = gn_rand_below(&rand, w->total_weight); left >= plans[op.function].weight;)
+		left -= plans[op.function++].weight;
+	if (!number && plans[GN_WORKLOAD_READ].weight) /* this reveals data from before the run */
+		op.function = GN_WORKLOAD_READ;
+	if (op.function == GN_WORKLOAD_CAS && !*w->latest[op.key])
+		op.function = plans[GN_WORKLOAD_WRITE].weight ? GN_WORKLOAD_WRITE : GN_WORKLOAD_READ;
+	if (plans[op.function].exchange.server != GN_NONE || !w->c->plan->n_targets)
+		op.target = plans[op.function].exchange.server;
+	start(w, w->exchangers[op.function], &op, deadline);
+}
+
+/* Report @op with the @n bytes of @value, which may take several records. */
+static void report(struct gn_workload *w, const struct operation *op, gn_time ended,
+		   enum gn_operation_outcome outcome, const char *value, size_t n)
+{
+	struct gn_client_record r = { .type = GN_CLIENT_TEXT };
+
+	for (; n >= sizeof(r.text); n -= sizeof(r.text) - 1, value += sizeof(r.text) - 1) {
+		memcpy(r.text, value, sizeof(r.text) - 1);
+		gn_client_report(w->c, &r);
+	}
+	r = (struct gn_client_record){ .type = GN_CLIENT_OPERATION,
+				       .outcome = (uint8_t)outcome,
+				       .number = op->key,
+				       .target = op->target,
+				       .latency = ended - op->started,
+				       .operation = { op->started - w->c->start, w->final.round,
+						      .function = (uint8_t)op->function } };
+	strcpy(r.operation.expected, op->old);
+	if (n)
+		memcpy(r.text, value, n);
+	gn_client_report(w->c, &r);
+}
+
+static GN_PRINTF(2, 3) void set_unexpected(struct gn_exchange_result *reply, const char *fmt, ...)
+{
+	va_list args;
+
+	reply->outcome = GN_REPLY_UNEXPECTED;
+	va_start(args, fmt);
+	vsnprintf(reply->detail, sizeof(reply->detail), fmt, args);
+	va_end(args);
+}
+
+/* ---- reads ---- */
+
+static void report_doubt(struct gn_workload *w, const char *why, const char *reply)
+{
+	struct gn_client_record r = { .type = GN_CLIENT_DOUBT };
+
+	snprintf(r.text, sizeof(r.text), "%s (reply: %.60s)", why, reply);
+	if (!w->has_doubted)
+		gn_client_report(w->c, &r);
+	w->has_doubted = true;
+}
+
+/* Report the read @op, and correct the outcome of its @reply. Return: whether @ret has its values. */
+static bool finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
+			struct gn_exchange_result *reply, struct gn_reading *ret)
+{
+	const struct gn_reading_options o = { &w->plan->operations[GN_WORKLOAD_READ], op->variables.all,
+					      w->plan->model == GN_WORKLOAD_SET, w->is_proven };
+	const char *why = "a reply is too long to be read whole; lower the rate or the duration";
+	enum gn_reading_result result = GN_READING_DOUBTFUL;
+
+	if (reply->status == NOT_FOUND && reply->outcome == GN_REPLY_UNEXPECTED && !o.read->exchange.statuses)
+		*reply = (struct gn_exchange_result){ .reply = "" };
+	if (!reply->outcome && !reply->truncated)
+		result = gn_reading_parse(&o, reply->reply, reply->n, ret, &why);
+	if (result == GN_READING_DOUBTFUL && (!reply->outcome || reply->truncated))
+		report_doubt(w, why, reply->reply);
+	if (result != GN_READING_VALID && !reply->outcome)
+		set_unexpected(reply, "%.*s: %s", (int)strcspn(why, ";"), why, reply->reply);
+	if (reply->outcome) {
+		report(w, op, ended, GN_OPERATION_FAILED, "", 0);
+		return false;
+	}
+	w->is_proven |= ret->n_ids > 0;
+	if (!o.is_set && ret->n_ids) /* no other text may become $OLD, because it would enter a command */
+		memcpy(w->latest[op->key], ret->text.text, GN_VALUE_TEXT_SIZE - 1);
+	report(w, op, ended, GN_OPERATION_OK, ret->text.text, ret->text.n);
+	return true;
+}
+
+/* ---- changes ---- */
+
+static bool passes(struct gn_reply_test test, const struct operation *op,
+		   const struct gn_exchange_result *reply)
+{
+	struct gn_pattern *pattern = test.pattern ? gn_reply_pattern(test.pattern, op->variables.all) : NULL;
+	const bool matches =
+		pattern &&
+		gn_pattern_find(pattern, &(struct gn_pattern_subject){ .text = reply->reply, .n = reply->n });
+
+	gn_pattern_free(pattern);
+	return matches || (test.status && test.status == reply->status);
+}
+
+/* Return the outcome of the write, cas or add @op, and correct the outcome of its @reply. */
+static enum gn_operation_outcome classify(const struct gn_workload *w, const struct operation *op,
+					  struct gn_exchange_result *reply)
+{
+	const struct gn_operation_plan *plan = &w->plan->operations[op->function];
+	const bool has_exited =
+		reply->outcome == GN_REPLY_ERROR && plan->exchange.kind == GN_EXCHANGE_COMMAND;
+
+	if (reply->no_effect)
+		return GN_OPERATION_FAILED;
+	if (reply->rejected)
+		return op->function == GN_WORKLOAD_CAS ? GN_OPERATION_REJECTED : GN_OPERATION_FAILED;
+	if (!reply->outcome && plan->exchange.expect)
+		return GN_OPERATION_OK;
+	if (reply->local || (reply->outcome && reply->outcome != GN_REPLY_UNEXPECTED && !has_exited))
+		return GN_OPERATION_UNKNOWN;
+	if (passes(plan->failed, op, reply)) {
+		if (!reply->outcome)
+			set_unexpected(reply, "%s", reply->reply);
+		return GN_OPERATION_FAILED;
+	}
+	/* A server's error may contain any words, and says nothing about the comparison. */
+	if ((reply->status < 500 || plan->rejected.status) && passes(plan->rejected, op, reply)) {
+		*reply = (struct gn_exchange_result){ .reply = "" };
+		return GN_OPERATION_REJECTED;
+	}
+	return reply->outcome ? GN_OPERATION_UNKNOWN : GN_OPERATION_OK;
+}
+
+static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
+{
+	GN_CLEANUP(gn_free_p) struct operation *op = (void *)(uintptr_t)tag;
+	GN_CLEANUP(gn_reading_done) struct gn_reading reading = { 0 };
+	struct gn_exchange_result reply = *result;
+	struct gn_workload *w = context;
+	const gn_time now = gn_now();
+
+	if (op->function == GN_WORKLOAD_READ) {
+		finish_read(w, op, now, &reply, &reading);
+	} else {
+		const enum gn_operation_outcome outcome = classify(w, op, &reply);
+
+		if (outcome == GN_OPERATION_OK)
+			strcpy(w->latest[op->key], op->variables.value);
+		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
+	}
+	gn_client_complete(w->c, op->request, op->target, &reply, now);
+}
+
+/* ---- final reads ---- */
+
+/* Return whether the round shows the final state. The replicas of a set may agree and yet all lag behind,
+ * which must not count as a loss. */
+static bool has_settled(struct gn_workload *w)
+{
+	struct final_reads *f = &w->final;
+	bool agree = true;
+
+	for (const struct replica *r = f->replicas; r < f->replicas + w->plan->n_replicas; r++)
+		agree &= !r->failed && !r->lags && r->hash == f->replicas->hash;
+	if (!agree || !f->agreed_since || f->agreed_on != f->replicas->hash)
+		f->agreed_since = agree ? gn_now() : 0;
+	f->agreed_on = f->replicas->hash;
+	return agree && (w->plan->model != GN_WORKLOAD_SET || f->began >= f->agreed_since + SETTLE_TIME);
+}
+
+static void end_round(struct gn_workload *w)
+{
+	struct final_reads *f = &w->final;
+
+	f->over = has_settled(w) || f->began >= f->give_up;
+	if (f->over) {
+		gn_client_report(w->c, &(struct gn_client_record){ .type = GN_CLIENT_VERDICT });
+		return;
+	}
+	const gn_time next = f->agreed_since ? f->agreed_since + SETTLE_TIME : gn_now() + f->delay;
+
+	f->delay = GN_MIN(2 * f->delay, SETTLE_TIME);
+	gn_timer_set(&w->c->loop, &f->pause, GN_MIN(next, f->give_up));
+}
+
+/* Start more reads, or end the round. A replica that has failed is left alone, or each of its keys would cost
+ * a timeout. */
+static void continue_round(struct gn_workload *w)
+{
+	const uint32_t most = gn_exchange_limits(w->plan->operations[GN_WORKLOAD_READ].exchange.kind).reads;
+	const gn_dur timeout = GN_MAX(w->c->plan->timeout, w->plan->final_timeout / 4);
+	const uint64_t n = w->plan->n_replicas;
+	struct final_reads *f = &w->final;
+
+	for (; f->next < n * w->plan->keys && gn_exchanger_in_flight(f->reader) < most; f->next++) {
+		const struct operation op = { .key = (uint32_t)(f->next / n),
+					      .target = w->plan->replicas[f->next % n],
+					      .request = f->next % n };
+
+		if (!f->replicas[op.request].failed)
+			start(w, f->reader, &op, gn_now() + timeout);
+	}
+	if (!gn_exchanger_in_flight(f->reader))
+		end_round(w);
+}
+
+static void begin_round(struct gn_timer *timer)
+{
+	struct gn_workload *w = timer->context;
+
+	memset(w->final.replicas, 0, w->plan->n_replicas * sizeof(*w->final.replicas));
+	w->final.round++;
+	w->final.next = 0;
+	w->final.began = gn_now();
+	continue_round(w);
+}
+
+static bool lacks(const struct gn_reading *reading, uint64_t id)
+{
+	return id && !gn_reading_contains(reading, id);
+}
+
+static void on_final_read(void *context, uint64_t tag, const struct gn_exchange_result *result)
+{
+	GN_CLEANUP(gn_free_p) struct operation *op = (void *)(uintptr_t)tag;
+	GN_CLEANUP(gn_reading_done) struct gn_reading reading = { 0 };
+	struct gn_exchange_result reply = *result;
+	struct gn_workload *w = context;
+	struct replica *replica = &w->final.replicas[op->request];
+
+	replica->failed |= !finish_read(w, op, gn_now(), &reply, &reading);
+	replica->hash += gn_hash_bytes(reading.hash, &op->key, sizeof(op->key));
+	replica->lags = w->plan->model == GN_WORKLOAD_SET &&
+			(lacks(&reading, w->final.latest_add) ||
+			 lacks(&reading, gn_value_id(*w->latest, strlen(*w->latest))));
+	continue_round(w);
+}
+
+void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order)
+{
+	struct final_reads *f = &w->final;
+
+	if (f->replicas)
+		return;
+	f->replicas = gn_alloc(w->plan->n_replicas, sizeof(*f->replicas));
+	f->pause = (struct gn_timer){ .on_expire = begin_round, .context = w };
+	f->latest_add = order->latest_add;
+	f->delay = FIRST_PAUSE;
+	f->give_up = GN_MAX(order->t, gn_now()) + w->plan->final_timeout;
+	gn_timer_set(&w->c->loop, &f->pause, f->give_up - w->plan->final_timeout);
+}
+
+bool gn_workload_is_over(const struct gn_workload *w)
+{
+	return w->final.over;
+}
+
+/* ---- setup ---- */
+
+void gn_workload_cancel(struct gn_workload *w)
+{
+	for (uint32_t f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
+		if (w->exchangers[f])
+			gn_exchanger_cancel(w->exchangers[f]);
+}
+
+int gn_workload_open(struct gn_client *c, struct gn_err *err)
+{
+	const struct gn_workload_plan *plan = &c->plan->workload;
+	struct gn_workload *w = c->workload = gn_alloc(1, sizeof(*w));
+	struct gn_exchanger_options o = { .reply_max = plan->model == GN_WORKLOAD_SET ? SET_REPLY_MAX
+										      : GN_REPLY_MAX,
+					  .on_done = on_done,
+					  .context = w };
+	int r = 0;
+
+	*w = (struct gn_workload){ .c = c, .plan = plan, .latest = gn_alloc(plan->keys, sizeof(*w->latest)) };
+	for (uint32_t f = 0; r == 0 && f < GN_WORKLOAD_FUNCTIONS; f++) {
+		o.plan = &plan->operations[f].exchange;
+		w->total_weight += plan->operations[f].weight;
+		if (plan->operations[f].weight)
+			r = gn_client_exchanger(c, o, &w->exchangers[f], err);
+	}
+	o.plan = &plan->operations[GN_WORKLOAD_READ].exchange;
+	o.on_done = on_final_read;
+	return r < 0 || !gn_reads_replicas(c->plan, c->o->instance)
+		       ? r
+		       : gn_client_exchanger(c, o, &w->final.reader, err);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The system calls that the seccomp filter of a node stops, and how to inspect one while it is stopped. The
+ * functions that return int or int64_t return a negative errno if the calling process cannot be inspected.
+ */
+#ifndef GN_LIVE_NODE_CLOCK_DISK_CALLS_H
+#define GN_LIVE_NODE_CLOCK_DISK_CALLS_H
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "live/node/seccomp.h"
+#include "util/err.h"
+
+enum gn_call_kind {
+	GN_CALL_READ,
+	GN_CALL_WRITE,
+	GN_CALL_WRITE_VECTOR,
+	GN_CALL_COPY,	  /* writes what it reads from another descriptor */
+	GN_CALL_ALLOCATE, /* takes space, but transfers nothing */
+	GN_CALL_SYNC,
+	GN_CALL_RESIZE,
+	GN_CALL_OPEN,
+	GN_CALL_CREATE, /* a directory, a special file or a link */
+	GN_CALL_RENAME,
+	GN_CALL_REMOVE,
+	GN_CALL_MAP,
+	GN_CALL_PROTECT,
+};
+
+/* The members from .fd on are positions of arguments, counted from 1. They are 0 if the call has none. */
+struct gn_call_type {
+	int number;
+	enum gn_call_kind kind;
+	uint8_t fd, offset, length, flags; /* a copy has pointers to its offsets */
+	uint8_t source, source_offset;
+	uint8_t dir, name, old_dir, old_name;
+};
+
+struct gn_call {
+	struct seccomp_notif n;
+	const struct gn_call_type *type;
+};
+
+/* A file or directory on the node's disk. */
+struct gn_disk_file {
+	struct statx st;
+	char path[PATH_MAX]; /* in the node, without symbolic links */
+};
+
+struct gn_fd_state {
+	long long position;
+	unsigned flags;
+};
+
+/* Install the filter for the faults in @prepared (enum gn_preparation) in the calling process, which must not
+ * use files until another one serves the listener. Return: the listener's descriptor, or a negative errno. */
+int gn_call_filter_install(unsigned prepared, struct gn_err *err);
+
+/* Return the type of the call with this @number, or NULL. */
+const struct gn_call_type *gn_call_type_of(int number);
+
+/* Return whether disk faults apply to calls of this type. The others matter only to a power loss. */
+static inline bool gn_call_transfers(const struct gn_call_type *t)
+{
+	return t->kind != GN_CALL_RESIZE && t->kind != GN_CALL_MAP &&
+	       (t->fd || t->source || t->kind == GN_CALL_SYNC);
+}
+
+static inline uint64_t gn_call_argument(const struct gn_call *c, unsigned position)
+{
+	return position ? c->n.data.args[position - 1] : 0;
+}
+
+/* Exempt the files that are now the caller's standard output and error from the faults that it serves. */
+void gn_disk_exempt_output(void);
+
+/* Return whether @path leads to devices or to files in memory. */
+bool gn_is_virtual_path(const char *path);
+
+/* Like statx(), for the fields that identify a file. Return: whether it succeeded. */
+bool gn_stat_file(int dir, const char *path, int flags, struct statx *ret);
+
+/* Write the path in /proc of the descriptor that is the argument at @position. */
+void gn_call_descriptor_path(const struct gn_call *c, unsigned position, char ret[64]);
+
+/* Return: 1 if the descriptor at @position is on the disk, and 0 if it is a socket, a pipe or the like. */
+int gn_call_file(const struct gn_call *c, unsigned position, struct gn_disk_file *ret);
+
+struct gn_fd_state gn_call_open_file(const struct gn_call *c, unsigned position);
+
+/* Copy @size bytes of the caller's memory. An invalid address is no error, and leaves @ret alone. */
+int gn_call_read_memory(const struct gn_call *c, uint64_t address, void *ret, size_t size);
+
+/* Return the number of bytes that the call would write now. */
+int64_t gn_call_length(const struct gn_call *c);
+
+/* Return whether a copy would first wait for data in its pipe. */
+bool gn_call_awaits_pipe(const struct gn_call *c);
+
+/* Return whether a write to @file returns only when its data is durable. */
+bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file);
+
+#endif

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes to the undo log what a stopped call is about to do to the node's files. */
+#ifndef GN_LIVE_NODE_CLOCK_DISK_RECORDER_H
+#define GN_LIVE_NODE_CLOCK_DISK_RECORDER_H
+
+#include "live/node/clock_disk/calls.h"
+#include "live/node/clock_disk/undo_log.h"
+
+/* Call this just before @c continues. Return: 0; or a negative errno, with a message in @err if the log has
+ * failed, and without one if the calling process cannot be inspected. */
+int gn_record_call(const struct gn_undo_log *log, const struct gn_call *c, struct gn_err *err);
+
+#endif

@@ -1,0 +1,612 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/node/mounts.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/capability.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include "live/node/enter.h"
+#include "store/tree.h"
+#include "util/mount.h"
+#include "util/privileges.h"
+#include "util/save.h"
+
+enum { FILE_MAX = 64 << 20 };
+
+/* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd that has an entry
+ * for the program's user. */
+
+struct gn_program_files {
+	/* Per file: the descriptor of a detached mount of the node's copy, or -1 if the file lies in one
+	 * of the node's private directories, such as /tmp. */
+	int *trees;
+	int passwd; /* detached mount of the extended /etc/passwd; -1 if the user already has an entry */
+};
+
+/* ---- variable expansion ---- */
+
+int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
+			 const struct gn_program_user *u, char **ret, size_t *ret_n)
+{
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	struct gn_string expanded;
+	size_t n;
+
+	gn_set_effective_user(u->uid, u->gid);
+	FILE *source = fopen(path, "re");
+	int r = source ? gn_slurp(source, FILE_MAX, &text, &n) : -errno;
+
+	gn_restore_root();
+	if (source)
+		fclose(source);
+	if (r < 0)
+		return r;
+	gn_node_variables_expand(t, node, text, n, gn_string_begin(&expanded));
+	*ret = gn_string_finish(&expanded);
+	*ret_n = expanded.n;
+	return 0;
+}
+
+/* ---- writing the copy ---- */
+
+/* Create a file. Return: 0 or -errno, which is -EEXIST if the file exists. */
+static int write_new(int dir, const char *name, const char *text, size_t n, mode_t mode)
+{
+	GN_CLEANUP(gn_close_p)
+	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+
+	return fd < 0 ? -errno : gn_write_all(fd, text, n);
+}
+
+/* Write a file into a private directory of the node, as the program's user. An existing file is kept, so
+ * that the program's changes survive a restart. */
+static int write_private(const char *private_dir, const char *rest, const char *text, size_t n,
+			 const struct gn_program_user *u)
+{
+	GN_CLEANUP(gn_close_p) int dir = open(private_dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	GN_CLEANUP(gn_free_p) char *part = gn_strdup(rest);
+
+	if (dir < 0)
+		return -errno;
+	gn_set_effective_user(u->uid, u->gid);
+	for (char *slash = strchr(part, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		mkdirat(dir, part, 0755);
+		*slash = '/';
+	}
+	const int r = write_new(dir, rest, text, n, 0600);
+
+	gn_restore_root();
+	return r == -EEXIST ? 0 : r;
+}
+
+/* Write a file into the node's directory, to be mounted elsewhere. Return: a detached mount, or -errno. */
+static int write_detached(const char *path, const char *text, size_t n, mode_t mode,
+			  const struct gn_program_user *u)
+{
+	unlink(path);
+	int r = write_new(AT_FDCWD, path, text, n, mode);
+
+	if (r == 0 && mode == 0600 && lchown(path, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL)
+		r = -errno;
+	return r < 0 ? r : gn_mount_clone(path);
+}
+
+/* ---- mount points ---- */
+
+/* Create the parent directories of @path, owned by @u. */
+static void make_parent_dirs(const char *path, const struct gn_program_user *u)
+{
+	GN_CLEANUP(gn_free_p) char *part = gn_strdup(path);
+
+	for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		if (mkdir(part, 0755) == 0 && chown(part, u->uid, u->gid) < 0)
+			errno = 0; /* the user namespace may map no other user */
+		*slash = '/';
+	}
+}
+
+/* Host directories that are already covered by a writable overlay or mirror. */
+struct overlays {
+	char **dirs;
+	uint32_t n;
+};
+
+/* Return the real path of the nearest existing ancestor of @path. The caller frees it. */
+static char *nearest_dir(const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *part = gn_strdup(path);
+
+	while (*part && access(part, F_OK) < 0)
+		*strrchr(part, '/') = '\0';
+	return *part ? realpath(part, NULL) : NULL;
+}
+
+/* Mount an overlay on @dir. index=off lets the node's program and its commands share the upper directory. */
+static int mount_overlay(const char *dir, const char *own)
+{
+	GN_CLEANUP(gn_free_p) char *upper = gn_format("%s-above", own);
+	GN_CLEANUP(gn_free_p) char *work = gn_format("%s-work", own);
+	GN_CLEANUP(gn_free_p)
+	char *options = gn_format("lowerdir=%s,upperdir=%s,workdir=%s,index=off", dir, upper, work);
+
+	mkdir(upper, 0755);
+	mkdir(work, 0755);
+	const int r = mount("overlay", dir, "overlay", MS_NODEV, options) < 0 ? -errno : 0;
+	/* The kernel creates this directory with mode 0, which would keep its owner from copying the result.
+	 */
+	GN_CLEANUP(gn_free_p) char *inner = gn_format("%s/work", work);
+
+	chmod(inner, 0700);
+	return r;
+}
+
+/* Recreate the entry @name of the directory @from in @to, as a symbolic link or a bind mount. */
+static int mirror_entry(int from, int to, const char *name)
+{
+	char target[PATH_MAX] = "";
+	struct stat st;
+
+	if (readlinkat(from, name, target, sizeof(target) - 1) >= 0)
+		return symlinkat(target, to, name) < 0 ? -errno : 0;
+	GN_CLEANUP(gn_close_p)
+	int tree = open_tree(from, name, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+
+	if (tree < 0 || fstat(tree, &st) < 0 ||
+	    (S_ISDIR(st.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0)) < 0)
+		return -errno;
+	return move_mount(tree, "", to, name, MOVE_MOUNT_F_EMPTY_PATH) < 0 ? -errno : 0;
+}
+
+/*
+ * Cover @dir with a tmpfs that has the same entries. This is slower than an overlay, but also works if the
+ * result is on NFS, and in a user namespace if @dir contains mounts, as /etc does in a container.
+ */
+static int mount_mirror(const char *dir)
+{
+	DIR *from = opendir(dir);
+
+	if (!from)
+		return -errno;
+	GN_CLEANUP(gn_close_p)
+	int to = mount("tmpfs", dir, "tmpfs", MS_NODEV, "mode=755") < 0 ? -1 : open(dir, O_PATH | O_CLOEXEC);
+	int r = to < 0 ? -errno : 0;
+
+	for (const struct dirent *e; r == 0 && (e = readdir(from));)
+		if (strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
+			r = mirror_entry(dirfd(from), to, e->d_name);
+	closedir(from);
+	return r;
+}
+
+/* Return whether a file that is created in @dir would be stored in the mount that covers @cover. In a user
+ * namespace, an overlay cannot copy up the directories of other users. */
+static bool is_covered_by(const char *dir, const char *cover)
+{
+	struct stat inner, outer;
+
+	return gn_is_below(dir, cover) && !stat(dir, &inner) && !stat(cover, &outer) &&
+	       inner.st_dev == outer.st_dev && !access(dir, W_OK);
+}
+
+/* Create a mount point at @path without changing the host: cover the nearest existing ancestor with an
+ * overlay or a mirror, and create the file there. */
+static int make_mount_point(const char *path, const char *own, const struct gn_program_user *u,
+			    struct overlays *all)
+{
+	GN_CLEANUP(gn_free_p) char *dir = nearest_dir(path);
+	struct stat st;
+	bool covered = false;
+
+	if (!dir || !strcmp(dir, "/") || lstat(path, &st) == 0) /* a dangling symbolic link */
+		return -ENOENT;
+	for (uint32_t i = 0; i < all->n; i++)
+		covered |= is_covered_by(dir, all->dirs[i]);
+	const int r = covered || mount_overlay(dir, own) == 0 ? 0 : mount_mirror(dir);
+
+	if (r < 0)
+		return r;
+	if (!covered)
+		all->dirs[all->n++] = gn_steal_ptr(&dir);
+	make_parent_dirs(path, u);
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
+
+	gn_close_p(&fd);
+	return fd < 0 && errno != EEXIST ? -errno : 0; /* EEXIST: created before a restart */
+}
+
+/* ---- all files of a node ---- */
+
+/* The private directories: the name in the node's directory of the result, and the mount point in the
+ * node. */
+static const struct private_dir {
+	const char *name, *at;
+	mode_t mode;
+} private_dirs[] = {
+	{ "tmp", "/tmp", 01777 },	 { "run", "/run", 0755 },	  { "var-tmp", "/var/tmp", 01777 },
+	{ "var-lib", "/var/lib", 0755 }, { "var-log", "/var/log", 0755 }, { "shm", "/dev/shm", 01777 },
+};
+
+/*
+ * Each node has private copies of directories such as /tmp and /run. Find the one that contains @path.
+ * Return: the name of the subdirectory of the node's directory that stores it, or NULL if there is none.
+ * @ret_rest receives the rest of @path.
+ */
+static const char *private_dir_of(const char *path, const char **ret_rest)
+{
+	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
+		const size_t n = strlen(private_dirs[i].at);
+
+		if (!gn_is_below(path, private_dirs[i].at))
+			continue;
+		*ret_rest = path + n + (path[n] == '/');
+		return private_dirs[i].name;
+	}
+	return NULL;
+}
+
+/* Prepare the node's file number @i. Return: 0, or a negative errno with a message in @err. */
+static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir, uint32_t i,
+			const struct gn_program_user *u, struct overlays *overlays, int *ret,
+			struct gn_err *err)
+{
+	const struct gn_named_text *file = &gn_exec_settings(t, node)->files[i];
+	const char *rest, *private_dir = private_dir_of(file->name, &rest);
+	GN_CLEANUP(gn_free_p)
+	char *own = private_dir ? gn_format("%s/%s", dir, private_dir) : gn_format("%s/file-%u", dir, i + 1);
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t n;
+	int r = gn_program_file_read(t, node, file->text, u, &text, &n);
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot read %s: %s (the program runs as user %u)", file->text,
+			       strerror(-r), u->uid);
+	if (private_dir)
+		r = write_private(own, rest, text, n, u);
+	else if (access(file->name, F_OK) < 0)
+		r = make_mount_point(file->name, own, u, overlays);
+	if (r == 0 && !private_dir)
+		r = *ret = write_detached(own, text, n, 0600, u);
+	return r < 0 ? gn_fail(err, r, "cannot create %s in the node: %s; try a path below /run or /tmp",
+			       file->name, strerror(-r))
+		     : 0;
+}
+
+/* Add an entry for the user to a copy of /etc/passwd, because some programs do not start without one. */
+static int prepare_passwd(const char *dir, const struct gn_program_user *u, int *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/passwd", dir);
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	FILE *f = getpwuid(u->uid) ? NULL : fopen("/etc/passwd", "re");
+	size_t n = 0;
+
+	if (!f)
+		return 0;
+	int r = gn_slurp(f, FILE_MAX, &text, &n);
+
+	fclose(f);
+	GN_CLEANUP(gn_free_p)
+	char *all = r < 0 ? NULL
+			  : gn_format("%.*snode:x:%u:%u::/run/home:/bin/sh\n", (int)n, text, u->uid, u->gid);
+
+	r = r < 0 ? r : write_detached(own, all, strlen(all), 0644, u);
+	*ret = r;
+	return r < 0 ? gn_fail(err, r, "cannot create the node's /etc/passwd: %s", strerror(-r)) : 0;
+}
+
+/* Create the node's own copies of the files that the topology lists under `files:`, in the node's
+ * directory @dir. Call this function while the whole host file system is still visible. */
+static int program_files_prepare(const struct gn_topology *t, uint32_t node, const char *dir,
+				 const struct gn_program_user *u, struct gn_program_files *ret,
+				 struct gn_err *err)
+{
+	const uint32_t n = gn_exec_settings(t, node)->n_files;
+	struct overlays overlays = { .dirs = gn_alloc(n + 1, sizeof(*overlays.dirs)) };
+
+	*ret = (struct gn_program_files){ .trees = gn_alloc(n + 1, sizeof(*ret->trees)), .passwd = -1 };
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < n; i++) {
+		ret->trees[i] = -1;
+		r = prepare_file(t, node, dir, i, u, &overlays, &ret->trees[i], err);
+	}
+	if (r == 0)
+		r = prepare_passwd(dir, u, &ret->passwd, err);
+	for (uint32_t i = 0; i < overlays.n; i++)
+		free(overlays.dirs[i]);
+	free(overlays.dirs);
+	return r;
+}
+
+/* Mount the file copies from program_files_prepare() at their target paths in the node. Call this
+ * function before the node's file system becomes read-only. */
+static int program_files_mount(const struct gn_program *program, struct gn_program_files *files,
+			       struct gn_err *err)
+{
+	int r = files->passwd < 0 ? 0 : gn_mount_attach(files->passwd, "/etc/passwd");
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot mount the node's /etc/passwd: %s", strerror(-r));
+	for (uint32_t i = 0; r == 0 && i < program->n_files; i++) {
+		r = files->trees[i] < 0 ? 0 : gn_mount_attach(files->trees[i], program->files[i].name);
+		if (r < 0)
+			gn_fail(err, r, "cannot mount the file %s in the node: %s", program->files[i].name,
+				strerror(-r));
+	}
+	free(files->trees);
+	files->trees = NULL;
+	return r;
+}
+
+bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir)
+{
+	const struct gn_program *program = t->nodes[node].program;
+	bool may = program->container || (program->writable && *program->writable);
+
+	for (size_t i = 0; !may && i < GN_ARRAY_LEN(private_dirs); i++) {
+		/* Outside the home directory, /run holds gossipnet's own files. */
+		const char *name = strcmp(private_dirs[i].name, "run") ? private_dirs[i].name : "run/home";
+		GN_CLEANUP(gn_free_p)
+		char *dir = gn_format("%s/nodes/%s/%s", result_dir, t->nodes[node].name, name);
+
+		may = gn_tree_may_have_files(dir);
+	}
+	return may;
+}
+
+/* ---- user ---- */
+
+static uint32_t getenv_u32(const char *variable)
+{
+	const char *text = getenv(variable);
+
+	return text ? (uint32_t)strtoul(text, NULL, 10) : 0;
+}
+
+struct gn_program_user gn_invoking_user(void)
+{
+	const uid_t uid = geteuid() ? geteuid() : getenv_u32("SUDO_UID");
+	const gid_t gid = geteuid() ? getegid() : getenv_u32("SUDO_GID");
+
+	return (struct gn_program_user){ uid, gid || geteuid() ? gid : uid };
+}
+
+int gn_program_user(const struct gn_program *program, uint32_t runner, struct gn_program_user *ret,
+		    struct gn_err *err)
+{
+	const struct gn_program_user invoking = gn_invoking_user();
+	const struct passwd *named = program->user ? getpwnam(program->user) : NULL;
+
+	if (program->user && !named)
+		return gn_fail(err, -EINVAL, "user %s does not exist on this machine", program->user);
+	if (named)
+		*ret = (struct gn_program_user){ named->pw_uid, named->pw_gid };
+	else if (invoking.uid)
+		*ret = invoking;
+	else
+		*ret = (struct gn_program_user){ GN_NODE_UID + runner, GN_NODE_UID + runner };
+	return 0;
+}
+
+/* A dumpable process keeps one capability, so that the programs that it starts cannot trace it. The kernel
+ * honors CAP_WAKE_ALARM only in the initial user namespace, and exec removes it. */
+static int switch_user(const struct gn_program_user *u, bool dumpable, struct gn_err *err)
+{
+	const struct gn_confinement c = { .user = &(struct gn_user){ .uid = u->uid, .gid = u->gid },
+					  .capabilities = dumpable ? UINT64_C(1) << CAP_WAKE_ALARM : 0,
+					  .is_dumpable = dumpable };
+
+	return u->uid ? gn_confine_process(&c, err) : gn_switch_user(c.user, err);
+}
+
+int gn_program_switch_user(const struct gn_program_user *u, struct gn_err *err)
+{
+	return switch_user(u, false, err);
+}
+
+int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_err *err)
+{
+	return switch_user(u, true, err);
+}
+
+const char *gn_private_dir(size_t i, const char **ret_at)
+{
+	if (i >= GN_ARRAY_LEN(private_dirs))
+		return NULL;
+	*ret_at = private_dirs[i].at;
+	return private_dirs[i].name;
+}
+
+/* ---- mounts ---- */
+
+/* If the topology file is directly in a directory like /tmp, commands keep their private /tmp and see the
+ * host's at /run/folder. */
+const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node)
+{
+	const char *dir = gn_exec_settings(t, node)->directory, *rest;
+
+	return !t->nodes[node].program && private_dir_of(dir, &rest) && !*rest ? "/run/folder" : dir;
+}
+
+static int make_dir(const char *path, mode_t mode, const struct gn_program_user *u)
+{
+	if (mkdir(path, 0700) < 0 && errno != EEXIST)
+		return -errno;
+	/* A program whose `writable` paths include the result can have replaced the directory with a link. */
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 || (fchown(fd, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL))
+		return -errno;
+	return fchmod(fd, mode) < 0 ? -errno : 0;
+}
+
+/* Detached mounts, cloned while the whole host file system is still visible. */
+struct mounts {
+	int dir, start, self;
+	int private_dirs[GN_ARRAY_LEN(private_dirs)];
+	int *writable; /* one per entry of the program's `writable:` */
+	struct gn_program_files files;
+};
+
+/* If a private directory hides the program's working directory, mount the latter again, read-only. */
+static int restore_work_dir(int tree, const char *path, const struct gn_program_user *u)
+{
+	const char *rest;
+
+	if (tree < 0 || !private_dir_of(path, &rest))
+		return 0;
+	if (gn_mount_read_only(tree, "") < 0)
+		return -errno;
+	make_parent_dirs(path, u);
+	mkdir(path, 0755);
+	return gn_mount_attach(tree, path);
+}
+
+/* Make the gossipnet executable available in the node, unless its file has been replaced since the start. */
+static int mount_self(int self, const struct gn_program_user *u, struct gn_err *err)
+{
+	static const char path[] = GN_PROGRAM_OWN_BIN "/gossipnet";
+
+	if (self < 0)
+		return 0;
+	make_parent_dirs(path, u);
+	gn_set_effective_user(u->uid, u->gid);
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0755);
+
+	gn_restore_root();
+	const int r = fd < 0 ? -errno : gn_mount_attach(self, path);
+
+	return r < 0 ? gn_fail(err, r, "cannot mount %s in the node: %s", path, strerror(-r)) : 0;
+}
+
+/* Make the host file system read-only, then mount the node's private directories. */
+static int mount_private_dirs(const struct mounts *t, const char *dir, const struct gn_program_user *u,
+			      struct gn_err *err)
+{
+	int r = gn_mount_read_only(AT_FDCWD, "/");
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot make the host file system read-only for the node: %s",
+			       strerror(-r));
+	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
+		r = gn_mount_attach(t->private_dirs[i], private_dirs[i].at);
+		if (r < 0 && r != -ENOENT) /* a mount point may not exist on this system */
+			return gn_fail(err, r, "cannot mount the node's private %s: %s", private_dirs[i].at,
+				       strerror(-r));
+	}
+	r = mount_self(t->self, u, err);
+	if (r < 0)
+		return r;
+	r = restore_work_dir(t->start, dir, u);
+	return r < 0 ? gn_fail(err, r, "cannot mount the working directory %s in the node: %s", dir,
+			       strerror(-r))
+		     : 0;
+}
+
+/* Clone the working directory, which the program's user must be able to read. This often fails for root's
+ * directories, because root's programs run as another user. */
+static int clone_work_dir(const char *dir, const struct gn_program_user *u, struct gn_err *err)
+{
+	gn_set_effective_user(u->uid, u->gid);
+	int r = faccessat(AT_FDCWD, dir, R_OK | X_OK, AT_EACCESS) < 0 ? -errno : 0;
+
+	gn_restore_root();
+	if (r == 0)
+		r = gn_mount_clone(dir);
+	return r < 0 ? gn_fail(err, r,
+			       "cannot access %s: %s (the program runs as user %u); grant access with "
+			       "chmod, or run gossipnet with sudo from your own account",
+			       dir, strerror(-r), u->uid)
+		     : r;
+}
+
+static size_t count(gn_strv words)
+{
+	size_t n = 0;
+
+	while (words[n])
+		n++;
+	return n;
+}
+
+/* Clone the executable by its path, because /proc/self/exe refers to the previous mount namespace. */
+static int clone_self(void)
+{
+	char path[PATH_MAX] = "";
+
+	return readlink("/proc/self/exe", path, sizeof(path) - 1) < 0 ? -errno : gn_mount_clone(path);
+}
+
+static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir,
+		     const struct gn_program_user *u, struct mounts *ret, struct gn_err *err)
+{
+	const struct gn_program *program = gn_exec_settings(t, node);
+	int r = mkdir(dir, 0755) < 0 && errno != EEXIST ? -errno : 0;
+
+	if (r < 0)
+		return gn_fail(err, r, "cannot create the node's directory %s: %s", dir, strerror(-r));
+	ret->dir = gn_mount_clone(dir);
+	if (ret->dir < 0)
+		return gn_fail(err, ret->dir, "cannot bind-mount the node's directory %s: %s", dir,
+			       strerror(-ret->dir));
+	ret->start = clone_work_dir(program->directory, u, err);
+	if (ret->start < 0 && t->nodes[node].program) /* commands can run without it */
+		return ret->start;
+	ret->self = clone_self();
+	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
+		GN_CLEANUP(gn_free_p) char *own = gn_format("%s/%s", dir, private_dirs[i].name);
+
+		r = make_dir(own, private_dirs[i].mode, u);
+		ret->private_dirs[i] = r < 0 ? r : gn_mount_clone(own);
+		if (ret->private_dirs[i] < 0)
+			return gn_fail(err, ret->private_dirs[i],
+				       "cannot set up the node's private directory %s/%s: %s", dir,
+				       private_dirs[i].name, strerror(-ret->private_dirs[i]));
+	}
+	ret->writable = gn_alloc(count(program->writable) + 1, sizeof(*ret->writable));
+	for (size_t i = 0; program->writable[i]; i++) {
+		ret->writable[i] = gn_mount_clone(program->writable[i]);
+		if (ret->writable[i] < 0)
+			return gn_fail(err, ret->writable[i], "cannot bind-mount the writable path %s: %s",
+				       program->writable[i], strerror(-ret->writable[i]));
+	}
+	return program_files_prepare(t, node, dir, u, &ret->files, err);
+}
+
+/* The detached mounts are closed with all other descriptors when the program starts. */
+int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char *dir,
+			 const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err)
+{
+	const struct gn_program *program = gn_exec_settings(t, node);
+	struct mounts mounts = { .start = -1 };
+	GN_CLEANUP(gn_close_p) int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	flock(lock, LOCK_EX); /* a fault on files may enter the node while its supervisor does */
+	int r = clone_all(t, node, dir, u, &mounts, err);
+
+	if (r == 0 && program->n_files) /* an overlay for one of the files may have covered /etc */
+		r = gn_hosts_mount(hosts, t->nodes[node].name, err);
+	if (r == 0)
+		r = program_files_mount(program, &mounts.files, err);
+	if (r == 0)
+		r = mount_private_dirs(&mounts, gn_node_work_dir(t, node), u, err);
+	for (size_t i = 0; r == 0 && program->writable[i]; i++) {
+		r = gn_mount_attach(mounts.writable[i], program->writable[i]);
+		if (r < 0)
+			gn_fail(err, r, "cannot mount the writable path %s in the node: %s",
+				program->writable[i], strerror(-r));
+	}
+	free(mounts.writable);
+	/* Mount /proc for this PID namespace. It stays writable, because many programs write to it. */
+	if (r == 0 && mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
+		r = gn_fail(err, -errno, "cannot mount /proc in the node: %m");
+	*ret = mounts.dir;
+	return r;
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The file system and user of a program in a node: the host's file system, mounted read-only, plus private
+ * writable directories such as /tmp and /run. This module also creates the per-node files, such as those of
+ * the topology key `files:`.
+ */
+#ifndef GN_LIVE_NODE_MOUNTS_H
+#define GN_LIVE_NODE_MOUNTS_H
+
+#include <sys/types.h>
+
+#include "topo/variables.h"
+#include "util/ip.h"
+
+/* The user and group that a program runs as. */
+struct gn_program_user {
+	uid_t uid;
+	gid_t gid;
+};
+
+/* Directory in a node that holds the gossipnet executable, for `gossipnet app`. */
+#define GN_PROGRAM_OWN_BIN "/run/bin"
+
+/* Return the user who started gossipnet, or who invoked sudo. */
+struct gn_program_user gn_invoking_user(void);
+
+/*
+ * Choose the user that a node's program runs as: the user that the topology names, otherwise the user who
+ * started gossipnet (under sudo, the invoking user). If root started gossipnet, derive a separate UID from
+ * @runner, the index of the node's process. Return: 0, or -EINVAL if the named user does not exist.
+ */
+int gn_program_user(const struct gn_program *program, uint32_t runner, struct gn_program_user *ret,
+		    struct gn_err *err);
+
+/* Switch permanently to user @u, and drop all capabilities unless @u is root. */
+int gn_program_switch_user(const struct gn_program_user *u, struct gn_err *err);
+
+/* Like gn_program_switch_user(), but the main process of a rootless run can still open the caller's
+ * namespaces. For a process that is not dumpable, that would need capabilities outside the user namespace. */
+int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_err *err);
+
+/* Return the name of the subdirectory that stores a node's @i-th private directory, or NULL after the last.
+ * @ret_at receives its path in the node. */
+const char *gn_private_dir(size_t i, const char **ret_at);
+
+/* Return the working directory of a node's program and commands, as a path inside the node. */
+const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
+
+/* Return false if the program of @node has no file in which it could have kept data across a restart. */
+bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir);
+
+/**
+ * gn_node_mounts_setup() - set up the file system of a node. Call it as root, after gn_enter().
+ * @dir: absolute path of the node's directory in the result directory; created here.
+ * @hosts: descriptor of the generated /etc/hosts, as for gn_enter().
+ * @ret: receives a writable descriptor of @dir.
+ *
+ * /tmp, /run, /var/tmp, /var/lib, /var/log and /dev/shm become private directories, which are stored in
+ * @dir and remain there after the run. Everything else becomes read-only. The files that the topology
+ * lists under `files:` are mounted at their target paths.
+ */
+int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char *dir,
+			 const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err);
+
+/* Read @path as user @u and expand the variables of @node. The caller frees @ret. Return: 0 or -errno. */
+int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
+			 const struct gn_program_user *u, char **ret, size_t *ret_n);
+
+#endif

@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/process/command_runners.h"
+
+#include <sched.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+
+#include "util/compat.h"
+#include "util/priority.h"
+#include "util/spawn.h"
+
+/*
+ * Connects the coordinator of a distributed run to the command runners of its agents. The proxy stands
+ * for them in the coordinator, and each agent has a server. These functions correspond to those of
+ * command_runners.h.
+ */
+
+#define FORWARD_BUDGET (2 * GN_MSEC)
+
+/* The payload of GN_MESSAGE_COMMAND. */
+struct command_request {
+	enum { REQUEST_RUN, REQUEST_STOP, REQUEST_ABORT } what;
+	uint32_t node, command;
+};
+
+/* The payload of GN_MESSAGE_COMMAND_REPORT, up to the end of the output. An empty message says that all
+ * runners of the agent have exited. */
+struct forwarded_report {
+	uint32_t node;
+	struct gn_command_report report;
+};
+
+/* ---- the coordinator ---- */
+
+struct queued_report {
+	struct queued_report *next;
+	size_t len;
+	char payload[];
+};
+
+struct gn_command_proxy {
+	const struct gn_topology *t;
+	struct gn_dispatcher *d;
+	int epoll, has_reports; /* the latter is an eventfd */
+	struct queued_report *first, **last;
+	bool is_stopping;
+	bool has_exited[]; /* by machine */
+};
+
+static int on_report(void *context, uint32_t from, const struct gn_channel_message *m,
+		     struct gn_err *err GN_UNUSED)
+{
+	struct gn_command_proxy *p = context;
+
+	eventfd_write(p->has_reports, 1);
+	p->has_exited[from] |= !m->len;
+	if (m->len <= offsetof(struct forwarded_report, report.output) ||
+	    m->len > sizeof(struct forwarded_report))
+		return m->len ? -EBADMSG : 0;
+	struct queued_report *q = gn_alloc(1, sizeof(*q) + m->len);
+
+	q->len = m->len;
+	memcpy(q->payload, m->data, m->len);
+	*p->last = q;
+	p->last = &q->next;
+	return 0;
+}
+
+/* After the run, the caller may wait without an event loop, so the messages are handled here. */
+static int command_proxy_read(struct gn_command_proxy *p, uint32_t *ret_node, struct gn_command_report *ret)
+{
+	struct forwarded_report f;
+
+	if (!p->first && p->is_stopping)
+		gn_dispatcher_handle(p->d);
+	while (p->first) {
+		GN_CLEANUP(gn_free_p) struct queued_report *q = p->first;
+
+		p->first = q->next;
+		p->last = p->first ? p->last : &p->first;
+		memcpy(&f, q->payload, q->len);
+		((char *)&f)[q->len - 1] = f.report.reason.text[sizeof(f.report.reason.text) - 1] = '\0';
+		if (f.report.command >= p->t->n_commands || f.report.outcome > GN_COMMAND_ERROR)
+			continue;
+		*ret_node = f.node;
+		*ret = f.report;
+		return 1;
+	}
+	eventfd_read(p->has_reports, &(eventfd_t){ 0 });
+	return 0;
+}
+
+static void command_proxy_run(struct gn_command_proxy *p, uint32_t node, uint32_t command)
+{
+	const struct command_request request = { REQUEST_RUN, node, command };
+
+	gn_dispatcher_send(p->d, p->t->placement->machine_of[node], GN_MESSAGE_COMMAND, &request,
+			   sizeof(request));
+}
+
+static void command_proxy_stop(struct gn_command_proxy *p, bool aborts)
+{
+	const struct command_request request = { .what = aborts ? REQUEST_ABORT : REQUEST_STOP };
+
+	if (!p->is_stopping) /* on failure, the caller's waits last until their deadlines */
+		epoll_ctl(p->epoll, EPOLL_CTL_ADD, gn_dispatcher_fd(p->d),
+			  &(struct epoll_event){ .events = EPOLLIN });
+	p->is_stopping = true;
+	gn_dispatcher_send(p->d, GN_DISPATCH_ALL, GN_MESSAGE_COMMAND, &request, sizeof(request));
+}
+
+/* After an error of the run, the agents may have left their main loops, and would never answer. */
+static uint32_t command_proxy_left(const struct gn_command_proxy *p)
+{
+	uint32_t n = p->first != NULL;
+
+	for (uint32_t i = 0; !gn_dispatcher_check(p->d, NULL) && i < gn_dispatcher_count(p->d); i++)
+		n += !p->has_exited[i] && gn_dispatcher_is_open(p->d, i);
+	return n;
+}
+
+static int command_proxy_new(const struct gn_topology *t, struct gn_dispatcher *d,
+			     struct gn_command_proxy **ret, struct gn_err *err)
+{
+	struct gn_command_proxy *p = *ret =
+		gn_alloc(1, sizeof(*p) + gn_dispatcher_count(d) * sizeof(*p->has_exited));
+
+	p->t = t;
+	p->d = d;
+	p->last = &p->first;
+	p->epoll = epoll_create1(EPOLL_CLOEXEC);
+	p->has_reports = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (p->epoll < 0 || p->has_reports < 0 ||
+	    epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->has_reports, &(struct epoll_event){ .events = EPOLLIN }) <
+		    0)
+		return gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m");
+	gn_dispatcher_on(d, GN_MESSAGE_COMMAND_REPORT, on_report, p);
+	return 0;
+}
+
+static void command_proxy_free(struct gn_command_proxy *p)
+{
+	if (!p)
+		return;
+	gn_dispatcher_on(p->d, GN_MESSAGE_COMMAND_REPORT, NULL, NULL);
+	for (struct queued_report *q = p->first, *next; q; q = next) {
+		next = q->next;
+		free(q);
+	}
+	gn_close_p(&p->epoll);
+	gn_close_p(&p->has_reports);
+	free(p);
+}
+
+/* ---- an agent ---- */
+
+struct gn_command_server {
+	const struct gn_topology *t;
+	struct gn_dispatcher *d;
+	struct gn_command_runners *local;
+	struct command_request *waiting; /* for room in a runner's socket */
+	size_t n, cap, next;
+	bool owes_exit; /* the coordinator waits until the runners have exited */
+};
+
+static void pass_requests(struct gn_command_server *s)
+{
+	while (s->next < s->n &&
+	       gn_command_runners_run(s->local, s->waiting[s->next].node, s->waiting[s->next].command))
+		s->next++;
+	if (s->next == s->n)
+		s->next = s->n = 0;
+}
+
+static void report_exit(struct gn_command_server *s)
+{
+	if (!s->owes_exit || gn_command_runners_left(s->local))
+		return;
+	s->owes_exit = false;
+	gn_dispatcher_send(s->d, 0, GN_MESSAGE_COMMAND_REPORT, "", 0);
+}
+
+static int on_request(void *context, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
+		      struct gn_err *err GN_UNUSED)
+{
+	struct gn_command_server *s = context;
+	struct command_request request;
+
+	if (m->len != sizeof(request))
+		return -EBADMSG;
+	memcpy(&request, m->data, sizeof(request));
+	if (request.what != REQUEST_RUN) {
+		(request.what == REQUEST_STOP ? gn_command_runners_stop : gn_command_runners_abort)(s->local);
+		s->owes_exit = true;
+		report_exit(s);
+		return 0;
+	}
+	if (request.node >= s->t->n_nodes || request.command >= s->t->n_commands)
+		return -EBADMSG;
+	*GN_APPEND(s->waiting, s->n, s->cap) = request;
+	pass_requests(s);
+	return 0;
+}
+
+static int command_server_forward(struct gn_command_server *s, struct gn_err *err)
+{
+	const struct gn_clock_estimate clock = gn_dispatcher_clock(s->d, 0);
+	const gn_time until = gn_now() + FORWARD_BUDGET;
+	struct forwarded_report f;
+	int r = 0;
+
+	pass_requests(s);
+	while (gn_now() < until && (r = gn_command_runners_read(s->local, &f.node, &f.report, err)) > 0) {
+		gn_time *const times[] = { &f.report.began, &f.report.ready, &f.report.ended };
+
+		for (size_t i = 0; i < GN_ARRAY_LEN(times); i++)
+			*times[i] = *times[i] ? gn_clock_to_coordinator(&clock, *times[i]) : 0;
+		gn_dispatcher_send(s->d, 0, GN_MESSAGE_COMMAND_REPORT, &f,
+				   offsetof(struct forwarded_report, report.output) +
+					   strlen(f.report.output) + 1);
+	}
+	report_exit(s);
+	return GN_MIN(r, 0);
+}
+
+static void command_server_free(struct gn_command_server *s)
+{
+	if (!s)
+		return;
+	gn_dispatcher_on(s->d, GN_MESSAGE_COMMAND, NULL, NULL);
+	free(s->waiting);
+	free(s);
+}
+
+#define POWER_TIMEOUT GN_SEC /* limit for a runner to make room in its socket */
+
+enum { STARTING_MAX = 16 }; /* runners that start concurrently; signals are handled between batches */
+
+struct runner {
+	pid_t pid; /* 0 if the node has no runner */
+	int socket;
+};
+
+struct gn_command_runners {
+	const struct gn_topology *t;
+	struct gn_command_proxy *proxy;	  /* in the coordinator, which has no runner of its own */
+	struct gn_command_server *server; /* in an agent */
+	int epoll;
+	uint32_t left, starting;
+	bool stopping, idle_priority;
+	struct runner of[]; /* indexed by node */
+};
+
+int gn_command_runners_fd(const struct gn_command_runners *k)
+{
+	return k->proxy ? k->proxy->epoll : k->epoll;
+}
+
+uint32_t gn_command_runners_left(const struct gn_command_runners *k)
+{
+	return k->proxy ? command_proxy_left(k->proxy) : k->left;
+}
+
+bool gn_command_runners_run(struct gn_command_runners *k, uint32_t node, uint32_t command)
+{
+	if (k->proxy) {
+		command_proxy_run(k->proxy, node, command);
+		return true;
+	}
+	return send(k->of[node].socket, &command, sizeof(command), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+}
+
+int gn_command_runners_switch_power(struct gn_command_runners *k, uint32_t node, bool on, struct gn_err *err)
+{
+	const int socket = k->of[node].socket;
+
+	if (!k->of[node].pid)
+		return 0;
+	gn_wait_for(socket, POLLOUT, gn_now() + POWER_TIMEOUT);
+	return gn_command_runners_run(k, node, on ? GN_REQUEST_POWER_ON : GN_REQUEST_POWER_OFF)
+		       ? 0
+		       : gn_fail(err, -ETIMEDOUT, "its command supervisor process does not respond");
+}
+
+/* Receive and validate a report. A runner has the privileges of its commands, and is equally
+ * untrusted. */
+static bool receive(const struct gn_command_runners *k, int socket, struct gn_command_report *ret)
+{
+	const ssize_t n = recv(socket, ret, sizeof(*ret), MSG_DONTWAIT);
+
+	if (n <= (ssize_t)offsetof(struct gn_command_report, output))
+		return false;
+	((char *)ret)[n - 1] = ret->reason.text[sizeof(ret->reason.text) - 1] = '\0';
+	return ret->command < k->t->n_commands && ret->outcome <= GN_COMMAND_ERROR;
+}
+
+int gn_command_runners_read(struct gn_command_runners *k, uint32_t *ret_node, struct gn_command_report *ret,
+			    struct gn_err *err)
+{
+	struct epoll_event e;
+
+	if (k->proxy)
+		return command_proxy_read(k->proxy, ret_node, ret);
+	while (epoll_wait(k->epoll, &e, 1, 0) > 0) {
+		const int socket = k->of[e.data.u32].socket;
+
+		*ret_node = e.data.u32;
+		if (receive(k, socket, ret))
+			return 1;
+		epoll_ctl(k->epoll, EPOLL_CTL_DEL, socket, NULL);
+		k->left--;
+		if (!k->stopping)
+			return gn_fail(err, -ECHILD, "node %s: its command supervisor process died",
+				       k->t->nodes[*ret_node].name);
+	}
+	return 0;
+}
+
+int gn_command_runners_forward(struct gn_command_runners *k, struct gn_err *err)
+{
+	return k && k->server ? command_server_forward(k->server, err) : 0;
+}
+
+/* Start the command runner of @o->node as the init process of a new PID namespace. */
+static int start_one(struct gn_command_runners *k, const struct gn_network *net,
+		     struct gn_command_runner_options *o, struct gn_err *err)
+{
+	struct epoll_event e = { .events = EPOLLIN, .data.u32 = o->node };
+
+	o->enter.node = k->t->nodes[o->node].name;
+	o->enter.netns = gn_network_netns(net, o->node);
+	const struct gn_spawn_options options = { .name = "its command supervisor",
+						  .clone_flags = CLONE_NEWPID,
+						  .block_signals = true,
+						  .stdio = GN_STDIO_ALL_NULL,
+						  .keep = GN_FDS(0, 1, 2, o->parent, o->enter.netns,
+								 o->enter.hosts),
+						  .ret_socket = &o->socket };
+	const pid_t pid = gn_spawn(&options, err);
+
+	if (pid == 0 && k->idle_priority)
+		gn_priority_set_idle();
+	if (pid == 0)
+		_exit(gn_command_runner_main(o));
+	if (pid < 0)
+		return gn_wrap(err, pid, "node %s", o->enter.node);
+	k->of[o->node] = (struct runner){ pid, o->socket };
+	k->left++;
+	k->starting++;
+	return epoll_ctl(k->epoll, EPOLL_CTL_ADD, o->socket, &e) < 0
+		       ? gn_fail(err, -errno, "cannot monitor the node's command supervisor: epoll_ctl: %m")
+		       : 0;
+}
+
+/* Wait until at most @most runners are still starting. */
+static int await(struct gn_command_runners *k, uint32_t most, const struct gn_cancel_check *cancel,
+		 struct gn_err *err)
+{
+	struct gn_command_report report;
+	uint32_t node;
+
+	while (k->starting > most) {
+		const int r = gn_command_runners_read(k, &node, &report, err);
+
+		if (r < 0)
+			return r;
+		if (r && report.outcome == GN_COMMAND_ERROR)
+			return gn_fail(err, -ECHILD, "cannot run commands in node %s: %s",
+				       k->t->nodes[node].name, report.reason.text);
+		if (!r && !gn_keep_waiting(cancel))
+			return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
+		k->starting -= (uint32_t)r;
+	}
+	return 0;
+}
+
+static int start_all(struct gn_command_runners *k, const struct gn_network *net, const char *dir,
+		     const struct gn_cancel_check *cancel, struct gn_err *err)
+{
+	const struct gn_topology *t = k->t;
+	GN_CLEANUP(gn_close_p) int hosts = -1;
+	GN_CLEANUP(gn_close_p) int self = pidfd_open(getpid(), 0);
+	int r = self < 0 ? gn_fail(err, -errno, "cannot open a process file descriptor: pidfd_open: %m")
+			 : gn_hosts_open(t, &hosts, err);
+	struct gn_command_runner_options o = {
+		.topology = t, .enter.hosts = hosts, .result_dir = dir, .parent = self
+	};
+
+	for (const struct gn_command_plan *c = t->commands; c < t->commands + t->n_commands; c++) {
+		for (uint32_t i = 0; r == 0 && i < c->n_nodes; i++) {
+			o.node = c->nodes[i];
+			r = k->of[o.node].pid || !gn_is_local(t, o.node) ? 0 : start_one(k, net, &o, err);
+			if (r == 0)
+				r = await(k, STARTING_MAX, cancel, err);
+		}
+	}
+	return r < 0 ? r : await(k, 0, cancel, err);
+}
+
+int gn_command_runners_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
+			   struct gn_dispatcher *dispatcher, bool idle_priority,
+			   const struct gn_cancel_check *cancel, struct gn_command_runners **ret,
+			   struct gn_err *err)
+{
+	struct gn_command_runners *k = gn_alloc(1, sizeof(*k) + t->n_nodes * sizeof(*k->of));
+
+	k->t = t;
+	k->idle_priority = idle_priority;
+	k->epoll = epoll_create1(EPOLL_CLOEXEC);
+	int r = k->epoll < 0 ? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
+			     : 0;
+
+	if (r == 0 && t->n_commands)
+		r = start_all(k, net, dir, cancel, err);
+	if (r == 0 && t->n_commands && dispatcher) {
+		k->server = gn_memdup(&(struct gn_command_server){ .t = t, .d = dispatcher, .local = k },
+				      sizeof(*k->server));
+		gn_dispatcher_on(dispatcher, GN_MESSAGE_COMMAND, on_request, k->server);
+	}
+	if (r < 0)
+		gn_command_runners_free(k);
+	else
+		*ret = k;
+	return r;
+}
+
+int gn_command_runners_use_agents(struct gn_command_runners *k, struct gn_dispatcher *agents,
+				  struct gn_err *err)
+{
+	return k->t->n_commands ? command_proxy_new(k->t, agents, &k->proxy, err) : 0;
+}
+
+void gn_command_runners_stop(struct gn_command_runners *k)
+{
+	k->stopping = true;
+	if (k->proxy)
+		command_proxy_stop(k->proxy, false);
+	for (uint32_t v = 0; v < k->t->n_nodes; v++)
+		if (k->of[v].pid)
+			shutdown(k->of[v].socket, SHUT_WR);
+}
+
+void gn_command_runners_abort(struct gn_command_runners *k)
+{
+	if (k->proxy)
+		command_proxy_stop(k->proxy, true);
+	for (uint32_t v = 0; v < k->t->n_nodes; v++)
+		if (k->of[v].pid)
+			kill(k->of[v].pid, SIGUSR1);
+}
+
+struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *k)
+{
+	if (!k)
+		return NULL;
+	for (uint32_t v = 0; v < k->t->n_nodes; v++)
+		if (k->of[v].pid)
+			kill(k->of[v].pid, SIGKILL);
+	for (uint32_t v = 0; v < k->t->n_nodes; v++) {
+		if (!k->of[v].pid)
+			continue;
+		gn_reap(k->of[v].pid);
+		close(k->of[v].socket);
+	}
+	command_proxy_free(k->proxy);
+	command_server_free(k->server);
+	gn_close_p(&k->epoll);
+	free(k);
+	return NULL;
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * A thread of the userspace shaper. It reads frames from its packet socket, passes them through the links and
+ * sends them when they are due.
+ *
+ * The thread handles arrivals and departures in the order of their times, as a discrete-event simulation that
+ * follows the clock. A frame's time is the kernel's timestamp, so reading it late changes nothing.
+ *
+ * In a distributed run, every thread sends into the tunnels. The first thread reads them, and passes each
+ * frame to the thread of its link direction.
+ */
+#ifndef GN_LIVE_SHAPER_USER_FORWARDING_H
+#define GN_LIVE_SHAPER_USER_FORWARDING_H
+
+#include <linux/if_packet.h>
+#include <sys/socket.h>
+
+#include "live/shaper/shaper.h"
+#include "live/shaper/tunnel/endpoint.h"
+#include "live/shaper/user/links.h"
+
+/* The measurements by which a thread of the userspace shaper judges itself. A zeroed struct is empty. */
+
+enum { GN_LATENESS_BUCKETS = 512 };
+
+struct gn_thread_load {
+	uint64_t lateness[GN_LATENESS_BUCKETS]; /* a histogram with eight buckets per power of two */
+	gn_dur lateness_max, saturated;
+	uint64_t missed, peak_rate;
+	/* The current sampling interval: when it began, the time slept, and the frames read. */
+	gn_time began;
+	gn_dur slept;
+	uint64_t frames;
+};
+
+/* Count a packet that left @lateness after its departure time. */
+void gn_load_add_lateness(struct gn_thread_load *l, gn_dur lateness);
+
+/* Add the measurements of one thread to @sum. */
+struct gn_shaper_load gn_load_summary(const struct gn_thread_load *l);
+
+/*
+ * The packet socket through which one thread of the userspace shaper receives and sends the frames of all
+ * links. It receives through a memory-mapped ring (TPACKET_V2), which costs no system call and holds 16 MiB
+ * whatever the limit of socket buffers is. It sends in batches, and merges consecutive TCP segments.
+ */
+
+#define GN_SEND_BATCH 128 /* frames */
+
+struct gn_packet_io {
+	int fd;
+	uint8_t *ring;
+	uint32_t slot_size, slots_per_block, n_slots;
+	uint32_t next_slot;
+	uint32_t merges_up_to; /* size of the largest frame that may be merged with others */
+
+	/* The frames to send, in order, and the packets into which they are merged. */
+	struct gn_outgoing {
+		struct gn_frame *frame;
+		gn_time due;
+		uint32_t skipped;	  /* bytes of headers that the packet has already */
+		struct gn_outgoing *next; /* the next frame of the same packet, or NULL */
+	} outgoing[GN_SEND_BATCH];
+	struct gn_outgoing_packet {
+		struct gn_segments segments;
+		struct gn_outgoing *first, *last;
+	} packets[GN_SEND_BATCH];
+	uint32_t n_outgoing, n_packets;
+};
+
+enum { GN_WORKERS_MAX = GN_FRAME_LANES, GN_CREDITS = 4096 };
+
+struct gn_worker {
+	struct gn_forwarder forwarder;
+	struct gn_workers *all;
+	struct gn_packet_io io;
+	struct gn_thread_load load;
+	pthread_mutex_t lock; /* held by the thread, except while it sleeps */
+	int wake;	      /* eventfd that ends a sleep */
+	gn_dur clock_offset;  /* CLOCK_REALTIME minus CLOCK_MONOTONIC */
+	gn_time handled;      /* all arrivals and departures up to this time have been handled */
+	gn_time last_arrival;
+	gn_dur arrival_gap; /* time between the last two arrivals */
+	gn_dur lead;	    /* how late the thread usually wakes from a long sleep */
+	struct gn_tunnel_sender sender;
+	pthread_mutex_t inbox_lock;
+	struct gn_departures inbox; /* frames from other machines, which the first thread has read */
+};
+
+struct gn_workers {
+	struct gn_links links;
+	struct gn_worker *each;
+	uint32_t n;
+	gn_dur min_delay; /* see gn_links_min_delay() */
+	atomic_bool pausing;
+	pthread_mutex_t pause;
+	/* How late recent packets were sent to a switch or router, which may pass them to another link. The
+	 * upper half of an entry is part of the packet's fingerprint, and the lower half is the lateness. */
+	_Atomic uint64_t credits[GN_CREDITS];
+	_Atomic uint16_t
+		origins[GN_CREDITS]; /* gn_frame.origin of those packets that the transit made late */
+
+	const struct gn_tunnels *tunnels; /* NULL in a local run, like @receiver */
+	struct gn_tunnel_receiver *receiver;
+	gn_dur transit;	   /* the longest to any machine */
+	bool small_buffer; /* the tunnels' socket could overflow during a nap */
+	uint32_t to_wake;  /* a bit for each thread whose inbox has been filled */
+};
+
+/* Open the sockets of @n workers in the current network namespace. @w must be zeroed except for w->links and
+ * w->tunnels. The workers last until the process exits. */
+int gn_workers_open(struct gn_workers *w, uint32_t n, struct gn_err *err);
+int gn_workers_start(struct gn_workers *w, struct gn_err *err);
+
+/* Handle all frames up to the present, and then keep the threads waiting until gn_workers_resume(). */
+void gn_workers_pause(struct gn_workers *w);
+void gn_workers_resume(struct gn_workers *w);
+
+/* Adapt the paused workers to changed diversions. Return: 0 or -Exxx. */
+int gn_workers_select(struct gn_workers *w);
+
+/* Prepare the paused workers for a change that must not affect frames which have entered their links. */
+void gn_workers_admit_held(struct gn_workers *w);
+
+/* Add up the counters of the paused workers' tunnels in @ret, by machine. */
+void gn_workers_tunnel_counters(const struct gn_workers *w, struct gn_tunnel_counters *ret);
+
+/* Return the measurements of the paused workers. With @reset, start them anew. */
+struct gn_shaper_load gn_workers_load(struct gn_workers *w, bool reset);
+
+#endif

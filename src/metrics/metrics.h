@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The registry of metrics: their names, units and directions, and how each is computed from a result. Checks,
+ * summaries, studies, hunts and comparisons all read it.
+ */
+#ifndef GN_METRICS_METRICS_H
+#define GN_METRICS_METRICS_H
+
+#include "config/check_keys.h"
+#include "metrics/measurement.h"
+#include "store/reader.h"
+
+/* Tables list the metrics in this order, which has no other meaning. */
+enum gn_metric_id {
+	GN_METRIC_T50,
+	GN_METRIC_T90,
+	GN_METRIC_T99,
+	GN_METRIC_T100,
+	GN_METRIC_SUSPECTED,
+	GN_METRIC_DETECTED,
+	GN_METRIC_ALL_DETECTED,
+	GN_METRIC_BACK,
+	GN_METRIC_GONE_ACROSS,
+	GN_METRIC_HEALED,
+	GN_METRIC_FALSE_ALARMS,
+	GN_METRIC_FALSE_DEATHS,
+	GN_METRIC_FALSE_DEATHS_HEALTHY,
+	GN_METRIC_DEPARTURES,
+	GN_METRIC_PARTITIONS,
+	GN_METRIC_RETURNS,
+	GN_METRIC_DATAGRAMS,
+	GN_METRIC_BYTES,
+	GN_METRIC_STREAM_BYTES,
+	GN_METRIC_FAN_OUT,
+	GN_METRIC_IN_DEGREE,
+	GN_METRIC_ENDED,
+	GN_METRIC_SUSPECT,
+	GN_METRIC_DUPLICATES,
+	GN_METRIC_UNRECEIVED,
+	GN_METRIC_CANCELED,
+	GN_METRIC_QUEUE_WAIT,
+	GN_METRIC_CONTROL,
+	GN_METRIC_CONTROL_BYTES,
+	GN_METRIC_MEAN_T50,
+	GN_METRIC_MEAN_T99,
+	GN_METRIC_MEAN_T100,
+	GN_METRIC_OUTAGE,
+	GN_METRIC_DOWNTIME,
+	GN_METRIC_ERROR_RATE,
+	GN_METRIC_P50,
+	GN_METRIC_P99,
+	GN_METRIC_AGREEMENT,
+	GN_METRIC_LOST_WRITES,
+	GN_METRIC_NEEDLESS_ELECTIONS,
+	GN_METRIC_SPLIT_BRAIN,
+	GN_METRIC_STALE_READS,
+	GN_METRIC_STALENESS,
+	GN_METRIC_NONLINEARIZABLE,
+	GN_METRIC_MISSED_OWN_WRITES,
+	GN_METRIC_NONMONOTONIC,
+	GN_METRIC_DIVERGED,
+	GN_METRIC_INVENTED,
+	GN_METRIC_REFUSED,
+	GN_METRIC_REVOKED,
+	GN_METRIC_DUPLICATED,
+	GN_METRIC_FLICKERING,
+	GN_METRIC_ANOMALIES,
+	GN_METRIC_CRASHES,
+	GN_METRIC_FAILED_CHECKS,
+	GN_METRIC_COVERAGE,
+	GN_METRIC_PUBLISHED,
+	GN_METRICS
+};
+
+enum gn_metric_unit { GN_IN_COUNT, GN_IN_NS, GN_IN_FRACTION };
+
+/* What a metric is computed from. */
+enum gn_metric_source {
+	GN_FROM_EVENTS,	    /* each event has the time gn_spread.t[@stage] */
+	GN_FROM_DEPARTURES, /* each departure has a gn_departure_time(), and metrics/totals.h has their mean
+			     */
+	GN_FROM_TOTALS,	    /* metrics/totals.h computes it */
+	GN_FROM_SERVICE,    /* gn_metric_measure() computes it for a client or state, or for all of them */
+	GN_FROM_MISHAPS,    /* gn_metric_measure() counts what went wrong in the run */
+	GN_FROM_HORIZON,    /* a comparison computes it up to a time for which all its runs were observed */
+};
+
+/* The commands that use a metric. A check uses any metric of a service that its key names. */
+enum {
+	GN_FOR_STUDY = 1 << 0,	 /* study.db records it */
+	GN_FOR_COMPARE = 1 << 1, /* `compare` tests it for a difference */
+	GN_FOR_GATE = 1 << 2,	 /* `compare --worse-than` judges it */
+	GN_FOR_HUNT = 1 << 3,	 /* `hunt --maximize` accepts it */
+};
+
+/* The tables of a study's report. */
+enum gn_metric_group {
+	GN_GROUP_SPREAD,
+	GN_GROUP_STREAMS,
+	GN_GROUP_DETECTION,
+	GN_GROUP_PARTITION,
+	GN_GROUP_ALARMS,
+	GN_GROUP_AVAILABILITY,
+	GN_GROUP_REQUESTS,
+	GN_GROUP_READS,
+	GN_GROUP_VALUES,
+	GN_GROUP_TRAFFIC,
+	GN_GROUP_KINDS,
+	GN_GROUP_OTHER,
+	GN_METRIC_GROUPS
+};
+
+/* The reasons why a value within its bound may prove nothing; metrics/evidence.c has their definitions. */
+enum {
+	GN_DOUBT_ABSENT = 1 << 0,    /* a client was not sending when a fault began or ended */
+	GN_DOUBT_UNSEEN = 1 << 1,    /* a client could have missed an outage */
+	GN_DOUBT_FEW = 1 << 2,	     /* a client finished too few requests */
+	GN_DOUBT_UNTIMED = 1 << 3,   /* too many requests have no latency */
+	GN_DOUBT_UNWRITTEN = 1 << 4, /* no fault followed a write */
+};
+
+struct gn_metric {
+	const char *key;   /* in study.db, and in the keys of checks */
+	const char *title; /* for people */
+	enum gn_metric_unit unit;
+	enum gn_metric_source source;
+	unsigned uses;	    /* GN_FOR_ */
+	const char *option; /* the name in --worse-than and --maximize; metrics may share it */
+	enum gn_metric_group group;
+	bool less_is_worse;
+	enum gn_spread_time stage;
+	/* In study.db, a run in which this key is positive should have the metric; otherwise it is censored.
+	 */
+	const char *expected_if;
+	enum gn_prerequisite needs; /* for a hunt */
+	const char *worst;	    /* the title in a hunt, if it differs */
+	/* If result A has none of it, once is too often for result B. What is also grave is named first, and
+	 * counts even in a run that is otherwise excluded. */
+	bool intolerable, grave;
+	/*
+	 * gn_metric_measure() runs @sql with the name of a client or state, or NULL for all. Each row has a
+	 * value, of which the largest counts, and optionally the reason why that is only a lower bound, and
+	 * an upper bound, and a detail. What SQL cannot express has the function @measure instead.
+	 */
+	const char *sql;
+	int (*measure)(sqlite3 *db, const char *name, struct gn_measurement *ret, struct gn_err *err);
+	bool of_history; /* a client's name selects its whole history; without evidence, there is no value */
+	unsigned doubts; /* GN_DOUBT_ */
+	const char *absent; /* why a run has no value, unless its clients recorded nothing */
+};
+
+extern const struct gn_metric gn_metrics[GN_METRICS];
+
+/* Return the metric with the key @key, or GN_METRICS. */
+enum gn_metric_id gn_metric_find(const char *key);
+
+/* Measure a metric of a service for the clients or states that are called @name, or for all of them if @name
+ * is NULL; or count mishaps. For a service, call gn_run_derive_missing() first. */
+int gn_metric_measure(sqlite3 *db, enum gn_metric_id id, const char *name, struct gn_measurement *ret,
+		      struct gn_err *err);
+
+/* Like gn_metric_measure(), for the percentile of the latency that @ppm gives in millionths. */
+int gn_metric_measure_latency(sqlite3 *db, const char *name, uint64_t ppm, struct gn_measurement *ret,
+			      struct gn_err *err);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes one test suite as JUnit XML, which CI systems display. */
+#ifndef GN_REPORT_JUNIT_H
+#define GN_REPORT_JUNIT_H
+
+#include <stdio.h>
+
+#include "util/time.h"
+#include "util/util.h"
+
+struct gn_junit {
+	const char *class_name; /* borrowed */
+	struct gn_string cases;
+	unsigned tests, failures, errors;
+};
+
+void gn_junit_begin(struct gn_junit *j, const char *class_name);
+
+/* Add a test case. It could not be judged if it has the message @error, and otherwise failed if it has the
+ * message @failure. @detail explains either, and may be NULL. */
+void gn_junit_add(struct gn_junit *j, const char *name, const char *failure, const char *error,
+		  const char *detail);
+
+/* Write the suite @name with its @output to @out, and release @j. */
+void gn_junit_finish(struct gn_junit *j, const char *name, gn_dur spent, const char *output, FILE *out);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* The operations of one history of a run, read into memory for the checkers and for export. */
+#ifndef GN_STORE_SERVICE_HISTORIES_H
+#define GN_STORE_SERVICE_HISTORIES_H
+
+#include "history/history.h"
+#include "store/reader.h"
+
+/* A query for the names of a run's histories. It fails in results from before workloads existed. */
+#define GN_HISTORIES_SQL "SELECT history FROM client WHERE history NOT NULL GROUP BY 1 ORDER BY min(id)"
+
+struct gn_past_history {
+	struct gn_history h;
+	struct gn_operation_source {
+		int64_t row;		/* in the table `operation` */
+		int32_t client, target; /* IDs; the client's is at most GN_CLIENT_INSTANCES_MAX */
+	} * sources;			/* one for each of h.ops */
+	size_t sources_cap;
+	bool has_one_replica;
+	char *doubt;  /* why the clients could not interpret some replies, or NULL */
+	char *unread; /* why the final reads are missing or were left out, or NULL */
+};
+
+/*
+ * Read the history called @name. Final reads are left out unless they ran to their end, and so are the rounds
+ * in which a replica was still catching up. The caller releases @ret with gn_past_history_done(), even after
+ * a failure.
+ */
+int gn_past_history_read(sqlite3 *db, const char *name, struct gn_past_history *ret, struct gn_err *err);
+void gn_past_history_done(struct gn_past_history *p);
+
+#endif

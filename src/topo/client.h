@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MIT */
+/* The plan of `clients:`. An entry runs as one instance in each of its nodes. The instances are numbered from
+ * 0 in the order of the file, and are the rows of the table `client`. */
+#ifndef GN_TOPO_CLIENT_H
+#define GN_TOPO_CLIENT_H
+
+#include "topo/exchange.h"
+#include "topo/names.h"
+#include "topo/topology.h"
+
+enum { GN_CLIENT_INSTANCES_MAX = 4096, GN_CLIENT_TARGETS_MAX = 4096 };
+
+struct gn_verify_plan {
+	struct gn_exchange_plan exchange; /* GN_EXCHANGE_NONE: the client verifies nothing */
+	bool per_value;			  /* one request for each value, instead of one for all */
+	const char *found;		  /* pattern for a reply that has the value, or NULL */
+	gn_dur timeout;			  /* without a valid reply */
+};
+
+enum gn_workload_model { GN_WORKLOAD_NONE, GN_WORKLOAD_REGISTER, GN_WORKLOAD_SET };
+enum gn_workload_function {
+	GN_WORKLOAD_READ,
+	GN_WORKLOAD_WRITE,
+	GN_WORKLOAD_CAS,
+	GN_WORKLOAD_ADD,
+	GN_WORKLOAD_FUNCTIONS
+};
+
+/* Return the value of the key `model`, or NULL for GN_WORKLOAD_NONE. */
+static inline const char *gn_workload_model_name(enum gn_workload_model model)
+{
+	return (const char *const[]){ NULL, "register", "set" }[model];
+}
+
+static inline const char *gn_workload_function_name(enum gn_workload_function function)
+{
+	return (const char *const[]){ "read", "write", "cas", "add" }[function];
+}
+
+/* The keys `failed` and `rejected`. If the key is absent, both members are 0. */
+struct gn_reply_test {
+	const char *pattern;
+	uint16_t status; /* of HTTP, instead of a pattern */
+};
+
+struct gn_operation_plan {
+	struct gn_exchange_plan exchange;
+	uint32_t weight; /* 0: the client does not have this operation */
+	struct gn_reply_test failed, rejected;
+	/* Where the reply to a read has its values. Without either, each line is one. */
+	const char *pointer, *pattern;
+	bool base64;
+};
+
+struct gn_workload_plan {
+	enum gn_workload_model model;
+	const char *history;
+	uint32_t history_id; /* index of the history's first client */
+	uint32_t keys;	     /* 1 for a set */
+	struct gn_operation_plan operations[GN_WORKLOAD_FUNCTIONS];
+	/* The first instance of one client of each history reads these nodes at the end. Other clients have
+	 * none. A server that is not known to be a node is GN_NONE. */
+	const uint32_t *replicas;
+	uint32_t n_replicas;
+	gn_dur final_timeout;
+};
+
+struct gn_client_plan {
+	const char *name;
+	uint32_t first;		 /* number of the instance in nodes[0] */
+	const uint32_t *nodes;	 /* sorted */
+	const uint32_t *targets; /* in failover order */
+	uint32_t n_nodes, n_targets;
+	bool spread;	   /* the instance in nodes[i] begins at targets[i] */
+	bool nearest;	   /* each instance orders the targets by their delay instead */
+	const char *state; /* requests go to a target in this state, if there is one; or NULL */
+	/* GN_EXCHANGE_NONE: the node's program reports its requests. In a workload, that of the first
+	 * operation. */
+	struct gn_exchange_plan exchange;
+	gn_dur interval, timeout, stall; /* 0 if unknown or not set */
+	gn_time start, until;		 /* since the start of the run; until may be GN_NEVER */
+	struct gn_verify_plan verify;
+	struct gn_workload_plan workload;
+};
+
+static inline bool gn_share_history(const struct gn_client_plan *a, const struct gn_client_plan *b)
+{
+	return a->workload.model && b->workload.model && a->workload.history_id == b->workload.history_id;
+}
+
+/* Return whether the @instance of @c does the final reads of its history. */
+static inline bool gn_reads_replicas(const struct gn_client_plan *c, uint32_t instance)
+{
+	return c->workload.n_replicas && instance == c->first;
+}
+
+/* Return the exchange number @i of the GN_CLIENT_EXCHANGES that @c can have. Its kind may be
+ * GN_EXCHANGE_NONE. */
+enum { GN_CLIENT_EXCHANGES = 2 + GN_WORKLOAD_FUNCTIONS };
+static inline const struct gn_exchange_plan *gn_client_exchange(const struct gn_client_plan *c, uint32_t i)
+{
+	return i == 0 ? &c->exchange : i == 1 ? &c->verify.exchange : &c->workload.operations[i - 2].exchange;
+}
+
+static inline uint32_t gn_client_instances(const struct gn_topology *t)
+{
+	return t->n_clients ? t->clients[t->n_clients - 1].first + t->clients[t->n_clients - 1].n_nodes : 0;
+}
+
+/* Return the client's value for the column client.kind, such as "http". */
+static inline const char *gn_client_kind(const struct gn_client_plan *c)
+{
+	return c->exchange.kind ? gn_exchange_kind_name(c->exchange.kind) : "api";
+}
+
+/* Return the instance of @c in @node, or GN_NONE. */
+static inline uint32_t gn_client_instance(const struct gn_client_plan *c, uint32_t node)
+{
+	const uint32_t *found = bsearch(&node, c->nodes, c->n_nodes, sizeof(node), gn_compare_ids);
+
+	return found ? c->first + (uint32_t)(found - c->nodes) : GN_NONE;
+}
+
+static inline bool gn_client_uses(const struct gn_client_plan *c, enum gn_transport_kind kind)
+{
+	for (uint32_t k = 0; k < GN_CLIENT_EXCHANGES; k++)
+		if (gn_client_exchange(c, k)->kind == kind)
+			return true;
+	return false;
+}
+
+/* Return whether a client's requests or its read-back are of this @kind. */
+static inline bool gn_clients_use(const struct gn_topology *t, enum gn_transport_kind kind)
+{
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		if (gn_client_uses(&t->clients[i], kind))
+			return true;
+	return false;
+}
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/* What the planner and the nodes both know about disk faults. */
+#ifndef GN_TOPO_DISK_ACCESS_H
+#define GN_TOPO_DISK_ACCESS_H
+
+#include <stdbool.h>
+
+enum gn_disk_access { GN_DISK_READ, GN_DISK_WRITE, GN_DISK_SYNC, GN_DISK_ACCESSES };
+
+enum { GN_DISK_PATTERN_MAX = 255 };
+
+/* Return whether @pattern matches the absolute @path or a directory above it. A relative pattern may begin at
+ * any directory, and the empty one matches everything. */
+bool gn_disk_path_matches(const char *pattern, const char *path);
+
+#endif

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The network configuration of a topology that emulates ordinary Ethernet LANs (`lan: ethernet`): the
+ * interfaces, addresses, routes and services that an administrator would set up on each node. The topology
+ * owns this data.
+ */
+#ifndef GN_TOPO_ETHERNET_H
+#define GN_TOPO_ETHERNET_H
+
+#include "config/diagnostics.h"
+#include "topo/topology.h"
+#include "util/ip.h"
+
+enum { GN_INTERFACE_NAME_MAX = 15, GN_VLAN_DEFAULT = 1, GN_VXLAN_PORT = 4789 };
+
+/* A port number for TCP, UDP or both. */
+struct gn_service_port {
+	uint16_t number;
+	bool tcp, udp;
+};
+
+/* A port forwarding rule (DNAT): packets that arrive on an interface for .port are redirected to .to. */
+struct gn_forward {
+	struct gn_service_port port;
+	struct gn_ip to; /* IPv4 */
+	uint16_t to_port;
+	bool transit; /* also redirect packets that are not addressed to this node */
+};
+
+struct gn_dhcp_server {
+	struct gn_ip first, last;  /* IPv4 address range; .bits is the prefix length given to clients */
+	struct gn_ip gateway, dns; /* offered to clients; family 0 omits the option */
+	gn_dur lease;
+};
+
+struct gn_interface {
+	char name[GN_INTERFACE_NAME_MAX + 1]; /* letters, digits, - _ . */
+	enum gn_interface_type type;
+	uint32_t node;
+	uint32_t index;		  /* kernel interface index */
+	struct gn_location place; /* position in the topology file, for diagnostics during planning */
+	uint8_t mac[6];		  /* unused for IPIP and GRE */
+	uint32_t mtu;		  /* 0 for the kernel's default */
+
+	/* IP addresses; hosts and routers only. */
+	struct gn_ip *ips;
+	uint32_t n_ips;
+	/* Number of the broadcast domain, which extends across switches and VXLAN tunnels within one VLAN. */
+	uint32_t segment;
+	bool dhcp_client, masquerade, proxy_arp;
+	bool on_network; /* created for `networks:`, which plans its addresses and neighbor entries */
+	/* address that a DHCP server reserves for this client; family 0 if none */
+	struct gn_ip reserved;
+	struct gn_dhcp_server *dhcp; /* DHCP server on this interface, or NULL */
+	const struct gn_forward *forwards;
+	uint32_t n_forwards;
+	const struct gn_interface *parent; /* lower interface of a VLAN or tunnel, or NULL */
+	const struct gn_interface *bridge; /* bridge of the same node that has this port, or NULL */
+	/* IPv4 source address of a tunnel; with family 0, routing selects it */
+	struct gn_ip local;
+	const struct gn_ip *remotes; /* remote tunnel endpoints; only VXLAN can have several */
+	uint32_t n_remotes, vni;
+	bool inherits_ttl; /* the tunnel copies the TTL of the inner packet */
+
+	/* Tag of a VLAN interface. On a switch port, the VLAN of untagged frames, or 0 if the port drops
+	 * them. */
+	uint16_t vlan;
+	const uint16_t *trunk; /* tagged VLANs that a switch port carries */
+	uint32_t n_trunk;
+};
+
+struct gn_ip_route {
+	struct gn_ip to, via; /* via has family 0 if the destination is on-link */
+	const struct gn_interface *interface;
+	bool written, for_network;
+	bool unreachable; /* sending fails at once */
+};
+
+struct gn_neighbor {
+	struct gn_ip ip;
+	uint8_t mac[6];
+	const struct gn_interface *interface;
+};
+
+/* The network configuration of one node. */
+struct gn_setup {
+	struct gn_interface *interfaces; /* link ports in order, then the entries of `interfaces:` */
+	uint32_t n_interfaces;
+
+	/* Hosts and routers only. */
+	struct gn_ip_route *routes; /* without the connected routes that the addresses imply */
+	uint32_t n_routes;
+	struct gn_neighbor *neighbors;
+	uint32_t n_neighbors;
+	const struct gn_service_port *drops; /* ports for which local and forwarded packets are dropped */
+	uint32_t n_drops;
+	bool forwards;
+	bool dns;		 /* runs a DNS server for the node names */
+	struct gn_ip nameserver; /* DNS server to query; with family 0, the one from DHCP, if any */
+
+	/* Switches only. */
+	enum gn_stp stp;
+	uint16_t priority;
+	bool vlans; /* VLAN filtering is on; otherwise frames are forwarded unchanged */
+};
+
+struct gn_ethernet {
+	struct gn_setup *setups;	 /* indexed by node */
+	struct gn_interface *interfaces; /* interfaces of all nodes */
+	uint32_t n_interfaces;
+	uint32_t n_segments;
+	uint32_t largest_segment; /* number of hosts and routers in the largest segment */
+	/* total neighbor table entries if every node resolves all others on its segments */
+	uint64_t neighbors;
+	enum gn_routing routing;
+	bool untuned; /* `tuned: false`; a DHCP client may get an address other than the reserved one */
+	/* Addresses are assigned per interface. If false, each node has one address on all its ports, as
+	 * with `lan: direct`. */
+	bool own_addresses;
+	bool ipv6;	 /* at least one address is IPv6 */
+	bool only_drops; /* chosen only because of the key `drop`, which the simulator models too */
+	/* The nodes with the routes and uplinks of `lan: direct`, along which the simulator forwards packets.
+	 * NULL if the topology cannot be simulated. */
+	const struct gn_node *direct_nodes;
+};
+
+/* Return the interface at end 0 or 1 of a link. */
+static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, uint32_t link, int end)
+{
+	return &t->ethernet->setups[t->links[link].node[end]].interfaces[t->links[link].port[end]];
+}
+
+/*
+ * Return whether IPv6 is enabled on the network's interfaces, so that each has at least a link-local
+ * address. This is the case unless the topology sets `tuned: false` and has no IPv6 address. Some
+ * programs, such as Serf with mDNS discovery, fail without a link-local address. As in Docker, an interface
+ * of `networks:` has one only if its network has IPv6.
+ */
+static inline bool gn_ipv6_enabled(const struct gn_ethernet *e)
+{
+	return e->ipv6 || !e->untuned;
+}
+
+static inline bool gn_is_tunnel(const struct gn_interface *i)
+{
+	return i->type <= GN_INTERFACE_GRE;
+}
+
+static inline const char *gn_interface_type_name(enum gn_interface_type type)
+{
+	static const char *const words[] = { "vxlan", "ipip", "gre", "vlan", "bridge", "port" };
+
+	return words[type];
+}
+
+/* Return whether an interface carries Ethernet frames. IPIP and GRE tunnels carry only IP packets. */
+static inline bool gn_carries_frames(const struct gn_interface *i)
+{
+	return i->type != GN_INTERFACE_IPIP && i->type != GN_INTERFACE_GRE;
+}
+
+static inline bool gn_carries_ipv6(const struct gn_interface *i)
+{
+	return i->type != GN_INTERFACE_IPIP && (!i->mtu || i->mtu >= GN_IPV6_MTU_MIN);
+}
+
+/* Return the first IP address of interface @i in the address family @family, or NULL if there is none. */
+const struct gn_ip *gn_interface_ip(const struct gn_interface *i, int family);
+/* Return the IP address of interface @i whose subnet contains @other, or NULL if there is none. */
+const struct gn_ip *gn_interface_ip_near(const struct gn_interface *i, const struct gn_ip *other);
+bool gn_interface_has(const struct gn_interface *i, const struct gn_ip *ip);
+
+/* Return the name of the network interface at end @end (0 or 1) of @link, such as eth0, port3, or a name
+ * that the topology file sets. A generated name is stored in @buf. */
+const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
+			 char buf[GN_INTERFACE_NAME_MAX + 1]);
+
+/* Return whether any node has an interface of the given type. */
+bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
+
+/* Helpers that derive the configuration of DHCP, DNS and OSPF services from a planned topology. */
+
+/* Iterate over the interfaces of all hosts and routers, node by node. Pass NULL as @i to get the first
+ * interface. Return NULL after the last one. */
+const struct gn_interface *gn_next_interface(const struct gn_topology *t, const struct gn_interface *i);
+
+bool gn_serves_dhcp(const struct gn_setup *s);
+
+#endif

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+#include "topo/exchange.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "config/units.h"
+#include "util/printable.h"
+#include "util/util.h"
+
+const char *gn_exchange_kind_name(enum gn_transport_kind kind)
+{
+	static const char *const names[] = { "", "http", "tcp", "udp", "command", "driver", "sql" };
+
+	return names[kind];
+}
+
+/* ---- templates ---- */
+
+/* Return whether the @left bytes at @dollar begin with the variable @name. */
+static bool is_variable(const char *dollar, size_t left, const char *name)
+{
+	const size_t n = strlen(name);
+
+	return left > n && !memcmp(dollar + 1, name, n) &&
+	       (left == 1 + n || (!isalnum((unsigned char)dollar[1 + n]) && dollar[1 + n] != '_'));
+}
+
+bool gn_template_uses(const char *text, const char *name)
+{
+	for (; text && (text = strchr(text, '$')); text++)
+		if (is_variable(text, strlen(text), name))
+			return true;
+	return false;
+}
+
+const char *gn_variable(const struct gn_named_text *variables, const char *name)
+{
+	while (variables->name && strcmp(variables->name, name))
+		variables++;
+	return variables->text;
+}
+
+void gn_template_write(const char *text, size_t n, const struct gn_named_text *variables, FILE *f)
+{
+	const char *const end = text + n;
+
+	for (const char *dollar; (dollar = memchr(text, '$', (size_t)(end - text)));) {
+		const struct gn_named_text *v = variables;
+
+		while (v->name && !is_variable(dollar, (size_t)(end - dollar), v->name))
+			v++;
+		fwrite(text, 1, (size_t)(dollar - text), f);
+		fputs(v->name ? v->text : "$", f);
+		text = dollar + 1 + (v->name ? strlen(v->name) : 0);
+	}
+	fwrite(text, 1, (size_t)(end - text), f);
+}
+
+char *gn_template_expand(const char *text, const struct gn_named_text *variables)
+{
+	struct gn_string s;
+
+	gn_template_write(text, strlen(text), variables, gn_string_begin(&s));
+	return gn_string_finish(&s);
+}
+
+static bool any_uses(gn_strv texts, const char *name)
+{
+	for (; texts && *texts; texts++)
+		if (gn_template_uses(*texts, name))
+			return true;
+	return false;
+}
+
+bool gn_exchange_uses(const struct gn_exchange_plan *plan, const char *name)
+{
+	const char *const texts[] = { plan->send, plan->expect, plan->url, plan->host, plan->end, plan->sql };
+
+	if (plan->operation && strcmp(plan->operation, "read") && !strcmp(name, "VALUE"))
+		return true;
+	for (size_t i = 0; i < GN_ARRAY_LEN(texts); i++)
+		if (gn_template_uses(texts[i], name))
+			return true;
+	return any_uses(plan->headers, name) || any_uses(plan->command, name);
+}
+
+/* ---- URLs ---- */
+
+static bool is_port(const char *text)
+{
+	uint64_t port;
+
+	return strchr(text, '$') || (gn_parse_u64(text, &port) && port && port <= UINT16_MAX);
+}
+
+const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE])
+{
+	char authority[256];
+
+	if (strncmp(url, "http://", strlen("http://")) && strncmp(url, "https://", strlen("https://")))
+		return "it must begin with http:// or https://";
+	if (strchr(url, ' ') || gn_has_control(url))
+		return "it contains white space; write %20 for a space";
+	url = strchr(url, '/') + 2;
+	if (snprintf(authority, sizeof(authority), "%.*s", (int)strcspn(url, "/?#"), url) >= 256)
+		return "its host is too long";
+	const char *at = strrchr(authority, '@'), *host = at ? at + 1 : authority;
+	const bool bracket = *host == '[';
+	const size_t n = strcspn(host += bracket, bracket ? "]" : ":");
+
+	if (!n || (bracket && !host[n]))
+		return "it has no valid host";
+	const char *port = host + n + bracket;
+
+	if (*port && (*port != ':' || !is_port(port + 1)))
+		return "its port must be a number from 1 to 65535";
+	snprintf(ret, GN_URL_HOST_SIZE, "%.*s", (int)n, host);
+	return NULL;
+}
+
+char *gn_url_expand(const char *url, const struct gn_named_text *variables)
+{
+	const char *host = strchr(url, '/') + 2, *at = memrchr(host, '@', strcspn(host, "/?#"));
+
+	host = at ? at + 1 : host;
+	for (const struct gn_named_text *v = variables; *host == '$' && v->name; v++) {
+		if (!is_variable(host, strlen(host), v->name) || !strchr(v->text, ':'))
+			continue;
+		GN_CLEANUP(gn_free_p)
+		char *bracketed =
+			gn_format("%.*s[%s]%s", (int)(host - url), url, v->text, host + 1 + strlen(v->name));
+
+		return gn_template_expand(bracketed, variables);
+	}
+	return gn_template_expand(url, variables);
+}

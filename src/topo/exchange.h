@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+/* The plan of an exchange: one request to a service and its reply. live/node/exchange/exchange.h executes
+ * it. All texts are templates, in which variables such as $NAME are replaced for each request. */
+#ifndef GN_TOPO_EXCHANGE_H
+#define GN_TOPO_EXCHANGE_H
+
+#include <stdio.h>
+
+#include "topo/program.h"
+
+enum gn_transport_kind {
+	GN_EXCHANGE_NONE,
+	GN_EXCHANGE_HTTP,
+	GN_EXCHANGE_TCP,
+	GN_EXCHANGE_UDP,
+	GN_EXCHANGE_COMMAND,
+	GN_EXCHANGE_DRIVER,
+	GN_EXCHANGE_SQL,
+	GN_TRANSPORT_KINDS
+};
+
+/* The value of `tcp.end` that stands for the Redis serialization protocol. */
+#define GN_END_RESP "resp"
+
+enum { GN_SQL_PARAMETERS_MAX = 32 };
+
+/* The key `postgres` of a client. */
+struct gn_postgres_plan {
+	const char *host;
+	uint32_t server; /* as in struct gn_exchange_plan */
+	uint16_t port;
+	const char *user, *database, *password; /* password: or NULL */
+	const struct gn_named_text *options;	/* for libpq */
+	uint32_t n_options;
+	uint32_t connections; /* the most that one instance of the client has to one server */
+	gn_strv setup;	      /* never NULL */
+	gn_dur setup_timeout;
+};
+
+struct gn_exchange_plan {
+	enum gn_transport_kind kind;
+	const char *text;   /* for display: the URL, HOST:PORT, the command line or the statement */
+	const char *send;   /* the HTTP body or the TCP or UDP payload; NULL if there is none */
+	const char *expect; /* pattern (util/pattern.h) that the reply must match, or NULL */
+	/* HTTP */
+	const char *url, *method; /* without a method, GET or POST */
+	gn_strv headers;	  /* each "Name: value"; never NULL */
+	const uint16_t *statuses; /* ends with 0; NULL: 200 to 299 */
+	/* TCP and UDP */
+	const char *host;
+	uint16_t port;
+	const char *end; /* pattern that ends a TCP reply, or NULL */
+	bool resp;	 /* instead, a TCP reply is one value of the Redis protocol */
+	uint32_t server; /* the node that the URL or the host names without a variable, or GN_NONE */
+	gn_strv command; /* also that of a driver */
+	/* The operation for a driver: "add", or in `verify` "read" or "find". NULL in a workload. */
+	const char *operation;
+	/* SQL. Without parameters (NULL), the text may have several statements. */
+	const char *sql, *statement; /* as written, and with $1, $2 and so on for the variables */
+	gn_strv parameters;	     /* the names of those variables */
+	const struct gn_postgres_plan *postgres;
+};
+
+/* Return the key that selects @kind, such as "http". */
+const char *gn_exchange_kind_name(enum gn_transport_kind kind);
+
+/* Return whether the request or the expected reply contains the variable @name, given without "$". */
+bool gn_exchange_uses(const struct gn_exchange_plan *plan, const char *name);
+
+static inline bool gn_exchange_uses_target(const struct gn_exchange_plan *plan)
+{
+	return gn_exchange_uses(plan, "TARGET") || gn_exchange_uses(plan, "TARGET_IP");
+}
+
+/* Return whether @text, which may be NULL, contains the variable @name. */
+bool gn_template_uses(const char *text, const char *name);
+
+/* Return the text of the variable @name, or NULL. The list ends with a NULL name. */
+const char *gn_variable(const struct gn_named_text *variables, const char *name);
+
+/* Replace the @variables in @text, and leave any other "$" unchanged. The list ends with a NULL name.
+ * Return: a string to free(). */
+char *gn_template_expand(const char *text, const struct gn_named_text *variables);
+
+/* Like gn_template_expand(), but write the result for the @n bytes of @text to @f. */
+void gn_template_write(const char *text, size_t n, const struct gn_named_text *variables, FILE *f);
+
+/* Like gn_template_expand(), but put the host in brackets if it is a variable with an IPv6 address. */
+char *gn_url_expand(const char *url, const struct gn_named_text *variables);
+
+enum { GN_URL_HOST_SIZE = 256 };
+
+/* Copy the host of @url (RFC 3986, 3.2) to @ret. Return: NULL, or what is wrong with the URL. */
+const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE]);
+
+#endif

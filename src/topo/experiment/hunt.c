@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: MIT */
+/* Plans the block `hunt:`. */
+
+#include <string.h>
+
+#include "config/hunt_keys.h"
+#include "config/selector_keys.h"
+#include "topo/experiment/experiment.h"
+#include "topo/hunt.h"
+
+/* Return the mask of the keywords in the list @name. */
+static uint32_t read_mask(struct gn_planning *p, const struct gn_raw_hunt *raw, const char *name)
+{
+	struct gn_key key = *gn_key_find(&gn_hunt_schema, name);
+	const struct gn_field *list = gn_field_of(raw, &key), *items = list->items;
+	uint32_t mask = 0;
+
+	key.type = GN_TYPE_CHOICE;
+	for (uint32_t i = 0; !list->bad && i < list->n; i++) {
+		struct gn_field choice = { 0 };
+
+		if (gn_schema_decode(&key, items[i].at, &choice, p->diag))
+			mask |= 1u << choice.number;
+	}
+	return mask;
+}
+
+static void read_kinds(struct gn_planning *p, const struct gn_raw_hunt *raw, struct gn_hunt_plan *h)
+{
+	const struct gn_field *first = raw->kinds.items;
+
+	h->all_kinds = !raw->kinds.bad && raw->kinds.n == 1 && !strcmp(first->text, "all");
+	h->kinds = h->all_kinds ? 0 : read_mask(p, raw, "kinds");
+	h->except = read_mask(p, raw, "except");
+	if (raw->kinds.at && !raw->kinds.bad && !raw->kinds.n)
+		gn_diag_error(p->diag, raw->kinds.at->loc, "the list of kinds is empty; name at least one");
+	if (h->kinds & h->except)
+		gn_diag_error(p->diag, raw->except.at->loc,
+			      "%s is in both \"kinds\" and \"except\"; remove it from one of them",
+			      gn_drawn_kind_names[__builtin_ctz(h->kinds & h->except)]);
+}
+
+static void read_triggers(struct gn_planning *p, const struct gn_raw_hunt *raw, struct gn_hunt_plan *h)
+{
+	const uint32_t none = 1u << GN_ON_OUTPUT, listed = read_mask(p, raw, "triggers");
+
+	h->has_triggers = raw->triggers.at != NULL;
+	h->triggers = h->has_triggers					 ? listed & ~none
+		      : !h->kinds || h->kinds & 1u << GN_DRAWN_LOSE_DATA ? none - 1
+									 : 0;
+	if (listed & none && h->triggers)
+		gn_diag_error(p->diag, raw->triggers.at->loc,
+			      "\"none\" excludes the other triggers; remove it or them");
+}
+
+static void read_targets(struct gn_planning *p, const struct gn_field *written, struct gn_hunt_plan *h)
+{
+	GN_CLEANUP(gn_name_list_done) struct gn_name_list list = { .n = 0 };
+	const struct gn_field *names = written->items;
+
+	if (!written->at || written->bad || p->nodes_missing)
+		return;
+	if (!written->n)
+		gn_diag_error(p->diag, written->at->loc,
+			      "the list of targets is empty; name at least one node");
+	for (uint32_t i = 0; i < written->n; i++) {
+		if (!gn_planning_expand(p, &names[i], GN_REGION_HOSTS, &list) &&
+		    gn_bridges(gn_group_of(&p->t, list.of[list.n - 1].first)->kind))
+			gn_diag_error(p->diag, names[i].at->loc,
+				      "%s is a switch or hub; the targets of a hunt must be hosts or routers",
+				      names[i].text);
+	}
+	struct gn_name *targets = gn_arena_alloc(&p->arena, (list.n + 1) * sizeof(*targets));
+
+	for (size_t i = 0; i < list.n; i++)
+		targets[h->n_targets++] =
+			(struct gn_name){ .first = list.of[i].first, .count = list.of[i].count };
+	h->targets = targets;
+}
+
+static uint32_t read_max_broken(struct gn_planning *p, const struct gn_field *f)
+{
+	uint64_t n;
+
+	if (!f->at || f->bad)
+		return 0;
+	if (!strcmp(f->text, "minority"))
+		return GN_HUNT_MINORITY;
+	if (gn_parse_u64(f->text, &n) && n && n <= GN_IDEAL_NODES_MAX)
+		return (uint32_t)n;
+	gn_diag_error(p->diag, f->at->loc,
+		      "max_broken must be minority or a number of nodes from 1, not \"%s\"", f->text);
+	return 0;
+}
+
+static bool has_seeded_links(const struct gn_raw_topology *raw)
+{
+	const struct gn_raw_generate *graphs = raw->generate.items;
+	const struct gn_raw_node *nodes = raw->nodes.items;
+	bool seeded = false;
+
+	for (uint32_t i = 0; i < raw->generate.n; i++)
+		seeded |= graphs[i].graph.number >= GN_GRAPH_K_REGULAR;
+	for (uint32_t i = 0; i < raw->nodes.n; i++)
+		seeded |= nodes[i].classes.at != NULL;
+	return seeded;
+}
+
+int gn_planning_hunt(struct gn_planning *p)
+{
+	static const struct gn_raw_hunt invalid;
+	const struct gn_field *block = &p->raw->hunt;
+	const struct gn_raw_hunt *raw = block->items ? block->items : &invalid;
+	struct gn_hunt_plan *h = gn_arena_alloc(&p->arena, sizeof(*h));
+	char place[GN_LOCATION_TEXT];
+
+	gn_location_text(p->diag, block->at ? block->at->key_loc : gn_planning_start(p), place);
+	*h = (struct gn_hunt_plan){
+		.ignored = read_mask(p, raw, "ignore"),
+		.max_faults = (uint32_t)raw->max_faults.number,
+		.openings = raw->openings.number,
+		.max_broken = read_max_broken(p, &raw->max_broken),
+		.shortest = raw->shortest.number,
+		.longest = raw->longest.number,
+		.quiet = raw->quiet.number,
+		.after = raw->after.at ? raw->after.number : GN_NEVER,
+		.has_duration = p->raw->duration.at != NULL,
+		.has_seeded_links = has_seeded_links(p->raw),
+		.place = gn_arena_format(&p->arena, "%s", place),
+	};
+	p->t.hunt = h;
+	read_kinds(p, raw, h);
+	read_triggers(p, raw, h);
+	if (h->longest && h->longest < h->shortest)
+		gn_diag_error(p->diag, raw->longest.at->loc, "\"longest\" must be at least \"shortest\" (%s)",
+			      raw->shortest.at->text);
+	read_targets(p, &raw->targets, h);
+	return 0;
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: MIT */
+/* The planning steps that create nodes and links; see plan/planning.h. */
+#ifndef GN_TOPO_LAYOUT_LAYOUT_H
+#define GN_TOPO_LAYOUT_LAYOUT_H
+
+#include "config/network_keys.h"
+#include "topo/networks.h"
+#include "topo/plan/planning.h"
+
+int gn_planning_ports(struct gn_planning *p); /* create a port for each link end */
+int gn_planning_nodes(struct gn_planning *p);
+int gn_planning_sidecars(struct gn_planning *p);
+int gn_planning_links(struct gn_planning *p);	/* `links:`, then the links of `generate:` */
+int gn_planning_network(struct gn_planning *p); /* `network:` */
+
+/* Decide whether the topology is an ideal network, and in which form; see struct gn_topology. */
+void gn_planning_form(struct gn_planning *p);
+/* Return @matrix, the value of the key `matrix` in the top-level map @section, as a map. A latency table is
+ * reduced to the sites in @names. Return NULL after reporting an error. */
+const struct gn_yaml *gn_planning_matrix_map(struct gn_planning *p, const char *section,
+					     const struct gn_yaml *matrix, const struct gn_names *names);
+/* Decode a value of a matrix: a delay, or a map of shaping keys. Return false after reporting an error. */
+bool gn_planning_matrix_value(struct gn_planning *p, const struct gn_yaml *y, struct gn_pair_shape *ret,
+			      uint32_t *ret_fields);
+
+/* Create the nodes of each generated graph (an entry of `generate:` in the topology file, such as a ring). */
+void gn_generate_nodes(struct gn_planning *p);
+/* Create the links of each generated graph (an entry of `generate:` in the topology file, such as a ring). */
+int gn_generate_links(struct gn_planning *p);
+
+/* Add @count nodes of the given @kind to the topology, named by appending 1, 2 and so on to @name. If
+ * @single is true, add one node called @name itself. */
+void gn_planning_add_group(struct gn_planning *p, const struct gn_raw *raw, const struct gn_field *name,
+			   uint64_t count, bool single, enum gn_kind kind);
+
+/* Add @name to the topology's names, or report that it is taken. */
+void gn_planning_add_name(struct gn_planning *p, const struct gn_name *name);
+
+/*
+ * Add a link between the nodes @a and @b to the topology, with one entry of @shape (delay, loss and so on)
+ * per direction. Return 0, -ENOMEM, or -E2BIG after reporting at the file position @at that there are too
+ * many links.
+ */
+int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const struct gn_shape shape[2],
+			 struct gn_location at);
+
+/* Divide @members like `spread:` among the weighted names @over, each of which must be a single node. Store
+ * each name's number of members in @ret. */
+void gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret);
+
+/* Assign the nodes of the entry @n, which are the nodes from @first on, to its classes.
+ */
+void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
+
+/* Apply the classes' shaping keys, once all links exist. */
+int gn_planning_class_links(struct gn_planning *p);
+
+/* ---- `regions:` ---- */
+
+/*
+ * The planning steps, in this order. They return 0, -ENOMEM or -E2BIG, if anything, and do nothing without
+ * `regions:`.
+ *
+ * gn_planning_region_routers() is part of gn_planning_nodes(). It creates the routers and t.regions.
+ * gn_planning_regions() follows gn_planning_links(). It completes the mesh and sets gn_node.region.
+ * gn_planning_region_links() links each placed node to its router, except the nodes that have received a link
+ * since the previous step. A step between the two can therefore attach nodes in its own way.
+ */
+void gn_planning_region_routers(struct gn_planning *p);
+int gn_planning_regions(struct gn_planning *p);
+int gn_planning_region_links(struct gn_planning *p);
+
+/* If the entry @l of `links:` is between two regions, return true and store the shaping of their link in
+ * @ret: that of the mesh, changed by the entry. The caller must add that link next. */
+bool gn_planning_adjust_mesh(struct gn_planning *p, const struct gn_raw_link *l, struct gn_shape ret[2]);
+
+/* ---- `networks:` and the names of nodes ---- */
+
+/* Return the first key `networks` of the topology or its nodes, or NULL. */
+const struct gn_yaml *gn_planning_find_networks(const struct gn_planning *p);
+
+int gn_planning_nets(struct gn_planning *p);	      /* the networks, their routers and their ports */
+int gn_planning_net_addresses(struct gn_planning *p); /* subnets, gateways and the ports' addresses */
+int gn_planning_net_links(struct gn_planning *p);     /* requires the regions of the nodes */
+int gn_planning_naming(struct gn_planning *p);	      /* `hostname`, `aliases` and `hosts` */
+
+/* If the entry @l of `links:` is between hosts and the router of a network or region, keep it for
+ * gn_planning_net_links(), which applies it to the hosts' links, and return true. */
+bool gn_planning_defer_access(struct gn_planning *p, const struct gn_raw_link *l,
+			      const struct gn_shape shape[2]);
+
+#endif

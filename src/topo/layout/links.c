@@ -1,0 +1,513 @@
+/* SPDX-License-Identifier: MIT */
+/* Plans the links between nodes, including `spread:`, and the classes of nodes that change their shaping. */
+
+#include <string.h>
+
+#include "topo/layout/layout.h"
+
+struct place {
+	uint32_t node;
+	uint64_t weight; /* in millionths */
+	uint64_t members;
+	unsigned __int128 remainder;
+};
+
+struct targets {
+	struct place *p; /* owned */
+	size_t n, cap;
+	uint64_t weight; /* sum of the weights */
+};
+
+/* List the target nodes. Return 0, or -EINVAL after reporting an error. */
+static int list_targets(struct gn_planning *p, const struct gn_field *over, struct targets *ret)
+{
+	const struct gn_field *items = over->items;
+	int r = 0;
+
+	for (uint32_t i = 0; i < over->n; i++) {
+		struct gn_name name;
+
+		if (!gn_planning_resolve(p, &items[i], &name)) {
+			r = -EINVAL;
+			continue;
+		}
+		for (uint32_t k = 0; k < name.count; k++) {
+			*GN_APPEND(ret->p, ret->n, ret->cap) =
+				(struct place){ .node = name.first + k, .weight = items[i].number };
+			ret->weight += items[i].number; /* each item adds at most GN_NODES_MAX * 10^12 */
+		}
+		if (ret->n > p->limits->nodes) {
+			gn_diag_error(p->diag, items[i].at->loc, "the key \"over\" lists more than %u nodes",
+				      p->limits->nodes);
+			return -EINVAL;
+		}
+	}
+	return r;
+}
+
+/* Order the targets by descending remainder, then in file order. */
+static int compare_remainders(const void *pa, const void *pb)
+{
+	const struct place *a = *(struct place *const *)pa, *b = *(struct place *const *)pb;
+
+	if (a->remainder != b->remainder)
+		return a->remainder > b->remainder ? -1 : 1;
+	return (a > b) - (a < b);
+}
+
+/* Distribute the members by the largest remainder (Hamilton) method: each target gets the integer part of
+ * its quota, and the targets with the largest remainders get one more. */
+static void distribute(struct targets *targets, uint64_t members)
+{
+	GN_CLEANUP(gn_free_p) struct place **order = gn_alloc(targets->n, sizeof(*order));
+	uint64_t left = members;
+
+	for (size_t i = 0; i < targets->n; i++) {
+		struct place *at = &targets->p[i];
+		unsigned __int128 quota = (unsigned __int128)members * at->weight;
+
+		at->members = (uint64_t)(quota / targets->weight);
+		at->remainder = quota % targets->weight;
+		left -= at->members;
+		order[i] = at;
+	}
+	qsort(order, targets->n, sizeof(*order), compare_remainders);
+	for (size_t i = 0; i < left; i++)
+		order[i]->members++;
+}
+
+/* Link the first members to the first target, the next ones to the second target, and so on. */
+static int link_members(struct gn_planning *p, const struct targets *targets, const struct gn_name *group,
+			const struct gn_shape shape[2], struct gn_location at)
+{
+	uint32_t member = group->first;
+	int r = 0;
+
+	for (size_t i = 0; i < targets->n; i++) {
+		for (uint64_t k = 0; !r && k < targets->p[i].members; k++, member++) {
+			if (member == targets->p[i].node) {
+				gn_diag_error(p->diag, at, "%s would be linked to itself",
+					      p->nodes[member].name);
+				return 0;
+			}
+			r = gn_planning_add_link(p, member, targets->p[i].node, shape, at);
+		}
+	}
+	return r;
+}
+
+/*
+ * Create the links for an entry @l of `links:` that uses `spread:` to distribute nodes over several
+ * other nodes. @shape holds the shaping of the two link directions. Add input errors to @p->diag,
+ * and return 0, -ENOMEM or -E2BIG.
+ */
+static int plan_spread(struct gn_planning *p, const struct gn_raw_link *l, const struct gn_shape shape[2])
+{
+	struct targets targets = { .n = 0 };
+	struct gn_name group;
+	bool found = !l->spread.bad && gn_planning_resolve(p, &l->spread, &group);
+	int r = l->over.bad ? -EINVAL : list_targets(p, &l->over, &targets);
+
+	if (!r && found && !targets.n) {
+		gn_diag_error(p->diag, l->over.at->loc,
+			      "the key \"over\" must list at least one node "
+			      "to which the nodes in \"spread\" can be linked");
+		r = -EINVAL;
+	}
+	if (!r && found) {
+		distribute(&targets, group.count);
+		r = link_members(p, &targets, &group, shape, l->spread.at->loc);
+	}
+	free(targets.p);
+	return r == -EINVAL ? 0 : r;
+}
+
+void gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret)
+{
+	struct targets targets = { .n = 0 };
+	const bool good = !list_targets(p, over, &targets);
+
+	if (good)
+		distribute(&targets, members);
+	for (uint32_t i = 0; i < over->n; i++)
+		ret[i] = good ? (uint32_t)targets.p[i].members : 0;
+	free(targets.p);
+}
+
+/* Replace the @n positive weights in @shares with their parts of @members, as for `spread:`. */
+static void apportion(uint64_t *shares, size_t n, uint32_t members)
+{
+	GN_CLEANUP(gn_free_p) struct place *places = gn_alloc(n, sizeof(*places));
+	struct targets targets = { .p = places, .n = n };
+
+	for (size_t i = 0; i < n; i++)
+		targets.weight += places[i].weight = shares[i];
+	distribute(&targets, members);
+
+	for (size_t i = 0; i < n; i++)
+		shares[i] = places[i].members;
+}
+
+/* ---- `links:` ---- */
+
+/* Plans `links:`: creates the links between nodes, expanding each group to its members, and numbers the
+ * ports. */
+
+static uint64_t hash_shapes(const struct gn_shape shape[2])
+{
+	uint64_t h = GN_HASH_START;
+
+	for (int d = 0; d < 2; d++) {
+		const uint64_t values[] = { shape[d].delay, shape[d].jitter, shape[d].rate_bps,
+					    shape[d].loss_ppm };
+
+		for (size_t i = 0; i < GN_ARRAY_LEN(values); i++)
+			h = (h ^ values[i]) * UINT64_C(0x9e3779b97f4a7c15);
+	}
+	return h >> 32;
+}
+
+/* Return a copy of a link's two shapes that lives as long as the topology.
+ * Identical pairs share one copy, which saves memory in large meshes. */
+static struct gn_shape *intern_shapes(struct gn_planning *p, const struct gn_shape shape[2])
+{
+	enum { SEEN = 1 << 14 };
+
+	if (!p->shapes)
+		p->shapes = gn_alloc(SEEN, sizeof(*p->shapes));
+	struct gn_shape **seen = &p->shapes[hash_shapes(shape) % SEEN];
+
+	if (*seen && gn_shape_equal(*seen, shape, GN_SHAPE_ALL) &&
+	    gn_shape_equal(*seen + 1, shape + 1, GN_SHAPE_ALL))
+		return *seen;
+	return *seen = memcpy(gn_planning_array(p, 2, sizeof(*shape)), shape, 2 * sizeof(*shape));
+}
+
+int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const struct gn_shape shape[2],
+			 struct gn_location at)
+{
+	if (p->t.n_links >= p->limits->links) {
+		gn_diag_error(p->diag, at, "the topology has more than %u links", p->limits->links);
+		return -E2BIG;
+	}
+	const uint32_t end = gn_is_sidecar(&p->t, a) ? a : b;
+
+	if (gn_is_sidecar(&p->t, end) && !p->t.hidden_switch && !gn_diag_has_errors(p->diag))
+		gn_diag_error(p->diag, at, "%s is a sidecar and has no links of its own; name %s instead",
+			      p->nodes[end].name, p->nodes[gn_network_owner(&p->t, end)].name);
+	if (gn_grow(&p->links, p->t.n_links, &p->cap_links, sizeof(*p->links)) ||
+	    gn_grow(&p->link_places, p->t.n_links, &p->cap_link_places, sizeof(*p->link_places)))
+		return -ENOMEM;
+
+	p->link_places[p->t.n_links] = at;
+	p->links[p->t.n_links++] = (struct gn_link){ .node = { a, b }, .shape = intern_shapes(p, shape) };
+	p->t.links = p->links;
+	return 0;
+}
+
+/* Link every node of @a to every node of @b. If both are the same group, link each pair once. */
+static int link_all(struct gn_planning *p, const struct gn_name *a, const struct gn_name *b,
+		    const struct gn_shape shape[2], struct gn_location at)
+{
+	bool same = a->first == b->first && a->count == b->count && a->count > 1 && a->only == b->only;
+	int r = 0;
+
+	for (uint32_t i = 0; i < a->count; i++) {
+		if (!gn_name_includes(a, a->first + i))
+			continue;
+		for (uint32_t j = same ? i + 1 : 0; !r && j < b->count; j++) {
+			if (!gn_name_includes(b, b->first + j))
+				continue;
+			if (a->first + i == b->first + j) {
+				gn_diag_error(p->diag, at, "%s would be linked to itself",
+					      p->nodes[a->first + i].name);
+				return 0;
+			}
+			r = gn_planning_add_link(p, a->first + i, b->first + j, shape, at);
+		}
+	}
+	return r;
+}
+
+/* Check that the entry has either `between`, or both `spread` and `over`. */
+static bool check_ends(struct gn_planning *p, const struct gn_raw_link *l)
+{
+	if (l->between.at && l->spread.at)
+		gn_diag_error(p->diag, l->spread.at->key_loc,
+			      "a link cannot have both of the keys \"between\" and \"spread\"");
+	else if (l->over.at && !l->spread.at)
+		gn_diag_error(p->diag, l->over.at->key_loc, "the key \"over\" requires the key \"spread\"");
+	else if (l->spread.at && !l->over.at)
+		gn_diag_error(p->diag, l->spread.at->key_loc, "the key \"spread\" requires the key \"over\"");
+	else if (!l->between.at && !l->spread.at && !l->shape.raw.bad)
+		gn_diag_error(p->diag, l->shape.raw.loc,
+			      "a link needs the key \"between\" or "
+			      "\"spread\" to name the nodes that it connects");
+	else
+		return l->between.at || l->spread.at;
+	return false;
+}
+
+static int link_ends(struct gn_planning *p, const struct gn_raw_link *l, const struct gn_shape shape[2])
+{
+	const struct gn_field *ends = l->between.items;
+	struct gn_name a, b;
+
+	if (l->between.bad || !ends) /* the error has been reported */
+		return 0;
+	bool found = gn_planning_resolve_any(p, &ends[0], &a);
+
+	found &= gn_planning_resolve_any(p, &ends[1], &b);
+	return found ? link_all(p, &a, &b, shape, l->between.at->loc) : 0;
+}
+
+/* Return the smaller of the MTUs set on the link's two nodes, or 0 if neither node sets one. */
+static uint32_t mtu_of_ends(const struct gn_planning *p, const struct gn_link *l)
+{
+	const uint32_t a = p->nodes[l->node[0]].mtu, b = p->nodes[l->node[1]].mtu;
+
+	return a && b ? GN_MIN(a, b) : GN_MAX(a, b);
+}
+
+/* Remember the `a:` and `b:` settings, which are decoded after the ports are numbered. */
+static void note_ends(struct gn_planning *p, const struct gn_raw_link *l, uint32_t first_link)
+{
+	for (int end = 0; end < 2; end++) {
+		if (!l->end[end].at || l->end[end].bad)
+			continue;
+		*GN_APPEND(p->ends, p->n_ends, p->cap_ends) =
+			(struct gn_written_end){ l->end[end].at, first_link, p->t.n_links - first_link, end };
+	}
+}
+
+static int add_written_link(void *planning, const void *decoded)
+{
+	struct gn_planning *p = planning;
+	const struct gn_raw_link *l = decoded;
+	struct gn_shape shape[2] = { 0 };
+	const uint32_t first = p->t.n_links;
+
+	/* Decode the shaping first, so that its errors are reported even if the endpoints are invalid. */
+	if (!l->shape.raw.bad && !gn_planning_adjust_mesh(p, l, shape))
+		gn_shape_decode(p->reader, &l->shape, l->a_to_b.items, l->b_to_a.items, shape);
+	if (!check_ends(p, l) || gn_planning_defer_access(p, l, shape))
+		return 0;
+	const int r = l->spread.at ? plan_spread(p, l, shape) : link_ends(p, l, shape);
+
+	for (uint32_t link = first; link < p->t.n_links; link++) {
+		const uint32_t ends = l->mtu.at ? 0 : mtu_of_ends(p, &p->links[link]);
+
+		p->links[link].mtu = ends ? ends : (uint32_t)l->mtu.number;
+		p->links[link].label = l->label.text;
+	}
+	note_ends(p, l, first);
+	return r;
+}
+
+int gn_planning_links(struct gn_planning *p)
+{
+	static const struct gn_shape unshaped[2];
+	const struct gn_field *links = &p->raw->links;
+	int r = gn_schema_each(&gn_link_schema, links->bad ? NULL : links->at, p->diag, add_written_link, p);
+
+	for (uint32_t v = 0; !r && p->t.hidden_switch && v < p->t.n_nodes - 1; v++)
+		r = gn_planning_add_link(p, v, p->t.n_nodes - 1, unshaped, gn_planning_start(p));
+	return r ? r : gn_generate_links(p);
+}
+
+/* The port numbers of a host or router must fit in 16 bits (struct gn_route). */
+static bool too_many_ports(struct gn_planning *p)
+{
+	for (uint32_t v = 0; v < p->t.n_nodes; v++) {
+		if (gn_bridges(p->nodes[v].kind) || p->nodes[v].n_ports <= UINT16_MAX)
+			continue;
+		gn_diag_error(p->diag, gn_planning_start(p), "%s has %u links; the limit is %d",
+			      p->nodes[v].name, p->nodes[v].n_ports, UINT16_MAX);
+		return true;
+	}
+	return false;
+}
+
+int gn_planning_ports(struct gn_planning *p)
+{
+	uint32_t first = 0;
+
+	p->t.n_ports = 2 * p->t.n_links;
+	p->ports = calloc(p->t.n_ports + 1u, sizeof(*p->ports));
+	if (!p->ports)
+		return -ENOMEM;
+	p->t.ports = p->ports;
+	for (uint32_t i = 0; i < p->t.n_links; i++) {
+		/* The links to networks come first, from eth0 on. */
+		const uint32_t l = (i + (p->nets ? p->nets->first_link : 0)) % p->t.n_links;
+
+		for (int end = 0; end < 2; end++)
+			p->links[l].port[end] = p->nodes[p->links[l].node[end]].n_ports++;
+	}
+	for (uint32_t v = 0; v < p->t.n_nodes; v++) {
+		p->nodes[v].first_port = first;
+		first += p->nodes[v].n_ports;
+	}
+	for (uint32_t l = 0; l < p->t.n_links; l++) {
+		for (uint8_t end = 0; end < 2; end++) {
+			const struct gn_node *n = &p->nodes[p->links[l].node[end]];
+
+			p->ports[n->first_port + p->links[l].port[end]] =
+				(struct gn_port){ .link = l, .end = end, .prefix_bits = 32 };
+		}
+	}
+	return too_many_ports(p) ? -E2BIG : 0;
+}
+
+enum { CLASSES_MAX = 64 }; /* per group */
+
+/* ---- assignment ---- */
+
+/* Draw each node's class in proportion to the places that are @left, so that all assignments with these sizes
+ * are equally likely. @only has one row of @count flags per class. */
+static void assign(struct gn_planning *p, const struct gn_raw_node *n, uint32_t count, uint64_t *left,
+		   bool *only)
+{
+	const struct gn_raw_class *classes = n->classes.items;
+	struct gn_node *nodes = p->nodes + p->t.n_nodes - count;
+	struct gn_rand rand;
+
+	gn_rand_init(&rand, p->t.seed, GN_RAND_CLASS, p->t.n_groups);
+	for (uint32_t i = 0; i < count; i++) {
+		uint64_t place = gn_rand_below(&rand, count - i);
+		size_t c = 0;
+
+		while (place >= left[c])
+			place -= left[c++];
+		left[c]--;
+		only[c * count + i] = true;
+		nodes[i].class_name = classes[c].name.text;
+	}
+}
+
+/* Return whether the @count nodes that the entry @n has created can be divided. If not, an error says why. */
+static bool can_divide(struct gn_planning *p, const struct gn_raw_node *n, uint32_t count)
+{
+	const struct gn_raw_class *classes = n->classes.items;
+
+	if (!count || !n->count.at)
+		return false;
+	for (uint32_t c = 0; c < n->classes.n; c++)
+		if (classes[c].shape.raw.bad)
+			return false;
+	if (!n->classes.n || n->classes.n > CLASSES_MAX)
+		gn_diag_error(p->diag, n->classes.at->loc, "classes must be a list of 1 to %d classes",
+			      CLASSES_MAX);
+	else if (gn_is_pairwise(&p->t))
+		gn_diag_error(
+			p->diag, n->classes.at->key_loc,
+			"the key \"classes\" requires links; link the group to a router, or add \"regions\"");
+	else
+		return true;
+	return false;
+}
+
+/* Store the size of each class in @ret. */
+static void find_sizes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t count, uint64_t *ret)
+{
+	const struct gn_raw_class *classes = n->classes.items;
+
+	for (uint32_t c = 0; c < n->classes.n; c++)
+		ret[c] = classes[c].weight.number;
+	apportion(ret, n->classes.n, count);
+
+	for (uint32_t c = 0; c < n->classes.n; c++)
+		if (!ret[c])
+			gn_yaml_warn(
+				p->reader, classes[c].name.at->loc,
+				"the class %s gets none of the %u nodes; raise its weight or the group's count",
+				classes[c].name.text, count);
+}
+
+void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first)
+{
+	const struct gn_raw_class *classes = n->classes.items;
+	const uint32_t count = p->t.n_nodes - first;
+	bool *only = NULL;
+
+	if (n->classes.at && can_divide(p, n, count)) {
+		uint64_t sizes[CLASSES_MAX] = { 0 };
+
+		only = gn_arena_alloc(&p->arena, (size_t)n->classes.n * count * sizeof(*only));
+		find_sizes(p, n, count, sizes);
+		assign(p, n, count, sizes, only);
+	}
+	for (size_t c = 0; classes && c < n->classes.n; c++) {
+		const struct gn_field *name = &classes[c].name;
+
+		if (name->at && name->text)
+			gn_planning_add_name(p, &(struct gn_name){ .text = name->text,
+								   .first = first,
+								   .count = count,
+								   .only = only ? only + c * count : NULL,
+								   .broken = !only,
+								   .place = name->at->loc });
+	}
+}
+
+/* ---- links ---- */
+
+/* The keys that a class sets on the uplink and on the downlink. */
+struct change {
+	const struct gn_raw_class *raw;
+	struct gn_shape values[2];
+	uint32_t fields[2];
+};
+
+/* Change a link whose end @end is in the class. Return 0, or -EINVAL after reporting an error. */
+static int change_link(struct gn_planning *p, const struct change *c, uint32_t link, int end)
+{
+	const struct gn_link *l = &p->links[link];
+	const struct gn_node *own = &p->nodes[l->node[end]], *other = &p->nodes[l->node[!end]];
+	struct gn_shape shape[2] = { l->shape[0], l->shape[1] };
+	struct gn_err err;
+	int r = other->class_name
+			? gn_fail(&err, -EINVAL, "both ends have a class; put a router between them")
+			: 0;
+
+	for (int down = 0; !r && down < 2; down++) {
+		gn_shape_copy(&shape[end != down], &c->values[down], c->fields[down]);
+		r = gn_shape_revalidate(&shape[end != down], c->fields[down], &err);
+	}
+	if (r)
+		gn_diag_error(p->diag, c->raw->shape.raw.loc,
+			      "the class %s cannot shape the link from %s to %s: %s", own->class_name,
+			      own->name, other->name, err.text);
+	else
+		p->links[link].shape = intern_shapes(p, shape);
+	return r;
+}
+
+static void change_links(struct gn_planning *p, const struct gn_raw_class *raw)
+{
+	struct change c = { .raw = raw };
+	struct gn_name name;
+	int r = 0;
+
+	if (raw->shape.raw.bad || !gn_names_resolve(&p->names, raw->name.text, &name) || !name.only ||
+	    !gn_shape_decode_change(p->reader, &raw->shape, raw->up.items, &c.values[0], &c.fields[0]) ||
+	    !gn_shape_decode_change(p->reader, &raw->shape, raw->down.items, &c.values[1], &c.fields[1]))
+		return;
+	for (uint32_t l = 0; !r && (c.fields[0] || c.fields[1]) && l < p->t.n_links; l++)
+		for (int end = 0; !r && end < 2; end++)
+			if (gn_name_includes(&name, p->links[l].node[end]))
+				r = change_link(p, &c, l, end);
+}
+
+int gn_planning_class_links(struct gn_planning *p)
+{
+	const struct gn_raw_node *nodes = p->raw->nodes.items;
+
+	for (uint32_t i = 0; i < p->raw->nodes.n; i++) {
+		const struct gn_raw_class *classes = nodes[i].classes.items;
+
+		for (uint32_t c = 0; !nodes[i].raw.bad && c < nodes[i].classes.n; c++)
+			change_links(p, &classes[c]);
+	}
+	return 0;
+}

@@ -1,0 +1,487 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads a topology file, applies the overrides, and runs the planning steps in order. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "plugin/plugin.h"
+#include "proto/proto.h"
+#include "topo/load/load.h"
+#include "topo/ethernet/planning.h"
+#include "topo/experiment/experiment.h"
+#include "topo/gossip/gossip.h"
+#include "topo/layout/layout.h"
+#include "topo/programs/programs.h"
+#include "topo/routing/routing.h"
+#include "topo/schedule/schedule.h"
+#include "topo/load/warnings.h"
+
+bool gn_override_has_key(const char *assignment, const char *keys)
+{
+	char key[32];
+
+	snprintf(key, sizeof(key), "%.*s", (int)strcspn(assignment, ".="), assignment);
+	return *key && gn_has_word(keys, key);
+}
+
+/* Apply the overrides of the keys on which the translation of a Compose project depends, or the others. */
+static void apply_sets(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o,
+		       bool early)
+{
+	for (size_t i = 0; i < o->n_sets; i++) {
+		if (early != gn_override_has_key(o->sets[i], "compose regions"))
+			continue;
+		GN_CLEANUP(gn_free_p) char *what = gn_format("--set %s", o->sets[i]);
+
+		gn_yaml_set(r, root, o->sets[i], gn_diag_add_source(r->diag, what));
+	}
+}
+
+/* Replace the names of the topology's regions, and keep its other settings for them. */
+static void apply_regions(struct gn_yaml_reader *r, struct gn_yaml *root, const char *names)
+{
+	const struct gn_yaml *old = gn_yaml_get(root, "regions");
+	GN_CLEANUP(gn_free_p)
+	char *set = gn_format("regions%s=[%s]", old && old->kind == GN_YAML_MAP ? ".names" : "", names);
+
+	gn_yaml_set(r, root, set, gn_diag_add_source(r->diag, "--regions"));
+}
+
+static void expand_compose(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o)
+{
+	const struct gn_compose_choice *c = &o->compose;
+	const struct gn_yaml *key = gn_yaml_get(root, "compose");
+
+	if (key && o->expand_compose)
+		o->expand_compose(r, root, o);
+	else if (key)
+		gn_diag_error(
+			r->diag, key->key_loc,
+			"the services of a Compose file can be neither simulated nor graded; use gossipnet run");
+	else if ((c->files && *c->files) || (c->profiles && *c->profiles) || (c->env_files && *c->env_files))
+		gn_diag_error(
+			r->diag, root->loc,
+			"--file, --profile and --env-file need a Compose file or a topology with the key \"compose\"");
+}
+
+/* Return: false if the tree is incomplete because of an error in a Compose project. */
+static bool apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const struct gn_load_options *o)
+{
+	apply_sets(r, root, o, true);
+	if (o->regions)
+		apply_regions(r, root, o->regions);
+	const size_t errors = gn_diag_count(r->diag);
+
+	expand_compose(r, root, o);
+	if (r->diag->no_memory || gn_diag_count(r->diag) > errors)
+		return false;
+	apply_sets(r, root, o, false);
+	if (o->seed) {
+		char text[24];
+
+		snprintf(text, sizeof(text), "%" PRIu64, *o->seed);
+		gn_yaml_put(root, gn_yaml_scalar(r, "seed", text,
+						 (struct gn_location){
+							 .source = gn_diag_add_source(r->diag, "--seed") }));
+	}
+	return true;
+}
+
+void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1])
+{
+	static const char *const suffixes[] = { ".yaml", ".yml" };
+	const char *base = strrchr(file, '/') ? strrchr(file, '/') + 1 : file;
+	size_t n = strlen(base);
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(suffixes); i++) {
+		size_t suffix = strlen(suffixes[i]);
+
+		if (n > suffix && !strcmp(base + n - suffix, suffixes[i])) {
+			n -= suffix;
+			break;
+		}
+	}
+	snprintf(ret, GN_NODE_NAME_MAX + 1, "%.*s", (int)n, base);
+	for (char *c = ret; *c; c++) {
+		const char one[2] = { *c, '\0' };
+
+		if (gn_name_error(one) && (c == ret || (*c != '-' && *c != '.')))
+			*c = '_';
+	}
+	if (!*ret)
+		snprintf(ret, GN_NODE_NAME_MAX + 1, "topology");
+}
+
+static void plan_top(struct gn_planning *p)
+{
+	const struct gn_raw_topology *raw = p->raw;
+
+	p->t.seed = raw->seed.number;
+	gn_planning_until(p);
+	p->t.log = (enum gn_record_level)raw->log.number;
+	p->t.name = raw->name.text ? gn_arena_copy(&p->arena, raw->name.text, strlen(raw->name.text)) : "";
+}
+
+/* Run the planning steps. The steps after the initial checks run only while there are no errors. */
+static int run_steps(struct gn_planning *p)
+{
+	static int (*const checks[])(struct gn_planning *) = {
+		gn_planning_nodes,	   gn_planning_sidecars,     gn_planning_nets,
+		gn_planning_net_addresses, gn_planning_links,	     gn_planning_regions,
+		gn_planning_net_links,	   gn_planning_region_links, gn_planning_class_links,
+		gn_planning_lan_kind,	   gn_planning_states,	     gn_planning_lifecycle,
+		gn_planning_access,	   gn_planning_network,	     gn_planning_members,
+		gn_planning_gossip,	   gn_planning_events,	     gn_planning_streams,
+		gn_planning_clients,	   gn_planning_schedule,     gn_planning_hunt,
+	};
+	static int (*const real[])(struct gn_planning *) = {
+		gn_planning_ports,     gn_planning_lans,
+		gn_planning_addresses, gn_planning_overlay,
+		gn_planning_origins,   gn_planning_prepare,
+		gn_planning_routes,    gn_planning_ethernet,
+		gn_planning_naming,    gn_planning_configured,
+		gn_planning_capture,   gn_planning_checks,
+		gn_planning_pairs,     gn_planning_variables,
+		gn_planning_power,     gn_planning_client_addresses,
+		gn_planning_debuggers,
+	};
+	static int (*const ideal[])(struct gn_planning *) = {
+		gn_planning_naming,	gn_planning_overlay, gn_planning_origins, gn_planning_prepare,
+		gn_planning_configured, gn_planning_capture, gn_planning_checks,
+	};
+	/* Steps for options->network_only. An ideal network needs none of them. */
+	static int (*const network[])(struct gn_planning *) = {
+		gn_planning_ports,    gn_planning_lans,	  gn_planning_addresses, gn_planning_routes,
+		gn_planning_ethernet, gn_planning_naming, gn_planning_capture,
+	};
+	int r = 0;
+
+	plan_top(p);
+	gn_planning_usage(p);
+	for (size_t i = 0; !r && i < GN_ARRAY_LEN(checks); i++)
+		r = checks[i](p);
+	int (*const *steps)(struct gn_planning *) = p->t.ideal ? ideal : real;
+	size_t n = p->t.ideal ? GN_ARRAY_LEN(ideal) : GN_ARRAY_LEN(real);
+
+	if (p->options->network_only) {
+		steps = network;
+		n = p->t.ideal ? 0 : GN_ARRAY_LEN(network);
+	}
+	for (size_t i = 0; !r && i < n && !gn_diag_has_errors(p->diag); i++)
+		r = steps[i](p);
+	return r;
+}
+
+static void free_planning_state(struct gn_planning *p)
+{
+	free(gn_steal_ptr(&p->ends));
+	free(gn_steal_ptr(&p->generated));
+	free(gn_steal_ptr(&p->link_places));
+	free(gn_steal_ptr(&p->shapes));
+	free(gn_steal_ptr(&p->lans));
+	free(gn_steal_ptr(&p->lan_members));
+	free(gn_steal_ptr(&p->by_address));
+	p->raw = NULL;
+	p->reader = NULL;
+	p->diag = NULL;
+	p->limits = NULL;
+	p->options = NULL;
+}
+
+struct gn_topology *gn_topology_free(struct gn_topology *t)
+{
+	struct gn_planning *p = (struct gn_planning *)t; /* t is the first member */
+
+	if (!p)
+		return NULL;
+	free_planning_state(p);
+	free(p->nodes);
+	free(p->groups);
+	free(p->links);
+	free(p->ports);
+	free(p->routes);
+	free(p->members);
+	free(p->first_peer);
+	free(p->peers);
+	free(p->events);
+	free(p->actions);
+	free(p->files);
+	free(p->resolved);
+	gn_names_done(&p->names);
+	gn_arena_done(&p->arena);
+	free(p);
+	return NULL;
+}
+
+static void plan_free_p(struct gn_planning **p)
+{
+	gn_topology_free((struct gn_topology *)*p);
+}
+
+static void add_file(struct gn_planning *p, const char *path)
+{
+	for (size_t i = 0; i < p->n_files; i++) {
+		if (!strcmp(p->files[i], path))
+			return;
+	}
+	*GN_APPEND(p->files, p->n_files, p->cap_files) = path;
+}
+
+/* Replace the value of @written with the absolute form of @path, and record the file. Do nothing if @path
+ * is NULL. */
+static void put_absolute(struct gn_planning *p, struct gn_yaml *written, const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *absolute = path ? realpath(path, NULL) : NULL;
+
+	if (absolute)
+		add_file(p, written->text = gn_arena_copy(&p->arena, absolute, strlen(absolute)));
+}
+
+/* Make the paths of all delay distribution tables and traces below @y absolute. @in_links says whether
+ * @y is part of a section that has link keys. */
+static void put_tables(struct gn_planning *p, struct gn_yaml *y, bool in_links)
+{
+	for (struct gn_yaml *child = y->first; child; child = child->next) {
+		if (child->kind != GN_YAML_SCALAR)
+			put_tables(p, child, in_links);
+		else if (child->key && !strcmp(child->key, "distribution"))
+			put_absolute(p, child, gn_distribution_user_path(p->reader, child));
+		else if (in_links && child->key && !strcmp(child->key, "trace") &&
+			 strcmp(child->text, GN_NO_TRACE))
+			put_absolute(p, child, gn_yaml_path(p->reader, child));
+	}
+}
+
+/* Make the source files and the working directory of a node's program absolute. */
+static void put_program_paths(struct gn_planning *p, struct gn_yaml *node)
+{
+	struct gn_yaml *files = gn_yaml_get(node, "files"), *directory = gn_yaml_get(node, "folder");
+	struct gn_yaml *command = gn_yaml_get(node, "command");
+
+	for (struct gn_yaml *y = files ? files->first : NULL; y; y = y->next)
+		put_absolute(p, y, gn_yaml_path(p->reader, y));
+	if (command && !directory && !gn_yaml_get(node, "image") && !gn_yaml_get(node, "build"))
+		directory = gn_yaml_add(node, gn_yaml_scalar(p->reader, "folder", ".", command->loc));
+	const char *path = directory ? gn_yaml_path(p->reader, directory) : NULL;
+	GN_CLEANUP(gn_free_p) char *absolute = path ? realpath(path, NULL) : NULL;
+
+	if (absolute)
+		directory->text = gn_arena_copy(&p->arena, absolute, strlen(absolute));
+}
+
+/* Make all paths absolute, so that the resolved topology refers to the same files wherever it is stored. */
+static void make_paths_absolute(struct gn_planning *p)
+{
+	struct gn_yaml *nodes = gn_yaml_get(p->tree, "nodes");
+
+	for (struct gn_yaml *y = nodes ? nodes->first : NULL; y; y = y->next)
+		put_program_paths(p, y);
+	if (p->t.default_program)
+		gn_yaml_put(p->tree, gn_yaml_scalar(p->reader, "folder", p->t.default_program->directory,
+						    p->tree->loc));
+	struct gn_yaml *gossip = gn_yaml_get(p->tree, "gossip");
+	struct gn_yaml *protocol = gossip ? gn_yaml_get(gossip, "protocol") : NULL;
+	struct gn_yaml *file = gossip ? gn_yaml_get(gossip, "file") : NULL;
+
+	if (protocol && strchr(protocol->text, '/'))
+		put_absolute(p, protocol, gn_yaml_path(p->reader, protocol));
+	if (file)
+		put_absolute(p, file, gn_yaml_path(p->reader, file));
+	for (struct gn_yaml *y = p->tree->first; y; y = y->next) {
+		if (y != gossip) /* a protocol may define its own "distribution" key */
+			put_tables(p, y, gn_has_word("links generate schedule regions", y->key));
+	}
+}
+
+/* Remove all events and all `gossip:` keys except `on`, for gn_load_options.network_only. */
+static void strip_gossip(struct gn_yaml *tree)
+{
+	struct gn_yaml *gossip = gn_yaml_get(tree, "gossip"), *events = gn_yaml_get(tree, "events");
+	struct gn_yaml *on = gossip ? gn_yaml_get(gossip, "on") : NULL;
+
+	if (gossip) {
+		gossip->first = gossip->last = on;
+		gossip->n = on != NULL;
+	}
+	if (on)
+		on->next = NULL;
+	if (events) {
+		events->first = events->last = NULL;
+		events->n = 0;
+	}
+}
+
+/* Discard a decoded link; the caller decodes it only to collect diagnostics. */
+static int ignore_link(void *ctx GN_UNUSED, const void *decoded GN_UNUSED)
+{
+	return 0;
+}
+
+/* Compute the plan from the merged YAML tree. */
+static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const struct gn_load_options *o)
+{
+	struct gn_arena scratch = { 0 };
+	struct gn_raw_topology *raw = gn_arena_alloc(&scratch, sizeof(*raw));
+	bool file_errors = gn_diag_has_errors(p->diag);
+	char name[GN_NODE_NAME_MAX + 1];
+
+	if (!apply_options(r, p->tree, o)) {
+		gn_arena_done(&scratch);
+		return 0;
+	}
+	gn_name_of_file(o->file, name);
+	if (!gn_yaml_get(p->tree, "name"))
+		gn_yaml_put(p->tree, gn_yaml_scalar(r, "name", o->name ? o->name : name, p->tree->loc));
+	if (o->network_only)
+		strip_gossip(p->tree);
+	int result;
+
+	gn_profiles_apply(r, p->tree);
+	gn_schema_walk_as(&gn_topology_schema, p->tree, raw, &scratch, p->diag);
+	p->raw = raw;
+	/* Skip planning after a file error: names defined in an unreadable include would be reported as
+	 * unknown. */
+	if (!file_errors && !p->diag->no_memory)
+		result = run_steps(p);
+	else
+		result = gn_schema_each(&gn_link_schema, raw->links.bad ? NULL : raw->links.at, p->diag,
+					ignore_link, NULL);
+	if (!result && !gn_diag_has_errors(p->diag)) {
+		gn_find_unsupported_keys(p);
+		make_paths_absolute(p);
+	}
+	free_planning_state(p);
+	gn_arena_done(&scratch);
+	return result;
+}
+
+static struct gn_load_options with_defaults(const struct gn_load_options *given)
+{
+	struct gn_load_options o = *given;
+
+	if (!o.find_protocol)
+		o.find_protocol = gn_plugin_find;
+	if (!o.protocol_at)
+		o.protocol_at = gn_protocol_at;
+	if (!o.profile_dir)
+		o.profile_dir = gn_profile_dir;
+	return o;
+}
+
+static int load(const struct gn_load_options *given, const char *text, size_t n,
+		const struct gn_limits *limits, struct gn_diagnostics *diag, struct gn_topology **ret)
+{
+	const struct gn_load_options filled = with_defaults(given), *o = &filled;
+	GN_CLEANUP(plan_free_p) struct gn_planning *p = gn_alloc(1, sizeof(*p));
+	int r = 0;
+
+	struct gn_yaml_reader reader = {
+		.editor = o->editor,
+		.arena = &p->arena,
+		.diag = diag,
+		.limits = limits,
+		.root_key = o->within,
+		.translate = o->translate,
+		.sets_once = o->sets_once,
+		.empty_error = "the file is empty: a topology needs the key \"nodes\" or \"generate\"",
+		.profile_dir = o->profile_dir,
+		.not_map_error = "a topology must be a YAML map, with lines such as \"duration: 10s\"",
+	};
+
+	p->t.names = &p->names;
+	p->reader = diag->reader = &reader;
+	p->diag = diag;
+	p->limits = limits;
+	p->options = o;
+	p->tree = text ? gn_yaml_read_text(&reader, o->file, text, n) : gn_yaml_read_file(&reader, o->file);
+	if (p->tree && o->editor)
+		o->editor->on_merged(o->editor->context, &reader, p->tree);
+	if (p->tree)
+		r = plan_tree(p, &reader, o);
+	diag->reader = NULL;
+	p->tables = reader.tables;
+	p->t.warnings = reader.warnings;
+	p->t.n_warnings = reader.n_warnings;
+	if (r || diag->no_memory)
+		return r == -E2BIG ? 0 : -ENOMEM; /* -E2BIG has been recorded in the report */
+	if (!gn_diag_has_errors(diag))
+		*ret = &((struct gn_planning *)gn_steal_ptr(&p))->t;
+	return 0;
+}
+
+int gn_topology_load_text(const struct gn_load_options *o, const char *text, size_t n,
+			  const struct gn_limits *limits, struct gn_topology **ret,
+			  struct gn_diag_lines *errors)
+{
+	struct gn_diagnostics diag = { .suggestions_left = 500000,
+				       .sets_from = o->sets_from,
+				       .root = o->root };
+	int r = load(o, text, n, limits, &diag, ret);
+
+	if (!r)
+		r = gn_diag_format(&diag, errors);
+	gn_diag_done(&diag);
+	return r;
+}
+
+int gn_topology_load(const struct gn_load_options *o, struct gn_topology **ret, struct gn_diag_lines *errors)
+{
+	return gn_topology_load_text(o, NULL, 0, gn_limits_default(), ret, errors);
+}
+
+const char *gn_topology_resolved(const struct gn_topology *t)
+{
+	struct gn_planning *p = (struct gn_planning *)t; /* only the cached text is modified */
+
+	if (!p->resolved)
+		p->resolved = gn_yaml_emit(p->tree);
+	if (!p->resolved)
+		gn_out_of_memory();
+	return p->resolved;
+}
+
+/* Return whether @y means the same when its lines are joined: it is text for people, a capture filter, or a
+ * script of one line. */
+static bool means_same_joined(const struct gn_yaml *parent, const struct gn_yaml *y)
+{
+	const char *first_break = strchr(y->text, '\n'), *key = y->key;
+	const bool one_line = !first_break[strspn(first_break, "\n")];
+
+	if (parent->kind == GN_YAML_LIST) { /* the arguments of a command */
+		const struct gn_yaml *before = parent->first;
+
+		while (before != y && before->next != y)
+			before = before->next;
+		return one_line && before->kind == GN_YAML_SCALAR && !strcmp(before->text, "-c");
+	}
+	if (parent->key && !strcmp(parent->key, "environment"))
+		return false;
+	return !strcmp(key, "title") || !strcmp(key, "hint") || !strcmp(key, "filter") ||
+	       (one_line && (!strcmp(key, "command") || !strcmp(key, "run")));
+}
+
+/* Version 0.5.0 joined the lines of all blocks. Joining them wherever that keeps the meaning gives the hashes
+ * that its studies have stored. */
+uint64_t gn_topology_hash(const struct gn_topology *t)
+{
+	struct gn_yaml *seed = gn_yaml_get(((const struct gn_planning *)t)->tree, "seed");
+	const char *saved = seed ? seed->text : NULL;
+
+	if (seed)
+		seed->text = "";
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_yaml_emit_joined(((const struct gn_planning *)t)->tree, means_same_joined);
+
+	if (seed)
+		seed->text = saved;
+	if (text)
+		return gn_hash_bytes(GN_HASH_START, text, strlen(text));
+	gn_out_of_memory();
+}
+
+const char *gn_topology_file(const struct gn_topology *t, size_t i)
+{
+	const struct gn_planning *p = (const struct gn_planning *)t;
+
+	return i < p->n_files ? p->files[i] : NULL;
+}

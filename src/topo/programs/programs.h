@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+/* The planning steps for what runs in nodes: programs, containers and clients; see plan/planning.h. */
+#ifndef GN_TOPO_PROGRAMS_PROGRAMS_H
+#define GN_TOPO_PROGRAMS_PROGRAMS_H
+
+#include "config/program_keys.h"
+#include "topo/exchange.h"
+#include "topo/container.h"
+#include "topo/plan/planning.h"
+
+/* Check the key `sysctl:` of the entry @n, and store its list in *@ret. Without the key, *@ret is unchanged.
+ */
+void gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_sysctl **ret);
+
+#define GN_READY_KEYS_MESSAGE "\"ready\" needs exactly one of the keys \"output\", \"port\" and \"command\""
+
+/* The planning step for these keys. It follows the states, and precedes all uses of start times. */
+int gn_planning_lifecycle(struct gn_planning *p);
+
+/**
+ * gn_planning_exchange() - validate the keys of an exchange and build its plan. The nodes must exist.
+ * @variables: the space-separated names of the variables that the caller will supply, besides NAME, IP and
+ * INDEX.
+ * @ret: its kind is GN_EXCHANGE_NONE if @raw has no key that selects a kind, which the caller reports. The
+ * caller also completes a driver's plan, and adds the connection to a statement.
+ *
+ * Errors in the input are added to the diagnostics.
+ */
+void gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *raw, const char *variables,
+			  struct gn_exchange_plan *ret);
+
+/* Return the server that the key `host` names, or its default. @ret_node receives its node, or GN_NONE. */
+const char *gn_planning_host(struct gn_planning *p, const struct gn_field *written, const char *variables,
+			     uint32_t *ret_node);
+
+/* Plan the key `sql`, and the key `postgres`. */
+struct gn_raw_postgres;
+void gn_planning_sql(struct gn_planning *p, const struct gn_field *written, const char *variables,
+		     struct gn_exchange_plan *ret);
+struct gn_postgres_plan *gn_planning_postgres(struct gn_planning *p, const struct gn_raw_postgres *raw,
+					      const char *variables);
+
+/* Return the key of @raw that selects @kind, or `expect` for GN_EXCHANGE_NONE. */
+const struct gn_field *gn_exchange_key(const struct gn_raw_exchange *raw, enum gn_transport_kind kind);
+
+/* Check the regular expression @text, the value of @key at @at. Return: the number of its groups, or -EINVAL
+ * after reporting an error. */
+int gn_planning_pattern(struct gn_planning *p, const char *text, const char *key, struct gn_location at);
+
+/* Return the regular expression @written, or NULL if it is absent or has an error, which is reported. */
+const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_field *written);
+
+/* Plan `clients:`, before the schedule. */
+int gn_planning_clients(struct gn_planning *p);
+
+/* Check that each $TARGET_IP is known, once the nodes have addresses. Return: 0. */
+int gn_planning_client_addresses(struct gn_planning *p);
+
+/* Warn about ${NAME}, ${IP} and ${INDEX} in the texts of @y, where only the plain forms are replaced. */
+void gn_planning_warn_of_braces(struct gn_planning *p, const struct gn_yaml *y);
+
+/* The planning step that computes the group variables. It needs the nodes' addresses. */
+int gn_planning_variables(struct gn_planning *p);
+
+/* The planning step for the key `state:` of all node entries. It follows the choice of the LAN's kind. */
+int gn_planning_states(struct gn_planning *p);
+
+/* Return whether @node has a state that may take the @value. */
+bool gn_reports_states(const struct gn_topology *t, uint32_t node, const char *value);
+
+/* Plan the key `ports:` of the entry @n, whose nodes are those from @first on. */
+void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
+
+/* Build the settings of the user program that the node entry @n of a topology file runs, and store them in
+ * *@ret. If the entry has no program, *@ret is unchanged. */
+void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program **ret);
+/* Return the YAML value that makes the node entry @n a container, or NULL. */
+static inline const struct gn_yaml *gn_container_key(const struct gn_raw_node *n)
+{
+	return n->image.at ? n->image.at : n->build.at;
+}
+
+/* Plan the container of the entry @n as part of @program. */
+void gn_planning_container(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *program);
+
+/* Report the keys of containers in the entry @n, which has no image. */
+void gn_planning_no_container(struct gn_planning *p, const struct gn_raw_node *n);
+
+/* Plan what the schedule entry @roll changes in a container or in a program of this machine; see
+ * gn_action.upgrade. */
+const struct gn_program *gn_planning_upgrade(struct gn_planning *p, const struct gn_raw_action *roll,
+					     bool is_container);
+
+/* Plan the key `environment` of the entry @n for the commands and drivers in its nodes. Return NULL without
+ * that key. */
+const struct gn_program *gn_planning_node_variables(struct gn_planning *p, const struct gn_raw_node *n);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/* Detached mounts, which are created by descriptor and attached later; see open_tree(2) and fsmount(2). */
+#ifndef GN_UTIL_MOUNT_H
+#define GN_UTIL_MOUNT_H
+
+#include "util/compat.h"
+
+/* Clone the file or directory @path as a detached bind mount. Return: the mount's file descriptor, or a
+ * negative errno. */
+int gn_mount_clone(const char *path);
+
+/* Attach the detached mount @tree, a descriptor from gn_mount_clone(), at the path @at. Return a negative
+ * errno on failure. */
+int gn_mount_attach(int tree, const char *at);
+
+/* Create a detached mount of a new file system with the MOUNT_ATTR_* @attributes. @options lists names and
+ * values in turn, or is NULL; an empty value makes a flag. */
+int gn_mount_new(const char *type, unsigned attributes, const char *const *options);
+
+/* Like gn_mount_clone(), for the descriptor @fd. If @fd is negative, return it. */
+int gn_mount_clone_fd(int fd);
+
+/* Add the MOUNT_ATTR_* @attributes to the detached mount @tree and its submounts. Return: @tree or -errno. */
+int gn_mount_restrict(int tree, unsigned attributes);
+
+/* Make the mount at @path in @dir, which may be "", and all mounts below it read-only. Return: 0 or -errno.
+ */
+int gn_mount_read_only(int dir, const char *path);
+
+/* Open @path as if the directory @root were the root. Return: a descriptor or -errno. */
+int gn_root_open(int root, const char *path, int flags);
+
+/* Likewise, but fail at any symbolic link. */
+int gn_root_open_exactly(int root, const char *path, int flags);
+
+#endif

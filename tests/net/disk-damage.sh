@@ -1,0 +1,259 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# Tests the power losses that lose data, I/O errors and corruption from inside the nodes. tests/sim/rollback.c
+# tests the models of a power loss themselves.
+# shellcheck disable=SC2016 # the nodes' shells expand these variables
+. "$(dirname "$0")/../lib.sh"
+need_root
+need_guest
+cd "$work" || exit 1
+chmod 777 .
+output() { sql "$1/run.db" "SELECT output FROM command WHERE id = $2" | xargs; }
+damage() { sql "$1/run.db" "SELECT what, path, amount FROM disk_damage WHERE ${2:-1} ORDER BY 1, 2" | paste -sd ,; }
+took() { sql "$1/run.db" "SELECT (ended_ns - t_ns) / 1e9 FROM command WHERE id = $2"; }
+"$top/tests/tools/make-image.py" --cmd 'sleep 999' image.tar >/dev/null
+
+# ---- programs and containers: as root, as an ordinary user and in the guest kernel ----
+
+# try NAME DIRECTORY NODE COMMAND...: the node has the user's directories "mine" and "given" in DIRECTORY.
+try() {
+	local name=$1 at=$2 printed
+	install -d -m 777 "$name-files"/{mine,given}
+	echo old | install -m 666 /dev/stdin "$name-files/mine/f"
+	echo old | install -m 666 /dev/stdin "$name-files/given/f"
+	ln "$name-files"/{mine/f,given/link}
+	cat >"$name.yaml" <<-Y
+		until: done
+		network: {}
+		nodes: [{name: n, expendable: $at/given, stop: {signal: KILL}, $3}]
+		schedule:
+		  - {node: n, run: 'cd /tmp; echo synced >a; echo old >b; echo 0123456789 >c; sync -f .; echo more >>a;
+		      echo new >t; mv t b; echo new >$at/mine/f; echo new >$at/given/f'}
+		  - {kill: n, for: 10ms}
+		  - {power-off: n, lose: writes, for: 50ms}
+		  - {sleep: 60ms}
+		  - {node: n, run: 'cd /tmp; cat a; wc -c <b; cat $at/mine/f $at/given/f; echo later >>a'}
+		  - {power-off: n, for: 50ms}
+		  - {sleep: 60ms}
+		  - {power-off: n, lose: writes, for: 50ms}
+		  - {sleep: 60ms}
+		  - {truncate: /tmp/c, bytes: 3, node: n}
+		  - {flip-bit: tmp/c, offset: 4, node: n}
+		  - {flip-bit: given/link, node: n}
+		  - {flip-bit: /etc/passwd/x, node: n}
+		  - {disk: read-errors, path: /tmp/a, node: n}
+		  - {disk: write-errors, path: "*.log", node: n}
+		  - {disk: sync-errors, path: b, node: n}
+		  - {disk: sync-errors, path: typo, node: n}
+		  - {node: n, run: 'cd /tmp; for try in "cat a" "cat b" "cp c x.log" "cp c x" "sync b" "sync x"; do
+		      \$try 2>&1 >/dev/null | grep -q "Input/output" && echo EIO || echo ok; done'}
+		  - {disk: normal, node: n}
+		  - {node: n, run: 'cat /tmp/a; tr -c 0-35-7 . </tmp/c; echo 4 | grep -cf - /tmp/c; true'}
+	Y
+	printed=$("${@:4}" "$name.yaml" --no-report -o "$name" 2>&1)
+	completed "$name" $?
+	has "$name: the commands pass" "$printed" '^4 of 4 commands passed'
+	same "$name: unsynced data is lost, also after a kill, but of the user's files only the expendable" \
+		"$(output "$name" 2)" "synced 0 new old"
+	has "$name: the summary names the spared file" "$printed" "^warning: spared .*expendable.*2 files, such as .*/mine/f in n"
+	has "$name: and says what the default does" "$printed" '^power-off kept the unsynced data of n'
+	same "$name: only the matching calls fail" "$(output "$name" 3)" "EIO ok EIO ok EIO ok"
+	has "$name: what a power loss has kept is durable, and a file is damaged" "$(output "$name" 4)" '^synced later 0123.5670$'
+	same "$name: the damage is listed by file" "$(damage "$name" "path LIKE '/tmp/_' AND what NOT LIKE '%failed' OR path IS NULL")" \
+		"all kept||0,bit flipped|/tmp/c|4,nothing lost||0,truncated|/tmp/c|3,writes lost|/tmp/a|5,writes lost|/tmp/b|4"
+	same "$name: the faults without effect" "$(sql "$name/run.db" "SELECT group_concat(entry, ' ') FROM no_effect")" "12 13 17"
+}
+program() { try "$1" "$work/$1-files" "command: exec sleep 999, writable: [$work/$1-files]" "${@:2}"; }
+container() { try "$1" /data "image: 'docker-archive:image.tar', volumes: ['./$1-files:/data']" "${@:2}"; }
+as_user 0 true # copies the executable, which two jobs must not do at once
+in_background program root gn run
+in_background program user as_user 0 gossipnet run
+in_background program guest gn run --kernel uml
+in_background container container gn run
+in_background container user-container as_user 65536 gossipnet run
+collect_background
+
+# A kill arrives at all stages of a container's restart, which many mounts make longer.
+{
+	echo "{until: done, network: {}, nodes: [{name: n, image: 'docker-archive:image.tar', stop: {signal: KILL},"
+	echo "volumes: [$(seq -s , -f /v%g 40), /w]}], schedule: [{node: n, run: 'printf %050d 0 >/w/f'},"
+	for us in $(seq 1000 750 30250); do
+		echo "{restart: n}, {sleep: ${us}us}, {kill: n}, {truncate: /w/f, bytes: 1, node: n},"
+		echo "{node: n, run: test -s /w/f -a -s /etc/hosts},"
+	done
+	echo ']}'
+} >interrupted.yaml
+has "after an interrupted restart, commands find the container's files" \
+	"$(gn run interrupted.yaml --no-report -o interrupted 2>&1)" '^41 of 41 commands passed'
+same "and so do faults" "$(sql interrupted/run.db "SELECT count(*) FROM disk_damage WHERE what = 'truncated'")" 40
+
+# ---- names, mappings, splice, signals and probabilities ----
+
+cat >probe.py <<'E'
+import ctypes, fcntl, mmap, os, signal, sys, threading
+os.makedirs("/tmp/data", exist_ok=True)
+os.chdir("/tmp/data")
+
+
+def mappings():
+    for name in "writable", "upgraded", "readable", "synced":
+        fd = os.open(name, os.O_RDWR | os.O_CREAT)
+        os.write(fd, b"x")
+        libc = ctypes.CDLL(None)
+        libc.mmap.restype = ctypes.c_void_p
+        address = libc.mmap(None, 1, 3 if name == "writable" else 1, mmap.MAP_SHARED, fd, 0)
+        if name == "upgraded":
+            libc.mprotect(ctypes.c_void_p(address), 1, 3)
+        if name == "synced":
+            libc.msync(ctypes.c_void_p(address), 1, 4)  # MS_SYNC
+
+
+def unsynced():
+    here = os.open(".", os.O_RDONLY)
+    for name in None, "linked", "linked-synced":
+        fd = os.open(".", os.O_WRONLY | os.O_TMPFILE)
+        os.write(fd, b"abc")
+        if name == "linked-synced":
+            os.fsync(fd)
+        if name:
+            os.link(f"/proc/self/fd/{fd}", name, dst_dir_fd=here)
+        os.close(fd)
+    for name, plain, synchronous in ("header", 8192, 0), ("trailer", 0, 8192):
+        os.pwrite(os.open(name, os.O_WRONLY | os.O_CREAT), b"plain", plain)
+        os.pwrite(os.open(name, os.O_WRONLY | os.O_DSYNC), name.encode(), synchronous)
+
+
+def splice():
+    source, sink = os.pipe()
+    fcntl.fcntl(sink, fcntl.F_SETPIPE_SZ, 1 << 20)
+    threading.Timer(0.05, lambda: (os.write(sink, bytes(1000000)), os.close(sink))).start()
+    with open("spliced", "wb") as file:
+        while os.splice(source, file.fileno(), 1 << 20):
+            pass
+
+
+def signals():
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 0.02, 0.02)
+    os.fsync(os.open(".", os.O_RDONLY))
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+def errors():
+    fd, failed = os.open("lottery", os.O_WRONLY | os.O_CREAT), 0
+    for _ in range(2000):
+        try:
+            os.write(fd, b"x")
+        except OSError:
+            failed += 1
+    print(failed)
+
+
+globals()[sys.argv[1]]()
+E
+cat >calls.yaml <<'Y'
+until: done
+network: {}
+nodes: [{name: n, command: exec sleep 999}]
+schedule:
+  - {node: n, run: python3 probe.py mappings && python3 probe.py unsynced}
+  - {power-off: n, lose: writes, for: 50ms}
+  - {sleep: 60ms}
+  - {disk: slow, write_rate: 2MB/s, sync_delay: 300ms, read_delay: 300ms, path: /tmp/data, node: n}
+  - {node: n, run: python3 probe.py splice}
+  - {node: n, run: python3 probe.py signals, timeout: 20s}
+  - {node: n, run: head -c 1 /tmp/data/writable}
+  - {disk: normal, node: n}
+  - {disk: write-errors, probability: 10%, node: n}
+  - {node: n, run: python3 probe.py errors}
+  - {disk: normal, node: n}
+  - {node: n, run: 'cd /tmp; echo secret >s; echo >s; grep -rls secret /run/gossipnet-faults; true'}
+  - {node: n, run: 'cd /tmp/data; cat linked linked-synced header trailer | tr -cd a-z'}
+Y
+printed=$("$tools/old_seccomp" "$GN" run calls.yaml --no-report -o calls 2>&1)
+has "a delayed sync ends despite signals, even before Linux 5.19" "$printed" '^7 of 7 commands passed'
+same "a program cannot read old data in the undo log" "$(output calls 6)" ""
+same "neither a link nor a synchronous write elsewhere makes data durable" "$(output calls 7)" abcheadertrailer
+same "the files with writable mappings escape" "$(damage calls 'path IS NOT NULL AND amount < 2')" \
+	"mapped|/tmp/data/upgraded|0,mapped|/tmp/data/writable|0,writes lost|/tmp/data/readable|1"
+within "splice obeys write_rate, s" "$(took calls 2)" 0.5 60
+within "the interrupted sync takes its time, s" "$(took calls 3)" 0.3 60
+within "a read is delayed, s" "$(took calls 4)" 0.3 60
+within "a tenth of 2000 writes fail" "$(output calls 5)" 150 250
+same "and are counted" "$(damage calls "what = 'writes failed'")" "writes failed||$(output calls 5)"
+
+# The program saves a new version by a rename, ten times, and each is followed by a power loss.
+saver() {
+	echo '{until: done, network: {}, nodes: [{name: n, command: exec sleep 999}], schedule: ['
+	for i in {1..10}; do
+		echo "{node: n, run: 'cd /tmp; echo $i >new; sync new; ln -sf $i link; mv new saved; $1'},"
+		echo "{power-off: n, lose: metadata, for: 1ms}, {sleep: 2ms},"
+		echo "{node: n, run: 'cd /tmp; [ \"\$(cat saved) \$(readlink link)\" = \"$i $i\" ] || echo lost'},"
+	done
+	echo ']}'
+}
+losses() { sql "$1/run.db" "SELECT count(*) FROM command WHERE output LIKE '%lost%'"; }
+saver 'sync .' >careful.yaml && gn run careful.yaml -q --no-report -o careful 2>/dev/null
+completed "a careful program" $?
+same "a program that syncs its directory loses nothing" "$(losses careful)" 0
+saver 'sync /var/lib' >careless.yaml && gn run careless.yaml -q --no-report -o careless 2>/dev/null
+within "one that syncs the file and another directory is caught" "$(losses careless)" 5 10
+
+# ---- by hand, without space for the log, and killed during a rollback ----
+
+cat >manual.yaml <<Y
+name: damage-$$
+duration: 5m
+network: {}
+nodes: [{name: n, command: exec sleep 999, faults: power}, {name: plain, command: exec sleep 999}]
+Y
+"$GN" run manual.yaml -q --no-report -o manual 2>/dev/null &
+pid=$!
+wait_for_start $pid
+has "a node that is not prepared is refused" "$(gn fault manual power-off plain lose=writes 2>&1)" 'add "faults: \[power\]"'
+has "so are faults of reads" "$(gn fault manual disk read-errors n 2>&1)" 'add "faults: \[reads\]"'
+has "a fault without effect says so" "$(gn fault manual truncate /tmp/typo n)" '^nothing done, .*; no effect on n: none of'
+gn fault -q manual pause plain
+has "so does one that misses some nodes" "$(gn fault manual resume n plain)" '^done, .*; no effect on n: '
+gn exec manual n -- sh -c 'head -c 50000000 /dev/zero >/tmp/big; sync /tmp/big
+	for i in 1 2 3 4; do dd if=/dev/zero of=/tmp/big bs=1M count=40 conv=notrunc status=none; done'
+check "a power loss by hand" gn fault -q manual power-off n lose=sectors
+children=$(pgrep -d , -P $pid)
+has "the run has processes" "$children" '^[0-9]+,'
+kill -9 $pid
+wait $pid 2>/dev/null
+check "after kill -9 during a rollback, no process is left" await prints '' ps -o pid= -p "$children"
+
+mkdir small
+cat >full.yaml <<'Y'
+duration: 60s
+network: {}
+nodes:
+  - {name: n, faults: power, start: 100ms, command: 'while :; do dd if=/dev/zero of=/tmp/a bs=1M count=4 conv=notrunc 2>&-; done'}
+Y
+has "a full disk fails the run with the reason" \
+	"$(unshare -m sh -c 'mount -t tmpfs -o size=24m none small; "$0" run full.yaml -q --no-report -o small/out' "$GN" 2>&1)" \
+	'node n: cannot write the undo log .*No space left'
+
+# The file is sparse, and the limit is noticed before anything is copied.
+cat >huge.py <<'E'
+import mmap, os
+fd = os.open("/tmp/a", os.O_WRONLY | os.O_CREAT)
+os.ftruncate(fd, 1 << 30)
+os.write(fd, mmap.mmap(-1, 1 << 30, mmap.MAP_PRIVATE, prot=0))
+E
+echo '{duration: 5m, network: {}, nodes: [{name: n, faults: power, command: python3 huge.py; sleep 999}]}' >huge.yaml
+has "so does too much undo data" "$(gn run huge.yaml -q --no-report -o huge 2>&1)" 'node n: .*more than 1 GiB'
+
+# ---- refusals ----
+
+# refused PATTERN ENTRY [KEYS OF THE NODE]
+refused() {
+	echo "{network: {}, nodes: [{name: n, ${3-command: date}}], schedule: [{$2}]}" >bad.yaml
+	has "refused: $1" "$(gn validate bad.yaml 2>&1)" "^bad.yaml:1:[0-9]+: .*$1"
+}
+refused '"lose" applies only to a program' 'power-off: n, lose: writes' ''
+refused 'does not accept the key "probability"' 'disk: full, node: n, probability: 5%'
+refused 'does not accept the key "read_delay"' 'disk: read-errors, node: n, read_delay: 1s'
+refused 'expendable: /var/lib is not in' 'sleep: 1s' 'command: date, expendable: /var/lib'
+finish
