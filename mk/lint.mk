@@ -15,7 +15,7 @@ PROTO_MAY := $(PROTO_MAY)|__(assert|stack_chk)_fail|_GLOBAL_OFFSET_TABLE_
 MAN := $(sort $(wildcard man/*.[1-8]))
 FROZEN      := ':!tests/data/released'
 C_FILES      = $(shell git ls-files '*.c' '*.h' $(FROZEN))
-SHELL_FILES  = $(shell git grep -lE '^\#!.*(sh|bash)$$' -- tests deploy mk .ci src/report/web)
+SHELL_FILES  = $(shell git grep -lE '^\#(!| shellcheck shell=).*sh$$' -- tests deploy mk .ci src/report/web)
 PYTHON_FILES = $(filter-out $(shell grep -v '^\#' mk/python-exempt),$(shell git ls-files '*.py' $(FROZEN)))
 
 lint: lint-layers lint-format lint-cppcheck lint-shell lint-python lint-go lint-web lint-man

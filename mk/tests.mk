@@ -33,6 +33,12 @@ LEFT_OUT := $(if $(wildcard ../shared),,$(SHARED_TESTS))
 scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
 # The live tests of `make check`: building a network, running gossip in it, shaping, and the verdict.
 MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping tutorials))
+# The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not named.
+TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
+	$(patsubst %,tests/net/%.sh,change container-files container-runtime crashes dhcp faults-hold informed \
+		interrupt lifecycle networks ports power-loss read-back restarts rootless selectors states verdicts \
+		workloads) \
+	tests/remote/shell.sh tests/web/report.py
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
 TESTS_unit   := $(UNIT)
 TESTS_net    := $(filter-out $(MAIN_NET_TESTS),$(call scripts,tests/net))
@@ -41,11 +47,12 @@ TESTS_remote := $(call scripts,tests/remote)
 TESTS_packaging := $(call scripts,tests/packaging)
 TESTS_interop := $(call scripts,tests/interop)
 TIERS := net web remote packaging
+TESTS_rest := $(filter-out $(TESTS_gate),$(foreach t,$(TIERS),$(TESTS_$(t))))
 
-# Install the packages of the tiers $(1), build, and run the tests of those tiers, or those in TESTS. A C
-# test may be named by its source file.
+# Install the packages of the tiers $(1) and $(2), build, and run the tests of the tiers $(1), or those in
+# TESTS. A C test may be named by its source file.
 selected = $(patsubst %.c,$(B)/%,$(or $(wildcard $(TESTS)),$(TESTS),$(foreach t,$(1),$(TESTS_$(t)))))
-run_tests = $(call install_packages,build check $(1)) || exit; trap : INT TERM; \
+run_tests = $(call install_packages,build check $(1) $(2)) || exit; trap : INT TERM; \
 	$(if $(TESTS),,$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";)) \
 	$(call submake,test-programs PROGRAMS="$(filter $(B)/%,$(call selected,$(1)))") && \
 	GN=$(CURDIR)/$(BIN) GN_TOOLS=$(CURDIR)/$(B)/tests/tools GN_LOGS=$(B)/logs tests/run $(call selected,$(1)); \
@@ -56,11 +63,13 @@ test-programs: all $(TOOLS) $(PROGRAMS)
 
 check:
 	$(recursive)$(Q)$(call run_tests,check)
-# check-interop needs Go and downloads its modules, so no other target includes it.
-check-unit check-interop $(TIERS:%=check-%): check-%:
+# check-interop needs Go and downloads its modules, so check-all does not include it.
+$(sort check-unit check-interop $(TIERS:%=check-%)): check-%:
 	$(recursive)$(Q)$(call run_tests,$*)
+check-gate:
+	$(recursive)$(Q)$(call run_tests,gate,net web remote)
 check-rest:
-	$(recursive)$(Q)$(call run_tests,$(TIERS))
+	$(recursive)$(Q)$(call run_tests,rest,$(TIERS))
 check-all:
 	$(recursive)$(Q)$(call run_tests,check $(TIERS))
 
@@ -69,18 +78,16 @@ check-all:
 TESTS_sanitized := $(filter-out %/runner.sh,$(call scripts,tests/cli)) $(UNIT) tests/net/overlay.sh \
 	tests/compilers.sh
 ifdef SAN
-build-sanitizers: all $(TOOLS) $(UNIT)
 check-sanitizers: export GN_SCHEDULES ?= 20
 check-sanitizers:
 	$(recursive)$(Q)$(call run_tests,sanitized)
 else
-build-sanitizers check-sanitizers: all deps-fuzz
+check-sanitizers: all deps-fuzz
 	$(Q)$(MAKE) --no-print-directory CC=clang SAN=address,undefined WERROR=1 $@
 endif
 
 # Each fuzzer runs for FUZZ_SECONDS. With FUZZ_RUNS=N it tries the same N inputs every time instead, which
-# requires address space randomization to be off. It also allows a long time per input, because .ci/run gives
-# the fuzzers only idle CPU time, and suspends them while a test is repeated.
+# requires address space randomization to be off. FUZZ_RUNS=0 only replays the corpus.
 FUZZ_SECONDS ?= 60
 FUZZERS  := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/store/capture/pcapng.c \
@@ -98,7 +105,7 @@ build/fuzz/%.o: %.c Makefile | deps-fuzz
 fuzz-%: build/fuzz/tests/fuzz/%.o $(FUZZ_OBJ)
 	$(Q)mkdir -p build/fuzz/$*-corpus
 	$(Q)$(FUZZ_CC),fuzzer $(FAST_LINKER) -o build/fuzz/$* $^ $(PKG_LIBS)
-	$(if $(FUZZ_RUNS),setarch -R) build/fuzz/$* -timeout=$(if $(FUZZ_RUNS),1800,10) -print_final_stats=0 -verbosity=0 \
+	$(if $(FUZZ_RUNS),setarch -R) build/fuzz/$* -timeout=10 -print_final_stats=0 -verbosity=0 \
 		$(if $(FUZZ_RUNS),-reload=0 -seed=1 -runs=$(FUZZ_RUNS),-max_total_time=$(FUZZ_SECONDS)) \
 		build/fuzz/$*-corpus tests/fuzz/corpus/$*
 -include $(shell find build/fuzz -name '*.d' 2>&-)
@@ -140,5 +147,5 @@ accuracy: deps-accuracy
 		tests/bench/accuracy.py; \
 		$(call restore_owner,build gossipnet results)
 
-.PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-rest check-all \
-	build-sanitizers check-sanitizers fuzz interop-node gallery bench accuracy
+.PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-gate check-rest \
+	check-all check-sanitizers fuzz interop-node gallery bench accuracy

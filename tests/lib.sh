@@ -6,13 +6,23 @@ set -u
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-bad=0 bounds=0 missed=0
+bad=0
 export GN="${GN:-$top/gossipnet}"
 export GOSSIPNET_CACHE_SIZE=0 # a repeated simulation must not come from the cache
 export XDG_CACHE_HOME=$work/cache
 export tools="${GN_TOOLS:-$top/build/plain/tests/tools}"
 
-gn() { "$GN" "$@"; }
+gn() { note_crash "$GN" "$@"; }
+# note_crash COMMAND...: run gossipnet. If it crashes, the test fails, even if no case looks at the status.
+note_crash() {
+	"$@"
+	local status=$?
+	case $status in
+	132 | 134 | 135 | 136 | 139) # SIGILL, SIGABRT, SIGBUS, SIGFPE and SIGSEGV
+		echo "not ok - crashed with signal $((status - 128)): $*" >>"${GN_REPORTS:-$work}/crash" ;;
+	esac
+	return $status
+}
 ok() { echo "ok - $*"; }
 not_ok() { echo "not ok - $*" && bad=1; }
 # check DESCRIPTION COMMAND...: a case that passes if the command succeeds.
@@ -59,11 +69,11 @@ page_data() {
 # This says nothing about timing; use `timing` and `is_valid` for that.
 completed() { has "$1: exit status 0 or 3" "$2" '^[03]$'; }
 
-# A time bound is a case that a correct program misses if it does not get the CPU in time. tests/run judges a
-# missed bound by repeating the test alone. An outcome, such as a count or an exit status, is no time bound.
+# A time bound is a case that a correct program misses if it does not get the CPU in time. Its line ends with
+# "# TIMING". An outcome, such as a count or an exit status, is no time bound.
 #
 # timing within DESCRIPTION GOT LOW HIGH: bounds of a time or a rate. DESCRIPTION names the unit (ns, us, ms,
-# s, bit/s, per second), and is the same in every run. A missing value is an ordinary failure.
+# s, bit/s, per second). A missing value is an ordinary failure.
 timing() {
 	local unit='[ (/](ns|us|ms|s|seconds?)($|[ ),;:])'
 	if [ "$1" != within ] || [[ ! $2 =~ $unit ]]; then
@@ -88,18 +98,11 @@ is_valid() {
 	*) not_ok "$1: the run has no verdict" ;;
 	esac
 }
-# time_bound DESCRIPTION DETAIL COMMAND...: only for the functions above. A repeat ends after GN_LAST_BOUND
-# bounds, because the rest of the test has been judged already.
-time_bound() {
-	local line="${1//$'\n'/ }: ${2//: /, } # TIMING"
-	if "${@:3}"; then echo "ok - $line"; else echo "not ok - $line" && missed=1; fi
-	[ $((++bounds)) != "$last_bound" ] || [ $BASHPID != $$ ] || finish
-}
-last_bound=${GN_LAST_BOUND:-}
-unset GN_LAST_BOUND
+# time_bound DESCRIPTION DETAIL COMMAND...: only for the functions above.
+time_bound() { check "${1//$'\n'/ }: $2 # TIMING" "${@:3}"; }
 
 # in_background COMMAND...: run cases that mostly wait in a subshell, while the test continues. They are
-# printed at the end. A repeat waits for them at once, so that nothing runs beside a time bound.
+# printed at the end.
 background_parts=()
 # shellcheck disable=SC2030,SC2031 # the subshell has no parts of its own
 in_background() {
@@ -109,18 +112,13 @@ in_background() {
 		echo $? >"$part.status"
 	} &
 	background_parts+=($!)
-	[ -z "$last_bound" ] || wait $!
 }
 collect_background() {
 	local number
 	for number in "${!background_parts[@]}"; do
 		wait "${background_parts[number]}" 2>/dev/null
 		cat "$work/.part$number"
-		case $(<"$work/.part$number.status") in
-		0) ;;
-		75) missed=1 ;;
-		*) bad=1 ;;
-		esac
+		[ "$(<"$work/.part$number.status")" = 0 ] || bad=1
 	done
 }
 
@@ -215,4 +213,9 @@ need_live() { unshare -n true 2>/dev/null || unshare -rn true 2>/dev/null || nee
 need_netem() { unshare -n tc qdisc add dev lo root netem 2>/dev/null || need_guest; }
 # need_shared FILE: the test reads a file in ../shared, which is not part of the repository (mk/tests.mk).
 need_shared() { [ -e "$top/../shared/$1" ] || skip "needs ../shared/$1"; }
-finish() { collect_background; exit $((bad ? 1 : missed ? 75 : 0)); }
+# After a failure, show tests/run which of gossipnet's child processes were killed, or have crashed.
+finish() {
+	collect_background
+	[ $bad = 0 ] || grep -rsa --include=log 'was killed by signal' "$work"
+	exit $bad
+}

@@ -27,22 +27,28 @@ jobs:
   # The formatter and the linters differ between versions, so these jobs use those of Debian 12.
   debian:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 120
     container:
       image: debian:12
       options: --privileged --init
     strategy:
       fail-fast: false
       matrix:
-        goal: [lint, check-sanitizers, check-web, check-packaging, fuzz FUZZ_RUNS=50000]
+        script: [run, full]
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make deps-check deps-lint
-      - run: make -j"$(nproc)" ${{ matrix.goal }}
-      - if: failure()
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: tests/interop/node/go.mod
+          cache: false
+      - run: .ci/${{ matrix.script }}
+      # A run that passes keeps the logs of its flaky tests.
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-${{ strategy.job-index }}
-          path: build/*/logs
+          name: logs-${{ matrix.script }}
+          path: |
+            build/ci
+            build/*/logs

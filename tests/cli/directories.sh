@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # Result directories: `latest` points to the newest run even if the clock was set back, and a run stops if its
 # directory is moved or deleted.
 . "$(dirname "$0")/../lib.sh"

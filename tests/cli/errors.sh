@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # Invalid input: each case checks the error message and the exit status, and that no file was created.
 # Single quotes keep $0 for the inner shell.
 # shellcheck disable=SC2016

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # gossipnet hunt with simulated runs: findings, their replay, determinism, resuming, limits and reports.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # Protocol plugins: the example builds against the public header alone, and runs in the simulator, on the host
 # kernel and in the guest kernel. Incompatible and misbehaving plugins get a specific error message.
 # shellcheck disable=SC2016

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # gossipnet-results(5) is accurate: its tables, columns and keys match real results, and its queries run.
 . "$(dirname "$0")/../lib.sh"
 need_live

@@ -1,19 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# The test runner itself: a test that hangs, crashes or misses a time bound never counts as passed.
+# tests/run: real-time
+# The test runner itself: which failures are final, and which tests are repeated and reported as flaky.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
-unset CI GN_MUST_RUN GN_TEST_RUN
+unset CI GN_MUST_RUN
 export GN_LOGS=$work/logs
 
 # outcome BODY...: run a test for each body, and print the runner's exit status and last line. A body can read
-# the number of its attempt from $attempt.
+# the number of its attempt from $attempt. The tests are written to $directory.
 outcome() {
 	local body tests=()
-	rm -f ./*.attempts
+	mkdir -p "$directory"
+	rm -f "$directory"/*.attempts
 	for body; do
-		tests+=("$work/test${#tests[@]}.sh")
+		tests+=("$directory/test${#tests[@]}.sh")
 		printf '#!/bin/bash\n. %q\necho >>"$0.attempts"; attempt=$(wc -l <"$0.attempts")\n%s\nfinish\n' \
 			"$top/tests/lib.sh" "$body" >"${tests[-1]}"
 	done
@@ -21,10 +23,12 @@ outcome() {
 	"$top/tests/run" "${tests[@]}" >printed
 	echo "$? $(tail -1 printed)"
 }
-attempts() { wc -l <test0.sh.attempts; }
+attempts() { wc -l <"$directory/test0.sh.attempts"; }
+directory=$work/tests/cli
 passes="0 1 passed, 0 failed, 0 skipped" fails="1 0 passed, 1 failed, 0 skipped"
 late='timing within "late, ms" 5 0 1'
 late_once='timing within "late, ms" $((attempt == 1 ? 5 : 1)) 0 1'
+wrong_once='same "wrong" $attempt 2'
 
 same "a test that passes" "$(outcome 'ok one')" "0 1 passed, 0 failed, 0 skipped"
 same "its log is removed" "$(ls logs)" ""
@@ -50,66 +54,60 @@ has "within rejects a missing bound" "$(within text 0 '' 1)" '^not ok'
 has "within accepts SQLite's exponents" "$(within small -1.0e-05 -1 1)" '^ok'
 for misuse in 'timing same "a status, s" 1 1' 'timing within "lost writes" 1 0 1' 'timing within "x, s" "" 0 1' \
 	'lasts "early, ms" 1 2 3' 'is_valid run /dev/null'; do
-	same "fails at once: $misuse" "$(outcome "$misuse") $(attempts)" "$fails 1"
+	same "an ordinary failure: $misuse" "$(outcome "$misuse") $(grep -c TIMING printed)" "$fails 0"
 done
+
+# ---- deterministic tests ----
+
+same "a deterministic test is not repeated" "$(outcome "$wrong_once") $(attempts)" "$fails 1"
+same "not even for a time bound" "$(outcome "$late_once") $(attempts)" "$fails 1"
+for option in real-time light alone; do
+	same "the option $option allows a repeat" \
+		"$(outcome "# tests/run: $option"$'\n'"$wrong_once") $(attempts)" "$passes 2"
+done
+same "a light test waits for the other tests" \
+	"$(outcome $'# tests/run: light\n'"check later test -e $work/done" "sleep 0.3; touch $work/done; ok other") $(attempts)" \
+	"0 2 passed, 0 failed, 0 skipped 1"
+same "a part in the background that crashes" "$(outcome 'in_background exit 5; ok one')" \
+	"1 1 passed, 1 failed, 0 skipped"
 
 # ---- repeats ----
 
-same "a bound that is met" "$(outcome 'lasts "in time, ms" 2 2 3') $(attempts)" "$passes 1"
+directory=$work/tests/net
+same "a live test that is deterministic" "$(outcome $'# tests/run: deterministic\n'"$wrong_once") $(attempts)" "$fails 1"
+same "a bound that is met" "$(outcome 'lasts "in time, ms" 2 2 3') $(attempts) $(grep -c FLAKY printed)" "$passes 1 0"
 same "a bound that the repeat meets" "$(outcome "$late_once") $(attempts)" "$passes 2"
-same "the repeat ends with the missed bound" "$(outcome "$late_once; same rest \$attempt 1")" \
-	"0 2 passed, 0 failed, 0 skipped"
-same "a bound that was met stays met" "$(outcome "lasts 'late, ms' \$attempt 0 1; $late_once")" \
-	"0 2 passed, 0 failed, 0 skipped"
-same "another failure is not repeated" "$(outcome "$late_once; same wrong \$attempt 2") $(attempts)" \
-	"1 0 passed, 2 failed, 0 skipped 1"
-same "nor is a test that gives up" "$(outcome "$late_once; exit 1") $(attempts)" "$fails 1"
-same "a failure in the repeat counts" "$(outcome "same flaky \$attempt 1; $late_once")" \
-	"1 2 passed, 1 failed, 0 skipped"
+same "a bound of a part in the background" "$(outcome "in_background $late_once") $(attempts)" "$passes 2"
+same "a case that the repeat passes, even in CI" "$(CI=true outcome "$wrong_once") $(attempts)" "$passes 2"
+has "the test is named as flaky, with the case of its first attempt" "$(grep -A1 ^FLAKY printed | tr '\n' ' ')" \
+	"^FLAKY $directory/test0.sh .* not ok - wrong: got '1', wanted '2' \$"
+has "the log of that attempt is kept" "$(cat logs/net-test0.sh.log.first)" '^not ok - wrong'
+same "a test that gives up once" "$(outcome '[ $attempt = 2 ] || exit 1; ok one') $(attempts)" "$passes 2"
+same "a bound that is missed twice" "$(outcome "$late") $(attempts) $(grep -c FLAKY printed)" "$fails 2 0"
+has "the test is named as failed" "$(cat printed)" "^failed: $directory/test0.sh\$"
+same "another failure in the repeat" "$(outcome "$wrong_once; same other \$attempt 1") $(attempts)" \
+	"1 1 passed, 1 failed, 0 skipped 2"
+same "a repeat that is skipped" "$(outcome '[ $attempt = 1 ] || skip no tool; not_ok one') $(attempts)" "$fails 2"
 same "the repeat waits for the other tests" \
-	"$(outcome "lasts 'late, ms' \$([ -e $work/over ]; echo \$?) 0 0" "sleep 1; touch $work/over; ok other")" \
-	"0 2 passed, 0 failed, 0 skipped"
+	"$(outcome "check later test \$attempt = 2 -a -e $work/over" \
+		$'# tests/run: alone\n'"sleep 0.3; touch $work/over; ok other")" "0 2 passed, 0 failed, 0 skipped"
+exclusive="$wrong_once; [ \$attempt = 1 ] || { mkdir $work/lock && sleep 0.3 && rmdir $work/lock; } || exit"
+same "repeats run one at a time" "$(outcome "$exclusive" "$exclusive")" "0 2 passed, 0 failed, 0 skipped"
 
-same "a light test waits for the other tests" \
-	"$(outcome $'# tests/run: light\n'"check later test -e $work/done" "sleep 0.3; touch $work/done; ok other")" \
-	"0 2 passed, 0 failed, 0 skipped"
-same "a part in the background that crashes" "$(outcome 'in_background exit 5; ok one')" \
-	"1 1 passed, 1 failed, 0 skipped"
-same "its bounds are repeated too" "$(outcome "in_background $late_once; lasts 'other, ms' 1 0 1") $(attempts)" \
-	"0 2 passed, 0 failed, 0 skipped 2"
+# ---- failures that are final ----
 
-# With GN_TEST_RUN=1, every process belongs to the test run. Only a hypervisor can then excuse a bound.
-start_loops
-same "outside load excuses a bound, even in CI" "$(CI=true outcome "sleep 0.5; $late") $(attempts)" \
-	"0 0 passed, 0 failed, 1 skipped 2"
-has "the output names it" "$(cat printed)" '^ +excused by outside load: late, ms: 5, wanted 0 \.\. 1$'
-same "but not a bound that the repeat does not reach" "$(outcome "sleep 0.5; [ \$attempt != 1 ] || $late")" "$fails"
-stolen() { awk '{ print $9, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9; exit }' /proc/stat; }
-before=$(stolen)
-GN_TEST_RUN=1 "$top/tests/outside_load.py" load sleep 1
-within "the load of the test run is not outside load, % beyond the stolen time" \
-	"$(echo "$before $(stolen) $(<load)" | awk '{ print $5 - 100 * ($3 - $1) / (100 * '"$(nproc)"') }')" -1000 5
-end_loops
-# A copy of the runner whose measurement always finds a quiet machine.
-mkdir -p quiet/tests
-cp "$top"/tests/{run,lib.sh} quiet/tests
-printf '#!/bin/sh\necho 10 >"$1"; shift; exec "$@"\n' >quiet/tests/outside_load.py
-chmod +x quiet/tests/outside_load.py
-same "without outside load, a bound fails after two repeats" "$(top=$work/quiet outcome "$late") $(attempts)" "$fails 3"
-"$top/tests/outside_load.py" load sh -c 'setsid sleep 100 & echo $! >daemon; exit 5'
-same "a repeat keeps its exit status, and leaves no process" "$? $(ps -o pid= "$(<daemon)")" "5 "
-
-# ---- the background job ----
-
-setsid sh -c 'setsid sleep 100 & echo $! >child; wait' &
-export GN_BACKGROUND=$!
-await test -s child
-child=$(<child)
-await kill -0 -- "-$child" 2>/dev/null
-running="\$(sleep 0.5; ps -o stat= $GN_BACKGROUND $child | grep -cv ^T)"
-same "it is suspended with its descendants during an idle test" \
-	"$(outcome $'# tests/run: idle\n'"same running $running 0") $(attempts)" "$passes 1"
-same "and during a repeat" "$(outcome "lasts 'late, ms' $running 0 0") $(attempts)" "$passes 2"
-same "it excuses no other failure" "$(outcome $'# tests/run: alone\n'"same running $running 0") $(attempts)" "$fails 1"
-kill "$child"
+printf '#!/bin/sh\nulimit -c 0\nkill -SEGV $$\n' >crashing
+chmod +x crashing
+# final DESCRIPTION COMMAND: the command spoils the first attempt of a test whose repeat would pass.
+final() { has "final: $1" "$(GN=$work/crashing outcome "[ \$attempt = 2 ] || { $2; }; ok one") $(attempts)" '^1 .* 1$'; }
+final "a sanitizer's report" 'echo overflow >"${ASAN_OPTIONS##*log_path=}.1"'
+final "a crash that no case notices" '(gn run) 2>/dev/null'
+has "the crash is named" "$(cat printed)" "not ok - crashed with signal 11: $work/crashing run"
+final "a crash in a test in Python" "PYTHONPATH=$top/tests python3 -Bc 'import cases; cases.gn(1)'"
+final "a crash that the shell reports" '"$GN" run || not_ok status'
+final "a crash of the test program" 'exec "$GN"'
+final "a crash of a child process of gossipnet" \
+	'echo "node n1: its process was killed by signal 11" >"$work/log"; not_ok status'
+same "a crash of a user's program is not final" \
+	"$(outcome "echo 'the program terminated by signal 11 (Segmentation fault)'; $wrong_once") $(attempts)" "$passes 2"
 finish

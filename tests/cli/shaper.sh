@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # `plan` and `doctor` name the shaper and the kernel that a run then uses and records.
 . "$(dirname "$0")/../lib.sh"
 need_live

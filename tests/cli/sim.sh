@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # gossipnet sim: its result files, its determinism, and interrupted runs.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1

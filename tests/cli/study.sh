@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: real-time
 # A study executes each run exactly once: after twenty kills, it ends with the same database as an
 # undisturbed study. It records its builds, and its error messages give a remedy.
 . "$(dirname "$0")/../lib.sh"

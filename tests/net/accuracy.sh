@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
+# tests/run: alone
 # Tests that the emulated network matches the topology file: the one-way delay is accurate to 0.3 ms, even for
 # the first datagram between two nodes, and the loss is within 4 standard errors.
 . "$(dirname "$0")/../lib.sh"

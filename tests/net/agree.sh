@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
+# tests/run: alone
 # Tests that a live run (namespaces and netem) and a simulation of the same topology file agree in two ways.
 #
 # Exchange by exchange. The seed determines each member's timer phase and peers, whatever the member receives.

@@ -1,5 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
+# tests/run: alone
 # Tests that a run stays valid if it loses the process that removes its cgroups.
 exec "$(dirname "$0")/../bench/disturb.sh" cgroup_cleaner_killed

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
+# tests/run: deterministic
 """Unpacked layers, as the kernel's overlay shows them, equal a naive model; hostile layers are refused."""
 import bz2
 import copy

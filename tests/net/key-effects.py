@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
+# tests/run: deterministic
 """The simulator ignores no key silently.
 
 For each key of the key table, as listed by the JSON Schema, two topologies that differ only in that key are

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle (thousands of nodes use all CPUs)
+# tests/run: alone (thousands of nodes use all CPUs)
 # Tests large LANs on the host kernel. With 1000 nodes, setup finishes in time, every node is informed, no
 # switch port sees an ARP, broadcast or multicast frame during gossip, and members discover each other. A LAN
 # of 2500 nodes works too, with faults and a packet capture.

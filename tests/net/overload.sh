@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
+# tests/run: alone
 # A run must end on time and follow its schedule, even if its nodes overload the machine or the process that
 # writes run.db is blocked.
 . "$(dirname "$0")/../lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: deterministic
 # Packet capture in a simulation. The frames must be well formed and be lost where a live network would lose
 # them, and capturing must not change the result.
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: idle
+# tests/run: alone
 # Test the web server of `gossipnet view`: the data of a run in progress, access control, commands sent over
 # HTTP, and that serving requests does not disturb the run.
 . "$(dirname "$0")/../lib.sh"

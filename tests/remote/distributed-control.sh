@@ -12,7 +12,7 @@ trap 'machines stop; rm -rf "$work"' EXIT
 install -D "$GN" "$work/bin/gossipnet"
 user=()
 coordinator=("$top/tests/machines" coordinator "$work/m")
-gn() { "${coordinator[@]}" "${user[@]}" "$work/bin/gossipnet" "$@"; }
+gn() { note_crash "${coordinator[@]}" "${user[@]}" "$work/bin/gossipnet" "$@"; }
 inside() { gn exec control "$1" -- "${@:2}"; }
 # start RESULT ARGUMENT...
 start() {

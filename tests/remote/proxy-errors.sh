@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: deterministic
 # Test the errors that proxy and rpc report before they connect to a broker.
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

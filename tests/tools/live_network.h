@@ -32,7 +32,7 @@ GN_UNUSED static void check(bool holds, const char *fmt, ...)
 	fflush(stdout);
 }
 
-/* A time bound, like `timing within` in tests/lib.sh: tests/run judges it, so the exit status ignores it. */
+/* A time bound, like `timing within` in tests/lib.sh: tests/run counts it; the exit status ignores it. */
 GN_UNUSED static void check_time(const char *what, const char *unit, double got, double low, double high)
 {
 	printf("%sok - %s, %s: %.3f, wanted %g .. %g # TIMING\n", got >= low && got <= high ? "" : "not ",

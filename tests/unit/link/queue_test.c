@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests traces, CoDel and slots. The link model decides a packet's fate when the packet arrives. The
  * reference models here advance tick by tick and decide when it leaves, as Mahimahi, RFC 8289 and netem do.
  */

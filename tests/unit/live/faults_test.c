@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of manual actions and their interaction with the schedule, on a mock network. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the buffer that holds captured packets until they arrive or are lost. */
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the control channel: framing, queue limits, serial line flow control and descriptor passing. */
 #include <fcntl.h>
 #include <poll.h>

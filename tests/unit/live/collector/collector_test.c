@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the collector, which reads the nodes' ring buffers. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of finding running networks. The servers run in child processes; when the test runs as root, some
  * belong to another user. */
 #include <errno.h>

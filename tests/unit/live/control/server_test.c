@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the control server, with in-process clients and a mock guest kernel. */
 #include <fcntl.h>
 #include <poll.h>

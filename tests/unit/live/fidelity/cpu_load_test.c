@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the CPU load measurement. */
 #include <setjmp.h>
 #include <signal.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests the forwarder's limits and timeouts, which are too large to reach in a run (tests/net/ports.sh). */
 #include <netinet/in.h>
 #include <setjmp.h>

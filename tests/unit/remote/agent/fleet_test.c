@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of a fleet with real agents on loopback, whose workers do nothing but send messages or fail. */
 #include <setjmp.h>
 #include <stdarg.h>

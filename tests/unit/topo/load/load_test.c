@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: alone */
 /* Tests loading whole files: includes, --set, seeds, the resolved text, the schema, the examples and large
  * inputs. */
 #include "config/program_keys.h"
@@ -851,8 +852,8 @@ static void manual_has_every_key(void **state)
 #define IS_SLOWED_DOWN false
 #endif
 
-/* Check the promised load time for 100,000 nodes. CPU time is measured, so other processes do not
- * interfere. */
+/* Check the promised load time for 100,000 nodes. Even CPU time doubles if the other CPUs are busy,
+ * so this test runs alone. */
 static void assert_quick(clock_t start, const char *what)
 {
 	const char *preloaded = getenv("LD_PRELOAD");

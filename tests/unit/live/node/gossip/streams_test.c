@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* Tests of the streams between two members in this process, on the loopback interface. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* tests/run: real-time */
 /* The tunnels on real sockets of the loopback interface. Each agent is a thread. */
 #include <setjmp.h>
 #include <stdarg.h>
