@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "image/cache.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <string.h>
@@ -11,11 +10,11 @@
 #include "store/directory.h"
 #include "store/tree.h"
 #include "util/compat.h"
+#include "util/held_dir.h"
 #include "util/json_fields.h"
 #include "util/log.h"
 
-#define DEFAULT_LIMIT  (UINT64_C(10) << 30)
-#define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define DEFAULT_LIMIT (UINT64_C(10) << 30)
 
 enum { RECORDS_MAX = 1000, ATTEMPTS = 8 };
 
@@ -43,7 +42,7 @@ int gn_image_cache_open(struct gn_image_cache *c, bool create, struct gn_err *er
 		return r;
 	if (create && mkdir(c->path, 0700) && errno != EEXIST)
 		return gn_fail(err, -errno, "cannot create %s: %m", c->path);
-	c->dir = open(c->path, OPEN_DIRECTORY & ~O_NOFOLLOW);
+	c->dir = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->dir < 0 || fstat(c->dir, &st))
 		return !create && errno == ENOENT ? 0 : gn_fail(err, -errno, "cannot open %s: %m", c->path);
 	/* Layers contain set-user-ID programs and world-writable directories. */
@@ -62,42 +61,31 @@ void gn_image_cache_close(struct gn_image_cache *c)
 	free(c->path);
 }
 
-/* The directory may have been moved or removed before the lock was granted. */
-static int lock_directory(int dir, const char *path, int operation)
-{
-	GN_CLEANUP(gn_close_p) int fd = openat(dir, path, OPEN_DIRECTORY);
-	struct stat locked, now;
-
-	if (fd < 0 || TEMP_FAILURE_RETRY(flock(fd, operation)) || fstat(fd, &locked) ||
-	    fstatat(dir, path, &now, 0))
-		return -errno;
-	return locked.st_ino == now.st_ino ? gn_steal_fd(&fd) : -ENOENT;
-}
-
 /* ---- temporary directories ---- */
 
 int gn_work_dir_create(const struct gn_image_cache *c, struct gn_work_dir *ret, struct gn_err *err)
 {
-	int r = -ENOENT;
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/tmp/XXXXXX", c->path);
+	const int fd = gn_held_dir_create(path);
 
-	for (int i = 0; r == -ENOENT && i < ATTEMPTS; i++) { /* until it is locked, others may remove it */
-		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/tmp/XXXXXX", c->path);
+	if (fd < 0)
+		return gn_fail(err, fd, "cannot create a directory in %s/tmp: %s", c->path, strerror(-fd));
+	*ret = (struct gn_work_dir){ gn_steal_ptr(&path), fd };
+	return 0;
+}
 
-		r = mkdtemp(path) ? lock_directory(AT_FDCWD, path, LOCK_SH) : -errno;
-		if (r >= 0)
-			*ret = (struct gn_work_dir){ gn_steal_ptr(&path), r };
-	}
-	return r < 0 ? gn_fail(err, r, "cannot create a directory in %s/tmp: %s", c->path, strerror(-r)) : 0;
+static void remove_work_dir(const char *path)
+{
+	gn_tree_remove(path);
+	if (!access(path, F_OK))
+		gn_log(GN_LOG_WARNING,
+		       "cannot remove %s; if your range in /etc/subuid has changed, remove it as root", path);
 }
 
 void gn_work_dir_remove(struct gn_work_dir *w)
 {
 	if (w->path)
-		gn_tree_remove(w->path);
-	if (w->path && !access(w->path, F_OK))
-		gn_log(GN_LOG_WARNING,
-		       "cannot remove %s; if your range in /etc/subuid has changed, remove it as root",
-		       w->path);
+		remove_work_dir(w->path);
 	free(w->path);
 	gn_close_p(&w->fd);
 }
@@ -105,18 +93,8 @@ void gn_work_dir_remove(struct gn_work_dir *w)
 static void remove_abandoned(const struct gn_image_cache *c)
 {
 	GN_CLEANUP(gn_free_p) char *tmp = gn_format("%s/tmp", c->path);
-	DIR *d = opendir(tmp);
 
-	for (const struct dirent *e; d && (e = readdir(d));) {
-		struct gn_work_dir w = {
-			NULL, *e->d_name == '.' ? -1 : lock_directory(dirfd(d), e->d_name, LOCK_EX | LOCK_NB)
-		};
-
-		w.path = w.fd < 0 ? NULL : gn_format("%s/%s", tmp, e->d_name);
-		gn_work_dir_remove(&w);
-	}
-	if (d)
-		closedir(d);
+	gn_held_dir_sweep(tmp, "*", remove_work_dir);
 }
 
 /* ---- layers and records ---- */
@@ -135,7 +113,7 @@ static struct entry_path entry_path(const char *part, const char *key)
 
 int gn_image_cache_hold(const struct gn_image_cache *c, const char *key)
 {
-	const int fd = lock_directory(c->dir, entry_path("layers", key).text, LOCK_SH);
+	const int fd = gn_held_dir_lock(c->dir, entry_path("layers", key).text, LOCK_SH);
 
 	if (fd >= 0)
 		futimens(fd, NULL);
@@ -238,7 +216,7 @@ static uint64_t image_size(const struct gn_image_cache *c, const json_t *record)
 static bool evict(const struct gn_image_cache *c, const char *path)
 {
 	GN_CLEANUP(gn_work_dir_remove)
-	struct gn_work_dir w = { NULL, lock_directory(AT_FDCWD, path, LOCK_EX | LOCK_NB) };
+	struct gn_work_dir w = { NULL, gn_held_dir_lock(AT_FDCWD, path, LOCK_EX | LOCK_NB) };
 
 	if (w.fd >= 0)
 		w.path = gn_format("%s/tmp/%08x", c->path, arc4random());

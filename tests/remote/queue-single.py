@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 """Single runs over a queue: submit, status, wait, fetch, revoke and queue."""
-import glob
 import os
 import signal
 import sys
@@ -134,8 +133,7 @@ for ending in ["terminate"] * 3 + ["kill"] * 3:
     with worker() as w:
         until("its start", lambda: job_of(w))
         getattr(w, ending)()
-for folder in (left := glob.glob("tmp/*")):
-    os.utime(folder, (0, 0))
+left = os.listdir("tmp")
 stranger.send(None, b"no job")
 with worker() as w:
     fails("three workers died of it; those that were stopped do not count", ["wait", run], 1, "the job's workers died")

@@ -12,7 +12,6 @@
 #include <sys/statvfs.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include "live/node/container/container.h"
 #include "live/run/start.h"
@@ -24,6 +23,7 @@
 #include "sim/simulated_run.h"
 #include "store/tree.h"
 #include "topo/load/load.h"
+#include "util/held_dir.h"
 #include "util/printable.h"
 #include "util/privileges.h"
 #include "util/save.h"
@@ -71,47 +71,25 @@ int gn_machine_lock(bool exclusive, const struct gn_cancel_check *cancel, struct
 			     : lock("gossipnet-machine", exclusive ? LOCK_EX : LOCK_SH, cancel, err);
 }
 
-enum { MIN_STALE_AGE_S = 10 };
-
-/* Remove the directories that killed workers left behind. No process holds a lock on such a directory. */
-static void remove_stale(const char *prefix)
-{
-	GN_CLEANUP(gn_free_p) char *pattern = gn_format("%s??????", prefix);
-	glob_t found;
-
-	if (glob(pattern, GLOB_NOSORT, NULL, &found))
-		return;
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		GN_CLEANUP(gn_close_p)
-		int fd = open(found.gl_pathv[i], O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-		struct stat st;
-
-		if (fd >= 0 && !fstat(fd, &st) && st.st_uid == geteuid() &&
-		    st.st_mtime + MIN_STALE_AGE_S < time(NULL) && !flock(fd, LOCK_EX | LOCK_NB))
-			gn_tree_remove(found.gl_pathv[i]);
-	}
-	globfree(&found);
-}
-
 int gn_job_workdir_create(struct gn_job_workdir *p, struct gn_err *err)
 {
 	const char *given = getenv("TMPDIR"), *parent = given && *given ? given : "/tmp";
 	char host[256] = ""; /* part of the name, because machines may share TMPDIR but not their locks */
 
 	gethostname(host, sizeof(host) - 1);
-	GN_CLEANUP(gn_free_p) char *prefix = gn_format("%s/gossipnet-job-%s-", parent, host);
-	GN_CLEANUP(gn_free_p) char *directory = gn_format("%sXXXXXX", prefix);
+	GN_CLEANUP(gn_free_p) char *pattern = gn_format("gossipnet-job-%s-??????", host);
+	GN_CLEANUP(gn_free_p) char *directory = gn_format("%s/gossipnet-job-%s-XXXXXX", parent, host);
 
-	remove_stale(prefix);
-	if (!mkdtemp(directory))
-		return gn_fail(err, -errno,
-			       "cannot create a job directory in %s: %m; set TMPDIR to another directory",
-			       parent);
-	p->directory = gn_steal_ptr(&directory);
-	p->lock = open(p->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	flock(p->lock, LOCK_EX); /* if locking is unsupported, remove_stale() removes nothing either */
-	if (geteuid() == 0)	 /* the job runs under other user IDs */
-		fchmod(p->lock, 0711);
+	gn_held_dir_sweep(parent, pattern, gn_tree_remove); /* those of killed workers */
+	const int fd = gn_held_dir_create(directory);
+
+	if (fd < 0)
+		return gn_fail(err, fd,
+			       "cannot create a job directory in %s: %s; set TMPDIR to another directory",
+			       parent, strerror(-fd));
+	*p = (struct gn_job_workdir){ gn_steal_ptr(&directory), fd };
+	if (geteuid() == 0) /* the job runs under other user IDs */
+		fchmod(fd, 0711);
 	return 0;
 }
 
