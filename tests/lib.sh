@@ -137,6 +137,17 @@ shows() { grep -qaE -- "$1" <<<"$("${@:2}" 2>/dev/null)"; }
 wait_for_node() { await prints "$2" gn exec "$1" "$2" -- echo "$2"; }
 # wait_for_start PID: wait until the run of that process has started all its nodes and its clock.
 wait_for_start() { await shows " $1 +[0-9]+ +[a-z]+ +running " gn ls; }
+# descendants PID: print the IDs of all descendants of a process. List them before you kill it, and then ask
+# still_run about them, because a search by name would also find the processes of others.
+descendants() {
+	local child
+	for child in $(pgrep -P "$1"); do echo "$child" && descendants "$child"; done
+}
+# still_run PID...: print the IDs of the processes that are still running. Zombies are up to init.
+still_run() {
+	local pid
+	for pid; do ! grep -qs '^State:	[^Z]' "/proc/$pid/status" || echo "$pid"; done
+}
 # start_loops: keep every CPU busy until end_loops.
 loops=()
 start_loops() {

@@ -6,14 +6,6 @@
 cd "$work" || exit 1
 need_live
 
-# descendants PID: print the IDs of all descendants of a process.
-descendants() {
-	local child
-	for child in $(pgrep -P "$1"); do echo "$child" && descendants "$child"; done
-}
-# still_run PID...: print the IDs of the processes that are still running.
-still_run() { for pid in "$@"; do grep -qs '^State:	[^Z]' "/proc/$pid/status" && echo "$pid"; done; }
-
 cat >both.yaml <<'Y'
 backend: both
 topology:

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "util/held_dir.h"
 #include "util/log.h"
 #include "util/proc.h"
 #include "util/sysctl.h"
@@ -29,6 +30,10 @@ enum {
 	PERIOD_DOCKER_US = 100000,
 };
 
+/* Versions before 0.15.1 do not hold their cgroups, which a sweep must therefore spare. Their names lack this
+ * suffix. */
+#define HELD_SUFFIX ".run"
+
 /* The controller for each kind of limit. */
 static const struct kind {
 	const char *controller;
@@ -41,13 +46,13 @@ static const struct kind {
 struct hierarchy {
 	struct gn_err failure; /* why optional limits are skipped, or empty */
 	char *base;	       /* the run's directory in this hierarchy; NULL if it is not mounted */
+	int lock;	       /* holds @base against the sweep of other runs, or -1 */
 	int version;
 	bool ready;
 };
 
 struct gn_cgroups {
 	struct hierarchy of[GN_CGROUP_KINDS];
-	char name[48]; /* name of the run's directories */
 	pid_t cleaner; /* removes the directories after the run exits; 0 if not started */
 	int lifeline;  /* pipe whose closing triggers the cleanup */
 	struct throttled {
@@ -210,7 +215,8 @@ gn_dur gn_cgroups_own_throttled(void)
 
 /* ---- cleanup ---- */
 
-static void remove_nodes(const char *base)
+/* The kernel refuses to remove a cgroup that has processes. */
+static void remove_run(const char *base)
 {
 	DIR *d = opendir(base);
 	struct dirent *e;
@@ -220,14 +226,15 @@ static void remove_nodes(const char *base)
 			unlinkat(dirfd(d), e->d_name, AT_REMOVEDIR);
 	if (d)
 		closedir(d);
+	rmdir(base);
 }
 
 static bool is_removed(const char *base)
 {
 	if (!base)
 		return true;
-	remove_nodes(base);
-	return rmdir(base) == 0 || errno == ENOENT;
+	remove_run(base);
+	return access(base, F_OK) < 0;
 }
 
 /* Return: whether all directories were removed. */
@@ -287,21 +294,39 @@ static char *highest_writable(const char *mount, const char *controller)
 	return gn_strdup(mount);
 }
 
+/* Return the directory in which this user's runs create their cgroups for a kind of limit, or NULL. */
+static char *parent_of_runs(enum gn_cgroup_kind kind, int *ret_version)
+{
+	const char *controller = kinds[kind].controller;
+	GN_CLEANUP(gn_free_p) char *mount = find_mount(controller, ret_version);
+
+	return mount ? highest_writable(mount, *ret_version == 1 ? controller : "") : NULL;
+}
+
+void gn_cgroups_remove_abandoned(void)
+{
+	for (int k = 0, version = 0; k < GN_CGROUP_KINDS; k++) {
+		GN_CLEANUP(gn_free_p) char *parent = parent_of_runs(k, &version);
+
+		if (parent)
+			gn_held_dir_sweep(parent, "gossipnet-*" HELD_SUFFIX, remove_run);
+	}
+}
+
 struct gn_cgroups *gn_cgroups_new(void)
 {
 	struct gn_cgroups *c = gn_alloc(1, sizeof(*c));
+	const uint32_t id = arc4random();
 
-	snprintf(c->name, sizeof(c->name), "gossipnet-%d-%08" PRIx32, (int)getpid(), arc4random());
 	c->lifeline = -1;
 	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
 		struct hierarchy *h = &c->of[k];
-		GN_CLEANUP(gn_free_p) char *mount = find_mount(kinds[k].controller, &h->version);
-		GN_CLEANUP(gn_free_p)
-		char *parent =
-			mount ? highest_writable(mount, h->version == 1 ? kinds[k].controller : "") : NULL;
+		GN_CLEANUP(gn_free_p) char *parent = parent_of_runs(k, &h->version);
 
+		h->lock = -1;
 		if (parent)
-			h->base = gn_format("%s/%s", parent, c->name);
+			h->base = gn_format("%s/gossipnet-%d-%08" PRIx32 HELD_SUFFIX, parent, (int)getpid(),
+					    id);
 	}
 	return c;
 }
@@ -377,6 +402,17 @@ static const char *remedy_for(int code)
 			 "the run with --kernel uml";
 }
 
+/* Create and hold the run's directory, unless the run has done so for a controller of the same hierarchy. */
+static int create_base(struct hierarchy *h)
+{
+	const int fd = gn_held_dir_create(h->base);
+
+	if (fd < 0)
+		return fd == -EEXIST ? 0 : fd;
+	h->lock = fd;
+	return fchmod(fd, 0755) < 0 ? -errno : 0;
+}
+
 /* Create the run's cgroup for a kind of limit. */
 static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err *err)
 {
@@ -395,7 +431,9 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 
 	if (r < 0)
 		return r;
-	r = mkdir(h->base, 0755) < 0 && errno != EEXIST ? -errno : enable(h, &kinds[kind]);
+	r = create_base(h);
+	if (r == 0)
+		r = enable(h, &kinds[kind]);
 	if (r < 0)
 		return gn_fail(err, r, "cannot set up a cgroup for a %s limit at %s: %s%s", what, h->base,
 			       strerror(-r), remedy_for(r));
@@ -458,8 +496,10 @@ struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
 		return NULL;
 	if (c->cleaner)
 		end_cleaner(c);
-	for (int k = 0; k < GN_CGROUP_KINDS; k++)
+	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
+		gn_close_p(&c->of[k].lock);
 		free(c->of[k].base);
+	}
 	free(c->at_zero);
 	free(c);
 	return NULL;

@@ -14,6 +14,9 @@ struct gn_cgroups;
 
 enum gn_cgroup_kind { GN_CGROUP_CPU, GN_CGROUP_MEMORY, GN_CGROUP_KINDS };
 
+/* Remove the calling user's cgroups whose run is gone. They stay if the cleanup process was killed too. */
+void gn_cgroups_remove_abandoned(void);
+
 /* Find the cgroup mounts. No cgroup is created yet. */
 struct gn_cgroups *gn_cgroups_new(void);
 /* Remove all cgroups of the run. Their processes must have exited. */

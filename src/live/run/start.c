@@ -43,6 +43,7 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 {
 	int r = check_packages(t, err);
 
+	gn_cgroups_remove_abandoned();
 	if (r == 0)
 		r = gn_clients_check(t, err);
 	if (r == 0)
