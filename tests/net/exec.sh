@@ -2,11 +2,17 @@
 # SPDX-License-Identifier: MIT
 # Tests `gossipnet exec` and `gossipnet ls`, with the same cases on the host kernel and in the guest kernel.
 # shellcheck disable=SC2016
+# Root's test has a mount namespace of its own, whose mounts nobody else changes.
+[ "$(id -u)" != 0 ] || [ "${1:-}" = inside ] || exec unshare --mount "$0" inside
 . "$(dirname "$0")/../lib.sh"
 need_guest
 # script(1) starts $SHELL. Bash survives a Ctrl-C that its child handles, whereas other shells exit.
 export SHELL=/bin/bash TERM="${TERM:-dumb}"
 cd "$work" || exit 1
+# With shared mounts, as under systemd, a run's mounts could propagate to this namespace.
+[ "$(id -u)" != 0 ] || mount --make-rshared /
+findmnt -rno TARGET >mounts
+new_mounts() { findmnt -rno TARGET | grep -vxFf "$work/mounts"; }
 
 topology() { # name
 	cat <<Y
@@ -341,5 +347,6 @@ socket.socket(socket.AF_INET, socket.SOCK_DGRAM).sendto(b"news", ("239.1.1.1", 5
 	same "after the run: surviving clients and guards" "$(pgrep -fc "^$GN exec $run ")" 0
 fi
 
-same "nothing stays mounted" "$(grep -c hosts /proc/self/mountinfo)" 0
+# An ordinary user's run cannot mount anything in this namespace.
+[ "$(id -u)" != 0 ] || same "nothing stays mounted" "$(new_mounts)" ""
 finish

@@ -3,8 +3,14 @@
 # Tests the guest kernel alone with tests/tools/guest_play: booting, the channel to the host, the clock,
 # and that no process remains however the main process ends.
 # shellcheck disable=SC2016,SC2288
+[ "$(id -u)" != 0 ] || [ "${1:-}" = inside ] || exec unshare --mount "$0" inside
 . "$(dirname "$0")/../lib.sh"
 need_guest
+# The guests get places of their own for their files.
+export HOME=$work/home TMPDIR=$work/tmp
+mkdir -m 777 "$HOME" "$TMPDIR"
+places=("$TMPDIR")
+[ "$(id -u)" != 0 ] || { mount -t tmpfs none /dev/shm && places+=(/dev/shm); }
 tool=$tools/guest_play
 kills=${GN_KILLS:-6}
 # Use a world-readable directory and a file name that need quoting on the kernel command line.
@@ -21,8 +27,6 @@ alive() { ps -eo pid=,stat=,args= --sort=start_time | awk -v w="$work" '$2 !~ /^
 value() { sed -n "s/^$1=//p" <<<"$2"; }
 nobody=()
 [ "$(id -u)" != 0 ] || nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent)
-memory_files() { find /dev/shm /tmp -maxdepth 1 -name 'vm_file-*' 2>/dev/null | wc -l; }
-files=$(memory_files)
 
 for who in "" "${nobody[0]:+nobody}"; do
 	as=()
@@ -126,7 +130,7 @@ for _ in $(seq 100); do alive | grep -q linux.uml || break; sleep 0.1; done # sl
 same "kill -9 of the kernel takes its processes along" "$(alive | grep -c linux.uml)" 0
 kill -9 "$main"
 wait "$main" 2>/dev/null
-same "no guest memory files are left" "$(memory_files)" "$files"
+same "no guest memory files are left" "$(find "${places[@]}" -name 'vm_file-*')" ""
 
 # Error messages name the missing prerequisite.
 if [ "$(id -u)" = 0 ]; then

@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# tests/run: alone (it counts the machine's network namespaces and cgroups)
+# tests/run: alone (its runs keep all CPUs busy)
 # Sends SIGKILL to the main process of 50 runs at random times from setup to shutdown, on the host and
 # guest kernels. Two seconds later nothing may be left, and every run.db must pass an integrity check.
 
-# Use a private PID namespace and private temporary directories, so that all they contain is from this test.
+# Use private namespaces and private temporary directories, so that all they contain is from this test.
 [ "$(id -u)" = 0 ] || { echo "skipped: needs root" && exit 77; }
-[ -n "${GN_ALONE:-}" ] || GN_ALONE=1 exec unshare --pid --fork --mount-proc "$0" "$@"
+[ -n "${GN_ALONE:-}" ] || GN_ALONE=1 exec unshare --net --pid --fork --mount-proc "$0" "$@"
 # The checkout may be below one of those directories, so keep it visible with a bind mount.
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
 mount --bind "$checkout" /mnt
@@ -31,6 +31,7 @@ name: native
 duration: 1500ms
 nodes: [{name: n, count: 150}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
+schedule: [{at: 0s, memory: 64m, node: n1}]
 gossip: {period: 50ms}
 events: [{at: 100ms, from: n1, repeat: 5, every: 100ms}]
 Y
@@ -47,23 +48,21 @@ Y
 left_behind() {
 	local processes
 	processes=$(ps -eo args= --sort pid)
-	grep -v -e "$0" -e '^ps ' <<<"$processes"
+	grep -v -e "$0" -e '^ps ' -e mark-namespaces <<<"$processes"
 	ip -o link | awk '{ print "interface", $2 }'
 	sed 's/^[0-9]* [0-9]* /mount /' /proc/self/mountinfo | sort
-	# List only gossipnet's cgroups, because the system creates and removes others at any time.
-	find /sys/fs/cgroup -type d -path '*/gossipnet-*' 2>/dev/null | sort
+	for pid in "${pids[@]}"; do
+		find /sys/fs/cgroup -maxdepth 2 -name "gossipnet-$pid-*" -newer "$work/native.yaml" 2>/dev/null
+	done
 	find /tmp /var/tmp /dev/shm -path "$checkout" -prune -o ! -path "$work/run-*" ! -path "$work/*.yaml" -print | sort
 	ip netns list
 }
-# Count network namespaces in the kernel's slab allocator. The count includes free objects in the per-CPU
-# caches, so shrink the caches first.
-namespaces() {
-	[ ! -e /sys/kernel/slab/net_namespace/shrink ] || echo 1 >/sys/kernel/slab/net_namespace/shrink
-	awk '$1 == "net_namespace" { print $2 }' /proc/slabinfo
-}
+# The marker gives the runs' network namespaces an ID, which disappears when the kernel frees the namespace.
+namespaces() { ip netns list-id | wc -l; }
 
+coproc marker { exec "$top/tests/tools/mark-namespaces.py" >"$work/run-marked"; }
+pids=()
 before=$(left_behind)
-spaces=$(namespaces)
 leaks=0 late=0
 for batch in $(seq 10); do
 	pids=()
@@ -102,8 +101,11 @@ for batch in $(seq 10); do
 done
 same "batches of five that left something" "$leaks" 0
 within "runs out of 50 that had already exited" "$late" 0 25
-for _ in $(seq 600); do [ "$(namespaces)" -gt "$spaces" ] || break; sleep 0.1; done
-within "network namespaces more than before" "$(($(namespaces) - spaces))" -1000 0
+echo >&"${marker[1]}"
+wait
+within "network namespaces that the runs were seen to have" "$(<run-marked)" 500 5000
+for _ in $(seq 600); do [ "$(namespaces)" != 0 ] || break; sleep 0.1; done
+same "of which are left" "$(namespaces)" 0
 # A run that was killed during schema creation leaves a database without tables.
 dbs=0 broken=0 rows=0
 for db in run-*/run.db; do

@@ -3,13 +3,13 @@
 # tests/run: light
 # Black-box tests of gossip processes: their privileges, their termination when the parent dies, their logs,
 # and their handling of malformed datagrams. The test uses the loopback interface of a new network namespace.
+[ "$(id -u)" != 0 ] || [ "${1:-}" = inside ] || exec unshare --net "$0" inside
 . "$(dirname "$0")/../lib.sh"
 need_root
-pair=$tools/node_pair
-
-if [ "${1:-}" != inside ]; then
-	exec unshare --net -- "$0" inside
-fi
+# The path of a copy tells this test's processes from others.
+pair=$work/node_pair
+cp "$tools/node_pair" "$pair"
+chmod 755 "$work"
 ip link set lo up
 for i in 1 2 3 4 5 9; do ip address add "10.0.0.$i/32" dev lo; done
 
@@ -79,11 +79,12 @@ same "the same seed chooses the same peers" "$(calls "$work/out" | cmp - "$work/
 for when in 0 0.02 0.1 0.5; do
 	start 5 20 300
 	[ "$when" = 0 ] || started
+	[ "$when" = 0 ] || before=$(pgrep -fc "^$pair ")
 	sleep "$when"
 	kill -9 "$parent"
 	wait "$parent" 2>/dev/null
-	# Zombies that init has not reaped yet do not count.
-	check "killed after $when s: no node is left" await prints 0 pgrep -c -r R,S,D,T pair
+	[ "$when" = 0 ] || same "killed after $when s: nodes before" "$before" 6
+	check "killed after $when s: no node is left" await prints 0 pgrep -fc "^$pair "
 done
 
 # Send 2000 invalid datagrams of various sizes from an unknown address, from a wrong port, and from a member.

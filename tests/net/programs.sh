@@ -137,10 +137,11 @@ within "CPU limit: percent used" "$(output limits busy | sed -n 's/^percent //p'
 "$GN" run -q --kernel host -o killed cluster.yaml >/dev/null 2>&1 &
 main=$!
 wait_for_start $main
-within "processes of the cluster" "$(pgrep -fc 'python3 -S listen.py$')" 4 4
+mapfile -t family < <(descendants $main)
+same "processes of the cluster" "$(ps -o args= -p "${family[*]}" | grep -c 'python3 -S listen.py$')" 4
 { kill -9 $main && wait $main; } 2>/dev/null
-for _ in $(seq 50); do pgrep -f 'python3 -S listen.py$' >/dev/null || break; sleep 0.1; done
-same "after kill -9" "$(pgrep -fc 'python3 -S listen.py$')" 0
+for _ in $(seq 50); do [ -n "$(still_run "${family[@]}")" ] || break; sleep 0.1; done
+same "after kill -9" "$(still_run "${family[@]}")" ""
 
 # ---- in the guest ----
 

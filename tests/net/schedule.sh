@@ -224,10 +224,12 @@ taken() {
 		\( -name memory.current -o -name memory.usage_in_bytes \) -exec cat {} + 2>/dev/null
 }
 within "memory of a process that was started after its limit was set" "$(taken)" 4096 67108864
+mapfile -t family < <(descendants $main)
+same "processes of the nodes" "$(ps -o comm= -p "${family[*]}" | grep -cx 'victim[1-4]')" 4
 kill -9 $main
 wait $main 2>/dev/null
-for _ in $(seq 100); do [ "$(groups)$(pgrep -x 'victim[1-4]')" != 0 ] || break; sleep 0.05; done
-same "after kill -9: no cgroup or paused node is left" "$(groups)$(pgrep -x 'victim[1-4]')" 0
+for _ in $(seq 100); do [ "$(groups)$(still_run "${family[@]}")" != 0 ] || break; sleep 0.05; done
+same "after kill -9: no cgroup or paused node is left" "$(groups)$(still_run "${family[@]}")" 0
 
 # Check which nodes are informed at the end, under random kills, leaves and restarts.
 "$top/tests/cli/informed.py" --live -n 4 || bad=1
