@@ -19,7 +19,7 @@ OUTAGES, MODEL = "build/plain/tests/unit/store/service/outages_test", "build/pla
 # The sources of each area, and its tests in groups. The tests of a group run side by side.
 AREAS = {
     "outages": ("store/service/outages store/service/causes store/service/impact",
-                [f"{OUTAGES} {MODEL}", "tests/net/outages.sh tests/net/service.sh"]),
+                [f"{OUTAGES} {MODEL} tests/cli/outages.py", "tests/net/outages.sh tests/net/service.sh"]),
     "checks": ("store/service/agreement metrics/elections metrics/evidence metrics/metrics"
                " store/service/largest_part store/judgment live/checks/bounds",
                [f"{OUTAGES} tests/cli/checks.py tests/cli/elections.py tests/cli/agreement.py",

@@ -2,50 +2,21 @@
 # SPDX-License-Identifier: MIT
 """Each kind of check of a service passes, fails, and cannot be judged, as gossipnet-checks(5) says.
 
-The records of a run of 10 s are written here. The client w in the node c sends 20 requests a second to n1,
-and n1 leads n2 and n3. In tests/net, verdicts.sh has the checks of networks; eventually.py has those of
-gossip.
+In tests/net, verdicts.sh has the checks of networks; eventually.py has those of gossip.
 """
 import os
 import random
-import shutil
 import sqlite3
-import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)) + "/..")
-from cases import TOP, WORK, case, finish, gn  # noqa: E402
+from cases import WORK, case, finish  # noqa: E402
+from records import C, N1, N2, N3, OTHER, ROLES, SWITCH  # noqa: E402
+from records import client, conclude, fault, record, summary  # noqa: E402
 
-TOOLS = os.environ.get("GN_TOOLS", f"{TOP}/build/plain/tests/tools")
 PASSED, FAILED, UNJUDGED = "passed", "failed", "unjudged"
-N1, N2, N3, C, OTHER, SWITCH = range(1, 7)
-TOPOLOGY = """duration: 10s
-nodes: [{name: n, count: 3, command: sleep 99, state: {name: role, output: .}}, {name: c}, {name: other}]
-network: {delay: 1ms}
-clients: [{name: w, node: c, http: "http://n1/$VALUE", verify: {http: "http://n1/"}}]
-checks: [{%s}]
-"""
-
-
-def ns(seconds):
-    return None if seconds is None else round(seconds * 1e9)
-
-
-def client(start=0, until=10, every=0.05, down=(0, 0), slow=(0, 0), target=N1, kind="http", has_rate=True):
-    """Requests are refused while the server is down, and take 300 ms while it is slow."""
-    sent = [t / 1e9 for t in range(ns(start), ns(until), ns(every))]
-    return kind, every if has_rate else None, [
-        (ns(t), ns(0.3 if slow[0] <= t < slow[1] else 0.002), target,
-         "refused" if down[0] <= t < down[1] else "ok") for t in sent]
-
-
-def fault(t, until=None, what="pause", nodes=((OTHER, None),)):
-    return t, until, what, nodes
-
-
 PROPOSED = "INSERT INTO meta VALUES('end_is_proposed', 1)"  # a hunt asks whether it may end the run
-ROLES = [(N1, -1, "leader"), (N2, -1, "follower"), (N3, -1, "follower")]
 SILENT = [(n, -1, "starting") for n in (N1, N2, N3)]
 KILL = dict(faults=[fault(2, None, "kill", [(N1, None)])])
 DEAD = ROLES + [(N1, 2, "stopped")]
@@ -219,51 +190,18 @@ CASES = {
 }
 
 
-def record(directory, clients=(client(),), faults=(fault(2, 3),), states=ROLES, writes=(200, 0, 0),
-           leaders=None, sql=""):
-    directory.mkdir()
-    shutil.copy(WORK / "empty/run.db", directory)
-    db = sqlite3.connect(directory / "run.db")
-    db.execute("PRAGMA synchronous = OFF")
-    db.execute("REPLACE INTO meta VALUES('ended_ns', ?)", [ns(10)])
-    for i, (kind, every, requests) in enumerate(clients, 1):
-        db.execute("INSERT INTO client(id, name, node, kind, interval_ns) VALUES(?, 'w', ?, ?, ?)",
-                   (i, C, kind, ns(every)))
-        db.executemany("INSERT INTO request(client, t_ns, latency_ns, target, outcome)"
-                       f" VALUES({i}, ?, ?, ?, ?)", requests)
-    db.execute("INSERT INTO durability(client, acknowledged, lost, unverified) VALUES(1, ?, ?, ?)", writes)
-    for i, (t, until, what, nodes) in enumerate(faults, 1):
-        db.execute("INSERT INTO fault(id, t_ns, until_ns, what, title) VALUES(?, ?, ?, ?, ?)",
-                   (i, ns(t), ns(until), what, what))
-        db.executemany(f"INSERT INTO fault_node(fault, node, side) VALUES({i}, ?, ?)", nodes)
-    db.executemany("INSERT INTO state_source VALUES(?, 'role', 'output', NULL, 'leader', ?)",
-                   [(n, leaders) for n in (N1, N2, N3)])
-    for n, t, value in states:
-        reason = value if value in ("starting", "stopped", "no reply", "no match") else None
-        db.execute("INSERT INTO state VALUES(?, ?, 'role', ?, ?, ?)",
-                   (n, ns(t), None if reason else value, ns(t), reason))
-    db.executescript(sql)
-    db.commit()
-    db.close()
-
-
 def judge(check, name, runs):
     """Return the outcome and reason of the check in each run."""
     directories = [WORK / f"{name}-{i}" for i in range(len(runs))]
     for directory, run in zip(directories, runs):
         record(directory, **run)
-    (WORK / "t.yaml").write_text(TOPOLOGY % check)
-    subprocess.run([f"{TOOLS}/conclude", WORK / "t.yaml", *directories], check=True)
+    conclude(check, *directories)
     for directory in directories:
         db = sqlite3.connect(directory / "run.db")
         yield db.execute("SELECT outcome, ifnull(reason, ''), passed FROM grade").fetchone()
         db.close()
 
 
-(WORK / "empty.yaml").write_text("""
-nodes: [{name: n, count: 3}, {name: c}, {name: other}, {name: s, kind: switch}]
-links: [{between: [n, s]}, {between: [c, s]}, {between: [other, s]}]""")
-gn("sim", "empty.yaml", "--no-report", "-o", "empty")
 for number, (check, cases) in enumerate(CASES.items()):
     outcomes = judge(check, number, [run for _, _, run in cases])
     for i, ((outcome, reason, _), got) in enumerate(zip(cases, outcomes), 1):
@@ -320,9 +258,9 @@ spent = sum(os.times()[2:4]) - spent
 case("of 20,000 changes of the leader, the first is needless", got[1].startswith("at least 1;"), got)
 case("they take little CPU time", spent < 4, spent)
 
-said = subprocess.check_output([f"{TOOLS}/print_summary", WORK / "0-4/run.db"], text=True)
+said = summary(WORK / "0-4")
 case("the table shows the third outcome",
      "\nunjudged  longest outage" in said and "0 of 1 check passed, 1 cannot be judged" in said, said)
-said = subprocess.check_output([f"{TOOLS}/print_summary", WORK / "5-4/run.db"], text=True)
+said = summary(WORK / "5-4")
 case("the summary shows an election after a fault", "all agree 5.300 s after the end of pause" in said, said)
 finish()

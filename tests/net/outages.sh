@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# What a live run records about delays, routes and traffic, and how the summary shows outages and their causes.
-# tests/unit/store/service/outages_test.c has the rules themselves.
+# What a live run records about delays, routes and traffic, from which outages get their causes.
+# tests/unit/store/service/outages_test.c has the rules, and tests/cli/outages.py the summary.
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1
@@ -11,7 +11,7 @@ cp "$tools/stalling_server" "$top/tests/tools/scripted_server.py" .
 cat >base.yaml <<'Y'
 duration: 4s
 nodes:
-  - {name: s, command: exec ./stalling_server 80 $PERIODS, environment: {PERIODS: ""}, ready: {port: 80}}
+  - {name: s, command: exec ./stalling_server 80, ready: {port: 80}}
   - {name: c}
   - {name: idle, command: exec sleep 99}
   - {name: r, count: 3, kind: router}
@@ -28,9 +28,6 @@ start() { # NAME SCHEDULE [OPTION...]
 start rise '{at: 1s, set: [r1, r2], delay: 400ms, jitter: 1ms}'
 start path '{at: 1s, down: [r1, r3], for: 1s}, {at: 1s, down: [r1, r2], for: 1s}, {at: 1s, pause: idle, for: 1s}' \
 	--set clients.w.timeout=1s
-start both '{at: 1s, pause: s, for: 1s}, {at: 1s, cut: [c, s], for: 1s}' --set clients.w.timeout=1s
-start later '{at: 500ms, pause: s, for: 1500ms}, {at: 1500ms, cpu: 90%, node: s}' --set duration=6s \
-	--set 'nodes.s.environment.PERIODS=stall:3000:600 stall:4200:1200'
 cat >silent.yaml <<'Y'
 duration: 4s
 network: {delay: 1ms}
@@ -52,10 +49,6 @@ same "the delay of a fault" "$(sql rise/run.db 'SELECT * FROM fault_delay')" "1|
 same "a longer delay is no outage" "$(sql rise/run.db 'SELECT outage_ns FROM impact')" 0
 same "only the link on the route causes an outage" \
 	"$(sql path/run.db 'SELECT title FROM impact JOIN fault ON id = fault WHERE outage_ns > 0')" "down r1 - r2"
-has "an ambiguous outage is marked" "$(cat both.out)" 'cut c, s, [0-9.]+ s +w +[0-9.]+ m?s\? '
-has "and has its candidates" "$(cat both.out)" '^\? the outage of w at .* may be due to "pause s" or "cut c, s"$'
-has "the table has the longest outage and their number" "$(cat later.out)" ' outage +longest +count +errors '
-has "ongoing survives later outages" "$(cat later.out)" 'cpu s.* w +ongoing +1\.[0-9]+ s\? +2 +0 '
 same "a program that stops reporting fails both checks" "$(sql silent/run.db 'SELECT outcome FROM grade' | xargs)" \
 	"failed failed"
 finish
