@@ -9,6 +9,8 @@ planned() { make -C "$top" -n "$@" | grep -oE 'tests/run [^;]*' | tr ' ' '\n' | 
 same "each test of a tier is in exactly one script" \
 	"$(planned check check-gate check-rest | sort)" "$(planned check-all | sort)"
 has "the gate has live tests" "$(planned check-gate)" '^tests/net/restarts.sh$'
+same "a test that needs a valid verdict runs alone" \
+	"$(grep -rlw is_valid "$top"/tests/{net,remote,interop} | xargs grep -L '^# tests/run: alone')" ""
 
 # This make prints the file `output`, and fails, if its arguments match $BROKEN.
 mkdir -p project bin

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: light
 # Tests clock and disk faults from inside the nodes: as root, as an ordinary user and in the guest kernel;
 # scheduled and by hand; with Python, Redis and etcd; and their refusal where they cannot work.
 . "$(dirname "$0")/../lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: light
 # Tests that clock faults reach static executables and Go programs, however they are started: as root, as an
 # ordinary user, in the guest kernel and in containers. A process that they cannot reach must fail the run.
 # shellcheck disable=SC2016

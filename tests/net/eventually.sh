@@ -34,8 +34,9 @@ nodes:
   - name: p
     count: 2
     command: >-
-      echo same=1; echo own=$NAME; if [ ! -e /tmp/ran ]; then touch /tmp/ran; echo once=1; echo ready; sleep 1;
-      echo got event-1; else echo ready; fi; sleep 99
+      echo same=1; echo own=$NAME; if [ ! -e /tmp/ran ]; then touch /tmp/ran; echo once=1; echo ready;
+      until [ -e /tmp/go ]; do sleep 0.05; done; echo got event-1; touch /tmp/said;
+      else echo ready; touch /tmp/again; fi; sleep 999
     ready: {output: ready}
     informed: {output: got $EVENT}
     state:
@@ -46,10 +47,16 @@ nodes:
       - {name: absent, output: 'absent=(.*)'}
   - {name: c}
 network: {delay: 1ms}
-duration: 5s
-until: duration
-events: [{at: 0s, from: p1, command: "true"}]
-schedule: [{at: 2500ms, kill: p2, for: 200ms}]
+until: done
+events: [{at: 0s, from: p1, command: touch /tmp/published}]
+schedule:
+  - {node: p1, run: test -e /tmp/published, within: 1m}
+  - {node: p, run: touch /tmp/go; test -e /tmp/said, within: 1m}
+  - {sleep: 500ms}
+  - {kill: p2}
+  - {restart: p2}
+  - {node: p2, run: test -e /tmp/again, within: 1m}
+  - {sleep: 3s} # the time that the checks allow for recovery
 clients:
   - {name: back, node: c, every: 200ms, timeout: 2s, command: "! mkdir /tmp/1 && ! mkdir /tmp/2"}
   - {name: broken, node: c, every: 200ms, timeout: 2s, command: mkdir /tmp/3}

@@ -49,12 +49,16 @@ DEFAULTS = {
     "containers": PAIR + "\nuntil: exited\nduration: 5m",
     "clients": "duration: 1s\nlinks: {between: [~a, ~b]}\n"
                "nodes: {name: ~a}, {name: ~b, command: exec ./stalling_server 80, ready: {port: 80}}",
+    # A cas needs the value of an earlier read, so this run goes on after each client's first read.
+    "cas": "until: done\nlinks: {between: [~a, ~b]}\n"
+           "nodes: {name: ~a}, {name: ~b, command: exec ./stalling_server 80, ready: {port: 80}}\n"
+           "schedule: {node: ~a, run: test -e /tmp/read, within: 1m}, {sleep: 500ms}",
     "ethernet": ROUTERS,
     "services": ROUTERS,
     "vlan": ROUTERS,
     "alone": "nodes: {name: n, count: 8}, {name: s, kind: switch}\nlinks: {between: [n, s]}",
 }
-QUICK = ("host", "shaping", "user", "polled", "ethernet", "clients", "containers")
+QUICK = ("host", "shaping", "user", "polled", "ethernet", "clients", "cas", "containers")
 # Processes are slow in the guest kernel. All switches share a namespace, so one command lists their qdiscs.
 QDISCS = (("nodes", "{name: h}, {name: s, kind: switch}"), ("links", "{between: [h, s]}"),
           ("schedule", "{node: s, run: tc qdisc show >/tmp/qdiscs}"))
@@ -426,8 +430,8 @@ ECHO = "http: 'http://$TARGET/echo/$KEY$VALUE'"
 READ = "read: {http: 'http://$TARGET/echo/$KEY', value: {pattern: ^key}, weight: 20}"
 WRITE = "write: {%s, weight: 20}" % ECHO
 CAS, ADD = "http: 'http://$TARGET/echo/$KEY$VALUE$OLD'", "add: {%s}" % ECHO
-# The first operation reads a value for $OLD. A command answers in time even if the server gets no CPU.
-WITH_OLD = "keys: 1, read: {command: echo gn0001x000000000, expect: .}, " + WRITE
+WITH_OLD = "keys: 1, read: {command: echo gn0001x000000000 | tee /tmp/read, expect: .}, " + WRITE
+AFTER_READ = "t_ns > (SELECT min(until_ns) FROM operation WHERE client = id AND function = 'read')"
 REGISTER, SET = "history: ~k, model: register, ", "history: ~k, model: set, final: {timeout: 1ms}, "
 add("clients", "clients.", OPERATIONS % ("model", "@ history: ~k, final: {timeout: 1ms}, " + READ),
     model=("register, " + WRITE, "set, " + ADD))
@@ -443,11 +447,12 @@ for name, others, request in (("read", REGISTER + WRITE, "http: 'http://$TARGET/
     own = {"read": "value: {pattern: ^key}", "cas": "rejected: other"}.get(name, "")
     template = f"{others}, {name}: {{@ {request}, {own}}}"
     frequent = template.replace("@", "@ weight: 40,")
-    add("clients", f"clients.{name}.", OPERATIONS % (OUTCOMES, frequent), expect="nothing",
+    batch, period = ("cas", AFTER_READ) if name == "cas" else ("clients", "t_ns > 7e8")
+    add(batch, f"clients.{name}.", OPERATIONS % (OUTCOMES, frequent), expect="nothing",
         **({} if name == "read" else {"failed": "^key"}))
-    share = f"avg(function = '{name}') FILTER (WHERE NOT final AND t_ns > 7e8) > 0.5"
-    add("clients", f"clients.{name}.", OPERATIONS % (share, template), weight=(1, 1000000))
-add("clients", "clients.cas.",
+    share = f"avg(function = '{name}') FILTER (WHERE NOT final AND {period}) > 0.5"
+    add(batch, f"clients.{name}.", OPERATIONS % (share, template), weight=(1, 1000000))
+add("cas", "clients.cas.",
     OPERATIONS % (OUTCOMES, f"{REGISTER}{WITH_OLD}, cas: {{@ {CAS}, weight: 40}}"),
     rejected=("other", "^key"))
 VALUE = OPERATIONS % (OUTCOMES, f"{REGISTER}keys: 1, {WRITE}, "

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: light
 # The userspace shaper must treat frames as real netem does, and a seed must repeat its losses. This is a
 # short subset of tests/bench/versus-netem.py. Its delays vary so much that a few milliseconds of lateness do
 # not matter.

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: light
 # Other programs open run.db while a guest kernel writes it. No statement that they run, and no time at which
 # they exit, may cause data loss. A reader without write access to the write-ahead log must see new rows.
 . "$(dirname "$0")/../lib.sh"

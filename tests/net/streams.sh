@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
+# tests/run: alone (it needs valid verdicts)
 # Floods large events over live streams while each receiver suffers another fault, as root and as an ordinary
 # user. Also runs GossipSub.
 . "$(dirname "$0")/../lib.sh"
