@@ -11,6 +11,8 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import WebDriverWait
 
+import crashes  # noqa: F401
+
 TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 GN = os.environ.get("GN", os.path.join(TOP, "gossipnet"))
 ARGUMENTS = """--headless=new --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking

@@ -104,6 +104,8 @@ final "a sanitizer's report" 'echo overflow >"${ASAN_OPTIONS##*log_path=}.1"'
 final "a crash that no case notices" '(gn run) 2>/dev/null'
 has "the crash is named" "$(cat printed)" "not ok - crashed with signal 11: $work/crashing run"
 final "a crash in a test in Python" "PYTHONPATH=$top/tests python3 -Bc 'import cases; cases.gn(1)'"
+final "a crash of a process that Python has started" \
+	"PYTHONPATH=$top/tests python3 -Bc 'import cases; cases.subprocess.Popen([cases.GN]).wait()'"
 final "a crash that the shell reports" '"$GN" run || not_ok status'
 final "a crash of the test program" 'exec "$GN"'
 final "a crash of a child process of gossipnet" \

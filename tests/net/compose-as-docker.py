@@ -10,6 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 import compose_probe as probe  # noqa: E402
+import crashes  # noqa: E402, F401
 
 NEEDS_DOCKER = {"build"}
 IN_REGIONS = {"networks", "addresses", "replicas"}  # regions must not change what the services see

@@ -16,6 +16,10 @@ import subprocess
 import sys
 import tempfile
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)) + "/..")
+import crashes  # noqa: E402, F401
+
 GN = os.environ.get("GN") or os.path.abspath(os.path.dirname(__file__) + "/../../gossipnet")
 BASE = {
     "name": "t",

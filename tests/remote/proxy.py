@@ -21,6 +21,7 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 GN = os.path.abspath(os.environ.get("GN", TESTS.parent / "gossipnet"))
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TESTS))
+import crashes  # noqa: F401
 try:
     import pika
     from proxy_client import PATIENCE, Client, Failure
