@@ -41,6 +41,16 @@ start() {
 	main=$!
 	await prints 1 peek "$1/run.db" "SELECT count(*) FROM action WHERE what = 'memory'" || finish
 }
+# Kill all processes of $main. They are stopped first, or the cleanup process could act before it dies.
+kill_run() {
+	mapfile -t family < <(echo $main && descendants $main)
+	kill -STOP "${family[@]}"
+	{
+		kill -KILL "${family[@]}"
+		wait $main
+	} 2>/dev/null
+	await prints "" still_run "${family[@]}"
+}
 # next_run UID [WRAPPER...]: a run without limits.
 next_run() {
 	rm -rf plain
@@ -52,10 +62,7 @@ in_pid_namespace=(unshare --map-current-user --pid --fork --kill-child --mount-p
 # ---- all processes of a run are killed at once ----
 
 start killed
-mapfile -t family < <(echo $main && descendants $main)
-kill -STOP "${family[@]}"
-{ kill -KILL "${family[@]}" && wait $main; } 2>/dev/null
-await prints "" still_run "${family[@]}"
+kill_run
 same "a killed run leaves its cgroups" "$(runs) $(nodes)" "$hierarchies node.a"
 next_run 65533
 same "another user's run spares them" "$(runs) $(nodes)" "$hierarchies node.a"
@@ -78,10 +85,8 @@ same "so do those of a stopped run, and of a run in another PID namespace" "$(ru
 check "the first run can still set a limit" gn fault -q "$work/first" cpu 50% b
 same "the limit has a cgroup" "$(nodes)" "node.a node.b"
 
-mapfile -t family < <(descendants $main)
-{ kill -KILL $main && wait $main; } 2>/dev/null
-await prints "" still_run "${family[@]}"
-same "the end of a PID namespace leaves the cgroups of its run" "$(runs)" $((2 * hierarchies))
+kill_run
+same "a run that is killed in a PID namespace leaves its cgroups" "$(runs)" $((2 * hierarchies))
 next_run 65534
 same "the next run removes only those" "$(runs) $(nodes)" "$hierarchies node.a node.b"
 kill $first && wait $first
