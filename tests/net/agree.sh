@@ -96,11 +96,11 @@ lan calm-40-queues.yaml 40 push-pull 3 "delay: 2ms, rate: 400kbit" ", size: 300"
 lan calm-40-shared.yaml 40 push-pull 3 "delay: 2ms, rate: 1mbit" ", size: 300"
 sed -i 's/kind: switch/kind: switch, shared: true/' calm-40-shared.yaml
 cp "$top/topo/cloud-regions.yaml" calm-cloud-regions.yaml
-# A guest kernel has one CPU. Distributions tolerate some lateness, but individual exchanges do not.
-for file in wild-*.yaml; do
-	for ((seed = 1; seed <= runs; seed++)); do echo "$file ${file%.yaml}-live$seed $seed"; done
-done | xargs -P "$(nproc)" -L 1 bash -c 'beside "$@"' beside
-touch again
+# A guest kernel has one CPU. Distributions tolerate some lateness, but individual exchanges do not. Nor does
+# the burst in which 100 members join: beside another guest it takes longer, even in a valid run.
+seeds() { for ((seed = 1; seed <= runs; seed++)); do echo "$1 ${1%.yaml}-live$seed $seed"; done; }
+seeds wild-100-newcomers.yaml >again
+for file in wild-{30,64}-*.yaml; do seeds "$file"; done | xargs -P "$(nproc)" -L 1 bash -c 'beside "$@"' beside
 for file in calm-*.yaml; do echo "$file ${file%.yaml}-live 1"; done >>again
 while read -r file run seed; do alone "$file" "$run" "$seed" </dev/null; done <again
 [ ! -e failed ] || { not_ok "no live run fails: $(cat failed)" && finish; }
