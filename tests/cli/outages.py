@@ -46,6 +46,6 @@ shows("endless",
       {"an outage that never ends is a lower bound": "4.0 s kill w >6.000 s 120 "})
 shows("spontaneous",
       dict(clients=[client(down=(1, 1.5))], faults=[fault(8, 9, "pause", SERVER)]),
-      {"an outage before any fault is listed apart": "outage without a fault: w at 1.00 s for 500.0 ms, 10 errors",
+      {"an earlier outage is listed apart": "outage without a fault: w at 1.00 s for 500.0 ms, 10 errors",
        "and the later fault has none": "8.0 s pause, 1 s w 0 0 "})
 finish()

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 """Give an ID to each network namespace that the processes of this PID namespace use or hold.
 
-An ID does not keep a namespace alive, so `ip netns list-id` shows which of them still exist. Any input ends the
-program, which then prints the number of marked namespaces.
+An ID does not keep a namespace alive, so `ip netns list-id` shows which of them still exist. Any input ends
+the program, which then prints the number of marked namespaces.
 """
 import contextlib
 import glob
