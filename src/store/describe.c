@@ -9,6 +9,7 @@
 
 #include "config/keys.h"
 #include "store/messages.h"
+#include "store/separation.h"
 #include "store/store.h"
 #include "topo/client.h"
 #include "topo/ethernet.h"
@@ -328,6 +329,8 @@ void gn_store_describe(struct gn_store *s, const struct gn_topology *t)
 		gn_store_meta(s, "blocked_links", blocked);
 	if (gn_backlog_warning(t, crowding))
 		gn_store_meta(s, "crowding", crowding);
+	if (gn_records_separation(t))
+		set_number(s, "separation", 1);
 	insert_nodes(s, t);
 	if (t->ethernet)
 		insert_addresses(s, t->ethernet);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "store/separation.h"
+#include "topo/schedule/components.h"
 #include "topo/schedule/selectors.h"
 
 enum {
@@ -39,6 +41,9 @@ struct gn_fault_log {
 	/* The open rows. A fault on nodes is listed under the node that it watches, so that an action checks
 	 * only the few rows that it can end, however many nodes are down. */
 	struct row *on_nodes[WATCH_LISTS], *on_network;
+	struct gn_separation_log *separation; /* NULL if the run does not fill that table */
+	int64_t separated;		      /* the time of the last action that could change the reach */
+	uint32_t separating; /* the row that the current action has begun for such a fault, or GN_NONE */
 };
 
 static bool is_on_nodes(const struct gn_action *a)
@@ -240,6 +245,8 @@ static void begin_row(struct gn_fault_log *log, const struct gn_executed_action 
 	write_row(log, row, lasts ? GN_NULL : gn_integer(e->t));
 	write_nodes(log, row);
 	write_delay(log, row);
+	if (log->separating == GN_NONE && gn_may_change_reach(log->t, a))
+		log->separating = row->id;
 	if (lasts) {
 		log->known[a->fault].open = true;
 		watch(log, row);
@@ -329,7 +336,7 @@ static void remember(struct gn_fault_log *log, const struct gn_action *a)
 	log->known[a->fault].action = a;
 }
 
-void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e)
+static void update_rows(struct gn_fault_log *log, const struct gn_executed_action *e)
 {
 	const struct gn_action *a = e->action;
 	const bool starts = !a->ends && a->entry; /* the limits under `nodes:` are not faults */
@@ -345,6 +352,20 @@ void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action 
 		find_uncovered(log, e, gn_action_place(a, i));
 	if ((lasts || instant) && (e->n_nodes || !is_on_nodes(a)))
 		begin_row(log, e, lasts);
+}
+
+/* Machines may report two actions out of order, but the changes of a pair must be in the order of time. */
+void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e)
+{
+	const bool separates = log->separation && gn_may_change_reach(log->t, e->action);
+	struct gn_executed_action ordered = *e;
+
+	if (separates)
+		ordered.t = log->separated = GN_MAX(log->separated, e->t);
+	log->separating = GN_NONE;
+	update_rows(log, &ordered);
+	if (separates)
+		gn_separation_log_update(log->separation, log->active, ordered.t, log->separating);
 }
 
 static bool divides_network(const struct gn_fault_log *log, const struct row *row)
@@ -395,6 +416,9 @@ struct gn_fault_log *gn_fault_log_new(const struct gn_topology *t, const struct 
 	log->t = t;
 	log->active = active;
 	log->store = store;
+	log->separated = INT64_MIN;
+	if (gn_records_separation(t) && !gn_is_agent(t))
+		log->separation = gn_separation_log_new(t, store);
 	return log;
 }
 
@@ -413,6 +437,7 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log)
 	for (size_t i = 0; i < WATCH_LISTS; i++)
 		free_list(log->on_nodes[i]);
 	free_list(log->on_network);
+	gn_separation_log_free(log->separation);
 	free(log->known);
 	free(log);
 	return NULL;

@@ -147,7 +147,9 @@
 	TABLE(DISK_DAMAGE, "disk_damage", ABORT, NULL, TIME(t_ns), INTEGER(node), TEXT(what), TEXT(path), \
 	      INTEGER(amount)) \
 	TABLE(FIRING, "firing", ABORT, NULL, TIME(t_ns), INTEGER(entry), TEXT(text), INTEGER(node), \
-	      TIME(armed_ns))
+	      TIME(armed_ns)) \
+	TABLE(SEPARATION, "separation", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(first_dst), \
+	      INTEGER(last_dst), INTEGER(blocked), INTEGER(fault))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

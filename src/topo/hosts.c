@@ -84,6 +84,13 @@ static struct gn_ip first_of(const struct gn_node *n, const struct gn_setup *s, 
 	return first;
 }
 
+struct gn_ip gn_host_address(const struct gn_topology *t, uint32_t node)
+{
+	const struct gn_ethernet *e = t->ethernet;
+
+	return first_of(&t->nodes[node], e ? &e->setups[node] : NULL, e && !e->untuned);
+}
+
 /* Write a node's hosts(5) lines. Skip link-local addresses, which are unusable without an interface name. */
 static void write_node(const struct hosts *h, uint32_t v, FILE *f)
 {

@@ -30,6 +30,9 @@ const char *gn_resolv_conf_lines(const struct gn_topology *t, uint32_t node);
 /* Return the number of names in the node's key `aliases`, and the names in *@ret. */
 uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *const **ret);
 
+/* Return the IPv4 address that the name of @node resolves to, or 0.0.0.0 if the plan has none. */
+struct gn_ip gn_host_address(const struct gn_topology *t, uint32_t node);
+
 /* Write the line that maps @ip to all names of @node. These include the name of its group, which therefore
  * resolves to every member. */
 void gn_hosts_write_line(const struct gn_topology *t, uint32_t node, const struct gn_ip *ip, FILE *f);

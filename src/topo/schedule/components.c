@@ -5,18 +5,25 @@
 
 #include "topo/graph.h"
 #include "topo/addresses.h"
+#include "topo/hosts.h"
+#include "topo/networks.h"
 #include "topo/paths.h"
 #include "topo/schedule/active_faults.h"
 
 enum { ALL_PPM = 1000000 };
 
+/* The nodes that pass a packet on where the plan does not determine its path. */
+enum relays { SWITCHES, SWITCHES_AND_ROUTERS };
+
 struct gn_components {
 	const struct gn_topology *t;
-	bool static_routes;
 	struct gn_paths paths;	 /* used with `lan: direct` */
 	struct gn_owner *owners; /* used with `lan: ethernet` */
 	uint32_t n_owners;
-	bool *failed; /* by link direction, or by path in an ideal network: no packet passes */
+	bool has_all_routes; /* in an Ethernet, a node lacks each route that the plan does not give it */
+	bool **reached;	     /* in an Ethernet, the results of walk(), by 2 * node + enum relays */
+	bool *shares;	     /* by node: it is a sidecar or has one */
+	bool *failed;	     /* by link direction, or by path in an ideal network: no packet passes */
 	bool any_failed;
 	struct gn_reach_copy cuts;  /* the partition and the cuts */
 	struct gn_pair_rules rules; /* empty unless one of them loses every packet */
@@ -24,7 +31,6 @@ struct gn_components {
 	/* By node: a union-find forest of the nodes that working links connect (an island), and at each
 	 * root the first member of the island that has no component yet. */
 	uint32_t *island, *first;
-	uint32_t *lan; /* by node: like .island, for the links between switches only */
 	/* By member: the next such member of its island; the queue of the search; component numbers. */
 	uint32_t *next, *queue, *number;
 	/* By member: its label if no member is absent. Absent members only divide these components further,
@@ -42,14 +48,39 @@ static bool loses_all(const struct gn_shape *s)
 	       (s->loss_model == GN_LOSS_RANDOM ? s->loss_ppm == ALL_PPM : gn_shape_mean_loss(s) >= 1);
 }
 
+static bool forwards(const struct gn_topology *t, uint32_t node)
+{
+	return t->ethernet ? t->ethernet->setups[node].forwards : gn_forwards(gn_group_of(t, node)->kind);
+}
+
+/* A host that forwards packets counts as a router. */
+static bool is_down(const struct gn_topology *t, const struct gn_active_faults *f, uint32_t link)
+{
+	for (const uint32_t *v = t->links[link].node; t->ethernet && v < t->links[link].node + 2; v++)
+		if (forwards(t, *v) && gn_active_faults_powered_off(f, *v))
+			return true;
+	return gn_active_faults_link_down(f, link);
+}
+
+bool gn_may_change_reach(const struct gn_topology *t, const struct gn_action *a)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	for (uint32_t i = 0; gn_switches_power(a) && i < a->n_targets; i++)
+		if (gn_forwards(gn_group_of(t, a->targets[i])->kind) || forwards(t, a->targets[i]))
+			return true;
+	if (kind == GN_FAULT_SET || kind == GN_FAULT_PAIR)
+		return a->fields & (GN_SHAPE_LOSS | GN_SHAPE_DUPLICATE) && !(a->rule && a->rule->port);
+	return kind == GN_FAULT_DOWN || kind == GN_FAULT_PARTITION || kind == GN_FAULT_CUT;
+}
+
 static bool has_failed(const struct gn_topology *t, const struct gn_active_faults *f, uint32_t direction)
 {
 	struct gn_shape now;
 
 	if (t->matrix && !gn_pair_is_used(t->matrix, direction))
 		return false;
-	if (gn_is_pairwise(t) ? t->call_loss_ppm == ALL_PPM
-			      : f && gn_active_faults_link_down(f, direction / 2))
+	if (gn_is_pairwise(t) ? t->call_loss_ppm == ALL_PPM : f && is_down(t, f, direction / 2))
 		return true;
 	if (f && gn_active_fault_at(f, GN_FAULT_SET, direction) &&
 	    !gn_active_faults_shape(f, direction, 0, &now, NULL))
@@ -69,38 +100,50 @@ static uint8_t side_of(const struct gn_components *c, uint32_t member)
 	return c->cuts.class_of[gn_node_of(c->t, member)];
 }
 
-static void copy_rules(struct gn_components *c, const struct gn_pair_rules *rules)
+/* Return whether the rules may have changed. */
+static bool copy_rules(struct gn_components *c, const struct gn_pair_rules *rules)
 {
+	const bool had_any = c->rules.n;
 	bool any = false;
 
 	for (size_t i = 0; rules && i < rules->n; i++)
 		any |= !rules->all[i].port && rules->all[i].shape.loss_ppm == ALL_PPM;
-	c->whole_known &= !any && !c->rules.n;
 	c->rules.n = any ? rules->n : 0;
 	if (any)
 		memcpy(c->rules.all, rules->all, rules->n * sizeof(*rules->all));
+	return any || had_any;
 }
 
-void gn_components_update(struct gn_components *c, const struct gn_active_faults *f)
+static void forget_walks(struct gn_components *c)
+{
+	for (uint32_t i = 0; c->reached && i < 2 * c->t->n_nodes; i++)
+		free(gn_steal_ptr(&c->reached[i]));
+}
+
+bool gn_components_update(struct gn_components *c, const struct gn_active_faults *f)
 {
 	const struct gn_topology *t = c->t;
+	bool changed = gn_reach_copy_set(&c->cuts, f ? gn_active_faults_reach(f) : NULL);
 
-	c->whole_known &= !gn_reach_copy_set(&c->cuts, f ? gn_active_faults_reach(f) : NULL);
-	copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
+	changed |= copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
 	c->is_division = !c->rules.n && gn_is_division(&c->cuts.reach);
 	c->any_failed = false;
 	for (uint32_t d = 0; d < count_directions(t); d++) {
 		const bool failed = has_failed(t, f, d);
 
-		c->whole_known &= c->failed[d] == failed;
+		changed |= c->failed[d] != failed;
 		c->failed[d] = failed;
 		c->any_failed |= failed;
 	}
+	c->whole_known &= !changed;
+	if (changed)
+		forget_walks(c);
+	return changed;
 }
 
 bool gn_components_need_relays(const struct gn_components *c)
 {
-	return (c->any_failed && c->static_routes) || !c->is_division;
+	return (c->any_failed && (c->t->n_links || c->t->matrix)) || !c->is_division;
 }
 
 static bool fails_from(const struct gn_components *c, uint32_t link, uint32_t from)
@@ -137,79 +180,199 @@ static uint32_t link_of(const struct gn_topology *t, const struct gn_interface *
 	return t->ports[t->nodes[i->node].first_port + (i - t->ethernet->setups[i->node].interfaces)].link;
 }
 
-/* Return whether a failed link stops the frames from the interface @out to the node @next. Between
- * switches any working link counts, because the spanning tree protocol finds it. */
-static bool hop_fails(struct gn_components *c, const struct gn_interface *out, uint32_t next)
+static bool passes_on(const struct gn_topology *t, uint32_t node, enum relays relays)
+{
+	return gn_bridges(t->nodes[node].kind) || (relays == SWITCHES_AND_ROUTERS && forwards(t, node));
+}
+
+/* Return, by node, whether a chain of working links leads there from @start in an Ethernet. */
+static const bool *walk(struct gn_components *c, uint32_t start, enum relays relays)
 {
 	const struct gn_topology *t = c->t;
+
+	if (c->reached[2 * start + relays])
+		return c->reached[2 * start + relays];
+	bool *reached = c->reached[2 * start + relays] = gn_alloc(t->n_nodes, sizeof(*reached));
+	GN_CLEANUP(gn_free_p) uint32_t *stack = gn_alloc(t->n_nodes, sizeof(*stack));
+
+	reached[stack[0] = start] = true;
+	for (uint32_t n = 1; n;) {
+		const uint32_t v = stack[--n];
+		const struct gn_port *ports = &t->ports[t->nodes[v].first_port];
+
+		for (const struct gn_port *p = ports; p < ports + t->nodes[v].n_ports; p++) {
+			const uint32_t peer = gn_peer_of(t, p);
+
+			if (reached[peer] || fails_from(c, p->link, v))
+				continue;
+			reached[peer] = true;
+			if (passes_on(t, peer, relays))
+				stack[n++] = peer;
+		}
+	}
+	return reached;
+}
+
+/* A packet that is being followed. */
+struct packet {
+	struct gn_components *c;
+	struct gn_ip ip; /* its destination in an Ethernet */
+	/* If there is no route to that address, the packet's sender has no other way to its receiver. */
+	bool needs_route;
+};
+
+static bool crosses(const struct packet *p, uint32_t link, uint32_t from)
+{
+	return !fails_from(p->c, link, from);
+}
+
+static bool finds_way(const struct packet *p, uint32_t from, uint32_t to, enum relays relays)
+{
+	return walk(p->c, from, relays)[to];
+}
+
+/* Return whether a frame gets from the interface @out to the node @next. Between switches any working link
+ * counts, because the spanning tree protocol finds it. */
+static bool makes_hop(const struct packet *p, const struct gn_interface *out, uint32_t next)
+{
+	const struct gn_topology *t = p->c->t;
 	const struct gn_setup *s = &t->ethernet->setups[next];
 	const uint32_t first = link_of(t, out);
 	uint32_t last = GN_NONE;
+	bool is_on_segment = false;
 
 	if (first == GN_NONE)
-		return false;
-	if (fails_from(c, first, out->node))
-		return true;
-	for (uint32_t k = 0; k < s->n_interfaces && last == GN_NONE; k++)
-		if (s->interfaces[k].segment == out->segment && s->interfaces[k].n_ips)
-			last = link_of(t, &s->interfaces[k]);
-	if (last == GN_NONE || last == first)
-		return false;
-	const uint32_t near = gn_other_end(t, first, out->node), far = gn_other_end(t, last, next);
+		return finds_way(p, out->node, next, SWITCHES_AND_ROUTERS);
+	const uint32_t near = gn_other_end(t, first, out->node);
 
-	return fails_from(c, last, far) ||
-	       (t->nodes[near].lan != GN_NONE && t->nodes[near].lan == t->nodes[far].lan &&
-		gn_find_root(c->lan, near) != gn_find_root(c->lan, far));
+	if (!crosses(p, first, out->node))
+		return false;
+	if (near == next)
+		return true;
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		is_on_segment |= i->segment == out->segment;
+		if (i->segment == out->segment && last == GN_NONE && (i->n_ips || i->dhcp_client))
+			last = link_of(t, i);
+	}
+	if (last == GN_NONE)
+		return (is_on_segment || !p->needs_route) && finds_way(p, near, next, SWITCHES_AND_ROUTERS);
+	const uint32_t far = gn_other_end(t, last, next), lan = t->nodes[near].lan;
+
+	return crosses(p, last, far) &&
+	       finds_way(p, near, far,
+			 lan != GN_NONE && lan == t->nodes[far].lan ? SWITCHES : SWITCHES_AND_ROUTERS);
 }
 
-/* Follow a packet through an Ethernet as far as the plan determines its path. Return whether it meets a
- * failed link. */
-static bool meets_failure(struct gn_components *c, uint32_t from, uint32_t to)
+/* Follow a packet through an Ethernet as far as the plan determines its path. Return whether it arrives. */
+static bool follow_in_ethernet(const struct packet *p, uint32_t from, uint32_t to)
 {
-	const struct gn_ip ip = gn_ip_from_u32(c->t->nodes[to].ip, 32);
+	const struct gn_components *c = p->c;
+	uint32_t at = from;
 
-	for (uint32_t at = from, ttl = GN_TTL; at != to && ttl; ttl--) {
-		const struct gn_ip_route route = find_route(&c->t->ethernet->setups[at], &ip);
+	for (uint32_t ttl = GN_TTL; at != to && ttl && gn_ip_to_u32(&p->ip); ttl--) {
+		const struct gn_ip_route route = find_route(&c->t->ethernet->setups[at], &p->ip);
+		uint32_t next = route.via.family ? gn_owners_find(c->owners, c->n_owners, &route.via) : to;
 
-		at = route.via.family ? gn_owners_find(c->owners, c->n_owners, &route.via) : to;
 		if (route.via.family &&
 		    route.interface->on_network) /* the regions share the gateway's address */
-			at = gn_other_end(c->t, link_of(c->t, route.interface), route.interface->node);
-		if (!route.interface || at == GN_NONE)
+			next = gn_other_end(c->t, link_of(c->t, route.interface), at);
+		if (route.unreachable || (!route.interface && p->needs_route))
 			return false;
-		if (hop_fails(c, route.interface, at))
-			return true;
+		if (!route.interface || next == GN_NONE)
+			break;
+		if (!makes_hop(p, route.interface, next))
+			return false;
+		at = next;
 	}
-	return false;
+	return at == to || finds_way(p, at, to, SWITCHES_AND_ROUTERS);
 }
 
-/* Follow a packet between two nodes. Return whether it arrives. */
-static bool arrives(struct gn_components *c, uint32_t from, uint32_t to)
+/* Follow a packet along the links between two nodes that own their networks. Return whether it arrives. */
+static bool follow(struct packet *p, uint32_t from, uint32_t to)
 {
+	struct gn_components *c = p->c;
 	const struct gn_topology *t = c->t;
 	uint32_t next = from, link;
 	uint8_t ttl = GN_TTL;
 
-	if (gn_is_blocked(&c->cuts.reach, from, to) ||
-	    gn_pair_rules_find(&c->rules, from, to).loss_ppm == ALL_PPM)
-		return false;
 	if (t->matrix || !t->n_links)
 		return !c->failed[gn_pair_index(t, from, to)];
-	if (t->ethernet)
-		return !c->any_failed || !c->static_routes || !meets_failure(c, from, to);
+	if (t->ethernet) {
+		const struct gn_net_port *port = gn_nets_shared_port(t, from, to);
+
+		p->ip = port ? port->ip[0] : gn_host_address(t, to);
+		p->needs_route =
+			c->has_all_routes &&
+			(t->nets || (t->ethernet->setups[to].n_interfaces == 1 && !t->ethernet->ipv6));
+		return follow_in_ethernet(p, from, to);
+	}
 	for (uint32_t at = from; at != to; at = gn_other_end(t, link, at)) {
 		link = gn_paths_next_link(&c->paths, at, to, &next, &ttl);
-		if (link == GN_NONE || fails_from(c, link, at))
+		if (link == GN_NONE || !crosses(p, link, at))
 			return false;
 	}
 	return true;
 }
 
+/* Return whether a packet arrives. Unless @follows is set, assume that its links carry it. */
+static bool arrives(struct packet *p, uint32_t from, uint32_t to, bool follows)
+{
+	const struct gn_components *c = p->c;
+
+	from = gn_network_owner(c->t, from);
+	to = gn_network_owner(c->t, to);
+	return from == to || (!gn_is_blocked(&c->cuts.reach, from, to) &&
+			      gn_pair_rules_find(&c->rules, from, to).loss_ppm != ALL_PPM &&
+			      (!follows || follow(p, from, to)));
+}
+
+bool gn_components_reaches(struct gn_components *c, uint32_t from, uint32_t to)
+{
+	return arrives(&(struct packet){ .c = c }, from, to, true);
+}
+
+bool gn_components_blocks(struct gn_components *c, uint32_t from, uint32_t to)
+{
+	return !arrives(&(struct packet){ .c = c }, from, to, c->any_failed);
+}
+
+/* Return whether the only links of two nodes lead to the same node, and are in the same state. An Ethernet
+ * may route each address differently, except on `networks:`. */
+static bool are_attached_alike(const struct gn_components *c, uint32_t a, uint32_t b)
+{
+	const struct gn_topology *t = c->t;
+
+	if (t->nodes[a].n_ports != 1 || t->nodes[b].n_ports != 1)
+		return false;
+	const struct gn_port *p = &t->ports[t->nodes[a].first_port], *q = &t->ports[t->nodes[b].first_port];
+
+	if (t->ethernet && !(gn_nets_has_link(t->nets, p->link) && gn_nets_shared_port(t, a, b)))
+		return false;
+	return gn_peer_of(t, p) == gn_peer_of(t, q) &&
+	       c->failed[2 * p->link + p->end] == c->failed[2 * q->link + q->end] &&
+	       c->failed[2 * p->link + !p->end] == c->failed[2 * q->link + !q->end];
+}
+
+bool gn_components_are_alike(const struct gn_components *c, uint32_t a, uint32_t b)
+{
+	const struct gn_topology *t = c->t;
+
+	if (c->cuts.class_of[a] != c->cuts.class_of[b] || c->shares[a] || c->shares[b])
+		return false;
+	for (const struct gn_pair_rule *r = c->rules.all; r < c->rules.all + c->rules.n; r++)
+		for (int end = 0; end < 2; end++)
+			if (gn_pair_rule_includes(r, end, a) != gn_pair_rule_includes(r, end, b))
+				return false;
+	if (t->matrix)
+		return gn_class_of(t->matrix, a) == gn_class_of(t->matrix, b);
+	return !t->n_links || are_attached_alike(c, a, b);
+}
+
 /* Return whether two members of one island are adjacent. */
 static bool are_adjacent(struct gn_components *c, uint32_t a, uint32_t b)
 {
-	return arrives(c, gn_node_of(c->t, a), gn_node_of(c->t, b)) ||
-	       arrives(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
+	return gn_components_reaches(c, gn_node_of(c->t, a), gn_node_of(c->t, b)) ||
+	       gn_components_reaches(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
 }
 
 /* ---- components ---- */
@@ -218,7 +381,7 @@ static uint32_t *first_on_island(struct gn_components *c, uint32_t member)
 {
 	if (c->whole_known)
 		return &c->first[gn_node_of(c->t, c->whole[member])];
-	return &c->first[gn_find_root(c->island, gn_node_of(c->t, member))];
+	return &c->first[gn_find_root(c->island, gn_network_owner(c->t, gn_node_of(c->t, member)))];
 }
 
 /* List the members by island, so that no path is traced between members that no links connect. */
@@ -227,7 +390,7 @@ static void list_islands(struct gn_components *c)
 	const struct gn_topology *t = c->t;
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		c->island[v] = c->lan[v] = t->matrix || !t->n_links ? 0 : v;
+		c->island[v] = t->matrix || !t->n_links ? 0 : v;
 		c->first[v] = GN_NONE;
 	}
 	for (uint32_t l = 0; !t->matrix && l < t->n_links; l++) {
@@ -236,8 +399,6 @@ static void list_islands(struct gn_components *c)
 		if (t->links[l].blocked || (c->failed[2 * l] && c->failed[2 * l + 1]))
 			continue;
 		c->island[gn_find_root(c->island, end[0])] = gn_find_root(c->island, end[1]);
-		if (gn_bridges(t->nodes[end[0]].kind) && gn_bridges(t->nodes[end[1]].kind))
-			c->lan[gn_find_root(c->lan, end[0])] = gn_find_root(c->lan, end[1]);
 	}
 	for (uint32_t m = t->gossip.n_members; m-- > 0;) {
 		uint32_t *first = first_on_island(c, m);
@@ -328,6 +489,19 @@ void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t
 
 /* ---- creation and destruction ---- */
 
+/* Routes appear during the run with OSPF and DHCP, and the user's code may add the manual ones. NAT and proxy
+ * ARP deliver packets without a route. */
+static bool has_all_routes(const struct gn_topology *t)
+{
+	const struct gn_ethernet *e = t->ethernet;
+
+	for (const struct gn_interface *i = e->interfaces; i < e->interfaces + e->n_interfaces; i++)
+		if (i->dhcp_client || i->masquerade || i->n_forwards || i->proxy_arp)
+			return false;
+	return e->routing == GN_ROUTING_STATIC ||
+	       (e->routing == GN_ROUTING_MANUAL && !t->n_commands && !gn_has_programs(t));
+}
+
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 {
 	const size_t members = t->gossip.n_members + 1u, nodes = t->n_nodes + 1u;
@@ -335,13 +509,13 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 
 	*c = (struct gn_components){
 		.t = t,
-		.static_routes = (t->n_links || t->matrix) &&
-				 !(t->ethernet && t->ethernet->routing == GN_ROUTING_OSPF),
+		.has_all_routes = t->ethernet && has_all_routes(t),
+		.reached = t->ethernet ? gn_alloc(2 * nodes, sizeof(*c->reached)) : NULL,
 		.failed = calloc(count_directions(t) + 1u, sizeof(*c->failed)),
 		.rules.all = gn_alloc(GN_ADDITIVE_FAULTS_MAX, sizeof(*c->rules.all)),
 		.island = calloc(nodes, sizeof(*c->island)),
 		.first = calloc(nodes, sizeof(*c->first)),
-		.lan = calloc(nodes, sizeof(*c->lan)),
+		.shares = calloc(nodes, sizeof(*c->shares)),
 		.next = calloc(members, sizeof(*c->next)),
 		.queue = calloc(members, sizeof(*c->queue)),
 		.number = calloc(members, sizeof(*c->number)),
@@ -352,11 +526,14 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 	else if (t->n_links)
 		gn_paths_init(&c->paths, t);
 	gn_reach_copy_init(&c->cuts, t->n_nodes);
-	if (!c->failed || !c->island || !c->first || !c->lan || !c->next || !c->queue || !c->number ||
+	if (!c->failed || !c->island || !c->first || !c->shares || !c->next || !c->queue || !c->number ||
 	    !c->whole) {
 		gn_components_free(c);
 		return -ENOMEM;
 	}
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (gn_is_sidecar(t, v))
+			c->shares[v] = c->shares[gn_network_owner(t, v)] = true;
 	gn_components_update(c, NULL);
 	*ret = c;
 	return 0;
@@ -368,7 +545,9 @@ struct gn_components *gn_components_free(struct gn_components *c)
 		return NULL;
 	gn_paths_done(&c->paths);
 	free(c->owners);
-	free(c->lan);
+	forget_walks(c);
+	free(c->reached);
+	free(c->shares);
 	free(c->failed);
 	free(c->rules.all);
 	gn_reach_copy_done(&c->cuts);

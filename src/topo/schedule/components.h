@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Computes the connected components into which faults divide the gossiping nodes (members).
+ * Derives which nodes can reach which under the active faults, and the connected components into which that
+ * divides the gossiping nodes (members).
  *
- * Two members are adjacent if packets get from one to the other in at least one direction. They do not if a
- * partition or a cut blocks them, or if their pair or a link on their path loses every packet, or if such a
- * link is down. Routes are static, so a detour that they do not use does not count. A running member relays
- * between the members adjacent to it, as it does for indirect probes and gossip.
+ * Packets do not get from one node to another if a partition or a cut blocks them, or if their pair or a link
+ * on their path loses every packet, or if such a link is down. Routes are static, so a detour that they do
+ * not use does not count. Where the plan does not determine a path, as with spanning trees, OSPF, DHCP and
+ * tunnels, any chain of working links counts. A sidecar has the reach of the owner of its network.
  *
- * Where the plan does not determine a path, as with OSPF, DHCP and tunnels, any chain of working links
- * counts.
+ * Two members are adjacent if packets get from one to the other in at least one direction. A running member
+ * relays between the members adjacent to it, as it does for indirect probes and gossip.
  */
 #ifndef GN_TOPO_SCHEDULE_COMPONENTS_H
 #define GN_TOPO_SCHEDULE_COMPONENTS_H
@@ -21,8 +22,23 @@ struct gn_components;
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret);
 struct gn_components *gn_components_free(struct gn_components *c);
 
-/* Copy the state of the links, the partition and the cuts from the active faults @f; NULL means no fault. */
-void gn_components_update(struct gn_components *c, const struct gn_active_faults *f);
+/* Copy the state of the links, the partition and the cuts from the active faults @f; NULL means no fault.
+ * Return: false if the reach of the nodes has certainly not changed. */
+bool gn_components_update(struct gn_components *c, const struct gn_active_faults *f);
+
+/* Return whether the action @a is of a kind that can change which nodes reach which. */
+bool gn_may_change_reach(const struct gn_topology *t, const struct gn_action *a);
+
+/* Return whether packets get from the host or router @from to the host or router @to. */
+bool gn_components_reaches(struct gn_components *c, uint32_t from, uint32_t to);
+
+/* The opposite of gn_components_reaches(), for nodes that reach each other without faults. It follows no path
+ * while no link has failed. */
+bool gn_components_blocks(struct gn_components *c, uint32_t from, uint32_t to);
+
+/* Return true only if exchanging the nodes @a and @b changes no result of the two functions above. This lets
+ * callers examine one host for a whole LAN. */
+bool gn_components_are_alike(const struct gn_components *c, uint32_t a, uint32_t b);
 
 /* Return whether the faults are such that the components may depend on which members are running. */
 bool gn_components_need_relays(const struct gn_components *c);
