@@ -368,33 +368,6 @@ void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action 
 		gn_separation_log_update(log->separation, log->active, ordered.t, log->separating);
 }
 
-static bool divides_network(const struct gn_fault_log *log, const struct row *row)
-{
-	const enum gn_action_what what = row->action->what;
-
-	for (uint32_t i = 0; what == GN_ACTION_POWER_OFF && i < row->n_places; i++)
-		if (gn_forwards(gn_group_of(log->t, row->places[i])->kind) &&
-		    is_in_effect(log, row->action, row->places[i]))
-			return true;
-	return what == GN_ACTION_PARTITION || what == GN_ACTION_CUT || what == GN_ACTION_DOWN;
-}
-
-static const char *find_dividing(const struct gn_fault_log *log, const struct row *row)
-{
-	while (row && !divides_network(log, row))
-		row = row->next;
-	return row ? row->title : NULL;
-}
-
-const char *gn_fault_log_dividing(const struct gn_fault_log *log)
-{
-	const char *title = find_dividing(log, log->on_network);
-
-	for (size_t i = 0; !title && i < WATCH_LISTS; i++)
-		title = find_dividing(log, log->on_nodes[i]);
-	return title;
-}
-
 /* ---- the table choice ---- */
 
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,

@@ -32,9 +32,6 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 /* Write the rows of the faults that an action starts, ends or brings back into effect. */
 void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e);
 
-/* Return the title of a lasting partition, cut, link failure or power loss of a router, or NULL. */
-const char *gn_fault_log_dividing(const struct gn_fault_log *log);
-
 /* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
  * one. Either @choice or @failure is NULL. */
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,

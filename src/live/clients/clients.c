@@ -537,17 +537,12 @@ void gn_clients_collect(struct gn_clients *c, gn_time until)
 
 /* ---- ending ---- */
 
-void gn_clients_finish(struct gn_clients *c, gn_time ended, const char *split)
+void gn_clients_finish(struct gn_clients *c, gn_time ended)
 {
 	c->ended = ended;
 	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
-		i->awaits_silence = !split && gn_reads_replicas(i->plan, i->id);
-	if (split)
-		gn_fail(&c->unread, 0,
-			"the fault \"%.200s\" still divided the network at the end; end it earlier with \"for\"",
-			split);
-	order_all(c, (struct gn_client_order){ .type = split ? GN_CLIENT_FINISH : GN_CLIENT_VERIFY,
-					       .t = ended });
+		i->awaits_silence = gn_reads_replicas(i->plan, i->id);
+	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_VERIFY, .t = ended });
 }
 
 bool gn_clients_are_done(const struct gn_clients *c)

@@ -44,12 +44,10 @@ void gn_clients_collect(struct gn_clients *c, gn_time until);
 
 /**
  * gn_clients_finish() - end the requests at @ended, and have the clients read their values back.
- * @split: the title of a fault that still divides the network, or NULL. A client could then read a stale
- * replica, so nothing is read back.
  *
  * Call gn_clients_collect() until gn_clients_are_done().
  */
-void gn_clients_finish(struct gn_clients *c, gn_time ended, const char *split);
+void gn_clients_finish(struct gn_clients *c, gn_time ended);
 bool gn_clients_are_done(const struct gn_clients *c);
 
 /* Abort the clients that are not done, store the remaining rows and set the clients' fidelity measures, which

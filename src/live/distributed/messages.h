@@ -17,7 +17,6 @@ struct gn_stop_message {
 	gn_time ended;
 	gn_dur longest_link; /* from gn_emulation_longest_link() */
 	bool is_aborted;     /* the run was interrupted or has lost a machine, so it must end quickly */
-	char split[256];     /* see gn_clients_finish() */
 };
 
 /* GN_MESSAGE_DEATH: a process has died unexpectedly. */

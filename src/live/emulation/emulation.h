@@ -280,8 +280,8 @@ int gn_emulation_collect(struct emulation *e, struct gn_err *err);
 /* Accept no more faults, and set e->ended. */
 void gn_emulation_end_schedule(struct emulation *e, int r);
 
-/* Silence the gossip processes, take the measures and end the clients. @split: see gn_clients_finish(). */
-void gn_emulation_stop_sending(struct emulation *e, int r, const char *split);
+/* Silence the gossip processes, take the measures and end the clients. */
+void gn_emulation_stop_sending(struct emulation *e, int r);
 
 /* Wait until no datagram has arrived for @silence, and set e->settled. */
 #define GN_SILENCE_MARGIN (30 * GN_MSEC) /* beyond the delay of the links, for scheduling the processes */

@@ -264,11 +264,11 @@ void gn_emulation_end_schedule(struct emulation *e, int r)
 	gn_emulation_show(e, "stopping", 0, 0);
 }
 
-void gn_emulation_stop_sending(struct emulation *e, int r, const char *split)
+void gn_emulation_stop_sending(struct emulation *e, int r)
 {
 	gn_usage_end(e->usage, e->ended);
 	if (r == 0 && !e->interrupted)
-		gn_clients_finish(e->clients, e->ended, split);
+		gn_clients_finish(e->clients, e->ended);
 	end_monitoring(e);
 	end_clients(e, r == 0);
 }

@@ -17,11 +17,6 @@
 #define PREPARE_BATCH  (15 * GN_MSEC)
 #define PREPARE_MARGIN (30 * GN_MSEC)
 
-const char *gn_live_faults_split(const struct gn_live_faults *c)
-{
-	return gn_fault_log_dividing(c->log);
-}
-
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since)
 {
 	*ret_since = c->last_action;

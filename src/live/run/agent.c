@@ -64,7 +64,6 @@ static int on_stop(struct agent *a, const struct gn_channel_message *m)
 {
 	const int r = gn_message_copy(m, &a->stop, sizeof(a->stop));
 
-	a->stop.split[sizeof(a->stop.split) - 1] = '\0';
 	a->is_stopping = true;
 	a->e->runs_until = 0;
 	if (a->stop.is_aborted)
@@ -434,7 +433,7 @@ static void end(struct agent *a)
 
 	e->ended = GN_MAX(GN_MIN(a->is_stopping ? a->stop.ended : GN_NEVER, gn_now()), e->start);
 	gn_emulation_show(e, "stopping", 0, 0);
-	gn_emulation_stop_sending(e, 0, *a->stop.split ? a->stop.split : NULL);
+	gn_emulation_stop_sending(e, 0);
 	wait_at_end(a);
 	gn_emulation_await_silence(e, a->stop.longest_link + GN_SILENCE_MARGIN);
 	wait_at_end(a); /* meanwhile, the coordinator inspects the network and ends the commands */

@@ -224,11 +224,9 @@ static void release(struct coordinator *c)
 static void send_stop(struct coordinator *c, bool is_aborted)
 {
 	const struct emulation *e = c->e;
-	const char *split = e->faults ? gn_live_faults_split(e->faults) : NULL;
 	struct gn_stop_message stop = { .is_aborted = is_aborted,
 					.longest_link = e->faults ? gn_emulation_longest_link(e) : 0 };
 
-	snprintf(stop.split, sizeof(stop.split), "%s", split ? split : "");
 	for (uint32_t i = 0; i < c->n; i++) {
 		const struct gn_clock_estimate clock = gn_dispatcher_clock(c->agents, i);
 

@@ -67,7 +67,7 @@ int gn_local_execute(struct emulation *e, struct gn_err *err)
 		return r;
 	r = gn_emulation_loop(e, tick, e, err);
 	gn_emulation_end_schedule(e, r);
-	gn_emulation_stop_sending(e, r, gn_live_faults_split(e->faults));
+	gn_emulation_stop_sending(e, r);
 	gn_emulation_await_silence(e, silence_needed(e));
 	r = gn_emulation_inspect(e, r, err);
 	gn_emulation_stop_nodes(e);
