@@ -555,7 +555,9 @@ static void act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uin
 			gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
 
 		gn_sim_write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
-		reasons[i] = is_modeled(s, a) ? note : "the simulator does not model it";
+		reasons[i] = !is_modeled(s, a)	       ? "the simulator does not model it"
+			     : gn_did_nothing(a, note) ? note
+						       : "";
 		if (!*reasons[i])
 			hit[(*n_hit)++] = a->targets[i];
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], change);
@@ -596,7 +598,7 @@ static int execute(struct gn_simulation *s, const struct gn_action *a)
 		r = act_on_network(s, a);
 	if (r || s->failed || !f->log)
 		return r;
-	gn_no_effect_executed(&f->futile, &(struct gn_timed_action){ a, e.t, false });
+	gn_no_effect_executed(&f->futile, f->in_force, &(struct gn_timed_action){ a, e.t, false });
 	gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops);
 	gn_fault_log_add(f->log, &e);
 	return 0;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "topo/schedule/components.h"
 #include "topo/schedule/selectors.h"
 #include "topo/load/warnings.h"
 
@@ -10,6 +11,7 @@ enum progress { NOT_DUE, EXECUTED, UNREACHED };
 
 void gn_no_effect_done(struct gn_no_effect_log *log)
 {
+	gn_components_free(log->reach);
 	free(log->cuts);
 	free(log->entries);
 }
@@ -50,10 +52,61 @@ static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
 	return &log->entries[entry];
 }
 
-void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e)
+/* Return whether the faults in log->reach already block what the cut or partition @r blocks. Two hosts stand
+ * for each of its classes. */
+static bool is_in_force(const struct gn_no_effect_log *log, const struct gn_reachability *r)
+{
+	const struct gn_topology *t = log->t;
+	uint32_t first[GN_REACH_CLASSES], last[GN_REACH_CLASSES];
+	bool any = false;
+
+	memset(first, 0xff, sizeof(first));
+	for (const struct gn_group *g = t->groups; g < t->groups + t->n_groups; g++) {
+		for (uint32_t v = g->first; gn_is_end_host(g->kind) && v < g->first + g->count; v++) {
+			first[r->class_of[v]] = GN_MIN(first[r->class_of[v]], v);
+			last[r->class_of[v]] = v;
+		}
+	}
+	for (uint32_t i = 0; i < r->n_classes * r->n_classes; i++) {
+		const uint32_t a = i / r->n_classes, b = i % r->n_classes;
+
+		if (!r->blocked[i] || first[a] == GN_NONE || first[b] == GN_NONE ||
+		    gn_network_owner(t, first[a]) == gn_network_owner(t, last[b]))
+			continue;
+		if (!gn_components_blocks(log->reach, first[a], last[b]))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
+/* Return whether @a is a cut or partition that finds its condition in force. The action has been applied to
+ * @active, so the cuts in log->reach stay one action behind until that is decided. */
+static bool overlaps(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+		     const struct gn_action *a)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	if (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION) {
+		log->links_changed |= gn_may_change_reach(log->t, a);
+		return false;
+	}
+	if (!log->reach && gn_components_new(log->t, &log->reach))
+		gn_out_of_memory();
+	if (log->links_changed)
+		gn_components_update_links(log->reach, active);
+	log->links_changed = false;
+	const bool found = a->sides && is_requested(a) && is_in_force(log, &a->sides->reach);
+
+	gn_components_update_cuts(log->reach, active);
+	return found;
+}
+
+void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+			   const struct gn_timed_action *e)
 {
 	*progress_of(log, e->manual ? 0 : e->action->entry) = EXECUTED;
-	if (e->action->sides && is_requested(e->action))
+	if (!overlaps(log, active, e->action) && e->action->sides && is_requested(e->action))
 		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
 }
 

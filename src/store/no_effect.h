@@ -22,12 +22,15 @@ struct gn_no_effect_log {
 	uint64_t drops;	  /* at the last gn_no_effect_count_drops() */
 	uint8_t *entries; /* by schedule entry: how far it has got */
 	size_t n_entries, cap_entries;
+	struct gn_components *reach; /* as of the last action on cuts or the partition, or NULL */
+	bool links_changed;	     /* since then */
 };
 
 void gn_no_effect_done(struct gn_no_effect_log *log);
 
-/* Take note of an action that was due, whatever its effect. */
-void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_timed_action *e);
+/* Take note of an action that was due and has been applied to @active, whatever its effect. */
+void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
+			   const struct gn_timed_action *e);
 
 /* Record that an action did nothing to @node, or to its links or paths if @node is GN_NONE.
  * @wholly: it did nothing anywhere else either. */

@@ -36,13 +36,10 @@ schedule:
 Y
 summary=$(gn sim -o run t.yaml 2>/dev/null)
 same "the rows" "$(sql run/run.db "SELECT entry, t_ns / 1000000, what, target, reason, missed FROM no_effect ORDER BY entry")" \
-	"2|1100|kill|n2|it does not run|1
-3|1200|pause|n2|it does not run, or sleeps|0
-4|3000|restart|n3|it runs|1
+	"4|3000|restart|n3|it runs|1
 5|3000|resume|n3|it does not sleep|0
 6|4000|heal||no partition or cut is active|0
 7|5000|up|n1 - r|the link is not down|0
-9|5100|down|n1 - r|the link is already down|1
 11|6000|set|n1 - r|these values already apply|0
 14|9000|cut|[n1, idle]|it dropped no packet|0
 17|13000|partition|[[r]]|it separates no hosts|1
@@ -50,14 +47,20 @@ same "the rows" "$(sql run/run.db "SELECT entry, t_ns / 1000000, what, target, r
 19|16000|cpu|n1|the simulator does not model it|1
 20|17000|cut|[n3, idle]|it dropped no packet|0
 21|40000|kill|n4|the run ended before it was due|1"
-same "the summary has a line for each" "$(grep -c '^warning: .* had no effect: ' <<<"$summary")" 14
-same "faults that did not happen come first" "$(grep 'had no effect' <<<"$summary" | sed -n '1p; 6,7p')" \
-	"warning: kill n2 at 1.1 s had no effect: it does not run
+same "the summary has a line for each" "$(grep -c '^warning: .* had no effect: ' <<<"$summary")" 11
+same "faults that did not happen come first" "$(grep 'had no effect' <<<"$summary" | sed -n '1p; 4,5p')" \
+	"warning: restart n3 at 3 s had no effect: it runs
 warning: kill n4 at 40 s had no effect: the run ended before it was due
-warning: pause n2 at 1.2 s had no effect: it does not run, or sleeps"
+warning: resume n3 at 3 s had no effect: it does not sleep"
 gn report run >/dev/null
-same "so has the report" "$(page_data run/report.html 'json.dumps(d).count("had no effect: ")')" 14
+same "so has the report" "$(page_data run/report.html 'json.dumps(d).count("had no effect: ")')" 11
 
-repeated=$(gn sim -o repeated --no-report t.yaml --set 'schedule=[{at: 1s, kill: n2, every: 1s, repeat: 4}]')
-has "repetitions share a line" "$repeated" '^warning: kill n2 at 2 s had no effect: it does not run \(and 2 more like it\)$'
+repeated=$(gn sim -o repeated --no-report t.yaml --set 'schedule=[{at: 1s, set: [n1, r], delay: 1ms, for: 1ms, every: 1s, repeat: 3}]')
+has "repetitions share a line" "$repeated" '^warning: set n1 - r at 1 s had no effect: these values already apply \(and 2 more like it\)$'
+
+# The cuts drop nothing, because the idle host sends nothing.
+gn sim -q -o overlap --no-report t.yaml --set 'schedule=[{at: 1s, down: [idle, r], for: 3s}, {at: 2s, cut: [n1, idle], for: 1s},
+	{at: 5s, partition: [[n1]], for: 3s}, {at: 6s, cut: [n1, idle], for: 1ns},
+	{at: 9s, set: [n1, r], loss: 5%, for: 2s}, {at: 10s, set: [n1, r], loss: 5%, for: 2s}]'
+same "faults whose condition is in force have no row" "$(sql overlap/run.db "SELECT count(*) FROM no_effect")" 0
 finish

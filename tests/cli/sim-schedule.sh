@@ -111,7 +111,7 @@ scenario ends.yaml periodic "delay: 10ms" "at: 1s, kill: [n7, n8]" "at: 1600ms, 
 	"at: 4s, pause: n7" "at: 4s, resume: n9" "at: 4s, restart: n9"
 simulate ends ends.yaml --set until=informed
 same "actions without effect are marked" "$(db ends "SELECT group_concat(what || ' ' || target || ': ' || detail, '|') FROM action WHERE t_ns = 4000000000")" \
-	"pause n7: no effect: it does not run, or sleeps|resume n9: no effect: it does not sleep|restart n9: no effect: it runs"
+	"pause n7: no effect: another fault lasts|resume n9: no effect: it does not sleep|restart n9: no effect: it runs"
 same "unpublished events are logged" "$(db ends "SELECT t_ns / 1000000, what, target, detail FROM action WHERE what = 'unpublished' LIMIT 1")" \
 	"2500|unpublished|n1|event 3; its origin is dead"
 same "the end" "$(db ends "SELECT value FROM meta WHERE key = 'ended_by'")" informed

@@ -33,6 +33,7 @@ faults="WITH a AS (SELECT t_ns, what, target FROM action WHERE what <> 'publish'
 	FROM fault ORDER BY id"
 expected='kill n1 / restart n1 / n1
 kill n1, n2 / restart n2 / n1 n2
+kill n1 / restart n1 / n1
 partition n1 | n2, n3 / partition / n1=1 n2=2 n3=2 n4=0
 partition n4 / heal / n1=0 n2=0 n3=0 n4=1
 partition n1 | n2, n3 / heal / n1=1 n2=2 n3=2 n4=0

@@ -94,11 +94,10 @@ has "a kill ends a program that is draining" "$(said killed a1)" '^start (draini
 
 same "a running program restarts, but not for a stopped one of its group" "$(said running a1)" "start start draining drained"
 same "the stopped one does" "$(said running a2)" "start start draining drained"
-same "the actions without effect" "$(futile running | sed 's/^\(14|kill|\).*|/\1...|/')" "5|kill|it does not run|1
-6|restart|it runs|0
+same "the actions without effect" "$(futile running | sed 's/^\(14|kill|\).*|/\1...|/')" "6|restart|it runs|0
 8|cut|it dropped no packet|0
 13|heal|no partition or cut is active|0
 14|kill|...|1"
-same "are in the summary" "$(grep -c '^warning: .* had no effect: ' running.out)" 5
+same "are in the summary" "$(grep -c '^warning: .* had no effect: ' running.out)" 4
 same "an action whose command did not finish" "$(futile short)" "3|kill|the run ended before it was due|1"
 finish

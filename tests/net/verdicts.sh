@@ -48,7 +48,7 @@ duration: 500ms
 network: {delay: 1ms}
 nodes: [{name: n, count: 2, command: echo up; exec sleep 99, ready: {output: up}, state: {output: up}}]
 checks: [{eventually: agreed}]
-schedule: [{at: 100ms, kill: n1}, {at: 200ms, kill: n1}]
+schedule: [{at: 100ms, kill: n1}, {at: 200ms, signal: HUP, node: n1}]
 Y
 cat >tasks.yaml <<'Y'
 checks: [{node: h1, does_not_reach: h2, address: 192.0.2.0/24}]
@@ -72,7 +72,7 @@ same same_vlan "$(outcomes network 'one VLAN')" "passed failed"
 same "different_vlan, which passes in grade.sh" "$(outcomes network 'another VLAN')" failed
 has "JSON names the outcome" "$json" '"passed": ?false.*"outcome": ?"unjudged"'
 same "long values are compared as a whole" "$(outcomes states agree)" "failed passed"
-has "a fault that did not happen" "$(cat missed.said)" 'found:  cannot be judged: kill n1 at .* had no effect'
+has "a fault that did not happen" "$(cat missed.said)" 'found:  cannot be judged: signal n1 at .* had no effect'
 has "the run does not succeed" "$(cat missed.status)" '^[13]$'
 check "the report counts unjudged checks" grep -q '5 of 13 checks passed, 2 cannot be judged' network/report.html
 finish

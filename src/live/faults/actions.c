@@ -45,6 +45,12 @@ static int64_t in_sequence(struct gn_live_faults *c, const struct gn_action *a, 
 	return *last;
 }
 
+/* Return why @a did nothing according to @row, or NULL. */
+static const char *why_futile(const struct gn_action *a, const struct action_result *row)
+{
+	return gn_did_nothing(a, row->note) ? row->note : row->futile;
+}
+
 /* Record an action in the tables `fault` and `fault_node`. */
 static void log_fault(struct gn_live_faults *c, const struct gn_action *a, const struct action_result *rows)
 {
@@ -55,7 +61,7 @@ static void log_fault(struct gn_live_faults *c, const struct gn_action *a, const
 					.disrupts = a->what == GN_ACTION_RESTART };
 
 	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
-		if (!*rows[i].note && !(e.disrupts && rows[i].was_stopped && !a->wipes))
+		if (!why_futile(a, &rows[i]) && !(e.disrupts && rows[i].was_stopped && !a->wipes))
 			nodes[e.n_nodes++] = a->targets[i];
 	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
 	gn_fault_log_add(c->log, &e);
@@ -66,7 +72,7 @@ static void add_to_reply(struct gn_live_faults *c, const struct gn_action *a,
 			 const struct action_result *rows)
 {
 	for (uint32_t i = 0; i < rows_of(a); i++) {
-		const char *reason = *rows[i].note ? rows[i].note : rows[i].futile;
+		const char *reason = why_futile(a, &rows[i]);
 		const char *target = targets_nodes(a) ? c->o.topology->nodes[a->targets[i]].name : a->target;
 
 		c->reply_has_effect |= !reason;
@@ -89,13 +95,13 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 
 	if (c->reply && q->manual && q->plan == c->n_manual)
 		add_to_reply(c, a, rows);
-	gn_no_effect_executed(&c->futile, &e);
+	gn_no_effect_executed(&c->futile, c->in_force, &e);
 	for (uint32_t i = 0; i < rows_of(a); i++)
-		wholly &= *rows[i].note || rows[i].futile;
+		wholly &= why_futile(a, &rows[i]) != NULL;
 	for (uint32_t i = 0; i < rows_of(a); i++)
-		if ((*rows[i].note || rows[i].futile) && !is_cleanup)
+		if (why_futile(a, &rows[i]) && !is_cleanup)
 			gn_no_effect_add(&c->futile, &e, targets_nodes(a) ? a->targets[i] : GN_NONE,
-					 *rows[i].note ? rows[i].note : rows[i].futile, wholly);
+					 why_futile(a, &rows[i]), wholly);
 	if (c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION))
 		return 0;
 	const int r = gn_network_cut_drops(c->o.network, &drops, &down, err);

@@ -195,6 +195,8 @@ static int additive_faults_set(struct additive_faults *f, const struct gn_action
 
 #define NO_FAULT UINT32_MAX
 
+static const char another_lasts[] = "another fault lasts";
+
 /*
  * Each target has a list of its active faults, the most recent first. A fault that a later one overrides
  * completely is moved out of that list until the later one ends, so that the list stays short however many
@@ -548,7 +550,7 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
 		apply(f, a, i);
 		held &= is_held(f, a, gn_action_place(a, i));
 	}
-	*ret_note = held ? "another fault lasts" : "";
+	*ret_note = held ? another_lasts : "";
 	return apply_additive(f, a, ret_note);
 }
 
@@ -575,25 +577,38 @@ bool gn_active_faults_link_down(const struct gn_active_faults *f, uint32_t link)
 /* A change of the power has an effect even if the node's processes are stopped before and after it. */
 static const char *power_note(const struct gn_action *a, bool was_off, bool is_off)
 {
-	if (was_off != is_off)
+	if (was_off != is_off || a->what == GN_ACTION_POWER_OFF)
 		return "";
-	if (a->what == GN_ACTION_POWER_OFF)
-		return "it has no power";
-	return is_off ? "another fault lasts" : "it has power";
+	return is_off ? another_lasts : "it has power";
+}
+
+/* Return whether a fault has stopped @node, as opposed to the delayed start of its program. */
+static bool is_stopped_by_fault(const struct gn_active_faults *f, uint32_t node)
+{
+	const struct gn_fault *fault;
+
+	for (uint32_t i = 0; (fault = gn_active_fault_nth(f, GN_FAULT_STOPPED, node, i)); i++)
+		if (fault->number != GN_FAULT_NOT_STARTED)
+			return true;
+	return false;
 }
 
 /* Return the note that explains why an action did not change a node. The notes are stored in the `action`
- * table. */
-static const char *no_effect_note(const struct gn_action *a, bool gone, bool sleeps)
+ * table. A fault that overlaps one of its kind has none, because it holds the node when the other one ends.
+ * @was_stopped: a fault had stopped the node before. */
+static const char *no_effect_note(const struct gn_action *a, bool was_stopped, bool was_paused, bool gone,
+				  bool sleeps)
 {
 	const struct gn_verb *verb = &gn_verbs[a->what];
 
+	if (verb->kind == GN_FAULT_STOPPED && verb->clears)
+		return gone ? another_lasts : "it runs";
 	if (verb->kind == GN_FAULT_STOPPED)
-		return !verb->clears ? "it does not run" : gone ? "another fault lasts" : "it runs";
+		return was_stopped ? "" : "it does not run";
+	if (verb->kind == GN_FAULT_PAUSE && verb->clears)
+		return sleeps || was_paused ? another_lasts : "it does not sleep";
 	if (verb->kind == GN_FAULT_PAUSE)
-		return !verb->clears ? "it does not run, or sleeps"
-		       : sleeps	     ? "another fault lasts"
-				     : "it does not sleep";
+		return was_stopped ? another_lasts : gone ? "it does not run" : "";
 	return verb->kind == GN_FAULT_NONE && gn_verb_needs_process(a->what) && gone ? "it does not run" : "";
 }
 
@@ -604,7 +619,8 @@ enum gn_node_change gn_active_faults_apply_node(struct gn_active_faults *f, cons
 	const struct gn_fault *before = gn_active_fault_at(f, GN_FAULT_STOPPED, node);
 	const bool was_gone = before, leaves = before && before->paused;
 	const bool was_paused = gn_active_fault_at(f, GN_FAULT_PAUSE, node);
-	const bool was_off = gn_active_faults_powered_off(f, node);
+	const bool was_off = gn_active_faults_powered_off(f, node),
+		   was_stopped = is_stopped_by_fault(f, node);
 
 	apply(f, a, i);
 	struct gn_fault *gone = (struct gn_fault *)gn_active_fault_at(f, GN_FAULT_STOPPED, node);
@@ -627,8 +643,13 @@ enum gn_node_change gn_active_faults_apply_node(struct gn_active_faults *f, cons
 	if (!was_paused && sleeps && !gone)
 		return GN_NODE_PAUSES;
 	*ret_note = gn_switches_power(a) ? power_note(a, was_off, gn_active_faults_powered_off(f, node))
-					 : no_effect_note(a, gone, sleeps);
+					 : no_effect_note(a, was_stopped, was_paused, gone, sleeps);
 	return GN_NODE_UNCHANGED;
+}
+
+bool gn_did_nothing(const struct gn_action *a, const char *note)
+{
+	return *note && (gn_fault_kind_of(a) != GN_FAULT_PAUSE || strcmp(note, another_lasts));
 }
 
 void gn_active_faults_revert(struct gn_active_faults *f, const struct gn_action *a)
@@ -733,8 +754,9 @@ static bool changes_place(const struct gn_active_faults *f, const struct gn_acti
 
 	if (a->what == GN_ACTION_UP)
 		return latest_at(f, GN_FAULT_DOWN, place) != NO_FAULT;
-	if (a->what == GN_ACTION_DOWN)
-		return !(a->value ? gn_active_faults_no_carrier : gn_active_faults_link_down)(f, place);
+	for (uint32_t k = latest_at(f, GN_FAULT_SET, place); k != NO_FAULT; k = f->all[k].before)
+		if (f->all[k].fault.fields & a->fields) /* the action may outlast that fault */
+			return true;
 	return gn_active_faults_shape(f, place, 0, &now, &ignored) < 0 ||
 	       !gn_shape_equal(&now, &a->values[a->n_targets ? i : 0], a->fields);
 }
@@ -744,7 +766,6 @@ const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const 
 	if (a->what == GN_ACTION_HEAL)
 		return f->reach ? NULL : "no partition or cut is active";
 	const char *why = a->what == GN_ACTION_UP		 ? "the link is not down"
-			  : a->what == GN_ACTION_DOWN		 ? "the link is already down"
 			  : a->what == GN_ACTION_SET && !a->rule ? "these values already apply"
 								 : NULL;
 

@@ -143,7 +143,12 @@ int gn_active_faults_apply(struct gn_active_faults *f, const struct gn_action *a
 enum gn_node_change gn_active_faults_apply_node(struct gn_active_faults *f, const struct gn_action *a,
 						uint32_t i, const char **ret_note);
 
-/* Return why applying @a, an action on links or paths, would change nothing, or NULL. */
+/* Return whether the action @a on a node did nothing, given its @note. A pause or a resume changes no process
+ * of a stopped node, but decides whether the node restarts paused. */
+bool gn_did_nothing(const struct gn_action *a, const char *note);
+
+/* Return why applying @a, an action on links or paths, would change nothing, or NULL. A fault that overlaps
+ * another one is not futile. */
 const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const struct gn_action *a);
 
 /* Remove the fault that action @a started from all its targets, as if the action had never happened. */

@@ -120,13 +120,20 @@ static void forget_walks(struct gn_components *c)
 		free(gn_steal_ptr(&c->reached[i]));
 }
 
-bool gn_components_update(struct gn_components *c, const struct gn_active_faults *f)
+bool gn_components_update_cuts(struct gn_components *c, const struct gn_active_faults *f)
+{
+	const bool changed = gn_reach_copy_set(&c->cuts, f ? gn_active_faults_reach(f) : NULL);
+
+	c->is_division = !c->rules.n && gn_is_division(&c->cuts.reach);
+	c->whole_known &= !changed;
+	return changed;
+}
+
+bool gn_components_update_links(struct gn_components *c, const struct gn_active_faults *f)
 {
 	const struct gn_topology *t = c->t;
-	bool changed = gn_reach_copy_set(&c->cuts, f ? gn_active_faults_reach(f) : NULL);
+	bool changed = copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
 
-	changed |= copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
-	c->is_division = !c->rules.n && gn_is_division(&c->cuts.reach);
 	c->any_failed = false;
 	for (uint32_t d = 0; d < count_directions(t); d++) {
 		const bool failed = has_failed(t, f, d);
@@ -139,6 +146,13 @@ bool gn_components_update(struct gn_components *c, const struct gn_active_faults
 	if (changed)
 		forget_walks(c);
 	return changed;
+}
+
+bool gn_components_update(struct gn_components *c, const struct gn_active_faults *f)
+{
+	const bool changed = gn_components_update_links(c, f);
+
+	return gn_components_update_cuts(c, f) || changed;
 }
 
 bool gn_components_need_relays(const struct gn_components *c)

@@ -26,6 +26,11 @@ struct gn_components *gn_components_free(struct gn_components *c);
  * Return: false if the reach of the nodes has certainly not changed. */
 bool gn_components_update(struct gn_components *c, const struct gn_active_faults *f);
 
+/* The two steps of gn_components_update(), in their order: the links and pair rules, and then the partition
+ * and the cuts. */
+bool gn_components_update_links(struct gn_components *c, const struct gn_active_faults *f);
+bool gn_components_update_cuts(struct gn_components *c, const struct gn_active_faults *f);
+
 /* Return whether the action @a is of a kind that can change which nodes reach which. */
 bool gn_may_change_reach(const struct gn_topology *t, const struct gn_action *a);
 
