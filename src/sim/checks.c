@@ -32,7 +32,7 @@ int gn_sim_evaluate_checks(struct gn_simulation *s)
 		struct gn_value values[GN_CHECK_COLUMNS];
 		struct gn_err why;
 
-		gn_sim_judge(s->t, s->result, &s->t->checks[i], &why);
+		gn_sim_grade(s->t, s->result, &s->t->checks[i], &why);
 		gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(s->t, i, why.text, values));
 	}
 	return r;
@@ -51,4 +51,17 @@ enum gn_check_outcome gn_sim_judge(const struct gn_topology *t, const struct gn_
 		return r->judgments[c->eventual].outcome;
 	}
 	return GN_CHECK_UNJUDGED;
+}
+
+enum gn_check_outcome gn_sim_grade(const struct gn_topology *t, const struct gn_sim_result *r,
+				   const struct gn_check *c, struct gn_err *why)
+{
+	const enum gn_check_outcome outcome = gn_sim_judge(t, r, c, why);
+	struct gn_judgment j = { 0 };
+
+	if (outcome != GN_CHECK_PASSED || !*r->missed.text)
+		return outcome;
+	gn_judge(&j, GN_CHECK_UNJUDGED, "%s", r->missed.text);
+	gn_fail(why, 0, "%s", j.why);
+	return j.outcome;
 }

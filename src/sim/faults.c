@@ -443,7 +443,7 @@ static void log_no_effect(struct gn_simulation *s, const struct gn_action *a, ui
 {
 	const struct gn_timed_action e = { a, (int64_t)s->in.now, false };
 
-	if (s->o->store && !s->failed)
+	if (!s->failed)
 		gn_no_effect_add(&s->faults->futile, &e, node, why, wholly);
 }
 
@@ -453,7 +453,7 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	const struct gn_active_faults *f = s->faults->in_force;
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
 	bool moved = false;
-	const char *futile = s->o->store ? gn_active_faults_why_futile(f, a) : NULL;
+	const char *futile = gn_active_faults_why_futile(f, a);
 	int r = gn_active_faults_apply(s->faults->in_force, a, &note);
 
 	if (r)
@@ -498,6 +498,14 @@ static bool is_modeled(const struct gn_simulation *s, const struct gn_action *a)
 	if (a->what == GN_ACTION_RESET_CONNECTIONS)
 		return s->streams;
 	return kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || operations[a->what];
+}
+
+/* Return why the action @a with the @note did nothing to a node, or "". */
+static const char *why_futile(const struct gn_simulation *s, const struct gn_action *a, const char *note)
+{
+	if (is_modeled(s, a))
+		return gn_did_nothing(a, note) ? note : "";
+	return a->what == GN_ACTION_RESET_CONNECTIONS ? "it has no such connection" : gn_live_only_reason;
 }
 
 /* Apply the change of a node's state to its member. */
@@ -555,9 +563,7 @@ static void act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uin
 			gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
 
 		gn_sim_write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
-		reasons[i] = !is_modeled(s, a)	       ? "the simulator does not model it"
-			     : gn_did_nothing(a, note) ? note
-						       : "";
+		reasons[i] = why_futile(s, a, note);
 		if (!*reasons[i])
 			hit[(*n_hit)++] = a->targets[i];
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], change);
@@ -596,11 +602,12 @@ static int execute(struct gn_simulation *s, const struct gn_action *a)
 		act_on_nodes(s, a, hit, &e.n_nodes);
 	else
 		r = act_on_network(s, a);
-	if (r || s->failed || !f->log)
+	if (r || s->failed)
 		return r;
 	gn_no_effect_executed(&f->futile, f->in_force, &(struct gn_timed_action){ a, e.t, false });
 	gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops);
-	gn_fault_log_add(f->log, &e);
+	if (f->log)
+		gn_fault_log_add(f->log, &e);
 	return 0;
 }
 
@@ -615,6 +622,7 @@ void gn_sim_faults_end(struct gn_simulation *s)
 		if (!e.action->chooses)
 			gn_no_effect_unreached(&f->futile, &e);
 	}
+	s->result->missed = f->futile.missed;
 }
 
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)

@@ -16,7 +16,7 @@
 int gn_sim_faults_init(struct gn_simulation *s);
 void gn_sim_faults_done(struct gn_simulation *s);
 
-/* At the end of a simulation with a store, record the remaining actions without effect. */
+/* At the end of a simulation, record the remaining actions without effect. */
 void gn_sim_faults_end(struct gn_simulation *s);
 
 /* Execute entry number @action of the topology's fault schedule at the current simulated time. */

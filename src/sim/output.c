@@ -206,7 +206,7 @@ void gn_sim_write_totals(struct gn_simulation *s)
 {
 	if (s->o->store)
 		write_meta(s);
-	if (s->o->store && s->faults)
+	if (s->faults)
 		gn_sim_faults_end(s);
 	for (uint32_t m = 0; s->counters && m < s->cluster.members; m++)
 		write_counters(s, m);

@@ -9,6 +9,8 @@
 
 enum progress { NOT_DUE, EXECUTED, UNREACHED };
 
+const char gn_live_only_reason[] = "the simulator does not model it";
+
 void gn_no_effect_done(struct gn_no_effect_log *log)
 {
 	gn_components_free(log->reach);
@@ -32,6 +34,11 @@ static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action
 			     : *a->target    ? a->target
 					     : a->detail;
 
+	if (missed && !e->manual && !*log->missed.text && reason != gn_live_only_reason)
+		gn_fail(&log->missed, 0, "%s %s at %.2f s had no effect: %s", gn_action_name(a->what), target,
+			(double)e->t / GN_SEC, reason);
+	if (!log->store)
+		return;
 	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
 		     GN_ROW(gn_integer(e->t), e->manual ? GN_NULL : gn_integer(a->entry),
 			    gn_text(gn_action_name(a->what)), gn_text(target), gn_text(reason),
@@ -106,7 +113,7 @@ void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_
 			   const struct gn_timed_action *e)
 {
 	*progress_of(log, e->manual ? 0 : e->action->entry) = EXECUTED;
-	if (!overlaps(log, active, e->action) && e->action->sides && is_requested(e->action))
+	if (!(log->store && overlaps(log, active, e->action)) && e->action->sides && is_requested(e->action))
 		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
 }
 

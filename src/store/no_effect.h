@@ -13,10 +13,15 @@ struct gn_timed_action {
 	bool manual;
 };
 
-/* Set @t and @store, and zero the rest. */
+/* The reason for an action that only a live run can execute. It leaves the checks as they are, so that a
+ * simulation has the outcomes of that run. */
+extern const char gn_live_only_reason[];
+
+/* Set @t and @store, which may be NULL, and zero the rest. */
 struct gn_no_effect_log {
 	const struct gn_topology *t;
 	struct gn_store *store;
+	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
 	struct gn_timed_action *cuts; /* the cuts and partitions that have not dropped a packet yet */
 	size_t n_cuts, cap_cuts;
 	uint64_t drops;	  /* at the last gn_no_effect_count_drops() */

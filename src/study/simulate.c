@@ -53,7 +53,7 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 		r = gn_sim_run(&o, &s, err);
 	/* As in a live study, a check that does not pass fails the run. */
 	for (uint32_t i = 0; !r && i < t->n_checks; i++)
-		if (gn_sim_judge(t, &s, &t->checks[i], &why) != GN_CHECK_PASSED)
+		if (gn_sim_grade(t, &s, &t->checks[i], &why) != GN_CHECK_PASSED)
 			r = gn_fail(err, -EIO, "check %u did not pass: %s", i + 1, why.text);
 	if (!r)
 		gn_study_measure_simulation(t, &s, ret);
