@@ -7,6 +7,7 @@
 #include "sim/beliefs.h"
 #include "sim/streams.h"
 #include "store/fault_log.h"
+#include "store/membership/last_fault.h"
 #include "store/no_effect.h"
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/selectors.h"
@@ -158,7 +159,7 @@ struct gn_sim_faults {
 	uint64_t *ever;	 /* like gn_simulation.known, but not cleared by a restart */
 	uint32_t living; /* counted members that are not gone */
 	struct gn_active_faults *in_force;
-	gn_time last_action;
+	struct gn_last_fault last_fault;
 	struct gn_sim_schedule schedule;
 	struct gn_fault_log *log; /* NULL without a store */
 	struct gn_no_effect_log futile;
@@ -461,6 +462,8 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 	gn_sim_write_action(s, a, GN_NONE, note);
 	if (futile)
 		log_no_effect(s, a, GN_NONE, futile, true);
+	else
+		gn_last_fault_on_network(&s->faults->last_fault, a, f, s->in.now);
 	for (uint32_t i = 0; r == 0 && kind == GN_FAULT_SET && i < gn_action_places(a); i++) {
 		r = shape(s, gn_action_place(a, i), a->fields);
 		moved |= r > 0;
@@ -564,8 +567,10 @@ static void act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uin
 
 		gn_sim_write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
 		reasons[i] = why_futile(s, a, note);
-		if (!*reasons[i])
+		if (!*reasons[i]) {
 			hit[(*n_hit)++] = a->targets[i];
+			gn_last_fault_on_node(&s->faults->last_fault, a, a->targets[i], change, s->in.now);
+		}
 		gn_sim_beliefs_act(s, s->faults->in_force, a, a->targets[i], change);
 		if (gn_member_of(s->t, a->targets[i]) != GN_NONE)
 			act_on_member(s, a, gn_member_of(s->t, a->targets[i]), change);
@@ -629,7 +634,6 @@ void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
 {
 	const int r = execute(s, &s->faults->schedule.actions[action]);
 
-	s->faults->last_action = s->in.now;
 	s->faults->n_executed = action + 1;
 	write_forgotten(s);
 	if (r && !s->failed)
@@ -640,7 +644,7 @@ void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)
 
 const struct gn_active_faults *gn_sim_faults_in_force(const struct gn_simulation *s, gn_time *ret_since)
 {
-	*ret_since = s->faults->last_action;
+	*ret_since = s->faults->last_fault.at;
 	return s->faults->in_force;
 }
 
@@ -655,6 +659,7 @@ int gn_sim_faults_init(struct gn_simulation *s)
 	f->events = gn_alloc(events, sizeof(*f->events));
 	f->ever = calloc(members * events / 64 + 1, sizeof(*f->ever));
 	f->in_force = gn_active_faults_new(s->t);
+	gn_last_fault_init(&f->last_fault, s->t);
 	if (!f->members || !f->ever)
 		return gn_fail(s->err, -ENOMEM, "out of memory for the schedule");
 	f->living = s->result->counted;
@@ -680,6 +685,7 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	free(f->events);
 	free(f->ever);
 	gn_fault_log_free(f->log);
+	gn_last_fault_done(&f->last_fault);
 	gn_no_effect_done(&f->futile);
 	sim_schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);

@@ -22,7 +22,7 @@ void gn_sim_faults_end(struct gn_simulation *s);
 /* Execute entry number @action of the topology's fault schedule at the current simulated time. */
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action);
 
-/* Return the active faults. @ret_since receives the time of the last action. */
+/* Return the active faults. @ret_since receives the time of the last fault that concerns the members. */
 const struct gn_active_faults *gn_sim_faults_in_force(const struct gn_simulation *s, gn_time *ret_since);
 
 /* Return true, and count a dropped datagram, if a partition or a cut blocks the packets from the node @from

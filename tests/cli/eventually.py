@@ -45,6 +45,18 @@ expect("without arrival rows", FLOOD + LATE + INFORMED + "log: coverage\n", MISS
 expect("a lasting one-way cut", FLOOD + INFORMED +
        "schedule: [{at: 0s, cut: [[n1, n2, n3, n4, n5], [n6]], one_way: true}]",
        "cannot be judged: event 1 (from n1) did not reach n6, but the network is still divided at the end")
+expect("the same by total loss", FLOOD + INFORMED +
+       "schedule: [{at: 0s, set: [n, n6], a_to_b: {loss: 100%}}]",
+       "cannot be judged: event 1 (from n1) did not reach n6, but the network is still divided at the end")
+expect("a fault that did not happen", FLOOD + INFORMED + "schedule: [{at: 2s, restart: n2}]",
+       "cannot be judged: restart n2 at 2.00 s had no effect: it runs")
+IDLE = ("nodes: [{name: n, count: 6}, {name: idle}, {name: s, kind: switch}]\nduration: 20s\n"
+        "until: duration\nlinks: [{between: [n, s], delay: 1ms}, {between: [idle, s]}]\n")
+for fault in ("cut: [idle, n1]", "partition: [[idle]]", "down: [idle, s]", "set: [idle, s], delay: 1s",
+              "set: [idle, n], loss: 100%", "power-off: idle"):
+    expect(f"a host that is no member: {fault}", IDLE + "gossip: {protocol: flood, on: n}\n"
+           "events: [{at: 1s, from: n1}]\n" + INFORMED + LATE.replace("}]", "}, {at: 5s, %s}]" % fault),
+           MISSED)
 expect("an event at the last moment", FLOOD.replace("at: 1s", "at: 19999500us") + INFORMED,
        "cannot be judged: no running member holds an event that had time to spread")
 expect("a detected failure", SWIM + AGREED + "schedule: [{at: 1s, kill: n3}]", None)
@@ -53,6 +65,14 @@ expect("an undetected failure", SWIM + AGREED + "schedule: [{at: 19990ms, kill: 
 expect("a false death late in the run",
        SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%") + AGREED + "seed: 3",
        "cannot be judged: n4 considers n5 dead, but only since late in the run")
+LOSSY = (SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%").replace("6}]", "6}, {name: idle}]")
+         .replace("swim", "swim, on: n") + AGREED + "seed: 3\n")
+for fault in "cut: [idle, n1]", "partition: [[idle]]", "set: [idle, n], delay: 1s", "power-off: idle":
+    expect(f"a host that is no member does not move the final stretch: {fault}",
+           LOSSY + "schedule: [{at: 19999ms, %s}]" % fault,
+           "cannot be judged: n4 considers n5 dead, but only since late in the run")
+expect("a member does", LOSSY + "schedule: [{at: 19999ms, set: [n1, n2], delay: 1s}]",
+       "n5 suspects n2, which is running")
 LONGEST = "m" * 62
 expect("the same with the longest names",
        SWIM.replace("delay: 1ms", "delay: 1ms, loss: 20%").replace("name: n,", f"name: {LONGEST},") + AGREED +

@@ -63,7 +63,13 @@ static void log_fault(struct gn_live_faults *c, const struct gn_action *a, const
 	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
 		if (!why_futile(a, &rows[i]) && !(e.disrupts && rows[i].was_stopped && !a->wipes))
 			nodes[e.n_nodes++] = a->targets[i];
-	c->last_action = (gn_time)GN_MAX(e.t, (int64_t)c->last_action);
+	const gn_time t = (gn_time)GN_MAX(e.t, (int64_t)0);
+
+	for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
+		if (!why_futile(a, &rows[i]))
+			gn_last_fault_on_node(&c->last_fault, a, a->targets[i], rows[i].change, t);
+	if (!targets_nodes(a) && !rows->futile)
+		gn_last_fault_on_network(&c->last_fault, a, c->in_force, t);
 	gn_fault_log_add(c->log, &e);
 }
 

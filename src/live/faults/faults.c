@@ -19,7 +19,7 @@
 
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since)
 {
-	*ret_since = c->last_action;
+	*ret_since = c->last_fault.at;
 	return c->in_force;
 }
 
@@ -574,6 +574,7 @@ struct gn_live_faults *gn_live_faults_new(const struct gn_live_faults_options *o
 	c->futile = (struct gn_no_effect_log){ .t = o->topology, .store = o->store };
 	c->in_force = c->planned = gn_active_faults_new(o->topology);
 	c->log = gn_fault_log_new(o->topology, c->in_force, o->store);
+	gn_last_fault_init(&c->last_fault, o->topology);
 	if (o->distribute)
 		o->distribute(c);
 	if (!c->runner)
@@ -597,6 +598,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->marks);
 	free(c->command_delays);
 	free(c->has_finished);
+	gn_last_fault_done(&c->last_fault);
 	gn_no_effect_done(&c->futile);
 	gn_arena_done(&c->choices);
 	free(c->shapes);

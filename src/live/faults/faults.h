@@ -111,7 +111,8 @@ int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err);
  * value is NAN if no action ran. */
 struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
 
-/* Return the active faults. @ret_since receives the time of the last action, in ns after the start. */
+/* Return the active faults. @ret_since receives the time of the last fault that concerns the members, in ns
+ * after the start. */
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since);
 
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction

@@ -6,6 +6,7 @@
 #include "live/capture/manual_capture.h"
 #include "live/faults/faults.h"
 #include "store/fault_log.h"
+#include "store/membership/last_fault.h"
 #include "store/no_effect.h"
 #include "topo/schedule/selectors.h"
 
@@ -53,7 +54,7 @@ struct gn_live_faults {
 	gn_dur longest_wait;	 /* of a scheduled restart for a program that was leaving */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
 	gn_dur longest_path;
-	gn_time last_action;	 /* ns after the start of the run */
+	struct gn_last_fault last_fault;
 	bool set_manually;	 /* scheduled values may now conflict with the current settings */
 	struct gn_err no_effect; /* why the last action had no effect */
 	bool revives;		 /* the current restart names a node that is stopped */

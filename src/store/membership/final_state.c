@@ -114,29 +114,41 @@ static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
 
 /* ---- both ---- */
 
+/* Return whether faults block a link of the overlay between running members. The members cannot relay around
+ * it as they can in the full overlay. */
+static bool is_overlay_broken(const struct gn_topology *t, struct gn_components *c, const uint8_t *absent)
+{
+	const struct gn_gossip *g = &t->gossip;
+
+	for (uint32_t m = 0; g->peers && m < g->n_members; m++) {
+		for (uint32_t i = g->first_peer[m]; !absent[m] && i < g->first_peer[m + 1]; i++) {
+			const uint32_t a = gn_node_of(t, m), b = gn_node_of(t, g->peers[i]);
+
+			if (!absent[g->peers[i]] &&
+			    (gn_components_blocks(c, a, b) || gn_components_blocks(c, b, a)))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Return: 1 if some running members cannot communicate, 0 if all can, or -ENOMEM. */
 static int is_divided(const struct gn_final_state *s)
 {
-	if (s->faults && gn_active_faults_reach(s->faults)) /* components ignore a one-way cut */
-		return 1;
 	const uint32_t n = s->topology->gossip.n_members;
 	GN_CLEANUP(gn_free_p) uint8_t *absent = malloc(n);
-	GN_CLEANUP(gn_free_p) uint32_t *part = malloc(n * sizeof(*part));
 	struct gn_components *components;
 
-	if (!absent || !part || gn_components_new(s->topology, &components))
+	if (!absent || gn_components_new(s->topology, &components))
 		return -ENOMEM;
 	for (uint32_t m = 0; m < n; m++)
 		absent[m] = !is_judged(s, m);
 	gn_components_update(components, s->faults);
-	gn_components_find(components, absent, part);
+	const bool divided = !gn_components_are_connected(components, absent) ||
+			     is_overlay_broken(s->topology, components, absent);
+
 	gn_components_free(components);
-	for (uint32_t m = 0, last = GN_NONE; m < n; m++) {
-		if (!absent[m] && last != GN_NONE && part[m] != part[last])
-			return 1;
-		last = absent[m] ? last : m;
-	}
-	return 0;
+	return divided;
 }
 
 /* Withdraw a failure that says nothing about the protocol. */

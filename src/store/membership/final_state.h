@@ -19,7 +19,7 @@ struct gn_final_state {
 	const struct gn_topology *topology;
 	const struct gn_active_faults *faults; /* may be NULL */
 	const struct gn_beliefs *beliefs;      /* NULL without a membership protocol */
-	gn_time last_fault, end;
+	gn_time last_fault, end;	       /* see last_fault.h */
 	bool lost_records;
 	const void *context;
 	bool (*runs)(const void *context, uint32_t member); /* neither stopped nor paused */

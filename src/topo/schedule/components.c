@@ -382,13 +382,6 @@ bool gn_components_are_alike(const struct gn_components *c, uint32_t a, uint32_t
 	return !t->n_links || are_attached_alike(c, a, b);
 }
 
-/* Return whether two members of one island are adjacent. */
-static bool are_adjacent(struct gn_components *c, uint32_t a, uint32_t b)
-{
-	return gn_components_reaches(c, gn_node_of(c->t, a), gn_node_of(c->t, b)) ||
-	       gn_components_reaches(c, gn_node_of(c->t, b), gn_node_of(c->t, a));
-}
-
 /* ---- components ---- */
 
 static uint32_t *first_on_island(struct gn_components *c, uint32_t member)
@@ -422,27 +415,64 @@ static void list_islands(struct gn_components *c)
 	}
 }
 
-/* Search breadth first from @start, and label with @start each unlabeled member that is found. An absent
- * member leads only to other absent members. */
-static void search(struct gn_components *c, uint32_t start, const uint8_t *absent, uint32_t *label)
+/* The directions in which packets must pass between a member and the next one of a search. */
+enum direction { OUTWARD = 1, INWARD = 2, EITHER = OUTWARD | INWARD };
+
+struct search {
+	struct gn_components *c;
+	enum direction direction;
+	const uint8_t *absent; /* may be NULL */
+	uint32_t *label;
+	uint32_t n_queued;
+};
+
+/* Queue and label the unlabeled members that the member @from leads to. An absent member leads only to other
+ * absent members. Return: whether a member is left that no cut separates from @from. */
+static bool expand(struct search *s, uint32_t from)
 {
-	uint32_t n = 0;
+	struct gn_components *c = s->c;
+	const uint32_t start = c->queue[0], a = gn_node_of(c->t, from);
+	const bool out = s->direction & OUTWARD, in = s->direction & INWARD;
+	bool is_any_left = false;
 
-	c->queue[n++] = label[start] = start;
-	for (uint32_t i = 0; i < n; i++) {
-		for (uint32_t *link = first_on_island(c, start); *link != GN_NONE;) {
-			const uint32_t m = *link;
-			const bool relays = !absent || !absent[c->queue[i]] || absent[m];
+	for (uint32_t *link = first_on_island(c, start); *link != GN_NONE;) {
+		const uint32_t m = *link, b = gn_node_of(c->t, m);
+		const bool relays = !s->absent || !s->absent[from] || s->absent[m];
 
-			if (m != start && !(relays && are_adjacent(c, c->queue[i], m))) {
-				link = &c->next[m];
-				continue;
-			}
-			*link = c->next[m];
-			label[m] = start;
-			if (m != start)
-				c->queue[n++] = m;
+		if (m != start && !(relays && ((out && gn_components_reaches(c, a, b)) ||
+					       (in && gn_components_reaches(c, b, a))))) {
+			is_any_left |= c->shares[b] || (out && !gn_is_blocked(&c->cuts.reach, a, b)) ||
+				       (in && !gn_is_blocked(&c->cuts.reach, b, a));
+			link = &c->next[m];
+			continue;
 		}
+		*link = c->next[m];
+		s->label[m] = start;
+		if (m != start)
+			c->queue[s->n_queued++] = m;
+	}
+	return is_any_left;
+}
+
+/* Search breadth first from @start, and label with @start each unlabeled member that is found. The search
+ * skips the members that can find nothing new, so that it need not compare all pairs across a division. */
+static void search(struct gn_components *c, uint32_t start, enum direction direction, const uint8_t *absent,
+		   uint32_t *label)
+{
+	struct search s = { c, direction, absent, label, .n_queued = 1 };
+	uint32_t last[GN_REACH_CLASSES][2]; /* the last node that was expanded, by side and absence */
+	bool is_done[GN_REACH_CLASSES] = { false };
+
+	memset(last, 0xff, c->cuts.reach.n_classes * sizeof(*last));
+	c->queue[0] = label[start] = start;
+	for (uint32_t i = 0; i < s.n_queued; i++) {
+		const uint32_t m = c->queue[i], node = gn_node_of(c->t, m), side = side_of(c, m);
+		uint32_t *other = &last[side][absent && absent[m]];
+
+		if (is_done[side] || (*other != GN_NONE && gn_components_are_alike(c, *other, node)))
+			continue;
+		*other = node;
+		is_done[side] = !expand(&s, m);
 	}
 }
 
@@ -455,10 +485,10 @@ static void label_members(struct gn_components *c, const uint8_t *absent, uint32
 	/* Running members go first, so that an absent member joins one of them if it can. */
 	for (uint32_t m = 0; absent && m < members; m++)
 		if (ret[m] == GN_NONE && !absent[m])
-			search(c, m, absent, ret);
+			search(c, m, EITHER, absent, ret);
 	for (uint32_t m = 0; m < members; m++)
 		if (ret[m] == GN_NONE)
-			search(c, m, NULL, ret);
+			search(c, m, EITHER, NULL, ret);
 }
 
 /* Replace the labels with the sides of the partition if nothing else divides the members, and otherwise
@@ -499,6 +529,22 @@ void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t
 	else
 		memcpy(ret, c->whole, members * sizeof(*ret));
 	number_components(c, ret);
+}
+
+bool gn_components_are_connected(struct gn_components *c, const uint8_t *absent)
+{
+	const uint32_t members = c->t->gossip.n_members;
+	const uint8_t *first = memchr(absent, 0, members);
+
+	for (enum direction d = OUTWARD; first && d <= INWARD; d++) {
+		list_islands(c);
+		memset(c->number, 0xff, members * sizeof(*c->number));
+		search(c, (uint32_t)(first - absent), d, absent, c->number);
+		for (uint32_t m = 0; m < members; m++)
+			if (!absent[m] && c->number[m] == GN_NONE)
+				return false;
+	}
+	return true;
 }
 
 /* ---- creation and destruction ---- */

@@ -56,4 +56,8 @@ bool gn_components_need_relays(const struct gn_components *c);
  */
 void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t *ret);
 
+/* Return whether a message can get from each running member to each other one, directly or through running
+ * members. Unlike the components, this considers the direction of a fault. */
+bool gn_components_are_connected(struct gn_components *c, const uint8_t *absent);
+
 #endif
