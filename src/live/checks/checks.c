@@ -11,6 +11,7 @@
 
 #include "live/netlink/namespace.h"
 #include "live/process/command_runners.h"
+#include "topo/schedule/components.h"
 
 /* ---- reading addresses ---- */
 
@@ -218,6 +219,7 @@ struct trail_hop {
 	uint32_t arrival; /* arrival order within the trace, 1-based; 0: not arrived */
 	uint16_t sequence;
 	bool request;
+	bool is_continued; /* the node forwarded or answered the packet */
 };
 
 /* Format the hexadecimal payload pattern for `ping -p` that identifies the packets of ping number @ping. */
@@ -272,6 +274,8 @@ static void record_sent(const struct gn_topology *t, struct trail *trail, const 
 	h.before = from == trail->from ? 0 : latest_at(trail, from, h.sequence);
 	if (from == trail->to && !h.request && h.before && trail->hops[h.before - 1].request)
 		trail->answered = h.before;
+	if (h.before)
+		trail->hops[h.before - 1].is_continued = true;
 	*GN_APPEND(trail->hops, trail->n, trail->cap) = h;
 }
 
@@ -328,6 +332,20 @@ static uint32_t trail_end(const struct trail *trail)
 		if (trail->hops[i].request && trail->hops[i].arrival)
 			node = trail->hops[i].to;
 	return node;
+}
+
+/* Count the packets of @trail that a link did not deliver, and those that a node received and did not pass
+ * on. */
+static void trail_count(const struct trail *trail, struct gn_ping *p)
+{
+	p->n_sent = (uint32_t)trail->n;
+	p->n_missing = p->n_absorbed = 0;
+	for (size_t i = 0; i < trail->n; i++) {
+		const struct trail_hop *h = &trail->hops[i];
+
+		p->n_missing += !h->arrival;
+		p->n_absorbed += h->arrival && !h->is_continued && h->to != trail->from;
+	}
 }
 
 #define RETRY_DELAY  (500 * GN_MSEC)
@@ -571,6 +589,7 @@ static int run_batch(struct batch *b, struct gn_err *err)
 		p->inconclusive = storm || b->trails[i].overrun || b->reader.control->missed != missed;
 		p->end = trail_end(&b->trails[i]);
 		p->n_hops = trail_path(&b->trails[i], p->hops);
+		trail_count(&b->trails[i], p);
 		free(b->trails[i].hops);
 	}
 	return r;
@@ -632,6 +651,8 @@ enum { TARGETS_MAX = 32 }; /* maximum number of addresses that one check pings *
 
 struct evaluation {
 	const struct gn_topology *t;
+	const struct gn_active_faults *faults;
+	struct gn_components *reach; /* NULL without pings */
 	struct held_addresses *held; /* indexed by node; filled only for nodes that checks name */
 	struct gn_ping *pings;
 	size_t n_pings, cap_pings;
@@ -697,10 +718,73 @@ static int prepare(struct evaluation *e, const struct gn_checks_options *o, uint
 
 /* ---- evaluating the results ---- */
 
-/* The outcome of a ping. The highest value among a check's pings decides the check. */
-enum fate { NOT_SENT, LOST, NO_REPLY, OTHER_NODE, INCONCLUSIVE, OTHER_PATH, REACHED };
+/* The outcome of a ping. The highest value among a check's pings decides the check. Those from UNLUCKY to
+ * INCONCLUSIVE prove nothing. */
+enum fate { NOT_SENT, LOST, NO_REPLY, OTHER_NODE, UNLUCKY, LATE, INCONCLUSIVE, OTHER_PATH, REACHED };
 
-static enum fate fate_of(const struct gn_check *c, const struct gn_ping *p)
+/* The worst that the settings in force can do to a request and its reply. */
+struct hazards {
+	double delay; /* ns */
+	bool loses, corrupts;
+};
+
+static void add_hazards(struct hazards *h, const struct gn_shape *s, bool queues)
+{
+	enum { PING_BITS = 128 * 8 }; /* with the headers of IPv6 and a tunnel */
+
+	h->delay += (double)gn_shape_max_delay(s, queues) +
+		    (s->rate_bps ? PING_BITS * 1e9 / (double)s->rate_bps : 0);
+	h->loses |= s->loss_ppm || s->loss_model != GN_LOSS_RANDOM || s->corrupt_ppm;
+	h->corrupts |= s->corrupt_ppm != 0;
+}
+
+/* Add the hazards of the packets of @p from the node @from to @to. Return: false if the network blocks them.
+ */
+static bool add_path(const struct evaluation *e, const struct gn_ping *p, uint32_t from, uint32_t to,
+		     struct hazards *h)
+{
+	const struct gn_topology *t = e->t;
+	const struct gn_pair_effect pair =
+		gn_pair_rules_find(gn_active_faults_pair_rules(e->faults), from, to);
+	GN_CLEANUP(gn_free_p) bool *crossed = gn_alloc(2 * (size_t)t->n_links, sizeof(*crossed));
+	struct gn_shape s = pair.delay ? gn_shape_of_pair(pair.delay) : (struct gn_shape){ 0 };
+
+	if (gn_active_faults_powered_off(e->faults, from) ||
+	    !gn_components_trace(e->reach, from, to, to == p->to ? &p->ip : NULL, crossed))
+		return false;
+	s.loss_ppm = pair.loss_ppm;
+	add_hazards(h, &s, false);
+	if (gn_is_pairwise(t) && !gn_active_faults_shape(e->faults, gn_pair_index(t, from, to), 0, &s, NULL))
+		add_hazards(h, &s, false);
+	for (uint32_t d = 0; d < 2 * t->n_links; d++) {
+		if (!crossed[d] || gn_active_faults_shape(e->faults, d, 0, &s, NULL))
+			continue;
+		if (pair.delay &&
+		    !t->ethernet) /* the pair's delay replaces that of the link, except for ARP */
+			s.delay = s.jitter = 0;
+		add_hazards(h, &s, p->n_missing && !p->n_absorbed); /* the pings may be behind a backlog */
+	}
+	return true;
+}
+
+/* Return the fate of a ping without a reply. It proves something only if the network blocks the path, if a
+ * node drops the packets, or if the path is quick and loses nothing. */
+static enum fate fate_of_silence(const struct evaluation *e, const struct gn_ping *p)
+{
+	const enum fate fate = p->end == p->to ? NO_REPLY : p->end == p->from ? NOT_SENT : LOST;
+	struct hazards h = { 0 };
+
+	if (!add_path(e, p, p->from, p->to, &h) || !add_path(e, p, p->to, p->from, &h))
+		return fate;
+	/* With ARP, a node may be waiting for its neighbor. One packet may have arrived as the capture ended.
+	 */
+	if (!e->t->ethernet && (!p->n_sent || (p->n_absorbed > 1 && !h.corrupts)))
+		return fate;
+	/* A reply takes two round trips if address resolution precedes the ping. */
+	return 2 * h.delay >= (double)p->timeout ? LATE : h.loses ? UNLUCKY : fate;
+}
+
+static enum fate fate_of(const struct evaluation *e, const struct gn_check *c, const struct gn_ping *p)
 {
 	const bool on_path = !c->path || (p->n_hops == c->n_path &&
 					  !memcmp(p->hops, c->path, p->n_hops * sizeof(*p->hops)));
@@ -709,11 +793,7 @@ static enum fate fate_of(const struct gn_check *c, const struct gn_ping *p)
 		return on_path ? REACHED : OTHER_PATH;
 	if (p->inconclusive)
 		return INCONCLUSIVE;
-	if (p->got_answer)
-		return OTHER_NODE;
-	if (p->end == p->to)
-		return NO_REPLY;
-	return p->end == p->from ? NOT_SENT : LOST;
+	return p->got_answer ? OTHER_NODE : fate_of_silence(e, p);
 }
 
 static int explain(const struct gn_topology *t, const struct gn_ping *p, enum fate fate, struct gn_err *why)
@@ -733,6 +813,12 @@ static int explain(const struct gn_topology *t, const struct gn_ping *p, enum fa
 	case OTHER_NODE:
 		return gn_fail(why, 0, "a ping to %s is answered by a node other than %s", ip,
 			       t->nodes[p->to].name);
+	case UNLUCKY:
+		return gn_fail(why, 0,
+			       "a ping to %s gets no reply, but the loss on its path may explain that", ip);
+	case LATE:
+		return gn_fail(why, 0,
+			       "the delay leaves a reply no time to arrive; raise the check's timeout");
 	case INCONCLUSIVE:
 		return gn_fail(why, 0,
 			       "the network is flooded with packets, which suggests a forwarding loop");
@@ -751,43 +837,16 @@ static enum fate best_fate(const struct evaluation *e, const struct gn_check *c,
 	enum fate best = NOT_SENT;
 
 	for (const struct gn_ping *p = e->pings; p < e->pings + e->n_pings; p++) {
-		if (&e->t->checks[p->check] != c || fate_of(c, p) < best)
+		if (&e->t->checks[p->check] != c)
 			continue;
-		best = fate_of(c, p);
+		const enum fate fate = fate_of(e, c, p);
+
+		if (fate < best)
+			continue;
+		best = fate;
 		explain(e->t, p, best, why);
 	}
 	return best;
-}
-
-/* Return the lowest delay that the file sets from the node @from to @to, or GN_NEVER without a path. */
-static gn_dur planned_delay(const struct gn_topology *t, uint32_t from, uint32_t to)
-{
-	GN_CLEANUP(gn_free_p) gn_dur *delays = gn_alloc(t->n_nodes, sizeof(*delays));
-
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		delays[v] = v == from ? gn_pair_shape_at(t, gn_pair_index(t, from, to)).delay : GN_NEVER;
-	for (bool improved = true; improved;) { /* Bellman-Ford */
-		improved = false;
-		for (uint32_t i = 0; i < 2 * t->n_links; i++) {
-			const struct gn_link *l = &t->links[i / 2];
-			const gn_dur near = delays[l->node[i % 2]], delay = l->shape[i % 2].delay;
-			gn_dur *far = &delays[l->node[!(i % 2)]];
-
-			if (near != GN_NEVER && near + delay < *far) {
-				*far = near + delay;
-				improved = true;
-			}
-		}
-	}
-	return delays[to];
-}
-
-/* A reply takes two round trips, because address resolution precedes the ping. */
-static bool is_too_far(const struct gn_topology *t, const struct gn_check *c)
-{
-	const gn_dur there = planned_delay(t, c->node, c->other);
-
-	return there != GN_NEVER && 2 * (there + planned_delay(t, c->other, c->node)) >= c->timeout;
 }
 
 static void judge_pings(const struct evaluation *e, const struct gn_check *c, struct gn_judgment *j)
@@ -799,10 +858,8 @@ static void judge_pings(const struct evaluation *e, const struct gn_check *c, st
 	const enum fate fate = best_fate(e, c, &why);
 
 	if (c->kind->claim == GN_CLAIM_REACHES ? fate != REACHED : fate > NO_REPLY)
-		gn_judge(j, fate == INCONCLUSIVE ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED, "%s", why.text);
-	else if (c->kind->claim == GN_CLAIM_DOES_NOT_REACH && is_too_far(e->t, c))
-		gn_judge(j, GN_CHECK_UNJUDGED,
-			 "the delay leaves a reply no time to arrive; raise the check's timeout");
+		gn_judge(j, fate >= UNLUCKY && fate <= INCONCLUSIVE ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED,
+			 "%s", why.text);
 }
 
 static bool holds(const struct evaluation *e, const struct gn_check *c, struct gn_err *why)
@@ -830,19 +887,24 @@ static void write_row(const struct evaluation *e, uint32_t check, struct gn_stor
 int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store, struct gn_err *err)
 {
 	const struct gn_topology *t = o->topology;
-	struct evaluation e = { .t = t, .held = gn_alloc(t->n_nodes, sizeof(*e.held)) };
+	struct evaluation e = { .t = t, .faults = o->faults, .held = gn_alloc(t->n_nodes, sizeof(*e.held)) };
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
 		r = t->checks[i].failure_reason || gn_check_is_bound(&t->checks[i]) ? 0
 										    : prepare(&e, o, i, err);
-	if (r == 0 && e.n_pings)
+	if (r == 0 && e.n_pings && gn_components_new(t, &e.reach))
+		r = gn_fail(err, -ENOMEM, "out of memory");
+	if (e.reach) {
+		gn_components_update(e.reach, o->faults);
 		r = pings_run(o, e.pings, (uint32_t)e.n_pings, err);
+	}
 	for (uint32_t i = 0; r == 0 && i < t->n_checks; i++)
 		if (!gn_check_is_bound(&t->checks[i]))
 			write_row(&e, i, store);
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		free(e.held[v].all);
+	gn_components_free(e.reach);
 	free(e.held);
 	free(e.pings);
 	return r;

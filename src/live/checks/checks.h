@@ -13,6 +13,8 @@
 #include "util/ip.h"
 #include "util/loop.h"
 
+struct gn_active_faults;
+
 enum { GN_CONCURRENT_PINGS = 8, GN_TRAIL_PATH_MAX = 255 };
 
 /* The inputs for evaluating the assertions (`checks:`) of a topology. All pointers are borrowed. */
@@ -21,7 +23,8 @@ struct gn_checks_options {
 	struct gn_network *network;
 	const char *dir; /* result directory, an absolute path */
 	const struct gn_cancel_check *cancel;
-	struct gn_dispatcher *dispatcher; /* of a distributed run, or NULL */
+	struct gn_dispatcher *dispatcher;      /* of a distributed run, or NULL */
+	const struct gn_active_faults *faults; /* NULL in an agent */
 };
 
 /*
@@ -43,6 +46,9 @@ struct gn_ping {
 	bool inconclusive; /* a broadcast storm occurred, or the packet capture missed packets */
 	/* @end is the last node that the echo request reached; @hops lists the @n_hops intermediate nodes. */
 	uint32_t end, hops[GN_TRAIL_PATH_MAX], n_hops;
+	/* The packets that entered a link; those that did not leave it; and those that a node did not pass
+	 * on. */
+	uint32_t n_sent, n_missing, n_absorbed;
 };
 
 /* The parts of the checks that need a node's own machine. In a distributed run, the coordinator has the

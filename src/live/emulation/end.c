@@ -244,7 +244,9 @@ static void end_clients(struct emulation *e, bool waits)
 
 static int evaluate_checks(struct emulation *e, struct gn_err *err)
 {
-	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, e->o->dispatcher };
+	gn_time since;
+	const struct gn_active_faults *faults = gn_live_faults_in_force(e->faults, &since);
+	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, e->o->dispatcher, faults };
 
 	gn_emulation_show(e, "checking", 0, 0);
 	const int r = e->interrupted ? -EINTR : gn_checks_evaluate(&o, e->store, err);

@@ -196,7 +196,7 @@ static int wait_in_setup(void *context, struct gn_err *err)
 static void answer_check(struct agent *a)
 {
 	const struct emulation *e = a->e;
-	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, a->coordinator };
+	const struct gn_checks_options o = { e->t, e->net, e->o->dir, &e->cancel, a->coordinator, NULL };
 	struct gn_check_request request = a->check;
 	struct gn_err why;
 

@@ -230,18 +230,48 @@ static const bool *walk(struct gn_components *c, uint32_t start, enum relays rel
 /* A packet that is being followed. */
 struct packet {
 	struct gn_components *c;
-	struct gn_ip ip; /* its destination in an Ethernet */
+	struct gn_ip ip; /* its destination in an Ethernet; with family 0, the receiver's name decides */
 	/* If there is no route to that address, the packet's sender has no other way to its receiver. */
 	bool needs_route;
+	bool *crossed; /* see gn_components_trace(); may be NULL */
 };
 
 static bool crosses(const struct packet *p, uint32_t link, uint32_t from)
 {
+	if (p->crossed)
+		p->crossed[2 * link + (p->c->t->links[link].node[0] != from)] = true;
 	return !fails_from(p->c, link, from);
+}
+
+/* Mark the links that a chain from @from to @to may have: those that remain when all dead ends are removed.
+ */
+static void mark_chains(const struct packet *p, uint32_t from, uint32_t to, enum relays relays)
+{
+	const struct gn_topology *t = p->c->t;
+	GN_CLEANUP(gn_free_p) bool *kept = gn_memdup(walk(p->c, from, relays), t->n_nodes * sizeof(*kept));
+
+	for (bool again = true; again;) {
+		again = false;
+		for (uint32_t v = 0; v < t->n_nodes; v++) {
+			uint32_t degree = 0;
+
+			for (uint32_t k = 0; kept[v] && k < t->nodes[v].n_ports; k++)
+				degree += kept[gn_peer_of(t, &t->ports[t->nodes[v].first_port + k])];
+			if (kept[v] && v != from && v != to && (degree < 2 || !passes_on(t, v, relays))) {
+				kept[v] = false;
+				again = true;
+			}
+		}
+	}
+	for (uint32_t d = 0; d < 2 * t->n_links; d++)
+		p->crossed[d] |=
+			!p->c->failed[d] && kept[t->links[d / 2].node[0]] && kept[t->links[d / 2].node[1]];
 }
 
 static bool finds_way(const struct packet *p, uint32_t from, uint32_t to, enum relays relays)
 {
+	if (p->crossed && from != to)
+		mark_chains(p, from, to, relays);
 	return walk(p->c, from, relays)[to];
 }
 
@@ -281,9 +311,10 @@ static bool makes_hop(const struct packet *p, const struct gn_interface *out, ui
 static bool follow_in_ethernet(const struct packet *p, uint32_t from, uint32_t to)
 {
 	const struct gn_components *c = p->c;
+	const bool has_address = p->ip.family == AF_INET6 || gn_ip_to_u32(&p->ip);
 	uint32_t at = from;
 
-	for (uint32_t ttl = GN_TTL; at != to && ttl && gn_ip_to_u32(&p->ip); ttl--) {
+	for (uint32_t ttl = GN_TTL; at != to && ttl && has_address; ttl--) {
 		const struct gn_ip_route route = find_route(&c->t->ethernet->setups[at], &p->ip);
 		uint32_t next = route.via.family ? gn_owners_find(c->owners, c->n_owners, &route.via) : to;
 
@@ -314,7 +345,8 @@ static bool follow(struct packet *p, uint32_t from, uint32_t to)
 	if (t->ethernet) {
 		const struct gn_net_port *port = gn_nets_shared_port(t, from, to);
 
-		p->ip = port ? port->ip[0] : gn_host_address(t, to);
+		if (!p->ip.family)
+			p->ip = port ? port->ip[0] : gn_host_address(t, to);
 		p->needs_route =
 			c->has_all_routes &&
 			(t->nets || (t->ethernet->setups[to].n_interfaces == 1 && !t->ethernet->ipv6));
@@ -348,6 +380,13 @@ bool gn_components_reaches(struct gn_components *c, uint32_t from, uint32_t to)
 bool gn_components_blocks(struct gn_components *c, uint32_t from, uint32_t to)
 {
 	return !arrives(&(struct packet){ .c = c }, from, to, c->any_failed);
+}
+
+bool gn_components_trace(struct gn_components *c, uint32_t from, uint32_t to, const struct gn_ip *ip,
+			 bool *crossed)
+{
+	return arrives(&(struct packet){ .c = c, .ip = ip ? *ip : (struct gn_ip){ 0 }, .crossed = crossed },
+		       from, to, true);
 }
 
 /* Return whether the only links of two nodes lead to the same node, and are in the same state. An Ethernet

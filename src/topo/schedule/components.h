@@ -17,6 +17,7 @@
 #include "topo/schedule/active_faults.h"
 
 struct gn_components;
+struct gn_ip;
 
 /* Create the state for the topology @t, which is borrowed, without any fault. Return: 0 or -ENOMEM. */
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret);
@@ -37,11 +38,16 @@ bool gn_may_change_reach(const struct gn_topology *t, const struct gn_action *a)
 /* Return whether packets get from the host or router @from to the host or router @to. */
 bool gn_components_reaches(struct gn_components *c, uint32_t from, uint32_t to);
 
+/* Like gn_components_reaches(), for packets to the address @ip of @to, or to its name if @ip is NULL. Set the
+ * elements of @crossed, by link direction, that they may take. A topology without links has none. */
+bool gn_components_trace(struct gn_components *c, uint32_t from, uint32_t to, const struct gn_ip *ip,
+			 bool *crossed);
+
 /* The opposite of gn_components_reaches(), for nodes that reach each other without faults. It follows no path
  * while no link has failed. */
 bool gn_components_blocks(struct gn_components *c, uint32_t from, uint32_t to);
 
-/* Return true only if exchanging the nodes @a and @b changes no result of the two functions above. This lets
+/* Return true only if exchanging the nodes @a and @b changes no result of the functions above. This lets
  * callers examine one host for a whole LAN. */
 bool gn_components_are_alike(const struct gn_components *c, uint32_t a, uint32_t b);
 
