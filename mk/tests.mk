@@ -37,7 +37,7 @@ MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overl
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \
 		faults-hold informed interrupt lifecycle networks ports power-loss read-back restarts rootless \
-		selectors states verdicts workloads) \
+		selectors separation states verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
 TESTS_unit   := $(UNIT)
