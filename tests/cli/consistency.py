@@ -87,7 +87,8 @@ def record(name, model="register", faults=(partition(3, 6),), sql="", **bugs):
     db.execute("INSERT INTO workload VALUES(1, 1, 1, 1, NULL, 2, NULL)")
     db.executemany("INSERT INTO operation VALUES(1, ?, ?, ?, ?, 0, ?, NULL, 'ok', ?)",
                    operations(model, **bugs))
-    db.execute("INSERT INTO request SELECT 1, t_ns, 2e6, target, 'ok', NULL FROM operation WHERE NOT final")
+    db.execute("INSERT INTO request(client, t_ns, latency_ns, target, outcome)"
+               " SELECT 1, t_ns, 2e6, target, 'ok' FROM operation WHERE NOT final")
     for i, (t, until, what, nodes) in enumerate(faults, 1):
         db.execute("INSERT INTO fault VALUES(?, ?, ?, ?, ?)", (i, ns(t), ns(until), what, f"{what} {i}"))
         db.executemany(f"INSERT INTO fault_node(fault, node, side) VALUES({i}, ?, ?)", nodes)

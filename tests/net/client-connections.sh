@@ -61,11 +61,22 @@ clients:
   - {name: get, node: c, timeout: 60s, http: "http://s/request", expect: '(?s)^(?!.*Content-Length)'}
 Y
 
-for name in pool dns ipv6; do
+cat >setup.yaml <<Y
+duration: 2s
+network: {delay: 20ms}
+nodes: [{name: s, $server}, {name: c}]
+clients:
+  - {name: http, node: c, every: 1s, timeout: 60s, http: "http://s/echo/a"}
+  - {name: tcp, node: c, target: s, every: 1s, timeout: 60s, tcp: {port: 80, send: "echo a\n"}}
+  - {name: udp, node: c, target: s, every: 1s, timeout: 60s, udp: {port: 80, send: echo a}}
+  - {name: closed, node: c, target: s, every: 1s, timeout: 60s, tcp: {port: 81}}
+Y
+
+for name in pool dns ipv6 setup; do
 	gn run $name.yaml -q --no-report -o $name 2>/dev/null &
 	runs+=($!)
 done
-for name in pool dns ipv6; do
+for name in pool dns ipv6 setup; do
 	wait "${runs[0]}"
 	completed $name $?
 	runs=("${runs[@]:1}")
@@ -94,4 +105,11 @@ same "TCP tries each address of a name" "$(of ipv6 second 'DISTINCT outcome')" o
 same "an empty POST has a length" "$(of ipv6 post 'DISTINCT outcome')" ok
 same "a length from the file is not repeated" "$(of ipv6 put 'DISTINCT outcome')" ok
 same "a GET has no length" "$(of ipv6 get 'DISTINCT outcome')" ok
+
+for kind in http tcp; do
+	same "$kind: a handshake takes one round trip of the latency, and a reused connection has none" \
+		"$(of setup $kind "ifnull(connect_ns BETWEEN 40e6 AND latency_ns - 40e6, 'none')" '1 ORDER BY t_ns')" "1 none"
+done
+same "a datagram has no handshake" "$(of setup udp 'count(*), count(connect_ns)')" '2|0'
+same "nor has a refused connection" "$(of setup closed 'count(*), count(connect_ns)')" '2|0'
 finish

@@ -211,7 +211,9 @@ static void write_requests(struct scenario *s, sqlite3 *db)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
 
-	gn_run_query(db, "INSERT INTO request VALUES(1, ?, ?, 2, ?, NULL)", &q, NULL);
+	gn_run_query(db,
+		     "INSERT INTO request(client, t_ns, latency_ns, target, outcome) VALUES(1, ?, ?, 2, ?)",
+		     &q, NULL);
 	for (int64_t t = 0; t < s->duration;) {
 		bool ok;
 		const int64_t ended = exchange(s, t, &ok);

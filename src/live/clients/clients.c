@@ -110,7 +110,7 @@ static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 		     GN_ROW(gn_id(i->id), gn_integer((int64_t)gn_client_planned(i->plan, i->id, r->number)),
 			    gn_integer((int64_t)r->latency), gn_id(r->target),
 			    gn_text(gn_exchange_outcome_name(r->outcome)),
-			    gn_text(r->outcome ? r->text : NULL)));
+			    gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect)));
 }
 
 static void write_lost(struct gn_clients *c, struct gn_client_instance *i, const struct gn_client_record *r)
@@ -154,8 +154,8 @@ static bool is_valid(const struct gn_clients *c, const struct gn_client_instance
 		     const struct gn_client_record *r)
 {
 	const struct gn_topology *t = c->o.topology;
-	const bool is_in_range =
-		(r->target == GN_NONE || r->target < t->n_nodes) && r->latency <= INT64_MAX / 2;
+	const bool is_in_range = (r->target == GN_NONE || r->target < t->n_nodes) &&
+				 r->latency <= INT64_MAX / 2 && r->connect <= r->latency;
 
 	if (r->type == GN_CLIENT_OPERATION)
 		return is_in_range && r->outcome <= GN_OPERATION_UNKNOWN &&

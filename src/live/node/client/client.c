@@ -86,7 +86,8 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
 				      .outcome = (uint8_t)result->outcome,
 				      .number = number,
 				      .target = target,
-				      .latency = now - planned(c, number) };
+				      .latency = now - planned(c, number),
+				      .connect = result->connect };
 
 	c->in_flight--;
 	if (result->local) {

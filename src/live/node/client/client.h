@@ -70,6 +70,7 @@ struct gn_client_record {
 	uint32_t number; /* of the request, from 0; for GN_CLIENT_VERDICT, the number of unverified values */
 	uint32_t target; /* a node, or GN_NONE */
 	gn_dur latency;
+	gn_dur connect;			   /* as in struct gn_exchange_result */
 	gn_dur lateness_p99, lateness_max; /* GN_CLIENT_DONE: of the client itself */
 	struct {
 		gn_time t; /* since the start of the run */

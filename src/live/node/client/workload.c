@@ -244,6 +244,7 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 			strcpy(w->latest[op->key], op->variables.value);
 		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
 	}
+	reply.connect = result->connect;
 	gn_client_complete(w->c, op->request, op->target, &reply, now);
 }
 

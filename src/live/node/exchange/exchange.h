@@ -39,6 +39,7 @@ struct gn_exchange_result {
 	bool no_effect; /* the request failed and certainly changed nothing, as when it was never sent */
 	bool rejected;	/* with GN_REPLY_OK: the comparison of a compare-and-set failed (driver and SQL) */
 	int status;	/* the HTTP status, or 0 */
+	gn_dur connect; /* from the start until a new TCP connection was ready for the request, or 0 */
 	/* The untrusted HTTP body, TCP or UDP reply, or standard output: @n bytes, followed by a NUL. */
 	const char *reply;
 	size_t n;

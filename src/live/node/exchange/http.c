@@ -280,6 +280,7 @@ static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int
 	if (h->declined)
 		return CURL_PREREQFUNC_ABORT;
 	h->e.reused = !h->opened;
+	h->e.result.connect = h->opened ? gn_now() - h->e.started : 0;
 	h->sent = h->e.sent = true;
 	return CURL_PREREQFUNC_OK;
 }

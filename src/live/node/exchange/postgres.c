@@ -48,6 +48,7 @@ struct connection {
 	PGconn *pg;
 	enum state state;
 	gn_time opened;
+	gn_time ready;		       /* when the login ended; 0 once it has carried a statement */
 	unsigned first;		       /* that of its server when it was opened */
 	struct sql_exchange *exchange; /* while BUSY */
 };
@@ -406,6 +407,7 @@ static void continue_connecting(struct connection *c)
 		pq.PQsetnonblocking(c->pg, true);
 		probe(c, false);
 		set_state(c, IDLE);
+		c->ready = gn_now();
 		c->server->pool->s->connecting--;
 		schedule_dispatch(c->server);
 	} else if (c->state == CONNECTING && pq.PQstatus(c->pg) != CONNECTION_STARTED) {
@@ -465,6 +467,8 @@ static void send_statement(struct connection *c, struct sql_exchange *q)
 	c->exchange = q;
 	q->c = c;
 	q->e.sent = true;
+	q->e.result.connect = c->ready > q->e.started ? c->ready - q->e.started : 0;
+	c->ready = 0;
 	const int unsent =
 		!(plan->parameters ? pq.PQsendQueryParams(c->pg, plan->statement, q->n_parameters, NULL,
 							  (const char *const *)q->parameters, NULL, NULL, 0)

@@ -119,6 +119,8 @@ static int send_request(struct socket_exchange *s)
 
 	if (n < 0 && errno != EAGAIN)
 		return -errno;
+	if (n >= 0 && !s->sent && !s->e.reused && is_tcp(s->e.x))
+		s->e.result.connect = gn_now() - s->e.started;
 	s->e.sent |= n >= 0;
 	s->sent += n < 0 ? 0 : (size_t)n;
 	return gn_descriptor_watch(s->c->server->loop, &s->c->d,
