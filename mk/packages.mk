@@ -12,9 +12,9 @@ RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clie
 
 REQUIRED_check    := libcmocka-dev sqlite3 python3 procps util-linux strace tcpdump ethtool
 OPTIONAL_check    := $(GUEST_PACKAGES) mold
-REQUIRED_net      := curl netcat-openbsd tshark valgrind libcap2-bin docker-registry zstd
+REQUIRED_net      := curl netcat-openbsd tshark valgrind libcap2-bin docker-registry zstd openssl
 REQUIRED_net      += python3-pytest python3-psycopg2
-OPTIONAL_net      := serf frr openvswitch-switch etcd-client $(RECIPE_PACKAGES)
+OPTIONAL_net      := serf frr openvswitch-switch etcd-client nginx-light haproxy $(RECIPE_PACKAGES)
 REQUIRED_web      := python3-selenium
 OPTIONAL_web      := chromium chromium-driver
 REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh-server slurm-wlm systemd \

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/exchange/exchange.h"
 
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -26,6 +28,33 @@ const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
 							      "error", "unfinished" };
 
 	return names[outcome];
+}
+
+/* ---- idle connections ---- */
+
+/* The counters outlast the connection. A FIN counts as one received byte, and a reset as none. */
+static struct tcp_info counters_of(int fd)
+{
+	struct tcp_info info = { 0 };
+
+	getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof(info) });
+	return info;
+}
+
+bool gn_exchange_reuse(struct gn_transfer *e, int fd)
+{
+	const struct tcp_info info = counters_of(fd);
+
+	e->acked = info.tcpi_bytes_acked;
+	e->received = info.tcpi_bytes_received;
+	return !gn_wait_for(fd, POLLIN, 0);
+}
+
+bool gn_exchange_has_crossed(const struct gn_transfer *e, int fd)
+{
+	const struct tcp_info info = counters_of(fd);
+
+	return info.tcpi_bytes_acked == e->acked && info.tcpi_bytes_received > e->received;
 }
 
 /* ---- results ---- */

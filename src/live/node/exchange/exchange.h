@@ -3,7 +3,7 @@
  * Asynchronous exchanges on an event loop: send a request over HTTP, TCP or UDP, to a driver or to
  * PostgreSQL, or run a command, and get an outcome and the text of the reply. An exchanger executes one plan
  * any number of times, concurrently, and keeps HTTP and TCP connections open between exchanges. It never
- * repeats a request, because the server may have executed it.
+ * repeats a request that the server may have executed.
  *
  * The process must be in the node's sandbox (live/node/sandbox/sandbox.h), and must block or ignore SIGPIPE.
  */

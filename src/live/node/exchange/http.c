@@ -9,7 +9,7 @@
 #include "live/node/exchange/transport.h"
 #include "util/library.h"
 
-enum { POOL_SIZE = 64, HANDLES_KEPT = 256 };
+enum { POOL_SIZE = 64, HANDLES_KEPT = 256, REQUEST_TIMEOUT = 408 };
 
 /* clang-format off */
 #define CURL_FUNCTIONS(F) \
@@ -23,12 +23,22 @@ static struct {
 	CURL_FUNCTIONS(GN_FUNCTION)
 } curl;
 
+/* libcurl names a connection only by its addresses, so its socket is looked up here. */
+struct connection {
+	struct connection *next;
+	int fd, port; /* the local port */
+	char peer[INET6_ADDRSTRLEN];
+	gn_time idle_since;		/* 0: it must not be used again */
+	struct http_exchange *exchange; /* NULL while idle */
+};
+
 /* libcurl searches all connections of a multi handle for each request, which is too slow for the thousands
  * that a stalled server accumulates. The exchanges are therefore divided among pools of POOL_SIZE. */
 struct pool {
 	struct pool *next;
 	struct gn_event_loop *loop;
 	CURLM *multi;
+	struct connection *connections; /* those that have carried a request */
 	struct gn_timer timer;
 	uint32_t in_flight;
 };
@@ -38,10 +48,9 @@ struct http {
 	CURLSH *names;		   /* the pools' common cache of resolved names */
 	CURL *spare[HANDLES_KEPT]; /* configured handles of finished exchanges */
 	uint32_t n_spare;
-	char host[GN_URL_HOST_SIZE];	    /* of the latest request */
-	struct gn_host_addresses fixed;	    /* of that host; none if it needs a DNS lookup */
-	unsigned first;			    /* the one that new connections try first */
-	gn_time idle_since[UINT16_MAX + 1]; /* of the connections, by local port */
+	char host[GN_URL_HOST_SIZE];	/* of the latest request */
+	struct gn_host_addresses fixed; /* of that host; none if it needs a DNS lookup */
+	unsigned first;			/* the one that new connections try first */
 };
 
 struct http_exchange {
@@ -50,12 +59,13 @@ struct http_exchange {
 	CURL *easy;
 	struct curl_slist *headers;
 	char *body;
-	bool sent;
+	bool sent; /* and must not be sent again */
 	int socket_error;
 	unsigned first; /* http.first when the request began */
-	uint16_t port;	/* the local port of the connection */
+	struct connection *c;
+	int sockets[2]; /* the latest that it has opened for IPv4 and for IPv6 */
 	bool opened;	/* a socket */
-	bool declined;	/* libcurl offered a stale connection */
+	bool declined;	/* the connection that libcurl offered, which libcurl then closes */
 };
 
 static int load(struct gn_err *err)
@@ -88,6 +98,11 @@ static bool is_expected(const uint16_t *statuses, long status)
 	return *statuses;
 }
 
+static bool has_broken(CURLcode code)
+{
+	return code == CURLE_GOT_NOTHING || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
+}
+
 static void record_failure(struct http_exchange *h, CURLcode code)
 {
 	struct gn_transfer *e = &h->e;
@@ -96,8 +111,7 @@ static void record_failure(struct http_exchange *h, CURLcode code)
 
 	if (!error && code == CURLE_COULDNT_CONNECT)
 		curl.curl_easy_getinfo(h->easy, CURLINFO_OS_ERRNO, &error);
-	if (resent || code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE || code == CURLE_SEND_ERROR ||
-	    code == CURLE_RECV_ERROR)
+	if (resent || has_broken(code) || code == CURLE_PARTIAL_FILE)
 		gn_exchange_fail(e, GN_REPLY_RESET, "the connection broke before the reply was complete");
 	else if (code == CURLE_OPERATION_TIMEDOUT) /* the kernel or libcurl gave up connecting */
 		gn_exchange_fail_errno(e, ETIMEDOUT);
@@ -109,21 +123,37 @@ static void record_failure(struct http_exchange *h, CURLcode code)
 				 "%s", curl.curl_easy_strerror(code));
 }
 
+/* Part the exchange from its connection, and allow another attempt if the server has not read the request. */
+static void leave_connection(struct http_exchange *h, bool is_closing)
+{
+	struct connection *c = gn_steal_ptr(&h->c);
+
+	if (!c)
+		return;
+	c->exchange = NULL;
+	c->idle_since = is_closing ? 0 : gn_now();
+	if (is_closing && h->e.reused && gn_exchange_has_crossed(&h->e, c->fd))
+		h->sent = false;
+}
+
 static void finish(CURL *easy, CURLcode code)
 {
 	struct http_exchange *h;
 	long status = 0;
 
 	curl.curl_easy_getinfo(easy, CURLINFO_PRIVATE, &h);
-	if (h->declined) { /* libcurl has closed that connection without sending anything */
-		h->declined = false;
+	curl.curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+	/* A server may announce with this status that it closes an idle connection (RFC 9110, 15.5.9). */
+	leave_connection(h, status == REQUEST_TIMEOUT);
+	if (h->declined ||
+	    (h->e.reused && !h->sent && (status ? status == REQUEST_TIMEOUT : has_broken(code)))) {
+		h->declined = h->e.reused = h->e.result.truncated = false;
+		h->e.reply.n = 0;
 		curl.curl_multi_remove_handle(h->pool->multi, easy);
 		if (!curl.curl_multi_add_handle(h->pool->multi, easy))
 			return;
 		code = CURLE_OUT_OF_MEMORY;
 	}
-	((struct http *)h->e.x->state)->idle_since[h->port] = gn_now();
-	curl.curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
 	h->e.result.status = (int)status;
 	if (code)
 		record_failure(h, code);
@@ -259,26 +289,61 @@ static curl_socket_t on_open(void *context, curlsocktype purpose GN_UNUSED, stru
 
 	rotate(&((struct http *)h->e.x->state)->fixed, h->first, a);
 	h->opened = true;
+	h->sockets[a->family == AF_INET6] = fd;
+	h->e.reused &= h->sent;
 	h->e.resolving = false;
 	h->socket_error = fd < 0 && errno != EAFNOSUPPORT ? errno : 0;
 	return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
+static int on_close(void *context, curl_socket_t fd)
+{
+	struct connection **link = &((struct pool *)context)->connections;
+
+	while (*link && (*link)->fd != fd)
+		link = &(*link)->next;
+	GN_CLEANUP(gn_free_p) struct connection *c = *link;
+
+	if (c && c->exchange)
+		leave_connection(c->exchange, true);
+	if (c)
+		*link = c->next;
+	return close(fd);
+}
+
 #if CURL_AT_LEAST_VERSION(7, 80, 0)
-/* Decline a stale connection. Also keep libcurl from sending a request again if a reused connection breaks,
- * which would hide the failure. */
-static int on_send(void *context, char *peer GN_UNUSED, char *own GN_UNUSED, int peer_port GN_UNUSED,
-		   int own_port)
+/* Return the connection that libcurl has chosen, or NULL if it is not fit for reuse. */
+static struct connection *take_connection(struct http_exchange *h, const char *peer, int port)
+{
+	struct connection *c = h->pool->connections;
+
+	if (h->opened) {
+		struct connection *opened = h->pool->connections = gn_alloc(1, sizeof(*c));
+
+		*opened = (struct connection){ c, h->sockets[!!strchr(peer, ':')], .port = port };
+		snprintf(opened->peer, sizeof(opened->peer), "%s", peer);
+		return opened;
+	}
+	while (c && (c->port != port || strcmp(c->peer, peer)))
+		c = c->next;
+	if (c && c->exchange) /* libcurl has completed it, and finish() is still to come */
+		leave_connection(c->exchange, false);
+	return c && c->idle_since > h->e.x->stale && gn_exchange_reuse(&h->e, c->fd) ? c : NULL;
+}
+
+/* Decline a connection that is stale or that the server is closing. Also keep libcurl from repeating a
+ * request that the server may have read, which would hide the failure. */
+static int on_send(void *context, char *peer, char *own GN_UNUSED, int peer_port GN_UNUSED, int own_port)
 {
 	struct http_exchange *h = context;
-	const struct http *http = h->e.x->state;
 
 	if (h->sent)
 		return CURL_PREREQFUNC_ABORT;
-	h->port = (uint16_t)own_port;
-	h->declined = !h->opened && http->idle_since[h->port] < h->e.x->stale;
+	h->c = take_connection(h, peer, own_port);
+	h->declined = !h->c;
 	if (h->declined)
 		return CURL_PREREQFUNC_ABORT;
+	h->c->exchange = h;
 	h->e.reused = !h->opened;
 	h->e.result.connect = h->opened ? gn_now() - h->e.started : 0;
 	h->sent = h->e.sent = true;
@@ -296,6 +361,7 @@ static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *
 	curl.curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl.curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_bytes);
 	curl.curl_easy_setopt(c, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	curl.curl_easy_setopt(c, CURLOPT_CLOSESOCKETFUNCTION, on_close);
 	curl.curl_easy_setopt(c, CURLOPT_RESOLVER_START_FUNCTION, on_resolve);
 	/* The servers are the experiment's own, and no authority signs certificates for their names. */
 	curl.curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -364,6 +430,7 @@ static bool set_request(struct http_exchange *h, const struct gn_named_text *var
 	curl.curl_easy_setopt(h->easy, CURLOPT_PRIVATE, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_WRITEDATA, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_OPENSOCKETDATA, h);
+	curl.curl_easy_setopt(h->easy, CURLOPT_CLOSESOCKETDATA, h->pool);
 	curl.curl_easy_setopt(h->easy, CURLOPT_RESOLVER_START_DATA, h);
 #if CURL_AT_LEAST_VERSION(7, 80, 0)
 	curl.curl_easy_setopt(h->easy, CURLOPT_PREREQDATA, h);
@@ -391,6 +458,7 @@ static void stop(struct gn_transfer *e)
 	struct http *http = e->x->state;
 
 	h->pool->in_flight--;
+	leave_connection(h, false);
 	http->first += e->result.outcome == GN_REPLY_TIMEOUT && h->first == http->first;
 	curl.curl_multi_remove_handle(h->pool->multi, h->easy);
 	if (!e->result.outcome && http->n_spare < HANDLES_KEPT)

@@ -160,6 +160,19 @@ static uint32_t count_accepted(const struct server *s)
 	return s->count[AUTHENTICATING] + s->count[IDLE] + s->count[BUSY] + s->count[ABANDONED];
 }
 
+static void join_queue(struct sql_exchange *q)
+{
+	struct server *s = q->server;
+
+	q->link = &s->waiting;
+	q->next = s->waiting;
+	if (q->next)
+		q->next->link = &q->next;
+	s->waiting = q;
+	s->n_waiting++;
+	schedule_dispatch(s);
+}
+
 static void leave_queue(struct sql_exchange *q)
 {
 	*q->link = q->next;
@@ -417,6 +430,24 @@ static void continue_connecting(struct connection *c)
 	watch(c, status == PGRES_POLLING_WRITING ? EPOLLOUT : EPOLLIN);
 }
 
+/* A failure that the server reported before the statement arrived is the end of an idle session, as after
+ * idle_session_timeout. The statement then waits for another connection. */
+static void on_reply(struct connection *c)
+{
+	struct sql_exchange *q = c->exchange;
+	const bool had_crossed = gn_exchange_has_crossed(&q->e, c->d.fd); /* libpq may close the socket */
+	const bool is_over = receive(q);
+
+	if (had_crossed && q->e.result.outcome &&
+	    (pq.PQsocket(c->pg) < 0 || gn_exchange_has_crossed(&q->e, c->d.fd))) {
+		q->e.result = (struct gn_exchange_result){ 0 };
+		close_connection(gn_steal_ptr(&q->c));
+		join_queue(q);
+	} else if (is_over) {
+		gn_exchange_finish(&q->e);
+	}
+}
+
 static void on_ready(struct gn_descriptor *d)
 {
 	struct connection *c = d->context;
@@ -431,8 +462,8 @@ static void on_ready(struct gn_descriptor *d)
 		continue_connecting(c);
 	} else if (c->state != BUSY) { /* the server is closing it, or has answered too late */
 		close_connection(c);
-	} else if (receive(c->exchange)) {
-		gn_exchange_finish(&c->exchange->e);
+	} else {
+		on_reply(c);
 	}
 }
 
@@ -496,7 +527,10 @@ static void on_dispatch(struct gn_timer *timer)
 
 		while (c->state != IDLE)
 			c = c->next;
-		send_statement(c, s->waiting);
+		if (gn_exchange_reuse(&s->waiting->e, c->d.fd))
+			send_statement(c, s->waiting);
+		else
+			close_connection(c);
 	}
 	for (const struct connection *c = s->connections; c; c = c->next)
 		s->first += c->state == CONNECTING && c->opened < expired && c->first == s->first;
@@ -541,8 +575,8 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	const char *operation = gn_variable(variables, "OPERATION");
 	const char *verb = plan->statement + strspn(plan->statement, " \t\r\n");
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
-	struct server *s = q->server = find_server(e->x->o.session->pool, host);
 
+	q->server = find_server(e->x->o.session->pool, host);
 	for (gn_strv name = plan->parameters; name && *name; name++)
 		q->parameters[q->n_parameters++] = gn_strdup(gn_variable(variables, *name));
 	q->is_read = operation && !strcmp(operation, "read");
@@ -550,13 +584,7 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	/* A procedure can commit before it fails. */
 	q->is_uncertain =
 		!strncasecmp(verb, "CALL", strlen("CALL")) || !strncasecmp(verb, "DO", strlen("DO"));
-	q->link = &s->waiting;
-	q->next = s->waiting;
-	if (q->next)
-		q->next->link = &q->next;
-	s->waiting = q;
-	s->n_waiting++;
-	schedule_dispatch(s);
+	join_queue(q);
 }
 
 static void on_timeout(struct gn_transfer *e)

@@ -148,6 +148,27 @@ static bool is_complete(struct socket_exchange *s)
 	return reply.n && reply.text[reply.n - 1] == '\n';
 }
 
+static int connect_next(struct socket_exchange *s, int error);
+static int connect_and_send(struct socket_exchange *s);
+
+static bool has_crossed(const struct socket_exchange *s)
+{
+	return s->e.reused && !s->e.reply.n && gn_exchange_has_crossed(&s->e, s->c->d.fd);
+}
+
+/* The server closed the connection before the request arrived. Return: whether the exchange is over. */
+static bool send_again(struct socket_exchange *s)
+{
+	close_connection(gn_steal_ptr(&s->c));
+	s->sent = 0;
+	s->e.reused = false;
+	const int r = connect_and_send(s);
+
+	if (r < 0)
+		gn_exchange_fail_errno(&s->e, -r);
+	return r < 0;
+}
+
 /* Return whether the exchange is over. */
 static bool receive(struct socket_exchange *s)
 {
@@ -157,6 +178,8 @@ static bool receive(struct socket_exchange *s)
 
 	if (n < 0 && errno == EAGAIN)
 		return false;
+	if (n >= 0 && has_crossed(s))
+		return n == 0 && send_again(s);
 	if (n < 0)
 		gn_exchange_fail_errno(e, errno);
 	else
@@ -177,8 +200,6 @@ static bool only_connects(const struct gn_exchange_plan *plan)
 	return !plan->send && !plan->expect && !plan->end && !plan->resp;
 }
 
-static int connect_next(struct socket_exchange *s, int error);
-
 static void on_ready(struct gn_descriptor *d)
 {
 	struct connection *c = d->context;
@@ -192,6 +213,8 @@ static void on_ready(struct gn_descriptor *d)
 
 	if (r < 0 && !s->sent && !s->e.reused && !(r = connect_next(s, r)))
 		return;
+	if (r == -EPIPE && has_crossed(s)) /* receive() will find the FIN */
+		r = 0;
 	if (r < 0)
 		gn_exchange_fail_errno(&s->e, -r);
 	if (r < 0 || only_connects(s->e.x->o.plan) || (d->ready != EPOLLOUT && receive(s)))
@@ -296,12 +319,12 @@ static int join_lookup(struct socket_exchange *s)
 }
 
 /* Return an idle connection that is not stale, and is still open and silent; or NULL. */
-static struct connection *reuse(struct server *server, gn_time stale)
+static struct connection *reuse(struct socket_exchange *s)
 {
-	while (server->idle) {
-		struct connection *c = take_idle(server->idle);
+	while (s->server->idle) {
+		struct connection *c = take_idle(s->server->idle);
 
-		if (c->idle_since >= stale && !gn_wait_for(c->d.fd, POLLIN, 0))
+		if (c->idle_since >= s->e.x->stale && gn_exchange_reuse(&s->e, c->d.fd))
 			return c;
 		close_connection(c);
 	}
@@ -312,7 +335,7 @@ static struct connection *reuse(struct server *server, gn_time stale)
 static int connect_and_send(struct socket_exchange *s)
 {
 	s->length = strlen(s->request);
-	s->c = reuse(s->server, s->e.x->stale);
+	s->c = reuse(s);
 	if (s->c) {
 		s->c->exchange = s;
 		s->e.reused = true;

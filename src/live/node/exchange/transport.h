@@ -12,9 +12,10 @@ struct gn_transfer {
 	struct gn_exchanger *x;
 	struct gn_transfer *previous, *next; /* in order of deadline */
 	gn_time started, deadline;
-	bool resolving; /* it waits for a DNS lookup */
-	bool sent;	/* a part of the request may have reached the server */
-	bool reused;	/* the request went out on a connection that had been idle */
+	bool resolving;		  /* it waits for a DNS lookup */
+	bool sent;		  /* a part of the request may have reached the server */
+	bool reused;		  /* the request went out on a connection that had been idle */
+	uint64_t acked, received; /* the connection's byte counters before the request was sent */
 	uint64_t tag;
 	struct gn_pattern *expect, *end; /* the exchanger's, unless they contain variables; or NULL */
 	struct gn_buffer reply;
@@ -61,6 +62,15 @@ struct gn_exchanger {
 	struct gn_pattern *expect, *end;
 	struct gn_named_text own[3]; /* the node's variables, with allocated texts */
 };
+
+/* Prepare to send the request on the idle TCP connection @fd. Return: false if the server has closed the
+ * connection, or has sent something that nobody asked for. */
+bool gn_exchange_reuse(struct gn_transfer *e, int fd);
+
+/* Return whether data or a FIN has arrived on @fd since gn_exchange_reuse(), although the server has
+ * acknowledged no byte of the request. The server then sent it while the connection was idle, so it is no
+ * reply. If it closes the connection, the server has not read the request, which may be sent again. */
+bool gn_exchange_has_crossed(const struct gn_transfer *e, int fd);
 
 /* Append to the reply as much as reply_max allows. */
 void gn_exchange_receive(struct gn_transfer *e, const char *bytes, size_t n);
