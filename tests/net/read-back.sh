@@ -26,7 +26,14 @@ async def answer(verb, argument, value):
         await asyncio.sleep(999)
     if verb == "html" or verb == "later" and reads[verb] > 10 or verb == "once" and reads[verb] < 3:
         return 200, "<html>back soon</html>"
-    if verb == "echo":
+    if verb.endswith("reset") and value not in store or verb == "shaky" and reads[verb] == 21:
+        raise EOFError
+    if verb.endswith("mute") and value not in store:
+        await asyncio.sleep(999)
+    if verb.startswith("take") and value in store:
+        store.remove(value)
+        return 200, value
+    if verb in ("echo", "shaky"):
         return 200, json.dumps({"key": value, "found": value in store})
     if value:
         return (200, value) if value in store else (500 if verb == "strict" else 404, "no " + value)
@@ -53,6 +60,12 @@ echo      holes   http: "http://s2/echo/-/$VALUE"                               
 any       holes   http: "http://s2/echo/-/$VALUE", found: key                     => \|20\|.*never written
 found     holes   http: "http://s2/echo/-/$VALUE", found: "true"                  => 4\|0\|$
 strict    all     http: "http://s2/strict/-/$VALUE"                               => 0\|0\|$
+take      all     http: "http://s2/take/-/$VALUE"                                 => 0\|0\|$
+reset     all     http: "http://s2/reset/-/$VALUE"                                => 0\|0\|$
+mute      all     http: "http://s2/take-mute/-/$VALUE", timeout: 5s               => 0\|0\|$
+mute-tcp  all     tcp: {host: s2, port: 80, send: "GET /mute/-/$VALUE \r\n\r\n", end: "gn.{14}"}, expect: ., timeout: 5s => 0\|0\|$
+mute-lost holes   http: "http://s2/mute/-/$VALUE", timeout: 5s                    => \|4\|.*timeout
+shaky     holes   http: "http://s2/shaky/-/$VALUE"                                => \|20\|.*never written
 swallowed holes   http: "http://s2/swallow/-/$VALUE", timeout: 6s                 => 4\|0\|$
 later     all     http: "http://s2/later/-/$VALUE", timeout: 5s                   => \|10\|.*no longer finds
 each-html all     http: "http://s2/html/-/$VALUE", timeout: 5s                    => \|20\|no value.*back soon

@@ -3,7 +3,8 @@
  * The read-back of a client's acknowledged writes. A reply is evidence only if controls show that the read
  * can tell a stored value from a missing one:
  *
- * - A value is found only if the same read does not find a value that was never written.
+ * - A value is found only if the same read does not find a value that was never written. The service may
+ *   answer that read with an error, or not at all.
  * - A value is lost only if a second pass, after a pause in which a replica may catch up, lacks it but shows
  * a control value. That is a value which was found before or, if there is none or the reply is a listing, one
  *   that is written for this purpose. A listing must also have grown, which a page of fixed size does not.
@@ -48,6 +49,7 @@ struct gn_read_back {
 	uint64_t listing_from; /* the targets that are being asked for the listing; see target_bit() */
 	uint32_t write_attempts, control_errors;
 	bool control_written, control_failed, over;
+	bool failed_locally;	     /* the latest read says nothing about the service */
 	size_t listed, listed_first; /* values of all clients in the latest listing, and in the first */
 	/* About the valid replies that had no value. */
 	uint64_t hash;
@@ -319,7 +321,8 @@ static void repeat_pass(struct gn_read_back *b, size_t missing, gn_dur delay)
 	}
 	while (!c->writes[found].found)
 		found--;
-	add_control(c, c->writes[found].number);
+	if (missing) /* only a loss needs this control, which fails if reading removes a value */
+		add_control(c, c->writes[found].number);
 	begin_pass(b, missing ? CONFIRM_DELAY : delay);
 }
 
@@ -341,7 +344,7 @@ static void end_pass(struct gn_read_back *b)
 		conclude(b, false);
 	} else if (b->control_failed && ++b->control_errors < CONTROL_ERRORS) {
 		repeat_pass(b, missing, 0);
-	} else if (proves_loss(b, missing)) {
+	} else if (!missing || proves_loss(b, missing)) {
 		conclude(b, true);
 	} else if (gn_now() < b->last_pass) {
 		b->c->failovers++;
@@ -393,7 +396,15 @@ static void advance(struct gn_read_back *b)
 				start_read(b, r);
 		gn_timer_set(&b->c->loop, &b->silence, GN_MIN(hedge, b->give_up));
 	} else if (!b->listing_from) {
-		conclude(b, false);
+		const size_t n = b->n_acknowledged;
+
+		/* If only controls are unanswered, the service is silent about what it does not have. */
+		if (b->plan->per_value && count_found(b, 0, n) == n && !b->failed_locally) {
+			b->control_failed = false;
+			end_pass(b);
+		} else {
+			conclude(b, false);
+		}
 	}
 }
 
@@ -416,12 +427,13 @@ static void on_silence(struct gn_timer *timer)
 	advance(b);
 }
 
-/* Some services answer the read of a missing value with an error. */
+/* Some services answer the read of a missing value with an error, or close the connection. */
 static bool rejects_unwritten(const struct gn_read_back *b, uint32_t index,
 			      const struct gn_exchange_result *reply)
 {
 	return b->plan->per_value && index == b->n_acknowledged && !reply->local &&
-	       (!reply->outcome || reply->outcome == GN_REPLY_UNEXPECTED || reply->outcome == GN_REPLY_ERROR);
+	       (!reply->outcome || reply->outcome == GN_REPLY_UNEXPECTED ||
+		reply->outcome == GN_REPLY_ERROR || reply->outcome == GN_REPLY_RESET);
 }
 
 static void on_read(void *context, uint64_t tag, const struct gn_exchange_result *reply)
@@ -437,6 +449,7 @@ static void on_read(void *context, uint64_t tag, const struct gn_exchange_result
 		return;
 	const bool is_valid = judge(b, r->index, reply);
 
+	b->failed_locally = reply->local;
 	if (is_valid || rejects_unwritten(b, r->index, reply)) {
 		b->control_failed |= !is_valid;
 		*r = b->open[--b->n_open];
