@@ -41,6 +41,70 @@ uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *cons
 	return g->naming ? g->naming->n_aliases : 0;
 }
 
+/* Return whether @name is @own, alone or followed by a dot and the @domain. */
+static bool is_name(const char *name, const char *own, const char *domain)
+{
+	const size_t n = strlen(own);
+
+	return !strncasecmp(name, own, n) &&
+	       (!name[n] || (name[n] == '.' && !strcasecmp(name + n + 1, domain)));
+}
+
+static bool is_among(const char *name, const char *const *names, uint32_t n, const char *domain)
+{
+	while (n && !is_name(name, names[n - 1], domain))
+		n--;
+	return n;
+}
+
+/* Return whether @name is one of the names of the node @v that the node @from can resolve. */
+static bool has_name(const struct gn_topology *t, uint32_t from, uint32_t v, const char *name)
+{
+	const char *const own[] = { t->nodes[v].name, t->nodes[v].group, gn_host_name(t, v) },
+			  *const * aliases;
+	const uint32_t n_aliases = gn_aliases(t, v, &aliases);
+	const struct gn_net_port *port = gn_nets_shared_port(t, from, v);
+	const char *domain = port ? t->nets->all[port->net].domain : "";
+
+	if (t->nets && !port)
+		return false;
+	return is_name(name, gn_host_name(t, v), gn_domain_name(t, v)) ||
+	       is_among(name, own, GN_ARRAY_LEN(own), domain) || is_among(name, aliases, n_aliases, domain) ||
+	       (port && is_among(name, port->aliases, port->n_aliases, domain));
+}
+
+static uint32_t node_at(const struct gn_topology *t, const struct gn_ip *ip)
+{
+	for (uint32_t v = 0; gn_ip_to_u32(ip) && v < t->n_nodes; v++)
+		if (t->nodes[v].ip == gn_ip_to_u32(ip))
+			return v;
+	return GN_NONE;
+}
+
+uint32_t gn_node_of_host(const struct gn_topology *t, uint32_t from, const char *name)
+{
+	const struct gn_naming *naming = gn_group_of(t, gn_network_owner(t, from))->naming;
+	uint32_t node = GN_NONE, n = 0;
+
+	for (uint32_t k = 0; naming && k < naming->n_hosts; k++) {
+		const struct gn_extra_host *h = &naming->hosts[k];
+
+		if (strcasecmp(h->name, name))
+			continue;
+		node = h->count ? h->first : node_at(t, &h->ip);
+		n += GN_MAX(h->count, 1u);
+	}
+	if (n && t->nets) /* the name server is not asked */
+		return n == 1 ? node : GN_NONE;
+	for (uint32_t v = 0; v < t->n_nodes - t->hidden_switch; v++) {
+		if (v != node && !gn_is_sidecar(t, v) && has_name(t, from, v, name)) {
+			node = v;
+			n++;
+		}
+	}
+	return n == 1 ? node : GN_NONE;
+}
+
 /* The first name of a line is the result of a reverse lookup. */
 static void write_line(const struct hosts *h, uint32_t v, const struct gn_ip *ip, FILE *f)
 {

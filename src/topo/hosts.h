@@ -33,6 +33,9 @@ uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *cons
 /* Return the IPv4 address that the name of @node resolves to, or 0.0.0.0 if the plan has none. */
 struct gn_ip gn_host_address(const struct gn_topology *t, uint32_t node);
 
+/* Return the only node that the host name @name denotes in the node @from, or GN_NONE. */
+uint32_t gn_node_of_host(const struct gn_topology *t, uint32_t from, const char *name);
+
 /* Write the line that maps @ip to all names of @node. These include the name of its group, which therefore
  * resolves to every member. */
 void gn_hosts_write_line(const struct gn_topology *t, uint32_t node, const struct gn_ip *ip, FILE *f);

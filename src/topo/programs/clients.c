@@ -7,6 +7,7 @@
 #include "config/program_keys.h"
 #include "config/units.h"
 #include "topo/client.h"
+#include "topo/hosts.h"
 #include "topo/programs/programs.h"
 #include "topo/variables.h"
 
@@ -705,6 +706,22 @@ int gn_planning_clients(struct gn_planning *p)
 	return 0;
 }
 
+/* Set the server of @x if its host is a further name of the same single node in all nodes of the client. */
+static void identify_server(const struct gn_topology *t, const struct gn_client_plan *c,
+			    struct gn_exchange_plan *x)
+{
+	char in_url[GN_URL_HOST_SIZE];
+	const char *host = x->url && !gn_url_parse(x->url, in_url) ? in_url : x->host;
+
+	if (!host || strchr(host, '$') || x->server != GN_NONE)
+		return;
+	x->server = gn_node_of_host(t, *c->nodes, host);
+	for (uint32_t i = 1; x->server != GN_NONE && i < c->n_nodes; i++)
+		if (gn_group_of(t, c->nodes[i]) != gn_group_of(t, c->nodes[i - 1]) &&
+		    gn_node_of_host(t, c->nodes[i], host) != x->server)
+			x->server = GN_NONE;
+}
+
 /* A request to 0.0.0.0 would reach the client's own node. */
 int gn_planning_client_addresses(struct gn_planning *p)
 {
@@ -714,8 +731,10 @@ int gn_planning_client_addresses(struct gn_planning *p)
 		const struct gn_client_plan *c = &p->t.clients[i];
 		bool uses_ip = false;
 
-		for (uint32_t k = 0; k < GN_CLIENT_EXCHANGES; k++)
+		for (uint32_t k = 0; k < GN_CLIENT_EXCHANGES; k++) {
+			identify_server(&p->t, c, (struct gn_exchange_plan *)gn_client_exchange(c, k));
 			uses_ip |= gn_exchange_uses(gn_client_exchange(c, k), "TARGET_IP");
+		}
 		for (uint32_t k = 0; uses_ip && k < c->n_targets + c->workload.n_replicas; k++) {
 			const uint32_t node =
 				k < c->n_targets ? c->targets[k] : c->workload.replicas[k - c->n_targets];

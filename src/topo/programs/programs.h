@@ -53,7 +53,8 @@ const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_fie
 /* Plan `clients:`, before the schedule. */
 int gn_planning_clients(struct gn_planning *p);
 
-/* Check that each $TARGET_IP is known, once the nodes have addresses. Return: 0. */
+/* Once the nodes have addresses and names, find the servers that aliases denote, and check that each
+ * $TARGET_IP is known. Return: 0. */
 int gn_planning_client_addresses(struct gn_planning *p);
 
 /* Warn about ${NAME}, ${IP} and ${INDEX} in the texts of @y, where only the plain forms are replaced. */
