@@ -9,13 +9,20 @@
 enum { TEXT_MAX = 1 << 20, DATAGRAM_MAX = 65000 };
 
 /* clang-format off */
+static const struct gn_key bytes_keys[] = {
+	{ "hex", "bytes as pairs of hexadecimal digits, between which spaces and variables may stand", GN_TYPE_STRING,
+	  .offset = offsetof(struct gn_raw_bytes, hex), .max = 4 * TEXT_MAX, .multiline = true, .required = true,
+	  .synonyms = "bytes binary base64" },
+};
+const struct gn_schema gn_bytes_schema = GN_SCHEMA("bytes", bytes_keys, gn_raw_bytes, "{hex: e3 01 ff}");
+
 static const struct gn_key http_keys[] = {
 	{ "url", "URL of the request, with the scheme http or https", GN_TYPE_STRING, HTTP(url), .max = 4095,
 	  .required = true, .synonyms = "uri path" },
 	{ "method", "method of the request", GN_TYPE_STRING, HTTP(method), .max = 31,
 	  .default_note = "POST with a body, otherwise GET" },
 	{ "headers", "additional header fields of the request", GN_TYPE_STRING_MAP, HTTP(headers), .synonyms = "header" },
-	{ "body", "body of the request", GN_TYPE_STRING, HTTP(body), .max = TEXT_MAX, .multiline = true,
+	{ "body", "body of the request", GN_TYPE_STRING, HTTP(body), .max = TEXT_MAX, .multiline = true, .inner = &gn_bytes_schema,
 	  .synonyms = "data json send" },
 	{ "status", "status codes that count as success", GN_TYPE_VALUES, HTTP(status), .default_note = "200 to 299",
 	  .synonyms = "code" },
@@ -30,10 +37,10 @@ const struct gn_schema gn_http_schema =
 
 static const struct gn_key tcp_keys[] = {
 	ADDRESS_KEYS,
-	{ "send", "text to send", GN_TYPE_STRING, SOCKET(send), .max = TEXT_MAX, .multiline = true,
+	{ "send", "text to send", GN_TYPE_STRING, SOCKET(send), .max = TEXT_MAX, .multiline = true, .inner = &gn_bytes_schema,
 	  .default_note = "nothing; each request opens a connection", .synonyms = "body data" },
 	{ "end", "regular expression that matches once any reply is complete; or resp, for the protocol of Redis",
-	  GN_TYPE_STRING, SOCKET(end), .max = 4095, .multiline = true,
+	  GN_TYPE_STRING, SOCKET(end), .max = 4095, .multiline = true, .inner = &gn_bytes_schema,
 	  .default_note = "the reply is complete when expect matches, or else at a line break" },
 };
 const struct gn_schema gn_tcp_schema =
@@ -41,7 +48,7 @@ const struct gn_schema gn_tcp_schema =
 
 static const struct gn_key udp_keys[] = {
 	ADDRESS_KEYS,
-	{ "send", "text of the datagram", GN_TYPE_STRING, SOCKET(send), .max = DATAGRAM_MAX, .multiline = true,
+	{ "send", "text of the datagram", GN_TYPE_STRING, SOCKET(send), .max = DATAGRAM_MAX, .multiline = true, .inner = &gn_bytes_schema,
 	  .required = true, .synonyms = "body data" },
 };
 const struct gn_schema gn_udp_schema = GN_SCHEMA("a UDP exchange", udp_keys, gn_raw_socket, "{port: 7, send: hello}");
@@ -90,7 +97,8 @@ static const struct gn_key verify_keys[] = {
 	GN_SQL_KEY(gn_raw_verify, "read the values with this SQL statement"),
 	GN_EXPECT_KEY(gn_raw_verify, "regular expression that every valid reply matches, even one without the values"),
 	{ "found", "if each value is read separately: regular expression for a reply that shows the value to exist",
-	  GN_TYPE_STRING, VERIFY(found), .max = 4095, .multiline = true, .default_note = "the reply contains the value" },
+	  GN_TYPE_STRING, VERIFY(found), .max = 4095, .multiline = true, .inner = &gn_bytes_schema,
+	  .default_note = "the reply contains the value" },
 	{ "timeout", "give up after this long without a valid reply", GN_TYPE_DURATION, VERIFY(timeout), .min = GN_MSEC,
 	  .max = TIMEOUT_MAX, .value = "10s", .synonyms = "within" },
 };
@@ -102,7 +110,8 @@ static const struct gn_key value_keys[] = {
 	{ "json", "JSON pointer to the value, such as /kvs/0/value; for a set, * stands for every element", GN_TYPE_STRING,
 	  VALUE(json), .max = 4095, .synonyms = "pointer path" },
 	{ "pattern", "regular expression whose first group, or else whole match, is the value; for a set, each match is one",
-	  GN_TYPE_STRING, VALUE(pattern), .max = 4095, .multiline = true, .synonyms = "match regex" },
+	  GN_TYPE_STRING, VALUE(pattern), .max = 4095, .multiline = true, .inner = &gn_bytes_schema,
+	  .synonyms = "match regex" },
 	{ "decode", "the encoding that the service applies to a value", GN_TYPE_CHOICE, VALUE(decode), .choices = encodings,
 	  .value = "none", .synonyms = "encoding base64" },
 };
@@ -119,7 +128,8 @@ static const struct gn_schema value_schema = GN_SCHEMA("value", value_keys, gn_r
 	  .max = 1000000, .default_note = "1, but a set is read at most once a second", .synonyms = "share ratio" }
 #define FAILED_KEY \
 	{ "failed", "regular expression or HTTP status of an error reply which proves that nothing was changed", \
-	  GN_TYPE_STRING, OPERATION(failed), .max = 4095, .multiline = true, .synonyms = "fail refused" }
+	  GN_TYPE_STRING, OPERATION(failed), .max = 4095, .multiline = true, .inner = &gn_bytes_schema, \
+	  .synonyms = "fail refused" }
 
 static const struct gn_key read_keys[] = {
 	OPERATION_KEYS,
@@ -131,7 +141,8 @@ static const struct gn_key cas_keys[] = {
 	OPERATION_KEYS,
 	FAILED_KEY,
 	{ "rejected", "regular expression or HTTP status of the reply which says that the key did not have the value $OLD",
-	  GN_TYPE_STRING, OPERATION(rejected), .max = 4095, .multiline = true, .synonyms = "conflict mismatch" },
+	  GN_TYPE_STRING, OPERATION(rejected), .max = 4095, .multiline = true, .inner = &gn_bytes_schema,
+	  .synonyms = "conflict mismatch" },
 };
 static const struct gn_schema read_schema = GN_SCHEMA("read", read_keys, gn_raw_operation, "{http: \"http://$TARGET/$KEY\"}");
 static const struct gn_schema write_schema =
@@ -308,7 +319,8 @@ static const struct gn_key state_keys[] = {
 	{ "timeout", "time after which a poll fails and the value becomes unknown", GN_TYPE_DURATION, STATE(timeout),
 	  .min = GN_MSEC, .max = 3600 * GN_SEC, .value = "1s" },
 	{ "match", "regular expression that finds the value in the reply to a poll", GN_TYPE_STRING, STATE(match),
-	  .max = 4095, .default_note = "the first line that is not blank", .synonyms = "pattern regex expect" },
+	  .max = 4095, .inner = &gn_bytes_schema, .default_note = "the first line that is not blank",
+	  .synonyms = "pattern regex expect" },
 	{ "as", "the value, in which $1 to $9 stand for the groups of the regular expression", GN_TYPE_STRING, STATE(as),
 	  .max = 255, .default_note = "the first group that matched, or else the whole match", .synonyms = "value" },
 	{ "otherwise", "the value if the reply to a poll does not match", GN_TYPE_STRING, STATE(otherwise), .max = 255,

@@ -11,6 +11,13 @@
 /* The keys that describe an exchange: one request to a service and its reply, over HTTP, TCP or UDP, in SQL,
  * or through a command or a driver. Clients and polled states share them. */
 
+/* The map form {hex: "e3 01 $VALUE"} of a payload or a pattern. The .text of such a key has the variables,
+ * and an escape \xNN for each byte, so that it is also a regular expression for those bytes. */
+struct gn_raw_bytes {
+	struct gn_raw raw;
+	struct gn_field hex;
+};
+
 struct gn_raw_http {
 	struct gn_raw raw;
 	struct gn_field url, method, headers, body, status;
@@ -26,7 +33,7 @@ struct gn_raw_exchange {
 	struct gn_field http, tcp, udp, command, driver, sql, expect;
 };
 
-extern const struct gn_schema gn_http_schema, gn_tcp_schema, gn_udp_schema;
+extern const struct gn_schema gn_bytes_schema, gn_http_schema, gn_tcp_schema, gn_udp_schema;
 
 /* Rows for the key table of `struct @tag`, which has a struct gn_raw_exchange called `exchange`. */
 /* clang-format off */
@@ -44,7 +51,7 @@ extern const struct gn_schema gn_http_schema, gn_tcp_schema, gn_udp_schema;
 	  .synonyms = "query statement" }
 #define GN_EXPECT_KEY(tag, help) \
 	{ "expect", help, GN_TYPE_STRING, .offset = offsetof(struct tag, exchange.expect), .max = 4095, \
-	  .multiline = true }
+	  .multiline = true, .inner = &gn_bytes_schema }
 /* clang-format on */
 
 /* The schema and the decoded form of an entry of `clients:` in a topology file. */

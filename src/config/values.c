@@ -3,6 +3,7 @@
  * Validates a YAML tree against the key tables and decodes it into typed values. An unknown key is reported
  * with a hint at the intended one.
  */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "config/decode.h"
 #include "config/keys.h"
 #include "config/network_keys.h"
+#include "config/program_keys.h"
 #include "config/scalar.h"
 #include "config/selector_keys.h"
 
@@ -405,6 +407,12 @@ static bool decode_text(struct walk *w, const struct gn_key *k, const struct gn_
 		gn_diag_error(w->diag, y->loc, "%s is longer than %" PRIu64 " bytes", k->name, k->max);
 		return false;
 	}
+	if (y->high_escape && k->inner == &gn_bytes_schema && w->diag->reader)
+		gn_yaml_warn(
+			w->diag->reader, y->loc,
+			"%s: in double quotes, YAML turns each escape from \\x80 to \\xff into two bytes of UTF-8; "
+			"for single bytes, write a map such as %s",
+			k->name, k->inner->example);
 	f->text = y->text;
 	return true;
 }
@@ -627,12 +635,54 @@ static bool decode_map(struct walk *w, const struct gn_key *k, const struct gn_y
 	return wrong_type(w, k, y);
 }
 
+#define HEX_VARIABLES "VALUE KEY OLD TARGET TARGET_IP NAME IP INDEX"
+
+/* Decode a struct gn_raw_bytes, and derive the text of the key @k from it. */
+static bool decode_bytes(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)
+{
+	if (!decode_map(w, k, y, f) || ((const struct gn_raw *)f->items)->bad)
+		return false;
+	const struct gn_field *hex = &((const struct gn_raw_bytes *)f->items)->hex;
+	/* Like the text of a scalar, this one must last as long as the tree. */
+	char *const text = gn_arena_alloc(w->diag->reader ? w->diag->reader->arena : w->arena,
+					  2 * strlen(hex->text) + 1),
+		    *to = text;
+	uint64_t n_bytes = 0;
+
+	for (const char *at = hex->text; *(at += strspn(at, " \t\r\n"));) {
+		const int n = (int)strcspn(at, " \t\r\n");
+		char name[16];
+
+		snprintf(name, sizeof(name), "%.*s", n - 1, at + 1);
+		if (*at == '$' && *name && gn_has_word(HEX_VARIABLES, name)) {
+			to += sprintf(to, "$%s", name);
+			at += n;
+		} else if (isxdigit((unsigned char)at[0]) && isxdigit((unsigned char)at[1])) {
+			to += sprintf(to, "\\x%.2s", at);
+			at += 2;
+			n_bytes++;
+		} else {
+			gn_diag_error(
+				w->diag, hex->at->loc,
+				"hex must consist of pairs of hexadecimal digits and variables such as $VALUE, not \"%.*s\"",
+				GN_MIN(n, 20), at);
+			return false;
+		}
+	}
+	f->text = text;
+	if (n_bytes > k->max)
+		gn_diag_error(w->diag, y->loc, "%s is longer than %" PRIu64 " bytes", k->name, k->max);
+	return n_bytes <= k->max;
+}
+
 static bool decode(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)
 {
 	if (gn_yaml_is_null(y)) {
 		gn_diag_error(w->diag, y->key ? y->key_loc : y->loc, "%s has no value", k->name);
 		return false;
 	}
+	if (k->inner == &gn_bytes_schema && y->kind == GN_YAML_MAP)
+		return decode_bytes(w, k, y, f);
 	switch (k->type) {
 	case GN_TYPE_TREE:
 		return y->kind != GN_YAML_BAD && gn_scalar_line(y, k->name, w->diag);

@@ -246,6 +246,7 @@ struct parse {
 	struct gn_yaml *documents; /* NULL unless a stream is parsed */
 	const struct anchor *anchors;
 	size_t comparisons;
+	size_t characters, bytes; /* the position of offset_of() in the text */
 };
 
 static struct gn_location location_at(const struct parse *p, size_t line, size_t col)
@@ -348,6 +349,30 @@ static bool expects_key(const struct parse *p)
 	return f && f->node->kind == GN_YAML_MAP && !f->key;
 }
 
+#define HEX_HINT "; for bytes in a request or a reply, write a map such as {hex: 00 e3}"
+
+/* Return the offset in bytes of @mark, which must not precede that of the previous call. */
+static size_t offset_of(struct parse *p, const yaml_mark_t *mark)
+{
+	for (; p->characters < mark->index && p->bytes < p->n; p->characters++)
+		while (++p->bytes < p->n && (p->text[p->bytes] & 0xc0) == 0x80)
+			;
+	return p->bytes;
+}
+
+/* The value of a scalar does not tell "\xe9" from the letter that it stands for, so this reads the source. */
+static bool has_high_escape(struct parse *p, const yaml_event_t *e)
+{
+	if (e->data.scalar.style != YAML_DOUBLE_QUOTED_SCALAR_STYLE)
+		return false;
+	const char *at = p->text + offset_of(p, &e->start_mark), *end = p->text + offset_of(p, &e->end_mark);
+
+	for (; at + 2 < end; at += *at == '\\' ? 2 : 1)
+		if (at[0] == '\\' && at[1] == 'x' && at[2] >= '8')
+			return true;
+	return false;
+}
+
 static const char *scalar_text(struct parse *p, const yaml_event_t *e)
 {
 	const size_t n = e->data.scalar.length;
@@ -355,9 +380,10 @@ static const char *scalar_text(struct parse *p, const yaml_event_t *e)
 
 	if (strlen(text) == n && !(expects_key(p) && gn_has_control(text)))
 		return text;
-	gn_diag_error(p->r->diag, location_of(p, &e->start_mark),
+	gn_diag_error(p->r->diag, location_of(p, &e->start_mark), "%s",
 		      expects_key(p) ? "a key must not contain line breaks, tabs or control characters"
-				     : "a string must not contain the character NUL");
+		      : p->documents ? "a string must not contain the character NUL"
+				     : "a string must not contain the character NUL" HEX_HINT);
 	return "?";
 }
 
@@ -370,7 +396,8 @@ static void reject_properties(struct parse *p, const yaml_mark_t *at, const void
 			      "YAML anchors (&) are not supported; use a node "
 			      "group or the key \"include\", or quote the string");
 	if (tag)
-		gn_diag_error(p->r->diag, location_of(p, at), "YAML tags (!) are not supported");
+		gn_diag_error(p->r->diag, location_of(p, at), "YAML tags (!) are not supported%s",
+			      gn_ends_with(tag, ":binary") ? HEX_HINT : "");
 }
 
 static void apply_tag(struct parse *p, struct gn_yaml *y, const char *tag)
@@ -427,6 +454,7 @@ static void on_scalar(struct parse *p, const yaml_event_t *e)
 	struct gn_yaml *y = gn_yaml_new(p->r->arena, GN_YAML_SCALAR, NULL, location_of(p, &e->start_mark));
 
 	y->text = text;
+	y->high_escape = has_high_escape(p, e);
 	y->quoted = e->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 	y->block = e->data.scalar.style == YAML_LITERAL_SCALAR_STYLE ||
 		   e->data.scalar.style == YAML_FOLDED_SCALAR_STYLE;

@@ -31,7 +31,8 @@ struct gn_yaml {
 	/* A scalar was written as a block (| or >). For a list or map, gn_yaml_emit() uses block style (one
 	 * child per line) at any depth. */
 	bool block;
-	uint8_t tag; /* enum gn_yaml_tag */
+	uint8_t tag;	  /* enum gn_yaml_tag */
+	bool high_escape; /* the scalar was written with an escape from \x80 to \xff */
 };
 
 enum { GN_FILES_MAX = 64 };

@@ -65,6 +65,22 @@ char *gn_template_expand(const char *text, const struct gn_named_text *variables
 	return gn_string_finish(&s);
 }
 
+char *gn_payload_expand(const struct gn_exchange_plan *plan, const struct gn_named_text *variables,
+			size_t *ret_n)
+{
+	char *const bytes = gn_template_expand(plan->send ? plan->send : "", variables), *to = bytes;
+
+	/* The values of variables contain no backslash. */
+	for (const char *at = bytes; *at; to++) {
+		const bool is_escape = plan->sends_bytes && *at == '\\';
+
+		*to = is_escape ? (char)strtoul((char[]){ at[2], at[3], '\0' }, NULL, 16) : *at;
+		at += is_escape ? strlen("\\x00") : 1;
+	}
+	*ret_n = (size_t)(to - bytes);
+	return bytes;
+}
+
 static bool any_uses(gn_strv texts, const char *name)
 {
 	for (; texts && *texts; texts++)

@@ -41,6 +41,7 @@ struct gn_exchange_plan {
 	enum gn_transport_kind kind;
 	const char *text;   /* for display: the URL, HOST:PORT, the command line or the statement */
 	const char *send;   /* the HTTP body or the TCP or UDP payload; NULL if there is none */
+	bool sends_bytes;   /* .send has an escape \xNN for each byte */
 	const char *expect; /* pattern (util/pattern.h) that the reply must match, or NULL */
 	/* HTTP */
 	const char *url, *method; /* without a method, GET or POST */
@@ -84,6 +85,10 @@ char *gn_template_expand(const char *text, const struct gn_named_text *variables
 
 /* Like gn_template_expand(), but write the result for the @n bytes of @text to @f. */
 void gn_template_write(const char *text, size_t n, const struct gn_named_text *variables, FILE *f);
+
+/* Return the payload of @plan with the @variables replaced, as *@ret_n bytes to free(). */
+char *gn_payload_expand(const struct gn_exchange_plan *plan, const struct gn_named_text *variables,
+			size_t *ret_n);
 
 /* Like gn_template_expand(), but put the host in brackets if it is a variable with an IPv6 address. */
 char *gn_url_expand(const char *url, const struct gn_named_text *variables);

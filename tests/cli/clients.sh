@@ -40,6 +40,19 @@ refused "$k, command: date, expect: '('" 'expect is not a valid regular expressi
 refused "$k, tcp: {host: s1, port: 1, end: '['}" 'end is not a valid regular expression'
 refused "$k, "'tcp: {host: s1, port: 1, send: "SET a 1\r\nWAIT 1 0\r\n", end: resp}' 'send has several commands'
 refused "$k, tcp: {host: s1, port: 1, send: 'PING\\r\\n', end: resp}" 'ends with a line break'
+u="$k, udp: {host: s1, port: 1, send:"
+refused "$u {hex: e3 0}}" 'hex must consist of pairs .* not "0"'
+refused "$u {hex: e3 \$VALUES}}" 'not "\$VALUES"'
+refused "$u {hex: e3 \$KEY}}" 'unknown variable "\$KEY"'
+refused "$u {hex: $(printf %0130002d 0)}}" 'send is longer than 65000 bytes'
+refused "$u {}}" 'requires the key "hex"'
+refused "$u \"\\0\"}" 'NUL; .*\{hex: '
+refused "$u !!binary 4wH/}" 'not supported; .*\{hex: '
+topology "$u \"é\\x01\"}, expect: \"é\\xE3\""
+has "an escape that is two bytes draws a warning" "$(gn validate t.yaml 2>&1 | grep hex)" \
+	'^[^;]*t.yaml:4:[0-9]+: .*expect: .* two bytes of UTF-8; .*\{hex: e3 01 ff\}$'
+topology "$u \"é\\\\xe3\\x7f\\u00e3\"}, expect: '\\xe3'"
+same "other strings draw none" "$(gn validate t.yaml 2>&1 | grep -c hex)" 0
 refused "$k, command: date, rate: 1, every: 1s" '"rate" and "every" exclude each other'
 refused "$k, command: date, rate: 0" 'rate must be from 0.001 to 20000'
 refused "$k, command: date, start: 10s" 'would start at 10s, but the run ends at 10s'

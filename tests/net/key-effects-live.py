@@ -893,6 +893,7 @@ def main():
         case(key, ran and a != b and repeats,
              f"before {a!r}, after {b!r}" + ("" if repeats else f", again {again!r}"))
     tried = UNTRIED | {c[1] for c in CASES}
+    tried |= {key + ".hex" for key in tried}  # client-bytes.sh tests this form of payloads and patterns
     missing = sorted(key for key in keys if not any((t + ".").startswith(key + ".") for t in tried))
     case(f"all {len(keys)} keys have a case", not missing, missing)
     finish()

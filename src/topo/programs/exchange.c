@@ -18,7 +18,7 @@
 
 /* ---- addresses ---- */
 
-/* In an address, a word in capitals after "$" can only be meant as a variable. */
+/* In an address or among bytes, a word in capitals after "$" can only be meant as a variable. */
 static bool check_variables(struct gn_planning *p, const struct gn_field *f, const char *variables)
 {
 	for (const char *at = f->text; (at = strchr(at, '$')); at++) {
@@ -120,6 +120,15 @@ const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_fie
 	return gn_planning_pattern(p, text, written->at->key, written->at->loc) < 0 ? NULL : written->text;
 }
 
+static void plan_payload(struct gn_planning *p, const struct gn_field *written, const char *variables,
+			 struct gn_exchange_plan *ret)
+{
+	ret->send = written->text;
+	ret->sends_bytes = written->items;
+	if (ret->sends_bytes)
+		check_variables(p, written, variables);
+}
+
 static void plan_url(struct gn_planning *p, const struct gn_field *url, const char *variables,
 		     struct gn_exchange_plan *ret)
 {
@@ -184,7 +193,7 @@ static void plan_http(struct gn_planning *p, const struct gn_field *written, con
 	plan_url(p, h ? &h->url : written, variables, ret);
 	if (!h)
 		return;
-	ret->send = h->body.text;
+	plan_payload(p, &h->body, variables, ret);
 	ret->method = h->method.text;
 	if (ret->method && (!*ret->method || ret->method[strspn(ret->method, UPPER_CASE "-")]))
 		gn_diag_error(p->diag, h->method.at->loc, "method must be a word in capitals, such as PUT");
@@ -220,10 +229,11 @@ static void plan_socket(struct gn_planning *p, const struct gn_field *written, c
 		return;
 	ret->host = gn_planning_host(p, &s->host, variables, &ret->server);
 	ret->port = (uint16_t)s->port.number;
-	ret->send = s->send.at && (*s->send.text || ret->kind == GN_EXCHANGE_UDP) ? s->send.text : NULL;
+	if (s->send.at && (*s->send.text || ret->kind == GN_EXCHANGE_UDP))
+		plan_payload(p, &s->send, variables, ret);
 	ret->resp = s->end.at && !strcmp(s->end.text, GN_END_RESP);
 	ret->end = ret->resp ? NULL : gn_planning_reply_pattern(p, &s->end);
-	if (ret->resp && ret->send)
+	if (ret->resp && ret->send && !ret->sends_bytes)
 		check_resp_request(p, &s->send);
 	ret->text = gn_arena_format(&p->arena, "%s:%u", ret->host, ret->port);
 }

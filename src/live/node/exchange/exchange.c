@@ -85,6 +85,23 @@ struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e)
 	return (struct gn_pattern_subject){ .text = e->reply.n ? e->reply.text : "", .n = e->reply.n };
 }
 
+const char *gn_exchange_excerpt(const struct gn_transfer *e, char ret[GN_DETAIL_TEXT])
+{
+	const struct gn_pattern_subject reply = gn_exchange_subject(e);
+	const size_t n = GN_MIN(reply.n, (size_t)GN_DETAIL_TEXT - 1);
+	size_t text = 0, used = 0;
+
+	for (size_t step = 1; step && text < n; text += step)
+		step = memchr("\r\n\t", reply.text[text], 3) ? 1 : gn_printable_length(reply.text + text);
+	snprintf(ret, GN_DETAIL_TEXT, "%.*s", (int)n, reply.text);
+	for (size_t i = 0; text < n && i < n && used + strlen("\\x00") < GN_DETAIL_TEXT; i++) {
+		const unsigned char c = (unsigned char)reply.text[i];
+
+		used += (size_t)sprintf(ret + used, c > ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
+	}
+	return ret;
+}
+
 void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)
 {
 	char *detail = e->result.detail;
@@ -168,10 +185,11 @@ static void release(struct gn_transfer *e)
 void gn_exchange_finish(struct gn_transfer *e)
 {
 	const struct gn_pattern_subject reply = gn_exchange_subject(e);
+	char excerpt[GN_DETAIL_TEXT];
 
 	if (!e->result.outcome && e->expect && !gn_pattern_find(e->expect, &reply))
-		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%.*s", GN_DETAIL_TEXT,
-				 reply.n ? reply.text : "an empty reply");
+		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "%s",
+				 reply.n ? gn_exchange_excerpt(e, excerpt) : "an empty reply");
 	/* What broke this connection has probably broken the idle ones too, and each would cost a request. */
 	if (e->reused && e->result.outcome && e->result.outcome != GN_REPLY_UNEXPECTED)
 		e->x->stale = GN_MAX(e->x->stale, e->started);
@@ -197,14 +215,15 @@ static void on_deadline(struct gn_timer *timer)
 	/* on_done() may start exchanges that fail at once, so the number of rounds is limited. */
 	for (uint32_t left = x->in_flight; left && x->first && x->first->deadline <= now; left--) {
 		struct gn_transfer *e = x->first;
+		char excerpt[GN_DETAIL_TEXT];
 
 		if (!e->result.outcome && x->transport->on_timeout)
 			x->transport->on_timeout(e);
-		gn_exchange_fail(e, GN_REPLY_TIMEOUT, "%s%.*s",
+		gn_exchange_fail(e, GN_REPLY_TIMEOUT, "%s%s",
 				 e->reply.n	? "incomplete reply: "
 				 : e->resolving ? "no reply from the name server"
 						: "no reply",
-				 GN_DETAIL_TEXT, gn_exchange_subject(e).text);
+				 gn_exchange_excerpt(e, excerpt));
 		gn_exchange_finish(e);
 	}
 	gn_timer_set(x->o.loop, timer, x->first ? x->first->deadline : GN_NEVER);

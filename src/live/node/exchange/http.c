@@ -139,6 +139,7 @@ static void leave_connection(struct http_exchange *h, bool is_closing)
 static void finish(CURL *easy, CURLcode code)
 {
 	struct http_exchange *h;
+	char excerpt[GN_DETAIL_TEXT];
 	long status = 0;
 
 	curl.curl_easy_getinfo(easy, CURLINFO_PRIVATE, &h);
@@ -158,8 +159,8 @@ static void finish(CURL *easy, CURLcode code)
 	if (code)
 		record_failure(h, code);
 	else if (!is_expected(h->e.x->o.plan->statuses, status))
-		gn_exchange_fail(&h->e, GN_REPLY_UNEXPECTED, "HTTP %ld%s%.*s", status,
-				 h->e.reply.n ? ": " : "", GN_DETAIL_TEXT, gn_exchange_subject(&h->e).text);
+		gn_exchange_fail(&h->e, GN_REPLY_UNEXPECTED, "HTTP %ld%s%s", status, h->e.reply.n ? ": " : "",
+				 gn_exchange_excerpt(&h->e, excerpt));
 	gn_exchange_finish(&h->e);
 }
 
@@ -422,8 +423,11 @@ static bool set_request(struct http_exchange *h, const struct gn_named_text *var
 	for (gn_strv header = plan->headers; *header; header++)
 		add_header(h, *header, variables);
 	if (plan->send) {
-		h->body = gn_template_expand(plan->send, variables);
+		size_t n;
+
+		h->body = gn_payload_expand(plan, variables, &n);
 		add_header(h, "Expect:", variables); /* 100-continue costs a round trip */
+		curl.curl_easy_setopt(h->easy, CURLOPT_POSTFIELDSIZE, (long)n);
 		curl.curl_easy_setopt(h->easy, CURLOPT_POSTFIELDS, h->body);
 	}
 	curl.curl_easy_setopt(h->easy, CURLOPT_HTTPHEADER, h->headers);

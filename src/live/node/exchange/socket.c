@@ -334,7 +334,6 @@ static struct connection *reuse(struct socket_exchange *s)
 /* Return: 0 or -errno. */
 static int connect_and_send(struct socket_exchange *s)
 {
-	s->length = strlen(s->request);
 	s->c = reuse(s);
 	if (s->c) {
 		s->c->exchange = s;
@@ -352,7 +351,7 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	const struct gn_exchange_plan *plan = e->x->o.plan;
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
 
-	s->request = gn_template_expand(plan->send ? plan->send : "", variables);
+	s->request = gn_payload_expand(plan, variables, &s->length);
 	s->server = find_server(e->x, host);
 	const int r = connect_and_send(s);
 

@@ -81,6 +81,9 @@ void gn_exchange_receive_value(struct gn_transfer *e, const char *bytes, size_t 
 /* Return the reply so far, for matching. */
 struct gn_pattern_subject gn_exchange_subject(const struct gn_transfer *e);
 
+/* Write the beginning of the reply to @ret, with escapes such as \x00 if it is not text. Return: @ret. */
+const char *gn_exchange_excerpt(const struct gn_transfer *e, char ret[GN_DETAIL_TEXT]);
+
 /* Record a failure, unless one is recorded already. */
 void gn_exchange_fail(struct gn_transfer *e, enum gn_exchange_outcome outcome, const char *fmt, ...)
 	GN_PRINTF(3, 4);

@@ -44,7 +44,8 @@ static const struct {
 	{ "cut UTF-8", "# \xe2\x82",
 	  "t.yaml:1:3: byte 0xe2 is not valid UTF-8 text; save the file as UTF-8\n" },
 	{ "escaped NUL", "name: \"a\\0b\"\n" LAN,
-	  "t.yaml:1:7: a string must not contain the character NUL\n"
+	  "t.yaml:1:7: a string must not contain the character NUL; for bytes in a request or a reply, write a "
+	  "map such as {hex: 00 e3}\n"
 	  "t.yaml:1:7: name \"?\" may contain only letters, digits, \"-\", \"_\" and \".\"\n" },
 	{ "anchor and alias", "nodes: &a [{name: n, count: 3}]\nlinks: *a\n",
 	  "t.yaml:1:8: YAML anchors (&) are not supported; use a node group or the key \"include\", or "
