@@ -19,7 +19,7 @@
 #include "report/service.h"
 #include "store/directory.h"
 #include "store/reader.h"
-#include "store/service/histories.h"
+#include "store/consistency/histories.h"
 #include "study/analysis/analysis.h"
 #include "study/compare/html_report.h"
 #include "study/tables.h"

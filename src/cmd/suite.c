@@ -10,7 +10,7 @@
 #include "live/control/entry.h"
 #include "metrics/metrics.h"
 #include "report/json.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "util/printable.h"
 
 #define DEFAULT_TIMEOUT (60 * GN_SEC)

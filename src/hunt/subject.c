@@ -9,6 +9,7 @@
 #include "config/units.h"
 #include "live/node/container/container.h"
 #include "live/run/start.h"
+#include "topo/client.h"
 #include "topo/hunt.h"
 #include "topo/load/inputs.h"
 #include "topo/load/load.h"
@@ -112,6 +113,29 @@ static void add_check(struct gn_yaml_reader *r, struct gn_yaml *tree, uint32_t n
 	gn_yaml_set(r, tree, set, 0);
 }
 
+/* A client that stops early, such as one that loads data, cannot show a recovery. If others go on, add a
+ * check for each of those. Return: whether that was the case. */
+static bool check_lasting_clients(struct gn_yaml_reader *r, struct gn_yaml *tree, const struct gn_topology *t,
+				  uint32_t *n)
+{
+	uint32_t lasting = 0;
+
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		lasting += t->clients[i].until >= t->duration;
+	for (const struct gn_client_plan *c = t->clients;
+	     lasting < t->n_clients && c < t->clients + t->n_clients; c++) {
+		GN_CLEANUP(gn_free_p) char *name = gn_format("\"%s\"", c->name);
+		bool is_wanted = c->until >= t->duration;
+
+		for (const struct gn_check *k = t->checks; k < t->checks + t->n_checks; k++)
+			is_wanted &= k->eventual != GN_EVENTUALLY_SERVED || !k->subject ||
+				     strcmp(k->subject, c->name);
+		if (is_wanted)
+			add_check(r, tree, (*n)++, "eventually: served, client: ", name);
+	}
+	return lasting && lasting < t->n_clients;
+}
+
 /* Add the default checks to the @tree of @t, and make the run last for its whole duration. */
 static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const struct gn_topology *t)
 {
@@ -125,7 +149,8 @@ static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const s
 		gn_yaml_set(r, tree, set, 0);
 	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++)
 		if (!(t->hunt->ignored & eventuals[e].bit) && gn_eventual_applies(t, e) &&
-		    gn_find_eventual(t, e) == GN_NONE)
+		    gn_find_eventual(t, e) == GN_NONE &&
+		    (e != GN_EVENTUALLY_SERVED || !check_lasting_clients(r, tree, t, &n)))
 			add_check(r, tree, n++, "eventually: ", eventuals[e].keyword);
 	for (size_t i = 0; i < GN_ARRAY_LEN(wrongs); i++)
 		if (!(t->hunt->ignored & wrongs[i].bit) && gn_topology_has(t, wrongs[i].needs, NULL) &&

@@ -16,7 +16,7 @@
 #include "live/checks/bounds.h"
 #include "live/run/start.h"
 #include "sim/simulated_run.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "store/node_data.h"
 #include "store/tree.h"
 #include "study/outcome.h"

@@ -9,7 +9,7 @@
 
 #include "live/checks/bounds.h"
 #include "live/run/start.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "study/outcome.h"
 #include "topo/load/inputs.h"
 #include "util/proc.h"

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "store/service/largest_part.h"
 #include "util/printable.h"
 
@@ -19,32 +19,6 @@
 #define RECORDING_DELAY ((int64_t)(100 * GN_MSEC))
 /* A fault is felt for this long after its end, plus its own duration, because TCP backs off exponentially. */
 #define AFTERMATH ((int64_t)(2 * GN_SEC))
-
-/*
- * Lists the faults that can disturb the leader ?2 of the state ?1, another node of that state, or the path
- * between the two. The columns are that node, the period in which the fault is felt, and an enum certainty.
- *
- * The record has the ends of the changed links, but no routes. A link between two switches or routers may
- * therefore be part of any path. Any host without a state or a client may be one that the cluster needs.
- */
-static const char disturbances_sql[] =
-	"WITH holder(id) AS (SELECT node FROM state_source WHERE name = ?1),"
-	" hit AS (SELECT fault, node, side, kind != 'host' AS forwards, kind = 'host' AND node NOT IN holder"
-	"   AND node NOT IN (SELECT node FROM client) AS other FROM fault_node JOIN node ON id = node),"
-	" f AS (SELECT id, t_ns, 2 * ifnull(until_ns, ?3) - t_ns + ?4 AS felt, what, count(node) AS nodes,"
-	"   total(forwards) AS forwarders, total(other) AS others, max(node = ?2) AS on_leader"
-	"   FROM fault LEFT JOIN hit ON fault = id GROUP BY id),"
-	" pair AS (SELECT fault, b.node, max(a.side = b.side) AS together, max(a.side != b.side) AS apart"
-	"   FROM hit AS a JOIN hit AS b USING (fault) WHERE a.node = ?2 AND (b.other OR b.node IN holder)"
-	"   GROUP BY fault, b.node),"
-	" parted AS (SELECT fault, node FROM pair JOIN f ON id = fault"
-	"   WHERE CASE what WHEN 'partition' THEN NOT together WHEN 'cut' THEN apart END)"
-	" SELECT h.id, t_ns, felt, CASE WHEN nodes = 0 THEN 1 WHEN what IN ('partition', 'cut') THEN"
-	"   iif((f.id, h.id) IN parted, 2, f.id IN (SELECT fault FROM parted WHERE node NOT IN holder))"
-	"  WHEN on_leader + ((f.id, h.id) IN (SELECT fault, node FROM hit))"
-	"   > (what IN ('set', 'down') AND forwarders = 0) THEN 2"
-	"  ELSE others > 0 OR forwarders > (what IN ('set', 'down')) END AS certainty"
-	" FROM f, holder AS h WHERE h.id != ?2 AND certainty ORDER BY felt DESC, f.id";
 
 enum certainty { UNDISTURBED, POSSIBLY, CERTAINLY };
 
@@ -59,37 +33,92 @@ struct office {
 	const struct gn_state_history *h;
 	struct gn_largest_part *part;
 	const struct gn_state_holder *leader;
-	struct disturbance *faults; /* by descending @felt; read at the first deposal */
+	struct disturbance *faults; /* by descending @felt; listed at the first deposal */
 	size_t n, cap;
 	bool has_faults;
 	bool *disturbed; /* work space, by node */
 };
 
-static int read_faults(sqlite3 *db, struct office *o, struct gn_err *err)
+/* The sides of a fault on which there are switches or routers, and hosts that the cluster may need. */
+struct third_parties {
+	int64_t forwarders, hosts;
+	size_t n;
+	bool is_separating; /* the records say whom the fault separated */
+};
+
+static struct third_parties third_parties_of(const struct gn_state_history *h,
+					     const struct gn_recorded_fault *x)
 {
-	int r = 0;
+	const struct gn_recorded_faults *f = h->faults;
+	struct third_parties t = { .is_separating =
+					   x->what == GN_ACTION_PARTITION || x->what == GN_ACTION_CUT };
+	size_t n;
+	const struct gn_fault_place *p = gn_fault_places(f, x, &n);
+
+	for (size_t i = 0; i < f->n_separations; i++)
+		t.is_separating |= f->separations[i].fault == x->id;
+	for (size_t i = 0; i < n; i++) {
+		const bool is_needed =
+			!p[i].has_client && !gn_is_holder(h, p[i].node) && gn_is_related(f, p[i].node);
+
+		if (p[i].forwards ? !t.is_separating : is_needed) {
+			*(p[i].forwards ? &t.forwarders : &t.hosts) |= p[i].sides;
+			t.n++;
+		}
+	}
+	return n ? t : (struct third_parties){ .hosts = -1, .n = 2 };
+}
+
+/* Return whether the fault @x disturbs the leader, the node @node or the path between the two. The record has
+ * no routes, so a link between two switches or routers may be part of any path. */
+static enum certainty certainty_of(const struct office *o, const struct gn_recorded_fault *x,
+				   const struct third_parties *t, int64_t node)
+{
+	const struct gn_recorded_faults *f = o->h->faults;
+	const int64_t leader = gn_fault_sides(f, x, o->leader->id), own = gn_fault_sides(f, x, node);
+
+	if (gn_fault_separates(f, x, o->leader->id, node))
+		return CERTAINLY;
+	if (gn_verb_is_on_nodes(x->what))
+		return leader || own ? CERTAINLY : t->n ? POSSIBLY : UNDISTURBED;
+	if (gn_fault_is_between(x, leader, own) || gn_fault_is_between(x, leader | own, t->forwarders))
+		return CERTAINLY;
+	if (x->what == GN_ACTION_PARTITION)
+		return t->hosts & ~leader ? POSSIBLY : UNDISTURBED;
+	return t->hosts || (t->n > 1 && gn_fault_is_between(x, t->forwarders, t->forwarders)) ? POSSIBLY
+											      : UNDISTURBED;
+}
+
+static int compare_felt(const void *pa, const void *pb)
+{
+	const struct disturbance *a = pa, *b = pb;
+
+	return (a->felt < b->felt) - (a->felt > b->felt);
+}
+
+static void list_disturbances(struct office *o)
+{
+	const struct gn_state_history *h = o->h;
+	const size_t leader = (size_t)(o->leader - h->nodes);
 
 	o->has_faults = true;
-	GN_EACH_ROW (q, db, disturbances_sql,
-		     GN_ROW(gn_text(o->h->name), gn_integer(o->leader->id), gn_integer(o->h->end),
-			    gn_integer(AFTERMATH)),
-		     r, err) {
-		struct disturbance d = { 0, GN_MIN(sqlite3_column_int64(q, 1), INT64_MAX - 1),
-					 sqlite3_column_int64(q, 2), sqlite3_column_int(q, 3) };
+	for (const struct gn_recorded_fault *x = h->faults->all; x < h->faults->all + h->faults->n; x++) {
+		const struct third_parties t = third_parties_of(h, x);
+		const int64_t felt = 2 * GN_MIN(x->end, GN_MIN(h->end, INT64_MAX / 4)) - x->begin + AFTERMATH;
+		const bool *part = gn_largest_part_before(o->part, x->begin + 1);
 
-		while (d.node < o->h->n && o->h->nodes[d.node].id != sqlite3_column_int64(q, 0))
-			d.node++;
-		if (d.node == o->h->n)
-			continue;
-		if (d.certainty == POSSIBLY) {
-			const bool *part = gn_largest_part_before(o->part, d.t + 1);
+		for (size_t i = 0; i < h->n; i++) {
+			const enum certainty certainty =
+				i == leader ? UNDISTURBED : certainty_of(o, x, &t, h->nodes[i].id);
 
-			if (!part[d.node] || !part[o->leader - o->h->nodes])
-				d.certainty = CERTAINLY;
+			if (certainty)
+				*GN_APPEND(o->faults, o->n, o->cap) = (struct disturbance){
+					i, x->begin, felt, part[i] && part[leader] ? certainty : CERTAINLY
+				};
 		}
-		*GN_APPEND(o->faults, o->n, o->cap) = d;
 	}
-	return r;
+	if (o->n)
+		qsort(o->faults, o->n, sizeof(*o->faults), compare_felt);
 }
 
 /* Return whether @node was running from @from to @until and, if @shown is set, always had a value. */
@@ -173,13 +202,12 @@ static void add(struct gn_measurement *v, const struct office *o, const struct g
 	}
 }
 
-static int count_deposals(sqlite3 *db, struct office *o, struct gn_measurement *result, struct gn_err *err)
+static void count_deposals(struct office *o, struct gn_measurement *result)
 {
 	const struct gn_state_change *left =
 		NULL; /* the change after the role, if only failed polls followed */
-	int r = 0;
 
-	for (size_t i = 1; !r && i < o->leader->n; i++) {
+	for (size_t i = 1; i < o->leader->n; i++) {
 		const struct gn_state_change *to = &o->leader->changes[i];
 
 		left = to->is_leader || !to->is_running || to->is_starting ? NULL
@@ -187,12 +215,12 @@ static int count_deposals(sqlite3 *db, struct office *o, struct gn_measurement *
 									   : left;
 		if (!left || !to->value)
 			continue;
-		r = o->has_faults ? 0 : read_faults(db, o, err);
-		if (!r && to->t >= 0 && to->t < o->h->end && !is_justified(o, left->earliest, to->t))
+		if (!o->has_faults)
+			list_disturbances(o);
+		if (to->t >= 0 && to->t < o->h->end && !is_justified(o, left->earliest, to->t))
 			add(result, o, to);
 		left = NULL;
 	}
-	return r;
 }
 
 /* Say in @result if elections can have escaped the record. */
@@ -223,7 +251,8 @@ static void find_gaps(const struct office *o, struct gn_measurement *result)
 	result->at_most = INFINITY;
 }
 
-static int count_in(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
+static int count_in(sqlite3 *db GN_UNUSED, const struct gn_state_history *h, void *context,
+		    struct gn_err *err GN_UNUSED)
 {
 	struct gn_measurement *result = context;
 	struct office o = { .h = h };
@@ -231,19 +260,18 @@ static int count_in(sqlite3 *db, const struct gn_state_history *h, void *context
 	if (h->leaders > 1)
 		return 0;
 	GN_CLEANUP(gn_free_p) bool *disturbed = gn_alloc(h->n, sizeof(*disturbed));
-	int r = gn_largest_part_new(db, h, &o.part, err);
 
+	o.part = gn_largest_part_new(h);
 	if (h->leaders)
 		result->value = fmax(result->value, 0);
-	for (size_t i = 0; !r && i < h->n; i++) {
+	for (size_t i = 0; i < h->n; i++) {
 		o = (struct office){ .h = h, .part = o.part, .leader = &h->nodes[i], .disturbed = disturbed };
-		r = count_deposals(db, &o, result, err);
+		count_deposals(&o, result);
 		free(o.faults);
 	}
-	if (!r)
-		find_gaps(&o, result);
+	find_gaps(&o, result);
 	gn_largest_part_free(o.part);
-	return r;
+	return 0;
 }
 
 int gn_needless_elections(sqlite3 *db, const char *name, struct gn_measurement *ret, struct gn_err *err)

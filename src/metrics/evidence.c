@@ -1,209 +1,460 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * A successful request proves only that the service worked at some instant between its start and its reply.
+ * The worst values follow from that fact. A tolerance of the estimates can lower a best value, and so keep a
+ * check from failing, but it cannot shorten the time for which there is no proof.
+ */
 #include "metrics/evidence.h"
+
+#include <stdarg.h>
 
 #include "store/service/outages.h"
 #include "store/service/state_history.h"
 
-/* A percentile or a rate of fewer requests says nothing about a service. */
-#define FEW_REQUESTS "10"
+/* A fault this close to the start or the end of a client's requests coincides with it. */
+#define SLACK ((int64_t)(50 * GN_MSEC))
 
-/*
- * For the clients that are called ?1: the period in which each sent requests, its last success, and the pairs
- * of clients that observe for each other because they have a target in common.
+enum {
+	FEW_REQUESTS = 10, /* a percentile or a rate of fewer requests says nothing about a service */
+	WAIT_DIVISOR = 5,  /* a wait for this part of the limit on the downtime may be an outage */
+};
+
+/* What one client saw. */
+struct observation {
+	sqlite3 *db;
+	const struct gn_check *check;
+	const struct gn_past_client *c;
+	struct gn_recorded_faults faults;
+	struct gn_pauses pauses;
+	int64_t *proven; /* by request: the earliest successful reply to it or a later one, or INT64_MAX */
+	int64_t end;	 /* of the run */
+	void *result;
+};
+
+static void observation_done(struct observation *o)
+{
+	gn_recorded_faults_done(&o->faults);
+	free(o->pauses.all);
+	free(o->proven);
+}
+
+/* Call @examine for each client of the check that has sent a request. */
+static int observe(struct observation *o, int64_t wait, int (*examine)(const struct observation *),
+		   struct gn_err *err)
+{
+	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
+	int r = gn_run_observed(o->db, &o->end, err);
+
+	if (!r)
+		r = gn_past_clients_read(o->db, o->check->subject, &clients, err);
+	if (!r)
+		r = gn_recorded_faults_read(o->db, &o->faults, err);
+	for (size_t k = 0; !r && k < clients.n; k++) {
+		const struct gn_past_client *c = o->c = &clients.all[k];
+
+		free(o->proven);
+		if (!(o->proven = malloc((c->n + 1) * sizeof(*o->proven))))
+			return gn_fail(err, -ENOMEM, "out of memory");
+		o->proven[c->n] = INT64_MAX;
+		for (size_t i = c->n; i--;)
+			o->proven[i] = GN_MIN(o->proven[i + 1], c->requests[i].outcome == GN_PAST_OK
+									? c->requests[i].ended
+									: INT64_MAX);
+		o->pauses.n = 0;
+		r = gn_faults_select(o->db, &o->faults, GN_OF_CLIENTS("id = ?"), gn_integer(c->id), err);
+		if (!r)
+			r = gn_pauses_find(c, &o->faults, GN_MAX(wait, c->stall), &o->pauses, err);
+		if (!r && c->n && examine(o))
+			r = gn_fail(err, -ENOMEM, "out of memory");
+	}
+	return r;
+}
+
+/* Return the earliest successful reply to a request that was sent at @t or later, or INT64_MAX. */
+static int64_t proven_after(const struct observation *o, int64_t t)
+{
+	return o->proven[GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent < t)];
+}
+
+static double in_seconds(int64_t t)
+{
+	return (double)t / GN_SEC;
+}
+
+/* ---- bounds ---- */
+
+/* Raise the upper bound to @worst, with the reason and what would lower it. */
+static GN_PRINTF(3, 4) void widen(struct gn_bounds *b, double worst, const char *fmt, ...)
+{
+	va_list args;
+
+	if (worst <= b->worst)
+		return;
+	b->worst = worst;
+	va_start(args, fmt);
+	vsnprintf(b->why, sizeof(b->why), fmt, args);
+	va_end(args);
+}
+
+/* Nothing bounds what a fault did while the client was not sending. A fault at time zero only sets the scene
+ * for a client that starts later, but a program may be silent because of it. */
+static void doubt_absence(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	const int64_t first = c->requests[0].sent - c->interval - SLACK, last = c->requests[c->n - 1].sent;
+
+	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++) {
+		const bool sets_scene = x->begin <= SLACK && x->end > x->begin && !c->reported;
+		const bool misses_start = !sets_scene && (x->begin < first || x->begin > last);
+		const int64_t t = misses_start ? x->begin : x->end;
+
+		if (misses_start || (t != INT64_MAX && (t < first || t > last + c->interval + SLACK)))
+			widen(o->result, INFINITY,
+			      "the client %s had %s at %s%s; let it send for the whole run", c->name,
+			      t < first ? "not started" : "stopped", misses_start ? "" : "the end of ",
+			      x->title);
+	}
+}
+
+static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
+			 int (*examine)(const struct observation *), struct gn_bounds *b, struct gn_err *err)
+{
+	GN_CLEANUP(observation_done) struct observation o = { .db = db, .check = c, .result = b };
+
+	return observe(&o, wait, examine, err);
+}
+
+/* ---- outages ---- */
+
+struct period {
+	int64_t from, until;
+};
+
+static const char *remedy_for(const struct gn_past_client *c, int64_t unproven)
+{
+	return c->reported		     ? "let its program report more often, from time zero to the end"
+	       : 2 * c->interval >= unproven ? "raise its rate"
+					     : "raise the limit, because its requests were slow";
+}
+
+/* Return the period from @from until the service is proven to work. A program is observed until the run ends.
  */
-#define OBSERVERS                                                                                           \
-	"WITH used AS (SELECT client, target, min(t_ns) AS first, max(t_ns) AS last,"                       \
-	"  max(t_ns) FILTER (WHERE outcome = 'ok') AS served FROM request WHERE outcome != 'unfinished'"    \
-	"  AND client IN (SELECT id FROM client WHERE ?1 IS NULL OR name = ?1) GROUP BY client, target),"   \
-	" span AS (SELECT client, name, interval_ns, ifnull(interval_ns, 0) AS step, min(first) AS first,"  \
-	"  max(last) AS last, max(served) AS served FROM used JOIN client ON id = client GROUP BY client)," \
-	" peer AS (SELECT a.client AS own, span.* FROM used AS a JOIN used AS b ON a.target IS b.target"    \
-	"  JOIN span ON span.client = b.client)"
+static struct period unproven_from(const struct observation *o, int64_t from)
+{
+	const int64_t until = proven_after(o, from + 1);
+
+	return (struct period){ from, until < INT64_MAX ? until
+				      : o->c->reported	? GN_MAX(o->end, from)
+							: from };
+}
+
+/* An outage can fill any period that contains no whole successful request. */
+static void bound_longest(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	const int64_t start = c->reported ? 0 : c->requests[0].sent;
+	struct period longest = { start, start + c->interval };
+
+	doubt_absence(o);
+	if (o->proven[c->n - 1] == INT64_MAX)
+		widen(o->result, INFINITY,
+		      "the last request of the client %s did not succeed; let it send for longer", c->name);
+	for (size_t i = 0; i <= c->n; i++) {
+		const struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
+
+		if (p.until - p.from > longest.until - longest.from)
+			longest = p;
+	}
+	widen(o->result, (double)(longest.until - longest.from),
+	      "the client %s cannot rule out an outage of %.3f s after %.3f s; %s", c->name,
+	      in_seconds(longest.until - longest.from), in_seconds(GN_MAX(longest.from, start)),
+	      remedy_for(c, longest.until - longest.from));
+}
+
+static int examine_outage(const struct observation *o)
+{
+	struct gn_bounds *b = o->result;
+
+	for (size_t i = 0; i < o->pauses.n; i++)
+		b->best = fmax(b->best, (double)o->pauses.all[i].least);
+	bound_longest(o);
+	return 0;
+}
+
+int gn_bound_outage(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	b->best = 0;
+	return bound_clients(db, c, INT64_MAX, examine_outage, b, err);
+}
+
+static int compare_periods(const void *pa, const void *pb)
+{
+	const struct period *a = pa, *b = pb;
+
+	return (a->from > b->from) - (a->from < b->from);
+}
+
+/* Any time between two requests may have been an outage, so their sum bounds nothing. The sum therefore has
+ * the unproven periods in which something happened: an outage, a failure, a long wait or the start of a
+ * fault. */
+static int examine_downtime(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	GN_CLEANUP(gn_free_p) struct period *all = malloc((o->pauses.n + o->faults.n + 2) * sizeof(*all));
+	struct gn_bounds *b = o->result;
+	int64_t least = 0, most = 0, counted = INT64_MIN, periods = 0;
+	size_t n = 0;
+
+	if (!all)
+		return -ENOMEM;
+	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
+		least += p->least;
+		all[n] = unproven_from(o, p->symptom.healthy);
+		all[n].until = GN_MAX(all[n].until, p->end);
+		n++;
+	}
+	for (size_t i = 0; i < o->faults.n; i++)
+		all[n++] = unproven_from(o, GN_MAX(o->faults.all[i].begin, c->requests[0].sent - 1));
+	for (int last = 0; c->reported && last < 2;
+	     last++) { /* a program's silence at either end is a wait */
+		all[n] = unproven_from(o, last ? c->requests[c->n - 1].sent : -1);
+		n += (double)(all[n].until - all[n].from - c->interval) > o->check->bound / WAIT_DIVISOR;
+	}
+	qsort(all, n, sizeof(*all), compare_periods);
+	for (const struct period *p = all; p < all + n; p++) {
+		periods += p->from > counted;
+		most += GN_MAX(p->until, counted) - GN_MAX(p->from, counted);
+		counted = GN_MAX(p->until, counted);
+	}
+	b->best = fmax(b->best, (double)least);
+	bound_longest(o);
+	widen(b, (double)most,
+	      "the client %s cannot rule out a downtime of %.3f s around %d faults or pauses; %s", c->name,
+	      in_seconds(most), (int)periods, remedy_for(c, (most - least) / GN_MAX(periods, (int64_t)1)));
+	return 0;
+}
+
+int gn_bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	b->best = 0;
+	return bound_clients(db, c, (int64_t)c->bound / WAIT_DIVISOR, examine_downtime, b, err);
+}
+
+/* ---- errors and latency ---- */
+
+/* Return how many requests a program left out, while it was in an outage but not waiting for a reported one.
+ */
+static int64_t count_unreported(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	int64_t n = 0;
+
+	for (const struct gn_pause *p = o->pauses.all;
+	     c->reported && c->interval && p < o->pauses.all + o->pauses.n; p++) {
+		const size_t next = p->symptom.first;
+
+		if (p->is_outage)
+			n += GN_MAX((next < c->n ? c->requests[next].sent : p->end) - p->begin, (int64_t)0) /
+			     c->interval;
+	}
+	return n;
+}
+
+static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	int r = 0;
+
+	GN_EACH_ROW (q, db,
+		     "SELECT name, sum(requests) FROM client_total JOIN client ON id = client"
+		     " WHERE ?1 IS NULL OR name = ?1 GROUP BY name HAVING sum(requests) < ?2",
+		     GN_ROW(gn_text(c->subject), gn_integer(FEW_REQUESTS)), r, err)
+		widen(b, INFINITY,
+		      "the client %s finished only %d of the %d requests that are needed; raise its rate",
+		      gn_db_string(q, 0), sqlite3_column_int(q, 1), FEW_REQUESTS);
+	return r;
+}
+
+static int examine_errors(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	const int64_t unreported = count_unreported(o);
+	const double all = (double)c->n + (double)unreported;
+	int64_t errors = 0, unknown = unreported;
+	struct gn_bounds *b = o->result;
+
+	for (size_t i = 0; i < c->n; i++) {
+		errors += gn_has_failed(&c->requests[i]);
+		unknown += !gn_has_failed(&c->requests[i]) && c->requests[i].outcome != GN_PAST_OK;
+	}
+	b->best = fmax(b->best, (double)errors / all);
+	doubt_absence(o);
+	widen(b, (double)(errors + unknown) / all,
+	      "%d requests of the client %s have no recorded outcome, and may have failed", (int)unknown,
+	      c->name);
+	return 0;
+}
+
+int gn_bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	b->best = 0;
+	return doubt_few(db, c, b, err) ?: bound_clients(db, c, INT64_MAX, examine_errors, b, err);
+}
+
+/* A request without a reply may have been arbitrarily slow, whatever its cause. Only a quick error has no
+ * latency. */
+static int examine_latency(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	uint64_t quick = 0, slow = 0, rejected = 0, unanswered = (uint64_t)count_unreported(o);
+
+	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
+		const bool is_quick = (double)(r->ended - r->sent) <= o->check->bound;
+
+		++*(r->outcome == GN_PAST_OK		       ? is_quick ? &quick : &slow
+		    : r->outcome == GN_PAST_FAILED && is_quick ? &rejected
+							       : &unanswered);
+	}
+	doubt_absence(o);
+	if (2 * rejected > c->n)
+		widen(o->result, INFINITY, "most requests of the client %s failed, and have no latency",
+		      c->name);
+	if (quick * 1000000 < (quick + slow + unanswered) * (o->check->percentile ?: GN_P99))
+		widen(o->result, INFINITY,
+		      "%d requests of the client %s timed out or failed late; raise its timeout, or lower the percentile",
+		      (int)unanswered, c->name);
+	return 0;
+}
+
+int gn_bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	return doubt_few(db, c, b, err) ?: bound_clients(db, c, INT64_MAX, examine_latency, b, err);
+}
+
+/* ---- lost writes and agreement ---- */
+
+#define WRITERS "id IN (SELECT client FROM durability) AND (?1 IS NULL OR name = ?1)"
+
+/* Only a fault after a write can lose it. */
+int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
+	const int r = gn_recorded_faults_read(db, &f, err)
+			      ?: gn_faults_select(db, &f, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
+	const int64_t first = gn_db_number(
+		db,
+		"SELECT min(t_ns) FROM request JOIN client ON id = client WHERE outcome = 'ok' AND " WRITERS,
+		GN_ROW(gn_text(c->subject)));
+	bool is_exposed = !f.n;
+
+	for (size_t i = 0; i < f.n; i++)
+		is_exposed |= first <= f.all[i].end;
+	if (!is_exposed)
+		widen(b, INFINITY,
+		      "no write was acknowledged before the last fault; start the client earlier");
+	return r;
+}
+
+/* A poll sees a change up to one interval late, and misses a disagreement that is shorter. */
+int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	const double observed = b->best;
+	int r = 0;
+
+	GN_EACH_ROW (
+		q, db,
+		"SELECT name, max(interval_ns) FROM state_source WHERE name IN (SELECT name FROM agreement)"
+		" AND (?1 IS NULL OR name = ?1) GROUP BY NULL",
+		GN_ROW(gn_text(c->subject)), r, err) {
+		const int64_t interval = gn_time_column(q, 1);
+
+		b->best = observed - (double)interval;
+		widen(b, fmax(observed, (double)interval),
+		      "the nodes agreed after at most %.3f s, but %s is polled only every %.3f s; poll it more often",
+		      fmax(observed, (double)interval) / GN_SEC, gn_db_string(q, 0), in_seconds(interval));
+	}
+	return r;
+}
+
+/* ---- the end of the run ---- */
 
 struct final_times {
 	int64_t last_fault, stretch;
 	int64_t brief_from; /* only a later disturbance can be too brief to matter */
 };
 
-static int read_times(sqlite3 *db, struct final_times *ret, struct gn_err *err)
+static struct final_times final_times_of(sqlite3 *db, const struct gn_recorded_faults *f, int64_t end)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	int64_t end;
-	int r = gn_run_observed(db, &end, err);
+	const int64_t last = gn_last_change(f, end), stretch = gn_final_stretch(last, end);
 
-	if (!r)
-		r = gn_db_select_one(db,
-				     "SELECT max(CASE WHEN until_ns <= ?1 THEN until_ns ELSE t_ns END)"
-				     " FROM fault WHERE t_ns BETWEEN 0 AND ?1",
-				     GN_ROW(gn_integer(end)), &q, err);
-	if (r)
-		return r;
-	ret->last_fault = sqlite3_column_int64(q, 0);
-	ret->brief_from = ret->stretch = gn_final_stretch(ret->last_fault, end);
 	/* Ending a run takes a moment, in which a disturbance must not outgrow the limit. */
-	if (gn_run_meta_int(db, "end_is_proposed", 0))
-		ret->brief_from = GN_MAX(ret->stretch, end - GN_BRIEF / 2);
-	return 0;
+	return (struct final_times){ last, stretch,
+				     gn_run_meta_int(db, "end_is_proposed", 0)
+					     ? GN_MAX(stretch, end - GN_BRIEF / 2)
+					     : stretch };
 }
 
-/* Call gn_judge_doubt() with these parameters: the check's subject, the time of the last fault, the start of
- * the final stretch, the check's bound, and its percentile as a fraction. */
-static int doubt(sqlite3 *db, const char *sql, const struct gn_check *c, struct gn_judgment *j,
-		 struct gn_err *err)
+static void judge_open_outage(const struct gn_past_client *c, const struct gn_pause *p,
+			      const struct final_times *times, struct gn_judgment *j)
 {
-	struct final_times times;
-	const int r = read_times(db, &times, err);
-
-	return r ? r
-		 : gn_judge_doubt(db, sql,
-				  GN_ROW(gn_text(c->subject), gn_integer(times.last_fault),
-					 gn_integer(times.stretch), gn_real(c->bound),
-					 gn_real(c->percentile / 1e6)),
-				  j, err);
-}
-
-/* ---- the evidence for a bound ---- */
-
-/* A fault at time zero only sets the scene for a client that starts later. The end of a fault may coincide
- * with that of the run. */
-static const char absent[] = OBSERVERS
-	", moment AS (SELECT max(t_ns, 0) AS t, 0 AS slack, '' AS which, title FROM fault WHERE t_ns > 5e7"
-	"  OR until_ns = t_ns UNION ALL SELECT until_ns, 5e7, 'the end of ', title FROM fault WHERE until_ns > t_ns)"
-	" SELECT printf('the client %s had %s at %s%s', name, iif(t < first, 'not started', 'stopped'), which, title)"
-	" FROM span AS s, moment WHERE t NOT BETWEEN first - step - 5e7 AND last + iif(slack, step + slack, 0)"
-	" AND NOT EXISTS (SELECT 1 FROM peer AS p WHERE own = s.client"
-	"  AND t BETWEEN p.first - p.step - 5e7 AND p.last + iif(slack, p.step + slack, 0))";
-
-/* Without a rate, silence may be an outage. */
-static const char silent[] =
-	"SELECT printf('the client %s has no rate, and reported nothing after %.3f s', name, last / 1e9)"
-	" FROM (SELECT name, max(t_ns + latency_ns) AS last FROM client JOIN request ON client = id"
-	"  WHERE interval_ns IS NULL AND (?1 IS NULL OR name = ?1) GROUP BY id) WHERE last < ?3";
-
-static const char sparse[] =
-	"SELECT printf('the client %s sent too few requests during %s', name, title) FROM client AS c, fault AS f"
-	" WHERE (?1 IS NULL OR name = ?1) AND until_ns - f.t_ns > ?4 AND iif(interval_ns IS NULL,"
-	"  NOT EXISTS (SELECT 1 FROM request AS r"
-	"   WHERE client = c.id AND r.t_ns <= until_ns AND r.t_ns + latency_ns >= f.t_ns),"
-	"  until_ns - f.t_ns < interval_ns + ?4 AND interval_ns > ?4)";
-
-static const char few[] = "SELECT printf('the client %s finished only %d of the " FEW_REQUESTS
-			  " requests that are needed', name, sum(requests))"
-			  " FROM client_total JOIN client ON id = client WHERE ?1 IS NULL OR name = ?1"
-			  " GROUP BY name HAVING sum(requests) < " FEW_REQUESTS;
-
-static const char mostly_failed[] =
-	"SELECT printf('most requests of the client %s failed, and have no latency', name)"
-	" FROM client_total JOIN client ON id = client WHERE (?1 IS NULL OR name = ?1) AND 2 * errors > requests";
-
-/* A request that timed out without a fault was slow, although it has no latency. */
-static const char timed_out[] =
-	"SELECT printf('%d requests of the client %s timed out without a fault, and have no latency', count(*), name)"
-	" FROM request AS r JOIN client AS c ON c.id = r.client JOIN client_total USING (client)"
-	" WHERE (?1 IS NULL OR name = ?1) AND outcome = 'timeout' AND latency_ns > ?4"
-	" AND NOT EXISTS (SELECT 1 FROM fault AS f WHERE f.t_ns <= r.t_ns + latency_ns"
-	"  AND ifnull(until_ns + 1e10, r.t_ns) >= r.t_ns) GROUP BY c.id HAVING count(*) > (1 - ?5) * requests";
-
-/* Only a fault after a write can lose it. */
-static const char unwritten[] =
-	"SELECT printf('no write was acknowledged before the last fault') FROM (SELECT min(t_ns) AS first FROM request"
-	"  WHERE outcome = 'ok' AND client IN (SELECT id FROM client JOIN durability ON client = id"
-	"   WHERE ?1 IS NULL OR name = ?1)) WHERE first > (SELECT max(ifnull(until_ns, 1e18)) FROM fault)";
-
-int gn_judge_evidence(sqlite3 *db, enum gn_metric_id metric, const struct gn_check *c, struct gn_judgment *j,
-		      struct gn_err *err)
-{
-	static const struct {
-		unsigned bit;
-		const char *sql;
-	} doubts[] = {
-		{ GN_DOUBT_ABSENT, absent },	     { GN_DOUBT_UNSEEN, silent },
-		{ GN_DOUBT_UNSEEN, sparse },	     { GN_DOUBT_FEW, few },
-		{ GN_DOUBT_UNTIMED, mostly_failed }, { GN_DOUBT_UNTIMED, timed_out },
-		{ GN_DOUBT_UNWRITTEN, unwritten },
-	};
-	int64_t pause = 0;
-	int r = 0;
-
-	for (size_t i = 0; !r && i < GN_ARRAY_LEN(doubts); i++)
-		if (gn_metrics[metric].doubts & doubts[i].bit)
-			r = doubt(db, doubts[i].sql, c, j, err);
-	if (!r && gn_metrics[metric].doubts & GN_DOUBT_UNSEEN)
-		r = gn_longest_tolerated_pause(db, c->subject, &pause, err);
-	if (pause > c->bound)
-		gn_judge(j, GN_CHECK_UNJUDGED,
-			 "a pause of %.0f ms exceeds the limit, but is within the client's jitter or its key"
-			 " \"stall\"; raise the limit, or set a lower \"stall\"",
-			 (double)pause / GN_MSEC);
-	return r;
-}
-
-/* ---- the end of the run ---- */
-
-/* The last column says whether the open outage has left at least two requests unanswered. */
-static const char open_outages[] =
-	"SELECT ifnull(name, ''), requests, t_ns, until_ns,"
-	" o.errors > 1 OR (kind = 'api' AND until_ns - t_ns >= 2 * interval_ns) FROM client AS c"
-	" LEFT JOIN client_total AS t ON t.client = c.id LEFT JOIN outage AS o ON o.client = c.id AND NOT recovered"
-	" WHERE ?1 IS NULL OR name = ?1 ORDER BY c.id";
-
-static const char unserved[] = OBSERVERS
-	" SELECT printf('the client %s had no successful request after the last fault', name) FROM span AS s"
-	" WHERE ifnull(served, -1) < ?2 AND NOT EXISTS (SELECT 1 FROM peer AS p WHERE own = s.client AND p.served >= ?2)";
-
-/* A service that answers only now and then has short outages, but has not recovered. */
-static const char flapping[] =
-	"SELECT printf('the client %s had %d outages after %.3f s, for most of the time', name, count(*), ?3 / 1e9)"
-	" FROM outage JOIN client ON id = client WHERE (?1 IS NULL OR name = ?1) AND until_ns > ?3 GROUP BY id"
-	" HAVING count(*) > 2 AND 2 * total(until_ns - max(t_ns, ?3)) > ?3 - ?2";
-
-static void judge_client(sqlite3_stmt *q, const struct final_times *times, struct gn_judgment *j)
-{
-	const char *name = (const char *)sqlite3_column_text(q, 0);
-	const int64_t begin = sqlite3_column_int64(q, 2), end = sqlite3_column_int64(q, 3);
-	const bool is_open = sqlite3_column_type(q, 2) != SQLITE_NULL;
-
-	if (!is_open && !sqlite3_column_int64(q, 1))
-		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s finished no request", name);
-	else if (!is_open || gn_is_brief(begin, end, times->brief_from))
-		return;
-	else if (times->last_fault && end < times->stretch)
+	if (times->last_fault && p->end < times->stretch)
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s stopped before the service had time to recover",
-			 name);
-	else if (sqlite3_column_int(q, 4))
-		gn_judge(j, GN_CHECK_FAILED, "no request of the client %s succeeded after %.3f s", name,
-			 (double)begin / GN_SEC);
+			 c->name);
+	else if (p->errors > 1 || (c->reported && c->interval && p->end - p->begin >= 2 * c->interval))
+		gn_judge(j, GN_CHECK_FAILED, "no request of the client %s succeeded after %.3f s", c->name,
+			 in_seconds(p->begin));
 	else
 		gn_judge(j, GN_CHECK_UNJUDGED,
-			 "the client %s has had no reply since %.3f s, but at most one request failed", name,
-			 (double)begin / GN_SEC);
+			 "the client %s has had no reply since %.3f s, but at most one request failed",
+			 c->name, in_seconds(p->begin));
+}
+
+static int examine_recovery(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+	const struct final_times times = final_times_of(o->db, &o->faults, o->end);
+	int64_t outages = 0, down = 0;
+
+	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
+		if (!p->is_outage)
+			continue;
+		if (!p->recovered && !gn_is_brief(p->begin, p->end, times.brief_from))
+			judge_open_outage(c, p, &times, o->result);
+		outages += p->end > times.stretch;
+		down += GN_MAX(p->end, times.stretch) - GN_MAX(p->begin, times.stretch);
+	}
+	/* A service that answers only now and then has short outages, but has not recovered. */
+	if (outages > 2 && 2 * down > times.stretch - times.last_fault)
+		gn_judge(o->result, GN_CHECK_FAILED,
+			 "the client %s had %d outages after %.3f s, for most of the time", c->name,
+			 (int)outages, in_seconds(times.stretch));
+	if (proven_after(o, times.last_fault) == INT64_MAX)
+		gn_judge(
+			o->result, GN_CHECK_UNJUDGED,
+			"the client %s had no successful request after the last fault; let it send for longer",
+			c->name);
+	if (!c->interval && c->requests[c->n - 1].ended < times.stretch)
+		gn_judge(o->result, GN_CHECK_UNJUDGED,
+			 "the client %s has no rate, and reported nothing after %.3f s", c->name,
+			 in_seconds(c->requests[c->n - 1].ended));
+	return 0;
 }
 
 int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
 {
 	const struct gn_check check = { .subject = name };
-	struct gn_judgment flaps = { 0 };
-	struct final_times times;
-	bool any = false;
-	int r = read_times(db, &times, err);
+	GN_CLEANUP(observation_done) struct observation o = { .db = db, .check = &check, .result = j };
+	const int r = gn_judge_doubt(
+		db,
+		"SELECT printf('the client %s finished no request', name) FROM client"
+		" LEFT JOIN client_total ON client = id WHERE (?1 IS NULL OR name = ?1) AND NOT ifnull(requests, 0)"
+		" UNION ALL SELECT 'the client recorded nothing' WHERE NOT EXISTS"
+		" (SELECT 1 FROM client WHERE ?1 IS NULL OR name = ?1)",
+		GN_ROW(gn_text(name)), j, err);
 
-	GN_EACH_ROW (q, db, open_outages, GN_ROW(gn_text(name)), r, err) {
-		judge_client(q, &times, j);
-		any = true;
-	}
-	if (!any)
-		gn_judge(j, GN_CHECK_UNJUDGED, "the client recorded nothing");
-	if (!r)
-		r = doubt(db, flapping, &check, &flaps, err);
-	if (flaps.outcome)
-		gn_judge(j, GN_CHECK_FAILED, "%s", gn_judgment_cause(flaps.why));
-	if (!r)
-		r = doubt(db, unserved, &check, j, err);
-	return r ? r : doubt(db, silent, &check, j, err);
+	return r ? r : observe(&o, INT64_MAX, examine_recovery, err);
 }
 
 struct state_search {
-	struct final_times times;
 	struct gn_judgment *judgment;
 	bool any;
 };
@@ -213,17 +464,45 @@ static int judge_state(sqlite3 *db, const struct gn_state_history *h, void *cont
 	struct state_search *s = context;
 
 	s->any = true;
-	return gn_judge_agreement(db, h, s->times.brief_from, s->judgment, err);
+	return gn_judge_agreement(db, h, final_times_of(db, h->faults, h->end).brief_from, s->judgment, err);
 }
 
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
 {
 	struct state_search s = { .judgment = j };
-	int r = read_times(db, &s.times, err);
+	const int r = gn_states_visit(db, name, judge_state, &s, err);
 
-	if (!r)
-		r = gn_states_visit(db, name, judge_state, &s, err);
 	if (!s.any)
 		gn_judge(j, GN_CHECK_UNJUDGED, "the run recorded no state");
+	return r;
+}
+
+/* ---- actions without effect ---- */
+
+int gn_judge_missed_actions(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
+{
+	static const char missed[] =
+		"SELECT printf('%s at %.2f s had no effect: %s', iif(instr(target, e.what || ': '), target, e.what || ' ' || target),"
+		"  e.t_ns / 1e9, reason), n.id, f.id FROM no_effect AS e LEFT JOIN node AS n ON n.name = target AND kind = 'host'"
+		" LEFT JOIN fault AS f USING (t_ns, what) WHERE missed AND entry IS NOT NULL";
+	static const char subjects[] = GN_OF_CLIENTS(
+		"?1 IS NULL OR name = ?1") " UNION " GN_OF_STATES
+					   " UNION SELECT id FROM node WHERE ?1 IS NULL AND (member NOT NULL OR NOT EXISTS"
+					   " (SELECT 1 FROM client UNION SELECT 1 FROM state_source UNION SELECT 1 FROM node WHERE member NOT NULL))";
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
+	int r = 0;
+
+	GN_EACH_ROW (q, db, missed, GN_NO_ARGS, r, err) {
+		if (!f.all)
+			r = gn_recorded_faults_read(db, &f, err)
+				    ?: gn_faults_select(db, &f, subjects, gn_text(name), err);
+		bool matters = gn_db_is_null(q, 1) ? gn_db_is_null(q, 2)
+						   : gn_is_related(&f, sqlite3_column_int64(q, 1));
+
+		for (size_t i = 0; gn_db_is_null(q, 1) && i < f.n; i++)
+			matters |= f.all[i].id == sqlite3_column_int64(q, 2);
+		if (matters)
+			gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
+	}
 	return r;
 }

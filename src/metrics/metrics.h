@@ -110,14 +110,16 @@ enum gn_metric_group {
 	GN_METRIC_GROUPS
 };
 
-/* The reasons why a value within its bound may prove nothing; metrics/evidence.c has their definitions. */
-enum {
-	GN_DOUBT_ABSENT = 1 << 0,    /* a client was not sending when a fault began or ended */
-	GN_DOUBT_UNSEEN = 1 << 1,    /* a client could have missed an outage */
-	GN_DOUBT_FEW = 1 << 2,	     /* a client finished too few requests */
-	GN_DOUBT_UNTIMED = 1 << 3,   /* too many requests have no latency */
-	GN_DOUBT_UNWRITTEN = 1 << 4, /* no fault followed a write */
+/* The best and the worst value that a metric can have had, by the records alone. */
+struct gn_bounds {
+	double best, worst;
+	char why[400]; /* what allows the worst value, and what would lower it */
 };
+
+struct gn_check;
+
+/* Widen @b, which has the measured value, by what the clients or states of the check @c can have missed. */
+typedef int gn_bound_function(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err);
 
 struct gn_metric {
 	const char *key;   /* in study.db, and in the keys of checks */
@@ -145,8 +147,8 @@ struct gn_metric {
 	const char *sql;
 	int (*measure)(sqlite3 *db, const char *name, struct gn_measurement *ret, struct gn_err *err);
 	bool of_history; /* a client's name selects its whole history; without evidence, there is no value */
-	unsigned doubts; /* GN_DOUBT_ */
-	const char *absent; /* why a run has no value, unless its clients recorded nothing */
+	gn_bound_function *bound; /* NULL if the measurement has the bounds */
+	const char *absent;	  /* why a run has no value, unless its clients recorded nothing */
 };
 
 extern const struct gn_metric gn_metrics[GN_METRICS];

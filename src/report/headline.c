@@ -12,7 +12,7 @@
 #include "report/remarks.h"
 #include "store/actions.h"
 #include "store/reader.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "util/printable.h"
 
 /*

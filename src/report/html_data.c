@@ -15,7 +15,7 @@
 #include "store/actions.h"
 #include "store/messages.h"
 #include "store/reader.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "util/arena.h"
 #include "util/text.h"
 

@@ -6,7 +6,7 @@
 
 #include "report/json.h"
 #include "store/reader.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 
 /* A bucket is 100 ms wide times a power of two. A run in progress starts with wider buckets, because the
  * browser keeps the rows of all responses. */
@@ -391,8 +391,9 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 		  "SELECT * FROM (SELECT * FROM outage ORDER BY until_ns - t_ns DESC LIMIT " LISTED_MAX
 		  ") ORDER BY t_ns" },
 		{ "impact",
-		  "SELECT fault, lane AS client, iif(max(outage_ns IS NULL AND requests > 0), NULL, max(outage_ns))"
-		  " AS outage_ns, sum(requests) AS requests, sum(errors) AS errors,"
+		  "SELECT fault, lane AS client, iif(max(outage_ns IS NULL AND requests > 0), NULL,"
+		  " max(ifnull(all_ns, outage_ns)))"
+		  " AS outage_ns, sum(requests) AS requests, sum(max(errors, ifnull(all_errors, 0))) AS errors,"
 		  " max(p99_before_ns) AS p99_before_ns, max(p99_after_ns) AS p99_after_ns,"
 		  " max(longest_ns) AS longest_ns, max(outages) AS outages, max(open) AS open,"
 		  " max(ambiguous) AS ambiguous, sum(reads) AS reads, sum(stale_reads) AS stale_reads,"

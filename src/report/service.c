@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "report/numbers.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "metrics/metrics.h"
 
 enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TEXT_COLUMNS = 160 };
@@ -89,8 +89,8 @@ static const char faults[] = LABELED
 	", titled AS (SELECT id, t_ns, title || CASE WHEN until_ns > t_ns"
 	"   THEN printf(', %.3g s', (until_ns - t_ns) / 1e9) ELSE '' END AS title FROM fault),"
 	" caused AS (" GN_CAUSED_SQL "),"
-	" seen AS (SELECT fault, label, min(id) AS first, max(outage_ns) AS outage,"
-	"   max(outage_ns IS NULL AND requests > 0) AS ongoing, sum(errors) AS errors,"
+	" seen AS (SELECT fault, label, min(id) AS first, max(ifnull(all_ns, outage_ns)) AS outage,"
+	"   max(outage_ns IS NULL AND requests > 0) AS ongoing, sum(max(errors, ifnull(all_errors, 0))) AS errors,"
 	"   max(p99_before_ns) AS before, max(p99_after_ns) AS after, max(longest_ns) AS longest,"
 	"   max(outages) AS outages, max(open) AS open, max(ambiguous) AS ambiguous,"
 	"   sum(reads) AS reads, sum(stale_reads) AS stale, max(staleness_ns) AS staleness"

@@ -17,7 +17,7 @@
 #include "report/streams.h"
 #include "store/messages.h"
 #include "store/reader.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 
 /* ---- resources and traffic ---- */
 

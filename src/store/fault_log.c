@@ -110,11 +110,13 @@ static char *title_of(const struct gn_fault_log *log, const struct row *row)
 
 /* ---- the table fault_node ---- */
 
-static void write_node(struct gn_fault_log *log, const struct row *row, uint32_t node, struct gn_value side)
+static void write_node(struct gn_fault_log *log, const struct row *row, uint32_t node, struct gn_value side,
+		       unsigned ends)
 {
 	gn_store_row(log->store, GN_TABLE_FAULT_NODE,
 		     GN_ROW(gn_id(row->id), gn_id(node), side,
-			    gn_text(gn_chosen_as(log->t, row->action->choice, node))));
+			    gn_text(gn_chosen_as(log->t, row->action->choice, node)),
+			    ends ? gn_integer(ends) : GN_NULL));
 }
 
 static void write_sides(struct gn_fault_log *log, const struct row *row)
@@ -130,46 +132,65 @@ static void write_sides(struct gn_fault_log *log, const struct row *row)
 			if (!gn_side_lists(sides, k, v))
 				continue;
 			is_rest = false;
-			write_node(log, row, v, gn_integer(k + 1));
+			write_node(log, row, v, gn_integer(k + 1), 0);
 		}
 		if (is_rest)
-			write_node(log, row, v, gn_integer(0));
+			write_node(log, row, v, gn_integer(0), 0);
 	}
 }
 
-static void mark_class(const struct gn_matrix *m, uint32_t class, bool *hit)
+/* Set @ret to the two nodes of the @i-th link that @a changes, or to the two classes of its @i-th path. */
+static void find_ends(const struct gn_topology *t, const struct gn_action *a, uint32_t i, uint32_t ret[2])
 {
-	memset(hit + m->first[class], true, m->first[class + 1] - m->first[class]);
+	for (int end = 0; end < 2; end++)
+		ret[end] = a->n_targets
+				   ? t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)].node[end]
+			   : end ? a->pairs[i] % t->matrix->n_classes
+				 : a->pairs[i] / t->matrix->n_classes;
 }
 
-/* Write the nodes at the ends of the links or paths that an action changes. */
+/* Write the nodes at the ends of the links or paths that an action changes. The first end of each is the one
+ * that has more of them, so that the links of one node all lead from its end to the other. */
 static void write_ends(struct gn_fault_log *log, const struct row *row)
 {
 	const struct gn_topology *t = log->t;
 	const struct gn_action *a = row->action;
-	GN_CLEANUP(gn_free_p) bool *hit = gn_alloc(t->n_nodes, sizeof(*hit));
+	const uint32_t n = a->n_targets + a->n_pairs;
+	GN_CLEANUP(gn_free_p) uint32_t *degree = gn_alloc(t->n_nodes, sizeof(*degree));
+	GN_CLEANUP(gn_free_p) uint8_t *ends = gn_alloc(t->n_nodes, sizeof(*ends));
+	uint32_t at[2];
 
-	for (uint32_t i = 0; i < a->n_targets; i++) {
-		const struct gn_link *l = &t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)];
+	for (uint32_t i = 0; i < n; i++) {
+		find_ends(t, a, i, at);
+		degree[at[0]]++;
+		degree[at[1]]++;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		find_ends(t, a, i, at);
+		const bool swaps =
+			degree[at[0]] != degree[at[1]] ? degree[at[0]] < degree[at[1]] : at[0] > at[1];
 
-		hit[l->node[0]] = hit[l->node[1]] = true;
+		ends[at[swaps]] |= 1;
+		ends[at[!swaps]] |= 2;
 	}
-	for (uint32_t i = 0; i < a->n_pairs; i++) {
-		mark_class(t->matrix, a->pairs[i] / t->matrix->n_classes, hit);
-		mark_class(t->matrix, a->pairs[i] % t->matrix->n_classes, hit);
+	for (uint32_t v = 0, class = 0; v < t->n_nodes; v++) {
+		while (a->n_pairs && class < t->matrix->n_classes && v >= t->matrix->first[class + 1])
+			class ++;
+		const unsigned own = a->rule ? gn_pair_rule_includes(a->rule, 0, v) |
+						       gn_pair_rule_includes(a->rule, 1, v) << 1
+				     : n ? ends[a->n_pairs ? class : v]
+					 : 3;
+
+		if (own)
+			write_node(log, row, v, GN_NULL, own);
 	}
-	for (uint32_t v = 0; a->rule && v < t->n_nodes; v++)
-		hit[v] = gn_pair_rule_includes(a->rule, 0, v) || gn_pair_rule_includes(a->rule, 1, v);
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (hit[v] || (!a->n_targets && !a->n_pairs && !a->rule))
-			write_node(log, row, v, GN_NULL);
 }
 
 static void write_nodes(struct gn_fault_log *log, const struct row *row)
 {
 	if (is_on_nodes(row->action))
 		for (uint32_t i = 0; i < row->n_places; i++)
-			write_node(log, row, row->places[i], GN_NULL);
+			write_node(log, row, row->places[i], GN_NULL, 0);
 	else if (log->t->n_nodes <= NETWORK_NODES_MAX)
 		(row->action->sides ? write_sides : write_ends)(log, row);
 }

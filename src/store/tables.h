@@ -74,7 +74,7 @@
 	      TEXT(what), TEXT(title)) \
 	TABLE(MARK, "mark", REPLACE, NULL, INTEGER(id, PRIMARY KEY), TIME(t_ns), TIME(until_ns), TEXT(name)) \
 	TABLE(FAULT_NODE, "fault_node", ABORT, NULL, INTEGER(fault), INTEGER(node), INTEGER(side), \
-	      TEXT(chosen)) \
+	      TEXT(chosen), INTEGER(link_end)) \
 	TABLE(CHOICE, "choice", ABORT, NULL, TIME(t_ns), INTEGER(entry), TEXT(text), TEXT(nodes), \
 	      TEXT(failure)) \
 	TABLE(NO_EFFECT, "no_effect", ABORT, NULL, TIME(t_ns), INTEGER(entry), TEXT(what), TEXT(target), \

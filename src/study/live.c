@@ -8,7 +8,7 @@
 #include "live/node/container/container.h"
 #include "live/run/start.h"
 #include "store/curves.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "metrics/metrics.h"
 #include "store/tree.h"
 #include "study/outcome.h"

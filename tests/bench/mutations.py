@@ -18,7 +18,7 @@ os.chdir(Path(__file__).resolve().parents[2])
 OUTAGES, MODEL = "build/plain/tests/unit/store/service/outages_test", "build/plain/tests/sim/service"
 # The sources of each area, and its tests in groups. The tests of a group run side by side.
 AREAS = {
-    "outages": ("store/service/outages store/service/causes store/service/impact",
+    "outages": ("store/service/outages store/service/causes store/service/impact store/service/faults",
                 [f"{OUTAGES} {MODEL} tests/cli/outages.py", "tests/net/outages.sh tests/net/service.sh"]),
     "checks": ("store/service/agreement metrics/elections metrics/evidence metrics/metrics"
                " store/service/largest_part store/judgment live/checks/bounds",

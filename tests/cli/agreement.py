@@ -28,14 +28,34 @@ links: [{spread: n, over: {s1: 3, s2: 2}}, {between: [s1, s2]}]""")
 gn("sim", "t.yaml", "--no-report", "-o", "t")
 db = sqlite3.connect(WORK / "t/run.db")
 db.execute("PRAGMA synchronous = OFF")
-db.execute("DELETE FROM link")
-db.executemany("INSERT INTO link(src, dst) VALUES(?, ?)", LINKS + [link[::-1] for link in LINKS])
+db.execute("INSERT INTO meta VALUES('separation', 1)")
 db.execute("INSERT INTO node(id, name, kind) VALUES(8, 'other', 'host')")
+
+
+def separated(faults, tick):
+    """Return for each host the hosts that it cannot reach."""
+    def reached(start):
+        seen = {start}
+        for _ in LINKS:
+            seen |= {n for link in links if seen & set(link) for n in link}
+        return seen
+
+    links, apart = LINKS, {n: set() for n in HOSTS}
+    for t, until, what, listed in faults:
+        if t > tick or until is not None and until <= tick:
+            continue
+        if what == "down":
+            links = [link for link in links if not set(link) <= {n for n, _ in listed}]
+        for a, b in itertools.permutations(HOSTS if what in ("partition", "cut") else [], 2):
+            same = [x == y for n, x in listed if n == a for m, y in listed if m == b]
+            if not (any(same) if what == "partition" else all(same)):
+                apart[a].add(b)
+    return {n: apart[n] | set(HOSTS) - reached(n) for n in HOSTS}
 
 
 def derive(rows, faults, leaders=None, kind="output", end=END):
     """rows: (node, earliest, t, value or reason). faults: (t, until, what, [(node, side)])."""
-    for table in "state", "state_source", "fault", "fault_node", "agreement", "convergence", "leadership":
+    for table in "state state_source fault fault_node separation agreement convergence leadership".split():
         db.execute(f"DELETE FROM {table}")
     db.execute("REPLACE INTO meta VALUES('ended_ns', ?)", [end * TICK])
     db.executemany("INSERT INTO state_source VALUES(?, 's', ?, NULL, 'leader', ?)",
@@ -47,6 +67,10 @@ def derive(rows, faults, leaders=None, kind="output", end=END):
         db.execute("INSERT INTO fault(id, t_ns, until_ns, what) VALUES(?, ?, ?, ?)",
                    (i, t * TICK, None if until is None else until * TICK, what))
         db.executemany("INSERT INTO fault_node(fault, node, side) VALUES(?, ?, ?)", [(i, *n) for n in nodes])
+    for t in {t for fault in faults for t in fault[:2] if t is not None}:
+        before, after = separated(faults, t - 1), separated(faults, t)
+        db.executemany("INSERT INTO separation VALUES(?1, ?2, ?3, ?3, ?4, NULL)",
+                       [(t * TICK, a, b, b in after[a]) for a in HOSTS for b in before[a] ^ after[a]])
     db.commit()
     subprocess.run([TOOL, WORK / "t/run.db"], check=True)
     return (db.execute(f"SELECT outcome, after_ns / {TICK}, value FROM agreement ORDER BY fault").fetchall(),
@@ -99,8 +123,8 @@ expect("a name is a whole word", derive(at(-1, "n10 and an1", *HOSTS) + DIES, KI
        [("unchanged", None, "n10 and an1")])
 expect("a majority without a leader agrees when the partition heals", derive(ROLES, SPLIT)[0],
        [("agreed", 40, "n1")])
-expect("a power loss on the path divides the cluster",
-       derive(ROLES + at(20, "candidate", 4, 5), [(10, None, "power-off", [(7, None)])])[0],
+expect("a link on the path divides the cluster",
+       derive(ROLES + at(20, "candidate", 4, 5), [(10, None, "down", [(6, None), (7, None)])])[0],
        [("unchanged", None, "n1")])
 expect("polling can explain a short overlap",
        derive(ROLES + at(20, "leader", 3, within=4) + at(22, "follower", 1, within=4), [], kind="http")[1],
@@ -154,24 +178,7 @@ class Model:
         self.verdict = {tick: self.examine(tick) for tick in self.counts}
 
     def part(self, tick):
-        def reached(start):
-            seen = {start}
-            for _ in LINKS:
-                seen |= {n for link in links if seen & set(link) for n in link}
-            return seen
-
-        links, apart = LINKS, {n: set() for n in HOSTS}
-        for t, until, what, listed in self.faults:
-            if t > tick or until is not None and until <= tick:
-                continue
-            if what == "down":
-                links = [link for link in links if not set(link) <= {n for n, _ in listed}]
-            for a, b in itertools.permutations(HOSTS if what in ("partition", "cut") else [], 2):
-                same = [x == y for n, x in listed if n == a for m, y in listed if m == b]
-                if not (any(same) if what == "partition" else all(same)):
-                    apart[a].add(b)
-        for n in HOSTS if links != LINKS else []:
-            apart[n] |= set(HOSTS) - reached(n)
+        apart = separated(self.faults, tick)
         left, nodes = {n for n in HOSTS if self.value[n, tick] not in ("stopped", "paused")}, []
         while left:
             nodes.append(min(left, key=lambda n: (len(apart[n] & left), self.value[n, tick] != "leader", n)))

@@ -28,6 +28,7 @@ shows("ambiguous",
       dict(clients=[client(down=(1, 2))],
            faults=[fault(1, 2, "pause", SERVER), fault(1, 2, "cut", [(C, 1), (N1, 2)])]),
       {"an ambiguous outage is marked": "1.0 s cut, 1 s w 1.000 s? 20 ",
+       "in the row of each cause": "1.0 s pause, 1 s w 1.000 s? 20 ",
        "and has its candidates": '? the outage of w at 1.00 s for 1.000 s may be due to "pause" or "cut"',
        "the headline does not choose": 'Client "w" saw an outage of 1.000 s after "pause" or another fault.'})
 shows("later",
@@ -41,6 +42,9 @@ shows("bystander",
       dict(clients=[client(down=(1, 2))], faults=[fault(1, 2), fault(1, 2, "kill", SERVER)]),
       {"a fault of an idle node has no outage": "1.0 s pause, 1 s w 0 0 ",
        "the server's fault has all of it": "1.0 s kill, 1 s w 1.000 s 20 "})
+shows("late",
+      dict(clients=[client(start=3, kind="api", target=None)], faults=[fault(0, 3, "cut", [(C, 1), (N1, 2)])]),
+      {"a program that cannot connect is in an outage": "0.0 s cut, 3 s w 3.000 s 0 "})
 shows("endless",
       dict(clients=[client(down=(4, 10))], faults=[fault(4, None, "kill", SERVER)]),
       {"an outage that never ends is a lower bound": "4.0 s kill w >6.000 s 120 "})

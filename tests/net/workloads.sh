@@ -158,9 +158,11 @@ drawn="SELECT client, function, key FROM operation WHERE NOT final AND client <=
 gn run small.yaml -q --no-report --kernel uml -o guest --set 'schedule=[{at: 300ms, partition: [[other]]}]' 2>/dev/null
 completed guest $?
 db=guest/run.db
-has "guest: no final reads across a partition" "$(of good 'count(*), max(final)') $(from workload good 'complete, unread' 'AND replicas')" \
-	'^80\|0 1\|the fault "partition other" still'
-gn run small.yaml -q --no-report -o again 2>/dev/null
+has "guest: final reads despite a partition of an idle host" "$(of good 'max(final)') $(from workload good 'complete, unread' 'AND replicas')" \
+	'^[1-9] 1\|$'
+gn run small.yaml -q --no-report -o again --set 'schedule=[{at: 990ms, partition: [[app2]]}]' 2>/dev/null
+has "final reads are no evidence across a partition" "$(sql again/run.db 'SELECT unread FROM workload WHERE replicas')" \
+	'^the fault "partition app2" still'
 same "the seed determines the operations" "$(sql again/run.db "$drawn")" "$(sql $db "$drawn")"
 
 # The two writers hang. One of them is killed, and the run is then interrupted.

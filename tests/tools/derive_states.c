@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* derive_states RUN.DB: fill the tables agreement and leadership from the rows that a test has written. */
-#include "store/service/derive.h"
+#include "store/service/state_history.h"
 
 int main(int argc, char **argv)
 {

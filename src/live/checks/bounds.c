@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/checks/bounds.h"
 
+#include "metrics/evidence.h"
 #include "report/numbers.h"
 #include "store/membership/final_state.h"
-#include "metrics/metrics.h"
-#include "metrics/evidence.h"
 
 static const char *format(char out[GN_NUMBER_MAX], enum gn_metric_id metric, double value)
 {
@@ -17,29 +16,41 @@ static const char *format(char out[GN_NUMBER_MAX], enum gn_metric_id metric, dou
 	return out;
 }
 
+/* A check fails if the best value exceeds its limit, and passes if the worst one does not. */
 static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
 {
 	const enum gn_metric_id metric = gn_metric_find(c->kind->metric);
 	struct gn_measurement v;
 	char text[GN_NUMBER_MAX];
-	const int r = c->percentile ? gn_metric_measure_latency(db, c->subject, c->percentile, &v, err)
-				    : gn_metric_measure(db, metric, c->subject, &v, err);
+	int r = c->percentile ? gn_metric_measure_latency(db, c->subject, c->percentile, &v, err)
+			      : gn_metric_measure(db, metric, c->subject, &v, err);
 
+	struct gn_bounds b = { .best = v.value,
+			       .worst = !*v.unknown	? 0
+					: v.at_most > 0 ? v.at_most
+							: INFINITY };
+
+	snprintf(b.why, sizeof(b.why), "%s", v.unknown);
+	if (!r && gn_metrics[metric].bound)
+		r = gn_metrics[metric].bound(db, c, &b, err);
 	if (r)
 		return r;
-	if (v.value > c->bound && !c->kind->phrase)
+	if (b.best > c->bound && !c->kind->phrase)
 		gn_judge(j, GN_CHECK_FAILED, "%s", v.detail);
-	else if (v.value > c->bound)
+	else if (b.best > c->bound)
 		gn_judge(j, GN_CHECK_FAILED, "%s%s%s%s", *v.unknown ? "at least " : "",
 			 format(text, metric, v.value), *v.unknown || *v.detail ? "; " : "",
 			 *v.detail ? v.detail : v.unknown);
-	else if (*v.unknown && !(v.at_most > 0 && v.at_most <= c->bound))
-		gn_judge(j, GN_CHECK_UNJUDGED, "%s", v.unknown);
+	else if (b.worst > c->bound)
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s", b.why);
 	else if (isnan(v.value))
 		gn_judge(j, GN_CHECK_UNJUDGED, "%s",
-			 gn_metrics[metric].absent ? gn_metrics[metric].absent
-						   : "the client recorded nothing");
-	return gn_judge_evidence(db, metric, c, j, err);
+			 gn_metrics[metric].absent ?: "the client recorded nothing");
+	else if (v.value > c->bound)
+		gn_judge(j, GN_CHECK_UNJUDGED,
+			 "the estimate is %s, which the records do not prove; raise the client's rate",
+			 format(text, metric, v.value));
+	return 0;
 }
 
 static int judge_eventual(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
@@ -82,11 +93,12 @@ int gn_check_judge_record(const struct gn_topology *t, const struct gn_check *c,
 }
 
 /* A run proves nothing unless it went as the file says. A hunt has its own rules for that. */
-static const char deviation[] =
-	"SELECT 'the run failed' FROM meta WHERE key = 'ended_by' AND value = 'failure' UNION ALL"
-	" SELECT printf('%s at %.2f s had no effect: %s', iif(instr(target, what || ': '), target, what || ' ' || target),"
-	"  t_ns / 1e9, reason) FROM no_effect"
-	" WHERE missed AND entry IS NOT NULL";
+static int judge_course(sqlite3 *db, const struct gn_check *c, struct gn_judgment *j, struct gn_err *err)
+{
+	if (gn_run_meta_is(db, "ended_by", "failure"))
+		gn_judge(j, GN_CHECK_UNJUDGED, "the run failed");
+	return gn_judge_missed_actions(db, c->subject, j, err);
+}
 
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 {
@@ -101,7 +113,7 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
 		else /* the running network has left a row, unless the run failed */
 			gn_judge(&j, GN_CHECK_UNJUDGED, "the run ended before this check");
 		if (!r)
-			r = gn_judge_doubt(db, deviation, GN_NO_ARGS, &j, err);
+			r = judge_course(db, &t->checks[i], &j, err);
 		if (!r)
 			r = gn_db_execute(db, "INSERT OR IGNORE INTO grade VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
 					  gn_check_row(t, i, j.why, values), err);

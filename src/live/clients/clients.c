@@ -542,7 +542,7 @@ void gn_clients_finish(struct gn_clients *c, gn_time ended)
 	c->ended = ended;
 	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
 		i->awaits_silence = gn_reads_replicas(i->plan, i->id);
-	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_VERIFY, .t = ended });
+	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_FINISH, .t = ended });
 }
 
 bool gn_clients_are_done(const struct gn_clients *c)

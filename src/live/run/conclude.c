@@ -7,7 +7,7 @@
 #include "live/run/roles.h"
 #include "live/run/start.h"
 #include "store/judgment.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 #include "topo/check.h"
 #include "util/log.h"
 #include "util/save.h"

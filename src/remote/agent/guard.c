@@ -342,7 +342,7 @@ static int guard(struct gn_agent_monitor_options *o, struct gn_agent_state *stat
 	sigprocmask(SIG_BLOCK, GN_SIGSET(SIGPIPE), NULL);
 	fflush(NULL);
 	const pid_t pid =
-		gn_spawn(&(struct gn_spawn_options){ .name = "the supervisor", .new_session = true }, err);
+		gn_spawn(&(struct gn_spawn_options){ .name = "the monitor", .new_session = true }, err);
 
 	if (pid == 0) {
 		state->monitor.code = monitor_run(o, state, directory, signals, &state->monitor.err);

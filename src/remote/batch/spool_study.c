@@ -70,7 +70,7 @@ static int run_with_resubmitter(const struct gn_batch *b, struct gn_site *s, str
 {
 	const pid_t study = getpid();
 	GN_CLEANUP(gn_close_p) int fd = -1;
-	const struct gn_spawn_options o = { .name = "the supervisor of the workers",
+	const struct gn_spawn_options o = { .name = "the launcher of the workers",
 					    .keep = GN_FDS(0, 1, 2),
 					    .ret_socket = &fd };
 	const pid_t resubmitter = gn_spawn(&o, err);

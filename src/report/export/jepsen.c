@@ -8,7 +8,7 @@
 
 #include "report/export/export.h"
 #include "report/json.h"
-#include "store/service/histories.h"
+#include "store/consistency/histories.h"
 #include "util/log.h"
 #include "util/save.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "report/plot/plot.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 
 enum { LANES = 24, FAULT_TITLES = 12, LABEL_COLUMNS = 28 };
 /* Sizes in pixels of a plot that is WIDTH wide. */

@@ -45,7 +45,7 @@ struct judge {
 	struct watched_node *nodes;
 	struct moment *moments; /* by time, like the episodes */
 	struct episode *episodes;
-	size_t n_moments, cap_moments, n_episodes, cap_episodes;
+	size_t n_moments, n_episodes, cap_episodes;
 	struct gn_judgment last; /* whether the nodes agree at the end */
 };
 
@@ -194,14 +194,12 @@ static void step(struct judge *j, int64_t t, int64_t next)
 }
 
 /* The file is untrusted, so times are limited to a range in which differences cannot overflow. */
-#define IN_RUN(t) t " BETWEEN -(1 << 58) AND min(?2, 1 << 58)"
-
 static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
 	static const char sql[] =
 		"SELECT t, lead(t, 1, ?2) OVER (ORDER BY t) FROM (SELECT t_ns AS t FROM state WHERE name = ?1"
-		" UNION SELECT t_ns FROM fault UNION SELECT until_ns FROM fault UNION SELECT 0) WHERE " IN_RUN(
-			"t") " ORDER BY t";
+		" UNION SELECT t_ns FROM fault UNION SELECT until_ns FROM fault UNION SELECT t_ns FROM separation"
+		" UNION SELECT 0) WHERE t BETWEEN -(1 << 58) AND min(?2, 1 << 58) ORDER BY t";
 	int r = 0;
 
 	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), r, err)
@@ -211,10 +209,7 @@ static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
 
 static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
 {
-	const int r = gn_largest_part_new(db, j->h, &j->part, err);
-
-	if (r)
-		return r;
+	j->part = gn_largest_part_new(j->h);
 	j->nodes = gn_alloc(j->h->n, sizeof(*j->nodes));
 	for (size_t i = 0; i < j->h->n; i++)
 		j->nodes[i].lost = INT64_MIN;
@@ -329,34 +324,49 @@ static int write_moment(sqlite3 *db, const struct judge *j, const struct moment 
 			     err);
 }
 
-static const char moments_sql[] =
-	"WITH f AS (SELECT fault.id, t_ns, until_ns, max(kind = 'host')"
-	"  AND NOT max(node IN (SELECT node FROM state_source WHERE name = ?1)) AS is_remote"
-	"  FROM fault LEFT JOIN fault_node ON fault = fault.id LEFT JOIN node ON node.id = node"
-	"  WHERE t_ns >= 0 GROUP BY fault.id)"
-	" SELECT * FROM (SELECT t_ns AS t, id, 0, is_remote FROM f"
-	"  UNION ALL SELECT until_ns, id, 1, is_remote FROM f WHERE until_ns > t_ns)"
-	" WHERE " IN_RUN("t") " ORDER BY t, id";
-
-static int read_moments(sqlite3 *db, struct judge *j, struct gn_err *err)
+static bool is_remote(const struct gn_state_history *h, const struct gn_recorded_fault *x)
 {
-	int r = 0;
+	size_t n, hosts = 0, holders = 0;
+	const struct gn_fault_place *places = gn_fault_places(h->faults, x, &n);
 
-	GN_EACH_ROW (q, db, moments_sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), r, err) {
-		*GN_APPEND(j->moments, j->n_moments, j->cap_moments) =
-			(struct moment){ sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1),
-					 sqlite3_column_int(q, 2), sqlite3_column_int(q, 3) };
+	for (size_t i = 0; i < n; i++) {
+		hosts += !places[i].forwards;
+		holders += gn_is_holder(h, places[i].node);
 	}
-	return r;
+	return hosts && !holders;
+}
+
+static int compare_moments(const void *pa, const void *pb)
+{
+	const struct moment *a = pa, *b = pb;
+
+	return a->t != b->t ? (a->t > b->t) - (a->t < b->t) : (a->fault > b->fault) - (a->fault < b->fault);
+}
+
+static void list_moments(struct judge *j)
+{
+	const struct gn_recorded_faults *f = j->h->faults;
+
+	j->moments = gn_alloc(2 * f->n, sizeof(*j->moments));
+	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++) {
+		const bool remote = is_remote(j->h, x);
+
+		if (x->begin < 0 || x->begin > j->h->end)
+			continue;
+		j->moments[j->n_moments++] = (struct moment){ x->begin, x->id, false, remote };
+		if (x->end > x->begin && x->end <= j->h->end)
+			j->moments[j->n_moments++] = (struct moment){ x->end, x->id, true, remote };
+	}
+	qsort(j->moments, j->n_moments, sizeof(*j->moments), compare_moments);
 }
 
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
 {
 	GN_CLEANUP(judge_done) struct judge j = { .h = h };
-	int r = read_moments(db, &j, err);
 
-	if (!r && j.n_moments)
-		r = judge_init(db, &j, err);
+	list_moments(&j);
+	int r = j.n_moments ? judge_init(db, &j, err) : 0;
+
 	for (size_t i = 0, first = 0; !r && i < j.n_moments; i++) {
 		const struct moment *m = &j.moments[i];
 

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Attributes the outages and errors of each client to the faults, and fills the tables client_total, outage,
  * candidate and impact. */
+#include <math.h>
 #include <string.h>
 
-#include "store/service/derive.h"
 #include "store/service/outages.h"
 
 /* What one client saw of one fault. */
 struct impact {
 	int64_t outage, errors;
-	bool ongoing; /* the fault began during an outage that it did not cause */
+	bool ongoing;		 /* the fault began during an outage that it did not cause */
+	int64_t compared, usual; /* a cache of usual_length(), and the end of the period for which it holds */
 };
 
 /* The requests of one client that ended between the beginnings of two consecutive faults. */
@@ -24,8 +25,87 @@ struct writer {
 	sqlite3_stmt *outage, *candidate, *impact;
 	struct gn_recorded_faults faults;
 	struct gn_causes causes;
-	struct impact *impacts; /* by fault, for the current client */
+	struct impact *impacts; /* by related fault, for the current client */
+	struct gn_pauses pauses;
 };
+
+/* ---- symptoms that no fault has changed ---- */
+
+/* The pauses whose last healthy request was sent in a period, and are not longer than a limit. */
+struct tally {
+	double seconds, n, weight; /* a pause weighs as much as its errors, or 1 */
+	int64_t longest, second;
+};
+
+static struct tally count_pauses(const struct gn_pauses *all, int64_t from, int64_t until, int64_t limit)
+{
+	struct tally t = { .seconds = (double)GN_MAX(until - from, (int64_t)1) / GN_SEC };
+
+	for (size_t i = GN_BISECT(k, 0, all->n, all->all[k].symptom.healthy < from);
+	     i < all->n && all->all[i].symptom.healthy < until; i++) {
+		const int64_t length = GN_MAX(all->all[i].end - all->all[i].begin, (int64_t)1);
+
+		if (length > limit)
+			continue;
+		t.n++;
+		t.weight += (double)GN_MAX(all->all[i].errors, (int64_t)1);
+		t.second = GN_MAX(t.second, GN_MIN(t.longest, length));
+		t.longest = GN_MAX(t.longest, length);
+	}
+	return t;
+}
+
+/* Return the length up to which the pauses from @from to @until are as frequent as in the period that the
+ * fault
+ * @x ended, within three standard deviations; or 0. */
+static int64_t usual_length(const struct writer *w, const struct gn_past_client *c,
+			    const struct gn_recorded_fault *x, int64_t from, int64_t until)
+{
+	enum { FEWEST = 3, FACTOR = 3 };
+	const int64_t since =
+		GN_MAX(gn_last_change(&w->faults, x->begin - GN_RECORDING_DELAY), c->requests[0].sent);
+	const int64_t limit =
+		FACTOR * GN_MAX(count_pauses(&w->pauses, since, x->begin, INT64_MAX).second, c->interval);
+	const struct tally old = count_pauses(&w->pauses, since, x->begin, limit),
+			   new = count_pauses(&w->pauses, from, until, limit);
+	const double ratio = new.seconds / old.seconds, expected = ratio *old.weight;
+
+	return old.n >= FEWEST &&
+			       new.weight <= expected + 3 * sqrt(expected * (1 + ratio) * old.weight / old.n)
+		       ? limit
+		       : 0;
+}
+
+/* Remove the causes before which pauses like @p were just as frequent. A period lasts from one start or end
+ * of a fault to the next. */
+static void acquit(struct writer *w, const struct gn_past_client *c, const struct gn_pause *p)
+{
+	const struct gn_recorded_faults *f = &w->faults;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < w->causes.n; i++) {
+		const struct gn_recorded_fault *x = &f->all[w->causes.all[i]];
+		struct impact *own = &w->impacts[w->causes.all[i]];
+		const int64_t t = GN_MAX(p->symptom.healthy, x->begin + GN_RECORDING_DELAY);
+
+		if (t >= own->compared) {
+			const int64_t from = gn_last_change(f, t);
+
+			own->compared = GN_MAX(c->requests[c->n - 1].sent, t) + 1;
+			for (const struct gn_recorded_fault *y = f->all; y < f->all + f->n; y++)
+				if (y->end > t)
+					own->compared =
+						GN_MIN(own->compared, y->begin > t ? y->begin : y->end);
+			own->usual = GN_MAX(usual_length(w, c, x, from, own->compared),
+					    usual_length(w, c, f->all, from, own->compared));
+		}
+		if (!own->usual || p->end - p->begin > own->usual)
+			w->causes.all[kept++] = w->causes.all[i];
+	}
+	w->causes.n = kept;
+}
+
+/* ---- rows ---- */
 
 static bool is_cause(const struct gn_causes *causes, size_t fault)
 {
@@ -49,50 +129,33 @@ static int write_outage(struct writer *w, const struct gn_past_client *c, const 
 
 	for (size_t i = gn_faults_begun(f, p->begin); i < f->n && f->all[i].begin < p->end; i++)
 		w->impacts[i].ongoing |= !is_cause(causes, i);
-	for (size_t i = 0; !r && i < causes->n; i++) {
-		w->impacts[causes->all[i]].outage += p->end - p->begin;
-		w->impacts[causes->all[i]].errors += p->errors;
-		if (causes->n > 1)
-			r = gn_db_insert(w->candidate,
-					 GN_ROW(gn_integer(c->id), gn_integer(p->begin),
-						gn_integer(f->all[causes->all[i]].id)),
-					 err);
-	}
+	for (size_t i = 0; !r && causes->n > 1 && i < causes->n; i++)
+		r = gn_db_insert(w->candidate,
+				 GN_ROW(gn_integer(c->id), gn_integer(p->begin),
+					gn_integer(f->all[causes->all[i]].id)),
+				 err);
 	return r;
 }
 
-/* Attribute the failed requests from @first up to @after, which belong to no outage. */
-static void count_errors(struct writer *w, const struct gn_past_client *c, size_t first, size_t after)
-{
-	for (size_t i = first; i < after; i++) {
-		const struct gn_past_request *r = &c->requests[i];
-
-		if (r->outcome != GN_PAST_FAILED)
-			continue;
-		gn_causes_find(&w->faults, c, &(struct gn_symptom){ i, i + 1, r->sent, r->sent, r->ended },
-			       &w->causes);
-		for (size_t k = 0; k < w->causes.n; k++)
-			w->impacts[w->causes.all[k]].errors++;
-	}
-}
-
+/* Only the likeliest cause is charged, so that each outage and error counts once in the table `impact`. */
 static int write_outages(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
 {
-	struct gn_pauses found = { 0 };
-	size_t counted = 0;
-	int r = gn_pauses_find(c, &w->faults, &found) ? gn_fail(err, -ENOMEM, "out of memory") : 0;
+	w->pauses.n = 0;
+	memset(w->impacts, 0, w->faults.n * sizeof(*w->impacts));
+	int r = gn_pauses_find(c, &w->faults, INT64_MAX, &w->pauses, err);
 
-	for (size_t i = 0; !r && i < found.n; i++) {
-		const struct gn_pause *p = &found.all[i];
+	for (size_t i = 0; !r && i < w->pauses.n; i++) {
+		const struct gn_pause *p = &w->pauses.all[i];
 
-		count_errors(w, c, counted, p->symptom.first);
-		counted = p->symptom.after;
 		gn_causes_find(&w->faults, c, &p->symptom, &w->causes);
-		if (!p->excuse || (w->causes.direct && p->excuse != GN_PAUSE_SHORT))
-			r = write_outage(w, c, p, err);
+		if (!w->causes.direct)
+			acquit(w, c, p);
+		if (w->causes.n) {
+			w->impacts[w->causes.all[0]].outage += p->is_outage ? p->end - p->begin : 0;
+			w->impacts[w->causes.all[0]].errors += p->errors;
+		}
+		r = p->is_outage ? write_outage(w, c, p, err) : 0;
 	}
-	count_errors(w, c, counted, c->n);
-	free(found.all);
 	return r;
 }
 
@@ -136,23 +199,23 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 	const size_t ok = gn_sorted_latencies(c->requests, c->n, latencies);
 
 	for (size_t i = 0; i < c->n; i++)
-		errors += c->requests[i].outcome == GN_PAST_FAILED;
+		errors += gn_has_failed(&c->requests[i]);
 	return gn_db_execute(db, "INSERT INTO client_total VALUES(?, ?, ?, ?, ?)",
 			     GN_ROW(gn_integer(c->id), gn_integer((int64_t)ok + errors), gn_integer(errors),
 				    percentile(latencies, ok, GN_P50), percentile(latencies, ok, GN_P99)),
 			     err);
 }
 
-static int write_impacts(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
+/* Write the rows of the faults in @f that are @related, or of those that are not. */
+static int write_impacts(struct writer *w, const struct gn_past_client *c, const struct gn_recorded_faults *f,
+			 bool related, struct gn_err *err)
 {
-	const struct gn_recorded_faults *f = &w->faults;
 	GN_CLEANUP(gn_free_p) struct period *periods = gn_alloc(f->n + 1, sizeof(*periods));
 
 	if (measure_periods(c, f, periods))
 		return gn_fail(err, -ENOMEM, "out of memory");
-	memset(w->impacts, 0, f->n * sizeof(*w->impacts));
 	struct gn_value before = periods[0].p99;
-	int r = write_outages(w, c, err);
+	int r = 0;
 
 	/* Faults that begin together share one period. */
 	for (size_t first = 0, end; !r && first < f->n; first = end) {
@@ -160,7 +223,9 @@ static int write_impacts(struct writer *w, const struct gn_past_client *c, struc
 		const struct period *after = &periods[end];
 
 		for (size_t i = first; !r && i < end; i++) {
-			const struct impact *own = &w->impacts[i];
+			if (f->all[i].is_related != related)
+				continue;
+			const struct impact *own = related ? &w->impacts[i] : &(struct impact){ 0 };
 			const bool known = !own->ongoing && (own->outage || after->n);
 
 			r = gn_db_insert(w->impact,
@@ -176,12 +241,24 @@ static int write_impacts(struct writer *w, const struct gn_past_client *c, struc
 	return r;
 }
 
+static int write_client(struct writer *w, const struct gn_past_client *c, struct gn_err *err)
+{
+	const struct gn_recorded_faults every = { .all = w->faults.every, .n = w->faults.n_every };
+	int r = gn_faults_select(w->db, &w->faults, GN_OF_CLIENTS("id = ?"), gn_integer(c->id), err);
+
+	if (!r)
+		r = write_outages(w, c, err);
+	if (!r)
+		r = write_impacts(w, c, &w->faults, true, err);
+	return r || w->faults.n == every.n ? r : write_impacts(w, c, &every, false, err);
+}
+
 static int open_writer(struct writer *w, struct gn_err *err)
 {
 	int r = gn_recorded_faults_read(w->db, &w->faults, err);
 
-	w->impacts = gn_alloc(w->faults.n, sizeof(*w->impacts));
-	w->causes.all = gn_alloc(w->faults.n, sizeof(*w->causes.all));
+	w->impacts = gn_alloc(w->faults.n_every, sizeof(*w->impacts));
+	w->causes.all = gn_alloc(w->faults.n_every, sizeof(*w->causes.all));
 	if (!r)
 		r = gn_run_query(w->db, "INSERT INTO outage VALUES(?, ?, ?, ?, ?, ?)", &w->outage, err);
 	if (!r)
@@ -197,6 +274,7 @@ static void close_writer(struct writer *w)
 	gn_recorded_faults_done(&w->faults);
 	free(w->causes.all);
 	free(w->impacts);
+	free(w->pauses.all);
 }
 
 int gn_derive_outages(sqlite3 *db, struct gn_err *err)
@@ -210,7 +288,7 @@ int gn_derive_outages(sqlite3 *db, struct gn_err *err)
 	for (size_t i = 0; !r && i < clients.n; i++) {
 		r = write_total(db, &clients.all[i], err);
 		if (!r && clients.all[i].n)
-			r = write_impacts(&w, &clients.all[i], err);
+			r = write_client(&w, &clients.all[i], err);
 	}
 	return r;
 }

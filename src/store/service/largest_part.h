@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Determines which nodes can be expected to agree at a given time: those that are running and that the
- * partitions, cuts, downed links and power losses of that time leave in the largest part. */
+ * separations of that time leave in the largest part. */
 #ifndef GN_STORE_SERVICE_LARGEST_PART_H
 #define GN_STORE_SERVICE_LARGEST_PART_H
 
@@ -8,9 +8,8 @@
 
 struct gn_largest_part;
 
-/* Read the network faults and links of a run. @h is borrowed. The caller frees *@ret even after a failure. */
-int gn_largest_part_new(sqlite3 *db, const struct gn_state_history *h, struct gn_largest_part **ret,
-			struct gn_err *err);
+/* @h is borrowed. */
+struct gn_largest_part *gn_largest_part_new(const struct gn_state_history *h);
 struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p);
 
 /* Return for each node of the history whether it is in the largest part just before the time @t. Parts are

@@ -3,6 +3,8 @@
  * An outage is a period in which a client was due a successful reply and received none. Counting failed
  * requests alone would miss a server that stalls for less than the timeout, and would shorten every longer
  * stall by the timeout, because the requests that are still waiting at its end succeed.
+ *
+ * The tolerances in this file keep the summary readable. metrics/evidence.c decides whether a check passes.
  */
 #include "store/service/outages.h"
 
@@ -29,13 +31,16 @@ struct search {
 	const struct gn_past_client *c;
 	const struct gn_recorded_faults *faults;
 	struct gn_pauses *found;
-	int64_t *latencies;    /* scratch space for all requests */
-	int64_t *after_change; /* by 2 * fault + (0 or 1 for its end): a cache of latency_after(), or 0 */
-	int64_t fastest;       /* the lowest latency before a fault changes a delay, or 0 */
-	int64_t usual;	       /* latency; 0 if no request succeeded */
-	int64_t stall, jitter; /* the shortest outage without errors, and how much jitter adds to it */
-	size_t next;	       /* the request after the newest one that has been answered */
-	int64_t last_reply;    /* valid if next > 0 */
+	int64_t wait;		 /* see gn_pauses_find() */
+	struct gn_causes causes; /* scratch space */
+	int64_t *latencies;	 /* scratch space for all requests */
+	int64_t *ends;		 /* of the faults, in ascending order */
+	int64_t *after_change;	 /* by 2 * fault + (0 or 1 for its end): a cache of latency_after(), or 0 */
+	int64_t fastest;	 /* the lowest latency before a fault changes a delay, or 0 */
+	int64_t usual;		 /* latency; 0 if no request succeeded */
+	int64_t stall, jitter;	 /* the shortest outage without errors, and how much jitter adds to it */
+	size_t next;		 /* the request after the newest one that has been answered */
+	int64_t last_reply;	 /* valid if next > 0 */
 };
 
 static int compare_replies(const void *a, const void *b)
@@ -53,6 +58,22 @@ static size_t sent_before(const struct gn_past_client *c, int64_t t)
 	return GN_BISECT(i, 0, c->n, c->requests[i].sent < t);
 }
 
+/* Store in s->latencies, in ascending order, those of the successful requests from @first up to @after that
+ * were not waiting for the end of a fault. Return: their number. */
+static size_t sort_own_latencies(struct search *s, size_t first, size_t after)
+{
+	size_t n = 0;
+
+	for (const struct gn_past_request *r = s->c->requests + first; r < s->c->requests + after; r++) {
+		const size_t next = GN_BISECT(i, 0, s->faults->n, s->ends[i] < r->sent);
+
+		if (r->outcome == GN_PAST_OK && (next == s->faults->n || s->ends[next] > r->ended))
+			s->latencies[n++] = r->ended - r->sent;
+	}
+	gn_sort_times(s->latencies, n);
+	return n;
+}
+
 /* Take the medians over short periods, so that neither a freeze nor a lasting change passes for jitter. */
 static void measure_usual_latency(struct search *s)
 {
@@ -63,12 +84,15 @@ static void measure_usual_latency(struct search *s)
 
 	int64_t *spread = usual + most, changed = INT64_MAX;
 
-	for (size_t i = s->faults->n; i--;)
+	for (size_t i = s->faults->n; i--;) {
 		changed = s->faults->all[i].delay ? s->faults->all[i].begin : changed;
+		s->ends[i] = s->faults->all[i].end;
+	}
+	gn_sort_times(s->ends, s->faults->n);
 	for (size_t first = 0, after; first < c->n; first = after) {
 		after = GN_MAX(first + PERIOD_REQUESTS, sent_before(c, c->requests[first].sent + PERIOD));
 		after = after + PERIOD_REQUESTS > c->n ? c->n : after;
-		const size_t n = gn_sorted_latencies(c->requests + first, after - first, s->latencies);
+		const size_t n = sort_own_latencies(s, first, after);
 
 		if (!n)
 			continue;
@@ -136,12 +160,37 @@ static int64_t due(const struct search *s)
 	return c->reported && sent >= s->last_reply ? sent + s->usual : s->last_reply + sent - previous;
 }
 
-/* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. */
-static void add_pause(struct search *s, int64_t end, size_t after, bool recovered)
+/* A pause without errors is an outage if it exceeds the tolerances. If a fault caused it directly, it need
+ * only be longer than a busy machine explains, or as long as the client's key `stall` says. */
+static bool is_outage(struct search *s, const struct gn_pause *p, int64_t stall, int64_t delay)
+{
+	const int64_t length = p->end - p->begin;
+
+	if (p->errors || length >= stall + delay + s->jitter)
+		return length > 0;
+	if (length < (s->c->stall > 0 ? stall : GN_MIN(stall, stall - s->c->interval + s->jitter)))
+		return false;
+	gn_causes_find(s->faults, s->c, &p->symptom, &s->causes);
+	return s->causes.direct;
+}
+
+/* Return how long the client had waited without any successful reply when it got that of the request @i. */
+static int64_t waited_for(const struct search *s, size_t i)
+{
+	const struct gn_past_client *c = s->c;
+	const int64_t replied = s->next ? s->last_reply : 0;
+
+	return c->requests[i].ended -
+	       (c->reported ? replied + c->interval : GN_MAX(replied, c->requests[s->next].sent));
+}
+
+/* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. Its last
+ * part, of the length @unseen, follows the last of those requests. */
+static void add_pause(struct search *s, int64_t end, size_t after, int64_t unseen)
 {
 	const struct gn_past_request *const requests = s->c->requests;
 	const int64_t stall = s->stall + (s->next ? 0 : SETUP_ROUND_TRIPS * s->fastest);
-	struct gn_pause p = { .begin = due(s), .end = end, .recovered = recovered };
+	struct gn_pause p = { .begin = due(s), .end = end, .recovered = after < s->c->n };
 	int64_t delay = 0;
 	bool driver_failed = false;
 
@@ -152,25 +201,34 @@ static void add_pause(struct search *s, int64_t end, size_t after, bool recovere
 					 .noticed = GN_MIN(p.begin + stall + 2 * s->jitter + s->usual, end) };
 	for (size_t i = s->next; i < after; i++) {
 		driver_failed |= requests[i].outcome == GN_PAST_DRIVER_FAILED;
-		if (requests[i].outcome != GN_PAST_FAILED)
+		if (!gn_has_failed(&requests[i]))
 			continue;
 		p.errors++;
 		p.symptom.noticed = GN_MIN(p.symptom.noticed, requests[i].ended);
 	}
-	const int64_t length = end - p.begin,
-		      shortest = GN_MIN(stall, stall - s->stall + s->c->interval + SHORTEST_STALL);
-
-	if (length < (p.errors ? 1 : shortest) || (driver_failed && !p.errors))
-		return;
-	for (size_t i = 0; !p.errors && i < 2 * s->faults->n; i++)
+	for (size_t i = 0;
+	     !p.errors && end - p.begin >= GN_MIN(stall, SHORTEST_STALL) && i < 2 * s->faults->n; i++)
 		delay = GN_MAX(delay, delay_allowance(s, &s->faults->all[i / 2], i % 2, p.begin));
-	if (!p.errors && length < stall + delay + s->jitter)
-		p.excuse = length < stall	    ? GN_PAUSE_SHORT
-			   : length < stall + delay ? GN_PAUSE_DELAY
-						    : GN_PAUSE_JITTER;
-	if (p.excuse == GN_PAUSE_SHORT && length < shortest + delay)
+	p.is_outage = (p.errors || !driver_failed) && is_outage(s, &p, stall, delay);
+	p.least = p.is_outage ? GN_MAX(end - p.begin - unseen - delay - s->jitter, (int64_t)0) : 0;
+	if (p.is_outage || p.errors || (p.recovered && waited_for(s, after) > s->wait))
+		*GN_APPEND(s->found->all, s->found->n, s->found->cap) = p;
+}
+
+/* A program takes a while to start, so the time before its first request is an outage only from the start of
+ * a fault that it waited out. */
+static void add_first_pause(struct search *s)
+{
+	const int64_t sent = s->c->requests[0].sent;
+
+	for (const struct gn_recorded_fault *x = s->faults->all; x < s->faults->all + s->faults->n; x++) {
+		if (x->end > sent + s->stall || GN_MIN(x->end, sent) - x->begin < s->stall)
+			continue;
+		*GN_APPEND(s->found->all, s->found->n, s->found->cap) =
+			(struct gn_pause){ x->begin, sent, .symptom.noticed = sent, .recovered = true,
+					   .is_outage = true };
 		return;
-	*GN_APPEND(s->found->all, s->found->n, s->found->cap) = p;
+	}
 }
 
 /* Consider the period after the last successful reply. */
@@ -180,7 +238,7 @@ static void add_last_pause(struct search *s)
 	const struct gn_past_request *last = &c->requests[c->n - 1];
 
 	if (c->reported && c->interval && c->run_end > last->ended) {
-		add_pause(s, c->run_end, c->n, false);
+		add_pause(s, c->run_end, c->n, 0);
 		return;
 	}
 	if (s->next == c->n)
@@ -189,53 +247,52 @@ static void add_last_pause(struct search *s)
 	 */
 	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
 	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
-				   last->ended + (last->outcome == GN_PAST_FAILED ? step : 0));
+				   last->ended + (gn_has_failed(last) ? step : 0));
 
-	add_pause(s, end, c->n, false);
+	add_pause(s, end, c->n, step);
 }
 
-int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, struct gn_pauses *ret)
+int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, int64_t wait,
+		   struct gn_pauses *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct reply *replies = malloc((c->n + 1) * sizeof(*replies));
-	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(c->n + 2 * f->n + 1, sizeof(*scratch));
+	GN_CLEANUP(gn_free_p) int64_t *scratch = calloc(c->n + 3 * f->n + 1, sizeof(*scratch));
+	GN_CLEANUP(gn_free_p) size_t *causes = gn_alloc(f->n, sizeof(*causes));
+	const struct gn_past_request *const requests = c->requests;
 	size_t n = 0;
 
 	if (!replies || !scratch)
-		return -ENOMEM;
-	struct search s = { c, f, ret, .latencies = scratch, .after_change = scratch + c->n };
+		return gn_fail(err, -ENOMEM, "out of memory");
+	struct search s = { c,
+			    f,
+			    ret,
+			    wait,
+			    { .all = causes },
+			    .latencies = scratch,
+			    .ends = scratch + c->n,
+			    .after_change = scratch + c->n + f->n };
 
 	measure_usual_latency(&s);
+	/* A handshake of the client is latency, unless it is so slow that the server has held it up. */
 	for (size_t i = 0; i < c->n; i++)
-		if (c->requests[i].outcome == GN_PAST_OK)
-			replies[n++] = (struct reply){ c->requests[i].ended, i };
+		if (requests[i].outcome == GN_PAST_OK)
+			replies[n++] =
+				(struct reply){ requests[i].ended - GN_MIN(requests[i].connect,
+									   SETUP_ROUND_TRIPS * s.fastest),
+						i };
 	qsort(replies, n, sizeof(*replies), compare_replies);
+	if (c->n && c->reported && c->interval)
+		add_first_pause(&s);
 	for (size_t i = 0; i < n; i++) {
+		const size_t k = replies[i].request;
+
 		if (s.next < c->n)
-			add_pause(&s, replies[i].t, replies[i].request, true);
+			add_pause(&s, replies[i].t, k,
+				  k > s.next ? requests[k].sent - requests[k - 1].sent : 0);
 		s.last_reply = replies[i].t;
-		s.next = GN_MAX(s.next, replies[i].request + 1);
+		s.next = GN_MAX(s.next, k + 1);
 	}
 	if (c->n)
 		add_last_pause(&s);
 	return 0;
-}
-
-int gn_longest_tolerated_pause(sqlite3 *db, const char *name, int64_t *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
-	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults faults = { 0 };
-	struct gn_pauses found = { 0 };
-	int r = gn_past_clients_read(db, name, &clients, err);
-
-	if (!r)
-		r = gn_recorded_faults_read(db, &faults, err);
-	for (size_t i = 0; !r && i < clients.n; i++)
-		if (gn_pauses_find(&clients.all[i], &faults, &found))
-			r = gn_fail(err, -ENOMEM, "out of memory");
-	*ret = 0;
-	for (size_t i = 0; i < found.n; i++)
-		if (found.all[i].excuse >= GN_PAUSE_JITTER)
-			*ret = GN_MAX(*ret, found.all[i].end - found.all[i].begin);
-	free(found.all);
-	return r;
 }

@@ -9,7 +9,7 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 
 	GN_EACH_ROW (q, db,
 		     "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
-		     " (SELECT value FROM meta WHERE key = 'ended_ns') FROM client"
+		     " (SELECT value FROM meta WHERE key = 'ended_ns'), name FROM client"
 		     " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
 		     GN_ROW(gn_text(name)), r, err) {
 		*GN_APPEND(ret->all, ret->n, ret->cap) =
@@ -18,7 +18,8 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 						 .stall = gn_time_column(q, 2),
 						 .node = sqlite3_column_int64(q, 3),
 						 .reported = sqlite3_column_int(q, 4),
-						 .run_end = gn_time_column(q, 5) };
+						 .run_end = gn_time_column(q, 5),
+						 .name = gn_strdup(gn_db_string(q, 6)) };
 	}
 	return r;
 }
@@ -42,8 +43,10 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	r->sent = gn_time_column(q, 1);
 	r->ended = r->sent + GN_MAX(gn_time_column(q, 2), (int64_t)0);
 	r->target = sqlite3_column_int(q, 4);
+	r->connect = gn_time_column(q, 6);
 	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
 		     : !strcmp(outcome, "ok")			? GN_PAST_OK
+		     : !strcmp(outcome, "timeout")		? GN_PAST_TIMED_OUT
 								: GN_PAST_FAILED;
 	if (r->outcome == GN_PAST_UNFINISHED && sqlite3_column_int(q, 5))
 		r->outcome = GN_PAST_DRIVER_FAILED;
@@ -58,7 +61,10 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		return r;
 	GN_EACH_ROW (
 		q, db,
-		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver ') FROM request",
+		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver '), connect_ns"
+		" FROM request"
+		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns)" /* which older results lack */
+		,
 		GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
 		struct gn_past_client *c = bsearch(&id, ret->all, ret->n, sizeof(*ret->all), compare_first);
@@ -74,9 +80,16 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 
 void gn_past_clients_done(struct gn_past_clients *c)
 {
-	for (size_t i = 0; i < c->n; i++)
+	for (size_t i = 0; i < c->n; i++) {
+		free(c->all[i].name);
 		free(c->all[i].requests);
+	}
 	free(c->all);
+}
+
+void gn_sort_times(int64_t *values, size_t n)
+{
+	qsort(values, n, sizeof(*values), compare_first);
 }
 
 size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int64_t *ret)
@@ -86,12 +99,12 @@ size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int
 	for (size_t i = 0; i < n; i++)
 		if (requests[i].outcome == GN_PAST_OK)
 			ret[found++] = requests[i].ended - requests[i].sent;
-	qsort(ret, found, sizeof(*ret), compare_first);
+	gn_sort_times(ret, found);
 	return found;
 }
 
 int64_t gn_lower_median(int64_t *values, size_t n)
 {
-	qsort(values, n, sizeof(*values), compare_first);
+	gn_sort_times(values, n);
 	return n ? gn_percentile(values, n, GN_P50) : 0;
 }

@@ -7,12 +7,25 @@
 
 struct gn_past_request {
 	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
-	enum { GN_PAST_OK, GN_PAST_FAILED, GN_PAST_UNFINISHED, GN_PAST_DRIVER_FAILED } outcome;
-	int32_t target; /* the ID of a node, or 0 */
+	enum {
+		GN_PAST_OK,
+		GN_PAST_FAILED,
+		GN_PAST_TIMED_OUT,
+		GN_PAST_UNFINISHED,
+		GN_PAST_DRIVER_FAILED
+	} outcome;
+	int32_t target;	 /* the ID of a node, or 0 */
+	int64_t connect; /* the time that the client took to open a connection for it */
 };
+
+static inline bool gn_has_failed(const struct gn_past_request *r)
+{
+	return r->outcome == GN_PAST_FAILED || r->outcome == GN_PAST_TIMED_OUT;
+}
 
 struct gn_past_client {
 	int64_t id, node;
+	char *name;
 	bool reported;			  /* a program makes the requests and reports them */
 	int64_t run_end;		  /* 0 if the run is in progress or was killed */
 	int64_t interval, stall;	  /* ns; 0 if unknown or not set */
@@ -48,6 +61,8 @@ static inline int64_t gn_percentile(const int64_t *sorted, size_t n, uint64_t pp
 {
 	return sorted[GN_MAX((n * ppm + 999999) / 1000000, (uint64_t)1) - 1];
 }
+
+void gn_sort_times(int64_t *values, size_t n);
 
 /* Sort the @n values and return their nearest-rank median, or 0 if there are none. */
 int64_t gn_lower_median(int64_t *values, size_t n);

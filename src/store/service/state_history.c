@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "store/service/derive.h"
 #include "util/arena.h"
 
 /*
@@ -230,15 +229,21 @@ int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void
 {
 	static const char sql[] = "SELECT name, max(leaders) FROM state_source WHERE ?1 IS NULL OR name = ?1"
 				  " GROUP BY name ORDER BY min(rowid)";
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults faults = { 0 };
 	int64_t end;
 	int r = gn_run_observed(db, &end, err);
 
 	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(name)), r, err) {
 		struct gn_state_history h = { .name = (const char *)sqlite3_column_text(q, 0),
 					      .leaders = sqlite3_column_int64(q, 1),
-					      .end = end };
+					      .end = end,
+					      .faults = &faults };
 
-		r = analyze(db, &h, visit, context, err);
+		r = faults.all ? 0 : gn_recorded_faults_read(db, &faults, err);
+		if (!r)
+			r = gn_faults_select(db, &faults, GN_OF_STATES, gn_text(h.name), err);
+		if (!r)
+			r = analyze(db, &h, visit, context, err);
 	}
 	return r;
 }

@@ -5,6 +5,7 @@
 #define GN_STORE_SERVICE_STATE_HISTORY_H
 
 #include "store/judgment.h"
+#include "store/service/faults.h"
 
 struct gn_state_change {
 	int64_t earliest, t; /* the change happened between these times */
@@ -25,11 +26,23 @@ struct gn_state_holder {
 
 struct gn_state_history {
 	const char *name;
-	int64_t leaders; /* expected number of leaders; 0 if the state is not a role */
-	int64_t end;	 /* of the observation */
-	struct gn_state_holder *nodes;
+	int64_t leaders;	       /* expected number of leaders; 0 if the state is not a role */
+	int64_t end;		       /* of the observation */
+	struct gn_state_holder *nodes; /* sorted by ID */
 	size_t n, cap;
+	const struct gn_recorded_faults *faults; /* those that are related to the nodes */
 };
+
+/* Return the position of the first node in @h whose ID is at least @id. */
+static inline size_t gn_holder_from(const struct gn_state_history *h, int64_t id)
+{
+	return GN_BISECT(i, 0, h->n, h->nodes[i].id < id);
+}
+
+static inline bool gn_is_holder(const struct gn_state_history *h, int64_t id)
+{
+	return gn_holder_from(h, id) < gn_holder_from(h, id + 1);
+}
 
 /* Return the last change of @node before the time @t. */
 const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t);
@@ -44,6 +57,9 @@ int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn
 /* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
 		       struct gn_err *err);
+
+/* Insert the rows of the tables agreement, convergence and leadership. */
+int gn_derive_states(sqlite3 *db, struct gn_err *err);
 
 typedef int gn_state_visitor(sqlite3 *db, const struct gn_state_history *h, void *context,
 			     struct gn_err *err);

@@ -8,7 +8,7 @@
 
 #include "store/curves.h"
 #include "store/directory.h"
-#include "store/service/derive.h"
+#include "metrics/derive.h"
 
 static void side_done(struct gn_compared_side *s)
 {

@@ -199,7 +199,7 @@ static _Noreturn void init_main(const struct gn_daemon_job *job)
 {
 	struct gn_err err;
 
-	prctl(PR_SET_NAME, "svc supervisor", 0, 0, 0);
+	prctl(PR_SET_NAME, "daemon watcher", 0, 0, 0);
 	if (run_daemon(job, &err) == 0)
 		_exit(0);
 	snprintf(job->result->output, sizeof(job->result->output), "%s", err.text);

@@ -294,8 +294,7 @@ static void on_order(struct gn_descriptor *d)
 	} else {
 		c->end = GN_MIN(c->end, order.t);
 		p->stage = FINISHING;
-		p->verifies = order.type == GN_CLIENT_VERIFY &&
-			      (c->read_back || gn_reads_replicas(c->plan, c->o->instance));
+		p->verifies = c->read_back || gn_reads_replicas(c->plan, c->o->instance);
 	}
 	client_send_due(c);
 }

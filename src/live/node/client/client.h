@@ -28,10 +28,10 @@ struct gn_target_set {
 
 struct gn_client_order {
 	enum {
-		GN_CLIENT_BEGIN,	 /* the run starts at .t */
-		GN_CLIENT_FINISH,	 /* the run ended at .t: wait for the requests in flight, and exit */
-		GN_CLIENT_VERIFY,	 /* like GN_CLIENT_FINISH, but read the values back before the exit */
-		GN_CLIENT_READ_REPLICAS, /* follows GN_CLIENT_VERIFY: the other clients of the history are
+		GN_CLIENT_BEGIN,  /* the run starts at .t */
+		GN_CLIENT_FINISH, /* the run ended at .t: finish the requests, read the values back, and exit
+				   */
+		GN_CLIENT_READ_REPLICAS, /* follows GN_CLIENT_FINISH: the other clients of the history are
 					    silent from .t on */
 		GN_CLIENT_ABORT,	 /* report the requests in flight as unfinished, and exit */
 		GN_CLIENT_FOLLOW,	 /* .in_state has changed */

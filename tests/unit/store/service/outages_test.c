@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "store/schema.h"
-#include "store/service/derive.h"
-#include "metrics/metrics.h"
-#include "store/service/outages.h"
+#include "live/checks/bounds.h"
+#include "metrics/derive.h"
 #include "metrics/evidence.h"
+#include "store/schema.h"
+#include "store/service/outages.h"
 #include "util/rand.h"
 
 #define MS ((int64_t)GN_MSEC)
@@ -30,12 +30,12 @@ static struct gn_past_request request_at(const struct model *m, int64_t sent)
 	const int64_t arrived = sent + m->latency / 2, released = m->until + m->latency / 2;
 
 	if (arrived < m->from || arrived >= m->until)
-		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_OK, 0 };
+		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_OK, 0, 0 };
 	if (m->behavior == REFUSES)
-		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_FAILED, 0 };
+		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_FAILED, 0, 0 };
 	if (m->behavior == STALLS && released - sent < m->timeout)
-		return (struct gn_past_request){ sent, released, GN_PAST_OK, 0 };
-	return (struct gn_past_request){ sent, sent + m->timeout, GN_PAST_FAILED, 0 };
+		return (struct gn_past_request){ sent, released, GN_PAST_OK, 0, 0 };
+	return (struct gn_past_request){ sent, sent + m->timeout, GN_PAST_FAILED, 0, 0 };
 }
 
 static int64_t between(struct gn_rand *r, int64_t low, int64_t high)
@@ -65,7 +65,8 @@ static void length_is_right_within_one_interval(void **state GN_UNUSED)
 			  between(&r, 0, i % 2 ? 100 * MS : 10000 * MS);
 		for (; (int64_t)c.n * m.interval < m.until + 15000 * MS; c.n++)
 			requests[c.n] = request_at(&m, (int64_t)c.n * m.interval);
-		assert_int_equal(gn_pauses_find(&c, &(struct gn_recorded_faults){ 0 }, &found), 0);
+		assert_int_equal(
+			gn_pauses_find(&c, &(struct gn_recorded_faults){ 0 }, INT64_MAX, &found, NULL), 0);
 		assert_int_equal(found.n, 1);
 		assert_true(found.all[0].recovered);
 		assert_in_range(llabs(found.all[0].end - found.all[0].begin - (m.until - m.from)), 0,
@@ -102,7 +103,6 @@ static sqlite3 *derive(struct run r)
 		"INSERT INTO client(id, name, node, interval_ns) VALUES(1, 'c', 1, 1e8);"
 		"INSERT INTO meta VALUES('ended_ns', 60000000000);"
 		"INSERT INTO node(kind) VALUES('host'), ('host'), ('host'), ('host'), ('router'), ('router'), ('router');"
-		"INSERT INTO route(src, dst, hop, node) VALUES(1, 2, 0, 1), (1, 2, 1, 5), (1, 2, 2, 6), (1, 2, 3, 2);"
 		"INSERT INTO traffic(src, dst, protocol) VALUES(1, 2, 'tcp'), (3, 2, 'udp'), (4, NULL, 'arp');"
 		"WITH RECURSIVE times(t) AS (VALUES(0) UNION ALL SELECT t + 100 FROM times WHERE t < 59900)"
 		" INSERT INTO request(client, t_ns, latency_ns, target, outcome) SELECT 1, t * 1e6, (%s) * 1e6, %s,"
@@ -162,11 +162,11 @@ static void a_fault_during_an_outage_has_no_known_outage(void **state GN_UNUSED)
 	sqlite3_close(db);
 }
 
-static void simultaneous_faults_share_their_effect(void **state GN_UNUSED)
+static void an_ambiguous_outage_counts_once(void **state GN_UNUSED)
 {
 	sqlite3 *db = make_run("t BETWEEN 10000 AND 11900", "(9990, 12000, ''), (9991, 10100, '')");
 
-	assert_rows(db, IMPACT, "impact", "2001 e20 1>6; 2001 e20 1>6");
+	assert_rows(db, IMPACT, "impact", "2001 e20 1>6; 0 e0 1>6");
 	sqlite3_close(db);
 }
 
@@ -211,6 +211,9 @@ static void assert_outages(const char *wanted, struct run r)
 
 #define DOWN		.failing = "t BETWEEN 5000 AND 5900"
 #define TWO(one, other) .faults = "(4950, 6000, '" one "'), (4980, 6000, '" other "')"
+#define SEPARATES(src, dst)                                                                             \
+	.more = "INSERT INTO meta VALUES('separation', 1); INSERT INTO separation VALUES(4980e6, " #src \
+		", " #dst ", " #dst ", 1, 2)"
 
 static void the_fault_that_blocks_the_requests_is_the_cause(void **state GN_UNUSED)
 {
@@ -229,16 +232,17 @@ static void the_fault_that_blocks_the_requests_is_the_cause(void **state GN_UNUS
 		    .more = "UPDATE client SET kind = 'api'" } },
 		{ "1000 f2",
 		  { DOWN, TWO("down", "down"),
-		    .places = "(1, 5, NULL), (1, 7, NULL), (2, 5, NULL), (2, 6, NULL)" } },
+		    .places = "(1, 5, NULL), (1, 7, NULL), (2, 5, NULL), (2, 6, NULL)", SEPARATES(1, 2) } },
 		{ "1000 f2",
+		  { DOWN, TWO("down", "set"),
+		    .places = "(1, 2, NULL), (1, 3, NULL), (2, 2, NULL), (2, 6, NULL)", SEPARATES(2, 1) } },
+		{ "1000 f1 or 2",
 		  { DOWN, TWO("down", "down"),
-		    .places = "(1, 2, NULL), (1, 3, NULL), (2, 2, NULL), (2, 6, NULL)" } },
+		    .places = "(1, 5, NULL), (1, 7, NULL), (2, 5, NULL), (2, 6, NULL)", SEPARATES(1, 3) } },
 		{ "1000 f2",
-		  { DOWN, TWO("down", "down"),
-		    .places = "(1, 3, NULL), (1, 6, NULL), (2, 2, NULL), (2, 6, NULL)",
-		    .more = "DELETE FROM route" } },
-		{ "1000 f2",
-		  { DOWN, TWO("power-off", "power-off"), .places = "(1, 7, NULL), (2, 6, NULL)" } },
+		  { DOWN, TWO("power-off", "power-off"), .places = "(1, 7, NULL), (2, 6, NULL)",
+		    SEPARATES(1, 2) } },
+		/* An older result has no table `separation`. */
 		{ "1000 f2",
 		  { DOWN, TWO("partition", "partition"),
 		    .places = "(1, 1, 0), (1, 2, 0), (1, 3, 1), (2, 1, 0), (2, 2, 1)" } },
@@ -314,7 +318,9 @@ static void other_faults_are_candidates_unless_uninvolved(void **state GN_UNUSED
 #define SET(delay, jitter)                \
 	.faults = "(4990, 30000, 'set')", \
 	.more = "INSERT INTO fault_delay VALUES(1, " #delay "e6, " #jitter "e6)"
-#define BATCHES "300 - t % 300"
+#define HANDSHAKES(length) "iif(t BETWEEN 5000 AND 5200, 100 + " #length ", 100)"
+#define CONNECTS	   "UPDATE request SET connect_ns = latency_ns - 1e8"
+#define BATCHES		   "300 - t % 300"
 
 static void only_records_excuse_a_pause(void **state GN_UNUSED)
 {
@@ -351,6 +357,18 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 		    .faults = "(4990, NULL, 'set'), (4995, 5200, 'pause')",
 		    .places = "(2, 2, NULL)",
 		    .more = "INSERT INTO fault_delay VALUES(1, 2e8, 0)" } },
+		/* A delay elsewhere excuses nothing. */
+		{ "400 f", { .latency = RISE, SET(200, 0), .places = "(1, 4, NULL), (1, 6, NULL)" } },
+		/* The client's handshakes are latency, unless they take much longer than its requests. */
+		{ "", { .latency = HANDSHAKES(200), .more = CONNECTS } },
+		{ "200 f", { .latency = HANDSHAKES(200) } },
+		{ "600 f", { .latency = "iif(t BETWEEN 5000 AND 5900, 6100 - t, 100)", .more = CONNECTS } },
+		/* A pause of the target counts even if it meets only one request. */
+		{ "80 f1",
+		  { .latency = FROZEN(5000, 5080, "1"),
+		    .faults = "(4990, 5080, 'pause')",
+		    .places = "(1, 2, NULL)" } },
+		{ "", { .latency = FROZEN(5000, 5080, "1") } },
 		/* One slow request is latency, and so are the usual batches. */
 		{ "", { .latency = "iif(t = 5000, 900, 1 + t % 3)" } },
 		{ "", { .latency = BATCHES } },
@@ -369,53 +387,108 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 		assert_outages(cases[i].wanted, cases[i].run);
 }
 
-/* Return the outcome of the evidence for a bound in ms. */
-static enum gn_check_outcome evidence(enum gn_metric_id metric, double bound, struct run r)
+/* Return the outcome of a check with a limit in ms. */
+static enum gn_check_outcome outcome_of(enum gn_metric_id metric, double limit, struct run r)
 {
 	sqlite3 *db = derive(r);
-	struct gn_judgment j = { 0 };
-	const struct gn_check c = { .bound = bound * MS, .percentile = GN_P99 };
+	const struct gn_check_kind kind = { GN_CLAIM_BOUND, .metric = gn_metrics[metric].key, .phrase = "" };
+	enum gn_check_outcome outcome;
+	struct gn_err why;
 
-	assert_int_equal(gn_judge_evidence(db, metric, &c, &j, NULL), 0);
+	assert_int_equal(gn_check_judge_record(NULL, &(struct gn_check){ &kind, .bound = limit * MS }, db,
+					       &outcome, &why, NULL),
+			 0);
 	sqlite3_close(db);
-	return j.outcome;
+	return outcome;
 }
 
-static void a_tolerated_pause_does_not_pass_a_check(void **state GN_UNUSED)
+/* The check passes with the limit @worst, fails below @best, and is unjudged between the two. */
+static void assert_bounds(enum gn_metric_id metric, double best, double worst, struct run r)
 {
-	const struct run batches = { .latency = BATCHES },
-			 stall = { .latency = FROZEN(5000, 5400, "1"),
+	assert_int_equal(outcome_of(metric, worst + 0.01, r), GN_CHECK_PASSED);
+	assert_int_equal(outcome_of(metric, worst - 0.01, r), GN_CHECK_UNJUDGED);
+	assert_int_equal(outcome_of(metric, best + 0.01, r), GN_CHECK_UNJUDGED);
+	if (best)
+		assert_int_equal(outcome_of(metric, best - 0.01, r), GN_CHECK_FAILED);
+}
+
+static void no_tolerance_lowers_the_worst_outage(void **state GN_UNUSED)
+{
+	const struct run stall = { .latency = FROZEN(5000, 5400, "1"),
 				   .faults = "(4990, 5400, 'pause')",
 				   .places = "(1, 2, NULL)",
-				   .more = "UPDATE client SET stall_ns = 5e8" },
-			 brief = { .faults = "(4990, 5130, 'pause')" };
+				   .more = "UPDATE client SET stall_ns = 5e8" };
 	sqlite3 *db = derive((struct run){ .latency = "1000 - t % 1000" });
 
 	assert_rows(db, "'%d', n", "(SELECT count(*) AS n FROM outage)", "59");
 	sqlite3_close(db);
-	assert_int_equal(evidence(GN_METRIC_OUTAGE, 200, batches), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_METRIC_OUTAGE, 199, batches), GN_CHECK_UNJUDGED);
+	assert_bounds(GN_METRIC_OUTAGE, 0, 101, (struct run){ .latency = "1" });
+	assert_bounds(GN_METRIC_OUTAGE, 900, 1101, (struct run){ DOWN, .latency = "1" });
+	assert_bounds(GN_METRIC_OUTAGE, 400, 501, (struct run){ .latency = FROZEN(5000, 5400, "1") });
+	assert_bounds(GN_METRIC_OUTAGE, 0, 400, (struct run){ .latency = BATCHES });
+	assert_bounds(GN_METRIC_OUTAGE, 0, 501, (struct run){ .latency = RISE, SET(200, 0) });
 	assert_outages("", stall);
-	assert_int_equal(evidence(GN_METRIC_DOWNTIME, 400, stall), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_METRIC_DOWNTIME, 399, stall), GN_CHECK_UNJUDGED);
-	/* Requests every 100 ms can miss all but 40 ms of this fault. */
-	assert_int_equal(evidence(GN_METRIC_OUTAGE, 39, brief), GN_CHECK_PASSED);
-	assert_int_equal(evidence(GN_METRIC_OUTAGE, 50, brief), GN_CHECK_UNJUDGED);
+	assert_bounds(GN_METRIC_OUTAGE, 0, 501, stall);
 }
 
-static void timeouts_without_a_fault_leave_the_latency_open(void **state GN_UNUSED)
+static void the_worst_downtime_includes_what_faults_may_have_caused(void **state GN_UNUSED)
+{
+	struct run r = { .latency = "1",
+			 .faults = "(1010, 1090, 'pause'), (2010, 2090, 'pause'), (3010, 3010, 'restart')",
+			 .places = "(1, 3, NULL), (2, 3, NULL), (3, 3, NULL)" };
+
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 3 * 91, r);
+	r.places = "(1, 4, NULL), (2, 4, NULL), (3, 4, NULL)";
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 101, r);
+	r.failing = "t BETWEEN 5000 AND 5900 OR t BETWEEN 8000 AND 8400";
+	assert_bounds(GN_METRIC_DOWNTIME, 900 + 400, 1101 + 601, r);
+	/* Batches are latency only if they are short beside the limit. */
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 5 * 300, (struct run){ .latency = BATCHES });
+}
+
+static void repeated_freezes_are_no_jitter(void **state GN_UNUSED)
+{
+	sqlite3 *db = derive((struct run){
+		.latency = "iif(t % 500 BETWEEN 100 AND 300, 401 - t % 500, 1)",
+		.more = "INSERT INTO fault(t_ns, until_ns, what) SELECT t_ns + 99e6, t_ns + 4e8, 'pause' FROM request WHERE t_ns % 5e8 = 0" });
+
+	assert_rows(db, "'%d %d', n, ms",
+		    "(SELECT count(*) AS n, total(outage_ns) / 1e6 AS ms FROM impact WHERE outage_ns)",
+		    "120 36000");
+	sqlite3_close(db);
+}
+
+static void timeouts_leave_the_latency_open(void **state GN_UNUSED)
 {
 	struct run r = { .failing = "t BETWEEN 20000 AND 20600",
 			 .latency = "iif(t BETWEEN 20000 AND 20600, 1000, 1)",
-			 .more = "UPDATE request SET outcome = 'timeout' WHERE outcome != 'ok'" };
+			 .faults = "(19990, 20700, 'pause')" };
 
-	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_UNJUDGED);
-	assert_int_equal(evidence(GN_METRIC_P99, 1500, r), GN_CHECK_PASSED);
-	r.faults = "(19000, 19500, 'kill')";
-	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_PASSED);
-	r.faults = NULL;
-	r.failing = "t BETWEEN 20000 AND 20400";
-	assert_int_equal(evidence(GN_METRIC_P99, 500, r), GN_CHECK_PASSED);
+	assert_int_equal(outcome_of(GN_METRIC_P99, 500, r), GN_CHECK_UNJUDGED);
+	assert_int_equal(outcome_of(GN_METRIC_P99, 1500, r), GN_CHECK_PASSED);
+	r.more = "UPDATE request SET outcome = 'timeout' WHERE outcome != 'ok'";
+	assert_int_equal(outcome_of(GN_METRIC_P99, 1500, r), GN_CHECK_UNJUDGED);
+	r.failing = "t BETWEEN 20000 AND 20500";
+	assert_int_equal(outcome_of(GN_METRIC_P99, 1500, r), GN_CHECK_PASSED);
+}
+
+static void steady_errors_are_not_charged_to_a_fault(void **state GN_UNUSED)
+{
+	struct run r = { .faults = "(20000, 30000, 'cpu')", .places = "(1, 2, NULL)" };
+	static const char *const cases[][2] = {
+		{ "t % 300 = 100", "0" },
+		{ "t % 300 = 100 OR t BETWEEN 21100 AND 23100", "21" },
+		{ "t % 300 = 100 OR t BETWEEN 20100 AND 29700 AND t % 300 = 200", "65" },
+		{ "t % 300 = 100 AND t > 20000", "67" },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
+		r.failing = cases[i][0];
+		sqlite3 *db = derive(r);
+
+		assert_rows(db, "'%d', errors", "impact", cases[i][1]);
+		sqlite3_close(db);
+	}
 }
 
 static void a_service_that_answers_now_and_then_has_not_recovered(void **state GN_UNUSED)
@@ -482,15 +555,18 @@ int main(void)
 		cmocka_unit_test(length_is_right_within_one_interval),
 		cmocka_unit_test(outages_belong_to_the_latest_change),
 		cmocka_unit_test(a_fault_during_an_outage_has_no_known_outage),
-		cmocka_unit_test(simultaneous_faults_share_their_effect),
+		cmocka_unit_test(an_ambiguous_outage_counts_once),
 		cmocka_unit_test(a_new_fault_wins_over_one_that_ends),
 		cmocka_unit_test(the_oldest_of_simultaneous_replies_ends_an_outage),
 		cmocka_unit_test(ongoing_survives_a_later_outage),
 		cmocka_unit_test(the_fault_that_blocks_the_requests_is_the_cause),
 		cmocka_unit_test(other_faults_are_candidates_unless_uninvolved),
 		cmocka_unit_test(only_records_excuse_a_pause),
-		cmocka_unit_test(a_tolerated_pause_does_not_pass_a_check),
-		cmocka_unit_test(timeouts_without_a_fault_leave_the_latency_open),
+		cmocka_unit_test(no_tolerance_lowers_the_worst_outage),
+		cmocka_unit_test(the_worst_downtime_includes_what_faults_may_have_caused),
+		cmocka_unit_test(repeated_freezes_are_no_jitter),
+		cmocka_unit_test(timeouts_leave_the_latency_open),
+		cmocka_unit_test(steady_errors_are_not_charged_to_a_fault),
 		cmocka_unit_test(a_service_that_answers_now_and_then_has_not_recovered),
 		cmocka_unit_test(a_silent_program_is_in_an_outage),
 		cmocka_unit_test(metrics_say_when_they_are_lower_bounds),

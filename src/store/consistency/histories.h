@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The operations of one history of a run, read into memory for the checkers and for export. */
-#ifndef GN_STORE_SERVICE_HISTORIES_H
-#define GN_STORE_SERVICE_HISTORIES_H
+#ifndef GN_STORE_CONSISTENCY_HISTORIES_H
+#define GN_STORE_CONSISTENCY_HISTORIES_H
 
 #include "history/history.h"
 #include "store/reader.h"
@@ -28,5 +28,8 @@ struct gn_past_history {
  */
 int gn_past_history_read(sqlite3 *db, const char *name, struct gn_past_history *ret, struct gn_err *err);
 void gn_past_history_done(struct gn_past_history *p);
+
+/* Insert the rows of the tables consistency, anomaly, witness and read_impact. */
+int gn_derive_consistency(sqlite3 *db, struct gn_err *err);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "store/service/histories.h"
+#include "store/consistency/histories.h"
 
 #include <string.h>
 

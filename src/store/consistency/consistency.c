@@ -8,9 +8,8 @@
 
 #include "history/check.h"
 #include "store/schema.h"
-#include "store/service/causes.h"
-#include "store/service/derive.h"
-#include "store/service/histories.h"
+#include "store/consistency/histories.h"
+#include "store/consistency/suspects.h"
 #include "topo/client.h"
 
 enum { TEXTS_PER_KIND = 5, FEW_OPERATIONS = 10 };
@@ -188,13 +187,6 @@ static char *doubt_number(struct activity a, const char *what)
 					: NULL;
 }
 
-static char *doubt_fault(const struct analysis *s, const char *text, const struct gn_recorded_fault *x)
-{
-	GN_EACH_OPTIONAL_ROW (q, s->w->db, "SELECT title FROM fault WHERE id = ?", GN_ROW(gn_integer(x->id)))
-		return gn_format("%s \"%s\"", text, gn_db_string(q, 0));
-	return gn_format("%s a fault", text);
-}
-
 /* A service may refuse reads during a fault, but they must have been tried, and must succeed again. */
 static char *doubt_reads(const struct analysis *s, int64_t run_end)
 {
@@ -209,9 +201,9 @@ static char *doubt_reads(const struct analysis *s, int64_t run_end)
 		for (const struct gn_op *op = h->ops; !is_tried && op < h->ops + h->n_ops; op++)
 			is_tried = is_read(op) && !op->final && op->start <= x->end && op->end >= x->begin;
 		if (!is_tried)
-			return doubt_fault(s, "no read was sent during", x);
+			return gn_format("no read was sent during \"%s\"", x->title);
 		if (reads.last < x->begin)
-			return doubt_fault(s, "no read succeeded after the start of", x);
+			return gn_format("no read succeeded after the start of \"%s\"", x->title);
 	}
 	return few;
 }
@@ -359,7 +351,7 @@ static struct entry *after_lag(struct entry *e, const struct entry *limit)
 }
 
 /* A service that lags without any fault has a usual staleness, which no fault is blamed for. */
-static void blame_stale_reads(struct gn_recorded_faults *f, struct entry *entries, struct entry *limit)
+static void blame_stale_reads(const struct gn_recorded_faults *f, struct entry *entries, struct entry *limit)
 {
 	const size_t standing = gn_faults_begun(f, GN_RECORDING_DELAY);
 	const int64_t calm_until = standing < f->n ? f->all[standing].begin : 0;
@@ -384,7 +376,7 @@ static void blame_stale_reads(struct gn_recorded_faults *f, struct entry *entrie
 }
 
 /* The writes from @entries up to @limit are sorted by their targets, and then by their acknowledgments. */
-static void blame_losses(struct gn_recorded_faults *f, struct entry *entries, struct entry *limit)
+static void blame_losses(const struct gn_recorded_faults *f, struct entry *entries, struct entry *limit)
 {
 	int64_t last = 0;
 
@@ -564,6 +556,8 @@ static int write_history(struct writer *w, const char *name, int64_t *last_id, s
 	GN_CLEANUP(analysis_done) struct analysis s = { .w = w, .name = name };
 	int r = gn_past_history_read(w->db, name, &s.p, err);
 
+	if (!r)
+		r = gn_faults_select(w->db, &w->faults, GN_OF_CLIENTS("history = ?"), gn_text(name), err);
 	if (r)
 		return r;
 	gn_history_check(&s.p.h, GN_SEARCH_BUDGET, &s.f);
@@ -586,8 +580,9 @@ static int write_lost_writes(struct writer *w, int64_t *last_id, struct gn_err *
 		*GN_APPEND(entries, n, cap) =
 			(struct entry){ NULL, gn_time_column(q, 0), gn_time_column(q, 1),
 					.target = sqlite3_column_int(q, 2) };
-	if (!n)
+	if (r || !n)
 		return r;
+	r = gn_faults_select(w->db, &w->faults, "SELECT DISTINCT -client FROM lost_write", GN_NULL, err);
 	blame_losses(&w->faults, entries, entries + n);
 	GN_EACH_ROW (q, w->db, sql, GN_NO_ARGS, r, err) {
 		if (i == n)

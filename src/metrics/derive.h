@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* The tables of run.db that are computed from its other tables: outage, agreement, anomaly and others.
  * gossipnet-service(7) and gossipnet-consistency(7) define their contents. */
-#ifndef GN_STORE_SERVICE_DERIVE_H
-#define GN_STORE_SERVICE_DERIVE_H
+#ifndef GN_METRICS_DERIVE_H
+#define GN_METRICS_DERIVE_H
 
 #include "store/reader.h"
 
 /* A query with one row for each fault and client, about the outages that the fault may have caused. */
 #define GN_CAUSED_SQL                                                                           \
 	"SELECT ifnull(c.fault, o.fault) AS fault, client, max(until_ns - t_ns) AS longest_ns," \
+	" sum(until_ns - t_ns) AS all_ns, sum(errors) AS all_errors,"                           \
 	" count(*) AS outages, NOT min(recovered) AS open, count(c.fault) > 0 AS ambiguous"     \
 	" FROM outage AS o LEFT JOIN candidate AS c USING (client, t_ns) GROUP BY 1, 2"
 
@@ -21,14 +22,5 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err);
 
 /* Return whether the run has clients or states, and therefore anything to derive. */
 bool gn_run_has_service(sqlite3 *db);
-
-/* Insert the rows of the tables client_total, outage, candidate and impact. */
-int gn_derive_outages(sqlite3 *db, struct gn_err *err);
-
-/* Insert the rows of the tables consistency, anomaly, witness and read_impact. */
-int gn_derive_consistency(sqlite3 *db, struct gn_err *err);
-
-/* Insert the rows of the tables agreement and leadership. */
-int gn_derive_states(sqlite3 *db, struct gn_err *err);
 
 #endif
