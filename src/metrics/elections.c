@@ -55,8 +55,7 @@ static struct third_parties third_parties_of(const struct gn_state_history *h,
 	size_t n;
 	const struct gn_fault_place *p = gn_fault_places(f, x, &n);
 
-	for (size_t i = 0; i < f->n_separations; i++)
-		t.is_separating |= f->separations[i].fault == x->id;
+	t.is_separating |= gn_fault_is_separating(f, x);
 	for (size_t i = 0; i < n; i++) {
 		const bool is_needed =
 			!p[i].has_client && !gn_is_holder(h, p[i].node) && gn_is_related(f, p[i].node);

@@ -10,6 +10,7 @@
 
 #include "store/service/outages.h"
 #include "store/service/state_history.h"
+#include "topo/states.h"
 
 /* A fault this close to the start or the end of a client's requests coincides with it. */
 #define SLACK ((int64_t)(50 * GN_MSEC))
@@ -96,12 +97,37 @@ static GN_PRINTF(3, 4) void widen(struct gn_bounds *b, double worst, const char 
 	va_end(args);
 }
 
+static const char *remedy_for_stop(const struct observation *o)
+{
+	const struct gn_past_client *c = o->c;
+
+	return c->requests[c->n - 1].sent + c->interval + SLACK >= o->end ? "raise the duration"
+	       : c->reported ? "let its program report all requests, and give them a timeout"
+			     : "let it send until the run ends";
+}
+
+/* Return the first time after the client's last request at which a related program crashed, or 0. */
+static int64_t find_unseen_crash(const struct observation *o)
+{
+	GN_EACH_OPTIONAL_ROW (
+		q, o->db,
+		"SELECT id, t_ns FROM action JOIN node ON name = target WHERE what IN ('crash', 'restart') AND t_ns > ? ORDER BY 2",
+		GN_ROW(gn_integer(o->c->requests[o->c->n - 1].sent)))
+		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 0)))
+			return gn_time_column(q, 1);
+	return 0;
+}
+
+#define SILENT	     "the client %s has no rate, and reported nothing after %.3f s"
+#define UNSEEN_CRASH "the client %s had stopped when a program crashed or restarted at %.3f s; %s"
+
 /* Nothing bounds what a fault did while the client was not sending. A fault at time zero only sets the scene
  * for a client that starts later, but a program may be silent because of it. */
 static void doubt_absence(const struct observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const int64_t first = c->requests[0].sent - c->interval - SLACK, last = c->requests[c->n - 1].sent;
+	const int64_t crash = find_unseen_crash(o);
 
 	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++) {
 		const bool sets_scene = x->begin <= SLACK && x->end > x->begin && !c->reported;
@@ -109,11 +135,12 @@ static void doubt_absence(const struct observation *o)
 		const int64_t t = misses_start ? x->begin : x->end;
 
 		if (misses_start || (t != INT64_MAX && (t < first || t > last + c->interval + SLACK)))
-			widen(o->result, INFINITY,
-			      "the client %s had %s at %s%s; let it send for the whole run", c->name,
+			widen(o->result, INFINITY, "the client %s had %s at %s%s; %s", c->name,
 			      t < first ? "not started" : "stopped", misses_start ? "" : "the end of ",
-			      x->title);
+			      x->title, t < first ? "let it begin before that" : remedy_for_stop(o));
 	}
+	if (crash)
+		widen(o->result, INFINITY, UNSEEN_CRASH, c->name, in_seconds(crash), remedy_for_stop(o));
 }
 
 static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
@@ -132,9 +159,10 @@ struct period {
 
 static const char *remedy_for(const struct gn_past_client *c, int64_t unproven)
 {
-	return c->reported		     ? "let its program report more often, from time zero to the end"
-	       : 2 * c->interval >= unproven ? "raise its rate"
-					     : "raise the limit, because its requests were slow";
+	return c->reported ? "its program must report successes more often, from time zero to the end"
+	       : 2 * c->interval >= unproven
+		       ? "raise its rate"
+		       : "raise the limit, because requests or their handshakes were slow";
 }
 
 /* Return the period from @from until the service is proven to work. A program is observed until the run ends.
@@ -148,6 +176,16 @@ static struct period unproven_from(const struct observation *o, int64_t from)
 							: from };
 }
 
+/* Return the period from the last request before @t until a later one proves that the service works. */
+static struct period unproven_around(const struct observation *o, int64_t t)
+{
+	const size_t later = GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent <= t);
+	const struct period p = unproven_from(o, GN_MAX(t, o->c->requests[0].sent - 1));
+
+	return (struct period){ later && p.until > p.from ? o->c->requests[later - 1].sent : p.from,
+				p.until };
+}
+
 /* An outage can fill any period that contains no whole successful request. */
 static void bound_longest(const struct observation *o)
 {
@@ -157,8 +195,8 @@ static void bound_longest(const struct observation *o)
 
 	doubt_absence(o);
 	if (o->proven[c->n - 1] == INT64_MAX)
-		widen(o->result, INFINITY,
-		      "the last request of the client %s did not succeed; let it send for longer", c->name);
+		widen(o->result, INFINITY, "the last request of the client %s did not succeed; %s", c->name,
+		      remedy_for_stop(o));
 	for (size_t i = 0; i <= c->n; i++) {
 		const struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
 
@@ -202,19 +240,22 @@ static int examine_downtime(const struct observation *o)
 	const struct gn_past_client *c = o->c;
 	GN_CLEANUP(gn_free_p) struct period *all = malloc((o->pauses.n + o->faults.n + 2) * sizeof(*all));
 	struct gn_bounds *b = o->result;
-	int64_t least = 0, most = 0, counted = INT64_MIN, periods = 0;
+	int64_t least = 0, most = 0, excused = 0, counted = INT64_MIN, periods = 0;
 	size_t n = 0;
 
 	if (!all)
 		return -ENOMEM;
 	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
 		least += p->least;
-		all[n] = unproven_from(o, p->symptom.healthy);
+		excused += p->is_excused ? p->end - p->begin : 0;
+		all[n] = p->is_excused ? (struct period){ p->begin, p->end }
+				       : unproven_from(o, p->symptom.healthy);
 		all[n].until = GN_MAX(all[n].until, p->end);
 		n++;
 	}
-	for (size_t i = 0; i < o->faults.n; i++)
-		all[n++] = unproven_from(o, GN_MAX(o->faults.all[i].begin, c->requests[0].sent - 1));
+	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++)
+		if (!gn_fault_is_covered(&o->faults, x, x->begin))
+			all[n++] = unproven_around(o, x->begin);
 	for (int last = 0; c->reported && last < 2;
 	     last++) { /* a program's silence at either end is a wait */
 		all[n] = unproven_from(o, last ? c->requests[c->n - 1].sent : -1);
@@ -228,9 +269,10 @@ static int examine_downtime(const struct observation *o)
 	}
 	b->best = fmax(b->best, (double)least);
 	bound_longest(o);
-	widen(b, (double)most,
-	      "the client %s cannot rule out a downtime of %.3f s around %d faults or pauses; %s", c->name,
-	      in_seconds(most), (int)periods, remedy_for(c, (most - least) / GN_MAX(periods, (int64_t)1)));
+	widen(b, (double)most, "the client %s cannot rule out a downtime of %.3f s in %d period%s; %s",
+	      c->name, in_seconds(most), (int)periods, periods == 1 ? "" : "s",
+	      2 * excused > most ? "if such pauses are the service's usual latency, set \"stall\" above them"
+				 : remedy_for(c, (most - least) / GN_MAX(periods, (int64_t)1)));
 	return 0;
 }
 
@@ -242,8 +284,7 @@ int gn_bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b
 
 /* ---- errors and latency ---- */
 
-/* Return how many requests a program left out, while it was in an outage but not waiting for a reported one.
- */
+/* Return how many of the requests that a program was due to send during its outages it left out. */
 static int64_t count_unreported(const struct observation *o)
 {
 	const struct gn_past_client *c = o->c;
@@ -251,13 +292,21 @@ static int64_t count_unreported(const struct observation *o)
 
 	for (const struct gn_pause *p = o->pauses.all;
 	     c->reported && c->interval && p < o->pauses.all + o->pauses.n; p++) {
-		const size_t next = p->symptom.first;
+		const size_t sent = GN_BISECT(i, 0, c->n, c->requests[i].sent < p->end) - p->symptom.first;
 
 		if (p->is_outage)
-			n += GN_MAX((next < c->n ? c->requests[next].sent : p->end) - p->begin, (int64_t)0) /
-			     c->interval;
+			n += GN_MAX((p->end - p->begin) / c->interval - (int64_t)sent, (int64_t)0);
 	}
 	return n;
+}
+
+/* Without a rate, nothing says how many requests a program left out after it fell silent. */
+static void doubt_silence(const struct observation *o)
+{
+	const int64_t last = o->c->requests[o->c->n - 1].ended;
+
+	if (!o->c->interval && last < gn_final_stretch(gn_last_change(&o->faults, o->end), o->end))
+		widen(o->result, INFINITY, SILENT, o->c->name, in_seconds(last));
 }
 
 static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -287,6 +336,7 @@ static int examine_errors(const struct observation *o)
 		unknown += !gn_has_failed(&c->requests[i]) && c->requests[i].outcome != GN_PAST_OK;
 	}
 	b->best = fmax(b->best, (double)errors / all);
+	doubt_silence(o);
 	doubt_absence(o);
 	widen(b, (double)(errors + unknown) / all,
 	      "%d requests of the client %s have no recorded outcome, and may have failed", (int)unknown,
@@ -315,6 +365,7 @@ static int examine_latency(const struct observation *o)
 							       : &unanswered);
 	}
 	doubt_absence(o);
+	doubt_silence(o);
 	if (2 * rejected > c->n)
 		widen(o->result, INFINITY, "most requests of the client %s failed, and have no latency",
 		      c->name);
@@ -330,7 +381,7 @@ int gn_bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 	return doubt_few(db, c, b, err) ?: bound_clients(db, c, INT64_MAX, examine_latency, b, err);
 }
 
-/* ---- lost writes and agreement ---- */
+/* ---- lost writes and states ---- */
 
 #define WRITERS "id IN (SELECT client FROM durability) AND (?1 IS NULL OR name = ?1)"
 
@@ -354,25 +405,50 @@ int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 	return r;
 }
 
-/* A poll sees a change up to one interval late, and misses a disagreement that is shorter. */
-int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+/* Return the longest time for which a slow poll, or with @intervals any poll, left the state @name
+ * unobserved. Widen
+ * @b to @worst, or to that time. */
+static int64_t widen_by_polls(sqlite3 *db, const char *name, bool intervals, double worst,
+			      struct gn_bounds *b)
 {
-	const double observed = b->best;
-	int r = 0;
+	static const char sql[] =
+		"SELECT max(gap), n.name FROM (SELECT node, name, until_ns - max(t_ns, 0) AS gap FROM slow_poll"
+		"  UNION ALL SELECT node, name, interval_ns FROM state_source WHERE ?2 AND kind != 'healthcheck') AS p"
+		" JOIN node AS n ON id = node WHERE gap > 0 AND (?1 IS NULL OR p.name = ?1) GROUP BY NULL";
 
-	GN_EACH_ROW (
-		q, db,
-		"SELECT name, max(interval_ns) FROM state_source WHERE name IN (SELECT name FROM agreement)"
-		" AND (?1 IS NULL OR name = ?1) GROUP BY NULL",
-		GN_ROW(gn_text(c->subject)), r, err) {
-		const int64_t interval = gn_time_column(q, 1);
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(name), gn_integer(intervals))) {
+		const int64_t gap = gn_time_column(q, 0) + (int64_t)GN_SLOW_POLL;
 
-		b->best = observed - (double)interval;
-		widen(b, fmax(observed, (double)interval),
-		      "the nodes agreed after at most %.3f s, but %s is polled only every %.3f s; poll it more often",
-		      fmax(observed, (double)interval) / GN_SEC, gn_db_string(q, 0), in_seconds(interval));
+		if (intervals || gap > GN_BRIEF)
+			widen(b, fmax(worst, (double)gap),
+			      "the polls left %s unobserved for up to %.3f s; poll more often, or with a shorter timeout",
+			      gn_db_string(q, 1), in_seconds(gap));
+		return gap;
 	}
-	return r;
+	return 0;
+}
+
+/* A poll sees a change late, and misses a disagreement that is shorter than the time between two answers. */
+int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
+		       struct gn_err *err GN_UNUSED)
+{
+	b->best -= (double)widen_by_polls(db, c->subject, true, b->best, b);
+	return 0;
+}
+
+int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
+			 struct gn_err *err GN_UNUSED)
+{
+	widen_by_polls(db, c->subject, true, 0, b);
+	return 0;
+}
+
+/* Any number of elections can hide behind a poll that hangs. */
+int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
+		       struct gn_err *err GN_UNUSED)
+{
+	widen_by_polls(db, c->subject, false, INFINITY, b);
+	return 0;
 }
 
 /* ---- the end of the run ---- */
@@ -412,12 +488,15 @@ static int examine_recovery(const struct observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const struct final_times times = final_times_of(o->db, &o->faults, o->end);
+	const int64_t crash = find_unseen_crash(o);
 	int64_t outages = 0, down = 0;
 
 	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
 		if (!p->is_outage)
 			continue;
-		if (!p->recovered && !gn_is_brief(p->begin, p->end, times.brief_from))
+		/* A reply to a request that was still in flight can arrive after the end. */
+		if ((!p->recovered || p->end > o->end) &&
+		    !gn_is_brief(p->begin, p->recovered ? o->end : p->end, times.brief_from))
 			judge_open_outage(c, p, &times, o->result);
 		outages += p->end > times.stretch;
 		down += GN_MAX(p->end, times.stretch) - GN_MAX(p->begin, times.stretch);
@@ -428,13 +507,14 @@ static int examine_recovery(const struct observation *o)
 			 "the client %s had %d outages after %.3f s, for most of the time", c->name,
 			 (int)outages, in_seconds(times.stretch));
 	if (proven_after(o, times.last_fault) == INT64_MAX)
-		gn_judge(
-			o->result, GN_CHECK_UNJUDGED,
-			"the client %s had no successful request after the last fault; let it send for longer",
-			c->name);
-	if (!c->interval && c->requests[c->n - 1].ended < times.stretch)
 		gn_judge(o->result, GN_CHECK_UNJUDGED,
-			 "the client %s has no rate, and reported nothing after %.3f s", c->name,
+			 "the client %s had no successful request after the last fault; %s", c->name,
+			 remedy_for_stop(o));
+	if (crash)
+		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),
+			 remedy_for_stop(o));
+	if (!c->interval && c->requests[c->n - 1].ended < times.stretch)
+		gn_judge(o->result, GN_CHECK_UNJUDGED, SILENT, c->name,
 			 in_seconds(c->requests[c->n - 1].ended));
 	return 0;
 }
@@ -462,9 +542,18 @@ struct state_search {
 static int judge_state(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
 {
 	struct state_search *s = context;
+	static const char hanging[] =
+		"SELECT printf('a poll of %s has been unanswered since %.3f s; give the state a shorter timeout', n.name, t_ns / 1e9)"
+		" FROM slow_poll AS p JOIN node AS n ON id = node WHERE p.name = ?1 AND until_ns > ?2 - 2 * ?4 AND t_ns < ?2 - ?3";
+	const int r =
+		gn_judge_agreement(db, h, final_times_of(db, h->faults, h->end).brief_from, s->judgment, err);
 
 	s->any = true;
-	return gn_judge_agreement(db, h, final_times_of(db, h->faults, h->end).brief_from, s->judgment, err);
+	return r ? r
+		 : gn_judge_doubt(db, hanging,
+				  GN_ROW(gn_text(h->name), gn_integer(h->end), gn_integer(GN_BRIEF),
+					 gn_integer(GN_SLOW_POLL)),
+				  s->judgment, err);
 }
 
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)

@@ -10,7 +10,7 @@
 
 /* The values of gn_metric.bound. */
 gn_bound_function gn_bound_outage, gn_bound_downtime, gn_bound_error_rate, gn_bound_latency,
-	gn_bound_lost_writes, gn_bound_agreement;
+	gn_bound_lost_writes, gn_bound_agreement, gn_bound_split_brain, gn_bound_elections;
 
 /* Add to @j the judgment of the clients that are called @name, or of all clients if @name is NULL. */
 int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);

@@ -176,10 +176,10 @@ const struct gn_metric gn_metrics[GN_METRICS] = {
 	       .expected_if = "has_verify", .needs = GN_WITH_VERIFY, .bound = gn_bound_lost_writes, .intolerable = true,
 	       .grave = true),
 	METRIC(NEEDLESS_ELECTIONS, "needless_elections", "needless elections", COUNT, SERVICE, ALL & ~HUNT, "elections",
-	       AVAILABILITY, .measure = gn_needless_elections, .expected_if = "has_leader",
+	       AVAILABILITY, .measure = gn_needless_elections, .bound = gn_bound_elections, .expected_if = "has_leader",
 	       .absent = "no state was a role with a single leader"),
 	METRIC(SPLIT_BRAIN, "split_brain_ns", "longest split brain", NS, SERVICE, HUNT, "split-brain", AVAILABILITY,
-	       .sql = split_brain, .needs = GN_WITH_STATE, .absent = "no state was a role"),
+	       .sql = split_brain, .bound = gn_bound_split_brain, .needs = GN_WITH_STATE, .absent = "no state was a role"),
 
 	VIOLATIONS(STALE_READS, "stale_reads", "stale reads", "stale", READS, MODEL, "has_history", "no_stale_reads"),
 	OF_HISTORY(STALENESS, "staleness_ns", "staleness", NS, ALL, "staleness", READS, MODEL, "has_history", .sql = staleness),

@@ -149,7 +149,9 @@
 	TABLE(FIRING, "firing", ABORT, NULL, TIME(t_ns), INTEGER(entry), TEXT(text), INTEGER(node), \
 	      TIME(armed_ns)) \
 	TABLE(SEPARATION, "separation", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(first_dst), \
-	      INTEGER(last_dst), INTEGER(blocked), INTEGER(fault))
+	      INTEGER(last_dst), INTEGER(blocked), INTEGER(fault)) \
+	TABLE(SLOW_POLL, "slow_poll", REPLACE, "node, name, t_ns", INTEGER(node), TEXT(name), TIME(t_ns), \
+	      TIME(until_ns))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

@@ -31,4 +31,7 @@ static inline bool gn_state_is_polled(const struct gn_state_plan *s)
 	return s->poll.kind != GN_EXCHANGE_NONE;
 }
 
+/* While a poll is unanswered, the table `slow_poll` is updated at this interval. */
+#define GN_SLOW_POLL (50 * GN_MSEC)
+
 #endif

@@ -215,8 +215,15 @@ class Model:
         if begin is not None:
             yield begin, 2 * END
 
+    def is_covered(self, fault, t):
+        """Return whether the start or end of a fault changes nothing, because another one is in effect."""
+        others = [f for f in self.faults if f[0] < t and (f[1] is None or f[1] > t)]
+        return separated(self.faults, t - 1) == separated(self.faults, t) and any(
+            f[2] == "kill" and fault[3] <= f[3] if fault[2] == "kill" else f[2] != "kill" for f in others)
+
     def follow(self, moment):
-        later = [t for f in self.faults for t in f[:2] if t is not None and t > moment + SIMULTANEOUS]
+        later = [t for f in self.faults for t in f[:2]
+                 if t is not None and t > moment + SIMULTANEOUS and not self.is_covered(f, t)]
         horizon, outcome, times = min(later, default=3 * END), "unchanged", []
         for begin, end in self.episodes():
             if (end > moment or begin >= moment) and (begin < horizon - SIMULTANEOUS or end < horizon):

@@ -31,6 +31,10 @@ TRAFFIC = "INSERT INTO traffic(src, dst) VALUES(4, 1), (1, 2), (1, 3); UPDATE no
 SEPARATES = "INSERT INTO meta VALUES('separation', 1); INSERT INTO separation VALUES(%g, %d, %d, %d, 1, 1);"
 IDLE_CUT = dict(faults=[fault(2, None, "cut", [(OTHER, 1), (N1, 2), (N2, 2), (N3, 2), (C, 2)])])
 ISOLATED = LOSS % 100 + SEPARATES % (2e9, N1, N2, OTHER)
+BLOCKED = """DELETE FROM request WHERE t_ns BETWEEN 4.01e9 AND 7.01e9;
+UPDATE request SET latency_ns = 3.002e9 WHERE t_ns = 4e9"""  # a program waits for one reply
+SLOW = "INSERT INTO slow_poll VALUES(2, 'role', %g, %g)"
+CRASH = TRAFFIC + "INSERT INTO action VALUES(5e9, 'crash', '%s', 'tolerated')"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 NO_EFFECT = "INSERT INTO no_effect VALUES(1e9, %s, 'kill', 'n2', 'it does not run', %d)"
 
@@ -53,6 +57,9 @@ CASES = {
         (PASSED, "", dict(clients=[client(until=1)], sql=TRAFFIC)),
         (UNJUDGED, "outage of 1.902 s after 0.000 s; raise its rate",
          dict(clients=[client(every=1.9)], **CALM)),
+        (UNJUDGED, "crashed or restarted at 5.000 s", dict(clients=[client(until=1)], sql=CRASH % "n3")),
+        (PASSED, "", dict(clients=[client(until=1)], sql=CRASH % "other")),
+        (UNJUDGED, "raise the duration", dict(faults=[fault(9.96)])),
         (UNJUDGED, "outage of 60.000 s", dict(clients=[client(every=60)], **CALM)),
         (UNJUDGED, "outage of 0.502 s", dict(clients=[client(every=0.5)])),
         (PASSED, "", dict(clients=[client(every=0.49)])),
@@ -60,7 +67,7 @@ CASES = {
         (UNJUDGED, "outage of 3.002 s after 0.000 s", dict(clients=[client(start=3, kind="api")], **CALM)),
         (PASSED, "", dict(faults=[fault(2, 10.01)])),
         (UNJUDGED, "had not started", dict(clients=[client(start=2)], faults=[fault(0.001, 0.001)])),
-        (UNJUDGED, "report more often", dict(clients=[client(until=4, kind="api", has_rate=False)])),
+        (UNJUDGED, "report successes more often", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (PASSED, "", dict(clients=[client(kind="api", has_rate=False)])),
         (FAILED, "at least 7.9", dict(clients=[client(until=2, kind="api")])),
         (UNJUDGED, "lost records", dict(sql=LOST % "records_lost")),
@@ -78,17 +85,19 @@ CASES = {
                             sql="UPDATE request SET outcome = 'reset' WHERE t_ns BETWEEN 5e9 AND 5.3e9")),
         (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
         (UNJUDGED, "raise its rate", dict(clients=[client(every=1.9)])),
-        (UNJUDGED, "downtime of 0.588 s around 14 faults",
+        (UNJUDGED, "downtime of 0.728 s in 14 periods",
          dict(faults=[fault(0.51 + i / 2, 0.54 + i / 2, nodes=[(N2, None)]) for i in range(14)])),
-        (UNJUDGED, "report more often", dict(clients=[client(until=4, kind="api", has_rate=False)])),
+        (UNJUDGED, "report successes more often", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
     "max_error_rate: 10%": [
         (PASSED, "", dict(clients=[client(down=(2, 3))])),
         (FAILED, "10.5 %", dict(clients=[client(down=(2, 3.05))])),
         (PASSED, "", dict(clients=[client(until=0.5)], **CALM)),
         (UNJUDGED, "still waiting", dict(clients=[client(until=4, kind="api")])),
-        (UNJUDGED, "59 requests of the client w have no recorded outcome",
+        (UNJUDGED, "58 requests of the client w have no recorded outcome",
          dict(clients=[client(kind="api")], sql="DELETE FROM request WHERE t_ns BETWEEN 4e9 AND 6.99e9")),
+        (UNJUDGED, "have no recorded outcome", dict(clients=[client(kind="api")], sql=BLOCKED)),
+        (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (UNJUDGED, "only 9 of the 10", dict(clients=[client(until=0.45)], **CALM)),
         (UNJUDGED, "finished no request", dict(clients=[client(until=0)])),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
@@ -98,6 +107,7 @@ CASES = {
         (PASSED, "", dict(clients=[client(down=(1, 6))])),
         (UNJUDGED, "most requests", dict(clients=[client(down=(1, 6.05))])),
         (UNJUDGED, "no successful request", dict(clients=[client(down=(0, 10))])),
+        (UNJUDGED, "59 requests", dict(clients=[client(kind="api")], sql=BLOCKED)),
         (UNJUDGED, "only 1 of the 10", dict(clients=[client(until=0.05)], **CALM)),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
     "max_lost_writes: 1": [
@@ -131,9 +141,13 @@ CASES = {
         (UNJUDGED, "never agreed", dict(states=ROLES + [(N1, 9.5, "stopped")], faults=[fault(9.5)])),
         (UNJUDGED, "did not show", dict(states=SILENT)),
         (UNJUDGED, "did not show", dict(states=ROLES[:2] + [(N3, -1, "no match")])),
-        (UNJUDGED, "polled only every 2.000 s", dict(sql=POLLED % 2e9)),
-        (UNJUDGED, "after at most 1.100 s",
+        (UNJUDGED, "unobserved for up to 2.050 s", dict(sql=POLLED % 2e9)),
+        (UNJUDGED, "unobserved for up to 0.250 s",
          dict(states=DEAD + [(N2, 3.1, "leader")], sql=POLLED % 2e8, **KILL)),
+        (UNJUDGED, "left n2 unobserved for up to 1.050 s", dict(sql=SLOW % (4e9, 5e9))),
+        (PASSED, "", dict(sql=SLOW % (4e9, 4.9e9))),
+        (FAILED, "1.5", dict(states=ROLES + [(N2, 3.2, "candidate"), (N2, 3.5, "follower")],
+                             faults=[fault(2, 6, nodes=[(C, None)]), fault(3.1, 5, nodes=[(C, None)])])),
         (UNJUDGED, "no fault", dict(sql=TRAFFIC)),
         (UNJUDGED, "no fault", CALM)],
     "max_needless_elections: 0": [
@@ -155,6 +169,8 @@ CASES = {
         (UNJUDGED, "perhaps", dict(states=DEPOSED + [(N1, 0, "follower"), (N1, 5.1, "leader")], **CALM)),
         (FAILED, "3; n1 was deposed at 2.00 s, n1 was deposed at 4.00 s, ...", dict(states=ROLES + [
             row for t in (2, 4, 6) for row in ((N1, t, "follower"), (N1, t + 0.1, "leader"))], **CALM)),
+        (UNJUDGED, "left n2 unobserved", dict(sql=SLOW % (4e9, 5e9))),
+        (PASSED, "", dict(sql=POLLED % 2e9)),
         (UNJUDGED, "n1 never showed", dict(states=SILENT, leaders=1)),
         (UNJUDGED, "n3 never showed", dict(states=ROLES[:2] + SILENT[2:])),
         (UNJUDGED, "never showed a leader", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
@@ -174,6 +190,7 @@ CASES = {
         (FAILED, "1.200 s", dict(states=ROLES + [(N2, 2, "leader"), (N3, 2.5, "leader"),
                                                  (N1, 2.8, "follower"), (N2, 3.2, "follower")])),
         (FAILED, "at least 4.000 s", dict(states=ROLES + [(N2, 6, "leader")])),
+        (UNJUDGED, "unobserved for up to 1.050 s", dict(sql=POLLED % 1e9)),
         (UNJUDGED, "too many leaders at the end", dict(states=ROLES + [(N2, 9.5, "leader")])),
         (PASSED, "", dict(states=DEPOSED + [(N1, 5.5, "no reply")])),
         (UNJUDGED, "n1 stopped replying", dict(states=ROLES + [(N1, 2, "no reply"), (N2, 3, "leader")])),
@@ -196,6 +213,8 @@ CASES = {
          dict(states=[(n, -1, "a" * 99 + str(n)) for n in (1, 2, 3)])),
         (FAILED, "names a lost node", dict(states=[(n, -1, "n1") for n in (1, 2, 3)] + DEAD[3:], **KILL)),
         (UNJUDGED, "too long", dict(states=[(n, -1, "a" * 255) for n in (1, 2, 3)] + DEAD[3:], **KILL)),
+        (UNJUDGED, "a poll of n2 has been unanswered", dict(sql=SLOW % (8e9, 9.96e9))),
+        (PASSED, "", dict(sql=SLOW % (6e9, 9e9))),
         (UNJUDGED, "never had a value", dict(states=SILENT)),
         (UNJUDGED, "n2 has not shown", dict(states=ROLES + [(N2, 5, "starting")])),
         (UNJUDGED, "no node", dict(states=ROLES + [(n, 5, "stopped") for n in (N1, N2, N3)])),
@@ -210,6 +229,8 @@ CASES = {
         (FAILED, "succeeded after", dict(clients=[client(down=(9.3, 10))], faults=[fault(9)])),
         (UNJUDGED, "after the last fault", dict(clients=[client(until=2.9)])),
         (FAILED, "succeeded after 2.0", dict(clients=[client(until=2, kind="api")])),
+        (UNJUDGED, "crashed", dict(clients=[client(until=1)], sql=CRASH % "n1")),
+        (UNJUDGED, "no reply since 8.0", dict(sql="UPDATE request SET latency_ns = 11e9 - t_ns WHERE t_ns >= 8e9")),
         (UNJUDGED, "time to recover", dict(clients=[client(down=(2, 5), until=5)])),
         (UNJUDGED, "at most one request", dict(clients=[client(every=5, down=(5, 10))])),
         (UNJUDGED, "has no rate", dict(clients=[client(until=4, kind="api", has_rate=False)])),

@@ -53,6 +53,10 @@ has "an escape that is two bytes draws a warning" "$(gn validate t.yaml 2>&1 | g
 	'^[^;]*t.yaml:4:[0-9]+: .*expect: .* two bytes of UTF-8; .*\{hex: e3 01 ff\}$'
 topology "$u \"é\\\\xe3\\x7f\\u00e3\"}, expect: '\\xe3'"
 same "other strings draw none" "$(gn validate t.yaml 2>&1 | grep -c hex)" 0
+topology "$k, http: 'http://app.localhost/'"
+has "an alias that HTTP takes for the loopback address draws a warning" \
+	"$(gn validate t.yaml --set 'nodes.c.hosts={app.localhost: s1}' 2>&1)" \
+	't.yaml:4:[0-9]+: .*app.localhost stays in the client.s own node; write s1 in the URL'
 refused "$k, command: date, rate: 1, every: 1s" '"rate" and "every" exclude each other'
 refused "$k, command: date, rate: 0" 'rate must be from 0.001 to 20000'
 refused "$k, command: date, start: 10s" 'would start at 10s, but the run ends at 10s'

@@ -81,6 +81,23 @@ events: [{at: 0s, from: p1, command: "true"}]
 schedule: [{at: 2s, kill: p2, for: 200ms}, {at: 2s, kill: p3, for: 2500ms}]
 checks: [{eventually: informed}]
 Y
+# From the fault on, n1 answers no poll, and so may disagree.
+cat >hanging.yaml <<'Y'
+nodes:
+  - name: n
+    count: 2
+    command: sleep 99
+    state: {command: 'echo a; [ ! -e /tmp/hang ] || sleep 99', every: 50ms, timeout: 60s}
+network: {delay: 1ms}
+until: done
+schedule:
+  - {sleep: 2s}
+  - {node: n1, run: touch /tmp/hang}
+  - {cut: [n1, n2], for: 100ms}
+  - {sleep: 3s}
+checks: [{eventually: agreed}, {agree_within: 2s}]
+Y
+start hanging
 start forgetful
 start flood
 start swim
@@ -100,4 +117,6 @@ same "a state without a value" "$(reason programs 5)" "cannot be judged: the sta
 same "an outage that ends" "$(reason programs 6)" passed
 has "an outage that stays open" "$(reason programs 7)" '^no request of the client broken succeeded after'
 same "two leaders" "$(reason programs 8)" "role: the number of leaders is 2 instead of 1"
+has "a poll that hangs shows no agreement" "$(reason hanging 1)" '^cannot be judged: a poll of n1 has been unanswered'
+has "nor the time that it took" "$(reason hanging 2)" '^cannot be judged: the polls left n1 unobserved'
 finish

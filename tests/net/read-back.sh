@@ -33,6 +33,8 @@ async def answer(verb, argument, value):
     if verb.startswith("take") and value in store:
         store.remove(value)
         return 200, value
+    if verb == "drain":
+        return 200, json.dumps([stores.pop(name) for name in list(stores)])
     if verb in ("echo", "shaky"):
         return 200, json.dumps({"key": value, "found": value in store})
     if value:
@@ -113,4 +115,17 @@ done <<<"$cases"
 same "only proven losses are listed" "$(sql stores/run.db 'SELECT count(*) FROM lost_write')" \
 	"$(sql stores/run.db 'SELECT sum(lost) FROM durability')"
 same "control writes are not requests" "$(sql stores/run.db 'SELECT DISTINCT count(*) FROM request GROUP BY client')" 20
+
+cat >drain.yaml <<'Y'
+duration: 400ms
+network: {delay: 1ms}
+nodes: [{name: s, command: exec /usr/bin/python3 -S stores.py, ready: {port: 80}}, {name: c, count: 2}]
+clients:
+  - {name: w, node: c, rate: 50, timeout: 60s, http: "http://s/put/all/$VALUE",
+     verify: {http: "http://s/drain/-"}}
+Y
+gn run drain.yaml -q --no-report -o drain 2>/dev/null
+completed drain $?
+has "values that another client has drained are not lost" \
+	"$(sql drain/run.db 'SELECT total(lost), group_concat(reason) FROM durability')" '^0\.0\|.*reading removes them'
 finish

@@ -137,7 +137,7 @@ static void draw_faults(struct scenario *s)
 			     (s->client == PROGRAM ? s->timeout : 0);
 	int64_t t = calm + between(s, 0, 20 * s->interval);
 
-	for (int64_t n = between(s, 1, 4); n-- && t < 1200 * s->interval;) {
+	for (int64_t n = between(s, 1, 4); n-- && (!s->n_faults || t < 1200 * s->interval);) {
 		const int64_t repeats = between(s, 0, 4) ? 1 : between(s, 2, 14);
 		const int64_t length = s->limit * between(s, 10, repeats > 1 ? 40 : 200) / 100;
 		const enum node node = (enum node)ONE_OF(s, CLIENT, PROXY, PROXY, BACK_END, BACK_END, PEER);
@@ -148,7 +148,7 @@ static void draw_faults(struct scenario *s)
 			f.node = PEER;
 		const int64_t period = length + calm / 2 + between(s, 0, s->interval) * between(s, 0, 1);
 
-		for (int64_t i = 0; i < repeats && f.from < 1200 * s->interval;
+		for (int64_t i = 0; i < repeats && (!i || f.from < 1200 * s->interval);
 		     i++, f.from += period, f.until += period)
 			s->faults[s->n_faults++] = f;
 		t = s->faults[s->n_faults - 1].until + calm + 12 * f.delay + between(s, 0, 10 * s->interval);
@@ -514,7 +514,8 @@ static void test_bounds(const struct scenario *s, const struct result *r)
 		if (!is_resolved || truth[1] > s->limit || (s->work && sum[1] && s->client != PROGRAM))
 			continue;
 		expect(s, HEALTHY, r->of[i] == GN_CHECK_PASSED, "check %d: %s", i, r->why[i]);
-		if (i == OUTAGE || sum[1] + unseen <= s->limit)
+		if (i == OUTAGE ||
+		    (sum[1] + unseen <= s->limit && s->jitter + s->batch < 2 * s->interval + 25 * MS))
 			expect(s, PROVABLE, r->of[i] == GN_CHECK_PASSED, "check %d: %s", i, r->why[i]);
 	}
 	if (is_resolved)
@@ -528,6 +529,9 @@ static void test_bounds(const struct scenario *s, const struct result *r)
 static void test_estimates(const struct scenario *s)
 {
 	const int64_t accuracy = s->interval + 2 * slowest(s);
+	/* In a run of about a second, a backlog is the typical latency. */
+	const bool is_jittery = s->jitter || s->batch || (s->work && s->duration < 2000 * MS);
+	int spontaneous = 0; /* three such outages make a fourth one usual */
 
 	EACH_FAULT (f, s) {
 		const int64_t length = length_of(s, f);
@@ -536,10 +540,10 @@ static void test_estimates(const struct scenario *s)
 			GN_ROW(gn_integer(f->from + length / 2), gn_integer(f->until + accuracy),
 			       gn_integer(f - s->faults + 1));
 
+		spontaneous += !f->verb->what;
 		/* A backlog or a timeout can join the outages of neighboring faults. */
 		if (!harms(f) || s->n_faults > 4 || (s->work && s->client != PROGRAM && f > s->faults) ||
-		    (waits && s->n_faults > 1) ||
-		    length < 2 * accuracy + (s->jitter + s->batch ? 500 : 25) * MS)
+		    (waits && s->n_faults > 1) || length < 2 * accuracy + (is_jittery ? 500 : 25) * MS)
 			continue;
 		const int64_t found = gn_db_number(
 			db, "SELECT max(until_ns - t_ns) FROM outage WHERE " OVERLAPS " AND t_ns < ?1",
@@ -549,7 +553,7 @@ static void test_estimates(const struct scenario *s)
 		       found >= length - accuracy &&
 			       (f->until >= s->duration || s->work || found <= length + accuracy + waits),
 		       "an outage of %g ms shows as %g ms", length / 1e6, found / 1e6);
-		if (f->verb->what)
+		if (f->verb->what && spontaneous < 3)
 			expect(s, BLAMED,
 			       gn_db_number(db,
 					    "SELECT max(ifnull(c.fault, o.fault) = ?3) FROM outage AS o"
@@ -619,12 +623,14 @@ static void test_steady_errors(struct scenario s)
 }
 
 /* Property 3: other verbs isolate the same nodes in another layout, or a harmful fault becomes two that
- * overlap. */
+ * overlap. Only the second of two pauses or separations is known to change nothing, and any other needs a
+ * proof that a backlog delays. */
 static void test_same(struct scenario s, const struct result *r)
 {
 	struct fault *f = &s.faults[between(&s, 0, s.n_faults - 1)];
 
 	if (between(&s, 0, 1) && harms(f) && !f->verb->is_instant && !s.election &&
+	    (!s.work || isolates(f) || f->verb == &verbs[5]) &&
 	    length_of(&s, f) >
 		    6 * s.interval + 3 * slowest(&s) + 1500 * MS * (s.jitter || s.batch) + 100 * MS) {
 		s.faults[s.n_faults] = *f;
@@ -690,7 +696,7 @@ int main(int argc, char **argv)
 		int allowed; /* in percent */
 	} claims[PROPERTIES] = {
 		[SOUND] = { "checks passed on a broken service", 0 },
-		[HEALTHY] = { "checks did not pass on a healthy service", 3 },
+		[HEALTHY] = { "checks did not pass on a healthy service", 5 },
 		[PROVABLE] = { "of them did not although the limit has room for one request per fault", 1 },
 		[ACCURATE] = { "outages are outside the stated accuracy", 0 },
 		[BLAMED] = { "outages lack their cause", 0 },

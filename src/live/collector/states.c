@@ -67,6 +67,11 @@ static enum phase phase_of(const struct gn_node_process *p)
 
 /* ---- rows ---- */
 
+static const char *name_of(const struct tracked_node *node, uint32_t i)
+{
+	return i < node->program->n_states ? node->program->states[i].name : GN_HEALTH_STATE;
+}
+
 /* Write a row if state @i of @node has changed since its last row. */
 static void store(struct gn_live_states *s, struct tracked_node *node, uint32_t i, gn_time earliest,
 		  gn_time t)
@@ -85,12 +90,10 @@ static void store(struct gn_live_states *s, struct tracked_node *node, uint32_t 
 		return;
 	slot->stored = *now;
 	slot->t = GN_MAX(slot->t, t);
-	gn_store_row(
-		s->collector->store, GN_TABLE_STATE,
-		GN_ROW(gn_id(node->id), gn_integer((int64_t)(slot->t - start)),
-		       gn_text(i < node->program->n_states ? node->program->states[i].name : GN_HEALTH_STATE),
-		       gn_text(is_known ? now->text : NULL), gn_integer((int64_t)(earliest - start)),
-		       gn_text(reasons[now->status])));
+	gn_store_row(s->collector->store, GN_TABLE_STATE,
+		     GN_ROW(gn_id(node->id), gn_integer((int64_t)(slot->t - start)),
+			    gn_text(name_of(node, i)), gn_text(is_known ? now->text : NULL),
+			    gn_integer((int64_t)(earliest - start)), gn_text(reasons[now->status])));
 }
 
 static void enter_phase(struct gn_live_states *s, struct tracked_node *node, enum phase phase, gn_time t)
@@ -130,7 +133,15 @@ static void record_change(struct gn_live_states *s, struct tracked_node *node, c
 		return;
 	if (r->state.generation > node->generation)
 		enter_generation(s, node, r->state.generation, r->t);
+	if (r->state.status == GN_STATE_OVERDUE) {
+		const gn_time start = s->collector->start;
 
+		gn_store_row(s->collector->store, GN_TABLE_SLOW_POLL,
+			     GN_ROW(gn_id(node->id), gn_text(name_of(node, r->state.index)),
+				    gn_integer((int64_t)(r->state.earliest - start)),
+				    gn_integer((int64_t)(r->t - start))));
+		return;
+	}
 	slot->reported.status = r->state.status;
 	snprintf(slot->reported.text, sizeof(slot->reported.text), "%.*s", r->state.length, node->pieces);
 	gn_make_printable(slot->reported.text);

@@ -23,7 +23,8 @@
 struct moment {
 	int64_t t, fault;
 	bool is_end;
-	bool is_remote; /* the fault acts only on hosts without the state */
+	bool is_remote;	 /* the fault acts only on hosts without the state */
+	bool is_covered; /* another fault keeps up the same condition, so nothing changes */
 };
 
 /* A period without agreement. If the nodes pass from one agreement to another at once, it has no length. */
@@ -251,7 +252,7 @@ static int64_t horizon_of(const struct judge *j, const struct moment *m, size_t 
 {
 	const struct moment *next = m, *end = j->moments + j->n_moments;
 
-	while (next < end && next->t - m->t <= SIMULTANEOUS)
+	while (next < end && (next->t - m->t <= SIMULTANEOUS || next->is_covered))
 		next++;
 	if (next < end && next->is_remote && first < j->n_episodes && !j->h->leaders && loses_node(j, m->t))
 		while (next < end && next->is_remote && next->t <= j->episodes[first].begin + SIMULTANEOUS)
@@ -353,9 +354,11 @@ static void list_moments(struct judge *j)
 
 		if (x->begin < 0 || x->begin > j->h->end)
 			continue;
-		j->moments[j->n_moments++] = (struct moment){ x->begin, x->id, false, remote };
+		j->moments[j->n_moments++] = (struct moment){ x->begin, x->id, false, remote,
+							      gn_fault_is_covered(f, x, x->begin) };
 		if (x->end > x->begin && x->end <= j->h->end)
-			j->moments[j->n_moments++] = (struct moment){ x->end, x->id, true, remote };
+			j->moments[j->n_moments++] = (struct moment){ x->end, x->id, true, remote,
+								      gn_fault_is_covered(f, x, x->end) };
 	}
 	qsort(j->moments, j->n_moments, sizeof(*j->moments), compare_moments);
 }

@@ -10,17 +10,16 @@ struct gn_fault_edge {
 
 /* ---- reading ---- */
 
-/* A host forwards packets if more bytes left it than it sent itself, which is an estimate for large
- * transfers. */
+/* A router or host forwarded packets if more bytes left it than it sent itself. For a host, which usually
+ * does not, the margin covers the sampling of large transfers. */
 static const char places[] =
-	"SELECT CAST(fault AS INTEGER), CAST(node AS INTEGER),"
+	"WITH excess AS (SELECT node, max(sent_bytes) AS sent, ifnull(own, 0) AS own FROM resource LEFT JOIN"
+	"  (SELECT src AS node, total(bytes) AS own FROM traffic GROUP BY src) USING (node) GROUP BY node)"
+	" SELECT CAST(fault AS INTEGER), CAST(node AS INTEGER),"
 	" sum(DISTINCT ifnull(link_end << 1, 1 << (ifnull(side, 0) & 31)) & 0xffffffff),"
-	" kind != 'host' OR node IN (SELECT node FROM resource LEFT JOIN (SELECT src AS node, total(bytes) AS own"
-	"  FROM traffic GROUP BY src) USING (node) WHERE sent_bytes > 1.2 * ifnull(own, 0) + 1000),"
-	" node IN (SELECT node FROM client) FROM fault_node"
-	" NATURAL LEFT JOIN (SELECT NULL AS link_end)" /* which older results lack */
-
-	" LEFT JOIN node ON id = node GROUP BY 1, 2 ORDER BY 1, 2";
+	" iif(kind = 'host', sent > 1.2 * own + 1000, ifnull(sent != own, 1)), node IN (SELECT node FROM client)"
+	" FROM fault_node NATURAL LEFT JOIN (SELECT NULL AS link_end)" /* which older results lack */
+	" LEFT JOIN node ON id = node LEFT JOIN excess USING (node) GROUP BY 1, 2 ORDER BY 1, 2";
 
 static const char separations[] =
 	"SELECT t_ns, src, first_dst, last_dst, iif(blocked, 1, -1), fault FROM separation ORDER BY 1, 2";
@@ -170,6 +169,15 @@ bool gn_fault_separates(const struct gn_recorded_faults *f, const struct gn_reco
 	return blocks(f, x, a, b) || blocks(f, x, b, a);
 }
 
+bool gn_fault_is_separating(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x)
+{
+	size_t i = GN_BISECT(k, 0, f->n_separations, f->separations[k].t < x->begin);
+
+	while (i < f->n_separations && f->separations[i].t == x->begin && f->separations[i].fault != x->id)
+		i++;
+	return i < f->n_separations && f->separations[i].fault == x->id;
+}
+
 /* ---- related faults ---- */
 
 /* Return the index of the first edge of @vertex, or f->n_dependencies. */
@@ -216,8 +224,8 @@ static void reach(struct gn_recorded_faults *f, int64_t vertex, int64_t *stack)
 	}
 }
 
-/* Any router or switch may carry the packets of the related hosts. A partition or cut, however, blocks
- * packets only by their source and destination. */
+/* Any node that forwards packets may carry the packets of the related hosts. A partition or cut, however,
+ * blocks packets only by their source and destination. */
 static bool is_related(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x)
 {
 	const bool by_address = x->what == GN_ACTION_PARTITION || x->what == GN_ACTION_CUT;
@@ -280,4 +288,29 @@ const char *gn_lasting_division(const struct gn_recorded_faults *f)
 		    (!title || x->what != GN_ACTION_SET))
 			title = x->title;
 	return pairs > 0 ? title : NULL;
+}
+
+static bool covers(const struct gn_recorded_faults *f, const struct gn_recorded_fault *y,
+		   const struct gn_recorded_fault *x)
+{
+	const enum gn_fault_kind kind = gn_verbs[x->what].kind;
+	size_t n;
+	const struct gn_fault_place *own = gn_fault_places(f, x, &n);
+
+	if (!gn_verb_is_on_nodes(x->what))
+		return !gn_verb_is_on_nodes(y->what) && !x->delay && !x->jitter &&
+		       (kind != GN_FAULT_SET || gn_fault_is_separating(f, x) || gn_fault_is_separating(f, y));
+	while (n && gn_fault_sides(f, y, own[n - 1].node))
+		n--;
+	return !n && kind == gn_verbs[y->what].kind && (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE);
+}
+
+bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t t)
+{
+	const size_t at = GN_BISECT(i, 0, f->n_separations, f->separations[i].t < t);
+
+	for (const struct gn_recorded_fault *y = f->all; y < f->all + f->n && y->begin < t; y++)
+		if (y->end > t && covers(f, y, x))
+			return at == f->n_separations || f->separations[at].t != t;
+	return false;
 }

@@ -74,6 +74,13 @@ bool gn_fault_is_between(const struct gn_recorded_fault *x, int64_t a, int64_t b
 bool gn_fault_separates(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t a,
 			int64_t b);
 
+/* Return whether the start of the fault @x blocked any packets. */
+bool gn_fault_is_separating(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x);
+
+/* Return whether the start or end of the fault @x at @t changed nothing, because a related fault kept up the
+ * same condition. */
+bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_recorded_fault *x, int64_t t);
+
 /* Return the title of a fault that separates two related nodes at the end of the run, or NULL. */
 const char *gn_lasting_division(const struct gn_recorded_faults *f);
 

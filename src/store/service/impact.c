@@ -31,43 +31,47 @@ struct writer {
 
 /* ---- symptoms that no fault has changed ---- */
 
-/* The pauses whose last healthy request was sent in a period, and are not longer than a limit. */
+enum { FEWEST = 3 }; /* so many pauses of a similar length make that length usual */
+
+/* The pauses whose requests were sent in a period, and are not longer than a limit. */
 struct tally {
 	double seconds, n, weight; /* a pause weighs as much as its errors, or 1 */
-	int64_t longest, second;
+	int64_t longest[FEWEST];   /* in descending order */
 };
 
-static struct tally count_pauses(const struct gn_pauses *all, int64_t from, int64_t until, int64_t limit)
+static struct tally count_pauses(const struct gn_pauses *all, const struct gn_past_client *c, int64_t from,
+				 int64_t until, int64_t limit)
 {
 	struct tally t = { .seconds = (double)GN_MAX(until - from, (int64_t)1) / GN_SEC };
 
 	for (size_t i = GN_BISECT(k, 0, all->n, all->all[k].symptom.healthy < from);
 	     i < all->n && all->all[i].symptom.healthy < until; i++) {
 		const int64_t length = GN_MAX(all->all[i].end - all->all[i].begin, (int64_t)1);
+		const size_t after = all->all[i].symptom.after;
 
-		if (length > limit)
+		if (length > limit || (after && c->requests[after - 1].sent > until))
 			continue;
 		t.n++;
 		t.weight += (double)GN_MAX(all->all[i].errors, (int64_t)1);
-		t.second = GN_MAX(t.second, GN_MIN(t.longest, length));
-		t.longest = GN_MAX(t.longest, length);
+		for (size_t k = FEWEST; k--;)
+			t.longest[k] = GN_MAX(t.longest[k], k ? GN_MIN(t.longest[k - 1], length) : length);
 	}
 	return t;
 }
 
-/* Return the length up to which the pauses from @from to @until are as frequent as in the period that the
- * fault
- * @x ended, within three standard deviations; or 0. */
+/* Return the length up to which the pauses from @from to @until are as frequent as before the fault @x,
+ * within three standard deviations; or 0. */
 static int64_t usual_length(const struct writer *w, const struct gn_past_client *c,
 			    const struct gn_recorded_fault *x, int64_t from, int64_t until)
 {
-	enum { FEWEST = 3, FACTOR = 3 };
+	enum { FACTOR = 3 };
 	const int64_t since =
 		GN_MAX(gn_last_change(&w->faults, x->begin - GN_RECORDING_DELAY), c->requests[0].sent);
 	const int64_t limit =
-		FACTOR * GN_MAX(count_pauses(&w->pauses, since, x->begin, INT64_MAX).second, c->interval);
-	const struct tally old = count_pauses(&w->pauses, since, x->begin, limit),
-			   new = count_pauses(&w->pauses, from, until, limit);
+		FACTOR * GN_MAX(count_pauses(&w->pauses, c, since, x->begin, INT64_MAX).longest[FEWEST - 1],
+				c->interval);
+	const struct tally old = count_pauses(&w->pauses, c, since, x->begin, limit),
+			   new = count_pauses(&w->pauses, c, from, until, limit);
 	const double ratio = new.seconds / old.seconds, expected = ratio *old.weight;
 
 	return old.n >= FEWEST &&

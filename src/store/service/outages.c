@@ -211,7 +211,11 @@ static void add_pause(struct search *s, int64_t end, size_t after, int64_t unsee
 		delay = GN_MAX(delay, delay_allowance(s, &s->faults->all[i / 2], i % 2, p.begin));
 	p.is_outage = (p.errors || !driver_failed) && is_outage(s, &p, stall, delay);
 	p.least = p.is_outage ? GN_MAX(end - p.begin - unseen - delay - s->jitter, (int64_t)0) : 0;
-	if (p.is_outage || p.errors || (p.recovered && waited_for(s, after) > s->wait))
+	const bool is_wanted = p.is_outage || p.errors || (p.recovered && waited_for(s, after) > s->wait);
+
+	p.is_excused = !is_wanted && !driver_failed &&
+		       end - p.begin >= stall + (s->c->stall > 0 ? 0 : s->c->interval);
+	if (is_wanted || (p.is_excused && s->wait != INT64_MAX))
 		*GN_APPEND(s->found->all, s->found->n, s->found->cap) = p;
 }
 

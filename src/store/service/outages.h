@@ -13,6 +13,7 @@ struct gn_pause {
 	struct gn_symptom symptom;
 	bool recovered; /* a successful reply ended the pause */
 	bool is_outage;
+	bool is_excused; /* it held up three requests, and only a tolerance keeps it from being an outage */
 };
 
 struct gn_pauses {
@@ -20,8 +21,9 @@ struct gn_pauses {
 	size_t n, cap;
 };
 
-/* Find the outages of a client, and the other pauses in which a request failed or the client waited for
- * longer than @wait. @f has the client's related faults. The caller zeroes @ret. */
+/* Find the outages of a client and its other pauses with errors. Unless @wait is INT64_MAX, also find those
+ * that are excused, or in which the client waited for longer than @wait. @f has the related faults. The
+ * caller zeroes @ret. */
 int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, int64_t wait,
 		   struct gn_pauses *ret, struct gn_err *err);
 

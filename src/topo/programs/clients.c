@@ -707,15 +707,24 @@ int gn_planning_clients(struct gn_planning *p)
 }
 
 /* Set the server of @x if its host is a further name of the same single node in all nodes of the client. */
-static void identify_server(const struct gn_topology *t, const struct gn_client_plan *c,
-			    struct gn_exchange_plan *x)
+static void identify_server(struct gn_planning *p, const struct gn_raw_client *raw,
+			    const struct gn_client_plan *c, struct gn_exchange_plan *x)
 {
+	const struct gn_topology *t = &p->t;
 	char in_url[GN_URL_HOST_SIZE];
 	const char *host = x->url && !gn_url_parse(x->url, in_url) ? in_url : x->host;
 
 	if (!host || strchr(host, '$') || x->server != GN_NONE)
 		return;
 	x->server = gn_node_of_host(t, *c->nodes, host);
+	if (host == in_url && x->server != GN_NONE && x->server != *c->nodes &&
+	    gn_ends_with(host, ".localhost")) {
+		gn_yaml_warn(
+			p->reader, raw->name.at->key_loc,
+			"an HTTP request to %s stays in the client's own node; write %s in the URL, and %s in the header Host",
+			host, t->nodes[x->server].name, host);
+		x->server = GN_NONE;
+	}
 	for (uint32_t i = 1; x->server != GN_NONE && i < c->n_nodes; i++)
 		if (gn_group_of(t, c->nodes[i]) != gn_group_of(t, c->nodes[i - 1]) &&
 		    gn_node_of_host(t, c->nodes[i], host) != x->server)
@@ -732,7 +741,8 @@ int gn_planning_client_addresses(struct gn_planning *p)
 		bool uses_ip = false;
 
 		for (uint32_t k = 0; k < GN_CLIENT_EXCHANGES; k++) {
-			identify_server(&p->t, c, (struct gn_exchange_plan *)gn_client_exchange(c, k));
+			identify_server(p, &entries[i], c,
+					(struct gn_exchange_plan *)gn_client_exchange(c, k));
 			uses_ip |= gn_exchange_uses(gn_client_exchange(c, k), "TARGET_IP");
 		}
 		for (uint32_t k = 0; uses_ip && k < c->n_targets + c->workload.n_replicas; k++) {

@@ -108,6 +108,22 @@ static void assert_properties(const struct gn_subject *s, const char *expected)
 
 /* ---- the subject ---- */
 
+static void only_clients_that_last_must_recover(void **state GN_UNUSED)
+{
+	struct gn_subject *s = subject("duration: 9s\nnetwork: {delay: 1ms}\n"
+				       "nodes: [{name: s, command: x}, {name: c}]\n"
+				       "clients: [{name: load, node: c, until: 1s, command: x},"
+				       " {name: use, node: c, command: x}]\n",
+				       NULL);
+	struct gn_subject *again = subject(gn_topology_resolved(s->topology), NULL);
+
+	assert_int_equal(again->topology->n_checks, 1);
+	assert_string_equal(again->topology->checks[0].subject, "use");
+	assert_properties(s, "crash no-recovery");
+	gn_subject_free(s);
+	gn_subject_free(again);
+}
+
 static void default_properties_are_added_once(void **state GN_UNUSED)
 {
 	static const char *const cases[][2] = {
@@ -258,6 +274,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(default_properties_are_added_once),
+		cmocka_unit_test(only_clients_that_last_must_recover),
 		cmocka_unit_test(faults_cannot_add_checks),
 		cmocka_unit_test(too_many_checks_are_refused),
 		cmocka_unit_test(the_text_ends_with_the_faults),

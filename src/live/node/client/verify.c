@@ -49,7 +49,8 @@ struct gn_read_back {
 	uint64_t listing_from; /* the targets that are being asked for the listing; see target_bit() */
 	uint32_t write_attempts, control_errors;
 	bool control_written, control_failed, over;
-	bool failed_locally;	     /* the latest read says nothing about the service */
+	bool is_confirming;  /* this pass only shows whether reading the listing has removed the controls */
+	bool failed_locally; /* the latest read says nothing about the service */
 	size_t listed, listed_first; /* values of all clients in the latest listing, and in the first */
 	/* About the valid replies that had no value. */
 	uint64_t hash;
@@ -329,10 +330,16 @@ static void repeat_pass(struct gn_read_back *b, size_t missing, gn_dur delay)
 static void end_pass(struct gn_read_back *b)
 {
 	const size_t n = b->n_acknowledged, missing = n - count_found(b, 0, n);
+	const bool shows_control = count_found(b, n, b->c->n_writes);
 
 	stop_reading(b);
 	if (!b->plan->per_value && !missing) {
 		conclude(b, true);
+	} else if (b->is_confirming) {
+		explain(b,
+			"the listing lacks %zu values, but reading removes them, so another client may have read them; let verify only read",
+			missing);
+		conclude(b, shows_control);
 	} else if (!b->last_pass) {
 		b->last_pass = gn_now() + b->plan->timeout;
 		b->listed_first = b->listed;
@@ -345,7 +352,12 @@ static void end_pass(struct gn_read_back *b)
 	} else if (b->control_failed && ++b->control_errors < CONTROL_ERRORS) {
 		repeat_pass(b, missing, 0);
 	} else if (!missing || proves_loss(b, missing)) {
-		conclude(b, true);
+		b->is_confirming =
+			!b->plan->per_value && shows_control && gn_client_instances(b->c->o->topology) > 1;
+		if (b->is_confirming)
+			begin_pass(b, 0);
+		else
+			conclude(b, true);
 	} else if (gn_now() < b->last_pass) {
 		b->c->failovers++;
 		repeat_pass(b, missing, RETRY_DELAY);

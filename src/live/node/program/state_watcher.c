@@ -253,6 +253,22 @@ static void on_reply(void *context, uint64_t sent, const struct gn_exchange_resu
 	gn_timer_set(&w->k->loop, &w->next_poll, sent + w->plan->every);
 }
 
+/* Record for how long the value has not been confirmed. */
+static void log_overdue(const struct gn_state_watcher *w, gn_time now)
+{
+	struct gn_supervisor *k = w->k;
+	const struct gn_record r = { .type = GN_RECORD_STATE,
+				     .t = now,
+				     .state = { .earliest = GN_MAX(w->polled, k->resumed_at),
+						.generation = k->job->generation,
+						.index = (uint8_t)(w - k->states),
+						.status = GN_STATE_OVERDUE } };
+
+	if (w->status == GN_STATE_KNOWN && !k->paused && gn_supervisor_run_started(k) &&
+	    gn_ring_unread(k->own.slice) < k->own.capacity / 2)
+		gn_ring_write(k->own.slice, k->own.capacity, &r);
+}
+
 static void on_poll(struct gn_timer *timer)
 {
 	struct gn_state_watcher *w = timer->context;
@@ -260,7 +276,9 @@ static void on_poll(struct gn_timer *timer)
 
 	if (w->k->stopping)
 		return;
-	if (gn_supervisor_defer_if_paused(w->k, timer)) {
+	if (gn_exchanger_in_flight(w->exchanger)) {
+		log_overdue(w, now);
+	} else if (gn_supervisor_defer_if_paused(w->k, timer)) {
 		/* The old value must not return after the pause, because a new poll follows at once. */
 		if (!w->health)
 			observe(w, GN_STATE_PAUSED, "", now, now);
@@ -268,6 +286,8 @@ static void on_poll(struct gn_timer *timer)
 	} else {
 		gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now);
 	}
+	if (!w->health && gn_exchanger_in_flight(w->exchanger))
+		gn_timer_set(&w->k->loop, timer, now + GN_SLOW_POLL);
 }
 
 bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status)

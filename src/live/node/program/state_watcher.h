@@ -20,6 +20,7 @@ enum gn_state_status {
 	GN_STATE_PAUSED,
 	GN_STATE_NO_REPLY, /* the poll failed */
 	GN_STATE_NO_MATCH,
+	GN_STATE_OVERDUE, /* only in a record: the value stands, but a poll has been unanswered so far */
 	GN_STATE_STATUSES
 };
 

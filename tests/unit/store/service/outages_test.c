@@ -437,12 +437,18 @@ static void the_worst_downtime_includes_what_faults_may_have_caused(void **state
 			 .faults = "(1010, 1090, 'pause'), (2010, 2090, 'pause'), (3010, 3010, 'restart')",
 			 .places = "(1, 3, NULL), (2, 3, NULL), (3, 3, NULL)" };
 
-	assert_bounds(GN_METRIC_DOWNTIME, 0, 3 * 91, r);
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 3 * 101, r);
 	r.places = "(1, 4, NULL), (2, 4, NULL), (3, 4, NULL)";
 	assert_bounds(GN_METRIC_DOWNTIME, 0, 101, r);
 	r.failing = "t BETWEEN 5000 AND 5900 OR t BETWEEN 8000 AND 8400";
 	assert_bounds(GN_METRIC_DOWNTIME, 900 + 400, 1101 + 601, r);
-	/* Batches are latency only if they are short beside the limit. */
+	/* Frequent freezes are no jitter, unless they hold up at most two requests or the key `stall` says
+	 * so. */
+	r = (struct run){ .latency = "400 - t % 400" };
+	assert_outages("", r);
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 149 * 300, r);
+	r.more = "UPDATE client SET stall_ns = 4e8";
+	assert_bounds(GN_METRIC_DOWNTIME, 0, 500, r);
 	assert_bounds(GN_METRIC_DOWNTIME, 0, 5 * 300, (struct run){ .latency = BATCHES });
 }
 
@@ -477,7 +483,7 @@ static void steady_errors_are_not_charged_to_a_fault(void **state GN_UNUSED)
 	struct run r = { .faults = "(20000, 30000, 'cpu')", .places = "(1, 2, NULL)" };
 	static const char *const cases[][2] = {
 		{ "t % 300 = 100", "0" },
-		{ "t % 300 = 100 OR t BETWEEN 21100 AND 23100", "21" },
+		{ "t % 300 = 100 OR t BETWEEN 21100 AND 23100", "22" },
 		{ "t % 300 = 100 OR t BETWEEN 20100 AND 29700 AND t % 300 = 200", "65" },
 		{ "t % 300 = 100 AND t > 20000", "67" },
 	};
