@@ -64,7 +64,7 @@ static bool has_name(const struct gn_topology *t, uint32_t from, uint32_t v, con
 			  *const * aliases;
 	const uint32_t n_aliases = gn_aliases(t, v, &aliases);
 	const struct gn_net_port *port = gn_nets_shared_port(t, from, v);
-	const char *domain = port ? t->nets->all[port->net].domain : "";
+	const char *domain = t->nets && port ? t->nets->all[port->net].domain : "";
 
 	if (t->nets && !port)
 		return false;

@@ -43,7 +43,8 @@ shows("bystander",
       {"a fault of an idle node has no outage": "1.0 s pause, 1 s w 0 0 ",
        "the server's fault has all of it": "1.0 s kill, 1 s w 1.000 s 20 "})
 shows("late",
-      dict(clients=[client(start=3, kind="api", target=None)], faults=[fault(0, 3, "cut", [(C, 1), (N1, 2)])]),
+      dict(clients=[client(start=3, kind="api", target=None)],
+           faults=[fault(0, 3, "cut", [(C, 1), (N1, 2)])]),
       {"a program that cannot connect is in an outage": "0.0 s cut, 3 s w 3.000 s 0 "})
 shows("endless",
       dict(clients=[client(down=(4, 10))], faults=[fault(4, None, "kill", SERVER)]),

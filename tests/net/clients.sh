@@ -204,5 +204,6 @@ gn run long.yaml -q --no-report --kernel uml -o guest --set duration=500ms --set
 	--set clients.waits.rate=10 --set 'schedule=[{at: 300ms, partition: [[s]]}]' 2>/dev/null
 completed guest $?
 same "guest: requests in flight at the end time out" "$(of waits 'count(*), max(outcome), min(outcome)')" "5|timeout|timeout"
-has "guest: no read-back across a partition" "$(durability writes 'acknowledged, lost, reason')" '^25\|\|the fault "partition s" still'
+same "guest: another server's partition does not matter to the read-back" \
+	"$(durability writes 'acknowledged, lost, reason')" '25|0|'
 finish

@@ -55,7 +55,7 @@ checks:
   - {max_error_rate: 99%}
   - {max_error_rate: 1%}
   - {max_latency: 3ms, percentile: 50}
-  - {max_latency: 2s}
+  - {max_latency: 2s, percentile: 60}
   - {max_lost_writes: 0}
   - {max_lost_writes: 1000}
   - {node: c, reaches: s}

@@ -57,7 +57,7 @@ static bool class_matters(const struct gn_last_fault *l, uint32_t class)
 {
 	const uint32_t *first = &l->t->matrix->first[class];
 
-	return memchr(l->matters + first[0], true, first[1] - first[0]);
+	return memchr(l->matters + first[0], 1, first[1] - first[0]);
 }
 
 static bool end_matters(const struct gn_last_fault *l, const struct gn_pair_rule *rule, int end)
