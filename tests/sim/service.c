@@ -553,7 +553,7 @@ static void test_estimates(const struct scenario *s)
 		       found >= length - accuracy &&
 			       (f->until >= s->duration || s->work || found <= length + accuracy + waits),
 		       "an outage of %g ms shows as %g ms", length / 1e6, found / 1e6);
-		if (f->verb->what && spontaneous < 3)
+		if (f->verb->what && spontaneous < 3 && f->from > slowest(s)) /* the service has worked */
 			expect(s, BLAMED,
 			       gn_db_number(db,
 					    "SELECT max(ifnull(c.fault, o.fault) = ?3) FROM outage AS o"

@@ -256,6 +256,17 @@ static void add_last_pause(struct search *s)
 	add_pause(s, end, c->n, step);
 }
 
+/* A handshake of the client is latency, but only up to this length. After that, the server has held it up. */
+static int64_t longest_handshake(const struct search *s)
+{
+	int64_t longest = SETUP_ROUND_TRIPS * s->fastest;
+
+	for (const struct gn_past_request *r = s->c->requests; r < s->c->requests + s->c->n; r++)
+		if (r->outcome == GN_PAST_OK && r->connect > 0)
+			longest = GN_MIN(longest, 2 * r->connect);
+	return longest;
+}
+
 int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faults *f, int64_t wait,
 		   struct gn_pauses *ret, struct gn_err *err)
 {
@@ -277,12 +288,12 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 			    .after_change = scratch + c->n + f->n };
 
 	measure_usual_latency(&s);
-	/* A handshake of the client is latency, unless it is so slow that the server has held it up. */
+	const int64_t handshake = longest_handshake(&s);
+
 	for (size_t i = 0; i < c->n; i++)
 		if (requests[i].outcome == GN_PAST_OK)
 			replies[n++] =
-				(struct reply){ requests[i].ended - GN_MIN(requests[i].connect,
-									   SETUP_ROUND_TRIPS * s.fastest),
+				(struct reply){ requests[i].ended - GN_MIN(requests[i].connect, handshake),
 						i };
 	qsort(replies, n, sizeof(*replies), compare_replies);
 	if (c->n && c->reported && c->interval)

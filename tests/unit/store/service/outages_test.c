@@ -362,7 +362,7 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 		/* The client's handshakes are latency, unless they take much longer than its requests. */
 		{ "", { .latency = HANDSHAKES(200), .more = CONNECTS } },
 		{ "200 f", { .latency = HANDSHAKES(200) } },
-		{ "600 f", { .latency = "iif(t BETWEEN 5000 AND 5900, 6100 - t, 100)", .more = CONNECTS } },
+		{ "800 f", { .latency = "iif(t BETWEEN 5000 AND 5900, 6100 - t, 100)", .more = CONNECTS } },
 		/* A pause of the target counts even if it meets only one request. */
 		{ "80 f1",
 		  { .latency = FROZEN(5000, 5080, "1"),
