@@ -232,6 +232,16 @@ static int compare_periods(const void *pa, const void *pb)
 	return (a->from > b->from) - (a->from < b->from);
 }
 
+/* Two faults that overlap must count like their union. */
+static bool prolongs_outage(const struct observation *o, const struct gn_recorded_fault *x)
+{
+	const struct gn_pause *all = o->pauses.all;
+	const size_t at = GN_BISECT(i, 0, o->pauses.n, all[i].end <= x->begin);
+
+	return at < o->pauses.n && all[at].is_outage && all[at].begin <= x->begin &&
+	       gn_fault_is_covered(&o->faults, x, x->begin);
+}
+
 /* Any time between two requests may have been an outage, so their sum bounds nothing. The sum therefore has
  * the unproven periods in which something happened: an outage, a failure, a long wait or the start of a
  * fault. */
@@ -254,7 +264,7 @@ static int examine_downtime(const struct observation *o)
 		n++;
 	}
 	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++)
-		if (!gn_fault_is_covered(&o->faults, x, x->begin))
+		if (!prolongs_outage(o, x))
 			all[n++] = unproven_around(o, x->begin);
 	for (int last = 0; c->reported && last < 2;
 	     last++) { /* a program's silence at either end is a wait */

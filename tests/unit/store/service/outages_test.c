@@ -438,6 +438,11 @@ static void the_worst_downtime_includes_what_faults_may_have_caused(void **state
 			 .places = "(1, 3, NULL), (2, 3, NULL), (3, 3, NULL)" };
 
 	assert_bounds(GN_METRIC_DOWNTIME, 0, 3 * 101, r);
+	/* A harmless fault that lasts does not hide the brief ones. */
+	assert_bounds(
+		GN_METRIC_DOWNTIME, 0, 3 * 101,
+		(struct run){ .latency = "1",
+			      .faults = "(1010, 9000, 'set'), (2010, 2090, 'down'), (3010, 3090, 'down')" });
 	r.places = "(1, 4, NULL), (2, 4, NULL), (3, 4, NULL)";
 	assert_bounds(GN_METRIC_DOWNTIME, 0, 101, r);
 	r.failing = "t BETWEEN 5000 AND 5900 OR t BETWEEN 8000 AND 8400";
