@@ -46,7 +46,8 @@ def requests(rate, seconds):
             yield 1, t, 100 * MS, 1, "timeout", None
         else:
             base = 42 if t < 15 * S else 165 if 30 * S <= t < 40 * S else 85
-            yield 1, t, int((base + rng.expovariate(1 / 8)) * MS), 1 if t < 15 * S else 2, "ok", None
+            target = 1 if t < 15 * S else 2 if t < 29 * S else 4  # the partition does not cut db4 off
+            yield 1, t, int((base + rng.expovariate(1 / 8)) * MS), target, "ok", None
 
 
 def states(nodes):
