@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Tests what is peculiar to the userspace shaper: bypassed links and their diversion, the carrier, merged TCP
 # segments, several threads, forged frames, and how a run ends when the shaper is overloaded or dies.
+# tests/run: alone
 . "$(dirname "$0")/../lib.sh"
 need_root
 for program in ping nc tcpdump; do command -v $program >/dev/null || skip "needs $program"; done
