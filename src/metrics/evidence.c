@@ -415,41 +415,48 @@ int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 	return r;
 }
 
-/* Return the longest time for which a slow poll, or with @intervals any poll, left the state @name
- * unobserved. Widen
- * @b to @worst, or to that time. */
-static int64_t widen_by_polls(sqlite3 *db, const char *name, bool intervals, double worst,
-			      struct gn_bounds *b)
+/* Return the longest time for which the polls left the state @name unobserved. Widen @b to that time, or to
+ * @worst if that is longer. */
+static int64_t widen_by_polls(sqlite3 *db, const char *name, double worst, struct gn_bounds *b)
 {
 	static const char sql[] =
 		"SELECT max(gap), n.name FROM (SELECT node, name, until_ns - max(t_ns, 0) AS gap FROM slow_poll"
-		"  UNION ALL SELECT node, name, interval_ns FROM state_source WHERE ?2 AND kind != 'healthcheck') AS p"
+		"  UNION ALL SELECT node, name, interval_ns FROM state_source WHERE kind != 'healthcheck') AS p"
 		" JOIN node AS n ON id = node WHERE gap > 0 AND (?1 IS NULL OR p.name = ?1) GROUP BY NULL";
 
-	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(name), gn_integer(intervals))) {
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(name))) {
 		const int64_t gap = gn_time_column(q, 0) + (int64_t)GN_SLOW_POLL;
 
-		if (intervals || gap > GN_BRIEF)
-			widen(b, fmax(worst, (double)gap),
-			      "the polls left %s unobserved for up to %.3f s; poll more often, or with a shorter timeout",
-			      gn_db_string(q, 1), in_seconds(gap));
+		widen(b, fmax(worst, (double)gap),
+		      "the polls left %s unobserved for up to %.3f s; poll more often, or with a shorter timeout",
+		      gn_db_string(q, 1), in_seconds(gap));
 		return gap;
 	}
 	return 0;
 }
 
+/* Finds the polls of the state ?1 that may have hung for longer than ?3, and still did after ?2. A row of
+ * slow_poll begins one interval before its poll, and ends up to ?4 before the answer. */
+static const char hanging_polls[] =
+	"SELECT printf('a poll of %s went unanswered from %.3f s; give the state a shorter timeout', n.name, sent / 1e9)"
+	" FROM (SELECT *, max(t_ns + ifnull(interval_ns, 0), 0) AS sent FROM slow_poll JOIN state_source USING (node, name)) AS p"
+	" JOIN node AS n ON id = node WHERE (?1 IS NULL OR p.name = ?1) AND until_ns > ?2 AND until_ns + ?4 - sent > ?3";
+
+#define HANGING_AFTER(name, t) \
+	GN_ROW(gn_text(name), gn_integer(t), gn_integer(GN_BRIEF), gn_integer(GN_SLOW_POLL))
+
 /* A poll sees a change late, and misses a disagreement that is shorter than the time between two answers. */
 int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 		       struct gn_err *err GN_UNUSED)
 {
-	b->best -= (double)widen_by_polls(db, c->subject, true, b->best, b);
+	b->best -= (double)widen_by_polls(db, c->subject, b->best, b);
 	return 0;
 }
 
 int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 			 struct gn_err *err GN_UNUSED)
 {
-	widen_by_polls(db, c->subject, true, 0, b);
+	widen_by_polls(db, c->subject, 0, b);
 	return 0;
 }
 
@@ -457,7 +464,8 @@ int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 		       struct gn_err *err GN_UNUSED)
 {
-	widen_by_polls(db, c->subject, false, INFINITY, b);
+	GN_EACH_OPTIONAL_ROW (q, db, hanging_polls, HANGING_AFTER(c->subject, 0))
+		widen(b, INFINITY, "%s", gn_db_string(q, 0));
 	return 0;
 }
 
@@ -552,18 +560,12 @@ struct state_search {
 static int judge_state(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
 {
 	struct state_search *s = context;
-	static const char hanging[] =
-		"SELECT printf('a poll of %s has been unanswered since %.3f s; give the state a shorter timeout', n.name, t_ns / 1e9)"
-		" FROM slow_poll AS p JOIN node AS n ON id = node WHERE p.name = ?1 AND until_ns > ?2 - 2 * ?4 AND t_ns < ?2 - ?3";
+	const int64_t at_end = h->end - 2 * (int64_t)GN_SLOW_POLL;
 	const int r =
 		gn_judge_agreement(db, h, final_times_of(db, h->faults, h->end).brief_from, s->judgment, err);
 
 	s->any = true;
-	return r ? r
-		 : gn_judge_doubt(db, hanging,
-				  GN_ROW(gn_text(h->name), gn_integer(h->end), gn_integer(GN_BRIEF),
-					 gn_integer(GN_SLOW_POLL)),
-				  s->judgment, err);
+	return r ? r : gn_judge_doubt(db, hanging_polls, HANGING_AFTER(h->name, at_end), s->judgment, err);
 }
 
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)

@@ -117,6 +117,6 @@ same "a state without a value" "$(reason programs 5)" "cannot be judged: the sta
 same "an outage that ends" "$(reason programs 6)" passed
 has "an outage that stays open" "$(reason programs 7)" '^no request of the client broken succeeded after'
 same "two leaders" "$(reason programs 8)" "role: the number of leaders is 2 instead of 1"
-has "a poll that hangs shows no agreement" "$(reason hanging 1)" '^cannot be judged: a poll of n1 has been unanswered'
+has "a poll that hangs shows no agreement" "$(reason hanging 1)" '^cannot be judged: a poll of n1 went unanswered'
 has "nor the time that it took" "$(reason hanging 2)" '^cannot be judged: the polls left n1 unobserved'
 finish
