@@ -58,7 +58,7 @@ static const struct gn_key keys[] = {
 	{ "max_error_rate", "upper bound on the percentage of a client's requests that fail", GN_TYPE_PERCENT,
 	  .max = 1000000, .synonyms = "error_rate errors max_errors",
 	  CLAIM(BOUND, "client", "error rate", "error-rate", "error_rate", GN_WITH_CLIENT) },
-	{ "max_latency", "upper bound on a percentile of the latency of a client's successful requests", GN_TYPE_DURATION,
+	{ "max_latency", "upper bound on a percentile of the latency of a client's requests", GN_TYPE_DURATION,
 	  .max = DAY, .synonyms = "latency p99 max_p99",
 	  CLAIM(BOUND, "client percentile", "latency p", "latency", "latency_p99_ns", GN_WITH_CLIENT) },
 	{ "max_lost_writes", "upper bound on the number of acknowledged writes that are lost", GN_TYPE_UINT,
