@@ -70,6 +70,12 @@ struct gn_findings {
  * for two steps. The caller releases @ret with gn_findings_done(). */
 void gn_history_check(const struct gn_history *h, uint64_t budget, struct gn_findings *ret);
 
+/* Return whether the whole witness of @a is a cas that found a value which nobody had written. */
+static inline bool gn_is_baseless_cas(const struct gn_history *h, const struct gn_anomaly *a)
+{
+	return a->n_witness == 1 && h->ops[a->op].function == GN_OP_CAS && h->ops[a->op].outcome == GN_OP_OK;
+}
+
 /* Describe the anomaly @a of @f in one or two sentences, without a final period. Return: one printable line,
  * to free(). It quotes names and values, so HTML must still escape it. */
 char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, const struct gn_anomaly *a);

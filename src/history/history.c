@@ -140,6 +140,7 @@ void gn_history_done(struct gn_history *h)
 	}
 	free(h->texts);
 	free(h->ops);
+	free(h->lines);
 	free(h->ranges);
 	*h = (struct gn_history){ 0 };
 }

@@ -135,6 +135,15 @@ static void promote_earliest(struct gn_checker *c, size_t first)
 	*GN_APPEND(c->f->anomalies, c->f->n_anomalies, c->f->anomalies_cap) = a;
 }
 
+/* With repeated values, the wrong read of a key that is not linearizable may have seen a refused write. */
+static void doubt_refusals(const struct gn_register *r, const struct scratch *s)
+{
+	for (const struct gn_register_value *v = r->values; v < r->values + r->n_values; v++)
+		if (v->first_read != GN_NO_OP && v->text && s->refused[v->text])
+			r->c->doubts[GN_GUARANTEE_NO_REFUSED] =
+				"a value that was read had both an accepted and a refused write";
+}
+
 static void check_key(struct gn_register *r, struct scratch *s)
 {
 	struct gn_checker *c = r->c;
@@ -216,7 +225,11 @@ void gn_check_registers(struct gn_checker *c)
 						 gn_alloc(GN_MIN(2 * n, h->n_texts) + 1, sizeof(*r.values)) };
 
 		load_accesses(&r, &s, ops, n);
+		const size_t n_before = c->f->n_anomalies;
+
 		check_key(&r, &s);
+		if (c->f->n_anomalies > n_before)
+			doubt_refusals(&r, &s);
 		gn_check_convergence(c, ops, n, reads_differ);
 		any_appends |= r.appends;
 		for (uint32_t v = 0; v < r.n_values; v++)

@@ -83,6 +83,8 @@ static void put_time(const struct writer *w, const char *before, int64_t t)
 static void put_session(const struct writer *w, const struct gn_op *op)
 {
 	put_text(w, op->session ? "" : "a client", op->session, "");
+	if (w->h->lines)
+		fprintf(w->f, " (line %" PRIu32 ")", w->h->lines[op - w->h->ops]);
 }
 
 static void put_key(const struct writer *w, const struct gn_op *op)
@@ -111,7 +113,7 @@ static void put_origin(const struct writer *w, const struct gn_op *read)
 	if (written == GN_FOREVER || !read->value) {
 		put_value(w, read->value);
 		fputs(read->value ? ", the initial value" : "", w->f);
-	} else if (w->h->unit) {
+	} else if (w->h->unit || w->h->lines) {
 		put_value(w, read->value);
 		put_time(w, ", written at ", written);
 	} else {
@@ -237,6 +239,8 @@ char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, c
 		p = "%r0 and got no value, but %n1 had written one %c1";
 	if (a->wording == GN_SAY_OWN_WRITE && !a->value)
 		p = "%r0 and got no value, but it had itself written one %e1";
+	if (a->wording == GN_SAY_NO_ORDER && gn_is_baseless_cas(h, a))
+		p = "%l0, but nobody had written the first of these values by then";
 	w.decimals = choose_decimals(&w);
 	for (; *p; p += *p == '%' ? 3 : 1) {
 		if (*p == '%')

@@ -53,9 +53,9 @@ static void verdicts_done(struct verdicts *v)
 	free(v->prefix);
 }
 
-static char *prefix_for(const char *history)
+static char *prefix_for(const char *what, const char *name)
 {
-	return history ? gn_format("history %s: ", GN_PRINTABLE(history, NAME_COLUMNS)) : gn_strdup("");
+	return name ? gn_format("%s %s: ", what, GN_PRINTABLE(name, NAME_COLUMNS)) : gn_strdup("");
 }
 
 static int read_verdicts(struct verdicts *v, struct gn_err *err)
@@ -212,8 +212,9 @@ int gn_consistency_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		}
 		GN_CLEANUP(verdicts_done)
 		struct verdicts v = { db, f, gn_db_string(q, 0),
-				      .prefix = prefix_for(sqlite3_column_int(q, 1) > 1 ? gn_db_string(q, 0)
-											: NULL) };
+				      .prefix = prefix_for("history", sqlite3_column_int(q, 1) > 1
+									      ? gn_db_string(q, 0)
+									      : NULL) };
 
 		r = read_verdicts(&v, err);
 		if (r)
@@ -252,14 +253,16 @@ static void print_contents(const struct verdicts *v, const struct gn_history *h)
 		n[GN_OP_FAILED] + n[GN_OP_REJECTED], n[GN_OP_UNKNOWN]);
 }
 
-/* Return whether the invented value of @f could be what the registers held at the start. */
+/* Return whether a value that nobody wrote could be what the registers held at the start. */
 static bool lacks_initial_value(const struct gn_history *h, const struct gn_findings *f)
 {
-	const struct gn_finding *invented = &f->of[GN_GUARANTEE_NO_INVENTED];
+	const bool is_read = f->of[GN_GUARANTEE_NO_INVENTED].count;
+	const struct gn_finding *of = &f->of[is_read ? GN_GUARANTEE_NO_INVENTED : GN_GUARANTEE_LINEARIZABLE];
 
-	if (!invented->count || h->initial || h->model == GN_HISTORY_SET)
+	if (!of->count || h->initial || h->model == GN_HISTORY_SET ||
+	    !(is_read || gn_is_baseless_cas(h, &f->anomalies[of->example])))
 		return false;
-	const struct gn_op *read = &h->ops[f->anomalies[invented->example].op];
+	const struct gn_op *read = &h->ops[f->anomalies[of->example].op];
 
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
 		if (op->key == read->key && op->function != GN_OP_READ && op->outcome == GN_OP_OK &&
@@ -270,7 +273,7 @@ static bool lacks_initial_value(const struct gn_history *h, const struct gn_find
 
 enum gn_finding_outcome gn_consistency_judge(const struct gn_history *h, const char *name, FILE *f)
 {
-	GN_CLEANUP(verdicts_done) struct verdicts v = { .f = f, .prefix = prefix_for(name) };
+	GN_CLEANUP(verdicts_done) struct verdicts v = { .f = f, .prefix = prefix_for("set", name) };
 	GN_CLEANUP(gn_findings_done) struct gn_findings findings;
 
 	gn_history_check(h, GN_SEARCH_BUDGET, &findings);

@@ -30,8 +30,12 @@ judged "indented JSON" 1 "at line 26 and got" < <(echo "[$(json | paste -sd ,)]"
 judged "UTF-16 with CRLF" 1 "$witness" < <(stale | sed 's/$/\r/' | iconv -t UTF-16)
 judged "a log" 1 "$witness" < <(printf 'INFO [worker 9] jepsen.util - %s\t:%s\t:%s\t%s\n' 0 invoke write 1 0 ok write 1 \
 	0 invoke write 2 0 ok write 2 1 invoke read nil 1 ok read 1 :nemesis info start '"cut [' 2 invoke read nil 2 info read 'nil no "reply')
+judged "a log that begins with a bracket" 1 "$witness" < <(stale | sed -E 's/.:process|,|:type|:f|:value|}//g; s/^/[main] INFO -/')
+judged "Knossos's vectors" 1 "$witness" < <(stale | sed -E 's/,|:process|:type|:f|:value//g; y/{}/[]/')
+judged "metadata and a var" 1 "$witness" < <(stale | sed "s/^/^{:a 1} /; s/}\$/, :x #'a}/")
 has "standard input" "$(stale | gn judge -)" '^not linearizable'
-judged "times give the staleness" 1 'by up to 1.000 s.* at 5.00 s' < <(stale | awk '{ sub(/}/, ", :time " NR "000000000}") } 1')
+judged "times give the staleness" 1 \
+	'by up to 1.000 s process 1 \(line 5\) .* at 5.00 s and got "1", .* process 0 \(line 3\)' < <(stale | awk '{ sub(/}/, ", :time " NR "000000000}") } 1')
 timed() { awk -v times="$*" 'BEGIN { split(times, t) } { sub(/}/, ", :time " t[NR] "}") } 1'; }
 judged "the times outrank the order of the entries" 0 holds < <(stale | timed 1 2 3 6 4 5)
 judged "and can show an anomaly" 1 '1 stale read' < <((op 1 read nil ok 1 && op 0 write 1 && op 0 write 2) | timed 5 6 1 2 3 4)
@@ -52,6 +56,12 @@ judged "a mismatch does" 1 'was told that the value was not "1"' < <(failed_cas 
 judged "keys are separate" 0 holds < <(op 0 write '[:a 1]' && op 0 write '[:b 2]' && op 0 cas '[:b [2 3]]' && op 1 read '[:a nil]' ok '[:a 1]')
 judged "the field key, and appends" 1 'key k' < <(op 0 append '"a", :key "k"' && op 0 append '"b", :key "k"' && op 1 get 'nil, :key "k"' ok '"ba"')
 judged "a register begins without a value" 1 'nobody had written.*--initial' < <(op 1 read nil ok 0 && op 0 write 1)
+judged "also for a cas" 1 '"0" to "1" .* nobody had written.*--initial' < <(op 0 cas '[0 1]' && op 1 read nil ok 1)
+judged "a number is no string" 1 'got "4 as a string", which nobody' < <(op 0 write 4 && op 1 read nil ok '"4"')
+judged "a string is no number" 1 'got "4 as a number"' < <(op 0 write '[1 "4"]' && op 1 read '[1 nil]' ok '[1 4]')
+judged "but a big integer is" 0 holds < <(op 0 write -4 && op 1 read nil ok -4N)
+judged "a refused write may explain a stale read" 1 'holds: nothing invented "own' < <(op 0 write 3 && op 0 write 4 &&
+	op 0 write 3 fail && op 1 read nil ok 3)
 judged "--initial" 0 holds --initial 0 < <(op 1 read nil ok 0 && op 0 write 1)
 judged "escapes are decoded" 0 holds < <(op 0 write '"\u00e9\""' && op 1 read nil ok '"é\u0022"')
 judged "values cannot control the terminal" 1 'got "\?\[2J"' < <(op 0 write 1 && op 1 read nil ok '"\u001b[2J"')
@@ -65,10 +75,12 @@ judged "without a read, nothing passes" 3 'cannot be judged: no read succeeded' 
 adds() { op 0 add 1 && op 0 add 2; }
 judged "a healthy set" 0 'no acknowledged write lost' < <(op 1 read nil ok '#{}' && adds && op 1 read nil ok '[2 1]')
 judged "the last read is final" 1 '1 acknowledged write was lost' < <(adds && op 1 read nil ok '#{1 2}' && op 1 read nil ok '#{1}')
+judged "Maelstrom's broadcast" 1 '1 acknowledged write was lost' < <(op 0 broadcast 1 && op 1 read nil ok '["1"]')
+judged "a strong read is final" 0 'no acknowledged write lost' < <(adds && op 1 strong-read nil ok '#{1 2}')
 judged "a duplicate" 1 '"2" more than once' < <(adds && op 1 read nil ok '[1 2 2]')
 judged "final reads of two replicas" 1 'have diverged' < <(adds && op 1 read 'nil, :node "a", :final? true' ok '[1 2]' &&
 	op 1 read 'nil, :node "b", :final? true' ok '[1]')
-judged "each set has its verdict" 1 'history a: holds.*history b: 1 acknowledged write was lost' < <(op 0 add '[:a 1]' &&
+judged "each set has its verdict" 1 'set a: holds.*set b: 1 acknowledged write was lost' < <(op 0 add '[:a 1]' &&
 	op 0 add '[:b 1]' && op 1 read '[:a nil]' ok '[:a #{1}]' && op 1 read '[:b nil]' ok '[:b nil]')
 judged "--initial is refused for a set" 2 'begin empty' --initial 0 < <(adds)
 
@@ -101,6 +113,7 @@ judged "refused: two words in a log" 2 'h:1: text follows the value' <<<'0 :invo
 judged "refused: a counter" 2 'h:4: .*counters' < <(op 0 add 1 && op 0 read nil ok 1)
 judged "refused: a vector without its end" 2 'h:8: "\]" is missing' < <(echo '[' && stale)
 judged "refused: two histories" 2 'h:7: text follows' < <(echo "[$(stale)]" && stale)
+judged "refused: a compressed file" 2 zcat < <(stale | gzip)
 judged "refused: an empty file" 2 'no operations' </dev/null
 has "refused: a directory" "$(gn judge . 2>&1)" 'is a directory'
 finish

@@ -101,7 +101,7 @@ static int parse_members(struct gn_edn_parser *p, unsigned depth, struct gn_err 
 	return is_map && n % 2 ? gn_fail(err, -EINVAL, "a name in a map has no value") : 0;
 }
 
-/* A value that "#_" discards adds nothing to p->values. */
+/* A value that "#_" discards adds nothing to p->values, and neither does the metadata after "^". */
 static int parse_value(struct gn_edn_parser *p, unsigned depth, struct gn_err *err)
 {
 	const int c = gn_edn_peek(p), second = p->end - p->at > 1 ? p->at[1] : EOF;
@@ -113,14 +113,14 @@ static int parse_value(struct gn_edn_parser *p, unsigned depth, struct gn_err *e
 		return gn_fail(err, -EINVAL, "expected a value; check the brackets");
 	if (c < ' ')
 		return gn_fail(err, -EINVAL, "this is not text; use history.edn, not a binary file");
-	if (c == '#' && second == '_') {
-		p->at += 2;
+	if (c == '^' || (c == '#' && second == '_')) {
+		p->at += c == '^' ? 1 : 2;
 		const int r = parse_value(p, depth + 1, err);
 
 		p->n_values = before;
 		return r;
 	}
-	if (c == '#' && !is_one_of(second, "{#")) { /* a tag, such as #jepsen.history.Op */
+	if (c == '#' && !is_one_of(second, "{#'")) { /* a tag, such as #jepsen.history.Op */
 		skip_word(p);
 		return parse_value(p, depth + 1, err);
 	}
@@ -129,7 +129,7 @@ static int parse_value(struct gn_edn_parser *p, unsigned depth, struct gn_err *e
 			       VALUES_MAX);
 	struct gn_edn *v = GN_APPEND(p->values, p->n_values, p->values_cap);
 
-	*v = (struct gn_edn){ .text = "", .size = 1, .kind = GN_EDN_SCALAR };
+	*v = (struct gn_edn){ .text = "", .size = 1, .kind = GN_EDN_SCALAR, .is_quoted = c == '"' };
 	if (c == '"')
 		return parse_string(p, v, err);
 	if (!is_one_of(c, "([{") && (c != '#' || second != '{')) {

@@ -12,6 +12,7 @@ struct gn_edn {
 	uint32_t n;	  /* the length of the text, or the number of members */
 	uint32_t size;	  /* the number of values that this one consists of, including itself */
 	enum { GN_EDN_NIL, GN_EDN_SCALAR, GN_EDN_ESCAPED, GN_EDN_LIST, GN_EDN_SET, GN_EDN_MAP } kind;
+	bool is_quoted;
 };
 
 struct gn_edn_parser {

@@ -26,12 +26,16 @@ enum type { INVOKE, OK, FAIL, INFO, TYPES };
 
 static const char *const type_names[TYPES] = { "invoke", "ok", "fail", "info" };
 
-static const struct {
+static const struct function {
 	const char *name;
 	enum gn_op_function function;
+	bool is_final;
 } functions[] = {
-	{ "read", GN_OP_READ }, { "get", GN_OP_READ }, { "final-read", GN_OP_READ }, { "write", GN_OP_WRITE },
-	{ "put", GN_OP_WRITE }, { "cas", GN_OP_CAS },  { "append", GN_OP_APPEND },   { "add", GN_OP_ADD },
+	{ "read", GN_OP_READ, false },	    { "get", GN_OP_READ, false },
+	{ "final-read", GN_OP_READ, true }, { "strong-read", GN_OP_READ, true },
+	{ "write", GN_OP_WRITE, false },    { "put", GN_OP_WRITE, false },
+	{ "cas", GN_OP_CAS, false },	    { "append", GN_OP_APPEND, false },
+	{ "add", GN_OP_ADD, false },	    { "broadcast", GN_OP_ADD, false },
 };
 
 struct entry {
@@ -39,6 +43,7 @@ struct entry {
 	uint32_t line;
 	enum type type;
 	enum gn_op_function function;
+	bool is_final;
 };
 
 struct reader {
@@ -48,6 +53,7 @@ struct reader {
 	/* Takes one entry. Return: 0, 1 to stop reading, or -Exxx. */
 	int (*take)(struct reader *r, struct entry *e);
 	enum gn_history_model model;
+	enum { ANY_TYPE, NUMBERS, STRINGS } written; /* the type of the first value that is written */
 	struct gn_history names; /* only numbers the names of processes and the keys of sets */
 	struct name {
 		uint32_t set;	      /* for a key: the index of its history, plus 1 */
@@ -101,6 +107,34 @@ static int intern(struct reader *r, struct gn_history *h, const struct gn_edn *v
 	return failed ? fail_memory(r) : 0;
 }
 
+/* Return the length of @v without Clojure's suffix N if it is an integer, also in quotes, or else 0. */
+static uint32_t integer_length(const struct gn_edn *v)
+{
+	if (!v || v->kind != GN_EDN_SCALAR || !v->n)
+		return 0;
+	const uint32_t sign = *v->text == '-', n = v->n - (!v->is_quoted && v->text[v->n - 1] == 'N');
+
+	for (uint32_t i = sign; i < n; i++)
+		if (!isdigit((unsigned char)v->text[i]))
+			return 0;
+	return n > sign ? n : 0;
+}
+
+/* A store that is given 4 must not return "4", so an integer of the other type gets another text. */
+static int intern_value(struct reader *r, struct gn_history *h, const struct gn_edn *v, uint32_t *ret)
+{
+	const uint32_t n = integer_length(v);
+
+	if (!n)
+		return intern(r, h, v, ret);
+	if (r->written != (v->is_quoted ? NUMBERS : STRINGS))
+		return gn_history_intern(h, v->text, n, ret) ? fail_memory(r) : 0;
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_format("%.*s as a %s", (int)n, v->text, v->is_quoted ? "string" : "number");
+
+	return gn_history_intern(h, text, strlen(text), ret) ? fail_memory(r) : 0;
+}
+
 /* Return the value of @v if it is a natural number, or else -1. */
 static int64_t natural(const struct gn_edn *v)
 {
@@ -146,10 +180,11 @@ static int read_members(struct reader *r, struct gn_history *h, const struct gn_
 	if (!gn_edn_is_collection(set) || set->kind == GN_EDN_MAP)
 		return gn_fail(
 			r->err, -EINVAL,
-			"a read after \"add\" must return the members of a set; counters cannot be judged");
+			"a read after \"add\" must return a list of members, not \"%.*s\"; counters cannot be judged",
+			QUOTE(set));
 	for (const struct gn_edn *v = set + 1; v < gn_edn_next(set); v = gn_edn_next(v)) {
 		uint32_t id;
-		const int failed = intern(r, h, v, &id);
+		const int failed = intern_value(r, h, v, &id);
 
 		if (failed)
 			return failed;
@@ -167,16 +202,17 @@ static int read_value(struct reader *r, struct gn_history *h, const struct entry
 		return gn_fail(r->err, -EINVAL,
 			       "the entry has no \"value\"; use nil or null if there is none");
 	if (h->model == GN_HISTORY_SET)
-		return e->function == GN_OP_ADD ? intern(r, h, value, &op->value)
+		return e->function == GN_OP_ADD ? intern_value(r, h, value, &op->value)
 		       : e->type == OK		? read_members(r, h, value, op)
 						: 0;
 	const int failed = e->of[KEY] ? intern(r, h, e->of[KEY], &op->key) : 0;
 
 	if (failed || e->function != GN_OP_CAS)
-		return failed ?: intern(r, h, value, &op->value);
+		return failed ?: intern_value(r, h, value, &op->value);
 	if (!is_pair(value))
 		return gn_fail(r->err, -EINVAL, "the value of a cas must be [EXPECTED NEW]");
-	return intern(r, h, value + 1, &op->expected) ?: intern(r, h, gn_edn_next(value + 1), &op->value);
+	return intern_value(r, h, value + 1, &op->expected)
+		       ?: intern_value(r, h, gn_edn_next(value + 1), &op->value);
 }
 
 /* ---- operations ---- */
@@ -216,7 +252,7 @@ static int read_labels(struct reader *r, struct gn_history *h, const struct entr
 {
 	if (natural(e->of[FINAL]) > 0)
 		op->final = (uint16_t)GN_MIN(natural(e->of[FINAL]), UINT16_MAX);
-	else if (gn_edn_is(e->of[FINAL], "true") || gn_edn_is(e->of[FUNCTION], "final-read"))
+	else if (gn_edn_is(e->of[FINAL], "true") || e->is_final)
 		op->final = 1;
 	op->final *= e->function == GN_OP_READ;
 	return (e->of[SESSION] ? intern(r, h, e->of[SESSION], &op->session) : 0)
@@ -314,18 +350,24 @@ static int take_operation(struct reader *r, struct entry *e)
 	return e->type == INVOKE ? invoke(r, e, process) : complete(r, e, process);
 }
 
-/* What a read means depends on the model, so a first pass looks for a change. */
+/* What a read means depends on what is written, so a first pass looks for a change. */
 static int take_model(struct reader *r, struct entry *e)
 {
+	const struct gn_edn *value = e->of[VALUE];
+
+	if (e->function == GN_OP_READ)
+		return 0;
 	r->model = e->function == GN_OP_ADD ? GN_HISTORY_SET : GN_HISTORY_REGISTER;
-	return e->function != GN_OP_READ;
+	if (value && e->function != GN_OP_APPEND) /* of [KEY [EXPECTED NEW]], the last scalar is written */
+		r->written = gn_edn_next(value)[-1].is_quoted ? STRINGS : NUMBERS;
+	return 1;
 }
 
 /* ---- entries ---- */
 
 static int take_entry(struct reader *r, struct entry *e)
 {
-	size_t f = 0;
+	const struct function *f = functions;
 
 	if (gn_edn_is(e->of[PROCESS], "nemesis"))
 		return 0;
@@ -338,15 +380,16 @@ static int take_entry(struct reader *r, struct entry *e)
 	if (e->type == TYPES)
 		return gn_fail(r->err, -EINVAL, "unknown type \"%.*s\"; expected invoke, ok, fail or info",
 			       QUOTE(e->of[TYPE]));
-	while (f < GN_ARRAY_LEN(functions) && !gn_edn_is(e->of[FUNCTION], functions[f].name))
+	while (f < functions + GN_ARRAY_LEN(functions) && !gn_edn_is(e->of[FUNCTION], f->name))
 		f++;
-	if (f == GN_ARRAY_LEN(functions))
+	if (f == functions + GN_ARRAY_LEN(functions))
 		return gn_fail(
 			r->err, -EINVAL,
 			"the function \"%.*s\" cannot be judged; expected read, write, cas or append on"
 			" registers, add and read on sets, or the process nemesis for faults",
 			QUOTE(e->of[FUNCTION]));
-	e->function = functions[f].function;
+	e->function = f->function;
+	e->is_final = f->is_final;
 	return r->take(r, e);
 }
 
@@ -434,6 +477,7 @@ static int read_log(struct reader *r)
 
 		for (enum field f = PROCESS; !result && v < r->p.values + r->p.n_values; v = gn_edn_next(v))
 			e.of[f++] = v;
+		r->p.at += !result && gn_edn_peek(&r->p) == ']';
 		if (!result && gn_edn_is(e.of[TYPE], "invoke") && gn_edn_peek(&r->p) != EOF)
 			result =
 				gn_fail(r->err, -EINVAL, "text follows the value; quote a value with spaces");
@@ -444,14 +488,19 @@ static int read_log(struct reader *r)
 	return 0;
 }
 
+/* A log may begin with a bracket too, as in "[0 :invoke :read nil]" or before a time. */
 static int read_entries(struct reader *r, const char *text, size_t n)
 {
 	r->p.at = text;
 	r->p.end = text + n;
 	r->p.line = 1;
-	const int c = gn_edn_peek(&r->p);
+	struct gn_edn_parser ahead = r->p;
+	const int first = gn_edn_peek(&ahead);
 
-	return c > 0 && strchr("{[(#", c) ? read_maps(r) : read_log(r);
+	ahead.at += first == '[' || first == '(';
+	const int c = gn_edn_peek(&ahead);
+
+	return c > 0 && strchr("{#^", c) ? read_maps(r) : read_log(r);
 }
 
 /* ---- the whole file ---- */
@@ -471,7 +520,7 @@ static void separate_times(struct place *places, size_t n, bool trusted)
 
 /* Give each place the number that represents it: its time if all have one, its line if these differ, or else
  * its position. Return: the name of that unit, or NULL for times. */
-static const char *number_places(struct place *places, size_t n, bool trust_times)
+static const char *number_places(struct place *places, size_t n, bool trust_times, bool *ret_has_lines)
 {
 	bool has_times = true, has_lines = true;
 
@@ -479,6 +528,7 @@ static const char *number_places(struct place *places, size_t n, bool trust_time
 		has_times &= places[i].time >= 0;
 		has_lines &= !i || places[i].line > places[i - 1].line;
 	}
+	*ret_has_lines = has_lines;
 	if (has_times) {
 		separate_times(places, n, trust_times);
 		return NULL;
@@ -494,6 +544,8 @@ static void finish_history(struct gn_history *h, const struct place *places)
 	bool has_final = false;
 
 	for (struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
+		if (h->lines)
+			h->lines[op - h->ops] = places[op->start].line;
 		op->start = places[op->start].time;
 		op->end = places[op->end].time;
 		has_final |= op->final;
@@ -510,6 +562,9 @@ int gn_history_file_read(const char *text, size_t n, struct gn_history_file *ret
 	GN_CLEANUP(reader_done) struct reader r = { .file = ret, .err = err, .take = take_model };
 
 	*ret = (struct gn_history_file){ 0 };
+	if (n > 1 && !memcmp(text, "\x1f\x8b", 2))
+		return gn_fail(err, -EINVAL,
+			       "1: the file is compressed; use `zcat FILE | gossipnet judge -`");
 	int result = read_entries(&r, text, n);
 
 	r.take = take_operation;
@@ -518,13 +573,17 @@ int gn_history_file_read(const char *text, size_t n, struct gn_history_file *ret
 		return gn_wrap(err, result, "%u", r.p.line);
 	if (!ret->n)
 		return gn_fail(err, -EINVAL,
-			       "1: the file has no operations; expected maps, or lines such as"
+			       "1: the file has no operations of clients; expected maps, or lines such as"
 			       " \"0 :invoke :write 1\"; see gossipnet-history(5)");
-	const char *unit = number_places(r.places, r.n_places, !r.has_instant);
+	bool has_lines;
+	const char *unit = number_places(r.places, r.n_places, !r.has_instant, &has_lines);
 
 	for (size_t i = 0; i < ret->n; i++) {
-		ret->histories[i].h.unit = unit;
-		finish_history(&ret->histories[i].h, r.places);
+		struct gn_history *h = &ret->histories[i].h;
+
+		h->unit = unit;
+		h->lines = has_lines && !unit ? gn_alloc(h->n_ops, sizeof(*h->lines)) : NULL;
+		finish_history(h, r.places);
 	}
 	return 0;
 }
