@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* Field numbers as in proc(5). */
 enum { STATE = 3, PPID, PGRP, SESSION, CUTIME = 16, CSTIME, THREADS = 20, STARTTIME = 22, RSS = 24, RSSLIM };
@@ -127,4 +128,13 @@ bool gn_proc_descends_from(pid_t pid, pid_t ancestor)
 		if (s.parent == ancestor)
 			return true;
 	return false;
+}
+
+bool gn_has_own_proc(pid_t pid)
+{
+	char path[32];
+	struct stat its, own;
+
+	snprintf(path, sizeof(path), "/proc/%d/root/proc", (int)pid);
+	return !stat(path, &its) && !stat("/proc", &own) && its.st_dev != own.st_dev;
 }

@@ -51,6 +51,10 @@ void gn_proc_visit_children(pid_t pid, int (*visit)(void *context, pid_t child),
 /* Return whether @pid is a child of @ancestor, or of one of its descendants. */
 bool gn_proc_descends_from(pid_t pid, pid_t ancestor);
 
+/* Return whether @pid has mounted a /proc of its own, which a node's supervisor does after its other mounts.
+ */
+bool gn_has_own_proc(pid_t pid);
+
 /* Return whether a TCP or UDP socket in the caller's network namespace listens on @port. */
 bool gn_port_is_open(unsigned port);
 

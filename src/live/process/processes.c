@@ -17,6 +17,7 @@
 #include "util/fd_passing.h"
 #include "util/printable.h"
 #include "util/priority.h"
+#include "util/proc.h"
 #include "util/spawn.h"
 
 /* The kinds of process that can run in a node, followed by NULL. */
@@ -109,6 +110,14 @@ static void send_signal(const struct gn_node_process *p, uint32_t node, int sign
 		hasten_exit(p);
 }
 
+/* Open the mount namespace of the supervisor @pid if that is complete, or return -1. */
+static int open_mounts(pid_t pid)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("/proc/%d/ns/mnt", (int)pid);
+
+	return gn_has_own_proc(pid) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+}
+
 /* Send a terminating signal to a node's processes. Return: whether any was running. */
 static bool end(struct gn_nodes *n, uint32_t node, int signal)
 {
@@ -117,7 +126,14 @@ static bool end(struct gn_nodes *n, uint32_t node, int signal)
 	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 		if (!runs(p))
 			continue;
+		const bool has_files = p->type->own_pids && !n->topology->nodes[node].program->container;
+		const int mounts = has_files ? open_mounts(p->pid) : -1;
+
 		send_signal(p, node, signal);
+		if (mounts >= 0) {
+			gn_close_p(&p->mounts);
+			p->mounts = mounts;
+		}
 		any = p->ending = true;
 		p->paused &= signal != SIGKILL; /* SIGKILL also ends a pause */
 	}
@@ -492,6 +508,7 @@ static void add_process(struct gn_nodes *n, uint32_t node, const struct gn_proce
 		.common = common,
 		.member = type->own_pids == g->by_programs ? n->topology->nodes[node].member : GN_NONE,
 		.absent = starts_later(n, node),
+		.mounts = -1,
 	};
 	n->total += !p->absent && p == first;
 	n->n_initial += !p->absent;
@@ -562,13 +579,12 @@ int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name)
 	struct gn_err err;
 	uint32_t node;
 
-	if (gn_node_find(n->topology, name, &node, &err) < 0 || !n->topology->nodes[node].program ||
-	    !gn_nodes_program(n, node)->pid)
+	if (gn_node_find(n->topology, name, &node, &err) < 0 || !n->topology->nodes[node].program)
 		return -1;
-	GN_CLEANUP(gn_free_p)
-	char *path = gn_format("/proc/%d/ns/mnt", (int)gn_nodes_program(n, node)->pid);
+	const struct gn_node_process *p = gn_nodes_program(n, node);
+	const int current = open_mounts(p->pid);
 
-	return open(path, O_RDONLY | O_CLOEXEC);
+	return current >= 0 ? current : fcntl(p->mounts, F_DUPFD_CLOEXEC, 0);
 }
 
 /* ---- reaping ---- */
@@ -768,6 +784,9 @@ void gn_nodes_done(struct gn_nodes *n)
 	gn_nodes_stop(n, NULL);
 	for (size_t i = 0; process_types[i]; i++)
 		process_types[i]->close(n->common[i]);
+	for (uint32_t i = 0; n->processes && i < n->topology->n_nodes + n->pairs; i++)
+		if (n->processes[i].type)
+			gn_close_p(&n->processes[i].mounts);
 	gn_shared_done(&n->shared);
 	gn_close_p(&n->ready_fd);
 	free(n->processes);

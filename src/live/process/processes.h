@@ -27,6 +27,7 @@ struct gn_node_process {
 	bool absent;	     /* the schedule has stopped the process or not yet started it */
 	bool paused;
 	pid_t standby; /* process forked in advance for the next restart, or 0 */
+	int mounts;    /* the mount namespace of the last program that a fault has stopped, or -1 */
 };
 
 /* A fork server: a helper process that forks the initial node processes of one type on request. */
@@ -109,7 +110,7 @@ static inline struct gn_node_process *gn_nodes_runner(const struct gn_nodes *n, 
 }
 
 /* Open the mount namespace of a node's program. Return: a file descriptor that the caller closes, or -1 if
- * no program runs in the node. */
+ * the node has no program or it has never started. */
 int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name);
 
 /*

@@ -253,9 +253,11 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 		return gn_enter(e, err);
 	GN_CLEANUP(gn_close_p) int proc = -1;
 	int r = join_program(e, &proc, err);
-	GN_CLEANUP(gn_close_p) int pids = e->shares_pids ? open("/proc/1/ns/pid", O_RDONLY | O_CLOEXEC) : -1;
+	const bool is_stopped = access("/proc/1/ns/mnt", F_OK) < 0 && errno == ENOENT;
+	GN_CLEANUP(gn_close_p)
+	int pids = e->shares_pids && !is_stopped ? open("/proc/1/ns/pid", O_RDONLY | O_CLOEXEC) : -1;
 
-	if (r == 0)
+	if (r == 0 && !is_stopped)
 		r = gn_clock_join(err);
 	if (r == 0)
 		r = gn_enter_namespaces(e, err);
