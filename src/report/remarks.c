@@ -141,6 +141,7 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		" ('all kept', 'power-off kept the unsynced data of NODES; add \"lose: writes\" to test crash recovery'),"
 		" ('nothing lost', 'TIMES undid nothing'),"
 		" ('writes lost', 'TIMES undid AMOUNT bytes of unsynced writes to FILES'),"
+		" ('size lost', 'TIMES undid an unsynced change of the size of FILES'),"
 		" ('creation lost', 'TIMES undid the creation of FILES'),"
 		" ('rename lost', 'TIMES undid the rename to FILES'),"
 		" ('deletion lost', 'TIMES undid the deletion of FILES'),"
@@ -157,7 +158,7 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		" SELECT replace(replace(replace(replace(text, 'TIMES', times || ' power loss' || iif(times > 1, 'es', '')),"
 		"  'AMOUNT', printf('%.0f', amount)), 'NODES', iif(nodes > 1, nodes || ' nodes', name)),"
 		"  'FILES', iif(files > 1, files || ' files, such as ', '') || ifnull(path, '') || ' in ' || name)"
-		" FROM sums JOIN kinds ON kind = what ORDER BY first";
+		" FROM sums JOIN kinds ON kind = iif(what = 'writes lost' AND NOT amount, 'size lost', what) ORDER BY first";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
 		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));

@@ -156,7 +156,8 @@ until: done
 network: {}
 nodes: [{name: n, command: exec sleep 999}]
 schedule:
-  - {node: n, run: python3 probe.py mappings && python3 probe.py unsynced}
+  - {node: n, run: 'python3 probe.py mappings && python3 probe.py unsynced && cd /tmp/data && echo lock | tee kept /dev/shm/lock &&
+      echo >/var/lib/new && ! rmdir kept && ! python3 -c "import os; os.rename(\"/var/lib/new\", \"kept\")" && rm /var/lib/new'}
   - {power-off: n, lose: writes, for: 50ms}
   - {sleep: 60ms}
   - {disk: slow, write_rate: 2MB/s, sync_delay: 300ms, read_delay: 300ms, path: /tmp/data, node: n}
@@ -167,15 +168,19 @@ schedule:
   - {disk: write-errors, probability: 10%, node: n}
   - {node: n, run: python3 probe.py errors}
   - {disk: normal, node: n}
+  - {disk: full, node: n, for: 1ms}
+  - {sleep: 10ms}
   - {node: n, run: 'cd /tmp; echo secret >s; echo >s; grep -rls secret /run/gossipnet-faults; true'}
-  - {node: n, run: 'cd /tmp/data; cat linked linked-synced header trailer | tr -cd a-z'}
+  - {node: n, run: 'cd /tmp/data; cat linked linked-synced header trailer kept /dev/shm/* 2>&- | tr -cd a-z'}
 Y
 printed=$("$tools/old_seccomp" "$GN" run calls.yaml --no-report -o calls 2>&1)
 has "a delayed sync ends despite signals, even before Linux 5.19" "$printed" '^7 of 7 commands passed'
 same "a program cannot read old data in the undo log" "$(output calls 6)" ""
-same "neither a link nor a synchronous write elsewhere makes data durable" "$(output calls 7)" abcheadertrailer
+same "no link, failed deletion or synchronous write elsewhere makes data durable, and /dev/shm is lost" \
+	"$(output calls 7)" abcheadertrailer
+has "a full disk that nothing writes to has no effect" "$printed" 'no effect.* made no such call'
 same "the files with writable mappings escape" "$(damage calls 'path IS NOT NULL AND amount < 2')" \
-	"mapped|/tmp/data/upgraded|0,mapped|/tmp/data/writable|0,writes lost|/tmp/data/readable|1"
+	"creation lost|/dev/shm/lock|0,mapped|/tmp/data/upgraded|0,mapped|/tmp/data/writable|0,writes lost|/tmp/data/readable|1"
 within "splice obeys write_rate, s" "$(took calls 2)" 0.5 60
 within "the interrupted sync takes its time, s" "$(took calls 3)" 0.3 60
 within "a read is delayed, s" "$(took calls 4)" 0.3 60
@@ -215,6 +220,10 @@ has "so are faults of reads" "$(gn fault manual disk read-errors n 2>&1)" 'add "
 has "a fault without effect says so" "$(gn fault manual truncate /tmp/typo n)" '^nothing done, .*; no effect on n: none of'
 gn fault -q manual pause plain
 has "so does one that misses some nodes" "$(gn fault manual resume n plain)" '^done, .*; no effect on n: '
+gn exec manual plain -- touch /var/lib/own
+gn fault -q manual kill plain
+same "a command in a killed node sees the node's files, and cannot change the machine's" \
+	"$(gn exec manual plain -- sh -c "ls /var/lib; touch $work/escaped 2>&-"; ls escaped 2>&-)" own
 gn exec manual n -- sh -c 'head -c 50000000 /dev/zero >/tmp/big; sync /tmp/big
 	for i in 1 2 3 4; do dd if=/dev/zero of=/tmp/big bs=1M count=40 conv=notrunc status=none; done'
 check "a power loss by hand" gn fault -q manual power-off n lose=sectors

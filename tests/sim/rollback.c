@@ -315,7 +315,7 @@ static void change_names(void)
 	} else if (what < 5) {
 		ANY(link(names[i], names[k]));
 	} else if (what < 7) {
-		ANY(unlink(names[i]));
+		ANY(dir && what == 5 ? rmdir(names[i]) && rename(names[FILES], names[i]) : unlink(names[i]));
 	} else if (what == 7) {
 		ANY(mkdir(names[FILES + dir], 0755) && rmdir(names[FILES + dir]));
 	} else if (what == 8) {

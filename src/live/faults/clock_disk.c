@@ -14,7 +14,9 @@
 #include "store/disk_damage.h"
 #include "topo/clock_disk.h"
 #include "util/alloc.h"
+#include "util/log.h"
 #include "util/printable.h"
+#include "util/proc.h"
 #include "util/rand.h"
 #include "util/save.h"
 #include "util/spawn.h"
@@ -38,6 +40,7 @@ struct node {
 	struct active *faults;			 /* oldest first */
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
+	bool has_drifted;
 };
 
 struct gn_clock_disk {
@@ -112,22 +115,15 @@ int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment
 	return prepared & GN_PREPARED_DISK && !environment->is_guest ? probe_filter(err) : 0;
 }
 
-/* Until a new supervisor has mounted its own /proc, the path leads to that of the machine. */
-static bool has_own_proc(const char *proc)
-{
-	struct stat its, own;
-
-	return !stat(proc, &its) && !stat("/proc", &own) && its.st_dev != own.st_dev;
-}
-
 /* A node that is dead or still starting is checked later by its monitor. */
 static int check_processes(const struct gn_clock_disk *c, uint32_t node, struct gn_err *err)
 {
+	const pid_t supervisor = gn_nodes_program(c->nodes, node)->pid;
 	char proc[48];
 	struct gn_err why;
 
-	snprintf(proc, sizeof(proc), "/proc/%d/root/proc", (int)gn_nodes_program(c->nodes, node)->pid);
-	if (!has_own_proc(proc) ||
+	snprintf(proc, sizeof(proc), "/proc/%d/root/proc", (int)supervisor);
+	if (!gn_has_own_proc(supervisor) ||
 	    gn_clock_reaches_processes(proc, !uses_library(&c->t->nodes[node]), &why) != -ENOTSUP)
 		return 0;
 	gn_make_printable(why.text);
@@ -252,6 +248,7 @@ static void change_clock(struct node *n, const struct gn_action *a, gn_dur shift
 	n->changed = now;
 	update_faults(n, a);
 	publish_clocks(n, shift, drift_ppm);
+	n->has_drifted |= n->settings->drift_ppm != 0;
 	n->settings->sequence++;
 }
 
@@ -273,7 +270,7 @@ static uint64_t count_calls(const struct gn_clock_disk_fault *f, const _Atomic u
 	return n;
 }
 
-/* Record what the disk fault @f has done. A full or slow disk is a condition, even if nothing uses it. */
+/* Record what the disk fault @f has done. */
 static void record_effect(const struct gn_clock_disk *c, uint32_t node, const struct active *f,
 			  struct gn_store *store)
 {
@@ -289,7 +286,7 @@ static void record_effect(const struct gn_clock_disk *c, uint32_t node, const st
 		if (f->fault.error_ppm[access] && failed)
 			gn_store_damage(store, f->t, node, kinds[access], f->fault.path, failed);
 	}
-	if (has_errors ? failed : !is_unused || (!*f->fault.path && !f->fault.delay[GN_DISK_READ]))
+	if (has_errors ? failed : !is_unused)
 		return;
 	gn_store_row(store, GN_TABLE_NO_EFFECT,
 		     GN_ROW(gn_integer(f->t), f->entry ? gn_integer(f->entry) : GN_NULL, gn_text("disk"),
@@ -372,10 +369,15 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 
 void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_store *store)
 {
-	for (uint32_t v = 0; c && v < c->t->n_nodes; v++)
+	for (uint32_t v = 0; c && v < c->t->n_nodes; v++) {
 		for (size_t i = 0; i < c->of[v].n; i++)
 			if (c->of[v].faults[i].rule)
 				record_effect(c, v, &c->of[v].faults[i], store);
+		if (c->of[v].has_drifted && c->of[v].settings->has_periodic_timer)
+			gn_log(GN_LOG_WARNING,
+			       "node %s has used a periodic timer, which keeps its rate when a drift begins or ends",
+			       c->t->nodes[v].name);
+	}
 }
 
 void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node)

@@ -18,6 +18,7 @@
 #include "util/mount.h"
 #include "util/printable.h"
 #include "util/spawn.h"
+#include "util/walk.h"
 
 #define JOB_TIMEOUT (60 * GN_SEC)
 
@@ -108,6 +109,21 @@ static void send_report(void *context, enum gn_damage_kind what, const char *pat
 	dprintf(*(const int *)context, "%d %llu %s%c", (int)what, (unsigned long long)amount, path, '\0');
 }
 
+/* @below is a path in /dev/shm. Deleting a mount point would detach it from the node's commands. */
+static bool survives_in_memory(const void *context, const char *below)
+{
+	const struct task *k = context;
+	const struct gn_program *program = k->c->o.topology->nodes[k->node].program;
+	GN_CLEANUP(gn_free_p) char *path = gn_format("/dev/shm%s", below);
+	bool is_mount = gn_is_below(program->directory, path);
+
+	for (gn_strv writable = program->writable; *writable; writable++)
+		is_mount |= gn_is_below(*writable, path);
+	if (!is_mount)
+		send_report(&(int){ k->reports }, GN_DAMAGE_CREATION_LOST, path, 0);
+	return is_mount;
+}
+
 static int damage(struct task *k, struct gn_err *err)
 {
 	const struct gn_topology *t = k->c->o.topology;
@@ -136,6 +152,8 @@ static int damage(struct task *k, struct gn_err *err)
 	/* Not by the time of the action, which varies between runs if it follows a command. */
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
 		     gn_rand_generation_index(k->node, k->a->entry));
+	if (k->a->what == GN_ACTION_POWER_OFF && !n->program->container)
+		gn_empty_directory(dir, "shm", survives_in_memory, k);
 	if (k->a->what == GN_ACTION_POWER_OFF)
 		return gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
 	return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,

@@ -64,7 +64,7 @@ static const struct gn_call_type types[] = {
 #ifdef SYS_renameat
 	CALL(renameat, RENAME, .old_dir = 1, .old_name = 2, .dir = 3, .name = 4),
 #endif
-	CALL(unlinkat, REMOVE, .dir = 1, .name = 2),
+	CALL(unlinkat, REMOVE, .dir = 1, .name = 2, .flags = 3),
 	CALL(mmap, MAP, .flags = 4, .fd = 5),
 	CALL(mprotect, PROTECT, .flags = 3),
 #ifdef SYS_open
@@ -169,7 +169,7 @@ bool gn_stat_file(int dir, const char *path, int flags, struct statx *ret)
 {
 	/* Asking for the time of the last change would make Linux 6.13 update the inode at the next write. */
 	const unsigned fields = STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_UID | STATX_GID | STATX_INO |
-				STATX_SIZE | STATX_BTIME;
+				STATX_SIZE | STATX_BTIME | STATX_MNT_ID;
 
 	return statx(dir, path, flags | AT_EMPTY_PATH, fields, ret) == 0;
 }

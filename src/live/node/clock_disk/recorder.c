@@ -193,6 +193,11 @@ static bool exists(const struct place *p)
 	return p->file.st.stx_ino;
 }
 
+static bool is_dir(const struct place *p)
+{
+	return S_ISDIR(p->file.st.stx_mode);
+}
+
 /* Resolve the absolute @path as the calling process would, which changes @path. Return: 1, or 0 if it does
  * not lead to the disk. */
 static int resolve(const struct gn_call *c, char *path, bool follows, struct place *ret)
@@ -315,7 +320,8 @@ static int record_rename(const struct recording *g, const struct place *from, co
 	e.path = to->file.path;
 	e.other = from->file.path;
 	if (!exists(from) || !memcmp(&replaced, &e.r.file, sizeof(replaced)) ||
-	    (exists(to) && flags & RENAME_NOREPLACE))
+	    (exists(to) && (flags & RENAME_NOREPLACE || from->file.st.stx_mnt_id != to->file.st.stx_mnt_id ||
+			    (e.r.type == GN_UNDO_RENAME && is_dir(from) != is_dir(to)))))
 		return 0;
 	return exists(to) && e.r.type == GN_UNDO_RENAME ? record_removal(g, to, &e)
 							: gn_undo_log_append(g->log, &e, 1, g->err);
@@ -334,6 +340,16 @@ static bool find_linked_descriptor(const struct gn_call *c, struct gn_disk_file 
 	return !*end && gn_call_file(&direct, c->type->old_dir, ret) > 0;
 }
 
+static bool removes_dir(const struct gn_call *c)
+{
+#ifdef SYS_rmdir
+	if (c->type->number == SYS_rmdir)
+		return true;
+#endif
+	return gn_call_argument(c, c->type->flags) & AT_REMOVEDIR;
+}
+
+/* A removal or a replacement that is bound to fail gets no record, which would end the life of the file. */
 static int record_name(const struct recording *g)
 {
 	const struct gn_call_type *t = g->c->type;
@@ -346,7 +362,9 @@ static int record_name(const struct recording *g)
 	if (t->kind == GN_CALL_RENAME)
 		return has_old ? record_rename(g, &old, &p) : note(g, GN_UNDO_SYNC_NAMES, NULL);
 	if (t->kind == GN_CALL_REMOVE)
-		return exists(&p) && !S_ISSOCK(p.file.st.stx_mode) ? record_removal(g, &p, NULL) : 0;
+		return exists(&p) && !S_ISSOCK(p.file.st.stx_mode) && is_dir(&p) == removes_dir(g->c)
+			       ? record_removal(g, &p, NULL)
+			       : 0;
 	if (exists(&p))
 		return 0;
 	if (has_old || find_linked_descriptor(g->c, &old.file))

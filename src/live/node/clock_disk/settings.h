@@ -47,6 +47,7 @@ struct gn_clock_disk_settings {
 	_Atomic uint32_t has_clock_fault;
 	_Atomic int64_t drift_ppm;
 	struct gn_clock_error clocks[GN_CLOCK_IDS]; /* by clockid_t */
+	_Atomic uint32_t has_periodic_timer;	    /* the tracer has seen a program start one */
 
 	uint32_t prepared;	       /* mask of enum gn_preparation */
 	_Atomic uint32_t disk_changes; /* incremented after each change of the rules */

@@ -264,6 +264,8 @@ int gn_timed_call_convert(struct gn_timed_call *c)
 
 	if (!t || t->form == NONE)
 		return t != NULL;
+	if (t->form == TIMER && !gn_thread_read(c->thread, argument(c, t->time), c->words, sizeof(c->words)))
+		c->settings->has_periodic_timer |= c->words[0] || c->words[1];
 	/* The number of attempts is bounded, because the main process may be stopped during a change. */
 	for (unsigned attempt = 0;; attempt++) {
 		const uint32_t sequence = c->settings->sequence;

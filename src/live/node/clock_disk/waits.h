@@ -9,7 +9,7 @@
 enum { GN_CLOCK_FILTER_MAX = 224 };
 
 struct gn_timed_call {
-	const struct gn_clock_disk_settings *settings;
+	struct gn_clock_disk_settings *settings;
 	pid_t thread;
 	struct seccomp_data data;
 	gn_time arrived;
