@@ -239,6 +239,8 @@ char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, c
 		p = "%r0 and got no value, but %n1 had written one %c1";
 	if (a->wording == GN_SAY_OWN_WRITE && !a->value)
 		p = "%r0 and got no value, but it had itself written one %e1";
+	if (a->wording == GN_SAY_INVENTED && h->ops[a->op].key)
+		p = "%r0 and got %x0, which nobody had written to that key by then";
 	if (a->wording == GN_SAY_NO_ORDER && gn_is_baseless_cas(h, a))
 		p = "%l0, but nobody had written the first of these values by then";
 	w.decimals = choose_decimals(&w);

@@ -162,6 +162,9 @@ CASES = {
         (UNJUDGED, "no write of key 1 succeeded in 200 attempts", dead("1", "function", 200)),
         (UNJUDGED, "no cas succeeded in 20 attempts", dead("rowid", "'cas'", 20)),
         (PASSED, "", dead("1", "function", 9)),
+        (UNJUDGED, "no replica answered its read at the end",
+         change("outcome = 'failed'", "function = 'read' AND t_ns > 4e9")),
+        (PASSED, "", change("outcome = 'failed'", "final AND target = 2")),
         (UNJUDGED, "no read succeeded", change("outcome = 'failed'", "function = 'read'")),
         (UNJUDGED, "no read returned a written value", change("value = NULL", "function = 'read'")),
         (UNJUDGED, "start the service without data",
@@ -177,6 +180,7 @@ CASES = {
     ("register", "read_your_writes: true"): [
         (PASSED, "", {}),
         (FAILED, "had itself overwritten", STALE),
+        (UNJUDGED, "invented value", INVENTED),
         (UNJUDGED, "no read was sent", dict(until=2))],
     ("register", "monotonic_reads: true, client: kv"): [
         (PASSED, "", STALE),
@@ -190,6 +194,7 @@ CASES = {
         (UNJUDGED, "did not answer", change("outcome = 'failed'", "final AND target = 2"))],
     ("register", "max_staleness: 1s"): [
         (PASSED, "", dict(frozen=(3, 4))),
+        (UNJUDGED, "still stale at the end", dict(frozen=(9.8, 99))),
         (FAILED, "2.973 s; c read key 0 from n2 at 5.97", STALE),
         (UNJUDGED, "no read was sent", dict(until=2)),
         (UNJUDGED, "no read was sent", dict(until=2, frozen=(1, 1.5))),

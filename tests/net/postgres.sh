@@ -74,6 +74,9 @@ clients:
     read: {sql: SELECT v FROM kv WHERE k = \$KEY}
     write: {sql: "INSERT INTO kv VALUES (\$KEY, \$VALUE) ON CONFLICT (k) DO UPDATE SET v = \$VALUE"}
     cas: {sql: UPDATE kv SET v = \$VALUE WHERE k = \$KEY AND v = \$OLD}
+  - {name: function, node: c, target: db, until: 10s, timeout: 60s, history: function, model: register, keys: 1, read: {sql: SELECT v FROM kv WHERE k = \$KEY},
+     write: {sql: "INSERT INTO kv VALUES (\$KEY, \$VALUE) ON CONFLICT (k) DO UPDATE SET v = \$VALUE"},
+     cas: {sql: "SELECT \$KEY || \$OLD = \$VALUE", weight: 3}}
   - {name: standby, node: c, target: [standby, db], rate: 2, until: 8s, timeout: 60s, sql: CREATE TEMPORARY TABLE IF NOT EXISTS x ()}
   - {name: password, $on_db, postgres: {user: app, password: secret, database: template1}, sql: "SELECT user || current_database()", expect: apptemplate1}
   - {name: leak, $on_db, postgres: {user: app}, sql: SELECT 1}
@@ -102,6 +105,7 @@ same "a lost value is found missing" "$(of lossy durability 'acknowledged, lost'
 same "variables are parameters" "$(details parameter)" ok
 same "a register has all operations" "$(of kv operation "DISTINCT function || ':' || outcome" 'ORDER BY 1')" \
 	"cas:ok cas:rejected read:ok write:ok"
+same "a cas that returns false is rejected" "$(of function operation 'DISTINCT outcome' "AND function = 'cas'")" rejected
 same "a write on a standby fails over" "$(of standby request 'DISTINCT target, substr(detail, 1, 5)' 'ORDER BY t_ns')" "2|25006 1|"
 same "user, password and database" "$(details password)" ok
 has "the machine's password is not used" "$(details leak)" 'no password supplied$'

@@ -66,6 +66,9 @@ run=$!
 # A cas needs an earlier reply, so these clients go on until each outcome has occurred.
 await prints 4 peek $db "SELECT count(DISTINCT name || outcome) FROM operation JOIN client ON id = client
 	WHERE function = 'cas' AND (SELECT max(t_ns) FROM operation) > 1e9"
+check "some comparisons are bound to fail, even if their client is alone" await prints 1 peek $db "WITH o AS (SELECT operation.*
+	FROM operation JOIN client ON id = client WHERE name = 'lines' AND function != 'read') SELECT count(*) > 0 FROM o AS a, o AS b, o AS cas
+	WHERE a.value = cas.expected AND b.outcome = 'ok' AND a.until_ns < b.t_ns AND b.until_ns < cas.t_ns"
 kill -INT $run
 wait $run
 completed stores $?

@@ -257,14 +257,41 @@ static char *doubt_parts(const struct gn_history *h)
 	return NULL;
 }
 
-/* The replica that has a value may be an old leader, which has yet to discard it. */
-static const char *doubt_survival(const struct analysis *s)
+/* A store that answers with errors for the registers that it has lost shows no anomaly. */
+static char *doubt_final_state(const struct gn_history *h)
 {
-	for (const struct gn_anomaly *a = s->f.anomalies; a < s->f.anomalies + s->f.n_anomalies; a++)
-		if (a->property == GN_GUARANTEE_NO_STALE_READS && s->p.h.ops[a->op].final)
-			return "a replica still lacked acknowledged values at the end; raise \"timeout\" in final"
-			       " if it only lags, or check \"converged\"";
+	GN_CLEANUP(gn_free_p) bool *is_known = gn_alloc(h->n_texts + 1, sizeof(*is_known));
+	bool was_tried = false;
+
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
+		was_tried |= op->final;
+		is_known[op->key] |= op->final && op->outcome == GN_OP_OK;
+	}
+	for (const struct gn_op *op = h->ops; was_tried && op < h->ops + h->n_ops; op++)
+		if (op->key && !is_read(op) && op->outcome == GN_OP_OK && !is_known[op->key])
+			return gn_format("key %s was written, but no replica answered its read at the end",
+					 gn_history_text(h, op->key));
 	return NULL;
+}
+
+/* Return why the anomalies of the history keep the property @p from being measured, or NULL. */
+static const char *doubt_by_anomalies(const struct analysis *s, enum gn_guarantee p)
+{
+	const bool compares_reads = p >= GN_GUARANTEE_READ_YOUR_WRITES && p <= GN_GUARANTEE_NO_STALE_READS;
+	bool ends_stale = false;
+
+	for (const struct gn_anomaly *a = s->f.anomalies; a < s->f.anomalies + s->f.n_anomalies; a++)
+		ends_stale |= a->property == GN_GUARANTEE_NO_STALE_READS && s->p.h.ops[a->op].final;
+	/* The replica that has a value may be an old leader, which has yet to discard it. */
+	if (ends_stale && p == GN_GUARANTEE_NO_LOST && !s->f.of[p].count)
+		return "a replica still lacked acknowledged values at the end; raise \"timeout\" in final"
+		       " if it only lags, or check \"converged\"";
+	if (ends_stale && p == GN_GUARANTEE_NO_STALE_READS)
+		return "a replica was still stale at the end";
+	return compares_reads && s->p.h.model == GN_HISTORY_REGISTER &&
+			       s->f.of[GN_GUARANTEE_NO_INVENTED].count
+		       ? "the age of an invented value is unknown"
+		       : NULL;
 }
 
 static bool rests_on_final_reads(enum gn_guarantee p)
@@ -285,7 +312,7 @@ static int write_properties(const struct analysis *s, const char *setup_error, s
 	int r = gn_run_observed(s->w->db, &end, err);
 	GN_CLEANUP(gn_free_p) char *reads = doubt_reads(s, end);
 	GN_CLEANUP(gn_free_p) char *writes = doubt_writes(s);
-	GN_CLEANUP(gn_free_p) char *parts = doubt_parts(&s->p.h);
+	GN_CLEANUP(gn_free_p) char *parts = doubt_parts(&s->p.h) ?: doubt_final_state(&s->p.h);
 
 	for (enum gn_guarantee p = 0; !r && p < GN_N_GUARANTEES; p++) {
 		const struct gn_finding *of = &s->f.of[p];
@@ -305,8 +332,8 @@ static int write_properties(const struct analysis *s, const char *setup_error, s
 			doubt = writes ?: needs_steady_reads(s->p.h.model, p) || s->p.unread ? reads : NULL;
 		if (!doubt && needs_steady_reads(s->p.h.model, p))
 			doubt = parts;
-		if (!doubt && !violated && p == GN_GUARANTEE_NO_LOST)
-			doubt = doubt_survival(s);
+		if (!doubt)
+			doubt = doubt_by_anomalies(s, p);
 		r = gn_db_execute(s->w->db, "INSERT INTO consistency VALUES(?, ?, ?, ?, ?, ?)",
 				  GN_ROW(gn_text(s->name), gn_text(gn_guarantees[p].name),
 					 gn_text(violated ? "violated"

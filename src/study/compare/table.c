@@ -76,6 +76,8 @@ const char *gn_comparison_value_text(char out[GN_NUMBER_MAX], bool is_time, doub
 {
 	if (is_time)
 		return gn_duration(out, isfinite(value) ? (int64_t)value : INT64_MAX);
+	if (!isfinite(value))
+		return "unknown";
 	snprintf(out, GN_NUMBER_MAX, value >= 1e3 && value < 1e9 ? "%.0f" : "%.4g", value);
 	return out;
 }
@@ -88,7 +90,7 @@ static void print_row(FILE *f, const struct gn_comparison *c, int quantity)
 	if (!gn_comparison_row(c, quantity, &row))
 		return;
 	snprintf(sizes, sizeof(sizes), "%zu, %zu", row.n_a, row.n_b);
-	fprintf(f, "%-18s  %12s  ", row.title, sizes);
+	fprintf(f, "%s  %*s  ", row.title, 30 - (int)strlen(row.title), sizes);
 	if (row.n_a && row.n_b)
 		fprintf(f, "%9s  %9s  %5.3f  %8.3g  ", gn_comparison_value_text(left, row.is_time, row.a),
 			gn_comparison_value_text(right, row.is_time, row.b), row.d, row.p);

@@ -90,7 +90,7 @@ static void anomalies_of_registers_are_explained(GN_UNUSED void **state)
 		"no order of the operations on key 2 explains these results, whatever the other writes did: p1 changed \"a\" to \"b\" at n1 (0.02 s to 0.04 s); p2 changed \"a\" to \"c\" at n2 (0.03 s to 0.05 s)");
 	VIOLATES(
 		REGISTER, "p1 n1 0 10 r \033[2J_the_middle_of_a_long_value_is_left_out_of_it", NO_INVENTED,
-		"p1 read key 2 from n1 at 0.00 s and got \"?[2J_the_m...ue_is_left_out_of_it\", which nobody had written by then");
+		"p1 read key 2 from n1 at 0.00 s and got \"?[2J_the_m...ue_is_left_out_of_it\", which nobody had written to that key by then");
 }
 
 static void anomalies_of_sets_are_explained(GN_UNUSED void **state)

@@ -13,8 +13,8 @@
 #include "util/pattern.h"
 #include "util/rand.h"
 
-#define FIRST_PAUSE (100 * GN_MSEC) /* between rounds; it doubles up to SETTLE_TIME */
-#define SETTLE_TIME GN_SEC	    /* for which the replicas of a set must agree unchanged */
+#define FIRST_PAUSE (100 * GN_MSEC) /* between rounds; it doubles up to LAST_PAUSE */
+#define LAST_PAUSE  GN_SEC
 
 enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404, KEY_TEXT_SIZE = 13 };
 
@@ -24,6 +24,7 @@ struct operation {
 	uint32_t key, target;
 	uint64_t request; /* the tag for gn_client_complete(), or for a final read the index of the replica */
 	gn_time started;
+	bool is_outdated; /* a cas compares with an earlier value than the latest */
 	char key_text[KEY_TEXT_SIZE], old[GN_VALUE_TEXT_SIZE];
 	struct gn_request_variables variables;
 };
@@ -50,14 +51,24 @@ struct gn_workload {
 	struct gn_exchanger *exchangers[GN_WORKLOAD_FUNCTIONS];
 	uint32_t total_weight;
 	uint32_t n_values; /* that this instance has sent */
-	/* For each register, the $VALUE that was last read or acknowledged, or "". For a set, the last add.
-	 */
-	char (*latest)[GN_VALUE_TEXT_SIZE];
+	/* For each register, the last two different values that were read or acknowledged, or "". For a set,
+	 * the last two adds. */
+	struct seen {
+		char latest[GN_VALUE_TEXT_SIZE], earlier[GN_VALUE_TEXT_SIZE];
+	} * seen;
 	bool is_proven, has_doubted; /* see struct gn_reading_options, and GN_CLIENT_DOUBT */
 	struct final_reads final;
 };
 
 /* ---- operations ---- */
+
+static void remember(struct seen *s, const char *value)
+{
+	if (!strncmp(s->latest, value, GN_VALUE_TEXT_SIZE - 1))
+		return;
+	strcpy(s->earlier, s->latest);
+	memcpy(s->latest, value, GN_VALUE_TEXT_SIZE - 1);
+}
 
 static void start(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
 		  gn_time deadline)
@@ -69,7 +80,8 @@ static void start(struct gn_workload *w, struct gn_exchanger *x, const struct op
 	w->n_values += op->function != GN_WORKLOAD_READ;
 	snprintf(op->key_text, sizeof(op->key_text), "key%04uk%04u", w->plan->history_id % 10000,
 		 op->key % 10000);
-	strcpy(op->old, op->function == GN_WORKLOAD_CAS ? w->latest[op->key] : "");
+	if (op->function == GN_WORKLOAD_CAS)
+		strcpy(op->old, op->is_outdated ? w->seen[op->key].earlier : w->seen[op->key].latest);
 	if (op->function == GN_WORKLOAD_READ)
 		*op->variables.value = '\0';
 	while (v->name)
@@ -104,8 +116,10 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 		left -= plans[op.function++].weight;
 	if (!number && plans[GN_WORKLOAD_READ].weight) /* this reveals data from before the run */
 		op.function = GN_WORKLOAD_READ;
-	if (op.function == GN_WORKLOAD_CAS && !*w->latest[op.key])
+	if (op.function == GN_WORKLOAD_CAS && !*w->seen[op.key].latest)
 		op.function = plans[GN_WORKLOAD_WRITE].weight ? GN_WORKLOAD_WRITE : GN_WORKLOAD_READ;
+	/* Otherwise no comparison of a single client would have to fail. */
+	op.is_outdated = *w->seen[op.key].earlier && !gn_rand_below(&rand, 4);
 	if (plans[op.function].exchange.server != GN_NONE || !w->c->plan->n_targets)
 		op.target = plans[op.function].exchange.server;
 	start(w, w->exchangers[op.function], &op, deadline);
@@ -179,7 +193,7 @@ static bool finish_read(struct gn_workload *w, const struct operation *op, gn_ti
 	}
 	w->is_proven |= ret->n_ids > 0;
 	if (!o.is_set && ret->n_ids) /* no other text may become $OLD, because it would enter a command */
-		memcpy(w->latest[op->key], ret->text.text, GN_VALUE_TEXT_SIZE - 1);
+		remember(&w->seen[op->key], ret->text.text);
 	report(w, op, ended, GN_OPERATION_OK, ret->text.text, ret->text.n);
 	return true;
 }
@@ -241,7 +255,7 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 		const enum gn_operation_outcome outcome = classify(w, op, &reply);
 
 		if (outcome == GN_OPERATION_OK)
-			strcpy(w->latest[op->key], op->variables.value);
+			remember(&w->seen[op->key], op->variables.value);
 		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
 	}
 	reply.connect = result->connect;
@@ -249,6 +263,12 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 }
 
 /* ---- final reads ---- */
+
+/* Return for how long the replicas must agree unchanged. */
+static gn_dur settle_time(const struct gn_workload *w)
+{
+	return w->plan->model == GN_WORKLOAD_SET ? GN_MAX(w->plan->final_timeout / 10, GN_SEC) : 0;
+}
 
 /* Return whether the round shows the final state. The replicas of a set may agree and yet all lag behind,
  * which must not count as a loss. */
@@ -262,7 +282,7 @@ static bool has_settled(struct gn_workload *w)
 	if (!agree || !f->agreed_since || f->agreed_on != f->replicas->hash)
 		f->agreed_since = agree ? gn_now() : 0;
 	f->agreed_on = f->replicas->hash;
-	return agree && (w->plan->model != GN_WORKLOAD_SET || f->began >= f->agreed_since + SETTLE_TIME);
+	return agree && (!settle_time(w) || f->began >= f->agreed_since + settle_time(w));
 }
 
 static void end_round(struct gn_workload *w)
@@ -274,9 +294,9 @@ static void end_round(struct gn_workload *w)
 		gn_client_report(w->c, &(struct gn_client_record){ .type = GN_CLIENT_VERDICT });
 		return;
 	}
-	const gn_time next = f->agreed_since ? f->agreed_since + SETTLE_TIME : gn_now() + f->delay;
+	const gn_time next = f->agreed_since ? f->agreed_since + settle_time(w) : gn_now() + f->delay;
 
-	f->delay = GN_MIN(2 * f->delay, SETTLE_TIME);
+	f->delay = GN_MIN(2 * f->delay, LAST_PAUSE);
 	gn_timer_set(&w->c->loop, &f->pause, GN_MIN(next, f->give_up));
 }
 
@@ -329,7 +349,7 @@ static void on_final_read(void *context, uint64_t tag, const struct gn_exchange_
 	replica->hash += gn_hash_bytes(reading.hash, &op->key, sizeof(op->key));
 	replica->lags = w->plan->model == GN_WORKLOAD_SET &&
 			(lacks(&reading, w->final.latest_add) ||
-			 lacks(&reading, gn_value_id(*w->latest, strlen(*w->latest))));
+			 lacks(&reading, gn_value_id(w->seen->latest, strlen(w->seen->latest))));
 	continue_round(w);
 }
 
@@ -371,7 +391,7 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err)
 					  .context = w };
 	int r = 0;
 
-	*w = (struct gn_workload){ .c = c, .plan = plan, .latest = gn_alloc(plan->keys, sizeof(*w->latest)) };
+	*w = (struct gn_workload){ .c = c, .plan = plan, .seen = gn_alloc(plan->keys, sizeof(*w->seen)) };
 	for (uint32_t f = 0; r == 0 && f < GN_WORKLOAD_FUNCTIONS; f++) {
 		o.plan = &plan->operations[f].exchange;
 		w->total_weight += plan->operations[f].weight;

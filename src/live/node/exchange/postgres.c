@@ -245,6 +245,14 @@ static void refuse_statement(struct sql_exchange *q, const char *why)
 	gn_exchange_fail_locally(&q->e, why);
 }
 
+/* Return whether @result is that of a function that has returned false or 0. */
+static bool selects_false(PGresult *result)
+{
+	return !strcmp(pq.PQcmdStatus(result), "SELECT 1") && pq.PQntuples(result) == 1 &&
+	       pq.PQnfields(result) == 1 &&
+	       (!strcmp(pq.PQgetvalue(result, 0, 0), "f") || !strcmp(pq.PQgetvalue(result, 0, 0), "0"));
+}
+
 static void take_result(struct sql_exchange *q, PGresult *result)
 {
 	const ExecStatusType status = pq.PQresultStatus(result);
@@ -260,7 +268,7 @@ static void take_result(struct sql_exchange *q, PGresult *result)
 	else if (q->is_cas && !*rows)
 		refuse_statement(q, "the SQL of its cas must report a number of rows, as UPDATE does");
 	else if (q->is_cas)
-		e->result.rejected = !strcmp(rows, "0");
+		e->result.rejected = !strcmp(rows, "0") || selects_false(result);
 	else if (!strcmp(rows, "0") && strncmp(tag, "SELECT", strlen("SELECT")) &&
 		 gn_exchange_uses(e->x->o.plan, "VALUE"))
 		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "the statement changed no row (%s)", tag);
