@@ -146,8 +146,9 @@ def recorded(fault, porcupine, work):
 
 def growth():
     for model, keys in ("register", 5), ("cas", 5), ("cas", 1), ("set", 1):
-        small, large = (min((check(OURS, "--generate", model, str(n), str(keys))[0] for _ in range(runs)),
-                            key=lambda row: row[1]) for n, runs in ((10**6, 3), (10**7, 1)))
+        pairs = [[check(OURS, "--generate", model, str(n), str(keys))[0] for n in (10**6, 10**7)]
+                 for _ in range(3)]
+        small, large = sorted(pairs, key=lambda pair: pair[1][1] / pair[0][1])[1]  # the median ratio
         target(small[0] == large[0] == "holds" and small[1] <= 2 and int(small[2]) <= 200
                and large[1] <= 15 * small[1],
                f"{model}, {keys} keys: 10^6 operations {small[0]} in {small[1]:.2f} s and {small[2]} bytes "
