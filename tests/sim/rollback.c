@@ -315,7 +315,10 @@ static void change_names(void)
 	} else if (what < 5) {
 		ANY(link(names[i], names[k]));
 	} else if (what < 7) {
-		ANY(dir && what == 5 ? rmdir(names[i]) && rename(names[FILES], names[i]) : unlink(names[i]));
+		if (dir && what == 5 && inode != NONE) /* both calls fail on a file */
+			ANY(rmdir(names[i]) && rename(names[FILES], names[i]));
+		else
+			ANY(unlink(names[i]));
 	} else if (what == 7) {
 		ANY(mkdir(names[FILES + dir], 0755) && rmdir(names[FILES + dir]));
 	} else if (what == 8) {
