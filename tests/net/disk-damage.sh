@@ -254,6 +254,16 @@ E
 echo '{duration: 5m, network: {}, nodes: [{name: n, faults: power, command: python3 huge.py; sleep 999}]}' >huge.yaml
 has "so does too much undo data" "$(gn run huge.yaml -q --no-report -o huge 2>&1)" 'node n: .*more than 1 GiB'
 
+cat >deep.py <<'E'
+import os
+os.chdir("/tmp")
+for _ in range(20):
+    os.mkdir("d" * 250)
+    os.chdir("d" * 250)
+E
+has "so does a path that is too long" "$(gn run huge.yaml --set 'nodes.n.command=python3 deep.py; sleep 999' -q --no-report -o deep 2>&1)" \
+	'node n: .*longer than 4095 bytes'
+
 # ---- refusals ----
 
 # refused PATTERN ENTRY [KEYS OF THE NODE]

@@ -52,7 +52,7 @@ static bool is_waiting(const struct request *q)
 }
 
 /* A process that was killed in the meantime cannot be inspected either, which is no failure. */
-static void report_process(const struct request *q)
+static void report_process(const struct request *q, int error)
 {
 	char name[32];
 	struct gn_err why;
@@ -60,9 +60,10 @@ static void report_process(const struct request *q)
 	if (!*gn_proc_read(name, sizeof(name), AT_FDCWD, "/proc/%u/comm", q->call.n.pid) || !is_waiting(q))
 		return;
 	gn_fail(&why, 0, "a disk fault cannot reach %.*s: %s", (int)strcspn(name, "\n"), name,
-		q->call.type ? "its files cannot be inspected, because it is not dumpable or the sysctl "
-			       "kernel.yama.ptrace_scope is above 1"
-			     : "it was built for another architecture");
+		error == -ENAMETOOLONG ? "the path of one of its files is longer than 4095 bytes"
+		: q->call.type ? "its files cannot be inspected, because it is not dumpable or the sysctl "
+				 "kernel.yama.ptrace_scope is above 1"
+			       : "it was built for another architecture");
 	gn_clock_disk_report(q->listener->log.settings, &why);
 }
 
@@ -155,8 +156,12 @@ static void decide(struct request *q)
 	q->disk_changes = s->disk_changes;
 	q->due = q->arrived;
 	q->rate_bps = q->queued = 0;
-	if (s->has_disk_fault && (!q->call.type || (gn_call_transfers(q->call.type) && apply_faults(q) < 0)))
-		report_process(q);
+	if (!s->has_disk_fault || (q->call.type && !gn_call_transfers(q->call.type)))
+		return;
+	const int r = q->call.type ? apply_faults(q) : -ENOSYS;
+
+	if (r < 0)
+		report_process(q, r);
 }
 
 /* The source of a copy can grow while the call waits, and the call then writes more. */
@@ -190,7 +195,7 @@ static void count_for_triggers(const struct request *q)
 							: 1;
 
 	if (r < 0)
-		report_process(q);
+		report_process(q, r);
 	if (r > 0 && writes)
 		gn_triggers_count(GN_ON_WRITE, f.path);
 	if (r > 0 && (!writes || gn_call_is_synchronous(c, gn_call_open_file(c, c->type->fd))))
@@ -223,15 +228,15 @@ static void answer(struct request *q)
 {
 	const struct gn_undo_log *log = &q->listener->log;
 	struct gn_err why;
+	int r = 0;
 
 	why.text[0] = '\0';
-	if (log->settings->prepared & GN_PREPARED_POWER && !q->error && !log->settings->failed &&
-	    (!q->call.type || gn_record_call(log, &q->call, &why) < 0)) {
-		if (*why.text)
-			gn_clock_disk_report(log->settings, &why);
-		else
-			report_process(q);
-	}
+	if (log->settings->prepared & GN_PREPARED_POWER && !q->error && !log->settings->failed)
+		r = q->call.type ? gn_record_call(log, &q->call, &why) : -ENOSYS;
+	if (r < 0 && *why.text)
+		gn_clock_disk_report(log->settings, &why);
+	else if (r < 0)
+		report_process(q, r);
 	gn_seccomp_reply(q->listener->descriptor.fd, q->call.n.id, q->error);
 	forget(q);
 }
