@@ -128,7 +128,8 @@ def synced(report, arguments):
                 continue
             (acknowledged, lost), = run.query("SELECT acknowledged, lost FROM durability")
             (losses, undone), = run.query("""SELECT count(DISTINCT t_ns),
-                count(DISTINCT t_ns) FILTER (WHERE what GLOB '* lost' AND path NOT NULL) FROM disk_damage""")
+                count(DISTINCT t_ns) FILTER (WHERE what GLOB '* lost' AND path NOT GLOB '/dev/shm/*')
+                FROM disk_damage""")
             report.row(f"{name}: {losses} power losses, {undone} with a rollback",
                        f"{lost} of {acknowledged} acknowledged writes lost", "none",
                        lost == 0 and losses == arguments.losses and acknowledged > losses)
@@ -141,7 +142,8 @@ def lose_once(database, seed):
 
 
 def lose_nats(_, seed):
-    settings = (f"seed={seed}", "duration=10s", "checks=[]",
+    """The servers elect a leader of the cluster and then one of the stream, each within 9 s."""
+    settings = (f"seed={seed}", "duration=22s", "checks=[]",
                 "schedule=[{node: nats, run: sync -f /var/lib},"
                 " {at: 2s, power-off: nats, lose: writes, for: 100ms}]")
     return Run((TOP / "topo/nats.yaml").read_text(), [word for s in settings for word in ("--set", s)],
