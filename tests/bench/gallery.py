@@ -34,6 +34,7 @@ INVALID = FINDINGS = 3  # the exit status of a run that passed with late timers,
 LOST = "^failed check: .*lost"
 DEFECTS = {
     "etcd-early-ack": [LOST],
+    "etcd-first-start": ["^panic: .*(invalid freelist page|failed to open database|self identifies as 0)"],
     "etcd-lease": ["^the lease of 2 s was revoked"],
     "etcd-watch": ["^failed check: .*(duplicated|twice)", "restored mvcc store"],
     "raft-pipeline": ["^failed check: .*converge", "failed to append to logs"],
