@@ -116,7 +116,8 @@ interop-node:
 
 # The software of topo/gallery. Each program gets a module of its own, which requires exactly the versions
 # $(1); Go derives the versions of all other modules from those.
-GALLERY := $(addprefix build/gallery/,etcd-3.5.4 etcd-3.5.13 raft-1.7.3 memberlist-0.5.1 nats-2.10.22)
+GALLERY := $(addprefix build/gallery/,etcd-3.5.4 etcd-3.5.13 raft-1.7.3 memberlist-0.5.1 nats-2.10.22 \
+	nats-2.10.23)
 go_build = rm -rf $@.mod && mkdir -p $@.mod && $(if $<,cp $< $@.mod &&) cd $@.mod && \
 	go mod init gallery 2>/dev/null && go mod edit $(1:%=-require=%) && \
 	CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F) $(2)
