@@ -35,7 +35,7 @@ OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf patroni python3-etcd $(RECIPE_P
 # No test needs these, so deps-all leaves them out.
 deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base golang-go gosu \
 	musl-tools rustc
-REQUIRED_gallery  := python3 redis-server netcat-openbsd ca-certificates \
+REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates \
 	$(if $(shell command -v go),,golang-go)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench

@@ -42,6 +42,7 @@ DEFECTS = {
     "redis-torn-log": ["Bad file format reading the append only file"],
 }
 TRADE_OFFS = {
+    "dqlite-stale-read": ["^failed check: linearizable"],
     "etcd-lock": [LOST],
     "etcd-pre-vote": ["^failed check: .*needless", r"received a Msg\w+Resp message with higher term"],
     "etcd-serializable": ["^failed check: .*stale"],
