@@ -9,18 +9,21 @@ duration: 10s
 network: {delay: 2ms}
 nodes:
   - {name: app, environment: {FIXED: false}}
-  # The files are in /dev/shm, which no disk fault reaches, so that only replication can lose a write.
+  # Each server syncs every write and repairs a torn log, so that only replication can lose a write.
   - name: redis
     count: 3
     command: |
-      cd /dev/shm
+      cd /var/lib
       if [ ! -e redis.conf ]; then
         first=${GROUP_IPS%% *}
-        printf '%s\n' 'protected-mode no' 'appendonly yes' 'repl-diskless-sync-delay 0' >redis.conf
+        printf '%s\n' 'protected-mode no' 'appendonly yes' 'appendfsync always' \
+          'repl-diskless-sync-delay 0' >redis.conf
         [ $IP = $first ] || echo "replicaof $first 6379" >>redis.conf
         printf 'sentinel %s\n' "monitor m $first 6379 2" 'down-after-milliseconds m 500' \
           'failover-timeout m 1000' >sentinel.conf
+        sync redis.conf sentinel.conf .
       fi
+      for log in appendonlydir/*.incr.aof; do echo y | redis-check-aof --fix $log >/dev/null 2>&1; done
       redis-server sentinel.conf --sentinel &
       until redis-cli -p 26379 sentinel debug info-period 300 publish-period 200 tilt-period 500
       do sleep 0.05; done
