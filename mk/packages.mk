@@ -32,11 +32,12 @@ REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
 OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf patroni python3-etcd $(RECIPE_PACKAGES)
+# Debian's old Go would hide a newer one.
+GO_PACKAGE := $(if $(shell command -v go),,golang-go)
 # No test needs these, so deps-all leaves them out.
-deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base golang-go gosu \
-	musl-tools rustc
-REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates \
-	$(if $(shell command -v go),,golang-go)
+deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base gosu \
+	musl-tools rustc $(GO_PACKAGE)
+REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates $(GO_PACKAGE)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench
 # Install the packages of the jobs $(1) in one apt transaction.
