@@ -90,7 +90,7 @@ same "and so do faults" "$(sql interrupted/run.db "SELECT count(*) FROM disk_dam
 # ---- names, mappings, splice, signals and probabilities ----
 
 cat >probe.py <<'E'
-import ctypes, fcntl, mmap, os, signal, sys, threading
+import ctypes, fcntl, mmap, os, signal, struct, sys, threading
 os.makedirs("/tmp/data", exist_ok=True)
 os.chdir("/tmp/data")
 
@@ -121,6 +121,24 @@ def unsynced():
     for name, plain, synchronous in ("header", 8192, 0), ("trailer", 0, 8192):
         os.pwrite(os.open(name, os.O_WRONLY | os.O_CREAT), b"plain", plain)
         os.pwrite(os.open(name, os.O_WRONLY | os.O_DSYNC), name.encode(), synchronous)
+
+
+def submit(*operations):
+    """Execute (opcode, file, data, flags) as one batch of kernel AIO."""
+    io_setup, io_submit, io_getevents = (206, 209, 208) if os.uname().machine == "x86_64" else (0, 2, 4)
+    call, context, n = ctypes.CDLL(None).syscall, ctypes.c_ulong(), len(operations)
+    blocks = [struct.pack("QIiHhIQQ24x", 0, 0, flags, opcode, 0, os.open(name, os.O_WRONLY | os.O_CREAT),
+                          ctypes.cast(data, ctypes.c_void_p).value or 0, len(data or ""))
+              for opcode, name, data, flags in operations]
+    assert call(io_setup, n, ctypes.byref(context)) == 0
+    assert call(io_submit, context, ctypes.c_long(n), (ctypes.c_char_p * n)(*blocks)) == n
+    assert call(io_getevents, context, ctypes.c_long(n), ctypes.c_long(n), bytes(32 * n), None) == n
+
+
+def aio():
+    write, sync = 1, 2
+    submit((write, "aio1", b"lost", 0), (write, "aio2", b"flag", os.RWF_DSYNC), (write, "aio3", b"sync", 0))
+    submit((sync, "aio3", None, 0))
 
 
 def splice():
@@ -186,6 +204,22 @@ within "the interrupted sync takes its time, s" "$(took calls 3)" 0.3 60
 within "a read is delayed, s" "$(took calls 4)" 0.3 60
 within "a tenth of 2000 writes fail" "$(output calls 5)" 150 250
 same "and are counted" "$(damage calls "what = 'writes failed'")" "writes failed||$(output calls 5)"
+
+cat >aio.yaml <<'Y'
+until: done
+network: {}
+nodes: [{name: n, command: exec sleep 999}]
+schedule:
+  - {disk: slow, sync_delay: 300ms, node: n}
+  - {node: n, run: python3 probe.py aio}
+  - {power-off: n, lose: writes, for: 50ms}
+  - {sleep: 60ms}
+  - {node: n, run: cat /tmp/data/aio?}
+Y
+gn run aio.yaml --no-report -o aio >/dev/null 2>&1
+completed "kernel AIO" $?
+within "kernel AIO: a synchronous write and a sync are delayed, s" "$(took aio 1)" 0.6 60
+same "kernel AIO: only the unsynced write is lost" "$(output aio 2)" flagsync
 
 # The program saves a new version by a rename, ten times, and each is followed by a power loss.
 saver() {

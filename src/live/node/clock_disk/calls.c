@@ -2,6 +2,7 @@
 #include "live/node/clock_disk/calls.h"
 
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -21,8 +22,9 @@
 #define SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP 1UL
 #endif
 
-#define WRITE_MAX     0x7ffff000 /* bytes that Linux transfers in one call */
-#define PIPE_CAPACITY 65536	 /* unless the program has changed it */
+#define WRITE_MAX     0x7ffff000     /* bytes that Linux transfers in one call */
+#define PIPE_CAPACITY 65536	     /* unless the program has changed it */
+#define BATCH_MAX     INT64_C(65536) /* the default of the sysctl fs.aio-max-nr */
 
 #define CALL(call, of, ...)                                             \
 	{                                                               \
@@ -67,6 +69,7 @@ static const struct gn_call_type types[] = {
 	CALL(unlinkat, REMOVE, .dir = 1, .name = 2, .flags = 3),
 	CALL(mmap, MAP, .flags = 4, .fd = 5),
 	CALL(mprotect, PROTECT, .flags = 3),
+	CALL(io_submit, SUBMIT),
 #ifdef SYS_open
 	CALL(open, OPEN, .name = 1, .flags = 2),
 	CALL(creat, OPEN, .name = 1),
@@ -98,6 +101,7 @@ static const struct {
 	[GN_CALL_REMOVE] = { GN_PREPARED_POWER, 0 },
 	[GN_CALL_MAP] = { GN_PREPARED_POWER, MAP_SHARED },
 	[GN_CALL_PROTECT] = { GN_PREPARED_POWER, PROT_WRITE },
+	[GN_CALL_SUBMIT] = { GN_PREPARED_DISK, 0 },
 };
 
 const struct gn_call_type *gn_call_type_of(int number)
@@ -110,7 +114,7 @@ const struct gn_call_type *gn_call_type_of(int number)
 
 /* ---- the filter ---- */
 
-/* Asynchronous I/O would bypass the filter, so it appears to be missing; programs then use plain calls. */
+/* io_uring would bypass the filter, so it appears to be missing; programs then use other calls. */
 static unsigned short build_filter(unsigned prepared, struct sock_filter *code)
 {
 	unsigned short n = 0;
@@ -120,8 +124,7 @@ static unsigned short build_filter(unsigned prepared, struct sock_filter *code)
 	code[n++] = RETURN(prepared & GN_PREPARED_DISK ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW);
 	code[n++] = LOAD(nr);
 	n += gn_clock_filter(code + n);
-	code[n++] = IF_EQUAL(SYS_io_uring_setup, 1, 0);
-	code[n++] = IF_EQUAL(SYS_io_setup, 0, 1);
+	code[n++] = IF_EQUAL(SYS_io_uring_setup, 0, 1);
 	code[n++] = RETURN(prepared & GN_PREPARED_DISK ? SECCOMP_RET_ERRNO | ENOSYS : SECCOMP_RET_ALLOW);
 	for (const struct gn_call_type *t = types; t < types + GN_ARRAY_LEN(types); t++) {
 		const uint32_t flags = t->flags ? kinds[t->kind].flags : 0;
@@ -159,6 +162,46 @@ int gn_call_filter_install(unsigned prepared, struct gn_err *err)
 	/* Switch directly between the program and the supervisor, if the kernel can. */
 	ioctl((int)fd, SECCOMP_IOCTL_NOTIF_SET_FLAGS, SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP);
 	return (int)fd;
+}
+
+/* ---- batches ---- */
+
+/* The calls that equal the operations of kernel AIO, by their opcodes. */
+static const struct gn_call_type submitted[] = {
+	[IOCB_CMD_PREAD] = CALL(preadv2, READ, .source = 1),
+	[IOCB_CMD_PREADV] = CALL(preadv2, READ, .source = 1),
+	[IOCB_CMD_PWRITE] = CALL(pwritev2, WRITE, .fd = 1, .length = 3, .offset = 4, .flags = 6),
+	[IOCB_CMD_PWRITEV] = CALL(pwritev2, WRITE_VECTOR, .fd = 1, .offset = 4, .flags = 6),
+	[IOCB_CMD_FSYNC] = CALL(fsync, SYNC, .fd = 1),
+	[IOCB_CMD_FDSYNC] = CALL(fdatasync, SYNC, .fd = 1),
+};
+
+bool gn_call_next_operation(const struct gn_call *c, uint64_t *next, struct gn_call *ret)
+{
+	*ret = *c;
+	if (!c->type || c->type->kind != GN_CALL_SUBMIT)
+		return !(*next)++;
+	while ((int64_t)*next < GN_MIN((int64_t)gn_call_argument(c, 2), BATCH_MAX)) {
+		const uint64_t entry = gn_call_argument(c, 3) + (*next)++ * sizeof(uint64_t);
+		struct iocb b = { .aio_lio_opcode = IOCB_CMD_NOOP };
+		uint64_t address = 0;
+
+		ret->type = NULL;
+		if (gn_call_read_memory(c, entry, &address, sizeof(address)) < 0 ||
+		    gn_call_read_memory(c, address, &b, sizeof(b)) < 0)
+			return true;
+		if (b.aio_lio_opcode == IOCB_CMD_POLL)
+			continue;
+		if (b.aio_lio_opcode >= GN_ARRAY_LEN(submitted) || !submitted[b.aio_lio_opcode].number)
+			return false; /* Linux ends the batch at an invalid entry */
+		const uint64_t args[] = { b.aio_fildes,		  b.aio_buf, b.aio_nbytes,
+					  (uint64_t)b.aio_offset, 0,	     (uint64_t)b.aio_rw_flags };
+
+		memcpy(ret->n.data.args, args, sizeof(args));
+		ret->type = &submitted[b.aio_lio_opcode];
+		return true;
+	}
+	return false;
 }
 
 /* ---- files ---- */

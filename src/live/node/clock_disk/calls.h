@@ -26,6 +26,7 @@ enum gn_call_kind {
 	GN_CALL_REMOVE,
 	GN_CALL_MAP,
 	GN_CALL_PROTECT,
+	GN_CALL_SUBMIT, /* a batch of asynchronous reads, writes and syncs */
 };
 
 /* The members from .fd on are positions of arguments, counted from 1. They are 0 if the call has none. */
@@ -59,6 +60,10 @@ int gn_call_filter_install(unsigned prepared, struct gn_err *err);
 
 /* Return the type of the call with this @number, or NULL. */
 const struct gn_call_type *gn_call_type_of(int number);
+
+/* Iterate over the operations of @c, as plain calls. Only a batch has several. *@next must begin at 0. The
+ * type of @ret is NULL if the calling process cannot be inspected. Return: false after the last operation. */
+bool gn_call_next_operation(const struct gn_call *c, uint64_t *next, struct gn_call *ret);
 
 /* Return whether disk faults apply to calls of this type. The others matter only to a power loss. */
 static inline bool gn_call_transfers(const struct gn_call_type *t)

@@ -95,7 +95,8 @@ static bool draws_error(struct gn_clock_disk_settings *s, uint32_t ppm)
 }
 
 /* Apply the rules for one kind of access to the file at @path. Of several delays, the longest counts. */
-static void apply_rules(struct request *q, enum gn_disk_access access, const char *path)
+static void apply_rules(struct request *q, const struct gn_call *c, enum gn_disk_access access,
+			const char *path)
 {
 	struct gn_clock_disk_settings *s = q->listener->log.settings;
 	gn_dur delay = 0;
@@ -106,7 +107,7 @@ static void apply_rules(struct request *q, enum gn_disk_access access, const cha
 		if (!r->is_active || !gn_disk_path_matches(r->path, path))
 			continue;
 		r->matched[access]++;
-		if (access == GN_DISK_WRITE && r->is_full && needs_space(&q->call)) {
+		if (access == GN_DISK_WRITE && r->is_full && needs_space(c)) {
 			q->error = -ENOSPC;
 		} else if (draws_error(s, r->error_ppm[access])) {
 			q->error = -EIO;
@@ -119,15 +120,14 @@ static void apply_rules(struct request *q, enum gn_disk_access access, const cha
 }
 
 /* Return: 0, or a negative errno if the calling process cannot be inspected. */
-static int apply_faults(struct request *q)
+static int apply_faults(struct request *q, const struct gn_call *c)
 {
-	const struct gn_call *c = &q->call;
 	const bool is_sync = c->type->kind == GN_CALL_SYNC;
 	struct gn_disk_file f;
 	int r = c->type->source ? gn_call_file(c, c->type->source, &f) : 0;
 
 	if (r > 0)
-		apply_rules(q, GN_DISK_READ, f.path);
+		apply_rules(q, c, GN_DISK_READ, f.path);
 	if (r < 0 || c->type->kind == GN_CALL_READ)
 		return r;
 	*f.path = '\0';
@@ -135,7 +135,7 @@ static int apply_faults(struct request *q)
 	if (r <= 0)
 		return r;
 	if (!is_sync)
-		apply_rules(q, GN_DISK_WRITE, f.path);
+		apply_rules(q, c, GN_DISK_WRITE, f.path);
 	const int64_t bytes = q->rate_bps && !q->error ? gn_call_length(c) : 0;
 
 	if (bytes > 0) {
@@ -145,21 +145,27 @@ static int apply_faults(struct request *q)
 		q->due = GN_MAX(q->due, written);
 	}
 	if (is_sync || gn_call_is_synchronous(c, gn_call_open_file(c, c->type->fd)))
-		apply_rules(q, GN_DISK_SYNC, f.path);
+		apply_rules(q, c, GN_DISK_SYNC, f.path);
 	return (int)GN_MIN(bytes, 0);
 }
 
+/* The operations of a batch are concurrent, so the slowest one determines the delay. */
 static void decide(struct request *q)
 {
 	const struct gn_clock_disk_settings *s = q->listener->log.settings;
+	gn_time latest = q->arrived;
+	struct gn_call c;
+	int r = 0;
 
 	q->disk_changes = s->disk_changes;
-	q->due = q->arrived;
 	q->rate_bps = q->queued = 0;
-	if (!s->has_disk_fault || (q->call.type && !gn_call_transfers(q->call.type)))
-		return;
-	const int r = q->call.type ? apply_faults(q) : -ENOSYS;
-
+	for (uint64_t i = 0; !r && s->has_disk_fault && gn_call_next_operation(&q->call, &i, &c);) {
+		q->due = q->arrived;
+		q->rate_bps = 0;
+		r = !c.type ? -ENOSYS : gn_call_transfers(c.type) ? apply_faults(q, &c) : 0;
+		latest = GN_MAX(latest, q->due);
+	}
+	q->due = latest;
 	if (r < 0)
 		report_process(q, r);
 }
@@ -179,9 +185,8 @@ static void queue_growth(struct request *q, gn_time now)
 
 /* Count a new call for the triggers. If it fires one, wait here until the fault is in effect. The call has
  * not been recorded yet, so a power loss undoes what it would have made durable. */
-static void count_for_triggers(const struct request *q)
+static void count_for_triggers(const struct request *q, const struct gn_call *c)
 {
-	const struct gn_call *c = &q->call;
 	const enum gn_call_kind kind = c->type ? c->type->kind : GN_CALL_READ;
 	const bool writes = kind == GN_CALL_WRITE || kind == GN_CALL_WRITE_VECTOR || kind == GN_CALL_COPY;
 	struct gn_disk_file f;
@@ -227,12 +232,15 @@ static void forget(struct request *q)
 static void answer(struct request *q)
 {
 	const struct gn_undo_log *log = &q->listener->log;
+	const bool records =
+		log->settings->prepared & GN_PREPARED_POWER && !q->error && !log->settings->failed;
+	struct gn_call c;
 	struct gn_err why;
 	int r = 0;
 
 	why.text[0] = '\0';
-	if (log->settings->prepared & GN_PREPARED_POWER && !q->error && !log->settings->failed)
-		r = q->call.type ? gn_record_call(log, &q->call, &why) : -ENOSYS;
+	for (uint64_t i = 0; records && r >= 0 && gn_call_next_operation(&q->call, &i, &c);)
+		r = c.type ? gn_record_call(log, &c, &why) : -ENOSYS;
 	if (r < 0 && *why.text)
 		gn_clock_disk_report(log->settings, &why);
 	else if (r < 0)
@@ -304,7 +312,8 @@ static void on_call(struct gn_descriptor *d)
 		l, l->requests, c, { .on_expire = on_timer, .context = q }, .arrived = gn_now()
 	};
 	l->requests = q;
-	count_for_triggers(q);
+	for (uint64_t i = 0; gn_call_next_operation(&q->call, &i, &c);)
+		count_for_triggers(q, &c);
 	decide(q);
 	if (q->due > q->arrived || q->rate_bps)
 		on_timer(&q->timer);

@@ -23,11 +23,20 @@ struct recording {
 /* mprotect() and msync() matter only after a process has mapped a file that it may write, for reading. */
 static bool has_latent_mapping;
 
+/* The next call of a thread proves that its last one is complete, unless that one was asynchronous. Each
+ * asynchronous operation therefore gets an ID that no thread has. */
+static uint32_t thread_of(const struct gn_call *c)
+{
+	static uint32_t submitted;
+
+	return c->n.data.nr == SYS_io_submit ? ++submitted | 1u << 31 : c->n.pid;
+}
+
 static struct gn_undo_entry describe(const struct recording *g, enum gn_undo_type type,
 				     const struct gn_disk_file *f)
 {
 	struct gn_undo_entry e = {
-		{ .type = type, .thread = g->c->n.pid }, f ? f->path : "", "", .source = -1
+		{ .type = type, .thread = thread_of(g->c) }, f ? f->path : "", "", .source = -1
 	};
 
 	if (f && f->st.stx_ino) {
