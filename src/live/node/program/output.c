@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/program/output.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/uio.h>
@@ -36,6 +37,14 @@ static uint64_t append(struct gn_program_output *o, const char *line, size_t n)
 	return at;
 }
 
+/* A stack trace follows its message at once. Most languages indent it, but Go does not. */
+static bool continues_trace(const struct gn_program_output *o, const char *line, gn_time t)
+{
+	return *o->last && t < o->last_at + GN_SEC &&
+	       (isblank((unsigned char)*line) || !strncmp(o->last, "panic: ", 7) ||
+		!strncmp(o->last, "fatal error: ", 13));
+}
+
 void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, const char *line, size_t n,
 			   gn_time t)
 {
@@ -48,11 +57,12 @@ void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, c
 						 .length = (uint32_t)GN_MIN(n, (size_t)GN_OUTPUT_TEXT_MAX),
 						 .stream = stream } };
 
-	if (n && stream != GN_STREAM_NOTE) {
+	if (n && stream != GN_STREAM_NOTE && !continues_trace(o, line, t)) {
 		const size_t kept = GN_MIN(n, sizeof(o->last) - 1);
 
 		memcpy(o->last, line, kept);
 		o->last[kept] = '\0';
+		o->last_at = t;
 	}
 	if (at != UINT64_MAX && o->lines < LINES_MAX &&
 	    gn_ring_unread(o->own->slice) < o->own->capacity / 2 &&

@@ -18,7 +18,8 @@ struct gn_program_output {
 	int file;
 	uint64_t size; /* file size in bytes */
 	uint32_t lines;
-	char last[240]; /* start of the last non-empty line */
+	char last[240]; /* start of the last non-empty line, apart from stack traces */
+	gn_time last_at;
 };
 
 /* Open the file that stores a program's output, in the directory with descriptor @dir, for appending. @own
