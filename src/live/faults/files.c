@@ -152,8 +152,9 @@ static int damage(struct task *k, struct gn_err *err)
 	/* Not by the time of the action, which varies between runs if it follows a command. */
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
 		     gn_rand_generation_index(k->node, k->a->entry));
-	if (k->a->what == GN_ACTION_POWER_OFF && !n->program->container)
-		gn_empty_directory(dir, "shm", survives_in_memory, k);
+	if (k->a->what == GN_ACTION_POWER_OFF && !n->program->container &&
+	    gn_empty_directory(dir, "shm", survives_in_memory, k) < 0)
+		send_report(&k->reports, GN_DAMAGE_UNREACHABLE, "/dev/shm", 0);
 	if (k->a->what == GN_ACTION_POWER_OFF)
 		return gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
 	return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,
