@@ -177,6 +177,7 @@ void gn_measure_shaper(struct gn_fidelity_monitor *w, const struct gn_network *n
 
 static const char guest_remedy[] = "use fewer or lighter nodes, or the host's kernel (--kernel host)";
 static const char host_remedy[] = "use fewer or lighter programs, or give the run more CPUs";
+static const char load_remedy[] = "repeat the run when the machine has less other load";
 static const char affinity_remedy[] = "widen the run's CPU affinity mask or cpuset";
 static const char quota_remedy[] = "raise the CPU quota of the container or service";
 
@@ -237,6 +238,8 @@ static void measure_cpu_use(struct gn_fidelity_monitor *w, const struct gn_cpu_s
 	if (is_known) {
 		f->of[GN_MEASURE_CPU_OWN].value = own;
 		f->of[GN_MEASURE_CPU_OTHERS].value = others;
+		if (others > own && !w->in_guest)
+			f->of[GN_MEASURE_PROGRAM_WAIT].remedy = load_remedy;
 		snprintf(w->cpu_use + n, sizeof(w->cpu_use) - (size_t)n,
 			 "%sother programs used %.0f %% of the CPU time, this run %.0f %%",
 			 n ? ", where " : "", 100 * others, 100 * own);
