@@ -12,7 +12,7 @@
 /* An assertion key that takes the next element of gn_raw_check.claim. */
 #define CLAIM(...) FIELD(claim[__COUNTER__]), KIND(__VA_ARGS__)
 
-static const char *const eventuals[] = { "informed", "agreed", "served", NULL }; /* as in enum gn_eventual */
+static const char *const eventuals[] = { "informed", "agreed", "served", "ready", NULL }; /* as in enum gn_eventual */
 
 /* X(choice of the key `kind`, phrase, finding, metric, prerequisite, title if the bound is 0) */
 #define ANOMALIES(X) \
@@ -90,7 +90,8 @@ static const struct gn_key keys[] = {
 	  .max = DAY, .synonyms = "split_brain two_leaders",
 	  CLAIM(BOUND, "state", "split brain", "split-brain", "split_brain_ns", GN_WITH_STATE) },
 	{ "eventually", "what must hold at the end: informed (every event reaches every live node), agreed (all members "
-	  "agree) or served (the clients' requests succeed); the only check that a simulation evaluates", GN_TYPE_CHOICE,
+	  "agree), served (the clients' requests succeed) or ready (every program is ready, or has exited if it should); "
+	  "the only check that a simulation evaluates", GN_TYPE_CHOICE,
 	  .choices = eventuals, .synonyms = "finally liveness",
 	  FIELD(eventually), KIND(EVENTUALLY, "client state") },
 	{ "node", "the host or router to check", GN_TYPE_NAME, FIELD(node),

@@ -7,7 +7,7 @@
 #define TIME_MAX      (7 * 24 * 3600 * GN_SEC)
 
 /* clang-format off */
-static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", NULL };
+static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", "ready", NULL };
 static const char *const triggers[] = { "write", "sync", "state", "acknowledged", "none", NULL };
 
 static const struct gn_key hunt_keys[] = {
@@ -36,7 +36,7 @@ static const struct gn_key hunt_keys[] = {
 	{ "quiet", "time without faults at the end of each run, in which the cluster must recover", GN_TYPE_DURATION,
 	  FIELD(quiet), .min = GN_MSEC, .max = TIME_MAX,
 	  .default_note = "a third of the duration, and longer to confirm a failure", .synonyms = "recovery settle" },
-	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused or lost", GN_TYPE_VALUES,
+	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused, lost or ready", GN_TYPE_VALUES,
 	  FIELD(ignore), .choices = properties },
 };
 /* clang-format on */

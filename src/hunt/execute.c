@@ -194,6 +194,17 @@ int gn_hunter_execute(struct gn_hunter *h, struct gn_hunter_runs *runs, struct g
 	return h->error ? gn_fail(err, h->error, "%s", h->error_text.text) : r;
 }
 
+int gn_hunter_await_overdue(struct gn_hunter *h, struct gn_err *err)
+{
+	int r = 0;
+
+	h->deadline = UINT64_MAX;
+	gn_live_pool_keep_overdue(h->pool);
+	while (!r && !gn_live_pool_is_empty(h->pool) && should_continue(&(struct execution){ .h = h }))
+		r = gn_live_pool_wait(h->pool, err);
+	return r;
+}
+
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err)
 {

@@ -272,7 +272,7 @@ static int search_with_pool(struct gn_hunter *h, struct gn_err *err)
 	while (!r && runs_left(h) && !has_enough_findings(h))
 		r = search_batch(h, 1, &took, err);
 	if (r == -ECANCELED && !h->result->interrupted) /* examine the runs that have ended out of order */
-		r = search_batch(h, LOOK_AHEAD, &took, err);
+		r = gn_hunter_await_overdue(h, err) ?: search_batch(h, LOOK_AHEAD, &took, err);
 	return r;
 }
 

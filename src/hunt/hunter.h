@@ -80,6 +80,8 @@ struct gn_hunter_runs {
 int gn_hunter_execute(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
 /* Look up the outcomes, and offer the other runs to the pool without waiting for them. */
 int gn_hunter_prefetch(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
+/* Let the pool finish the runs that have outlasted their duration, because they are the likeliest to fail. */
+int gn_hunter_await_overdue(struct gn_hunter *h, struct gn_err *err);
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err);
 

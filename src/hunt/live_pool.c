@@ -25,6 +25,7 @@ struct job {
 	uint32_t attempt;
 	bool is_search;
 	uint64_t number;
+	gn_time begun;
 	pid_t pid;
 	int socket;
 };
@@ -153,7 +154,7 @@ int gn_live_pool_offer(struct gn_live_pool *p, const struct gn_trial *trial, uin
 		if (gn_trial_key(&j->trial, j->attempt) == key)
 			return 0;
 	has_space(p);
-	*j = (struct job){ *trial, attempt, is_search, .number = p->started++ };
+	*j = (struct job){ *trial, attempt, is_search, .number = p->started++, .begun = gn_now() };
 	j->pid = gn_spawn(&(struct gn_spawn_options){ .name = "a hunt worker",
 						      .death_signal = SIGKILL,
 						      .new_session = true,
@@ -219,6 +220,18 @@ void gn_live_pool_cancel(struct gn_live_pool *p)
 	for (uint32_t i = p->n; i--;)
 		if (!p->jobs[i].is_search)
 			end_job(p, &p->jobs[i]);
+}
+
+void gn_live_pool_keep_overdue(struct gn_live_pool *p)
+{
+	for (uint32_t i = p->n; i--;)
+		if (gn_now() - p->jobs[i].begun < p->jobs[i].trial.duration)
+			end_job(p, &p->jobs[i]);
+}
+
+bool gn_live_pool_is_empty(const struct gn_live_pool *p)
+{
+	return !p->n;
 }
 
 struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal)

@@ -27,4 +27,8 @@ int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err);
 /* Kill the trials that are not part of the search. */
 void gn_live_pool_cancel(struct gn_live_pool *p);
 
+/* End the trials that have not yet lasted for their duration. */
+void gn_live_pool_keep_overdue(struct gn_live_pool *p);
+bool gn_live_pool_is_empty(const struct gn_live_pool *p);
+
 #endif

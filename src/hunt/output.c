@@ -6,6 +6,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "live/run/start.h"
 #include "report/junit.h"
 #include "report/numbers.h"
 #include "store/judgment.h"
@@ -172,6 +173,21 @@ struct finding_file {
 	const struct gn_finding *f;
 };
 
+/* A file may write only to its own directory without --trust, and a finding is not where the topology was. */
+static const char *replay_command(const struct gn_hunt_options *o, const struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s.yaml", o->dir, f->name);
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const struct gn_trial faultless = { .duration = o->space->duration };
+	struct gn_subject moved = *o->subject;
+
+	moved.load.file = path;
+	if (!moved.options.live)
+		return "sim";
+	return !gn_trial_load(&moved, &faultless, &t, NULL) && gn_live_check_trust(t, NULL) ? "run --trust"
+											    : "run";
+}
+
 static int write_finding(const void *context, FILE *out, struct gn_err *err GN_UNUSED)
 {
 	const struct finding_file *file = context;
@@ -191,7 +207,7 @@ static int write_finding(const void *context, FILE *out, struct gn_err *err GN_U
 	    f->property != s->command && s->properties[f->property].is_eventual)
 		fputs("# The duration is extended to show that the cluster is not merely slow to recover.\n",
 		      out);
-	fprintf(out, "#   gossipnet %s %s.yaml\n%s", s->options.live ? "run" : "sim", f->name, text);
+	fprintf(out, "#   gossipnet %s %s.yaml\n%s", replay_command(file->o, f), f->name, text);
 	return 0;
 }
 
@@ -225,9 +241,13 @@ static int write_readme(const void *context, FILE *out, struct gn_err *err GN_UN
 	print_reproduction(s, f, out);
 	fprintf(out,
 		"\nReplay: gossipnet %s %s.yaml\nTimeline and witness: report.html\nVersion: gossipnet %s\n%s",
-		s->options.live ? "run" : "sim", f->name, gn_exact_version,
+		replay_command(file->o, f), f->name, gn_exact_version,
 		s->options.live ? "Programs and files: SHA256SUMS\n" : "");
 	print_images(file->o->dir, f->name, out);
+	fprintf(out,
+		"\nA replay on another machine also needs the files and directories that %s.yaml names by their\n"
+		"absolute paths. That file has the values of all variables, so look for secrets before you share it.\n",
+		f->name);
 	return 0;
 }
 

@@ -21,6 +21,7 @@ static const struct {
 	[GN_EVENTUALLY_INFORMED] = { GN_PROPERTY_INFORMED, "informed", "uninformed" },
 	[GN_EVENTUALLY_AGREED] = { GN_PROPERTY_AGREED, "agreed", "disagreement" },
 	[GN_EVENTUALLY_SERVED] = { GN_PROPERTY_SERVED, "served", "no-recovery" },
+	[GN_EVENTUALLY_READY] = { GN_PROPERTY_READY, "ready", "hang" },
 };
 
 /* What no store may do, whatever it promises. */
@@ -33,7 +34,7 @@ static const struct {
 	{ GN_PROPERTY_INVENTED, GN_WITH_MODEL, GN_METRIC_INVENTED, "max_anomalies: 0, kind: invented" },
 	{ GN_PROPERTY_REFUSED, GN_WITH_MODEL, GN_METRIC_REFUSED,
 	  "max_anomalies: 0, kind: refused_but_applied" },
-	{ GN_PROPERTY_LOST, GN_WITH_SET, GN_METRIC_LOST_WRITES, "max_lost_writes: 0" },
+	{ GN_PROPERTY_LOST, GN_WITH_VERIFY, GN_METRIC_LOST_WRITES, "max_lost_writes: 0" },
 };
 
 /* ---- the topology ---- */
@@ -147,7 +148,7 @@ static void add_defaults(struct gn_yaml_reader *r, struct gn_yaml *tree, const s
 		 gn_unit_format(GN_QUANTITY_DURATION, t->duration, duration));
 	if (t->until_done)
 		gn_yaml_set(r, tree, set, 0);
-	for (enum gn_eventual e = 0; e <= GN_EVENTUALLY_SERVED; e++)
+	for (enum gn_eventual e = 0; e < GN_ARRAY_LEN(eventuals); e++)
 		if (!(t->hunt->ignored & eventuals[e].bit) && gn_eventual_applies(t, e) &&
 		    gn_find_eventual(t, e) == GN_NONE &&
 		    (e != GN_EVENTUALLY_SERVED || !check_lasting_clients(r, tree, t, &n)))

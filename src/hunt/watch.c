@@ -101,7 +101,9 @@ static bool judge_so_far(struct gn_watch *w)
 		const bool is_decisive = w->decisive >> property & 1;
 		enum gn_check_outcome outcome = GN_CHECK_PASSED;
 
-		if (is_decisive || t->checks[i].kind->claim == GN_CLAIM_EVENTUALLY)
+		if (t->checks[i].eventual == GN_EVENTUALLY_READY) /* run.db has no record of it yet */
+			has_recovered &= w->control->is_ready;
+		else if (is_decisive || t->checks[i].kind->claim == GN_CLAIM_EVENTUALLY)
 			r = gn_check_judge_record(t, &t->checks[i], db, &outcome, &w->reason, &ignored);
 		if (!r && is_decisive && outcome == GN_CHECK_FAILED)
 			w->broken = property;

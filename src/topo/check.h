@@ -12,8 +12,8 @@
 enum gn_check_outcome { GN_CHECK_PASSED, GN_CHECK_FAILED, GN_CHECK_UNJUDGED };
 
 /* The values of the key `eventually`. */
-enum gn_eventual { GN_EVENTUALLY_INFORMED, GN_EVENTUALLY_AGREED, GN_EVENTUALLY_SERVED };
-enum { GN_EVENTUALS = GN_EVENTUALLY_SERVED + 1 };
+enum gn_eventual { GN_EVENTUALLY_INFORMED, GN_EVENTUALLY_AGREED, GN_EVENTUALLY_SERVED, GN_EVENTUALLY_READY };
+enum { GN_EVENTUALS = GN_EVENTUALLY_READY + 1 };
 
 struct gn_check {
 	const struct gn_check_kind *kind;

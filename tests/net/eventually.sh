@@ -19,6 +19,34 @@ events: [{at: 500ms, from: n1}]
 schedule: [{at: 100ms, kill: n2}, {at: 100ms, pause: n3}, {at: 2s, kill: n4, for: 500ms}]
 checks: [{eventually: informed}]
 Y
+# After a restart, "hung" never becomes ready, and "late" takes longer than its ready.timeout.
+cat >ready.yaml <<'Y'
+nodes:
+  - {name: fine, command: echo up; exec sleep 999, ready: {output: up}}
+  - {name: hung, command: mkdir /tmp/ran && echo up; exec sleep 999, ready: {output: up}}
+  - {name: late, command: mkdir /tmp/ran || sleep 3; echo up; touch /tmp/up; exec sleep 999,
+     ready: {output: up, timeout: 2s}}
+  - {name: sick, command: exec sleep 999, healthcheck: {command: test ! -e /tmp/sick, interval: 100ms, retries: 1}}
+  - {name: rare, command: exec sleep 999, healthcheck: {command: test ! -e /tmp/sick, start_period: 1h}}
+network: {}
+until: done
+checks: [{eventually: ready}]
+Y
+# readiness NAME SCHEDULE
+readiness() {
+	gn run ready.yaml --set "schedule=[$2, {sleep: 1s}]" -o "$1" --no-report >"$1.said" 2>&1 &
+}
+readiness recovered "{node: late, run: rm /tmp/up}, {restart: [fine, late]}, {kill: hung},
+	{node: late, run: test -e /tmp/up, within: 1m}"
+readiness hung '{restart: hung}'
+readiness sick '{node: sick, run: touch /tmp/sick}'
+readiness rare '{node: rare, run: touch /tmp/sick}, {restart: rare}'
+wait
+same "a program is ready again, even after its time limit" "$(reason recovered 1)" passed
+same "a program hangs after its restart" "$(reason hung 1)" "the program of hung is not ready"
+same "a program has become unhealthy" "$(reason sick 1)" "the program of sick is not ready"
+has "a program is within its start period" "$(reason rare 1)" '^cannot be judged: the health check of rare'
+
 cat >swim.yaml <<'Y'
 nodes: [{name: n, count: 4}]
 network: {delay: 1ms}

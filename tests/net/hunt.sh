@@ -44,6 +44,19 @@ rare_hang() {
 		"$(sql hang/unconfirmed/run.db "SELECT outcome FROM grade WHERE title LIKE '%agree%'")" failed
 	has "JUnit has it as an error" "$(cat hang/junit.xml)" '<error message="[^"]*unconfirmed">run 1 of 1 broke'
 }
+# The second run kills n, and still waits for it when the time is up.
+hang_at_the_limit() {
+	echo '{duration: 1s, network: {}, hunt: {kinds: [kill], after: 100ms, shortest: 100ms},
+		nodes: [{name: n, command: mkdir /tmp/ran && echo up; exec sleep 99, ready: {output: up}}]}' >wedge.yaml
+	for _ in 1 2 3; do
+		out=$(as_user 0 gossipnet hunt wedge.yaml --for 8s --runs 2 --cores 2 --fresh 2>&1)
+		status=$?
+		grep -q invalid <<<"$out" || break
+	done
+	same "a hunt waits for a run that hangs at its time limit" $status 1
+	has "and reports the program that never became ready" "$out" '^found: the program of n is not ready'
+}
+in_background hang_at_the_limit
 in_background slow_recovery
 in_background rare_hang
 
@@ -119,7 +132,7 @@ clients:
   - {name: bag, node: c, target: s, model: set, timeout: 60s, final: {timeout: 1ms},
      read: {http: "http://$TARGET/all/$KEY", value: {json: /values/*}},
      add: {http: "http://$TARGET/add/$KEY/$VALUE", failed: 503}}
-hunt: {kinds: [kill], ignore: [served, lost], after: 100ms, shortest: 100ms, longest: 100ms, quiet: 100ms}
+hunt: {kinds: [kill], ignore: [served, lost, ready], after: 100ms, shortest: 100ms, longest: 100ms, quiet: 100ms}
 EOF
 out=$(ulimit -n 300 && as_user 0 gossipnet hunt liar.yaml --runs 1 --cores 4 -o liar 2>&1)
 has "wrong data is a finding by default, with a witness" "$out" '^found applied refused writes: .*1; c read the set .* had been refused'

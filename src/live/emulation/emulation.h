@@ -109,6 +109,7 @@ struct gn_role {
 struct gn_run_control {
 	_Atomic gn_time start; /* time zero, or 0 before the run has begun */
 	_Atomic bool ends;
+	_Atomic bool is_ready; /* the check `eventually: ready` would pass now */
 	bool ends_at_crash;
 };
 

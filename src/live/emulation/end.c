@@ -11,6 +11,7 @@
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
 #include "live/collector/states.h"
+#include "store/membership/final_state.h"
 #include "util/printable.h"
 
 /* ---- the keys `duration` and `until` ---- */
@@ -102,6 +103,7 @@ static bool poll_control(const struct emulation *e)
 	if (!c)
 		return false;
 	c->start = e->start;
+	c->is_ready = gn_live_faults_judge_readiness(e->faults).outcome == GN_CHECK_PASSED;
 	if (c->ends_at_crash && e->outcome.failure == GN_FAILURE_CRASH)
 		c->ends = true;
 	return c->ends;
@@ -260,6 +262,11 @@ static int evaluate_checks(struct emulation *e, struct gn_err *err)
 
 void gn_emulation_end_schedule(struct emulation *e, int r)
 {
+	if (gn_checks_eventually(e->t, GN_EVENTUALLY_READY)) {
+		const struct gn_judgment j = gn_live_faults_judge_readiness(e->faults);
+
+		gn_record_judgment(e->store, GN_EVENTUALLY_READY, &j);
+	}
 	e->o->role->serve_faults(e, NULL);
 	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);
 	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */

@@ -10,6 +10,7 @@
 #include "live/fidelity/verdict.h"
 #include "live/process/processes.h"
 #include "live/channel/channel_message.h"
+#include "store/judgment.h"
 #include "topo/load/load.h"
 #include "util/environment.h"
 
@@ -114,6 +115,12 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
 /* Return the active faults. @ret_since receives the time of the last fault that concerns the members, in ns
  * after the start. */
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since);
+
+/* Judge the check `eventually: ready` as if the run ended now. */
+struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c);
+
+/* Judge the check `eventually: ready` as if the run ended now. */
+struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c);
 
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */

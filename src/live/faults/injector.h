@@ -50,6 +50,7 @@ struct gn_live_faults {
 	uint32_t n_armed,
 		n_awaited;	 /* the triggers that wait, and those of them that `until: done` waits for */
 	gn_time triggers_end;	 /* of the entries that have waited for a trigger */
+	gn_time last_action;	 /* when a fault last began or ended */
 	gn_time last_retry;	 /* when the last restart that had to wait is due again */
 	gn_dur longest_wait;	 /* of a scheduled restart for a program that was leaving */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */

@@ -73,6 +73,36 @@ static enum gn_node_status status_of(const struct gn_live_faults *c, uint32_t no
 									  : GN_STATUS_UNREADY;
 }
 
+/* Return whether the health check of @node, if it has one, has had the time to notice a recovery. */
+static bool has_current_health(const struct gn_live_faults *c, uint32_t node)
+{
+	const struct gn_topology *t = c->o.topology;
+	const struct gn_health h = gn_health_of(t->nodes[node].program, gn_awaited_in(t, node));
+	const bool is_unhealthy = (unsigned)GN_MAX(gn_faults_progress(c, node), 0) & GN_MISSED(GN_HEALTHY);
+	const gn_dur delay = h.has_extra_probes && !is_unhealthy ? 0 : 2 * h.check.interval;
+
+	return !h.check.command || elapsed(c) >= (int64_t)(c->last_action + h.check.start_period + delay);
+}
+
+struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c)
+{
+	struct gn_judgment j = { 0 };
+
+	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++) {
+		const struct gn_node *n = &c->o.topology->nodes[v];
+		const enum gn_node_status status = n->program ? status_of(c, v) : GN_STATUS_STOPPED;
+
+		if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
+			gn_judge(&j, GN_CHECK_FAILED, "the program of %s has not exited", n->name);
+		else if (status == GN_STATUS_UNREADY && has_current_health(c, v))
+			gn_judge(&j, GN_CHECK_FAILED, "the program of %s is not ready", n->name);
+		else if (status == GN_STATUS_UNREADY)
+			gn_judge(&j, GN_CHECK_UNJUDGED,
+				 "the health check of %s needs more time after the last fault", n->name);
+	}
+	return j;
+}
+
 static int inspect(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
 		   struct gn_err *err GN_UNUSED)
 {

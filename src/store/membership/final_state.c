@@ -9,6 +9,7 @@
 static const char *const keys[] = {
 	[GN_EVENTUALLY_INFORMED] = "eventually_informed",
 	[GN_EVENTUALLY_AGREED] = "eventually_agreed",
+	[GN_EVENTUALLY_READY] = "eventually_ready",
 };
 
 static const char *name_of(const struct gn_topology *t, uint32_t member, char buf[GN_NODE_NAME_MAX + 1])
@@ -167,12 +168,17 @@ static int excuse(const struct gn_final_state *s, struct gn_judgment *j, struct 
 	return 0;
 }
 
+void gn_record_judgment(struct gn_store *store, enum gn_eventual e, const struct gn_judgment *j)
+{
+	gn_store_meta(store, keys[e], *j->why ? j->why : "passed");
+}
+
 int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
 		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err)
 {
 	int r = 0;
 
-	for (enum gn_eventual e = 0; !r && e < GN_ARRAY_LEN(keys); e++) {
+	for (enum gn_eventual e = 0; !r && e <= GN_EVENTUALLY_AGREED; e++) {
 		struct gn_judgment *j = &ret[e];
 
 		*j = (struct gn_judgment){ 0 };
@@ -182,7 +188,7 @@ int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
 		if (j->outcome == GN_CHECK_FAILED)
 			r = excuse(s, j, err);
 		if (!r && store)
-			gn_store_meta(store, keys[e], *j->why ? j->why : "passed");
+			gn_record_judgment(store, e, j);
 	}
 	return r;
 }

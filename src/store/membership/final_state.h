@@ -31,7 +31,10 @@ struct gn_final_state {
 int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
 		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err);
 
-/* Add to @j what gn_judge_members() recorded about the property @e. */
+/* Record the judgment @j of the property @e in the table `meta`. */
+void gn_record_judgment(struct gn_store *store, enum gn_eventual e, const struct gn_judgment *j);
+
+/* Add to @j what the run recorded about the property @e. */
 void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j);
 
 #endif

@@ -255,10 +255,27 @@ static const struct {
 	{ "all members agree in the end", "needs a membership protocol or nodes with a state",
 	  "use a protocol such as swim, or add the key state to the nodes" },
 	{ "the clients' requests succeed again", "needs a client", "add one to clients" },
+	{ "every program is ready or done in the end", "needs a program that can show its progress",
+	  "give one the key ready, the key healthcheck or \"expect: exit 0\"" },
 };
+
+/* The image of a container may have a health check. */
+static bool shows_progress(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++) {
+		const struct gn_program *p = t->nodes[v].program;
+
+		if (p && (gn_program_has_ready_condition(p) || p->healthcheck || p->container ||
+			  p->expect == GN_EXPECT_EXIT_0))
+			return true;
+	}
+	return false;
+}
 
 bool gn_eventual_applies(const struct gn_topology *t, enum gn_eventual e)
 {
+	if (e == GN_EVENTUALLY_READY)
+		return shows_progress(t);
 	if (e == GN_EVENTUALLY_AGREED)
 		return gn_topology_has(t, GN_WITH_MEMBERSHIP, NULL) ||
 		       gn_topology_has(t, GN_WITH_STATE, NULL);

@@ -41,8 +41,8 @@ static void update(struct gn_supervisor *k)
 			       : k->has_health	? GN_REACHED(GN_HEALTHY)
 						: 0;
 	struct gn_counters *c = &k->own.slice->counters;
-	const bool ends =
-		k->starting && !k->probing && !(goals & ~(k->progress | k->progress >> GN_CONDITIONS));
+	const bool ends = k->starting && (!k->probing || k->is_overdue) &&
+			  !(goals & ~(k->progress | k->progress >> GN_CONDITIONS));
 
 	/* Take the time first, because a dependent may start at once. */
 	if (ends && !c->ready_at && (goals ? k->progress & goals : !(k->progress & GN_MISSED_ALL)))
@@ -87,7 +87,7 @@ void gn_supervisor_notify_ready(struct gn_supervisor *k)
 		return;
 	k->probing = false;
 	if (!k->has_health)
-		k->progress |= GN_REACHED(GN_HEALTHY);
+		k->progress = (k->progress | GN_REACHED(GN_HEALTHY)) & ~GN_MISSED(GN_HEALTHY);
 	update(k);
 }
 
@@ -155,7 +155,8 @@ static void on_timeout(struct gn_timer *timer)
 			probe.text, *k->output.last ? "; last output: " : "", k->output.last);
 		k->over = true;
 	} else {
-		k->probing = false;
+		k->is_overdue = true;
+		k->probing &= gn_supervisor_run_started(k); /* a fault may have delayed it */
 		gn_supervisor_miss(
 			k,
 			(GN_REACHED(GN_HEALTHY) | (must_complete(k) ? GN_REACHED(GN_COMPLETED) : 0)) &
@@ -170,6 +171,7 @@ void gn_supervisor_report_start(struct gn_supervisor *k)
 	const bool is_watched = k->ready_fd >= 0 || k->program->original; /* by time zero, or by a roll */
 
 	k->probing = gn_program_has_ready_condition(k->program);
+	k->is_overdue = false;
 	k->starting = k->probing || is_watched || k->has_health || must_complete(k);
 	k->timeout = (struct gn_timer){ .on_expire = on_timeout, .context = k };
 	if (k->starting)

@@ -105,6 +105,7 @@ struct gn_supervisor {
 	unsigned progress; /* see gn_counters.progress */
 	bool waiting;	   /* for the program's dependencies */
 	bool starting;	   /* the program has yet to become ready, healthy or complete */
+	bool is_overdue;   /* its time to become ready is over */
 	bool probing;	   /* its `ready` condition is being checked */
 	bool has_health;
 	uint32_t restarts;			      /* by the restart policy */
