@@ -35,6 +35,8 @@ static void draw_run(const struct gn_hunter *h, uint32_t run, struct gn_candidat
 	gn_rand_init(&random, seed, GN_RAND_HUNT, run);
 	if (run && run <= space->n_openings && gn_space_contains(space, &space->openings[run - 1]))
 		ret->faults = space->openings[run - 1];
+	else if (run % 2 && space->n_openings)
+		gn_space_vary_openings(space, &random, &ret->faults);
 	else if (run)
 		gn_space_draw(space, &random, &ret->faults);
 }

@@ -65,6 +65,9 @@ struct gn_space *gn_space_free(struct gn_space *s);
 /* Draw at least one fault. The result depends only on @s and @random. */
 void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret);
 
+/* Likewise, but combine and repeat the faults of the opening scenarios. */
+void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret);
+
 /* Change, add or remove one fault of @f at random. The result stays in the space. */
 void gn_space_mutate(const struct gn_space *s, struct gn_rand *random, struct gn_faults *f);
 

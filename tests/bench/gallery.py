@@ -28,6 +28,7 @@ ROOT = Path(__file__).resolve().parents[2]
 GN = os.environ.get("GN") or ROOT / "gossipnet"
 CONTROL = ["--set", "nodes.0.environment.FIXED=true"]
 SEED_DISTANCE = 1_000_000  # a hunt uses consecutive seeds for its runs
+PROGRESS_INTERVAL = 5  # seconds
 INVALID = FINDINGS = 3  # the exit status of a run that passed with late timers, and of a hunt with findings
 
 # The symptom of each entry: patterns that must all occur in its failed checks or its programs' output.
@@ -135,23 +136,38 @@ def describe(name, result, finding):
             f"{finding['failures']} of {finding['repeats']} repeats")
 
 
-def hunt(args, work):
-    good = True
-    heading("control" if args.controls else "entry", "seed", "status", "seconds", "runs", "invalid", "found")
-    for name in args.entries:
-        for seed in args.seeds:
-            start = time.monotonic()
-            status, result = gossipnet("hunt", name, args.controls, seed * SEED_DISTANCE, work,
-                                       "--set", "schedule=[]", "--for", args.time, "--findings", "1")
-            seconds = round(time.monotonic() - start)
-            if status != 0 and (args.controls or status != FINDINGS):
-                good = False
-                complain(result)
-            if (result / "hunt.json").exists():
-                summary = json.loads((result / "hunt.json").read_text())
-                row(name, seed, status, seconds, summary["runs"], summary["invalid"],
-                    " / ".join(describe(name, result, finding) for finding in summary["findings"]) or "none")
+def seconds_after_search(result):
+    """Return an upper bound on the time for shrinking and repeating, from the lines of progress."""
+    lines = re.findall(r"^(\w+), .* (\d+):(\d+) left$", result.with_suffix(".log").read_text(), re.MULTILINE)
+    left = [(phase, 60 * int(minutes) + int(seconds)) for phase, minutes, seconds in lines]
+    return min((t for phase, t in left if phase == "hunting"), default=0) - left[-1][1] + PROGRESS_INTERVAL
+
+
+def hunt_once(args, name, seed, work):
+    start = time.monotonic()
+    status, result = gossipnet("hunt", name, args.controls, seed * SEED_DISTANCE, work,
+                               "--set", "schedule=[]", "--for", args.time, "--findings", "1")
+    seconds = round(time.monotonic() - start)
+    good = status == 0 or status == FINDINGS and not args.controls
+    if not good:
+        complain(result)
+    if (result / "hunt.json").exists():
+        summary = json.loads((result / "hunt.json").read_text())
+        row(name, seed, status, seconds, seconds_after_search(result) if summary["findings"] else "",
+            summary["runs"], summary["invalid"], len(summary["unconfirmed"]),
+            " / ".join(describe(name, result, finding) for finding in summary["findings"]) or "none")
     return good
+
+
+def hunt(args, work):
+    heading("control" if args.controls else "entry", "seed", "status", "seconds", "after the sighting", "runs",
+            "invalid", "unconfirmed", "found")
+    with ThreadPoolExecutor(args.jobs) as pool:
+        hunts = [pool.submit(hunt_once, args, name, seed, work) for seed in args.seeds for name in args.entries]
+        try:
+            return all([future.result() for future in hunts])
+        finally:
+            pool.shutdown(cancel_futures=True)
 
 
 def seeds(text):
@@ -166,6 +182,7 @@ def main():
     runs.add_argument("--jobs", type=int, default=4, help="runs at a time (default: 4)")
     hunts.add_argument("--seeds", type=seeds, default="1,2,3,4,5", help="default: %(default)s")
     hunts.add_argument("--for", dest="time", default="15m", help="the time of each hunt (default: 15m)")
+    hunts.add_argument("--jobs", type=int, default=1, help="hunts at a time (default: 1)")
     hunts.add_argument("--controls", action="store_true", help="hunt the controls instead")
     for command in runs, hunts:
         command.add_argument("entries", nargs="*", default=list(ENTRIES), help="default: all")

@@ -119,7 +119,9 @@ static void assert_draws_load(struct fixture *f, int n)
 
 	n = getenv("GN_DRAWS") ? atoi(getenv("GN_DRAWS")) : n;
 	for (int i = 0; i < n; i++) {
-		if (i % 3 < 2)
+		if (i % 3 == 1 && f->s->n_openings)
+			gn_space_vary_openings(f->s, &f->random, &faults);
+		else if (i % 3 < 2)
 			gn_space_draw(f->s, &f->random, &faults);
 		for (int k = 0; i % 3 == 2 && k < 10; k++)
 			gn_space_mutate(f->s, &f->random, &faults);
@@ -427,6 +429,28 @@ static void a_live_hunt_opens_with_the_classic_scenarios(void **state GN_UNUSED)
 		assert_loads(&names, &names.s->openings[i]);
 }
 
+/* Both are rare among evenly drawn faults. */
+static void variations_repeat_faults_and_restart_nodes_that_catch_up(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES("max_faults: 10"));
+	int repeated = 0, restarted = 0;
+
+	for (int run = 0; run < 200; run++) {
+		struct gn_faults v;
+		int power_losses = 0;
+
+		gn_space_vary_openings(f.s, &f.random, &v);
+		assert_loads(&f, &v);
+		for (const struct gn_drawn_fault *a = v.all; a < v.all + v.n; a++)
+			power_losses += a->kind == GN_DRAWN_LOSE_DATA;
+		repeated += power_losses >= 4;
+		restarted += v.n > 1 && v.all[0].duration >= 5 * GN_SEC && v.all[1].kind == GN_DRAWN_KILL &&
+			     v.all[1].at - (v.all[0].at + v.all[0].duration) < 2 * GN_SEC;
+	}
+	assert_in_range(repeated, 10, 100);
+	assert_in_range(restarted, 3, 50);
+}
+
 static void an_opening_cuts_the_power_when_a_write_is_acknowledged(void **state GN_UNUSED)
 {
 	SPACE(f, "duration: 30s\nnetwork: {delay: 1ms}\nnodes: [{name: db, command: x}, {name: c}]\n"
@@ -497,6 +521,7 @@ int main(void)
 		cmocka_unit_test(faults_read_like_a_schedule),
 		cmocka_unit_test(triggers_are_drawn_and_shrunk),
 		cmocka_unit_test(a_live_hunt_opens_with_the_classic_scenarios),
+		cmocka_unit_test(variations_repeat_faults_and_restart_nodes_that_catch_up),
 		cmocka_unit_test(an_opening_cuts_the_power_when_a_write_is_acknowledged),
 		cmocka_unit_test(a_live_hunt_draws_the_kinds_evenly),
 		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),
