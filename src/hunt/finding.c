@@ -12,9 +12,10 @@ enum { RECURRENCES = 4, LIVE_REPEATS = 10, RELIABLE = 7 };
 /* Values of gn_candidate.attempt for the repetitions of a run. The search uses lower values. */
 enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16 };
 
-/* Polishing ends once the steps of a live shrinker add up to this time. Planned durations count instead of
- * the clock, so that a resumed hunt takes the same steps. */
+/* Polishing ends once the steps of a live shrinker add up to this time or to this many runs. Planned
+ * durations count instead of the clock, so that a resumed hunt takes the same steps. */
 #define POLISH_TIME (80 * GN_SEC)
+enum { POLISH_RUNS = 50 };
 
 struct investigation {
 	struct gn_hunter *h;
@@ -200,7 +201,8 @@ static int first_failing(void *context, const struct gn_candidate *c, uint32_t n
 	struct investigation *v = context;
 	struct quorum quorums[GN_SHRINK_WIDTH_MAX] = { { 0 } };
 
-	if (v->h->live && v->stage == GN_SHRINK_POLISH && (v->shrinker.is_flaky || v->planned >= POLISH_TIME))
+	if (v->h->live && v->stage == GN_SHRINK_POLISH &&
+	    (v->shrinker.is_flaky || v->planned >= POLISH_TIME || v->f->shrink_runs >= POLISH_RUNS))
 		return (int)n;
 	for (uint32_t i = 0; i < n; i++)
 		quorums[i] = quorum_for(&v->shrinker, is_removal[i]);

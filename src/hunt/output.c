@@ -339,7 +339,19 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 	char spent[GN_NUMBER_MAX];
 
 	for (uint32_t i = 0; i < r->n_findings + r->n_unconfirmed; i++) {
-		print_finding(o, r, failure_at(r, i), out);
+		const struct gn_finding *f = failure_at(r, i);
+		uint32_t first = 0;
+
+		while (failure_at(r, first)->run != f->run)
+			first++;
+		if (first == i || !f->is_unconfirmed || !f->is_unfinished) {
+			print_finding(o, r, f, out);
+		} else {
+			fprintf(out, "run %u also ", f->run);
+			print_claim(o->subject, f, out);
+			fprintf(out, ", which the hunt has not investigated: %s/%s.yaml\n", o->dir, f->name);
+			print_reason(o->subject, f, "found", out);
+		}
 		fputc('\n', out);
 	}
 	if (!o->subject->options.metric) {

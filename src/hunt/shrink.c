@@ -204,10 +204,13 @@ static bool round_duration(const struct gn_shrinker *s GN_UNUSED, struct gn_cand
 
 /* ---- larger steps for live runs, in which each step takes seconds ---- */
 
+/* Halving a longer schedule takes fewer runs. */
+enum { KEEP_ONE_MAX = 5 };
+
 static bool keep_one(const struct gn_shrinker *s GN_UNUSED, struct gn_candidate *c, uint32_t i,
 		     uint32_t k GN_UNUSED)
 {
-	if (c->faults.n < 3)
+	if (c->faults.n < 3 || c->faults.n > KEEP_ONE_MAX)
 		return false;
 	c->faults.all[0] = c->faults.all[i];
 	c->faults.n = 1;
