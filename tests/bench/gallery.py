@@ -160,10 +160,11 @@ def hunt_once(args, name, seed, work):
 
 
 def hunt(args, work):
-    heading("control" if args.controls else "entry", "seed", "status", "seconds", "after the sighting", "runs",
-            "invalid", "unconfirmed", "found")
+    heading("control" if args.controls else "entry", "seed", "status", "seconds", "after the sighting",
+            "runs", "invalid", "unconfirmed", "found")
     with ThreadPoolExecutor(args.jobs) as pool:
-        hunts = [pool.submit(hunt_once, args, name, seed, work) for seed in args.seeds for name in args.entries]
+        hunts = [pool.submit(hunt_once, args, name, seed, work)
+                 for seed in args.seeds for name in args.entries]
         try:
             return all([future.result() for future in hunts])
         finally:

@@ -53,7 +53,7 @@ hang_at_the_limit() {
 		status=$?
 		grep -q invalid <<<"$out" || break
 	done
-	same "a hunt waits for a run that hangs at its time limit" $status 1
+	same "a hunt waits for a run that hangs at its time limit" "$status" 1
 	has "and reports the program that never became ready" "$out" '^found: the program of n is not ready'
 }
 in_background hang_at_the_limit
