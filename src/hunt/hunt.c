@@ -242,6 +242,17 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 	return r;
 }
 
+/* A batch on other machines cannot be stopped run by run. It gets the time that a run needs to show a hang.
+ */
+static gn_dur batch_deadline(const struct gn_hunter *h)
+{
+	const gn_dur limit = h->o->limits[GN_HUNT_TIME];
+
+	return h->live && h->o->executor && limit <= UINT64_MAX / 2 && gn_hunter_spent(h) < limit
+		       ? gn_hunter_overtime(limit) + h->o->space->patient_duration
+		       : limit;
+}
+
 /* *@ret_took receives the time that the runs took, without their examination. */
 static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struct gn_err *err)
 {
@@ -252,7 +263,7 @@ static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struc
 
 	h->phase = "hunting";
 	h->look_ahead = look_ahead;
-	h->deadline = limit;
+	h->deadline = batch_deadline(h);
 	const int r = gn_hunter_execute(h, &batch, err);
 
 	*ret_took = gn_now() - start;

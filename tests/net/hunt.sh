@@ -122,6 +122,19 @@ wrong_read() {
 }
 in_background wrong_read
 
+# The store loses a write. The node has a user, so the file needs --trust.
+lost_write() {
+	echo '{duration: 1s, network: {}, hunt: {kinds: [kill], after: 100ms, shortest: 100ms},
+		nodes: [{name: c}, {name: s, user: nobody, command: exec ./mock_store.py lose=2-2,
+			 ready: {output: ready, timeout: 60s}}],
+		clients: [{name: w, node: c, target: s, timeout: 60s, http: "http://$TARGET/add/k/$VALUE",
+			   verify: {http: "http://$TARGET/all/k"}}]}' >loser.yaml
+	out=$(gn hunt loser.yaml --trust --runs 1 --findings 1 --cores 4 -o loser 2>&1)
+	has "a write that \"verify\" misses is a finding by default" "$out" '^found lost writes: '
+	has "the command that replays it has --trust" "$(cat loser/*/README)" '^Replay: gossipnet run --trust '
+}
+in_background lost_write
+
 # The store applies a write that it refuses. The client "flood" exceeds its limit, so every run is invalid.
 cat >liar.yaml <<'EOF'
 duration: 500ms

@@ -292,6 +292,10 @@ study box
 has "an image that exceeds the machine's cache" "$said" 'raise GOSSIPNET_IMAGE_CACHE_SIZE on that machine'
 machine scheduler=none "setup=export TMPDIR=$TMPDIR XDG_CACHE_HOME=$work/task-cache"
 has "a hunt brings its image and its bind mount" "$(gn hunt box.yaml --runs 1 -o out --machine m 2>&1)" 'image mounted'
+echo '{duration: 1s, network: {}, hunt: {kinds: [kill], after: 100ms, shortest: 100ms},
+	nodes: [{name: n, command: mkdir /tmp/ran && echo up; exec sleep 99, ready: {output: up}}]}' >wedge.yaml
+has "a hunt waits for a run that hangs at its time limit" \
+	"$(gn hunt wedge.yaml --for 8s --runs 2 -o wedged --machine m 2>&1)" 'the program of n is not ready'
 
 # ---- another cluster, which allows arrays of two tasks and has a job with the number of a local one
 
