@@ -259,8 +259,8 @@ static const struct gn_key volume_keys[] = {
 	  .default_note = "half of the machine's memory" },
 	{ "mode", "permissions of a tmpfs or a text file, in octal", GN_TYPE_STRING, VOLUME(mode), .max = 6,
 	  .default_note = "1777 for a tmpfs, 444 for a text file" },
-	{ "uid", "user ID of the owner of a tmpfs", GN_TYPE_UINT, VOLUME(uid), .max = UINT32_MAX - 1, .value = "0" },
-	{ "gid", "group ID of a tmpfs", GN_TYPE_UINT, VOLUME(gid), .max = UINT32_MAX - 1, .value = "0" },
+	{ "uid", "user ID of the owner of a tmpfs or a text file", GN_TYPE_UINT, VOLUME(uid), .max = UINT32_MAX - 1, .value = "0" },
+	{ "gid", "group ID of a tmpfs or a text file", GN_TYPE_UINT, VOLUME(gid), .max = UINT32_MAX - 1, .value = "0" },
 };
 const struct gn_schema gn_volume_schema =
 	GN_SCHEMA("a volume", volume_keys, gn_raw_volume, "{source: data, target: /data}");

@@ -116,6 +116,17 @@ same "the result records image, layers and command" \
 		WHERE node = (SELECT id FROM node WHERE name = 'default')")" "$id|archive|echo default 'a b'|3"
 has "the summary names the image" "$printed" "^image .*app.tar \(${id:7:12}\) in plain and 6 more: /entry sh -c"
 
+install -D -m 600 <(echo key) keys/key
+cat >project/compose.yaml <<Y
+services:
+  a: {$app, user: app, volumes: ['../keys:/keys:ro'], entrypoint: [cat, /run/secrets/s],
+      secrets: [{source: s, uid: "1000", mode: 0400}]}
+secrets: {s: {environment: SECRET}}
+Y
+printed=$(SECRET=mine gn run project/compose.yaml --no-report -o secret 2>&1)
+same "a secret belongs to its user" "$(output secret a)" mine
+has "private files outside the project draw a warning" "$printed" 'cannot read the private files of .*/keys,'
+
 # ---- faults, commands and exec ----
 
 cat >faults.yaml <<Y

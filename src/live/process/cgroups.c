@@ -388,6 +388,8 @@ static int enable(const struct hierarchy *h, const struct kind *kind)
 	return write_file(h->base, "cgroup.subtree_control", kind->enable);
 }
 
+#define IN_GUEST " with --kernel uml if no node is a container"
+
 static const char *remedy_for(int code)
 {
 	if (code == -EBUSY)
@@ -396,10 +398,9 @@ static const char *remedy_for(int code)
 	if (code != -EACCES && code != -EPERM && code != -EROFS && code != -ENOENT)
 		return "";
 	return geteuid()
-		       ? "; run as root, or in a cgroup to which this controller is delegated "
-			 "(`systemd-run --user --scope gossipnet ...`), or start the run with --kernel uml"
-		       : "; make the cgroups writable, in a container with `docker run --privileged`, or start "
-			 "the run with --kernel uml";
+		       ? "; run as root, in a cgroup to which this controller is delegated "
+			 "(`systemd-run --user --scope gossipnet ...`), or" IN_GUEST
+		       : "; make the cgroups writable, in a container with `docker run --privileged`, or run" IN_GUEST;
 }
 
 /* Create and hold the run's directory, unless the run has done so for a controller of the same hierarchy. */
@@ -422,11 +423,10 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 	if (h->ready)
 		return 0;
 	if (!h->base)
-		return gn_fail(
-			err, -EOPNOTSUPP,
-			"a %s limit needs the cgroup controller \"%s\" "
-			"(version 1 or 2), which is not mounted; mount it, or start the run with --kernel uml",
-			what, what);
+		return gn_fail(err, -EOPNOTSUPP,
+			       "a %s limit needs the cgroup controller \"%s\" "
+			       "(version 1 or 2), which is not mounted; mount it, or run" IN_GUEST,
+			       what, what);
 	int r = c->cleaner ? 0 : start_cleaner(c, err);
 
 	if (r < 0)

@@ -413,7 +413,7 @@ static void check_keys(struct gn_planning *p, const struct gn_yaml *map, const s
 		[GN_VOLUME_MANAGED] = "source copy subpath",
 		[GN_VOLUME_BIND] = "source create",
 		[GN_VOLUME_TMPFS] = "size mode uid gid",
-		[GN_VOLUME_TEXT] = "text mode",
+		[GN_VOLUME_TEXT] = "text mode uid gid",
 	};
 
 	for (const struct gn_yaml *y = map->first; y; y = y->next)
@@ -734,6 +734,7 @@ const struct gn_program *gn_planning_upgrade(struct gn_planning *p, const struct
 	struct gn_program *u = gn_arena_alloc(&p->arena, sizeof(*u));
 
 	gn_planning_texts(p, &roll->environment, &u->environment, &u->n_environment);
+	gn_planning_warn_of_values(p, &roll->environment, u);
 	if (!is_container) {
 		gn_planning_command(p, &roll->command, &u->command);
 		return u;

@@ -57,6 +57,10 @@ int gn_planning_clients(struct gn_planning *p);
  * $TARGET_IP is known. Return: 0. */
 int gn_planning_client_addresses(struct gn_planning *p);
 
+/* Warn about $NAME and the like in the values of the variables of @program, which were @written so. */
+void gn_planning_warn_of_values(struct gn_planning *p, const struct gn_field *written,
+				const struct gn_program *program);
+
 /* Warn about ${NAME}, ${IP} and ${INDEX} in the texts of @y, where only the plain forms are replaced. */
 void gn_planning_warn_of_braces(struct gn_planning *p, const struct gn_yaml *y);
 

@@ -136,22 +136,30 @@ static void check_words(struct gn_planning *p, const struct gn_field *written, g
 				     name, written->at->key);
 }
 
-static void warn_of_literals(struct gn_planning *p, const struct gn_raw_node *n,
-			     const struct gn_program *program)
+void gn_planning_warn_of_values(struct gn_planning *p, const struct gn_field *written,
+				const struct gn_program *program)
 {
-	const struct gn_field *files = n->files.items, *variables = n->environment.items;
-	const struct gn_container *c = program->container;
+	const struct gn_field *variables = written->items;
 	char name[VARIABLE_TEXT];
 
-	for (uint32_t i = 0; files && i < program->n_files; i++)
-		check_file(p, program, files[i].at, program->files[i].text);
 	for (uint32_t i = 0; variables && i < program->n_environment; i++)
-		if (!program->is_from_group[i] &&
+		if (!(program->is_from_group && program->is_from_group[i]) &&
 		    find_variable(program->environment[i].text, NODE_VARIABLES, true, name))
 			gn_yaml_warn(
 				p->reader, variables[i].at->loc,
 				"$%s is not replaced in the value of %s; set that variable in a shell command",
 				name, program->environment[i].name);
+}
+
+static void warn_of_literals(struct gn_planning *p, const struct gn_raw_node *n,
+			     const struct gn_program *program)
+{
+	const struct gn_field *files = n->files.items;
+	const struct gn_container *c = program->container;
+
+	for (uint32_t i = 0; files && i < program->n_files; i++)
+		check_file(p, program, files[i].at, program->files[i].text);
+	gn_planning_warn_of_values(p, &n->environment, program);
 	check_words(p, &n->command, c ? c->arguments : program->command, c && c->expands_arguments);
 	if (c)
 		check_words(p, &n->entrypoint, c->entrypoint, c->expands_entrypoint);

@@ -151,12 +151,24 @@ static void put_files(struct gn_translation *t, struct gn_compose_service *s, co
 			target = GN_TREE_FORMAT(t, "%s/%s", directory, *target ? target : name);
 		struct gn_yaml *mount = new_mount(t, s, file ? "bind" : "text", target, y);
 
+		GN_EACH (key, y) {
+			if (!gn_has_word("mode uid gid", key->key))
+				continue;
+			if (!file)
+				gn_tree_put(t, mount, key->key, gn_tree_copy(t, key));
+			else if (key->text && strcmp(key->text, "0"))
+				gn_compose_warn(
+					t, key->key_loc,
+					GN_TREE_FORMAT(
+						t,
+						"the key \"%s\" is ignored: the file keeps its owner and mode",
+						key->key));
+		}
 		if (file) {
 			gn_tree_put(t, mount, "source", gn_tree_copy(t, file));
 			gn_tree_set(t, mount, "read_only", "true", y);
 		} else if (text) {
 			gn_tree_set(t, mount, "text", text->text, y);
-			gn_tree_put(t, mount, "mode", gn_tree_copy(t, gn_tree_get(y, "mode")));
 		} else if (variable) {
 			gn_diag_error(t->reader->diag, variable->loc,
 				      "the variable %s, which has the contents of \"%s\", is not set",

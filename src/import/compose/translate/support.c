@@ -286,10 +286,8 @@ static const struct rule rules[] = {
 	{ SERVICE ".volumes.volume", "nocopy subpath", .support = READ },
 	{ SERVICE ".volumes.volume", "labels", WARN, .text = NO_LABELS },
 	{ SERVICE ".volumes.tmpfs", "size mode", .support = READ },
-	{ SERVICE ".configs", "source target mode", .support = READ },
-	{ SERVICE ".configs", "uid gid", WARN, "the file keeps its owner", "0" },
-	{ SERVICE ".secrets", "source target mode", .support = READ },
-	{ SERVICE ".secrets", "uid gid", WARN, "the file keeps its owner", "0" },
+	{ SERVICE ".configs", "source target mode uid gid", .support = READ },
+	{ SERVICE ".secrets", "source target mode uid gid", .support = READ },
 
 	{ "networks.*", "name ipam internal attachable driver_opts enable_ipv4 enable_ipv6", .support = READ },
 	{ "networks.*", "external", WARN, .text = "the network is created for the run, and has only these services" },

@@ -3,6 +3,7 @@
  * Creates the stages and the network namespaces of a run's containers, and holds them in the main process. It
  * also opens the sources of the containers' mounts.
  */
+#include <dirent.h>
 #include <glob.h>
 #include <linux/nsfs.h>
 #include <linux/openat2.h>
@@ -90,6 +91,34 @@ static void map_owners(struct gn_stage *s, const struct gn_container_mount *m, i
 	gn_stage_warn(s, GN_WARNED_ID_MAP, why.text);
 }
 
+static bool is_private(int dir, const char *name)
+{
+	struct stat st;
+
+	return fstatat(dir, name, &st, AT_EMPTY_PATH) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)) &&
+	       !(st.st_mode & S_IROTH);
+}
+
+/* Without an ID map, root's containers cannot read a private source, or the private entries of a directory.
+ */
+static void warn_of_private(struct gn_stage *s, const struct gn_container_mount *m)
+{
+	DIR *dir = opendir(m->v.source);
+	bool found = is_private(m->tree, "");
+	struct gn_err why;
+
+	for (const struct dirent *e; dir && !found && (e = readdir(dir));)
+		found = strcmp(e->d_name, "..") && is_private(dirfd(dir), e->d_name);
+	if (dir)
+		closedir(dir);
+	gn_fail(&why, 0,
+		"the container cannot read the private files of %s, which is outside the project; copy them into "
+		"the project, or run gossipnet as their owner",
+		m->v.source);
+	if (found)
+		gn_stage_warn(s, GN_WARNED_ID_MAP, why.text);
+}
+
 /* Planning has checked the real path, so a symbolic link in it is a later change. */
 static int open_bind(struct gn_stage *s, struct gn_container_mount *m, int userns, struct gn_err *err)
 {
@@ -115,6 +144,8 @@ static int open_bind(struct gn_stage *s, struct gn_container_mount *m, int usern
 			       v->source, v->target, strerror(-m->tree));
 	if (is_granted && !geteuid())
 		map_owners(s, m, userns);
+	else if (m->role == GN_MOUNT_VOLUME && !geteuid())
+		warn_of_private(s, m);
 	return 0;
 }
 
@@ -194,8 +225,11 @@ static int attach(struct gn_stage *s, uint32_t i, const char *result, uid_t user
 	}
 	if (m->role == GN_MOUNT_NAMES || m->v.type == GN_VOLUME_TMPFS)
 		return 0;
-	if (m->v.type == GN_VOLUME_TEXT)
-		return gn_stage_write(at, m->v.source, strlen(m->v.source), m->v.mode);
+	if (m->v.type == GN_VOLUME_TEXT) {
+		const int r = gn_stage_write(at, m->v.source, strlen(m->v.source), m->v.mode);
+
+		return r == 0 && chown(at, m->v.uid, m->v.gid) < 0 && errno != EINVAL ? -errno : r;
+	}
 	const int r = gn_root_attach(
 		gn_mount_restrict(m->tree, m->role == GN_MOUNT_DEVICE ? 0 : MOUNT_ATTR_NODEV), stage, at);
 

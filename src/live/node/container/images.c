@@ -178,6 +178,11 @@ int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
 	       !(gn_container_image(t->nodes[v].program) && gn_ids_needs_own(t->nodes[v].program)))
 		v++;
 	r = v < t->n_nodes ? keep_own_id(t, err) : 0;
+	if (r == 0 && v < t->n_nodes && !images.has_warned)
+		gn_log(GN_LOG_INFO,
+		       "node %s uses your user ID, so the files of the containers' root belong to a subordinate ID",
+		       t->nodes[v].name);
+	images.has_warned |= r == 0 && v < t->n_nodes;
 	if (r == 0 || r == -EINTR)
 		return r;
 	if (!images.has_warned)
