@@ -109,11 +109,17 @@ static bool overlaps(struct gn_no_effect_log *log, const struct gn_active_faults
 	return found;
 }
 
+static bool impairs_port(const struct gn_active_faults *active, const struct gn_action *a)
+{
+	return a->rule && a->rule->port && gn_active_faults_impairs_port(active, a->fault);
+}
+
 void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			   const struct gn_timed_action *e)
 {
 	*progress_of(log, e->manual ? 0 : e->action->entry) = EXECUTED;
-	if (!(log->store && overlaps(log, active, e->action)) && e->action->sides && is_requested(e->action))
+	if (!(log->store && overlaps(log, active, e->action)) && is_requested(e->action) &&
+	    (e->action->sides || impairs_port(active, e->action)))
 		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
 }
 
@@ -138,20 +144,25 @@ static bool lasts(const struct gn_active_faults *active, const struct gn_action 
 }
 
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			      uint64_t drops)
+			      uint64_t drops, uint64_t port_hits)
 {
-	const size_t n = drops > log->drops ? 0 : log->n_cuts;
+	const size_t n = log->n_cuts;
 
-	log->drops = drops;
 	log->n_cuts = 0;
 	for (size_t i = 0; i < n; i++) {
 		const struct gn_timed_action e = log->cuts[i];
 
-		if (active && lasts(active, e.action))
+		if (e.action->sides ? drops > log->drops : port_hits > log->port_hits)
+			continue;
+		if (active && (e.action->sides ? lasts : impairs_port)(active, e.action))
 			log->cuts[log->n_cuts++] = e;
+		else if (!e.action->sides)
+			write_row(log, &e, GN_NONE, "no packet had that port", false);
 		else if (gn_separates_nodes(log->t, &e.action->sides->reach, false))
 			write_row(log, &e, GN_NONE, "it dropped no packet", false);
 		else
 			write_row(log, &e, GN_NONE, "it separates no hosts", true);
 	}
+	log->drops = drops;
+	log->port_hits = port_hits;
 }

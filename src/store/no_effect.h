@@ -22,10 +22,11 @@ struct gn_no_effect_log {
 	const struct gn_topology *t;
 	struct gn_store *store;
 	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
-	struct gn_timed_action *cuts; /* the cuts and partitions that have not dropped a packet yet */
+	struct gn_timed_action
+		*cuts; /* the cuts, partitions and port faults that have not hit a packet yet */
 	size_t n_cuts, cap_cuts;
-	uint64_t drops;	  /* at the last gn_no_effect_count_drops() */
-	uint8_t *entries; /* by schedule entry: how far it has got */
+	uint64_t drops, port_hits; /* at the last gn_no_effect_count_drops() */
+	uint8_t *entries;	   /* by schedule entry: how far it has got */
 	size_t n_entries, cap_entries;
 	struct gn_components *reach; /* as of the last action on cuts or the partition, or NULL */
 	bool links_changed;	     /* since then */
@@ -47,10 +48,10 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
 
 /*
  * Record the cuts and partitions that have ended without dropping a packet. @drops is the number that all of
- * them have dropped so far, so overlapping ones share the credit. Call this function after each action on
- * them, and with @active NULL at the end of the run.
+ * them have dropped so far, so overlapping ones share the credit. The same holds for the faults on one port
+ * and @port_hits. Call this function after each action on them, and with @active NULL at the end of the run.
  */
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			      uint64_t drops);
+			      uint64_t drops, uint64_t port_hits);
 
 #endif

@@ -110,6 +110,22 @@ gn run overlap.yaml -q --no-report -o overlap
 same "a replaced fault returns, and outlasts the settings that do not cover it" \
 	"$(sql overlap/run.db "SELECT title GLOB '*100%*', until_ns IS NULL FROM fault ORDER BY id" | xargs)" "1|0 0|0 1|1"
 
+cat >idle.yaml <<'EOF'
+until: done
+nodes: [{name: a}, {name: b, command: /usr/bin/python3 -S echo.py, ready: {output: ready, timeout: 5m}}]
+links: [{between: [a, b]}]
+schedule:
+  - {set: [a, b], port: 7000, delay: 1ms}
+  - {node: a, run: [bash, -c, exec 3<>/dev/tcp/b/7000]}
+  - {set: [a, b], port: 7000, delay: 0s}
+  - {down: [a, b], port: 7070}
+  - {node: a, run: [bash, -c, exec 3<>/dev/tcp/b/7000]}
+  - {up: [a, b], port: 7001}
+EOF
+gn run idle.yaml -q --no-report -o idle 2>/dev/null
+same "a mistyped port draws a warning" "$(sql idle/run.db 'SELECT entry, reason FROM no_effect ORDER BY entry' | xargs)" \
+	"4|no packet had that port 6|no fault on that port was begun between these ends"
+
 refusal() {
 	echo "{nodes: [{name: a}, {name: b}], links: [{between: [a, b]}], gossip: {}, schedule: [{$1}]}" >t.yaml
 	gn sim t.yaml 2>&1

@@ -44,11 +44,11 @@ static void partition(const struct live *l, const uint8_t *part)
 
 static uint64_t drops(const struct live *l, bool by_partition)
 {
-	uint64_t parted = 0, down = 0;
+	struct gn_fault_hits hits;
 
-	if (gn_network_cut_drops(l->net, &parted, &down, NULL))
+	if (gn_network_fault_hits(l->net, &hits, NULL))
 		check(false, "the drops cannot be read");
-	return by_partition ? parted : down;
+	return by_partition ? hits.partition : hits.down;
 }
 
 /* Hosts 1 .. 4 at switch 0, over the links 0 .. 3. */

@@ -14,9 +14,7 @@ struct counters_entry {
 		struct {
 			uint64_t passed, lost;
 		} path;
-		struct {
-			uint64_t partition, down;
-		} cuts;
+		struct gn_fault_hits hits;
 	};
 };
 
@@ -40,7 +38,7 @@ int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinat
 	int r = s->ops->counters(s, queues, err);
 
 	if (r == 0)
-		r = s->ops->cut_drops(s, &last.cuts.partition, &last.cuts.down, err);
+		r = s->ops->fault_hits(s, &last.hits, err);
 	gn_pack_init(&p);
 	for (uint32_t i = 0; r == 0 && i < gn_shapes_queues(s->t); i++)
 		if (queues[i].present)
@@ -60,7 +58,7 @@ struct remote_shaper {
 	struct gn_shaper base;
 	struct gn_dispatcher *agents;
 	struct gn_qdisc_counters *queues; /* the sums of the last answers, like base.paths and the drops */
-	uint64_t partition_drops, down_drops;
+	struct gn_fault_hits hits;
 	struct gn_merged_taps taps;
 	bool has_begun;
 	bool awaited[]; /* by machine */
@@ -90,8 +88,9 @@ static int on_answer(void *context, uint32_t from, const struct gn_channel_messa
 			s->base.paths[e.index].passed += e.path.passed;
 			s->base.paths[e.index].lost += e.path.lost;
 		} else if (!u.bad && e.kind == CUTS) {
-			s->partition_drops += e.cuts.partition;
-			s->down_drops += e.cuts.down;
+			s->hits.partition += e.hits.partition;
+			s->hits.down += e.hits.down;
+			s->hits.port += e.hits.port;
 			s->awaited[from] = false;
 		} else {
 			return -EBADMSG;
@@ -119,7 +118,7 @@ static int refresh(struct remote_shaper *s, struct gn_err *err)
 	memset(s->queues, 0, gn_shapes_queues(s->base.t) * sizeof(*s->queues));
 	for (uint32_t i = 0; s->base.paths && i < gn_pair_count(s->base.t); i++)
 		s->base.paths[i].passed = s->base.paths[i].lost = 0;
-	s->partition_drops = s->down_drops = 0;
+	s->hits = (struct gn_fault_hits){ 0 };
 	gn_dispatcher_send(s->agents, GN_DISPATCH_ALL, GN_MESSAGE_LINK_COUNTERS, NULL, 0);
 	return gn_dispatcher_wait(s->agents, is_awaited, s, err);
 }
@@ -133,13 +132,12 @@ static int counters(struct gn_shaper *base, struct gn_qdisc_counters *queues, st
 	return r;
 }
 
-static int cut_drops(struct gn_shaper *base, uint64_t *ret_partition, uint64_t *ret_down, struct gn_err *err)
+static int fault_hits(struct gn_shaper *base, struct gn_fault_hits *ret, struct gn_err *err)
 {
 	struct remote_shaper *s = (struct remote_shaper *)base;
 	const int r = refresh(s, err);
 
-	*ret_partition = s->partition_drops;
-	*ret_down = s->down_drops;
+	*ret = s->hits;
 	return r;
 }
 
@@ -174,7 +172,7 @@ struct gn_shaper *gn_remote_shaper_new(const struct gn_topology *t, struct gn_di
 	static const struct gn_shaper_ops ops = { .begin = begin,
 						  .capture = capture,
 						  .counters = counters,
-						  .cut_drops = cut_drops,
+						  .fault_hits = fault_hits,
 						  .free = free_shaper };
 	struct remote_shaper *s = gn_alloc(1, sizeof(*s) + gn_dispatcher_count(agents));
 

@@ -3,6 +3,7 @@
  */
 #include "live/faults/clock_disk.h"
 #include "live/faults/injector.h"
+#include "live/shaper/shaper.h"
 #include "util/alloc.h"
 
 /* ---- recording ---- */
@@ -96,7 +97,7 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 	const struct gn_action *a = q->action;
 	const struct gn_timed_action e = { a, rows[0].t, q->manual != NULL };
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
-	uint64_t drops = 0, down;
+	struct gn_fault_hits hits;
 	const bool is_cleanup = q->manual && a->what == GN_ACTION_HEAL; /* as after each test of a suite */
 	bool wholly = true;
 
@@ -109,12 +110,12 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 		if (why_futile(a, &rows[i]) && !is_cleanup)
 			gn_no_effect_add(&c->futile, &e, targets_nodes(a) ? a->targets[i] : GN_NONE,
 					 why_futile(a, &rows[i]), wholly);
-	if (c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION))
+	if (c->issuer || (kind != GN_FAULT_CUT && kind != GN_FAULT_PARTITION && !(a->rule && a->rule->port)))
 		return 0;
-	const int r = gn_network_cut_drops(c->o.network, &drops, &down, err);
+	const int r = gn_network_fault_hits(c->o.network, &hits, err);
 
 	if (r == 0)
-		gn_no_effect_count_drops(&c->futile, c->in_force, drops);
+		gn_no_effect_count_drops(&c->futile, c->in_force, hits.partition, hits.port);
 	return r;
 }
 

@@ -8,6 +8,7 @@
 #include "live/faults/orders.h"
 #include "live/faults/publish.h"
 #include "live/node/triggers.h"
+#include "live/shaper/shaper.h"
 #include "util/alloc.h"
 #include "util/log.h"
 
@@ -64,17 +65,16 @@ static void record_unpublished(struct gn_live_faults *c)
 /* Record the packets dropped by partitions and downed links, if the run had such faults. */
 static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 {
-	uint64_t partition = 0, down = 0;
+	struct gn_fault_hits hits = { 0 };
+	const int r = c->has_cut || c->futile.n_cuts ? gn_network_fault_hits(c->o.network, &hits, err) : 0;
 
+	if (r < 0)
+		return r;
 	if (c->has_cut) {
-		const int r = gn_network_cut_drops(c->o.network, &partition, &down, err);
-
-		if (r < 0)
-			return r;
-		gn_store_meta_int(c->o.store, "partition_drops", (int64_t)partition);
-		gn_store_meta_int(c->o.store, "down_drops", (int64_t)down);
+		gn_store_meta_int(c->o.store, "partition_drops", (int64_t)hits.partition);
+		gn_store_meta_int(c->o.store, "down_drops", (int64_t)hits.down);
 	}
-	gn_no_effect_count_drops(&c->futile, NULL, partition);
+	gn_no_effect_count_drops(&c->futile, NULL, hits.partition, hits.port);
 	return 0;
 }
 

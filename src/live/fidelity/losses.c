@@ -7,6 +7,7 @@
 
 #include "config/shape.h"
 #include "live/fidelity/shaping.h"
+#include "live/shaper/shaper.h"
 
 /* Probability of a false alarm: once in 100,000 runs. */
 #define RARE 1e-5
@@ -19,14 +20,14 @@
 int gn_losses_read(struct gn_losses *l, const struct gn_topology *t, const struct gn_network *net,
 		   struct gn_err *err)
 {
-	uint64_t partitioned = 0, down = 0;
+	struct gn_fault_hits hits;
 
 	*l = (struct gn_losses){ .topology = t,
 				 .directions = gn_alloc(2 * (size_t)t->n_links, sizeof(*l->directions)) };
 	if (t->hidden_switch)
 		l->paths = gn_alloc(gn_pair_count(t), sizeof(*l->paths));
-	if (gn_network_cut_drops(net, &partitioned, &down, NULL) == 0)
-		l->cut = partitioned + down;
+	if (gn_network_fault_hits(net, &hits, NULL) == 0)
+		l->cut = hits.partition + hits.down;
 	if (l->paths)
 		gn_network_path_counters(net, l->paths);
 	return gn_network_counters(net, l->directions, &l->all, err);

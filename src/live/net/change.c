@@ -118,10 +118,10 @@ int gn_network_partition(struct gn_network *net, const struct gn_reachability *r
 	return net->shaper->ops->partition ? net->shaper->ops->partition(net->shaper, reach, err) : 0;
 }
 
-int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, uint64_t *ret_down,
-			 struct gn_err *err)
+int gn_network_fault_hits(const struct gn_network *net, struct gn_fault_hits *ret, struct gn_err *err)
 {
-	return net->shaper->ops->cut_drops(net->shaper, ret_partition, ret_down, err);
+	*ret = (struct gn_fault_hits){ 0 };
+	return net->shaper->ops->fault_hits(net->shaper, ret, err);
 }
 
 struct gn_shaper *gn_network_shaper(const struct gn_network *net)

@@ -13,6 +13,7 @@
 #include "util/environment.h"
 
 struct gn_event_loop;
+struct gn_fault_hits;
 struct gn_network;
 struct gn_pair_rules;
 struct gn_reachability;
@@ -200,10 +201,8 @@ int gn_network_flush_neighbors(const struct gn_network *net, uint32_t node, stru
  */
 int gn_network_partition(struct gn_network *net, const struct gn_reachability *reach, struct gn_err *err);
 
-/* Read how many packets have been dropped so far by network partitions (@ret_partition) and by links that
- * were down (@ret_down). Return: 0, or -EOPNOTSUPP if the kernel lacks support. */
-int gn_network_cut_drops(const struct gn_network *net, uint64_t *ret_partition, uint64_t *ret_down,
-			 struct gn_err *err);
+/* Return: 0, or -EOPNOTSUPP if the kernel lacks support. */
+int gn_network_fault_hits(const struct gn_network *net, struct gn_fault_hits *ret, struct gn_err *err);
 
 /* Check that the kernel's netem settings match the current shaping parameters of every link direction. */
 int gn_network_verify(const struct gn_network *net, struct gn_err *err);

@@ -94,12 +94,11 @@ static int partition(struct gn_shaper *s, const struct gn_reachability *reach, s
 	return cut ? gn_cut_partition(cut, reach, err) : cannot_cut(err);
 }
 
-static int read_cut_drops(struct gn_shaper *s, uint64_t *ret_partition, uint64_t *ret_down,
-			  struct gn_err *err)
+static int read_fault_hits(struct gn_shaper *s, struct gn_fault_hits *ret, struct gn_err *err)
 {
 	const struct gn_cut *cut = netem_shaper(s)->cut;
 
-	return cut ? gn_cut_drops(cut, ret_partition, ret_down, err) : cannot_cut(err);
+	return cut ? gn_cut_drops(cut, &ret->partition, &ret->down, err) : cannot_cut(err);
 }
 
 static int verify(struct gn_shaper *s, struct gn_err *err)
@@ -141,7 +140,7 @@ static const struct gn_shaper_ops operations = {
 	.capture = capture,
 	.verify = verify,
 	.counters = read_counters,
-	.cut_drops = read_cut_drops,
+	.fault_hits = read_fault_hits,
 	.free = destroy,
 };
 

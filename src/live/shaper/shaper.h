@@ -26,6 +26,12 @@ struct gn_shaper_load {
 	uint64_t peak_rate;		   /* highest number of packets read per second */
 };
 
+/* How many packets the faults have met so far. */
+struct gn_fault_hits {
+	uint64_t partition, down; /* dropped by partitions and cuts, and by links that were down */
+	uint64_t port;		  /* delayed, or exposed to loss, because of their port */
+};
+
 /* The part that both implementations begin with. */
 struct gn_shaper {
 	const struct gn_shaper_ops *ops;
@@ -45,8 +51,7 @@ struct gn_shaper_ops {
 	int (*verify)(struct gn_shaper *s, struct gn_err *err);
 	/* Read the counters of all queues into @queues, which has gn_shapes_queues() zeroed entries. */
 	int (*counters)(struct gn_shaper *s, struct gn_qdisc_counters *queues, struct gn_err *err);
-	int (*cut_drops)(struct gn_shaper *s, uint64_t *ret_partition, uint64_t *ret_down,
-			 struct gn_err *err);
+	int (*fault_hits)(struct gn_shaper *s, struct gn_fault_hits *ret, struct gn_err *err);
 	void (*free)(struct gn_shaper *s);
 
 	/* The remaining operations are NULL for netem, which leaves these jobs to the kernel. */

@@ -761,10 +761,26 @@ static bool changes_place(const struct gn_active_faults *f, const struct gn_acti
 	       !gn_shape_equal(&now, &a->values[a->n_targets ? i : 0], a->fields);
 }
 
+/* Return whether @r sets neither delay nor loss on a port, and has no such fault to end. */
+static bool ends_nothing(const struct gn_active_faults *f, const struct gn_pair_rule *r)
+{
+	for (size_t i = 0; i < f->additive.rules.n; i++) {
+		const struct gn_pair_rule *other = &f->additive.rules.all[i];
+
+		if (other->port == r->port && other->on_links == r->on_links &&
+		    gn_active_faults_impairs_port(f, f->additive.rule_numbers[i]))
+			return false;
+	}
+	return r->port && !(r->sets_delay && (r->shape.delay || r->shape.jitter)) &&
+	       !(r->sets_loss && r->shape.loss_ppm);
+}
+
 const char *gn_active_faults_why_futile(const struct gn_active_faults *f, const struct gn_action *a)
 {
 	if (a->what == GN_ACTION_HEAL)
 		return f->reach ? NULL : "no partition or cut is active";
+	if (a->what == GN_ACTION_SET && a->rule && ends_nothing(f, a->rule))
+		return "no fault on that port was begun between these ends";
 	const char *why = a->what == GN_ACTION_UP		 ? "the link is not down"
 			  : a->what == GN_ACTION_SET && !a->rule ? "these values already apply"
 								 : NULL;

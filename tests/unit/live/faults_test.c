@@ -58,9 +58,10 @@ int gn_network_partition(struct gn_network *n GN_UNUSED, const struct gn_reachab
 	return 0;
 }
 
-int gn_network_cut_drops(const struct gn_network *n GN_UNUSED, uint64_t *ret_parted GN_UNUSED,
-			 uint64_t *ret_down GN_UNUSED, struct gn_err *err GN_UNUSED)
+int gn_network_fault_hits(const struct gn_network *n GN_UNUSED, struct gn_fault_hits *ret,
+			  struct gn_err *err GN_UNUSED)
 {
+	*ret = (struct gn_fault_hits){ 0 };
 	return 0;
 }
 

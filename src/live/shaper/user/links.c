@@ -253,6 +253,8 @@ static bool apply_port_rules(struct gn_links *l, struct gn_frame *f, struct gn_r
 	}
 	for (int i = 0; i < 2; i++)
 		f->port_delay += effects[i].delay ? gn_pair_delay(effects[i].delay, random) : 0;
+	if (f->port_delay || effects[0].loss_ppm || effects[1].loss_ppm)
+		l->port_hits++;
 	return !gn_rand_chance(random, effects[0].loss_ppm) && !gn_rand_chance(random, effects[1].loss_ppm);
 }
 

@@ -116,8 +116,7 @@ static void report(struct shaper *s)
 	r->load = gn_workers_load(&s->workers, false);
 	if (s->p->tunnels)
 		gn_workers_tunnel_counters(&s->workers, r->tunnels);
-	r->partition_drops = l->partition_drops;
-	r->down_drops = l->down_drops;
+	r->hits = (struct gn_fault_hits){ l->partition_drops, l->down_drops, l->port_hits };
 	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
 		r->queues[i] = gn_links_counters(l, i);
 }

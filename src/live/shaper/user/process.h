@@ -42,7 +42,7 @@ struct gn_queue_change {
 struct gn_shaper_report {
 	struct gn_err error; /* why the shaper could not start */
 	struct gn_shaper_load load;
-	uint64_t partition_drops, down_drops;
+	struct gn_fault_hits hits;
 	struct gn_tunnel_counters tunnels[GN_MACHINES_MAX];
 	struct gn_qdisc_counters queues[]; /* see gn_shapes_queues() */
 };

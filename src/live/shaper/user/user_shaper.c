@@ -319,14 +319,12 @@ static int read_counters(struct gn_shaper *base, struct gn_qdisc_counters *queue
 
 /* If the process is gone, return its last report, so that the result of the failed run can be completed.
  * check() reports the failure. */
-static int read_cut_drops(struct gn_shaper *base, uint64_t *ret_partition, uint64_t *ret_down,
-			  struct gn_err *err)
+static int read_fault_hits(struct gn_shaper *base, struct gn_fault_hits *ret, struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
 	const int r = ask(s, GN_SHAPER_REPORT, 0, NULL, 0, err);
 
-	*ret_partition = s->report->partition_drops;
-	*ret_down = s->report->down_drops;
+	*ret = s->report->hits;
 	return s->pid > 0 ? r : 0;
 }
 
@@ -339,7 +337,7 @@ static int read_load(struct gn_shaper *base, struct gn_shaper_load *ret, struct 
 	return r;
 }
 
-/* Like read_cut_drops(), this returns the last report of a process that is gone. */
+/* Like read_fault_hits(), this returns the last report of a process that is gone. */
 static int read_tunnel_counters(struct gn_shaper *base, struct gn_tunnel_counters *ret, struct gn_err *err)
 {
 	struct gn_user_shaper *s = user_shaper(base);
@@ -422,7 +420,7 @@ static const struct gn_shaper_ops operations = {
 	.capture = capture,
 	.verify = check, /* the shaper applies the settings as they are, so there is nothing to read back */
 	.counters = read_counters,
-	.cut_drops = read_cut_drops,
+	.fault_hits = read_fault_hits,
 	.free = destroy,
 	.watch = watch,
 	.begin = begin,
