@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The commands that execute a topology, `gossipnet sim` and `run`, and the workloads of `gossipnet app`. */
+#include <sys/stat.h>
+
 #include "cmd/cmd.h"
 #include "live/run/start.h"
 #include "live/run/test_command.h"
@@ -37,14 +39,6 @@ int cmd_app(const struct gn_options *o GN_UNUSED, int argc, char **argv, struct 
 
 /* `gossipnet run`: build the emulated network, run it in real time, and store the result. */
 
-static int check_test_options(const struct gn_options *o, struct gn_err *err)
-{
-	if (o->command ? !*o->command : o->in != NULL)
-		return gn_fail(err, -EINVAL,
-			       "run: a command is missing; usage: gossipnet run TOPO [--in NODE] -- CMD...");
-	return o->junit ? gn_mkdir_above(o->junit, &(unsigned){ 0 }, err) : 0;
-}
-
 static int write_refusal(const void *message, FILE *out, struct gn_err *err GN_UNUSED)
 {
 	struct gn_junit junit;
@@ -53,6 +47,18 @@ static int write_refusal(const void *message, FILE *out, struct gn_err *err GN_U
 	gn_junit_add(&junit, "the run succeeds", message, NULL, NULL);
 	gn_junit_finish(&junit, "gossipnet run", 0, "", out);
 	return 0;
+}
+
+static int check_test_options(const struct gn_options *o, struct gn_err *err)
+{
+	struct stat st;
+
+	if (o->command ? !*o->command : o->in != NULL)
+		return gn_fail(err, -EINVAL,
+			       "run: a command is missing; usage: gossipnet run TOPO [--in NODE] -- CMD...");
+	if (o->junit && lstat(o->junit, &st) == 0 && S_ISREG(st.st_mode)) /* in case this run is killed */
+		return gn_save(o->junit, write_refusal, "the run has not finished", err);
+	return o->junit ? gn_mkdir_above(o->junit, &(unsigned){ 0 }, err) : 0;
 }
 
 int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)

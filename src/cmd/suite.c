@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The commands with which a test suite follows its run: `gossipnet await`, `mark` and `inspect`. */
+#include <inttypes.h>
 #include <math.h>
 #include <poll.h>
 #include <string.h>
@@ -23,14 +24,20 @@ int cmd_await(const struct gn_options *o, int argc, char **argv, struct gn_err *
 	const gn_time end = gn_now() + timeout;
 	uint64_t count = 0;
 	int r = gn_option_count("count", o->count, 0, INT32_MAX, &count, err);
-	GN_CLEANUP(gn_free_p)
-	char *request = gn_format(GN_AWAIT_VERB "%d %s %s", o->count ? (int)count : -1,
-				  argc > 3 ? argv[3] : "all", argv[2]);
 	struct gn_acted answer;
-	char text[GN_UNIT_TEXT];
+	char text[GN_UNIT_TEXT], since[24] = "now";
 
-	while (r == 0 && (r = gn_act_entry(argv[1], request, &answer, err)) == 0 && *answer.no_effect) {
-		if (gn_now() > end)
+	for (bool is_first = true; r == 0; is_first = false) {
+		GN_CLEANUP(gn_free_p)
+		char *request = gn_format(GN_AWAIT_VERB "%s %d %s %s", since, o->count ? (int)count : -1,
+					  argc > 3 ? argv[3] : "all", argv[2]);
+
+		r = gn_act_entry(argv[1], request, &answer, err);
+		if (r || !*answer.no_effect)
+			break;
+		if (is_first)
+			snprintf(since, sizeof(since), "%" PRId64, answer.t);
+		else if (gn_now() > end)
 			return gn_fail(err, -ETIMEDOUT,
 				       "await: the condition \"%s\" was not met within %s: %s", argv[2],
 				       gn_unit_format(GN_QUANTITY_DURATION, timeout, text), answer.no_effect);

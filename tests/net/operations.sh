@@ -139,6 +139,23 @@ never_ready() {
 	same "a command outlives the program that it stops" "$(sql never/run.db "SELECT outcome FROM command")" passed
 }
 
+# The new image brings a health check. The program crashes in its version "late", once the next step has begun.
+upgrades() {
+	"$top/tests/tools/make-image.py" --health-cmd true --volume /data checked.tar >/dev/null
+	roll() { gn run nodes.yaml --no-report -o "$1" --set until=done --set "schedule=[$2]" "${@:3}" >"$1.log" 2>&1; }
+	roll checked '{roll: c, image: "docker-archive:checked.tar", settle: 0s}'
+	completed "an upgrade that adds a health check" $?
+	same "its results are stored" "$(sql checked/run.db "SELECT count(DISTINCT node),
+		(SELECT count(*) FROM meta WHERE key = 'records_refused') FROM state WHERE value = 'healthy'")" '2|0'
+	roll back '{at: 0s, roll: p, environment: {MODE: new}, settle: 1m},
+		{at: 1s, roll: p, environment: {MODE: back}, settle: 0s}'
+	has "a later roll replaces an earlier one" "$(<back.log)" 'stopped at node p1.*a later roll'
+	same "whose version reaches no further node" "$(lines back p2 | grep -o 'start a [a-z]*')" 'start a back'
+	roll late '{roll: p, settle: 0s, command: "[ $NAME = p1 ] || sleep 60; echo up; sleep 3; exit 1"}' \
+		--set nodes.p.restart=always --set nodes.p.ready.timeout=2m
+	has "a crash after a node's step stops the roll" "$? $(<late.log)" 'stopped at node p2.*p1 has crashed after its step'
+}
+
 refuses() {
 	cat nodes.yaml - >bad.yaml <<<"schedule: [$1]"
 	has "refused: $1" "$(gn plan bad.yaml 2>&1)" "$2"
@@ -148,6 +165,7 @@ in_background scheduled root gn
 in_background scheduled user as_user 65536 gossipnet
 in_background manual root gn
 in_background manual user as_user 65536 gossipnet
+in_background upgrades
 never_ready
 gn run manual.yaml -q --no-report -o short --set duration=200ms --set 'schedule=[{roll: p, settle: 1m}]' 2>short.log
 same "a roll that outlasts the duration fails the run" $? 1

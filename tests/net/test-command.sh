@@ -80,6 +80,33 @@ same "a fault without effect fails, but a needless heal does not" "$(gn run web.
 	-o futile -- sh -c 'for words in "kill web-a process=absent" heal; do gossipnet fault -q $words; echo $?; done' \
 	2>/dev/null | xargs)" "1 0"
 
+# The next regular poll and probe are an hour away.
+cat >polled.yaml <<'Y'
+nodes:
+  - name: a
+    command: echo leader >/tmp/role; exec sleep 999
+    healthcheck: {command: test -e /tmp/role -a ! -e /tmp/sick, interval: 1h}
+    state: {name: role, command: cat /tmp/role, every: 1h}
+network: {}
+Y
+cat >polls <<'S'
+try() { gossipnet await -q "$@"; echo $?; }
+try leader && gossipnet exec a -- sh -c 'echo follower >/tmp/role; touch /tmp/sick'
+try leader --timeout 200ms && try state:follower && try ready --timeout 200ms
+gossipnet exec a -- rm /tmp/sick && try ready
+S
+same "await relies on no earlier poll" "$(gn run polled.yaml -q --no-report -o polled -- sh polls 2>/dev/null | xargs)" \
+	"0 1 0 1 0"
+same "a suite outlives the only program" "$(gn run polled.yaml -q --no-report -o alone -- sh -ec 'gossipnet fault -q signal TERM a
+	gossipnet await -q stopped; sleep 0.5; gossipnet fault -q restart a; gossipnet await ready' 2>/dev/null) $?" "a 1"
+has "the crashes of a restarting program are counted" "$(gn run polled.yaml --no-report -o loop \
+	--set nodes.a.restart=always -- sh -c 'for n in 1 2; do
+		until gossipnet fault -q kill a process=sleep; do sleep 0.1; done
+	done; until gossipnet exec a -- pgrep -x sleep; do sleep 0.1; done' 2>&1)" 'restarted; the run had 2 such crashes'
+cp check/junit.xml earlier.xml
+run during --junit earlier.xml -- cp earlier.xml during.xml
+has "an earlier report is replaced at the start" "$(<during.xml)" 'the run has not finished'
+
 # ---- signals ----
 
 cat >waits <<'S'

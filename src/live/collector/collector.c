@@ -479,7 +479,7 @@ static void handle_restart(struct gn_collector *c, uint32_t member, const struct
 
 	gn_store_action(c->store, t, "restart", name, "it ended by itself", GN_ACTION_APPLIED);
 
-	if (r->crash.status && !r->crash.expected && !*c->restarted_crash.text)
+	if (r->crash.status && !r->crash.expected && !c->n_restarted_crashes++)
 		gn_fail(&c->restarted_crash, 0,
 			"node %s: the program terminated %s at %.3f s and was restarted", name,
 			gn_status_text(r->crash.status, status), (double)t / GN_SEC);

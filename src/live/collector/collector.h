@@ -71,6 +71,7 @@ struct gn_collector {
 	uint32_t published;
 	uint64_t first_arrivals;
 	struct gn_err restarted_crash; /* the first unexpected crash that led to a restart, or "" */
+	uint32_t n_restarted_crashes;
 	struct gn_delays delays;
 	struct gn_notices notices;
 	/* The link settings that were changed during the run, as a mask of enum gn_shape_field. */

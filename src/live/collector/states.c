@@ -36,6 +36,7 @@ struct tracked_node {
 	uint32_t id, generation;
 	enum phase phase;
 	const struct gn_program *program;
+	const void *latest;		     /* the program that was last examined for a health check */
 	char pieces[GN_STATE_VALUE_MAX + 1]; /* the text of the next record */
 	struct slot *slots;		     /* one per state, and a last one for a health check */
 	uint32_t n_slots;
@@ -44,7 +45,7 @@ struct tracked_node {
 struct gn_live_states {
 	struct gn_collector *collector;
 	const struct gn_nodes *processes;
-	struct tracked_node *nodes; /* the nodes that have states, by ascending ID */
+	struct tracked_node *nodes; /* the nodes that may have states, by ascending ID */
 	size_t n, cap;
 };
 
@@ -113,6 +114,24 @@ static void enter_generation(struct gn_live_states *s, struct tracked_node *node
 	enter_phase(s, node, RUNNING, t);
 }
 
+/* Add the slot of the health check, which may come with the image that a roll installs. */
+static void follow_health(struct gn_live_states *s, struct tracked_node *node)
+{
+	const struct gn_program *program = s->collector->topology->nodes[node->id].program;
+
+	if (node->latest == program || node->n_slots > program->n_states)
+		return;
+	const struct gn_healthcheck check = gn_healthcheck_of(program);
+
+	node->latest = program;
+	if (!check.command)
+		return;
+	node->n_slots++;
+	gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
+		     GN_ROW(gn_id(node->id), gn_text(GN_HEALTH_STATE), gn_text("healthcheck"),
+			    gn_integer((int64_t)check.interval), GN_NULL, GN_NULL));
+}
+
 /* ---- records ---- */
 
 static bool is_valid_change(const struct gn_live_states *s, const struct tracked_node *node,
@@ -163,6 +182,8 @@ void gn_live_states_record(struct gn_live_states *s, uint32_t id, const struct g
 		       GN_MIN(sizeof(r->state_text.bytes), sizeof(node->pieces) - at));
 		return;
 	}
+	if (node)
+		follow_health(s, node);
 	if (node && is_valid_change(s, node, r))
 		record_change(s, node, r);
 	else
@@ -264,21 +285,16 @@ void gn_live_states_warn(const struct gn_live_states *s, void (*warn)(void *cont
 
 /* ---- creation and destruction ---- */
 
-static uint32_t count_slots(const struct gn_program *program)
-{
-	return program ? program->n_states + (gn_healthcheck_of(program).command != NULL) : 0;
-}
-
 static void add_node(struct gn_live_states *s, uint32_t id, const struct gn_program *program)
 {
-	const uint32_t n = count_slots(program);
-	struct slot *slots = gn_alloc(n, sizeof(*slots));
+	const uint32_t n = program->n_states;
+	struct slot *slots = gn_alloc(n + 1, sizeof(*slots));
 
 	*GN_APPEND(s->nodes, s->n, s->cap) =
 		(struct tracked_node){ .id = id, .program = program, .slots = slots, .n_slots = n };
-	for (uint32_t i = 0; i < n; i++)
+	for (uint32_t i = 0; i <= n; i++)
 		slots[i].reported.status = GN_STATE_STOPPED;
-	for (uint32_t i = 0; i < program->n_states; i++) {
+	for (uint32_t i = 0; i < n; i++) {
 		const struct gn_state_plan *plan = &program->states[i];
 		const char *kind =
 			gn_state_is_polled(plan) ? gn_exchange_kind_name(plan->poll.kind) : "output";
@@ -289,11 +305,7 @@ static void add_node(struct gn_live_states *s, uint32_t id, const struct gn_prog
 				    gn_text(plan->leader),
 				    plan->leaders ? gn_integer(plan->leaders) : GN_NULL));
 	}
-	if (n == program->n_states)
-		return;
-	gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
-		     GN_ROW(gn_id(id), gn_text(GN_HEALTH_STATE), gn_text("healthcheck"),
-			    gn_integer((int64_t)gn_healthcheck_of(program).interval), GN_NULL, GN_NULL));
+	follow_health(s, &s->nodes[s->n - 1]);
 }
 
 struct gn_live_states *gn_live_states_new(struct gn_collector *c, const struct gn_nodes *nodes)
@@ -303,9 +315,12 @@ struct gn_live_states *gn_live_states_new(struct gn_collector *c, const struct g
 
 	s->collector = c;
 	s->processes = nodes;
-	for (uint32_t id = 0; id < t->n_nodes; id++)
-		if (count_slots(t->nodes[id].program))
-			add_node(s, id, t->nodes[id].program);
+	for (uint32_t id = 0; id < t->n_nodes; id++) {
+		const struct gn_program *program = t->nodes[id].program;
+
+		if (program && (program->n_states || program->healthcheck))
+			add_node(s, id, program);
+	}
 	return s;
 }
 

@@ -254,7 +254,7 @@ int gn_emulation_collect(struct emulation *e, struct gn_err *err)
 	show_running(e);
 	if (gn_emulation_is_over(e))
 		return 1;
-	if (e->t->gossip.n_runners && !e->nodes.alive && !e->nodes.absent)
+	if (e->t->gossip.n_runners && !e->nodes.alive && !e->nodes.absent && !e->t->until_command)
 		return gn_fail(err, -ECHILD, "all node processes have died");
 	return 0;
 }

@@ -194,9 +194,14 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 
 static void write_failures(struct emulation *e)
 {
+	struct gn_err crashes = e->collector.restarted_crash;
+
+	if (e->collector.n_restarted_crashes > 1)
+		gn_fail(&crashes, 0, "%s; the run had %u such crashes", e->collector.restarted_crash.text,
+			e->collector.n_restarted_crashes);
 	const char *const rows[][2] = { { "failure", gn_failure_names[e->outcome.failure] },
 					{ "failure_reason", e->outcome.reason.text },
-					{ "restarted_crash", e->collector.restarted_crash.text } };
+					{ "restarted_crash", crashes.text } };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
 		if (*rows[i][1])

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Answers the requests of test suites, which inject no fault: marks, conditions and the status of nodes. */
+#include <signal.h>
 #include <string.h>
 
 #include "live/collector/states.h"
@@ -225,14 +226,32 @@ static void append_word(char *list, size_t size, const char *word)
 			 n + strlen(word) + sizeof("  ...") > size ? "..." : word);
 }
 
+/* Return whether the states or the health of @node were observed at the time @since or later. If they were
+ * not, ask its supervisor to poll. The supervisors on agents cannot be asked. */
+static bool confirm(const struct gn_live_faults *c, uint32_t node, bool of_health, int64_t since)
+{
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+
+	if (!c->o.topology->nodes[node].program || c->issuer || !gn_nodes_has_supervisor(c->o.nodes, node) ||
+	    p->paused ||
+	    (int64_t)(counters_of(c, node)->confirmed_at[of_health] - c->o.collector->start) >= since)
+		return true;
+	sigqueue(p->pid, GN_SIGNAL_CONFIRM, (union sigval){ .sival_int = of_health });
+	return false;
+}
+
+/* @text is "SINCE COUNT NAMES CONDITION". SINCE is the time of the first answer, or "now". */
 static int test_condition(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
 			  struct gn_err *err)
 {
 	const struct gn_topology *t = c->o.topology;
 	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(text);
 	GN_CLEANUP(gn_free_p) bool *chosen = gn_alloc(t->n_nodes, sizeof(*chosen));
+	GN_CLEANUP(gn_free_p) bool *is_stale = gn_alloc(t->n_nodes, sizeof(*is_stale));
 	char *condition = copy, others[180] = "";
-	const long count = strtol(strsep(&condition, " "), NULL, 10);
+	const char *first = strsep(&condition, " "), *doubtful = NULL;
+	const int64_t since = strcmp(first, "now") ? strtoll(first, NULL, 10) : ret->t;
+	const long count = strtol(strsep(&condition, " ") ?: "", NULL, 10);
 	long n = 0, met = 0;
 
 	for (char *names = strsep(&condition, " "), *name; (name = strsep(&names, ","));)
@@ -242,19 +261,35 @@ static int test_condition(struct gn_live_faults *c, const char *text, struct gn_
 
 	if (is_state < 0)
 		return is_state;
+	const bool of_health = gn_has_word("ready state:healthy", condition);
+
+	for (uint32_t v = 0; v < t->n_nodes;
+	     v++) /* before the refresh, which then has the confirmed values */
+		is_stale[v] = chosen[v] && (of_health ? status_of(c, v) == GN_STATUS_READY : is_state) &&
+			      !confirm(c, v, of_health, since);
 	gn_live_states_refresh(c->o.collector->states);
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		n += chosen[v];
-		if (chosen[v] && meets(c, v, condition)) {
-			met++;
-			append_word(ret->chosen, sizeof(ret->chosen), t->nodes[v].name);
-		} else if (chosen[v]) {
-			append_word(others, sizeof(others), t->nodes[v].name);
-		}
+		if (!chosen[v])
+			continue;
+		const bool holds = meets(c, v, condition);
+		GN_CLEANUP(gn_free_p)
+		char *name = holds || is_state ? gn_strdup(t->nodes[v].name)
+					       : gn_format("%s (%s)", t->nodes[v].name,
+							   gn_node_status_names[status_of(c, v)]);
+
+		n++;
+		met += holds;
+		append_word(holds ? ret->chosen : others, holds ? sizeof(ret->chosen) : sizeof(others), name);
+		if (is_stale[v] && (holds || count >= 0))
+			doubtful = t->nodes[v].name;
 	}
 	if (count >= 0 ? met != count : is_state ? !met : met < n)
 		snprintf(ret->no_effect, sizeof(ret->no_effect), "it holds for %ld of %ld nodes%s%s", met, n,
 			 *others ? ", and not for " : "", others);
+	else if (doubtful)
+		snprintf(ret->no_effect, sizeof(ret->no_effect), "%s of %s since this command began",
+			 of_health ? "no probe has confirmed the health" : "no poll has confirmed the state",
+			 doubtful);
 	return 0;
 }
 

@@ -20,7 +20,8 @@ struct gn_roll {
 	struct gn_roll *previous;
 	struct queued stand_in;
 	uint32_t plan;
-	struct gn_action *step, *end; /* step[0] stops the current node, and step[1] starts it */
+	struct gn_action *first, *step, *end; /* step[0] stops the current node, and step[1] starts it */
+	bool is_superseded;
 	enum { PHASE_DUE, PHASE_STOPPING, PHASE_STARTING, PHASE_OVER } phase;
 	gn_time unblocked, unready; /* when that was last true of the current node */
 	struct gn_err failure;
@@ -97,11 +98,19 @@ static int stop(struct gn_live_faults *c, struct gn_roll *roll, const char *why,
 	return 0;
 }
 
+static bool is_blocked(const struct gn_live_faults *c, uint32_t node)
+{
+	return gn_active_fault_at(c->planned, GN_FAULT_STOPPED, node) ||
+	       gn_active_fault_at(c->planned, GN_FAULT_PAUSE, node);
+}
+
 void gn_rolls_abandon(struct gn_live_faults *c, struct gn_roll *roll)
 {
 	const bool is_too_short = !roll->stand_in.manual && elapsed(c) >= (int64_t)c->o.topology->duration;
 
-	if (is_too_short)
+	if (is_too_short && roll->phase != PHASE_STOPPING && is_blocked(c, *roll->step->targets))
+		stop(c, roll, "another fault kept the node stopped or paused until the run ended", true);
+	else if (is_too_short)
 		stop(c, roll, "the run ended; increase the duration", true);
 	else if (!roll->stand_in.manual && c->o.topology->until_command)
 		stop(c, roll, "the test command ended; let it call \"gossipnet fault roll\", which waits",
@@ -171,16 +180,31 @@ static int await_ready(struct gn_live_faults *c, struct gn_roll *roll, gn_time a
 	return roll->phase != PHASE_OVER;
 }
 
+/* Return an earlier step of @roll whose program has crashed since, or NULL. */
+static const struct gn_action *find_crashed(const struct gn_live_faults *c, const struct gn_roll *roll)
+{
+	for (const struct gn_action *a = roll->first; a < roll->step; a += 2)
+		if ((unsigned)GN_MAX(gn_faults_progress(c, *a->targets), 0) & GN_PROGRAM_CRASHED)
+			return a;
+	return NULL;
+}
+
 int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, struct gn_err *err)
 {
-	const uint32_t node = *roll->step->targets;
-
 	if (c->issuer && gn_issuer_changes_nodes(c))
 		return 1;
 	if (roll->phase == PHASE_STOPPING)
 		return gn_faults_must_wait(c, &roll->step[1]) ? 1 : execute(c, roll, at, err);
-	if (gn_active_fault_at(c->planned, GN_FAULT_STOPPED, node) ||
-	    gn_active_fault_at(c->planned, GN_FAULT_PAUSE, node))
+	if (roll->is_superseded)
+		return stop(c, roll, "a later roll of the same nodes has replaced it", false);
+	const struct gn_action *crashed = find_crashed(c, roll);
+	struct gn_err why;
+
+	if (crashed) {
+		gn_fail(&why, 0, "the program of %s has crashed after its step", crashed->target);
+		return stop(c, roll, why.text, true);
+	}
+	if (is_blocked(c, *roll->step->targets))
 		return wait_while_blocked(c, roll, at);
 	if (roll->phase == PHASE_STARTING)
 		return await_ready(c, roll, at);
@@ -218,6 +242,15 @@ static void warn_without_probe(const struct gn_live_faults *c, const struct gn_r
 	}
 }
 
+static bool share_nodes(const struct gn_roll *a, const struct gn_roll *b)
+{
+	for (const struct gn_action *x = a->step; x < a->end; x += 2)
+		for (const struct gn_action *y = b->step; y < b->end; y += 2)
+			if (*x->targets == *y->targets)
+				return true;
+	return false;
+}
+
 int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *err)
 {
 	const struct gn_actions steps = gn_faults_plan(c, (uint32_t)c->n_manual);
@@ -229,9 +262,12 @@ int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *er
 	*q->roll = (struct gn_roll){ .previous = c->rolls,
 				     .stand_in = *q,
 				     .plan = (uint32_t)c->n_manual,
+				     .first = steps.actions,
 				     .step = steps.actions,
 				     .end = steps.actions + steps.n,
 				     .unblocked = q->at };
+	for (struct gn_roll *earlier = c->rolls; earlier; earlier = earlier->previous)
+		earlier->is_superseded |= earlier->phase != PHASE_OVER && share_nodes(earlier, q->roll);
 	c->rolls = q->roll;
 	warn_without_probe(c, q->roll);
 	return 0;

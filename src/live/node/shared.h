@@ -165,6 +165,7 @@ struct gn_counters {
 	_Atomic uint64_t progress;
 	_Atomic uint64_t started_at, ready_at; /* when the program first did so, CLOCK_MONOTONIC; or 0 */
 	_Atomic uint64_t reaped_cpu;	       /* see gn_reap_and_account() */
+	_Atomic uint64_t confirmed_at[2];      /* see gn_state_watchers_confirm() */
 	char setback[456];		       /* why the program has missed a condition */
 	char failure[512];		       /* the node's error message, or "" */
 };

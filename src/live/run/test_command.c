@@ -178,13 +178,18 @@ static void send_order(const struct gn_test_command *c, const struct order *o, i
 	gn_send_with_fd(c->socket, o, sizeof(*o), fd);
 }
 
+static char in_variable(char c)
+{
+	return isalnum((unsigned char)c) ? (char)toupper(c) : '_';
+}
+
 void gn_test_command_export(const struct gn_test_command *c, const char *name, const char *value)
 {
 	struct order o = { .what = EXPORT };
 
 	snprintf(o.name, sizeof(o.name), "%s", name);
 	for (char *at = o.name; *at; at++)
-		*at = isalnum((unsigned char)*at) ? (char)toupper(*at) : '_';
+		*at = in_variable(*at);
 	snprintf(o.value, sizeof(o.value), "%s", value);
 	send_order(c, &o, -1);
 }
@@ -207,11 +212,28 @@ static void export_port(const struct gn_test_command *c, const char *node, const
 	}
 }
 
+static bool share_variables(const char *a, const char *b)
+{
+	while (*a && *b && in_variable(*a) == in_variable(*b))
+		a++, b++;
+	return !*a && !*b;
+}
+
 void gn_test_command_export_ports(const struct gn_test_command *c, const struct gn_topology *t,
 				  const struct gn_published_ports *ports)
 {
-	for (uint32_t i = 0; ports && i < ports->n; i++)
-		export_port(c, t->nodes[ports->all[i].node].name, &ports->all[i]);
+	for (uint32_t i = 0; ports && i < ports->n; i++) {
+		const struct gn_published_port *p = &ports->all[i];
+		const char *name = t->nodes[p->node].name;
+
+		export_port(c, name, p);
+		for (const struct gn_published_port *q = ports->all; q < p; q++)
+			if (q->port == p->port && q->udp == p->udp && q->node != p->node &&
+			    share_variables(name, t->nodes[q->node].name))
+				gn_log(GN_LOG_WARNING,
+				       "the variables for port %u of %s replace those of %s; rename one of the nodes",
+				       p->port, name, t->nodes[q->node].name);
+	}
 }
 
 void gn_test_command_set_node(const struct gn_test_command *c, int netns, int hosts)

@@ -391,6 +391,10 @@ static void on_end(struct gn_supervisor *k, int status)
 			      gn_program_accept_crash(p, k->own.slice, k->own.capacity, status, restarts);
 	const bool is_dispensable = !succeeded && k->starting && k->awaited.is_optional;
 
+	if (!succeeded && !accepted && !k->starting) {
+		k->progress |= GN_PROGRAM_CRASHED;
+		gn_supervisor_publish(k);
+	}
 	gn_status_text(status, text);
 	if (restarts) {
 		gn_supervisor_log(k, "the program terminated %s and is being restarted", text);
@@ -532,6 +536,8 @@ static void on_signal(void *context, const struct signalfd_siginfo *s)
 		stop(k);
 	else if (s->ssi_signo == (uint32_t)GN_SIGNAL_FORWARD)
 		supervisor_signal_program(k, s->ssi_int);
+	else if (s->ssi_signo == (uint32_t)GN_SIGNAL_CONFIRM)
+		gn_state_watchers_confirm(k, s->ssi_int);
 	else if (s->ssi_signo == SIGUSR1 || s->ssi_signo == SIGUSR2)
 		pause_all(k, s->ssi_signo == SIGUSR1);
 	else if (k->waiting)
@@ -563,7 +569,8 @@ static void on_sample(struct gn_timer *timer)
 /* All signals have been blocked since the process was created. */
 static int open_loop(struct gn_supervisor *k, struct gn_err *err)
 {
-	const sigset_t *signals = GN_SIGSET(SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE);
+	const sigset_t *signals =
+		GN_SIGSET(SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE, GN_SIGNAL_CONFIRM);
 	const int r = gn_event_loop_open(&k->loop, err);
 
 	k->sample = (struct gn_timer){ .on_expire = on_sample, .context = k };

@@ -19,6 +19,9 @@ enum { GN_EXIT_CRASH_ACCEPTED = 3 };
 /* The signal that tells a waiting supervisor to start its program. */
 #define GN_SIGNAL_RELEASE (SIGRTMIN + 1)
 
+/* The queued signal that asks for a new poll. Its value is 1 for the health check, and 0 for the states. */
+#define GN_SIGNAL_CONFIRM (SIGRTMIN + 2)
+
 /* The bits of gn_counters.progress. A program has missed a condition if waiting for it is futile. */
 #define GN_REACHED(condition) (1u << (condition))
 #define GN_MISSED(condition)  (GN_REACHED(condition) << GN_CONDITIONS)
@@ -26,6 +29,7 @@ enum { GN_EXIT_CRASH_ACCEPTED = 3 };
 #define GN_PROGRAM_ENDED      (1u << 2 * GN_CONDITIONS) /* it has exited by itself, and is not restarted */
 #define GN_PROGRAM_READY      (GN_PROGRAM_ENDED << 8)	/* its startup is over */
 #define GN_PROGRAM_UNREADY    (GN_PROGRAM_READY << 1)	/* it has had a setback, before or after that */
+#define GN_PROGRAM_CRASHED    (GN_PROGRAM_READY << 2)	/* it has crashed unexpectedly after its startup */
 
 /* Return how long @program may take from its start until it is ready, and until it exits if it @completes. */
 gn_dur gn_program_start_limit(const struct gn_program *program, bool completes);

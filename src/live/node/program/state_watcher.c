@@ -11,8 +11,9 @@
 #include "live/node/triggers.h"
 #include "topo/states.h"
 
-#define FIRST_POLL     (100 * GN_MSEC) /* after the program's start, if the interval is longer */
-#define RETRY_INTERVAL (10 * GN_MSEC)  /* for a change that found the ring buffer full */
+#define FIRST_POLL	 (100 * GN_MSEC) /* after the program's start, if the interval is longer */
+#define RETRY_INTERVAL	 (10 * GN_MSEC)	 /* for a change that found the ring buffer full */
+#define CONFIRM_INTERVAL (50 * GN_MSEC)	 /* the shortest time between polls on request */
 
 enum { REPLY_MAX = 1 << 20 }; /* bytes of a reply that are searched */
 
@@ -29,6 +30,7 @@ struct gn_state_watcher {
 	/* Polling. At most one poll is in flight, and its tag is the time at which it was sent. */
 	struct gn_exchanger *exchanger;
 	struct gn_timer next_poll;
+	gn_time requested;	  /* when a poll last began on request */
 	gn_time polled;		  /* the status still held at this time or later */
 	struct gn_health *health; /* NULL unless the state is the health check */
 };
@@ -194,6 +196,35 @@ void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_patte
 
 /* ---- polling ---- */
 
+static bool is_polling(const struct gn_state_watcher *w, bool of_health)
+{
+	return w->exchanger && w->status != GN_STATE_STOPPED && (w->health != NULL) == of_health;
+}
+
+static void publish_confirmation(struct gn_supervisor *k, bool of_health)
+{
+	gn_time t = gn_now();
+
+	for (const struct gn_state_watcher *w = k->states; w < k->states + count_watchers(k); w++)
+		if (is_polling(w, of_health))
+			t = GN_MIN(t, w->polled);
+	k->own.slice->counters.confirmed_at[of_health] = t;
+}
+
+void gn_state_watchers_confirm(struct gn_supervisor *k, bool of_health)
+{
+	const gn_time now = gn_now();
+
+	for (struct gn_state_watcher *w = k->states; w < k->states + count_watchers(k); w++) {
+		if (!is_polling(w, of_health) || gn_exchanger_in_flight(w->exchanger) ||
+		    now < w->requested + CONFIRM_INTERVAL)
+			continue;
+		w->requested = now;
+		gn_timer_set(&k->loop, &w->next_poll, now);
+	}
+	publish_confirmation(k, of_health);
+}
+
 static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time now)
 {
 	const struct gn_pattern_subject reply = { .text = result->reply, .n = result->n };
@@ -241,16 +272,17 @@ static void on_reply(void *context, uint64_t sent, const struct gn_exchange_resu
 
 	if (w->status == GN_STATE_STOPPED || w->k->stopping)
 		return;
-	if (w->health) {
+	if (w->health)
 		observe_health(w, result, sent, now);
-		return;
-	}
-	if (!result->outcome)
+	else if (!result->outcome)
 		observe_reply(w, result, now);
 	else if (!w->k->paused)
 		observe(w, GN_STATE_NO_REPLY, result->detail, w->polled, now);
-	w->polled = sent;
-	gn_timer_set(&w->k->loop, &w->next_poll, sent + w->plan->every);
+	if (!w->health)
+		gn_timer_set(&w->k->loop, &w->next_poll, sent + w->plan->every);
+	if (!w->health || !result->outcome)
+		w->polled = sent;
+	publish_confirmation(w->k, w->health);
 }
 
 /* Record for how long the value has not been confirmed. */

@@ -39,6 +39,11 @@ void gn_state_watchers_start(struct gn_supervisor *k);
  * daemon behind, @only_health keeps the other states. */
 void gn_state_watchers_stop(struct gn_supervisor *k, bool only_health);
 
+/* Poll the states or, with @of_health, probe the health check ahead of time.
+ * counters.confirmed_at[@of_health] is a time since which each state has been polled, or the health check has
+ * passed. */
+void gn_state_watchers_confirm(struct gn_supervisor *k, bool of_health);
+
 /* Search an output @line, which was read at time @t, for new values. */
 void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_pattern_subject *line, gn_time t);
 
