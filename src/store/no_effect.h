@@ -22,8 +22,7 @@ struct gn_no_effect_log {
 	const struct gn_topology *t;
 	struct gn_store *store;
 	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
-	struct gn_timed_action
-		*cuts; /* the cuts, partitions and port faults that have not hit a packet yet */
+	struct gn_timed_action *cuts; /* the cuts, partitions and port faults without a packet so far */
 	size_t n_cuts, cap_cuts;
 	uint64_t drops, port_hits; /* at the last gn_no_effect_count_drops() */
 	uint8_t *entries;	   /* by schedule entry: how far it has got */

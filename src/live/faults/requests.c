@@ -226,18 +226,24 @@ static void append_word(char *list, size_t size, const char *word)
 			 n + strlen(word) + sizeof("  ...") > size ? "..." : word);
 }
 
-/* Return whether the states or the health of @node were observed at the time @since or later. If they were
- * not, ask its supervisor to poll. The supervisors on agents cannot be asked. */
-static bool confirm(const struct gn_live_faults *c, uint32_t node, bool of_health, int64_t since)
+/* Return whether the polls or probes of @node that decide @condition are older than @since, and ask its
+ * supervisor for new ones if they are. The supervisors on agents cannot be asked. */
+static bool needs_confirmation(const struct gn_live_faults *c, uint32_t node, const char *condition,
+			       bool is_state, int64_t since)
 {
+	const struct gn_program *program = c->o.topology->nodes[node].program;
 	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
 
-	if (!c->o.topology->nodes[node].program || c->issuer || !gn_nodes_has_supervisor(c->o.nodes, node) ||
-	    p->paused ||
+	if (!program || c->issuer || !gn_nodes_has_supervisor(c->o.nodes, node) || p->paused)
+		return false;
+	const bool of_health =
+		gn_has_word("ready " STATE_PREFIX "healthy", condition) && gn_healthcheck_of(program).command;
+
+	if (!(of_health ? status_of(c, node) == GN_STATUS_READY : is_state) ||
 	    (int64_t)(counters_of(c, node)->confirmed_at[of_health] - c->o.collector->start) >= since)
-		return true;
+		return false;
 	sigqueue(p->pid, GN_SIGNAL_CONFIRM, (union sigval){ .sival_int = of_health });
-	return false;
+	return true;
 }
 
 /* @text is "SINCE COUNT NAMES CONDITION". SINCE is the time of the first answer, or "now". */
@@ -261,12 +267,9 @@ static int test_condition(struct gn_live_faults *c, const char *text, struct gn_
 
 	if (is_state < 0)
 		return is_state;
-	const bool of_health = gn_has_word("ready state:healthy", condition);
-
-	for (uint32_t v = 0; v < t->n_nodes;
-	     v++) /* before the refresh, which then has the confirmed values */
-		is_stale[v] = chosen[v] && (of_health ? status_of(c, v) == GN_STATUS_READY : is_state) &&
-			      !confirm(c, v, of_health, since);
+	/* The refresh comes second, so that it reads the values that have been confirmed. */
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		is_stale[v] = chosen[v] && needs_confirmation(c, v, condition, is_state, since);
 	gn_live_states_refresh(c->o.collector->states);
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		if (!chosen[v])
@@ -287,9 +290,8 @@ static int test_condition(struct gn_live_faults *c, const char *text, struct gn_
 		snprintf(ret->no_effect, sizeof(ret->no_effect), "it holds for %ld of %ld nodes%s%s", met, n,
 			 *others ? ", and not for " : "", others);
 	else if (doubtful)
-		snprintf(ret->no_effect, sizeof(ret->no_effect), "%s of %s since this command began",
-			 of_health ? "no probe has confirmed the health" : "no poll has confirmed the state",
-			 doubtful);
+		snprintf(ret->no_effect, sizeof(ret->no_effect), "no new %s of %s has confirmed it",
+			 is_state ? "poll" : "health probe", doubtful);
 	return 0;
 }
 
