@@ -11,10 +11,12 @@ nodes:
   - name: nats
     count: 3
     folder: ../..
-    # Only the debug log reports the deletion.
+    # Only the debug log reports the deletion. If the servers of 2.10.23 start at the same instant, their
+    # cluster often fails to form.
     command: |
       if $FIXED; then version=2.10.23; else version=2.10.22; fi
       echo 'jetstream {store_dir: /var/lib/nats, sync_interval: always}' >/dev/shm/nats.conf
+      sleep 0.$((3 * INDEX - 3))
       exec build/gallery/nats-$version -c /dev/shm/nats.conf -D -n $NAME \
         --cluster_name gallery --cluster nats://$IP:6222 --routes $ROUTES
     environment: {FIXED: false, ROUTES: {each: "nats://$IP:6222", join: ","}}
@@ -39,7 +41,7 @@ clients:
         send: "SUB r 1\r\nPUB $JS.API.STREAM.INFO.log r 23\r\n{\"subjects_filter\":\">\"}\r\n"
         end: 'stream_info_response.*\n'
       expect: '"subjects":\{|stream not found'
-      # The servers elect a leader of the cluster and then one of the stream, each within 9 s.
-      timeout: 20s
+      # The servers elect a leader of the cluster and then one of the stream, in rounds of up to 9 s.
+      timeout: 40s
 schedule: [{at: 1s, kill: nats, for: 200ms}]
 checks: [{max_lost_writes: 0}]
