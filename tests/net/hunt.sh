@@ -123,6 +123,7 @@ wrong_read() {
 in_background wrong_read
 
 # The store loses a write. The node has a user, so the file needs --trust.
+# shellcheck disable=SC2016
 lost_write() {
 	echo '{duration: 1s, network: {}, hunt: {kinds: [kill], after: 100ms, shortest: 100ms},
 		nodes: [{name: c}, {name: s, user: nobody, command: exec ./mock_store.py lose=2-2,
