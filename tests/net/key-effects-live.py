@@ -146,8 +146,10 @@ THIRD = "command: echo >>/tmp/n; test $(wc -l </tmp/n) -gt 2, "
 add("polled", "nodes.healthcheck.", HEALTH % "interval: 100ms", command=("'true'", "'false'"))
 add("polled", "nodes.healthcheck.", HEALTH % "command: 'true'", interval="10s")
 add("polled", "nodes.healthcheck.", HEALTH % "command: sleep 0.2, interval: 100ms", timeout="10ms")
-add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms"), retries=(1, 3))
-add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "interval: 100ms, retries: 1"), start_period="60s")
+# With start_interval, no extra probe can use up the two failures before the first regular one.
+REGULAR = THIRD + "interval: 100ms, start_interval: 100ms"
+add("polled", "nodes.healthcheck.", HEALTH % REGULAR, retries=(1, 3))
+add("polled", "nodes.healthcheck.", HEALTH % (REGULAR + ", retries: 1"), start_period="60s")
 add("polled", "nodes.healthcheck.", HEALTH % (THIRD + "retries: 1, start_period: 10ms"),
     start_interval="10ms")
 STARTS = ("nodes: {name: ~b, start: 20ms, command: sleep 999}, {name: ~a, count: 2, start: {%s}, "
