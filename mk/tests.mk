@@ -31,8 +31,8 @@ tools: $(TOOLS) $(BENCH)
 SHARED_TESTS := tests/cli/import-others.sh tests/net/miminet-answers.py tests/net/zoo.sh
 LEFT_OUT := $(if $(wildcard ../shared),,$(SHARED_TESTS))
 scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
-# The live tests of `make check`: building a network, running gossip in it, shaping, and the verdict.
-MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping tutorials))
+# The live tests of `make check`: building a network, running gossip in it, shaping, the verdict, and sudo.
+MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping sudo tutorials))
 # The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not named.
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \

@@ -4,11 +4,11 @@
 # is removed on exit, and `gn` runs the program under test. tests/run describes the output format.
 set -u
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+. "$top/tests/environment.sh"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 bad=0
 export GN="${GN:-$top/gossipnet}"
-export GOSSIPNET_CACHE_SIZE=0 # a repeated simulation must not come from the cache
 export XDG_CACHE_HOME=$work/cache
 export tools="${GN_TOOLS:-$top/build/plain/tests/tools}"
 
@@ -208,7 +208,7 @@ exec_as_user() {
 	# shellcheck disable=SC2016
 	exec unshare --mount sh -ec 'for f in subuid subgid; do mount --bind "$0/$f" "/etc/$f"; done; exec "$@"' \
 		"$etc" setpriv --reuid 65534 --regid 65534 --clear-groups \
-		env -u SUDO_UID -u SUDO_GID -u XDG_CACHE_HOME -u XDG_RUNTIME_DIR HOME="$home" \
+		env -u XDG_CACHE_HOME -u XDG_RUNTIME_DIR HOME="$home" \
 		GN="$program" PATH="$work/bin:$PATH" "${@:2}"
 }
 sql() { sqlite3 -noheader "$1" "$2"; }

@@ -4,7 +4,7 @@
 # refused. To confirm the expected values, set COMPOSE to the command of Compose; see the end of this file.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-unset A B C D E F UNSET "${!COMPOSE_@}" SUDO_UID SUDO_GID
+unset A B C D E F UNSET "${!COMPOSE_@}"
 export SET=set EMPTY=
 
 # project NAME: enter a new project, whose compose.yaml is the standard input.

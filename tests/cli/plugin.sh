@@ -5,7 +5,7 @@
 # kernel and in the guest kernel. Incompatible and misbehaving plugins get a specific error message.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-unset MAKEFLAGS MFLAGS MAKELEVEL PREFIX SUDO_UID SUDO_GID
+unset PREFIX
 # A copy of include/ stands in for an installation, which tests/packaging/install.sh covers.
 prefix=$work/prefix
 mkdir "$prefix" && cp -r "$top/include" "$prefix" || exit 1

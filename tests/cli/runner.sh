@@ -45,6 +45,19 @@ for form in 'ok' 'not ok'; do
 	same "cmocka's skip in CI, as \"$form\"" "$(CI=true outcome "echo $form 1 '# SKIP x'")" "$fails"
 done
 
+# ---- the caller's environment ----
+
+# This test does not source lib.sh, like those in C and Python.
+cat >"$directory/plain.sh" <<-'EOF'
+	#!/bin/sh
+	echo "not ok -" $(umask) $(env | grep -E '^(SUDO_|LANG|LC_|DISPLAY|PYTHONDONT)' | sort)
+EOF
+chmod +x "$directory/plain.sh"
+has "a test inherits neither sudo's variables nor the user's locale, display and umask" \
+	"$(umask 077 && env -u PYTHONDONTWRITEBYTECODE SUDO_UID=1000 SUDO_GID=1000 LANG=de_DE.UTF-8 LANGUAGE=de \
+		LC_NUMERIC=C DISPLAY=:9 "$top/tests/run" "$directory/plain.sh")" \
+	'not ok - 0022 LANG=C.UTF-8 PYTHONDONTWRITEBYTECODE=1$'
+
 # ---- what is no time bound ----
 
 for value in '' 'Error: no such table' '0 rows' $'0\n0' nan 0x0; do

@@ -8,7 +8,8 @@ cd "$top/tests/interop/node" || exit 1
 # Go keeps its build cache below XDG_CACHE_HOME, which lib.sh has replaced with an empty directory.
 go() { env -u XDG_CACHE_HOME CGO_ENABLED=0 go "$@"; }
 check "go vet" go vet .
-check "go build" go build -o "$work/node" .
+# Under sudo, git refuses to tell root the version of the user's checkout.
+check "go build" go build -buildvcs=false -o "$work/node" .
 
 cd "$work" || exit 1
 cp "$top"/topo/interop.{py,yaml} .

@@ -8,7 +8,6 @@ need_root
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" gossipnet
-unset SUDO_UID SUDO_GID
 
 own=("/sys/fs/cgroup/${work##*/}") hierarchies=1
 if [ -d /sys/fs/cgroup/memory ]; then

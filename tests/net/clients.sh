@@ -10,7 +10,6 @@ command -v redis-server >/dev/null || skip "needs the package redis-server"
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" "$tools/stalling_server" .
-unset SUDO_UID SUDO_GID
 
 server() { echo "  - {name: $1, command: exec ./stalling_server 80 ${2:-}, ready: {port: 80}}"; }
 # of CLIENT COLUMNS [REST]: select from the requests of a client in $db.

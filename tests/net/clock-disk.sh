@@ -11,7 +11,6 @@ cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" gossipnet
 install -m 755 "$top/tests/tools/clock_disk.py" probe
-unset SUDO_UID SUDO_GID
 user() { setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent ./gossipnet "$@"; }
 output() { sql "$1/run.db" "SELECT output FROM command WHERE id = $2" | xargs; }
 field() { output "$1" "$2" | cut -d ' ' -f "$3"; }

@@ -11,7 +11,6 @@ need_guest
 for program in etcd etcdctl strace; do command -v $program >/dev/null || skip "needs $program"; done
 cd "$work" || exit 1
 chmod 777 .
-unset SUDO_UID SUDO_GID
 cc -D_GNU_SOURCE -static -pthread -o clocks "$top/tests/static/clocks.c" || exit 1
 printf '#!/bin/sh\nexec env -i ./clocks hours\n' >script
 echo './clocks hours' >plain-script

@@ -7,7 +7,6 @@
 need_root
 cd "$work" || exit 1
 chmod 777 .
-unset SUDO_UID SUDO_GID
 echo private >bystander
 chmod 4600 bystander
 cat >litter <<S

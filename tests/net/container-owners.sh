@@ -7,7 +7,6 @@
 need_root
 cd "$work" || exit 1
 chmod 755 .
-unset SUDO_UID SUDO_GID
 # The user "app" has the ID of the ordinary user.
 "$top/tests/tools/make-image.py" --env NO_VALUE --dir /own=65534 --dir /far=3000000 --text '/etc/passwd=root:x:0:0::/:
 db:x:999:999::/:/bin/sh

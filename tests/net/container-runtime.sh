@@ -6,7 +6,6 @@
 need_root
 cd "$work" || exit 1
 chmod 755 .
-unset SUDO_UID SUDO_GID
 image() { /usr/bin/python3 "$top/tests/tools/make-image.py" "$@"; }
 # Like many official images, this one switches to its user by executing its entry script again.
 id=$(image --program setpriv --dir /data=1000:1000 --text /data/seed=seed --volume /data --env 'A=from image' \

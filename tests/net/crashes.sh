@@ -6,7 +6,6 @@ need_root
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" .
-unset SUDO_UID SUDO_GID
 user() { setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups "./${GN##*/}" "$@"; }
 unpassed() { sql "$1/run.db" "SELECT text, reason, output FROM command WHERE outcome != 'passed' ORDER BY id"; }
 crashes() { sql "$1/run.db" "SELECT target, detail FROM action WHERE what = 'crash' ORDER BY target, t_ns"; }

@@ -10,7 +10,7 @@ chmod 777 .
 install -m 755 "$GN" gossipnet
 model() { python3 -B "$top/tests/reachability.py" "$@"; }
 measure() { sql "$1/run.db" "SELECT verdict FROM fidelity WHERE what = '$2'"; }
-as_user() { setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups env -u SUDO_UID HOME=/nonexistent "$@"; }
+as_user() { setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent "$@"; }
 [ "$(id -u)" = 0 ] || as_user() { "$@"; }
 
 # compare NETWORK SEED COMMAND...: run a random schedule with COMMAND, and compare all pairs with the model.

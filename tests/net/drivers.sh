@@ -8,7 +8,6 @@ command -v redis-server >/dev/null || skip "needs the package redis-server"
 cd "$work" || exit 1
 chmod 777 .
 cp "$top/tests/tools/mock_driver.py" "$top/topo/driver.py" .
-unset SUDO_UID SUDO_GID
 
 # of CLIENT TABLE COLUMNS [REST]: select from the rows of a client in $db.
 of() { sql "$db" "SELECT $3 FROM $2 JOIN client ON id = client WHERE name = '$1' ${4:-}" | paste -sd ' '; }

@@ -6,7 +6,6 @@ need_root
 need_guest
 cd "$work" || exit 1
 chmod 755 .
-unset SUDO_UID SUDO_GID # the programs get users of their own
 run() { gn run -q --no-report "$@" 2>&1; }
 output() { sql "$1/run.db" "SELECT output FROM command WHERE id = $2" | xargs; }
 

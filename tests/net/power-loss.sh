@@ -7,7 +7,6 @@ need_root
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" "$top/tests/tools/tcp-peer.py" .
-unset SUDO_UID SUDO_GID
 user() { setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups "./${GN##*/}" "$@"; }
 said() { sql "$1/run.db" "SELECT output FROM command WHERE text = '$2' ORDER BY id" | xargs; }
 unpassed() { sql "$1/run.db" "SELECT text, reason FROM command WHERE outcome != 'passed' ORDER BY id"; }

@@ -8,7 +8,6 @@ need_guest
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" gossipnet
-unset SUDO_UID SUDO_GID
 run() { timeout 200 "${as[@]}" ./gossipnet run "$1.yaml" --no-report -o "$2" "${@:3}" >"$2.out" 2>&1; }
 q() { sql "$out/run.db" "$1"; }
 id_of() { echo "(SELECT id FROM node WHERE name = '$1')"; }

@@ -8,7 +8,6 @@ need_guest
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$GN" gossipnet
-unset SUDO_UID SUDO_GID
 # In a session of their own, the nodes do not have to yield to the other tests.
 as() { exec setsid -w setpriv --reuid "$1" --regid "$1" --clear-groups env HOME=/nonexistent "${@:2}"; }
 user() { (as 65534 ./gossipnet "$@" 2>&1); }

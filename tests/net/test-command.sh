@@ -7,7 +7,6 @@
 . "$(dirname "$0")/../lib.sh"
 need_root
 ip link set lo up
-unset SUDO_UID SUDO_GID
 cd "$work" || exit 1
 chmod 777 .
 as_user 0 true

@@ -14,7 +14,6 @@
 need_root
 
 # The programs in the nodes run as another user, who must be able to read the tutorial's files.
-umask 022
 chmod 755 "$work"
 ln -s "$(realpath "$GN")" "$work/gossipnet"
 ln -s "$top/topo" "$top/tests" "$work"

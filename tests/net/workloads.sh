@@ -10,7 +10,6 @@ command -v redis-server >/dev/null || skip "needs the package redis-server"
 cd "$work" || exit 1
 chmod 777 .
 install -m 755 "$top/tests/tools/mock_store.py" .
-unset SUDO_UID SUDO_GID
 
 store() { echo "  - {name: $1, command: exec ./mock_store.py ${2:-}, ready: {output: ready}}"; }
 # client NAME TARGETS KEYS...: a client with a history of its own.

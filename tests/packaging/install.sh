@@ -3,7 +3,7 @@
 # In a copy of the sources: the installed program works elsewhere, uninstall removes it, and the demo runs.
 # After sudo, the user owns everything that was built, even after a failure.
 . "$(dirname "$0")/../lib.sh"
-unset MAKEFLAGS MFLAGS MAKELEVEL DESTDIR PREFIX CC SAN V SUDO_UID SUDO_GID
+unset DESTDIR PREFIX CC SAN V
 export CFLAGS='-O0 -g0' # compiles much faster
 copy=$work/copy
 mkdir "$copy"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # make deb: lintian finds nothing, and what is in the package works where it is unpacked.
 . "$(dirname "$0")/../lib.sh"
-unset MAKEFLAGS MFLAGS MAKELEVEL DESTDIR PREFIX CC CFLAGS SAN V SUDO_UID SUDO_GID
+unset DESTDIR PREFIX CC CFLAGS SAN V
 mkdir "$work/copy"
 tar -C "$top" -c --exclude=./build --exclude=./gossipnet --exclude='./results/*/*' --exclude=./.git . | tar -C "$work/copy" -x
 cd "$work/copy" || exit 1

@@ -3,7 +3,7 @@
 # tests/run: deterministic
 # If optional libraries and tools are missing, make reports them, and so does a command that needs them.
 . "$(dirname "$0")/../lib.sh"
-unset MAKEFLAGS MFLAGS MAKELEVEL DESTDIR PREFIX CC SAN V SUDO_UID SUDO_GID
+unset DESTDIR PREFIX CC SAN V
 mkdir -p "$work/copy/build/plain" "$work/bin"
 cd "$top" || exit 1
 cp -a Makefile mk include src "$work/copy"

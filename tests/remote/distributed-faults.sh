@@ -8,7 +8,6 @@
 need_root
 cd "$work" || exit 1
 chmod 755 .
-unset SUDO_UID SUDO_GID
 [ $# -gt 0 ] || set -- 1
 "$top/tests/machines" start "$work/m" || exit
 coordinator() { "$top/tests/machines" coordinator "$work/m" "$GN" "$@"; }

@@ -1,0 +1,38 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# gossipnet under sudo, in a home directory that only its owner can enter. It reads Compose files and runs
+# programs with the permissions of that user, and leaves a result that the user can delete.
+. "$(dirname "$0")/../lib.sh"
+need_root
+chmod 755 "$work"
+install -d -m 700 -o 65534 -g 65534 "$work/home"
+cd "$work/home" || exit 1
+with_sudo() { SUDO_UID=65534 SUDO_GID=65534 gn "$@" 2>&1; }
+# users_file NAME, roots_file NAME: save the standard input in a file that only its owner can read.
+users_file() { install -m 600 -o 65534 -g 65534 /dev/stdin "$1"; }
+roots_file() { install -m 600 /dev/stdin "$1"; }
+
+users_file compose.yaml <<<"services: {a: {image: 'a:\$TAG'}}"
+users_file .env <<<TAG=mine
+has "a Compose file gets its variables from the user's private file" "$(with_sudo import compose.yaml)" a:mine
+roots_file .env <<<TAG=secret
+has "but not from root's" "$(with_sudo import compose.yaml)" '\.env": Permission denied; pass --trust'
+has "unless the user passes --trust" "$(with_sudo import --trust compose.yaml)" a:secret
+
+users_file program <<EOF
+echo \$(id -u) \$(id -G) \$(cat $PWD/.env 2>&1) | tee /tmp/written
+EOF
+users_file net.yaml <<EOF
+duration: 2m
+until: exited
+nodes: [{name: a, command: sh $PWD/program, expect: no failure}, {name: b}]
+links: [{between: [a, b]}]
+EOF
+with_sudo run -q net.yaml
+completed "a live run" $?
+has "the program reads the user's script, and has none of root's permissions" \
+	"$(cat results/net/latest/nodes/a/tmp/written)" '^65534 65534 cat: .*\.env: Permission denied$'
+with_sudo export -q net -o tables
+same "the result and its export belong to the user" "$(find results tables ! -user 65534 2>&1)" ""
+check "the user can delete the result" setpriv --reuid 65534 --regid 65534 --clear-groups rm -rf results
+finish
