@@ -13,7 +13,7 @@ same "a test that needs a valid verdict runs alone" \
 	"$(grep -rlw is_valid "$top"/tests/{net,remote,interop} | xargs grep -L '^# tests/run: alone')" ""
 
 # This make prints the file `output`, and fails, if its arguments match $BROKEN.
-mkdir -p project bin
+mkdir -p project/tests bin
 cp -r "$top/.ci" project
 cat >bin/make <<-EOF
 	#!/bin/bash
@@ -21,7 +21,13 @@ cat >bin/make <<-EOF
 	[[ \$* =~ \$BROKEN ]] && { cat $work/output; exit 2; }
 	[[ \$* != check* ]] || { cat $work/flaky; echo "2 passed, 0 failed, 0 skipped"; }
 EOF
-chmod +x bin/make
+# These two record their call and run their arguments.
+tee bin/sudo >project/tests/sudo-user <<-EOF
+	#!/bin/sh
+	echo "\${0##*/} \$*" >>$work/calls
+	exec "\$@"
+EOF
+chmod +x bin/* project/tests/sudo-user
 # ci BROKEN SCRIPT ARGUMENT...: print the script's exit status and last line.
 ci() {
 	: >calls
@@ -32,6 +38,7 @@ summary() { sed -E '1,/^==== The stages took/d; s/^ *[0-9]+ s  //' printed; }
 touch output flaky
 
 same "the gate passes" "$(ci nothing run)" "0 4 passed, 0 failed, 0 skipped"
+has "an ordinary user types the README's test command" "$(cat calls)" '^sudo-user sudo make check$'
 for goal in deps-all lint fuzz; do
 	same "a failure of make $goal ends the gate" "$(ci $goal run) $(grep -c ^check calls)" \
 		"1 0 passed, 1 failed, 0 skipped 0"
