@@ -116,8 +116,9 @@ static bool completes_with(long n, int (*attempt)(size_t input), size_t input, i
 	return WEXITSTATUS(status) == CHILD_COMPLETED;
 }
 
-/* Let memory run out at each allocation of @attempt in turn; there must be more than @at_least. */
-static void fail_each_allocation(int (*attempt)(size_t input), size_t input, int wanted, long at_least)
+/* Let memory run out at each allocation of @attempt in turn. Their number includes those of the C library,
+ * and differs between its versions; none at all means that the functions above were not called. */
+static void fail_each_allocation(int (*attempt)(size_t input), size_t input, int wanted)
 {
 	long n = 0;
 
@@ -125,7 +126,7 @@ static void fail_each_allocation(int (*attempt)(size_t input), size_t input, int
 	while (CAN_FAIL && !completes_with(n, attempt, input, wanted))
 		n++;
 	print_message("# %ld allocations\n", n);
-	assert_true(n > at_least || !CAN_FAIL);
+	assert_true(n > 0 || !CAN_FAIL);
 }
 
 #endif

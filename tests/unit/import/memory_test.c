@@ -66,7 +66,7 @@ static void every_allocation_may_fail(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++)
-		fail_each_allocation(import_once, i, cases[i].want, 10);
+		fail_each_allocation(import_once, i, cases[i].want);
 }
 
 int main(void)

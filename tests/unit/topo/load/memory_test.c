@@ -77,7 +77,7 @@ static void every_allocation_may_fail(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < GN_ARRAY_LEN(texts); i++)
-		fail_each_allocation(load_once, i, i < 9 ? 0 : -EINVAL, 20);
+		fail_each_allocation(load_once, i, i < 9 ? 0 : -EINVAL);
 }
 
 static int write_schema(size_t unused GN_UNUSED)
@@ -90,7 +90,7 @@ static int write_schema(size_t unused GN_UNUSED)
 static void schema_may_fail(void **state)
 {
 	(void)state;
-	fail_each_allocation(write_schema, 0, 0, 0);
+	fail_each_allocation(write_schema, 0, 0);
 }
 
 int main(void)
