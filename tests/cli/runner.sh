@@ -7,6 +7,7 @@
 cd "$work" || exit 1
 unset CI GN_MUST_RUN
 export GN_LOGS=$work/logs
+export TMPDIR=$work # a test that crashes leaves its directory
 
 # outcome BODY...: run a test for each body, and print the runner's exit status and last line. A body can read
 # the number of its attempt from $attempt. The tests are written to $directory.
