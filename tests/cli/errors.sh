@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 chmod 755 "$work"
-cp "$GN" gossipnet
+install -m 755 "$GN" gossipnet
 GN=$work/gossipnet
 ln -s "$top/topo" topo
 mkdir in

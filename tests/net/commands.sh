@@ -7,7 +7,7 @@ need_root
 need_guest
 cd "$work" || exit 1
 chmod 777 .
-cp "$GN" gossipnet # a copy that an unprivileged user can execute
+install -m 755 "$GN" gossipnet # a copy that an unprivileged user can execute
 cat >lan.yaml <<'Y'
 nodes: [{name: h, count: 2}, {name: s, kind: switch}]
 links: [{between: [h, s]}]

@@ -225,7 +225,7 @@ has "the HTML report" "$(page_data own/report.html 'd["headline"]')" '1 of 3 poi
 printed=$(unshare --mount sh -c "mount --bind /bin/false $(command -v ping) && $GN grade own.yaml own.yaml" 2>&1)
 has "grading fails if ping does not work" "$? $printed" '^1 .*iputils-ping'
 chmod 755 .
-cp "$GN" open/gossipnet && cp "$top/topo/exercise.yaml" open
+install -m 755 "$GN" open/gossipnet && cp "$top/topo/exercise.yaml" open
 printed=$(cd open && setpriv --reuid 65534 --regid 65534 --clear-groups ./gossipnet grade exercise.yaml exercise.yaml)
 same "the example, by an ordinary user" "$? ${printed##*$'\n'}" "0 10 of 10 points, 7 of 7 checks passed"
 

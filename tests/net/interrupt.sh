@@ -10,7 +10,7 @@ chmod 755 "$work"
 mkdir "$work/user"
 chown 65534:65534 "$work/user"
 cd "$work/user" || exit 1
-cp "$GN" "$work/gossipnet"
+install -m 755 "$GN" "$work/gossipnet"
 as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent)
 
 cat > long.yaml <<'Y'

@@ -47,7 +47,7 @@ schedule:
   - {run: "ip route | grep ospf && ! ip route | grep '192.168\\|default'", node: isp}
 EOF
 
-cp "$GN" gossipnet
+install -m 755 "$GN" gossipnet
 setpriv --reuid 65534 --regid 65534 --clear-groups ./gossipnet run nat.yaml -o nat >nat.out 2>&1 &
 gn run shared.yaml -o shared >shared.out 2>&1
 completed "IPv4 and IPv6 have routes at time zero, and reroute after a link failure" $?

@@ -6,7 +6,7 @@
 need_live
 cd "$work" || exit 1
 # The path of a copy tells this test's probe processes from those of other tests.
-cp "$GN" gossipnet && GN=$work/gossipnet
+install -m 755 "$GN" gossipnet && GN=$work/gossipnet
 
 value() { python3 -c 'import json, sys; print(eval(sys.argv[2], {}, json.load(open(sys.argv[1]))))' "$1.json" "$2"; }
 # probe NAME RUN A B [OPTIONS]: write the measurements to NAME.json.

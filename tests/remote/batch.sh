@@ -159,7 +159,7 @@ completes "local, without a scheduler, installed" small
 rm -r home/.config
 same "... nor in the home" "$(compgen -G 'home/*gossipnet*' || compgen -G 'home/.gossipnet*')" ""
 
-mkdir -p deb/{DEBIAN,usr/bin} && cp "$GN" deb/usr/bin/gossipnet
+mkdir -p deb/{DEBIAN,usr/bin} && install -m 755 "$GN" deb/usr/bin/gossipnet
 printf '%s\n' 'Package: g' 'Version: 1' 'Architecture: all' 'Maintainer: m' 'Description: d' >deb/DEBIAN/control
 dpkg-deb -Znone -b deb g.deb >/dev/null
 machine scheduler=none installed= send=g.deb

@@ -66,7 +66,7 @@ same "... only where gossipnet is missing" "$(cd m && find m? -name gossipnet-ag
 uploads() { stat -c %i,%z m/m1/var/cache/gossipnet-agents/*/bin/gossipnet; }
 uploaded=$(uploads)
 # Another user of m1 puts a program at the coordinator's path.
-cp "$GN" gossipnet
+install -m 755 "$GN" gossipnet
 printf '#!/bin/sh\ntouch "$0.ran"\n' >m/shared/planted
 machines in m1 --user install -D /run/shared/planted "$work/gossipnet"
 begin "$work/gossipnet" run --on ssh:slurm,plain --machines more.yaml
