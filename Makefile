@@ -25,7 +25,7 @@ submake = $(MAKE) --no-print-directory $(if $(findstring -j,$(MAKEFLAGS)),,-j$$(
 # `make -n`, which would execute such a recipe.
 recursive := $(if $(findstring n,$(firstword -$(MAKEFLAGS))),,+)
 # The last command of a recipe: after sudo, hand the files $(1) to the user and keep the exit status. Such a
-# recipe starts with `trap : INT TERM`, so that this step also runs after Ctrl-C.
+# recipe starts with `trap : INT TERM HUP`, so that this step also runs after Ctrl-C or a hangup.
 restore_owner = status=$$?; for path in $(1); do [ -z "$$SUDO_UID" ] || [ ! -e $$path ] || \
 	chown -Rh "$$SUDO_UID:$$SUDO_GID" $$path; done; exit $$status
 
@@ -35,13 +35,13 @@ include mk/libraries.mk mk/build.mk mk/packages.mk mk/tests.mk mk/lint.mk mk/ins
 
 # Exit status 3 means that the run is invalid; plot it anyway.
 demo: deps
-	$(recursive)$(Q)trap : INT TERM; $(call submake,all) && \
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all) && \
 		{ ./gossipnet run topo/quickstart.yaml || [ $$? = 3 ]; } && \
 		./gossipnet plot quickstart -o results/quickstart/latest/coverage.png; \
 		$(call restore_owner,build gossipnet results)
 
 study: deps
-	$(recursive)$(Q)trap : INT TERM; $(call submake,all) && ./gossipnet study topo/loglog.study.yaml; \
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all) && ./gossipnet study topo/loglog.study.yaml; \
 		$(call restore_owner,build gossipnet results)
 
 plot: all

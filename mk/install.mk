@@ -38,7 +38,7 @@ man_dir = $(DESTDIR)$(MANDIR)/man$(subst .,,$(suffix $(1)))
 install_data = $(INSTALL) -d $(DESTDIR)$(2) && $(INSTALL) -m 644 $(1) $(DESTDIR)$(2)/$(3)
 
 install:
-	$(recursive)$(Q)trap : INT TERM; $(call submake,all); $(call restore_owner,build gossipnet)
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all); $(call restore_owner,build gossipnet)
 	$(INSTALL) -D -m 755 $(BIN) $(DESTDIR)$(BINDIR)/gossipnet
 	$(call install_data,include/gossipnet/protocol.h,$(INCLUDEDIR)/gossipnet)
 	$(call install_data,topo/*.yaml topo/*.py topo/*.go topo/*.trace,$(PKGDATA)/topo)
@@ -90,7 +90,7 @@ deb: deps-deb
 	$(Q)rm -rf build/deb && mkdir -p $(DEB)
 	$(Q)tar -c --exclude=./build --exclude=./gossipnet --exclude='./results/*/*' --exclude=./.git . | \
 		tar -x -C $(DEB)
-	$(Q)trap : INT TERM; debian/changelog-now $(VERSION) $(DEB) && \
+	$(Q)trap : INT TERM HUP; debian/changelog-now $(VERSION) $(DEB) && \
 		(cd $(DEB) && dpkg-buildpackage -b -us -uc) >build/deb/log 2>&1 && \
 		mv build/deb/gossipnet_*.deb build/ && ls build/gossipnet_*.deb || \
 		{ tail build/deb/log && false; }; $(call restore_owner,build)

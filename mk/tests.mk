@@ -52,7 +52,7 @@ TESTS_rest := $(filter-out $(TESTS_gate),$(foreach t,$(TIERS),$(TESTS_$(t))))
 # Install the packages of the tiers $(1) and $(2), build, and run the tests of the tiers $(1), or those in
 # TESTS. A C test may be named by its source file.
 selected = $(patsubst %.c,$(B)/%,$(or $(wildcard $(TESTS)),$(TESTS),$(foreach t,$(1),$(TESTS_$(t)))))
-run_tests = $(call install_packages,build check $(1) $(2)) || exit; trap : INT TERM; \
+run_tests = $(call install_packages,build check $(1) $(2)) || exit; trap : INT TERM HUP; \
 	$(if $(TESTS),,$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";)) \
 	$(call submake,test-programs PROGRAMS="$(filter $(B)/%,$(call selected,$(1)))") && \
 	GN=$(CURDIR)/$(BIN) GN_TOOLS=$(CURDIR)/$(B)/tests/tools GN_LOGS=$(B)/logs tests/run $(call selected,$(1)); \
@@ -135,7 +135,7 @@ build/gallery/nats-%:
 	$(Q)$(call go_build,github.com/nats-io/nats-server/v2@v$*,github.com/nats-io/nats-server/v2)
 gallery:
 	$(Q)$(call install_packages,build gallery)
-	$(recursive)$(Q)trap : INT TERM; $(call submake,all $(GALLERY)); $(call restore_owner,build gossipnet)
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all $(GALLERY)); $(call restore_owner,build gossipnet)
 
 bench: all tools
 	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols distributed distributed-failures); \
@@ -144,7 +144,7 @@ bench: all tools
 # Compare the two shapers with each other and with the configured link properties. This takes about 12
 # minutes on an otherwise idle machine.
 accuracy: deps-accuracy
-	$(recursive)$(Q)trap : INT TERM; $(call submake,all tools) && tests/bench/versus-netem.py -o results/versus-netem.md && \
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all tools) && tests/bench/versus-netem.py -o results/versus-netem.md && \
 		tests/bench/accuracy.py; \
 		$(call restore_owner,build gossipnet results)
 

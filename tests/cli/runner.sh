@@ -59,6 +59,19 @@ has "a test inherits neither sudo's variables nor the user's locale, display and
 		LC_NUMERIC=C DISPLAY=:9 "$top/tests/run" "$directory/plain.sh")" \
 	'not ok - 0022 LANG=C.UTF-8 PYTHONDONTWRITEBYTECODE=1$'
 
+# ---- interruptions ----
+
+printf '#!/bin/sh\necho $$ >"$0.pid"\nexec sleep 60\n' >"$directory/plain.sh"
+for signal in INT TERM HUP; do
+	rm -f "$directory/plain.sh.pid"
+	# Like a terminal, this case signals the runner's whole process group, which timeout(1) creates.
+	timeout 60 "$top/tests/run" "$directory/plain.sh" &
+	await test -s "$directory/plain.sh.pid"
+	kill -$signal -- -$! && wait $!
+	same "after SIG$signal, the runner stops its tests before it exits" \
+		"$? $(still_run "$(<"$directory/plain.sh.pid")")" "130 "
+done
+
 # ---- what is no time bound ----
 
 for value in '' 'Error: no such table' '0 rows' $'0\n0' nan 0x0; do
