@@ -8,6 +8,8 @@
 need_root
 command -v strace >/dev/null || skip "needs the package strace"
 cd "$work" || exit 1
+# Root of a user namespace cannot enter the private home directory of another user.
+install -m 755 "$GN" gossipnet && GN=$work/gossipnet
 
 cat >lan.yaml <<'Y'
 duration: 20s

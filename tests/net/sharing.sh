@@ -175,7 +175,9 @@ done <<-EOF
 	fetch $s1 abc|^2 .*64 hexadecimal digits
 EOF
 
-gn run -q --no-report sharing -o example
+# The programs start in the directory of the topology, and may not be able to enter the checkout.
+chmod 755 . && cp "$top/topo/sharing.yaml" example.yaml
+gn run -q --no-report example.yaml -o example
 completed "the example" $?
 same "the example's commands pass" "$(sql example/run.db "SELECT count(*) FROM command WHERE outcome = 'passed'")" 3
 finish
