@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/mount.h"
 
+#include <dirent.h>
+#include <limits.h>
 #include <linux/openat2.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #include "util/util.h"
@@ -58,6 +62,40 @@ int gn_mount_read_only(int dir, const char *path)
 	struct mount_attr a = { .attr_set = MOUNT_ATTR_RDONLY };
 
 	return mount_setattr(dir, path, AT_EMPTY_PATH | AT_RECURSIVE, &a, sizeof(a)) < 0 ? -errno : 0;
+}
+
+/* Recreate the entry @name of the directory @from in @to, as a symbolic link or a bind mount. */
+static int mirror_entry(int from, int to, const char *name)
+{
+	char target[PATH_MAX] = "";
+	struct stat st;
+
+	if (readlinkat(from, name, target, sizeof(target) - 1) >= 0)
+		return symlinkat(target, to, name) < 0 ? -errno : 0;
+	GN_CLEANUP(gn_close_p)
+	int tree = open_tree(from, name, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+
+	if (tree < 0 || fstat(tree, &st) < 0 ||
+	    (S_ISDIR(st.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0)) < 0)
+		return -errno;
+	return move_mount(tree, "", to, name, MOVE_MOUNT_F_EMPTY_PATH) < 0 ? -errno : 0;
+}
+
+int gn_mount_mirror(const char *dir)
+{
+	DIR *from = opendir(dir);
+
+	if (!from)
+		return -errno;
+	GN_CLEANUP(gn_close_p)
+	int to = mount("tmpfs", dir, "tmpfs", MS_NODEV, "mode=755") < 0 ? -1 : open(dir, O_PATH | O_CLOEXEC);
+	int r = to < 0 ? -errno : 0;
+
+	for (const struct dirent *e; r == 0 && (e = readdir(from));)
+		if (strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
+			r = mirror_entry(dirfd(from), to, e->d_name);
+	closedir(from);
+	return r;
 }
 
 static int open_in_root(int root, const char *path, int flags, unsigned resolve)

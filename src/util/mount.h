@@ -27,6 +27,13 @@ int gn_mount_restrict(int tree, unsigned attributes);
  */
 int gn_mount_read_only(int dir, const char *path);
 
+/*
+ * Cover @dir with a tmpfs that has the same entries. This is slower than an overlay, but needs no upper
+ * directory, and also works in a user namespace if @dir contains mounts, as /etc does in a container.
+ * Return: 0 or -errno.
+ */
+int gn_mount_mirror(const char *dir);
+
 /* Open @path as if the directory @root were the root. Return: a descriptor or -errno. */
 int gn_root_open(int root, const char *path, int flags);
 

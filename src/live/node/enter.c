@@ -11,11 +11,12 @@
 #include "topo/hosts.h"
 #include "util/mount.h"
 #include "util/save.h"
+#include "util/sha256.h"
 #include "util/spawn.h"
 #include "util/text.h"
 
-/* Name resolution inside a node: generated versions of /etc/hosts, hostname, resolv.conf, host.conf
- * and nsswitch.conf. */
+/* The names of a node: generated versions of /etc/hosts, hostname, machine-id, resolv.conf, host.conf and
+ * nsswitch.conf. */
 
 /*
  * The memfd holds NUL-terminated strings. The first is the hosts file that lists all nodes. A record with the
@@ -99,7 +100,8 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	const char *record[FIELDS] = { node, node, "", all, "", "" };
 	struct gn_ip server = { .family = 0 };
 
-	*ret = (struct gn_name_files){ .has_resolver = gn_nameserver_read(&server) };
+	gn_nameserver_read(&server);
+	*ret = (struct gn_name_files){ .has_server = server.family != 0 };
 	if (!all)
 		return gn_fail(err, -errno, "cannot read the names of the nodes: %m");
 	find_record(all, size, record);
@@ -143,41 +145,32 @@ static void write_nsswitch(const void *path, FILE *f)
 			fputs(line, f);
 }
 
-/* Use lstat(), because the mount covers a symbolic link itself. Its target, usually in /run, may differ in
- * the node. */
-static bool can_mount_over(const char *path)
-{
-	struct stat st;
-
-	return lstat(path, &st) == 0;
-}
-
-/* Mount a file with the contents @text over @path. A memfd cannot be mounted, so create the file in a
- * tmpfs that is temporarily mounted on /sys. */
+/* Mount a file with the contents @text over @path, if that exists. The mount covers a symbolic link itself,
+ * whose target may be missing or hidden. A memfd cannot be mounted, so the file is in the tmpfs on /sys. */
 static int mount_over(const char *path, const char *text, struct gn_err *err)
 {
-	if (!can_mount_over(path))
+	GN_CLEANUP(gn_free_p) char *own = gn_format("/sys/%s", basename(path));
+
+	if (lstat(path, &(struct stat){ 0 }) < 0)
 		return 0;
-	if (mount("tmpfs", "/sys", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=755") < 0)
-		return gn_fail(err, -errno, "cannot mount a tmpfs for the node's %s: %m", path);
-	GN_CLEANUP(gn_close_p) int fd = open("/sys/file", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	GN_CLEANUP(gn_close_p) int fd = open(own, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	int r = fd < 0 || fchmod(fd, 0644) < 0 ? -errno : gn_write_all(fd, text, strlen(text));
-	GN_CLEANUP(gn_close_p) int tree = r < 0 ? r : gn_mount_clone("/sys/file");
+	GN_CLEANUP(gn_close_p) int tree = r < 0 ? r : gn_mount_clone(own);
 
 	r = tree < 0 ? tree : gn_mount_attach(tree, path);
-	umount2("/sys", MNT_DETACH);
-	return r < 0 ? gn_fail(err, r, "cannot mount the node's %s: %m", path) : 0;
+	return r < 0 ? gn_fail(err, r, "cannot mount the node's %s: %s", path, strerror(-r)) : 0;
 }
 
-static int use_resolver(const char *resolv_conf, struct gn_err *err)
+/* Create the mount point @path in /etc if the machine lacks that file, without changing the machine. */
+static int add_mount_point(const char *path, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *nsswitch = gn_write_to_string(write_nsswitch, "/etc/nsswitch.conf");
+	if (lstat(path, &(struct stat){ 0 }) == 0)
+		return 0;
+	const int r = gn_mount_mirror("/etc") ?: mknod(path, S_IFREG | 0644, 0) < 0 ? -errno : 0;
 
-	/* hide the host's name service cache, if any */
-	mount("tmpfs", "/run/nscd", "tmpfs", MS_RDONLY, NULL);
-	const int r = mount_over("/etc/resolv.conf", resolv_conf, err);
-
-	return r < 0 ? r : mount_over("/etc/nsswitch.conf", nsswitch, err);
+	return r < 0 ? gn_fail(err, r, "cannot create the node's %s, which this machine lacks: %s", path,
+			       strerror(-r))
+		     : 0;
 }
 
 /* Most machines have the setting already, and then the node saves a mount. */
@@ -192,21 +185,43 @@ static bool machine_has_multi(void)
 	return false;
 }
 
+/* The machine's name servers and resolver daemons are outside the emulated network. */
+static int mount_resolver_files(const struct gn_name_files *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *nsswitch = gn_write_to_string(write_nsswitch, "/etc/nsswitch.conf");
+	int r = add_mount_point("/etc/hosts", err);
+
+	mount("tmpfs", "/run/nscd", "tmpfs", MS_RDONLY, NULL); /* hide the name service cache, if any */
+	if (r == 0 && f->has_server) /* without the file, a resolver queries 127.0.0.1 */
+		r = add_mount_point("/etc/resolv.conf", err);
+	if (r == 0)
+		r = mount_over("/etc/hosts", f->hosts, err);
+	if (r == 0)
+		r = mount_over("/etc/resolv.conf", f->resolv_conf, err);
+	if (r == 0)
+		r = mount_over("/etc/nsswitch.conf", nsswitch, err);
+	return r < 0 || machine_has_multi() ? r : mount_over("/etc/host.conf", f->host_conf, err);
+}
+
 int gn_hosts_mount(int hosts, const char *node, struct gn_err *err)
 {
 	GN_CLEANUP(gn_name_files_done) struct gn_name_files f;
+	GN_CLEANUP(gn_free_p) char *machine_id = gn_format("%.32s\n", gn_sha256_of(node, strlen(node)).text);
 	int r = gn_name_files_read(hosts, node, &f, err);
 
-	if (r == 0 && gn_name_files_set_host(&f) < 0)
-		r = gn_fail(err, -errno, "cannot set the host name to %s: %m", f.host_name);
-	if (r == 0)
-		r = mount_over("/etc/hostname", f.hostname, err);
-	if (r < 0 || hosts < 0)
+	if (r < 0)
 		return r;
-	r = mount_over("/etc/hosts", f.hosts, err);
-	if (r == 0 && !machine_has_multi())
-		r = mount_over("/etc/host.conf", f.host_conf, err);
-	return r == 0 && f.has_resolver ? use_resolver(f.resolv_conf, err) : r;
+	if (gn_name_files_set_host(&f) < 0)
+		return gn_fail(err, -errno, "cannot set the host name to %s: %m", f.host_name);
+	if (mount("tmpfs", "/sys", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=755") < 0)
+		return gn_fail(err, -errno, "cannot mount a tmpfs for the node's files in /etc: %m");
+	r = mount_over("/etc/hostname", f.hostname, err);
+	if (r == 0)
+		r = mount_over("/etc/machine-id", machine_id, err);
+	if (r == 0 && hosts >= 0)
+		r = mount_resolver_files(&f, err);
+	umount2("/sys", MNT_DETACH);
+	return r;
 }
 
 static const char *node_name(const void *context, size_t i)

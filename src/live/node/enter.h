@@ -21,8 +21,7 @@ int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err);
 struct gn_name_files {
 	char host_name[HOST_NAME_MAX + 1], domain_name[HOST_NAME_MAX + 1]; /* the domain may be empty */
 	char *hostname, *hosts, *resolv_conf, *host_conf;
-	/* The node is in an Ethernet topology. Otherwise a host program keeps the machine's resolv.conf. */
-	bool has_resolver;
+	bool has_server; /* resolv.conf names a name server of the topology */
 };
 
 /* Generate the files of the node named @node from @hosts, a descriptor from gn_hosts_open(). The caller must

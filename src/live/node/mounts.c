@@ -148,44 +148,6 @@ static int mount_overlay(const char *dir, const char *own)
 	return r;
 }
 
-/* Recreate the entry @name of the directory @from in @to, as a symbolic link or a bind mount. */
-static int mirror_entry(int from, int to, const char *name)
-{
-	char target[PATH_MAX] = "";
-	struct stat st;
-
-	if (readlinkat(from, name, target, sizeof(target) - 1) >= 0)
-		return symlinkat(target, to, name) < 0 ? -errno : 0;
-	GN_CLEANUP(gn_close_p)
-	int tree = open_tree(from, name, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
-
-	if (tree < 0 || fstat(tree, &st) < 0 ||
-	    (S_ISDIR(st.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0)) < 0)
-		return -errno;
-	return move_mount(tree, "", to, name, MOVE_MOUNT_F_EMPTY_PATH) < 0 ? -errno : 0;
-}
-
-/*
- * Cover @dir with a tmpfs that has the same entries. This is slower than an overlay, but also works if the
- * result is on NFS, and in a user namespace if @dir contains mounts, as /etc does in a container.
- */
-static int mount_mirror(const char *dir)
-{
-	DIR *from = opendir(dir);
-
-	if (!from)
-		return -errno;
-	GN_CLEANUP(gn_close_p)
-	int to = mount("tmpfs", dir, "tmpfs", MS_NODEV, "mode=755") < 0 ? -1 : open(dir, O_PATH | O_CLOEXEC);
-	int r = to < 0 ? -errno : 0;
-
-	for (const struct dirent *e; r == 0 && (e = readdir(from));)
-		if (strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
-			r = mirror_entry(dirfd(from), to, e->d_name);
-	closedir(from);
-	return r;
-}
-
 /* Return whether a file that is created in @dir would be stored in the mount that covers @cover. In a user
  * namespace, an overlay cannot copy up the directories of other users. */
 static bool is_covered_by(const char *dir, const char *cover)
@@ -202,14 +164,13 @@ static int make_mount_point(const char *path, const char *own, const struct gn_p
 			    struct overlays *all)
 {
 	GN_CLEANUP(gn_free_p) char *dir = nearest_dir(path);
-	struct stat st;
 	bool covered = false;
 
-	if (!dir || !strcmp(dir, "/") || lstat(path, &st) == 0) /* a dangling symbolic link */
+	if (!dir || !strcmp(dir, "/"))
 		return -ENOENT;
 	for (uint32_t i = 0; i < all->n; i++)
 		covered |= is_covered_by(dir, all->dirs[i]);
-	const int r = covered || mount_overlay(dir, own) == 0 ? 0 : mount_mirror(dir);
+	const int r = covered || mount_overlay(dir, own) == 0 ? 0 : gn_mount_mirror(dir);
 
 	if (r < 0)
 		return r;
@@ -270,7 +231,7 @@ static int prepare_file(const struct gn_topology *t, uint32_t node, const char *
 			       strerror(-r), u->uid);
 	if (private_dir)
 		r = write_private(own, rest, text, n, u);
-	else if (access(file->name, F_OK) < 0)
+	else if (lstat(file->name, &(struct stat){ 0 }) < 0) /* a mount can cover even a dangling link */
 		r = make_mount_point(file->name, own, u, overlays);
 	if (r == 0 && !private_dir)
 		r = *ret = write_detached(own, text, n, 0600, u);
@@ -359,6 +320,87 @@ bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, cons
 		may = gn_tree_may_have_files(dir);
 	}
 	return may;
+}
+
+/* ---- links in /etc ---- */
+
+/* The symbolic links in /etc to files that the private directories hide, such as settings that a service of
+ * the machine generates in /run. A link to a directory leads to the node's own, as a program expects of
+ * /etc/httpd/logs. */
+static struct {
+	char **paths;
+	size_t n, cap;
+	bool are_known;
+} hidden_links;
+
+static bool leads_to_hidden_file(const char *link)
+{
+	char target[PATH_MAX] = "";
+	bool is_candidate = false;
+	const char *rest;
+	struct stat st;
+
+	if (readlink(link, target, sizeof(target) - 1) < 0)
+		return false;
+	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++)
+		is_candidate |= strstr(target, private_dirs[i].at) != NULL;
+	GN_CLEANUP(gn_free_p) char *real = is_candidate ? realpath(link, NULL) : NULL;
+
+	return real && (private_dir_of(real, &rest) || private_dir_of(target, &rest)) && !stat(real, &st) &&
+	       S_ISREG(st.st_mode);
+}
+
+/* GN_WALK() would open each of thousands of entries, which takes seconds in the guest kernel. */
+static void find_links_in(const char *path)
+{
+	DIR *dir = opendir(path);
+
+	for (const struct dirent *e; dir && (e = readdir(dir));) {
+		GN_CLEANUP(gn_free_p) char *entry = gn_format("%s/%s", path, e->d_name);
+		struct stat st;
+		const int type =
+			e->d_type == DT_UNKNOWN && !lstat(entry, &st) ? IFTODT(st.st_mode) : e->d_type;
+
+		if (type == DT_DIR && strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
+			find_links_in(entry);
+		else if (type == DT_LNK && leads_to_hidden_file(entry))
+			*GN_APPEND(hidden_links.paths, hidden_links.n, hidden_links.cap) =
+				gn_steal_ptr(&entry);
+	}
+	if (dir)
+		closedir(dir);
+}
+
+void gn_node_mounts_find_links(void)
+{
+	if (!hidden_links.are_known)
+		find_links_in("/etc");
+	hidden_links.are_known = true;
+}
+
+/* Mount each file over its link, unless the user could not read it on the machine either. A file that
+ * gossipnet generates has already covered its link. */
+static int mount_linked_files(const struct gn_program_user *u, struct gn_err *err)
+{
+	for (size_t i = 0; i < hidden_links.n; i++) {
+		const char *link = hidden_links.paths[i];
+
+		if (!leads_to_hidden_file(link))
+			continue;
+		gn_set_effective_user(u->uid, u->gid);
+		const bool is_readable = faccessat(AT_FDCWD, link, R_OK, AT_EACCESS) == 0;
+
+		gn_restore_root();
+		if (!is_readable)
+			continue;
+		GN_CLEANUP(gn_close_p) int tree = gn_mount_clone(link);
+		const int r = tree < 0 ? tree : gn_mount_attach(tree, link);
+
+		if (r < 0)
+			return gn_fail(err, r, "cannot mount the target of the link %s in the node: %s", link,
+				       strerror(-r));
+	}
+	return 0;
 }
 
 /* ---- user ---- */
@@ -593,6 +635,8 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 
 	if (r == 0 && program->n_files) /* an overlay for one of the files may have covered /etc */
 		r = gn_hosts_mount(hosts, t->nodes[node].name, err);
+	if (r == 0)
+		r = mount_linked_files(u, err);
 	if (r == 0)
 		r = program_files_mount(program, &mounts.files, err);
 	if (r == 0)

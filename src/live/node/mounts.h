@@ -49,6 +49,10 @@ const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
 /* Return false if the program of @node has no file in which it could have kept data across a restart. */
 bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir);
 
+/* Find the symbolic links in /etc whose files gn_node_mounts_setup() must keep visible. The main process
+ * calls this function before it starts any process in a node. */
+void gn_node_mounts_find_links(void);
+
 /**
  * gn_node_mounts_setup() - set up the file system of a node. Call it as root, after gn_enter().
  * @dir: absolute path of the node's directory in the result directory; created here.

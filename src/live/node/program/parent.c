@@ -98,6 +98,7 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 
 	if (r < 0)
 		return r;
+	gn_node_mounts_find_links();
 	if (mkdir(nodes, 0755) < 0 && errno != EEXIST)
 		return gn_fail(err, -errno, "cannot create %s/nodes: %m", c->setting.result_dir);
 	if (pipe2(c->begun, O_CLOEXEC) < 0 || pipe2(c->progress, O_CLOEXEC | O_NONBLOCK) < 0)
