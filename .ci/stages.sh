@@ -6,7 +6,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 export CI=true
 # With -g1, the sources compile faster and reports still have line numbers.
 export CFLAGS=-g1
-# NAME.log is the output of a stage. NAME.failed exists until the stage has passed, and lists its failed tests.
+# NAME.log is the output of a stage. NAME.failed exists until the stage has passed, and lists its failed
+# tests.
 records=build/ci
 mkdir -p $records || exit 1
 logs=() times=() status=0 failed_without_tests=0
@@ -28,8 +29,8 @@ stage() {
 	[ $outcome = passed ]
 }
 
-# Print the time of each stage, the flaky and the failed tests with their failed cases, and the totals. A stage
-# that fails without a failed test, such as the linters, counts as one failed case.
+# Print the time of each stage, the flaky and the failed tests with their failed cases, and the totals. A
+# stage that fails without a failed test, such as the linters, counts as one failed case.
 conclude() {
 	echo "==== The stages took $SECONDS s:"
 	printf '%s\n' "${times[@]}"

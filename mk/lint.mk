@@ -35,7 +35,7 @@ lint-layers: $(LIB)
 
 lint-format:
 	$(Q)clang-format --dry-run --Werror $(C_FILES)
-	@! awk 'length > 110 && ($$1 == "\#" || FILENAME ~ /md$$/ && !/^[|!]/) { print FILENAME ":" FNR ": " $$0 }' \
+	@! awk 'length > 110 && ($$1 == "#" || FILENAME ~ /md$$/ && !/^[|!]/) { print FILENAME ":" FNR ": " $$0 }' \
 		$(SHELL_FILES) $(shell git ls-files '*.md') Makefile mk/*.mk | grep . || \
 		{ echo "the lines above are wider than 110 columns"; exit 1; }
 

@@ -6,7 +6,8 @@ need_live
 cd "$work" || exit 1
 chmod 755 .
 
-# Each scenario asserts through the `expect` of its commands. Both NAT routers hide the far end from the other.
+# Each scenario asserts through the `expect` of its commands. Both NAT routers hide the far end from the
+# other.
 cat >nat.yaml <<'Y'
 duration: 120s
 until: done
@@ -55,7 +56,8 @@ my $udp = IO::Socket::INET->new(LocalPort => 80, Proto => "udp");
 my $tcp = IO::Socket::INET->new(LocalPort => 80, Listen => 99);
 while (my $peer = recv($udp, my $data, 9999, 0)) { send $udp, $data, 0, $peer }
 S
-# ask PROTOCOL SECONDS [BYTES]: connect to the service address or get an echo from it, and print the time in ms.
+# ask PROTOCOL SECONDS [BYTES]: connect to the service address or get an echo from it, and print the time in
+# ms.
 cat >ask <<'S'
 use IO::Socket::INET; use Time::HiRes qw(alarm time);
 $SIG{ALRM} = sub { exit 1 };

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Tests flush-arp from inside the nodes: in the schedule, as a manual fault, in the report and in a simulation.
+# Tests flush-arp from inside the nodes: in the schedule, as a manual fault, in the report and in a
+# simulation.
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1

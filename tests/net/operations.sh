@@ -139,7 +139,8 @@ never_ready() {
 	same "a command outlives the program that it stops" "$(sql never/run.db "SELECT outcome FROM command")" passed
 }
 
-# The new image brings a health check. The program crashes in its version "late", once the next step has begun.
+# The new image brings a health check. The program crashes in its version "late", once the next step has
+# begun.
 upgrades() {
 	"$top/tests/tools/make-image.py" --health-cmd true --volume /data checked.tar >/dev/null
 	roll() { gn run nodes.yaml --no-report -o "$1" --set until=done --set "schedule=[$2]" "${@:3}" >"$1.log" 2>&1; }

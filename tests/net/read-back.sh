@@ -55,7 +55,8 @@ async def main():
 asyncio.run(main())
 P
 
-# The columns: the client, the writes that its store keeps, `verify`, and the expected "lost|unverified|reason".
+# The columns: the client, the writes that its store keeps, `verify`, and the expected
+# "lost|unverified|reason".
 # @ is the common beginning of the client's values. A verdict of "unknown" takes the whole timeout.
 cases='
 echo      holes   http: "http://s2/echo/-/$VALUE"                                 => \|20\|.*never written.*"found"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# A few seeded scenarios of tests/service_oracle.py: two for each kind of client and each story of an election.
+# A few seeded scenarios of tests/service_oracle.py: two for each kind of client and each story of an
+# election.
 . "$(dirname "$0")/../lib.sh"
 need_live
 "$top/tests/service_oracle.py" 10 5 | tee "$work/totals" | grep '^#'

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# The coordinator is the one handle of a distributed run: ls, exec, probe, capture, top, fault, set, view and ports.
+# The coordinator is the one handle of a distributed run: ls, exec, probe, capture, top, fault, set, view and
+# ports.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 need_root

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Plugins, files and images reach the agents of a distributed run, whose machines see none of the user's files.
+# Plugins, files and images reach the agents of a distributed run, whose machines see none of the user's
+# files.
 . "$(dirname "$0")/../lib.sh"
 need_root
 chmod 755 "$work" && mkdir -m 777 "$work/project" && cd "$work/project" || exit 1

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # tests/run: alone (it needs valid verdicts)
-# A run on several machines gives one result on one clock, and says when the real network has distorted it. The
-# machines' clocks are hours apart, and the paths between them have a delay of 2 ms and an MTU of 1280.
+# A run on several machines gives one result on one clock, and says when the real network has distorted it.
+# The machines' clocks are hours apart, and the paths between them have a delay of 2 ms and an MTU of 1280.
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# A cluster of three brokers loses the node that all clients use: the study continues at the next address, and a
-# single run waits for its node.
+# A cluster of three brokers loses the node that all clients use: the study continues at the next address, and
+# a single run waits for its node.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 broker() { "$top/tests/broker" "$@"; }

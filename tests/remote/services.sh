@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Test that the files in deploy/ work with systemd, RabbitMQ and gossipnet. tests/deploy is the end-to-end test.
+# Test that the files in deploy/ work with systemd, RabbitMQ and gossipnet. tests/deploy is the end-to-end
+# test.
 . "$(dirname "$0")/../lib.sh"
 command -v systemd-analyze >/dev/null || skip "needs the package systemd"
 cd "$work" || exit 1
