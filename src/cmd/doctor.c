@@ -27,7 +27,7 @@
 static void print_finding(const char *name, int state, const char *use, const char *remedy)
 {
 	printf("  %-22s %-4s needed for %s\n", name, state == 0 ? "yes" : state == -EPERM ? "?" : "NO", use);
-	if (state)
+	if (state && remedy)
 		printf("  %-22s      %s\n", "", remedy);
 }
 
@@ -91,6 +91,14 @@ static bool examine_kernel(void)
 	examine_user_namespaces();
 	for (size_t i = 0; gn_network_feature(i); i++) {
 		const struct gn_feature *f = gn_network_feature(i);
+		const enum gn_module_state module = gn_network_module_state(f);
+
+		if (module != GN_MODULE_SETTLED) {
+			print_finding(f->name, module == GN_MODULE_LOADABLE ? 0 : -EPERM, f->use, NULL);
+			printf("  %-22s      not tested, because the module %s can add interfaces to the machine\n",
+			       "", f->module);
+			continue;
+		}
 		struct gn_err err = { "" };
 		const int r = gn_environment_probe(f, &err);
 
@@ -128,7 +136,7 @@ static void examine_tools(int guest)
 		{ "dnsmasq", "dnsmasq-base", "DHCP and DNS servers" },
 		{ "gnuplot", "gnuplot-nox", "plots (gossipnet plot)" },
 		{ "ip", "iproute2", "inspecting addresses and routes in a node (gossipnet exec)" },
-		{ "iptables-legacy", "iptables", "the firewall and NAT keys masquerade, forward and drop" },
+		{ "iptables", "iptables", "the firewall and NAT keys masquerade, forward and drop" },
 		{ "ospfd", "frr", "routing: ospf" },
 		{ "ovs-vswitchd", "openvswitch-switch", "stp: rstp (falls back to STP if missing)" },
 		{ "ping", "iputils-ping", "checks, and measuring round-trip times (gossipnet exec)" },

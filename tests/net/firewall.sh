@@ -60,13 +60,14 @@ same "the events arrive over TCP" "$(sql memberlist/run.db "SELECT count(*) FROM
 same "nobody is suspected" "$(sql memberlist/run.db "SELECT count(*) FROM belief WHERE state <> 'alive' AND t_ns < 25e8")" 0
 same "all messages are well-formed" "$(sql memberlist/run.db "SELECT total(value) FROM node_stat WHERE key = 'malformed'")" 0.0
 
-# with_iptables FILE ARGUMENTS...: run gossipnet with FILE mounted over iptables-legacy-restore.
+# with_iptables FILE ARGUMENTS...: run gossipnet with FILE mounted over both variants of iptables.
 with_iptables() {
 	# shellcheck disable=SC2016
-	unshare -m sh -c 'mount --bind "$0" /usr/sbin/iptables-legacy-restore && exec "$GN" "$@"' "$@" 2>&1
+	unshare -m sh -c 'for kind in legacy nft; do mount --bind "$0" /usr/sbin/iptables-$kind-restore; done
+		exec "$GN" "$@"' "$@" 2>&1
 }
 has "without iptables" "$(with_iptables /dev/null run net.yaml -o none)" 'install the package iptables$'
 has "the guest kernel is suggested if the host kernel rejects the rules" "$(with_iptables /bin/false run net.yaml --kernel host -o none)" \
-	'this kernel has no legacy iptables.*guest'
+	'this kernel has no iptables.*guest'
 check "no result directory is created" test ! -e none
 finish

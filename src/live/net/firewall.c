@@ -5,9 +5,18 @@
 #include "live/netlink/namespace.h"
 #include "util/text.h"
 
-#define RESTORE	 "iptables-legacy-restore"
-#define RESTORE6 "ip6tables-legacy-restore"
-#define PACKAGE	 "iptables"
+#define PACKAGE "iptables"
+
+/* The programs that load the rules for IPv4 and for IPv6, in the order in which they are tried. */
+static const char *const restorers[2][2] = { { "iptables-legacy-restore", "iptables-nft-restore" },
+					     { "ip6tables-legacy-restore", "ip6tables-nft-restore" } };
+
+static int find_restorer(struct gn_err *err)
+{
+	return gn_daemon_find(restorers[0][0], PACKAGE, NULL, NULL)
+		       ? gn_daemon_find(restorers[0][1], PACKAGE, NULL, err)
+		       : 0;
+}
 
 static bool has_nat(const struct gn_setup *s)
 {
@@ -33,11 +42,17 @@ bool gn_firewall_has_drops(const struct gn_topology *t)
 	return false;
 }
 
+bool gn_firewall_has_ipv6(const struct gn_topology *t)
+{
+	return gn_firewall_has_drops(t) && gn_ipv6_enabled(t->ethernet) &&
+	       access("/proc/sys/net/ipv6", F_OK) == 0;
+}
+
 int gn_firewall_installed(const struct gn_topology *t, struct gn_err *err)
 {
 	if (!gn_firewall_has_nat(t) && !gn_firewall_has_drops(t))
 		return 0;
-	const int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err);
+	const int r = find_restorer(err);
 
 	return r ? gn_wrap(err, r, "`masquerade`, `forward` and `drop` need iptables") : 0;
 }
@@ -98,37 +113,34 @@ static void put_rules4(const void *setup, FILE *f)
 
 /* ---- loading the rules ---- */
 
-static int restore(const struct gn_setup *s, int family, int netns, struct gn_err *err)
+static int restore(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(family == AF_INET ? put_rules4 : put_drops, s);
+	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(ipv6 ? put_drops : put_rules4, s);
+	const char *argv[] = { restorers[ipv6][0], "rules", NULL };
 	const struct gn_daemon_options o = {
-		.argv = (const char *const[]){ family == AF_INET ? RESTORE : RESTORE6, "rules", NULL },
+		.argv = argv,
 		.netns = netns,
 		.capabilities = GN_CAP(NET_ADMIN) | GN_CAP(NET_RAW),
 		.files = (const struct gn_daemon_file[]){ { "rules", rules }, { NULL, NULL } },
 	};
 
+	if (gn_daemon_run(&o, NULL, NULL, err) == 0)
+		return 0;
+	argv[0] = restorers[ipv6][1];
 	return gn_daemon_run(&o, NULL, NULL, err);
-}
-
-static int load(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *err)
-{
-	int r = restore(s, AF_INET, netns, err);
-
-	if (!r && s->n_drops && ipv6 && access("/proc/sys/net/ipv6", F_OK) == 0)
-		r = restore(s, AF_INET6, netns, err);
-	return r;
 }
 
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
 	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
-	const int r = s && (s->n_drops || has_nat(s)) ? load(s, gn_ipv6_enabled(t->ethernet), netns, err) : 0;
+	int r = s && (s->n_drops || has_nat(s)) ? restore(s, false, netns, err) : 0;
 
+	if (!r && s && s->n_drops && gn_firewall_has_ipv6(t))
+		r = restore(s, true, netns, err);
 	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
 
-int gn_firewall_probe(struct gn_err *err)
+int gn_firewall_probe(bool ipv6, struct gn_err *err)
 {
 	const struct gn_forward forward = { { 1, true, true }, gn_ip_from_u32(0x0a000001, 32), 1, false };
 	struct gn_interface i = { .name = "p0", .masquerade = true, .forwards = &forward, .n_forwards = 1 };
@@ -136,9 +148,9 @@ int gn_firewall_probe(struct gn_err *err)
 		.interfaces = &i, .n_interfaces = 1, .drops = &forward.port, .n_drops = 1
 	};
 	GN_NETNS_GUARD here = { .fd = -1 };
-	int r = gn_daemon_find(RESTORE, PACKAGE, NULL, err) ? -ENOPKG : gn_netns_guard_open(&here, err);
+	int r = find_restorer(err) ? -ENOPKG : gn_netns_guard_open(&here, err);
 
 	if (!r)
-		r = load(&s, true, here.fd, err);
+		r = restore(&s, ipv6, here.fd, err);
 	return r == -ECHILD ? -EOPNOTSUPP : r;
 }

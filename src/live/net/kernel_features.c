@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 
 #include "live/net/firewall.h"
 #include "live/net/network.h"
@@ -18,6 +19,7 @@
 #include "live/shaper/cut.h"
 #include "live/shaper/qdisc.h"
 #include "topo/check.h"
+#include "util/log.h"
 #include "util/spawn.h"
 
 #define PROBE_INDEX  100 /* index of the interface that a probe creates */
@@ -153,7 +155,12 @@ static int probe_rstp(struct gn_nl_batch *b, struct gn_err *err)
 
 static int probe_firewall(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 {
-	return gn_firewall_probe(err);
+	return gn_firewall_probe(false, err);
+}
+
+static int probe_firewall6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
+{
+	return gn_firewall_probe(true, err);
 }
 
 static int probe_ipv6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
@@ -191,6 +198,7 @@ enum {
 	GRE,
 	IPV6,
 	FIREWALL,
+	FIREWALL6,
 	RSTP,
 	SOCKET_DIAG,
 	PACKET
@@ -208,14 +216,18 @@ static const struct gn_feature features[] = {
 		  "CONFIG_BPF_SYSCALL, CONFIG_NET_CLS_BPF, CONFIG_NET_SCH_INGRESS", probe_cut },
 	[SHARED] = { "ifb", "switches whose members share one rate",
 		     "CONFIG_IFB, CONFIG_NET_SCH_INGRESS, CONFIG_NET_CLS_U32, CONFIG_NET_ACT_MIRRED",
-		     probe_shared },
+		     probe_shared, "ifb" },
 	[VLANS] = { "802.1Q", "VLANs", "CONFIG_VLAN_8021Q, CONFIG_BRIDGE_VLAN_FILTERING", probe_vlans },
 	[VXLAN] = { "VXLAN", "tunnel: vxlan", "CONFIG_VXLAN", probe_vxlan },
-	[IPIP] = { "IPIP", "tunnel: ipip", "CONFIG_NET_IPIP", probe_ipip },
-	[GRE] = { "GRE", "tunnel: gre", "CONFIG_NET_IPGRE", probe_gre },
+	[IPIP] = { "IPIP", "tunnel: ipip", "CONFIG_NET_IPIP", probe_ipip, "ipip", "tunl0" },
+	[GRE] = { "GRE", "tunnel: gre", "CONFIG_NET_IPGRE", probe_gre, "ip_gre",
+		  "gre0, gretap0 and erspan0" },
 	[IPV6] = { "IPv6", "IPv6 addresses", "CONFIG_IPV6", probe_ipv6 },
-	[FIREWALL] = { "legacy iptables", "masquerade, forward and drop",
-		       "CONFIG_IP_NF_NAT, CONFIG_IP_NF_RAW, CONFIG_IP6_NF_RAW", probe_firewall },
+	[FIREWALL] = { "iptables", "masquerade, forward and drop",
+		       "CONFIG_NFT_COMPAT and CONFIG_NFT_NAT, or CONFIG_IP_NF_NAT and CONFIG_IP_NF_RAW",
+		       probe_firewall },
+	[FIREWALL6] = { "ip6tables", "drop with IPv6", "CONFIG_NFT_COMPAT or CONFIG_IP6_NF_RAW",
+			probe_firewall6 },
 	[RSTP] = { "macvlan and tun", "stp: rstp", "CONFIG_MACVLAN, CONFIG_TUN", probe_rstp },
 	[SOCKET_DIAG] = { "TCP socket monitoring", "power-off and reset-connections", "CONFIG_INET_DIAG",
 			  probe_socket_diag },
@@ -225,6 +237,34 @@ static const struct gn_feature features[] = {
 const struct gn_feature *gn_network_feature(size_t i)
 {
 	return i < GN_ARRAY_LEN(features) ? &features[i] : NULL;
+}
+
+/* Return: 1 if the kernel's index of modules lists @module, 0 if not, or -1 if there is no index. */
+static int is_indexed(const char *module)
+{
+	struct utsname u;
+
+	uname(&u);
+	GN_CLEANUP(gn_free_p) char *path = gn_format("/lib/modules/%s/modules.dep", u.release);
+	GN_CLEANUP(gn_free_p) char *file = gn_format("/%s.ko", module), *line = NULL;
+	GN_CLEANUP(gn_fclose_p) FILE *index = fopen(path, "re");
+
+	for (size_t size = 0; index && getline(&line, &size, index) > 0;)
+		if (strstr(line, file))
+			return 1;
+	return index ? 0 : -1;
+}
+
+/* A container has no index, but the machine's kernel still loads modules for it. */
+enum gn_module_state gn_network_module_state(const struct gn_feature *f)
+{
+	GN_CLEANUP(gn_free_p) char *loaded = f->module ? gn_format("/sys/module/%s", f->module) : NULL;
+
+	if (!loaded || !access(loaded, F_OK) || access("/proc/modules", F_OK))
+		return GN_MODULE_SETTLED;
+	const int indexed = is_indexed(f->module);
+
+	return indexed > 0 ? GN_MODULE_LOADABLE : indexed ? GN_MODULE_UNKNOWN : GN_MODULE_SETTLED;
 }
 
 static int try_feature(const void *feature, struct gn_err *err)
@@ -353,6 +393,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		[GRE] = gn_ethernet_has(t, GN_INTERFACE_GRE),
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
 		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
+		[FIREWALL6] = gn_firewall_has_ipv6(t),
 		[RSTP] = gn_rstp_any_uses_ovs(t),
 		[SOCKET_DIAG] = ends_connections(t),
 		[PACKET] = !in_kernel,
@@ -363,8 +404,14 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		const size_t used = strlen(missing.text);
 		const struct gn_feature *f = &features[i];
 		struct gn_err one;
+		const bool adds_devices =
+			needed[i] && f->devices && gn_network_module_state(f) != GN_MODULE_SETTLED;
 		int r = needed[i] ? gn_network_probe(f, &one) : 0;
 
+		if (r == 0 && adds_devices)
+			gn_log(GN_LOG_INFO,
+			       "the kernel has loaded the module %s, which adds %s to the machine's interfaces until `sudo modprobe -r %s`",
+			       f->module, f->devices, f->module);
 		if (r == -EOPNOTSUPP)
 			snprintf(missing.text + used, sizeof(missing.text) - used, "%s%s (%s), needed for %s",
 				 used ? "; no " : "this kernel has no ", f->name, f->config, f->use);

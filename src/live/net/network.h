@@ -43,11 +43,21 @@ struct gn_feature {
 	const char *name;   /* "netem", "veth", ... */
 	const char *use;    /* what needs it: "shaped links (delay, jitter, loss, rate)" */
 	const char *config; /* the kernel option, "CONFIG_NET_SCH_NETEM" */
-	int (*probe)(struct gn_nl_batch *b,
-		     /* Try the feature in a new namespace, with an rtnetlink batch; NULL if creating the
-		      * namespace is the test. */
-		     struct gn_err *err);
+	/* Try the feature in a new namespace, with an rtnetlink batch; NULL if creating the namespace is the
+	 * test. */
+	int (*probe)(struct gn_nl_batch *b, struct gn_err *err);
+	/* If not NULL, @probe makes the kernel load this module, which can add interfaces to the machine's
+	 * own namespace. @devices names them, unless distributions usually switch them off. */
+	const char *module, *devices;
 };
+
+enum gn_module_state {
+	GN_MODULE_SETTLED,  /* a probe cannot change the machine's interfaces */
+	GN_MODULE_LOADABLE, /* the module is installed, but not loaded */
+	GN_MODULE_UNKNOWN,  /* the module is not loaded, and may be installed */
+};
+
+enum gn_module_state gn_network_module_state(const struct gn_feature *f);
 
 /* Return entry @i of the list of kernel features that gossipnet uses, or NULL after the last entry. */
 const struct gn_feature *gn_network_feature(size_t i);
