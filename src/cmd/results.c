@@ -13,6 +13,7 @@
 #include "live/control/running.h"
 #include "report/export/export.h"
 #include "report/html_template.h"
+#include "report/numbers.h"
 #include "report/plot/comparison.h"
 #include "report/plot/plot.h"
 #include "report/report.h"
@@ -37,7 +38,8 @@ static void print_run(const struct gn_running *r)
 	if (*r->name == '?')
 		printf("%-20s %8d %7s  %-7s %-10s %8s  %s\n", "?", r->pid, "?", "?", r->phase, "?", "?");
 	else
-		printf("%-20s %8d %7" PRIu32 "  %-7s %-10s %7" PRIu64 "s  %s\n", r->name, r->pid, r->nodes,
+		printf("%s%*s %8d %7" PRIu32 "  %-7s %-10s %7" PRIu64 "s  %s\n", r->name,
+		       GN_MAX(20 - gn_text_columns(r->name), 0), "", r->pid, r->nodes,
 		       r->guest ? "uml" : "host", r->phase, (uint64_t)(r->elapsed / GN_SEC), r->dir);
 	if (r->machines)
 		printf("  distributed over %" PRIu32 " machine%s\n", r->machines,

@@ -11,7 +11,10 @@
 #include "config/selector_keys.h"
 
 /* YAML reads an unquoted 12 as a number, but it is also a valid name. */
-#define NAME "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$\""
+#define NAME	   "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$\""
+#define ANY_LETTER "A-Za-z0-9_\\u00a0-\\uffff"
+#define TITLE \
+	"\"type\": [\"string\", \"integer\"], \"pattern\": \"^[" ANY_LETTER "][" ANY_LETTER ".-]{0,62}$\""
 /* A reference may spell a region with spaces and accents. */
 #define LETTER	      "A-Za-z0-9_\\u00c0-\\u1eff"
 #define REFERENCE     "\"type\": [\"string\", \"integer\"], \"pattern\": \"^[" LETTER "][" LETTER ". -]{0,62}$\""
@@ -26,6 +29,7 @@
 /* Schema fragments of the types that do not depend on the key. */
 static const char *const constants[] = {
 	[GN_TYPE_NAME] = NAME,
+	[GN_TYPE_TITLE] = TITLE,
 	[GN_TYPE_REFERENCE] = REFERENCE,
 	[GN_TYPE_REFERENCES] = NAME_OR_NAMES,
 	[GN_TYPE_PAIR] = PAIR,
@@ -205,6 +209,7 @@ static void write_plain_type(const struct json *j, const struct gn_key *k, int i
 
 	switch (k->type) {
 	case GN_TYPE_NAME:
+	case GN_TYPE_TITLE:
 	case GN_TYPE_REFERENCE:
 	case GN_TYPE_REFERENCES:
 	case GN_TYPE_PAIR:

@@ -799,7 +799,7 @@ static const struct gn_key capture_keys[] = {
 const struct gn_schema gn_capture_schema = GN_SCHEMA("capture", capture_keys, gn_raw_capture, "{nodes: n1}");
 
 static const struct gn_key topology_keys[] = {
-	{ "name", "name of the topology, used to name the result directory", GN_TYPE_NAME, FIELD(gn_raw_topology, name),
+	{ "name", "name of the topology, used to name the result directory", GN_TYPE_TITLE, FIELD(gn_raw_topology, name),
 	  .default_note = "the file name without .yaml" },
 	{ "seed", "seed for all randomness: graphs, overlay, protocol, schedule and netem", GN_TYPE_UINT,
 	  FIELD(gn_raw_topology, seed), .max = UINT64_MAX, .value = "1" },

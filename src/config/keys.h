@@ -11,7 +11,8 @@
 #include "gossipnet/protocol.h"
 
 enum gn_type {
-	GN_TYPE_NAME,	   /* a new name: letters, digits, "-", "_" and "." */
+	GN_TYPE_NAME,	   /* a new name: ASCII letters, digits, "-", "_" and "." */
+	GN_TYPE_TITLE,	   /* the name of a topology or a study, which may have letters of any script */
 	GN_TYPE_REFERENCE, /* the name of an existing node or group */
 	GN_TYPE_STRING,
 	GN_TYPE_CHOICE,
@@ -377,5 +378,7 @@ static inline struct gn_location gn_location_of(const struct gn_field *f, const 
 /* Validate the name of a node, group or topology. Return: NULL if it is valid, otherwise a phrase such as
  * "is empty" for an error message. */
 const char *gn_name_error(const char *name);
+/* The same for a GN_TYPE_TITLE. */
+const char *gn_title_error(const char *name);
 
 #endif

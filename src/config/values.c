@@ -14,6 +14,7 @@
 #include "config/program_keys.h"
 #include "config/scalar.h"
 #include "config/selector_keys.h"
+#include "util/printable.h"
 
 /* Looks up keys in a schema and explains unknown keys with a hint at the intended one. */
 
@@ -117,6 +118,7 @@ static bool is_quantity(enum gn_type t)
 /* A description of each type, to complete the message "KEY must be ...". */
 static const char *const type_descriptions[] = {
 	[GN_TYPE_NAME] = "a name",
+	[GN_TYPE_TITLE] = "a name",
 	[GN_TYPE_REFERENCE] = "a name",
 	[GN_TYPE_STRING] = "a string",
 	[GN_TYPE_CHOICE] = "a keyword",
@@ -241,24 +243,37 @@ static bool out_of_range(struct walk *w, const struct gn_key *k, const struct gn
 	return false;
 }
 
-const char *gn_name_error(const char *name)
+static const char *name_error(const char *name, bool is_title)
 {
-	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.";
+	static const char ascii[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.";
 
 	if (!*name)
 		return "is empty";
-	if (strspn(name, letters) != strlen(name))
-		return "may contain only letters, digits, \"-\", \"_\" and \".\"";
+	for (const char *c = name; *(c += strspn(c, ascii)); c += gn_printable_length(c))
+		if (!is_title || gn_printable_length(c) < 2)
+			return is_title ? "may contain only letters, digits, \"-\", \"_\" and \".\""
+					: "may contain only ASCII letters, digits, \"-\", \"_\" and \".\"";
 	if (*name == '-' || *name == '.')
 		return "must not start with \"-\" or \".\"";
 	if (strlen(name) > GN_NODE_NAME_MAX)
-		return "is longer than 63 characters";
+		return name[strspn(name, ascii)] ? "is longer than 63 bytes in UTF-8"
+						 : "is longer than 63 characters";
 	return NULL;
+}
+
+const char *gn_name_error(const char *name)
+{
+	return name_error(name, false);
+}
+
+const char *gn_title_error(const char *name)
+{
+	return name_error(name, true);
 }
 
 static bool decode_name(struct walk *w, const struct gn_key *k, const struct gn_yaml *y)
 {
-	const char *why = gn_name_error(y->text);
+	const char *why = name_error(y->text, k->type == GN_TYPE_TITLE);
 
 	if (why)
 		gn_diag_error(w->diag, y->loc, "%s \"%s\" %s", k->name, y->text, why);
@@ -442,7 +457,7 @@ static bool decode_scalar(struct walk *w, const struct gn_key *k, const struct g
 		return decode_boolean(w, k, y, f);
 	if (k->type == GN_TYPE_UINT || is_quantity(k->type))
 		return decode_number(w, k, y, f);
-	if (k->type == GN_TYPE_NAME && !decode_name(w, k, y))
+	if ((k->type == GN_TYPE_NAME || k->type == GN_TYPE_TITLE) && !decode_name(w, k, y))
 		return false;
 	return decode_text(w, k, y, f);
 }

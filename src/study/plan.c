@@ -146,7 +146,7 @@ static const struct gn_schema series_schema = {
 };
 
 static const struct gn_key study_keys[] = {
-	{ "name", "name of the result directory", GN_TYPE_NAME, FIELD(raw_study, name),
+	{ "name", "name of the result directory", GN_TYPE_TITLE, FIELD(raw_study, name),
 	  .default_note = "the file's name without .study.yaml" },
 	{ "topology", "path of a topology file, or an inline topology", GN_TYPE_TREE, FIELD(raw_study, topology),
 	  .required = true,
@@ -451,7 +451,7 @@ static const char *default_name(struct gn_arena *arena, const char *file)
 	static const char ending[] = ".study";
 	char name[GN_NODE_NAME_MAX + 1];
 
-	gn_name_of_file(file, name);
+	gn_title_of_file(file, name);
 	size_t n = strlen(name), cut = strlen(ending);
 
 	return gn_arena_copy(arena, name, n > cut && !strcmp(name + n - cut, ending) ? n - cut : n);

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 
-printf 'nodes: [{name: n, count: 2}]\n' >t.yaml
+printf 'nodes: [{name: n, count: 2}]\nevents: [{at: 0s}]\n' >t.yaml
 gn sim t.yaml -q
 # Pretend that the clock was ahead during the first run and has been corrected since.
 mv results/t/2* results/t/29991231T235959Z-1
@@ -17,6 +17,15 @@ has "latest after the clock was set back" "$(readlink results/t/latest)" '^20'
 for seed in 10 9; do gn sim t.yaml -q --seed $seed; done
 has "the later one of two runs in a second" "$(readlink results/t/latest)" 'Z-9$'
 same "a topology's file stands for its latest run" "$(gn fidelity t.yaml 2>&1)" "$(gn fidelity t)"
+
+gn sim t.yaml -q --set name=опыт-1
+same "a topology's name may have any script" "$(sql results/опыт-1/latest/run.db "SELECT value FROM meta WHERE key = 'name'")" опыт-1
+cp t.yaml '実験 2.yaml' && gn sim '実験 2.yaml' -q
+check "so may the name that it takes from its file" gn plot 実験_2 -q -o plot.svg
+echo '{name: ряд, topology: t.yaml, seeds: 2}' >s.yaml && gn study s.yaml -q
+check "and a study's name" test -s results/ряд/study.db
+has "but no character that reorders text" "$(gn validate t.yaml --set name=$'a\u202eb' 2>&1)" 'may contain only letters'
+has "a node's name is a host name" "$(gn validate t.yaml --set 'nodes=[{name: узел, count: 2}]' 2>&1)" 'only ASCII letters'
 
 cat >long.yaml <<'Y'
 duration: 100m

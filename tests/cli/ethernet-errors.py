@@ -54,7 +54,7 @@ port=mac: ^"02:00:00:00:00:01"; inside=mac: "02:00:00:00:00:01" | already used b
 port=mtu: ^20 | from 68 to 65535
 port=name: ^a-very-long-interface | is longer than 15 characters
 port=name: ^lo | "lo" is reserved by Linux
-port=name: ^"a b" | may contain only letters
+port=name: ^"a b" | may contain only ASCII letters
 inside=name: ^eth1 | already has an interface named "eth1"
 port=^address: 10.0.1.2/24 | use ip
 port=^gateway: 10.0.1.1 | belongs in a node

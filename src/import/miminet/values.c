@@ -207,7 +207,7 @@ const char *gn_mimi_interface_name(struct mimi *m, const struct gn_yaml *y)
 		return text;
 	MIMI_ERROR(m,
 		   "%s is \"%.60s\"; expected an interface name of up to %d "
-		   "letters, digits, \"-\", \"_\" and \".\"",
+		   "ASCII letters, digits, \"-\", \"_\" and \".\"",
 		   name_of(y), text, GN_INTERFACE_NAME_MAX);
 	return NULL;
 }

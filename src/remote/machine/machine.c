@@ -34,7 +34,8 @@ const char *gn_machine_name_error(const char *word)
 		return "must not be empty";
 	if (*word == '-')
 		return "must not begin with -";
-	return word[strspn(word, allowed)] ? "may contain only letters, digits and . _ - : @ % +" : NULL;
+	return word[strspn(word, allowed)] ? "may contain only ASCII letters, digits and . _ - : @ % +"
+					   : NULL;
 }
 
 const char *gn_machine_file(struct gn_yaml_reader *r, const struct gn_field *f)

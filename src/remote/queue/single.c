@@ -197,7 +197,7 @@ static int create_directory(const json_t *request, const char *output, struct gn
 {
 	struct gn_topology named = { .name = gn_json_get_str(request, "name") };
 
-	if (gn_name_error(named.name) || !gn_parse_u64(gn_json_get_str(request, "seed"), &named.seed))
+	if (gn_title_error(named.name) || !gn_parse_u64(gn_json_get_str(request, "seed"), &named.seed))
 		return gn_fail(err, -EBADMSG, "the run's description at the broker is corrupt");
 	return gn_result_dir_create(ret, &named, output, gn_json_get_str(request, "topology"), err);
 }

@@ -23,8 +23,8 @@ static bool check_name(struct gn_planning *p, const char *name, size_t max, stru
 	if (*name && *name != '.' && !name[strspn(name, letters)] && strlen(name) <= max)
 		return true;
 	gn_diag_error(p->diag, at,
-		      "invalid host name \"%s\"; use 1 to %zu letters, digits, \"-\", \"_\" and \".\"", name,
-		      max);
+		      "invalid host name \"%s\"; use 1 to %zu ASCII letters, digits, \"-\", \"_\" and \".\"",
+		      name, max);
 	return false;
 }
 

@@ -409,7 +409,7 @@ static const struct {
 
 	/* Names */
 	{ "bad names", "nodes: [{name: a b}, {name: -x}, {name: \"\"}, {name: .}]\n",
-	  "t.yaml:1:16: name \"a b\" may contain only letters, digits, \"-\", \"_\" and \".\"\n"
+	  "t.yaml:1:16: name \"a b\" may contain only ASCII letters, digits, \"-\", \"_\" and \".\"\n"
 	  "t.yaml:1:29: name \"-x\" must not start with \"-\" or \".\"\n"
 	  "t.yaml:1:41: name \"\" is empty\n"
 	  "t.yaml:1:53: name \".\" must not start with \"-\" or \".\"\n" },
