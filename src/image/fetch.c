@@ -14,6 +14,7 @@
 #include "util/json_fields.h"
 #include "util/log.h"
 #include "util/printable.h"
+#include "util/privileges.h"
 #include "util/spawn.h"
 
 enum { MEMBERS_MAX = 20000, LINKS_MAX = 8 };
@@ -209,8 +210,7 @@ static bool is_refusal(int r, const struct gn_err *err)
 /* Under sudo, skopeo finds only root's credentials. The paths are those of containers-auth.json(5). */
 static int inspect_with_credentials(struct registry *g, const char *digest, struct gn_err *err)
 {
-	const char *uid = geteuid() ? NULL : getenv("SUDO_UID");
-	const struct passwd *user = uid ? getpwuid((uid_t)strtoul(uid, NULL, 10)) : NULL;
+	const struct passwd *user = gn_sudo_uid() ? getpwuid(gn_sudo_uid()) : NULL;
 	int r = inspect(g, digest, err);
 
 	for (int i = 0; user && i < 3 && is_refusal(r, err); i++) {

@@ -114,9 +114,8 @@ int gn_capabilities_keep_across_exec(struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot pass the capabilities on to the command: %m") : 0;
 }
 
-void gn_set_effective_user(uid_t uid, gid_t gid)
+static void set_effective_ids(uid_t uid, gid_t gid)
 {
-	setgroups(0, NULL);
 	if ((setegid(gid) == 0 || is_harmless_failure(errno)) &&
 	    (seteuid(uid) == 0 || is_harmless_failure(errno)))
 		return;
@@ -126,10 +125,33 @@ void gn_set_effective_user(uid_t uid, gid_t gid)
 	_exit(EXIT_FAILURE);
 }
 
+void gn_set_effective_user(uid_t uid, gid_t gid)
+{
+	setgroups(0, NULL);
+	set_effective_ids(uid, gid);
+}
+
+bool gn_act_as_sudo_user(void)
+{
+	const uid_t uid = gn_sudo_uid();
+
+	if (!uid)
+		return false;
+	const char *gid_text = getenv("SUDO_GID");
+	const gid_t gid = gid_text ? (gid_t)strtoul(gid_text, NULL, 10) : uid;
+	const struct passwd *p = getpwuid(uid);
+
+	if (!p || initgroups(p->pw_name, gid) < 0)
+		setgroups(0, NULL);
+	set_effective_ids(uid, gid);
+	return true;
+}
+
 void gn_restore_root(void)
 {
 	if (seteuid(getuid()) < 0 || setegid(getgid()) < 0)
 		abort();
+	setgroups(0, NULL);
 }
 
 bool gn_switch_to_dir_owner(const char *directory)

@@ -80,6 +80,8 @@ int gn_capabilities_keep_across_exec(struct gn_err *err);
 /* Set the effective user and group until gn_restore_root() is called, so that paths supplied by a user are
  * opened with that user's permissions instead of root's. If root may not do that, the process exits. */
 void gn_set_effective_user(uid_t uid, gid_t gid);
+/* The same for the user of gn_sudo_uid(), with that user's groups. Return: whether there is such a user. */
+bool gn_act_as_sudo_user(void);
 void gn_restore_root(void);
 
 /*

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "util/privileges.h"
+
 enum { MAX_ATTEMPTS = 100 };
 
 /* When root (typically under sudo) creates a file in a user's directory, give the file to that user. */
@@ -44,10 +46,7 @@ static int open_temporary(const char *path, struct gn_save *s)
 /* Root must not follow a symbolic link that belongs to another user, unless that user invoked sudo. */
 static bool is_unsafe_link(const struct stat *st)
 {
-	const char *sudo_uid = getenv("SUDO_UID");
-
-	return !geteuid() && S_ISLNK(st->st_mode) && st->st_uid &&
-	       (!sudo_uid || st->st_uid != strtoul(sudo_uid, NULL, 10));
+	return !geteuid() && S_ISLNK(st->st_mode) && st->st_uid && st->st_uid != gn_sudo_uid();
 }
 
 int gn_save_open(const char *path)

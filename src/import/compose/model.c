@@ -492,7 +492,7 @@ static const char *project_name(const struct gn_model_scope *s, const struct gn_
 	if (variable && strcmp(variable->text, normalize_name(l, variable->loc, variable->text)))
 		gn_model_fail(
 			l, variable->loc,
-			"COMPOSE_PROJECT_NAME must consist of lowercase letters, digits, - and _, and start with a letter or digit");
+			"COMPOSE_PROJECT_NAME must consist of lowercase ASCII letters, digits, - and _, and start with a letter or digit");
 	if (variable && *variable->text)
 		return variable->text;
 	GN_EACH (file, files) {
@@ -602,8 +602,7 @@ bool gn_compose_read(struct gn_yaml_reader *r, const struct gn_compose_options *
 {
 	const size_t errors = gn_diag_count(r->diag),
 		     max = GN_MIN(r->limits->file_bytes, GN_MODEL_FILE_BYTES);
-	const char *sudo_uid = geteuid() ? NULL : getenv("SUDO_UID"), *sudo_gid = getenv("SUDO_GID");
-	const uid_t uid = sudo_uid ? (uid_t)strtoul(sudo_uid, NULL, 10) : 0;
+	const uid_t uid = gn_sudo_uid();
 	const struct passwd *user = uid ? getpwuid(uid) : NULL;
 	struct gn_model_loader l = {
 		.reader = r,
@@ -617,7 +616,7 @@ bool gn_compose_read(struct gn_yaml_reader *r, const struct gn_compose_options *
 	};
 
 	if (l.under_sudo)
-		gn_set_effective_user(uid, sudo_gid ? (gid_t)strtoul(sudo_gid, NULL, 10) : uid);
+		gn_act_as_sudo_user();
 	const bool complete = try_project(&l, o, ret);
 
 	if (l.under_sudo)

@@ -533,12 +533,10 @@ static void check_name(struct gn_planning *p, const struct gn_yaml *at, const ch
 /* Return whether gossipnet runs under sudo, and the user who invoked sudo may not read the image at @path. */
 static bool only_root_can_read(const char *path)
 {
-	const char *uid = geteuid() ? NULL : getenv("SUDO_UID"), *gid = getenv("SUDO_GID");
-	GN_CLEANUP(gn_free_p) char *index = uid ? gn_format("%s/index.json", path) : NULL;
+	GN_CLEANUP(gn_free_p) char *index = gn_format("%s/index.json", path);
 
-	if (!uid)
+	if (!gn_act_as_sudo_user())
 		return false;
-	gn_set_effective_user((uid_t)strtoul(uid, NULL, 10), (gid_t)strtoul(gid ? gid : uid, NULL, 10));
 	const bool denied = (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) && errno == EACCES) ||
 			    (faccessat(AT_FDCWD, index, R_OK, AT_EACCESS) && errno == EACCES);
 

@@ -8,6 +8,8 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
+#include "util/privileges.h"
+
 /* Format the IP address of a socket for a URL: IPv6 in brackets, and an IPv4-mapped address as IPv4. */
 static void address_text(const struct sockaddr *a, char *out, size_t size)
 {
@@ -122,11 +124,10 @@ static int open_listener(const char *where, struct gn_listener *ret, struct gn_e
 /* Generate the random access tokens of a server that listens on @listener. Return: 0 or -Exxx. */
 static int generate_tokens(struct gn_web_access *a, const struct gn_listener *listener, struct gn_err *err)
 {
-	const char *sudo = getenv("SUDO_UID");
 	uint8_t random[GN_TOKEN_DIGITS];
 
 	a->listener = listener;
-	a->user = geteuid() || !sudo ? geteuid() : (uid_t)strtoul(sudo, NULL, 10);
+	a->user = geteuid() ? geteuid() : gn_sudo_uid();
 	if (getrandom(random, sizeof(random), 0) != sizeof(random))
 		return gn_fail(err, -errno, "cannot generate an access token: %m");
 	for (int i = 0; i < GN_TOKEN_DIGITS; i++) {
