@@ -5,6 +5,7 @@
 
 #include "hunt/hunter.h"
 #include "hunt/output.h"
+#include "store/directory.h"
 #include "store/tree.h"
 #include "util/log.h"
 #include "util/printable.h"
@@ -440,6 +441,8 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 		if (h.spent_before)
 			gn_log(GN_LOG_INFO, "resuming the hunt in %s", o->dir);
 		remove_outdated_files(o->dir);
+		GN_CLEANUP(gn_cleaner_dismiss) struct gn_cleaner guard = gn_result_dir_guard(o->dir, false);
+
 		h.pool = h.live && !o->executor ? gn_live_pool_new(o, h.journal) : NULL;
 		r = o->subject->metric ? maximize(&h, err)
 		    : h.pool	       ? search_with_pool(&h, err)

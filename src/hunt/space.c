@@ -181,7 +181,7 @@ static int probe(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t nod
 
 	limited.actions = planned.actions;
 	limited.n_actions = planned.n;
-	return gn_cgroups_check(&limited, why);
+	return gn_cgroups_check(&limited, false, why);
 }
 
 /* Return whether the same kinds apply to two nodes, so that large networks need few probes. */

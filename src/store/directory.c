@@ -13,6 +13,7 @@
 
 #include "store/reader.h"
 #include "store/tree.h"
+#include "util/log.h"
 #include "util/save.h"
 #include "util/spawn.h"
 
@@ -544,6 +545,42 @@ void gn_result_dir_chown_tree(const char *path)
 
 	if (above && needs_chown(above, &st))
 		gn_tree_chown(dir, 0, st.st_uid, st.st_gid);
+}
+
+struct guarded {
+	int dir;
+	bool has_containers;
+};
+
+/* The second pass finds what the nodes have created while they were dying. The descriptor keeps it away from
+ * a new result with the same name. */
+static void hand_over(const void *context)
+{
+	const struct guarded *g = context;
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", g->dir);
+	for (int pass = 0; pass < 2; pass++) {
+		sleep(pass);
+		if (g->has_containers)
+			gn_result_dir_reclaim(path, NULL);
+		gn_result_dir_chown_tree(path);
+	}
+}
+
+struct gn_cleaner gn_result_dir_guard(const char *path, bool has_containers)
+{
+	GN_CLEANUP(gn_close_p) int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_free_p) char *above = gn_format("%s/..", path);
+	struct gn_cleaner c = { 0 };
+	struct gn_err err;
+	struct stat st;
+
+	if ((has_containers || needs_chown(above, &st)) &&
+	    gn_cleaner_start(&c, hand_over, &(struct guarded){ dir, has_containers }, dir, &err) < 0)
+		gn_log(GN_LOG_WARNING, "%s; if this process is killed, run gossipnet reclaim %s", err.text,
+		       path);
+	return c;
 }
 
 void gn_result_dir_keep_logs(const struct gn_result_dir *f, const char *reason)

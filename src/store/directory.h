@@ -7,6 +7,7 @@
 #define GN_STORE_DIRECTORY_H
 
 #include "topo/topology.h"
+#include "util/cleaner.h"
 #include "util/err.h"
 
 /* Append @reason to the log in the result directory @path, and record the run as failed with the key
@@ -61,6 +62,11 @@ int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct
 /* Under sudo, change the owner of a directory and of all root-owned files in it to the owner of its
  * parent. */
 void gn_result_dir_chown_tree(const char *path);
+
+/* Make the directory @path of a run, study or hunt its user's even if the calling process is killed: start a
+ * cleaner, if one is needed, that does the work of gn_result_dir_reclaim() and gn_result_dir_chown_tree().
+ * The caller dismisses it. */
+struct gn_cleaner gn_result_dir_guard(const char *path, bool has_containers);
 
 /* Point the `latest` link at this result directory. Call this once run.db exists. */
 int gn_result_dir_set_latest(const struct gn_result_dir *f, struct gn_err *err);

@@ -48,8 +48,11 @@ start() {
 	run=$!
 	wait_for_start $run || finish
 }
+# kill_run [PID]: kill the main process, after that other process.
 kill_run() {
-	{ kill -KILL $run && wait $run; } 2>/dev/null
+	mapfile -t family < <(descendants $run)
+	{ kill -KILL "$@" $run && wait $run; } 2>/dev/null
+	await prints "" still_run "${family[@]}"
 	await prints "no network is running" gn ls
 }
 
@@ -58,9 +61,12 @@ for ids in 0 65536; do
 	completed "$ids IDs" $?
 	is_ordinary "$ids IDs" ended
 	start killed
-	has "$ids IDs: reclaim spares a running network" "$(user gossipnet reclaim killed)" 'still writing'
 	kill_run
-	check "$ids IDs: SIGKILL leaves closed files" test -n "$(user find killed -name nothing)"
+	is_ordinary "$ids IDs, killed" killed
+	start killed
+	has "$ids IDs: reclaim spares a running network" "$(user gossipnet reclaim killed)" 'still writing'
+	kill_run "$(pgrep -P $run -x cleaner)"
+	check "$ids IDs: without the cleanup process, SIGKILL leaves closed files" test -n "$(user find killed -name nothing)"
 	same "$ids IDs: reclaim finds the result" "$(user gossipnet reclaim .)" "reclaimed 1 result"
 	is_ordinary "$ids IDs, reclaimed" killed
 done
@@ -78,6 +84,10 @@ install -d -o 65534 -g 65534 home
 SUDO_UID=65534 SUDO_GID=65534 gn run good.yaml -q --no-report -o home/sudo
 completed sudo $?
 is_ordinary sudo home/sudo
+SUDO_UID=65534 SUDO_GID=65534 "$GN" run good.yaml --set duration=10m -q --no-report -o home/killed 2>/dev/null &
+run=$!
+wait_for_start $run && kill_run
+is_ordinary "sudo, killed" home/killed
 
 same "links were not followed" "$(stat -c '%a %u' bystander .)" $'4600 0\n777 0'
 has "reclaim touches nothing but results" "$(user gossipnet reclaim home)" 'no result is in or below'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Overlapping partitions, cuts, and delay and loss between two hosts in live runs: random schedules against the
-# model that tests/cli/cuts.py holds the simulator to, the verdict, IPv6, and faults by hand.
+# Overlapping partitions, cuts, and delay and loss between two hosts in live runs: random schedules against
+# the model that tests/cli/cuts.py holds the simulator to, the verdict, IPv6, and faults by hand.
 # tests/run: light
 . "$(dirname "$0")/../lib.sh"
 need_live

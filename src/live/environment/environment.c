@@ -150,7 +150,7 @@ static int check_all(const void *context, struct gn_err *err)
 	int r = check_users(c->t, err);
 
 	if (!r)
-		r = gn_cgroups_check(c->t, err);
+		r = gn_cgroups_check(c->t, false, err);
 	if (!r)
 		r = gn_capacity_check_limits(c->t, c->environment, err);
 	if (!r)

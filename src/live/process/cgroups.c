@@ -7,19 +7,18 @@
 #include <limits.h>
 #include <mntent.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
+#include "live/process/scope.h"
+#include "util/cleaner.h"
 #include "util/held_dir.h"
 #include "util/log.h"
 #include "util/proc.h"
 #include "util/sysctl.h"
 #include "util/time.h"
 #include "util/util.h"
-#include "util/spawn.h"
 #include "util/compat.h"
 
 enum {
@@ -53,8 +52,8 @@ struct hierarchy {
 
 struct gn_cgroups {
 	struct hierarchy of[GN_CGROUP_KINDS];
-	pid_t cleaner; /* removes the directories after the run exits; 0 if not started */
-	int lifeline;  /* pipe whose closing triggers the cleanup */
+	struct gn_cleaner cleaner; /* removes the directories if the run is killed */
+	struct gn_err no_scope;	   /* why systemd has not delegated a cgroup, or empty */
 	struct throttled {
 		const char *node;
 		gn_dur time;
@@ -237,40 +236,19 @@ static bool is_removed(const char *base)
 	return access(base, F_OK) < 0;
 }
 
-/* Return: whether all directories were removed. */
-static bool remove_all(const struct gn_cgroups *c)
+static void remove_all(const void *cgroups)
 {
+	const struct gn_cgroups *c = cgroups;
+
 	for (int tries = 0; tries < REMOVE_TRIES; tries++) {
 		bool done = true;
 
 		for (int k = 0; k < GN_CGROUP_KINDS; k++)
 			done &= is_removed(c->of[k].base);
 		if (done)
-			return true;
+			return;
 		poll(NULL, 0, 20);
 	}
-	return false;
-}
-
-/* Start the cleanup process. It removes the cgroups when its standard input ends, that is, when the run
- * exits. */
-static int start_cleaner(struct gn_cgroups *c, struct gn_err *err)
-{
-	int pipes[3] = { -1, -1, -1 };
-	const struct gn_spawn_options o = { .name = "the cgroup cleanup process",
-					    .new_session = true,
-					    .block_signals = true,
-					    .stdio = (const int[]){ GN_STDIO_PIPE, GN_STDIO_INHERIT,
-								    GN_STDIO_INHERIT },
-					    .keep = GN_FDS(STDIN_FILENO),
-					    .ret_pipes = pipes };
-	const pid_t pid = gn_spawn(&o, err);
-
-	if (pid == 0)
-		_exit(chdir("/") < 0 || read(STDIN_FILENO, &(char){ 0 }, 1) < 0 || !remove_all(c));
-	c->cleaner = GN_MAX(pid, 0);
-	c->lifeline = pipes[STDIN_FILENO];
-	return GN_MIN(pid, 0);
 }
 
 /* ---- creation ---- */
@@ -313,22 +291,41 @@ void gn_cgroups_remove_abandoned(void)
 	}
 }
 
-struct gn_cgroups *gn_cgroups_new(void)
+static void choose_bases(struct gn_cgroups *c)
 {
-	struct gn_cgroups *c = gn_alloc(1, sizeof(*c));
 	const uint32_t id = arc4random();
 
-	c->lifeline = -1;
 	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
 		struct hierarchy *h = &c->of[k];
 		GN_CLEANUP(gn_free_p) char *parent = parent_of_runs(k, &h->version);
 
-		h->lock = -1;
-		if (parent)
-			h->base = gn_format("%s/gossipnet-%d-%08" PRIx32 HELD_SUFFIX, parent, (int)getpid(),
-					    id);
+		free(h->base);
+		h->base = parent ? gn_format("%s/gossipnet-%d-%08" PRIx32 HELD_SUFFIX, parent, (int)getpid(),
+					     id)
+				 : NULL;
 	}
+}
+
+struct gn_cgroups *gn_cgroups_new(void)
+{
+	struct gn_cgroups *c = gn_alloc(1, sizeof(*c));
+
+	for (int k = 0; k < GN_CGROUP_KINDS; k++)
+		c->of[k].lock = -1;
+	choose_bases(c);
 	return c;
+}
+
+/* systemd delegates cgroups to ordinary users only in version 2. */
+static void enter_scope_if_needed(struct gn_cgroups *c, enum gn_cgroup_kind kind)
+{
+	int version = 0;
+	GN_CLEANUP(gn_free_p) char *parent = parent_of_runs(kind, &version);
+
+	if (version != 2 || !geteuid() || !access(parent, W_OK) || gn_scope_enter(&c->no_scope) < 0)
+		return;
+	gn_cgroups_remove_abandoned();
+	choose_bases(c);
 }
 
 /* Move the processes of the cgroup @dir into its child "init". Return: how many there were, or -Exxx. */
@@ -427,13 +424,18 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 			       "a %s limit needs the cgroup controller \"%s\" "
 			       "(version 1 or 2), which is not mounted; mount it, or run" IN_GUEST,
 			       what, what);
-	int r = c->cleaner ? 0 : start_cleaner(c, err);
+	if (!c->cleaner.pid)
+		enter_scope_if_needed(c, kind);
+	int r = c->cleaner.pid ? 0 : gn_cleaner_start(&c->cleaner, remove_all, c, -1, err);
 
 	if (r < 0)
 		return r;
 	r = create_base(h);
 	if (r == 0)
 		r = enable(h, &kinds[kind]);
+	if (r < 0 && *c->no_scope.text)
+		return gn_fail(err, r, "a %s limit needs a cgroup, which systemd has not delegated (%s)%s",
+			       what, c->no_scope.text, remedy_for(r));
 	if (r < 0)
 		return gn_fail(err, r, "cannot set up a cgroup for a %s limit at %s: %s%s", what, h->base,
 			       strerror(-r), remedy_for(r));
@@ -479,23 +481,13 @@ bool gn_cgroups_skips(const struct gn_cgroups *c, const struct gn_action *a)
 	return a->optional && *c->of[kind_of(a)].failure.text;
 }
 
-/* Wait for the cleanup process, which may have been killed or stopped from outside. */
-static void end_cleaner(struct gn_cgroups *c)
-{
-	gn_close_p(&c->lifeline);
-	kill(c->cleaner, SIGCONT);
-	const int status = gn_reap(c->cleaner);
-
-	if (status >= 0 && WIFSIGNALED(status))
-		remove_all(c);
-}
-
 struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
 {
 	if (!c)
 		return NULL;
-	if (c->cleaner)
-		end_cleaner(c);
+	if (c->cleaner.pid)
+		remove_all(c);
+	gn_cleaner_dismiss(&c->cleaner);
 	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
 		gn_close_p(&c->of[k].lock);
 		free(c->of[k].base);
@@ -505,12 +497,12 @@ struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
 	return NULL;
 }
 
-int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err)
+int gn_cgroups_check(const struct gn_topology *t, bool warns, struct gn_err *err)
 {
 	struct gn_cgroups *probe = gn_cgroups_new();
 	const int r = gn_cgroups_prepare_for(probe, t, err);
 
-	for (int k = 0; r == 0 && k < GN_CGROUP_KINDS; k++)
+	for (int k = 0; warns && r == 0 && k < GN_CGROUP_KINDS; k++)
 		if (*probe->of[k].failure.text)
 			gn_log(GN_LOG_WARNING, "the containers run without their %s limits: %s",
 			       kinds[k].controller, probe->of[k].failure.text);

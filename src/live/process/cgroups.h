@@ -23,15 +23,15 @@ struct gn_cgroups *gn_cgroups_new(void);
 struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c);
 
 /* Create the cgroups for the CPU and memory limits that the topology's schedule will set on nodes, and set
- * the limits of containers at once. Return: 0, or a negative errno with the reason in @err if the
- * system does not allow it. */
+ * the limits of containers at once. In a login session, this moves the caller into a scope (scope.h).
+ * Return: 0, or a negative errno with the reason in @err if the system does not allow it. */
 int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, struct gn_err *err);
 
 /* Return whether @a is an optional limit that the system does not allow. */
 bool gn_cgroups_skips(const struct gn_cgroups *c, const struct gn_action *a);
 
-/* Like gn_cgroups_prepare_for(), but warn about skipped limits and remove the cgroups again. */
-int gn_cgroups_check(const struct gn_topology *t, struct gn_err *err);
+/* Like gn_cgroups_prepare_for(), but remove the cgroups again. @warns: warn about skipped limits. */
+int gn_cgroups_check(const struct gn_topology *t, bool warns, struct gn_err *err);
 
 /**
  * gn_cgroups_limit() - set a resource limit for a node's process.

@@ -52,7 +52,7 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 		r = gn_clock_disk_check(t, ret, err);
 	if (r < 0 || ret->is_guest) /* the guest sets its own limits */
 		return r;
-	r = gn_cgroups_check(t, err);
+	r = gn_cgroups_check(t, true, err);
 	return r < 0 ? r : gn_capacity_reserve(t, ret, err);
 }
 
@@ -190,13 +190,9 @@ static int open_ports(struct gn_run *r, const struct gn_live_options *o, struct 
 
 static void reclaim_files(const struct gn_run *r)
 {
-	const struct gn_topology *t = r->topology;
-	bool has_containers = false;
 	struct gn_err err;
 
-	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++)
-		has_containers |= n->program && n->program->container;
-	if (has_containers && gn_result_dir_reclaim(r->dir.path, &err) < 0)
+	if (gn_first_container(r->topology) && gn_result_dir_reclaim(r->dir.path, &err) < 0)
 		gn_log(GN_LOG_WARNING, "%s", err.text);
 }
 
@@ -357,6 +353,9 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		o->on_directory(o->context, run.dir.path);
 	if (!o->wanted.quiet)
 		gn_regions_print_placement(t, stderr);
+	GN_CLEANUP(gn_cleaner_dismiss)
+	struct gn_cleaner guard = gn_result_dir_guard(run.dir.path, gn_first_container(t));
+
 	r = run_in_directory(&run, err);
 	gn_ports_free(run.ports);
 	r = report_junit(&run, o, began, r, err);
