@@ -3,8 +3,9 @@
 #   make             build ./gossipnet (V=1 shows the commands)
 #   make demo        install missing packages, build, run 50 nodes and plot the result
 #   make check       the main tests; as root, they include runs in real network namespaces
-#   make check-all   every test: check, check-net, check-web, check-remote and check-packaging
-#                    (each of these targets takes TESTS=FILES to run only some tests)
+#   make check-all   every test: check, check-net, check-web, check-remote, check-packaging and
+#                    check-servers (each of these targets takes TESTS=FILES to run only some tests)
+#   make check-vm    try the Debian package on a stock Debian 13 in QEMU
 #   make lint        layering, formatting, static analysis and man pages
 #   make install     install below PREFIX (also DESTDIR, BINDIR, MANDIR); make uninstall reverts it
 #   make html        render the man pages into build/html
@@ -46,7 +47,7 @@ study: deps
 
 plot: all
 	$(Q)./gossipnet plot $(or $(RUN),$(shell ls -td results/*/*/run.db 2>/dev/null | head -1)) \
-		$(if $(OUT),-o $(OUT))
+		$(if $(OUT),-o $(OUT)); $(call restore_owner,build gossipnet)
 
 help:
 	@sed -n '3,/^$$/s/^# \{0,3\}//p' Makefile

@@ -23,6 +23,7 @@ REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh
 OPTIONAL_remote   := slurm-wlm-torque $(if $(shell PATH="$$PATH:/usr/sbin" command -v dockerd),,docker.io)
 REQUIRED_deb      := build-essential debhelper
 REQUIRED_packaging := $(REQUIRED_deb) git lintian mandoc sudo
+REQUIRED_vm       := debootstrap debian-archive-keyring e2fsprogs qemu-system-x86
 REQUIRED_fuzz     := clang
 OPTIONAL_fuzz     := libclang-rt-dev
 REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript eslint flake8 mypy \

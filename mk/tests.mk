@@ -33,7 +33,8 @@ LEFT_OUT := $(if $(wildcard ../shared),,$(SHARED_TESTS))
 scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
 # The live tests of `make check`: building a network, running gossip in it, shaping, the verdict, and sudo.
 MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping sudo tutorials))
-# The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not named.
+# The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not
+# named.
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \
 		faults-hold informed interrupt lifecycle networks ports power-loss read-back restarts rootless \
@@ -46,7 +47,8 @@ TESTS_web    := $(call scripts,tests/web)
 TESTS_remote := $(call scripts,tests/remote)
 TESTS_packaging := $(call scripts,tests/packaging)
 TESTS_interop := $(call scripts,tests/interop)
-TIERS := net web remote packaging
+TESTS_servers := $(call scripts,tests/servers)
+TIERS := net web remote packaging servers
 TESTS_rest := $(filter-out $(TESTS_gate),$(foreach t,$(TIERS),$(TESTS_$(t))))
 
 # Install the packages of the tiers $(1) and $(2), build, and run the tests of the tiers $(1), or those in
@@ -72,6 +74,10 @@ check-rest:
 	$(recursive)$(Q)$(call run_tests,rest,$(TIERS))
 check-all:
 	$(recursive)$(Q)$(call run_tests,check $(TIERS))
+# This tier builds its own gossipnet, for the virtual machine.
+check-vm:
+	$(Q)$(call install_packages,vm) || exit; trap : INT TERM HUP; \
+		GN_MUST_RUN=1 GN_LOGS=build/vm/logs tests/run tests/vm/stock.sh; $(call restore_owner,build)
 
 # The unit tests, the command line and one live run under AddressSanitizer and UndefinedBehaviorSanitizer.
 # This build also shows that a second compiler has no warnings, and that it gives the same results.
@@ -149,4 +155,4 @@ accuracy: deps-accuracy
 		$(call restore_owner,build gossipnet results)
 
 .PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-gate check-rest \
-	check-all check-sanitizers fuzz interop-node gallery bench accuracy
+	check-all check-vm check-sanitizers fuzz interop-node gallery bench accuracy

@@ -22,7 +22,8 @@ run() { rm -rf out && exec "$GN" run "$1.yaml" -q --no-report --kernel host -o o
 value() { sql out/run.db "$1"; }
 meta() { value "SELECT value FROM meta WHERE key = '$1'"; }
 
-# own_cpu PID: print the CPU time in ns of the main process, the writer and the sampler of a run, and the time.
+# own_cpu PID: print the CPU time in ns of the main process, the writer and the sampler of a run, and the
+# time.
 own_cpu() {
 	local pid
 	for pid in "$1" $(pgrep -P "$1" 'writer|sampler'); do cat "/proc/$pid/schedstat"; done |

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # Usage: triggers.sh [RUNS]
-# Measure in how many runs a trigger on the nth sync hits that call, and how long after a line of output a fault
-# is in effect. The default of 100 runs takes about a minute.
+# Measure in how many runs a trigger on the nth sync hits that call, and how long after a line of output a
+# fault is in effect. The default of 100 runs takes about a minute.
 . "$(dirname "$0")/../lib.sh"
 need_live
 cd "$work" || exit 1

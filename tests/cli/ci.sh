@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# .ci/run and .ci/full: a failed stage fails them, their summary is complete, and together they run every test.
+# .ci/run and .ci/full: a failed stage fails them, their summary is complete, and together they run every
+# test.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 
@@ -60,5 +61,7 @@ FLAKY tests/web/c.py (2 ok)
 same "--failed runs only the failed tests, and a flaky test passes" "$(ci nothing full --failed) $(grep ^check calls)" \
 	"0 2 passed, 0 failed, 0 skipped check-rest TIERS=net TESTS=tests/net/a.sh"
 same "--failed then has nothing to run" "$(ci nothing full --failed)" "0 build/ci has no record of a failed tier."
+same "the virtual machine runs only by name" "$(ci nothing full >/dev/null; grep -c vm calls; ci nothing full vm >/dev/null; grep ^check calls)" \
+	$'0\ncheck-vm'
 has "an unknown tier is refused" "$(ci nothing full nett)" '^2 usage: '
 finish

@@ -8,7 +8,8 @@ cd "$work" || exit 1
 printf '#!/bin/sh\nshift\nexec "%s" plan "$@"\n' "$GN" >plan-only
 chmod +x plan-only
 interop() { GN=./plan-only python3 "$top/topo/interop.py" plan-only "$top/topo/interop.yaml" "$@" 2>&1; }
-# steps TYPE EXPRESSION: print an expression of the node n and the instruction i, for the instructions of a type.
+# steps TYPE EXPRESSION: print an expression of the node n and the instruction i, for the instructions of a
+# type.
 steps() {
 	python3 - "$@" <<-'PYTHON'
 		import json, sys

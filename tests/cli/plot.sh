@@ -184,7 +184,8 @@ fails "no beliefs" 'push-pull keeps no membership table; use swim' gn plot --mem
 gn sim "$work/members.yaml" -q --set log=coverage -o "$work/unlogged"
 fails "beliefs were not logged" '"log: coverage"; remove that key' gn plot --members "$work/unlogged" -o "$work/no.svg"
 
-# Of six nodes in one group, three use 10 % of a CPU. The others use 30 %, on a machine with half as many samples.
+# Of six nodes in one group, three use 10 % of a CPU. The others use 30 %, on a machine with half as many
+# samples.
 directory=$(run 6 1)
 sqlite3 "$directory/run.db" "UPDATE node SET grp = 'g'; INSERT INTO machine(id) VALUES (1), (2);
 	REPLACE INTO meta VALUES ('resource_interval_ns', 1000000000), ('resource_interval_max_ns', 2000000000);

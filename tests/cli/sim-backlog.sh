@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 
-# last_arrival EVENTS SCHEDULE [SHARED]: print when the last event arrives, in ms. The link of a has 100 kbit/s.
+# last_arrival EVENTS SCHEDULE [SHARED]: print when the last event arrives, in ms. The link of a has 100
+# kbit/s.
 last_arrival() {
 	cat >t.yaml <<-Y
 		duration: 100s

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# IP fragmentation in the simulator: loss per fragment, header overhead, reassembly, path MTU discovery through
-# routers, drops at switches, and the captured frames.
+# IP fragmentation in the simulator: loss per fragment, header overhead, reassembly, path MTU discovery
+# through routers, drops at switches, and the captured frames.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 

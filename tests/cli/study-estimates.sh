@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# A study that varies settings other than N reports estimates for each point and the differences between points.
+# A study that varies settings other than N reports estimates for each point and the differences between
+# points.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 
