@@ -108,7 +108,7 @@ struct gn_command_row {
 	ROW(sim, MAIN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
-	    "output shaper machine machines queue password-file ca-file with", 1, 1) \
+	    "output runs shaper machine machines queue password-file ca-file with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \

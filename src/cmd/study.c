@@ -8,6 +8,7 @@
 #include "util/signals.h"
 #include "topo/load/examples.h"
 #include "topo/load/load.h"
+#include "study/analysis/analysis.h"
 #include "study/plan.h"
 #include "study/execution/runner.h"
 #include "util/log.h"
@@ -52,6 +53,15 @@ static int load_plan(const char *file, struct gn_study_plan **ret, struct gn_err
 	return r < 0 && r != -EINVAL ? gn_fail(err, r, "%s: %s", file, strerror(-r)) : r;
 }
 
+/* Apply the option --runs, whose value is @text or NULL. */
+static int extend_plan(struct gn_study_plan *plan, const char *text, struct gn_err *err)
+{
+	uint64_t runs = plan->n_runs;
+	const int r = gn_option_count("runs", text, 1, GN_STUDY_RUNS_MAX, &runs, err);
+
+	return r ? r : gn_study_plan_extend(plan, runs, err);
+}
+
 static bool has_live_runs(const struct gn_study_plan *plan)
 {
 	for (uint32_t i = 0; i < plan->n_series; i++)
@@ -88,6 +98,8 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 
 	if (r == 0)
 		r = load_plan(argv[1], &plan, err);
+	if (r == 0)
+		r = extend_plan(plan, o->runs, err);
 	if (r < 0)
 		return r;
 	GN_CLEANUP(gn_free_p) char *dir = NULL;
@@ -115,6 +127,12 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	gn_signals_close(&s.signals);
 	if (r == GN_STUDY_COMPLETE)
 		gn_executor_finish(&choice, dir);
+	/* Scripts read the paths from standard output, which therefore has nothing else. */
+	if (r == GN_STUDY_COMPLETE && !s.quiet) {
+		const int e = gn_study_print_conclusions(dir, stderr, err);
+
+		r = e ? e : r;
+	}
 	gn_result_dir_chown_tree(dir);
 	return r < 0 ? r : print_outcome(&s, plan, dir, r, done);
 }

@@ -107,7 +107,8 @@ int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err)
 				      .n_series = 1,
 				      .points = &point,
 				      .n_points = 1,
-				      .n_runs = b->n };
+				      .n_runs = b->n,
+				      .runs_per_pass = b->n };
 	GN_CLEANUP(gn_free_p) uint32_t *runs = gn_alloc(b->n, sizeof(*runs));
 	GN_CLEANUP(gn_free_p) uint8_t *has = gn_alloc(b->n, sizeof(*has));
 	struct batch state = { .work = { .type = &trial_type,

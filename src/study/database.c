@@ -46,7 +46,8 @@ struct gn_study_database {
 	char topologies[17]; /* plan->topologies in hexadecimal, as stored in `meta` */
 	sqlite3 *db;
 	sqlite3_stmt *statements[STATEMENTS];
-	uint8_t *has; /* indexed by run: 1 if the run is stored */
+	uint8_t *has;	 /* indexed by run: 1 if the run is stored */
+	uint32_t beyond; /* stored runs that the plan lacks, from an earlier command with a larger --runs */
 };
 
 static int db_fail(struct gn_study_database *d, struct gn_err *err)
@@ -253,8 +254,27 @@ static int find_runs(struct gn_study_database *d, struct gn_err *err)
 
 		if (id >= 1 && id <= d->plan->n_runs)
 			d->has[id - 1] = 1;
+		else
+			d->beyond++;
 	}
 	return r || code == SQLITE_DONE ? r : db_fail(d, err);
+}
+
+/* Record the size of the study, which --runs may have changed. No stored run is discarded. */
+static int update_size(struct gn_study_database *d, struct gn_err *err)
+{
+	const uint32_t planned = d->plan->n_runs;
+
+	if (d->beyond)
+		gn_log(GN_LOG_WARNING,
+		       "an earlier --runs added %" PRIu32 " runs to the %" PRIu32
+		       " that this command asks for, and the results include them",
+		       d->beyond, planned);
+	return gn_db_execute(
+		d->db,
+		"UPDATE meta SET value = CASE key WHEN 'runs' THEN ?1 ELSE 0 END"
+		" WHERE key = 'runs' OR key = 'complete' AND ?2",
+		GN_ROW(gn_integer(planned + d->beyond), gn_integer(!!memchr(d->has, 0, planned))), err);
 }
 
 /* The table `meta` has the key `shaper` only if the study was started with --shaper. */
@@ -286,6 +306,8 @@ static int resume(struct gn_study_database *d, struct gn_err *err)
 			err);
 	if (!r)
 		r = find_runs(d, err);
+	if (!r)
+		r = update_size(d, err);
 	return r ? r : check_same_shaper(d, err);
 }
 

@@ -17,7 +17,6 @@
 
 enum { GN_STUDY_KEYS_MAX = 32, GN_STUDY_VALUES_MAX = 1000, GN_STUDY_POINTS_MAX = 100000 };
 enum { GN_STUDY_WARNINGS_MAX = 20 };
-#define GN_STUDY_RUNS_MAX 10000000
 
 struct gn_study_value {
 	const char *text; /* in the form that --set takes */
@@ -615,7 +614,7 @@ static void number_runs(struct gn_study_planning *p)
 			return;
 		}
 	}
-	p->p.n_runs = (uint32_t)n;
+	p->p.n_runs = p->p.runs_per_pass = (uint32_t)n;
 }
 
 /* Group the study's parameter combinations into labeled series, each of which varies only the cluster size,
@@ -1030,9 +1029,22 @@ int gn_study_plan_load(const struct gn_load_options *o, struct gn_study_plan **r
 	return r;
 }
 
+int gn_study_plan_extend(struct gn_study_plan *p, uint64_t runs, struct gn_err *err)
+{
+	const uint32_t pass = p->runs_per_pass, most = GN_STUDY_RUNS_MAX / pass * pass;
+
+	if (runs < pass || runs > most)
+		return gn_fail(err, -EINVAL,
+			       "--runs %" PRIu64 ": expected %" PRIu32 " to %" PRIu32
+			       ", because the option repeats the %" PRIu32 " runs of the study file",
+			       runs, pass, most, pass);
+	p->n_runs = (uint32_t)(runs + pass - 1) / pass * pass;
+	return 0;
+}
+
 uint32_t gn_study_point_of(const struct gn_study_plan *p, uint32_t run)
 {
-	return GN_BISECT(i, 1, p->n_points, p->points[i].first_run <= run) - 1;
+	return GN_BISECT(i, 1, p->n_points, p->points[i].first_run <= run % p->runs_per_pass) - 1;
 }
 
 int gn_study_load_run(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The plan of a study (a parameter sweep): its points, which are the parameter combinations, and the runs
- * of each point. The plan is constant after gn_study_plan_load(). Indexes start at 0 here and at 1 in
- * study.db.
+ * of each point. The plan is constant once the study runs. Indexes start at 0 here and at 1 in study.db.
  */
 #ifndef GN_STUDY_PLAN_H
 #define GN_STUDY_PLAN_H
@@ -57,6 +56,9 @@ struct gn_study_plan {
 	uint32_t n_series;
 	const struct gn_study_point *points;
 	uint32_t n_points, n_runs;
+	/* The number of runs that the study file asks for. The runs of the points describe this first pass;
+	 * further passes repeat it with the following seeds. */
+	uint32_t runs_per_pass;
 	struct gn_load_options
 		load; /* options for loading topologies; each run adds its own settings and seed */
 };
@@ -79,6 +81,12 @@ static inline void gn_study_plan_free_p(struct gn_study_plan **p)
 {
 	gn_study_plan_free(*p);
 }
+
+#define GN_STUDY_RUNS_MAX 10000000
+
+/* Add whole passes until the study has at least @runs runs. Existing runs keep their numbers and seeds.
+ * Return: 0, or -EINVAL if @runs is less than one pass or the study would become too large. */
+int gn_study_plan_extend(struct gn_study_plan *p, uint64_t runs, struct gn_err *err);
 
 /* Return the index of the point (parameter combination) that @run belongs to. */
 uint32_t gn_study_point_of(const struct gn_study_plan *p, uint32_t run);

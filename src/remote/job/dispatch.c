@@ -344,15 +344,15 @@ static bool may_share_job(const struct gn_job_dispatcher *d, uint32_t other, uin
 static struct gn_run_range range_around(const struct gn_job_dispatcher *d, uint32_t run, uint32_t size)
 {
 	const struct gn_study_point *p = &d->work->plan->points[gn_study_point_of(d->work->plan, run)];
-	const uint32_t block = run - (run - p->first_run) % size;
+	const uint32_t offset = run % d->work->plan->runs_per_pass - p->first_run;
+	const uint32_t block = run - offset % size, end = run - offset + p->n_runs;
 	uint32_t first = run, last = run, n = 1;
 
 	for (uint32_t i = run; i-- > block && may_share_job(d, i, run);) {
 		first = d->work->has[i] ? first : i;
 		n += !d->work->has[i];
 	}
-	for (uint32_t i = run + 1; n < size && i < p->first_run + p->n_runs && may_share_job(d, i, run);
-	     i++) {
+	for (uint32_t i = run + 1; n < size && i < end && may_share_job(d, i, run); i++) {
 		last = d->work->has[i] ? last : i;
 		n += !d->work->has[i];
 	}

@@ -9,6 +9,7 @@
 #include "study/analysis/estimates.h"
 #include "study/analysis/reports.h"
 #include "study/analysis/verdict.h"
+#include "study/plan.h"
 #include "study/statistics.h"
 #include "study/tables.h"
 #include "util/save.h"
@@ -157,6 +158,7 @@ static int compare_backends(sqlite3 *db, struct gn_err *err)
 static const char tables[] =
 	"DROP TABLE IF EXISTS growth; DROP TABLE IF EXISTS fit; DROP TABLE IF EXISTS boxcox;"
 	"DROP TABLE IF EXISTS window; DROP TABLE IF EXISTS verdict; DROP TABLE IF EXISTS agreement;"
+	"DROP TABLE IF EXISTS advice;"
 	"CREATE INDEX IF NOT EXISTS point_series ON point(series);" /* there may be thousands of series */
 	/* Each run gives one value, the mean over its events. A run is censored if any event did not reach
 	 * the quantile; rounds and t_ns are means over the uncensored runs. */
@@ -174,6 +176,8 @@ static const char tables[] =
 	"  per_decade REAL, per_decade_se REAL, PRIMARY KEY(series, quantile, n_low)) WITHOUT ROWID;"
 	"CREATE TABLE verdict(series INTEGER NOT NULL, quantile INTEGER NOT NULL,"
 	"  verdict TEXT NOT NULL, sentence TEXT NOT NULL, PRIMARY KEY(series, quantile)) WITHOUT ROWID;"
+	"CREATE TABLE advice(series INTEGER NOT NULL, quantile INTEGER NOT NULL, runs INTEGER,"
+	"  sentence TEXT NOT NULL, PRIMARY KEY(series, quantile)) WITHOUT ROWID;"
 	"CREATE TABLE agreement(live INTEGER NOT NULL, n INTEGER NOT NULL, quantity TEXT NOT NULL,"
 	"  simulated INTEGER NOT NULL, runs_live INTEGER NOT NULL, runs_simulated INTEGER NOT NULL,"
 	"  mean_live REAL, mean_simulated REAL, d REAL NOT NULL, p REAL NOT NULL, verdict TEXT NOT NULL,"
@@ -196,6 +200,7 @@ struct analysis_size {
 struct growth {
 	int64_t series;
 	int quantile;
+	int64_t study_runs;	     /* the runs of the whole study */
 	struct analysis_size *sizes; /* ascending */
 	size_t n, cap;
 	double *values; /* rounds of the uncensored runs, grouped by size */
@@ -245,6 +250,8 @@ static int load_growth(sqlite3 *db, struct growth *g, struct gn_err *err)
 
 #define NODES_BEYOND 10
 
+static const char few_runs[] = "few runs";
+
 /*
  * Return the reason why a size must be excluded from the fit, or NULL. Censored runs are the slow ones, so
  * a mean without them is too low by an unknown amount. With only a few nodes beyond the quantile, the time
@@ -258,7 +265,7 @@ static const char *why_excluded(const struct analysis_size *s, int quantile)
 
 	if (counted < 2 || (quantile < 100 && counted * (100 - quantile) < 100 * NODES_BEYOND))
 		return "few nodes";
-	return s->runs < 2 ? "few runs" : NULL;
+	return s->runs < 2 ? few_runs : NULL;
 }
 
 /* A size needs GN_RUNS_NEEDED runs. If fewer than GN_SIZES_NEEDED sizes have that many, all sizes are
@@ -273,7 +280,7 @@ static void choose_sizes(struct growth *g)
 	}
 	for (size_t i = 0; i < g->n; i++)
 		if (counting >= GN_SIZES_NEEDED && !g->sizes[i].why && g->sizes[i].runs < GN_RUNS_NEEDED)
-			g->sizes[i].why = "few runs";
+			g->sizes[i].why = few_runs;
 }
 
 static size_t points_of(const struct growth *g, struct gn_point *points)
@@ -378,6 +385,71 @@ static int write_fit(sqlite3 *db, const struct growth *g, const struct gn_point 
 	return r;
 }
 
+/* ---- advice on an undecided verdict ---- */
+
+/* Return why the sizes allow no verdict with any number of runs, or NULL. */
+static const char *why_sizes_fail(const struct growth *g)
+{
+	int64_t usable = 0, smallest = 0, largest = 0;
+	bool censored = false;
+
+	for (const struct analysis_size *s = g->sizes; s < g->sizes + g->n; s++) {
+		censored |= s->censored > 0;
+		if (s->why && s->why != few_runs)
+			continue;
+		smallest = usable++ ? smallest : s->n;
+		largest = s->n;
+	}
+	if (usable >= GN_SIZES_NEEDED && largest >= GN_SPAN_NEEDED * smallest)
+		return NULL;
+	if (censored)
+		return "some runs ended before they informed that many nodes; try a longer duration";
+	return usable < GN_SIZES_NEEDED ? "a verdict needs five usable sizes; add larger ones"
+					: "the usable sizes must span a factor of ten; add larger ones";
+}
+
+/* Return the factor that gives every usable size the runs that a verdict needs. */
+static unsigned factor_for_minimum(const struct growth *g)
+{
+	size_t fewest = GN_RUNS_NEEDED;
+
+	for (const struct analysis_size *s = g->sizes; s < g->sizes + g->n; s++)
+		if (!s->why || s->why == few_runs)
+			fewest = GN_MIN(fewest, s->runs);
+	return (unsigned)((GN_RUNS_NEEDED + fewest - 1) / fewest);
+}
+
+/* The errors of a few runs are too uncertain for an estimate, so those are first raised to the minimum. @fit
+ * is NULL if there was too little data for a verdict. */
+static int write_advice(sqlite3 *db, const struct growth *g, const struct gn_point *points,
+			const struct gn_fit *fit, struct gn_err *err)
+{
+	const char *obstacle = why_sizes_fail(g);
+	struct gn_advice a = { .obstacle = obstacle };
+
+	if (!obstacle && fit)
+		a = gn_growth_advice(points, fit);
+	else if (!obstacle)
+		a.factor = factor_for_minimum(g);
+	const long long runs = a.factor * g->study_runs;
+	const bool helps = runs > 0 && runs <= GN_STUDY_RUNS_MAX;
+	GN_CLEANUP(gn_free_p) char *sentence = NULL;
+
+	if (!helps)
+		sentence = gn_format("more runs %s help: %s", obstacle ? "cannot" : "are unlikely to",
+				     runs ? "the study would become too large" : a.obstacle);
+	else if (fit)
+		sentence = gn_format("%u times as many runs would probably decide it: use --runs %lld",
+				     a.factor, runs);
+	else
+		sentence = gn_format("a verdict needs at least %d runs of each size: use --runs %lld",
+				     GN_RUNS_NEEDED, runs);
+	return gn_db_execute(db, "INSERT INTO advice VALUES(?, ?, ?, ?)",
+			     GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
+				    helps ? gn_integer(runs) : GN_NULL, gn_text(sentence)),
+			     err);
+}
+
 /* ---- the complete analysis ---- */
 
 static int analyze_growth(sqlite3 *db, const struct growth *g, struct gn_err *err)
@@ -402,16 +474,20 @@ static int analyze_growth(sqlite3 *db, const struct growth *g, struct gn_err *er
 				  GN_ROW(gn_integer(g->series), gn_integer(g->quantile),
 					 gn_text(gn_verdict_name(&verdict)), gn_text(verdict.sentence)),
 				  err);
+	if (!r && verdict.law == GN_N_LAWS && gn_run_meta_int(db, "complete", 1))
+		r = write_advice(db, g, points, verdict.sufficient ? &fit : NULL, err);
 	return r;
 }
 
-static int analyze_series(sqlite3 *db, int64_t series, struct gn_err *err)
+static int analyze_series(sqlite3 *db, int64_t series, int64_t study_runs, struct gn_err *err)
 {
 	int r = 0;
 
 	for (int i = 0; i < GN_STUDY_N_QUANTILES && !r; i++) {
 		GN_CLEANUP(growth_done)
-		struct growth g = { .series = series, .quantile = gn_study_quantiles[i] };
+		struct growth g = { .series = series,
+				    .quantile = gn_study_quantiles[i],
+				    .study_runs = study_runs };
 
 		r = load_growth(db, &g, err);
 		if (r || !g.n)
@@ -431,8 +507,9 @@ static int analyze_runs(sqlite3 *db, struct gn_err *err)
 	if (sqlite3_exec(db, tables, NULL, NULL, NULL) ||
 	    sqlite3_exec(db, gn_estimate_tables, NULL, NULL, NULL))
 		r = gn_db_error(db, err);
-	GN_EACH_ROW (q, db, "SELECT id FROM series ORDER BY id", GN_NO_ARGS, r, err)
-		r = analyze_series(db, sqlite3_column_int64(q, 0), err);
+	GN_EACH_ROW (q, db, "SELECT id, (SELECT count(*) FROM run) FROM series ORDER BY id", GN_NO_ARGS, r,
+		     err)
+		r = analyze_series(db, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1), err);
 	r = r ? r : compare_backends(db, err);
 	r = r ? r : gn_study_estimate(db, err);
 	r = r ? r : gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
@@ -466,8 +543,8 @@ int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err)
 static bool is_analyzed(sqlite3 *db)
 {
 	return gn_run_meta_int(db, "complete", 0) &&
-	       sqlite3_exec(db, "SELECT at_least FROM estimate, difference LIMIT 0", NULL, NULL, NULL) ==
-		       SQLITE_OK;
+	       sqlite3_exec(db, "SELECT at_least FROM estimate, difference, advice LIMIT 0", NULL, NULL,
+			    NULL) == SQLITE_OK;
 }
 
 static int analyzed_copy(sqlite3 *db, sqlite3 **ret, struct gn_err *err)
@@ -494,4 +571,13 @@ int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err)
 		r = analyzed_copy(db, &copy, err);
 	r = r ? r : gn_analyzed_study_load(copy ? copy : db, &s, err);
 	return r ? r : gn_study_html(&s, out, err);
+}
+
+int gn_study_print_conclusions(const char *dir, FILE *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/study.db", dir);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	const int r = gn_database_open(path, GN_STUDY_SCHEMA_VERSION, &db, err);
+
+	return r ? r : gn_study_write_conclusions(db, f, err);
 }

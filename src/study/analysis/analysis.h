@@ -7,6 +7,7 @@
 #define GN_STUDY_ANALYSIS_ANALYSIS_H
 
 #include <sqlite3.h>
+#include <stdio.h>
 
 #include "util/err.h"
 
@@ -27,5 +28,8 @@ int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err);
  * modifying study.db. A study that is incomplete or lacks the current analysis tables is analyzed in memory.
  * Return: 0; -ENOTSUP if gossipnet was built without HTML reports; or another -Exxx. */
 int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err);
+
+/* Print the conclusions of the analyzed study in the directory @dir as plain text. Return: 0 or -Exxx. */
+int gn_study_print_conclusions(const char *dir, FILE *f, struct gn_err *err);
 
 #endif

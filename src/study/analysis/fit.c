@@ -268,6 +268,23 @@ void gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_f
 	}
 }
 
+/* Exact times of the law log N fit sqrt(log N) with a chi-squared of (0.5 / error)^2, because the two laws
+ * are 0.5 apart in lambda. */
+double gn_lambda_error(const struct gn_point *points, const struct gn_range *whole, double factor,
+		       double scatter)
+{
+	const size_t n = whole->n;
+	GN_CLEANUP(gn_free_p) double *x = gn_alloc(3 * n, sizeof(*x));
+	double *y = x + n, *error = y + n;
+
+	for (size_t i = 0; i < n; i++) {
+		x[i] = law_at(GN_LAW_SQRT_LOG, points[i].n);
+		y[i] = whole->laws[GN_LAW_LOG].b * law_at(GN_LAW_LOG, points[i].n);
+		error[i] = sqrt(points[i].error * points[i].error / factor + scatter * scatter);
+	}
+	return 0.5 / sqrt(gn_line_fit(x, y, error, n).chi2);
+}
+
 void gn_fit_done(struct gn_fit *f)
 {
 	free(f->windows);

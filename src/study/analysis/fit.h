@@ -83,6 +83,11 @@ struct gn_fit {
 void gn_fit(const struct gn_point *points, size_t n, uint64_t index, struct gn_fit *ret);
 void gn_fit_done(struct gn_fit *f);
 
+/* Predict the standard error of lambda if each size in @points had @factor times as many runs. More runs do
+ * not reduce @scatter, the standard deviation of the true means around the curve. @whole must grow with N. */
+double gn_lambda_error(const struct gn_point *points, const struct gn_range *whole, double factor,
+		       double scatter);
+
 /*
  * Compute @p->mean and its standard error @p->error from the run times in @p->values. If all runs took the
  * same number of rounds, the error would be 0 although the mean is not known exactly. The error is then

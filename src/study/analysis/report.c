@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes report.md, the human-readable report of a study, from the tables in study.db. */
+/* Writes report.md, the human-readable report of a study, and its conclusions for the terminal, from the
+ * tables in study.db. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -148,29 +149,43 @@ static void interval(struct report *r, sqlite3_stmt *q, int column)
 
 /* ---- verdicts ---- */
 
-static void verdict_cell(struct report *r, sqlite3_stmt *q)
-{
-	const char *verdict = (const char *)sqlite3_column_text(q, 0);
+static const char verdicts_sql[] =
+	"SELECT v.verdict, b.low, b.high, v.quantile, v.sentence, a.sentence FROM verdict AS v"
+	" LEFT JOIN boxcox AS b USING(series, quantile) LEFT JOIN advice AS a USING(series, quantile)"
+	" WHERE v.series = ? ORDER BY v.quantile";
 
-	fprintf(r->f, " | %s", verdict);
+/* The series that have verdicts, with their ranges of sizes. */
+#define RANGES               \
+	"SELECT s.id, " NAME \
+	", min(g.n), max(g.n) FROM series AS s JOIN growth AS g ON g.series = s.id GROUP BY s.id"
+
+static void verdict(struct report *r, sqlite3_stmt *q)
+{
+	fputs((const char *)sqlite3_column_text(q, 0), r->f);
 	if (sqlite3_column_type(q, 1) != SQLITE_NULL)
 		interval(r, q, 1);
+}
+
+static void verdict_cell(struct report *r, sqlite3_stmt *q)
+{
+	fputs(" | ", r->f);
+	verdict(r, q);
 }
 
 static void verdict_row(struct report *r, sqlite3_stmt *q)
 {
 	fputs("| ", r->f);
 	column_text(r, q, 1);
-	each(r,
-	     "SELECT v.verdict, b.low, b.high FROM verdict AS v LEFT JOIN boxcox AS b USING(series, quantile)"
-	     " WHERE v.series = ? ORDER BY v.quantile",
-	     sqlite3_column_int64(q, 0), verdict_cell);
+	each(r, verdicts_sql, sqlite3_column_int64(q, 0), verdict_cell);
 	fputs(" |\n", r->f);
 }
 
 static void sentence(struct report *r, sqlite3_stmt *q)
 {
-	fprintf(r->f, "  - T%lld: %s\n", (long long)sqlite3_column_int64(q, 0), sqlite3_column_text(q, 1));
+	fprintf(r->f, "  - T%d: %s", sqlite3_column_int(q, 3), sqlite3_column_text(q, 4));
+	if (sqlite3_column_type(q, 5) != SQLITE_NULL)
+		fprintf(r->f, "; %s", sqlite3_column_text(q, 5));
+	fputc('\n', r->f);
 }
 
 static void sentences(struct report *r, sqlite3_stmt *q)
@@ -179,8 +194,7 @@ static void sentences(struct report *r, sqlite3_stmt *q)
 	column_text(r, q, 1);
 	fprintf(r->f, ", N = %lld to %lld\n", (long long)sqlite3_column_int64(q, 2),
 		(long long)sqlite3_column_int64(q, 3));
-	each(r, "SELECT quantile, sentence FROM verdict WHERE series = ? ORDER BY quantile",
-	     sqlite3_column_int64(q, 0), sentence);
+	each(r, verdicts_sql, sqlite3_column_int64(q, 0), sentence);
 }
 
 static void verdicts(struct report *r)
@@ -195,10 +209,7 @@ static void verdicts(struct report *r)
 	each(r, "SELECT s.id, " NAME " FROM series AS s WHERE id IN (SELECT series FROM verdict) ORDER BY id",
 	     0, verdict_row);
 	fputs("\nThe evidence for each verdict:\n\n", r->f);
-	each(r,
-	     "SELECT s.id, " NAME ", min(g.n), max(g.n) FROM series AS s JOIN growth AS g ON g.series = s.id"
-	     " GROUP BY s.id ORDER BY s.id",
-	     0, sentences);
+	each(r, RANGES " ORDER BY s.id", 0, sentences);
 	fprintf(r->f,
 		"\nA verdict applies only to the measured sizes. No finite range can rule out that another "
 		"law takes over beyond it, or that the true law is none of these, such as log N / log log "
@@ -523,6 +534,59 @@ int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_
 		all_series(&r);
 	/* With growth laws, the estimates are of interest only if the study has several series. */
 	return r.failed || !g->has_laws || !g->has_settings ? r.failed : gn_study_estimates_report(s, f, err);
+}
+
+/* ---- the conclusions in the terminal ---- */
+
+/* Only the verdict "log N" stands without its finding; the others claim less than their names say. */
+static void verdict_line(struct report *r, sqlite3_stmt *q)
+{
+	const char *finding = (const char *)sqlite3_column_text(q, 4);
+	const char *end = strstr(finding, GN_VERDICT_DETAILS);
+
+	fprintf(r->f, "  T%-4d ", sqlite3_column_int(q, 3));
+	verdict(r, q);
+	if (strcmp((const char *)sqlite3_column_text(q, 0), gn_law_names[GN_LAW_LOG]))
+		fprintf(r->f, ": %.*s", end ? (int)(end - finding) : (int)strlen(finding), finding);
+	if (sqlite3_column_type(q, 5) != SQLITE_NULL)
+		fprintf(r->f, "\n        %s", sqlite3_column_text(q, 5));
+	fputc('\n', r->f);
+}
+
+static void verdict_lines(struct report *r, sqlite3_stmt *q)
+{
+	GN_CLEANUP(gn_free_p) char *name = gn_printable((const char *)sqlite3_column_text(q, 1), 200);
+
+	if (sqlite3_column_int(q, 4) == 1)
+		fputs("growth with N (95 % interval of lambda, which is 1 for log N and 0 for log log N):\n",
+		      r->f);
+	fprintf(r->f, "%s, N = %lld to %lld\n", name, (long long)sqlite3_column_int64(q, 2),
+		(long long)sqlite3_column_int64(q, 3));
+	each(r, verdicts_sql, sqlite3_column_int64(q, 0), verdict_line);
+}
+
+static void line(struct report *r, sqlite3_stmt *q)
+{
+	if (sqlite3_column_type(q, 0) != SQLITE_NULL)
+		fprintf(r->f, "%s\n", sqlite3_column_text(q, 0));
+}
+
+/* Selects a line such as "TITLE: 28 agree, 2 differ", or NULL if the table is empty. */
+#define TALLY(title, table)                                               \
+	"SELECT '" title ": ' || group_concat(n || ' ' || verdict, ', ')" \
+	" FROM (SELECT verdict, count(*) AS n FROM " table " GROUP BY verdict ORDER BY verdict)"
+
+int gn_study_write_conclusions(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	struct report r = { .db = db, .f = f, .err = err };
+
+	each(&r,
+	     "SELECT *, row_number() OVER (ORDER BY id) FROM (" RANGES
+	     " HAVING min(g.n) < max(g.n)) ORDER BY id",
+	     0, verdict_lines);
+	each(&r, TALLY("comparisons of live and simulated runs", "agreement"), 0, line);
+	each(&r, TALLY("comparisons between points", "difference"), 0, line);
+	return r.failed;
 }
 
 int gn_analyzed_study_load(sqlite3 *db, struct gn_analyzed_study *ret, struct gn_err *err)

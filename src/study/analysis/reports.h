@@ -24,6 +24,9 @@ void gn_analyzed_study_done(struct gn_analyzed_study *s);
 int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err);
 int gn_study_estimates_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err);
 
+/* Write the verdicts of the report as plain text for a terminal. */
+int gn_study_write_conclusions(sqlite3 *db, FILE *f, struct gn_err *err);
+
 /* Write user-supplied text to a Markdown report, escaping all Markdown and HTML markup characters. */
 void gn_study_report_text(FILE *f, const char *text);
 

@@ -52,6 +52,12 @@ static bool rises(const struct gn_fit *f)
 	return f->n_windows && f->windows[f->n_windows - 1].lambda.low > f->windows[0].lambda.high;
 }
 
+/* Return the scatter of the means around the best curve, or 0 if chance explains it. */
+static double significant_scatter(const struct gn_fit *f)
+{
+	return gn_chi2_probability(f->whole.curve.chi2, (unsigned)(f->whole.n - 3)) < 0.001 ? f->scatter : 0;
+}
+
 /* ---- the verdict sentence ---- */
 
 static void GN_PRINTF(2, 3) append(struct gn_verdict *v, const char *format, ...)
@@ -135,10 +141,10 @@ static void append_increments(struct gn_verdict *v, const struct gn_fit *f)
 	const double decade = log(10);
 
 	if (!f->n_windows) {
-		append(v, "; a tenfold N adds %.2f rounds", decade * f->whole.laws[GN_LAW_LOG].b);
+		append(v, GN_VERDICT_DETAILS " %.2f rounds", decade * f->whole.laws[GN_LAW_LOG].b);
 		return;
 	}
-	append(v, "; a tenfold N adds %.2f rounds among the smallest sizes, %.2f among the largest",
+	append(v, GN_VERDICT_DETAILS " %.2f rounds among the smallest sizes, %.2f among the largest",
 	       decade * f->windows[0].laws[GN_LAW_LOG].b,
 	       decade * f->windows[f->n_windows - 1].laws[GN_LAW_LOG].b);
 }
@@ -146,7 +152,7 @@ static void append_increments(struct gn_verdict *v, const struct gn_fit *f)
 /* A law "fits" only relative to the others, so mention any significant scatter around the best curve. */
 static void append_scatter(struct gn_verdict *v, const struct gn_fit *f)
 {
-	if (f->scatter > 0 && gn_chi2_probability(f->whole.curve.chi2, (unsigned)(f->whole.n - 3)) < 0.001)
+	if (significant_scatter(f) > 0)
 		append(v,
 		       "; the means scatter by %.3g rounds around the best "
 		       "curve, beyond their standard errors",
@@ -160,7 +166,7 @@ static const char *why_insufficient(const struct gn_point *points, size_t n)
 {
 	if (n < GN_SIZES_NEEDED)
 		return "too few usable cluster sizes";
-	if (points[n - 1].n < 10 * points[0].n)
+	if (points[n - 1].n < GN_SPAN_NEEDED * points[0].n)
 		return "the usable cluster sizes span less than a factor of ten";
 	for (size_t i = 0; i < n; i++)
 		if (points[i].n_values < GN_RUNS_NEEDED)
@@ -201,6 +207,7 @@ void gn_growth_verdict(const struct gn_point *points, size_t n, const struct gn_
 		append(v, "%s", missing ? missing : "too few usable cluster sizes");
 		return;
 	}
+	v->sufficient = true;
 	refute(&fit->whole, v->refuted);
 	v->law = decide(fit, v);
 	append_law(v, &fit->whole);
@@ -210,6 +217,91 @@ void gn_growth_verdict(const struct gn_point *points, size_t n, const struct gn_
 		append(v, "; lambda rises with N");
 	append_increments(v, fit);
 	append_scatter(v, fit);
+}
+
+/* ---- how many runs would decide ---- */
+
+#define FACTOR_MAX	   100
+#define PROBABILITY_WANTED 0.9
+
+/* Apply the rules to an ideal fit that finds @lambda with the standard error @error. @laws has the lambda of
+ * each law. */
+static bool would_decide(const double *laws, double lambda, double error)
+{
+	struct gn_fit f = { .whole = { .n = GN_SIZES_NEEDED,
+				       .lambda = { lambda, lambda - 1.96 * error, lambda + 1.96 * error },
+				       .lambda_two_terms = laws[GN_LAW_TWO_TERMS] } };
+	struct gn_verdict v = { .law = GN_N_LAWS };
+
+	for (int law = 0; law < GN_N_LAWS; law++)
+		f.whole.laws[law] = (struct gn_line){ .b = 1, .chi2 = pow((lambda - laws[law]) / error, 2) };
+	refute(&f.whole, v.refuted);
+	return decide(&f, &v) != GN_N_LAWS;
+}
+
+/*
+ * Return the probability of a verdict once more runs have reduced the standard error of lambda from @before
+ * to @after. Each law is weighted by its likelihood. The present runs remain part of the study, so the new
+ * lambda is normally distributed around a value between the present one and that of the law.
+ */
+static double probability_of_verdict(const struct gn_range *r, double before, double after)
+{
+	const double laws[GN_N_LAWS] = { [GN_LAW_LOG] = 1,
+					 [GN_LAW_SQRT_LOG] = 0.5,
+					 [GN_LAW_LOG_LOG] = 0,
+					 [GN_LAW_TWO_TERMS] = r->lambda_two_terms };
+	const double kept = pow(after / before, 2);
+	double decided = 0, all = 0;
+
+	for (int law = 0; law < GN_N_LAWS; law++) {
+		const double distance = r->lambda.value - laws[law];
+
+		for (int step = -30; step <= 30; step++) {
+			const double z = step / 10.0, weight = exp(-(pow(distance / before, 2) + z * z) / 2);
+			const double lambda = laws[law] + kept * distance + z * after * sqrt(1 - kept);
+
+			all += weight;
+			decided += would_decide(laws, lambda, after) ? weight : 0;
+		}
+	}
+	return all > 0 ? decided / all : 0;
+}
+
+/* Return the reason why the present runs do not point to any of the laws, or NULL. */
+static const char *why_no_law(const struct gn_fit *f)
+{
+	bool refuted[GN_LAW_LOG_LOG + 1];
+
+	refute(&f->whole, refuted);
+	if (!grows(&f->whole))
+		return "no growth is visible in this range of sizes; widen the range";
+	if (refuted[GN_LAW_LOG] && refuted[GN_LAW_SQRT_LOG] && refuted[GN_LAW_LOG_LOG])
+		return "all three laws are already refuted";
+	if (falls(f) || rises(f))
+		return "small and large clusters follow different laws; study larger sizes";
+	if (f->whole.lambda.low > 1 || f->whole.lambda.high < 0)
+		return "the interval of lambda contains none of the laws";
+	return NULL;
+}
+
+struct gn_advice gn_growth_advice(const struct gn_point *points, const struct gn_fit *fit)
+{
+	const char *obstacle = why_no_law(fit);
+
+	if (obstacle)
+		return (struct gn_advice){ .obstacle = obstacle };
+	const struct gn_range *r = &fit->whole;
+	const double scatter = significant_scatter(fit), before = gn_lambda_error(points, r, 1, scatter);
+
+	for (unsigned factor = 2; factor <= FACTOR_MAX; factor++)
+		if (probability_of_verdict(r, before, gn_lambda_error(points, r, factor, scatter)) >=
+		    PROBABILITY_WANTED)
+			return (struct gn_advice){ .factor = factor };
+	return (struct gn_advice){
+		.obstacle = scatter > 0
+				    ? "the means scatter around every smooth curve; widen the range of sizes"
+				    : "even 100 times as many would be too few; widen the range of sizes"
+	};
 }
 
 const char *gn_verdict_name(const struct gn_verdict *v)

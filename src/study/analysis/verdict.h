@@ -29,10 +29,15 @@
 #define GN_REFUTED	16
 #define GN_RUNS_NEEDED	30 /* minimum number of runs per cluster size */
 #define GN_SIZES_NEEDED 5
+#define GN_SPAN_NEEDED	10 /* minimum ratio of the largest cluster size to the smallest */
+
+/* In the sentence of a verdict, this text ends the finding and begins the details. */
+#define GN_VERDICT_DETAILS "; a tenfold N adds"
 
 struct gn_verdict {
 	bool refuted[GN_LAW_LOG_LOG + 1]; /* indexed by enum gn_law */
 	enum gn_law law;		  /* the chosen law; GN_N_LAWS if undecided */
+	bool sufficient;		  /* there were enough sizes and runs to test the laws */
 	char sentence[512];		  /* explanation, without a final period */
 };
 
@@ -40,6 +45,17 @@ struct gn_verdict {
  * N) or log log N. @fit is the result of gn_fit() for the points, or NULL if there were too few to fit. */
 void gn_growth_verdict(const struct gn_point *points, size_t n, const struct gn_fit *fit,
 		       struct gn_verdict *ret);
+
+/* What would decide an undecided verdict. */
+struct gn_advice {
+	unsigned factor;      /* multiply the runs of every size by this; 0 if more runs do not help */
+	const char *obstacle; /* why more runs do not help, if @factor is 0 */
+};
+
+/* Estimate how many times as many runs would decide an undecided verdict with a probability of 90 %, provided
+ * that one of the laws holds. The arguments are those of gn_growth_verdict(), whose data must be sufficient.
+ */
+struct gn_advice gn_growth_advice(const struct gn_point *points, const struct gn_fit *fit);
 
 /* Return the name of the verdict: "log N", "sqrt(log N)", "log log N" or "undecided". */
 const char *gn_verdict_name(const struct gn_verdict *v);
