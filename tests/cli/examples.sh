@@ -16,7 +16,7 @@ mkdir quickstart
 has "a directory of that name is ignored" "$(gn plan quickstart 2>&1)" '^nodes 51: hosts 50,'
 has "run without an argument lists the examples" "$(gn run 2>/dev/null)" '^  partition +A cluster falls into two halves'
 same "run without an argument: exit status" "$(gn run >/dev/null 2>&1; echo $?)" 2
-same "study lists studies" "$(gn study 2>/dev/null | sed 1d | cut -d ' ' -f 3 | tr '\n' ' ')" "defaults detection etcd-election gossipsub loglog-live loglog slow-members "
+same "study lists studies" "$(gn study 2>/dev/null | sed 1d | cut -d ' ' -f 3 | tr '\n' ' ')" "defaults detection etcd-election gossipsub live-vs-sim loglog-live loglog rounds slow-members "
 has "help with a command" "$(gn help sim)" '^Usage: gossipnet sim '
 same "help without a command" "$(gn help)" "$(gn --help)"
 
