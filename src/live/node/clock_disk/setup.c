@@ -37,7 +37,7 @@ static struct {
 	unsigned prepared; /* enum gn_preparation */
 	struct gn_undo_log log;
 	int socket; /* on which children send their listeners to the monitor */
-	bool is_monitored, is_traced, is_filtered;
+	bool is_monitored, is_traced;
 	/* The remaining fields belong to the monitor. */
 	struct gn_event_loop loop;
 	struct gn_descriptor listeners;
@@ -276,7 +276,6 @@ static int install_filter(struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int listener = gn_call_filter_install(sandbox.prepared, err);
 
-	sandbox.is_filtered = true;
 	if (listener >= 0 && !gn_send_with_fd(sandbox.socket, "", 1, listener))
 		return gn_fail(err, -errno, "cannot pass the seccomp filter to the supervisor: %m");
 	return GN_MIN(listener, 0);
@@ -289,7 +288,7 @@ int gn_clock_disk_apply(bool has_other_listener, struct gn_err *err)
 		sandbox.prepared & GN_PREPARED_DISK || (sandbox.is_traced && !has_other_listener);
 	const int r = gn_clock_uses_library() || access(GN_CLOCK_LIBRARY, F_OK) == 0 ? preload(err) : 0;
 
-	return r == 0 && is_needed && !sandbox.is_filtered ? install_filter(err) : r;
+	return r == 0 && is_needed ? install_filter(err) : r;
 }
 
 /* ---- gossipnet exec ---- */
@@ -344,5 +343,5 @@ int gn_disk_join(struct gn_err *err)
 	if (pid < 0)
 		return pid;
 	gn_reap(pid);
-	return sandbox.prepared & GN_PREPARED_DISK ? install_filter(err) : 0;
+	return 0;
 }
