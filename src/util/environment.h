@@ -21,7 +21,7 @@ struct gn_environment {
 	bool is_rootless;  /* the run has its capabilities from a user namespace that it creates itself */
 	bool is_real_root; /* root in the initial user namespace, to which RLIMIT_NPROC does not apply */
 	bool shares_page_cache; /* readers of run.db share the page cache and file locks with its writer */
-	bool lowers_nodes;	/* the run may not raise its own priority, so it lowers that of the nodes */
+	bool shares_session;	/* the shaper may not raise its priority; see gn_priority_share_session() */
 	bool owns_sysctls;	/* nothing but this run depends on the kernel's settings */
 	char reason[256]; /* from gn_environment_plan(): why the run does not use netem on the host kernel */
 };

@@ -2,6 +2,7 @@
 #include "util/priority.h"
 
 #include <sched.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 
 #include "util/spawn.h"
@@ -27,12 +28,22 @@ bool gn_priority_can_raise(void)
 	return gn_run_in_child(try_realtime, NULL, NULL) == 0;
 }
 
-void gn_priority_set_idle(void)
+void gn_priority_restore_timer_slack(void)
 {
-	sched_setscheduler(0, SCHED_IDLE, &(struct sched_param){ .sched_priority = 0 });
+	enum { DEFAULT_NS = 50000 };
+
+	if (prctl(PR_GET_TIMERSLACK, 0, 0, 0, 0) == 0)
+		prctl(PR_SET_TIMERSLACK, DEFAULT_NS, 0, 0, 0);
 }
 
-bool gn_priority_is_idle(void)
+static bool shares_session;
+
+void gn_priority_share_session(bool shares)
 {
-	return sched_getscheduler(0) == SCHED_IDLE;
+	shares_session = shares;
+}
+
+bool gn_priority_shares_session(void)
+{
+	return shares_session;
 }

@@ -21,14 +21,15 @@ void gn_priority_set(pid_t pid, enum gn_priority priority);
 /* Return whether this process may give itself a real-time priority. */
 bool gn_priority_can_raise(void);
 
+/* The child of a real-time process inherits a timer slack of 0. Give such a caller the kernel's default. */
+void gn_priority_restore_timer_slack(void);
+
 /*
- * Give the caller and its future children the lowest priority, which they cannot raise again. Every other
- * process preempts them as soon as it wakes, which a nice value does not guarantee.
- *
- * With the sysctl kernel.sched_autogroup_enabled, priorities count only within a session, and sessions share
- * the CPUs equally. Such a process must therefore not start a session.
+ * Choose whether the programs and commands that descend from the caller stay in its session. With the sysctl
+ * kernel.sched_autogroup_enabled, sessions share the CPUs equally. A shaper without a real-time priority then
+ * competes with all nodes together instead of with each of them.
  */
-void gn_priority_set_idle(void);
-bool gn_priority_is_idle(void);
+void gn_priority_share_session(bool shares);
+bool gn_priority_shares_session(void);
 
 #endif

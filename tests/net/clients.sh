@@ -123,7 +123,6 @@ clients:
     ${redis//, /$'\n'    }
   - {name: cli, $redis, rate: 4, command: redis-cli -c -h \$TARGET SADD b \$VALUE, expect: ^1, verify: {command: redis-cli -c -h \$TARGET SMEMBERS b, timeout: 60s}}
   - {name: error, $redis, tcp: {port: 6379, send: "SADD c \$VALUE\r\n"}, expect: '^:1\r\n', verify: {command: redis-cli -h \$TARGET GET c, timeout: 2s}}
-  - {name: class, node: c, until: 1ms, timeout: 60s, command: 'ps -o cls= -p 1', expect: TS}
 schedule:
   - {at: 500ms, node: c, run: "redis-cli -h redis SPOP a 3", expect: {output: gn}, within: 60s}
   - {node: c, run: "busybox wget -qO- http://dead/all | grep -c gn | grep -qx 50", within: 60s}
@@ -155,7 +154,6 @@ same "no acknowledged write, no verdict" "$(durability none 'lost, reason')" "|n
 same "Redis: the values that were removed" "$(lost resp)" "$(sql $db 'SELECT output FROM command' | sort | xargs)"
 same "redis-cli: nothing is lost" "$(durability cli 'acknowledged, lost')" "4|0"
 same "redis-cli: an error with exit status 0 is not judged" "$(durability error 'lost, unverified')" "|20"
-same "clients do not have the nodes' idle priority" "$(outcomes class)" ok
 
 # ---- the client's own limits, and runs that end early ----
 

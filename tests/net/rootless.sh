@@ -50,7 +50,7 @@ same "a command has the user's ID and no capabilities" "$(output programs 1)" "6
 same "files" "$(output programs 2)" "file of own file of own file of own"
 same "sysctls" "$(output programs 3)" "4096 8192 65536 2 4321"
 same "a named user" "$(output programs 4)" daemon
-same "a command has the lowest priority, and stays in the run's session" "$(output programs 5)" "IDL 0"
+same "a command has the normal policy, and stays in the run's session" "$(output programs 5)" "TS 0"
 same "all files belong to the user, who can read them" \
 	"$(find programs open/made \( ! -uid 65534 -o ! -perm -u+r \) -print 2>&1)" ""
 

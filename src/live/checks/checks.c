@@ -488,8 +488,7 @@ static int send_local(struct batch *b, struct gn_err *err)
 	t.commands = b->plans;
 	t.n_commands = b->n;
 	t.default_program = &none;
-	int r = gn_command_runners_new(&t, b->o->network, b->o->dir, NULL, false, b->o->cancel, &runners,
-				       err);
+	int r = gn_command_runners_new(&t, b->o->network, b->o->dir, NULL, b->o->cancel, &runners, err);
 
 	if (r == 0)
 		r = watch(b, runners, err);

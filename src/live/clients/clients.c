@@ -8,6 +8,7 @@
 
 #include "live/node/client/client.h"
 #include "live/node/exchange/exchange.h"
+#include "live/node/shm.h"
 #include "live/node/triggers.h"
 #include "topo/client.h"
 #include "util/compat.h"
@@ -303,7 +304,7 @@ static int start_one(struct gn_clients *c, struct gn_client_instance *i, int hos
 						  .block_signals = true,
 						  .stdio = GN_STDIO_ALL_NULL,
 						  .keep = GN_FDS(0, 1, 2, ends[1], self, o.enter.netns, hosts,
-								 gn_triggers_fd()) };
+								 gn_triggers_fd(), GN_SHM_FDS) };
 
 	i->pid = gn_spawn(&options, err);
 	if (i->pid == 0)

@@ -10,6 +10,7 @@
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
+#include "live/node/shm.h"
 #include "live/collector/states.h"
 #include "store/membership/final_state.h"
 #include "util/printable.h"
@@ -310,6 +311,8 @@ uint32_t gn_emulation_stop_nodes(struct emulation *e)
 	struct gn_err why;
 
 	if (gn_live_faults_end_disks(e->faults, &why) < 0)
+		gn_emulation_record_failure(e, GN_FAILURE_ERROR, why.text);
+	if (gn_shm_save(e->t, e->o->dir, &why) < 0)
 		gn_emulation_record_failure(e, GN_FAILURE_ERROR, why.text);
 	report_frozen(e, frozen);
 	report_programs(e);

@@ -226,7 +226,6 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 	if (r == 0)
 		r = gn_clock_disk_check_programs(e->clock_disk, err);
 	if (r == 0)
-		r = gn_command_runners_new(e->t, e->net, o->dir, o->dispatcher, o->environment.lowers_nodes,
-					   &e->cancel, &e->runners, err);
+		r = gn_command_runners_new(e->t, e->net, o->dir, o->dispatcher, &e->cancel, &e->runners, err);
 	return r < 0 ? r : start_clients(e, err);
 }

@@ -244,7 +244,7 @@ static int try_host(const struct gn_topology *t, enum gn_shaper_kind shaper, boo
 		.is_rootless = rootless,
 		.is_real_root = initial && !getuid(),
 		.shares_page_cache = true,
-		.lowers_nodes = shaper == GN_SHAPER_USER && (rootless || !gn_priority_can_raise()),
+		.shares_session = shaper == GN_SHAPER_USER && (rootless || !gn_priority_can_raise()),
 	};
 	return rootless ? rootless_check(t, ret, err) : gn_network_check_kernel(t, shaper, err);
 }

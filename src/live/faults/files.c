@@ -15,6 +15,7 @@
 #include "live/node/container/container.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/container.h"
+#include "live/node/shm.h"
 #include "util/mount.h"
 #include "util/printable.h"
 #include "util/spawn.h"
@@ -133,6 +134,7 @@ static int damage(struct task *k, struct gn_err *err)
 				    .hosts = k->hosts };
 	struct gn_damage d = { .report = send_report, .context = &k->reports };
 	struct gn_program_user user = { 0 };
+	GN_CLEANUP(gn_close_p) int shm = dup(gn_shm_top());
 	struct rlimit files;
 	int dir, r = gn_sandbox_enter(t, k->node, &e, k->c->o.dir, &user, &dir, err);
 
@@ -153,7 +155,7 @@ static int damage(struct task *k, struct gn_err *err)
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
 		     gn_rand_generation_index(k->node, k->a->entry));
 	if (k->a->what == GN_ACTION_POWER_OFF && !n->program->container &&
-	    gn_empty_directory(dir, "shm", survives_in_memory, k) < 0)
+	    gn_empty_directory(shm, n->name, survives_in_memory, k) < 0)
 		send_report(&k->reports, GN_DAMAGE_UNREACHABLE, "/dev/shm", 0);
 	if (k->a->what == GN_ACTION_POWER_OFF)
 		return gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
@@ -185,7 +187,7 @@ static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 		.block_signals = true,
 		.stdio = GN_STDIO_ALL_NULL,
 		.keep = GN_FDS(0, 1, 2, hosts, parent, supervisor, reports,
-			       gn_network_netns(c->o.network, node)),
+			       gn_network_netns(c->o.network, node), GN_SHM_FDS),
 		.ret_pidfd = &j->pidfd,
 	};
 	const pid_t pid = gn_spawn(&o, err);

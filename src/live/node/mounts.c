@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <limits.h>
 #include <linux/capability.h>
 #include <pwd.h>
@@ -12,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "live/node/enter.h"
+#include "live/node/shm.h"
 #include "store/tree.h"
 #include "util/mount.h"
 #include "util/privileges.h"
@@ -19,14 +21,14 @@
 
 enum { FILE_MAX = 64 << 20 };
 
-/* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd that has an entry
- * for the program's user. */
+/* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd and /etc/group
+ * that have entries for the program's user. */
 
 struct gn_program_files {
 	/* Per file: the descriptor of a detached mount of the node's copy, or -1 if the file lies in one
 	 * of the node's private directories, such as /tmp. */
 	int *trees;
-	int passwd; /* detached mount of the extended /etc/passwd; -1 if the user already has an entry */
+	int passwd, group; /* detached mounts of the extended files; -1 if the machine's file has the entry */
 };
 
 /* ---- variable expansion ---- */
@@ -66,14 +68,11 @@ static int write_new(int dir, const char *name, const char *text, size_t n, mode
 
 /* Write a file into a private directory of the node, as the program's user. An existing file is kept, so
  * that the program's changes survive a restart. */
-static int write_private(const char *private_dir, const char *rest, const char *text, size_t n,
+static int write_private(int dir, const char *rest, const char *text, size_t n,
 			 const struct gn_program_user *u)
 {
-	GN_CLEANUP(gn_close_p) int dir = open(private_dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	GN_CLEANUP(gn_free_p) char *part = gn_strdup(rest);
 
-	if (dir < 0)
-		return -errno;
 	gn_set_effective_user(u->uid, u->gid);
 	for (char *slash = strchr(part, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
@@ -191,16 +190,13 @@ static const struct private_dir {
 	const char *name, *at;
 	mode_t mode;
 } private_dirs[] = {
-	{ "tmp", "/tmp", 01777 },	 { "run", "/run", 0755 },	  { "var-tmp", "/var/tmp", 01777 },
-	{ "var-lib", "/var/lib", 0755 }, { "var-log", "/var/log", 0755 }, { "shm", "/dev/shm", 01777 },
+	{ "tmp", "/tmp", 01777 },	  { "run", "/run", 0755 },
+	{ "var-tmp", "/var/tmp", 01777 }, { "var-lib", "/var/lib", 0755 },
+	{ "var-log", "/var/log", 0755 },  { GN_SHM_IN_RESULT, "/dev/shm", 01777 },
 };
 
-/*
- * Each node has private copies of directories such as /tmp and /run. Find the one that contains @path.
- * Return: the name of the subdirectory of the node's directory that stores it, or NULL if there is none.
- * @ret_rest receives the rest of @path.
- */
-static const char *private_dir_of(const char *path, const char **ret_rest)
+/* Return the private directory that contains @path, or NULL. @ret_rest receives the rest of @path. */
+static const struct private_dir *private_dir_of(const char *path, const char **ret_rest)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
 		const size_t n = strlen(private_dirs[i].at);
@@ -208,20 +204,20 @@ static const char *private_dir_of(const char *path, const char **ret_rest)
 		if (!gn_is_below(path, private_dirs[i].at))
 			continue;
 		*ret_rest = path + n + (path[n] == '/');
-		return private_dirs[i].name;
+		return &private_dirs[i];
 	}
 	return NULL;
 }
 
 /* Prepare the node's file number @i. Return: 0, or a negative errno with a message in @err. */
-static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir, uint32_t i,
-			const struct gn_program_user *u, struct overlays *overlays, int *ret,
+static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir, const int *private_trees,
+			uint32_t i, const struct gn_program_user *u, struct overlays *overlays, int *ret,
 			struct gn_err *err)
 {
 	const struct gn_named_text *file = &gn_exec_settings(t, node)->files[i];
-	const char *rest, *private_dir = private_dir_of(file->name, &rest);
-	GN_CLEANUP(gn_free_p)
-	char *own = private_dir ? gn_format("%s/%s", dir, private_dir) : gn_format("%s/file-%u", dir, i + 1);
+	const char *rest;
+	const struct private_dir *private_dir = private_dir_of(file->name, &rest);
+	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/file-%u", dir, i + 1);
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	size_t n;
 	int r = gn_program_file_read(t, node, file->text, u, &text, &n);
@@ -230,7 +226,7 @@ static int prepare_file(const struct gn_topology *t, uint32_t node, const char *
 		return gn_fail(err, r, "cannot read %s: %s (the program runs as user %u)", file->text,
 			       strerror(-r), u->uid);
 	if (private_dir)
-		r = write_private(own, rest, text, n, u);
+		r = write_private(private_trees[private_dir - private_dirs], rest, text, n, u);
 	else if (lstat(file->name, &(struct stat){ 0 }) < 0) /* a mount can cover even a dangling link */
 		r = make_mount_point(file->name, own, u, overlays);
 	if (r == 0 && !private_dir)
@@ -240,46 +236,69 @@ static int prepare_file(const struct gn_topology *t, uint32_t node, const char *
 		     : 0;
 }
 
-/* Add an entry for the user to a copy of /etc/passwd, because some programs do not start without one. */
-static int prepare_passwd(const char *dir, const struct gn_program_user *u, int *ret, struct gn_err *err)
+/* Add the line @entry to a copy of /etc/@name, unless that file has the ID @id in its third field. */
+static int add_account(const char *dir, const char *name, unsigned id, const char *entry,
+		       const struct gn_program_user *u, int *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/passwd", dir);
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	FILE *f = getpwuid(u->uid) ? NULL : fopen("/etc/passwd", "re");
-	size_t n = 0;
+	GN_CLEANUP(gn_free_p) char *path = gn_format("/etc/%s", name);
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	GN_CLEANUP(gn_free_p) char *line = NULL;
+	struct gn_string all;
+	bool is_listed = !f;
+	size_t size = 0;
+	FILE *copy = gn_string_begin(&all);
 
-	if (!f)
+	for (unsigned its; !is_listed && getline(&line, &size, f) > 0;) {
+		const char *password = strchrnul(line, ':');
+
+		is_listed = *password && sscanf(strchrnul(password + 1, ':'), ":%u", &its) == 1 && its == id;
+		fprintf(copy, "%.*s\n", (int)strcspn(line, "\n"), line);
+	}
+	fputs(entry, copy);
+	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&all);
+	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/%s", dir, name);
+
+	if (is_listed)
 		return 0;
-	int r = gn_slurp(f, FILE_MAX, &text, &n);
+	*ret = write_detached(own, text, all.n, 0644, u);
+	return *ret < 0 ? gn_fail(err, *ret, "cannot create the node's %s: %s", path, strerror(-*ret)) : 0;
+}
 
-	fclose(f);
+/* Some programs do not start unless their user and group have names. A node cannot reach a directory service
+ * such as SSSD, so the names must be in its files. */
+static int prepare_accounts(const char *dir, const struct gn_program_user *u, struct gn_program_files *ret,
+			    struct gn_err *err)
+{
+	const struct passwd *p = getpwuid(u->uid);
+	const struct group *g = getgrgid(u->gid);
 	GN_CLEANUP(gn_free_p)
-	char *all = r < 0 ? NULL
-			  : gn_format("%.*snode:x:%u:%u::/run/home:/bin/sh\n", (int)n, text, u->uid, u->gid);
+	char *user = gn_format("%s:x:%u:%u::/run/home:/bin/sh\n", p ? p->pw_name : "node", u->uid, u->gid);
+	GN_CLEANUP(gn_free_p) char *group = gn_format("%s:x:%u:\n", g ? g->gr_name : "node", u->gid);
 
-	r = r < 0 ? r : write_detached(own, all, strlen(all), 0644, u);
-	*ret = r;
-	return r < 0 ? gn_fail(err, r, "cannot create the node's /etc/passwd: %s", strerror(-r)) : 0;
+	return add_account(dir, "passwd", u->uid, user, u, &ret->passwd, err)
+		       ?: add_account(dir, "group", u->gid, group, u, &ret->group, err);
 }
 
 /* Create the node's own copies of the files that the topology lists under `files:`, in the node's
  * directory @dir. Call this function while the whole host file system is still visible. */
 static int program_files_prepare(const struct gn_topology *t, uint32_t node, const char *dir,
-				 const struct gn_program_user *u, struct gn_program_files *ret,
-				 struct gn_err *err)
+				 const int *private_trees, const struct gn_program_user *u,
+				 struct gn_program_files *ret, struct gn_err *err)
 {
 	const uint32_t n = gn_exec_settings(t, node)->n_files;
 	struct overlays overlays = { .dirs = gn_alloc(n + 1, sizeof(*overlays.dirs)) };
 
-	*ret = (struct gn_program_files){ .trees = gn_alloc(n + 1, sizeof(*ret->trees)), .passwd = -1 };
+	*ret = (struct gn_program_files){ .trees = gn_alloc(n + 1, sizeof(*ret->trees)),
+					  .passwd = -1,
+					  .group = -1 };
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < n; i++) {
 		ret->trees[i] = -1;
-		r = prepare_file(t, node, dir, i, u, &overlays, &ret->trees[i], err);
+		r = prepare_file(t, node, dir, private_trees, i, u, &overlays, &ret->trees[i], err);
 	}
 	if (r == 0)
-		r = prepare_passwd(dir, u, &ret->passwd, err);
+		r = prepare_accounts(dir, u, ret, err);
 	for (uint32_t i = 0; i < overlays.n; i++)
 		free(overlays.dirs[i]);
 	free(overlays.dirs);
@@ -293,8 +312,11 @@ static int program_files_mount(const struct gn_program *program, struct gn_progr
 {
 	int r = files->passwd < 0 ? 0 : gn_mount_attach(files->passwd, "/etc/passwd");
 
+	if (r == 0 && files->group >= 0)
+		r = gn_mount_attach(files->group, "/etc/group");
 	if (r < 0)
-		return gn_fail(err, r, "cannot mount the node's /etc/passwd: %s", strerror(-r));
+		return gn_fail(err, r, "cannot mount the node's /etc/passwd and /etc/group: %s",
+			       strerror(-r));
 	for (uint32_t i = 0; r == 0 && i < program->n_files; i++) {
 		r = files->trees[i] < 0 ? 0 : gn_mount_attach(files->trees[i], program->files[i].name);
 		if (r < 0)
@@ -477,12 +499,12 @@ const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node)
 	return !t->nodes[node].program && private_dir_of(dir, &rest) && !*rest ? "/run/folder" : dir;
 }
 
-static int make_dir(const char *path, mode_t mode, const struct gn_program_user *u)
+static int make_dir(int at, const char *path, mode_t mode, const struct gn_program_user *u)
 {
-	if (mkdir(path, 0700) < 0 && errno != EEXIST)
+	if (mkdirat(at, path, 0700) < 0 && errno != EEXIST)
 		return -errno;
 	/* A program whose `writable` paths include the result can have replaced the directory with a link. */
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd < 0 || (fchown(fd, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL))
 		return -errno;
@@ -590,6 +612,7 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 		     const struct gn_program_user *u, struct mounts *ret, struct gn_err *err)
 {
 	const struct gn_program *program = gn_exec_settings(t, node);
+	const char *name = t->nodes[node].name;
 	int r = mkdir(dir, 0755) < 0 && errno != EEXIST ? -errno : 0;
 
 	if (r < 0)
@@ -604,9 +627,12 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 	ret->self = clone_self();
 	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
 		GN_CLEANUP(gn_free_p) char *own = gn_format("%s/%s", dir, private_dirs[i].name);
+		const bool is_shm = !strcmp(private_dirs[i].name, GN_SHM_IN_RESULT);
 
-		r = make_dir(own, private_dirs[i].mode, u);
-		ret->private_dirs[i] = r < 0 ? r : gn_mount_clone(own);
+		r = make_dir(AT_FDCWD, own, private_dirs[i].mode, u);
+		if (r == 0 && is_shm)
+			r = make_dir(gn_shm_top(), name, private_dirs[i].mode, u);
+		ret->private_dirs[i] = r < 0 ? r : is_shm ? gn_shm_clone(name) : gn_mount_clone(own);
 		if (ret->private_dirs[i] < 0)
 			return gn_fail(err, ret->private_dirs[i],
 				       "cannot set up the node's private directory %s/%s: %s", dir,
@@ -619,7 +645,7 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 			return gn_fail(err, ret->writable[i], "cannot bind-mount the writable path %s: %s",
 				       program->writable[i], strerror(-ret->writable[i]));
 	}
-	return program_files_prepare(t, node, dir, u, &ret->files, err);
+	return program_files_prepare(t, node, dir, ret->private_dirs, u, &ret->files, err);
 }
 
 /* The detached mounts are closed with all other descriptors when the program starts. */

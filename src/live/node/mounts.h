@@ -59,9 +59,9 @@ void gn_node_mounts_find_links(void);
  * @hosts: descriptor of the generated /etc/hosts, as for gn_enter().
  * @ret: receives a writable descriptor of @dir.
  *
- * /tmp, /run, /var/tmp, /var/lib, /var/log and /dev/shm become private directories, which are stored in
- * @dir and remain there after the run. Everything else becomes read-only. The files that the topology
- * lists under `files:` are mounted at their target paths.
+ * /tmp, /run, /var/tmp, /var/lib and /var/log become private directories, which are stored in @dir and
+ * remain there after the run. For /dev/shm, see shm.h. Everything else becomes read-only. The files that
+ * the topology lists under `files:` are mounted at their target paths.
  */
 int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char *dir,
 			 const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err);

@@ -6,8 +6,8 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include "live/node/shm.h"
 #include "util/compat.h"
-#include "util/priority.h"
 #include "util/spawn.h"
 
 /*
@@ -248,7 +248,7 @@ struct gn_command_runners {
 	struct gn_command_server *server; /* in an agent */
 	int epoll;
 	uint32_t left, starting;
-	bool stopping, idle_priority;
+	bool stopping;
 	struct runner of[]; /* indexed by node */
 };
 
@@ -335,12 +335,10 @@ static int start_one(struct gn_command_runners *k, const struct gn_network *net,
 						  .block_signals = true,
 						  .stdio = GN_STDIO_ALL_NULL,
 						  .keep = GN_FDS(0, 1, 2, o->parent, o->enter.netns,
-								 o->enter.hosts),
+								 o->enter.hosts, GN_SHM_FDS),
 						  .ret_socket = &o->socket };
 	const pid_t pid = gn_spawn(&options, err);
 
-	if (pid == 0 && k->idle_priority)
-		gn_priority_set_idle();
 	if (pid == 0)
 		_exit(gn_command_runner_main(o));
 	if (pid < 0)
@@ -399,14 +397,12 @@ static int start_all(struct gn_command_runners *k, const struct gn_network *net,
 }
 
 int gn_command_runners_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
-			   struct gn_dispatcher *dispatcher, bool idle_priority,
-			   const struct gn_cancel_check *cancel, struct gn_command_runners **ret,
-			   struct gn_err *err)
+			   struct gn_dispatcher *dispatcher, const struct gn_cancel_check *cancel,
+			   struct gn_command_runners **ret, struct gn_err *err)
 {
 	struct gn_command_runners *k = gn_alloc(1, sizeof(*k) + t->n_nodes * sizeof(*k->of));
 
 	k->t = t;
-	k->idle_priority = idle_priority;
 	k->epoll = epoll_create1(EPOLL_CLOEXEC);
 	int r = k->epoll < 0 ? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
 			     : 0;

@@ -16,17 +16,15 @@ struct gn_command_runners;
 
 /*
  * Start a runner process in each node that has scheduled shell commands, and wait until all are ready.
- * @dir is the absolute path of the result directory. With @idle_priority, the commands get the lowest CPU
- * priority.
+ * @dir is the absolute path of the result directory.
  *
  * An agent passes the @dispatcher through which it serves the coordinator; otherwise, that is NULL.
  *
  * Return: 0; -EINTR if @cancel cancels the wait; or another negative errno.
  */
 int gn_command_runners_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
-			   struct gn_dispatcher *dispatcher, bool idle_priority,
-			   const struct gn_cancel_check *cancel, struct gn_command_runners **ret,
-			   struct gn_err *err);
+			   struct gn_dispatcher *dispatcher, const struct gn_cancel_check *cancel,
+			   struct gn_command_runners **ret, struct gn_err *err);
 
 /* In the coordinator, which has no runners of its own, make the other functions act on those of @agents. */
 int gn_command_runners_use_agents(struct gn_command_runners *k, struct gn_dispatcher *agents,

@@ -34,16 +34,13 @@ static void join_group(struct gn_nodes *n, pid_t pid)
 
 /* The init process of a PID namespace receives only signals that it handles or blocks, so block them from
  * the start. */
-static pid_t clone_process(const struct gn_nodes *n, const struct gn_process_type *type, unsigned long flags)
+static pid_t clone_process(const struct gn_process_type *type, unsigned long flags)
 {
 	const struct gn_spawn_options o = { .name = "a node process",
 					    .clone_flags = flags | (type->own_pids ? CLONE_NEWPID : 0),
 					    .block_signals = type->own_pids };
-	const pid_t pid = gn_spawn(&o, NULL);
 
-	if (pid == 0 && n->lowers_priority)
-		gn_priority_set_idle();
-	return pid;
+	return gn_spawn(&o, NULL);
 }
 
 static int cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err)
@@ -67,7 +64,7 @@ static pid_t fork_process(struct gn_nodes *n, uint32_t node, const struct gn_nod
 		.standby = standby,
 		.restarted_at = p->restarted,
 	};
-	const pid_t pid = clone_process(n, p->type, 0);
+	const pid_t pid = clone_process(p->type, 0);
 
 	if (pid < 0)
 		return cannot_fork(n, node, pid, err);
@@ -314,7 +311,7 @@ static pid_t start(const struct gn_nodes *n, size_t type, struct gn_node_job job
 
 	if (p->beside) /* the node's program waits for the gossip process and reports readiness for both */
 		job.ready_fd = -1;
-	const pid_t pid = job.netns < 0 ? -EMFILE : clone_process(n, p->type, CLONE_PARENT);
+	const pid_t pid = job.netns < 0 ? -EMFILE : clone_process(p->type, CLONE_PARENT);
 
 	if (pid == 0) {
 		gn_cgroups_join_early(n->cgroups, &n->topology->nodes[job.node]);
@@ -539,11 +536,8 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 {
 	const uint32_t runners = t->gossip.n_runners;
 
-	*n = (struct gn_nodes){ .topology = t,
-				.cgroups = cgroups,
-				.lowers_priority = environment->lowers_nodes,
-				.shared.fd = -1,
-				.ready_fd = -1 };
+	*n = (struct gn_nodes){ .topology = t, .cgroups = cgroups, .shared.fd = -1, .ready_fd = -1 };
+	gn_priority_share_session(environment->shares_session);
 	n->processes = gn_alloc(t->n_nodes + runners, sizeof(*n->processes));
 	int r = gn_shared_init(&n->shared, runners, ring_capacity(t), err);
 

@@ -43,7 +43,6 @@ struct gn_fork_server {
 struct gn_nodes {
 	const struct gn_topology *topology; /* borrowed, like the next one */
 	const struct gn_cgroups *cgroups;
-	bool lowers_priority;		    /* see gn_environment.lowers_nodes */
 	struct gn_shared shared;	    /* shared memory in which the processes log for the collector */
 	void *common[GN_PROCESS_TYPES_MAX]; /* per type: the state returned by its open() */
 	/* One entry per node, followed by one for each program that runs beside a gossip process in the

@@ -367,8 +367,7 @@ static int set_up(struct coordinator *c, struct gn_err *err)
 	if (r == 0)
 		e->net = gn_network_of_coordinator(e->t, gn_remote_shaper_new(e->t, c->agents));
 	if (r == 0)
-		r = gn_command_runners_new(e->t, e->net, e->o->dir, NULL, false, &e->cancel, &e->runners,
-					   err);
+		r = gn_command_runners_new(e->t, e->net, e->o->dir, NULL, &e->cancel, &e->runners, err);
 	if (r == 0)
 		r = gn_command_runners_use_agents(e->runners, c->agents, err);
 	if (r == 0 && e->t->capture)

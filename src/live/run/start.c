@@ -347,8 +347,6 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_ports_free(run.ports);
 		return report_junit(&run, o, began, r, err);
 	}
-	if (o->test) /* a busy test suite would starve nodes that have idle priority */
-		run.environment.lowers_nodes = false;
 	if (o->on_directory)
 		o->on_directory(o->context, run.dir.path);
 	if (!o->wanted.quiet)

@@ -162,7 +162,7 @@ static void drain(struct gn_command_job *j)
 /* ---- readiness ---- */
 
 /* Check whether all threads of a command are sleeping, like those of a server that waits on its sockets. A
- * command leads a process group and, unless it has the lowest priority, a session. */
+ * command leads a process group and, unless the nodes share one, a session. */
 static bool is_idle(pid_t leader)
 {
 	struct gn_proc_stat st;

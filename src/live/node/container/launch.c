@@ -371,7 +371,7 @@ static pid_t clone_process(struct launcher *x, struct gn_err *err)
 {
 	const struct gn_spawn_options o = { .name = "a process in the container",
 					    .clone_flags = CLONE_PARENT | CLONE_NEWNS,
-					    .new_session = x->terminal >= 0 || !gn_priority_is_idle(),
+					    .new_session = x->terminal >= 0 || !gn_priority_shares_session(),
 					    .new_group = true };
 	const pid_t pid = gn_spawn(&o, err);
 

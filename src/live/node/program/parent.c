@@ -13,6 +13,7 @@
 #include "live/node/enter.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
+#include "live/node/shm.h"
 #include "topo/check.h"
 #include "util/compat.h"
 
@@ -81,6 +82,7 @@ static void close_common(void *common)
 	if (!c)
 		return;
 	clean_up(c);
+	gn_shm_close();
 	gn_close_p(&c->hosts);
 	gn_close_p(&c->begun[0]);
 	gn_close_p(&c->begun[1]);
@@ -96,6 +98,8 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", c->setting.result_dir);
 	int r = gn_hosts_open(c->setting.topology, &c->hosts, err);
 
+	if (r == 0)
+		r = gn_shm_create(err);
 	if (r < 0)
 		return r;
 	gn_node_mounts_find_links();

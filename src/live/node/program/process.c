@@ -20,6 +20,7 @@
 #include "live/node/program/state_watcher.h"
 #include "live/node/program/supervisor.h"
 #include "live/node/sandbox/sandbox.h"
+#include "live/node/shm.h"
 #include "live/node/triggers.h"
 #include "topo/container.h"
 #include "util/proc.h"
@@ -635,7 +636,7 @@ static int set_up(struct gn_supervisor *k, struct gn_err *err)
 		dup2(null, fd);
 	gn_close_all_but(GN_FDS(0, 1, 2, k->job->netns, k->job->ready_fd, k->common->hosts,
 				k->common->begun[0], k->common->progress[1], k->common->doorbell,
-				k->common->parent, all.fd, gn_triggers_fd()));
+				k->common->parent, all.fd, gn_triggers_fd(), GN_SHM_FDS));
 	all.event_table = NULL;
 	gn_shared_done(&all);
 	r = gn_die_with_parent_fd(k->common->parent, err);

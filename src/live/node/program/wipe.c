@@ -7,6 +7,7 @@
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
 #include "live/node/program/supervisor.h"
+#include "live/node/shm.h"
 #include "util/walk.h"
 
 struct wipe {
@@ -85,6 +86,8 @@ int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result,
 	if (r < 0)
 		return gn_fail(err, r, "cannot resolve the node's writable paths: %s", strerror(-r));
 	for (size_t i = 0; r == 0 && (name = gn_private_dir(i, &w.at)); i++)
-		r = gn_empty_directory(dir, name, leads_to_mount, &w);
+		r = strcmp(name, GN_SHM_IN_RESULT)
+			    ? gn_empty_directory(dir, name, leads_to_mount, &w)
+			    : gn_empty_directory(gn_shm_top(), v->name, leads_to_mount, &w);
 	return r < 0 ? gn_fail(err, r, "cannot wipe the node's %s: %s", w.at, strerror(-r)) : 0;
 }

@@ -17,6 +17,7 @@
 #include "live/node/clock_disk/setup.h"
 #include "live/node/container/container.h"
 #include "live/node/shared.h"
+#include "live/node/shm.h"
 #include "util/compat.h"
 #include "util/mount.h"
 #include "util/priority.h"
@@ -24,12 +25,28 @@
 
 #define FILE_SIZE_MAX (UINT64_C(1) << 30) /* maximum size of a file that a program writes, in bytes */
 #define HOME	      "/run/home"
+#define LOCK_DIR      "/run/lock" /* the target of /var/lock */
+
+/* The machine's /dev/mqueue shows the queues of the machine's IPC namespace. A process that has just entered
+ * a nested user namespace can mount only in a new mount namespace. */
+static int mount_message_queues(bool is_nested, struct gn_err *err)
+{
+	if (access("/dev/mqueue", F_OK) < 0)
+		return 0;
+	if ((is_nested && unshare(CLONE_NEWNS) < 0) ||
+	    (mount("mqueue", "/dev/mqueue", "mqueue", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0 &&
+	     errno != ENODEV))
+		return gn_fail(err, -errno, "cannot mount /dev/mqueue in the node: %m");
+	return 0;
+}
 
 int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e, const char *result,
 		     struct gn_program_user *ret_user, int *ret_dir, struct gn_err *err)
 {
+	gn_priority_restore_timer_slack();
 	if (gn_container_of(t, node)) {
 		*ret_user = (struct gn_program_user){ 0, 0 };
+		gn_shm_close();
 		return gn_container_enter(t, node, e, result, ret_dir, err);
 	}
 	const uint32_t runner = t->nodes[node].program ? gn_runner_of(t, node) : t->gossip.n_runners + node;
@@ -44,6 +61,7 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 		r = gn_clock_disk_open(&t->nodes[node], result, &settings, err);
 	if (r == 0)
 		r = gn_node_mounts_setup(t, node, dir, ret_user, e->hosts, ret_dir, err);
+	gn_shm_close();
 	if (r == 0)
 		r = gn_clock_disk_mount(&t->nodes[node], settings, ret_user, err);
 	if (r < 0)
@@ -52,6 +70,8 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 
 	gn_sysctls_allow_unprivileged(&t->nodes[gn_network_owner(t, node)]);
 	r = gn_sysctls_new_ipc_namespace(&t->nodes[node], err);
+	if (r == 0)
+		r = mount_message_queues(has_one_user && !geteuid(), err);
 	/* An ordinary user cannot become another user, but can appear as one. */
 	if (r == 0 && has_one_user && (geteuid() != ret_user->uid || getegid() != ret_user->gid))
 		r = gn_user_namespace_rename(ret_user->uid, ret_user->gid, err);
@@ -124,7 +144,7 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 	if (gn_container_of(t, node))
 		return monitor < 0 ? monitor : gn_container_spawn(t, node, words, stdio, event);
 	const struct gn_spawn_options o = { .name = words[0],
-					    .new_session = !gn_priority_is_idle(),
+					    .new_session = !gn_priority_shares_session(),
 					    .new_group = true,
 					    .stdio = stdio,
 					    .keep = GN_FDS(0, 1, 2, gn_clock_disk_socket()) };
@@ -137,6 +157,8 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ FILE_SIZE_MAX, FILE_SIZE_MAX });
 	set_variables(t, node, event);
 	mkdir(HOME, 0755);
+	if (mkdir(LOCK_DIR, 0700) == 0)
+		chmod(LOCK_DIR, 01777);
 	if (chdir(dir) < 0 && (t->nodes[node].program || chdir(HOME) < 0))
 		dprintf(STDERR_FILENO, "cannot change to the directory %s: %m\n", dir);
 	const int status = gn_clock_disk_apply(false, &err) < 0
@@ -247,6 +269,17 @@ static int join_pids(int pids, const char *node, struct gn_err *err)
 	return pid < 0 ? pid : gn_die_with_parent_fd(parent, err);
 }
 
+/* In the program's /proc, process 1 is its supervisor. */
+static int join_ipc(const char *node, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int ns = open("/proc/1/ns/ipc", O_RDONLY | O_CLOEXEC);
+
+	/* The supervisor may just have exited. */
+	return (ns < 0 ? errno == ENOENT : setns(ns, CLONE_NEWIPC) == 0)
+		       ? 0
+		       : gn_fail(err, -errno, "cannot enter the IPC namespace of node %s: %m", node);
+}
+
 int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 {
 	if (e->hosts < 0 || ioctl(e->hosts, NS_GET_NSTYPE) != CLONE_NEWNS)
@@ -258,7 +291,7 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 	int pids = e->shares_pids && !is_stopped ? open("/proc/1/ns/pid", O_RDONLY | O_CLOEXEC) : -1;
 
 	if (r == 0 && !is_stopped)
-		r = gn_clock_join(err);
+		r = gn_clock_join(err) ?: join_ipc(e->node, err);
 	if (r == 0)
 		r = gn_enter_namespaces(e, err);
 	if (r == 0)

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The /dev/shm of the nodes that run no container. It is a tmpfs, as on a machine: InnoDB, for example, takes
+ * a file on the device of /dev/shm for persistent memory. One tmpfs has a directory for each node. It is
+ * mounted in a mount namespace that the main process holds, so it outlives a node's processes but not the
+ * run.
+ */
+#ifndef GN_LIVE_NODE_SHM_H
+#define GN_LIVE_NODE_SHM_H
+
+#include "topo/topology.h"
+
+/* The subdirectory of a node's directory that receives the files at the end. */
+#define GN_SHM_IN_RESULT "shm"
+
+/* Create the file system in the main process, which has one at a time. Call gn_shm_close() even after a
+ * failure. */
+int gn_shm_create(struct gn_err *err);
+
+/* Copy the nodes' files to the result directory @result. This does nothing without gn_shm_create(). */
+int gn_shm_save(const struct gn_topology *t, const char *result, struct gn_err *err);
+
+/* Return the directory that has a subdirectory with the name of each node, and the namespace; or -1. */
+int gn_shm_top(void);
+int gn_shm_namespace(void);
+
+/* The descriptors that a child must keep until it has entered a node. */
+#define GN_SHM_FDS gn_shm_top(), gn_shm_namespace()
+void gn_shm_close(void);
+
+/* Clone the existing subdirectory @node. The caller must have a mount namespace of its own. Return: a
+ * detached mount or -errno. */
+int gn_shm_clone(const char *node);
+
+#endif
