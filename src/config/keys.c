@@ -437,6 +437,10 @@ static const struct gn_key node_keys[] = {
 	  .synonyms = "gw default_gw defaultRoute", .support = &live_only },
 	{ "routes", "static routes of the node", GN_TYPE_MAPS_OR_MAP, FIELD(gn_raw_node, routes), .inner = &gn_route_schema,
 	  .default_note = "determined by the routing key", .kinds = GN_WITH_ADDRESS, .support = &live_only },
+	{ "multihomed", "use every interface of the host as an uplink: a packet leaves by the interface of its source "
+	  "address, and new connections use the first interface that has a carrier", GN_TYPE_BOOL,
+	  FIELD(gn_raw_node, multihomed), .max = 1, .value = "false", .kinds = GN_WITH_ADDRESS,
+	  .synonyms = "uplinks failover multihoming", .support = &live_only },
 	{ "forwards", "enable IPv4 and IPv6 forwarding", GN_TYPE_BOOL, FIELD(gn_raw_node, forwards), .max = 1,
 	  .default_note = "true for routers", .kinds = GN_WITH_ADDRESS, .synonyms = "ip_forward forwarding",
 	  .support = &live_only },

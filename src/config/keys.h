@@ -212,7 +212,8 @@ struct gn_raw_node {
 	struct gn_field faults, expendable, monotonic_offset;
 	struct gn_field ports;
 	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf, sidecar_of;
-	struct gn_field gateway, routes, forwards, interfaces, arp, drop, dns, nameserver, stp, priority;
+	struct gn_field gateway, routes, multihomed, forwards, interfaces, arp, drop, dns, nameserver, stp,
+		priority;
 };
 
 struct gn_raw_link {

@@ -94,6 +94,13 @@ static const struct gn_key route_keys[] = {
 	  .default_note = "none, the destination is directly connected", .synonyms = "gateway gw nexthop" },
 	{ "interface", "outgoing interface of the route", GN_TYPE_NAME, FIELD(gn_raw_route, interface),
 	  .default_note = "the interface in the subnet of via", .synonyms = "dev" },
+	{ "metric", "among the routes to one destination whose interface has a carrier, the lowest metric wins",
+	  GN_TYPE_UINT, FIELD(gn_raw_route, metric), .max = INT32_MAX, .default_note = "0 for IPv4, 1024 for IPv6",
+	  .synonyms = "priority preference cost distance" },
+	{ "from", "use the route only for packets from this address or network, as with ip rule", WORD(gn_raw_route, from),
+	  .default_note = "any source", .synonyms = "table rule" },
+	{ "src", "source address for sockets that are not bound to one, as with ip route", WORD(gn_raw_route, src),
+	  .default_note = "an address of the interface", .synonyms = "prefsrc" },
 };
 const struct gn_schema gn_route_schema = GN_SCHEMA("a route", route_keys, gn_raw_route, "{to: 10.0.2.0/24, via: 10.0.1.1}");
 /* clang-format on */

@@ -31,8 +31,14 @@ struct gn_raw_dhcp {
 
 struct gn_raw_route {
 	struct gn_raw raw;
-	struct gn_field to, via, interface;
+	struct gn_field to, via, interface, metric, from, src;
 };
+
+/* Return whether the route makes its node fail over; see struct gn_setup. */
+static inline bool gn_raw_route_fails_over(const struct gn_raw_route *r)
+{
+	return r->metric.at || r->from.at;
+}
 
 extern const struct gn_schema gn_port_schema, gn_interface_schema, gn_dhcp_schema, gn_route_schema;
 

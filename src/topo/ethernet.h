@@ -61,6 +61,7 @@ struct gn_interface {
 	const struct gn_ip *remotes; /* remote tunnel endpoints; only VXLAN can have several */
 	uint32_t n_remotes, vni;
 	bool inherits_ttl; /* the tunnel copies the TTL of the inner packet */
+	uint32_t metric; /* of the automatic routes through an interface of a multihomed host; otherwise 0 */
 
 	/* Tag of a VLAN interface. On a switch port, the VLAN of untagged frames, or 0 if the port drops
 	 * them. */
@@ -69,9 +70,18 @@ struct gn_interface {
 	uint32_t n_trunk;
 };
 
+/* The metrics that Linux gives to IPv6 routes without one. For IPv4, both are 0. */
+enum { GN_IPV6_CONNECTED_METRIC = 256, GN_IPV6_ROUTE_METRIC = 1024 };
+
+/* The kernel's number for the routing table of gn_setup.sources[0]. The other sources follow. */
+enum { GN_FIRST_SOURCE_TABLE = 1000 };
+
 struct gn_ip_route {
 	struct gn_ip to, via; /* via has family 0 if the destination is on-link */
 	const struct gn_interface *interface;
+	const struct gn_ip *src; /* preferred source address, or NULL */
+	uint32_t metric;	 /* 0 for the kernel's default; see gn_route_metric() */
+	uint32_t table;		 /* 0 for the main table; see gn_route_from() */
 	bool written, for_network;
 	bool unreachable; /* sending fails at once */
 };
@@ -89,7 +99,14 @@ struct gn_setup {
 
 	/* Hosts and routers only. */
 	struct gn_ip_route *routes; /* without the connected routes that the addresses imply */
-	uint32_t n_routes;
+	uint32_t n_routes, cap_routes;
+	/* Source prefixes that have a routing table of their own. The tables of a packet's source are
+	 * searched first, from the longest prefix to the shortest, and then the main table. */
+	struct gn_ip *sources;
+	uint32_t n_sources;
+	/* The node ignores the routes of an interface without carrier, and regains those of an interface that
+	 * comes back up. */
+	bool fails_over;
 	struct gn_neighbor *neighbors;
 	uint32_t n_neighbors;
 	const struct gn_service_port *drops; /* ports for which local and forwarded packets are dropped */
@@ -123,6 +140,26 @@ struct gn_ethernet {
 	 * NULL if the topology cannot be simulated. */
 	const struct gn_node *direct_nodes;
 };
+
+/* Return the source prefix to which the route @r of the node @s is limited, or NULL. */
+static inline const struct gn_ip *gn_route_from(const struct gn_setup *s, const struct gn_ip_route *r)
+{
+	return r->table ? &s->sources[r->table - GN_FIRST_SOURCE_TABLE] : NULL;
+}
+
+/* Return the metric that the route @r has in the kernel. */
+static inline uint32_t gn_route_metric(const struct gn_ip_route *r)
+{
+	return r->metric || r->to.family != AF_INET6 ? r->metric : GN_IPV6_ROUTE_METRIC;
+}
+
+/* Return the route that the kernel adds for the address @ip of the interface @i. */
+static inline struct gn_ip_route gn_connected_route(const struct gn_interface *i, const struct gn_ip *ip)
+{
+	return (struct gn_ip_route){ .to = gn_ip_network(ip),
+				     .interface = i,
+				     .metric = ip->family == AF_INET6 ? GN_IPV6_CONNECTED_METRIC : 0 };
+}
 
 /* Return the interface at end 0 or 1 of a link. */
 static inline struct gn_interface *gn_interface_at(const struct gn_topology *t, uint32_t link, int end)

@@ -75,6 +75,17 @@ h=routes: [^{{to: 10.0.2.0/24}}] | a route needs the key "via"
 h=routes: [{{to: "fd00::/64", via: ^10.0.1.1}}] | must both be IPv4 or both be IPv6
 h=routes: [{{to: 10.0.2.0/24, interface: ^eth7}}] | no interface "eth7"; use one of eth0$
 h=routes: [{{to: ^10.0.1.0/24, via: 10.0.1.1}}] | already has a route .*; remove
+h=routes: [{{to: ^"fd00::/64", interface: eth0, metric: 9}}]; ip="fd00::2/64" | a metric above 256
+h=gateway: 10.0.1.1, routes: {{to: ^default, via: 10.0.1.1, metric: 0}} | with different metrics
+h=routes: {{to: default, via: 10.0.1.1, metric: ^-1}} | metric
+h=routes: {{to: default, via: 10.0.1.1, from: ^10.0.1.2/24}} | host bits set; use 10.0.1.2 or 10.0.1.0/24
+h=routes: {{to: default, via: 10.0.1.1, from: ^10.0.1.3}} | does not forward packets; use one of its
+h=routes: {{to: default, via: 10.0.1.1, from: ^"fd00::2"}} | must both be IPv4 or both be IPv6
+h=routes: {{to: default, via: 10.0.1.1, src: ^10.0.1.1}} | not a static address of h.*; use one
+h=routes: {{to: default, via: 10.0.1.1, from: 10.0.1.2, ^src: 10.0.1.2}} | no effect .*; remove one
+h=^multihomed: true | needs two interfaces .*; add a link
+r=^multihomed: true | forwards packets, .*; give its routes metrics
+s=^multihomed: true | applies only to a host or router
 h=arp: {{^10.0.2.2: "02:00:00:00:00:01"}} | is unused: .*; use a neighbor's address
 h=arp: {{10.0.1.1: ^r}} | invalid MAC address .*: expected
 h=nameserver: ^r | invalid IP address .*; expected

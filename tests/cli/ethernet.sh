@@ -61,4 +61,30 @@ END
 same "both addresses of a /31 are usable" "$(lines 'interface r eth1')" "interface r eth1 10.0.2.0/31"
 has "a duplicate address on one side of a NAT is an error" "$(gn plan t.yaml --set links.1.a.ip=10.0.1.2/24 2>&1)" 'already used by .* of h1'
 has "gossip cannot cross a NAT" "$(gn plan t.yaml --set gossip.fanout=1 2>&1)" 'h1 and h3 cannot gossip across NAT'
+
+uplinks() { # KEYS-OF-THE-HOST
+	cat >t.yaml <<-END
+		nodes: [{name: h, $1}, {name: r, kind: router}]
+		links: [{between: [h, r], a: {ip: 10.1.0.2/24}}, {between: [h, r], a: {ip: 10.2.0.2/24}}]
+	END
+}
+uplinks ""
+same "two links alone give one default route" "$(lines 'route h')" "route h 0.0.0.0/0 eth0 via 10.1.0.1"
+uplinks "routes: {to: default, via: 10.2.0.1, from: 10.2.0.2}"
+same "a route for one source leaves the main table alone, and its table gets the subnet" \
+	"$(lines 'route h' | sed 's/route h //g; s| from 10.2.0.2/32 table 1000| FROM|g')" \
+	"0.0.0.0/0 eth1 via 10.2.0.1 FROM as written;0.0.0.0/0 eth0 via 10.1.0.1;10.2.0.0/24 eth1 FROM"
+uplinks "multihomed: true, routes: {to: default, via: 10.2.0.1, metric: 5000}"
+same "the automatic routes of a multihomed host yield to written ones" "$(lines 'route h .* [0-9.]{8} metric')" \
+	"route h 0.0.0.0/0 eth1 via 10.2.0.1 metric 5000 as written;route h 0.0.0.0/0 eth0 via 10.1.0.1 metric 5001"
+has "an IPv6 metric that outranks the gateway causes a warning" "$(gn plan lab-uplinks --set nodes.phone.gateway=2001:db8:1::1 \
+	--set 'nodes.phone.routes={to: default, via: "2001:db8:2::1", metric: 100}' 2>&1)" 'warning: .*give both a metric'
+uplinks "routes: {to: default, interface: eth1, metric: 1}"
+sed -i 's/, a: {[^}]*}//g' t.yaml
+echo "schedule: [{node: h, run: date}]" >>t.yaml
+same "a node that fails over gets an address for each link" "$(lines 'interface h')" \
+	"interface h eth0 10.0.0.1/24;interface h eth1 10.0.1.1/24"
+echo 'nodes: [{name: h, multihomed: true, networks: [a, b]}]
+networks: [a, b]' >t.yaml
+has "a host on networks is not multihomed" "$(gn plan t.yaml 2>&1)" 't.yaml:1:19: .*connect it with "links"'
 finish

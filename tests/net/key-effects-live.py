@@ -581,6 +581,10 @@ ROUTE = NODE.replace("@", "routes: {@ %s},") + ROUTES
 add("ethernet", "nodes.routes.", ROUTE % "via: 10.#.0.2", to=("192.0.2.0/24", "192.0.2.0/25"))
 add("ethernet", "nodes.routes.", ROUTE % "to: 192.0.2.0/24, interface: eth0", via="10.#.0.2")
 add("ethernet", "nodes.routes.", ROUTE % "to: 192.0.2.0/24" + TWO_PORTS, interface=("eth0", "eth1"))
+add("ethernet", "nodes.routes.", ROUTE % "to: 192.0.2.0/24, via: 10.#.0.2", metric=5, src="10.#.0.1",
+    **{"from": "10.#.0.1"})
+add("ethernet", "nodes.", NODE + "ip rule\n+links: {between: [~a, ~b], a: {ip: 10.#.1.1/24}}",
+    multihomed="true")
 add("ethernet", "nodes.", NODE + "cat /proc/sys/net/ipv4/ip_forward /etc/resolv.conf; "
     "ip neighbor show nud permanent; "
     "grep -c ':0035 ' /proc/net/udp", forwards="true", nameserver="10.#.0.2", dns="true",

@@ -214,6 +214,7 @@ for prefix, template, values in (
     ("nodes", NODE, dict(cpu="10%", memory="1m", ports=80, sysctl="{net.ipv4.ip_default_ttl: 9}")),
     ("nodes", NODE + "\ngossip: {}\nevents: []\nstrict: false",
      dict(command="date", gateway="10.0.0.2", forwards="true", dns="true", nameserver="10.0.0.2",
+          multihomed="true",
           routes="{to: 10.9.0.0/24, via: 10.0.0.9}", interfaces="{name: v, parent: eth0, vlan: 2}",
           arp="{10.0.0.9: '02:00:00:00:00:09'}")),
     ("nodes", PROGRAM + "\ngossip: {}\nevents: []",

@@ -749,7 +749,7 @@ static bool add_path(const struct evaluation *e, const struct gn_ping *p, uint32
 	struct gn_shape s = pair.delay ? gn_shape_of_pair(pair.delay) : (struct gn_shape){ 0 };
 
 	if (gn_active_faults_powered_off(e->faults, from) ||
-	    !gn_components_trace(e->reach, from, to, to == p->to ? &p->ip : NULL, crossed))
+	    !gn_components_trace(e->reach, from, to, &p->ip, to != p->to, crossed))
 		return false;
 	s.loss_ppm = pair.loss_ppm;
 	add_hazards(h, &s, false);

@@ -425,6 +425,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_cgroups_free(e.cgroups);
 	o->role->stop_serving(&e);
 	gn_tree_watch_free(e.trees);
+	gn_route_watch_free(e.routes);
 	gn_network_free(e.net);
 	gn_event_relay_free(e.events);
 	gn_nodes_done(&e.nodes);

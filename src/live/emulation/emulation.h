@@ -13,6 +13,7 @@
 #include "live/environment/environment.h"
 #include "live/fidelity/losses.h"
 #include "live/fidelity/monitor.h"
+#include "live/net/routes.h"
 #include "live/net/tree_watch.h"
 #include "live/faults/commands.h"
 #include "live/process/dependencies.h"
@@ -133,6 +134,7 @@ struct emulation {
 	struct gn_outcome outcome;
 	struct gn_network *net;
 	struct gn_tree_watch *trees;
+	struct gn_route_watch *routes;
 	struct gn_nodes nodes;
 	struct gn_dependencies *dependencies;
 	struct gn_err cannot_start; /* the first dependency that failed before time zero, or "" */

@@ -89,6 +89,8 @@ static int build(struct emulation *e, struct gn_err *err)
 	if (r == 0)
 		r = gn_tree_watch_new(e->net, &e->loop, &e->trees, err);
 	if (r == 0)
+		r = gn_route_watch_new(e->net, &e->loop, &e->routes, err);
+	if (r == 0)
 		r = gn_usage_new(&e->nodes, e->net, &e->o->environment, &e->cancel, &e->usage, err);
 	if (r < 0)
 		return r;

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include "live/net/builder.h"
+#include "live/net/routes.h"
 #include "live/netlink/request.h"
 #include "util/log.h"
 #include "util/sysctl.h"
@@ -116,23 +117,6 @@ static int create_device(struct builder *b, const struct gn_interface *i, struct
 	return r;
 }
 
-static void queue_route(struct builder *b, const struct gn_ip_route *r)
-{
-	char to[GN_IP_TEXT];
-	gn_msg_ip_route(gn_nl_request(b->batch, "node %s: cannot add the route to %s",
-				      b->t->nodes[r->interface->node].name, gn_ip_prefix_text(&r->to, to)),
-			r);
-}
-
-/* Multicast leaves through the first IPv4 interface, even on a LAN without a gateway. */
-static bool takes_multicast(const struct gn_setup *s, const struct gn_interface *i)
-{
-	for (const struct gn_interface *first = s->interfaces; first <= i; first++)
-		if (gn_interface_ip(first, AF_INET) || first->dhcp_client)
-			return first == i;
-	return false;
-}
-
 static int read_table_limit(const struct nlmsghdr *m, void *limit)
 {
 	const struct nlattr *a;
@@ -214,19 +198,41 @@ static void queue_addressing(struct builder *b, const struct gn_interface *i)
 			continue;
 		gn_msg_ip_neighbor(request(b, i, "add a neighbor entry to"), &s->neighbors[k]);
 	}
-	if (!b->t->ethernet->untuned && takes_multicast(s, i))
-		queue_route(b, &(struct gn_ip_route){ .to = { AF_INET, { 224 }, 4 }, .interface = i });
-	for (uint32_t k = 0; k < s->n_routes; k++)
-		if (s->routes[k].interface == i)
-			queue_route(b, &s->routes[k]);
 }
 
-/* Enable this only where needed, because an IPv6 router announces itself on all of its links. */
-static int forward_ipv6(struct gn_err *err)
+/* Return whether two interfaces of a node can receive the same ARP request. */
+static bool shares_a_segment(const struct gn_setup *s)
 {
-	const int r = gn_sysctl_write("/proc/sys/net/ipv6/conf/all/forwarding", "1");
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++)
+		for (const struct gn_interface *other = s->interfaces; !i->bridge && other < i; other++)
+			if (!other->bridge && other->segment == i->segment)
+				return true;
+	return false;
+}
 
-	return r ? gn_fail(err, r, "cannot enable IPv6 forwarding: %s", strerror(-r)) : 0;
+/* Set the sysctls that the routing of the node @s needs in the current namespace. */
+static int enable_routing(const struct gn_ethernet *e, const struct gn_setup *s, struct gn_err *err)
+{
+	const struct {
+		const char *path;
+		bool needed;
+	} sysctls[] = {
+		/* An IPv6 router announces itself on all of its links, so only where IPv6 is in use. */
+		{ "/proc/sys/net/ipv6/conf/all/forwarding", s->forwards && e->ipv6 },
+		{ "/proc/sys/net/ipv4/conf/all/ignore_routes_with_linkdown", s->fails_over },
+		{ "/proc/sys/net/ipv6/conf/all/ignore_routes_with_linkdown", s->fails_over && e->ipv6 },
+		{ "/proc/sys/net/ipv6/conf/all/keep_addr_on_down", s->fails_over && e->ipv6 },
+		/* Otherwise every interface answers ARP for every address. */
+		{ "/proc/sys/net/ipv4/conf/all/arp_filter", s->n_sources && shares_a_segment(s) },
+	};
+
+	for (size_t k = 0; k < GN_ARRAY_LEN(sysctls); k++) {
+		const int r = sysctls[k].needed ? gn_sysctl_write(sysctls[k].path, "1") : 0;
+
+		if (r)
+			return gn_fail(err, r, "cannot enable %s: %s", sysctls[k].path, strerror(-r));
+	}
+	return 0;
 }
 
 static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
@@ -235,8 +241,8 @@ static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
 	GN_CLEANUP(gn_close_p) int socket = -1;
 	int r = gn_netns_open(b->net->netns.nodes[node], &socket, err);
 
-	if (!r && s->forwards && b->t->ethernet->ipv6)
-		r = forward_ipv6(err);
+	if (!r)
+		r = enable_routing(b->t->ethernet, s, err);
 	if (r)
 		return gn_wrap(err, r, "node %s", b->t->nodes[node].name);
 	gn_nl_use(b->batch, socket);
@@ -245,6 +251,7 @@ static int set_up(struct builder *b, uint32_t node, struct gn_err *err)
 			return r;
 	for (uint32_t k = 0; k < s->n_interfaces; k++)
 		queue_addressing(b, &s->interfaces[k]);
+	gn_routes_queue(b->batch, b->t, node);
 	r = gn_nl_flush(b->batch, err);
 	return r ? r : gn_build_report(b, err);
 }

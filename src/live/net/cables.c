@@ -21,8 +21,7 @@ struct end {
 	int socket;
 };
 
-/* Return the flags of an interface, such as IFF_UP; 0 if the interface does not exist. */
-static int flags_of(int socket, uint32_t index)
+int gn_interface_flags(int socket, uint32_t index)
 {
 	struct ifreq r = { .ifr_ifindex = (int)index };
 
@@ -86,7 +85,7 @@ static int save_lost(int socket, const struct gn_buffer *all, struct gn_buffer *
 
 	for (const struct nlmsghdr *m = (void *)all->text; mnl_nlmsg_ok(m, left);
 	     m = mnl_nlmsg_next(m, &left))
-		if (!(flags_of(socket, interface_of(m)) & IFF_UP) && save_message(m, ret))
+		if (!(gn_interface_flags(socket, interface_of(m)) & IFF_UP) && save_message(m, ret))
 			return gn_fail(err, -ENOMEM, "out of memory");
 	return 0;
 }
@@ -135,7 +134,7 @@ static int await(struct gn_nl_batch *b, const struct end *e, bool carrier, struc
 	const gn_time deadline = gn_now() + TIMEOUT;
 
 	for (;;) {
-		const bool has = flags_of(e->socket, e->index) & IFF_RUNNING;
+		const bool has = gn_interface_flags(e->socket, e->index) & IFF_RUNNING;
 		const int r = send_request(b, e, gn_msg_get_link, err);
 
 		if (r || has == carrier || gn_now() > deadline)

@@ -42,6 +42,7 @@ struct sweep {
 	int route;  /* rtnetlink socket */
 	int raw[2]; /* for IPv4 and IPv6; -1 if the kernel lacks the family */
 	unsigned attempt;
+	uint32_t n_sources; /* the number of the node's routing tables besides the main one */
 	struct gn_tcp_sockets sockets;
 };
 
@@ -60,6 +61,25 @@ static int compare_peers(const void *pa, const void *pb)
 	return order ? order : (interface_of(a) > interface_of(b)) - (interface_of(a) < interface_of(b));
 }
 
+static void route_peer(struct sweep *w, uint16_t type, const struct gn_tcp_socket *s, uint32_t table)
+{
+	struct nlmsghdr *m = gn_nl_request(w->batch, "cannot change a local route");
+	struct rtmsg *route = mnl_nlmsg_put_extra_header(m, sizeof(*route));
+
+	m->nlmsg_type = type;
+	m->nlmsg_flags |= type == RTM_NEWROUTE ? NLM_F_CREATE : 0;
+	*route = (struct rtmsg){ .rtm_family = s->remote.family,
+				 .rtm_dst_len = s->remote.bits,
+				 .rtm_protocol = RTPROT_STATIC,
+				 .rtm_scope = RT_SCOPE_HOST,
+				 .rtm_type = RTN_LOCAL };
+	mnl_attr_put(m, RTA_DST, gn_ip_size(&s->remote), s->remote.bytes);
+	mnl_attr_put_u32(m, RTA_OIF, interface_of(s));
+	mnl_attr_put_u32(m, RTA_PRIORITY, ROUTE_METRIC);
+	mnl_attr_put_u32(m, RTA_TABLE, table);
+	gn_nl_flush(w->batch, NULL);
+}
+
 /* Add or delete the local route of each peer. A failure shows as a socket that remains. An IPv6 socket
  * notices only changes to the table that its cached route came from. */
 static void route_peers(struct sweep *w, uint16_t type)
@@ -67,22 +87,9 @@ static void route_peers(struct sweep *w, uint16_t type)
 	for (const struct gn_tcp_socket *s = w->sockets.all; s < w->sockets.all + w->sockets.n; s++) {
 		if (s > w->sockets.all && !compare_peers(s - 1, s))
 			continue;
-		struct nlmsghdr *m = gn_nl_request(w->batch, "cannot change a local route");
-		struct rtmsg *route = mnl_nlmsg_put_extra_header(m, sizeof(*route));
-
-		m->nlmsg_type = type;
-		m->nlmsg_flags |= type == RTM_NEWROUTE ? NLM_F_CREATE : 0;
-		*route = (struct rtmsg){ .rtm_family = s->remote.family,
-					 .rtm_dst_len = s->remote.bits,
-					 .rtm_table =
-						 s->remote.family == AF_INET ? RT_TABLE_LOCAL : RT_TABLE_MAIN,
-					 .rtm_protocol = RTPROT_STATIC,
-					 .rtm_scope = RT_SCOPE_HOST,
-					 .rtm_type = RTN_LOCAL };
-		mnl_attr_put(m, RTA_DST, gn_ip_size(&s->remote), s->remote.bytes);
-		mnl_attr_put_u32(m, RTA_OIF, interface_of(s));
-		mnl_attr_put_u32(m, RTA_PRIORITY, ROUTE_METRIC);
-		gn_nl_flush(w->batch, NULL);
+		route_peer(w, type, s, s->remote.family == AF_INET ? RT_TABLE_LOCAL : RT_TABLE_MAIN);
+		for (uint32_t k = 0; s->remote.family == AF_INET6 && k < w->n_sources; k++)
+			route_peer(w, type, s, GN_FIRST_SOURCE_TABLE + k);
 	}
 }
 
@@ -213,6 +220,8 @@ int gn_connections_forget(const struct gn_network *net, uint32_t node, bool time
 
 	if (gn_network_netns(net, node) < 0 || gn_is_sidecar(net->topology, node))
 		return 0;
+	if (net->topology->ethernet)
+		w.n_sources = net->topology->ethernet->setups[node].n_sources;
 	int r = gn_netns_guard_open(&home, err);
 
 	if (r == 0)

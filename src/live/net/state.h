@@ -44,6 +44,9 @@ static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
 	return &((struct gn_user_shaper *)net->shaper)->wire;
 }
 
+/* Return the flags, such as IFF_UP, of an interface in the namespace of @socket; 0 if it does not exist. */
+int gn_interface_flags(int socket, uint32_t index);
+
 /* Allocate a network without a shaper or any kernel objects. */
 struct gn_network *gn_network_new(const struct gn_topology *t);
 

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 
+#include <linux/fib_rules.h>
 #include <linux/if_addr.h>
 #include <linux/if_bridge.h>
 #include <linux/if_ether.h>
@@ -523,4 +524,26 @@ void gn_msg_ip_route(struct nlmsghdr *m, const struct gn_ip_route *r)
 	put_ip(m, RTA_GATEWAY, &r->via);
 	if (!r->unreachable)
 		mnl_attr_put_u32(m, RTA_OIF, r->interface->index);
+	if (r->src)
+		put_ip(m, RTA_PREFSRC, r->src);
+	if (r->metric)
+		mnl_attr_put_u32(m, RTA_PRIORITY, r->metric);
+	if (r->table) /* overrides rtm_table, which has only 8 bits */
+		mnl_attr_put_u32(m, RTA_TABLE, r->table);
+}
+
+void gn_msg_source_rule(struct nlmsghdr *m, const struct gn_ip *from, uint32_t table)
+{
+	enum { HOST_PRIORITY = 1000 }; /* the main table has 32766 */
+	struct fib_rule_hdr *rule = mnl_nlmsg_put_extra_header(m, sizeof(*rule));
+
+	m->nlmsg_type = RTM_NEWRULE;
+	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
+	*rule = (struct fib_rule_hdr){ .family = from->family,
+				       .src_len = from->bits,
+				       .action = FR_ACT_TO_TBL };
+	if (from->bits)
+		put_ip(m, FRA_SRC, from);
+	mnl_attr_put_u32(m, FRA_PRIORITY, HOST_PRIORITY + 8 * (uint32_t)gn_ip_size(from) - from->bits);
+	mnl_attr_put_u32(m, FRA_TABLE, table);
 }

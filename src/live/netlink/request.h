@@ -147,4 +147,8 @@ void gn_msg_ip_neighbor(struct nlmsghdr *m, const struct gn_neighbor *n);
 /* Build a request that adds or replaces the IPv4 or IPv6 route @r. */
 void gn_msg_ip_route(struct nlmsghdr *m, const struct gn_ip_route *r);
 
+/* Add a rule that looks up packets from the prefix @from in @table. The rules of longer prefixes come first,
+ * and all precede that of the main table. */
+void gn_msg_source_rule(struct nlmsghdr *m, const struct gn_ip *from, uint32_t table);
+
 #endif

@@ -367,7 +367,7 @@ static void add_neighbor(struct gn_eth_planner *ep, const struct gn_interface *i
 static bool has_default_route(const struct gn_setup *s, int family)
 {
 	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++)
-		if (r->to.family == family && !r->to.bits && (r->written || r->for_network))
+		if (r->to.family == family && !r->to.bits && !r->table && (r->written || r->for_network))
 			return true;
 	return false;
 }

@@ -99,10 +99,14 @@ static void read_options(struct gn_eth_planner *ep, const struct gn_interface *i
 {
 	const struct gn_setup *s = &ep->e->setups[i->node];
 	const struct gn_ip *own = gn_interface_ip_near(i, &d->first), network = gn_ip_network(&d->first);
+	const struct gn_ip_route *best = NULL;
 
-	for (uint32_t k = 0; k < s->n_routes; k++)
-		if (!s->routes[k].to.bits && gn_ip_within(&s->routes[k].via, &network))
-			d->gateway = s->routes[k].via;
+	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++)
+		if (!r->to.bits && !r->table && gn_ip_within(&r->via, &network) &&
+		    (!best || r->metric <= best->metric))
+			best = r;
+	if (best)
+		d->gateway = best->via;
 	if (s->forwards && own)
 		d->gateway = *own;
 	d->dns = s->dns && own ? *own : s->nameserver;

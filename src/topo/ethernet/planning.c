@@ -233,13 +233,13 @@ static void discard_direct_plan(struct gn_eth_planner *ep)
 int gn_planning_ethernet(struct gn_planning *p)
 {
 	static void (*const steps[])(struct gn_eth_planner *) = {
-		find_entries,	      gn_eth_net_sites,	     set_up_nodes,
-		gn_eth_ports,	      gn_eth_net_interfaces, gn_eth_devices,
-		gn_eth_segments,      gn_eth_dhcp_ranges,    gn_eth_assign_addresses,
-		eth_check_addresses,  gn_eth_check_realms,   gn_eth_explicit_routes,
-		gn_eth_static_routes, gn_eth_services,	     gn_eth_dhcp_options,
-		gn_eth_net_routes,    count_neighbors,	     keep_paths_for_simulator,
-		discard_direct_plan,
+		find_entries,	     gn_eth_net_sites,	       set_up_nodes,
+		gn_eth_ports,	     gn_eth_net_interfaces,    gn_eth_devices,
+		gn_eth_segments,     gn_eth_dhcp_ranges,       gn_eth_assign_addresses,
+		eth_check_addresses, gn_eth_check_realms,      gn_eth_explicit_routes,
+		gn_eth_uplinks,	     gn_eth_static_routes,     gn_eth_services,
+		gn_eth_dhcp_options, gn_eth_source_tables,     gn_eth_net_routes,
+		count_neighbors,     keep_paths_for_simulator, discard_direct_plan,
 	};
 	struct gn_eth_planner ep = { .p = p, .e = p->ethernet };
 

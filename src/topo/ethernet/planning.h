@@ -47,9 +47,11 @@ void gn_eth_dhcp_ranges(struct gn_eth_planner *ep);
 void gn_eth_assign_addresses(struct gn_eth_planner *ep); /* assign the addresses that the file omits */
 void gn_eth_check_realms(struct gn_eth_planner *ep);
 void gn_eth_explicit_routes(struct gn_eth_planner *ep);
+void gn_eth_uplinks(struct gn_eth_planner *ep); /* the order of the interfaces of multihomed hosts */
 void gn_eth_static_routes(struct gn_eth_planner *ep);
 void gn_eth_services(struct gn_eth_planner *ep);
 void gn_eth_dhcp_options(struct gn_eth_planner *ep);
+void gn_eth_source_tables(struct gn_eth_planner *ep);
 
 /* The steps for `networks:`. The gateways get their addresses last, because several routers share them. */
 void gn_eth_net_sites(struct gn_eth_planner *ep);      /* before the interfaces are counted */
@@ -109,6 +111,10 @@ struct gn_eth_address *gn_eth_addresses(struct gn_eth_planner *ep, bool networks
 
 /* Make room for @more routes in a node's routing table. Return false after reporting an error. */
 bool gn_eth_reserve_routes(struct gn_eth_planner *ep, uint32_t node, size_t more);
+
+/* Return the number of the routing table of @node for packets from the prefix @from. Create the table if it
+ * does not exist. */
+uint32_t gn_eth_source_table(struct gn_eth_planner *ep, uint32_t node, const struct gn_ip *from);
 
 /*
  * Return whether validation should skip @node to avoid duplicate error messages. This is the case if an

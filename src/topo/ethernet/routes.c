@@ -74,18 +74,47 @@ static bool resolve_next_hop(struct gn_eth_planner *ep, uint32_t v, struct gn_ip
 	return true;
 }
 
+/* Return whether the kernel can tell the route @r from @other. Warn if it prefers them in an order that the
+ * file does not suggest. */
+static bool differs(struct gn_eth_planner *ep, const struct gn_ip_route *r, const struct gn_ip_route *other,
+		    struct gn_location at)
+{
+	if (r->table != other->table || !gn_ip_same_network(&r->to, &other->to))
+		return true;
+	const struct gn_ip_route *with = r->metric ? r : other, *without = r->metric ? other : r;
+
+	if (!without->metric && gn_route_metric(with) < gn_route_metric(without))
+		gn_eth_warn(
+			ep, at,
+			"%s prefers the route to %s with metric %u to the one without a metric, which has %d "
+			"in IPv6; give both a metric",
+			gn_eth_name(ep, r->interface->node), GN_PREFIX(&r->to), with->metric,
+			GN_IPV6_ROUTE_METRIC);
+	return gn_route_metric(r) != gn_route_metric(other);
+}
+
 static void add(struct gn_eth_planner *ep, uint32_t v, const struct gn_ip_route *r, struct gn_location at)
 {
 	struct gn_setup *s = &ep->e->setups[v];
-	const struct gn_interface *own = gn_eth_find_egress(ep, v, &r->to);
+	const struct gn_interface *own = r->table ? NULL : gn_eth_find_egress(ep, v, &r->to);
 	const struct gn_ip *near = own ? gn_interface_ip_near(own, &r->to) : NULL;
-	bool duplicate = near && near->bits == r->to.bits;
+	const uint32_t connected = r->to.family == AF_INET6 ? GN_IPV6_CONNECTED_METRIC : 0;
+	bool duplicate = false;
 
 	for (uint32_t k = 0; k < s->n_routes; k++)
-		duplicate |= gn_ip_same_network(&s->routes[k].to, &r->to);
-	if (duplicate)
-		gn_eth_strict_error(ep, at, "%s already has a route to %s; remove this one",
-				    gn_eth_name(ep, v), GN_PREFIX(&r->to));
+		duplicate |= !differs(ep, r, &s->routes[k], at);
+	if (near && near->bits == r->to.bits && r->metric <= connected)
+		gn_eth_strict_error(
+			ep, at,
+			"%s already has a route to its own subnet %s; remove this one, or give it a "
+			"metric above %u",
+			gn_eth_name(ep, v), GN_PREFIX(&r->to), connected);
+	else if (duplicate)
+		gn_eth_strict_error(
+			ep, at,
+			"%s already has a route to %s; remove this one, or list both under \"routes\" "
+			"with different metrics",
+			gn_eth_name(ep, v), GN_PREFIX(&r->to));
 	else if (r->to.family == AF_INET6 && !gn_carries_ipv6(r->interface))
 		gn_eth_strict_error(ep, at,
 				    "%s of %s cannot carry IPv6, which needs an mtu of "
@@ -106,18 +135,98 @@ static void read_gateway(struct gn_eth_planner *ep, uint32_t v, const struct gn_
 		add(ep, v, &r, y->loc);
 }
 
+/* Return whether the value @ip of the key @f, which may be absent, has the family of the route @r. */
+static bool has_family_of(struct gn_eth_planner *ep, const struct gn_field *f, const struct gn_ip *ip,
+			  const struct gn_ip_route *r)
+{
+	if (!f->at || ip->family == r->to.family)
+		return true;
+	gn_eth_error(ep, f->at->loc, "source %s and destination %s must both be IPv4 or both be IPv6",
+		     f->text, GN_PREFIX(&r->to));
+	return false;
+}
+
+/* Return whether the node @v can send a packet whose source is in @from. */
+static bool may_send_from(const struct gn_eth_planner *ep, uint32_t v, const struct gn_ip *from)
+{
+	const struct gn_setup *s = &ep->e->setups[v];
+
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		if (i->dhcp_client && from->family == AF_INET)
+			return true;
+		for (uint32_t k = 0; k < i->n_ips; k++)
+			if (gn_ip_within(&i->ips[k], from))
+				return true;
+	}
+	return s->forwards;
+}
+
+/* Apply the key `from`. Return whether the route can be installed. */
+static bool limit_to_source(struct gn_eth_planner *ep, uint32_t v, const struct gn_field *f,
+			    const struct gn_ip *from, struct gn_ip_route *r)
+{
+	const struct gn_ip network = gn_ip_network(from);
+
+	if (gn_ip_compare(&network, from)) {
+		gn_eth_strict_error(ep, f->at->loc, "route source %s has host bits set; use %s or %s",
+				    f->text, GN_IP(from), GN_PREFIX(&network));
+		return false;
+	}
+	if (!may_send_from(ep, v, from))
+		gn_eth_strict_error(
+			ep, f->at->loc,
+			"%s has no address in %s and does not forward packets; use one of its addresses",
+			gn_eth_name(ep, v), GN_PREFIX(from));
+	r->table = gn_eth_source_table(ep, v, from);
+	return true;
+}
+
+/* Apply the key `src`. Return whether the route can be installed. */
+static bool prefer_source(struct gn_eth_planner *ep, uint32_t v, const struct gn_raw_route *raw,
+			  const struct gn_ip *src, struct gn_ip_route *r)
+{
+	const struct gn_interface *owner = gn_eth_find_in_node(ep, v, src);
+
+	for (uint32_t k = 0; owner && k < owner->n_ips; k++)
+		if (!gn_ip_compare(&owner->ips[k], src) && !gn_ip_is_link_local(src))
+			r->src = &owner->ips[k];
+	if (raw->from.at)
+		gn_eth_error(
+			ep, raw->src.at->key_loc,
+			"\"src\" has no effect with \"from\", whose packets already have a source address; "
+			"remove one of them");
+	else if (!r->src)
+		gn_eth_strict_error(
+			ep, raw->src.at->loc,
+			"%s is not a static address of %s, or is link-local; use one that its key "
+			"\"ip\" gives to an interface",
+			GN_IP(src), gn_eth_name(ep, v));
+	return r->src != NULL;
+}
+
 static void read_route(struct gn_eth_planner *ep, uint32_t v, const struct gn_raw_route *raw)
 {
-	struct gn_ip_route r = { .written = true };
+	struct gn_ip_route r = { .written = true, .metric = (uint32_t)raw->metric.number };
+	struct gn_ip from = { 0 }, src = { 0 };
 
-	if (raw->via.at && !gn_eth_read_ip(ep, "via", raw->via.at, 0, &r.via))
+	if ((raw->via.at && !gn_eth_read_ip(ep, "via", raw->via.at, 0, &r.via)) ||
+	    (raw->from.at && !gn_eth_read_ip(ep, "from", raw->from.at, GN_ETH_PREFIX, &from)) ||
+	    (raw->src.at && !gn_eth_read_ip(ep, "src", raw->src.at, 0, &src)))
 		return;
 	if (!strcmp(raw->to.text, "default"))
-		r.to.family = raw->via.at ? r.via.family : AF_INET;
+		r.to.family = raw->via.at    ? r.via.family
+			      : raw->from.at ? from.family
+			      : raw->src.at  ? src.family
+					     : AF_INET;
 	else if (!gn_eth_read_ip(ep, "to", raw->to.at, GN_ETH_PREFIX, &r.to))
 		return;
 	if (raw->interface.at && !(r.interface = gn_eth_read_interface(ep, v, raw->interface.at)))
 		return;
+	if (!has_family_of(ep, &raw->from, &from, &r) || !has_family_of(ep, &raw->src, &src, &r) ||
+	    (raw->from.at && !limit_to_source(ep, v, &raw->from, &from, &r)) ||
+	    (raw->src.at && !prefer_source(ep, v, raw, &src, &r)))
+		return;
+	ep->e->setups[v].fails_over |= gn_raw_route_fails_over(raw);
 	const struct gn_ip network = gn_ip_network(&r.to);
 
 	if (!raw->via.at && !r.interface)
@@ -163,7 +272,10 @@ bool gn_eth_reserve_routes(struct gn_eth_planner *ep, uint32_t node, size_t more
 			     (unsigned long long)most);
 		return false;
 	}
-	struct gn_ip_route *routes = gn_planning_array(ep->p, s->n_routes + more, sizeof(*routes));
+	if (s->routes && s->n_routes + more <= s->cap_routes)
+		return true;
+	s->cap_routes = GN_MAX(s->n_routes + (uint32_t)more, 2 * s->n_routes);
+	struct gn_ip_route *routes = gn_planning_array(ep->p, s->cap_routes, sizeof(*routes));
 
 	for (uint32_t k = 0; k < s->n_routes; k++)
 		routes[k] = s->routes[k];
@@ -175,7 +287,7 @@ bool gn_eth_reserve_routes(struct gn_eth_planner *ep, uint32_t node, size_t more
  * Computes the routes that the topology file omits. A host uses the first router on its segment as its
  * gateway. A node with several interfaces gets a route to each subnet, over the fewest routers. No route
  * enters a NAT from outside, and none goes through a tunnel, because the tunnel's own packets might follow
- * that route.
+ * that route. A multihomed host gets these routes through each of its interfaces, with their metrics.
  */
 
 /* The best path from the current node to a segment. */
@@ -190,7 +302,8 @@ struct search {
 	size_t n_networks;
 	struct path *paths; /* by segment */
 	uint32_t *queue, n_queue;
-	struct gn_ip_route *found; /* routes for the current node */
+	const struct gn_interface *uplink; /* if not NULL, all paths begin at this interface */
+	struct gn_ip_route *found;	   /* routes for the current node */
 	size_t n_found;
 };
 
@@ -202,7 +315,7 @@ static bool is_covered(const struct gn_setup *s, const struct gn_ip *to, const s
 		const struct gn_ip_route *r = &s->routes[k];
 		const bool elsewhere = s->forwards && !r->to.bits && to->bits && gn_ip_compare(via, &r->via);
 
-		if (r->to.bits <= to->bits && gn_ip_within(to, &r->to) && !elsewhere)
+		if (!r->table && r->to.bits <= to->bits && gn_ip_within(to, &r->to) && !elsewhere)
 			return true;
 	}
 	for (uint32_t k = 0; !to->bits && to->family == AF_INET && k < s->n_interfaces; k++)
@@ -236,6 +349,26 @@ static const struct gn_ip *next_hop(const struct gn_interface *from, const struc
 		       : NULL;
 }
 
+/* Add a default route to the first router that @i reaches. Return whether there is one. */
+static bool find_gateway_at(struct search *s, const struct gn_interface *i, int family)
+{
+	const struct gn_segment *g = &s->ep->segments[i->segment];
+
+	for (uint32_t m = 0; !gn_is_tunnel(i) && m < g->n; m++) {
+		const struct gn_ip *via = forwards_from(s->ep, g->members[m], family)
+						  ? next_hop(i, g->members[m], family)
+						  : NULL;
+
+		if (!via)
+			continue;
+		s->found[s->n_found++] = (struct gn_ip_route){
+			.to.family = (uint8_t)family, .via = *via, .interface = i, .metric = i->metric
+		};
+		return true;
+	}
+	return false;
+}
+
 /* Find the default gateway of a host, or of a router on a masquerading port, where OSPF does not run. */
 static void find_gateway(struct search *s, const struct gn_setup *host, int family)
 {
@@ -243,21 +376,10 @@ static void find_gateway(struct search *s, const struct gn_setup *host, int fami
 
 	for (const struct gn_interface *i = host->interfaces;
 	     !is_covered(host, &all, &all) && i < host->interfaces + host->n_interfaces; i++) {
-		const struct gn_segment *g = &s->ep->segments[i->segment];
-
 		if (host->forwards && !(i->masquerade && family == AF_INET))
 			continue;
-		for (uint32_t m = 0; !gn_is_tunnel(i) && m < g->n; m++) {
-			const struct gn_ip *via = forwards_from(s->ep, g->members[m], family)
-							  ? next_hop(i, g->members[m], family)
-							  : NULL;
-
-			if (!via)
-				continue;
-			s->found[s->n_found++] =
-				(struct gn_ip_route){ .to = all, .via = *via, .interface = i };
+		if (find_gateway_at(s, i, family))
 			return;
-		}
 	}
 }
 
@@ -269,8 +391,10 @@ static void cross(struct search *s, const struct gn_setup *node, struct path pat
 	     i++) {
 		if (!has_family(i, family) || s->paths[i->segment].hops)
 			continue;
+		if (path.hops == 1 && s->uplink && i != s->uplink)
+			continue;
 		if (path.hops == 1)
-			path.first.interface = i;
+			path.first = (struct gn_ip_route){ .interface = i, .metric = i->metric };
 		s->paths[i->segment] = path;
 		s->queue[s->n_queue++] = i->segment;
 	}
@@ -325,21 +449,54 @@ static void find_routes(struct search *s, const struct gn_setup *source, int fam
 	}
 }
 
-static void route_node(struct search *s, uint32_t v)
+static const int families[] = { AF_INET, AF_INET6 };
+
+static void keep_found(struct search *s, uint32_t v)
 {
-	static const int families[] = { AF_INET, AF_INET6 };
 	struct gn_setup *node = &s->ep->e->setups[v];
 
+	if (gn_eth_reserve_routes(s->ep, v, s->n_found))
+		for (size_t k = 0; k < s->n_found; k++)
+			node->routes[node->n_routes++] = s->found[k];
 	s->n_found = 0;
+}
+
+/* Return whether the file or DHCP gives the interface @i a default route. */
+static bool has_gateway(const struct gn_setup *s, const struct gn_interface *i, int family)
+{
+	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++)
+		if (r->interface == i && r->to.family == family && !r->to.bits && !r->table)
+			return true;
+	return i->dhcp_client && family == AF_INET;
+}
+
+static void route_multihomed(struct search *s, uint32_t v)
+{
+	const struct gn_setup *host = &s->ep->e->setups[v];
+
+	for (uint32_t k = 0; k < host->n_interfaces && !gn_diag_has_errors(s->ep->p->diag); k++) {
+		s->uplink = &host->interfaces[k];
+		for (int f = 0; f < 1 + s->ep->e->ipv6; f++) {
+			find_routes(s, host, families[f]);
+			if (!has_gateway(host, s->uplink, families[f]))
+				find_gateway_at(s, s->uplink, families[f]);
+		}
+		keep_found(s, v);
+	}
+	s->uplink = NULL;
+}
+
+static void route_node(struct search *s, uint32_t v)
+{
+	const struct gn_setup *node = &s->ep->e->setups[v];
+
 	for (int f = 0; f < 1 + s->ep->e->ipv6; f++) {
 		if (node->forwards ? s->ep->e->routing == GN_ROUTING_STATIC : node->n_interfaces > 1)
 			find_routes(s, node, families[f]);
 		if (!node->forwards || s->ep->e->routing == GN_ROUTING_OSPF)
 			find_gateway(s, node, families[f]);
 	}
-	if (gn_eth_reserve_routes(s->ep, v, s->n_found))
-		for (size_t k = 0; k < s->n_found; k++)
-			node->routes[node->n_routes++] = s->found[k];
+	keep_found(s, v);
 }
 
 /* With one address per node, reuse the routes planned for `lan: direct`, except the connected route. */
@@ -384,6 +541,8 @@ void gn_eth_static_routes(struct gn_eth_planner *ep)
 			continue; /* an invalid route was dropped; do not replace it with a correct one */
 		if (!ep->e->own_addresses)
 			copy_direct_routes(ep, v);
+		else if (ep->nodes[v]->multihomed.number)
+			route_multihomed(&s, v);
 		else if (!gn_bridges(ep->p->nodes[v].kind))
 			route_node(&s, v);
 	}

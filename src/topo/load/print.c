@@ -812,6 +812,12 @@ static void print_host(const char *node, const struct gn_setup *s, bool verbose,
 		fprintf(f, "route %s %s %s", node, GN_PREFIX(&r->to),
 			r->unreachable ? "unreachable" : r->interface->name);
 		print_ip("via", &r->via, f);
+		if (r->table)
+			fprintf(f, " from %s table %u", GN_PREFIX(gn_route_from(s, r)), r->table);
+		if (r->src)
+			print_ip("src", r->src, f);
+		if (r->metric)
+			fprintf(f, " metric %u", r->metric);
 		fputs(r->written ? " as written\n" : "\n", f);
 	}
 	for (const struct gn_neighbor *n = s->neighbors; n < s->neighbors + s->n_neighbors; n++)

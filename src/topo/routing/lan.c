@@ -65,6 +65,17 @@ static const char *find_preference(const struct gn_planning *p)
 	return NULL;
 }
 
+/* Such a node needs an address for each link, or its replies would all take the link that has failed. */
+static bool fails_over(const struct gn_raw_node *node)
+{
+	const struct gn_raw_route *routes = node->routes.items;
+
+	for (uint32_t k = 0; k < node->routes.n; k++)
+		if (gn_raw_route_fails_over(&routes[k]))
+			return true;
+	return node->multihomed.number;
+}
+
 /* Select `lan: ethernet`. Addresses are assigned per interface if the file configures addresses, NAT,
  * interfaces, forwarding or routing. */
 static void begin_ethernet(struct gn_planning *p)
@@ -77,6 +88,7 @@ static void begin_ethernet(struct gn_planning *p)
 			gn_yaml_get(p->ends[i].map, "ip") || gn_yaml_get(p->ends[i].map, "masquerade");
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++) {
 		p->explicit_addressing |= nodes[i].interfaces.n > 0;
+		e->own_addresses |= fails_over(&nodes[i]);
 		e->own_addresses |=
 			nodes[i].forwards.at && nodes[i].forwards.number != gn_forwards(nodes[i].kind.number);
 	}

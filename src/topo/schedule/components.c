@@ -25,6 +25,7 @@ struct gn_components {
 	bool *shares;	     /* by node: it is a sidecar or has one */
 	bool *failed;	     /* by link direction, or by path in an ideal network: no packet passes */
 	bool any_failed;
+	bool *unplugged;	    /* by link: it has no carrier; NULL unless a node fails over */
 	struct gn_reach_copy cuts;  /* the partition and the cuts */
 	struct gn_pair_rules rules; /* empty unless one of them loses every packet */
 	bool is_division;	    /* without failed links, the classes of @cuts are the components */
@@ -142,6 +143,12 @@ bool gn_components_update_links(struct gn_components *c, const struct gn_active_
 		c->failed[d] = failed;
 		c->any_failed |= failed;
 	}
+	for (uint32_t l = 0; c->unplugged && l < t->n_links; l++) {
+		const bool unplugged = f && gn_active_faults_no_carrier(f, l);
+
+		changed |= c->unplugged[l] != unplugged;
+		c->unplugged[l] = unplugged;
+	}
 	c->whole_known &= !changed;
 	if (changed)
 		forget_walks(c);
@@ -165,25 +172,6 @@ static bool fails_from(const struct gn_components *c, uint32_t link, uint32_t fr
 	return c->failed[2 * link + (c->t->links[link].node[0] != from)];
 }
 
-/* Find the longest-prefix route of a node in an Ethernet, including those that its addresses imply. The
- * interface of the result is NULL if the plan has no such route. */
-static struct gn_ip_route find_route(const struct gn_setup *s, const struct gn_ip *to)
-{
-	struct gn_ip_route best = { 0 };
-
-	for (uint32_t k = 0; k < s->n_routes; k++)
-		if (gn_ip_within(to, &s->routes[k].to) &&
-		    (!best.interface || s->routes[k].to.bits > best.to.bits))
-			best = s->routes[k];
-	for (uint32_t k = 0; k < s->n_interfaces; k++) {
-		const struct gn_ip *near = gn_interface_ip_near(&s->interfaces[k], to);
-
-		if (near && (!best.interface || near->bits > best.to.bits))
-			best = (struct gn_ip_route){ .to = *near, .interface = &s->interfaces[k] };
-	}
-	return best;
-}
-
 /* Return the link that an interface sends on, or GN_NONE for a tunnel or a bridge. */
 static uint32_t link_of(const struct gn_topology *t, const struct gn_interface *i)
 {
@@ -192,6 +180,67 @@ static uint32_t link_of(const struct gn_topology *t, const struct gn_interface *
 	if (i->type != GN_INTERFACE_PORT)
 		return GN_NONE;
 	return t->ports[t->nodes[i->node].first_port + (i - t->ethernet->setups[i->node].interfaces)].link;
+}
+
+/* A lookup in the routing tables of a node in an Ethernet. */
+struct lookup {
+	const struct gn_components *c;
+	const struct gn_setup *node;
+	const struct gn_ip *source, *to; /* a source with family 0 has not been chosen yet */
+	struct gn_ip_route best;
+	uint64_t rank; /* of @best; the highest rank wins */
+};
+
+static void consider(struct lookup *l, const struct gn_ip_route *r)
+{
+	const struct gn_ip *from = gn_route_from(l->node, r);
+
+	if (!gn_ip_within(l->to, &r->to) || (from && !gn_ip_within(l->source, from)))
+		return;
+	const uint32_t link = l->node->fails_over ? link_of(l->c->t, r->interface) : GN_NONE;
+	const uint64_t rank = (uint64_t)(from ? 1 + from->bits : 0) << 40 | (uint64_t)r->to.bits << 32 |
+			      (UINT32_MAX - gn_route_metric(r));
+
+	if (rank > l->rank && (link == GN_NONE || !l->c->unplugged[link])) {
+		l->best = *r;
+		l->rank = rank;
+	}
+}
+
+/* Find the route that @node uses for a packet, including those that its addresses imply. The interface of the
+ * result is NULL if the plan has no such route. */
+static struct gn_ip_route find_route(const struct gn_components *c, uint32_t node, const struct gn_ip *source,
+				     const struct gn_ip *to)
+{
+	const struct gn_setup *s = &c->t->ethernet->setups[node];
+	struct lookup l = { .c = c, .node = s, .source = source, .to = to };
+
+	for (uint32_t k = 0; k < s->n_routes; k++)
+		consider(&l, &s->routes[k]);
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		const struct gn_ip *near = gn_interface_ip_near(i, to);
+
+		if (!near)
+			continue;
+		const struct gn_ip_route connected = gn_connected_route(i, near);
+
+		consider(&l, &connected);
+	}
+	return l.best;
+}
+
+/* Return the source address that a socket of @node gets if it is not bound to one. */
+static struct gn_ip choose_source(const struct gn_components *c, uint32_t node, const struct gn_ip *to)
+{
+	const struct gn_ip none = { 0 };
+	const struct gn_ip_route r = find_route(c, node, &none, to);
+
+	if (r.src || !r.interface)
+		return r.src ? *r.src : none;
+	const struct gn_ip *ip = gn_interface_ip_near(r.interface, r.via.family ? &r.via : to);
+
+	ip = ip ? ip : gn_interface_ip(r.interface, to->family);
+	return ip ? *ip : r.interface->reserved;
 }
 
 static bool passes_on(const struct gn_topology *t, uint32_t node, enum relays relays)
@@ -230,7 +279,8 @@ static const bool *walk(struct gn_components *c, uint32_t start, enum relays rel
 /* A packet that is being followed. */
 struct packet {
 	struct gn_components *c;
-	struct gn_ip ip; /* its destination in an Ethernet; with family 0, the receiver's name decides */
+	struct gn_ip ip;     /* its destination in an Ethernet; with family 0, the receiver's name decides */
+	struct gn_ip source; /* with family 0, the sender's routes decide */
 	/* If there is no route to that address, the packet's sender has no other way to its receiver. */
 	bool needs_route;
 	bool *crossed; /* see gn_components_trace(); may be NULL */
@@ -312,10 +362,12 @@ static bool follow_in_ethernet(const struct packet *p, uint32_t from, uint32_t t
 {
 	const struct gn_components *c = p->c;
 	const bool has_address = p->ip.family == AF_INET6 || gn_ip_to_u32(&p->ip);
+	const struct gn_ip source =
+		p->source.family || !c->unplugged ? p->source : choose_source(c, from, &p->ip);
 	uint32_t at = from;
 
 	for (uint32_t ttl = GN_TTL; at != to && ttl && has_address; ttl--) {
-		const struct gn_ip_route route = find_route(&c->t->ethernet->setups[at], &p->ip);
+		const struct gn_ip_route route = find_route(c, at, &source, &p->ip);
 		uint32_t next = route.via.family ? gn_owners_find(c->owners, c->n_owners, &route.via) : to;
 
 		if (route.via.family &&
@@ -332,6 +384,24 @@ static bool follow_in_ethernet(const struct packet *p, uint32_t from, uint32_t t
 	return at == to || finds_way(p, at, to, SWITCHES_AND_ROUTERS);
 }
 
+/* Follow a packet to each address of @to, and return whether one arrives. A node that fails over gets its
+ * replies at the address from which it has sent, which need not be that of its name. */
+static bool follow_to_any_address(struct packet *p, uint32_t from, uint32_t to)
+{
+	const struct gn_setup *s = &p->c->t->ethernet->setups[to];
+	const int family = p->source.family ? p->source.family : p->ip.family;
+	bool arrived = false;
+
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++) {
+		for (uint32_t k = 0; k < i->n_ips + i->dhcp_client; k++) {
+			p->ip = k < i->n_ips ? i->ips[k] : i->reserved;
+			if (p->ip.family == family && !gn_ip_is_link_local(&p->ip))
+				arrived |= follow_in_ethernet(p, from, to);
+		}
+	}
+	return arrived;
+}
+
 /* Follow a packet along the links between two nodes that own their networks. Return whether it arrives. */
 static bool follow(struct packet *p, uint32_t from, uint32_t to)
 {
@@ -344,12 +414,20 @@ static bool follow(struct packet *p, uint32_t from, uint32_t to)
 		return !c->failed[gn_pair_index(t, from, to)];
 	if (t->ethernet) {
 		const struct gn_net_port *port = gn_nets_shared_port(t, from, to);
+		const bool by_name = !p->ip.family;
+		/* Gossip processes are bound to the first addresses of their nodes. */
+		const bool is_gossip =
+			by_name && !p->source.family && gn_gossips(t, from) && gn_gossips(t, to);
 
-		if (!p->ip.family)
+		if (is_gossip)
+			p->source = gn_ip_from_u32(t->nodes[from].ip, 32);
+		if (by_name)
 			p->ip = port ? port->ip[0] : gn_host_address(t, to);
 		p->needs_route =
 			c->has_all_routes &&
 			(t->nets || (t->ethernet->setups[to].n_interfaces == 1 && !t->ethernet->ipv6));
+		if (by_name && !is_gossip && t->ethernet->setups[to].fails_over && gn_ip_to_u32(&p->ip))
+			return follow_to_any_address(p, from, to);
 		return follow_in_ethernet(p, from, to);
 	}
 	for (uint32_t at = from; at != to; at = gn_other_end(t, link, at)) {
@@ -383,10 +461,12 @@ bool gn_components_blocks(struct gn_components *c, uint32_t from, uint32_t to)
 }
 
 bool gn_components_trace(struct gn_components *c, uint32_t from, uint32_t to, const struct gn_ip *ip,
-			 bool *crossed)
+			 bool is_reply, bool *crossed)
 {
-	return arrives(&(struct packet){ .c = c, .ip = ip ? *ip : (struct gn_ip){ 0 }, .crossed = crossed },
-		       from, to, true);
+	struct packet p = { .c = c, .crossed = crossed };
+
+	*(is_reply ? &p.source : &p.ip) = *ip;
+	return arrives(&p, from, to, true);
 }
 
 /* Return whether the only links of two nodes lead to the same node, and are in the same state. An Ethernet
@@ -633,6 +713,9 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		if (gn_is_sidecar(t, v))
 			c->shares[v] = c->shares[gn_network_owner(t, v)] = true;
+	for (uint32_t v = 0; t->ethernet && !c->unplugged && v < t->n_nodes; v++)
+		if (t->ethernet->setups[v].fails_over)
+			c->unplugged = gn_alloc(t->n_links, sizeof(*c->unplugged));
 	gn_components_update(c, NULL);
 	*ret = c;
 	return 0;
@@ -648,6 +731,7 @@ struct gn_components *gn_components_free(struct gn_components *c)
 	free(c->reached);
 	free(c->shares);
 	free(c->failed);
+	free(c->unplugged);
 	free(c->rules.all);
 	gn_reach_copy_done(&c->cuts);
 	free(c->island);

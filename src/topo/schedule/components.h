@@ -5,8 +5,9 @@
  *
  * Packets do not get from one node to another if a partition or a cut blocks them, or if their pair or a link
  * on their path loses every packet, or if such a link is down. Routes are static, so a detour that they do
- * not use does not count. Where the plan does not determine a path, as with spanning trees, OSPF, DHCP and
- * tunnels, any chain of working links counts. A sidecar has the reach of the owner of its network.
+ * not use does not count; a node that fails over skips its routes through unplugged links. Where the plan
+ * does not determine a path, as with spanning trees, OSPF, DHCP and tunnels, any chain of working links
+ * counts. A sidecar has the reach of the owner of its network.
  *
  * Two members are adjacent if packets get from one to the other in at least one direction. A running member
  * relays between the members adjacent to it, as it does for indirect probes and gossip.
@@ -38,10 +39,11 @@ bool gn_may_change_reach(const struct gn_topology *t, const struct gn_action *a)
 /* Return whether packets get from the host or router @from to the host or router @to. */
 bool gn_components_reaches(struct gn_components *c, uint32_t from, uint32_t to);
 
-/* Like gn_components_reaches(), for packets to the address @ip of @to, or to its name if @ip is NULL. Set the
- * elements of @crossed, by link direction, that they may take. A topology without links has none. */
+/* Like gn_components_reaches(), for packets to the address @ip of @to or, with @is_reply, from the address
+ * @ip of @from. Set the elements of @crossed, by link direction, that they may take. A topology without links
+ * has none. */
 bool gn_components_trace(struct gn_components *c, uint32_t from, uint32_t to, const struct gn_ip *ip,
-			 bool *crossed);
+			 bool is_reply, bool *crossed);
 
 /* The opposite of gn_components_reaches(), for nodes that reach each other without faults. It follows no path
  * while no link has failed. */

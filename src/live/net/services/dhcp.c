@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/services/dhcp.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/rtnetlink.h>
@@ -155,9 +154,12 @@ static struct nlmsghdr *address_request(struct gn_nl_batch *b, const struct gn_i
 static void add_gateway(struct gn_nl_batch *b, const struct gn_interface *i, const struct gn_lease *l,
 			uint32_t metric)
 {
+	const struct gn_ip leased = gn_ip_from_u32(l->ip, 32);
 	const struct gn_ip_route route = { .to.family = AF_INET,
 					   .via = gn_ip_from_u32(l->gateway, 32),
-					   .interface = i };
+					   .interface = i,
+					   .src = &leased,
+					   .metric = metric };
 	struct nlmsghdr *m =
 		gn_nl_request(b, "cannot add the default route via the DHCP gateway %s", GN_IP(&route.via));
 
@@ -166,8 +168,6 @@ static void add_gateway(struct gn_nl_batch *b, const struct gn_interface *i, con
 
 	header->rtm_protocol = RTPROT_DHCP;
 	header->rtm_flags = 0;
-	mnl_attr_put_u32(m, RTA_PREFSRC, htonl(l->ip));
-	mnl_attr_put_u32(m, RTA_PRIORITY, metric);
 }
 
 int gn_network_lease(const struct gn_network *net, const struct gn_interface *i,
@@ -190,7 +190,7 @@ int gn_network_lease(const struct gn_network *net, const struct gn_interface *i,
 	if (now->ip)
 		address_request(b, i, now);
 	if (now->ip && now->gateway)
-		add_gateway(b, i, now, FIRST_METRIC + (uint32_t)(i - first));
+		add_gateway(b, i, now, i->metric ? i->metric : FIRST_METRIC + (uint32_t)(i - first));
 	return gn_nl_flush(b, err);
 }
 
