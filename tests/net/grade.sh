@@ -229,6 +229,17 @@ install -m 755 "$GN" open/gossipnet && cp "$top/topo/exercise.yaml" open
 printed=$(cd open && setpriv --reuid 65534 --regid 65534 --clear-groups ./gossipnet grade exercise.yaml exercise.yaml)
 same "the example, by an ordinary user" "$? ${printed##*$'\n'}" "0 10 of 10 points, 7 of 7 checks passed"
 
+cat >busy.yaml <<'Y'
+until: done
+nodes: [{name: a, command: exec sleep 999}, {name: b}]
+links: [{between: [a, b]}]
+schedule: [{node: a, run: echo once >>/tmp/log}]
+checks: [{node: a, reaches: b}]
+Y
+gn run busy.yaml -q -o busy
+completed "a check in a node with a program and a scheduled command" $?
+same "the check does not repeat that command" "$(cat busy/nodes/a/tmp/log)" once
+
 rm -r results
 while IFS='|' read -r text wanted; do
 	echo "checks: [$text]" >wrong.yaml

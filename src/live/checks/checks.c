@@ -373,7 +373,8 @@ struct batch {
 };
 
 /* With -w, ping continues until the first reply or error. Unlike `within`, this timeout excludes the time
- * that a slow machine needs to start ping. */
+ * that a slow machine needs to start ping. The command is isolated, because the supervisor of the node's
+ * program would take its number for that of a scheduled command. */
 static struct gn_command_plan plan(const struct gn_ping *p, uint32_t number, struct ping_command *c)
 {
 	*c = (struct ping_command){ .words = { "ping", "-nc1", "-i0.2", "-s" TRAIL_SIZE, "-p", c->pattern,
@@ -385,6 +386,7 @@ static struct gn_command_plan plan(const struct gn_ping *p, uint32_t number, str
 	return (struct gn_command_plan){ .nodes = &p->from,
 					 .n_nodes = 1,
 					 .argv = c->words,
+					 .is_isolated = true,
 					 .command_text = "ping",
 					 .expected = GN_EXPECTED_OK,
 					 .timeout = p->timeout + HANG_TIMEOUT };
