@@ -38,7 +38,7 @@ MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overl
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \
 		faults-hold informed interrupt lifecycle networks ports power-loss read-back restarts rootless \
-		selectors separation states verdicts workloads) \
+		selectors separation states uplinks verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
 TESTS_unit   := $(UNIT)
@@ -144,7 +144,7 @@ gallery:
 	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all $(GALLERY)); $(call restore_owner,build gossipnet)
 
 bench: all tools
-	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols distributed distributed-failures); \
+	$(Q)status=0; for b in $(sort $(wildcard tests/bench/*.sh)) $(patsubst %,tests/bench/%.py,shaper tunnel services recipes containers stream-model hunt-speed hunt-planted hunt-protocols study-advice distributed distributed-failures); \
 		do echo "# $$b"; $$b || status=1; done; exit $$status
 
 # Compare the two shapers with each other and with the configured link properties. This takes about 12
