@@ -27,9 +27,10 @@ build_image() {
 # qemu ACCELERATOR CONSOLE KERNEL_ARGUMENTS [OPTION...]: run a machine until it powers off or its kernel
 # panics.
 qemu() {
-	local cpu=qemu64
-	[ "$1" != kvm ] || cpu=host
-	timeout --foreground "${limit:-3000}" qemu-system-x86_64 -accel "$1" -cpu $cpu -smp 2 -m 2G -nodefaults \
+	# With several emulated CPUs, the kernel can panic while it patches its own code, as seen with QEMU 7.2.
+	local cpus=(-cpu qemu64 -smp 1)
+	[ "$1" != kvm ] || cpus=(-cpu host -smp 2)
+	timeout --foreground "${limit:-3000}" qemu-system-x86_64 -accel "$1" "${cpus[@]}" -m 2G -nodefaults \
 		-nic none -display none -no-reboot -serial "file:$2" -kernel system/boot/vmlinuz-* \
 		-initrd system/boot/initrd.img-* -append "console=ttyS0 panic=-1 $3" "${@:4}"
 }
@@ -44,6 +45,7 @@ session() {
 		-drive file=disk,format=raw,if=virtio,snapshot=on \
 		-virtfs "local,path=$1,mount_tag=share,security_model=none"
 	sed -E "s/^(not )?ok - /&$1: /" "$1/cases"
+	[ -e "$1/status" ] || tail -30 "$kept/$1.console"
 	same "$1: the exit status of the cases" "$(cat "$1/status")" 0
 	cp "$1/readme.png" "$kept/$1.png"
 }
