@@ -4,15 +4,21 @@
 
   serf    every Serf agent must receive every event
   busy    the links must keep their delays while the nodes saturate the CPUs
+  gossip  likewise beside 1000 gossip processes, which exceed the bound on two CPUs; runs only if named
   etcd    services/etcd.yaml: five members, a killed leader and a partition
   redis   services/redis.yaml: a cluster forms and detects the failure of a master
+
+With --load, busy loops compete with the runs from the same session, as a compiler would. To compare two
+versions, name the other one in the environment variable GN.
 
 Each service also runs without shaping, to compare the verdicts. Root runs everything as the user nobody.
 `make deps-bench` installs the services. The exit status is 1 if a row fails.
 """
+import contextlib
 import os
 import re
 import shutil
+import subprocess
 import sys
 import time
 
@@ -96,6 +102,17 @@ def busy(report, _):
         report_round_trip(report, f"{loops['count']} busy loops, CPUs {100 * load:.0f} % busy", run)
 
 
+def gossip(report, _):
+    topology = lan({"name": "n", "count": 1000}, True, duration="10s", gossip={"on": "n", "period": "200ms"},
+                   events=[{"at": "1s", "from": "n1"}])
+    with Run(topology, HOST, ordinary=True) as run:
+        run.wait()
+        meta = run.meta()
+        report_round_trip(report, "1000 gossip nodes", run)
+    report.row(f"1000 gossip nodes: ready after {int(meta['ready_ns']) / 1e9:.1f} s", meta["verdict"],
+               meta.get("verdict_reason", ""))
+
+
 def settings(**values):
     return [word for key, value in values.items() for word in ("--set", f"{key}={value}")]
 
@@ -147,13 +164,27 @@ def redis(report, arguments):
     compare_verdicts(report, arguments, what, meta, lambda: start(no_shaping(0)))
 
 
+@contextlib.contextmanager
+def outside_load(count):
+    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(count)]
+    try:
+        yield
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
 def main():
-    parts = {"serf": serf, "busy": busy, "etcd": etcd, "redis": redis}
+    parts = {"serf": serf, "busy": busy, "gossip": gossip, "etcd": etcd, "redis": redis}
     parser, report = argument_parser(__doc__, parts), Report()
     parser.add_argument("--agents", type=int, default=150, help="of Serf (default: %(default)s)")
     parser.add_argument("--redis", type=int, default=30, metavar="NODES", help="(default: %(default)s)")
     parser.add_argument("--shaped-only", action="store_true", help="skip the unshaped runs of Serf and Redis")
-    run_parts(parser, parts, report)
+    parser.add_argument("--load", type=int, default=0, metavar="LOOPS", help="busy loops outside the nodes")
+    parser.set_defaults(parts=[name for name in parts if name != "gossip"])
+    with outside_load(parser.parse_args().load):
+        run_parts(parser, parts, report)
     return not report.good
 
 
