@@ -23,6 +23,9 @@ REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh
 OPTIONAL_remote   := slurm-wlm-torque $(if $(shell PATH="$$PATH:/usr/sbin" command -v dockerd),,docker.io)
 REQUIRED_deb      := build-essential debhelper
 REQUIRED_packaging := $(REQUIRED_deb) git lintian mandoc sudo
+REQUIRED_servers  := apache2 bind9 bind9-dnsutils curl etcd-client etcd-server galera-4 influxdb ldap-utils \
+	mariadb-server memcached netcat-openbsd nginx-light postgresql prometheus python3-kazoo python3-pika \
+	rabbitmq-server redis-server rsync slapd squid varnish zookeeper
 REQUIRED_vm       := debootstrap debian-archive-keyring e2fsprogs qemu-system-x86
 REQUIRED_fuzz     := clang
 OPTIONAL_fuzz     := libclang-rt-dev
