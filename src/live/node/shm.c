@@ -20,7 +20,9 @@ static void send_opened(int socket, int r, const char *path)
 {
 	const int fd = r < 0 ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 
-	gn_send_with_fd(socket, &(int){ r < 0 ? r : fd < 0 ? -errno : 0 }, sizeof(int), fd);
+	if (r == 0 && fd < 0)
+		r = -errno;
+	gn_send_with_fd(socket, &r, sizeof(r), fd);
 }
 
 static int receive_opened(int socket, int *ret)
