@@ -96,6 +96,8 @@ def outside(user):
     seen = parse(output_of([*CALLER, *user, WORK / "observe", "-"]))
     first.kill()
     first.wait()
+    # Otherwise, a process that has stayed outside the node would find the segment too.
+    subprocess.run(["ipcrm", "--shmem-key", "0x6f6273"], check=True)
     return seen
 
 
