@@ -40,7 +40,8 @@ has_kvm() { limit=20 qemu kvm probe rdinit=/bin/true 2>/dev/null && grep -q 'Att
 # session NAME [sudo]: boot a machine, and print the cases of its user's login session.
 session() {
 	install -d -m 777 "$1"
-	echo "sudo=${2-} ~/gossipnet/tests/vm/guest/cases >/mnt/cases 2>&1; echo \$? >/mnt/status" >"$1/commands"
+	echo "sudo=${2-} ~/gossipnet/tests/vm/guest/cases </dev/null >/mnt/cases 2>&1" >"$1/commands"
+	echo 'echo $? >/mnt/status' >>"$1/commands"
 	qemu "$accelerator" "$kept/$1.console" 'root=/dev/vda rw quiet systemd.default_device_timeout_sec=900' \
 		-drive file=disk,format=raw,if=virtio,snapshot=on \
 		-virtfs "local,path=$1,mount_tag=share,security_model=none"
