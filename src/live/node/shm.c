@@ -27,7 +27,7 @@ static void send_opened(int socket, int r, const char *path)
 
 static int receive_opened(int socket, int *ret)
 {
-	int r;
+	int r = 0;
 
 	return gn_receive_with_fd(socket, &r, sizeof(r), ret) ? r : -ECHILD;
 }
