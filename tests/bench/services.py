@@ -4,7 +4,7 @@
 
   serf    every Serf agent must receive every event
   busy    the links must keep their delays while the nodes saturate the CPUs
-  gossip  likewise beside 1000 gossip processes, which exceed the bound on two CPUs; runs only if named
+  gossip  likewise beside 1000 gossip processes, a load at the limit of two CPUs; runs only if named
   etcd    services/etcd.yaml: five members, a killed leader and a partition
   redis   services/redis.yaml: a cluster forms and detects the failure of a master
 

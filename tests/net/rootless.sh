@@ -92,6 +92,7 @@ same "exec may configure the node" "$(user exec "$run" p -- sh -c 'ip link set l
 has "exec may use iptables" "$(user exec "$run" n1 -- iptables-legacy -t raw -S)" '^-P PREROUTING'
 shaper=$(pgrep -P $main -x "link shaper")
 same "the shaper does not share the nodes' autogroup" "$(ps -o sid= -p "$shaper" | xargs)" "$shaper"
+same "the shaper has eight threads beside its first" "$(ps -o nlwp= -p "$shaper" | xargs)" 9
 same "the sampler has no capability" "$(awk '/^CapPrm/ { print $2 }' "/proc/$(pgrep -P $main -x usage-sampler)/status")" \
 	0000000000000000
 round_trip() { user exec "$run" n1 -- ping -qc 5 -i 0.02 -W 10 n2 | sed -n 's|^rtt.* = \([0-9.]*\)/.*|\1|p'; }

@@ -215,6 +215,9 @@ static uint32_t count_workers(void)
 	cpu_set_t cpus;
 	long n = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 : CPU_COUNT(&cpus) / CPUS_PER_WORKER;
 
+	/* Without a real-time priority, each thread gets no more CPU time than a busy thread of a node. */
+	if (gn_priority_shares_session())
+		n = GN_WORKERS_MAX;
 	if (wanted)
 		n = strtol(wanted, NULL, 10);
 	return (uint32_t)GN_MIN(GN_MAX(n, 1), GN_WORKERS_MAX);
