@@ -35,10 +35,10 @@ scripts = $(filter-out $(LEFT_OUT),$(sort $(wildcard $(1)/*.sh $(1)/*.py)))
 MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overlay shaping sudo tutorials))
 # The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not
 # named.
-TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects start-order) \
+TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects node-differences start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \
-		faults-hold informed interrupt lifecycle networks ports power-loss read-back restarts rootless \
-		selectors separation states uplinks verdicts workloads) \
+		faults-hold informed interrupt lifecycle machine-etc networks ports power-loss read-back restarts \
+		rootless selectors separation states uplinks verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
 TESTS_unit   := $(UNIT)
