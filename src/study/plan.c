@@ -450,7 +450,7 @@ static const char *default_name(struct gn_arena *arena, const char *file)
 	static const char ending[] = ".study";
 	char name[GN_NODE_NAME_MAX + 1];
 
-	gn_title_of_file(file, name);
+	gn_name_of_file(file, name);
 	size_t n = strlen(name), cut = strlen(ending);
 
 	return gn_arena_copy(arena, name, n > cut && !strcmp(name + n - cut, ending) ? n - cut : n);

@@ -20,10 +20,9 @@ same "a topology's file stands for its latest run" "$(gn fidelity t.yaml 2>&1)" 
 
 gn sim t.yaml -q --set name=опыт-1
 same "a topology's name may have any script" "$(sql results/опыт-1/latest/run.db "SELECT value FROM meta WHERE key = 'name'")" опыт-1
-cp t.yaml '実験 2.yaml' && gn sim '実験 2.yaml' -q
-check "so may the name that it takes from its file" gn plot 実験_2 -q -o plot.svg
+check "commands find its result by that name" gn plot опыт-1 -q -o plot.svg
 echo '{name: ряд, topology: t.yaml, seeds: 2}' >s.yaml && gn study s.yaml -q
-check "and a study's name" test -s results/ряд/study.db
+check "a study's name may have any script too" test -s results/ряд/study.db
 has "but no character that reorders text" "$(gn validate t.yaml --set name=$'a\u202eb' 2>&1)" 'may contain only letters'
 has "a node's name is a host name" "$(gn validate t.yaml --set 'nodes=[{name: узел, count: 2}]' 2>&1)" 'only ASCII letters'
 

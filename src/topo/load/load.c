@@ -15,7 +15,6 @@
 #include "topo/routing/routing.h"
 #include "topo/schedule/schedule.h"
 #include "topo/load/warnings.h"
-#include "util/printable.h"
 
 bool gn_override_has_key(const char *assignment, const char *keys)
 {
@@ -88,7 +87,7 @@ static bool apply_options(struct gn_yaml_reader *r, struct gn_yaml *root, const 
 	return true;
 }
 
-static void name_of_file(const char *file, bool is_title, char ret[GN_NODE_NAME_MAX + 1])
+void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1])
 {
 	static const char *const suffixes[] = { ".yaml", ".yml" };
 	const char *base = strrchr(file, '/') ? strrchr(file, '/') + 1 : file;
@@ -106,23 +105,11 @@ static void name_of_file(const char *file, bool is_title, char ret[GN_NODE_NAME_
 	for (char *c = ret; *c; c++) {
 		const char one[2] = { *c, '\0' };
 
-		if (is_title && gn_printable_length(c) > 1)
-			c += gn_printable_length(c) - 1;
-		else if (gn_name_error(one) && (c == ret || (*c != '-' && *c != '.')))
+		if (gn_name_error(one) && (c == ret || (*c != '-' && *c != '.')))
 			*c = '_';
 	}
 	if (!*ret)
 		snprintf(ret, GN_NODE_NAME_MAX + 1, "topology");
-}
-
-void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1])
-{
-	name_of_file(file, false, ret);
-}
-
-void gn_title_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1])
-{
-	name_of_file(file, true, ret);
 }
 
 static void plan_top(struct gn_planning *p)
@@ -342,7 +329,7 @@ static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const stru
 		gn_arena_done(&scratch);
 		return 0;
 	}
-	gn_title_of_file(o->file, name);
+	gn_name_of_file(o->file, name);
 	if (!gn_yaml_get(p->tree, "name"))
 		gn_yaml_put(p->tree, gn_yaml_scalar(r, "name", o->name ? o->name : name, p->tree->loc));
 	if (o->network_only)

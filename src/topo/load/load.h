@@ -73,10 +73,8 @@ void gn_regions_print_placement(const struct gn_topology *t, FILE *f);
 /* Return whether the path of the override @assignment starts with one of the space-separated @keys. */
 bool gn_override_has_key(const char *assignment, const char *keys);
 
-/* Derive a name from a path: strip the directory and the .yaml suffix, and replace the characters
+/* Derive a topology name from a path: strip the directory and the .yaml suffix, and replace the characters
  * that are not allowed in a name. */
 void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1]);
-/* The same, but letters of any script are kept; see GN_TYPE_TITLE. */
-void gn_title_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1]);
 
 #endif
