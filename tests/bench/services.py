@@ -46,10 +46,17 @@ def lan(group, shaped, **keys):
             "links": [{"between": [node["name"], "lan"], **(SHAPE if shaped else {})} for node in nodes]}
 
 
-def report_round_trip(report, what, run):
+def round_trips(run, condition):
     lines = "\n".join(line for line, in run.query(
-        "SELECT line FROM output JOIN node ON node.id = output.node WHERE name = 'pinger'"))
-    times = list(map(float, re.findall(r"time=([\d.]+) ms", lines)))
+        f"SELECT line FROM output JOIN node ON node.id = output.node WHERE name = 'pinger' AND {condition}"))
+    return list(map(float, re.findall(r"time=([\d.]+) ms", lines)))
+
+
+def report_round_trip(report, what, run):
+    times, judged = round_trips(run, "1"), round_trips(run, "t_ns >= 0")
+    if judged:
+        report.row(f"{what}: round trip after time zero", f"p99 {quantile(judged, 0.99)} ms",
+                   "the period of the verdict")
     if not times:
         raise Failed(f"{what}: no ping was answered")
     middle, high = quantile(times, 0.5), quantile(times, 0.99)
