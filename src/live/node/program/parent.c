@@ -98,7 +98,7 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", c->setting.result_dir);
 	int r = gn_hosts_open(c->setting.topology, &c->hosts, err);
 
-	if (r == 0)
+	if (r == 0 && !gn_is_coordinator(c->setting.topology)) /* it has neither nodes nor privileges */
 		r = gn_shm_create(err);
 	if (r < 0)
 		return r;
