@@ -112,7 +112,7 @@ end() {
 	soon test ! -e "/proc/$pid"
 	wait "$pid"
 	local status=$?
-	said="$(grep -v '^studying\|^analyzing' log | tr '\n' '|')$status" pid=
+	said="$(grep -v '^studying\|^analyzing\|^comparisons between' log | tr '\n' '|')$status" pid=
 }
 study() { begin "$@" && end; }
 soon() {
