@@ -76,6 +76,11 @@ has 'nslookup finds a node, and no other name' "$(sql dns/run.db 'SELECT output 
 same 'a program can bind port 53' "$(output dns 4)" bound
 has 'a killed node keeps its name, and a node has one neighbor' "$(output dns 5)" \
 	'^172.18.0.34 server 172.18.0.1 dev eth0 lladdr [0-9a-f:]+ PERMANENT$'
+as=(as_user 0)
+run dns.yaml --no-report -o dns-user
+as=(env)
+same 'without root, names resolve too, and port 53 is free' "$(output dns-user 1) $(output dns-user 4)" \
+	'32 32 32 32 bound'
 
 # ---- regions and faults ----
 

@@ -13,23 +13,22 @@
 
 #include "topo/topology.h"
 
-#define TABLE	 "gossipnet"
-#define PRIORITY (-300)
+#define TABLE "gossipnet"
+
+enum { RAW_PRIORITY = -300, NAT_PRIORITY = -100 };
 
 /* A base chain, which has a table of its own. */
 struct chain {
 	const char *name, *error;
 	uint8_t family;
 	uint32_t hook;
+	bool is_nat;
 };
 
 static const struct chain switch_chain = {
 	"switch", "switches: cannot install the nf_tables rule that delivers by IP address", NFPROTO_BRIDGE,
-	NF_BR_PRE_ROUTING
+	NF_BR_PRE_ROUTING, false
 };
-static const struct chain redirect_chain = { "redirect",
-					     "cannot install the nf_tables rules that redirect a port",
-					     NFPROTO_IPV4, NF_INET_LOCAL_OUT };
 
 static void put_header(struct nlmsghdr *m, uint16_t type, uint8_t family, uint16_t resource)
 {
@@ -105,11 +104,11 @@ static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
 	m = begin(b, c, NFT_MSG_NEWCHAIN);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TABLE, TABLE);
 	mnl_attr_put_strz(m, NFTA_CHAIN_NAME, c->name);
-	mnl_attr_put_strz(m, NFTA_CHAIN_TYPE, "filter");
+	mnl_attr_put_strz(m, NFTA_CHAIN_TYPE, c->is_nat ? "nat" : "filter");
 	put_be32(m, NFTA_CHAIN_POLICY, NF_ACCEPT);
 	struct nlattr *hook = mnl_attr_nest_start(m, NFTA_CHAIN_HOOK);
 	put_be32(m, NFTA_HOOK_HOOKNUM, c->hook);
-	put_be32(m, NFTA_HOOK_PRIORITY, (uint32_t)PRIORITY);
+	put_be32(m, NFTA_HOOK_PRIORITY, (uint32_t)(c->is_nat ? NAT_PRIORITY : RAW_PRIORITY));
 	mnl_attr_nest_end(m, hook);
 }
 
@@ -142,8 +141,8 @@ void gn_nft_queue(struct gn_nl_batch *b)
 	queue_marker(b, &switch_chain, NFNL_MSG_BATCH_END);
 }
 
-/* Write @port at @offset of the transport header, and update the checksum. */
-static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset, uint16_t port)
+/* Load @port into register 1. */
+static void put_port(struct nlmsghdr *m, uint16_t port)
 {
 	struct gn_msg_nests x = begin_expression(m, "immediate");
 
@@ -152,11 +151,28 @@ static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset, 
 	mnl_attr_put_u16(m, NFTA_DATA_VALUE, htons(port));
 	mnl_attr_nest_end(m, data);
 	gn_msg_end_nests(m, x);
-	x = begin_expression(m, "payload");
+}
+
+/* Make register 1 the destination port of the packet's connection. */
+static void put_dnat(struct nlmsghdr *m)
+{
+	struct gn_msg_nests x = begin_expression(m, "nat");
+
+	put_be32(m, NFTA_NAT_TYPE, NFT_NAT_DNAT);
+	put_be32(m, NFTA_NAT_FAMILY, NFPROTO_IPV4);
+	put_be32(m, NFTA_NAT_REG_PROTO_MIN, NFT_REG_1);
+	gn_msg_end_nests(m, x);
+}
+
+/* Store register 1 in the port at @offset of the transport header, and update the checksum. */
+static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset)
+{
+	struct gn_msg_nests x = begin_expression(m, "payload");
+
 	put_be32(m, NFTA_PAYLOAD_SREG, NFT_REG_1);
 	put_be32(m, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
 	put_be32(m, NFTA_PAYLOAD_OFFSET, offset);
-	put_be32(m, NFTA_PAYLOAD_LEN, sizeof(port));
+	put_be32(m, NFTA_PAYLOAD_LEN, sizeof(uint16_t));
 	put_be32(m, NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
 	put_be32(m, NFTA_PAYLOAD_CSUM_OFFSET,
 		 protocol == IPPROTO_TCP ? offsetof(struct tcphdr, check) : offsetof(struct udphdr, check));
@@ -164,10 +180,10 @@ static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset, 
 }
 
 /* Replace the port @from by @to in packets whose destination, or else source, is @ip. */
-static void queue_rewrite(struct gn_nl_batch *b, uint8_t protocol, bool destination, uint32_t ip,
-			  uint16_t from, uint16_t to)
+static void queue_rewrite(struct gn_nl_batch *b, const struct chain *c, uint8_t protocol, bool destination,
+			  uint32_t ip, uint16_t from, uint16_t to)
 {
-	struct nlmsghdr *m = begin_rule(b, &redirect_chain);
+	struct nlmsghdr *m = begin_rule(b, c);
 	struct nlattr *list = mnl_attr_nest_start(m, NFTA_RULE_EXPRESSIONS);
 	const uint32_t port_offset = destination ? 2 : 0;
 
@@ -179,18 +195,25 @@ static void queue_rewrite(struct gn_nl_batch *b, uint8_t protocol, bool destinat
 	put_equals(m, &protocol, sizeof(protocol));
 	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_TRANSPORT_HEADER, port_offset, sizeof(from));
 	put_equals(m, &(uint16_t){ htons(from) }, sizeof(from));
-	put_set_port(m, protocol, port_offset, to);
+	put_port(m, to);
+	if (c->is_nat)
+		put_dnat(m);
+	else
+		put_set_port(m, protocol, port_offset);
 	mnl_attr_nest_end(m, list);
 }
 
-void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to)
+void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to, bool with_nat)
 {
 	static const uint8_t protocols[] = { IPPROTO_UDP, IPPROTO_TCP };
+	const struct chain c = { "redirect", "cannot install the nf_tables rules that redirect a port",
+				 NFPROTO_IPV4, NF_INET_LOCAL_OUT, with_nat };
 
-	queue_chain(b, &redirect_chain);
+	queue_chain(b, &c);
 	for (size_t i = 0; i < GN_ARRAY_LEN(protocols); i++) {
-		queue_rewrite(b, protocols[i], true, ip, from, to);
-		queue_rewrite(b, protocols[i], false, ip, to, from);
+		queue_rewrite(b, &c, protocols[i], true, ip, from, to);
+		if (!with_nat)
+			queue_rewrite(b, &c, protocols[i], false, ip, to, from);
 	}
-	queue_marker(b, &redirect_chain, NFNL_MSG_BATCH_END);
+	queue_marker(b, &c, NFNL_MSG_BATCH_END);
 }

@@ -25,9 +25,10 @@ void gn_nft_queue(struct gn_nl_batch *b);
 
 /*
  * Queue the transaction that lets a server at the local IPv4 address @ip listen on the UDP and TCP port @to,
- * while its clients in the same namespace use the port @from. The rules rewrite the ports without connection
- * tracking.
+ * while its clients in the same namespace use the port @from. The rules rewrite each packet, which recent
+ * kernels refuse in a user namespace. With @with_nat, they use NAT instead, which makes the kernel track all
+ * connections of the namespace.
  */
-void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to);
+void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to, bool with_nat);
 
 #endif

@@ -44,7 +44,8 @@ struct server {
 	struct gn_event_loop loop;
 	struct gn_dns_zone zone;
 	struct gn_nl_batch batch;
-	struct channel *sockets; /* two per node */
+	enum { BY_REWRITING, BY_NAT, NO_REDIRECTION } redirection; /* the first that has not been refused */
+	struct channel *sockets;				   /* two per node */
 	struct connection *connections;
 	uint32_t n_connections, evicted;
 	uint8_t answer[2 + GN_DNS_MESSAGE_MAX];
@@ -135,14 +136,19 @@ static void on_connection(struct gn_descriptor *d)
 /* Leave port 53 to the node's programs, if the kernel has nf_tables. Return the port to listen on. */
 static uint16_t redirect(struct server *s)
 {
-	GN_CLEANUP(gn_close_p) int netfilter = -1;
+	for (; s->redirection != NO_REDIRECTION; s->redirection++) {
+		GN_CLEANUP(gn_close_p) int netfilter = -1;
 
-	if (gn_nl_open(NETLINK_NETFILTER, &netfilter, NULL))
-		return DNS_PORT;
-	memset(&s->batch, 0, sizeof(s->batch));
-	gn_nl_use(&s->batch, netfilter);
-	gn_nft_queue_redirect(&s->batch, GN_EMBEDDED_DNS, DNS_PORT, REDIRECTED_PORT);
-	return gn_nl_flush(&s->batch, NULL) ? DNS_PORT : REDIRECTED_PORT;
+		if (gn_nl_open(NETLINK_NETFILTER, &netfilter, NULL))
+			continue;
+		memset(&s->batch, 0, sizeof(s->batch));
+		gn_nl_use(&s->batch, netfilter);
+		gn_nft_queue_redirect(&s->batch, GN_EMBEDDED_DNS, DNS_PORT, REDIRECTED_PORT,
+				      s->redirection == BY_NAT);
+		if (gn_nl_flush(&s->batch, NULL) == 0)
+			return REDIRECTED_PORT;
+	}
+	return DNS_PORT;
 }
 
 /* Return: 0 or -errno. The send buffer of a connection holds the longest answer. */
