@@ -61,7 +61,7 @@ schedule:
   - {node: home, run: ip route get 10.9.0.2, expect: {output: dev eth0 src 192.168.1.1}}
   - {node: home, run: "ip route get fd00:9::2", expect: {output: "src fd00:a::1"}}
   - {node: home, run: ip route get 10.9.0.2 from 192.168.2.3 iif eth3, expect: {output: dev eth0}}
-  - {node: guest, run: ping -c 1 192.168.2.1}
+  - {node: guest, run: ping -c 1 192.168.2.1 && ping -4 -c 1 pc}
   - {down: [home, isp], label: dsl}
   - {node: guest, run: ping -4 -c 1 server}
   - {node: pc, run: ping -4 -c 1 -W 0.2 server, expect: fail}

@@ -126,17 +126,18 @@ static void route_by_interface(struct gn_eth_planner *ep, const struct gn_interf
 	}
 }
 
-static bool has_route(const struct gn_setup *s, const struct gn_ip_route *like)
+static bool has_route(const struct gn_setup *s, const struct gn_ip_route *like, uint32_t max_metric)
 {
 	for (const struct gn_ip_route *r = s->routes; r < s->routes + s->n_routes; r++)
 		if (r->table == like->table && gn_ip_same_network(&r->to, &like->to) &&
-		    gn_route_metric(r) <= gn_route_metric(like))
+		    gn_route_metric(r) <= max_metric)
 			return true;
 	return false;
 }
 
-/* If @i has an address in the @source-th prefix of its node, add its subnets to the table of that prefix.
- * Otherwise a default route in that table would send packets for neighbors to the gateway. */
+/* Add the subnets of @i to the table of the @source-th prefix of its node, if @i has an address in that
+ * prefix or the node forwards packets. Otherwise a default route in that table would send packets for
+ * neighbors to the gateway. The file may route the subnets of a router's other interfaces differently. */
 static void add_subnets(struct gn_eth_planner *ep, const struct gn_interface *i, uint32_t source)
 {
 	const struct gn_setup *s = &ep->e->setups[i->node];
@@ -145,11 +146,12 @@ static void add_subnets(struct gn_eth_planner *ep, const struct gn_interface *i,
 
 	for (uint32_t k = 0; (ip = address_of(i, k)); k++)
 		is_source |= gn_ip_within(ip, from);
-	for (uint32_t k = 0; is_source && (ip = address_of(i, k)); k++) {
+	for (uint32_t k = 0; (is_source || s->forwards) && (ip = address_of(i, k)); k++) {
 		struct gn_ip_route r = gn_connected_route(i, ip);
 
 		r.table = GN_FIRST_SOURCE_TABLE + source;
-		if (ip->family == from->family && !gn_ip_is_link_local(ip) && !has_route(s, &r))
+		if (ip->family == from->family && !gn_ip_is_link_local(ip) &&
+		    !has_route(s, &r, is_source ? r.metric : UINT32_MAX))
 			add_route(ep, r);
 	}
 }
