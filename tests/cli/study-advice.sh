@@ -57,7 +57,9 @@ kill $!
 wait
 
 study three 30 '10, 100, 1000'
-has "too few sizes" "$(t100)" 'more runs cannot help: a verdict needs five usable sizes'
+has "too few sizes" "$(t100)" 'more runs cannot help: a verdict needs five sizes; add more'
+has "too few sizes for a high quantile" "$(sql results/three/study.db 'SELECT sentence FROM advice WHERE quantile = 99')" \
+	'five sizes with ten nodes beyond the quantile; add larger ones'
 study narrow 2 '10, 20, 30, 40, 50'
 has "a narrow range" "$(t100)" 'more runs cannot help: the usable sizes must span a factor of ten'
 echo "here: {type: local, scheduler: none, folder: $work, installed: $GN, poll: 100ms}" >machines.yaml

@@ -404,8 +404,11 @@ static const char *why_sizes_fail(const struct growth *g)
 		return NULL;
 	if (censored)
 		return "some runs ended before they informed that many nodes; try a longer duration";
-	return usable < GN_SIZES_NEEDED ? "a verdict needs five usable sizes; add larger ones"
-					: "the usable sizes must span a factor of ten; add larger ones";
+	if (usable >= GN_SIZES_NEEDED)
+		return "the usable sizes must span a factor of ten; add larger ones";
+	if (g->n < GN_SIZES_NEEDED && usable == (int64_t)g->n)
+		return "a verdict needs five sizes; add more";
+	return "a verdict needs five sizes with ten nodes beyond the quantile; add larger ones";
 }
 
 /* Return the factor that gives every usable size the runs that a verdict needs. */
