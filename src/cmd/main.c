@@ -318,9 +318,9 @@ int main(int argc, char **argv)
 	if (fflush(stdout) || ferror(stdout)) {
 		die_if_pipe_closed();
 		gn_log(GN_LOG_ERROR, "cannot write to standard output");
-		return 1;
+		return gn_failure_status;
 	}
-	return status == -EINVAL ? 2 : status < 0 ? 1 : status;
+	return status == -EINVAL ? 2 : status < 0 ? gn_failure_status : status;
 }
 
 /* `gossipnet complete`: the internal command that lists candidates for shell completion. */

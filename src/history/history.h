@@ -67,7 +67,7 @@ struct gn_history {
 
 	struct gn_op *ops;
 	size_t n_ops, ops_cap;
-	uint32_t *lines; /* NULL, or the line of each invocation in a file that has times */
+	uint32_t *lines; /* NULL, or the line of each invocation in a file, if the unit is another */
 	struct gn_text_range *ranges;
 	size_t n_ranges, ranges_cap;
 

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "util/err.h"
 #include "util/log.h"
 
 enum { RESERVE_BYTES = 4 << 20 };
@@ -54,7 +55,7 @@ void gn_out_of_memory(void)
 		if (h->owner == getpid())
 			h->call(h->context);
 	}
-	_exit(EXIT_FAILURE);
+	_exit(gn_failure_status);
 }
 
 /* Return @p, which a library has just allocated, unless it is NULL. */

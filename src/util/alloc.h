@@ -14,7 +14,7 @@
 #define GN_NEVER_NULL __attribute__((returns_nonnull))
 
 /* Report that memory has run out, call the handlers of this process, the latest first, and exit with
- * status 1. */
+ * gn_failure_status. */
 _Noreturn void gn_out_of_memory(void);
 
 /*

@@ -4,6 +4,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+int gn_failure_status = EXIT_FAILURE;
+
 int gn_fail(struct gn_err *err, int code, const char *fmt, ...)
 {
 	va_list ap;

@@ -13,6 +13,10 @@ struct gn_err {
 	char text[1024]; /* one line, without a trailing newline */
 };
 
+/* The exit status after an error, such as a lack of memory. It is 1, unless a command gives 1 another
+ * meaning. */
+extern int gn_failure_status;
+
 /* Set the error message and return the negative @code, so that callers can write `return gn_fail(err,
  * -EIO, ...)`. */
 int gn_fail(struct gn_err *err, int code, const char *fmt, ...) GN_PRINTF(3, 4);

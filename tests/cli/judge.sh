@@ -42,6 +42,29 @@ judged "and can show an anomaly" 1 '1 stale read' < <((op 1 read nil ok 1 && op 
 judged "completions may repeat the time of their invocations" 0 holds < <((op 0 write 1 && entries '0 invoke write 2' &&
 	op 1 read nil ok 1 && entries '0 ok write 2') | timed 1 1 2 3 3 2)
 judged "the order decides between equal times" 1 'not linearizable' < <(stale | sed 's/}/, :time 7}/')
+judged "one operation without a duration keeps the times" 0 holds < <(stale | timed 1 2 5 6 3 3)
+judged "and hides no anomaly" 1 '1 stale read' < <((op 1 read nil ok 1 && op 0 write 1 && op 0 write 2) | timed 5 5 1 2 3 4)
+judged "a missing time is harmless if the others are in order" 1 "$witness" < <(stale | timed 1 2 nil 4 -1 6)
+judged "and so are times in another form" 1 "$witness" < <(stale | timed 0.5 1.5 9.5 10.5 1.1e1 12)
+judged "refused: a missing time among unordered ones" 2 'h:2: .*no time.* line 5' < <(stale | timed 1 nil 5 6 3 4)
+judged "refused: unordered seconds" 2 'h:1: .*whole nanoseconds.* line 5' < <(stale | timed 0.1 0.2 10.5 10.6 9.3 9.4)
+judged "refused: unordered dates" 2 'whole nanoseconds.* line 5' < <(stale | timed '"2026-12-31T10:00:0'{1,2,5,6,3,4}'Z"')
+judged "refused: a clock that was set back" 2 'h:3: .*runs backward' < <(stale | timed 5 6 1 2 3 4)
+judged "refused: unordered times without durations" 2 'h:5: .*no operation ends later' < <(stale | timed 1 1 4 4 3 3)
+judged "equal times of two logs are simultaneous" 0 holds < <(stale | timed 1 2 3 5 5 6 && op 2 read nil ok 1 | timed 2 3)
+own_stale() { op 0 write 1 && op 0 write 2 && op 0 read nil ok 1; }
+judged "but those of one process are in order" 1 '1 stale read' < <(own_stale | timed 1 2 3 5 5 6 && op 2 read nil ok 1 | timed 2 3)
+judged "a clock can be too coarse" 3 'depends on the order of entries that have the same time' < <(own_stale |
+	timed 1 2 3 5 5 6 && op 2 read nil ok 1 | timed 2 5)
+
+indexed() { timed "$@" | sed -E 's/(.*):time/\1:index/'; }
+judged "the indexes outrank the lines" 0 holds < <(stale | indexed 0 1 4 5 2 3)
+judged "also where a completion comes first" 1 'process 1 \(line 2\) read the register at entry 5' < <(stale | indexed 0 1 2 3 4 7 | tac)
+judged "an index may number the operations" 1 "$witness" < <(stale | indexed 0 0 1 1 2 2)
+judged "refused: each log has its own indexes" 2 'h:5: the index is lower' < <(stale | indexed 0 1 2 3 0 1)
+judged "unless it has times too" 0 holds < <(stale | timed 1 2 5 6 3 4 | indexed 0 1 2 3 0 1)
+judged "indexes and times contradict each other" 3 'whether the times or the indexes' < <(stale | timed 1 2 5 6 3 4 | indexed {0..5})
+judged "which need not matter" 1 '1 stale read' < <((stale && op 2 read nil ok 2) | timed 1 2 3 4 7 8 5 6 | indexed {0..7})
 
 # ---- registers ----
 
@@ -54,6 +77,13 @@ failed_cas() { op 0 write 1 && op 0 cas '[1 2]' fail "[1 2]$1" && op 1 read nil 
 judged "a failed cas proves nothing" 0 holds < <(failed_cas '')
 judged "a mismatch does" 1 'was told that the value was not "1"' < <(failed_cas ', :error :mismatch')
 judged "keys are separate" 0 holds < <(op 0 write '[:a 1]' && op 0 write '[:b 2]' && op 0 cas '[:b [2 3]]' && op 1 read '[:a nil]' ok '[:a 1]')
+judged "refused: pairs that may be values" 2 'h:6: the pair may be one value' < <(op 0 write '[1 "a"]' &&
+	op 0 write '[2 "b"]' && op 1 read nil ok '[1 "a"]')
+judged "refused: a write without a key" 2 'h:3: .*no key.* line 1' < <(op 0 write '1, :key "k"' && op 0 write 2 &&
+	op 1 read 'nil, :key "k"' ok 1)
+judged "a delete writes nil" 0 holds < <(op 0 put 1 && op 0 delete nil ok 1 && op 1 get nil)
+judged "a deleted value is stale" 1 '1 stale read' < <(op 0 put '[:a "1"]' && op 0 delete '[:a nil]' && op 1 get '[:a nil]' ok '[:a "1"]')
+judged "a delete needs no value" 1 'got "1 as a number"' < <((op 0 delete nil | sed 's/, :value nil//') && op 0 put '"1"' && op 1 get nil ok 1)
 judged "the field key, and appends" 1 'key k' < <(op 0 append '"a", :key "k"' && op 0 append '"b", :key "k"' && op 1 get 'nil, :key "k"' ok '"ba"')
 judged "a register begins without a value" 1 'nobody had written.*--initial' < <(op 1 read nil ok 0 && op 0 write 1)
 judged "also for a cas" 1 '"0" to "1" .* nobody had written.*--initial' < <(op 0 cas '[0 1]' && op 1 read nil ok 1)
@@ -66,7 +96,7 @@ judged "--initial" 0 holds --initial 0 < <(op 1 read nil ok 0 && op 0 write 1)
 judged "escapes are decoded" 0 holds < <(op 0 write '"\u00e9\""' && op 1 read nil ok '"é\u0022"')
 judged "values cannot control the terminal" 1 'got "\?\[2J"' < <(op 0 write 1 && op 1 read nil ok '"\u001b[2J"')
 judged "the contents are counted" 0 'on 2 registers: 2 succeeded, 1 failed, 1 unknown' < <(op 0 write '[:a 1]' &&
-	op 0 read '[:a 1]' && op 0 write '[:b 1]' fail && entries '0 invoke write [:b 2]')
+	op 0 read '[:a nil]' ok '[:a 1]' && op 0 write '[:b 1]' fail && entries '0 invoke write [:b 2]')
 judged "reads of another key are no evidence" 3 'no key was both' < <(op 0 write '[:a 1]' && op 1 read '[:b nil]')
 judged "without a read, nothing passes" 3 'cannot be judged: no read succeeded' < <(op 0 write 1)
 
@@ -82,6 +112,7 @@ judged "final reads of two replicas" 1 'have diverged' < <(adds && op 1 read 'ni
 	op 1 read 'nil, :node "b", :final? true' ok '[1]')
 judged "each set has its verdict" 1 'set a: holds.*set b: 1 acknowledged write was lost' < <(op 0 add '[:a 1]' &&
 	op 0 add '[:b 1]' && op 1 read '[:a nil]' ok '[:a #{1}]' && op 1 read '[:b nil]' ok '[:b nil]')
+judged "refused: a delete from a set" 2 'h:5: a set with deletes' < <(adds && op 0 delete 1)
 judged "--initial is refused for a set" 2 'begin empty' --initial 0 < <(adds)
 
 # ---- refusals ----
@@ -102,6 +133,7 @@ refused 'another function or key' "$(entries '0 invoke read [1 nil]' '0 ok read 
 refused 'has no "value"' '{:process 0, :type :invoke, :f :write, :val 2}'
 refused 'value differs' "$(op 0 write 2 ok 3 | paste -s)"
 refused 'both registers and sets' "$(entries '0 invoke add 1')"
+refused 'a delete has no value' "$(entries '0 invoke delete "k"')"
 refused 'EXPECTED NEW' "$(entries '0 invoke cas 1')"
 refused 'instead of a collection' "$(entries '0 invoke write {:a 1}')"
 refused 'invalid escape' "$(entries '0 invoke write "\q"')"
@@ -116,4 +148,17 @@ judged "refused: two histories" 2 'h:7: text follows' < <(echo "[$(stale)]" && s
 judged "refused: a compressed file" 2 zcat < <(stale | gzip)
 judged "refused: an empty file" 2 'no operations' </dev/null
 has "refused: a directory" "$(gn judge . 2>&1)" 'is a directory'
+stale | gn judge - >/dev/full 2>said
+same "a failure to write is no violation" $? 2
+
+# Memory runs out in the reader or in a checker. A sanitizer cannot start under such a limit.
+if (ulimit -v 200000 && "$GN" --version) &>/dev/null; then
+	seq 50000 | sed -E 's/.*/0 :invoke :write &\n0 :ok :write &\n1 :invoke :read nil\n1 :ok :read &/' >big
+	statuses=$(for kilobytes in {8000..200000..2000}; do
+		(ulimit -v "$kilobytes" && "$GN" --version) &>/dev/null || continue
+		(ulimit -v "$kilobytes" && "$GN" judge big) &>/dev/null && echo 0 && break
+		echo $?
+	done | uniq | xargs)
+	same "a lack of memory is no violation" "$statuses" "2 0"
+fi
 finish

@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	for (size_t i = 0; i < size; i++)
 		lines += data[i] == '\n';
-	if (gn_history_file_read((const char *)data, size, &file, &err)) {
+	if (gn_history_file_read((const char *)data, size, size % 2, &file, &err)) {
 		if (strtoul(err.text, NULL, 10) - 1 >= lines)
 			abort();
 		return 0;

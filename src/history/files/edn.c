@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "history/files/edn.h"
 
+#include <ctype.h>
 #include <string.h>
 
 enum { DEPTH_MAX = 64, VALUES_MAX = 10000000 };
@@ -149,4 +150,18 @@ int gn_edn_parse(struct gn_edn_parser *p, struct gn_err *err)
 bool gn_edn_is(const struct gn_edn *v, const char *word)
 {
 	return v && v->kind == GN_EDN_SCALAR && v->n == strlen(word) && !memcmp(v->text, word, v->n);
+}
+
+int64_t gn_edn_natural(const struct gn_edn *v)
+{
+	if (!v || v->kind != GN_EDN_SCALAR || !v->n || v->n > 19)
+		return -1;
+	uint64_t number = 0;
+
+	for (uint32_t i = 0; i < v->n; i++) {
+		if (!isdigit((unsigned char)v->text[i]))
+			return -1;
+		number = 10 * number + (uint64_t)(v->text[i] - '0');
+	}
+	return number >> 61 ? -1 : (int64_t)number;
 }

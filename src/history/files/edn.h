@@ -48,4 +48,7 @@ static inline const struct gn_edn *gn_edn_next(const struct gn_edn *member)
 /* Return whether @v is the keyword, symbol or string @word. */
 bool gn_edn_is(const struct gn_edn *v, const char *word);
 
+/* Return the value of @v if it is a natural number below 2^61, or else -1. */
+int64_t gn_edn_natural(const struct gn_edn *v);
+
 #endif

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * A file is a sequence of entries, each the invocation or the completion of an operation. Their times decide
- * which operation precedes which, and their order does where the times are equal, missing or implausible.
- */
+/* A file is a sequence of entries, each the invocation or the completion of an operation. */
 #include "history/files/jepsen.h"
 
 #include <ctype.h>
@@ -10,17 +7,17 @@
 #include <string.h>
 
 #include "history/checker.h"
-#include "history/files/edn.h"
+#include "history/files/order.h"
 
 enum { OPERATIONS_MAX = 10000000, SETS_MAX = 100000, QUOTED_MAX = 40 };
 
 /* The arguments that quote a scalar with "%.*s". */
 #define QUOTE(v) (int)(gn_edn_is_collection(v) ? 0 : GN_MIN((v)->n, QUOTED_MAX)), (v)->text
 
-enum field { PROCESS, TYPE, FUNCTION, VALUE, ERROR, KEY, TIME, SESSION, NODE, FINAL, FIELDS };
+enum field { PROCESS, TYPE, FUNCTION, VALUE, ERROR, KEY, TIME, INDEX, SESSION, NODE, FINAL, FIELDS };
 
-static const char *const field_names[FIELDS] = { "process", "type", "f",       "value", "error",
-						 "key",	    "time", "session", "node",	"final" };
+static const char *const field_names[FIELDS] = { "process", "type",  "f",	"value", "error", "key",
+						 "time",    "index", "session", "node",	 "final" };
 
 enum type { INVOKE, OK, FAIL, INFO, TYPES };
 
@@ -29,21 +26,38 @@ static const char *const type_names[TYPES] = { "invoke", "ok", "fail", "info" };
 static const struct function {
 	const char *name;
 	enum gn_op_function function;
-	bool is_final;
+	bool is_final, is_delete;
 } functions[] = {
-	{ "read", GN_OP_READ, false },	    { "get", GN_OP_READ, false },
-	{ "final-read", GN_OP_READ, true }, { "strong-read", GN_OP_READ, true },
-	{ "write", GN_OP_WRITE, false },    { "put", GN_OP_WRITE, false },
-	{ "cas", GN_OP_CAS, false },	    { "append", GN_OP_APPEND, false },
-	{ "add", GN_OP_ADD, false },	    { "broadcast", GN_OP_ADD, false },
+	{ "read", .function = GN_OP_READ },
+	{ "get", .function = GN_OP_READ },
+	{ "final-read", GN_OP_READ, .is_final = true },
+	{ "strong-read", GN_OP_READ, .is_final = true },
+	{ "write", .function = GN_OP_WRITE },
+	{ "put", .function = GN_OP_WRITE },
+	{ "delete", GN_OP_WRITE, .is_delete = true },
+	{ "cas", .function = GN_OP_CAS },
+	{ "append", .function = GN_OP_APPEND },
+	{ "add", .function = GN_OP_ADD },
+	{ "broadcast", .function = GN_OP_ADD },
 };
 
 struct entry {
 	const struct gn_edn *of[FIELDS]; /* NULL if the field is absent */
+	const char *text;		 /* where a map begins */
 	uint32_t line;
 	enum type type;
 	enum gn_op_function function;
-	bool is_final;
+	bool is_final, is_delete;
+};
+
+/* The maps of a file, to be read in the order of their indexes. */
+struct sequence {
+	struct position {
+		int64_t index;
+		const char *text;
+		uint32_t line;
+	} * all;
+	size_t n, cap;
 };
 
 struct reader {
@@ -58,15 +72,18 @@ struct reader {
 	struct name {
 		uint32_t set;	      /* for a key: the index of its history, plus 1 */
 		uint32_t history, op; /* for a process: the indexes of its pending operation; op is plus 1 */
+		bool has_key;	      /* that operation was invoked with a key */
+		struct gn_process_clock clock;
 	} * named;
 	size_t n_named, named_cap;
-	/* Until the end of the file, the start and end of an operation are indexes in this array. */
-	struct place {
-		int64_t time; /* or -1 */
-		uint32_t line;
-	} * places;
-	size_t n_places, places_cap, n_ops;
-	bool has_instant; /* an operation succeeded in no time, so the times may not cover the operations */
+	/* Until the end of the file, the start and end of an operation are indexes in order.places. */
+	struct gn_entry_order order;
+	size_t n_ops;
+	/* The line of the first operation with a key and without one, and of the first read that returns a
+	 * pair; or 0. */
+	uint32_t keyed_line, unkeyed_line, pair_line;
+	bool pairs_have_keys; /* a value cannot be anything but [KEY VALUE] */
+	struct sequence *sequence;
 	struct gn_text_range *members;
 	size_t members_cap;
 };
@@ -76,7 +93,7 @@ static void reader_done(struct reader *r)
 	gn_history_done(&r->names);
 	free(r->p.values);
 	free(r->named);
-	free(r->places);
+	free(r->order.places);
 	free(r->members);
 }
 
@@ -135,40 +152,55 @@ static int intern_value(struct reader *r, struct gn_history *h, const struct gn_
 	return gn_history_intern(h, text, strlen(text), ret) ? fail_memory(r) : 0;
 }
 
-/* Return the value of @v if it is a natural number, or else -1. */
-static int64_t natural(const struct gn_edn *v)
-{
-	if (!v || v->kind != GN_EDN_SCALAR || !v->n || v->n > 19)
-		return -1;
-	uint64_t number = 0;
-
-	for (uint32_t i = 0; i < v->n; i++) {
-		if (!isdigit((unsigned char)v->text[i]))
-			return -1;
-		number = 10 * number + (uint64_t)(v->text[i] - '0');
-	}
-	return number >> 61 ? -1 : (int64_t)number;
-}
-
 static bool is_pair(const struct gn_edn *v)
 {
 	return v && v->kind == GN_EDN_LIST && v->n == 2;
 }
 
 /* Jepsen's independent workloads make each value a pair of the key and the value proper. */
-static void split_key(struct entry *e, enum gn_history_model model)
+static void split_key(struct reader *r, struct entry *e)
 {
 	const struct gn_edn *pair = e->of[VALUE];
 
 	if (e->of[KEY] || !is_pair(pair))
 		return;
 	const struct gn_edn *second = gn_edn_next(pair + 1);
-	const bool is_set = model == GN_HISTORY_SET && e->function == GN_OP_READ && !gn_edn_is_nil(second);
+	const bool is_read = e->function == GN_OP_READ;
+	const bool is_nested =
+		e->function == GN_OP_CAS || (r->model == GN_HISTORY_SET && is_read && !gn_edn_is_nil(second));
 
-	if ((e->function == GN_OP_CAS || is_set) && !gn_edn_is_collection(second))
+	if (is_nested && !gn_edn_is_collection(second))
 		return;
+	r->pairs_have_keys |= is_nested || (is_read && e->type == INVOKE && gn_edn_is_nil(second));
+	if (is_read && e->type == OK && !r->pair_line)
+		r->pair_line = e->line;
 	e->of[KEY] = pair + 1;
 	e->of[VALUE] = second;
+}
+
+static void note_key(struct reader *r, bool has_key, uint32_t line)
+{
+	uint32_t *first = has_key ? &r->keyed_line : &r->unkeyed_line;
+
+	*first = *first ?: line;
+}
+
+/* A wrong guess at the keys would separate operations that contradict each other. */
+static int check_keys(const struct reader *r)
+{
+	if (r->pair_line && !r->pairs_have_keys)
+		return gn_fail(
+			r->err, -EINVAL,
+			"%u: the pair may be one value, or a key and a value; invoke reads with [KEY nil],"
+			" or make each value one string",
+			r->pair_line);
+	if (r->keyed_line && r->unkeyed_line)
+		return gn_fail(
+			r->err, -EINVAL,
+			"%u: the operation has no key, but the one in line %u has; give all a key or none,"
+			" and make a value of several parts one string",
+			r->unkeyed_line, r->keyed_line);
+	return 0;
 }
 
 static int read_members(struct reader *r, struct gn_history *h, const struct gn_edn *set, struct gn_op *op)
@@ -198,7 +230,10 @@ static int read_value(struct reader *r, struct gn_history *h, const struct entry
 {
 	const struct gn_edn *value = e->of[VALUE];
 
-	if (!value && (e->function != GN_OP_READ || e->type == OK))
+	if (e->is_delete && !gn_edn_is_nil(value))
+		return gn_fail(r->err, -EINVAL,
+			       "a delete has no value; give its key as [KEY nil], or in the field \"key\"");
+	if (!value && !e->is_delete && (e->function != GN_OP_READ || e->type == OK))
 		return gn_fail(r->err, -EINVAL,
 			       "the entry has no \"value\"; use nil or null if there is none");
 	if (h->model == GN_HISTORY_SET)
@@ -250,8 +285,8 @@ static int find_history(struct reader *r, const struct entry *e, uint32_t *ret)
 /* Take the fields that either entry of an operation may have. */
 static int read_labels(struct reader *r, struct gn_history *h, const struct entry *e, struct gn_op *op)
 {
-	if (natural(e->of[FINAL]) > 0)
-		op->final = (uint16_t)GN_MIN(natural(e->of[FINAL]), UINT16_MAX);
+	if (gn_edn_natural(e->of[FINAL]) > 0)
+		op->final = (uint16_t)GN_MIN(gn_edn_natural(e->of[FINAL]), UINT16_MAX);
 	else if (gn_edn_is(e->of[FINAL], "true") || e->is_final)
 		op->final = 1;
 	op->final *= e->function == GN_OP_READ;
@@ -262,8 +297,8 @@ static int read_labels(struct reader *r, struct gn_history *h, const struct entr
 
 static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 {
-	struct gn_op op = { .start = (int64_t)r->n_places - 1,
-			    .end = (int64_t)r->n_places - 1,
+	struct gn_op op = { .start = (int64_t)r->order.n - 1,
+			    .end = (int64_t)r->order.n - 1,
 			    .function = e->function,
 			    .outcome = GN_OP_UNKNOWN };
 	uint32_t history;
@@ -286,6 +321,9 @@ static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 	if (!e->of[SESSION] && gn_history_intern(h, session, strlen(session), &op.session))
 		return fail_memory(r);
 	failed = read_labels(r, h, e, &op) ?: read_value(r, h, e, &op);
+	if (e->function != GN_OP_READ)
+		note_key(r, e->of[KEY], e->line);
+	r->named[process].has_key = e->of[KEY];
 	r->named[process].history = history;
 	r->named[process].op = (uint32_t)h->n_ops + 1;
 	return failed ?: gn_history_add(h, &op) ? fail_memory(r) : 0;
@@ -294,12 +332,6 @@ static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 static int complete(struct reader *r, const struct entry *e, uint32_t process)
 {
 	const struct name pending = r->named[process];
-
-	if (!pending.op)
-		return gn_fail(
-			r->err, -EINVAL,
-			"process %.*s completes an operation that it has not invoked; an entry may be missing",
-			QUOTE(e->of[PROCESS]));
 	uint32_t history = pending.history;
 	const int failed = e->of[KEY] && e->type == OK ? find_history(r, e, &history) : 0;
 
@@ -310,26 +342,29 @@ static int complete(struct reader *r, const struct entry *e, uint32_t process)
 	const struct gn_op invoked = *op;
 
 	r->named[process].op = 0;
-	op->end = (int64_t)r->n_places - 1;
+	op->end = (int64_t)r->order.n - 1;
 	op->outcome = e->type == OK							? GN_OP_OK
 		      : e->type == INFO							? GN_OP_UNKNOWN
 		      : e->function == GN_OP_CAS && gn_edn_is(e->of[ERROR], "mismatch") ? GN_OP_REJECTED
 											: GN_OP_FAILED;
-	const bool has_result = e->type == OK && (e->function == GN_OP_READ || !gn_edn_is_nil(e->of[VALUE]));
+	/* A delete may return anything, such as the number of keys that it has removed. */
+	const bool has_result =
+		e->type == OK && !e->is_delete && (e->function == GN_OP_READ || !gn_edn_is_nil(e->of[VALUE]));
 	const int invalid = read_labels(r, h, e, op) ?: has_result ? read_value(r, h, e, op) : 0;
 
 	if (!invalid && (e->function != op->function || history != pending.history ||
 			 (invoked.key && invoked.key != op->key)))
 		return gn_fail(r->err, -EINVAL,
 			       "process %.*s completes another function or key than it invoked in line %u",
-			       QUOTE(e->of[PROCESS]), r->places[op->start].line);
+			       QUOTE(e->of[PROCESS]), r->order.places[op->start].line);
 	if (!invalid && op->function != GN_OP_READ && invoked.value &&
 	    (invoked.value != op->value || invoked.expected != op->expected))
 		return gn_fail(r->err, -EINVAL,
 			       "the value differs from the one that process %.*s invoked in line %u;"
 			       " repeat that value or leave it out",
-			       QUOTE(e->of[PROCESS]), r->places[op->start].line);
-	r->has_instant |= e->type == OK && r->places[op->end].time <= r->places[op->start].time;
+			       QUOTE(e->of[PROCESS]), r->order.places[op->start].line);
+	if (e->type == OK && e->function == GN_OP_READ)
+		note_key(r, pending.has_key || e->of[KEY], e->line);
 	return invalid;
 }
 
@@ -340,13 +375,23 @@ static int take_operation(struct reader *r, struct entry *e)
 
 	if (failed)
 		return failed;
+	if (e->is_delete && r->model == GN_HISTORY_SET)
+		return gn_fail(
+			r->err, -EINVAL,
+			"a set with deletes cannot be judged; make each member a register with its own key");
 	if (e->function != GN_OP_READ && (e->function == GN_OP_ADD) != (r->model == GN_HISTORY_SET))
 		return gn_fail(r->err, -EINVAL,
 			       "the history has operations on both registers and sets; divide it by model");
-	if (gn_grow(&r->places, r->n_places, &r->places_cap, sizeof(*r->places)))
+	const struct gn_ordered_entry ordered = { e->of[TIME], e->of[INDEX], e->line, e->type == INVOKE };
+
+	if (e->type != INVOKE && !r->named[process].op)
+		return gn_fail(
+			r->err, -EINVAL,
+			"process %.*s completes an operation that it has not invoked; an entry may be missing",
+			QUOTE(e->of[PROCESS]));
+	if (gn_entry_order_add(&r->order, &ordered, &r->named[process].clock))
 		return fail_memory(r);
-	r->places[r->n_places++] = (struct place){ natural(e->of[TIME]), e->line };
-	split_key(e, r->model);
+	split_key(r, e);
 	return e->type == INVOKE ? invoke(r, e, process) : complete(r, e, process);
 }
 
@@ -355,12 +400,21 @@ static int take_model(struct reader *r, struct entry *e)
 {
 	const struct gn_edn *value = e->of[VALUE];
 
-	if (e->function == GN_OP_READ)
+	if (e->function == GN_OP_READ || e->is_delete)
 		return 0;
 	r->model = e->function == GN_OP_ADD ? GN_HISTORY_SET : GN_HISTORY_REGISTER;
 	if (value && e->function != GN_OP_APPEND) /* of [KEY [EXPECTED NEW]], the last scalar is written */
 		r->written = gn_edn_next(value)[-1].is_quoted ? STRINGS : NUMBERS;
 	return 1;
+}
+
+/* Stop at an entry without an index. */
+static int take_position(struct reader *r, struct entry *e)
+{
+	const struct position p = { gn_edn_natural(e->of[INDEX]), e->text, e->line };
+
+	*GN_APPEND(r->sequence->all, r->sequence->n, r->sequence->cap) = p;
+	return p.index < 0;
 }
 
 /* ---- entries ---- */
@@ -385,17 +439,18 @@ static int take_entry(struct reader *r, struct entry *e)
 	if (f == functions + GN_ARRAY_LEN(functions))
 		return gn_fail(
 			r->err, -EINVAL,
-			"the function \"%.*s\" cannot be judged; expected read, write, cas or append on"
+			"the function \"%.*s\" cannot be judged; expected read, write, delete, cas or append on"
 			" registers, add and read on sets, or the process nemesis for faults",
 			QUOTE(e->of[FUNCTION]));
 	e->function = f->function;
 	e->is_final = f->is_final;
+	e->is_delete = f->is_delete;
 	return r->take(r, e);
 }
 
 static int read_map(struct reader *r)
 {
-	struct entry e = { .line = r->p.line };
+	struct entry e = { .text = r->p.at, .line = r->p.line };
 
 	r->p.n_values = 0;
 	int result = gn_edn_parse(&r->p, r->err);
@@ -505,40 +560,43 @@ static int read_entries(struct reader *r, const char *text, size_t n)
 
 /* ---- the whole file ---- */
 
-/* Make the times distinct, and ascending in the order of the entries unless they may be @trusted. */
-static void separate_times(struct place *places, size_t n, bool trusted)
+static int compare_positions(const void *pa, const void *pb)
 {
-	struct gn_ranked *pairs = gn_alloc(n, sizeof(*pairs));
+	const struct position *a = pa, *b = pb;
 
-	for (uint32_t i = 0; i < n; i++)
-		pairs[i] = (struct gn_ranked){ trusted ? places[i].time : 0, i };
-	GN_CLEANUP(gn_free_p) uint32_t *order = gn_sort_ranked(pairs, n);
-
-	for (size_t i = 1; i < n; i++)
-		places[order[i]].time = GN_MAX(places[order[i]].time, places[order[i - 1]].time + 1);
+	return (a->index > b->index) - (a->index < b->index);
 }
 
-/* Give each place the number that represents it: its time if all have one, its line if these differ, or else
- * its position. Return: the name of that unit, or NULL for times. */
-static const char *number_places(struct place *places, size_t n, bool trust_times, bool *ret_has_lines)
+/* Return whether each entry has an index of its own, and the file has the entries in another order. */
+static bool sort_by_index(const char *text, size_t n, struct sequence *ret)
 {
-	bool has_times = true, has_lines = true;
+	GN_CLEANUP(reader_done) struct reader r = { .take = take_position, .sequence = ret };
+	bool has_moved = false;
 
-	for (size_t i = 0; i < n; i++) {
-		has_times &= places[i].time >= 0;
-		has_lines &= !i || places[i].line > places[i - 1].line;
+	if (read_entries(&r, text, n) || !ret->n)
+		return false;
+	qsort(ret->all, ret->n, sizeof(*ret->all), compare_positions);
+	for (const struct position *p = ret->all + 1; p < ret->all + ret->n; p++) {
+		if (p->index == p[-1].index)
+			return false;
+		has_moved |= p->text < p[-1].text;
 	}
-	*ret_has_lines = has_lines;
-	if (has_times) {
-		separate_times(places, n, trust_times);
-		return NULL;
-	}
-	for (size_t i = 0; i < n; i++)
-		places[i].time = has_lines ? places[i].line : (int64_t)i + 1;
-	return has_lines ? "line" : "entry";
+	return has_moved;
 }
 
-static void finish_history(struct gn_history *h, const struct place *places)
+static int read_sequence(struct reader *r)
+{
+	int result = 0;
+
+	for (size_t i = 0; !result && i < r->sequence->n; i++) {
+		r->p.at = r->sequence->all[i].text;
+		r->p.line = r->sequence->all[i].line;
+		result = read_map(r);
+	}
+	return result;
+}
+
+static void finish_history(struct gn_history *h, const struct gn_place *places)
 {
 	struct gn_op *last_read = NULL;
 	bool has_final = false;
@@ -557,35 +615,58 @@ static void finish_history(struct gn_history *h, const struct place *places)
 		last_read->final = 1;
 }
 
-int gn_history_file_read(const char *text, size_t n, struct gn_history_file *ret, struct gn_err *err)
+static int read_histories(struct reader *r, const char *text, size_t n, bool second)
 {
-	GN_CLEANUP(reader_done) struct reader r = { .file = ret, .err = err, .take = take_model };
+	struct gn_history_file *f = r->file;
+	struct gn_order_reading reading;
+
+	r->take = take_model;
+	int result = read_entries(r, text, n);
+
+	r->take = take_operation;
+	if (result >= 0)
+		result = r->sequence ? read_sequence(r) : read_entries(r, text, n);
+	if (result)
+		return gn_wrap(r->err, result, "%u", r->p.line);
+	if (!f->n)
+		return gn_fail(r->err, -EINVAL,
+			       "1: the file has no operations of clients; expected maps, or lines such as"
+			       " \"0 :invoke :write 1\"; see gossipnet-history(5)");
+	result = check_keys(r) ?: gn_entry_order_resolve(&r->order, second, &reading, r->err);
+	if (result)
+		return result;
+	f->doubt = reading.doubt;
+	for (size_t i = 0; i < f->n; i++) {
+		struct gn_history *h = &f->histories[i].h;
+
+		h->unit = reading.unit;
+		h->lines = reading.needs_lines ? gn_alloc(h->n_ops, sizeof(*h->lines)) : NULL;
+		finish_history(h, r->order.places);
+	}
+	return 0;
+}
+
+/* Most files are in the order of their indexes, and sorting takes another pass. */
+int gn_history_file_read(const char *text, size_t n, bool second, struct gn_history_file *ret,
+			 struct gn_err *err)
+{
+	GN_CLEANUP(reader_done) struct reader r = { .file = ret, .err = err };
+	struct sequence sequence = { 0 };
 
 	*ret = (struct gn_history_file){ 0 };
 	if (n > 1 && !memcmp(text, "\x1f\x8b", 2))
 		return gn_fail(err, -EINVAL,
 			       "1: the file is compressed; use `zcat FILE | gossipnet judge -`");
-	int result = read_entries(&r, text, n);
+	int result = read_histories(&r, text, n, second);
 
-	r.take = take_operation;
-	result = result < 0 ? result : read_entries(&r, text, n);
-	if (result)
-		return gn_wrap(err, result, "%u", r.p.line);
-	if (!ret->n)
-		return gn_fail(err, -EINVAL,
-			       "1: the file has no operations of clients; expected maps, or lines such as"
-			       " \"0 :invoke :write 1\"; see gossipnet-history(5)");
-	bool has_lines;
-	const char *unit = number_places(r.places, r.n_places, !r.has_instant, &has_lines);
-
-	for (size_t i = 0; i < ret->n; i++) {
-		struct gn_history *h = &ret->histories[i].h;
-
-		h->unit = unit;
-		h->lines = has_lines && !unit ? gn_alloc(h->n_ops, sizeof(*h->lines)) : NULL;
-		finish_history(h, r.places);
+	if ((result || r.order.unordered_index) && sort_by_index(text, n, &sequence)) {
+		gn_history_file_done(ret);
+		reader_done(&r);
+		r = (struct reader){ .file = ret, .err = err, .sequence = &sequence };
+		result = read_histories(&r, text, n, second);
 	}
-	return 0;
+	free(sequence.all);
+	return result;
 }
 
 void gn_history_file_done(struct gn_history_file *f)
@@ -595,4 +676,5 @@ void gn_history_file_done(struct gn_history_file *f)
 		free(f->histories[i].set);
 	}
 	free(f->histories);
+	*f = (struct gn_history_file){ 0 };
 }

@@ -15,14 +15,16 @@ struct gn_history_file {
 		char *set; /* the key of the set, or NULL */
 	} * histories;
 	size_t n, cap;
+	const char *doubt; /* NULL, or why the file has a second reading; see order.h */
 };
 
 /*
- * Read the @n bytes at @text, at most GN_HISTORY_FILE_MAX. The caller releases @ret with
- * gn_history_file_done(), even after a failure.
+ * Read the @n bytes at @text, at most GN_HISTORY_FILE_MAX, in the first or the @second reading. The caller
+ * releases @ret with gn_history_file_done(), even after a failure.
  * Return: 0 or -Exxx, with a message that begins with the number of a line and a colon.
  */
-int gn_history_file_read(const char *text, size_t n, struct gn_history_file *ret, struct gn_err *err);
+int gn_history_file_read(const char *text, size_t n, bool second, struct gn_history_file *ret,
+			 struct gn_err *err);
 void gn_history_file_done(struct gn_history_file *f);
 
 #endif
