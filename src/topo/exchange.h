@@ -59,6 +59,7 @@ struct gn_exchange_plan {
 	/* SQL. Without parameters (NULL), the text may have several statements. */
 	const char *sql, *statement; /* as written, and with $1, $2 and so on for the variables */
 	gn_strv parameters;	     /* the names of those variables */
+	bool is_atomic;		     /* the statement cannot commit before it fails */
 	const struct gn_postgres_plan *postgres;
 };
 

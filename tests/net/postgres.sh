@@ -58,6 +58,7 @@ clients:
         - CREATE TABLE deferred (v text, n int UNIQUE DEFERRABLE INITIALLY DEFERRED); INSERT INTO deferred VALUES ('', 1)
         - CREATE USER app PASSWORD 'secret'
         - CREATE FUNCTION raise(text, text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN RAISE USING errcode = \$1; END \$\$
+        - CREATE PROCEDURE midway(text) LANGUAGE plpgsql AS 'BEGIN COMMIT; PERFORM 1 / 0; END'
     sql: $insert
     verify: {sql: SELECT v FROM t, timeout: 60s}
   - {name: lossy, $on_db, sql: "INSERT INTO t VALUES (replace(\$VALUE, '000000002', 'other'))",
@@ -92,6 +93,8 @@ Y
 	adder local "$insert" 'connect: {application_name: local, options: -c synchronous_commit=on}'
 	adder deferred 'INSERT INTO deferred VALUES ($VALUE, 1)'
 	adder nothing 'UPDATE t SET v = $VALUE WHERE false'
+	adder call '/* /* nested */ SELECT */ -- comment\ncall midway($VALUE)'
+	adder commented '-- CALL\n/* CALL */ (select 1 / 0, $VALUE)'
 	adder killed 'SELECT pg_terminate_backend(pg_backend_pid()), $VALUE'
 	for state in 40001 40003 08006 57014; do adder "e$state" "SELECT raise('$state', \$VALUE)"; done
 } >t.yaml
@@ -119,6 +122,35 @@ same "a commit that fails after the statement's result" "$(adds deferred)" faile
 has "a write that changes no row" "$(details nothing)" 'unexpected the statement changed no row \(UPDATE 0\)'
 same "definite and indefinite errors" "$(for name in e40001 e40003 e08006 e57014 killed; do adds $name; done | xargs)" \
 	"failed unknown unknown unknown unknown"
+same "a procedure may have committed before its error, but a query has not" "$(adds call) $(adds commented)" "unknown failed"
+
+# The first server is read-only.
+cat >plain-server <<E
+PATH=${servers[-1]}:\$PATH
+initdb -D /tmp/db -U postgres -A trust --no-sync --no-locale --wal-segsize=1 >/dev/null || exit
+echo 'host all all all trust' >/tmp/db/pg_hba.conf
+exec postgres -D /tmp/db -h '*' -k '' -F -c shared_buffers=8MB -c default_transaction_read_only=\$((INDEX == 1))
+E
+# alone NAME SERVERS CLIENT_KEYS [TOPOLOGY_KEYS]: run one client against the group db.
+alone() {
+	cat >"$1.yaml" <<-Y
+		network: {delay: 1ms}
+		until: done
+		nodes:
+		  - {name: db, count: $2, command: exec sh plain-server, ready: {output: ready to accept, timeout: 5m}, stop: {signal: QUIT}}
+		  - {name: c}
+		clients: [{name: k, node: c, $3}]
+		${4:-}
+	Y
+	gn run "$1.yaml" -q --no-report -o "$1" 2>&1
+}
+has "a cas that selects NULL" "$(alone null-cas 1 'target: db, until: 60s, timeout: 60s, model: register, keys: 1,
+  read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
+  cas: {sql: SELECT true WHERE $KEY || $OLD || $VALUE IS NULL UNION SELECT NULL}')" 'has selected NULL.*coalesce'
+alone hosts 4 'until: 12s, postgres: {host: db, connections: 5, connect: {target_session_attrs: read-write}},
+  sql: SELECT inet_server_addr(), expect: "[.]4$"' 'schedule: [{at: 1s, power-off: db2}, {at: 1s, pause: db3}]' >log
+db=hosts/run.db
+has "a client passes a read-only, a dead and a frozen server" "$(details k)" '\<ok\>'
 
 # refused NAME KEYS PATTERN: a run without a server does not begin.
 refused() {

@@ -18,8 +18,26 @@ static size_t length_through(const char *text, size_t from, const char *end, siz
 	return found ? (size_t)(found - text) + n : strlen(text);
 }
 
-/* Return the length of the quoted text or the comment that begins at @at, or 0. PostgreSQL's manual
- * describes them under "Lexical Structure". */
+/* Return the length of the comment that begins at @at, or 0. PostgreSQL's manual describes comments and
+ * quoted text under "Lexical Structure". */
+static size_t comment_length(const char *at)
+{
+	size_t n = 2;
+
+	if (!strncmp(at, "--", 2))
+		return strcspn(at, "\r\n");
+	if (strncmp(at, "/*", 2))
+		return 0;
+	for (int depth = 1; at[n] && depth;) {
+		const int change = !strncmp(at + n, "/*", 2) - !strncmp(at + n, "*/", 2);
+
+		depth += change;
+		n += change ? 2 : 1;
+	}
+	return n;
+}
+
+/* Return the length of the quoted text or the comment that begins at @at, or 0. */
 static size_t quoted_length(const char *statement, const char *at)
 {
 	const size_t tag = *at == '$' ? 1 + strspn(at + 1, WORD) : 0;
@@ -34,9 +52,20 @@ static size_t quoted_length(const char *statement, const char *at)
 		return length_through(at, 1, at, 1);
 	if (tag && at[tag] == '$')
 		return length_through(at, tag + 1, at, tag + 1);
-	if (!strncmp(at, "--", 2))
-		return length_through(at, 2, "\n", 1);
-	return strncmp(at, "/*", 2) ? 0 : length_through(at, 2, "*/", 2);
+	return comment_length(at);
+}
+
+/* Return whether the @statement is a query or changes rows. Any other, such as CALL, may commit before it
+ * fails. The server accepts only one statement with parameters, so its first keyword decides. */
+static bool is_atomic(const char *statement)
+{
+	for (size_t n; (n = strspn(statement, " \t\r\n(") ?: comment_length(statement));)
+		statement += n;
+	GN_CLEANUP(gn_free_p) char *keyword = gn_strndup(statement, strspn(statement, WORD));
+
+	for (char *c = keyword; *c; c++)
+		*c = (char)toupper((unsigned char)*c);
+	return gn_has_word("SELECT INSERT UPDATE DELETE MERGE UPSERT WITH VALUES TABLE", keyword);
 }
 
 /* Return whether the @n quoted bytes at @at contain one of the @variables, which the server would not see. */
@@ -98,6 +127,7 @@ void gn_planning_sql(struct gn_planning *p, const struct gn_field *written, cons
 	ret->text = ret->sql = written->text;
 	ret->statement = gn_arena_copy(&p->arena, text, statement.n);
 	ret->parameters = names;
+	ret->is_atomic = is_atomic(written->text);
 }
 
 /* ---- the connection ---- */

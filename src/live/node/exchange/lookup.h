@@ -6,6 +6,8 @@
 #include <netinet/in.h>
 #include <stdbool.h>
 
+enum { GN_HOST_ADDRESSES_MAX = 8 };
+
 struct gn_host_addresses {
 	int error; /* of getaddrinfo() */
 	unsigned n;
@@ -13,7 +15,7 @@ struct gn_host_addresses {
 		struct sockaddr any;
 		struct sockaddr_in v4;
 		struct sockaddr_in6 v6;
-	} of[8]; /* IPv4 first */
+	} of[GN_HOST_ADDRESSES_MAX]; /* IPv4 first */
 };
 
 /* Return the index of the @i-th address to try, beginning at @first. Only those of the first family rotate,

@@ -9,6 +9,7 @@
  */
 #include <libpq-fe.h>
 #include <linux/sockios.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <string.h>
@@ -28,12 +29,15 @@
  */
 enum { BACKLOG_TIMEOUTS = 5 };
 
+enum { BOOLEAN_TYPE = 16, VOID_TYPE = 2278 }; /* in the catalog pg_type */
+
 /* clang-format off */
 #define PQ_FUNCTIONS(F) \
 	F(PQclear) F(PQcmdStatus) F(PQcmdTuples) F(PQconnectPoll) F(PQconnectStartParams) F(PQconsumeInput) \
-	F(PQerrorMessage) F(PQfinish) F(PQflush) F(PQgetResult) F(PQgetisnull) F(PQgetvalue) F(PQisBusy) \
-	F(PQnfields) F(PQntuples) F(PQresultErrorField) F(PQresultStatus) F(PQsendQuery) F(PQsendQueryParams) \
-	F(PQsetNoticeReceiver) F(PQsetnonblocking) F(PQsocket) F(PQstatus) F(PQtransactionStatus)
+	F(PQerrorMessage) F(PQfinish) F(PQflush) F(PQftype) F(PQgetResult) F(PQgetisnull) F(PQgetvalue) \
+	F(PQhostaddr) F(PQisBusy) F(PQnfields) F(PQntuples) F(PQresultErrorField) F(PQresultStatus) \
+	F(PQsendQuery) F(PQsendQueryParams) F(PQsetNoticeReceiver) F(PQsetnonblocking) F(PQsocket) F(PQstatus) \
+	F(PQtransactionStatus)
 /* clang-format on */
 static struct {
 	PQ_FUNCTIONS(GN_FUNCTION)
@@ -47,10 +51,14 @@ struct connection {
 	struct connection *next;
 	PGconn *pg;
 	enum state state;
-	gn_time opened;
+	gn_time opened;		       /* or when libpq turned to its current address */
 	gn_time ready;		       /* when the login ended; 0 once it has carried a statement */
-	unsigned first;		       /* that of its server when it was opened */
+	bool has_alternatives;	       /* libpq has several addresses */
 	struct sql_exchange *exchange; /* while BUSY */
+};
+
+struct address {
+	char text[INET6_ADDRSTRLEN + IF_NAMESIZE];
 };
 
 struct server {
@@ -61,7 +69,11 @@ struct server {
 	uint32_t count[STATES];
 	struct sql_exchange *waiting; /* for a connection, the latest first */
 	uint32_t n_waiting;
-	unsigned first; /* the address that new connections try first */
+	/* The addresses at which an attempt has expired, the latest last. New connections leave them out,
+	 * unless the others have failed. */
+	struct address silent[GN_HOST_ADDRESSES_MAX];
+	unsigned n_silent;
+	bool others_failed;
 	gn_time attempted, succeeded, failed;
 	struct gn_timer dispatch;
 	char host[];
@@ -245,12 +257,27 @@ static void refuse_statement(struct sql_exchange *q, const char *why)
 	gn_exchange_fail_locally(&q->e, why);
 }
 
-/* Return whether @result is that of a function that has returned false or 0. */
-static bool selects_false(PGresult *result)
+/* A cas has failed its comparison if it has no row, or if a function has returned false or 0. A function
+ * without a result must raise an error instead. */
+static void take_comparison(struct sql_exchange *q, PGresult *result)
 {
-	return !strcmp(pq.PQcmdStatus(result), "SELECT 1") && pq.PQntuples(result) == 1 &&
-	       pq.PQnfields(result) == 1 &&
-	       (!strcmp(pq.PQgetvalue(result, 0, 0), "f") || !strcmp(pq.PQgetvalue(result, 0, 0), "0"));
+	const bool selects_row = !strcmp(pq.PQcmdStatus(result), "SELECT 1");
+	const int n = selects_row ? pq.PQnfields(result) : 0;
+	int nulls = 0, falses = 0;
+
+	for (int i = 0; i < n; i++) {
+		nulls += pq.PQgetisnull(result, 0, i) && pq.PQftype(result, i) != VOID_TYPE;
+		falses += (n == 1 || pq.PQftype(result, i) == BOOLEAN_TYPE) &&
+			  gn_has_word("f false 0", pq.PQgetvalue(result, 0, i));
+	}
+	if (n && nulls == n)
+		refuse_statement(q, "the SQL of its cas has selected NULL, which may mean success or failure;"
+				    " select true or false, as in SELECT coalesce(..., false)");
+	else if (n > 1 && falses)
+		refuse_statement(
+			q, "the SQL of its cas has selected false among several columns; select one column");
+	else
+		q->e.result.rejected = falses || !strcmp(pq.PQcmdTuples(result), "0");
 }
 
 static void take_result(struct sql_exchange *q, PGresult *result)
@@ -268,7 +295,7 @@ static void take_result(struct sql_exchange *q, PGresult *result)
 	else if (q->is_cas && !*rows)
 		refuse_statement(q, "the SQL of its cas must report a number of rows, as UPDATE does");
 	else if (q->is_cas)
-		e->result.rejected = !strcmp(rows, "0") || selects_false(result);
+		take_comparison(q, result);
 	else if (!strcmp(rows, "0") && strncmp(tag, "SELECT", strlen("SELECT")) &&
 		 gn_exchange_uses(e->x->o.plan, "VALUE"))
 		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "the statement changed no row (%s)", tag);
@@ -359,6 +386,64 @@ static gn_time expiry(const struct server *server)
 	return now > age ? now - age : 0;
 }
 
+/* Return whether @address was silent, and forget that. */
+static bool forget_silence(struct server *s, const char *address)
+{
+	const unsigned n = s->n_silent;
+
+	s->n_silent = 0;
+	for (unsigned i = 0; i < n; i++)
+		if (strcmp(s->silent[i].text, address))
+			s->silent[s->n_silent++] = s->silent[i];
+	return s->n_silent < n;
+}
+
+/* libpq's asynchronous interface ignores connect_timeout, and would wait at a silent address for ever. */
+static void give_up_silent_addresses(struct server *s)
+{
+	const gn_time expired = expiry(s);
+
+	for (struct connection *c = s->connections, *next; c; c = next) {
+		next = c->next;
+		if ((c->state != CONNECTING && c->state != AUTHENTICATING) || c->opened >= expired)
+			continue;
+		if (!forget_silence(s, pq.PQhostaddr(c->pg)))
+			s->others_failed = false;
+		s->n_silent -= s->n_silent == GN_ARRAY_LEN(s->silent);
+		snprintf(s->silent[s->n_silent++].text, sizeof(s->silent->text), "%s", pq.PQhostaddr(c->pg));
+		if (c->state == CONNECTING || c->opened + AUTHENTICATION_TIME < expired ||
+		    (c->has_alternatives && !s->others_failed))
+			close_connection(c);
+	}
+}
+
+/* Store the addresses that a new connection should try in @ret, in order. Return: their number. */
+static unsigned choose_addresses(const struct server *s, const struct gn_host_addresses *found,
+				 struct address *ret)
+{
+	bool is_current[GN_HOST_ADDRESSES_MAX] = { false };
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < found->n; i++) {
+		unsigned k = 0;
+
+		getnameinfo(&found->of[i].any, sizeof(*found->of), ret[n].text, sizeof(ret->text), NULL, 0,
+			    NI_NUMERICHOST);
+		while (k < s->n_silent && strcmp(s->silent[k].text, ret[n].text))
+			k++;
+		if (k < s->n_silent)
+			is_current[k] = true;
+		else
+			n++;
+	}
+	const bool tries_all = !n || s->others_failed;
+
+	for (unsigned k = 0; tries_all && k < s->n_silent; k++)
+		if (is_current[k])
+			ret[n++] = s->silent[k];
+	return n;
+}
+
 /* An attempt that failed costs the request that has waited longest. Without a @message, the cause is the
  * @error of getaddrinfo(). */
 static void fail_attempt(struct connection *c, const char *message, int error)
@@ -366,6 +451,7 @@ static void fail_attempt(struct connection *c, const char *message, int error)
 	struct server *server = c->server;
 	struct sql_exchange *q = c->opened < expiry(server) ? NULL : server->waiting;
 
+	server->others_failed |= message != NULL;
 	while (q && q->next)
 		q = q->next;
 	if (q && message) {
@@ -383,27 +469,27 @@ static void fail_attempt(struct connection *c, const char *message, int error)
 /* libpq gets numeric addresses, because its own lookup blocks. It tries them in turn. */
 static void connect_to(struct connection *c, const struct gn_host_addresses *found)
 {
+	struct address chosen[GN_HOST_ADDRESSES_MAX] = { 0 };
 	struct gn_string hosts, addresses;
 
 	if (found->error) {
 		fail_attempt(c, NULL, found->error);
 		return;
 	}
+	const unsigned n = choose_addresses(c->server, found, chosen);
+
 	gn_string_begin(&hosts);
 	gn_string_begin(&addresses);
-	for (unsigned i = 0; i < found->n; i++) {
-		char text[NI_MAXHOST] = "";
-
-		getnameinfo(&found->of[gn_host_address_index(found, c->first, i)].any, sizeof(*found->of),
-			    text, sizeof(text), NULL, 0, NI_NUMERICHOST);
+	for (unsigned i = 0; i < n; i++) {
 		fprintf(hosts.f, "%s%s", i ? "," : "", c->server->host);
-		fprintf(addresses.f, "%s%s", i ? "," : "", text);
+		fprintf(addresses.f, "%s%s", i ? "," : "", chosen[i].text);
 	}
 	GN_CLEANUP(gn_free_p) char *host = gn_string_finish(&hosts);
 	GN_CLEANUP(gn_free_p) char *address = gn_string_finish(&addresses);
 
 	gn_close_p(&c->d.fd);
 	c->pg = start_connecting(c->server->pool->plan, host, address);
+	c->has_alternatives = n > 1;
 	set_state(c, CONNECTING);
 	pq.PQsetNoticeReceiver(c->pg, on_notice, c);
 	if (pq.PQstatus(c->pg) == CONNECTION_BAD)
@@ -430,8 +516,12 @@ static void continue_connecting(struct connection *c)
 		set_state(c, IDLE);
 		c->ready = gn_now();
 		c->server->pool->s->connecting--;
+		forget_silence(c->server, pq.PQhostaddr(c->pg));
 		schedule_dispatch(c->server);
-	} else if (c->state == CONNECTING && pq.PQstatus(c->pg) != CONNECTION_STARTED) {
+	} else if (pq.PQstatus(c->pg) == CONNECTION_STARTED) { /* at the next address */
+		set_state(c, CONNECTING);
+		c->opened = gn_now();
+	} else if (c->state == CONNECTING) {
 		set_state(c, AUTHENTICATING);
 		probe(c, true); /* after a power loss, the connection would keep its place in silence */
 	}
@@ -482,7 +572,6 @@ static void open_connection(struct server *server)
 	*c = (struct connection){ .d = { .fd = -1, .on_ready = on_ready, .context = c },
 				  .server = server,
 				  .next = server->connections,
-				  .first = server->fixed.n ? server->first : 0,
 				  .opened = server->attempted = gn_now() };
 	server->connections = c;
 	server->count[RESOLVING]++;
@@ -528,7 +617,7 @@ static void send_statement(struct connection *c, struct sql_exchange *q)
 static void on_dispatch(struct gn_timer *timer)
 {
 	struct server *s = timer->context;
-	const gn_time now = gn_now(), expired = expiry(s);
+	const gn_time now = gn_now();
 
 	while (s->waiting && s->count[IDLE]) {
 		struct connection *c = s->connections;
@@ -540,12 +629,8 @@ static void on_dispatch(struct gn_timer *timer)
 		else
 			close_connection(c);
 	}
-	for (const struct connection *c = s->connections; c; c = c->next)
-		s->first += c->state == CONNECTING && c->opened < expired && c->first == s->first;
-	/* These would wait for ever longer before they tried again. */
-	close_all(s, RESOLVING, expired);
-	close_all(s, CONNECTING, expired);
-	close_all(s, AUTHENTICATING, expired - GN_MIN(expired, AUTHENTICATION_TIME));
+	close_all(s, RESOLVING, expiry(s));
+	give_up_silent_addresses(s);
 	for (uint32_t left = s->n_waiting; left; left--) {
 		const uint32_t attempts = s->count[RESOLVING] + s->count[CONNECTING];
 		const uint32_t room = s->pool->plan->connections - count_accepted(s);
@@ -581,7 +666,6 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	struct sql_exchange *q = (struct sql_exchange *)e;
 	const struct gn_exchange_plan *plan = e->x->o.plan;
 	const char *operation = gn_variable(variables, "OPERATION");
-	const char *verb = plan->statement + strspn(plan->statement, " \t\r\n");
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
 
 	q->server = find_server(e->x->o.session->pool, host);
@@ -589,9 +673,7 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 		q->parameters[q->n_parameters++] = gn_strdup(gn_variable(variables, *name));
 	q->is_read = operation && !strcmp(operation, "read");
 	q->is_cas = operation && !strcmp(operation, "cas");
-	/* A procedure can commit before it fails. */
-	q->is_uncertain =
-		!strncasecmp(verb, "CALL", strlen("CALL")) || !strncasecmp(verb, "DO", strlen("DO"));
+	q->is_uncertain = !plan->is_atomic;
 	join_queue(q);
 }
 
