@@ -18,6 +18,9 @@ for seed in 10 9; do gn sim t.yaml -q --seed $seed; done
 has "the later one of two runs in a second" "$(readlink results/t/latest)" 'Z-9$'
 same "a topology's file stands for its latest run" "$(gn fidelity t.yaml 2>&1)" "$(gn fidelity t)"
 
+sed '/^name:/d' t.yaml >null.yaml
+gn sim null.yaml -q
+check "a file may be called null.yaml" gn plan results/null/latest/topology.yaml -q
 gn sim t.yaml -q --set name=опыт-1
 same "a topology's name may have any script" "$(sql results/опыт-1/latest/run.db "SELECT value FROM meta WHERE key = 'name'")" опыт-1
 check "commands find its result by that name" gn plot опыт-1 -q -o plot.svg

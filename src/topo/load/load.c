@@ -330,8 +330,12 @@ static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const stru
 		return 0;
 	}
 	gn_name_of_file(o->file, name);
-	if (!gn_yaml_get(p->tree, "name"))
-		gn_yaml_put(p->tree, gn_yaml_scalar(r, "name", o->name ? o->name : name, p->tree->loc));
+	if (!gn_yaml_get(p->tree, "name")) {
+		struct gn_yaml *y = gn_yaml_scalar(r, "name", o->name ? o->name : name, p->tree->loc);
+
+		y->quoted = gn_yaml_is_null(y); /* as for null.yaml */
+		gn_yaml_put(p->tree, y);
+	}
 	if (o->network_only)
 		strip_gossip(p->tree);
 	int result;
