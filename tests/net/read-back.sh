@@ -9,8 +9,9 @@ cd "$work" || exit 1
 chmod 755 .
 
 cat >stores.py <<'P'
-import asyncio, collections, json, os
+import asyncio, collections, json, os, time
 stores, reads = collections.defaultdict(list), collections.Counter()
+first_read = {}
 KEEPS = {"all": lambda n: True, "holes": lambda n: n % 5, "old": lambda n: not 15 <= n < 20,
          "new": lambda n: n >= 20, "nothing": lambda n: False, "closed": lambda n: n < 15}
 async def answer(verb, argument, value):
@@ -20,6 +21,12 @@ async def answer(verb, argument, value):
         if KEEPS[argument](int(value[7:])):
             store.append(value)
         return (503 if argument == "closed" and int(value[7:]) >= 20 else 200), "ok"
+    if verb in ("set-lazy", "standby"):
+        store = sum(stores.values(), [])
+    if verb.endswith("lazy") and time.monotonic() < first_read.setdefault(verb, time.monotonic()) + 4:
+        store = [v for v in store if int(v[7:]) != 7 or verb == "set-lazy" and v < "gn0002"]
+    if verb == "standby" and os.environ["NAME"] == "s1":
+        return 503, "not the primary"
     if verb == "slow":
         await asyncio.sleep(3.5)
     if verb == "swallow" and reads[verb] == 3 or verb == "replica" and os.environ["NAME"] == "s1":
@@ -86,6 +93,8 @@ newest    old     http: "http://s2/list/@"                                      
 wiped     new     http: "http://s2/list/@"                                        => 20\|0\|$
 discards  nothing http: "http://s2/list/@"                                        => 20\|0\|$
 read-only closed  http: "http://s2/list/@"                                        => 5\|0\|$
+lazy      all     http: "http://s2/lazy/@"                                        => 0\|0\|$
+each-lazy all     http: "http://s2/each-lazy/-/$VALUE"                            => 0\|0\|$
 slow      all     http: "http://s2/slow/@", timeout: 6s                           => 0\|0\|$
 silent    all     http: "http://$TARGET/replica/@", timeout: 6s                   => 0\|0\|$'
 cases=${cases#$'\n'}
@@ -129,4 +138,22 @@ gn run drain.yaml -q --no-report -o drain 2>/dev/null
 completed drain $?
 has "values that another client has drained are not lost" \
 	"$(sql drain/run.db 'SELECT total(lost), group_concat(reason) FROM durability')" '^0\.0\|.*reading removes them'
+
+# final_reads NAME SERVERS KEYS: run a set with two clients, and print gossipnet's messages.
+final_reads() {
+	cat >"$1.yaml" <<-Y
+		duration: 1s
+		network: {delay: 1ms}
+		nodes: [{name: s, count: $2, command: exec /usr/bin/python3 -S stores.py, ready: {port: 80}}, {name: c, count: 2}]
+		clients: [{name: w, node: c, target: s, rate: 50, timeout: 60s, model: set, final: {timeout: 20s}, $3}]
+	Y
+	gn run "$1.yaml" --no-report -o "$1" 2>&1
+}
+last_read() { sql "$1/run.db" "SELECT $2 FROM operation WHERE final ORDER BY t_ns DESC LIMIT 1"; }
+has "the run says what it waits for" "$(final_reads late 1 'add: {http: "http://$TARGET/put/all/$VALUE"},
+  read: {http: "http://$TARGET/set-lazy/-", value: {json: /*}}')" 's1 lacks 1 of the acknowledged values; reading again'
+same "the final reads wait for an early value of another client" "$(last_read late 'json_array_length(value)')" 2
+final_reads standby 2 'spread: true, add: {http: "http://s2/put/all/$VALUE"},
+  read: {weight: 1, http: "http://$TARGET/standby/-", value: {json: /*}}' >/dev/null
+same "but not for a replica that has always refused reads" "$(last_read standby 't_ns < 20e9')" 1
 finish

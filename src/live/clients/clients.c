@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/clients/clients.h"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 
 #include "live/node/client/client.h"
@@ -12,8 +14,11 @@
 #include "live/node/triggers.h"
 #include "topo/client.h"
 #include "util/compat.h"
+#include "util/fd_passing.h"
+#include "util/log.h"
 #include "util/printable.h"
 #include "util/priority.h"
+#include "util/save.h"
 #include "util/spawn.h"
 
 /* The state of the clients in the main process. */
@@ -35,8 +40,8 @@ struct gn_client_instance {
 	/* Of a workload. */
 	struct gn_buffer value; /* the parts of the next operation's value */
 	char *doubt;
-	uint64_t latest_add; /* the gn_value_id() of the add that was acknowledged last, at .added */
-	gn_time added;
+	uint64_t *adds; /* the gn_value_id() of each acknowledged add */
+	size_t n_adds, cap_adds;
 	bool awaits_silence; /* it will read the replicas when the other clients of its history have ended */
 };
 
@@ -143,10 +148,8 @@ static bool write_operation(struct gn_clients *c, struct gn_client_instance *i, 
 			    gn_text(*i->value.text ? i->value.text : NULL),
 			    gn_text(*expected ? expected : NULL), gn_text(outcomes[r->outcome]),
 			    gn_integer(r->operation.round)));
-	if (r->operation.function == GN_WORKLOAD_ADD && r->outcome == GN_OPERATION_OK) {
-		i->latest_add = gn_value_id(r->text, strlen(r->text));
-		i->added = until;
-	}
+	if (r->operation.function == GN_WORKLOAD_ADD && r->outcome == GN_OPERATION_OK)
+		*GN_APPEND(i->adds, i->n_adds, i->cap_adds) = gn_value_id(r->text, strlen(r->text));
 	i->value.n = 0;
 	return true;
 }
@@ -199,6 +202,10 @@ static bool client_rows_add(struct gn_clients *c, struct gn_client_instance *i, 
 	case GN_CLIENT_DOUBT:
 		free(i->doubt);
 		i->doubt = gn_strdup(r->text);
+		return true;
+	case GN_CLIENT_WAITING:
+		gn_log(GN_LOG_INFO, "%s: %s; reading again for up to %.0f s", i->label, r->text,
+		       (double)r->latency / GN_SEC);
 		return true;
 	case GN_CLIENT_DONE:
 		i->done = true;
@@ -409,6 +416,7 @@ struct gn_clients *gn_clients_free(struct gn_clients *c)
 		gn_close_p(&c->of[k].socket);
 		gn_buffer_done(&c->of[k].value);
 		free(c->of[k].doubt);
+		free(c->of[k].adds);
 	}
 	gn_close_p(&c->epoll);
 	free(c);
@@ -498,23 +506,32 @@ static void release_reader(const struct gn_clients *c, struct gn_client_instance
 {
 	const struct gn_topology *t = c->o.topology;
 	struct gn_client_order order = { .type = GN_CLIENT_READ_REPLICAS };
-	gn_time added = 0;
 
+	for (const struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
+		if (i != reader && i->socket >= 0 && gn_share_history(i->plan, reader->plan))
+			return;
+	GN_CLEANUP(gn_close_p) int adds = memfd_create("adds", MFD_CLOEXEC);
+
+	/* The reader notices a file that is missing or too short. */
 	for (const struct gn_client_instance *i = c->of; i < c->of + c->n; i++) {
 		if (i == reader || !gn_share_history(i->plan, reader->plan))
 			continue;
-		if (i->socket >= 0)
-			return;
-		order.latest_add = i->added > added ? i->latest_add : order.latest_add;
-		added = GN_MAX(added, i->added);
+		gn_write_all(adds, i->adds, i->n_adds * sizeof(*i->adds));
+		order.n_adds += i->n_adds;
 	}
-	for (const struct gn_client_plan *p = t->clients; p < t->clients + t->n_clients; p++)
-		for (uint32_t k = 0; gn_share_history(p, reader->plan) && k < p->n_nodes; k++)
-			if (!gn_is_local(t, p->nodes[k]))
-				order.t = GN_MAX(order.t, c->start + GN_MIN(p->until, c->ended - c->start) +
-								  p->timeout);
+	for (const struct gn_client_plan *p = t->clients; p < t->clients + t->n_clients; p++) {
+		for (uint32_t k = 0; gn_share_history(p, reader->plan) && k < p->n_nodes; k++) {
+			if (gn_is_local(t, p->nodes[k]))
+				continue;
+			order.t = GN_MAX(order.t,
+					 c->start + GN_MIN(p->until, c->ended - c->start) + p->timeout);
+			order.n_adds =
+				p->workload.operations[GN_WORKLOAD_ADD].weight ? SIZE_MAX : order.n_adds;
+		}
+	}
 	reader->awaits_silence = false;
-	send(reader->socket, &order, sizeof(order), MSG_DONTWAIT | MSG_NOSIGNAL);
+	fcntl(reader->socket, F_SETFL, O_NONBLOCK);
+	gn_send_with_fd(reader->socket, &order, sizeof(order), adds);
 }
 
 void gn_clients_collect(struct gn_clients *c, gn_time until)

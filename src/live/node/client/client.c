@@ -2,6 +2,7 @@
 #include "live/node/client/client.h"
 
 #include <fcntl.h>
+#include <stdarg.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -12,6 +13,7 @@
 #include "live/node/sandbox/sandbox.h"
 #include "topo/networks.h"
 #include "live/node/triggers.h"
+#include "util/fd_passing.h"
 #include "util/reaper.h"
 
 /* A client's requests. They follow a fixed timetable whatever the replies, and latency counts from the
@@ -218,6 +220,7 @@ struct process {
 	enum { RUNNING, FINISHING, VERIFYING, OVER } stage;
 	bool verifies;
 	struct gn_client_order final; /* GN_CLIENT_READ_REPLICAS, once it has arrived */
+	int adds;		      /* the file of that order */
 };
 
 /* ---- records ---- */
@@ -229,6 +232,22 @@ void gn_client_report(struct gn_client *c, const struct gn_client_record *r)
 		c->out_of_memory = true;
 	else
 		c->queue[c->n_queued++] = *r;
+}
+
+void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fmt, ...)
+{
+	struct gn_client_record r = { .type = GN_CLIENT_WAITING };
+	const gn_time now = gn_now();
+	va_list args;
+
+	if (c->has_reported_wait || deadline <= now)
+		return;
+	c->has_reported_wait = true;
+	r.latency = deadline - now;
+	va_start(args, fmt);
+	vsnprintf(r.text, sizeof(r.text), fmt, args);
+	va_end(args);
+	gn_client_report(c, &r);
 }
 
 /* Send the queued records; with MSG_DONTWAIT, only as many as the socket takes. */
@@ -273,8 +292,9 @@ static void on_order(struct gn_descriptor *d)
 	struct process *p = d->context;
 	struct gn_client *c = &p->c;
 	struct gn_client_order order;
+	GN_CLEANUP(gn_close_p) int file = -1;
 
-	if (recv(d->fd, &order, sizeof(order), 0) != sizeof(order) || order.type == GN_CLIENT_ABORT) {
+	if (!gn_receive_with_fd(d->fd, &order, sizeof(order), &file) || order.type == GN_CLIENT_ABORT) {
 		p->stage = OVER;
 		return;
 	}
@@ -285,6 +305,7 @@ static void on_order(struct gn_descriptor *d)
 	}
 	if (order.type == GN_CLIENT_READ_REPLICAS) {
 		p->final = order;
+		p->adds = gn_steal_fd(&file);
 		return;
 	}
 	if (order.type == GN_CLIENT_BEGIN) {
@@ -378,7 +399,7 @@ static void run(struct process *p)
 		if (p->stage != VERIFYING)
 			continue;
 		if (p->final.type == GN_CLIENT_READ_REPLICAS)
-			gn_workload_read_replicas(c->workload, &p->final);
+			gn_workload_read_replicas(c->workload, &p->final, p->adds);
 		if (c->workload ? gn_workload_is_over(c->workload) : gn_read_back_is_over(c->read_back))
 			p->stage = OVER;
 	}

@@ -37,9 +37,10 @@ struct gn_client_order {
 		GN_CLIENT_FOLLOW,	 /* .in_state has changed */
 	} type;
 	struct gn_target_set in_state;
-	gn_time t;	     /* CLOCK_MONOTONIC */
-	uint64_t latest_add; /* GN_CLIENT_READ_REPLICAS: the gn_value_id() that a set last acknowledged, or 0
-			      */
+	gn_time t; /* CLOCK_MONOTONIC */
+	/* GN_CLIENT_READ_REPLICAS comes with a file that has the gn_value_id() of each add that the other
+	 * clients of the history have acknowledged. This is their number, or SIZE_MAX if some are unknown. */
+	size_t n_adds;
 };
 
 enum gn_client_record_type {
@@ -52,6 +53,7 @@ enum gn_client_record_type {
 	GN_CLIENT_TEXT,	     /* .text is a part of the next operation's value */
 	GN_CLIENT_OPERATION, /* .number is its key, .latency its length, and .text the rest of its value */
 	GN_CLIENT_DOUBT,     /* .text says why the reply to a read could not be interpreted */
+	GN_CLIENT_WAITING,   /* .text says why the values are read again at the end */
 	GN_CLIENT_DONE,	     /* the last record */
 	GN_CLIENT_FAILED,    /* the last record instead; .text is gn_session.failure */
 };
@@ -135,6 +137,7 @@ struct gn_client {
 	gn_dur lateness_max; /* of a request, or of any timer while requests are in flight */
 	struct gn_acknowledgment *writes;
 	size_t n_writes, cap_writes;
+	bool has_reported_wait;
 	bool out_of_memory; /* a record or an acknowledgment is missing */
 	struct gn_client_record *queue;
 	size_t n_queued, cap_queued, n_delivered;
@@ -144,6 +147,9 @@ struct gn_client {
 
 /* Queue a record for the main process. */
 void gn_client_report(struct gn_client *c, const struct gn_client_record *r);
+
+/* Tell the user, once, why the end of the run may take until @deadline. */
+void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fmt, ...) GN_PRINTF(3, 4);
 
 /* Create an exchanger in the client's node and event loop, which @o need not name. */
 int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, struct gn_exchanger **ret,
@@ -220,8 +226,9 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 /* End the operations in flight, except for final reads. */
 void gn_workload_cancel(struct gn_workload *w);
 
-/* Begin the final reads, unless they have begun. No operation may be in flight. */
-void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order);
+/* Begin the final reads, unless they have begun. No operation may be in flight. @adds is the file of @order,
+ * or -1. */
+void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds);
 bool gn_workload_is_over(const struct gn_workload *w);
 
 #endif

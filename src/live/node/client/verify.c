@@ -5,9 +5,10 @@
  *
  * - A value is found only if the same read does not find a value that was never written. The service may
  *   answer that read with an error, or not at all.
- * - A value is lost only if a second pass, after a pause in which a replica may catch up, lacks it but shows
- * a control value. That is a value which was found before or, if there is none or the reply is a listing, one
- *   that is written for this purpose. A listing must also have grown, which a page of fixed size does not.
+ * - A value is lost only if the passes lack it until the timeout, because a replica may catch up, and the
+ * last pass shows a control value. That is a value which was found before or, if there is none or the reply
+ * is a listing, one that is written for this purpose. A listing must also have grown, which a page of fixed
+ * size does not.
  *
  * A read that fails and a pass that proves nothing move the client to the next target, and are repeated.
  */
@@ -343,6 +344,9 @@ static void end_pass(struct gn_read_back *b)
 	} else if (!b->last_pass) {
 		b->last_pass = gn_now() + b->plan->timeout;
 		b->listed_first = b->listed;
+		if (missing)
+			gn_client_report_wait(b->c, b->last_pass,
+					      "the read-back lacks %zu of the acknowledged values", missing);
 		repeat_pass(b, missing, 0);
 	} else if (b->plan->per_value && count_found(b, n, n + 1)) {
 		explain(b,
@@ -351,6 +355,9 @@ static void end_pass(struct gn_read_back *b)
 		conclude(b, false);
 	} else if (b->control_failed && ++b->control_errors < CONTROL_ERRORS) {
 		repeat_pass(b, missing, 0);
+	} else if (missing && gn_now() < b->last_pass) {
+		b->c->failovers += !proves_loss(b, missing);
+		repeat_pass(b, missing, RETRY_DELAY);
 	} else if (!missing || proves_loss(b, missing)) {
 		b->is_confirming =
 			!b->plan->per_value && shows_control && gn_client_instances(b->c->o->topology) > 1;
@@ -358,9 +365,6 @@ static void end_pass(struct gn_read_back *b)
 			begin_pass(b, 0);
 		else
 			conclude(b, true);
-	} else if (gn_now() < b->last_pass) {
-		b->c->failovers++;
-		repeat_pass(b, missing, RETRY_DELAY);
 	} else {
 		conclude(b, false);
 	}

@@ -36,10 +36,11 @@ struct final_reads {
 	uint64_t next; /* the next read of the round: key * replicas + replica */
 	struct replica {
 		uint64_t hash;
-		bool failed, lags;
+		bool failed, refused;
+		size_t missing; /* of the acknowledged adds */
 	} * replicas;
-	uint64_t latest_add; /* of the other instances, or 0 */
-	uint64_t agreed_on;  /* the hash of all replicas since .agreed_since */
+	bool knows_adds;    /* gn_workload.adds has those of all instances */
+	uint64_t agreed_on; /* the hash of all replicas since .agreed_since */
 	gn_time began, agreed_since, give_up;
 	gn_dur delay;
 	bool over;
@@ -51,11 +52,14 @@ struct gn_workload {
 	struct gn_exchanger *exchangers[GN_WORKLOAD_FUNCTIONS];
 	uint32_t total_weight;
 	uint32_t n_values; /* that this instance has sent */
-	/* For each register, the last two different values that were read or acknowledged, or "". For a set,
-	 * the last two adds. */
+	/* For each register, the last two different values that were read or acknowledged, or "". */
 	struct seen {
 		char latest[GN_VALUE_TEXT_SIZE], earlier[GN_VALUE_TEXT_SIZE];
 	} * seen;
+	uint64_t *adds; /* the gn_value_id() of each acknowledged add */
+	size_t n_adds, cap_adds;
+	/* What each replica has done with this instance's reads before the final ones. */
+	enum answers { NO_ANSWER, ONLY_REFUSED, SERVED } * answers;
 	bool is_proven, has_doubted; /* see struct gn_reading_options, and GN_CLIENT_DOUBT */
 	struct final_reads final;
 };
@@ -198,6 +202,21 @@ static bool finish_read(struct gn_workload *w, const struct operation *op, gn_ti
 	return true;
 }
 
+/* Some replicas, such as a standby, answer every read with an error. */
+static bool is_refusal(const struct gn_exchange_result *reply)
+{
+	return !reply->local && (reply->outcome == GN_REPLY_UNEXPECTED || reply->outcome == GN_REPLY_ERROR);
+}
+
+static void note_answer(struct gn_workload *w, uint32_t target, const struct gn_exchange_result *reply)
+{
+	const enum answers answer = !reply->outcome ? SERVED : is_refusal(reply) ? ONLY_REFUSED : NO_ANSWER;
+
+	for (uint32_t i = 0; i < w->plan->n_replicas; i++)
+		if (w->plan->replicas[i] == target)
+			w->answers[i] = GN_MAX(w->answers[i], answer);
+}
+
 /* ---- changes ---- */
 
 static bool passes(struct gn_reply_test test, const struct operation *op,
@@ -251,10 +270,14 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 
 	if (op->function == GN_WORKLOAD_READ) {
 		finish_read(w, op, now, &reply, &reading);
+		note_answer(w, op->target, &reply);
 	} else {
 		const enum gn_operation_outcome outcome = classify(w, op, &reply);
 
-		if (outcome == GN_OPERATION_OK)
+		if (outcome == GN_OPERATION_OK && op->function == GN_WORKLOAD_ADD)
+			*GN_APPEND(w->adds, w->n_adds, w->cap_adds) =
+				gn_value_id(op->variables.value, strlen(op->variables.value));
+		else if (outcome == GN_OPERATION_OK)
 			remember(&w->seen[op->key], op->variables.value);
 		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
 	}
@@ -270,18 +293,50 @@ static gn_dur settle_time(const struct gn_workload *w)
 	return w->plan->model == GN_WORKLOAD_SET ? GN_MAX(w->plan->final_timeout / 10, GN_SEC) : 0;
 }
 
-/* Return whether the round shows the final state. The replicas of a set may agree and yet all lag behind,
- * which must not count as a loss. */
+/* Return whether the replicas have answered, agree, and have all acknowledged adds; if not, tell the user. A
+ * replica that has always refused reads is not waited for, unless all have. */
+static bool replicas_agree(struct gn_workload *w, uint64_t *ret_hash)
+{
+	const struct final_reads *f = &w->final;
+	const struct replica *first = NULL;
+
+	for (uint32_t i = 0; i < w->plan->n_replicas; i++) {
+		const struct replica *r = &f->replicas[i];
+		const uint32_t node = w->plan->replicas[i];
+		const char *name = node == GN_NONE ? "the server" : w->c->o->topology->nodes[node].name;
+
+		if (r->refused && w->answers[i] == ONLY_REFUSED)
+			continue;
+		first = first ?: r;
+		*ret_hash = first->hash;
+		if (r->failed)
+			gn_client_report_wait(w->c, f->give_up, "a final read from %s has failed", name);
+		else if (r->missing)
+			gn_client_report_wait(w->c, f->give_up, "%s lacks %zu of the acknowledged values",
+					      name, r->missing);
+		else if (r->hash != first->hash)
+			gn_client_report_wait(w->c, f->give_up, "%s differs from another replica", name);
+		else
+			continue;
+		return false;
+	}
+	if (!first || !f->knows_adds)
+		gn_client_report_wait(w->c, f->give_up, "%s",
+				      first ? "other machines may have values that are still missing"
+					    : "all replicas refuse to be read");
+	return first && f->knows_adds;
+}
+
+/* Return whether the round shows the final state. An add with an unknown outcome may still take effect. */
 static bool has_settled(struct gn_workload *w)
 {
 	struct final_reads *f = &w->final;
-	bool agree = true;
+	uint64_t hash = 0;
+	const bool agree = replicas_agree(w, &hash);
 
-	for (const struct replica *r = f->replicas; r < f->replicas + w->plan->n_replicas; r++)
-		agree &= !r->failed && !r->lags && r->hash == f->replicas->hash;
-	if (!agree || !f->agreed_since || f->agreed_on != f->replicas->hash)
+	if (!agree || !f->agreed_since || f->agreed_on != hash)
 		f->agreed_since = agree ? gn_now() : 0;
-	f->agreed_on = f->replicas->hash;
+	f->agreed_on = hash;
 	return agree && (!settle_time(w) || f->began >= f->agreed_since + settle_time(w));
 }
 
@@ -332,11 +387,6 @@ static void begin_round(struct gn_timer *timer)
 	continue_round(w);
 }
 
-static bool lacks(const struct gn_reading *reading, uint64_t id)
-{
-	return id && !gn_reading_contains(reading, id);
-}
-
 static void on_final_read(void *context, uint64_t tag, const struct gn_exchange_result *result)
 {
 	GN_CLEANUP(gn_free_p) struct operation *op = (void *)(uintptr_t)tag;
@@ -347,13 +397,27 @@ static void on_final_read(void *context, uint64_t tag, const struct gn_exchange_
 
 	replica->failed |= !finish_read(w, op, gn_now(), &reply, &reading);
 	replica->hash += gn_hash_bytes(reading.hash, &op->key, sizeof(op->key));
-	replica->lags = w->plan->model == GN_WORKLOAD_SET &&
-			(lacks(&reading, w->final.latest_add) ||
-			 lacks(&reading, gn_value_id(w->seen->latest, strlen(w->seen->latest))));
+	replica->refused |= is_refusal(&reply);
+	for (size_t i = 0; i < w->n_adds; i++)
+		replica->missing += !gn_reading_contains(&reading, w->adds[i]);
 	continue_round(w);
 }
 
-void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order)
+/* Append the @n IDs in the file @fd to w->adds. Return: whether it has so many. */
+static bool read_adds(struct gn_workload *w, int fd, size_t n)
+{
+	const size_t size = n * sizeof(*w->adds);
+
+	if (n == SIZE_MAX)
+		return false;
+	w->adds = gn_resize(w->adds, w->cap_adds = w->n_adds + n, sizeof(*w->adds));
+	if (n && pread(fd, w->adds + w->n_adds, size, 0) != (ssize_t)size)
+		return false;
+	w->n_adds += n;
+	return true;
+}
+
+void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds)
 {
 	struct final_reads *f = &w->final;
 
@@ -361,7 +425,7 @@ void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_ord
 		return;
 	f->replicas = gn_alloc(w->plan->n_replicas, sizeof(*f->replicas));
 	f->pause = (struct gn_timer){ .on_expire = begin_round, .context = w };
-	f->latest_add = order->latest_add;
+	f->knows_adds = read_adds(w, adds, order->n_adds);
 	f->delay = FIRST_PAUSE;
 	f->give_up = GN_MAX(order->t, gn_now()) + w->plan->final_timeout;
 	gn_timer_set(&w->c->loop, &f->pause, f->give_up - w->plan->final_timeout);
@@ -392,6 +456,7 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err)
 	int r = 0;
 
 	*w = (struct gn_workload){ .c = c, .plan = plan, .seen = gn_alloc(plan->keys, sizeof(*w->seen)) };
+	w->answers = gn_alloc(plan->n_replicas, sizeof(*w->answers));
 	for (uint32_t f = 0; r == 0 && f < GN_WORKLOAD_FUNCTIONS; f++) {
 		o.plan = &plan->operations[f].exchange;
 		w->total_weight += plan->operations[f].weight;
