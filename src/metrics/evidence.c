@@ -8,6 +8,7 @@
 
 #include <stdarg.h>
 
+#include "store/gaps.h"
 #include "store/service/outages.h"
 #include "store/service/state_history.h"
 #include "topo/states.h"
@@ -578,32 +579,68 @@ int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct
 	return r;
 }
 
-/* ---- actions without effect ---- */
+/* ---- gaps ---- */
 
-int gn_judge_missed_actions(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
+/* Return whether a slow network alone can fail the check @c. */
+static bool limits_timing(const struct gn_check *c)
 {
-	static const char missed[] =
-		"SELECT printf('%s at %.2f s had no effect: %s', iif(instr(target, e.what || ': '), target, e.what || ' ' || target),"
-		"  e.t_ns / 1e9, reason), n.id, f.id FROM no_effect AS e LEFT JOIN node AS n ON n.name = target AND kind = 'host'"
-		" LEFT JOIN fault AS f USING (t_ns, what) WHERE missed AND entry IS NOT NULL";
-	static const char subjects[] = GN_OF_CLIENTS(
-		"?1 IS NULL OR name = ?1") " UNION " GN_OF_STATES
-					   " UNION SELECT id FROM node WHERE ?1 IS NULL AND (member NOT NULL OR NOT EXISTS"
-					   " (SELECT 1 FROM client UNION SELECT 1 FROM state_source UNION SELECT 1 FROM node WHERE member NOT NULL))";
+	if (c->kind->claim != GN_CLAIM_BOUND)
+		return false;
+	return gn_metrics[gn_metric_find(c->kind->metric)].unit != GN_IN_COUNT;
+}
+
+/* Return whether all faults that began at @t are unrelated, and there is such a fault. */
+static bool is_unrelated_at(const struct gn_recorded_faults *f, int64_t t)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < f->n_every; i++) {
+		if (f->every[i].begin == t && f->every[i].is_related)
+			return false;
+		any |= f->every[i].begin == t;
+	}
+	return any;
+}
+
+int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, struct gn_judgment *j,
+		  struct gn_err *err)
+{
+	static const char gaps[] =
+		"SELECT " GN_GAP_TEXT_SQL
+		", n.id, t_ns, entry FROM gap LEFT JOIN node AS n ON id = node AND n.kind = 'host'"
+		" WHERE iif(?1, causes, hides) IN ('all', ?2) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
+	static const char subjects[] =
+		"SELECT -id FROM client WHERE ?1 IS NULL OR name = ?1 OR history IN (SELECT history FROM client WHERE name = ?1)"
+		" UNION " GN_OF_STATES
+		" UNION SELECT id FROM node WHERE ?1 IS NULL AND (member NOT NULL OR NOT EXISTS"
+		" (SELECT 1 FROM client UNION SELECT 1 FROM state_source UNION SELECT 1 FROM node WHERE member NOT NULL))";
+	const bool has_failed = j->outcome == GN_CHECK_FAILED;
+	const bool covers_all_nodes =
+		c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_READY;
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	int r = 0;
 
-	GN_EACH_ROW (q, db, missed, GN_NO_ARGS, r, err) {
+	if (j->outcome == GN_CHECK_UNJUDGED)
+		return 0;
+	GN_EACH_ROW (q, db, gaps,
+		     GN_ROW(gn_integer(has_failed), gn_text(limits_timing(c) ? "timing" : ""),
+			    gn_integer(needs_all_faults)),
+		     r, err) {
 		if (!f.all)
 			r = gn_recorded_faults_read(db, &f, err)
-				    ?: gn_faults_select(db, &f, subjects, gn_text(name), err);
-		bool matters = gn_db_is_null(q, 1) ? gn_db_is_null(q, 2)
-						   : gn_is_related(&f, sqlite3_column_int64(q, 1));
+				    ?: gn_faults_select(db, &f, subjects, gn_text(c->subject), err);
+		const bool is_unrelated =
+			gn_db_is_null(q, 1)
+				? !gn_db_is_null(q, 3) && is_unrelated_at(&f, gn_time_column(q, 2))
+				: !gn_is_related(&f, sqlite3_column_int64(q, 1));
+		const struct gn_judgment before = *j;
 
-		for (size_t i = 0; gn_db_is_null(q, 1) && i < f.n; i++)
-			matters |= f.all[i].id == sqlite3_column_int64(q, 2);
-		if (matters)
-			gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
+		if (is_unrelated && !covers_all_nodes)
+			continue;
+		j->outcome = GN_CHECK_PASSED;
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s%s%s", gn_db_string(q, 0),
+			 has_failed ? "; this may have caused the result: " : "", before.why);
+		break;
 	}
 	return r;
 }

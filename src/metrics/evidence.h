@@ -18,9 +18,9 @@ int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struc
 /* Like gn_judge_clients(), for states. */
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
 
-/* Make @j unjudged if a scheduled action had no effect, unless that action is unrelated to the client or
- * state
- * @name. With NULL, it must be unrelated to all clients, states and gossip members. */
-int gn_judge_missed_actions(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
+/* Withdraw the pass @j of the check @c if a related gap could hide a failure, and its failure if one could
+ * have caused it. Actions without effect count only if the check @needs_all_faults. */
+int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, struct gn_judgment *j,
+		  struct gn_err *err);
 
 #endif

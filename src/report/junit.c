@@ -58,6 +58,12 @@ void gn_junit_finish(struct gn_junit *j, const char *name, gn_dur spent, const c
 		"<testsuite name=\"%s\" tests=\"%u\" failures=\"%u\" errors=\"%u\" time=\"%.3f\">\n%s  <system-out>",
 		name, j->tests, j->failures, j->errors, (double)spent / GN_SEC, gn_string_finish(&j->cases));
 	write_xml(output, out);
-	fputs("</system-out>\n</testsuite>\n", out);
+	fputs("</system-out>\n", out);
+	if (j->warnings && *j->warnings) {
+		fputs("  <system-err>", out);
+		write_xml(j->warnings, out);
+		fputs("</system-err>\n", out);
+	}
+	fputs("</testsuite>\n", out);
 	free(j->cases.text);
 }

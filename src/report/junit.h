@@ -9,6 +9,7 @@
 #include "util/util.h"
 
 struct gn_junit {
+	const char *warnings;	/* for the element system-err, or NULL; borrowed */
 	const char *class_name; /* borrowed */
 	struct gn_string cases;
 	unsigned tests, failures, errors;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "report/numbers.h"
+#include "store/gaps.h"
 #include "store/reader.h"
 #include "util/printable.h"
 #include "util/util.h"
@@ -145,9 +146,6 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		" ('creation lost', 'TIMES undid the creation of FILES'),"
 		" ('rename lost', 'TIMES undid the rename to FILES'),"
 		" ('deletion lost', 'TIMES undid the deletion of FILES'),"
-		" ('mapped', 'not rolled back because of a writable mapping: FILES'),"
-		" ('not expendable', 'warning: spared because the key \"expendable\" is missing: FILES'),"
-		" ('unreachable', 'warning: a power loss could not undo the changes of FILES'),"
 		" ('bit flipped', 'a bit was flipped in FILES'), ('truncated', 'AMOUNT bytes were cut from FILES'),"
 		" ('reads failed', 'reads that failed in NODES: AMOUNT'),"
 		" ('writes failed', 'writes that failed in NODES: AMOUNT'),"
@@ -164,19 +162,14 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));
 }
 
-void gn_no_effect_print(sqlite3 *db, FILE *f)
+void gn_gaps_print(sqlite3 *db, FILE *f)
 {
 	static const char sql[] =
-		"SELECT min(t_ns), count(*) - 1, rtrim(CASE WHEN instr(target, what || ': ') THEN target"
-		"  ELSE what || ' ' || target END), reason FROM no_effect"
-		" GROUP BY entry, what, reason, missed ORDER BY missed DESC, 1, entry";
-	char at[GN_NUMBER_MAX];
+		"SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap GROUP BY entry, problem, hides"
+		" ORDER BY coalesce(hides, causes) IS NULL, 3, entry";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
-		fprintf(f, "warning: %s at %s had no effect: %s",
-			GN_PRINTABLE(gn_db_string(q, 2), TEXT_COLUMNS),
-			gn_duration_short(at, sqlite3_column_int64(q, 0)),
-			GN_PRINTABLE(gn_db_string(q, 3), TEXT_COLUMNS));
+		fprintf(f, "warning: %s", GN_PRINTABLE(gn_db_string(q, 0), 3 * TEXT_COLUMNS));
 		if (sqlite3_column_int64(q, 1))
 			fprintf(f, " (and %lld more like it)", sqlite3_column_int64(q, 1));
 		fputc('\n', f);

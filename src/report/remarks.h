@@ -21,8 +21,8 @@ void gn_samples_print(sqlite3 *db, FILE *f);
 /* Print one line for each kind of damage to the nodes' files. */
 void gn_disk_damage_print(sqlite3 *db, FILE *f);
 
-/* Print one line for each kind of action without effect, the faults that did not happen first. */
-void gn_no_effect_print(sqlite3 *db, FILE *f);
+/* Print one line for each group of similar gaps. Those that can affect a check come first. */
+void gn_gaps_print(sqlite3 *db, FILE *f);
 
 /*
  * List the names of the nodes that missed an event in the run in @db, such as "n3, n7 and 2 more". @events

@@ -450,7 +450,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
 	gn_disk_damage_print(db, f);
-	gn_no_effect_print(db, f);
+	gn_gaps_print(db, f);
 	print_grades(f, db);
 	print_usage(db, f);
 	gn_images_print(db, f);
@@ -461,7 +461,6 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	print_losses(f, db);
 	print_warning(f, db, "blocked_links");
 	print_warning(f, db, "crowding");
-	print_warning(f, db, "netem_backlog");
 	print_ending(f, db);
 	print_uninformed(f, db, &t);
 	return 0;

@@ -7,7 +7,7 @@
 #include "topo/schedule/selectors.h"
 #include "topo/load/warnings.h"
 
-enum progress { NOT_DUE, EXECUTED, UNREACHED };
+enum { EXECUTED = 1 << 0, UNREACHED = 1 << 1, HAS_HIT = 1 << 2 };
 
 const char gn_live_only_reason[] = "the simulator does not model it";
 
@@ -16,6 +16,8 @@ void gn_no_effect_done(struct gn_no_effect_log *log)
 	gn_components_free(log->reach);
 	free(log->cuts);
 	free(log->entries);
+	free(log->idle);
+	gn_arena_done(&log->texts);
 }
 
 /* The end of a duration, a delayed start and the limits under `nodes:` are not what an entry asks for. */
@@ -24,8 +26,66 @@ static bool is_requested(const struct gn_action *a)
 	return a->entry && !a->ends;
 }
 
+static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
+{
+	while (log->n_entries <= entry)
+		*GN_APPEND(log->entries, log->n_entries, log->cap_entries) = 0;
+	return &log->entries[entry];
+}
+
+void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a)
+{
+	GN_CLEANUP(gn_free_p) char *key = gn_format("%s: ", a.what);
+	GN_CLEANUP(gn_free_p) char *problem = gn_format("had no effect: %s", a.reason);
+	GN_CLEANUP(gn_free_p) char *action = gn_format("%s%s%s", a.what, *a.target ? " " : "", a.target);
+	const char *subject =
+		strstr(a.target, key) ? a.target : action; /* the target may be the whole entry */
+	const bool was_due = a.entry && a.reason != gn_live_only_reason;
+	struct gn_gap gap = {
+		was_due ? a.kind : GN_GAP_FUTILE_ACTION, a.t, a.node, subject, problem, a.entry
+	};
+
+	if (gap.kind == GN_GAP_MISSED_FAULT && !*log->missed.text)
+		gn_fail(&log->missed, 0, "%s at %.2f s %s", subject, (double)a.t / GN_SEC, problem);
+	if (!log->store)
+		return;
+	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
+		     GN_ROW(gn_integer(a.t), a.entry ? gn_integer(a.entry) : GN_NULL, gn_text(a.what),
+			    gn_text(a.target), gn_text(a.reason), gn_integer(a.kind == GN_GAP_MISSED_FAULT)));
+	if (gap.kind == GN_GAP_MISSED_FAULT || gap.kind == GN_GAP_FUTILE_ACTION) {
+		gn_store_gap(log->store, gap);
+		return;
+	}
+	gap.subject = gn_arena_format(&log->texts, "%s", subject);
+	gap.problem = gn_arena_format(&log->texts, "%s", problem);
+	*GN_APPEND(log->idle, log->n_idle, log->cap_idle) = gap;
+}
+
+void gn_no_effect_hit(struct gn_no_effect_log *log, uint32_t entry)
+{
+	*progress_of(log, entry) |= HAS_HIT;
+}
+
+void gn_no_effect_conclude(struct gn_no_effect_log *log, enum gn_gap_kind kind)
+{
+	for (size_t i = 0; i < log->n_idle; i++) {
+		struct gn_gap gap = log->idle[i];
+
+		if (gap.kind != kind)
+			continue;
+		if (*progress_of(log, gap.entry) & HAS_HIT)
+			gap.kind = GN_GAP_FUTILE_ACTION;
+		gn_store_gap(log->store, gap);
+	}
+}
+
+static uint32_t entry_of(const struct gn_timed_action *e)
+{
+	return e->manual ? 0 : e->action->entry;
+}
+
 static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
-		      const char *reason, bool missed)
+		      const char *reason, enum gn_gap_kind kind)
 {
 	const struct gn_action *a = e->action;
 	char name[GN_NODE_NAME_MAX + 1];
@@ -34,29 +94,19 @@ static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action
 			     : *a->target    ? a->target
 					     : a->detail;
 
-	if (missed && !e->manual && !*log->missed.text && reason != gn_live_only_reason)
-		gn_fail(&log->missed, 0, "%s %s at %.2f s had no effect: %s", gn_action_name(a->what), target,
-			(double)e->t / GN_SEC, reason);
-	if (!log->store)
-		return;
-	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
-		     GN_ROW(gn_integer(e->t), e->manual ? GN_NULL : gn_integer(a->entry),
-			    gn_text(gn_action_name(a->what)), gn_text(target), gn_text(reason),
-			    gn_integer(missed)));
+	if (node == GN_NONE && gn_verb_is_on_nodes(a->what) && !a->selection && a->n_targets == 1)
+		node = *a->targets;
+	gn_no_effect_record(log, (struct gn_futile_action){ kind, e->t, entry_of(e), node,
+							    gn_action_name(a->what), target ?: "", reason });
 }
 
 void gn_no_effect_add(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
 		      const char *reason, bool wholly)
 {
-	if (is_requested(e->action))
-		write_row(log, e, node, reason, wholly && !gn_verbs[e->action->what].is_idempotent);
-}
+	const bool is_missed = wholly && !gn_verbs[e->action->what].is_idempotent;
 
-static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
-{
-	while (log->n_entries <= entry)
-		*GN_APPEND(log->entries, log->n_entries, log->cap_entries) = NOT_DUE;
-	return &log->entries[entry];
+	if (is_requested(e->action))
+		write_row(log, e, node, reason, is_missed ? GN_GAP_MISSED_FAULT : GN_GAP_FUTILE_ACTION);
 }
 
 /* Return whether the faults in log->reach already block what the cut or partition @r blocks. Two hosts stand
@@ -117,7 +167,7 @@ static bool impairs_port(const struct gn_active_faults *active, const struct gn_
 void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			   const struct gn_timed_action *e)
 {
-	*progress_of(log, e->manual ? 0 : e->action->entry) = EXECUTED;
+	*progress_of(log, entry_of(e)) |= EXECUTED;
 	if (!(log->store && overlaps(log, active, e->action)) && is_requested(e->action) &&
 	    (e->action->sides || impairs_port(active, e->action)))
 		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
@@ -127,11 +177,11 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
 {
 	uint8_t *progress = progress_of(log, e->action->entry);
 
-	if (e->manual || !is_requested(e->action) || *progress == UNREACHED)
+	if (e->manual || !is_requested(e->action) || *progress & UNREACHED)
 		return;
-	const bool wholly = *progress == NOT_DUE;
+	const bool wholly = !(*progress & EXECUTED);
 
-	*progress = UNREACHED;
+	*progress |= UNREACHED;
 	gn_no_effect_add(log, e, GN_NONE, "the run ended before it was due", wholly);
 }
 
@@ -153,16 +203,18 @@ void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_acti
 		const struct gn_timed_action e = log->cuts[i];
 
 		if (e.action->sides ? drops > log->drops : port_hits > log->port_hits)
-			continue;
-		if (active && (e.action->sides ? lasts : impairs_port)(active, e.action))
+			gn_no_effect_hit(log, entry_of(&e));
+		else if (active && (e.action->sides ? lasts : impairs_port)(active, e.action))
 			log->cuts[log->n_cuts++] = e;
 		else if (!e.action->sides)
-			write_row(log, &e, GN_NONE, "no packet had that port", false);
+			write_row(log, &e, GN_NONE, "no packet had that port", GN_GAP_IDLE_PORT_FAULT);
 		else if (gn_separates_nodes(log->t, &e.action->sides->reach, false))
-			write_row(log, &e, GN_NONE, "it dropped no packet", false);
+			write_row(log, &e, GN_NONE, "it dropped no packet", GN_GAP_FUTILE_ACTION);
 		else
-			write_row(log, &e, GN_NONE, "it separates no hosts", true);
+			write_row(log, &e, GN_NONE, "it separates no hosts", GN_GAP_MISSED_FAULT);
 	}
 	log->drops = drops;
 	log->port_hits = port_hits;
+	if (!active)
+		gn_no_effect_conclude(log, GN_GAP_IDLE_PORT_FAULT);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Fills the table `no_effect` with the actions of a live run or a simulation that did nothing. The functions
- * that return int return 0 or -Exxx. */
+/* Records the actions of a live run or a simulation that did nothing, in the tables `no_effect` and `gap`. */
 #ifndef GN_STORE_NO_EFFECT_H
 #define GN_STORE_NO_EFFECT_H
 
-#include "store/store.h"
+#include "store/gaps.h"
 #include "topo/schedule/active_faults.h"
+#include "util/arena.h"
 
 struct gn_timed_action {
 	const struct gn_action *action; /* must outlive the log */
@@ -17,6 +17,14 @@ struct gn_timed_action {
  * simulation has the outcomes of that run. */
 extern const char gn_live_only_reason[];
 
+struct gn_futile_action {
+	enum gn_gap_kind kind;
+	int64_t t;
+	uint32_t entry; /* 0 for a manual action */
+	uint32_t node;	/* or GN_NONE */
+	const char *what, *target, *reason;
+};
+
 /* Set @t and @store, which may be NULL, and zero the rest. */
 struct gn_no_effect_log {
 	const struct gn_topology *t;
@@ -25,8 +33,11 @@ struct gn_no_effect_log {
 	struct gn_timed_action *cuts; /* the cuts, partitions and port faults without a packet so far */
 	size_t n_cuts, cap_cuts;
 	uint64_t drops, port_hits; /* at the last gn_no_effect_count_drops() */
-	uint8_t *entries;	   /* by schedule entry: how far it has got */
+	uint8_t *entries;	   /* by schedule entry: a mask of what has happened to it */
 	size_t n_entries, cap_entries;
+	struct gn_gap *idle; /* the gaps that await gn_no_effect_conclude() */
+	size_t n_idle, cap_idle;
+	struct gn_arena texts;	     /* of those gaps */
 	struct gn_components *reach; /* as of the last action on cuts or the partition, or NULL */
 	bool links_changed;	     /* since then */
 };
@@ -36,6 +47,15 @@ void gn_no_effect_done(struct gn_no_effect_log *log);
 /* Take note of an action that was due and has been applied to @active, whatever its effect. */
 void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			   const struct gn_timed_action *e);
+
+void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a);
+
+/* Take note that a disk fault or a fault on a port has met a call or a packet. */
+void gn_no_effect_hit(struct gn_no_effect_log *log, uint32_t entry);
+
+/* When all faults of an idle @kind have ended, record their gaps. An entry that has hit something, in any
+ * node or repetition, draws only a warning. */
+void gn_no_effect_conclude(struct gn_no_effect_log *log, enum gn_gap_kind kind);
 
 /* Record that an action did nothing to @node, or to its links or paths if @node is GN_NONE.
  * @wholly: it did nothing anywhere else either. */

@@ -161,15 +161,25 @@ int gn_schema_index(sqlite3 *db)
 		NULL, NULL, NULL);
 }
 
+/* A result from before the table `gap` keeps its warnings. Its checks were judged when it was written. */
+static const char old_gaps[] =
+	"INSERT INTO temp.gap(t_ns, entry, subject, problem, hides)"
+	" SELECT t_ns, entry, rtrim(iif(instr(target, what || ': '), target, what || ' ' || target)),"
+	"  'had no effect: ' || reason, iif(missed AND entry, 'all', NULL) FROM no_effect"
+	" UNION ALL SELECT t_ns, NULL, path || ' in ' || name, 'was not rolled back: ' || what, 'all'"
+	"  FROM disk_damage JOIN node ON id = node WHERE what IN ('mapped', 'not expendable', 'unreachable')";
+
 int gn_schema_add_missing(sqlite3 *db)
 {
+	const bool lacks_gaps =
+		sqlite3_table_column_metadata(db, NULL, "gap", NULL, NULL, NULL, NULL, NULL, NULL);
 	int code = SQLITE_OK;
 
 	for (int i = 0; i < GN_N_TABLES && code == SQLITE_OK; i++)
 		if (sqlite3_table_column_metadata(db, "main", tables[i].name, NULL, NULL, NULL, NULL, NULL,
 						  NULL))
 			code = create_table(db, "CREATE TEMP TABLE IF NOT EXISTS", i);
-	return code;
+	return code == SQLITE_OK && lacks_gaps ? sqlite3_exec(db, old_gaps, NULL, NULL, NULL) : code;
 }
 
 int gn_schema_check_sqlite(int number, struct gn_err *err)

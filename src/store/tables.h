@@ -151,7 +151,9 @@
 	TABLE(SEPARATION, "separation", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(first_dst), \
 	      INTEGER(last_dst), INTEGER(blocked), INTEGER(fault)) \
 	TABLE(SLOW_POLL, "slow_poll", REPLACE, "node, name, t_ns", INTEGER(node), TEXT(name), TIME(t_ns), \
-	      TIME(until_ns))
+	      TIME(until_ns)) \
+	TABLE(GAP, "gap", ABORT, NULL, TIME(t_ns), INTEGER(node), INTEGER(entry), TEXT(kind), TEXT(subject), \
+	      TEXT(problem), TEXT(remedy), TEXT(hides), TEXT(causes))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

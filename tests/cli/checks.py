@@ -23,7 +23,6 @@ DEAD = ROLES + [(N1, 2, "stopped")]
 SPLIT = dict(faults=[fault(2, 4, "partition", [(N1, 1), (N2, 0), (N3, 0), (C, 0), (OTHER, 0)])])
 CALM = dict(faults=[])
 DEPOSED = ROLES + [(N1, 6, "follower"), (N2, 6.1, "leader")]
-LOST = "REPLACE INTO fidelity(what, value) VALUES('%s', 1)"
 LOSS = """UPDATE fault SET what = 'set', until_ns = NULL, title = 'set n1 - s: loss %d%%';
 UPDATE fault_node SET node = 1; INSERT INTO fault_node(fault, node) VALUES(1, 6);"""
 # With these rows, the node "other" is known to be unrelated.
@@ -36,7 +35,12 @@ UPDATE request SET latency_ns = 3.002e9 WHERE t_ns = 4e9"""  # a program waits f
 SLOW = "INSERT INTO slow_poll VALUES(2, 'role', %g, %g)"
 CRASH = TRAFFIC + "INSERT INTO action VALUES(5e9, 'crash', '%s', 'tolerated')"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
-NO_EFFECT = "INSERT INTO no_effect VALUES(1e9, %s, 'kill', 'n2', 'it does not run', %d)"
+
+
+def gap(t=1e9, node="NULL", entry="NULL", hides="all", causes=""):
+    return (f"INSERT INTO gap VALUES({t}, {node}, {entry}, 'kind', 'it', 'went wrong', 'mend it',"
+            f" nullif('{hides}', ''), nullif('{causes}', ''));")
+
 
 # For each check: the outcome, a part of the reason, and how the run differs from a healthy one.
 CASES = {
@@ -70,15 +74,19 @@ CASES = {
         (UNJUDGED, "report successes more", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (PASSED, "", dict(clients=[client(kind="api", has_rate=False)])),
         (FAILED, "at least 7.9", dict(clients=[client(until=2, kind="api")])),
-        (UNJUDGED, "lost records", dict(sql=LOST % "records_lost")),
-        (UNJUDGED, "unable to send", dict(sql=LOST % "client_unsent")),
         (UNJUDGED, "the run failed", dict(sql="REPLACE INTO meta VALUES('ended_by', 'failure')")),
-        (UNJUDGED, "kill n2 at 1.00 s had no effect", dict(sql=NO_EFFECT % (1, 1))),
-        (FAILED, "1.0", dict(sql=NO_EFFECT % (1, 1), clients=[client(down=(2, 3))])),
-        (PASSED, "", dict(sql=NO_EFFECT % (1, 0))),
-        (UNJUDGED, "had no effect", dict(sql=TRAFFIC + NO_EFFECT % (1, 1))),
-        (PASSED, "", dict(sql=TRAFFIC + (NO_EFFECT % (1, 1)).replace("n2", "other"))),
-        (PASSED, "", dict(sql=NO_EFFECT % ("NULL", 1)))],
+        (UNJUDGED, "it at 1 s went wrong; mend it", dict(sql=gap())),
+        (UNJUDGED, "it went wrong", dict(sql=TRAFFIC + gap("NULL"))),
+        (FAILED, "1.0", dict(sql=gap(), clients=[client(down=(2, 3))])),
+        (PASSED, "", dict(sql=gap(hides="", causes="all"))),
+        (UNJUDGED, "may have caused the result: 1.0",
+         dict(sql=gap(causes="timing"), clients=[client(down=(2, 3))])),
+        (FAILED, "1.0", dict(sql=TRAFFIC + gap(node=OTHER, causes="all"), clients=[client(down=(2, 3))])),
+        (UNJUDGED, "went wrong", dict(sql=TRAFFIC + gap(node=OTHER) + gap(node=N2))),
+        (UNJUDGED, "went wrong", dict(sql=TRAFFIC + gap(node=SWITCH))),
+        (PASSED, "", dict(sql=TRAFFIC + gap(node=OTHER))),
+        (PASSED, "", dict(sql=TRAFFIC + gap(2e9, entry=1))),
+        (UNJUDGED, "went wrong", dict(sql=gap(2e9, entry=1)))],
     "max_downtime: 500ms": [
         (PASSED, "", dict(clients=[client(down=(2, 2.35)), client(down=(5, 5.35))])),
         (FAILED, "ms", dict(clients=[client(down=(2, 2.4))],
@@ -115,6 +123,8 @@ CASES = {
         (PASSED, "", dict(clients=[client(until=1)])),
         (PASSED, "", dict(clients=[client(start=4)], faults=[fault(2)])),
         (FAILED, "2", dict(writes=(200, 2, 0))),
+        (FAILED, "2", dict(writes=(200, 2, 0), sql=gap(causes="timing"))),
+        (UNJUDGED, "may have caused", dict(writes=(200, 2, 0), sql=gap(causes="all"))),
         (FAILED, "at least 2", dict(writes=(200, 2, 5))),
         (UNJUDGED, "not read back", dict(writes=(200, 0, 5))),
         (UNJUDGED, "not read back", dict(writes=(200, None, 0))),

@@ -128,7 +128,7 @@ has "the library reaches a program that looks up the clock as Java 11 does" \
 	"$(run_with "command: exec sleep 999, faults: preload" "{node: n1, run: ./lookup}")" '1 of 1 command passed'
 echo 'import ctypes; c = ctypes.CDLL(None); c.timerfd_settime(c.timerfd_create(1, 0), 0, (ctypes.c_long * 4)(1, 0, 1, 0), None)' >tick.py
 has "a periodic timer draws a warning in a node with a drift" "$(run_with "command: python3 tick.py, expect: exit 0" "{sleep: 1ms}, {node: n1, run: python3 tick.py}")" \
-	'node n1 has used a periodic timer'
+	'warning: n1 has used a periodic timer'
 has "a traced program that started before the fault is found" \
 	"$(run_with "command: [./hidden-tracer, -o, /dev/null, sh, -c, 'echo up; sleep 999'], ready: {output: up, timeout: 60s}" "{sleep: 30s}")" \
 	'cannot reach sh: .*under a debugger'

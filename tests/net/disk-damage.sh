@@ -55,7 +55,7 @@ try() {
 	has "$name: the commands pass" "$printed" '^4 of 4 commands passed'
 	same "$name: unsynced data is lost, also after a kill, but of the user's files only the expendable" \
 		"$(output "$name" 2)" "synced 0 new old"
-	has "$name: the summary names the spared file" "$printed" "^warning: spared .*expendable.*2 files, such as .*/mine/f in n"
+	has "$name: the summary names the spared file" "$printed" "^warning: .*/mine/f in n .* not rolled back.*expendable"
 	has "$name: and says what the default does" "$printed" '^power-off kept the unsynced data of n'
 	same "$name: only the matching calls fail" "$(output "$name" 3)" "EIO ok EIO ok EIO ok"
 	has "$name: what a power loss has kept is durable, and a file is damaged" "$(output "$name" 4)" '^synced later 0123.5670$'

@@ -70,24 +70,18 @@ static int judge_eventual(const struct gn_topology *t, const struct gn_check *c,
 static int judge(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db, struct gn_judgment *j,
 		 struct gn_err *err)
 {
-	const int r = c->kind->claim == GN_CLAIM_EVENTUALLY ? judge_eventual(t, c, db, j, err)
-							    : judge_bound(c, db, j, err);
-
-	return r ? r
-		 : gn_judge_doubt(
-			   db,
-			   "SELECT iif(what = 'records_lost', 'the run lost records',"
-			   " 'a client was unable to send some of its requests')"
-			   " FROM fidelity WHERE what IN ('records_lost', 'client_unsent') AND value > 0",
-			   GN_NO_ARGS, j, err);
+	return c->kind->claim == GN_CLAIM_EVENTUALLY ? judge_eventual(t, c, db, j, err)
+						     : judge_bound(c, db, j, err);
 }
 
 int gn_check_judge_record(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
 			  enum gn_check_outcome *ret, struct gn_err *why, struct gn_err *err)
 {
 	struct gn_judgment j = { 0 };
-	const int r = judge(t, c, db, &j, err);
+	int r = judge(t, c, db, &j, err);
 
+	if (!r && !gn_run_meta_int(db, "end_is_proposed", 0)) /* a longer run would close no gap */
+		r = gn_judge_gaps(db, c, false, &j, err);
 	*ret = j.outcome;
 	return gn_fail(why, r, "%s", j.why);
 }
@@ -97,7 +91,7 @@ static int judge_course(sqlite3 *db, const struct gn_check *c, struct gn_judgmen
 {
 	if (gn_run_meta_is(db, "ended_by", "failure"))
 		gn_judge(j, GN_CHECK_UNJUDGED, "the run failed");
-	return gn_judge_missed_actions(db, c->subject, j, err);
+	return gn_judge_gaps(db, c, true, j, err);
 }
 
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)

@@ -326,7 +326,7 @@ gn_dur gn_emulation_longest_link(const struct emulation *e);
 void gn_emulation_announce_targets(struct emulation *e);
 gn_message_handler gn_emulation_on_targets;
 
-/* Warn of each client whose state none of its targets ever had. */
-void gn_emulation_warn_of_targets(struct emulation *e);
+/* Record a gap for each client whose state none of its targets ever had. */
+void gn_emulation_record_unseen_targets(struct emulation *e);
 
 #endif

@@ -334,7 +334,6 @@ int gn_emulation_finish(struct emulation *e, int r, struct gn_err *err)
 	/* After an error the store may be unusable, so keep the first error message. */
 	const int closed = gn_emulation_close_result(e, r == 0 ? err : NULL);
 
-	gn_emulation_warn_of_targets(e);
 	gn_live_states_warn(e->collector.states, gn_emulation_warn, e);
 	if (gn_usage_failure(e->usage))
 		gn_emulation_warn(e, gn_usage_failure(e->usage));

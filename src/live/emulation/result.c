@@ -10,6 +10,7 @@
 #include "live/emulation/emulation.h"
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
+#include "store/gaps.h"
 #include "store/membership/final_state.h"
 #include "store/store.h"
 #include "util/version.h"
@@ -192,6 +193,17 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
+static void write_gaps(struct emulation *e)
+{
+	if (e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0)
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_LOST_RECORDS, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "the run" });
+	if (e->measures.of[GN_MEASURE_CLIENT_UNSENT].value > 0)
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_UNSENT_REQUESTS, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "a client" });
+	gn_emulation_record_unseen_targets(e);
+}
+
 static void write_failures(struct emulation *e)
 {
 	struct gn_err crashes = e->collector.restarted_crash;
@@ -237,6 +249,7 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 		write_losses(e);
 		gn_usage_write(e->usage, e->store);
 		gn_fidelity_write(&e->measures, e->store, &e->outcome.verdict);
+		write_gaps(e);
 		write_failures(e);
 		gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start));
 		gn_store_meta(e->store, "ended_by", names[e->outcome.ending]);

@@ -7,6 +7,7 @@
 #include "live/collector/states.h"
 #include "live/emulation/emulation.h"
 #include "live/node/client/client.h"
+#include "store/gaps.h"
 
 /* The last announcement to a client, and the payload of GN_MESSAGE_TARGETS. */
 struct gn_announced_targets {
@@ -59,7 +60,7 @@ int gn_emulation_on_targets(void *emulation, uint32_t from GN_UNUSED, const stru
 	return 0;
 }
 
-void gn_emulation_warn_of_targets(struct emulation *e)
+void gn_emulation_record_unseen_targets(struct emulation *e)
 {
 	struct gn_err text;
 
@@ -68,9 +69,10 @@ void gn_emulation_warn_of_targets(struct emulation *e)
 
 		if (!c->state || e->targets[i].changes)
 			continue;
-		gn_fail(&text, 0,
-			"no target of the client %s was ever in the state \"%s\", so it used any of them; compare that value with the table \"state\"",
-			c->name, c->state);
-		gn_emulation_warn(e, text.text);
+		GN_CLEANUP(gn_free_p) char *subject = gn_format("no target of the client %s", c->name);
+
+		gn_fail(&text, 0, "was ever in the state \"%s\", so it used any of them", c->state);
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_UNSEEN_TARGET, GN_GAP_UNTIMED, *c->nodes,
+							subject, .problem = text.text });
 	}
 }

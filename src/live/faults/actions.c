@@ -223,7 +223,7 @@ int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint3
 {
 	*row = (struct action_result){ .t = elapsed(c), .note = "" };
 	int r = a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK
-			? gn_clock_disk_act(c->o.clock_disk, a, i, row->t, c->o.store, err)
+			? gn_clock_disk_act(c->o.clock_disk, a, i, row->t, &c->futile, err)
 			: 0;
 
 	if (r == 0)

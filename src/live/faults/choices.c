@@ -56,9 +56,9 @@ void gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *
 		gn_log(GN_LOG_WARNING, "%s", message.text);
 	else
 		c->o.on_missed(c->o.context, message.text);
-	gn_store_row(c->o.store, GN_TABLE_NO_EFFECT,
-		     GN_ROW(gn_integer((int64_t)t), manual ? GN_NULL : gn_integer(s->entry), gn_text(what),
-			    gn_text(s->text), gn_text(why), gn_integer(1)));
+	gn_no_effect_record(&c->futile,
+			    (struct gn_futile_action){ GN_GAP_MISSED_FAULT, (int64_t)t, manual ? 0 : s->entry,
+						       GN_NONE, what, s->text, why });
 	gn_store_choice(c->o.store, (int64_t)t, s, manual, NULL, why);
 }
 

@@ -12,9 +12,9 @@
 #include "live/node/clock_disk/setup.h"
 #include "live/node/clock_disk/tracer.h"
 #include "store/disk_damage.h"
+#include "store/no_effect.h"
 #include "topo/clock_disk.h"
 #include "util/alloc.h"
-#include "util/log.h"
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/rand.h"
@@ -272,7 +272,7 @@ static uint64_t count_calls(const struct gn_clock_disk_fault *f, const _Atomic u
 
 /* Record what the disk fault @f has done. */
 static void record_effect(const struct gn_clock_disk *c, uint32_t node, const struct active *f,
-			  struct gn_store *store)
+			  struct gn_no_effect_log *log)
 {
 	static const enum gn_damage_kind kinds[] = { [GN_DISK_READ] = GN_DAMAGE_READS_FAILED,
 						     [GN_DISK_WRITE] = GN_DAMAGE_WRITES_FAILED,
@@ -284,18 +284,18 @@ static void record_effect(const struct gn_clock_disk *c, uint32_t node, const st
 	for (enum gn_disk_access access = 0; access < GN_DISK_ACCESSES; access++) {
 		has_errors |= f->fault.error_ppm[access] != 0;
 		if (f->fault.error_ppm[access] && failed)
-			gn_store_damage(store, f->t, node, kinds[access], f->fault.path, failed);
+			gn_store_damage(log->store, f->t, node, kinds[access], f->fault.path, failed);
 	}
+	const char *why = !is_unused	   ? "by chance, no call failed"
+			  : *f->fault.path ? "the program made no such call on a file that matches \"path\""
+					   : "the program made no such call";
+
 	if (has_errors ? failed : !is_unused)
-		return;
-	gn_store_row(store, GN_TABLE_NO_EFFECT,
-		     GN_ROW(gn_integer(f->t), f->entry ? gn_integer(f->entry) : GN_NULL, gn_text("disk"),
-			    gn_text(c->t->nodes[node].name),
-			    gn_text(!is_unused ? "by chance, no call failed"
-				    : *f->fault.path
-					    ? "the program made no such call on a file that matches \"path\""
-					    : "the program made no such call"),
-			    gn_integer(false)));
+		gn_no_effect_hit(log, f->entry);
+	else
+		gn_no_effect_record(log,
+				    (struct gn_futile_action){ GN_GAP_IDLE_DISK_FAULT, f->t, f->entry, node,
+							       "disk", c->t->nodes[node].name, why });
 }
 
 /* Return the rule for @path, or else one that is not active, or NULL. */
@@ -338,7 +338,7 @@ static void publish_rule(const struct node *n, struct gn_disk_rule *r)
 }
 
 static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_action *a, int64_t t,
-			struct gn_store *store)
+			struct gn_no_effect_log *log)
 {
 	struct node *n = &c->of[node];
 	struct gn_clock_disk_settings *s = n->settings;
@@ -347,7 +347,7 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 
 	for (const struct active *f = n->faults; f < n->faults + n->n; f++)
 		if (is_ended_by(f, a))
-			record_effect(c, node, f, store);
+			record_effect(c, node, f, log);
 	update_faults(n, a);
 	if (rule) {
 		struct active *f = &n->faults[n->n - 1];
@@ -367,17 +367,24 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 	s->disk_changes++;
 }
 
-void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_store *store)
+void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *log)
 {
 	for (uint32_t v = 0; c && v < c->t->n_nodes; v++) {
 		for (size_t i = 0; i < c->of[v].n; i++)
 			if (c->of[v].faults[i].rule)
-				record_effect(c, v, &c->of[v].faults[i], store);
+				record_effect(c, v, &c->of[v].faults[i], log);
 		if (c->of[v].has_drifted && c->of[v].settings->has_periodic_timer)
-			gn_log(GN_LOG_WARNING,
-			       "node %s has used a periodic timer, which keeps its rate when a drift begins or ends",
-			       c->t->nodes[v].name);
+			gn_store_gap(log->store, (struct gn_gap){ GN_GAP_PERIODIC_TIMER, GN_GAP_UNTIMED, v,
+								  .subject = c->t->nodes[v].name });
 	}
+	gn_no_effect_conclude(log, GN_GAP_IDLE_DISK_FAULT);
+}
+
+bool gn_clock_disk_take_repeated_sync(const struct gn_clock_disk *c, uint32_t node)
+{
+	struct gn_clock_disk_settings *s = c ? c->of[node].settings : NULL;
+
+	return s && atomic_exchange(&s->failed_syncs, 0) && atomic_exchange(&s->has_repeated_sync, 0);
 }
 
 void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node)
@@ -418,7 +425,7 @@ int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_ac
 }
 
 int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, int64_t t,
-		      struct gn_store *store, struct gn_err *err)
+		      struct gn_no_effect_log *log, struct gn_err *err)
 {
 	const uint32_t v = a->targets[i];
 	const bool is_clock = a->what == GN_ACTION_CLOCK;
@@ -433,7 +440,7 @@ int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32
 	if (is_clock)
 		change_clock(&c->of[v], a, c->t->nodes[v].program->monotonic_offset);
 	else
-		change_disk(c, v, a, t, store);
+		change_disk(c, v, a, t, log);
 	return 0;
 }
 

@@ -7,7 +7,7 @@
 #include "live/process/processes.h"
 
 struct gn_clock_disk;
-struct gn_store;
+struct gn_no_effect_log;
 
 /* Check what can be known before anything is built: the programs' executables and the kernel's features.
  * Return: 0, or a negative errno with the reason. */
@@ -30,10 +30,13 @@ int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_ac
 /* Execute a clock or disk action on its local target @i. Return: 0 or, for the first such target,
  * as gn_clock_disk_check_action(), so that the fault hits all targets or none. */
 int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, int64_t t,
-		      struct gn_store *store, struct gn_err *err);
+		      struct gn_no_effect_log *log, struct gn_err *err);
 
 /* At the end of the run, record what the disk faults that are still active have done. */
-void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_store *store);
+void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *log);
+
+/* Return whether @node has synced a file after a failed sync of it, since the last call. */
+bool gn_clock_disk_take_repeated_sync(const struct gn_clock_disk *c, uint32_t node);
 
 /* Let no later power loss undo what has been done to the files of @node, whose processes have ended. */
 void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node);

@@ -3,6 +3,7 @@
 #include "live/faults/files.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -210,6 +211,38 @@ static void end_job(struct gn_file_job *j)
 	j->pid = 0;
 }
 
+/* SQLite, LMDB and the JVM use these files as shared memory, and discard their contents when they start. */
+static bool is_scratch_file(const char *path)
+{
+	static const char *const patterns[] = { "*-shm", "*/lock.mdb", "*.mdb-lock", "*/hsperfdata_*/*" };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(patterns); i++)
+		if (!fnmatch(patterns[i], path, 0))
+			return true;
+	return false;
+}
+
+/* Record a gap in the last power loss of @node. */
+static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind kind, const char *what)
+{
+	GN_CLEANUP(gn_free_p) char *subject = gn_format("%s in %s", what, c->o.topology->nodes[node].name);
+
+	gn_store_gap(c->o.store, (struct gn_gap){ kind, c->file_jobs[node].t, node, .subject = subject });
+}
+
+/* Record the gap, if any, that a report of a rollback stands for. */
+static void examine_rollback(struct gn_live_faults *c, uint32_t node, unsigned what, const char *path)
+{
+	if (what == GN_DAMAGE_MAPPED && !is_scratch_file(path))
+		record_gap(c, node, GN_GAP_MAPPED_FILE, path);
+	else if (what == GN_DAMAGE_SPARED)
+		record_gap(c, node, GN_GAP_SPARED_FILE, path);
+	else if (what == GN_DAMAGE_UNREACHABLE)
+		record_gap(c, node, GN_GAP_UNREACHABLE_FILE, path);
+	else if (what == END && gn_clock_disk_take_repeated_sync(c->o.clock_disk, node))
+		record_gap(c, node, GN_GAP_REPEATED_SYNC, "the power loss");
+}
+
 /* Store the reports of the job of @node, and set the outcome or the note of @row from the last one. Return: 0
  * or -Exxx. */
 static int collect(struct gn_live_faults *c, uint32_t node, struct action_result *row, struct gn_err *err)
@@ -231,6 +264,8 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 		char *path = text + (*text == ' ');
 
 		gn_make_printable(path);
+		if (!row)
+			examine_rollback(c, node, what, path);
 		if (what == END && !n && !row)
 			gn_store_damage(c->o.store, j->t, node, GN_DAMAGE_NOTHING_LOST, "", 0);
 		if (what == END)
@@ -281,7 +316,7 @@ int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err)
 {
 	if (!c)
 		return 0;
-	gn_clock_disk_end(c->o.clock_disk, c->o.store);
+	gn_clock_disk_end(c->o.clock_disk, &c->futile);
 	for (uint32_t v = 0; c->file_jobs && v < c->o.topology->n_nodes; v++)
 		if (gn_faults_await_files(c, v, err) < 0)
 			return gn_wrap(err, -EIO, "node %s", c->o.topology->nodes[v].name);

@@ -41,8 +41,7 @@ int gn_faults_find_shapes(const struct gn_active_faults *active, const struct gn
 }
 
 /* netem fixes the departure time of a packet on its arrival, and queues later packets behind it. */
-static void warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a,
-			    const struct gn_shape *shapes)
+static void record_backlog(struct gn_live_faults *c, const struct gn_action *a, const struct gn_shape *shapes)
 {
 	struct gn_err text;
 
@@ -56,8 +55,10 @@ static void warn_of_backlog(struct gn_live_faults *c, const struct gn_action *a,
 			"the rate of %s rose at %.3f s, but netem sends a backlog at the old rate, which prolongs "
 			"any congestion; use --shaper user",
 			a->target, (double)a->at / GN_SEC);
-		gn_log(GN_LOG_WARNING, "%s", text.text);
 		gn_store_meta(c->o.store, "netem_backlog", text.text);
+		gn_fail(&text, 0, "the rate of %s", a->target);
+		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_NETEM_BACKLOG, (int64_t)a->at, GN_NONE,
+							  .subject = text.text });
 		return;
 	}
 }
@@ -74,7 +75,7 @@ static int set_shapes(struct gn_live_faults *c, const struct gn_action *a, const
 			   : gn_network_shape(c->o.network, a->targets, a->n_targets, shapes, err);
 
 	if (r == 0)
-		warn_of_backlog(c, a, shapes);
+		record_backlog(c, a, shapes);
 	for (uint32_t i = 0; r == 0 && i < a->n_targets; i++)
 		c->shapes[a->targets[i]] = shapes[i];
 	return r;

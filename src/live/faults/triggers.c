@@ -51,10 +51,10 @@ static void record_miss(struct gn_live_faults *c, const struct queued *q, uint32
 					 t->text, events, t->count)
 			     : gn_format("its trigger %s did not fire", t->text);
 
-	gn_store_row(c->o.store, GN_TABLE_NO_EFFECT,
-		     GN_ROW(gn_ns(q->at - q->waited), gn_integer(q->action->entry),
-			    gn_text(gn_action_name(q->action->what)), gn_text(t->selection->text),
-			    gn_text(why), gn_integer(1)));
+	gn_no_effect_record(&c->futile,
+			    (struct gn_futile_action){
+				    GN_GAP_MISSED_FAULT, (int64_t)(q->at - q->waited), q->action->entry,
+				    GN_NONE, gn_action_name(q->action->what), t->selection->text, why });
 }
 
 bool gn_faults_await_trigger(struct gn_live_faults *c, struct queued *q)

@@ -146,6 +146,8 @@ static int apply_faults(struct request *q, const struct gn_call *c)
 	}
 	if (is_sync || gn_call_is_synchronous(c, gn_call_open_file(c, c->type->fd)))
 		apply_rules(q, c, GN_DISK_SYNC, f.path);
+	if (is_sync && q->error && c->type->fd)
+		q->listener->log.settings->failed_syncs |= gn_inode_bit(f.st.stx_ino);
 	return (int)GN_MIN(bytes, 0);
 }
 

@@ -169,6 +169,8 @@ static int record_descriptor(const struct recording *g)
 	gn_call_descriptor_path(c, c->type->fd, link);
 	switch (c->type->kind) {
 	case GN_CALL_SYNC:
+		if (g->log->settings->failed_syncs & gn_inode_bit(f.st.stx_ino))
+			g->log->settings->has_repeated_sync = true;
 		if (c->type->number == SYS_fsync || c->type->number == SYS_fdatasync)
 			return note(g, S_ISDIR(f.st.stx_mode) ? GN_UNDO_SYNC_NAMES : GN_UNDO_SYNC, &f);
 		return c->type->number == SYS_syncfs ? note(g, GN_UNDO_SYNC_ALL, NULL) : 0;

@@ -56,11 +56,18 @@ struct gn_clock_disk_settings {
 	_Atomic uint64_t seed, draws; /* for the probabilities of errors */
 	_Atomic uint64_t busy_until;  /* when the disk has completed the writes so far, CLOCK_REALTIME */
 	_Atomic uint64_t log_end, log_compacted; /* see undo_log.c */
+	_Atomic uint64_t failed_syncs;	    /* has the gn_inode_bit() of each file whose sync has failed */
+	_Atomic uint32_t has_repeated_sync; /* a later sync of such a file has succeeded */
 
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;
 	char failure[256];
 };
+
+static inline uint64_t gn_inode_bit(uint64_t inode)
+{
+	return UINT64_C(1) << inode % 64;
+}
 
 /* Let all changes of the node's files so far be durable. */
 static inline void gn_undo_log_clear(struct gn_clock_disk_settings *s)

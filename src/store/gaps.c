@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/gaps.h"
+
+/* clang-format off */
+static const struct kind {
+	const char *name, *problem, *remedy;
+	const char *hides, *causes; /* the failures of which checks: "all", "timing" or NULL */
+} kinds[] = {
+	[GN_GAP_MISSED_FAULT] = { "missed fault", NULL, "correct that entry, or raise the duration", .hides = "all" },
+	[GN_GAP_IDLE_DISK_FAULT] = { "idle disk fault", NULL, "check its node and path, or let it last longer", .hides = "all" },
+	[GN_GAP_IDLE_PORT_FAULT] = { "idle port fault", NULL, "check the port, or let the fault last longer", .hides = "all" },
+	[GN_GAP_FUTILE_ACTION] = { "futile action" },
+	[GN_GAP_MAPPED_FILE] = { "mapped file", "was not rolled back, because it has a writable mapping or is unreadable",
+		"turn off the program's use of mmap, or keep a scratch file in /dev/shm", .hides = "all" },
+	[GN_GAP_SPARED_FILE] = { "spared file", "was not rolled back, because it is not the node's own",
+		"name it in the node's key \"expendable\"", .hides = "all" },
+	[GN_GAP_UNREACHABLE_FILE] = { "unreachable file", "could not be rolled back",
+		"keep it and its directory writable for the program's user", .hides = "all" },
+	[GN_GAP_REPEATED_SYNC] = { "repeated sync", "kept the data of a failed sync, which Linux may discard",
+		"let the sync errors last until the power loss, or test the two faults in separate runs", .hides = "all" },
+	[GN_GAP_PERIODIC_TIMER] = { "periodic timer", "has used a periodic timer, which keeps its rate when a drift begins or ends",
+		"step its clock instead", .hides = "all" },
+	[GN_GAP_NETEM_BACKLOG] = { "netem backlog", "rose, but netem sends a backlog at the old rate, which prolongs any congestion",
+		"use --shaper user", .causes = "timing" },
+	[GN_GAP_UNSEEN_TARGET] = { "unseen target", NULL, "compare that value with the table \"state\"",
+		.hides = "all", .causes = "all" },
+	[GN_GAP_LOST_RECORDS] = { "lost records", "lost records", "log less, or use fewer nodes", .hides = "all" },
+	[GN_GAP_UNSENT_REQUESTS] = { "unsent requests", "was unable to send some of its requests",
+		"see the verdict for the cause", .hides = "all" },
+};
+/* clang-format on */
+
+void gn_store_gap(struct gn_store *s, struct gn_gap gap)
+{
+	const struct kind *kind = &kinds[gap.kind];
+
+	gn_store_row(s, GN_TABLE_GAP,
+		     GN_ROW(gap.t == GN_GAP_UNTIMED ? GN_NULL : gn_integer(gap.t), gn_id(gap.node),
+			    gap.entry ? gn_integer(gap.entry) : GN_NULL, gn_text(kind->name),
+			    gn_text(gap.subject), gn_text(gap.problem ?: kind->problem),
+			    gn_text(kind->remedy), gn_text(kind->hides), gn_text(kind->causes)));
+}

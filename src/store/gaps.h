@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The table `gap` has what gossipnet could not do or see in a run, and where it may have disturbed a program.
+ * The warnings and the checks read the same rows, so a known limit cannot stand beside a pass that it
+ * undermines. To add a kind of gap, add a row to `kinds` in gaps.c, and list it in gossipnet-checks(5).
+ */
+#ifndef GN_STORE_GAPS_H
+#define GN_STORE_GAPS_H
+
+#include "store/store.h"
+
+enum gn_gap_kind {
+	GN_GAP_MISSED_FAULT,
+	GN_GAP_IDLE_DISK_FAULT,
+	GN_GAP_IDLE_PORT_FAULT,
+	GN_GAP_FUTILE_ACTION,
+	GN_GAP_MAPPED_FILE,
+	GN_GAP_SPARED_FILE,
+	GN_GAP_UNREACHABLE_FILE,
+	GN_GAP_REPEATED_SYNC,
+	GN_GAP_PERIODIC_TIMER,
+	GN_GAP_NETEM_BACKLOG,
+	GN_GAP_UNSEEN_TARGET,
+	GN_GAP_LOST_RECORDS,
+	GN_GAP_UNSENT_REQUESTS,
+};
+
+#define GN_GAP_UNTIMED INT64_MIN
+
+/* A gap reads as the sentence "@subject at @t @problem; remedy". */
+struct gn_gap {
+	enum gn_gap_kind kind;
+	int64_t t;     /* ns after the start of the run, or GN_GAP_UNTIMED */
+	uint32_t node; /* or GN_NONE */
+	const char *subject;
+	const char *problem; /* NULL if the kind has a text for it */
+	uint32_t entry;	     /* of the schedule, if the gap is an action without effect; otherwise 0 */
+};
+
+void gn_store_gap(struct gn_store *s, struct gn_gap gap);
+
+/* That sentence for a row, in SQL. It contains untrusted text. */
+#define GN_GAP_TEXT_SQL                                                                                \
+	"substr(subject, 1, 200) || iif(t_ns IS NULL, ' ', printf(' at %g s ', round(t_ns / 1e9, 2)))" \
+	" || problem || ifnull('; ' || remedy, '')"
+
+#endif

@@ -1,0 +1,56 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# A fault that gossipnet could not apply in full keeps the checks from passing, and its control passes.
+. "$(dirname "$0")/../lib.sh"
+need_root
+cd "$work" || exit 1
+chmod 755 .
+install -d -m 777 own
+
+cat >use.py <<'P'
+import mmap, os, sqlite3, sys
+if sys.argv[1] == "wal":
+    db = sqlite3.connect("/var/lib/db")
+    db.executescript("PRAGMA journal_mode = WAL; CREATE TABLE t(v)")
+    os._exit(0)
+with open("/var/lib/db", "w+b") as f:
+    f.truncate(1)
+    mmap.mmap(f.fileno(), 1)[0] = 1
+P
+
+# try NAME 'OUTCOME KINDS' ENTRY...: run a schedule, and compare the check and the kinds of the gaps.
+try() {
+	cat >"$1.yaml" <<-Y
+		until: done
+		network: {}
+		nodes: [{name: n, count: 2, command: exec sleep 999, ready: {command: "true"}, writable: [$work/own]}]
+		checks: [{eventually: ready}]
+		schedule: [$(printf '{%s}, ' "${@:3}")]
+	Y
+	gn run "$1.yaml" -o "$1" --junit "$1.xml" >"$1.said" 2>&1
+	same "$1" "$(sql "$1/run.db" 'SELECT outcome FROM grade; SELECT DISTINCT kind FROM gap' | xargs)" "$2"
+}
+loss='power-off: n1, lose: writes'
+sync='node: n1, run: "echo a >/var/lib/a.log; sync /var/lib/a.log; true"'
+connect='node: n1, run: "bash -c \": </dev/tcp/n2/80\"; true"'
+
+try mistyped-path 'unjudged idle disk fault' 'disk: sync-errors, path: "*.wal", node: n' "$sync"
+try one-node-is-hit 'passed futile action' 'disk: sync-errors, path: "*.log", node: n' "$sync"
+try mistyped-port 'unjudged idle port fault' 'set: [n1, n2], port: 81, delay: 1ms' "$connect"
+try right-port passed 'set: [n1, n2], port: 80, delay: 1ms' "$connect"
+try mapping 'unjudged mapped file' 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
+try sqlite passed 'node: n1, run: /usr/bin/python3 use.py wal' "$loss"
+same "although SQLite maps a file" "$(sql sqlite/run.db "SELECT path FROM disk_damage WHERE what = 'mapped'")" /var/lib/db-shm
+try foreign-file 'unjudged spared file' "node: n1, run: echo a >$work/own/a" "$loss"
+try synced-foreign-file passed "node: n1, run: echo b >$work/own/b; sync $work/own/b" "$loss"
+try repeated-sync 'unjudged repeated sync' 'disk: sync-errors, node: n1' "$sync" 'disk: normal, node: n1' "$sync" "$loss"
+try failed-sync passed 'disk: sync-errors, node: n1' "$sync" "$loss"
+
+sentence='/var/lib/db in n1 at [0-9.]+ s was not rolled back, .*; turn off'
+has "the summary warns" "$(cat mapping.said)" "^warning: $sentence"
+has "the check has the same reason" "$(sql mapping/run.db 'SELECT reason FROM grade')" "^cannot be judged: $sentence"
+has "and so has the report" "$(page_data mapping/report.html 'd["headline"]')" "warning: $sentence"
+has "JUnit has a gap that affects no check" "$(cat one-node-is-hit.xml)" '<system-err>warning: disk n2 at .* had no effect'
+sql mapping/run.db 'DROP TABLE gap'
+has "an older result keeps its warning" "$("$tools/print_summary" mapping/run.db)" '^warning: /var/lib/db in n1 .* not rolled back'
+finish
