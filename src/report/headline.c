@@ -417,6 +417,7 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 		add_sentence(j, gn_format("%s%s.", commands, live ? " so far" : ""));
 	if (!is_service)
 		ending(db, live, j);
+	add_lines(db, gn_crashes_print, j);
 	add_lines(db, gn_gaps_print, j);
 	verdict(db, commands, j);
 	grades(db, j);

@@ -162,6 +162,20 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));
 }
 
+void gn_crashes_print(sqlite3 *db, FILE *f)
+{
+	static const char sql[] =
+		"SELECT printf('%s%s crashed%s at %.2f s %s%s%s', name,"
+		"  iif(count(DISTINCT node) > 1, ' and ' || (count(DISTINCT node) - 1) || ' more', ''),"
+		"  iif(count(*) > 1, ' ' || count(*) || ' times, first', ''), min(t_ns) / 1e9, status,"
+		"  CASE c.kind WHEN 'stopping' THEN ' while stopping' WHEN 'expected' THEN ', as expected' END,"
+		"  '; last output: ' || output)"
+		" FROM crash AS c JOIN node ON id = node GROUP BY grp, c.kind, status ORDER BY t_ns";
+
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
+		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));
+}
+
 void gn_gaps_print(sqlite3 *db, FILE *f)
 {
 	static const char sql[] =

@@ -21,6 +21,9 @@ void gn_samples_print(sqlite3 *db, FILE *f);
 /* Print one line for each kind of damage to the nodes' files. */
 void gn_disk_damage_print(sqlite3 *db, FILE *f);
 
+/* Print one line for the crashes of each group of nodes that have the same kind and status. */
+void gn_crashes_print(sqlite3 *db, FILE *f);
+
 /* Print one line for each group of similar gaps. Those that can affect a check come first. */
 void gn_gaps_print(sqlite3 *db, FILE *f);
 

@@ -450,6 +450,7 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
 	gn_disk_damage_print(db, f);
+	gn_crashes_print(db, f);
 	gn_gaps_print(db, f);
 	print_grades(f, db);
 	print_usage(db, f);

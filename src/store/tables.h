@@ -153,7 +153,8 @@
 	TABLE(SLOW_POLL, "slow_poll", REPLACE, "node, name, t_ns", INTEGER(node), TEXT(name), TIME(t_ns), \
 	      TIME(until_ns)) \
 	TABLE(GAP, "gap", ABORT, NULL, TIME(t_ns), INTEGER(node), INTEGER(entry), TEXT(kind), TEXT(subject), \
-	      TEXT(problem), TEXT(remedy), TEXT(hides), TEXT(causes))
+	      TEXT(problem), TEXT(remedy), TEXT(hides), TEXT(causes)) \
+	TABLE(CRASH, "crash", ABORT, NULL, TIME(t_ns), INTEGER(node), TEXT(kind), TEXT(status), TEXT(output))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

@@ -32,6 +32,15 @@ struct gn_notices {
 
 struct gn_live_states;
 
+/* The crashes of one program that no fault has asked for. */
+struct gn_crashes {
+	uint32_t n;
+	int64_t last;			  /* ns after the start of the run */
+	enum gn_crash_kind kind;	  /* of the last one */
+	struct gn_err text;		  /* "crashed 3 times, ...", with the last status and output */
+	char output[GN_LAST_OUTPUT_SIZE]; /* for the next GN_RECORD_CRASH */
+};
+
 struct gn_member_lifetime {
 	gn_time began;	/* last restart, ns after the start of the run; 0: never restarted */
 	int64_t ended;	/* exit time, ns after the start of the run; valid if @gone */
@@ -70,6 +79,7 @@ struct gn_collector {
 	bool under_pressure;
 	uint32_t published;
 	uint64_t first_arrivals;
+	struct gn_crashes **crashes; /* per ring buffer; the array and its entries are allocated on demand */
 	struct gn_err restarted_crash; /* the first unexpected crash that led to a restart, or "" */
 	uint32_t n_restarted_crashes;
 	struct gn_delays delays;
@@ -160,5 +170,8 @@ bool gn_collector_all_informed(const struct gn_collector *c);
 /* Return whether @member has received @event since its last start. A program that received it earlier may
  * have kept it on disk without reporting it again. */
 enum gn_holding gn_collector_holding(const struct gn_collector *c, uint32_t event, uint32_t member);
+
+/* Return the crashes of the program of @node if the last one was at @since or later, and otherwise NULL. */
+const struct gn_crashes *gn_collector_crashes(struct gn_collector *c, uint32_t node, int64_t since);
 
 #endif

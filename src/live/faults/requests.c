@@ -87,13 +87,19 @@ static bool has_current_health(const struct gn_live_faults *c, uint32_t node)
 
 struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c)
 {
+	const int64_t stretch = gn_final_stretch((int64_t)c->last_action, elapsed(c));
 	struct gn_judgment j = { 0 };
 
 	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++) {
 		const struct gn_node *n = &c->o.topology->nodes[v];
 		const enum gn_node_status status = n->program ? status_of(c, v) : GN_STATUS_STOPPED;
+		const struct gn_crashes *crashes = status == GN_STATUS_READY || status == GN_STATUS_UNREADY
+							   ? gn_collector_crashes(c->o.collector, v, stretch)
+							   : NULL;
 
-		if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
+		if (crashes && crashes->kind != GN_CRASH_WHILE_STOPPING)
+			gn_judge(&j, GN_CHECK_FAILED, "the program of %s %s", n->name, crashes->text.text);
+		else if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s has not exited", n->name);
 		else if (status == GN_STATUS_UNREADY && has_current_health(c, v))
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s is not ready", n->name);

@@ -24,6 +24,7 @@ struct gn_roll {
 	bool is_superseded;
 	enum { PHASE_DUE, PHASE_STOPPING, PHASE_STARTING, PHASE_OVER } phase;
 	gn_time unblocked, unready; /* when that was last true of the current node */
+	int64_t step_began;	    /* when the current node was asked to stop */
 	struct gn_err failure;
 };
 
@@ -104,12 +105,30 @@ static bool is_blocked(const struct gn_live_faults *c, uint32_t node)
 	       gn_active_fault_at(c->planned, GN_FAULT_PAUSE, node);
 }
 
+/* Return the crashes of the current node if it has crashed during its step, and otherwise NULL. */
+static const struct gn_crashes *crashes_in_step(const struct gn_live_faults *c, const struct gn_roll *roll)
+{
+	return roll->phase == PHASE_DUE
+		       ? NULL
+		       : gn_collector_crashes(c->o.collector, *roll->step->targets, roll->step_began);
+}
+
+static int stop_for_crashes(struct gn_live_faults *c, struct gn_roll *roll, const struct gn_crashes *crashes)
+{
+	GN_CLEANUP(gn_free_p) char *why = gn_format("its program %s", crashes->text.text);
+
+	return stop(c, roll, why, true);
+}
+
 void gn_rolls_abandon(struct gn_live_faults *c, struct gn_roll *roll)
 {
 	const bool is_too_short = !roll->stand_in.manual && elapsed(c) >= (int64_t)c->o.topology->duration;
+	const struct gn_crashes *crashes = crashes_in_step(c, roll);
 
 	if (is_too_short && roll->phase != PHASE_STOPPING && is_blocked(c, *roll->step->targets))
 		stop(c, roll, "another fault kept the node stopped or paused until the run ended", true);
+	else if (is_too_short && crashes)
+		stop_for_crashes(c, roll, crashes);
 	else if (is_too_short)
 		stop(c, roll, "the run ended; increase the duration", true);
 	else if (!roll->stand_in.manual && c->o.topology->until_command)
@@ -142,7 +161,8 @@ static int execute(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, s
 				  .plan = roll->plan,
 				  .manual = roll->stand_in.manual };
 
-	roll->phase++;
+	if (roll->phase++ == PHASE_DUE)
+		roll->step_began = elapsed(c);
 	roll->unblocked = roll->unready = at;
 	return (c->issuer ? gn_issuer_send : gn_faults_act)(c, &q, NULL, err) ?: 1;
 }
@@ -162,8 +182,12 @@ static int await_ready(struct gn_live_faults *c, struct gn_roll *roll, gn_time a
 	const struct gn_counters *counters =
 		&gn_shared_slice(&c->o.nodes->shared, gn_runner_of(c->o.topology, node))->counters;
 	const unsigned progress = (unsigned)GN_MAX(gn_faults_progress(c, node), 0);
+	const struct gn_crashes *crashes = crashes_in_step(c, roll);
 	struct gn_err why;
 
+	if (crashes && crashes->kind == GN_CRASH_WHILE_STOPPING &&
+	    c->o.topology->nodes[node].program->expect != GN_EXPECT_ANY)
+		return stop_for_crashes(c, roll, crashes);
 	if (!gn_nodes_has_supervisor(c->o.nodes, node))
 		return stop(c, roll, "its program has failed", true);
 	if (!progress)

@@ -20,18 +20,31 @@
 #include "util/err.h"
 #include "util/time.h"
 
+/* The column `kind` of the table `crash`. */
+enum gn_crash_kind {
+	GN_CRASH_AS_EXPECTED,
+	GN_CRASH_AS_TOLERATED,
+	GN_CRASH_UNEXPECTED,
+	GN_CRASH_WHILE_STOPPING,
+	GN_CRASH_KINDS
+};
+
+enum { GN_LAST_OUTPUT_SIZE = 240 };
+
 enum gn_record_type {
 	GN_RECORD_ARRIVAL,    /* an event reached this member */
 	GN_RECORD_CALL,	      /* the member chose a peer for an exchange */
 	GN_RECORD_BELIEF,     /* the member changed its belief about another member */
 	GN_RECORD_OUTPUT,     /* a program wrote a line */
-	GN_RECORD_RESTART,    /* a program exited by itself and is restarted; the payload is .crash */
+	GN_RECORD_RESTART,    /* a program exited by itself and is restarted */
 	GN_RECORD_SAMPLE,     /* a program reported a measurement */
 	GN_RECORD_REQUEST,    /* a program reported a request that it made to a service */
 	GN_RECORD_NOTICE,     /* a program's supervisor noticed something about an event */
 	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
 	GN_RECORD_STATE,      /* a state of a program has changed */
-	GN_RECORD_CRASH,      /* a program exited abnormally, and the topology expects or tolerates that */
+	GN_RECORD_CRASH,      /* a program exited abnormally */
+	GN_RECORD_CRASH_TEXT, /* a piece of the last output before the next GN_RECORD_CRASH; see .state_text
+			       */
 	GN_RECORD_WAIT,	      /* the next GN_RECORD_ARRIVAL spent this long in the queue of a stream */
 };
 
@@ -78,7 +91,7 @@ struct gn_record {
 		} notice;
 		struct {
 			int32_t status;	  /* from wait() */
-			uint8_t expected; /* 0: only tolerated */
+			uint8_t kind;	  /* enum gn_crash_kind */
 			uint8_t restarts; /* 1: the supervisor starts the program again */
 		} crash;
 		struct gn_belief belief;

@@ -37,12 +37,16 @@ static uint64_t append(struct gn_program_output *o, const char *line, size_t n)
 	return at;
 }
 
+bool gn_program_output_is_panic(const struct gn_program_output *o)
+{
+	return !strncmp(o->last, "panic: ", 7) || !strncmp(o->last, "fatal error: ", 13);
+}
+
 /* A stack trace follows its message at once. Most languages indent it, but Go does not. */
 static bool continues_trace(const struct gn_program_output *o, const char *line, gn_time t)
 {
 	return *o->last && t < o->last_at + GN_SEC &&
-	       (isblank((unsigned char)*line) || !strncmp(o->last, "panic: ", 7) ||
-		!strncmp(o->last, "fatal error: ", 13));
+	       (isblank((unsigned char)*line) || gn_program_output_is_panic(o));
 }
 
 void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, const char *line, size_t n,

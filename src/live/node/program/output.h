@@ -18,7 +18,7 @@ struct gn_program_output {
 	int file;
 	uint64_t size; /* file size in bytes */
 	uint32_t lines;
-	char last[240]; /* start of the last non-empty line, apart from stack traces */
+	char last[GN_LAST_OUTPUT_SIZE]; /* start of the last non-empty line, apart from stack traces */
 	gn_time last_at;
 };
 
@@ -31,5 +31,8 @@ int gn_program_output_open(struct gn_program_output *o, const struct gn_node_map
  * newline. */
 void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, const char *line, size_t n,
 			   gn_time t);
+
+/* Return whether the last output is the message with which a Go program dies. */
+bool gn_program_output_is_panic(const struct gn_program_output *o);
 
 #endif

@@ -179,18 +179,11 @@ static bool is_done(void *common, uint32_t node)
 	return atomic_load_explicit(&slice_of(common, node)->counters.done, memory_order_acquire);
 }
 
-bool gn_program_accept_crash(const struct gn_program *program, struct gn_slice *slice, uint64_t capacity,
-			     int status, bool restarts)
+enum gn_crash_kind gn_program_classify_crash(const struct gn_program *program, struct gn_slice *slice)
 {
-	const bool expected = atomic_exchange(&slice->orders.expect_crash, 0);
-	const struct gn_record crash = { .type = GN_RECORD_CRASH,
-					 .t = gn_now(),
-					 .crash = { status, expected, restarts } };
-
-	if (!expected && program->expect != GN_EXPECT_ANY)
-		return false;
-	gn_ring_write(slice, capacity, &crash);
-	return true;
+	if (atomic_exchange(&slice->orders.expect_crash, 0))
+		return GN_CRASH_AS_EXPECTED;
+	return program->expect == GN_EXPECT_ANY ? GN_CRASH_AS_TOLERATED : GN_CRASH_UNEXPECTED;
 }
 
 /* The supervisor shares the program's memory limit, so the kernel may kill it instead of the program. */
@@ -201,9 +194,15 @@ static bool accepts_exit(void *common, uint32_t node, int status)
 
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status) == GN_EXIT_CRASH_ACCEPTED;
-	return WTERMSIG(status) == SIGKILL && atomic_load(&control->start) && !atomic_load(&control->quiet) &&
-	       gn_program_accept_crash(c->setting.topology->nodes[node].program, slice_of(c, node),
-				       c->setting.shared->capacity, status, false);
+	if (WTERMSIG(status) != SIGKILL || !atomic_load(&control->start) || atomic_load(&control->quiet))
+		return false;
+	const enum gn_crash_kind kind =
+		gn_program_classify_crash(c->setting.topology->nodes[node].program, slice_of(c, node));
+
+	gn_ring_write(slice_of(c, node), c->setting.shared->capacity,
+		      &(struct gn_record){
+			      .type = GN_RECORD_CRASH, .t = gn_now(), .crash = { status, kind, false } });
+	return kind != GN_CRASH_UNEXPECTED;
 }
 
 /* Clear the message, so that it is reported only once. */

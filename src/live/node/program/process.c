@@ -339,11 +339,36 @@ static bool should_restart(const struct gn_supervisor *k, bool succeeded)
 	       (!p->max_restarts || k->restarts < p->max_restarts);
 }
 
-static void restart_later(struct gn_supervisor *k, int status, bool expected)
+static void log_crash(struct gn_supervisor *k, int status, enum gn_crash_kind kind, bool restarts)
 {
-	const struct gn_record restarted = { .type = GN_RECORD_RESTART,
-					     .t = gn_now(),
-					     .crash = { status, expected, true } };
+	struct gn_record r = { .type = GN_RECORD_CRASH_TEXT, .t = gn_now() };
+	const size_t n = strlen(k->output.last) + 1;
+
+	for (size_t at = 0; at < n; at += sizeof(r.state_text.bytes)) {
+		r.state_text.offset = (uint8_t)at;
+		memcpy(r.state_text.bytes, k->output.last + at, GN_MIN(n - at, sizeof(r.state_text.bytes)));
+		gn_ring_write(k->own.slice, k->own.capacity, &r);
+	}
+	r = (struct gn_record){ .type = GN_RECORD_CRASH, .t = r.t, .crash = { status, kind, restarts } };
+	gn_ring_write(k->own.slice, k->own.capacity, &r);
+}
+
+/* Many programs answer their stop signal with some status other than 0. Only the signals of a defect count,
+ * also if a shell reports them, and the panics of Go and Rust. */
+static bool has_crashed_while_stopping(const struct gn_supervisor *k, int status)
+{
+	enum { GO_PANIC = 2, RUST_PANIC = 101, SIGNALED = 128 };
+	const int code = gn_exit_status(status), signal = code - SIGNALED;
+
+	return code == RUST_PANIC || (code == GO_PANIC && gn_program_output_is_panic(&k->output)) ||
+	       (signal != k->program->stop_signal &&
+		sigismember(GN_SIGSET(SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS), signal) ==
+			1);
+}
+
+static void restart_later(struct gn_supervisor *k)
+{
+	const struct gn_record restarted = { .type = GN_RECORD_RESTART, .t = gn_now() };
 	const bool backs_off =
 		k->program->container && k->restarts && restarted.t - k->started_at < STABLE_TIME;
 
@@ -388,10 +413,14 @@ static void on_end(struct gn_supervisor *k, int status)
 	if (k->stopping)
 		return; /* the program's children may need time to exit too */
 	const bool tolerates = !restarts && p->container && !(k->awaited.conditions & ~k->progress);
-	const bool accepted = !succeeded && (gn_supervisor_run_started(k) || tolerates) &&
-			      gn_program_accept_crash(p, k->own.slice, k->own.capacity, status, restarts);
+	const bool counts = !succeeded && (gn_supervisor_run_started(k) || tolerates);
+	const enum gn_crash_kind kind =
+		counts ? gn_program_classify_crash(p, k->own.slice) : GN_CRASH_UNEXPECTED;
+	const bool accepted = kind != GN_CRASH_UNEXPECTED;
 	const bool is_dispensable = !succeeded && k->starting && k->awaited.is_optional;
 
+	if (counts)
+		log_crash(k, status, kind, restarts);
 	if (!succeeded && !accepted && !k->starting) {
 		k->progress |= GN_PROGRAM_CRASHED;
 		gn_supervisor_publish(k);
@@ -399,7 +428,7 @@ static void on_end(struct gn_supervisor *k, int status)
 	gn_status_text(status, text);
 	if (restarts) {
 		gn_supervisor_log(k, "the program terminated %s and is being restarted", text);
-		restart_later(k, status, accepted || !gn_supervisor_run_started(k));
+		restart_later(k);
 	} else if (accepted) {
 		gn_supervisor_log(k, "the program terminated %s", text);
 		/* A restart may be due before the main process has noticed the supervisor's exit. */
@@ -451,11 +480,15 @@ static void on_child_exit(void *context, pid_t pid, int status)
 	if (gn_state_watchers_reaped(k, pid, status) || gn_hosted_commands_reaped(k, pid, status) ||
 	    (k->prober && gn_exchanger_reaped(k->prober, pid, status)))
 		return;
+	if (pid == k->pid || k->stopping)
+		gn_supervisor_flush_output(k); /* the last output may explain the exit */
+	if (k->stopping &&
+	    has_crashed_while_stopping(k, status)) /* the program may have outlived its shell */
+		log_crash(k, status, GN_CRASH_WHILE_STOPPING, false);
 	if (pid != k->pid) {
 		gn_supervisor_publisher_exited(k, pid, status);
 		return;
 	}
-	gn_supervisor_flush_output(k); /* the last output may explain the exit */
 	on_end(k, status);
 	gn_state_watchers_stop(k, k->done && !status && !k->program->container);
 }

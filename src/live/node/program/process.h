@@ -56,11 +56,8 @@ struct gn_program_common {
  */
 int gn_supervisor_main(void *common, const struct gn_node_job *job);
 
-/* If the topology expects or tolerates the abnormal exit of @program with the wait() @status, log the crash
- * in
- * @slice and return true. Only the current writer of the slice's ring may call this. */
-bool gn_program_accept_crash(const struct gn_program *program, struct gn_slice *slice, uint64_t capacity,
-			     int status, bool restarts);
+/* Return what the topology makes of an abnormal exit of @program. That exit uses up an expectation. */
+enum gn_crash_kind gn_program_classify_crash(const struct gn_program *program, struct gn_slice *slice);
 
 /* Return whether a run of @t gives nodes directories of their own, below `nodes` in the result directory. */
 bool gn_needs_node_dirs(const struct gn_topology *t);
