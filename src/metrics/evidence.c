@@ -28,7 +28,7 @@ struct observation {
 	const struct gn_past_client *c;
 	struct gn_recorded_faults faults;
 	struct gn_pauses pauses;
-	int64_t *proven; /* by request: the earliest successful reply to it or a later one, or INT64_MAX */
+	int64_t *proven; /* by request: see proven_after() */
 	int64_t end;	 /* of the run */
 	void *result;
 };
@@ -38,6 +38,39 @@ static void observation_done(struct observation *o)
 	gn_recorded_faults_done(&o->faults);
 	free(o->pauses.all);
 	free(o->proven);
+}
+
+static const char *const access_names[GN_ACCESSES] = { "request", "read", "write" };
+
+static bool has_access(const struct gn_past_request *r, enum gn_access access)
+{
+	return access == GN_ANY_ACCESS || r->access == access;
+}
+
+/* Return the last request of one kind that was not aborted, or NULL. */
+static const struct gn_past_request *last_of(const struct gn_past_client *c, enum gn_access access)
+{
+	for (size_t i = c->n; i--;)
+		if (has_access(&c->requests[i], access) && c->requests[i].outcome != GN_PAST_ABORTED)
+			return &c->requests[i];
+	return NULL;
+}
+
+/* Postpone @proven to the next success of one kind of @access. After the last request of that kind, if it
+ * succeeded, the period without a proof ends when the client stops. */
+static void require_success(const struct gn_past_client *c, enum gn_access access, int64_t *proven)
+{
+	const struct gn_past_request *last = last_of(c, access);
+	int64_t next = INT64_MAX;
+
+	for (size_t i = c->n; i--;) {
+		const struct gn_past_request *r = &c->requests[i];
+		const bool is_after_last = last && last->outcome == GN_PAST_OK && r > last;
+
+		if (has_access(r, access) && r->outcome == GN_PAST_OK)
+			next = GN_MIN(next, r->ended);
+		proven[i] = GN_MAX(proven[i], is_after_last ? c->requests[c->n - 1].ended : next);
+	}
 }
 
 /* Call @examine for each client of the check that has sent a request. */
@@ -55,13 +88,12 @@ static int observe(struct observation *o, int64_t wait, int (*examine)(const str
 		const struct gn_past_client *c = o->c = &clients.all[k];
 
 		free(o->proven);
-		if (!(o->proven = malloc((c->n + 1) * sizeof(*o->proven))))
+		if (!(o->proven = calloc(c->n + 1, sizeof(*o->proven))))
 			return gn_fail(err, -ENOMEM, "out of memory");
 		o->proven[c->n] = INT64_MAX;
-		for (size_t i = c->n; i--;)
-			o->proven[i] = GN_MIN(o->proven[i + 1], c->requests[i].outcome == GN_PAST_OK
-									? c->requests[i].ended
-									: INT64_MAX);
+		for (enum gn_access access = 0; access < GN_ACCESSES; access++)
+			if (c->needs[access])
+				require_success(c, access, o->proven);
 		o->pauses.n = 0;
 		r = gn_faults_select(o->db, &o->faults, GN_OF_CLIENTS("id = ?"), gn_integer(c->id), err);
 		if (!r)
@@ -72,7 +104,7 @@ static int observe(struct observation *o, int64_t wait, int (*examine)(const str
 	return r;
 }
 
-/* Return the earliest successful reply to a request that was sent at @t or later, or INT64_MAX. */
+/* Return when the requests from @t on had proven that each kind of access works, or INT64_MAX. */
 static int64_t proven_after(const struct observation *o, int64_t t)
 {
 	return o->proven[GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent < t)];
@@ -161,6 +193,8 @@ struct period {
 static const char *remedy_for(const struct gn_past_client *c, int64_t unproven)
 {
 	return c->reported ? "its program must report successes more often, from time zero to the end"
+	       : c->needs[GN_READ_ACCESS] && c->needs[GN_WRITE_ACCESS]
+		       ? "raise its rate or the limit, because both a read and a write must succeed"
 	       : 2 * c->interval >= unproven
 		       ? "raise its rate"
 		       : "raise the limit, because requests or their handshakes were slow";
@@ -195,9 +229,13 @@ static void bound_longest(const struct observation *o)
 	struct period longest = { start, start + c->interval };
 
 	doubt_absence(o);
-	if (o->proven[c->n - 1] == INT64_MAX)
-		widen(o->result, INFINITY, "the last request of the client %s did not succeed; %s", c->name,
-		      remedy_for_stop(o));
+	for (enum gn_access access = 0; access < GN_ACCESSES; access++) {
+		const struct gn_past_request *last = last_of(c, access);
+
+		if (c->needs[access] && (!last || last->outcome != GN_PAST_OK))
+			widen(o->result, INFINITY, "the last %s of the client %s did not succeed; %s",
+			      access_names[access], c->name, remedy_for_stop(o));
+	}
 	for (size_t i = 0; i <= c->n; i++) {
 		const struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
 
@@ -343,8 +381,8 @@ static int examine_errors(const struct observation *o)
 	struct gn_bounds *b = o->result;
 
 	for (size_t i = 0; i < c->n; i++) {
-		errors += gn_has_failed(&c->requests[i]);
-		unknown += !gn_has_failed(&c->requests[i]) && c->requests[i].outcome != GN_PAST_OK;
+		errors += gn_is_error(&c->requests[i]);
+		unknown += !gn_is_error(&c->requests[i]) && c->requests[i].outcome != GN_PAST_OK;
 	}
 	b->best = fmax(b->best, (double)errors / all);
 	doubt_silence(o);
@@ -371,9 +409,10 @@ static int examine_latency(const struct observation *o)
 	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
 		const bool is_quick = (double)(r->ended - r->sent) <= o->check->bound;
 
-		++*(r->outcome == GN_PAST_OK		       ? is_quick ? &quick : &slow
-		    : r->outcome == GN_PAST_FAILED && is_quick ? &rejected
-							       : &unanswered);
+		++*(r->outcome == GN_PAST_OK ? is_quick ? &quick : &slow
+		    : (r->outcome == GN_PAST_FAILED || r->outcome == GN_PAST_ABORTED) && is_quick
+			    ? &rejected
+			    : &unanswered);
 	}
 	doubt_absence(o);
 	doubt_silence(o);
@@ -488,6 +527,15 @@ static struct final_times final_times_of(sqlite3 *db, const struct gn_recorded_f
 					     : stretch };
 }
 
+/* Return the kind of request of which none succeeded during the outage @p. */
+static const char *what_failed(const struct gn_past_client *c, const struct gn_pause *p)
+{
+	for (size_t i = p->symptom.after; i-- > p->symptom.first;)
+		if (c->requests[i].failing && c->requests[i].outcome == GN_PAST_OK)
+			return access_names[c->requests[i].failing];
+	return access_names[GN_ANY_ACCESS];
+}
+
 static void judge_open_outage(const struct gn_past_client *c, const struct gn_pause *p,
 			      const struct final_times *times, struct gn_judgment *j)
 {
@@ -495,12 +543,40 @@ static void judge_open_outage(const struct gn_past_client *c, const struct gn_pa
 		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s stopped before the service had time to recover",
 			 c->name);
 	else if (p->errors > 1 || (c->reported && c->interval && p->end - p->begin >= 2 * c->interval))
-		gn_judge(j, GN_CHECK_FAILED, "no request of the client %s succeeded after %.3f s", c->name,
-			 in_seconds(p->begin));
+		gn_judge(j, GN_CHECK_FAILED, "no %s of the client %s succeeded after %.3f s",
+			 what_failed(c, p), c->name, in_seconds(p->begin));
 	else
 		gn_judge(j, GN_CHECK_UNJUDGED,
 			 "the client %s has had no reply since %.3f s, but at most one request failed",
 			 c->name, in_seconds(p->begin));
+}
+
+/* One kind of @access must have succeeded since the last fault. Failures after its last success are steady
+ * errors only if it has recovered from as many in a row during the final stretch. */
+static void doubt_last_requests(const struct observation *o, enum gn_access access,
+				const struct final_times *times)
+{
+	const struct gn_past_client *c = o->c;
+	int64_t succeeded = INT64_MIN, aborted = INT64_MIN, failures = 0, usual = 0;
+
+	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
+		if (!has_access(r, access))
+			continue;
+		failures += gn_has_failed(r);
+		aborted = r->outcome == GN_PAST_ABORTED ? r->sent : aborted;
+		if (r->outcome != GN_PAST_OK)
+			continue;
+		usual = succeeded >= times->stretch ? GN_MAX(usual, failures) : 0;
+		succeeded = r->sent;
+		failures = 0;
+	}
+	if (succeeded < times->last_fault)
+		gn_judge(o->result, GN_CHECK_UNJUDGED,
+			 "the client %s had no successful %s after the last fault; %s", c->name,
+			 access_names[access], remedy_for_stop(o));
+	else if (failures > usual || aborted > succeeded + GN_BRIEF)
+		gn_judge(o->result, GN_CHECK_UNJUDGED, "no %s of the client %s succeeded after %.3f s; %s",
+			 access_names[access], c->name, in_seconds(succeeded), remedy_for_stop(o));
 }
 
 static int examine_recovery(const struct observation *o)
@@ -525,10 +601,9 @@ static int examine_recovery(const struct observation *o)
 		gn_judge(o->result, GN_CHECK_FAILED,
 			 "the client %s had %d outages after %.3f s, for most of the time", c->name,
 			 (int)outages, in_seconds(times.stretch));
-	if (proven_after(o, times.last_fault) == INT64_MAX)
-		gn_judge(o->result, GN_CHECK_UNJUDGED,
-			 "the client %s had no successful request after the last fault; %s", c->name,
-			 remedy_for_stop(o));
+	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
+		if (c->needs[access])
+			doubt_last_requests(o, access, &times);
 	if (crash)
 		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),
 			 remedy_for_stop(o));

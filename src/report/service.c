@@ -331,6 +331,22 @@ static void print_client(FILE *f, sqlite3_stmt *q)
 	fputc('\n', f);
 }
 
+/* Failovers can move the load to one server, which changes what the run has tested. */
+static const char targets[] =
+	"SELECT name, group_concat(printf('%s (%.0f %%)', server, percent), ', ') FROM (SELECT c.name, n.name AS server,"
+	"  100.0 * sum(sent) / sum(sum(sent)) OVER (PARTITION BY c.name) AS percent"
+	"  FROM (SELECT client, target, count(*) AS sent FROM request GROUP BY 1, 2) JOIN client AS c ON c.id = client"
+	"  JOIN node AS n ON n.id = target GROUP BY c.name, target ORDER BY 1, 3 DESC, target) GROUP BY name";
+
+static void print_targets(FILE *f, sqlite3_stmt *q)
+{
+	fputs("the requests of ", f);
+	print_text(f, q, 0, NAME_COLUMNS);
+	fputs(" went to ", f);
+	print_text(f, q, 1, TEXT_COLUMNS);
+	fputc('\n', f);
+}
+
 /* A client that mostly fails is probably misconfigured, so its most frequent error is shown. */
 static const char failing[] =
 	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, detail, count(*) AS n"
@@ -366,6 +382,7 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		{ late_agreement, "convergence", LIST_ROWS, print_late_agreement },
 		{ leadership, "leadership", LIST_ROWS, print_leaders },
 		{ clients, "client_total", FAULT_ROWS, print_client },
+		{ targets, "request", LIST_ROWS, print_targets },
 		{ failing, "request", LIST_ROWS, print_failing },
 	};
 

@@ -83,7 +83,7 @@
 	      TEXT(kind), DURATION(interval_ns), DURATION(timeout_ns), DURATION(stall_ns), TEXT(history), \
 	      TEXT(model)) \
 	TABLE(REQUEST, "request", ABORT, NULL, INTEGER(client), TIME(t_ns), DURATION(latency_ns), \
-	      INTEGER(target), TEXT(outcome), TEXT(detail), DURATION(connect_ns)) \
+	      INTEGER(target), TEXT(outcome), TEXT(detail), DURATION(connect_ns), TEXT(operation)) \
 	TABLE(DURABILITY, "durability", REPLACE, NULL, INTEGER(client, PRIMARY KEY), INTEGER(acknowledged), \
 	      INTEGER(lost), INTEGER(unverified), TEXT(reason)) \
 	TABLE(LOST_WRITE, "lost_write", ABORT, NULL, INTEGER(client), TIME(t_ns), TIME(acknowledged_ns), \

@@ -34,6 +34,8 @@ BLOCKED = """DELETE FROM request WHERE t_ns BETWEEN 4.01e9 AND 7.01e9;
 UPDATE request SET latency_ns = 3.002e9 WHERE t_ns = 4e9"""  # a program waits for one reply
 SLOW = "INSERT INTO slow_poll VALUES(2, 'role', %g, %g)"
 CRASH = TRAFFIC + "INSERT INTO action VALUES(5e9, 'crash', '%s', 'tolerated')"
+FAILS = "UPDATE request SET outcome = 'error' WHERE %s"
+FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
 
@@ -42,9 +44,26 @@ def gap(t=1e9, node="NULL", entry="NULL", hides="all", causes=""):
             f" nullif('{hides}', ''), nullif('{causes}', ''));")
 
 
+
+def mixed(outcome="ok", where="0", model="register", every=4):
+    """Every fourth request is the rare operation. It has the outcome where the condition holds."""
+    rare, usual = ("write", "read") if model == "register" else ("read", "add")
+    return f"""UPDATE client SET model = '{model}';
+        UPDATE request SET operation = iif(rowid % {every} = 2, '{rare}', '{usual}');
+        UPDATE request SET outcome = '{outcome}' WHERE operation = '{rare}' AND ({where});"""
+
+
 # For each check: the outcome, a part of the reason, and how the run differs from a healthy one.
 CASES = {
     "max_outage: 500ms": [
+        (PASSED, "", dict(sql=mixed())),
+        (FAILED, "1.8", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9"))),
+        (UNJUDGED, "both a read and a write", dict(sql=mixed(every=20))),
+        (UNJUDGED, "the last write", dict(sql=mixed("error", "t_ns > 9.8e9"))),
+        (PASSED, "", dict(sql=mixed("aborted", "t_ns > 9.8e9"))),
+        (UNJUDGED, "outage of 2.2", dict(sql=mixed("aborted", "t_ns BETWEEN 2e9 AND 4e9"))),
+        (PASSED, "", dict(sql=mixed(model="set", every=20) + FAILS % "t_ns % 1e9 < 0.2e9 AND t_ns < 5e9")),
+        (FAILED, "1.0", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9", "set", 20))),
         (PASSED, "", dict(clients=[client(down=(2, 2.4))])),
         (FAILED, "1.0", dict(clients=[client(down=(2, 3))])),
         (FAILED, "at least", dict(clients=[client(down=(9, 10))])),
@@ -88,6 +107,8 @@ CASES = {
         (PASSED, "", dict(sql=TRAFFIC + gap(2e9, entry=1))),
         (UNJUDGED, "went wrong", dict(sql=gap(2e9, entry=1)))],
     "max_downtime: 500ms": [
+        (UNJUDGED, 'set "stall"', dict(clients=[client(every=0.1)], sql=FREEZES)),
+        (PASSED, "", dict(clients=[client(every=0.1)], sql=FREEZES + "UPDATE client SET stall_ns = 0.1e9")),
         (PASSED, "", dict(clients=[client(down=(2, 2.35)), client(down=(5, 5.35))])),
         (FAILED, "ms", dict(clients=[client(down=(2, 2.4))],
                             sql="UPDATE request SET outcome = 'reset' WHERE t_ns BETWEEN 5e9 AND 5.3e9")),
@@ -98,6 +119,7 @@ CASES = {
         (UNJUDGED, "report successes more", dict(clients=[client(until=4, kind="api", has_rate=False)])),
         (UNJUDGED, "had stopped", dict(clients=[client(until=1)]))],
     "max_error_rate: 10%": [
+        (FAILED, "25 %", dict(sql=mixed("aborted", "1"))),
         (PASSED, "", dict(clients=[client(down=(2, 3))])),
         (FAILED, "10.5 %", dict(clients=[client(down=(2, 3.05))])),
         (PASSED, "", dict(clients=[client(until=0.5)], **CALM)),
@@ -234,7 +256,14 @@ CASES = {
         (UNJUDGED, "still divided", dict(faults=[fault(2, None, *SPLIT["faults"][0][2:])]))],
     "eventually: served": [
         (PASSED, "", dict(clients=[client(down=(2, 9))])),
-        (PASSED, "", dict(clients=[client(down=(9.1, 10))])),
+        (UNJUDGED, "succeeded after 9.05", dict(clients=[client(down=(9.1, 10))])),
+        (PASSED, "", dict(sql=FAILS % "rowid % 20 = 0")),
+        (PASSED, "", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9"))),
+        (FAILED, "no write of the client w succeeded after 2.0", dict(sql=mixed("error", "t_ns > 2e9"))),
+        (FAILED, "no read", dict(sql=mixed("timeout", "t_ns > 2e9", "set", 20))),
+        (UNJUDGED, "no successful write", dict(sql=mixed(every=999))),
+        (UNJUDGED, "no write", dict(sql=mixed("aborted", "t_ns > 5e9"))),
+        (PASSED, "", dict(sql=mixed("aborted", "t_ns > 9.5e9"))),
         (FAILED, "succeeded after 9.1", dict(clients=[client(down=(9.1, 10))], sql=PROPOSED)),
         (UNJUDGED, "after the last fault", dict(clients=[client(until=1), client()])),
         (PASSED, "", dict(clients=[client(until=1)], sql=TRAFFIC)),
@@ -320,7 +349,8 @@ spent = sum(os.times()[2:4]) - spent
 case("of 20,000 changes of the leader, the first is needless", got[1].startswith("at least 1;"), got)
 case("they take little CPU time", spent < 4, spent)
 
-said = summary(WORK / "0-4")
+said = summary(WORK / "0-2")
+case("the summary names the targets", "\nthe requests of w went to n1 (100 %)\n" in said, said)
 case("the table shows the third outcome",
      "\nunjudged  longest outage" in said and "0 of 1 check passed, 1 cannot be judged" in said, said)
 said = summary(WORK / "5-4")

@@ -28,6 +28,7 @@ header() { printf '%s\n' 'until: done' 'network: {delay: 1ms}' "nodes: [{name: c
 	client late 'until: 7s, timeout: 4s'
 	register fail
 	register info
+	register abort
 } >work.yaml
 as_user 0 gossipnet run work.yaml -q --no-report -o work 2>work.log
 completed "drivers that work" $?
@@ -42,6 +43,8 @@ same "a slow service times out, and fails over" "$(of late request "t_ns, outcom
 	"450000000|timeout 2"
 same "its late answer is harmless, and the standard error is kept" "$(xargs <work/nodes/c/driver-late.log)" "starting answered late"
 same "fail has no effect, and info may have one" "$(changes fail), $(changes info)" "ok failed, ok unknown"
+same "abort has no effect, and causes neither a failover nor an outage" \
+	"$(changes abort) $(of abort request 'count(DISTINCT target)') $(of abort outage 'count(*)' 'AND errors')" "ok failed 1 0"
 has "the driver gets the target" "$(of fail request 'DISTINCT detail')" 's1 at 10[.0-9]+ s2 at 10[.0-9]+'
 
 # Whether a cas succeeds depends on the latency, so the clients go on until both outcomes have occurred.

@@ -122,6 +122,7 @@ same "a commit that fails after the statement's result" "$(adds deferred)" faile
 has "a write that changes no row" "$(details nothing)" 'unexpected the statement changed no row \(UPDATE 0\)'
 same "definite and indefinite errors" "$(for name in e40001 e40003 e08006 e57014 killed; do adds $name; done | xargs)" \
 	"failed unknown unknown unknown unknown"
+has "a serialization failure is an aborted transaction" "$(details e40001)" 'aborted 40001'
 same "a procedure may have committed before its error, but a query has not" "$(adds call) $(adds commented)" "unknown failed"
 
 # The first server is read-only.

@@ -57,7 +57,7 @@ def misbehave(request):
         say(id=ident, type="ok")
     elif behavior == "lose" and count == 10:
         say(id=ident, type="ok")
-    elif behavior in ("fail", "info") and request["op"] != "read":
+    elif behavior in ("fail", "info", "abort") and request["op"] != "read":
         say(id=ident, type=behavior, error=f"{request['target']} at {request['target_ip']}")
     elif behavior == "late" and count == 10:  # the service is slow, and answers after the timeout
         withheld.append((time.monotonic() + request["timeout"] + 1, request))

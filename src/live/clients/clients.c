@@ -109,6 +109,10 @@ static void client_rows_begin(struct gn_clients *c, const struct gn_client_insta
 static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 			  const struct gn_client_record *r)
 {
+	const char *operation = !i->plan->workload.model || r->unsent ? NULL
+				: r->rejected			      ? "rejected"
+					      : gn_workload_function_name(r->operation.function);
+
 	i->acknowledged += r->outcome == GN_REPLY_OK;
 	if (r->unsent && !i->unsent++)
 		snprintf(i->first_unsent, sizeof(i->first_unsent), "%s, %s", i->label, r->text);
@@ -116,7 +120,8 @@ static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 		     GN_ROW(gn_id(i->id), gn_integer((int64_t)gn_client_planned(i->plan, i->id, r->number)),
 			    gn_integer((int64_t)r->latency), gn_id(r->target),
 			    gn_text(gn_exchange_outcome_name(r->outcome)),
-			    gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect)));
+			    gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect),
+			    gn_text(operation)));
 }
 
 static void write_lost(struct gn_clients *c, struct gn_client_instance *i, const struct gn_client_record *r)
@@ -159,12 +164,12 @@ static bool is_valid(const struct gn_clients *c, const struct gn_client_instance
 {
 	const struct gn_topology *t = c->o.topology;
 	const bool is_in_range = (r->target == GN_NONE || r->target < t->n_nodes) &&
-				 r->latency <= INT64_MAX / 2 && r->connect <= r->latency;
+				 r->latency <= INT64_MAX / 2 && r->connect <= r->latency &&
+				 r->operation.function < GN_WORKLOAD_FUNCTIONS;
 
 	if (r->type == GN_CLIENT_OPERATION)
 		return is_in_range && r->outcome <= GN_OPERATION_UNKNOWN &&
 		       r->number < i->plan->workload.keys && r->operation.t <= INT64_MAX / 2 &&
-		       r->operation.function < GN_WORKLOAD_FUNCTIONS &&
 		       i->plan->workload.operations[r->operation.function].weight;
 	if (r->type == GN_CLIENT_VERDICT)
 		return i->plan->verify.exchange.kind || gn_reads_replicas(i->plan, i->id);

@@ -593,7 +593,8 @@ static void handle_request(struct gn_collector *c, uint32_t node, const struct g
 		     GN_ROW(gn_id(instance), gn_integer((int64_t)(r->t - c->start - latency)),
 			    gn_integer((int64_t)latency), gn_id(r->request.target),
 			    gn_text(gn_exchange_outcome_name(r->request.outcome)),
-			    gn_text(r->request.outcome ? "reported by the program" : NULL), GN_NULL));
+			    gn_text(r->request.outcome ? "reported by the program" : NULL), GN_NULL,
+			    GN_NULL));
 }
 
 static void handle_record(struct gn_collector *c, uint32_t member, const struct gn_record *r)

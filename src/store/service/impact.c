@@ -203,7 +203,7 @@ static int write_total(sqlite3 *db, const struct gn_past_client *c, struct gn_er
 	const size_t ok = gn_sorted_latencies(c->requests, c->n, latencies);
 
 	for (size_t i = 0; i < c->n; i++)
-		errors += gn_has_failed(&c->requests[i]);
+		errors += gn_is_error(&c->requests[i]);
 	return gn_db_execute(db, "INSERT INTO client_total VALUES(?, ?, ?, ?, ?)",
 			     GN_ROW(gn_integer(c->id), gn_integer((int64_t)ok + errors), gn_integer(errors),
 				    percentile(latencies, ok, GN_P50), percentile(latencies, ok, GN_P99)),

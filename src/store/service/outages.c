@@ -16,6 +16,7 @@
 enum {
 	SETUP_ROUND_TRIPS = 4, /* a new connection waits for ARP and for the handshakes of TCP and TLS */
 	CROSSINGS = 6,	       /* a request and its replication may cross three delayed links, both ways */
+	FREEZE_FACTOR = 8,     /* jitter rarely multiplies the lowest latency by more */
 	USUAL_PPM = 750000,    /* the percentile of the usual latency */
 	PERIOD_REQUESTS = 20,  /* the usual latency is measured in periods of at least so many requests, */
 };
@@ -184,6 +185,15 @@ static int64_t waited_for(const struct search *s, size_t i)
 	       (c->reported ? replied + c->interval : GN_MAX(replied, c->requests[s->next].sent));
 }
 
+/* Return the length from which a pause that is no outage may still be a freeze: it has held up three
+ * requests, or is far longer than the service needs for a reply. */
+static int64_t shortest_freeze(const struct search *s, int64_t stall, int64_t delay)
+{
+	return s->c->stall > 0 ? stall
+			       : GN_MIN(stall + s->c->interval,
+					SHORTEST_STALL + FREEZE_FACTOR * (s->fastest + delay));
+}
+
 /* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. Its last
  * part, of the length @unseen, follows the last of those requests. */
 static void add_pause(struct search *s, int64_t end, size_t after, int64_t unseen)
@@ -213,8 +223,7 @@ static void add_pause(struct search *s, int64_t end, size_t after, int64_t unsee
 	p.least = p.is_outage ? GN_MAX(end - p.begin - unseen - delay - s->jitter, (int64_t)0) : 0;
 	const bool is_wanted = p.is_outage || p.errors || (p.recovered && waited_for(s, after) > s->wait);
 
-	p.is_excused = !is_wanted && !driver_failed &&
-		       end - p.begin >= stall + (s->c->stall > 0 ? 0 : s->c->interval);
+	p.is_excused = !is_wanted && !driver_failed && end - p.begin >= shortest_freeze(s, stall, delay);
 	if (is_wanted || (p.is_excused && s->wait != INT64_MAX))
 		*GN_APPEND(s->found->all, s->found->n, s->found->cap) = p;
 }
@@ -291,7 +300,7 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 	const int64_t handshake = longest_handshake(&s);
 
 	for (size_t i = 0; i < c->n; i++)
-		if (requests[i].outcome == GN_PAST_OK)
+		if (gn_is_served(&requests[i]))
 			replies[n++] =
 				(struct reply){ requests[i].ended - GN_MIN(requests[i].connect, handshake),
 						i };

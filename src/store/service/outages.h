@@ -13,7 +13,7 @@ struct gn_pause {
 	struct gn_symptom symptom;
 	bool recovered; /* a successful reply ended the pause */
 	bool is_outage;
-	bool is_excused; /* it held up three requests, and only a tolerance keeps it from being an outage */
+	bool is_excused; /* it may be a freeze, and only a tolerance keeps it from being an outage */
 };
 
 struct gn_pauses {

@@ -9,7 +9,8 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 
 	GN_EACH_ROW (q, db,
 		     "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
-		     " (SELECT value FROM meta WHERE key = 'ended_ns'), name FROM client"
+		     " (SELECT value FROM meta WHERE key = 'ended_ns'), name, model = 'set'"
+		     " FROM client NATURAL LEFT JOIN (SELECT NULL AS model)" /* which older results lack */
 		     " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
 		     GN_ROW(gn_text(name)), r, err) {
 		*GN_APPEND(ret->all, ret->n, ret->cap) =
@@ -18,6 +19,7 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 						 .stall = gn_time_column(q, 2),
 						 .node = sqlite3_column_int64(q, 3),
 						 .reported = sqlite3_column_int(q, 4),
+						 .uses_set = sqlite3_column_int(q, 7),
 						 .run_end = gn_time_column(q, 5),
 						 .name = gn_strdup(gn_db_string(q, 6)) };
 	}
@@ -34,7 +36,7 @@ static int compare_first(const void *a, const void *b)
 
 static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 {
-	const char *outcome = (const char *)sqlite3_column_text(q, 3);
+	const char *outcome = (const char *)sqlite3_column_text(q, 3), *operation = gn_db_string(q, 7);
 
 	if (gn_grow(&c->requests, c->n, &c->cap, sizeof(*c->requests)))
 		return -ENOMEM;
@@ -44,13 +46,66 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	r->ended = r->sent + GN_MAX(gn_time_column(q, 2), (int64_t)0);
 	r->target = sqlite3_column_int(q, 4);
 	r->connect = gn_time_column(q, 6);
+	r->access = !strcmp(operation, "read")				    ? GN_READ_ACCESS
+		    : *operation && gn_has_word("write cas add", operation) ? GN_WRITE_ACCESS
+									    : GN_ANY_ACCESS;
+	r->failing = GN_ANY_ACCESS;
+	c->needs[GN_ANY_ACCESS] = true;
+	c->needs[r->access] |= r->access != GN_READ_ACCESS || !c->uses_set;
 	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
 		     : !strcmp(outcome, "ok")			? GN_PAST_OK
 		     : !strcmp(outcome, "timeout")		? GN_PAST_TIMED_OUT
+		     : !strcmp(outcome, "aborted")		? GN_PAST_ABORTED
 								: GN_PAST_FAILED;
 	if (r->outcome == GN_PAST_UNFINISHED && sqlite3_column_int(q, 5))
 		r->outcome = GN_PAST_DRIVER_FAILED;
 	return 0;
+}
+
+/* Find the end of the consecutive failures of one kind of access that begin with the request @first. Return:
+ * whether the requests around them have not failed. */
+static bool fails_alone(const struct gn_past_client *c, size_t first, size_t *ret_after)
+{
+	const struct gn_past_request *all = c->requests;
+	size_t i = first;
+
+	while (i < c->n && all[i].access == all[first].access && gn_has_failed(&all[i]))
+		i++;
+	*ret_after = i;
+	return !(first && gn_has_failed(&all[first - 1])) && !(i < c->n && gn_has_failed(&all[i]));
+}
+
+/*
+ * While one kind of @access keeps failing, the successes of the others do not end the outage. Mark those
+ * between two consecutive failures of that kind, and those after the last two. Two outages of the whole
+ * service are not joined in this way, because the kind may be too rare to have been tried between them.
+ */
+static void mark_partial_outages(struct gn_past_client *c, enum gn_access access)
+{
+	size_t failures = 0, after = 0;
+	bool was_alone = false;
+
+	for (size_t i = 0; i < c->n; i++) {
+		const struct gn_past_request *r = &c->requests[i];
+
+		if (r->access != access || i < after)
+			continue;
+		if (!gn_has_failed(r)) {
+			failures = 0;
+			continue;
+		}
+		const size_t from = after;
+		const bool is_alone = fails_alone(c, i, &after);
+
+		for (size_t k = from; failures && (is_alone || was_alone) && k < i; k++)
+			c->requests[k].failing = access;
+		failures += after - i;
+		c->needs[access] |= is_alone;
+		was_alone = is_alone;
+	}
+	c->needs[access] |= failures > 0;
+	for (size_t k = after; failures > 1 && was_alone && k < c->n; k++)
+		c->requests[k].failing = access;
 }
 
 int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
@@ -61,9 +116,10 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		return r;
 	GN_EACH_ROW (
 		q, db,
-		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver '), connect_ns"
+		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver '), connect_ns, operation"
 		" FROM request"
-		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns)" /* which older results lack */
+		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)" /* which older results
+										       lack */
 		,
 		GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
@@ -72,9 +128,12 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		if (c && add_request(c, q))
 			return gn_fail(err, -ENOMEM, "out of memory");
 	}
-	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++)
+	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++) {
 		if (c->n)
 			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
+		mark_partial_outages(c, GN_READ_ACCESS);
+		mark_partial_outages(c, GN_WRITE_ACCESS);
+	}
 	return r;
 }
 

@@ -5,28 +5,47 @@
 
 #include "store/reader.h"
 
+/* What the success of a request proves. A cas whose comparison failed proves neither reads nor writes. */
+enum gn_access { GN_ANY_ACCESS, GN_READ_ACCESS, GN_WRITE_ACCESS, GN_ACCESSES };
+
 struct gn_past_request {
 	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
 	enum {
 		GN_PAST_OK,
 		GN_PAST_FAILED,
 		GN_PAST_TIMED_OUT,
+		GN_PAST_ABORTED, /* an error, but a reply of a working server */
 		GN_PAST_UNFINISHED,
 		GN_PAST_DRIVER_FAILED
 	} outcome;
 	int32_t target;	 /* the ID of a node, or 0 */
 	int64_t connect; /* the time that the client took to open a connection for it */
+	enum gn_access access;
+	enum gn_access failing; /* the other kind of access if that was failing meanwhile, or GN_ANY_ACCESS */
 };
+
+/* Return whether the request @r ends an outage. */
+static inline bool gn_is_served(const struct gn_past_request *r)
+{
+	return (r->outcome == GN_PAST_OK || r->outcome == GN_PAST_ABORTED) && !r->failing;
+}
 
 static inline bool gn_has_failed(const struct gn_past_request *r)
 {
 	return r->outcome == GN_PAST_FAILED || r->outcome == GN_PAST_TIMED_OUT;
 }
 
+static inline bool gn_is_error(const struct gn_past_request *r)
+{
+	return gn_has_failed(r) || r->outcome == GN_PAST_ABORTED;
+}
+
 struct gn_past_client {
 	int64_t id, node;
 	char *name;
 	bool reported;			  /* a program makes the requests and reports them */
+	bool uses_set;			  /* its reads list a whole set, and are rare by default */
+	bool needs[GN_ACCESSES];	  /* the kinds of access that must be proven to work */
 	int64_t run_end;		  /* 0 if the run is in progress or was killed */
 	int64_t interval, stall;	  /* ns; 0 if unknown or not set */
 	struct gn_past_request *requests; /* sorted by .sent */

@@ -81,7 +81,8 @@ static void remember(struct gn_client *c, const struct gn_client_record *r)
 }
 
 void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
-			const struct gn_exchange_result *result, gn_time now)
+			enum gn_workload_function function, const struct gn_exchange_result *result,
+			gn_time now)
 {
 	const uint32_t number = (uint32_t)tag;
 	struct gn_client_record r = { .type = GN_CLIENT_REQUEST,
@@ -89,7 +90,9 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
 				      .number = number,
 				      .target = target,
 				      .latency = now - planned(c, number),
-				      .connect = result->connect };
+				      .connect = result->connect,
+				      .rejected = result->rejected,
+				      .operation.function = (uint8_t)function };
 
 	c->in_flight--;
 	if (result->local) {
@@ -98,6 +101,8 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
 	}
 	strcpy(r.text, result->detail);
 	gn_client_report(c, &r);
+	if (result->outcome == GN_REPLY_ABORTED)
+		return;
 	if (result->outcome != GN_REPLY_OK) {
 		gn_client_fail_over(c, tag);
 		gn_client_seek_state(c);
@@ -110,7 +115,8 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
 {
-	gn_client_complete(context, tag, gn_client_target(context, gn_failovers_of(tag)), result, gn_now());
+	gn_client_complete(context, tag, gn_client_target(context, gn_failovers_of(tag)), GN_WORKLOAD_ADD,
+			   result, gn_now());
 }
 
 static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)

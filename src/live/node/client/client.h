@@ -66,18 +66,19 @@ enum gn_operation_outcome {
 };
 
 struct gn_client_record {
-	uint8_t type;	 /* enum gn_client_record_type */
-	uint8_t outcome; /* enum gn_exchange_outcome, or enum gn_operation_outcome */
-	uint8_t unsent;	 /* 1: the client itself was unable to send the request */
-	uint32_t number; /* of the request, from 0; for GN_CLIENT_VERDICT, the number of unverified values */
-	uint32_t target; /* a node, or GN_NONE */
+	uint8_t type;	  /* enum gn_client_record_type */
+	uint8_t outcome;  /* enum gn_exchange_outcome, or enum gn_operation_outcome */
+	uint8_t unsent;	  /* 1: the client itself was unable to send the request */
+	uint8_t rejected; /* 1: the request was a cas whose comparison failed */
+	uint32_t number;  /* of the request, from 0; for GN_CLIENT_VERDICT, the number of unverified values */
+	uint32_t target;  /* a node, or GN_NONE */
 	gn_dur latency;
 	gn_dur connect;			   /* as in struct gn_exchange_result */
 	gn_dur lateness_p99, lateness_max; /* GN_CLIENT_DONE: of the client itself */
 	struct {
 		gn_time t; /* since the start of the run */
 		uint32_t round;
-		uint8_t function; /* enum gn_workload_function */
+		uint8_t function; /* enum gn_workload_function; a workload's request has it too */
 		char expected[GN_VALUE_TEXT_SIZE];
 	} operation;
 	char text[GN_DETAIL_TEXT + 56];
@@ -158,7 +159,8 @@ int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, stru
 /* Report the @result that the request of the timetable with @tag had at the time @now, and fail over if need
  * be. */
 void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
-			const struct gn_exchange_result *result, gn_time now);
+			enum gn_workload_function function, const struct gn_exchange_result *result,
+			gn_time now);
 
 /* The variables of one request. The struct must not be moved. */
 struct gn_request_variables {

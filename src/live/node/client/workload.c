@@ -254,7 +254,7 @@ static enum gn_operation_outcome classify(const struct gn_workload *w, const str
 	}
 	/* A server's error may contain any words, and says nothing about the comparison. */
 	if ((reply->status < 500 || plan->rejected.status) && passes(plan->rejected, op, reply)) {
-		*reply = (struct gn_exchange_result){ .reply = "" };
+		*reply = (struct gn_exchange_result){ .reply = "", .rejected = true };
 		return GN_OPERATION_REJECTED;
 	}
 	return reply->outcome ? GN_OPERATION_UNKNOWN : GN_OPERATION_OK;
@@ -282,7 +282,7 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
 	}
 	reply.connect = result->connect;
-	gn_client_complete(w->c, op->request, op->target, &reply, now);
+	gn_client_complete(w->c, op->request, op->target, op->function, &reply, now);
 }
 
 /* ---- final reads ---- */

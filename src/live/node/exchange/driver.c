@@ -265,7 +265,8 @@ static const char *take_result(struct driver_exchange *x, struct gn_json_span an
 {
 	const struct gn_json_span error = gn_json_span_member(answer, "error");
 	const bool has_cause = error.text && *error.text == '"' && error.n > 2;
-	const bool is_definite = gn_json_span_equals(type, "fail");
+	const bool is_aborted = gn_json_span_equals(type, "abort");
+	const bool is_definite = is_aborted || gn_json_span_equals(type, "fail");
 	struct gn_transfer *e = &x->e;
 
 	if (gn_json_span_equals(type, "ok")) {
@@ -275,7 +276,8 @@ static const char *take_result(struct driver_exchange *x, struct gn_json_span an
 		e->result.rejected = true;
 	} else {
 		e->result.no_effect = is_definite;
-		gn_exchange_fail(e, GN_REPLY_ERROR, "%.*s", has_cause ? (int)error.n - 2 : GN_DETAIL_TEXT,
+		gn_exchange_fail(e, is_aborted ? GN_REPLY_ABORTED : GN_REPLY_ERROR, "%.*s",
+				 has_cause ? (int)error.n - 2 : GN_DETAIL_TEXT,
 				 has_cause ? error.text + 1 : "the driver gave no cause");
 	}
 	gn_exchange_finish(e);
@@ -296,8 +298,8 @@ static const char *take_line(struct gn_driver *d, const char *text, size_t n)
 	if (!id || id > d->last_id)
 		return "an answer without the \"id\" of a request";
 	if (!gn_json_span_equals(type, "ok") && !gn_json_span_equals(type, "fail") &&
-	    !gn_json_span_equals(type, "info"))
-		return "an answer whose \"type\" is not ok, fail or info";
+	    !gn_json_span_equals(type, "info") && !gn_json_span_equals(type, "abort"))
+		return "an answer whose \"type\" is not ok, fail, info or abort";
 	if (slot->id != id) /* the request timed out long ago */
 		return NULL;
 	if (slot->is_answered)

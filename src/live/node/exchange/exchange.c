@@ -25,7 +25,7 @@ const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
 {
 	static const char *const names[GN_REPLY_OUTCOMES] = { "ok",    "timeout",     "refused",
 							      "reset", "unreachable", "unexpected",
-							      "error", "unfinished" };
+							      "error", "aborted",     "unfinished" };
 
 	return names[outcome];
 }

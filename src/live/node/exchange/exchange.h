@@ -23,6 +23,7 @@ enum gn_exchange_outcome {
 	GN_REPLY_UNREACHABLE,
 	GN_REPLY_UNEXPECTED, /* a reply with the wrong HTTP status, or one that `expect` does not match */
 	GN_REPLY_ERROR,	     /* any other failure, such as a command's exit status */
+	GN_REPLY_ABORTED,    /* the server rolled a transaction back because of a conflict */
 	GN_REPLY_UNFINISHED, /* cancelled by gn_exchanger_cancel() */
 	GN_REPLY_OUTCOMES
 };

@@ -246,8 +246,8 @@ static void take_error(struct sql_exchange *q, const PGresult *result)
 		return;
 	}
 	q->e.result.no_effect = !q->is_uncertain && is_definite(state);
-	gn_exchange_fail(&q->e, GN_REPLY_ERROR, "%s: %s", state,
-			 pq.PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY));
+	gn_exchange_fail(&q->e, gn_has_word("40001 40P01", state) ? GN_REPLY_ABORTED : GN_REPLY_ERROR,
+			 "%s: %s", state, pq.PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY));
 }
 
 /* A statement that cannot express its operation would make a healthy service look broken. */

@@ -280,8 +280,9 @@ static int find_outcome(const char *name, struct gn_err *err)
 	for (enum gn_exchange_outcome o = GN_REPLY_OK; o < GN_REPLY_UNFINISHED; o++)
 		if (!strcmp(gn_exchange_outcome_name(o), name))
 			return (int)o;
-	return gn_fail(err, -EINVAL,
-		       "the outcome must be ok, timeout, refused, reset, unreachable, unexpected or error");
+	return gn_fail(
+		err, -EINVAL,
+		"the outcome must be ok, timeout, refused, reset, unreachable, unexpected, error or aborted");
 }
 
 /* Validate the JSON object @report and log it for the main process. Return: 0 or -Exxx. */
