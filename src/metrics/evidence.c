@@ -500,12 +500,20 @@ int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 	return 0;
 }
 
-/* Any number of elections can hide behind a poll that hangs. */
+/* Any number of elections can hide behind a poll that hangs, or between polls that are far apart. */
 int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 		       struct gn_err *err GN_UNUSED)
 {
 	GN_EACH_OPTIONAL_ROW (q, db, hanging_polls, HANGING_AFTER(c->subject, 0))
 		widen(b, INFINITY, "%s", gn_db_string(q, 0));
+	GN_EACH_OPTIONAL_ROW (
+		q, db,
+		"SELECT name FROM state_source WHERE (?1 IS NULL OR name = ?1) AND interval_ns > ?2"
+		" AND name IN (SELECT name FROM state JOIN state_source USING (node, name) WHERE value = leader)",
+		GN_ROW(gn_text(c->subject), gn_integer(GN_BRIEF)))
+		widen(b, INFINITY,
+		      "an election can hide between two polls of %s; poll at least once a second",
+		      gn_db_string(q, 0));
 	return 0;
 }
 
