@@ -114,6 +114,19 @@ static bool reads_one_page(const struct analysis *s)
 	return true;
 }
 
+/* Return whether the first invented value is one that a client of another history has sent. */
+static bool shares_data(const struct analysis *s)
+{
+	for (const struct gn_anomaly *a = s->f.anomalies; a < s->f.anomalies + s->f.n_anomalies; a++)
+		if (a->property == GN_GUARANTEE_NO_INVENTED && a->value)
+			return gn_db_number(s->w->db,
+					    "SELECT count(*) FROM operation JOIN client ON id = client"
+					    " WHERE function != 'read' AND history != ? AND value = ?",
+					    GN_ROW(gn_text(s->name),
+						   gn_text(gn_history_text(&s->p.h, a->value)))) > 0;
+	return false;
+}
+
 /* Return why the history says nothing for or against the service, or NULL. */
 static const char *find_setup_error(const struct analysis *s)
 {
@@ -124,6 +137,8 @@ static const char *find_setup_error(const struct analysis *s)
 	GN_CLEANUP(gn_free_p) const struct gn_op **first = gn_alloc(h->n_texts + 1, sizeof(*first));
 	bool any_read = false, any_written = false, is_proven = false;
 
+	if (shares_data(s))
+		return "a read returned a value of another history; put $KEY into the requests, or give the clients the same \"history\"";
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
 		if (!is_read(op))
 			written[op->value] = true;
