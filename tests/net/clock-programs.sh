@@ -53,6 +53,19 @@ for way in "root gn run" "user as_user 0 gossipnet run" "guest gn run --kernel u
 	for left in $(output "$name" 4); do within "$name: the time left after a signal is the node's" "$left" 50 99; done
 done
 
+cat >auxv.py <<'P'
+import ctypes, struct
+AT_SYSINFO_EHDR, libc = 33, ctypes.CDLL(None)
+libc.getauxval.restype = ctypes.c_ulong
+saved = dict(struct.iter_unpack("QQ", open("/proc/self/auxv", "rb").read()))
+assert saved[AT_SYSINFO_EHDR] == libc.getauxval(AT_SYSINFO_EHDR)
+P
+cat >auxv.yaml <<Y
+$(nodes) [{name: n, command: exec sleep 999}]
+schedule: [{clock: +2h, node: n}, {node: n, run: /usr/bin/python3 auxv.py}]
+Y
+has "/proc/self/auxv names the node's vDSO too" "$(as_user 0 gossipnet run auxv.yaml --no-report -o auxv 2>&1)" '^1 of 1 command'
+
 # ---- Go, and pauses while programs start ----
 
 cat >go.yaml <<Y

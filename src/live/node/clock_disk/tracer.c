@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/user.h>
@@ -159,23 +160,61 @@ static int64_t map_file(struct trace *t, const char *path, uint64_t at, uint64_t
 	return address;
 }
 
-/* Return the address of AT_SYSINFO_EHDR's value, which follows the arguments and the environment; or 0. */
-static uint64_t find_vdso_entry(const struct trace *t)
+/* Return the address of the auxiliary vector, which follows the arguments and the environment. */
+static uint64_t find_auxv(const struct trace *t)
 {
-	uint64_t at = t->registers.rsp + 8 * (peek(t, t->registers.rsp) + 2), type;
+	uint64_t at = t->registers.rsp + 8 * (peek(t, t->registers.rsp) + 2);
 
 	while (peek(t, at))
 		at += 8;
-	for (at += 8; (type = peek(t, at)) != AT_NULL; at += 16)
-		if (type == AT_SYSINFO_EHDR)
-			return at + 8;
-	return 0;
+	return at + 8;
+}
+
+/* Return the address of the value of the type @wanted in the auxiliary vector at @at, or 0. */
+static uint64_t find_entry(const struct trace *t, uint64_t at, uint64_t wanted)
+{
+	for (uint64_t type; (type = peek(t, at)) != wanted; at += 16)
+		if (type == AT_NULL)
+			return 0;
+	return at + 8;
+}
+
+/* Some programs, such as those on Rust's rustix, read the kernel's copy of the auxiliary vector. Only
+ * PR_SET_MM_MAP changes it without privileges, and needs the whole layout of the process; see proc(5). */
+static void update_saved_auxv(struct trace *t, uint64_t auxv)
+{
+	char text[1024];
+	char *at = strrchr(gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/stat", (int)t->call.thread),
+			   ')');
+	uint64_t field[52] = { 0 };
+
+	for (size_t i = 3; at && i < GN_ARRAY_LEN(field) && (at = strchr(at + 1, ' ')); i++)
+		field[i] = strtoull(at, NULL, 10);
+	const struct prctl_mm_map map = { .start_code = field[26],
+					  .end_code = field[27],
+					  .start_stack = field[28],
+					  .start_data = field[45],
+					  .end_data = field[46],
+					  .start_brk = field[47],
+					  .brk = field[47],
+					  .arg_start = field[48],
+					  .arg_end = field[49],
+					  .env_start = field[50],
+					  .env_end = field[51],
+					  .auxv = (void *)(uintptr_t)auxv,
+					  .auxv_size = (uint32_t)(find_entry(t, auxv, AT_NULL) + 8 - auxv),
+					  .exe_fd = UINT32_MAX };
+	const uint64_t copy = t->registers.rsp - RED_ZONE - sizeof(map);
+
+	if (poke(t, copy, &map, sizeof(map)))
+		inject(t, SYS_prctl, (uint64_t[6]){ PR_SET_MM, PR_SET_MM_MAP, copy, sizeof(map) });
 }
 
 /* The thread is stopped before the first instruction of a new program. Return: NULL, or why that failed. */
 static const char *replace_vdso(struct trace *t)
 {
-	const uint64_t start = t->registers.rip, code = peek(t, start), entry = find_vdso_entry(t);
+	const uint64_t start = t->registers.rip, code = peek(t, start);
+	const uint64_t auxv = find_auxv(t), entry = find_entry(t, auxv, AT_SYSINFO_EHDR);
 	uint64_t blocked, all = UINT64_MAX;
 
 	if (t->registers.cs != CODE_SEGMENT)
@@ -191,7 +230,9 @@ static const char *replace_vdso(struct trace *t)
 		image > 0 && map_file(t, GN_CLOCK_DISK_SETTINGS, page, GN_VDSO_SIZE, PROT_READ) > 0 &&
 		poke(t, page - sizeof(clock), &clock, sizeof(clock)) && poke(t, entry, &image, sizeof(image));
 
-	if (!is_done && image > 0) /* reach.c looks for the mapping */
+	if (is_done)
+		update_saved_auxv(t, auxv);
+	else if (image > 0) /* reach.c looks for the mapping */
 		inject(t, SYS_munmap, (uint64_t[6]){ (uint64_t)image, 2 * GN_VDSO_SIZE });
 	request(t, PTRACE_POKETEXT, start, code);
 	request(t, PTRACE_SETSIGMASK, sizeof(all), (uintptr_t)&blocked);
