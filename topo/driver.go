@@ -15,14 +15,22 @@ import (
 
 const cas = `"if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('set', KEYS[1], ARGV[2]) end"`
 
+const connections = 32 // to each server; without a bound, a stall would flood it with connections
+
 type request struct {
 	ID                          uint64
 	Op, Key, Value, Old, Target string
 	Timeout                     float64
 }
 
-func execute(r request) (kind string, value, cause any) {
+func execute(r request, pool chan struct{}) (kind string, value, cause any) {
 	timeout := time.Duration(r.Timeout * float64(time.Second))
+	select {
+	case pool <- struct{}{}:
+		defer func() { <-pool }()
+	case <-time.After(timeout):
+		return "fail", nil, "no connection became free"
+	}
 	server, err := net.DialTimeout("tcp", r.Target+":6379", timeout)
 	if err != nil {
 		return "fail", nil, err.Error() // nothing was sent
@@ -51,6 +59,7 @@ func answer(r request, kind string, value, cause any) {
 }
 
 func main() {
+	pools := map[string]chan struct{}{}
 	for input := json.NewDecoder(os.Stdin); ; { // this loop never waits for the service
 		var r request
 		if input.Decode(&r) != nil {
@@ -58,7 +67,11 @@ func main() {
 		} else if r.Op == "ping" {
 			answer(r, "ok", nil, nil)
 		} else {
-			go func() { kind, value, cause := execute(r); answer(r, kind, value, cause) }()
+			if pools[r.Target] == nil {
+				pools[r.Target] = make(chan struct{}, connections)
+			}
+			pool := pools[r.Target]
+			go func() { kind, value, cause := execute(r, pool); answer(r, kind, value, cause) }()
 		}
 	}
 }

@@ -6,18 +6,23 @@ import os
 import socket
 import sys
 import threading
+import time
 import traceback
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 CAS = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('set', KEYS[1], ARGV[2]) end"
 COMMANDS = {"read": "GET {key}", "write": "SET {key} {value}", "cas": 'EVAL "%s" 1 {key} {old} {value}' % CAS}
+CONNECTIONS = 32  # to each server; without a bound, a stall would flood it with connections
 output, own = threading.Lock(), threading.local()
 
 
 def execute(request: dict[str, Any]) -> dict[str, Any]:
     target = request["target"]
-    try:  # each thread has its own connections
+    if time.monotonic() > request["deadline"]:
+        return {"type": "fail", "error": "no connection became free"}
+    try:  # each thread has its own connection
         server = vars(own).pop(target, None) or socket.create_connection((target, 6379), request["timeout"])
     except OSError as error:
         return {"type": "fail", "error": str(error)}  # nothing was sent
@@ -46,9 +51,10 @@ def answer(request: dict[str, Any]) -> None:
         print(json.dumps({"id": request["id"], **result}), flush=True)
 
 
-threads = ThreadPoolExecutor(max_workers=1000)
+pools: dict[str, ThreadPoolExecutor] = defaultdict(lambda: ThreadPoolExecutor(CONNECTIONS))
 for request in map(json.loads, sys.stdin):  # this loop never waits for the service
     if request["op"] == "ping":
         answer(request)
     else:
-        threads.submit(answer, request)
+        request["deadline"] = time.monotonic() + request["timeout"]
+        pools[request["target"]].submit(answer, request)
