@@ -48,7 +48,7 @@ same "the rows" "$(sql run/run.db "SELECT entry, t_ns / 1000000, what, target, r
 20|17000|cut|[n3, idle]|it dropped no packet|0
 21|40000|kill|n4|the run ended before it was due|1"
 same "the summary has a line for each" "$(grep -c '^warning: .* had no effect: ' <<<"$summary")" 11
-same "faults that did not happen come first" "$(grep 'had no effect' <<<"$summary" | sed -n '1p; 4,5p')" \
+same "faults that did not happen come first" "$(grep 'had no effect' <<<"$summary" | sed -n '1p; 3,4p')" \
 	"warning: restart n3 at 3 s had no effect: it runs; correct that entry, or raise the duration
 warning: kill n4 at 40 s had no effect: the run ended before it was due; correct that entry, or raise the duration
 warning: resume n3 at 3 s had no effect: it does not sleep"
