@@ -29,6 +29,7 @@ outcome() { sql "$1/run.db" "SELECT outcome, reason FROM grade; SELECT value FRO
 roll='until: done, schedule: [{roll: n, settle: 10ms}]'
 try loop loop 'duration: 4s' &
 try once once 'duration: 4s' 'start: 10ms' &
+try dead loop 'duration: 4s' 'expect: any, max_restarts: 2' &
 try rollback good 'duration: 4s, schedule: [{roll: n, environment: {V: broken}}]' &
 for version in signal panic good; do try $version $version "$roll"; done
 try tolerated signal "$roll" 'expect: any'
@@ -38,6 +39,7 @@ wait
 has "a program that keeps crashing is not ready" "$(outcome loop)" '^failed.*crashed [0-9]+ times, .* status 3; last output: up$'
 has "the summary counts its crashes" "$(cat loop.said)" '^n crashed [0-9]+ times, first at .* status 3; last output: up$'
 same "one that has recovered is ready" "$(outcome once) $(sql once/run.db 'SELECT kind FROM crash')" 'passed| unexpected'
+has "one that stays down is not" "$(outcome dead)" '^unjudged.*nothing has restarted .* crashed'
 has "an unfinished roll names the crashes" "$(outcome rollback)" \
 	'roll stopped .* crashed [0-9]+ times, .* status 1; last output: the data is from a later version of this program$'
 has "a crash while stopping ends a roll" "$(outcome signal)" 'roll stopped .* signal 11 .* stopping; last output: draining$'

@@ -93,11 +93,16 @@ struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c
 	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++) {
 		const struct gn_node *n = &c->o.topology->nodes[v];
 		const enum gn_node_status status = n->program ? status_of(c, v) : GN_STATUS_STOPPED;
-		const struct gn_crashes *crashes = status == GN_STATUS_READY || status == GN_STATUS_UNREADY
-							   ? gn_collector_crashes(c->o.collector, v, stretch)
-							   : NULL;
+		const bool runs = status == GN_STATUS_READY || status == GN_STATUS_UNREADY;
+		const bool has_died = n->program && status == GN_STATUS_STOPPED &&
+				      !gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, v);
+		const struct gn_crashes *crashes =
+			runs || has_died ? gn_collector_crashes(c->o.collector, v, runs ? stretch : 0) : NULL;
 
-		if (crashes && crashes->kind != GN_CRASH_WHILE_STOPPING)
+		if (crashes && has_died)
+			gn_judge(&j, GN_CHECK_UNJUDGED, "nothing has restarted the program of %s, which %s",
+				 n->name, crashes->text.text);
+		else if (crashes && crashes->kind != GN_CRASH_WHILE_STOPPING)
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s %s", n->name, crashes->text.text);
 		else if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s has not exited", n->name);
