@@ -610,7 +610,7 @@ static int examine_recovery(const struct observation *o)
 			 "the client %s had %d outages after %.3f s, for most of the time", c->name,
 			 (int)outages, in_seconds(times.stretch));
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
-		if (c->needs[access])
+		if (c->needs[access] || (access == GN_READ_ACCESS && c->n_reads))
 			doubt_last_requests(o, access, &times);
 	if (crash)
 		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+enum { RARE_READS = 6 }; /* the reads of a set are rare if at most one of so many requests is a read */
+
 static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
 	int r = 0;
@@ -52,6 +54,7 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	r->failing = GN_ANY_ACCESS;
 	c->needs[GN_ANY_ACCESS] = true;
 	c->needs[r->access] |= r->access != GN_READ_ACCESS || !c->uses_set;
+	c->n_reads += r->access == GN_READ_ACCESS;
 	r->outcome = !outcome || !strcmp(outcome, "unfinished") ? GN_PAST_UNFINISHED
 		     : !strcmp(outcome, "ok")			? GN_PAST_OK
 		     : !strcmp(outcome, "timeout")		? GN_PAST_TIMED_OUT
@@ -131,6 +134,7 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++) {
 		if (c->n)
 			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
+		c->needs[GN_READ_ACCESS] |= c->n_reads > c->n / RARE_READS;
 		mark_partial_outages(c, GN_READ_ACCESS);
 		mark_partial_outages(c, GN_WRITE_ACCESS);
 	}

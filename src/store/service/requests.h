@@ -49,7 +49,7 @@ struct gn_past_client {
 	int64_t run_end;		  /* 0 if the run is in progress or was killed */
 	int64_t interval, stall;	  /* ns; 0 if unknown or not set */
 	struct gn_past_request *requests; /* sorted by .sent */
-	size_t n, cap;
+	size_t n, cap, n_reads;
 };
 
 struct gn_past_clients {

@@ -106,6 +106,21 @@ static uint32_t draw_key(struct gn_rand *rand, uint32_t keys)
 	return (uint32_t)gn_rand_below(rand, keys > HOT_KEYS && gn_rand_below(rand, 2) ? HOT_KEYS : keys);
 }
 
+/* The multiples of the golden ratio are spread evenly, and never repeat. Independent draws would leave long
+ * periods without a read or without a write, in which a check cannot rule out an outage. */
+static enum gn_workload_function draw_function(const struct gn_workload *w, uint32_t number)
+{
+	const uint32_t golden = 0x9e3779b9;
+	const uint32_t offset =
+		(uint32_t)gn_rand_seed(w->c->o->topology->seed, GN_RAND_WORKLOAD, w->c->o->instance);
+	uint64_t left = (uint64_t)(offset + number * golden) * w->total_weight >> 32;
+	enum gn_workload_function f = 0;
+
+	while (left >= w->plan->operations[f].weight)
+		left -= w->plan->operations[f++].weight;
+	return f;
+}
+
 void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_time deadline)
 {
 	const struct gn_operation_plan *plans = w->plan->operations;
@@ -116,8 +131,7 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 	gn_rand_init(&rand, w->c->o->topology->seed, GN_RAND_WORKLOAD,
 		     (uint64_t)w->c->o->instance << 32 | number);
 	op.key = draw_key(&rand, w->plan->keys);
-	for (uint64_t left = gn_rand_below(&rand, w->total_weight); left >= plans[op.function].weight;)
-		left -= plans[op.function++].weight;
+	op.function = draw_function(w, number);
 	if (!number && plans[GN_WORKLOAD_READ].weight) /* this reveals data from before the run */
 		op.function = GN_WORKLOAD_READ;
 	if (op.function == GN_WORKLOAD_CAS && !*w->seen[op.key].latest)
