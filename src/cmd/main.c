@@ -311,6 +311,8 @@ int main(int argc, char **argv)
 	}
 	const struct gn_command_row *c = find_command(argv[1]);
 
+	if (c && !strcmp(c->name, "judge")) /* its status 1 is a verdict, and even parsing needs memory */
+		gn_failure_status = 2;
 	int status = c ? run_command(c, argc - 1, argv + 1, &err) : fail_unknown_command(argv[1], &err);
 
 	if (status < 0 && *err.text)

@@ -280,7 +280,6 @@ int cmd_judge(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	struct gn_err cause;
 	size_t n = 0;
 
-	gn_failure_status = JUDGE_REFUSED;
 	int r = read_history_file(argv[1], &text, &n, err);
 
 	if (r)

@@ -154,7 +154,7 @@ same "a failure to write is no violation" $? 2
 # Memory runs out in the reader or in a checker. A sanitizer cannot start under such a limit.
 if (ulimit -v 200000 && "$GN" --version) &>/dev/null; then
 	seq 50000 | sed -E 's/.*/0 :invoke :write &\n0 :ok :write &\n1 :invoke :read nil\n1 :ok :read &/' >big
-	statuses=$(for kilobytes in {8000..200000..2000}; do
+	statuses=$(for kilobytes in {8000..16000..50} {18000..200000..2000}; do
 		(ulimit -v "$kilobytes" && "$GN" --version) &>/dev/null || continue
 		(ulimit -v "$kilobytes" && "$GN" judge big) &>/dev/null && echo 0 && break
 		echo $?
