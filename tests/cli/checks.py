@@ -44,7 +44,6 @@ def gap(t=1e9, node="NULL", entry="NULL", hides="all", causes=""):
             f" nullif('{hides}', ''), nullif('{causes}', ''));")
 
 
-
 def mixed(outcome="ok", where="0", model="register", every=4):
     """Every fourth request is the rare operation. It has the outcome where the condition holds."""
     rare, usual = ("write", "read") if model == "register" else ("read", "add")

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# A crash is reported with its count, status and last output: under a restart policy, in a roll and at the end.
+# A crash is reported with its count, status and last output: before a restart, in a roll and at the end.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 need_root

@@ -157,7 +157,7 @@ final_reads standby 2 'spread: true, add: {http: "http://s2/put/all/$VALUE"},
   read: {weight: 1, http: "http://$TARGET/standby/-", value: {json: /*}}' >/dev/null
 same "but not for a replica that has always refused reads" "$(last_read standby 't_ns < 20e9')" 1
 set_keys='add: {http: "http://s2/put/all/$VALUE"}, read: {http: "http://s2/standby/$TARGET", value: {json: /*}}'
-final_reads shared 2 "$set_keys}, {name: x, history: x, node: c1, timeout: 60s, model: set, $set_keys" >/dev/null
+final_reads shared 2 "$set_keys}, {name: x, history: x, node: c1, target: s, timeout: 60s, model: set, $set_keys" >/dev/null
 has "two histories that use one set are not blamed" \
 	"$(sql shared/run.db "SELECT DISTINCT outcome, doubt FROM consistency WHERE property = 'no_invented_values'" | paste -s)" \
 	'^unjudged.a read returned a value of another history[^|]*$'

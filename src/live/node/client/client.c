@@ -297,7 +297,7 @@ static void on_order(struct gn_descriptor *d)
 {
 	struct process *p = d->context;
 	struct gn_client *c = &p->c;
-	struct gn_client_order order;
+	struct gn_client_order order = { 0 };
 	GN_CLEANUP(gn_close_p) int file = -1;
 
 	if (!gn_receive_with_fd(d->fd, &order, sizeof(order), &file) || order.type == GN_CLIENT_ABORT) {
