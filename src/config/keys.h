@@ -210,7 +210,7 @@ struct gn_raw_node {
 	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
 	struct gn_field faults, expendable, monotonic_offset;
-	struct gn_field ports;
+	struct gn_field ports, ports_from;
 	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf, sidecar_of;
 	struct gn_field gateway, routes, multihomed, forwards, interfaces, arp, drop, dns, nameserver, stp,
 		priority;
@@ -280,7 +280,7 @@ struct gn_raw_capture {
 
 struct gn_raw_topology {
 	struct gn_raw raw;
-	struct gn_field resource_interval, port_names;
+	struct gn_field resource_interval, port_names, ports_from;
 	struct gn_field folder; /* working directory of scheduled commands */
 	struct gn_field clients, compose, regions, hunt;
 	struct gn_field networks;

@@ -16,7 +16,7 @@
 /* clang-format off */
 /*
  * VERB(constant, name, (members of its struct gn_key in keys.c), members of its struct gn_verb)
- * END(constant, name, members): an action that only ends a fault after `for`, and has no key.
+ * END(constant, name, members): an action that only ends faults, and has no key.
  */
 #define GN_VERBS(VERB, END) \
 	VERB(SET, "set", \
@@ -180,7 +180,9 @@
 	      .synonyms = "wait"), \
 	     .targets = GN_ACTS_ON_NOTHING) \
 	END(RESET, "reset", .targets = GN_ACTS_ON_LINKS, .kind = GN_FAULT_SET) \
-	END(UNCUT, "uncut", .targets = GN_ACTS_ON_SETS, .kind = GN_FAULT_CUT, .is_stamped_before = true)
+	END(UNCUT, "uncut", .targets = GN_ACTS_ON_SETS, .kind = GN_FAULT_CUT, .is_stamped_before = true) \
+	END(CLEAR, "clear", .targets = GN_ACTS_ON_NOTHING, .clears = true, .example = "", \
+	    .summary = "end all manual faults")
 
 /*
  * The kinds of fault that a hunt draws; a verb can have several. Append new kinds, because a seed selects

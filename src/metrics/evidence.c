@@ -664,12 +664,24 @@ int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct
 
 /* ---- gaps ---- */
 
+/* What the checks of the client or state ?1 depend on, or all checks if that is NULL. */
+static const char subjects[] =
+	"SELECT -id FROM client WHERE ?1 IS NULL OR name = ?1 OR history IN (SELECT history FROM client WHERE name = ?1)"
+	" UNION " GN_OF_STATES
+	" UNION SELECT id FROM node WHERE ?1 IS NULL AND (member NOT NULL OR NOT EXISTS"
+	" (SELECT 1 FROM client UNION SELECT 1 FROM state_source UNION SELECT 1 FROM node WHERE member NOT NULL))";
+
 /* Return whether a slow network alone can fail the check @c. */
 static bool limits_timing(const struct gn_check *c)
 {
 	if (c->kind->claim != GN_CLAIM_BOUND)
 		return false;
 	return gn_metrics[gn_metric_find(c->kind->metric)].unit != GN_IN_COUNT;
+}
+
+static bool covers_all_nodes(const struct gn_check *c)
+{
+	return c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_READY;
 }
 
 /* Return whether all faults that began at @t are unrelated, and there is such a fault. */
@@ -691,15 +703,8 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 	static const char gaps[] =
 		"SELECT " GN_GAP_TEXT_SQL
 		", n.id, t_ns, entry FROM gap LEFT JOIN node AS n ON id = node AND n.kind = 'host'"
-		" WHERE iif(?1, causes, hides) IN ('all', ?2) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
-	static const char subjects[] =
-		"SELECT -id FROM client WHERE ?1 IS NULL OR name = ?1 OR history IN (SELECT history FROM client WHERE name = ?1)"
-		" UNION " GN_OF_STATES
-		" UNION SELECT id FROM node WHERE ?1 IS NULL AND (member NOT NULL OR NOT EXISTS"
-		" (SELECT 1 FROM client UNION SELECT 1 FROM state_source UNION SELECT 1 FROM node WHERE member NOT NULL))";
+		" WHERE iif(?1, causes, hides) IN ('all', 'records', ?2) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
 	const bool has_failed = j->outcome == GN_CHECK_FAILED;
-	const bool covers_all_nodes =
-		c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_READY;
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	int r = 0;
 
@@ -718,12 +723,30 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 				: !gn_is_related(&f, sqlite3_column_int64(q, 1));
 		const struct gn_judgment before = *j;
 
-		if (is_unrelated && !covers_all_nodes)
+		if (is_unrelated && !covers_all_nodes(c))
 			continue;
 		j->outcome = GN_CHECK_PASSED;
 		gn_judge(j, GN_CHECK_UNJUDGED, "%s%s%s", gn_db_string(q, 0),
 			 has_failed ? "; this may have caused the result: " : "", before.why);
 		break;
 	}
+	return r;
+}
+
+int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct gn_err *err)
+{
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
+
+	for (const struct gn_check *c = t->checks; c < t->checks + t->n_checks; c++)
+		if (!gn_check_is_bound(c) || covers_all_nodes(c))
+			return 0;
+	int r = gn_recorded_faults_read(db, &f, err) ?: gn_faults_select(db, &f, subjects, GN_NULL, err);
+
+	for (size_t i = 0; !r && i < f.n_every; i++)
+		if (!f.every[i].is_related)
+			r = gn_db_add_gap(db,
+					  (struct gn_gap){ GN_GAP_UNRELATED_FAULT, f.every[i].begin, GN_NONE,
+							   .subject = f.every[i].title },
+					  err);
 	return r;
 }

@@ -23,4 +23,7 @@ int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct
 int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, struct gn_judgment *j,
 		  struct gn_err *err);
 
+/* Record a gap for each fault that cannot affect any check of @t. */
+int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct gn_err *err);
+
 #endif

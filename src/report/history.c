@@ -38,6 +38,8 @@ struct step {
 	const struct gn_action *action;
 	gn_time at; /* GN_NEVER if the step waits for a command that never finished */
 	uint32_t fault, index;
+	gn_time requested; /* when the user asked for a manual step; otherwise GN_NEVER */
+	bool is_end;	   /* the step ends the fault of its action */
 };
 
 struct steps {
@@ -52,11 +54,11 @@ static void steps_done(struct steps *s)
 	free(s->of);
 }
 
-static void add_steps(struct steps *s, const struct gn_action *actions, uint32_t n)
+static void add_steps(struct steps *s, const struct gn_action *actions, uint32_t n, gn_time requested)
 {
 	for (const struct gn_action *a = actions; a < actions + n; a++) {
 		const struct step step = { a, a->after ? GN_NEVER : a->at, s->next_fault + a->fault,
-					   (uint32_t)s->n };
+					   (uint32_t)s->n, .requested = requested };
 
 		if (!a->selection) /* otherwise, the table `choice` has what really happened */
 			*GN_APPEND(s->of, s->n, s->cap) = step;
@@ -81,12 +83,12 @@ static int resolve_step_times(struct steps *s, sqlite3 *db, struct gn_err *err)
 }
 
 /* Take over actions that were planned during the run. */
-static void add_planned(struct steps *s, struct gn_actions planned)
+static void add_planned(struct steps *s, struct gn_actions planned, gn_time requested)
 {
 	struct gn_past *h = s->history;
 
 	*GN_APPEND(h->interactive, h->n_interactive, h->cap_interactive) = planned;
-	add_steps(s, planned.actions, planned.n);
+	add_steps(s, planned.actions, planned.n, requested);
 }
 
 /* An entry that cannot be planned is assumed to have had no effect. */
@@ -99,7 +101,24 @@ static void add_manual_entry(void *steps, const struct gn_manual_entry *entry)
 		return;
 	for (uint32_t i = 0; i < made.n; i++)
 		made.actions[i].at += (gn_dur)(entry->t - entry->planned);
-	add_planned(s, made);
+	add_planned(s, made, (gn_time)entry->planned);
+}
+
+/* Cancel or end the manual steps that were requested before a GN_CLEAR_ENTRY, which took effect at @t. */
+static void clear_steps(struct steps *s, gn_time requested, gn_time t)
+{
+	for (size_t i = 0, n = s->n; i < n; i++) {
+		const struct step step = s->of[i];
+
+		if (step.requested > requested)
+			continue;
+		s->of[i].requested = GN_NEVER;
+		if (step.at > t)
+			s->of[i].at = GN_NEVER;
+		else if (gn_action_lasts(step.action))
+			*GN_APPEND(s->of, s->n, s->cap) =
+				(struct step){ step.action, t, step.fault, UINT32_MAX, GN_NEVER, true };
+	}
 }
 
 /* ---- entries with selectors ---- */
@@ -130,7 +149,7 @@ static void add_choice(struct gn_past *h, struct steps *s, sqlite3_stmt *q)
 
 	if (selection && !gn_selection_recall(t, selection, gn_db_text(q, 3), &h->choices, &choice) &&
 	    !gn_selection_plan(t, selection, choice, at, &made, NULL))
-		add_planned(s, made);
+		add_planned(s, made, entry ? GN_NEVER : at);
 }
 
 /* ---- replay ---- */
@@ -228,7 +247,7 @@ static void replay(struct gn_past *h, struct steps *s)
 	if (s->n)
 		qsort(s->of, s->n, sizeof(*s->of), by_time);
 	for (size_t i = 0; i < s->n && s->of[i].at != GN_NEVER; i++) {
-		struct gn_action a = *s->of[i].action;
+		struct gn_action a = s->of[i].is_end ? gn_action_end(s->of[i].action, 0) : *s->of[i].action;
 
 		a.at = s->of[i].at;
 		a.fault = s->of[i].fault;
@@ -250,7 +269,7 @@ int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct
 	}
 	if (!ret->topology->ideal)
 		gn_paths_init(&ret->ways, ret->topology);
-	add_steps(&steps, ret->topology->actions, ret->topology->n_actions);
+	add_steps(&steps, ret->topology->actions, ret->topology->n_actions, GN_NEVER);
 	r = resolve_step_times(&steps, db, err);
 	if (!r)
 		r = gn_run_manual_entries(db, add_manual_entry, &steps, err);
@@ -259,6 +278,9 @@ int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct
 		     " WHERE t_ns >= 0 AND nodes IS NOT NULL ORDER BY rowid",
 		     GN_NO_ARGS, r, err)
 		add_choice(ret, &steps, q);
+	GN_EACH_ROW (q, db, "SELECT planned_ns, t_ns FROM manual_entry WHERE text = ? ORDER BY rowid",
+		     GN_ROW(gn_text(GN_CLEAR_ENTRY)), r, err)
+		clear_steps(&steps, (gn_time)sqlite3_column_int64(q, 0), (gn_time)sqlite3_column_int64(q, 1));
 	if (!r)
 		replay(ret, &steps);
 	return r;

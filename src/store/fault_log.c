@@ -29,6 +29,7 @@ struct row {
 struct known_fault {
 	const struct gn_action *action; /* the action that started the fault, or NULL */
 	bool open;			/* the fault has a row without an end */
+	uint32_t row;			/* the ID of that row */
 };
 
 struct gn_fault_log {
@@ -270,6 +271,7 @@ static void begin_row(struct gn_fault_log *log, const struct gn_executed_action 
 		log->separating = row->id;
 	if (lasts) {
 		log->known[a->fault].open = true;
+		log->known[a->fault].row = row->id;
 		watch(log, row);
 	} else {
 		free_row(row);
@@ -353,7 +355,7 @@ static void find_uncovered(struct gn_fault_log *log, const struct gn_executed_ac
 static void remember(struct gn_fault_log *log, const struct gn_action *a)
 {
 	while (log->n_known <= a->fault)
-		GN_APPEND(log->known, log->n_known, log->cap_known)->action = NULL;
+		*GN_APPEND(log->known, log->n_known, log->cap_known) = (struct known_fault){ 0 };
 	log->known[a->fault].action = a;
 }
 
@@ -387,6 +389,13 @@ void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action 
 	update_rows(log, &ordered);
 	if (separates)
 		gn_separation_log_update(log->separation, log->active, ordered.t, log->separating);
+}
+
+uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action *a)
+{
+	const struct known_fault *k = a->fault < log->n_known ? &log->known[a->fault] : NULL;
+
+	return k && k->action == a && k->open ? k->row : GN_NONE;
 }
 
 /* ---- the table choice ---- */

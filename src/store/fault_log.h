@@ -32,6 +32,9 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 /* Write the rows of the faults that an action starts, ends or brings back into effect. */
 void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e);
 
+/* Return the ID, from 0, of the open row of the fault that @a started, or GN_NONE. */
+uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action *a);
+
 /* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
  * one. Either @choice or @failure is NULL. */
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,

@@ -4,12 +4,19 @@
 /* clang-format off */
 static const struct kind {
 	const char *name, *problem, *remedy;
-	const char *hides, *causes; /* the failures of which checks: "all", "timing" or NULL */
+	const char *hides, *causes; /* the failures of which checks; see the table gap in gossipnet-results(5) */
 } kinds[] = {
 	[GN_GAP_MISSED_FAULT] = { "missed fault", NULL, "correct that entry, or raise the duration", .hides = "all" },
 	[GN_GAP_IDLE_DISK_FAULT] = { "idle disk fault", NULL, "check its node and path, or let it last longer", .hides = "all" },
 	[GN_GAP_IDLE_PORT_FAULT] = { "idle port fault", NULL, "check the port, or let the fault last longer", .hides = "all" },
+	[GN_GAP_IDLE_NETWORK_FAULT] = { "idle network fault", "met no packet", "check its nodes, or let it last longer" },
+	[GN_GAP_UNRELATED_FAULT] = { "unrelated fault", "is related to no client, state or member, so no check covers it",
+		"check its nodes" },
 	[GN_GAP_FUTILE_ACTION] = { "futile action" },
+	[GN_GAP_BYPASSED_FAULT] = { "bypassed fault", "met no packet, because published ports bypass the links",
+		"name the client's node in the key \"ports_from\", or with --in", .hides = "test" },
+	[GN_GAP_BYPASSED_LINK] = { "bypassed link", "did not affect the requests to a published port of that node",
+		"name the client's node in the key \"ports_from\", or with --in" },
 	[GN_GAP_MAPPED_FILE] = { "mapped file", "was not rolled back, because it has had a writable mapping or is unreadable",
 		"turn off the program's use of mmap, or keep a scratch file in /dev/shm", .hides = "all" },
 	[GN_GAP_SPARED_FILE] = { "spared file", "was not rolled back, because it is not the node's own",
@@ -20,23 +27,32 @@ static const struct kind {
 		"let the sync errors last until the power loss", .hides = "all" },
 	[GN_GAP_PERIODIC_TIMER] = { "periodic timer", "has used a periodic timer, which keeps its rate when a drift begins or ends",
 		"step its clock instead", .hides = "all" },
+	[GN_GAP_FILE_TIMES] = { "file times", "does not apply to the times of files",
+		"a program that checks the age of a new file may fail for that reason alone" },
 	[GN_GAP_NETEM_BACKLOG] = { "netem backlog", "rose, but netem sends a backlog at the old rate, which prolongs any congestion",
 		"use --shaper user", .causes = "timing" },
 	[GN_GAP_UNSEEN_TARGET] = { "unseen target", NULL, "compare that value with the table \"state\"",
-		.hides = "all", .causes = "all" },
-	[GN_GAP_LOST_RECORDS] = { "lost records", "lost records", "log less, or use fewer nodes", .hides = "all" },
+		.hides = "records", .causes = "all" },
+	[GN_GAP_LOST_RECORDS] = { "lost records", "lost records", "log less, or use fewer nodes", .hides = "records" },
 	[GN_GAP_UNSENT_REQUESTS] = { "unsent requests", "was unable to send some of its requests",
-		"see the verdict for the cause", .hides = "all" },
+		"see the verdict for the cause", .hides = "records" },
 };
 /* clang-format on */
 
+/* The row lasts until the end of the enclosing block. */
+#define ROW_OF(gap, k)                                                                                     \
+	GN_ROW((gap).t == GN_GAP_UNTIMED ? GN_NULL : gn_integer((gap).t), gn_id((gap).node),               \
+	       (gap).entry ? gn_integer((gap).entry) : GN_NULL, gn_text((k).name), gn_text((gap).subject), \
+	       gn_text((gap).problem ?: (k).problem), gn_text((k).remedy), gn_text((k).hides),             \
+	       gn_text((k).causes))
+
 void gn_store_gap(struct gn_store *s, struct gn_gap gap)
 {
-	const struct kind *kind = &kinds[gap.kind];
+	gn_store_row(s, GN_TABLE_GAP, ROW_OF(gap, kinds[gap.kind]));
+}
 
-	gn_store_row(s, GN_TABLE_GAP,
-		     GN_ROW(gap.t == GN_GAP_UNTIMED ? GN_NULL : gn_integer(gap.t), gn_id(gap.node),
-			    gap.entry ? gn_integer(gap.entry) : GN_NULL, gn_text(kind->name),
-			    gn_text(gap.subject), gn_text(gap.problem ?: kind->problem),
-			    gn_text(kind->remedy), gn_text(kind->hides), gn_text(kind->causes)));
+int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err)
+{
+	return gn_db_execute(db, "INSERT INTO gap VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			     ROW_OF(gap, kinds[gap.kind]), err);
 }

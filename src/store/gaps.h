@@ -7,18 +7,24 @@
 #ifndef GN_STORE_GAPS_H
 #define GN_STORE_GAPS_H
 
+#include "store/reader.h"
 #include "store/store.h"
 
 enum gn_gap_kind {
 	GN_GAP_MISSED_FAULT,
 	GN_GAP_IDLE_DISK_FAULT,
 	GN_GAP_IDLE_PORT_FAULT,
+	GN_GAP_IDLE_NETWORK_FAULT,
+	GN_GAP_UNRELATED_FAULT,
 	GN_GAP_FUTILE_ACTION,
+	GN_GAP_BYPASSED_FAULT,
+	GN_GAP_BYPASSED_LINK,
 	GN_GAP_MAPPED_FILE,
 	GN_GAP_SPARED_FILE,
 	GN_GAP_UNREACHABLE_FILE,
 	GN_GAP_REPEATED_SYNC,
 	GN_GAP_PERIODIC_TIMER,
+	GN_GAP_FILE_TIMES,
 	GN_GAP_NETEM_BACKLOG,
 	GN_GAP_UNSEEN_TARGET,
 	GN_GAP_LOST_RECORDS,
@@ -38,6 +44,9 @@ struct gn_gap {
 };
 
 void gn_store_gap(struct gn_store *s, struct gn_gap gap);
+
+/* Like gn_store_gap(), for a run that has ended. Return: 0 or -Exxx. */
+int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err);
 
 /* That sentence for a row, in SQL. It contains untrusted text. */
 #define GN_GAP_TEXT_SQL                                                                                \

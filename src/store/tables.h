@@ -154,7 +154,9 @@
 	      TIME(until_ns)) \
 	TABLE(GAP, "gap", ABORT, NULL, TIME(t_ns), INTEGER(node), INTEGER(entry), TEXT(kind), TEXT(subject), \
 	      TEXT(problem), TEXT(remedy), TEXT(hides), TEXT(causes)) \
-	TABLE(CRASH, "crash", ABORT, NULL, TIME(t_ns), INTEGER(node), TEXT(kind), TEXT(status), TEXT(output))
+	TABLE(CRASH, "crash", ABORT, NULL, TIME(t_ns), INTEGER(node), TEXT(kind), TEXT(status), TEXT(output)) \
+	TABLE(FAULT_PACKETS, "fault_packets", ABORT, NULL, INTEGER(fault, PRIMARY KEY), INTEGER(met), \
+	      INTEGER(dropped), INTEGER(shared))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

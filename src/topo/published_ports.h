@@ -9,8 +9,8 @@
 enum { GN_PUBLISHED_PORTS_MAX = 4096 };
 
 struct gn_published_port {
-	uint32_t node;
-	uint16_t port; /* in the node */
+	uint32_t node, from; /* the traffic enters the network at @from, which may be @node */
+	uint16_t port;	     /* in the node */
 	/* The machine's port is the first free one from @host_port to @host_last. If both are 0, it is any.
 	 */
 	uint16_t host_port, host_last;

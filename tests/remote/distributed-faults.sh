@@ -158,6 +158,9 @@ coordinator fault live drop-next 3 random:b >/dev/null
 same "a manual fault with a selector" $? 0
 coordinator set live c1-lan delay=4ms >/dev/null
 same "a manual setting" $? 0
+coordinator fault live pause a2 c2 >/dev/null
+coordinator fault live clear >/dev/null
+same "the manual faults are cleared" $? 0
 has "an invalid fault is refused" "$(coordinator fault live kill nobody 2>&1)" 'unknown node or group "nobody"'
 echo 1 >here.trace
 has "a fault that needs a file which the machines lack is refused" \
@@ -170,7 +173,7 @@ kill $run
 wait $run
 same "the manual actions are recorded" \
 	"$(sql $db "SELECT what FROM action WHERE detail LIKE '%by hand' ORDER BY 1" | xargs)" \
-	"drop-next kill kill restart restart set"
+	"drop-next kill kill pause pause reset restart restart resume resume set"
 same "added events have consecutive numbers" \
 	"$(sql $db "SELECT max(id) - min(id), count(DISTINCT label) FROM event WHERE label != ''")" "3|4"
 crossing="FROM arrival, fault WHERE what = 'partition' AND (via - 1) / 2 != (node - 1) / 2"

@@ -96,7 +96,7 @@ static int judge_course(sqlite3 *db, const struct gn_check *c, struct gn_judgmen
 
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 {
-	int r = 0;
+	int r = t->n_checks && !t->until_command ? gn_record_unrelated_faults(db, t, err) : 0;
 
 	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
 		struct gn_value values[GN_CHECK_COLUMNS];

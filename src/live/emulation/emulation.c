@@ -341,6 +341,7 @@ int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collecto
 		.began = e->began,
 		.start = e->start,
 		.shaper = e->o->environment.shaper,
+		.bypasses = e->o->bypasses,
 		.runners = e->runners,
 		.dispatcher = e->o->dispatcher,
 		.distribute = e->o->role->distribute_faults,
@@ -441,7 +442,11 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 int gn_emulation_exit_status(const struct gn_emulation_options *o, const struct gn_outcome *outcome)
 {
 	const bool invalid = outcome->verdict.grade == GN_INVALID;
-	GN_CLEANUP(gn_free_p) char *warning = gn_format("this run is invalid: %s", outcome->verdict.reason);
+	const char *reason = outcome->verdict.reason, *more = strstr(reason, "; ");
+	GN_CLEANUP(gn_free_p)
+	char *warning = gn_format("this run is invalid: %.*s%s",
+				  (int)(more ? (size_t)(more - reason) : strlen(reason)), reason,
+				  more ? "; the verdict has more reasons" : "");
 
 	if (invalid)
 		o->role->log(o->context, GN_LOG_ERROR, warning);

@@ -122,7 +122,8 @@ struct gn_emulation_options {
 	struct gn_environment environment;
 	/* In a distributed run, the connections to the agents or to the coordinator; otherwise NULL. */
 	struct gn_dispatcher *dispatcher;
-	struct gn_run_control *control; /* or NULL */
+	struct gn_run_control *control;	  /* or NULL */
+	const _Atomic uint64_t *bypasses; /* see gn_ports_bypasses() */
 };
 
 /* The coordinator of a distributed run lacks the parts that belong to the nodes' machine, and an agent lacks

@@ -308,6 +308,12 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 	if (!is(kernel, "uml")) {
 		int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
 
+		if (r == 0 && ret->shaper == GN_SHAPER_NETEM && t->until_command && !is(shaper, "netem") &&
+		    !has_netem()) {
+			gn_fail(ret_reason, 0,
+				"the test command may shape links, and this kernel has no netem");
+			r = plan_host(t, kernel, "user", ret, ret_reason, &missing);
+		}
 		if (r == 0)
 			r = check_netem_in_nodes(t, kernel, shaper, ret, &missing);
 		if (r == 0)

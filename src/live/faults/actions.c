@@ -101,7 +101,7 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 	const bool is_cleanup = q->manual && a->what == GN_ACTION_HEAL; /* as after each test of a suite */
 	bool wholly = true;
 
-	if (c->reply && q->manual && q->plan == c->n_manual)
+	if (c->reply && q->manual && q->plan == c->n_manual && !a->ends)
 		add_to_reply(c, a, rows);
 	gn_no_effect_executed(&c->futile, c->in_force, &e);
 	for (uint32_t i = 0; i < rows_of(a); i++)
@@ -187,9 +187,11 @@ static int record(struct gn_live_faults *c, const struct queued *q, const struct
 	write_rows(c, q, rows);
 	const int r = log_no_effect(c, q, rows, err);
 
-	if (r == 0)
-		log_fault(c, q->action, rows);
-	return r;
+	if (r)
+		return r;
+	log_fault(c, q->action, rows);
+	gn_faults_watch_packets(c, q, rows[0].t);
+	return 0;
 }
 
 int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, struct action_result *rows,

@@ -40,7 +40,7 @@ struct node {
 	struct active *faults;			 /* oldest first */
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
-	bool has_drifted;
+	bool has_drifted, has_stepped;
 };
 
 struct gn_clock_disk {
@@ -441,6 +441,12 @@ int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32
 		change_clock(&c->of[v], a, c->t->nodes[v].program->monotonic_offset);
 	else
 		change_disk(c, v, a, t, log);
+	if (is_clock && !c->of[v].has_stepped && llabs(wall_offset(&c->of[v])) >= (int64_t)GN_SEC) {
+		GN_CLEANUP(gn_free_p) char *subject = gn_format("the clock step of %s", c->t->nodes[v].name);
+
+		c->of[v].has_stepped = true;
+		gn_store_gap(log->store, (struct gn_gap){ GN_GAP_FILE_TIMES, t, v, .subject = subject });
+	}
 	return 0;
 }
 

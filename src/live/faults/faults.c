@@ -122,7 +122,7 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 	record_unpublished(c);
 	warn_of_late_faults(c);
 	record_unreached(c);
-	return write_drops(c, err);
+	return write_drops(c, err) ?: gn_faults_write_packets(c, err);
 }
 
 /* ---- the queue ---- */
@@ -240,7 +240,7 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 			return gn_wrap(err, r, "%s", gn_action_name(q.action->what));
 	}
 	gn_triggers_release();
-	return r;
+	return r ? r : gn_faults_count_packets(c, err);
 }
 
 /* Tell the agents which processes to fork in advance, and when an order will arrive at short notice. */
@@ -350,6 +350,8 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 	int r = check_shapes(c, parsed, planned, err);
 	bool done = false;
 
+	if (when->manual)
+		*GN_APPEND(c->uncleared, c->n_uncleared, c->cap_uncleared) = when->plan;
 	for (uint32_t i = 0; i < parsed->n && (r == 0 || done); i++) {
 		const struct gn_action *a = &parsed->actions[i];
 		const struct queued q = { .action = a,
@@ -499,14 +501,16 @@ static int act_on_manual(struct gn_live_faults *c, const char *text, gn_time now
 			 struct gn_err *err)
 {
 	struct queued when = { .at = now, .manual = gn_arena_format(&c->choices, "%s", text) };
+	GN_CLEANUP(gn_free_p) char *ends = strcmp(text, GN_CLEAR_ENTRY) ? NULL : gn_faults_prepare_clear(c);
 	struct gn_actions parsed;
-	int r = gn_topology_plan_action(c->o.topology, text, now, &parsed, err);
+	int r = ends ? gn_faults_plan_entry(c, ends, now, &parsed, err)
+		     : gn_topology_plan_action(c->o.topology, text, now, &parsed, err);
 
 	if (r == 0)
 		gn_faults_adopt(c, &parsed);
 	when.plan = (uint32_t)c->n_manual;
 	if (r == 0 && c->issuer) {
-		r = gn_issuer_share_manual(c, text, now, parsed.n, err);
+		r = gn_issuer_share_manual(c, ends ?: text, now, parsed.n, err);
 		when.at = gn_issuer_soonest(c);
 	}
 	if (r < 0)
@@ -551,7 +555,7 @@ int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_
 		ret->pending = (uint32_t)c->n_manual;
 	ret->is_futile = *ret->no_effect && !c->reply_has_effect;
 	c->reply = NULL;
-	return r;
+	return r ? r : gn_faults_count_packets(c, err);
 }
 
 /* ---- creation and destruction ---- */
@@ -594,6 +598,8 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	for (size_t i = 0; i < c->n_manual; i++)
 		gn_actions_done(&c->manual_actions[i]);
 	free(c->manual_actions);
+	free(c->uncleared);
+	free(c->packets.all);
 	free(c->queue);
 	free(c->marks);
 	free(c->command_delays);

@@ -31,6 +31,7 @@ struct gn_live_faults_options {
 	gn_time began;	 /* when the setup began, CLOCK_MONOTONIC */
 	gn_time start;	 /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
+	const _Atomic uint64_t *bypasses;   /* see gn_ports_bypasses() */
 	struct gn_command_runners *runners; /* of the scheduled commands */
 	/* The connections of a distributed run, or NULL. An agent has a reporter instead of a collector. */
 	struct gn_dispatcher *dispatcher;

@@ -5,6 +5,7 @@
 
 #include "live/capture/manual_capture.h"
 #include "live/faults/faults.h"
+#include "live/shaper/shaper.h"
 #include "store/fault_log.h"
 #include "store/membership/last_fault.h"
 #include "store/no_effect.h"
@@ -30,6 +31,8 @@ struct gn_live_faults {
 	size_t n, cap, next;
 	struct gn_actions *manual_actions; /* owners of the manual actions and of those for chosen nodes */
 	size_t n_manual, cap_manual;
+	uint32_t *uncleared; /* the plans of the manual entries since the last GN_CLEAR_ENTRY */
+	size_t n_uncleared, cap_uncleared;
 	uint32_t next_fault; /* next fault number for a manual action */
 	struct gn_active_faults *in_force;
 	/* The faults by which further actions are decided. The coordinator has sent orders that are not in
@@ -41,6 +44,12 @@ struct gn_live_faults {
 	int64_t last_of_kind[GN_FAULT_KINDS]; /* the time of the last action on each kind of fault */
 	struct gn_fault_log *log;
 	struct gn_no_effect_log futile;
+	struct {
+		struct gn_packet_watch *all; /* in the order in which their faults began */
+		size_t n, cap, first_open;
+		struct gn_fault_hits hits; /* at the last reading */
+		bool is_stale;		   /* a fault has begun or ended since then */
+	} packets;
 	struct gn_acted *reply; /* to the manual entry that is being executed, or NULL */
 	bool reply_has_effect;
 	bool *has_finished;	 /* by command, from 1: the actions that follow it have been queued */
@@ -60,6 +69,7 @@ struct gn_live_faults {
 	struct gn_err no_effect; /* why the last action had no effect */
 	bool revives;		 /* the current restart names a node that is stopped */
 	bool has_raised_rate;	 /* of a link that netem shapes */
+	bool has_dropped_next;	 /* a local gossip process was told to drop datagrams */
 	bool has_cut;		 /* a link was down or the network was partitioned */
 	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
 	gn_time instant_planned, instant_recorded;
@@ -202,6 +212,26 @@ gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_sel
  * @code is -ENOENT if too few nodes were in a state. */
 void gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *s, const char *what,
 			   const char *manual, gn_time t, int code, const char *why);
+
+/* ---- clear.c ---- */
+
+/* Cancel the manual actions that are queued. Return: an entry that ends all manual faults, to free(). */
+char *gn_faults_prepare_clear(struct gn_live_faults *c);
+
+/* Like gn_topology_plan_action(), but also for such an entry. */
+int gn_faults_plan_entry(const struct gn_live_faults *c, const char *text, gn_time now,
+			 struct gn_actions *ret, struct gn_err *err);
+
+/* ---- packets.c ---- */
+
+/* Take note of the action @q, which has been executed at @t and recorded. */
+void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, int64_t t);
+
+/* Read the counters for the faults that have begun or ended since the last call. */
+int gn_faults_count_packets(struct gn_live_faults *c, struct gn_err *err);
+
+/* At the end of the run, fill the table `fault_packets`, and record the faults that met no traffic. */
+int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err);
 
 /* ---- rolls.c ---- */
 

@@ -121,6 +121,7 @@ static int flush_arp(struct gn_live_faults *c, const struct gn_action *a GN_UNUS
 static int drop_next(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 		     struct action_result *row, struct gn_err *err GN_UNUSED)
 {
+	c->has_dropped_next = true;
 	if (!gn_nodes_drop_next(c->o.nodes, node, (uint32_t)a->value))
 		row->note = "it does not run";
 	return 0;

@@ -251,7 +251,7 @@ static void plan_manual(struct gn_live_faults *c, const char *text, struct gn_un
 	struct gn_actions parsed = { .n = 0 };
 	struct gn_err why;
 	struct gn_pack p;
-	int r = gn_topology_plan_action(c->o.topology, text, at, &parsed, &why);
+	int r = gn_faults_plan_entry(c, text, at, &parsed, &why);
 
 	if (r == 0)
 		r = check_manual(c, &parsed, &why);

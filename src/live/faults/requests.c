@@ -148,12 +148,16 @@ bool gn_faults_is_pending(const struct gn_live_faults *c, uint32_t plan)
 {
 	const struct gn_actions entry = gn_faults_plan(c, plan);
 
-	for (size_t i = c->next; i < c->n; i++)
-		if (c->queue[i].action == entry.actions && c->queue[i].waited)
-			return true;
-	for (uint32_t i = 0; entry.n && targets_nodes(entry.actions) && i < entry.actions->n_targets; i++)
-		if (is_changing(c, entry.actions, entry.actions->targets[i]))
-			return true;
+	for (uint32_t k = 0; k < entry.n && entry.actions[k].at == entry.actions->at; k++) {
+		const struct gn_action *a = &entry.actions[k];
+
+		for (size_t i = c->next; i < c->n; i++)
+			if (c->queue[i].action == a && c->queue[i].waited)
+				return true;
+		for (uint32_t i = 0; targets_nodes(a) && i < a->n_targets; i++)
+			if (is_changing(c, a, a->targets[i]))
+				return true;
+	}
 	return false;
 }
 

@@ -162,6 +162,33 @@ int gn_network_counters(const struct gn_network *net, struct gn_qdisc_counters *
 	return 0;
 }
 
+int gn_network_traffic(const struct gn_network *net, const struct gn_action *set, struct gn_traffic *ret,
+		       struct gn_err *err)
+{
+	struct gn_shaper *s = net->shaper;
+
+	*ret = (struct gn_traffic){ 0 };
+	for (uint32_t i = 0; i < set->n_pairs; i++) {
+		ret->dropped += s->paths[set->pairs[i]].lost;
+		ret->met += s->paths[set->pairs[i]].lost + s->paths[set->pairs[i]].passed;
+	}
+	if (!set->n_targets)
+		return 0;
+	GN_CLEANUP(gn_free_p)
+	struct gn_qdisc_counters *queues = gn_alloc(gn_shapes_queues(s->t), sizeof(*queues));
+	const int r = s->ops->some_counters
+			      ? s->ops->some_counters(s, set->targets, set->n_targets, queues, err)
+			      : s->ops->counters(s, queues, err);
+
+	for (uint32_t i = 0; i < set->n_targets; i++) {
+		const struct gn_qdisc_counters *q = &queues[set->targets[i]];
+
+		ret->dropped += q->dropped;
+		ret->met += q->sent + q->queued + q->dropped;
+	}
+	return r;
+}
+
 void gn_network_path_counters(const struct gn_network *net, struct gn_path_counters *ret)
 {
 	for (uint32_t i = 0; i < gn_pair_count(net->topology); i++) {

@@ -214,6 +214,14 @@ int gn_network_partition(struct gn_network *net, const struct gn_reachability *r
 /* Return: 0, or -EOPNOTSUPP if the kernel lacks support. */
 int gn_network_fault_hits(const struct gn_network *net, struct gn_fault_hits *ret, struct gn_err *err);
 
+struct gn_traffic {
+	uint64_t met, dropped;
+};
+
+/* Count the packets that have entered the queues or paths that the action @set changes. */
+int gn_network_traffic(const struct gn_network *net, const struct gn_action *set, struct gn_traffic *ret,
+		       struct gn_err *err);
+
 /* Check that the kernel's netem settings match the current shaping parameters of every link direction. */
 int gn_network_verify(const struct gn_network *net, struct gn_err *err);
 

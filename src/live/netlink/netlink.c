@@ -39,7 +39,7 @@ int gn_nl_fail(struct gn_err *err, int code, const char *ext)
 	}
 	/* A run that starts without shaped links can be on a kernel without netem. */
 	if (ext && strstr(ext, "qdisc kind is unknown"))
-		return gn_fail(err, code, "this kernel has no netem: run the topology with --kernel uml");
+		return gn_fail(err, code, "this kernel has no netem: run the topology with --shaper user");
 	return ext ? gn_fail(err, code, "%s (kernel message: %s)", reason, ext)
 		   : gn_fail(err, code, "%s", reason);
 }

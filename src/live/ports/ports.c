@@ -7,12 +7,14 @@
 #include <netinet/tcp.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "topo/load/load.h"
+#include "topo/networks.h"
 #include "topo/published_ports.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
@@ -26,6 +28,12 @@
 
 enum { BATCH = 16 }; /* operations on one socket before the others get their turn */
 
+static void note_transfer(const struct gn_port_forwarder *f, uint32_t target)
+{
+	if (f->on_transfer)
+		f->on_transfer(f->context, target);
+}
+
 /* ---- TCP ---- */
 
 enum flow { FLOWING, BLOCKED, ENDED };
@@ -34,6 +42,7 @@ struct connection {
 	struct gn_port_forwarder *forwarder;
 	struct gn_descriptor ends[2]; /* the client and the target */
 	enum flow from[2];	      /* the state of the data from each end to the other */
+	uint32_t target;
 };
 
 static void close_with_reset(int fd)
@@ -63,6 +72,7 @@ static ssize_t move_data(struct connection *c, int i)
 
 	if (got <= 0)
 		return got ? -errno : 0;
+	note_transfer(c->forwarder, c->target);
 	const ssize_t sent = send(c->ends[!i].fd, buffer, (size_t)got, MSG_NOSIGNAL);
 
 	if (sent < got)
@@ -149,7 +159,8 @@ static void start_connection(struct gn_port_forwarder *f, int client, uint32_t t
 	struct connection *c = gn_alloc(1, sizeof(*c));
 
 	/* The client's data, and above all its end, must wait until the target has accepted. */
-	*c = (struct connection){ .forwarder = f, .from = { BLOCKED, FLOWING } };
+	*c = (struct connection){ .forwarder = f, .from = { BLOCKED, FLOWING }, .target = target };
+	note_transfer(f, target);
 	for (int i = 0; i < 2; i++) {
 		c->ends[i] = (struct gn_descriptor){ .fd = fds[i], .on_ready = on_connection, .context = c };
 		setsockopt(fds[i], IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
@@ -260,6 +271,7 @@ static void on_udp_listener(struct gn_descriptor *d)
 		if (!s)
 			return;
 		s->used = gn_now();
+		note_transfer(f, key.listener->target);
 		/* The error belongs to an earlier datagram. */
 		if (send(s->target.fd, f->buffer, (size_t)got, 0) < 0 && errno == ECONNREFUSED)
 			send(s->target.fd, f->buffer, (size_t)got, 0);
@@ -297,6 +309,8 @@ struct gn_ports {
 	struct gn_port_listener listeners[2 * GN_PUBLISHED_PORTS_MAX];
 	size_t n_listeners;
 	char *text;
+	_Atomic uint64_t *bypasses; /* shared with the forwarder */
+	int channel;		    /* in the forwarder: the socket to the connector */
 	pid_t connector, forwarder;
 };
 
@@ -325,6 +339,11 @@ static uint16_t local_port(int fd)
 
 	getsockname(fd, &a.any, &(socklen_t){ sizeof(a) });
 	return ntohs(a.v6.sin6_port);
+}
+
+static bool crosses_links(const struct gn_topology *t, const struct gn_published_port *port)
+{
+	return gn_network_owner(t, port->from) != gn_network_owner(t, port->node);
 }
 
 /* ---- listening ---- */
@@ -426,12 +445,28 @@ static void warn_of_privileged_ports(const struct gn_ports *p, const struct gn_p
 	}
 }
 
+static int check_machines(const struct gn_topology *t, struct gn_err *err)
+{
+	for (const struct gn_published_port *p = t->published->all; p < t->published->all + t->published->n;
+	     p++)
+		if (gn_is_local(t, p->node) && !gn_is_local(t, p->from))
+			return gn_fail(
+				err, -EINVAL,
+				"the ports of %s cannot enter at %s, which is on another machine; give both nodes the same \"machine\"",
+				t->nodes[p->node].name, t->nodes[p->from].name);
+	return 0;
+}
+
 int gn_ports_open(const struct gn_topology *t, bool any_free, struct gn_ports **ret, struct gn_err *err)
 {
 	struct gn_ports *p = gn_alloc(1, sizeof(*p));
-	int r = 0;
+	int r = check_machines(t, err);
 
 	p->t = t;
+	p->bypasses = mmap(NULL, t->n_nodes * sizeof(*p->bypasses), PROT_READ | PROT_WRITE,
+			   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (p->bypasses == MAP_FAILED)
+		gn_out_of_memory();
 	for (uint32_t i = 0; i < t->published->n; i++)
 		if (gn_is_local(t, t->published->all[i].node))
 			p->bound.all[p->bound.n++] = t->published->all[i];
@@ -468,6 +503,11 @@ const char *gn_ports_text(const struct gn_ports *p)
 	return p ? p->text : "";
 }
 
+const _Atomic uint64_t *gn_ports_bypasses(const struct gn_ports *p)
+{
+	return p ? p->bypasses : NULL;
+}
+
 /* ---- the connector ---- */
 
 /* The plan lacks addresses from DHCP and of IPv6, so ask the kernel. It lists IPv4 addresses first. */
@@ -496,16 +536,24 @@ static int connect_in_node(const struct gn_ports *p, const struct gn_network *ne
 {
 	const struct gn_published_port *port = &p->bound.all[index];
 	const uint32_t planned = p->t->nodes[port->node].ip;
+	const bool is_direct = !crosses_links(p->t, port);
+	const struct gn_net_port *shared =
+		is_direct ? NULL : gn_nets_shared_port(p->t, port->from, port->node);
 
 	if (setns(gn_network_netns(net, port->node), CLONE_NEWNET))
 		return -1;
-	const struct gn_ip ip = planned ? gn_ip_from_u32(planned, 32) : current_address();
+	const struct gn_ip ip = shared	  ? *shared->ip
+				: planned ? gn_ip_from_u32(planned, 32)
+					  : current_address();
 	const union address a = address_of(&ip, port->port);
+
+	if (!is_direct && setns(gn_network_netns(net, port->from), CLONE_NEWNET))
+		return -1;
 	GN_CLEANUP(gn_close_p) int fd = open_socket(&ip, port->udp);
 
 	/* While no server has the port, the kernel may give it to this socket, which would talk to itself. */
 	if (fd < 0 || (connect(fd, &a.any, sizeof(a)) && errno != EINPROGRESS) ||
-	    local_port(fd) == port->port)
+	    (!crosses_links(p->t, port) && local_port(fd) == port->port))
 		return -1;
 	return gn_steal_fd(&fd);
 }
@@ -525,12 +573,21 @@ static void run_connector(const struct gn_ports *p, const struct gn_network *net
 
 static int ask_connector(void *context, uint32_t index)
 {
-	const int *channel = context;
+	const struct gn_ports *p = context;
 	int fd = -1;
 
-	if (gn_send_with_fd(*channel, &index, sizeof(index), -1))
-		gn_receive_with_fd(*channel, &index, sizeof(index), &fd);
+	if (gn_send_with_fd(p->channel, &index, sizeof(index), -1))
+		gn_receive_with_fd(p->channel, &index, sizeof(index), &fd);
 	return fd;
+}
+
+static void count_bypass(void *context, uint32_t index)
+{
+	const struct gn_ports *p = context;
+	const struct gn_published_port *port = &p->bound.all[index];
+
+	if (!crosses_links(p->t, port))
+		p->bypasses[port->node]++;
 }
 
 static void run_forwarder(struct gn_ports *p, int channel, pid_t parent)
@@ -542,11 +599,13 @@ static void run_forwarder(struct gn_ports *p, int channel, pid_t parent)
 	getrlimit(RLIMIT_NOFILE, &files);
 	const rlim_t granted = GN_MIN(wanted, files.rlim_max - fixed);
 	struct gn_port_forwarder f = { .connect = ask_connector,
-				       .context = &channel,
+				       .on_transfer = count_bypass,
+				       .context = p,
 				       .max_connections = (unsigned)(CONNECTIONS_MAX * granted / wanted),
 				       .max_sessions = (unsigned)(SESSIONS_MAX * granted / wanted),
 				       .session_timeout = SESSION_TIMEOUT };
 
+	p->channel = channel;
 	prctl(PR_SET_NAME, "port-forwarder", 0, 0, 0);
 	gn_log_set_file(-1);
 	if (!gn_clear_bounding_set(&err) &&
@@ -561,11 +620,15 @@ static void run_forwarder(struct gn_ports *p, int channel, pid_t parent)
 static pid_t start_process(struct gn_ports *p, const struct gn_network *net, int channel, struct gn_err *err)
 {
 	int keep[GN_ARRAY_LEN(p->listeners) + 2] = { channel, STDERR_FILENO };
-	const size_t n = net ? p->bound.n : p->n_listeners;
+	const size_t n = net ? 2 * p->bound.n : p->n_listeners;
 	const pid_t parent = getpid();
 
-	for (size_t i = 0; i < n; i++)
-		keep[2 + i] = net ? gn_network_netns(net, p->bound.all[i].node) : p->listeners[i].socket.fd;
+	for (size_t i = 0; i < n; i++) {
+		const struct gn_published_port *port = &p->bound.all[i / 2];
+
+		keep[2 + i] = net ? gn_network_netns(net, i % 2 ? port->from : port->node)
+				  : p->listeners[i].socket.fd;
+	}
 	const pid_t pid = gn_spawn(&(struct gn_spawn_options){ .name = "a process for the published ports",
 							       .death_signal = SIGKILL,
 							       .new_group = true,
@@ -627,8 +690,10 @@ void gn_ports_stop(struct gn_ports *p)
 struct gn_ports *gn_ports_free(struct gn_ports *p)
 {
 	gn_ports_stop(p);
-	if (p)
-		free(p->text);
+	if (!p)
+		return NULL;
+	munmap((void *)p->bypasses, p->t->n_nodes * sizeof(*p->bypasses));
+	free(p->text);
 	free(p);
 	return NULL;
 }

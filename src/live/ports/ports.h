@@ -22,6 +22,7 @@ struct gn_port_forwarder {
 	/* Return a new non-blocking socket that is connected or connecting to @target, or a negative number.
 	 */
 	int (*connect)(void *context, uint32_t target);
+	void (*on_transfer)(void *context, uint32_t target); /* a connection or data is passed on; or NULL */
 	void *context;
 	unsigned max_connections; /* further TCP connections are reset */
 	unsigned max_sessions;	  /* a further UDP client replaces the one that has been idle longest */
@@ -53,6 +54,9 @@ const struct gn_published_ports *gn_ports_bound(const struct gn_ports *p);
 
 /* Return the mapping, with a line for each port or range of ports, or "". */
 const char *gn_ports_text(const struct gn_ports *p);
+
+/* Return, by node, the number of transfers through its published ports that have crossed no link; or NULL. */
+const _Atomic uint64_t *gn_ports_bypasses(const struct gn_ports *p);
 
 /* Begin to forward to the nodes of @net, and log the mapping. */
 int gn_ports_start(struct gn_ports *p, const struct gn_network *net, struct gn_err *err);

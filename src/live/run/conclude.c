@@ -7,6 +7,7 @@
 #include "live/run/roles.h"
 #include "live/run/start.h"
 #include "report/remarks.h"
+#include "store/gaps.h"
 #include "store/judgment.h"
 #include "metrics/derive.h"
 #include "topo/check.h"
@@ -80,6 +81,10 @@ static void judge_test(const struct gn_run *r, sqlite3 *db, struct gn_judgment *
 		gn_judge(j, GN_CHECK_FAILED, "it was killed by signal %d", WTERMSIG(c->status));
 	else if (c->status)
 		gn_judge(j, GN_CHECK_FAILED, "it exited with status %d", WEXITSTATUS(c->status));
+	GN_EACH_OPTIONAL_ROW (
+		q, db, "SELECT " GN_GAP_TEXT_SQL " FROM gap WHERE hides IN ('all', 'test') ORDER BY rowid",
+		GN_NO_ARGS)
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
 }
 
 /* The title omits the arguments, which may contain passwords. */

@@ -76,7 +76,8 @@ static int run_on_host(struct gn_run *run, struct gn_err *err)
 						.dir = run->dir.path,
 						.environment = run->environment,
 						.dispatcher = run->agents,
-						.control = run->parent_control };
+						.control = run->parent_control,
+						.bypasses = gn_ports_bypasses(run->ports) };
 	struct gn_outcome outcome = { .failed_node = GN_NONE };
 	int r = run->environment.is_rootless ? gn_user_namespace_enter_with(gn_containers_ids(), err) : 0;
 

@@ -111,6 +111,19 @@ static int read_counters(struct gn_shaper *s, struct gn_qdisc_counters *queues, 
 	return gn_counters_read(&s->shapes, s->netns, queues, err);
 }
 
+static int read_some_counters(struct gn_shaper *s, const uint32_t *directions, uint32_t n,
+			      struct gn_qdisc_counters *queues, struct gn_err *err)
+{
+	GN_NETNS_GUARD home = { .fd = -1 };
+	int r = gn_netns_guard_open(&home, err);
+
+	/* One dump has all the qdiscs of a namespace. */
+	for (uint32_t i = 0; !r && i < n; i++)
+		if (!queues[directions[i]].present && gn_shapes_has_queue(&s->shapes, directions[i]))
+			r = gn_counters_read_in(s->t, netns_of(s, directions[i]), queues, err);
+	return r;
+}
+
 static int capture(struct gn_shaper *base, const struct gn_tap_options *o, struct gn_tap **ret,
 		   struct gn_err *err)
 {
@@ -140,6 +153,7 @@ static const struct gn_shaper_ops operations = {
 	.capture = capture,
 	.verify = verify,
 	.counters = read_counters,
+	.some_counters = read_some_counters,
 	.fault_hits = read_fault_hits,
 	.free = destroy,
 };

@@ -182,3 +182,9 @@ int gn_counters_read(const struct gn_shapes *s, const struct gn_namespaces *netn
 
 	return gn_shapes_any(s) ? readback_each(s->t, netns, store_counters, &r, err) : 0;
 }
+
+int gn_counters_read_in(const struct gn_topology *t, int netns, struct gn_qdisc_counters *queues,
+			struct gn_err *err)
+{
+	return dump_namespace(netns, store_counters, &(struct reading){ .t = t, .slots = queues }, err);
+}

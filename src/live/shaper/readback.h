@@ -59,4 +59,8 @@ struct gn_path_counters {
 int gn_counters_read(const struct gn_shapes *s, const struct gn_namespaces *netns,
 		     struct gn_qdisc_counters *queues, struct gn_err *err);
 
+/* Like gn_counters_read(), for the network namespace @netns. The calling thread stays in that namespace. */
+int gn_counters_read_in(const struct gn_topology *t, int netns, struct gn_qdisc_counters *queues,
+			struct gn_err *err);
+
 #endif

@@ -29,7 +29,8 @@ struct gn_shaper_load {
 /* How many packets the faults have met so far. */
 struct gn_fault_hits {
 	uint64_t partition, down; /* dropped by partitions and cuts, and by links that were down */
-	uint64_t port;		  /* delayed, or exposed to loss, because of their port */
+	uint64_t port, pair;	  /* delayed, or exposed to loss, because of their port or of their hosts */
+	uint64_t rule_drops;	  /* lost for one of these two reasons */
 };
 
 /* The part that both implementations begin with. */
@@ -53,6 +54,10 @@ struct gn_shaper_ops {
 	int (*counters)(struct gn_shaper *s, struct gn_qdisc_counters *queues, struct gn_err *err);
 	int (*fault_hits)(struct gn_shaper *s, struct gn_fault_hits *ret, struct gn_err *err);
 	void (*free)(struct gn_shaper *s);
+
+	/* Like @counters, but only @n link directions must be read. NULL if that would not be faster. */
+	int (*some_counters)(struct gn_shaper *s, const uint32_t *directions, uint32_t n,
+			     struct gn_qdisc_counters *queues, struct gn_err *err);
 
 	/* The remaining operations are NULL for netem, which leaves these jobs to the kernel. */
 	int (*watch)(struct gn_shaper *s, struct gn_event_loop *loop, struct gn_err *err);

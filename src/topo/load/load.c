@@ -133,6 +133,7 @@ static int run_steps(struct gn_planning *p)
 		gn_planning_access,	   gn_planning_network,	     gn_planning_members,
 		gn_planning_gossip,	   gn_planning_events,	     gn_planning_streams,
 		gn_planning_clients,	   gn_planning_schedule,     gn_planning_hunt,
+		gn_planning_port_entries,
 	};
 	static int (*const real[])(struct gn_planning *) = {
 		gn_planning_ports,     gn_planning_lans,

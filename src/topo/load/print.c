@@ -672,7 +672,10 @@ void gn_published_ports_print(const struct gn_topology *t, const struct gn_publi
 		print_port_range(first->host_port, ports->all[i].host_port, f);
 		fprintf(f, " -> %s", gn_node_name(t, first->node, name));
 		print_port_range(first->port, ports->all[i].port, f);
-		fputs(first->udp ? "/udp\n" : "/tcp\n", f);
+		fputs(first->udp ? "/udp" : "/tcp", f);
+		if (first->from != first->node)
+			fprintf(f, " from %s", gn_node_name(t, first->from, name));
+		fputc('\n', f);
 	}
 }
 

@@ -76,6 +76,9 @@ bool gn_reports_states(const struct gn_topology *t, uint32_t node, const char *v
 /* Plan the key `ports:` of the entry @n, whose nodes are those from @first on. */
 void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
 
+/* Plan the keys `ports_from`, once all nodes are known. */
+int gn_planning_port_entries(struct gn_planning *p);
+
 /* Build the settings of the user program that the node entry @n of a topology file runs, and store them in
  * *@ret. If the entry has no program, *@ret is unchanged. */
 void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program **ret);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the key `ports` of nodes. */
+/* Plans the keys `ports` and `ports_from`. */
 
 #include <string.h>
 
@@ -143,6 +143,7 @@ static bool add_mapping(struct gn_planning *p, const struct mapping *m, uint32_t
 		const uint16_t host = (uint16_t)(m->host.first ? m->host.first + i : 0);
 		const struct gn_published_port port = {
 			.node = first_node + i / m->node.count,
+			.from = first_node + i / m->node.count,
 			.port = (uint16_t)(m->node.first + i % m->node.count),
 			.host_port = host,
 			.host_last = movable ? (uint16_t)(m->host.first + m->host.count - 1) : host,
@@ -186,4 +187,45 @@ void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node
 		if (!add_mapping(p, &m, first))
 			break;
 	}
+}
+
+/* Let the traffic for the @count nodes from @first on enter at the host that @written names. */
+static void plan_entry_node(struct gn_planning *p, const struct gn_field *written, uint32_t first,
+			    uint32_t count)
+{
+	struct gn_published_ports *ports = p->t.published;
+	struct gn_name from;
+
+	if (!written->at || !gn_planning_resolve(p, written, &from))
+		return;
+	if (from.count != 1 || gn_bridges(gn_group_of(&p->t, from.first)->kind)) {
+		gn_diag_error(p->diag, written->at->loc,
+			      "\"ports_from\" must name one host or router, and %s is %s", written->text,
+			      from.count != 1 ? "a group" : "neither");
+		return;
+	}
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; ports && i < ports->n; i++) {
+		if (ports->all[i].node - first >= count)
+			continue;
+		ports->all[i].from = from.first;
+		n++;
+	}
+	if (!n)
+		gn_yaml_warn(p->reader, written->at->key_loc,
+			     "the key \"ports_from\" has no effect without the key \"ports\"");
+}
+
+int gn_planning_port_entries(struct gn_planning *p)
+{
+	const struct gn_raw_node *entries = p->raw->nodes.items;
+
+	/* After an error, the groups may not correspond to the entries. */
+	if (gn_diag_has_errors(p->diag))
+		return 0;
+	plan_entry_node(p, &p->raw->ports_from, 0, p->t.n_nodes);
+	for (uint32_t i = 0; i < p->raw->nodes.n; i++)
+		plan_entry_node(p, &entries[i].ports_from, p->groups[i].first, p->groups[i].count);
+	return 0;
 }

@@ -14,6 +14,15 @@ struct gn_actions {
 	struct gn_arena arena;
 };
 
+/* The manual entry that ends all manual faults. It expands into the result of gn_action_end() for each. */
+#define GN_CLEAR_ENTRY "clear: true"
+
+/* Return whether @a starts a fault that lasts until it is ended. */
+bool gn_action_lasts(const struct gn_action *a);
+
+/* Return the action that ends the lasting fault of @a at the time @at. It borrows the data of @a. */
+struct gn_action gn_action_end(const struct gn_action *a, gn_time at);
+
 /**
  * gn_topology_plan_action() - convert a fault that a user injects into the running network into timed
  * actions.

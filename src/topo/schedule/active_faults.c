@@ -503,6 +503,24 @@ bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t nu
 	return false;
 }
 
+bool gn_active_faults_has(const struct gn_active_faults *f, const struct gn_action *a)
+{
+	const enum gn_fault_kind kind = gn_fault_kind_of(a);
+
+	if (kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
+		return gn_active_faults_has_additive(f, a->fault);
+	for (uint32_t i = 0; i < gn_action_places(a); i++) {
+		const uint32_t place = gn_action_place(a, i);
+
+		for (uint32_t k = latest_at(f, kind, place); k != NO_FAULT; k = f->all[k].before)
+			if (f->all[k].fault.number == a->fault)
+				return true;
+		if (gn_active_fault_is_overridden(f, kind, place, a->fault))
+			return true;
+	}
+	return false;
+}
+
 /* Return whether end @i of @outer has all nodes of end @k of @inner. */
 static bool has_end(const struct gn_pair_rule *outer, int i, const struct gn_pair_rule *inner, int k)
 {

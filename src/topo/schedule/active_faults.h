@@ -181,6 +181,9 @@ const struct gn_pair_rules *gn_active_faults_pair_rules(const struct gn_active_f
 /* Return whether the cut or pair rule with the fault number @number is active. */
 bool gn_active_faults_has_additive(const struct gn_active_faults *f, uint32_t number);
 
+/* Return whether the fault that @a started is still active at any of its places, even if it is overridden. */
+bool gn_active_faults_has(const struct gn_active_faults *f, const struct gn_action *a);
+
 /* Return whether the setting @number of a port is active, with a delay or loss that no later one replaces. */
 bool gn_active_faults_impairs_port(const struct gn_active_faults *f, uint32_t number);
 

@@ -65,6 +65,13 @@ int gn_network_fault_hits(const struct gn_network *n GN_UNUSED, struct gn_fault_
 	return 0;
 }
 
+int gn_network_traffic(const struct gn_network *n GN_UNUSED, const struct gn_action *set GN_UNUSED,
+		       struct gn_traffic *ret, struct gn_err *err GN_UNUSED)
+{
+	*ret = (struct gn_traffic){ .met = 1 };
+	return 0;
+}
+
 int gn_network_capture(struct gn_network *net GN_UNUSED, const bool *links GN_UNUSED,
 		       uint32_t bytes GN_UNUSED, gn_time start GN_UNUSED, struct gn_tap **ret GN_UNUSED,
 		       struct gn_err *err GN_UNUSED)

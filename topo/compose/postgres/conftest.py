@@ -12,9 +12,9 @@ def gossipnet(*words: str) -> str:
 
 @pytest.fixture
 def net(request: pytest.FixtureRequest) -> Iterator[Callable[..., str]]:
-    """Start the test with ready nodes, show it on the timeline, and heal the network afterwards."""
+    """Start the test with ready nodes, show it on the timeline, and end its faults afterwards."""
     gossipnet("await", "ready")
     gossipnet("mark", request.node.name)
     yield gossipnet
-    gossipnet("fault", "heal")
+    gossipnet("fault", "clear")
     gossipnet("mark", "--end", request.node.name)

@@ -21,7 +21,7 @@ func network(t *testing.T) func(...string) string {
 	gossipnet("await", "ready")
 	gossipnet("mark", t.Name())
 	t.Cleanup(func() {
-		gossipnet("fault", "heal")
+		gossipnet("fault", "clear")
 		gossipnet("mark", "--end", t.Name())
 	})
 	return gossipnet

@@ -392,9 +392,12 @@ static bool passes_rules(struct gn_links *l, struct gn_link_queue *q, struct gn_
 	bool is_last;
 	const struct gn_pair_effect pair = find_pair(l, f, &is_last);
 
+	if (is_last && (pair.delay || pair.loss_ppm))
+		l->pair_hits++;
 	if (!(is_last && gn_rand_chance(&q->random, pair.loss_ppm)) && apply_port_rules(l, f, &q->random))
 		return true;
 	q->counters.pair_dropped++;
+	l->rule_drops++;
 	free(f);
 	return false;
 }

@@ -116,7 +116,8 @@ static void report(struct shaper *s)
 	r->load = gn_workers_load(&s->workers, false);
 	if (s->p->tunnels)
 		gn_workers_tunnel_counters(&s->workers, r->tunnels);
-	r->hits = (struct gn_fault_hits){ l->partition_drops, l->down_drops, l->port_hits };
+	r->hits = (struct gn_fault_hits){ l->partition_drops, l->down_drops, l->port_hits, l->pair_hits,
+					  l->rule_drops };
 	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
 		r->queues[i] = gn_links_counters(l, i);
 }

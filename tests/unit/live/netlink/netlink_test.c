@@ -156,7 +156,7 @@ static void errors_include_a_remedy(void **state)
 	gn_nl_fail(&err, -ENODEV, NULL);
 	assert_string_equal(err.text, "No such device");
 	gn_nl_fail(&err, -ENOENT, "Specified qdisc kind is unknown");
-	assert_non_null(strstr(err.text, "has no netem: run the topology with --kernel uml"));
+	assert_non_null(strstr(err.text, "has no netem: run the topology with --shaper user"));
 	assert_int_equal(gn_nl_fail(NULL, -ENODEV, NULL), -ENODEV);
 }
 

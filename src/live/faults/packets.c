@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Counts the packets that each fault on the network meets and drops, from the shaper's counters at its start
+ * and its end. A fault without traffic is a gap. So is one that a test's requests bypass through a published
+ * port. The coordinator of a distributed run cannot wait for the counters of its agents, and counts nothing.
+ */
+#include "live/faults/injector.h"
+#include "util/alloc.h"
+
+/* All faults of one kind share a counter, except for those on queues and paths. */
+enum counter { OF_QUEUES, OF_CUTS, OF_DOWN_LINKS, OF_PORTS, OF_PAIRS, COUNTERS };
+
+struct counts {
+	struct gn_traffic packets;
+	uint64_t bypassing, bypassing_own; /* transfers into any node, and into an end of the fault's links */
+};
+
+struct gn_packet_watch {
+	const struct gn_action *action;
+	uint32_t row, plan; /* see gn_fault_log_row() and gn_faults_plan() */
+	int64_t t;
+	bool is_manual, is_shared;
+	enum { BEGUN, OPEN, CLOSED, UNCOUNTED } state;
+	struct counts counts; /* the readings at its start, and once it is CLOSED, their increase */
+};
+
+static enum counter counter_of(const struct gn_action *a)
+{
+	if (a->rule)
+		return a->rule->port ? OF_PORTS : OF_PAIRS;
+	return a->what == GN_ACTION_SET ? OF_QUEUES : a->sides ? OF_CUTS : OF_DOWN_LINKS;
+}
+
+void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, int64_t t)
+{
+	const struct gn_action *a = q->action;
+
+	if (c->issuer || (targets_nodes(a) && !gn_switches_power(a)))
+		return;
+	const uint32_t row = gn_fault_log_row(c->log, a);
+
+	if (row != GN_NONE)
+		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
+			.action = a, .row = row, .plan = q->plan, .t = t, .is_manual = q->manual
+		};
+	c->packets.is_stale = c->packets.first_open < c->packets.n;
+}
+
+/* ---- reading the counters ---- */
+
+static struct gn_traffic traffic_in(const struct gn_fault_hits *hits, enum counter counter)
+{
+	const struct gn_traffic of[COUNTERS] = { [OF_CUTS] = { hits->partition, hits->partition },
+						 [OF_DOWN_LINKS] = { hits->down, hits->down },
+						 [OF_PORTS] = { hits->port, hits->rule_drops },
+						 [OF_PAIRS] = { hits->pair, hits->rule_drops } };
+
+	return of[counter];
+}
+
+static void count_bypasses(const struct gn_live_faults *c, const struct gn_action *a, struct counts *ret)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	if (!c->o.bypasses || targets_nodes(a))
+		return;
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		ret->bypassing += c->o.bypasses[v];
+	for (uint32_t i = 0; i < a->n_targets; i++) {
+		const uint32_t *ends = t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)].node;
+
+		ret->bypassing_own += c->o.bypasses[ends[0]] + c->o.bypasses[ends[1]];
+	}
+}
+
+static uint64_t increase(uint64_t from, uint64_t to)
+{
+	return to > from ? to - from : 0;
+}
+
+/*
+ * Take the first or the last reading for @w, or both. A shared counter stands still while no fault uses it,
+ * so its previous reading is exact unless it @was_in_use.
+ */
+static int advance(struct gn_live_faults *c, struct gn_packet_watch *w, const struct gn_fault_hits *hits,
+		   bool was_in_use, bool lasts, struct gn_err *err)
+{
+	const enum counter counter = counter_of(w->action);
+	const bool has_baseline = counter != OF_QUEUES && !was_in_use;
+	struct counts now = { traffic_in(hits, counter), .bypassing = 0 }, *first = &w->counts;
+	const int r =
+		counter == OF_QUEUES ? gn_network_traffic(c->o.network, w->action, &now.packets, err) : 0;
+
+	count_bypasses(c, w->action, &now);
+	if (w->state == BEGUN) {
+		*first = now;
+		if (has_baseline)
+			first->packets = traffic_in(&c->packets.hits, counter);
+		w->state = lasts || has_baseline ? OPEN : UNCOUNTED;
+	}
+	if (w->state == OPEN && !lasts) {
+		*first = (struct counts){ { increase(first->packets.met, now.packets.met),
+					    increase(first->packets.dropped, now.packets.dropped) },
+					  now.bypassing - first->bypassing,
+					  now.bypassing_own - first->bypassing_own };
+		w->state = CLOSED;
+	}
+	return r;
+}
+
+static int read_counters(struct gn_live_faults *c, bool has_ended, struct gn_err *err)
+{
+	struct gn_packet_watch *const first = c->packets.all + c->packets.first_open;
+	struct gn_packet_watch *const end = c->packets.all + c->packets.n;
+	uint32_t before[COUNTERS] = { 0 }, begun[COUNTERS] = { 0 }, after[COUNTERS] = { 0 };
+	struct gn_fault_hits hits = c->packets.hits;
+	bool needs_hits = false;
+
+	for (const struct gn_packet_watch *w = first; w < end; w++) {
+		before[counter_of(w->action)] += w->state == OPEN;
+		begun[counter_of(w->action)] += w->state == BEGUN;
+		needs_hits |= w->state <= OPEN && counter_of(w->action) != OF_QUEUES;
+	}
+	int r = needs_hits ? gn_network_fault_hits(c->o.network, &hits, err) : 0;
+
+	for (struct gn_packet_watch *w = first; r == 0 && w < end; w++) {
+		const enum counter counter = counter_of(w->action);
+		const bool lasts =
+			w->state <= OPEN && !has_ended && gn_active_faults_has(c->in_force, w->action);
+
+		w->is_shared |= w->state == BEGUN && counter != OF_QUEUES && begun[counter] > 1;
+		if (w->state == BEGUN || (w->state == OPEN && !lasts))
+			r = advance(c, w, &hits, before[counter], lasts, err);
+		after[counter] += lasts;
+	}
+	for (struct gn_packet_watch *w = first; w < end; w++)
+		w->is_shared |= w->state == OPEN && counter_of(w->action) != OF_QUEUES &&
+				after[counter_of(w->action)] > 1;
+	while (c->packets.first_open < c->packets.n && c->packets.all[c->packets.first_open].state > OPEN)
+		c->packets.first_open++;
+	c->packets.hits = hits;
+	c->packets.is_stale = false;
+	return r;
+}
+
+int gn_faults_count_packets(struct gn_live_faults *c, struct gn_err *err)
+{
+	return c->packets.is_stale ? read_counters(c, false, err) : 0;
+}
+
+/* ---- the result ---- */
+
+/* Return whether a repetition of the same entry as @w may have met a packet. */
+static bool has_entry_hit(const struct gn_live_faults *c, const struct gn_packet_watch *w)
+{
+	for (const struct gn_packet_watch *o = c->packets.all; o < c->packets.all + c->packets.n; o++)
+		if (o->is_manual == w->is_manual && o->action->entry == w->action->entry &&
+		    (!w->is_manual || o->plan == w->plan) && (o->state != CLOSED || o->counts.packets.met))
+			return true;
+	return false;
+}
+
+/* store/no_effect.c reports the cuts and the faults on ports that meet nothing. A host sends no packet to a
+ * link without a carrier, and a power loss has other effects. */
+static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w)
+{
+	const struct gn_action *a = w->action;
+	const bool needs_packets = !targets_nodes(a) && !(a->what == GN_ACTION_DOWN && a->value);
+	const bool is_idle = needs_packets && !w->counts.packets.met && !has_entry_hit(c, w);
+	GN_CLEANUP(gn_free_p)
+	char *subject = gn_format("%s %s", gn_action_name(a->what), *a->target ? a->target : a->detail);
+	struct gn_gap gap = { .t = w->t, .node = GN_NONE, .subject = subject };
+
+	if (is_idle && w->counts.bypassing)
+		gap.kind = GN_GAP_BYPASSED_FAULT;
+	else if (w->counts.bypassing_own)
+		gap.kind = GN_GAP_BYPASSED_LINK;
+	else if (is_idle && counter_of(a) != OF_CUTS && counter_of(a) != OF_PORTS)
+		gap.kind = GN_GAP_IDLE_NETWORK_FAULT;
+	else
+		return;
+	gn_store_gap(c->o.store, gap);
+}
+
+static void record_idle_drops(struct gn_live_faults *c)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	for (uint32_t m = 0; c->has_dropped_next && m < t->gossip.n_members; m++) {
+		const struct gn_slice *own = gn_shared_slice(&c->o.nodes->shared, m);
+		const uint32_t node = t->gossip.members[m];
+
+		if (!own->orders.drop_next || own->counters.ignored)
+			continue;
+		GN_CLEANUP(gn_free_p) char *subject = gn_format("drop-next %s", t->nodes[node].name);
+
+		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_IDLE_NETWORK_FAULT, GN_GAP_UNTIMED, node,
+							  .subject = subject });
+	}
+}
+
+int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
+{
+	const int r = c->packets.n ? read_counters(c, true, err) : 0;
+
+	record_idle_drops(c);
+	for (size_t i = 0; r == 0 && i < c->packets.n; i++) {
+		const struct gn_packet_watch *w = &c->packets.all[i];
+
+		if (w->state != CLOSED)
+			continue;
+		gn_store_row(c->o.store, GN_TABLE_FAULT_PACKETS,
+			     GN_ROW(gn_id(w->row), gn_integer((int64_t)w->counts.packets.met),
+				    gn_integer((int64_t)w->counts.packets.dropped),
+				    gn_integer(w->is_shared)));
+		record_gap(c, w);
+	}
+	return r;
+}
