@@ -36,7 +36,7 @@ MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overl
 # The other live tests of .ci/run. They wait for conditions, not for time. .ci/full runs all that are not
 # named.
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects node-differences start-order) \
-	$(patsubst %,tests/net/%.sh,abandoned-cgroups change container-files container-runtime crashes dhcp \
+	$(patsubst %,tests/net/%.sh,abandoned-cgroups change clear container-files container-runtime crashes dhcp \
 		faults-hold gaps informed interrupt lifecycle machine-etc networks ports power-loss read-back restarts \
 		rootless selectors separation states uplinks verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py

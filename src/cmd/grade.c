@@ -63,7 +63,7 @@ static void print_table(const struct gn_submission *s, const struct gn_grades *g
 {
 	for (size_t i = 0; i < s->diagnostics.n; i++)
 		puts(s->diagnostics.lines[i]);
-	gn_grades_print(g, stdout);
+	gn_grades_print(g, NULL, stdout);
 }
 
 int cmd_grade(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)

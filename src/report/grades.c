@@ -7,7 +7,7 @@
 #include "store/judgment.h"
 #include "util/printable.h"
 
-enum { POINTS_COLUMNS = 13 };
+enum { POINTS_COLUMNS = 13, SHORT_REASON = 60 };
 
 struct gn_grade_line {
 	char *title, *reason, *hint; /* @reason is NULL if the check passed */
@@ -107,7 +107,28 @@ static void print_lines(const struct gn_grades *g, FILE *f, const char *left, co
 	}
 }
 
-void gn_grades_print(const struct gn_grades *g, FILE *f)
+/* Return whether the long reason of @l is that of an earlier check, or is a part of the text @above. */
+static bool is_repeated(const struct gn_grades *g, const struct gn_grade_line *l, const char *above)
+{
+	const char *cause = l->reason ? strstr(l->reason, ": ") : NULL;
+
+	if (!above || !cause || gn_judgment_outcome(l->reason) != GN_CHECK_UNJUDGED ||
+	    strlen(cause) < SHORT_REASON)
+		return false;
+	for (const struct gn_grade_line *earlier = g->lines; earlier < l; earlier++)
+		if (earlier->reason && !strcmp(earlier->reason, l->reason))
+			return true;
+	return strstr(above, cause);
+}
+
+const char *gn_grades_outcome(const struct gn_grades *g)
+{
+	return gn_check_outcome_name(g->passed + g->unjudged < g->n ? GN_CHECK_FAILED
+				     : g->unjudged		    ? GN_CHECK_UNJUDGED
+								    : GN_CHECK_PASSED);
+}
+
+void gn_grades_print(const struct gn_grades *g, const char *above, FILE *f)
 {
 	char points[64], text[GN_GRADES_TEXT];
 
@@ -120,7 +141,8 @@ void gn_grades_print(const struct gn_grades *g, FILE *f)
 		snprintf(text, sizeof(text), "%-*s%*s", outcome_columns(g), outcome_of(l),
 			 g->has_points * POINTS_COLUMNS, g->has_points ? points : "");
 		print_lines(g, f, text, l->title);
-		print_lines(g, f, "found:", l->reason);
+		print_lines(g, f,
+			    "found:", is_repeated(g, l, above) ? "cannot be judged: see above" : l->reason);
 		print_lines(g, f, "hint:", l->hint);
 	}
 	fprintf(f, "%s\n", gn_grades_total(g, text));

@@ -33,8 +33,12 @@ enum { GN_GRADES_TEXT = 160 };
 const char *gn_grades_total(const struct gn_grades *g, char buf[GN_GRADES_TEXT]);
 
 /* Print a table with the outcome and points of each graded check in @g, followed by the total score. Print
- * nothing if there are no checks. */
-void gn_grades_print(const struct gn_grades *g, FILE *f);
+ * nothing if there are no checks. Unless @above is NULL, do not repeat a long doubt from that text or from an
+ * earlier check. */
+void gn_grades_print(const struct gn_grades *g, const char *above, FILE *f);
+
+/* Return the worst outcome of the checks. */
+const char *gn_grades_outcome(const struct gn_grades *g);
 
 /* Write the total score and the checks as members of the JSON object that is open in @j. */
 void gn_grades_write(const struct gn_grades *g, struct gn_json *j);

@@ -15,6 +15,8 @@
 #include "metrics/derive.h"
 #include "util/printable.h"
 
+#define OF_CHECK "The check \""
+
 /*
  * Each query selects one sentence, or no row if it has nothing to say. ?1 is " so far" during the run, and
  * empty afterwards. The worst facts come first. SQLite takes the bare columns from the row with the maximum.
@@ -53,7 +55,8 @@ static const char *const alarms[] = {
 	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
 	" JOIN fault ON id = fault WHERE outcome = 'never' ORDER BY t_ns LIMIT 1",
 
-	"SELECT 'The check \"' || title || '\" ' || iif(reason LIKE 'cannot be judged%', '', 'failed: ') || reason"
+	"SELECT '" OF_CHECK
+	"' || title || '\" ' || iif(reason LIKE 'cannot be judged%', '', 'failed: ') || reason"
 	" || '.' FROM grade WHERE reason NOT NULL ORDER BY reason LIKE 'cannot be judged%', id LIMIT 1",
 
 	"SELECT 'The command \"' || text || '\" did not pass.' FROM command WHERE outcome <> 'passed'"
@@ -140,10 +143,20 @@ static int visit_facts(sqlite3 *db, enum gn_facts which, bool live,
 	return r ? r : n;
 }
 
+/* The table of the checks has their reasons. */
 static void keep_first(void *context, const char *text)
 {
+	static const char *const outcomes[] = { "\" failed: ", "\" cannot be judged: " };
 	char **first = context;
 
+	for (size_t i = 0;
+	     i < GN_ARRAY_LEN(outcomes) && !*first && !strncmp(text, OF_CHECK, strlen(OF_CHECK)); i++) {
+		const char *outcome = strstr(text, outcomes[i]);
+
+		if (outcome)
+			*first = gn_format("%.*s.",
+					   (int)(outcome - text + strlen(outcomes[i]) - strlen(": ")), text);
+	}
 	if (!*first)
 		*first = gn_strdup(text);
 }
@@ -417,6 +430,7 @@ int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *
 		add_sentence(j, gn_format("%s%s.", commands, live ? " so far" : ""));
 	if (!is_service)
 		ending(db, live, j);
+	add_lines(db, gn_fault_packets_print, j);
 	add_lines(db, gn_crashes_print, j);
 	add_lines(db, gn_gaps_print, j);
 	verdict(db, commands, j);

@@ -7,6 +7,7 @@
 
 #include "util/alloc.h"
 #include "util/printable.h"
+#include "util/util.h"
 
 /* Return the number of decimals for four significant digits: 1.234, 12.34, 123.4. */
 static int decimals(double value)
@@ -134,4 +135,44 @@ int gn_text_columns(const char *text)
 	for (; *text; text++)
 		n += (*text & 0xc0) != 0x80;
 	return n;
+}
+
+/* Return the last space of @line that leaves at most @room characters before it, or else the first one after
+ * them; or NULL if the line needs no break or has no space. */
+static const char *find_break(const char *line, int room)
+{
+	const char *space = NULL;
+
+	for (const char *c = line; *c; c++) {
+		space = *c == ' ' && c > line && c[-1] != ' ' ? c : space;
+		room -= (*c & 0xc0) != 0x80;
+		if (room < 0 && space)
+			return space;
+	}
+	return NULL;
+}
+
+static void print_wrapped_line(const char *line, int columns, FILE *f)
+{
+	int indent = 2, column = 0;
+
+	for (const char *c = line; *c && column < columns / 3; c++) {
+		column += (*c & 0xc0) != 0x80;
+		indent = c > line && *c == ' ' && c[-1] == ' ' ? column : indent;
+	}
+	for (const char *space = find_break(line, columns); space;
+	     space = find_break(line, columns - indent)) {
+		fprintf(f, "%.*s\n%*s", (int)(space - line), line, indent, "");
+		line = space + strspn(space, " ");
+	}
+	fprintf(f, "%s\n", line);
+}
+
+void gn_print_wrapped(const char *text, int columns, FILE *f)
+{
+	for (size_t n; *text; text += n + (text[n] != '\0')) {
+		GN_CLEANUP(gn_free_p) char *line = gn_strndup(text, n = strcspn(text, "\n"));
+
+		print_wrapped_line(line, columns, f);
+	}
 }

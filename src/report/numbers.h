@@ -5,6 +5,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 enum { GN_NUMBER_MAX = 32 }; /* buffer size for any formatted number */
 
@@ -51,5 +52,9 @@ char *gn_printable_in(char *out, const char *text, size_t columns);
 
 /* Return the number of characters in the UTF-8 @text. */
 int gn_text_columns(const char *text);
+
+/* Print the lines of @text, and break those that are longer than @columns at spaces. The continuation of a
+ * table's row begins under its last column. */
+void gn_print_wrapped(const char *text, int columns, FILE *f);
 
 #endif

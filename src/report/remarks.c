@@ -162,6 +162,28 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));
 }
 
+void gn_fault_packets_print(sqlite3 *db, FILE *f)
+{
+	enum { SHOWN = 5 };
+	static const char sql[] =
+		"SELECT title, printf('%s dropped %,d%s packet%s%s', iif(count(*) > 1, ' (' || count(*) || ' times)', ''),"
+		"  sum(dropped), iif(what = 'set', printf(' of %,d', sum(met)), ''), iif(sum(met) = 1, '', 's'),"
+		"  iif(max(shared), ', together with other faults', '')), count(*) OVER ()"
+		" FROM fault_packets JOIN fault ON id = fault GROUP BY title HAVING sum(dropped)"
+		" ORDER BY sum(dropped) DESC, min(id)";
+	int n = 0;
+
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
+		if (n++ == SHOWN) {
+			fprintf(f, "%d more faults dropped packets; see the table fault_packets\n",
+				sqlite3_column_int(q, 2) - SHOWN);
+			return;
+		}
+		fprintf(f, "\"%s\"%s\n", GN_PRINTABLE(gn_db_string(q, 0), TEXT_COLUMNS / 2),
+			gn_db_string(q, 1));
+	}
+}
+
 void gn_crashes_print(sqlite3 *db, FILE *f)
 {
 	static const char sql[] =

@@ -21,6 +21,9 @@ void gn_samples_print(sqlite3 *db, FILE *f);
 /* Print one line for each kind of damage to the nodes' files. */
 void gn_disk_damage_print(sqlite3 *db, FILE *f);
 
+/* Print how many packets the faults have dropped, the most harmful first. */
+void gn_fault_packets_print(sqlite3 *db, FILE *f);
+
 /* Print one line for the crashes of each group of nodes that have the same kind and status. */
 void gn_crashes_print(sqlite3 *db, FILE *f);
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* The summary that is printed at the end of a run. */
 #include <inttypes.h>
+#include <limits.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "report/commands.h"
 #include "report/grades.h"
@@ -18,6 +20,8 @@
 #include "store/messages.h"
 #include "store/reader.h"
 #include "metrics/derive.h"
+
+enum { NARROWEST = 40 }; /* a narrower terminal breaks the lines itself */
 
 /* ---- resources and traffic ---- */
 
@@ -377,7 +381,7 @@ static void print_setup(FILE *f, sqlite3 *db)
 	}
 }
 
-/* Print the fidelity verdict unless it is "valid". */
+/* Print the fidelity verdict unless it is "valid", with a line for each reason. */
 static void print_verdict(FILE *f, sqlite3 *db)
 {
 	char verdict[16], reason[1024];
@@ -385,7 +389,12 @@ static void print_verdict(FILE *f, sqlite3 *db)
 	if (!gn_run_meta(db, "verdict", verdict, sizeof(verdict)) || !strcmp(verdict, "valid"))
 		return;
 	gn_run_meta(db, "verdict_reason", reason, sizeof(reason));
-	fprintf(f, "verdict: %s: %s\n", verdict, *reason ? reason : "no reason given");
+	const char *rest = *reason ? reason : "no reason given";
+
+	fprintf(f, "verdict: %s: ", verdict);
+	for (const char *end; (end = strstr(rest, "; ")); rest = end + strlen("; "))
+		fprintf(f, "%.*s;\n  ", (int)(end - rest), rest);
+	fprintf(f, "%s\n", rest);
 }
 
 /* Warn if the run ended early, so that its results are partial. */
@@ -412,35 +421,25 @@ static void print_uninformed(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 		fprintf(f, "not informed%s: %s\n", t->n == 1 ? "" : " of all events", names);
 }
 
-static void print_grades(FILE *f, sqlite3 *db)
+/* The verdict comes first, because it qualifies everything else. */
+static int print_opening(sqlite3 *db, const struct gn_grades *grades, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_grades_done) struct gn_grades g = { 0 };
-
-	if (gn_grades_read(db, &g, NULL) == 0)
-		gn_grades_print(&g, f);
+	print_verdict(f, db);
+	if (grades->n)
+		fprintf(f, "checks: %s\n", gn_grades_outcome(grades));
+	return gn_worst_fact_print(db, f, err);
 }
 
-int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
+static int print_figures(sqlite3 *db, struct gn_spreads *t, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_run_spreads_done) struct gn_spreads t = { 0 };
-	int r = gn_run_open(path, &db, err);
-
-	if (!r)
-		r = read_events(db, &t, err);
-	if (r)
-		return r;
-	print_verdict(f, db); /* first, because it qualifies everything else */
-	r = gn_worst_fact_print(db, f, err);
-	if (r)
-		return r;
-	if (!t.n && gn_run_meta_int(db, "members", 1))
+	if (!t->n && gn_run_meta_int(db, "members", 1))
 		fputs("no event was published\n", f);
-	else if (t.n)
-		print_events(f, &t);
-	print_messages(f, db, &t);
+	else if (t->n)
+		print_events(f, t);
+	print_messages(f, db, t);
 	gn_program_remarks_print(db, f);
-	r = gn_outages_print(db, f, err);
+	int r = gn_outages_print(db, f, err);
+
 	if (!r)
 		r = gn_service_print(db, f, err);
 	if (!r && gn_run_has_streams(db))
@@ -449,10 +448,15 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 		return r;
 	gn_samples_print(db, f);
 	gn_commands_print(db, f);
+	gn_fault_packets_print(db, f);
 	gn_disk_damage_print(db, f);
 	gn_crashes_print(db, f);
 	gn_gaps_print(db, f);
-	print_grades(f, db);
+	return 0;
+}
+
+static void print_circumstances(sqlite3 *db, const struct gn_spreads *t, FILE *f)
+{
 	print_usage(db, f);
 	gn_images_print(db, f);
 	if (gn_run_meta_int(db, "members", 1) || !gn_run_has_service(db))
@@ -463,6 +467,41 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 	print_warning(f, db, "blocked_links");
 	print_warning(f, db, "crowding");
 	print_ending(f, db);
-	print_uninformed(f, db, &t);
+	print_uninformed(f, db, t);
+}
+
+/* Return the width of the terminal @f. The lines in a file stay whole, for the sake of grep. */
+static int columns_of(FILE *f)
+{
+	struct winsize w;
+
+	return ioctl(fileno(f), TIOCGWINSZ, &w) || w.ws_col < NARROWEST ? INT_MAX : w.ws_col;
+}
+
+int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	GN_CLEANUP(gn_run_spreads_done) struct gn_spreads t = { 0 };
+	GN_CLEANUP(gn_grades_done) struct gn_grades grades = { 0 };
+	struct gn_string s;
+	int r = gn_run_open(path, &db, err);
+
+	if (!r)
+		r = read_events(db, &t, err);
+	if (r)
+		return r;
+	gn_grades_read(db, &grades, NULL);
+	gn_string_begin(&s);
+	r = print_opening(db, &grades, s.f, err) ?: print_figures(db, &t, s.f, err);
+	GN_CLEANUP(gn_free_p) char *above = gn_string_finish(&s);
+
+	gn_print_wrapped(above, columns_of(f), f);
+	if (r)
+		return r;
+	gn_grades_print(&grades, above, gn_string_begin(&s));
+	print_circumstances(db, &t, s.f);
+	GN_CLEANUP(gn_free_p) char *rest = gn_string_finish(&s);
+
+	gn_print_wrapped(rest, columns_of(f), f);
 	return 0;
 }

@@ -1,0 +1,77 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# The faults of a test suite reach its traffic or are reported, and `fault clear` ends them. The test has a
+# network namespace of its own, so that its port numbers are free.
+# shellcheck disable=SC2016 # the test commands expand their own variables
+[ "$(id -u)" != 0 ] || [ "${1:-}" = inside ] || exec unshare --net "$0" inside
+. "$(dirname "$0")/../lib.sh"
+need_root
+ip link set lo up
+cd "$work" || exit 1
+chmod 777 .
+as_user 0 true
+export PATH=$work/bin:$PATH no_proxy='*'
+cat >web.yaml <<'Y'
+nodes:
+  - {name: web, command: exec busybox httpd -f -h /etc, ready: {port: 80}, ports: [80], faults: [clock, disk]}
+  - {name: n, count: 3, command: exec sleep 999}
+  - {name: lan, kind: switch}
+links: [{between: [web, lan]}, {between: [n, lan]}]
+Y
+get='curl -sf -o /dev/null -m 2 -w "%{time_total}" "http://$GOSSIPNET_ADDR_WEB_80/passwd"'
+# suite NAME SCRIPT [OPTION...]
+suite() { gn run web.yaml -o "$1" --no-report "${@:3}" -- sh -ec "$2" >"$1.said" 2>&1; }
+gaps() { sql "$1/run.db" 'SELECT kind FROM gap' | xargs; }
+
+# ---- published ports ----
+
+slow="gossipnet set -q web-lan delay=100ms; $get >\$GOSSIPNET_RUN/../took"
+suite bypass "$slow"
+same "a bypassed delay: status and gap" "$? $(gaps bypass)" "1 bypassed fault"
+has "the summary has the remedy" "$(<bypass.said)" '^warning: set web - lan at .* met no packet, .*"ports_from"'
+same "and gives it once" "$(grep -c ports_from bypass.said)" 1
+suite bypassed-cut "gossipnet fault -q partition web; $get"
+has "a bypassed partition" "$? $(gaps bypassed-cut)" "^1 .*bypassed fault"
+suite other-traffic "$slow; gossipnet exec n1 -- ping -c 1 web"
+same "a delay that met other packets" "$? $(gaps other-traffic)" "0 bypassed link"
+suite entry "$slow" --set ports_from=n1
+same "ports_from: status and gaps" "$? $(gaps entry)" "0 "
+within "the request takes two round trips" "$(<took)" 0.4 2
+suite own "$slow" --set ports_from=n1 --set nodes.web.ports_from=web
+same "the key of a node wins" "$? $(gaps own)" "1 bypassed fault"
+has "a group is refused" "$(gn plan web.yaml --set ports_from=n 2>&1)" 'must name one host or router, and n is a group'
+
+# ---- the packets of each fault ----
+
+ping='gossipnet exec n1 -- ping -q -i 0.01 -W 0.2 -c'
+suite drops "gossipnet fault -q cut n1 web; $ping 3 web || gossipnet fault -q clear
+	gossipnet fault -q down web-lan; $ping 4 web || gossipnet fault -q clear
+	gossipnet set -q web-lan loss=100%; $ping 5 web || gossipnet fault -q clear
+	gossipnet set -q n1-web loss=100%; $ping 6 web || gossipnet fault -q clear
+	gossipnet set -q n1-lan delay=1ms; $ping 7 web
+	gossipnet set -q n2-lan delay=1ms" --shaper user
+same "the counts" "$(sql drops/run.db 'SELECT met, dropped, shared FROM fault_packets' | xargs)" \
+	"3|3|0 4|4|0 5|5|0 6|6|0 14|0|0 0|0|0"
+has "the summary has them" "$(<drops.said)" '^"cut n1 \| web" dropped 3 packets$'
+same "a fault without traffic" "$(sql drops/run.db 'SELECT kind, subject FROM gap')" "idle network fault|set n2 - lan"
+
+# ---- clear ----
+
+cat >faults <<'S'
+f() { gossipnet fault -q "$@"; }
+f clear
+gossipnet set -q web-lan delay=5s; gossipnet set -q web-lan loss=100% for=1h; gossipnet set -q n1-web delay=5s
+gossipnet set -q n1-web port=80 loss=100%
+f down n1-lan carrier=true; f flap web-lan every=20ms down_for=10ms repeat=1000; f partition web; f cut n1 web
+f clock +1h web; f disk full web; f cpu 1% web; f pause web; f kill random:n2; f power-off n1 for=30m
+f kill web; f restart web; f leave web
+f clear
+gossipnet await ready web,n1,n2 --timeout 10s && sleep 0.1
+S
+gn run web.yaml -o cleared >cleared.said 2>&1 --shaper user --set ports_from=n1 --set 'schedule=[{at: 0s, pause: n3}]' \
+	-- sh -ec "$(<faults); $get"
+same "after clear, the request succeeds" $? 0
+same "only the scheduled fault lasts" "$(sql cleared/run.db 'SELECT title FROM fault WHERE until_ns IS NULL')" "pause n3"
+same "no repetition follows" "$(sql cleared/run.db "SELECT count(*) FROM fault
+	WHERE t_ns > (SELECT max(t_ns) FROM manual_entry)")" 0
+finish
