@@ -50,8 +50,10 @@ for i, (more, sentence) in enumerate([
         (LOST, "9 of 100 acknowledged writes were lost")]):
     sql += more
     run = store(f"fact{i}", sql)
-    first = [summary(run).splitlines()[0], report(run)["headline"][0]]
-    case(f"first: {sentence}", all(line.startswith(sentence) for line in first), first)
+    first = [summary(run).removeprefix("checks: failed\n").splitlines()[0], report(run)["headline"][0]]
+    without_reason = sentence.replace(": 9 s", "")  # the summary's table of checks has it
+    case(f"first: {sentence}", first[0].startswith(without_reason) and first[1].startswith(sentence), first)
+has("the outcome of the checks precedes the worst fact", summary(run), r"\Achecks: failed\n9 of 100")
 first = report(store("killed", outage(1, 3, 9) + TOLERATED + "REPLACE INTO meta VALUES('ended_by', 'killed');"
                      "DELETE FROM meta WHERE key = 'verdict'"))["headline"]
 case("a killed run says so first, and does not blame the service",

@@ -41,6 +41,9 @@ suite own "$slow" --set ports_from=n1 --set nodes.web.ports_from=web
 same "the key of a node wins" "$? $(gaps own)" "1 bypassed fault"
 has "a group is refused" "$(gn plan web.yaml --set ports_from=n 2>&1)" 'must name one host or router, and n is a group'
 
+has "on a terminal, no line is too long" \
+	"$(script -qec "stty cols 60; $tools/print_summary bypass/run.db" /dev/null | tr -d '\r' | wc -L)" '^(5.|60)$'
+
 # ---- the packets of each fault ----
 
 ping='gossipnet exec n1 -- ping -q -i 0.01 -W 0.2 -c'
@@ -72,6 +75,8 @@ gn run web.yaml -o cleared >cleared.said 2>&1 --shaper user --set ports_from=n1 
 	-- sh -ec "$(<faults); $get"
 same "after clear, the request succeeds" $? 0
 same "only the scheduled fault lasts" "$(sql cleared/run.db 'SELECT title FROM fault WHERE until_ns IS NULL')" "pause n3"
+same "the report knows when the links came back" \
+	"$(page_data cleared/report.html 'max(row[3] for row in d["link_down"]["rows"]) < 60e9')" True
 same "no repetition follows" "$(sql cleared/run.db "SELECT count(*) FROM fault
 	WHERE t_ns > (SELECT max(t_ns) FROM manual_entry)")" 0
 finish

@@ -51,7 +51,8 @@ nodes:
   - {name: witness}
   - {name: lan, kind: switch}
 links: [{between: [db, lan]}, {between: [spare, lan]}, {between: [app, lan]}, {between: [witness, lan]}]
-clients: [{name: c, node: app, target: db, rate: 20, timeout: 1s, tcp: {port: 7, send: x, end: '\\n'}, expect: ^OK}]
+clients:
+  - {name: c, node: app, target: db, rate: 20, timeout: 1s, tcp: {port: 7, send: x, end: '\\n'}, expect: ^OK}
 """
 GOSSIP = """
 duration: 2s
@@ -127,14 +128,16 @@ def end(verb):
     fault, entry = ENDS.get(verb) or UNAIMED[verb]
     results = []
     for node in ("db", "spare") if verb in ENDS else ("db",):
-        outcome, said = run(f"{verb}-{node}", SERVICE, RECOVERS, ("200ms", fault), ("500ms", entry.replace("N", node)))
+        entries = ("200ms", fault), ("500ms", entry.replace("N", node))
+        outcome, said = run(f"{verb}-{node}", SERVICE, RECOVERS, *entries)
         results.append((f"{verb} on {node}", (outcome == "passed") == (node == "db"), said))
     return results
 
 
 def control():
     outcome, said = run("control", SERVICE, NO_ERRORS)
-    return [("without a fault, the check passes silently", outcome == "passed" and "\nwarning" not in said, said)]
+    is_silent = not re.search("^warning", said, re.M)
+    return [("without a fault, the check passes silently", outcome == "passed" and is_silent, said)]
 
 
 def is_warned_of(node, said):
