@@ -8,7 +8,21 @@ chmod 755 .
 install -d -m 777 own
 
 cat >use.py <<'P'
-import mmap, os, sqlite3, sys
+import mmap, os, signal, sqlite3, sys, time
+if sys.argv[1] == "path":
+    with open("/var/lib/db", "w") as f:
+        f.write("x")
+    try:
+        os.fsync(os.open("/var/lib/db", os.O_PATH))
+    finally:
+        os._exit(0)
+if sys.argv[1] == "timer":
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
+    began = time.monotonic()
+    signal.setitimer(signal.ITIMER_REAL, 1)
+    signal.sigwait([signal.SIGALRM])
+    with open("own/timer", "w") as f:
+        sys.exit(print(time.monotonic() - began + 0.01, file=f))
 if sys.argv[1] == "wal":
     db = sqlite3.connect("/var/lib/db")
     db.executescript("PRAGMA journal_mode = WAL; CREATE TABLE t(v)")
@@ -45,6 +59,26 @@ try foreign-file 'unjudged spared file' "node: n1, run: echo a >$work/own/a" "$l
 try synced-foreign-file passed "node: n1, run: echo b >$work/own/b; sync $work/own/b" "$loss"
 try repeated-sync 'unjudged repeated sync' 'disk: sync-errors, node: n1' "$sync" 'disk: normal, node: n1' "$sync" "$loss"
 try failed-sync passed 'disk: sync-errors, node: n1' "$sync" "$loss"
+big='node: n1, run: "truncate -s 65M /var/lib/big; sync; truncate -s 1 /var/lib/big'
+try large-truncation 'unjudged unsaved change' "$big\"" "$loss"
+try synced-truncation passed "$big; sync /var/lib/big\"" "$loss"
+deletion='node: n1, run: "truncate -s 65M /var/lib/big; sync; rm /var/lib/big"'
+try large-deletion 'unjudged unsaved change' "$deletion" 'power-off: n1, lose: metadata'
+try deletion-that-stays-anyway passed "$deletion" "$loss"
+try memory-in-use 'unjudged uncounted memory' 'memory: 64k, node: n1'
+try memory-to-spare passed 'memory: 64m, node: n1'
+try alarm 'unjudged periodic timer' 'clock: 0s, drift: 100%, node: n1' 'node: n1, run: perl -e "alarm 9"'
+
+# The following used to be limits too.
+lost() { sql "$1/run.db" "SELECT path FROM disk_damage WHERE what = 'writes lost'"; }
+try path-descriptor passed 'node: n1, run: /usr/bin/python3 use.py path' "$loss"
+same "a sync with O_PATH fails" "$(lost path-descriptor)" /var/lib/db
+try timer passed 'clock: 0s, drift: 100%, node: n1' 'node: n1, run: /usr/bin/python3 use.py timer'
+timing within "setitimer follows a drift: a second takes, in s" "$(cat own/timer)" 1 1.4
+if touch probe && chattr +S probe 2>/dev/null; then
+	try attribute passed 'node: n1, run: "cd /var/lib; touch a b; chattr +S a; echo x | tee -a a b"' "$loss"
+	same "chattr +S makes writes durable" "$(lost attribute)" /var/lib/b
+fi
 
 sentence='/var/lib/db in n1 at [0-9.]+ s was not rolled back, .*; turn off'
 has "the summary warns" "$(cat mapping.said)" "^warning: $sentence"

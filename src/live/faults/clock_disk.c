@@ -387,6 +387,18 @@ bool gn_clock_disk_take_repeated_sync(const struct gn_clock_disk *c, uint32_t no
 	return s && atomic_exchange(&s->failed_syncs, 0) && atomic_exchange(&s->has_repeated_sync, 0);
 }
 
+static bool is_recent(const struct gn_unsaved_change *u)
+{
+	return u->t + GN_WRITE_BACK_TIME > gn_wall_now();
+}
+
+bool gn_clock_disk_has_unsaved(const struct gn_clock_disk *c, uint32_t node, bool or_names)
+{
+	const struct gn_clock_disk_settings *s = c ? c->of[node].settings : NULL;
+
+	return s && (is_recent(&s->unsaved_data) || (or_names && is_recent(&s->unsaved_names)));
+}
+
 void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node)
 {
 	if (c && c->of[node].settings)

@@ -38,6 +38,10 @@ void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *l
 /* Return whether @node has synced a file after a failed sync of it, since the last call. */
 bool gn_clock_disk_take_repeated_sync(const struct gn_clock_disk *c, uint32_t node);
 
+/* Return whether a power loss of @node would keep an unsynced change of data, @or_names, that was not saved.
+ */
+bool gn_clock_disk_has_unsaved(const struct gn_clock_disk *c, uint32_t node, bool or_names);
+
 /* Let no later power loss undo what has been done to the files of @node, whose processes have ended. */
 void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node);
 

@@ -610,6 +610,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->shapes);
 	gn_fault_log_free(c->log);
 	free(c->crashes);
+	free(c->counts_memory);
 	gn_active_faults_free(c->in_force);
 	free(c);
 	return NULL;

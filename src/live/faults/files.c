@@ -289,9 +289,17 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 {
 	if (!c->o.topology->nodes[node].program)
 		return 0;
-	if (!a->loses)
+	if (!a->loses) {
 		gn_store_damage(c->o.store, elapsed(c), node, GN_DAMAGE_ALL_KEPT, "", 0);
-	return a->loses ? start(c, a, node, err) : 0;
+		return 0;
+	}
+	const bool has_unsaved =
+		gn_clock_disk_has_unsaved(c->o.clock_disk, node, a->loses == GN_LOSE_METADATA);
+	const int r = start(c, a, node, err);
+
+	if (r == 0 && has_unsaved)
+		record_gap(c, node, GN_GAP_UNSAVED_CHANGE, "the power loss");
+	return r;
 }
 
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err)

@@ -79,6 +79,7 @@ struct gn_live_faults {
 	size_t n_marks, cap_marks;
 	struct gn_roll *rolls;		   /* the latest roll, or NULL */
 	struct gn_expected_crash *crashes; /* by node; NULL until an action expects a crash */
+	bool *counts_memory;		   /* by node: it has a memory cgroup; NULL until the first limit */
 	struct gn_file_job *file_jobs;	   /* by node; NULL until a fault damages files */
 };
 

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on the processes of a node. */
+#include <fcntl.h>
+#include <string.h>
+
 #include "live/faults/clock_disk.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
 #include "live/net/connections.h"
 #include "live/node/triggers.h"
+#include "util/proc.h"
 
 static const char *name_of(const struct gn_live_faults *c, uint32_t node)
 {
@@ -47,6 +51,35 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 	return r;
 }
 
+/* Add the anonymous memory of the process @pid and of its descendants to *@sum. */
+static int add_memory(void *sum, pid_t pid)
+{
+	char status[2048];
+	const char *at = strstr(gn_proc_read(status, sizeof(status), AT_FDCWD, "/proc/%d/status", (int)pid),
+				"\nRssAnon:");
+
+	*(uint64_t *)sum += at ? 1024 * strtoull(at + strlen("\nRssAnon:"), NULL, 10) : 0;
+	gn_proc_visit_children(pid, add_memory, sum);
+	return 0;
+}
+
+/* The kernel keeps the memory of a process charged to the cgroup in which it was allocated. */
+static void record_uncounted_memory(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+				    int64_t t)
+{
+	const pid_t supervisor = gn_nodes_program(c->o.nodes, node)->pid;
+	uint64_t used = 0;
+
+	if (supervisor && c->o.topology->nodes[node].program)
+		gn_proc_visit_children(supervisor, add_memory, &used);
+	if (used <= a->value)
+		return;
+	GN_CLEANUP(gn_free_p) char *subject = gn_format("the memory limit of %s", name_of(c, node));
+
+	gn_store_gap(c->o.store,
+		     (struct gn_gap){ GN_GAP_UNCOUNTED_MEMORY, t, node, subject, .entry = a->entry });
+}
+
 static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 		 struct action_result *row, struct gn_err *err)
 {
@@ -62,7 +95,13 @@ static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
 		r = gn_cgroups_limit(c->o.cgroups, of, name_of(c, node), p->pid, f ? f->value : 0,
 				     a->optional, err);
-	return r;
+	if (r || of != GN_CGROUP_MEMORY)
+		return r;
+	c->counts_memory = c->counts_memory ?: gn_alloc(c->o.topology->n_nodes, sizeof(*c->counts_memory));
+	if (!c->counts_memory[node] && a->entry)
+		record_uncounted_memory(c, a, node, row->t);
+	c->counts_memory[node] = true;
+	return 0;
 }
 
 /* A held call fails when the supervisor dies, and the program must not get to see that. */

@@ -57,6 +57,29 @@ static int note(const struct recording *g, enum gn_undo_type type, const struct 
 	return gn_undo_log_append(g->log, &e, 1, g->err);
 }
 
+/* Make a change of the file @f, or else of names, durable, although the program has not synced it. */
+static int give_up(const struct recording *g, const struct gn_disk_file *f)
+{
+	struct gn_unsaved_change *u = f ? &g->log->settings->unsaved_data : &g->log->settings->unsaved_names;
+
+	u->inode = f && (!u->t || u->inode == f->st.stx_ino) ? f->st.stx_ino : 0;
+	u->t = gn_wall_now();
+	return note(g, f ? GN_UNDO_SYNC : GN_UNDO_SYNC_NAMES, f);
+}
+
+/* Record a sync of the file or directory @f, or of everything. */
+static int record_sync(const struct recording *g, const struct gn_disk_file *f)
+{
+	struct gn_clock_disk_settings *s = g->log->settings;
+	const bool of_names = f && S_ISDIR(f->st.stx_mode);
+
+	if (!f || f->st.stx_ino == s->unsaved_data.inode)
+		s->unsaved_data.t = 0;
+	if (!f || of_names)
+		s->unsaved_names.t = 0;
+	return note(g, !f ? GN_UNDO_SYNC_ALL : of_names ? GN_UNDO_SYNC_NAMES : GN_UNDO_SYNC, f);
+}
+
 /* Linux calls a file from O_TMPFILE "#INODE (deleted)", even after it has been linked. */
 static bool is_temporary(const struct gn_disk_file *f)
 {
@@ -81,7 +104,7 @@ static int change(const struct recording *g, enum gn_undo_type type, const struc
 	    (type == GN_UNDO_WRITE ? !length : offset == e.r.size))
 		return 0;
 	if (type == GN_UNDO_RESIZE && old > DELETION_MAX)
-		return note(g, GN_UNDO_SYNC, f);
+		return give_up(g, f);
 	e.r.offset = offset;
 	e.r.length = length;
 	e.r.saved = type == GN_UNDO_WRITE ? GN_MIN(old, length) : old;
@@ -137,9 +160,9 @@ static int record_allocation(const struct recording *g, const struct gn_disk_fil
 	const uint64_t length = gn_call_argument(c, c->type->length);
 
 	if (mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE))
-		return note(g, GN_UNDO_SYNC, f);
+		return give_up(g, f);
 	if (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE))
-		return length > DELETION_MAX ? note(g, GN_UNDO_SYNC, f)
+		return length > DELETION_MAX ? give_up(g, f)
 					     : change(g, GN_UNDO_WRITE, f, link, offset, length);
 	return mode & FALLOC_FL_KEEP_SIZE ? 0
 					  : change(g, GN_UNDO_RESIZE, f, link,
@@ -169,11 +192,13 @@ static int record_descriptor(const struct recording *g)
 	gn_call_descriptor_path(c, c->type->fd, link);
 	switch (c->type->kind) {
 	case GN_CALL_SYNC:
+		if (gn_call_open_file(c, c->type->fd).flags & O_PATH) /* the call fails with EBADF */
+			return 0;
 		if (g->log->settings->failed_syncs & gn_inode_bit(f.st.stx_ino))
 			g->log->settings->has_repeated_sync = true;
 		if (c->type->number == SYS_fsync || c->type->number == SYS_fdatasync)
-			return note(g, S_ISDIR(f.st.stx_mode) ? GN_UNDO_SYNC_NAMES : GN_UNDO_SYNC, &f);
-		return c->type->number == SYS_syncfs ? note(g, GN_UNDO_SYNC_ALL, NULL) : 0;
+			return record_sync(g, &f);
+		return c->type->number == SYS_syncfs ? record_sync(g, NULL) : 0;
 	case GN_CALL_RESIZE:
 		return change(g, GN_UNDO_RESIZE, &f, link, gn_call_argument(c, c->type->length), 0);
 	case GN_CALL_ALLOCATE:
@@ -318,7 +343,7 @@ static int record_removal(const struct recording *g, const struct place *p,
 		e[1] = *rename;
 	const int r = gn_undo_log_append(g->log, e, rename ? 2 : 1, g->err);
 
-	return r == 0 && e->r.is_durable ? note(g, GN_UNDO_SYNC_NAMES, NULL) : r;
+	return r == 0 && e->r.is_durable ? give_up(g, NULL) : r;
 }
 
 static int record_rename(const struct recording *g, const struct place *from, const struct place *to)
@@ -427,7 +452,7 @@ int gn_record_call(const struct gn_undo_log *log, const struct gn_call *c, struc
 		return has_latent_mapping ? record_mapped(&g, GN_UNDO_ESCAPE) : 0;
 	case GN_CALL_SYNC:
 		if (c->type->number == SYS_sync)
-			return note(&g, GN_UNDO_SYNC_ALL, NULL);
+			return record_sync(&g, NULL);
 		return has_latent_mapping ? record_mapped(&g, GN_UNDO_SYNC) : 0;
 	default:
 		return 0;

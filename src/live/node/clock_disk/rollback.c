@@ -4,7 +4,9 @@
  * in a journal, so the state is also right if the rollback has to end early.
  */
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "live/node/clock_disk/calls.h"
 #include "live/node/clock_disk/damage.h"
@@ -54,6 +56,14 @@ static bool is_file(const struct rollback *b, int dir, const char *name, const s
 	const struct gn_inode found = gn_inode_of(&st);
 
 	return !memcmp(&found, &present_of(b, f)->inode, sizeof(found));
+}
+
+/* Return whether the open file @fd has one of the attributes @wanted of chattr(1). */
+static bool has_attribute(int fd, int wanted)
+{
+	int attributes = 0;
+
+	return !ioctl(fd, FS_IOC_GETFLAGS, &attributes) && attributes & wanted;
 }
 
 /* ---- data ---- */
@@ -308,7 +318,7 @@ static int roll_back_file(struct rollback *b, const struct gn_undo_file *f)
 		report(b, GN_DAMAGE_MAPPED, path, 0);
 	else if (has_data && fd < 0)
 		report(b, is_spared ? GN_DAMAGE_SPARED : GN_DAMAGE_UNREACHABLE, path, 0);
-	return fd < 0 ? 0 : roll_back_data(b, f, fd, path);
+	return fd < 0 || has_attribute(fd, FS_SYNC_FL) ? 0 : roll_back_data(b, f, fd, path);
 }
 
 /* ---- names ---- */
@@ -426,6 +436,10 @@ static int undo_name(struct rollback *b, const struct gn_undo_entry *e)
 		report(b, GN_DAMAGE_SPARED, e->path, 0);
 		return 0;
 	}
+	GN_CLEANUP(gn_close_p) int dir = openat(n.dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (has_attribute(dir, FS_SYNC_FL | FS_DIRSYNC_FL))
+		return -EAGAIN;
 	const int r = what == GN_DAMAGE_DELETION_LOST	? undo_removal(b, e, n)
 		      : what == GN_DAMAGE_CREATION_LOST ? undo_creation(n)
 							: undo_rename(b, e, n);

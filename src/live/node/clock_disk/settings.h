@@ -24,6 +24,8 @@
 #define GN_CLOCK_VDSO	       GN_CLOCK_DISK_DIR "/gossipnet-vdso"
 #define GN_CLOCK_LIBRARY       GN_CLOCK_DISK_DIR "/libgossipnet-clock.so"
 
+#define GN_WRITE_BACK_TIME (30 * GN_SEC) /* Linux's default for vm.dirty_expire_centisecs */
+
 enum { GN_CLOCK_IDS = CLOCK_TAI + 1 };
 
 /* The error of one clock: @offset ns when the true clock showed @since ns, and growing with the drift. */
@@ -58,6 +60,11 @@ struct gn_clock_disk_settings {
 	_Atomic uint64_t log_end, log_compacted; /* see undo_log.c */
 	_Atomic uint64_t failed_syncs;	    /* has the gn_inode_bit() of each file whose sync has failed */
 	_Atomic uint32_t has_repeated_sync; /* a later sync of such a file has succeeded */
+	/* The last change of data, and of names, that the log could not save and that no sync has followed.
+	 */
+	struct gn_unsaved_change {
+		_Atomic uint64_t t, inode; /* CLOCK_REALTIME, or 0; the file, or 0 if there are several */
+	} unsaved_data, unsaved_names;
 
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;
@@ -72,6 +79,7 @@ static inline uint64_t gn_inode_bit(uint64_t inode)
 /* Let all changes of the node's files so far be durable. */
 static inline void gn_undo_log_clear(struct gn_clock_disk_settings *s)
 {
+	s->unsaved_data.t = s->unsaved_names.t = 0;
 	s->log_end = s->log_compacted = 0;
 }
 

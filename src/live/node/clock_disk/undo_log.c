@@ -11,10 +11,9 @@
 #include <sys/mman.h>
 #include <sys/sysmacros.h>
 
-#define AREA_SIZE	(UINT64_C(1) << 30)
-#define GROWTH_MIN	(UINT64_C(4) << 20) /* between two compactions */
-#define WRITE_BACK_TIME (30 * GN_SEC)	    /* Linux's default for vm.dirty_expire_centisecs */
-#define WRITE_TIME_MAX	GN_SEC		    /* from the record of a write until its data is in the file */
+#define AREA_SIZE      (UINT64_C(1) << 30)
+#define GROWTH_MIN     (UINT64_C(4) << 20) /* between two compactions */
+#define WRITE_TIME_MAX GN_SEC		   /* from the record of a write until its data is in the file */
 
 enum { SYNCED_MAX = 64 }; /* more syncs of unchanged directories commit all names */
 
@@ -175,7 +174,7 @@ static void mark_durable(struct gn_undo_history *h, gn_time now)
 	for (size_t i = h->n; i--;) {
 		struct gn_undo_record *r = &h->entries[i].r;
 
-		has_all |= r->type == GN_UNDO_SYNC_ALL || r->t + WRITE_BACK_TIME < now;
+		has_all |= r->type == GN_UNDO_SYNC_ALL || r->t + GN_WRITE_BACK_TIME < now;
 		r->is_durable |= has_all;
 	}
 	for (const struct gn_undo_file *f = h->files; f < h->files + h->n_files; f++)

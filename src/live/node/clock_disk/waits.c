@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/uio.h>
 
 #include "live/node/clock_disk/clock.h"
@@ -22,7 +23,9 @@ enum form {
 	MILLISECONDS,
 	TIMESPEC,
 	TIMEVAL,
-	TIMER, /* struct itimerspec */
+	TIMER,		/* struct itimerspec */
+	INTERVAL_TIMER, /* struct itimerval */
+	ALARM,		/* in whole seconds, which cannot express a drift */
 	WALL_DEADLINE,
 	READING,
 };
@@ -44,6 +47,7 @@ static const struct type {
 	{ SYS_rt_sigtimedwait, TIMESPEC, .time = 3 },
 	{ SYS_timerfd_settime, TIMER, .flags = 2, .time = 3 },
 	{ SYS_timer_settime, TIMER, .flags = 2, .time = 3 },
+	{ SYS_setitimer, INTERVAL_TIMER, .time = 2 },
 	{ SYS_clock_gettime, READING, .clock = 1 },
 	{ SYS_gettimeofday, READING, .time = 0 },
 	{ SYS_execve, NONE, .time = 0 },
@@ -55,6 +59,7 @@ static const struct type {
 	{ SYS_semtimedop, TIMESPEC, .time = 4 },
 	{ SYS_mq_timedsend, WALL_DEADLINE, .time = 5 },
 	{ SYS_mq_timedreceive, WALL_DEADLINE, .time = 5 },
+	{ SYS_alarm, ALARM, .time = 1 },
 	{ SYS_time, READING, .time = 0 },
 	{ 441 /* epoll_pwait2 */, TIMESPEC, .time = 4, .mark = 1 },
 	{ 449 /* futex_waitv */, WALL_DEADLINE, .time = 4, .clock = 5 },
@@ -67,6 +72,11 @@ static const struct type *type_of(int number)
 		if (t->number == number)
 			return t;
 	return NULL;
+}
+
+static bool is_timer(const struct type *t)
+{
+	return t->form == TIMER || t->form == INTERVAL_TIMER;
 }
 
 bool gn_is_timed_call(int number)
@@ -220,7 +230,7 @@ static bool is_from_kernel_vdso(const struct gn_timed_call *c)
 static int convert(struct gn_timed_call *c, const struct type *t)
 {
 	const struct gn_clock_disk_settings *s = c->settings;
-	const int64_t unit = t->form == TIMEVAL ? 1000 : 1;
+	const int64_t unit = t->form == TIMEVAL || t->form == INTERVAL_TIMER ? 1000 : 1;
 	clockid_t base;
 	const bool is_deadline = find_clock(c, t, &base), is_absolute = is_deadline || t->form == READING;
 
@@ -237,7 +247,7 @@ static int convert(struct gn_timed_call *c, const struct type *t)
 		c->position = shown > 0 && c->words[0] != shown ? t->time : 0;
 		return c->position != 0;
 	}
-	c->n_words = t->form == TIMER ? 4 : 2;
+	c->n_words = is_timer(t) ? 4 : 2;
 	const int r =
 		gn_thread_read(c->thread, argument(c, t->time), c->words, c->n_words * sizeof(*c->words));
 
@@ -251,7 +261,8 @@ static int convert(struct gn_timed_call *c, const struct type *t)
 							    : true_timeout(c, shown);
 
 		if (actual != shown) {
-			to_words(actual, unit, c->words + i);
+			to_words(is_timer(t) ? GN_MAX(actual, unit) : actual, unit,
+				 c->words + i); /* 0 disarms */
 			c->position = t->time;
 		}
 	}
@@ -264,7 +275,11 @@ int gn_timed_call_convert(struct gn_timed_call *c)
 
 	if (!t || t->form == NONE)
 		return t != NULL;
-	if (t->form == TIMER && !gn_thread_read(c->thread, argument(c, t->time), c->words, sizeof(c->words)))
+	if (t->form == ALARM)
+		c->settings->has_periodic_timer |= c->settings->drift_ppm != 0;
+	if (t->form == ALARM || (t->form == INTERVAL_TIMER && (int)argument(c, 1) != ITIMER_REAL))
+		return 0;
+	if (is_timer(t) && !gn_thread_read(c->thread, argument(c, t->time), c->words, sizeof(c->words)))
 		c->settings->has_periodic_timer |= c->words[0] || c->words[1];
 	/* The number of attempts is bounded, because the main process may be stopped during a change. */
 	for (unsigned attempt = 0;; attempt++) {

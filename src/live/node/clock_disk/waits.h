@@ -6,7 +6,7 @@
 #include "live/node/clock_disk/settings.h"
 #include "live/node/seccomp.h"
 
-enum { GN_CLOCK_FILTER_MAX = 224 };
+enum { GN_CLOCK_FILTER_MAX = 240 };
 
 struct gn_timed_call {
 	struct gn_clock_disk_settings *settings;
