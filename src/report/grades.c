@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "report/numbers.h"
 #include "store/judgment.h"
 #include "util/printable.h"
 
@@ -121,6 +122,16 @@ static bool is_repeated(const struct gn_grades *g, const struct gn_grade_line *l
 	return strstr(above, cause);
 }
 
+static void print_reason(const struct gn_grades *g, const struct gn_grade_line *l, const char *above, FILE *f)
+{
+	GN_CLEANUP(gn_free_p)
+	char *brief = is_repeated(g, l, above)
+			      ? gn_format("%s (see above)", GN_PRINTABLE(l->reason, SHORT_REASON))
+			      : NULL;
+
+	print_lines(g, f, "found:", brief ?: l->reason);
+}
+
 const char *gn_grades_outcome(const struct gn_grades *g)
 {
 	return gn_check_outcome_name(g->passed + g->unjudged < g->n ? GN_CHECK_FAILED
@@ -141,8 +152,7 @@ void gn_grades_print(const struct gn_grades *g, const char *above, FILE *f)
 		snprintf(text, sizeof(text), "%-*s%*s", outcome_columns(g), outcome_of(l),
 			 g->has_points * POINTS_COLUMNS, g->has_points ? points : "");
 		print_lines(g, f, text, l->title);
-		print_lines(g, f,
-			    "found:", is_repeated(g, l, above) ? "cannot be judged: see above" : l->reason);
+		print_reason(g, l, above, f);
 		print_lines(g, f, "hint:", l->hint);
 	}
 	fprintf(f, "%s\n", gn_grades_total(g, text));
