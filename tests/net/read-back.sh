@@ -161,4 +161,31 @@ final_reads shared 2 "$set_keys}, {name: x, history: x, node: c1, target: s, tim
 has "two histories that use one set are not blamed" \
 	"$(sql shared/run.db "SELECT DISTINCT outcome, doubt FROM consistency WHERE property = 'no_invented_values'" | paste -s)" \
 	'^unjudged.a read returned a value of another history[^|]*$'
+
+# register NAME LAG: the clients use only s1, and s2 shows nothing in its first LAG reads.
+register() {
+	cat >"$1.yaml" <<-Y
+		duration: 1s
+		network: {delay: 1ms}
+		nodes: [{name: s, count: 2, command: exec /usr/bin/python3 -S register.py $2, ready: {port: 80}}, {name: c}]
+		clients: [{name: w, node: c, target: s, rate: 50, timeout: 60s, model: register, keys: 1,
+		  read: {http: "http://\$TARGET/", value: {pattern: 'gn\w+'}}, write: {http: "http://\$TARGET/\$VALUE"}}]
+	Y
+	gn run "$1.yaml" -q --no-report -o "$1" >&2
+	sql "$1/run.db" "SELECT outcome, doubt FROM consistency WHERE property = 'linearizable'"
+}
+cat >register.py <<'P'
+import http.server, os, sys, urllib.request
+class Register(http.server.BaseHTTPRequestHandler):
+    value, lag = b"", int(sys.argv[1])
+    def do_GET(self):
+        Register.lag -= 1
+        Register.value = self.path[1:].encode() or Register.value
+        if os.environ["NAME"] == "s2" and Register.lag < 0:
+            Register.value = urllib.request.urlopen("http://s1/").read()
+        self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + Register.value)
+http.server.HTTPServer(("", 80), Register).serve_forever()
+P
+has "a replica that is stale in the first round" "$(register stale 1)" '^unjudged.a replica returned an old value'
+same "and one that is not" "$(register fresh 0)" 'holds|'
 finish

@@ -289,6 +289,30 @@ static char *doubt_final_state(const struct gn_history *h)
 	return NULL;
 }
 
+/*
+ * The early rounds of the final reads are not in the history. Return why they cast doubt on the property @p
+ * of registers, or NULL: a replica returned another value before it returned one that had been acknowledged.
+ * A lag of less than a second leaves a limit on the staleness alone.
+ */
+static const char *doubt_early_rounds(const struct analysis *s, enum gn_guarantee p)
+{
+	static const char lag[] =
+		"WITH own AS (SELECT o.* FROM operation AS o JOIN client ON id = client WHERE history = ?1 AND outcome = 'ok'),"
+		" reads AS (SELECT target, key, value, t_ns, last_value(value) OVER same AS last, min(t_ns) OVER same AS began"
+		"  FROM own WHERE final WINDOW same AS (PARTITION BY target, key ORDER BY t_ns"
+		"  ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING))"
+		" SELECT 1 FROM reads WHERE value IS NOT last AND t_ns - began >= ?2"
+		" AND last IN (SELECT value FROM own WHERE function != 'read') LIMIT 1";
+
+	if (s->p.h.model != GN_HISTORY_REGISTER ||
+	    (p != GN_GUARANTEE_LINEARIZABLE && p != GN_GUARANTEE_NO_STALE_READS) ||
+	    !gn_db_number(s->w->db, lag,
+			  GN_ROW(gn_text(s->name), gn_integer(p == GN_GUARANTEE_LINEARIZABLE ? 0 : GN_SEC))))
+		return NULL;
+	return "a replica returned an old value in an early round of the final reads; let the clients read from it"
+	       " with \"spread\", or leave it out of \"replicas\" in final";
+}
+
 /* Return why the anomalies of the history keep the property @p from being measured, or NULL. */
 static const char *doubt_by_anomalies(const struct analysis *s, enum gn_guarantee p)
 {
@@ -348,7 +372,7 @@ static int write_properties(const struct analysis *s, const char *setup_error, s
 		if (!doubt && needs_steady_reads(s->p.h.model, p))
 			doubt = parts;
 		if (!doubt)
-			doubt = doubt_by_anomalies(s, p);
+			doubt = doubt_by_anomalies(s, p) ?: violated ? NULL : doubt_early_rounds(s, p);
 		r = gn_db_execute(s->w->db, "INSERT INTO consistency VALUES(?, ?, ?, ?, ?, ?)",
 				  GN_ROW(gn_text(s->name), gn_text(gn_guarantees[p].name),
 					 gn_text(violated ? "violated"
