@@ -175,7 +175,7 @@ void gn_fault_packets_print(sqlite3 *db, FILE *f)
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
 		if (n++ == SHOWN) {
-			fprintf(f, "%d more faults dropped packets; see the table fault_packets\n",
+			fprintf(f, "the table fault_packets has the drops of %d more\n",
 				sqlite3_column_int(q, 2) - SHOWN);
 			return;
 		}
@@ -201,7 +201,9 @@ void gn_crashes_print(sqlite3 *db, FILE *f)
 void gn_gaps_print(sqlite3 *db, FILE *f)
 {
 	static const char sql[] =
-		"SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap GROUP BY entry, problem, hides"
+		"SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap"
+		" WHERE kind IS NOT 'futile action' OR t_ns NOT IN (SELECT t_ns FROM gap WHERE kind = 'bypassed fault')"
+		" GROUP BY entry, problem, hides"
 		" ORDER BY coalesce(hides, causes) IS NULL, 3, entry";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {

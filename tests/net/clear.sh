@@ -31,14 +31,22 @@ same "a bypassed delay: status and gap" "$? $(gaps bypass)" "1 bypassed fault"
 has "the summary has the remedy" "$(<bypass.said)" '^warning: set web - lan at .* met no packet, .*"ports_from"'
 same "and gives it once" "$(grep -c ports_from bypass.said)" 1
 suite bypassed-cut "gossipnet fault -q partition web; $get"
-has "a bypassed partition" "$? $(gaps bypassed-cut)" "^1 .*bypassed fault"
+same "a bypassed partition draws one warning" "$? $(grep -c '^warning' bypassed-cut.said)" "1 1"
+suite unplugged "gossipnet fault -q down web-lan carrier=true; $get"
+same "a bypassed link without a carrier" "$? $(gaps unplugged)" "1 bypassed fault"
+suite other-drops "gossipnet fault -q partition web; $get; ! gossipnet exec n1 -- ping -c 1 -W 0.1 web"
+same "a partition that dropped other packets" "$? $(gaps other-drops)" "0 bypassing requests"
+suite restored "gossipnet set -q n1-lan delay=1ms; gossipnet exec n1 -- ping -c 1 web; gossipnet set -q n1-lan delay=0ms; $get"
+same "a setting that is restored" "$? $(gaps restored)" "0 "
 suite other-traffic "$slow; gossipnet exec n1 -- ping -c 1 web"
-same "a delay that met other packets" "$? $(gaps other-traffic)" "0 bypassed link"
+same "a delay that met other packets" "$? $(gaps other-traffic)" "0 bypassing requests"
 suite entry "$slow" --set ports_from=n1
 same "ports_from: status and gaps" "$? $(gaps entry)" "0 "
 within "the request takes two round trips" "$(<took)" 0.4 2
 suite own "$slow" --set ports_from=n1 --set nodes.web.ports_from=web
 same "the key of a node wins" "$? $(gaps own)" "1 bypassed fault"
+has "an entry without a shared network" "$(gn plan <(echo '{ports_from: a, networks: {x: {}, y: {}},
+	nodes: [{name: a, networks: [x]}, {name: b, networks: [y], ports: 80}]}') 2>&1)" 'a shares no network with b'
 has "a group is refused" "$(gn plan web.yaml --set ports_from=n 2>&1)" 'must name one host or router, and n is a group'
 
 has "on a terminal, no line is too long" \
@@ -55,6 +63,10 @@ suite drops "gossipnet fault -q cut n1 web; $ping 3 web || gossipnet fault -q cl
 	gossipnet set -q n2-lan delay=1ms" --shaper user
 same "the counts" "$(sql drops/run.db 'SELECT met, dropped, shared FROM fault_packets' | xargs)" \
 	"3|3|0 4|4|0 5|5|0 6|6|0 14|0|0 0|0|0"
+suite overridden "gossipnet set -q n1-lan loss=100%; ! $ping 2 web
+	gossipnet set -q n1-lan loss=0% for=1s; $ping 3 web; sleep 1; ! $ping 4 web"
+same "a setting that another one overrides for a while" \
+	"$(sql overridden/run.db 'SELECT met, dropped FROM fault_packets' | xargs)" "2|2 6|0 4|4"
 has "the summary has them" "$(<drops.said)" '^"cut n1 \| web" dropped 3 packets$'
 same "a fault without traffic" "$(sql drops/run.db 'SELECT kind, subject FROM gap')" "idle network fault|set n2 - lan"
 

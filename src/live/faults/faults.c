@@ -127,18 +127,30 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 
 /* ---- the queue ---- */
 
-/* Insert an action by time, after pending actions with the same time. The end of a fault on chosen nodes goes
- * before the faults that start at its time, as it would in a sorted schedule. */
+/* Merge the @n sorted actions of @added into the queue, each after the pending actions with the same time.
+ * The end of a fault on chosen nodes goes before the faults that start at its time, as it would in a sorted
+ * schedule. */
+static void enqueue_sorted(struct gn_live_faults *c, const struct queued *added, size_t n)
+{
+	size_t i = c->n;
+
+	for (size_t k = 0; k < n; k++)
+		*GN_APPEND(c->queue, c->n, c->cap) = added[k];
+	while (n--) {
+		const struct queued q = added[n];
+		const bool overtakes = q.action->choice && q.action->ends;
+
+		for (;
+		     i > c->next && c->queue[i - 1].at + (overtakes && !c->queue[i - 1].action->ends) > q.at;
+		     i--)
+			c->queue[i + n] = c->queue[i - 1];
+		c->queue[i + n] = q;
+	}
+}
+
 void gn_faults_enqueue(struct gn_live_faults *c, struct queued q)
 {
-	const bool overtakes = q.action->choice && q.action->ends;
-
-	*GN_APPEND(c->queue, c->n, c->cap) = q;
-	size_t i = c->n - 1;
-
-	for (; i > c->next && c->queue[i - 1].at + (overtakes && !c->queue[i - 1].action->ends) > q.at; i--)
-		c->queue[i] = c->queue[i - 1];
-	c->queue[i] = q;
+	enqueue_sorted(c, &q, 1);
 }
 
 /* Queue the actions that wait for @command, which finished at @t. */
@@ -347,6 +359,8 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 			err, -EINVAL,
 			"this run uses netem, which does not support %s; start the run with --shaper user",
 			key);
+	GN_CLEANUP(gn_free_p) struct queued *later = gn_alloc(parsed->n + 1u, sizeof(*later));
+	size_t n_later = 0;
 	int r = check_shapes(c, parsed, planned, err);
 	bool done = false;
 
@@ -360,13 +374,14 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 					  .manual = when->manual };
 
 		if (a->at > planned) {
-			gn_faults_enqueue(c, q);
+			later[n_later++] = q;
 		} else if (r == 0) {
 			r = act(c, &q, ret_t, err);
 			done |= r == 0;
 			c->set_manually |= r == 0 && q.manual && changes_shaping(a);
 		}
 	}
+	enqueue_sorted(c, later, n_later);
 	return r == -EINVAL && done ? -EIO : r;
 }
 

@@ -12,7 +12,7 @@ enum counter { OF_QUEUES, OF_CUTS, OF_DOWN_LINKS, OF_PORTS, OF_PAIRS, COUNTERS }
 
 struct counts {
 	struct gn_traffic packets;
-	uint64_t bypassing, bypassing_own; /* transfers into any node, and into an end of the fault's links */
+	uint64_t bypassing, bypassing_own; /* transfers into any node, and into one that the fault concerns */
 };
 
 struct gn_packet_watch {
@@ -20,6 +20,8 @@ struct gn_packet_watch {
 	uint32_t row, plan; /* see gn_fault_log_row() and gn_faults_plan() */
 	int64_t t;
 	bool is_manual, is_shared;
+	bool is_overridden,
+		is_replaced; /* its fault may come back into effect; and has, with a later watch */
 	enum { BEGUN, OPEN, CLOSED, UNCOUNTED } state;
 	struct counts counts; /* the readings at its start, and once it is CLOSED, their increase */
 };
@@ -31,6 +33,25 @@ static enum counter counter_of(const struct gn_action *a)
 	return a->what == GN_ACTION_SET ? OF_QUEUES : a->sides ? OF_CUTS : OF_DOWN_LINKS;
 }
 
+/* A fault that comes back into effect has a new row. */
+static void watch_uncovered(struct gn_live_faults *c, int64_t t)
+{
+	for (size_t i = c->packets.first_open, n = c->packets.n; i < n; i++) {
+		const struct gn_packet_watch old = c->packets.all[i];
+
+		if (old.state > OPEN && !old.is_overridden)
+			continue;
+		const uint32_t row = gn_fault_log_row(c->log, old.action);
+
+		if (row == GN_NONE || row == old.row || old.is_replaced)
+			continue;
+		c->packets.all[i].is_replaced = true;
+		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
+			.action = old.action, .row = row, .plan = old.plan, .t = t, .is_manual = old.is_manual
+		};
+	}
+}
+
 void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, int64_t t)
 {
 	const struct gn_action *a = q->action;
@@ -39,6 +60,7 @@ void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, i
 		return;
 	const uint32_t row = gn_fault_log_row(c->log, a);
 
+	watch_uncovered(c, t);
 	if (row != GN_NONE)
 		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
 			.action = a, .row = row, .plan = q->plan, .t = t, .is_manual = q->manual
@@ -66,6 +88,8 @@ static void count_bypasses(const struct gn_live_faults *c, const struct gn_actio
 		return;
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		ret->bypassing += c->o.bypasses[v];
+	if (a->sides)
+		ret->bypassing_own = ret->bypassing;
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const uint32_t *ends = t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)].node;
 
@@ -126,8 +150,10 @@ static int read_counters(struct gn_live_faults *c, bool has_ended, struct gn_err
 	for (struct gn_packet_watch *w = first; r == 0 && w < end; w++) {
 		const enum counter counter = counter_of(w->action);
 		const bool lasts =
-			w->state <= OPEN && !has_ended && gn_active_faults_has(c->in_force, w->action);
+			w->state <= OPEN && !has_ended && gn_fault_log_row(c->log, w->action) == w->row;
 
+		w->is_overridden = (w->state <= OPEN || w->is_overridden) && !lasts && !w->is_replaced &&
+				   gn_active_faults_has(c->in_force, w->action);
 		w->is_shared |= w->state == BEGUN && counter != OF_QUEUES && begun[counter] > 1;
 		if (w->state == BEGUN || (w->state == OPEN && !lasts))
 			r = advance(c, w, &hits, before[counter], lasts, err);
@@ -136,7 +162,8 @@ static int read_counters(struct gn_live_faults *c, bool has_ended, struct gn_err
 	for (struct gn_packet_watch *w = first; w < end; w++)
 		w->is_shared |= w->state == OPEN && counter_of(w->action) != OF_QUEUES &&
 				after[counter_of(w->action)] > 1;
-	while (c->packets.first_open < c->packets.n && c->packets.all[c->packets.first_open].state > OPEN)
+	while (c->packets.first_open < c->packets.n && c->packets.all[c->packets.first_open].state > OPEN &&
+	       !c->packets.all[c->packets.first_open].is_overridden)
 		c->packets.first_open++;
 	c->packets.hits = hits;
 	c->packets.is_stale = false;
@@ -160,13 +187,32 @@ static bool has_entry_hit(const struct gn_live_faults *c, const struct gn_packet
 	return false;
 }
 
-/* store/no_effect.c reports the cuts and the faults on ports that meet nothing. A host sends no packet to a
- * link without a carrier, and a power loss has other effects. */
+/* Return whether @a gives links or paths the values that the topology has for them. */
+static bool restores_shapes(const struct gn_topology *t, const struct gn_action *a)
+{
+	bool restores = a->what == GN_ACTION_SET && !a->rule;
+
+	for (uint32_t i = 0; restores && i < gn_action_places(a); i++) {
+		const uint32_t place = gn_action_place(a, i);
+		const struct gn_shape planned =
+			gn_is_pairwise(t) ? gn_pair_shape_at(t, place) : t->links[place / 2].shape[place % 2];
+
+		restores = gn_shape_equal(&planned, &a->values[a->n_targets ? i : 0], a->fields);
+	}
+	return restores;
+}
+
+/* store/no_effect.c reports the cuts and the faults on ports that meet nothing. A host sends nothing to a
+ * link without a carrier, so such a fault can bite without a packet. */
 static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w)
 {
 	const struct gn_action *a = w->action;
-	const bool needs_packets = !targets_nodes(a) && !(a->what == GN_ACTION_DOWN && a->value);
-	const bool is_idle = needs_packets && !w->counts.packets.met && !has_entry_hit(c, w);
+
+	if (targets_nodes(a) || restores_shapes(c->o.topology, a))
+		return;
+	const bool unplugs = a->what == GN_ACTION_DOWN && a->value;
+	const bool is_idle =
+		(!unplugs || w->counts.bypassing_own) && !w->counts.packets.met && !has_entry_hit(c, w);
 	GN_CLEANUP(gn_free_p)
 	char *subject = gn_format("%s %s", gn_action_name(a->what), *a->target ? a->target : a->detail);
 	struct gn_gap gap = { .t = w->t, .node = GN_NONE, .subject = subject };
@@ -174,7 +220,7 @@ static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w
 	if (is_idle && w->counts.bypassing)
 		gap.kind = GN_GAP_BYPASSED_FAULT;
 	else if (w->counts.bypassing_own)
-		gap.kind = GN_GAP_BYPASSED_LINK;
+		gap.kind = GN_GAP_BYPASSING_REQUESTS;
 	else if (is_idle && counter_of(a) != OF_CUTS && counter_of(a) != OF_PORTS)
 		gap.kind = GN_GAP_IDLE_NETWORK_FAULT;
 	else

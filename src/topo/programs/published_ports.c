@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/scalar.h"
+#include "topo/networks.h"
 #include "topo/programs/programs.h"
 #include "topo/published_ports.h"
 
@@ -204,14 +205,20 @@ static void plan_entry_node(struct gn_planning *p, const struct gn_field *writte
 			      from.count != 1 ? "a group" : "neither");
 		return;
 	}
-	uint32_t n = 0;
+	uint32_t n = 0, apart = GN_NONE;
 
 	for (uint32_t i = 0; ports && i < ports->n; i++) {
 		if (ports->all[i].node - first >= count)
 			continue;
 		ports->all[i].from = from.first;
 		n++;
+		if (p->t.nets && !gn_nets_shared_port(&p->t, from.first, ports->all[i].node))
+			apart = ports->all[i].node;
 	}
+	if (apart != GN_NONE)
+		gn_yaml_warn(p->reader, written->at->loc,
+			     "%s shares no network with %s, and so may not reach its published ports",
+			     written->text, p->nodes[apart].name);
 	if (!n)
 		gn_yaml_warn(p->reader, written->at->key_loc,
 			     "the key \"ports_from\" has no effect without the key \"ports\"");
