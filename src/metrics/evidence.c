@@ -587,6 +587,57 @@ static void doubt_last_requests(const struct observation *o, enum gn_access acce
 			 access_names[access], c->name, in_seconds(succeeded), remedy_for_stop(o));
 }
 
+enum { FEW_FAILURES = 3 };
+
+/* A successful write does not prove that a cas works. */
+static void doubt_last_comparisons(const struct observation *o, const struct final_times *times)
+{
+	const struct gn_past_client *c = o->c;
+	int64_t answered = INT64_MIN, failures = 0;
+
+	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
+		if (!r->compares || r->outcome == GN_PAST_UNFINISHED)
+			continue;
+		failures = gn_has_failed(r) ? failures + 1 : 0;
+		answered = failures ? answered : r->sent;
+	}
+	if (failures >= FEW_FAILURES && answered < times->stretch)
+		gn_judge(o->result, GN_CHECK_UNJUDGED, "the last %d cas operations of the client %s failed",
+			 (int)failures, c->name);
+}
+
+/* Errors that began with the faults and outlast them, as on one shard of several, are no steady errors. */
+static void doubt_new_errors(const struct observation *o, const struct final_times *times)
+{
+	const struct gn_past_client *c = o->c;
+	struct {
+		int64_t requests, series; /* of failures */
+	} before = { 0 }, after = { 0 }, *period;
+	int64_t last = INT64_MIN;
+
+	for (size_t i = 0; i < o->faults.n; i++)
+		if (o->faults.all[i].end > o->end)
+			return;
+	for (size_t i = 0; o->faults.n && i < c->n; i++) {
+		const struct gn_past_request *r = &c->requests[i];
+		const bool begins = gn_has_failed(r) && !(i && gn_has_failed(r - 1));
+
+		if (r->ended >= o->faults.all->begin - GN_RECORDING_DELAY && r->sent < times->stretch)
+			continue;
+		period = r->sent < times->stretch ? &before : &after;
+		period->requests++;
+		period->series += begins;
+		last = begins ? r->sent : last;
+	}
+	/* One more series is assumed before the faults, in case that period was too short to show any. */
+	if (after.series >= 2 * FEW_FAILURES && last > times->stretch / 2 + o->end / 2 &&
+	    after.series * before.requests > 3 * (before.series + 1) * after.requests)
+		gn_judge(
+			o->result, GN_CHECK_UNJUDGED,
+			"the requests of the client %s still failed now and then at %.3f s, far more often than before the faults",
+			c->name, in_seconds(last));
+}
+
 static int examine_recovery(const struct observation *o)
 {
 	const struct gn_past_client *c = o->c;
@@ -612,6 +663,8 @@ static int examine_recovery(const struct observation *o)
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
 		if (c->needs[access] || (access == GN_READ_ACCESS && c->n_reads))
 			doubt_last_requests(o, access, &times);
+	doubt_last_comparisons(o, &times);
+	doubt_new_errors(o, &times);
 	if (crash)
 		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),
 			 remedy_for_stop(o));

@@ -202,7 +202,7 @@ void gn_gaps_print(sqlite3 *db, FILE *f)
 {
 	static const char sql[] =
 		"SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap"
-		" WHERE kind IS NOT 'futile action' OR t_ns NOT IN (SELECT t_ns FROM gap WHERE kind = 'bypassed fault')"
+		" WHERE ifnull(kind, '') NOT IN ('futile action', 'idle port fault') OR t_ns NOT IN (SELECT t_ns FROM gap WHERE kind = 'bypassed fault')"
 		" GROUP BY entry, problem, hides"
 		" ORDER BY coalesce(hides, causes) IS NULL, 3, entry";
 

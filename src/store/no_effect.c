@@ -9,6 +9,8 @@
 
 enum { EXECUTED = 1 << 0, UNREACHED = 1 << 1, HAS_HIT = 1 << 2 };
 
+#define FIRST_MANUAL (UINT32_C(1) << 31)
+
 const char gn_live_only_reason[] = "the simulator does not model it";
 
 void gn_no_effect_done(struct gn_no_effect_log *log)
@@ -16,6 +18,7 @@ void gn_no_effect_done(struct gn_no_effect_log *log)
 	gn_components_free(log->reach);
 	free(log->cuts);
 	free(log->entries);
+	free(log->manual);
 	free(log->idle);
 	gn_arena_done(&log->texts);
 }
@@ -26,8 +29,26 @@ static bool is_requested(const struct gn_action *a)
 	return a->entry && !a->ends;
 }
 
+uint32_t gn_no_effect_entry(struct gn_no_effect_log *log, const struct gn_action *a, bool is_manual)
+{
+	if (!is_manual || !log->t->until_command)
+		return is_manual ? 0 : a->entry;
+	const uint64_t hash = gn_hash_bytes(gn_hash_bytes(a->what, a->target, strlen(a->target)), a->detail,
+					    strlen(a->detail));
+	uint32_t i = 0;
+
+	while (i < log->n_manual && log->manual[i].hash != hash)
+		i++;
+	if (i == log->n_manual)
+		*GN_APPEND(log->manual, log->n_manual, log->cap_manual) =
+			(struct gn_manual_fault){ .hash = hash };
+	return FIRST_MANUAL + i;
+}
+
 static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
 {
+	if (entry >= FIRST_MANUAL)
+		return &log->manual[entry - FIRST_MANUAL].progress;
 	while (log->n_entries <= entry)
 		*GN_APPEND(log->entries, log->n_entries, log->cap_entries) = 0;
 	return &log->entries[entry];
@@ -40,22 +61,24 @@ void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a
 	GN_CLEANUP(gn_free_p) char *action = gn_format("%s%s%s", a.what, *a.target ? " " : "", a.target);
 	const char *subject =
 		strstr(a.target, key) ? a.target : action; /* the target may be the whole entry */
-	const bool was_due = a.entry && a.reason != gn_live_only_reason;
-	struct gn_gap gap = {
-		was_due ? a.kind : GN_GAP_FUTILE_ACTION, a.t, a.node, subject, problem, a.entry
-	};
+	const uint32_t entry = a.entry < FIRST_MANUAL ? a.entry : 0;
+	/* A test command learns at once if its fault is missed, but not if that fault stays idle. */
+	const bool was_due =
+		(a.kind == GN_GAP_MISSED_FAULT ? entry : a.entry) && a.reason != gn_live_only_reason;
+	struct gn_gap gap = { was_due ? a.kind : GN_GAP_FUTILE_ACTION, a.t, a.node, subject, problem, entry };
 
 	if (gap.kind == GN_GAP_MISSED_FAULT && !*log->missed.text)
 		gn_fail(&log->missed, 0, "%s at %.2f s %s", subject, (double)a.t / GN_SEC, problem);
 	if (!log->store)
 		return;
 	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
-		     GN_ROW(gn_integer(a.t), a.entry ? gn_integer(a.entry) : GN_NULL, gn_text(a.what),
+		     GN_ROW(gn_integer(a.t), entry ? gn_integer(entry) : GN_NULL, gn_text(a.what),
 			    gn_text(a.target), gn_text(a.reason), gn_integer(a.kind == GN_GAP_MISSED_FAULT)));
 	if (gap.kind == GN_GAP_MISSED_FAULT || gap.kind == GN_GAP_FUTILE_ACTION) {
 		gn_store_gap(log->store, gap);
 		return;
 	}
+	gap.entry = a.entry;
 	gap.subject = gn_arena_format(&log->texts, "%s", subject);
 	gap.problem = gn_arena_format(&log->texts, "%s", problem);
 	*GN_APPEND(log->idle, log->n_idle, log->cap_idle) = gap;
@@ -75,13 +98,14 @@ void gn_no_effect_conclude(struct gn_no_effect_log *log, enum gn_gap_kind kind)
 			continue;
 		if (*progress_of(log, gap.entry) & HAS_HIT)
 			gap.kind = GN_GAP_FUTILE_ACTION;
+		gap.entry = gap.entry < FIRST_MANUAL ? gap.entry : 0;
 		gn_store_gap(log->store, gap);
 	}
 }
 
-static uint32_t entry_of(const struct gn_timed_action *e)
+static uint32_t entry_of(struct gn_no_effect_log *log, const struct gn_timed_action *e)
 {
-	return e->manual ? 0 : e->action->entry;
+	return gn_no_effect_entry(log, e->action, e->manual);
 }
 
 static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action *e, uint32_t node,
@@ -96,7 +120,7 @@ static void write_row(struct gn_no_effect_log *log, const struct gn_timed_action
 
 	if (node == GN_NONE && gn_verb_is_on_nodes(a->what) && !a->selection && a->n_targets == 1)
 		node = *a->targets;
-	gn_no_effect_record(log, (struct gn_futile_action){ kind, e->t, entry_of(e), node,
+	gn_no_effect_record(log, (struct gn_futile_action){ kind, e->t, entry_of(log, e), node,
 							    gn_action_name(a->what), target ?: "", reason });
 }
 
@@ -167,7 +191,7 @@ static bool impairs_port(const struct gn_active_faults *active, const struct gn_
 void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			   const struct gn_timed_action *e)
 {
-	*progress_of(log, entry_of(e)) |= EXECUTED;
+	*progress_of(log, entry_of(log, e)) |= EXECUTED;
 	if (!(log->store && overlaps(log, active, e->action)) && is_requested(e->action) &&
 	    (e->action->sides || impairs_port(active, e->action)))
 		*GN_APPEND(log->cuts, log->n_cuts, log->cap_cuts) = *e;
@@ -203,7 +227,7 @@ void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_acti
 		const struct gn_timed_action e = log->cuts[i];
 
 		if (e.action->sides ? drops > log->drops : port_hits > log->port_hits)
-			gn_no_effect_hit(log, entry_of(&e));
+			gn_no_effect_hit(log, entry_of(log, &e));
 		else if (active && (e.action->sides ? lasts : impairs_port)(active, e.action))
 			log->cuts[log->n_cuts++] = e;
 		else if (!e.action->sides)

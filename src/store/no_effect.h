@@ -20,7 +20,7 @@ extern const char gn_live_only_reason[];
 struct gn_futile_action {
 	enum gn_gap_kind kind;
 	int64_t t;
-	uint32_t entry; /* 0 for a manual action */
+	uint32_t entry; /* see gn_no_effect_entry() */
 	uint32_t node;	/* or GN_NONE */
 	const char *what, *target, *reason;
 };
@@ -35,6 +35,11 @@ struct gn_no_effect_log {
 	uint64_t drops, port_hits; /* at the last gn_no_effect_count_drops() */
 	uint8_t *entries;	   /* by schedule entry: a mask of what has happened to it */
 	size_t n_entries, cap_entries;
+	struct gn_manual_fault {
+		uint64_t hash; /* of its text */
+		uint8_t progress;
+	} * manual;
+	size_t n_manual, cap_manual;
 	struct gn_gap *idle; /* the gaps that await gn_no_effect_conclude() */
 	size_t n_idle, cap_idle;
 	struct gn_arena texts;	     /* of those gaps */
@@ -47,6 +52,10 @@ void gn_no_effect_done(struct gn_no_effect_log *log);
 /* Take note of an action that was due and has been applied to @active, whatever its effect. */
 void gn_no_effect_executed(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			   const struct gn_timed_action *e);
+
+/* Return the entry of @a in the schedule. A manual action has 0, unless the run has a test command; equal
+ * actions then share a number that no entry has. */
+uint32_t gn_no_effect_entry(struct gn_no_effect_log *log, const struct gn_action *a, bool is_manual);
 
 void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a);
 

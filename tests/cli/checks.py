@@ -35,6 +35,7 @@ UPDATE request SET latency_ns = 3.002e9 WHERE t_ns = 4e9"""  # a program waits f
 SLOW = "INSERT INTO slow_poll VALUES(2, 'role', %g, %g)"
 CRASH = TRAFFIC + "INSERT INTO action VALUES(5e9, 'crash', '%s', 'tolerated')"
 FAILS = "UPDATE request SET outcome = 'error' WHERE %s"
+CAS = "UPDATE request SET operation = 'cas', outcome = iif(%s, 'error', 'ok') WHERE rowid %% 16 = 8;"
 FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
@@ -258,6 +259,11 @@ CASES = {
         (PASSED, "", dict(clients=[client(down=(2, 9))])),
         (UNJUDGED, "succeeded after 9.05", dict(clients=[client(down=(9.1, 10))])),
         (PASSED, "", dict(sql=FAILS % "rowid % 20 = 0")),
+        (PASSED, "", dict(sql=FAILS % "rowid % 3 = 0")),
+        (UNJUDGED, "now and then", dict(sql=FAILS % "rowid % 3 = 0 AND t_ns > 2e9")),
+        (PASSED, "", dict(sql=FAILS % "rowid % 3 = 0 AND t_ns BETWEEN 2e9 AND 8e9")),
+        (UNJUDGED, "cas operations", dict(sql=mixed() + CAS % "t_ns > 2e9")),
+        (PASSED, "", dict(sql=mixed() + CAS % "t_ns BETWEEN 2e9 AND 8e9")),
         (PASSED, "", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9"))),
         (FAILED, "no write of the client w succeeded after 2.0", dict(sql=mixed("error", "t_ns > 2e9"))),
         (FAILED, "no read", dict(sql=mixed("timeout", "t_ns > 2e9", "set", 20))),

@@ -142,6 +142,7 @@ refused 'nested more than 64' "$(printf '{:a %.0s' {1..9999})"
 judged "refused: a huge entry" 2 'h:1: an entry has more than' < <(echo -n '{:value [' && yes 1 | head -10000000 | tr '\n' ' ')
 judged "refused: a read without a result" 2 'h:2: .*no "value"' < <(op 0 read nil ok 1 | sed s/:value/:result/)
 judged "refused: two words in a log" 2 'h:1: text follows the value' <<<'0 :invoke :write two words'
+judged "refused: a type in upper case in a log" 2 'h:2: ' <<<$'0 :invoke :read nil\n0 :OK :read 1'
 judged "refused: a counter" 2 'h:4: .*counters' < <(op 0 add 1 && op 0 read nil ok 1)
 judged "refused: a vector without its end" 2 'h:8: "\]" is missing' < <(echo '[' && stale)
 judged "refused: two histories" 2 'h:7: text follows' < <(echo "[$(stale)]" && stale)

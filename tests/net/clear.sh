@@ -70,6 +70,10 @@ same "a setting that another one overrides for a while" \
 has "the summary has them" "$(<drops.said)" '^"cut n1 \| web" dropped 3 packets$'
 same "a fault without traffic" "$(sql drops/run.db 'SELECT kind, subject FROM gap')" "idle network fault|set n2 - lan"
 
+port="gossipnet set -q n1-web port=80 delay=1ms"
+suite same-fault "$port; $get; gossipnet fault -q clear; $port" --set ports_from=n1
+same "a fault that has met a packet in one test may be idle in another" "$? $(gaps same-fault)" "0 futile action"
+
 # ---- clear ----
 
 cat >faults <<'S'
@@ -84,8 +88,9 @@ f clear
 gossipnet await ready web,n1,n2 --timeout 10s && sleep 0.1
 S
 gn run web.yaml -o cleared >cleared.said 2>&1 --shaper user --set ports_from=n1 --set 'schedule=[{at: 0s, pause: n3}]' \
-	-- sh -ec "$(<faults); $get"
-same "after clear, the request succeeds" $? 0
+	-- sh -ec "$(<faults); ${get/time_total\}/http_code\}\\n}"
+check "after clear, the request succeeds" grep -q '^200' cleared.said
+has "a test's idle faults keep it from passing" "$(gaps cleared)" 'idle port fault.*idle disk fault|idle disk fault.*idle port'
 same "only the scheduled fault lasts" "$(sql cleared/run.db 'SELECT title FROM fault WHERE until_ns IS NULL')" "pause n3"
 same "the report knows when the links came back" \
 	"$(page_data cleared/report.html 'max(row[3] for row in d["link_down"]["rows"]) < 60e9')" True

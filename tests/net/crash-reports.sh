@@ -17,6 +17,7 @@ panic) trap 'printf "panic: closed twice\n\ngoroutine 1\n"; exit 2' TERM ;;
 esac
 echo up
 [ "$V" != loop ] || { sleep 0.2; exit 3; }
+[ "$V" != quits ] || exec sleep 0.5
 while :; do sleep 99 & wait; done
 S
 # try NAME VERSION KEYS [KEYS OF THE NODE]: the server runs below a shell, which the stop signal kills first.
@@ -28,6 +29,7 @@ try() {
 outcome() { sql "$1/run.db" "SELECT outcome, reason FROM grade; SELECT value FROM meta WHERE key = 'failure_reason'"; }
 roll='until: done, schedule: [{roll: n, settle: 10ms}]'
 try loop loop 'duration: 4s' &
+try quits quits 'duration: 4s' &
 try once once 'duration: 4s' 'start: 10ms' &
 try dead loop 'duration: 4s' 'expect: any, max_restarts: 2' &
 try rollback good 'duration: 4s, schedule: [{roll: n, environment: {V: broken}}]' &
@@ -37,6 +39,7 @@ try end signal 'duration: 100ms'
 wait
 
 has "a program that keeps crashing is not ready" "$(outcome loop)" '^failed.*crashed [0-9]+ times, .* status 3; last output: up$'
+has "nor is one that keeps exiting with 0" "$(outcome quits)" '^unjudged.*exited and was restarted'
 has "the summary counts its crashes" "$(cat loop.said)" '^n crashed [0-9]+ times, first at .* status 3; last output: up$'
 same "one that has recovered is ready" "$(outcome once) $(sql once/run.db 'SELECT kind FROM crash')" 'passed| unexpected'
 has "one that stays down is not" "$(outcome dead)" '^unjudged.*nothing has restarted .* crashed'

@@ -503,7 +503,7 @@ static const char *find_process(const char *line, const char *end)
 		for (enum type t = 0; digits < blanks && blanks < colon && t < TYPES; t++) {
 			const size_t n = strlen(type_names[t]);
 
-			if ((size_t)(end - colon) > n + 1 && !memcmp(colon + 1, type_names[t], n) &&
+			if ((size_t)(end - colon) > n + 1 && !strncasecmp(colon + 1, type_names[t], n) &&
 			    isblank((unsigned char)colon[n + 1]))
 				return digits;
 		}

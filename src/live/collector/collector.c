@@ -472,6 +472,12 @@ static void handle_output(struct gn_collector *c, uint32_t node, const struct gn
 			    gn_text(streams[r->output.stream]), gn_text(line)));
 }
 
+static struct gn_crashes *crashes_of(struct gn_collector *c, uint32_t member)
+{
+	c->crashes = c->crashes ?: gn_alloc(c->topology->gossip.n_runners, sizeof(*c->crashes));
+	return c->crashes[member] = c->crashes[member] ?: gn_alloc(1, sizeof(**c->crashes));
+}
+
 /* Handle a program that exited and was restarted automatically. It has lost all events. */
 static void handle_restart(struct gn_collector *c, uint32_t member, const struct gn_record *r)
 {
@@ -480,17 +486,12 @@ static void handle_restart(struct gn_collector *c, uint32_t member, const struct
 	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
 
 	gn_store_action(c->store, t, "restart", name, "it ended by itself", GN_ACTION_APPLIED);
+	crashes_of(c, member)->restarted = t;
 	if (c->lifetimes[member].gone) /* the schedule has stopped it in the meantime */
 		return;
 	gn_collector_ended(c, member, t, false);
 	gn_collector_forget(c, t);
 	begin_generation(c, member, born);
-}
-
-static struct gn_crashes *crashes_of(struct gn_collector *c, uint32_t member)
-{
-	c->crashes = c->crashes ?: gn_alloc(c->topology->gossip.n_runners, sizeof(*c->crashes));
-	return c->crashes[member] = c->crashes[member] ?: gn_alloc(1, sizeof(**c->crashes));
 }
 
 static void handle_crash_text(struct gn_collector *c, uint32_t member, const struct gn_record *r)
@@ -539,6 +540,14 @@ const struct gn_crashes *gn_collector_crashes(struct gn_collector *c, uint32_t n
 	const struct gn_crashes *all = c->crashes ? c->crashes[member] : NULL;
 
 	return all && all->n && all->last >= since ? all : NULL;
+}
+
+bool gn_collector_has_restarted(struct gn_collector *c, uint32_t node, int64_t since)
+{
+	const uint32_t member = gn_runner_of(c->topology, node);
+
+	gn_collector_drain_one(c, member);
+	return c->crashes && c->crashes[member] && c->crashes[member]->restarted >= GN_MAX(since, (int64_t)1);
 }
 
 /* A crash that the topology expects or tolerates is also an action. */

@@ -35,9 +35,10 @@ struct gn_live_states;
 /* The crashes of one program that no fault has asked for. */
 struct gn_crashes {
 	uint32_t n;
-	int64_t last;			  /* ns after the start of the run */
-	enum gn_crash_kind kind;	  /* of the last one */
-	struct gn_err text;		  /* "crashed 3 times, ...", with the last status and output */
+	int64_t last;		 /* ns after the start of the run */
+	enum gn_crash_kind kind; /* of the last one */
+	struct gn_err text;	 /* "crashed 3 times, ...", with the last status and output */
+	int64_t restarted;	 /* when its restart policy last started it, even after the status 0; or 0 */
 	char output[GN_LAST_OUTPUT_SIZE]; /* for the next GN_RECORD_CRASH */
 };
 
@@ -170,6 +171,9 @@ bool gn_collector_all_informed(const struct gn_collector *c);
 /* Return whether @member has received @event since its last start. A program that received it earlier may
  * have kept it on disk without reporting it again. */
 enum gn_holding gn_collector_holding(const struct gn_collector *c, uint32_t event, uint32_t member);
+
+/* Return whether the restart policy has started the program of @node again at @since or later. */
+bool gn_collector_has_restarted(struct gn_collector *c, uint32_t node, int64_t since);
 
 /* Return the crashes of the program of @node if the last one was at @since or later, and otherwise NULL. */
 const struct gn_crashes *gn_collector_crashes(struct gn_collector *c, uint32_t node, int64_t since);

@@ -32,7 +32,7 @@ struct active {
 	struct gn_disk_rule *rule;
 	uint64_t matched, failed;
 	int64_t t;
-	uint32_t entry; /* in the schedule, or 0 for a manual fault */
+	uint32_t entry; /* see gn_no_effect_entry() */
 };
 
 struct node {
@@ -356,7 +356,7 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 		f->matched = count_calls(&f->fault, rule->matched);
 		f->failed = count_calls(&f->fault, rule->failed);
 		f->t = t;
-		f->entry = a->fault >= c->t->n_actions && !a->choice ? 0 : a->entry;
+		f->entry = gn_no_effect_entry(log, a, a->fault >= c->t->n_actions && !a->choice);
 	}
 	for (struct gn_disk_rule *r = s->rules; r < s->rules + GN_DISK_RULES; r++) {
 		publish_rule(n, r);

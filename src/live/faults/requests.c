@@ -104,6 +104,9 @@ struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c
 				 n->name, crashes->text.text);
 		else if (crashes && crashes->kind != GN_CRASH_WHILE_STOPPING)
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s %s", n->name, crashes->text.text);
+		else if (runs && gn_collector_has_restarted(c->o.collector, v, stretch))
+			gn_judge(&j, GN_CHECK_UNJUDGED,
+				 "the program of %s exited and was restarted in the final stretch", n->name);
 		else if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
 			gn_judge(&j, GN_CHECK_FAILED, "the program of %s has not exited", n->name);
 		else if (status == GN_STATUS_UNREADY && has_current_health(c, v))

@@ -51,6 +51,7 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	r->access = !strcmp(operation, "read")				    ? GN_READ_ACCESS
 		    : *operation && gn_has_word("write cas add", operation) ? GN_WRITE_ACCESS
 									    : GN_ANY_ACCESS;
+	r->compares = *operation && gn_has_word("cas rejected", operation);
 	r->failing = GN_ANY_ACCESS;
 	c->needs[GN_ANY_ACCESS] = true;
 	c->needs[r->access] |= r->access != GN_READ_ACCESS || !c->uses_set;

@@ -20,6 +20,7 @@ struct gn_past_request {
 	} outcome;
 	int32_t target;	 /* the ID of a node, or 0 */
 	int64_t connect; /* the time that the client took to open a connection for it */
+	bool compares;	 /* it is a cas */
 	enum gn_access access;
 	enum gn_access failing; /* the other kind of access if that was failing meanwhile, or GN_ANY_ACCESS */
 };
