@@ -11,8 +11,8 @@ cat >server.sh <<'S'
 [ "$V" != broken ] || { echo the data is from a later version of this program; exit 1; }
 [ "$V" != once ] || [ -e /tmp/ran ] || { touch /tmp/ran; exit 1; }
 case $V in
-signal) trap 'echo draining; kill -SEGV $$' TERM ;;
-panic) trap 'printf "panic: closed twice\n\ngoroutine 1\n"; exit 2' TERM ;;
+signal) trap 'echo draining; sleep 0.2; kill -SEGV $$' TERM ;;
+panic) trap 'sleep 0.2; printf "panic: closed twice\n\ngoroutine 1\n"; exit 2' TERM ;;
 *) trap 'exit 2' TERM ;;
 esac
 echo up
@@ -21,6 +21,7 @@ echo up
 while :; do sleep 99 & wait; done
 S
 # try NAME VERSION KEYS [KEYS OF THE NODE]: the server runs below a shell, which the stop signal kills first.
+# The server waits before it crashes, because a shell that has yet to die would still collect its status.
 try() {
 	echo "{network: {}, checks: [{eventually: ready}], $3, nodes: [{name: n, command: 'sh server.sh; exit',
 	  restart: always, ready: {output: up}, environment: {V: $2}, ${4-}}]}" >"$1.yaml"
