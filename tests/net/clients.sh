@@ -109,9 +109,9 @@ redis='node: c, target: redis, rate: 20, until: 1s, timeout: 60s'
   - {name: redis, command: "exec redis-server --protected-mode no --save ''", ready: {port: 6379}}
   - {name: c}
 clients:
-  - {name: all, target: all, $write, verify: {http: "http://all/all", timeout: 60s}}
-  - {name: each, target: each, $write, verify: {http: "http://each/get/\$VALUE", timeout: 60s}}
-  - {name: lines, target: lines, $write, verify: {tcp: {port: 80, send: "all\n", end: 'end\n'}, expect: end, timeout: 60s}}
+  - {name: all, target: all, $write, verify: {http: "http://all/all", timeout: 15s}}
+  - {name: each, target: each, $write, verify: {http: "http://each/get/\$VALUE", timeout: 15s}}
+  - {name: lines, target: lines, $write, verify: {tcp: {port: 80, send: "all\n", end: 'end\n'}, expect: end, timeout: 15s}}
   - {name: half, target: plain, $write, verify: {http: "http://plain/half", timeout: 1s}}
   - {name: half-tcp, target: plain, $write, verify: {tcp: {port: 80, send: "half\n", end: 'end\n'}, expect: gn, timeout: 1s}}
   - {name: moved, target: [dead, plain], $write, verify: {http: "http://\$TARGET/all", timeout: 60s}}
@@ -134,9 +134,11 @@ setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent ./gossi
 completed verify $?
 db=verify/run.db
 for name in all each lines; do
-	same "$name: the lost writes are those that the server forgot" "$(lost $name)" "$(said $name forgot 'substr(line, 8)')"
+	# The values from 50 on are the controls of the read-back.
+	forgotten=$(said $name forgot 'substr(line, 8)' | grep -oE 'gn[0-9]+x0+[0-4][0-9]\b' | xargs)
+	same "$name: the lost writes are those that the server forgot" "$(lost $name)" "$forgotten"
 	same "$name: their count" "$(durability $name 'acknowledged, lost, unverified, reason')" \
-		"50|$(said $name forgot 'count(*)')|0|"
+		"50|$(wc -w <<<"$forgotten")|0|"
 	within "$name: some were lost" "$(durability $name lost)" 1 49
 done
 same "a lost write has the times of its request" \
