@@ -40,18 +40,13 @@ static void observation_done(struct observation *o)
 	free(o->proven);
 }
 
-static const char *const access_names[GN_ACCESSES] = { "request", "read", "write" };
-
-static bool has_access(const struct gn_past_request *r, enum gn_access access)
-{
-	return access == GN_ANY_ACCESS || r->access == access;
-}
+static const char *const access_names[GN_ACCESSES] = { "request", "read", "write", "cas" };
 
 /* Return the last request of one kind that was not aborted, or NULL. */
 static const struct gn_past_request *last_of(const struct gn_past_client *c, enum gn_access access)
 {
 	for (size_t i = c->n; i--;)
-		if (has_access(&c->requests[i], access) && c->requests[i].outcome != GN_PAST_ABORTED)
+		if (gn_has_access(&c->requests[i], access) && c->requests[i].outcome != GN_PAST_ABORTED)
 			return &c->requests[i];
 	return NULL;
 }
@@ -67,7 +62,7 @@ static void require_success(const struct gn_past_client *c, enum gn_access acces
 		const struct gn_past_request *r = &c->requests[i];
 		const bool is_after_last = last && last->outcome == GN_PAST_OK && r > last;
 
-		if (has_access(r, access) && r->outcome == GN_PAST_OK)
+		if (gn_has_access(r, access) && r->outcome == GN_PAST_OK)
 			next = GN_MIN(next, r->ended);
 		proven[i] = GN_MAX(proven[i], is_after_last ? c->requests[c->n - 1].ended : next);
 	}
@@ -435,7 +430,6 @@ int gn_bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 
 #define WRITERS "id IN (SELECT client FROM durability) AND (?1 IS NULL OR name = ?1)"
 
-/* Only a fault after a write can lose it. */
 int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
@@ -445,13 +439,10 @@ int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 		db,
 		"SELECT min(t_ns) FROM request JOIN client ON id = client WHERE outcome = 'ok' AND " WRITERS,
 		GN_ROW(gn_text(c->subject)));
-	bool is_exposed = !f.n;
+	const char *unexposed = gn_why_unexposed(&f, first);
 
-	for (size_t i = 0; i < f.n; i++)
-		is_exposed |= first <= f.all[i].end;
-	if (!is_exposed)
-		widen(b, INFINITY,
-		      "no write was acknowledged before the last fault; start the client earlier");
+	if (unexposed)
+		widen(b, INFINITY, "%s; start the client earlier", unexposed);
 	return r;
 }
 
@@ -568,7 +559,7 @@ static void doubt_last_requests(const struct observation *o, enum gn_access acce
 	int64_t succeeded = INT64_MIN, aborted = INT64_MIN, failures = 0, usual = 0;
 
 	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
-		if (!has_access(r, access))
+		if (!gn_has_access(r, access))
 			continue;
 		failures += gn_has_failed(r);
 		aborted = r->outcome == GN_PAST_ABORTED ? r->sent : aborted;
@@ -587,28 +578,10 @@ static void doubt_last_requests(const struct observation *o, enum gn_access acce
 			 access_names[access], c->name, in_seconds(succeeded), remedy_for_stop(o));
 }
 
-enum { FEW_FAILURES = 3 };
-
-/* A successful write does not prove that a cas works. */
-static void doubt_last_comparisons(const struct observation *o, const struct final_times *times)
-{
-	const struct gn_past_client *c = o->c;
-	int64_t answered = INT64_MIN, failures = 0;
-
-	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
-		if (!r->compares || r->outcome == GN_PAST_UNFINISHED)
-			continue;
-		failures = gn_has_failed(r) ? failures + 1 : 0;
-		answered = failures ? answered : r->sent;
-	}
-	if (failures >= FEW_FAILURES && answered < times->stretch)
-		gn_judge(o->result, GN_CHECK_UNJUDGED, "the last %d cas operations of the client %s failed",
-			 (int)failures, c->name);
-}
-
 /* Errors that began with the faults and outlast them, as on one shard of several, are no steady errors. */
 static void doubt_new_errors(const struct observation *o, const struct final_times *times)
 {
+	enum { SERIES_MIN = 6 };
 	const struct gn_past_client *c = o->c;
 	struct {
 		int64_t requests, series; /* of failures */
@@ -630,12 +603,25 @@ static void doubt_new_errors(const struct observation *o, const struct final_tim
 		last = begins ? r->sent : last;
 	}
 	/* One more series is assumed before the faults, in case that period was too short to show any. */
-	if (after.series >= 2 * FEW_FAILURES && last > times->stretch / 2 + o->end / 2 &&
+	if (after.series >= SERIES_MIN && last > times->stretch / 2 + o->end / 2 &&
 	    after.series * before.requests > 3 * (before.series + 1) * after.requests)
 		gn_judge(
 			o->result, GN_CHECK_UNJUDGED,
 			"the requests of the client %s still failed now and then at %.3f s, far more often than before the faults",
 			c->name, in_seconds(last));
+}
+
+/* A server that keeps crashing may happen to be up at the end. */
+static void doubt_late_crashes(const struct observation *o, const struct final_times *times)
+{
+	GN_EACH_OPTIONAL_ROW (
+		q, o->db,
+		"SELECT id, name, max(t_ns) AS t FROM crash AS c JOIN node ON id = node WHERE c.kind IN ('unexpected', 'tolerated')"
+		" AND t_ns >= ? GROUP BY id HAVING count(*) > 1 AND t >= ?",
+		GN_ROW(gn_integer(times->last_fault), gn_integer(times->stretch)))
+		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 0)))
+			gn_judge(o->result, GN_CHECK_UNJUDGED, "the program of %s kept crashing until %.3f s",
+				 gn_db_string(q, 1), in_seconds(gn_time_column(q, 2)));
 }
 
 static int examine_recovery(const struct observation *o)
@@ -663,8 +649,8 @@ static int examine_recovery(const struct observation *o)
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
 		if (c->needs[access] || (access == GN_READ_ACCESS && c->n_reads))
 			doubt_last_requests(o, access, &times);
-	doubt_last_comparisons(o, &times);
 	doubt_new_errors(o, &times);
+	doubt_late_crashes(o, &times);
 	if (crash)
 		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),
 			 remedy_for_stop(o));

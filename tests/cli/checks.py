@@ -36,6 +36,7 @@ SLOW = "INSERT INTO slow_poll VALUES(2, 'role', %g, %g)"
 CRASH = TRAFFIC + "INSERT INTO action VALUES(5e9, 'crash', '%s', 'tolerated')"
 FAILS = "UPDATE request SET outcome = 'error' WHERE %s"
 CAS = "UPDATE request SET operation = 'cas', outcome = iif(%s, 'error', 'ok') WHERE rowid %% 16 = 8;"
+CRASHES = "INSERT INTO crash(node, t_ns, kind) VALUES(%d, %g, 'unexpected'), (%d, %g, 'unexpected');"
 FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
@@ -59,6 +60,8 @@ CASES = {
         (PASSED, "", dict(sql=mixed())),
         (FAILED, "1.8", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9"))),
         (UNJUDGED, "both a read and a write", dict(sql=mixed(every=20))),
+        (FAILED, "3.2", dict(sql=mixed() + CAS % "t_ns BETWEEN 2e9 AND 6e9")),
+        (PASSED, "", dict(sql=mixed() + CAS % "0")),
         (UNJUDGED, "outage of 2.2", dict(sql=mixed("aborted", "t_ns BETWEEN 2e9 AND 4e9", "set"))),
         (UNJUDGED, "the last write", dict(sql=mixed("error", "t_ns > 9.8e9"))),
         (PASSED, "", dict(sql=mixed("aborted", "t_ns > 9.8e9"))),
@@ -152,6 +155,9 @@ CASES = {
         (UNJUDGED, "not read back", dict(writes=(200, 0, 5))),
         (UNJUDGED, "not read back", dict(writes=(200, None, 0))),
         (UNJUDGED, "no write was acknowledged", dict(writes=(0, 0, 0))),
+        (UNJUDGED, "before the last power loss",
+         dict(clients=[client(start=4)], faults=[fault(1, 2, "power-off"), fault(6, 7)],
+              sql="UPDATE fault SET title = 'power-off n1: lose writes' WHERE id = 1")),
         (UNJUDGED, "before the last fault", dict(clients=[client(start=4)])),
         (UNJUDGED, "before the last fault", dict(
             clients=[client(start=4)], faults=[fault(2, 3, nodes=[(N2, None)]), fault(6)], sql=TRAFFIC)),
@@ -260,9 +266,12 @@ CASES = {
         (UNJUDGED, "succeeded after 9.05", dict(clients=[client(down=(9.1, 10))])),
         (PASSED, "", dict(sql=FAILS % "rowid % 20 = 0")),
         (PASSED, "", dict(sql=FAILS % "rowid % 3 = 0")),
+        (UNJUDGED, "kept crashing", dict(sql=CRASHES % (N1, 5e9, N1, 8e9))),
+        (PASSED, "", dict(sql=CRASHES % (N1, 4e9, N1, 5e9))),
+        (PASSED, "", dict(sql=TRAFFIC + CRASHES % (OTHER, 5e9, OTHER, 8e9))),
         (UNJUDGED, "now and then", dict(sql=FAILS % "rowid % 3 = 0 AND t_ns > 2e9")),
         (PASSED, "", dict(sql=FAILS % "rowid % 3 = 0 AND t_ns BETWEEN 2e9 AND 8e9")),
-        (UNJUDGED, "cas operations", dict(sql=mixed() + CAS % "t_ns > 2e9")),
+        (FAILED, "no cas of", dict(sql=mixed() + CAS % "t_ns > 2e9")),
         (PASSED, "", dict(sql=mixed() + CAS % "t_ns BETWEEN 2e9 AND 8e9")),
         (PASSED, "", dict(sql=mixed("error", "t_ns BETWEEN 2e9 AND 4e9"))),
         (FAILED, "no write of the client w succeeded after 2.0", dict(sql=mixed("error", "t_ns > 2e9"))),

@@ -17,6 +17,8 @@ class Mirror(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + body + body.hex().encode())
+    def do_GET(self):
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Type: text/pl")
 http.server.HTTPServer(("", 80), Mirror).serve_forever()
 P
 
@@ -40,6 +42,7 @@ clients:
   - {name: udp, $k, udp: {host: echo, port: 7000, send: {hex: "$all"}}, expect: {hex: "$all"}}
   - {name: tcp, $k, tcp: {host: echo, port: 7000, send: {hex: "$all"}, end: {hex: feff}}, expect: {hex: "$all"}}
   - {name: http, $k, http: {url: "http://web/", body: {hex: "$all"}}, expect: '\xfe\xff$all\z'}
+  - {name: cut-off, $k, http: "http://web/"}
   - {name: dollar, $k, http: {url: "http://web/", body: {hex: 244950 00 \$NAME 5c}}, expect: '2449500063(?#c)5c\z'}
   # Each value is the topic of a retained message, which a subscription reads back. A connection accepts only
   # one CONNECT, so there is one write.
@@ -61,6 +64,7 @@ of() { sql bytes/run.db "SELECT DISTINCT $2 FROM request JOIN client ON id = cli
 for name in dns udp tcp http dollar mqtt; do
 	same "$name" "$(of $name 'outcome, detail')" 'ok|'
 done
+same "a reply that ends within its header" "$(of cut-off outcome)" reset
 has "a wrong reply is stored with escapes" "$(of wrong 'outcome, detail')" '^unexpected\|\\x00\\xe3\\x8.\\x80\\x00\\x01.*\\x03web\\x00'
 same "the read-back over MQTT" "$(sql bytes/run.db 'SELECT acknowledged, lost, reason FROM durability')" '1|0|'
 same "a state" "$(sql bytes/run.db "SELECT count(*) FROM state WHERE value = 'up'")" 1

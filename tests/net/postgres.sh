@@ -60,9 +60,9 @@ clients:
         - CREATE FUNCTION raise(text, text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN RAISE USING errcode = \$1; END \$\$
         - CREATE PROCEDURE midway(text) LANGUAGE plpgsql AS 'BEGIN COMMIT; PERFORM 1 / 0; END'
     sql: $insert
-    verify: {sql: SELECT v FROM t, timeout: 60s}
+    verify: {sql: SELECT v FROM t, timeout: 15s}
   - {name: lossy, $on_db, sql: "INSERT INTO t VALUES (replace(\$VALUE, '000000002', 'other'))",
-     verify: {sql: SELECT v FROM t WHERE v = \$VALUE, timeout: 60s}}
+     verify: {sql: SELECT v FROM t WHERE v = \$VALUE, timeout: 15s}}
   - {name: parameter, $on_db, sql: "SELECT current_query(), \$NAME || 'it''s \$5' -- why?", expect: '^SELECT current_query\(\), \\\$1 .*\ncit.s \\\$5\$'}
   - name: kv
     node: [c, d]
@@ -148,6 +148,9 @@ alone() {
 has "a cas that selects NULL" "$(alone null-cas 1 'target: db, until: 60s, timeout: 60s, model: register, keys: 1,
   read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
   cas: {sql: SELECT true WHERE $KEY || $OLD || $VALUE IS NULL UNION SELECT NULL}')" 'has selected NULL.*coalesce'
+has "a cas that returns false" "$(alone false-cas 2 'target: db2, until: 60s, timeout: 60s, model: register, keys: 1,
+  postgres: {setup: [CREATE TABLE t (v text)]}, read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
+  cas: {sql: INSERT INTO t VALUES ($KEY || $OLD || $VALUE) RETURNING false}')" 'changed a row and returned false'
 alone hosts 4 'until: 12s, postgres: {host: db, connections: 5, connect: {target_session_attrs: read-write}},
   sql: SELECT inet_server_addr(), expect: "[.]4$"' 'schedule: [{at: 1s, power-off: db2}, {at: 1s, pause: db3}]' >log
 db=hosts/run.db

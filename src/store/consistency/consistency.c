@@ -223,17 +223,11 @@ static char *doubt_reads(const struct analysis *s, int64_t run_end)
 	return few;
 }
 
-/* Only a fault after a write can damage it. */
 static char *doubt_writes(const struct analysis *s)
 {
-	const struct gn_recorded_faults *f = &s->w->faults;
 	const struct activity writes = activity_of(&s->p.h, false);
-	char *few = doubt_number(writes, "writes");
-	bool is_exposed = !f->n;
 
-	for (size_t i = 0; i < f->n; i++)
-		is_exposed |= writes.first <= f->all[i].end;
-	return few || is_exposed ? few : gn_strdup("no write was acknowledged before the last fault");
+	return doubt_number(writes, "writes") ?: gn_strdup(gn_why_unexposed(&s->w->faults, writes.first));
 }
 
 /* A function or a key that never works was not tested, however well the others do. It counts once the others'

@@ -2,6 +2,7 @@
 #include "store/service/faults.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* An edge of the graph that a selection searches. The first edge of each vertex has its mark. */
 struct gn_fault_edge {
@@ -313,4 +314,20 @@ bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_rec
 		if (y->end > t && covers(f, y, x))
 			return at == f->n_separations || f->separations[at].t != t;
 	return false;
+}
+
+const char *gn_why_unexposed(const struct gn_recorded_faults *f, int64_t first)
+{
+	int64_t last_end = INT64_MIN, last_loss = INT64_MIN;
+
+	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++) {
+		last_end = GN_MAX(last_end, x->end);
+		if (x->what == GN_ACTION_POWER_OFF && strstr(x->title, ": lose "))
+			last_loss = x->begin;
+	}
+	if (f->n && first > last_end)
+		return "no write was acknowledged before the last fault";
+	return last_loss != INT64_MIN && first > last_loss
+		       ? "no write was acknowledged before the last power loss"
+		       : NULL;
 }

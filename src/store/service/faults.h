@@ -51,6 +51,10 @@ void gn_recorded_faults_done(struct gn_recorded_faults *f);
 int gn_faults_select(sqlite3 *db, struct gn_recorded_faults *f, const char *sql, struct gn_value subject,
 		     struct gn_err *err);
 
+/* Only a fault after a write can damage it. Return why the selected faults have not tested the writes from
+ * the time @first on, or NULL. */
+const char *gn_why_unexposed(const struct gn_recorded_faults *f, int64_t first);
+
 /* Return whether the subject of the last selection may depend on the host @node. */
 bool gn_is_related(const struct gn_recorded_faults *f, int64_t node);
 

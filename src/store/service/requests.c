@@ -68,12 +68,13 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 
 /* Find the end of the consecutive failures of one kind of access that begin with the request @first. Return:
  * whether the requests around them have not failed. */
-static bool fails_alone(const struct gn_past_client *c, size_t first, size_t *ret_after)
+static bool fails_alone(const struct gn_past_client *c, enum gn_access access, size_t first,
+			size_t *ret_after)
 {
 	const struct gn_past_request *all = c->requests;
 	size_t i = first;
 
-	while (i < c->n && all[i].access == all[first].access && gn_has_failed(&all[i]))
+	while (i < c->n && gn_has_access(&all[i], access) && gn_has_failed(&all[i]))
 		i++;
 	*ret_after = i;
 	return !(first && gn_has_failed(&all[first - 1])) && !(i < c->n && gn_has_failed(&all[i]));
@@ -92,14 +93,14 @@ static void mark_partial_outages(struct gn_past_client *c, enum gn_access access
 	for (size_t i = 0; i < c->n; i++) {
 		const struct gn_past_request *r = &c->requests[i];
 
-		if (r->access != access || i < after)
+		if (!gn_has_access(r, access) || i < after)
 			continue;
 		if (!gn_has_failed(r)) {
 			failures = 0;
 			continue;
 		}
 		const size_t from = after;
-		const bool is_alone = fails_alone(c, i, &after);
+		const bool is_alone = fails_alone(c, access, i, &after);
 
 		for (size_t k = from; failures && (is_alone || was_alone) && k < i; k++)
 			c->requests[k].failing = access;
@@ -136,6 +137,8 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		if (c->n)
 			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
 		c->needs[GN_READ_ACCESS] |= c->n_reads > c->n / RARE_READS;
+		mark_partial_outages(c,
+				     GN_CAS_ACCESS); /* first, so that a failure of all writes is named so */
 		mark_partial_outages(c, GN_READ_ACCESS);
 		mark_partial_outages(c, GN_WRITE_ACCESS);
 	}

@@ -5,8 +5,8 @@
 
 #include "store/reader.h"
 
-/* What the success of a request proves. A cas whose comparison failed proves neither reads nor writes. */
-enum gn_access { GN_ANY_ACCESS, GN_READ_ACCESS, GN_WRITE_ACCESS, GN_ACCESSES };
+/* What the success of a request proves. A cas is also a write, unless its comparison has failed. */
+enum gn_access { GN_ANY_ACCESS, GN_READ_ACCESS, GN_WRITE_ACCESS, GN_CAS_ACCESS, GN_ACCESSES };
 
 struct gn_past_request {
 	int64_t sent, ended; /* the planned time, and the time of the reply or failure; ns since the start */
@@ -24,6 +24,11 @@ struct gn_past_request {
 	enum gn_access access;
 	enum gn_access failing; /* the other kind of access if that was failing meanwhile, or GN_ANY_ACCESS */
 };
+
+static inline bool gn_has_access(const struct gn_past_request *r, enum gn_access access)
+{
+	return access == GN_CAS_ACCESS ? r->compares : access == GN_ANY_ACCESS || r->access == access;
+}
 
 /* Return whether the request @r ends an outage. */
 static inline bool gn_is_served(const struct gn_past_request *r)

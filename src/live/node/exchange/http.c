@@ -63,9 +63,10 @@ struct http_exchange {
 	int socket_error;
 	unsigned first; /* http.first when the request began */
 	struct connection *c;
-	int sockets[2]; /* the latest that it has opened for IPv4 and for IPv6 */
-	bool opened;	/* a socket */
-	bool declined;	/* the connection that libcurl offered, which libcurl then closes */
+	int sockets[2];	 /* the latest that it has opened for IPv4 and for IPv6 */
+	bool opened;	 /* a socket */
+	bool has_header; /* libcurl takes a connection that closes within the header for a complete reply */
+	bool declined;	 /* the connection that libcurl offered, which libcurl then closes */
 };
 
 static int load(struct gn_err *err)
@@ -156,8 +157,8 @@ static void finish(CURL *easy, CURLcode code)
 		code = CURLE_OUT_OF_MEMORY;
 	}
 	h->e.result.status = (int)status;
-	if (code)
-		record_failure(h, code);
+	if (code || !h->has_header)
+		record_failure(h, code ?: CURLE_PARTIAL_FILE);
 	else if (!is_expected(h->e.x->o.plan->statuses, status))
 		gn_exchange_fail(&h->e, GN_REPLY_UNEXPECTED, "HTTP %ld%s%s", status, h->e.reply.n ? ": " : "",
 				 gn_exchange_excerpt(&h->e, excerpt));
@@ -245,6 +246,16 @@ static struct pool *choose_pool(struct gn_exchanger *x)
 }
 
 /* ---- requests ---- */
+
+static size_t on_header_line(char *line, size_t size, size_t n, void *exchange)
+{
+	struct http_exchange *h = exchange;
+
+	if (n > strlen("HTTP/") && !memcmp(line, "HTTP/", strlen("HTTP/"))) /* it may follow "100 Continue" */
+		h->has_header = false;
+	h->has_header |= n && (*line == '\r' || *line == '\n');
+	return size * n;
+}
 
 static size_t on_bytes(char *bytes, size_t one GN_UNUSED, size_t n, void *context)
 {
@@ -361,6 +372,7 @@ static CURL *new_handle(const struct http *http, const struct gn_exchange_plan *
 	curl.curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl.curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl.curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_bytes);
+	curl.curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, on_header_line);
 	curl.curl_easy_setopt(c, CURLOPT_OPENSOCKETFUNCTION, on_open);
 	curl.curl_easy_setopt(c, CURLOPT_CLOSESOCKETFUNCTION, on_close);
 	curl.curl_easy_setopt(c, CURLOPT_RESOLVER_START_FUNCTION, on_resolve);
@@ -433,6 +445,7 @@ static bool set_request(struct http_exchange *h, const struct gn_named_text *var
 	curl.curl_easy_setopt(h->easy, CURLOPT_HTTPHEADER, h->headers);
 	curl.curl_easy_setopt(h->easy, CURLOPT_PRIVATE, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_WRITEDATA, h);
+	curl.curl_easy_setopt(h->easy, CURLOPT_HEADERDATA, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_OPENSOCKETDATA, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_CLOSESOCKETDATA, h->pool);
 	curl.curl_easy_setopt(h->easy, CURLOPT_RESOLVER_START_DATA, h);

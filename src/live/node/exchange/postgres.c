@@ -273,6 +273,11 @@ static void take_comparison(struct sql_exchange *q, PGresult *result)
 	if (n && nulls == n)
 		refuse_statement(q, "the SQL of its cas has selected NULL, which may mean success or failure;"
 				    " select true or false, as in SELECT coalesce(..., false)");
+	else if (!selects_row && pq.PQntuples(result) == 1 && pq.PQnfields(result) == 1 &&
+		 pq.PQftype(result, 0) == BOOLEAN_TYPE && !strcmp(pq.PQgetvalue(result, 0, 0), "f"))
+		refuse_statement(
+			q,
+			"the SQL of its cas has changed a row and returned false; compare in its WHERE clause");
 	else if (n > 1 && falses)
 		refuse_statement(
 			q, "the SQL of its cas has selected false among several columns; select one column");
