@@ -682,10 +682,17 @@ struct state_search {
 
 static int judge_state(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
 {
+	static const char storm[] =
+		"SELECT printf('%s had %d new leaders in the final stretch', ?1, count(*)) FROM state"
+		" JOIN state_source USING (node, name) WHERE name = ?1 AND value = leader AND t_ns >= ?2"
+		" HAVING count(*) > 3 * max(ifnull(leaders, 1))";
 	struct state_search *s = context;
 	const int64_t at_end = h->end - 2 * (int64_t)GN_SLOW_POLL;
+	const struct final_times times = final_times_of(db, h->faults, h->end);
 	const int r =
-		gn_judge_agreement(db, h, final_times_of(db, h->faults, h->end).brief_from, s->judgment, err);
+		gn_judge_agreement(db, h, times.brief_from, s->judgment, err)
+			?: gn_judge_doubt(db, storm, GN_ROW(gn_text(h->name), gn_integer(times.stretch)),
+					  s->judgment, err);
 
 	s->any = true;
 	return r ? r : gn_judge_doubt(db, hanging_polls, HANGING_AFTER(h->name, at_end), s->judgment, err);

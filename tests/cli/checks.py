@@ -241,6 +241,9 @@ CASES = {
     "eventually: agreed": [
         (PASSED, "", dict(states=DEPOSED)),
         (PASSED, "", dict(states=ROLES + [(N2, 9.1, "candidate")])),
+        (UNJUDGED, "4 new leaders", dict(states=ROLES + [
+            change for t in (7, 8) for change in ((N1, t, "follower"), (N2, t, "leader"),
+                                                  (N2, t + 0.5, "follower"), (N1, t + 0.5, "leader"))])),
         (FAILED, "candidate", dict(states=ROLES + [(N2, 9.1, "candidate")], sql=PROPOSED)),
         (PASSED, "", dict(states=ROLES + [(N2, 9.6, "candidate")], sql=PROPOSED)),
         (FAILED, "is 2 instead of 1", dict(states=ROLES + [(N2, 9, "leader")])),

@@ -20,8 +20,8 @@ struct gn_packet_watch {
 	uint32_t row, plan; /* see gn_fault_log_row() and gn_faults_plan() */
 	int64_t t;
 	bool is_manual, is_shared;
-	bool is_overridden,
-		is_replaced; /* its fault may come back into effect; and has, with a later watch */
+	bool is_overridden; /* its fault may come back into effect */
+	bool is_replaced;   /* it has come back, and has a later watch */
 	enum { BEGUN, OPEN, CLOSED, UNCOUNTED } state;
 	struct counts counts; /* the readings at its start, and once it is CLOSED, their increase */
 };
@@ -56,7 +56,7 @@ void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, i
 {
 	const struct gn_action *a = q->action;
 
-	if (c->issuer || (targets_nodes(a) && !gn_switches_power(a)))
+	if (c->issuer || (targets_nodes(a) && !(gn_switches_power(a) && c->has_cut)))
 		return;
 	const uint32_t row = gn_fault_log_row(c->log, a);
 
