@@ -110,7 +110,7 @@ clients:
   - {name: bag, node: c, target: s, model: set, rate: 20, timeout: 60s, final: {timeout: 1ms},
      read: {http: "http://$TARGET/all/$KEY", value: {json: /values/*}},
      add: {http: "http://$TARGET/add/$KEY/$VALUE", failed: 503}}
-hunt: {kinds: [kill], ignore: [lost], max_faults: 1, after: 100ms, shortest: 100ms, longest: 100ms}
+hunt: {kinds: [kill], ignore: [lost, served], max_faults: 1, after: 100ms, shortest: 100ms, longest: 100ms}
 EOF
 wrong_read() {
 	out=$(as_user 0 gossipnet hunt relapse.yaml --runs 2 --findings 1 --cores 5 -o relapse 2>&1)

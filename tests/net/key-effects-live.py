@@ -92,6 +92,9 @@ add("alone", "nodes.", ON_NETWORKS + "\nlinks: {between: [~a, ~b]}", networks="[
 add("alone", "", ON_NETWORKS.replace("@ ", "") + "\nlinks: {between: [~a, ~b]}\nnetworks: @",
     networks="[default]")
 add("alone", "nodes.", NODE + "date\nlinks: {between: [~a, ~b]}\nsql: SELECT port_mappings", ports=80)
+ENTRY = "nodes: {%s name: ~a, ports: 80}, {name: ~b}\nlinks: {between: [~a, ~b]}\nsql: SELECT port_entries"
+add("alone", "nodes.", ENTRY % "@", ports_from="~b")
+add("alone", "", ENTRY % "" + "\nports_from: @", ports_from="~b")
 add("alone", "nodes.", NODE + "grep -c ^search.a /etc/resolv.conf || :\nlinks: {between: [~a, ~b]}\n"
     "networks: [default]", resolv_conf="[search a]")
 add("host", "nodes.", "nodes: {name: ~b}, {@ name: ~a, ready: {output: .}}",
@@ -824,6 +827,7 @@ def observe(networks, out):
         sql = dict(sections).get("sql", "").replace("captured",
                                                     str(capture.exists() and capture.stat().st_size))
         sql = sql.replace("port_mappings", str(run.stderr.count(" -> ")))
+        sql = sql.replace("port_entries", str(run.stderr.count("/tcp from ")))
         sql = sql.replace("no_effect_warnings", str(run.stderr.count("has no effect")))
         names = {"names": f"c{i}x*" if len(networks) > 1 else "*"}
         queries = [sql] if sql else OBSERVED

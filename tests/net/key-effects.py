@@ -51,7 +51,7 @@ TOP = [("name", "t", "u"), ("seed", 1, 2), ("duration", "1s", "2s"), ("until", N
        ("compose", None, "compose.yaml"),
        ("lan", None, "ethernet"), ("routing", None, "manual"), ("strict", None, "false"),
        ("tuned", None, "false"), ("folder", None, "/"), ("checks", None, "[{node: n1, reaches: n2}]")]
-TOP += [("resource_interval", None, "2s"), ("port_names", None, "{80: web}")]
+TOP += [("resource_interval", None, "2s"), ("port_names", None, "{80: web}"), ("ports_from", None, "n1")]
 TOP += [("clients", None, "[{name: c, node: n1, http: 'http://n2'}]")]
 CASES = [(key, key + ": @", a, b) for key, a, b in TOP]
 CASES += [
@@ -212,6 +212,7 @@ CASES += [("network." + key, IDEAL + "network: {@}", None, "30%")
           for key in ("loss", "duplicate", "call_loss")]
 for prefix, template, values in (
     ("nodes", NODE, dict(cpu="10%", memory="1m", ports=80, sysctl="{net.ipv4.ip_default_ttl: 9}")),
+    ("nodes", NODE, dict(ports_from="n1")),
     ("nodes", NODE + "\ngossip: {}\nevents: []\nstrict: false",
      dict(command="date", gateway="10.0.0.2", forwards="true", dns="true", nameserver="10.0.0.2",
           multihomed="true",
