@@ -33,7 +33,7 @@ static const struct kind {
 		"step its clock instead", .hides = "all" },
 	[GN_GAP_FILE_TIMES] = { "file times", "does not apply to the times of files",
 		"a program that checks the age of a new file may fail for that reason alone" },
-	[GN_GAP_NETEM_BACKLOG] = { "netem backlog", "rose, but netem sends a backlog at the old rate, which prolongs any congestion",
+	[GN_GAP_NETEM_BACKLOG] = { "netem backlog", "comes late, because netem sends a backlog at the old rate",
 		"use --shaper user", .causes = "timing" },
 	[GN_GAP_UNSEEN_TARGET] = { "unseen target", NULL, "compare that value with the table \"state\"",
 		.hides = "records", .causes = "all" },

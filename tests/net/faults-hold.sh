@@ -119,5 +119,5 @@ need_netem
 for name in nat lan; do start $name netem; done
 wait
 judge netem
-has "netem warns of its backlog" "$(cat lan-netem.out)" '^warning: the rate of a - lan rose .* old rate.*; use --shaper user$'
+has "netem warns of its backlog" "$(cat lan-netem.out)" '^warning: the higher rate of a - lan at .* old rate; use --shaper user$'
 finish

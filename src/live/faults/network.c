@@ -56,7 +56,7 @@ static void record_backlog(struct gn_live_faults *c, const struct gn_action *a, 
 			"any congestion; use --shaper user",
 			a->target, (double)a->at / GN_SEC);
 		gn_store_meta(c->o.store, "netem_backlog", text.text);
-		gn_fail(&text, 0, "the rate of %s", a->target);
+		gn_fail(&text, 0, "the higher rate of %s", a->target);
 		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_NETEM_BACKLOG, (int64_t)a->at, GN_NONE,
 							  .subject = text.text });
 		return;
