@@ -186,12 +186,13 @@ static int64_t waited_for(const struct search *s, size_t i)
 }
 
 /* Return the length from which a pause that is no outage may still be a freeze: it has held up three
- * requests, or is far longer than the service needs for a reply. */
+ * requests, or takes half an interval and far longer than the service needs for a reply. */
 static int64_t shortest_freeze(const struct search *s, int64_t stall, int64_t delay)
 {
 	return s->c->stall > 0 ? stall
 			       : GN_MIN(stall + s->c->interval,
-					SHORTEST_STALL + FREEZE_FACTOR * (s->fastest + delay));
+					GN_MAX(s->c->interval / 2,
+					       SHORTEST_STALL + FREEZE_FACTOR * (s->fastest + delay)));
 }
 
 /* Consider the period until @end, which leaves the requests from s->next up to @after unanswered. Its last
