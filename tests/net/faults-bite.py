@@ -1,5 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
+# The healthy servers must keep up with their clients.
+# tests/run: alone
 """Each fault verb breaks a program that depends on what the verb takes away. The same fault, aimed at a node
 that the check does not concern, draws a warning. Each verb that ends a fault ends it only where it is aimed.
 """
