@@ -150,7 +150,7 @@ CASES = {
         (FAILED, "which nobody had written", INVENTED),
         (FAILED, "had been refused", REFUSED),
         (PASSED, "", dict(frozen=(9.99, 10.2))),
-        (PASSED, "", dict(frozen=(9.93, 10.2), **change("outcome = 'failed'", "t_ns = 9975e6"))),
+        (UNJUDGED, "early round", dict(frozen=(9.93, 10.2), **change("outcome = 'failed'", "t_ns = 9975e6"))),
         (FAILED, "had written one", dict(lag=0.03, sql=CLOCKS % 1e6)),
         (PASSED, "", dict(lag=0.03, sql=CLOCKS % 12e6)),
         (PASSED, "", change("outcome = 'failed'", f"{READS} AND t_ns BETWEEN 3e9 AND 6e9")),
