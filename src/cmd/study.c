@@ -119,7 +119,7 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 					     .context = &s,
 					     .on_progress = on_progress };
 
-	GN_CLEANUP(gn_cleaner_dismiss) struct gn_cleaner guard = gn_result_dir_guard(dir, false);
+	GN_CLEANUP(gn_cleaner_dismiss) struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(dir, false);
 
 	gn_progress_init(&s.progress, stderr);
 	r = gn_study_run(&so, &done, err);

@@ -441,7 +441,8 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 		if (h.spent_before)
 			gn_log(GN_LOG_INFO, "resuming the hunt in %s", o->dir);
 		remove_outdated_files(o->dir);
-		GN_CLEANUP(gn_cleaner_dismiss) struct gn_cleaner guard = gn_result_dir_guard(o->dir, false);
+		GN_CLEANUP(gn_cleaner_dismiss)
+		struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(o->dir, false);
 
 		h.pool = h.live && !o->executor ? gn_live_pool_new(o, h.journal) : NULL;
 		r = o->subject->metric ? maximize(&h, err)

@@ -353,7 +353,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (!o->wanted.quiet)
 		gn_regions_print_placement(t, stderr);
 	GN_CLEANUP(gn_cleaner_dismiss)
-	struct gn_cleaner guard = gn_result_dir_guard(run.dir.path, gn_first_container(t));
+	struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(run.dir.path, gn_first_container(t));
 
 	r = run_in_directory(&run, err);
 	gn_ports_free(run.ports);

@@ -30,12 +30,12 @@ static struct gn_past_request request_at(const struct model *m, int64_t sent)
 	const int64_t arrived = sent + m->latency / 2, released = m->until + m->latency / 2;
 
 	if (arrived < m->from || arrived >= m->until)
-		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_OK, 0, 0 };
+		return (struct gn_past_request){ .sent = sent, sent + m->latency, GN_PAST_OK, 0, 0 };
 	if (m->behavior == REFUSES)
-		return (struct gn_past_request){ sent, sent + m->latency, GN_PAST_FAILED, 0, 0 };
+		return (struct gn_past_request){ .sent = sent, sent + m->latency, GN_PAST_FAILED, 0, 0 };
 	if (m->behavior == STALLS && released - sent < m->timeout)
-		return (struct gn_past_request){ sent, released, GN_PAST_OK, 0, 0 };
-	return (struct gn_past_request){ sent, sent + m->timeout, GN_PAST_FAILED, 0, 0 };
+		return (struct gn_past_request){ .sent = sent, released, GN_PAST_OK, 0, 0 };
+	return (struct gn_past_request){ .sent = sent, sent + m->timeout, GN_PAST_FAILED, 0, 0 };
 }
 
 static int64_t between(struct gn_rand *r, int64_t low, int64_t high)
