@@ -153,7 +153,7 @@ stale | gn judge - >/dev/full 2>said
 same "a failure to write is no violation" $? 2
 
 # Memory runs out in the reader or in a checker. A sanitizer cannot start under such a limit.
-if (ulimit -v 200000 && ASAN_OPTIONS="" "$GN" --version) &>/dev/null; then
+if (ulimit -v 200000 && ASAN_OPTIONS="" UBSAN_OPTIONS="" "$GN" --version) &>/dev/null; then
 	seq 50000 | sed -E 's/.*/0 :invoke :write &\n0 :ok :write &\n1 :invoke :read nil\n1 :ok :read &/' >big
 	statuses=$(for kilobytes in {8000..16000..50} {18000..200000..2000}; do
 		(ulimit -v "$kilobytes" && "$GN" --version) &>/dev/null || continue
