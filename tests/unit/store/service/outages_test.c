@@ -510,7 +510,7 @@ static void a_service_that_answers_now_and_then_has_not_recovered(void **state G
 		struct gn_judgment j = { 0 };
 
 		assert_int_equal(gn_judge_clients(db, NULL, &j, NULL), 0);
-		assert_int_equal(j.outcome, rare ? GN_CHECK_PASSED : GN_CHECK_FAILED);
+		assert_int_equal(j.outcome, rare ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED);
 		sqlite3_close(db);
 	}
 }
