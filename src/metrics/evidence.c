@@ -206,14 +206,16 @@ static struct period unproven_from(const struct observation *o, int64_t from)
 							: from };
 }
 
-/* Return the period from the last request before @t until a later one proves that the service works. */
+/* Return the period that an outage could fill which began with a fault at @t. It begins with the last request
+ * before @t, but no earlier than that fault can have. */
 static struct period unproven_around(const struct observation *o, int64_t t)
 {
 	const size_t later = GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent <= t);
-	const struct period p = unproven_from(o, GN_MAX(t, o->c->requests[0].sent - 1));
+	struct period p = unproven_from(o, GN_MAX(t, o->c->requests[0].sent - 1));
 
-	return (struct period){ later && p.until > p.from ? o->c->requests[later - 1].sent : p.from,
-				p.until };
+	if (later && p.until > p.from)
+		p.from = GN_MAX(o->c->requests[later - 1].sent, t - SLACK);
+	return p;
 }
 
 /* An outage can fill any period that contains no whole successful request. */
