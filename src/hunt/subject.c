@@ -9,6 +9,7 @@
 #include "config/units.h"
 #include "live/node/container/container.h"
 #include "live/run/start.h"
+#include "metrics/evidence.h"
 #include "topo/client.h"
 #include "topo/hunt.h"
 #include "topo/load/inputs.h"
@@ -250,12 +251,10 @@ static struct gn_property property_of(const struct gn_check *c)
 
 	if (c->kind->needs == GN_WITH_VERIFY && !c->has_title && !c->subject && !c->bound)
 		p.title = "no acknowledged write is lost";
-	if (!m || !gn_check_is_bound(c))
-		return p;
-	if (m->needs == GN_WITH_VERIFY)
-		p.is_about_lost_writes = true;
-	else if (m->of_history)
-		p.is_about_reads = m->grave || (!c->bound && m->needs != GN_WITH_REPLICAS);
+	if (m && gn_check_forbids_wrong_data(c)) {
+		p.is_about_lost_writes = m->needs == GN_WITH_VERIFY;
+		p.is_about_reads = m->of_history;
+	}
 	return p;
 }
 

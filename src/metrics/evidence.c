@@ -727,6 +727,15 @@ static bool limits_timing(const struct gn_check *c)
 	return gn_metrics[gn_metric_find(c->kind->metric)].unit != GN_IN_COUNT;
 }
 
+bool gn_check_forbids_wrong_data(const struct gn_check *c)
+{
+	if (c->kind->claim != GN_CLAIM_BOUND)
+		return false;
+	const struct gn_metric *m = &gn_metrics[gn_metric_find(c->kind->metric)];
+
+	return m->grave || (m->of_history && !c->bound && m->needs != GN_WITH_REPLICAS);
+}
+
 static bool covers_all_nodes(const struct gn_check *c)
 {
 	return c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_READY;
@@ -751,7 +760,7 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 	static const char gaps[] =
 		"SELECT " GN_GAP_TEXT_SQL
 		", n.id, t_ns, entry FROM gap LEFT JOIN node AS n ON id = node AND n.kind = 'host'"
-		" WHERE iif(?1, causes, hides) IN ('all', 'records', ?2) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
+		" WHERE iif(?1, causes, hides) IN ('all', 'records', ?2, ?4) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
 	const bool has_failed = j->outcome == GN_CHECK_FAILED;
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	int r = 0;
@@ -760,7 +769,8 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 		return 0;
 	GN_EACH_ROW (q, db, gaps,
 		     GN_ROW(gn_integer(has_failed), gn_text(limits_timing(c) ? "timing" : ""),
-			    gn_integer(needs_all_faults)),
+			    gn_integer(needs_all_faults),
+			    gn_text(gn_check_forbids_wrong_data(c) ? "" : "progress")),
 		     r, err) {
 		if (!f.all)
 			r = gn_recorded_faults_read(db, &f, err)

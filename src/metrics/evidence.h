@@ -18,6 +18,9 @@ int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struc
 /* Like gn_judge_clients(), for states. */
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
 
+/* Return whether @c can fail only through lost writes or wrong reads, which no delay excuses. */
+bool gn_check_forbids_wrong_data(const struct gn_check *c);
+
 /* Withdraw the pass @j of the check @c if a related gap could hide a failure, and its failure if one could
  * have caused it. Actions without effect count only if the check @needs_all_faults. */
 int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, struct gn_judgment *j,

@@ -200,11 +200,12 @@ void gn_crashes_print(sqlite3 *db, FILE *f)
 
 void gn_gaps_print(sqlite3 *db, FILE *f)
 {
-	static const char sql[] =
-		"SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap"
-		" WHERE ifnull(kind, '') NOT IN ('futile action', 'idle port fault') OR t_ns NOT IN (SELECT t_ns FROM gap WHERE kind = 'bypassed fault')"
-		" GROUP BY entry, problem, hides"
-		" ORDER BY coalesce(hides, causes) IS NULL, 3, entry";
+	static const char sql[] = "SELECT " GN_GAP_TEXT_SQL ", count(*) - 1, min(t_ns) FROM gap"
+				  " WHERE kind IS NOT 'invalid run'" /* the verdict says that */
+				  " AND (ifnull(kind, '') NOT IN ('futile action', 'idle port fault')"
+				  "  OR t_ns NOT IN (SELECT t_ns FROM gap WHERE kind = 'bypassed fault'))"
+				  " GROUP BY entry, problem, hides"
+				  " ORDER BY coalesce(hides, causes) IS NULL, 3, entry";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
 		fprintf(f, "warning: %s", GN_PRINTABLE(gn_db_string(q, 0), 3 * TEXT_COLUMNS));

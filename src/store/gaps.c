@@ -40,6 +40,7 @@ static const struct kind {
 	[GN_GAP_LOST_RECORDS] = { "lost records", "lost records", "log less, or use fewer nodes", .hides = "records" },
 	[GN_GAP_UNSENT_REQUESTS] = { "unsent requests", "was unable to send some of its requests",
 		"see the verdict for the cause", .hides = "records" },
+	[GN_GAP_INVALID_RUN] = { "invalid run", "is invalid", "see the verdict for the cause", .causes = "progress" },
 };
 /* clang-format on */
 

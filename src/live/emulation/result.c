@@ -193,8 +193,21 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
+/* A crash is the program's own doing, and lost records and unsent requests only hide what happened. */
+static bool has_disturbed_programs(const struct gn_judgement *verdict)
+{
+	for (enum gn_measure_id i = 0; i < GN_N_MEASURES; i++)
+		if (verdict->of[i].grade == GN_INVALID && i != GN_MEASURE_NODES_LOST &&
+		    i != GN_MEASURE_RECORDS_LOST && i != GN_MEASURE_CLIENT_UNSENT)
+			return true;
+	return false;
+}
+
 static void write_gaps(struct emulation *e)
 {
+	if (has_disturbed_programs(&e->outcome.verdict))
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_INVALID_RUN, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "the run" });
 	if (e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0)
 		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_LOST_RECORDS, GN_GAP_UNTIMED, GN_NONE,
 							.subject = "the run" });
