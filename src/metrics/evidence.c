@@ -486,9 +486,20 @@ int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *
 	return 0;
 }
 
+/* A split brain that returns within a second may never have ended. */
 int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 			 struct gn_err *err GN_UNUSED)
 {
+	static const char series[] =
+		"WITH surplus AS (SELECT *, ifnull(t_ns - lag(until_ns) OVER (PARTITION BY name ORDER BY t_ns) >= ?2, 1) AS begins"
+		"  FROM leadership WHERE leaders > expected AND (?1 IS NULL OR name = ?1))"
+		" SELECT total(until_ns - t_ns), name, min(t_ns) FROM"
+		" (SELECT *, sum(begins) OVER (PARTITION BY name ORDER BY t_ns) AS number FROM surplus) GROUP BY name, number";
+
+	GN_EACH_OPTIONAL_ROW (q, db, series, GN_ROW(gn_text(c->subject), gn_integer(GN_BRIEF)))
+		widen(b, sqlite3_column_double(q, 0),
+		      "%s had too many leaders again and again after %.3f s, for %.3f s in all",
+		      gn_db_string(q, 1), in_seconds(gn_time_column(q, 2)), in_seconds(gn_time_column(q, 0)));
 	widen_by_polls(db, c->subject, 0, b);
 	return 0;
 }

@@ -196,7 +196,7 @@ class Model:
             return "never"
         if not nodes or len(values) < len(nodes):
             return "unknown"
-        return "agreed" if values.count("leader") == self.leaders else "never"
+        return "agreed" if values.count("leader") == self.leaders and "candidate" not in others else "never"
 
     def has_news(self, tick):
         known = [[v for node, _, t, v in self.rows if node == n and t <= tick and v not in REASONS]

@@ -234,6 +234,8 @@ CASES = {
                                           (N2, 5.9, "follower")])),
         (FAILED, "1.200 s", dict(states=ROLES + [(N2, 2, "leader"), (N3, 2.5, "leader"),
                                                  (N1, 2.8, "follower"), (N2, 3.2, "follower")])),
+        (UNJUDGED, "after 2.000 s, for 2.700 s in all", dict(states=ROLES + [
+            row for t in (2, 3, 4) for row in ((N2, t, "leader"), (N2, t + 0.9, "follower"))])),
         (FAILED, "at least 4.000 s", dict(states=ROLES + [(N2, 6, "leader")])),
         (UNJUDGED, "unobserved for up to 1.050 s", dict(sql=POLLED % 1e9)),
         (UNJUDGED, "too many leaders at the end", dict(states=ROLES + [(N2, 9.5, "leader")])),
@@ -256,6 +258,7 @@ CASES = {
         (FAILED, "is 2 instead of 1", dict(states=SILENT[2:] + [(N1, -1, "leader"), (N2, -1, "leader")])),
         (UNJUDGED, '"leader: master"', dict(states=[(N1, -1, "master"), (N2, -1, "slave"), (N3, -1, "slave"),
                                                     (N1, 2, "stopped")], **KILL)),
+        (FAILED, "no node follows", dict(states=ROLES + [(N2, 3, "PreCandidate"), (N3, 3, "PreCandidate")])),
         (FAILED, "has no value", dict(states=ROLES + [(N2, 5, "no reply")])),
         (FAILED, '"...' + "a" * 30 + '1" at n1',
          dict(states=[(n, -1, "a" * 99 + str(n)) for n in (1, 2, 3)])),

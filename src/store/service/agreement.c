@@ -106,6 +106,12 @@ static size_t shared_prefix(const char *a, const char *b)
 	return n > 50 ? n - 30 : 0;
 }
 
+/* Return whether a role is that of Raft or of ZooKeeper during an election. */
+static bool is_campaigning(const char *role)
+{
+	return strcasestr(role, "candidate") || !strcasecmp(role, "looking");
+}
+
 /* Judge whether the nodes that count agree just before @t. A node proves no disagreement until it has shown
  * the state. */
 static void examine(const struct judge *j, int64_t t, struct gn_judgment *ret)
@@ -145,6 +151,9 @@ static void examine(const struct judge *j, int64_t t, struct gn_judgment *ret)
 	else if (leaders != h->leaders)
 		gn_judge(ret, GN_CHECK_FAILED, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
 			 h->name, leaders, h->leaders);
+	else if (leaders && value && is_campaigning(value))
+		gn_judge(ret, GN_CHECK_FAILED, "%s: no node follows the leader; %s is \"%.60s\"", h->name,
+			 holder, value);
 	if (value && ret->outcome != GN_CHECK_FAILED)
 		judge_view(j, value, holder, ret);
 }
