@@ -30,6 +30,7 @@ struct disturbance {
 
 /* One node's terms of office. */
 struct office {
+	sqlite3 *db;
 	const struct gn_state_history *h;
 	struct gn_largest_part *part;
 	const struct gn_state_holder *leader;
@@ -183,13 +184,22 @@ static bool is_needless(const struct office *o, const struct gn_state_change *ch
 	       has_majority(o, calm, change->t, true);
 }
 
+/* Return whether a command of the schedule may have asked for the handover. A server in the background is
+ * over as a command once it is ready. */
+static bool follows_command(const struct office *o, const struct gn_state_change *change)
+{
+	return gn_db_number(o->db,
+			    "SELECT 1 FROM command WHERE t_ns <= ? AND ifnull(ready_ns, ended_ns) >= ?",
+			    GN_ROW(gn_integer(change->t), gn_integer(change->earliest - MIN_TENURE)));
+}
+
 static void add(struct gn_measurement *v, const struct office *o, const struct gn_state_change *change)
 {
 	const size_t used = strlen(v->detail);
 	const double at = (double)change->t / GN_SEC;
 
 	v->at_most++;
-	if (!is_needless(o, change)) {
+	if (!is_needless(o, change) || follows_command(o, change)) {
 		if (!*v->unknown)
 			snprintf(v->unknown, sizeof(v->unknown),
 				 "%s was deposed at %.2f s, perhaps without need", o->leader->name, at);
@@ -250,7 +260,7 @@ static void find_gaps(const struct office *o, struct gn_measurement *result)
 	result->at_most = INFINITY;
 }
 
-static int count_in(sqlite3 *db GN_UNUSED, const struct gn_state_history *h, void *context,
+static int count_in(sqlite3 *db, const struct gn_state_history *h, void *context,
 		    struct gn_err *err GN_UNUSED)
 {
 	struct gn_measurement *result = context;
@@ -264,7 +274,9 @@ static int count_in(sqlite3 *db GN_UNUSED, const struct gn_state_history *h, voi
 	if (h->leaders)
 		result->value = fmax(result->value, 0);
 	for (size_t i = 0; i < h->n; i++) {
-		o = (struct office){ .h = h, .part = o.part, .leader = &h->nodes[i], .disturbed = disturbed };
+		o = (struct office){
+			.db = db, .h = h, .part = o.part, .leader = &h->nodes[i], .disturbed = disturbed
+		};
 		count_deposals(&o, result);
 		free(o.faults);
 	}

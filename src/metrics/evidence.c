@@ -478,12 +478,27 @@ static const char hanging_polls[] =
 #define HANGING_AFTER(name, t) \
 	GN_ROW(gn_text(name), gn_integer(t), gn_integer(GN_BRIEF), gn_integer(GN_SLOW_POLL))
 
-/* A poll sees a change late, and misses a disagreement that is shorter than the time between two answers. */
-int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
-		       struct gn_err *err GN_UNUSED)
+/* A change after this much agreement may have another cause than the last fault, such as a planned handover.
+ */
+#define MAY_HAVE_SETTLED ((int64_t)(2 * GN_SEC))
+
+static int find_certain_time(sqlite3 *db, const struct gn_state_history *h, void *longest, struct gn_err *err)
 {
-	b->best -= (double)widen_by_polls(db, c->subject, b->best, b);
-	return 0;
+	return gn_time_to_agree(db, h, MAY_HAVE_SETTLED, longest, err);
+}
+
+/* A poll sees a change late, and misses a disagreement that is shorter than the time between two answers. */
+int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+{
+	int64_t certain = 0;
+	const int r = gn_states_visit(db, c->subject, find_certain_time, &certain, err);
+
+	if (b->best > (double)certain)
+		widen(b, b->best,
+		      "the nodes agreed, but changed again %.3f s after a fault; if that is planned, let it wait for 10 s",
+		      b->best / GN_SEC);
+	b->best = (double)(certain - widen_by_polls(db, c->subject, b->best, b));
+	return r;
 }
 
 /* A split brain that returns within a second may never have ended. */

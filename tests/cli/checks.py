@@ -38,6 +38,7 @@ FAILS = "UPDATE request SET outcome = 'error' WHERE %s"
 CAS = "UPDATE request SET operation = 'cas', outcome = iif(%s, 'error', 'ok') WHERE rowid %% 16 = 8;"
 CRASHES = "INSERT INTO crash(node, t_ns, kind) VALUES(%d, %g, 'unexpected'), (%d, %g, 'unexpected');"
 FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
+COMMAND = "INSERT INTO command(id, node, t_ns, ended_ns) VALUES(1, 4, 4e9, %g)"
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
 
@@ -174,6 +175,10 @@ CASES = {
     "agree_within: 1s": [
         (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], **KILL)),
         (FAILED, "1.1", dict(states=DEAD + [(N2, 3.1, "leader")], **KILL)),
+        (UNJUDGED, "changed again 5.100 s after",
+         dict(states=DEAD + [(N2, 3, "leader"), (N2, 7, "follower"), (N3, 7.1, "leader")], **KILL)),
+        (FAILED, "2.1",
+         dict(states=DEAD + [(N2, 3, "leader"), (N2, 4, "follower"), (N3, 4.1, "leader")], **KILL)),
         (FAILED, "at least 8", dict(states=DEAD, **KILL)),
         (FAILED, "never agreed after the end of", dict(states=ROLES + [(N2, 2.5, "leader")], **SPLIT)),
         (FAILED, "5.3", dict(states=ROLES + [(N1, 3.3, "candidate"), (N1, 8.3, "leader")])),
@@ -196,6 +201,8 @@ CASES = {
     "max_needless_elections: 0": [
         (PASSED, "", dict(states=ROLES + [(N2, 2.5, "leader"), (N1, 4.1, "follower")], **SPLIT)),
         (FAILED, "n1 was deposed at 6.00 s", dict(states=DEPOSED, **CALM)),
+        (UNJUDGED, "perhaps without need", dict(states=DEPOSED, sql=COMMAND % 5.5e9, **CALM)),
+        (FAILED, "n1 was deposed", dict(states=DEPOSED, sql=COMMAND % 4.5e9, **CALM)),
         (FAILED, "n2 was deposed", dict(states=DEAD + [(N2, 3, "leader"), (N2, 6, "follower")], **KILL)),
         (UNJUDGED, "perhaps without need", dict(states=DEPOSED)),
         (FAILED, "n1 was deposed", dict(states=DEPOSED, sql=TRAFFIC)),

@@ -269,9 +269,12 @@ static int64_t horizon_of(const struct judge *j, const struct moment *m, size_t 
 	return next < end ? next->t : NEVER;
 }
 
-/* Charge the moment @m with its episodes, from number @first on. */
-static struct finding follow(const struct judge *j, const struct moment *m, size_t first)
+/* Charge the moment @m with its episodes. Once the nodes have reacted to it and then agreed for the time
+ * @settled, an episode counts only with its own length. */
+static struct finding follow(const struct judge *j, const struct moment *m, int64_t settled)
 {
+	const size_t first =
+		GN_BISECT(i, 0, j->n_episodes, j->episodes[i].begin < m->t && j->episodes[i].end <= m->t);
 	const int64_t horizon = horizon_of(j, m, first);
 	struct finding found = { UNCHANGED, 0, m->t };
 	bool has_reacted = m->is_end, has_settled = false;
@@ -281,7 +284,7 @@ static struct finding follow(const struct judge *j, const struct moment *m, size
 
 		if (e->begin >= horizon - SIMULTANEOUS && e->end >= horizon)
 			break;
-		has_settled |= has_reacted && e->begin - found.since >= SETTLED;
+		has_settled |= has_reacted && e->begin - found.since >= settled;
 		has_reacted |= e->has_news;
 		const bool is_effect = e->begin <= m->t + SIMULTANEOUS || (e->has_news && !has_settled);
 		const int64_t from = is_effect ? m->t : e->begin,
@@ -307,10 +310,9 @@ static char *value_at(const struct judge *j, int64_t t)
 	return gn_state_leaders(j->h, counts, t + 1);
 }
 
-static int write_moment(sqlite3 *db, const struct judge *j, const struct moment *m, size_t first,
-			struct gn_err *err)
+static int write_moment(sqlite3 *db, const struct judge *j, const struct moment *m, struct gn_err *err)
 {
-	const struct finding found = follow(j, m, first);
+	const struct finding found = follow(j, m, SETTLED);
 	const struct gn_value fault = gn_integer(m->fault), name = gn_text(j->h->name),
 			      outcome = gn_text(outcomes[found.outcome]);
 	const int r = gn_db_execute(db, "INSERT INTO convergence VALUES(?, ?, ?, ?, ?)",
@@ -372,6 +374,11 @@ static void list_moments(struct judge *j)
 	qsort(j->moments, j->n_moments, sizeof(*j->moments), compare_moments);
 }
 
+static bool ends_with_run(const struct judge *j, const struct moment *m)
+{
+	return m->is_end && m->t >= j->h->end - SIMULTANEOUS;
+}
+
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
 {
 	GN_CLEANUP(judge_done) struct judge j = { .h = h };
@@ -379,15 +386,23 @@ int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn
 	list_moments(&j);
 	int r = j.n_moments ? judge_init(db, &j, err) : 0;
 
-	for (size_t i = 0, first = 0; !r && i < j.n_moments; i++) {
-		const struct moment *m = &j.moments[i];
+	for (size_t i = 0; !r && i < j.n_moments; i++)
+		if (!ends_with_run(&j, &j.moments[i]))
+			r = write_moment(db, &j, &j.moments[i], err);
+	return r;
+}
 
-		while (first < j.n_episodes && j.episodes[first].begin < m->t &&
-		       j.episodes[first].end <= m->t)
-			first++;
-		if (!m->is_end || m->t < h->end - SIMULTANEOUS) /* otherwise, the fault ended with the run */
-			r = write_moment(db, &j, m, first, err);
-	}
+int gn_time_to_agree(sqlite3 *db, const struct gn_state_history *h, int64_t settled, int64_t *longest,
+		     struct gn_err *err)
+{
+	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+
+	list_moments(&j);
+	const int r = judge_init(db, &j, err);
+
+	for (size_t i = 0; !r && i < j.n_moments; i++)
+		if (!ends_with_run(&j, &j.moments[i]))
+			*longest = GN_MAX(*longest, follow(&j, &j.moments[i], settled).after);
 	return r;
 }
 

@@ -54,6 +54,11 @@ char *gn_state_leaders(const struct gn_state_history *h, const bool *among, int6
 /* Insert the rows of the tables `agreement` and `convergence` for the state @h. */
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
 
+/* Raise *@longest to the longest time to agree after a fault, if a fault has no further effects once the
+ * nodes have agreed for the time @settled. */
+int gn_time_to_agree(sqlite3 *db, const struct gn_state_history *h, int64_t settled, int64_t *longest,
+		     struct gn_err *err);
+
 /* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
 		       struct gn_err *err);
