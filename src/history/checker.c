@@ -55,9 +55,10 @@ uint32_t *gn_sort_ranked(struct gn_ranked *pairs, size_t n)
 	return items;
 }
 
-void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n,
-			  bool (*differ)(const struct gn_history *h, const struct gn_op *a,
-					 const struct gn_op *b, uint32_t *ret_value))
+/* The final reads are repeated while they differ, so a race explains a difference only in their first round.
+ */
+void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n, gn_read_comparison *compare,
+			  const void *context)
 {
 	const struct gn_history *h = c->h;
 	const char **doubt = &c->doubts[GN_GUARANTEE_CONVERGED];
@@ -78,9 +79,15 @@ void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n,
 		answered++;
 		if (gn_op_start(h, ops[i]) <= last_write) {
 			*doubt = "a write was still in progress when the final reads began";
-		} else if (first == GN_NO_OP) {
-			first = ops[i];
-		} else if (differ(h, &h->ops[first], op, &value)) {
+			continue;
+		}
+		first = first == GN_NO_OP ? ops[i] : first;
+		const enum gn_difference difference = compare(context, first, ops[i], &value);
+
+		if (difference == GN_READS_RACE && c->last_round == 1) {
+			*doubt =
+				"a write with an unknown outcome may have taken effect between the final reads";
+		} else if (difference != GN_READS_EQUAL) {
 			gn_checker_report(c,
 					  (struct gn_anomaly){ .property = GN_GUARANTEE_CONVERGED,
 							       .wording = GN_SAY_DIVERGED,

@@ -56,11 +56,19 @@ struct __attribute__((packed, aligned(4))) gn_ranked {
  * free(). */
 uint32_t *gn_sort_ranked(struct gn_ranked *pairs, size_t n);
 
-/* Judge the convergence of a key or the set, whose @n operations are @ops. @differ tells whether two
- * successful reads disagree, and about which value. */
-void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n,
-			  bool (*differ)(const struct gn_history *h, const struct gn_op *a,
-					 const struct gn_op *b, uint32_t *ret_value));
+enum gn_difference {
+	GN_READS_EQUAL,
+	GN_READS_RACE, /* a write with an unknown outcome may have taken effect between them */
+	GN_READS_DIFFER,
+};
+
+/* Compares two successful reads, and says about which value they disagree. */
+typedef enum gn_difference gn_read_comparison(const void *context, uint32_t a, uint32_t b,
+					      uint32_t *ret_value);
+
+/* Judge the convergence of a key or the set, whose @n operations are @ops. */
+void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n, gn_read_comparison *compare,
+			  const void *context);
 
 void gn_check_registers(struct gn_checker *c);
 void gn_check_set(struct gn_checker *c);

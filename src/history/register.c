@@ -174,11 +174,40 @@ static void check_key(struct gn_register *r, struct scratch *s)
 			"the search for an order of the operations exceeded its budget";
 }
 
-static bool reads_differ(GN_UNUSED const struct gn_history *h, const struct gn_op *a, const struct gn_op *b,
-			 uint32_t *ret_value)
+struct key_ops {
+	const struct gn_history *h;
+	const uint32_t *ops;
+	size_t n;
+};
+
+/* Return whether a write with an unknown outcome may have stored @value only after @read. */
+static bool may_be_written_after(const struct key_ops *k, uint32_t value, uint32_t read)
 {
-	*ret_value = a->value;
-	return a->value != b->value;
+	bool is_pending = false;
+
+	for (size_t i = 0; i < k->n; i++) {
+		const struct gn_op *op = &k->h->ops[k->ops[i]];
+
+		if (op->function != GN_OP_READ)
+			is_pending |= op->outcome == GN_OP_UNKNOWN &&
+				      (op->value == value || op->function == GN_OP_APPEND);
+		else if (op->final && op->outcome == GN_OP_OK && op->value == value &&
+			 gn_op_end(k->h, k->ops[i]) < gn_op_start(k->h, read))
+			return false;
+	}
+	return is_pending;
+}
+
+static enum gn_difference compare_reads(const void *key_ops, uint32_t a, uint32_t b, uint32_t *ret_value)
+{
+	const struct key_ops *k = key_ops;
+	const uint32_t value_a = k->h->ops[a].value, value_b = k->h->ops[b].value;
+
+	*ret_value = value_a;
+	if (value_a == value_b)
+		return GN_READS_EQUAL;
+	return may_be_written_after(k, value_a, b) || may_be_written_after(k, value_b, a) ? GN_READS_RACE
+											  : GN_READS_DIFFER;
 }
 
 /* Return the indexes of all operations, ordered by key and then by start. */
@@ -230,7 +259,7 @@ void gn_check_registers(struct gn_checker *c)
 		check_key(&r, &s);
 		if (c->f->n_anomalies > n_before)
 			doubt_refusals(&r, &s);
-		gn_check_convergence(c, ops, n, reads_differ);
+		gn_check_convergence(c, ops, n, compare_reads, &(struct key_ops){ h, ops, n });
 		any_appends |= r.appends;
 		for (uint32_t v = 0; v < r.n_values; v++)
 			s.numbers[r.values[v].text] = 0;

@@ -346,20 +346,37 @@ static uint32_t first_gap(const struct gn_history *h, const struct gn_op *read, 
 	return from;
 }
 
-/* Duplicates are an anomaly of their own, and make no difference here. */
-static bool reads_differ(const struct gn_history *h, const struct gn_op *a, const struct gn_op *b,
-			 uint32_t *ret_value)
+/* Return whether an add with an unknown outcome may have inserted @value only after @read. */
+static bool may_be_added_after(const struct set *s, uint32_t value, uint32_t read)
 {
-	for (uint32_t i = 0, k = 0; i < a->n_ranges || k < b->n_ranges;) {
-		const uint32_t from = GN_MIN(i < a->n_ranges ? ranges_of(h, a)[i].first : UINT32_MAX,
-					     k < b->n_ranges ? ranges_of(h, b)[k].first : UINT32_MAX);
-		const uint32_t gap_a = first_gap(h, a, &i, from), gap_b = first_gap(h, b, &k, from);
+	const struct member *m = &s->members[value];
 
-		*ret_value = GN_MIN(gap_a, gap_b);
-		if (gap_a != gap_b)
-			return true;
+	return m->add != GN_NO_OP && m->acknowledged == GN_NO_OP && began_by_end_of(s, read, m->seen);
+}
+
+/* Duplicates are an anomaly of their own, and make no difference here. */
+static enum gn_difference compare_reads(const void *set, uint32_t read_a, uint32_t read_b,
+					uint32_t *ret_value)
+{
+	const struct set *s = set;
+	const struct gn_history *h = s->h;
+	const struct gn_op *a = &h->ops[read_a], *b = &h->ops[read_b];
+	enum gn_difference found = GN_READS_EQUAL;
+
+	/* Each read has the values from @v up to its gap. */
+	for (uint32_t v = 0, i = 0, k = 0, gap_a = 0, gap_b = 0;; v++) {
+		gap_a = first_gap(h, a, &i, GN_MAX(v, gap_a));
+		gap_b = first_gap(h, b, &k, GN_MAX(v, gap_b));
+		v = GN_MIN(gap_a, gap_b);
+		if (gap_a != gap_b) {
+			*ret_value = v;
+			if (!may_be_added_after(s, v, gap_a == v ? read_a : read_b))
+				return GN_READS_DIFFER;
+			found = GN_READS_RACE;
+		} else if (i == a->n_ranges && k == b->n_ranges) {
+			return found;
+		}
 	}
-	return false;
 }
 
 void gn_check_set(struct gn_checker *c)
@@ -383,7 +400,7 @@ void gn_check_set(struct gn_checker *c)
 	check_replicas(&s);
 	for (uint32_t i = 0; i < c->h->n_ops; i++)
 		all[i] = i;
-	gn_check_convergence(c, all, c->h->n_ops, reads_differ);
+	gn_check_convergence(c, all, c->h->n_ops, compare_reads, &s);
 	free(s.members);
 	free(s.reads);
 	free(s.ranking.ranks);

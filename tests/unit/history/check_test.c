@@ -136,6 +136,10 @@ static void nothing_holds_without_evidence(GN_UNUSED void **state)
 		 "a replica did not answer the final read");
 	UNJUDGED(REGISTER, "p1 n1 0 4 w a; p1 n1 2 3 r1 -; p1 n2 5 6 r1 a", CONVERGED,
 		 "a write was still in progress when the final reads began");
+	UNJUDGED(REGISTER, "p1 n1 0 1 w a; p1 n1 2 3 wu b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 b", CONVERGED,
+		 "a write with an unknown outcome may have taken effect between the final reads");
+	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 au b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 a,b", CONVERGED,
+		 "a write with an unknown outcome may have taken effect between the final reads");
 	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 r a", NO_LOST, "no read at the end succeeded");
 	UNJUDGED(SET, "p1 n1 0 4 a a; p1 n1 2 3 r1 -", NO_LOST,
 		 "a value was still being added when the final reads began");
