@@ -151,6 +151,13 @@ has "a cas that selects NULL" "$(alone null-cas 1 'target: db, until: 60s, timeo
 has "a cas that returns false" "$(alone false-cas 2 'target: db2, until: 60s, timeout: 60s, model: register, keys: 1,
   postgres: {setup: [CREATE TABLE t (v text)]}, read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
   cas: {sql: INSERT INTO t VALUES ($KEY || $OLD || $VALUE) RETURNING false}')" 'changed a row and returned false'
+redirected='target: db2, until: 1s, timeout: 60s, postgres: {setup: [CREATE TABLE t (v text), CREATE TABLE part (v text),
+  "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS \x27BEGIN INSERT INTO part VALUES (NEW.v); RETURN NULL; END\x27",
+  CREATE TRIGGER r BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()]}, verify: {sql: SELECT v FROM part}'
+has "a trigger that redirects an INSERT" "$(alone trigger 2 "$redirected, sql: INSERT INTO t VALUES (\$VALUE)")" \
+	'first INSERT reports no row.*SELECT 1'
+alone remedy 2 "$redirected, sql: WITH i AS (INSERT INTO t VALUES (\$VALUE)) SELECT 1" >log
+same "works with the remedy" "$(sql remedy/run.db 'SELECT acknowledged > 0, lost FROM durability')" '1|0'
 alone hosts 4 'until: 12s, postgres: {host: db, connections: 5, connect: {target_session_attrs: read-write}},
   sql: SELECT inet_server_addr(), expect: "[.]4$"' 'schedule: [{at: 1s, power-off: db2}, {at: 1s, pause: db3}]' >log
 db=hosts/run.db

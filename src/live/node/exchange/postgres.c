@@ -84,6 +84,7 @@ struct gn_postgres_pool {
 	struct gn_event_loop *loop;
 	const struct gn_postgres_plan *plan;
 	struct server *servers;
+	bool has_inserted; /* an INSERT of a value has reported a row */
 };
 
 struct sql_exchange {
@@ -285,6 +286,22 @@ static void take_comparison(struct sql_exchange *q, PGresult *result)
 		q->e.result.rejected = falses || !strcmp(pq.PQcmdTuples(result), "0");
 }
 
+/* An INSERT also reports no row if a trigger or a rule has stored that row elsewhere. */
+static void take_change(struct sql_exchange *q, const char *tag, bool has_changed)
+{
+	struct gn_postgres_pool *pool = q->server->pool;
+	const bool inserts = !strncmp(tag, "INSERT", strlen("INSERT"));
+
+	if (has_changed)
+		pool->has_inserted |= inserts;
+	else if (inserts && !pool->has_inserted)
+		refuse_statement(
+			q,
+			"its first INSERT reports no row; if a trigger stores it, write WITH i AS (INSERT ...) SELECT 1");
+	else
+		gn_exchange_fail(&q->e, GN_REPLY_UNEXPECTED, "the statement changed no row (%s)", tag);
+}
+
 static void take_result(struct sql_exchange *q, PGresult *result)
 {
 	const ExecStatusType status = pq.PQresultStatus(result);
@@ -301,9 +318,8 @@ static void take_result(struct sql_exchange *q, PGresult *result)
 		refuse_statement(q, "the SQL of its cas must report a number of rows, as UPDATE does");
 	else if (q->is_cas)
 		take_comparison(q, result);
-	else if (!strcmp(rows, "0") && strncmp(tag, "SELECT", strlen("SELECT")) &&
-		 gn_exchange_uses(e->x->o.plan, "VALUE"))
-		gn_exchange_fail(e, GN_REPLY_UNEXPECTED, "the statement changed no row (%s)", tag);
+	else if (strncmp(tag, "SELECT", strlen("SELECT")) && gn_exchange_uses(e->x->o.plan, "VALUE"))
+		take_change(q, tag, strcmp(rows, "0"));
 	for (int row = 0; row < pq.PQntuples(result); row++) {
 		for (int column = 0; column < pq.PQnfields(result); column++) {
 			char *text = pq.PQgetvalue(result, row, column);
