@@ -18,8 +18,10 @@ void gn_pair_effect_add(struct gn_pair_effect *effect, const struct gn_pair_rule
 {
 	if (r->sets_delay)
 		effect->delay = &r->shape;
-	if (r->sets_loss)
+	if (r->sets_loss) {
 		effect->loss_ppm = r->shape.loss_ppm;
+		effect->loss_counter = r->counter;
+	}
 }
 
 struct gn_pair_effect gn_pair_rules_find(const struct gn_pair_rules *rules, uint32_t from, uint32_t to)

@@ -17,6 +17,14 @@
 
 #define GN_PAIR_RULE_FIELDS (GN_SHAPE_DELAY | GN_SHAPE_JITTER | GN_SHAPE_DISTRIBUTION | GN_SHAPE_LOSS)
 
+enum { GN_RULE_COUNTERS = UINT8_MAX + 1 };
+
+/* Return the counter for the rule of the fault with this @number. */
+static inline uint8_t gn_rule_counter(uint32_t number)
+{
+	return number % GN_RULE_COUNTERS;
+}
+
 /* The settings that one `set` action gives to the packets between two ranges of node IDs. */
 struct gn_pair_rule {
 	uint32_t first[2], count[2]; /* the senders and the receivers */
@@ -29,6 +37,7 @@ struct gn_pair_rule {
 	const char *label; /* of these links, or NULL for all; part of the plan */
 	bool sets_delay;   /* together with the jitter and the distribution */
 	bool sets_loss;
+	uint8_t counter; /* of the packets that meet the rule while it is in effect */
 	struct gn_pair_shape shape;
 };
 
@@ -42,6 +51,7 @@ struct gn_pair_rules {
 struct gn_pair_effect {
 	const struct gn_pair_shape *delay; /* points into the rules; NULL if the links' delays apply */
 	uint32_t loss_ppm;
+	uint8_t loss_counter; /* of the rule that has set the loss */
 };
 
 /* Return whether @node is among the senders (@end is 0) or the receivers (@end is 1). */

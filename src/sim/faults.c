@@ -610,7 +610,7 @@ static int execute(struct gn_simulation *s, const struct gn_action *a)
 	if (r || s->failed)
 		return r;
 	gn_no_effect_executed(&f->futile, f->in_force, &(struct gn_timed_action){ a, e.t, false });
-	gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops, 0);
+	gn_no_effect_count_drops(&f->futile, f->in_force, s->result->partition_drops, NULL);
 	if (f->log)
 		gn_fault_log_add(f->log, &e);
 	return 0;
@@ -620,7 +620,7 @@ void gn_sim_faults_end(struct gn_simulation *s)
 {
 	struct gn_sim_faults *f = s->faults;
 
-	gn_no_effect_count_drops(&f->futile, NULL, s->result->partition_drops, 0);
+	gn_no_effect_count_drops(&f->futile, NULL, s->result->partition_drops, NULL);
 	for (uint32_t i = f->n_executed; i < f->schedule.n; i++) {
 		const struct gn_timed_action e = { &f->schedule.actions[i], (int64_t)time_of(s, i), false };
 

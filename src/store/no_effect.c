@@ -218,15 +218,17 @@ static bool lasts(const struct gn_active_faults *active, const struct gn_action 
 }
 
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			      uint64_t drops, uint64_t port_hits)
+			      uint64_t drops, const uint64_t *rule_hits)
 {
 	const size_t n = log->n_cuts;
 
 	log->n_cuts = 0;
 	for (size_t i = 0; i < n; i++) {
 		const struct gn_timed_action e = log->cuts[i];
+		const uint8_t counter = gn_rule_counter(e.action->fault);
 
-		if (e.action->sides ? drops > log->drops : port_hits > log->port_hits)
+		if (e.action->sides ? drops > log->drops
+				    : rule_hits && rule_hits[counter] > log->rule_hits[counter])
 			gn_no_effect_hit(log, entry_of(log, &e));
 		else if (active && (e.action->sides ? lasts : impairs_port)(active, e.action))
 			log->cuts[log->n_cuts++] = e;
@@ -238,7 +240,8 @@ void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_acti
 			write_row(log, &e, GN_NONE, "it separates no hosts", GN_GAP_MISSED_FAULT);
 	}
 	log->drops = drops;
-	log->port_hits = port_hits;
+	if (rule_hits)
+		memcpy(log->rule_hits, rule_hits, sizeof(log->rule_hits));
 	if (!active)
 		gn_no_effect_conclude(log, GN_GAP_IDLE_PORT_FAULT);
 }

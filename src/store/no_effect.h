@@ -3,6 +3,7 @@
 #ifndef GN_STORE_NO_EFFECT_H
 #define GN_STORE_NO_EFFECT_H
 
+#include "link/pair_rules.h"
 #include "store/gaps.h"
 #include "topo/schedule/active_faults.h"
 #include "util/arena.h"
@@ -32,8 +33,8 @@ struct gn_no_effect_log {
 	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
 	struct gn_timed_action *cuts; /* the cuts, partitions and port faults without a packet so far */
 	size_t n_cuts, cap_cuts;
-	uint64_t drops, port_hits; /* at the last gn_no_effect_count_drops() */
-	uint8_t *entries;	   /* by schedule entry: a mask of what has happened to it */
+	uint64_t drops, rule_hits[GN_RULE_COUNTERS]; /* at the last gn_no_effect_count_drops() */
+	uint8_t *entries; /* by schedule entry: a mask of what has happened to it */
 	size_t n_entries, cap_entries;
 	struct gn_manual_fault {
 		uint64_t hash; /* of its text */
@@ -76,10 +77,11 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
 
 /*
  * Record the cuts and partitions that have ended without dropping a packet. @drops is the number that all of
- * them have dropped so far, so overlapping ones share the credit. The same holds for the faults on one port
- * and @port_hits. Call this function after each action on them, and with @active NULL at the end of the run.
+ * them have dropped so far, so overlapping ones share the credit. Also record the faults on ports that met
+ * no packet according to the counters @rule_hits, which the simulator leaves NULL. Call this function after
+ * each such action, and with @active NULL at the end of the run.
  */
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
-			      uint64_t drops, uint64_t port_hits);
+			      uint64_t drops, const uint64_t *rule_hits);
 
 #endif

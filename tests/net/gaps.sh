@@ -51,6 +51,8 @@ connect='node: n1, run: "bash -c \": </dev/tcp/n2/80\"; true"'
 try mistyped-path 'unjudged idle disk fault' 'disk: sync-errors, path: "*.wal", node: n' "$sync"
 try one-node-is-hit 'passed futile action' 'disk: sync-errors, path: "*.log", node: n' "$sync"
 try mistyped-port 'unjudged idle port fault' 'set: [n1, n2], port: 81, delay: 1ms' "$connect"
+try mistyped-beside-right-port 'unjudged idle port fault' 'set: [n1, n2], port: 81, delay: 1ms' \
+	'set: [n1, n2], port: 80, delay: 1ms' "$connect"
 try right-port passed 'set: [n1, n2], port: 80, delay: 1ms' "$connect"
 try mapping 'unjudged mapped file' 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
 try sqlite passed 'node: n1, run: /usr/bin/python3 use.py wal' "$loss"

@@ -7,14 +7,17 @@
 
 /* An answer is a series of these entries, in as many messages as it takes. */
 struct counters_entry {
-	enum { QUEUE, PATH, CUTS /* the last entry */ } kind;
+	enum { QUEUE, PATH, RULE, CUTS /* the last entry */ } kind;
 	uint32_t index;
 	union {
 		struct gn_qdisc_counters queue;
 		struct {
 			uint64_t passed, lost;
 		} path;
-		struct gn_fault_hits hits;
+		uint64_t met; /* a rule */
+		struct {
+			uint64_t partition, down;
+		} drops;
 	};
 };
 
@@ -33,12 +36,12 @@ int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinat
 {
 	GN_CLEANUP(gn_free_p)
 	struct gn_qdisc_counters *queues = gn_alloc(gn_shapes_queues(s->t), sizeof(*queues));
-	struct counters_entry last = { .kind = CUTS };
+	struct gn_fault_hits hits = { 0 };
 	struct gn_pack p;
 	int r = s->ops->counters(s, queues, err);
 
 	if (r == 0)
-		r = s->ops->fault_hits(s, &last.hits, err);
+		r = s->ops->fault_hits(s, &hits, err);
 	gn_pack_init(&p);
 	for (uint32_t i = 0; r == 0 && i < gn_shapes_queues(s->t); i++)
 		if (queues[i].present)
@@ -48,7 +51,10 @@ int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinat
 			add_entry(coordinator, &p,
 				  (struct counters_entry){
 					  PATH, i, .path = { s->paths[i].passed, s->paths[i].lost } });
-	add_entry(coordinator, &p, last);
+	for (uint32_t i = 0; i < GN_RULE_COUNTERS; i++)
+		if (hits.met[i])
+			add_entry(coordinator, &p, (struct counters_entry){ RULE, i, .met = hits.met[i] });
+	add_entry(coordinator, &p, (struct counters_entry){ CUTS, .drops = { hits.partition, hits.down } });
 	return r;
 }
 
@@ -87,10 +93,11 @@ static int on_answer(void *context, uint32_t from, const struct gn_channel_messa
 		} else if (!u.bad && e.kind == PATH && s->base.paths && e.index < gn_pair_count(s->base.t)) {
 			s->base.paths[e.index].passed += e.path.passed;
 			s->base.paths[e.index].lost += e.path.lost;
+		} else if (!u.bad && e.kind == RULE && e.index < GN_RULE_COUNTERS) {
+			s->hits.met[e.index] += e.met;
 		} else if (!u.bad && e.kind == CUTS) {
-			s->hits.partition += e.hits.partition;
-			s->hits.down += e.hits.down;
-			s->hits.port += e.hits.port;
+			s->hits.partition += e.drops.partition;
+			s->hits.down += e.drops.down;
 			s->awaited[from] = false;
 		} else {
 			return -EBADMSG;

@@ -115,7 +115,7 @@ static int log_no_effect(struct gn_live_faults *c, const struct queued *q, const
 	const int r = gn_network_fault_hits(c->o.network, &hits, err);
 
 	if (r == 0)
-		gn_no_effect_count_drops(&c->futile, c->in_force, hits.partition, hits.port);
+		gn_no_effect_count_drops(&c->futile, c->in_force, hits.partition, hits.met);
 	return r;
 }
 

@@ -74,7 +74,7 @@ static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 		gn_store_meta_int(c->o.store, "partition_drops", (int64_t)hits.partition);
 		gn_store_meta_int(c->o.store, "down_drops", (int64_t)hits.down);
 	}
-	gn_no_effect_count_drops(&c->futile, NULL, hits.partition, hits.port);
+	gn_no_effect_count_drops(&c->futile, NULL, hits.partition, hits.met);
 	return 0;
 }
 

@@ -7,8 +7,8 @@
 #include "live/faults/injector.h"
 #include "util/alloc.h"
 
-/* All faults of one kind share a counter, except for those on queues and paths. */
-enum counter { OF_QUEUES, OF_CUTS, OF_DOWN_LINKS, OF_PORTS, OF_PAIRS, COUNTERS };
+/* All cuts share a counter, and so do all links that are down. Queues, paths and rules have their own. */
+enum counter { OF_QUEUES, OF_CUTS, OF_DOWN_LINKS, OF_RULES, COUNTERS = OF_RULES + GN_RULE_COUNTERS };
 
 struct counts {
 	struct gn_traffic packets;
@@ -29,7 +29,7 @@ struct gn_packet_watch {
 static enum counter counter_of(const struct gn_action *a)
 {
 	if (a->rule)
-		return a->rule->port ? OF_PORTS : OF_PAIRS;
+		return OF_RULES + gn_rule_counter(a->fault);
 	return a->what == GN_ACTION_SET ? OF_QUEUES : a->sides ? OF_CUTS : OF_DOWN_LINKS;
 }
 
@@ -72,12 +72,13 @@ void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, i
 
 static struct gn_traffic traffic_in(const struct gn_fault_hits *hits, enum counter counter)
 {
-	const struct gn_traffic of[COUNTERS] = { [OF_CUTS] = { hits->partition, hits->partition },
-						 [OF_DOWN_LINKS] = { hits->down, hits->down },
-						 [OF_PORTS] = { hits->port, hits->rule_drops },
-						 [OF_PAIRS] = { hits->pair, hits->rule_drops } };
+	if (counter >= OF_RULES)
+		return (struct gn_traffic){ hits->met[counter - OF_RULES], hits->lost[counter - OF_RULES] };
+	const uint64_t dropped = counter == OF_CUTS	    ? hits->partition
+				 : counter == OF_DOWN_LINKS ? hits->down
+							    : 0;
 
-	return of[counter];
+	return (struct gn_traffic){ dropped, dropped };
 }
 
 static void count_bypasses(const struct gn_live_faults *c, const struct gn_action *a, struct counts *ret)
@@ -221,7 +222,7 @@ static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w
 		gap.kind = GN_GAP_BYPASSED_FAULT;
 	else if (w->counts.bypassing_own)
 		gap.kind = GN_GAP_BYPASSING_REQUESTS;
-	else if (is_idle && counter_of(a) != OF_CUTS && counter_of(a) != OF_PORTS)
+	else if (is_idle && counter_of(a) != OF_CUTS && !(a->rule && a->rule->port))
 		gap.kind = GN_GAP_IDLE_NETWORK_FAULT;
 	else
 		return;

@@ -29,8 +29,8 @@ struct gn_shaper_load {
 /* How many packets the faults have met so far. */
 struct gn_fault_hits {
 	uint64_t partition, down; /* dropped by partitions and cuts, and by links that were down */
-	uint64_t port, pair;	  /* delayed, or exposed to loss, because of their port or of their hosts */
-	uint64_t rule_drops;	  /* lost for one of these two reasons */
+	uint64_t met[GN_RULE_COUNTERS],
+		lost[GN_RULE_COUNTERS]; /* by the rules for ports and pairs of hosts */
 };
 
 /* The part that both implementations begin with. */

@@ -189,7 +189,8 @@ static int additive_faults_set(struct additive_faults *f, const struct gn_action
 	if (!rules->all)
 		rules->all = gn_alloc(GN_ADDITIVE_FAULTS_MAX, sizeof(*rules->all));
 	f->rule_numbers[rules->n] = a->fault;
-	rules->all[rules->n++] = *a->rule;
+	rules->all[rules->n] = *a->rule;
+	rules->all[rules->n++].counter = gn_rule_counter(a->fault);
 	return 0;
 }
 

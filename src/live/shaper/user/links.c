@@ -210,13 +210,18 @@ static bool find_hosts(const struct gn_links *l, const struct gn_frame *f, uint3
 	return ret[1] == next;
 }
 
+static bool meets_pair_rules(const struct gn_links *l, const struct gn_frame *f)
+{
+	return l->rules.n && f->stage != GN_BEFORE_LINK && f->stage != GN_AFTER_LINK;
+}
+
 /* Return the delay and loss of a frame's pair of hosts. @ret_is_last receives the result of find_hosts(). */
 static struct gn_pair_effect find_pair(const struct gn_links *l, const struct gn_frame *f, bool *ret_is_last)
 {
 	uint32_t ends[2];
 
 	*ret_is_last = false;
-	if (!l->rules.n || f->stage == GN_BEFORE_LINK || f->stage == GN_AFTER_LINK)
+	if (!meets_pair_rules(l, f))
 		return (struct gn_pair_effect){ .delay = NULL };
 	*ret_is_last = find_hosts(l, f, ends);
 	return gn_pair_rules_find(&l->rules, ends[0], ends[1]);
@@ -229,6 +234,31 @@ static bool names_link(const struct gn_topology *t, const struct gn_pair_rule *r
 	return r->on_links &&
 	       gn_pair_rule_applies(r, gn_sender_of(t, direction), gn_sender_of(t, direction ^ 1)) &&
 	       (!r->label || (label && !strcmp(label, r->label)));
+}
+
+static bool loses(struct gn_links *l, const struct gn_pair_effect *effect, struct gn_rand *random)
+{
+	if (!gn_rand_chance(random, effect->loss_ppm))
+		return false;
+	l->rule_drops[effect->loss_counter]++;
+	return true;
+}
+
+/* Return false if the settings of a frame's pair of hosts lose it, which happens on its last link. */
+static bool apply_pair_rules(struct gn_links *l, const struct gn_frame *f, struct gn_rand *random)
+{
+	struct gn_pair_effect effect = { .delay = NULL };
+	uint32_t ends[2];
+
+	if (!meets_pair_rules(l, f) || !find_hosts(l, f, ends))
+		return true;
+	for (const struct gn_pair_rule *r = l->rules.all; r < l->rules.all + l->rules.n; r++) {
+		if (!r->port && gn_pair_rule_applies(r, ends[0], ends[1])) {
+			gn_pair_effect_add(&effect, r);
+			l->rule_hits[r->counter]++;
+		}
+	}
+	return !loses(l, &effect, random);
 }
 
 /* Draw f->port_delay for a frame that enters a queue. Return false if the settings of its port lose it. */
@@ -248,14 +278,14 @@ static bool apply_port_rules(struct gn_links *l, struct gn_frame *f, struct gn_r
 		if (!r->port || (r->port != ports >> 16 && r->port != (uint16_t)ports))
 			continue;
 		if (r->on_links ? names_link(l->t, r, f->direction)
-				: is_last && gn_pair_rule_applies(r, ends[0], ends[1]))
+				: is_last && gn_pair_rule_applies(r, ends[0], ends[1])) {
 			gn_pair_effect_add(&effects[r->on_links], r);
+			l->rule_hits[r->counter]++;
+		}
 	}
 	for (int i = 0; i < 2; i++)
 		f->port_delay += effects[i].delay ? gn_pair_delay(effects[i].delay, random) : 0;
-	if (f->port_delay || effects[0].loss_ppm || effects[1].loss_ppm)
-		l->port_hits++;
-	return !gn_rand_chance(random, effects[0].loss_ppm) && !gn_rand_chance(random, effects[1].loss_ppm);
+	return !loses(l, &effects[0], random) && !loses(l, &effects[1], random);
 }
 
 static bool may_forward(const struct gn_topology *t, uint32_t node)
@@ -389,15 +419,9 @@ static void admit_copy(struct gn_forwarder *fw, struct gn_link_queue *q, const s
 /* Return false after dropping a frame that the settings of its hosts or of its port lose. */
 static bool passes_rules(struct gn_links *l, struct gn_link_queue *q, struct gn_frame *f)
 {
-	bool is_last;
-	const struct gn_pair_effect pair = find_pair(l, f, &is_last);
-
-	if (is_last && (pair.delay || pair.loss_ppm))
-		l->pair_hits++;
-	if (!(is_last && gn_rand_chance(&q->random, pair.loss_ppm)) && apply_port_rules(l, f, &q->random))
+	if (apply_pair_rules(l, f, &q->random) && apply_port_rules(l, f, &q->random))
 		return true;
 	q->counters.pair_dropped++;
-	l->rule_drops++;
 	free(f);
 	return false;
 }

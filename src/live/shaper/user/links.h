@@ -36,7 +36,8 @@ struct gn_links {
 	struct gn_user_switches switches;
 	struct gn_user_paths paths; /* with a hidden switch, the caller initializes them */
 	struct gn_user_taps taps;
-	_Atomic uint64_t down_drops, partition_drops, port_hits, pair_hits, rule_drops;
+	_Atomic uint64_t down_drops, partition_drops, rule_hits[GN_RULE_COUNTERS],
+		rule_drops[GN_RULE_COUNTERS];
 	/* Only in a distributed run; see crossings.h. */
 	gn_time *changed;     /* by link: when it last went down or up */
 	gn_dur transit_bound; /* a time within which frames from other machines normally arrive */

@@ -116,8 +116,12 @@ static void report(struct shaper *s)
 	r->load = gn_workers_load(&s->workers, false);
 	if (s->p->tunnels)
 		gn_workers_tunnel_counters(&s->workers, r->tunnels);
-	r->hits = (struct gn_fault_hits){ l->partition_drops, l->down_drops, l->port_hits, l->pair_hits,
-					  l->rule_drops };
+	r->hits.partition = l->partition_drops;
+	r->hits.down = l->down_drops;
+	for (int i = 0; i < GN_RULE_COUNTERS; i++) {
+		r->hits.met[i] = l->rule_hits[i];
+		r->hits.lost[i] = l->rule_drops[i];
+	}
 	for (uint32_t i = 0; i < gn_shapes_queues(l->t); i++)
 		r->queues[i] = gn_links_counters(l, i);
 }
