@@ -203,10 +203,12 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
 
 	if (e->manual || !is_requested(e->action) || *progress & UNREACHED)
 		return;
-	const bool wholly = !(*progress & EXECUTED);
+	const bool is_missed = !(*progress & EXECUTED) &&
+			       (e->action->what == GN_ACTION_SET || !gn_verbs[e->action->what].is_idempotent);
 
 	*progress |= UNREACHED;
-	gn_no_effect_add(log, e, GN_NONE, "the run ended before it was due", wholly);
+	write_row(log, e, GN_NONE, "the run ended before it was due",
+		  is_missed ? GN_GAP_MISSED_FAULT : GN_GAP_FUTILE_ACTION);
 }
 
 static bool lasts(const struct gn_active_faults *active, const struct gn_action *a)

@@ -71,6 +71,10 @@ try memory-in-use 'unjudged uncounted memory' 'memory: 64k, node: n1'
 try memory-to-spare passed 'memory: 64m, node: n1'
 try alarm 'unjudged periodic timer' 'clock: 0s, drift: 100%, node: n1' 'node: n1, run: perl -e "alarm 9"'
 
+echo '{nodes: [{name: n, count: 2, command: sleep 999}], network: {}, schedule: [{at: 9m, set: [n1, n2], loss: 9%}]}' >early.yaml
+gn run early.yaml -q --no-report -o early -- true 2>/dev/null
+same "a test command that ends before a set" "$? $(sql early/run.db 'SELECT kind FROM gap')" '1 missed fault'
+
 # The following used to be limits too.
 lost() { sql "$1/run.db" "SELECT path FROM disk_damage WHERE what = 'writes lost'"; }
 try path-descriptor passed 'node: n1, run: /usr/bin/python3 use.py path' "$loss"
