@@ -41,6 +41,15 @@ static const struct kind {
 	[GN_GAP_UNSENT_REQUESTS] = { "unsent requests", "was unable to send some of its requests",
 		"see the verdict for the cause", .hides = "records" },
 	[GN_GAP_INVALID_RUN] = { "invalid run", "is invalid", "see the verdict for the cause", .causes = "progress" },
+	[GN_GAP_UNWIPED_FILE] = { "unwiped file", "was not wiped, because it is in a bind mount or a writable path",
+		"keep the node's files in a volume or in /var/lib", .hides = "all" },
+	[GN_GAP_UNENFORCED_LIMIT] = { "unenforced limit", "was exceeded, because " GN_NO_CGROUPS,
+		"use sudo or a login session", .hides = "all" },
+	[GN_GAP_UNPROBED_ROLL] = { "unprobed roll", "took a node as ready once it had started",
+		"give it \"ready\" or \"healthcheck\"", .causes = "timing" },
+	[GN_GAP_NAME_SERVER] = { "dead name server", "has exited, so nodes could no longer resolve names",
+		"repeat the run", .causes = "progress" },
+	[GN_GAP_UNRECORDED_TRAFFIC] = { .name = "unrecorded traffic", "is incomplete, so every fault counts as related" },
 };
 /* clang-format on */
 

@@ -32,9 +32,17 @@ enum gn_gap_kind {
 	GN_GAP_LOST_RECORDS,
 	GN_GAP_UNSENT_REQUESTS,
 	GN_GAP_INVALID_RUN,
+	GN_GAP_UNWIPED_FILE,
+	GN_GAP_UNENFORCED_LIMIT,
+	GN_GAP_UNPROBED_ROLL,
+	GN_GAP_NAME_SERVER,
+	GN_GAP_UNRECORDED_TRAFFIC,
 };
 
 #define GN_GAP_UNTIMED INT64_MIN
+
+/* Why the limit of a container was not applied, as the table `action` has it. */
+#define GN_NO_CGROUPS "this user cannot create cgroups"
 
 /* A gap reads as the sentence "@subject at @t @problem; remedy". */
 struct gn_gap {

@@ -109,6 +109,8 @@ CASES = {
         (UNJUDGED, "went wrong", dict(sql=TRAFFIC + gap(node=OTHER) + gap(node=N2))),
         (UNJUDGED, "went wrong", dict(sql=TRAFFIC + gap(node=SWITCH))),
         (PASSED, "", dict(sql=TRAFFIC + gap(node=OTHER))),
+        (UNJUDGED, "went wrong",
+         dict(sql=TRAFFIC + gap(node=OTHER) + "INSERT INTO meta VALUES('traffic_missed_packets', 1)")),
         (PASSED, "", dict(sql=TRAFFIC + gap(2e9, entry=1))),
         (UNJUDGED, "went wrong", dict(sql=gap(2e9, entry=1)))],
     "max_downtime: 500ms": [

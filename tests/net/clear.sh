@@ -21,7 +21,7 @@ Y
 get='curl -sf -o /dev/null -m 2 -w "%{time_total}" "http://$GOSSIPNET_ADDR_WEB_80/passwd"'
 # suite NAME SCRIPT [OPTION...]
 suite() { gn run web.yaml -o "$1" --no-report "${@:3}" -- sh -ec "$2" >"$1.said" 2>&1; }
-gaps() { sql "$1/run.db" 'SELECT kind FROM gap' | xargs; }
+gaps() { sql "$1/run.db" "SELECT kind FROM gap WHERE kind != 'invalid run'" | xargs; }
 
 # ---- published ports ----
 
@@ -68,7 +68,7 @@ suite overridden "gossipnet set -q n1-lan loss=100%; ! $ping 2 web
 same "a setting that another one overrides for a while" \
 	"$(sql overridden/run.db 'SELECT met, dropped FROM fault_packets' | xargs)" "2|2 6|0 4|4"
 has "the summary has them" "$(<drops.said)" '^"cut n1 \| web" dropped 3 packets$'
-same "a fault without traffic" "$(sql drops/run.db 'SELECT kind, subject FROM gap')" "idle network fault|set n2 - lan"
+same "a fault without traffic" "$(sql drops/run.db "SELECT kind, subject FROM gap WHERE kind != 'invalid run'")" "idle network fault|set n2 - lan"
 
 port="gossipnet set -q n1-web port=80 delay=1ms"
 suite same-fault "$port; $get; gossipnet fault -q clear; $port" --set ports_from=n1

@@ -49,6 +49,13 @@ as_user 65536 gossipnet run --no-report jobs.yaml -o user >log 2>&1
 completed "an ordinary user" $?
 has "runs without cgroups, with a warning" "$(cat log)" 'run without their memory limits'
 
+same "which it did not reach" "$(sql user/run.db 'SELECT kind FROM gap WHERE hides NOT NULL')" ''
+echo 'services: {big: {image: $IMAGE, command: [sh, -c, "a=$$(seq 2000000); while :; do :; done"], mem_limit: 8m, cpus: 0.01}}' >big.yaml
+as_user 65536 gossipnet run --no-report big.yaml -o big -- sleep 4 >log 2>&1
+same "a test does not pass beside a container that exceeds them" \
+	"$? $(sql big/run.db "SELECT subject FROM gap WHERE kind = 'unenforced limit' ORDER BY 1" | xargs)" \
+	'1 the cpu limit of big the memory limit of big'
+
 cat >failing.yaml <<'EOF'
 services:
   db: {image: $IMAGE, command: sleep 999}

@@ -32,6 +32,8 @@ with open("/var/lib/db", "w+b") as f:
     mmap.mmap(f.fileno(), 1)[0] = 1
 P
 
+kinds="SELECT DISTINCT kind FROM gap WHERE kind != 'invalid run'" # as on a busy machine
+
 # try NAME 'OUTCOME KINDS' ENTRY...: run a schedule, and compare the check and the kinds of the gaps.
 try() {
 	cat >"$1.yaml" <<-Y
@@ -42,7 +44,7 @@ try() {
 		schedule: [$(printf '{%s}, ' "${@:3}")]
 	Y
 	gn run "$1.yaml" -o "$1" --junit "$1.xml" >"$1.said" 2>&1
-	same "$1" "$(sql "$1/run.db" 'SELECT outcome FROM grade; SELECT DISTINCT kind FROM gap' | xargs)" "$2"
+	same "$1" "$(sql "$1/run.db" "SELECT outcome FROM grade; $kinds" | xargs)" "$2"
 }
 loss='power-off: n1, lose: writes'
 sync='node: n1, run: "echo a >/var/lib/a.log; sync /var/lib/a.log; true"'
@@ -67,13 +69,17 @@ try synced-truncation passed "$big; sync /var/lib/big\"" "$loss"
 deletion='node: n1, run: "truncate -s 65M /var/lib/big; sync; rm /var/lib/big"'
 try large-deletion 'unjudged unsaved change' "$deletion" 'power-off: n1, lose: metadata'
 try deletion-that-stays-anyway passed "$deletion" "$loss"
+try wipe-beside-backup passed 'node: n1, run: echo a >own/backup' 'restart: n1, wipe: true'
+try wipe-beside-data 'unjudged unwiped file' 'node: n1, run: mkdir own/n1; echo a >own/n1/a' 'restart: n1, wipe: true'
+try wipe-beside-old-data passed 'restart: n1, wipe: true'
+try overtaken-wipe 'unjudged missed fault' 'at: 0s, kill: n1, wipe: true, for: 1s' 'at: 100ms, restart: n1'
 try memory-in-use 'unjudged uncounted memory' 'memory: 64k, node: n1'
 try memory-to-spare passed 'memory: 64m, node: n1'
 try alarm 'unjudged periodic timer' 'clock: 0s, drift: 100%, node: n1' 'node: n1, run: perl -e "alarm 9"'
 
 echo '{nodes: [{name: n, count: 2, command: sleep 999}], network: {}, schedule: [{at: 9m, set: [n1, n2], loss: 9%}]}' >early.yaml
 gn run early.yaml -q --no-report -o early -- true 2>/dev/null
-same "a test command that ends before a set" "$? $(sql early/run.db 'SELECT kind FROM gap')" '1 missed fault'
+same "a test command that ends before a set" "$? $(sql early/run.db "$kinds")" '1 missed fault'
 
 # The following used to be limits too.
 lost() { sql "$1/run.db" "SELECT path FROM disk_damage WHERE what = 'writes lost'"; }

@@ -89,7 +89,7 @@ static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 	int r = 0;
 
 	if (gn_cgroups_skips(c->o.cgroups, a)) {
-		row->note = "this user cannot create cgroups";
+		row->note = GN_NO_CGROUPS;
 		return 0;
 	}
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
@@ -133,7 +133,9 @@ static int reset_connections(struct gn_live_faults *c, const struct gn_action *a
 
 	if (r < 0)
 		return gn_wrap(err, r, "node %s", name_of(c, node));
-	if (n.out_of_reach)
+	if (n.out_of_reach && !n.reset)
+		row->note = "its connections are out of reach";
+	else if (n.out_of_reach)
 		snprintf(row->outcome, sizeof(row->outcome), "%u reset, %u out of reach", n.reset,
 			 n.out_of_reach);
 	else if (n.reset)
@@ -221,6 +223,14 @@ bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action 
 	return false;
 }
 
+static void record_missed_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+{
+	GN_CLEANUP(gn_free_p) char *subject = gn_format("the wipe of %s", name_of(c, node));
+
+	gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_MISSED_FAULT, elapsed(c), node, subject,
+		"had no effect: another action had already started the node", a->entry });
+}
+
 /* Execute an action that does not start, stop, pause or resume the node according to the active faults. */
 static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			    struct action_result *row, struct gn_err *err)
@@ -236,6 +246,8 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 	}
 	if (a->wipes && is_stopped) /* the wipe happens when the other fault ends */
 		gn_faults_prepare_start(c, a, node);
+	else if (a->wipes && a->ends)
+		record_missed_wipe(c, a, node);
 	gn_faults_expect_crash(c, a, node);
 	return operations[a->what] ? operations[a->what](c, a, node, row, err) : 0;
 }

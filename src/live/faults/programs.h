@@ -43,4 +43,7 @@ bool gn_faults_await_crash(const struct gn_live_faults *c);
 /* After the run, return 0, or -ECHILD with a message if an expected crash of @node did not happen. */
 int gn_faults_check_crashed(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
 
+/* Record a gap if the wipe @a spares a file that only @node has written. */
+void gn_faults_examine_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node);
+
 #endif

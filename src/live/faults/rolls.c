@@ -252,16 +252,18 @@ static int load_manual_image(const struct gn_live_faults *c, const struct gn_pro
 	return gn_containers_receive(upgrade, NULL, err) < 0 ? -EINVAL : 0;
 }
 
-static void warn_without_probe(const struct gn_live_faults *c, const struct gn_roll *roll)
+/* Without a probe, the next node may stop while the previous one is still starting. */
+static void record_missing_probe(const struct gn_live_faults *c, const struct gn_roll *roll)
 {
-	for (const struct gn_action *a = roll->step; a < roll->end; a += 2) {
+	for (const struct gn_action *a = roll->step; a + 2 < roll->end; a += 2) {
 		const struct gn_program *p = c->o.topology->nodes[*a->targets].program;
 
 		if (gn_program_has_ready_condition(p) || gn_healthcheck_of(p).command)
 			continue;
-		gn_log(GN_LOG_WARNING,
-		       "the roll takes node %s as ready once it has started; give it \"ready\" or \"healthcheck\"",
-		       a->target);
+		GN_CLEANUP(gn_free_p) char *subject = gn_format("the roll of %s", a->target);
+
+		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_UNPROBED_ROLL, elapsed(c), *a->targets,
+							  .subject = subject });
 		return;
 	}
 }
@@ -293,7 +295,7 @@ int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *er
 	for (struct gn_roll *earlier = c->rolls; earlier; earlier = earlier->previous)
 		earlier->is_superseded |= earlier->phase != PHASE_OVER && share_nodes(earlier, q->roll);
 	c->rolls = q->roll;
-	warn_without_probe(c, q->roll);
+	record_missing_probe(c, q->roll);
 	return 0;
 }
 

@@ -63,6 +63,38 @@ int gn_run_conclude(const struct gn_topology *t, const char *dir, struct gn_err 
 	return 0;
 }
 
+/* Finds the node ?1 if its limit ?2 was not applied, and its peak memory or its mean load exceeded ?3. */
+static const char exceeded_limit[] =
+	"SELECT printf('the %s limit of %s', ?2, name) FROM resource JOIN node ON id = node WHERE id = ?1"
+	" AND name IN (SELECT target FROM action WHERE what = ?2 AND instr(detail, '" GN_NO_CGROUPS "'))"
+	" GROUP BY id HAVING iif(?2 = 'cpu', 1e6 * max(cpu_ns) / max(max(t_ns), 1e9), max(memory_bytes)) > ?3";
+
+int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", run->dir.path);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	const struct gn_topology *t = run->topology;
+	int r = 0;
+
+	for (uint32_t k = 0; k < t->n_actions; k++) {
+		const struct gn_action *a = &t->actions[k];
+
+		for (uint32_t i = 0; !r && a->optional && a->value && i < a->n_targets; i++) {
+			r = db ? 0 : open_to_complete(path, &db, err);
+			GN_EACH_ROW (q, db, exceeded_limit,
+				     GN_ROW(gn_id(a->targets[i]), gn_text(gn_action_name(a->what)),
+					    gn_integer((int64_t)a->value)),
+				     r, err)
+				r = gn_db_add_gap(db,
+						  (struct gn_gap){ GN_GAP_UNENFORCED_LIMIT, GN_GAP_UNTIMED,
+								   a->targets[i],
+								   .subject = gn_db_string(q, 0) },
+						  err);
+		}
+	}
+	return r;
+}
+
 static void judge_test(const struct gn_run *r, sqlite3 *db, struct gn_judgment *j)
 {
 	const struct gn_test_command *c = r->test;

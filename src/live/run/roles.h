@@ -84,4 +84,7 @@ int gn_run_in_guest(struct gn_run *r, struct gn_err *err);
 int gn_local_set_up(struct emulation *e, struct gn_err *err);
 int gn_local_execute(struct emulation *e, struct gn_err *err);
 
+/* Record a gap for each container that ran without one of its limits, and exceeded it. Return: 0 or -Exxx. */
+int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
+
 #endif

@@ -220,6 +220,8 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 	if (!r->wanted.quiet)
 		gn_progress_end(&r->progress);
 	r->control = gn_control_free(r->control);
+	if (r->has_database && status >= 0 && gn_run_record_exceeded_limits(r, err) < 0)
+		status = -EIO;
 	if (r->test)
 		status = end_test(r, status, err);
 	reclaim_files(r);

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "live/usage/sampler.h"
+#include "store/gaps.h"
 #include "topo/usage.h"
 #include "util/spawn.h"
 
@@ -269,6 +270,9 @@ void gn_usage_write(struct gn_usage *u, struct gn_store *store)
 		gn_store_meta_int(store, rows[i].key, (int64_t)rows[i].value);
 	store_warning(store, "resource_warning", u->warning);
 	store_warning(store, "traffic_warning", copy_warning(&m->traffic_warning));
+	if (u->t->n_checks && (m->missed || *u->warning.text || *m->traffic_warning.text))
+		gn_store_gap(store, (struct gn_gap){ GN_GAP_UNRECORDED_TRAFFIC, GN_GAP_UNTIMED, GN_NONE,
+						     .subject = "the record of the traffic" });
 }
 
 const char *gn_usage_failure(const struct gn_usage *u)

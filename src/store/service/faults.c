@@ -51,7 +51,8 @@ static const char dependencies[] =
 	"  EXCEPT SELECT node, target FROM used WHERE node IN passive UNION SELECT id, id FROM node"
 	"  UNION SELECT -id, node FROM client UNION SELECT -client, target FROM used)"
 	" SELECT CAST(a AS INTEGER), b, 0 FROM edge WHERE EXISTS (SELECT 1 FROM traffic UNION ALL SELECT 1 FROM resource)"
-	"  AND NOT EXISTS (SELECT 1 FROM meta WHERE key IN ('traffic_warning', 'resource_warning')) ORDER BY 1";
+	"  AND NOT EXISTS (SELECT 1 FROM meta WHERE key IN ('traffic_warning', 'resource_warning')"
+	"   OR (key = 'traffic_missed_packets' AND value + 0 > 0)) ORDER BY 1";
 
 /* Return the rows of a query as an array of structs that have one int64_t for each column. */
 static void *read_rows(sqlite3 *db, const char *sql, size_t *ret_n, int *r, struct gn_err *err)

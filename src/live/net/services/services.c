@@ -4,6 +4,7 @@
 #include "live/net/services/dns_server.h"
 #include "live/net/services/dhcp.h"
 #include "live/net/services/ospf.h"
+#include "store/gaps.h"
 #include "util/spawn.h"
 
 enum {
@@ -29,6 +30,7 @@ struct gn_services {
 	struct gn_descriptor leases;
 	pid_t dns_server; /* for `networks:` */
 	struct gn_descriptor dns_exit;
+	bool has_unrecorded_exit;
 };
 
 /* ---- requirements ---- */
@@ -137,6 +139,11 @@ static void on_lease(struct gn_descriptor *d)
 
 void gn_services_record(struct gn_services *s, struct gn_store *store)
 {
+	if (s && s->has_unrecorded_exit) {
+		s->has_unrecorded_exit = false;
+		gn_store_gap(store, (struct gn_gap){ GN_GAP_NAME_SERVER, GN_GAP_UNTIMED, GN_NONE,
+						     .subject = "the name server of the networks" });
+	}
 	for (uint32_t i = 0; s && i < s->n_clients; i++) {
 		struct client *c = &s->clients[i];
 
@@ -246,8 +253,7 @@ static void on_dns_exit(struct gn_descriptor *d)
 	struct gn_services *s = d->context;
 
 	gn_descriptor_watch(s->o.loop, d, 0);
-	s->o.warn(s->o.context,
-		  "the name server of the networks has exited, so nodes can no longer resolve names");
+	s->has_unrecorded_exit = true;
 }
 
 static int start_dns_server(struct gn_services *s, struct gn_err *err)

@@ -36,7 +36,8 @@ struct gn_services_options {
  * call this function, because they wait for each other. */
 int gn_services_start(const struct gn_services_options *o, struct gn_services **ret, struct gn_err *err);
 
-/* Write the new DHCP leases of the local nodes to the database table `address`. @s may be NULL. */
+/* Write the new DHCP leases of the local nodes to the database table `address`, and a gap if the name
+ * server has exited. @s may be NULL. */
 void gn_services_record(struct gn_services *s, struct gn_store *store);
 
 /* Free the state of the network's DHCP, DNS and OSPF services. @s may be NULL. */
