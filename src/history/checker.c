@@ -55,15 +55,49 @@ uint32_t *gn_sort_ranked(struct gn_ranked *pairs, size_t n)
 	return items;
 }
 
-/* The final reads are repeated while they differ, so a race explains a difference only in their first round.
- */
+enum { COMPARED_MAX = 8 };
+
+/* The first final reads of a key. Comparing all pairs of very many would take too long. */
+struct results {
+	uint32_t reads[COMPARED_MAX], n;
+};
+
+/* Compare @read with the @results so far, and add it to them. Return: whether further reads are of use. The
+ * final reads are repeated while they differ, so a race explains a difference only in their first round. */
+static bool add_result(struct gn_checker *c, struct results *results, uint32_t read,
+		       gn_read_comparison *compare, const void *context)
+{
+	for (uint32_t i = 0, value; i < results->n; i++) {
+		const enum gn_difference difference = compare(context, results->reads[i], read, &value);
+
+		if (difference == GN_READS_EQUAL)
+			continue;
+		if (difference == GN_READS_DIFFER || c->last_round > 1) {
+			gn_checker_report(c,
+					  (struct gn_anomaly){ .property = GN_GUARANTEE_CONVERGED,
+							       .wording = GN_SAY_DIVERGED,
+							       .value = value },
+					  (uint32_t[]){ results->reads[i], read }, 2);
+			return false;
+		}
+		c->doubts[GN_GUARANTEE_CONVERGED] =
+			"a write with an unknown outcome may have taken effect between the final reads";
+		if (results->n == COMPARED_MAX)
+			return false;
+	}
+	if (results->n < COMPARED_MAX)
+		results->reads[results->n++] = read;
+	return true;
+}
+
 void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n, gn_read_comparison *compare,
 			  const void *context)
 {
 	const struct gn_history *h = c->h;
 	const char **doubt = &c->doubts[GN_GUARANTEE_CONVERGED];
 	int64_t last_write = INT64_MIN;
-	uint32_t first = GN_NO_OP, answered = 0, value;
+	struct results results = { .n = 0 };
+	uint32_t answered = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		const struct gn_op *op = &h->ops[ops[i]];
@@ -77,24 +111,10 @@ void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n, g
 		if (op->final != c->last_round || op->outcome != GN_OP_OK)
 			continue;
 		answered++;
-		if (gn_op_start(h, ops[i]) <= last_write) {
+		if (gn_op_start(h, ops[i]) <= last_write)
 			*doubt = "a write was still in progress when the final reads began";
-			continue;
-		}
-		first = first == GN_NO_OP ? ops[i] : first;
-		const enum gn_difference difference = compare(context, first, ops[i], &value);
-
-		if (difference == GN_READS_RACE && c->last_round == 1) {
-			*doubt =
-				"a write with an unknown outcome may have taken effect between the final reads";
-		} else if (difference != GN_READS_EQUAL) {
-			gn_checker_report(c,
-					  (struct gn_anomaly){ .property = GN_GUARANTEE_CONVERGED,
-							       .wording = GN_SAY_DIVERGED,
-							       .value = value },
-					  (uint32_t[]){ first, ops[i] }, 2);
+		else if (!add_result(c, &results, ops[i], compare, context))
 			return;
-		}
 	}
 	if (!c->last_round)
 		*doubt = "the replicas were not read at the end";

@@ -414,12 +414,39 @@ static bool is_conclusive(const struct trial *t, const struct op *read)
 	return is_read(read) && read->final;
 }
 
+/* Return whether a write with an unknown outcome can explain that @read lacks the @value of another read. */
+static bool may_come_late(const struct trial *t, const struct op *read, const char *value)
+{
+	bool is_pending = false;
+
+	EACH_OP (t, op) {
+		const bool has_value = t->is_set ? strstr(op->value, value) != NULL : same(op->value, value);
+
+		if (op->key != read->key)
+			continue;
+		if (has_value && op->outcome == GN_OP_OK && (t->is_set || op->final) && precedes(t, op, read))
+			return false;
+		is_pending |= may_write(op) && op->outcome == GN_OP_UNKNOWN &&
+			      (has_value || op->function == GN_OP_APPEND);
+	}
+	return is_pending && read->final == 1;
+}
+
+static bool contradicts(const struct trial *t, const struct op *a, const struct op *b)
+{
+	if (!t->is_set)
+		return !matches(a, b) && !may_come_late(t, a, b->value) && !may_come_late(t, b, a->value);
+	for (const char *v = a->value; *v; v++)
+		if (!strchr(b->value, *v) && !may_come_late(t, b, (char[]){ *v, '\0' }))
+			return true;
+	return false;
+}
+
 static bool diverges(const struct trial *t)
 {
 	EACH_OP (t, a)
 		EACH_OP (t, b)
-			if (a->final && is_conclusive(t, a) && is_conclusive(t, b) &&
-			    (t->is_set ? a->value[strspn(a->value, b->value)] != '\0' : !matches(a, b)))
+			if (a->final && is_conclusive(t, a) && is_conclusive(t, b) && contradicts(t, a, b))
 				return true;
 	return false;
 }
