@@ -81,6 +81,22 @@ echo '{nodes: [{name: n, count: 2, command: sleep 999}], network: {}, schedule: 
 gn run early.yaml -q --no-report -o early -- true 2>/dev/null
 same "a test command that ends before a set" "$? $(sql early/run.db "$kinds")" '1 missed fault'
 
+# late NAME KEYS: start a run whose client gets no reply, and so fails its check.
+late() {
+	cat >"$1.yaml" <<-Y
+		{duration: 6s, network: {}, nodes: [{name: c}, {name: n, count: 2, command: exec sleep 999}], $2
+		 clients: [{name: w, node: c, target: n1, tcp: {port: 7, send: a}}], checks: [{max_outage: 1s}]}
+	Y
+	exec "$GN" run "$1.yaml" -q --no-report -o "$1" 2>/dev/null
+}
+(late roll 'schedule: [{at: 0s, roll: n}],')
+has "a roll without a probe prevents blame" "$(sql roll/run.db 'SELECT reason FROM grade')" '^cannot be judged: the roll of n1'
+late stalled 'schedule: [{at: 0s, pause: n2, for: 200ms, every: 500ms}],' &
+wait_for_start $!
+kill -STOP $! && sleep 1 && kill -CONT $!
+wait $!
+has "and so does an invalid run" "$? $(sql stalled/run.db 'SELECT reason FROM grade')" '^3 cannot be judged: the run is invalid'
+
 # The following used to be limits too.
 lost() { sql "$1/run.db" "SELECT path FROM disk_damage WHERE what = 'writes lost'"; }
 try path-descriptor passed 'node: n1, run: /usr/bin/python3 use.py path' "$loss"
