@@ -389,6 +389,6 @@ said = summary(WORK / "0-2")
 case("the summary names the targets", "\nthe requests of w went to n1 (100 %)\n" in said, said)
 case("the table shows the third outcome",
      "\nunjudged  longest outage" in said and "0 of 1 check passed, 1 cannot be judged" in said, said)
-said = summary(WORK / "5-4")
+said = summary(WORK / "5-6")
 case("the summary shows an election after a fault", "all agree 5.300 s after the end of pause" in said, said)
 finish()

@@ -138,7 +138,7 @@ static void nothing_holds_without_evidence(GN_UNUSED void **state)
 		 "a write was still in progress when the final reads began");
 	UNJUDGED(REGISTER, "p1 n1 0 1 w a; p1 n1 2 3 wu b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 b", CONVERGED,
 		 "a write with an unknown outcome may have taken effect between the final reads");
-	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 au b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 a,b", CONVERGED,
+	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 au b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 ab", CONVERGED,
 		 "a write with an unknown outcome may have taken effect between the final reads");
 	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 r a", NO_LOST, "no read at the end succeeded");
 	UNJUDGED(SET, "p1 n1 0 4 a a; p1 n1 2 3 r1 -", NO_LOST,
