@@ -166,6 +166,9 @@ CASES = {
          dict(clients=[client(start=4)], faults=[fault(1, 2, "power-off"), fault(6, 7)],
               sql="UPDATE fault SET title = 'power-off n1: lose writes' WHERE id = 1")),
         (UNJUDGED, "before the last fault", dict(clients=[client(start=4)])),
+        *((UNJUDGED, "before the last restart",
+           dict(clients=[client(start=4)], faults=[fault(1, 2, what), fault(6, 7)]))
+          for what in ("kill", "restart", "roll")),
         (UNJUDGED, "before the last fault", dict(
             clients=[client(start=4)], faults=[fault(2, 3, nodes=[(N2, None)]), fault(6)], sql=TRAFFIC)),
         (UNJUDGED, "n1, n2 were all leaders at the end", dict(states=ROLES + [(N2, 6, "leader")])),

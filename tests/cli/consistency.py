@@ -147,6 +147,8 @@ CASES = {
     ("register", "linearizable: true"): [
         (PASSED, "", {}),
         (FAILED, "c read key 0 from n2 at 3.02", STALE),
+        (UNJUDGED, "no write was sent during", dict(frozen=(2.5, 6.5), sql="""
+            DELETE FROM operation WHERE function = 'write' AND t_ns BETWEEN 2.5e9 AND 6.49e9""")),
         (FAILED, "which nobody had written", INVENTED),
         (FAILED, "had been refused", REFUSED),
         (PASSED, "", dict(frozen=(9.99, 10.2))),

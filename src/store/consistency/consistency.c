@@ -195,11 +195,20 @@ static struct activity activity_of(const struct gn_history *h, bool reads)
 static char *doubt_number(struct activity a, const char *what)
 {
 	if (a.answered < FEW_OPERATIONS)
-		return gn_format("only %zu of the %d %s that are needed succeeded%s", a.answered,
-				 FEW_OPERATIONS, what,
-				 a.sent < 2 * FEW_OPERATIONS ? "; raise \"rate\" or \"weight\"" : "");
+		return gn_format(
+			"only %zu of the %d %s that are needed succeeded%s", a.answered, FEW_OPERATIONS, what,
+			a.sent < 2 * FEW_OPERATIONS ? "; raise their \"weight\", the rate or the duration"
+						    : "");
 	return a.answered < a.sent / 10 ? gn_format("only %zu of %zu %s succeeded", a.answered, a.sent, what)
 					: NULL;
+}
+
+static bool is_tried_during(const struct gn_history *h, const struct gn_recorded_fault *x, bool reads)
+{
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
+		if (is_read(op) == reads && !op->final && op->start <= x->end && op->end >= x->begin)
+			return true;
+	return false;
 }
 
 /* A service may refuse reads during a fault, but they must have been tried, and must succeed again. */
@@ -211,12 +220,13 @@ static char *doubt_reads(const struct analysis *s, int64_t run_end)
 	char *few = doubt_number(reads, "reads");
 
 	for (const struct gn_recorded_fault *x = f->all; !few && x < f->all + f->n; x++) {
-		bool is_tried = GN_MIN(x->end, run_end) - x->begin < (int64_t)GN_SEC;
+		const bool is_long = GN_MIN(x->end, run_end) - x->begin >= (int64_t)GN_SEC;
 
-		for (const struct gn_op *op = h->ops; !is_tried && op < h->ops + h->n_ops; op++)
-			is_tried = is_read(op) && !op->final && op->start <= x->end && op->end >= x->begin;
-		if (!is_tried)
+		if (is_long && !is_tried_during(h, x, true))
 			return gn_format("no read was sent during \"%s\"", x->title);
+		/* A replica that is cut off has nothing to miss without a write. */
+		if (is_long && !gn_verb_is_on_nodes(x->what) && !is_tried_during(h, x, false))
+			return gn_format("no write was sent during \"%s\"", x->title);
 		if (reads.last < x->begin)
 			return gn_format("no read succeeded after the start of \"%s\"", x->title);
 	}

@@ -319,16 +319,20 @@ bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_rec
 
 const char *gn_why_unexposed(const struct gn_recorded_faults *f, int64_t first)
 {
-	int64_t last_end = INT64_MIN, last_loss = INT64_MIN;
+	int64_t last_end = INT64_MIN, last_loss = INT64_MIN, last_start = INT64_MIN;
 
 	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++) {
 		last_end = GN_MAX(last_end, x->end);
+		if (gn_verbs[x->what].kind == GN_FAULT_STOPPED)
+			last_start = GN_MAX(last_start, x->end);
 		if (x->what == GN_ACTION_POWER_OFF && strstr(x->title, ": lose "))
 			last_loss = x->begin;
 	}
 	if (f->n && first > last_end)
 		return "no write was acknowledged before the last fault";
-	return last_loss != INT64_MIN && first > last_loss
-		       ? "no write was acknowledged before the last power loss"
+	if (last_loss != INT64_MIN && first > last_loss)
+		return "no write was acknowledged before the last power loss";
+	return last_start != INT64_MIN && first > last_start
+		       ? "no write was acknowledged before the last restart"
 		       : NULL;
 }
