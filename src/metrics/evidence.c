@@ -245,12 +245,37 @@ static void bound_longest(const struct observation *o)
 	      remedy_for(c, longest.until - longest.from));
 }
 
+/* Return the part of the pause @p that was certainly an outage: its longest piece, or the sum of its pieces
+ * if @adds_up. The service may have worked between two faults if no request was pending then. */
+static int64_t certain_part(const struct observation *o, const struct gn_pause *p, bool adds_up)
+{
+	const struct gn_past_request *const requests = o->c->requests;
+	const struct gn_recorded_fault *const all = o->faults.all;
+	int64_t found = 0, from = p->begin;
+
+	for (size_t i = GN_BISECT(k, 0, o->faults.n, all[k].begin <= p->begin);
+	     i < o->faults.n && all[i].begin < p->end; i++) {
+		const size_t next = GN_BISECT(k, 0, o->c->n, requests[k].sent < all[i].begin);
+
+		if (!i || !next || next >= p->symptom.after || all[i - 1].end < requests[next - 1].sent ||
+		    GN_MAX(all[i - 1].end, requests[next - 1].ended) > all[i].begin - SLACK)
+			continue;
+		const int64_t piece = GN_MAX(requests[next - 1].ended - from, (int64_t)0);
+
+		found = adds_up ? found + piece : GN_MAX(found, piece);
+		from = requests[next].sent;
+	}
+	const int64_t rest = GN_MAX(p->begin + p->least - from, (int64_t)0);
+
+	return GN_MIN(p->least, adds_up ? found + rest : GN_MAX(found, rest));
+}
+
 static int examine_outage(const struct observation *o)
 {
 	struct gn_bounds *b = o->result;
 
 	for (size_t i = 0; i < o->pauses.n; i++)
-		b->best = fmax(b->best, (double)o->pauses.all[i].least);
+		b->best = fmax(b->best, (double)certain_part(o, &o->pauses.all[i], false));
 	bound_longest(o);
 	return 0;
 }
@@ -292,7 +317,7 @@ static int examine_downtime(const struct observation *o)
 	if (!all)
 		return -ENOMEM;
 	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
-		least += p->least;
+		least += certain_part(o, p, true);
 		excused += p->is_excused ? p->end - p->begin : 0;
 		all[n] = p->is_excused ? (struct period){ p->begin, p->end }
 				       : unproven_from(o, p->symptom.healthy);

@@ -21,6 +21,7 @@ SILENT = [(n, -1, "starting") for n in (N1, N2, N3)]
 KILL = dict(faults=[fault(2, None, "kill", [(N1, None)])])
 DEAD = ROLES + [(N1, 2, "stopped")]
 SPLIT = dict(faults=[fault(2, 4, "partition", [(N1, 1), (N2, 0), (N3, 0), (C, 0), (OTHER, 0)])])
+BRIEF_KILLS = dict(faults=[fault(t - 0.1, t + 0.1, "kill", [(N1, None)]) for t in (2, 3, 4)])
 CALM = dict(faults=[])
 DEPOSED = ROLES + [(N1, 6, "follower"), (N2, 6.1, "leader")]
 LOSS = """UPDATE fault SET what = 'set', until_ns = NULL, title = 'set n1 - s: loss %d%%';
@@ -72,6 +73,8 @@ CASES = {
         (PASSED, "", dict(clients=[client(down=(2, 2.4))])),
         (FAILED, "1.0", dict(clients=[client(down=(2, 3))])),
         (FAILED, "at least", dict(clients=[client(down=(9, 10))])),
+        (UNJUDGED, "cannot rule out", dict(clients=[client(every=1, down=(2, 5))], **BRIEF_KILLS)),
+        (FAILED, "3.0", dict(clients=[client(down=(2, 5))], **BRIEF_KILLS)),
         (FAILED, "1.0", dict(clients=[client(down=(0.5, 1.5), until=1.8)])),
         (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
         (UNJUDGED, "finished no request", dict(clients=[client(until=0)])),
