@@ -664,17 +664,30 @@ static void doubt_new_errors(const struct observation *o, const struct final_tim
 			c->name, in_seconds(last));
 }
 
-/* A server that keeps crashing may happen to be up at the end. */
+/* Finds the programs that may only happen to be up at the end ?3. They have kept crashing from the last fault
+ * ?1 into the final stretch ?2; or they crash without a fault, and the next crash is not overdue. */
+static const char crash_loops[] =
+	"SELECT printf('the program of %s kept crashing until %.3f s', name, max(t_ns) / 1e9), id FROM"
+	" (SELECT *, iif(EXISTS (SELECT 1 FROM fault AS f WHERE c.t_ns BETWEEN f.t_ns - 1e8 AND ifnull(until_ns, ?3) + 2e9),"
+	"   NULL, t_ns) AS calm FROM crash AS c WHERE kind IN ('unexpected', 'tolerated')) JOIN node ON id = node"
+	" GROUP BY id HAVING (sum(t_ns >= ?1) > 1 AND max(t_ns) >= ?2)"
+	"  OR ?3 - max(t_ns) < 1.5 * (max(calm) - min(calm)) / (count(calm) - 1)";
+
 static void doubt_late_crashes(const struct observation *o, const struct final_times *times)
 {
 	GN_EACH_OPTIONAL_ROW (
-		q, o->db,
-		"SELECT id, name, max(t_ns) AS t FROM crash AS c JOIN node ON id = node WHERE c.kind IN ('unexpected', 'tolerated')"
-		" AND t_ns >= ? GROUP BY id HAVING count(*) > 1 AND t >= ?",
-		GN_ROW(gn_integer(times->last_fault), gn_integer(times->stretch)))
-		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 0)))
-			gn_judge(o->result, GN_CHECK_UNJUDGED, "the program of %s kept crashing until %.3f s",
-				 gn_db_string(q, 1), in_seconds(gn_time_column(q, 2)));
+		q, o->db, crash_loops,
+		GN_ROW(gn_integer(times->last_fault), gn_integer(times->stretch), gn_integer(o->end)))
+		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 1)))
+			gn_judge(o->result, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
+}
+
+int gn_judge_crash_loops(sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
+{
+	int64_t end = 0;
+
+	return gn_run_observed(db, &end, err)
+		       ?: gn_judge_doubt(db, crash_loops, GN_ROW(GN_NULL, GN_NULL, gn_integer(end)), j, err);
 }
 
 static int examine_recovery(const struct observation *o)

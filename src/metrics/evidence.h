@@ -18,6 +18,9 @@ int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struc
 /* Like gn_judge_clients(), for states. */
 int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err);
 
+/* Withdraw the pass @j if a program crashes at intervals without any fault, and may do so again. */
+int gn_judge_crash_loops(sqlite3 *db, struct gn_judgment *j, struct gn_err *err);
+
 /* Return whether @c can fail only through lost writes or wrong reads, which no delay excuses. */
 bool gn_check_forbids_wrong_data(const struct gn_check *c);
 

@@ -62,6 +62,8 @@ static int judge_eventual(const struct gn_topology *t, const struct gn_check *c,
 		return gn_judge_clients(db, c->subject, j, err);
 	if (!agreed || (!c->subject && gn_topology_has(t, GN_WITH_MEMBERSHIP, NULL)))
 		gn_judge_recorded(db, c->eventual, j);
+	if (c->eventual == GN_EVENTUALLY_READY)
+		return gn_judge_crash_loops(db, j, err);
 	return agreed && gn_topology_has(t, GN_WITH_STATE, c->subject)
 		       ? gn_judge_states(db, c->subject, j, err)
 		       : 0;
