@@ -855,6 +855,30 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 	return r;
 }
 
+#define IDLE_AT "t_ns = ? AND entry NOT NULL AND kind IN ('idle network fault', 'futile action')"
+
+int gn_escalate_idle_faults(sqlite3 *db, struct gn_err *err)
+{
+	static const char idle[] =
+		"SELECT 1 FROM gap, fault_packets WHERE " IDLE_AT " AND fault = ? AND met = 0";
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
+
+	if (!gn_db_number(db, "SELECT 1 FROM client", GN_NO_ARGS))
+		return 0;
+	int r = gn_recorded_faults_read(db, &f, err)
+			?: gn_faults_select(db, &f, GN_OF_CLIENTS("1"), GN_NULL, err);
+
+	for (size_t i = 0; i < f.n; i++)
+		if (!gn_db_number(db, idle, GN_ROW(gn_integer(f.all[i].begin), gn_integer(f.all[i].id))))
+			return r;
+	for (size_t i = 0; !r && i < f.n; i++)
+		r = gn_db_execute(
+			db,
+			"UPDATE gap SET hides = 'records', remedy = ifnull(remedy, 'check its nodes') WHERE " IDLE_AT,
+			GN_ROW(gn_integer(f.all[i].begin)), err);
+	return r;
+}
+
 int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };

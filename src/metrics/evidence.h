@@ -29,6 +29,9 @@ bool gn_check_forbids_wrong_data(const struct gn_check *c);
 int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, struct gn_judgment *j,
 		  struct gn_err *err);
 
+/* If none of the faults that are related to the clients met a packet, let their gaps prevent a pass. */
+int gn_escalate_idle_faults(sqlite3 *db, struct gn_err *err);
+
 /* Record a gap for each fault that cannot affect any check of @t. */
 int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct gn_err *err);
 

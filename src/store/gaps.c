@@ -7,6 +7,8 @@ static const struct kind {
 	const char *hides, *causes; /* the failures of which checks; see the table gap in gossipnet-results(5) */
 } kinds[] = {
 	[GN_GAP_MISSED_FAULT] = { "missed fault", NULL, "correct that entry, or raise the duration", .hides = "all" },
+	[GN_GAP_MASKED_FAULT] = { "masked fault", "was overridden at once by a later entry",
+		"swap the two, or give them different times", .hides = "all" },
 	[GN_GAP_IDLE_DISK_FAULT] = { "idle disk fault", NULL, "check its node and path, or let it last longer", .hides = "all" },
 	[GN_GAP_IDLE_PORT_FAULT] = { "idle port fault", NULL, "check the port, or let the fault last longer", .hides = "all" },
 	[GN_GAP_IDLE_NETWORK_FAULT] = { .name = "idle network fault", "met no packet", "check its nodes, or let it last longer" },

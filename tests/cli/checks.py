@@ -40,6 +40,8 @@ CAS = "UPDATE request SET operation = 'cas', outcome = iif(%s, 'error', 'ok') WH
 CRASHES = "INSERT INTO crash(node, t_ns, kind) VALUES(%d, %g, 'unexpected'), (%d, %g, 'unexpected');"
 FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
 COMMAND = "INSERT INTO command(id, node, t_ns, ended_ns) VALUES(1, 4, 4e9, %g)"
+IDLE = """INSERT INTO fault_packets VALUES(1, 0, 0, 0);
+INSERT INTO gap(t_ns, entry, kind, subject, problem) VALUES(2e9, 1, 'futile action', 'it', 'met nothing');"""
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
 
@@ -103,6 +105,9 @@ CASES = {
         (FAILED, "at least 7.9", dict(clients=[client(until=2, kind="api")])),
         (UNJUDGED, "the run failed", dict(sql="REPLACE INTO meta VALUES('ended_by', 'failure')")),
         (UNJUDGED, "it at 1 s went wrong; mend it", dict(sql=gap())),
+        (UNJUDGED, "met nothing; check its nodes", dict(sql=IDLE)),
+        (PASSED, "", dict(sql=IDLE, faults=[fault(2, 3), fault(5, 6)])),
+        (PASSED, "", dict(sql=IDLE + TRAFFIC)),
         (UNJUDGED, "it went wrong", dict(sql=TRAFFIC + gap("NULL"))),
         (FAILED, "1.0", dict(sql=gap(), clients=[client(down=(2, 3))])),
         (PASSED, "", dict(sql=gap(hides="", causes="all"))),

@@ -40,6 +40,8 @@ suite restored "gossipnet set -q n1-lan delay=1ms; gossipnet exec n1 -- ping -c 
 same "a setting that is restored" "$? $(gaps restored)" "0 "
 suite other-traffic "$slow; gossipnet exec n1 -- ping -c 1 web"
 same "a delay that met other packets" "$? $(gaps other-traffic)" "0 bypassing requests"
+suite other-pair "gossipnet set -q n1-web delay=1ms; $get; gossipnet exec n1 -- ping -c 1 web" --shaper user
+same "a pair's delay that met other packets" "$? $(gaps other-pair)" "0 bypassing requests"
 suite entry "$slow" --set ports_from=n1
 same "ports_from: status and gaps" "$? $(gaps entry)" "0 "
 within "the request takes two round trips" "$(<took)" 0.4 2

@@ -55,6 +55,8 @@ try one-node-is-hit 'passed futile action' 'disk: sync-errors, path: "*.log", no
 try mistyped-port 'unjudged idle port fault' 'set: [n1, n2], port: 81, delay: 1ms' "$connect"
 try mistyped-beside-right-port 'unjudged idle port fault' 'set: [n1, n2], port: 81, delay: 1ms' \
 	'set: [n1, n2], port: 80, delay: 1ms' "$connect"
+try masked 'unjudged masked fault' 'set: [n1, n2], delay: 9ms' 'set: network, delay: 1ms' "$connect"
+try masked-for-a-while passed 'at: 0s, set: [n1, n2], delay: 9ms' 'at: 0s, set: network, delay: 0s, for: 1s' "at: 2s, $connect"
 try right-port passed 'set: [n1, n2], port: 80, delay: 1ms' "$connect"
 try mapping 'unjudged mapped file' 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
 try sqlite passed 'node: n1, run: /usr/bin/python3 use.py wal' "$loss"

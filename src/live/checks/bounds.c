@@ -100,6 +100,8 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
 {
 	int r = t->n_checks && !t->until_command ? gn_record_unrelated_faults(db, t, err) : 0;
 
+	if (!r && t->n_checks)
+		r = gn_escalate_idle_faults(db, err);
 	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
 		struct gn_value values[GN_CHECK_COLUMNS];
 		struct gn_judgment j = { 0 };

@@ -5,6 +5,7 @@
  * port. The coordinator of a distributed run cannot wait for the counters of its agents, and counts nothing.
  */
 #include "live/faults/injector.h"
+#include "topo/published_ports.h"
 #include "util/alloc.h"
 
 /* All cuts share a counter, and so do all links that are down. Queues, paths and rules have their own. */
@@ -19,7 +20,9 @@ struct gn_packet_watch {
 	const struct gn_action *action;
 	uint32_t row, plan; /* see gn_fault_log_row() and gn_faults_plan() */
 	int64_t t;
+	gn_time due;
 	bool is_manual, is_shared;
+	bool is_masked;	    /* a fault that was due at the same time has overridden it */
 	bool is_overridden; /* its fault may come back into effect */
 	bool is_replaced;   /* it has come back, and has a later watch */
 	enum { BEGUN, OPEN, CLOSED, UNCOUNTED } state;
@@ -61,9 +64,11 @@ void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, i
 	const uint32_t row = gn_fault_log_row(c->log, a);
 
 	watch_uncovered(c, t);
+	for (size_t i = c->packets.n; row != GN_NONE && i-- && c->packets.all[i].due == q->at;)
+		c->packets.all[i].is_masked = gn_fault_log_row(c->log, c->packets.all[i].action) == GN_NONE;
 	if (row != GN_NONE)
 		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
-			.action = a, .row = row, .plan = q->plan, .t = t, .is_manual = q->manual
+			.action = a, .row = row, .plan = q->plan, .t = t, .due = q->at, .is_manual = q->manual
 		};
 	c->packets.is_stale = c->packets.first_open < c->packets.n;
 }
@@ -81,16 +86,42 @@ static struct gn_traffic traffic_in(const struct gn_fault_hits *hits, enum count
 	return (struct gn_traffic){ dropped, dropped };
 }
 
+static bool publishes(const struct gn_topology *t, uint32_t node, uint16_t port)
+{
+	for (uint32_t i = 0; i < t->published->n; i++)
+		if (t->published->all[i].node == node && t->published->all[i].port == port)
+			return true;
+	return false;
+}
+
+/* Return whether @a, if it does not act on whole links, may be meant for requests to a published port of
+ * @node. */
+static bool concerns_paths_to(const struct gn_topology *t, const struct gn_action *a, uint32_t node)
+{
+	if (a->rule)
+		return (gn_pair_rule_includes(a->rule, 0, node) || gn_pair_rule_includes(a->rule, 1, node)) &&
+		       (!a->rule->port || publishes(t, node, a->rule->port));
+	for (uint32_t i = 0; i < a->n_pairs; i++) {
+		const uint32_t *first = &t->matrix->first[a->pairs[i] % t->matrix->n_classes];
+
+		if (node >= first[0] && node < first[1])
+			return true;
+	}
+	return !a->n_pairs && !a->n_targets;
+}
+
 static void count_bypasses(const struct gn_live_faults *c, const struct gn_action *a, struct counts *ret)
 {
 	const struct gn_topology *t = c->o.topology;
 
 	if (!c->o.bypasses || targets_nodes(a))
 		return;
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		ret->bypassing += c->o.bypasses[v];
-	if (a->sides)
-		ret->bypassing_own = ret->bypassing;
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const uint64_t n = c->o.bypasses[v];
+
+		ret->bypassing += n;
+		ret->bypassing_own += n && concerns_paths_to(t, a, v) ? n : 0;
+	}
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const uint32_t *ends = t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)].node;
 
@@ -183,7 +214,8 @@ static bool has_entry_hit(const struct gn_live_faults *c, const struct gn_packet
 {
 	for (const struct gn_packet_watch *o = c->packets.all; o < c->packets.all + c->packets.n; o++)
 		if (o->is_manual == w->is_manual && o->action->entry == w->action->entry &&
-		    (!w->is_manual || o->plan == w->plan) && (o->state != CLOSED || o->counts.packets.met))
+		    (!w->is_manual || o->plan == w->plan) && !o->is_masked &&
+		    (o->state != CLOSED || o->counts.packets.met))
 			return true;
 	return false;
 }
@@ -216,9 +248,15 @@ static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w
 		(!unplugs || w->counts.bypassing_own) && !w->counts.packets.met && !has_entry_hit(c, w);
 	GN_CLEANUP(gn_free_p)
 	char *subject = gn_format("%s %s", gn_action_name(a->what), *a->target ? a->target : a->detail);
-	struct gn_gap gap = { .t = w->t, .node = GN_NONE, .subject = subject };
+	struct gn_gap gap = {
+		.t = w->t, .node = GN_NONE, .subject = subject, .entry = w->is_manual ? 0 : a->entry
+	};
 
-	if (is_idle && w->counts.bypassing)
+	if (w->is_masked && !has_entry_hit(c, w))
+		gap.kind = GN_GAP_MASKED_FAULT;
+	else if (w->state != CLOSED)
+		return;
+	else if (is_idle && w->counts.bypassing)
 		gap.kind = GN_GAP_BYPASSED_FAULT;
 	else if (w->counts.bypassing_own)
 		gap.kind = GN_GAP_BYPASSING_REQUESTS;
@@ -254,13 +292,13 @@ int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
 	for (size_t i = 0; r == 0 && i < c->packets.n; i++) {
 		const struct gn_packet_watch *w = &c->packets.all[i];
 
+		record_gap(c, w);
 		if (w->state != CLOSED)
 			continue;
 		gn_store_row(c->o.store, GN_TABLE_FAULT_PACKETS,
 			     GN_ROW(gn_id(w->row), gn_integer((int64_t)w->counts.packets.met),
 				    gn_integer((int64_t)w->counts.packets.dropped),
 				    gn_integer(w->is_shared)));
-		record_gap(c, w);
 	}
 	return r;
 }
