@@ -78,6 +78,9 @@ same "a fault that has met a packet in one test may be idle in another" "$? $(ga
 
 # ---- clear ----
 
+suite stopped "gossipnet fault -q signal STOP web process=busybox; $get && exit 9; gossipnet fault -q clear; $get"
+same "clear continues a stopped process" "$? $(gaps stopped)" "0 "
+
 cat >faults <<'S'
 f() { gossipnet fault -q "$@"; }
 f clear

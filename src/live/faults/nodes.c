@@ -171,6 +171,9 @@ static int drop_next(struct gn_live_faults *c, const struct gn_action *a, uint32
 static int send_signal(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 		       struct action_result *row, struct gn_err *err GN_UNUSED)
 {
+	if (a->ends &&
+	    gn_active_fault_at(c->in_force, GN_FAULT_PAUSE, node)) /* the end of the pause will do it */
+		return 0;
 	const int n = gn_faults_signal(c, node, (int)a->value, a->process);
 
 	if (n <= 0)
@@ -227,8 +230,10 @@ static void record_missed_wipe(struct gn_live_faults *c, const struct gn_action 
 {
 	GN_CLEANUP(gn_free_p) char *subject = gn_format("the wipe of %s", name_of(c, node));
 
-	gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_MISSED_FAULT, elapsed(c), node, subject,
-		"had no effect: another action had already started the node", a->entry });
+	gn_store_gap(c->o.store,
+		     (struct gn_gap){ GN_GAP_MISSED_FAULT, elapsed(c), node, subject,
+				      "had no effect: another action had already started the node",
+				      a->entry });
 }
 
 /* Execute an action that does not start, stop, pause or resume the node according to the active faults. */
