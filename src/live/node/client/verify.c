@@ -219,7 +219,7 @@ static bool proves_loss(struct gn_read_back *b, size_t missing)
 		return true;
 	return explain(b,
 		       "no value is read back, not even a new one (reply: \"%s\"); return them unencoded, "
-		       "and set \"expect\" to match valid replies",
+		       "or set \"found\", and let \"expect\" match valid replies",
 		       b->sample);
 }
 

@@ -29,7 +29,12 @@
  */
 enum { BACKLOG_TIMEOUTS = 5 };
 
-enum { BOOLEAN_TYPE = 16, VOID_TYPE = 2278 }; /* in the catalog pg_type */
+enum {
+	BOOLEAN_TYPE = 16,
+	TEXT_TYPE = 25,
+	VARCHAR_TYPE = 1043,
+	VOID_TYPE = 2278
+}; /* in the catalog pg_type */
 
 /* clang-format off */
 #define PQ_FUNCTIONS(F) \
@@ -84,6 +89,7 @@ struct gn_postgres_pool {
 	struct gn_event_loop *loop;
 	const struct gn_postgres_plan *plan;
 	struct server *servers;
+	uint64_t cas_text; /* the hash of the first text that a cas has returned, or 0 */
 	bool has_inserted; /* an INSERT of a value has reported a row */
 };
 
@@ -258,6 +264,23 @@ static void refuse_statement(struct sql_exchange *q, const char *why)
 	gn_exchange_fail_locally(&q->e, why);
 }
 
+/* Return whether the results of a cas vary in a text that echoes no parameter, such as "ok" or "conflict". */
+static bool reports_in_text(struct sql_exchange *q, const PGresult *result)
+{
+	if (pq.PQntuples(result) != 1 || pq.PQnfields(result) != 1 ||
+	    (pq.PQftype(result, 0) != TEXT_TYPE && pq.PQftype(result, 0) != VARCHAR_TYPE))
+		return false;
+	const char *text = pq.PQgetvalue(result, 0, 0);
+	const uint64_t hash = gn_hash_bytes(0, text, strlen(text));
+	uint64_t *first = &q->server->pool->cas_text;
+
+	for (int i = 0; i < q->n_parameters; i++)
+		if (q->parameters[i] && *q->parameters[i] && strstr(text, q->parameters[i]))
+			return false;
+	*first = *first ?: hash;
+	return hash != *first;
+}
+
 /* A cas has failed its comparison if it has no row, or if a function has returned false or 0. A function
  * without a result must raise an error instead. */
 static void take_comparison(struct sql_exchange *q, PGresult *result)
@@ -282,6 +305,10 @@ static void take_comparison(struct sql_exchange *q, PGresult *result)
 	else if (n > 1 && falses)
 		refuse_statement(
 			q, "the SQL of its cas has selected false among several columns; select one column");
+	else if (!falses && reports_in_text(q, result))
+		refuse_statement(
+			q,
+			"the SQL of its cas returns various texts, which may mean success or failure; select true or false");
 	else
 		q->e.result.rejected = falses || !strcmp(pq.PQcmdTuples(result), "0");
 }
