@@ -13,6 +13,7 @@ cat >server.sh <<'S'
 case $V in
 signal) trap 'echo draining; sleep 0.2; kill -SEGV $$' TERM ;;
 panic) trap 'sleep 0.2; printf "panic: closed twice\n\ngoroutine 1\n"; exit 2' TERM ;;
+python) trap 'sleep 0.2; exec /usr/bin/python3 -c 1/0' TERM ;;
 *) trap 'exit 2' TERM ;;
 esac
 echo up
@@ -34,7 +35,7 @@ try quits quits 'duration: 4s' &
 try once once 'duration: 4s' 'start: 10ms' &
 try dead loop 'duration: 4s' 'expect: any, max_restarts: 2' &
 try rollback good 'duration: 4s, schedule: [{roll: n, environment: {V: broken}}]' &
-for version in signal panic good; do try $version $version "$roll"; done
+for version in signal panic python good; do try $version $version "$roll"; done
 try tolerated signal "$roll" 'expect: any'
 try end signal 'duration: 100ms'
 wait
@@ -48,6 +49,7 @@ has "an unfinished roll names the crashes" "$(outcome rollback)" \
 	'roll stopped .* crashed [0-9]+ times, .* status 1; last output: the data is from a later version of this program$'
 has "a crash while stopping ends a roll" "$(outcome signal)" 'roll stopped .* signal 11 .* stopping; last output: draining$'
 has "so does a panic" "$(outcome panic)" 'roll stopped .* stopping; last output: panic: closed twice$'
+has "and an exception" "$(outcome python)" 'roll stopped .* stopping; last output: ZeroDivisionError'
 same "but not another exit status" "$(outcome good) $(sql good/run.db 'SELECT count(*) FROM crash')" 'passed| 0'
 same "nor a crash that the node tolerates" "$(outcome tolerated)" 'passed|'
 has "a crash at the end is reported" "$(cat end.said)" '^n crashed at .* signal 11 .* while stopping; last output: draining$'

@@ -37,6 +37,8 @@ static uint64_t append(struct gn_program_output *o, const char *line, size_t n)
 	return at;
 }
 
+#define TRACEBACK "Traceback (most recent call last):"
+
 bool gn_program_output_is_panic(const struct gn_program_output *o)
 {
 	return !strncmp(o->last, "panic: ", 7) || !strncmp(o->last, "fatal error: ", 13);
@@ -55,6 +57,8 @@ void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, c
 	const uint64_t at = append(o, line, n);
 
 	n -= n && line[n - 1] == '\r';
+	if (n == strlen(TRACEBACK) && !memcmp(line, TRACEBACK, n))
+		o->traceback_at = t;
 	const struct gn_record r = { .type = GN_RECORD_OUTPUT,
 				     .t = t,
 				     .output = { .offset = at,

@@ -20,6 +20,7 @@ struct gn_program_output {
 	uint32_t lines;
 	char last[GN_LAST_OUTPUT_SIZE]; /* start of the last non-empty line, apart from stack traces */
 	gn_time last_at;
+	gn_time traceback_at; /* when Python last began to report an exception */
 };
 
 /* Open the file that stores a program's output, in the directory with descriptor @dir, for appending. @own

@@ -354,13 +354,15 @@ static void log_crash(struct gn_supervisor *k, int status, enum gn_crash_kind ki
 }
 
 /* Many programs answer their stop signal with some status other than 0. Only the signals of a defect count,
- * also if a shell reports them, and the panics of Go and Rust. */
+ * also if a shell reports them, the panics of Go and Rust, and the exceptions of Python. */
 static bool has_crashed_while_stopping(const struct gn_supervisor *k, int status)
 {
-	enum { GO_PANIC = 2, RUST_PANIC = 101, SIGNALED = 128 };
+	enum { PYTHON_ERROR = 1, GO_PANIC = 2, RUST_PANIC = 101, SIGNALED = 128 };
 	const int code = gn_exit_status(status), signal = code - SIGNALED;
 
 	return code == RUST_PANIC || (code == GO_PANIC && gn_program_output_is_panic(&k->output)) ||
+	       (code == PYTHON_ERROR && k->output.traceback_at >= k->stopped_at &&
+		strcmp(k->output.last, "KeyboardInterrupt")) ||
 	       (signal != k->program->stop_signal &&
 		sigismember(GN_SIGSET(SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS), signal) ==
 			1);
