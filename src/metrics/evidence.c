@@ -242,7 +242,7 @@ static void bound_longest(const struct observation *o)
 	widen(o->result, (double)(longest.until - longest.from),
 	      "the client %s cannot rule out an outage of %.3f s after %.3f s; %s", c->name,
 	      in_seconds(longest.until - longest.from), in_seconds(GN_MAX(longest.from, start)),
-	      remedy_for(c, longest.until - longest.from));
+	      remedy_for(c, GN_MIN(longest.until - longest.from, (int64_t)o->check->bound)));
 }
 
 /* Return the part of the pause @p that was certainly an outage: its longest piece, or the sum of its pieces

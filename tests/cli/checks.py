@@ -75,7 +75,7 @@ CASES = {
         (PASSED, "", dict(clients=[client(down=(2, 2.4))])),
         (FAILED, "1.0", dict(clients=[client(down=(2, 3))])),
         (FAILED, "at least", dict(clients=[client(down=(9, 10))])),
-        (UNJUDGED, "cannot rule out", dict(clients=[client(every=1, down=(2, 5))], **BRIEF_KILLS)),
+        (UNJUDGED, "raise its rate", dict(clients=[client(every=1, down=(2, 5))], **BRIEF_KILLS)),
         (FAILED, "3.0", dict(clients=[client(down=(2, 5))], **BRIEF_KILLS)),
         (FAILED, "1.0", dict(clients=[client(down=(0.5, 1.5), until=1.8)])),
         (UNJUDGED, "had not ended", dict(clients=[client(down=(9.8, 10))])),
@@ -355,6 +355,10 @@ for kind in "reaches", "does_not_reach", "has_address", "same_network", "same_vl
     got, = judge(f"node: c, {kind}: {'private' if kind == 'has_address' else 'n1'}", kind, [{}])
     case(f"{kind}: {UNJUDGED}",
          got == (UNJUDGED, "cannot be judged: the run ended before this check", 0), got)
+PINGED = "INSERT INTO grade(id, passed, outcome) VALUES(1, 1, 'passed');" + gap()
+got = list(judge("node: c, reaches: n1", "pinged",
+                 [dict(sql=PINGED), dict(sql=PINGED + "UPDATE gap SET kind = 'missed fault'")]))
+case("a missed fault withdraws the pass of such a check", [row[0] for row in got] == [PASSED, UNJUDGED], got)
 
 
 def scenario(r):

@@ -3,6 +3,7 @@
 
 #include "metrics/evidence.h"
 #include "report/numbers.h"
+#include "store/gaps.h"
 #include "store/membership/final_state.h"
 
 static const char *format(char out[GN_NUMBER_MAX], enum gn_metric_id metric, double value)
@@ -96,6 +97,18 @@ static int judge_course(sqlite3 *db, const struct gn_check *c, struct gn_judgmen
 	return gn_judge_gaps(db, c, true, j, err);
 }
 
+/* The running network has left a row for this check, unless the run failed. Make @j unjudged if that row is
+ * missing, or is a pass without one of the faults. */
+static int judge_network(sqlite3 *db, uint32_t check, struct gn_judgment *j, struct gn_err *err)
+{
+	return gn_judge_doubt(
+		db,
+		"SELECT 'the run ended before this check' WHERE ?1 NOT IN (SELECT id FROM grade)"
+		" UNION ALL SELECT " GN_GAP_TEXT_SQL " FROM gap, grade"
+		" WHERE id = ?1 AND passed AND kind IN ('missed fault', 'masked fault')",
+		GN_ROW(gn_id(check)), j, err);
+}
+
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 {
 	int r = t->n_checks && !t->until_command ? gn_record_unrelated_faults(db, t, err) : 0;
@@ -103,17 +116,14 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
 	if (!r && t->n_checks)
 		r = gn_escalate_idle_faults(db, err);
 	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
+		const struct gn_check *c = &t->checks[i];
 		struct gn_value values[GN_CHECK_COLUMNS];
 		struct gn_judgment j = { 0 };
 
-		if (gn_check_is_bound(&t->checks[i]))
-			r = judge(t, &t->checks[i], db, &j, err);
-		else /* the running network has left a row, unless the run failed */
-			gn_judge(&j, GN_CHECK_UNJUDGED, "the run ended before this check");
-		if (!r)
-			r = judge_course(db, &t->checks[i], &j, err);
-		if (!r)
-			r = gn_db_execute(db, "INSERT OR IGNORE INTO grade VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
+		r = gn_check_is_bound(c) ? judge(t, c, db, &j, err) ?: judge_course(db, c, &j, err)
+					 : judge_network(db, i, &j, err);
+		if (!r && (gn_check_is_bound(c) || j.outcome == GN_CHECK_UNJUDGED))
+			r = gn_db_execute(db, "REPLACE INTO grade VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
 					  gn_check_row(t, i, j.why, values), err);
 	}
 	return r;
