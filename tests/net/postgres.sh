@@ -145,13 +145,13 @@ alone() {
 	Y
 	gn run "$1.yaml" -q --no-report -o "$1" 2>&1
 }
-has "a cas that selects NULL" "$(alone null-cas 1 'target: db, until: 60s, timeout: 60s, model: register, keys: 1,
+has "a cas that selects NULL" "$(alone null-cas 1 'target: db, until: 10s, timeout: 60s, model: register, keys: 1,
   read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
   cas: {sql: SELECT true WHERE $KEY || $OLD || $VALUE IS NULL UNION SELECT NULL}')" 'has selected NULL.*coalesce'
-has "a cas that returns false" "$(alone false-cas 2 'target: db2, until: 60s, timeout: 60s, model: register, keys: 1,
+has "a cas that returns false" "$(alone false-cas 2 'target: db2, until: 10s, timeout: 60s, model: register, keys: 1,
   postgres: {setup: [CREATE TABLE t (v text)]}, read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
   cas: {sql: INSERT INTO t VALUES ($KEY || $OLD || $VALUE) RETURNING false}')" 'changed a row and returned false'
-has "a cas that answers in words" "$(alone text-cas 1 'target: db, until: 60s, timeout: 60s, model: register, keys: 1,
+has "a cas that answers in words" "$(alone text-cas 1 'target: db, until: 10s, timeout: 60s, model: register, keys: 1,
   read: {sql: SELECT $KEY WHERE false}, write: {sql: SELECT $KEY || $VALUE},
   cas: {sql: SELECT chr(65 + (random() * 9)::int) WHERE $KEY || $OLD || $VALUE NOTNULL}')" 'returns various texts'
 redirected='target: db2, until: 1s, timeout: 60s, postgres: {setup: [CREATE TABLE t (v text), CREATE TABLE part (v text),
