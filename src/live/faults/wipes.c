@@ -37,8 +37,9 @@ static bool is_shared(const struct gn_topology *t, uint32_t node, const char *pa
 	return false;
 }
 
-/* Return the path of a file of @node below @top that has changed during the run, to free(); or NULL. */
-static char *find_own_file(const struct gn_live_faults *c, uint32_t node, const char *top)
+/* Return whether a file of @node below @top may have changed during the run. Its name is not reported,
+ * because this process may see more than the user. */
+static bool has_own_file(const struct gn_live_faults *c, uint32_t node, const char *top)
 {
 	const gn_time began = gn_wall_now() - (gn_now() - c->o.began);
 	GN_CLEANUP(gn_free_p) char *own = gn_format("/%s/", c->o.topology->nodes[node].name);
@@ -51,27 +52,27 @@ static char *find_own_file(const struct gn_live_faults *c, uint32_t node, const 
 		const gn_time changed = (gn_time)w.st.st_ctim.tv_sec * GN_SEC + (gn_time)w.st.st_ctim.tv_nsec;
 
 		if (n++ == ENTRIES_MAX)
-			return needs_name ? NULL : gn_strdup(top);
+			return !needs_name;
 		w.skip = w.st.st_dev == result.st_dev && w.st.st_ino == result.st_ino;
 		/* A directory that only the container's user can read may hold anything. */
 		if ((w.error || (S_ISREG(w.st.st_mode) && changed >= began)) &&
 		    (!needs_name || strstr(w.path, own)))
-			return gn_format("%s%s", top, w.path);
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
 void gn_faults_examine_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
 {
 	const struct gn_node *n = &c->o.topology->nodes[node];
-	GN_CLEANUP(gn_free_p) char *file = NULL;
 	const char *top;
+	uint32_t i = 0;
 
-	for (uint32_t i = 0; !file && (top = machine_path(n->program, i)); i++)
-		file = find_own_file(c, node, top);
-	if (!file)
+	while ((top = machine_path(n->program, i)) && !has_own_file(c, node, top))
+		i++;
+	if (!top)
 		return;
-	GN_CLEANUP(gn_free_p) char *subject = gn_format("%s of %s", file, n->name);
+	GN_CLEANUP(gn_free_p) char *subject = gn_format("the data of %s in %s", n->name, top);
 
 	gn_make_printable(subject);
 	gn_store_gap(c->o.store,
