@@ -206,15 +206,18 @@ static struct period unproven_from(const struct observation *o, int64_t from)
 							: from };
 }
 
-/* Return the period that an outage could fill which began with a fault at @t. It begins with the last request
- * before @t, but no earlier than that fault can have. */
+/* Return the period without a proof around a fault at @t. It begins with the last request before @t, but no
+ * earlier than a request that the fault could have met. */
 static struct period unproven_around(const struct observation *o, int64_t t)
 {
 	const size_t later = GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent <= t);
 	struct period p = unproven_from(o, GN_MAX(t, o->c->requests[0].sent - 1));
 
-	if (later && p.until > p.from)
-		p.from = GN_MAX(o->c->requests[later - 1].sent, t - SLACK);
+	if (!later || p.until <= p.from)
+		return p;
+	const struct gn_past_request *last = &o->c->requests[later - 1];
+
+	p.from = GN_MAX(last->sent, t - SLACK - (last->ended - last->sent));
 	return p;
 }
 
