@@ -312,6 +312,7 @@ static const struct gn_key stop_keys[] = {
 };
 static const struct gn_schema stop_schema = GN_SCHEMA("stop", stop_keys, gn_raw_stop, "{signal: INT, patience: 5s}");
 
+static const char *const disk_kinds[] = { "model", "ext4", "xfs", NULL };
 static const char *const restarts[] = { "never", "on-failure", "always", NULL };
 static const char *const languages[] = { "nothing", "maelstrom", NULL };
 static const char *const expectations[] = { "running", "exit 0", "any", "no failure", NULL };
@@ -407,6 +408,10 @@ static const struct gn_key node_keys[] = {
 	  .support = &no_resources },
 	{ "faults", "faults that will be injected by hand and need preparation when the program starts: clock, disk, reads or power; preload selects a library for clock faults",
 	  GN_TYPE_VALUES, FIELD(gn_raw_node, faults), .default_note = "those that the schedule injects", .support = &live_only },
+	{ "disk", "what holds the program's files; model: the result directory, with modeled faults; ext4, xfs: a real disk",
+	  GN_TYPE_CHOICE, FIELD(gn_raw_node, disk), .choices = disk_kinds, .value = "model", .support = &live_only },
+	{ "disk_size", "capacity of a real disk", GN_TYPE_SIZE, FIELD(gn_raw_node, disk_size), .min = 16 << 20,
+	  .max = UINT64_C(100) << 30, .value = "8g", .support = &live_only },
 	{ "expendable", "paths in writable host directories, bind mounts or shared volumes whose files a fault may damage",
 	  GN_TYPE_VALUES, FIELD(gn_raw_node, expendable), .default_note = "none", .support = &live_only },
 	{ "monotonic_offset", "advance the node's monotonic and boot clocks by this time from the start, such as 49d",
@@ -774,7 +779,7 @@ static const struct gn_key action_keys[] = {
 	  .support = &live_only },
 	{ "lose", "with power-off, which unsynced changes of files are lost; writes: all data; sectors: a random part of "
 	  "it; metadata: also creations, renames and deletions", GN_TYPE_CHOICE, FIELD(gn_raw_action, lose),
-	  .choices = data_losses, .value = "nothing", .support = &live_only },
+	  .choices = data_losses, .default_note = "writes on a real disk, and otherwise nothing", .support = &live_only },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
 	  .default_note = "the end of the run" },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),

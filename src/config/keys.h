@@ -209,7 +209,7 @@ struct gn_raw_node {
 		stop, expect, speaks, state, healthcheck, depends_on, max_restarts;
 	struct gn_field image, build, entrypoint, working_dir, volumes, container;
 	struct gn_field cpu, memory, mtu, sysctl; /* for any node that runs a process */
-	struct gn_field faults, expendable, monotonic_offset;
+	struct gn_field faults, disk, disk_size, expendable, monotonic_offset;
 	struct gn_field ports, ports_from;
 	struct gn_field networks, hostname, domainname, aliases, hosts, resolv_conf, sidecar_of;
 	struct gn_field gateway, routes, multihomed, forwards, interfaces, arp, drop, dns, nameserver, stp,

@@ -146,6 +146,8 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		" ('creation lost', 'TIMES undid the creation of FILES'),"
 		" ('rename lost', 'TIMES undid the rename to FILES'),"
 		" ('deletion lost', 'TIMES undid the deletion of FILES'),"
+		" ('blocks lost', 'TIMES dropped at least AMOUNT bytes of unsynced data from the real disk of NODES'),"
+		" ('no blocks lost', 'TIMES found no unsynced data on the real disk of NODES'),"
 		" ('bit flipped', 'a bit was flipped in FILES'), ('truncated', 'AMOUNT bytes were cut from FILES'),"
 		" ('reads failed', 'reads that failed in NODES: AMOUNT'),"
 		" ('writes failed', 'writes that failed in NODES: AMOUNT'),"
@@ -156,7 +158,8 @@ void gn_disk_damage_print(sqlite3 *db, FILE *f)
 		" SELECT replace(replace(replace(replace(text, 'TIMES', times || ' power loss' || iif(times > 1, 'es', '')),"
 		"  'AMOUNT', printf('%.0f', amount)), 'NODES', iif(nodes > 1, nodes || ' nodes', name)),"
 		"  'FILES', iif(files > 1, files || ' files, such as ', '') || ifnull(path, '') || ' in ' || name)"
-		" FROM sums JOIN kinds ON kind = iif(what = 'writes lost' AND NOT amount, 'size lost', what) ORDER BY first";
+		" FROM sums JOIN kinds ON kind = CASE WHEN amount THEN what WHEN what = 'writes lost' THEN 'size lost'"
+		"  WHEN what = 'blocks lost' THEN 'no blocks lost' ELSE what END ORDER BY first";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS)
 		fprintf(f, "%s\n", GN_PRINTABLE(gn_db_string(q, 0), 2 * TEXT_COLUMNS));

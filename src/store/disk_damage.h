@@ -12,6 +12,7 @@
 	X(CREATION_LOST, "creation lost") \
 	X(RENAME_LOST, "rename lost")     \
 	X(DELETION_LOST, "deletion lost") \
+	X(BLOCKS_LOST, "blocks lost")     \
 	X(MAPPED, "mapped")               \
 	X(SPARED, "not expendable")       \
 	X(UNREACHABLE, "unreachable")     \

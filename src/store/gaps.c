@@ -52,6 +52,12 @@ static const struct kind {
 	[GN_GAP_NAME_SERVER] = { "dead name server", "has exited, so nodes could no longer resolve names",
 		"repeat the run", .causes = "progress" },
 	[GN_GAP_UNRECORDED_TRAFFIC] = { .name = "unrecorded traffic", "is incomplete, so every fault counts as related" },
+	[GN_GAP_FILE_OFF_DISK] = { "file off the disk", "was spared by the power loss, because it is not on the real disk",
+		"keep the node's files in a volume of its own", .hides = "all" },
+	[GN_GAP_FAILED_DISK] = { "failed disk", "failed through no fault of its program", "see the run's error for the cause",
+		.hides = "all", .causes = "all" },
+	[GN_GAP_FOREIGN_SYNC] = { "foreign sync", "came after a sync outside the node had saved its data",
+		"use \"sync -f\" in the other nodes, or repeat the run", .hides = "all" },
 };
 /* clang-format on */
 

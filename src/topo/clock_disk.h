@@ -29,10 +29,13 @@ struct gn_clock_disk_fault {
 	bool has_offset;
 };
 
+bool gn_has_real_disk(const struct gn_topology *t, uint32_t node);
+bool gn_any_real_disk(const struct gn_topology *t);
+
 struct gn_planning;
 struct gn_raw_node;
 
-/* Plan the node keys `faults`, `expendable` and `monotonic_offset`. Errors are added to @p->diag. */
+/* Plan the node keys `faults`, `disk`, `expendable` and `monotonic_offset`. Errors are added to @p->diag. */
 void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret);
 
 #endif

@@ -70,7 +70,9 @@ struct gn_program {
 	int stop_signal; /* 0 for that of the container's image, or else SIGTERM */
 	gn_dur stop_timeout;
 	gn_dur monotonic_offset; /* of the node's time namespace; 0 for none */
-	uint8_t prepared;	 /* from the key `faults:`; see gn_node.prepared */
+	enum gn_disk_kind disk;
+	uint64_t disk_size; /* in bytes, of a real disk */
+	uint8_t prepared;   /* from the key `faults:`; see gn_node.prepared */
 };
 
 /* Return whether `environment:` of @program, which may be NULL, defines the variable @name. */

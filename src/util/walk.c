@@ -148,7 +148,7 @@ static bool is_concurrent_change(int code)
 	return code == -ENOENT || code == -ENOTEMPTY || code == -ENOTDIR || code == -EISDIR;
 }
 
-static int empty_once(int dir, const char *name, bool (*keeps)(const void *context, const char *path),
+static int empty_once(int dir, const char *name, bool (*keeps)(const void *context, const struct gn_walk *w),
 		      const void *context)
 {
 	dev_t device = 0;
@@ -162,7 +162,7 @@ static int empty_once(int dir, const char *name, bool (*keeps)(const void *conte
 			device = w.st.st_dev;
 		else if (S_ISDIR(w.st.st_mode) && w.st.st_dev != device)
 			r = -EXDEV;
-		else if (S_ISLNK(w.st.st_mode) || !keeps || !keeps(context, w.path))
+		else if (!keeps || !keeps(context, &w))
 			r = gn_walk_remove(&w);
 		if (r && !is_concurrent_change(r))
 			return r;
@@ -170,7 +170,7 @@ static int empty_once(int dir, const char *name, bool (*keeps)(const void *conte
 	return 0;
 }
 
-int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *context, const char *path),
+int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *context, const struct gn_walk *w),
 		       const void *context)
 {
 	enum { ATTEMPTS = 100 };
@@ -220,7 +220,7 @@ static int copy_entry(const struct gn_walk *w, int *to, bool is_exact)
 	if (!is_dir && !S_ISREG(w->st.st_mode))
 		return is_exact && mknodat(*to, w->name, w->st.st_mode & S_IFMT, 0) ? -errno : 0;
 	GN_CLEANUP(gn_close_p)
-	int out = is_dir && mkdirat(*to, w->name, mode)
+	int out = is_dir && mkdirat(*to, w->name, mode) && errno != EEXIST
 			  ? -1
 			  : openat(*to, w->name, flags | O_NOFOLLOW | O_CLOEXEC, mode);
 

@@ -47,9 +47,9 @@ int gn_walk_open(const struct gn_walk *w);
 /* Delete the current entry, unless it is a directory whose contents are yet to come. Return: 0 or -errno. */
 int gn_walk_remove(const struct gn_walk *w);
 
-/* Delete the contents of the directory @name in @dir, except the paths (as in struct gn_walk) for which
+/* Delete the contents of the directory @name in @dir, except the entries for which
  * @keeps returns true; it may be NULL. Return: 0 or -errno, which is -EXDEV at a mount point. */
-int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *context, const char *path),
+int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *context, const struct gn_walk *w),
 		       const void *context);
 
 /**

@@ -231,11 +231,12 @@ static int collect(struct emulation *e, struct gn_err *err)
 int gn_emulation_poll_machine(struct emulation *e, struct gn_err *err)
 {
 	const gn_time next_fault = gn_live_faults_next(e->faults);
-	int r = gn_network_check(e->net, err);
+	int r = gn_network_check(e->net, err) ?: gn_disks_poll(e->disks, err);
 
 	if (r < 0)
 		return r;
 	reap(e);
+	gn_disks_watch(e->disks, e->net);
 	gn_live_states_follow_processes(e->collector.states);
 	r = gn_clock_disk_poll(e->clock_disk, err);
 	gn_services_record(e->services, e->store);
@@ -335,6 +336,7 @@ int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collecto
 		.nodes = &e->nodes,
 		.cgroups = e->cgroups,
 		.clock_disk = e->clock_disk,
+		.disks = e->disks,
 		.collector = collector,
 		.store = e->store,
 		.dir = e->o->dir,
@@ -407,7 +409,9 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 		r = o->role->run(&e, err);
 	*ret = e.outcome;
 	gn_dependencies_free(e.dependencies);
+	gn_disks_end_faults(e.disks);
 	gn_nodes_stop(&e.nodes, &e.cancel);
+	gn_disks_save(e.disks, NULL); /* the files may explain a failed start */
 	gn_priority_set(0, GN_PRIORITY_NORMAL);
 	if (e.store)
 		gn_store_close(e.store, NULL);
@@ -432,6 +436,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	gn_nodes_done(&e.nodes);
 	gn_containers_destroy();
 	gn_clock_disk_free(e.clock_disk);
+	gn_disks_free(e.disks);
 	gn_triggers_close();
 	gn_event_loop_close(&e.loop);
 	gn_signals_close(&e.signals);

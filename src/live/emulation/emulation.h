@@ -149,6 +149,7 @@ struct emulation {
 	struct gn_clients *clients;
 	struct gn_services *services; /* NULL unless this is an Ethernet topology */
 	struct gn_cgroups *cgroups;
+	struct gn_disks *disks;		  /* NULL if no node has a real disk */
 	struct gn_clock_disk *clock_disk; /* NULL if no node is prepared for clock or disk faults */
 	struct gn_live_capture *capture;  /* NULL without packet capture */
 	struct gn_usage *usage;		  /* NULL if resources are not recorded */

@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "live/checks/checks.h"
+#include "live/disks/disks.h"
 #include "live/emulation/emulation.h"
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
 #include "live/collector/states.h"
+#include "store/gaps.h"
 #include "store/membership/final_state.h"
 #include "util/printable.h"
 
@@ -298,6 +300,7 @@ int gn_emulation_inspect(struct emulation *e, int r, struct gn_err *err)
 	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
 	gn_usage_await_last_sample(e->usage);
 	e->grace_period = ENDED_BY;
+	gn_disks_end_faults(e->disks);
 	const int ended = gn_live_commands_end(e->commands, e->ended, &e->cancel, r == 0 ? err : NULL);
 
 	return r < 0 ? r : ended;
@@ -307,6 +310,7 @@ uint32_t gn_emulation_stop_nodes(struct emulation *e)
 {
 	gn_usage_await_last_sample(e->usage);
 	e->grace_period = ENDED_BY;
+	gn_disks_end_faults(e->disks);
 	const uint32_t frozen = gn_nodes_stop(&e->nodes, &e->cancel);
 	struct gn_err why;
 
@@ -315,7 +319,13 @@ uint32_t gn_emulation_stop_nodes(struct emulation *e)
 	if (gn_shm_save(e->t, e->o->dir, &why) < 0)
 		gn_emulation_record_failure(e, GN_FAILURE_ERROR, why.text);
 	report_frozen(e, frozen);
-	report_programs(e);
+	if (gn_disks_poll(e->disks, NULL) < 0)
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_FAILED_DISK, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "a real disk" });
+	else
+		report_programs(e);
+	if (gn_disks_save(e->disks, &why) < 0)
+		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
 	report_survivors(e);
 	report_environment(e);
 	e->grace_period = WRITTEN_BY;

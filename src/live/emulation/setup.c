@@ -111,6 +111,7 @@ int gn_emulation_poll_starting(struct emulation *e, struct gn_err *err)
 	uint32_t member;
 
 	gn_nodes_count_ready(&e->nodes);
+	gn_disks_watch(e->disks, e->net);
 	gn_emulation_show(e, "starting", e->nodes.ready, e->nodes.total);
 	const int r = gn_emulation_check_startup(e, err);
 
@@ -216,7 +217,9 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 	int r = gn_cgroups_prepare_for(e->cgroups, e->t, err);
 
 	if (r == 0)
-		r = gn_clock_disk_new(e->t, o->dir, &e->nodes, &e->clock_disk, err);
+		r = gn_disks_new(e->t, o->dir, &e->disks, err);
+	if (r == 0)
+		r = gn_clock_disk_new(e->t, o->dir, &e->nodes, e->disks, &e->clock_disk, err);
 	if (r == 0)
 		r = gn_containers_create(e->t, o->dir, &e->cancel, err);
 	if (r == 0)
@@ -229,5 +232,7 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 		r = gn_clock_disk_check_programs(e->clock_disk, err);
 	if (r == 0)
 		r = gn_command_runners_new(e->t, e->net, o->dir, o->dispatcher, &e->cancel, &e->runners, err);
-	return r < 0 ? r : start_clients(e, err);
+	if (r == 0)
+		r = start_clients(e, err);
+	return gn_disks_poll(e->disks, err) ?: r;
 }

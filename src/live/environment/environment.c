@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "live/disks/disks.h"
 #include "live/environment/capacity.h"
 #include "live/net/network.h"
 #include "live/net/services/ospf.h"
@@ -246,7 +247,9 @@ static int try_host(const struct gn_topology *t, enum gn_shaper_kind shaper, boo
 		.shares_page_cache = true,
 		.shares_session = shaper == GN_SHAPER_USER && (rootless || !gn_priority_can_raise()),
 	};
-	return rootless ? rootless_check(t, ret, err) : gn_network_check_kernel(t, shaper, err);
+	const int r = gn_disks_check_kernel(t, ret, err);
+
+	return r < 0 ? r : rootless ? rootless_check(t, ret, err) : gn_network_check_kernel(t, shaper, err);
 }
 
 /* Return: 0, or -Exxx with the obstacle in @err. @ret_reason is set if netem is passed over. */

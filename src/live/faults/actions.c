@@ -2,7 +2,7 @@
 /* Executes one action and records it. In a distributed run, the agents execute and the coordinator records.
  */
 #include "live/faults/clock_disk.h"
-#include "live/faults/injector.h"
+#include "live/faults/files.h"
 #include "live/shaper/shaper.h"
 #include "util/alloc.h"
 
@@ -228,6 +228,8 @@ int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint3
 			? gn_clock_disk_act(c->o.clock_disk, a, i, row->t, &c->futile, err)
 			: 0;
 
+	if (r == 0 && a->what == GN_ACTION_DISK)
+		r = gn_faults_update_space(c, a->targets[i], err);
 	if (r == 0)
 		r = targets_nodes(a) ? gn_faults_act_on_node(c, a, i, row, err)
 				     : gn_faults_act_on_network(c, a, row, err);

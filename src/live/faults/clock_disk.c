@@ -37,6 +37,7 @@ struct active {
 
 struct node {
 	struct gn_clock_disk_settings *settings; /* NULL if the node is not prepared */
+	struct gn_device_state *device;		 /* NULL without a real disk */
 	struct active *faults;			 /* oldest first */
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
@@ -278,7 +279,9 @@ static void record_effect(const struct gn_clock_disk *c, uint32_t node, const st
 						     [GN_DISK_WRITE] = GN_DAMAGE_WRITES_FAILED,
 						     [GN_DISK_SYNC] = GN_DAMAGE_SYNCS_FAILED };
 	const uint64_t failed = count_calls(&f->fault, f->rule->failed) - f->failed;
-	const bool is_unused = count_calls(&f->fault, f->rule->matched) == f->matched;
+	const bool is_filled =
+		c->of[node].device && f->fault.is_full; /* the device does not see what fails */
+	const bool is_unused = !is_filled && count_calls(&f->fault, f->rule->matched) == f->matched;
 	bool has_errors = false;
 
 	for (enum gn_disk_access access = 0; access < GN_DISK_ACCESSES; access++) {
@@ -288,7 +291,8 @@ static void record_effect(const struct gn_clock_disk *c, uint32_t node, const st
 	}
 	const char *why = !is_unused	   ? "by chance, no call failed"
 			  : *f->fault.path ? "the program made no such call on a file that matches \"path\""
-					   : "the program made no such call";
+			  : c->of[node].device ? "nothing was written to the device"
+					       : "the program made no such call";
 
 	if (has_errors ? failed : !is_unused)
 		gn_no_effect_hit(log, f->entry);
@@ -301,6 +305,8 @@ static void record_effect(const struct gn_clock_disk *c, uint32_t node, const st
 /* Return the rule for @path, or else one that is not active, or NULL. */
 static struct gn_disk_rule *find_rule(const struct node *n, const char *path)
 {
+	if (n->device)
+		return &n->device->rule;
 	for (const struct active *f = n->faults; f < n->faults + n->n; f++)
 		if (f->rule && !strcmp(f->fault.path, path))
 			return f->rule;
@@ -357,6 +363,10 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 		f->failed = count_calls(&f->fault, rule->failed);
 		f->t = t;
 		f->entry = gn_no_effect_entry(log, a, a->fault >= c->t->n_actions && !a->choice);
+	}
+	if (n->device) {
+		publish_rule(n, &n->device->rule);
+		return;
 	}
 	for (struct gn_disk_rule *r = s->rules; r < s->rules + GN_DISK_RULES; r++) {
 		publish_rule(n, r);
@@ -519,17 +529,19 @@ static bool has_files(const struct gn_topology *t, uint32_t node)
 }
 
 int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct gn_nodes *nodes,
-		      struct gn_clock_disk **ret, struct gn_err *err)
+		      const struct gn_disks *disks, struct gn_clock_disk **ret, struct gn_err *err)
 {
 	uint32_t first = 0;
 
 	while (first < t->n_nodes && !has_files(t, first))
 		first++;
-	if (first == t->n_nodes)
+	if (first == t->n_nodes && !disks)
 		return 0;
 	struct gn_clock_disk *c = gn_alloc(1, sizeof(*c) + t->n_nodes * sizeof(*c->of));
 
 	*c = (struct gn_clock_disk){ .t = t, .nodes = nodes, .result = dir, .dir = -1 };
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		c->of[v].device = gn_disk_of(disks, v) ? gn_disk_of(disks, v)->state : NULL;
 	const int r = create_all(c);
 
 	if (r < 0) {
@@ -553,11 +565,11 @@ struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c)
 	if (!c)
 		return NULL;
 	for (uint32_t v = 0; v < c->t->n_nodes; v++) {
+		free(c->of[v].faults);
 		if (!has_files(c->t, v))
 			continue;
 		if (c->of[v].settings)
 			munmap(c->of[v].settings, sizeof(*c->of[v].settings));
-		free(c->of[v].faults);
 		GN_CLEANUP(gn_close_p) int dir = open_files(c, v);
 
 		unlinkat(dir, GN_SETTINGS_FILE, 0);

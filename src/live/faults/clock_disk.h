@@ -4,6 +4,7 @@
 #ifndef GN_LIVE_FAULTS_CLOCK_DISK_H
 #define GN_LIVE_FAULTS_CLOCK_DISK_H
 
+#include "live/disks/disks.h"
 #include "live/process/processes.h"
 
 struct gn_clock_disk;
@@ -17,7 +18,7 @@ int gn_clock_disk_check(const struct gn_topology *t, const struct gn_environment
 /* Create the nodes' settings in the result directory @dir, before their programs start. The arguments are
  * borrowed. *@ret stays NULL if no node needs them; all functions but gn_clock_disk_act() accept that. */
 int gn_clock_disk_new(const struct gn_topology *t, const char *dir, const struct gn_nodes *nodes,
-		      struct gn_clock_disk **ret, struct gn_err *err);
+		      const struct gn_disks *disks, struct gn_clock_disk **ret, struct gn_err *err);
 /* Remove the settings, after the nodes' processes have exited. */
 struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c);
 

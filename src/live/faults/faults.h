@@ -25,6 +25,7 @@ struct gn_live_faults_options {
 	struct gn_nodes *nodes;
 	struct gn_cgroups *cgroups;
 	struct gn_clock_disk *clock_disk;
+	const struct gn_disks *disks;
 	struct gn_collector *collector;
 	struct gn_store *store;
 	const char *dir; /* of the result */

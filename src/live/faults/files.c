@@ -9,11 +9,13 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 
+#include "live/disks/disks.h"
 #include "live/faults/clock_disk.h"
 #include "live/faults/programs.h"
 #include "live/node/clock_disk/damage.h"
 #include "live/node/clock_disk/setup.h"
 #include "live/node/container/container.h"
+#include "live/node/shared.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/container.h"
 #include "live/node/shm.h"
@@ -40,7 +42,8 @@ struct task {
 	const struct gn_action *a;
 	uint32_t node;
 	gn_time when; /* CLOCK_REALTIME */
-	int hosts, parent, supervisor, reports;
+	int hosts, parent, supervisor, reports, mounts;
+	const char *emptied; /* the path in the node of the directory that empty_memory() is emptying */
 };
 
 /* ---- in the child ---- */
@@ -111,19 +114,39 @@ static void send_report(void *context, enum gn_damage_kind what, const char *pat
 	dprintf(*(const int *)context, "%d %llu %s%c", (int)what, (unsigned long long)amount, path, '\0');
 }
 
-/* @below is a path in /dev/shm. Deleting a mount point would detach it from the node's commands. */
-static bool survives_in_memory(const void *context, const char *below)
+static bool survives_in_memory(const void *context, const struct gn_walk *w)
 {
 	const struct task *k = context;
-	const struct gn_program *program = k->c->o.topology->nodes[k->node].program;
-	GN_CLEANUP(gn_free_p) char *path = gn_format("/dev/shm%s", below);
-	bool is_mount = gn_is_below(program->directory, path);
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s%s", k->emptied, w->path);
 
-	for (gn_strv writable = program->writable; *writable; writable++)
-		is_mount |= gn_is_below(*writable, path);
-	if (!is_mount)
-		send_report(&(int){ k->reports }, GN_DAMAGE_CREATION_LOST, path, 0);
-	return is_mount;
+	if (gn_is_below(path, GN_PROGRAM_HOME) || gn_has_word(GN_PROGRAM_LOCKS " " GN_API_SOCKET, path) ||
+	    gn_leads_to_mount(k->c->o.topology->nodes[k->node].program, path))
+		return true;
+	send_report(&(int){ k->reports }, GN_DAMAGE_CREATION_LOST, path, 0);
+	return false;
+}
+
+/* Empty the directory @name in @dir, which the node has at @path. A machine keeps it in memory. */
+static void empty_memory(struct task *k, int dir, const char *name, const char *path)
+{
+	k->emptied = path;
+	if (!gn_container_of(k->c->o.topology, k->node) &&
+	    gn_empty_directory(dir, name, survives_in_memory, k) < 0)
+		send_report(&k->reports, GN_DAMAGE_UNREACHABLE, path, 0);
+}
+
+/* The supervisor exits after all other processes of its namespace. */
+static int await_power_loss(const struct task *k, int netns, struct gn_err *err)
+{
+	const struct gn_device *device = gn_disk_of(k->c->o.disks, k->node);
+	GN_CLEANUP(gn_close_p) int file GN_UNUSED = device ? device->file : -1;
+	const int r = gn_die_with_parent_fd(k->parent, err);
+
+	if (r == 0 && k->supervisor >= 0)
+		gn_wait_for(k->supervisor, POLLIN, GN_NEVER);
+	return r < 0 || !device || k->a->what != GN_ACTION_POWER_OFF
+		       ? r
+		       : gn_disk_recover(k->c->o.disks, k->node, netns, k->mounts, err);
 }
 
 static int damage(struct task *k, struct gn_err *err)
@@ -133,19 +156,18 @@ static int damage(struct task *k, struct gn_err *err)
 	const struct gn_enter e = { .netns = gn_network_netns(k->c->o.network, k->node),
 				    .node = n->name,
 				    .hosts = k->hosts };
-	struct gn_damage d = { .report = send_report, .context = &k->reports };
+	struct gn_damage d = { .report = send_report, .context = &k->reports, .syncs = n->program->disk };
 	struct gn_program_user user = { 0 };
 	GN_CLEANUP(gn_close_p) int shm = dup(gn_shm_top());
 	struct rlimit files;
-	int dir, r = gn_sandbox_enter(t, k->node, &e, k->c->o.dir, &user, &dir, err);
+	int dir = -1, r = await_power_loss(k, e.netns, err);
 
+	r = r ?: gn_sandbox_enter(t, k->node, &e, k->c->o.dir, &user, &dir, err);
 	r = r ?: gn_program_switch_user(&user, err) ?: gn_die_with_parent_fd(k->parent, err);
 	if (r < 0)
 		return r;
 	if (!getrlimit(RLIMIT_NOFILE, &files))
 		setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
-	if (k->supervisor >= 0) /* it exits after all other processes of its namespace */
-		gn_wait_for(k->supervisor, POLLIN, GN_NEVER);
 	gn_container_hold_root();
 	d.root = gn_container_open("/", O_PATH | O_CLOEXEC);
 	if (d.root < 0)
@@ -155,13 +177,14 @@ static int damage(struct task *k, struct gn_err *err)
 	/* Not by the time of the action, which varies between runs if it follows a command. */
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
 		     gn_rand_generation_index(k->node, k->a->entry));
-	if (k->a->what == GN_ACTION_POWER_OFF && !n->program->container &&
-	    gn_empty_directory(shm, n->name, survives_in_memory, k) < 0)
-		send_report(&k->reports, GN_DAMAGE_UNREACHABLE, "/dev/shm", 0);
-	if (k->a->what == GN_ACTION_POWER_OFF)
-		return gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
-	return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,
-			  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began), err);
+	if (k->a->what != GN_ACTION_POWER_OFF)
+		return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,
+				  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began),
+				  err);
+	r = n->program->disk ? 0 : gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
+	empty_memory(k, shm, n->name, "/dev/shm");
+	empty_memory(k, dir, "run", "/run");
+	return r;
 }
 
 /* ---- in the main process ---- */
@@ -173,10 +196,13 @@ static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 	GN_CLEANUP(gn_close_p) int parent = pidfd_open(getpid(), 0);
 	GN_CLEANUP(gn_close_p) int reports = memfd_create("damage", MFD_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int hosts = -1;
+	const struct gn_device *device = gn_disk_of(c->o.disks, node);
+	GN_CLEANUP(gn_close_p)
+	int mounts = device ? gn_nodes_program_mntns(c->o.nodes, c->o.topology->nodes[node].name) : -1;
 	const int r = parent < 0 || reports < 0
 			      ? gn_fail(err, -errno, "cannot prepare the damage of its files: %m")
 			      : gn_hosts_open(c->o.topology, &hosts, err);
-	struct task k = { c, a, node, gn_wall_now(), hosts, parent, supervisor, reports };
+	struct task k = { c, a, node, gn_wall_now(), hosts, parent, supervisor, reports, mounts, NULL };
 
 	if (r < 0)
 		return r;
@@ -187,10 +213,12 @@ static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 		.clone_flags = CLONE_NEWPID,
 		.block_signals = true,
 		.stdio = GN_STDIO_ALL_NULL,
-		.keep = GN_FDS(0, 1, 2, hosts, parent, supervisor, reports,
-			       gn_network_netns(c->o.network, node), GN_SHM_FDS),
+		.keep = GN_FDS(0, 1, 2, hosts, parent, supervisor, reports, mounts,
+			       device ? device->file : -1, gn_network_netns(c->o.network, node), GN_SHM_FDS),
 		.ret_pidfd = &j->pidfd,
 	};
+
+	gn_disk_exempt(c->o.disks, node, true);
 	const pid_t pid = gn_spawn(&o, err);
 
 	if (pid == 0) {
@@ -243,11 +271,22 @@ static void examine_rollback(struct gn_live_faults *c, uint32_t node, unsigned w
 		record_gap(c, node, GN_GAP_REPEATED_SYNC, "the power loss");
 }
 
+static void examine_real_disk(struct gn_live_faults *c, uint32_t node, const struct gn_device *device)
+{
+	const int64_t t = c->file_jobs[node].t;
+
+	gn_store_damage(c->o.store, t, node, GN_DAMAGE_BLOCKS_LOST, "",
+			atomic_exchange(&device->state->lost, 0));
+	if (gn_disk_was_saved(c->o.disks, node, c->o.start + (gn_time)t))
+		record_gap(c, node, GN_GAP_FOREIGN_SYNC, "the power loss");
+}
+
 /* Store the reports of the job of @node, and set the outcome or the note of @row from the last one. Return: 0
  * or -Exxx. */
 static int collect(struct gn_live_faults *c, uint32_t node, struct action_result *row, struct gn_err *err)
 {
 	struct gn_file_job *j = &c->file_jobs[node];
+	const struct gn_device *device = gn_disk_of(c->o.disks, node);
 	GN_CLEANUP(gn_fclose_p) FILE *f = fdopen(j->reports, "r");
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	unsigned long long amount;
@@ -256,6 +295,9 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 
 	gn_wait_for(j->pidfd, POLLIN, gn_now() + JOB_TIMEOUT);
 	end_job(j);
+	gn_disk_exempt(c->o.disks, node, false);
+	if (!row && device)
+		examine_real_disk(c, node, device);
 	if (!f)
 		return gn_fail(err, -EIO, "cannot read what was done to its files: too many open files");
 	rewind(f);
@@ -266,7 +308,7 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 		gn_make_printable(path);
 		if (!row)
 			examine_rollback(c, node, what, path);
-		if (what == END && !n && !row)
+		if (what == END && !n && !row && !device)
 			gn_store_damage(c->o.store, j->t, node, GN_DAMAGE_NOTHING_LOST, "", 0);
 		if (what == END)
 			return *path ? gn_fail(err, -EIO, "%s", path) : 0;
@@ -289,7 +331,10 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 {
 	if (!c->o.topology->nodes[node].program)
 		return 0;
-	if (!a->loses) {
+	if (gn_disk_of(c->o.disks, node)) {
+		gn_disk_of(c->o.disks, node)->state->loses = a->loses ?: GN_LOSE_WRITES;
+		gn_faults_examine_spared(c, a, node, GN_GAP_FILE_OFF_DISK);
+	} else if (!a->loses) {
 		gn_store_damage(c->o.store, elapsed(c), node, GN_DAMAGE_ALL_KEPT, "", 0);
 		return 0;
 	}
@@ -302,9 +347,21 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 	return r;
 }
 
+static bool has_job(const struct gn_live_faults *c, uint32_t node)
+{
+	return c->file_jobs && c->file_jobs[node].pid;
+}
+
+int gn_faults_update_space(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
+{
+	return has_job(c, node) ? 0 : gn_disk_update_space(c->o.disks, node, err);
+}
+
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
-	return c->file_jobs && c->file_jobs[node].pid ? collect(c, node, NULL, err) : 0;
+	if (!has_job(c, node))
+		return 0;
+	return collect(c, node, NULL, err) ?: gn_disk_update_space(c->o.disks, node, err);
 }
 
 int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,

@@ -12,6 +12,9 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 /* Wait for the rollback of @node, if it has one, and record what was lost. */
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
 
+/* Fill or free the real disk of @node, if it has one, now or after its recovery from a power loss. */
+int gn_faults_update_space(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
+
 /* Execute a `flip-bit` or a `truncate`. */
 int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 		      struct action_result *row, struct gn_err *err);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <string.h>
 
+#include "live/disks/disks.h"
 #include "live/faults/clock_disk.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
@@ -35,7 +36,9 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 
 	if (!c->o.nodes->processes[node].type) /* power-on also applies to a node without a process */
 		return 0;
+	gn_disk_exempt(c->o.disks, node, true);
 	gn_nodes_finish(c->o.nodes, node);
+	gn_disk_exempt(c->o.disks, node, false);
 	gn_faults_prepare_start(c, a, node);
 	gn_faults_expect_crash(c, a, node);
 	if (c->runner)

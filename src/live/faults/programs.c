@@ -114,7 +114,7 @@ void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a
 	if (!slice)
 		return;
 	if (a->wipes) {
-		gn_faults_examine_wipe(c, a, node);
+		gn_faults_examine_spared(c, a, node, GN_GAP_UNWIPED_FILE);
 		atomic_store(&slice->orders.wipe, 1);
 		gn_clock_disk_keep_files(c->o.clock_disk, node);
 	}

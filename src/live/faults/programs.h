@@ -4,6 +4,7 @@
 #define GN_LIVE_FAULTS_PROGRAMS_H
 
 #include "live/faults/faults.h"
+#include "store/gaps.h"
 
 /* Send @signal to the processes of @node that match @pattern, or to its program if @pattern is NULL. Return:
  * the number of receivers, or -ESRCH if the program does not run. */
@@ -43,7 +44,8 @@ bool gn_faults_await_crash(const struct gn_live_faults *c);
 /* After the run, return 0, or -ECHILD with a message if an expected crash of @node did not happen. */
 int gn_faults_check_crashed(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
 
-/* Record a gap if the wipe @a spares a file that only @node has written. */
-void gn_faults_examine_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node);
+/* Record a gap of this @kind if the wipe or the power loss @a spares a file that @node has written. */
+void gn_faults_examine_spared(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			      enum gn_gap_kind kind);
 
 #endif

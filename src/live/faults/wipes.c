@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A wipe never deletes the machine's files. A node that keeps its data there would seem to recover from the
- * loss of its disk, so such a file is a gap. A directory that several nodes share may hold their backups, and
- * counts only with the subdirectories that have the name of the node.
+ * Neither a wipe nor the power loss of a real disk touches the machine's files. A node that keeps its data
+ * there would seem to recover from the fault, so such a file is a gap. A directory that several nodes share
+ * may hold their backups, and counts only with the subdirectories that have the name of the node.
  */
 #include <fcntl.h>
 #include <string.h>
 
 #include "live/faults/injector.h"
 #include "live/faults/programs.h"
+#include "live/node/container/container.h"
 #include "topo/container.h"
 #include "util/printable.h"
 #include "util/walk.h"
@@ -62,19 +63,34 @@ static bool has_own_file(const struct gn_live_faults *c, uint32_t node, const ch
 	return false;
 }
 
-void gn_faults_examine_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+static void examine(struct gn_live_faults *c, struct gn_gap gap, const char *top)
 {
-	const struct gn_node *n = &c->o.topology->nodes[node];
-	const char *top;
-	uint32_t i = 0;
-
-	while ((top = machine_path(n->program, i)) && !has_own_file(c, node, top))
-		i++;
-	if (!top)
-		return;
-	GN_CLEANUP(gn_free_p) char *subject = gn_format("the data of %s in %s", n->name, top);
+	GN_CLEANUP(gn_free_p)
+	char *subject = gn_format("the data of %s in %s", c->o.topology->nodes[gap.node].name, top);
 
 	gn_make_printable(subject);
-	gn_store_gap(c->o.store,
-		     (struct gn_gap){ GN_GAP_UNWIPED_FILE, elapsed(c), node, subject, .entry = a->entry });
+	gap.subject = subject;
+	if (has_own_file(c, gap.node, top))
+		gn_store_gap(c->o.store, gap);
+}
+
+void gn_faults_examine_spared(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			      enum gn_gap_kind kind)
+{
+	const struct gn_topology *t = c->o.topology;
+	const struct gn_container *container = kind == GN_GAP_FILE_OFF_DISK ? gn_container_of(t, node) : NULL;
+	const struct gn_gap gap = { kind, elapsed(c), node, .entry = container ? 0 : a->entry };
+	const char *top;
+
+	for (uint32_t i = 0; (top = machine_path(t->nodes[node].program, i)); i++)
+		examine(c, gap, top);
+	for (uint32_t i = 0; container && i < container->n_volumes; i++) {
+		const struct gn_volume *v = &container->volumes[i];
+
+		if (v->read_only || !gn_volume_is_shared(t, node, v))
+			continue;
+		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/volumes/%s", c->o.dir, v->source);
+
+		examine(c, gap, path);
+	}
 }

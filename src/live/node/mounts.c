@@ -7,12 +7,15 @@
 #include <limits.h>
 #include <linux/capability.h>
 #include <pwd.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "live/node/clock_disk/settings.h"
 #include "live/node/enter.h"
+#include "live/node/shared.h"
 #include "live/node/shm.h"
 #include "store/tree.h"
 #include "util/mount.h"
@@ -67,8 +70,8 @@ static int write_new(int dir, const char *name, const char *text, size_t n, mode
 }
 
 /* Write a file into a private directory of the node, as the program's user. An existing file is kept, so
- * that the program's changes survive a restart. */
-static int write_private(int dir, const char *rest, const char *text, size_t n,
+ * that the program's changes survive a restart. On a real disk, a power loss must not truncate it. */
+static int write_private(int dir, const char *rest, const char *text, size_t n, bool syncs,
 			 const struct gn_program_user *u)
 {
 	GN_CLEANUP(gn_free_p) char *part = gn_strdup(rest);
@@ -80,7 +83,11 @@ static int write_private(int dir, const char *rest, const char *text, size_t n,
 		*slash = '/';
 	}
 	const int r = write_new(dir, rest, text, n, 0600);
+	GN_CLEANUP(gn_close_p)
+	int written = r == 0 && syncs ? gn_root_open(dir, rest, O_RDONLY | O_NONBLOCK) : -1;
 
+	if (written >= 0)
+		fsync(written);
 	gn_restore_root();
 	return r == -EEXIST ? 0 : r;
 }
@@ -195,6 +202,37 @@ static const struct private_dir {
 	{ "var-log", "/var/log", 0755 },  { GN_SHM_IN_RESULT, "/dev/shm", 01777 },
 };
 
+/* The directories of a real disk, which cover the private ones. */
+static const struct private_dir disk_dirs[] = {
+	{ "tmp", "/tmp", 01777 },
+	{ "var-tmp", "/var/tmp", 01777 },
+	{ "var-lib", "/var/lib", 0755 },
+	{ "var-log", "/var/log", 0755 },
+	{ "run/home", GN_PROGRAM_HOME, 0755 },
+};
+
+/* Detached mounts, cloned while the whole host file system is still visible. */
+struct mounts {
+	int dir, start, self;
+	int private_dirs[GN_ARRAY_LEN(private_dirs)], disk_dirs[GN_ARRAY_LEN(disk_dirs)];
+	size_t n_disk_dirs; /* 0 without a real disk */
+	int *writable;	    /* one per entry of the program's `writable:` */
+	struct gn_program_files files;
+};
+
+/* Return the mount of the real disk that contains @path, or -1. @ret_rest receives the rest of @path. */
+static int disk_tree_of(const struct mounts *m, const char *path, const char **ret_rest)
+{
+	for (size_t i = 0; i < m->n_disk_dirs; i++) {
+		if (!gn_is_below(path, disk_dirs[i].at))
+			continue;
+		path += strlen(disk_dirs[i].at);
+		*ret_rest = path + (*path == '/');
+		return m->disk_dirs[i];
+	}
+	return -1;
+}
+
 /* Return the private directory that contains @path, or NULL. @ret_rest receives the rest of @path. */
 static const struct private_dir *private_dir_of(const char *path, const char **ret_rest)
 {
@@ -210,13 +248,14 @@ static const struct private_dir *private_dir_of(const char *path, const char **r
 }
 
 /* Prepare the node's file number @i. Return: 0, or a negative errno with a message in @err. */
-static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir, const int *private_trees,
-			uint32_t i, const struct gn_program_user *u, struct overlays *overlays, int *ret,
-			struct gn_err *err)
+static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir,
+			const struct mounts *mounts, uint32_t i, const struct gn_program_user *u,
+			struct overlays *overlays, int *ret, struct gn_err *err)
 {
 	const struct gn_named_text *file = &gn_exec_settings(t, node)->files[i];
 	const char *rest;
 	const struct private_dir *private_dir = private_dir_of(file->name, &rest);
+	const int on_disk = disk_tree_of(mounts, file->name, &rest);
 	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/file-%u", dir, i + 1);
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	size_t n;
@@ -226,7 +265,8 @@ static int prepare_file(const struct gn_topology *t, uint32_t node, const char *
 		return gn_fail(err, r, "cannot read %s: %s (the program runs as user %u)", file->text,
 			       strerror(-r), u->uid);
 	if (private_dir)
-		r = write_private(private_trees[private_dir - private_dirs], rest, text, n, u);
+		r = write_private(on_disk < 0 ? mounts->private_dirs[private_dir - private_dirs] : on_disk,
+				  rest, text, n, on_disk >= 0, u);
 	else if (lstat(file->name, &(struct stat){ 0 }) < 0) /* a mount can cover even a dangling link */
 		r = make_mount_point(file->name, own, u, overlays);
 	if (r == 0 && !private_dir)
@@ -282,7 +322,7 @@ static int prepare_accounts(const char *dir, const struct gn_program_user *u, st
 /* Create the node's own copies of the files that the topology lists under `files:`, in the node's
  * directory @dir. Call this function while the whole host file system is still visible. */
 static int program_files_prepare(const struct gn_topology *t, uint32_t node, const char *dir,
-				 const int *private_trees, const struct gn_program_user *u,
+				 const struct mounts *mounts, const struct gn_program_user *u,
 				 struct gn_program_files *ret, struct gn_err *err)
 {
 	const uint32_t n = gn_exec_settings(t, node)->n_files;
@@ -295,7 +335,7 @@ static int program_files_prepare(const struct gn_topology *t, uint32_t node, con
 
 	for (uint32_t i = 0; r == 0 && i < n; i++) {
 		ret->trees[i] = -1;
-		r = prepare_file(t, node, dir, private_trees, i, u, &overlays, &ret->trees[i], err);
+		r = prepare_file(t, node, dir, mounts, i, u, &overlays, &ret->trees[i], err);
 	}
 	if (r == 0)
 		r = prepare_accounts(dir, u, ret, err);
@@ -488,7 +528,27 @@ const char *gn_private_dir(size_t i, const char **ret_at)
 	return private_dirs[i].name;
 }
 
+const char *gn_disk_dir(size_t i, const char **ret_at)
+{
+	if (i >= GN_ARRAY_LEN(disk_dirs))
+		return NULL;
+	*ret_at = disk_dirs[i].at;
+	return disk_dirs[i].name;
+}
+
 /* ---- mounts ---- */
+
+/* A mount point is at the real path, such as /run/x for /var/run/x. */
+bool gn_leads_to_mount(const struct gn_program *program, const char *path)
+{
+	char real[PATH_MAX];
+
+	for (gn_strv writable = program->writable; *writable; writable++)
+		if (gn_is_below(realpath(*writable, real) ?: *writable, path))
+			return true;
+	return gn_is_below(program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
+	       gn_is_below(GN_CLOCK_DISK_DIR, path) || (program->disk && !strcmp(path, GN_PROGRAM_HOME));
+}
 
 /* If the topology file is directly in a directory like /tmp, commands keep their private /tmp and see the
  * host's at /run/folder. */
@@ -511,13 +571,36 @@ static int make_dir(int at, const char *path, mode_t mode, const struct gn_progr
 	return fchmod(fd, mode) < 0 ? -errno : 0;
 }
 
-/* Detached mounts, cloned while the whole host file system is still visible. */
-struct mounts {
-	int dir, start, self;
-	int private_dirs[GN_ARRAY_LEN(private_dirs)];
-	int *writable; /* one per entry of the program's `writable:` */
-	struct gn_program_files files;
-};
+/* The directories are created again if a power loss has undone that. Return: 0 or -errno. */
+static int clone_disk_dirs(const char *node, const struct gn_program_user *u, struct mounts *ret)
+{
+	GN_CLEANUP(gn_close_p) int top = gn_shm_open_disk(node);
+
+	for (const struct private_dir *d = disk_dirs; d < disk_dirs + GN_ARRAY_LEN(disk_dirs); d++) {
+		GN_CLEANUP(gn_free_p)
+		char *path = gn_format("/proc/self/fd/%d/nodes/%s/%s", top, node, d->name);
+		const char *on_disk = strstr(path, "nodes/");
+
+		make_parent_dirs(path, u);
+		const int tree = make_dir(top, on_disk, d->mode, u) ?: gn_shm_clone(top, on_disk);
+
+		if (tree < 0)
+			return tree;
+		ret->disk_dirs[ret->n_disk_dirs++] = tree;
+	}
+	return 0;
+}
+
+static int mount_disk_dirs(const struct mounts *m, const struct gn_program_user *u)
+{
+	int r = 0;
+
+	if (m->n_disk_dirs)
+		make_parent_dirs(GN_PROGRAM_HOME "/", u);
+	for (size_t i = 0; r == 0 && i < m->n_disk_dirs; i++)
+		r = access(disk_dirs[i].at, F_OK) ? 0 : gn_mount_attach(m->disk_dirs[i], disk_dirs[i].at);
+	return r;
+}
 
 /* If a private directory hides the program's working directory, mount the latter again, read-only. */
 static int restore_work_dir(int tree, const char *path, const struct gn_program_user *u)
@@ -565,6 +648,9 @@ static int mount_private_dirs(const struct mounts *t, const char *dir, const str
 			return gn_fail(err, r, "cannot mount the node's private %s: %s", private_dirs[i].at,
 				       strerror(-r));
 	}
+	r = mount_disk_dirs(t, u);
+	if (r < 0)
+		return gn_fail(err, r, "cannot mount the node's disk: %s", strerror(-r));
 	r = mount_self(t->self, u, err);
 	if (r < 0)
 		return r;
@@ -632,12 +718,17 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 		r = make_dir(AT_FDCWD, own, private_dirs[i].mode, u);
 		if (r == 0 && is_shm)
 			r = make_dir(gn_shm_top(), name, private_dirs[i].mode, u);
-		ret->private_dirs[i] = r < 0 ? r : is_shm ? gn_shm_clone(name) : gn_mount_clone(own);
+		ret->private_dirs[i] = r < 0	? r
+				       : is_shm ? gn_shm_clone(gn_shm_top(), name)
+						: gn_mount_clone(own);
 		if (ret->private_dirs[i] < 0)
 			return gn_fail(err, ret->private_dirs[i],
 				       "cannot set up the node's private directory %s/%s: %s", dir,
 				       private_dirs[i].name, strerror(-ret->private_dirs[i]));
 	}
+	r = program->disk ? clone_disk_dirs(name, u, ret) : 0;
+	if (r < 0)
+		return gn_fail(err, r, "cannot set up the directories on the node's disk: %s", strerror(-r));
 	ret->writable = gn_alloc(count(program->writable) + 1, sizeof(*ret->writable));
 	for (size_t i = 0; program->writable[i]; i++) {
 		ret->writable[i] = gn_mount_clone(program->writable[i]);
@@ -645,7 +736,7 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 			return gn_fail(err, ret->writable[i], "cannot bind-mount the writable path %s: %s",
 				       program->writable[i], strerror(-ret->writable[i]));
 	}
-	return program_files_prepare(t, node, dir, ret->private_dirs, u, &ret->files, err);
+	return program_files_prepare(t, node, dir, ret, u, &ret->files, err);
 }
 
 /* The detached mounts are closed with all other descriptors when the program starts. */
@@ -679,4 +770,26 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 		r = gn_fail(err, -errno, "cannot mount /proc in the node: %m");
 	*ret = mounts.dir;
 	return r;
+}
+
+/* A node that can lose power on a real disk has no `writable` paths. */
+int gn_node_mounts_replace_disk(const struct gn_topology *t, uint32_t node, int namespace, struct gn_err *err)
+{
+	const struct gn_node *n = &t->nodes[node];
+	const char *dir = n->program->directory, *rest;
+	struct gn_program_user u = { 0 };
+	struct mounts m = { .start = gn_mount_clone(dir) };
+	int r = gn_program_user(n->program, gn_runner_of(t, node), &u, err)
+			?: clone_disk_dirs(n->name, &u, &m);
+
+	if (r == 0 && setns(namespace, CLONE_NEWNS) < 0)
+		r = -errno;
+	for (size_t i = 0; r == 0 && i < m.n_disk_dirs; i++)
+		for (int mounts = strcmp(dir, disk_dirs[i].at) ? 1 : 2; mounts--;)
+			umount2(disk_dirs[i].at, MNT_DETACH | UMOUNT_NOFOLLOW);
+	if (r == 0)
+		r = mount_disk_dirs(&m, &u);
+	if (r == 0 && disk_tree_of(&m, dir, &rest) >= 0)
+		r = restore_work_dir(m.start, dir, &u);
+	return r < 0 ? gn_fail(err, r, "cannot mount its disk again: %s", strerror(-r)) : 0;
 }

@@ -20,6 +20,8 @@ struct gn_program_user {
 
 /* Directory in a node that holds the gossipnet executable, for `gossipnet app`. */
 #define GN_PROGRAM_OWN_BIN "/run/bin"
+#define GN_PROGRAM_HOME	   "/run/home" /* the only part of /run that survives a power loss */
+#define GN_PROGRAM_LOCKS   "/run/lock" /* the target of /var/lock */
 
 /* Return the user who started gossipnet, or who invoked sudo. */
 struct gn_program_user gn_invoking_user(void);
@@ -43,6 +45,13 @@ int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_e
  * @ret_at receives its path in the node. */
 const char *gn_private_dir(size_t i, const char **ret_at);
 
+/* Likewise for the directories that a real disk has. */
+const char *gn_disk_dir(size_t i, const char **ret_at);
+
+/* Return whether @path is a mount point in the node of @program, or a directory above one. Deleting it would
+ * detach that mount from the node's commands, which outlive the program. */
+bool gn_leads_to_mount(const struct gn_program *program, const char *path);
+
 /* Return the working directory of a node's program and commands, as a path inside the node. */
 const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
 
@@ -65,6 +74,10 @@ void gn_node_mounts_find_links(void);
  */
 int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char *dir,
 			 const struct gn_program_user *u, int hosts, int *ret, struct gn_err *err);
+
+/* Enter the mount namespace @namespace of @node for good, and give it the present mount of the real disk. */
+int gn_node_mounts_replace_disk(const struct gn_topology *t, uint32_t node, int namespace,
+				struct gn_err *err);
 
 /* Read @path as user @u and expand the variables of @node. The caller frees @ret. Return: 0 or -errno. */
 int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,

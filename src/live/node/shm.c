@@ -34,6 +34,8 @@ static int receive_opened(int socket, int *ret)
 
 int gn_shm_create(struct gn_err *err)
 {
+	if (shm.top >= 0)
+		return 0;
 	GN_CLEANUP(gn_close_p) int socket = -1;
 	const struct gn_spawn_options o = { .name = "the process that creates the nodes' /dev/shm",
 					    .clone_flags = CLONE_NEWNS,
@@ -94,8 +96,15 @@ int gn_shm_namespace(void)
 	return shm.namespace;
 }
 
+int gn_shm_open_disk(const char *node)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format(GN_DISK_MOUNT_POINT, node);
+
+	return gn_root_open(shm.top, path, O_RDONLY | O_DIRECTORY);
+}
+
 /* A process can clone only the mounts of its own namespace. setns() resets the root and working directory. */
-int gn_shm_clone(const char *node)
+int gn_shm_clone(int dir, const char *path)
 {
 	GN_CLEANUP(gn_close_p) int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int cwd = open(".", O_PATH | O_CLOEXEC);
@@ -103,7 +112,7 @@ int gn_shm_clone(const char *node)
 
 	if (root < 0 || setns(shm.namespace, CLONE_NEWNS) < 0)
 		return -errno;
-	GN_CLEANUP(gn_close_p) int tree = fchdir(shm.top) < 0 ? -errno : gn_mount_clone(node);
+	GN_CLEANUP(gn_close_p) int tree = fchdir(dir) < 0 ? -errno : gn_mount_clone(path);
 
 	if (setns(home, CLONE_NEWNS) < 0 || fchdir(root) < 0 || chroot(".") < 0 ||
 	    (cwd >= 0 && fchdir(cwd) < 0))

@@ -3,7 +3,7 @@
  * The /dev/shm of the nodes that run no container. It is a tmpfs, as on a machine: InnoDB, for example, takes
  * a file on the device of /dev/shm for persistent memory. One tmpfs has a directory for each node. It is
  * mounted in a mount namespace that the main process holds, so it outlives a node's processes but not the
- * run.
+ * run. That namespace also holds the real disks.
  */
 #ifndef GN_LIVE_NODE_SHM_H
 #define GN_LIVE_NODE_SHM_H
@@ -13,8 +13,11 @@
 /* The subdirectory of a node's directory that receives the files at the end. */
 #define GN_SHM_IN_RESULT "shm"
 
-/* Create the file system in the main process, which has one at a time. Call gn_shm_close() even after a
- * failure. */
+/* The format of the path of a node's real disk in gn_shm_top(). No node name starts with a dot. */
+#define GN_DISK_MOUNT_POINT ".%s"
+
+/* Create the file system in the main process, unless that has one. Call gn_shm_close() even after a failure.
+ */
 int gn_shm_create(struct gn_err *err);
 
 /* Copy the nodes' files to the result directory @result. This does nothing without gn_shm_create(). */
@@ -28,8 +31,11 @@ int gn_shm_namespace(void);
 #define GN_SHM_FDS gn_shm_top(), gn_shm_namespace()
 void gn_shm_close(void);
 
-/* Clone the existing subdirectory @node. The caller must have a mount namespace of its own. Return: a
- * detached mount or -errno. */
-int gn_shm_clone(const char *node);
+/* Open the top directory of the real disk of @node. Return: a descriptor or -errno. */
+int gn_shm_open_disk(const char *node);
+
+/* Clone the directory @path in @dir, which is gn_shm_top() or on a real disk. The caller must have a mount
+ * namespace of its own. Return: a detached mount or -errno. */
+int gn_shm_clone(int dir, const char *path);
 
 #endif

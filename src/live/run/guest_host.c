@@ -17,6 +17,7 @@
 #include "store/store.h"
 #include "topo/check.h"
 #include "topo/client.h"
+#include "topo/clock_disk.h"
 #include "topo/ethernet.h"
 #include "topo/load/load.h"
 #include "util/loop.h"
@@ -217,12 +218,16 @@ static uint64_t own_memory(const struct gn_topology *t)
 								   : 0);
 }
 
-/* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. */
+/* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. The
+ * same goes for a real disk, whose dirty pages the kernel writes early if memory is scarce. */
 static uint32_t programs_of(const struct gn_topology *t)
 {
-	enum { FOR_COMMANDS = 8 };
+	enum { FOR_COMMANDS = 8, FOR_DISK = 16 };
+	uint32_t disks = 0;
 
-	return t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		disks += gn_has_real_disk(t, v);
+	return disks * FOR_DISK + t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
 	       (t->n_commands ? FOR_COMMANDS : 0) + gn_client_instances(t);
 }
 

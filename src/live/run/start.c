@@ -41,7 +41,7 @@ static int check_packages(const struct gn_topology *t, struct gn_err *err)
 int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char *shaper,
 		    struct gn_environment *ret, struct gn_err *err)
 {
-	int r = check_packages(t, err);
+	int r = check_packages(t, err) ?: gn_disks_check(t, err);
 
 	gn_cgroups_remove_abandoned();
 	if (r == 0)

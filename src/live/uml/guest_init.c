@@ -17,6 +17,7 @@
 #include "live/net/firewall.h"
 #include "live/net/rstp.h"
 #include "live/netlink/namespace.h"
+#include "topo/clock_disk.h"
 #include "topo/ethernet.h"
 #include "util/library.h"
 #include "util/reaper.h"
@@ -110,6 +111,7 @@ int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
 		{ gn_firewall_has_nat(t), "iptable_nat xt_addrtype xt_nat xt_MASQUERADE xt_tcpudp" },
 		{ gn_firewall_has_drops(t), "iptable_raw ip6table_raw xt_tcpudp" },
 		{ gn_rstp_any_uses_ovs(t), "macvlan tun" },
+		{ gn_any_real_disk(t), "loop fuse" },
 	};
 	int r = 0;
 
@@ -117,6 +119,10 @@ int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
 		if (groups[i].needed)
 			r = gn_run_in_child(load_modules, groups[i].names, err);
 	offer_congestion_control(t);
+	if (gn_any_real_disk(t)) { /* Linux's defaults, in place of the early write-back of raise_limits() */
+		gn_sysctl_write("/proc/sys/vm/dirty_expire_centisecs", "3000");
+		gn_sysctl_write("/proc/sys/vm/dirty_writeback_centisecs", "500");
+	}
 	return r;
 }
 

@@ -201,7 +201,8 @@ static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 					 n->start.at,	   n->restart.at,	   n->stop.at,
 					 n->expect.at,	   n->speaks.at,	   n->state.at,
 					 n->faults.at,	   n->monotonic_offset.at, n->healthcheck.at,
-					 n->depends_on.at, n->max_restarts.at,	   n->expendable.at };
+					 n->depends_on.at, n->max_restarts.at,	   n->expendable.at,
+					 n->disk.at,	   n->disk_size.at };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])

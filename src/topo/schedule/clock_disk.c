@@ -114,6 +114,36 @@ static void plan_expendable(struct gn_planning *p, const struct gn_field *writte
 	ret->expendable = paths;
 }
 
+bool gn_has_real_disk(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes && t->nodes[node].program && t->nodes[node].program->disk;
+}
+
+bool gn_any_real_disk(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (gn_has_real_disk(t, v))
+			return true;
+	return false;
+}
+
+/* A real disk is always ready for its faults. */
+static void plan_disk(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret)
+{
+	enum { XFS_MIN = 300 << 20 };
+
+	ret->disk = (enum gn_disk_kind)n->disk.number;
+	ret->disk_size = n->disk_size.number;
+	if (ret->disk)
+		ret->prepared &= GN_PREPARED_CLOCK | GN_PREPARED_PRELOAD;
+	if (n->disk_size.at && !n->disk.bad && !ret->disk)
+		gn_diag_error(p->diag, n->disk_size.at->key_loc,
+			      "only a real disk has a size; add \"disk: ext4\"");
+	if (n->disk_size.at && ret->disk == GN_DISK_XFS && ret->disk_size < XFS_MIN)
+		gn_diag_error(p->diag, n->disk_size.at->loc,
+			      "XFS needs at least 300m; raise the size, or use ext4");
+}
+
 void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret)
 {
 	const struct gn_field *faults = n->faults.items, *shift = &n->monotonic_offset;
@@ -137,6 +167,7 @@ void gn_planning_clock_disk(struct gn_planning *p, const struct gn_raw_node *n, 
 			"monotonic_offset must be a time from 0s to 3650d, such as 90m or 49d, not \"%s\"",
 			shift->text);
 	ret->monotonic_offset = (gn_dur)offset;
+	plan_disk(p, n, ret);
 	plan_expendable(p, &n->expendable, ret);
 }
 
@@ -234,6 +265,20 @@ static void read_disk(struct gn_schedule *s, struct gn_clock_disk_fault *ret)
 	}
 }
 
+static bool fits_real_disk(struct gn_schedule *s, const struct gn_action *a, unsigned needed, uint32_t node)
+{
+	const char *obstacle =
+		needed & GN_PREPARED_READS ? "whose reads the page cache answers; remove this fault"
+		: a->clock_disk && *a->clock_disk->path ? "whose device knows no files; remove \"path\""
+							: NULL;
+
+	if (obstacle)
+		gn_diag_error(s->p->diag, gn_schedule_targets(s)->at->loc,
+			      "%s has a real disk, %s, or use \"disk: model\"", s->p->t.nodes[node].name,
+			      obstacle);
+	return !obstacle;
+}
+
 void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const char *faults)
 {
 	const unsigned needed = preparation_named(faults)->mask;
@@ -251,7 +296,10 @@ void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const
 				      gn_action_name(a->what), gn_node_name(&p->t, v, text));
 			return;
 		}
-		if (p->nodes) {
+		if (needed & GN_PREPARED_DISK && gn_has_real_disk(&p->t, v)) {
+			if (!fits_real_disk(s, a, needed, v))
+				return;
+		} else if (p->nodes) {
 			p->nodes[v].prepared |= needed;
 		} else if (needed & ~p->t.nodes[v].prepared) {
 			gn_diag_error(

@@ -5,6 +5,7 @@
 
 #include "topo/container.h"
 #include "topo/ethernet.h"
+#include "topo/clock_disk.h"
 #include "topo/schedule/schedule.h"
 
 /* ---- targets ---- */
@@ -306,6 +307,27 @@ static struct gn_action without_bare_hosts(struct gn_schedule *s, struct gn_acti
 	return a;
 }
 
+static void check_real_disks(struct gn_schedule *s, const struct gn_action *a)
+{
+	for (const uint32_t *v = a->targets; v < a->targets + a->n_targets; v++) {
+		const struct gn_node *n = gn_has_real_disk(&s->p->t, *v) ? &s->p->t.nodes[*v] : NULL;
+
+		if (n && s->raw->lose.at && !a->loses)
+			gn_diag_error(
+				s->p->diag, s->raw->lose.at->loc,
+				"%s has a real disk, which always loses its unsynced data; remove \"lose\", or use \"kill\"",
+				n->name);
+		else if (n && *n->program->writable)
+			gn_diag_error(
+				s->p->diag, s->raw->verb[s->verb].at->loc,
+				"a power loss would spare %s, which is not on the real disk of %s; remove \"writable\", and keep those files in /var/lib",
+				*n->program->writable, n->name);
+		else
+			continue;
+		return;
+	}
+}
+
 void gn_schedule_power_off(struct gn_schedule *s)
 {
 	struct gn_action a;
@@ -317,6 +339,7 @@ void gn_schedule_power_off(struct gn_schedule *s)
 	const struct gn_action end = a;
 
 	a.loses = (enum gn_data_loss)s->raw->lose.number;
+	check_real_disks(s, &a);
 	const struct gn_action disks = a.loses ? without_bare_hosts(s, a) : a;
 
 	if (a.loses && check_programs(s, &disks, "lose", s->raw->lose.at->key_loc)) {

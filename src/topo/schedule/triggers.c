@@ -137,8 +137,16 @@ const struct gn_trigger *gn_schedule_read_trigger(struct gn_schedule *s, const s
 		read_nodes(p, raw, &t);
 	if (gn_diag_count(p->diag) != errors || !t.n_nodes)
 		return NULL;
-	for (uint32_t i = 0; gn_trigger_holds_call(t.kind) && i < t.n_nodes; i++)
+	for (uint32_t i = 0; gn_trigger_holds_call(t.kind) && i < t.n_nodes; i++) {
+		if (gn_has_real_disk(&p->t, t.nodes[i])) {
+			gn_diag_error(
+				p->diag, event->at->key_loc,
+				"%s has a real disk, so its calls are not intercepted; use the trigger \"acknowledged\", a \"sync_delay\" or \"disk: model\"",
+				p->nodes[t.nodes[i]].name);
+			return NULL;
+		}
 		p->nodes[t.nodes[i]].prepared |= GN_PREPARED_DISK;
+	}
 	if (!s->triggers)
 		p->t.triggers = s->triggers = gn_planning_array(
 			p, GN_MIN(p->raw->schedule.n, (uint32_t)GN_TRIGGERS_MAX), sizeof(t));

@@ -110,15 +110,14 @@ static void a_file_that_became_a_link_is_not_opened(void **state GN_UNUSED)
 	assert_int_equal(code, ELOOP);
 }
 
-static bool keeps_a_and_link(const void *context GN_UNUSED, const char *path)
+static bool keeps_a(const void *context GN_UNUSED, const struct gn_walk *w)
 {
-	return gn_has_word("/a /link", path);
+	return gn_has_word("/a", w->path);
 }
 
-/* A link is never kept, because it may have taken the place of what was to be kept. */
 static void emptying_spares_what_is_kept(void **state GN_UNUSED)
 {
-	assert_int_equal(gn_empty_directory(AT_FDCWD, "in", keeps_a_and_link, NULL), 0);
+	assert_int_equal(gn_empty_directory(AT_FDCWD, "in", keeps_a, NULL), 0);
 	expect_visits("in", false, "+ +/a -/a - ");
 }
 

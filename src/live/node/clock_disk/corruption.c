@@ -122,6 +122,8 @@ int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_clock_disk_fau
 
 	if (flips ? !flip_bit(d, fd, offset) : ftruncate(fd, (off_t)offset) != 0)
 		return gn_fail(err, -errno, "cannot change %s: %m", c.path);
+	if (d->syncs)
+		fdatasync(fd);
 	d->report(d->context, flips ? GN_DAMAGE_BIT_FLIPPED : GN_DAMAGE_TRUNCATED, c.path,
 		  flips ? offset : (uint64_t)size - offset);
 	return 0;

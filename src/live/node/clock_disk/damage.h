@@ -20,6 +20,7 @@ struct gn_damage {
 	struct gn_rand rand;
 	void (*report)(void *context, enum gn_damage_kind what, const char *path, uint64_t amount);
 	void *context;
+	bool syncs; /* a power loss would otherwise undo the damage */
 };
 
 bool gn_damage_spares(const struct gn_damage *d, const char *path);

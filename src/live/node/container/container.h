@@ -85,6 +85,9 @@ int gn_container_wipe(const struct gn_topology *t, uint32_t node, struct gn_err 
 /* Adapt the container in @node to the program that a roll has given it, before gn_container_wipe(). */
 int gn_container_upgrade(const struct gn_topology *t, uint32_t node, struct gn_err *err);
 
+/* In a short-lived process, give the container the present mount of its real disk. */
+int gn_container_replace_disk(const struct gn_topology *t, uint32_t node, struct gn_err *err);
+
 /* Implement gn_sandbox_enter(). Afterwards, the caller is in the containers' user namespace and must switch
  * to its user 0. */
 int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e,

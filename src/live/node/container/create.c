@@ -18,6 +18,7 @@
 #include "live/node/clock_disk/setup.h"
 #include "live/node/container/stage.h"
 #include "live/node/mounts.h"
+#include "live/node/shm.h"
 #include "store/directory.h"
 #include "topo/clock_disk.h"
 #include "topo/topology.h"
@@ -45,7 +46,7 @@ static int open_dir(int parent, const char *name, mode_t mode)
 }
 
 /* Return a detached mount of the directory @name, which belongs to the container's root user if it is new. */
-static int clone_own_dir(int parent, const char *name)
+static int clone_own_dir(int parent, const char *name, bool is_on_disk)
 {
 	const struct gn_container_ids *ids = gn_containers_ids();
 	const bool is_new = parent >= 0 && faccessat(parent, name, F_OK, 0) < 0;
@@ -57,18 +58,39 @@ static int clone_own_dir(int parent, const char *name)
 				? 0777
 				: 0755) < 0)
 		return -errno;
-	return gn_mount_clone_fd(dir);
+	return dir >= 0 && is_on_disk ? gn_shm_clone(dir, ".") : gn_mount_clone_fd(dir);
 }
 
 /* A container can create set-user-ID files, so only the user of the run may enter the directories that hold
  * its files. No container sees these directories themselves. */
-static int open_volume(int result, int own, const struct gn_volume *v, uint32_t index)
+static int open_own_dir(const struct gn_stage *s, int top)
 {
-	GN_CLEANUP(gn_close_p) int volumes = open_dir(v->source ? result : own, "volumes", 0700);
-	char number[16];
+	GN_CLEANUP(gn_close_p) int nodes = open_dir(top, "nodes", 0755);
+	GN_CLEANUP(gn_close_p) int node = open_dir(nodes, s->t->nodes[s->node].name, 0755);
 
-	snprintf(number, sizeof(number), "%u", index);
-	return clone_own_dir(volumes, v->source ? v->source : number);
+	return open_dir(node, "container", 0700);
+}
+
+/* Return whether the volume @v, or the overlay if that is NULL, is on the node's real disk. */
+static bool is_on_disk(const struct gn_stage *s, const struct gn_volume *v)
+{
+	return gn_has_real_disk(s->t, s->node) &&
+	       (!v || (v->type == GN_VOLUME_MANAGED && !gn_volume_is_shared(s->t, s->node, v)));
+}
+
+/* Return a detached mount for the volume of @m, or for /state if @m is NULL. */
+static int open_storage(const struct gn_stage *s, int result, const struct gn_container_mount *m)
+{
+	const bool has_disk = is_on_disk(s, m ? &m->v : NULL);
+	GN_CLEANUP(gn_close_p) int top = has_disk ? gn_shm_open_disk(s->t->nodes[s->node].name) : dup(result);
+	GN_CLEANUP(gn_close_p) int own = open_own_dir(s, top);
+
+	if (!m)
+		return clone_own_dir(own, "overlay", has_disk);
+	GN_CLEANUP(gn_close_p) int volumes = open_dir(m->v.source ? top : own, "volumes", 0700);
+	GN_CLEANUP(gn_free_p) char *number = gn_format("%td", m - s->mounts);
+
+	return clone_own_dir(volumes, m->v.source ?: number, has_disk);
 }
 
 /* ---- opening the sources ---- */
@@ -165,10 +187,8 @@ static int sources_open(struct gn_stage *s, const char *result, int userns, stru
 {
 	const char *name = s->t->nodes[s->node].name;
 	GN_CLEANUP(gn_close_p) int top = open(result, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	GN_CLEANUP(gn_close_p) int nodes = open_dir(top < 0 ? -errno : top, "nodes", 0755);
-	GN_CLEANUP(gn_close_p) int node = open_dir(nodes, name, 0755);
-	GN_CLEANUP(gn_close_p) int own = open_dir(node, "container", 0700);
-	GN_CLEANUP(gn_close_p) int state = clone_own_dir(own, "overlay");
+	GN_CLEANUP(gn_close_p) int own = open_own_dir(s, top < 0 ? -errno : top);
+	GN_CLEANUP(gn_close_p) int state = own < 0 ? own : open_storage(s, top, NULL);
 	int r = 0;
 
 	if (state < 0)
@@ -181,8 +201,7 @@ static int sources_open(struct gn_stage *s, const char *result, int userns, stru
 			r = read_file(s, m, err);
 		else if (m->v.type == GN_VOLUME_BIND)
 			r = open_bind(s, m, userns, err);
-		else if (m->v.type == GN_VOLUME_MANAGED &&
-			 (r = m->tree = open_volume(top, own, &m->v, i)) < 0)
+		else if (m->v.type == GN_VOLUME_MANAGED && (r = m->tree = open_storage(s, top, m)) < 0)
 			gn_fail(err, r, "cannot create the volume for %s: %s", m->v.target, strerror(-r));
 	}
 	return r < 0 ? r : gn_steal_fd(&state);
@@ -249,6 +268,39 @@ static int sources_attach(struct gn_stage *s, const char *result, struct gn_err 
 				       strerror(-r));
 	}
 	return 0;
+}
+
+static int replace_mount(int tree, const char *at)
+{
+	umount2(at, MNT_DETACH);
+	return tree < 0 ? tree : gn_mount_attach(tree, at);
+}
+
+int gn_container_replace_disk(const struct gn_topology *t, uint32_t node, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int stage = gn_container_open_stage(node, err);
+	struct gn_stage s;
+	char at[GN_STAGE_PATH_MAX];
+	int r = stage < 0 ? stage : gn_stage_init(&s, t, node, err);
+
+	if (r < 0)
+		return r;
+	GN_CLEANUP(gn_close_p) int state = open_storage(&s, -1, NULL);
+
+	for (struct gn_container_mount *m = s.mounts; m < s.mounts + s.n_mounts; m++)
+		m->tree = is_on_disk(&s, &m->v) ? open_storage(&s, -1, m) : -1;
+	r = gn_stage_reenter(&s, stage, err);
+	if (r < 0)
+		return r;
+	umount2("/overlay", MNT_DETACH);
+	r = replace_mount(state, "/state");
+	for (uint32_t i = 0; r == 0 && i < s.n_mounts; i++) {
+		snprintf(at, sizeof(at), "/sources/%u", i);
+		r = is_on_disk(&s, &s.mounts[i].v) ? replace_mount(s.mounts[i].tree, at) : 0;
+	}
+	if (r < 0)
+		return gn_fail(err, r, "cannot mount the container's disk again: %s", strerror(-r));
+	return gn_root_mount_overlay(&s, err) ?: gn_root_assemble(&s, err);
 }
 
 #define CHECK_INTERVAL (100 * GN_MSEC) /* between checks for an interrupt, which sleep */

@@ -13,6 +13,7 @@
 #include "live/net/sysctls.h"
 #include "live/node/clock_disk/settings.h"
 #include "live/node/container/stage.h"
+#include "topo/clock_disk.h"
 #include "util/text.h"
 #include "util/walk.h"
 
@@ -31,12 +32,15 @@ static int copy_if_empty(int from, int to)
 
 /* The layers have short names in the stage, so neither their number nor their paths matter. The kernel
  * refuses a repeated layer, and its upper occurrence hides the lower one completely. Without the option
- * `volatile`, each unmount would write the whole file system of the result to the disk. */
+ * `volatile`, each unmount would write the whole file system of the result to the disk. That option ignores
+ * syncs, so a real disk cannot have it. */
 static void write_options(const void *context, FILE *f)
 {
-	const struct gn_image *image = context;
+	const struct gn_stage *s = context;
+	const struct gn_image *image = s->image;
 
-	fputs("userxattr,index=off,volatile,upperdir=/state/upper,workdir=/state/work,lowerdir", f);
+	fprintf(f, "userxattr,index=off,%supperdir=/state/upper,workdir=/state/work,lowerdir",
+		gn_has_real_disk(s->t, s->node) ? "" : "volatile,");
 	for (uint32_t i = image->n_layers; i--;) {
 		bool is_repeated = false;
 
@@ -49,8 +53,9 @@ static void write_options(const void *context, FILE *f)
 
 static int mount_overlay(const char *options)
 {
-	if (mkdir("/state/upper", 0755) < 0 || mkdir("/state/work", 0755) < 0 || chdir("/layers") < 0 ||
-	    mount("overlay", "/overlay", "overlay", MS_NODEV, options) < 0)
+	mkdir("/state/upper", 0755);
+	mkdir("/state/work", 0755);
+	if (chdir("/layers") < 0 || mount("overlay", "/overlay", "overlay", MS_NODEV, options) < 0)
 		return -errno;
 	/* The kernel creates directories with mode 0, which would keep their owner from removing the result.
 	 */
@@ -74,12 +79,21 @@ static void add_host_conf(void)
 		dprintf(fd, "%s", *text);
 }
 
+/* A power loss must not undo what gossipnet itself has written to a real disk. */
+static void make_durable(const struct gn_stage *s)
+{
+	GN_CLEANUP(gn_close_p) int state = open("/state", O_RDONLY | O_CLOEXEC);
+
+	if (gn_has_real_disk(s->t, s->node))
+		syncfs(state);
+}
+
 int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *options = gn_write_to_string(write_options, s->image);
+	GN_CLEANUP(gn_free_p) char *options = gn_write_to_string(write_options, s);
 	int r = mount_overlay(options);
 
-	if (r < 0) {
+	if (r < 0 && !gn_has_real_disk(s->t, s->node)) {
 		umount2("/overlay", MNT_DETACH);
 		r = mount("tmpfs", "/state", "tmpfs", 0, "mode=755") < 0 ? -errno : mount_overlay(options);
 		if (r == 0)
@@ -98,6 +112,7 @@ int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 	mknod("/overlay/.dockerenv", S_IFREG | 0755, 0); /* tells programs that they are in a container */
 	if (!s->t->nets)				 /* on networks, the name server resolves groups */
 		add_host_conf();
+	make_durable(s);
 	return 0;
 }
 
@@ -133,6 +148,7 @@ int gn_root_fill_volumes(struct gn_stage *s, struct gn_err *err)
 			return gn_fail(err, r, "cannot copy the image's %s into its volume: %s", v->target,
 				       strerror(-r));
 	}
+	make_durable(s);
 	return 0;
 }
 

@@ -122,7 +122,7 @@ int gn_root_attach(int tree, int root, const char *path);
 
 /* ---- root.c; the caller is in the stage ---- */
 
-/* Mount /overlay with an empty upper directory. */
+/* Mount /overlay with the upper directory in /state. */
 int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err);
 
 /* Fill the empty volumes with the image's files. */

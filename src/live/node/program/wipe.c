@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "live/node/clock_disk/settings.h"
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
 #include "live/node/program/supervisor.h"
@@ -11,9 +10,8 @@
 #include "util/walk.h"
 
 struct wipe {
-	const char *work_dir;
-	char **writable; /* the real paths of `writable:`, followed by NULL */
-	const char *at;	 /* the mount point of the private directory that is being emptied */
+	const struct gn_program *program;
+	const char *at; /* the mount point of the private directory that is being emptied */
 };
 
 static int open_dir(int parent, const char *name)
@@ -21,17 +19,13 @@ static int open_dir(int parent, const char *name)
 	return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-/* The node's commands keep running, and deleting one of their mount points would detach the mount. */
-static bool leads_to_mount(const void *context, const char *below)
+/* A link is never kept, because it may have taken the place of a mount point. */
+static bool leads_to_mount(const void *context, const struct gn_walk *entry)
 {
 	const struct wipe *w = context;
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s%.*s", w->at, PATH_MAX, below);
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s%.*s", w->at, PATH_MAX, entry->path);
 
-	for (char **writable = w->writable; *writable; writable++)
-		if (gn_is_below(*writable, path))
-			return true;
-	return gn_is_below(w->work_dir, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
-	       gn_is_below(GN_CLOCK_DISK_DIR, path);
+	return !S_ISLNK(entry->st.st_mode) && gn_leads_to_mount(w->program, path);
 }
 
 /* A program may have write access to the result, so a symbolic link in it must not redirect the deletion.
@@ -45,27 +39,20 @@ static int open_node_dir(const char *result, const char *node)
 	return fd < 0 ? -errno : fd;
 }
 
-/* A mount point is at the real path, such as /run/x for /var/run/x. Return: 0 or -errno. */
-static int resolve_writable(struct wipe *w, gn_strv paths)
+/* A later power loss must not bring the files back. Return: 0 or -errno. */
+static int wipe_disk(struct wipe *w, const char *node)
 {
-	size_t n = 0;
+	GN_CLEANUP(gn_close_p) int top = gn_shm_open_disk(node);
+	const char *name;
+	int r = GN_MIN(top, 0);
 
-	while (paths[n])
-		n++;
-	w->writable = gn_alloc(n + 1, sizeof(*w->writable));
-	for (size_t i = 0; i < n; i++) {
-		w->writable[i] = realpath(paths[i], NULL);
-		if (!w->writable[i])
-			return -errno;
+	for (size_t i = 0; r == 0 && (name = gn_disk_dir(i, &w->at)); i++) {
+		GN_CLEANUP(gn_free_p) char *path = gn_format("nodes/%s/%s", node, name);
+
+		r = gn_empty_directory(top, path, leads_to_mount, w);
 	}
-	return 0;
-}
-
-static void wipe_done(struct wipe *w)
-{
-	for (size_t i = 0; w->writable && w->writable[i]; i++)
-		free(w->writable[i]);
-	free(w->writable);
+	syncfs(top);
+	return r;
 }
 
 int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result, struct gn_err *err)
@@ -73,7 +60,7 @@ int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result,
 	if (gn_container_of(t, node))
 		return gn_container_wipe(t, node, err);
 	const struct gn_node *v = &t->nodes[node];
-	GN_CLEANUP(wipe_done) struct wipe w = { .work_dir = v->program->directory };
+	struct wipe w = { v->program, "disk" };
 	GN_CLEANUP(gn_close_p) int dir = open_node_dir(result, v->name);
 	const char *name;
 
@@ -81,10 +68,8 @@ int gn_wipe_node(const struct gn_topology *t, uint32_t node, const char *result,
 		return 0;
 	if (dir < 0)
 		return gn_fail(err, dir, "cannot wipe %s/nodes/%s: %s", result, v->name, strerror(-dir));
-	int r = resolve_writable(&w, v->program->writable);
+	int r = v->program->disk ? wipe_disk(&w, v->name) : 0;
 
-	if (r < 0)
-		return gn_fail(err, r, "cannot resolve the node's writable paths: %s", strerror(-r));
 	for (size_t i = 0; r == 0 && (name = gn_private_dir(i, &w.at)); i++)
 		r = strcmp(name, GN_SHM_IN_RESULT)
 			    ? gn_empty_directory(dir, name, leads_to_mount, &w)

@@ -24,8 +24,6 @@
 #include "util/user_namespace.h"
 
 #define FILE_SIZE_MAX (UINT64_C(1) << 30) /* maximum size of a file that a program writes, in bytes */
-#define HOME	      "/run/home"
-#define LOCK_DIR      "/run/lock" /* the target of /var/lock */
 
 /* The machine's /dev/mqueue shows the queues of the machine's IPC namespace. A process that has just entered
  * a nested user namespace can mount only in a new mount namespace. */
@@ -123,7 +121,7 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 		if (values[i])
 			setenv(kept[i], values[i], 1);
 	set_path(getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin");
-	setenv("HOME", HOME, 1);
+	setenv("HOME", GN_PROGRAM_HOME, 1);
 	gn_node_variables(t, node, &own);
 	for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
 		setenv(own.all[i].name, own.all[i].text, 1);
@@ -156,10 +154,10 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 		return pid;
 	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ FILE_SIZE_MAX, FILE_SIZE_MAX });
 	set_variables(t, node, event);
-	mkdir(HOME, 0755);
-	if (mkdir(LOCK_DIR, 0700) == 0)
-		chmod(LOCK_DIR, 01777);
-	if (chdir(dir) < 0 && (t->nodes[node].program || chdir(HOME) < 0))
+	mkdir(GN_PROGRAM_HOME, 0755);
+	if (mkdir(GN_PROGRAM_LOCKS, 0700) == 0)
+		chmod(GN_PROGRAM_LOCKS, 01777);
+	if (chdir(dir) < 0 && (t->nodes[node].program || chdir(GN_PROGRAM_HOME) < 0))
 		dprintf(STDERR_FILENO, "cannot change to the directory %s: %m\n", dir);
 	const int status = gn_clock_disk_apply(false, &err) < 0
 				   ? 126
