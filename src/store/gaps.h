@@ -39,6 +39,7 @@ enum gn_gap_kind {
 	GN_GAP_NAME_SERVER,
 	GN_GAP_UNRECORDED_TRAFFIC,
 	GN_GAP_FILE_OFF_DISK,
+	GN_GAP_IO_URING,
 	GN_GAP_FAILED_DISK,
 	GN_GAP_FOREIGN_SYNC,
 };
@@ -47,6 +48,10 @@ enum gn_gap_kind {
 
 /* Why the limit of a container was not applied, as the table `action` has it. */
 #define GN_NO_CGROUPS "this user cannot create cgroups"
+
+/* The remedy for every limit of the model of a disk. A hunt looks for this text. */
+#define GN_USE_REAL_DISK   "give the node a real disk with \"disk: ext4\""
+#define GN_WANTED_IO_URING "asked for io_uring, which modeled disk faults turn off"
 
 /* A gap reads as the sentence "@subject at @t @problem; remedy". */
 struct gn_gap {

@@ -138,3 +138,13 @@ bool gn_has_own_proc(pid_t pid)
 	snprintf(path, sizeof(path), "/proc/%d/root/proc", (int)pid);
 	return !stat(path, &its) && !stat("/proc", &own) && its.st_dev != own.st_dev;
 }
+
+uint64_t gn_proc_status(pid_t pid, const char *name, int base)
+{
+	char text[4096];
+
+	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/status", (int)pid);
+	const char *field = strstr(text, name);
+
+	return field ? strtoull(field + strlen(name), NULL, base) : 0;
+}

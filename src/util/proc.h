@@ -31,6 +31,9 @@ bool gn_proc_stat_at(int proc, pid_t pid, struct gn_proc_stat *ret);
  * with NUL bytes to @size and is empty if the file cannot be read. */
 char *gn_proc_read(char *ret, size_t size, int dir, const char *fmt, ...) GN_PRINTF(4, 5);
 
+/* Return the number after the text @name in /proc/@pid/status, or 0. */
+uint64_t gn_proc_status(pid_t pid, const char *name, int base);
+
 struct gn_pids {
 	DIR *dir;
 	pid_t pid;

@@ -234,5 +234,7 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 		r = gn_command_runners_new(e->t, e->net, o->dir, o->dispatcher, &e->cancel, &e->runners, err);
 	if (r == 0)
 		r = start_clients(e, err);
+	if (r < 0)
+		gn_clock_disk_explain_failure(e->clock_disk, e->outcome.failed_node, err);
 	return gn_disks_poll(e->disks, err) ?: r;
 }

@@ -20,6 +20,7 @@
 #include "util/rand.h"
 #include "util/save.h"
 #include "util/spawn.h"
+#include "util/walk.h"
 
 /* The deadlines of timers on the wall clock are told from monotonic ones by their size. */
 #define STEPS_MAX (INT64_C(2 * 3650 * 24 * 3600) * (int64_t)GN_SEC)
@@ -153,6 +154,14 @@ int gn_clock_disk_poll(const struct gn_clock_disk *c, struct gn_err *err)
 		return gn_fail(err, -ENOTSUP, "node %s: %s", c->t->nodes[v].name, text);
 	}
 	return 0;
+}
+
+void gn_clock_disk_explain_failure(const struct gn_clock_disk *c, uint32_t node, struct gn_err *err)
+{
+	const struct gn_err cause = *err;
+
+	if (c && node < c->t->n_nodes && c->of[node].settings && c->of[node].settings->wanted_io_uring)
+		gn_fail(err, 0, "%.300s; the program " GN_WANTED_IO_URING "; " GN_USE_REAL_DISK, cause.text);
 }
 
 /* ---- the active faults of a node ---- */
@@ -383,6 +392,9 @@ void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *l
 		for (size_t i = 0; i < c->of[v].n; i++)
 			if (c->of[v].faults[i].rule)
 				record_effect(c, v, &c->of[v].faults[i], log);
+		if (c->of[v].settings && c->of[v].settings->wanted_io_uring)
+			gn_store_gap(log->store, (struct gn_gap){ GN_GAP_IO_URING, GN_GAP_UNTIMED, v,
+								  .subject = c->t->nodes[v].name });
 		if (c->of[v].has_drifted && c->of[v].settings->has_periodic_timer)
 			gn_store_gap(log->store, (struct gn_gap){ GN_GAP_PERIODIC_TIMER, GN_GAP_UNTIMED, v,
 								  .subject = c->t->nodes[v].name });
@@ -488,7 +500,8 @@ static int create_settings(struct gn_clock_disk *c, uint32_t node)
 						     .seed = gn_rand_seed(c->t->seed, GN_RAND_DISK, node) };
 	GN_CLEANUP(gn_close_p) int dir = mkdirat(c->dir, n->name, 0755) < 0 ? -1 : open_files(c, node);
 
-	if (dir < 0 || fchmod(dir, 0755) < 0)
+	if (dir < 0 || fchmod(dir, 0755) < 0 || mkdirat(dir, GN_PRIVATE_DIR, 0700) < 0 ||
+	    mkdirat(dir, GN_SHADOWS_DIR, 0) < 0 || fchmodat(dir, GN_SHADOWS_DIR, 0777, 0) < 0)
 		return -errno;
 	const int flags = O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC;
 	GN_CLEANUP(gn_close_p) int log = openat(dir, GN_UNDO_LOG_FILE, flags, 0600);
@@ -570,10 +583,7 @@ struct gn_clock_disk *gn_clock_disk_free(struct gn_clock_disk *c)
 			continue;
 		if (c->of[v].settings)
 			munmap(c->of[v].settings, sizeof(*c->of[v].settings));
-		GN_CLEANUP(gn_close_p) int dir = open_files(c, v);
-
-		unlinkat(dir, GN_SETTINGS_FILE, 0);
-		unlinkat(dir, GN_UNDO_LOG_FILE, 0);
+		gn_empty_directory(c->dir, c->t->nodes[v].name, NULL, NULL);
 		unlinkat(c->dir, c->t->nodes[v].name, AT_REMOVEDIR);
 		remove_dir(c, "nodes/", c->t->nodes[v].name, GN_CLOCK_DISK_DIR); /* the mount point */
 	}

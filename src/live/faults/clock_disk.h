@@ -49,4 +49,7 @@ void gn_clock_disk_keep_files(const struct gn_clock_disk *c, uint32_t node);
 /* Return: 0, or -ENOTSUP with the reason if a supervisor has found that an active fault misses a process. */
 int gn_clock_disk_poll(const struct gn_clock_disk *c, struct gn_err *err);
 
+/* Add to @err what the filter may have contributed to the failed start of @node, which may be GN_NONE. */
+void gn_clock_disk_explain_failure(const struct gn_clock_disk *c, uint32_t node, struct gn_err *err);
+
 #endif

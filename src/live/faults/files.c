@@ -3,7 +3,6 @@
 #include "live/faults/files.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -239,17 +238,6 @@ static void end_job(struct gn_file_job *j)
 	j->pid = 0;
 }
 
-/* SQLite, LMDB and the JVM use these files as shared memory, and discard their contents when they start. */
-static bool is_scratch_file(const char *path)
-{
-	static const char *const patterns[] = { "*-shm", "*/lock.mdb", "*.mdb-lock", "*/hsperfdata_*/*" };
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(patterns); i++)
-		if (!fnmatch(patterns[i], path, 0))
-			return true;
-	return false;
-}
-
 /* Record a gap in the last power loss of @node. */
 static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind kind, const char *what)
 {
@@ -261,7 +249,7 @@ static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind
 /* Record the gap, if any, that a report of a rollback stands for. */
 static void examine_rollback(struct gn_live_faults *c, uint32_t node, unsigned what, const char *path)
 {
-	if (what == GN_DAMAGE_MAPPED && !is_scratch_file(path))
+	if (what == GN_DAMAGE_MAPPED)
 		record_gap(c, node, GN_GAP_MAPPED_FILE, path);
 	else if (what == GN_DAMAGE_SPARED)
 		record_gap(c, node, GN_GAP_SPARED_FILE, path);

@@ -57,11 +57,7 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 /* Add the anonymous memory of the process @pid and of its descendants to *@sum. */
 static int add_memory(void *sum, pid_t pid)
 {
-	char status[2048];
-	const char *at = strstr(gn_proc_read(status, sizeof(status), AT_FDCWD, "/proc/%d/status", (int)pid),
-				"\nRssAnon:");
-
-	*(uint64_t *)sum += at ? 1024 * strtoull(at + strlen("\nRssAnon:"), NULL, 10) : 0;
+	*(uint64_t *)sum += 1024 * gn_proc_status(pid, "\nRssAnon:", 10);
 	gn_proc_visit_children(pid, add_memory, sum);
 	return 0;
 }

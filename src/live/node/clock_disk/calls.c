@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <linux/fs.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -12,6 +13,7 @@
 
 #include "live/node/clock_disk/tracer.h"
 #include "topo/clock_disk.h"
+#include "util/mount.h"
 #include "util/proc.h"
 
 #ifndef SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV /* Linux 5.19 */
@@ -20,6 +22,10 @@
 #ifndef SECCOMP_IOCTL_NOTIF_SET_FLAGS /* Linux 6.6 */
 #define SECCOMP_IOCTL_NOTIF_SET_FLAGS	   SECCOMP_IOW(4, __u64)
 #define SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP 1UL
+#endif
+
+#ifndef RWF_NOAPPEND /* Linux 6.9 */
+#define RWF_NOAPPEND 0x20
 #endif
 
 #define WRITE_MAX     0x7ffff000     /* bytes that Linux transfers in one call */
@@ -69,7 +75,16 @@ static const struct gn_call_type types[] = {
 	CALL(unlinkat, REMOVE, .dir = 1, .name = 2, .flags = 3),
 	CALL(mmap, MAP, .flags = 4, .fd = 5),
 	CALL(mprotect, PROTECT, .flags = 3),
+	CALL(pkey_mprotect, PROTECT, .flags = 3),
 	CALL(io_submit, SUBMIT),
+	CALL(ioctl, CONTROL, .fd = 1),
+	CALL(statfs, SPACE, .name = 1),
+	CALL(fstatfs, SPACE, .fd = 1),
+	CALL(io_uring_setup, OTHER),
+#ifdef __x86_64__ /* for interrupts.c */
+	CALL(rt_sigaction, OTHER, .flags = 2),
+	CALL(ptrace, OTHER),
+#endif
 #ifdef SYS_open
 	CALL(open, OPEN, .name = 1, .flags = 2),
 	CALL(creat, OPEN, .name = 1),
@@ -102,6 +117,9 @@ static const struct {
 	[GN_CALL_MAP] = { GN_PREPARED_POWER, MAP_SHARED },
 	[GN_CALL_PROTECT] = { GN_PREPARED_POWER, PROT_WRITE },
 	[GN_CALL_SUBMIT] = { GN_PREPARED_DISK, 0 },
+	[GN_CALL_CONTROL] = { GN_PREPARED_POWER, 0 },
+	[GN_CALL_SPACE] = { GN_PREPARED_DISK, 0 },
+	[GN_CALL_OTHER] = { GN_PREPARED_DISK, UINT32_MAX },
 };
 
 const struct gn_call_type *gn_call_type_of(int number)
@@ -114,7 +132,6 @@ const struct gn_call_type *gn_call_type_of(int number)
 
 /* ---- the filter ---- */
 
-/* io_uring would bypass the filter, so it appears to be missing; programs then use other calls. */
 static unsigned short build_filter(unsigned prepared, struct sock_filter *code)
 {
 	unsigned short n = 0;
@@ -124,15 +141,19 @@ static unsigned short build_filter(unsigned prepared, struct sock_filter *code)
 	code[n++] = RETURN(prepared & GN_PREPARED_DISK ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW);
 	code[n++] = LOAD(nr);
 	n += gn_clock_filter(code + n);
-	code[n++] = IF_EQUAL(SYS_io_uring_setup, 0, 1);
-	code[n++] = RETURN(prepared & GN_PREPARED_DISK ? SECCOMP_RET_ERRNO | ENOSYS : SECCOMP_RET_ALLOW);
 	for (const struct gn_call_type *t = types; t < types + GN_ARRAY_LEN(types); t++) {
 		const uint32_t flags = t->flags ? kinds[t->kind].flags : 0;
 
 		if (!(prepared & kinds[t->kind].needed_by))
 			continue;
-		code[n++] = IF_EQUAL((uint32_t)t->number, 0, flags ? 4 : 1);
-		if (flags) {
+		code[n++] = IF_EQUAL((uint32_t)t->number, 0, t->kind == GN_CALL_CONTROL ? 6 : flags ? 4 : 1);
+		if (t->kind == GN_CALL_CONTROL) {
+			code[n++] = LOAD(args[1]);
+			code[n++] = IF_EQUAL(FICLONE, 3, 0);
+			code[n++] = IF_EQUAL(FICLONERANGE, 2, 0);
+			code[n++] = IF_EQUAL(FS_IOC_SETFLAGS, 1, 0);
+			code[n++] = RETURN(SECCOMP_RET_ALLOW);
+		} else if (flags) {
 			code[n++] = LOAD_AT(offsetof(struct seccomp_data, args) + 8u * (t->flags - 1u));
 			code[n++] = IF(BPF_JSET, flags, 1, 0);
 			code[n++] = RETURN(SECCOMP_RET_ALLOW);
@@ -212,7 +233,7 @@ bool gn_stat_file(int dir, const char *path, int flags, struct statx *ret)
 {
 	/* Asking for the time of the last change would make Linux 6.13 update the inode at the next write. */
 	const unsigned fields = STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_UID | STATX_GID | STATX_INO |
-				STATX_SIZE | STATX_BTIME | STATX_MNT_ID;
+				STATX_SIZE | STATX_BLOCKS | STATX_BTIME | STATX_MNT_ID;
 
 	return statx(dir, path, flags | AT_EMPTY_PATH, fields, ret) == 0;
 }
@@ -268,6 +289,78 @@ struct gn_fd_state gn_call_open_file(const struct gn_call *c, unsigned position)
 	if (sscanf(text, "pos: %lld flags: %o", &file.position, &file.flags) != 2)
 		file = (struct gn_fd_state){ 0 };
 	return file;
+}
+
+/* ---- paths ---- */
+
+int gn_call_root(const struct gn_call *c)
+{
+	char link[32];
+
+	snprintf(link, sizeof(link), "/proc/%u/root", c->n.pid);
+	const int fd = open(link, O_PATH | O_CLOEXEC);
+
+	return fd < 0 ? -errno : fd;
+}
+
+int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_place *ret)
+{
+	char *last = NULL;
+	GN_CLEANUP(gn_close_p) int root = gn_call_root(c);
+
+	if (root < 0)
+		return root == -ENOENT ? 0 : root;
+	for (char *end = path + strlen(path); end > path + 1 && end[-1] == '/';)
+		*--end = '\0';
+	ret->fd = gn_root_open(root, path, O_PATH | (follows ? 0 : O_NOFOLLOW));
+	if (ret->fd == -ENOENT) {
+		last = strrchr(path, '/');
+		*last++ = '\0';
+		ret->fd = gn_root_open(root, *path ? path : "/", O_PATH | O_DIRECTORY);
+		if (ret->fd >= 0 && !faccessat(ret->fd, last, F_OK, AT_SYMLINK_NOFOLLOW))
+			return 0; /* a dangling symbolic link */
+	}
+	snprintf(ret->link, sizeof(ret->link), "/proc/self/fd/%d", ret->fd);
+	const ssize_t n = ret->fd < 0 ? -1 : readlink(ret->link, ret->file.path, PATH_MAX - NAME_MAX - 2);
+
+	if (n <= 0 || n == PATH_MAX - NAME_MAX - 2)
+		return 0;
+	ret->file.path[n] = '\0';
+	ret->file.st = (struct statx){ 0 };
+	if (last)
+		snprintf(ret->file.path + (n > 1 ? n : 0), NAME_MAX + 2, "/%s", last);
+	return *ret->file.path == '/' && !gn_is_virtual_path(ret->file.path) &&
+	       (last || gn_stat_file(ret->fd, "", 0, &ret->file.st));
+}
+
+int gn_call_read_path(const struct gn_call *c, unsigned name, char ret[PATH_MAX + 1])
+{
+	const uint64_t address = gn_call_argument(c, name);
+	const size_t in_page = PATH_MAX - address % PATH_MAX; /* the next page may be unmapped */
+	const int r = gn_call_read_memory(c, address, ret, in_page);
+
+	return r == 0 && strlen(ret) == in_page
+		       ? gn_call_read_memory(c, address + in_page, ret + in_page, PATH_MAX - in_page)
+		       : r;
+}
+
+int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows, struct gn_place *ret)
+{
+	char given[PATH_MAX + 1] = "", link[64], path[2 * PATH_MAX + 2];
+	const int r = gn_call_read_path(c, name, given);
+
+	if (r < 0 || !*given || gn_is_virtual_path(given))
+		return r;
+	if (dir && (int)gn_call_argument(c, dir) != AT_FDCWD)
+		gn_call_descriptor_path(c, dir, link);
+	else
+		snprintf(link, sizeof(link), "/proc/%u/cwd", c->n.pid);
+	const ssize_t n = *given == '/' ? 0 : readlink(link, path, PATH_MAX);
+
+	if (n < 0)
+		return errno == ENOENT ? 0 : -errno;
+	snprintf(path + n, PATH_MAX + 2, "/%s", given);
+	return gn_call_resolve(c, path, follows, ret);
 }
 
 /* ---- lengths ---- */
@@ -352,4 +445,30 @@ bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file)
 	if (c->type->number == SYS_pwritev2 && gn_call_argument(c, c->type->flags) & (RWF_DSYNC | RWF_SYNC))
 		return true;
 	return c->type->kind != GN_CALL_ALLOCATE && file.flags & O_DSYNC; /* O_SYNC includes this bit */
+}
+
+bool gn_call_appends(const struct gn_call *c, struct gn_fd_state file)
+{
+	const uint64_t flags = gn_call_argument(c, c->type->flags);
+
+	return flags & RWF_APPEND || (file.flags & O_APPEND && !(flags & RWF_NOAPPEND));
+}
+
+uint64_t gn_call_offset(const struct gn_call *c, struct gn_fd_state file, uint64_t size)
+{
+	const uint64_t given = gn_call_argument(c, c->type->offset);
+	uint64_t offset = (uint64_t)file.position;
+
+	if (c->type->kind == GN_CALL_COPY && given)
+		gn_call_read_memory(c, given, &offset, sizeof(offset));
+	else if (c->type->kind != GN_CALL_COPY && c->type->offset && given != UINT64_MAX)
+		offset = given;
+	return gn_call_appends(c, file) ? size : offset;
+}
+
+bool gn_has_attribute(int fd, int wanted)
+{
+	int attributes = 0;
+
+	return !ioctl(fd, FS_IOC_GETFLAGS, &attributes) && attributes & wanted;
 }

@@ -26,7 +26,10 @@ enum gn_call_kind {
 	GN_CALL_REMOVE,
 	GN_CALL_MAP,
 	GN_CALL_PROTECT,
-	GN_CALL_SUBMIT, /* a batch of asynchronous reads, writes and syncs */
+	GN_CALL_SUBMIT,	 /* a batch of asynchronous reads, writes and syncs */
+	GN_CALL_CONTROL, /* an ioctl() that clones data or sets attributes */
+	GN_CALL_SPACE,	 /* asks for the free space */
+	GN_CALL_OTHER,	 /* concerns no file */
 };
 
 /* The members from .fd on are positions of arguments, counted from 1. They are 0 if the call has none. */
@@ -68,8 +71,7 @@ bool gn_call_next_operation(const struct gn_call *c, uint64_t *next, struct gn_c
 /* Return whether disk faults apply to calls of this type. The others matter only to a power loss. */
 static inline bool gn_call_transfers(const struct gn_call_type *t)
 {
-	return t->kind != GN_CALL_RESIZE && t->kind != GN_CALL_MAP &&
-	       (t->fd || t->source || t->kind == GN_CALL_SYNC);
+	return t->kind <= GN_CALL_SYNC;
 }
 
 static inline uint64_t gn_call_argument(const struct gn_call *c, unsigned position)
@@ -97,11 +99,43 @@ struct gn_fd_state gn_call_open_file(const struct gn_call *c, unsigned position)
 /* Copy @size bytes of the caller's memory. An invalid address is no error, and leaves @ret alone. */
 int gn_call_read_memory(const struct gn_call *c, uint64_t address, void *ret, size_t size);
 
+/* What a path leads to. If nothing has that name yet, .file.st is zero. */
+struct gn_place {
+	struct gn_disk_file file;
+	int fd; /* O_PATH */
+	char link[32];
+};
+
+static inline void gn_place_done(struct gn_place *p)
+{
+	gn_close_p(&p->fd);
+}
+
+/* Open the root directory of the calling process with O_PATH. */
+int gn_call_root(const struct gn_call *c);
+
+/* Resolve the absolute @path as the calling process would, which changes @path. Return: 1, or 0 if it does
+ * not lead to the disk. */
+int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_place *ret);
+
+/* Read the path that is the argument at the position @name. @ret must be zeroed. */
+int gn_call_read_path(const struct gn_call *c, unsigned name, char ret[PATH_MAX + 1]);
+
+/* Like gn_call_resolve(), for the arguments at the positions @dir and @name. */
+int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows, struct gn_place *ret);
+
 /* Return the number of bytes that the call would write now. */
 int64_t gn_call_length(const struct gn_call *c);
 
 /* Return whether a copy would first wait for data in its pipe. */
 bool gn_call_awaits_pipe(const struct gn_call *c);
+
+/* Return the offset at which a write to @file would begin, whose @size is given. */
+uint64_t gn_call_offset(const struct gn_call *c, struct gn_fd_state file, uint64_t size);
+bool gn_call_appends(const struct gn_call *c, struct gn_fd_state file);
+
+/* Return whether the open file @fd has one of the attributes @wanted of chattr(1). */
+bool gn_has_attribute(int fd, int wanted);
 
 /* Return whether a write to @file returns only when its data is durable. */
 bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file);

@@ -29,6 +29,14 @@ bool gn_damage_spares(const struct gn_damage *d, const char *path);
 int gn_roll_back(struct gn_damage *d, const struct gn_undo_log *log, enum gn_data_loss model, gn_time when,
 		 struct gn_err *err);
 
+/* Give the open file @fd a shadow with the contents that a rollback would leave, if there is room for one.
+ * This function and the next leave @log locked. Return: 0 or -errno. */
+int gn_create_shadow(const struct gn_undo_log *log, struct gn_inode inode, int fd);
+
+/* Commit all shadows if @is_sync, and otherwise those with old changes. @root is the node's root directory.
+ */
+int gn_write_back_shadows(const struct gn_undo_log *log, int root, bool is_sync);
+
 /*
  * Apply @f, of a `flip-bit` or else a `truncate`, to one of the files below @dirs that match its path. Files
  * that have changed @since that time (CLOCK_REALTIME) are preferred. Report nothing if no file is suitable.

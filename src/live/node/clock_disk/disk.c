@@ -4,10 +4,15 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/vfs.h>
 
+#include "live/node/clock_disk/interrupts.h"
 #include "live/node/clock_disk/recorder.h"
 #include "live/node/clock_disk/tracer.h"
 #include "live/node/triggers.h"
+#include "store/gaps.h"
 #include "topo/clock_disk.h"
 #include "util/proc.h"
 #include "util/rand.h"
@@ -22,6 +27,8 @@ struct listener {
 	struct gn_event_loop *loop;
 	struct gn_undo_log log;
 	struct request *requests;
+	struct gn_timer write_back;
+	int root; /* of the processes; negative until a file is mapped */
 };
 
 struct request {
@@ -59,7 +66,8 @@ static void report_process(const struct request *q, int error)
 
 	if (!*gn_proc_read(name, sizeof(name), AT_FDCWD, "/proc/%u/comm", q->call.n.pid) || !is_waiting(q))
 		return;
-	gn_fail(&why, 0, "a disk fault cannot reach %.*s: %s", (int)strcspn(name, "\n"), name,
+	gn_fail(&why, 0, "a disk fault cannot reach %.*s: %s; " GN_USE_REAL_DISK, (int)strcspn(name, "\n"),
+		name,
 		error == -ENAMETOOLONG ? "the path of one of its files is longer than 4095 bytes"
 		: q->call.type ? "its files cannot be inspected, because it is not dumpable or the sysctl "
 				 "kernel.yama.ptrace_scope is above 1"
@@ -146,8 +154,6 @@ static int apply_faults(struct request *q, const struct gn_call *c)
 	}
 	if (is_sync || gn_call_is_synchronous(c, gn_call_open_file(c, c->type->fd)))
 		apply_rules(q, c, GN_DISK_SYNC, f.path);
-	if (is_sync && q->error && c->type->fd)
-		q->listener->log.settings->failed_syncs |= gn_inode_bit(f.st.stx_ino);
 	return (int)GN_MIN(bytes, 0);
 }
 
@@ -209,12 +215,76 @@ static void count_for_triggers(const struct request *q, const struct gn_call *c)
 		gn_triggers_count(GN_ON_SYNC, f.path);
 }
 
+/* Answer a statfs() for a path on a full disk. Return: whether @c was such a call. */
+static bool show_full_disk(const struct listener *l, const struct gn_call *c)
+{
+	struct gn_clock_disk_settings *s = l->log.settings;
+	GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 };
+	struct gn_disk_rule *r = s->rules;
+	struct statfs fs;
+	char link[64];
+
+	if (!c->type || c->type->kind != GN_CALL_SPACE || !s->has_disk_fault ||
+	    (c->type->fd ? gn_call_file(c, c->type->fd, &p.file)
+			 : gn_call_find(c, 0, c->type->name, true, &p)) <= 0)
+		return false;
+	while (r < s->rules + GN_DISK_RULES &&
+	       !(r->is_active && r->is_full && gn_disk_path_matches(r->path, p.file.path)))
+		r++;
+	gn_call_descriptor_path(c, c->type->fd, link);
+	if (r == s->rules + GN_DISK_RULES || !p.file.st.stx_ino || statfs(c->type->fd ? link : p.link, &fs))
+		return false;
+	const struct iovec result = { (void *)(uintptr_t)gn_call_argument(c, 2), sizeof(fs) };
+
+	fs.f_bfree = fs.f_bavail = 0;
+	r->matched[GN_DISK_WRITE]++;
+	return !ioctl(l->descriptor.fd, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->n.id) &&
+	       process_vm_writev((pid_t)c->n.pid, &(struct iovec){ &fs, sizeof(fs) }, 1, &result, 1, 0) > 0 &&
+	       !ioctl(l->descriptor.fd, SECCOMP_IOCTL_NOTIF_SEND,
+		      &(struct seccomp_notif_resp){ .id = c->n.id });
+}
+
+/* io_uring would bypass the filter, so it appears to be missing; most programs then use other calls. */
+static bool hide_io_uring(const struct listener *l, const struct gn_call *c)
+{
+	if (!c->type || c->type->number != SYS_io_uring_setup)
+		return false;
+	l->log.settings->wanted_io_uring = true;
+	gn_seccomp_reply(l->descriptor.fd, c->n.id, -ENOSYS);
+	return true;
+}
+
+/* ---- the write-back of mapped files ---- */
+
+static void on_write_back(struct gn_timer *timer)
+{
+	struct listener *l = timer->context;
+	struct gn_err why;
+
+	if (gn_wall_now() >= l->log.settings->next_write_back) {
+		l->log.settings->next_write_back = gn_wall_now() + GN_WRITE_BACK_INTERVAL;
+		if (gn_record_write_back(&l->log, l->root, false, &why) < 0)
+			gn_clock_disk_report(l->log.settings, &why);
+	}
+	gn_timer_set(l->loop, timer, gn_now() + GN_SEC);
+}
+
+/* The node may have had no process for a while, so the files are examined before @c can change them. */
+static void start_write_back(struct listener *l, const struct gn_call *c)
+{
+	if (l->root < 0 && (l->log.settings->n_shadows || (c->type && c->type->kind == GN_CALL_MAP)) &&
+	    (l->root = gn_call_root(c)) >= 0)
+		on_write_back(&l->write_back);
+}
+
 /* ---- answering ---- */
 
 static void release(struct listener *l)
 {
 	if (l->requests || l->descriptor.events)
 		return;
+	gn_timer_set(l->loop, &l->write_back, GN_NEVER);
+	gn_close_p(&l->root);
 	close(l->descriptor.fd);
 	free(l);
 }
@@ -234,15 +304,17 @@ static void forget(struct request *q)
 static void answer(struct request *q)
 {
 	const struct gn_undo_log *log = &q->listener->log;
-	const bool records =
-		log->settings->prepared & GN_PREPARED_POWER && !q->error && !log->settings->failed;
+	const bool records = log->settings->prepared & GN_PREPARED_POWER && !log->settings->failed;
 	struct gn_call c;
 	struct gn_err why;
 	int r = 0;
 
 	why.text[0] = '\0';
 	for (uint64_t i = 0; records && r >= 0 && gn_call_next_operation(&q->call, &i, &c);)
-		r = c.type ? gn_record_call(log, &c, &why) : -ENOSYS;
+		if (!q->error)
+			r = c.type ? gn_record_call(log, &c, &why) : -ENOSYS;
+		else if (q->call.type->kind == GN_CALL_SYNC)
+			r = gn_record_failed_sync(log, &c, &why);
 	if (r < 0 && *why.text)
 		gn_clock_disk_report(log->settings, &why);
 	else if (r < 0)
@@ -301,6 +373,10 @@ static void on_call(struct gn_descriptor *d)
 	if (ioctl(d->fd, SECCOMP_IOCTL_NOTIF_RECV, &c.n) < 0 || gn_clock_answer(d->fd, &c.n))
 		return;
 	c.type = c.n.data.arch == NATIVE_ARCH ? gn_call_type_of(c.n.data.nr) : NULL;
+	gn_guard_caller(&c);
+	start_write_back(l, &c);
+	if (hide_io_uring(l, &c) || show_full_disk(l, &c))
+		return;
 	struct request *q = find_interrupted(l, &c);
 
 	if (q) {
@@ -327,7 +403,8 @@ void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_und
 {
 	struct listener *l = gn_alloc(1, sizeof(*l));
 
-	*l = (struct listener){ { .fd = listener, .on_ready = on_call, .context = l }, loop, *log, NULL };
+	*l = (struct listener){ { .fd = listener, .on_ready = on_call, .context = l }, loop, *log, NULL,
+				{ .on_expire = on_write_back, .context = l },	       -1 };
 	if (gn_descriptor_watch(loop, &l->descriptor, EPOLLIN) == 0)
 		return;
 	gn_clock_disk_report(log->settings, &(struct gn_err){ "out of memory for disk faults" });

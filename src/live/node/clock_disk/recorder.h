@@ -10,4 +10,12 @@
  * failed, and without one if the calling process cannot be inspected. */
 int gn_record_call(const struct gn_undo_log *log, const struct gn_call *c, struct gn_err *err);
 
+/* Likewise, for a sync that a fault fails. As on Linux, its data stays readable, but no later sync writes it.
+ */
+int gn_record_failed_sync(const struct gn_undo_log *log, const struct gn_call *c, struct gn_err *err);
+
+/* Make the mapped files below the node's @root durable: all if @is_sync, and otherwise those with old
+ * changes. */
+int gn_record_write_back(const struct gn_undo_log *log, int root, bool is_sync, struct gn_err *err);
+
 #endif

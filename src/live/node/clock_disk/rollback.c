@@ -6,10 +6,10 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "live/node/clock_disk/calls.h"
 #include "live/node/clock_disk/damage.h"
+#include "live/node/clock_disk/shadows.h"
 #include "util/mount.h"
 #include "util/save.h"
 
@@ -17,6 +17,8 @@ enum { SECTOR = 512, PAGE = 4096, ALIASES_MAX = 64 };
 
 struct rollback {
 	struct gn_damage *d;
+	const struct gn_undo_log *log;
+	gn_time when;
 	enum gn_data_loss model;
 	struct gn_undo_history h;
 	struct present {
@@ -39,7 +41,8 @@ bool gn_damage_spares(const struct gn_damage *d, const char *path)
 
 static void report(const struct rollback *b, enum gn_damage_kind what, const char *path, uint64_t amount)
 {
-	b->d->report(b->d->context, what, path, amount);
+	if (b->d->report)
+		b->d->report(b->d->context, what, path, amount);
 }
 
 static struct present *present_of(const struct rollback *b, const struct gn_undo_file *f)
@@ -56,14 +59,6 @@ static bool is_file(const struct rollback *b, int dir, const char *name, const s
 	const struct gn_inode found = gn_inode_of(&st);
 
 	return !memcmp(&found, &present_of(b, f)->inode, sizeof(found));
-}
-
-/* Return whether the open file @fd has one of the attributes @wanted of chattr(1). */
-static bool has_attribute(int fd, int wanted)
-{
-	int attributes = 0;
-
-	return !ioctl(fd, FS_IOC_GETFLAGS, &attributes) && attributes & wanted;
 }
 
 /* ---- data ---- */
@@ -169,6 +164,20 @@ static bool undo_change(int fd, const struct fate *f, size_t i, const struct gn_
 	return true;
 }
 
+static bool undo_discarded(const struct rollback *b, const struct gn_undo_file *file, int fd, uint64_t size,
+			   uint64_t *lost)
+{
+	struct gn_undo_entry page;
+
+	for (size_t i = file->n; i--;)
+		for (uint64_t next = 0;
+		     gn_undo_next_discarded(file->entries[i], b->model != GN_LOSE_WRITES, &next, &page);
+		     *lost += page.r.length)
+			if (!restore(fd, &page, page.r.offset, GN_MIN(page.r.offset + page.r.length, size)))
+				return false;
+	return true;
+}
+
 static int roll_back_data(struct rollback *b, const struct gn_undo_file *file, int fd, const char *path)
 {
 	GN_CLEANUP(gn_free_p) const struct gn_undo_entry **changes = gn_alloc(file->n, sizeof(*changes));
@@ -192,6 +201,8 @@ static int roll_back_data(struct rollback *b, const struct gn_undo_file *file, i
 		    !undo_change(fd, &f, i, changes[i], size = wanted, &lost))
 			return gn_fail(b->err, -errno, "cannot roll back %s: %m", path);
 	}
+	if (!undo_discarded(b, file, fd, size, &lost))
+		return gn_fail(b->err, -errno, "cannot roll back %s: %m", path);
 	if (lost || size != before || (f.cut < n && !f.n_ranges))
 		report(b, GN_DAMAGE_WRITES_LOST, path, lost);
 	return 0;
@@ -267,7 +278,8 @@ static int find_file(const struct rollback *b, const struct gn_undo_file *f, cha
 static bool has_unsynced_data(const struct gn_undo_file *f)
 {
 	for (size_t i = 0; i < f->n; i++)
-		if (gn_undo_changes_data(&f->entries[i]->r) && !f->entries[i]->r.is_durable)
+		if (gn_undo_changes_data(&f->entries[i]->r) &&
+		    (!f->entries[i]->r.is_durable || f->entries[i]->r.is_discarded))
 			return true;
 	return false;
 }
@@ -284,7 +296,7 @@ static bool may_regain_link(const struct rollback *b, const struct gn_undo_file 
 }
 
 /* A program may have made its file read-only since it wrote it. */
-static int open_for_writing(int path_fd)
+static int reopen(int path_fd, int mode)
 {
 	char link[32];
 	struct stat st;
@@ -292,33 +304,67 @@ static int open_for_writing(int path_fd)
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", path_fd);
 	if (fstat(path_fd, &st) || !S_ISREG(st.st_mode))
 		return -1;
-	int fd = open(link, O_WRONLY | O_CLOEXEC);
+	int fd = open(link, mode | O_CLOEXEC);
 
 	if (fd < 0 && errno == EACCES && !chmod(link, st.st_mode | S_IWUSR)) {
-		fd = open(link, O_WRONLY | O_CLOEXEC);
+		fd = open(link, mode | O_CLOEXEC);
 		chmod(link, st.st_mode);
 	}
 	return fd;
 }
 
+static struct gn_shadow *shadow_of(const struct rollback *b, const struct gn_undo_file *f)
+{
+	return f->escape && !f->is_removed ? gn_shadow_of(b->log, f->escape->r.file) : NULL;
+}
+
+static int roll_back_mapped(struct rollback *b, struct gn_shadow *s, int fd, const char *path)
+{
+	const int64_t lost =
+		gn_shadow_expire(b->log, s, fd, b->when)
+			?: gn_shadow_restore(b->log, s, fd, b->model == GN_LOSE_WRITES ? NULL : &b->d->rand);
+
+	if (lost > 0)
+		report(b, GN_DAMAGE_WRITES_LOST, path, (uint64_t)lost);
+	return lost < 0 ? gn_fail(b->err, (int)lost, "cannot roll back %s: %s", path, strerror((int)-lost))
+			: 0;
+}
+
+/* A removed file that can still be found shows that its removal has failed. */
+static bool is_gone(const struct rollback *b, const struct gn_undo_file *f)
+{
+	const struct gn_undo_entry *last = f->entries[f->n - 1];
+	GN_CLEANUP(gn_close_p)
+	int fd = f->is_removed && gn_undo_is_unmistakable(&last->r)
+			 ? gn_root_open_exactly(b->d->root, last->path, O_PATH)
+			 : -1;
+
+	return f->is_unnamed || (f->is_removed && !is_file(b, fd, "", f));
+}
+
 static int roll_back_file(struct rollback *b, const struct gn_undo_file *f)
 {
-	const bool has_data = has_unsynced_data(f), keeps_fd = may_regain_link(b, f);
+	struct gn_shadow *shadow = shadow_of(b, f);
+	const bool has_data = shadow || has_unsynced_data(f), keeps_fd = may_regain_link(b, f);
 	char path[PATH_MAX];
 
-	if (f->is_removed || f->is_unnamed || !(has_data || keeps_fd || f->escape))
+	if (!(has_data || keeps_fd || f->escape) || is_gone(b, f))
 		return 0;
 	GN_CLEANUP(gn_close_p) int found = find_file(b, f, path);
 	const bool is_spared = gn_damage_spares(b->d, path);
-	GN_CLEANUP(gn_close_p) int fd = found < 0 || is_spared || !has_data ? -1 : open_for_writing(found);
+	GN_CLEANUP(gn_close_p)
+	int fd = found < 0 || is_spared || !has_data ? -1 : reopen(found, shadow ? O_RDWR : O_WRONLY);
 
 	if (keeps_fd && found >= 0)
 		present_of(b, f)->fd = dup(found);
-	if (f->escape && found >= 0)
+	if (f->escape && !shadow && found >= 0)
 		report(b, GN_DAMAGE_MAPPED, path, 0);
 	else if (has_data && fd < 0)
 		report(b, is_spared ? GN_DAMAGE_SPARED : GN_DAMAGE_UNREACHABLE, path, 0);
-	return fd < 0 || has_attribute(fd, FS_SYNC_FL) ? 0 : roll_back_data(b, f, fd, path);
+	/* The recorder looks for the attribute only after a process of the node has set one. */
+	if (fd < 0 || (!b->log->settings->has_set_attributes && gn_has_attribute(fd, FS_SYNC_FL)))
+		return 0;
+	return shadow ? roll_back_mapped(b, shadow, fd, path) : roll_back_data(b, f, fd, path);
 }
 
 /* ---- names ---- */
@@ -438,7 +484,7 @@ static int undo_name(struct rollback *b, const struct gn_undo_entry *e)
 	}
 	GN_CLEANUP(gn_close_p) int dir = openat(n.dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (has_attribute(dir, FS_SYNC_FL | FS_DIRSYNC_FL))
+	if (gn_has_attribute(dir, FS_SYNC_FL | FS_DIRSYNC_FL))
 		return -EAGAIN;
 	const int r = what == GN_DAMAGE_DELETION_LOST	? undo_removal(b, e, n)
 		      : what == GN_DAMAGE_CREATION_LOST ? undo_creation(n)
@@ -471,15 +517,78 @@ static int roll_back_names(struct rollback *b)
 	return r == -EAGAIN ? 0 : GN_MIN(r, 0);
 }
 
+/* ---- the whole log ---- */
+
+static int load(struct rollback *b)
+{
+	const int r = gn_undo_log_load(b->log, b->when, &b->h, b->err);
+
+	b->present = gn_alloc(b->h.n_files, sizeof(*b->present));
+	for (size_t i = 0; i < b->h.n_files; i++)
+		b->present[i] = (struct present){ (*b->h.files[i].entries)->r.file, -1 };
+	return r;
+}
+
+static void rollback_done(struct rollback *b)
+{
+	for (size_t i = 0; i < b->h.n_files; i++)
+		gn_close_p(&b->present[i].fd);
+	free(b->present);
+	gn_undo_history_done(&b->h);
+}
+
+int gn_create_shadow(const struct gn_undo_log *log, struct gn_inode inode, int fd)
+{
+	GN_CLEANUP(rollback_done)
+	struct rollback b = { &(struct gn_damage){ 0 }, log, gn_wall_now(), .model = GN_LOSE_WRITES };
+	int r = load(&b);
+	const struct gn_undo_file *f = gn_undo_file_of(&b.h, inode);
+	struct gn_shadow *s = r < 0 || (f && f->escape) ? NULL : gn_shadow_new(log);
+
+	if (!s)
+		return r;
+	GN_CLEANUP(gn_close_p) int copy = gn_shadow_open(log, s);
+
+	r = gn_shadow_commit(log, s, fd, 0, GN_UNDO_ENDLESS) ?: f ? roll_back_data(&b, f, copy, "") : 0;
+	for (size_t i = 0; r == 0 && f && i < f->n; i++) {
+		const struct gn_undo_record *change = &f->entries[i]->r;
+
+		log->settings->failed_syncs |= change->is_discarded ? gn_inode_bit(inode.number) : 0;
+		if (change->type == GN_UNDO_RESIZE && !change->is_durable)
+			r = gn_shadow_record(log, s, fd, change);
+	}
+	s->file = inode;
+	return r;
+}
+
+/* A file that has missed a sync must keep its changes, so it loses its shadow. */
+int gn_write_back_shadows(const struct gn_undo_log *log, int root, bool is_sync)
+{
+	GN_CLEANUP(rollback_done)
+	struct rollback b = { &(struct gn_damage){ .root = root }, log, .when = gn_wall_now() };
+	int r = load(&b);
+	char path[PATH_MAX];
+
+	for (const struct gn_undo_file *f = b.h.files; r == 0 && f < b.h.files + b.h.n_files; f++) {
+		struct gn_shadow *s = shadow_of(&b, f);
+		GN_CLEANUP(gn_close_p) int found = s ? find_file(&b, f, path) : -1;
+		GN_CLEANUP(gn_close_p) int fd = found < 0 ? -1 : reopen(found, O_RDONLY);
+
+		if (fd >= 0)
+			r = is_sync ? gn_shadow_commit(log, s, fd, 0, GN_UNDO_ENDLESS)
+				    : gn_shadow_expire(log, s, fd, b.when);
+		else if (s && is_sync)
+			s->file = (struct gn_inode){ 0 };
+	}
+	return r;
+}
+
 int gn_roll_back(struct gn_damage *d, const struct gn_undo_log *log, enum gn_data_loss model, gn_time when,
 		 struct gn_err *err)
 {
-	struct rollback b = { .d = d, .model = model, .err = err };
-	int r = gn_undo_log_load(log, when, &b.h, err);
+	GN_CLEANUP(rollback_done) struct rollback b = { d, log, when, model, .err = err };
+	int r = load(&b);
 
-	b.present = gn_alloc(b.h.n_files, sizeof(*b.present));
-	for (size_t i = 0; i < b.h.n_files; i++)
-		b.present[i] = (struct present){ (*b.h.files[i].entries)->r.file, -1 };
 	/* In the order of the log, because the numbers of inodes differ between runs with the same seed. */
 	for (const struct gn_undo_entry *e = b.h.entries; r == 0 && e < b.h.entries + b.h.n; e++)
 		if (e->file && e == *e->file->entries)
@@ -487,9 +596,5 @@ int gn_roll_back(struct gn_damage *d, const struct gn_undo_log *log, enum gn_dat
 	if (r == 0 && model == GN_LOSE_METADATA)
 		r = roll_back_names(&b);
 	gn_undo_log_clear(log->settings);
-	for (size_t i = 0; i < b.h.n_files; i++)
-		gn_close_p(&b.present[i].fd);
-	free(b.present);
-	gn_undo_history_done(&b.h);
 	return r;
 }

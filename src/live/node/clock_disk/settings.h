@@ -11,11 +11,13 @@
 #include "topo/disk_access.h"
 #include "util/time.h"
 
-/* During a run, this directory in the result has a subdirectory with two files for each prepared node. No
+/* During a run, this directory in the result has a subdirectory with these entries for each prepared node. No
  * node name starts with a dot. */
 #define GN_SETTINGS_IN_RESULT "nodes/.faults"
 #define GN_SETTINGS_FILE      "settings"
 #define GN_UNDO_LOG_FILE      "undo-log" /* only the user of the run may read it */
+#define GN_PRIVATE_DIR	      "private"	 /* likewise */
+#define GN_SHADOWS_DIR	      GN_PRIVATE_DIR "/shadows"
 
 /* Read-only paths in a node. */
 #define GN_CLOCK_DISK_DIR      "/run/gossipnet-faults"
@@ -24,7 +26,8 @@
 #define GN_CLOCK_VDSO	       GN_CLOCK_DISK_DIR "/gossipnet-vdso"
 #define GN_CLOCK_LIBRARY       GN_CLOCK_DISK_DIR "/libgossipnet-clock.so"
 
-#define GN_WRITE_BACK_TIME (30 * GN_SEC) /* Linux's default for vm.dirty_expire_centisecs */
+#define GN_WRITE_BACK_TIME     (30 * GN_SEC) /* Linux's default for vm.dirty_expire_centisecs */
+#define GN_WRITE_BACK_INTERVAL (5 * GN_SEC)  /* and for vm.dirty_writeback_centisecs */
 
 enum { GN_CLOCK_IDS = CLOCK_TAI + 1 };
 
@@ -43,6 +46,24 @@ struct gn_disk_rule {
 	char path[GN_DISK_PATTERN_MAX + 1]; /* changes only while the rule is not active */
 };
 
+struct gn_inode {
+	uint64_t device, number, born;
+};
+
+enum { GN_SHADOWS_MAX = 1024 };
+
+/* What is known about a mapped file besides its durable contents; see shadows.h. Times are CLOCK_REALTIME. */
+struct gn_shadow {
+	struct gn_inode file; /* zero in a free entry */
+	gn_time was_clean;
+	uint64_t is_resized, least_size, last_size; /* by the truncations since the last sync */
+	/* The synchronous writes that are committed once they are certainly complete; .end is 0 for none. */
+	struct gn_pending_write {
+		uint64_t start, end, thread;
+		gn_time t;
+	} synchronous;
+};
+
 struct gn_clock_disk_settings {
 	/* A sequence lock for the clock settings: odd while the main process changes them. */
 	_Atomic uint32_t sequence;
@@ -58,7 +79,8 @@ struct gn_clock_disk_settings {
 	_Atomic uint64_t seed, draws; /* for the probabilities of errors */
 	_Atomic uint64_t busy_until;  /* when the disk has completed the writes so far, CLOCK_REALTIME */
 	_Atomic uint64_t log_end, log_compacted; /* see undo_log.c */
-	_Atomic uint64_t failed_syncs;	    /* has the gn_inode_bit() of each file whose sync has failed */
+	_Atomic uint64_t
+		failed_syncs; /* has the gn_inode_bit() of each file that kept the data of a failed sync */
 	_Atomic uint32_t has_repeated_sync; /* a later sync of such a file has succeeded */
 	/* The last change of data, and of names, that the log could not save and that no sync has followed.
 	 */
@@ -69,6 +91,11 @@ struct gn_clock_disk_settings {
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;
 	char failure[256];
+
+	_Atomic uint32_t wanted_io_uring, has_set_attributes;
+	_Atomic uint32_t n_shadows;
+	_Atomic gn_time next_write_back;
+	struct gn_shadow shadows[GN_SHADOWS_MAX];
 };
 
 static inline uint64_t gn_inode_bit(uint64_t inode)
@@ -81,6 +108,7 @@ static inline void gn_undo_log_clear(struct gn_clock_disk_settings *s)
 {
 	s->unsaved_data.t = s->unsaved_names.t = 0;
 	s->log_end = s->log_compacted = 0;
+	s->n_shadows = 0;
 }
 
 /* Return how many ns a clock gains in @elapsed ns. */

@@ -42,7 +42,7 @@ static struct {
 	struct gn_event_loop loop;
 	struct gn_descriptor listeners;
 	struct gn_timer scan;
-} sandbox = { .log.fd = -1, .socket = -1 };
+} sandbox = { .log.fd = -1, .log.shadows = -1, .socket = -1 };
 
 /* ---- files and namespaces ---- */
 
@@ -63,7 +63,8 @@ static bool map_settings(const char *dir, bool reports)
 		return false;
 	GN_CLEANUP(gn_close_p) int fd = openat(tree, GN_SETTINGS_FILE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 
-	log->fd = fd < 0 ? -1 : openat(tree, GN_UNDO_LOG_FILE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	log->shadows = fd < 0 ? -1 : gn_root_open_exactly(tree, GN_SHADOWS_DIR, O_PATH);
+	log->fd = log->shadows < 0 ? -1 : openat(tree, GN_UNDO_LOG_FILE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 	if (log->fd >= 0)
 		log->settings = mmap(NULL, sizeof(*log->settings), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (log->fd < 0 || log->settings == MAP_FAILED)
@@ -332,7 +333,8 @@ int gn_disk_join(struct gn_err *err)
 	const struct gn_spawn_options o = { .name = "the process for the command's clock and disk faults",
 					    .new_session = true,
 					    .stdio = GN_STDIO_ALL_NULL,
-					    .keep = GN_FDS(0, 1, 2, sandbox.listeners.fd, sandbox.log.fd) };
+					    .keep = GN_FDS(0, 1, 2, sandbox.listeners.fd, sandbox.log.fd,
+							   sandbox.log.shadows) };
 	const pid_t pid = gn_spawn(&o, err);
 
 	if (pid == 0 && gn_spawn(&o, NULL) == 0)

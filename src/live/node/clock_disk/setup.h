@@ -16,7 +16,7 @@ int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, st
 /* Return whether the node's clock faults use the preloaded library instead of the tracer. */
 bool gn_clock_uses_library(void);
 
-/* Return the node's undo log, whose descriptor must stay open. It is -1 if the node is not prepared. */
+/* Return the node's undo log, whose descriptors must stay open. They are -1 if the node is not prepared. */
 const struct gn_undo_log *gn_clock_disk_log(void);
 
 /* Mount the @settings from gn_clock_disk_open() and the clock library in the node, and create the time

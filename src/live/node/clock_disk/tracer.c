@@ -16,6 +16,7 @@
 
 #include "live/node/clock_disk/clock.h"
 #include "live/node/clock_disk/disk.h"
+#include "live/node/clock_disk/interrupts.h"
 #include "topo/clock_disk.h"
 #include "util/alloc.h"
 #include "util/proc.h"
@@ -49,6 +50,7 @@ struct trace {
 	struct gn_timed_call call;
 	int listener;
 	uint64_t id;
+	bool was_guarded; /* by interrupts.c, and it has not executed a program since */
 	struct user_regs_struct registers;
 };
 
@@ -287,6 +289,7 @@ static void trace_call(struct trace *t)
 		return;
 	const int stop = next_stop(t);
 
+	t->was_guarded &= stop && stop != EXEC_STOP;
 	if (stop == EXEC_STOP) {
 		const char *reason = step(t) && get_registers(t) ? replace_vdso(t) : NULL;
 
@@ -319,7 +322,9 @@ static void *trace(void *context)
 		stop = next_stop(t);
 	if (stop == CALL_STOP && get_registers(t))
 		trace_call(t);
-	request(t, PTRACE_DETACH, 0, (uint64_t)signal_of(stop));
+	close(gn_steal_fd(&listener));
+	if (!stop || !t->was_guarded || !gn_guard_resume(t->call.thread, stop))
+		request(t, PTRACE_DETACH, 0, (uint64_t)signal_of(stop));
 	return NULL;
 }
 
@@ -330,6 +335,7 @@ static bool start_thread(const struct trace *call)
 	pthread_t thread;
 
 	*t = *call;
+	t->was_guarded = gn_guard_release(call->call.thread);
 	t->listener = fcntl(call->listener, F_DUPFD_CLOEXEC, 0);
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);

@@ -11,10 +11,12 @@
 #include <sys/mman.h>
 #include <sys/sysmacros.h>
 
-#define AREA_SIZE      (UINT64_C(1) << 30)
-#define GROWTH_MIN     (UINT64_C(4) << 20) /* between two compactions */
-#define WRITE_TIME_MAX GN_SEC		   /* from the record of a write until its data is in the file */
+#include "store/gaps.h"
 
+#define AREA_SIZE  (UINT64_C(1) << 30)
+#define GROWTH_MIN (UINT64_C(4) << 20) /* between two compactions */
+
+enum { PAGE = 4096 };
 enum { SYNCED_MAX = 64 }; /* more syncs of unchanged directories commit all names */
 
 struct gn_inode gn_inode_of(const struct statx *st)
@@ -46,7 +48,7 @@ static bool follows_unnamed(const struct gn_undo_file *f, const struct gn_undo_e
 	return f->is_unnamed && (e->r.links || (!e->r.size && e->r.thread == (*f->entries)->r.thread));
 }
 
-/* If a removal has failed, the file only seems to begin a new life, and keeps its earlier changes. */
+/* A later record of an unmistakable file shows that its removal has failed. */
 static void group_by_file(struct gn_undo_history *h)
 {
 	struct gn_undo_file *f = NULL;
@@ -62,10 +64,10 @@ static void group_by_file(struct gn_undo_history *h)
 		struct gn_undo_entry *e = h->by_file[i];
 		const bool is_same = f && !memcmp(&e->r.file, &(*f->entries)->r.file, sizeof(e->r.file));
 
-		if (!is_same || f->is_removed || follows_unnamed(f, e)) {
+		if (!is_same || (f->is_removed && !gn_undo_is_unmistakable(&h->by_file[i - 1]->r)) ||
+		    follows_unnamed(f, e)) {
 			h->files[h->n_files] =
-				(struct gn_undo_file){ h->by_file + i, .escape = is_same ? f->escape : NULL,
-						       .is_unnamed = !e->r.links };
+				(struct gn_undo_file){ h->by_file + i, .is_unnamed = !e->r.links };
 			f = &h->files[h->n_files++];
 		}
 		e->file = f;
@@ -83,7 +85,7 @@ static const struct gn_undo_entry *after_write(const struct gn_undo_history *h, 
 	const struct gn_undo_entry *next = e + 1;
 
 	while (next < h->entries + h->n && next->r.thread != e->r.thread &&
-	       next->r.t < e->r.t + WRITE_TIME_MAX)
+	       next->r.t < e->r.t + GN_WRITE_TIME_MAX)
 		next++;
 	return next;
 }
@@ -148,16 +150,36 @@ static const struct gn_undo_entry *find_ranges(const struct gn_undo_history *h, 
 	return until;
 }
 
-/* A synchronous write commits the inode, and with it an earlier change of the size. */
+/* A synchronous write commits the inode, and with it the earlier changes of the size, but no other data. */
+static void commit_sizes(const struct gn_undo_file *f, const struct gn_undo_entry *committed)
+{
+	const struct gn_undo_record *last = NULL;
+	uint64_t least = GN_UNDO_ENDLESS;
+
+	for (size_t i = f->n; i--;) {
+		struct gn_undo_record *r = &f->entries[i]->r;
+
+		if (r->type == GN_UNDO_RESIZE && f->entries[i] < committed) {
+			last = last ?: r;
+			least = GN_MIN(least, r->offset);
+			r->is_durable = true;
+		} else if (r->type == GN_UNDO_WRITE && last) {
+			r->length = GN_MIN(r->length, least - GN_MIN(least, r->offset));
+			r->saved = GN_MIN(r->saved, r->length);
+			r->size = last->offset;
+		}
+	}
+}
+
 static void commit_data(const struct gn_undo_history *h, const struct gn_undo_file *f)
 {
 	const struct gn_undo_entry *synced = f->escape ? h->entries + h->n : h->entries;
-	const struct gn_undo_entry *committed = find_ranges(h, f);
 
+	commit_sizes(f, find_ranges(h, f));
 	for (size_t i = 0; i < f->n; i++) {
 		const struct gn_undo_entry *e = f->entries[i];
 
-		if (e->r.type == GN_UNDO_SYNC || (e->r.type == GN_UNDO_RESIZE && e < committed))
+		if (e->r.type == GN_UNDO_SYNC)
 			synced = GN_MAX(synced, e + 1);
 		else if (e->range_until && e->r.is_durable)
 			synced = GN_MAX(synced, e->range_until);
@@ -179,6 +201,55 @@ static void mark_durable(struct gn_undo_history *h, gn_time now)
 	}
 	for (const struct gn_undo_file *f = h->files; f < h->files + h->n_files; f++)
 		commit_data(h, f);
+}
+
+/* Return where the discarded bytes of @e from @start up to @end, which lie in one page, end after later
+ * changes. */
+static uint64_t discarded_end(const struct gn_undo_entry *e, bool trusts_all, uint64_t start, uint64_t end)
+{
+	const uint64_t page = start / PAGE * PAGE;
+
+	for (size_t i = e->file->n; end > start && e->file->entries[--i] != e;) {
+		const struct gn_undo_record *r = &e->file->entries[i]->r;
+
+		if (r->type != GN_UNDO_SYNCHRONOUS_WRITE &&
+		    (!gn_undo_changes_data(r) || r->is_discarded || !(r->is_durable || trusts_all)))
+			continue;
+		if (r->type == GN_UNDO_RESIZE)
+			end = GN_MIN(end, r->offset);
+		else if (r->offset < page + PAGE && r->offset + r->length > page)
+			end = start;
+	}
+	return end;
+}
+
+bool gn_undo_next_discarded(const struct gn_undo_entry *e, bool trusts_all, uint64_t *next,
+			    struct gn_undo_entry *ret)
+{
+	while (e->r.is_discarded && e->r.is_durable && e->file && !e->file->escape && *next < e->r.length) {
+		const uint64_t start = e->r.offset + *next, skipped = GN_MIN(*next, e->r.saved);
+
+		*next = GN_MIN(e->r.length, *next + PAGE - start % PAGE);
+		const uint64_t end = discarded_end(e, trusts_all, start, e->r.offset + *next);
+
+		if (end <= start)
+			continue;
+		*ret = *e;
+		ret->r.offset = start;
+		ret->r.length = end - start;
+		ret->r.saved = GN_MIN(e->r.saved - skipped, end - start);
+		ret->data += skipped;
+		return true;
+	}
+	return false;
+}
+
+const struct gn_undo_file *gn_undo_file_of(const struct gn_undo_history *h, struct gn_inode inode)
+{
+	for (size_t i = h->n_files; i--;)
+		if (!memcmp(&(*h->files[i].entries)->r.file, &inode, sizeof(inode)))
+			return h->files[i].is_removed ? NULL : &h->files[i];
+	return NULL;
 }
 
 /* ---- reading ---- */
@@ -240,6 +311,15 @@ void gn_undo_history_done(struct gn_undo_history *h)
 
 /* ---- writing ---- */
 
+bool gn_undo_log_discard(const struct gn_undo_log *log, const struct gn_undo_history *h,
+			 const struct gn_undo_entry *e)
+{
+	const uint64_t record =
+		log->settings->log_end - h->size + (uint64_t)(e->path - (char *)h->map) - sizeof(e->r);
+
+	return pwrite(log->fd, "\1", 1, (off_t)(record + offsetof(struct gn_undo_record, is_discarded))) == 1;
+}
+
 /* Collects small pieces for one system call. */
 struct writer {
 	int fd, error;
@@ -291,21 +371,35 @@ static void put_entry(struct writer *w, struct gn_undo_entry e)
 	put(w, e.data, e.source, e.r.offset, e.r.saved);
 }
 
+/* Return whether the change of a name @e can move a mapped file. */
+static bool may_move_mapped(const struct gn_undo_entry *e)
+{
+	return e->r.type == GN_UNDO_EXCHANGE || (e->r.type == GN_UNDO_RENAME && S_ISDIR(e->r.mode)) ||
+	       (e->file && e->file->escape && !e->file->is_removed);
+}
+
 /* A durable change of a name still tells where an earlier write has gone. */
 static int compact(const struct gn_undo_log *log, struct writer *w, gn_time now, struct gn_err *err)
 {
 	GN_CLEANUP(gn_undo_history_done) struct gn_undo_history h;
 	const int r = gn_undo_log_load(log, now, &h, err);
-	bool follows_write = false;
+	bool follows_write = false, follows_mapping = false;
 
 	w->end = w->end < AREA_SIZE ? AREA_SIZE : 0;
 	for (struct gn_undo_entry *e = h.entries; r == 0 && e < h.entries + h.n; e++) {
 		const bool is_name = gn_undo_changes_name(&e->r), is_data = gn_undo_changes_data(&e->r);
+		const bool lives = e->file && !e->file->is_removed;
+		struct gn_undo_entry page;
 
+		for (uint64_t next = 0; lives && gn_undo_next_discarded(e, false, &next, &page);
+		     follows_write = true)
+			put_entry(w, page);
+		follows_mapping |= lives && e->file->escape == e;
 		follows_write |= is_data && !e->r.is_durable;
 		e->r.saved = e->r.is_durable ? 0 : e->r.saved;
-		if (((is_name || is_data) && !e->r.is_durable) || (is_name && follows_write) ||
-		    (e->file && e->file->escape == e) ||
+		if (((is_name || is_data) && !e->r.is_durable) ||
+		    (is_name && (follows_write || (follows_mapping && may_move_mapped(e)))) ||
+		    (lives && e->file->escape == e) ||
 		    (e->range_until && (!e->r.is_durable || e->range_until == h.entries + h.n)))
 			put_entry(w, *e);
 	}
@@ -340,10 +434,8 @@ int gn_undo_log_append(const struct gn_undo_log *log, const struct gn_undo_entry
 	}
 	flush(&w);
 	if (r == 0 && w.error == -EFBIG)
-		r = gn_fail(
-			err, -EFBIG,
-			"a power loss would have to restore more than 1 GiB; let the program sync or overwrite"
-			" less, or remove \"lose\"");
+		r = gn_fail(err, -EFBIG,
+			    "a power loss would have to restore more than 1 GiB; " GN_USE_REAL_DISK);
 	else if (r == 0 && w.error)
 		r = gn_fail(err, w.error,
 			    "cannot write the undo log for power losses in the result directory: %s",

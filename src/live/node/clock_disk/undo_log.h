@@ -33,20 +33,20 @@ enum gn_undo_type {
 
 #define GN_UNDO_ENDLESS (UINT64_C(1) << 61) /* a length that reaches beyond the end of any file */
 
+#define GN_WRITE_TIME_MAX GN_SEC /* from the record of a write until its data is in the file */
+
 /* Of more synchronous writes to one file, the earlier ones count as syncs of the whole file. */
 enum { GN_UNDO_RANGES_MAX = 64 };
-
-struct gn_inode {
-	uint64_t device, number, born;
-};
 
 /* In the log, the path, the other path and the saved bytes follow. The file is described as it was before. */
 struct gn_undo_record {
 	uint16_t type, is_durable;
 	uint16_t path_size, other_size; /* with their NUL bytes */
 	uint32_t thread, mode, uid, gid, links;
-	uint32_t uses_position; /* .offset is that of a descriptor, which threads may share */
-	gn_time t;		/* CLOCK_REALTIME */
+	uint16_t descriptor;
+	uint8_t is_discarded;  /* a sync has failed to write the data */
+	uint8_t uses_position; /* .offset is that of a descriptor, which threads may share */
+	gn_time t;	       /* CLOCK_REALTIME */
 	struct gn_inode file;
 	uint64_t size, offset, length;
 	uint64_t saved; /* the number of old bytes from .offset on */
@@ -55,6 +55,7 @@ struct gn_undo_record {
 struct gn_undo_log {
 	int fd;
 	struct gn_clock_disk_settings *settings;
+	int shadows; /* the directory GN_SHADOWS_DIR */
 };
 
 static inline bool gn_undo_changes_data(const struct gn_undo_record *r)
@@ -71,6 +72,13 @@ static inline bool gn_undo_changes_name(const struct gn_undo_record *r)
 static inline bool gn_undo_removes(const struct gn_undo_record *r)
 {
 	return r->type == GN_UNDO_REMOVE || r->type == GN_UNDO_REPLACE;
+}
+
+/* Return whether no later file can have the same identity. Times of birth are coarse, and some file systems
+ * lack them. */
+static inline bool gn_undo_is_unmistakable(const struct gn_undo_record *r)
+{
+	return r->file.born && r->file.born + 20 * GN_MSEC < r->t;
 }
 
 struct gn_inode gn_inode_of(const struct statx *st);
@@ -112,5 +120,17 @@ struct gn_undo_history {
 int gn_undo_log_load(const struct gn_undo_log *log, gn_time now, struct gn_undo_history *ret,
 		     struct gn_err *err);
 void gn_undo_history_done(struct gn_undo_history *h);
+
+/* Return the present life of @inode, or NULL. */
+const struct gn_undo_file *gn_undo_file_of(const struct gn_undo_history *h, struct gn_inode inode);
+
+/* Set .is_discarded of the write @e in the file of the log. Return: whether that succeeded. */
+bool gn_undo_log_discard(const struct gn_undo_log *log, const struct gn_undo_history *h,
+			 const struct gn_undo_entry *e);
+
+/* Iterate over the pages of @e that a failed sync has discarded, and that no durable change has written
+ * again, or no change at all if @trusts_all. *@next must begin at 0. Return: false after the last. */
+bool gn_undo_next_discarded(const struct gn_undo_entry *e, bool trusts_all, uint64_t *next,
+			    struct gn_undo_entry *ret);
 
 #endif

@@ -34,17 +34,6 @@
 
 enum { SUBSHELLS_MAX = 16 }; /* depth of nested subshells that are searched for the program */
 
-/* Return the number in the field @name of /proc/@pid/status, or 0. */
-static uint64_t read_status(pid_t pid, const char *name, int base)
-{
-	char text[4096];
-
-	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/status", (int)pid);
-	const char *field = strstr(text, name);
-
-	return field ? strtoull(field + strlen(name), NULL, base) : 0;
-}
-
 /* Return whether @pid still is the shell of a @command of the form `sh -c TEXT`, or one of its subshells. */
 static bool is_shell(pid_t pid, gn_strv command)
 {
@@ -71,7 +60,7 @@ static bool mentions_trap(const char *script)
 /* A shell catches some signals, such as SIGINT, even without a trap. */
 static bool has_trap(pid_t pid, gn_strv command, int signal)
 {
-	return mentions_trap(command[2]) && read_status(pid, "\nSigCgt:", 16) >> (signal - 1) & 1;
+	return mentions_trap(command[2]) && gn_proc_status(pid, "\nSigCgt:", 16) >> (signal - 1) & 1;
 }
 
 static void deliver(pid_t pid, gn_strv command, int signal, unsigned depth)
@@ -102,7 +91,8 @@ static bool awaits_signals(pid_t pid)
 
 static bool handles(pid_t pid, int signal)
 {
-	return (read_status(pid, "\nSigCgt:", 16) | read_status(pid, "\nSigBlk:", 16)) >> (signal - 1) & 1;
+	return (gn_proc_status(pid, "\nSigCgt:", 16) | gn_proc_status(pid, "\nSigBlk:", 16)) >> (signal - 1) &
+	       1;
 }
 
 /* Return whether the running program is process 1 of a container, and @signal would have no effect on it.
