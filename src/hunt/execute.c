@@ -148,7 +148,8 @@ static struct execution execution_begin(struct gn_hunter *h, struct gn_hunter_ru
 					      runs->keep ? gn_format("%s.%u", runs->keep, runs->first + i)
 							 : NULL,
 					      c->extension,
-					      c->decisive };
+					      c->decisive,
+					      c->has_real_disks };
 		runs->outcomes[i] = (struct gn_trial_outcome){ .status = GN_TRIAL_INVALID };
 	}
 	return e;

@@ -2,11 +2,15 @@
 #include "hunt/hunt.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "hunt/hunter.h"
+#include "hunt/kinds.h"
 #include "hunt/output.h"
 #include "store/directory.h"
+#include "store/gaps.h"
 #include "store/tree.h"
+#include "topo/clock_disk.h"
 #include "util/log.h"
 #include "util/printable.h"
 
@@ -21,6 +25,23 @@ enum { LOCAL_BATCH_MAX = 512, REMOTE_BATCH_MAX = 8192, FIRST_REMOTE_BATCH = 64, 
 enum { LOOK_AHEAD = 2 * GN_HUNT_PARALLEL_MAX };
 
 #define FAILED "failed" /* holds the results of the failed runs until they are examined */
+
+/* Adapt @f to real disks, which have no triggers on calls and no read errors. Return: false if @f needs the
+ * model, or would lose data in a hunt that does not allow that. */
+static bool fit_real_disks(const struct gn_space *space, struct gn_faults *f)
+{
+	const uint32_t kinds = gn_faults_kinds(f);
+
+	if (kinds & 1u << GN_DRAWN_SLOW_READS ||
+	    (kinds & 1u << GN_DRAWN_POWER_OFF && !(space->kinds & 1u << GN_DRAWN_LOSE_DATA)))
+		return false;
+	for (struct gn_drawn_fault *a = f->all; a < f->all + f->n; a++) {
+		if (gn_trigger_holds_call(a->when.kind))
+			a->when.count = 0;
+		a->severity -= !strcmp(gn_kind_rows[a->kind].amounts[a->severity], "read-errors");
+	}
+	return true;
+}
 
 /* Draw the run with the index @run. The first run has no faults. */
 static void draw_run(const struct gn_hunter *h, uint32_t run, struct gn_candidate *ret)
@@ -40,6 +61,53 @@ static void draw_run(const struct gn_hunter *h, uint32_t run, struct gn_candidat
 		gn_space_vary_openings(space, &random, &ret->faults);
 	else if (run)
 		gn_space_draw(space, &random, &ret->faults);
+	if (h->live && gn_any_real_disk(space->topology))
+		fit_real_disks(space, &ret->faults);
+	ret->has_real_disks = h->uses_real_disks && fit_real_disks(space, &ret->faults);
+}
+
+/* ---- real disks ---- */
+
+/* Without root, real disks need the slow guest kernel, which is worthwhile only if the model has left
+ * something unjudged. A finding on the model stands, unless it is a crash, which the lack of io_uring can
+ * cause. */
+static bool wants_real_disks(const struct gn_hunter *h, const struct gn_trial_outcome *o)
+{
+	const struct gn_subject *s = h->o->subject;
+
+	return h->pool && s->real_head && !h->has_tried_real_disks && strstr(o->reasons, GN_USE_REAL_DISK) &&
+	       !(o->broken & ~(s->crash == GN_NONE ? 0 : UINT64_C(1) << s->crash)) &&
+	       (!geteuid() || (uint32_t)__builtin_popcountll(o->held) < s->n_properties);
+}
+
+/* Repeat the run @i of @batch on real disks, and use those from now on if that works. */
+static int try_real_disks(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t i,
+			  struct gn_err *err)
+{
+	struct gn_candidate c = batch->candidates[i];
+	struct gn_trial_outcome o;
+	struct gn_hunter_runs run = {
+		.candidates = &c, .outcomes = &o, .n = 1, .keep = batch->keep, .first = batch->first + i
+	};
+
+	c.has_real_disks = fit_real_disks(h->o->space, &c.faults);
+	const int r = c.has_real_disks ? gn_hunter_execute(h, &run, err) : 0;
+
+	if (r || !c.has_real_disks)
+		return r;
+	h->has_tried_real_disks = true;
+	h->uses_real_disks = o.status != GN_TRIAL_REFUSED;
+	gn_live_pool_free(h->pool); /* its runs on the model would replace the results of their successors */
+	h->pool = gn_live_pool_new(h->o, h->journal);
+	gn_make_printable(o.reasons);
+	if (h->uses_real_disks)
+		gn_log(GN_LOG_INFO,
+		       "the model of a disk left a gap in run %u, so the programs now have \"disk: ext4\"",
+		       run.first + 1);
+	else
+		gn_log(GN_LOG_WARNING,
+		       "the model of a disk leaves a gap, but real disks are not possible: %s", o.reasons);
+	return 0;
 }
 
 /* ---- coverage ---- */
@@ -217,8 +285,9 @@ static int investigate(struct gn_hunter *h, const struct gn_hunter_runs *batch, 
 	return r;
 }
 
-/* Stop early if the kinds of fault change, because the remaining runs must then be drawn again. The time
- * limit can leave gaps in a batch. The failures after a gap are examined too, so that none is lost. */
+/* Stop early if the kinds of fault or the disks change, because the remaining runs must then be drawn again.
+ * The time limit can leave gaps in a batch. The failures after a gap are examined too, so that none is lost.
+ */
 static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, struct gn_err *err)
 {
 	const uint32_t kinds = h->o->space->kinds;
@@ -232,6 +301,8 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 
 		if (i >= batch->n_done && !o->broken && !(h->live && o->held))
 			continue;
+		if (wants_real_disks(h, o) && ((r = try_real_disks(h, batch, i, err)) || h->uses_real_disks))
+			break;
 		r = count_run(h, &batch->candidates[i], o, err);
 		if (!r && o->broken && !h->live && prefetched_for != h->n_shapes) {
 			prefetched_for = h->n_shapes;

@@ -33,10 +33,11 @@ struct gn_candidate {
 	struct gn_faults faults;
 	uint64_t seed;
 	gn_dur duration;
-	gn_dur cut;	   /* the run is this much shorter than @duration, because its faults end early */
-	gn_dur extension;  /* as in struct gn_trial */
-	uint64_t decisive; /* as in struct gn_trial */
-	uint32_t attempt;  /* distinguishes the repetitions of a run */
+	gn_dur cut;	     /* the run is this much shorter than @duration, because its faults end early */
+	gn_dur extension;    /* as in struct gn_trial */
+	uint64_t decisive;   /* as in struct gn_trial */
+	uint32_t attempt;    /* distinguishes the repetitions of a run */
+	bool has_real_disks; /* as in struct gn_trial */
 };
 
 /* A schedule that breaks a property, or the worst case of a metric. */

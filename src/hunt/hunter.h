@@ -32,6 +32,7 @@ struct gn_hunter {
 	int error; /* of a progress callback, with the message in @error_text */
 	struct gn_err error_text;
 	uint32_t injected_kinds; /* mask of the kinds that occurred in a complete run */
+	bool has_tried_real_disks, uses_real_disks;
 	struct gn_known_shape *shapes;
 	size_t n_shapes, cap_shapes;
 };

@@ -196,7 +196,8 @@ static int write_finding(const void *context, FILE *out, struct gn_err *err GN_U
 	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(file->o->space, &f->shrunk.faults);
 	const struct gn_trial trial = { .seed = f->shrunk.seed,
 					.duration = f->shrunk.duration - f->shrunk.cut + f->outcome.extended,
-					.faults = faults };
+					.faults = faults,
+					.has_real_disks = f->shrunk.has_real_disks };
 	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(s, &trial);
 
 	fputs("# In a hunt, this schedule ", out);

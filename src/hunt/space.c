@@ -135,6 +135,8 @@ static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind ki
 		return "it needs a target that runs only a gossip process";
 	if (row->flags & GN_FOR_PROGRAMS && !program)
 		return "it needs a target that runs a program";
+	if (program && program->disk && kind == GN_DRAWN_SLOW_READS)
+		return "the page cache answers the reads of a real disk";
 	if (row->flags & GN_FOR_STREAMS && !program && !(gossips && gn_cluster_of(t).streams))
 		return "no target has TCP connections";
 	if (uses_library(row, program) && program->container && !(t->hunt->kinds & 1u << kind))
@@ -293,9 +295,12 @@ static int find_triggers(struct gn_space *s, struct gn_err *err)
 
 	for (uint32_t i = 0; i < s->n_targets; i++)
 		has_program |= program_of(t, s->targets[i]) != NULL;
+	const char *no_calls = !has_program	     ? "it needs a target that runs a program"
+			       : gn_any_real_disk(t) ? "a real disk intercepts no calls"
+						     : NULL;
 	const char *const obstacles[] = {
-		[GN_ON_WRITE] = has_program ? NULL : "it needs a target that runs a program",
-		[GN_ON_SYNC] = has_program ? NULL : "it needs a target that runs a program",
+		[GN_ON_WRITE] = no_calls,
+		[GN_ON_SYNC] = no_calls,
 		[GN_ON_STATE] = s->roles[0] ? NULL : "it needs a state that marks a leader",
 		[GN_ON_ACKNOWLEDGED] = t->n_clients ? NULL : "it needs a client",
 	};

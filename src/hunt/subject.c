@@ -175,6 +175,27 @@ static char *emit_entries(struct gn_yaml *schedule)
 	return entries;
 }
 
+/* A real disk loses data in every power loss. A file that chooses its disks keeps them. */
+static char *emit_with_real_disks(struct gn_yaml_reader *r, struct gn_yaml *tree, const struct gn_topology *t)
+{
+	const struct gn_yaml *nodes = gn_yaml_get(tree, "nodes");
+
+	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++)
+		if (a->what == GN_ACTION_POWER_OFF && !a->loses)
+			return NULL;
+	for (struct gn_yaml *y = nodes ? nodes->first : NULL; y; y = y->next)
+		if (gn_yaml_get(y, "disk"))
+			return NULL;
+	for (const struct gn_group *g = t->groups; t->nodes && g < t->groups + t->n_groups; g++) {
+		const struct gn_program *program = g->count ? t->nodes[g->first].program : NULL;
+		GN_CLEANUP(gn_free_p) char *set = gn_format("nodes.%s.disk=ext4", g->name);
+
+		if (program && !*program->writable)
+			gn_yaml_set(r, tree, set, 0);
+	}
+	return gn_yaml_emit(tree);
+}
+
 static int derive_topology(struct gn_subject *s, const struct gn_topology *t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_arena_done) struct gn_arena arena = { 0 };
@@ -202,13 +223,14 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 	s->entries = emit_entries(take(tree, "schedule"));
 	fold(tree, 0);
 	s->head = gn_yaml_emit(tree);
+	s->real_head = emit_with_real_disks(&reader, tree, t);
 	return 0;
 }
 
 uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt)
 {
 	const uint64_t numbers[] = { trial->seed, trial->duration, trial->extension, trial->decisive,
-				     attempt };
+				     attempt | (uint64_t)trial->has_real_disks << 32 };
 
 	return gn_hash_bytes(gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers)), trial->faults,
 			     strlen(trial->faults));
@@ -219,7 +241,8 @@ char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial)
 	const char *faults = trial->faults ? trial->faults : "";
 	char duration[GN_UNIT_TEXT];
 
-	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s", s->head, trial->seed,
+	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s",
+			 trial->has_real_disks ? s->real_head : s->head, trial->seed,
 			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration + trial->extension, duration),
 			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
 }
@@ -357,6 +380,7 @@ struct gn_subject *gn_subject_free(struct gn_subject *s)
 		return NULL;
 	gn_topology_free(s->topology);
 	free(s->head);
+	free(s->real_head);
 	free(s->entries);
 	free(s);
 	return NULL;

@@ -45,6 +45,7 @@ struct gn_subject {
 	struct gn_load_options load; /* for the texts of the subject and its trials */
 	/* A trial's text is @head, its seed and duration, the key `schedule`, @entries and its faults. */
 	char *head, *entries;
+	char *real_head; /* @head with real disks, or NULL if they would change what the file means */
 	/* Indexes of properties, or GN_NONE. The checks follow @first_check in the order of the topology. */
 	uint32_t crash, command, first_check;
 	const struct gn_metric *metric; /* or NULL */
@@ -68,7 +69,8 @@ struct gn_trial {
 	const char *keep;   /* the path of a result directory to write, without a report; or NULL */
 	gn_dur extension; /* a live run continues for up to this time while a check `eventually` does not pass
 			   */
-	uint64_t decisive; /* mask of properties about reads; a live run ends as soon as it breaks one */
+	uint64_t decisive;   /* mask of properties about reads; a live run ends as soon as it breaks one */
+	bool has_real_disks; /* the trial uses gn_subject.real_head; only on this machine */
 };
 
 /* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep. */

@@ -17,6 +17,7 @@
 #include "live/run/start.h"
 #include "sim/simulated_run.h"
 #include "metrics/derive.h"
+#include "store/gaps.h"
 #include "store/node_data.h"
 #include "store/tree.h"
 #include "study/outcome.h"
@@ -205,6 +206,10 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 	const bool crashed = e->failure == GN_FAILURE_CRASH ||
 			     gn_run_meta(e->db, "restarted_crash", e->reason.text, sizeof(e->reason.text));
 
+	GN_EACH_OPTIONAL_ROW (q, e->db, "SELECT " GN_GAP_TEXT_SQL " FROM gap WHERE remedy = ? LIMIT 1",
+			      GN_ROW(gn_text(GN_USE_REAL_DISK)))
+		snprintf(ret->reasons, sizeof(ret->reasons), "%d %s\n", GN_PROPERTIES_MAX,
+			 gn_db_string(q, 0));
 	trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
 	r = r ? r : gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)

@@ -20,7 +20,8 @@ struct gn_trial_outcome {
 	bool censored;	       /* @value is only a lower bound */
 	gn_dur extended;       /* the part of the trial's extension that the run has used */
 	/* One line "INDEX reason" for each property that is broken or could not be judged, as far as they
-	 * fit. For an invalid or refused trial, the cause instead. Contains untrusted text. */
+	 * fit. The index GN_PROPERTIES_MAX has a gap of a modeled disk. For an invalid or refused trial, the
+	 * cause instead. Contains untrusted text. */
 	char reasons[1024];
 };
 
