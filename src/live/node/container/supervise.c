@@ -51,8 +51,11 @@ static int wipe_stage(struct gn_stage *s, struct gn_err *err)
 
 	for (uint32_t i = 0; r == 0 && i < s->n_mounts; i++) {
 		snprintf(path, sizeof(path), "/sources/%u", i);
-		if (s->mounts[i].v.type == GN_VOLUME_MANAGED &&
-		    !gn_volume_is_shared(s->t, s->node, &s->mounts[i].v))
+		if (s->mounts[i].v.type != GN_VOLUME_MANAGED ||
+		    gn_volume_is_shared(s->t, s->node, &s->mounts[i].v))
+			continue;
+		r = gn_empty_directory(AT_FDCWD, path, NULL, NULL);
+		if (r == -EBUSY && !umount2("/root", MNT_DETACH)) /* another mount lies in the volume */
 			r = gn_empty_directory(AT_FDCWD, path, NULL, NULL);
 	}
 	if (r < 0)
