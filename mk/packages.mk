@@ -9,6 +9,7 @@ OPTIONAL_build := libmicrohttpd-dev libpcap-dev libcurl4-openssl-dev libssl-dev 
 	libarchive-dev libsodium-dev libpq-dev skopeo uidmap
 GUEST_PACKAGES := user-mode-linux e2fsprogs
 RECIPE_PACKAGES := etcd-server redis-server nats-server mosquitto mosquitto-clients libcoap3-bin postgresql
+GALERA_PACKAGES := mariadb-server galera-4 rsync python3-pymysql
 
 REQUIRED_check    := libcmocka-dev sqlite3 python3 procps util-linux strace tcpdump ethtool
 OPTIONAL_check    := $(GUEST_PACKAGES) mold
@@ -23,9 +24,9 @@ REQUIRED_remote   := rabbitmq-server python3-pika openssl openssh-client openssh
 OPTIONAL_remote   := slurm-wlm-torque $(if $(shell PATH="$$PATH:/usr/sbin" command -v dockerd),,docker.io)
 REQUIRED_deb      := build-essential debhelper
 REQUIRED_packaging := $(REQUIRED_deb) git lintian mandoc sudo
-REQUIRED_servers  := apache2 bind9 bind9-dnsutils curl etcd-client etcd-server galera-4 influxdb ldap-utils \
-	mariadb-server memcached netcat-openbsd nginx-light postgresql prometheus python3-kazoo python3-pika \
-	rabbitmq-server redis-server rsync slapd squid varnish zookeeper
+REQUIRED_servers  := apache2 bind9 bind9-dnsutils curl etcd-client etcd-server influxdb ldap-utils \
+	memcached netcat-openbsd nginx-light postgresql prometheus python3-kazoo python3-pika \
+	rabbitmq-server redis-server slapd squid varnish zookeeper $(GALERA_PACKAGES)
 REQUIRED_vm       := debootstrap debian-archive-keyring e2fsprogs qemu-system-x86
 REQUIRED_fuzz     := clang
 OPTIONAL_fuzz     := libclang-rt-dev
@@ -40,8 +41,9 @@ OPTIONAL_bench    := $(GUEST_PACKAGES) crun serf patroni python3-etcd $(RECIPE_P
 GO_PACKAGE := $(if $(shell command -v go),,golang-go)
 # No test needs these, so deps-all leaves them out.
 deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base gosu \
-	musl-tools rustc $(GO_PACKAGE)
-REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates $(GO_PACKAGE)
+	musl-tools rustc python3-lmdb lmdb-utils xfsprogs $(GALERA_PACKAGES) $(GO_PACKAGE)
+REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates $(GALERA_PACKAGES) \
+	$(GO_PACKAGE)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench
 # Install the packages of the jobs $(1) in one apt transaction.
