@@ -47,6 +47,7 @@ TRADE_OFFS = {
     "etcd-lock": [LOST],
     "etcd-pre-vote": ["^failed check: .*needless", r"received a Msg\w+Resp message with higher term"],
     "etcd-serializable": ["^failed check: .*stale"],
+    "galera-lazy-flush": [LOST],
     "memberlist-split": ["^failed check: .*agree"],
     "nats-lazy-sync": [LOST],
     "redis-empty-master": [LOST],
