@@ -6,12 +6,13 @@
 
 #include "util/spawn.h"
 
+/* Other threads may trace processes that are not children. */
 pid_t gn_exited_child(void)
 {
 	for (;; sched_yield()) {
 		siginfo_t child = { .si_pid = 0 };
 
-		if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0)
+		if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WNOTHREAD) < 0)
 			return -1;
 		if (!child.si_pid || child.si_code != CLD_TRAPPED)
 			return child.si_pid;

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <sys/wait.h>
 
 #include "util/mount.h"
@@ -20,7 +21,13 @@
 #define DEVICE_USER	 GN_NODE_USER(UINT32_C(0xff00000))
 #define FS_SHUTDOWN	 _IOR('X', 125, uint32_t) /* ioctl_xfs_goingdown(2), which ext4 has too */
 
-enum { CACHE_SIZE = 32 << 20, CACHED_MAX = 8192, REQUEST_MAX = 1 << 20, NO_LOG_FLUSH = 2 };
+enum {
+	CACHE_SIZE = 32 << 20,
+	CACHED_MAX = 8192,
+	REQUEST_MAX = 1 << 20,
+	NO_LOG_FLUSH = 2,
+	HOSTFS_MAGIC = 0xc0ffee
+};
 
 struct server {
 	const struct gn_device *d;
@@ -297,6 +304,9 @@ int gn_device_start(struct gn_device *d, const char *dir, uint64_t seed, struct 
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/disk.XXXXXX", dir);
 	GN_CLEANUP(gn_close_p) int image = mkostemp(path, O_CLOEXEC); /* NFS lacks O_TMPFILE */
+	struct statfs fs;
+	/* In the guest kernel, mkfs cannot open a file of the host that has no name. */
+	const bool has_name = !fstatfs(image, &fs) && (fs.f_type == HOSTFS_MAGIC || unlink(path));
 
 	d->state = MAP_FAILED;
 	d->file = d->pidfd = -1;
@@ -307,8 +317,7 @@ int gn_device_start(struct gn_device *d, const char *dir, uint64_t seed, struct 
 
 	if (r == 0 && d->layout.kind)
 		r = gn_file_system_create(image, &d->layout, err);
-	/* Not before, because the guest kernel cannot open a file of the host that has no name. */
-	if (image >= 0 && unlink(path) < 0)
+	if (has_name && unlink(path) < 0)
 		r = gn_fail(err, -errno, "%m");
 	return r < 0 ? r : start_server(d, image, seed, err);
 }

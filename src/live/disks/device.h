@@ -38,8 +38,13 @@ enum { GN_LOOP_PATH = 32 };
 /* Give the device power, and open a new loop device for it. Return: a descriptor or -Exxx. */
 int gn_device_attach(const struct gn_device *d, char ret_path[GN_LOOP_PATH], struct gn_err *err);
 
-/* Mount the file system at @path through a new loop device, which disappears with the mount.
- * @untrusted is a group that must not have access to the loop device. */
+/*
+ * Mount the file system at @path through a new loop device, which disappears with the mount. @untrusted is a
+ * group that must not have access to the loop device.
+ *
+ * The caller must not be in the mount namespace of gn_device_start(). A killed device could otherwise be its
+ * last process, and would wait forever for its own answer to the unmount.
+ */
 int gn_device_mount(const struct gn_device *d, const char *path, gid_t untrusted, struct gn_err *err);
 
 /* After a power loss, stop and unmount the file system at @path. */

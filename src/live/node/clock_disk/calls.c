@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
@@ -160,13 +161,20 @@ static unsigned short build_filter(unsigned prepared, struct sock_filter *code)
 		}
 		code[n++] = RETURN(SECCOMP_RET_USER_NOTIF);
 	}
+	/* A process that has made itself non-dumpable could not be inspected, so that call has no effect. */
+	code[n++] = IF_EQUAL(SYS_prctl, 0, 5);
+	code[n++] = LOAD(args[0]);
+	code[n++] = IF_EQUAL(PR_SET_DUMPABLE, 0, 3);
+	code[n++] = LOAD(args[1]);
+	code[n++] = IF_EQUAL(0, 0, 1);
+	code[n++] = RETURN(prepared & GN_PREPARED_POWER ? SECCOMP_RET_ERRNO : SECCOMP_RET_ALLOW);
 	code[n++] = RETURN(SECCOMP_RET_ALLOW);
 	return n;
 }
 
 int gn_call_filter_install(unsigned prepared, struct gn_err *err)
 {
-	struct sock_filter code[8 + GN_CLOCK_FILTER_MAX + 5 * GN_ARRAY_LEN(types)];
+	struct sock_filter code[16 + GN_CLOCK_FILTER_MAX + 5 * GN_ARRAY_LEN(types)];
 	const struct sock_fprog filter = { build_filter(prepared, code), code };
 	const unsigned long flags = SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_SPEC_ALLOW;
 
@@ -382,6 +390,21 @@ static int64_t vector_length(const struct gn_call *c)
 	for (size_t i = 0; i < count; i++)
 		sum += (int64_t)GN_MIN(parts[i].iov_len, WRITE_MAX);
 	return r < 0 ? r : GN_MIN(sum, WRITE_MAX);
+}
+
+char *gn_call_data(const struct gn_call *c, size_t length)
+{
+	struct iovec parts[IOV_MAX] = { { (void *)(uintptr_t)gn_call_argument(c, 2), length } };
+	const size_t count =
+		c->type->kind == GN_CALL_WRITE ? 1 : GN_MIN(gn_call_argument(c, 3), GN_ARRAY_LEN(parts));
+	GN_CLEANUP(gn_free_p) char *data = malloc(length);
+
+	if (c->type->kind == GN_CALL_WRITE_VECTOR)
+		gn_call_read_memory(c, gn_call_argument(c, 2), parts, count * sizeof(*parts));
+	return process_vm_readv((pid_t)c->n.pid, &(struct iovec){ data, length }, 1, parts, count, 0) ==
+			       (ssize_t)length
+		       ? gn_steal_ptr(&data)
+		       : NULL;
 }
 
 /* Return another descriptor of the pipe that a copy reads, or -1. */

@@ -127,6 +127,9 @@ int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool foll
 /* Return the number of bytes that the call would write now. */
 int64_t gn_call_length(const struct gn_call *c);
 
+/* Return the @length bytes that a write would take from memory, which the caller frees; or NULL. */
+char *gn_call_data(const struct gn_call *c, size_t length);
+
 /* Return whether a copy would first wait for data in its pipe. */
 bool gn_call_awaits_pipe(const struct gn_call *c);
 

@@ -98,7 +98,13 @@ static int record_data(const struct recording *g, const struct gn_undo_entry *e,
 	if (fd < 0 && errno == EACCES)
 		s->file = (struct gn_inode){ 0 };
 	flock(g->log->fd, LOCK_EX);
-	return end_shadow_change(g->log, fd < 0 ? 0 : gn_shadow_record(g->log, s, fd, &e->r), g->err);
+	const int r = fd < 0 ? 0 : gn_shadow_record(g->log, s, fd, &e->r);
+	const bool is_alone = fd >= 0 && e->r.type == GN_UNDO_SYNCHRONOUS_WRITE && s->synchronous.thread;
+	GN_CLEANUP(gn_free_p)
+	char *data = is_alone && e->r.length <= DELETION_MAX ? gn_call_data(g->c, e->r.length) : NULL;
+
+	return end_shadow_change(g->log, r == 0 && data ? gn_shadow_copy_write(g->log, s, fd, data) : r,
+				 g->err);
 }
 
 int gn_record_write_back(const struct gn_undo_log *log, int root, bool is_sync, struct gn_err *err)
@@ -372,6 +378,18 @@ static int record_open(const struct recording *g)
 		       : 0;
 }
 
+/* Open what a rollback of the removal of @p restores. Half of the files with a @shadow keep their unsynced
+ * data. */
+static int open_removed(const struct recording *g, const struct gn_place *p, const struct gn_shadow *shadow)
+{
+	const struct gn_clock_disk_settings *s = g->log->settings;
+
+	return shadow && (!shadow->synchronous.end || shadow->synchronous.is_copied) &&
+			       gn_rand_seed(s->seed, GN_RAND_DISK, s->log_end) % 2
+		       ? gn_shadow_open(g->log, shadow)
+		       : open(p->link, O_RDONLY | O_CLOEXEC);
+}
+
 /* Record the removal of @p, and then @rename unless that is NULL. */
 static int record_removal(const struct recording *g, const struct gn_place *p,
 			  const struct gn_undo_entry *rename)
@@ -387,12 +405,7 @@ static int record_removal(const struct recording *g, const struct gn_place *p,
 		e->r.saved = (uint64_t)GN_MAX(n, 0);
 		e->data = target;
 	} else if (S_ISREG(e->r.mode) && e->r.links == 1) {
-		const struct gn_undo_entry settle = describe(g, GN_UNDO_WRITE, &p->file);
-		const bool has_durable_copy =
-			shadow && !record_data(g, &settle, p->link) && !shadow->synchronous.end;
-
-		source = e->source = has_durable_copy ? gn_shadow_open(g->log, shadow)
-						      : open(p->link, O_RDONLY | O_CLOEXEC);
+		source = e->source = open_removed(g, p, shadow);
 		e->r.is_durable = (uint64_t)lseek(source, 0, SEEK_END) > DELETION_MAX;
 		e->r.saved = e->r.is_durable ? 0 : (uint64_t)lseek(source, 0, SEEK_END);
 	}

@@ -61,6 +61,7 @@ struct gn_shadow {
 	struct gn_pending_write {
 		uint64_t start, end, thread;
 		gn_time t;
+		uint64_t is_copied; /* the shadow has the data already */
 	} synchronous;
 };
 

@@ -105,6 +105,7 @@ int gn_shadow_commit(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 	    (size != size_of(copy) && ftruncate(copy, (off_t)size)))
 		return -errno;
 	s->is_resized = false;
+	s->synchronous.is_copied = false; /* the file may still lack that data */
 	if (!start && limit == size_of(fd))
 		s->was_clean = gn_wall_now();
 	const int64_t r = transfer((struct transfer){ fd, copy, start / PAGE * PAGE, .end = limit });
@@ -114,12 +115,28 @@ int gn_shadow_commit(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 
 static int commit_synchronous(const struct gn_undo_log *log, struct gn_shadow *s, int fd)
 {
-	const int r = s->synchronous.end
+	const int r = s->synchronous.end && !s->synchronous.is_copied
 			      ? gn_shadow_commit(log, s, fd, s->synchronous.start, s->synchronous.end)
 			      : 0;
 
 	s->synchronous.end = 0;
 	return r;
+}
+
+/* On ext4, the msync() of a range extends the durable size only if it allocates a block. */
+static int commit_sync(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
+		       const struct gn_undo_record *r)
+{
+	if (!r->length)
+		return gn_shadow_commit(log, s, fd, 0, GN_UNDO_ENDLESS);
+	GN_CLEANUP(gn_close_p) int copy = gn_shadow_open(log, s);
+	const uint64_t size = s->is_resized ? s->last_size : size_of(copy), end = r->offset + r->length;
+	const int result = gn_shadow_commit(log, s, fd, r->offset, end);
+
+	return result == 0 && end < size_of(fd) && end > size && end < size + PAGE &&
+			       ftruncate(copy, (off_t)size)
+		       ? -errno
+		       : result;
 }
 
 int gn_shadow_record(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
@@ -135,15 +152,23 @@ int gn_shadow_record(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 		s->synchronous.start = GN_MIN(s->synchronous.start, r->offset);
 		s->synchronous.end = GN_MAX(s->synchronous.end,
 					    r->uses_position ? GN_UNDO_ENDLESS : r->offset + r->length);
-		s->synchronous.thread = 0;
+		s->synchronous.thread = s->synchronous.is_copied = 0;
 		s->synchronous.t = gn_wall_now();
 	} else if (r->type == GN_UNDO_SYNCHRONOUS_WRITE) {
 		s->synchronous = (struct gn_pending_write){ r->offset, r->offset + r->length, r->thread,
-							    gn_wall_now() };
+							    gn_wall_now(), false };
 	}
-	return result < 0 || r->type != GN_UNDO_SYNC
-		       ? result
-		       : gn_shadow_commit(log, s, fd, r->offset, r->offset + (r->length ?: GN_UNDO_ENDLESS));
+	return result < 0 || r->type != GN_UNDO_SYNC ? result : commit_sync(log, s, fd, r);
+}
+
+int gn_shadow_copy_write(const struct gn_undo_log *log, struct gn_shadow *s, int fd, const char *data)
+{
+	struct gn_pending_write *w = &s->synchronous;
+	GN_CLEANUP(gn_close_p) int copy = gn_shadow_open(log, s);
+	const int r = gn_shadow_commit(log, s, fd, w->start, w->end);
+
+	w->is_copied = pwrite(copy, data, w->end - w->start, (off_t)w->start) == (ssize_t)(w->end - w->start);
+	return r;
 }
 
 int gn_shadow_expire(const struct gn_undo_log *log, struct gn_shadow *s, int fd, gn_time now)

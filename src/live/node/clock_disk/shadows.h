@@ -29,6 +29,10 @@ int gn_shadow_commit(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 int gn_shadow_record(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 		     const struct gn_undo_record *r);
 
+/* Commit the only pending synchronous write at once, with its @data, so that later stores to its pages can be
+ * lost. */
+int gn_shadow_copy_write(const struct gn_undo_log *log, struct gn_shadow *s, int fd, const char *data);
+
 /* Commit the file if it has differed for GN_WRITE_BACK_TIME. Call this every few seconds. */
 int gn_shadow_expire(const struct gn_undo_log *log, struct gn_shadow *s, int fd, gn_time now);
 
