@@ -157,6 +157,19 @@ def signals():
     signal.setitimer(signal.ITIMER_REAL, 0)
 
 
+def interrupts():
+    """Signals interrupt no call on a file, but still end the wait for a pipe."""
+    libc, (source, sink) = ctypes.CDLL(None), os.pipe()
+    libc.prctl(4, 0, 0, 0, 0)  # PR_SET_DUMPABLE
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 0.001, 0.001)
+    for _ in range(2000):
+        os.mkdir("d"), os.rename("d", "e"), os.rmdir("e"), libc.usleep(1)
+    while libc.write(sink, bytes(4096), 4096) > 0:
+        pass
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
 def errors():
     fd, failed = os.open("lottery", os.O_WRONLY | os.O_CREAT), 0
     for _ in range(2000):
@@ -197,13 +210,38 @@ same "a program cannot read old data in the undo log" "$(output calls 6)" ""
 same "no link, failed deletion or synchronous write elsewhere makes data durable, and /dev/shm is lost" \
 	"$(output calls 7)" abcheadertrailer
 has "a full disk that nothing writes to has no effect" "$printed" 'no effect.* made no such call'
-same "the files with writable mappings escape" "$(damage calls 'path IS NOT NULL AND amount < 2')" \
-	"creation lost|/dev/shm/lock|0,mapped|/tmp/data/upgraded|0,mapped|/tmp/data/writable|0,writes lost|/tmp/data/readable|1"
+same "the files with writable mappings are rolled back too" "$(damage calls 'path IS NOT NULL AND amount < 2')" \
+	"creation lost|/dev/shm/lock|0,writes lost|/tmp/data/readable|1,writes lost|/tmp/data/upgraded|1,writes lost|/tmp/data/writable|1"
 within "splice obeys write_rate, s" "$(took calls 2)" 0.5 60
 within "the interrupted sync takes its time, s" "$(took calls 3)" 0.3 60
 within "a read is delayed, s" "$(took calls 4)" 0.3 60
 within "a tenth of 2000 writes fail" "$(output calls 5)" 150 250
 same "and are counted" "$(damage calls "what = 'writes failed'")" "writes failed||$(output calls 5)"
+
+cat >kernel.yaml <<'Y'
+until: done
+network: {}
+nodes: [{name: n, command: exec sleep 999}]
+schedule:
+  - {node: n, run: 'cd /tmp; for f in lost again; do echo old >$f; sync $f; echo new 1<>$f; done;
+      mkdir /run/held; ln -s /tmp/again ~/link'}
+  - {disk: sync-errors, node: n}
+  - {node: n, run: sync /tmp/lost /tmp/again, expect: fail}
+  - {disk: normal, node: n}
+  - {node: n, run: 'cd /tmp; echo new 1<>again; sync lost again; head -c 5000000 /dev/zero >big; rm big; cat lost'}
+  - {power-off: n, lose: writes, for: 50ms}
+  - {sleep: 60ms}
+  - {node: n, run: 'mkdir /run/held && cat /tmp/lost ~/link'}
+  - {disk: full, node: n}
+  - {node: n, run: stat -f -c %a /var/lib}
+  - {disk: normal, node: n}
+  - {node: n, run: /usr/bin/python3 probe.py interrupts, timeout: 2m}
+  - {clock: +1s, drift: 10%, node: n}
+  - {node: n, run: /usr/bin/python3 probe.py interrupts, timeout: 2m}
+Y
+has "signals interrupt no call on a file, even during a clock fault" "$(gn run kernel.yaml --no-report -o kernel 2>&1)" '^7 of 7 commands passed'
+same "the data of a failed sync stays readable, and is lost unless it is written again" "$(output kernel 3) $(output kernel 4)" "new old new"
+same "a full disk has no free space" "$(output kernel 5)" 0
 
 cat >aio.yaml <<'Y'
 until: done

@@ -58,12 +58,14 @@ try mistyped-beside-right-port 'unjudged idle port fault' 'set: [n1, n2], port: 
 try masked 'unjudged masked fault' 'set: [n1, n2], delay: 9ms' 'set: network, delay: 1ms' "$connect"
 try masked-for-a-while passed 'at: 0s, set: [n1, n2], delay: 9ms' 'at: 0s, set: network, delay: 0s, for: 1s' "at: 2s, $connect"
 try right-port passed 'set: [n1, n2], port: 80, delay: 1ms' "$connect"
-try mapping 'unjudged mapped file' 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
+try mapping passed 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
 try sqlite passed 'node: n1, run: /usr/bin/python3 use.py wal' "$loss"
-same "although SQLite maps a file" "$(sql sqlite/run.db "SELECT path FROM disk_damage WHERE what = 'mapped'")" /var/lib/db-shm
+try unreadable 'unjudged mapped file' 'node: n1, run: "cd /var/lib; echo a >db; chmod 200 db; echo b >db"' "$loss"
 try foreign-file 'unjudged spared file' "node: n1, run: echo a >$work/own/a" "$loss"
 try synced-foreign-file passed "node: n1, run: echo b >$work/own/b; sync $work/own/b" "$loss"
-try repeated-sync 'unjudged repeated sync' 'disk: sync-errors, node: n1' "$sync" 'disk: normal, node: n1' "$sync" "$loss"
+try repeated-sync passed 'disk: sync-errors, node: n1' "$sync" 'disk: normal, node: n1' "$sync" "$loss"
+try repeated-mapped-sync 'unjudged repeated sync' 'node: n1, run: /usr/bin/python3 use.py map' 'disk: sync-errors, node: n1' \
+	'node: n1, run: sync /var/lib/db, expect: fail' 'disk: normal, node: n1' 'node: n1, run: sync /var/lib/db' "$loss"
 try failed-sync passed 'disk: sync-errors, node: n1' "$sync" "$loss"
 big='node: n1, run: "truncate -s 65M /var/lib/big; sync; truncate -s 1 /var/lib/big'
 try large-truncation 'unjudged unsaved change' "$big\"" "$loss"
@@ -110,11 +112,11 @@ if touch probe && chattr +S probe 2>/dev/null; then
 	same "chattr +S makes writes durable" "$(lost attribute)" /var/lib/b
 fi
 
-sentence='/var/lib/db in n1 at [0-9.]+ s was not rolled back, .*; turn off'
-has "the summary warns" "$(cat mapping.said)" "^warning: $sentence"
-has "the check has the same reason" "$(sql mapping/run.db 'SELECT reason FROM grade')" "^cannot be judged: $sentence"
-has "and so has the report" "$(page_data mapping/report.html 'd["headline"]')" "warning: $sentence"
+sentence='/var/lib/db in n1 at [0-9.]+ s was not rolled back, .*; give the node a real disk'
+has "the summary warns" "$(cat unreadable.said)" "^warning: $sentence"
+has "the check has the same reason" "$(sql unreadable/run.db 'SELECT reason FROM grade')" "^cannot be judged: $sentence"
+has "and so has the report" "$(page_data unreadable/report.html 'd["headline"]')" "warning: $sentence"
 has "JUnit has a gap that affects no check" "$(cat one-node-is-hit.xml)" '<system-err>warning: disk n2 at .* had no effect'
-sql mapping/run.db 'DROP TABLE gap'
-has "an older result keeps its warning" "$("$tools/print_summary" mapping/run.db)" '^warning: /var/lib/db in n1 .* not rolled back'
+sql unreadable/run.db 'DROP TABLE gap'
+has "an older result keeps its warning" "$("$tools/print_summary" unreadable/run.db)" '^warning: /var/lib/db in n1 .* not rolled back'
 finish

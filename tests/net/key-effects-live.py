@@ -218,6 +218,8 @@ add("host", "schedule.", IN_CGROUP.replace("@", "") + "\nschedule: {@ node: ~a}"
     memory=("run: exit", "500m"))
 add("host", "nodes.", PROGRAM % "ls /run/gossipnet-faults; true", faults="clock")
 add("host", "nodes.", PROGRAM % "cut -d . -f 1 /proc/uptime | grep -c .........", monotonic_offset="2000d")
+add("host", "nodes.", PROGRAM % "stat -f -c %b /var/lib", disk="ext4")
+add("host", "nodes.", PROGRAM.replace("@", "@ disk: ext4,") % "stat -f -c %b /var/lib", disk_size="1g")
 FAULTY = IDLE + "schedule: {@ node: ~a%s}\nlook: "
 add("host", "schedule.", FAULTY % "" + "touch /tmp/a; "
     "echo $((($(date +%s) - $(stat -c %Y /tmp/a) + 1800) / 3600))", clock=("+1h", "+2h"))

@@ -172,7 +172,8 @@ CASES += [("schedule.lose", IN_PROGRAM % "power-off: n1", None, "writes"),
           ("nodes.expendable", PROGRAM.replace("@", "@ writable: [/tmp],") + "\ngossip: {}\nevents: []", None,
            "/tmp")]
 CASES += [("nodes." + key, PROGRAM + "\ngossip: {}\nevents: []", None, value)
-          for key, value in (("faults", "clock"), ("monotonic_offset", "1h"))]
+          for key, value in (("faults", "clock"), ("monotonic_offset", "1h"), ("disk", "ext4"))]
+CASES += [("nodes.disk_size", PROGRAM.replace("@", "@ disk: ext4,") + "\ngossip: {}\nevents: []", None, "1g")]
 CASES += [("schedule." + key, ENTRY % "for: 1s", "n2", "n3") for key in ("kill", "leave", "pause")]
 SELECTOR = "schedule: [{at: 100ms, kill: {@ %s}}]"
 STATEFUL = NODE.replace("@", "command: date, state: {output: (a|b)},") + "\ngossip: {on: n}\n"

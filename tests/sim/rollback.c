@@ -382,7 +382,7 @@ static bool start_threads(void)
 	pthread_t thread;
 	int listener;
 
-	undo_log = (struct gn_undo_log){ memfd_create("log", 0), &settings };
+	undo_log = (struct gn_undo_log){ memfd_create("log", 0), &settings, -1 };
 	pthread_barrier_init(&turn, NULL, 2);
 	pthread_barrier_init(&round_trip, NULL, 2);
 	pthread_create(&thread, NULL, program, &listener);
