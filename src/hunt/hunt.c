@@ -85,7 +85,7 @@ static int try_real_disks(struct gn_hunter *h, const struct gn_hunter_runs *batc
 			  struct gn_err *err)
 {
 	struct gn_candidate c = batch->candidates[i];
-	struct gn_trial_outcome o;
+	struct gn_trial_outcome o = { 0 };
 	struct gn_hunter_runs run = {
 		.candidates = &c, .outcomes = &o, .n = 1, .keep = batch->keep, .first = batch->first + i
 	};

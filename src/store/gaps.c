@@ -23,7 +23,7 @@ static const struct kind {
 		GN_USE_REAL_DISK, .hides = "all" },
 	[GN_GAP_SPARED_FILE] = { "spared file", "was not rolled back, because it is not the node's own",
 		"name it in the node's key \"expendable\"", .hides = "all" },
-	[GN_GAP_UNREACHABLE_FILE] = { "unreachable file", "could not be rolled back",
+	[GN_GAP_UNREACHABLE_FILE] = { "unreachable file", "could not be rolled back with the rights of the program's user",
 		GN_USE_REAL_DISK, .hides = "all" },
 	[GN_GAP_REPEATED_SYNC] = { "repeated sync", "may have kept the data of a failed sync, which Linux may discard",
 		GN_USE_REAL_DISK, .hides = "all" },

@@ -165,9 +165,17 @@ def interrupts():
     signal.setitimer(signal.ITIMER_REAL, 0.001, 0.001)
     for _ in range(2000):
         os.mkdir("d"), os.rename("d", "e"), os.rmdir("e"), libc.usleep(1)
+    for _ in range(100):
+        if not os.fork():
+            signal.setitimer(signal.ITIMER_REAL, 0.0002, 0.0002)
+            os._exit(-libc.mkdir(b"f", 0) or -libc.rmdir(b"f"))
+        assert os.wait()[1] == 0
     while libc.write(sink, bytes(4096), 4096) > 0:
         pass
     signal.setitimer(signal.ITIMER_REAL, 0)
+    if not os.fork():
+        os._exit(libc.usleep(20000))
+    assert libc.epoll_wait(libc.epoll_create(1), bytes(16), 1, 300) == 0  # SIGCHLD is ignored
 
 
 def errors():

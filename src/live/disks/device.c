@@ -52,15 +52,16 @@ struct server {
 
 /* ---- the write cache ---- */
 
-/* After an error, the run fails, and needs the space of the image for its result. */
+/* After an error, the run fails, and needs the space of the image for its result. The program must
+ * not crash meanwhile, so its writes seem to succeed. */
 static void store(struct server *s, struct cached w)
 {
 	const ssize_t n = pwrite(s->image, w.data, w.size, (off_t)w.offset);
 
-	if (n == (ssize_t)w.size)
+	if (n == (ssize_t)w.size || s->image < 0)
 		return;
 	s->d->state->error = n < 0 ? errno : ENOSPC;
-	_exit(EXIT_FAILURE);
+	close(gn_steal_fd(&s->image));
 }
 
 static void empty_cache(struct server *s)
@@ -182,7 +183,7 @@ static int write_blocks(struct server *s, struct cached w)
 
 static int read_blocks(struct server *s, uint64_t offset, uint64_t size)
 {
-	if (s->in.io.fh != s->handle)
+	if (s->in.io.fh != s->handle || s->image < 0)
 		return -EIO;
 	if (pread(s->image, s->in.data, size, (off_t)offset) < 0)
 		return -(s->d->state->error = errno);

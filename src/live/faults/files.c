@@ -3,6 +3,7 @@
 #include "live/faults/files.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -155,7 +156,10 @@ static int damage(struct task *k, struct gn_err *err)
 	const struct gn_enter e = { .netns = gn_network_netns(k->c->o.network, k->node),
 				    .node = n->name,
 				    .hosts = k->hosts };
-	struct gn_damage d = { .report = send_report, .context = &k->reports, .syncs = n->program->disk };
+	struct gn_damage d = { .report = send_report,
+			       .context = &k->reports,
+			       .syncs = n->program->disk,
+			       .log = gn_clock_disk_log() };
 	struct gn_program_user user = { 0 };
 	GN_CLEANUP(gn_close_p) int shm = dup(gn_shm_top());
 	struct rlimit files;
@@ -238,6 +242,17 @@ static void end_job(struct gn_file_job *j)
 	j->pid = 0;
 }
 
+/* SQLite, LMDB and the JVM use these files as shared memory, and discard their contents when they start. */
+static bool is_scratch_file(const char *path)
+{
+	static const char *const patterns[] = { "*-shm", "*/lock.mdb", "*.mdb-lock", "*/hsperfdata_*/*" };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(patterns); i++)
+		if (!fnmatch(patterns[i], path, 0))
+			return true;
+	return false;
+}
+
 /* Record a gap in the last power loss of @node. */
 static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind kind, const char *what)
 {
@@ -294,7 +309,7 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 		char *path = text + (*text == ' ');
 
 		gn_make_printable(path);
-		if (!row)
+		if (!row && !is_scratch_file(path))
 			examine_rollback(c, node, what, path);
 		if (what == END && !n && !row && !device)
 			gn_store_damage(c->o.store, j->t, node, GN_DAMAGE_NOTHING_LOST, "", 0);
@@ -335,19 +350,19 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 	return r;
 }
 
-static bool has_job(const struct gn_live_faults *c, uint32_t node)
+bool gn_faults_is_damaging(const struct gn_live_faults *c, uint32_t node)
 {
 	return c->file_jobs && c->file_jobs[node].pid;
 }
 
 int gn_faults_update_space(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
-	return has_job(c, node) ? 0 : gn_disk_update_space(c->o.disks, node, err);
+	return gn_faults_is_damaging(c, node) ? 0 : gn_disk_update_space(c->o.disks, node, err);
 }
 
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
-	if (!has_job(c, node))
+	if (!gn_faults_is_damaging(c, node))
 		return 0;
 	return collect(c, node, NULL, err) ?: gn_disk_update_space(c->o.disks, node, err);
 }

@@ -9,6 +9,9 @@
 int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			struct gn_err *err);
 
+/* Return whether @node has a rollback that has not been awaited. */
+bool gn_faults_is_damaging(const struct gn_live_faults *c, uint32_t node);
+
 /* Wait for the rollback of @node, if it has one, and record what was lost. */
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err);
 

@@ -282,9 +282,10 @@ static int power_on(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++)
 		if (gn_network_owner(c->o.topology, v) == node)
 			gn_nodes_finish(c->o.nodes, v);
+	if (!gn_faults_is_damaging(c, node))
+		gn_clock_disk_keep_files(c->o.clock_disk, node);
 	int r = gn_faults_await_files(c, node, err);
 
-	gn_clock_disk_keep_files(c->o.clock_disk, node);
 	if (r == 0)
 		r = gn_connections_forget(c->o.network, node, true, err);
 	if (r == 0)

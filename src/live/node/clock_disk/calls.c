@@ -311,7 +311,7 @@ int gn_call_root(const struct gn_call *c)
 	return fd < 0 ? -errno : fd;
 }
 
-int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_place *ret)
+int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_call_target *ret)
 {
 	char *last = NULL;
 	GN_CLEANUP(gn_close_p) int root = gn_call_root(c);
@@ -352,7 +352,8 @@ int gn_call_read_path(const struct gn_call *c, unsigned name, char ret[PATH_MAX 
 		       : r;
 }
 
-int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows, struct gn_place *ret)
+int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows,
+		 struct gn_call_target *ret)
 {
 	char given[PATH_MAX + 1] = "", link[64], path[2 * PATH_MAX + 2];
 	const int r = gn_call_read_path(c, name, given);
@@ -397,7 +398,7 @@ char *gn_call_data(const struct gn_call *c, size_t length)
 	struct iovec parts[IOV_MAX] = { { (void *)(uintptr_t)gn_call_argument(c, 2), length } };
 	const size_t count =
 		c->type->kind == GN_CALL_WRITE ? 1 : GN_MIN(gn_call_argument(c, 3), GN_ARRAY_LEN(parts));
-	GN_CLEANUP(gn_free_p) char *data = malloc(length);
+	GN_CLEANUP(gn_free_p) char *data = calloc(1, length);
 
 	if (c->type->kind == GN_CALL_WRITE_VECTOR)
 		gn_call_read_memory(c, gn_call_argument(c, 2), parts, count * sizeof(*parts));

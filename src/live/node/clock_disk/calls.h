@@ -100,13 +100,13 @@ struct gn_fd_state gn_call_open_file(const struct gn_call *c, unsigned position)
 int gn_call_read_memory(const struct gn_call *c, uint64_t address, void *ret, size_t size);
 
 /* What a path leads to. If nothing has that name yet, .file.st is zero. */
-struct gn_place {
+struct gn_call_target {
 	struct gn_disk_file file;
 	int fd; /* O_PATH */
 	char link[32];
 };
 
-static inline void gn_place_done(struct gn_place *p)
+static inline void gn_call_target_done(struct gn_call_target *p)
 {
 	gn_close_p(&p->fd);
 }
@@ -116,13 +116,14 @@ int gn_call_root(const struct gn_call *c);
 
 /* Resolve the absolute @path as the calling process would, which changes @path. Return: 1, or 0 if it does
  * not lead to the disk. */
-int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_place *ret);
+int gn_call_resolve(const struct gn_call *c, char *path, bool follows, struct gn_call_target *ret);
 
 /* Read the path that is the argument at the position @name. @ret must be zeroed. */
 int gn_call_read_path(const struct gn_call *c, unsigned name, char ret[PATH_MAX + 1]);
 
 /* Like gn_call_resolve(), for the arguments at the positions @dir and @name. */
-int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows, struct gn_place *ret);
+int gn_call_find(const struct gn_call *c, unsigned dir, unsigned name, bool follows,
+		 struct gn_call_target *ret);
 
 /* Return the number of bytes that the call would write now. */
 int64_t gn_call_length(const struct gn_call *c);

@@ -2,9 +2,11 @@
 /* The faults `flip-bit` and `truncate`. */
 #include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "live/node/clock_disk/calls.h"
 #include "live/node/clock_disk/damage.h"
+#include "live/node/clock_disk/shadows.h"
 #include "util/mount.h"
 #include "util/walk.h"
 
@@ -101,6 +103,19 @@ static bool flip_bit(struct gn_damage *d, int fd, uint64_t offset)
 	return pwrite(fd, &byte, 1, (off_t)offset) == 1;
 }
 
+static void make_durable(const struct gn_damage *d, int fd)
+{
+	struct statx st;
+	struct gn_shadow *s = d->log->settings && gn_stat_file(fd, "", 0, &st)
+				      ? gn_shadow_of(d->log, gn_inode_of(&st))
+				      : NULL;
+
+	if (d->syncs)
+		fdatasync(fd);
+	else if (s && !flock(d->log->fd, LOCK_EX))
+		gn_shadow_commit(d->log, s, fd, 0, GN_UNDO_ENDLESS);
+}
+
 int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_clock_disk_fault *f, bool flips,
 	       gn_time since, struct gn_err *err)
 {
@@ -122,8 +137,7 @@ int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_clock_disk_fau
 
 	if (flips ? !flip_bit(d, fd, offset) : ftruncate(fd, (off_t)offset) != 0)
 		return gn_fail(err, -errno, "cannot change %s: %m", c.path);
-	if (d->syncs)
-		fdatasync(fd);
+	make_durable(d, fd);
 	d->report(d->context, flips ? GN_DAMAGE_BIT_FLIPPED : GN_DAMAGE_TRUNCATED, c.path,
 		  flips ? offset : (uint64_t)size - offset);
 	return 0;

@@ -20,7 +20,9 @@ struct gn_damage {
 	struct gn_rand rand;
 	void (*report)(void *context, enum gn_damage_kind what, const char *path, uint64_t amount);
 	void *context;
-	bool syncs; /* a power loss would otherwise undo the damage */
+	/* A later power loss must not undo a corruption, on a real disk or in a mapped file. */
+	bool syncs;
+	const struct gn_undo_log *log;
 };
 
 bool gn_damage_spares(const struct gn_damage *d, const char *path);

@@ -219,7 +219,7 @@ static void count_for_triggers(const struct request *q, const struct gn_call *c)
 static bool show_full_disk(const struct listener *l, const struct gn_call *c)
 {
 	struct gn_clock_disk_settings *s = l->log.settings;
-	GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 };
+	GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 };
 	struct gn_disk_rule *r = s->rules;
 	struct statfs fs;
 	char link[64];

@@ -80,7 +80,7 @@ static bool removes_dir(const struct gn_call *c)
 	return gn_call_argument(c, c->type->flags) & AT_REMOVEDIR;
 }
 
-static bool has_entries(const struct gn_place *p)
+static bool has_entries(const struct gn_call_target *p)
 {
 	GN_WALK (w, p->fd, ".", false)
 		if (w.depth)
@@ -90,7 +90,7 @@ static bool has_entries(const struct gn_place *p)
 
 /* The supervisor has at least the rights of the caller. Return: the ID of the directory's mount, or 0 if the
  * caller may not change the directory that has @p. */
-static uint64_t writable_mount(const struct gn_call *c, const struct gn_place *p)
+static uint64_t writable_mount(const struct gn_call *c, const struct gn_call_target *p)
 {
 	const char *path = p->file.path;
 	GN_CLEANUP(gn_free_p)
@@ -102,7 +102,8 @@ static uint64_t writable_mount(const struct gn_call *c, const struct gn_place *p
 	return gn_stat_file(AT_FDCWD, dir, 0, &st) ? st.stx_mnt_id : UINT64_MAX;
 }
 
-bool gn_fails_on_name(const struct gn_call *c, const struct gn_place *p, const struct gn_place *old)
+bool gn_fails_on_name(const struct gn_call *c, const struct gn_call_target *p,
+		      const struct gn_call_target *old)
 {
 	const uint64_t flags = gn_call_argument(c, c->type->flags), mount = writable_mount(c, p);
 	const bool exists = p->file.st.stx_ino, is_dir = S_ISDIR(p->file.st.stx_mode);

@@ -14,6 +14,7 @@ bool gn_fails_on_descriptor(const struct gn_call *c, const struct gn_disk_file *
 			    struct gn_fd_state file);
 
 /* For a creation, a removal or a rename of @p. @old is the other name of a rename or a link, or NULL. */
-bool gn_fails_on_name(const struct gn_call *c, const struct gn_place *p, const struct gn_place *old);
+bool gn_fails_on_name(const struct gn_call *c, const struct gn_call_target *p,
+		      const struct gn_call_target *old);
 
 #endif

@@ -18,23 +18,29 @@
 
 #define WAKE_SIGNAL SIGRTMAX
 
-enum {
-	GUARDS_MAX = 1024,
-	STACK_SIZE = 256 << 10,
-	RESTART_IF_ASKED = 512,
-	RESTART = 513 /* ERESTARTSYS and ERESTARTNOINTR */
-};
+#define OPTIONS (long)(PTRACE_O_TRACEEXEC | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK)
+
+enum { GUARDS_MAX = 1024, STACK_SIZE = 256 << 10 };
+enum { ERESTARTSYS = 512, ERESTARTNOINTR, ERESTARTNOHAND }; /* as in the kernel */
 
 static struct {
 	struct guard {
 		_Atomic pid_t thread,
 			own; /* the IDs of the program's thread and of the guard; 0 in a free slot */
 	} all[GUARDS_MAX];
-	pid_t examined[GUARDS_MAX]; /* a cache of threads, by their ID modulo its size */
-	uint64_t signals;	    /* those that have had a handler without SA_RESTART, as in SigCgt */
 	_Atomic bool has_debugger;
 	sem_t attached;
 } guards;
+
+static _Thread_local volatile sig_atomic_t is_released;
+
+static struct guard *guard_of(pid_t thread)
+{
+	for (struct guard *g = guards.all; thread && g < guards.all + GUARDS_MAX; g++)
+		if (g->thread == thread)
+			return g;
+	return NULL;
+}
 
 /* ---- in a guard ---- */
 
@@ -49,107 +55,125 @@ static bool can_block(const struct gn_call *c, unsigned position)
 	       !(gn_call_open_file(c, position).flags & O_NONBLOCK);
 }
 
-static void restart_call(pid_t thread)
+static bool is_uninterruptible(pid_t thread, const struct user_regs_struct *r)
 {
-	GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 };
+	GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 };
+	const struct gn_call c = { { .pid = (uint32_t)thread,
+				     .data.args = { r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9 } },
+				   gn_call_type_of((int)r->orig_rax) };
+
+	return c.type && !can_block(&c, c.type->fd) && !can_block(&c, c.type->source) &&
+	       !(c.type->kind == GN_CALL_OPEN && gn_call_find(&c, c.type->dir, c.type->name, true, &p) > 0 &&
+		 S_ISFIFO(p.file.st.stx_mode));
+}
+
+/* A traced thread also gets the signals that it ignores. These must not end a wait such as epoll_wait(). */
+static void restart_call(pid_t thread, int signal)
+{
 	struct user_regs_struct r;
 
-	if (ptrace(PTRACE_GETREGS, thread, NULL, &r) || (int64_t)r.rax != -RESTART_IF_ASKED)
+	if (ptrace(PTRACE_GETREGS, thread, NULL, &r) || (int64_t)r.orig_rax < 0)
 		return;
-	const struct gn_call c = { { .pid = (uint32_t)thread,
-				     .data.args = { r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9 } },
-				   gn_call_type_of((int)r.orig_rax) };
-
-	if (!c.type || can_block(&c, c.type->fd) || can_block(&c, c.type->source) ||
-	    (c.type->kind == GN_CALL_OPEN && gn_call_find(&c, c.type->dir, c.type->name, true, &p) > 0 &&
-	     S_ISFIFO(p.file.st.stx_mode)))
+	if ((int64_t)r.rax == -ERESTARTSYS && is_uninterruptible(thread, &r))
+		r.rax = (uint64_t)-ERESTARTNOINTR;
+	else if ((int64_t)r.rax == -EINTR && signal != SIGSTOP && signal != SIGCONT)
+		r.rax = (uint64_t)-ERESTARTNOHAND;
+	else
 		return;
-	r.rax = (uint64_t)-RESTART;
 	ptrace(PTRACE_SETREGS, thread, NULL, &r);
 }
 
-static void resume(pid_t thread, int stop)
+static bool claim(pid_t thread)
 {
-	const bool is_paused = stop >> 8 == PTRACE_EVENT_STOP && (stop & 0xff) != SIGTRAP;
-
-	restart_call(thread);
-	ptrace(is_paused ? PTRACE_LISTEN : PTRACE_CONT, thread, NULL, (long)(stop < NSIG ? stop : 0));
-}
-
-static struct guard *claim(pid_t thread)
-{
+	if (guard_of(thread))
+		return true;
 	for (struct guard *g = guards.all; g < guards.all + GUARDS_MAX && !guards.has_debugger; g++) {
 		if (atomic_compare_exchange_strong(&g->own, &(pid_t){ 0 }, gettid())) {
 			g->thread = thread;
-			return g;
+			return true;
 		}
 	}
-	return NULL;
+	return false;
 }
 
-/* The guard detaches by exiting, which delivers a signal that it has not passed on. A new program has no
- * handlers. */
-static void watch(struct guard *g, pid_t thread)
+/* Free the caller's slot for @thread, or all its slots if that is 0. */
+static void forget(pid_t thread)
 {
+	const pid_t own = gettid();
+
+	for (struct guard *g = guards.all; g < guards.all + GUARDS_MAX; g++) {
+		if (g->own == own && (!thread || g->thread == thread)) {
+			g->thread = 0;
+			g->own = 0;
+		}
+	}
+}
+
+/* A new program has no handlers. */
+static void resume(pid_t thread, int stop)
+{
+	const bool is_paused = stop >> 8 == PTRACE_EVENT_STOP && (stop & 0xff) != SIGTRAP;
+	const bool stays = stop >> 8 != PTRACE_EVENT_EXEC && claim(thread);
+	const int signal = stop < NSIG ? stop : 0;
+
+	if (signal)
+		restart_call(thread, signal);
+	if (!stays)
+		forget(thread);
+	ptrace(!stays ? PTRACE_DETACH : is_paused ? PTRACE_LISTEN : PTRACE_CONT, thread, NULL, (long)signal);
+}
+
+/* Return whether waiting for @thread would take an exit status from the supervisor. */
+static bool is_own_child(pid_t thread)
+{
+	return (pid_t)gn_proc_status(thread, "\nPPid:", 10) == getpid() &&
+	       (pid_t)gn_proc_status(thread, "\nTgid:", 10) == thread;
+}
+
+/* The guard detaches by exiting, which delivers a signal that it has not passed on. */
+static void watch(void)
+{
+	const int options = WEXITED | __WALL | __WNOTHREAD;
 	siginfo_t info;
 
 	pthread_sigmask(SIG_UNBLOCK, GN_SIGSET(WAKE_SIGNAL), NULL);
-	while (g->thread && !waitid(P_ALL, 0, &info, WSTOPPED | WEXITED | WNOWAIT | __WALL | __WNOTHREAD) &&
-	       info.si_code == CLD_TRAPPED) {
-		if (info.si_status >> 8 == PTRACE_EVENT_EXEC)
-			break;
-		resume(thread, info.si_status);
+	while (!is_released && !waitid(P_ALL, 0, &info, options | WSTOPPED | WNOWAIT)) {
+		if (info.si_code == CLD_TRAPPED) {
+			resume(info.si_pid, info.si_status);
+			continue;
+		}
+		forget(info.si_pid);
+		if (is_own_child(info.si_pid))
+			usleep(100); /* until the supervisor has reaped it */
+		else
+			waitid(P_PID, (id_t)info.si_pid, &info, options | WNOHANG);
 	}
-	g->thread = 0;
-	g->own = 0;
+	forget(0);
 }
 
 static void *attach(void *id)
 {
 	const pid_t thread = (pid_t)(intptr_t)id;
-	struct guard *g = ptrace(PTRACE_SEIZE, thread, NULL, (long)PTRACE_O_TRACEEXEC) ? NULL : claim(thread);
+	const bool is_attached = !ptrace(PTRACE_SEIZE, thread, NULL, OPTIONS) && claim(thread);
 
 	sem_post(&guards.attached);
-	if (g)
-		watch(g, thread);
+	if (is_attached)
+		watch();
 	return NULL;
 }
 
-bool gn_guard_resume(pid_t thread, int stop)
+void gn_guard_resume(pid_t thread, int stop)
 {
-	struct guard *g = claim(thread);
-
-	if (!g)
-		return false;
+	ptrace(PTRACE_SETOPTIONS, thread, NULL, OPTIONS);
 	resume(thread, stop);
-	watch(g, thread);
-	return true;
+	watch();
 }
 
 /* ---- in the thread that serves the filter ---- */
 
-static struct guard *guard_of(pid_t thread)
-{
-	for (struct guard *g = guards.all; thread && guards.signals && g < guards.all + GUARDS_MAX; g++)
-		if (g->thread == thread)
-			return g;
-	return NULL;
-}
-
-bool gn_guard_release(pid_t thread)
-{
-	struct guard *g = guard_of(thread);
-	const pid_t own = g ? g->own : 0;
-
-	if (!own || !atomic_compare_exchange_strong(&g->thread, &thread, 0))
-		return false;
-	while (!tgkill(getpid(), own, WAKE_SIGNAL))
-		usleep(20);
-	return true;
-}
-
 static void wake(int signal GN_UNUSED)
 {
+	is_released = true;
 }
 
 static void start_guard(pid_t thread)
@@ -169,6 +193,24 @@ static void start_guard(pid_t thread)
 	pthread_attr_destroy(&attributes);
 }
 
+/* The other threads of that guard each get a new one. */
+bool gn_guard_release(pid_t thread)
+{
+	const struct guard *g = guard_of(thread);
+	const pid_t own = g ? g->own : 0;
+	pid_t others[GUARDS_MAX];
+	size_t n = 0;
+
+	for (g = guards.all; own && g < guards.all + GUARDS_MAX; g++)
+		if (g->own == own && g->thread != thread)
+			others[n++] = g->thread;
+	while (own && !tgkill(getpid(), own, WAKE_SIGNAL))
+		usleep(20);
+	while (n && !guards.has_debugger)
+		start_guard(others[--n]);
+	return own;
+}
+
 /* The signals of a defect never arrive during a call. */
 static bool installs_interrupting_handler(const struct gn_call *c)
 {
@@ -177,34 +219,16 @@ static bool installs_interrupting_handler(const struct gn_call *c)
 		uint64_t handler, flags;
 	} action = { 0 };
 
-	if (c->type->number != SYS_rt_sigaction ||
-	    gn_call_read_memory(c, gn_call_argument(c, 2), &action, sizeof(action)) ||
-	    action.handler <= (uintptr_t)SIG_IGN || action.flags & SA_RESTART || signal >= NSIG ||
-	    sigismember(GN_SIGSET(SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS), (int)signal))
-		return false;
-	guards.signals |= UINT64_C(1) << (signal - 1);
-	return true;
-}
-
-/* Threads and forks inherit the handlers. */
-static bool may_have_inherited(pid_t thread)
-{
-	enum { FORKED_WITHOUT_EXEC = 0x40 };
-	const pid_t process = (pid_t)gn_proc_status(thread, "\nTgid:", 10);
-	char text[256];
-	const char *fields =
-		strrchr(gn_proc_read(text, sizeof(text), -1, "/proc/%d/stat", (int)process), ')');
-	unsigned flags;
-
-	return guard_of(process) ||
-	       (fields && sscanf(fields, ") %*c %*d %*d %*d %*d %*d %u", &flags) == 1 &&
-		flags & FORKED_WITHOUT_EXEC && gn_proc_status(thread, "\nSigCgt:", 16) & guards.signals);
+	return c->type->number == SYS_rt_sigaction &&
+	       !gn_call_read_memory(c, gn_call_argument(c, 2), &action, sizeof(action)) &&
+	       action.handler > (uintptr_t)SIG_IGN && !(action.flags & SA_RESTART) &&
+	       !sigismember(GN_SIGSET(SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS),
+			    (int)signal);
 }
 
 void gn_guard_caller(const struct gn_call *c)
 {
 	const pid_t thread = (pid_t)c->n.pid;
-	pid_t *examined = &guards.examined[c->n.pid % GUARDS_MAX];
 
 	if (!c->type || guards.has_debugger)
 		return;
@@ -215,10 +239,7 @@ void gn_guard_caller(const struct gn_call *c)
 	} else if (installs_interrupting_handler(c)) {
 		GN_EACH_PID (it, "/proc/%d/task", (int)thread)
 			start_guard(it.pid);
-	} else if (guards.signals && *examined != thread && may_have_inherited(thread)) {
-		start_guard(thread);
 	}
-	*examined = thread;
 }
 
 #else

@@ -5,7 +5,8 @@
  * that.
  *
  * So each thread of a process with such a handler gets a guard: a thread of the supervisor that traces it
- * with ptrace(2), sees only its signals, and lets an interrupted call on a file start again.
+ * with ptrace(2), sees only its signals, and lets an interrupted call on a file start again. It also follows
+ * the threads and forks that this thread creates.
  */
 #ifndef GN_LIVE_NODE_CLOCK_DISK_INTERRUPTS_H
 #define GN_LIVE_NODE_CLOCK_DISK_INTERRUPTS_H
@@ -20,7 +21,7 @@ void gn_guard_caller(const struct gn_call *c);
 bool gn_guard_release(pid_t thread);
 
 /* Become the guard of @thread, which the calling thread traces, and which is in the @stop that waitid()
- * reported. Return: false at once if that is not possible; otherwise, the calling thread must exit. */
-bool gn_guard_resume(pid_t thread, int stop);
+ * reported. The calling thread must exit afterwards. */
+void gn_guard_resume(pid_t thread, int stop);
 
 #endif

@@ -349,7 +349,7 @@ static int record_descriptor(const struct recording *g)
 
 /* ---- paths ---- */
 
-static bool exists(const struct gn_place *p)
+static bool exists(const struct gn_call_target *p)
 {
 	return p->file.st.stx_ino;
 }
@@ -357,7 +357,7 @@ static bool exists(const struct gn_place *p)
 static int record_open(const struct recording *g)
 {
 	const struct gn_call *c = g->c;
-	GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 };
+	GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 };
 	uint64_t flags = c->type->flags ? gn_call_argument(c, c->type->flags) : O_CREAT | O_TRUNC;
 
 	if (c->type->kind == GN_CALL_RESIZE)
@@ -380,7 +380,8 @@ static int record_open(const struct recording *g)
 
 /* Open what a rollback of the removal of @p restores. Half of the files with a @shadow keep their unsynced
  * data. */
-static int open_removed(const struct recording *g, const struct gn_place *p, const struct gn_shadow *shadow)
+static int open_removed(const struct recording *g, const struct gn_call_target *p,
+			const struct gn_shadow *shadow)
 {
 	const struct gn_clock_disk_settings *s = g->log->settings;
 
@@ -391,7 +392,7 @@ static int open_removed(const struct recording *g, const struct gn_place *p, con
 }
 
 /* Record the removal of @p, and then @rename unless that is NULL. */
-static int record_removal(const struct recording *g, const struct gn_place *p,
+static int record_removal(const struct recording *g, const struct gn_call_target *p,
 			  const struct gn_undo_entry *rename)
 {
 	struct gn_undo_entry e[2] = { describe(g, rename ? GN_UNDO_REPLACE : GN_UNDO_REMOVE, &p->file) };
@@ -418,7 +419,8 @@ static int record_removal(const struct recording *g, const struct gn_place *p,
 	return r == 0 && e->r.is_durable ? give_up(g, NULL) : r;
 }
 
-static int record_rename(const struct recording *g, const struct gn_place *from, const struct gn_place *to)
+static int record_rename(const struct recording *g, const struct gn_call_target *from,
+			 const struct gn_call_target *to)
 {
 	const uint64_t flags = gn_call_argument(g->c, g->c->type->flags);
 	struct gn_undo_entry e =
@@ -449,7 +451,7 @@ static bool find_linked_descriptor(const struct gn_call *c, struct gn_disk_file 
 static int record_name(const struct recording *g)
 {
 	const struct gn_call_type *t = g->c->type;
-	GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 }, old = { .fd = -1 };
+	GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 }, old = { .fd = -1 };
 	const int r = gn_call_find(g->c, t->dir, t->name, false, &p);
 	const int has_old =
 		r > 0 && t->old_name ? gn_call_find(g->c, t->old_dir, t->old_name, false, &old) : 0;
@@ -470,7 +472,8 @@ static int record_name(const struct recording *g)
 	return note(g, GN_UNDO_CREATE, &p.file);
 }
 
-static int record_msync(const struct recording *g, const struct gn_place *p, uint64_t offset, uint64_t length)
+static int record_msync(const struct recording *g, const struct gn_call_target *p, uint64_t offset,
+			uint64_t length)
 {
 	struct gn_undo_entry e =
 		describe(g, shadow_of(g, &p->file) ? GN_UNDO_SYNC : GN_UNDO_SYNCHRONOUS_WRITE, &p->file);
@@ -505,7 +508,7 @@ static int record_mapped(const struct recording *g)
 	int r = 0;
 
 	while (r >= 0 && f && start < limit && getline(&line, &cap, f) > 0) {
-		GN_CLEANUP(gn_place_done) struct gn_place p = { .fd = -1 };
+		GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 };
 		char *path = strchr(line, '/');
 
 		line[strcspn(line, "\n")] = '\0';

@@ -323,7 +323,9 @@ static void *trace(void *context)
 	if (stop == CALL_STOP && get_registers(t))
 		trace_call(t);
 	close(gn_steal_fd(&listener));
-	if (!stop || !t->was_guarded || !gn_guard_resume(t->call.thread, stop))
+	if (stop && t->was_guarded)
+		gn_guard_resume(t->call.thread, stop);
+	else
 		request(t, PTRACE_DETACH, 0, (uint64_t)signal_of(stop));
 	return NULL;
 }
