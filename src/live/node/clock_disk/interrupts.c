@@ -25,8 +25,8 @@ enum { ERESTARTSYS = 512, ERESTARTNOINTR, ERESTARTNOHAND }; /* as in the kernel 
 
 static struct {
 	struct guard {
-		_Atomic pid_t thread,
-			own; /* the IDs of the program's thread and of the guard; 0 in a free slot */
+		_Atomic pid_t thread; /* of the program; 0 in a free slot */
+		_Atomic pid_t own;    /* the ID of its guard */
 	} all[GUARDS_MAX];
 	_Atomic bool has_debugger;
 	sem_t attached;

@@ -132,11 +132,9 @@ static int commit_sync(const struct gn_undo_log *log, struct gn_shadow *s, int f
 	GN_CLEANUP(gn_close_p) int copy = gn_shadow_open(log, s);
 	const uint64_t size = s->is_resized ? s->last_size : size_of(copy), end = r->offset + r->length;
 	const int result = gn_shadow_commit(log, s, fd, r->offset, end);
+	const bool ends_in_last_page = end > size && end < GN_MIN(size + PAGE, size_of(fd));
 
-	return result == 0 && end < size_of(fd) && end > size && end < size + PAGE &&
-			       ftruncate(copy, (off_t)size)
-		       ? -errno
-		       : result;
+	return result == 0 && ends_in_last_page && ftruncate(copy, (off_t)size) ? -errno : result;
 }
 
 int gn_shadow_record(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
@@ -188,7 +186,10 @@ int64_t gn_shadow_restore(const struct gn_undo_log *log, struct gn_shadow *s, in
 {
 	GN_CLEANUP(gn_close_p) int copy = gn_shadow_open(log, s);
 	const bool keeps_size = rand && gn_rand_below(rand, 2);
-	const int r = copy < 0 ? copy : commit_synchronous(log, s, fd) ?: keeps_size ? gn_shadow_commit(log, s, fd, 0, 0) : 0;
+	int r = copy < 0 ? copy : commit_synchronous(log, s, fd);
+
+	if (r == 0 && keeps_size)
+		r = gn_shadow_commit(log, s, fd, 0, 0);
 	const int64_t growth = keeps_size ? 0 : (int64_t)(size_of(fd) - size_of(copy));
 	const bool has_shrunk = s->is_resized && s->least_size < size_of(copy);
 
