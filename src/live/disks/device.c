@@ -185,8 +185,10 @@ static int read_blocks(struct server *s, uint64_t offset, uint64_t size)
 {
 	if (s->in.io.fh != s->handle || s->image < 0)
 		return -EIO;
-	if (pread(s->image, s->in.data, size, (off_t)offset) < 0)
-		return -(s->d->state->error = errno);
+	if (pread(s->image, s->in.data, size, (off_t)offset) < 0) {
+		s->d->state->error = errno;
+		return -EIO;
+	}
 	for (const struct cached *w = s->cached; w < s->cached + s->n; w++) {
 		const uint64_t from = GN_MAX(offset, w->offset),
 			       to = GN_MIN(offset + size, w->offset + w->size);
