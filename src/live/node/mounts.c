@@ -13,11 +13,11 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "live/node/clock_disk/settings.h"
 #include "live/node/enter.h"
 #include "live/node/shared.h"
 #include "live/node/shm.h"
 #include "store/tree.h"
+#include "topo/disk_access.h"
 #include "util/mount.h"
 #include "util/privileges.h"
 #include "util/save.h"

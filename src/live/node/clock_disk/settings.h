@@ -20,7 +20,6 @@
 #define GN_SHADOWS_DIR	      GN_PRIVATE_DIR "/shadows"
 
 /* Read-only paths in a node. */
-#define GN_CLOCK_DISK_DIR      "/run/gossipnet-faults"
 #define GN_CLOCK_DISK_FILES    GN_CLOCK_DISK_DIR "/node"
 #define GN_CLOCK_DISK_SETTINGS GN_CLOCK_DISK_FILES "/" GN_SETTINGS_FILE
 #define GN_CLOCK_VDSO	       GN_CLOCK_DISK_DIR "/gossipnet-vdso"
