@@ -54,7 +54,7 @@ int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *cont
 
 /**
  * gn_copy_directory() - copy as much as possible of the contents of the directory @from into the directory
- * @to.
+ * @to. Directories that exist there are merged, and no file is replaced.
  * @is_exact: also copy special files, owners, all bits of modes and times, including those of @from itself.
  * Otherwise, the caller owns the copies and may read and write them.
  * @ret_lost: if not NULL, receives the path of the first entry that is missing from the copy.

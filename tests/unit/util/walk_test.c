@@ -83,7 +83,7 @@ static void a_copy_has_the_same_entries(void **state GN_UNUSED)
 	assert_int_equal(stat("copy/a/b/file", &st), 0);
 	assert_int_equal(st.st_size, 100000);
 	assert_int_equal(gn_copy_directory(from, to, false, lost), -EEXIST);
-	assert_string_equal(lost, "/a");
+	assert_string_equal(lost, "/a/b/file");
 }
 
 static void skipped_and_vanished_entries_are_left_out(void **state GN_UNUSED)
