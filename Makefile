@@ -16,7 +16,7 @@
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 
-VERSION := 0.20.0
+VERSION := 0.21.0
 
 Q   := $(if $(V),,@)
 say  = $(if $(V),,@echo "  $(1)	$(2)")

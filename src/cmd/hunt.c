@@ -69,14 +69,19 @@ static int choose_backend(const struct gn_options *o, const struct gn_topology *
 	return 0;
 }
 
-/* Name the first property that makes the hunt inconclusive. */
-static void log_doubt(const struct gn_subject *s, const struct gn_hunt_result *r)
+/* Name the first property that makes the hunt inconclusive, or else its shortfall. */
+static void log_doubt(const struct gn_hunt_options *o, const struct gn_hunt_result *r)
 {
+	const struct gn_subject *s = o->subject;
 	uint32_t p = s->options.metric ? GN_NONE : r->n_unconfirmed ? r->unconfirmed[0].property : 0;
 	struct gn_err title;
 
-	while (!gn_hunt_doubt(r, p))
+	while (p != s->n_properties && !gn_hunt_doubt(r, p))
 		p++;
+	if (p == s->n_properties) {
+		gn_log(GN_LOG_ERROR, "the hunt is inconclusive: %s", gn_hunt_shortfall(o, r).text.text);
+		return;
+	}
 	snprintf(title.text, sizeof(title.text), "%s",
 		 p == GN_NONE ? s->metric_title : s->properties[p].title);
 	gn_make_printable(title.text);
@@ -111,7 +116,7 @@ static int print_result(const struct gn_hunt_options *o, const struct gn_hunt_re
 		gn_log(GN_LOG_WARNING, "stopped at the maximum of %d findings or unconfirmed failures",
 		       GN_FINDINGS_MAX);
 	if (verdict == GN_HUNT_INCONCLUSIVE && !r->interrupted)
-		log_doubt(o->subject, r);
+		log_doubt(o, r);
 	return verdict == GN_HUNT_FOUND ? EXIT_FOUND : verdict == GN_HUNT_INCONCLUSIVE;
 }
 
@@ -148,7 +153,9 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice remote = { 0 };
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	struct hunt_command c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
-	struct gn_hunt_options ho = { .fresh = o->fresh, .context = &c, .on_progress = on_progress };
+	struct gn_hunt_options ho = {
+		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = on_progress
+	};
 	struct gn_subject_options so = {
 		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust
 	};

@@ -264,6 +264,7 @@ static const struct option_row {
 	{ 0, "runs", "N", "extend a study to N runs; stop a hunt after N runs (default: 10000 without --for)",
 	  TO(runs) },
 	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
+	{ 0, "strict", NULL, "fail a hunt whose budget is too short for its opening scenarios", TO(strict) },
 	{ 0, "maximize", "METRIC", "search for the worst value of a metric, such as outage or t100",
 	  TO(maximize) },
 	{ 0, "cores", "N", "execute at most N runs at once (default: as the CPUs allow)", TO(cores) },

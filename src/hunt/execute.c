@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns candidates into outcomes, through the journal and the pool or batches of trials. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "hunt/batch.h"
@@ -92,7 +93,8 @@ static int offer_missing(struct execution *e, struct gn_err *err)
 {
 	int r = 0;
 
-	for (uint32_t i = 0; !r && i < e->n_missing; i++)
+	for (uint32_t i = 0;
+	     !r && i < e->n_missing && (!e->runs->is_alone || gn_live_pool_is_empty(e->h->pool)); i++)
 		r = gn_live_pool_offer(e->h->pool, &e->missing[i], e->attempts[e->run_of[i]],
 				       e->runs->is_search, err);
 	return r;
@@ -102,7 +104,7 @@ static int advance_pool(struct execution *e, struct gn_err *err)
 {
 	int r = offer_missing(e, err);
 
-	if (!r && e->h->look_ahead)
+	if (!r && e->h->look_ahead && !e->runs->is_alone)
 		r = e->h->look_ahead(e->h, err);
 	return r ? r : gn_live_pool_wait(e->h->pool, err);
 }
@@ -127,6 +129,27 @@ static int find_missing(struct execution *e, struct gn_err *err)
 	return GN_MIN(r, 0);
 }
 
+/* The caller frees .faults. */
+static struct gn_trial trial_of(const struct gn_hunter *h, const struct gn_candidate *c)
+{
+	return (struct gn_trial){ c->seed,
+				  c->duration - c->cut,
+				  gn_space_format(h->o->space, &c->faults),
+				  .extension = c->extension,
+				  .decisive = c->decisive,
+				  .has_real_disks = c->has_real_disks,
+				  .probe = c->probe };
+}
+
+char *gn_hunter_result_dir(const struct gn_hunter *h, const struct gn_candidate *c)
+{
+	const struct gn_trial trial = trial_of(h, c);
+	const uint64_t key = gn_trial_key(&trial, c->attempt);
+
+	free((char *)trial.faults);
+	return gn_format("%s/" GN_KEPT_RUNS "/%016" PRIx64, h->o->dir, key);
+}
+
 static struct execution execution_begin(struct gn_hunter *h, struct gn_hunter_runs *runs)
 {
 	const uint32_t n = runs->n;
@@ -142,14 +165,8 @@ static struct execution execution_begin(struct gn_hunter *h, struct gn_hunter_ru
 		const struct gn_candidate *c = &runs->candidates[i];
 
 		e.attempts[i] = c->attempt;
-		e.all[i] = (struct gn_trial){ c->seed,
-					      c->duration - c->cut,
-					      gn_space_format(h->o->space, &c->faults),
-					      runs->keep ? gn_format("%s.%u", runs->keep, runs->first + i)
-							 : NULL,
-					      c->extension,
-					      c->decisive,
-					      c->has_real_disks };
+		e.all[i] = trial_of(h, c);
+		e.all[i].keep = runs->keeps ? gn_hunter_result_dir(h, c) : NULL;
 		runs->outcomes[i] = (struct gn_trial_outcome){ .status = GN_TRIAL_INVALID };
 	}
 	return e;
@@ -170,6 +187,14 @@ static void execution_done(struct execution *e)
 	free(e->attempts);
 	free(e->missing);
 	free(e->run_of);
+}
+
+bool gn_hunter_recall(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret)
+{
+	struct gn_hunter_runs run = { .candidates = c, .outcomes = ret, .n = 1 };
+	GN_CLEANUP(execution_done) struct execution e = execution_begin(h, &run);
+
+	return !find_missing(&e, NULL) && !e.n_missing;
 }
 
 int gn_hunter_prefetch(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err)

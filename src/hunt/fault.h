@@ -34,6 +34,7 @@ struct gn_drawn_fault {
 	struct gn_drawn_trigger {
 		enum gn_trigger_kind kind;
 		uint32_t count, client;
+		uint32_t within_ms; /* the longest wait, or 0 for that of the search space */
 	} when;
 };
 

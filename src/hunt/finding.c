@@ -4,13 +4,13 @@
 #include "hunt/hunter.h"
 #include "hunt/output.h"
 #include "hunt/shrink.h"
-#include "store/tree.h"
+#include "util/log.h"
 
 /* A live schedule counts as reliable if it fails in all of its first RECURRENCES repeats, and a shrunk one if
  * it fails in RELIABLE of its LIVE_REPEATS. */
-enum { RECURRENCES = 4, LIVE_REPEATS = 10, RELIABLE = 7 };
+enum { RECURRENCES = 4, LIVE_REPEATS = 10, RELIABLE = 7, LONE_REPEATS = 3 };
 /* Values of gn_candidate.attempt for the repetitions of a run. The search uses lower values. */
-enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16 };
+enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16, LONE_ATTEMPT = 3 << 16 };
 
 /* Polishing ends once the steps of a live shrinker add up to this time or to this many runs. Planned
  * durations count instead of the clock, so that a resumed hunt takes the same steps. */
@@ -25,7 +25,8 @@ struct investigation {
 	enum gn_shrink_stage stage;
 	struct gn_candidate before[GN_SHRINK_STAGES]; /* the schedule at the start of each stage */
 	gn_dur planned;				      /* see POLISH_TIME */
-	uint32_t n_kept; /* the repeats so far; each has a result directory of its own */
+	struct gn_finding shown; /* the best schedule of which a failing run has left its result */
+	bool is_overload;	 /* the hunt's other runs have caused the failure */
 	gn_time next_save;
 	bool is_announced;
 };
@@ -66,6 +67,7 @@ struct test {
 
 struct tally {
 	uint32_t failures, misses, valid;
+	uint32_t calm_failures;			/* in runs without a sign of load */
 	const struct gn_trial_outcome *failure; /* the first, or NULL */
 };
 
@@ -77,9 +79,12 @@ static struct tally count(const struct investigation *v, const struct gn_hunter_
 
 	for (uint32_t i = from; i < to; i++) {
 		t.valid += runs->outcomes[i].status == GN_TRIAL_COMPLETE;
-		if (!reproduces(v, &runs->candidates[i], &runs->outcomes[i]))
+		if (!reproduces(v, &runs->candidates[i], &runs->outcomes[i])) {
 			t.misses += !is_done || is_done[i];
-		else if (!t.failures++)
+			continue;
+		}
+		t.calm_failures += !runs->outcomes[i].notes.is_strained;
+		if (!t.failures++)
 			t.failure = &runs->outcomes[i];
 	}
 	return t;
@@ -155,7 +160,7 @@ static int repeat(struct investigation *v, const struct gn_candidate *c, uint32_
 
 	for (uint32_t i = 0; i < runs.n; i++) {
 		repeats[i] = *c;
-		repeats[i].decisive = runs.keep ? 0 : decisive_in_tests(v);
+		repeats[i].decisive = runs.keeps ? 0 : decisive_in_tests(v);
 		repeats[i].attempt = attempt + i;
 	}
 	runs.candidates = repeats;
@@ -180,8 +185,11 @@ static int save_progress(struct investigation *v, const struct gn_candidate *c, 
 	int r = gn_journal_commit(v->h->journal, gn_hunter_spent(v->h), err);
 
 	r = r ? r : gn_finding_save(v->h->o, &f, err);
-	if (!r && !v->is_announced)
+	if (!r && !v->is_announced) {
+		f.is_unfinished = true;
+		gn_hunter_keep_result(v->h, &f);
 		gn_finding_announce(v->h->o, &f);
+	}
 	v->is_announced = true;
 	return r;
 }
@@ -252,9 +260,42 @@ static int shorten_run(struct investigation *v, struct gn_err *err)
 	return GN_MIN(r, 0);
 }
 
+static bool is_wrong_data(const struct gn_hunter *h, uint32_t property)
+{
+	return property != GN_NONE && gn_property_is_about_data(&h->o->subject->properties[property]);
+}
+
+/* Only runs under load have failed, @loaded among them. Repeat the schedule while no other run is in
+ * progress. A crash or hang that was rare even under load may be a race, and so is left unconfirmed instead
+ * of dismissed. */
+static int rule_out_load(struct investigation *v, struct tally loaded, struct gn_err *err)
+{
+	const struct gn_subject *s = v->h->o->subject;
+	const bool is_rare = !loaded.failures || 2 * loaded.failures < loaded.valid;
+	const bool may_be_race =
+		is_rare && (v->f->property == s->crash || s->properties[v->f->property].is_eventual);
+	const uint32_t tries = !loaded.failures ? 0 : v->shrinker.is_flaky ? 2 * LONE_REPEATS : LONE_REPEATS;
+	struct gn_trial_outcome o;
+	struct tally t = { 0 };
+	uint32_t valid = 0;
+	int r = 0;
+
+	for (uint32_t i = 0; !r && !t.failures && i < tries; i++, valid += t.valid)
+		r = repeat(v, &v->f->shrunk, LONE_ATTEMPT + i,
+			   (struct gn_hunter_runs){ .outcomes = &o, .n = 1, .is_alone = true }, &t, err);
+	if (t.failures)
+		return r;
+	v->f->is_unconfirmed = true;
+	v->f->failures = 0;
+	v->f->repeats = tries ? valid : loaded.valid;
+	v->is_overload = !r && !may_be_race && v->f->repeats >= LONE_REPEATS;
+	return r;
+}
+
 /* Find out whether a live failure recurs always, sometimes or not at all. */
 static int measure_recurrence(struct investigation *v, struct gn_err *err)
 {
+	const struct gn_hunter *h = v->h;
 	struct gn_trial_outcome outcomes[LIVE_REPEATS];
 	struct gn_hunter_runs runs = { .outcomes = outcomes, .n = RECURRENCES };
 	struct tally t;
@@ -267,7 +308,10 @@ static int measure_recurrence(struct investigation *v, struct gn_err *err)
 	v->f->is_unconfirmed = !t.failures;
 	v->f->repeats = t.valid;
 	v->f->failures = t.failures;
-	return r;
+	const bool may_be_load = h->pool && v->f->property != GN_NONE && !is_wrong_data(h, v->f->property) &&
+				 v->f->outcome.notes.is_strained && !t.calm_failures;
+
+	return r || !may_be_load ? r : rule_out_load(v, t, err);
 }
 
 /* *@ret_same receives an earlier finding with the same shape, or NULL. */
@@ -293,33 +337,31 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least, struct gn_err *err)
 {
 	struct gn_finding *f = v->f;
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", v->h->o->dir, f->name);
 	struct gn_trial_outcome outcomes[LIVE_REPEATS];
-	const struct gn_hunter_runs runs = {
-		.outcomes = outcomes, .n = v->h->live ? LIVE_REPEATS : 1, .keep = path, .first = v->n_kept
-	};
-	struct tally t;
+	const struct gn_hunter_runs runs = { .outcomes = outcomes,
+					     .n = v->h->live ? LIVE_REPEATS : 1,
+					     .keeps = true };
 	/* Two findings can have the same schedule, and each needs a result of its own. */
-	const int r = repeat(v, &c, REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS, runs, &t, err);
+	const uint32_t first = REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS;
+	struct tally t;
+	const int r = repeat(v, &c, first, runs, &t, err);
 
-	if (r)
-		return r;
-	v->n_kept += runs.n;
-	if (t.failures >= least) {
+	if (!r && t.failures >= least) {
 		f->shrunk = c;
 		f->repeats = t.valid;
 		f->failures = t.failures;
 	}
 	for (uint32_t i = 0; i < runs.n; i++) {
-		GN_CLEANUP(gn_free_p) char *dir = gn_format("%s.%u", path, runs.first + i);
-
+		c.attempt = first + i;
 		if (t.failures >= least && t.failure == &outcomes[i]) {
-			f->outcome = *t.failure;
-			gn_hunter_keep_result(v->h, dir, f);
+			v->shown.shrunk = c;
+			v->shown.outcome = f->outcome = *t.failure;
+		} else if (!r && (c.attempt != v->shown.shrunk.attempt ||
+				  !gn_faults_equal(&c.faults, &v->shown.shrunk.faults))) {
+			gn_hunter_remove_result(v->h, &c);
 		}
-		gn_tree_remove(dir);
 	}
-	return 0;
+	return r;
 }
 
 /* Lucky runs can mislead the shrinker. If its result fails too rarely, fall back to the schedule of an
@@ -349,10 +391,14 @@ static int add_finding(struct investigation *v, int ended, struct gn_err *err)
 
 	f->is_unconfirmed = false;
 	f->is_unfinished = ended;
-	if (f->is_unfinished) {
+	if (f->is_unfinished)
 		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
-		f->has_report = false;
-	}
+	struct gn_finding shown = *f;
+
+	shown.shrunk = v->shown.shrunk;
+	shown.outcome = v->shown.outcome;
+	gn_hunter_keep_result(v->h, &shown);
+	f->has_report = shown.has_report;
 	gn_hunter_add_shape(v->h, &f->shrunk.faults, f);
 	gn_hunter_add_shape(v->h, &v->before[GN_SHRINK_SIMPLIFY].faults, f);
 	v->h->result->n_findings++;
@@ -370,6 +416,7 @@ static struct investigation begin(struct gn_hunter *h, double threshold)
 						    : h->live ? 4
 							      : GN_MIN(h->o->cores, GN_SHRINK_WIDTH_MAX),
 					   .test = first_failing };
+	v.shown = *v.f;
 	v.shrinker.keeps_duration =
 		v.f->property == GN_NONE || h->o->subject->properties[v.f->property].is_relative;
 	for (int stage = 0; stage < GN_SHRINK_STAGES; stage++)
@@ -377,7 +424,16 @@ static struct investigation begin(struct gn_hunter *h, double threshold)
 	return v;
 }
 
-int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char *dir, struct gn_err *err)
+static void dismiss_overload(struct gn_hunter *h, const struct gn_finding *f)
+{
+	gn_log(GN_LOG_WARNING,
+	       "the failure of run %u needs the load of other runs, so fewer now execute at a time", f->run);
+	gn_live_pool_back_off(h->pool);
+	h->result->coverage.broken[f->property]--;
+	h->result->coverage.overloads++;
+}
+
+int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err)
 {
 	struct investigation v = begin(h, threshold);
 	struct gn_finding *f = v.f, seen = *f, *same = NULL;
@@ -388,7 +444,7 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char
 	h->phase = "shrinking";
 	int r = save_progress(&v, &f->shrunk, err), saved = 0;
 
-	if (!r && h->live && f->shrunk.faults.n)
+	if (!r && h->live && (f->shrunk.faults.n || f->outcome.notes.is_strained))
 		r = measure_recurrence(&v, err);
 	if (!r && !f->is_unconfirmed)
 		r = shrink(&v, &same, err);
@@ -403,8 +459,10 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char
 	seen.is_unfinished = r;
 	if (same)
 		gn_hunter_add_shape(h, &v.before[GN_SHRINK_SIMPLIFY].faults, same);
-	else if (may_be_chance && !f->failures)
-		saved = gn_hunter_add_unconfirmed(h, &seen, dir, failed ? NULL : err);
+	else if (v.is_overload)
+		dismiss_overload(h, f);
+	else if (may_be_chance && !f->failures && !(r && is_wrong_data(h, f->property)))
+		saved = gn_hunter_add_unconfirmed(h, &seen, failed ? NULL : err);
 	else
 		saved = add_finding(&v, r, failed ? NULL : err);
 	if (!saved && !f->is_unfinished)
@@ -421,7 +479,8 @@ static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unex
 
 	if (h->live && is_unexplained && deadline != UINT64_MAX)
 		h->deadline += f->shrunk.duration;
-	int r = gn_hunter_execute_one(h, &f->shrunk, &f->outcome, err);
+	int r = gn_hunter_execute(h, &(struct gn_hunter_runs){ &f->shrunk, &f->outcome, 1, .keeps = h->live },
+				  err);
 
 	h->deadline = deadline;
 	if (r || h->live || !h->o->subject->properties[f->property].is_eventual ||
@@ -456,15 +515,14 @@ static void count_late_recovery(struct gn_hunt_coverage *c, const struct gn_find
 }
 
 /* Record a failure that a limit of the hunt leaves uninvestigated. */
-static int give_up(struct gn_hunter *h, struct gn_finding *seen, bool is_unexplained, const char *dir,
-		   struct gn_err *err)
+static int give_up(struct gn_hunter *h, struct gn_finding *seen, bool is_unexplained, struct gn_err *err)
 {
 	struct gn_hunt_coverage *c = &h->result->coverage;
 
 	h->result->is_cut_short |= h->result->n_findings < h->o->limits[GN_HUNT_FINDINGS];
 	seen->is_unfinished = true;
 	if (h->live && is_unexplained)
-		return gn_hunter_add_unconfirmed(h, seen, dir, err);
+		return gn_hunter_add_unconfirmed(h, seen, err);
 	/* Where slow recoveries are known to occur, this is probably another one. */
 	c->broken[seen->property] -= is_unexplained && (c->recovers_late >> seen->property & 1);
 	c->uninvestigated++;
@@ -472,7 +530,7 @@ static int give_up(struct gn_hunter *h, struct gn_finding *seen, bool is_unexpla
 }
 
 int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
-			  uint32_t property, const char *dir, struct gn_err *err)
+			  uint32_t property, struct gn_err *err)
 {
 	struct gn_hunt_result *result = h->result;
 	struct gn_finding seen = { property, .shrunk = *c, .run = result->coverage.runs,
@@ -488,7 +546,7 @@ int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, con
 	int r = is_over ? -ECANCELED : run_follow_up(h, f, is_unexplained, err);
 
 	if (!r && gn_outcome_breaks(&f->outcome, property)) {
-		r = gn_hunter_complete_finding(h, 0, is_unexplained ? dir : NULL, err);
+		r = gn_hunter_complete_finding(h, 0, err);
 		return r == -ECANCELED && !result->interrupted ? 0 : r;
 	}
 	if (!r && is_unexplained && (f->outcome.held >> property & 1))
@@ -496,7 +554,6 @@ int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, con
 	if (r == 1)
 		count_late_recovery(&result->coverage, &seen);
 	if (r == -ECANCELED)
-		return give_up(h, &seen, is_unexplained, dir, err);
-	return r || !is_unexplained || !h->live ? GN_MIN(r, 0)
-						: gn_hunter_add_unconfirmed(h, &seen, dir, err);
+		return give_up(h, &seen, is_unexplained, err);
+	return r || !is_unexplained || !h->live ? GN_MIN(r, 0) : gn_hunter_add_unconfirmed(h, &seen, err);
 }

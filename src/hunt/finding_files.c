@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Names the findings of a hunt, and keeps or removes their files. */
+#include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "hunt/hunter.h"
 #include "hunt/output.h"
 #include "report/html_template.h"
 #include "store/tree.h"
 #include "util/log.h"
+#include "util/walk.h"
 
 void gn_hunter_choose_name(const struct gn_hunter *h, uint32_t property, uint32_t skipped,
 			   struct gn_finding *ret)
@@ -63,20 +66,40 @@ void gn_hunter_remove_stale_findings(const struct gn_hunter *h)
 			skipped++;
 }
 
-void gn_hunter_keep_result(const struct gn_hunter *h, const char *dir, struct gn_finding *f)
+static int copy_result(const char *from, const char *to, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", h->o->dir, f->name);
-	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", path);
+	char lost[256] = "";
+
+	gn_tree_remove(to);
+	GN_CLEANUP(gn_close_p) int source = open(from, O_DIRECTORY | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p)
+	int copy = source < 0 || mkdir(to, 0777) ? -1 : open(to, O_DIRECTORY | O_CLOEXEC);
+	const int r = copy < 0 ? -errno : gn_copy_directory(source, copy, false, lost);
+
+	return r ? gn_fail(err, r, "cannot copy %s: %s", from, strerror(-r)) : 0;
+}
+
+void gn_hunter_keep_result(const struct gn_hunter *h, struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *result = gn_hunter_result_dir(h, &f->shrunk);
+	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", h->o->dir, f->name);
+	GN_CLEANUP(gn_free_p) char *baseline = gn_format("%s/baseline", dir);
+	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", dir);
+	const bool has_baseline = f->shrunk.faults.n && h->baseline && !access(h->baseline, F_OK);
 	struct gn_err why;
 
-	if (!access(dir, F_OK)) {
-		gn_tree_remove(path);
-		if (rename(dir, path))
-			gn_log(GN_LOG_WARNING, "cannot rename %s: %m", dir);
-	}
-	if (access(report, F_OK) && !access(path, F_OK) && gn_html_report_save(path, report, &why))
+	if (!access(result, F_OK) &&
+	    (copy_result(result, dir, &why) || (has_baseline && copy_result(h->baseline, baseline, &why)) ||
+	     gn_finding_describe(h->o, f, &why) || gn_html_report_save(dir, report, &why)))
 		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
 	f->has_report = !access(report, F_OK);
+}
+
+void gn_hunter_remove_result(const struct gn_hunter *h, const struct gn_candidate *run)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_hunter_result_dir(h, run);
+
+	gn_tree_remove(dir);
 }
 
 /* Before the hunt was resumed, the name of @f may have belonged to another run. */
@@ -91,8 +114,7 @@ static void remove_foreign_result(const struct gn_hunter *h, const struct gn_fin
 		gn_hunter_remove_finding(h, f->name);
 }
 
-int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, const char *dir,
-			      struct gn_err *err)
+int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, struct gn_err *err)
 {
 	struct gn_hunt_result *r = h->result;
 	struct gn_finding *f = &r->unconfirmed[r->n_unconfirmed];
@@ -101,7 +123,6 @@ int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen
 	f->is_unconfirmed = true;
 	name_unconfirmed(f, r->n_unconfirmed++);
 	remove_foreign_result(h, f);
-	if (dir)
-		gn_hunter_keep_result(h, dir, f);
+	gn_hunter_keep_result(h, f);
 	return gn_finding_save(h->o, f, err);
 }

@@ -11,6 +11,7 @@
 #include "store/gaps.h"
 #include "store/tree.h"
 #include "topo/clock_disk.h"
+#include "topo/hunt.h"
 #include "util/log.h"
 #include "util/printable.h"
 
@@ -23,8 +24,6 @@
 enum { LOCAL_BATCH_MAX = 512, REMOTE_BATCH_MAX = 8192, FIRST_REMOTE_BATCH = 64, FIRST_REMOTE_LIVE_BATCH = 4 };
 /* Local live runs execute at most this far ahead of the run that is examined next. */
 enum { LOOK_AHEAD = 2 * GN_HUNT_PARALLEL_MAX };
-
-#define FAILED "failed" /* holds the results of the failed runs until they are examined */
 
 /* Adapt @f to real disks, which have no triggers on calls and no read errors. Return: false if @f needs the
  * model, or would lose data in a hunt that does not allow that. */
@@ -43,24 +42,20 @@ static bool fit_real_disks(const struct gn_space *space, struct gn_faults *f)
 	return true;
 }
 
-/* Draw the run with the index @run. The first run has no faults. */
-static void draw_run(const struct gn_hunter *h, uint32_t run, struct gn_candidate *ret)
+/* Draw the run that the search will count after @ahead others. */
+static void draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate *ret)
 {
 	const struct gn_space *space = h->o->space;
-	const uint64_t seed = space->topology->seed;
-	struct gn_rand random;
+	const struct gn_planned_run run = gn_agenda_peek(h, ahead);
 
-	ret->seed = space->fixed_seed ? seed : seed + run;
+	gn_agenda_draw(space, &run, &ret->faults);
+	ret->number = run.number;
+	ret->attempt = run.attempt;
+	ret->seed = space->topology->seed + (space->fixed_seed ? 0 : run.number);
 	ret->duration = space->duration;
+	ret->cut = space->hold ? gn_space_spare_time(space, &ret->faults) : 0;
 	ret->extension = h->live ? space->patient_duration - space->duration : 0;
-	ret->cut = ret->decisive = ret->attempt = ret->faults.n = 0;
-	gn_rand_init(&random, seed, GN_RAND_HUNT, run);
-	if (run && run <= space->n_openings && gn_space_contains(space, &space->openings[run - 1]))
-		ret->faults = space->openings[run - 1];
-	else if (run % 2 && space->n_openings)
-		gn_space_vary_openings(space, &random, &ret->faults);
-	else if (run)
-		gn_space_draw(space, &random, &ret->faults);
+	ret->decisive = ret->probe = 0;
 	if (h->live && gn_any_real_disk(space->topology))
 		fit_real_disks(space, &ret->faults);
 	ret->has_real_disks = h->uses_real_disks && fit_real_disks(space, &ret->faults);
@@ -80,30 +75,27 @@ static bool wants_real_disks(const struct gn_hunter *h, const struct gn_trial_ou
 	       (!geteuid() || (uint32_t)__builtin_popcountll(o->held) < s->n_properties);
 }
 
-/* Repeat the run @i of @batch on real disks, and use those from now on if that works. */
-static int try_real_disks(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t i,
-			  struct gn_err *err)
+/* Repeat the run @c on real disks, and use those from now on if that works. */
+static int try_real_disks(struct gn_hunter *h, struct gn_candidate c, struct gn_err *err)
 {
-	struct gn_candidate c = batch->candidates[i];
 	struct gn_trial_outcome o = { 0 };
-	struct gn_hunter_runs run = {
-		.candidates = &c, .outcomes = &o, .n = 1, .keep = batch->keep, .first = batch->first + i
-	};
+	struct gn_hunter_runs run = { .candidates = &c, .outcomes = &o, .n = 1, .keeps = true };
 
 	c.has_real_disks = fit_real_disks(h->o->space, &c.faults);
-	const int r = c.has_real_disks ? gn_hunter_execute(h, &run, err) : 0;
+	if (!c.has_real_disks)
+		return 0;
+	const int r = gn_hunter_execute(h, &run, err);
 
-	if (r || !c.has_real_disks)
+	if (r)
 		return r;
 	h->has_tried_real_disks = true;
 	h->uses_real_disks = o.status != GN_TRIAL_REFUSED;
-	gn_live_pool_free(h->pool); /* its runs on the model would replace the results of their successors */
-	h->pool = gn_live_pool_new(h->o, h->journal);
+	gn_live_pool_clear(h->pool);
 	gn_make_printable(o.reasons);
 	if (h->uses_real_disks)
 		gn_log(GN_LOG_INFO,
 		       "the model of a disk left a gap in run %u, so the programs now have \"disk: ext4\"",
-		       run.first + 1);
+		       h->result->coverage.runs + 1);
 	else
 		gn_log(GN_LOG_WARNING,
 		       "the model of a disk leaves a gap, but real disks are not possible: %s", o.reasons);
@@ -174,6 +166,8 @@ static int count_run(struct gn_hunter *h, const struct gn_candidate *c, const st
 			if (!((o->held | o->broken) >> i & 1))
 				coverage->last_unjudged[i] = *o;
 		}
+		coverage->complete_with_faults += c->faults.n > 0;
+		coverage->failovers += o->notes.deposing != 0;
 		coverage->held_with_faults |= c->faults.n ? o->held : 0;
 		coverage->recovered_late += o->extended && o->extended < c->extension && o->held;
 		return 0;
@@ -185,11 +179,83 @@ static int count_run(struct gn_hunter *h, const struct gn_candidate *c, const st
 		return 0;
 	}
 	coverage->refused++;
-	if (coverage->runs > 1)
+	if (c->faults.n || coverage->runs > 1)
 		return exclude_refused_kinds(h, c, err);
 	gn_journal_clear(h->journal, NULL); /* the user may correct the cause without changing the file */
 	return gn_fail(err, -EIO, "the topology does not run even without faults: %s",
 		       coverage->last_unusable.reasons);
+}
+
+/* ---- the probe ---- */
+
+/* How long the probe waits for a failover. The default timeouts of common systems are below a minute. */
+#define PROBE_LIMIT	  (120 * GN_SEC)
+#define HASTY_PROBE_LIMIT (40 * GN_SEC)
+
+static struct gn_candidate probe_with(const struct gn_hunter *h, gn_dur limit)
+{
+	const struct gn_topology *t = h->o->space->topology;
+
+	return (struct gn_candidate){ .seed = t->seed,
+				      .duration = t->duration,
+				      .probe = GN_MAX(limit, t->duration) };
+}
+
+/* A hunt that continues with another budget keeps its measurement, and so its runs. */
+static void plan_probe(struct gn_hunter *h)
+{
+	const struct gn_candidate hasty = probe_with(h, HASTY_PROBE_LIMIT),
+				  patient = probe_with(h, PROBE_LIMIT);
+	struct gn_hunt_probe *p = &h->result->probe;
+	struct gn_trial_outcome o;
+	const bool haste_sufficed =
+		gn_hunter_recall(h, &hasty, &o) && o.notes.pace.start && o.notes.pace.failover != GN_NEVER;
+
+	p->is_hasty = hasty.probe < patient.probe && !gn_hunter_recall(h, &patient, &o) &&
+		      (haste_sufficed || h->o->limits[GN_HUNT_TIME] < GN_PATIENT_BUDGET);
+	p->limit = p->is_hasty ? hasty.probe : patient.probe;
+	p->is_pending = true;
+}
+
+/* Pass the probe to @step, which is gn_hunter_prefetch() or gn_hunter_execute(). */
+static int run_probe(struct gn_hunter *h, typeof(gn_hunter_execute) step, struct gn_err *err)
+{
+	const struct gn_candidate c = probe_with(h, h->result->probe.limit);
+	struct gn_trial_outcome o;
+
+	return step(h, &(struct gn_hunter_runs){ &c, &o, 1, .is_search = true }, err);
+}
+
+/* Return whether the probe has an outcome that the search has yet to adopt. */
+static bool has_new_pace(struct gn_hunter *h, struct gn_trial_outcome *ret)
+{
+	const struct gn_candidate c = probe_with(h, h->result->probe.limit);
+
+	return h->result->probe.is_pending && gn_hunter_recall(h, &c, ret);
+}
+
+/* No run with the file's times starts after the probe has ended. A resumed hunt thus finds the same of these
+ * runs in its journal, and adopts the pace at the same point. */
+static bool may_start(void *hunter, const bool *is_done GN_UNUSED, uint32_t run GN_UNUSED)
+{
+	return !has_new_pace(hunter, &(struct gn_trial_outcome){ 0 });
+}
+
+/* Until the pace is known, a cluster that has not recovered may merely be slow. Return the broken properties
+ * of
+ * @o that this could explain. */
+static uint64_t premature_failures(const struct gn_hunter *h, const struct gn_trial_outcome *o)
+{
+	const struct gn_subject *s = h->o->subject;
+	uint64_t eventual = 0, proofs = 0;
+
+	if (!h->result->probe.is_pending || s->topology->hunt->quiet)
+		return 0;
+	for (uint32_t p = 0; p < s->n_properties; p++) {
+		eventual |= (uint64_t)s->properties[p].is_eventual << p;
+		proofs |= (uint64_t)(p == s->crash || gn_property_is_about_data(&s->properties[p])) << p;
+	}
+	return o->broken & eventual ? o->broken & ~proofs : 0;
 }
 
 /* ---- the search ---- */
@@ -210,7 +276,9 @@ static int prefetch_follow_ups(struct gn_hunter *h, const struct gn_hunter_runs 
 {
 	GN_CLEANUP(gn_free_p) struct gn_candidate *candidates = gn_alloc(batch->n, sizeof(*candidates));
 	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = gn_alloc(batch->n, sizeof(*outcomes));
-	struct gn_hunter_runs runs = { .candidates = candidates, .outcomes = outcomes, .is_search = h->pool };
+	struct gn_hunter_runs runs = {
+		.candidates = candidates, .outcomes = outcomes, .is_search = h->pool, .keeps = h->pool
+	};
 
 	for (uint32_t i = first; i < batch->n_done; i++)
 		for (uint32_t p = 0; p < h->o->subject->n_properties && runs.n < batch->n; p++)
@@ -227,40 +295,40 @@ static uint32_t runs_left(const struct gn_hunter *h)
 	return (uint32_t)GN_MIN(h->o->limits[GN_HUNT_RUNS], UINT32_MAX) - h->result->coverage.runs;
 }
 
-/* Draw @n runs from the index @first on. */
-static struct gn_hunter_runs draw_batch(const struct gn_hunter *h, uint32_t first, uint32_t n)
+/* Draw @n runs, of which the search will count the first after @ahead others. */
+static struct gn_hunter_runs draw_batch(struct gn_hunter *h, uint32_t ahead, uint32_t n)
 {
 	struct gn_candidate *candidates = gn_alloc(n, sizeof(*candidates));
 
 	for (uint32_t i = 0; i < n; i++)
-		draw_run(h, first + i, &candidates[i]);
+		draw_run(h, ahead + i, &candidates[i]);
 	return (struct gn_hunter_runs){ .candidates = candidates,
 					.outcomes = gn_alloc(n, sizeof(struct gn_trial_outcome)),
 					.n = n,
 					.is_search = true,
-					.keep = h->pool ? gn_format("%s/" FAILED "/run", h->o->dir) : NULL,
-					.first = first };
+					.keeps = h->pool,
+					.is_needed = h->result->probe.is_pending ? may_start : NULL,
+					.context = h };
 }
 
 static void batch_done(struct gn_hunter_runs *batch)
 {
 	free((void *)batch->candidates);
 	free(batch->outcomes);
-	free((char *)batch->keep);
 }
 
 static int look_ahead(struct gn_hunter *h, struct gn_err *err)
 {
 	const uint32_t n =
 		gn_hunter_spent(h) < h->o->limits[GN_HUNT_TIME] ? GN_MIN(runs_left(h), LOOK_AHEAD) : 0;
-	int r = 0;
+	int r = n && h->result->probe.is_pending ? run_probe(h, gn_hunter_prefetch, err) : 0;
 
 	for (uint32_t i = 0; !r && i < n && gn_live_pool_has_room(h->pool); i++) {
 		GN_CLEANUP(batch_done)
-		struct gn_hunter_runs run = draw_batch(h, h->result->coverage.runs + i, 1);
+		struct gn_hunter_runs run = draw_batch(h, i, 1);
 
 		r = gn_hunter_prefetch(h, &run, err);
-		if (!r && run.outcomes->broken)
+		if (!r && run.outcomes->broken && !h->result->probe.is_pending)
 			r = prefetch_follow_ups(h, &run, 0, err);
 	}
 	return r;
@@ -268,21 +336,44 @@ static int look_ahead(struct gn_hunter *h, struct gn_err *err)
 
 /* A live failure may never recur, so all those of the last run are saved, even beyond the limit of findings.
  */
-static int investigate(struct gn_hunter *h, const struct gn_hunter_runs *batch, uint32_t i,
+static int investigate(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome o,
 		       struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p)
-	char *dir = batch->keep ? gn_format("%s.%u", batch->keep, batch->first + i) : NULL;
+	const uint32_t overloads = h->result->coverage.overloads;
 	int r = 0;
 
 	for (uint32_t p = 0; !r && p < h->o->subject->n_properties &&
 			     !(h->live ? is_full(h->result) : has_enough_findings(h));
 	     p++)
-		if (gn_outcome_breaks(&batch->outcomes[i], p))
-			r = gn_hunter_investigate(h, &batch->candidates[i], &batch->outcomes[i], p, dir, err);
-	if (!r && dir)
-		gn_tree_remove(dir);
+		if (gn_outcome_breaks(&o, p))
+			r = gn_hunter_investigate(h, c, &o, p, err);
+	if (!r && o.broken && h->live && !h->result->is_cut_short)
+		gn_hunter_remove_result(h, c);
+	if (overloads != h->result->coverage.overloads)
+		o = (struct gn_trial_outcome){ .status = GN_TRIAL_INVALID };
+	gn_agenda_record(h, c, &o);
 	return r;
+}
+
+/* Keep the passing run @c without faults, with which the findings are compared. */
+static void keep_baseline(struct gn_hunter *h, const struct gn_candidate *c)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_hunter_result_dir(h, c);
+
+	h->baseline = gn_format("%s/baseline", h->o->dir);
+	if (rename(dir, h->baseline)) /* a resumed hunt has done so before */
+		gn_tree_remove(dir);
+}
+
+/* The other runs may have kept the first one, @c, from starting in time. */
+static int retry_alone(struct gn_hunter *h, struct gn_candidate *c, struct gn_trial_outcome *o,
+		       struct gn_err *err)
+{
+	c->attempt++;
+	gn_live_pool_clear(h->pool);
+	gn_live_pool_back_off(h->pool);
+	return gn_hunter_execute(h, &(struct gn_hunter_runs){ c, o, 1, .keeps = true, .is_alone = true },
+				 err);
 }
 
 /* Stop early if the kinds of fault or the disks change, because the remaining runs must then be drawn again.
@@ -297,19 +388,29 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 	for (uint32_t i = 0; !r && i < (h->result->interrupted ? batch->n_done : batch->n) &&
 			     kinds == h->o->space->kinds && !has_enough_findings(h);
 	     i++) {
-		const struct gn_trial_outcome *o = &batch->outcomes[i];
+		struct gn_candidate *c = (struct gn_candidate *)&batch->candidates[i];
+		struct gn_trial_outcome *o = &batch->outcomes[i];
+		const uint64_t premature = premature_failures(h, o);
 
 		if (i >= batch->n_done && !o->broken && !(h->live && o->held))
 			continue;
-		if (wants_real_disks(h, o) && ((r = try_real_disks(h, batch, i, err)) || h->uses_real_disks))
+		if (premature && h->awaits_pace)
+			return -EAGAIN;
+		o->broken &= ~premature;
+		o->notes.is_invalid |= premature != 0;
+		h->result->coverage.premature += premature != 0;
+		if (h->pool && !c->number && o->status == GN_TRIAL_REFUSED && (r = retry_alone(h, c, o, err)))
 			break;
-		r = count_run(h, &batch->candidates[i], o, err);
+		if (wants_real_disks(h, o) && ((r = try_real_disks(h, *c, err)) || h->uses_real_disks))
+			break;
+		if (h->pool && !h->baseline && !c->number && o->held && !o->broken && !premature)
+			keep_baseline(h, c);
+		r = count_run(h, c, o, err);
 		if (!r && o->broken && !h->live && prefetched_for != h->n_shapes) {
 			prefetched_for = h->n_shapes;
 			r = prefetch_follow_ups(h, batch, i, err);
 		}
-		if (!r && o->broken)
-			r = investigate(h, batch, i, err);
+		r = r ? r : investigate(h, c, *o, err);
 	}
 	return r;
 }
@@ -325,13 +426,14 @@ static gn_dur batch_deadline(const struct gn_hunter *h)
 		       : limit;
 }
 
-/* *@ret_took receives the time that the runs took, without their examination. */
+/* *@ret_took receives the time that the runs took, without their examination. Return: also -EAGAIN if the
+ * search has to adopt the pace first. */
 static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struct gn_err *err)
 {
 	const gn_dur limit = h->o->limits[GN_HUNT_TIME];
 	const gn_time start = gn_now();
 	GN_CLEANUP(batch_done)
-	struct gn_hunter_runs batch = draw_batch(h, h->result->coverage.runs, GN_MIN(n, runs_left(h)));
+	struct gn_hunter_runs batch = draw_batch(h, 0, GN_MIN(n, runs_left(h)));
 
 	h->phase = "hunting";
 	h->look_ahead = look_ahead;
@@ -341,31 +443,93 @@ static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struc
 	*ret_took = gn_now() - start;
 	if (r && r != -ECANCELED)
 		return r;
+	if (!r && !batch.n_done && h->awaits_pace)
+		return -EAGAIN;
 	h->deadline = gn_hunter_overtime(limit);
 	const int examined = examine(h, &batch, err);
 
 	return examined ? examined : h->result->is_cut_short ? -ECANCELED : r;
 }
 
+/* If the probe has ended, fit the times to its outcome. The runs with the old times that have ended out of
+ * order are examined first, so that no failure is lost. */
+static int adopt_pace(struct gn_hunter *h, struct gn_err *err)
+{
+	struct gn_hunt_probe *p = &h->result->probe;
+	struct gn_trial_outcome o;
+	gn_dur took;
+	int r = 0;
+
+	if (!has_new_pace(h, &o))
+		return 0;
+	p->pace = o.notes.pace;
+	gn_fail(&p->obstacle, 0, "%.*s", (int)strcspn(o.reasons, "\n"), o.reasons);
+	if (!p->pace.start && !*o.reasons)
+		gn_fail(&p->obstacle, 0, "the worker has an older version of gossipnet");
+	gn_make_printable(p->obstacle.text);
+	p->has_restarted = !gn_space_fits(h->o->space, &p->pace);
+	if (p->has_restarted && h->pool) {
+		gn_live_pool_clear(h->pool);
+		r = search_batch(h, LOOK_AHEAD, &took, err);
+	}
+	p->is_pending = false;
+	if (p->has_restarted) {
+		gn_space_fit(h->o->space, &p->pace);
+		gn_agenda_reset(h);
+		h->result->coverage.recovered_late = 0;
+	}
+	gn_agenda_refill(h);
+	gn_hunt_announce_pace(h->o->space, p);
+	return r;
+}
+
+/* A probe can take minutes, so the pool meanwhile searches with the file's times, which suit most clusters.
+ * That would waste a small budget of runs. Other machines execute one batch at a time, so their probe gets
+ * only half of the time. */
+static int measure(struct gn_hunter *h, struct gn_err *err)
+{
+	const bool searches = h->pool && runs_left(h) > 2 * LOOK_AHEAD;
+	gn_dur took;
+
+	gn_agenda_reset(h);
+	if (runs_left(h) == 1)
+		return 0; /* that run has no faults */
+	plan_probe(h);
+	int r = searches ? run_probe(h, gn_hunter_prefetch, err) : 0;
+
+	h->awaits_pace = true;
+	while (!r && searches && runs_left(h) > 2 * LOOK_AHEAD && !has_enough_findings(h))
+		r = search_batch(h, 1, &took, err);
+	h->awaits_pace = false;
+	if ((r && r != -EAGAIN) || has_enough_findings(h))
+		return r;
+	h->phase = "measuring";
+	h->deadline = h->o->limits[GN_HUNT_TIME] / (h->pool ? 1 : 2);
+	r = run_probe(h, gn_hunter_execute, err);
+	if (r == -ECANCELED && !h->pool && !h->result->interrupted)
+		return 0;
+	return r ? r : adopt_pace(h, err);
+}
+
 /* Wait for one run at a time, while the pool executes those that follow. */
 static int search_with_pool(struct gn_hunter *h, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *failed = gn_format("%s/" FAILED, h->o->dir);
-	int r = gn_mkdir_parents(failed, err);
+	int r = measure(h, err);
 	gn_dur took;
 
 	while (!r && runs_left(h) && !has_enough_findings(h))
 		r = search_batch(h, 1, &took, err);
-	if (r == -ECANCELED && !h->result->interrupted) /* examine the runs that have ended out of order */
-		r = gn_hunter_await_overdue(h, err) ?: search_batch(h, LOOK_AHEAD, &took, err);
-	return r;
+	if (r != -ECANCELED || h->result->interrupted)
+		return r;
+	/* Examine the runs that have ended out of order. */
+	return gn_hunter_await_overdue(h, err) ?: adopt_pace(h, err) ?: search_batch(h, LOOK_AHEAD, &took, err);
 }
 
 static int search_in_batches(struct gn_hunter *h, struct gn_err *err)
 {
 	const bool remote = h->o->executor;
 	uint32_t size = !remote ? h->o->cores : h->live ? FIRST_REMOTE_LIVE_BATCH : FIRST_REMOTE_BATCH;
-	int r = 0;
+	int r = h->live ? measure(h, err) : 0;
 
 	while (!r && runs_left(h) && !has_enough_findings(h)) {
 		gn_dur took = 0;
@@ -389,14 +553,15 @@ enum { SIMULATED_GENERATION = 128, LIVE_GENERATION = 4, MUTATIONS_MAX = 3 };
 #define SIMULATED_TOLERANCE 0.02
 #define LIVE_TOLERANCE	    0.1
 
-static void breed(const struct gn_hunter *h, const struct gn_finding *worst, uint32_t run,
+static void breed(struct gn_hunter *h, const struct gn_finding *worst, uint32_t ahead,
 		  struct gn_candidate *ret)
 {
 	struct gn_rand random;
 
-	gn_rand_init(&random, h->o->space->topology->seed, GN_RAND_MUTATION, run);
+	gn_rand_init(&random, h->o->space->topology->seed, GN_RAND_MUTATION,
+		     h->result->coverage.runs + ahead);
 	if (!worst->n_drawn || !gn_rand_below(&random, 3)) {
-		draw_run(h, run, ret);
+		draw_run(h, ahead, ret);
 		return;
 	}
 	*ret = worst->shrunk;
@@ -415,7 +580,7 @@ static int run_generation(struct gn_hunter *h, uint32_t n, struct gn_finding *wo
 	struct gn_hunt_coverage *coverage = &h->result->coverage;
 
 	for (uint32_t i = 0; i < n; i++)
-		breed(h, worst, coverage->runs + i, &candidates[i]);
+		breed(h, worst, i, &candidates[i]);
 	const int ended = gn_hunter_execute(h, &runs, err);
 	int r = ended == -ECANCELED ? 0 : ended;
 
@@ -449,8 +614,7 @@ static int maximize(struct gn_hunter *h, struct gn_err *err)
 		return r;
 	h->deadline = gn_hunter_overtime(limit);
 	const double tolerance = h->live ? LIVE_TOLERANCE : SIMULATED_TOLERANCE;
-	const int completed =
-		gn_hunter_complete_finding(h, worst->outcome.value * (1 - tolerance), NULL, err);
+	const int completed = gn_hunter_complete_finding(h, worst->outcome.value * (1 - tolerance), err);
 
 	return completed ? completed : r;
 }
@@ -458,12 +622,13 @@ static int maximize(struct gn_hunter *h, struct gn_err *err)
 /* Remove the files that describe how an earlier invocation ended. */
 static void remove_outdated_files(const char *dir)
 {
-	static const char *const names[] = { GN_UNFINISHED_NAME ".yaml", "hunt.json", "junit.xml" };
+	static const char *const names[] = { GN_UNFINISHED_NAME ".yaml", GN_UNFINISHED_NAME, "hunt.json",
+					     "junit.xml" };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++) {
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, names[i]);
 
-		unlink(path);
+		gn_tree_remove(path);
 	}
 }
 
@@ -476,9 +641,10 @@ static int record_end(const struct gn_hunter *h, bool timed_out, struct gn_err *
 		[GN_HUNT_TIME] = timed_out ? h->o->limits[GN_HUNT_TIME] : r->spent,
 		[GN_HUNT_FINDINGS] = r->n_findings - (timed_out && r->n_findings),
 	};
-	GN_CLEANUP(gn_free_p) char *failed = gn_format("%s/" FAILED, h->o->dir);
+	GN_CLEANUP(gn_free_p) char *failed = gn_format("%s/" GN_KEPT_RUNS, h->o->dir);
 
-	gn_tree_remove(failed);
+	if (!r->is_cut_short) /* a longer budget continues the work on these runs */
+		gn_tree_remove(failed);
 	gn_hunter_remove_stale_findings(h);
 	return gn_journal_finish(h->journal, used, err);
 }
@@ -506,7 +672,8 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 			       .begun = gn_now(),
 			       .last_progress = gn_now(),
 			       .phase = "hunting" };
-	int r = gn_journal_open(o, &h.journal, &h.spent_before, err);
+	GN_CLEANUP(gn_free_p) char *kept = gn_format("%s/" GN_KEPT_RUNS, o->dir);
+	int r = gn_journal_open(o, &h.journal, &h.spent_before, err) ?: gn_mkdir_parents(kept, err);
 
 	if (!r) {
 		if (h.spent_before)
@@ -519,10 +686,13 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 		r = o->subject->metric ? maximize(&h, err)
 		    : h.pool	       ? search_with_pool(&h, err)
 				       : search_in_batches(&h, err);
+		gn_agenda_estimate(&h);
 		gn_live_pool_free(h.pool);
 		r = finish(&h, r, err);
 	}
 	gn_journal_close(h.journal);
 	free(h.shapes);
+	free(h.agenda);
+	free(h.baseline);
 	return r;
 }

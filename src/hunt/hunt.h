@@ -19,6 +19,7 @@ struct gn_hunt_options {
 	const char *dir;		 /* is created or resumed; another hunt in it is moved aside */
 	bool fresh;			 /* never resume */
 	uint64_t limits[GN_HUNT_LIMITS]; /* the time is in ns; UINT64_MAX means no limit */
+	bool is_strict;			 /* a budget that is too short for the openings is a failure */
 	uint32_t cores;
 	bool has_cores; /* the user has chosen @cores, which then also is the number of live runs at a time */
 	gn_study_executor *executor; /* NULL for the local cores */
@@ -38,6 +39,8 @@ struct gn_candidate {
 	uint64_t decisive;   /* as in struct gn_trial */
 	uint32_t attempt;    /* distinguishes the repetitions of a run */
 	bool has_real_disks; /* as in struct gn_trial */
+	gn_dur probe;	     /* as in struct gn_trial */
+	uint32_t number;     /* from which a run of the search was drawn */
 };
 
 /* A schedule that breaks a property, or the worst case of a metric. */
@@ -57,9 +60,12 @@ struct gn_finding {
 
 /* What the runs of the search have exercised. Shrinking does not count. */
 struct gn_hunt_coverage {
-	uint32_t runs, invalid, refused;
-	uint32_t recovered_late;		  /* failures that disappeared with a longer quiet period */
-	uint32_t uninvestigated;		  /* failures that the hunt had no time to investigate */
+	uint32_t runs, invalid, refused, complete_with_faults;
+	uint32_t recovered_late; /* failures that disappeared with a longer quiet period */
+	uint32_t uninvestigated; /* failures that the hunt had no time to investigate */
+	uint32_t premature;	 /* failures that only the missing pace could tell from slowness */
+	uint32_t overloads;	 /* failures that occurred only beside the hunt's other runs */
+	uint32_t failovers;	 /* runs in which a fault deposed a leader */
 	uint64_t held_with_faults, recovers_late; /* masks of properties */
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
@@ -68,7 +74,31 @@ struct gn_hunt_coverage {
 	struct gn_trial_outcome last_unusable;			     /* of an invalid or refused run */
 };
 
+/* What the runs of an opening scenario have shown. */
+struct gn_opening_record {
+	uint32_t runs, valid_runs;
+	bool is_queued;
+	bool has_effect, has_deposed;
+	bool has_failed; /* in a run of its own */
+};
+
+/* The probe of a live hunt. */
+struct gn_hunt_probe {
+	gn_dur limit;  /* of its wait for a failover, or 0 if the hunt has no probe */
+	bool is_hasty; /* a short budget has lowered @limit */
+	bool is_pending;
+	bool has_restarted; /* the search began again with other times */
+	struct gn_pace pace;
+	struct gn_err obstacle; /* why @pace is incomplete, or "" */
+};
+
+/* With a shorter time limit, the probe is hasty. */
+#define GN_PATIENT_BUDGET (360 * GN_SEC)
+
 struct gn_hunt_result {
+	struct gn_hunt_probe probe;
+	struct gn_opening_record openings[GN_OPENINGS_MAX];
+	uint64_t needed[GN_HUNT_LIMITS]; /* an estimate of the runs and the time that the openings take */
 	struct gn_finding findings[GN_FINDINGS_MAX], unconfirmed[GN_FINDINGS_MAX];
 	uint32_t n_findings, n_unconfirmed;
 	struct gn_hunt_coverage coverage;

@@ -17,6 +17,14 @@ struct gn_known_shape {
 	struct gn_finding *finding;
 };
 
+enum { GN_SHARED_RUN_MAX = 8 };
+
+/* A run of the search before it is drawn. The number 0 has no faults. */
+struct gn_planned_run {
+	uint32_t number, attempt;
+	uint8_t n_openings, openings[GN_SHARED_RUN_MAX];
+};
+
 struct gn_hunter {
 	const struct gn_hunt_options *o;
 	struct gn_hunt_result *result;
@@ -32,7 +40,12 @@ struct gn_hunter {
 	int error; /* of a progress callback, with the message in @error_text */
 	struct gn_err error_text;
 	uint32_t injected_kinds; /* mask of the kinds that occurred in a complete run */
+	bool awaits_pace;	 /* the search stops at a failure that a slow cluster would have too */
 	bool has_tried_real_disks, uses_real_disks;
+	struct gn_planned_run *agenda; /* the next runs of a live search, in their order */
+	size_t n_agenda, cap_agenda;
+	uint32_t next_number; /* of the random run that follows the agenda */
+	char *baseline;	      /* the result of a passing run without faults, or NULL */
 	struct gn_known_shape *shapes;
 	size_t n_shapes, cap_shapes;
 };
@@ -66,15 +79,23 @@ struct gn_hunter_runs {
 	const struct gn_candidate *candidates;
 	struct gn_trial_outcome *outcomes;
 	uint32_t n;
-	bool is_search;	  /* simulations are sent to other machines only for the search */
-	const char *keep; /* if not NULL, run i leaves its result in the directory "@keep.N" */
-	uint32_t first;	  /* N is @first + i */
+	bool is_search; /* simulations are sent to other machines only for the search */
+	bool keeps;	/* each notable run leaves its result in gn_hunter_result_dir() */
+	bool is_alone;	/* each run waits until no other one is in progress */
 	/* If not NULL, a run is executed only while this returns true. @is_done marks the runs with outcomes.
 	 */
 	bool (*is_needed)(void *context, const bool *is_done, uint32_t i);
 	void *context;
 	uint32_t n_done; /* receives the number of leading runs with an outcome, also after an error */
 };
+
+#define GN_KEPT_RUNS "failed" /* the directory of the results on which a hunt is working */
+
+/* Return the place for the result of @c, which the caller frees. */
+char *gn_hunter_result_dir(const struct gn_hunter *h, const struct gn_candidate *c);
+
+/* Return whether the journal has the outcome of @c. */
+bool gn_hunter_recall(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret);
 
 /* Look up the outcomes of @runs in the journal, and execute the others. An invalid run is retried once. A run
  * without an outcome has the status invalid. */
@@ -85,6 +106,26 @@ int gn_hunter_prefetch(struct gn_hunter *h, struct gn_hunter_runs *runs, struct 
 int gn_hunter_await_overdue(struct gn_hunter *h, struct gn_err *err);
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err);
+
+/* ---- agenda.c ---- */
+
+/* Begin a live search, or begin it again with other times. */
+void gn_agenda_reset(struct gn_hunter *h);
+
+/* Return the run that the search will count after @ahead others. */
+struct gn_planned_run gn_agenda_peek(struct gn_hunter *h, uint32_t ahead);
+
+/* Draw the faults of @run. */
+void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, struct gn_faults *ret);
+
+/* Remove the run @c, and record what its outcome @o shows about its openings. */
+void gn_agenda_record(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o);
+
+/* Queue the openings that are neither judged nor queued. */
+void gn_agenda_refill(struct gn_hunter *h);
+
+/* Set h->result->needed. */
+void gn_agenda_estimate(const struct gn_hunter *h);
 
 /* ---- duplicates.c ---- */
 
@@ -101,14 +142,13 @@ bool gn_hunter_follow_up(const struct gn_hunter *h, const struct gn_candidate *c
 
 /* ---- finding.c ---- */
 
-/* Decide whether the failure @o of the latest run @c is new, and if so, make it a finding. @dir holds the
- * result of that run, if it exists. */
+/* Decide whether the failure @o of the latest run @c is new, and if so, make it a finding. */
 int gn_hunter_investigate(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
-			  uint32_t property, const char *dir, struct gn_err *err);
+			  uint32_t property, struct gn_err *err);
 
 /* Shrink, repeat and save findings[n_findings] of the result, which the caller has initialized. A worst case
- * counts as reproduced if its metric reaches @threshold. @dir is the result of the first run, or NULL. */
-int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, const char *dir, struct gn_err *err);
+ * counts as reproduced if its metric reaches @threshold. */
+int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_err *err);
 
 /* ---- finding_files.c ---- */
 
@@ -119,12 +159,13 @@ void gn_hunter_choose_name(const struct gn_hunter *h, uint32_t property, uint32_
 /* Return whether the finding existed. */
 bool gn_hunter_remove_finding(const struct gn_hunter *h, const char *name);
 
-/* Make the result in @dir that of @f, with a report. A resumed hunt may have done so already. */
-void gn_hunter_keep_result(const struct gn_hunter *h, const char *dir, struct gn_finding *f);
+/* Make a copy of the result of the run @f->shrunk the directory of @f, with a report. A resumed hunt may have
+ * done so already. */
+void gn_hunter_keep_result(const struct gn_hunter *h, struct gn_finding *f);
 
-/* @dir holds the result of the run that failed, or is NULL. */
-int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, const char *dir,
-			      struct gn_err *err);
+void gn_hunter_remove_result(const struct gn_hunter *h, const struct gn_candidate *run);
+
+int gn_hunter_add_unconfirmed(struct gn_hunter *h, const struct gn_finding *seen, struct gn_err *err);
 
 /* Remove the findings that an earlier invocation saved and that are not part of this result. */
 void gn_hunter_remove_stale_findings(const struct gn_hunter *h);

@@ -12,7 +12,7 @@ static const char schema[] =
 	"CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value);"
 	"CREATE TABLE IF NOT EXISTS trial(hash INTEGER UNIQUE, status INTEGER, held INTEGER, broken INTEGER,"
 	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT,"
-	" extended_ns INTEGER);";
+	" extended_ns INTEGER, notes BLOB);";
 
 static const char *const used_keys[GN_HUNT_LIMITS] = {
 	[GN_HUNT_RUNS] = "used_runs", [GN_HUNT_TIME] = "used_ns", [GN_HUNT_FINDINGS] = "used_findings"
@@ -158,7 +158,8 @@ static int open_database(struct gn_journal *j, uint64_t definition, struct gn_er
 	r = r ? r : execute(j, "DELETE FROM meta WHERE key LIKE 'used%'; COMMIT; BEGIN", err);
 	r = r ? r : gn_run_query(j->db, "SELECT * FROM trial WHERE hash = ?", &j->find, err);
 	return r ? r
-		 : gn_run_query(j->db, "INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		 : gn_run_query(j->db,
+				"INSERT OR IGNORE INTO trial VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 				&j->add, err);
 }
 
@@ -219,6 +220,8 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 		ret->value = sqlite3_column_type(q, 4) == SQLITE_NULL ? NAN : sqlite3_column_double(q, 4);
 		ret->censored = sqlite3_column_int(q, 5);
 		ret->extended = (gn_dur)sqlite3_column_int64(q, 10);
+		if (sqlite3_column_bytes(q, 11) == sizeof(ret->notes))
+			memcpy(&ret->notes, sqlite3_column_blob(q, 11), sizeof(ret->notes));
 		snprintf(ret->reasons, sizeof(ret->reasons), "%s", reasons ? reasons : "");
 	}
 	sqlite3_reset(q);
@@ -237,6 +240,7 @@ int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t 
 			  gn_text(o->reasons), gn_integer((int64_t)trial->seed),
 			  gn_integer((int64_t)trial->duration), gn_text(is_notable ? trial->faults : NULL),
 			  gn_integer((int64_t)o->extended)));
+	sqlite3_bind_blob(j->add, 12, j->is_live ? &o->notes : NULL, sizeof(o->notes), SQLITE_STATIC);
 	const int r = sqlite3_step(j->add) == SQLITE_DONE ? 0 : db_fail(j, err);
 
 	sqlite3_reset(j->add);

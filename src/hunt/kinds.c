@@ -72,7 +72,9 @@ static void put_time(const char *key, gn_dur time, FILE *out)
 	fputs(time ? gn_unit_format(GN_QUANTITY_DURATION, time, text) : "0s", out);
 }
 
-static void put_targets(const struct gn_space *s, const struct gn_targets *t, bool as_list, FILE *out)
+/* A fault that waits for an election acts on the winner, because the old leader may still claim its role. */
+static void put_targets(const struct gn_space *s, const struct gn_drawn_fault *f, const struct gn_targets *t,
+			bool as_list, FILE *out)
 {
 	const struct gn_topology *topology = s->topology;
 	const struct gn_group *g = gn_whole_group(topology, t, 0);
@@ -83,7 +85,9 @@ static void put_targets(const struct gn_space *s, const struct gn_targets *t, bo
 	for (uint32_t i = 0; i < t->n; i += g ? g->count : 1) {
 		g = gn_whole_group(topology, t, i);
 		fputs(i ? ", " : "", out);
-		if (gn_is_role(t->all[i])) {
+		if (gn_is_role(t->all[i]) && f->when.count) {
+			fputs("{triggered: true}", out);
+		} else if (gn_is_role(t->all[i])) {
 			fputs("{state: ", out);
 			put_string(s->roles[t->all[i] - GN_TARGET_LEADER], out);
 			put_time(", within: ", s->role_wait, out);
@@ -129,9 +133,9 @@ static void put_variable(const struct writer *w, const struct gn_drawn_fault *f,
 	const gn_dur half_flap = f->duration / GN_MSEC / (2 * gn_flaps_of(f)) * GN_MSEC;
 
 	if (name == 'T' || name == 'S') {
-		put_targets(s, &f->targets, name == 'S', out);
+		put_targets(s, f, &f->targets, name == 'S', out);
 	} else if (name == 'P' && f->peers.n) {
-		put_targets(s, &f->peers, false, out);
+		put_targets(s, f, &f->peers, false, out);
 	} else if (name == 'P' && row->scope == GN_ON_LINK) {
 		put_string(s->largest_group->name, out);
 	} else if (name == 'P') {
@@ -170,7 +174,7 @@ static void put_trigger(const struct gn_space *s, const struct gn_drawn_fault *f
 	fprintf(out, "when: {%s: ", gn_trigger_schema.keys[f->when.kind].name);
 	if (gn_trigger_holds_call(f->when.kind)) {
 		fputs("/, node: ", out);
-		put_targets(s, &f->targets, false, out);
+		put_targets(s, f, &f->targets, false, out);
 	} else {
 		put_string(f->when.kind == GN_ON_STATE ? s->roles[0]
 						       : s->topology->clients[f->when.client].name,
@@ -178,7 +182,7 @@ static void put_trigger(const struct gn_space *s, const struct gn_drawn_fault *f
 	}
 	if (f->when.count > 1)
 		fprintf(out, ", count: %u", f->when.count);
-	put_time(", within: ", s->role_wait, out);
+	put_time(", within: ", gn_fault_wait(s, f), out);
 	fputs("}, ", out);
 }
 

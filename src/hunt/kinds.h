@@ -62,6 +62,12 @@ static inline uint32_t gn_flaps_of(const struct gn_drawn_fault *f)
 	return 2u << f->severity;
 }
 
+/* Return how long @f waits for its trigger or for its role. */
+static inline gn_dur gn_fault_wait(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	return f->when.count && f->when.within_ms ? f->when.within_ms * GN_MSEC : s->role_wait;
+}
+
 /* Return the number of severities of a kind, at least 1. */
 uint32_t gn_kind_severities(enum gn_drawn_kind kind);
 
@@ -78,7 +84,10 @@ gn_time gn_fault_end(const struct gn_space *s, const struct gn_drawn_fault *f);
 /* Return the longest duration with which @f ends before the quiet period. */
 gn_dur gn_fault_room(const struct gn_space *s, const struct gn_drawn_fault *f);
 
-/* Fill @s->openings. */
+/* Take the times of @s from its topology. Return: 0 or -EINVAL. */
+int gn_space_set_times(struct gn_space *s, struct gn_err *err);
+
+/* Fill @s->openings anew. */
 void gn_space_list_openings(struct gn_space *s);
 
 /* Return whether a random search finds a fault of @kind within the limits of @s. */

@@ -16,6 +16,8 @@
 
 /* No trial starts while less than this fraction of the CPU time is idle. Faults cause bursts of load. */
 #define IDLE_MIN 0.3
+/* Beside other load, no CPU is ever idle. Trials then start while they use less than this fraction. */
+#define OWN_MAX 0.3
 /* The weight of the latest sample in the moving average of the idle time. */
 #define SMOOTHING 0.2
 enum { FIRST_LIMIT_PER_CPU = 4, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
@@ -43,13 +45,17 @@ struct gn_live_pool {
 	struct job jobs[GN_HUNT_PARALLEL_MAX];
 	uint32_t n, peak;
 	uint32_t limit;	    /* grows with each valid run, and shrinks by a factor after an invalid one */
+	uint32_t ceiling;   /* of @limit */
+	gn_time changed;    /* when @limit last changed */
 	uint64_t started;   /* the number of jobs so far */
 	uint64_t shrunk_at; /* the value of @started when @limit last shrank */
 	struct gn_cpu_load load;
 	gn_time sampled;
-	double idle;	       /* moving average */
-	uint32_t starts;       /* the trials that may start before the next sample */
-	uint64_t memory, disk; /* the bytes that were available when the pool was last empty */
+	struct gn_cpu_load own_load; /* of the trials */
+	struct gn_cpu_stats own;     /* its latest sample */
+	double idle;		     /* moving average */
+	uint32_t starts;	     /* the trials that may start before the next sample */
+	uint64_t memory, disk;	     /* the bytes that were available when the pool was last empty */
 };
 
 /* ---- admission ---- */
@@ -68,6 +74,27 @@ static bool has_space(struct gn_live_pool *p)
 	return disk >= p->disk / 2 && memory + GN_MIN(p->memory, gn_cgroups_own_memory()) / 2 >= p->memory;
 }
 
+/* Return how many trials may start on a busy machine. Their CPU time is costly to read, so that is done only
+ * once a second. */
+static uint32_t starts_beside_load(struct gn_live_pool *p)
+{
+	if (p->n < p->o->cores || gn_now() - p->own_load.last.elapsed < GN_SEC)
+		return p->n < p->o->cores;
+	const struct gn_cpu_stats before = p->own;
+
+	p->own = gn_cpu_load_end(&p->own_load);
+	const gn_dur elapsed = p->own.elapsed - before.elapsed;
+
+	return p->own.has_own && elapsed < 2 * GN_SEC && p->own.throttled == before.throttled &&
+	       (double)(p->own.own_cpu - before.own_cpu) < OWN_MAX * (double)elapsed * p->own.cpus;
+}
+
+static void set_limit(struct gn_live_pool *p, uint32_t limit)
+{
+	p->limit = GN_MIN(GN_MAX(limit, 1u), p->ceiling);
+	p->changed = gn_now();
+}
+
 /* A trial needs the most CPU time while it starts, so trials start a few at a time. */
 static void sample(struct gn_live_pool *p)
 {
@@ -79,7 +106,13 @@ static void sample(struct gn_live_pool *p)
 	p->idle += SMOOTHING * (idle - p->idle);
 	const double spare = GN_MIN(idle, p->idle) - IDLE_MIN;
 
-	p->starts = !has_space(p) ? 0 : spare > 0 ? 1 + (uint32_t)(spare * s.cpus / 2) : p->n < p->o->cores;
+	p->starts = !has_space(p) ? 0
+		    : spare > 0	  ? 1 + (uint32_t)(spare * s.cpus / 2)
+				  : starts_beside_load(p);
+	/* Long trials that mostly wait would raise the limit too slowly by ending. */
+	if (p->n == p->limit && p->starts && (spare <= 0 || spare > IDLE_MIN) &&
+	    p->sampled - p->changed >= (p->shrunk_at ? 5 : 1) * GN_SEC)
+		set_limit(p, p->limit + 1);
 }
 
 bool gn_live_pool_has_room(const struct gn_live_pool *p)
@@ -92,6 +125,18 @@ uint32_t gn_live_pool_capacity(const struct gn_live_pool *p)
 	return GN_MIN(p->peak, p->limit);
 }
 
+static void shrink_limit(struct gn_live_pool *p)
+{
+	set_limit(p, gn_live_pool_capacity(p) * 2 / 3);
+	p->shrunk_at = p->started;
+}
+
+void gn_live_pool_back_off(struct gn_live_pool *p)
+{
+	shrink_limit(p);
+	p->ceiling = p->limit;
+}
+
 /* One overload spoils all runs in progress, and counts only once. */
 static void adapt_limit(struct gn_live_pool *p, const struct job *j, enum gn_trial_status status)
 {
@@ -100,10 +145,9 @@ static void adapt_limit(struct gn_live_pool *p, const struct job *j, enum gn_tri
 	if (status == GN_TRIAL_INVALID) {
 		if (!p->shrunk_at && p->peak > 1)
 			gn_log(GN_LOG_INFO, "a run was invalid, so fewer runs now execute at a time");
-		p->limit = GN_MAX(gn_live_pool_capacity(p) * 2 / 3, 1u);
-		p->shrunk_at = p->started;
+		shrink_limit(p);
 	} else if (!p->shrunk_at || p->limit < p->o->cores || j->number % 4 == 0) {
-		p->limit = GN_MIN(p->limit + 1, p->o->has_cores ? p->o->cores : GN_HUNT_PARALLEL_MAX);
+		set_limit(p, p->limit + 1);
 	}
 }
 
@@ -134,7 +178,7 @@ static void execute_job(const struct gn_live_pool *p, const struct job *j, const
 	a.error = gn_mkdir_parents(p->scratch, &a.why);
 	if (!a.error)
 		a.error = gn_trial_run(p->o->subject, &trial, dir, &a.outcome, &a.why);
-	if (keep && !a.error && gn_outcome_is_notable(&a.outcome)) {
+	if (keep && !a.error && gn_trial_is_notable(&trial, &a.outcome)) {
 		gn_tree_remove(keep);
 		if (rename(dir, keep))
 			a.error = gn_fail(&a.why, -errno, "cannot create %s: %m", keep);
@@ -222,6 +266,13 @@ void gn_live_pool_cancel(struct gn_live_pool *p)
 			end_job(p, &p->jobs[i]);
 }
 
+void gn_live_pool_clear(struct gn_live_pool *p)
+{
+	for (uint32_t i = p->n; i--;)
+		if (!p->jobs[i].trial.probe)
+			end_job(p, &p->jobs[i]);
+}
+
 void gn_live_pool_keep_overdue(struct gn_live_pool *p)
 {
 	for (uint32_t i = p->n; i--;)
@@ -231,7 +282,7 @@ void gn_live_pool_keep_overdue(struct gn_live_pool *p)
 
 bool gn_live_pool_is_empty(const struct gn_live_pool *p)
 {
-	return !p->n;
+	return !p->n || (p->n == 1 && p->jobs->trial.probe);
 }
 
 struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal)
@@ -241,9 +292,11 @@ struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn
 	p->o = o;
 	p->journal = journal;
 	p->scratch = gn_format("%s/scratch", o->dir);
-	p->limit = o->has_cores ? o->cores : GN_MIN(FIRST_LIMIT_PER_CPU * o->cores, GN_HUNT_PARALLEL_MAX);
+	p->ceiling = o->has_cores ? o->cores : GN_HUNT_PARALLEL_MAX;
+	set_limit(p, FIRST_LIMIT_PER_CPU * o->cores);
 	p->idle = IDLE_MIN;
 	gn_cpu_load_begin(&p->load, GN_CPU_NO_PROCESSES);
+	gn_cpu_load_begin(&p->own_load, GN_CPU_DESCENDANTS);
 	remove_scratch(p->scratch);
 	return p;
 }

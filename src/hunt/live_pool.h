@@ -15,9 +15,11 @@ void gn_live_pool_free(struct gn_live_pool *p);
 /* Return the number of trials that the machine has been able to run at once. */
 uint32_t gn_live_pool_capacity(const struct gn_live_pool *p);
 bool gn_live_pool_has_room(const struct gn_live_pool *p);
+/* Admit a third fewer trials from now on. */
+void gn_live_pool_back_off(struct gn_live_pool *p);
 
 /* Start @trial unless it is in progress or the pool has no room. Its result directory is kept only if the
- * trial breaks a property or measures a metric. */
+ * trial is notable. */
 int gn_live_pool_offer(struct gn_live_pool *p, const struct gn_trial *trial, uint32_t attempt, bool is_search,
 		       struct gn_err *err);
 
@@ -27,8 +29,12 @@ int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err);
 /* Kill the trials that are not part of the search. */
 void gn_live_pool_cancel(struct gn_live_pool *p);
 
+/* Kill all trials but a probe. */
+void gn_live_pool_clear(struct gn_live_pool *p);
+
 /* End the trials that have not yet lasted for their duration. */
 void gn_live_pool_keep_overdue(struct gn_live_pool *p);
+/* A probe does not count. */
 bool gn_live_pool_is_empty(const struct gn_live_pool *p);
 
 #endif

@@ -11,6 +11,7 @@ enum victim {
 	FOLLOWER,
 	LEADER_AND_FOLLOWER, /* the two ends of a cut */
 	LEADER_AND_PEERS,    /* likewise */
+	MEMBER,		     /* a node by its name, which a trigger on its calls needs */
 	EACH_IN_TURN,
 	ALL,
 };
@@ -20,50 +21,78 @@ enum { STAND_INS = 3 };
 
 enum timing {
 	UNUSED,
-	LONG, /* until the quiet period */
+	LONG, /* longer than a failover */
 	BRIEF,
+	AT_FIRST_START, /* brief, at an early sync of a program that starts during the run */
 	/* The following are for the second fault of a scenario. The first one then gets half of the time. */
 	ALONGSIDE,
 	BEFORE_END,
 	AFTERWARD,
 	AT_ACKNOWLEDGMENT, /* like BEFORE_END if no client can provide that trigger */
+	AT_ELECTION,	   /* like BEFORE_END if no state marks a leader */
+	AT_CATCH_UP,	   /* at the victim's next write after the first fault, or just after that fault */
 };
 
 #define MOMENT (50 * GN_MSEC) /* longer than a round trip, and shorter than an election */
 
-static const struct step {
+struct step {
 	enum gn_drawn_kind kind;
 	uint32_t severity;
 	enum victim victim;
 	enum timing timing;
-} openings[][2] = {
-	{ { GN_DRAWN_PARTITION, 0, LEADER, LONG } },
-	{ { GN_DRAWN_PARTITION, 0, LEADER_WITH_CLIENTS, LONG } },
-	{ { GN_DRAWN_SLOW_DISK, 3, LEADER, LONG } },
-	{ { GN_DRAWN_ONE_WAY, 0, LEADER, LONG } },
-	{ { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } },
-	{ { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } },
-	{ { GN_DRAWN_LOSE_DATA, 0, ALL, BRIEF } },
-	{ { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } },
-	{ { GN_DRAWN_KILL, 0, LEADER, BRIEF } },
-	{ { GN_DRAWN_PAUSE, 0, LEADER, LONG } },
-	{ { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } },
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } },
-	{ { GN_DRAWN_CLOCK, 2, LEADER, LONG } },
-	{ { GN_DRAWN_CLOCK, 3, LEADER, LONG } },
-	{ { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } },
-	/* The clients reach both the old and the new leader, and may still be waiting when the cut heals. */
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG } },
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, BRIEF } },
-	/* A lease outlives the election. */
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG }, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } },
-	/* A log that has been overwritten is read from the disk. */
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG }, { GN_DRAWN_KILL, 0, ALL, AFTERWARD } },
-	/* A member with an outdated log takes part in an election. */
-	{ { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG }, { GN_DRAWN_KILL, 0, ALL, BEFORE_END } },
-	/* A write is acknowledged while it is being synced. */
-	{ { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } },
 };
+
+#define CUT_OFF_LEADER                                  \
+	{                                               \
+		GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG \
+	}
+
+/* The scenarios that differ most come first, for hunts that end early. */
+/* clang-format off */
+static const struct scenario {
+	const char *title;
+	struct step steps[2];
+} scenarios[] = {
+	{ "isolate the leader with the clients", { { GN_DRAWN_PARTITION, 0, LEADER_WITH_CLIENTS, LONG } } },
+	{ "power off all nodes", { { GN_DRAWN_LOSE_DATA, 0, ALL, BRIEF } } },
+	{ "pause the leader", { { GN_DRAWN_PAUSE, 0, LEADER, LONG } } },
+	{ "step the leader's clock back", { { GN_DRAWN_CLOCK, 3, LEADER, LONG } } },
+	{ "stall the leader's syncs", { { GN_DRAWN_SLOW_DISK, 3, LEADER, LONG } } },
+	{ "restart the leader", { { GN_DRAWN_KILL, 0, LEADER, BRIEF } } },
+	/* The clients reach both the old and the new leader, and may still be waiting when the cut heals. */
+	{ "cut the leader off from its peers", { CUT_OFF_LEADER } },
+	{ "cut the leader off briefly", { { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, BRIEF } } },
+	{ "cut the leader's outgoing traffic", { { GN_DRAWN_ONE_WAY, 0, LEADER, LONG } } },
+	{ "restart a new leader",
+	  { { GN_DRAWN_KILL, 0, LEADER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_ELECTION } } },
+	{ "power off a node that catches up",
+	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
+	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
+	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
+	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
+	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
+	{ "power off all nodes and lose metadata", { { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } } },
+	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
+	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
+	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
+	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
+	/* A lease outlives the election. */
+	{ "cut off the leader and step its clock", { CUT_OFF_LEADER, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } } },
+	/* A log that has been overwritten is read from the disk. */
+	{ "restart all nodes after a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, AFTERWARD } } },
+	/* A member with an outdated log takes part in an election. */
+	{ "restart all nodes at the end of a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, BEFORE_END } } },
+	/* A vote or a term is not yet on the disk. */
+	{ "power off all nodes at an election", { CUT_OFF_LEADER, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ELECTION } } },
+	{ "restart the leader while a node catches up",
+	  { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_CATCH_UP } } },
+	/* A write is acknowledged while it is being synced. */
+	{ "power off all nodes at an acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
+};
+/* clang-format on */
+
+_Static_assert(STAND_INS *GN_ARRAY_LEN(scenarios) <= GN_OPENINGS_MAX, "a hunt has a record of each opening");
 
 /* The target that takes the place of the leader. */
 struct stand_in {
@@ -75,8 +104,8 @@ struct stand_in {
 static void aim(const struct gn_space *s, const struct step *o, struct stand_in stand_in, uint32_t turn,
 		struct gn_drawn_fault *f)
 {
-	const bool has_leader =
-		!stand_in.overrides_roles && s->roles[0] && s->role_kinds & 1u << f->kind && s->n_targets > 1;
+	const bool has_leader = !stand_in.overrides_roles && o->victim != MEMBER && s->roles[0] &&
+				s->role_kinds & 1u << f->kind && s->n_targets > 1;
 	const bool by_role =
 		has_leader && (s->roles[1] || (o->victim != FOLLOWER && o->victim != LEADER_AND_FOLLOWER));
 	const uint32_t leader = by_role ? GN_TARGET_LEADER : s->targets[stand_in.index % s->n_targets];
@@ -135,68 +164,142 @@ static uint32_t find_writer(const struct gn_topology *t)
 	return GN_NONE;
 }
 
+static bool restarts(enum gn_drawn_kind kind)
+{
+	return kind == GN_DRAWN_KILL || kind == GN_DRAWN_POWER_OFF || kind == GN_DRAWN_LOSE_DATA;
+}
+
+/* Return the trigger for the timing of @o, which has no count if @s offers none. @wait suits an election. */
+static struct gn_drawn_trigger trigger_for(const struct gn_space *s, const struct step *o, gn_dur wait)
+{
+	const uint32_t writer = find_writer(s->topology), wait_ms = (uint32_t)(wait / GN_MSEC);
+	struct gn_drawn_trigger when = { .count = 0 };
+
+	if (o->timing == AT_ACKNOWLEDGMENT && writer != GN_NONE)
+		when = (struct gn_drawn_trigger){ GN_ON_ACKNOWLEDGED, 1, .client = writer };
+	else if (o->timing == AT_ELECTION)
+		when = (struct gn_drawn_trigger){ GN_ON_STATE, 1, .within_ms = wait_ms };
+	else if (o->timing == AT_CATCH_UP && o->victim == MEMBER)
+		when = (struct gn_drawn_trigger){ GN_ON_WRITE, 2, .within_ms = wait_ms / 2 };
+	else if (o->timing == AT_FIRST_START)
+		when = (struct gn_drawn_trigger){ GN_ON_SYNC, 1, .within_ms = wait_ms };
+	return s->triggers & 1u << when.kind ? when : (struct gn_drawn_trigger){ .count = 0 };
+}
+
+/* Return the time from the start of a fault of @length to that of the second fault @o. */
+static gn_dur delay_of(const struct gn_space *s, const struct step *o, gn_dur length)
+{
+	const bool waits = trigger_for(s, o, length).count;
+
+	if (o->timing == ALONGSIDE || (o->timing == AT_ELECTION && waits))
+		return MOMENT;
+	if (o->timing == AT_CATCH_UP)
+		return length + (waits ? 0 : MOMENT);
+	if (o->timing == AFTERWARD)
+		return length + round_down(s, length / 2);
+	return waits ? round_down(s, length / 2) : length - GN_MIN(MOMENT, length);
+}
+
 static void append_second(const struct gn_space *s, const struct step *o, struct stand_in stand_in,
 			  struct gn_faults *faults)
 {
 	struct gn_drawn_fault *first = faults->all;
-	const uint32_t writer = find_writer(s->topology);
-	const bool waits =
-		o->timing == AT_ACKNOWLEDGMENT && writer != GN_NONE && s->triggers & 1u << GN_ON_ACKNOWLEDGED;
 
-	set_duration(s, first, first->duration / 2);
-	const gn_dur length = first->duration, half = round_down(s, length / 2);
-	const gn_dur delay = waits		      ? half
-			     : o->timing == ALONGSIDE ? MOMENT
-			     : o->timing == AFTERWARD ? length + half
-						      : length - GN_MIN(MOMENT, length);
-	struct gn_drawn_fault *second = append(s, o, stand_in, first->at + delay, faults);
+	set_duration(s, first, s->hold ?: first->duration / (o->timing == AT_ELECTION ? 4 : 6) * 3);
+	stand_in.index += o->timing == AT_ELECTION;
+	const gn_dur length = first->duration;
+	struct gn_drawn_fault *second = append(s, o, stand_in, first->at + delay_of(s, o, length), faults);
 
 	set_duration(s, second, o->timing == ALONGSIDE ? length : length / 4);
-	if (waits)
-		second->when = (struct gn_drawn_trigger){ GN_ON_ACKNOWLEDGED, 1, writer };
+	second->when = trigger_for(s, o, length);
 }
 
 /* The cluster first works undisturbed, so that it has something to lose. The result may lie outside @s. */
 static void build(const struct gn_space *s, const struct step o[2], struct stand_in stand_in,
 		  struct gn_faults *ret)
 {
-	const gn_time start = s->from + round_down(s, (s->until - s->from) / (o->timing == BRIEF ? 3 : 6));
+	const gn_dur span = s->hold ?: s->until - s->steady;
+	const gn_dur lead = round_down(s, span / (o->timing == BRIEF ? 3 : 6));
+	const gn_time start = o->timing == AT_FIRST_START ? s->from : s->steady + lead;
 	const uint32_t n =
 		o->victim == EACH_IN_TURN ? GN_MIN(s->n_targets, s->topology->hunt->max_faults) : 1;
-	const gn_dur turn = (s->until - start) / n;
+	const gn_dur turn = (span - lead) / n;
+	/* A brief cut heals soon after the failover. */
+	const gn_dur brief = s->hold && !restarts(o->kind) ? s->hold / 8 * 5 : turn / 8;
 
 	for (ret->n = 0; ret->n < n;) {
 		struct gn_drawn_fault *f = append(s, o, stand_in, start + round_down(s, ret->n * turn), ret);
 
-		set_duration(s, f, o->timing == BRIEF ? turn / 8 : gn_fault_room(s, f));
+		f->when = trigger_for(s, o, round_down(s, turn));
+		set_duration(s, f, o->timing != LONG ? brief : s->hold ?: gn_fault_room(s, f));
 	}
 	if (o[1].timing != UNUSED)
 		append_second(s, &o[1], stand_in, ret);
 }
 
+/* Other programs have started before time zero, where no fault can reach them. */
+static bool starts_in_window(const struct gn_space *s, uint32_t node)
+{
+	const struct gn_program *program = s->topology->nodes ? s->topology->nodes[node].program : NULL;
+
+	return program && program->delayed_start && gn_program_start_time(s->topology, node) >= s->from;
+}
+
+/* Other faults, such as a cut, may leave the leader a way to keep its lease. */
+static bool deposes(const struct step *o, const struct gn_drawn_fault *f)
+{
+	return o[0].timing == LONG && o[1].timing == UNUSED && o->victim != FOLLOWER &&
+	       gn_has_role(&f->targets) && (o->kind == GN_DRAWN_PARTITION || o->kind == GN_DRAWN_PAUSE);
+}
+
 void gn_space_list_openings(struct gn_space *s)
 {
-	size_t cap = 0;
-
+	if (!s->live || !s->topology->hunt->openings)
+		return;
+	s->openings = s->openings ?: gn_alloc(GN_OPENINGS_MAX, sizeof(*s->openings));
+	s->n_openings = 0;
 	for (struct stand_in stand_in = { 0 }; stand_in.index < STAND_INS; stand_in.index++) {
-		for (size_t k = 0; k < GN_ARRAY_LEN(openings); k++) {
-			struct gn_faults f;
+		for (const struct scenario *c = scenarios; c < scenarios + GN_ARRAY_LEN(scenarios); c++) {
+			struct gn_opening *o = &s->openings[s->n_openings];
 
-			build(s, openings[k], stand_in, &f);
-			bool is_new = gn_space_contains(s, &f);
+			build(s, c->steps, stand_in, &o->faults);
+			o->title = c->title;
+			o->deposes = deposes(c->steps, o->faults.all);
+			o->is_at_start = c->steps->timing == AT_FIRST_START;
+			bool is_new = gn_space_contains(s, &o->faults) &&
+				      (!o->is_at_start || starts_in_window(s, o->faults.all->targets.all[0]));
 
 			for (size_t i = 0; is_new && i < s->n_openings; i++)
-				is_new = !gn_faults_equal(&f, &s->openings[i]);
-			if (is_new)
-				*GN_APPEND(s->openings, s->n_openings, cap) = f;
+				is_new = !gn_faults_equal(&o->faults, &s->openings[i].faults);
+			s->n_openings += is_new;
 		}
 	}
+}
+
+bool gn_space_append_opening(const struct gn_space *s, const struct gn_opening *o, struct gn_faults *f)
+{
+	struct gn_faults both = *f;
+	gn_dur shift = 0;
+
+	if (f->n && (!s->spacing || o->is_at_start || f->n + o->faults.n > GN_FAULTS_MAX))
+		return false;
+	for (uint32_t i = 0; i < f->n; i++)
+		shift = GN_MAX(shift,
+			       GN_MAX(gn_fault_end(s, &f->all[i]) + s->spacing, s->steady) - s->steady);
+	for (uint32_t i = 0; i < o->faults.n; i++) {
+		both.all[both.n] = o->faults.all[i];
+		both.all[both.n++].at += shift;
+	}
+	if (!gn_space_contains(s, &both))
+		return false;
+	*f = both;
+	return true;
 }
 
 /* ---- variations ---- */
 
 /* A variation repeats a pattern of the scenarios' faults, because races need many attempts. */
-enum { PATTERN_MAX = 3 };
+enum { PATTERN_MAX = 3, CALLS_MAX = 8 };
 
 static bool one_in(struct gn_rand *random, uint32_t n)
 {
@@ -208,17 +311,12 @@ static gn_dur up_to(struct gn_rand *random, gn_dur most)
 	return gn_rand_below(random, most / GN_MSEC + 1) * GN_MSEC;
 }
 
-static bool restarts(enum gn_drawn_kind kind)
-{
-	return kind == GN_DRAWN_KILL || kind == GN_DRAWN_POWER_OFF || kind == GN_DRAWN_LOSE_DATA;
-}
-
 static struct step draw_step(struct gn_rand *random, bool must_restart, bool is_by_name)
 {
 	struct step o;
 
 	do
-		o = openings[gn_rand_below(random, GN_ARRAY_LEN(openings))][gn_rand_below(random, 2)];
+		o = scenarios[gn_rand_below(random, GN_ARRAY_LEN(scenarios))].steps[gn_rand_below(random, 2)];
 	while (o.timing == UNUSED || (must_restart && !restarts(o.kind)));
 	o.severity = (uint32_t)gn_rand_below(random, gn_kind_severities(o.kind));
 	if (is_by_name && (o.victim == FOLLOWER || (o.victim == ALL && one_in(random, 3))))
@@ -226,10 +324,11 @@ static struct step draw_step(struct gn_rand *random, bool must_restart, bool is_
 	return o;
 }
 
-/* Append the fault @o unless it leaves @s. Return: the fault, or NULL. */
+/* Append the fault @o unless it leaves @s. A trigger on calls waits for @count of them. Return: the fault, or
+ * NULL. */
 static const struct gn_drawn_fault *try_step(const struct gn_space *s, const struct step *o,
 					     struct stand_in stand_in, struct gn_period wanted,
-					     struct gn_faults *faults)
+					     uint32_t count, struct gn_faults *faults)
 {
 	struct gn_drawn_fault *f = append(s, o, stand_in, wanted.from, faults);
 
@@ -238,10 +337,13 @@ static const struct gn_drawn_fault *try_step(const struct gn_space *s, const str
 		faults->n--;
 		return NULL;
 	}
-	/* There is data to lose at a sync. */
-	f->when = (struct gn_drawn_trigger){ GN_ON_SYNC, 1, 0 };
-	if (f->kind != GN_DRAWN_LOSE_DATA || !f->severity || !(s->triggers & 1u << GN_ON_SYNC) ||
-	    !gn_space_contains(s, faults))
+	if (f->kind == GN_DRAWN_LOSE_DATA && f->severity && s->triggers & 1u << GN_ON_SYNC)
+		f->when = (struct gn_drawn_trigger){ GN_ON_SYNC, .count = 1 }; /* there is data to lose */
+	else if (faults->n > 1 || o->timing != AT_ELECTION)
+		f->when = trigger_for(s, o, s->hold);
+	if (f->when.count && gn_trigger_holds_call(f->when.kind))
+		f->when.count = count;
+	if (!gn_space_contains(s, faults))
 		f->when = (struct gn_drawn_trigger){ .count = 0 };
 	return f;
 }
@@ -259,10 +361,11 @@ static gn_time draw_next_start(struct gn_rand *random, const struct gn_drawn_fau
 
 void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret)
 {
-	const gn_dur window = s->until - s->from, scale = window / 4 * 3 >> gn_rand_below(random, 3);
+	const gn_dur window = s->until - s->steady;
+	const gn_dur scale = (s->hold ? s->hold / 2 * 3 : window / 4 * 3) >> gn_rand_below(random, 3);
 	const uint32_t length = 1 + (uint32_t)gn_rand_below(random, PATTERN_MAX);
 	const struct stand_in named = { (uint32_t)gn_rand_below(random, s->n_targets), true };
-	gn_time at = s->from + up_to(random, (window - scale) / 3);
+	gn_time at = s->steady + up_to(random, (window - scale) / 3);
 	struct step pattern[PATTERN_MAX] = { { 0 } };
 	struct stand_in stand_ins[PATTERN_MAX] = { { 0 } };
 
@@ -273,15 +376,18 @@ void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, st
 		stand_ins[i] = (struct stand_in){ named.index, one_in(random, 2) };
 		pattern[i] = draw_step(random, must_restart, stand_ins[i].overrides_roles);
 	}
+	if (pattern->victim == MEMBER && starts_in_window(s, s->targets[named.index]))
+		at = s->from;
 	ret->n = 0;
 	for (uint32_t i = 0; i < 2 * GN_FAULTS_MAX && ret->n < s->topology->hunt->max_faults; i++) {
 		const struct step *o = &pattern[i % length];
 		const bool is_brief = restarts(o->kind) && (o->victim == ALL || !one_in(random, 4));
 		const gn_dur duration = (scale - up_to(random, scale / 2)) / (is_brief ? 16 : 1);
 		const struct gn_period wanted = { at, at + duration };
+		const uint32_t count = one_in(random, 2) ? 1 : 1 + (uint32_t)gn_rand_below(random, CALLS_MAX);
 		/* A fault on a role needs more distance from the other faults, and from the end. */
-		const struct gn_drawn_fault *f = try_step(s, o, stand_ins[i % length], wanted, ret)
-							 ?: try_step(s, o, named, wanted, ret);
+		const struct gn_drawn_fault *f = try_step(s, o, stand_ins[i % length], wanted, count, ret)
+							 ?: try_step(s, o, named, wanted, count, ret);
 
 		if (f)
 			at = draw_next_start(random, f, scale, (i + 1) % length);

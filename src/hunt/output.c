@@ -10,6 +10,7 @@
 #include "report/junit.h"
 #include "report/numbers.h"
 #include "store/judgment.h"
+#include "topo/hunt.h"
 #include "util/log.h"
 #include "util/printable.h"
 #include "util/save.h"
@@ -154,6 +155,13 @@ static void print_finding(const struct gn_hunt_options *o, const struct gn_hunt_
 		fprintf(out, "report: %s/%s/report.html\n", o->dir, f->name);
 }
 
+static void log_lines(struct gn_string *text)
+{
+	for (char *rest = gn_string_finish(text), *line; (line = strsep(&rest, "\n")) && *line;)
+		gn_log(GN_LOG_INFO, "%s", line);
+	free(text->text);
+}
+
 void gn_finding_announce(const struct gn_hunt_options *o, const struct gn_finding *f)
 {
 	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(o->space, &f->shrunk.faults);
@@ -163,9 +171,7 @@ void gn_finding_announce(const struct gn_hunt_options *o, const struct gn_findin
 	print_claim(o->subject, f, text.f);
 	fprintf(text.f, "; saved as %s/%s.yaml\n%s", o->dir, f->name, faults);
 	print_reason(o->subject, f, "found", text.f);
-	for (char *rest = gn_string_finish(&text), *line; (line = strsep(&rest, "\n")) && *line;)
-		gn_log(GN_LOG_INFO, "%s", line);
-	free(text.text);
+	log_lines(&text);
 }
 
 struct finding_file {
@@ -255,18 +261,101 @@ static int write_readme(const void *context, FILE *out, struct gn_err *err GN_UN
 int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s.yaml", o->dir, f->name);
+
+	return gn_save(path, write_finding, &(struct finding_file){ o, f }, err);
+}
+
+static int name_property(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err)
+{
+	const struct gn_subject *s = o->subject;
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s/run.db", o->dir, f->name);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	const char *title = f->property < s->first_check
+				    ? s->properties[f->property].name
+				    : s->topology->checks[f->property - s->first_check].title;
+	struct gn_string text;
+
+	print_reproduction(s, f, gn_string_begin(&text));
+	GN_CLEANUP(gn_free_p) char *repeats = gn_string_finish(&text);
+
+	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL))
+		return gn_db_error(db, err);
+	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0,
+			  NULL); /* a worker may have written the file */
+	return gn_db_execute(db, "REPLACE INTO meta VALUES('finding', ?), ('finding_repeats', ?)",
+			     GN_ROW(gn_text(title), gn_text(repeats)), err);
+}
+
+int gn_finding_describe(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err)
+{
 	GN_CLEANUP(gn_free_p) char *copy = gn_format("%s/%s/%s.yaml", o->dir, f->name, f->name);
 	GN_CLEANUP(gn_free_p) char *readme = gn_format("%s/%s/README", o->dir, f->name);
 	const struct finding_file file = { o, f };
-	int r = gn_save(path, write_finding, &file, err);
+	const int r = gn_save(copy, write_finding, &file, err) ?: gn_save(readme, write_readme, &file, err);
 
-	if (r || !f->has_report)
-		return r;
-	r = gn_save(copy, write_finding, &file, err);
-	return r ? r : gn_save(readme, write_readme, &file, err);
+	return r || f->property == GN_NONE ? r : name_property(o, f, err);
 }
 
 /* ---- the summary ---- */
+
+static double seconds(gn_dur time)
+{
+	return round((double)time / 1e8) / 10;
+}
+
+static void print_pace(const struct gn_space *s, const struct gn_hunt_probe *probe, FILE *out)
+{
+	const struct gn_pace *p = &probe->pace;
+
+	if (p->start)
+		fprintf(out, "the cluster starts in %g s", seconds(p->start));
+	if (p->notice)
+		fprintf(out, ", notices a lost node after %g s", seconds(p->notice));
+	if (p->failover == GN_NEVER)
+		fprintf(out, ", does not fail over within %g s", seconds(probe->limit));
+	else if (p->failover)
+		fprintf(out, ", fails over in %g s", seconds(p->failover));
+	else if (p->recovery)
+		fputs(", loses a node without a pause for its clients", out);
+	if (p->recovery)
+		fprintf(out,
+			p->recovery == GN_NEVER ? ", and was not seen to recover" : ", and recovers in %g s",
+			seconds(p->recovery));
+	fputs(p->start ? "\n" : "", out);
+	if (*probe->obstacle.text)
+		fprintf(out, "the measurement of the cluster ended early: %s\n", probe->obstacle.text);
+	fprintf(out, "long faults last %g s, quiet periods %g s, and runs %s%g s%s\n",
+		seconds(gn_space_long_fault(s)), seconds(s->duration - s->until), s->hold ? "up to " : "",
+		seconds(s->duration), s->hold ? "" : ", as the file implies");
+}
+
+void gn_hunt_announce_pace(const struct gn_space *s, const struct gn_hunt_probe *probe)
+{
+	const gn_dur quiet = s->topology->hunt->quiet;
+	const gn_dur usual = GN_MAX(gn_pace_known(probe->pace.failover), gn_pace_known(probe->pace.recovery));
+	struct gn_string text;
+	struct gn_err why;
+
+	print_pace(s, probe, gn_string_begin(&text));
+	log_lines(&text);
+	if (gn_faults_are_too_short(s, &probe->pace, &why))
+		gn_log(GN_LOG_WARNING, "%s", why.text);
+	if (quiet && quiet < usual)
+		gn_log(GN_LOG_WARNING,
+		       "an ordinary recovery takes up to %g s, and will count as a failure; raise or remove \"hunt.quiet\"",
+		       seconds(usual));
+}
+
+static void print_openings(const struct gn_space *s, const struct gn_hunt_result *r, FILE *out)
+{
+	fprintf(out, "%u of %zu opening scenarios are judged\n",
+		gn_list_openings(s, r, GN_OPENING_JUDGED, 0, NULL), s->n_openings);
+	if (!gn_list_openings(s, r, GN_OPENING_FUTILE, 0, NULL))
+		return;
+	fputs("  given up, for lack of an effect or of data to judge: ", out);
+	gn_list_openings(s, r, GN_OPENING_FUTILE, GN_OPENINGS_MAX, out);
+	fputc('\n', out);
+}
 
 /* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
 static uint32_t overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds)
@@ -319,6 +408,10 @@ static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt
 			"%u recover%s took longer than the quiet period of %s; set hunt.quiet to forbid that\n",
 			c->recovered_late, c->recovered_late == 1 ? "y" : "ies",
 			gn_duration_short(quiet, (int64_t)(o->space->duration - o->space->until)));
+	if (c->overloads)
+		fprintf(out,
+			"not counted: %u failure%s that occurred only under the load of the other runs\n",
+			c->overloads, plural(c->overloads));
 	if (c->uninvestigated)
 		fprintf(out, "the hunt ended before it had investigated %u failure%s\n", c->uninvestigated,
 			plural(c->uninvestigated));
@@ -337,8 +430,11 @@ static const struct gn_finding *failure_at(const struct gn_hunt_result *r, uint3
 void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r, FILE *out)
 {
 	const struct gn_hunt_coverage *c = &r->coverage;
+	const struct gn_shortfall shortfall = gn_hunt_shortfall(o, r);
 	char spent[GN_NUMBER_MAX];
 
+	if (*shortfall.text.text)
+		fprintf(out, "inconclusive: %s\n", shortfall.text.text);
 	for (uint32_t i = 0; i < r->n_findings + r->n_unconfirmed; i++) {
 		const struct gn_finding *f = failure_at(r, i);
 		uint32_t first = 0;
@@ -366,52 +462,16 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 	fprintf(out, "%u %s run%s (%s)\n", c->runs, o->subject->options.live ? "live" : "simulated",
 		plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
+	if (r->probe.limit && !r->probe.is_pending)
+		print_pace(o->space, &r->probe, out);
+	if (o->space->n_openings && !o->subject->metric)
+		print_openings(o->space, r, out);
 	print_coverage(o, c, out);
 	for (uint32_t i = 0; o->subject->options.metric && i < o->subject->n_properties; i++)
 		if (c->broken[i]) {
 			fputs("some runs broke a property; hunt without --maximize to shrink them\n", out);
 			break;
 		}
-}
-
-/* ---- the verdict ---- */
-
-static bool has_finding(const struct gn_hunt_result *r, uint32_t property)
-{
-	for (uint32_t i = 0; i < r->n_findings; i++)
-		if (r->findings[i].property == property)
-			return true;
-	return false;
-}
-
-const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property)
-{
-	if (property != GN_NONE && has_finding(r, property))
-		return NULL;
-	if (r->interrupted)
-		return "the hunt was interrupted";
-	if (property == GN_NONE)
-		return r->n_findings ? NULL : "no run measured the metric";
-	if (r->coverage.broken[property])
-		return "a run broke the property, but the failure is unconfirmed";
-	if (r->coverage.invalid + r->coverage.refused > r->coverage.runs / 2)
-		return "most runs were invalid or could not be executed";
-	return r->coverage.held_with_faults >> property & 1 ? NULL
-							    : "no run with faults could judge the property";
-}
-
-enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r)
-{
-	if (r->interrupted)
-		return GN_HUNT_INCONCLUSIVE;
-	if (o->subject->options.metric)
-		return r->n_findings ? GN_HUNT_PASSED : GN_HUNT_INCONCLUSIVE;
-	if (r->n_findings)
-		return GN_HUNT_FOUND;
-	for (uint32_t i = 0; i < o->subject->n_properties; i++)
-		if (gn_hunt_doubt(r, i))
-			return GN_HUNT_INCONCLUSIVE;
-	return GN_HUNT_PASSED;
 }
 
 /* The summaries of a hunt that other programs read: junit.xml and hunt.json. */
@@ -423,10 +483,12 @@ struct summary {
 
 /* ---- JUnit ---- */
 
+#define CONCLUSIVE "the hunt is conclusive"
+
 static void add_test_case(const struct summary *s, uint32_t property, struct gn_junit *suite)
 {
 	const struct gn_subject *subject = s->o->subject;
-	const bool fails = property != GN_NONE && has_finding(s->r, property);
+	const bool fails = property != GN_NONE && gn_hunt_has_finding(s->r, property);
 	struct gn_string text;
 
 	gn_string_begin(&text);
@@ -444,12 +506,17 @@ static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNU
 {
 	const struct summary *s = summary;
 	const bool maximizes = s->o->subject->options.metric;
+	const struct gn_shortfall shortfall = gn_hunt_shortfall(s->o, s->r);
 	struct gn_junit suite;
 	struct gn_string text;
 
 	gn_junit_begin(&suite, s->o->subject->topology->name);
 	for (uint32_t i = 0; i < (maximizes ? 1 : s->o->subject->n_properties); i++)
 		add_test_case(s, maximizes ? GN_NONE : i, &suite);
+	if (shortfall.is_failure)
+		gn_junit_add(&suite, CONCLUSIVE, NULL, shortfall.text.text, NULL);
+	else if (*shortfall.text.text)
+		gn_junit_skip(&suite, CONCLUSIVE, shortfall.text.text);
 	gn_hunt_print(s->o, s->r, gn_string_begin(&text));
 	gn_junit_finish(&suite, "gossipnet hunt", s->r->spent, gn_string_finish(&text), out);
 	free(text.text);
@@ -470,6 +537,34 @@ static json_t *finding_to_json(const struct gn_subject *s, const struct gn_findi
 			 "shrink_runs", f->shrink_runs, "repeats", f->repeats, "failures", f->failures,
 			 "unfinished", f->is_unfinished, "value",
 			 f->property == GN_NONE ? json_real(f->outcome.value) : NULL);
+}
+
+static json_t *time_to_json(gn_dur time)
+{
+	return gn_pace_known(time) ? json_integer((json_int_t)time) : json_null();
+}
+
+/* Return the members that only the summary of a live search has. */
+static json_t *live_members(const struct gn_hunt_options *o, const struct gn_hunt_result *r)
+{
+	static const char *const statuses[GN_OPENING_STATUSES] = { "missing", "judged", "given up" };
+	const struct gn_shortfall shortfall = gn_hunt_shortfall(o, r);
+	const struct gn_space *s = o->space;
+	const struct gn_pace *p = &r->probe.pace;
+	json_t *openings = json_array();
+
+	for (uint32_t i = 0; i < s->n_openings; i++)
+		json_array_append_new(openings, json_pack("{ss ss si}", "title", s->openings[i].title,
+							  "status", statuses[gn_opening_status_of(s, r, i)],
+							  "runs", r->openings[i].runs));
+	return json_pack("{ss? so s{so so so so} s{so so so} so si}", "inconclusive",
+			 *shortfall.text.text ? shortfall.text.text : NULL, "needed_ns",
+			 time_to_json(shortfall.needed), "measured", "start_ns", time_to_json(p->start),
+			 "notice_ns", time_to_json(p->notice), "failover_ns", time_to_json(p->failover),
+			 "recovery_ns", time_to_json(p->recovery), "lengths", "fault_ns",
+			 time_to_json(gn_space_long_fault(s)), "quiet_ns",
+			 time_to_json(s->duration - s->until), "run_ns", time_to_json(s->duration),
+			 "openings", openings, "overloads", r->coverage.overloads);
 }
 
 static int write_json(const void *summary, FILE *out, struct gn_err *err)
@@ -499,6 +594,8 @@ static int write_json(const void *summary, FILE *out, struct gn_err *err)
 			  "unconfirmed", unconfirmed, "properties", properties, "faults", faults,
 			  "overlapped_pairs", overlapped_pairs(c, s->o->space->kinds));
 
+	if (subject->options.live && !subject->metric)
+		failed |= json_object_update_new(all, live_members(s->o, s->r));
 	if (failed || !all)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	json_dumpf(all, out, JSON_INDENT(2));

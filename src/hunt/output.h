@@ -3,10 +3,16 @@
 #ifndef GN_HUNT_OUTPUT_H
 #define GN_HUNT_OUTPUT_H
 
-#include "hunt/hunt.h"
+#include "hunt/verdict.h"
 
-/* Write the topology file of the finding @f. If @f has a report, describe it in that directory too. */
+/* Write the topology file of the finding @f. */
 int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err);
+
+/* Write that file and a README to the result directory of @f, and name the broken property in its run.db. */
+int gn_finding_describe(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err);
+
+/* Log what the probe has measured, and the times that follow from it. */
+void gn_hunt_announce_pace(const struct gn_space *s, const struct gn_hunt_probe *probe);
 
 /* Log the schedule of @f, which has been saved but is not yet shrunk. */
 void gn_finding_announce(const struct gn_hunt_options *o, const struct gn_finding *f);
@@ -17,16 +23,5 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 /* Write junit.xml and hunt.json. */
 int gn_hunt_save_summaries(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
 			   struct gn_err *err);
-
-enum gn_hunt_verdict {
-	GN_HUNT_PASSED,
-	GN_HUNT_FOUND,
-	GN_HUNT_INCONCLUSIVE, /* the hunt was interrupted, or could never judge a property or the metric */
-};
-
-enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r);
-
-/* Return why @property, or the metric for GN_NONE, has neither passed nor failed, or NULL. */
-const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property);
 
 #endif

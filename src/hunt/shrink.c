@@ -90,8 +90,8 @@ static bool drop_trigger(const struct gn_shrinker *s, struct gn_candidate *c, ui
 	struct gn_drawn_fault *f = &c->faults.all[i];
 	const bool had_trigger = f->when.count;
 
+	f->at += k * gn_fault_wait(s->space, f) / 2 / GN_MSEC * GN_MSEC;
 	f->when = (struct gn_drawn_trigger){ .count = 0 };
-	f->at += k * s->space->role_wait / 2 / GN_MSEC * GN_MSEC;
 	return had_trigger;
 }
 
@@ -244,17 +244,13 @@ static bool keep_one_on_leader(const struct gn_shrinker *s, struct gn_candidate 
 	return keep_one(s, c, i, k) && use_role(s, c, 0, 0);
 }
 
-/* Let the quiet period follow the last fault, unless that could cut off a scheduled command. Return: whether
- * the run has become shorter. */
-static bool cut_run(const struct gn_shrinker *shrinker, struct gn_candidate *c)
+/* Let the quiet period follow the last fault. Return: whether the run has become shorter. */
+static bool cut_run(const struct gn_shrinker *s, struct gn_candidate *c)
 {
-	const struct gn_space *s = shrinker->space;
 	const gn_dur before = c->cut;
-	gn_time end = shrinker->keeps_duration || s->topology->n_commands ? s->until : s->last_activity;
 
-	for (uint32_t i = 0; i < c->faults.n; i++)
-		end = GN_MAX(end, gn_fault_end(s, &c->faults.all[i]));
-	c->cut = (s->until - GN_MIN(end, s->until)) / GN_SEC * GN_SEC;
+	if (!s->keeps_duration)
+		c->cut = gn_space_spare_time(s->space, &c->faults);
 	return c->cut > before;
 }
 
@@ -262,7 +258,7 @@ static bool cut_run(const struct gn_shrinker *shrinker, struct gn_candidate *c)
 static bool end_sooner(const struct gn_shrinker *s, struct gn_candidate *c, uint32_t i, uint32_t k)
 {
 	const gn_time first = c->faults.all[0].at;
-	const gn_dur shift = k ? 0 : first - GN_MIN(first, s->space->from + GN_SEC);
+	const gn_dur shift = k ? 0 : first - GN_MIN(first, s->space->steady + GN_SEC);
 
 	for (uint32_t n = 0; n < c->faults.n; n++)
 		c->faults.all[n].at -= shift;
@@ -327,6 +323,8 @@ static bool find_candidate(const struct shrinking *k, struct position *p, struct
 					    p->next % p->pass->variants))
 				continue;
 			gn_faults_sort(&ret->faults);
+			if (k->s->space->hold)
+				cut_run(k->s, ret);
 			if (gn_space_contains(k->s->space, &ret->faults))
 				return true;
 		}

@@ -336,88 +336,7 @@ static int space_find_targets(struct gn_space *s, struct gn_err *err)
 	return r ? r : find_triggers(s, err);
 }
 
-/* The times of a search space, and the test whether faults lie in it. */
-
-#define LIVE_DURATION_MAX (3600 * GN_SEC)
-#define RUN_DURATION_MAX  (7 * 24 * 3600 * GN_SEC) /* the limit of the key `duration` */
-
-static gn_dur round_up(gn_dur time)
-{
-	return (time + GN_MSEC - 1) / GN_MSEC * GN_MSEC;
-}
-
-/* Return the time of the last event or action, except for the actions that repeat until the run ends. */
-static gn_time last_activity(const struct gn_topology *t)
-{
-	gn_time last = t->n_events ? t->events[t->n_events - 1].at : 0;
-
-	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (!t->actions[i].after && t->actions[i].at <= t->tail)
-			last = GN_MAX(last, t->actions[i].at);
-	return last;
-}
-
-static gn_time last_start(const struct gn_topology *t)
-{
-	gn_time last = 0;
-
-	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
-		if (t->nodes[v].program && t->nodes[v].program->delayed_start)
-			last = GN_MAX(last, gn_program_start_time(t, v));
-	return last;
-}
-
-static int check_duration(const struct gn_topology *t, bool live, struct gn_err *err)
-{
-	if (live && t->duration > LIVE_DURATION_MAX)
-		return gn_fail(err, -EINVAL,
-			       "a live run of a hunt can last at most an hour; shorten \"duration\"");
-	if (t->hunt->quiet >= t->duration)
-		return gn_fail(
-			err, -EINVAL,
-			"the quiet period leaves no time for faults; make \"duration\" longer than \"quiet\"");
-	return 0;
-}
-
-static int set_times(struct gn_space *s, struct gn_err *err)
-{
-	const struct gn_topology *t = s->topology;
-	const struct gn_hunt_plan *h = t->hunt;
-	const gn_dur unit = t->duration >= 6 * GN_SEC ? GN_SEC : GN_MSEC;
-	const gn_time last = s->last_activity = last_activity(t);
-	gn_dur quiet = h->quiet ? h->quiet : GN_MAX(t->duration / 3 / unit * unit, GN_MSEC);
-	char text[2][GN_UNIT_TEXT];
-
-	s->from = round_up(h->after == GN_NEVER ? last_start(t) : h->after);
-	s->until = (t->duration - quiet) / GN_MSEC * GN_MSEC;
-	if (last >= s->until)
-		s->until = (last + quiet / 10) / unit * unit + unit;
-	if (t->gossip.clock == GN_CLOCK_ROUNDS) /* an action needs a round that follows it */
-		quiet = GN_MAX(quiet, t->gossip.period);
-	const gn_dur recovery_timeout =
-		s->live ? GN_MAX(3 * quiet, 15 * GN_SEC) : GN_MAX(10 * quiet, 120 * GN_SEC);
-	const gn_dur window = s->until - GN_MIN(s->from, s->until);
-
-	s->duration = GN_MAX(s->until + quiet, t->duration);
-	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + recovery_timeout, RUN_DURATION_MAX);
-	s->final_duration = h->quiet || s->live ? s->patient_duration
-						: GN_MIN(s->until + 10 * recovery_timeout, RUN_DURATION_MAX);
-	s->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
-	s->shortest =
-		h->shortest ? round_up(h->shortest) : GN_MIN((s->live ? 100 : 10) * GN_MSEC, s->longest);
-	s->role_wait = GN_MIN(round_up(window / 4 + 1), 3 * GN_SEC);
-	if (s->duration > RUN_DURATION_MAX)
-		return gn_fail(err, -EINVAL,
-			       "the run would last over 7 days with its quiet period; shorten \"quiet\"");
-	if (s->shortest && s->shortest <= s->longest)
-		return 0;
-	return gn_fail(
-		err, -EINVAL,
-		"no fault fits between %s and the quiet period at %s; raise \"duration\", or lower \"after\", "
-		"\"shortest\" or \"quiet\"",
-		gn_unit_format(GN_QUANTITY_DURATION, s->from, text[0]),
-		gn_unit_format(GN_QUANTITY_DURATION, s->until, text[1]));
-}
+/* ---- the file's own schedule ---- */
 
 static struct gn_reservation reservation_for(const struct gn_topology *t, const struct gn_action *a)
 {
@@ -463,16 +382,13 @@ int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, 
 	struct gn_space *s = gn_alloc(1, sizeof(*s));
 
 	*s = (struct gn_space){ .topology = t, .fixed_seed = t->hunt->has_seeded_links, .live = live };
-	int r = check_duration(t, live, err);
+	int r = gn_space_set_times(s, err);
 
-	if (!r)
-		r = set_times(s, err);
 	find_conflicts(s);
 	if (!r)
 		r = space_find_targets(s, err);
-	if (!r && live && t->hunt->openings)
-		gn_space_list_openings(s);
 	if (!r) {
+		gn_space_list_openings(s);
 		*ret = s;
 		return 0;
 	}
@@ -607,7 +523,7 @@ static bool has_valid_trigger(const struct gn_space *s, const struct gn_drawn_fa
 
 static gn_time latest_start(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
-	return f->at + (gn_has_role(&f->targets) ? s->role_wait : 0) + (f->when.count ? s->role_wait : 0);
+	return f->at + (gn_has_role(&f->targets) || f->when.count ? gn_fault_wait(s, f) : 0);
 }
 
 gn_time gn_fault_end(const struct gn_space *s, const struct gn_drawn_fault *f)

@@ -6,7 +6,31 @@
 #include "hunt/fault.h"
 #include "util/rand.h"
 
-enum { GN_ROLES = 2 };
+enum { GN_ROLES = 2, GN_OPENINGS_MAX = 96 };
+
+/* How long a cluster takes. A time is 0 if nothing showed it, and GN_NEVER if the wait for it ran out. */
+struct gn_pace {
+	gn_dur start;	 /* until every program is ready, a leader is elected and the clients are served */
+	gn_dur warm_up;	 /* the part of @start after time zero */
+	gn_dur notice;	 /* from the loss of a node until the state of another one changes */
+	gn_dur failover; /* from that loss until there is a new leader and the clients are served */
+	gn_dur recovery; /* from the node's return until the cluster is whole */
+};
+
+#define GN_PACE_MAX (24 * 3600 * GN_SEC) /* the limit for such a time from another machine */
+
+static inline gn_dur gn_pace_known(gn_dur time)
+{
+	return time == GN_NEVER ? 0 : time;
+}
+
+/* A schedule with which a live hunt begins. */
+struct gn_opening {
+	const char *title;
+	bool deposes;	  /* it is meant to make the cluster elect another leader */
+	bool is_at_start; /* it cannot follow another one in a run */
+	struct gn_faults faults;
+};
 
 struct gn_period {
 	gn_time from, until;
@@ -30,13 +54,19 @@ struct gn_space {
 	/* The duration of a second, longer confirmation. Equals @patient_duration in a live hunt. */
 	gn_dur final_duration;
 	bool fixed_seed; /* the links depend on the seed, so all runs must use that of the topology */
-	struct gn_faults *openings; /* the schedules with which a live hunt begins */
+	struct gn_opening *openings;
 	size_t n_openings;
+	/* The length of a fault that outlasts a failover, if the window is derived from the cluster's pace.
+	 * Each run then ends with the quiet period after its own last fault. Otherwise 0. */
+	gn_dur hold;
+	gn_dur spacing; /* between the scenarios that share a run because starts are slow; otherwise 0 */
 
 	/* The remaining members are for the code that draws and formats faults. */
 	bool live;
 	bool has_jitter; /* anywhere in the topology or its schedule */
 	gn_dur longest;
+	gn_time steady;	       /* from this time on, the cluster serves its clients */
+	gn_dur failover;       /* as measured, or 0 */
 	gn_time last_activity; /* of the file's own events and schedule */
 	uint32_t max_broken;   /* 0: unlimited */
 	uint32_t *traits;      /* by node */
@@ -61,6 +91,27 @@ struct gn_space {
  */
 int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, struct gn_err *err);
 struct gn_space *gn_space_free(struct gn_space *s);
+
+/* Return how long a cluster with @pace may take to recover before that is a failure. */
+gn_dur gn_pace_patience(const struct gn_pace *pace);
+
+/* Return whether the times of the live space @s suit @pace as well as the file allows. */
+bool gn_space_fits(const struct gn_space *s, const struct gn_pace *pace);
+
+/* Derive the times of @s and its openings from @pace. */
+void gn_space_fit(struct gn_space *s, const struct gn_pace *pace);
+
+/* Return the length of the long faults of the opening scenarios. */
+gn_dur gn_space_long_fault(const struct gn_space *s);
+
+/* Return what the user has to change so that the faults can be longer. */
+const char *gn_space_remedy(const struct gn_space *s);
+
+/* Return by how much a run can be shorter than @s->duration if its quiet period follows the faults @f. */
+gn_dur gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f);
+
+/* Append the faults of @o to @f, after a recovery from those in @f. Return: false if they do not fit. */
+bool gn_space_append_opening(const struct gn_space *s, const struct gn_opening *o, struct gn_faults *f);
 
 /* Draw at least one fault. The result depends only on @s and @random. */
 void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret);

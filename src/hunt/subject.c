@@ -220,7 +220,11 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 	take(tree, "hunt");
 	take(tree, "seed");
 	take(tree, "duration");
-	s->entries = emit_entries(take(tree, "schedule"));
+	struct gn_yaml *schedule = take(tree, "schedule");
+
+	for (const struct gn_yaml *y = schedule ? schedule->first : NULL; y; y = y->next)
+		s->n_entries++;
+	s->entries = emit_entries(schedule);
 	fold(tree, 0);
 	s->head = gn_yaml_emit(tree);
 	s->real_head = emit_with_real_disks(&reader, tree, t);
@@ -229,8 +233,9 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 
 uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt)
 {
-	const uint64_t numbers[] = { trial->seed, trial->duration, trial->extension, trial->decisive,
-				     attempt | (uint64_t)trial->has_real_disks << 32 };
+	const uint64_t numbers[] = { trial->seed,      trial->duration,
+				     trial->extension, trial->decisive,
+				     trial->probe,     attempt | (uint64_t)trial->has_real_disks << 32 };
 
 	return gn_hash_bytes(gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers)), trial->faults,
 			     strlen(trial->faults));

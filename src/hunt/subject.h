@@ -22,6 +22,11 @@ struct gn_property {
 	bool is_about_reads, is_about_lost_writes;
 };
 
+static inline bool gn_property_is_about_data(const struct gn_property *p)
+{
+	return p->is_about_reads || p->is_about_lost_writes;
+}
+
 struct gn_subject_options {
 	bool live;
 	const char *metric;	     /* the value of --maximize, or NULL */
@@ -45,6 +50,7 @@ struct gn_subject {
 	struct gn_load_options load; /* for the texts of the subject and its trials */
 	/* A trial's text is @head, its seed and duration, the key `schedule`, @entries and its faults. */
 	char *head, *entries;
+	uint32_t n_entries;
 	char *real_head; /* @head with real disks, or NULL if they would change what the file means */
 	/* Indexes of properties, or GN_NONE. The checks follow @first_check in the order of the topology. */
 	uint32_t crash, command, first_check;
@@ -71,6 +77,7 @@ struct gn_trial {
 			   */
 	uint64_t decisive;   /* mask of properties about reads; a live run ends as soon as it breaks one */
 	bool has_real_disks; /* the trial uses gn_subject.real_head; only on this machine */
+	gn_dur probe; /* if not 0, the trial only measures the pace, and waits this long for a failover */
 };
 
 /* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep. */

@@ -194,6 +194,24 @@ static int judge_property(const struct evidence *e, uint32_t property, struct gn
 	return 0;
 }
 
+static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
+{
+	static const char futile[] = "SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM gap WHERE entry > ?1"
+				     " AND (kind IN ('missed fault', 'masked fault') OR kind GLOB 'idle *')";
+	static const char deposing[] =
+		"SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM choice AS c, fault AS f, state AS s"
+		" JOIN state_source USING (node, name) WHERE entry > ?1 AND failure IS NULL AND value = leader"
+		" AND f.id = (SELECT min(id) FROM fault WHERE t_ns >= c.t_ns) AND s.t_ns BETWEEN f.t_ns AND f.until_ns";
+	static const char strained[] =
+		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND what <> 'nodes_lost'";
+	const struct gn_row own_entries = GN_ROW(gn_integer(e->s->n_entries));
+
+	return (struct gn_trial_notes){ .futile = (uint32_t)gn_db_number(e->db, futile, own_entries),
+					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
+					.is_invalid = !is_valid,
+					.is_strained = gn_db_number(e->db, strained, GN_NO_ARGS) };
+}
+
 /* Of an invalid run, only crashes and wrong data count. */
 static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)
 {
@@ -210,6 +228,7 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 			      GN_ROW(gn_text(GN_USE_REAL_DISK)))
 		snprintf(ret->reasons, sizeof(ret->reasons), "%d %s\n", GN_PROPERTIES_MAX,
 			 gn_db_string(q, 0));
+	ret->notes = take_notes(e, is_valid);
 	trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
 	r = r ? r : gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)
@@ -273,6 +292,13 @@ static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struc
 		return r;
 	const int status = gn_watch_run(w, err);
 
+	if (w->has_probed) {
+		/* If the run has failed, its error explains why the probe has lost its connection. */
+		trial_discard(ret, GN_TRIAL_COMPLETE,
+			      *w->reason.text && status != -EINTR && *err->text ? err->text : w->reason.text);
+		ret->notes.pace = w->pace;
+		return 0;
+	}
 	if (w->broken != GN_NONE) {
 		trial_judge(ret, w->broken, GN_CHECK_FAILED, w->reason.text);
 		return 0;
@@ -507,22 +533,26 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 		   struct gn_trial_outcome *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	GN_CLEANUP(gn_watch_done)
+	struct gn_watch w = {
+		s, NULL, dir, trial.duration, trial.decisive, trial.probe, .notes_executables = trial.keep
+	};
+	int r = trial.probe ? gn_space_new(s->topology, true, &w.space, err) : 0;
 
+	if (w.space)
+		trial.duration = gn_probe_duration(w.space, trial.probe);
 	if (trial.extension && gn_run_in_child(check_machine, s, err))
 		trial.extension = 0; /* a run in the guest kernel cannot be ended early */
-	int r = gn_trial_load(s, &trial, &t, err);
-
+	r = r ? r : gn_trial_load(s, &trial, &t, err);
 	if (r)
 		return r == -EINVAL ? trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
-	GN_CLEANUP(gn_watch_done)
-	struct gn_watch w = { s, t, dir, trial.duration, trial.decisive, .notes_executables = trial.keep };
-
+	w.topology = t;
 	r = trial_emulate(&w, ret, err);
 	if (r || !trial.keep)
 		return r;
 	if (gn_node_data_size(dir) >= NODE_DATA_MAX)
 		gn_node_data_remove(dir);
-	return gn_outcome_is_notable(ret) ? gn_watch_save_digests(&w, err) : 0;
+	return gn_trial_is_notable(&trial, ret) ? gn_watch_save_digests(&w, err) : 0;
 }
 
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "hunt/space.h"
 #include "hunt/subject.h"
 
 enum gn_trial_status {
@@ -13,22 +14,31 @@ enum gn_trial_status {
 	GN_TRIAL_REFUSED, /* the run did not start, or could not inject a fault */
 };
 
+/* What a live run shows besides its properties. The masks have a bit for each drawn fault. */
+struct gn_trial_notes {
+	struct gn_pace pace;	      /* of a probe */
+	uint32_t futile;	      /* the faults that did not happen, or met nothing to act on */
+	uint32_t deposing;	      /* the faults on a role during which another node became a leader */
+	bool is_invalid, is_strained; /* the fidelity verdict is invalid, or is at least suspect */
+};
+
 struct gn_trial_outcome {
 	enum gn_trial_status status;
 	uint64_t held, broken; /* masks of properties; a property in neither could not be judged */
 	double value;	       /* of the metric, or NAN */
 	bool censored;	       /* @value is only a lower bound */
 	gn_dur extended;       /* the part of the trial's extension that the run has used */
+	struct gn_trial_notes notes;
 	/* One line "INDEX reason" for each property that is broken or could not be judged, as far as they
-	 * fit. The index GN_PROPERTIES_MAX has a gap of a modeled disk. For an invalid or refused trial, the
-	 * cause instead. Contains untrusted text. */
+	 * fit. The index GN_PROPERTIES_MAX has a gap of a modeled disk. For an invalid or refused trial, or a
+	 * probe that ended early, the cause instead. Contains untrusted text. */
 	char reasons[1024];
 };
 
-/* Return whether the run could become the report of a finding. */
-static inline bool gn_outcome_is_notable(const struct gn_trial_outcome *o)
+/* Return whether a finding could include the run, as its report or as the run without faults. */
+static inline bool gn_trial_is_notable(const struct gn_trial *trial, const struct gn_trial_outcome *o)
 {
-	return o->broken || !isnan(o->value);
+	return o->broken || !isnan(o->value) || (o->held && !*trial->faults);
 }
 
 /* Set an error message that names @trial, which could not be executed, and the cause @why. Return: @code. */

@@ -137,6 +137,21 @@ static void poll_run(void *watch, pid_t pid)
 	w->next_check = gn_now() + CHECK_INTERVAL;
 }
 
+static void probe_run(void *watch, pid_t pid)
+{
+	struct gn_watch *w = watch;
+	struct gn_err why;
+	const int r = w->has_probed ? -EAGAIN : gn_probe(w->space, w->dir, w->probe, &w->pace, &why);
+
+	if (r == -EAGAIN)
+		return;
+	if (r)
+		w->reason = why;
+	w->has_probed = true;
+	if (!w->control->ends)
+		kill(pid, SIGINT);
+}
+
 int gn_watch_run(struct gn_watch *w, struct gn_err *err)
 {
 	const struct gn_subject *s = w->subject;
@@ -155,7 +170,7 @@ int gn_watch_run(struct gn_watch *w, struct gn_err *err)
 					   .wanted = { .quiet = true, .no_report = true },
 					   .control = w->control,
 					   .context = w };
-	const int r = gn_study_run_live(&o, poll_run, err);
+	const int r = gn_study_run_live(&o, w->probe ? probe_run : poll_run, err);
 
 	munmap(w->control, sizeof(*w->control));
 	return r;
@@ -166,4 +181,5 @@ void gn_watch_done(struct gn_watch *w)
 	while (w->n_files)
 		free(w->files[--w->n_files]);
 	free(w->files);
+	gn_space_free(w->space);
 }

@@ -4,19 +4,24 @@
 #ifndef GN_HUNT_WATCH_H
 #define GN_HUNT_WATCH_H
 
+#include "hunt/pace.h"
 #include "hunt/subject.h"
 
 struct gn_watch {
 	const struct gn_subject *subject;
 	const struct gn_topology *topology;
-	const char *dir;   /* the result directory */
-	gn_dur duration;   /* from this time on, the run ends as soon as the cluster has recovered */
-	uint64_t decisive; /* as in struct gn_trial */
+	const char *dir;	/* the result directory */
+	gn_dur duration;	/* from this time on, the run ends as soon as the cluster has recovered */
+	uint64_t decisive;	/* as in struct gn_trial */
+	gn_dur probe;		/* likewise */
+	struct gn_space *space; /* for a probe; owned */
 	bool notes_executables;
 
+	bool has_probed;
+	struct gn_pace pace;
 	bool has_waited;      /* the cluster had not recovered after @duration */
 	uint32_t broken;      /* the decisive property for which the run was interrupted, or GN_NONE */
-	struct gn_err reason; /* why that property is broken */
+	struct gn_err reason; /* why that property is broken, or why the probe ended early */
 
 	/* The remaining members are private. */
 	struct gn_run_control *control;

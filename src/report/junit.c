@@ -26,29 +26,38 @@ void gn_junit_begin(struct gn_junit *j, const char *class_name)
 	gn_string_begin(&j->cases);
 }
 
-void gn_junit_add(struct gn_junit *j, const char *name, const char *failure, const char *error,
-		  const char *detail)
+static void add_case(struct gn_junit *j, const char *name, const char *tag, const char *message,
+		     const char *detail)
 {
 	FILE *out = j->cases.f;
 
 	j->tests++;
-	j->errors += error != NULL;
-	j->failures += failure && !error;
 	fputs("  <testcase classname=\"", out);
 	write_xml(j->class_name, out);
 	fputs("\" name=\"", out);
 	write_xml(name, out);
 	fputs("\">", out);
-	if (error || failure) {
-		const char *tag = error ? "error" : "failure";
-
+	if (message) {
 		fprintf(out, "<%s message=\"", tag);
-		write_xml(error ? error : failure, out);
+		write_xml(message, out);
 		fputs("\">", out);
 		write_xml(detail, out);
 		fprintf(out, "</%s>", tag);
 	}
 	fputs("</testcase>\n", out);
+}
+
+void gn_junit_add(struct gn_junit *j, const char *name, const char *failure, const char *error,
+		  const char *detail)
+{
+	j->errors += error != NULL;
+	j->failures += failure && !error;
+	add_case(j, name, error ? "error" : "failure", error ?: failure, detail);
+}
+
+void gn_junit_skip(struct gn_junit *j, const char *name, const char *why)
+{
+	add_case(j, name, "skipped", why, NULL);
 }
 
 void gn_junit_finish(struct gn_junit *j, const char *name, gn_dur spent, const char *output, FILE *out)

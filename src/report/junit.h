@@ -22,6 +22,9 @@ void gn_junit_begin(struct gn_junit *j, const char *class_name);
 void gn_junit_add(struct gn_junit *j, const char *name, const char *failure, const char *error,
 		  const char *detail);
 
+/* Add a test case that was not completed, and that does not fail the suite. */
+void gn_junit_skip(struct gn_junit *j, const char *name, const char *why);
+
 /* Write the suite @name with its @output to @out, and release @j. */
 void gn_junit_finish(struct gn_junit *j, const char *name, gn_dur spent, const char *output, FILE *out);
 

@@ -89,7 +89,7 @@ same "the hunt has a finding" $status 3
 has "the crash needs one kill, despite the one by chance" "$out" '^  - \{at: [0-9]+m?s, kill: n, for: [0-9]+ms\}'
 has "it is repeated" "$out" '^it fails in 10 of 10 repeats: results/once/hunt/crash.yaml$'
 same "only one result is kept" "$(cd results/once/hunt && echo ./*/ ./*.yaml crash/report.html*)" \
-	"./crash/ ./crash.yaml crash/report.html"
+	"./baseline/ ./crash/ ./crash.yaml crash/report.html"
 has "it describes itself" "$(cat results/once/hunt/crash/README)" '^Replay: gossipnet run crash.yaml$'
 has "and identifies the programs" "$(cat results/once/hunt/crash/SHA256SUMS)" "^$(sha256sum "$(realpath /bin/sh)")$"
 as_user 0 gossipnet run results/once/hunt/crash/crash.yaml -q 2>/dev/null

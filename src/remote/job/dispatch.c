@@ -73,9 +73,10 @@ static json_t *request_trial(const struct gn_study_work *w, uint32_t run)
 {
 	const struct gn_trial *t = &w->batch->trials[run];
 
-	return json_pack("{sI sI sI ss sb sI}", "run", (json_int_t)run + 1, "seed", (json_int_t)t->seed,
+	return json_pack("{sI sI sI ss sb sI sI}", "run", (json_int_t)run + 1, "seed", (json_int_t)t->seed,
 			 "duration_ns", (json_int_t)t->duration, "faults", t->faults ? t->faults : "", "keep",
-			 t->keep != NULL, "extension_ns", (json_int_t)t->extension);
+			 t->keep != NULL, "extension_ns", (json_int_t)t->extension, "probe_ns",
+			 (json_int_t)t->probe);
 }
 
 static uint64_t trial_seed(const struct gn_study_work *w, uint32_t run)

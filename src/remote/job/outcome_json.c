@@ -107,16 +107,20 @@ bool gn_outcome_from_json(json_t *json, struct gn_study_outcome *ret)
 
 bool gn_trial_from_json(json_t *request, const char *result, struct gn_trial *ret)
 {
-	json_int_t seed, duration, extension = 0;
+	json_int_t seed, duration, extension = 0, probe = 0;
 	const char *faults;
 	int keep;
 
-	if (json_unpack(request, "{sI sI ss sb s?I}", "seed", &seed, "duration_ns", &duration, "faults",
-			&faults, "keep", &keep, "extension_ns", &extension) ||
-	    duration <= 0 || extension < 0)
+	if (json_unpack(request, "{sI sI ss sb s?I s?I}", "seed", &seed, "duration_ns", &duration, "faults",
+			&faults, "keep", &keep, "extension_ns", &extension, "probe_ns", &probe) ||
+	    duration <= 0 || extension < 0 || (gn_dur)probe > GN_PACE_MAX)
 		return false;
-	*ret = (struct gn_trial){ (uint64_t)seed, (gn_dur)duration, faults, keep ? result : NULL,
-				  .extension = (gn_dur)extension };
+	*ret = (struct gn_trial){ (uint64_t)seed,
+				  (gn_dur)duration,
+				  faults,
+				  keep ? result : NULL,
+				  .extension = (gn_dur)extension,
+				  .probe = (gn_dur)probe };
 	return true;
 }
 
@@ -131,11 +135,40 @@ static json_t *text_to_json(const struct gn_trial_outcome *o)
 	return valid ? valid : json_string(copy.reasons);
 }
 
+#define NOTES_FORMAT "{s[IIIII] si si sb sb}"
+
+static json_t *notes_to_json(const struct gn_trial_notes *n)
+{
+	const struct gn_pace *p = &n->pace;
+
+	return json_pack(NOTES_FORMAT, "pace_ns", (json_int_t)p->start, (json_int_t)p->warm_up,
+			 (json_int_t)p->notice, (json_int_t)p->failover, (json_int_t)p->recovery, "futile",
+			 n->futile, "deposing", n->deposing, "invalid", n->is_invalid, "strained",
+			 n->is_strained);
+}
+
+/* A worker of an older version sends no notes. */
+static bool notes_from_json(json_t *json, struct gn_trial_notes *ret)
+{
+	json_int_t t[5] = { 0 };
+	int futile = 0, deposing = 0, invalid = 0, strained = 0;
+
+	if (json && json_unpack(json, NOTES_FORMAT, "pace_ns", &t[0], &t[1], &t[2], &t[3], &t[4], "futile",
+				&futile, "deposing", &deposing, "invalid", &invalid, "strained", &strained))
+		return false;
+	const struct gn_pace p = { (gn_dur)t[0], (gn_dur)t[1], (gn_dur)t[2], (gn_dur)t[3], (gn_dur)t[4] };
+
+	*ret = (struct gn_trial_notes){ p, (uint32_t)futile, (uint32_t)deposing, invalid, strained };
+	return p.warm_up <= p.start &&
+	       (p.start | p.notice | gn_pace_known(p.failover) | gn_pace_known(p.recovery)) <= GN_PACE_MAX;
+}
+
 json_t *gn_trial_outcome_to_json(const struct gn_trial_outcome *o)
 {
-	return json_pack("{si sI sI so* sb so sI}", "status", (int)o->status, "held", (json_int_t)o->held,
+	return json_pack("{si sI sI so* sb so sI so}", "status", (int)o->status, "held", (json_int_t)o->held,
 			 "broken", (json_int_t)o->broken, "value", json_real(o->value), "censored",
-			 o->censored, "reasons", text_to_json(o), "extended_ns", (json_int_t)o->extended);
+			 o->censored, "reasons", text_to_json(o), "extended_ns", (json_int_t)o->extended,
+			 "notes", notes_to_json(&o->notes));
 }
 
 bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_trial_outcome *ret)
@@ -162,5 +195,5 @@ bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_t
 					  .censored = censored,
 					  .extended = (gn_dur)extended };
 	strcpy(ret->reasons, reasons);
-	return true;
+	return notes_from_json(json_object_get(json, "notes"), &ret->notes);
 }

@@ -16,11 +16,16 @@ int gn_hunter_execute(struct gn_hunter *h GN_UNUSED, struct gn_hunter_runs *runs
 		      struct gn_err *err GN_UNUSED)
 {
 	for (uint32_t i = 0; i < runs->n; i++) {
-		const bool crashed = crashes(&runs->candidates[i], runs->keep);
+		const bool crashed = crashes(&runs->candidates[i], runs->keeps);
 
 		runs->outcomes[i] = (struct gn_trial_outcome){ .held = !crashed, .broken = crashed };
 	}
 	return 0;
+}
+
+char *gn_hunter_result_dir(const struct gn_hunter *h, const struct gn_candidate *c GN_UNUSED)
+{
+	return gn_strdup(h->o->dir);
 }
 
 int gn_journal_commit(struct gn_journal *j GN_UNUSED, gn_dur spent GN_UNUSED, struct gn_err *err GN_UNUSED)
@@ -30,6 +35,12 @@ int gn_journal_commit(struct gn_journal *j GN_UNUSED, gn_dur spent GN_UNUSED, st
 
 int gn_finding_save(const struct gn_hunt_options *o GN_UNUSED, const struct gn_finding *f GN_UNUSED,
 		    struct gn_err *err GN_UNUSED)
+{
+	return 0;
+}
+
+int gn_finding_describe(const struct gn_hunt_options *o GN_UNUSED, const struct gn_finding *f GN_UNUSED,
+			struct gn_err *err GN_UNUSED)
 {
 	return 0;
 }
@@ -68,7 +79,7 @@ static void investigate(rule *r, uint32_t fewest, uint32_t most, uint32_t failur
 		f->shrunk.duration = o.space->duration;
 		while (!has_kill(&f->shrunk))
 			gn_space_draw(o.space, &random, &f->shrunk.faults);
-		assert_int_equal(gn_hunter_complete_finding(&h, 0, NULL, NULL), 0);
+		assert_int_equal(gn_hunter_complete_finding(&h, 0, NULL), 0);
 		assert_int_equal(result->n_findings, 1);
 		assert_in_range(f->shrunk.faults.n, fewest, most);
 		assert_int_equal(has_kill(&f->shrunk), most > 0);

@@ -390,9 +390,18 @@ static void triggers_are_drawn_and_shrunk(void **state)
 	}
 }
 
-static void assert_opening(const struct fixture *f, size_t i, const char *expected)
+static const struct gn_opening *opening(const struct fixture *f, const char *title)
 {
-	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f->s, &f->s->openings[i]);
+	for (size_t i = 0; i < f->s->n_openings; i++)
+		if (!strcmp(f->s->openings[i].title, title))
+			return &f->s->openings[i];
+	return NULL;
+}
+
+static void assert_opening(const struct fixture *f, const char *title, const char *expected)
+{
+	assert_non_null(opening(f, title));
+	GN_CLEANUP(gn_free_p) char *text = gn_space_format(f->s, &opening(f, title)->faults);
 
 	assert_string_equal(text, expected);
 }
@@ -404,29 +413,116 @@ static void a_live_hunt_opens_with_the_classic_scenarios(void **state GN_UNUSED)
 	SPACE(kills, ROLES("kinds: kill, max_faults: 2, max_broken: 1"));
 	SPACE(none, ROLES("openings: false"));
 	SPACE(simulated, SWITCHED("{name: n, count: 3}"));
+	uint32_t first_kinds = 0;
 
 	assert_opening(
-		&roles, 1,
+		&roles, "isolate the leader with the clients",
 		"  - {at: 3300ms, partition: [[client, {state: leader, within: 3s}]], for: 13700ms}\n");
 	assert_opening(
-		&roles, 2,
+		&roles, "stall the leader's syncs",
 		"  - {at: 3300ms, disk: slow, sync_delay: 60s, node: {state: leader, within: 3s}, for: 13700ms}\n");
-	assert_opening(&roles, 6, "  - {at: 6600ms, power-off: r, lose: writes, for: 1600ms}\n");
-	assert_opening(&roles, 17,
+	assert_opening(&roles, "power off all nodes",
+		       "  - {at: 6600ms, power-off: r, lose: writes, for: 1600ms}\n");
+	assert_opening(&roles, "cut off the leader and step its clock",
 		       "  - {at: 3300ms, cut: [{state: leader, within: 3s}, r], for: 6800ms}\n"
 		       "  - {at: 3350ms, clock: -60s, node: {state: leader, within: 3s}, for: 6800ms}\n");
-	assert_opening(&roles, 20,
+	assert_opening(&roles, "power off all nodes at an acknowledgment",
 		       "  - {at: 3300ms, disk: slow, sync_delay: 500ms, node: r, for: 8300ms}\n"
 		       "  - {at: 11550ms, power-off: r, lose: writes, for: 2s}\n");
-	assert_opening(&names, 1, "  - {at: 3300ms, partition: [[r1, client]], for: 16700ms}\n");
-	assert_opening(&kills, 0,
+	assert_opening(&names, "isolate the leader with the clients",
+		       "  - {at: 3300ms, partition: [[r1, client]], for: 16700ms}\n");
+	assert_opening(&kills, "power off each node in turn",
 		       "  - {at: 6600ms, kill: r1, for: 800ms}\n  - {at: 13300ms, kill: r2, for: 800ms}\n");
 	assert_int_equal(kills.s->n_openings, 2);
 	assert_int_equal(none.s->n_openings + simulated.s->n_openings, 0);
 	for (size_t i = 0; i < roles.s->n_openings; i++)
-		assert_loads(&roles, &roles.s->openings[i]);
+		assert_loads(&roles, &roles.s->openings[i].faults);
 	for (size_t i = 0; i < names.s->n_openings; i++)
-		assert_loads(&names, &names.s->openings[i]);
+		assert_loads(&names, &names.s->openings[i].faults);
+	for (size_t i = 0; i < 7; i++)
+		first_kinds |= gn_faults_kinds(&roles.s->openings[i].faults);
+	assert_int_equal(__builtin_popcount(first_kinds), 7);
+}
+
+static void openings_strike_during_a_recovery(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	SPACE(late, "duration: 30s\nnetwork: {}\nnodes: [{name: db, command: x, start: 1s}]\n");
+
+	assert_opening(
+		&f, "restart a new leader",
+		"  - {at: 3300ms, kill: {state: leader, within: 3s}, for: 10200ms}\n"
+		"  - {at: 3350ms, when: {state: leader, within: 10200ms}, kill: {triggered: true}, for: 2500ms}\n");
+	assert_opening(
+		&f, "power off a node that catches up",
+		"  - {at: 3300ms, partition: [[r1]], for: 8300ms}\n"
+		"  - {at: 11600ms, when: {write: /, node: r1, count: 2, within: 4150ms}, power-off: r1, lose: writes, for: 2s}\n");
+	assert_null(opening(&f, "power off a node in its first start"));
+	assert_opening(
+		&late, "power off a node in its first start",
+		"  - {at: 1s, when: {sync: /, node: db, within: 15900ms}, power-off: db, lose: sectors, for: 1900ms}\n");
+}
+
+static void the_times_follow_the_pace_within_the_limits_of_the_file(void **state GN_UNUSED)
+{
+	const struct gn_pace quick = { GN_SEC, .failover = GN_SEC },
+			     slow = { GN_SEC, .failover = 30 * GN_SEC };
+	SPACE(f, ROLES(""));
+	SPACE(limited, ROLES("longest: 5s, quiet: 7s"));
+	SPACE(tied, ROLES("") "\nschedule: [{at: 25s, run: 'true', node: client}]\n");
+
+	assert_true(gn_space_fits(f.s, &quick));
+	assert_false(gn_space_fits(f.s, &slow));
+	gn_space_fit(f.s, &slow);
+	assert_opening(&f, "pause the leader",
+		       "  - {at: 10100ms, pause: {state: leader, within: 3s}, for: 61s}\n");
+	assert_int_equal(f.s->duration - f.s->until, 30 * GN_SEC);
+	assert_int_equal(f.s->patient_duration - f.s->until, 180 * GN_SEC);
+	assert_int_equal(f.s->duration - gn_space_spare_time(f.s, &opening(&f, "pause the leader")->faults),
+			 105 * GN_SEC);
+	gn_space_fit(limited.s, &slow);
+	assert_int_equal(gn_space_long_fault(limited.s), 5 * GN_SEC);
+	assert_int_equal(limited.s->patient_duration - limited.s->until, 7 * GN_SEC);
+	assert_non_null(strstr(gn_space_remedy(limited.s), "hunt.longest"));
+	gn_space_fit(tied.s, &slow);
+	assert_int_equal(tied.s->duration, 30 * GN_SEC);
+	assert_non_null(strstr(gn_space_remedy(tied.s), "scheduled commands"));
+}
+
+static void every_pace_keeps_all_openings(void **state GN_UNUSED)
+{
+	struct gn_rand random;
+
+	gn_rand_init(&random, 1, GN_RAND_HUNT, 0);
+	for (int i = 0; i < 100; i++) {
+		SPACE(f, ROLES(""));
+		const size_t n = f.s->n_openings;
+		gn_dur t[4];
+
+		for (int k = 0; k < 4; k++)
+			t[k] = gn_rand_below(&random, 120 * GN_SEC) >> gn_rand_below(&random, 8);
+		gn_space_fit(f.s, &(struct gn_pace){ t[0] + t[1], t[1], 0, t[2], t[3] });
+		const struct gn_drawn_fault *pause = opening(&f, "pause the leader")->faults.all;
+
+		assert_int_equal(f.s->n_openings, n);
+		assert_true(pause->at + 100 * GN_MSEC >= t[1] && pause->duration + 100 * GN_MSEC >= 2 * t[2]);
+		assert_draws_load(&f, 3);
+	}
+}
+
+static void openings_share_a_run_after_a_slow_start(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	struct gn_faults faults = f.s->openings[0].faults;
+
+	assert_false(gn_space_append_opening(f.s, &f.s->openings[1], &faults));
+	gn_space_fit(f.s, &(struct gn_pace){ 30 * GN_SEC, .failover = 5 * GN_SEC, .recovery = 8 * GN_SEC });
+	for (faults.n = 0; gn_space_append_opening(f.s, &f.s->openings[faults.n], &faults);)
+		;
+	assert_int_equal(faults.n, 6);
+	for (const struct gn_drawn_fault *a = faults.all + 1; a < faults.all + faults.n; a++)
+		assert_true(a->at >= a[-1].at + a[-1].duration + 8 * GN_SEC);
+	assert_loads(&f, &faults);
 }
 
 /* Both are rare among evenly drawn faults. */
@@ -458,7 +554,7 @@ static void an_opening_cuts_the_power_when_a_write_is_acknowledged(void **state 
 		 "  {name: put, node: c, http: 'http://db/$VALUE', verify: {http: 'http://db/all'}}]\n");
 
 	assert_opening(
-		&f, f.s->n_openings - 1,
+		&f, "power off all nodes at an acknowledgment",
 		"  - {at: 3300ms, disk: slow, sync_delay: 500ms, node: db, for: 8300ms}\n"
 		"  - {at: 7400ms, when: {acknowledged: put, within: 3s}, power-off: db, lose: writes, for: 2s}\n");
 }
@@ -522,6 +618,10 @@ int main(void)
 		cmocka_unit_test(triggers_are_drawn_and_shrunk),
 		cmocka_unit_test(a_live_hunt_opens_with_the_classic_scenarios),
 		cmocka_unit_test(variations_repeat_faults_and_restart_nodes_that_catch_up),
+		cmocka_unit_test(openings_strike_during_a_recovery),
+		cmocka_unit_test(the_times_follow_the_pace_within_the_limits_of_the_file),
+		cmocka_unit_test(every_pace_keeps_all_openings),
+		cmocka_unit_test(openings_share_a_run_after_a_slow_start),
 		cmocka_unit_test(an_opening_cuts_the_power_when_a_write_is_acknowledged),
 		cmocka_unit_test(a_live_hunt_draws_the_kinds_evenly),
 		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MIT */
+/* The times of a search space: the window for faults, the quiet period and the wait for a slow recovery. They
+ * come from the file at first, and a live hunt then fits them to the measured pace of the cluster. */
+#include "hunt/kinds.h"
+#include "topo/client.h"
+#include "topo/command.h"
+#include "topo/hunt.h"
+
+#define LIVE_DURATION_MAX (3600 * GN_SEC)
+#define RUN_DURATION_MAX  (7 * 24 * 3600 * GN_SEC) /* the limit of the key `duration` */
+#define PATIENCE_MIN	  (15 * GN_SEC)
+
+static gn_dur round_up(gn_dur time)
+{
+	return (time + GN_MSEC - 1) / GN_MSEC * GN_MSEC;
+}
+
+/* Return the time of the last event or action, except for the actions that repeat until the run ends. */
+static gn_time last_activity(const struct gn_topology *t)
+{
+	gn_time last = t->n_events ? t->events[t->n_events - 1].at : 0;
+
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (!t->actions[i].after && t->actions[i].at <= t->tail)
+			last = GN_MAX(last, t->actions[i].at);
+	return last;
+}
+
+static gn_time last_start(const struct gn_topology *t)
+{
+	gn_time last = 0;
+
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
+		if (t->nodes[v].program && t->nodes[v].program->delayed_start)
+			last = GN_MAX(last, gn_program_start_time(t, v));
+	return last;
+}
+
+static int check_duration(const struct gn_topology *t, bool live, struct gn_err *err)
+{
+	if (live && t->duration > LIVE_DURATION_MAX)
+		return gn_fail(err, -EINVAL,
+			       "a live run of a hunt can last at most an hour; shorten \"duration\"");
+	if (t->hunt->quiet >= t->duration)
+		return gn_fail(
+			err, -EINVAL,
+			"the quiet period leaves no time for faults; make \"duration\" longer than \"quiet\"");
+	return 0;
+}
+
+static int set_times(struct gn_space *s, struct gn_err *err)
+{
+	const struct gn_topology *t = s->topology;
+	const struct gn_hunt_plan *h = t->hunt;
+	const gn_dur unit = t->duration >= 6 * GN_SEC ? GN_SEC : GN_MSEC;
+	const gn_time last = s->last_activity = last_activity(t);
+	gn_dur quiet = h->quiet ? h->quiet : GN_MAX(t->duration / 3 / unit * unit, GN_MSEC);
+	char text[2][GN_UNIT_TEXT];
+
+	s->steady = s->from = round_up(h->after == GN_NEVER ? last_start(t) : h->after);
+	s->until = (t->duration - quiet) / GN_MSEC * GN_MSEC;
+	if (last >= s->until)
+		s->until = (last + quiet / 10) / unit * unit + unit;
+	if (t->gossip.clock == GN_CLOCK_ROUNDS) /* an action needs a round that follows it */
+		quiet = GN_MAX(quiet, t->gossip.period);
+	const gn_dur recovery_timeout =
+		s->live ? GN_MAX(3 * quiet, PATIENCE_MIN) : GN_MAX(10 * quiet, 120 * GN_SEC);
+	const gn_dur window = s->until - GN_MIN(s->from, s->until);
+
+	s->duration = GN_MAX(s->until + quiet, t->duration);
+	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + recovery_timeout, RUN_DURATION_MAX);
+	s->final_duration = h->quiet || s->live ? s->patient_duration
+						: GN_MIN(s->until + 10 * recovery_timeout, RUN_DURATION_MAX);
+	s->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
+	s->shortest =
+		h->shortest ? round_up(h->shortest) : GN_MIN((s->live ? 100 : 10) * GN_MSEC, s->longest);
+	s->role_wait = GN_MIN(round_up(window / 4 + 1), 3 * GN_SEC);
+	if (s->duration > RUN_DURATION_MAX)
+		return gn_fail(err, -EINVAL,
+			       "the run would last over 7 days with its quiet period; shorten \"quiet\"");
+	if (s->shortest && s->shortest <= s->longest)
+		return 0;
+	return gn_fail(
+		err, -EINVAL,
+		"no fault fits between %s and the quiet period at %s; raise \"duration\", or lower \"after\", "
+		"\"shortest\" or \"quiet\"",
+		gn_unit_format(GN_QUANTITY_DURATION, s->from, text[0]),
+		gn_unit_format(GN_QUANTITY_DURATION, s->until, text[1]));
+}
+
+int gn_space_set_times(struct gn_space *s, struct gn_err *err)
+{
+	return check_duration(s->topology, s->live, err) ?: set_times(s, err);
+}
+
+/* ---- fitting the times to a cluster ---- */
+
+#define HOLD_MIN   (3 * GN_SEC)
+#define SLOW_START (5 * GN_SEC)
+/* After a slow start, the window is at least this many times as long as that start. */
+enum { WINDOW_PER_START = 4 };
+
+static gn_dur whole_seconds(gn_dur time)
+{
+	return (time + GN_SEC - 1) / GN_SEC * GN_SEC;
+}
+
+/* An election can take several rounds, and TCP backs off for as long as a fault has lasted. */
+gn_dur gn_pace_patience(const struct gn_pace *pace)
+{
+	const gn_dur restart = GN_MAX(pace->start, gn_pace_known(pace->recovery));
+
+	return whole_seconds(GN_MAX(GN_MAX(6 * gn_pace_known(pace->failover), 3 * restart), PATIENCE_MIN));
+}
+
+/* Return when the last scheduled command is due, if the commands before it take no time. */
+static gn_time last_command(const struct gn_topology *t)
+{
+	gn_time last = 0;
+
+	for (uint32_t i = 0; i < t->n_commands; i++)
+		last = t->commands[i].after ? last + t->commands[i].at : GN_MAX(last, t->commands[i].at);
+	return last;
+}
+
+/* Return how to lengthen the runs if the file relies on their length, and otherwise NULL. */
+static const char *find_tie(const struct gn_topology *t)
+{
+	if (last_command(t) >= t->duration / 2)
+		return "raise \"duration\" and the times of the last scheduled commands";
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		if (t->clients[i].until != GN_NEVER && t->clients[i].until >= t->duration / 2)
+			return "remove \"until\" from the clients, or raise it and \"duration\"";
+	return NULL;
+}
+
+const char *gn_space_remedy(const struct gn_space *s)
+{
+	if (s->topology->hunt->longest && s->longest == gn_space_long_fault(s))
+		return "raise or remove \"hunt.longest\"";
+	return find_tie(s->topology) ?: "raise \"duration\"";
+}
+
+gn_dur gn_space_long_fault(const struct gn_space *s)
+{
+	const gn_dur room = (s->until - s->steady) / 6 * 5;
+
+	return s->hold ?: GN_MIN(room - GN_MIN(s->roles[0] ? s->role_wait : 0, room), s->longest);
+}
+
+/* The probe has seen one failover, and a random election timeout can be twice as long in the next. */
+static gn_dur wanted_hold(const struct gn_space *s, gn_dur failover)
+{
+	const struct gn_hunt_plan *h = s->topology->hunt;
+	const gn_dur hold = whole_seconds(GN_MAX(2 * failover + GN_SEC, GN_MAX(HOLD_MIN, s->shortest)));
+
+	return h->longest ? GN_MIN(hold, round_up(h->longest)) : hold;
+}
+
+/* The window has room for two failovers. It is never shorter than a `duration` makes it. */
+static void fit_window(struct gn_space *s, const struct gn_pace *pace)
+{
+	const struct gn_hunt_plan *h = s->topology->hunt;
+	const gn_dur length = gn_space_long_fault(s), failover = s->failover;
+	const gn_dur spacing =
+		whole_seconds(GN_MAX(gn_pace_known(pace->recovery) ?: pace->start / 2, failover));
+	const bool starts_slowly = pace->start - pace->warm_up >= GN_MAX(SLOW_START, spacing);
+	const bool starts_late = pace->warm_up > s->from + (s->until - s->from) / 6;
+	const bool is_short = length < GN_MIN(2 * failover, h->longest ?: GN_NEVER);
+
+	if (find_tie(s->topology) ||
+	    !(starts_slowly || starts_late || is_short || (failover && !h->has_duration)))
+		return;
+	s->hold = wanted_hold(s, failover ?: length / 2);
+	s->steady = GN_MAX(s->from, whole_seconds(pace->warm_up + GN_MIN(pace->warm_up, failover)));
+	s->spacing = starts_slowly ? spacing : 0;
+	const gn_dur window = GN_MAX(s->hold / 4 * 9 + 2 * s->role_wait,
+				     starts_slowly ? WINDOW_PER_START * pace->start : 0);
+
+	s->until = GN_MAX(whole_seconds(GN_MAX(s->steady + window, s->last_activity + 1)),
+			  h->has_duration ? s->until : 0);
+	s->longest = h->longest ? round_up(h->longest) : s->until - s->from;
+}
+
+static void fit_times(struct gn_space *s, const struct gn_pace *pace)
+{
+	const struct gn_hunt_plan *h = s->topology->hunt;
+	gn_dur quiet = s->duration - s->until, patience = s->patient_duration - s->until;
+
+	s->failover = gn_pace_known(pace->failover);
+	fit_window(s, pace);
+	if (!h->quiet && s->hold)
+		quiet = GN_MAX(whole_seconds(GN_MAX(gn_pace_known(pace->recovery), s->failover)),
+			       h->has_duration ? quiet : HOLD_MIN);
+	if (!h->quiet)
+		patience = GN_MAX(GN_MAX(patience, quiet), gn_pace_patience(pace));
+	s->duration = s->until + quiet;
+	s->final_duration = s->patient_duration = s->until + patience;
+}
+
+bool gn_space_fits(const struct gn_space *s, const struct gn_pace *pace)
+{
+	struct gn_space fitted = *s;
+
+	fit_times(&fitted, pace);
+	return !fitted.hold && fitted.patient_duration == s->patient_duration;
+}
+
+void gn_space_fit(struct gn_space *s, const struct gn_pace *pace)
+{
+	fit_times(s, pace);
+	gn_space_list_openings(s);
+}
+
+/* Unless the window is derived, a command may be due at any time. */
+gn_dur gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f)
+{
+	const struct gn_topology *t = s->topology;
+	gn_time end = !t->n_commands ? s->steady : s->hold ? t->duration : s->until;
+
+	end = GN_MAX(end, s->last_activity);
+	for (uint32_t i = 0; i < f->n; i++)
+		end = GN_MAX(end, gn_fault_end(s, &f->all[i]));
+	return (s->until - GN_MIN(end, s->until)) / GN_SEC * GN_SEC;
+}
