@@ -156,7 +156,12 @@
 	      TEXT(problem), TEXT(remedy), TEXT(hides), TEXT(causes)) \
 	TABLE(CRASH, "crash", ABORT, NULL, TIME(t_ns), INTEGER(node), TEXT(kind), TEXT(status), TEXT(output)) \
 	TABLE(FAULT_PACKETS, "fault_packets", ABORT, NULL, INTEGER(fault, PRIMARY KEY), INTEGER(met), \
-	      INTEGER(dropped), INTEGER(shared))
+	      INTEGER(dropped), INTEGER(shared)) \
+	TABLE(CLAIM, "claim", REPLACE, NULL, INTEGER(grade, PRIMARY KEY), TEXT(metric), TEXT(subject), \
+	      INTEGER(wrong_data)) \
+	TABLE(SYNC, "sync", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(path), INTEGER(failed)) \
+	TABLE(CONNECTION, "connection", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(dst), INTEGER(port), \
+	      TEXT(event))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

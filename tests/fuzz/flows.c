@@ -7,7 +7,7 @@
 #include <linux/if_ether.h>
 #include <string.h>
 
-#include "live/usage/flows.h"
+#include "live/usage/tcp_events.h"
 #include "topo/load/load.h"
 
 enum { HEADER = 4, PACKET_BYTES = 100 };
@@ -19,6 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static struct gn_topology *topology;
 /* All inputs share one table, because allocating it takes far longer than an input. */
 static struct gn_flows *flows;
+static struct gn_tcp_events events;
 
 static void require(bool holds)
 {
@@ -59,7 +60,9 @@ static uint64_t add_record(const uint8_t *record, uint32_t length)
 	require(header);
 	memcpy(header, record + HEADER, length);
 	for (unsigned i = 0; i <= record[2]; i++) {
-		gn_flows_add(flows, &p);
+		const struct gn_tcp_segment segment = gn_flows_add(flows, &p);
+
+		require(!segment.header || gn_tcp_events_add(&events, &segment, 0) < GN_TCP_EVENTS);
 		if (record[3] < length)
 			header[record[3]]++;
 	}

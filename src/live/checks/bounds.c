@@ -109,6 +109,16 @@ static int judge_network(sqlite3 *db, uint32_t check, struct gn_judgment *j, str
 		GN_ROW(gn_id(check)), j, err);
 }
 
+static int record_claim(sqlite3 *db, uint32_t check, const struct gn_check *c, struct gn_err *err)
+{
+	const bool is_served = c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_SERVED;
+
+	return gn_db_execute(db, "REPLACE INTO claim VALUES(?, ?, ?, ?)",
+			     GN_ROW(gn_id(check), gn_text(is_served ? "served" : c->kind->metric),
+				    gn_text(c->subject), gn_integer(gn_check_forbids_wrong_data(c))),
+			     err);
+}
+
 int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 {
 	int r = t->n_checks && !t->until_command ? gn_record_unrelated_faults(db, t, err) : 0;
@@ -125,6 +135,8 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
 		if (!r && (gn_check_is_bound(c) || j.outcome == GN_CHECK_UNJUDGED))
 			r = gn_db_execute(db, "REPLACE INTO grade VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
 					  gn_check_row(t, i, j.why, values), err);
+		if (!r && gn_check_is_bound(c))
+			r = record_claim(db, i, c, err);
 	}
 	return r;
 }

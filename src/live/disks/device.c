@@ -210,6 +210,7 @@ static int flush(struct server *s)
 	}
 	s->continues_sync = !s->continues_sync;
 	(s->d->state->loses ? lose_power : empty_cache)(s);
+	gn_sync_log_add(&s->d->state->flushes, "", s->in.io.fh != s->handle);
 	return s->in.io.fh == s->handle ? 0 : -EIO;
 }
 

@@ -19,6 +19,7 @@ struct gn_device_state {
 	_Atomic uint64_t lost;	    /* bytes of files that the power losses have dropped */
 	_Atomic gn_time written_at; /* when the last bytes of files arrived */
 	_Atomic int error;	    /* the errno of a failed access to the image, or 0 */
+	struct gn_sync_log flushes;
 };
 
 struct gn_device {

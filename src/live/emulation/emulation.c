@@ -242,6 +242,9 @@ int gn_emulation_poll_machine(struct emulation *e, struct gn_err *err)
 	gn_services_record(e->services, e->store);
 	gn_fidelity_poll(&e->monitor);
 	gn_usage_poll(e->usage, next_fault, e->store);
+	if (!gn_store_has_backlog(e->store))
+		gn_clock_disk_store_syncs(e->clock_disk, e->start,
+					  GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault), e->store);
 	gn_clients_collect(e->clients, GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault));
 	return r;
 }

@@ -43,13 +43,15 @@ struct node {
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
 	bool has_drifted, has_stepped;
+	uint64_t syncs_read, syncs_left_out;
 };
 
 struct gn_clock_disk {
 	const struct gn_topology *t;
 	const struct gn_nodes *nodes;
 	const char *result;
-	int dir; /* GN_SETTINGS_IN_RESULT */
+	int dir;       /* GN_SETTINGS_IN_RESULT */
+	gn_time start; /* of the run, or 0 */
 	struct node of[];
 };
 
@@ -386,9 +388,58 @@ static void change_disk(struct gn_clock_disk *c, uint32_t node, const struct gn_
 	s->disk_changes++;
 }
 
-void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *log)
+/* Return NULL if nothing sees the syncs of @n. */
+static const struct gn_sync_log *sync_log_of(const struct node *n)
 {
+	if (n->device)
+		return &n->device->flushes;
+	return n->settings && n->settings->prepared & GN_PREPARED_DISK ? &n->settings->syncs : NULL;
+}
+
+/* @zero is the start of the run on CLOCK_REALTIME. The log is untrusted. */
+static void store_syncs(struct node *n, uint32_t node, gn_time zero, struct gn_store *store)
+{
+	const struct gn_sync_log *log = sync_log_of(n);
+	const uint64_t end = log->n,
+		       first = GN_MAX(n->syncs_read, end - GN_MIN(end, (uint64_t)GN_SYNC_LOG_SIZE));
+
+	if (log->ring[first % GN_SYNC_LOG_SIZE].t >= zero)
+		n->syncs_left_out += first - n->syncs_read;
+	for (n->syncs_read = first; n->syncs_read < end; n->syncs_read++) {
+		const struct gn_logged_sync *shared = &log->ring[n->syncs_read % GN_SYNC_LOG_SIZE];
+		const uint64_t number = shared->number;
+		struct gn_logged_sync s = *shared;
+
+		s.path[GN_SYNC_PATH_MAX] = '\0';
+		if (number < end && n->syncs_read + 1 == end) /* the last entry is still being written */
+			break;
+		if (number != n->syncs_read + 1 || number != shared->number)
+			n->syncs_left_out++;
+		else if (s.t >= zero)
+			gn_store_row(store, GN_TABLE_SYNC,
+				     GN_ROW(gn_id(node), gn_ns(s.t - zero), gn_text(*s.path ? s.path : NULL),
+					    gn_integer(s.failed)));
+	}
+}
+
+void gn_clock_disk_store_syncs(struct gn_clock_disk *c, gn_time start, gn_time until, struct gn_store *store)
+{
+	if (!c || !start)
+		return;
+	c->start = start;
+	for (uint32_t v = 0; v < c->t->n_nodes; v++)
+		if (sync_log_of(&c->of[v]) && gn_now() < until)
+			store_syncs(&c->of[v], v, gn_wall_now() - gn_now() + start, store);
+}
+
+void gn_clock_disk_end(struct gn_clock_disk *c, struct gn_no_effect_log *log)
+{
+	gn_clock_disk_store_syncs(c, c ? c->start : 0, GN_NEVER, log->store);
 	for (uint32_t v = 0; c && v < c->t->n_nodes; v++) {
+		if (c->start && sync_log_of(&c->of[v]))
+			gn_store_row(log->store, GN_TABLE_NODE_STAT,
+				     GN_ROW(gn_id(v), gn_text("syncs_left_out"),
+					    gn_integer((int64_t)c->of[v].syncs_left_out)));
 		for (size_t i = 0; i < c->of[v].n; i++)
 			if (c->of[v].faults[i].rule)
 				record_effect(c, v, &c->of[v].faults[i], log);

@@ -9,6 +9,7 @@
 
 struct gn_clock_disk;
 struct gn_no_effect_log;
+struct gn_store;
 
 /* Check what can be known before anything is built: the programs' executables and the kernel's features.
  * Return: 0, or a negative errno with the reason. */
@@ -33,8 +34,11 @@ int gn_clock_disk_check_action(const struct gn_clock_disk *c, const struct gn_ac
 int gn_clock_disk_act(struct gn_clock_disk *c, const struct gn_action *a, uint32_t i, int64_t t,
 		      struct gn_no_effect_log *log, struct gn_err *err);
 
-/* At the end of the run, record what the disk faults that are still active have done. */
-void gn_clock_disk_end(const struct gn_clock_disk *c, struct gn_no_effect_log *log);
+/* Store the syncs since the last call, for a run that began at @start. Stop at the time @until. */
+void gn_clock_disk_store_syncs(struct gn_clock_disk *c, gn_time start, gn_time until, struct gn_store *store);
+
+/* At the end of the run, record the last syncs, and what the disk faults that are still active have done. */
+void gn_clock_disk_end(struct gn_clock_disk *c, struct gn_no_effect_log *log);
 
 /* Return whether @node has synced a file after a failed sync of it, since the last call. */
 bool gn_clock_disk_take_repeated_sync(const struct gn_clock_disk *c, uint32_t node);

@@ -270,12 +270,12 @@ static struct gn_flow *admit(struct gn_flows *f, struct gn_flow key)
 	return flow ? flow : find(f, key, UINT32_MAX);
 }
 
-void gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p)
+struct gn_tcp_segment gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p)
 {
 	struct headers h = read_headers(f, p);
 
 	if (f->senders[p->node].forwards && h.src != p->node)
-		return;
+		return (struct gn_tcp_segment){ 0 };
 	h.src = p->node;
 	const struct gn_flow key = {
 		.src = h.src, .dst = h.dst, .protocol = h.protocol, .port = port_of(f, p, &h)
@@ -287,6 +287,11 @@ void gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p)
 	f->n_used += !flow->packets;
 	flow->packets += p->count;
 	flow->bytes += (uint64_t)p->count * p->size;
+	if (h.protocol != IPPROTO_TCP || h.is_fragment || h.dst == GN_NONE ||
+	    h.transport + sizeof(struct tcphdr) > p->header_size)
+		return (struct gn_tcp_segment){ 0 };
+	return (struct gn_tcp_segment){ p->header + h.transport, p->size - ETH_HLEN - h.transport, h.src,
+					h.dst, key.port };
 }
 
 uint32_t gn_flows_count(const struct gn_flows *f)

@@ -34,6 +34,13 @@ struct gn_sent_packet {
 	uint32_t count; /* the number of packets that this one stands for; at least 1 */
 };
 
+struct gn_tcp_segment {
+	const uint8_t *header; /* at least 20 bytes, within the packet's header */
+	uint32_t size;	       /* including the TCP header */
+	uint32_t src, dst;     /* node IDs */
+	uint16_t port;	       /* the server's */
+};
+
 struct gn_flows;
 
 /* Return an empty table that borrows @t. */
@@ -43,8 +50,9 @@ void gn_flows_free(struct gn_flows *f);
 /* Return the largest number of flows that the table of @t can hold. */
 uint32_t gn_flows_max(const struct gn_topology *t);
 
-/* Count a packet, unless its node merely forwards it, and learn the servers' ports from it. */
-void gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p);
+/* Count a packet, unless its node merely forwards it, and learn the servers' ports from it.
+ * Return: its TCP segment for another node; otherwise .header is NULL. */
+struct gn_tcp_segment gn_flows_add(struct gn_flows *f, const struct gn_sent_packet *p);
 
 /* Return the number of flows that have packets. */
 uint32_t gn_flows_count(const struct gn_flows *f);

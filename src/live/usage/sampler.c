@@ -291,8 +291,31 @@ static uint32_t header_ring_mark(struct gn_header_ring *r)
 	return stats.tp_drops;
 }
 
-static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h, const struct gn_topology *t,
-		       struct gn_flows *flows)
+/* Queue the event that a segment shows, if there is one. @sent is a time of CLOCK_REALTIME. */
+static void add_segment(struct gn_sampler_memory *m, const struct gn_tcp_segment *s, gn_time sent)
+{
+	static struct gn_tcp_events events;
+	const enum gn_tcp_event event = gn_tcp_events_add(&events, s, sent);
+
+	if (!event || !m->start)
+		return;
+	const int64_t t = (int64_t)(sent - gn_wall_now() + gn_now() - m->start);
+	const uint64_t n = m->connections_queued;
+	struct gn_connection_row *oldest = &m->connections[n % GN_CONNECTION_ROWS];
+
+	if (t < 0)
+		return;
+	if (n - m->connections_taken >= GN_CONNECTION_ROWS ||
+	    (oldest->event && (gn_dur)t < oldest->t + GN_SEC)) {
+		m->connections_left_out++;
+		return;
+	}
+	*oldest = (struct gn_connection_row){ (gn_dur)t, s->src, s->dst, s->port, (uint16_t)event };
+	m->connections_queued++;
+}
+
+static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h,
+		       const struct gn_sampler_options *o, struct gn_flows *flows)
 {
 	const struct sockaddr_ll *from = (const void *)((const uint8_t *)h + TPACKET_ALIGN(sizeof(*h)));
 	const uint32_t direction = gn_far_end_direction(r->ends, r->netns, (uint32_t)from->sll_ifindex);
@@ -304,16 +327,20 @@ static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h, c
 		r->estimated += count;
 	if (h->tp_len >= LARGE_BYTES && (r->large[direction] += count) >= BULK_FRAMES && count == 1)
 		begin_sampling(r, direction);
-	gn_flows_add(flows, &(struct gn_sent_packet){ .node = gn_sender_of(t, direction),
-						      .ethertype = ntohs(from->sll_protocol),
-						      .size = h->tp_len + ETH_HLEN,
-						      .header = (const uint8_t *)h + h->tp_net,
-						      .header_size = h->tp_snaplen,
-						      .count = count });
+	const struct gn_tcp_segment segment =
+		gn_flows_add(flows, &(struct gn_sent_packet){ .node = gn_sender_of(o->t, direction),
+							      .ethertype = ntohs(from->sll_protocol),
+							      .size = h->tp_len + ETH_HLEN,
+							      .header = (const uint8_t *)h + h->tp_net,
+							      .header_size = h->tp_snaplen,
+							      .count = count });
+
+	if (segment.header)
+		add_segment(o->memory, &segment, h->tp_sec * GN_SEC + h->tp_nsec);
 }
 
 /* Add the readable packets to @flows, but at most one block, and only while r->read is below @until. */
-static void header_ring_read(struct gn_header_ring *r, uint64_t until, const struct gn_topology *t,
+static void header_ring_read(struct gn_header_ring *r, uint64_t until, const struct gn_sampler_options *o,
 			     struct gn_flows *flows)
 {
 	uint8_t *start = r->blocks + (size_t)r->block * BLOCK_BYTES;
@@ -329,7 +356,7 @@ static void header_ring_read(struct gn_header_ring *r, uint64_t until, const str
 
 		if (r->read >= until)
 			return;
-		add_packet(r, h, t, flows);
+		add_packet(r, h, o, flows);
 		r->offset += h->tp_next_offset;
 	}
 	__atomic_store_n(&block->block_status, TP_STATUS_KERNEL, __ATOMIC_RELEASE);
@@ -448,7 +475,7 @@ static void read_packets(struct sampler *s, gn_time until)
 	if (fds[0].revents && read(fds[0].fd, &call, 1) <= 0)
 		_exit(EXIT_FAILURE);
 	for (struct gn_header_ring *r = s->rings; r < s->rings + s->n_rings; r++) {
-		header_ring_read(r, s->at_mark ? r->marked : UINT64_MAX, s->t, s->flows);
+		header_ring_read(r, s->at_mark ? r->marked : UINT64_MAX, s->o, s->flows);
 		reached &= !is_before_mark(r);
 	}
 	if (s->at_mark && reached)

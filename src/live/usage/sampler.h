@@ -13,7 +13,7 @@
 
 #include "live/net/far_ends.h"
 #include "live/node/shared.h"
-#include "live/usage/flows.h"
+#include "live/usage/tcp_events.h"
 
 enum gn_sampler_stage {
 	GN_SAMPLER_READY = 1, /* it sees all packets from now on */
@@ -34,6 +34,14 @@ struct gn_usage_row {
 	};
 };
 
+struct gn_connection_row {
+	gn_dur t;
+	uint32_t src, dst;
+	uint16_t port, event; /* enum gn_tcp_event */
+};
+
+enum { GN_CONNECTION_ROWS = 1024 }; /* the size of their ring buffer, and their limit per second */
+
 /* The processes that run in a node at present, or 0. */
 struct gn_node_pids {
 	_Atomic pid_t gossip, supervisor;
@@ -43,12 +51,15 @@ struct gn_sampler_memory {
 	/* Written by the main process. The times are CLOCK_MONOTONIC, and 0 until they are known. */
 	_Atomic uint64_t start, end, next_fault;
 	_Atomic uint64_t tail; /* rows taken */
+	_Atomic uint64_t connections_taken;
 
 	/* Written by the sampler. */
 	_Atomic uint64_t head;		    /* rows queued */
 	gn_dur longest_interval;	    /* that it chose for resources */
 	uint64_t missed, merged, estimated; /* packets */
 	struct gn_err resource_warning, traffic_warning;
+	_Atomic uint64_t connections_queued, connections_left_out;
+	struct gn_connection_row connections[GN_CONNECTION_ROWS];
 	struct gn_usage_row rows[]; /* a ring buffer */
 };
 

@@ -177,6 +177,11 @@ static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, 
 				    gn_integer((int64_t)row->interval)));
 }
 
+static bool must_pause(gn_time until, struct gn_store *store)
+{
+	return until != GN_NEVER && (gn_now() >= until || gn_store_has_backlog(store));
+}
+
 /* With @until set to GN_NEVER, store all queued rows. */
 static void store_rows(struct gn_usage *u, gn_time until, struct gn_store *store)
 {
@@ -185,11 +190,23 @@ static void store_rows(struct gn_usage *u, gn_time until, struct gn_store *store
 	uint64_t tail = u->memory->tail;
 
 	for (; tail != head && head - tail <= capacity; tail++) {
-		if (until != GN_NEVER && tail % 16 == 0 && (gn_now() >= until || gn_store_has_backlog(store)))
+		if (tail % 16 == 0 && must_pause(until, store))
 			break;
 		store_row(u, &u->memory->rows[tail % capacity], store);
 	}
 	u->memory->tail = tail;
+	for (uint32_t i = 0;
+	     i < GN_CONNECTION_ROWS && u->memory->connections_taken < u->memory->connections_queued; i++) {
+		const struct gn_connection_row c =
+			u->memory->connections[u->memory->connections_taken % GN_CONNECTION_ROWS];
+
+		if (must_pause(until, store))
+			break;
+		gn_store_row(store, GN_TABLE_CONNECTION,
+			     GN_ROW(gn_ns(c.t), gn_id(c.src), gn_id(c.dst), gn_integer(c.port),
+				    gn_text(gn_tcp_event_names[c.event % GN_TCP_EVENTS])));
+		u->memory->connections_taken++;
+	}
 }
 
 void gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store)
@@ -263,6 +280,7 @@ void gn_usage_write(struct gn_usage *u, struct gn_store *store)
 		{ "traffic_missed_packets", m->missed },
 		{ "traffic_estimated_packets", m->estimated },
 		{ "traffic_merged_packets", m->merged },
+		{ "connections_left_out", m->connections_left_out },
 	};
 
 	store_rows(u, GN_NEVER, store);

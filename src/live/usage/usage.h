@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Records the resources and the traffic of the nodes in the tables `resource` and `traffic`. A separate
- * process (sampler.h) does the measuring, so that it cannot delay a fault. If it cannot measure something,
- * the result says so and the run continues.
+ * Records the resources and the traffic of the nodes in the tables `resource`, `traffic` and `connection`. A
+ * separate process (sampler.h) does the measuring, so that it cannot delay a fault. If it cannot measure
+ * something, the result says so and the run continues.
  *
  * All functions accept a NULL recorder, which is that of a topology that records nothing.
  */

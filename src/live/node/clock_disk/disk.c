@@ -301,6 +301,19 @@ static void forget(struct request *q)
 	release(l);
 }
 
+/* sync_file_range() makes nothing durable. The recorder logs synchronous writes. */
+static void log_sync(const struct request *q, const struct gn_call *c)
+{
+	const int call = c->type ? c->type->number : -1;
+	struct gn_sync_log *log = &q->listener->log.settings->syncs;
+	struct gn_disk_file f;
+
+	if (call == SYS_sync || call == SYS_syncfs || call == SYS_msync)
+		gn_sync_log_add(log, "", q->error);
+	else if ((call == SYS_fsync || call == SYS_fdatasync) && gn_call_file(c, c->type->fd, &f) > 0)
+		gn_sync_log_add(log, f.path, q->error);
+}
+
 static void answer(struct request *q)
 {
 	const struct gn_undo_log *log = &q->listener->log;
@@ -319,6 +332,8 @@ static void answer(struct request *q)
 		gn_clock_disk_report(log->settings, &why);
 	else if (r < 0)
 		report_process(q, r);
+	for (uint64_t i = 0; gn_call_next_operation(&q->call, &i, &c);)
+		log_sync(q, &c);
 	gn_seccomp_reply(q->listener->descriptor.fd, q->call.n.id, q->error);
 	forget(q);
 }

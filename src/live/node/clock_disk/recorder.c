@@ -244,6 +244,7 @@ static int record_write(const struct recording *g, const struct gn_disk_file *f,
 		e.r.offset = GN_MIN(offset, GN_UNDO_ENDLESS);
 		e.r.length = is_vague ? GN_UNDO_ENDLESS : (uint64_t)length;
 		e.r.uses_position = !has_offset;
+		gn_sync_log_add(&g->log->settings->syncs, f->path, false);
 		return record_data(g, &e, link);
 	}
 	/* The pipe of a splice may still be empty. */

@@ -8,6 +8,7 @@
 
 #include <stdatomic.h>
 
+#include "live/node/clock_disk/sync_log.h"
 #include "topo/disk_access.h"
 #include "util/time.h"
 
@@ -96,6 +97,7 @@ struct gn_clock_disk_settings {
 	_Atomic uint32_t n_shadows;
 	_Atomic gn_time next_write_back;
 	struct gn_shadow shadows[GN_SHADOWS_MAX];
+	struct gn_sync_log syncs;
 };
 
 static inline uint64_t gn_inode_bit(uint64_t inode)
