@@ -37,7 +37,7 @@ MAIN_NET_TESTS := $(wildcard $(patsubst %,tests/net/%.sh,network run seeds overl
 # named.
 TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-effects node-differences start-order) \
 	$(patsubst %,tests/net/%.sh,abandoned-cgroups change clear container-files container-runtime crashes dhcp \
-		faults-hold gaps informed interrupt lifecycle machine-etc networks ports power-loss read-back restarts \
+		explain faults-hold gaps informed interrupt lifecycle machine-etc networks ports power-loss read-back restarts \
 		rootless selectors separation states uplinks verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)

@@ -29,6 +29,8 @@ struct gn_options {
 	bool miminet;					       /* --miminet */
 	const char *history, *initial;			       /* --history, --initial; NULL if absent */
 	const char *at, *of;				       /* --at, --of; NULL if absent */
+	const char *from, *until, *baseline;		       /* --from, --until, --baseline */
+	bool all;					       /* --all */
 	bool cdf, coverage;				       /* --cdf, --coverage */
 	bool members, timeline;				       /* --members, --timeline */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
@@ -123,6 +125,8 @@ struct gn_command_row {
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
 	ROW(plot, RESULT, "plot", "RUN", "plot the spread of events, or the timeline of a service", "output cdf coverage members timeline", 1, 1) \
 	ROW(report, RESULT, "report", "RUN|STUDY", "write the HTML report of a run or a study", "output", 1, 1) \
+	ROW(explain, RESULT, "explain", "RUN", "show what happened around a failed check, in the order of time", \
+	    "from until all baseline", 1, 1) \
 	ROW(members, RESULT, "members", "RUN", "show which members each node considered alive or dead", \
 	    "at of", 1, 1) \
 	ROW(compare, RESULT, "compare", "RUN_A RUN_B", "test whether two results differ significantly, and plot both", \

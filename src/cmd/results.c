@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The commands that show running networks and results: `gossipnet ls`, `plot`, `report`, `export`, `judge`,
- * `members`, `fidelity`, `view`, `top` and `compare`.
+ * `explain`, `members`, `fidelity`, `view`, `top` and `compare`.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,6 +11,7 @@
 #include "config/units.h"
 #include "history/files/jepsen.h"
 #include "live/control/running.h"
+#include "report/explain.h"
 #include "report/export/export.h"
 #include "report/html_template.h"
 #include "report/numbers.h"
@@ -321,6 +322,36 @@ int cmd_members(const struct gn_options *o, int argc GN_UNUSED, char **argv, str
 	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", dir);
 
 	return gn_members_print(db, &options, stdout, err);
+}
+
+/* `gossipnet explain`: show what happened around the witness of a failure. */
+
+static int parse_time(const char *option, const char *text, struct gn_value *ret, struct gn_err *err)
+{
+	gn_time t = GN_NEVER;
+	const char *unit;
+
+	if (text && (gn_unit_parse(GN_QUANTITY_DURATION, text, &t, &unit) != GN_UNIT_OK || t > INT64_MAX))
+		return gn_fail(err, -EINVAL, "--%s %s: expected a time such as 10s", option, text);
+	*ret = gn_ns(t);
+	return 0;
+}
+
+int cmd_explain(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *dir = NULL, *baseline = NULL;
+	struct gn_explain_options options = { .verbose = o->verbosity > 0, .all = o->all };
+	int r = parse_time("from", o->from, &options.from, err);
+
+	r = r ?: parse_time("until", o->until, &options.until, err);
+	if (!r && o->until && options.from.integer > options.until.integer)
+		return gn_fail(err, -EINVAL, "--from %s is later than --until %s", o->from, o->until);
+	r = r ?: gn_result_dir_find(argv[1], &dir, err);
+	if (!r && o->baseline)
+		r = gn_result_dir_find(o->baseline, &baseline, err);
+	options.directory = dir;
+	options.baseline = baseline;
+	return r ?: gn_explanation_save(&options, "-", err);
 }
 
 /* `gossipnet fidelity`: show how accurately a run emulated its topology. */

@@ -190,15 +190,15 @@ static void add_fact(void *j, const char *sentence)
 }
 
 /* Write the verdict with its reason if it is suspect or invalid. */
-static void doubt(sqlite3 *db, struct gn_json *j)
+static void doubt(sqlite3 *db, bool has_proof, struct gn_json *j)
 {
+	const char *invalid = has_proof ? "The measured times are invalid" : "Invalid, do not trust this run";
 	char text[16], reason[1024];
 
 	if (!gn_run_meta(db, "verdict", text, sizeof(text)) || !strcmp(text, "valid"))
 		return;
 	gn_run_meta(db, "verdict_reason", reason, sizeof(reason));
-	add_sentence(j, gn_format("%s: %s",
-				  !strcmp(text, "invalid") ? "Invalid, do not trust this run" : "Suspect",
+	add_sentence(j, gn_format("%s: %s", !strcmp(text, "invalid") ? invalid : "Suspect",
 				  *reason ? reason : "no reason given"));
 }
 
@@ -402,14 +402,14 @@ static void grades(sqlite3 *db, struct gn_json *j)
 		add_sentence(j, gn_format("%s.", gn_grades_total(&g, total)));
 }
 
-int gn_headline_write(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err)
+int gn_headline_write(sqlite3 *db, bool live, bool has_proof, struct gn_json *j, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *commands = gn_commands_total(db);
 	const bool is_service = gn_run_has_service(db);
 	char ended_by[16];
 
 	gn_json_open(j, "headline", '[');
-	doubt(db, j);
+	doubt(db, has_proof, j);
 	/* Like the verdict, an early stop qualifies everything else. */
 	const bool stopped = is_service && !live && gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by)) &&
 			     (!strcmp(ended_by, "killed") || !strcmp(ended_by, "interrupt"));

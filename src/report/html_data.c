@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "config/verbs.h"
+#include "report/explain.h"
 #include "report/headline.h"
 #include "report/html_timeline.h"
 #include "report/json.h"
@@ -387,7 +388,9 @@ static int write_analysis(struct data *d, struct gn_err *err)
 	if (r)
 		unknown = gn_format("The configured link delays are unknown: %s.", history_err.text);
 	gn_html_write_link_history(&history, &d->j);
-	r = gn_headline_write(d->db, d->o->live, &d->j, err);
+	r = d->o->live ? 0 : gn_explanation_write(d->db, d->o->directory, &d->j, err);
+	if (!r)
+		r = gn_headline_write(d->db, d->o->live, gn_explanation_is_proof(d->db), &d->j, err);
 	if (!r)
 		r = gn_html_write_service(d->db, d->o->live, &d->j, err);
 	if (!r)

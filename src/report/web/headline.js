@@ -44,6 +44,15 @@ const shaperNote = ({ shaper, where, shaper_reason: reason }) =>
 	`Shaper: ${shaper === "user" ? "userspace" : "netem"}. Kernel: ${where === "guest" ? "guest" : "host"}.` +
 	(reason ? ` Reason: ${sanitize(reason)}.` : "");
 
+/**
+ * The failure that opens a report. If timing cannot explain it, the verdict is a note instead of a banner.
+ * @param {import("./model.js").Row} finding @param {HTMLElement | false} banner @param {string} verdict
+ */
+const lead = ({ text, timing, repeats, proof }, banner, verdict) => h("div", { id: "finding" },
+	h("p", { class: "verdict invalid" }, text), h("p", {}, timing),
+	repeats && h("p", {}, `Reproducibility: ${repeats}.`),
+	banner && proof ? h("p", { class: "note" }, sentence(verdict)) : banner);
+
 /** @param {import("./model.js").Run} run */
 export const headline = run => {
 	const element = h("header", { id: "headline" });
@@ -52,17 +61,19 @@ export const headline = run => {
 		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost, alarms = 0 } = run.data;
 		const how = meta.backend === "sim" ? "simulated" : "measured";
 		const doubted = meta.verdict === "suspect" || meta.verdict === "invalid";
+		const [finding] = run.data.finding, banner = doubted && doubt(sentences[0], meta.verdict === "invalid");
 
 		document.title = `${sanitize(meta.name)} – gossipnet`;
 		put(element,
-			doubted && doubt(sentences[0], meta.verdict === "invalid"),
+			!finding && banner,
 			h("p", { class: "kind" }, live ? h("span", { class: "live" }, "live") : how,
 				meta.protocol !== "none" && meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, userText(meta.name)),
-			...sentences.slice(doubted ? 1 : 0).map((s, i) =>
-				h("p", { class: i ? `figure${i < alarms ? " error" : ""}` : leadClasses(run.data, doubted) },
-					sentence(s))),
+			finding && lead(finding, banner, sentences[0]),
+			...sentences.slice(doubted ? 1 : 0).map((s, i) => !(finding && s.startsWith(finding.text)) && h("p", {
+				class: i || finding ? `figure${i < alarms ? " error" : ""}` : leadClasses(run.data, doubted),
+			}, sentence(s))),
 			meta.shaper && h("p", { class: "note", id: "shaper" }, shaperNote(meta)),
 			lost && h("p", { class: "error", role: "alert" }, `Updates have stopped: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));

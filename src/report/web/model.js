@@ -30,7 +30,7 @@ const TABLES = /** @type {const} */ ([...GROWING, "node", "link", "parameter", "
 	"detection", "false_alarm", "fidelity", "node_stat", "link_stat", "command", "fault", "client", "outage", "impact",
 	"candidate", "agreement", "leadership", "durability", "lost_write", "output_total", "delay", "link_down",
 	"container", "message_kind", "message_node", "machine", "machine_stat", "tunnel", "verb",
-	"consistency", "anomaly", "witness", "staleness", "mark"]);
+	"consistency", "anomaly", "witness", "staleness", "mark", "finding", "course", "course_note"]);
 
 /** @param {any} part */
 const isTable = part => part && Array.isArray(part.columns) && Array.isArray(part.rows);

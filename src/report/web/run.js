@@ -4,6 +4,7 @@
 import { actions, nodeActions } from "./controls.js";
 import { beliefs } from "./beliefs.js";
 import { commands } from "./commands.js";
+import { course } from "./course.js";
 import { coverage } from "./coverage.js";
 import { details } from "./details.js";
 import { headline } from "./headline.js";
@@ -30,7 +31,7 @@ export const runPage = data => {
 	const streams = run.usesStreams() ? [arrivals(run), bandwidth(run)] : [];
 	const gossip = [commands(run), ...streams, paths(run), coverage(run), beliefs(run)];
 
-	return [headline(run), actions(run), service(run),
+	return [headline(run), actions(run), course(run), service(run),
 		...run.isService() ? [timeline(run), ...gossip] : [...gossip, timeline(run)],
 		map(run, node.open), traffic(run), packets(run), nodes(run, node.open), links(run), machines(run),
 		topology(run), node.element];

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+/* Reduces each line of output to its kind: a hash of what remains without numbers, times, IDs, addresses and
+ * node names. */
+#include <ctype.h>
+#include <string.h>
+
+#include "report/explain/steps.h"
+
+#define HASH_START UINT64_C(0xcbf29ce484222325)
+#define CALENDAR   "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
+enum { ID_LENGTH = 8 }; /* a word of this many hexadecimal letters is an ID */
+
+struct names {
+	uint64_t *hashes; /* sorted */
+	size_t n, cap;
+};
+
+/* FNV-1a. */
+static uint64_t hash(uint64_t h, const char *text, size_t n)
+{
+	while (n--)
+		h = (h ^ (unsigned char)*text++) * UINT64_C(0x100000001b3);
+	return h;
+}
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(uint64_t));
+}
+
+static bool is_in_word(char c)
+{
+	return isalnum((unsigned char)c) || c & 0x80;
+}
+
+static bool is_variable(const struct names *names, const char *word, size_t n)
+{
+	const uint64_t h = hash(HASH_START, word, n);
+
+	for (size_t i = 0; i < n; i++)
+		if (isdigit((unsigned char)word[i]))
+			return true;
+	return (n == 3 && memmem(CALENDAR, strlen(CALENDAR), word, n)) ||
+	       (n >= ID_LENGTH && strspn(word, "abcdefABCDEF") == n) ||
+	       (names->n && bsearch(&h, names->hashes, names->n, sizeof(h), compare_hashes));
+}
+
+/* A word may have inner hyphens, like a UUID, and a sign, like "-sdown" in the log of Redis. Other
+ * punctuation and the escape sequences of colors do not count. */
+static int64_t kind_of(const struct names *names, const char *line)
+{
+	uint64_t h = HASH_START;
+
+	for (size_t n; *line; line += n ?: 1) {
+		for (n = 0;
+		     is_in_word(line[n]) || (line[n] && strchr("+-", line[n]) && is_in_word(line[n + 1]));)
+			n++;
+		if (n && !is_variable(names, line, n))
+			h = hash(hash(h, line, n), " ", 1);
+		if (!strncmp(line, "\033[", 2)) {
+			n = 2 + strspn(line + 2, "0123456789;");
+			n += line[n] == 'm';
+		}
+	}
+	return (int64_t)h;
+}
+
+/* Execute @sql in @db with the row ID and the kind of each line of @run. */
+static int classify(sqlite3 *run, sqlite3 *db, const char *sql, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *insert = NULL;
+	struct names names = { 0 };
+	int r = gn_run_query(db, sql, &insert, err);
+
+	GN_EACH_ROW (q, run, "SELECT name FROM node WHERE EXISTS (SELECT 1 FROM output)", GN_NO_ARGS, r, err)
+		*GN_APPEND(names.hashes, names.n, names.cap) =
+			hash(HASH_START, gn_db_string(q, 0), strlen(gn_db_string(q, 0)));
+	if (names.n)
+		qsort(names.hashes, names.n, sizeof(*names.hashes), compare_hashes);
+	GN_EACH_ROW (q, run, "SELECT rowid, line FROM output", GN_NO_ARGS, r, err) {
+		const int64_t kind = kind_of(&names, gn_db_string(q, 1));
+
+		r = gn_db_insert(insert, GN_ROW(gn_integer(sqlite3_column_int64(q, 0)), gn_integer(kind)),
+				 err);
+	}
+	free(names.hashes);
+	return r;
+}
+
+int gn_explain_classify_lines(sqlite3 *db, sqlite3 *baseline, struct gn_err *err)
+{
+	static const char tables[] =
+		"DROP TABLE IF EXISTS temp.line_kind; CREATE TEMP TABLE line_kind(id INTEGER PRIMARY KEY, kind);"
+		"DROP TABLE IF EXISTS temp.usual_kind; CREATE TEMP TABLE usual_kind(kind INTEGER PRIMARY KEY)";
+	const int r =
+		gn_db_script(db, tables, err) ?: classify(db, db, "INSERT INTO line_kind VALUES(?, ?)", err);
+
+	return r || !baseline ? r
+			      : classify(baseline, db, "INSERT OR IGNORE INTO usual_kind VALUES(?2)", err);
+}
