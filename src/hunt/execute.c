@@ -166,6 +166,7 @@ static struct execution execution_begin(struct gn_hunter *h, struct gn_hunter_ru
 
 		e.attempts[i] = c->attempt;
 		e.all[i] = trial_of(h, c);
+		e.all[i].captures = runs->captures && h->pool;
 		e.all[i].keep = runs->keeps ? gn_hunter_result_dir(h, c) : NULL;
 		runs->outcomes[i] = (struct gn_trial_outcome){ .status = GN_TRIAL_INVALID };
 	}

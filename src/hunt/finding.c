@@ -164,10 +164,27 @@ static int repeat(struct investigation *v, const struct gn_candidate *c, uint32_
 		repeats[i].attempt = attempt + i;
 	}
 	runs.candidates = repeats;
+	runs.captures = runs.keeps;
 	const int r = gn_hunter_execute(v->h, &runs, err);
 
 	*ret = count(v, &runs, 0, runs.n, NULL);
 	return r;
+}
+
+/* @runs are repeats of @c from the attempt @first on. The finding shows the one with the outcome @chosen from
+ * now on, unless that is NULL. The results of the others are removed. */
+static void choose_result(struct investigation *v, struct gn_candidate c, uint32_t first,
+			  const struct gn_hunter_runs *runs, const struct gn_trial_outcome *chosen)
+{
+	for (uint32_t i = 0; i < runs->n; i++) {
+		c.attempt = first + i;
+		if (chosen == &runs->outcomes[i]) {
+			v->shown.shrunk = c;
+			v->shown.outcome = *chosen;
+		} else if (c.attempt != v->shown.shrunk.attempt) {
+			gn_hunter_remove_result(v->h, &c);
+		}
+	}
 }
 
 /* ---- shrinking ---- */
@@ -292,18 +309,21 @@ static int rule_out_load(struct investigation *v, struct tally loaded, struct gn
 	return r;
 }
 
-/* Find out whether a live failure recurs always, sometimes or not at all. */
+/* Find out whether a live failure recurs always, sometimes or not at all. Long runs may leave no time for the
+ * final repeats, so these already have a capture. */
 static int measure_recurrence(struct investigation *v, struct gn_err *err)
 {
 	const struct gn_hunter *h = v->h;
 	struct gn_trial_outcome outcomes[LIVE_REPEATS];
-	struct gn_hunter_runs runs = { .outcomes = outcomes, .n = RECURRENCES };
+	struct gn_hunter_runs runs = { .outcomes = outcomes, .n = RECURRENCES, .keeps = h->o->space->hold };
 	struct tally t;
 	int r = repeat(v, &v->f->shrunk, TEST_ATTEMPT, runs, &t, err);
 
 	runs.n = LIVE_REPEATS;
 	if (!r && !t.failures)
 		r = repeat(v, &v->f->shrunk, TEST_ATTEMPT, runs, &t, err);
+	if (runs.keeps)
+		choose_result(v, v->f->shrunk, TEST_ATTEMPT, &runs, t.failure);
 	v->shrinker.is_flaky = t.failures < t.valid;
 	v->f->is_unconfirmed = !t.failures;
 	v->f->repeats = t.valid;
@@ -351,16 +371,11 @@ static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least,
 		f->repeats = t.valid;
 		f->failures = t.failures;
 	}
-	for (uint32_t i = 0; i < runs.n; i++) {
-		c.attempt = first + i;
-		if (t.failures >= least && t.failure == &outcomes[i]) {
-			v->shown.shrunk = c;
-			v->shown.outcome = f->outcome = *t.failure;
-		} else if (!r && (c.attempt != v->shown.shrunk.attempt ||
-				  !gn_faults_equal(&c.faults, &v->shown.shrunk.faults))) {
-			gn_hunter_remove_result(v->h, &c);
-		}
-	}
+	const struct gn_trial_outcome *chosen = t.failures >= least ? t.failure : NULL;
+
+	if (chosen)
+		f->outcome = *chosen;
+	choose_result(v, c, first, &runs, chosen);
 	return r;
 }
 

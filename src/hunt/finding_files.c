@@ -6,6 +6,7 @@
 
 #include "hunt/hunter.h"
 #include "hunt/output.h"
+#include "report/explain.h"
 #include "report/html_template.h"
 #include "store/tree.h"
 #include "util/log.h"
@@ -85,12 +86,15 @@ void gn_hunter_keep_result(const struct gn_hunter *h, struct gn_finding *f)
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", h->o->dir, f->name);
 	GN_CLEANUP(gn_free_p) char *baseline = gn_format("%s/baseline", dir);
 	GN_CLEANUP(gn_free_p) char *report = gn_format("%s/report.html", dir);
+	GN_CLEANUP(gn_free_p) char *course = gn_format("%s/explanation.txt", dir);
 	const bool has_baseline = f->shrunk.faults.n && h->baseline && !access(h->baseline, F_OK);
 	struct gn_err why;
 
 	if (!access(result, F_OK) &&
 	    (copy_result(result, dir, &why) || (has_baseline && copy_result(h->baseline, baseline, &why)) ||
-	     gn_finding_describe(h->o, f, &why) || gn_html_report_save(dir, report, &why)))
+	     gn_finding_describe(h->o, f, &why) || gn_html_report_save(dir, report, &why) ||
+	     (h->live &&
+	      gn_explanation_save(&(struct gn_explain_options){ .directory = dir }, course, &why))))
 		gn_log(GN_LOG_WARNING, "cannot write the report of %s: %s", f->name, why.text);
 	f->has_report = !access(report, F_OK);
 }

@@ -81,6 +81,7 @@ struct gn_hunter_runs {
 	uint32_t n;
 	bool is_search; /* simulations are sent to other machines only for the search */
 	bool keeps;	/* each notable run leaves its result in gn_hunter_result_dir() */
+	bool captures;	/* as in struct gn_trial */
 	bool is_alone;	/* each run waits until no other one is in progress */
 	/* If not NULL, a run is executed only while this returns true. @is_done marks the runs with outcomes.
 	 */

@@ -18,9 +18,11 @@
 #define IDLE_MIN 0.3
 /* Beside other load, no CPU is ever idle. Trials then start while they use less than this fraction. */
 #define OWN_MAX 0.3
+/* The trials overload the machine if they use most of its CPU time, and less than this fraction is idle. */
+#define OVERLOAD_IDLE 0.05
 /* The weight of the latest sample in the moving average of the idle time. */
 #define SMOOTHING 0.2
-enum { FIRST_LIMIT_PER_CPU = 4, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
+enum { FIRST_LIMIT_PER_CPU = 4, OVERLOAD_SECONDS = 5, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
 
 struct job {
 	struct gn_trial trial; /* owns .faults, and has no .keep */
@@ -53,6 +55,7 @@ struct gn_live_pool {
 	gn_time sampled;
 	struct gn_cpu_load own_load; /* of the trials */
 	struct gn_cpu_stats own;     /* its latest sample */
+	uint32_t overloaded;	     /* for this many of those samples in a row */
 	double idle;		     /* moving average */
 	uint32_t starts;	     /* the trials that may start before the next sample */
 	uint64_t memory, disk;	     /* the bytes that were available when the pool was last empty */
@@ -74,19 +77,22 @@ static bool has_space(struct gn_live_pool *p)
 	return disk >= p->disk / 2 && memory + GN_MIN(p->memory, gn_cgroups_own_memory()) / 2 >= p->memory;
 }
 
-/* Return how many trials may start on a busy machine. Their CPU time is costly to read, so that is done only
- * once a second. */
-static uint32_t starts_beside_load(struct gn_live_pool *p)
+/* Return the fraction of the CPU time that the trials have used in the last second. It is costly to read, so
+ * it is NAN except once a second. */
+static double sample_own_load(struct gn_live_pool *p)
 {
-	if (p->n < p->o->cores || gn_now() - p->own_load.last.elapsed < GN_SEC)
-		return p->n < p->o->cores;
 	const struct gn_cpu_stats before = p->own;
 
+	if (gn_now() - p->own_load.last.elapsed < GN_SEC)
+		return NAN;
 	p->own = gn_cpu_load_end(&p->own_load);
 	const gn_dur elapsed = p->own.elapsed - before.elapsed;
 
-	return p->own.has_own && elapsed < 2 * GN_SEC && p->own.throttled == before.throttled &&
-	       (double)(p->own.own_cpu - before.own_cpu) < OWN_MAX * (double)elapsed * p->own.cpus;
+	if (!p->own.has_own || elapsed > 2 * GN_SEC || p->own.own_cpu < before.own_cpu)
+		return NAN;
+	return p->own.throttled > before.throttled
+		       ? 1
+		       : (double)(p->own.own_cpu - before.own_cpu) / (double)elapsed / p->own.cpus;
 }
 
 static void set_limit(struct gn_live_pool *p, uint32_t limit)
@@ -105,13 +111,15 @@ static void sample(struct gn_live_pool *p)
 	p->sampled = gn_now();
 	p->idle += SMOOTHING * (idle - p->idle);
 	const double spare = GN_MIN(idle, p->idle) - IDLE_MIN;
+	const double own = spare > 0 ? NAN : sample_own_load(p);
+	const bool fits_another = own < OWN_MAX || spare * p->n > 1 - p->idle;
 
+	p->overloaded = p->idle > OVERLOAD_IDLE ? 0 : p->overloaded + (own > 2 * OWN_MAX);
 	p->starts = !has_space(p) ? 0
 		    : spare > 0	  ? 1 + (uint32_t)(spare * s.cpus / 2)
-				  : starts_beside_load(p);
+				  : p->n < p->o->cores || own < OWN_MAX;
 	/* Long trials that mostly wait would raise the limit too slowly by ending. */
-	if (p->n == p->limit && p->starts && (spare <= 0 || spare > IDLE_MIN) &&
-	    p->sampled - p->changed >= (p->shrunk_at ? 5 : 1) * GN_SEC)
+	if (p->n == p->limit && fits_another && p->sampled - p->changed >= (p->shrunk_at ? 5 : 1) * GN_SEC)
 		set_limit(p, p->limit + 1);
 }
 
@@ -243,6 +251,20 @@ static int collect(struct gn_live_pool *p, struct job *j, struct gn_err *err)
 	return r;
 }
 
+/* An overload would make all trials invalid, which long ones show only minutes later. End the youngest one
+ * instead. It has no outcome, so the hunt offers it again. */
+static void shed_load(struct gn_live_pool *p)
+{
+	struct job *youngest = p->jobs;
+
+	for (struct job *j = p->jobs; j < p->jobs + p->n; j++)
+		if (j->number > youngest->number)
+			youngest = j;
+	end_job(p, youngest);
+	set_limit(p, p->n);
+	p->overloaded = 0;
+}
+
 int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err)
 {
 	struct pollfd sockets[GN_HUNT_PARALLEL_MAX] = { { 0 } };
@@ -256,6 +278,8 @@ int gn_live_pool_wait(struct gn_live_pool *p, struct gn_err *err)
 			r = collect(p, &p->jobs[i], err);
 	if (gn_now() - p->sampled >= GN_STUDY_PROGRESS)
 		sample(p);
+	if (p->overloaded >= OVERLOAD_SECONDS && p->n > p->o->cores)
+		shed_load(p);
 	return r;
 }
 

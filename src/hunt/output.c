@@ -235,6 +235,14 @@ static void print_images(const char *dir, const char *name, FILE *out)
 
 static int write_readme(const void *context, FILE *out, struct gn_err *err GN_UNUSED)
 {
+	static const struct {
+		const char *title, *name;
+	} parts[] = {
+		{ "Output and files of the nodes", "nodes/" },
+		{ "Packets", "packets.pcapng" },
+		{ "A passing run without these faults", "baseline/" },
+		{ "Programs and files", "SHA256SUMS" },
+	};
 	const struct finding_file *file = context;
 	const struct gn_subject *s = file->o->subject;
 	const struct gn_finding *f = file->f;
@@ -246,10 +254,16 @@ static int write_readme(const void *context, FILE *out, struct gn_err *err GN_UN
 	print_reason(s, f, "Found", out);
 	fputs("Repeats: ", out);
 	print_reproduction(s, f, out);
-	fprintf(out,
-		"\nReplay: gossipnet %s %s.yaml\nTimeline and witness: report.html\nVersion: gossipnet %s\n%s",
-		replay_command(file->o, f), f->name, gn_exact_version,
-		s->options.live ? "Programs and files: SHA256SUMS\n" : "");
+	fprintf(out, "\nReplay: gossipnet %s %s.yaml\nTimeline and witness: report.html%s\n",
+		replay_command(file->o, f), f->name, s->options.live ? ", or as text explanation.txt" : "");
+	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++) {
+		GN_CLEANUP(gn_free_p)
+		char *path = gn_format("%s/%s/%s", file->o->dir, f->name, parts[i].name);
+
+		if (!access(path, F_OK))
+			fprintf(out, "%s: %s\n", parts[i].title, parts[i].name);
+	}
+	fprintf(out, "Version: gossipnet %s\n", gn_exact_version);
 	print_images(file->o->dir, f->name, out);
 	fprintf(out,
 		"\nA replay on another machine also needs the files and directories that %s.yaml names by their\n"

@@ -241,13 +241,16 @@ uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt)
 			     strlen(trial->faults));
 }
 
+#define CAPTURE "capture: {packets: 250000, bytes: 160}\n" /* about 60 MB at most */
+
 char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial)
 {
 	const char *faults = trial->faults ? trial->faults : "";
 	char duration[GN_UNIT_TEXT];
 
-	return gn_format("%sseed: %" PRIu64 "\nduration: %s\n%s%s%s",
-			 trial->has_real_disks ? s->real_head : s->head, trial->seed,
+	return gn_format("%s%sseed: %" PRIu64 "\nduration: %s\n%s%s%s",
+			 trial->has_real_disks ? s->real_head : s->head,
+			 trial->captures && !s->topology->capture ? CAPTURE : "", trial->seed,
 			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration + trial->extension, duration),
 			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
 }

@@ -77,10 +77,11 @@ struct gn_trial {
 			   */
 	uint64_t decisive;   /* mask of properties about reads; a live run ends as soon as it breaks one */
 	bool has_real_disks; /* the trial uses gn_subject.real_head; only on this machine */
+	bool captures;	     /* packets, if possible; only on this machine */
 	gn_dur probe; /* if not 0, the trial only measures the pace, and waits this long for a failover */
 };
 
-/* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep. */
+/* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep and .captures. */
 uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt);
 
 /* Return the trial as an ordinary topology file, which the caller frees. */

@@ -567,6 +567,12 @@ int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const
 	*ret = (struct gn_trial_outcome){ .value = NAN };
 	const int r = live ? emulate(s, *trial, dir, ret, &why) : trial_simulate(s, trial, ret, &why);
 
+	if (!r && trial->captures && ret->status == GN_TRIAL_REFUSED) {
+		struct gn_trial plain = *trial;
+
+		plain.captures = false;
+		return gn_trial_run(s, &plain, scratch, ret, err);
+	}
 	if (live && !trial->keep)
 		gn_tree_remove(dir);
 	return r ? gn_fail(err, r, "%s", why.text) : 0;

@@ -91,6 +91,8 @@ has "it is repeated" "$out" '^it fails in 10 of 10 repeats: results/once/hunt/cr
 same "only one result is kept" "$(cd results/once/hunt && echo ./*/ ./*.yaml crash/report.html*)" \
 	"./baseline/ ./crash/ ./crash.yaml crash/report.html"
 has "it describes itself" "$(cat results/once/hunt/crash/README)" '^Replay: gossipnet run crash.yaml$'
+has "and explains the crash" "$(cat results/once/hunt/crash/explanation.txt)" '^\+ .* output +n +mkdir: '
+check "with a capture" test -s results/once/hunt/crash/packets.pcapng
 has "and identifies the programs" "$(cat results/once/hunt/crash/SHA256SUMS)" "^$(sha256sum "$(realpath /bin/sh)")$"
 as_user 0 gossipnet run results/once/hunt/crash/crash.yaml -q 2>/dev/null
 same "gossipnet run fails with that file" $? 1
