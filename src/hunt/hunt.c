@@ -11,7 +11,6 @@
 #include "store/gaps.h"
 #include "store/tree.h"
 #include "topo/clock_disk.h"
-#include "topo/hunt.h"
 #include "util/log.h"
 #include "util/printable.h"
 
@@ -186,78 +185,6 @@ static int count_run(struct gn_hunter *h, const struct gn_candidate *c, const st
 		       coverage->last_unusable.reasons);
 }
 
-/* ---- the probe ---- */
-
-/* How long the probe waits for a failover. The default timeouts of common systems are below a minute. */
-#define PROBE_LIMIT	  (120 * GN_SEC)
-#define HASTY_PROBE_LIMIT (40 * GN_SEC)
-
-static struct gn_candidate probe_with(const struct gn_hunter *h, gn_dur limit)
-{
-	const struct gn_topology *t = h->o->space->topology;
-
-	return (struct gn_candidate){ .seed = t->seed,
-				      .duration = t->duration,
-				      .probe = GN_MAX(limit, t->duration) };
-}
-
-/* A hunt that continues with another budget keeps its measurement, and so its runs. */
-static void plan_probe(struct gn_hunter *h)
-{
-	const struct gn_candidate hasty = probe_with(h, HASTY_PROBE_LIMIT),
-				  patient = probe_with(h, PROBE_LIMIT);
-	struct gn_hunt_probe *p = &h->result->probe;
-	struct gn_trial_outcome o;
-	const bool haste_sufficed =
-		gn_hunter_recall(h, &hasty, &o) && o.notes.pace.start && o.notes.pace.failover != GN_NEVER;
-
-	p->is_hasty = hasty.probe < patient.probe && !gn_hunter_recall(h, &patient, &o) &&
-		      (haste_sufficed || h->o->limits[GN_HUNT_TIME] < GN_PATIENT_BUDGET);
-	p->limit = p->is_hasty ? hasty.probe : patient.probe;
-	p->is_pending = true;
-}
-
-/* Pass the probe to @step, which is gn_hunter_prefetch() or gn_hunter_execute(). */
-static int run_probe(struct gn_hunter *h, typeof(gn_hunter_execute) step, struct gn_err *err)
-{
-	const struct gn_candidate c = probe_with(h, h->result->probe.limit);
-	struct gn_trial_outcome o;
-
-	return step(h, &(struct gn_hunter_runs){ &c, &o, 1, .is_search = true }, err);
-}
-
-/* Return whether the probe has an outcome that the search has yet to adopt. */
-static bool has_new_pace(struct gn_hunter *h, struct gn_trial_outcome *ret)
-{
-	const struct gn_candidate c = probe_with(h, h->result->probe.limit);
-
-	return h->result->probe.is_pending && gn_hunter_recall(h, &c, ret);
-}
-
-/* No run with the file's times starts after the probe has ended. A resumed hunt thus finds the same of these
- * runs in its journal, and adopts the pace at the same point. */
-static bool may_start(void *hunter, const bool *is_done GN_UNUSED, uint32_t run GN_UNUSED)
-{
-	return !has_new_pace(hunter, &(struct gn_trial_outcome){ 0 });
-}
-
-/* Until the pace is known, a cluster that has not recovered may merely be slow. Return the broken properties
- * of
- * @o that this could explain. */
-static uint64_t premature_failures(const struct gn_hunter *h, const struct gn_trial_outcome *o)
-{
-	const struct gn_subject *s = h->o->subject;
-	uint64_t eventual = 0, proofs = 0;
-
-	if (!h->result->probe.is_pending || s->topology->hunt->quiet)
-		return 0;
-	for (uint32_t p = 0; p < s->n_properties; p++) {
-		eventual |= (uint64_t)s->properties[p].is_eventual << p;
-		proofs |= (uint64_t)(p == s->crash || gn_property_is_about_data(&s->properties[p])) << p;
-	}
-	return o->broken & eventual ? o->broken & ~proofs : 0;
-}
-
 /* ---- the search ---- */
 
 static bool is_full(const struct gn_hunt_result *r)
@@ -295,6 +222,13 @@ static uint32_t runs_left(const struct gn_hunter *h)
 	return (uint32_t)GN_MIN(h->o->limits[GN_HUNT_RUNS], UINT32_MAX) - h->result->coverage.runs;
 }
 
+/* No run with the file's times starts after the probe has ended. A resumed hunt thus finds the same of these
+ * runs in its journal, and adopts the pace at the same point. */
+static bool may_start(void *hunter, const bool *is_done GN_UNUSED, uint32_t run GN_UNUSED)
+{
+	return !gn_hunter_has_new_pace(hunter, &(struct gn_trial_outcome){ 0 });
+}
+
 /* Draw @n runs, of which the search will count the first after @ahead others. */
 static struct gn_hunter_runs draw_batch(struct gn_hunter *h, uint32_t ahead, uint32_t n)
 {
@@ -321,7 +255,7 @@ static int look_ahead(struct gn_hunter *h, struct gn_err *err)
 {
 	const uint32_t n =
 		gn_hunter_spent(h) < h->o->limits[GN_HUNT_TIME] ? GN_MIN(runs_left(h), LOOK_AHEAD) : 0;
-	int r = n && h->result->probe.is_pending ? run_probe(h, gn_hunter_prefetch, err) : 0;
+	int r = n && h->result->probe.is_pending ? gn_hunter_run_probe(h, gn_hunter_prefetch, err) : 0;
 
 	for (uint32_t i = 0; !r && i < n && gn_live_pool_has_room(h->pool); i++) {
 		GN_CLEANUP(batch_done)
@@ -390,7 +324,7 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 	     i++) {
 		struct gn_candidate *c = (struct gn_candidate *)&batch->candidates[i];
 		struct gn_trial_outcome *o = &batch->outcomes[i];
-		const uint64_t premature = premature_failures(h, o);
+		const uint64_t premature = gn_hunter_premature_failures(h, o);
 
 		if (i >= batch->n_done && !o->broken && !(h->live && o->held))
 			continue;
@@ -455,31 +389,17 @@ static int search_batch(struct gn_hunter *h, uint32_t n, gn_dur *ret_took, struc
  * order are examined first, so that no failure is lost. */
 static int adopt_pace(struct gn_hunter *h, struct gn_err *err)
 {
-	struct gn_hunt_probe *p = &h->result->probe;
 	struct gn_trial_outcome o;
 	gn_dur took;
 	int r = 0;
 
-	if (!has_new_pace(h, &o))
+	if (!gn_hunter_has_new_pace(h, &o))
 		return 0;
-	p->pace = o.notes.pace;
-	gn_fail(&p->obstacle, 0, "%.*s", (int)strcspn(o.reasons, "\n"), o.reasons);
-	if (!p->pace.start && !*o.reasons)
-		gn_fail(&p->obstacle, 0, "the worker has an older version of gossipnet");
-	gn_make_printable(p->obstacle.text);
-	p->has_restarted = !gn_space_fits(h->o->space, &p->pace);
-	if (p->has_restarted && h->pool) {
+	if (h->pool && !gn_space_fits(h->o->space, &o.notes.pace)) {
 		gn_live_pool_clear(h->pool);
 		r = search_batch(h, LOOK_AHEAD, &took, err);
 	}
-	p->is_pending = false;
-	if (p->has_restarted) {
-		gn_space_fit(h->o->space, &p->pace);
-		gn_agenda_reset(h);
-		h->result->coverage.recovered_late = 0;
-	}
-	gn_agenda_refill(h);
-	gn_hunt_announce_pace(h->o->space, p);
+	gn_hunter_apply_pace(h, &o);
 	return r;
 }
 
@@ -494,8 +414,8 @@ static int measure(struct gn_hunter *h, struct gn_err *err)
 	gn_agenda_reset(h);
 	if (runs_left(h) == 1)
 		return 0; /* that run has no faults */
-	plan_probe(h);
-	int r = searches ? run_probe(h, gn_hunter_prefetch, err) : 0;
+	gn_hunter_plan_probe(h);
+	int r = searches ? gn_hunter_run_probe(h, gn_hunter_prefetch, err) : 0;
 
 	h->awaits_pace = true;
 	while (!r && searches && runs_left(h) > 2 * LOOK_AHEAD && !has_enough_findings(h))
@@ -505,7 +425,7 @@ static int measure(struct gn_hunter *h, struct gn_err *err)
 		return r;
 	h->phase = "measuring";
 	h->deadline = h->o->limits[GN_HUNT_TIME] / (h->pool ? 1 : 2);
-	r = run_probe(h, gn_hunter_execute, err);
+	r = gn_hunter_run_probe(h, gn_hunter_execute, err);
 	if (r == -ECANCELED && !h->pool && !h->result->interrupted)
 		return 0;
 	return r ? r : adopt_pace(h, err);

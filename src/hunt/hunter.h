@@ -108,6 +108,23 @@ int gn_hunter_await_overdue(struct gn_hunter *h, struct gn_err *err);
 int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, struct gn_trial_outcome *ret,
 			  struct gn_err *err);
 
+/* ---- measurement.c ---- */
+
+void gn_hunter_plan_probe(struct gn_hunter *h);
+
+/* Pass the probe to @step, which is gn_hunter_prefetch() or gn_hunter_execute(). */
+int gn_hunter_run_probe(struct gn_hunter *h, typeof(gn_hunter_execute) step, struct gn_err *err);
+
+/* Return whether the probe has an outcome that has yet to be applied. */
+bool gn_hunter_has_new_pace(struct gn_hunter *h, struct gn_trial_outcome *ret);
+
+/* Fit the times to the outcome @o of the probe, and begin the search again if they change. */
+void gn_hunter_apply_pace(struct gn_hunter *h, const struct gn_trial_outcome *o);
+
+/* Return the broken properties of @o that a merely slow cluster would break too, while its pace is unknown.
+ */
+uint64_t gn_hunter_premature_failures(const struct gn_hunter *h, const struct gn_trial_outcome *o);
+
 /* ---- agenda.c ---- */
 
 /* Begin a live search, or begin it again with other times. */

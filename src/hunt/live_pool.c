@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "hunt/live_pool.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
@@ -8,18 +9,20 @@
 #include <sys/statvfs.h>
 
 #include "live/fidelity/cpu_load.h"
+#include "live/fidelity/threads.h"
 #include "live/process/cgroups.h"
 #include "store/tree.h"
 #include "util/log.h"
+#include "util/proc.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"
 
 /* No trial starts while less than this fraction of the CPU time is idle. Faults cause bursts of load. */
 #define IDLE_MIN 0.3
-/* Beside other load, no CPU is ever idle. Trials then start while they use less than this fraction. */
-#define OWN_MAX 0.3
-/* The trials overload the machine if they use most of its CPU time, and less than this fraction is idle. */
-#define OVERLOAD_IDLE 0.05
+/* Beside other load, no CPU is ever idle. The demand of the trials then counts instead, which is their mean
+ * number of runnable threads per CPU. Their CPU time would be low just when they starve. */
+#define DEMAND_LOW  0.5
+#define DEMAND_HIGH 3
 /* The weight of the latest sample in the moving average of the idle time. */
 #define SMOOTHING 0.2
 enum { FIRST_LIMIT_PER_CPU = 4, OVERLOAD_SECONDS = 5, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
@@ -53,12 +56,12 @@ struct gn_live_pool {
 	uint64_t shrunk_at; /* the value of @started when @limit last shrank */
 	struct gn_cpu_load load;
 	gn_time sampled;
-	struct gn_cpu_load own_load; /* of the trials */
-	struct gn_cpu_stats own;     /* its latest sample */
-	uint32_t overloaded;	     /* for this many of those samples in a row */
-	double idle;		     /* moving average */
-	uint32_t starts;	     /* the trials that may start before the next sample */
-	uint64_t memory, disk;	     /* the bytes that were available when the pool was last empty */
+	gn_time counted;       /* when the runnable threads were last counted */
+	double demand;	       /* moving average */
+	uint32_t overloaded;   /* the demand was high in this many counts in a row */
+	double idle;	       /* moving average */
+	uint32_t starts;       /* the trials that may start before the next sample */
+	uint64_t memory, disk; /* the bytes that were available when the pool was last empty */
 };
 
 /* ---- admission ---- */
@@ -77,22 +80,36 @@ static bool has_space(struct gn_live_pool *p)
 	return disk >= p->disk / 2 && memory + GN_MIN(p->memory, gn_cgroups_own_memory()) / 2 >= p->memory;
 }
 
-/* Return the fraction of the CPU time that the trials have used in the last second. It is costly to read, so
- * it is NAN except once a second. */
-static double sample_own_load(struct gn_live_pool *p)
+struct census {
+	uint32_t threads, runnable;
+};
+
+static void count_runnable(void *census, const struct gn_thread *t)
 {
-	const struct gn_cpu_stats before = p->own;
+	struct census *c = census;
+	char stat[128];
+	const char *name_end = strrchr(
+		gn_proc_read(stat, sizeof(stat), AT_FDCWD, "/proc/%d/task/%d/stat", t->pid, t->tid), ')');
 
-	if (gn_now() - p->own_load.last.elapsed < GN_SEC)
-		return NAN;
-	p->own = gn_cpu_load_end(&p->own_load);
-	const gn_dur elapsed = p->own.elapsed - before.elapsed;
+	c->runnable += t->pid != getpid() && name_end && !strncmp(name_end, ") R", 3);
+	c->threads++;
+}
 
-	if (!p->own.has_own || elapsed > 2 * GN_SEC || p->own.own_cpu < before.own_cpu)
-		return NAN;
-	return p->own.throttled > before.throttled
-		       ? 1
-		       : (double)(p->own.own_cpu - before.own_cpu) / (double)elapsed / p->own.cpus;
+/* Counting is costly, so it is done once a second. Return: whether that was now, and the demand is low. */
+static bool sample_demand(struct gn_live_pool *p, uint32_t cpus)
+{
+	struct census c = { 0 };
+
+	if (p->sampled - p->counted < GN_SEC)
+		return false;
+	gn_threads_visit(getpid(), GN_ALL_GENERATIONS, count_runnable, &c);
+	const double demand = (double)c.runnable / GN_MAX(cpus, 1u);
+
+	p->counted = gn_now();
+	p->demand += SMOOTHING * (demand - p->demand);
+	p->overloaded = p->demand > DEMAND_HIGH && demand > 1 ? p->overloaded + 1 : 0;
+	return c.threads > p->n &&
+	       GN_MAX(demand, p->demand) <= DEMAND_LOW; /* some kernels hide the threads */
 }
 
 static void set_limit(struct gn_live_pool *p, uint32_t limit)
@@ -111,13 +128,12 @@ static void sample(struct gn_live_pool *p)
 	p->sampled = gn_now();
 	p->idle += SMOOTHING * (idle - p->idle);
 	const double spare = GN_MIN(idle, p->idle) - IDLE_MIN;
-	const double own = spare > 0 ? NAN : sample_own_load(p);
-	const bool fits_another = own < OWN_MAX || spare * p->n > 1 - p->idle;
+	const bool fits_another = spare > 0 ? spare * p->n > 1 - p->idle : sample_demand(p, s.cpus);
 
-	p->overloaded = p->idle > OVERLOAD_IDLE ? 0 : p->overloaded + (own > 2 * OWN_MAX);
+	p->overloaded = spare > 0 ? 0 : p->overloaded;
 	p->starts = !has_space(p) ? 0
 		    : spare > 0	  ? 1 + (uint32_t)(spare * s.cpus / 2)
-				  : p->n < p->o->cores || own < OWN_MAX;
+				  : p->n < p->o->cores || fits_another;
 	/* Long trials that mostly wait would raise the limit too slowly by ending. */
 	if (p->n == p->limit && fits_another && p->sampled - p->changed >= (p->shrunk_at ? 5 : 1) * GN_SEC)
 		set_limit(p, p->limit + 1);
@@ -320,7 +336,6 @@ struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn
 	set_limit(p, FIRST_LIMIT_PER_CPU * o->cores);
 	p->idle = IDLE_MIN;
 	gn_cpu_load_begin(&p->load, GN_CPU_NO_PROCESSES);
-	gn_cpu_load_begin(&p->own_load, GN_CPU_DESCENDANTS);
 	remove_scratch(p->scratch);
 	return p;
 }

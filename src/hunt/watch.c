@@ -16,6 +16,7 @@
 #include "util/save.h"
 
 #define CHECK_INTERVAL GN_SEC
+#define INTERRUPT      SIGTERM /* a hunt in the background of a script ignores SIGINT */
 
 /* ---- the programs ---- */
 
@@ -131,7 +132,7 @@ static void poll_run(void *watch, pid_t pid)
 
 	/* An orderly end would wait for final reads, which the faults in effect may block. */
 	if (w->broken != GN_NONE)
-		kill(pid, SIGINT);
+		kill(pid, INTERRUPT);
 	w->control->ends = may_end && has_recovered;
 	w->has_waited |= may_end && !has_recovered;
 	w->next_check = gn_now() + CHECK_INTERVAL;
@@ -149,7 +150,7 @@ static void probe_run(void *watch, pid_t pid)
 		w->reason = why;
 	w->has_probed = true;
 	if (!w->control->ends)
-		kill(pid, SIGINT);
+		kill(pid, INTERRUPT);
 }
 
 int gn_watch_run(struct gn_watch *w, struct gn_err *err)

@@ -4,7 +4,7 @@
 #ifndef GN_HUNT_WATCH_H
 #define GN_HUNT_WATCH_H
 
-#include "hunt/pace.h"
+#include "hunt/probe.h"
 #include "hunt/subject.h"
 
 struct gn_watch {

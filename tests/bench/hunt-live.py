@@ -128,7 +128,7 @@ def scaled(args):
 
 @contextlib.contextmanager
 def busy_loops():
-    loops = [subprocess.Popen(["timeout", "2h", "sh", "-c", "while :; do :; done"]) for _ in range(4)]
+    loops = [subprocess.Popen(["sh", "-c", "while kill -0 $PPID; do :; done"]) for _ in range(4)]
     try:
         yield
     finally:

@@ -62,9 +62,10 @@ invalid_opening() {
 }
 
 strict() {
+	trap "" INT # as in the background of a script, where the probe must end too
 	echo '{duration: 1s, network: {}, nodes: [{name: n, command: sleep 999}]}' >idle.yaml
-	out=$(as_user 0 gossipnet hunt idle.yaml --runs 3 --strict -q -o strict 2>&1)
-	has "--strict makes a short budget a failure" "$? $out" '^1 .*the hunt is inconclusive: .* not judged'
+	out=$(as_user 0 gossipnet hunt idle.yaml --for 2m --runs 3 --strict -q -o strict 2>&1)
+	has "--strict makes a short budget a failure" "$? $out" '^1 .*the hunt is inconclusive: [0-9]+ of .* not judged'
 }
 
 # The program keeps all CPUs busy, and crashes if another run does so too.

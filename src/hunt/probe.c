@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "hunt/pace.h"
+#include "hunt/probe.h"
 
 #include <poll.h>
 #include <string.h>

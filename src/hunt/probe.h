@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Measures how long a cluster needs to start, to fail over and to recover. The probe drives a run through its
  * control socket, as a test suite would, so each fault lasts just as long as the cluster needs. */
-#ifndef GN_HUNT_PACE_H
-#define GN_HUNT_PACE_H
+#ifndef GN_HUNT_PROBE_H
+#define GN_HUNT_PROBE_H
 
 #include "hunt/space.h"
 
