@@ -225,6 +225,7 @@ int gn_hunter_await_overdue(struct gn_hunter *h, struct gn_err *err)
 {
 	int r = 0;
 
+	h->phase = "finishing";
 	h->deadline = UINT64_MAX;
 	gn_live_pool_keep_overdue(h->pool);
 	while (!r && !gn_live_pool_is_empty(h->pool) && should_continue(&(struct execution){ .h = h }))

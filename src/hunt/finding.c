@@ -300,7 +300,7 @@ static int rule_out_load(struct investigation *v, struct tally loaded, struct gn
 	for (uint32_t i = 0; !r && !t.failures && i < tries; i++, valid += t.valid)
 		r = repeat(v, &v->f->shrunk, LONE_ATTEMPT + i,
 			   (struct gn_hunter_runs){ .outcomes = &o, .n = 1, .is_alone = true }, &t, err);
-	if (t.failures)
+	if (t.failures || (r && !valid))
 		return r;
 	v->f->is_unconfirmed = true;
 	v->f->failures = 0;

@@ -83,13 +83,14 @@ static int try_real_disks(struct gn_hunter *h, struct gn_candidate c, struct gn_
 	c.has_real_disks = fit_real_disks(h->o->space, &c.faults);
 	if (!c.has_real_disks)
 		return 0;
+	h->uses_real_disks = true; /* for the runs that the pool starts meanwhile */
+	gn_live_pool_clear(h->pool);
 	const int r = gn_hunter_execute(h, &run, err);
 
+	h->has_tried_real_disks = true;
+	h->uses_real_disks = !r && o.status != GN_TRIAL_REFUSED;
 	if (r)
 		return r;
-	h->has_tried_real_disks = true;
-	h->uses_real_disks = o.status != GN_TRIAL_REFUSED;
-	gn_live_pool_clear(h->pool);
 	gn_make_printable(o.reasons);
 	if (h->uses_real_disks)
 		gn_log(GN_LOG_INFO,

@@ -23,6 +23,8 @@
  * number of runnable threads per CPU. Their CPU time would be low just when they starve. */
 #define DEMAND_LOW  0.5
 #define DEMAND_HIGH 3
+/* Other trials would slow the start that a probe measures. */
+#define PROBE_HEAD_START (1500 * GN_MSEC)
 /* The weight of the latest sample in the moving average of the idle time. */
 #define SMOOTHING 0.2
 enum { FIRST_LIMIT_PER_CPU = 4, OVERLOAD_SECONDS = 5, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
@@ -141,6 +143,8 @@ static void sample(struct gn_live_pool *p)
 
 bool gn_live_pool_has_room(const struct gn_live_pool *p)
 {
+	if (p->n == 1 && p->jobs->trial.probe && gn_now() < p->jobs->begun + PROBE_HEAD_START)
+		return false;
 	return p->n < p->limit && (!p->n || p->starts || p->o->has_cores);
 }
 

@@ -30,6 +30,7 @@ enum timing {
 	AFTERWARD,
 	AT_ACKNOWLEDGMENT, /* like BEFORE_END if no client can provide that trigger */
 	AT_ELECTION,	   /* like BEFORE_END if no state marks a leader */
+	IN_RESTART,	   /* halfway through the start that follows the first fault */
 	AT_CATCH_UP,	   /* at the victim's next write after the first fault, or just after that fault */
 };
 
@@ -67,6 +68,8 @@ static const struct scenario {
 	  { { GN_DRAWN_KILL, 0, LEADER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_ELECTION } } },
 	{ "power off a node that catches up",
 	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
+	{ "kill a node while it restarts",
+	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
 	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
 	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
 	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
@@ -89,6 +92,9 @@ static const struct scenario {
 	/* A write is acknowledged while it is being synced. */
 	{ "power off all nodes at an acknowledgment",
 	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
+	/* Syncs as slow as those may exceed the timeout of the clients. */
+	{ "power off all nodes at a prompt acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 0, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
 };
 /* clang-format on */
 
@@ -195,6 +201,8 @@ static gn_dur delay_of(const struct gn_space *s, const struct step *o, gn_dur le
 		return MOMENT;
 	if (o->timing == AT_CATCH_UP)
 		return length + (waits ? 0 : MOMENT);
+	if (o->timing == IN_RESTART)
+		return length + (round_down(s, GN_MIN(s->startup, length) / 2) ?: 2 * MOMENT);
 	if (o->timing == AFTERWARD)
 		return length + round_down(s, length / 2);
 	return waits ? round_down(s, length / 2) : length - GN_MIN(MOMENT, length);

@@ -505,6 +505,11 @@ static void add_test_case(const struct summary *s, uint32_t property, struct gn_
 	const bool fails = property != GN_NONE && gn_hunt_has_finding(s->r, property);
 	struct gn_string text;
 
+	if (property != GN_NONE && !fails && !gn_hunt_doubt(s->r, property) &&
+	    !s->r->coverage.complete_with_faults) {
+		gn_junit_skip(suite, subject->properties[property].title, "no run with faults has ended");
+		return;
+	}
 	gn_string_begin(&text);
 	for (uint32_t i = 0; i < s->r->n_findings + s->r->n_unconfirmed; i++)
 		if (failure_at(s->r, i)->property == property)
@@ -567,10 +572,14 @@ static json_t *live_members(const struct gn_hunt_options *o, const struct gn_hun
 	const struct gn_pace *p = &r->probe.pace;
 	json_t *openings = json_array();
 
-	for (uint32_t i = 0; i < s->n_openings; i++)
-		json_array_append_new(openings, json_pack("{ss ss si}", "title", s->openings[i].title,
-							  "status", statuses[gn_opening_status_of(s, r, i)],
-							  "runs", r->openings[i].runs));
+	for (uint32_t i = 0; i < s->n_openings; i++) {
+		GN_CLEANUP(gn_free_p) char *schedule = gn_space_format(s, &s->openings[i].faults);
+
+		json_array_append_new(openings,
+				      json_pack("{ss ss ss si}", "title", s->openings[i].title, "schedule",
+						schedule, "status", statuses[gn_opening_status_of(s, r, i)],
+						"runs", r->openings[i].runs));
+	}
 	return json_pack("{ss? so s{so so so so} s{so so so} so si}", "inconclusive",
 			 *shortfall.text.text ? shortfall.text.text : NULL, "needed_ns",
 			 time_to_json(shortfall.needed), "measured", "start_ns", time_to_json(p->start),

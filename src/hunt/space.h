@@ -65,11 +65,11 @@ struct gn_space {
 	bool live;
 	bool has_jitter; /* anywhere in the topology or its schedule */
 	gn_dur longest;
-	gn_time steady;	       /* from this time on, the cluster serves its clients */
-	gn_dur failover;       /* as measured, or 0 */
-	gn_time last_activity; /* of the file's own events and schedule */
-	uint32_t max_broken;   /* 0: unlimited */
-	uint32_t *traits;      /* by node */
+	gn_time steady;		  /* from this time on, the cluster serves its clients */
+	gn_dur startup, failover; /* as measured, or 0; the former ends at time zero */
+	gn_time last_activity;	  /* of the file's own events and schedule */
+	uint32_t max_broken;	  /* 0: unlimited */
+	uint32_t *traits;	  /* by node */
 	uint32_t *targets, n_targets, n_hosts;
 	struct gn_targets bystanders; /* a sample: those with clients, then the lowest IDs */
 	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */

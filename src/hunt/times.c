@@ -164,7 +164,7 @@ static void fit_window(struct gn_space *s, const struct gn_pace *pace)
 	const gn_dur length = gn_space_long_fault(s), failover = s->failover;
 	const gn_dur spacing =
 		whole_seconds(GN_MAX(gn_pace_known(pace->recovery) ?: pace->start / 2, failover));
-	const bool starts_slowly = pace->start - pace->warm_up >= GN_MAX(SLOW_START, spacing);
+	const bool starts_slowly = s->startup >= GN_MAX(SLOW_START, spacing);
 	const bool starts_late = pace->warm_up > s->from + (s->until - s->from) / 6;
 	const bool is_short = length < GN_MIN(2 * failover, h->longest ?: GN_NEVER);
 
@@ -187,6 +187,7 @@ static void fit_times(struct gn_space *s, const struct gn_pace *pace)
 	const struct gn_hunt_plan *h = s->topology->hunt;
 	gn_dur quiet = s->duration - s->until, patience = s->patient_duration - s->until;
 
+	s->startup = pace->start - pace->warm_up;
 	s->failover = gn_pace_known(pace->failover);
 	fit_window(s, pace);
 	if (!h->quiet && s->hold)

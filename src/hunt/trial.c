@@ -203,13 +203,14 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 		" JOIN state_source USING (node, name) WHERE entry > ?1 AND failure IS NULL AND value = leader"
 		" AND f.id = (SELECT min(id) FROM fault WHERE t_ns >= c.t_ns) AND s.t_ns BETWEEN f.t_ns AND f.until_ns";
 	static const char strained[] =
-		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND what <> 'nodes_lost'";
+		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND (what GLOB 'cpu_*' OR what = 'program_wait')";
 	const struct gn_row own_entries = GN_ROW(gn_integer(e->s->n_entries));
 
 	return (struct gn_trial_notes){ .futile = (uint32_t)gn_db_number(e->db, futile, own_entries),
 					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
 					.is_invalid = !is_valid,
-					.is_strained = gn_db_number(e->db, strained, GN_NO_ARGS) };
+					.is_strained =
+						!is_valid || gn_db_number(e->db, strained, GN_NO_ARGS) };
 }
 
 /* Of an invalid run, only crashes and wrong data count. */

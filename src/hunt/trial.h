@@ -16,10 +16,11 @@ enum gn_trial_status {
 
 /* What a live run shows besides its properties. The masks have a bit for each drawn fault. */
 struct gn_trial_notes {
-	struct gn_pace pace;	      /* of a probe */
-	uint32_t futile;	      /* the faults that did not happen, or met nothing to act on */
-	uint32_t deposing;	      /* the faults on a role during which another node became a leader */
-	bool is_invalid, is_strained; /* the fidelity verdict is invalid, or is at least suspect */
+	struct gn_pace pace; /* of a probe */
+	uint32_t futile;     /* the faults that did not happen, or met nothing to act on */
+	uint32_t deposing;   /* the faults on a role during which another node became a leader */
+	bool is_invalid;
+	bool is_strained; /* the run was invalid, or short of CPU time */
 };
 
 struct gn_trial_outcome {

@@ -2,6 +2,7 @@
 #include "hunt/verdict.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "report/numbers.h"
 #include "util/printable.h"
@@ -92,8 +93,9 @@ static gn_dur print_undone(const struct gn_space *s, const struct gn_hunt_result
 		fputs("); ", out);
 	}
 	if (missing && c->invalid + c->refused)
-		fprintf(out, "%u of %u runs were invalid or refused (%.400s); ", c->invalid + c->refused,
-			c->runs, c->last_unusable.reasons);
+		fprintf(out, "%u of %u runs were invalid or refused (%.*s); ", c->invalid + c->refused,
+			c->runs, (int)GN_MIN(strcspn(c->last_unusable.reasons, ";"), 400u),
+			c->last_unusable.reasons);
 	return may_be_slower ? r->needed[GN_HUNT_TIME] + GN_PATIENT_BUDGET
 	       : missing     ? r->needed[GN_HUNT_TIME]
 			     : 0;

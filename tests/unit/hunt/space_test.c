@@ -433,7 +433,7 @@ static void a_live_hunt_opens_with_the_classic_scenarios(void **state GN_UNUSED)
 		       "  - {at: 3300ms, partition: [[r1, client]], for: 16700ms}\n");
 	assert_opening(&kills, "power off each node in turn",
 		       "  - {at: 6600ms, kill: r1, for: 800ms}\n  - {at: 13300ms, kill: r2, for: 800ms}\n");
-	assert_int_equal(kills.s->n_openings, 2);
+	assert_int_equal(kills.s->n_openings, 5);
 	assert_int_equal(none.s->n_openings + simulated.s->n_openings, 0);
 	for (size_t i = 0; i < roles.s->n_openings; i++)
 		assert_loads(&roles, &roles.s->openings[i].faults);
@@ -519,6 +519,8 @@ static void openings_share_a_run_after_a_slow_start(void **state GN_UNUSED)
 	gn_space_fit(f.s, &(struct gn_pace){ 30 * GN_SEC, .failover = 5 * GN_SEC, .recovery = 8 * GN_SEC });
 	for (faults.n = 0; gn_space_append_opening(f.s, &f.s->openings[faults.n], &faults);)
 		;
+	assert_opening(&f, "kill a node while it restarts",
+		       "  - {at: 1800ms, kill: r1, for: 11s}\n  - {at: 18300ms, kill: r1, for: 2700ms}\n");
 	assert_int_equal(faults.n, 6);
 	for (const struct gn_drawn_fault *a = faults.all + 1; a < faults.all + faults.n; a++)
 		assert_true(a->at >= a[-1].at + a[-1].duration + 8 * GN_SEC);
