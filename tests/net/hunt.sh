@@ -42,6 +42,7 @@ rare_hang() {
 	has "its file is saved" "$(cat hang/unconfirmed.yaml)" '^# Found: .*"n2" at n2'
 	same "with the run that hung" \
 		"$(sql hang/unconfirmed/run.db "SELECT outcome FROM grade WHERE title LIKE '%agree%'")" failed
+	has "whose witness is the last state" "$(cat hang/unconfirmed/explanation.txt)" '^>.* n2 +state is n2 from now on'
 	has "JUnit has it as an error" "$(cat hang/junit.xml)" '<error message="[^"]*unconfirmed">run 1 of 1 broke'
 }
 # The second run kills n, and still waits for it when the time is up.

@@ -111,11 +111,14 @@ static int judge_network(sqlite3 *db, uint32_t check, struct gn_judgment *j, str
 
 static int record_claim(sqlite3 *db, uint32_t check, const struct gn_check *c, struct gn_err *err)
 {
-	const bool is_served = c->kind->claim == GN_CLAIM_EVENTUALLY && c->eventual == GN_EVENTUALLY_SERVED;
+	static const char *const eventuals[GN_EVENTUALS] = {
+		[GN_EVENTUALLY_AGREED] = "agreed", [GN_EVENTUALLY_SERVED] = "served"
+	};
+	const char *metric = c->kind->claim == GN_CLAIM_EVENTUALLY ? eventuals[c->eventual] : c->kind->metric;
 
 	return gn_db_execute(db, "REPLACE INTO claim VALUES(?, ?, ?, ?)",
-			     GN_ROW(gn_id(check), gn_text(is_served ? "served" : c->kind->metric),
-				    gn_text(c->subject), gn_integer(gn_check_forbids_wrong_data(c))),
+			     GN_ROW(gn_id(check), gn_text(metric), gn_text(c->subject),
+				    gn_integer(gn_check_forbids_wrong_data(c))),
 			     err);
 }
 
