@@ -33,6 +33,7 @@ static const char period[] =
 /* What programs do when they are stopped at the end of the run is rarely a cause. */
 #define IS_LATE	  "ifnull(t_ns > (SELECT max(value + 0, ifnull((SELECT max(until_ns) FROM focus), 0)) FROM meta" \
 		  " WHERE key = 'ended_ns'), 0)"
+#define REPLACING "[\"restor\", \"resync\", \"truncat\", \"discard\", \"flushing\", \"rewind\", \"roll%back\"]"
 
 /* Each query selects the time, node, text, kind, score and mark of its records. Records are similar if they
  * have the same kind. An entry with a negative score is not shown by default. */
@@ -99,16 +100,18 @@ static const struct source {
 	  " (event IN ('stuck', 'full')) + (event NOT IN ('accepted', 'closed')) - 3 * " IS_LATE
 	  " - (src NOT IN (SELECT node FROM output) OR dst NOT IN (SELECT node FROM output)), '' FROM connection" },
 	/* A line counts more if the baseline lacks it, if it is new since the first fault, if it reports trouble,
-	 * and if a node of the witness wrote it. A line in JSON is shown with its message first. */
-	{ "output", 16,
+	 * and if a node of the witness wrote it. Wrong data often comes from replacing data, so a line about that
+	 * counts most. A line in JSON is shown with its message first. */
+	{ "output", 20,
 	  "SELECT t_ns, node, replace(ifnull(iif(NOT ?3 AND json_valid(line), json_extract(line, '$.msg') || ' '"
 	  "  || ifnull(nullif(json_remove(line, '$.msg', '$.ts', '$.time', '$.level', '$.caller', '$.logger'), '{}'), ''),"
-	  "  NULL), line), char(9), ' '), kind, 1e6 * is_new - 2e6 * " IS_LATE
+	  "  NULL), line), char(9), ' '), kind, 1e6 * (is_new OR replaces) + 3 * replaces - 2e6 * " IS_LATE
 	  " + 2 * (kind NOT IN (SELECT kind FROM output JOIN line_kind ON id = output.rowid"
 	  "  WHERE t_ns < (SELECT ifnull(min(t), 0) FROM phase)))"
 	  " + (line LIKE '%error%' OR line LIKE '%failed%' OR line LIKE '%fatal%' OR line LIKE '%panic%')"
 	  " + ((node IN (SELECT node FROM focus)) IS TRUE), iif(is_new, '+', '')"
-	  " FROM (SELECT *, has_baseline AND kind NOT IN usual_kind AS is_new FROM output"
+	  " FROM (SELECT *, has_baseline AND kind NOT IN usual_kind AS is_new, EXISTS (SELECT 1 FROM example,"
+	  "  json_each('" REPLACING "') AS word WHERE line LIKE '%' || word.value || '%') AS replaces FROM output"
 	  "  JOIN line_kind ON id = output.rowid, period WHERE stream <> 'gossipnet' AND (?3 OR trim(line) <> ''))" },
 };
 
