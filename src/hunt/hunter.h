@@ -112,8 +112,10 @@ int gn_hunter_execute_one(struct gn_hunter *h, const struct gn_candidate *c, str
 
 void gn_hunter_plan_probe(struct gn_hunter *h);
 
+typedef int gn_hunter_step(struct gn_hunter *h, struct gn_hunter_runs *runs, struct gn_err *err);
+
 /* Pass the probe to @step, which is gn_hunter_prefetch() or gn_hunter_execute(). */
-int gn_hunter_run_probe(struct gn_hunter *h, typeof(gn_hunter_execute) step, struct gn_err *err);
+int gn_hunter_run_probe(struct gn_hunter *h, gn_hunter_step *step, struct gn_err *err);
 
 /* Return whether the probe has an outcome that has yet to be applied. */
 bool gn_hunter_has_new_pace(struct gn_hunter *h, struct gn_trial_outcome *ret);

@@ -37,7 +37,7 @@ void gn_hunter_plan_probe(struct gn_hunter *h)
 	p->is_pending = true;
 }
 
-int gn_hunter_run_probe(struct gn_hunter *h, typeof(gn_hunter_execute) step, struct gn_err *err)
+int gn_hunter_run_probe(struct gn_hunter *h, gn_hunter_step *step, struct gn_err *err)
 {
 	const struct gn_candidate c = probe_with(h, h->result->probe.limit);
 	struct gn_trial_outcome o;
