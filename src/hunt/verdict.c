@@ -9,7 +9,8 @@
 
 /* An opening is futile after this many valid runs without effect. An election can take long by chance. */
 enum { TRIES = 2, TRIES_TO_DEPOSE = 4, TITLES_MAX = 3 };
-#define MINUTE (60 * GN_SEC)
+#define MINUTE	   (60 * GN_SEC)
+#define REASON_MAX 560u /* leaves room for the budget at the end of the line */
 
 enum gn_opening_status gn_opening_status_of(const struct gn_space *s, const struct gn_hunt_result *r,
 					    uint32_t i)
@@ -94,7 +95,7 @@ static gn_dur print_undone(const struct gn_space *s, const struct gn_hunt_result
 	}
 	if (missing && c->invalid + c->refused)
 		fprintf(out, "%u of %u runs were invalid or refused (%.*s); ", c->invalid + c->refused,
-			c->runs, (int)GN_MIN(strcspn(c->last_unusable.reasons, ";"), 400u),
+			c->runs, (int)GN_MIN(strcspn(c->last_unusable.reasons, "\n"), REASON_MAX),
 			c->last_unusable.reasons);
 	return may_be_slower ? r->needed[GN_HUNT_TIME] + GN_PATIENT_BUDGET
 	       : missing     ? r->needed[GN_HUNT_TIME]

@@ -21,7 +21,7 @@ summary() { sqlite3 :memory: "SELECT json_extract(CAST(readfile('$1/hunt.json') 
 first_sighting() {
 	local hunt=(gossipnet hunt store.yaml "${slow[@]}" --set hunt.kinds=cut --set hunt.max_faults=1 --runs 9 -o stale)
 	exec_as_user 0 "${hunt[@]}" 2>stale.log &
-	until grep -q '^gossipnet: found: ' stale.log || ! kill -0 $!; do sleep 0.1; done
+	until grep -qs '^gossipnet: found: ' stale.log || ! kill -0 $!; do sleep 0.1; done
 	{ kill -KILL $! && wait $!; } 2>/dev/null
 	has "a stale read that needs a slow failover is found" "$(cat stale/unfinished/README)" 'broke "linearizable"'
 	check "its first sighting has a report" test -s stale/unfinished/report.html
