@@ -68,13 +68,22 @@ shows("a command", run("command", LOST + COMMAND + NAMED % "command"), '"probe" 
 shows("a split brain", run("split", check="max_split_brain: 0s"), "> 3.000 witness the split brain begins")
 shows("a latency", run("slow", check="max_latency: 1ms"), "witness n1 a request of client w: ok after 2.0 ms")
 
+SILENT = "".join(f"INSERT INTO traffic(t_ns, src, dst, protocol, port) VALUES({t}e9, {src}, 3, 'udp', 7);"
+                 for src, t in [(1, 3), (1, 4), (2, 4), (2, 9)])
+shows("a node that stops trying", run("silent", SILENT),
+      "4.000 traffic n1 sends nothing to n3 for the remaining 6 s", without=["traffic n2"])
+shows("incomplete counts show no silence",
+      run("uncounted", SILENT + "REPLACE INTO meta VALUES('traffic_missed_packets', 1);"),
+      "may be missing", without=["sends nothing"])
+
 NOISE = [(3 + i / 10, "error " + "x" * i) for i in range(1, 60)]
 out = run("logs", LOST + said((3.5, "Thu 10:01 peer c at 10.0.0.4:80 has ID 3fa2-beef"), *NOISE,
-                              (9.9, "\x1b[31mlog truncated")))
-shows("output is limited", out, "Omitted entries: 45 output", "--baseline", without=["truncated"])
+                              (9.8, "log truncated"), (9.9, "\x1b[31mlog rotated")))
+shows("output is limited", out, "Omitted entries: 42 output", "--baseline", without=["rotated"])
+shows("a line about replaced data is preferred", out, "9.800 output n1 log truncated")
 record(WORK / "logs/baseline", sql=said((1, "Fri 9:59 peer other at 10.0.0.5:81 has ID dead-77c1"), *NOISE))
 shows("a new line is preferred, and its escape is harmless", explain("logs"),
-      "+ 9.900 output n1 ?[31mlog truncated")
+      "+ 9.900 output n1 ?[31mlog rotated")
 shows("variable words make no line new", explain("logs", "-v"), "3.500 output n1 Thu", without=["+ 3.500",
       "Omitted"])
 shows("another baseline", explain("logs", "-v", "--baseline", "empty"), "+ 3.500 output n1 Thu")

@@ -77,9 +77,10 @@ static const struct source {
 	  "SELECT t_ns, target, iif(kind = 'lost', 'acknowledges a write that is later lost', replace(kind, '_', ' ')),"
 	  " printf('%d %s', target, kind), -(kind <> (SELECT kind FROM example)), '' FROM anomaly" },
 	/* While a node has no power, the flushes of its real disk come from gossipnet's own remount. */
-	{ "sync", 4,
+	{ "sync", 6,
 	  "SELECT t_ns, node, iif(failed, 'fails to sync', 'syncs') || ifnull(' ' || path, ' (no file named)'),"
-	  " printf('%d %d %s', node, failed, path), 2 * failed + (node IN (SELECT node FROM focus)), '' FROM sync AS s"
+	  " printf('%d %d %s', node, failed, path),"
+	  " 2 * failed + (node IN (SELECT node FROM focus UNION SELECT node FROM fault_node)), '' FROM sync AS s"
 	  " WHERE path NOT NULL OR NOT EXISTS (SELECT 1 FROM fault JOIN fault_node ON fault = id WHERE node = s.node"
 	  "  AND what = 'power-off' AND s.t_ns BETWEEN t_ns AND ifnull(until_ns, s.t_ns))" },
 	{ "disk", 6,
@@ -99,6 +100,14 @@ static const struct source {
 	  "  " GN_NAME_SQL("dst") ") || ', port ' || port, printf('%d %d %s', dst, port, event),"
 	  " (event IN ('stuck', 'full')) + (event NOT IN ('accepted', 'closed')) - 3 * " IS_LATE
 	  " - (src NOT IN (SELECT node FROM output) OR dst NOT IN (SELECT node FROM output)), '' FROM connection" },
+	/* A cluster that does not recover has often stopped trying. A silence is known only from complete counts. */
+	{ "traffic", 6,
+	  "SELECT max(t_ns), src, printf('sends nothing to %s for the remaining %.0f s of the run', " GN_NAME_SQL("dst") ","
+	  " (value - max(t_ns)) / 1e9), printf('%d %d', dst, max(t_ns)), -(SELECT proof FROM finding), '' FROM traffic, meta"
+	  " WHERE key = 'ended_ns' AND dst NOT NULL AND protocol IN ('tcp', 'udp') AND NOT EXISTS (SELECT 1 FROM meta"
+	  "  WHERE key IN ('traffic_warning', 'resource_warning') OR (key = 'traffic_missed_packets' AND value))"
+	  " AND src NOT IN (SELECT src FROM traffic WHERE dst IS NULL AND port IS NULL AND protocol IN ('tcp', 'udp', 'other'))"
+	  " GROUP BY src, dst HAVING max(t_ns) > min(t_ns) AND value - max(t_ns) >= 3e9" },
 	/* A line counts more if the baseline lacks it, if it is new since the first fault, if it reports trouble,
 	 * and if a node of the witness wrote it. Wrong data often comes from replacing data, so a line about that
 	 * counts most. A line in JSON is shown with its message first. */
@@ -124,7 +133,7 @@ static const char unmerged[] =
  * place among those of its node in the same half second lowers its score, so that no burst hides the rest. */
 static const char merged[] =
 	"SELECT first, ?1, " GN_NAME_SQL("node") ", mark, text, nullif(rtrim("
-	"  iif(n > n_nodes AND n > 1, printf('%,d times until %.3f s, ', n, last / 1e9), '') || CASE"
+	"  iif(n > max(n_nodes, 1) OR last - first > 1e8, printf('%,d times until %.3f s, ', n, last / 1e9), '') || CASE"
 	"  WHEN n_nodes > 4 THEN 'in ' || n_nodes || ' nodes' WHEN n_nodes > 1 THEN 'also in ' || (SELECT group_concat("
 	GN_NAME_SQL("value") ", ', ') FROM json_each(nodes) WHERE value <> node) ELSE '' END, ', '), ''),"
 	" (score < 0 OR (place > 6 AND mark = ''))"

@@ -72,7 +72,8 @@ static const char *const witnesses[] = {
 	" JOIN fault ON id = fault) AS c, finding WHERE metric = 'agreement_ns' AND after_ns"
 	" AND c.name = ifnull(subject, c.name) ORDER BY after_ns DESC LIMIT 1",
 
-	"SELECT max(t_ns), max(t_ns), node, printf('%s is %s from now on', s.name, ifnull(value, 'unknown'))"
+	"SELECT max(t_ns), " META("ended_ns") " + 0, node,"
+	" printf('%s is %s from now on', s.name, ifnull(value, 'unknown'))"
 	" FROM state AS s, finding WHERE metric = 'agreed' AND s.name = ifnull(subject, s.name) AND t_ns > 0"
 	" AND t_ns < " META("ended_ns") " + 0 GROUP BY node, s.name ORDER BY 1 DESC LIMIT 12",
 };
