@@ -76,6 +76,11 @@ shows("incomplete counts show no silence",
       run("uncounted", SILENT + "REPLACE INTO meta VALUES('traffic_missed_packets', 1);"),
       "may be missing", without=["sends nothing"])
 
+SAME = "".join(f"INSERT INTO output VALUES({n}, {t}e9, 'stdout', 'ouch');"
+               for n, t in [(1, 6), (2, 6.1), (3, 8)])
+shows("a node that says the same later has its own entry", run("later", LOST + SAME),
+      "6.000 output n1 ouch [also in n2] 8.000 output n3 ouch")
+
 NOISE = [(3 + i / 10, "error " + "x" * i) for i in range(1, 60)]
 out = run("logs", LOST + said((3.5, "Thu 10:01 peer c at 10.0.0.4:80 has ID 3fa2-beef"), *NOISE,
                               (9.8, "log truncated"), (9.9, "\x1b[31mlog rotated")))

@@ -91,7 +91,8 @@ static const struct source {
 	  " FROM (SELECT t_ns, node, (SELECT t_ns FROM example WHERE kind = 'lost') AS acknowledged, (SELECT max(s.t_ns)"
 	  "   FROM sync AS s WHERE s.node = d.node AND s.t_ns <= d.t_ns AND NOT failed) AS synced FROM disk_damage AS d"
 	  "  JOIN node_stat USING (node) WHERE what LIKE '% lost' AND key = 'syncs_left_out' AND value = 0 GROUP BY 1, 2)"
-	  " UNION ALL SELECT " DAMAGED_AT ", node, what || ifnull(': ' || path, '') || iif(what LIKE '% lost' AND amount,"
+	  " UNION ALL SELECT " DAMAGED_AT ", node, replace(what, 'nothing lost', 'no change to a file was undone')"
+	  "  || ifnull(': ' || path, '') || iif(what LIKE '% lost' AND amount,"
 	  "  ' (' || amount || ' bytes)', ''), what || ifnull(path, ''), amount > 0, '' FROM disk_damage" },
 	{ "tcp", 6,
 	  "SELECT t_ns, src, printf(CASE event WHEN 'stuck' THEN 'is stuck with unacknowledged data for %s'"
@@ -129,11 +130,17 @@ static const struct source {
 static const char unmerged[] =
 	"SELECT t_ns, ?1, " GN_NAME_SQL("node") ", mark, text, NULL, 0 FROM record WHERE ?3 AND" IN_PERIOD;
 
+/* The records of different nodes merge only if they begin in the same half second, which is their wave. */
+#define IN_WAVES \
+	"SELECT *, CAST((min(t_ns) OVER (PARTITION BY kind, phase, node) - min(t_ns) OVER (PARTITION BY kind, phase))" \
+	" / 5e8 AS INTEGER) AS wave FROM (SELECT *, row_number() OVER (ORDER BY t_ns) AS number," \
+	" (SELECT max(t) FROM phase WHERE t <= t_ns) AS phase FROM record WHERE NOT ?3 AND" IN_PERIOD ")"
+
 /* SQLite takes the bare columns from the row with the minimum, which is the earliest record. An entry's
  * place among those of its node in the same half second lowers its score, so that no burst hides the rest. */
 static const char merged[] =
 	"SELECT first, ?1, " GN_NAME_SQL("node") ", mark, text, nullif(rtrim("
-	"  iif(n > max(n_nodes, 1) OR last - first > 1e8, printf('%,d times until %.3f s, ', n, last / 1e9), '') || CASE"
+	"  iif(n > max(n_nodes, 1), printf('%,d times until %.3f s, ', n, last / 1e9), '') || CASE"
 	"  WHEN n_nodes > 4 THEN 'in ' || n_nodes || ' nodes' WHEN n_nodes > 1 THEN 'also in ' || (SELECT group_concat("
 	GN_NAME_SQL("value") ", ', ') FROM json_each(nodes) WHERE value <> node) ELSE '' END, ', '), ''),"
 	" (score < 0 OR (place > 6 AND mark = ''))"
@@ -144,9 +151,8 @@ static const char merged[] =
 	"   last, min(ifnull(t_ns - (SELECT max(t) FROM anchor WHERE t <= t_ns), 9e18),"
 	"    ifnull((SELECT min(t) FROM anchor WHERE t >= t_ns) - t_ns, 9e18)) AS distance,"
 	"   count(DISTINCT node) AS n_nodes, json_group_array(DISTINCT node) AS nodes"
-	"  FROM (SELECT *, max(t_ns) OVER (PARTITION BY kind, phase) AS last FROM (SELECT *, row_number() OVER (ORDER BY t_ns)"
-	"   AS number, (SELECT max(t) FROM phase WHERE t <= t_ns) AS phase FROM record WHERE NOT ?3 AND" IN_PERIOD "))"
-	"  GROUP BY kind, phase)) ORDER BY number";
+	"  FROM (SELECT *, max(t_ns) OVER (PARTITION BY kind, phase, wave) AS last FROM (" IN_WAVES "))"
+	"  GROUP BY kind, phase, wave)) ORDER BY number";
 
 #define NODES	"iif(count(*) > 4, count(*) || ' nodes', group_concat(" GN_NAME_SQL("node") ", ', '))"
 #define IS_LIVE "(SELECT value <> 'sim' FROM meta WHERE key = 'backend')"
