@@ -31,7 +31,7 @@ enum timing {
 	AT_ACKNOWLEDGMENT, /* like BEFORE_END if no client can provide that trigger */
 	AT_ELECTION,	   /* like BEFORE_END if no state marks a leader */
 	IN_RESTART,	   /* halfway through the start that follows the first fault */
-	AT_CATCH_UP,	   /* at the victim's next write after the first fault, or just after that fault */
+	AT_CATCH_UP, /* at an early write of the victim after the first fault, or just after that fault */
 };
 
 #define MOMENT (50 * GN_MSEC) /* longer than a round trip, and shorter than an election */
@@ -66,8 +66,8 @@ static const struct scenario {
 	{ "cut the leader's outgoing traffic", { { GN_DRAWN_ONE_WAY, 0, LEADER, LONG } } },
 	{ "restart a new leader",
 	  { { GN_DRAWN_KILL, 0, LEADER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_ELECTION } } },
-	{ "power off a node that catches up",
-	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
+	{ "power off a node that catches up after a restart",
+	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
 	{ "kill a node while it restarts",
 	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
 	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
@@ -87,6 +87,8 @@ static const struct scenario {
 	{ "restart all nodes at the end of a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, BEFORE_END } } },
 	/* A vote or a term is not yet on the disk. */
 	{ "power off all nodes at an election", { CUT_OFF_LEADER, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ELECTION } } },
+	{ "power off a node that catches up after a partition",
+	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
 	{ "restart the leader while a node catches up",
 	  { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_CATCH_UP } } },
 	/* A write is acknowledged while it is being synced. */
@@ -220,6 +222,8 @@ static void append_second(const struct gn_space *s, const struct step *o, struct
 
 	set_duration(s, second, o->timing == ALONGSIDE ? length : length / 4);
 	second->when = trigger_for(s, o, length);
+	if (o->timing == AT_CATCH_UP) /* an unknown number of writes, such as votes, precedes the catch-up */
+		second->when.count <<= stand_in.index;
 }
 
 /* The cluster first works undisturbed, so that it has something to lose. The result may lie outside @s. */

@@ -454,9 +454,14 @@ static void openings_strike_during_a_recovery(void **state GN_UNUSED)
 		"  - {at: 3300ms, kill: {state: leader, within: 3s}, for: 10200ms}\n"
 		"  - {at: 3350ms, when: {state: leader, within: 10200ms}, kill: {triggered: true}, for: 2500ms}\n");
 	assert_opening(
-		&f, "power off a node that catches up",
+		&f, "power off a node that catches up after a partition",
 		"  - {at: 3300ms, partition: [[r1]], for: 8300ms}\n"
 		"  - {at: 11600ms, when: {write: /, node: r1, count: 2, within: 4150ms}, power-off: r1, lose: writes, for: 2s}\n");
+	assert_opening(
+		&f, "power off a node that catches up after a restart",
+		"  - {at: 3300ms, kill: r1, for: 8300ms}\n"
+		"  - {at: 11600ms, when: {write: /, node: r1, count: 2, within: 4150ms}, power-off: r1, lose: writes, for: 2s}\n");
+	assert_int_equal(f.s->openings[f.s->n_openings - 1].faults.all[1].when.count, 8);
 	assert_null(opening(&f, "power off a node in its first start"));
 	assert_opening(
 		&late, "power off a node in its first start",
